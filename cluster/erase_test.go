@@ -66,6 +66,7 @@ func TestErasureReachesTheDisks(t *testing.T) {
 		h := s.create(1)
 		photos := s.photos(40, 0, 3)
 		s.readable(photos)
+		s.usePositions()
 		position := fsmgame.Position{Valid: true, Lat: 47_123_456_789, Lon: 8_987_654_321}
 		s.do("submit", func(ctx context.Context) error {
 			_, err := s.live(0).Submit(ctx, Submission{Hunt: h, Team: team(0), Clue: "a", Answer: "no", Key: "k", Position: position})

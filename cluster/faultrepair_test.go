@@ -170,7 +170,7 @@ func (r *repairRun) randomStep() {
 			return s.Teams().Delete(ctx, key)
 		})
 	case n < 6:
-		r.erase(game.Erasure{Positions: true})
+		r.erase(game.Erasure{Positions: true, Nicknames: true})
 	case n < 7:
 		m.points += 10
 		r.edit("edit", func(ctx context.Context, s *game.Session) error {
@@ -183,7 +183,7 @@ func (r *repairRun) randomStep() {
 	case n < 15 && m.solvedAt(t, "photo") == 0:
 		r.photo(t)
 	case n < 32 && m.solvedAt(t, clue) == 0:
-		r.submit(t, game.Guess{Clue: clue, Answer: word, Position: &game.Position{Lat: 47, Lon: 8}})
+		r.submit(t, game.Guess{Clue: clue, Answer: word, Player: "Ann"})
 	default:
 		r.resend()
 	}

@@ -22,6 +22,7 @@ const erasureTime = 10 * time.Minute
 func (s *sim) storePersonalData(h HuntRef) map[string][]byte {
 	photos := s.photos(40, 0)
 	s.readable(photos)
+	s.usePositions()
 	position := fsmgame.Position{Valid: true, Lat: 47_123_456_000, Lon: 8_987_654_000}
 	for _, key := range []string{"a", "b"} { // a sector's header may interrupt one copy
 		s.do("submit", func(ctx context.Context) error {
@@ -72,12 +73,10 @@ func (s *sim) deleteFirstTeam(h HuntRef) {
 // TestErasedDataLeavesIdleDisks removes personal data in each way, while one node of three is down.
 func TestErasedDataLeavesIdleDisks(t *testing.T) {
 	for name, remove := range map[string]func(*sim, HuntRef, map[string][]byte){
-		"erasure by a node that crashes before it deletes the photos": func(s *sim, h HuntRef, data map[string][]byte) {
-			delete(data, "question")
-			delete(data, "nickname")
+		"erasure by a node that crashes before it deletes the photos": func(s *sim, h HuntRef, _ map[string][]byte) {
 			s.do("erase", func(ctx context.Context) error {
 				envelope := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}
-				erase := &fsmgame.Erase{Envelope: envelope, Photos: true, Positions: true}
+				erase := &fsmgame.Erase{Envelope: envelope, Photos: true, Positions: true, Nicknames: true, Questions: true}
 				return onlyErr(s.live(0).engine.Propose(ctx, fsmgame.Encode(erase)))
 			})
 		},

@@ -110,7 +110,7 @@ func (p festivalPlay) step() {
 	case n < 97:
 		send("POST", hunt+pick(p, "/freeze", "/reveal"), "")
 	case n < 98:
-		send("POST", hunt+"/erase", pick(p, `{"photos":true}`, `{"positions":true}`))
+		send("POST", hunt+"/erase", pick(p, `{"photos":true}`, `{"positions":true,"nicknames":true,"questions":true}`))
 	case n < 99:
 		send("POST", team+"/reset", "")
 	default:

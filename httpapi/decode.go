@@ -230,7 +230,7 @@ func (d *strictDecoder) nested(name string, field reflect.Value, raw json.RawMes
 // jsonName is a field's name in JSON, and whether it must be there.
 func jsonName(f reflect.StructField) (name string, required bool) {
 	name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
-	return name, !strings.Contains(options, "omitempty")
+	return name, !strings.Contains(options, "omitempty") && !strings.Contains(options, "omitzero")
 }
 
 func fieldByName(v reflect.Value, name string) (reflect.Value, bool) {

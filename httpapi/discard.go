@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"fmt"
 	"net/http"
 	"time"
 
@@ -25,11 +24,18 @@ func discardRoutes() []route {
 			headers: keyed, out: rest.Team{}, status: ok200, handle: resetTeam,
 		},
 		{
-			id: "eraseHunt", method: "POST", path: "/v1/hunts/{hunt}/erase", access: organize, summary: "Erase the teams' photos or positions",
-			doc: "They are gone from the API and the media store at once. Positions and the ids of photos remain in the nodes' logs and " +
-				"snapshots until later writes have replaced those, which an idle cluster never does. Scores do " +
-				"not change. One request works for at most half of its timeout; repeat it with `page_token` until `done` is true.",
+			id: "eraseHunt", method: "POST", path: "/v1/hunts/{hunt}/erase", access: organize, summary: "Erase the teams' personal data",
+			doc: "It is gone from the API at once, and from the data directories of running nodes within 10 minutes. " +
+				"Team names and scores stay, and teams stay signed in. A timeline from which something was erased " +
+				"gets the event `erased`, on which an app must discard its copy. " +
+				"One request works for at most half of its timeout; repeat it with `page_token` until `done` is true.",
 			errors: []fsm.Kind{fsm.Invalid}, in: rest.NewErasure{}, out: rest.Erasure{}, status: ok200, fresh: true, handle: eraseHunt,
+		},
+		{
+			id: "getRetention", method: "GET", path: "/v1/hunts/{hunt}/retention", access: organize,
+			summary: "Get the dates on which personal data expires",
+			doc:     "They follow from `privacy.retain` in the hunt's document.",
+			out:     rest.Retention{}, status: ok200, handle: getRetention,
 		},
 	}
 }
@@ -65,12 +71,13 @@ func eraseHunt(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	list := listing{route: c.route.path, hunt: c.session.Ref(), filter: fmt.Sprint(in.Photos, in.Positions)}
+	e := erasureOf(&in)
+	list := listing{route: c.route.path, hunt: c.session.Ref(), filter: e.Kinds()}
 	after, err := list.idPosition(in.PageToken)
 	if err != nil {
 		return err
 	}
-	e := game.Erasure{Photos: in.Photos, Positions: in.Positions, After: fsm.TeamID(after)}
+	e.After = fsm.TeamID(after)
 	for more := true; more; more = !e.Done && time.Since(c.began) < c.budget/2 {
 		if err := c.session.Hunts().Erase(c.ctx, &e); err != nil {
 			return err
@@ -82,4 +89,23 @@ func eraseHunt(c *call) error {
 		out.NextPageToken = list.idToken(string(e.After))
 	}
 	return c.write(http.StatusOK, out)
+}
+
+func erasureOf(in *rest.NewErasure) game.Erasure {
+	all := in.Teams != nil && in.Photos == nil && in.Positions == nil && in.Nicknames == nil && in.Questions == nil
+	chosen := func(kind *bool) bool { return all || kind != nil && *kind }
+	return game.Erasure{
+		Photos: chosen(in.Photos), Positions: chosen(in.Positions),
+		Nicknames: chosen(in.Nicknames), Questions: chosen(in.Questions), Only: in.Teams,
+	}
+}
+
+func getRetention(c *call) error {
+	x, err := c.session.Hunts().Expiries(c.ctx)
+	if err != nil {
+		return err
+	}
+	return c.write(http.StatusOK, rest.Retention{
+		Scheduled: x.Scheduled, Expired: x.Expired, FirstAt: optionalTime(x.First), LastAt: optionalTime(x.Last),
+	})
 }

@@ -16,7 +16,7 @@ import (
 )
 
 const exampleHunt = `{"id": "old-town", "title": "The Old Town Trail", "ranking": ["points", "elapsed"], "finish_clue": "tower",
-	"clock": {"start": "team", "limit": "2h"}, "clues": [
+	"clock": {"start": "team", "limit": "2h"}, "privacy": {"retain": "90d"}, "clues": [
 	{"id": "gate", "title": "The Gate", "prompt": "What is it made of?", "points": 10, "answers": ["iron"],
 	 "hints": [{"id": "rust", "text": "It rusts.", "cost": 2}]},
 	{"id": "statue", "title": "Pose like the statue", "points": 20, "answers": [{"kind": "photo"}], "skip": {"cost": 5}},
@@ -94,6 +94,7 @@ POST H/freeze {}
 POST H/reveal
 -GET H/export?results=true > ARCHIVE
 POST H/teams/blue/reset
+GET H/retention
 POST H/erase {"photos": true, "positions": true}
 DELETE H
 POST /archives $ARCHIVE

@@ -128,7 +128,7 @@ func TestCheckIns(t *testing.T) {
 	w.send(`{"clue":"pier",`+positionAt(47.205751234, 8.5, 4.5)+`}`, "correct")
 	var history rest.Submissions
 	w.must(t, &history, "GET", w.path+"/submissions", w.token, "")
-	want := rest.Position{Lat: 47.205751234, Lon: 8.5, AccuracyM: 4.5}
+	want := rest.Position{Lat: 47.205751, Lon: 8.5, AccuracyM: 4.5}
 	if got, accepted := history.Submissions[0].Position, w.clue("pier").Accepted; *got != want || len(accepted) != 1 || *accepted[0].Position != want {
 		t.Errorf("the history has %+v and the clue %+v, want %+v", got, accepted, want)
 	}

@@ -103,7 +103,11 @@ func (c *call) serveFile(id string, f *game.File) error {
 	}
 	h := c.w.Header()
 	h.Set("ETag", etag)
-	h.Set("Cache-Control", "private, max-age=31536000, immutable, no-transform")
+	if f.Owner == "" {
+		h.Set("Cache-Control", "private, max-age=31536000, immutable, no-transform")
+	} else { // a team's photo must not outlast a sign-out or an erasure
+		h.Set("Cache-Control", "private, no-store, no-transform")
+	}
 	setContentHeaders(h, f)
 	if r := c.r.Header.Get("Range"); strings.Contains(r, ",") || c.r.Method == http.MethodHead {
 		c.r.Header.Del("Range") // each range could cost a block read; RFC 9110 allows ignoring the header

@@ -127,7 +127,7 @@ func (a *api) restHunt(v *game.HuntView) rest.Hunt {
 		ID: v.ID, Title: v.Title, Description: v.Description, State: v.State, Version: v.Version, Public: v.Public,
 		StartsAt: optionalTime(v.StartsAt), EndsAt: optionalTime(v.EndsAt), Ranking: v.Ranking,
 		Rounds: convert(v.Rounds, restRound), Reason: v.Reason, Document: v.Document,
-		Registration: v.Registration, URL: a.site.huntURL(v.ID), Preview: v.Preview,
+		Registration: v.Registration, URL: a.site.huntURL(v.ID), Preview: v.Preview, Privacy: rest.Privacy(v.Privacy),
 		Map:        (*rest.Map)(v.Map),
 		FinishClue: v.FinishClue, Clock: restClock(&v.Clock),
 		FreezeAt: optionalTime(v.FreezeAt), Frozen: v.Frozen, Dynamic: v.Dynamic,

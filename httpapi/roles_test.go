@@ -115,6 +115,7 @@ DELETE /v1/hunts/maze/media/PHOTO                       a    f     f    f    f  
 DELETE /v1/hunts/maze/teams/red                         a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/reset                   a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/erase                             a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/retention                         a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/export?results=true               a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/results                           a    f     f    f    f        y    y      y     f
 POST   /v1/archives                                     a    f     f    f    f        y    y      y     f

@@ -30,7 +30,7 @@ func sessionRoutes(a *api) []route {
 		{
 			id: "joinTeam", method: "POST", path: "/v1/hunts/{hunt}/join", access: open, summary: "Join a team with its join code, and sign the browser in",
 			doc:    "Failed attempts are rate limited.",
-			errors: []fsm.Kind{fsm.Forbidden},
+			errors: []fsm.Kind{fsm.Forbidden, fsm.HuntOver},
 			in:     rest.Join{}, out: rest.Joined{}, status: ok200, handle: a.postJoin,
 		},
 		{
@@ -78,7 +78,7 @@ func (a *api) postJoin(c *call) error {
 	if err != nil {
 		return err
 	}
-	out := rest.Joined{Team: restTeam(joined.Team)}
+	out := rest.Joined{Team: restTeam(joined.Team), Privacy: rest.Privacy(c.session.Hunts().Hunt().Privacy)}
 	if !in.DryRun {
 		if out.Token = joined.Token; crossOrigin == nil {
 			a.setCookie(c, cookieName(hunt), joined.Token, teamCookieAge)

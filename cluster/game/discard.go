@@ -2,6 +2,7 @@ package game
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -70,60 +71,113 @@ const (
 	bulkWorkers = 32
 )
 
-// Erasure is an erasure of photos or positions in progress. The teams are erased in the order of their ids.
+// MaxErasureTeams is the number of teams that an erasure can name.
+const MaxErasureTeams = 100
+
+// Erasure is an erasure of personal data in progress. The teams are erased in the order of their ids.
 type Erasure struct {
-	Photos, Positions bool
-	After             fsm.TeamID // the last team that has been erased
-	Done              bool
+	Photos, Positions, Nicknames, Questions bool // see fsmgame.Erase
+
+	Only  []fsm.TeamID // the teams to erase; nil means all
+	After fsm.TeamID   // the last team that has been erased
+	Done  bool
 
 	Teams, Submissions, Files int
 	Delayed                   bool // some copies of the files are left to the collection
 }
 
-// Erase advances e by a bounded number of teams. After an error, the step can be repeated. It
-// needs AccessOrganize.
+// Kinds lists the kinds of data that e erases.
+func (e *Erasure) Kinds() string {
+	return details(flag(e.Photos, "photos"), flag(e.Positions, "positions"),
+		flag(e.Nicknames, "nicknames"), flag(e.Questions, "questions"))
+}
+
+// Erase advances e by a bounded number of teams. After an error, the step can be repeated. It is
+// NotFound, and erases nothing, if a named team does not exist. It needs AccessOrganize.
 func (s Hunts) Erase(ctx context.Context, e *Erasure) error {
 	if err := s.require(AccessOrganize); err != nil {
 		return err
 	}
-	if !e.Photos && !e.Positions {
-		return invalid("photos", "or positions must be true")
+	if e.Kinds() == "" {
+		return invalid("photos", "or positions, nicknames or questions must be true")
 	}
-	teams, _, err := s.store.Teams(ctx, s.ref, e.After, eraseStep, engine.Default)
+	teams, err := s.nextToErase(ctx, e)
 	if err != nil {
 		return err
 	}
+	typed := cluesWithPositions(s.hunt.Document)
+	act := s.bulkAct("hunt.erase", e.Kinds())
+	var cmds []fsmgame.Command
+	for _, team := range teams {
+		if e.Only != nil {
+			act = new(s.Act().Describe("hunt.erase", "team/"+string(team), e.Kinds()))
+		}
+		cmds = append(cmds, &fsmgame.Erase{
+			Envelope: partition.Envelope{Hunt: s.ref.ID, Incarnation: s.ref.Incarnation, Team: team, Act: act},
+			Photos:   e.Photos, Positions: e.Positions, Nicknames: e.Nicknames, Questions: e.Questions, Typed: typed,
+		})
+	}
+	total, err := s.store.rewriteAll(ctx, cmds)
+	e.Submissions += total.Records
+	e.Files += len(total.Files)
+	if !s.service.purge(ctx, s.ref, total.Files) {
+		e.Delayed = true
+	}
+	if err != nil {
+		return err
+	}
+	e.Teams += len(teams)
+	e.Done = e.Only != nil || len(teams) < eraseStep
+	if !e.Done {
+		e.After = teams[len(teams)-1]
+	}
+	return nil
+}
+
+// nextToErase returns the teams of e's next step.
+func (s Hunts) nextToErase(ctx context.Context, e *Erasure) (ids []fsm.TeamID, _ error) {
+	if e.Only == nil {
+		teams, _, err := s.store.Teams(ctx, s.ref, e.After, eraseStep, engine.Default)
+		for i := range teams {
+			ids = append(ids, teams[i].ID)
+		}
+		return ids, err
+	}
+	if len(e.Only) == 0 || len(e.Only) > MaxErasureTeams {
+		return nil, invalid("teams", fmt.Sprintf("must have 1 to %d ids; leave it out for all teams", MaxErasureTeams))
+	}
+	ids = slices.Compact(slices.Sorted(slices.Values(e.Only)))
+	for _, id := range ids {
+		if _, err := s.Teams().Find(ctx, id); err != nil {
+			return nil, err
+		}
+	}
+	return ids, nil
+}
+
+// rewriteAll commits commands for different teams. It returns the sum of their results even after an
+// error, because the caller must purge the files.
+func (s *Store) rewriteAll(ctx context.Context, cmds []fsmgame.Command) (total fsmgame.Rewritten, _ error) {
 	var (
 		mu      sync.Mutex
-		removed []partition.Blob
 		workers errgroup.Group
 	)
 	workers.SetLimit(bulkWorkers)
-	typed := cluesWithPositions(s.hunt.Document)
-	act := s.bulkAct("hunt.erase", details(flag(e.Photos, "photos"), flag(e.Positions, "positions")))
-	for i := range teams {
-		cmd := &fsmgame.Erase{Photos: e.Photos, Positions: e.Positions, Typed: typed}
-		cmd.Hunt, cmd.Incarnation, cmd.Team, cmd.Act = s.ref.ID, s.ref.Incarnation, teams[i].ID, act
+	for _, cmd := range cmds {
 		workers.Go(func() error {
-			result, _, err := propose[fsmgame.Rewritten](ctx, s.store.engine, admission.Bulk, cmd)
+			result, _, err := propose[fsmgame.Rewritten](ctx, s.engine, admission.Bulk, cmd)
 			if err != nil {
 				return ignoreNotFound(err)
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			e.Submissions, removed = e.Submissions+result.Records, append(removed, result.Files...)
+			total.Records += result.Records
+			total.Files = append(total.Files, result.Files...)
 			return nil
 		})
 	}
-	err = workers.Wait()
-	e.Files, e.Delayed = e.Files+len(removed), !s.service.purge(ctx, s.ref, removed) || e.Delayed
-	if err != nil {
-		return err
-	}
-	if e.Teams, e.Done = e.Teams+len(teams), len(teams) < eraseStep; !e.Done {
-		e.After = teams[len(teams)-1].ID
-	}
-	return nil
+	err := workers.Wait()
+	return total, err
 }
 
 // ignoreNotFound is for work on a list of teams, one of which may have been deleted since.
@@ -136,9 +190,8 @@ func ignoreNotFound(err error) error {
 
 // cluesWithPositions returns the clues for which a typed guess can be a position.
 func cluesWithPositions(doc *hunt.Document) (ids []fsm.ClueID) {
-	isPlace := func(a answer.Answer) bool { return a.Kind == answer.Coordinates || a.Kind == answer.Geo }
 	for i := range doc.Clues {
-		if c := &doc.Clues[i]; slices.ContainsFunc(c.Answers, isPlace) || slices.ContainsFunc(c.Nudges, isPlace) {
+		if c := &doc.Clues[i]; c.HasKind(answer.Coordinates) || c.HasKind(answer.Geo) {
 			ids = append(ids, c.ID)
 		}
 	}

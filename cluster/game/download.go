@@ -37,7 +37,7 @@ func indexMedia(d *hunt.Document) map[string]mediaUse {
 	index := map[string]mediaUse{}
 	for ref := range d.Media() {
 		use, a := index[ref.ID], audienceSome
-		if ref.Path == "description" {
+		if ref.Path == "description" || ref.Path == "privacy.notice" {
 			a = audienceReaders
 		} else if strings.HasPrefix(ref.Path, "map.") {
 			a = audienceTeams

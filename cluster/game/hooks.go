@@ -21,6 +21,7 @@ type hooks struct {
 	catalog  *Catalog
 	log      *slog.Logger
 	webhooks *webhook.Dispatcher
+	expirer  expirer
 	// installing maps a partition to a semaphore (chan struct{}) of capacity 1, so
 	// that concurrent requests do not each propose the same rules.
 	installing sync.Map
@@ -62,7 +63,8 @@ func (k *hooks) Prepare(ctx context.Context, r engine.Replica, cmd *partition.Co
 	if !ok {
 		return cmd, nil
 	}
-	if h.match(s); s.At == 0 {
+	h.matchOnLeader(s)
+	if s.At == 0 {
 		err = rejectRepeat(r, s, p.Barrier)
 	}
 	return fsmgame.Encode(s), err
@@ -168,7 +170,8 @@ const maintainTimeout = 3 * time.Second
 // Maintain finishes interrupted changes. Each partition's leader brings its
 // hunts up to the catalog's version, and the controller's leader removes the
 // tombstone of a deleted hunt once every partition has applied the deletion.
-// Whatever fails is retried by the next call. It also starts the delivery of webhooks.
+// Whatever fails is retried by the next call. It also starts the delivery of webhooks, and
+// erases personal data that has expired.
 func (k *hooks) Maintain(ctx context.Context) {
 	k.webhooks.Maintain(ctx)
 	st := k.catalog.meta.State()
@@ -182,6 +185,7 @@ func (k *hooks) Maintain(ctx context.Context) {
 			k.removeTombstone(ctx, h)
 		}
 	}
+	k.expirer.maintain(ctx)
 }
 
 func (k *hooks) reconcile(ctx context.Context, r engine.Replica, st *controller.State) {

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,13 +33,34 @@ type Hunt struct {
 // Ref identifies the hunt's incarnation.
 func (h *Hunt) Ref() fsm.HuntRef { return fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation} }
 
-// match compares a submission with this version's answers. It does nothing if h is nil, which leaves
-// the match to the partition's leader.
+// match compares a submission with this version's answers. It leaves that to the partition's leader if
+// h is nil, or if the position would be dropped, because the leader's version may use it.
 func (h *Hunt) match(s *fsmgame.Submit) {
-	if h != nil {
-		s.Version = h.Version
-		h.matcher.Match(s)
+	if h == nil {
+		return
 	}
+	h.matcher.Match(s)
+	if !h.ignoresPosition(s) {
+		s.Version = h.Version
+	}
+}
+
+// matchOnLeader always matches, and keeps a position that the clue does not use out of the log.
+func (h *Hunt) matchOnLeader(s *fsmgame.Submit) {
+	h.matcher.Match(s)
+	s.Version = h.Version
+	if h.ignoresPosition(s) {
+		s.Position = fsmgame.Position{}
+	}
+}
+
+// ignoresPosition reports whether a matched submission has a position that its clue does not use.
+func (h *Hunt) ignoresPosition(s *fsmgame.Submit) bool {
+	if !s.Position.Valid {
+		return false
+	}
+	clue := h.Document.Clue(cmp.Or(s.Clue, s.Target))
+	return clue == nil || !clue.UsesPosition()
 }
 
 func (h *Hunt) installCommand() *partition.Command {

@@ -81,6 +81,9 @@ func (s Teams) Join(ctx context.Context, code fsmgame.JoinCode, player string) (
 	} else if err != nil {
 		return nil, err
 	}
+	if s.hunt.codesLapsed(s.service.meta.Now()) {
+		return nil, fsm.Errorf(fsm.HuntOver, "the hunt ended long ago, and its join codes no longer work; ask the organizers")
+	}
 	who := &Principal{Role: RoleTeam, Hunt: s.ref, Team: id, Player: player}
 	s.req.Who, s.req.Team = who, id
 	t, err := s.Team(ctx, engine.Default)

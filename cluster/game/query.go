@@ -50,6 +50,7 @@ const (
 	queryExport
 	querySubmitted
 	queryAudit
+	queryExpiries
 )
 
 // An evaluator reads a query's arguments from r and writes the response to w.
@@ -83,6 +84,7 @@ var evaluators = map[queryKind]evaluator{
 	queryQuestions:   evalQuestions,
 	queryInbox:       evalInbox,
 	queryAudit:       evalAudit,
+	queryExpiries:    evalExpiries,
 	queryItem:        evalItem,
 	queryGuesses:     guesses.Evaluate,
 }

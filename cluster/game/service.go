@@ -100,6 +100,7 @@ func New(e engine.Engine, conf Config) *Service {
 		clueReads:  make(chan struct{}, maxClueReads),
 	}
 	s.hooks.webhooks = &webhook.Dispatcher{Meta: s.meta, Cipher: cipher, Source: s.Store.milestones, Sender: webhook.NewSender(conf.WebhookNetworks), Log: s.log}
+	s.hooks.expirer.service = s
 	s.values = newValueCache(s.Store, conf)
 	s.hub = &hub{service: s, hunts: map[fsm.HuntRef]*watchedHunt{}}
 	return s

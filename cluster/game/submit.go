@@ -47,7 +47,7 @@ func (p *Position) stored() fsmgame.Position {
 	return fsmgame.Position{
 		Valid: true, Lat: int64(math.Round(p.Lat * fsmgame.Degree)), Lon: int64(math.Round(p.Lon * fsmgame.Degree)),
 		Accuracy: uint64(math.Round(p.AccuracyM * 1000)),
-	}
+	}.Rounded()
 }
 
 // check negates its comparisons so that NaN fails them.

@@ -31,6 +31,7 @@ type Summary struct {
 	Rounds       []Round
 	Registration string // closed, open, or code: open with a registration code
 	Clock        fsmgame.ClockRule
+	Privacy      Privacy
 	Dynamic      bool // a clue has a dynamic value or bonuses
 }
 
@@ -74,7 +75,7 @@ func summarize(d *hunt.Document) *summary {
 	s := &summary{initial: roundsOf(d.InitialRounds()), finishClue: d.FinishClue, Summary: Summary{
 		Title: d.DisplayTitle(), Description: d.Description, Public: d.Public,
 		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Ranking: d.Ranking, Rounds: roundsOf(d.Rounds),
-		Registration: registrationOf(d), Clock: d.Clock,
+		Registration: registrationOf(d), Clock: d.Clock, Privacy: privacyOf(d),
 	}}
 	s.freezeAt, s.revealAtEnd = d.FreezeAt, d.RevealAtEnd
 	for i := range d.Clues {
@@ -103,7 +104,7 @@ func roundsOf(rounds []hunt.Round) []Round {
 
 // size estimates the bytes that a summary takes, in memory and in a response.
 func (s *summary) size() int {
-	n := 256 + len(s.Title) + len(s.Description)
+	n := 256 + len(s.Title) + len(s.Description) + len(s.Privacy.Notice)
 	for _, r := range s.Rounds {
 		n += 64 + len(r.ID) + len(r.Title)
 	}
@@ -166,7 +167,9 @@ func (s Hunts) Hunt() *HuntView {
 	}
 	return &HuntView{
 		HuntRef: h.Ref(), Version: h.Version, State: h.State, Preview: true,
-		Summary: Summary{Title: h.summary.Title, Registration: h.summary.Registration, Ranking: []string{}},
+		Summary: Summary{
+			Title: h.summary.Title, Registration: h.summary.Registration, Privacy: h.summary.Privacy, Ranking: []string{},
+		},
 	}
 }
 

@@ -53,6 +53,7 @@ type Document struct {
 	FinishClue       fsm.ClueID
 	Map              *Map // nil: none
 	Clock            game.ClockRule
+	Privacy          Privacy
 	Rounds           []Round
 	Clues            []Clue
 

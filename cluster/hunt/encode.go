@@ -46,6 +46,7 @@ func (d *Document) JSON() []byte {
 		w.text("normalize", d.Normalize.String(), answer.Loose.String())
 		w.attempts(&d.Attempts)
 		w.background(d.Map)
+		w.privacy(d.Privacy)
 		elements(&w, "rounds", d.Rounds, w.round)
 		elements(&w, "clues", d.Clues, w.clue)
 	})

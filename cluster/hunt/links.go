@@ -19,6 +19,7 @@ import (
 // eachMarkdown calls f for the fields that teams see as Markdown.
 func (d *Document) eachMarkdown(f func(path string, markdown *string)) {
 	f("description", &d.Description)
+	f("privacy.notice", &d.Privacy.Notice)
 	for i := range d.Rounds {
 		f(under(at("rounds", i), "description"), &d.Rounds[i].Description)
 	}

@@ -47,6 +47,7 @@ func (r *reader) document(n *node) *Document {
 		"title":             text(r, &d.Title),
 		"description":       text(r, &d.Description),
 		"public":            r.boolean(&d.Public),
+		"privacy":           r.privacy(&d.Privacy),
 		"registration":      r.choice(&d.OpenRegistration, "closed", "open"),
 		"registration_code": r.registrationCode(&d.RegistrationCode),
 		"max_teams":         r.maxTeams(&d.MaxTeams),

@@ -20,6 +20,7 @@ func (d *Document) Rules(state game.State) (*game.Rules, error) {
 		Unranked:     d.UnrankedAfterEnd,
 		Registration: d.OpenRegistration,
 		Finish:       d.FinishClue,
+		Retain:       d.Privacy.Retain,
 		Clock:        d.Clock,
 		Clues:        make([]game.ClueRule, len(d.Clues)),
 	}

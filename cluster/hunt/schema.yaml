@@ -33,6 +33,7 @@ $defs:
       normalize: {$ref: "#/$defs/Normalization", description: The default of all text answers.}
       attempts: {$ref: "#/$defs/DocumentAttempts", description: The default of all clues.}
       map: {$ref: "#/$defs/DocumentMap", description: The background of the map.}
+      privacy: {$ref: "#/$defs/DocumentPrivacy", description: "What players are told about their data, and when it is erased."}
       rounds: {type: array, maxItems: 500, items: {$ref: "#/$defs/DocumentRound"}, description: Groups of clues.}
       clues: {type: array, maxItems: 2000, items: {$ref: "#/$defs/DocumentClue"}, description: In the order in which teams see them.}
 
@@ -57,6 +58,20 @@ $defs:
       `trim`, the default for a flag: space at the ends. `exact`: nothing.
     type: string
     enum: [letters, alnum, loose, case, trim, exact]
+
+  DocumentPrivacy:
+    description: The policy for players' photos, positions, nicknames and questions.
+    type: object
+    additionalProperties: false
+    properties:
+      notice: {type: string, description: Markdown. Players see it before they join. By default the player app uses its own words.}
+      retain:
+        description: |-
+          How long after the hunt's end and a team's last play its personal data is erased, and its code and tokens stop working.
+          A number of days, a duration, or `forever`. By default nothing is erased.
+        type: string
+        pattern: ^(forever|[0-9]+d|([0-9.]+(h|m|s|ms|us|µs|ns))+)$
+        examples: [90d]
 
   DocumentClock:
     description: A time limit for each team.

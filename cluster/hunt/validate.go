@@ -79,6 +79,7 @@ func (v *validator) top() {
 	v.id("", string(d.ID), map[string]string{})
 	v.name("title", d.Title)
 	v.text("description", d.Description)
+	v.text("privacy.notice", d.Privacy.Notice)
 	v.name("registration_code", d.RegistrationCode)
 	v.amount("max_teams", int64(d.MaxTeams), MaxTeams)
 	v.attempts("attempts", &d.Attempts)

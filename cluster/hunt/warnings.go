@@ -7,7 +7,7 @@ import (
 
 // strayField is a field at the start of a line of text. Indented too far in YAML,
 // it becomes part of the text above it, where teams can read it.
-var strayField = regexp.MustCompile(`(?m)^(solution|points|answers|nudges|attempts|hints|unlock|skip|closes_at|prompt|title|round|` +
+var strayField = regexp.MustCompile(`(?m)^(retain|solution|points|answers|nudges|attempts|hints|unlock|skip|closes_at|prompt|title|round|` +
 	`location|choices|require|registration|after_end|starts_at|ends_at|finish_clue|normalize|ranking|rounds|clues): `)
 
 // Warnings returns up to 100 likely mistakes in a valid document, without line numbers. Warnings
@@ -26,6 +26,7 @@ func (d *Document) Warnings() Problems {
 	}
 	d.warnLate(&w)
 	d.warnPlaces(&w)
+	d.warnPrivacy(&w)
 	d.warnLinks(&w)
 	if d.OpenRegistration && d.RegistrationCode == "" && slices.ContainsFunc(d.Clues, func(c Clue) bool { return d.attemptLimit(&c) > 0 }) {
 		w.add(0, "registration", "anyone can register up to %d teams, each with attempts of its own; set registration_code or a lower max_teams", d.TeamLimit())

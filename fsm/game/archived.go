@@ -41,6 +41,7 @@ var archivedEvents = []archivedEvent{
 	archived("asked", new(Ask), (*asked).fields),
 	archived("decided", new(Decide), (*decided).fields),
 	archived("rejudged", new(Rejudge), (*rejudged).fields),
+	archived("erased", new(Erase), func(*erased, *fields) {}),
 	archived("solved", nil, (*solved).fields),
 	archived("unsolved", nil, (*unsolved).fields),
 }
@@ -173,6 +174,7 @@ func (e *decided) fields(f *fields) {
 	f.label("judge", &e.judge.Name, MaxName)
 	f.visit("organizer", &e.judge.Organizer)
 	bounded(f, "text", &e.text, MaxMessage)
+	f.visit("erased", &e.erased)
 	ranged(f, "bonus", &e.bonus, -MaxPoints, MaxPoints)
 }
 

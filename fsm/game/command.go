@@ -64,6 +64,7 @@ var commands = []commandSpec{
 	{new: func() Command { return new(ResetTeam) }},
 	{new: func() Command { return new(Erase) }, optionalKey: true},
 	{new: func() Command { return new(ImportTeam) }, optionalKey: true, optionalTeam: true},
+	{new: func() Command { return new(Expire) }, optionalKey: true},
 }
 
 var commandIndex = indexTypes(commands, func(s commandSpec) any { return s.new() })

@@ -196,7 +196,8 @@ func (cmd *Decide) matches(_ *hunt, rec *record) bool {
 	question, _ := cmd.Action.outcome(KindQuestion)
 	photo, _ := cmd.Action.outcome(KindPhoto)
 	sameAction := (cmd.Action == ActionReopen) == (e.outcome == ItemOpen) && (e.outcome == question || e.outcome == photo)
-	return sameAction && e.item == cmd.Item.Seq && e.judge.Token == cmd.Judge.Token && e.text == cmd.Text && max(e.bonus, 0) == cmd.Bonus
+	sameText := e.erased || e.text == cmd.Text
+	return sameAction && e.item == cmd.Item.Seq && e.judge.Token == cmd.Judge.Token && sameText && max(e.bonus, 0) == cmd.Bonus
 }
 
 // result is the item as it is now, so a retry may find the decision reversed.
@@ -211,6 +212,7 @@ type decided struct {
 	judge   Judge
 	text    string
 	bonus   int64 // negative if a reversal takes it back
+	erased  bool  // Erase has removed the text
 }
 
 func (e *decided) code(c *codec) {
@@ -220,6 +222,7 @@ func (e *decided) code(c *codec) {
 	e.judge.code(c)
 	text(c, &e.text)
 	signed(c, &e.bonus)
+	boolean(c, &e.erased)
 }
 
 func (e *decided) points() int64 { return e.bonus }

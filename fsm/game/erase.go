@@ -1,47 +1,95 @@
 package game
 
 import (
+	"bytes"
 	"slices"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )
 
-// Erase removes the photos or the positions from a team's journal; its result is a Rewritten.
+// Erase removes kinds of personal data from a team's journal; its result is a Rewritten.
 // Verdicts and scores do not change, and repeating it has no effect.
 type Erase struct {
 	partition.Envelope
 	rewriting
-	Photos    bool         // also removes the references to the files
-	Positions bool         // and the distances
+	Photos    bool         // with the references to the files, and the judges' comments
+	Positions bool         // with the distances
+	Nicknames bool         // of the players
+	Questions bool         // with the staff's replies
 	Typed     []fsm.ClueID // with Positions: the clues whose typed answers are positions
 }
 
 func (cmd *Erase) code(c *codec) {
 	boolean(c, &cmd.Photos)
 	boolean(c, &cmd.Positions)
+	boolean(c, &cmd.Nicknames)
+	boolean(c, &cmd.Questions)
 	list(c, &cmd.Typed, MaxClues, text)
 }
 
 func (*Erase) validate() *fsm.Error { return nil }
 
-func (cmd *Erase) decide(h *hunt, t *team, _ fsm.Time) (record, *fsm.Error) {
+func (cmd *Erase) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+	w, err := cmd.rewriteJournal(h, t)
+	if err != nil {
+		return record{}, err
+	}
+	if w.changed == 0 {
+		w.journal = partition.Journal{}
+	} else {
+		// A full journal is erased without the event.
+		_ = w.keep(partition.Record{Kind: kindOf(cmd), Data: marshal(new(newRecord(now, &erased{})))})
+	}
+	return record{rewrite: w}, nil
+}
+
+// rewriteJournal returns a copy of t's journal without the data.
+func (cmd *Erase) rewriteJournal(h *hunt, t *team) (*rewrite, *fsm.Error) {
 	w := &rewrite{removeFiles: cmd.Photos}
 	for i := range t.journal.Len() {
 		stored := t.journal.At(i)
 		rec := mustDecode(stored)
-		if e := find[*submitted](rec); e != nil && cmd.erase(e, cmd.isTyped(h, h.clueID(e.clue))) {
-			stored.Data = marshal(rec)
+		cmd.eraseEvent(h, t, rec.events[0]) // consequences have no personal data
+		if data := marshal(rec); !bytes.Equal(data, stored.Data) {
+			stored.Data = data
 			w.changed++
 		}
 		if err := w.keep(stored); err != nil {
-			return record{}, err
+			return nil, err
 		}
 	}
-	if w.changed == 0 {
-		w.journal = partition.Journal{}
+	return w, nil
+}
+
+// eraseEvent clears the personal data of e. TestEveryTextIsErasedOrKept fails if it misses a field.
+func (cmd *Erase) eraseEvent(h *hunt, t *team, e event) {
+	var player *string
+	switch e := e.(type) {
+	case *started:
+		player = &e.player
+	case *hintTaken:
+		player = &e.player
+	case *skipped:
+		player = &e.player
+	case *submitted:
+		player = &e.player
+		cmd.eraseGuess(e, cmd.isTyped(h, h.clueID(e.clue)))
+	case *asked:
+		player = &e.player
+		if cmd.Questions {
+			e.text = ""
+		}
+	case *decided:
+		kind := t.item(e.item).kind
+		if e.text != "" && (kind == KindQuestion && cmd.Questions || kind == KindPhoto && cmd.Photos) {
+			e.text = ""
+			e.erased = true
+		}
 	}
-	return record{rewrite: w}, nil
+	if cmd.Nicknames && player != nil {
+		*player = ""
+	}
 }
 
 // isTyped reports whether the typed answers to a clue may be positions. Those to a removed clue
@@ -51,24 +99,37 @@ func (cmd *Erase) isTyped(h *hunt, clue fsm.ClueID) bool {
 	return clue != "" && !present || slices.Contains(cmd.Typed, clue)
 }
 
-// erase reports whether it has changed e. The digest goes with what it was computed from, because
-// there are few enough places near a hunt to try them all.
-func (cmd *Erase) erase(e *submitted, typed bool) bool {
+// eraseGuess removes the digest with what it was computed from, because there are few enough places
+// near a hunt to try them all.
+func (cmd *Erase) eraseGuess(e *submitted, typed bool) {
 	before := *e
 	if cmd.Photos && e.media != "" {
-		e.media, e.photoErased = "", true
+		e.media = ""
+		e.photoErased = true
 	}
 	if cmd.Positions {
-		if e.position, e.distance = (Position{}), 0; typed {
+		e.position = Position{}
+		e.distance = 0
+		if typed {
 			e.answer = ""
 		}
 	}
 	if *e == before {
-		return false
+		return
 	}
 	if e.media != before.media || e.answer != before.answer || e.media == "" && e.answer == "" {
 		e.digest = 0
 	}
 	e.erased = true
-	return true
 }
+
+// erased is the event of an Erase. A client that sees it must discard its copies of earlier entries.
+type erased struct{}
+
+func (*erased) code(*codec) {}
+
+func (*erased) points() int64 { return 0 }
+
+func (*erased) fold(*hunt, *team, fsm.Time) error { return nil }
+
+func (*erased) describe(_ *hunt, _ *team, entry *Entry) { entry.Type = "erased" }

@@ -40,6 +40,7 @@ var events = []func() event{
 	func() event { return new(rejudged) },
 	func() event { return new(deleted) },
 	func() event { return new(reset) },
+	func() event { return new(erased) },
 }
 
 var eventIndex = indexTypes(events, func(create func() event) any { return create() })
@@ -151,6 +152,7 @@ func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
 	if spec.player {
 		t.stored += int32(len(stored.Key) + len(stored.Data) + bytesPerRecord)
 	}
+	t.retention.update(rec)
 	h.inbox.update(t)
 	t.indexMilestone(rec)
 	h.move(before, h.standing(t))

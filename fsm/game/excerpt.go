@@ -138,6 +138,7 @@ func (h *hunt) detach(t *team, e event) {
 	switch e := e.(type) {
 	case *registered:
 		e.joinCode, e.predecessor, e.opened = "", nil, opened
+		e.imported = 0
 	case *tokenRotated:
 		*e = tokenRotated{}
 	case *joinCodeReplaced:
@@ -150,13 +151,14 @@ func (h *hunt) detach(t *team, e event) {
 }
 
 // attach sets the fields that detach has cleared. t is nil for the first record.
-func (h *hunt) attach(t *team, e event, cmd *ImportTeam) {
+func (h *hunt) attach(t *team, e event, cmd *ImportTeam, now fsm.Time) {
 	switch e := e.(type) {
 	case *registered:
 		e.joinCode = cmd.JoinCode
+		e.imported = now
 		e.predecessor, _ = h.deleted.Get(cmd.Team)
 	case *tokenRotated:
-		*e = tokenRotated{deref(t).generation + 1, cmd.JoinCode}
+		*e = tokenRotated{generation: deref(t).generation + 1, joinCode: cmd.JoinCode}
 	case *joinCodeReplaced:
 		e.joinCode = cmd.JoinCode
 	case *reset:
@@ -214,7 +216,7 @@ func (cmd *ImportTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Erro
 			stored = existing.At(i)
 		} else {
 			t, _ := scratch.teams.Get(cmd.Team)
-			stored, err = cmd.encode(h, &scratch.ruleset, t, &fresh[i-existing.Len()])
+			stored, err = cmd.encode(h, &scratch.ruleset, t, &fresh[i-existing.Len()], now)
 		}
 		if err == nil {
 			err = w.keep(stored)
@@ -263,7 +265,7 @@ func (cmd *ImportTeam) newRecords(j *partition.Journal) ([]ExcerptRecord, *fsm.E
 }
 
 // encode validates a record, and returns it as the given rules store it.
-func (cmd *ImportTeam) encode(h *hunt, rules *ruleset, t *team, r *ExcerptRecord) (partition.Record, *fsm.Error) {
+func (cmd *ImportTeam) encode(h *hunt, rules *ruleset, t *team, r *ExcerptRecord, now fsm.Time) (partition.Record, *fsm.Error) {
 	kind, err := r.kind()
 	if err != nil {
 		return partition.Record{}, err
@@ -277,7 +279,7 @@ func (cmd *ImportTeam) encode(h *hunt, rules *ruleset, t *team, r *ExcerptRecord
 		if solve, ok := e.event.(*solved); r.At <= 0 || ok && solve.age >= r.At {
 			return partition.Record{}, fsm.Errorf(fsm.Invalid, "the time must be after 1970")
 		}
-		h.attach(t, e.event, cmd)
+		h.attach(t, e.event, cmd, now)
 		rec.events = append(rec.events, e.event)
 	}
 	return partition.Record{Kind: kind, Key: []byte(r.Key), Data: marshal(&rec)}, nil

@@ -12,8 +12,8 @@ import (
 
 // localFields are the fields of events that archives leave out on purpose; see hunt.detach.
 var localFields = map[string][]string{
-	"registered":         {"joinCode", "predecessor"},
-	"token_rotated":      {"generation", "joinCode"},
+	"registered":         {"joinCode", "predecessor", "imported"},
+	"token_rotated":      {"generation", "expired", "joinCode"},
 	"join_code_replaced": {"joinCode"},
 	"reset":              {"lineage"},
 	"decided":            {"Token"},

@@ -149,6 +149,7 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	arbitrary(func(*DeleteTeam) {}),
 	arbitrary(func(*ResetTeam) {}),
 	arbitrary(func(*Erase) {}),
+	arbitrary(func(*Expire) {}),
 	rapid.Custom(func(t *rapid.T) Command { // FuzzImport covers the events
 		return &ImportTeam{Envelope: rapid.Make[partition.Envelope]().Draw(t, "envelope"), Excerpt: Excerpt{
 			Offset: rapid.Uint32().Draw(t, "offset"), Clues: rapid.Make[[]ExcerptClue]().Draw(t, "clues"),

@@ -220,7 +220,7 @@ func (g *generator) patch(hunt fsm.HuntID, inc fsm.Incarnation) *PatchTeam {
 
 // rules returns a random selection of clues in random order. Their conditions may form cycles.
 func (g *generator) rules() *Rules {
-	r := &Rules{Unranked: g.one(2), Registration: g.one(2)}
+	r := &Rules{Unranked: g.one(2), Registration: g.one(2), Retain: time.Second}
 	if g.one(8) {
 		r.State = State(g.pick(4))
 	}

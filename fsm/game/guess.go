@@ -34,6 +34,15 @@ func (p *Position) code(c *codec) {
 	}
 }
 
+// Rounded returns p to six decimals of a degree, or about 11 cm, which is all that is stored.
+func (p Position) Rounded() Position {
+	const step = Degree / 1_000_000
+	round := func(n int64) int64 { return (n + n%step) / step * step } // half away from zero
+	p.Lat = round(p.Lat)
+	p.Lon = round(p.Lon)
+	return p
+}
+
 func (p *Position) inRange() bool {
 	return p.Lat >= -90*Degree && p.Lat <= 90*Degree && p.Lon >= -180*Degree && p.Lon <= 180*Degree
 }
@@ -155,6 +164,7 @@ func (cmd *Submit) decideUnknownCode(h *hunt, t *team, e *submitted) *fsm.Error 
 	}
 	cooldown := &h.rules.CodeCooldown
 	e.clue, e.verdict = noClue, VerdictIncorrect
+	e.position = Position{} // the leader has kept it only if the Target uses it
 	if repeated, _ := cmd.repeats(h, t, noClue); cooldown.enabled() && !cmd.imported() && !repeated {
 		e.strike, e.wait = true, cooldown.wait(t.codeStrikes+1)
 	}

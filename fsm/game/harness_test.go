@@ -91,7 +91,7 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 			o.Item, err = Unmarshal[Item](res.Body)
 		case *Rejudge:
 			o.Change, err = Unmarshal[ClueChange](res.Body)
-		case *Tick, *DeleteTeam, *ResetTeam, *Erase, *ImportTeam:
+		case *Tick, *DeleteTeam, *ResetTeam, *Erase, *Expire, *ImportTeam:
 		case *Adjust, *Undo:
 			o.Adjustment, err = Unmarshal[Adjustment](res.Body)
 		default:

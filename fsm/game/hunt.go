@@ -71,6 +71,8 @@ type huntState struct {
 	kept []int64
 	// opened is the log time at which the hunt last stopped being a draft.
 	opened fsm.Time
+	// closed is the log time at which the hunt was closed, or 0 if it is in another state.
+	closed fsm.Time
 	// revisions are the gates that later versions replaced, oldest first. What a team
 	// unlocked through them stays unlocked.
 	revisions []revision
@@ -81,6 +83,7 @@ func (s *huntState) code(c *codec) {
 	list(c, &s.kept, MaxClueIDs, signed)
 	c.require(len(s.kept) == len(s.dict), "the points do not match the dictionary")
 	signed(c, &s.opened)
+	signed(c, &s.closed)
 	values(c, &s.revisions, maxRevisions)
 }
 
@@ -151,6 +154,11 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 	before := h.ruleset
 	if h.rules != nil && h.rules.State == Draft && rules.State != Draft {
 		h.durable.opened = now
+	}
+	if rules.State != Closed {
+		h.durable.closed = 0
+	} else if h.durable.closed == 0 {
+		h.durable.closed = now
 	}
 	h.version, h.rules = version, rules
 	h.indexRules()

@@ -109,6 +109,7 @@ func (h *modelHunt) unknownCode(t *modelTeam, c *Submit, at fsm.Time) outcome {
 		return rejected(fsm.Invalid)
 	}
 	s := h.newSubmission(t, c, at)
+	s.Position = Position{}
 	isNew := true
 	for i, earlier := range t.subs {
 		isNew = isNew && (earlier.Clue != "" || t.sent[i].Digest != c.Digest)

@@ -276,7 +276,7 @@ func (h *modelHunt) submit(now fsm.Time, c *Submit) outcome {
 	}
 	for i, s := range t.subs {
 		if s.Key == c.Key {
-			if t.sent[i].Clue != c.Clue || s.Answer != c.Answer || s.Position != c.Position || s.Media != c.Media {
+			if t.sent[i].Clue != c.Clue || s.Answer != c.Answer || s.Position.Valid && c.Position.Valid && s.Position != c.Position || s.Media != c.Media {
 				return rejected(fsm.KeyReused)
 			}
 			s.Replayed = true

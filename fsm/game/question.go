@@ -74,7 +74,7 @@ func (t *team) countQuestions() (all, open int) {
 
 func (cmd *Ask) matches(h *hunt, rec *record) bool {
 	e := find[*asked](rec)
-	return h.clueID(e.clue) == cmd.Clue && e.text == cmd.Text
+	return h.clueID(e.clue) == cmd.Clue && (e.text == "" || e.text == cmd.Text)
 }
 
 // result is the question as it is now, so a retry may find it answered.
@@ -86,7 +86,7 @@ func (cmd *Ask) result(h *hunt, t *team, rec *record) Value {
 type asked struct {
 	seq    uint32 // the record's position in the journal
 	clue   uint32 // or noClue
-	text   string
+	text   string // empty once it is erased
 	player string
 }
 

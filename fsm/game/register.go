@@ -105,6 +105,7 @@ type registered struct {
 
 	predecessor *deleted // the tombstone that this team has replaced, or nil; MinGeneration may raise or create it
 	opened      fsm.Time // see team
+	imported    fsm.Time // when an ImportTeam created the team, or 0
 }
 
 func (e *registered) code(c *codec) {
@@ -120,6 +121,7 @@ func (e *registered) code(c *codec) {
 	c.require(checkOwnClock(e.startsAt, e.timeLimit) == nil, "invalid start or time limit")
 	optional(c, &e.predecessor, func(c *codec, gone *deleted) { gone.code(c) })
 	signed(c, &e.opened)
+	signed(c, &e.imported)
 }
 
 func (*registered) points() int64 { return 0 }
@@ -175,9 +177,11 @@ func (*RotateToken) result(h *hunt, t *team, rec *record) Value {
 type tokenRotated struct {
 	generation uint32
 	joinCode   SealedCode
+	expired    bool // by an Expire, which issues no token and no code
 }
 
 func (e *tokenRotated) code(c *codec) {
+	boolean(c, &e.expired)
 	unsigned(c, &e.generation)
 	text(c, &e.joinCode)
 }
@@ -193,4 +197,9 @@ func (e *tokenRotated) fold(h *hunt, t *team, _ fsm.Time) error {
 	return nil
 }
 
-func (*tokenRotated) describe(_ *hunt, _ *team, entry *Entry) { entry.Type = "token_rotated" }
+func (e *tokenRotated) describe(_ *hunt, _ *team, entry *Entry) {
+	entry.Type = "token_rotated"
+	if e.expired {
+		entry.Type = "expired"
+	}
+}

@@ -14,7 +14,10 @@ type timedEvent interface {
 	retime(at fsm.Time, move func(fsm.Time) fsm.Time)
 }
 
-func (e *registered) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) { e.opened = move(e.opened) }
+func (e *registered) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
+	e.opened = move(e.opened)
+	e.imported = move(e.imported)
+}
 
 func (e *reset) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) { e.opened = move(e.opened) }
 
@@ -44,6 +47,7 @@ func (*hunt) RetimeRecord(stored partition.Record, move func(fsm.Time) fsm.Time)
 func (h *hunt) RetimeState(move func(fsm.Time) fsm.Time) []byte {
 	durable := h.durable
 	durable.opened = move(durable.opened)
+	durable.closed = move(durable.closed)
 	durable.revisions = slices.Clone(durable.revisions)
 	for i := range durable.revisions {
 		durable.revisions[i].until = move(durable.revisions[i].until)

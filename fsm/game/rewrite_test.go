@@ -31,7 +31,13 @@ func (g *generator) nextOrRewrite() (fsm.Time, operation) {
 		record := ExcerptRecord{Key: "import", At: epoch, Events: []Event{{&registered{name: "Imported"}}}}
 		return now, &ImportTeam{Envelope: e, Excerpt: Excerpt{Records: []ExcerptRecord{record}}}
 	}
-	return now, &Erase{Envelope: e, Photos: g.one(2), Positions: g.one(2), Typed: []fsm.ClueID{g.clue()}}
+	erase := &Erase{Envelope: e, Photos: g.one(2), Positions: g.one(2), Typed: []fsm.ClueID{g.clue()}}
+	if !erase.Photos && !erase.Positions {
+		return now, &Expire{Envelope: e, Now: now, Typed: erase.Typed}
+	}
+	erase.Nicknames = erase.Photos
+	erase.Questions = erase.Positions
+	return now, erase
 }
 
 // history is a random history of the hunt "hunt-0".
@@ -111,7 +117,9 @@ func resultsOf(m *machine, ref fsm.HuntRef) results {
 	for _, team := range m.Teams(ref.ID, ref.Incarnation, "", 100) {
 		entries, _ := m.Timeline(ref.ID, ref.Incarnation, team.ID, 0, partition.MaxRecords)
 		for _, e := range entries {
-			r.Scores[team.ID] = append(r.Scores[team.ID], e.Score)
+			if e.Type != "erased" && e.Type != "expired" && e.Type != "token_rotated" { // an expiry is exported as a rotation
+				r.Scores[team.ID] = append(r.Scores[team.ID], e.Score)
+			}
 		}
 	}
 	return r
@@ -127,7 +135,7 @@ func TestRewrites(t *testing.T) {
 			id := op.Header().Team
 			before, old := results{}, teamOf(h, id)
 			switch op.(type) {
-			case *Erase, *ResetTeam, *DeleteTeam:
+			case *Erase, *Expire, *ResetTeam, *DeleteTeam:
 				before = resultsOf(h.machine, h.ref)
 			}
 			if _, installs := op.(*partition.Command); applyAt(t, h.machine, now, op).Err != nil || installs || len(h.Changes()) == 0 {
@@ -136,6 +144,11 @@ func TestRewrites(t *testing.T) {
 			switch cmd := op.(type) {
 			case *Erase:
 				checkErased(t, h, cmd, before)
+			case *Expire:
+				checkErased(t, h, &Erase{Envelope: cmd.Envelope, Photos: true, Positions: true, Typed: cmd.Typed}, before)
+				if got := teamOf(h, id); got.Generation <= old.Generation {
+					t.Fatalf("an expiry left the token of %+v valid", got)
+				}
 			case *ResetTeam:
 				checkReset(t, h, old, before)
 				checkRetries(t, h, applied[id])

@@ -30,8 +30,9 @@ type Rules struct {
 	Ranking      []Criterion
 	Finish       fsm.ClueID // empty if the hunt has no finish clue
 	Clock        ClockRule
-	Pauses       fsm.Pauses // from the catalog, so they are the same in every partition
-	Rewind       fsm.Rewind // likewise
+	Pauses       fsm.Pauses    // from the catalog, so they are the same in every partition
+	Rewind       fsm.Rewind    // likewise
+	Retain       time.Duration // how long personal data is kept; 0 means forever
 	Routes       []RouteRule
 	Clues        []ClueRule
 	CodeCooldown Cooldown // of codes that belong to no unlocked clue
@@ -64,6 +65,7 @@ func (r *Rules) code(c *codec) {
 	list(c, &r.Ranking, MaxCriteria, unsigned)
 	text(c, &r.Finish)
 	r.Clock.code(c)
+	signed(c, &r.Retain)
 	list(c, (*[]fsm.Pause)(&r.Pauses), fsm.MaxPauses, codePause)
 	codeRewind(c, &r.Rewind)
 	values(c, &r.Routes, MaxRoutes)
@@ -97,6 +99,8 @@ func (r *Rules) Validate() error {
 		return fsm.Errorf(fsm.Invalid, "%d ranking criteria exceed the limit of %d", len(r.Ranking), MaxCriteria)
 	case r.Finish != "" && !fsm.ValidID(string(r.Finish)):
 		return fsm.Errorf(fsm.Invalid, "finish_clue is not a valid id")
+	case r.Retain < 0 || r.Retain > MaxRetain:
+		return fsm.Errorf(fsm.Invalid, "the retention period is out of range")
 	case !r.validRoutes():
 		return fsm.Errorf(fsm.Invalid, "a route is repeated or out of range")
 	case !r.Clock.valid() || !r.Pauses.Valid():

@@ -198,7 +198,9 @@ func (cmd *Submit) admit(h *hunt, t *team, clue fsm.ClueID, claimed, at, now fsm
 func (cmd *Submit) matches(h *hunt, rec *record) bool {
 	e := find[*submitted](rec)
 	sameClue := e.implicit == (cmd.Clue == "") && (e.implicit || h.clueID(e.clue) == cmd.Clue)
-	return sameClue && (e.erased || e.answer == cmd.Answer && e.position == cmd.Position && e.media == cmd.Media)
+	// A position that the clue does not use is dropped, and an edit may come between two attempts.
+	samePosition := e.position == cmd.Position || !e.position.Valid || !cmd.Position.Valid
+	return sameClue && (e.erased || e.answer == cmd.Answer && samePosition && e.media == cmd.Media)
 }
 
 func (cmd *Submit) result(h *hunt, _ *team, rec *record) Value {

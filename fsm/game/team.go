@@ -42,6 +42,7 @@ type team struct {
 	totals        // under the installed rules
 	lastEvent     fsm.Time
 	lastMilestone fsm.Time
+	retention     retention
 	verdicts      [Verdicts]int32
 	stored        int32 // bytes of the records that count against the quota
 

@@ -10,7 +10,7 @@ import (
 type Entry struct {
 	Seq        uint32 // position in the timeline, from 1
 	At         fsm.Time
-	Type       string // registered, updated, started, token_rotated, join_code_replaced, reset, submission, hint, skip, adjustment, undo or rejudged
+	Type       string // registered, updated, started, token_rotated, join_code_replaced, reset, erased, expired, submission, hint, skip, adjustment, undo or rejudged
 	Detail     string // the verdict, the hint's id or the adjustment's kind
 	Clue       fsm.ClueID
 	Text       string // the abbreviated answer, or the organizer's reason

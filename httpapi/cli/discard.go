@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -65,25 +66,30 @@ start that it took itself. The team keeps its profile, token and join code.`,
 
 func huntErase(a *app) *cobra.Command {
 	var yes bool
+	var teams []string
 	var in rest.NewErasure
-	cmd := &cobra.Command{
-		Use:   "erase HUNT [--photos] [--positions] --yes",
-		Short: "Erase the teams' photos or positions",
-		Long: `Erase the photos that teams have uploaded, or the positions that they have sent. These
-are gone from the API and the media store at once. Positions and the ids of photos remain in
-the nodes' logs and snapshots until later writes have replaced those, which an idle cluster
-never does. Backups and exports are not changed, and neither are scores.
+	var cmd *cobra.Command
+	cmd = &cobra.Command{
+		Use:   "erase HUNT --yes",
+		Short: "Erase the teams' personal data",
+		Long: `Erase the photos, positions, nicknames and questions of all teams, or only the kinds and
+teams that the flags name. They are gone from the API at once, and from the data directories
+of running nodes within 10 minutes. Team names and scores stay, and backups and exports are
+not changed.
 
 Close the hunt first: what teams send after the erasure is kept.`,
-		Example:           "  cairn hunt erase spring --photos --positions --yes",
+		Example:           "  cairn hunt erase spring --yes\n  cairn hunt erase spring --team owls --photos --yes",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
-			switch {
-			case !in.Photos && !in.Positions:
-				return usagef("say what to erase: --photos, --positions or both")
-			case !yes:
+			if !yes {
 				return usagef("an erasure cannot be undone, and \"cairn hunt export --results\" keeps a copy; confirm with --yes")
+			}
+			if !slices.ContainsFunc([]string{"photos", "positions", "nicknames", "questions"}, cmd.Flags().Changed) {
+				in = rest.NewErasure{Photos: new(true), Positions: new(true), Nicknames: new(true), Questions: new(true)}
+			}
+			for _, team := range teams {
+				in.Teams = append(in.Teams, fsm.TeamID(team))
 			}
 			line := newLive(newScreen(a.Stderr, a.Getenv))
 			e, err := c.Data().Erase(ctx, fsm.HuntID(args[0]), in, func(e *rest.Erasure) {
@@ -96,12 +102,38 @@ Close the hunt first: what teams send after the erasure is kept.`,
 				fmt.Fprintln(a.Stderr, "warning: a node or the object store is unavailable; its copies of the photos are deleted once it is back")
 			}
 			return a.emit(view{e, func(p *page) {
-				p.printf("Examined %s: erased data of %s, and deleted %s.\n", count(e.Teams, "team"), count(e.Submissions, "submission"), count(e.Photos, "photo"))
+				p.printf("Examined %s: erased data of %s, and deleted %s.\n", count(e.Teams, "team"), count(e.Submissions, "event"), count(e.Photos, "photo"))
 			}})
 		}),
 	}
-	cmd.Flags().BoolVar(&in.Photos, "photos", false, "erase all photos of the teams")
-	cmd.Flags().BoolVar(&in.Positions, "positions", false, "erase positions, distances and typed coordinates")
+	in.Photos = cmd.Flags().Bool("photos", false, "erase photos, and the judges' comments on them")
+	in.Positions = cmd.Flags().Bool("positions", false, "erase positions, distances and typed coordinates")
+	in.Nicknames = cmd.Flags().Bool("nicknames", false, "erase the players' nicknames")
+	in.Questions = cmd.Flags().Bool("questions", false, "erase questions and their replies")
+	cmd.Flags().StringArrayVar(&teams, "team", nil, "erase only the data of this `TEAM`; may be repeated")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "confirm the erasure")
 	return cmd
+}
+
+func huntRetention(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use:   "retention HUNT",
+		Short: "Show when the teams' personal data expires",
+		Long: `Show when privacy.retain erases the teams' personal data and revokes their codes. A team
+has no date if the hunt keeps everything, or if it has not played and the hunt has no end.`,
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: a.completeHunt,
+		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
+			r, err := c.Data().Retention(ctx, fsm.HuntID(args[0]))
+			if err != nil {
+				return err
+			}
+			return a.emit(view{r, func(p *page) {
+				p.printf("Expired:    %s\nScheduled:  %s\n", count(r.Expired, "team"), count(r.Scheduled, "team"))
+				if r.Scheduled > 0 {
+					p.printf("First:      %s\nLast:       %s\n", when(r.FirstAt), when(r.LastAt))
+				}
+			}})
+		}),
+	}
 }

@@ -33,7 +33,8 @@ func huntCommand(a *app) *cobra.Command {
 		huntState(a, "close", "closed", "Close a hunt: answers are rejected, and teams can see the solutions"),
 		huntFreeze(a), huntReveal(a),
 		huntRejudge(a), huntSubmissions(a), huntWrongAnswers(a),
-		huntExport(a), huntErase(a), huntDelete(a), huntValidate(a), huntTry(a), huntInit(a), huntImport(a), huntPrint(a),
+		huntExport(a), huntErase(a), huntRetention(a),
+		huntDelete(a), huntValidate(a), huntTry(a), huntInit(a), huntImport(a), huntPrint(a),
 	))
 }
 

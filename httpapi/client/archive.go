@@ -31,7 +31,7 @@ func (d Data) ResetTeam(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, k
 	return out, err
 }
 
-// Erase erases the photos or positions of all teams, and returns the totals. It passes the totals so
+// Erase erases personal data of teams, and returns the totals. It passes the totals so
 // far to progress after each request.
 func (d Data) Erase(ctx context.Context, hunt fsm.HuntID, in rest.NewErasure, progress func(*rest.Erasure)) (*rest.Erasure, error) {
 	total := &rest.Erasure{}
@@ -45,6 +45,13 @@ func (d Data) Erase(ctx context.Context, hunt fsm.HuntID, in rest.NewErasure, pr
 		progress(total)
 	}
 	return total, nil
+}
+
+// Retention returns when the personal data of a hunt's teams expires.
+func (d Data) Retention(ctx context.Context, hunt fsm.HuntID) (*rest.Retention, error) {
+	out := &rest.Retention{}
+	_, err := d.client.do(ctx, call{method: http.MethodGet, path: path("hunts", string(hunt), "retention"), safe: true, out: out})
+	return out, err
 }
 
 // Export writes a hunt's archive to w. After an error, w may have received a part of it.

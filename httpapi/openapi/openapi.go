@@ -263,7 +263,7 @@ var tags = []struct{ name, paths, description string }{
 	{"Inbox", `.*/(inbox|judges).*`, "Judge photos and answer questions."},
 	{"Oversight", `.*/\{hunt\}/(submissions|wrong_answers|progress|rejudge)|.*/adjustments.*`, "Watch all teams, and repair mistakes."},
 	{"Media", `.*/media.*`, "A hunt's files and the teams' photos."},
-	{"Import and export", `.*/(imports|archives|export|erase|submissions:batch|results.*)`, "Bring hunts and results in and out."},
+	{"Import and export", `.*/(imports|archives|export|erase|retention|submissions:batch|results.*)`, "Bring hunts and results in and out."},
 	{"Cluster", `/v1/(cluster.*|routing|tokens.*|audit)`, "Nodes, partitions, tokens, keys, backups and the audit log."},
 	{"Node", `/[^/]+`, "Probes, metrics and this reference."},
 }

@@ -2,13 +2,19 @@ package rest
 
 import "cairn/fsm"
 
-// NewErasure says what to erase. At least one of Photos and Positions must be true.
+// NewErasure says what to erase. At least one kind must be true, except that Teams without any kind erases every kind.
 type NewErasure struct {
-	// Photos erases every photo that a team has uploaded, whether or not it was submitted.
-	Photos bool `json:"photos,omitempty"`
+	// Photos erases every photo that a team has uploaded, and the judges' comments on them.
+	Photos *bool `json:"photos,omitempty"`
 	// Positions erases the positions that were sent with guesses, their distances, and the
 	// text of guesses for clues that take typed coordinates or have been removed.
-	Positions bool `json:"positions,omitempty"`
+	Positions *bool `json:"positions,omitempty"`
+	// Nicknames erases the names of the players who made each move.
+	Nicknames *bool `json:"nicknames,omitempty"`
+	// Questions erases the text of the teams' questions, and of the replies.
+	Questions *bool `json:"questions,omitempty"`
+	// Teams limits the erasure to 1 to 100 teams. If one does not exist, nothing is erased.
+	Teams []fsm.TeamID `json:"teams,omitzero"`
 	// PageToken continues an erasure. The other fields must be those of the first request.
 	PageToken string `json:"page_token,omitempty"`
 }
@@ -16,7 +22,7 @@ type NewErasure struct {
 // Erasure is what one request has erased.
 type Erasure struct {
 	Teams       int `json:"teams"`       // the number of teams that were examined
-	Submissions int `json:"submissions"` // the number of submissions from which something was erased
+	Submissions int `json:"submissions"` // the number of guesses and other events from which something was erased
 	Photos      int `json:"photos"`      // the number of photos that were deleted
 	// Delayed is true if a node or the object store did not confirm the deletion of some photos.
 	// They are gone from the API, and are deleted at most 30 minutes after it is available again.
@@ -25,6 +31,22 @@ type Erasure struct {
 	Done bool `json:"done"`
 	// NextPageToken continues the erasure, on any node. It is absent once Done is true.
 	NextPageToken string `json:"next_page_token,omitempty"`
+}
+
+// Privacy is what a player is told before joining.
+type Privacy struct {
+	Notice   string `json:"notice,omitempty"`    // the organizer's text, in Markdown
+	Retain   string `json:"retain,omitempty"`    // how long personal data is kept, such as 90d or 36h; forever or absent if it does not expire
+	Public   bool   `json:"public,omitempty"`    // anyone can read team names and scores once the hunt is not a draft
+	TileHost string `json:"tile_host,omitempty"` // the server from which phones load the map
+}
+
+// Retention says when the personal data of a hunt's teams expires. Play and edits move the dates.
+type Retention struct {
+	Scheduled int       `json:"scheduled"`          // the number of teams that have a date
+	Expired   int       `json:"expired"`            // the number of teams whose data has expired
+	FirstAt   *fsm.Time `json:"first_at,omitempty"` // the earliest date; absent if no team has one
+	LastAt    *fsm.Time `json:"last_at,omitempty"`  // the latest date; absent if no team has one
 }
 
 // ArchiveImport is the result of reading an archive.

@@ -56,6 +56,7 @@ type Hunt struct {
 
 	URL          string     `json:"url,omitempty"`                        // the address of the player app; present if the node has a public URL
 	Registration string     `json:"registration" enum:"closed,open,code"` // whether teams may register themselves; code means with a registration code
+	Privacy      Privacy    `json:"privacy,omitzero"`                     // what to tell a player before joining
 	Preview      bool       `json:"preview,omitempty"`                    // the hunt is private, and this view has only what its registration form needs
 	FinishClue   fsm.ClueID `json:"finish_clue,omitempty"`                // for organizers: the clue whose solve is the finish
 	Clock        *Clock     `json:"clock,omitempty"`                      // absent if teams have no clocks

@@ -11,8 +11,9 @@ type Join struct {
 
 // Joined is the response to Join. Token is absent after a dry run.
 type Joined struct {
-	Team  Team   `json:"team"`            // after a dry run, only its id and name are set
-	Token string `json:"token,omitempty"` // the player's bearer token; absent after a dry run
+	Team    Team    `json:"team"`             // after a dry run, only its id and name are set
+	Token   string  `json:"token,omitempty"`  // the player's bearer token; absent after a dry run
+	Privacy Privacy `json:"privacy,omitzero"` // what to tell the player after a dry run, since a private hunt cannot be read yet
 }
 
 // NewSession is a request to store a token in a cookie.

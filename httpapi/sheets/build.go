@@ -33,6 +33,9 @@ func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location) (*Set
 	}
 	for i := range teams {
 		t := &teams[i]
+		if t.JoinCode == "" { // it has expired
+			continue
+		}
 		set.Cards = append(set.Cards, Card{Team: string(t.ID), Name: t.Name, Details: details(t, zone), Code: t.JoinCode})
 	}
 	if h.Registration != "closed" {

@@ -206,6 +206,6 @@ func parsePosition(text json.RawMessage, to *game.Position) error {
 	*to = game.Position{
 		Valid: true, Lat: int64(math.Round(p.Lat * game.Degree)), Lon: int64(math.Round(p.Lon * game.Degree)),
 		Accuracy: uint64(math.Round(p.AccuracyM * 1000)),
-	}
+	}.Rounded()
 	return nil
 }

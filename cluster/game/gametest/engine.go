@@ -107,11 +107,11 @@ func (e *Engine) Begin(ctx context.Context, op string) error {
 	return ctx.Err()
 }
 
-// Tick advances Now to Clock without a command, so the partition's log time falls behind.
+// Tick sets Now to Clock without a command, so the partition's log time falls behind.
 func (e *Engine) Tick() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.now = max(e.now, e.Clock())
+	e.now = e.Clock()
 }
 
 // Now returns the time of the last partition command or Tick.

@@ -51,6 +51,7 @@ func (b *builder) validDocument() (*hunt.Document, error) {
 func emptyDocument(normalize answer.Normalization) *hunt.Document {
 	doc, _ := hunt.Parse([]byte(`{"id":"hunt"}`)) // applies the defaults
 	doc.Normalize = normalize
+	doc.Privacy.Retain = hunt.SuggestedRetain
 	return doc
 }
 

@@ -8,6 +8,7 @@ description: |
   The lighthouse keeper is missing, and the lamp must be lit by dusk. Follow her trail from the harbor through the town to Gull Point.
 
   Every phone of your team sees the same game. Without signal, keep playing: answers are sent later.
+privacy: {retain: 90d} # players' personal data is erased 90 days after the end
 ranking: [points, elapsed]
 finish_clue: lighthouse
 clock: {start: team, limit: 2h, grace: 5m} # each team has two hours from pressing Start

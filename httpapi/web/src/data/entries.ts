@@ -39,12 +39,13 @@ export class EntryTable {
     return this.available && this.unsaved.size === 0;
   }
 
-  /** Returns the entries in order, with their photos. */
+  /** Returns the entries in order, with their photos. That of an accepted entry is empty: only the server keeps it. */
   list(): Promise<StoredEntry[]> {
     return this.serially(async () => {
       await this.load();
       const entries = [...this.entries.values()].sort((a, b) => a.order - b.order);
-      return entries.map((e) => (e.hasPhoto ? { ...e, guess: { ...e.guess, photo: this.photos.get(e.key) } } : e));
+      const photoOf = (e: StoredEntry) => (e.status === 'accepted' ? new Blob() : this.photos.get(e.key));
+      return entries.map((e) => (e.hasPhoto ? { ...e, guess: { ...e.guess, photo: photoOf(e) } } : e));
     });
   }
 
@@ -83,6 +84,7 @@ export class EntryTable {
           if (stored) await tx.store.put(stored);
         };
         await Promise.all([put(), tx.done]);
+        if (changed.hasPhoto && changed.status === 'accepted') await db.delete('photos', key);
       });
     });
   }

@@ -8,7 +8,7 @@ import { keepOffline, mediaOf } from './offline';
 import { Outbox } from './outbox';
 import { allowTiles } from './page';
 import { teamIdentity } from './snapshot';
-import { ALL_PARTS, GameStore } from './store';
+import { ALL_PARTS, GameStore, lastErasure } from './store';
 import type { EventStream } from './stream';
 import { backoff } from './task';
 
@@ -57,7 +57,7 @@ export class PlayerGame implements Game {
     void this.reload();
   }
 
-  previewJoin = async (code: string) => (await this.postJoin({ code, dry_run: true })).team;
+  previewJoin = (code: string) => this.postJoin({ code, dry_run: true });
 
   join = async (code: string, player: string) => {
     await this.postJoin({ code, player: player || undefined });
@@ -83,6 +83,7 @@ export class PlayerGame implements Game {
 
   leave = async () => {
     await api.DELETE('/v1/session', { params: { query: { hunt: this.hunt } } });
+    await this.current?.outbox.forget(() => true);
     this.sessionChanged(true);
     await this.reload(true);
   };
@@ -189,12 +190,17 @@ export class PlayerGame implements Game {
     if (identity !== this.current?.identity) this.openOutbox(identity);
     this.stream.follow(state.session === 'joined' ? identity : undefined);
 
+    // Guesses that were not delivered are kept, so that they count if the team joins again.
+    const erasedAt = state.session === 'expired' ? Infinity : lastErasure(state.timeline);
+    if (erasedAt) void this.current?.outbox.forget((e) => e.status !== 'queued' && Date.parse(e.claimedAt) <= erasedAt);
+
     const media = mediaOf(state);
     if (media.join() !== this.keptMedia) keepOffline(media);
     this.keptMedia = media.join();
   }
 
   private openOutbox(identity: string | undefined): void {
+    void this.current?.outbox.forget((entry) => entry.status !== 'queued');
     this.current?.stop.abort();
     this.current = undefined;
     this.outbox.set({ entries: [], durable: true });

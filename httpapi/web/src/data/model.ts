@@ -5,6 +5,7 @@ import type { components } from './schema';
 
 export type Schemas = components['schemas'];
 export type Hunt = Schemas['Hunt'];
+export type Privacy = Schemas['Privacy'];
 export type Round = Schemas['Round'];
 export type Team = Schemas['Team'];
 export type Clue = Schemas['Clue'];
@@ -86,7 +87,7 @@ export interface Game {
   readonly connection: Observable<Connection>;
 
   /** Returns the team that a join code belongs to, without joining. */
-  previewJoin(code: string): Promise<Pick<Team, 'id' | 'name'>>;
+  previewJoin(code: string): Promise<Schemas['Joined']>;
   /** Joins a team, and resolves once its state is loaded. The error is no_cookie if the browser blocks cookies. */
   join(code: string, player: string): Promise<void>;
   /** Creates a team in a hunt with open registration, and joins it. */

@@ -86,6 +86,15 @@ export class Outbox {
     void this.sender.run();
   }
 
+  /** Removes entries with their photos and positions. */
+  async forget(selected: (entry: StoredEntry) => boolean): Promise<void> {
+    const entries = (await this.table.list()).filter(selected);
+    if (entries.length === 0) return;
+    for (const { key } of entries) await this.table.remove(key);
+    await this.reload();
+    this.notifyTabs(false);
+  }
+
   /** Queues a code that was rejected with would_finish again. It goes last, because no guess counts after it. */
   async confirmFinish(key: string): Promise<void> {
     const entries = await this.table.list();

@@ -127,13 +127,20 @@ test.each(['the start', 'next_change_at'])('it reads again at %s', async (when) 
   expect(server.requests).toEqual([]);
 });
 
-test('an expired session keeps the data until the team joins again', async () => {
+test('an expired session keeps the team but not its history', async () => {
   server.hunt.public = false;
   const store = await open();
   const before = store.state.get();
   server.cookie = undefined;
   await store.load('progress');
-  expect(store.state.get()).toEqual({ ...before, session: 'expired' });
+  expect(store.state.get()).toEqual({
+    ...before,
+    session: 'expired',
+    clues: [],
+    rounds: [],
+    timeline: [],
+    notices: [],
+  });
   server.cookie = 'red';
   await store.load('session');
   expect(store.state.get()).toEqual(before);

@@ -43,6 +43,12 @@ function differs(event: { version: number; state: string; frozen?: boolean }, hu
   return event.version !== hunt?.version || event.state !== hunt.state || !event.frozen !== !hunt.frozen;
 }
 
+/** Returns when the team's personal data was last erased, in milliseconds, or 0. */
+export function lastErasure(timeline: TeamEvent[]): number {
+  const event = timeline.filter(({ type }) => type === 'erased').at(-1);
+  return event ? Date.parse(event.at) : 0;
+}
+
 export class GameStore {
   readonly state = new Cell(EMPTY);
   /** Why the last round of reads failed. */
@@ -111,10 +117,10 @@ export class GameStore {
     this.commit({ ...this.state.get(), player });
   }
 
-  /** Drops the team's data. */
+  /** Drops the team's data and the nickname. */
   forget(): void {
     this.epoch++;
-    this.commit(this.withoutTeam());
+    this.commit({ ...this.withoutTeam(), player: '' });
   }
 
   private withoutTeam(): GameState {
@@ -169,7 +175,10 @@ export class GameStore {
     }
     if (!path.team) {
       const hunt = await this.readHunt(old.team && old.hunt).catch(absentIf(...SESSION_ERRORS));
-      return old.team ? { ...old, session: 'expired', hunt: hunt ?? old.hunt } : { ...this.withoutTeam(), hunt };
+      // The team's history may have been erased along with its session.
+      return old.team
+        ? { ...EMPTY, session: 'expired', team: old.team, hunt: hunt ?? old.hunt }
+        : { ...this.withoutTeam(), hunt };
     }
 
     const changed = old.session !== 'joined' || path.team !== old.team?.id;
@@ -196,7 +205,10 @@ export class GameStore {
     ]);
     // An edit or a dynamic value changes the points of past events.
     const stale = same && (hunt?.version !== old.hunt?.version || hunt?.dynamic);
-    if (stale && timeline.timeline.at(-1)?.score !== team?.score) timeline = await this.readTimeline(path, []);
+    const erased = same && lastErasure(timeline.timeline) !== lastErasure(old.timeline);
+    if (erased || (stale && timeline.timeline.at(-1)?.score !== team?.score)) {
+      timeline = await this.readTimeline(path, []);
+    }
     const { clues, rounds, next_change_at: nextChangeAt } = list;
     return { session: 'joined', player: old.player, hunt, team, clues, rounds, notices, nextChangeAt, ...timeline };
   }

@@ -107,11 +107,24 @@ export const en = {
     stationKeptHelp: 'Join your team in this browser to send it.',
     expired: 'You were signed out',
     expiredHelp: (team: string) =>
-      `Enter the code of ${team} to continue. If the old code fails, the organizers have replaced it or removed the team.`,
+      `Enter the code of ${team} to continue. If the old code fails, it has expired, or the organizers have replaced it or removed the team.`,
     expiredQueued: (n: number) =>
       plural(n, { one: '# saved guess will be sent then.', other: '# saved guesses will be sent then.' }),
     unreachable: 'The hunt cannot be reached',
     unreachableHelp: 'The first visit needs a connection. After that, the game also works offline.',
+  },
+
+  privacy: {
+    title: 'Privacy',
+    stored:
+      'This hunt stores your nickname, answers and questions, and a photo or your position if a clue needs it. Your team and the organizers can see them.',
+    private: 'Other teams see your team’s name and score.',
+    public: 'Anyone can see your team’s name and score.',
+    tiles: (host: string) => `The map comes from ${host}, which learns the area you look at.`,
+    retained: (period: string) =>
+      `Nicknames, questions, photos and positions are erased ${period} after the hunt ends or your team last plays. Ask the organizers to erase them sooner.`,
+    kept: 'Everything is kept until the organizers erase it. You can ask them to.',
+    erased: 'This text was erased.',
   },
 
   register: {
@@ -429,8 +442,8 @@ export const en = {
     signOutHelp: 'Your team keeps its progress. You need the team code to join again.',
     signOutQueued: (n: number) =>
       plural(n, {
-        one: '# guess has not been sent. It counts only if you join this team again on this phone.',
-        other: '# guesses have not been sent. They count only if you join this team again on this phone.',
+        one: '# guess has not been sent. Signing out deletes it.',
+        other: '# guesses have not been sent. Signing out deletes them.',
       }),
   },
 

@@ -1,9 +1,18 @@
-const unitMs: Record<string, number> = { h: 3_600_000, m: 60_000, s: 1000, ms: 1, µs: 1e-3, us: 1e-3, ns: 1e-6 };
+const unitMs: Record<string, number> = {
+  d: 86_400_000,
+  h: 3_600_000,
+  m: 60_000,
+  s: 1000,
+  ms: 1,
+  µs: 1e-3,
+  us: 1e-3,
+  ns: 1e-6,
+};
 
-/** Converts a Go duration such as "1h2m3.5s" to milliseconds. An absent duration is 0. */
+/** Converts a Go duration such as "1h2m3.5s", or days such as "90d", to milliseconds. An absent duration is 0. */
 export function parseDuration(text = ''): number {
   let ms = 0;
-  for (const [, value, unit = ''] of text.matchAll(/([\d.]+)(ms|µs|us|ns|h|m|s)/g)) {
+  for (const [, value, unit = ''] of text.matchAll(/([\d.]+)(ms|µs|us|ns|d|h|m|s)/g)) {
     ms += Number(value) * (unitMs[unit] ?? 0);
   }
   return text.startsWith('-') ? -ms : ms;

@@ -28,6 +28,15 @@ export function stored<T>(name: string, initial: T, area: Area = 'localStorage')
   return cell;
 }
 
+/** Removes the values of this hunt's teams, which include unsent answers and questions. */
+export function forgetTeamValues(): void {
+  for (const key of tryStorage(() => Object.keys(localStorage)) ?? []) {
+    if (!key.startsWith(`cairn.${huntId}/`)) continue;
+    localStorage.removeItem(key);
+    cells.delete(key);
+  }
+}
+
 function tryStorage<T>(access: () => T): T | undefined {
   try {
     return access();

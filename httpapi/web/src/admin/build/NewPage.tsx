@@ -14,7 +14,7 @@ import { Checkbox, FormDialog, Loaded, Page, Select } from '../ui';
 import './build.css';
 import { UploadProgress } from './forms/media';
 import { sentence } from './forms/problems';
-import { asText, type JsonObject } from './json';
+import { asObject, asText, type JsonObject } from './json';
 import { itemsOf, newId, slug, titleOf } from './items';
 import { validate } from './server';
 import { forgetDraft } from './storage';
@@ -187,7 +187,8 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
   async function createFromDocument(): Promise<string> {
     // After a failed upload, the hunt exists and only its files are sent again.
     if (created.current !== id) {
-      const hunt = { ...document, id, title: title || undefined, state: 'draft' };
+      const privacy = { retain: '90d', ...asObject(document.privacy) };
+      const hunt = { ...document, privacy, id, title: title || undefined, state: 'draft' };
       await api.POST('/v1/hunts', { body: hunt as never, ...withTimeout(LONG_TIMEOUT) });
       created.current = id;
     }

@@ -17,6 +17,7 @@ import { signOut } from '../data/session';
 import { Link, navigate, useRoute } from '../router';
 import { PhaseChip } from '../ui';
 import './frame.css';
+import { RetentionBanner } from './Retention';
 import { icons, sectionsOf, type Section } from './sections';
 import { theme } from './theme';
 
@@ -94,12 +95,13 @@ export function Frame({ hunt, connection, children }: Props) {
       <main ref={main} className="console-main" tabIndex={-1}>
         <div role="status">
           {offline && (
-            <p className="console-offline">
+            <p className="console-warning">
               <WifiOff />
               {text.offline}
             </p>
           )}
         </div>
+        {hunt && ofHunt.includes('results') && <RetentionBanner hunt={hunt} />}
         {children}
       </main>
       {accountOpen && <Account hunt={hunt} onClose={() => setAccountOpen(false)} />}

@@ -10,6 +10,7 @@ import { Empty } from '../../ui/Empty';
 import { Mark } from '../../ui/Mark';
 import { api, useNow, useQuery, useStaff, type Hunt } from '../data';
 import { readHunts } from '../data/hunt';
+import { RetentionChip } from '../frame/Retention';
 import { icons, sectionsOf } from '../frame/sections';
 import { Link, navigate } from '../router';
 import { AddressWarning, ConfirmAction, Loaded, Menu, Page, PhaseChip, SearchBox, toast } from '../ui';
@@ -127,6 +128,7 @@ function Card({ hunt, now, onDelete }: { hunt: Hunt; now: number; onDelete: () =
         <span className="mono">{hunt.id}</span>
         {schedule(hunt, now)}
       </p>
+      <RetentionChip hunt={hunt} />
     </li>
   );
 }

@@ -77,7 +77,7 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
           </Callout>
         ) : (
           <blockquote className="inbox-question" dir="auto">
-            {item.text}
+            {item.text ?? text.questionErased}
           </blockquote>
         )}
         {gone && <Callout tone="neutral">{text.gone}</Callout>}

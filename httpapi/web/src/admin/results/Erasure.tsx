@@ -1,29 +1,51 @@
 import { Eraser } from 'lucide-preact';
 import { useState } from 'preact/compat';
+import { format } from '../../i18n';
 import { results } from '../../i18n/admin/results';
+import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
-import { api, body, LONG_TIMEOUT, useHunt, withTimeout } from '../data';
+import { api, body, LONG_TIMEOUT, useHunt, withTimeout, type Team } from '../data';
+import { useRetention } from '../frame/Retention';
 import { Checkbox, ConfirmAction, Panel, toast } from '../ui';
 
 const t = results.erase;
+const KINDS = ['photos', 'positions', 'nicknames', 'questions'] as const;
 
-export function Erasure({ running }: { running: boolean }) {
+interface Props {
+  running: boolean;
+  /** Limits the erasure to one team. */
+  team?: Team;
+}
+
+export function Erasure({ running, team }: Props) {
   const [open, setOpen] = useState(false);
   return (
     <Panel title={t.title} hint={t.help}>
+      {!team && <Schedule />}
       <Button variant="danger" icon={Eraser} onClick={() => setOpen(true)}>
         {t.open}
       </Button>
-      {open && <EraseDialog running={running} onClose={() => setOpen(false)} />}
+      {open && <EraseDialog running={running} team={team} onClose={() => setOpen(false)} />}
     </Panel>
   );
 }
 
-function EraseDialog({ running, onClose }: { running: boolean; onClose: () => void }) {
+function Schedule() {
+  const hunt = useHunt();
+  const retain = parseDuration(hunt.privacy?.retain);
+  const { first_at: first, last_at: last, expired = 0 } = useRetention(hunt) ?? {};
+  if (!retain) return <Callout tone={hunt.privacy?.retain ? 'neutral' : 'warn'}>{t.kept}</Callout>;
+  return (
+    <Callout tone="info" title={first && last && t.dates(format.time(first), format.time(last))}>
+      {expired > 0 && t.expired(expired)} {t.retained(format.duration(retain))}
+    </Callout>
+  );
+}
+
+function EraseDialog({ running, team, onClose }: Props & { onClose: () => void }) {
   const { id: hunt } = useHunt();
-  const [photos, setPhotos] = useState(true);
-  const [positions, setPositions] = useState(true);
+  const [kinds, setKinds] = useState({ photos: true, positions: true, nicknames: true, questions: true });
   const [teams, setTeams] = useState(0);
 
   async function erase() {
@@ -31,7 +53,7 @@ function EraseDialog({ running, onClose }: { running: boolean; onClose: () => vo
     let page_token: string | undefined;
     try {
       do {
-        const request = { params: { path: { hunt } }, body: { photos, positions, page_token } };
+        const request = { params: { path: { hunt } }, body: { ...kinds, teams: team && [team.id], page_token } };
         const step = await body(api.POST('/v1/hunts/{hunt}/erase', { ...request, ...withTimeout(LONG_TIMEOUT) }));
         for (const count of ['teams', 'photos', 'submissions'] as const) sum[count] += step[count];
         sum.delayed ||= !!step.delayed;
@@ -46,17 +68,23 @@ function EraseDialog({ running, onClose }: { running: boolean; onClose: () => vo
 
   return (
     <ConfirmAction
-      title={t.dialog}
+      title={team ? t.dialogOf(team.name) : t.dialog}
       action={t.action}
       danger
-      phrase={hunt}
-      disabled={!photos && !positions}
+      phrase={team ? undefined : hunt}
+      disabled={!KINDS.some((kind) => kinds[kind])}
       onSubmit={erase}
       onClose={onClose}
     >
       <div>
-        <Checkbox label={t.photos} hint={t.photosHelp} value={photos} onChange={setPhotos} />
-        <Checkbox label={t.positions} hint={t.positionsHelp} value={positions} onChange={setPositions} />
+        {KINDS.map((kind) => (
+          <Checkbox
+            key={kind}
+            {...t.kinds[kind]}
+            value={kinds[kind]}
+            onChange={(value) => setKinds({ ...kinds, [kind]: value })}
+          />
+        ))}
       </div>
       <Callout tone="bad" title={t.warning}>
         {t.warningHelp} {running && t.running}

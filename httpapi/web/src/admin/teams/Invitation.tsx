@@ -9,6 +9,7 @@ import { joinLink, openSheets } from './shared';
 /** The ways in which a phone joins a team. */
 export function Invitation({ team }: { team: Team }) {
   const hunt = useHunt();
+  if (!team.join_code) return <p className="muted">{text.invite.expired}</p>;
   const link = joinLink(hunt, team);
   return (
     <div className="stack invitation">

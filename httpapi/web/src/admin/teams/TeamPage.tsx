@@ -8,6 +8,7 @@ import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/Empty';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, useHunt, useNow, useQuery, type Team } from '../data';
+import { Erasure } from '../results/Erasure';
 import { navigate, useRoute } from '../router';
 import { ConfirmAction, Loaded, Menu, Page, Panel, Stat, Stats, toast } from '../ui';
 import { AdjustDialog, type Preset } from './AdjustDialog';
@@ -99,6 +100,7 @@ export default function TeamPage() {
           >
             <Details team={team} />
           </Panel>
+          <Erasure team={team} running={hunt.state !== 'closed'} />
         </div>
       </div>
       {dialog === 'edit' ? (

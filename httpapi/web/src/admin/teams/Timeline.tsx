@@ -1,6 +1,7 @@
 import {
   Check,
   Circle,
+  Eraser,
   Flag,
   Image,
   KeyRound,
@@ -47,6 +48,8 @@ const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
   updated: [Pencil, 'neutral'],
   started: [Flag, 'neutral'],
   token_rotated: [KeyRound, 'neutral'],
+  erased: [Eraser, 'neutral'],
+  expired: [Eraser, 'neutral'],
   join_code_replaced: [KeyRound, 'neutral'],
   hint: [Lightbulb, 'warn'],
   skip: [SkipForward, 'warn'],

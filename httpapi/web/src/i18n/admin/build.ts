@@ -194,6 +194,14 @@ export const b = {
     registrations: { '': 'By the organizers', open: 'By the players themselves' },
     code: 'Registration code',
     maxTeams: 'Most teams',
+    privacy: 'Privacy',
+    retain: 'Photos, positions, nicknames and questions',
+    retainHelp:
+      'Counted from the hunt’s end or a team’s last play. Its card then stops working. Team names and scores stay.',
+    eraseAfter: (period: string) => `Erase after ${period}`,
+    keep: 'Keep until I erase them',
+    notice: 'Notice before joining',
+    noticeExample: 'If this is empty, the app says what is stored, who sees it and for how long.',
     public: 'Anyone can see the description, team names and scores once the hunt is open',
     ranking: 'Ranking',
     rankingHelp:

@@ -2,6 +2,11 @@
 export const text = {
   product: 'Cairn',
   home: 'Cairn: home of the console',
+  retention: {
+    warning: (date: string) => `Photos and other personal data will be erased from ${date}.`,
+    details: 'Save what you need',
+    short: (date: string) => `Erasure: ${date}`,
+  },
   navigation: 'Console',
   skip: 'Skip to content',
   sections: {

@@ -23,6 +23,7 @@ export const text = {
   photo: 'Photo',
   general: 'General question',
   photoOf: (team: string, clue: string) => `Photo from ${team} for “${clue}”`,
+  questionErased: 'The question has been erased.',
   photoErased: 'The photo has been erased.',
   photoMissing: 'The photo could not be loaded. It may have been erased.',
   ago: (duration: string) => `${duration} ago`,

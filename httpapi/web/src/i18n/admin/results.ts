@@ -70,18 +70,29 @@ export const results = {
     help: 'Erase what players’ phones have sent when you no longer need it. Scores and ranks stay as they are.',
     open: 'Erase…',
     dialog: 'Erase personal data',
-    photos: 'All photos that teams have uploaded',
-    photosHelp: 'Photos that still await a judge can no longer be seen.',
-    positions: 'All positions',
-    positionsHelp: 'Check-ins can no longer be rejudged. The map then shows only the stations that teams solved.',
+    dialogOf: (team: string) => `Erase personal data of ${team}`,
+    kept: 'Nothing is erased automatically. You can set a period in the hunt’s settings, under Privacy.',
+    dates: (first: string, last: string) =>
+      first === last ? `Automatic erasure: ${first}` : `Automatic erasure: ${first} to ${last}`,
+    expired: (teams: number) => `The data of ${plural(teams, { one: '# team', other: '# teams' })} has been erased.`,
+    retained: (period: string) =>
+      `Photos, positions, nicknames and questions are erased ${period} after the hunt’s end or a team’s last play, and its card stops working. To keep them, export the results or change the period in the hunt’s settings.`,
+    kinds: {
+      photos: { label: 'Photos', hint: 'Photos that still await a judge can no longer be seen.' },
+      positions: {
+        label: 'Positions',
+        hint: 'Check-ins can no longer be rejudged. The map then shows only the stations that teams solved.',
+      },
+      nicknames: { label: 'Nicknames', hint: 'Team names stay.' },
+      questions: { label: 'Questions', hint: 'Your replies are erased too.' },
+    },
     warning: 'This cannot be undone',
-    warningHelp:
-      'Backups and archives that you have exported keep their copies. Positions can remain in the servers’ log files.',
+    warningHelp: 'Backups and archives that you have exported keep their copies.',
     running: 'Teams that are still playing can send new ones.',
     action: 'Erase permanently',
     progress: (teams: number) => plural(teams, { one: '# team done…', other: '# teams done…' }),
-    done: (photos: number, guesses: number) =>
-      `Erased ${plural(photos, { one: '# photo', other: '# photos' })}, and data of ${plural(guesses, { one: '# guess', other: '# guesses' })}.`,
+    done: (photos: number, events: number) =>
+      `Erased ${plural(photos, { one: '# photo', other: '# photos' })}, and data of ${plural(events, { one: '# event', other: '# events' })}.`,
     delayed: 'Some files are deleted when their storage is available again.',
   },
 

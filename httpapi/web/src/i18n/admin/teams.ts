@@ -73,6 +73,7 @@ export const text = {
   },
 
   invite: {
+    expired: 'The team’s join code expired with its personal data. Replace the code to let it join again.',
     title: 'Joining',
     show: (team: string) => `Show the join code of ${team}`,
     qr: (team: string) => `QR code that joins ${team}`,
@@ -248,6 +249,8 @@ export const text = {
       updated: () => 'Details changed',
       started: () => 'Started its clock',
       token_rotated: () => 'All phones signed out',
+      erased: () => 'Personal data erased',
+      expired: () => 'Personal data and join code expired',
       join_code_replaced: () => 'Join code replaced',
       hint: (clue: string) => `Took a hint for “${clue}”`,
       skip: (clue: string) => `Skipped “${clue}”`,

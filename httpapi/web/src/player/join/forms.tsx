@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/compat';
-import { useGame, useGameState, useLeaderboard, type Team } from '../../data';
+import { useGame, useGameState, useLeaderboard, type Privacy, type Team } from '../../data';
 import { t } from '../../i18n';
 import { Button, Spinner } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
@@ -11,11 +11,13 @@ import { ScanButton } from '../device/ScanButton';
 import { useAction, UserError } from '../errors';
 import { parseTyped } from '../links';
 import { useLinkBases } from '../router';
+import { PrivacyNotice } from './PrivacyNotice';
 
 /** A join code and the team that it belongs to. */
 export interface Invitation {
   code: string;
   team: Pick<Team, 'id' | 'name'>;
+  privacy?: Privacy;
 }
 
 interface Outcome {
@@ -41,7 +43,8 @@ export function CodeForm({ initial, onFound }: { initial: string; onFound: (invi
     void action.run(async () => {
       const link = parseTyped(input, 'join', bases);
       if (link.type !== 'join') throw new UserError(t.code.rejected[link.type]);
-      onFound({ code: link.code, team: await game.previewJoin(link.code) });
+      const { team, privacy } = await game.previewJoin(link.code);
+      onFound({ code: link.code, team, privacy });
     });
   }
   useEffect(() => void (initial && lookUp(initial)), []);
@@ -83,7 +86,7 @@ export function CodeForm({ initial, onFound }: { initial: string; onFound: (invi
   );
 }
 
-export function ConfirmForm({ code, team, onJoined, onCancel }: Invitation & Outcome) {
+export function ConfirmForm({ code, team, privacy, onJoined, onCancel }: Invitation & Outcome) {
   const game = useGame();
   const state = useGameState();
   const [player, setPlayer] = useState(state.player);
@@ -99,6 +102,7 @@ export function ConfirmForm({ code, team, onJoined, onCancel }: Invitation & Out
         <Callout tone="warn">{t.join.switching(state.team.name)}</Callout>
       )}
       <NicknameField value={player} onChange={setPlayer} />
+      <PrivacyNotice privacy={privacy} />
       <Alert>{action.error}</Alert>
       <Button type="submit" variant="primary" busy={action.busy}>
         {t.join.confirm}
@@ -141,6 +145,7 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
         <Field verbatim required label={t.register.code} hint={t.register.codeHint} value={code} onChange={setCode} />
       )}
       <NicknameField value={player} onChange={setPlayer} />
+      <PrivacyNotice privacy={state.hunt?.privacy} />
       <Alert>{action.error}</Alert>
       <Button type="submit" variant="primary" busy={action.busy}>
         {t.register.submit}

@@ -76,16 +76,16 @@ export function Exchange({ asked, reply, isNew }: Question & { isNew?: boolean }
         <time dateTime={asked.at}>{format.time(asked.at)}</time>
       </p>
       <p className="plain-text" dir="auto">
-        {asked.text}
+        {asked.text ?? t.privacy.erased}
       </p>
       <div aria-live="polite">
         {reply ? (
           <Callout
             tone={reply.text ? 'info' : 'neutral'}
-            title={reply.text ? t.questions.answer : t.questions.dismissed}
+            title={reply.type === 'question_answered' ? t.questions.answer : t.questions.dismissed}
           >
             <p className="plain-text" dir="auto">
-              {reply.text ?? reply.reason}
+              {reply.type === 'question_answered' ? (reply.text ?? t.privacy.erased) : reply.reason}
             </p>
           </Callout>
         ) : (

@@ -11,8 +11,9 @@ import { useAction } from '../errors';
 import { Boundary } from '../frame/Boundary';
 import { Title } from '../frame/Title';
 import { NicknameField } from '../join/forms';
+import { PrivacyButton } from '../join/PrivacyNotice';
 import { navigate } from '../router';
-import { useCell } from '../storage';
+import { forgetTeamValues, useCell } from '../storage';
 import { theme, themes } from '../theme';
 import { usePlay } from '../usePlay';
 import './screens.css';
@@ -50,6 +51,7 @@ export function TeamScreen() {
           value={currentTheme}
           onChange={setTheme}
         />
+        <PrivacyButton privacy={hunt.privacy} />
         <SignOut />
       </section>
       {hunt.description && (
@@ -112,7 +114,12 @@ function SignOut() {
   const queued = useOutbox().entries.filter((entry) => entry.status === 'queued').length;
   const [asking, setAsking] = useState(false);
   const action = useAction();
-  const signOut = () => action.run(() => game.leave().then(() => navigate('', { replace: true })));
+  const signOut = () =>
+    action.run(async () => {
+      await game.leave();
+      forgetTeamValues();
+      navigate('', { replace: true });
+    });
   return (
     <>
       <Button icon={LogOut} busy={action.busy} onClick={() => setAsking(true)}>

@@ -39,7 +39,7 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
       <Clock hunt={hunt} />
       <f.Section
         title={words.registration}
-        of={of('registration', 'registration_code', 'max_teams', 'public')}
+        of={of('registration', 'registration_code', 'max_teams')}
         summary={words.registrations[registration.value === 'open' ? 'open' : '']}
       >
         <f.SelectField at={registration} label={words.who} options={words.registrations} />
@@ -49,8 +49,8 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
             <f.NumberField at={hunt.at('max_teams')} label={words.maxTeams} placeholder="500" />
           </f.Columns>
         )}
-        <f.Toggle at={hunt.at('public')} label={words.public} on={true} />
       </f.Section>
+      <Privacy hunt={hunt} />
       <Ranking at={hunt.at('ranking').optional} />
       <Background at={hunt.at('map')} />
       <Attempts at={hunt.at('attempts')} />
@@ -65,6 +65,23 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
         />
       </f.Section>
     </>
+  );
+}
+
+const PERIODS = ['7d', '30d', '90d', '180d', '365d'];
+
+function Privacy({ hunt }: { hunt: Cursor }) {
+  const privacy = hunt.at('privacy').optional;
+  const retain = privacy.at('retain');
+  const describe = (period: string) =>
+    parseDuration(period) ? words.eraseAfter(format.duration(parseDuration(period))) : words.keep;
+  const options = Object.fromEntries([...PERIODS, 'forever'].map((period) => [period, describe(period)]));
+  return (
+    <f.Section title={words.privacy} of={[privacy, hunt.at('public')]} summary={describe(retain.text)}>
+      <f.Toggle at={hunt.at('public')} label={words.public} on={true} />
+      <f.SelectField at={retain} label={words.retain} hint={words.retainHelp} options={options} />
+      <MarkdownField at={privacy.at('notice')} label={words.notice} placeholder={words.noticeExample} />
+    </f.Section>
   );
 }
 

@@ -1,0 +1,168 @@
+package game
+
+import (
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// MaxRetain is the longest Rules.Retain.
+const MaxRetain = 3650 * 24 * time.Hour
+
+// retention is what the expiry of a team's personal data depends on.
+type retention struct {
+	since   fsm.Time // the latest of the team's registration, import, reset, play and use after an expiry
+	played  bool
+	expired bool // the team has no personal data, join code or issued token
+}
+
+// update follows the fold of each record.
+func (r *retention) update(rec *record) {
+	renewed := false
+	switch e := rec.events[0].(type) {
+	case *registered:
+		r.since = max(rec.at, e.imported)
+	case *reset:
+		r.since = max(r.since, rec.at)
+	case *started, *submitted, *hintTaken, *skipped, *asked:
+		r.played = true
+		renewed = true
+	case *adjusted:
+		if find[*solved](rec) != nil { // the only way to play a clue that staff judge
+			r.played = true
+			r.since = max(r.since, rec.at)
+		}
+	case *joinCodeReplaced, *decided:
+		renewed = r.expired
+	case *tokenRotated:
+		renewed = r.expired && !e.expired
+		r.expired = e.expired
+	}
+	if renewed {
+		r.since = max(r.since, rec.at)
+		r.expired = false
+	}
+}
+
+// end returns when the hunt has ended or will end, or 0 if that is not known.
+func (h *ruleset) end() fsm.Time {
+	if closed := h.durable.closed; closed != 0 && (h.rules.Ends == 0 || closed < h.rules.Ends) {
+		return closed
+	}
+	return h.rules.Ends
+}
+
+// expiresAt returns when t's personal data expires if nothing changes, or Never. restored is when
+// the cluster was restored from a backup, or 0.
+func (h *ruleset) expiresAt(t *team, restored fsm.Time) fsm.Time {
+	if h.rules.Retain == 0 || t.retention.expired {
+		return fsm.Never
+	}
+	if !t.retention.played && (h.end() == 0 || h.rules.State == Draft) {
+		return fsm.Never
+	}
+	since := min(max(h.end(), t.retention.since, restored), maxTime)
+	return min(since+fsm.Time(h.rules.Retain.Microseconds()), maxTime)
+}
+
+// Expire erases all personal data of a team whose retention period is over, and revokes its tokens
+// and join code; its result is a Rewritten. It has no effect on any other team, so it may race with
+// play, with edits and with itself.
+type Expire struct {
+	partition.Envelope
+	rewriting
+	// Now is a time that has certainly passed. The log time is not used, because a wrong clock
+	// advances it at once.
+	Now           fsm.Time
+	Restored      fsm.Time     // when the cluster was restored from a backup, or 0
+	Typed         []fsm.ClueID // see Erase
+	MinGeneration uint32       // see CreateTeam
+}
+
+func (cmd *Expire) code(c *codec) {
+	signed(c, &cmd.Now)
+	signed(c, &cmd.Restored)
+	list(c, &cmd.Typed, MaxClues, text)
+	unsigned(c, &cmd.MinGeneration)
+}
+
+func (*Expire) validate() *fsm.Error { return nil }
+
+func (cmd *Expire) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+	if at := h.expiresAt(t, cmd.Restored); at == fsm.Never || cmd.Now < at {
+		return record{}, nil
+	}
+	all := Erase{Photos: true, Positions: true, Nicknames: true, Questions: true, Typed: cmd.Typed}
+	w, err := all.rewriteJournal(h, t)
+	if err != nil {
+		return record{}, err
+	}
+	rec := newRecord(now, &tokenRotated{generation: max(t.generation+1, cmd.MinGeneration), expired: true})
+	rec.rewrite = w
+	return rec, nil
+}
+
+// Expiries summarizes when the personal data of a hunt's teams expires.
+type Expiries struct {
+	Scheduled   int      // teams that have a date
+	Expired     int      // teams that have expired
+	First, Last fsm.Time // of the dates; zero if there is none
+}
+
+func (x *Expiries) code(c *codec) {
+	signed(c, &x.Scheduled)
+	signed(c, &x.Expired)
+	signed(c, &x.First)
+	signed(c, &x.Last)
+}
+
+// Add merges the summary of other teams into x.
+func (x *Expiries) Add(other Expiries) {
+	if x.Scheduled == 0 || other.Scheduled > 0 && other.First < x.First {
+		x.First = other.First
+	}
+	x.Last = max(x.Last, other.Last)
+	x.Scheduled += other.Scheduled
+	x.Expired += other.Expired
+}
+
+// Expiries visits all teams of a hunt. See Expire for restored.
+func (q Reader) Expiries(ref fsm.HuntRef, restored fsm.Time) (x Expiries) {
+	h := q.hunt(ref.ID, ref.Incarnation)
+	if h == nil {
+		return x
+	}
+	h.teams.Scan(func(_ fsm.TeamID, t *team) bool {
+		if t.retention.expired {
+			x.Expired++
+		} else if at := h.expiresAt(t, restored); at != fsm.Never {
+			x.Add(Expiries{Scheduled: 1, First: at, Last: at})
+		}
+		return true
+	})
+	return x
+}
+
+// Retain returns that field of a hunt's rules, or 0 if they are not installed.
+func (q Reader) Retain(ref fsm.HuntRef) time.Duration {
+	if h := q.hunt(ref.ID, ref.Incarnation); h != nil {
+		return h.rules.Retain
+	}
+	return 0
+}
+
+// DueTeams returns up to limit teams on which an Expire with these times would have an effect.
+func (q Reader) DueTeams(ref fsm.HuntRef, now, restored fsm.Time, limit int) (due []fsm.TeamID) {
+	h := q.hunt(ref.ID, ref.Incarnation)
+	if h == nil {
+		return nil
+	}
+	h.teams.Scan(func(id fsm.TeamID, t *team) bool {
+		if h.expiresAt(t, restored) <= now {
+			due = append(due, id)
+		}
+		return len(due) < limit
+	})
+	return due
+}

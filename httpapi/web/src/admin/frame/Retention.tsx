@@ -1,0 +1,51 @@
+import { Eraser } from 'lucide-preact';
+import { serverClock } from '../../data/time';
+import { format } from '../../i18n';
+import { text } from '../../i18n/admin/frame';
+import { parseDuration } from '../../i18n/format';
+import { Chip } from '../../ui/Callout';
+import { api, body, useQuery, type Hunt } from '../data';
+import { Link } from '../router';
+
+/** How long before an erasure the console warns of it, in milliseconds. */
+const WARNING_PERIOD = 14 * 86_400_000;
+
+/** Returns when the personal data of a hunt's teams expires. It reads nothing for a hunt that keeps everything. */
+export function useRetention({ id, version, privacy }: Hunt) {
+  const params = { path: { hunt: id } };
+  const read = async () =>
+    parseDuration(privacy?.retain) ? body(api.GET('/v1/hunts/{hunt}/retention', { params })) : undefined;
+  return useQuery(`${id} ${version}`, read, { interval: 60_000 }).data;
+}
+
+function useImminentErasure(hunt: Hunt): string | undefined {
+  const at = useRetention(hunt)?.first_at;
+  return at && Date.parse(at) - serverClock.now() <= WARNING_PERIOD ? format.time(at) : undefined;
+}
+
+/** The warning above each page of a hunt. */
+export function RetentionBanner({ hunt }: { hunt: Hunt }) {
+  const date = useImminentErasure(hunt);
+  if (!date) return null;
+  return (
+    <p className="console-warning">
+      <Eraser />
+      <span className="grow">
+        {text.retention.warning(date)} <Link to={`h/${hunt.id}/results`}>{text.retention.details}</Link>
+      </span>
+    </p>
+  );
+}
+
+/** The warning in the list of hunts. */
+export function RetentionChip({ hunt }: { hunt: Hunt }) {
+  const date = useImminentErasure(hunt);
+  if (!date) return null;
+  return (
+    <p>
+      <Chip tone="warn" icon={Eraser}>
+        {text.retention.short(date)}
+      </Chip>
+    </p>
+  );
+}

@@ -1,0 +1,57 @@
+import { ShieldCheck } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import type { Privacy } from '../../data';
+import { format, t } from '../../i18n';
+import { parseDuration } from '../../i18n/format';
+import { Button } from '../../ui/Button';
+import { Dialog } from '../../ui/Dialog';
+import { Markdown } from '../../ui/Markdown';
+import './join.css';
+
+interface Props {
+  privacy?: Privacy;
+}
+
+/** Says what is stored, who sees it and for how long, above the button that joins a team. */
+export function PrivacyNotice({ privacy }: Props) {
+  return (
+    <section className="privacy-notice stack tight small" aria-label={t.privacy.title}>
+      <strong className="row">
+        <ShieldCheck /> {t.privacy.title}
+      </strong>
+      <NoticeText privacy={privacy} />
+    </section>
+  );
+}
+
+/** Opens the notice again after joining. */
+export function PrivacyButton({ privacy }: Props) {
+  const [open, setOpen] = useState(false);
+  return (
+    <>
+      <Button icon={ShieldCheck} onClick={() => setOpen(true)}>
+        {t.privacy.title}
+      </Button>
+      {open && (
+        <Dialog title={t.privacy.title} onClose={() => setOpen(false)}>
+          <NoticeText privacy={privacy} />
+        </Dialog>
+      )}
+    </>
+  );
+}
+
+function NoticeText({ privacy = {} }: Props) {
+  if (privacy.notice) return <Markdown text={privacy.notice} />;
+  const words = t.privacy;
+  const retain = parseDuration(privacy.retain);
+  return (
+    <>
+      <p>
+        {words.stored} {privacy.public ? words.public : words.private}{' '}
+        {privacy.tile_host && words.tiles(privacy.tile_host)}
+      </p>
+      <p>{retain ? words.retained(format.duration(retain)) : words.kept}</p>
+    </>
+  );
+}
