@@ -299,7 +299,7 @@ func (r *repairRun) copyHunt() {
 		zip.Reset()
 		return s.Archives().Export(ctx, &zip, true)
 	})
-	a, err := archive.Open(bytes.NewReader(zip.Bytes()), int64(zip.Len()))
+	a, err := archive.Open(context.Background(), bytes.NewReader(zip.Bytes()), int64(zip.Len()))
 	if err != nil {
 		r.w.t.Fatal(err)
 	}

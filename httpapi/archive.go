@@ -145,7 +145,9 @@ func (c *call) withArchive(use func(context.Context, *archive.Archive) error) er
 	if err := c.reauthenticate(); err != nil {
 		return err
 	}
-	a, err := archive.Open(file, size)
+	openCtx, cancelOpen := context.WithTimeout(c.r.Context(), MaxTimeout)
+	defer cancelOpen()
+	a, err := archive.Open(openCtx, file, size)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"net/http"
@@ -54,7 +55,7 @@ func postValidate(c *call) error {
 		if err != nil {
 			return err
 		}
-		out, err := validate(body, isYAML)
+		out, err := validate(c.ctx, body, isYAML)
 		if err != nil {
 			return err
 		}
@@ -62,18 +63,18 @@ func postValidate(c *call) error {
 	})
 }
 
-func validate(body []byte, isYAML bool) (*rest.Validation, error) {
+func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, error) {
 	parse := hunt.ParseDraft
 	if isYAML {
 		parse = hunt.ParseDraftYAML
 	}
-	draft, err := parse(body)
+	draft, err := parse(ctx, body)
 	if bad, ok := errors.AsType[*hunt.Error](err); ok {
 		return &rest.Validation{Errors: convert(bad.Problems, restDocumentProblem), Warnings: []rest.DocumentProblem{}}, nil
 	} else if err != nil {
 		return nil, err
 	}
-	doc, errs, warnings := draft.Check()
+	doc, errs, warnings := draft.Check(ctx)
 	out := &rest.Validation{}
 	if doc != nil {
 		out.Document, out.YAML = doc.JSON(), string(doc.YAML())
@@ -81,7 +82,7 @@ func validate(body []byte, isYAML bool) (*rest.Validation, error) {
 		out.Document, out.YAML = draft.JSON(), string(draft.YAML())
 	}
 	if !isYAML && len(errs)+len(warnings) > 0 && len(out.YAML) <= hunt.MaxRemoteYAML {
-		if written, err := hunt.ParseDraftYAML([]byte(out.YAML)); err == nil { // it may exceed a limit
+		if written, err := hunt.ParseDraftYAML(ctx, []byte(out.YAML)); err == nil { // it may exceed a limit
 			errs, warnings = written.Locate(errs), written.Locate(warnings)
 		}
 	}
@@ -100,7 +101,7 @@ func (c *call) decodeDraft(body any, document func() []byte) (*hunt.Draft, error
 	if err := c.decodeBody(body); err != nil {
 		return nil, err
 	}
-	return hunt.ParseDraft(document())
+	return hunt.ParseDraft(c.ctx, document())
 }
 
 func postTrial(c *call) error {
@@ -109,7 +110,7 @@ func postTrial(c *call) error {
 	if err != nil {
 		return err
 	}
-	doc, err := draft.Clue(in.Clue)
+	doc, err := draft.Clue(c.ctx, in.Clue)
 	if err != nil {
 		return err
 	}

@@ -36,7 +36,7 @@ func (c *call) withDocument(use func([]byte) error) error {
 		} else if !isYAML {
 			return use(body)
 		}
-		doc, err := hunt.ParseYAML(body)
+		doc, err := hunt.ParseYAMLContext(c.ctx, body)
 		if err != nil {
 			return err
 		}

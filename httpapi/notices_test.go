@@ -131,3 +131,12 @@ func TestNoticeOfTimedClue(t *testing.T) {
 		sub.expect("notice core")
 	})
 }
+
+func TestMarkdownOfNoticesIsLimited(t *testing.T) {
+	s := newServer(t)
+	s.withMaze(t)
+	body := `{"text":"Bring:\n` + strings.Repeat(" ", 99) + `- a pen"}`
+	if a := s.do(t, "POST", "/v1/hunts/maze/notices", apitest.Organizer, body); !strings.Contains(a.body, "indent it less") {
+		t.Errorf("got %d %s", a.status, a.body)
+	}
+}

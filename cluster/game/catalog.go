@@ -85,7 +85,7 @@ func (c *Catalog) CreateHunt(ctx context.Context, document []byte) (h *Hunt, cre
 }
 
 func (c *Catalog) createHunt(ctx context.Context, document []byte) (h *Hunt, created bool, err error) {
-	doc, err := hunt.Parse(document)
+	doc, err := hunt.ParseContext(ctx, document)
 	if err != nil {
 		return nil, false, err
 	}
@@ -106,7 +106,7 @@ func (c *Catalog) createHunt(ctx context.Context, document []byte) (h *Hunt, cre
 // PutHunt replaces a hunt's document if the hunt has version ifVersion. The caller must have read
 // that version through this node.
 func (c *Catalog) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*Hunt, error) {
-	doc, err := hunt.Parse(document)
+	doc, err := hunt.ParseContext(ctx, document)
 	if err != nil {
 		return nil, err
 	}
@@ -151,8 +151,10 @@ func (c *Catalog) prepare(ctx context.Context, doc *hunt.Document) (stored []byt
 	if err != nil {
 		return nil, salt, err
 	}
-	doc.Generate(previous, secret)
-	stored, err = doc.Stored(previous)
+	if err := doc.Generate(ctx, previous, secret); err != nil {
+		return nil, salt, err
+	}
+	stored, err = doc.Stored(ctx, previous)
 	return stored, salt, err
 }
 

@@ -57,7 +57,7 @@ func (s Guesses) accept(ctx context.Context, r Rejudge) (*hunt.Matcher, error) {
 	if err := hunt.CheckAnswer(r.Accept); err != nil {
 		return nil, invalid("accept", err.Error())
 	}
-	doc, err := hunt.Accept(s.hunt.JSON, r.Clue, r.Accept)
+	doc, err := hunt.Accept(ctx, s.hunt.JSON, r.Clue, r.Accept)
 	switch {
 	case err != nil:
 		return nil, invalid("accept", err.Error())

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
@@ -75,6 +76,9 @@ func (n *Notice) clean() error {
 		return invalid("text", "must be UTF-8 without control characters")
 	case len(n.Teams) > MaxNoticeTeams:
 		return invalid("teams", fmt.Sprintf("has %d teams; at most %d are allowed, so send several notices", len(n.Teams), MaxNoticeTeams))
+	}
+	if err := hunt.CheckMarkdown(n.Text); err != nil {
+		return invalid("text", err.Error())
 	}
 	return nil
 }

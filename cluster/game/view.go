@@ -226,7 +226,7 @@ func (s Hunts) CreateHunt(ctx context.Context, document []byte) (view *HuntView,
 	if err := s.require(AccessCreate); err != nil {
 		return nil, false, err
 	}
-	doc, err := hunt.Parse(document)
+	doc, err := hunt.ParseContext(ctx, document)
 	if err != nil {
 		return nil, false, err
 	}
@@ -238,7 +238,7 @@ func (s Hunts) CreateHunt(ctx context.Context, document []byte) (view *HuntView,
 		return nil, false, err
 	}
 	view = s.fullView(h)
-	view.Warnings = warningsOf(doc)
+	view.Warnings = warningsOf(ctx, doc)
 	return view, created, nil
 }
 
@@ -248,7 +248,7 @@ func (s Hunts) PutHunt(ctx context.Context, ifVersion uint64, document []byte) (
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}
-	doc, err := hunt.Parse(document)
+	doc, err := hunt.ParseContext(ctx, document)
 	if err != nil {
 		return nil, err
 	}
@@ -267,13 +267,13 @@ func (s Hunts) PutHunt(ctx context.Context, ifVersion uint64, document []byte) (
 		return nil, err
 	}
 	view := s.fullView(h)
-	view.Warnings = append(warningsOf(doc), s.warnKeptUnlocks(ctx, current, h)...)
+	view.Warnings = append(warningsOf(ctx, doc), s.warnKeptUnlocks(ctx, current, h)...)
 	return view, nil
 }
 
 // warningsOf never returns nil, which distinguishes "none" from "not checked".
-func warningsOf(doc *hunt.Document) hunt.Problems {
-	return append(hunt.Problems{}, doc.Warnings()...)
+func warningsOf(ctx context.Context, doc *hunt.Document) hunt.Problems {
+	return append(hunt.Problems{}, doc.WarningsContext(ctx)...)
 }
 
 // SetHuntState sets the hunt's state to draft, open, paused or closed. The reason

@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"context"
 	"slices"
 
 	"cairn/cluster/hunt/answer"
@@ -13,7 +14,7 @@ import (
 // matches all duplicates of the text. Nudges that it makes unreachable are removed.
 //
 // The error is NotFound if there is no such clue, and Invalid if the clue cannot take the answer.
-func Accept(stored []byte, clue fsm.ClueID, text string) (*Document, error) {
+func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*Document, error) {
 	d, err := ParseStored(stored)
 	if err != nil {
 		return nil, err
@@ -38,7 +39,7 @@ func Accept(stored []byte, clue fsm.ClueID, text string) (*Document, error) {
 	c.Answers = append(c.Answers, added)
 	accepts := answer.NewMatcher(&answer.Clue{Answers: []answer.Answer{added}})
 	c.Nudges = slices.DeleteFunc(c.Nudges, func(nudge answer.Answer) bool { return shadows(accepts, &nudge) })
-	return Parse(d.JSON())
+	return ParseContext(ctx, d.JSON())
 }
 
 // shadows reports whether the answers of m leave no guess to a nudge.

@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"context"
 	"encoding/json"
 	"slices"
 	"strconv"
@@ -18,6 +19,8 @@ const (
 	MaxChoices   = 100
 	MaxClueRegex = 5_000   // size of a clue's regular expressions; bounds the time to match a guess
 	MaxHuntRegex = 200_000 // size of a hunt's regular expressions; bounds their memory
+
+	maxHuntClasses = 1_000 // the sum of answer.RegexClasses in a hunt; bounds the time to compile it
 )
 
 // RequireAll is the Require of a clue that needs all of its parts.
@@ -250,6 +253,9 @@ func (v *validator) answers(path string, c *Clue) {
 	if !v.counted(answers, len(c.Answers), MaxAnswers) || !v.counted(nudges, len(c.Nudges), MaxAnswers) || !v.choices(path, c) {
 		return
 	}
+	if !v.regexClasses(answers, c) {
+		return
+	}
 	before, guessable := len(v.problems), v.doc.Guessable(c)
 	for i := range c.Answers {
 		v.answer(at(answers, i), &c.Answers[i], guessable)
@@ -349,6 +355,21 @@ func (v *validator) require(path string, c *Clue) {
 	}
 }
 
+// regexClasses reports whether the regular expressions so far may be parsed.
+func (v *validator) regexClasses(path string, c *Clue) bool {
+	if v.classTotal > maxHuntClasses {
+		return false // reported for an earlier clue
+	}
+	for _, a := range slices.Concat(c.Answers, c.Nudges) {
+		v.classTotal += a.RegexClasses()
+	}
+	if v.classTotal > maxHuntClasses {
+		v.problem(path, "the hunt's regular expressions have too many Unicode classes and ranges; use simpler ones")
+		return false
+	}
+	return true
+}
+
 // regexSize reports whether the regular expressions so far are within their limits.
 func (v *validator) regexSize(path string, c *Clue) bool {
 	size := 0
@@ -375,12 +396,18 @@ func (v *validator) shadowed(path string, c *Clue, guessable answer.Clue) {
 	guessable.Nudges = nil
 	accepts := answer.NewMatcher(&guessable)
 	for i, nudge := range c.Nudges {
+		if v.ctx.Err() != nil {
+			return
+		}
 		if shadows(accepts, &nudge) {
 			v.problem(at(under(path, "nudges"), i), "%s is accepted as an answer, so the nudge would never be given", quote(nudge.Value))
 		}
 	}
 	for _, part := range parts {
 		for _, i := range part.Answers {
+			if v.ctx.Err() != nil {
+				return
+			}
 			g, ok := c.Answers[i].Example()
 			if r := accepts.Match(g); ok && r.Match == game.Correct && !slices.Contains(part.Answers, r.Index) {
 				v.problem(at(under(path, "answers"), i), "a guess of it counts as answers[%d], which is another part; "+
@@ -391,11 +418,14 @@ func (v *validator) shadowed(path string, c *Clue, guessable answer.Clue) {
 }
 
 // warnAnswers reports likely mistakes in a clue's answers.
-func (d *Document) warnAnswers(w *Problems, path string, c *Clue) {
+func (d *Document) warnAnswers(ctx context.Context, w *Problems, path string, c *Clue) {
 	guessable := d.Guessable(c)
 	guessable.Nudges = nil
 	var accepts *answer.Matcher // built on demand: few clues need it
 	for i := range c.Answers {
+		if ctx.Err() != nil {
+			return
+		}
 		a, where := &c.Answers[i], at(under(path, "answers"), i)
 		a.Warn(guessable, w.reporter(where))
 		if a.Kind == answer.Code && a.Value != "" && d.needsClue(c, a.Value) {

@@ -2,6 +2,7 @@ package hunt
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"slices"
@@ -16,21 +17,21 @@ import (
 type Draft struct{ root *node }
 
 // ParseDraft parses JSON. The error is TooLarge, or an *Error with the syntax error.
-func ParseDraft(data []byte) (*Draft, error) {
-	root, err := parseTree(data, readJSON)
+func ParseDraft(ctx context.Context, data []byte) (*Draft, error) {
+	root, err := parseTree(ctx, data, readJSON)
 	return &Draft{root}, err
 }
 
 // ParseDraftYAML is ParseDraft for YAML.
-func ParseDraftYAML(data []byte) (*Draft, error) {
-	root, err := parseTree(data, readYAML)
+func ParseDraftYAML(ctx context.Context, data []byte) (*Draft, error) {
+	root, err := parseTree(ctx, data, readYAML)
 	return &Draft{root}, err
 }
 
 // Check returns the problems that would keep the draft from being stored. If there are none, it
 // returns the document and its warnings. All problems have the lines of the draft's source.
-func (d *Draft) Check() (doc *Document, errs, warnings Problems) {
-	doc, err := decode(d.root, (*Document).Validate)
+func (d *Draft) Check(ctx context.Context) (doc *Document, errs, warnings Problems) {
+	doc, err := decode(ctx, d.root, false)
 	if err == nil {
 		err = doc.checkStorable()
 	}
@@ -42,7 +43,7 @@ func (d *Draft) Check() (doc *Document, errs, warnings Problems) {
 	} else if err != nil {
 		return nil, Problems{{Detail: err.Error()}}, nil
 	}
-	return doc, nil, d.Locate(doc.Warnings())
+	return doc, nil, d.Locate(doc.WarningsContext(ctx))
 }
 
 // Locate returns the problems with the lines that their paths have in the draft's source.
@@ -117,7 +118,7 @@ func survivesFloat(literal string) bool {
 // Clue returns a valid document that has only the given clue, with the fields that determine how
 // a guess is matched. A problem elsewhere in the draft therefore does not prevent trying a guess.
 // The error is NotFound, or an *Error whose paths are those of the draft.
-func (d *Draft) Clue(id fsm.ClueID) (*Document, error) {
+func (d *Draft) Clue(ctx context.Context, id fsm.ClueID) (*Document, error) {
 	index, clue, err := d.clue(id)
 	if err != nil {
 		return nil, err
@@ -125,7 +126,7 @@ func (d *Draft) Clue(id fsm.ClueID) (*Document, error) {
 	root := d.root.only("id", "normalize")
 	root.keys = append(root.keys, "clues")
 	root.elems = append(root.elems, node{kind: listNode, elems: []node{clue.only("id", "answers", "nudges", "choices", "require", "location")}})
-	doc, err := decode(&root, (*Document).Validate)
+	doc, err := decode(ctx, &root, false)
 	if bad, ok := errors.AsType[*Error](err); ok {
 		for i := range bad.Problems {
 			p := &bad.Problems[i]

@@ -15,24 +15,24 @@ func FuzzDraft(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		draft, err := ParseDraftYAML(data)
+		draft, err := ParseDraftYAML(t.Context(), data)
 		if err != nil {
 			return
 		}
 		if !json.Valid(draft.JSON()) {
 			t.Fatalf("not JSON: %s", draft.JSON())
 		}
-		if doc, errs, _ := draft.Check(); (doc == nil) == (len(errs) == 0) {
+		if doc, errs, _ := draft.Check(t.Context()); (doc == nil) == (len(errs) == 0) {
 			t.Fatalf("document %v with errors %v", doc, errs)
 		}
-		if again, err := ParseDraftYAML(draft.YAML()); err != nil || string(again.JSON()) != string(draft.JSON()) {
+		if again, err := ParseDraftYAML(t.Context(), draft.YAML()); err != nil || string(again.JSON()) != string(draft.JSON()) {
 			t.Fatalf("%s does not read back from its YAML (%v):\n%s", draft.JSON(), err, draft.YAML())
 		}
 		if doc, clue, err := draft.Preview("a"); err == nil {
 			clue.Form()
 			doc.Allowance(clue)
 		}
-		if doc, err := draft.Clue("a"); err == nil {
+		if doc, err := draft.Clue(t.Context(), "a"); err == nil {
 			NewMatcher(doc)
 		}
 	})

@@ -79,7 +79,7 @@ func checkParsed(t *testing.T, data []byte, parse func([]byte) (*Document, error
 			}
 		}
 	}
-	d.Generate(again, []byte("secret"))
+	d.Generate(t.Context(), again, []byte("secret"))
 	if _, err := Parse(d.JSON()); err != nil {
 		t.Fatalf("with generated values, %s: %v", d.JSON(), err)
 	}

@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"context"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
@@ -19,8 +20,8 @@ import (
 // Values are copied from before, the document being replaced, wherever they still apply. They are
 // stored with the document, so printed codes survive edits and a change of the secret. New values
 // are derived from the secret, not drawn at random, so that every node and every retry stores the
-// same bytes.
-func (d *Document) Generate(before *Document, secret []byte) {
+// same bytes. It returns Unavailable if ctx ends first.
+func (d *Document) Generate(ctx context.Context, before *Document, secret []byte) error {
 	g := generator{secret: secret, codes: map[string]bool{}}
 	for i := range d.Clues {
 		for _, a := range d.Clues[i].codes() {
@@ -28,6 +29,9 @@ func (d *Document) Generate(before *Document, secret []byte) {
 		}
 	}
 	for i := range d.Clues {
+		if ctx.Err() != nil {
+			return errInterrupted
+		}
 		c, earlier := &d.Clues[i], &Clue{}
 		if before != nil && before.Clue(c.ID) != nil {
 			earlier = before.Clue(c.ID)
@@ -38,6 +42,7 @@ func (d *Document) Generate(before *Document, secret []byte) {
 			answer.KeepParts(c.Answers, earlier.Answers)
 		}
 	}
+	return nil
 }
 
 // codes returns the clue's answers and nudges of kind code.

@@ -18,7 +18,7 @@ func generated(t *testing.T, clue string, before *Document, secret string) *Docu
 	if err != nil {
 		t.Fatal(err)
 	}
-	d.Generate(before, []byte(secret))
+	d.Generate(t.Context(), before, []byte(secret))
 	return mustParse(t, string(d.JSON()))
 }
 

@@ -2,6 +2,7 @@ package hunt
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,26 +15,38 @@ import (
 // Parse parses a hunt from JSON. It returns TooLarge beyond MaxDocument, and otherwise an *Error
 // that lists every problem in the document.
 func Parse(data []byte) (*Document, error) {
-	return parse(data, readJSON, (*Document).Validate)
+	return ParseContext(context.Background(), data)
+}
+
+// ParseContext is like Parse, but returns Unavailable if ctx ends first. Use it for a client's input.
+func ParseContext(ctx context.Context, data []byte) (*Document, error) {
+	return parse(ctx, data, readJSON, false)
 }
 
 // ParseStored parses a document that Prepare accepted earlier. It skips the checks that depend on
 // normalization, which changes with the Unicode tables and between releases. An answer that has
 // become blank, or a nudge that now equals an answer, must not make a running hunt unreadable.
 func ParseStored(data []byte) (*Document, error) {
-	return parse(data, readJSON, func(d *Document) Problems { return d.validate(true) })
+	return parse(context.Background(), data, readJSON, true)
 }
 
-// parse decodes and validates a document. syntax returns either a tree or a syntax error.
-func parse(data []byte, syntax func([]byte) (*node, *Problem), validate func(*Document) Problems) (*Document, error) {
-	root, err := parseTree(data, syntax)
+// errInterrupted replaces the error of a context, which would mean that the outcome is unknown.
+var errInterrupted = fsm.Errorf(fsm.Unavailable,
+	"the hunt could not be checked in time; repeat the request with a longer timeout, or simplify the hunt")
+
+// treeReader returns either a tree or a syntax error.
+type treeReader func(context.Context, []byte) (*node, *Problem)
+
+// parse decodes and validates a document. For accepted, see Document.validate.
+func parse(ctx context.Context, data []byte, syntax treeReader, accepted bool) (*Document, error) {
+	root, err := parseTree(ctx, data, syntax)
 	if err != nil {
 		return nil, err
 	}
-	return decode(root, validate)
+	return decode(ctx, root, accepted)
 }
 
-func parseTree(data []byte, syntax func([]byte) (*node, *Problem)) (*node, error) {
+func parseTree(ctx context.Context, data []byte, syntax treeReader) (*node, error) {
 	if len(data) > MaxDocument {
 		return nil, fsm.Errorf(fsm.TooLarge, "the hunt has %d bytes; at most %d are allowed", len(data), MaxDocument)
 	}
@@ -43,23 +56,29 @@ func parseTree(data []byte, syntax func([]byte) (*node, *Problem)) (*node, error
 	if !utf8.Valid(data) {
 		return nil, Problems{{Detail: "is not valid UTF-8"}}.err()
 	}
-	root, problem := syntax(data)
+	root, problem := syntax(ctx, data)
+	if ctx.Err() != nil {
+		return nil, errInterrupted
+	}
 	if problem != nil {
 		return nil, Problems{*problem}.err()
 	}
 	return root, nil
 }
 
-func decode(root *node, validate func(*Document) Problems) (*Document, error) {
+func decode(ctx context.Context, root *node, accepted bool) (*Document, error) {
 	r := reader{}
 	d := r.document(root)
 	if root.kind == objectNode {
-		for _, p := range validate(d) {
+		for _, p := range d.validate(ctx, accepted) {
 			// An invalid part of a condition counts as satisfied, so it is not the cause of a cycle.
 			if !r.explains(p.Path) || strings.HasPrefix(p.Detail, cycleDetail) {
 				r.problems.add(root.lineOf(p.Path), p.Path, "%s", p.Detail)
 			}
 		}
+	}
+	if ctx.Err() != nil {
+		return nil, errInterrupted
 	}
 	if err := r.problems.err(); err != nil {
 		return nil, err
@@ -69,7 +88,7 @@ func decode(root *node, validate func(*Document) Problems) (*Document, error) {
 
 // readJSON checks the syntax of the whole input first, because json.Decoder.Token gives less
 // precise errors and does not detect trailing data.
-func readJSON(data []byte) (*node, *Problem) {
+func readJSON(_ context.Context, data []byte) (*node, *Problem) {
 	var whole json.RawMessage
 	if err := json.Unmarshal(data, &whole); err != nil {
 		return nil, jsonProblem(data, err)

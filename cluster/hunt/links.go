@@ -2,6 +2,7 @@ package hunt
 
 import (
 	"cmp"
+	"context"
 	"iter"
 	"net/url"
 	"regexp"
@@ -12,8 +13,6 @@ import (
 	"github.com/yuin/goldmark/ast"
 	gtext "github.com/yuin/goldmark/text"
 	"github.com/yuin/goldmark/util"
-
-	"cairn/cluster/hunt/answer"
 )
 
 // eachMarkdown calls f for the fields that teams see as Markdown.
@@ -114,9 +113,13 @@ type link struct {
 	fragment    string // empty, or starts with #
 }
 
-// linksIn parses CommonMark, so that code which merely looks like a link is left alone.
+// linksIn parses CommonMark, so that code which merely looks like a link is left alone. It finds
+// nothing in a text that CheckMarkdown rejects.
 func linksIn(markdown string) (links []link) {
 	if !strings.Contains(markdown, "](") && !strings.Contains(markdown, "]:") {
+		return nil
+	}
+	if CheckMarkdown(markdown) != nil {
 		return nil
 	}
 	add := func(destination []byte, use Use) {
@@ -146,8 +149,11 @@ func linksIn(markdown string) (links []link) {
 var imageWithSpace = regexp.MustCompile(`!\[[^\]\n]*\]\(([^\s()<"]+(?: +[^\s()"]+)+\.\w+)\)`)
 
 // warnLinks reports images and links that will not work in the player app.
-func (d *Document) warnLinks(w *Problems) {
+func (d *Document) warnLinks(ctx context.Context, w *Problems) {
 	d.eachMarkdown(func(path string, markdown *string) {
+		if ctx.Err() != nil {
+			return
+		}
 		if m := imageWithSpace.FindStringSubmatch(*markdown); m != nil {
 			w.add(0, path, "the image %s is shown as text because its name has a space; put the name between < and >, or rename the file", quote(m[1]))
 		}
@@ -160,19 +166,16 @@ func (d *Document) warnLinks(w *Problems) {
 			}
 		}
 	})
-	for i := range d.Clues {
-		warnReplies(w, under(at("clues", i), "answers"), d.Clues[i].Answers)
-		warnReplies(w, under(at("clues", i), "nudges"), d.Clues[i].Nudges)
-	}
-}
-
-// warnReplies reports files in replies. A reply is Markdown, but does not make a file visible.
-func warnReplies(w *Problems, path string, answers []answer.Answer) {
-	for i := range answers {
-		for _, l := range linksIn(answers[i].Reply) {
-			if l.file != "" || l.use == UseImage && !strings.HasPrefix(l.destination, "data:") || strings.HasPrefix(l.destination, "media:") {
-				w.add(0, under(at(path, i), "reply"), "a reply cannot show the file %s; put it in the prompt of a clue that this one unlocks", quote(l.destination))
+	d.eachReply(func(path string, markdown *string) {
+		if ctx.Err() != nil {
+			return
+		}
+		for _, l := range linksIn(*markdown) {
+			isImage := l.use == UseImage && !strings.HasPrefix(l.destination, "data:")
+			if l.file != "" || isImage || strings.HasPrefix(l.destination, "media:") {
+				w.add(0, path, "a reply cannot show the file %s; put it in the prompt of a clue that this one unlocks",
+					quote(l.destination))
 			}
 		}
-	}
+	})
 }

@@ -13,7 +13,7 @@ func TestWarnsOfSpaceInImageName(t *testing.T) {
 		`![tree](oak.jpg "an oak.jpg")`: false,
 	} {
 		var warnings Problems
-		(&Document{Description: markdown}).warnLinks(&warnings)
+		(&Document{Description: markdown}).warnLinks(t.Context(), &warnings)
 		if got := len(warnings) > 0 && strings.Contains(warnings[0].Detail, "has a space"); got != want {
 			t.Errorf("%s: warnings %v, want one about a space: %t", markdown, warnings, want)
 		}

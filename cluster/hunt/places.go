@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"context"
 	"math"
 	"slices"
 
@@ -43,7 +44,7 @@ func (d *Document) places() (list []place) {
 }
 
 // warnPlaces reports places that are probably not where their author meant them to be.
-func (d *Document) warnPlaces(w *Problems) {
+func (d *Document) warnPlaces(ctx context.Context, w *Problems) {
 	places := d.places()
 	gaps := make([]float64, len(places))
 	for i, p := range places {
@@ -51,6 +52,9 @@ func (d *Document) warnPlaces(w *Problems) {
 	}
 	sorted := slices.Sorted(slices.Values(gaps))
 	for i, p := range places {
+		if ctx.Err() != nil {
+			return
+		}
 		swapped := geo.Point{Lat: p.point.Lon, Lon: p.point.Lat}
 		far := gaps[i] > outlierM && !math.IsInf(gaps[i], 1)
 		switch {

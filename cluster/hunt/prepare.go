@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -18,7 +19,7 @@ func Prepare(posted []byte, before *Document) (*Document, []byte, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	stored, err := d.Stored(before)
+	stored, err := d.Stored(context.Background(), before)
 	return d, stored, err
 }
 
@@ -28,7 +29,7 @@ func Prepare(posted []byte, before *Document) (*Document, []byte, error) {
 //
 // before is the document being replaced, or nil. A hunt that started without points keeps its
 // ranking when a clue gains points; otherwise all teams that have not solved that clue would tie.
-func (d *Document) Stored(before *Document) ([]byte, error) {
+func (d *Document) Stored(ctx context.Context, before *Document) ([]byte, error) {
 	if err := d.checkStorable(); err != nil {
 		return nil, err
 	}
@@ -38,7 +39,7 @@ func (d *Document) Stored(before *Document) ([]byte, error) {
 		d.Ranking = rankingWithoutPoints
 	}
 	stored := d.JSON()
-	if _, err := Parse(stored); err != nil { // it may be longer than what was posted
+	if _, err := ParseContext(ctx, stored); err != nil { // it may be longer than what was posted
 		return nil, fmt.Errorf("after conversion to the stored form: %w", err)
 	}
 	return stored, nil

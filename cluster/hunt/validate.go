@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,13 +13,13 @@ import (
 
 // Validate returns the document's semantic problems without modifying it. A document returned by
 // Parse has none.
-func (d *Document) Validate() Problems { return d.validate(false) }
+func (d *Document) Validate() Problems { return d.validate(context.Background(), false) }
 
 // validate implements Validate. If accepted is set, it skips the checks that depend on
-// normalization; see ParseStored.
-func (d *Document) validate(accepted bool) Problems {
+// normalization; see ParseStored. If ctx ends, the result is incomplete.
+func (d *Document) validate(ctx context.Context, accepted bool) Problems {
 	v := validator{
-		doc: d, accepted: accepted, rounds: map[string]int{}, clues: map[fsm.ClueID]bool{},
+		ctx: ctx, doc: d, accepted: accepted, rounds: map[string]int{}, clues: map[fsm.ClueID]bool{},
 		anchors: map[fsm.ClueID]bool{}, codes: map[string]string{},
 	}
 	for _, round := range d.Rounds {
@@ -47,7 +48,13 @@ func (d *Document) validate(accepted bool) Problems {
 	routesFit := v.routes()
 	seen = map[string]string{}
 	for i := range d.Clues {
+		if ctx.Err() != nil {
+			return v.problems
+		}
 		v.clue(at("clues", i), &d.Clues[i], seen)
+	}
+	if !accepted {
+		v.markdown()
 	}
 	if n := v.expandedConditions(); n > MaxConditions {
 		v.problem("clues", "have %d unlock conditions after expanding rounds; at most %d are allowed", n, MaxConditions)
@@ -58,6 +65,7 @@ func (d *Document) validate(accepted bool) Problems {
 }
 
 type validator struct {
+	ctx      context.Context
 	doc      *Document
 	accepted bool
 	problems Problems
@@ -67,6 +75,7 @@ type validator struct {
 
 	codes      map[string]string // the path of each code, by its key
 	regexTotal int               // see MaxHuntRegex
+	classTotal int               // see maxHuntClasses
 }
 
 func (v *validator) problem(path, format string, args ...any) {

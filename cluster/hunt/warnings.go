@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"context"
 	"regexp"
 	"slices"
 )
@@ -12,22 +13,25 @@ var strayField = regexp.MustCompile(`(?m)^(retain|solution|points|answers|nudges
 
 // Warnings returns up to 100 likely mistakes in a valid document, without line numbers. Warnings
 // quote answers, so only organizers may see them.
-func (d *Document) Warnings() Problems {
+func (d *Document) Warnings() Problems { return d.WarningsContext(context.Background()) }
+
+// WarningsContext is like Warnings, but returns early, with an incomplete list, if ctx ends.
+func (d *Document) WarningsContext(ctx context.Context) Problems {
 	var w Problems
 	warnStrayField(&w, "description", d.Description)
 	d.warnClock(&w)
 	d.warnFreeze(&w)
-	for i := 0; i < len(d.Clues) && len(w) < maxProblems; i++ {
+	for i := 0; i < len(d.Clues) && len(w) < maxProblems && ctx.Err() == nil; i++ {
 		c, path := &d.Clues[i], at("clues", i)
 		warnStrayField(&w, under(path, "prompt"), c.Prompt)
 		warnStrayField(&w, under(path, "solution"), c.Solution)
-		d.warnAnswers(&w, path, c)
+		d.warnAnswers(ctx, &w, path, c)
 		warnLocation(&w, path, c)
 	}
 	d.warnLate(&w)
-	d.warnPlaces(&w)
+	d.warnPlaces(ctx, &w)
 	d.warnPrivacy(&w)
-	d.warnLinks(&w)
+	d.warnLinks(ctx, &w)
 	if d.OpenRegistration && d.RegistrationCode == "" && slices.ContainsFunc(d.Clues, func(c Clue) bool { return d.attemptLimit(&c) > 0 }) {
 		w.add(0, "registration", "anyone can register up to %d teams, each with attempts of its own; set registration_code or a lower max_teams", d.TeamLimit())
 	}

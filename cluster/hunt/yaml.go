@@ -1,6 +1,7 @@
 package hunt
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -19,11 +20,16 @@ const MaxRemoteYAML = 2 << 20
 // keys or tags, so that every value appears where it applies. A string that looks like a number,
 // true, false or null must be quoted.
 func ParseYAML(data []byte) (*Document, error) {
-	return parse(data, readYAML, (*Document).Validate)
+	return ParseYAMLContext(context.Background(), data)
 }
 
-func readYAML(data []byte) (*node, *Problem) {
-	docs, err := yamldoc.Parse(data)
+// ParseYAMLContext is ParseContext for YAML.
+func ParseYAMLContext(ctx context.Context, data []byte) (*Document, error) {
+	return parse(ctx, data, readYAML, false)
+}
+
+func readYAML(ctx context.Context, data []byte) (*node, *Problem) {
+	docs, err := yamldoc.ParseContext(ctx, data)
 	switch {
 	case err != nil:
 		return nil, &Problem{Detail: "is not YAML: " + err.Msg, Line: err.Line}

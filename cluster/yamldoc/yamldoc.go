@@ -4,6 +4,7 @@
 package yamldoc
 
 import (
+	"context"
 	"errors"
 	"io"
 	"regexp"
@@ -34,6 +35,11 @@ var (
 // are not expanded, and duplicate keys are kept. The library limits nesting to 10,000
 // levels; the caller limits the size of data.
 func Parse(data []byte) ([]*yaml.Node, *SyntaxError) {
+	return ParseContext(context.Background(), data)
+}
+
+// ParseContext is like Parse, but stops searching for the line of an error if ctx ends.
+func ParseContext(ctx context.Context, data []byte) ([]*yaml.Node, *SyntaxError) {
 	text := string(data)
 	if at := reserved.FindStringIndex(text); at != nil {
 		return nil, &SyntaxError{1 + strings.Count(text[:at[0]], "\n"), "the noncharacters U+FDD0 to U+FDD3 are not allowed"}
@@ -41,7 +47,7 @@ func Parse(data []byte) ([]*yaml.Node, *SyntaxError) {
 	text = mask.Replace(text)
 	roots, err := parse(text)
 	if err != nil {
-		return nil, locate(text, err)
+		return nil, locate(ctx, text, err)
 	}
 	for _, root := range roots {
 		restore(root)
@@ -74,8 +80,11 @@ func restore(n *yaml.Node) {
 // locate finds the line of err as the shortest prefix of text that fails the same way.
 // The library's own line is the start of the enclosing collection, which may be the
 // list of all clues.
-func locate(text string, err error) *SyntaxError {
+func locate(ctx context.Context, text string, err error) *SyntaxError {
 	end := sort.Search(len(text), func(i int) bool {
+		if ctx.Err() != nil {
+			return true
+		}
 		rest, _, _ := strings.Cut(text[i:], "\n")
 		_, prefixErr := parse(text[:min(i+len(rest)+1, len(text))])
 		return prefixErr != nil && prefixErr.Error() == err.Error()

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -37,8 +38,8 @@ type File struct {
 
 func invalid(format string, args ...any) error { return fsm.Errorf(fsm.Invalid, format, args...) }
 
-// Open reads an archive's manifest, hunt file and directory.
-func Open(r io.ReaderAt, size int64) (*Archive, error) {
+// Open reads an archive's manifest, hunt file and directory. ctx bounds only the call.
+func Open(ctx context.Context, r io.ReaderAt, size int64) (*Archive, error) {
 	files, err := zipfs.Open(r, size, limits)
 	if err != nil {
 		return nil, err
@@ -47,7 +48,7 @@ func Open(r io.ReaderAt, size int64) (*Archive, error) {
 	if err := a.readManifest(); err != nil {
 		return nil, err
 	}
-	if a.Document, err = a.readDocument(); err != nil {
+	if a.Document, err = a.readDocument(ctx); err != nil {
 		return nil, err
 	}
 	if err := fs.WalkDir(files, ".", a.addFile); err != nil {
@@ -56,19 +57,19 @@ func Open(r io.ReaderAt, size int64) (*Archive, error) {
 	return a, nil
 }
 
-func (a *Archive) readDocument() (*hunt.Document, error) {
-	name, limit, parse := yamlName, int64(hunt.MaxRemoteYAML), hunt.ParseYAML
+func (a *Archive) readDocument(ctx context.Context) (*hunt.Document, error) {
+	name, limit, parse := yamlName, int64(hunt.MaxRemoteYAML), hunt.ParseYAMLContext
 	if _, err := fs.Stat(a.files, jsonName); err == nil {
 		if _, err := fs.Stat(a.files, yamlName); err == nil {
 			return nil, invalid("the archive has both %s and %s; remove one", yamlName, jsonName)
 		}
-		name, limit, parse = jsonName, hunt.MaxDocument, hunt.Parse
+		name, limit, parse = jsonName, hunt.MaxDocument, hunt.ParseContext
 	}
 	text, err := a.readFile(name, limit)
 	if err != nil {
 		return nil, err
 	}
-	return parse(text)
+	return parse(ctx, text)
 }
 
 func (a *Archive) readFile(name string, limit int64) ([]byte, error) {

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"regexp/syntax"
 	"slices"
+	"strings"
 
 	"golang.org/x/text/unicode/norm"
 )
@@ -33,6 +34,20 @@ func (a *Answer) RegexSize() int {
 		return 0
 	}
 	return len(prog.Inst)
+}
+
+// unicodeRange matches what may be the end of a range of characters beyond U+07FF.
+var unicodeRange = regexp.MustCompile(`-(?:\\x\{|[^\x00-\x{7FF}])`)
+
+// RegexClasses estimates the size of a Regex answer's sets of characters, which RegexSize counts as
+// one instruction each. The unit is a Unicode class. It does not parse the pattern.
+func (a *Answer) RegexClasses() int {
+	if a.Kind != Regex {
+		return 0
+	}
+	const classesPerRange = 5
+	classes := strings.Count(a.Value, `\p`) + strings.Count(a.Value, `\P`)
+	return classes + classesPerRange*len(unicodeRange.FindAllStringIndex(a.Value, -1))
 }
 
 func checkRegex(a *Answer, c *Clue, report Report) {

@@ -38,7 +38,7 @@ func (b *builder) ctfcli(names []string) error {
 }
 
 func (b *builder) challengeFile(text, name string) error {
-	n, err := b.budget.decodeYAML(text)
+	n, err := b.budget.decodeYAML(b.ctx, text)
 	if err != nil {
 		return err
 	}

@@ -204,6 +204,16 @@ func TestNoStrayLinks(t *testing.T) {
 	}
 }
 
+func TestComplexTextIsCutOff(t *testing.T) {
+	r := mustRead(t, `name: a
+flags: [x]
+description: "Go north.\n`+strings.Repeat(" ", 99)+`- Then east."`)
+	checkResult(t, r)
+	if !strings.HasPrefix(r.Document.Clues[0].Prompt, "Go north.") || !strings.Contains(report(r), "cut off") {
+		t.Errorf("got %s\n%s", r.Document.JSON(), report(r))
+	}
+}
+
 func TestSelectCourse(t *testing.T) {
 	files, _ := example(t, "iof-courses")
 	r, err := read(files[0].Data, Options{Course: "score"})

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -187,11 +188,11 @@ func (b *budget) jsonValue(dec *json.Decoder, parent *node, name string, depth i
 }
 
 // decodeYAML keeps scalars as they are written, so that the flag 0042 is not read as a number.
-func (b *budget) decodeYAML(text string) (*node, error) {
+func (b *budget) decodeYAML(ctx context.Context, text string) (*node, error) {
 	if len(text) > hunt.MaxRemoteYAML { // the budget applies only after parsing
 		return nil, invalid("the file exceeds %d MiB", hunt.MaxRemoteYAML>>20)
 	}
-	docs, syntax := yamldoc.Parse([]byte(text))
+	docs, syntax := yamldoc.ParseContext(ctx, []byte(text))
 	if syntax != nil {
 		return nil, invalid("the YAML is malformed in line %d: %s", syntax.Line, syntax.Msg)
 	}

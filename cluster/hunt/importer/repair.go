@@ -4,6 +4,7 @@ import (
 	"errors"
 	"regexp"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 
@@ -76,6 +77,9 @@ func first[T any](c *clue, field string, list []T, most int) []T {
 // the size limit, and without links to files other than attachments. Creating the hunt would take
 // those from the organizer's own directory.
 func (b *builder) text(item, s string) string {
+	if b.ctx.Err() != nil {
+		return ""
+	}
 	s = b.cut(item, strings.TrimLeft(strings.TrimRight(strings.ReplaceAll(s, "\r\n", "\n"), " \t\n"), "\n"))
 	stray := false
 	hunt.ReplaceLinks(s, func(file string, _ hunt.Use) string {
@@ -92,7 +96,12 @@ func (b *builder) text(item, s string) string {
 func (b *builder) cut(item, s string) string {
 	if len(s) > hunt.MaxText {
 		b.notes.add(item, "a text was cut off at %d KiB", hunt.MaxText>>10)
-		return strings.ToValidUTF8(s[:hunt.MaxText], "")
+		s = strings.ToValidUTF8(s[:hunt.MaxText], "")
+	}
+	if err := hunt.CheckMarkdown(s); err != nil {
+		b.notes.add(item, "a text was cut off, because it %v", err)
+		tooLong := sort.Search(len(s), func(n int) bool { return hunt.CheckMarkdown(s[:n]) != nil })
+		s = strings.ToValidUTF8(s[:tooLong-1], "")
 	}
 	return s
 }
@@ -111,7 +120,10 @@ func (b *builder) repair(doc *hunt.Document, clues []*clue) (*hunt.Document, err
 			}
 			doc.Clues = append(doc.Clues, c.Clue)
 		}
-		valid, err := hunt.Parse(doc.JSON())
+		valid, err := hunt.ParseContext(b.ctx, doc.JSON())
+		if b.ctx.Err() != nil {
+			break
+		}
 		bad, ok := errors.AsType[*hunt.Error](err)
 		if !ok {
 			return valid, err

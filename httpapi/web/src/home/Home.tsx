@@ -1,5 +1,5 @@
 import { Compass, Trophy } from 'lucide-preact';
-import { useEffect, useState } from 'preact/compat';
+import { useEffect, useMemo, useState } from 'preact/compat';
 import { api, body } from '../data/api';
 import { useNow } from '../data/live';
 import type { Hunt } from '../data/model';
@@ -75,6 +75,7 @@ export function Home() {
 
 function HuntCard({ hunt, phase, tone, now }: { hunt: Hunt; phase: Phase; tone: Tone; now: number }) {
   const time = phase === 'upcoming' ? hunt.starts_at : phase === 'running' ? hunt.ends_at : undefined;
+  const description = useMemo(() => summary(hunt.description ?? ''), [hunt.description]);
   const titleId = `hunt-${hunt.id}`;
   return (
     <li className="card stack">
@@ -87,7 +88,7 @@ function HuntCard({ hunt, phase, tone, now }: { hunt: Hunt; phase: Phase; tone: 
           {hunt.title}
         </h2>
         <p className="muted hunt-summary" dir="auto">
-          {summary(hunt.description ?? '')}
+          {description}
         </p>
       </div>
       <div className="row">

@@ -10,8 +10,15 @@ function plainText(tokens: Token[] = []): string {
     .join('');
 }
 
-/** Returns the words of the first paragraph of Markdown that has any. */
+/** The page lists the hunts of all organizers, so each gets only a small share of its work. */
+const MAX_SOURCE = 1000;
+
+/** Returns the words of the first paragraph of Markdown that has any, or nothing if it cannot be parsed. */
 export function summary(markdown: string): string {
-  const paragraphs = Lexer.lex(markdown).filter(({ type }) => type === 'paragraph');
-  return paragraphs.map((paragraph) => plainText([paragraph]).trim()).find(Boolean) ?? '';
+  try {
+    const paragraphs = Lexer.lex(markdown.slice(0, MAX_SOURCE)).filter(({ type }) => type === 'paragraph');
+    return paragraphs.map((paragraph) => plainText([paragraph]).trim()).find(Boolean) ?? '';
+  } catch {
+    return '';
+  }
 }

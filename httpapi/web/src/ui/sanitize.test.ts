@@ -1,5 +1,6 @@
 // @vitest-environment jsdom
-import { expect, test } from 'vitest';
+import { marked } from 'marked';
+import { expect, test, vi } from 'vitest';
 import { renderMarkdown } from './sanitize';
 
 const id = 'a'.repeat(64);
@@ -60,4 +61,12 @@ test.each([
     expect(element.tagName).toMatch(/^(P|UL|LI|TABLE|TBODY|TR|TD)$/);
     expect(element.getAttributeNames().filter((name) => name !== 'tabindex')).toEqual([]);
   }
+});
+
+test('a text that cannot be rendered is shown as written', () => {
+  vi.spyOn(marked, 'parse').mockImplementationOnce(() => {
+    throw new Error('injected');
+  });
+  expect(render('<b>Go</b> *north*').textContent).toBe('<b>Go</b> *north*');
+  expect(render('*north*').querySelector('em')).not.toBeNull();
 });

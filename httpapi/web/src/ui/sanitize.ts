@@ -12,9 +12,22 @@ const externalLink = /^(https?:\/\/|mailto:|tel:|sms:|geo:)/i;
 /**
  * Renders untrusted Markdown. The result runs no script, has no forms or styles, and loads only
  * the hunt's own media: mediaUrl resolves the id in a "media:ID" reference. A remote picture
- * becomes a link, so that no third party learns who reads a clue.
+ * becomes a link, so that no third party learns who reads a clue. A text that cannot be
+ * rendered is shown as it was written, so the error does not reach the rest of the page.
  */
 export function renderMarkdown(text: string, mediaUrl: (id: string) => string): DocumentFragment {
+  try {
+    return renderSanitized(text, mediaUrl);
+  } catch {
+    const fragment = document.createDocumentFragment();
+    const paragraph = fragment.appendChild(document.createElement('p'));
+    paragraph.className = 'markdown-source';
+    paragraph.textContent = text;
+    return fragment;
+  }
+}
+
+function renderSanitized(text: string, mediaUrl: (id: string) => string): DocumentFragment {
   // The fragment belongs to an inert document, which loads nothing until the fragment is inserted.
   const fragment = DOMPurify.sanitize(marked.parse(text, { async: false }), {
     ALLOWED_TAGS: tags.split(/\s+/),
