@@ -36,7 +36,7 @@ func mediaRoutes() []route {
 			id: "uploadMedia", method: "POST", path: "/v1/hunts/{hunt}/media", access: member, summary: "Upload a file of the hunt, or a team's photo; repeating it has no effect",
 			doc:    "The body is the file. Photos are JPEG, PNG or WebP, and are stored without their metadata.",
 			errors: []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver},
-			query:  []string{"team of a photo"}, in: fileBody{}, out: rest.Media{}, status: []int{http.StatusCreated}, handle: postMedia,
+			query:  []string{"team of a photo", "picture"}, in: fileBody{}, out: rest.Media{}, status: []int{http.StatusCreated}, handle: postMedia,
 		},
 		{
 			id: "downloadMedia", method: "GET", path: "/v1/hunts/{hunt}/media/{media}", access: readHunt, summary: "Download a file that is visible to the caller",
@@ -53,6 +53,10 @@ func mediaRoutes() []route {
 }
 
 func postMedia(c *call) error {
+	isPicture, err := boolParam(c.r.URL.Query(), "picture")
+	if err != nil {
+		return err
+	}
 	pool := c.slots.files
 	if c.principal.Role == game.RoleTeam {
 		pool = c.slots.photos
@@ -61,7 +65,8 @@ func postMedia(c *call) error {
 		return err
 	}
 	b, err := c.session.Media().Upload(c.ctx, game.Upload{
-		Team: fsm.TeamID(c.r.URL.Query().Get("team")), Size: c.r.ContentLength, Body: &uploadBody{call: c, pace: newPace(c)},
+		Picture: isPicture,
+		Team:    fsm.TeamID(c.r.URL.Query().Get("team")), Size: c.r.ContentLength, Body: &uploadBody{call: c, pace: newPace(c)},
 	})
 	if err != nil {
 		return err

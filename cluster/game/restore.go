@@ -29,6 +29,9 @@ type Restored struct {
 // Repeating it returns created false. It needs AccessCreate, and binds the session to the hunt.
 func (s Archives) CreateHunt(ctx context.Context, a *archive.Archive, id fsm.HuntID) (created bool, _ error) {
 	a.Document.ID = cmp.Or(id, a.Document.ID)
+	if err := cleanPictures(ctx, a); err != nil {
+		return false, err
+	}
 	if err := step(ctx, func(ctx context.Context) error {
 		view, isNew, err := s.Hunts().CreateHunt(ctx, a.Document.JSON())
 		if err != nil {
@@ -155,7 +158,9 @@ func (s Archives) upload(ctx context.Context, a *archive.Archive, f archive.File
 		return err
 	}
 	defer content.Close()
-	b, err := s.Media().Upload(ctx, Upload{Team: f.Team, Size: -1, Body: content, bulk: s.bulkAct("import.media", "")})
+	b, err := s.Media().Upload(ctx, Upload{
+		Team: f.Team, Size: -1, Body: content, Picture: f.Clean, bulk: s.bulkAct("import.media", ""),
+	})
 	if err == nil && b.Hash != hash {
 		return fsm.Errorf(fsm.Invalid, "the file has been changed: its id is now %s", hex.EncodeToString(b.Hash[:]))
 	}

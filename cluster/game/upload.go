@@ -76,10 +76,12 @@ func (u *uploads) begin(key engine.Key) (end func(), err error) {
 // Upload is a file to be stored.
 type Upload struct {
 	// Team owns the file, which must then be a photo. It defaults to the calling team. An organizer
-	// leaves it empty to store a file of the hunt, which may be anything and is kept byte for byte.
+	// leaves it empty to store a file of the hunt, which may be anything but a secret.
 	Team fsm.TeamID
 	Size int64 // announced by the client; negative if unknown
 	Body io.Reader
+	// Picture removes the metadata from a file of the hunt, which is otherwise kept byte for byte.
+	Picture bool
 
 	bulk *audit.Act // of the import that the file belongs to, if any
 }
@@ -105,13 +107,13 @@ func (s Media) Upload(ctx context.Context, u Upload) (partition.Blob, error) {
 	if s.req.Team = cmp.Or(u.Team, s.req.Who.Team); s.req.Team != "" {
 		return s.uploadPhoto(ctx, u)
 	}
-	body, mediaType, err := sniff(u, MaxFile, fsm.Errorf(fsm.TooLarge, "a file may have at most %d MiB", MaxFile>>20))
+	body, mediaType, err := sniff(u, MaxFile, errFileTooLarge)
 	if err != nil {
 		return partition.Blob{}, err
 	}
 	return s.store.engine.Blobs().Put(context.WithoutCancel(ctx), engine.Upload{
 		Hunt: s.ref, Type: mediaType, Quota: fileQuota, Act: s.act(u),
-		Write: func(w io.Writer) error { _, err := io.Copy(w, body); return err },
+		Write: func(w io.Writer) error { return u.copyFile(w, body, mediaType) },
 	})
 }
 

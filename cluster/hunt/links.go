@@ -83,6 +83,47 @@ func (d *Document) ResolveMedia(resolve func(file string, use Use) (id string, e
 	return problems.err()
 }
 
+// ReplacePictures replaces the id of each upload that is shown as a picture with the result of
+// replace, and stops at the first error. It modifies the document.
+func (d *Document) ReplacePictures(ctx context.Context, replace func(id string) (string, error)) (err error) {
+	if d.Map != nil && IsMediaID(d.Map.Image) {
+		d.Map.Image, err = replace(d.Map.Image)
+	}
+	d.eachMarkdown(func(_ string, markdown *string) {
+		if ctx.Err() != nil || !mediaLink.MatchString(*markdown) {
+			return
+		}
+		shown := picturesIn(*markdown)
+		*markdown = mediaLink.ReplaceAllStringFunc(*markdown, func(link string) string {
+			id := strings.TrimPrefix(link, "media:")
+			if shown[link] && err == nil {
+				id, err = replace(id)
+			}
+			return "media:" + id
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return ctx.Err()
+}
+
+var htmlPicture = regexp.MustCompile(`(?i:src)\s*=\s*["']?(media:[0-9a-f]{64})`)
+
+// picturesIn returns the destinations of a text's images.
+func picturesIn(markdown string) map[string]bool {
+	shown := map[string]bool{}
+	for _, l := range linksIn(markdown) {
+		if l.use == UseImage {
+			shown[l.destination] = true
+		}
+	}
+	for _, m := range htmlPicture.FindAllStringSubmatch(markdown, -1) {
+		shown[m[1]] = true
+	}
+	return shown
+}
+
 // ReplaceLinks replaces each relative path in the links and images of a Markdown text with the
 // destination that replace returns for it, unless that is empty.
 func ReplaceLinks(markdown string, replace func(file string, use Use) string) string {

@@ -48,7 +48,7 @@ func TestMarkdownLimits(t *testing.T) {
 }
 
 func TestEveryMarkdownFieldIsLimited(t *testing.T) {
-	const document = `{id: h, description: TEXT, rounds: [{id: r, description: TEXT}],
+	const document = `{id: h, description: TEXT, privacy: {notice: TEXT}, rounds: [{id: r, description: TEXT}],
   clues: [{id: a, round: r, prompt: TEXT, solution: TEXT, hints: [{id: h, text: TEXT}],
     answers: [{value: x, reply: TEXT}], nudges: [{value: z, reply: TEXT}]}]}`
 	_, err := ParseYAML([]byte(strings.ReplaceAll(document, "TEXT", `"`+indentedItem(maxMarkerColumn+1)+`"`)))

@@ -355,7 +355,8 @@ func huntValidate(a *app) *cobra.Command {
 		Short: "Validate a hunt file without a server",
 		Long: `Validate a hunt file without a server. It reports every unknown field, wrong type,
 unknown or duplicate ID, cycle, unreachable or unsolvable clue, missing file and exceeded
-limit, with its location. Warnings go to stderr and do not make the file invalid.`,
+limit, with its location. Warnings go to stderr and do not make the file invalid. It also
+lists the files that would be uploaded, and who would see them.`,
 		Example: "  cairn hunt validate -f hunt.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
@@ -372,7 +373,8 @@ limit, with its location. Warnings go to stderr and do not make the file invalid
 				Rounds   int               `json:"rounds"`
 				Clues    int               `json:"clues"`
 				Warnings []rest.FieldError `json:"warnings"`
-			}{doc.ID, len(doc.Rounds), len(doc.Clues), []rest.FieldError{}}
+				Files    []huntfiles.Entry `json:"files,omitempty"`
+			}{doc.ID, len(doc.Rounds), len(doc.Clues), []rest.FieldError{}, files.Listing}
 			for _, w := range append(doc.Warnings(), files.Warnings...) {
 				body.Warnings = append(body.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail})
 			}
@@ -391,7 +393,7 @@ func fileFlag(cmd *cobra.Command, file *string) {
 }
 
 // readHunt reads and validates a hunt file, replaces its paths with media ids, and prints its
-// problems on stderr. JSON is recognized by the file extension or, without one, by a leading "{".
+// problems and files on stderr. JSON is recognized by the file extension or, without one, by a leading "{".
 func readHunt(a *app, path string) (*hunt.Document, *huntfiles.Set, error) {
 	data, err := a.readFile(path, maxDocument)
 	if err != nil {
@@ -417,6 +419,7 @@ func readHunt(a *app, path string) (*hunt.Document, *huntfiles.Set, error) {
 		for _, w := range append(doc.Warnings(), files.Warnings...) {
 			fmt.Fprintf(a.Stderr, "%s: warning: %s\n", path, printable(w.String()))
 		}
+		a.listFiles(files)
 	}
 	return doc, files, err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -11,6 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/cluster/game/picture"
+	"cairn/cluster/hunt/secrets"
 	"cairn/fsm"
 	"cairn/httpapi/cli/huntfiles"
 	"cairn/httpapi/client"
@@ -22,12 +25,16 @@ func mediaCommand(a *app) *cobra.Command {
 
 func mediaUpload(a *app) *cobra.Command {
 	var team string
+	var keepMetadata bool
 	cmd := &cobra.Command{
 		Use:   "upload HUNT FILE",
 		Short: "Upload a file and print its ID",
 		Long: `Upload a file and print its ID, which a hunt can use in "files" and as media:ID in Markdown.
 With a team's token or --team, the file is a photo of that team. "hunt create" and "hunt
-update" upload the files that a hunt file names, without this command.`,
+update" upload the files that a hunt file names, without this command.
+
+A picture loses its metadata, which could give away the place. Hidden files, data directories,
+backups, hunt files, and files with a token or a key are rejected.`,
 		Example:           "  cairn media upload spring gate.jpg --team red",
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,
@@ -44,9 +51,18 @@ update" upload the files that a hunt file names, without this command.`,
 			if !info.Mode().IsRegular() {
 				return usagef("%s is not a regular file", args[1])
 			}
+			if err := secrets.CheckLocalFile(args[1]); err != nil {
+				return fsm.Errorf(fsm.Invalid, "%s %v", args[1], err)
+			}
+			file := io.NewSectionReader(f, 0, info.Size())
+			if !keepMetadata && picture.IsPicture(huntfiles.Type(file)) {
+				if file, err = huntfiles.Clean(file); err != nil {
+					return fsm.Errorf(fsm.Invalid, "%s %v", args[1], err)
+				}
+			}
 			progress, done := a.uploadProgress()
-			content := huntfiles.Observed{File: f, Progress: func(offset int64) { progress(offset, info.Size()) }}
-			m, err := c.Media().Upload(ctx, fsm.HuntID(args[0]), fsm.TeamID(team), content, info.Size())
+			content := huntfiles.Observed{File: file, Progress: func(offset int64) { progress(offset, file.Size()) }}
+			m, err := c.Media().Upload(ctx, fsm.HuntID(args[0]), fsm.TeamID(team), content, file.Size())
 			if done(); err != nil {
 				return err
 			}
@@ -54,6 +70,7 @@ update" upload the files that a hunt file names, without this command.`,
 		}),
 	}
 	cmd.Flags().StringVar(&team, "team", "", "upload a photo of this `TEAM`")
+	cmd.Flags().BoolVar(&keepMetadata, "keep-metadata", false, "upload a picture of the hunt byte for byte")
 	return cmd
 }
 
@@ -106,6 +123,20 @@ func (a *app) uploadProgress() (progress func(sent, total int64), done func()) {
 	}, line.clear
 }
 
+// listFiles prints the files of a hunt, and who will see them, on stderr.
+func (a *app) listFiles(files *huntfiles.Set) {
+	if files.Len() == 0 {
+		return
+	}
+	t := newTable("=FILE", ">SIZE", "METADATA", "=VISIBLE TO")
+	for _, e := range files.Listing {
+		t.add(printable(e.Path), byteSize(e.Size), orDash(e.Metadata), e.VisibleTo)
+	}
+	p := &page{screen: newScreen(a.Stderr, a.Getenv)}
+	p.table(t.withoutEmpty("METADATA"))
+	fmt.Fprint(a.Stderr, p.String())
+}
+
 // uploadFiles uploads the files of a hunt that the cluster lacks.
 func (a *app) uploadFiles(ctx context.Context, c *client.Client, files *huntfiles.Set) error {
 	progress, done := a.uploadProgress()
@@ -122,15 +153,16 @@ type confinedDir string
 
 func directoryOf(huntFile string) confinedDir { return confinedDir(filepath.Dir(huntFile)) }
 
-func (d confinedDir) Open(name string) (fs.File, error) {
-	return os.OpenInRoot(string(d), filepath.FromSlash(name))
-}
+func (d confinedDir) Open(name string) (fs.File, error)      { return inRoot(d, name, fs.FS.Open) }
+func (d confinedDir) Stat(name string) (fs.FileInfo, error)  { return inRoot(d, name, fs.Stat) }
+func (d confinedDir) Lstat(name string) (fs.FileInfo, error) { return inRoot(d, name, fs.Lstat) }
+func (d confinedDir) ReadLink(name string) (string, error)   { return inRoot(d, name, fs.ReadLink) }
 
-func (d confinedDir) Stat(name string) (fs.FileInfo, error) {
+func inRoot[T any](d confinedDir, name string, op func(fs.FS, string) (T, error)) (result T, err error) {
 	root, err := os.OpenRoot(string(d))
 	if err != nil {
-		return nil, err
+		return result, err
 	}
 	defer root.Close()
-	return root.Stat(filepath.FromSlash(name))
+	return op(root.FS(), name)
 }

@@ -34,6 +34,8 @@ type File struct {
 	Team fsm.TeamID // empty for a file of the hunt
 	ID   string     // what its name claims to be the SHA-256 of its content
 	Path string
+	// Clean is set by an import for a picture that loses its metadata. ID is then that of the result.
+	Clean bool
 }
 
 func invalid(format string, args ...any) error { return fsm.Errorf(fsm.Invalid, format, args...) }
@@ -153,7 +155,7 @@ func (a *Archive) addFile(name string, entry fs.DirEntry, err error) error {
 	case dir == mediaDir:
 		a.Media = append(a.Media, File{ID: id, Path: name})
 	case isPhoto && fsm.ValidID(team):
-		a.Photos = append(a.Photos, File{fsm.TeamID(team), id, name})
+		a.Photos = append(a.Photos, File{Team: fsm.TeamID(team), ID: id, Path: name})
 	}
 	return nil
 }

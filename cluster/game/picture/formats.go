@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"hash/crc32"
 	"slices"
 )
 
@@ -94,6 +95,7 @@ func (c *copier) filterSegment(marker byte, body []byte) []byte {
 const (
 	exifPrefix     = "Exif\x00\x00"
 	tagOrientation = 0x0112
+	maxExif        = 64 << 10 // bytes; a larger chunk is dropped with its orientation
 )
 
 // orientationOnly returns an Exif segment with only the orientation of the given TIFF structure,
@@ -129,13 +131,36 @@ func (c *copier) png() {
 	for name := ""; c.err == nil && name != "IEND"; {
 		header := c.read(8)
 		name = string(header[4:])
-		keep := slices.Contains(pngChunks, name)
+		if size := binary.BigEndian.Uint32(header); name == "eXIf" && size <= maxExif {
+			c.pngOrientation(c.read(int(size)))
+			c.pass(4, false) // the CRC
+			continue
+		}
+		keep := c.keeps(pngChunks, name)
 		if keep {
 			c.write(header...)
 		}
 		c.pass(int64(binary.BigEndian.Uint32(header))+4, keep) // with the CRC
 		c.hasPixels = c.hasPixels || name == "IDAT"
 	}
+}
+
+// pngOrientation writes an eXIf chunk with only the orientation, unless the picture is upright.
+func (c *copier) pngOrientation(tiff []byte) {
+	body := bytes.TrimPrefix(orientationOnly(tiff), []byte(exifPrefix))
+	if len(body) == 0 {
+		return
+	}
+	chunk := append([]byte("eXIf"), body...)
+	c.write(binary.BigEndian.AppendUint32(nil, uint32(len(body)))...)
+	c.write(binary.BigEndian.AppendUint32(chunk, crc32.ChecksumIEEE(chunk))...)
+}
+
+// animationChunks hold the frames and the timing of an animated PNG or WebP.
+var animationChunks = []string{"acTL", "fcTL", "fdAT", "ANIM", "ANMF"}
+
+func (c *copier) keeps(stillChunks []string, name string) bool {
+	return slices.Contains(stillChunks, name) || c.keepAnimation && slices.Contains(animationChunks, name)
 }
 
 // webpChunks are the chunks that affect a picture, from RFC 9649.
@@ -152,7 +177,7 @@ func (c *copier) webp() {
 		size += size & 1 // padding
 		left -= 8 + size
 		c.require(left >= 0)
-		if !slices.Contains(webpChunks, name) {
+		if !c.keeps(webpChunks, name) {
 			c.pass(size, false)
 			c.write(append([]byte("JUNK"), header[4:]...)...)
 			for zeros := make([]byte, min(size, 4096)); c.err == nil && size > 0; size -= int64(len(zeros)) {
@@ -176,11 +201,74 @@ func (c *copier) webpHeader(name string, head *[10]byte) {
 	case "VP8X":
 		head[0] &^= metadataFlags
 		c.size(le.Uint32(head[3:])>>8+1, le.Uint32(head[6:])>>8+1)
+	case "ANMF":
+		c.hasPixels = true
 	case "VP8 ":
 		c.hasPixels = true
 		c.size(uint32(le.Uint16(head[6:]))&bits14, uint32(le.Uint16(head[8:]))&bits14)
 	case "VP8L":
 		c.hasPixels = true
 		c.size(le.Uint32(head[1:])&bits14+1, le.Uint32(head[1:])>>14&bits14+1)
+	}
+}
+
+// Blocks and extensions, from the GIF89a specification.
+const (
+	gifExtension      = 0x21
+	gifImage          = 0x2c
+	gifTrailer        = 0x3b
+	gifGraphicControl = 0xf9
+	gifApplication    = 0xff
+
+	gifLoop = "\x0bNETSCAPE2.0" // starts the application extension that repeats an animation
+)
+
+func (c *copier) gif() {
+	screen := c.read(13)
+	c.size(uint32(binary.LittleEndian.Uint16(screen[6:])), uint32(binary.LittleEndian.Uint16(screen[8:])))
+	c.write(screen...)
+	c.gifColorTable(screen[10])
+	for c.err == nil {
+		switch block := c.read(1)[0]; block {
+		case gifImage:
+			descriptor := c.read(9)
+			c.write(block)
+			c.write(descriptor...)
+			c.gifColorTable(descriptor[8])
+			c.pass(1, true) // the LZW code size
+			c.gifSubBlocks(true)
+			c.hasPixels = true
+		case gifExtension:
+			label := c.read(1)[0]
+			start, _ := c.r.Peek(len(gifLoop)) // the next read reports any error
+			keep := label == gifGraphicControl || label == gifApplication && string(start) == gifLoop
+			if keep {
+				c.write(block, label)
+			}
+			c.gifSubBlocks(keep)
+		default:
+			c.require(block == gifTrailer)
+			c.write(block)
+			return
+		}
+	}
+}
+
+func (c *copier) gifColorTable(flags byte) {
+	if flags&0x80 != 0 {
+		c.pass(3<<(flags&7+1), true)
+	}
+}
+
+func (c *copier) gifSubBlocks(keep bool) {
+	for c.err == nil {
+		size := c.read(1)[0]
+		if keep {
+			c.write(size)
+		}
+		if size == 0 {
+			return
+		}
+		c.pass(int64(size), keep)
 	}
 }

@@ -26,6 +26,8 @@ const (
 	JPEG    = "image/jpeg"
 	PNG     = "image/png"
 	WebP    = "image/webp"
+	GIF     = "image/gif"
+	BMP     = "image/bmp"
 	HEIC    = "image/heic"
 	SVG     = "image/svg+xml"
 	PMTiles = "application/vnd.pmtiles"
@@ -60,6 +62,8 @@ func Type(head []byte) string {
 		return brands[string(head[8:12])]
 	case len(head) >= 2 && head[0] == 0xff && head[1]&0xe6 == 0xe2: // an MPEG layer III frame without a tag
 		return "audio/mpeg"
+	case bytes.HasPrefix(head, []byte("II*\x00")), bytes.HasPrefix(head, []byte("MM\x00*")):
+		return "image/tiff"
 	case svgStart.Match(head):
 		return SVG
 	}
@@ -72,14 +76,21 @@ var strippers = map[string]func(*copier){JPEG: (*copier).jpeg, PNG: (*copier).pn
 // CanStrip reports whether Strip supports a type.
 func CanStrip(mediaType string) bool { return strippers[mediaType] != nil }
 
-// Strip copies a picture without its metadata. The orientation of a JPEG is kept. It returns
+// Strip copies a picture without its metadata. The orientation of a JPEG or PNG is kept. It returns
 // ErrMalformed, ErrTooManyPixels, or an error of r or w. It may stop before the end of r.
 func Strip(w io.Writer, r io.Reader, mediaType string) error {
 	if !CanStrip(mediaType) {
 		return ErrMalformed
 	}
-	c := &copier{r: bufio.NewReader(r), w: bufio.NewWriter(w)}
-	strippers[mediaType](c)
+	return newCopier(w, r).run(strippers[mediaType])
+}
+
+func newCopier(w io.Writer, r io.Reader) *copier {
+	return &copier{r: bufio.NewReader(r), w: bufio.NewWriter(w)}
+}
+
+func (c *copier) run(format func(*copier)) error {
+	format(c)
 	c.require(c.sized && c.hasPixels)
 	if c.err != nil {
 		return c.err
@@ -93,6 +104,7 @@ type copier struct {
 	w                *bufio.Writer
 	err              error
 	sized, hasPixels bool
+	keepAnimation    bool
 }
 
 func (c *copier) fail(err error) {

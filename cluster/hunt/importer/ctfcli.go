@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 
+	"cairn/cluster/hunt/secrets"
 	"cairn/fsm"
 )
 
@@ -95,6 +96,8 @@ func (b *builder) solutionFile(c *clue, file string) {
 		c.note("the solution was left out, because it is not the path of a Markdown or text file")
 	} else if data, err := b.readFile(name); err != nil {
 		c.note("the solution was left out: %v", err)
+	} else if err := secrets.CheckFile(b.source, name); err != nil {
+		c.note("the solution %v", err)
 	} else {
 		dir := b.dir
 		b.dir = path.Dir(name)

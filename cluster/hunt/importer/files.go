@@ -16,6 +16,7 @@ import (
 
 	"cairn/cluster/game/picture"
 	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/secrets"
 	"cairn/fsm"
 )
 
@@ -44,6 +45,7 @@ func (f File) Open() (io.ReadCloser, error) { return f.tree.Open(f.name) }
 type attachments struct {
 	source   fs.FS             // nil if the source is a single file
 	dir      string            // of source: the directory that the current file's paths are relative to
+	main     string            // of source: the file that is imported, if there is only one
 	attached map[string]string // the Path of each name in source
 	paths    ids
 	files    []File
@@ -103,15 +105,21 @@ func (a *attachments) attach(owner fsm.ClueID, file string, use hunt.Use) (strin
 	case size == 0:
 		return "", errors.New("is empty")
 	case use == hunt.UseImage && !a.isPicture(name):
-		return "", errors.New("is not a picture that browsers can show")
+		return "", errors.New("is not a JPEG, PNG, WebP, GIF or SVG picture")
+	case name == a.main || isChallengeFile(name):
+		return "", errors.New("is a source of the import, which has answers")
 	case a.attached[name] != "":
 		return a.attached[name], nil
 	case size > MaxFile || a.bytes+size > MaxFileBytes || len(a.files) == MaxFiles:
 		return "", fmt.Errorf("exceeds the limits of %d MiB per file, and %d files with %d GiB per hunt", MaxFile>>20, MaxFiles, MaxFileBytes>>30)
 	}
+	a.bytes += size // a rejected file counts too, because it has been read
+	if err := secrets.CheckFile(a.source, name); err != nil {
+		return "", err
+	}
 	base := unsafeInName.ReplaceAllString(clip(path.Base(name), 60), "_")
 	to := a.paths.unique(path.Join("files", string(owner), strings.TrimSuffix(base, path.Ext(base))), path.Ext(base))
-	a.attached[name], a.bytes = to, a.bytes+size
+	a.attached[name] = to
 	a.files = append(a.files, File{Path: to, Size: size, tree: a.source, name: name})
 	return to, nil
 }
@@ -123,8 +131,7 @@ func (a *attachments) isPicture(name string) bool {
 	}
 	defer f.Close()
 	head, _ := io.ReadAll(io.LimitReader(f, picture.SniffLen)) // a short read has no picture's type
-	mediaType := picture.Type(head)
-	return strings.HasPrefix(mediaType, "image/") && mediaType != picture.HEIC
+	return picture.CanClean(picture.Type(head))
 }
 
 // download adds a file of the source to a clue's files. A web address becomes a link in its prompt.
@@ -197,7 +204,7 @@ type Upload struct {
 }
 
 // Load reads the files into memory, and replaces the paths in the document with media ids. As in a
-// hunt file, a JPEG that is shown as an image loses its metadata. The error is TooLarge if the
+// hunt file, a file that is shown as an image loses its metadata. The error is TooLarge if the
 // files exceed limit bytes.
 func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
 	type reference struct {
@@ -241,10 +248,10 @@ func (f File) load(use hunt.Use) ([]byte, error) {
 	}
 	defer in.Close()
 	data, err := io.ReadAll(io.LimitReader(in, f.Size+1)) // reaching the end verifies an archive's checksum
-	if err != nil || use != hunt.UseImage || picture.Type(data) != picture.JPEG {
+	if err != nil || use != hunt.UseImage {
 		return data, err
 	}
 	var stripped bytes.Buffer
-	err = picture.Strip(&stripped, bytes.NewReader(data), picture.JPEG)
+	err = picture.Clean(&stripped, bytes.NewReader(data), picture.Type(data[:min(len(data), picture.SniffLen)]))
 	return stripped.Bytes(), err
 }

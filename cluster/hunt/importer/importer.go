@@ -127,6 +127,7 @@ func (b *builder) tree(names []string) (format string, _ error) {
 	if rank(main) >= uint(len(extensions)) {
 		return "", invalid("found no challenge.yml, no CTFd export, and no file that ends in %s", strings.Join(extensions, ", "))
 	}
+	b.main = main
 	data, err := b.readFile(main)
 	if err != nil {
 		return "", err

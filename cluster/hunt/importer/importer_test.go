@@ -214,6 +214,30 @@ description: "Go north.\n`+strings.Repeat(" ", 99)+`- Then east."`)
 	}
 }
 
+func TestImportPublishesNoSecrets(t *testing.T) {
+	r := mustRead(t, string(zipOf(t, txtar.Parse([]byte(`
+-- challenge.yml --
+name: a
+flags: [x]
+description: "![](map.svg) [](.env)"
+solution: notes.txt
+files: [notes.txt, .git/config, challenge.yml]
+-- map.svg --
+<svg><metadata>SECRET</metadata></svg>
+-- .env --
+SECRET
+-- .git/config --
+SECRET
+-- notes.txt --
+cairn_a_SECRET0123456789abcdef
+`)).Files...)))
+	uploads, err := r.Load(1 << 20)
+	all := fmt.Sprintf("%s %s %s", r.Document.JSON(), report(r), uploads)
+	if err != nil || len(uploads) != 1 || strings.Contains(all, "SECRET") {
+		t.Errorf("got %s, %v", all, err)
+	}
+}
+
 func TestSelectCourse(t *testing.T) {
 	files, _ := example(t, "iof-courses")
 	r, err := read(files[0].Data, Options{Course: "score"})

@@ -11,22 +11,22 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"strings"
+	"slices"
 
 	"cairn/cluster/game"
 	"cairn/cluster/game/picture"
 	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/secrets"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 )
-
-// maxStripped is the size up to which a picture is stripped of its metadata, in memory.
-const maxStripped = 64 << 20
 
 // Set is the files of one hunt.
 type Set struct {
 	// Warnings are likely mistakes that only the files' content reveals.
 	Warnings hunt.Problems
+	// Listing has an entry for each file and audience.
+	Listing []Entry
 
 	dir   fs.FS
 	hunt  fsm.HuntID
@@ -34,51 +34,71 @@ type Set struct {
 }
 
 type file struct {
-	path string
-	use  hunt.Use
-	id   string
-	size int64
+	path      string
+	use       hunt.Use
+	id        string
+	size      int64
+	mediaType string
 }
 
 // Resolve replaces the paths in doc with media ids, and returns the files to upload. dir is the
-// directory of the hunt file; its files must implement io.ReaderAt. A JPEG that is shown as an
+// directory of the hunt file; its files must implement io.ReaderAt. A file that is shown as an
 // image loses its metadata, which could give away the place; downloads are kept byte for byte.
-// The error is a *hunt.Error that lists every unusable path.
+// The error is a *hunt.Error that lists every unusable path, including those of secrets.
 func Resolve(doc *hunt.Document, dir fs.FS) (*Set, error) {
 	s := &Set{dir: dir, hunt: doc.ID}
-	resolved, listed := map[file]string{}, map[string]bool{}
-	err := doc.ResolveMedia(func(name string, use hunt.Use) (string, error) {
-		f := file{path: path.Clean(name), use: use}
-		key := f
+	resolved := map[file]string{}
+	found := map[string]file{} // by id
+	resolve := func(name string, use hunt.Use) (string, error) {
+		key := file{path: path.Clean(name), use: use}
 		if id, ok := resolved[key]; ok {
 			return id, nil
 		}
+		f := key
 		if err := s.inspect(&f, doc); err != nil {
 			return "", fmt.Errorf("%q %w", name, err)
 		}
-		if resolved[key] = f.id; !listed[f.id] {
-			listed[f.id], s.files = true, append(s.files, f)
-		}
+		resolved[key] = f.id
+		found[f.id] = f
 		return f.id, nil
-	})
+	}
+	if err := s.resolveUnpacked(doc, resolve); err != nil {
+		return s, &hunt.Error{Problems: hunt.Problems{{Detail: err.Error()}}}
+	}
+	err := doc.ResolveMedia(resolve)
 	for ref := range doc.Media() {
-		if !listed[ref.ID] {
-			listed[ref.ID] = true
-			s.addUnpacked(ref.ID, doc)
+		f, ok := found[ref.ID]
+		if !ok {
+			continue
 		}
+		if !slices.Contains(s.files, f) {
+			s.files = append(s.files, f)
+		}
+		s.list(f, audience(doc, ref.Path))
 	}
 	return s, err
 }
 
-// addUnpacked adds a file that doc names by its id, if it is where an exported archive keeps it.
-func (s *Set) addUnpacked(id string, doc *hunt.Document) {
-	names, _ := fs.Glob(s.dir, "media/"+id+"*") // the pattern is valid
-	for _, name := range names {
-		if f := (file{path: name, use: hunt.UseDownload}); s.inspect(&f, doc) == nil && f.id == id {
-			s.files = append(s.files, f)
-			return
+// resolveUnpacked resolves the files that doc names by id, if they are where an exported archive
+// keeps them.
+func (s *Set) resolveUnpacked(doc *hunt.Document, resolve func(string, hunt.Use) (string, error)) error {
+	paths := map[string]string{} // by id
+	for ref := range doc.Media() {
+		names, _ := fs.Glob(s.dir, "media/"+ref.ID+"*") // the pattern is valid
+		for _, name := range names {
+			id, err := resolve(name, hunt.UseDownload)
+			if err != nil {
+				return err
+			}
+			paths[id] = name
 		}
 	}
+	return doc.ReplacePictures(context.Background(), func(id string) (string, error) {
+		if paths[id] == "" {
+			return id, nil
+		}
+		return resolve(paths[id], hunt.UseImage)
+	})
 }
 
 // inspect sets a file's id and size. Its errors continue a sentence about the file.
@@ -88,12 +108,8 @@ func (s *Set) inspect(f *file, doc *hunt.Document) error {
 		return err
 	}
 	defer closer.Close()
-	switch {
-	case f.use == hunt.UseImage && mediaType == picture.HEIC:
-		return errors.New("is a HEIC picture, which most browsers cannot show; convert it to JPEG")
-	case f.use == hunt.UseImage && !strings.HasPrefix(mediaType, "image/"):
-		return errors.New("is not a picture; to offer it for download, write a link without the exclamation mark")
-	case f.use == hunt.UsePMTiles:
+	f.mediaType = mediaType
+	if f.use == hunt.UsePMTiles {
 		if err := s.checkTiles(content, doc); err != nil {
 			return fmt.Errorf("is not a usable PMTiles archive: %w", err)
 		}
@@ -122,23 +138,42 @@ func (s *Set) open(f *file) (content *io.SectionReader, mediaType string, _ io.C
 	case info.Size() > game.MaxFile:
 		return nil, "", nil, fmt.Errorf("is larger than %d MiB", game.MaxFile>>20)
 	}
+	if err := secrets.CheckFile(s.dir, f.path); err != nil {
+		return nil, "", nil, err
+	}
 	opened, err := s.dir.Open(f.path)
 	if err != nil {
 		return nil, "", nil, fmt.Errorf("cannot be read: %w", err)
 	}
 	content = io.NewSectionReader(opened.(io.ReaderAt), 0, info.Size())
-	head := make([]byte, picture.SniffLen)
-	n, _ := content.ReadAt(head, 0) // the caller's reads report any error
-	mediaType = picture.Type(head[:n])
-	if f.use == hunt.UseImage && mediaType == picture.JPEG && info.Size() <= maxStripped {
-		var stripped bytes.Buffer
-		if err := picture.Strip(&stripped, content, mediaType); err != nil {
+	mediaType = Type(content)
+	if f.use == hunt.UseImage {
+		if content, err = Clean(content); err != nil {
 			opened.Close()
-			return nil, "", nil, fmt.Errorf("cannot be used: %w", err)
+			return nil, "", nil, err
 		}
-		content = io.NewSectionReader(bytes.NewReader(stripped.Bytes()), 0, int64(stripped.Len()))
 	}
 	return content, mediaType, opened, nil
+}
+
+// Type returns the media type of a file.
+func Type(content io.ReaderAt) string {
+	head := make([]byte, picture.SniffLen)
+	n, _ := content.ReadAt(head, 0) // the caller's reads report any error
+	return picture.Type(head[:n])
+}
+
+// Clean returns a picture without its metadata, in memory. Its errors continue a sentence about the file.
+func Clean(content *io.SectionReader) (*io.SectionReader, error) {
+	mediaType := Type(content)
+	if !picture.IsPicture(mediaType) {
+		return nil, errors.New("is not a picture; to offer it for download, write a link without the exclamation mark")
+	}
+	var cleaned bytes.Buffer
+	if err := picture.Clean(&cleaned, content, mediaType); err != nil {
+		return nil, fmt.Errorf("cannot be used as a picture: %w", err)
+	}
+	return io.NewSectionReader(bytes.NewReader(cleaned.Bytes()), 0, int64(cleaned.Len())), nil
 }
 
 // Len returns the number of distinct files.

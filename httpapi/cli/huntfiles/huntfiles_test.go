@@ -7,8 +7,11 @@ import (
 	"fmt"
 	"image"
 	"image/jpeg"
+	"image/png"
 	"io"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -17,6 +20,7 @@ import (
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 	"cairn/httpapi/client"
+	"cairn/store"
 )
 
 func id(content string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(content))) }
@@ -97,6 +101,38 @@ func TestUpload(t *testing.T) {
 		if err := c.Media().Download(t.Context(), "h", ref.ID, io.Discard); err != nil {
 			t.Errorf("%s: %v", ref.Path, err)
 		}
+	}
+}
+
+func TestDataDirectoryIsNotPublished(t *testing.T) {
+	dir := t.TempDir()
+	data, err := store.Open(filepath.Join(dir, "data"), store.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer data.Close()
+	if err := os.WriteFile(filepath.Join(dir, "data", "files", "keys"), []byte("any content"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, err = Resolve(&hunt.Document{Description: "[](data/files/keys)"}, os.DirFS(dir))
+	if err == nil || !strings.Contains(err.Error(), "data directory") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestLocalPicturesAreCleaned(t *testing.T) {
+	var plain bytes.Buffer
+	png.Encode(&plain, image.NewGray(image.Rect(0, 0, 8, 8)))
+	tagged := plain.String() + "GPS"
+	files := map[string]string{"p.png": tagged, "media/" + id(tagged): tagged, "p.avif": "\x00\x00\x00\x18ftypavif"}
+	for _, prompt := range []string{"![](p.png)", "[![](p.png)](p.png)", "![](media:" + id(tagged) + ")"} {
+		_, set, err := resolve(t, withPrompt(prompt), files)
+		if err != nil || set.Len() != 1 || set.files[0].id != id(plain.String()) {
+			t.Errorf("%s: got %+v, %v", prompt, set.files, err)
+		}
+	}
+	if _, _, err := resolve(t, withPrompt("![](p.avif)"), files); err == nil {
+		t.Error("a picture that cannot be cleaned was accepted")
 	}
 }
 

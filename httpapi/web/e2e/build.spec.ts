@@ -109,6 +109,14 @@ test('a template comes with its files, and is edited on the map and as YAML', as
   await expect(field(page, 'File name')).toHaveValue('tides.txt');
   await desktop.audit('build-map');
 
+  const pictureChooser = page.waitForEvent('filechooser');
+  const uploaded = page.waitForResponse(/\/media\?picture=true/);
+  await button(page, 'Add a picture').first().click();
+  const drawing = '<svg xmlns="http://www.w3.org/2000/svg"></svg>';
+  const buffer = Buffer.from(drawing.replace('><', '><metadata>47.2, 8.5</metadata><'));
+  await (await pictureChooser).setFiles({ name: 'pier.svg', mimeType: 'image/svg+xml', buffer });
+  expect(await (await uploaded).json()).toMatchObject({ size: drawing.length });
+
   await view(page, 'YAML');
   const yaml = field(page, 'Hunt file');
   await expect(yaml).toHaveValue(/tides\.txt/);

@@ -28,9 +28,9 @@ export function postFile<T>(path: string, query: Query, file: Blob, onProgress: 
   });
 }
 
-/** Stores a file of a hunt, and returns its media id. */
-export async function uploadMedia(hunt: string, file: Blob, onProgress: Progress): Promise<string> {
-  return (await postFile<{ id: string }>(`/v1/hunts/${hunt}/media`, {}, file, onProgress)).id;
+/** Stores a file of a hunt, and returns its media id. The server removes the metadata of a picture. */
+export async function uploadMedia(hunt: string, file: Blob, onProgress: Progress, picture?: boolean): Promise<string> {
+  return (await postFile<{ id: string }>(`/v1/hunts/${hunt}/media`, { picture }, file, onProgress)).id;
 }
 
 /** The end of a zip file that is searched for its directory, which takes about 120 bytes for each file. */

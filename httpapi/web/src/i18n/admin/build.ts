@@ -461,6 +461,7 @@ export const b = {
     file: (n: number) => `File ${n}`,
     name: 'File name',
     addFile: 'Add files',
+    filesHelp: 'Teams that unlock this clue get these files unchanged. A photo or video may tell where it was taken.',
     picture: 'Add a picture',
     sending: (name: string) => `Uploading ${name}`,
   },

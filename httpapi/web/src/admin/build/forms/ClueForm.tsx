@@ -208,6 +208,7 @@ function Files({ at }: { at: Cursor }) {
           </>
         )}
       </f.Items>
+      <p className="small muted">{b.uploads.filesHelp}</p>
       <UploadButton
         multiple
         icon={Paperclip}

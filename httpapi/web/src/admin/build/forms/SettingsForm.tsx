@@ -182,7 +182,7 @@ function Background({ at }: { at: Cursor }) {
           <UploadButton
             icon={Upload}
             label={stored ? words.replaceFile : words.uploadFile}
-            accept={kind === 'image' ? 'image/*' : undefined}
+            picture={kind === 'image'}
             onUploaded={map.at(kind).set}
           />
           <GroupProblems at={map.at(kind)} />

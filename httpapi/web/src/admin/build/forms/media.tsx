@@ -15,7 +15,8 @@ import { TextArea, type FieldProps } from './fields';
 interface Props {
   icon: LucideIcon;
   label: string;
-  accept?: string;
+  /** Whether the file is shown as a picture, and so must lose its metadata. */
+  picture?: boolean;
   multiple?: boolean;
   quiet?: boolean;
   /** Returns what to upload in place of a file. */
@@ -23,7 +24,7 @@ interface Props {
   onUploaded: (media: string, file: File) => void;
 }
 
-export function UploadButton({ icon, label, accept, multiple, quiet, prepare, onUploaded }: Props) {
+export function UploadButton({ icon, label, picture, multiple, quiet, prepare, onUploaded }: Props) {
   const hunt = useHunt().id;
   const input = useRef<HTMLInputElement>(null);
   const [progress, setProgress] = useState({ name: '', fraction: 0 });
@@ -33,7 +34,7 @@ export function UploadButton({ icon, label, accept, multiple, quiet, prepare, on
     for (const file of files) {
       const report = (fraction: number) => setProgress({ name: file.name, fraction });
       report(0);
-      onUploaded(await uploadMedia(hunt, (await prepare?.(file)) ?? file, report), file);
+      onUploaded(await uploadMedia(hunt, (await prepare?.(file)) ?? file, report, picture), file);
     }
   }
   return (
@@ -51,7 +52,7 @@ export function UploadButton({ icon, label, accept, multiple, quiet, prepare, on
         ref={input}
         hidden
         type="file"
-        accept={accept}
+        accept={picture ? 'image/*' : undefined}
         multiple={multiple}
         onChange={({ currentTarget: target }) => {
           const files = [...(target.files ?? [])];
@@ -74,7 +75,7 @@ export function UploadProgress({ name, fraction }: { name: string; fraction: num
   );
 }
 
-/** A photo is re-encoded, because its metadata could give away the place. Drawings are kept as they are. */
+/** A photo is scaled down for phones. Drawings keep their pixels. */
 async function preparePicture(file: File): Promise<Blob> {
   if (/^image\/(png|gif|svg\+xml)$/.test(file.type)) return file;
   return shrinkPhoto(file).catch(({ message }: Error) => Promise.reject(new UserError(message)));
@@ -91,7 +92,7 @@ export function MarkdownField(props: FieldProps) {
         quiet
         icon={ImagePlus}
         label={b.uploads.picture}
-        accept="image/*"
+        picture
         prepare={preparePicture}
         onUploaded={append}
       />

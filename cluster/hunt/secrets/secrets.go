@@ -1,0 +1,132 @@
+// Package secrets recognizes files that a hunt must not publish.
+//
+// A hunt file may come from someone else, and can name any file in its directory. The checks guard
+// against that and against mistakes, not against an organizer: a puzzle whose file looks like a
+// secret can be published in a zip archive.
+package secrets
+
+import (
+	"bytes"
+	"encoding/base64"
+	"io"
+	"regexp"
+	"unicode/utf8"
+)
+
+// Error is the reason not to publish a file. Its text continues a sentence about the file, and
+// never quotes the content.
+type Error string
+
+func (e Error) Error() string {
+	return string(e) + ", so it is not published; if players are meant to have it, put it in a zip archive"
+}
+
+const (
+	errToken      Error = "contains a Cairn token or secret"
+	errPrivateKey Error = "contains a private key"
+	errKey        Error = "looks like a key or a shared secret"
+	errJoinCodes  Error = "contains teams' join codes"
+	errSheets     Error = "has a hunt's printed codes"
+	errBackup     Error = "looks like a Cairn backup"
+	errHunt       Error = "is a hunt file or an exported hunt, which has answers"
+	errData       Error = "is part of a node's data directory"
+	errHidden     Error = "is hidden, or in a hidden directory"
+)
+
+const (
+	blockSize = 256 << 10 // bytes that are examined at a time
+	overlap   = 1 << 10   // of consecutive blocks; longer than any match
+)
+
+type signature struct {
+	pattern *regexp.Regexp
+	err     Error
+}
+
+// anywhere are searched for in the whole file. Each starts with a literal, which makes that fast.
+var anywhere = []signature{
+	{regexp.MustCompile(`cairn_[a-z]_[\w.-]{20}`), errToken},
+	{regexp.MustCompile(`whsec_[\w+/]{20}`), errToken},
+	{regexp.MustCompile(`CAIRN_SECRET["']?[=:] ?["']?[\w+/-]{16}`), errToken},
+	{regexp.MustCompile(`AWS_SECRET_ACCESS_KEY["']?[=:] ?["']?[\w+/-]{16}`), errKey},
+	// A header alone also occurs in programs that read keys.
+	{regexp.MustCompile(`PRIVATE KEY(?: BLOCK)?-----(?:\s|\\[rn]){1,40}(?:[\w+/]{20}|[\w-]{1,20}: )`), errPrivateKey},
+	{regexp.MustCompile(`AGE-SECRET-KEY-[A-Z0-9-]{20}`), errPrivateKey},
+	{regexp.MustCompile(`/join#\w{4}-\w{4}-\w{4}`), errJoinCodes},
+	{regexp.MustCompile(`"join_code": ?"\w{4}-\w{4}-\w{4}`), errJoinCodes},
+	{regexp.MustCompile(`<meta name="cairn-sheets"`), errSheets},
+	{regexp.MustCompile(`cairn f1\x00`), errData}, // the trailer of package store's small files
+}
+
+// atStart identify a file by its first bytes.
+var atStart = []signature{
+	{regexp.MustCompile(`^cairn backup \d`), errBackup},
+	{regexp.MustCompile(`^age-encryption\.org/v1\n`), errBackup},
+	{regexp.MustCompile(`^cairn s1`), errData},
+	{regexp.MustCompile(`^PuTTY-User-Key-File-`), errPrivateKey},
+}
+
+// Copy copies a file, and stops with an Error if its content must not be published. The caller must
+// then discard what was written. It needs constant memory.
+func Copy(w io.Writer, r io.Reader) error {
+	var block bytes.Buffer
+	for first := true; ; first = false {
+		n, err := block.ReadFrom(io.TeeReader(io.LimitReader(r, blockSize), w))
+		if err != nil {
+			return err
+		}
+		if first {
+			if err := checkStart(block.Bytes()); err != nil {
+				return err
+			}
+		}
+		if err := match(anywhere, block.Bytes()); err != nil {
+			return err
+		}
+		if n < blockSize {
+			return nil
+		}
+		block.Next(block.Len() - overlap)
+	}
+}
+
+func match(signatures []signature, data []byte) error {
+	for _, s := range signatures {
+		if s.pattern.Match(data) {
+			return s.err
+		}
+	}
+	return nil
+}
+
+func checkStart(head []byte) error {
+	switch {
+	case isHunt(head):
+		return errHunt
+	case isGeneratedKey(head):
+		return errKey
+	}
+	return match(atStart, head)
+}
+
+// The fields of a hunt in YAML or JSON. Parsing would miss a copy that has a mistake.
+var (
+	cluesField   = regexp.MustCompile(`clues"?:\s*(?:#.*\s*)*[-\[]`)
+	answersField = regexp.MustCompile(`answers"?:\s*[-\[#]`)
+	idField      = regexp.MustCompile(`\bid"?:`)
+)
+
+func isHunt(head []byte) bool {
+	const nameOffset = 30 // in a zip archive's first header; an export starts with its hunt file
+	if bytes.HasPrefix(head, []byte("PK\x03\x04")) && len(head) > nameOffset {
+		name := head[nameOffset:]
+		return bytes.HasPrefix(name, []byte("hunt.yaml")) || bytes.HasPrefix(name, []byte("hunt.json"))
+	}
+	return cluesField.Match(head) && answersField.Match(head) && idField.Match(head)
+}
+
+// isGeneratedKey recognizes the output of "openssl rand -base64 32", which the guides use for keys.
+func isGeneratedKey(content []byte) bool {
+	key, err := base64.StdEncoding.AppendDecode(nil, content)
+	return err == nil && len(key) == 32 && !utf8.Valid(key)
+}

@@ -1,0 +1,56 @@
+package huntfiles
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"cairn/cluster/game/picture"
+	"cairn/cluster/hunt"
+)
+
+// Entry says who can download a file once it is uploaded, besides the organizers.
+type Entry struct {
+	Path      string `json:"path"`
+	Size      int64  `json:"size"` // bytes
+	VisibleTo string `json:"visible_to"`
+	Metadata  string `json:"metadata,omitempty"` // of a picture or a video: removed or kept
+}
+
+func (s *Set) list(f file, audience string) {
+	e := Entry{Path: f.path, Size: f.size, VisibleTo: audience}
+	if f.use == hunt.UseImage {
+		e.Metadata = "removed"
+	} else if picture.IsPicture(f.mediaType) || strings.HasPrefix(f.mediaType, "video/") {
+		e.Metadata = "kept"
+	}
+	if !slices.Contains(s.Listing, e) {
+		s.Listing = append(s.Listing, e)
+	}
+}
+
+// itemField captures the list, the index and the field in the path of a round's or a clue's field.
+var itemField = regexp.MustCompile(`^(rounds|clues)\[(\d+)\]\.(\w+)`)
+
+// audience describes who can see the field at a path of doc.
+func audience(doc *hunt.Document, path string) string {
+	m := itemField.FindStringSubmatch(path)
+	if m == nil {
+		if !strings.HasPrefix(path, "map.") && (doc.Public || doc.OpenRegistration) {
+			return "anyone, without signing in"
+		}
+		return "all teams"
+	}
+	i, _ := strconv.Atoi(m[2])
+	switch {
+	case m[1] == "rounds":
+		return "teams that reach round " + doc.Rounds[i].ID
+	case m[3] == "hints":
+		return fmt.Sprintf("teams that take a hint of clue %s", doc.Clues[i].ID)
+	case m[3] == "solution":
+		return fmt.Sprintf("teams that unlock clue %s, once the hunt is closed", doc.Clues[i].ID)
+	}
+	return fmt.Sprintf("teams that unlock clue %s", doc.Clues[i].ID)
+}
