@@ -39,7 +39,11 @@ func (n *Node) build() error {
 	}
 	n.buildControlPlane()
 	n.exchange = newExchange(n.router, n.book)
-	n.scheduler = admission.NewScheduler(admission.Config{Admitted: n.conf.Events.Admitted, Rejected: n.conf.Events.Rejected})
+	n.scheduler = admission.NewScheduler(admission.Config{
+		Admitted: n.conf.Events.Admitted,
+		Rejected: n.conf.Events.Rejected,
+		Tenant:   func(id fsm.HuntID) string { return n.meta.State().Tenant(id) },
+	})
 	n.engine = &nodeEngine{
 		scheduler: n.scheduler, client: n.client, replicas: n.replicas,
 		metadata: &metadata{Group: n.meta, clock: n.clock}, keyring: n.auth, blobs: n.blobs,

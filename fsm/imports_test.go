@@ -17,7 +17,7 @@ var allowedImports = map[string]string{
 	"cluster/atrest":      "",
 	"cluster/auth":        "cluster/atrest cluster/clock cluster/identity cluster/meta cluster/rpc cluster/transport fsm/audit fsm/controller store",
 	"cluster/backup":      "cluster/auth cluster/blobs cluster/clock cluster/meta cluster/replica cluster/rpc cluster/transport fsm/audit fsm/controller fsm/partition store/backup store/osfs",
-	"cluster/blobs":       "cluster/clock cluster/engine cluster/meta cluster/raftgroup cluster/replica cluster/rpc fsm/audit fsm/controller fsm/partition store store/blob",
+	"cluster/blobs":       "cluster/admission cluster/clock cluster/engine cluster/meta cluster/raftgroup cluster/replica cluster/rpc fsm/audit fsm/controller fsm/partition store store/blob",
 	"cluster/bootstrap":   "",
 	"cluster/clock":       "",
 	"cluster/coordinator": "cluster/clock cluster/health cluster/heartbeat cluster/meta cluster/placement cluster/replica cluster/rpc fsm/controller",

@@ -46,7 +46,7 @@ func exportHunt(c *call) error {
 	if err != nil {
 		return err
 	}
-	if err := c.acquireSlot(c.ctx, c.slots.archives); err != nil {
+	if err := c.acquire(c.pools.archives); err != nil {
 		return err
 	}
 	// The buffer delays the headers, so that an early failure still gets an error response.
@@ -124,7 +124,7 @@ func (c *call) withArchive(use func(context.Context, *archive.Archive) error) er
 	if c.r.ContentLength > archive.MaxSize {
 		return tooLarge
 	}
-	if err := c.acquireSlot(c.ctx, c.slots.archives); err != nil {
+	if err := c.acquire(c.pools.archives); err != nil {
 		return err
 	}
 	file, err := os.CreateTemp("", "cairn-archive-")

@@ -16,6 +16,9 @@ var errSessionEnded = fsm.Errorf(fsm.Unauthenticated, "the session has ended; jo
 // for an invalid bearer token, and those of game.Service.Authorize.
 func (a *api) authorize(c *call) error {
 	if c.route.access == open {
+		if c.route.page {
+			return a.limits.Load().countPage(c)
+		}
 		if c.route.exempt {
 			return nil
 		}

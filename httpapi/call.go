@@ -15,6 +15,7 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/game"
 	"cairn/fsm"
 )
@@ -33,10 +34,12 @@ type call struct {
 	logger *slog.Logger    // without the request's attributes; see log
 	trace  string          // the trace id, if this node records a span
 
-	slots         *slots
-	pool          *pool // in which the request holds a slot; nil: none
-	reservedBytes int64 // its share of slots.responseBytes
-	counted       bool  // the submission metrics must not count this request (again)
+	pools    *pools
+	holder   admission.Holder // has only the address until the request is authorized
+	leases   *leases
+	displace func() // leases.displace, allocated once
+	detached bool   // an event stream has taken the leases over
+	counted  bool   // the submission metrics must not count this request (again)
 
 	token     string          // from the Authorization header or a cookie
 	cookie    bool            // the token came from a cookie
@@ -51,16 +54,18 @@ type response struct {
 	http.ResponseWriter
 	status  int // 0 until the response begins
 	bytes   int64
+	http1   bool
 	unread  bool // the request body may not have been read to its end
 	private bool // the response depends on a cookie
 
-	mu       sync.Mutex
-	finished bool // the handler has returned
+	mu          sync.Mutex
+	finished    bool // the handler has returned
+	interrupted bool // see interrupt
 }
 
 // begin records the status. Before it sends a response, net/http reads the rest of the
 // body in order to reuse the connection. The deadline keeps a client that withholds the
-// body from holding its slot.
+// body from holding its connection.
 func (w *response) begin(status int) {
 	if w.status != 0 {
 		return
@@ -68,8 +73,14 @@ func (w *response) begin(status int) {
 	if w.private {
 		makePrivate(w.Header())
 	}
-	if w.status = status; w.unread {
-		_ = http.NewResponseController(w.ResponseWriter).SetReadDeadline(time.Now().Add(lingerFor)) // on error, the server's timeout applies
+	w.mu.Lock()
+	w.status = status
+	if w.interrupted && w.http1 {
+		w.Header().Set("Connection", "close")
+	}
+	w.mu.Unlock()
+	if w.unread {
+		_ = w.SetReadDeadline(time.Now().Add(lingerFor)) // on error, the server's timeout applies
 	}
 }
 
@@ -173,7 +184,7 @@ func (c *call) timeout() (time.Duration, error) {
 	if err != nil || d <= 0 || d > MaxTimeout {
 		return 0, invalid("Cairn-Timeout", "must be a duration like 3s, more than 0 and at most "+MaxTimeout.String())
 	}
-	if c.route.exempt { // these routes have no slot and no rate limit
+	if c.route.exempt || c.route.page {
 		return min(d, DefaultTimeout), nil
 	}
 	if d > DefaultTimeout && !c.route.stream {

@@ -1,43 +1,67 @@
 package httpapi
 
 import (
-	"container/list"
+	"context"
 	"crypto/tls"
+	"math"
 	"net"
 	"net/http"
 	"sync"
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"cairn/cluster/admission"
 )
 
-// Conns bounds the open connections of a server. At the limit, a new connection displaces the one
-// that has been idle longest. If none is idle, it displaces the oldest connection that has not
-// sent a request yet, provided there are many of those. Otherwise the new connection is closed
-// without a response.
+// Conns bounds the open connections of a server.
+//
+// A connection is pinned while it carries a request that has a lease, so the pool of requests decides
+// which clients keep theirs. That pool is smaller than the limit, which leaves unpinned connections
+// for a new one to displace. Those are idle or else pending: a request has not arrived, or was
+// rejected, or the end of its response is unread. The larger of the two groups yields, with the
+// longest idle connection, or with the oldest pending one of the address that has the most.
 type Conns struct {
 	max      int
 	evicted  prometheus.Counter
 	rejected prometheus.Counter
 	leaving  atomic.Bool
 
-	mu     sync.Mutex
-	all    map[net.Conn]*list.Element // the element in idle or silent; nil if the connection is active
-	idle   list.List                  // of net.Conn, longest idle first
-	silent list.List                  // of net.Conn that have not sent a request, oldest first
+	unpinned *admission.Pool
+
+	mu  sync.Mutex
+	all map[net.Conn]*clientConn
 }
 
-// fewSilent protects silent connections while they are at most 1/fewSilent of the limit. On a busy
-// server they belong to players whose request is in transit. If each new connection displaced the
-// previous one, slow clients would never be served.
-const fewSilent = 16
+// clientConn is the state of a connection. Conns.mu guards it.
+type clientConn struct {
+	conns    *Conns
+	address  string
+	displace func()
+	pins     int
+	idle     bool
+	closed   bool
+	lease    *admission.Lease // of Conns.unpinned; nil while it is pinned
+}
+
+type connKey struct{}
+
+// connOf returns the connection of a request, or nil if its server has no limit.
+func connOf(r *http.Request) *clientConn {
+	conn, _ := r.Context().Value(connKey{}).(*clientConn)
+	return conn
+}
 
 // NewConns returns a limit of max connections and registers its metrics. max must be at least 1.
 func NewConns(reg prometheus.Registerer, max int) *Conns {
 	closed := prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "cairn_http_connections_closed_total", Help: "Client connections closed at the connection limit: idle ones, or new ones if none was idle.",
+		Name: "cairn_http_connections_closed_total", Help: "Client connections closed at the connection limit: idle ones, or new ones without an admitted request.",
 	}, []string{"which"})
-	c := &Conns{max: max, evicted: closed.WithLabelValues("idle"), rejected: closed.WithLabelValues("new"), all: map[net.Conn]*list.Element{}}
+	c := &Conns{
+		max: max, evicted: closed.WithLabelValues("idle"), rejected: closed.WithLabelValues("new"),
+		unpinned: admission.NewPool(admission.PoolConfig{Size: math.MaxInt}), // accept applies the limit
+		all:      map[net.Conn]*clientConn{},
+	}
 	open := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "cairn_http_connections", Help: "Open client connections.",
 	}, func() float64 { return float64(c.Open()) })
@@ -54,6 +78,7 @@ func (c *Conns) Open() int {
 
 // Bound applies the limit to s. Call it before s serves.
 func (c *Conns) Bound(s *http.Server) {
+	s.ConnContext = c.accept
 	s.ConnState = c.onState
 	serve := s.Handler
 	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -70,59 +95,79 @@ func (c *Conns) Bound(s *http.Server) {
 func (c *Conns) Leave() { c.leaving.Store(true) }
 
 // Closed stops counting a hijacked connection, whose end net/http does not report.
-func (c *Conns) Closed(conn net.Conn) { c.change(conn, http.StateClosed) }
+func (c *Conns) Closed(conn net.Conn) { c.onState(conn, http.StateClosed) }
 
-func (c *Conns) onState(conn net.Conn, state http.ConnState) {
-	victim := c.change(conn, state)
-	if encrypted, ok := victim.(*tls.Conn); ok {
-		victim = encrypted.NetConn() // closing TLS sends an alert, which could block the accept loop
+// accept tracks a new connection. At the limit it closes another, or this one if all are pinned.
+func (c *Conns) accept(ctx context.Context, conn net.Conn) context.Context {
+	if c.Open() >= c.max && !c.unpinned.Evict() {
+		c.rejected.Inc()
+		closeAbruptly(conn)
+		return ctx
 	}
-	if victim != nil {
-		victim.Close() // the server reports StateClosed later
+	state := &clientConn{
+		conns:    c,
+		address:  network(clientAddr(conn.RemoteAddr().String(), nil, nil)),
+		displace: func() { c.evict(conn) },
 	}
-}
-
-// change records a state change and returns the connection to close, or nil.
-func (c *Conns) change(conn net.Conn, state http.ConnState) (victim net.Conn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if e := c.all[conn]; e != nil {
-		c.idle.Remove(e) // Remove ignores an element of another list
-		c.silent.Remove(e)
-	}
-	switch state {
-	case http.StateNew:
-		if len(c.all) >= c.max {
-			victim = c.victim(conn)
-		}
-		if victim != conn {
-			c.all[conn] = c.silent.PushBack(conn)
-		}
-	case http.StateActive:
-		if _, ok := c.all[conn]; ok { // otherwise it was just displaced
-			c.all[conn] = nil
-		}
-	case http.StateIdle:
-		if _, ok := c.all[conn]; ok {
-			c.all[conn] = c.idle.PushBack(conn)
-		}
-	case http.StateClosed:
-		delete(c.all, conn)
-	}
-	return victim
+	c.all[conn] = state
+	state.renewLease()
+	return context.WithValue(ctx, connKey{}, state)
 }
 
-// victim selects the connection to close and stops tracking it. It requires c.mu.
-func (c *Conns) victim(newest net.Conn) net.Conn {
-	from, count := &c.idle, c.evicted
-	if from.Len() == 0 {
-		from, count = &c.silent, c.rejected
+func (c *Conns) evict(conn net.Conn) {
+	c.mu.Lock()
+	if state := c.all[conn]; state != nil && !state.idle {
+		c.rejected.Inc()
+	} else {
+		c.evicted.Inc()
 	}
-	count.Inc()
-	if from == &c.silent && from.Len() <= c.max/fewSilent {
-		return newest
+	c.mu.Unlock()
+	c.Closed(conn)
+	closeAbruptly(conn)
+}
+
+func (c *Conns) onState(conn net.Conn, to http.ConnState) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	state := c.all[conn]
+	if state == nil { // it was displaced
+		return
 	}
-	old := from.Remove(from.Front()).(net.Conn)
-	delete(c.all, old)
-	return old
+	state.idle = to == http.StateIdle
+	if to == http.StateClosed {
+		state.closed = true
+		delete(c.all, conn)
+	}
+	state.renewLease()
+}
+
+func (c *clientConn) addPins(n int) {
+	c.conns.mu.Lock()
+	defer c.conns.mu.Unlock()
+	c.pins += n
+	c.renewLease()
+}
+
+// renewLease makes an unpinned connection the newest of its group. It requires Conns.mu.
+func (c *clientConn) renewLease() {
+	c.lease.Release()
+	c.lease = nil
+	if c.closed || c.pins > 0 {
+		return
+	}
+	claim := admission.Claim{Holder: admission.Holder{Tenant: "pending", Address: c.address}, Displace: c.displace}
+	if c.idle {
+		claim.Holder = admission.Holder{Tenant: "idle"}
+	}
+	c.lease, _ = c.conns.unpinned.Acquire(context.Background(), claim) // the pool is never full
+}
+
+// closeAbruptly closes a connection without sending a TLS alert, which could block.
+func closeAbruptly(conn net.Conn) {
+	if encrypted, ok := conn.(*tls.Conn); ok {
+		conn = encrypted.NetConn()
+	}
+	conn.Close()
 }

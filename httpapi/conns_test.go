@@ -16,13 +16,14 @@ import (
 )
 
 // TestConns checks that a connection beyond the limit displaces the longest idle one, and is
-// closed if all are active.
+// closed if all are pinned.
 func TestConns(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	conns := httpapi.NewConns(reg, 3)
 	busy, entered := make(chan struct{}), make(chan struct{}, 3)
 	s := httpapi.Server("", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/slow" {
+			httpapi.Pin(r)
 			entered <- struct{}{}
 			<-busy
 		}
@@ -108,29 +109,35 @@ func TestSilentConns(t *testing.T) {
 	}
 }
 
-// TestFewSilentConns checks that a few connections without a request are not displaced on a busy
-// server. Otherwise a slow client would never be served.
-func TestFewSilentConns(t *testing.T) {
-	const max = 64
-	conns := httpapi.NewConns(prometheus.NewRegistry(), max)
+// remoteConn is a connection from an address.
+type remoteConn struct {
+	net.Conn
+	ip string
+}
+
+func (c remoteConn) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.ip)} }
+
+// TestSilentFlood checks that connections without a request displace those of their own address, and
+// neither a slow client's nor an idle one.
+func TestSilentFlood(t *testing.T) {
+	conns := httpapi.NewConns(prometheus.NewRegistry(), 8)
 	s := &http.Server{Handler: http.NotFoundHandler()}
 	conns.Bound(s)
-	open := func(states ...http.ConnState) (client net.Conn) {
+	open := func(ip string, state http.ConnState) net.Conn {
 		client, server := net.Pipe()
-		t.Cleanup(func() { client.Close(); server.Close() })
-		for _, state := range states {
-			s.ConnState(server, state)
-		}
 		client.SetReadDeadline(time.Unix(1, 0)) // makes a read return at once
+		s.ConnContext(t.Context(), remoteConn{server, ip})
+		s.ConnState(remoteConn{server, ip}, state)
 		return client
 	}
-	for range max - 1 {
-		open(http.StateNew, http.StateActive)
+	players := []net.Conn{open("192.0.2.1", http.StateNew), open("192.0.2.2", http.StateIdle)}
+	for range 100 {
+		open("192.0.2.3", http.StateNew)
 	}
-	closed := func(c net.Conn) bool { _, err := c.Read(make([]byte, 1)); return err == io.EOF }
-	player := open(http.StateNew)
-	if another := open(http.StateNew); closed(player) || !closed(another) {
-		t.Errorf("the player is closed: %v, who came later: %v", closed(player), closed(another))
+	for i, c := range players {
+		if _, err := c.Read(make([]byte, 1)); err == io.EOF || conns.Open() != 8 {
+			t.Errorf("player %d: %v, with %d connections", i, err, conns.Open())
+		}
 	}
 }
 

@@ -23,10 +23,28 @@ func (w *response) SetWriteDeadline(t time.Time) error {
 func (w *response) setDeadline(set func(*http.ResponseController, time.Time) error, t time.Time) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.finished {
+	if w.finished || w.interrupted {
 		return nil
 	}
 	return set(http.NewResponseController(w.ResponseWriter), t)
+}
+
+// interrupt makes the request's reads and writes fail, including those that are blocked. If the
+// response has not begun, it leaves time to send an error. Any goroutine may call it.
+func (w *response) interrupt() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.finished || w.interrupted {
+		return
+	}
+	w.interrupted = true
+	control := http.NewResponseController(w.ResponseWriter)
+	deadline := time.Now()
+	_ = control.SetReadDeadline(deadline) // fails only if there is no connection to block on
+	if w.status == 0 {
+		deadline = deadline.Add(lingerFor)
+	}
+	_ = control.SetWriteDeadline(deadline)
 }
 
 // finish must be called before the handler returns.
@@ -34,6 +52,9 @@ func (w *response) finish() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.finished = true
+	if w.interrupted && w.http1 && w.Header().Get("Connection") != "close" {
+		panic(http.ErrAbortHandler) // the expired read deadline would cancel the connection's later requests
+	}
 }
 
 // closeConnection prevents the reuse of an HTTP/1.1 connection whose request may not be read to

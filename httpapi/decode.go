@@ -51,20 +51,12 @@ func (c *call) withBody(use func([]byte) error) error {
 		_ = rc.SetReadDeadline(c.began.Add(readTimeout)) // on error, the server's timeout applies
 		defer func() { _ = rc.SetReadDeadline(c.began.Add(c.budget + readTimeout)) }()
 	}
-	err := c.withoutSlot(func() error {
-		if _, err := buf.ReadFrom(http.MaxBytesReader(c.w, c.r.Body, limit)); err != nil {
-			c.counted = true // not a failure of the cluster
-			return bodyError(err, limit)
-		}
-		c.w.unread = false
-		return nil
-	})
-	if err != nil {
-		if c.w.unread { // net/http would otherwise reuse a connection whose read failed
-			c.closeConnection()
-		}
-		return err
+	if _, err := buf.ReadFrom(http.MaxBytesReader(c.w, c.r.Body, limit)); err != nil {
+		c.counted = true    // not a failure of the cluster
+		c.closeConnection() // net/http would otherwise reuse a connection whose read failed
+		return bodyError(err, limit)
 	}
+	c.w.unread = false
 	if err := c.reauthenticate(); err != nil {
 		return err
 	}

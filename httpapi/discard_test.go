@@ -31,7 +31,7 @@ func TestDeletedTeamSharesNothingWithItsSuccessor(t *testing.T) {
 	s.must(t, &old, "POST", teamsPath, org, teal, key, "create")
 	s.must(t, nil, "POST", team+"/submissions", old.Token, guess, key, "guess")
 	s.must(t, nil, "POST", team+"/adjustments", org, adjustment, key, "adjust")
-	s.must(t, nil, "POST", "/v1/hunts/maze/media", old.Token, photo(1))
+	s.must(t, nil, "POST", "/v1/hunts/maze/media?team="+string(old.Team.ID), apitest.Organizer, photo(1))
 	s.wantStatus(t, http.StatusNoContent, "DELETE", team, org, "", key, "delete")
 	s.wantStatus(t, http.StatusNotFound, "DELETE", team, org, "")
 	s.wantStatus(t, http.StatusNotFound, "GET", team, org, "")

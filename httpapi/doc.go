@@ -9,12 +9,12 @@
 //	             │                      │
 //	             └── response or error ─┘
 //
-// The pipeline traces, measures and logs a request, recovers from panics, takes a slot and
+// The pipeline traces, measures and logs a request, recovers from panics, takes its leases and
 // sets the deadline. authorize checks the token, its rate limit and the route's access
 // rule. A handler reads the body, calls the Cluster, and writes a response or returns an
 // error. The table in problem.go maps every error to its status.
 //
-// Slots and the connection limit only bound memory. Package admission decides which
+// Pools and the connection limit bound memory and share it fairly. The scheduler decides which
 // requests run under overload.
 //
 // A batch (submissions:batch, teams:batch) gets one result per line, either after its

@@ -95,7 +95,7 @@ func restDocumentProblem(p *hunt.Problem) rest.DocumentProblem { return rest.Doc
 // decodeDraft reads a body that contains a document, and parses that. Such a body can be large,
 // so it counts as an upload.
 func (c *call) decodeDraft(body any, document func() []byte) (*hunt.Draft, error) {
-	if err := c.acquireSlot(c.ctx, c.slots.uploads); err != nil {
+	if err := c.acquire(c.pools.documents); err != nil {
 		return nil, err
 	}
 	if err := c.decodeBody(body); err != nil {

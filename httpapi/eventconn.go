@@ -56,14 +56,17 @@ func (a *api) serveEventBody(c *call, run func(context.Context, eventConn)) {
 		run(c.r.Context(), flushingBody{c.w, control})
 		return
 	}
-	go a.runHijacked(conn, run)
+	c.detached = true
+	c.leases.onDisplace(func() { closeAbruptly(conn) })
+	go a.runHijacked(conn, c.leases, run)
 }
 
-func (a *api) runHijacked(conn net.Conn, run func(context.Context, eventConn)) {
+func (a *api) runHijacked(conn net.Conn, held *leases, run func(context.Context, eventConn)) {
 	defer func() {
 		if v := recover(); v != nil {
 			a.Logger.Error("panic in an event stream", "error", v, "stack", string(debug.Stack()))
 		}
+		held.release()
 		conn.Close()
 		a.HijackedClosed(conn)
 	}()

@@ -66,7 +66,7 @@ func eventRoutes(a *api) []route {
 // before the response begins has its usual status. Afterwards the stream just ends, and the
 // client learns the reason when it reconnects.
 func (a *api) getEvents(c *call) error {
-	release, err := a.events.admit(c, a.limits.Load().network(c))
+	release, err := a.events.admit(c)
 	if err != nil {
 		return err
 	}
@@ -76,7 +76,6 @@ func (a *api) getEvents(c *call) error {
 		release()
 		return err
 	}
-	c.releaseSlot()
 	h := c.w.Header()
 	h["Content-Type"] = eventStreamType
 	h["Cache-Control"] = noTransform
@@ -95,11 +94,13 @@ func (a *api) getEvents(c *call) error {
 	default:
 		w.allowed = a.stillValid(token)
 	}
+	held := c.leases
 	a.serveEventBody(c, func(ctx context.Context, conn eventConn) {
 		defer release()
 		defer stream.Close()
 		w.conn = conn
-		a.events.ended(ctx, request, w.run(ctx))
+		err := w.run(ctx)
+		a.events.ended(ctx, request, held.wasDisplaced(), err)
 	})
 	return nil
 }

@@ -275,15 +275,12 @@ func TestEventStreamLimits(t *testing.T) {
 		return last
 	}
 	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, blue string) {
-		fill(t, s, "", httpapi.MaxAddressStreams, 429)
-		fill(t, s, red, httpapi.MaxTeamStreams, 429).Body.Close() // from the same address
+		fill(t, s, "", 6, 503)
+		fill(t, s, red, 3, 503).Body.Close() // the spectators yield half
 		synctest.Wait()
-		fill(t, s, red, 1, 429)
-		s.answer(t, "blue", blue, "gate", "friend") // streams hold no request slots
-	}, func(c *httpapi.Config) { c.MaxRequests = 4 })
-	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
-		fill(t, s, "", 3, 503)
-		fill(t, s, red, 3, 503)
+		fill(t, s, red, 1, 503)
+		fill(t, s, blue, 1, 503)
+		s.answer(t, "blue", blue, "gate", "friend")
 	}, func(c *httpapi.Config) { c.MaxEventStreams = 6 })
 }
 

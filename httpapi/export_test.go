@@ -1,6 +1,10 @@
 package httpapi
 
-import "github.com/go-chi/chi/v5"
+import (
+	"net/http"
+
+	"github.com/go-chi/chi/v5"
+)
 
 // Routes returns the paths of all routes.
 func (h *Handler) Routes() chi.Routes { return h.Admin.(*router).paths }
@@ -15,8 +19,16 @@ func DecodeBatchLine(line []byte) error {
 var RestCheckpoint = restCheckpoint
 
 // Idle is how many connections are idle.
-func (c *Conns) Idle() int {
+func (c *Conns) Idle() (n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.idle.Len()
+	for _, conn := range c.all {
+		if conn.idle {
+			n++
+		}
+	}
+	return n
 }
+
+// Pin pins the connection of a request, as its admission does.
+func Pin(r *http.Request) { connOf(r).addPins(1) }

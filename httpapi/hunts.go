@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/game"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
@@ -62,12 +63,11 @@ func (a *api) writeHunt(c *call, status int, v *game.HuntView) error {
 // takes several times a document's size in memory.
 func (a *api) encodeHunt(c *call, v *game.HuntView) ([]byte, error) {
 	if len(v.Document) >= smallBody && c.r.Method == http.MethodGet {
-		select {
-		case a.encoding <- struct{}{}:
-			defer func() { <-a.encoding }()
-		case <-c.ctx.Done():
-			return nil, c.ctx.Err()
+		lease, err := c.pools.encoding.Acquire(c.ctx, admission.Claim{Holder: c.holder})
+		if err != nil {
+			return nil, err
 		}
+		defer lease.Release()
 	}
 	return json.Marshal(a.restHunt(v))
 }

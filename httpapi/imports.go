@@ -34,7 +34,7 @@ func postImport(c *call) error {
 	if c.r.ContentLength > maxImport {
 		return tooLarge(maxImport)
 	}
-	if err := c.acquireSlot(c.ctx, c.slots.imports); err != nil {
+	if err := c.acquire(c.pools.imports); err != nil {
 		return err
 	}
 	data, err := io.ReadAll(io.LimitReader(&uploadBody{call: c, pace: newPace(c)}, maxImport+1))

@@ -34,8 +34,9 @@ func mediaRoutes() []route {
 	return []route{
 		{
 			id: "uploadMedia", method: "POST", path: "/v1/hunts/{hunt}/media", access: member, summary: "Upload a file of the hunt, or a team's photo; repeating it has no effect",
-			doc:    "The body is the file. Photos are JPEG, PNG or WebP, and are stored without their metadata.",
-			errors: []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver},
+			doc: "The body is the file. Photos are JPEG, PNG or WebP, and are stored without their metadata. " +
+				"A team needs an open photo clue, and its upload is deleted unless a guess names it within 15 minutes.",
+			errors: []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted},
 			query:  []string{"team of a photo", "picture"}, in: fileBody{}, out: rest.Media{}, status: []int{http.StatusCreated}, handle: postMedia,
 		},
 		{
@@ -57,11 +58,11 @@ func postMedia(c *call) error {
 	if err != nil {
 		return err
 	}
-	pool := c.slots.files
+	pool := c.pools.files
 	if c.principal.Role == game.RoleTeam {
-		pool = c.slots.photos
+		pool = c.pools.photos
 	}
-	if err := c.acquireSlot(c.ctx, pool); err != nil {
+	if err := c.acquire(pool); err != nil {
 		return err
 	}
 	b, err := c.session.Media().Upload(c.ctx, game.Upload{
@@ -121,13 +122,9 @@ func (c *call) serveFile(id string, f *game.File) error {
 	return nil
 }
 
-// openFile moves the request to a pool of downloads and opens the file.
+// openFile takes a lease for the download and opens the file.
 func (c *call) openFile(f *game.File) (io.ReadSeekCloser, error) {
-	pool := c.slots.downloads
-	if c.principal == nil {
-		pool = c.slots.anonymousDownloads
-	}
-	if err := c.acquireSlot(c.ctx, pool); err != nil {
+	if err := c.acquire(c.pools.downloads); err != nil {
 		return nil, err
 	}
 	newPace(c).extend(openTimeout + transferIdle)

@@ -38,6 +38,7 @@ func newGallery(t *testing.T, settings string) (s *server, red, blue string) {
 	"rounds":[{"id":"late","description":"![](media:ROUND)","unlock":"one"}],
 	"clues":[
 		{"id":"one","prompt":"![](media:PROMPT)","solution":"![](media:SOLUTION)","answers":["x"],"hints":[{"id":"h","text":"[h](media:HINT)"}]},
+		{"id":"a","answers":[{"kind":"photo"}]},
 		{"id":"two","round":"late","files":[{"name":"Plan ä.txt","media":"FILE"}],"answers":[{"kind":"photo"}]}]}`
 	places := strings.Fields("DESCRIPTION MAP ROUND PROMPT SOLUTION HINT FILE UNUSED")
 	for _, place := range places {
@@ -84,7 +85,7 @@ func TestFilesFollowTheirText(t *testing.T) {
 	s.must(t, nil, "PATCH", "/v1/hunts/g/teams/blue", apitest.Organizer, `{"status":"disqualified","reason":"x"}`)
 	s.wantVisible(t, "a disqualified team", blue, "DESCRIPTION MAP")
 
-	s.must(t, nil, "POST", "/v1/hunts/g/media", red, photo(1))
+	s.must(t, nil, "POST", "/v1/hunts/g/media?team=red", apitest.Organizer, photo(1))
 	s.must(t, nil, "POST", "/v1/hunts/g/teams/red/token", apitest.Organizer, "")
 	for _, content := range []string{"MAP", "PROMPT", photo(1)} {
 		if a := s.do(t, "GET", "/v1/hunts/g/media/"+mediaID(content), red, ""); a.status != http.StatusUnauthorized {
@@ -271,6 +272,7 @@ func TestSelfRegisteredTeamHasASmallQuota(t *testing.T) {
 	const quota = 200
 	for n := range quota {
 		s.must(t, nil, "POST", "/v1/hunts/g/media", created.Token, photo(n+1))
+		s.submitPhoto(t, string(created.Team.ID), created.Token, n+1).is(t, 200, "a guess")
 	}
 	if a := s.do(t, "POST", "/v1/hunts/g/media", created.Token, photo(quota+1)); a.code(t) != "too_large" {
 		t.Errorf("beyond the quota: %d %s", a.status, a.body)
@@ -281,7 +283,7 @@ func TestSelfRegisteredTeamHasASmallQuota(t *testing.T) {
 
 	s.withMaze(t)
 	s.must(t, &created, "POST", "/v1/hunts/maze/teams", "", `{"name":"Anyone"}`)
-	if a := s.do(t, "POST", "/v1/hunts/maze/media", created.Token, photo(1)); a.code(t) != "forbidden" {
+	if a := s.do(t, "POST", "/v1/hunts/maze/media", created.Token, photo(1)); a.code(t) != "clue_locked" {
 		t.Errorf("in a hunt without a photo clue: %d %s", a.status, a.body)
 	}
 }
@@ -297,7 +299,13 @@ func TestPhotoQuotaOfAHunt(t *testing.T) {
 		red, blue := s.team(t, "g", "red"), s.team(t, "g", "blue")
 		var open rest.TeamCreated
 		s.must(t, &open, "POST", "/v1/hunts/g/teams", "", `{"name":"Anyone"}`)
-		accept := func(token string, n int) { t.Helper(); s.must(t, nil, "POST", "/v1/hunts/g/media", token, photo(n)) }
+		teams := map[string]string{red: "red", blue: "blue", open.Token: string(open.Team.ID)}
+		accept := func(token string, n int) {
+			t.Helper()
+			s.must(t, nil, "POST", "/v1/hunts/g/media", token, photo(n))
+			s.submitPhoto(t, teams[token], token, n).is(t, 200, "a guess")
+			time.Sleep(time.Minute)
+		}
 		reject := func(token string, n int) {
 			t.Helper()
 			if a := s.do(t, "POST", "/v1/hunts/g/media", token, photo(n)); a.status != http.StatusRequestEntityTooLarge || !strings.Contains(a.body, "no space left") {
@@ -306,7 +314,13 @@ func TestPhotoQuotaOfAHunt(t *testing.T) {
 		}
 		s.must(t, nil, "POST", "/v1/hunts/g/media", apitest.Organizer, strings.Repeat("an organizer's file does not count", 100))
 		accept(open.Token, 1)
+		// Uploads that no guess names are bounded, and take no space from the others.
+		s.must(t, nil, "POST", "/v1/hunts/g/media", open.Token, photo(6))
+		s.must(t, nil, "POST", "/v1/hunts/g/media", open.Token, photo(7))
+		reject(open.Token, 8)
 		accept(red, 2)
+		s.setTime(t, time.Hour)
+		c.Game().Hooks().Maintain(t.Context())
 		reject(open.Token, 3)
 		accept(red, 3)
 		accept(blue, 4)

@@ -1,13 +1,10 @@
 package httpapi_test
 
 import (
-	"bufio"
 	"bytes"
 	"context"
-	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -81,7 +78,7 @@ func TestTooManyRequests(t *testing.T) {
 	if !slices.Equal(refused, []string{"queue_full"}) {
 		t.Errorf("the metrics recorded %q", refused)
 	}
-	for path, token := range map[string]string{"/livez": "", "/readyz": "", "/metrics": "", "/v1/cluster": apitest.Admin} {
+	for path, token := range map[string]string{"/livez": "", "/readyz": "", "/metrics": ""} {
 		if a := s.do(t, "GET", path, token, ""); a.status != 200 {
 			t.Errorf("%s: %d", path, a.status)
 		}
@@ -92,36 +89,6 @@ func TestTooManyRequests(t *testing.T) {
 	}
 	if a := s.do(t, "GET", "/v1/hunts", "", ""); a.status != 200 {
 		t.Errorf("after it: %d", a.status)
-	}
-}
-
-// TestSlowSender checks that a request holds no slot while its body is arriving.
-func TestSlowSender(t *testing.T) {
-	s := newServer(t, func(c *httpapi.Config) { c.MaxRequests = 1 })
-	red, _ := s.withMaze(t)
-	url := listen(t, s)
-	for _, framing := range []string{"Content-Length: 32\r\n\r\n", "Transfer-Encoding: chunked\r\n\r\n20\r\n"} {
-		conn, err := net.Dial("tcp", strings.TrimPrefix(url, "http://"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer conn.Close()
-		fmt.Fprintf(conn, "POST /v1/hunts/maze/teams/red/submissions HTTP/1.1\r\nHost: x\r\nConnection: close\r\nExpect: 100-continue\r\nAuthorization: Bearer %s\r\n%s", red, framing)
-		r := bufio.NewReader(conn)
-		if line, err := r.ReadString('\n'); err != nil || !strings.Contains(line, "100") {
-			t.Fatalf("%q %v", line, err) // the server is reading the body
-		}
-		if a := s.do(t, "GET", "/v1/hunts", "", ""); a.status != 200 {
-			t.Errorf("beside half a body: %d %s", a.status, a.body)
-		}
-		fmt.Fprint(conn, `{"clue":"gate","answer":"friend"}`[:32]+"\r\n0\r\n\r\n")
-		rest, err := io.ReadAll(r)
-		if err != nil || !strings.Contains(string(rest), "HTTP/1.1 400") {
-			t.Errorf("the whole body, which lacks a brace: %s %v", rest, err)
-		}
-		if a := s.do(t, "POST", "/v1/hunts/maze/teams/red/submissions", red, `{"clue":"gate","answer":"x"}`); a.status != 200 {
-			t.Errorf("after it: %d %s", a.status, a.body)
-		}
 	}
 }
 

@@ -12,12 +12,10 @@ import (
 // pageLookupTimeout bounds how long a page waits for its hunt.
 const pageLookupTimeout = 2 * time.Second
 
-// pageRoutes are exempt from rate limits, because hundreds of phones may share an address, and a
-// page that fails to load cannot retry.
 func pageRoutes(a *api) []route {
 	p := pages{a, web.New(a.Pages, a.site.prefix)}
 	get := func(path string, handle func(*call) error) route {
-		return route{method: "GET", path: path, access: open, status: ok200, hidden: true, exempt: true, handle: handle}
+		return route{method: "GET", path: path, access: open, status: ok200, hidden: true, page: true, handle: handle}
 	}
 	return []route{
 		get("/", p.getHome),

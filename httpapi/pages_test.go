@@ -145,8 +145,9 @@ func TestAssets(t *testing.T) {
 	}
 }
 
-func TestPagesAreNotRateLimited(t *testing.T) {
-	s := newServer(t, withPages, func(cfg *httpapi.Config) { cfg.Limits.Address = 1 })
+// TestSchoolLoadsPages loads pages beyond the limit for other anonymous requests.
+func TestSchoolLoadsPages(t *testing.T) {
+	s := newServer(t, withPages, func(cfg *httpapi.Config) { cfg.Limits.Address = 12 })
 	for range 100 {
 		for _, path := range []string{"/", "/h/city", "/h/city/manifest.webmanifest", "/assets/player-1.js", "/sw.js", "/icons/64.png"} {
 			s.must(t, nil, "GET", path, "", "")

@@ -14,10 +14,14 @@ import (
 	"time"
 
 	"github.com/go-chi/chi/v5"
+
+	"cairn/cluster/admission"
 )
 
 // handlers is the part of request processing that depends on the cluster.
 type handlers interface {
+	// network returns the client's IPv4 address or IPv6 /64, as a key.
+	network(*call) string
 	// authorize authenticates the request, applies its rate limit and checks its access.
 	authorize(*call) error
 	// handle runs the handler of an authorized request. It writes a response or returns
@@ -26,18 +30,18 @@ type handlers interface {
 }
 
 // pipeline is the middleware around every handler: request ids, tracing, metrics, logs,
-// slots, deadlines, error responses and panic recovery.
+// pools, deadlines, error responses and panic recovery.
 type pipeline struct {
 	logger  *slog.Logger
 	metrics *metrics
-	slots   *slots
+	pools   *pools
 	tracer  *requestTracer
 	ids     *requestIDs
 	slow    slowLog
 }
 
 func newPipeline(cfg Config, m *metrics) *pipeline {
-	return &pipeline{logger: cfg.Logger, metrics: m, slots: newSlots(cfg), tracer: newRequestTracer(cfg.Tracer), ids: newRequestIDs()}
+	return &pipeline{logger: cfg.Logger, metrics: m, pools: newPools(cfg), tracer: newRequestTracer(cfg.Tracer), ids: newRequestIDs()}
 }
 
 // serve returns the handler of a route.
@@ -45,8 +49,9 @@ func (p *pipeline) serve(rt *route, h handlers) routeHandler {
 	observe := p.metrics.requestObserver(rt)
 	return func(w http.ResponseWriter, r *http.Request, match *chi.Context) {
 		c := &call{
-			w: &response{ResponseWriter: w, unread: r.ContentLength != 0 && !rt.stream}, r: r,
-			route: rt, match: match, id: p.ids.of(r), began: time.Now(), slots: p.slots, logger: p.logger,
+			w: &response{ResponseWriter: w, unread: r.ContentLength != 0 && !rt.stream, http1: r.ProtoMajor == 1}, r: r,
+			route: rt, match: match, id: p.ids.of(r), began: time.Now(), logger: p.logger,
+			pools: p.pools, leases: new(leases),
 		}
 		defer c.w.finish()
 		defer p.tracer.start(c)()
@@ -59,7 +64,7 @@ func (p *pipeline) serve(rt *route, h handlers) routeHandler {
 			if !c.opened.IsZero() {
 				took = c.opened.Sub(c.began)
 			}
-			if c.w.status >= http.StatusBadRequest && r.Context().Err() != nil {
+			if c.w.status >= http.StatusBadRequest && r.Context().Err() != nil && !c.leases.wasDisplaced() {
 				observe(statusClientClosed, took)
 			} else {
 				observe(c.w.status, took)
@@ -74,26 +79,13 @@ func (p *pipeline) serve(rt *route, h handlers) routeHandler {
 	}
 }
 
-// run takes a slot, sets the deadline, and authorizes and handles the request.
+// run sets the deadline, and authorizes, admits and handles the request.
 func (p *pipeline) run(c *call, h handlers) (err error) {
-	defer func() {
-		c.releaseSlot()
-		p.slots.responseBytes.Add(-c.reservedBytes)
-	}()
 	if c.route.stream {
 		// Without this, net/http would not send a response, even an error, until it had read
 		// the body, which the client keeps open.
 		if err := http.NewResponseController(c.w).EnableFullDuplex(); err != nil && !errors.Is(err, http.ErrNotSupported) {
 			return fmt.Errorf("enable full duplex: %w", err)
-		}
-	}
-	// A reserved pool is entered only after authorization. Invalid tokens are slow to look
-	// up and could fill it.
-	pool := p.slots.poolOf(c.route)
-	reserved := pool != p.slots.requests
-	if !reserved && !c.route.exempt {
-		if err := c.acquireSlot(c.r.Context(), pool); err != nil {
-			return err
 		}
 	}
 	if c.budget, err = c.timeout(); err != nil {
@@ -102,19 +94,55 @@ func (p *pipeline) run(c *call, h handlers) (err error) {
 	ctx, cancel := context.WithTimeout(c.r.Context(), c.budget)
 	defer cancel()
 	c.ctx = ctx
-	if err := h.authorize(c); err != nil {
+	c.holder.Address = h.network(c)
+	c.leases.onDisplace(func() {
+		c.w.interrupt()
+		cancel()
+	})
+	c.displace = c.leases.displace
+	defer func() {
+		if !c.detached {
+			c.leases.release()
+		}
+	}()
+	err = p.admit(c, h)
+	handled := err == nil
+	if handled {
+		err = h.handle(c)
+	}
+	// A write that may have been applied keeps its own error.
+	if err != nil && c.leases.wasDisplaced() && (!handled || c.isRead() || c.w.unread) {
+		return errDisplaced()
+	}
+	return err
+}
+
+// admit authorizes the request and takes its leases.
+func (p *pipeline) admit(c *call, h handlers) error {
+	if c.route.exempt {
+		return h.authorize(c)
+	}
+	if err := p.authorize(c, h); err != nil {
 		return err
 	}
-	switch {
-	case reserved:
-		err = c.acquireSlot(ctx, pool)
-	case c.principal == nil && c.pool != nil:
-		err = c.acquireSlot(ctx, p.slots.anonymous)
+	if c.session != nil {
+		address := c.holder.Address
+		c.holder = c.session.Holder()
+		c.holder.Address = address
 	}
+	return c.admit()
+}
+
+// authorize has a pool of its own, because invalid tokens are slow to look up, and a caller that is
+// not known yet must not displace one that is.
+func (p *pipeline) authorize(c *call, h handlers) error {
+	claim := admission.Claim{Holder: c.holder, Displace: c.displace, Replace: true}
+	lease, err := p.pools.authorizing.Acquire(c.ctx, claim)
 	if err != nil {
 		return err
 	}
-	return h.handle(c)
+	defer lease.Release()
+	return h.authorize(c)
 }
 
 func (p *pipeline) recovered(c *call, v any) {

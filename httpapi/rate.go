@@ -30,7 +30,7 @@ type Limits struct {
 	// RegisterWindow. It is separate because a team occupies memory permanently.
 	Register int
 	// Join is the failed joins per minute for each address, averaged over RegisterWindow.
-	// Correct codes are normally accepted beyond it; see joinGroupQuota.
+	// Correct codes are accepted beyond it; see rateLimits.join.
 	Join int
 	// Proxies are the peers whose X-Forwarded-For header is trusted.
 	Proxies []netip.Prefix
@@ -46,14 +46,18 @@ const (
 	// MaxRate is the highest valid limit, in requests per second.
 	MaxRate = 1_000_000
 
+	// pageRateFactor is the ratio of the limit for pages and their files to Limits.Address. Hundreds of
+	// phones at one address may load the app at once, and a page that fails to load cannot retry.
+	pageRateFactor = 10
+
 	// maxForwarded is how many addresses are examined at the end of X-Forwarded-For.
 	maxForwarded = 16
 )
 
 // rateLimits maps each request to a principal and enforces that principal's limit.
 type rateLimits struct {
-	team, staff, address, registrations *ratePolicy            // nil: unlimited
-	joins, joinGroups                   *admission.RateLimiter // nil: unlimited
+	team, staff, address, pages, registrations *ratePolicy            // nil: unlimited
+	joins                                      *admission.RateLimiter // nil: unlimited
 
 	conf     Limits
 	rejected func(reason string)
@@ -67,13 +71,13 @@ func newRateLimits(l Limits, rejected func(reason string)) *rateLimits {
 	}
 	limits := &rateLimits{
 		team: perSecond("team", l.Team), staff: perSecond("staff", l.Staff), address: perSecond("address", l.Address),
+		pages: perSecond("pages", l.Address*pageRateFactor),
 		registrations: newRatePolicy("register", l.Register*minutes, RegisterWindow,
 			fmt.Sprintf("this address registered more than %d teams per minute over %d minutes; retry later, or ask the organizers to create the team", l.Register, minutes)),
 		conf: l, rejected: rejected,
 	}
 	if l.Join > 0 {
 		limits.joins = admission.NewRateLimiter(l.Join*minutes, RegisterWindow)
-		limits.joinGroups = admission.NewRateLimiter(joinGroupQuota, joinGroupWindow)
 	}
 	return limits
 }
@@ -85,12 +89,12 @@ func (l *rateLimits) count(c *call, authErr error) error {
 	case authErr != nil && fsm.KindOf(authErr) != fsm.Unauthenticated:
 		return nil // the principal is unknown
 	case authErr != nil || c.principal == nil:
-		return l.take(c, l.address, l.network(c))
+		return l.take(c, l.address, c.holder.Address)
 	case c.principal.Role != game.RoleTeam:
 		return l.take(c, l.staff, c.token)
 	case l.address != nil && c.route.access == register:
 		// Otherwise each new team would bring a new quota for registering more teams.
-		return l.take(c, l.address, l.network(c))
+		return l.take(c, l.address, c.holder.Address)
 	}
 	// The players of a team have different tokens, and share one quota.
 	p := c.principal
@@ -104,12 +108,15 @@ func (l *rateLimits) register(c *call) (refund func(), err error) {
 	if l.registrations == nil {
 		return func() {}, nil
 	}
-	from := l.network(c)
+	from := c.holder.Address
 	return func() { l.registrations.limiter.Refund(from) }, l.take(c, l.registrations, from)
 }
 
-func (l *rateLimits) network(c *call) string {
-	return network(clientAddr(c.r.RemoteAddr, c.r.Header["X-Forwarded-For"], l.conf.Proxies))
+// countPage charges a request for a page or one of its files. It returns nil or RateLimited.
+func (l *rateLimits) countPage(c *call) error { return l.take(c, l.pages, c.holder.Address) }
+
+func (a *api) network(c *call) string {
+	return network(clientAddr(c.r.RemoteAddr, c.r.Header["X-Forwarded-For"], a.limits.Load().conf.Proxies))
 }
 
 func (l *rateLimits) take(c *call, p *ratePolicy, principal string) error {
@@ -196,6 +203,6 @@ func network(addr netip.Addr) string {
 		p, _ := addr.Prefix(64) // cannot fail for an IPv6 address
 		addr = p.Addr()
 	}
-	b, _ := addr.MarshalBinary() // never fails
+	b, _ := addr.AppendBinary(make([]byte, 0, 16)) // never fails
 	return string(b)
 }

@@ -46,7 +46,7 @@ func TestRegistrationRate(t *testing.T) {
 	l := newRateLimits(Limits{Register: 3}, func(string) {})
 	register := func(from string) (func(), error) {
 		c := &call{r: httptest.NewRequest("POST", "/v1/hunts/h/teams", nil), w: &response{ResponseWriter: httptest.NewRecorder()}}
-		c.r.RemoteAddr = from
+		c.holder.Address = from
 		return l.register(c)
 	}
 	const here = "192.0.2.1:5"

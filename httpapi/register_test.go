@@ -2,6 +2,7 @@ package httpapi_test
 
 import (
 	"fmt"
+	"net/http/httptest"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -123,7 +124,7 @@ func TestMaxTeams(t *testing.T) {
 }
 
 func TestRegistrationCode(t *testing.T) {
-	s := newServer(t, func(c *httpapi.Config) { c.Limits = httpapi.Limits{Register: 2} }) // a burst of 4
+	s := newServer(t, func(c *httpapi.Config) { c.Limits = httpapi.Limits{Register: 1} }) // a burst of 2
 	s.withMaze(t)
 	s.edit(t, `"registration": "open", "registration_code": "Class 7b"`)
 	for _, step := range []struct {
@@ -134,7 +135,7 @@ func TestRegistrationCode(t *testing.T) {
 		{`{"name":"T","registration_code":"Class 7"}`, 403},
 		{`{"name":"T","registration_code":"Class 7b"}`, 201},
 		{`{"name":"T","registration_code":"class 7B "}`, 201},
-		{`{"name":"T","registration_code":"guess"}`, 429},
+		{`{"name":"T","registration_code":"guess"}`, 403},
 		{`{"name":"T","registration_code":"Class 7b"}`, 429},
 	} {
 		if a := s.do(t, "POST", teamsPath, "", step.body); a.status != step.want {
@@ -166,15 +167,80 @@ func TestRegistrationAfterTheEnd(t *testing.T) {
 }
 
 // TestPrivateCodeIsRateLimited checks that no response depends on a guessed code
-// unless the guess was charged to the registration rate limit.
+// unless the guess was charged to the limit of wrong codes.
 func TestPrivateCodeIsRateLimited(t *testing.T) {
 	s := newServer(t, func(c *httpapi.Config) { c.Limits = httpapi.Limits{Register: 1} }) // a burst of 2
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, strings.Replace(maze, `"public": true`, `"registration_code": "4711"`, 1))
 	status := func(name, code string) int {
 		return s.do(t, "POST", teamsPath, "", fmt.Sprintf(`{"name":%q,"registration_code":%q}`, name, code)).status
 	}
-	got := fmt.Sprint(status("", "1"), status("", "4711"), status("T", "4711"), status("T", "1"), status("T", "2"), status("T", "4711"))
-	if want := "400 400 201 403 429 429"; got != want {
+	got := fmt.Sprint(status("", "1"), status("", "4711"), status("T", "4711"), status("T", "1"))
+	for range 50 {
+		status("T", "2")
+	}
+	got += fmt.Sprint(" ", status("T", "4711"))
+	if want := "400 400 201 403 429"; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// registerFrom returns the status of a registration in the maze.
+func (s *server) registerFrom(address, code string) int {
+	r := httptest.NewRequest("POST", teamsPath, strings.NewReader(`{"name":"T","registration_code":"`+code+`"}`))
+	r.RemoteAddr = address + ":1"
+	w := httptest.NewRecorder()
+	s.ServeHTTP(w, r)
+	return w.Code
+}
+
+func TestShortRegistrationCode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(t)
+		s.withMaze(t)
+		s.edit(t, `"registration": "open", "registration_code": "0711"`)
+		statuses := map[int]int{}
+		for i := range 24 * 60 {
+			statuses[s.registerFrom(elsewhere, fmt.Sprintf("%04d", i))]++
+			time.Sleep(time.Minute)
+		}
+		if statuses[403] > 100 || statuses[403]+statuses[429] != 24*60 {
+			t.Errorf("a day of guesses got the statuses %v", statuses)
+		}
+		for i := range 100 {
+			if status := s.registerFrom(school, "0711"); status != 201 {
+				t.Fatalf("team %d at another address: %d", i, status)
+			}
+		}
+		s.edit(t, `"registration": "open", "registration_code": "0712"`)
+		if status := s.registerFrom(elsewhere, "0712"); status != 201 {
+			t.Errorf("after a change of the code: %d", status)
+		}
+	})
+}
+
+func TestGeneratedRegistrationCode(t *testing.T) {
+	s := newServer(t, func(c *httpapi.Config) { c.Limits.Register = 1 })
+	s.withMaze(t)
+	set := func(code string) string {
+		s.edit(t, `"registration": "open", "registration_code": "`+code+`"`)
+		var out struct{ Document map[string]any }
+		s.must(t, &out, "GET", "/v1/hunts/maze", apitest.Organizer, "")
+		return out.Document["registration_code"].(string)
+	}
+	code := set("generate")
+	if again := set("generate"); len(code) != 14 || again != code {
+		t.Fatalf("the code is %s, and %s after an edit", code, again)
+	}
+	for range 200 {
+		if status := s.registerFrom(school, "generate"); status != 403 {
+			t.Fatalf("a wrong code: %d", status)
+		}
+	}
+	if status := s.registerFrom(school, strings.ToLower(strings.ReplaceAll(code, "-", " "))); status != 201 {
+		t.Errorf("the correct code from the same address: %d", status)
+	}
+	set("revoked")
+	if set("generate") == code {
+		t.Error("a revoked code has returned")
 	}
 }

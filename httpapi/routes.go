@@ -49,6 +49,7 @@ type route struct {
 	hidden  bool       // omitted from the OpenAPI document
 	fresh   bool       // see game.Request.Fresh
 	exempt  bool       // not subject to MaxRequests or rate limits
+	page    bool       // a page or one of its files; see pageRateFactor
 	handle  func(*call) error
 
 	optionalBody bool // the request may have no body

@@ -62,15 +62,14 @@ type Config struct {
 	Templates fs.FS
 	// Version is the program version shown in the OpenAPI document.
 	Version string
-	// MaxRequests bounds the requests in progress, and a quarter of it bounds anonymous requests.
-	// More fail with Overloaded. The default is what the admission scheduler can hold, so that it
-	// is the scheduler that chooses which requests to reject.
+	// MaxRequests bounds the requests in progress, including event streams. It must be below the
+	// connection limit; see Conns. Like the next three, it is the size of an admission.Pool. The
+	// default leaves as many beside the event streams as the admission scheduler can hold.
 	MaxRequests int
 	// MaxStreams bounds the streams in progress. Another stream waits for up to DefaultTimeout and
 	// then fails with Overloaded. Default 64.
 	MaxStreams int
-	// MaxEventStreams bounds the open event streams, and half of it bounds the anonymous ones. More
-	// fail with Overloaded. It must leave connections for requests. Default 12,288.
+	// MaxEventStreams bounds the open event streams. It must be below MaxRequests. Default 12,288.
 	MaxEventStreams int
 	// MaxUploads bounds the hunt documents being uploaded, each of which may take MaxHuntBody
 	// bytes. Another upload waits for up to a second and then fails with Overloaded. Default 8.
@@ -113,14 +112,14 @@ func (c Config) WithDefaults() Config {
 	if c.Version == "" {
 		c.Version = "dev"
 	}
-	if c.MaxRequests == 0 {
-		c.MaxRequests = admission.MaxLimit + admission.MaxQueued
-	}
 	if c.MaxStreams == 0 {
 		c.MaxStreams = 64
 	}
 	if c.MaxEventStreams == 0 {
 		c.MaxEventStreams = 12_288
+	}
+	if c.MaxRequests == 0 {
+		c.MaxRequests = c.MaxEventStreams + admission.MaxLimit + admission.MaxQueued
 	}
 	if c.MaxUploads == 0 {
 		c.MaxUploads = 8
@@ -156,14 +155,13 @@ func (c Config) Validate() error {
 // api holds the state that the route handlers share.
 type api struct {
 	Config
-	metrics  *metrics
-	game     *game.Service
-	encoding chan struct{} // semaphore; see encodeHunt
-	limits   atomic.Pointer[rateLimits]
-	events   *eventStreams
-	site     *site
-	openAPI  func() []byte // generates the document on first use
-	scrape   http.Handler  // serves /metrics
+	metrics *metrics
+	game    *game.Service
+	limits  atomic.Pointer[rateLimits]
+	events  *eventStreams
+	site    *site
+	openAPI func() []byte // generates the document on first use
+	scrape  http.Handler  // serves /metrics
 }
 
 func (a *api) handle(c *call) error {
@@ -203,11 +201,10 @@ func New(cfg Config) *Handler {
 		panic(err)
 	}
 	a := &api{
-		Config:   cfg,
-		game:     cfg.Cluster.Game(),
-		encoding: make(chan struct{}, 1),
-		site:     newSite(cfg.Site, cfg.Limits.Proxies),
-		scrape:   Metrics(cfg.Registry),
+		Config: cfg,
+		game:   cfg.Cluster.Game(),
+		site:   newSite(cfg.Site, cfg.Limits.Proxies),
+		scrape: Metrics(cfg.Registry),
 	}
 	a.events = newEventStreams(cfg, a.game)
 	table := routes(a)

@@ -70,13 +70,9 @@ func (a *api) postJoin(c *call) error {
 	if c.session, err = a.game.Authorize(c.ctx, game.Request{Access: open, Hunt: hunt}); err != nil {
 		return err
 	}
-	var joined *game.TeamWithToken
-	err = a.limits.Load().join(c, code, func() (err error) {
-		joined, err = c.session.Teams().Join(c.ctx, code, in.Player)
-		return err
-	})
+	joined, err := c.session.Teams().Join(c.ctx, code, in.Player)
 	if err != nil {
-		return err
+		return a.limits.Load().join(c, err)
 	}
 	out := rest.Joined{Team: restTeam(joined.Team), Privacy: rest.Privacy(c.session.Hunts().Hunt().Privacy)}
 	if !in.DryRun {

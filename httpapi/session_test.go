@@ -6,9 +6,10 @@ import (
 	"net/netip"
 	"regexp"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"cairn/httpapi"
 	"cairn/httpapi/apitest"
@@ -143,27 +144,27 @@ func TestJoinLimit(t *testing.T) {
 			s.team(t, "maze", fmt.Sprint("t", i))
 			codes[i] = s.joinCode(t, "maze", fmt.Sprint("t", i))
 		}
-		// An attacker spends the address's quota, and 500 phones behind it make a typo each.
+		// An attacker guesses at one team's code, which is also how a rival would try to lock it out.
+		var limited atomic.Int64
+		var guesses sync.WaitGroup
 		for i := range 1000 {
-			want := 404
-			if i >= 240 {
-				want = 429
-			}
-			s.join(t, "maze", fmt.Sprintf("%04d-0000-0000", i)).is(t, want, "a guess")
+			guesses.Go(func() {
+				if s.join(t, "maze", fmt.Sprintf("%s0000-%04d", codes[0][:5], i)).status == 429 {
+					limited.Add(1)
+				}
+			})
 		}
-		for phone := range 500 {
-			code := codes[phone%len(codes)]
-			s.join(t, "maze", code[:10]+"0000").is(t, 429, "a typo")
-			s.join(t, "maze", code).is(t, 200, "a phone")
+		synctest.Wait()
+		for _, code := range codes {
+			s.join(t, "maze", code).is(t, 200, "a phone at the same address")
 		}
-		// Guesses at one team are not even checked, and affect no other team.
-		for i := range 10 {
-			s.join(t, "maze", fmt.Sprintf("%s%04d", codes[0][:10], i))
+		if n := limited.Load(); n != 0 {
+			t.Errorf("%d guesses beyond the limit were not delayed", n)
 		}
-		s.join(t, "maze", codes[0]).is(t, 429, "the attacked team")
-		s.join(t, "maze", codes[1]).is(t, 200, "another team")
-		time.Sleep(time.Second)
-		s.join(t, "maze", codes[0]).is(t, 200, "the attacked team, a second later")
+		guesses.Wait()
+		if n := limited.Load(); n != 1000-240 {
+			t.Errorf("%d guesses were rate limited", n)
+		}
 	})
 }
 

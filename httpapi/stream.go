@@ -28,7 +28,7 @@ const (
 	// begun in the meantime.
 	headerDelay = 500 * time.Millisecond
 	// bufferedShare is how many bytes of its body any batch may buffer. A larger one needs a
-	// permit of slots.batches, or is Overloaded.
+	// lease of pools.batches, or is Overloaded.
 	bufferedShare = 1 << 20
 )
 
@@ -68,8 +68,7 @@ func serveStream[T any](a *api, c *call, h lineHandler[T]) error {
 	defer cancel()
 	defer stopToo()
 	defer stop()
-	body, release, err := s.receive(c)
-	defer release()
+	body, err := s.receive(c)
 	if err != nil {
 		return err
 	}
@@ -84,7 +83,7 @@ func serveStream[T any](a *api, c *call, h lineHandler[T]) error {
 	return w.process(&resultWriter{s: s, w: c.w, began: time.Now(), buf: make([]byte, 0, flushBytes+1<<10)})
 }
 
-// receive returns the body of a batch, and a function that releases its memory permit.
+// receive returns the body of a batch.
 //
 // Over HTTP/1.1 most reverse proxies stop forwarding a request once its response begins, and
 // some still report success. So a body is buffered before the response begins if a proxy
@@ -93,28 +92,29 @@ func serveStream[T any](a *api, c *call, h lineHandler[T]) error {
 //
 // The errors are TooLarge, for a forwarded body beyond MaxBatch, and Overloaded; no line was
 // run. A read error is returned by the body, after the bytes that did arrive.
-func (s *stream) receive(c *call) (body io.Reader, release func(), err error) {
-	release = func() {}
+func (s *stream) receive(c *call) (body io.Reader, err error) {
 	if streamed(c.r) {
-		return c.r.Body, release, nil
+		return c.r.Body, nil
 	}
 	if c.r.ContentLength > MaxBatch {
-		return nil, release, errBatchTooLarge
+		return nil, errBatchTooLarge
 	}
 	var buf bytes.Buffer
 	buf.Grow(int(min(c.r.ContentLength, bufferedShare)) + bytes.MinRead)
 	in := &deadlineReader{s, c.r.Body, time.Now()}
 	if _, err = io.CopyN(&buf, in, bufferedShare+1); err == nil {
-		if err := c.slots.batches.acquire(s.ctx); err != nil {
-			return nil, release, err
+		if err := c.hold(s.ctx, c.pools.batches, 1); err != nil {
+			return nil, err
 		}
-		release = c.slots.batches.release
 		if _, err = io.CopyN(&buf, in, MaxBatch-bufferedShare); err == nil {
-			return nil, release, errBatchTooLarge
+			return nil, errBatchTooLarge
 		}
 	}
+	if c.leases.wasDisplaced() {
+		return nil, errDisplaced()
+	}
 	s.received.Store(err == io.EOF && !s.revoked.Load())
-	return io.MultiReader(&buf, failedReader{err}), release, nil
+	return io.MultiReader(&buf, failedReader{err}), nil
 }
 
 var errBatchTooLarge = fsm.Errorf(fsm.TooLarge,

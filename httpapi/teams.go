@@ -26,7 +26,8 @@ func (a *api) postTeam(c *call) error {
 	header := c.w.Header().Clone()
 	out, err := c.session.Teams().Register(c.ctx, game.Registration{
 		NewTeam: team, Code: in.RegistrationCode, Key: key, Replayable: c.r.Header.Get(keyHeader) != "",
-		Charge: func() (func(), error) { return a.limits.Load().register(c) },
+		Address: c.holder.Address,
+		Charge:  func() (func(), error) { return a.limits.Load().register(c) },
 	})
 	if err != nil {
 		if fsm.KindOf(err) == fsm.NotFound { // the rate limit's headers would reveal a hidden hunt

@@ -8,11 +8,9 @@ import (
 	"net"
 	"net/http"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"cairn/httpapi"
 	"cairn/httpapi/apitest"
 	"cairn/httpapi/rest"
 )
@@ -82,40 +80,6 @@ func slowUpload(t *testing.T, conn net.Conn, r *bufio.Reader) bool {
 		t.Errorf("%s, closes %t, %v", resp.Status, resp.Close, err)
 	}
 	return true
-}
-
-// TestAnonymousSlots checks that anonymous requests cannot take the slots of players.
-func TestAnonymousSlots(t *testing.T) {
-	s := newServer(t, func(c *httpapi.Config) { c.MaxRequests = 2 })
-	red, _ := s.withMaze(t)
-	inside, release := make(chan struct{}), make(chan struct{})
-	var first atomic.Bool
-	s.cluster.Fault = func(method string) error {
-		if method == "Scatter" && first.CompareAndSwap(false, true) {
-			inside <- struct{}{}
-			<-release
-		}
-		return nil
-	}
-	done := make(chan response)
-	go func() { done <- s.do(t, "GET", "/v1/hunts/maze/leaderboard?consistency=stale", "", "") }()
-	select {
-	case <-inside:
-	case a := <-done:
-		t.Fatalf("the anonymous request was not served: %d %s", a.status, a.body)
-	}
-	if a := s.do(t, "GET", "/v1/hunts/maze/leaderboard?consistency=stale", "", ""); a.status != 503 || a.code(t) != "overloaded" {
-		t.Errorf("another stranger: %d %s", a.status, a.body)
-	}
-	for range 2 {
-		if a := s.do(t, "GET", "/v1/hunts/maze/teams/red", red, ""); a.status != 200 {
-			t.Errorf("a team, during an anonymous request: %d %s", a.status, a.body)
-		}
-	}
-	close(release)
-	if a := <-done; a.status != 200 {
-		t.Errorf("the stranger: %d %s", a.status, a.body)
-	}
 }
 
 // TestBatchTokenRevoked: an open stream does nothing more once its token is revoked.

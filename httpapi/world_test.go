@@ -37,6 +37,7 @@ func illustratedMaze(public bool) string {
 	doc := strings.NewReplacer(
 		"Find the way out.", "![](media:COVER)", "Who goes there?", "![](media:PROMPT)",
 		"Be nice.", "![](media:HINT)", "A friend.", "![](media:SOLUTION)",
+		`{"id": "door",`, `{"id": "pose", "answers": [{"kind": "photo"}]}, {"id": "door",`,
 		`"id": "core",`, `"id": "core", "prompt": "The minotaur ![](media:LOCKED)",`,
 	).Replace(maze)
 	if !public {

@@ -1,9 +1,10 @@
-// Package admission protects a node from overload. It has three mechanisms, and every
+// Package admission protects a node from overload. It has four mechanisms, and every
 // other queue or buffer in the system has only a plain bound.
 //
 //  1. RateLimiter limits the request rate of each principal.
 //  2. Scheduler limits the requests in flight and orders those that wait.
 //  3. Reject and the scheduler's backoff give each rejection a jittered retry delay.
+//  4. Pool shares what a client can hold for long, such as streams, uploads and connections.
 //
 // Only the node that receives a request from a client admits it. Forwarded requests
 // and the cluster's own traffic bypass the scheduler.
@@ -23,8 +24,8 @@
 // rule keeps an import from starving players, and the reverse. A request with a slice of
 // commands takes one permit for every CommandsPerPermit of them.
 //
-// Within a lane, requests wait in a fair queue: round robin over hunts, then over the
-// teams of a hunt, then first in, first out. A request that has waited for MaxWait is
+// Within a lane, requests wait in a fair queue: round robin over tenants, their hunts and
+// their teams, then first in, first out. A request that has waited for MaxWait is
 // rejected. Nothing is rejected on a prediction.
 //
 // Invariants:

@@ -37,7 +37,7 @@ const (
 	// MaxWait is how long a request may be queued before it is rejected.
 	MaxWait = time.Second
 	// MaxQueued is how many requests may be queued. One more displaces the newest
-	// request of the team with the most requests, in the largest hunt of the longest lane.
+	// request of the largest tenant, hunt and team in the longest lane.
 	MaxQueued = 4096
 	// OperatorReserve is the lowest cap of an Operator lane. Other lanes have a lowest
 	// cap of one.
@@ -76,6 +76,8 @@ type Config struct {
 	// Rejected receives the reason of each rejection. A request that its client cancels
 	// is not reported.
 	Rejected func(reason string)
+	// Tenant returns the Holder.Tenant of a hunt. By default all hunts have the same.
+	Tenant func(fsm.HuntID) string
 }
 
 // Scheduler limits the client requests that a node has in flight. It is safe for
@@ -101,15 +103,15 @@ type laneKey struct {
 type lane struct {
 	class    Class
 	inFlight int
-	queue    fairQueue
+	queue    fairQueue[*waiter]
 }
 
 // waiter is a queued request.
 type waiter struct {
 	lane    *lane
 	permits int
-	leaf    *fairQueue // nil once it has left the queue
-	result  chan error // receives nil for a permit, or the rejection
+	leaf    *fairQueue[*waiter] // nil once it has left the queue
+	result  chan error          // receives nil for a permit, or the rejection
 }
 
 // NewScheduler returns an idle scheduler.
@@ -119,6 +121,9 @@ func NewScheduler(conf Config) *Scheduler {
 	}
 	if conf.Rejected == nil {
 		conf.Rejected = func(string) {}
+	}
+	if conf.Tenant == nil {
+		conf.Tenant = func(fsm.HuntID) string { return "" }
 	}
 	return &Scheduler{
 		conf: conf, limit: adaptiveLimit{value: initialLimit}, backoff: backoff{ceiling: minCeiling},
@@ -195,7 +200,8 @@ func (s *Scheduler) enter(r Request, now time.Time) (*lane, *waiter) {
 		return l, nil
 	}
 	w := &waiter{lane: l, permits: r.permits(), result: make(chan error, 1)}
-	if w.leaf = l.queue.push(w, string(r.Hunt), string(r.Team)); l.queue.size == 1 {
+	w.leaf = l.queue.push(w, s.conf.Tenant(r.Hunt), string(r.Hunt), string(r.Team))
+	if l.queue.size == 1 {
 		s.backlog = append(s.backlog, l)
 	}
 	if l.class != Bulk {

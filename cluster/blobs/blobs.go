@@ -123,7 +123,7 @@ func (s *Service) open(ctx context.Context, hunt fsm.HuntID, b partition.Blob) (
 	if err != nil {
 		return nil, err
 	}
-	if err = s.fetcher.fetch(ctx, s.cache, b, sources); err == nil {
+	if err = s.fetcher.fetch(ctx, s.holder(hunt, b), s.cache, b, sources); err == nil {
 		return s.cache.Open(b.Hash, b.Size)
 	}
 	if ctx.Err() == nil {

@@ -138,7 +138,7 @@ func (s *Service) fetchMissing(ctx context.Context, r *replica.Replica, sources 
 			return 0, errors.Join(workers.Wait(), ctx.Err())
 		}
 		workers.Go(func() error {
-			err := s.fetcher.fetch(ctx, s.durable, b, s.fetcher.peers(b, sources))
+			err := s.fetcher.fetch(ctx, maintenance, s.durable, b, s.fetcher.peers(b, sources))
 			if err != nil {
 				failed.Add(1)
 			}

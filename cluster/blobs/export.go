@@ -30,7 +30,7 @@ func (s *Service) Export(ctx context.Context, hunt fsm.HuntID, b partition.Blob)
 	if err != nil {
 		return nil, fs.ErrNotExist
 	}
-	if err = s.fetcher.fetch(ctx, s.cache, b, sources); errors.Is(err, errLost) {
+	if err = s.fetcher.fetch(ctx, maintenance, s.cache, b, sources); errors.Is(err, errLost) {
 		return nil, fs.ErrNotExist
 	}
 	if err == nil {

@@ -3,13 +3,13 @@ package blobs
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -31,6 +31,14 @@ const (
 	transferTimeout = 30 * time.Minute
 )
 
+// maintenance is the holder of the transfers for repairs and backups.
+var maintenance = admission.Holder{}
+
+// holder returns the holder of a transfer for an upload or a download.
+func (s *Service) holder(hunt fsm.HuntID, b partition.Blob) admission.Holder {
+	return admission.Holder{Tenant: s.conf.Meta.State().Tenant(hunt), Hunt: hunt, Owner: string(b.Owner)}
+}
+
 // errLost means that every source responded, and none has an intact copy.
 var errLost = errors.New("no source has an intact copy")
 
@@ -41,7 +49,8 @@ type source func(ctx context.Context, w io.Writer) error
 type fetcher struct {
 	ctx     context.Context
 	router  *rpc.Router
-	windows sync.Map // fsm.NodeID to a semaphore (chan struct{}) of capacity chunksPerPeer
+	windows sync.Map        // fsm.NodeID to a semaphore (chan struct{}) of capacity chunksPerPeer
+	pool    *admission.Pool // of transfers
 	fetched atomic.Int64
 	running sync.WaitGroup
 
@@ -60,7 +69,8 @@ type transfer struct {
 }
 
 func newFetcher(ctx context.Context, router *rpc.Router) *fetcher {
-	return &fetcher{ctx: ctx, router: router, transfers: map[transferKey]*transfer{}}
+	pool := admission.NewPool(admission.PoolConfig{Name: "file transfers", Size: maxTransfers})
+	return &fetcher{ctx: ctx, pool: pool, router: router, transfers: map[transferKey]*transfer{}}
 }
 
 func (f *fetcher) wait() {
@@ -73,9 +83,11 @@ func (f *fetcher) wait() {
 // fetch returns once the store has the file. A file has one transfer at a time, which continues
 // after ctx has ended, so that a caller with a short deadline makes progress by retrying. If another
 // caller's transfer fails, fetch starts its own, since the sources may differ.
-func (f *fetcher) fetch(ctx context.Context, to *blob.Store, b partition.Blob, sources []source) error {
+func (f *fetcher) fetch(
+	ctx context.Context, holder admission.Holder, to *blob.Store, b partition.Blob, sources []source,
+) error {
 	for !to.Has(b.Hash, b.Size) {
-		t, started, err := f.join(to, b, sources)
+		t, started, err := f.join(holder, to, b, sources)
 		if err != nil {
 			return err
 		}
@@ -105,7 +117,9 @@ func (f *fetcher) await(ctx context.Context, to *blob.Store, hash blob.Hash) {
 }
 
 // join returns the running transfer of a file, or starts one.
-func (f *fetcher) join(to *blob.Store, b partition.Blob, sources []source) (t *transfer, started bool, err error) {
+func (f *fetcher) join(
+	holder admission.Holder, to *blob.Store, b partition.Blob, sources []source,
+) (t *transfer, started bool, err error) {
 	key := transferKey{to, b.Hash}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -114,13 +128,16 @@ func (f *fetcher) join(to *blob.Store, b partition.Blob, sources []source) (t *t
 		return t, false, nil
 	case f.ctx.Err() != nil:
 		return nil, false, f.ctx.Err()
-	case len(f.transfers) >= maxTransfers:
-		return nil, false, fmt.Errorf("%d files are being fetched already", maxTransfers)
+	}
+	ctx, release, err := f.pool.Start(f.ctx, holder)
+	if err != nil {
+		return nil, false, err
 	}
 	t = &transfer{done: make(chan struct{})}
 	f.transfers[key] = t
 	f.running.Go(func() {
-		t.err = f.copyAny(to, b, sources)
+		t.err = f.copyAny(ctx, to, b, sources)
+		release()
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		delete(f.transfers, key)
@@ -130,8 +147,8 @@ func (f *fetcher) join(to *blob.Store, b partition.Blob, sources []source) (t *t
 }
 
 // copyAny tries the sources in order.
-func (f *fetcher) copyAny(to *blob.Store, b partition.Blob, sources []source) error {
-	ctx, cancel := context.WithTimeout(f.ctx, transferTimeout)
+func (f *fetcher) copyAny(ctx context.Context, to *blob.Store, b partition.Blob, sources []source) error {
+	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 	failure := errLost
 	for _, from := range sources {

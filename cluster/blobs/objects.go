@@ -64,7 +64,7 @@ func (s *Service) putObject(ctx context.Context, hunt fsm.HuntID, b partition.Bl
 			return b.Location, err
 		}
 	}
-	if err := s.fetcher.fetch(ctx, s.cache, b, s.fetcher.peers(b, []fsm.NodeID{from})); err != nil {
+	if err := s.fetcher.fetch(ctx, s.holder(hunt, b), s.cache, b, s.fetcher.peers(b, []fsm.NodeID{from})); err != nil {
 		return "", err
 	}
 	r, err := s.cache.Open(b.Hash, b.Size)

@@ -68,6 +68,9 @@ func (s *Service) receive(u engine.Upload) (b partition.Blob, err error) {
 	}
 	b = partition.Blob{Owner: u.Owner, Type: u.Type}
 	b.Hash, b.Size = w.Sum()
+	if u.Expires != nil {
+		b.Expires = u.Expires()
+	}
 	return b, w.Commit()
 }
 
@@ -150,6 +153,7 @@ func (s *Service) serveCommit(ctx context.Context, from fsm.NodeID, group uint32
 	r.View(func(m *partition.Machine) {
 		if old, ok := m.Blob(req.Hunt, b.Owner, b.Hash); ok {
 			b, exists = old, true
+			b.Expires = req.Blob.Expires
 		}
 		err = cmp.Or(m.CheckOwner(req.Hunt.ID, b.Owner), m.CheckBlob(req.Hunt, b, req.Quota))
 	})
@@ -290,7 +294,8 @@ func (s *Service) serveStore(ctx context.Context, _ fsm.NodeID, _ uint32, req st
 	if s.durable.Verify(req.Blob.Hash, req.Blob.Size) == nil {
 		return none, nil
 	}
-	if err := s.fetcher.fetch(ctx, s.durable, req.Blob, s.fetcher.peers(req.Blob, req.Sources)); err != nil {
+	sources := s.fetcher.peers(req.Blob, req.Sources)
+	if err := s.fetcher.fetch(ctx, s.holder(req.Hunt.ID, req.Blob), s.durable, req.Blob, sources); err != nil {
 		return none, fsm.Errorf(fsm.Unavailable, "cannot store the file: %v", err)
 	}
 	return none, nil

@@ -31,6 +31,8 @@ type Upload struct {
 	Type  string              // stored with the reference
 	Quota partition.BlobUsage // of the owner
 	Write func(io.Writer) error
+	// Expires returns that field of the reference, once Write has returned. It may be nil.
+	Expires func() fsm.Time
 	// Act returns the partition.Envelope.Act of the reference, once Write has returned. It may be nil.
 	Act func(partition.Blob) *audit.Act
 }

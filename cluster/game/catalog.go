@@ -94,7 +94,9 @@ func (c *Catalog) createHunt(ctx context.Context, document []byte) (h *Hunt, cre
 		return nil, false, err
 	}
 	res, err := c.store(ctx, doc.ID, stored, func(hash [32]byte) controller.Command {
-		return &controller.CreateHunt{Now: c.meta.Now(), Hunt: doc.ID, Hash: hash, Salt: salt, State: doc.State}
+		return &controller.CreateHunt{
+			Now: c.meta.Now(), Hunt: doc.ID, Hash: hash, Salt: salt, State: doc.State, Creator: c.creator(),
+		}
 	})
 	if err != nil {
 		return nil, false, err

@@ -174,7 +174,9 @@ func (l *ClueList) refersTo(id string) bool {
 // are in one partition, so each node reads one at most once in recentAge.
 func (s Media) huntFile(ctx context.Context, hash MediaHash) ([]partition.Blob, error) {
 	store, ref := s.store, s.ref
-	f, _, err := s.service.files.get(ctx, huntFile{ref.Incarnation, hash}, func(ctx context.Context) ([]partition.Blob, error) {
+	key := huntFile{ref.Incarnation, hash}
+	holder := store.huntHolder(ref.ID)
+	f, _, err := s.service.files.get(ctx, holder, key, func(ctx context.Context) ([]partition.Blob, error) {
 		found, err := store.blobs(ctx, ref, "", hash)
 		if err == nil && len(found) == 0 {
 			err = errNoFile // errors are not cached, and the upload may be about to complete

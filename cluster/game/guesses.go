@@ -105,7 +105,7 @@ func (s Guesses) WrongAnswers(ctx context.Context, clue fsm.ClueID, strong bool)
 	if err := s.check(clue); err != nil {
 		return nil, err
 	}
-	return s.service.wrongAnswers.Get(ctx, s.source(s.hunt.matcher), clue, strong)
+	return s.service.wrongAnswers.Get(ctx, s.Holder(), s.source(s.hunt.matcher), clue, strong)
 }
 
 // check requires an organizer, and that the hunt has the clue unless it is empty.

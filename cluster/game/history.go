@@ -53,7 +53,9 @@ func (s Standings) History(ctx context.Context, division string) (*History, erro
 		return &History{AsOf: page.Board.AsOf, Frozen: page.Board.Frozen}, nil
 	}
 	store, ref := s.store.under(page.Board.valuation), s.ref // the fetch may outlive the session
-	f, _, err := s.service.histories.get(ctx, historyKey{ref.Incarnation, division, page.Board.visibility}, func(ctx context.Context) (*History, error) {
+	key := historyKey{ref.Incarnation, division, page.Board.visibility}
+	holder := s.store.huntHolder(ref.ID)
+	f, _, err := s.service.histories.get(ctx, holder, key, func(ctx context.Context) (*History, error) {
 		out := &History{AsOf: page.Board.AsOf, Frozen: page.Board.Frozen, Teams: make([]TeamHistory, len(page.Rows))}
 		var reads errgroup.Group
 		for i, row := range page.Rows {

@@ -178,6 +178,7 @@ func (k *hooks) Maintain(ctx context.Context) {
 	for _, r := range k.catalog.engine.Replicas() {
 		if r.Leads() {
 			k.reconcile(ctx, r, st)
+			k.expireUploads(ctx, r, st)
 		}
 	}
 	if k.catalog.meta.Leads() {

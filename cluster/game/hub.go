@@ -313,7 +313,7 @@ func (s *Service) boardAfter(ctx context.Context, h *Hunt, visible visibility, o
 		if f.value.number > outdated {
 			return f.value, nil
 		}
-		if err := s.boards.wait(ctx, f.expired); err != nil {
+		if err := s.boards.wait(ctx, f.holder, f.expired); err != nil {
 			return nil, err
 		}
 	}

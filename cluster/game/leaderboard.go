@@ -182,7 +182,7 @@ func (s Standings) cachedBoard(ctx context.Context, key boardKey, c engine.Consi
 
 // fetchBoard returns the leaderboard that is cached under key, and computes it if there is none.
 func (s *Service) fetchBoard(ctx context.Context, h *Hunt, key boardKey) (f *fetched[*Leaderboard], hit bool, err error) {
-	return s.boards.get(ctx, key, func(ctx context.Context) (*Leaderboard, error) {
+	return s.boards.get(ctx, s.Store.huntHolder(h.ID), key, func(ctx context.Context) (*Leaderboard, error) {
 		q := BoardQuery{Unlisted: key.unlisted}
 		if key.stale {
 			q.Consistency = engine.Stale

@@ -42,6 +42,7 @@ const (
 	queryBlobOwners
 	queryUploader
 	queryPhotoUsage
+	queryOpenClue
 	queryTails
 	queryQuestions
 	queryInbox
@@ -81,6 +82,7 @@ var evaluators = map[queryKind]evaluator{
 	queryBlobOwners:  evalBlobOwners,
 	queryUploader:    evalUploader,
 	queryPhotoUsage:  evalPhotoUsage,
+	queryOpenClue:    evalOpenClue,
 	queryQuestions:   evalQuestions,
 	queryInbox:       evalInbox,
 	queryAudit:       evalAudit,

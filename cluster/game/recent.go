@@ -26,16 +26,15 @@ const (
 // at most one successful fetch per key every recentAge, however many requests
 // arrive, so keys must not contain anything that a client can choose freely.
 type recent[K comparable, V any] struct {
-	rejected func(reason string) // see Config.Rejected
+	fetches, waiters *admission.Pool
 
-	mu       sync.Mutex
-	latest   map[K]*fetched[V] // entries are removed after recentAge
-	fetching int
-	waiting  int
+	mu     sync.Mutex
+	latest map[K]*fetched[V] // entries are removed after recentAge
 }
 
 // fetched is the result of one fetch.
 type fetched[V any] struct {
+	holder  admission.Holder // of the fetch and its waiters
 	began   time.Time
 	done    chan struct{} // closed when value and err are set
 	expired chan struct{} // closed when it has left the cache
@@ -44,28 +43,39 @@ type fetched[V any] struct {
 }
 
 func newRecent[K comparable, V any](rejected func(reason string)) *recent[K, V] {
-	return &recent[K, V]{rejected: rejected, latest: map[K]*fetched[V]{}}
+	return &recent[K, V]{
+		fetches: admission.NewPool(admission.PoolConfig{
+			Name: "reads of leaderboards, counts or files", Size: maxFetches, Rejected: rejected,
+		}),
+		waiters: admission.NewPool(admission.PoolConfig{Name: "waiting reads", Size: maxWaiters, Rejected: rejected}),
+		latest:  map[K]*fetched[V]{},
+	}
 }
 
 // get returns a result whose fetch began at most recentAge before the call, and
 // whether another request had begun it. A fetch continues when its request is
 // canceled, because others may be waiting for it. Errors are not cached.
-func (r *recent[K, V]) get(ctx context.Context, key K, fetch func(context.Context) (V, error)) (f *fetched[V], hit bool, err error) {
+func (r *recent[K, V]) get(
+	ctx context.Context, holder admission.Holder, key K, fetch func(context.Context) (V, error),
+) (f *fetched[V], hit bool, err error) {
 	r.mu.Lock()
 	f = r.latest[key]
 	if hit = f != nil && time.Since(f.began) < recentAge; !hit {
-		if r.fetching >= maxFetches {
+		fetchCtx, release, err := r.fetches.Start(context.WithoutCancel(ctx), holder)
+		if err != nil {
 			r.mu.Unlock()
-			r.rejected(admission.ReasonQueueFull)
-			return nil, false, fsm.Errorf(fsm.Overloaded, "this node is reading %d leaderboards, counts or files already; try again", maxFetches)
+			return nil, false, err
 		}
-		r.fetching++
-		f = &fetched[V]{began: time.Now(), done: make(chan struct{}), expired: make(chan struct{})}
+		f = &fetched[V]{holder: holder, began: time.Now(), done: make(chan struct{}), expired: make(chan struct{})}
 		r.latest[key] = f
-		go r.run(context.WithoutCancel(ctx), key, f, fetch)
+		go func(f *fetched[V]) {
+			r.run(fetchCtx, key, f, fetch)
+			release()
+			close(f.done)
+		}(f)
 	}
 	r.mu.Unlock()
-	if err := r.wait(ctx, f.done); err != nil {
+	if err := r.wait(ctx, f.holder, f.done); err != nil {
 		return nil, hit, err
 	}
 	return f, hit, f.err
@@ -80,28 +90,20 @@ func (r *recent[K, V]) awaitExpiry(ctx context.Context, key K) error {
 	if f == nil {
 		return nil
 	}
-	return r.wait(ctx, f.expired)
+	return r.wait(ctx, f.holder, f.expired)
 }
 
-func (r *recent[K, V]) wait(ctx context.Context, event <-chan struct{}) error {
+func (r *recent[K, V]) wait(ctx context.Context, holder admission.Holder, event <-chan struct{}) error {
 	select {
 	case <-event:
 		return nil
 	default:
 	}
-	r.mu.Lock()
-	r.waiting++
-	full := r.waiting > maxWaiters
-	r.mu.Unlock()
-	defer func() {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.waiting--
-	}()
-	if full {
-		r.rejected(admission.ReasonQueueFull)
+	ctx, release, err := r.waiters.Start(ctx, holder)
+	if err != nil {
 		return &fsm.Error{Kind: fsm.Unavailable, After: 2 * time.Second, Msg: "the hunt's partitions are slow to respond; try again"}
 	}
+	defer release()
 	select {
 	case <-event:
 		return nil
@@ -125,8 +127,4 @@ func (r *recent[K, V]) run(ctx context.Context, key K, f *fetched[V], fetch func
 	if f.value, f.err = fetch(ctx); f.err != nil {
 		expire()
 	}
-	r.mu.Lock()
-	r.fetching--
-	r.mu.Unlock()
-	close(f.done)
 }

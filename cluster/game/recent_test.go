@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/fsm"
 )
 
@@ -21,7 +22,7 @@ func TestRecentLimits(t *testing.T) {
 		get := func(key string) error {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 			defer cancel()
-			_, _, err := b.get(ctx, key, func(context.Context) ([]byte, error) {
+			_, _, err := b.get(ctx, admission.Holder{}, key, func(context.Context) ([]byte, error) {
 				<-release
 				return nil, nil
 			})
@@ -42,6 +43,14 @@ func TestRecentLimits(t *testing.T) {
 		synctest.Wait()
 		if err := get("0"); fsm.KindOf(err) != fsm.Unavailable || !slices.Equal(rejected, []string{"queue_full"}) {
 			t.Errorf("one waiter too many: %v, %v", err, rejected)
+		}
+		other := admission.Holder{Tenant: "other"}
+		_, _, err := b.get(t.Context(), other, "other", func(context.Context) ([]byte, error) {
+			time.Sleep(time.Microsecond)
+			return nil, nil
+		})
+		if err != nil {
+			t.Errorf("another tenant: %v", err)
 		}
 		close(release)
 		synctest.Wait()

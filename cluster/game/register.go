@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/base32"
+	"fmt"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -25,6 +26,10 @@ const (
 	// tokenReplayWindow is how long after a self-registration its replay returns
 	// the token and the join code. Keys end up in the logs of proxies and clients.
 	tokenReplayWindow = 10 * time.Minute
+	// An address may send maxWrongCodes in wrongCodeWindow for a registration code that an organizer
+	// chose. Four digits then take 100 days on average through one node.
+	maxWrongCodes   = 50
+	wrongCodeWindow = 24 * time.Hour
 	// teamCountTimeout bounds the linearizable read of a hunt's team count.
 	teamCountTimeout = time.Second
 )
@@ -57,6 +62,8 @@ type Registration struct {
 	NewTeam
 	Code string // the hunt's registration code, if it has one
 	Key  string // idempotency key
+	// Address identifies the client for the limit of wrong codes.
+	Address string
 	// Replayable is true if the client chose the key, so the request may be a retry.
 	Replayable bool
 	// Charge counts a self-registration against the client's rate limit. The
@@ -218,7 +225,7 @@ func createdNothing(out *TeamWithToken, err error) bool {
 }
 
 // invite decides whether the request may create a team, and charges it to the
-// rate limit. The charge precedes the comparison of the code, which limits guessing.
+// rate limit.
 func (r *selfRegistration) invite() (refund func(), rejection error) {
 	const closed = "registration is closed: only an organizer can add teams"
 	doc := r.hunt.Document
@@ -228,11 +235,33 @@ func (r *selfRegistration) invite() (refund func(), rejection error) {
 	case !doc.OpenRegistration:
 		return nil, fsm.Errorf(fsm.Unauthenticated, closed)
 	}
-	refund, err := r.in.Charge()
-	if err == nil && !doc.AcceptsCode(r.in.Code) {
-		err = errRegistrationCode
+	if err := r.checkCode(); err != nil {
+		return nil, err
 	}
-	return refund, err
+	return r.in.Charge()
+}
+
+// checkCode compares the registration code. A generated one cannot be guessed, so it has no limit
+// that could lock anyone out. The limit of any other is for one address, hunt and code: a stranger
+// elsewhere cannot spend it, and a new code resets it.
+func (r *selfRegistration) checkCode() error {
+	doc := r.hunt.Document
+	correct := doc.AcceptsCode(r.in.Code)
+	if doc.RegistrationCode != "" && r.in.Code != "" && !doc.HasGeneratedCode() {
+		key := fmt.Sprintf("%d %q %s", r.ref.Incarnation, r.in.Address, doc.RegistrationCode)
+		if d := r.service.wrongCodes.Take(key); !d.Allowed {
+			const msg = "too many wrong registration codes came from this network; " +
+				"use another one, or ask the organizers to change the code"
+			return &fsm.Error{Kind: fsm.RateLimited, Msg: msg, After: d.Reset}
+		}
+		if correct {
+			r.service.wrongCodes.Refund(key)
+		}
+	}
+	if !correct {
+		return errRegistrationCode
+	}
+	return nil
 }
 
 // admit creates the team unless the hunt is closed or full.
@@ -273,7 +302,8 @@ func (r *selfRegistration) replay(ctx context.Context, rejection error) (out *Te
 // the teams that they create, so max_teams is exceeded only by what other nodes
 // admit in that time.
 func (s *Service) teamCount(ctx context.Context, h fsm.HuntRef) (*atomic.Int64, error) {
-	f, _, err := s.teamCounts.get(ctx, h.Incarnation, func(ctx context.Context) (*atomic.Int64, error) {
+	holder := s.Store.huntHolder(h.ID)
+	f, _, err := s.teamCounts.get(ctx, holder, h.Incarnation, func(ctx context.Context) (*atomic.Int64, error) {
 		short, cancel := context.WithTimeout(ctx, teamCountTimeout)
 		defer cancel()
 		stats, _, err := s.Store.Stats(short, h, engine.Default)

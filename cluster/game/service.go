@@ -36,6 +36,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/game/guesses"
 	"cairn/cluster/game/webhook"
@@ -71,10 +72,11 @@ type Service struct {
 	files      *recent[huntFile, []partition.Blob]
 	uploads    *uploads
 	hub        *hub
-	clueReads  chan struct{} // semaphore; see maxClueReads
+	clueReads  *admission.Pool
 
+	wrongCodes   *admission.RateLimiter // see maxWrongCodes
 	bulk         bulkActs
-	wrongAnswers guesses.Counts
+	wrongAnswers *guesses.Counts
 	computations atomic.Uint64 // see BoardComputations
 }
 
@@ -97,7 +99,10 @@ func New(e engine.Engine, conf Config) *Service {
 		histories:  newRecent[historyKey, *History](conf.Rejected),
 		files:      newRecent[huntFile, []partition.Blob](conf.Rejected),
 		uploads:    newUploads(conf),
-		clueReads:  make(chan struct{}, maxClueReads),
+		clueReads:  admission.NewPool(admission.PoolConfig{Name: "clue reads", Size: maxClueReads, Wait: fetchTimeout}),
+
+		wrongCodes:   admission.NewRateLimiter(maxWrongCodes, wrongCodeWindow),
+		wrongAnswers: guesses.NewCounts(conf.Rejected),
 	}
 	s.hooks.webhooks = &webhook.Dispatcher{Meta: s.meta, Cipher: cipher, Source: s.Store.milestones, Sender: webhook.NewSender(conf.WebhookNetworks), Log: s.log}
 	s.hooks.expirer.service = s

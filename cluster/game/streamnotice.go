@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/fsm"
 )
 
@@ -110,15 +111,19 @@ func (u *unlockedClues) invalidate() { u.valid.Store(false) }
 func (u *unlockedClues) get(ctx context.Context, s Events) (ids []fsm.ClueID, next fsm.Time, err error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	u.lock <- struct{}{} // the reads that are waited for, here and below, began earlier and time out first
+	u.lock <- struct{}{} // the read that is waited for began earlier, and times out first
 	defer func() { <-u.lock }()
 	// Valid is set before the read, so that a change during the read invalidates its result.
 	if u.valid.Swap(true) && u.version >= s.Version() && (u.next == 0 || s.service.meta.Now() < u.next) {
 		return u.ids, u.next, nil
 	}
-	s.service.clueReads <- struct{}{}
+	lease, err := s.service.clueReads.Acquire(ctx, admission.Claim{Holder: s.Holder()})
+	if err != nil {
+		u.invalidate()
+		return nil, 0, err
+	}
 	t, err := s.ownTeam(ctx)
-	<-s.service.clueReads
+	lease.Release()
 	if err != nil {
 		u.invalidate()
 		return nil, 0, err

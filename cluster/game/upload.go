@@ -9,12 +9,10 @@ import (
 	"fmt"
 	"io"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"cairn/cluster/engine"
 	"cairn/cluster/game/picture"
-	"cairn/cluster/hunt/answer"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	fsmgame "cairn/fsm/game"
@@ -24,8 +22,8 @@ import (
 
 // Size limits of one upload, in bytes. Exceeding one, or a quota, is TooLarge.
 const (
-	MaxPhoto = 10 << 20  // of a team
-	MaxFile  = 512 << 20 // of an organizer
+	MaxPhoto = partition.MaxTemporaryBytes // of a team
+	MaxFile  = 512 << 20                   // of an organizer
 )
 
 // DefaultPhotoQuota is the default of Config.PhotoQuota.
@@ -43,8 +41,8 @@ const maxTeamUploads = 4
 
 // uploads is the service's state for admitting photos.
 type uploads struct {
-	quota int64                                   // see Config.PhotoQuota
-	usage *recent[fsm.Incarnation, *atomic.Int64] // bytes of all teams' photos
+	quota int64 // see Config.PhotoQuota
+	usage *recent[fsm.Incarnation, *photoUsage]
 
 	mu     sync.Mutex
 	active map[engine.Key]int
@@ -53,7 +51,7 @@ type uploads struct {
 func newUploads(conf Config) *uploads {
 	return &uploads{
 		quota: cmp.Or(conf.PhotoQuota, DefaultPhotoQuota), active: map[engine.Key]int{},
-		usage: newRecent[fsm.Incarnation, *atomic.Int64](conf.Rejected),
+		usage: newRecent[fsm.Incarnation, *photoUsage](conf.Rejected),
 	}
 }
 
@@ -130,6 +128,12 @@ func (s Media) uploadPhoto(ctx context.Context, u Upload) (b partition.Blob, err
 	if err != nil {
 		return b, err
 	}
+	closed := s.requirePhotoClue(ctx)
+	if fsm.KindOf(closed) == fsm.ClueClosed {
+		quota = partition.BlobUsage{} // admits only a repeated upload, such as that of the photo that solved the clue
+	} else if closed != nil {
+		return b, closed
+	}
 	body, mediaType, err := sniff(u, MaxPhoto, fsm.Errorf(fsm.TooLarge, "a photo may have at most %d MiB; choose a lower resolution", MaxPhoto>>20))
 	switch {
 	case err != nil:
@@ -140,7 +144,7 @@ func (s Media) uploadPhoto(ctx context.Context, u Upload) (b partition.Blob, err
 		return b, fsm.Errorf(fsm.Invalid, "the file is not a photo; send a JPEG, PNG or WebP picture")
 	}
 	b, err = s.store.engine.Blobs().Put(context.WithoutCancel(ctx), engine.Upload{
-		Hunt: s.ref, Owner: s.req.Team, Type: mediaType, Quota: quota, Act: s.act(u),
+		Hunt: s.ref, Owner: s.req.Team, Type: mediaType, Quota: quota, Expires: s.photoExpiry, Act: s.act(u),
 		Write: func(w io.Writer) error {
 			err := picture.Strip(w, body, mediaType)
 			if err == nil {
@@ -150,19 +154,22 @@ func (s Media) uploadPhoto(ctx context.Context, u Upload) (b partition.Blob, err
 		},
 	})
 	switch {
+	case closed != nil && fsm.KindOf(err) == fsm.TooLarge:
+		err = closed
 	case errors.Is(err, picture.ErrMalformed):
 		err = fsm.Errorf(fsm.Invalid, "%v; take the photo again", err)
 	case errors.Is(err, picture.ErrTooManyPixels):
 		err = fsm.Errorf(fsm.TooLarge, "%v; choose a lower resolution", err)
 	case err == nil:
-		used.Add(b.Size)
+		used.add(b)
 	}
 	return b, err
 }
 
 // admitPhoto returns the team's quota, and the hunt's usage, to which the caller adds. The hunt's
-// quota can be exceeded by the uploads in progress and by what other nodes admit in recentAge.
-func (s Media) admitPhoto(ctx context.Context) (quota partition.BlobUsage, used *atomic.Int64, err error) {
+// quota can be exceeded by the uploads in progress, by temporary ones that guesses name later, and by
+// what other nodes admit in recentAge.
+func (s Media) admitPhoto(ctx context.Context) (quota partition.BlobUsage, used *photoUsage, err error) {
 	w := newQuery(queryUploader, s.ref)
 	w.String(string(s.req.Team))
 	w.U32(s.generation())
@@ -170,13 +177,9 @@ func (s Media) admitPhoto(ctx context.Context) (quota partition.BlobUsage, used 
 	if err != nil {
 		return quota, nil, err
 	}
-	if restricted {
-		if err := s.requirePhotoClue(ctx); err != nil {
-			return quota, nil, err
-		}
-	}
 	store, ref := s.store, s.ref
-	f, _, err := s.service.uploads.usage.get(ctx, ref.Incarnation, func(ctx context.Context) (*atomic.Int64, error) { return store.photoUsage(ctx, ref) })
+	read := func(ctx context.Context) (*photoUsage, error) { return store.photoUsage(ctx, ref) }
+	f, _, err := s.service.uploads.usage.get(ctx, store.huntHolder(ref.ID), ref.Incarnation, read)
 	if err != nil {
 		return quota, nil, err
 	}
@@ -184,47 +187,16 @@ func (s Media) admitPhoto(ctx context.Context) (quota partition.BlobUsage, used 
 	if restricted { // anyone may have created such teams, so they cannot use up the others' space
 		quota, limit = openTeamQuota, limit/2
 	}
-	if f.value.Load() >= limit {
+	if f.value.kept.Load() >= limit || s.req.Who.isTeam() && f.value.temporary.Load() >= limit {
 		return quota, nil, fsm.Errorf(fsm.TooLarge, "the hunt has no space left for photos; tell the organizers")
 	}
 	return quota, f.value, nil
-}
-
-// requirePhotoClue keeps a hunt that needs no photos from storing any for anonymous clients.
-func (s Media) requirePhotoClue(ctx context.Context) error {
-	for _, load := range []func(context.Context) error{s.load, s.refresh} {
-		if err := load(ctx); err != nil {
-			return err
-		}
-		for i := range s.hunt.Document.Clues {
-			if (&answer.Clue{Answers: s.hunt.Document.Clues[i].Answers}).Has(answer.Photo) {
-				return nil
-			}
-		}
-	}
-	return fsm.Errorf(fsm.Forbidden, "this hunt has no clue that asks for a photo")
 }
 
 func evalUploader(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
 	restricted, err := m.CheckUploader(h, readTeamID(r), r.U32())
 	w.Bool(restricted)
 	return err
-}
-
-// photoUsage returns the bytes of all teams' photos. It reads any replica, so that a partition
-// without a leader does not block the uploads of the others.
-func (s *Store) photoUsage(ctx context.Context, h fsm.HuntRef) (*atomic.Int64, error) {
-	parts, _, err := fetchAll(ctx, s.engine, h, engine.Stale, newQuery(queryPhotoUsage, h).B, (*wire.Reader).Varint)
-	total := new(atomic.Int64)
-	for _, bytes := range parts {
-		total.Add(bytes)
-	}
-	return total, err
-}
-
-func evalPhotoUsage(m fsmgame.Reader, h fsm.HuntRef, _ *wire.Reader, w *wire.Writer) error {
-	w.Varint(m.Machine().TeamBlobUsage(h).Bytes)
-	return nil
 }
 
 // sniff returns an upload's media type, and its body, which fails with tooLarge beyond limit bytes.

@@ -140,7 +140,9 @@ func (c *valueCache) valuation(ctx context.Context, h *Hunt, cutoff fsm.Time, co
 func (c *valueCache) shared(ctx context.Context, h *Hunt, cutoff fsm.Time, cons engine.Consistency) (*values, error) {
 	key := valuesKey{h.Incarnation, cutoff, cons == engine.Stale}
 	fetch := func(ctx context.Context) (*values, error) {
-		f, _, err := c.fetches.get(ctx, key, func(ctx context.Context) (*values, error) { return c.read(ctx, h, cutoff, cons) })
+		f, _, err := c.fetches.get(ctx, c.store.huntHolder(h.ID), key, func(ctx context.Context) (*values, error) {
+			return c.read(ctx, h, cutoff, cons)
+		})
 		if err != nil {
 			return nil, err
 		}

@@ -23,6 +23,7 @@ import (
 // same bytes. It returns Unavailable if ctx ends first.
 func (d *Document) Generate(ctx context.Context, before *Document, secret []byte) error {
 	g := generator{secret: secret, codes: map[string]bool{}}
+	g.fillRegistrationCode(d, before)
 	for i := range d.Clues {
 		for _, a := range d.Clues[i].codes() {
 			g.codes[answer.CodeKey(a.Value)] = true

@@ -15,7 +15,7 @@ $defs:
       description: {type: string, description: Markdown. Players see it before they join.}
       public: {type: boolean, description: "Whether anyone can read the title, description, times and leaderboard. The default is false, and a draft is never public."}
       registration: {type: string, enum: [closed, open], description: Whether teams can register themselves. The default is closed.}
-      registration_code: {type: string, description: Required of teams that register themselves.}
+      registration_code: {type: string, description: Required of teams that register themselves. The server replaces the word generate with a random code.}
       max_teams: {type: integer, minimum: 1, maximum: 1000000, description: Self-registration stops at this many teams. The default is 500.}
       state: {type: string, enum: [draft, open, paused, closed], description: The state at creation. A draft hides its clues. The default is open.}
       starts_at: {$ref: "#/$defs/Time", description: The default is immediately.}

@@ -28,6 +28,7 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 		d.warnAnswers(ctx, &w, path, c)
 		warnLocation(&w, path, c)
 	}
+	d.warnRegistrationCode(&w)
 	d.warnLate(&w)
 	d.warnPlaces(ctx, &w)
 	d.warnPrivacy(&w)

@@ -29,7 +29,7 @@ func (t *tx) createHunt(c *CreateHunt) Result {
 		return rejected(err)
 	}
 	h := &Hunt{
-		ID: c.Hunt, Incarnation: t.nextHunt, Version: 1, Document: 1,
+		ID: c.Hunt, Incarnation: t.nextHunt, Version: 1, Document: 1, Creator: c.Creator,
 		State: c.State, Hash: c.Hash, Salt: c.Salt, Created: c.Now, Transitioned: c.Now,
 	}
 	t.transition(h, c.State, c.Now)

@@ -201,6 +201,7 @@ func (h *Hunt) fields(c *codec) {
 	h.Freeze.fields(c)
 	c.uint64(&h.Rewind.Number)
 	list(c, &h.Rewind.Moves, (*codec).move)
+	c.string(&h.Creator)
 }
 
 func (k *Token) fields(c *codec) {

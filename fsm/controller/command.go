@@ -235,6 +235,8 @@ type CreateHunt struct {
 	Hash  [32]byte
 	Salt  [32]byte // see Hunt.Salt; ignored by a repeated command
 	State string   // initial state: draft, open, paused or closed
+
+	Creator string // see Hunt.Creator
 }
 
 // PutHunt replaces a hunt's document, which must be completely uploaded as for CreateHunt.

@@ -263,6 +263,7 @@ func (h *CreateHunt) fields(c *codec) {
 	c.hash(&h.Hash)
 	c.hash(&h.Salt)
 	c.string(&h.State)
+	c.string(&h.Creator)
 }
 
 func (h *PutHunt) fields(c *codec) {

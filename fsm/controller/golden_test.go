@@ -42,7 +42,7 @@ func goldenCommands() []Command {
 		&SetTargets{[]TargetChange{{7, 3, []DesiredReplica{{"01NODE", true}, {"02NODE", false}}, "01NODE", []fsm.NodeID{"02NODE"}}}},
 		&MarkBootstrapped{[]fsm.PartitionID{0, 300}},
 		&PutChunk{hash, 1 << 20, 200 << 10, []byte("part")},
-		&CreateHunt{now, "h", hash, [32]byte{7}, "open"},
+		&CreateHunt{now, "h", hash, [32]byte{7}, "open", "token/a"},
 		&PutHunt{now, "h", 4, hash},
 		&SetFreeze{fsm.HuntRef{ID: "h", Incarnation: 1}, 3, Freeze{true, now, now - 1, true}},
 		&RewindHunt{fsm.HuntRef{ID: "h", Incarnation: 1}, 4, []fsm.Move{{From: now + 9, To: now}}},
@@ -140,7 +140,7 @@ func goldenResults() []Result {
 		{},
 		{Incarnation: 7, Changed: true},
 		{Err: &fsm.Error{Kind: fsm.Unavailable, Msg: "later", After: time.Second}},
-		{Hunt: &Hunt{"h", 2, 3, 1, "open", "rain", [32]byte{1}, [32]byte{7}, 4, 5, fsm.Pauses{{From: 3, Until: 4}, {From: 5, Until: fsm.Never}}, Freeze{true, 6, 7, true}, rewind}, Created: true, Changed: true},
+		{Hunt: &Hunt{"h", 2, 3, 1, "open", "rain", [32]byte{1}, [32]byte{7}, 4, 5, fsm.Pauses{{From: 3, Until: 4}, {From: 5, Until: fsm.Never}}, Freeze{true, 6, 7, true}, rewind, "token/a"}, Created: true, Changed: true},
 	}
 }
 
@@ -180,8 +180,8 @@ func goldenState(t testing.TB) *State {
 		&MarkBootstrapped{[]fsm.PartitionID{0}},
 		&PutChunk{hash, len(doc), 0, doc},
 		&PutChunk{[32]byte{1}, 100, 0, []byte("a part")},
-		&CreateHunt{3, "gone", hash, [32]byte{7}, "draft"},
-		&CreateHunt{3, "here", hash, [32]byte{7}, "open"},
+		&CreateHunt{3, "gone", hash, [32]byte{7}, "draft", ""},
+		&CreateHunt{3, "here", hash, [32]byte{7}, "open", "token/a"},
 		&AddNotice{fsm.HuntRef{ID: "here", Incarnation: 2}, Notice{4, "k1", []byte("body")}},
 		&AddWebhook{Webhook{"w1", 2, []byte("config"), []byte("progress")}},
 		&Audited{goldenAct, &DeleteHunt{4, "gone", 0}},

@@ -129,6 +129,17 @@ type Hunt struct {
 	Pauses fsm.Pauses
 	Freeze Freeze
 	Rewind fsm.Rewind // the last one; see RewindHunt
+	// Creator identifies the organizer that created the hunt. It is empty for an admin.
+	Creator string
+}
+
+// Tenant names the group of hunts that have one share of a node's capacity between them: those of
+// one organizer. A hunt that an admin created is a tenant by itself.
+func (h *Hunt) Tenant() string {
+	if h.Creator != "" {
+		return h.Creator
+	}
+	return string(h.ID)
 }
 
 // Token is an admin, organizer, judge or join token. The secret is not stored.

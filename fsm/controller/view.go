@@ -154,6 +154,12 @@ func (s *State) Covering(slots fsm.Range) (rows []Partition) {
 // Hunt returns a hunt of the catalog.
 func (s *State) Hunt(id fsm.HuntID) (Hunt, bool) { return value(s.hunts.get(id)) }
 
+// Tenant returns the Hunt.Tenant of a hunt, or "" if there is no such hunt.
+func (s *State) Tenant(id fsm.HuntID) string {
+	h, _ := s.Hunt(id)
+	return h.Tenant()
+}
+
 // HuntByIncarnation returns the hunt with incarnation inc. Deleted hunts are not found.
 func (s *State) HuntByIncarnation(inc fsm.Incarnation) (Hunt, bool) {
 	return value(s.byIncarnation.get(inc))

@@ -130,6 +130,10 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 		if err != nil {
 			return nil, err
 		}
+		upload, err := namedUpload(tx, cmd)
+		if err != nil {
+			return nil, err
+		}
 		rec := &h.scratch.record
 		if *rec, err = cmd.decide(h, t, now); err != nil {
 			return nil, err
@@ -142,6 +146,7 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 		if err != nil {
 			return nil, err
 		}
+		tx.KeepBlob(upload)
 		t, _ = tx.Derived().(*team) // the command may have created, replaced or deleted it
 		return cmd.result(h, t, rec), nil
 	})

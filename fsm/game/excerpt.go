@@ -98,7 +98,7 @@ func (q Reader) Export(ref fsm.HuntRef, id fsm.TeamID, offset uint32) (*Export, 
 	}
 	x := &Export{Excerpt: Excerpt{Offset: offset}, Len: uint32(t.journal.Len()), Epoch: t.epoch}
 	if offset == 0 {
-		x.Files = q.m.BlobsOwnedBy(ref, id)
+		x.Files = slices.DeleteFunc(q.m.BlobsOwnedBy(ref, id), func(b partition.Blob) bool { return b.Expires != 0 })
 	}
 	renumber := fields{clueID: h.dictionaryID, number: x.number}
 	for i, size := int(offset), 0; i < t.journal.Len() && size < exportBytes; i++ {

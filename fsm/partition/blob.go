@@ -31,6 +31,9 @@ type Blob struct {
 	Type  string // chosen by the application
 	// Location names the content in an object store. If it is empty, the partition's replicas hold it.
 	Location string
+	// Expires is zero for a permanent reference. A temporary one is removed after this time, unless
+	// the game keeps it; see Tx.KeepBlob.
+	Expires fsm.Time
 }
 
 // BlobUsage is an amount of storage.
@@ -38,7 +41,8 @@ type BlobUsage struct{ Files, Bytes int64 }
 
 // AddBlob returns the command that adds a reference, whose content must already be durable. It
 // is TooLarge if the owner's usage would exceed quota. If the owner has a reference with this
-// hash, the command succeeds and leaves it unchanged. The result's body is the stored Blob.
+// hash, the command succeeds and changes only the expiry of a temporary one.
+// The result's body is the stored Blob.
 func AddBlob(h fsm.HuntRef, b Blob, quota BlobUsage) *Command {
 	var w wire.Writer
 	b.Append(&w)
@@ -52,13 +56,14 @@ func RemoveBlob(h fsm.HuntRef, owner fsm.TeamID, hash [sha256.Size]byte) *Comman
 	return &Command{Kind: KindRemoveBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: owner}, Body: hash[:]}
 }
 
-// Append encodes b as hash bytes, owner string, size uvarint, type, location string.
+// Append encodes b as hash bytes, owner string, size uvarint, type, location string, expires varint.
 func (b *Blob) Append(w *wire.Writer) {
 	w.Bytes(b.Hash[:])
 	w.String(string(b.Owner))
 	w.Uvarint(uint64(b.Size))
 	w.String(b.Type)
 	w.String(b.Location)
+	w.Varint(int64(b.Expires))
 }
 
 // ReadBlob decodes what Append wrote.
@@ -69,6 +74,7 @@ func ReadBlob(r *wire.Reader) Blob {
 		r.Fail("a blob of %d bytes is too large", size)
 	}
 	b.Size, b.Type, b.Location = int64(size&math.MaxInt64), r.String(MaxBlobType), r.String(MaxBlobLocation)
+	b.Expires = fsm.Time(r.Varint())
 	return b
 }
 
@@ -90,19 +96,31 @@ type blobs struct {
 	byOwner *btree.BTreeG[Blob] // the same, by owner and then hash
 	usage   btree.Map[fsm.TeamID, BlobUsage]
 	owned   BlobUsage // by all teams
+
+	byExpiry  *btree.BTreeG[Blob] // the temporary references
+	temporary int64               // their bytes
 }
 
 func newBlobs() *blobs {
 	byHash := func(a, b Blob) bool { return compareBlobs(a, b) < 0 }
 	byOwner := func(a, b Blob) bool { return cmp.Or(cmp.Compare(a.Owner, b.Owner), compareBlobs(a, b)) < 0 }
+	byExpiry := func(a, b Blob) bool { return cmp.Or(cmp.Compare(a.Expires, b.Expires), compareBlobs(a, b)) < 0 }
 	options := btree.Options{NoLocks: true}
-	return &blobs{refs: btree.NewBTreeGOptions(byHash, options), byOwner: btree.NewBTreeGOptions(byOwner, options)}
+	return &blobs{
+		refs:     btree.NewBTreeGOptions(byHash, options),
+		byOwner:  btree.NewBTreeGOptions(byOwner, options),
+		byExpiry: btree.NewBTreeGOptions(byExpiry, options),
+	}
 }
 
 func (s *blobs) add(b Blob) {
 	s.refs.Set(b)
 	s.byOwner.Set(b)
 	s.count(b.Owner, 1, b.Size)
+	if b.Expires != 0 {
+		s.byExpiry.Set(b)
+		s.temporary += b.Size
+	}
 }
 
 // remove deletes the reference with key's hash and owner, if there is one.
@@ -110,6 +128,10 @@ func (s *blobs) remove(key Blob) {
 	if b, ok := s.refs.Delete(key); ok {
 		s.byOwner.Delete(b)
 		s.count(b.Owner, -1, -b.Size)
+		if b.Expires != 0 {
+			s.byExpiry.Delete(b)
+			s.temporary -= b.Size
+		}
 	}
 }
 
@@ -143,11 +165,16 @@ func (s *blobs) admit(b Blob, quota BlobUsage) (existing Blob, found bool, err *
 		err = fsm.Errorf(fsm.TooLarge, "the file would exceed the limit of %d MiB for all uploads", quota.Bytes>>20)
 	case s.refs.Len() >= MaxBlobs:
 		err = fsm.Errorf(fsm.TooLarge, "the hunt has reached the maximum number of files")
+	case b.Expires != 0:
+		err = s.admitTemporary(b)
 	}
 	return Blob{}, false, err
 }
 
 func (s *blobs) apply(c *Command) Result {
+	if c.Kind == KindExpireBlobs {
+		return s.expire(c)
+	}
 	if c.Kind == KindRemoveBlob {
 		if len(c.Body) != sha256.Size {
 			return Result{Err: fsm.Errorf(fsm.Invalid, "malformed hash")}
@@ -165,7 +192,7 @@ func (s *blobs) apply(c *Command) Result {
 	case err != nil:
 		return Result{Err: err}
 	case found:
-		b = existing
+		b = s.renew(existing, b.Expires)
 	default:
 		s.add(b)
 	}

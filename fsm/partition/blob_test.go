@@ -19,6 +19,8 @@ func (rulesOnly) Install(fsm.Time, uint64, []byte) (*fsm.Error, error) { return 
 func (rulesOnly) State() []byte                                        { return nil }
 func (rulesOnly) Verify(Hunt) error                                    { return nil }
 
+func newRulesOnly([]byte) (Hunt, error) { return rulesOnly{}, nil }
+
 func usageOf(blobs []Blob, counts func(owner fsm.TeamID) bool) (u BlobUsage) {
 	for _, b := range blobs {
 		if counts(b.Owner) {
@@ -30,10 +32,9 @@ func usageOf(blobs []Blob, counts func(owner fsm.TeamID) bool) (u BlobUsage) {
 
 // TestBlobs compares the references with a list, across snapshots and incarnations.
 func TestBlobs(t *testing.T) {
-	game := func([]byte) (Hunt, error) { return rulesOnly{}, nil }
 	quota := BlobUsage{Files: 3, Bytes: 7}
 	rapid.Check(t, func(t *rapid.T) {
-		m, h := New(game), fsm.HuntRef{ID: "h", Incarnation: 1}
+		m, h := New(newRulesOnly), fsm.HuntRef{ID: "h", Incarnation: 1}
 		apply := func(c *Command) Result {
 			var b Batch
 			b.Add(1, c)
@@ -46,13 +47,9 @@ func TestBlobs(t *testing.T) {
 		apply(Init(0, fsm.Range{Last: fsm.Slots - 1}, 1))
 		apply(InstallHunt(h.ID, h.Incarnation, 1, nil))
 		var model []Blob
-		draw := func() Blob {
-			n := rapid.Byte().Draw(t, "n") % 5
-			return Blob{Hash: [32]byte{n}, Size: int64(n), Owner: rapid.SampledFrom([]fsm.TeamID{"", "a", "b"}).Draw(t, "owner")}
-		}
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
-				b := draw()
+				b := drawBlob(t)
 				u, known := usageOf(model, func(owner fsm.TeamID) bool { return owner == b.Owner }), slices.Contains(model, b)
 				fits := known || u.Files < quota.Files && u.Bytes+b.Size <= quota.Bytes
 				before, earlier := slices.Clone(model), m.Blobs()
@@ -67,15 +64,22 @@ func TestBlobs(t *testing.T) {
 				}
 			},
 			"remove": func(*rapid.T) {
-				b := draw()
+				b := drawBlob(t)
 				apply(RemoveBlob(h, b.Owner, b.Hash))
 				model = slices.DeleteFunc(model, func(other Blob) bool { return other == b })
+			},
+			"expire": func(t *rapid.T) {
+				now := fsm.Time(rapid.IntRange(0, 2).Draw(t, "now"))
+				if cmd := m.ExpireBlobs(h, now); cmd != nil {
+					apply(cmd)
+				}
+				model = slices.DeleteFunc(model, func(b Blob) bool { return b.Expires != 0 && b.Expires <= now })
 			},
 			"restore": func(t *rapid.T) {
 				var snapshot bytes.Buffer
 				_, err := m.Freeze().WriteTo(&snapshot)
 				if err == nil {
-					m, err = Restore(game, &snapshot)
+					m, err = Restore(newRulesOnly, &snapshot)
 				}
 				if err != nil {
 					t.Fatal(err)
@@ -83,7 +87,7 @@ func TestBlobs(t *testing.T) {
 			},
 			"recreate": func(t *rapid.T) {
 				apply(DeleteHunt(h.ID, h.Incarnation))
-				if res := apply(AddBlob(h, draw(), quota)); res.Err == nil {
+				if res := apply(AddBlob(h, drawBlob(t), quota)); res.Err == nil {
 					t.Fatal("a deleted hunt accepted a reference")
 				}
 				h.Incarnation, model = h.Incarnation+1, nil
@@ -96,4 +100,9 @@ func TestBlobs(t *testing.T) {
 			},
 		})
 	})
+}
+
+func drawBlob(t *rapid.T) Blob {
+	n := rapid.Byte().Draw(t, "n") % 5
+	return Blob{Hash: [32]byte{n}, Expires: fsm.Time(n % 3), Size: int64(n), Owner: rapid.SampledFrom([]fsm.TeamID{"", "a", "b"}).Draw(t, "owner")}
 }

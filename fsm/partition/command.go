@@ -36,6 +36,7 @@ const (
 	KindRemoveBlob
 	KindSplit
 	KindFinishSplit
+	KindExpireBlobs
 
 	// These are not kinds. In the place of one, they announce an Envelope.Act.
 	prefixAct     Kind = FirstGameKind - 1 // the act follows
@@ -75,7 +76,7 @@ func (c *Command) ForTeam() bool { return c.Kind >= FirstGameKind }
 
 // NeedsHunt reports whether c is rejected as Stale unless its hunt is installed.
 func (c *Command) NeedsHunt() bool {
-	return c.ForTeam() || c.Kind == KindAddBlob || c.Kind == KindRemoveBlob
+	return c.ForTeam() || c.Kind == KindAddBlob || c.Kind == KindRemoveBlob || c.Kind == KindExpireBlobs
 }
 
 // Size estimates the bytes of memory that c occupies in a queue.
@@ -162,7 +163,7 @@ func (r *reader) command() Command {
 		c.Act = r.readAct(c.Kind)
 		c.Kind = Kind(r.U8())
 	}
-	if !c.ForTeam() && (c.Kind < KindInit || c.Kind > KindFinishSplit) {
+	if !c.ForTeam() && (c.Kind < KindInit || c.Kind > KindExpireBlobs) {
 		r.Fail("unknown command kind %d", c.Kind)
 	}
 	c.Hunt, c.Incarnation, c.Version = fsm.HuntID(r.str()), fsm.Incarnation(r.Uvarint()), r.Uvarint()

@@ -211,7 +211,7 @@ func TestSharedAct(t *testing.T) {
 
 func TestUndecodableEntry(t *testing.T) {
 	var unknown, huge, more Batch
-	unknown.Add(1, &Command{Kind: KindFinishSplit + 1})
+	unknown.Add(1, &Command{Kind: KindExpireBlobs + 1})
 	huge.Add(1, InstallHunt("h", 1, 2, make([]byte, MaxEntry-20)))
 	more.Add(0, InstallHunt("h", 1, 2, []byte("more than twenty bytes")))
 	overflow := []byte{entryVersion, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1}

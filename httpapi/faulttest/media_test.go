@@ -10,9 +10,9 @@ import (
 	"cairn/fsm"
 )
 
-// Upload and Download implement simtest.Media.
+// Upload and Download implement simtest.Media. An organizer's upload needs no clue and does not expire.
 func (r *remote) Upload(ctx context.Context, node int, team fsm.TeamID, photo []byte) error {
-	_, err := r.at(node, r.Tokens[team]).Media().Upload(ctx, simtest.HuntID, "", bytes.NewReader(photo), int64(len(photo)))
+	_, err := r.organizer(node).Media().Upload(ctx, simtest.HuntID, team, bytes.NewReader(photo), int64(len(photo)))
 	return err
 }
 

@@ -149,7 +149,10 @@ func (p *ports) serve(l net.Listener, s *http.Server, conns *httpapi.Conns) *htt
 func (p *ports) apiConfig(api httpapi.Config) httpapi.Config {
 	api.Version, api.Site, api.Templates = p.conf.Version, p.conf.Site, p.conf.Templates
 	api.HideMetrics, api.SeparateAdmin = p.conf.Metrics != "", p.conf.Admin != ""
-	api.MaxEventStreams = max(1, connectionLimit(p.conf.Connections)/4*3) // a stream is never idle, so it cannot be displaced
+	// Event streams leave room for other requests, and those leave room for new connections.
+	connections := connectionLimit(p.conf.Connections)
+	api.MaxEventStreams = max(1, connections*3/4)
+	api.MaxRequests = max(1, connections*9/10)
 	api.HijackedClosed = p.conns.Closed
 	var stop func()
 	api.Stopping, stop = context.WithCancel(context.Background())

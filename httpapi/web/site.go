@@ -130,6 +130,9 @@ func (s *Site) serveFile(w http.ResponseWriter, r *http.Request, name, caching s
 func write(w http.ResponseWriter, r *http.Request, media, caching string, body io.ReadSeeker) {
 	w.Header().Set("Content-Type", media)
 	w.Header().Set("Cache-Control", caching)
+	if strings.Contains(r.Header.Get("Range"), ",") {
+		r.Header.Del("Range") // each range adds headers and a seek; RFC 9110 allows ignoring them
+	}
 	http.ServeContent(w, r, "", time.Time{}, body)
 }
 

@@ -27,6 +27,9 @@ func (s blobs) Put(ctx context.Context, u engine.Upload) (partition.Blob, error)
 		return b, err
 	}
 	s.e.blobs.Store(b.Hash, content.Bytes())
+	if u.Expires != nil {
+		b.Expires = u.Expires()
+	}
 	cmd := partition.AddBlob(u.Hunt, b, u.Quota)
 	if u.Act != nil {
 		cmd.Act = u.Act(b)

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/fsm"
 )
 
@@ -21,12 +22,18 @@ const (
 	maxCounts = 64
 )
 
-// Counts caches counts of wrong answers. The zero value is ready to use. It is safe for
-// concurrent use.
+// Counts caches counts of wrong answers. It is safe for concurrent use.
 type Counts struct {
-	mu      sync.Mutex
-	cached  map[countKey]*count
-	running int
+	running *admission.Pool
+
+	mu     sync.Mutex
+	cached map[countKey]*count
+}
+
+// NewCounts returns an empty cache. For rejected, see admission.PoolConfig.
+func NewCounts(rejected func(reason string)) *Counts {
+	conf := admission.PoolConfig{Name: "counts of wrong answers", Size: maxRunning, Rejected: rejected}
+	return &Counts{running: admission.NewPool(conf), cached: map[countKey]*count{}}
 }
 
 type countKey struct {
@@ -43,23 +50,27 @@ type count struct {
 
 // Get returns a recent result of s.CountWrongAnswers, which must not be modified. If fresh is
 // set, the count begins after the call.
-func (c *Counts) Get(ctx context.Context, s Source, clue fsm.ClueID, fresh bool) (*WrongAnswers, error) {
+func (c *Counts) Get(
+	ctx context.Context, holder admission.Holder, s Source, clue fsm.ClueID, fresh bool,
+) (*WrongAnswers, error) {
 	key := countKey{s.Hunt, s.Version, clue}
 	c.mu.Lock()
 	result := c.cached[key]
 	if result == nil || fresh {
-		if c.running == maxRunning {
+		countCtx, release, err := c.running.Start(context.WithoutCancel(ctx), holder)
+		if err != nil {
 			c.mu.Unlock()
-			return nil, &fsm.Error{Kind: fsm.Overloaded, After: time.Second, Msg: "this node is counting the wrong answers of too many hunts or clues; try again"}
+			return nil, err
 		}
-		result, c.running = &count{done: make(chan struct{})}, c.running+1
-		if c.cached == nil {
-			c.cached = map[countKey]*count{}
-		}
+		result = &count{done: make(chan struct{})}
 		if c.cached[key] != nil || len(c.cached) < maxCounts {
 			c.cached[key] = result
 		}
-		go c.run(context.WithoutCancel(ctx), s, key, result)
+		go func() {
+			c.run(countCtx, s, key, result)
+			release()
+			close(result.done)
+		}()
 	}
 	c.mu.Unlock()
 	select {
@@ -87,8 +98,4 @@ func (c *Counts) run(ctx context.Context, s Source, key countKey, result *count)
 	} else {
 		time.AfterFunc(max(minReuse, reuseFactor*time.Since(began)), expire)
 	}
-	c.mu.Lock()
-	c.running--
-	c.mu.Unlock()
-	close(result.done)
 }

@@ -1,10 +1,10 @@
-# A small capture-the-flag contest. Teams register themselves with the code below.
+# A small capture-the-flag contest. Teams register themselves with a random code, which the console shows in the settings.
 # The harder clues lose value with each solve, for every team that has solved them.
 id: first-ctf
 title: A First CTF
 description: Flags look like `flag{example}` and are case-sensitive. Do not attack the scoreboard.
 registration: open
-registration_code: change-me
+registration_code: generate
 privacy: {retain: 90d} # players' personal data is erased 90 days after the end
 ranking: [points, last_score]
 

@@ -118,6 +118,20 @@ test('a photo is uploaded once, however often its guess is retried', async () =>
   expect(server.uploads).toHaveLength(1);
 });
 
+test.each([
+  [1, 'accepted'],
+  [Infinity, 'invalid'],
+])('a photo is uploaded once more if %d uploads have expired', async (expired, status) => {
+  server.fault = networkError;
+  const phone = open();
+  await phone.outbox.add({ clue: 'p', photo: new Blob(['pixels']) }, '', false);
+  await advance(30_000);
+  server.fault = () => (server.uploads.length <= expired ? problem(400, 'invalid') : undefined);
+  await advance(120_000);
+  expect(server.uploads).toHaveLength(2);
+  expect(phone.statuses()).toEqual([status]);
+});
+
 test('the order does not depend on the clock', async () => {
   const phone = open();
   server.fault = networkError;

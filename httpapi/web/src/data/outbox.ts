@@ -194,6 +194,11 @@ export class Outbox {
       await this.table.update(entry.key, { problem, notBefore, heldThrough });
       return undefined;
     }
+    if (error.code === 'invalid' && entry.media) {
+      // The upload of an earlier attempt may have expired.
+      await this.table.update(entry.key, { media: undefined });
+      return undefined;
+    }
     if (await this.isDefinitive(error)) {
       await this.settle(entry, { status: 'rejected', problem });
       return undefined;

@@ -193,6 +193,7 @@ export const b = {
     who: 'Teams are added',
     registrations: { '': 'By the organizers', open: 'By the players themselves' },
     code: 'Registration code',
+    codeHint: 'Type “generate” and save to get one that cannot be guessed.',
     maxTeams: 'Most teams',
     privacy: 'Privacy',
     retain: 'Photos, positions, nicknames and questions',

@@ -45,7 +45,13 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
         <f.SelectField at={registration} label={words.who} options={words.registrations} />
         {registration.value === 'open' && (
           <f.Columns>
-            <f.TextField verbatim at={hunt.at('registration_code')} label={words.code} placeholder={b.form.none} />
+            <f.TextField
+              verbatim
+              at={hunt.at('registration_code')}
+              label={words.code}
+              hint={words.codeHint}
+              placeholder={b.form.none}
+            />
             <f.NumberField at={hunt.at('max_teams')} label={words.maxTeams} placeholder="500" />
           </f.Columns>
         )}

@@ -1,0 +1,234 @@
+package admission
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"cairn/fsm"
+)
+
+// Holder identifies the share of a pool that a lease counts against. The fields are the levels of a
+// hierarchy, widest first, so more hunts do not enlarge a tenant's share, and more teams do not
+// enlarge that of an address. An empty field is a value like any other.
+type Holder struct {
+	Tenant  string // see controller.Hunt.Tenant
+	Hunt    fsm.HuntID
+	Address string // of the client
+	Owner   string // a team or a token
+}
+
+func (h Holder) path() []string { return []string{h.Tenant, string(h.Hunt), h.Address, h.Owner} }
+
+// Claim is a request for a lease.
+type Claim struct {
+	Holder
+	// Units is the size of the lease. Zero counts as one.
+	Units int
+	// Displace must make the holder release the lease soon, and must not block. It is called at most
+	// once, possibly before Acquire returns or during Release. Nil means that the lease cannot be
+	// displaced, which is only safe for short work.
+	Displace func()
+	// Replace lets the claim displace the oldest lease of the same Holder if there is no larger
+	// holder. It is for a Holder that stands for several clients that cannot be told apart.
+	Replace bool
+}
+
+// PoolConfig configures a Pool.
+type PoolConfig struct {
+	// Name is the plural of what the pool bounds, such as "downloads". It appears in errors.
+	Name string
+	// Size is the number of units at which the pool is full. The last lease may exceed it.
+	Size int
+	// Wait is how long a claim that cannot displace a lease waits for a release.
+	Wait time.Duration
+	// Rejected receives ReasonQueueFull for each rejection and displacement. It may be nil.
+	Rejected func(reason string)
+}
+
+// Pool is a semaphore with hierarchical max-min fairness. It is safe for concurrent use.
+//
+// Any holder may use all of a pool. Once it is full, a claim displaces a lease of the largest
+// tenant, if that holds more than the claim's tenant would with the claim. Otherwise the same rule
+// applies to the hunts of its own tenant, and so on down the hierarchy. Claims that displace nothing
+// wait, and are granted in round-robin order at each level.
+//
+// Invariants, for leases of one unit:
+//
+//  1. At most Size leases are held, and at most as many more are displaced but not yet released.
+//  2. Claims wait only while the pool is full.
+//  3. With n tenants, one that holds at most Size/n leases loses none to another tenant.
+type Pool struct {
+	conf PoolConfig
+
+	mu        sync.Mutex
+	held      int // units
+	displaced int // units that are no longer in held, and are not released yet
+	shares    shareTree
+	waiting   fairQueue[*Lease]
+}
+
+// Lease is a part of a pool.
+type Lease struct {
+	pool  *Pool
+	claim Claim
+
+	// The pool's mutex guards the rest.
+	state      leaseState
+	granted    chan struct{}      // closed when a lease that waited is granted
+	queued     *fairQueue[*Lease] // its leaf while it waits
+	share      *share             // nil until the shareTree has indexed it
+	prev, next *Lease             // in a leaseList
+}
+
+type leaseState uint8
+
+const (
+	leaseInactive leaseState = iota // waiting, rejected or released
+	leaseHeld
+	leaseDisplaced
+)
+
+// NewPool returns an empty pool. conf.Size must be positive.
+func NewPool(conf PoolConfig) *Pool {
+	if conf.Rejected == nil {
+		conf.Rejected = func(string) {}
+	}
+	return &Pool{conf: conf}
+}
+
+// Acquire returns a lease, which the caller must release even if it is displaced. The error is
+// Overloaded, after PoolConfig.Wait or when ctx ends.
+func (p *Pool) Acquire(ctx context.Context, c Claim) (*Lease, error) {
+	c.Units = max(c.Units, 1)
+	l := &Lease{pool: p, claim: c}
+	p.mu.Lock()
+	victims := p.makeRoom(&c)
+	granted := !p.full()
+	if granted {
+		p.grant(l)
+		p.grantWaiting() // a victim may have been larger than the claim
+	} else if p.conf.Wait > 0 {
+		l.granted = make(chan struct{})
+		l.queued = p.waiting.push(l, c.path()...)
+	}
+	p.mu.Unlock()
+	for _, v := range victims {
+		p.conf.Rejected(ReasonQueueFull)
+		v.claim.Displace()
+	}
+	if granted || p.conf.Wait > 0 && p.await(ctx, l) {
+		return l, nil
+	}
+	p.conf.Rejected(ReasonQueueFull)
+	return nil, Reject("this node has reached its limit of " + p.conf.Name + "; retry later or on another node")
+}
+
+// Start acquires one unit for work that stops when its context ends. It returns that context, which
+// is canceled if the lease is displaced, and a function that releases the lease.
+func (p *Pool) Start(ctx context.Context, h Holder) (_ context.Context, release func(), _ error) {
+	ctx, cancel := context.WithCancel(ctx)
+	l, err := p.Acquire(ctx, Claim{Holder: h, Displace: cancel})
+	if err != nil {
+		cancel()
+		return nil, nil, err
+	}
+	return ctx, func() {
+		cancel()
+		l.Release()
+	}, nil
+}
+
+// await reports whether l was granted in time.
+func (p *Pool) await(ctx context.Context, l *Lease) bool {
+	select {
+	case <-l.granted:
+	case <-time.After(p.conf.Wait):
+	case <-ctx.Done():
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if l.state == leaseInactive {
+		l.queued.remove()
+	}
+	return l.state != leaseInactive
+}
+
+// Evict displaces the oldest lease of the largest holder, whether or not the pool is full. It
+// returns false if there is none.
+func (p *Pool) Evict() bool {
+	p.mu.Lock()
+	v := p.shares.indexed().victim()
+	if v != nil {
+		p.displace(v)
+		p.grantWaiting()
+	}
+	p.mu.Unlock()
+	if v != nil {
+		v.claim.Displace()
+	}
+	return v != nil
+}
+
+// Release ends the lease. It does nothing if l is nil or has been released.
+func (l *Lease) Release() {
+	if l == nil {
+		return
+	}
+	p := l.pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch l.state {
+	case leaseHeld:
+		p.held -= l.claim.Units
+		if l.claim.Displace != nil {
+			p.shares.remove(l)
+		}
+		p.grantWaiting()
+	case leaseDisplaced:
+		p.displaced -= l.claim.Units
+	}
+	l.state = leaseInactive
+}
+
+// The methods below require p.mu.
+
+func (p *Pool) full() bool { return p.held >= p.conf.Size }
+
+// makeRoom displaces leases for c until the pool is not full or c is entitled to no more.
+func (p *Pool) makeRoom(c *Claim) (victims []*Lease) {
+	for p.full() && p.displaced < p.conf.Size {
+		v := p.shares.indexed().victimFor(c)
+		// A tenant that displaces its own leases must not use up the bound of invariant 1.
+		if v == nil || v.claim.Tenant == c.Tenant && 2*p.displaced >= p.conf.Size {
+			break
+		}
+		p.displace(v)
+		victims = append(victims, v)
+	}
+	return victims
+}
+
+func (p *Pool) displace(l *Lease) {
+	l.state = leaseDisplaced
+	p.shares.remove(l)
+	p.held -= l.claim.Units
+	p.displaced += l.claim.Units
+}
+
+func (p *Pool) grant(l *Lease) {
+	l.state = leaseHeld
+	p.held += l.claim.Units
+	if l.claim.Displace != nil {
+		p.shares.add(l)
+	}
+}
+
+func (p *Pool) grantWaiting() {
+	for !p.full() && p.waiting.size > 0 {
+		l := p.waiting.next()
+		l.queued.remove()
+		p.grant(l)
+		close(l.granted)
+	}
+}
