@@ -67,7 +67,7 @@ func TestRetentionSurvivesFaults(t *testing.T) {
 
 		restoredAt := time.Now()
 		r := s.restored(archive, 1)
-		defer r.close()
+		defer r.stopNodes()
 		if x := r.expiries(); x.First.Std().Sub(restoredAt).Round(time.Second) != time.Minute {
 			t.Errorf("after a restore at %v, the expiries are %+v", restoredAt, x)
 		}

@@ -131,7 +131,7 @@ export const en = {
     open: 'Create a team',
     prompt: 'No team yet?',
     name: 'Team name',
-    nameHint: 'Everyone sees it on the leaderboard.',
+    nameHint: 'Other teams see it on the leaderboard.',
     noDivision: 'No division',
     code: 'Registration code',
     codeHint: 'The organizers give it to you.',
