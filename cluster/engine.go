@@ -22,11 +22,15 @@ type nodeEngine struct {
 	metadata  *metadata
 	keyring   engine.Keyring
 	blobs     engine.Blobs
+	addsData  func(*partition.Command) bool // see engine.Hooks
 }
 
 func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res partition.Result, err error) {
 	p, err := e.partitionOf(ctx, fsm.SlotOf(cmd.Hunt, cmd.Team))
 	if err != nil {
+		return res, err
+	}
+	if err := e.checkSpace(p, cmd); err != nil {
 		return res, err
 	}
 	err = e.scheduler.Do(ctx, admission.Request{Class: admission.Class(cmd.Class), Hunt: cmd.Hunt, Team: cmd.Team, Partition: p}, func() (err error) {
@@ -101,8 +105,9 @@ func (e *nodeEngine) partitionOf(ctx context.Context, slot fsm.Slot) (fsm.Partit
 // metadata implements engine.Metadata.
 type metadata struct {
 	*meta.Group
-	clock  *clock.Clock
-	opened time.Time // when Open returned
+	clock     *clock.Clock
+	opened    time.Time // when Open returned
+	fullNodes func() []fsm.NodeID
 }
 
 func (m *metadata) Leads() bool   { return m.Raft().Leads() }

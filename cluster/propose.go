@@ -22,6 +22,10 @@ func (e *nodeEngine) ProposeAll(ctx context.Context, cmds []*partition.Command) 
 	indexes := map[fsm.PartitionID][]int{}
 	for i, cmd := range cmds {
 		p := st.PartitionOf(fsm.SlotOf(cmd.Hunt, cmd.Team))
+		if err := e.checkSpace(p, cmd); err != nil {
+			results[i].Err = err
+			continue
+		}
 		indexes[p] = append(indexes[p], i)
 	}
 	var wg sync.WaitGroup

@@ -168,7 +168,8 @@ type diskProbe struct {
 func (p *diskProbe) check(dir *store.Dir) Check {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if time.Since(p.at) > time.Second {
+	space := dir.Space()
+	if space != store.SpaceFull && time.Since(p.at) > time.Second { // a probe must not use up the ballast
 		p.err = dir.WriteFile("probe", []byte(time.Now().UTC().Format(time.RFC3339Nano)))
 		p.at = time.Now()
 		if store.IsDiskFull(p.err) {
@@ -178,7 +179,7 @@ func (p *diskProbe) check(dir *store.Dir) Check {
 	if p.err != nil {
 		return check("disk", false, p.err.Error())
 	}
-	return Check{Name: "disk", OK: true, Detail: spaceWarnings[dir.Space()]}
+	return Check{Name: "disk", OK: true, Detail: spaceWarnings[space]}
 }
 
 // Live reports whether the process is free of deadlock, by taking the replica set's lock within a second.

@@ -56,7 +56,11 @@ func (l *Logs) victims(segments []journal.Segment) []uint32 {
 		size = max(size, s.Size)
 	}
 	old := segments[:len(segments)-1]
-	if int64(len(old)) <= spareSegments+2*live/size {
+	tolerated := 2 * live / size
+	if l.dir.Space() != SpaceFull {
+		tolerated += spareSegments
+	}
+	if int64(len(old)) <= tolerated {
 		return nil
 	}
 	byUse := slices.SortedStableFunc(slices.Values(old), func(a, b journal.Segment) int {

@@ -108,9 +108,7 @@ func (d *Dir) openController(replica string) (*ControllerStore, error) {
 	if err := checkBolt(path); err != nil {
 		return nil, err
 	}
-	if err := reserve(path, controllerPrealloc); err != nil {
-		return nil, err
-	}
+	_ = preallocate(path, controllerPrealloc) // the disk may be full, or not support it
 	c := &ControllerStore{dir: d}
 	if err := guard(func() error { return c.open(path) }); err != nil {
 		return nil, err

@@ -59,6 +59,8 @@ type Options struct {
 	SnapshotsOf func(group uint32) string
 	// Segment is the segment size of the partition log in bytes. The default is 16 MiB.
 	Segment int64
+	// Ballast is the number of bytes that Preallocate sets aside for writes on a full disk.
+	Ballast int64
 	// NoSync disables syncing of the partition log, for tests that must observe data loss.
 	NoSync bool
 	// FS is the file system; nil means OS. Package crashfs provides one that simulates power loss.
@@ -112,6 +114,7 @@ type Dir struct {
 	filesMu sync.Mutex    // serializes writes of small files
 	reserve sync.Mutex    // guards the reserve file
 	short   atomic.Uint64 // free bytes that were too few for a snapshot
+	ballast ballast
 
 	mu         sync.Mutex // guards the fields below
 	closed     bool
@@ -149,6 +152,10 @@ func Open(path string, o Options) (*Dir, error) {
 		return nil, errors.Join(fmt.Errorf("open the data directory %s: %w", path, err), lock.Close())
 	}
 	d := &Dir{path: path, opts: o, disk: on, lock: lock, snapshots: map[string]*Snapshots{}, ended: make(chan struct{})}
+	d.ballast.path = filepath.Join(path, ballastFile)
+	if o.Ballast > 0 {
+		d.disk = disk{ballastFS{o.FS, &d.ballast}}
+	}
 	d.watch = startWatchdog(d.opts.HungAfter, d.fail)
 	if len(o.Keys) > 0 && !o.Existing {
 		if err := d.reencrypt(); err != nil {

@@ -7,6 +7,7 @@
 //	LOCK                 held with flock while the directory is open
 //	VERSION              the format version
 //	RESTORING            exists while a restore from a backup is incomplete
+//	ballast, reserve     space that is released when the disk is full
 //	files/NAME           small files: identity, certificates, keys, addresses
 //	replicas             the registry: the local replica of each group
 //	logs/NUMBER.log      segments of the partition log

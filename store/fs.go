@@ -11,8 +11,8 @@ import (
 	"cairn/store/osfs"
 )
 
-// FS is the file system through which a data directory is modified; see journal.FS. Only LOCK,
-// which does not matter after a crash, and bbolt's access to the controller's log bypass it.
+// FS is the file system through which a data directory is modified; see journal.FS. Only LOCK and the
+// ballast, which do not matter after a crash, and bbolt's access to the controller's log bypass it.
 type FS interface {
 	journal.FS
 	Mkdir(name string, perm fs.FileMode) error

@@ -4,6 +4,7 @@ package store
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -206,5 +207,49 @@ func TestControllerOnFullDisk(t *testing.T) {
 	<-done
 	if last, _ := c.LastIndex(); last != 1000 {
 		t.Errorf("%d entries had room", last)
+	}
+}
+
+// TestBallast restarts, writes and takes snapshots while another program takes every free byte.
+func TestBallast(t *testing.T) {
+	path, fill := fullDisk(t, "32m")
+	const segment = 1 << 20
+	for i := uint64(1); i <= 10; i++ {
+		d, err := Open(filepath.Join(path, "data"), Options{Segment: segment, Ballast: 4 * segment})
+		must(t, err)
+		l, err := d.Logs()
+		must(t, err)
+		if i == 1 {
+			_, err = l.Create(1, "node.1")
+			must(t, err)
+		}
+		d.Preallocate()
+		l.compaction.Wait()
+		fill(filepath.Join(path, fmt.Sprint("other", i)))
+		must(t, l.group(1).StoreLog(&raft.Log{Index: i, Term: 1}))
+		s, err := d.Snapshots("p0000")
+		must(t, err)
+		sink, err := s.Create(raft.SnapshotVersionMax, i, 1, raft.Configuration{}, 0, nil)
+		must(t, err)
+		must(t, sink.Close())
+		must(t, d.Close())
+	}
+}
+
+// TestDownloadsOnNearlyFullDisk checks that the cache works, but stays small, after uploads have stopped.
+func TestDownloadsOnNearlyFullDisk(t *testing.T) {
+	d, _, _, _ := onSmallDisk(t)
+	_, cache, err := d.OpenBlobs(1<<30, nil)
+	must(t, err)
+	if _, err := cache.CreateWith(d.CheckUploadSpace); !IsDiskFull(err) {
+		t.Errorf("an upload: %v", err)
+	}
+	for i := range 20 { // more than the disk holds
+		w, err := cache.Create()
+		must(t, err)
+		_, err = w.Write(make([]byte, 6<<20+i))
+		must(t, err)
+		must(t, w.Commit())
+		w.Close()
 	}
 }

@@ -167,5 +167,8 @@ func (c *ControllerStore) copyTo(path string) error {
 		return err
 	}
 	err := other.bolt.StoreLogs(append(entries, encodeRecord(s)))
-	return errors.Join(err, other.close(), reserve(path, controllerPrealloc))
+	if full := preallocate(path, controllerPrealloc); IsDiskFull(full) { // the old file has room to grow
+		err = errors.Join(err, full)
+	}
+	return errors.Join(err, other.close())
 }

@@ -91,7 +91,7 @@ func (d *Dir) Space() Space {
 	switch {
 	case err != nil:
 		return SpaceOK
-	case free < fullHeadrooms*d.headroom() || free < short+short/8:
+	case free < fullHeadrooms*d.headroom() || free+uint64(d.ballast.size()) < short+short/8:
 		return SpaceFull
 	case free < lowHeadrooms*d.headroom():
 		return SpaceLow
@@ -123,6 +123,7 @@ func (s *Snapshots) checkStartSpace() error {
 
 func (s *Snapshots) requireFree(least, written uint64) error {
 	free, err := s.dir.Free()
+	free += uint64(s.dir.ballast.size())
 	if err != nil || free >= least {
 		return err
 	}

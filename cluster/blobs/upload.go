@@ -58,7 +58,7 @@ func (s *Service) Put(ctx context.Context, u engine.Upload) (partition.Blob, err
 }
 
 func (s *Service) receive(u engine.Upload) (b partition.Blob, err error) {
-	w, err := s.cache.Create()
+	w, err := s.cache.CreateWith(s.conf.Dir.CheckUploadSpace)
 	if err != nil {
 		return b, err
 	}

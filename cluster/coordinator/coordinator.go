@@ -161,6 +161,11 @@ func (c *Coordinator) Record(m *heartbeat.Message) (heartbeat.Response, error) {
 	c.received[m.Node] = arrival{m, now}
 	resp := c.monitor.record(m, now)
 	resp.Node, resp.Clock, resp.Lost = c.conf.Router.Self(), fsm.TimeOf(c.conf.Clock.Wall()), c.lost
+	for id, a := range c.received {
+		if a.message.Full() && now.Sub(a.at) < heartbeat.MaxAge {
+			resp.Full = append(resp.Full, id)
+		}
+	}
 	return resp, nil
 }
 

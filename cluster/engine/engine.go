@@ -161,6 +161,8 @@ type Hooks interface {
 	// result as Stale, the engine refreshes its metadata and calls Prepare again.
 	// The first call gets a Preparation that cannot wait, and is repeated if it fails.
 	Prepare(ctx context.Context, r Replica, cmd *partition.Command, p Preparation) (*partition.Command, error)
+	// AddsData reports whether a command is rejected while its partition is out of disk space.
+	AddsData(cmd *partition.Command) bool
 	// Query evaluates a query. It must not block or retain the machine.
 	Query(m *partition.Machine, query []byte) ([]byte, error)
 	// Rules returns the encoded current rules of a hunt, or nil if there are

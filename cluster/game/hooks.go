@@ -30,6 +30,9 @@ type hooks struct {
 // NewHunt implements engine.Hooks.
 func (*hooks) NewHunt(state []byte) (partition.Hunt, error) { return fsmgame.NewHunt(state) }
 
+// AddsData implements engine.Hooks.
+func (*hooks) AddsData(cmd *partition.Command) bool { return fsmgame.AddsData(cmd.Kind) }
+
 var kindSubmit = fsmgame.Encode(&fsmgame.Submit{}).Kind
 
 // Prepare installs the current version of the command's hunt, and ensures that a

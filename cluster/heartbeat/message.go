@@ -168,6 +168,8 @@ type Response struct {
 	TooFew bool `json:"too_few,omitempty"`
 	// Lost lists the partitions that have lost their quorum.
 	Lost []fsm.PartitionID `json:"lost,omitempty"`
+	// Full lists the nodes whose disks are full.
+	Full []fsm.NodeID `json:"full,omitempty"`
 }
 
 // ClockOff reports whether the sender's clock exceeds the allowed skew.

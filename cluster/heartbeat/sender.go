@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -46,7 +47,8 @@ type Config struct {
 type Sender struct {
 	conf         Config
 	stall        stallMeter
-	last         atomic.Pointer[Message] // nil before the first heartbeat
+	last         atomic.Pointer[Message]      // nil before the first heartbeat
+	full         atomic.Pointer[[]fsm.NodeID] // see FullNodes
 	sent, failed atomic.Uint64
 
 	sendMu     sync.Mutex // serializes Send and guards the following
@@ -63,7 +65,11 @@ type Sender struct {
 }
 
 // NewSender returns a Sender. It sends nothing until Run or Send is called.
-func NewSender(conf Config) *Sender { return &Sender{conf: conf} }
+func NewSender(conf Config) *Sender {
+	s := &Sender{conf: conf}
+	s.updateFull(conf.Dir.Space())
+	return s
+}
 
 // Run sends a heartbeat per interval until ctx ends.
 func (s *Sender) Run(ctx context.Context) {
@@ -86,6 +92,7 @@ func (s *Sender) Send(ctx context.Context) {
 	defer s.sendMu.Unlock()
 	m := s.measure()
 	s.last.Store(m)
+	defer s.updateFull(m.Space)
 	ctx, cancel := context.WithTimeout(ctx, Interval(s.conf.Meta.State()))
 	defer cancel()
 	start, wall := time.Now(), s.conf.Clock.Wall()
@@ -146,6 +153,21 @@ func (s *Sender) HandleResponse(resp Response, start, wall time.Time) {
 	}
 	s.response, s.respondedAt = resp, sample.at
 	s.filter.add(resp.Node, sample)
+}
+
+// FullNodes returns the nodes whose disks are full. Without a controller leader it knows only about
+// this one. It takes no lock, and the result must not be modified.
+func (s *Sender) FullNodes() []fsm.NodeID { return *s.full.Load() }
+
+func (s *Sender) updateFull(own store.Space) {
+	var full []fsm.NodeID
+	if s.SinceResponse() < LeaderlessTimeout {
+		full = slices.Clone(s.LastResponse().Full)
+	}
+	if self := s.conf.Router.Self(); own == store.SpaceFull && !slices.Contains(full, self) {
+		full = append(full, self)
+	}
+	s.full.Store(&full)
 }
 
 // LastResponse returns the latest response, or the zero value if there was none.

@@ -40,6 +40,7 @@ type commandSpec struct {
 	player       bool // allowed without an organizer's credentials; counts against the team's quota
 	optionalKey  bool // allowed without an idempotency key
 	optionalTeam bool // decide is called with a nil team if it does not exist
+	essential    bool // allowed on a full disk: it deletes data, revokes a credential or is part of a read
 }
 
 // commands is the registry. A row's index plus partition.FirstGameKind is the
@@ -47,27 +48,36 @@ type commandSpec struct {
 var commands = []commandSpec{
 	{new: func() Command { return new(CreateTeam) }, player: true, optionalTeam: true},
 	{new: func() Command { return new(PatchTeam) }, optionalKey: true},
-	{new: func() Command { return new(RotateToken) }, optionalKey: true},
+	{new: func() Command { return new(RotateToken) }, optionalKey: true, essential: true},
 	{new: func() Command { return new(Submit) }, player: true},
 	{new: func() Command { return new(TakeHint) }, player: true},
 	{new: func() Command { return new(Adjust) }},
 	{new: func() Command { return new(Undo) }},
-	{new: func() Command { return new(ReplaceJoinCode) }},
+	{new: func() Command { return new(ReplaceJoinCode) }, essential: true},
 	{new: func() Command { return new(Start) }, player: true},
 	{new: func() Command { return new(SkipClue) }, player: true},
-	{new: func() Command { return new(Tick) }, player: true, optionalKey: true},
+	{new: func() Command { return new(Tick) }, player: true, optionalKey: true, essential: true},
 	{new: func() Command { return new(Ask) }, player: true},
 	{new: func() Command { return new(Claim) }},
 	{new: func() Command { return new(Decide) }},
 	{new: func() Command { return new(Rejudge) }},
-	{new: func() Command { return new(DeleteTeam) }, optionalTeam: true},
-	{new: func() Command { return new(ResetTeam) }},
-	{new: func() Command { return new(Erase) }, optionalKey: true},
+	{new: func() Command { return new(DeleteTeam) }, optionalTeam: true, essential: true},
+	{new: func() Command { return new(ResetTeam) }, essential: true},
+	{new: func() Command { return new(Erase) }, optionalKey: true, essential: true},
 	{new: func() Command { return new(ImportTeam) }, optionalKey: true, optionalTeam: true},
-	{new: func() Command { return new(Expire) }, optionalKey: true},
+	{new: func() Command { return new(Expire) }, optionalKey: true, essential: true},
 }
 
 var commandIndex = indexTypes(commands, func(s commandSpec) any { return s.new() })
+
+// AddsData reports whether commands of a kind must stop when the disk is full.
+func AddsData(kind partition.Kind) bool {
+	if kind < partition.FirstGameKind {
+		return kind == partition.KindAddBlob
+	}
+	i := int(kind - partition.FirstGameKind)
+	return i >= len(commands) || !commands[i].essential
+}
 
 // typeIndex maps the types in a registry to their rows.
 type typeIndex map[reflect.Type]uint8

@@ -81,7 +81,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 	registry := prometheus.NewRegistry()
 	metrics := httpapi.NewNodeMetrics(registry, conf.Version)
 
-	dir, err := store.Open(conf.Data, store.Options{Keys: conf.keys, Logger: log, OnFatal: fatal, Metrics: metrics.Store, SnapshotsOf: replica.SnapshotsOf})
+	dir, err := p.openDir(conf, metrics.Store)
 	if err != nil {
 		return err
 	}
@@ -143,6 +143,13 @@ func (p *process) serve(parent context.Context, conf Config) error {
 	}
 	p.shutdown(node, web, conf.ShutdownDelay, context.Cause(ctx))
 	return failure(ctx)
+}
+
+func (p *process) openDir(conf Config, metrics store.Metrics) (*store.Dir, error) {
+	return store.Open(conf.Data, store.Options{
+		Keys: conf.keys, Logger: p.log.Logger, OnFatal: p.log.fatal, Metrics: metrics,
+		SnapshotsOf: replica.SnapshotsOf, Ballast: store.DefaultBallast,
+	})
 }
 
 // publish starts to serve the API of an open node, and reports that.

@@ -46,11 +46,16 @@ type Writer struct {
 	size   int64
 	block  []byte // the content of the next block
 	blocks int64  // written so far
+
+	checkSpace func() error
 }
 
 // Create begins a file.
-func (s *Store) Create() (*Writer, error) {
-	if err := errors.Join(s.conf.CheckSpace(), s.created()); err != nil {
+func (s *Store) Create() (*Writer, error) { return s.CreateWith(s.conf.CheckSpace) }
+
+// CreateWith is Create with a replacement for Config.CheckSpace.
+func (s *Store) CreateWith(checkSpace func() error) (*Writer, error) {
+	if err := errors.Join(checkSpace(), s.created()); err != nil {
 		return nil, err
 	}
 	temp := filepath.Join(s.conf.Path, rand.Text()+tempSuffix)
@@ -58,7 +63,9 @@ func (s *Store) Create() (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Writer{store: s, file: f, temp: temp, sum: sha256.New(), block: make([]byte, 0, frameSize)}, nil
+	return &Writer{
+		store: s, file: f, temp: temp, sum: sha256.New(), block: make([]byte, 0, frameSize), checkSpace: checkSpace,
+	}, nil
 }
 
 // Write implements io.Writer. After an error, the writer can only be closed.
@@ -79,7 +86,7 @@ func (w *Writer) flush() error {
 	_, err := w.file.Write(binary.BigEndian.AppendUint32(w.block, checksum(w.blocks, w.block)))
 	w.block = w.block[:0]
 	if w.blocks++; err == nil && w.blocks%syncBlocks == 0 {
-		err = errors.Join(w.sync(), w.store.conf.CheckSpace())
+		err = errors.Join(w.sync(), w.checkSpace())
 	}
 	return err
 }

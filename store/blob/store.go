@@ -42,7 +42,7 @@ type FS interface {
 	MkdirAll(name string, perm fs.FileMode) error
 }
 
-// Config configures a Store. All fields but CacheSize are required.
+// Config configures a Store. All fields but CacheSize and LowOnSpace are required.
 type Config struct {
 	// Path is the directory. It is created by the first write.
 	Path string
@@ -54,7 +54,11 @@ type Config struct {
 	// CacheSize, if positive, makes the store a cache: it starts empty, syncs nothing, and evicts
 	// the least recently used files beyond this many bytes.
 	CacheSize int64
+	// LowOnSpace reports whether a cache should keep no more than smallCache.
+	LowOnSpace func() bool
 }
+
+const smallCache = 16 << 20 // bytes
 
 // Store is a directory of files. It is safe for concurrent use.
 type Store struct {
@@ -241,6 +245,9 @@ func (s *Store) Collect(referenced map[Hash]bool, grace time.Duration) {
 // sorts the files only now and then. The caller holds mu.
 func (s *Store) evict(size int64) {
 	limit := s.conf.CacheSize
+	if s.conf.LowOnSpace != nil && s.conf.LowOnSpace() {
+		limit = min(limit, smallCache)
+	}
 	if !s.isCache() || s.bytes+size <= limit {
 		return
 	}

@@ -136,6 +136,31 @@ test('teams are pasted, found, printed, adjusted and deleted', async ({ cluster,
   await expect(cluster.api('GET', '/hunts/school')).rejects.toThrow('not_found');
 });
 
+test('the cluster page shows storage and warnings', async ({ cluster, organizer }) => {
+  const desktop = await organizer('/cluster', { token: cluster.adminToken });
+  const { page } = desktop;
+  const figure = (label: string) => page.locator('.figures > div', { hasText: label });
+  await expect(figure('Least free space')).toContainText(/[MG]iB/);
+  await expect(figure('Object store')).toContainText('Not used');
+
+  const json = await cluster.api<Schemas['Cluster']>('GET', '/cluster');
+  json.nodes[0]!.disk = { free_bytes: 12 << 20, state: 'full' };
+  json.log_time = new Date(Date.parse(json.time) + 200 * 60_000).toISOString();
+  json.stores = [{ use: 'media', url: 's3://photos', state: 'failing' }];
+  json.warnings = [
+    { code: 'disk_full', message: 'The disk is full on n1.' },
+    { code: 'unknown', message: 'A warning from a later release.' },
+  ];
+  await page.route(/\/v1\/cluster\?/, (route) => route.fulfill({ json }));
+  await expect(figure('Least free space')).toContainText('12 MiB');
+  await expect(figure('Object store')).toContainText('Failing');
+  await expect(figure('Log time')).toContainText('ahead');
+  for (const { message } of json.warnings) await expect(page.getByText(message)).toBeVisible();
+  await desktop.audit('console-cluster-warnings');
+  await page.setViewportSize({ width: 390, height: 844 });
+  await desktop.audit('console-cluster-warnings-phone');
+});
+
 test('an admin manages tokens, and watches the cluster fail', async ({ cluster, organizer }) => {
   const desktop = await organizer('/cluster/tokens', { token: cluster.adminToken });
   const { page } = desktop;

@@ -1,0 +1,89 @@
+package cluster
+
+import (
+	"context"
+	"time"
+
+	"cairn/cluster/heartbeat"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+	"cairn/store"
+)
+
+// A group that is out of space (see heartbeat.OutOfSpace) accepts no new data, so that what remains
+// serves reads and deletions. Like admission, this is decided by the node that receives a request.
+
+// spaceInterval is the time between two checks of the disk.
+const spaceInterval = 4 * time.Second
+
+var errOutOfSpace = &fsm.Error{
+	Kind:  fsm.Unavailable,
+	After: 5 * time.Second,
+	Msg:   "the server's disk is full; only reads and deletions work until its operator frees space",
+}
+
+// checkSpace rejects a command that would add data to a partition that is out of space.
+func (e *nodeEngine) checkSpace(p fsm.PartitionID, cmd *partition.Command) *fsm.Error {
+	full := e.metadata.fullNodes()
+	if len(full) == 0 || !e.addsData(cmd) {
+		return nil
+	}
+	st := e.metadata.State()
+	if row, _ := st.Partition(p); heartbeat.OutOfSpace(st, heartbeat.TargetVoters(row), full) {
+		return errOutOfSpace
+	}
+	return nil
+}
+
+// Propose rejects documents and notices while the controller is out of space. Its other commands are
+// small, and needed to sign in, to pause or delete a hunt, and to add nodes.
+func (m *metadata) Propose(ctx context.Context, cmd controller.Command) (controller.Result, error) {
+	switch controller.Unwrap(cmd).(type) {
+	case *controller.PutChunk, *controller.CreateHunt, *controller.PutHunt, *controller.AddNotice:
+		if m.outOfSpace() {
+			return controller.Result{}, errOutOfSpace
+		}
+	}
+	return m.Group.Propose(ctx, cmd)
+}
+
+func (m *metadata) outOfSpace() bool {
+	full := m.fullNodes()
+	if len(full) == 0 {
+		return false
+	}
+	conf, err := m.Raft().Configuration()
+	if err != nil {
+		return false // the node is stopping
+	}
+	var voters []fsm.Replica
+	for _, s := range conf.Servers {
+		if s.Voter {
+			voters = append(voters, s.Replica)
+		}
+	}
+	return heartbeat.OutOfSpace(m.State(), voters, full)
+}
+
+// watchSpace keeps space set aside, and logs each change of the disk's state, until ctx ends.
+func (n *Node) watchSpace(ctx context.Context) {
+	previous := store.SpaceOK
+	for {
+		n.conf.Dir.Preallocate()
+		space := n.conf.Dir.Space()
+		switch space {
+		case previous:
+		case store.SpaceOK:
+			n.log.Info("the disk has enough free space again")
+		default:
+			n.log.Error(spaceWarnings[space] + `; "cairn status" shows the consequences`)
+		}
+		previous = space
+		select {
+		case <-ctx.Done():
+			return
+		case <-n.clock.Tick(spaceInterval):
+		}
+	}
+}

@@ -1,0 +1,118 @@
+package store
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"cairn/store/journal"
+)
+
+// Another program can fill the disk at any time, and even reads, deletions and restarts write to the
+// log. The ballast is a file that holds space for them. It shrinks by little more than a failed write
+// needs, because that program would take the rest.
+
+const (
+	// DefaultBallast is the Options.Ballast of a server: two log segments, and as much for snapshots.
+	DefaultBallast = 4 * journal.DefaultSize
+
+	ballastFile = "ballast"
+	// ballastSlack is released with each write, for partial blocks and the file system's metadata.
+	ballastSlack = 64 << 10
+	// ballastMargin is the free space that a refill leaves, for operations that are not retried.
+	ballastMargin = 8 << 20
+)
+
+// ballast bypasses FS, because neither its content nor its durability matters.
+type ballast struct {
+	path string
+	mu   sync.Mutex // serializes changes of the size
+}
+
+func (b *ballast) size() int64 {
+	info, err := os.Stat(b.path)
+	if err != nil {
+		return 0
+	}
+	return info.Size()
+}
+
+// release frees n bytes or all that remain, and reports whether there were any.
+func (b *ballast) release(n int64) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	size := b.size()
+	return size > 0 && os.Truncate(b.path, max(size-n, 0)) == nil
+}
+
+// retry repeats an operation that needs n bytes while the disk is full and ballast remains.
+func (b *ballast) retry(n int, op func() error) error {
+	for {
+		err := op()
+		if !IsDiskFull(err) || !b.release(int64(n)+ballastSlack) {
+			return err
+		}
+	}
+}
+
+// Preallocate refills the ballast as far as there is space, and extends the space of the controller's
+// log, whose writes cannot be retried. It is best effort, and should be called every few seconds.
+func (d *Dir) Preallocate() {
+	if d.opts.Ballast == 0 {
+		return
+	}
+	log := filepath.Join(d.path, controllerDir, controllerLog)
+	if info, err := os.Stat(log); err == nil {
+		_ = d.ballast.retry(0, func() error { return preallocate(log, info.Size()+controllerPrealloc) })
+	}
+	d.ballast.mu.Lock()
+	defer d.ballast.mu.Unlock()
+	free, err := d.Free()
+	size := d.ballast.size()
+	if n := min(d.opts.Ballast-size, int64(free)-ballastMargin); err == nil && n > 0 {
+		_ = extend(d.ballast.path, size, n)
+	}
+}
+
+// ballastFS retries the creations and writes that fail on a full disk. It never retries a sync,
+// after whose failure the file's content is unknown.
+type ballastFS struct {
+	FS
+	ballast *ballast
+}
+
+func (b ballastFS) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, error) {
+	var f journal.File
+	err := b.ballast.retry(0, func() (err error) {
+		f, err = b.FS.OpenFile(name, flag, perm)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return retryingFile{f, b.ballast}, nil
+}
+
+type retryingFile struct {
+	journal.File
+	ballast *ballast
+}
+
+func (f retryingFile) Write(p []byte) (written int, err error) {
+	err = f.ballast.retry(len(p), func() error {
+		n, err := f.File.Write(p[written:])
+		written += n
+		return err
+	})
+	return written, err
+}
+
+// WriteAt repeats the whole write, so that with O_DSYNC a success covers all of it.
+func (f retryingFile) WriteAt(p []byte, offset int64) (n int, err error) {
+	err = f.ballast.retry(len(p), func() (err error) {
+		n, err = f.File.WriteAt(p, offset)
+		return err
+	})
+	return n, err
+}
