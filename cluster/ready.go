@@ -42,6 +42,7 @@ func (n *Node) Ready() []Check {
 		c.controller,
 		check("table", n.meta.Synced(), "the current partition table has not been received"),
 		n.checkReplicas(c.controllerDown),
+		n.checkApply(),
 		check("members", incomplete == nil, fmt.Sprint(incomplete)),
 		n.disk.check(n.conf.Dir),
 		check("address", !n.heartbeats.LastResponse().Unreachable, "other nodes cannot reach this one at "+n.conf.Advertise),
@@ -97,6 +98,24 @@ func (n *Node) controllerDownForAll() bool {
 		conf, err := r.Raft().Configuration()
 		return err == nil && len(conf.Servers) > 1 && time.Since(r.Raft().LastContact()) < heartbeat.LeaderlessTimeout
 	})
+}
+
+// maxApplyTime is how long a ready node may take for one log entry. The slowest regular one, a split,
+// takes about a tenth of that.
+const maxApplyTime = 2 * time.Second
+
+// checkApply fails while a state machine is stuck. Lag does not show that on a leader or in a quiet group.
+func (n *Node) checkApply() Check {
+	slowest := "the controller"
+	longest := n.meta.Raft().Applying()
+	for _, r := range n.replicas.All() {
+		if d := r.Raft().Applying(); d > longest {
+			slowest = fmt.Sprint("partition ", r.ID())
+			longest = d
+		}
+	}
+	detail := fmt.Sprintf("%s has been applying one log entry for %v", slowest, longest.Round(time.Second))
+	return check("apply", longest < maxApplyTime, detail)
 }
 
 // checkReplicas ignores lag while the controller is down, because the targets may be out of date.

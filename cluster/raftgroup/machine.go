@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -41,7 +42,8 @@ type applier struct {
 
 	restoreErr error // why Restore failed; at startup Raft only logs the cause
 
-	bytes atomic.Int64 // applied since the last snapshot
+	bytes atomic.Int64              // applied since the last snapshot
+	began atomic.Pointer[time.Time] // of the call of Apply in progress, or nil
 
 	mu       sync.Mutex
 	applied  uint64
@@ -58,6 +60,8 @@ var (
 func (a *applier) Apply(l *raft.Log) any {
 	var result any
 	if len(l.Data) > 0 {
+		a.began.Store(new(time.Now()))
+		defer a.began.Store(nil)
 		var err error
 		if result, err = a.machine.Apply(l.Index, l.Data); err != nil {
 			a.fatal(fmt.Errorf("cannot apply entry %d; stopping the replica: %w", l.Index, err))
@@ -70,6 +74,14 @@ func (a *applier) Apply(l *raft.Log) any {
 	}
 	a.setApplied(l.Index)
 	return result
+}
+
+// Applying returns how long the current entry has been in Machine.Apply, or 0 between entries.
+func (g *Group) Applying() time.Duration {
+	if began := g.fsm.began.Load(); began != nil {
+		return time.Since(*began)
+	}
+	return 0
 }
 
 // StoreConfiguration receives committed configuration entries, in order with Apply.

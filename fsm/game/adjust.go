@@ -220,6 +220,7 @@ func (e *adjusted) fold(h *hunt, t *team, at fsm.Time) error {
 		p.granted += e.value
 		h.setProgress(t, p)
 	case AdjustCooldownReset:
+		t.addWork(8 * t.clues.len())
 		for _, p := range append(slices.Collect(t.clues.all()), t.progress(noClue)) {
 			if p.strikes > 0 && (!e.hasClue || p.clue == e.clue) {
 				a.before = append(a.before, p.recorded())

@@ -165,6 +165,11 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 // commit appends the events that cmd has decided on. t is nil for a new team.
 func (h *hunt) commit(tx *partition.Tx, cmd Command, t *team, rec *record, now fsm.Time) *fsm.Error {
 	tags := rec.tags()
+	if t != nil && len(rec.events) > 0 {
+		if err := t.checkWork(); err != nil {
+			return err
+		}
+	}
 	if t != nil {
 		h.settle(t, rec)
 		tags |= t.inboxTag(rec, tags)

@@ -178,17 +178,16 @@ func (h *hunt) partsOf(clue uint32) PartsRule {
 
 // solvedBy returns the journal position of the accepted guess that completes the clue, or 0.
 func (r PartsRule) solvedBy(p progress) uint32 {
-	accepted := p.accepted.list()
-	for i, a := range accepted {
-		if r.found(progress{accepted: acceptancesOf(accepted[:i+1])}) >= r.Needed {
+	var found []uint32
+	for _, a := range p.accepted.list() {
+		if slices.Contains(r.IDs, a.part) && !slices.Contains(found, a.part) {
+			found = append(found, a.part)
+		}
+		if len(found) >= int(r.Needed) {
 			return a.seq
 		}
 	}
 	return 0
-}
-
-func (p progress) hasAccepted(seq uint32) bool {
-	return slices.ContainsFunc(p.accepted.list(), func(a acceptance) bool { return a.seq == seq })
 }
 
 func (cmd *Decide) matches(_ *hunt, rec *record) bool {

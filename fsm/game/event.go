@@ -103,6 +103,7 @@ func find[E event](rec *record) (found E) {
 
 // mustDecode decodes a record that Fold has accepted.
 func mustDecode(stored partition.Record) *record {
+	countSteps(1)
 	rec := new(record)
 	if err := unmarshal(stored.Data, rec); err != nil {
 		panic("game: decoding a folded record: " + err.Error())
@@ -114,6 +115,13 @@ func mustDecode(stored partition.Record) *record {
 // It works from the stored bytes even during Apply, so a field that is missing
 // from an event's encoding has no effect from the start, not just after a restore.
 func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
+	return h.fold(now, id, j, j.Incomplete())
+}
+
+// fold folds the last record of j. If a whole journal is folded, the totals, statistics, leaderboards
+// and inbox are derived once, at its end. An update for each record would take quadratic time, and
+// could scan the other teams each time.
+func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplete bool) error {
 	defer func() { h.foldScratch = foldScratch{} }()
 	stored := j.At(j.Len() - 1)
 	spec, err := specOf(stored.Kind)
@@ -135,7 +143,7 @@ func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
 	case rec.at > now:
 		return errTimeOrder
 	case !exists:
-		t = &team{id: id, journal: j}
+		t = &team{id: id, journal: j, unindexed: incomplete}
 		h.teams.Set(id, t)
 		j.Derived = t
 	}
@@ -145,7 +153,6 @@ func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
 			return err
 		}
 	}
-	h.updateTotals(t, rec)
 	if rec.changesScore() {
 		t.markLast(markScore)
 	}
@@ -153,9 +160,18 @@ func (h *hunt) Fold(now fsm.Time, id fsm.TeamID, j *partition.Journal) error {
 		t.stored += int32(len(stored.Key) + len(stored.Data) + bytesPerRecord)
 	}
 	t.retention.update(rec)
-	h.inbox.update(t)
 	t.indexMilestone(rec)
-	h.move(before, h.standing(t))
+	switch {
+	case incomplete:
+		return nil
+	case t.unindexed:
+		t.unindexed = false
+		h.rescoreTeam(t, standing{})
+	default:
+		h.updateTotals(t, rec)
+		h.move(before, h.standing(t))
+	}
+	h.inbox.update(t)
 	return nil
 }
 

@@ -16,6 +16,8 @@ type Excerpt struct {
 	Offset  uint32 // the number of records that precede it
 	Clues   []ExcerptClue
 	Records []ExcerptRecord
+
+	numbers map[fsm.ClueID]uint32 // the inverse of Clues; built by number
 }
 
 // ExcerptClue is a clue that the events of an Excerpt name.
@@ -58,11 +60,19 @@ const MaxRecordEvents = 8
 
 // number returns the position of a clue in x.Clues, and adds it if it is missing.
 func (x *Excerpt) number(id fsm.ClueID) uint32 {
-	i := slices.IndexFunc(x.Clues, func(c ExcerptClue) bool { return c.ID == id })
-	if i < 0 {
-		i, x.Clues = len(x.Clues), append(x.Clues, ExcerptClue{ID: id})
+	if x.numbers == nil {
+		x.numbers = map[fsm.ClueID]uint32{}
+		for n, clue := range x.Clues {
+			x.numbers[clue.ID] = uint32(n)
+		}
 	}
-	return uint32(i)
+	n, known := x.numbers[id]
+	if !known {
+		n = uint32(len(x.Clues))
+		x.numbers[id] = n
+		x.Clues = append(x.Clues, ExcerptClue{ID: id})
+	}
+	return n
 }
 
 func (x *Excerpt) clueID(n uint32) fsm.ClueID {
@@ -170,8 +180,8 @@ func (h *hunt) attach(t *team, e event, cmd *ImportTeam, now fsm.Time) {
 // Rewritten. The first record creates the team. Records that the journal already has are skipped, so
 // the command needs no key, and it is a Conflict if the journal has others in their place.
 //
-// The records are untrusted. They are Invalid unless their fields are in range, and a scratch copy
-// of the hunt can fold the whole journal.
+// The records are untrusted. They are Invalid unless their fields are in range, commands could have
+// produced them (see checkImported), and a scratch copy of the hunt can fold the whole journal.
 type ImportTeam struct {
 	partition.Envelope
 	rewriting
@@ -208,8 +218,6 @@ func (cmd *ImportTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Erro
 	}
 	scratch := emptyHunt()
 	scratch.ruleset = *cmp.Or(w.rules, &h.ruleset)
-	scratch.rescore()
-	work := 0
 	for i := range existing.Len() + len(fresh) {
 		var stored partition.Record
 		if i < existing.Len() {
@@ -224,30 +232,11 @@ func (cmd *ImportTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Erro
 		if err != nil {
 			return record{}, fsm.Errorf(err.Kind, "event %d of team %s: %s", i+1, cmd.Team, err.Msg)
 		}
-		if err := scratch.Fold(now, cmd.Team, &w.journal); err != nil {
+		if err := scratch.fold(now, cmd.Team, &w.journal, true); err != nil {
 			return record{}, fsm.Errorf(fsm.Invalid, "event %d of team %s: %v", i+1, cmd.Team, err)
-		}
-		t, _ := scratch.teams.Get(cmd.Team)
-		if work += t.foldCost(); work > maxImportWork {
-			return record{}, fsm.Errorf(fsm.TooLarge, "event %d of team %s: the team has too many hints, corrections, questions or photos", i+1, cmd.Team)
 		}
 	}
 	return record{rewrite: w}, w.journal.Validate()
-}
-
-// maxImportWork limits the sum of foldCost over an imported journal. Each ImportTeam folds the whole
-// journal, in quadratic time at worst, and delays the other hunts of the partition meanwhile. The limit
-// admits a team with 2,000 solves and 1,000 photos spread evenly over 10,000 guesses.
-const maxImportWork = 1 << 26
-
-// foldCost estimates the number of list elements that folding one more record of t visits.
-func (t *team) foldCost() int {
-	const itemCost = 8 // of deriving an item's state, in addition to the search of the accepted guesses
-	accepted := 0
-	for p := range t.clues.all() {
-		accepted = max(accepted, p.accepted.len())
-	}
-	return t.clues.len() + len(t.charges) + len(t.adjustments) + len(t.corrections) + accepted + len(t.items)*(itemCost+accepted)
 }
 
 // newRecords returns the records that follow the team's journal.
@@ -281,6 +270,9 @@ func (cmd *ImportTeam) encode(h *hunt, rules *ruleset, t *team, r *ExcerptRecord
 		}
 		h.attach(t, e.event, cmd, now)
 		rec.events = append(rec.events, e.event)
+	}
+	if err := checkImported(t, &rec); err != nil {
+		return partition.Record{}, err
 	}
 	return partition.Record{Kind: kind, Key: []byte(r.Key), Data: marshal(&rec)}, nil
 }

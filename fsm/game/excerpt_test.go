@@ -137,7 +137,8 @@ func TestExportAndImport(t *testing.T) {
 	}
 }
 
-// FuzzImport requires that whatever ImportTeam accepts can be restored, read, retried and played on.
+// FuzzImport requires that whatever ImportTeam accepts can be restored, read, retried and played on,
+// each within a budget of steps.
 func FuzzImport(f *testing.F) {
 	h := newHistory(3).play(f, 600)
 	for i, cmd := range exportAll(f, h.machine, h.ref, 150) {
@@ -145,23 +146,12 @@ func FuzzImport(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, excerpt []byte, seed uint64) {
 		if x, err := Unmarshal[Excerpt](excerpt); err == nil {
+			if seed%2 == 1 && len(x.Records) > 0 {
+				amplify(x, seeded(seed))
+			}
 			importAndUse(t, h, x, seed)
 		}
 	})
-}
-
-func TestImportLimitsItsWork(t *testing.T) {
-	h := newHistory(3).play(t, 600)
-	for questions, wantErr := range map[int]bool{1_000: false, 5_000: true} {
-		cmd := &ImportTeam{Envelope: partition.Envelope{Hunt: h.ref.ID, Incarnation: h.ref.Incarnation, Team: "team-0"}}
-		cmd.Records = []ExcerptRecord{{At: epoch, Events: []Event{{&registered{name: "Imported"}}}}}
-		for i := range questions {
-			cmd.Records = append(cmd.Records, ExcerptRecord{At: epoch, Events: []Event{{&asked{seq: uint32(i + 2), clue: noClue, text: "?"}}}})
-		}
-		if err := applyAt(t, h.emptyCopy(t), h.LogTime(), cmd).Err; (err != nil) != wantErr || wantErr && err.Kind != fsm.TooLarge {
-			t.Errorf("%d questions: %v", questions, err)
-		}
-	}
 }
 
 // TestImportOfMutatedEvents changes fields and moves events, which reaches further than changing bytes.
@@ -191,7 +181,9 @@ func mutate(x *Excerpt, pick func(int) int) {
 	i := pick(len(x.Records))
 	rec, other := &x.Records[i], x.Records[pick(len(x.Records))]
 	x.Records = x.Records[:min(len(x.Records), i+1+pick(5))]
-	switch pick(6) {
+	switch pick(7) {
+	case 3:
+		amplify(x, pick)
 	case 0:
 		rec.Events = other.Events
 	case 1:
@@ -215,6 +207,25 @@ func mutate(x *Excerpt, pick func(int) int) {
 	}
 }
 
+// amplify repeats a record or its lists, which a compressed archive does for free and a fuzzer rarely tries.
+func amplify(x *Excerpt, pick func(int) int) {
+	const times = 2_000
+	i := pick(len(x.Records))
+	rec := x.Records[i]
+	if pick(2) == 0 {
+		rec.Key = ""
+		x.Records = append(x.Records[:i], slices.Repeat([]ExcerptRecord{rec}, times)...)
+		return
+	}
+	for _, e := range rec.Events {
+		_ = x.Visit(e, func(_ string, value any) {
+			for v := reflect.ValueOf(value).Elem(); v.Kind() == reflect.Slice && v.Len() > 0 && v.Len() < times; {
+				v.Set(reflect.AppendSlice(v, v))
+			}
+		})
+	}
+}
+
 func importAndUse(t *testing.T, h *history, x *Excerpt, seed uint64) (accepted bool) {
 	m, envelope := h.emptyCopy(t), partition.Envelope{Hunt: h.ref.ID, Incarnation: h.ref.Incarnation, Team: "team-0"}
 	var b batch
@@ -232,16 +243,18 @@ func importAndUse(t *testing.T, h *history, x *Excerpt, seed uint64) (accepted b
 	}
 	gen := newGenerator(seeded(seed), 1, 1, 400, 1_000)
 	gen.init, gen.now, gen.states[h.ref.ID] = true, h.LogTime(), &generatedHunt{inc: h.ref.Incarnation, version: 1}
+	budget := stepBudget(x)
+	within(t, budget, "a restore", func() { restored(t, m) })
 	for n := range 120 {
 		if n%60 == 0 {
 			resultsOf(m, h.ref)
-			readEverything(m, h.ref, "team-0")
+			within(t, budget, "the queries", func() { readEverything(m, h.ref, "team-0") })
 		}
 		now, op := gen.nextOrRewrite()
 		if len(x.Records) > 0 && encode(op).ForTeam() && n%2 == 0 {
 			op.Header().Key = x.Records[gen.pick(len(x.Records))].Key
 		}
-		applyAt(t, m, now, op)
+		within(t, budget, reflect.TypeOf(op).String(), func() { applyAt(t, m, now, op) })
 	}
 	if err := m.Check(); err != nil {
 		t.Fatal(err)

@@ -248,12 +248,12 @@ func (t *team) viewGuesses(v *Clue, rule *ClueRule, p progress) {
 			Answer: abbreviateTo(e.answer, maxAcceptedText), Position: e.position, Media: e.media, Player: abbreviate(e.player),
 		})
 	}
-	accepted := p.accepted.list()
-	for i, a := range accepted {
-		repeated := progress{accepted: acceptancesOf(accepted[:i])}.hasPart(a.part)
-		if !repeated && (p.solved || slices.Contains(rule.Parts.IDs, a.part)) {
+	seen := map[uint32]bool{}
+	for _, a := range p.accepted.list() {
+		if !seen[a.part] && (p.solved || slices.Contains(rule.Parts.IDs, a.part)) {
 			show(a.seq)
 		}
+		seen[a.part] = true
 	}
 	if p.pending != 0 && p.solvedBy != 0 {
 		show(p.pending)
@@ -264,6 +264,7 @@ func (t *team) viewGuesses(v *Clue, rule *ClueRule, p progress) {
 // what the team has sent since.
 func (p *progress) restoreGuesses(was progress) {
 	accepted := slices.Concat(was.accepted.list(), p.accepted.list())
-	slices.SortFunc(accepted, acceptance.compare)
+	slices.SortStableFunc(accepted, acceptance.compare)
+	accepted = slices.CompactFunc(accepted, func(a, b acceptance) bool { return a.seq == b.seq })
 	p.accepted, p.pending = acceptancesOf(accepted), max(p.pending, was.pending)
 }

@@ -106,6 +106,7 @@ func (e *submitted) needsReview() bool {
 }
 
 func (t *team) itemState(it *item) ItemState {
+	countSteps(1)
 	if it.outcome != ItemOpen {
 		return it.outcome
 	}

@@ -128,9 +128,17 @@ func (q Reader) Scores(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, limi
 	}
 	var points []ScorePoint
 	var last int64
-	for _, s := range t.steps() {
+	steps := t.steps()
+	stride := 1
+	if h.lateAfter(l.t) != never { // settle visits every solve
+		stride += len(steps) * t.clues.len() / maxWork
+	}
+	for i, s := range steps {
 		for _, e := range s.events {
 			l.apply(e, s.at)
+		}
+		if i%stride != 0 && i < len(steps)-1 {
+			continue
 		}
 		if score := l.settle(); score != last {
 			points, last = append(points, ScorePoint{s.effective, score}), score

@@ -65,6 +65,12 @@ type progressRow struct {
 	lastStrike, accepted uint16 // journal positions
 }
 
+// Bytes of a progressRow and of a progress. They are constants because they affect the results of commands.
+const (
+	rowSize      = 24
+	progressSize = 120
+)
+
 // row returns p's stored form.
 func (p *progress) row() progressRow {
 	r := progressRow{solvedAt: p.solvedAt, award: int32(p.award), clue: uint16(p.clue), solved: p.solved, ranked: p.ranked, adjusted: p.solvedBy != 0}
@@ -108,6 +114,7 @@ func (pt *progressTable) searchOverflow(clue uint32) (int, bool) {
 }
 
 func (pt *progressTable) expand(r *progressRow) (p progress) {
+	countSteps(1)
 	if r.overflows {
 		i, _ := pt.searchOverflow(uint32(r.clue))
 		p = pt.overflow[i]
@@ -159,6 +166,9 @@ func (pt *progressTable) all() iter.Seq[progress] {
 
 func (pt *progressTable) len() int { return len(pt.rows) }
 
+// size returns the bytes of the entries.
+func (pt *progressTable) size() int { return rowSize*len(pt.rows) + progressSize*len(pt.overflow) }
+
 func (pt *progressTable) clone() progressTable {
 	return progressTable{slices.Clone(pt.rows), slices.Clone(pt.overflow)}
 }
@@ -169,7 +179,8 @@ type acceptance struct {
 	part uint32
 }
 
-// acceptances is an immutable list, oldest first. A list of one needs no allocation.
+// acceptances is an immutable list, oldest first and without repetitions.
+// A list of one needs no allocation.
 type acceptances struct {
 	single  acceptance
 	several []acceptance
@@ -190,10 +201,22 @@ func (l acceptances) list() []acceptance {
 	if l.single.seq != 0 {
 		return []acceptance{l.single}
 	}
+	countSteps(len(l.several))
 	return l.several
 }
 
-func (l acceptances) len() int { return len(l.list()) }
+func (l acceptances) len() int {
+	if l.single.seq != 0 {
+		return 1
+	}
+	return len(l.several)
+}
+
+// hasAccepted reports whether the submission at a journal position, from 1, counts for the clue.
+func (p progress) hasAccepted(seq uint32) bool {
+	_, found := slices.BinarySearchFunc(p.accepted.several, acceptance{seq: seq}, acceptance.compare)
+	return found || p.accepted.single.seq == seq
+}
 
 // with returns the list followed by a.
 func (l acceptances) with(a acceptance) acceptances {
@@ -217,7 +240,12 @@ func (h *hunt) setProgress(t *team, p progress) {
 		return
 	}
 	before := t.clues.get(p.clue)
+	size := t.clues.size()
 	t.clues.set(p)
+	if t.clues.size() != size { // the later entries have moved
+		t.addWork(size / bytesPerWork)
+	}
+	t.addWork(p.accepted.len() / 4)
 	if t.competes() {
 		h.countProgress(t, &before, &p)
 	}

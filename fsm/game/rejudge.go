@@ -151,9 +151,10 @@ func (r *review) staffDecisions() (unsolvedAt, grant uint32) {
 func (r *review) candidates() (list []acceptance) {
 	var d guessDecoder
 	unsolvedAt, _ := r.staffDecisions()
+	unlockedAt := r.h.unlockedAt(r.t, r.i)
 	for _, g := range r.Right {
 		e, at := d.decode(r.t, g.Seq)
-		barred := g.Seq < unsolvedAt || r.h.missed(r.rule.Closes, e.claimedAt, at) || e.clue != r.was.clue && r.h.unlockedAt(r.t, r.i) > at
+		barred := g.Seq < unsolvedAt || r.h.missed(r.rule.Closes, e.claimedAt, at) || e.clue != r.was.clue && unlockedAt > at
 		if !barred || r.was.hasAccepted(g.Seq) {
 			list = append(list, acceptance{g.Seq, g.Part})
 		}

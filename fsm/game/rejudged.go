@@ -187,7 +187,12 @@ func previewTeam(h *hunt, t *team, cmds []Rejudge, now fsm.Time) (changes []Clue
 		}
 	}
 	order := slices.Concat(independent, dependent)
+	work := 0
 	for i := 0; i < len(order); i++ {
+		work += 100 + 10*len(order[i].Right) + (len(t.adjustments)+len(t.charges))/4
+		if work > maxWork || len(changes) > 2*MaxClues {
+			return nil, fsm.Errorf(fsm.TooLarge, "the rejudge changes too much of team %s; rejudge one clue at a time", t.id)
+		}
 		r, err := order[i].review(h, t)
 		if err != nil {
 			return nil, err
@@ -197,9 +202,6 @@ func previewTeam(h *hunt, t *team, cmds []Rejudge, now fsm.Time) (changes []Clue
 			continue
 		}
 		changes = append(changes, *clueChange(h, t, &rec))
-		if len(changes) > 2*MaxClues {
-			return nil, fsm.Errorf(fsm.TooLarge, "the rejudge changes too much of team %s; rejudge one clue at a time", t.id)
-		}
 		if len(dependent) > 0 {
 			t, i = afterRejudge(h, t, &rec), min(i, len(independent)-1)
 		}

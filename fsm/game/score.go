@@ -101,6 +101,7 @@ func (sum *totals) addSolve(p progressRow) {
 
 // total sums t's adjustments, its solves with their awards, and its charges and corrections before a cutoff.
 func (s *scoring) total(t *team, cutoff fsm.Time) totals {
+	countSteps(t.clues.len() + len(t.corrections) + len(t.charges))
 	sum := totals{score: t.adjustedPoints, penalty: t.adjustedTime, changedAt: t.correctedAt}
 	for _, row := range t.clues.rows {
 		sum.addSolve(row)
@@ -120,10 +121,28 @@ func (s *scoring) total(t *team, cutoff fsm.Time) totals {
 
 // revalue values t's solves again, after a change of its start.
 func (h *hunt) revalue(t *team) {
-	for p := range t.clues.all() {
-		if ranked, award := h.scoring.value(t, &p); ranked != p.ranked {
-			p.ranked, p.award = ranked, award
-			h.setProgress(t, p)
+	if t.unindexed || t.clues.len() == 0 {
+		return
+	}
+	if !t.competes() {
+		h.scoring.valueSolves(t)
+		return
+	}
+	t.unindexed = true // so that the search for the first solves skips it
+	h.countTeam(t, -1)
+	t.unindexed = false
+	h.scoring.valueSolves(t)
+	h.countTeam(t, 1)
+}
+
+// valueSolves sets whether each of t's solves is ranked, and its points.
+func (s *scoring) valueSolves(t *team) {
+	for i := range t.clues.rows {
+		if row := &t.clues.rows[i]; row.solved {
+			p := t.clues.expand(row)
+			ranked, award := s.value(t, &p)
+			row.ranked = ranked
+			row.award = int32(award)
 		}
 	}
 }
@@ -152,13 +171,7 @@ func (h *hunt) rescoreFrom(previous *ruleset) {
 
 // rescoreTeam values t's solves, adds t to the statistics, and moves its row from where it was.
 func (h *hunt) rescoreTeam(t *team, was standing) {
-	for i := range t.clues.rows {
-		if row := &t.clues.rows[i]; row.solved {
-			p := t.clues.expand(row)
-			ranked, award := h.scoring.value(t, &p)
-			row.ranked, row.award = ranked, int32(award)
-		}
-	}
+	h.scoring.valueSolves(t)
 	t.totals = h.scoring.total(t, never)
 	h.count(t)
 	h.move(was, h.standing(t))

@@ -170,17 +170,22 @@ func (c *clueTally) add(id fsm.TeamID, p *progressRow, attempts uint32, sign int
 	return false
 }
 
-// findFirstSolves scans all teams. Only an organizer's change can require it.
+// findFirstSolves scans all teams for clues, which are in ascending order.
+// Only an organizer's change can require it.
 func (h *hunt) findFirstSolves(clues ...uint32) {
 	if len(clues) == 0 {
 		return
 	}
 	for t := range h.allTeams() {
-		if t.competes() {
-			for _, n := range clues {
-				if p := t.progress(n); p.ranked {
-					h.tally.clues[n].first.offer(FirstSolve{p.solvedAt, t.id})
-				}
+		if !t.competes() {
+			continue
+		}
+		countSteps(1)
+		first, _ := t.clues.search(clues[0])
+		end, _ := t.clues.search(clues[len(clues)-1] + 1)
+		for _, row := range t.clues.rows[first:end] {
+			if _, wanted := slices.BinarySearch(clues, uint32(row.clue)); wanted && row.ranked {
+				h.tally.clues[row.clue].first.offer(FirstSolve{row.solvedAt, t.id})
 			}
 		}
 	}

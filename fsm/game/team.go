@@ -45,12 +45,14 @@ type team struct {
 	retention     retention
 	verdicts      [Verdicts]int32
 	stored        int32 // bytes of the records that count against the quota
+	work          int32 // see maxWork
 
 	generation      uint32 // of the valid token, from 1
 	firstGeneration uint32 // 1 unless a deleted team had the same id
 	kind            TeamKind
 	status          TeamStatus
 	public          bool   // self-registered
+	unindexed       bool   // left out of the statistics and leaderboards; false between commands
 	located         uint32 // journal position, from 1, of the latest submission with a position
 
 	created   fsm.Time
@@ -81,7 +83,9 @@ type team struct {
 }
 
 // competes reports whether t appears in leaderboards and statistics.
-func (t *team) competes() bool { return t.generation > 0 && t.kind == Normal && t.status == Active }
+func (t *team) competes() bool {
+	return t.generation > 0 && t.kind == Normal && t.status == Active && !t.unindexed
+}
 
 // checkToken returns NotFound if t, the team with this id, is nil, and Unauthenticated for a
 // revoked token. Generation 0 stands for an organizer and is always valid.

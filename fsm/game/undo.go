@@ -97,6 +97,7 @@ func (e *undone) fold(h *hunt, t *team, at fsm.Time) error {
 		t.adjustedPoints, t.correctedAt = t.adjustedPoints-a.value, at
 	case AdjustUnsolve:
 		p.restoreGuesses(a.before[0])
+		t.addWork(p.accepted.len())
 		h.setProgress(t, p)
 	case AdjustTime:
 		t.adjustedTime -= micros(time.Duration(a.value))
@@ -110,6 +111,7 @@ func (e *undone) fold(h *hunt, t *team, at fsm.Time) error {
 			h.setProgress(t, p)
 		}
 	case AdjustUnlock:
+		t.addWork(len(t.adjustments) / 4)
 		p.forced, p.forcedAt = false, 0
 		for _, other := range t.adjustments {
 			if other.kind == AdjustUnlock && other.clue == a.clue && !other.undone && !p.forced {

@@ -3,6 +3,7 @@ package game
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -139,15 +140,27 @@ func (u *unlocks) scored(s *scoring, threshold int64) fsm.Time {
 		u.scores = map[*scoring][]scoreAt{}
 	}
 	if u.scores[s] == nil {
-		u.scores[s] = s.changes(u.t)
+		u.scores[s] = highScores(s.changes(u.t))
 	}
+	highs := u.scores[s]
+	i := sort.Search(len(highs), func(i int) bool { return highs[i].points >= threshold })
+	if i == len(highs) {
+		return never
+	}
+	return highs[i].at
+}
+
+// highScores replaces the points of each change with the highest score up to it.
+func highScores(changes []scoreAt) []scoreAt {
 	var score int64
-	for _, change := range u.scores[s] {
-		if score += change.points; score >= threshold {
-			return change.at
+	for i := range changes {
+		score += changes[i].points
+		changes[i].points = score
+		if i > 0 {
+			changes[i].points = max(score, changes[i-1].points)
 		}
 	}
-	return never
+	return changes
 }
 
 // changes returns the changes of t's score that are in effect, in the order of time.

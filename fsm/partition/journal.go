@@ -36,6 +36,8 @@ type Journal struct {
 	team  fsm.TeamID // empty if the game has created the journal
 	log   []byte     // a snapshot shares the array up to the length it had
 	index []indexEntry
+
+	incomplete bool
 }
 
 type indexEntry struct {
@@ -47,6 +49,10 @@ const _ = uint32((MaxJournal - 1) << 8) // every offset fits
 
 // Len returns the number of records.
 func (j *Journal) Len() int { return len(j.index) }
+
+// Incomplete reports whether more records will be folded before anything else uses the hunt, as in a
+// restore. Hunt.Fold can then leave the hunt's indexes to the last record.
+func (j *Journal) Incomplete() bool { return j.incomplete }
 
 // At returns record i, counting from 0.
 func (j *Journal) At(i int) Record {
@@ -108,6 +114,7 @@ func (j *Journal) refold(log []byte, records int, fold func() error) error {
 		hash := uint8(xxhash.Sum64(readRecord(&r).Key))
 		j.index = append(j.index, indexEntry{record: uint32(len(j.log))<<8 | uint32(hash)})
 		j.log = j.log[:len(log)-len(r.B)]
+		j.incomplete = len(r.B) > 0
 		if err := fold(); err != nil {
 			return err
 		}

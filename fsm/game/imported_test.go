@@ -1,0 +1,158 @@
+package game
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// within fails if f takes more than a budget of steps; see countSteps.
+func within(t *testing.T, budget int, what string, f func()) {
+	t.Helper()
+	stepCounter = new(int)
+	defer func() { stepCounter = nil }()
+	f()
+	if *stepCounter > budget {
+		t.Fatalf("%s took %d steps, and the budget is %d", what, *stepCounter, budget)
+	}
+}
+
+// stepBudget is what one operation on an imported team may take. It is linear in the records.
+func stepBudget(x *Excerpt) int { return 10_000 + 50*len(x.Records) }
+
+// forged builds the archive of one team for the hunt of populated.
+type forged struct {
+	Excerpt
+	guesses uint32
+}
+
+func newForged() *forged {
+	x := &forged{Excerpt: Excerpt{Clues: []ExcerptClue{{ID: "clue-0"}, {ID: "clue-1"}}}}
+	x.add(&registered{name: "Forged"})
+	return x
+}
+
+func (x *forged) add(events ...event) {
+	rec := ExcerptRecord{At: epoch}
+	for _, e := range events {
+		rec.Events = append(rec.Events, Event{e})
+	}
+	x.Records = append(x.Records, rec)
+}
+
+func (x *forged) guess(e submitted, consequences ...event) {
+	x.guesses++
+	e.number = x.guesses
+	x.add(append([]event{&e}, consequences...)...)
+}
+
+func (x *forged) importAs(t *testing.T, m *machine, id fsm.TeamID) *fsm.Error {
+	cmd := &ImportTeam{Envelope: to(id, ""), Excerpt: x.Excerpt}
+	for records := range slices.Chunk(x.Records, 4_000) {
+		cmd.Records = records
+		if err := applyOne(t, m, cmd).Err; err != nil {
+			return err
+		}
+		cmd.Offset += uint32(len(records))
+	}
+	return nil
+}
+
+func TestImportRejectsImpossibleEvents(t *testing.T) {
+	grant := change{kind: AdjustSolve, hasClue: true}
+	for _, tt := range []struct {
+		want   string
+		events []event
+	}{
+		{"without repetitions", []event{&rejudged{accepted: slices.Repeat([]acceptance{{seq: 2}}, 5_000)}}},
+		{"for another clue", []event{&rejudged{clue: 1, accepted: []acceptance{{seq: 2}}}}},
+		{"cannot accept a photo", []event{&rejudged{accepted: []acceptance{{seq: 3}}}}},
+		{"the refunds", []event{&rejudged{charges: []refund{{}, {reversed: true}}}}},
+		{"the refunds", []event{&rejudged{clue: 1, charges: []refund{{}}}}},
+		{"did not grant", []event{&rejudged{after: CompletionSolved}, &solved{adjustment: 1}}},
+		{"do not match", []event{&submitted{number: 3, verdict: VerdictCorrect}}},
+		{"do not match", []event{&patched{}, &solved{}}},
+		{"do not match", []event{&adjusted{id: 2, change: grant}}},
+		{"do not match", []event{&undone{id: 1}, &solved{}}},
+		{"contradicts", []event{&submitted{number: 3, verdict: VerdictAlreadySolved}}},
+		{"different clues", []event{&decided{item: 3, outcome: ItemAccepted}, &solved{clue: 1}}},
+		{"revoke one solve", []event{&decided{item: 3, outcome: ItemAccepted}, &solved{}, &unsolved{}}},
+		{"has a bonus", []event{&decided{item: 3, outcome: ItemRejected, bonus: 1}}},
+		{"cannot follow play", []event{&reset{}}},
+	} {
+		x := newForged()
+		x.guess(submitted{verdict: VerdictNudge})
+		x.guess(submitted{verdict: VerdictPending, details: details{media: "photo"}})
+		x.add(&hintTaken{hint: "h", cost: 1})
+		x.add(&adjusted{id: 1, change: change{kind: AdjustCooldownReset}})
+		x.add(tt.events...)
+		if err := x.importAs(t, populated(t, 0, 0), "a"); err == nil || !strings.Contains(err.Msg, tt.want) {
+			t.Errorf("%T: got %v, want %q", tt.events[0], err, tt.want)
+		}
+	}
+}
+
+func TestImportHasTheLimitsOfPlay(t *testing.T) {
+	for want, add := range map[string]func(x *forged, i uint32){
+		"submissions": func(x *forged, _ uint32) { x.guess(submitted{verdict: VerdictNudge}) },
+		"hints":       func(x *forged, i uint32) { x.add(&hintTaken{hint: fmt.Sprint(i)}) },
+		"questions":   func(x *forged, i uint32) { x.add(&asked{seq: i + 2}) },
+		"adjustments": func(x *forged, i uint32) { x.add(&adjusted{id: i + 1, change: change{value: 1}}) },
+		"corrections": func(x *forged, i uint32) {
+			x.add(&adjusted{id: i + 1, change: change{kind: AdjustUnlock, hasClue: true}})
+			x.add(&undone{id: i + 1})
+		},
+	} {
+		x := newForged()
+		for i := range uint32(10_001) {
+			add(x, i)
+		}
+		if err := x.importAs(t, populated(t, 0, 0), "a"); err == nil || !strings.Contains(err.Msg, want) {
+			t.Errorf("too many %s: %v", want, err)
+		}
+	}
+}
+
+// TestManyAcceptedGuessesAreCheap uses a history that edits of a clue's parts can also produce.
+func TestManyAcceptedGuessesAreCheap(t *testing.T) {
+	m := populated(t, 0, 0)
+	rules := tenClues()
+	rules.Clues[0].Parts = PartsRule{IDs: []uint32{1, 2}, Needed: 2}
+	applyOne(t, m, partition.InstallHunt("h", 1, 2, rules.Encode()))
+	x := newForged()
+	for i := range uint32(500) {
+		x.guess(submitted{verdict: VerdictPartial, details: details{media: "photo", part: i + 2}})
+	}
+	if err := x.importAs(t, m, "a"); err != nil {
+		t.Fatal(err)
+	}
+	budget := stepBudget(&x.Excerpt)
+	within(t, budget, "the queries", func() { readEverything(m, fsm.HuntRef{ID: "h", Incarnation: 1}, "a") })
+	within(t, budget, "a decision", func() {
+		cmd := &Decide{Envelope: to("a", "k"), Item: ItemRef{Seq: 2}, Action: ActionReject, Judge: Judge{Token: "j", Name: "J"}}
+		if err := applyOne(t, m, cmd).Err; err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+// TestFoldingAJournalScansNoOtherTeam hides and shows the first solver of a clue many times.
+func TestFoldingAJournalScansNoOtherTeam(t *testing.T) {
+	m := populated(t, 500, 0)
+	x := newForged()
+	x.guess(submitted{verdict: VerdictCorrect}, &solved{})
+	for range 1_000 {
+		x.add(&patched{status: new(Hidden)})
+		x.add(&patched{status: new(Active)})
+	}
+	within(t, stepBudget(&x.Excerpt), "an import and a restore", func() {
+		if err := x.importAs(t, m, "z"); err != nil {
+			t.Fatal(err)
+		}
+		restored(t, m)
+	})
+}
