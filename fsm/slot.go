@@ -35,6 +35,9 @@ type Range struct{ First, Last Slot }
 // Contains reports whether s lies in r.
 func (r Range) Contains(s Slot) bool { return r.First <= s && s <= r.Last }
 
+// Width returns the number of slots in r.
+func (r Range) Width() int { return int(r.Last) - int(r.First) + 1 }
+
 // SplitSlots divides all slots into n contiguous ranges whose sizes differ by at most one. n must
 // be in 1..Slots.
 func SplitSlots(n int) []Range {

@@ -47,6 +47,16 @@ func TestRegistrationKey(t *testing.T) {
 	}
 }
 
+func TestSelfRegistrationCannotChooseItsID(t *testing.T) {
+	s := newServer(t)
+	red, _ := s.withMaze(t)
+	for _, token := range []string{"", red} {
+		if a := s.do(t, "POST", teamsPath, token, `{"id":"mine","name":"T"}`); a.status != 403 {
+			t.Errorf("%d %s", a.status, a.body)
+		}
+	}
+}
+
 // TestGeneratedIDIsKeyed checks that a team's id cannot be computed from its
 // registration without the cluster's secret.
 func TestGeneratedIDIsKeyed(t *testing.T) {

@@ -18,7 +18,7 @@ func TestPathPrefix(t *testing.T) {
 			t.Errorf("the hunt is at %s and %s", hunt.URL, a.header.Get("Location"))
 		}
 		var made rest.TeamCreated
-		a = s.must(t, &made, "POST", sent+"/v1/hunts/maze/teams", "", `{"id":"red","name":"Red"}`)
+		a = s.must(t, &made, "POST", sent+"/v1/hunts/maze/teams", apitest.Organizer, `{"id":"red","name":"Red"}`)
 		if got := a.header.Get("Location"); got != "/games/cairn/v1/hunts/maze/teams/red" {
 			t.Errorf("the team is at %s", got)
 		}

@@ -91,6 +91,8 @@ func (s Teams) Register(ctx context.Context, r Registration) (*TeamWithToken, er
 	case len(r.Key) < minRegistrationKey:
 		return nil, invalid("Idempotency-Key", "must have at least 22 random characters, because a replay returns the team's token; "+
 			"use a UUID, or leave it out")
+	case r.ID != "": // it selects the partition
+		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can choose a team's id; leave it out")
 	case r.Position != 0:
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's position")
 	case r.Kind != fsmgame.Normal:

@@ -332,7 +332,7 @@ func (p *planner) relative(rate []float64) []float64 {
 	out := make([]float64, len(p.view.Table))
 	sum, slots := 0.0, 0
 	for i := range out {
-		slots += width(p.view.Table[i].Range)
+		slots += p.view.Table[i].Range.Width()
 		if i < len(rate) && rate[i] > 0 && rate[i] <= math.MaxFloat32 {
 			out[i] = rate[i]
 			sum += out[i]
@@ -341,7 +341,7 @@ func (p *planner) relative(rate []float64) []float64 {
 	n := float64(len(out))
 	lacking := max(0, QuietRate*n-sum)
 	for i := range out {
-		out[i] += lacking * float64(width(p.view.Table[i].Range)) / float64(slots)
+		out[i] += lacking * float64(p.view.Table[i].Range.Width()) / float64(slots)
 		out[i] /= (sum + lacking) / n
 	}
 	return out

@@ -28,7 +28,8 @@ type Shape struct {
 	Teams int
 	// Rate is commands per second over about a minute, and LongTermRate over many minutes.
 	Rate, LongTermRate float64
-	// Median is the result of [Median] for the recent commands.
+	// Median is the slot that halves the state of an [Oversized] partition, and the recent commands of
+	// any other. It is 0 if there is none; see [WeightedMedian].
 	Median fsm.Slot
 }
 
@@ -67,7 +68,7 @@ const (
 	// unlikely to divide it, and could repeat indefinitely.
 	minTeams = 2
 	minSlots = fsm.Slots / MaxPartitions
-	// minSide is the share of the load that each half of a hot partition must get.
+	// minSide is the share of the load or state that each half of a hot or oversized partition must get.
 	minSide = 0.25
 )
 
@@ -92,7 +93,8 @@ func (v SplitView) limit() int {
 // them and calling Splits again converges, as long as the load does not move. There is no merging,
 // so every rule is bounded:
 //
-//   - A partition above MaxBytes or MaxTeams is halved.
+//   - A partition above MaxBytes or MaxTeams is cut at the median of its state, so chosen ids cannot
+//     cause splits that leave one part empty.
 //   - The table grows to Want partitions. The missing ones are apportioned so that the widest
 //     range becomes as narrow as possible (the D'Hondt method), and each partition is cut on the
 //     way to equal pieces: one partition becomes three thirds, not a half and two quarters. Once
@@ -103,7 +105,7 @@ func Splits(v SplitView) []Split {
 	total := len(pieces)
 	for i, p := range v.Partitions {
 		pieces[i] = 1
-		if total < v.limit() && p.divisible() && (p.Bytes > MaxBytes || p.Teams > MaxTeams) {
+		if total < v.limit() && p.divisible() && Oversized(p.Bytes, p.Teams) {
 			pieces[i], reasons[i] = 2, SplitSize
 			total++
 		}
@@ -124,8 +126,12 @@ func Splits(v SplitView) []Split {
 	}
 	var out []Split
 	for i, p := range v.Partitions {
-		if k := pieces[i]; k > 1 && p.Ready {
-			out = append(out, Split{p.ID, p.Range.First + fsm.Slot(width(p.Range)*(k/2)/k), reasons[i]})
+		switch k := pieces[i]; {
+		case k == 1 || !p.Ready:
+		case k == 2 && reasons[i] == SplitSize:
+			out = append(out, Split{p.ID, p.Median, SplitSize})
+		default:
+			out = append(out, Split{p.ID, p.Range.First + fsm.Slot(p.Range.Width()*(k/2)/k), reasons[i]})
 		}
 	}
 	return out
@@ -134,7 +140,7 @@ func Splits(v SplitView) []Split {
 // widest returns the index of the partition whose pieces are widest.
 func (v SplitView) widest(pieces []int) (best int) {
 	for i, p := range v.Partitions {
-		if width(p.Range)*pieces[best] > width(v.Partitions[best].Range)*pieces[i] {
+		if p.Range.Width()*pieces[best] > v.Partitions[best].Range.Width()*pieces[i] {
 			best = i
 		}
 	}
@@ -157,9 +163,9 @@ func (v SplitView) hottest() []Split {
 	}
 	var best Shape
 	for _, p := range v.Partitions {
-		share := max(hotShare/float64(v.Nodes), margin*float64(width(p.Range))/fsm.Slots)
+		share := max(hotShare/float64(v.Nodes), margin*float64(p.Range.Width())/fsm.Slots)
 		hot := p.Rate > max(HotRate, share*recent) && p.LongTermRate > max(HotRate, share*longTerm)
-		if hot && p.Ready && p.divisible() && p.Median > p.Range.First && p.Median <= p.Range.Last && p.Rate > best.Rate {
+		if hot && p.Ready && p.divisible() && p.Rate > best.Rate {
 			best = p
 		}
 	}
@@ -169,9 +175,36 @@ func (v SplitView) hottest() []Split {
 	return []Split{{best.ID, best.Median, SplitLoad}}
 }
 
-func (p Shape) divisible() bool { return p.Teams >= minTeams && width(p.Range) > minSlots }
+func (p Shape) divisible() bool {
+	return p.Teams >= minTeams && p.Range.Width() > minSlots && p.Median > p.Range.First && p.Median <= p.Range.Last
+}
 
-func width(r fsm.Range) int { return int(r.Last) - int(r.First) + 1 }
+// Oversized reports whether a partition with this much state should be split.
+func Oversized(bytes int64, teams int) bool { return bytes > MaxBytes || teams > MaxTeams }
+
+// WeightedMedian is like Median for the slots from first on, each with a weight.
+func WeightedMedian(first fsm.Slot, weights []int64) (at fsm.Slot) {
+	var total, below, best int64
+	for _, w := range weights {
+		total += w
+	}
+	previous := 0 // the last slot with a weight
+	for i, w := range weights {
+		if w == 0 {
+			continue
+		}
+		if side := min(below, total-below); side > best {
+			best = side
+			at = first + fsm.Slot(i-(i-previous)/2)
+		}
+		below += w
+		previous = i
+	}
+	if float64(best) < minSide*float64(total) {
+		return 0
+	}
+	return at
+}
 
 // Median returns the slot that divides a sample of slots most evenly, as the first slot of the
 // upper part. It returns 0 if no slot leaves minSide of the sample on each side. It sorts the sample.

@@ -28,8 +28,8 @@ func newKeyspace(partitions, nodes int) *keyspace {
 func (k *keyspace) view() SplitView {
 	v := SplitView{Nodes: k.nodes, Min: k.min, Max: k.max}
 	for i, r := range k.ranges {
-		p := Shape{ID: fsm.PartitionID(i), Range: r, Ready: true, Teams: k.teams * width(r) / fsm.Slots}
-		even := k.rate * float64(width(r)) / fsm.Slots
+		p := Shape{ID: fsm.PartitionID(i), Range: r, Ready: true, Teams: k.teams * r.Width() / fsm.Slots}
+		even := k.rate * float64(r.Width()) / fsm.Slots
 		p.Rate = even
 		for slot, rate := range k.hot {
 			if r.Contains(slot) {
@@ -40,7 +40,7 @@ func (k *keyspace) view() SplitView {
 			const samples = 256
 			var sample []fsm.Slot
 			for j, n := 0, int(samples*even/p.Rate); j < n; j++ {
-				sample = append(sample, r.First+fsm.Slot(j*width(r)/n))
+				sample = append(sample, r.First+fsm.Slot(j*r.Width()/n))
 			}
 			for slot, rate := range k.hot {
 				if r.Contains(slot) {
@@ -48,6 +48,9 @@ func (k *keyspace) view() SplitView {
 				}
 			}
 			p.Median = Median(sample)
+		}
+		if Oversized(p.Bytes, p.Teams) {
+			p.Median = r.First + fsm.Slot(r.Width()/2)
 		}
 		v.Partitions = append(v.Partitions, p)
 	}
@@ -75,8 +78,8 @@ func (k *keyspace) settle(t failer, seed uint64) map[string]int {
 
 // widest returns the width of the widest range, as a multiple of the mean.
 func (k *keyspace) widest() float64 {
-	most := slices.MaxFunc(k.ranges, func(a, b fsm.Range) int { return width(a) - width(b) })
-	return float64(width(most)*len(k.ranges)) / fsm.Slots
+	most := slices.MaxFunc(k.ranges, func(a, b fsm.Range) int { return a.Width() - b.Width() })
+	return float64(most.Width()*len(k.ranges)) / fsm.Slots
 }
 
 func TestSplitsByNodes(t *testing.T) {
@@ -141,11 +144,11 @@ func TestSplitsBySize(t *testing.T) {
 		p    Shape
 		want []Split
 	}{
-		"at the bounds": {Shape{Range: all, Ready: true, Teams: MaxTeams, Bytes: MaxBytes}, nil},
-		"bytes":         {Shape{Range: all, Ready: true, Teams: 100, Bytes: MaxBytes + 1}, []Split{{0, fsm.Slots / 2, SplitSize}}},
-		"not ready":     {Shape{Range: all, Teams: 100, Bytes: MaxBytes + 1}, nil},
-		"one team":      {Shape{Range: all, Ready: true, Teams: 1, Bytes: MaxBytes + 1}, nil},
-		"few slots":     {Shape{Range: fsm.Range{Last: minSlots - 1}, Ready: true, Teams: MaxTeams + 1}, nil},
+		"at the bounds": {Shape{Range: all, Ready: true, Teams: MaxTeams, Bytes: MaxBytes, Median: 9}, nil},
+		"bytes":         {Shape{Range: all, Ready: true, Teams: 100, Bytes: MaxBytes + 1, Median: 9}, []Split{{0, 9, SplitSize}}},
+		"not ready":     {Shape{Range: all, Teams: 100, Bytes: MaxBytes + 1, Median: 9}, nil},
+		"one slot":      {Shape{Range: all, Ready: true, Teams: 100, Bytes: MaxBytes + 1}, nil},
+		"few slots":     {Shape{Range: fsm.Range{Last: minSlots - 1}, Ready: true, Teams: MaxTeams + 1, Median: 9}, nil},
 	} {
 		if got := Splits(SplitView{Nodes: 1, Partitions: []Shape{tt.p}}); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: got %v, want %v", name, got, tt.want)
@@ -248,7 +251,7 @@ func (w *world) grow(t failer, nodes int) {
 func (w *world) peaks() (replicas, leads float64) {
 	holds, led := map[fsm.NodeID]float64{}, map[fsm.NodeID]float64{}
 	for _, row := range w.table {
-		share := float64(width(row.Range)*len(w.nodes)) / fsm.Slots
+		share := float64(row.Range.Width()*len(w.nodes)) / fsm.Slots
 		led[row.Preferred] += share
 		leads = max(leads, led[row.Preferred])
 		for _, r := range row.Target {

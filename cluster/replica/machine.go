@@ -23,6 +23,7 @@ type Machine struct {
 	opened fsm.Time            // earlier entries are replays and do not count as load
 	rate   heartbeat.RateMeter // applied commands
 	sample heartbeat.SlotSampler
+	median stateMedian
 	hashes *hasher // nil for a machine that is not part of a running replica
 	feed   feed
 
@@ -90,7 +91,9 @@ func (p *Machine) describe(out *heartbeat.Replica) {
 	out.Range, out.Bytes, out.Teams = p.m.Info().Range, size.Bytes, size.Teams
 	_, out.Outgoing = p.m.Outgoing()
 	out.LogTime = p.m.LogTime()
-	if out.Rate > placement.HotRate {
+	if placement.Oversized(size.Bytes, size.Teams) {
+		out.Median = p.median.of(p.m)
+	} else if out.Rate > placement.HotRate {
 		out.Median = p.sample.Median(out.Range)
 	}
 }

@@ -169,3 +169,18 @@ func (m *Machine) Size() (s Size) {
 	})
 	return s
 }
+
+// SizeBySlot returns the Size of each slot of the partition's range, in order. It visits every team.
+func (m *Machine) SizeBySlot() []Size {
+	first := m.info.Range.First
+	sizes := make([]Size, m.info.Range.Width())
+	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
+		for team, j := range h.teams {
+			s := &sizes[fsm.SlotOf(id, team)-first]
+			s.Teams++
+			s.Bytes += int64(len(j.log))
+		}
+		return true
+	})
+	return sizes
+}

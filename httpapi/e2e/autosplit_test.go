@@ -55,7 +55,7 @@ func TestSplitBySize(t *testing.T) {
 	for _, p := range parts {
 		teams += p.Teams
 	}
-	if len(parts) != 4 || parts[3].Slots[0] != fsm.Slots*3/4 || teams != placement.MaxTeams+1 {
+	if len(parts) != 4 || parts[3].Slots[0] < fsm.Slots*74/100 || parts[3].Slots[0] > fsm.Slots*76/100 || teams != placement.MaxTeams+1 {
 		t.Errorf("%d teams in %+v", teams, parts)
 	}
 }

@@ -88,7 +88,7 @@ type HuntState struct {
 
 // NewTeam registers a team.
 type NewTeam struct {
-	ID       fsm.TeamID `json:"id,omitempty"`                      // generated if absent
+	ID       fsm.TeamID `json:"id,omitempty"`                      // generated if absent; only organizers may set it
 	Name     string     `json:"name"`                              // at most 200 characters; it need not be unique
 	Kind     string     `json:"kind,omitempty" enum:"normal,test"` // a test team may play before the start and is never ranked; default normal
 	Division string     `json:"division,omitempty"`                // teams of a division also have a leaderboard of their own
