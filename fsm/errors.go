@@ -41,6 +41,7 @@ const (
 	ClueClosed                       // the clue has closed, or the team has skipped it
 	WouldFinish                      // the code would end the team's play, which the request forbids
 	Moved                            // the partition does not own the slot; find the one that does (internal to the cluster)
+	BudgetExceeded                   // the hunt has used its storage budget
 	kindEnd
 )
 
@@ -53,7 +54,7 @@ var codes = [kindEnd]string{
 	"precondition_required", "too_large", "key_reused", "cooldown", "rate_limited", "overloaded",
 	"unavailable", "outcome_unknown", "stale", "not_leader", "hint_not_available",
 	"poor_fix", "not_there",
-	"skip_not_available", "clue_closed", "would_finish", "moved",
+	"skip_not_available", "clue_closed", "would_finish", "moved", "budget_exceeded",
 }
 
 // String returns the stable error code used in the API.

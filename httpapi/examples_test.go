@@ -92,6 +92,8 @@ GET /audit?hunt=old-town&action=inbox
 POST H/state {"state": "paused", "reason": "Thunderstorm"}
 POST H/freeze {}
 POST H/reveal
+GET H/budget
+PUT H/budget {"bytes": 268435456}
 -GET H/export?results=true > ARCHIVE
 POST H/teams/blue/reset
 GET H/retention

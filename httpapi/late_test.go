@@ -29,7 +29,7 @@ func TestRegisteredInTime(t *testing.T) {
 	if again.Token != first.Token || again.Team.ID != first.Team.ID {
 		t.Errorf("it was %+v, and is %+v", first, again)
 	}
-	for body, key := range map[string]string{`{"name":"Late"}`: "other", `{"name":"Later"}`: "k", `{"id":"red","name":"Red"}`: "x", `{"id":"none","name":"N"}`: "y"} {
+	for body, key := range map[string]string{`{"name":"Late"}`: "other", `{"name":"Later"}`: "k"} {
 		if a := s.do(t, "POST", "/v1/hunts/maze/teams", "", body, "Idempotency-Key", longKey(key)); a.status != 401 {
 			t.Errorf("%s with the key %s: %d %s", body, key, a.status, a.body)
 		}

@@ -197,6 +197,9 @@ func (rt *route) errorKinds() []fsm.Kind {
 	if strings.Contains(rt.path, "{team}/") && slices.Equal(rt.headers, keyed) { // a key from before a reset
 		all = append(all, fsm.Conflict)
 	}
+	if slices.Contains(budgeted, rt.id) {
+		all = append(all, fsm.BudgetExceeded)
+	}
 	slices.Sort(all)
 	return slices.Compact(all)
 }
@@ -228,6 +231,7 @@ var errorHelp = [fsm.Kinds]string{
 	fsm.SkipNotAvailable:     "The clue cannot be skipped, or not before `available_at`.",
 	fsm.ClueClosed:           "The clue has closed, or the team has skipped it.",
 	fsm.WouldFinish:          "The code would end the team's play. Ask the player, then send it without `no_finish`.",
+	fsm.BudgetExceeded:       "The hunt has no room for this. Send it again once an admin has raised the storage budget.",
 	fsm.Cooldown:             "The team has guessed wrong too often. Wait until `next_attempt_at`.",
 	fsm.RateLimited:          "The token or address has sent too many requests. Wait for Retry-After.",
 	fsm.Overloaded:           "The node shed the request without applying it. Wait for Retry-After.",

@@ -45,6 +45,7 @@ var kinds = [fsm.Kinds]struct {
 	fsm.SkipNotAvailable:     {http.StatusConflict, "The clue cannot be skipped now", false},
 	fsm.ClueClosed:           {http.StatusConflict, "The clue is closed", false},
 	fsm.WouldFinish:          {http.StatusConflict, "The code would end the team's play", false},
+	fsm.BudgetExceeded:       {http.StatusConflict, "The hunt's storage budget is used up", false},
 	fsm.Cooldown:             {http.StatusTooManyRequests, "Wait before the next attempt", true},
 	fsm.RateLimited:          {http.StatusTooManyRequests, "Too many requests", true},
 	fsm.Overloaded:           {http.StatusServiceUnavailable, "Overloaded; the request was not applied", true},

@@ -38,6 +38,8 @@ POST   /v1/hunts:preview                                a    f     f    f    y  
 GET    /v1/templates                                    a    f     f    f    y        y    y      y     f
 POST   /v1/hunts/maze/freeze                            a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/reveal                            a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/budget                            a    f     f    f    f        y    y      y     f
+PUT    /v1/hunts/maze/budget                            a    f     f    f    f        f    f      y     f
 POST   /v1/hunts/maze/state                             a    f     f    f    f        y    y      y     f
 DELETE /v1/hunts/maze                                   a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/leaderboard                       y    y     y    y    y        y    y      y     y
@@ -175,6 +177,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts:preview":                    `{"document":` + maze + `,"clue":"gate"}`,
 	"PUT /v1/hunts/nowhere":                     maze,
 	"POST /v1/hunts/maze/state":                 `{"state":"paused"}`,
+	"PUT /v1/hunts/maze/budget":                 `{"bytes":268435456}`,
 	"POST /v1/cluster/partitions/0/split":       `{"at":100}`,
 	"POST /v1/cluster/partitions/9/split":       `{"at":100}`,
 	"POST /v1/cluster/partitions/0/transfer":    `{"to":"n1"}`,

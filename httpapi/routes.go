@@ -73,6 +73,7 @@ func routes(a *api) []route {
 	table = append(table, eventRoutes(a)...)
 	table = append(table, skipRoutes()...)
 	table = append(table, freezeRoutes(a)...)
+	table = append(table, budgetRoutes()...)
 	table = append(table, judgeRoutes(judgeAPI{a})...)
 	table = append(table, requestRoutes()...)
 	table = append(table, inboxRoutes()...)

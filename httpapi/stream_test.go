@@ -400,8 +400,8 @@ func TestBatchTeams(t *testing.T) {
 	}
 	id := longKey("id") // an import's key is the team's id
 	s.must(t, nil, "POST", "/v1/hunts/maze/teams:batch", apitest.Organizer, `{"id":"`+id+`","name":"Red"}`+"\n")
-	for _, who := range []string{"", apitest.Organizer} {
-		if a := s.do(t, "POST", "/v1/hunts/maze/teams", who, `{"id":"`+id+`","name":"Red"}`, "Idempotency-Key", id); a.status != 409 {
+	for who, want := range map[string]int{"": 403, apitest.Organizer: 409} {
+		if a := s.do(t, "POST", "/v1/hunts/maze/teams", who, `{"id":"`+id+`","name":"Red"}`, "Idempotency-Key", id); a.status != want {
 			t.Errorf("the import's key in a request of %q: %d %s", who, a.status, a.body)
 		}
 	}

@@ -61,6 +61,9 @@ func (c *Catalog) commit(ctx context.Context, hunt fsm.HuntID, cmd controller.Co
 		act.Action, act.Detail = "hunt.update", fmt.Sprintf("version %d", cmd.IfVersion+1)
 	case *controller.SetHuntState:
 		act.Action, act.Detail = "hunt.set_state", cmd.State
+	case *controller.SetBudget:
+		act.Action = "hunt.set_budget"
+		act.Detail = fmt.Sprintf("%d MiB", cmd.Bytes>>20)
 	case *controller.DeleteHunt:
 		act.Action = "hunt.delete"
 	}

@@ -46,3 +46,14 @@ func (c *sizedLRU[K, V]) put(key K, value V, keep func(old V) bool) {
 		c.lru.RemoveOldest()
 	}
 }
+
+// removeFunc removes the entries whose keys match.
+func (c *sizedLRU[K, V]) removeFunc(match func(K) bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, key := range c.lru.Keys() {
+		if match(key) {
+			c.lru.Remove(key)
+		}
+	}
+}

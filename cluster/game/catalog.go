@@ -157,7 +157,10 @@ func (c *Catalog) prepare(ctx context.Context, doc *hunt.Document) (stored []byt
 		return nil, salt, err
 	}
 	stored, err = doc.Stored(ctx, previous)
-	return stored, salt, err
+	if err != nil {
+		return nil, salt, err
+	}
+	return stored, salt, c.checkDocumentBudget(doc, stored)
 }
 
 // checkInstallable rejects a document that the partitions could not install,
@@ -183,11 +186,11 @@ func (c *Catalog) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason
 	if _, ok := hunt.ParseState(state); !ok {
 		return nil, fsm.Errorf(fsm.Invalid, "state %q is not one of draft, open, paused, closed", state)
 	}
-	return c.setHuntState(ctx, &controller.SetHuntState{Now: c.meta.Now(), Hunt: id, State: state, Reason: reason})
+	return c.change(ctx, id, &controller.SetHuntState{Now: c.meta.Now(), Hunt: id, State: state, Reason: reason})
 }
 
-func (c *Catalog) setHuntState(ctx context.Context, cmd *controller.SetHuntState) (*Hunt, error) {
-	id := cmd.Hunt
+// change commits and publishes a command that keeps the hunt's document.
+func (c *Catalog) change(ctx context.Context, id fsm.HuntID, cmd controller.Command) (*Hunt, error) {
 	if _, err := c.load(ctx, fsm.HuntRef{ID: id}); err != nil {
 		return nil, err
 	}

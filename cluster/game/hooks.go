@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	lru "github.com/hashicorp/golang-lru/v2"
+
 	"cairn/cluster/engine"
 	"cairn/cluster/game/guesses"
 	"cairn/cluster/game/webhook"
@@ -25,6 +27,7 @@ type hooks struct {
 	// installing maps a partition to a semaphore (chan struct{}) of capacity 1, so
 	// that concurrent requests do not each propose the same rules.
 	installing sync.Map
+	lowBudgets *lru.Cache[lowBudget, struct{}] // the warnings that were logged
 }
 
 // NewHunt implements engine.Hooks.
@@ -178,6 +181,7 @@ const maintainTimeout = 3 * time.Second
 func (k *hooks) Maintain(ctx context.Context) {
 	k.webhooks.Maintain(ctx)
 	st := k.catalog.meta.State()
+	k.catalog.cache.dropDeleted(st)
 	for _, r := range k.catalog.engine.Replicas() {
 		if r.Leads() {
 			k.reconcile(ctx, r, st)
@@ -196,6 +200,7 @@ func (k *hooks) reconcile(ctx context.Context, r engine.Replica, st *controller.
 	ctx, cancel := context.WithTimeout(ctx, maintainTimeout)
 	defer cancel()
 	for _, entry := range st.Hunts() {
+		k.logLowBudget(r, &entry)
 		if v := installedVersion(r, entry); v == 0 || v >= entry.Version {
 			continue
 		}

@@ -1,10 +1,12 @@
 package game
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"golang.org/x/sync/singleflight"
@@ -28,6 +30,7 @@ type Hunt struct {
 	media   func() map[string]mediaUse // by id; computed on first use
 	matcher *hunt.Matcher
 	rules   []byte // encoded fsmgame.Rules
+	memory  int    // see compiledMemory
 }
 
 // Ref identifies the hunt's incarnation.
@@ -67,8 +70,7 @@ func (h *Hunt) installCommand() *partition.Command {
 	return partition.InstallHunt(h.ID, h.Incarnation, h.Version, h.rules)
 }
 
-// Limits of the hunt cache. The size counts JSON only; a compiled hunt takes a
-// few times as much memory. An evicted hunt is compiled again on its next use.
+// Limits of the hunt cache. An evicted hunt is compiled again on its next use.
 const (
 	maxCachedHunts     = 256
 	maxCachedHuntBytes = 128 << 20
@@ -88,7 +90,7 @@ type huntCache struct {
 }
 
 func newHuntCache(cipher *atrest.Cipher) *huntCache {
-	size := func(h *Hunt) int { return len(h.JSON) }
+	size := func(h *Hunt) int { return h.memory }
 	return &huntCache{
 		cipher:    cipher,
 		lru:       newSizedLRU[fsm.Incarnation](maxCachedHunts, maxCachedHuntBytes, size),
@@ -137,6 +139,14 @@ func (c *huntCache) cached(entry controller.Hunt) *Hunt {
 
 func (c *huntCache) put(h *Hunt) {
 	c.lru.put(h.Incarnation, h, func(old *Hunt) bool { return old.Version > h.Version })
+}
+
+// dropDeleted evicts the hunts that st does not have.
+func (c *huntCache) dropDeleted(st *controller.State) {
+	c.lru.removeFunc(func(inc fsm.Incarnation) bool {
+		_, exists := st.HuntByIncarnation(inc)
+		return !exists
+	})
 }
 
 // summary returns a hunt's summary without compiling it.
@@ -193,6 +203,23 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 	}
 	rules.Pauses = entry.Pauses
 	rules.Rewind = entry.Rewind
+	rules.Budget = partitionsBudget(&entry, raw)
 	media := sync.OnceValue(func() map[string]mediaUse { return indexMedia(doc) })
-	return &Hunt{Hunt: entry, JSON: raw, Document: doc, summary: summarize(doc), media: media, matcher: hunt.NewMatcher(doc), rules: rules.Encode()}, nil
+	return &Hunt{
+		Hunt: entry, JSON: raw, Document: doc, summary: summarize(doc), media: media,
+		matcher: hunt.NewMatcher(doc), rules: rules.Encode(), memory: compiledMemory(doc, raw),
+	}, nil
+}
+
+// compiledMemory estimates the bytes of a compiled hunt. Short answers and patterns take far more than their text.
+func compiledMemory(doc *hunt.Document, raw []byte) int {
+	const perValue, perClue, perAnswer, perInstruction = 64, 1024, 320, 200
+	values := min(bytes.Count(raw, []byte(",")), hunt.MaxValues)
+	n := 3*len(raw) + perValue*values + perClue*len(doc.Clues)
+	for i := range doc.Clues {
+		for _, a := range slices.Concat(doc.Clues[i].Answers, doc.Clues[i].Nudges) {
+			n += perAnswer + perInstruction*a.RegexSize()
+		}
+	}
+	return n
 }

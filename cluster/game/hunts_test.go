@@ -3,6 +3,7 @@ package game
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -95,10 +96,10 @@ func TestCacheIsBounded(t *testing.T) {
 	for _, tt := range []struct{ size, want int }{
 		{1 << 10, maxCachedHunts}, {16 << 20, maxCachedHuntBytes / (16 << 20)}, {maxCachedHuntBytes + 1, 1},
 	} {
-		cache, document := newHuntCache(nil), make([]byte, tt.size)
+		cache := newHuntCache(nil)
 		for i := range uint64(4 * maxCachedHunts) {
 			entry := controller.Hunt{Incarnation: fsm.Incarnation(i/2 + 1), Version: i%2 + 1}
-			cache.put(&Hunt{Hunt: entry, JSON: document})
+			cache.put(&Hunt{Hunt: entry, memory: tt.size})
 			if n := cache.lru.lru.Len(); cache.cached(entry) == nil || n > tt.want {
 				t.Fatalf("documents of %d bytes: %d entries, want at most %d including the newest", tt.size, n, tt.want)
 			}
@@ -165,5 +166,39 @@ func TestUnreadableHuntHidesNoOther(t *testing.T) {
 	}
 	if page, err := listHunts(t.Context(), s, 10); err != nil || len(page) != 1 || page[0].ID != "h0" {
 		t.Errorf("got %+v, %v; want h0 only", page, err)
+	}
+}
+
+func TestCacheCountsCompiledSize(t *testing.T) {
+	heap := func() int {
+		var s runtime.MemStats
+		runtime.GC()
+		runtime.GC() // empties the pools
+		runtime.ReadMemStats(&s)
+		return int(s.HeapAlloc)
+	}
+	for format, count := range map[string]int{`"%d"`: 200, `{"kind":"regex","value":"%d[a-z]{50}"}`: 5} {
+		var answers, clues []string
+		for i := range count {
+			answers = append(answers, fmt.Sprintf(format, i))
+		}
+		for i := range 100 {
+			clues = append(clues, fmt.Sprintf(`{"id":"c%d","answers":[%s]}`, i, strings.Join(answers, ",")))
+		}
+		s, _ := newTestService()
+		h, _, err := s.Store.CreateHunt(t.Context(), []byte(`{"id":"h","clues":[`+strings.Join(clues, ",")+`]}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		counted := h.memory
+		before := heap()
+		if err := s.Store.DeleteHunt(t.Context(), "h"); err != nil {
+			t.Fatal(err)
+		}
+		s.hooks.Maintain(t.Context())
+		if freed := before - heap(); freed > counted || freed < counted/4 {
+			t.Errorf("%s: deleting the hunt freed %d bytes, and the cache counted %d", format, freed, counted)
+		}
+		runtime.KeepAlive(s)
 	}
 }

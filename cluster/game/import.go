@@ -33,6 +33,9 @@ type Import struct {
 	recreated func() error
 	// pending holds the key of each team's first line without a definite result.
 	pending map[fsm.TeamID]string
+
+	fitBudget func(context.Context) error // Hunts.fitBudget
+	unchecked int                         // teams since its last call
 }
 
 // Import starts an import. It needs AccessOrganize.
@@ -41,6 +44,7 @@ func (s Play) Import(ctx context.Context) (*Import, error) {
 		return nil, err
 	}
 	im := &Import{service: s.service, ref: s.ref, act: s.bulkAct, pending: map[fsm.TeamID]string{}}
+	im.fitBudget = s.Hunts().fitBudget
 	im.recreated = sync.OnceValue(func() error { return s.store.checkRecreated(context.WithoutCancel(ctx), im.ref) })
 	return im, nil
 }
@@ -214,6 +218,14 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 		}
 	}
 	_ = reads.Wait() // the errors are in the teams
+	im.unchecked += len(teams)
+	if im.unchecked < budgetCheckTeams {
+		return
+	}
+	im.unchecked = 0
+	if err := im.fitBudget(ctx); err != nil {
+		im.service.log.Warn("failed to adapt a hunt's budget to its teams", "hunt", im.ref.ID, "err", err)
+	}
 }
 
 func (im *Import) existingTeam(ctx context.Context, id fsm.TeamID) (*TeamWithToken, error) {

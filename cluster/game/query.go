@@ -52,6 +52,7 @@ const (
 	querySubmitted
 	queryAudit
 	queryExpiries
+	queryUsage
 )
 
 // An evaluator reads a query's arguments from r and writes the response to w.
@@ -87,6 +88,7 @@ var evaluators = map[queryKind]evaluator{
 	queryInbox:       evalInbox,
 	queryAudit:       evalAudit,
 	queryExpiries:    evalExpiries,
+	queryUsage:       evalUsage,
 	queryItem:        evalItem,
 	queryGuesses:     guesses.Evaluate,
 }

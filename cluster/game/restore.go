@@ -80,7 +80,7 @@ func (s Archives) restoreSchedule(ctx context.Context, want *archive.Schedule) e
 		return nil
 	}
 	cmd := &controller.SetHuntState{Now: s.service.meta.Now(), Hunt: s.ref.ID, State: want.State, Pauses: want.Pauses}
-	if _, err = s.store.as(s.Act()).setHuntState(ctx, cmd); err == nil && want.FreezeAt != nil {
+	if _, err = s.store.as(s.Act()).change(ctx, s.ref.ID, cmd); err == nil && want.FreezeAt != nil {
 		_, err = s.Hunts().setFreeze(ctx, func(freeze) fsm.Time { return *want.FreezeAt })
 	}
 	return err

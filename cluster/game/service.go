@@ -36,11 +36,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	lru "github.com/hashicorp/golang-lru/v2"
+
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/game/guesses"
 	"cairn/cluster/game/webhook"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 )
 
@@ -104,6 +107,7 @@ func New(e engine.Engine, conf Config) *Service {
 		wrongCodes:   admission.NewRateLimiter(maxWrongCodes, wrongCodeWindow),
 		wrongAnswers: guesses.NewCounts(conf.Rejected),
 	}
+	s.hooks.lowBudgets, _ = lru.New[lowBudget, struct{}](controller.MaxHunts) // the size is valid
 	s.hooks.webhooks = &webhook.Dispatcher{Meta: s.meta, Cipher: cipher, Source: s.Store.milestones, Sender: webhook.NewSender(conf.WebhookNetworks), Log: s.log}
 	s.hooks.expirer.service = s
 	s.values = newValueCache(s.Store, conf)

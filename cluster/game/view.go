@@ -239,6 +239,7 @@ func (s Hunts) CreateHunt(ctx context.Context, document []byte) (view *HuntView,
 	}
 	view = s.fullView(h)
 	view.Warnings = warningsOf(ctx, doc)
+	view.Warnings = append(view.Warnings, warnBudget(h)...)
 	return view, created, nil
 }
 
@@ -268,6 +269,7 @@ func (s Hunts) PutHunt(ctx context.Context, ifVersion uint64, document []byte) (
 	}
 	view := s.fullView(h)
 	view.Warnings = append(warningsOf(ctx, doc), s.warnKeptUnlocks(ctx, current, h)...)
+	view.Warnings = append(view.Warnings, warnBudget(h)...)
 	return view, nil
 }
 

@@ -25,12 +25,16 @@ func (t *tx) createHunt(c *CreateHunt) Result {
 	if t.hunts.len() >= MaxHunts {
 		return reject(fsm.TooLarge, "the catalog has reached the limit of %d hunts: delete one first", MaxHunts)
 	}
+	if err := checkCreator(&t.State, c.Creator); err != nil {
+		return rejected(err)
+	}
 	if err := t.retain(c.Hash); err != nil {
 		return rejected(err)
 	}
 	h := &Hunt{
 		ID: c.Hunt, Incarnation: t.nextHunt, Version: 1, Document: 1, Creator: c.Creator,
 		State: c.State, Hash: c.Hash, Salt: c.Salt, Created: c.Now, Transitioned: c.Now,
+		Budget: DefaultBudget,
 	}
 	t.transition(h, c.State, c.Now)
 	t.nextHunt++

@@ -201,6 +201,8 @@ func (h *Hunt) fields(c *codec) {
 	h.Freeze.fields(c)
 	c.uint64(&h.Rewind.Number)
 	list(c, &h.Rewind.Moves, (*codec).move)
+	c.int64(&h.Budget)
+	c.bool(&h.BudgetSet)
 	c.string(&h.Creator)
 }
 

@@ -53,6 +53,7 @@ const (
 	kindFinishSplit
 	kindRestorePartition
 	kindRewindHunt
+	kindSetBudget
 	kindEnd
 )
 
@@ -72,6 +73,7 @@ var blank = [kindEnd]func() Command{
 	kindSetHuntState:      func() Command { return new(SetHuntState) },
 	kindSetFreeze:         func() Command { return new(SetFreeze) },
 	kindRewindHunt:        func() Command { return new(RewindHunt) },
+	kindSetBudget:         func() Command { return new(SetBudget) },
 	kindDeleteHunt:        func() Command { return new(DeleteHunt) },
 	kindForgetDeleted:     func() Command { return new(ForgetDeleted) },
 	kindCreateToken:       func() Command { return new(CreateToken) },

@@ -46,6 +46,7 @@ func goldenCommands() []Command {
 		&PutHunt{now, "h", 4, hash},
 		&SetFreeze{fsm.HuntRef{ID: "h", Incarnation: 1}, 3, Freeze{true, now, now - 1, true}},
 		&RewindHunt{fsm.HuntRef{ID: "h", Incarnation: 1}, 4, []fsm.Move{{From: now + 9, To: now}}},
+		&SetBudget{fsm.HuntRef{ID: "h", Incarnation: 1}, 1 << 30, true},
 		&SetHuntState{now, "h", "paused", "rain", fsm.Pauses{{From: 1, Until: 2}}},
 		&DeleteHunt{now, "h", 9},
 		&ForgetDeleted{9},
@@ -140,7 +141,7 @@ func goldenResults() []Result {
 		{},
 		{Incarnation: 7, Changed: true},
 		{Err: &fsm.Error{Kind: fsm.Unavailable, Msg: "later", After: time.Second}},
-		{Hunt: &Hunt{"h", 2, 3, 1, "open", "rain", [32]byte{1}, [32]byte{7}, 4, 5, fsm.Pauses{{From: 3, Until: 4}, {From: 5, Until: fsm.Never}}, Freeze{true, 6, 7, true}, rewind, "token/a"}, Created: true, Changed: true},
+		{Hunt: &Hunt{"h", 2, 3, 1, "open", "rain", [32]byte{1}, [32]byte{7}, 4, 5, fsm.Pauses{{From: 3, Until: 4}, {From: 5, Until: fsm.Never}}, Freeze{true, 6, 7, true}, rewind, "token/a", DefaultBudget, true}, Created: true, Changed: true},
 	}
 }
 

@@ -144,7 +144,7 @@ func (w *model) create(c *CreateHunt) fsm.Kind {
 	}
 	w.answer(Hunt{
 		ID: c.Hunt, Incarnation: w.Life, Version: 1, Document: 1, State: c.State, Hash: c.Hash, Created: c.Now, Transitioned: c.Now,
-		Pauses: modelPauses(nil, c.State, c.Now), Creator: c.Creator,
+		Pauses: modelPauses(nil, c.State, c.Now), Creator: c.Creator, Budget: DefaultBudget,
 	})
 	w.Life++
 	w.Created = true

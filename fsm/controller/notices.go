@@ -78,7 +78,8 @@ func (s *State) noticeBytes() (size int) {
 
 func (t *tx) addNotice(c *AddNotice) Result {
 	n := c.Notice
-	switch h := t.hunts.get(c.Hunt.ID); {
+	h := t.hunts.get(c.Hunt.ID)
+	switch {
 	case n.At <= 0:
 		return rejected(errNoTime)
 	case n.Key == "":
@@ -99,6 +100,8 @@ func (t *tx) addNotice(c *AddNotice) Result {
 		return reject(fsm.KeyReused, "the Idempotency-Key was used for a different notice; choose a new one")
 	case len(l.notices) >= MaxNotices:
 		return reject(fsm.TooLarge, "the hunt has reached the limit of %d notices", MaxNotices)
+	case int64(l.size+n.size()) > h.NoticeBudget():
+		return reject(fsm.BudgetExceeded, "the notices have used their part of the hunt's storage budget; an admin can raise it")
 	case t.noticeBytes()+n.size() > MaxNoticeBytes:
 		return reject(fsm.TooLarge, "the notices of all hunts have reached the limit of %d MiB: delete a hunt first", MaxNoticeBytes>>20)
 	case len(l.notices) > 0: // the nodes' clocks differ

@@ -131,6 +131,9 @@ type Hunt struct {
 	Rewind fsm.Rewind // the last one; see RewindHunt
 	// Creator identifies the organizer that created the hunt. It is empty for an admin.
 	Creator string
+
+	Budget    int64 // bytes of memory that one copy of the hunt may take
+	BudgetSet bool  // by an admin
 }
 
 // Tenant names the group of hunts that have one share of a node's capacity between them: those of

@@ -238,6 +238,7 @@ func (e *adjusted) fold(h *hunt, t *team, at fsm.Time) error {
 		p.accepted, p.pending = acceptances{}, 0
 		h.setProgress(t, p)
 	}
+	t.retained += int32(progressSize * len(a.before) * 3 / 2)
 	t.adjustments = append(t.adjustments, a)
 	return t.advance(at)
 }

@@ -26,6 +26,9 @@ func (h *hunt) Verify(restored partition.Hunt) error {
 	if !slices.Equal(h.deleted.Keys(), other.deleted.Keys()) || !reflect.DeepEqual(h.deleted.Values(), other.deleted.Values()) {
 		return fmt.Errorf("the deleted teams are %v, restored %v", h.deleted.Keys(), other.deleted.Keys())
 	}
+	if used, want := h.teamsMemory+h.rulesMemory, sumTeamsMemory(other)+other.rulesMemory; used != want {
+		return fmt.Errorf("the memory is %d bytes, recounted %d", used, want)
+	}
 	other.rescore()
 	if err := h.verifyInbox(other); err != nil {
 		return err

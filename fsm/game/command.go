@@ -144,8 +144,12 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 		if err != nil {
 			return nil, err
 		}
+		h.scratch.usage = tx.Usage()
 		rec := &h.scratch.record
 		if *rec, err = cmd.decide(h, t, now); err != nil {
+			return nil, err
+		}
+		if err := checkBudget(h.scratch.usage, cmd, t, rec); err != nil {
 			return nil, err
 		}
 		if rec.rewrite != nil {

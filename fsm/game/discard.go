@@ -163,7 +163,7 @@ func (*ResetTeam) code(*codec) {}
 
 func (*ResetTeam) validate() *fsm.Error { return nil }
 
-func (*ResetTeam) decide(_ *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+func (*ResetTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	w := &rewrite{removeFiles: true}
 	var discarded []request
 	for i := range t.journal.Len() {
@@ -180,7 +180,11 @@ func (*ResetTeam) decide(_ *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 			}
 		}
 	}
-	rec := newRecord(now, &reset{lineage: t.next(discarded)})
+	next := t.next(discarded)
+	if h.scratch.usage.Percent() >= 100 && len(t.retired) > 0 {
+		next.retired = next.retired[1:] // or repeated resets would grow the team without a budget
+	}
+	rec := newRecord(now, &reset{lineage: next})
 	rec.rewrite = w
 	return rec, nil
 }

@@ -134,6 +134,7 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 	}
 	if gone, ok := rec.events[0].(*deleted); ok && j.Len() == 1 && len(rec.events) == 1 {
 		h.deleted.Set(id, gone)
+		h.teamsMemory += gone.estimateMemory()
 		return nil
 	}
 	t, exists := j.Derived.(*team)
@@ -161,6 +162,9 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 	}
 	t.retention.update(rec)
 	t.indexMilestone(rec)
+	h.teamsMemory -= t.memory
+	t.memory = t.estimateMemory()
+	h.teamsMemory += t.memory
 	switch {
 	case incomplete:
 		return nil

@@ -236,6 +236,7 @@ func (cmd *ImportTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Erro
 			return record{}, fsm.Errorf(fsm.Invalid, "event %d of team %s: %v", i+1, cmd.Team, err)
 		}
 	}
+	w.growth = scratch.teamsMemory - deref(t).memory + scratch.rulesMemory - h.rulesMemory
 	return record{rewrite: w}, w.journal.Validate()
 }
 
@@ -307,6 +308,7 @@ func withClues(h *ruleset, clues []ExcerptClue) (*ruleset, *fsm.Error) {
 		}
 	}
 	next.indexRules()
+	next.rulesMemory = estimateRules(next.rules, &next.durable)
 	next.gates = indexGates(next.durable.revisions, next.compileGates(), len(next.durable.dict))
 	return &next, nil
 }

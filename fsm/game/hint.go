@@ -176,6 +176,7 @@ func (e *hintTaken) fold(h *hunt, t *team, at fsm.Time) error {
 		t.hints = map[hintKey]struct{}{}
 	}
 	t.hints[hintKey{e.clue, strings.Clone(e.hint)}] = struct{}{}
+	t.retained += int32(len(e.hint))
 	t.charge(e.clue, at, e.cost, e.penalty)
 	return nil
 }

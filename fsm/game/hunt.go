@@ -41,6 +41,8 @@ type hunt struct {
 	inbox     inbox
 	claims    claims // part of State; some may no longer be in effect
 
+	teamsMemory int64 // bytes of the teams and tombstones
+
 	// These are zero between commands, so that they do not keep an entry in memory.
 	scratch     scratch
 	foldScratch foldScratch
@@ -58,7 +60,8 @@ type ruleset struct {
 	gates   gateIndex
 	scoring scoring
 
-	finishClue uint32 // the number of rules.Finish, or noClue
+	rulesMemory int64  // see estimateRules
+	finishClue  uint32 // the number of rules.Finish, or noClue
 }
 
 // huntState is the part of a hunt that depends on earlier versions of its rules.
@@ -164,6 +167,7 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 	h.indexRules()
 	h.installGates(before.rules, now)
 	h.encoded = marshal(&h.durable)
+	h.rulesMemory = estimateRules(rules, &h.durable)
 	h.rescoreFrom(&before)
 	return nil, nil
 }

@@ -74,6 +74,7 @@ func (e *rejudged) fold(h *hunt, t *team, at fsm.Time) error {
 		t.charges[r.charge].refunded = !r.reversed
 	}
 	h.setProgress(t, p)
+	t.retained += int32(acceptanceMemory * len(e.accepted))
 	c := correction{at: at, playAt: at}
 	if e.guess != 0 {
 		c.playAt = t.recordTime(e.guess)

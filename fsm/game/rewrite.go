@@ -14,6 +14,7 @@ type rewrite struct {
 	rules       *ruleset // replaces the hunt's if it is set; see ruleset.withClues
 	removeFiles bool     // of the team
 
+	growth  int64            // bytes of memory that an import adds
 	changed int              // records that were erased or imported
 	removed []partition.Blob // set by commitRewrite
 }
@@ -52,11 +53,14 @@ func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record
 
 // Forget implements partition.Hunt.
 func (h *hunt) Forget(id fsm.TeamID) {
-	h.deleted.Delete(id)
+	if gone, ok := h.deleted.Delete(id); ok {
+		h.teamsMemory -= gone.estimateMemory()
+	}
 	t, ok := h.teams.Delete(id)
 	if !ok {
 		return
 	}
+	h.teamsMemory -= t.memory
 	h.move(h.standing(t), standing{})
 	h.setJoinCode(t, "")
 	h.inbox.remove(t)

@@ -36,6 +36,7 @@ type Rules struct {
 	Routes       []RouteRule
 	Clues        []ClueRule
 	CodeCooldown Cooldown // of codes that belong to no unlocked clue
+	Budget       int64    // bytes that all partitions together may use; 0 means unlimited
 }
 
 // ClueRule holds the rules of one clue.
@@ -85,6 +86,7 @@ func (r *Rules) code(c *codec) {
 		unsigned(c, &clue.Bonuses)
 	})
 	r.CodeCooldown.code(c)
+	signed(c, &r.Budget)
 }
 
 // Validate returns an Invalid error if the rules exceed a limit or are

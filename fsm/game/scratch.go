@@ -12,6 +12,7 @@ type scratch struct {
 	coder  coder
 	buffer [256]byte // holds most records and results
 
+	usage   partition.Usage // before the command
 	command Submit
 	record  record
 	decided submitted

@@ -22,6 +22,8 @@ func (h *hunt) Split(moves func(fsm.TeamID) bool) partition.Hunt {
 	h.inbox, child.inbox = h.inbox.split(moves)
 	child.claims = slices.DeleteFunc(slices.Clone(h.claims), func(c claim) bool { return !moves(c.team) })
 	h.claims = slices.DeleteFunc(h.claims, func(c claim) bool { return moves(c.team) })
+	child.teamsMemory = sumTeamsMemory(child)
+	h.teamsMemory -= child.teamsMemory
 	h.recount()
 	child.recount()
 	return child
@@ -100,6 +102,7 @@ func (h *hunt) withoutTeams() *hunt {
 	}
 	c := state.(*hunt)
 	c.version, c.rules, c.encoded = h.version, h.rules, h.encoded
+	c.rulesMemory = h.rulesMemory
 	c.indexRules()
 	c.installGates(nil, 0)
 	return c

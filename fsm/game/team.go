@@ -46,6 +46,8 @@ type team struct {
 	verdicts      [Verdicts]int32
 	stored        int32 // bytes of the records that count against the quota
 	work          int32 // see maxWork
+	retained      int32 // bytes that events have added outside the lists that estimateMemory counts
+	memory        int64 // the result of estimateMemory
 
 	generation      uint32 // of the valid token, from 1
 	firstGeneration uint32 // 1 unless a deleted team had the same id

@@ -148,13 +148,16 @@ func (s *blobs) ownedBy(owner fsm.TeamID) (found []Blob) {
 func (s *blobs) count(owner fsm.TeamID, files, size int64) {
 	u, _ := s.usage.Get(owner)
 	s.usage.Set(fsm.TeamID(strings.Clone(string(owner))), BlobUsage{u.Files + files, u.Bytes + size})
+	if u.Files+files == 0 {
+		s.usage.Delete(owner)
+	}
 	if owner != "" {
 		s.owned = BlobUsage{s.owned.Files + files, s.owned.Bytes + size}
 	}
 }
 
 // admit returns the existing reference that b repeats, or an error if b does not fit.
-func (s *blobs) admit(b Blob, quota BlobUsage) (existing Blob, found bool, err *fsm.Error) {
+func (s *blobs) admit(b Blob, quota BlobUsage, memory Usage) (existing Blob, found bool, err *fsm.Error) {
 	if existing, found = s.refs.Get(b); found {
 		return existing, true, nil
 	}
@@ -163,6 +166,8 @@ func (s *blobs) admit(b Blob, quota BlobUsage) (existing Blob, found bool, err *
 		err = fsm.Errorf(fsm.TooLarge, "the limit of %d uploaded files has been reached", quota.Files)
 	case u.Bytes+b.Size > quota.Bytes:
 		err = fsm.Errorf(fsm.TooLarge, "the file would exceed the limit of %d MiB for all uploads", quota.Bytes>>20)
+	case memory.Percent() >= PlayPercent:
+		err = ErrBudget
 	case s.refs.Len() >= MaxBlobs:
 		err = fsm.Errorf(fsm.TooLarge, "the hunt has reached the maximum number of files")
 	case b.Expires != 0:
@@ -171,7 +176,7 @@ func (s *blobs) admit(b Blob, quota BlobUsage) (existing Blob, found bool, err *
 	return Blob{}, false, err
 }
 
-func (s *blobs) apply(c *Command) Result {
+func (s *blobs) apply(c *Command, memory Usage) Result {
 	if c.Kind == KindExpireBlobs {
 		return s.expire(c)
 	}
@@ -187,7 +192,7 @@ func (s *blobs) apply(c *Command) Result {
 	if r.Done() != nil || b.Owner != c.Team {
 		return Result{Err: fsm.Errorf(fsm.Invalid, "malformed blob reference")}
 	}
-	existing, found, err := s.admit(b, quota)
+	existing, found, err := s.admit(b, quota, memory)
 	switch {
 	case err != nil:
 		return Result{Err: err}
@@ -211,7 +216,7 @@ func (m *Machine) blobsOf(ref fsm.HuntRef) *blobs {
 
 // CheckBlob returns the error with which AddBlob would exceed a limit now, or nil.
 func (m *Machine) CheckBlob(h fsm.HuntRef, b Blob, quota BlobUsage) error {
-	if _, _, err := m.blobsOf(h).admit(b, quota); err != nil {
+	if _, _, err := m.blobsOf(h).admit(b, quota, m.Usage(h)); err != nil {
 		return err
 	}
 	return nil

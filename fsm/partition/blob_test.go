@@ -15,6 +15,7 @@ type rulesOnly struct{ Hunt }
 
 func (rulesOnly) LastRewind() fsm.Rewind                               { return fsm.Rewind{} }
 func (rulesOnly) Deleted(fsm.TeamID) bool                              { return false }
+func (rulesOnly) Memory() (used, budget int64)                         { return 0, 0 }
 func (rulesOnly) Install(fsm.Time, uint64, []byte) (*fsm.Error, error) { return nil, nil }
 func (rulesOnly) State() []byte                                        { return nil }
 func (rulesOnly) Verify(Hunt) error                                    { return nil }

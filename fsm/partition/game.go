@@ -43,6 +43,10 @@ type Hunt interface {
 	// longer exists. Such a team cannot own blobs.
 	Deleted(team fsm.TeamID) bool
 
+	// Memory returns an estimate of the bytes that the hunt takes here, journals included, and
+	// the budget of all partitions together, or 0 for none. It takes constant time.
+	Memory() (used, budget int64)
+
 	// State returns what a snapshot must hold besides the rules and the
 	// journals, at most MaxState bytes. A change of the result must not modify a
 	// slice that was returned earlier.

@@ -50,6 +50,9 @@ const _ = uint32((MaxJournal - 1) << 8) // every offset fits
 // Len returns the number of records.
 func (j *Journal) Len() int { return len(j.index) }
 
+// Size returns the bytes of the records and their index, without unused capacity.
+func (j *Journal) Size() int { return len(j.log) + 8*len(j.index) }
+
 // Incomplete reports whether more records will be folded before anything else uses the hunt, as in a
 // restore. Hunt.Fold can then leave the hunt's indexes to the last record.
 func (j *Journal) Incomplete() bool { return j.incomplete }

@@ -68,12 +68,14 @@ func readInfo(r *wire.Reader) Info {
 // hunt is the state of one hunt id.
 type hunt struct {
 	deleted     fsm.Incarnation // the latest deleted incarnation, or 0
+	deletion    uint64          // orders the hunts that are not installed; see maxDeleted
 	incarnation fsm.Incarnation // the installed one; if 0, the other fields are zero
 	version     uint64
 	rules       []byte
 	now         fsm.Time                // log time
 	teams       map[fsm.TeamID]*Journal // nothing may depend on the order of iteration
 	bytes       int64                   // of all journals
+	shareOffset int64                   // added to the slots' share of the budget; 0 in sum over all partitions
 	state       Hunt
 	blobs       *blobs
 }
@@ -220,12 +222,41 @@ func (m *Machine) delete(c *Command) *fsm.Error {
 	}
 	h := m.hunt(c.Hunt)
 	h.deleted = max(h.deleted, c.Incarnation)
-	if h.incarnation <= c.Incarnation {
+	if h.incarnation <= c.Incarnation && h.deletion == 0 {
 		m.discarded = m.discarded || h.incarnation != 0
-		h = &hunt{deleted: h.deleted}
+		h = &hunt{deleted: h.deleted, deletion: m.nextDeletion()}
 	}
 	m.hunts.Set(fsm.HuntID(strings.Clone(string(c.Hunt))), h)
 	return nil
+}
+
+// maxDeleted limits the deleted hunts that are remembered in order to reject a delayed installation.
+const maxDeleted = 4096
+
+// nextDeletion returns the number of a new deletion, and forgets the oldest if there are maxDeleted.
+func (m *Machine) nextDeletion() uint64 {
+	var (
+		count  int
+		oldest fsm.HuntID
+		first  uint64 = math.MaxUint64
+		last   uint64
+	)
+	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
+		if h.incarnation != 0 {
+			return true
+		}
+		count++
+		last = max(last, h.deletion)
+		if h.deletion < first {
+			oldest = id
+			first = h.deletion
+		}
+		return true
+	})
+	if count >= maxDeleted {
+		m.hunts.Delete(oldest)
+	}
+	return last + 1
 }
 
 func validateHunt(c *Command) *fsm.Error {
@@ -257,7 +288,7 @@ func (m *Machine) execute(c *Command) (Result, error) {
 		return Result{Err: fsm.Errorf(fsm.NotFound, "team %s has been deleted", c.Team)}, nil
 	case !c.ForTeam():
 		before := h.blobs.refs.Len()
-		res := h.blobs.apply(c)
+		res := h.blobs.apply(c, h.usage(m.info.Range))
 		m.record(c, h.blobs.refs.Len() != before)
 		return res, nil
 	}

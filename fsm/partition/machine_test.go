@@ -41,6 +41,7 @@ func (*echo) Fold(fsm.Time, fsm.TeamID, *Journal) error     { return nil }
 func (*echo) Forget(fsm.TeamID)                             {}
 func (e *echo) Split(func(fsm.TeamID) bool) Hunt            { return &echo{e.rules} }
 func (*echo) Deleted(fsm.TeamID) bool                       { return false }
+func (*echo) Memory() (used, budget int64)                  { return 0, 0 }
 func (e *echo) State() []byte                               { return e.rules }
 func (*echo) Verify(Hunt) error                             { return nil }
 
@@ -330,4 +331,23 @@ func FuzzReadResult(f *testing.F) {
 			t.Fatalf("%x is encoded again as %x", b, again.B)
 		}
 	})
+}
+
+func TestDeletedHuntsAreBounded(t *testing.T) {
+	m := populated(t, 0)
+	var b Batch
+	for i := range maxDeleted {
+		b.Add(1, DeleteHunt(fsm.HuntID(fmt.Sprint("x", i)), fsm.Incarnation(i+2)))
+	}
+	if _, err := m.Apply(b.Bytes()); err != nil {
+		t.Fatal(err)
+	}
+	do(t, m, DeleteHunt("h", 1))
+	do(t, m, DeleteHunt("last", maxDeleted+2))
+	if _, known := m.Installed("x1"); known || m.hunts.Len() != maxDeleted {
+		t.Errorf("%d hunts are remembered, and the second oldest: %v", m.hunts.Len(), known)
+	}
+	if do(t, m, InstallHunt("h", 1, 2, []byte("rules"))).Err == nil {
+		t.Error("a delayed installation revived an old hunt that was deleted recently")
+	}
 }

@@ -151,6 +151,7 @@ func (s *snapshotReader) hunt() error {
 	h := &hunt{deleted: fsm.Incarnation(r.Uvarint()), incarnation: fsm.Incarnation(r.Uvarint())}
 	s.m.hunts.Set(id, h)
 	if h.incarnation == 0 {
+		h.deletion = r.Uvarint()
 		if h.deleted == 0 {
 			r.Fail("hunt %s is neither installed nor deleted", id)
 		}
@@ -159,6 +160,7 @@ func (s *snapshotReader) hunt() error {
 	h.now = fsm.Time(r.Varint())
 	h.version, h.rules, h.teams = r.Uvarint(), bytes.Clone(r.Bytes(MaxRules)), map[fsm.TeamID]*Journal{}
 	state, teams, refs := r.Bytes(MaxState), r.Int(MaxTeams), r.Int(MaxBlobs)
+	h.shareOffset = r.Varint()
 	if h.incarnation <= h.deleted {
 		r.Fail("incarnation %d is installed although %d was deleted", h.incarnation, h.deleted)
 	}

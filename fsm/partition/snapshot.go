@@ -21,8 +21,8 @@ import (
 //
 //	header  initialized bool, partition, first slot, last slot, epoch uvarint,
 //	        hunts uvarint, splitting bool
-//	hunt    id string, deleted, incarnation uvarint; unless incarnation is 0:
-//	        log time varint, version uvarint, rules, state bytes, teams, blobs uvarint
+//	hunt    id string, deleted, incarnation uvarint; if incarnation is 0: deletion uvarint; else:
+//	        log time varint, version uvarint, rules, state bytes, teams, blobs uvarint, share offset varint
 //	team    id string, journal bytes
 //	blob    see Blob.Append
 //	audit   see audit.Log.Append
@@ -57,6 +57,8 @@ type frozenHunt struct {
 	deleted, incarnation fsm.Incarnation
 	version              uint64
 	now                  fsm.Time
+	deletion             uint64
+	shareOffset          int64
 	rules, state         []byte
 	teams                []frozenTeam        // in any order; WriteTo sorts them, which need not delay Apply
 	blobs                *btree.BTreeG[Blob] // nil if incarnation is 0
@@ -87,6 +89,8 @@ func (m *Machine) view() *Frozen {
 	}
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
 		fh := frozenHunt{id: id, deleted: h.deleted, incarnation: h.incarnation, version: h.version, rules: h.rules}
+		fh.deletion = h.deletion
+		fh.shareOffset = h.shareOffset
 		if h.state != nil {
 			fh.now = h.now
 			fh.state, fh.blobs = h.state.State(), h.blobs.refs
@@ -191,6 +195,7 @@ func (s *snapshotWriter) hunt(h *frozenHunt) {
 	s.w.Uvarint(uint64(h.deleted))
 	s.w.Uvarint(uint64(h.incarnation))
 	if h.incarnation == 0 {
+		s.w.Uvarint(h.deletion)
 		s.frame(nil)
 		return
 	}
@@ -200,6 +205,7 @@ func (s *snapshotWriter) hunt(h *frozenHunt) {
 	s.w.Bytes(h.state)
 	s.w.Uvarint(uint64(len(h.teams)))
 	s.w.Uvarint(uint64(h.blobs.Len()))
+	s.w.Varint(h.shareOffset)
 	s.frame(nil)
 	teams := slices.Clone(h.teams)
 	slices.SortFunc(teams, func(a, b frozenTeam) int { return cmp.Compare(a.id, b.id) })

@@ -72,7 +72,9 @@ func (m *Machine) split(c *Command) *fsm.Error {
 	child.info = m.info
 	child.info.Range.First, m.info.Range.Last = at, at-1
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
-		child.hunts.Load(id, h.split(func(team fsm.TeamID) bool { return fsm.SlotOf(id, team) >= at }))
+		moved := h.split(func(team fsm.TeamID) bool { return fsm.SlotOf(id, team) >= at })
+		h.splitShare(moved, m.info.Range, child.info.Range)
+		child.hunts.Load(id, moved)
 		return true
 	})
 	m.outgoing = &outgoing{split: id, frozen: child.Freeze(), live: child}

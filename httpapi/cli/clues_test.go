@@ -29,6 +29,9 @@ func TestHintsAndAdjustments(t *testing.T) {
 	}{
 		{"hunt create -f " + written(t, "cave.json", hintedHunt), 0, ``},
 		{"team add cave red", 0, ``},
+		{"hunt budget cave 2GiB", 0, `2,048 MiB`},
+		{"hunt budget cave", 0, `2,048 MiB`},
+		{"hunt budget cave 2", 2, ``},
 		{"clues cave", exitUsage, `--team`},
 		{"clues cave --team red", 0, `pool +The pool +10 +0 +- +0/2 +unsolved`},
 		{"clues cave none --team red", exitNotFound, `no unlocked clue`},

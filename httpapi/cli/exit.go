@@ -48,6 +48,7 @@ var exitByKind = [fsm.Kinds]int{
 	fsm.SkipNotAvailable:     exitRejected,
 	fsm.ClueClosed:           exitRejected,
 	fsm.WouldFinish:          exitRejected,
+	fsm.BudgetExceeded:       exitRejected,
 	fsm.HintNotAvailable:     exitRejected,
 	fsm.PoorFix:              exitRejected,
 	fsm.NotThere:             exitRejected,

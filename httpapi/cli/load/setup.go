@@ -18,6 +18,9 @@ const Clue = "clue"
 // The clue that SolveFirst solves, and its answer.
 const FirstClue, FirstAnswer = "first", "right"
 
+// budget is the storage budget of a hunt made by CreateHunt, in bytes.
+const budget = 1 << 40
+
 // Leaders returns a function that maps a team to the base URL of its partition's leader. It uses
 // the routing table at the time of the call.
 func Leaders(ctx context.Context, c *client.Client) (func(fsm.HuntID, fsm.TeamID) string, error) {
@@ -46,6 +49,11 @@ func CreateHunt(ctx context.Context, c *client.Client, id fsm.HuntID, teams int)
 	}
 	if _, _, err := c.CreateHunt(ctx, doc); err != nil {
 		return Hunt{}, fmt.Errorf("create the benchmark's hunt: %w", err)
+	}
+	// An organizer's load has the default budget, and an older server has none.
+	_, err = c.Admin().SetBudget(ctx, id, budget)
+	if kind := fsm.KindOf(err); err != nil && kind != fsm.Forbidden && kind != fsm.NotFound {
+		return Hunt{}, fmt.Errorf("raise the budget of the benchmark's hunt: %w", err)
 	}
 	lines := func(yield func(rest.NewTeam) bool) {
 		for i := range teams {

@@ -519,6 +519,7 @@ export const en = {
     poor_fix: 'Your position was not accurate enough. Move into the open and try again. No attempt was used.',
     not_there: 'You have to be at the place to answer. Go there and send it again. No attempt was used.',
     would_finish: 'That is the code of the finish. Send it again when your team is ready to finish.',
+    budget_exceeded: 'The hunt has run out of storage, so this was not saved. Tell the organizers, then try again.',
     rate_limited: 'There were too many requests. Wait a moment and try again.',
     overloaded: 'The server is busy. Try again in a moment.',
     unavailable: 'The server is not available. Try again in a moment.',

@@ -19,6 +19,7 @@ import { PhaseChip } from '../ui';
 import './frame.css';
 import { RetentionBanner } from './Retention';
 import { icons, sectionsOf, type Section } from './sections';
+import { StorageWarning } from './Storage';
 import { theme } from './theme';
 
 interface Props {
@@ -100,6 +101,7 @@ export function Frame({ hunt, connection, children }: Props) {
               {text.offline}
             </p>
           )}
+          {hunt?.document && <StorageWarning hunt={hunt.id} />}
         </div>
         {hunt && ofHunt.includes('results') && <RetentionBanner hunt={hunt} />}
         {children}

@@ -7,6 +7,7 @@ import { results as t } from '../../i18n/admin/results';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { api, useAction, useHunt, useNow, UserError } from '../data';
+import { StoragePanel } from '../frame/Storage';
 import { FormDialog, Page, toast } from '../ui';
 import { Erasure } from './Erasure';
 import { Exports } from './Exports';
@@ -67,6 +68,7 @@ export default function ResultsPage() {
         <div className="stack">
           <Exports division={division} />
           <Webhooks />
+          <StoragePanel hunt={hunt.id} />
           <Erasure running={!over} />
         </div>
       </div>

@@ -1,0 +1,69 @@
+package controller
+
+import "cairn/fsm"
+
+// Limits of a hunt's storage budget, in bytes.
+const (
+	DefaultBudget = 64 << 20
+	MinBudget     = 1 << 20
+	MaxBudget     = 1 << 40
+)
+
+// MaxCreatedHunts limits the hunts with the same Creator and without BudgetSet, because each brings a DefaultBudget.
+const MaxCreatedHunts = 16
+
+// NoticeBudget returns the part of the hunt's budget that is reserved for its notices.
+func (h *Hunt) NoticeBudget() int64 { return min(h.Budget/32, MaxNotices*MaxNotice) }
+
+// SetBudget sets a hunt's Budget and BudgetSet, and increments its version unless that changes
+// nothing. The budget may be less than the hunt uses.
+type SetBudget struct {
+	Hunt    fsm.HuntRef
+	Bytes   int64
+	AtLeast bool // keep a larger budget
+}
+
+func (*SetBudget) kind() kind { return kindSetBudget }
+
+func (s *SetBudget) fields(c *codec) {
+	c.hunt(&s.Hunt.ID)
+	c.incarnation(&s.Hunt.Incarnation)
+	c.int64(&s.Bytes)
+	c.bool(&s.AtLeast)
+}
+
+func (s *SetBudget) apply(t *tx) Result {
+	old := t.hunts.get(s.Hunt.ID)
+	switch {
+	case s.Bytes < MinBudget || s.Bytes > MaxBudget:
+		return reject(fsm.Invalid, "the budget must be from %d MiB to %d GiB", MinBudget>>20, MaxBudget>>30)
+	case old == nil || old.Incarnation != s.Hunt.Incarnation:
+		return rejected(errNoHunt(s.Hunt.ID))
+	case old.Budget == s.Bytes && old.BudgetSet, old.Budget > s.Bytes && s.AtLeast:
+		return huntResult(old, false)
+	}
+	h := *old
+	h.Budget = s.Bytes
+	h.BudgetSet = true
+	h.Version++
+	t.storeHunt(&h)
+	return huntResult(&h, true)
+}
+
+// checkCreator returns BudgetExceeded if a token may create no more hunts.
+func checkCreator(s *State, creator string) *fsm.Error {
+	if creator == "" {
+		return nil
+	}
+	created := 0
+	for _, h := range s.hunts.all() {
+		if h.Creator == creator && !h.BudgetSet {
+			created++
+		}
+	}
+	if created < MaxCreatedHunts {
+		return nil
+	}
+	return fsm.Errorf(fsm.BudgetExceeded, "an organizer can create %d hunts; delete one, or ask an admin to set "+
+		"the storage budget of one, after which it no longer counts", MaxCreatedHunts)
+}

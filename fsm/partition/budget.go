@@ -1,0 +1,70 @@
+package partition
+
+import "cairn/fsm"
+
+// A hunt's budget is divided among the partitions by their slots, so each enforces its share without
+// coordination. A split divides only what is still free, as in escrow transactions (O'Neil, 1986):
+// each part keeps what it uses. The shares therefore add up to the budget however the teams are spread.
+
+const (
+	// A share is at least 1/minShareDivisor of the budget or maxMinShare bytes, whichever is less, so
+	// that a small hunt can be played in a narrow partition of a large cluster.
+	minShareDivisor = 64
+	maxMinShare     = 1 << 20
+
+	// blobMemory is the bytes of a reference in both of its indexes.
+	blobMemory = 640
+)
+
+// Usage is a hunt's memory in one partition, in bytes.
+type Usage struct {
+	Used  int64
+	Share int64 // of the hunt's budget; 0 if it has none
+}
+
+// Percent returns how much of the share is used. It can exceed 100.
+func (u Usage) Percent() int {
+	if u.Share == 0 {
+		return 0
+	}
+	return int(u.Used * 100 / u.Share)
+}
+
+// PlayPercent is the usage at which play and uploads stop. The rest is reserved for the staff.
+const PlayPercent = 95
+
+// ErrBudget rejects a write for which the hunt has no room.
+var ErrBudget = fsm.Errorf(fsm.BudgetExceeded, "the hunt's storage budget is used up; an admin can raise it "+
+	`in the console or with "cairn hunt budget", or an organizer can delete or reset teams`)
+
+// Usage returns a hunt's usage in constant time. It is zero unless that incarnation is installed.
+func (m *Machine) Usage(ref fsm.HuntRef) Usage {
+	if m.Hunt(ref.ID, ref.Incarnation) == nil {
+		return Usage{}
+	}
+	return m.hunt(ref.ID).usage(m.info.Range)
+}
+
+// Usage returns the usage of the command's hunt. The game decides which commands it admits.
+func (tx *Tx) Usage() Usage { return tx.hunt.usage(tx.m.info.Range) }
+
+func (h *hunt) usage(slots fsm.Range) Usage {
+	used, budget := h.state.Memory()
+	u := Usage{Used: used + blobMemory*int64(h.blobs.refs.Len())}
+	if budget > 0 {
+		share := budget*int64(slots.Width())/fsm.Slots + h.shareOffset
+		u.Share = max(share, min(budget/minShareDivisor, maxMinShare), 1)
+	}
+	return u
+}
+
+// splitShare gives h and child, which was split from it, free space in proportion to their slots.
+func (h *hunt) splitShare(child *hunt, kept, moved fsm.Range) {
+	if h.incarnation == 0 {
+		return
+	}
+	childUsed := child.usage(moved).Used
+	spent := h.usage(kept).Used + childUsed - h.shareOffset
+	child.shareOffset = childUsed - spent*int64(moved.Width())/int64(kept.Width()+moved.Width())
+	h.shareOffset -= child.shareOffset
+}
