@@ -37,7 +37,7 @@ const (
 )
 
 // advice matches error messages that suggest a remedy.
-var advice = regexp.MustCompile(`(?i)restore|move .* away|join .* again|use another|use an empty|name an? `)
+var advice = regexp.MustCompile(`(?i)restore|move .* away|join .*again|use another|use a new|name an? `)
 
 // corruption matches the log of a node that detected corrupt data.
 var corruption = regexp.MustCompile(`damaged|corrupt`)
