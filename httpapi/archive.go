@@ -142,9 +142,6 @@ func (c *call) withArchive(use func(context.Context, *archive.Archive) error) er
 	} else if size > archive.MaxSize {
 		return tooLarge
 	}
-	if err := c.reauthenticate(); err != nil {
-		return err
-	}
 	openCtx, cancelOpen := context.WithTimeout(c.r.Context(), MaxTimeout)
 	defer cancelOpen()
 	a, err := archive.Open(openCtx, file, size)

@@ -20,8 +20,8 @@ var unaudited = map[string]string{
 	"previewClue":      "it stores nothing",
 	"importHunt":       "it only converts a file",
 	"checkConsistency": "it only compares replicas",
-	"signIn":           "it only sets a cookie",
-	"signOut":          "it only deletes a cookie",
+	"signIn":           "it grants nothing beyond its token",
+	"signOut":          "it only ends a session",
 	"joinTeam":         "a player does it, and it stores nothing",
 	"claimInboxItem":   "a claim is a lease of two minutes, which the console renews",
 	"releaseInboxItem": "it ends such a lease",
@@ -39,6 +39,8 @@ POST H/webhooks {"url": "https://example.org/hook"} > WEBHOOK
 DELETE H/webhooks/$WEBHOOK
 POST H/judges {"name": "Grace"} > JUDGE
 DELETE H/judges/$JUDGE
+POST H/displays {"name": "Hall"} > DISPLAY
+DELETE H/displays/$DISPLAY
 POST H/media unused > FILE
 DELETE H/media/$FILE
 DELETE H/teams/blue

@@ -4,12 +4,26 @@ import (
 	"cmp"
 	"context"
 	"strings"
+	"time"
 
+	"cairn/cluster/auth"
 	"cairn/cluster/game"
 	"cairn/fsm"
 )
 
-var errSessionEnded = fsm.Errorf(fsm.Unauthenticated, "the session has ended; join the team or sign in again")
+var (
+	errSessionEnded = fsm.Errorf(fsm.Unauthenticated, "the session has ended; join the team or sign in again")
+	errNotAToken    = fsm.Errorf(fsm.Unauthenticated, "this is a browser's session, which is valid only as a cookie")
+)
+
+// bearerToken returns the token in the Authorization header, or "".
+func (c *call) bearerToken() string {
+	scheme, token, _ := strings.Cut(c.r.Header.Get("Authorization"), " ")
+	if !strings.EqualFold(scheme, "Bearer") {
+		return ""
+	}
+	return strings.TrimSpace(token)
+}
 
 // authorize authenticates the request, applies its rate limit, and opens its
 // session. The errors are, in order of precedence: RateLimited, Unauthenticated
@@ -24,16 +38,16 @@ func (a *api) authorize(c *call) error {
 		}
 		return a.limits.Load().count(c, nil)
 	}
-	header := c.r.Header.Get("Authorization")
-	scheme, token, _ := strings.Cut(header, " ")
-	if token = strings.TrimSpace(token); strings.EqualFold(scheme, "Bearer") && token != "" {
+	if token := c.bearerToken(); auth.IsSession(token) {
+		return a.openSession(c, errNotAToken)
+	} else if token != "" {
 		return a.openSession(c, a.authenticate(c, token))
 	}
 	// A browser adds Basic credentials for a proxy that asks for them, so cookies come first.
-	if tokens := c.cookieTokens(); len(tokens) > 0 {
+	if tokens := a.cookies(c).secrets(); len(tokens) > 0 {
 		return a.authorizeCookies(c, tokens)
 	}
-	if header != "" {
+	if c.r.Header.Get("Authorization") != "" {
 		return a.openSession(c, game.ErrNoToken)
 	}
 	return a.openSession(c, nil)
@@ -48,7 +62,7 @@ func (a *api) authorizeCookies(c *call, tokens []string) error {
 	c.w.private = true
 	var forbidden error
 	for _, token := range tokens {
-		err := a.authenticate(c, token)
+		err := a.authenticateCookie(c, token)
 		if err == nil {
 			err = a.openSession(c, nil)
 		}
@@ -65,7 +79,9 @@ func (a *api) authorizeCookies(c *call, tokens []string) error {
 
 // dropCookie opens an anonymous session for a request whose cookie is not valid.
 func (a *api) dropCookie(c *call) error {
-	c.token, c.tokens, c.principal, c.cookie = "", nil, nil, false
+	c.token = ""
+	c.principal = nil
+	c.cookie = false
 	err := a.openSession(c, nil)
 	if err != nil && fsm.KindOf(err) == fsm.Unauthenticated {
 		return errSessionEnded
@@ -82,36 +98,57 @@ func (a *api) openSession(c *call, authErr error) (err error) {
 	c.team = fsm.TeamID(c.param("team"))
 	c.session, err = a.game.Authorize(c.ctx, game.Request{
 		Who: c.principal, Access: c.route.access, Hunt: fsm.HuntID(c.param("hunt")), Team: c.team,
-		Fresh: c.route.fresh, Consistency: c.consistency(),
+		Fresh: c.route.fresh, BigScreen: c.route.bigScreen, Consistency: c.consistency(),
 	})
 	return err
 }
 
 // authenticate sets the request's token and principal.
 func (a *api) authenticate(c *call, token string) (err error) {
-	c.token, c.tokens = token, nil
+	c.token = token
+	c.verifier = a
 	switch {
 	case game.IsTeamToken(token):
 		c.principal, err = a.game.AuthenticateTeam(c.ctx, token)
 	case c.route.localView && c.consistency() == Stale:
 		c.principal, err = a.Cluster.AuthenticateStale(c.ctx, token)
 	default:
-		if c.principal, err = a.Cluster.Authenticate(c.ctx, token); err == nil {
-			c.tokens = a.Cluster
-		}
+		c.principal, err = a.Cluster.Authenticate(c.ctx, token)
 	}
 	return err
 }
 
-// reauthenticate verifies a staff token again once the body has arrived. A client could otherwise
-// delay the body until after a revocation or a key rotation, and then create another token.
-func (c *call) reauthenticate() error {
-	if c.tokens == nil {
+// authenticateCookie is authenticate for the value of a cookie.
+func (a *api) authenticateCookie(c *call, secret string) error {
+	if err := a.authenticate(c, secret); err != nil {
+		return err
+	}
+	if !auth.IsSession(secret) {
 		return nil
+	}
+	if !c.route.cookieOnly && a.site.foreign(c.r) {
+		return errCrossOrigin
+	}
+	return c.checkSessionKey()
+}
+
+// reauthenticate verifies the token again once the body has arrived. A client could otherwise delay
+// the body until after a revocation or a key rotation, and then create another token.
+func (c *call) reauthenticate() error {
+	if c.principal == nil {
+		return nil
+	}
+	if _, upload := c.route.in.(fileBody); c.principal.Role == game.RoleTeam && !upload {
+		// The partition checks the token's generation when it applies the command. A key
+		// rotation takes about a second, so a faster request is spared a second check of the signature.
+		if time.Since(c.began) < time.Second {
+			return nil
+		}
+		return c.verifier.game.CheckTeamSignature(c.ctx, c.token)
 	}
 	ctx, cancel := context.WithTimeout(c.r.Context(), DefaultTimeout) // an upload outlasts c.ctx
 	defer cancel()
-	_, err := c.tokens.Authenticate(ctx, c.token)
+	_, err := c.verifier.verify(ctx, c.token, Default)
 	return err
 }
 

@@ -29,7 +29,8 @@ func backupRoutes(b Backups) []route {
 				"`listBackups` has the id from the header `" + rest.BackupIDHeader + "` with the same SHA-256. While another backup is " +
 				"in progress, the request waits for 20 s and is then rejected as overloaded. Read at least 128 KiB per second.",
 			in: rest.NewBackup{}, optionalBody: true, plain: backupMedia, status: ok200,
-			handle: func(c *call) error { return createBackup(c, b) },
+			handle:       func(c *call) error { return createBackup(c, b) },
+			grantsAccess: true,
 		},
 		{
 			id: "listBackups", method: "GET", path: "/v1/cluster/backups", access: admin, summary: "List backups",

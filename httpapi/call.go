@@ -46,7 +46,7 @@ type call struct {
 	principal *game.Principal // nil: no token was sent
 	session   *game.Session   // nil on open routes
 	team      fsm.TeamID      // from the path
-	tokens    Tokens          // set if they verified the token; see reauthenticate
+	verifier  *api            // that verified the token; see reauthenticate
 }
 
 // response records the status and size of a response.

@@ -16,7 +16,7 @@ import (
 // deadline, and every error is an *fsm.Error or wraps one. A method that takes an
 // act describes it, and records it in the audit log together with its change.
 type Cluster interface {
-	// Game returns the game service. It is called once.
+	// Game returns the game service.
 	Game() *game.Service
 	Tokens
 	KeyRotator
@@ -34,19 +34,25 @@ const (
 	Stale   = engine.Stale
 )
 
-// Tokens verifies and manages admin, organizer, judge and join tokens. Team tokens belong
-// to the game service.
+// Tokens verifies and manages admin, organizer, judge, display and join tokens, and their sessions.
+// Team tokens belong to the game service.
 type Tokens interface {
-	// Authenticate resolves a bearer token. It returns Unauthenticated if the token is
+	// Authenticate resolves a token or session. It returns Unauthenticated if that is
 	// unknown or has expired.
 	Authenticate(ctx context.Context, token string) (*game.Principal, error)
 	// AuthenticateStale is Authenticate, but may accept an admin token whose revocation this
 	// node has missed. Its result authorizes local views of the cluster and nothing else.
 	AuthenticateStale(ctx context.Context, token string) (*game.Principal, error)
 	CreateToken(ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error)
-	CreateJudge(ctx context.Context, act audit.Act, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error)
+	CreateDelegated(
+		ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
+	) (controller.Token, string, error)
 	RevokeToken(ctx context.Context, act audit.Act, id string) error
 	ListTokens(ctx context.Context) ([]controller.Token, error)
+	// CreateSession returns the secret of a new session of the token with the given id.
+	CreateSession(ctx context.Context, token string, keyHash [32]byte) (string, error)
+	// RevokeSession ends a session on all nodes. It ignores any other secret.
+	RevokeSession(ctx context.Context, secret string) error
 }
 
 // Operator inspects and operates the cluster.

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 
 	"cairn/httpapi"
+	"cairn/httpapi/apitest"
 	"cairn/httpapi/rest"
 )
 
@@ -166,7 +167,7 @@ func (s *server) answer(t *testing.T, team, token, clue, answer string) {
 func (s *server) metric(t *testing.T, series string) string {
 	t.Helper()
 	synctest.Wait()
-	_, rest, _ := strings.Cut(s.must(t, nil, "GET", "/metrics", "", "").body, "\n"+series+" ")
+	_, rest, _ := strings.Cut(s.must(t, nil, "GET", "/metrics", apitest.Admin, "").body, "\n"+series+" ")
 	value, _, _ := strings.Cut(rest, "\n")
 	return value
 }

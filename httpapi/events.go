@@ -43,7 +43,8 @@ func eventRoutes(a *api) []route {
 | submission | SubmissionEvent | organizers |
 | inbox | InboxEvent | judges and organizers |`,
 			query: []string{"last_event_id", "view"}, headers: []string{"Last-Event-ID"}, plain: "text/event-stream", status: ok200, handle: withView(a.getEvents),
-			events: []any{rest.HuntEvent{}, rest.Leaderboard{}, rest.Notice{}, rest.Event{}, rest.SubmissionEvent{}, rest.InboxEvent{}},
+			events:    []any{rest.HuntEvent{}, rest.Leaderboard{}, rest.Notice{}, rest.Event{}, rest.SubmissionEvent{}, rest.InboxEvent{}},
+			bigScreen: true,
 		},
 		{
 			id: "sendNotice", method: "POST", path: hunt + "/notices", access: organize, summary: "Send a notice to all teams, to some, or to those that have a clue",
@@ -58,6 +59,7 @@ func eventRoutes(a *api) []route {
 			id: "getLeaderboardHistory", method: "GET", path: hunt + "/leaderboard/history", access: readHunt, summary: "Get the leading teams' scores over time",
 			query: []string{"top", "division", "view"}, headers: []string{"If-None-Match"},
 			out: rest.History{}, status: []int{http.StatusOK, http.StatusNotModified}, handle: withView(getHistory),
+			bigScreen: true,
 		},
 	}
 }

@@ -60,6 +60,8 @@ GET H/wrong_answers
 POST H/rejudge {"clue": "gate", "accept": "cast iron", "dry_run": true}
 POST H/judges {"name": "Grace", "ttl": "12h"}
 GET H/judges
+POST H/displays {"name": "Assembly hall"}
+GET H/displays
 POST T/requests {"clue": "tower", "text": "Is the tower open today?"} > QUESTION
 POST H/media?team=red $PNG > MEDIA
 -POST T/submissions {"clue": "statue", "media": "$MEDIA"}

@@ -7,7 +7,7 @@ import (
 )
 
 // Routes returns the paths of all routes.
-func (h *Handler) Routes() chi.Routes { return h.Admin.(*router).paths }
+func (h *Handler) Routes() chi.Routes { return h.Admin.(hstsHandler).next.(*router).paths }
 
 // DecodeBatchLine lets benchmarks outside the package reach the decoder.
 func DecodeBatchLine(line []byte) error {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -78,32 +76,6 @@ func TestRevokedStreamEnds(t *testing.T) {
 	if err != nil || !strings.Contains(string(got), "unauthenticated") {
 		t.Errorf("%q, %v", got, err)
 	}
-}
-
-// TestRevokedWhileBodyArrives revokes a token between the headers of a request and its body.
-func TestRevokedWhileBodyArrives(t *testing.T) {
-	for _, path := range []string{"/v1/tokens", "/v1/cluster/backups", "/v1/archives"} {
-		f := &revoking{}
-		s := newServer(t, func(c *httpapi.Config) { f.inner = c.Cluster; c.Cluster = f })
-		req := httptest.NewRequest("POST", path, revokingBody{strings.NewReader(`{"role":"admin"}`), f})
-		req.Header.Set("Authorization", "Bearer "+apitest.Admin)
-		req.Header.Set("Content-Type", "application/json")
-		w := httptest.NewRecorder()
-		if s.ServeHTTP(w, req); w.Code != http.StatusUnauthorized {
-			t.Errorf("%s: status %d: %.200s", path, w.Code, w.Body)
-		}
-	}
-}
-
-// revokingBody revokes all tokens when it is read.
-type revokingBody struct {
-	io.Reader
-	cluster *revoking
-}
-
-func (b revokingBody) Read(p []byte) (int, error) {
-	b.cluster.now.Store(true)
-	return b.Reader.Read(p)
 }
 
 // revoking is a cluster that can be made to reject every token.

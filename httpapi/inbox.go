@@ -49,6 +49,7 @@ func inboxRoutes() []route {
 			id: "downloadInboxMedia", method: "GET", path: item + "/media/{media}", access: judge, summary: "Download an item's photo, or a file that its reference links to",
 			headers: []string{"Range", "If-None-Match"}, plain: "application/octet-stream",
 			status: []int{http.StatusOK, http.StatusPartialContent, http.StatusNotModified}, handle: getInboxMedia,
+			cookieOnly: true,
 		},
 		{
 			id: "claimInboxItem", method: "POST", path: item + "/claim", access: judge, summary: "Reserve an open item, or renew the reservation",

@@ -59,12 +59,14 @@ func TestUnconfirmedToken(t *testing.T) {
 	}
 }
 
-// TestSignInWithoutQuorum checks that such a token can be stored in a cookie, which grants no more than the token.
-func TestSignInWithoutQuorum(t *testing.T) {
-	s := newServer(t, func(c *httpapi.Config) { c.Cluster = &missedRevocation{c.Cluster, &rest.LocalView{QuorumLost: true}} })
-	body := `{"token": "` + apitest.Admin + `"}`
-	s.do(t, "POST", "/v1/session", "", body).is(t, http.StatusUnauthorized, "a confirmed sign-in")
-	cookie := s.must(t, nil, "POST", "/v1/session?consistency=stale", "", body).cookie(t)
-	s.must(t, nil, "GET", "/v1/cluster?consistency=stale&session=staff", "", "", "Cookie", cookie)
-	s.do(t, "GET", "/v1/tokens?session=staff", "", "", "Cookie", cookie).is(t, http.StatusUnauthorized, "the list of tokens")
+// TestSessionWithoutQuorum checks that a session, like its token, then reads local views and nothing else.
+func TestSessionWithoutQuorum(t *testing.T) {
+	before := newServer(t)
+	cookie := before.signIn(t, apitest.Admin)
+	s := newServer(t, func(c *httpapi.Config) {
+		c.Cluster = &missedRevocation{before.cluster, &rest.LocalView{QuorumLost: true}}
+	})
+	s.do(t, "POST", "/v1/session", "", `{"token": "`+apitest.Admin+`"}`).is(t, 401, "a sign-in")
+	s.must(t, nil, "GET", "/v1/cluster?consistency=stale", "", "", "Cookie", cookie)
+	s.do(t, "GET", "/v1/tokens", "", "", "Cookie", cookie).is(t, 401, "the list of tokens")
 }

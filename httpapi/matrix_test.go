@@ -26,6 +26,11 @@ type row struct {
 func (r row) String() string { return r.method + " " + r.path }
 func (r row) reads() bool    { return r.method == "GET" || r.method == "HEAD" }
 
+// open reports whether the row's route is served without the usual check of a token.
+func (r row) open() bool {
+	return !strings.HasPrefix(r.path, "/v1/") || r.path == "/v1/session" || strings.HasSuffix(r.path, "/join")
+}
+
 func parseMatrix(t *testing.T) (columns []string, rows []row) {
 	lines := strings.Split(strings.TrimSpace(matrix), "\n")
 	columns = strings.Fields(lines[0])
@@ -38,9 +43,17 @@ func parseMatrix(t *testing.T) (columns []string, rows []row) {
 		for i, column := range columns {
 			r.want[column] = f[2+i]
 		}
+		switch {
+		case r.open():
+			r.want["display"] = r.want["none"]
+		case slices.Contains(displayRows, r.String()):
+			r.want["display"] = "y"
+		default:
+			r.want["display"] = "f"
+		}
 		rows = append(rows, r)
 	}
-	return columns, rows
+	return append(columns, "display"), rows
 }
 
 func letter(status int) string {
@@ -88,16 +101,25 @@ func bearer(token string) []string {
 	return []string{"Authorization", "Bearer " + token}
 }
 
-// cookies puts the token into every cookie, as a client that is not a browser can.
-func cookies(token string) []string {
+// cookies signs in with the token, and puts the session into every cookie, as a client that is not a
+// browser can. A token that cannot sign in is put there itself.
+func (t *trial) cookies(token string) []string {
 	if token == "" {
 		return nil
 	}
-	return []string{"Cookie", strings.ReplaceAll("cairn_staff=T; cairn_team_maze=T; cairn_team_lake=T; cairn_team_secret=T; cairn_team_nowhere=T", "T", token)}
+	if t.sessions[token] == "" {
+		t.sessions[token] = token
+		a := t.do(unchecked{t.T}, "POST", "/v1/session", "", `{"token":"`+token+`"}`, keyHeader, sessionKey)
+		if a.status == http.StatusOK {
+			t.sessions[token] = a.setCookie(t.T).Value
+		}
+	}
+	const all = "cairn_staff=T; cairn_team_maze=T; cairn_team_lake=T; cairn_team_secret=T; cairn_team_nowhere=T"
+	return []string{"Cookie", strings.ReplaceAll(all, "T", t.sessions[token]), keyHeader, sessionKey}
 }
 
-func crossSite(token string) []string {
-	return append(cookies(token), "Sec-Fetch-Site", "cross-site", "Origin", "https://evil.example")
+func (t *trial) crossSite(token string) []string {
+	return append(t.cookies(token), "Sec-Fetch-Site", "cross-site", "Origin", "https://evil.example")
 }
 
 // trial sends the rows to one world, public or private, and records the results.
@@ -140,6 +162,9 @@ func (t *trial) state() (s string) {
 func (t *trial) try(r row, column string, via carrier) response {
 	before := t.state()
 	a := t.send(r, via(t.tokens[column]))
+	if r.path == "/v1/session" { // it may have revoked the session
+		clear(t.sessions)
+	}
 	t.checkSecrets(r, column, a)
 	audited := strings.HasSuffix(r.path, "/export?results=true") // the only read that adds an audit record
 	if t.state() != before {
@@ -154,7 +179,7 @@ func (t *trial) try(r row, column string, via carrier) response {
 // The columns that organize the maze, and those that belong to it.
 var (
 	organizers = []string{"org", "orgall", "admin"}
-	insiders   = append([]string{"own", "peer", "judge"}, organizers...)
+	insiders   = append([]string{"own", "peer", "judge", "display"}, organizers...)
 )
 
 func (t *trial) checkSecrets(r row, column string, a response) {
@@ -162,7 +187,7 @@ func (t *trial) checkSecrets(r row, column string, a response) {
 	if !slices.Contains(organizers, column) {
 		secrets = append(secrets, `"heart"`, "minotaur", mediaID("locked"), mediaID("solution"), `"The secret"`)
 	}
-	if !slices.Contains(insiders, column) {
+	if !slices.Contains(insiders, column) || column == "display" {
 		secrets = append(secrets, mediaID("prompt"), "Which way?")
 	}
 	if !slices.Contains(insiders, column) && !t.public {
@@ -181,7 +206,10 @@ func (t *trial) checkRole(r row, column string) {
 	invited := r.String() == "POST /v1/hunts/maze/teams" || r.String() == "GET /v1/hunts/maze" ||
 		strings.HasPrefix(r.path, "/h/") || strings.HasPrefix(r.path, "/admin/")
 	hidden := !t.public && !slices.Contains(insiders, column) && strings.Contains(r.path, "/maze") && !invited
-	for name, via := range map[string]carrier{"bearer token": bearer, "cookie": cookies} {
+	for name, via := range map[string]carrier{"bearer token": bearer, "cookie": t.cookies} {
+		if name == "cookie" && r.path == "/metrics" { // it takes only bearer tokens
+			continue
+		}
 		a := t.try(r, column, via)
 		t.seen.Store(cell{r.String(), column, t.public}, letter(a.status))
 		if hidden {
@@ -201,14 +229,18 @@ func (t *trial) checkLooksMissing(r row, column string, via carrier, a response)
 	}
 }
 
-// checkCrossSite checks that another site's page cannot write with a visitor's cookies.
+// checkCrossSite checks that another site's page cannot write with a visitor's cookies, nor start a
+// read with a staff session, other than of a file.
 func (t *trial) checkCrossSite(r row) {
 	for _, column := range []string{"own", "judge", "admin"} {
 		want := "f"
-		if r.reads() { // the browser withholds the response
+		switch cookieOnly := r.path == "/v1/whoami" || strings.Contains(r.path, "/media/"); {
+		case r.reads() && r.open():
+			want = r.want["none"]
+		case r.reads() && (column == "own" || cookieOnly): // the browser withholds the response
 			want = r.want[column]
 		}
-		a := t.try(r, column, crossSite)
+		a := t.try(r, column, t.crossSite)
 		t.seen.Store(cell{r.String(), "xsite", t.public}, letter(a.status))
 		if letter(a.status) != want || a.header.Get("Set-Cookie") != "" {
 			t.Errorf("%s as %s from another site: %d, want %s and no cookie: %.300s", r, column, a.status, want, a.body)
@@ -223,6 +255,7 @@ var invalidColumns = []string{"invalid", "forged", "revoked", "expired", "join",
 func (t *trial) issueInvalidTokens() {
 	create := func(body string) (out struct{ ID, Token string }) {
 		t.must(t.T, &out, "POST", "/v1/tokens", apitest.Admin, body)
+		t.cookies(out.Token) // while it is valid
 		return out
 	}
 	revoked, expired, red := create(`{"role":"admin"}`), create(`{"role":"admin","ttl":"1s"}`), t.tokens["own"]
@@ -251,11 +284,11 @@ func (t *trial) issueInvalidTokens() {
 func (t *trial) checkInvalid(r row) {
 	anonymous := letter(t.send(r, nil).status)
 	want := "a"
-	if !strings.HasPrefix(r.path, "/v1/") || r.path == "/v1/session" || strings.HasSuffix(r.path, "/join") {
+	if r.open() {
 		want = anonymous // the header is not read
 	}
 	for _, column := range invalidColumns {
-		a, b := t.send(r, bearer(t.tokens[column])), t.send(r, cookies(t.tokens[column]))
+		a, b := t.send(r, bearer(t.tokens[column])), t.send(r, t.cookies(t.tokens[column]))
 		t.checkSecrets(r, column, a)
 		t.checkSecrets(r, column, b)
 		t.seen.Store(cell{r.String(), column, t.public}, letter(a.status))

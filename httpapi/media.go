@@ -44,6 +44,7 @@ func mediaRoutes() []route {
 			doc:     "A file of a locked clue and another team's photo are not found.",
 			headers: []string{"Range", "If-None-Match"}, plain: "application/octet-stream",
 			status: []int{http.StatusOK, http.StatusPartialContent, http.StatusNotModified}, handle: getMedia,
+			cookieOnly: true,
 		},
 		{
 			id: "deleteMedia", method: "DELETE", path: "/v1/hunts/{hunt}/media/{media}", access: organize, summary: "Delete a photo, or a file that the hunt does not refer to",
@@ -183,12 +184,17 @@ func (p *pace) extend(by time.Duration) {
 	_ = p.control.SetWriteDeadline(time.Now().Add(by + 5*time.Second))
 }
 
+// uploadBody is the body of an upload. It ends with io.EOF only if the request's token is still valid.
 type uploadBody struct {
-	call *call
-	pace *pace
+	call    *call
+	pace    *pace
+	authErr error // of the check at the end; every later Read repeats it
 }
 
 func (b *uploadBody) Read(p []byte) (int, error) {
+	if b.authErr != nil {
+		return 0, b.authErr
+	}
 	if !b.call.w.unread {
 		return 0, io.EOF
 	}
@@ -198,6 +204,10 @@ func (b *uploadBody) Read(p []byte) (int, error) {
 	if errors.Is(err, io.EOF) {
 		b.call.w.unread = false
 		b.pace.extend(storeTimeout)
+		b.authErr = b.call.reauthenticate()
+		if b.authErr != nil {
+			return 0, b.authErr
+		}
 	} else if err != nil {
 		err = fsm.Errorf(fsm.Unavailable, "the upload was interrupted or too slow, and nothing was stored; try again")
 	}

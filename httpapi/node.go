@@ -44,9 +44,11 @@ func (n Node) CreateToken(ctx context.Context, act audit.Act, role string, hunt 
 	return n.Auth().CreateToken(ctx, act, role, hunt, ttl, uses)
 }
 
-// CreateJudge implements Tokens.
-func (n Node) CreateJudge(ctx context.Context, act audit.Act, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error) {
-	return n.Auth().CreateJudge(ctx, act, hunt, name, ttl)
+// CreateDelegated implements Tokens.
+func (n Node) CreateDelegated(
+	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
+) (controller.Token, string, error) {
+	return n.Auth().CreateDelegated(ctx, act, role, hunt, name, ttl)
 }
 
 // RevokeToken implements Tokens.
@@ -59,11 +61,23 @@ func (n Node) ListTokens(ctx context.Context) ([]controller.Token, error) {
 	return n.Auth().ListTokens(ctx)
 }
 
+// CreateSession implements Tokens.
+func (n Node) CreateSession(ctx context.Context, token string, keyHash [32]byte) (string, error) {
+	return n.Auth().CreateSession(ctx, token, keyHash)
+}
+
+// RevokeSession implements Tokens.
+func (n Node) RevokeSession(ctx context.Context, secret string) error {
+	return n.Auth().RevokeSession(ctx, secret)
+}
+
 func gamePrincipal(p *auth.Principal, err error) (*game.Principal, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &game.Principal{Role: p.Role, Hunt: p.Hunt, Expires: p.Expires, Token: p.Token, Name: p.Name, Node: p.Node}, nil
+	return &game.Principal{
+		Role: p.Role, Hunt: p.Hunt, Expires: p.Expires, Token: p.Token, Name: p.Name, Node: p.Node, KeyHash: p.KeyHash,
+	}, nil
 }
 
 // Routing implements Operator.

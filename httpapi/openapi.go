@@ -62,10 +62,15 @@ var (
 	headerParams = map[string]huma.Param{
 		"Idempotency-Key": {Description: "Up to 64 printable ASCII characters, quoted or bare. A request with the key of an earlier one is a retry, and gets the same response. A self-registration needs a key of at least 22 characters, and its retry returns the token for 10 minutes. Only the latest token rotation can be retried. If the key is absent, one is generated and returned.", Schema: text()},
 		"Last-Event-ID":   {Description: "Id of the last event received, from any node. The stream continues with the team events and notices after it, or sends reset. 0 starts at the beginning. Without it, the stream starts at the present.", Schema: text()},
-		"If-Match":        {Description: "ETag of the version that was changed.", Required: true, Schema: text()},
-		"If-None-Match":   {Description: "ETag of a cached version. The response is 304 if it is current.", Schema: text()},
-		"Range":           {Description: "One range of bytes, such as bytes=0-16383.", Schema: text()},
-		"Cairn-Timeout":   {Description: "Request timeout, such as 3s: 10s by default, at most 60s. In a batch it applies to each line.", Schema: text()},
+		sessionKeyHeader: {
+			Description: "At least 22 random characters. The session then works only with this header, or in a GET " +
+				"with the response's `proof` as a query parameter. Only such a session can create credentials.",
+			Schema: text(),
+		},
+		"If-Match":      {Description: "ETag of the version that was changed.", Required: true, Schema: text()},
+		"If-None-Match": {Description: "ETag of a cached version. The response is 304 if it is current.", Schema: text()},
+		"Range":         {Description: "One range of bytes, such as bytes=0-16383.", Schema: text()},
+		"Cairn-Timeout": {Description: "Request timeout, such as 3s: 10s by default, at most 60s. In a batch it applies to each line.", Schema: text()},
 	}
 	pathParams = map[string]string{
 		"hunt": "Id of a hunt.",
@@ -75,6 +80,7 @@ var (
 
 		"media":      "Id of an uploaded file: the SHA-256 of its content, in hex.",
 		"judge":      "Id of a judge's token.",
+		"display":    "Id of a display token.",
 		"item":       "Id of an inbox item.",
 		"webhook":    "Id of a webhook.",
 		"adjustment": "Id of an adjustment.",
@@ -111,6 +117,11 @@ func (rt *route) operation() openapi.Operation {
 		Description: strings.TrimSpace(rt.doc + "\n\n**Access:** " + accessText[rt.access]),
 		Params:      rt.params(), OptionalBody: rt.optionalBody, Statuses: rt.status, Headers: rt.responseHeaders(),
 		Anonymous: slices.Contains([]access{listHunts, readHunt, preview, register}, rt.access), Authenticated: rt.access != open,
+	}
+	if rt.path == "/metrics" { // see authorizeMetrics
+		op.Description = rt.doc + "\n\n**Access:** Admins, the node's own machine, and anyone on the port of `--admin`."
+		op.Anonymous = true
+		op.Authenticated = true
 	}
 	for _, kind := range rt.errorKinds() {
 		op.Errors = append(op.Errors, describeError(kind))

@@ -78,7 +78,7 @@ func TestTooManyRequests(t *testing.T) {
 	if !slices.Equal(refused, []string{"queue_full"}) {
 		t.Errorf("the metrics recorded %q", refused)
 	}
-	for path, token := range map[string]string{"/livez": "", "/readyz": "", "/metrics": ""} {
+	for path, token := range map[string]string{"/livez": "", "/readyz": "", "/metrics": apitest.Admin} {
 		if a := s.do(t, "GET", path, token, ""); a.status != 200 {
 			t.Errorf("%s: %d", path, a.status)
 		}
@@ -113,7 +113,7 @@ func TestChecks(t *testing.T) {
 // request, and counts afterward.
 func TestMetricsFromTheStart(t *testing.T) {
 	s := newServer(t)
-	before := s.do(t, "GET", "/metrics", "", "").body
+	before := s.do(t, "GET", "/metrics", apitest.Admin, "").body
 	for _, want := range []string{
 		`cairn_submissions_total{verdict="correct"} 0`, `cairn_submissions_total{verdict="incorrect"} 0`,
 		`cairn_submissions_total{verdict="nudge"} 0`, `cairn_submissions_total{verdict="duplicate"} 0`,
@@ -131,7 +131,7 @@ func TestMetricsFromTheStart(t *testing.T) {
 	s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/submissions", apitest.Organizer, `{"clue":"gate","answer":"friend"}`)
 	s.do(t, "POST", "/v1/hunts/maze/teams/red/submissions", apitest.Organizer, `{"clue":"nope","answer":"friend"}`)
 	s.do(t, "GET", "/no/such/path", "", "")
-	after := s.do(t, "GET", "/metrics", "", "").body
+	after := s.do(t, "GET", "/metrics", apitest.Admin, "").body
 	for _, want := range []string{
 		`cairn_submissions_total{verdict="correct"} 1`,
 		`cairn_submission_duration_seconds_count{outcome="recorded"} 1`,

@@ -26,7 +26,7 @@ const (
 type clusterAPI struct{ Cluster Cluster }
 
 func (a clusterAPI) getWhoAmI(c *call) error {
-	return c.write(http.StatusOK, restWhoAmI(c.principal))
+	return c.writeWhoAmI(c.principal)
 }
 
 // view responds with the result of a method of Operator.
@@ -189,13 +189,14 @@ func (a clusterAPI) postToken(c *call) error {
 }
 
 func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
+	delegated := controller.Delegated(in.Role)
 	switch {
-	case in.Role != game.RoleAdmin && in.Role != game.RoleOrganizer && in.Role != game.RoleJudge && in.Role != roleJoin:
-		return 0, invalid("role", "must be admin, organizer, judge or join")
-	case in.Hunt == "" && in.Role == game.RoleJudge:
-		return 0, invalid("hunt", "is required for a judge")
-	case in.Hunt != "" && in.Role != game.RoleOrganizer && in.Role != game.RoleJudge:
-		return 0, invalid("hunt", "is for organizers and judges only")
+	case in.Role != game.RoleAdmin && in.Role != game.RoleOrganizer && in.Role != roleJoin && !delegated:
+		return 0, invalid("role", "must be admin, organizer, judge, display or join")
+	case in.Hunt == "" && delegated:
+		return 0, invalid("hunt", "is required for a "+in.Role)
+	case in.Hunt != "" && in.Role != game.RoleOrganizer && !delegated:
+		return 0, invalid("hunt", "is for organizers, judges and displays only")
 	case in.Hunt != "" && !fsm.ValidID(string(in.Hunt)):
 		return 0, invalid("hunt", "must be the id of a hunt")
 	case in.Uses != 0 && in.Role != roleJoin:
@@ -213,6 +214,7 @@ func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
 
 func restToken(t *controller.Token) rest.Token {
 	out := rest.Token{ID: t.ID, Role: t.Role, Hunt: t.Hunt, Name: t.Name, Created: t.Created, ExpiresAt: optionalTime(t.Expires), FromKey: t.FromKey}
+	out.CreatedBy = t.Creator
 	if t.Limited {
 		uses := t.Uses
 		out.UsesLeft = &uses
@@ -234,17 +236,39 @@ func (a clusterAPI) getTokens(c *call) error {
 	if err != nil {
 		return err
 	}
+	dependents := countDependents(tokens, a.Cluster.Game().WebhooksByCreator())
 	tokens = slices.Clone(tokens)
 	slices.SortFunc(tokens, func(x, y controller.Token) int { return strings.Compare(x.ID, y.ID) })
 	tokens, more := after(tokens, func(t *controller.Token) string { return t.ID }, from, p.size)
 	out := rest.Tokens{Tokens: make([]rest.Token, len(tokens))}
 	for i := range tokens {
 		out.Tokens[i] = restToken(&tokens[i])
+		out.Tokens[i].Dependents = dependents[tokens[i].ID]
 	}
 	if more {
 		out.NextPageToken = l.idToken(tokens[len(tokens)-1].ID)
 	}
 	return c.write(http.StatusOK, out)
+}
+
+// countDependents returns the dependents of each token that has any, by its id.
+func countDependents(tokens []controller.Token, webhooks map[string]int) map[string]*rest.Dependents {
+	counts := map[string]*rest.Dependents{}
+	for creator, n := range webhooks {
+		counts[creator] = &rest.Dependents{Webhooks: n}
+	}
+	for _, t := range tokens {
+		if counts[t.Creator] == nil {
+			counts[t.Creator] = &rest.Dependents{}
+		}
+		switch t.Role {
+		case game.RoleJudge:
+			counts[t.Creator].Judges++
+		case game.RoleDisplay:
+			counts[t.Creator].Displays++
+		}
+	}
+	return counts
 }
 
 func (a clusterAPI) deleteToken(c *call) error {

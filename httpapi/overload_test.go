@@ -39,7 +39,7 @@ func TestEarlyFailuresAreCounted(t *testing.T) {
 	if got := submission(apitest.Organizer); got != 500 {
 		t.Errorf("a panic: %d", got)
 	}
-	metrics := s.do(t, "GET", "/metrics", "", "").body
+	metrics := s.do(t, "GET", "/metrics", apitest.Admin, "").body
 	for _, want := range []string{`{outcome="unavailable"} 1`, `{outcome="internal"} 1`, `{outcome="refused"} 0`} {
 		if !strings.Contains(metrics, "cairn_submission_duration_seconds_count"+want) {
 			t.Errorf("the metrics lack %s", want)
@@ -61,7 +61,7 @@ func TestClientDisconnect(t *testing.T) {
 	r.Header.Set("Authorization", "Bearer "+apitest.Organizer)
 	s.ServeHTTP(httptest.NewRecorder(), r)
 	const counted = `cairn_http_request_duration_seconds_count{code="499",method="POST",route="/v1/hunts/{hunt}/teams/{team}/submissions"} 1`
-	a := s.do(t, "GET", "/metrics", "", "")
+	a := s.do(t, "GET", "/metrics", apitest.Admin, "")
 	if !strings.Contains(a.body, counted) {
 		t.Errorf("the metrics lack %s", counted)
 	}
@@ -165,7 +165,7 @@ func TestBatchLinesAreBulk(t *testing.T) {
 	if p, n := bulk.Load(), not.Load(); p != 2 || n != 1 {
 		t.Errorf("%d were bulk and %d not, want 2 and 1", p, n)
 	}
-	metrics := s.do(t, "GET", "/metrics", "", "").body
+	metrics := s.do(t, "GET", "/metrics", apitest.Admin, "").body
 	for _, want := range []string{`{outcome="imported"} 2`, `{outcome="recorded"} 1`} {
 		if !strings.Contains(metrics, "cairn_submission_duration_seconds_count"+want) {
 			t.Errorf("the metrics lack %s", want)

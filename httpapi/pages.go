@@ -15,7 +15,10 @@ const pageLookupTimeout = 2 * time.Second
 func pageRoutes(a *api) []route {
 	p := pages{a, web.New(a.Pages, a.site.prefix)}
 	get := func(path string, handle func(*call) error) route {
-		return route{method: "GET", path: path, access: open, status: ok200, hidden: true, page: true, handle: handle}
+		return route{
+			method: "GET", path: path, access: open, status: ok200, hidden: true, page: true, handle: handle,
+			cookieOnly: true, bigScreen: true,
+		}
 	}
 	return []route{
 		get("/", p.getHome),
@@ -83,13 +86,14 @@ func (p pages) hunt(c *call) (web.Hunt, error) {
 		return hunt, nil
 	}
 	var principals []*game.Principal
-	for _, token := range c.cookieTokens() {
-		if p.api.authenticate(c, token) == nil {
+	for _, token := range p.api.cookies(c).secrets() {
+		if p.api.authenticateCookie(c, token) == nil {
 			principals = append(principals, c.principal)
 		}
 	}
 	for _, who := range append(principals, nil) {
-		if session, err := p.api.game.Authorize(c.ctx, game.Request{Who: who, Access: preview, Hunt: fsm.HuntID(hunt.ID)}); err == nil {
+		req := game.Request{Who: who, Access: preview, Hunt: fsm.HuntID(hunt.ID), BigScreen: true}
+		if session, err := p.api.game.Authorize(c.ctx, req); err == nil {
 			hunt.Title, hunt.Tiles = session.Hunts().Hunt().Title, session.Hunts().Tiles()
 			if !session.Hunts().Hunt().Preview { // otherwise another cookie may show more
 				break

@@ -121,7 +121,7 @@ func TestPagesOfPrivateHunt(t *testing.T) {
 			}
 		}
 	}
-	for _, cookie := range []string{"cairn_team_city=" + member, "cairn_team_city=forged; cairn_staff=" + apitest.Organizer} {
+	for _, cookie := range []string{"cairn_team_city=" + member, "cairn_team_city=forged; " + s.signIn(t, apitest.Organizer)} {
 		if got := get("/h/city", cookie); !strings.Contains(got, "data: "+tileOrigin) || !strings.Contains(got, "Cache-Control: private") {
 			t.Errorf("with cookie %q:\n%s", cookie, got)
 		}
@@ -167,7 +167,7 @@ func TestPagesNotBuilt(t *testing.T) {
 func TestConsolePolicy(t *testing.T) {
 	s := newServer(t, withPages)
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, tiledHunt("vault", "false"))
-	for cookie, visible := range map[string]bool{"": false, "cairn_staff=" + apitest.Organizer: true} {
+	for cookie, visible := range map[string]bool{"": false, s.signIn(t, apitest.Organizer): true} {
 		a := s.must(t, nil, "GET", "/admin/h/vault/build", "", "", "Cookie", cookie)
 		policy := a.header.Get("Content-Security-Policy")
 		if strings.Contains(policy, tileOrigin) != visible || strings.Contains(a.body, "Jerry") != visible {

@@ -2,15 +2,13 @@ package httpapi
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"net/http"
 	"runtime/debug"
 	"strconv"
-	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/go-chi/chi/v5"
@@ -36,12 +34,11 @@ type pipeline struct {
 	metrics *metrics
 	pools   *pools
 	tracer  *requestTracer
-	ids     *requestIDs
 	slow    slowLog
 }
 
 func newPipeline(cfg Config, m *metrics) *pipeline {
-	return &pipeline{logger: cfg.Logger, metrics: m, pools: newPools(cfg), tracer: newRequestTracer(cfg.Tracer), ids: newRequestIDs()}
+	return &pipeline{logger: cfg.Logger, metrics: m, pools: newPools(cfg), tracer: newRequestTracer(cfg.Tracer)}
 }
 
 // serve returns the handler of a route.
@@ -50,7 +47,7 @@ func (p *pipeline) serve(rt *route, h handlers) routeHandler {
 	return func(w http.ResponseWriter, r *http.Request, match *chi.Context) {
 		c := &call{
 			w: &response{ResponseWriter: w, unread: r.ContentLength != 0 && !rt.stream, http1: r.ProtoMajor == 1}, r: r,
-			route: rt, match: match, id: p.ids.of(r), began: time.Now(), logger: p.logger,
+			route: rt, match: match, id: requestID(r), began: time.Now(), logger: p.logger,
 			pools: p.pools, leases: new(leases),
 		}
 		defer c.w.finish()
@@ -159,25 +156,16 @@ func (p *pipeline) recovered(c *call, v any) {
 	panic(http.ErrAbortHandler)
 }
 
-// requestIDs generates request ids from a random prefix and a counter.
-type requestIDs struct {
-	prefix string
-	next   atomic.Uint64
-}
-
 // maxRequestID is the maximum length of a request id supplied by a client.
 const maxRequestID = 64
 
-func newRequestIDs() *requestIDs {
-	return &requestIDs{prefix: strings.ToLower(rand.Text()[:8]) + "-"}
-}
-
-// of returns the client's X-Request-Id if it is safe to log, and otherwise a new id.
-func (s *requestIDs) of(r *http.Request) string {
+// requestID returns the client's X-Request-Id if it is safe to log, and otherwise a random id. A counter
+// would show any client how many requests the others send.
+func requestID(r *http.Request) string {
 	if id := r.Header.Get("X-Request-Id"); id != "" && len(id) <= maxRequestID && printable(id) {
 		return id
 	}
-	return string(strconv.AppendUint(append(make([]byte, 0, 32), s.prefix...), s.next.Add(1), 10))
+	return strconv.FormatUint(rand.Uint64(), 36)
 }
 
 // printable reports whether s consists of visible ASCII characters and spaces.

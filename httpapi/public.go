@@ -5,7 +5,10 @@ import (
 	"strings"
 	"sync"
 
+	"cairn/cluster/auth"
+	"cairn/cluster/game"
 	"cairn/cluster/hunt"
+	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
 
@@ -42,7 +45,37 @@ func writeChecks(w http.ResponseWriter, r *http.Request, checks []rest.Check) er
 	return err
 }
 
+var errMetricsToken = fsm.Errorf(fsm.Unauthenticated,
+	"on this port /metrics needs an admin token; for Prometheus, start the node with --metrics HOST:PORT")
+
+// authorizeMetrics protects the metrics on the client port, because their counts reveal play during a
+// freeze. It needs no quorum.
+func (a *api) authorizeMetrics(c *call) error {
+	if a.SeparateAdmin || a.site.local(c.r) {
+		return nil
+	}
+	token := c.bearerToken()
+	if token == "" || auth.IsSession(token) || game.IsTeamToken(token) {
+		return errMetricsToken
+	}
+	// The route is exempt from limits, but looking up an unknown token involves the controller.
+	if err := a.limits.Load().count(c, nil); err != nil {
+		return err
+	}
+	who, err := a.Cluster.AuthenticateStale(c.ctx, token)
+	if err != nil {
+		return err
+	}
+	if who.Role != game.RoleAdmin {
+		return errMetricsToken
+	}
+	return nil
+}
+
 func (a *api) getMetrics(c *call) error {
+	if err := a.authorizeMetrics(c); err != nil {
+		return err
+	}
 	a.scrape.ServeHTTP(c.w, c.r)
 	return nil
 }

@@ -91,7 +91,7 @@ func (l *rateLimits) count(c *call, authErr error) error {
 	case authErr != nil || c.principal == nil:
 		return l.take(c, l.address, c.holder.Address)
 	case c.principal.Role != game.RoleTeam:
-		return l.take(c, l.staff, c.token)
+		return l.take(c, l.staff, c.principal.Token) // a token's sessions share its quota
 	case l.address != nil && c.route.access == register:
 		// Otherwise each new team would bring a new quota for registering more teams.
 		return l.take(c, l.address, c.holder.Address)

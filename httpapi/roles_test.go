@@ -100,6 +100,10 @@ GET    /v1/hunts/maze/judges                            a    f     f    f    f  
 DELETE /v1/hunts/maze/judges/tk-0004                    a    f     f    f    f        y    y      y     f
 DELETE /v1/hunts/maze/judges/tk-maze                    a    f     f    f    f        n    n      n     f
 DELETE /v1/hunts/lake/judges/tk-0004                    a    f     f    f    n        f    n      n     f
+POST   /v1/hunts/maze/displays                          a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/displays                          a    f     f    f    f        y    y      y     f
+DELETE /v1/hunts/maze/displays/tk-0005                  a    f     f    f    f        y    y      y     f
+DELETE /v1/hunts/maze/displays/tk-0004                  a    f     f    f    f        n    n      n     f
 POST   /v1/imports                                      a    f     f    f    y        y    y      y     f
 POST   /v1/session                                      y    y     y    y    y        y    y      y     y
 DELETE /v1/session                                      y    y     y    y    y        y    y      y     y
@@ -149,7 +153,7 @@ GET    /v1/tokens                                       a    f     f    f    f  
 DELETE /v1/tokens/tk-maze                               a    f     f    f    f        f    f      y     f
 GET    /livez                                           y    y     y    y    y        y    y      y     y
 GET    /readyz                                          y    y     y    y    y        y    y      y     y
-GET    /metrics                                         y    y     y    y    y        y    y      y     y
+GET    /metrics                                         a    a     a    a    a        a    a      y     a
 GET    /openapi.json                                    y    y     y    y    y        y    y      y     y
 GET    /hunt.schema.json                                y    y     y    y    y        y    y      y     y
 GET    /                                                y    y     y    y    y        y    y      y     y
@@ -165,6 +169,16 @@ GET    /sw.js                                           y    y     y    y    y  
 GET    /assets/player-1.js                              y    y     y    y    y        y    y      y     y
 GET    /icons/64.png                                    y    y     y    y    y        y    y      y     y
 `
+
+// displayRows are the rows that a display token of the maze allows. Every other row that reads a token is f.
+var displayRows = []string{
+	"GET /v1/hunts/maze",
+	"GET /v1/hunts/maze/leaderboard",
+	"GET /v1/hunts/maze/leaderboard?consistency=strong",
+	"GET /v1/hunts/maze/leaderboard/history",
+	"HEAD /v1/hunts/maze/events",
+	"GET /v1/whoami",
+}
 
 // matrixBodies are the request bodies of the rows that need one.
 var matrixBodies = map[string]string{
@@ -195,6 +209,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/teams/red/requests":    `{"text":"Help"}`,
 	"POST /v1/hunts/maze/inbox/blue.2/answer":   `{"text":"Left"}`,
 	"POST /v1/hunts/maze/judges":                `{"name":"Bo"}`,
+	"POST /v1/hunts/maze/displays":              `{"name":"Hall"}`,
 	"POST /v1/hunts/maze/join":                  `{"code":"AAAA-AAAA-AAAA"}`,
 	"POST /v1/imports":                          "title,answer\nGate,iron\n",
 	"POST /v1/session":                          `{"token":"` + apitest.Organizer + `"}`,

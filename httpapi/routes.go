@@ -54,6 +54,9 @@ type route struct {
 
 	optionalBody bool // the request may have no body
 	localView    bool // with ?consistency=stale it is served without a quorum; the handler must use writeView
+	bigScreen    bool // a display token may use it; see game.Request.BigScreen
+	cookieOnly   bool // a session's cookie suffices without its key, as an img element requires
+	grantsAccess bool // its result outlasts a session, so a session without a key may not use it
 }
 
 var (
@@ -74,7 +77,8 @@ func routes(a *api) []route {
 	table = append(table, skipRoutes()...)
 	table = append(table, freezeRoutes(a)...)
 	table = append(table, budgetRoutes()...)
-	table = append(table, judgeRoutes(judgeAPI{a})...)
+	table = append(table, judgeRoutes(delegatedAPI{a, game.RoleJudge})...)
+	table = append(table, displayRoutes(delegatedAPI{a, game.RoleDisplay})...)
 	table = append(table, requestRoutes()...)
 	table = append(table, inboxRoutes()...)
 	table = append(table, progressRoutes()...)
@@ -99,6 +103,7 @@ func routes(a *api) []route {
 		table = append(table, route{
 			id: "getMetrics", method: "GET", path: "/metrics", access: open, summary: "Get this node's metrics",
 			doc:    "The format is that of Prometheus.",
+			errors: []fsm.Kind{fsm.Unauthenticated, fsm.RateLimited, fsm.Unavailable},
 			status: ok200, plain: "text/plain", exempt: true, handle: a.getMetrics,
 		})
 	}
@@ -122,7 +127,8 @@ func huntRoutes(a *api) []route {
 			id: "getHunt", method: "GET", path: "/v1/hunts/{hunt}", access: preview, summary: "Get a hunt; organizers also get its document",
 			doc:     "The ETag identifies the version, for If-Match of an edit.",
 			headers: []string{"If-None-Match"}, out: rest.Hunt{}, status: []int{http.StatusOK, http.StatusNotModified}, fresh: true,
-			handle: a.getHunt,
+			handle:    a.getHunt,
+			bigScreen: true,
 		},
 		{
 			id: "replaceHunt", method: "PUT", path: "/v1/hunts/{hunt}", access: organize, summary: "Replace a hunt's document",
@@ -147,6 +153,7 @@ func huntRoutes(a *api) []route {
 			headers: []string{"If-None-Match"}, status: []int{http.StatusOK, http.StatusNotModified},
 			query: append([]string{"division", "include", "view", "paginate", "format"}, pagedRead...),
 			out:   openapi.OneOf{rest.Leaderboard{}, rest.CTFtimeFeed{}}, plain: "text/csv", handle: withView(a.getLeaderboard),
+			bigScreen: true,
 		},
 		{
 			id: "getStats", method: "GET", path: "/v1/hunts/{hunt}/stats", access: organize, summary: "Get counts of teams, verdicts and solves",
@@ -288,12 +295,14 @@ func tokenRoutes(a clusterAPI) []route {
 		{
 			id: "whoAmI", method: "GET", path: "/v1/whoami", access: anyToken, summary: "Get the principal of the token",
 			query: []string{"hunt"}, out: rest.WhoAmI{}, status: ok200, handle: a.getWhoAmI,
+			bigScreen: true, cookieOnly: true,
 		},
 		{
-			id: "createToken", method: "POST", path: "/v1/tokens", access: admin, summary: "Create an admin, organizer or join token",
+			id: "createToken", method: "POST", path: "/v1/tokens", access: admin, summary: "Create an admin, organizer, judge, display or join token",
 			doc:    "The secret cannot be retrieved later.",
 			errors: []fsm.Kind{fsm.Conflict},
 			in:     rest.NewToken{}, out: rest.TokenCreated{}, status: []int{http.StatusCreated}, handle: a.postToken,
+			grantsAccess: true,
 		},
 		{
 			id: "listTokens", method: "GET", path: "/v1/tokens", access: admin, summary: "List tokens, without their secrets",
@@ -301,6 +310,7 @@ func tokenRoutes(a clusterAPI) []route {
 		},
 		{
 			id: "revokeToken", method: "DELETE", path: "/v1/tokens/{id}", access: admin, summary: "Revoke a token",
+			doc:    "Its sessions end, and so do the judge tokens, display tokens and webhooks that it created.",
 			errors: []fsm.Kind{fsm.Conflict},
 			status: deleted, handle: a.deleteToken,
 		},

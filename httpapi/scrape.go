@@ -11,7 +11,7 @@ import (
 )
 
 // scrapeGap is the minimum interval between two renderings of the metrics. A rendering takes
-// milliseconds of CPU time, and the endpoint needs no token.
+// milliseconds of CPU time.
 const scrapeGap = 100 * time.Millisecond
 
 // Metrics serves a registry in the Prometheus text format. Concurrent requests share one

@@ -162,6 +162,7 @@ type api struct {
 	site    *site
 	openAPI func() []byte // generates the document on first use
 	scrape  http.Handler  // serves /metrics
+	signIns *ratePolicy
 }
 
 func (a *api) handle(c *call) error {
@@ -201,10 +202,11 @@ func New(cfg Config) *Handler {
 		panic(err)
 	}
 	a := &api{
-		Config: cfg,
-		game:   cfg.Cluster.Game(),
-		site:   newSite(cfg.Site, cfg.Limits.Proxies),
-		scrape: Metrics(cfg.Registry),
+		Config:  cfg,
+		game:    cfg.Cluster.Game(),
+		site:    newSite(cfg.Site, cfg.Limits.Proxies),
+		scrape:  Metrics(cfg.Registry),
+		signIns: newSignInPolicy(),
 	}
 	a.events = newEventStreams(cfg, a.game)
 	table := routes(a)

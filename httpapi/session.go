@@ -1,29 +1,24 @@
 package httpapi
 
 import (
-	"cmp"
-	"context"
+	"fmt"
 	"net/http"
 	"strings"
 	"time"
 
+	"cairn/cluster/auth"
 	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
 
-// A session is a token in a cookie, so every node can verify it and revoking the token ends it.
-// A browser has one cookie for an organizer or admin, and one for its team in each hunt.
-const (
-	staffCookie      = "cairn_staff"
-	teamCookiePrefix = "cairn_team_" // followed by the hunt's id
+// signInsPerMinute limits the sessions that one token creates through one node, because each is a write
+// to the controller. More are RateLimited.
+const signInsPerMinute = 60
 
-	staffCookieAge = 24 * time.Hour
-	teamCookieAge  = 400 * 24 * time.Hour // the most that browsers allow
-
-	// maxSessionCookies bounds the tokens that one request can have verified.
-	maxSessionCookies = 16
-)
+func newSignInPolicy() *ratePolicy {
+	return newRatePolicy("sign-in", signInsPerMinute, time.Minute, "this token has signed in too often; retry later")
+}
 
 func sessionRoutes(a *api) []route {
 	return []route{
@@ -39,13 +34,15 @@ func sessionRoutes(a *api) []route {
 			headers: keyed, out: rest.Team{}, status: ok200, handle: a.postJoinCode,
 		},
 		{
-			id: "signIn", method: "POST", path: "/v1/session", access: open, summary: "Sign a browser in by storing a token in a cookie",
-			doc:    "The cookie is HttpOnly and SameSite=Lax.",
-			errors: []fsm.Kind{fsm.Unauthenticated, fsm.Forbidden},
-			query:  read, in: rest.NewSession{}, out: rest.WhoAmI{}, status: ok200, handle: a.postSession,
+			id: "signIn", method: "POST", path: "/v1/session", access: open, summary: "Sign a browser in with a token",
+			doc: "A team's token is stored in an HttpOnly cookie. Any other is exchanged for a session, which is " +
+				"no bearer token, and ends with sign-out, with its token, or after 30 days without use.",
+			errors:  []fsm.Kind{fsm.Unauthenticated, fsm.Forbidden},
+			headers: []string{sessionKeyHeader}, in: rest.NewSession{}, out: rest.WhoAmI{},
+			status: ok200, handle: a.postSession,
 		},
 		{
-			id: "signOut", method: "DELETE", path: "/v1/session", access: open, summary: "Sign a browser out by deleting a cookie; the token stays valid",
+			id: "signOut", method: "DELETE", path: "/v1/session", access: open, summary: "Sign a browser out and revoke its session; the token stays valid",
 			errors: []fsm.Kind{fsm.Forbidden},
 			query:  []string{"hunt"}, status: deleted, handle: a.deleteSession,
 		},
@@ -77,7 +74,7 @@ func (a *api) postJoin(c *call) error {
 	out := rest.Joined{Team: restTeam(joined.Team), Privacy: rest.Privacy(c.session.Hunts().Hunt().Privacy)}
 	if !in.DryRun {
 		if out.Token = joined.Token; crossOrigin == nil {
-			a.setCookie(c, cookieName(hunt), joined.Token, teamCookieAge)
+			a.cookies(c).set(teamCookiePrefix+string(hunt), joined.Token)
 		}
 	}
 	return c.write(http.StatusOK, out)
@@ -96,31 +93,46 @@ func (a *api) postJoinCode(c *call) error {
 }
 
 func (a *api) postSession(c *call) error {
+	if err := a.site.checkOrigin(c.r); err != nil {
+		return err
+	}
 	var in rest.NewSession
-	if err := cmp.Or(a.site.checkOrigin(c.r), c.decodeBody(&in)); err != nil {
+	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	cons, err := consistencyOf(c.r.URL.Query())
+	secret := strings.TrimSpace(in.Token)
+	if auth.IsSession(secret) {
+		return errNotAToken
+	}
+	who, err := a.verify(c.ctx, secret, Default)
 	if err != nil {
 		return err
 	}
-	token := strings.TrimSpace(in.Token)
-	// The cookie grants nothing, since every request verifies its token. So an admin may sign in
-	// without a quorum, to read the node's own view of the cluster.
-	verify := func(ctx context.Context, token string) (*game.Principal, error) { return a.verify(ctx, token, Default) }
-	if cons == Stale && !game.IsTeamToken(token) {
-		verify = a.Cluster.AuthenticateStale
+	if who.Role != game.RoleTeam {
+		secret, err = a.replaceSession(c, who)
+		if err != nil {
+			return err
+		}
 	}
-	who, err := verify(c.ctx, token)
-	if err != nil {
-		return err
+	a.cookies(c).set(cookieOf(who), secret)
+	return c.writeWhoAmI(who)
+}
+
+// replaceSession revokes the session whose cookie is about to be overwritten, and returns a new one.
+func (a *api) replaceSession(c *call, who *game.Principal) (secret string, err error) {
+	if who.Token == "" {
+		return "", fsm.Errorf(fsm.Forbidden, "this token cannot sign a browser in; use it to create an admin token")
 	}
-	if who.Role == game.RoleTeam {
-		a.setCookie(c, cookieName(who.Hunt.ID), token, teamCookieAge)
-	} else {
-		a.setCookie(c, staffCookie, token, staffCookieAge)
+	if key := c.r.Header.Get(sessionKeyHeader); key != "" && len(key) < minSessionKey {
+		return "", invalid(sessionKeyHeader, fmt.Sprintf("must have at least %d random characters", minSessionKey))
 	}
-	return c.write(http.StatusOK, restWhoAmI(who))
+	if err := a.limits.Load().take(c, a.signIns, who.Token); err != nil {
+		return "", err
+	}
+	if err := a.Cluster.RevokeSession(c.ctx, a.cookies(c).get(cookieOf(who))); err != nil {
+		return "", err
+	}
+	return a.Cluster.CreateSession(c.ctx, who.Token, c.keyHash())
 }
 
 func (a *api) deleteSession(c *call) error {
@@ -131,77 +143,21 @@ func (a *api) deleteSession(c *call) error {
 	if hunt != "" && !fsm.ValidID(hunt) {
 		return invalid("hunt", "must be the id of a hunt")
 	}
-	for _, name := range c.sessionCookies(fsm.HuntID(hunt)) {
-		a.setCookie(c, name, "", -time.Second)
+	jar := a.cookies(c)
+	for _, name := range jar.selected(hunt) {
+		// After an error the cookie stays, so that the client can try again.
+		if err := a.Cluster.RevokeSession(c.ctx, jar.get(name)); err != nil {
+			return err
+		}
+		jar.set(name, "")
 	}
 	c.w.WriteHeader(http.StatusNoContent)
 	return nil
 }
 
-func restWhoAmI(p *game.Principal) rest.WhoAmI {
-	return rest.WhoAmI{Role: p.Role, Hunt: p.Hunt.ID, Team: p.Team, Player: p.Player, Name: p.Name, ExpiresAt: optionalTime(p.Expires)}
-}
-
-// cookieName returns the name of a hunt's team cookie, or of the staff cookie if hunt is empty.
-func cookieName(hunt fsm.HuntID) string {
-	if hunt == "" {
-		return staffCookie
-	}
-	return teamCookiePrefix + string(hunt)
-}
-
-// sessionCookies returns the names of the cookies that a request about the session itself means:
-// that of the hunt if one is given, else the staff cookie, or else, unless the request asks for
-// the staff session, all team cookies.
-func (c *call) sessionCookies(hunt fsm.HuntID) (names []string) {
-	if _, err := c.r.Cookie(staffCookie); hunt == "" && err != nil && c.r.URL.Query().Get("session") != "staff" {
-		for _, cookie := range c.r.Cookies() {
-			if strings.HasPrefix(cookie.Name, teamCookiePrefix) && len(names) < maxSessionCookies {
-				names = append(names, cookie.Name)
-			}
-		}
-	}
-	if names == nil {
-		return []string{cookieName(hunt)}
-	}
-	return names
-}
-
-// setCookie stores a token in the browser. A negative age deletes the cookie.
-func (a *api) setCookie(c *call, name, token string, age time.Duration) {
-	http.SetCookie(c.w, &http.Cookie{
-		Name: name, Value: token, Path: a.site.prefix + "/", MaxAge: int(age / time.Second),
-		HttpOnly: true, SameSite: http.SameSiteLaxMode, Secure: a.site.secure(c.r),
+func (c *call) writeWhoAmI(p *game.Principal) error {
+	return c.write(http.StatusOK, rest.WhoAmI{
+		Role: p.Role, Hunt: p.Hunt.ID, Team: p.Team, Player: p.Player, Name: p.Name,
+		ExpiresAt: optionalTime(p.Expires), TokenID: p.Token, Proof: c.linkProof(),
 	})
-}
-
-// cookieTokens returns the tokens of the cookies that apply to a request, in order of preference.
-func (c *call) cookieTokens() (tokens []string) {
-	if c.r.Header.Get("Cookie") == "" {
-		return nil
-	}
-	q, hunt := c.r.URL.Query(), fsm.HuntID(c.param("hunt"))
-	names := []string{cookieName(hunt), staffCookie}
-	switch {
-	case q.Get("session") == "staff" || c.route.access == register:
-		names = []string{staffCookie}
-	case c.route.access == anyToken:
-		names = c.sessionCookies(fsm.HuntID(q.Get("hunt")))
-	case hunt == "":
-		names = []string{cookieName(fsm.HuntID(q.Get("hunt")))}
-	}
-	for _, name := range names {
-		if cookie, err := c.r.Cookie(name); err == nil && cookie.Value != "" {
-			tokens = append(tokens, cookie.Value)
-		}
-	}
-	return tokens
-}
-
-// makePrivate keeps a response out of shared caches. They must not store the response to a
-// request with an Authorization header (RFC 9111, section 3.5), but a cookie has no such effect.
-func makePrivate(h http.Header) {
-	if v := h.Get("Cache-Control"); !strings.Contains(v, "no-store") && !strings.Contains(v, "private") {
-		h.Set("Cache-Control", "private, "+strings.TrimPrefix(v, "public, "))
-	}
 }

@@ -289,8 +289,17 @@ func TestSecureCookie(t *testing.T) {
 			}
 		})
 		a := s.must(t, nil, "POST", tt.url+"/v1/session", "", `{"token":"`+apitest.Admin+`"}`, "X-Forwarded-Proto", "https")
-		if a.setCookie(t).Secure != tt.want {
-			t.Errorf("%s: %s", name, a.setCookie(t))
+		c := a.setCookie(t)
+		hsts := a.header.Get("Strict-Transport-Security")
+		if c.Secure != tt.want || (c.Name == "__Host-cairn_staff") != tt.want || (hsts != "") != tt.want {
+			t.Errorf("%s: cookie %s, HSTS %q", name, c, hsts)
+		}
+		whoAmI := func(cookie string) response {
+			return s.do(t, "GET", tt.url+"/v1/whoami", "", "", "Cookie", cookie, "X-Forwarded-Proto", "https")
+		}
+		whoAmI(a.cookie(t)).is(t, 200, name)
+		if tt.want {
+			whoAmI("cairn_staff="+c.Value).is(t, 401, name+", without the prefix")
 		}
 	}
 }

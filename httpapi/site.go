@@ -105,15 +105,15 @@ func (s *site) huntURL(id fsm.HuntID) string {
 	return s.url + "/h/" + string(id)
 }
 
-// wrap adds the removal of the prefix and CORS to h.
+// wrap adds the removal of the prefix, HSTS and CORS to h.
 func (s *site) wrap(h http.Handler) http.Handler {
-	h = s.stripPrefix(h)
+	h = hstsHandler{s, s.stripPrefix(h)}
 	options := cors.Options{
 		AllowedOrigins: s.corsOrigins, AllowCredentials: true, MaxAge: 7200, // Chromium's limit, in seconds
 		AllowedMethods: []string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"},
 		AllowedHeaders: []string{
 			"Authorization", "Cache-Control", "Cairn-Timeout", "Content-Type", "Idempotency-Key", "If-Match", "If-None-Match",
-			"If-Range", "Last-Event-ID", "Range", "Traceparent", "Tracestate", "X-Request-Id",
+			"If-Range", "Last-Event-ID", "Range", "Traceparent", "Tracestate", "X-Request-Id", sessionKeyHeader,
 		},
 		ExposedHeaders: []string{
 			"Accept-Ranges", "Cairn-Staleness", "Content-Range", "Date", "ETag", "Idempotency-Key", "Location",
@@ -127,6 +127,22 @@ func (s *site) wrap(h http.Handler) http.Handler {
 		return h
 	}
 	return cors.New(options).Handler(h)
+}
+
+// strictTransport lasts a year. It omits includeSubDomains, because other hosts are not Cairn's.
+var strictTransport = []string{"max-age=31536000"}
+
+// hstsHandler makes a browser that has used HTTPS keep to it (RFC 6797).
+type hstsHandler struct {
+	site *site
+	next http.Handler
+}
+
+func (h hstsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if h.site.secure(r) {
+		w.Header()["Strict-Transport-Security"] = strictTransport
+	}
+	h.next.ServeHTTP(w, r)
 }
 
 // StripPrefix makes h serve its paths under the public URL's prefix too.
@@ -160,9 +176,39 @@ func (s *site) checkOrigin(r *http.Request) error {
 	return nil
 }
 
-// secure reports whether the client uses HTTPS, to this node or to a proxy.
+// foreign reports whether a browser says that a link, an image or a script of an untrusted origin caused
+// a request, of any method.
+func (s *site) foreign(r *http.Request) bool {
+	asWrite := &http.Request{Method: http.MethodPost, Host: r.Host, URL: r.URL, Header: r.Header}
+	return s.checkOrigin(asWrite) != nil
+}
+
+// loopbackHost reports whether a request is addressed to localhost or a loopback address.
+func loopbackHost(r *http.Request) bool {
+	host := (&url.URL{Host: r.Host}).Hostname()
+	addr, err := netip.ParseAddr(host)
+	return host == "localhost" || err == nil && addr.IsLoopback()
+}
+
+// proxyHeaders are added by reverse proxies and tunnels.
+var proxyHeaders = []string{"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-Ip"}
+
+// local reports whether the client is on this machine. A proxy also connects from loopback, so any sign
+// of one, in the configuration or in the request, makes the client remote.
+func (s *site) local(r *http.Request) bool {
+	peer := clientAddr(r.RemoteAddr, nil, nil)
+	if !peer.IsLoopback() || !loopbackHost(r) || s.url != "" || trusted(peer, s.proxies) {
+		return false
+	}
+	if !r.ProtoAtLeast(1, 1) { // nginx without any settings sends HTTP/1.0, and adds no header
+		return false
+	}
+	return !slices.ContainsFunc(proxyHeaders, func(name string) bool { return r.Header[name] != nil })
+}
+
+// secure reports whether the client uses HTTPS, to this node or to a configured proxy.
 func (s *site) secure(r *http.Request) bool {
-	if r.TLS != nil || strings.HasPrefix(s.url, "https:") || strings.HasPrefix(r.Header.Get("Origin"), "https:") {
+	if r.TLS != nil || strings.HasPrefix(s.url, "https:") {
 		return true
 	}
 	proto, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Proto"), ",")

@@ -13,9 +13,11 @@ func webhookRoutes() []route {
 	return []route{
 		{
 			id: "createWebhook", method: "POST", path: path, access: organize, summary: "Send solves, finishes and inbox items to a URL",
-			doc:     "The response has the secret with which the receiver verifies signatures. Webhooks ignore the freeze.",
+			doc: "The response has the secret with which the receiver verifies signatures. Webhooks ignore the freeze. " +
+				"A webhook ends when the token that created it is revoked or expires.",
 			errors:  []fsm.Kind{fsm.KeyReused},
 			headers: keyed, in: rest.NewWebhook{}, out: rest.Webhook{}, status: ok201, fresh: true, handle: postWebhook,
+			grantsAccess: true,
 		},
 		{
 			id: "listWebhooks", method: "GET", path: path, access: organize, summary: "List webhooks with the state of their deliveries",

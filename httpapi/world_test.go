@@ -49,7 +49,8 @@ func illustratedMaze(public bool) string {
 // world is the fixture of the matrix.
 type world struct {
 	*server
-	tokens map[string]string // by column
+	tokens   map[string]string // by column
+	sessions map[string]string // the values of cookies, by token
 }
 
 // unchecked makes server.do skip the comparison of a response with its schema, which is slow.
@@ -73,14 +74,15 @@ func populate(t testing.TB, s *server, public bool) *world {
 	s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/adjustments", apitest.Organizer, `{"kind":"points","value":1,"reason":"to undo"}`)
 	s.must(t, nil, "POST", "/v1/hunts/maze/media", red, matrixFiles["PHOTO"])
 	fish := s.team(t, "lake", "fish")
-	var ofLake, judge struct{ Token string }
+	var ofLake, judge, display struct{ Token string }
 	s.must(t, &ofLake, "POST", "/v1/tokens", apitest.Admin, `{"role":"organizer","hunt":"lake"}`)
 	s.must(t, &judge, "POST", "/v1/hunts/maze/judges", apitest.OfMaze, `{"name":"Ada"}`)
+	s.must(t, &display, "POST", "/v1/hunts/maze/displays", apitest.OfMaze, `{"name":"Hall"}`)
 	s.must(t, nil, "POST", "/v1/hunts/maze/teams/blue/requests", blue, `{"text":"Which way?"}`)
 	s.must(t, nil, "POST", "/v1/hunts/maze/teams/blue/requests", blue, `{"text":"And then?"}`)
 	s.must(t, nil, "POST", "/v1/hunts/maze/inbox/blue.3/reject", judge.Token, "")
-	return &world{s, map[string]string{
-		"none": "", "other": fish, "own": red, "peer": blue, "judge": judge.Token,
+	return &world{server: s, sessions: map[string]string{}, tokens: map[string]string{
+		"none": "", "other": fish, "own": red, "peer": blue, "judge": judge.Token, "display": display.Token,
 		"otherorg": ofLake.Token, "org": apitest.OfMaze, "orgall": apitest.Organizer, "admin": apitest.Admin,
 	}}
 }

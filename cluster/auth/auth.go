@@ -1,7 +1,8 @@
 // Package auth issues, revokes and verifies bearer tokens. The prefix of a token identifies
 // its type:
 //
-//   - Admin, organizer, judge and join tokens are random. The controller stores their SHA-256.
+//   - Admin, organizer, judge, display and join tokens are random. The controller stores their SHA-256.
+//   - A session stands for one of those in a browser's cookie, and is stored in the same way.
 //   - Key tokens are signed with the cluster key, and prove access to a node's data directory.
 //
 // The application builds its own tokens on [Service.Sign], which any node verifies locally.
@@ -15,12 +16,12 @@ import (
 	"context"
 	"log/slog"
 	"strings"
+	"sync"
 	"time"
 
 	"cairn/cluster/clock"
 	"cairn/cluster/identity"
 	"cairn/cluster/meta"
-	"cairn/cluster/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -30,6 +31,7 @@ const (
 	RoleAdmin     = "admin"
 	RoleOrganizer = "organizer"
 	RoleJudge     = "judge"
+	RoleDisplay   = "display"
 	RoleJoin      = "join"
 )
 
@@ -44,12 +46,13 @@ const (
 
 // Principal is the holder of a valid token.
 type Principal struct {
-	Role    string      // RoleAdmin, RoleOrganizer or RoleJudge
+	Role    string      // any but RoleJoin
 	Token   string      // id of the stored token; empty for a key token
-	Name    string      // of a judge
+	Name    string      // of a judge or display
 	Node    fsm.NodeID  // of a key token: the node that its creator named as the source of the key
 	Hunt    fsm.HuntRef // zero if the token is not restricted to one hunt
 	Expires fsm.Time    // 0 means never
+	KeyHash [32]byte    // of a session; see controller.Session
 }
 
 // Service is one node's token service. It is safe for concurrent use.
@@ -59,7 +62,8 @@ type Service struct {
 	clock *clock.Clock
 	log   *slog.Logger
 
-	teamMAC, hashMAC macPool // for the team key and the hash key
+	teamMAC, hashMAC macPool  // for the team key and the hash key
+	renewing         sync.Map // the hashes of the sessions that are being renewed
 }
 
 // New returns a Service.
@@ -67,7 +71,7 @@ func New(id *identity.Identity, m *meta.Group, c *clock.Clock, log *slog.Logger)
 	return &Service{id: id, meta: m, clock: c, log: log}
 }
 
-// Authenticate resolves a bearer token. It returns Unauthenticated if the token is invalid,
+// Authenticate resolves a token or session. It returns Unauthenticated if that is invalid,
 // and Unavailable if the decision needs the controller and that does not respond.
 func (s *Service) Authenticate(ctx context.Context, token string) (*Principal, error) {
 	switch {
@@ -76,17 +80,19 @@ func (s *Service) Authenticate(ctx context.Context, token string) (*Principal, e
 			return nil, err
 		}
 		return s.authenticateKey(token)
-	case !hasRolePrefix(token):
+	case !hasRolePrefix(token) && !IsSession(token):
 		return nil, fsm.Errorf(fsm.Unauthenticated, "malformed token: Cairn's tokens begin with cairn_")
 	}
-	t, err := s.Lookup(ctx, token)
+	c, err := s.lookup(ctx, token)
 	if err != nil {
 		return nil, err
 	}
-	if s.expired(t) {
-		return nil, fsm.Errorf(fsm.Unauthenticated, "the token expired at %s", t.Expires)
+	if err := c.checkExpiry(s.clock.Now()); err != nil {
+		return nil, err
 	}
-	p := &Principal{Role: t.Role, Token: t.ID, Name: t.Name, Expires: t.Expires}
+	s.renew(ctx, c)
+	t := c.token
+	p := c.principal()
 	if t.Hunt == "" {
 		return p, nil
 	}
@@ -110,9 +116,9 @@ func (s *Service) AuthenticateStale(ctx context.Context, token string) (*Princip
 	if strings.HasPrefix(token, keyPrefix) {
 		return s.authenticateKey(token)
 	}
-	t, ok := s.meta.State().TokenByHash(transport.HashToken(token))
-	if ok && t.Role == RoleAdmin && !s.expired(t) && s.meta.Synced() {
-		return &Principal{Role: t.Role, Expires: t.Expires}, nil
+	c, ok := s.find(token)
+	if ok && c.token.Role == RoleAdmin && c.checkExpiry(s.clock.Now()) == nil && s.meta.Synced() {
+		return c.principal(), nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, StaleTimeout)
 	defer cancel()
@@ -123,24 +129,26 @@ func (s *Service) AuthenticateStale(ctx context.Context, token string) (*Princip
 	return p, err
 }
 
-func (s *Service) expired(t controller.Token) bool {
-	return t.Expires != 0 && t.Expires <= s.clock.Time()
-}
-
 // Lookup returns the stored record of a token. It does not check the role or the expiry.
 func (s *Service) Lookup(ctx context.Context, token string) (controller.Token, error) {
-	hash := transport.HashToken(token)
+	c, err := s.lookup(ctx, token)
+	return c.token, err
+}
+
+// lookup is find in a state that is at most Lease old, and current if the secret is not found.
+func (s *Service) lookup(ctx context.Context, secret string) (credential, error) {
 	age, bounded := s.meta.Raft().Staleness(clock.MaxSkew)
-	if t, ok := s.meta.State().TokenByHash(hash); ok && bounded && age < Lease {
-		return t, nil
+	if c, ok := s.find(secret); ok && bounded && age < Lease {
+		return c, nil
 	}
 	if err := s.meta.ReadIndex(ctx); err != nil {
-		return controller.Token{}, err
+		return credential{}, err
 	}
-	if t, ok := s.meta.State().TokenByHash(hash); ok {
-		return t, nil
+	if c, ok := s.find(secret); ok {
+		return c, nil
 	}
-	return controller.Token{}, fsm.Errorf(fsm.Unauthenticated, "the token is not valid: it was revoked, or belongs to another cluster")
+	return credential{}, fsm.Errorf(fsm.Unauthenticated,
+		"the token is not valid: it was revoked, or belongs to another cluster")
 }
 
 // findHunt looks a hunt up in the catalog. It syncs with the controller before it returns NotFound.

@@ -25,7 +25,12 @@ const (
 	defaultJoinTTL = 24 * time.Hour
 )
 
-var rolePrefix = map[string]string{RoleAdmin: "cairn_a_", RoleOrganizer: "cairn_o_", RoleJudge: "cairn_r_"} // r: reviewer
+var rolePrefix = map[string]string{
+	RoleAdmin:     "cairn_a_",
+	RoleOrganizer: "cairn_o_",
+	RoleJudge:     "cairn_r_", // r: reviewer
+	RoleDisplay:   "cairn_d_",
+}
 
 func hasRolePrefix(token string) bool {
 	for _, prefix := range rolePrefix {
@@ -37,15 +42,15 @@ func hasRolePrefix(token string) bool {
 }
 
 // Generate returns the record and the text of a new token, without storing it. Only an
-// organizer or judge token may name a hunt, and only a join token may limit its uses; other
+// organizer, judge or display token may name a hunt, and only a join token may limit its uses; other
 // combinations are Invalid. A zero ttl means one day for a join token, and no expiry otherwise.
 func (s *Service) Generate(role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (t controller.Token, text string, err error) {
 	id := strings.ToLower(ulid.Make().String())
 	switch {
 	case role != RoleJoin && rolePrefix[role] == "":
-		err = fsm.Errorf(fsm.Invalid, "role %q is not one of admin, organizer, judge, join", role)
-	case hunt != "" && role != RoleOrganizer && role != RoleJudge:
-		err = fsm.Errorf(fsm.Invalid, "only an organizer or judge token can be restricted to a hunt")
+		err = fsm.Errorf(fsm.Invalid, "role %q is not one of admin, organizer, judge, display, join", role)
+	case hunt != "" && role != RoleOrganizer && !controller.Delegated(role):
+		err = fsm.Errorf(fsm.Invalid, "only an organizer, judge or display token can be restricted to a hunt")
 	case role == RoleJoin:
 		ttl = cmp.Or(ttl, defaultJoinTTL)
 		text, err = s.joinTokenText(id)
@@ -82,9 +87,11 @@ func (s *Service) CreateToken(ctx context.Context, act audit.Act, role string, h
 	return s.store(ctx, act, t, text)
 }
 
-// CreateJudge is CreateToken for a judge, whose token has a name.
-func (s *Service) CreateJudge(ctx context.Context, act audit.Act, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error) {
-	t, text, err := s.Generate(RoleJudge, hunt, ttl, 0)
+// CreateDelegated is CreateToken for a judge or display, whose token has a name.
+func (s *Service) CreateDelegated(
+	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
+) (controller.Token, string, error) {
+	t, text, err := s.Generate(role, hunt, ttl, 0)
 	if err != nil {
 		return t, "", err
 	}
@@ -99,12 +106,17 @@ func (s *Service) store(ctx context.Context, act audit.Act, t controller.Token, 
 		}
 	}
 	t.FromKey = s.fromKey(act.Actor)
+	if controller.Delegated(t.Role) {
+		t.Creator = act.Actor.Token
+	}
 	cmd := &controller.Audited{Act: tokenAct(act, "token.create", t), Command: &controller.CreateToken{Now: s.clock.Time(), Token: t}}
-	if _, err := s.meta.Propose(ctx, cmd); err != nil {
-		// An attempt whose response was lost may have stored it.
-		if stored, ok := s.meta.State().Token(t.ID); !ok || stored.Hash != t.Hash {
-			return t, "", err
-		}
+	_, err := s.meta.Propose(ctx, cmd)
+	// Despite an error, an attempt whose response was lost may have stored it.
+	if stored, ok := s.meta.State().Token(t.ID); ok && stored.Hash == t.Hash {
+		return stored, text, nil
+	}
+	if err != nil {
+		return t, "", err
 	}
 	return t, text, nil
 }
@@ -127,7 +139,8 @@ func (s *Service) ListTokens(ctx context.Context) ([]controller.Token, error) {
 	return s.meta.State().Tokens(), nil
 }
 
-// RevokeToken deletes a stored token. Once it returns nil, no node accepts the token, with the
+// RevokeToken deletes a stored token, with its sessions, judges, displays and webhooks.
+// Once it returns nil, no node accepts the token, with the
 // exception described at [Service.AuthenticateStale]. It returns OutcomeUnknown if ctx ends
 // before every member has confirmed the revocation or the lease has passed.
 func (s *Service) RevokeToken(ctx context.Context, act audit.Act, id string) error {
@@ -141,6 +154,11 @@ func (s *Service) RevokeToken(ctx context.Context, act audit.Act, id string) err
 	if _, err := s.meta.Propose(ctx, cmd); err != nil && !(existed && fsm.KindOf(err) == fsm.NotFound) {
 		return err
 	}
+	return s.awaitRevocation(ctx)
+}
+
+// awaitRevocation returns nil once no member can miss a revocation that this node has applied.
+func (s *Service) awaitRevocation(ctx context.Context) error {
 	committed := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, Lease)
 	defer cancel()

@@ -15,6 +15,7 @@ const (
 	RoleAdmin     = "admin"
 	RoleOrganizer = "organizer"
 	RoleJudge     = "judge"
+	RoleDisplay   = "display"
 	RoleTeam      = "team"
 )
 
@@ -28,8 +29,9 @@ type Principal struct {
 	Player     string     // the name that a team's player joined with, if any
 	Expires    fsm.Time   // 0 means never
 	Token      string     // id of a stored token
-	Name       string     // of a judge
+	Name       string     // of a judge or display
 	Node       fsm.NodeID // of a key token: the node whose data directory it was made from
+	KeyHash    [32]byte   // of a browser's session: the SHA-256 of its key, or zero
 }
 
 // Access is the permission that an operation needs. An admin has all of them.
@@ -88,12 +90,14 @@ func (p *Principal) can(need Access, hunt fsm.HuntID, team fsm.TeamID) bool {
 	case AccessJudge:
 		return organizer || judge
 	case AccessRead:
-		return organizer || judge || p.Role == RoleTeam && p.Hunt.ID == hunt
+		return organizer || judge || (p.Role == RoleTeam || p.Role == RoleDisplay) && p.Hunt.ID == hunt
 	case AccessMember:
 		return organizer || p.Role == RoleTeam && p.Hunt.ID == hunt
 	}
 	return false
 }
+
+func (p *Principal) isDisplay() bool { return p != nil && p.Role == RoleDisplay }
 
 func (p *Principal) isTeam() bool { return p != nil && p.Role == RoleTeam }
 
@@ -117,6 +121,8 @@ type Request struct {
 	// Fresh makes an authenticated caller see every acknowledged change of the
 	// hunt. Otherwise this node's copy of the catalog is used.
 	Fresh bool
+	// BigScreen marks a call that the big screen needs. A display token allows no other.
+	BigScreen bool
 	// Consistency is Stale if a recently valid team token is good enough.
 	Consistency engine.Consistency
 }
@@ -150,6 +156,9 @@ func (s *Service) Authorize(ctx context.Context, req Request) (*Session, error) 
 
 func (s *Session) authorize(ctx context.Context) error {
 	who := s.req.Who
+	if who.isDisplay() && (!s.req.BigScreen || s.ref.ID != "" && s.ref.ID != who.Hunt.ID) {
+		return errForbidden
+	}
 	switch s.req.Access {
 	case AccessOpen, AccessList, AccessRegister:
 		return nil

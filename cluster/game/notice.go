@@ -185,6 +185,8 @@ func (s Events) ownTeam(ctx context.Context) (*fsmgame.Team, error) {
 // whether the caller must also have unlocked its clue.
 func (s Events) audience(n *Notice) (addressed, locked bool) {
 	switch team := s.player(); {
+	case s.req.Who.isDisplay():
+		return false, false
 	case s.organizes(), n.Clue == "" && n.Teams == nil:
 		return true, false
 	case team == "", n.Teams != nil && !slices.Contains(n.Teams, team):

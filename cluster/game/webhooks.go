@@ -43,6 +43,7 @@ func (s Webhooks) Add(ctx context.Context, key, url string, types []string) (w *
 	id := sha256.Sum256(fmt.Append(nil, s.ref.Incarnation, " ", key))
 	w = &webhook.Webhook{ID: hex.EncodeToString(id[:8]), URL: url, Types: types, Key: make([]byte, 32), Created: s.service.meta.Now()}
 	rand.Read(w.Key)
+	w.Creator = s.req.Who.Token
 	res, err := s.commit(ctx, "webhook.create", "webhook/"+w.ID, details(types...), &controller.AddWebhook{Webhook: w.Stored(s.store.cipher, s.ref.Incarnation)})
 	if err != nil {
 		return nil, false, err
@@ -66,6 +67,10 @@ func (s Webhooks) List() (list []webhook.Webhook, err error) {
 			w, err := webhook.Decode(s.store.cipher, stored)
 			if err != nil {
 				return nil, err
+			}
+			if creator, _ := s.service.meta.State().Token(w.Creator); creator.Expired(s.service.meta.Now()) {
+				w.Failure = "the token that created this webhook has expired; delete the webhook and add it again"
+				w.FailingSince = creator.Expires
 			}
 			list = append(list, *w)
 		}
@@ -92,6 +97,15 @@ func (s Webhooks) Remove(ctx context.Context, id string) error {
 	}
 	_, err := s.commit(ctx, "webhook.delete", "webhook/"+id, "", &controller.RemoveWebhook{ID: id})
 	return err
+}
+
+// WebhooksByCreator counts the webhooks of all hunts by the id of the token that created them.
+func (s *Service) WebhooksByCreator() map[string]int {
+	counts := map[string]int{}
+	for _, w := range s.meta.State().Webhooks() {
+		counts[w.Creator]++
+	}
+	return counts
 }
 
 // milestones is the webhook.Source. It reads any replica, so that polling an idle hunt adds

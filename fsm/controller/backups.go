@@ -59,6 +59,7 @@ func (s *State) Backups() Backups { return s.backups }
 func ForBackup(s *State) *State {
 	stripped := *s
 	stripped.keys = Keys{}
+	stripped.sessions = sorted[string, sessionList]{} // a restore must not undo a sign-out
 	return &stripped
 }
 

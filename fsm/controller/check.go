@@ -35,6 +35,7 @@ func (s *State) check() error {
 	for _, check := range []func() error{
 		s.checkVersions, s.checkTable, s.checkReplicas, s.checkMembers,
 		s.checkHunts, s.checkDocuments, s.checkTokens, s.checkRegister, s.checkNotices, s.checkWebhooks,
+		s.checkSessions,
 		s.backups.check,
 	} {
 		if err := check(); err != nil {
@@ -50,6 +51,7 @@ func broken(invariant int, format string, args ...any) error {
 
 func (s *State) checkEmpty() error {
 	rows := s.members.len() + len(s.partitions) + s.hunts.len() + s.deleted.len() + s.documents.len() + s.tokens.len() + s.snapshots.len() + s.notices.len() + s.webhooks.len() + s.audit.Len()
+	rows += s.sessions.len()
 	bare := State{nextReplica: 1, nextHunt: 1}
 	if rows > 0 || !s.backups.empty() || s.version != 0 || s.level != 0 || s.slotVersion != 0 || s.created != 0 || s.settings != bare.settings ||
 		s.keys.Compare(Keys{}) != 0 || s.nextReplica != bare.nextReplica || s.nextHunt != bare.nextHunt ||
@@ -229,6 +231,9 @@ func (s *State) checkTokens() error {
 		stored.Limited = stored.Limited && stored.Uses > 0 // a stored token may have no uses left
 		if stored.validate() != nil || s.byHash.get(string(k.Hash[:])) != k {
 			return broken(10, "token %s is not valid, or not found by its hash", id)
+		}
+		if !s.validCreator(k.Creator) {
+			return broken(19, "token %s has the creator %.64q", id, k.Creator)
 		}
 	}
 	if s.byHash.len() != s.tokens.len() || s.tokens.len() > MaxTokens {

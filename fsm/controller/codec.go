@@ -217,6 +217,7 @@ func (k *Token) fields(c *codec) {
 	c.bool(&k.Limited)
 	c.string(&k.Name)
 	c.bool(&k.FromKey)
+	c.string(&k.Creator)
 }
 
 func (s *Snapshot) fields(c *codec) {

@@ -275,11 +275,11 @@ type ForgetDeleted struct{ Incarnation fsm.Incarnation }
 // that a retry with the same ID and hash is a no-op.
 type CreateToken struct {
 	Now   fsm.Time
-	Token Token // Apply sets Created
+	Token Token // Apply sets Created, and limits Expires to that of the Creator
 }
 
-// RevokeToken removes a token, or returns NotFound. Revoking the last non-expiring admin token
-// returns Conflict.
+// RevokeToken removes a token with its sessions and with the tokens and webhooks whose Creator it is,
+// or returns NotFound. Revoking the last non-expiring admin token returns Conflict.
 type RevokeToken struct {
 	Now fsm.Time
 	ID  string

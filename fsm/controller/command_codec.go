@@ -54,6 +54,9 @@ const (
 	kindRestorePartition
 	kindRewindHunt
 	kindSetBudget
+	kindCreateSession
+	kindRenewSession
+	kindRevokeSession
 	kindEnd
 )
 
@@ -96,6 +99,10 @@ var blank = [kindEnd]func() Command{
 
 	kindRecordBackup:        func() Command { return new(RecordBackup) },
 	kindRecordBackupFailure: func() Command { return new(RecordBackupFailure) },
+
+	kindCreateSession: func() Command { return new(CreateSession) },
+	kindRenewSession:  func() Command { return new(RenewSession) },
+	kindRevokeSession: func() Command { return new(RevokeSession) },
 
 	kindBeginRotation: func() Command { return new(BeginRotation) },
 	kindSetKeys:       func() Command { return new(SetKeys) },

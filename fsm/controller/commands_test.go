@@ -225,7 +225,7 @@ func (r *random) command(s *State) Command {
 	case 18:
 		h, _ := s.Hunt(r.hunt())
 		id, data := fmt.Sprint("w", r.n(3)), []byte{byte(r.n(2))}
-		add := &AddWebhook{Webhook{id, h.Incarnation, data, data}}
+		add := &AddWebhook{Webhook{id, h.Incarnation, data, data, ""}}
 		return []Command{add, add, &RemoveWebhook{id}, &SetWebhookProgress{id, data}}[r.n(4)]
 	case 16:
 		return &CreateToken{Now: r.now, Token: r.token()}

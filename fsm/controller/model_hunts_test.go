@@ -52,7 +52,10 @@ func (w *model) doHunt(c Command) fsm.Kind {
 	case *RemoveWebhook:
 		return w.changeWebhook(c.ID, func(Webhook) { delete(w.Webhooks, c.ID) })
 	case *SetWebhookProgress:
-		return w.changeWebhook(c.ID, func(old Webhook) { w.Webhooks[c.ID] = Webhook{c.ID, old.Hunt, old.Config, c.Progress} })
+		return w.changeWebhook(c.ID, func(old Webhook) {
+			old.Progress = c.Progress
+			w.Webhooks[c.ID] = old
+		})
 	case *ForgetDeleted:
 		delete(w.Deleted, c.Incarnation)
 	}

@@ -40,6 +40,7 @@ const (
 	tagWebhook
 	tagBackups
 	tagAudit
+	tagSessions
 	tagUnused
 
 	tagEnd uint8 = 255 // fixed, so that appending a tag leaves older snapshots valid
@@ -88,6 +89,9 @@ func (s *State) WriteTo(w io.Writer) (int64, error) {
 	}
 	if s.audit.Len() > 0 {
 		r.record(tagAudit, s.auditFields)
+	}
+	for _, l := range s.sessions.all() {
+		r.record(tagSessions, l.fields)
 	}
 	r.record(tagEnd, func(*codec) {})
 	if err := buf.Flush(); err != nil {
@@ -245,6 +249,8 @@ func (s *State) readBody(tag uint8, r *wire.Reader) error {
 		ordered = pushRecord(c, &s.snapshots, (*Snapshot).fields, func(e *Snapshot) fsm.PartitionID { return e.Partition })
 	case tagNotices:
 		ordered = pushRecord(c, &s.notices, (*noticeList).fields, func(l *noticeList) fsm.Incarnation { return l.hunt })
+	case tagSessions:
+		ordered = pushRecord(c, &s.sessions, (*sessionList).fields, func(l *sessionList) string { return l.token })
 	case tagAudit:
 		s.auditFields(c)
 	case tagWebhook:

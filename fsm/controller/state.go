@@ -145,18 +145,19 @@ func (h *Hunt) Tenant() string {
 	return string(h.ID)
 }
 
-// Token is an admin, organizer, judge or join token. The secret is not stored.
+// Token is an admin, organizer, judge, display or join token. The secret is not stored.
 type Token struct {
 	ID      string
-	Role    string     // admin, organizer, judge, join
-	Hunt    fsm.HuntID // scope of an organizer's or judge's token; empty means all hunts
-	Name    string     // of a judge; may be empty
+	Role    string     // admin, organizer, judge, display, join
+	Hunt    fsm.HuntID // scope of an organizer, judge or display token; empty means all hunts
+	Name    string     // of a judge or display; may be empty
 	Hash    [32]byte   // SHA-256 of the whole token string
 	Created fsm.Time
 	Expires fsm.Time // zero means never
 	Uses    uint32   // remaining uses, if Limited
 	Limited bool     // only join tokens can be limited
 	FromKey bool     // created with a key token, or with a token that has this set
+	Creator string   // ID of the token with which this one is revoked and expires; may be empty
 }
 
 // Snapshot is a registry entry: a partition's latest hunt-state snapshot and the replica that

@@ -3,12 +3,26 @@ package controller
 import "cairn/fsm"
 
 const (
-	// MaxJudges limits the judge tokens of one hunt. Organizers create them, and must not be
-	// able to use up MaxTokens with one hunt.
-	MaxJudges = 200
+	// MaxDelegated limits the tokens of each delegated role in one hunt. Organizers create them,
+	// and must not be able to use up MaxTokens with one hunt.
+	MaxDelegated = 200
 	// MaxTokenName is the size of a token's name in bytes.
 	MaxTokenName = 100
 )
+
+var errRevoked = fsm.Errorf(fsm.Unauthenticated, "the token has been revoked")
+
+// Delegated reports whether tokens of a role belong to one hunt and end with the token that created them.
+func Delegated(role string) bool { return role == "judge" || role == "display" }
+
+// Expired reports whether the token has expired at the given time.
+func (k Token) Expired(now fsm.Time) bool { return k.Expires != 0 && k.Expires <= now }
+
+// validCreator reports whether id satisfies invariant 19.
+func (s *State) validCreator(id string) bool {
+	k := s.tokens.get(id)
+	return id == "" || k != nil && k.Creator == ""
+}
 
 func (t *tx) createToken(c *CreateToken) Result {
 	if c.Now <= 0 {
@@ -36,17 +50,24 @@ func (t *tx) createToken(c *CreateToken) Result {
 	if t.tokens.len() >= MaxTokens {
 		return reject(fsm.TooLarge, "the cluster has reached the limit of %d tokens: revoke one first", MaxTokens)
 	}
-	if k.Role == "judge" && t.judges(k.Hunt) >= MaxJudges {
-		return reject(fsm.TooLarge, "hunt %s has reached the limit of %d judges: revoke one first", k.Hunt, MaxJudges)
+	if Delegated(k.Role) && t.countTokens(k.Role, k.Hunt) >= MaxDelegated {
+		return reject(fsm.TooLarge, "hunt %s has reached the limit of %d %ss: revoke one first",
+			k.Hunt, MaxDelegated, k.Role)
+	}
+	if !t.validCreator(k.Creator) {
+		return rejected(errRevoked)
+	}
+	if creator := t.tokens.get(k.Creator); creator != nil && (k.Expires == 0 || creator.Expired(k.Expires)) {
+		k.Expires = creator.Expires
 	}
 	k.Created = c.Now
 	t.putToken(&k)
 	return Result{Changed: true}
 }
 
-func (t *tx) judges(h fsm.HuntID) (n int) {
+func (t *tx) countTokens(role string, h fsm.HuntID) (n int) {
 	for _, k := range t.tokens.all() {
-		if k.Role == "judge" && k.Hunt == h {
+		if k.Role == role && k.Hunt == h {
 			n++
 		}
 	}
@@ -65,12 +86,24 @@ func (t *tx) revokeToken(c *RevokeToken) Result {
 	return Result{Changed: true}
 }
 
+// dropToken removes a token and everything that ends with it.
 func (t *tx) dropToken(k *Token) {
 	t.tokens = t.tokens.without(k.ID)
 	t.byHash = t.byHash.without(string(k.Hash[:]))
+	t.sessions = t.sessions.without(k.ID)
+	for _, other := range t.tokens.all() {
+		if other.Creator == k.ID {
+			t.dropToken(other)
+		}
+	}
+	for id, w := range t.webhooks.all() {
+		if w.Creator == k.ID {
+			t.webhooks = t.webhooks.without(id)
+		}
+	}
 }
 
-// dropTokens removes the organizer and judge tokens of one hunt.
+// dropTokens removes the tokens of one hunt.
 func (t *tx) dropTokens(h fsm.HuntID) {
 	for _, k := range t.tokens.all() {
 		if k.Hunt == h {

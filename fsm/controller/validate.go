@@ -67,14 +67,16 @@ func (k *Token) validate() *fsm.Error {
 	switch {
 	case !validName(k.ID):
 		return fsm.Errorf(fsm.Invalid, "token id %.80q must be 1 to %d letters, digits, - or _", k.ID, MaxName)
-	case !slices.Contains([]string{"admin", "organizer", "judge", "join"}, k.Role):
-		return fsm.Errorf(fsm.Invalid, "the token role must be admin, organizer, judge or join, not %.80q", k.Role)
-	case k.Role == "judge" && k.Hunt == "":
-		return fsm.Errorf(fsm.Invalid, "a judge token must be scoped to a hunt")
+	case !slices.Contains([]string{"admin", "organizer", "judge", "display", "join"}, k.Role):
+		return fsm.Errorf(fsm.Invalid, "the token role must be admin, organizer, judge, display or join, not %.80q", k.Role)
+	case Delegated(k.Role) && k.Hunt == "":
+		return fsm.Errorf(fsm.Invalid, "a %s token must be scoped to a hunt", k.Role)
+	case k.Creator != "" && !Delegated(k.Role):
+		return fsm.Errorf(fsm.Invalid, "only a judge or display token can have a creator")
 	case len(k.Name) > MaxTokenName:
 		return fsm.Errorf(fsm.Invalid, "a token's name can have at most %d bytes", MaxTokenName)
-	case k.Hunt != "" && (k.Role != "organizer" && k.Role != "judge" || !fsm.ValidID(string(k.Hunt))):
-		return fsm.Errorf(fsm.Invalid, "only an organizer or judge token can be scoped to a hunt, and %.80q must be a valid id", k.Hunt)
+	case k.Hunt != "" && (k.Role != "organizer" && !Delegated(k.Role) || !fsm.ValidID(string(k.Hunt))):
+		return fsm.Errorf(fsm.Invalid, "only an organizer, judge or display token can be scoped to a hunt, and %.80q must be a valid id", k.Hunt)
 	case k.Hash == [32]byte{}:
 		return fsm.Errorf(fsm.Invalid, "token %s has no hash", k.ID)
 	case k.Limited != (k.Uses > 0) || k.Limited && k.Role != "join":

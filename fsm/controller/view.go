@@ -42,6 +42,8 @@ import (
 //  15. A webhook belongs to a hunt in the catalog, and there are at most MaxWebhooks.
 //  16. The backup catalog has at most MaxBackups entries, all valid.
 //  17. A Splitting partition is bootstrapped, was never recovered, and follows its parent.
+//  18. A list of sessions belongs to a token, and has 1 to MaxSessions of them.
+//  19. The Creator of a token or webhook, if set, is a token that has no Creator.
 type State struct {
 	version        uint64
 	tableVersion   uint64
@@ -71,7 +73,8 @@ type State struct {
 	webhooks      sorted[string, Webhook]
 
 	tokens    sorted[string, Token]
-	byHash    sorted[string, Token] // derived from tokens
+	byHash    sorted[string, Token]       // derived from tokens
+	sessions  sorted[string, sessionList] // by token ID
 	snapshots sorted[fsm.PartitionID, Snapshot]
 
 	audit   audit.Log

@@ -15,12 +15,13 @@ const (
 	MaxWebhookProgress = 128 << 10 // bytes
 )
 
-// Webhook is a subscription to a hunt's events. It is removed with the hunt.
+// Webhook is a subscription to a hunt's events. It is removed with the hunt, and with its creator.
 type Webhook struct {
 	ID       string
 	Hunt     fsm.Incarnation
 	Config   []byte // opaque and immutable; it holds secrets
 	Progress []byte // opaque
+	Creator  string // ID of the token that created it; empty for a key token
 }
 
 func (w *Webhook) fields(c *codec) {
@@ -28,6 +29,7 @@ func (w *Webhook) fields(c *codec) {
 	c.incarnation(&w.Hunt)
 	c.bytes(&w.Config)
 	c.bytes(&w.Progress)
+	c.string(&w.Creator)
 }
 
 // Format prints the webhook without its configuration.
@@ -77,6 +79,8 @@ func (t *tx) addWebhook(c *AddWebhook) Result {
 		return reject(fsm.TooLarge, "the webhook is too large")
 	case t.byIncarnation.get(w.Hunt) == nil:
 		return reject(fsm.NotFound, "the hunt has been deleted")
+	case !t.validCreator(w.Creator):
+		return rejected(errRevoked)
 	case t.webhooks.get(w.ID) != nil:
 		return Result{}
 	case siblings >= MaxHuntWebhooks:
@@ -117,6 +121,9 @@ func (s *State) checkWebhooks() error {
 	for id, w := range s.webhooks.all() {
 		if s.byIncarnation.get(w.Hunt) == nil || s.webhooks.len() > MaxWebhooks {
 			return broken(15, "webhook %.64q of incarnation %d, one of %d", id, w.Hunt, s.webhooks.len())
+		}
+		if !s.validCreator(w.Creator) {
+			return broken(19, "webhook %.64q has the creator %.64q", id, w.Creator)
 		}
 	}
 	return nil

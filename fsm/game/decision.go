@@ -90,6 +90,12 @@ func (cmd *Decide) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	if err != nil {
 		return record{}, err
 	}
+	if cmd.Bonus > 0 && !cmd.Judge.Organizer {
+		if limit := h.maxJudgeBonus(it); cmd.Bonus > limit {
+			return record{}, fsm.Errorf(fsm.Invalid,
+				"a judge can give this photo a bonus of at most %d points; an organizer can give more", limit)
+		}
+	}
 	e := &decided{item: it.seq, outcome: outcome, judge: cmd.Judge, text: cmd.Text, bonus: cmd.Bonus}
 	if outcome == ItemOpen {
 		err = cmd.checkReopen(h, t, it, e)
@@ -103,6 +109,18 @@ func (cmd *Decide) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		return newRecord(now, e), nil
 	}
 	return newRecord(now, append([]event{e}, h.photoEffects(t, it, outcome, now)...)...), nil
+}
+
+// smallBonus is the bonus that a judge can give even if the clue has fewer points.
+const smallBonus = 10
+
+// maxJudgeBonus returns the most that a judge can add to a photo: as much as its clue is worth. It does
+// not apply to organizers, who can adjust any score.
+func (h *hunt) maxJudgeBonus(it *item) int64 {
+	if i, ok := h.index[h.clueID(it.clue)]; ok {
+		return max(h.rules.Clues[i].Points, smallBonus)
+	}
+	return smallBonus
 }
 
 // checkReopen returns an error unless the item's decision can be reversed, and sets e to refund

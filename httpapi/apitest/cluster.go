@@ -21,9 +21,10 @@ type Cluster struct {
 	// Failing is the detail of a failed readiness check. Empty means ready.
 	Failing string
 
-	game   *game.Service
-	mu     sync.Mutex
-	tokens map[string]controller.Token // by secret
+	game     *game.Service
+	mu       sync.Mutex
+	tokens   map[string]controller.Token // by secret
+	sessions map[string]session          // by secret
 }
 
 // Start is the time at which the default clock starts.
@@ -42,7 +43,7 @@ func New() *Cluster { return NewWith(game.Config{}) }
 
 // NewWith is New with a configuration of the game service.
 func NewWith(conf game.Config) *Cluster {
-	c := &Cluster{tokens: map[string]controller.Token{
+	c := &Cluster{sessions: map[string]session{}, tokens: map[string]controller.Token{
 		Admin:     {ID: "tk-admin", Role: "admin", Created: Start},
 		Organizer: {ID: "tk-org", Role: "organizer", Created: Start},
 		OfMaze:    {ID: "tk-maze", Role: "organizer", Hunt: "maze", Created: Start},
@@ -51,6 +52,9 @@ func NewWith(conf game.Config) *Cluster {
 		c.game = game.New(e, conf)
 		return c.game.Hooks()
 	})
+	for _, t := range c.tokens {
+		c.register(t)
+	}
 	return c
 }
 

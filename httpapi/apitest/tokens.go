@@ -2,6 +2,8 @@ package apitest
 
 import (
 	"context"
+	"crypto/rand"
+	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -25,11 +27,18 @@ func (c *Cluster) Authenticate(ctx context.Context, token string) (*game.Princip
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	session, ok := c.sessions[token]
+	if ok {
+		token = session.token
+	}
 	t, ok := c.tokens[token]
 	if !ok || t.Expires != 0 && t.Expires <= c.Now() {
 		return nil, errToken
 	}
-	return &game.Principal{Role: t.Role, Hunt: fsm.HuntRef{ID: t.Hunt}, Expires: t.Expires, Token: t.ID, Name: t.Name}, nil
+	return &game.Principal{
+		Role: t.Role, Hunt: fsm.HuntRef{ID: t.Hunt}, Expires: t.Expires, Token: t.ID, Name: t.Name,
+		KeyHash: session.keyHash,
+	}, nil
 }
 
 // AuthenticateStale implements httpapi.Tokens.
@@ -56,12 +65,15 @@ func (c *Cluster) CreateToken(ctx context.Context, act audit.Act, role string, h
 	}
 	secret := fmt.Sprintf("cairn_%c_%04d", role[0], n)
 	c.tokens[secret] = t
+	c.register(t)
 	return t, secret, c.Record(ctx, act, "token.create")
 }
 
-// CreateJudge implements httpapi.Tokens.
-func (c *Cluster) CreateJudge(ctx context.Context, act audit.Act, hunt fsm.HuntID, name string, ttl time.Duration) (controller.Token, string, error) {
-	t, secret, err := c.CreateToken(ctx, act, "judge", hunt, ttl, 0)
+// CreateDelegated implements httpapi.Tokens.
+func (c *Cluster) CreateDelegated(
+	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
+) (controller.Token, string, error) {
+	t, secret, err := c.CreateToken(ctx, act, role, hunt, ttl, 0)
 	if err == nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -99,6 +111,40 @@ func (c *Cluster) ListTokens(ctx context.Context) ([]controller.Token, error) {
 		out = append(out, t)
 	}
 	return out, nil
+}
+
+// register makes a token's id and expiry known to the controller, which webhooks need of their creator.
+func (c *Cluster) register(t controller.Token) {
+	stored := controller.Token{ID: t.ID, Role: "organizer", Hash: sha256.Sum256([]byte(t.ID)), Expires: t.Expires}
+	// Only an injected fault makes this fail.
+	_, _ = c.Metadata().Propose(context.Background(), &controller.CreateToken{Now: Start, Token: stored})
+}
+
+type session struct {
+	token   string // its secret
+	keyHash [32]byte
+}
+
+// CreateSession implements httpapi.Tokens.
+func (c *Cluster) CreateSession(_ context.Context, id string, keyHash [32]byte) (string, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for token, t := range c.tokens {
+		if t.ID == id {
+			secret := "cairn_s_" + rand.Text()
+			c.sessions[secret] = session{token, keyHash}
+			return secret, nil
+		}
+	}
+	return "", errToken
+}
+
+// RevokeSession implements httpapi.Tokens.
+func (c *Cluster) RevokeSession(_ context.Context, secret string) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.sessions, secret)
+	return nil
 }
 
 const nodeID = "01J0000000000000000000000A"

@@ -199,7 +199,7 @@ func (b *bundle) nodes(ctx context.Context, c *client.Client, nodes *rest.Nodes)
 	for _, dir := range slices.Sorted(maps.Keys(bases)) {
 		for _, p := range []string{"/metrics", "/readyz?verbose", "/livez?verbose"} {
 			name := dir + strings.TrimSuffix(p, "?verbose") + ".txt"
-			pages = append(pages, page{name, prefetch(ctx, func(ctx context.Context) ([]byte, error) { return get(ctx, c.HTTP, bases[dir]+p) })})
+			pages = append(pages, page{name, prefetch(ctx, func(ctx context.Context) ([]byte, error) { return getAsAdmin(ctx, c, bases[dir]+p) })})
 		}
 	}
 	for _, p := range pages {
@@ -216,7 +216,7 @@ func (b *bundle) nodes(ctx context.Context, c *client.Client, nodes *rest.Nodes)
 	// The nodes respond but have no metrics at the addresses that they advertise, as with --admin.
 	for i, addr := range c.Addrs {
 		name := fmt.Sprintf("admin/%d/metrics.txt", i+1)
-		if err := b.add(ctx, name, func(ctx context.Context) ([]byte, error) { return get(ctx, c.HTTP, addr+"/metrics") }); err != nil {
+		if err := b.add(ctx, name, func(ctx context.Context) ([]byte, error) { return getAsAdmin(ctx, c, addr+"/metrics") }); err != nil {
 			return err
 		}
 	}
@@ -255,7 +255,7 @@ func (b *bundle) profiles(ctx context.Context, hc *http.Client, ports []string) 
 			{"cpu.pprof", "/debug/pprof/profile?seconds=" + fmt.Sprint(int(cpuProfile.Seconds()))},
 		} {
 			name := fmt.Sprintf("debug/%d/%s", i+1, p.name)
-			if err := b.add(ctx, name, func(ctx context.Context) ([]byte, error) { return get(ctx, hc, base+p.path) }); err != nil {
+			if err := b.add(ctx, name, func(ctx context.Context) ([]byte, error) { return get(ctx, hc, base+p.path, "") }); err != nil {
 				return err
 			}
 		}
@@ -347,10 +347,13 @@ func (b *bundle) write(name string, data []byte) error {
 }
 
 // get fetches a URL. It accepts status 503, whose body explains why a node is not ready.
-func get(ctx context.Context, hc *http.Client, page string) ([]byte, error) {
+func get(ctx context.Context, hc *http.Client, page, token string) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, page, nil)
 	if err != nil {
 		return nil, err
+	}
+	if token != "" {
+		req.Header.Set("Authorization", "Bearer "+token)
 	}
 	resp, err := hc.Do(req)
 	if err != nil {
@@ -374,4 +377,14 @@ func clean(s string) string {
 		}
 		return '_'
 	}, s)
+}
+
+// getAsAdmin is get with the client's token, which /metrics needs. If the client was given an HTTPS
+// address, the token is not sent to a node's plain one.
+func getAsAdmin(ctx context.Context, c *client.Client, page string) ([]byte, error) {
+	secure := func(addr string) bool { return strings.HasPrefix(addr, "https:") }
+	if !secure(page) && slices.ContainsFunc(c.Addrs, secure) {
+		return get(ctx, c.HTTP, page, "")
+	}
+	return get(ctx, c.HTTP, page, c.Token)
 }

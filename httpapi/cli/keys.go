@@ -122,7 +122,7 @@ obtains the keys when it returns. Ctrl-C stops only the waiting.`,
 				return err
 			}
 			// Listed last, so that no token created with the old keys can be missing.
-			if r.Tokens, _, err = listTokens(ctx, c, ""); err != nil {
+			if r.Tokens, _, err = listTokens(ctx, c, tokenScope{}); err != nil {
 				return fmt.Errorf("the rotation is complete, but the remaining tokens cannot be listed: %w", err)
 			}
 			return a.emit(view{r, r.print})
@@ -184,6 +184,6 @@ func (r rotationResult) print(p *page) {
 	p.table(t.withoutEmpty("NAME").withoutEmpty("ORIGIN"))
 	if slices.ContainsFunc(r.Tokens, func(k rest.Token) bool { return k.FromKey }) {
 		p.printf("\nThe origin \"data directory\" means \"cairn token create --data\", or a token that was created that way.\n" +
-			"Unless you did that yourself, run \"cairn token revoke ID\" for each.\n")
+			"Unless you did that yourself, run \"cairn token revoke ID --yes\" for each.\n")
 	}
 }

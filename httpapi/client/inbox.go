@@ -87,7 +87,7 @@ func (x Inbox) post(ctx context.Context, item, action string, in any, key string
 
 // CreateJudge creates a judge's token. It is not retried after an unknown outcome, because that
 // could create a second token.
-func (x Inbox) CreateJudge(ctx context.Context, in rest.NewJudge) (out *rest.TokenCreated, err error) {
+func (x Inbox) CreateJudge(ctx context.Context, in rest.NewHuntToken) (out *rest.TokenCreated, err error) {
 	_, err = x.client.do(ctx, call{method: http.MethodPost, path: path("hunts", x.hunt, "judges"), body: in, out: &out})
 	return out, err
 }

@@ -1,11 +1,11 @@
-# Recording rules and alerts for Cairn. Every node serves GET /metrics on its client
-# address, or on that of --admin or --metrics. Configure Prometheus with
+# Recording rules and alerts for Cairn. Start every node with --metrics :9400 (or --admin),
+# which serves GET /metrics without a token. Configure Prometheus with
 #
 #   rule_files: [cairn-rules.yml]
 #   scrape_configs:
 #     - job_name: cairn        # one job for each cluster: its name must begin with cairn
 #       static_configs:
-#         - targets: ["n1:8080", "n2:8080", "n3:8080"]
+#         - targets: ["n1:9400", "n2:9400", "n3:9400"]
 #
 # and test this file with "promtool test rules cairn-rules-test.yml". A critical alert
 # affects players now or at the next failure, and should page. A warning can wait for

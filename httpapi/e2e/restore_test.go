@@ -90,7 +90,7 @@ func newEvent(c *cluster) *event {
 		{"id": "picture", "answers": []map[string]any{{"kind": "photo"}}},
 	}), 12)
 	e.organizer = noError(cl.Admin().CreateToken(ctx, rest.NewToken{Role: "organizer", Hunt: liveHunt}))(t).Secret
-	e.judge = noError(cl.Inbox(liveHunt).CreateJudge(ctx, rest.NewJudge{Name: "Ada"}))(t).Secret
+	e.judge = noError(cl.Inbox(liveHunt).CreateJudge(ctx, rest.NewHuntToken{Name: "Ada"}))(t).Secret
 	e.joinCode = noError(cl.Team(ctx, liveHunt, "t1", false, client.Default))(t).JoinCode
 	hunt, _, err := cl.Hunt(ctx, liveHunt)
 	e.printedCode = regexp.MustCompile(`[0-9A-Z]{4}-[0-9A-Z]{4}`).FindString(string(noError(hunt, err)(t).Document))

@@ -74,6 +74,7 @@ func (r *rig) metric(i int, name string) (sum float64, ok bool) {
 	if err != nil {
 		return 0, false
 	}
+	req.Header.Set("Authorization", "Bearer "+r.clusterInfo.Admin) // a node in a namespace is not on loopback
 	resp, err := r.http.Do(req)
 	if err != nil {
 		return 0, false

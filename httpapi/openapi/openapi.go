@@ -81,10 +81,10 @@ func Generate(api API) []byte {
 		Components: &huma.Components{
 			Schemas: g.schemas.registry, Responses: g.responses, Headers: responseHeaders,
 			SecuritySchemes: map[string]*huma.SecurityScheme{
-				"bearer": {Type: "http", Scheme: "bearer", Description: "An admin, organizer, judge or team token."},
+				"bearer": {Type: "http", Scheme: "bearer", Description: "An admin, organizer, judge, display or team token."},
 				"cookie": {Type: "apiKey", In: "cookie", Name: api.Cookie, Description: "A browser's session: " + api.Cookie +
 					", or cairn_team_HUNT for a team. With both, the team's is used where it suffices, unless the query has " +
-					"session=staff. Writes must come from the same origin."},
+					"session=staff. Under HTTPS the names begin with __Host-. Requests must come from the same origin."},
 			},
 		},
 	}
@@ -258,7 +258,7 @@ var tags = []struct{ name, paths, description string }{
 	{"Teams", `.*/teams(:batch|/\{team\}(/token|/join_code|/reset)?)?|.*/(print|sheets).*`, "Register and manage teams."},
 	{"Sessions", `.*/(join|session|whoami)`, "Sign players and staff in."},
 	{"Play", `.*/\{team\}/(start|clues|submissions|hints|skips|timeline|requests)`, "What a player's app calls."},
-	{"Leaderboards", `.*/(leaderboard.*|stats|freeze|reveal)`, "Ranks, scores and counts."},
+	{"Leaderboards", `.*/(leaderboard.*|stats|freeze|reveal|displays.*)`, "Ranks, scores and counts."},
 	{"Events", `.*/(events|notices|webhooks.*)`, "Follow a hunt as it happens."},
 	{"Inbox", `.*/(inbox|judges).*`, "Judge photos and answer questions."},
 	{"Oversight", `.*/\{hunt\}/(submissions|wrong_answers|progress|rejudge)|.*/adjustments.*`, "Watch all teams, and repair mistakes."},

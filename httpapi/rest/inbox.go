@@ -102,7 +102,7 @@ type NewReply struct {
 
 // NewAcceptance is a request to accept a photo.
 type NewAcceptance struct {
-	Bonus int64  `json:"bonus,omitempty"` // points in addition to the clue's, from 0 to 1,000,000
+	Bonus int64  `json:"bonus,omitempty"` // points in addition to the clue's; from a judge, at most the clue's points or 10
 	Text  string `json:"text,omitempty"`  // a comment of at most 1,000 characters, which the team sees
 }
 

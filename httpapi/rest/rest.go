@@ -348,22 +348,26 @@ type Row struct {
 
 // WhoAmI describes the token of the request.
 type WhoAmI struct {
-	Role      string     `json:"role" enum:"admin,organizer,judge,team"` // what the token may do
-	Hunt      fsm.HuntID `json:"hunt,omitempty"`                         // absent if the token is for all hunts
-	Team      fsm.TeamID `json:"team,omitempty"`                         // the id of a team token's team
-	Player    string     `json:"player,omitempty"`                       // the name given when joining
-	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"`                   // absent if the token does not expire
+	Role      string     `json:"role" enum:"admin,organizer,judge,display,team"` // what the token may do
+	Hunt      fsm.HuntID `json:"hunt,omitempty"`                                 // absent if the token is for all hunts
+	Team      fsm.TeamID `json:"team,omitempty"`                                 // the id of a team token's team
+	Player    string     `json:"player,omitempty"`                               // the name given when joining
+	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"`                           // absent if the token does not expire
 
-	Name string `json:"name,omitempty"` // the name of a judge
+	Name    string `json:"name,omitempty"`     // the name of a judge or display
+	TokenID string `json:"token_id,omitempty"` // the id under which the token is listed; absent for a team
+	// Proof is derived from the request's Cairn-Session-Key. As the query parameter proof, it replaces
+	// that header in a link to a download. It grants nothing without the session's cookie.
+	Proof string `json:"proof,omitempty"`
 }
 
 // NewToken is a request to create a token. TTL is a duration; the default is no expiry for
 // admin and organizer tokens, and 24h for join tokens.
 type NewToken struct {
-	Role string     `json:"role" enum:"admin,organizer,judge,join"` // a join token admits a node to the cluster
-	Hunt fsm.HuntID `json:"hunt,omitempty"`                         // restricts the token to one hunt
-	TTL  string     `json:"ttl,omitempty"`                          // a duration; the default is 24h for a join token, and otherwise no expiry
-	Uses uint32     `json:"uses,omitempty"`                         // how many nodes a join token admits; unlimited if absent
+	Role string     `json:"role" enum:"admin,organizer,judge,display,join"` // a join token admits a node to the cluster
+	Hunt fsm.HuntID `json:"hunt,omitempty"`                                 // restricts the token to one hunt
+	TTL  string     `json:"ttl,omitempty"`                                  // a duration; the default is 24h for a join token, and otherwise no expiry
+	Uses uint32     `json:"uses,omitempty"`                                 // how many nodes a join token admits; unlimited if absent
 }
 
 // Token is a token without its secret, which only TokenCreated carries.
@@ -375,8 +379,11 @@ type Token struct {
 	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"` // absent if the token does not expire
 	UsesLeft  *uint32    `json:"uses_left,omitempty"`  // absent if its uses are unlimited
 
-	Name    string `json:"name,omitempty"`     // the name of a judge
+	Name    string `json:"name,omitempty"`     // the name of a judge or display
 	FromKey bool   `json:"from_key,omitempty"` // created with a node's data directory, directly or through other tokens
+
+	CreatedBy  string      `json:"created_by,omitempty"` // of a judge or display: the id of the token that it ends with
+	Dependents *Dependents `json:"dependents,omitempty"` // in the list of all tokens; absent if there are none
 }
 
 // TokenCreated is the response to NewToken. The secret cannot be retrieved later.

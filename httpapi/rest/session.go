@@ -16,7 +16,7 @@ type Joined struct {
 	Privacy Privacy `json:"privacy,omitzero"` // what to tell the player after a dry run, since a private hunt cannot be read yet
 }
 
-// NewSession is a request to store a token in a cookie.
+// NewSession is a request to sign a browser in.
 type NewSession struct {
 	Token string `json:"token"` // a bearer token of any role but join
 }

@@ -83,7 +83,7 @@ func plainHandler(site httpapi.Site, addr net.Addr, api http.Handler) *http.Serv
 	_, port, _ := net.SplitHostPort(addr.String())
 	plain := http.NewServeMux()
 	plain.Handle("/", httpapi.RedirectToHTTPS(site, port))
-	// These carry no secrets, and monitoring reaches a node by an address that its certificate lacks.
+	// Monitoring reaches a node by an address that its certificate lacks.
 	for _, path := range []string{"/livez", "/readyz", "/metrics"} {
 		plain.Handle("GET "+path, api)
 	}

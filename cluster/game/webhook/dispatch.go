@@ -71,8 +71,11 @@ func (d *Dispatcher) Maintain(ctx context.Context) {
 // hunt returns the hunt of a webhook, if this node is still to deliver it.
 func (d *Dispatcher) hunt(w *Webhook) (controller.Hunt, bool) {
 	state := d.Meta.State()
+	if creator, ok := state.Token(w.Creator); ok && creator.Expired(d.Meta.Now()) {
+		return controller.Hunt{}, false
+	}
 	for _, stored := range state.Webhooks() {
-		if stored.ID == w.ID && d.Meta.Leads() {
+		if stored.ID == w.ID && stored.Creator == w.Creator && d.Meta.Leads() {
 			return state.HuntByIncarnation(stored.Hunt)
 		}
 	}

@@ -47,6 +47,7 @@ type Webhook struct {
 	Types   []string
 	Key     []byte // of the signatures
 	Created fsm.Time
+	Creator string // id of the token with which the webhook ends
 	Progress
 }
 
@@ -115,7 +116,10 @@ func (w *Webhook) Stored(c *atrest.Cipher, hunt fsm.Incarnation) controller.Webh
 	for _, slots := range fsm.SplitSlots(maxParallel) { // even one partition is delivered concurrently
 		progress.Cursors = append(progress.Cursors, game.RangeCursor{Slots: slots, After: game.Cursor{At: w.Created}})
 	}
-	return controller.Webhook{ID: w.ID, Hunt: hunt, Config: c.Seal(configPurpose, config.B), Progress: progress.encode()}
+	return controller.Webhook{
+		ID: w.ID, Hunt: hunt, Creator: w.Creator,
+		Config: c.Seal(configPurpose, config.B), Progress: progress.encode(),
+	}
 }
 
 func (p *Progress) encode() []byte {
@@ -137,6 +141,7 @@ func Decode(c *atrest.Cipher, stored controller.Webhook) (*Webhook, error) {
 	}
 	config, progress := wire.NewReader(plaintext), wire.NewReader(stored.Progress)
 	w := &Webhook{ID: stored.ID, URL: config.String(limit), Key: config.Bytes(limit), Created: fsm.Time(config.Varint())}
+	w.Creator = stored.Creator
 	for range config.Count(limit) {
 		w.Types = append(w.Types, config.String(limit))
 	}

@@ -199,4 +199,5 @@ test('an admin manages tokens, and watches the cluster fail', async ({ cluster, 
   await expect(page.getByText('which reaches 1 of the controller’s 3 voters')).toBeVisible();
   await cluster.heal();
   await expect(changes).toContainText('leads the controller');
+  await expect.poll(() => desktop.context.cookies()).toHaveLength(1);
 });

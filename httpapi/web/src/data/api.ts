@@ -1,6 +1,7 @@
-/** The typed client of the REST API. Pages authenticate with their cookie only. */
+/** The typed client of the REST API. Pages authenticate with their cookie; see also credentials.ts. */
 
 import createClient from 'openapi-fetch';
+import { addCredentials } from './credentials';
 import type { Problem } from './model';
 import { Cell } from './observable';
 import { prefix } from './page';
@@ -48,6 +49,7 @@ export async function send(request: Request, timeout: number): Promise<Response>
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(), timeout);
   try {
+    addCredentials(request.headers);
     const sent = Date.now();
     const response = await fetch(request, { signal: abort.signal, redirect: 'error', cache: 'no-store' });
     const received = Date.now();

@@ -2,6 +2,7 @@
 
 import { baseUrl, reachable } from './api';
 import { isVisible, onEnvironmentChange, openChannel, sleep, withLock } from './browser';
+import { credentials } from './credentials';
 import type { Connection, TeamEvent } from './model';
 import { Cell } from './observable';
 import { eventParser, type ServerEvent } from './sse';
@@ -141,7 +142,7 @@ export class EventStream {
   private async read(watchdog: Watchdog, publish: (message: Message) => void): Promise<number> {
     watchdog.expect(CONNECT_TIMEOUT);
     const response = await fetch(`${baseUrl}/v1/hunts/${this.hunt}/events${this.query}`, {
-      headers: { Accept: 'text/event-stream', ...(this.lastId && { 'Last-Event-ID': this.lastId }) },
+      headers: { ...credentials(), Accept: 'text/event-stream', ...(this.lastId && { 'Last-Event-ID': this.lastId }) },
       signal: watchdog.signal,
       cache: 'no-store',
     });

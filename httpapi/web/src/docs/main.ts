@@ -1,6 +1,7 @@
 // The API reference: Swagger UI, showing the node's own OpenAPI document.
 import viewer from 'swagger-ui-dist/swagger-ui-bundle.js?url';
 import 'swagger-ui-dist/swagger-ui.css';
+import { credentials } from '../data/credentials';
 import './docs.css';
 
 declare function SwaggerUIBundle(options: object): void;
@@ -15,6 +16,10 @@ script.onload = () =>
     deepLinking: true,
     displayOperationId: true,
     tryItOutEnabled: true,
+    requestInterceptor: (request: { headers: object }) => {
+      request.headers = { ...credentials(), ...request.headers };
+      return request;
+    },
     validatorUrl: null, // the default is a third party's
   });
 document.title = 'Cairn API';

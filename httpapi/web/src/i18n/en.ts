@@ -576,8 +576,9 @@ export const en = {
       code: 'Join with your team’s code, or create a team with the registration code.',
     },
     hidden: 'This hunt is private, or does not exist',
-    hiddenHelp: 'Check the link. To show a private hunt on this screen, sign in as its organizer.',
-    token: 'Organizer token',
+    hiddenHelp:
+      'Check the link. To show a private hunt here, an organizer makes a link with “Share screen” on its Live page.',
+    token: 'Screen link or organizer token',
     signIn: 'Sign in',
     wrongToken: 'That token is not valid.',
   },

@@ -6,7 +6,7 @@ import type { Live } from '../../data/model';
 import { b } from '../../i18n/admin/build';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
-import { api, apiUrl, body, updates, useAction, useHunt } from '../data';
+import { api, body, downloadUrl, updates, useAction, useHunt } from '../data';
 import { session } from '../data/session';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
 import { Loaded, Menu, Page, toast } from '../ui';
@@ -82,7 +82,7 @@ function Build({ hunt, editor }: { hunt: string; editor: Editor }) {
   }
   function print() {
     if (dirty) toast(b.save.beforePrinting, { tone: 'bad' });
-    else open(apiUrl(`/v1/hunts/${hunt}/sheets/stations`), '_blank', 'noopener');
+    else open(downloadUrl(`/v1/hunts/${hunt}/sheets/stations`), '_blank', 'noopener');
   }
 
   const errors = check?.errors.length ?? 0;

@@ -1,4 +1,5 @@
 import { ApiError, asApiError } from '../../data/api';
+import { credentials } from '../../data/credentials';
 import type { Problem } from '../../data/model';
 import { apiUrl } from '../data';
 
@@ -15,6 +16,7 @@ export function postFile<T>(path: string, query: Query, file: Blob, onProgress: 
     request.open('POST', apiUrl(path, query));
     request.responseType = 'json';
     request.setRequestHeader('Content-Type', 'application/octet-stream');
+    for (const [name, value] of Object.entries(credentials())) request.setRequestHeader(name, value);
     request.upload.onprogress = ({ loaded, total }) => onProgress(loaded / (total || 1));
     request.onloadend = () => {
       const { status, response } = request as { status: number; response: Problem | null };

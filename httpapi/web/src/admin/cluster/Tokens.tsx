@@ -19,9 +19,9 @@ const text = all.tokens;
 
 type Token = Schemas['Token'];
 type Created = Schemas['TokenCreated'];
-type Role = keyof typeof text.roles;
+type Role = keyof typeof text.roleHints;
 
-const tones = { admin: 'accent', organizer: 'info', judge: 'good', join: 'neutral' } as const;
+const tones = { admin: 'accent', organizer: 'info', judge: 'good', display: 'neutral', join: 'neutral' } as const;
 
 async function readTokens(): Promise<Token[]> {
   const tokens: Token[] = [];
@@ -42,7 +42,8 @@ export function Tokens({ nodes = [] }: { nodes?: Node[] }) {
       header: text.role,
       cell: ({ role, name, id }) => (
         <>
-          <Chip tone={tones[role as Role]}>{text.roles[role as Role]}</Chip> <bdi>{name}</bdi>
+          <Chip tone={tones[role as keyof typeof tones]}>{text.roles[role as keyof typeof tones]}</Chip>{' '}
+          <bdi>{name}</bdi>
           <span className="facts mono token-id">{id}</span>
         </>
       ),
@@ -96,10 +97,20 @@ export function Tokens({ nodes = [] }: { nodes?: Node[] }) {
           onClose={() => setRevoking(undefined)}
         >
           <p>{revoking.role === 'join' ? text.revokeJoinHelp : text.revokeHelp}</p>
+          {revoking.dependents && <Dependents counts={revoking.dependents} />}
           {revoking.role === 'admin' && <Callout tone="warn">{text.revokeAdminHelp}</Callout>}
         </ConfirmAction>
       )}
     </Panel>
+  );
+}
+
+function Dependents({ counts }: { counts: Schemas['Dependents'] }) {
+  const kinds = (['judges', 'displays', 'webhooks'] as const).filter((kind) => counts[kind] > 0);
+  return (
+    <Callout tone="warn" title={text.revokeDependents}>
+      {kinds.map((kind) => text.dependents[kind](counts[kind])).join(' ')}
+    </Callout>
   );
 }
 

@@ -2,6 +2,7 @@
 
 import createClient from 'openapi-fetch';
 import { ApiError, asApiError, baseUrl, REQUEST_TIMEOUT, send } from '../../data/api';
+import { addCredentials } from '../../data/credentials';
 import type { Problem } from '../../data/model';
 import { Cell } from '../../data/observable';
 import type { paths } from '../../data/schema';
@@ -45,7 +46,8 @@ export const api = createClient<paths>({
 /** Sends a request whose body or response is not JSON, such as a file or NDJSON. It has no timeout. */
 export async function request(path: string, { query, ...init }: RequestInit & { query?: Query } = {}) {
   try {
-    const response = await fetch(apiUrl(path, query), { redirect: 'error', cache: 'no-store', ...init });
+    const headers = addCredentials(new Headers(init.headers));
+    const response = await fetch(apiUrl(path, query), { redirect: 'error', cache: 'no-store', ...init, headers });
     if (response.ok) return response;
     const fromNode = response.headers.get('Content-Type')?.startsWith('application/problem+json');
     if (fromNode) throw new ApiError((await response.json()) as Problem);

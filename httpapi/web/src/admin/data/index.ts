@@ -7,5 +7,5 @@ export { api, apiUrl, LONG_TIMEOUT, mediaUrl, request, saveFile, withTimeout } f
 export { errorMessage, useAction, UserError, type Action } from './errors';
 export { editHunt, readHunt, useHunt, writeHunt, type HuntDocument } from './hunt';
 export { refresh, updates, useQuery } from './query';
-export { useStaff } from './session';
+export { downloadUrl, useStaff } from './session';
 export { allowTiles, defaultMap } from './tiles';

@@ -14,7 +14,7 @@ import { Loaded } from '../ui';
 import { Toasts } from '../ui/Toasts';
 import { Frame } from './Frame';
 import { sectionsOf, type Section } from './sections';
-import { SignInAgain, SignInPage } from './SignIn';
+import { ReplaceSession, SignInAgain, SignInPage } from './SignIn';
 
 const pages: Record<Section | 'new' | 'team', ComponentType> = {
   hunts: lazy(() => import('../hunts/HuntsPage')),
@@ -37,6 +37,7 @@ export function App() {
     <>
       <Console />
       <Toasts />
+      <ReplaceSession />
       {state === 'expired' && <SignInAgain />}
     </>
   );

@@ -9,8 +9,9 @@ import { Field } from '../../ui/Field';
 import { focusOnMount } from '../../ui/focus';
 import { Form } from '../../ui/Form';
 import { Mark } from '../../ui/Mark';
-import { useAction } from '../data';
-import { session, signIn, tokenIn } from '../data/session';
+import { useAction, useStaff } from '../data';
+import { offeredLink, session, signIn, tokenIn, type Staff } from '../data/session';
+import { ConfirmAction } from '../ui';
 
 function SignInForm() {
   const [pasted, setPasted] = useState('');
@@ -79,5 +80,24 @@ export function SignInAgain() {
       <p>{text.signIn.expiredHelp}</p>
       <SignInForm />
     </Dialog>
+  );
+}
+
+/** Asks before a sign-in link replaces the session. */
+export function ReplaceSession() {
+  const current = useStaff();
+  const link = useObservable(offeredLink);
+  if (!link) return null;
+  const describe = ({ role, hunt }: Staff) => text.replace.who(text.roles[role], hunt);
+  return (
+    <ConfirmAction
+      title={text.replace.title}
+      action={text.replace.action}
+      onSubmit={() => signIn(link.token)}
+      onClose={() => offeredLink.set(undefined)}
+    >
+      <p>{text.replace.help(describe(current), describe(link.staff))}</p>
+      <Callout tone="warn">{text.replace.warning}</Callout>
+    </ConfirmAction>
   );
 }

@@ -1,4 +1,4 @@
-import { Megaphone, MonitorPlay, Smartphone } from 'lucide-preact';
+import { Megaphone, MonitorPlay, Share2, Smartphone } from 'lucide-preact';
 import { lazy, Suspense, useState } from 'preact/compat';
 import { huntPath } from '../../data/page';
 import { live as t } from '../../i18n/admin/live';
@@ -14,6 +14,7 @@ import './live.css';
 import { AnnounceDialog, Notices } from './Notices';
 import { ProgressView } from './ProgressView';
 import { useProgress } from './progress';
+import { ScreensDialog } from './ScreensDialog';
 import { WrongAnswers } from './WrongAnswers';
 
 const Whereabouts = lazy(() => import('./Whereabouts'));
@@ -28,6 +29,7 @@ export default function LivePage() {
   const { rest } = useRoute();
   const view = views.find((name) => name === rest[0]) ?? 'grid';
   const [announcing, setAnnouncing] = useState(false);
+  const [sharing, setSharing] = useState(false);
   const [division, setDivision] = useState('');
   const [rows, setRows] = useState(FIRST_ROWS);
   // Every report scans all teams, so one serves both the totals and the view.
@@ -43,6 +45,9 @@ export default function LivePage() {
           <a className="button quiet live-link" href={`${huntPath(hunt.id)}/board`} target="_blank">
             <MonitorPlay /> <span>{t.bigScreen}</span>
           </a>
+          <button type="button" className="button quiet live-link" onClick={() => setSharing(true)}>
+            <Share2 /> <span>{t.screens.action}</span>
+          </button>
           <a className="button quiet live-link" href={huntPath(hunt.id)} target="_blank">
             <Smartphone /> <span>{t.playerApp}</span>
           </a>
@@ -75,6 +80,7 @@ export default function LivePage() {
       )}
       {view === 'notices' && <Notices />}
       {announcing && <AnnounceDialog onClose={() => setAnnouncing(false)} />}
+      {sharing && <ScreensDialog onClose={() => setSharing(false)} />}
     </Page>
   );
 }

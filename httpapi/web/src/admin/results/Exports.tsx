@@ -1,6 +1,6 @@
 import { Archive, Download, FileBraces, FileSpreadsheet, Package } from 'lucide-preact';
 import { results } from '../../i18n/admin/results';
-import { apiUrl, useHunt } from '../data';
+import { downloadUrl, useHunt } from '../data';
 import { Panel } from '../ui';
 
 const t = results.exports;
@@ -8,20 +8,21 @@ const t = results.exports;
 /** Plain links, so that the browser streams a large archive to disk. */
 export function Exports({ division }: { division: string }) {
   const { id } = useHunt();
-  const board = (format: string) => apiUrl(`/v1/hunts/${id}/leaderboard`, { format, division: division || undefined });
+  const board = (format: string) =>
+    downloadUrl(`/v1/hunts/${id}/leaderboard`, { format, division: division || undefined });
   const only = division ? ` ${t.ofDivision(division)}` : '';
   const stem = division ? `${id}-${division}` : id;
   const archive = `/v1/hunts/${id}/export`;
   const files = [
     { icon: FileSpreadsheet, title: t.csv, help: t.csvHelp + only, name: `${stem}.csv`, url: board('csv') },
     { icon: FileBraces, title: t.ctftime, help: t.ctftimeHelp + only, name: `${stem}.json`, url: board('ctftime') },
-    { icon: Package, title: t.hunt, help: t.huntHelp, name: `${id}.zip`, url: apiUrl(archive) },
+    { icon: Package, title: t.hunt, help: t.huntHelp, name: `${id}.zip`, url: downloadUrl(archive) },
     {
       icon: Archive,
       title: t.results,
       help: t.resultsHelp,
       name: `${id}-results.zip`,
-      url: apiUrl(archive, { results: true }),
+      url: downloadUrl(archive, { results: true }),
     },
   ];
   return (

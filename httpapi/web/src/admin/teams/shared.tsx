@@ -2,7 +2,7 @@ import { shareUrl } from '../../data/page';
 import type { Update } from '../../data/stream';
 import { text } from '../../i18n/admin/teams';
 import { Chip } from '../../ui/Callout';
-import { apiUrl, type Hunt, type Team } from '../data';
+import { downloadUrl, type Hunt, type Team } from '../data';
 import './teams.css';
 
 export function joinLink(hunt: Hunt, team: Team): string {
@@ -16,7 +16,7 @@ export function openSheets(
   filter: { team?: string; search?: string } = {},
 ): void {
   const zone = kind === 'cards' ? Intl.DateTimeFormat().resolvedOptions().timeZone : undefined;
-  open(apiUrl(`/v1/hunts/${hunt.id}/sheets/${kind}`, { ...filter, time_zone: zone }), '_blank', 'noopener');
+  open(downloadUrl(`/v1/hunts/${hunt.id}/sheets/${kind}`, { ...filter, time_zone: zone }), '_blank', 'noopener');
 }
 
 export function clueTitle(hunt: Hunt, id = ''): string {

@@ -151,7 +151,7 @@ export const text = {
     title: 'Tokens',
     hint: 'Give each person or script a token of its own, so that it can be revoked alone.',
     role: 'Role',
-    roles: { admin: 'Admin', organizer: 'Organizer', judge: 'Judge', join: 'Node' },
+    roles: { admin: 'Admin', organizer: 'Organizer', judge: 'Judge', display: 'Screen', join: 'Node' },
     roleHints: {
       admin: 'Can do everything, including this page.',
       organizer: 'Can build and run hunts.',
@@ -191,6 +191,13 @@ export const text = {
     revokeLabel: (id: string) => `Revoke ${id}`,
     revokeTitle: 'Revoke this token?',
     revokeHelp: 'Every browser and script that uses it is signed out. This cannot be undone.',
+    revokeDependents: 'What was created with this token ends too',
+    dependents: {
+      judges: (n: number) => plural(n, { one: '# judge is signed out.', other: '# judges are signed out.' }),
+      displays: (n: number) =>
+        plural(n, { one: '# screen link stops working.', other: '# screen links stop working.' }),
+      webhooks: (n: number) => plural(n, { one: '# webhook is deleted.', other: '# webhooks are deleted.' }),
+    },
     revokeJoinHelp: 'No further nodes can join with it. Nodes that have joined stay members.',
     revokeAdminHelp: 'If this is the token that you signed in with, you are signed out too.',
     revoked: 'The token was revoked.',

@@ -21,7 +21,7 @@ export const text = {
   },
   playerApp: 'Player app',
   bigScreen: 'Big screen',
-  roles: { admin: 'Admin', organizer: 'Organizer', judge: 'Judge', team: 'Team' },
+  roles: { admin: 'Admin', organizer: 'Organizer', judge: 'Judge', display: 'Screen', team: 'Team' },
   phase: { draft: 'Draft', upcoming: 'Upcoming', running: 'In progress', paused: 'Paused', over: 'Ended' },
   connection: { connecting: 'Connecting', live: 'Online', polling: 'Polling', offline: 'Offline' },
   offline: 'The server is unreachable. What you see may be out of date.',
@@ -88,10 +88,29 @@ export const text = {
     ],
     wrongToken: 'That token is not valid here. It may be incomplete, expired or revoked.',
     teamToken: 'That is a team’s token. The console needs the token of an admin, an organizer or a judge.',
+    displayToken: 'That token only shows the big screen. Open its link on the screen instead.',
     noCookie: 'This browser did not keep the session. Allow cookies for this site, and use its public address.',
     unreachable: 'The server is not available. This page keeps trying.',
     expired: 'Your session has ended',
     expiredHelp: 'Sign in again to continue. Nothing that you entered on this page is lost.',
+  },
+
+  replace: {
+    title: 'Switch to another sign-in?',
+    who: (role: string, hunt?: string) => (hunt ? `${role} of ${hunt}` : role),
+    help: (current: string, next: string) =>
+      `You are signed in as ${current}. This link signs you out, and in as ${next}.`,
+    warning: 'Switch only if you trust the sender. To switch back, you need your own link or token again.',
+    action: 'Switch',
+  },
+
+  /** What the dialogs for a hunt's judges and screens have in common. */
+  access: {
+    link: 'Link',
+    copy: 'Copy link',
+    lifetime: 'These links stop working when the token of the person who made them expires or is revoked.',
+    revoke: 'Revoke',
+    revokeLabel: (name: string) => `Revoke ${name}`,
   },
 
   errors: {

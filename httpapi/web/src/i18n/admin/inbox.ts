@@ -87,12 +87,8 @@ export const text = {
     invitation: (name: string) => `Invitation for ${name}`,
     invitationHelp: 'Scan the code or send the link. It is shown only now, and anyone who has it can judge.',
     qr: 'QR code that signs the judge in',
-    link: 'Link',
-    copy: 'Copy link',
     none: 'There are no judges yet.',
     unnamed: 'Judge',
     invited: (time: string) => `Invited ${time}`,
-    revoke: 'Revoke',
-    revokeLabel: (name: string) => `Revoke ${name}`,
   },
 };

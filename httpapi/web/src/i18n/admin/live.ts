@@ -5,6 +5,20 @@ const teams = (n: number) => plural(n, { one: '# team', other: '# teams' });
 
 export const live = {
   title: 'Live',
+  screens: {
+    title: 'Share the big screen',
+    action: 'Share screen',
+    help: 'Make a link for a projector or another computer. It shows the big screen of this hunt and nothing else, so you need not sign in there.',
+    name: 'Name of the screen',
+    invite: 'Make link',
+    invitation: (name: string) => `Link for ${name}`,
+    invitationHelp:
+      'Open it on that screen. It is shown only now, and anyone who has it can see team names and scores.',
+    qr: 'QR code that opens the big screen',
+    none: 'There are no links yet.',
+    unnamed: 'Screen',
+    invited: (time: string) => `Made ${time}`,
+  },
   bigScreen: 'Big screen',
   playerApp: 'Player app',
   views: { label: 'View', grid: 'Progress', guesses: 'Guesses', map: 'Map', notices: 'Notices' },

@@ -98,7 +98,7 @@ export const results = {
 
   webhooks: {
     title: 'Webhooks',
-    help: 'Send solves, finishes and inbox items to another system.',
+    help: 'Send solves, finishes and inbox items to another system. A webhook ends with the token that added it.',
     add: 'Add webhook',
     url: 'URL',
     events: 'Events',

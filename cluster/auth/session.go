@@ -1,0 +1,115 @@
+package auth
+
+import (
+	"context"
+	"crypto/rand"
+	"strings"
+	"time"
+
+	"cairn/cluster/transport"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// The secret of a session is sessionPrefix, the id of its token, a period and 128 random bits.
+const sessionPrefix = "cairn_s_"
+
+const (
+	// SessionLifetime is how long a session lasts after its latest renewal.
+	SessionLifetime = 30 * 24 * time.Hour
+	// renewAfter is the age at which a use renews a session, with one write to the controller.
+	renewAfter = 12 * time.Hour
+	// renewTimeout bounds how long a request waits for that write.
+	renewTimeout = time.Second
+)
+
+// IsSession reports whether a secret has the form of a session's.
+func IsSession(secret string) bool { return strings.HasPrefix(secret, sessionPrefix) }
+
+// credential is a stored token, and the session through which it was presented, if any.
+type credential struct {
+	token   controller.Token
+	session *controller.Session
+}
+
+// find looks up the secret of a token or session in this node's copy of the controller's state.
+func (s *Service) find(secret string) (credential, bool) {
+	state := s.meta.State()
+	hash := transport.HashToken(secret)
+	if !IsSession(secret) {
+		token, ok := state.TokenByHash(hash)
+		return credential{token: token}, ok
+	}
+	id, _, _ := strings.Cut(strings.TrimPrefix(secret, sessionPrefix), ".")
+	token, _ := state.Token(id)
+	session, ok := state.Session(id, hash)
+	return credential{token, &session}, ok
+}
+
+// checkExpiry returns Unauthenticated if the token or the session has expired.
+func (c credential) checkExpiry(now time.Time) error {
+	if c.token.Expired(fsm.TimeOf(now)) {
+		return fsm.Errorf(fsm.Unauthenticated, "the token expired at %s", c.token.Expires)
+	}
+	if c.session != nil && now.Sub(c.session.Renewed.Std()) >= SessionLifetime {
+		return fsm.Errorf(fsm.Unauthenticated, "the session has expired; sign in again")
+	}
+	return nil
+}
+
+// principal returns the holder of the credential, without its hunt.
+func (c credential) principal() *Principal {
+	p := &Principal{Role: c.token.Role, Token: c.token.ID, Name: c.token.Name, Expires: c.token.Expires}
+	if c.session != nil {
+		p.KeyHash = c.session.KeyHash
+	}
+	return p
+}
+
+// CreateSession stores a session of the token with the given id, and returns its secret. Authenticate
+// reports keyHash with each use. The error is Unauthenticated if the token has been revoked.
+func (s *Service) CreateSession(ctx context.Context, token string, keyHash [32]byte) (string, error) {
+	secret := sessionPrefix + token + "." + rand.Text()
+	session := controller.Session{Hash: transport.HashToken(secret), KeyHash: keyHash, Renewed: s.clock.Time()}
+	if _, err := s.meta.Propose(ctx, &controller.CreateSession{Token: token, Session: session}); err != nil {
+		return "", err
+	}
+	return secret, nil
+}
+
+// renew extends a session that is due. If that fails, the next use tries again.
+func (s *Service) renew(ctx context.Context, c credential) {
+	// A renewal in the future was made under a wrong clock, and is corrected too.
+	if c.session == nil || s.clock.Now().Sub(c.session.Renewed.Std()).Abs() < renewAfter {
+		return
+	}
+	if _, busy := s.renewing.LoadOrStore(c.session.Hash, true); busy {
+		return
+	}
+	defer s.renewing.Delete(c.session.Hash)
+	ctx, cancel := context.WithTimeout(ctx, renewTimeout)
+	defer cancel()
+	cmd := &controller.RenewSession{Now: s.clock.Time(), Token: c.token.ID, Hash: c.session.Hash}
+	if _, err := s.meta.Propose(ctx, cmd); err != nil {
+		s.log.Debug("failed to renew a session", "err", err)
+	}
+}
+
+// RevokeSession ends a session, with the guarantees of [Service.RevokeToken]. For a secret that is not
+// a stored session's, it does nothing.
+func (s *Service) RevokeSession(ctx context.Context, secret string) error {
+	if !IsSession(secret) {
+		return nil
+	}
+	if err := s.meta.ReadIndex(ctx); err != nil {
+		return err
+	}
+	c, ok := s.find(secret)
+	if !ok {
+		return nil
+	}
+	if _, err := s.meta.Propose(ctx, &controller.RevokeSession{Token: c.token.ID, Hash: c.session.Hash}); err != nil {
+		return err
+	}
+	return s.awaitRevocation(ctx)
+}

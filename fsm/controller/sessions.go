@@ -1,0 +1,150 @@
+package controller
+
+import (
+	"slices"
+
+	"cairn/fsm"
+)
+
+// MaxSessions limits the sessions of one token. Another one evicts the token's least recently renewed
+// session, and never a session of another token.
+const MaxSessions = 32
+
+// Session is a browser's sign-in with a stored token. It is removed with that token. The caller decides
+// when a session has expired; the machine removes none by time, so a wrong clock ends none permanently.
+type Session struct {
+	Hash    [32]byte // SHA-256 of the cookie's value
+	KeyHash [32]byte // SHA-256 of the key that must accompany the cookie; zero if there is none
+	Renewed fsm.Time
+}
+
+func (c *codec) session(s *Session) {
+	c.hash(&s.Hash)
+	c.hash(&s.KeyHash)
+	c.time(&s.Renewed)
+}
+
+// sessionList holds the sessions of one token, least recently renewed first.
+type sessionList struct {
+	token    string
+	sessions []Session
+}
+
+func (l *sessionList) fields(c *codec) {
+	c.string(&l.token)
+	list(c, &l.sessions, (*codec).session)
+}
+
+// Session returns a session of the token with the given ID.
+func (s *State) Session(token string, hash [32]byte) (Session, bool) {
+	if l := s.sessions.get(token); l != nil {
+		for _, session := range l.sessions {
+			if session.Hash == hash {
+				return session, true
+			}
+		}
+	}
+	return Session{}, false
+}
+
+// otherSessions returns a copy of a token's sessions without the one that has the given hash.
+func (s *State) otherSessions(token string, hash [32]byte) []Session {
+	l := s.sessions.get(token)
+	if l == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(l.sessions), func(s Session) bool { return s.Hash == hash })
+}
+
+// putSession makes s the most recently renewed session of a token.
+func (t *tx) putSession(token string, s Session) {
+	sessions := append(t.otherSessions(token, s.Hash), s)
+	if len(sessions) > MaxSessions {
+		sessions = sessions[1:]
+	}
+	t.sessions = t.sessions.with(token, &sessionList{token, sessions})
+}
+
+// CreateSession stores a session. It returns Unauthenticated if the token does not exist, and is a no-op
+// if the session does.
+type CreateSession struct {
+	Token   string // ID
+	Session Session
+}
+
+func (*CreateSession) kind() kind { return kindCreateSession }
+
+func (s *CreateSession) fields(c *codec) {
+	c.string(&s.Token)
+	c.session(&s.Session)
+}
+
+func (s *CreateSession) apply(t *tx) Result {
+	if t.tokens.get(s.Token) == nil {
+		return rejected(errRevoked)
+	}
+	if _, ok := t.Session(s.Token, s.Session.Hash); ok {
+		return Result{}
+	}
+	t.putSession(s.Token, s.Session)
+	return Result{Changed: true}
+}
+
+// RenewSession sets a session's Renewed. It is a no-op for a missing session, so it cannot undo a sign-out.
+type RenewSession struct {
+	Now   fsm.Time
+	Token string // ID
+	Hash  [32]byte
+}
+
+func (*RenewSession) kind() kind { return kindRenewSession }
+
+func (r *RenewSession) fields(c *codec) {
+	c.time(&r.Now)
+	c.string(&r.Token)
+	c.hash(&r.Hash)
+}
+
+func (r *RenewSession) apply(t *tx) Result {
+	s, ok := t.Session(r.Token, r.Hash)
+	if !ok || s.Renewed == r.Now {
+		return Result{}
+	}
+	s.Renewed = r.Now
+	t.putSession(r.Token, s)
+	return Result{Changed: true}
+}
+
+// RevokeSession removes a session. It is idempotent.
+type RevokeSession struct {
+	Token string // ID
+	Hash  [32]byte
+}
+
+func (*RevokeSession) kind() kind { return kindRevokeSession }
+
+func (r *RevokeSession) fields(c *codec) {
+	c.string(&r.Token)
+	c.hash(&r.Hash)
+}
+
+func (r *RevokeSession) apply(t *tx) Result {
+	if _, ok := t.Session(r.Token, r.Hash); !ok {
+		return Result{}
+	}
+	if others := t.otherSessions(r.Token, r.Hash); len(others) > 0 {
+		t.sessions = t.sessions.with(r.Token, &sessionList{r.Token, others})
+	} else {
+		t.sessions = t.sessions.without(r.Token)
+	}
+	return Result{Changed: true}
+}
+
+func (s *State) checkSessions() error {
+	for token, l := range s.sessions.all() {
+		if s.tokens.get(token) == nil || len(l.sessions) == 0 || len(l.sessions) > MaxSessions {
+			return broken(18, "%d sessions of token %.64q", len(l.sessions), token)
+		}
+	}
+	return nil
+}

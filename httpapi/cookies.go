@@ -1,0 +1,208 @@
+package httpapi
+
+import (
+	"crypto/sha256"
+	"crypto/subtle"
+	"encoding/hex"
+	"net/http"
+	"strings"
+	"time"
+
+	"cairn/cluster/auth"
+	"cairn/cluster/game"
+	"cairn/fsm"
+)
+
+// A browser has one cookie for the console, and in each hunt one for its team and one for the big
+// screen. A team's cookie holds the team's token; the others hold sessions.
+const (
+	staffCookie         = "cairn_staff"
+	teamCookiePrefix    = "cairn_team_"    // followed by the hunt's id
+	displayCookiePrefix = "cairn_display_" // likewise
+
+	// cookieAge is the most that browsers allow. The controller decides when a session expires.
+	cookieAge = 400 * 24 * time.Hour
+
+	// maxSessionCookies bounds the cookies that one request can have verified.
+	maxSessionCookies = 16
+)
+
+// cookieOf returns the name of the cookie that signs a principal in.
+func cookieOf(who *game.Principal) string {
+	switch who.Role {
+	case game.RoleTeam:
+		return teamCookiePrefix + string(who.Hunt.ID)
+	case game.RoleDisplay:
+		return displayCookiePrefix + string(who.Hunt.ID)
+	}
+	return staffCookie
+}
+
+// cookieJar reads and writes the cookies of one request. Its methods take names without securePrefix.
+type cookieJar struct {
+	site *site
+	call *call
+}
+
+func (a *api) cookies(c *call) cookieJar { return cookieJar{a.site, c} }
+
+// securePrefix begins the name of a cookie under HTTPS (RFC 6265bis, section 4.1.3). __Host- requires
+// the path /, so with a path prefix it would send the cookie to the host's other applications.
+func (j cookieJar) securePrefix() string {
+	if j.site.prefix != "" {
+		return "__Secure-"
+	}
+	return "__Host-"
+}
+
+// get returns the value of a cookie, or "". Under HTTPS it ignores one without securePrefix, which a
+// sibling domain or a plain HTTP response could have set.
+func (j cookieJar) get(name string) string {
+	r := j.call.r
+	cookie, err := r.Cookie(j.securePrefix() + name)
+	if err != nil && (!j.site.secure(r) || plainLoopback(r)) {
+		cookie, err = r.Cookie(name)
+	}
+	if err != nil {
+		return ""
+	}
+	return cookie.Value
+}
+
+// plainLoopback reports whether a request may be for http://localhost, as on the administration port
+// of a cluster whose public URL has HTTPS.
+func plainLoopback(r *http.Request) bool {
+	return r.TLS == nil && loopbackHost(r) && r.Header.Get("X-Forwarded-Proto") != "https"
+}
+
+// set stores a cookie in the browser, or deletes it if value is empty.
+func (j cookieJar) set(name, value string) {
+	cookie := &http.Cookie{
+		Name: name, Value: value, Path: j.site.prefix + "/", MaxAge: int(cookieAge / time.Second),
+		HttpOnly: true, SameSite: http.SameSiteLaxMode,
+	}
+	if value == "" {
+		cookie.MaxAge = -1
+	}
+	if name == staffCookie {
+		cookie.SameSite = http.SameSiteStrictMode
+	}
+	r := j.call.r
+	// The page's origin also reveals HTTPS behind a proxy that is not configured.
+	scheme, _, _ := strings.Cut(r.Header.Get("Origin"), ":")
+	localPage := scheme == "http" && plainLoopback(r)
+	if scheme == "https" || j.site.secure(r) && !localPage {
+		cookie.Name = j.securePrefix() + name
+		cookie.Secure = true
+	}
+	http.SetCookie(j.call.w, cookie)
+}
+
+// selected returns the names of the cookies that a request about the session itself means: the team's
+// if a hunt is given, else the staff cookie, or else, unless the request asks for that, all others.
+func (j cookieJar) selected(hunt string) (names []string) {
+	if hunt != "" {
+		return []string{teamCookiePrefix + hunt}
+	}
+	if j.get(staffCookie) == "" && j.call.r.URL.Query().Get("session") != "staff" {
+		for _, cookie := range j.call.r.Cookies() {
+			name := strings.TrimPrefix(cookie.Name, j.securePrefix())
+			ours := strings.HasPrefix(name, teamCookiePrefix) || strings.HasPrefix(name, displayCookiePrefix)
+			if ours && len(names) < maxSessionCookies {
+				names = append(names, name)
+			}
+		}
+	}
+	if names == nil {
+		return []string{staffCookie}
+	}
+	return names
+}
+
+// secrets returns the team tokens and sessions that apply to the request, in order of preference.
+func (j cookieJar) secrets() (secrets []string) {
+	c := j.call
+	if c.r.Header.Get("Cookie") == "" {
+		return nil
+	}
+	q := c.r.URL.Query()
+	var names []string
+	switch hunt := c.param("hunt"); {
+	case q.Get("session") == "staff" || c.route.access == register:
+		names = []string{staffCookie}
+	case c.route.access == anyToken:
+		names = j.selected(q.Get("hunt"))
+	case hunt == "":
+		names = []string{teamCookiePrefix + q.Get("hunt"), staffCookie}
+	case c.route.bigScreen:
+		names = []string{teamCookiePrefix + hunt, displayCookiePrefix + hunt, staffCookie}
+	default:
+		names = []string{teamCookiePrefix + hunt, staffCookie}
+	}
+	for _, name := range names {
+		if secret := j.get(name); game.IsTeamToken(secret) || auth.IsSession(secret) {
+			secrets = append(secrets, secret)
+		}
+	}
+	return secrets
+}
+
+// A browser sends a cookie to every port of its host, and with every link that its user opens. A page
+// therefore binds its session to a random key in its storage, which no other origin can read, and sends
+// the key in a header. Its download links, which cannot have a header, carry a digest of the key.
+const (
+	sessionKeyHeader = "Cairn-Session-Key"
+	linkProofParam   = "proof"
+	minSessionKey    = 22 // characters, enough for 128 bits
+)
+
+var errNoSessionKey = fsm.Errorf(fsm.Forbidden,
+	"a cookie alone cannot create credentials; send a bearer token, or sign in with a "+sessionKeyHeader)
+
+// keyHash returns the SHA-256 of the request's session key, or zero if it has none.
+func (c *call) keyHash() [32]byte {
+	key := c.r.Header.Get(sessionKeyHeader)
+	if key == "" {
+		return [32]byte{}
+	}
+	return sha256.Sum256([]byte(key))
+}
+
+// linkProof returns the value of linkProofParam for the request's session key, or "" if it has none.
+func (c *call) linkProof() string {
+	if c.keyHash() == [32]byte{} {
+		return ""
+	}
+	return proofOf(c.keyHash())
+}
+
+func proofOf(keyHash [32]byte) string { return hex.EncodeToString(keyHash[:16]) }
+
+// checkSessionKey returns an error unless the request proves as much of its session's key as its route needs.
+func (c *call) checkSessionKey() error {
+	if c.principal.KeyHash == [32]byte{} {
+		if c.route.grantsAccess {
+			return errNoSessionKey
+		}
+		return nil
+	}
+	proof := c.linkProof()
+	if proof == "" && c.route.cookieOnly {
+		return nil
+	}
+	if proof == "" && c.isRead() {
+		proof = c.r.URL.Query().Get(linkProofParam)
+	}
+	if subtle.ConstantTimeCompare([]byte(proof), []byte(proofOf(c.principal.KeyHash))) != 1 {
+		return errSessionEnded
+	}
+	return nil
+}
+
+// makePrivate keeps a response out of shared caches. They must not store the response to a
+// request with an Authorization header (RFC 9111, section 3.5), but a cookie has no such effect.
+func makePrivate(h http.Header) {
+	if v := h.Get("Cache-Control"); !strings.Contains(v, "no-store") && !strings.Contains(v, "private") {
+		h.Set("Cache-Control", "private, "+strings.TrimPrefix(v, "public, "))
+	}
+}
