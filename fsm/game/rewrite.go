@@ -40,7 +40,7 @@ func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record
 		h.rescore()
 	}
 	if w.journal.Len() > 0 {
-		if err := tx.Replace(&w.journal, TagProgress|TagRewritten|TagInbox); err != nil {
+		if err := tx.Replace(&w.journal, TagProgress|TagRewritten); err != nil {
 			return err
 		}
 	}
