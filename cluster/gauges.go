@@ -23,6 +23,7 @@ type Gauges struct {
 	TableVersion      uint64
 	Nodes             map[string]int // members by state, with a key for each of NodeStates
 	ClockOffset       time.Duration  // how far this node's clock is ahead of the controller leader's
+	HuntsAhead        int            // hunts whose log time in a local replica is ahead of the clock
 	Messages, Bytes   uint64         // sent to other nodes since startup
 	Writes            uint64         // socket writes since startup
 	Heartbeats, Lost  uint64         // heartbeats with and without a response since startup
@@ -54,6 +55,7 @@ func (n *Node) Gauges() Gauges {
 		Nodes: map[string]int{},
 	}
 	g.ClockOffset, _ = n.heartbeats.ClockOffset()
+	g.HuntsAhead = len(n.logTimes.hunts())
 	g.Messages, g.Bytes = n.link.Sent()
 	g.Writes, g.Certificate = n.link.Writes(), n.certs.Expires()
 	g.Heartbeats, g.Lost = n.heartbeats.Counts()

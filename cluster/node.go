@@ -62,9 +62,10 @@ type Node struct {
 	backups     *backup.Service
 	exchange    *Exchange
 
-	disk    diskProbe
-	stores  []*storeMonitor
-	foreign *membership.ForeignPeers
+	disk     diskProbe
+	logTimes logTimeMonitor
+	stores   []*storeMonitor
+	foreign  *membership.ForeignPeers
 }
 
 // Open starts a node. On an empty data directory it joins the cluster at Config.Join, retrying until

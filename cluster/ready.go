@@ -46,7 +46,7 @@ func (n *Node) Ready() []Check {
 		check("members", incomplete == nil, fmt.Sprint(incomplete)),
 		n.disk.check(n.conf.Dir),
 		check("address", !n.heartbeats.LastResponse().Unreachable, "other nodes cannot reach this one at "+n.conf.Advertise),
-		c.calls, n.checkClock(), c.duty, c.stopping,
+		c.calls, n.checkClock(), n.logTimes.check(), c.duty, c.stopping,
 	}
 }
 

@@ -38,6 +38,7 @@ func (n *Node) followController(ctx context.Context) {
 			n.warnIgnoredSettings(st)
 			checked = true
 		}
+		n.clock.SetAlone(hasOneMember(st))
 		n.membership.UpdateMembers(st)
 		n.manager.Sync(ctx, st)
 	}
@@ -62,9 +63,20 @@ func (n *Node) catchUp(ctx context.Context) bool {
 	n.membership.ResetMembers(n.meta.State())
 	n.meta.DropSavedCopy()
 	n.manager.DropFenced(n.meta.State())
+	n.clock.SetAlone(hasOneMember(n.meta.State()))
 	n.clock.StartSettling()
 	n.meta.MarkSynced()
 	return true
+}
+
+func hasOneMember(st *controller.State) bool {
+	members := 0
+	for _, m := range st.Members() {
+		if m.State != controller.Left {
+			members++
+		}
+	}
+	return members == 1
 }
 
 // warnIgnoredSettings logs the flags that differ from the cluster's settings.
@@ -87,7 +99,7 @@ func (n *Node) warnIgnoredSettings(st *controller.State) {
 	}
 }
 
-// maintain calls Hooks.Maintain periodically until ctx ends.
+// maintain calls Hooks.Maintain and checks the log times periodically, until ctx ends.
 func (n *Node) maintain(ctx context.Context) {
 	for {
 		select {
@@ -95,6 +107,9 @@ func (n *Node) maintain(ctx context.Context) {
 			return
 		case <-n.clock.Tick(maintainInterval):
 			n.hooks.Maintain(ctx)
+			if n.clock.Settled() {
+				n.logTimes.update(n.replicas.All(), n.clock.Time(), n.log)
+			}
 		}
 	}
 }

@@ -117,7 +117,8 @@ func (n *Node) buildControlPlane() {
 	n.rotation = rotation.New(n.certs, n.meta, n.router)
 	n.heartbeats = heartbeat.NewSender(heartbeat.Config{
 		Meta: n.meta, Router: n.router, Clock: n.clock, Dir: n.conf.Dir, Source: n.replicas, Bar: n.leadership.Bar,
-		Stores: n.storeResults, Warnings: n.foreign.Warnings,
+		Stores:        n.storeResults,
+		Warnings:      func() []heartbeat.Warning { return append(n.logTimes.warnings(), n.foreign.Warnings()...) },
 		MinPartitions: n.conf.Partitions, MaxPartitions: n.conf.MaxPartitions, Advertise: n.conf.Advertise, Log: n.log,
 	})
 	poller := heartbeat.NewPoller(n.heartbeats, n.book)

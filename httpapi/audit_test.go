@@ -24,6 +24,7 @@ var unaudited = map[string]string{
 	"signOut":          "it only ends a session",
 	"joinTeam":         "a player does it, and it stores nothing",
 	"claimInboxItem":   "a claim is a lease of two minutes, which the console renews",
+	"repairHuntTime":   "it changes nothing under a right clock; TestRepairTime checks its record",
 	"releaseInboxItem": "it ends such a lease",
 }
 

@@ -150,3 +150,21 @@ func TestSelfRegistrationCannotSetItsClock(t *testing.T) {
 		}
 	}
 }
+
+func TestRepairTime(t *testing.T) {
+	s, red, advance := newForest(t)
+	advance(3 * time.Hour)
+	s.must(t, nil, "POST", runners+"/start", red, "")
+	advance(-2 * time.Hour)
+	s.cluster.SetBack()
+	var before, repaired, repeated rest.HuntTime
+	s.must(t, &before, "GET", "/v1/hunts/forest/time", apitest.Organizer, "")
+	s.must(t, &repaired, "POST", "/v1/hunts/forest/time/repair", apitest.Organizer, "")
+	s.must(t, &repeated, "POST", "/v1/hunts/forest/time/repair", apitest.Organizer, "")
+	if !before.Ahead || repaired.Ahead || repaired.MovedBackSeconds != 7200 || repeated.MovedBackSeconds != 0 {
+		t.Errorf("before: %+v, repaired: %+v, repeated: %+v", before, repaired, repeated)
+	}
+	if log := s.audit(t, apitest.Admin, "action=hunt.repair_time"); len(log.Records) != 1 {
+		t.Errorf("the audit log has %q", summarize(log))
+	}
+}

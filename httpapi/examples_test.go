@@ -96,6 +96,8 @@ POST H/freeze {}
 POST H/reveal
 GET H/budget
 PUT H/budget {"bytes": 268435456}
+GET H/time
+POST H/time/repair
 -GET H/export?results=true > ARCHIVE
 POST H/teams/blue/reset
 GET H/retention

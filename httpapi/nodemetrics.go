@@ -149,6 +149,7 @@ var (
 	descFree    = desc("cairn_disk_free_bytes", "Free space on the file system of the data directory.")
 	descStore   = desc("cairn_external_store_failing", "1 if this node's last check of the store for media or for backups failed, otherwise 0.", "use")
 	descForeign = desc("cairn_foreign_cluster_seen", "1 if nodes of another cluster are calling this node or are at its join addresses, otherwise 0.")
+	descAhead   = desc("cairn_hunts_time_ahead", "Hunts whose log time is more than a minute ahead of this node's clock.")
 	descClock   = desc("cairn_clock_offset_seconds", "Offset of this node's clock from the controller leader's; positive if ahead.")
 
 	descMedia        = desc("cairn_media_bytes", "Bytes of uploaded files on this node: those of its replicas, and cached ones.", "store")
@@ -166,7 +167,7 @@ var (
 
 func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		descDepth, descLeads, descApplied, descContact, descParts, descTable, descNodes, descClock,
+		descDepth, descLeads, descApplied, descContact, descParts, descTable, descNodes, descClock, descAhead,
 		descSent, descWrites, descBytes, descBeats, descLimit, descBusy, descWaiting, descCutOff, descFree, descCertificate,
 		descMedia, descMediaMissing, descMediaCorrupt, descMediaFetched, descStore, descForeign,
 		descBackupTime, descBackupEvery, descBackupFailures, descBackupSize, descBackupLost,
@@ -203,6 +204,7 @@ func (c *nodeCollector) Collect(ch chan<- prometheus.Metric) {
 	gauge(descLimit, float64(g.Admission.Limit))
 	gauge(descBusy, float64(g.Admission.InFlight))
 	gauge(descWaiting, float64(g.Admission.Queued))
+	gauge(descAhead, float64(g.HuntsAhead))
 	gauge(descCutOff, float64(g.CutOff))
 	gauge(descFree, float64(g.Free))
 	gauge(descForeign, boolValue(g.ForeignPeers))

@@ -77,6 +77,7 @@ func routes(a *api) []route {
 	table = append(table, skipRoutes()...)
 	table = append(table, freezeRoutes(a)...)
 	table = append(table, budgetRoutes()...)
+	table = append(table, logTimeRoutes()...)
 	table = append(table, judgeRoutes(delegatedAPI{a, game.RoleJudge})...)
 	table = append(table, displayRoutes(delegatedAPI{a, game.RoleDisplay})...)
 	table = append(table, requestRoutes()...)

@@ -88,7 +88,8 @@ func (v *View) checkNodes(table heartbeat.Table) {
 			`Otherwise keep the data directory, and see "cairn partitions recover --help".`, joinWords(corrupt))
 	}
 	for _, w := range distinct {
-		v.warn(w.Code, "%s: %s", joinWords(names[w]), w.Message)
+		w.Message = joinWords(names[w]) + ": " + w.Message
+		v.Warnings = append(v.Warnings, w)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"iter"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -157,6 +158,9 @@ func prune(ctx context.Context, schedule Schedule, cluster string, catalog contr
 			older = append(older, name)
 		}
 	}
+	// Archives that are dated after the newest one go first, or they would displace the recent ones.
+	future, _ := slices.BinarySearch(older, FileName(cluster, written, false))
+	older = slices.Concat(older[future:], older[:future])
 	var errs []error
 	for _, name := range older[:max(0, len(older)-(schedule.Keep-1))] {
 		if name != FileName(cluster, complete.ID, complete.Encrypted) {

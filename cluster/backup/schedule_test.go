@@ -37,11 +37,12 @@ func TestPrune(t *testing.T) {
 		written, complete rune // the last backup, and the last one without lost files
 		want              string
 	}{
-		"the newest":            {2, '5', '5', "45"},
-		"only the last":         {1, '5', '5', "5"},
-		"fewer than the limit":  {9, '5', '5', "12345"},
-		"after files were lost": {2, '5', '2', "245"},
-		"a clock set back":      {2, '1', '1', "15"},
+		"the newest":             {2, '5', '5', "45"},
+		"only the last":          {1, '5', '5', "5"},
+		"fewer than the limit":   {9, '5', '5', "12345"},
+		"after files were lost":  {2, '5', '2', "245"},
+		"a clock set back":       {2, '1', '1', "15"},
+		"a clock that was ahead": {3, '3', '3', "123"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d, present, want := Directory(t.TempDir()), slices.Clone(foreign), slices.Clone(foreign)

@@ -1,10 +1,13 @@
 // Package clock provides the time that a node stamps into commands.
 //
 // Log time never moves backward, so a leader whose wall clock is an hour ahead for one second
-// would move its partition an hour ahead for good. Clock therefore ignores a jump of the wall
+// would put its hunts an hour ahead until a repair. Clock therefore ignores a jump of the wall
 // clock until it has persisted for 15 seconds. Within that time the controller's leader compares
 // the members' clocks and reports this node's offset, which Clock then subtracts: a node with a
 // wrong clock should lead nothing, but may have to when others fail.
+//
+// Two kinds of jump apply at once: the time for which the machine was suspended, and any jump on a
+// cluster's only member, for which no comparison will come.
 //
 // A process that has just started has no history to detect a jump against. Its clock must not be
 // used for commands until it is settled.
@@ -35,9 +38,10 @@ const (
 // Clock is a wall clock that filters jumps and corrects a known offset. It is safe for
 // concurrent use.
 type Clock struct {
-	wall    func() time.Time
-	phase   time.Duration
-	created time.Time
+	wall      func() time.Time
+	suspended func() time.Duration // suspendedTime, except in tests
+	phase     time.Duration
+	created   time.Time
 
 	mu       sync.Mutex
 	lastAt   time.Time     // monotonic time of the last accepted reading
@@ -46,6 +50,8 @@ type Clock struct {
 	jumpedAt time.Time
 	offset   time.Duration // wall clock minus the members' clocks; 0 within MaxSkew
 	drift    time.Duration // wall clock minus monotonic time at the last reading
+	slept    time.Duration // the result of suspended at the last jump
+	alone    bool          // see SetAlone
 	compared bool          // a comparison has completed, or is known to be impossible
 	repeated int           // consecutive comparisons that confirmed offset, until compared is set
 	settling time.Time     // when StartSettling was called
@@ -55,7 +61,10 @@ type Clock struct {
 // run several nodes in one process.
 func New(wall func() time.Time, phase time.Duration) *Clock {
 	now, reading := time.Now(), wall().Round(0)
-	return &Clock{wall: wall, phase: phase, created: now, lastAt: now, last: reading, drift: reading.Sub(now.Round(0))}
+	return &Clock{
+		wall: wall, suspended: suspendedTime, phase: phase, created: now,
+		lastAt: now, last: reading, drift: reading.Sub(now.Round(0)), slept: suspendedTime(),
+	}
 }
 
 // Now returns the filtered time. It must be called before normal drift accumulates to MaxSkew;
@@ -64,11 +73,13 @@ func (c *Clock) Now() time.Time {
 	now, wall := time.Now(), c.wall().Round(0)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.trackOffset(wall.Sub(c.created.Round(0)) - now.Sub(c.created))
+	drift := wall.Sub(c.created.Round(0)) - now.Sub(c.created)
+	c.trackSuspend(drift)
+	c.trackOffset(drift)
 	wall = wall.Add(-c.offset)
 	expected := c.last.Add(now.Sub(c.lastAt))
 	ahead := wall.Sub(expected)
-	if ahead.Abs() > MaxSkew {
+	if ahead.Abs() > MaxSkew && !c.alone {
 		if (ahead - c.jump).Abs() > MaxSkew {
 			c.jump, c.jumpedAt = ahead, now
 		}
@@ -78,6 +89,28 @@ func (c *Clock) Now() time.Time {
 	}
 	c.lastAt, c.last, c.jump = now, wall, 0
 	return wall
+}
+
+// trackSuspend accepts as much of a forward jump as the machine was suspended. The caller holds mu.
+func (c *Clock) trackSuspend(drift time.Duration) {
+	step := drift - c.drift
+	if step <= MaxSkew {
+		return
+	}
+	total := c.suspended()
+	slept := min(total-c.slept, step)
+	c.slept = total
+	if slept > MaxSkew {
+		c.last = c.last.Add(slept)
+		c.drift += slept
+	}
+}
+
+// SetAlone records whether this node is the only member of its cluster.
+func (c *Clock) SetAlone(alone bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.alone = alone
 }
 
 // trackOffset adjusts a known offset when the wall clock is set, because too few members may be

@@ -36,3 +36,27 @@ func TestJumpsAreDelayed(t *testing.T) {
 		}
 	})
 }
+
+func TestSuspendIsNoJump(t *testing.T) {
+	for name, tt := range map[string]struct{ offset, slept, jump time.Duration }{
+		"a suspension":        {0, time.Hour, time.Hour},
+		"with a known offset": {time.Minute, time.Hour, time.Hour},
+		"and a wrong clock":   {0, time.Hour, 4 * time.Hour},
+		"only a wrong clock":  {0, 0, time.Hour},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			ahead := tt.offset
+			c := New(func() time.Time { return time.Now().Add(ahead) }, 0)
+			c.Correct(tt.offset)
+			total := c.slept + tt.slept
+			c.suspended = func() time.Duration { return total }
+			ahead += tt.jump
+			for range 2 {
+				if got := time.Until(c.Now()); got != tt.slept {
+					t.Errorf("%s: the clock advanced by %v, want %v", name, got, tt.slept)
+				}
+				ahead += time.Hour // a suspension explains only one jump
+			}
+		})
+	}
+}

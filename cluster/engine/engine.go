@@ -168,7 +168,7 @@ type Hooks interface {
 	// Rules returns the encoded current rules of a hunt, or nil if there are
 	// none. Salvage uses them when the entry that installed the hunt is lost.
 	Rules(h fsm.HuntRef) []byte
-	// Maintain is called every few seconds to finish interrupted work.
+	// Maintain is called every few seconds to finish interrupted work. Its calls are sequential.
 	Maintain(ctx context.Context)
 }
 

@@ -183,7 +183,7 @@ func (s *Session) bulkAct(action, detail string) *audit.Act {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	entry, ok := b.recent[work]
-	if !ok || now-entry.used > bulkPause || now-entry.act.At > bulkSpan {
+	if !ok || entry.used-now > bulkPause || now-entry.used > bulkPause || now-entry.act.At > bulkSpan {
 		entry.act = new(s.Act().Describe(action, "", detail))
 	}
 	if b.recent == nil || !ok && len(b.recent) >= maxBulkActs {

@@ -86,24 +86,25 @@ func (s Hunts) Freeze(ctx context.Context, at *fsm.Time) (*HuntView, error) {
 	if at != nil && *at <= 0 {
 		return nil, invalid("at", "must be after 1970-01-01T00:00:00Z")
 	}
-	return s.setFreeze(ctx, func(current freeze) fsm.Time {
+	return s.setFreeze(ctx, func(current freeze) (fsm.Time, bool) {
 		switch now := s.service.meta.Now(); {
 		case at != nil:
-			return *at
+			return *at, false
 		case current.at(now).frozen:
-			return current.from
+			return current.from, s.hunt.Freeze.Immediate
 		default:
-			return now
+			return now, true
 		}
 	})
 }
 
 // Reveal ends the freeze, or cancels one that has not begun. It needs AccessOrganize.
 func (s Hunts) Reveal(ctx context.Context) (*HuntView, error) {
-	return s.setFreeze(ctx, func(freeze) fsm.Time { return 0 })
+	return s.setFreeze(ctx, func(freeze) (fsm.Time, bool) { return 0, false })
 }
 
-func (s Hunts) setFreeze(ctx context.Context, choose func(current freeze) fsm.Time) (*HuntView, error) {
+// setFreeze commits the controller.Freeze whose At and Immediate choose returns.
+func (s Hunts) setFreeze(ctx context.Context, choose func(current freeze) (fsm.Time, bool)) (*HuntView, error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}
@@ -112,7 +113,8 @@ func (s Hunts) setFreeze(ctx context.Context, choose func(current freeze) fsm.Ti
 			return nil, err
 		}
 		h := s.hunt
-		set := controller.Freeze{Set: true, At: choose(h.freeze()), Replaces: h.Document.FreezeAt}
+		set := controller.Freeze{Set: true, Replaces: h.Document.FreezeAt}
+		set.At, set.Immediate = choose(h.freeze())
 		action, detail := "hunt.reveal", labeled("at", set.At)
 		if set.At != 0 {
 			action = "hunt.freeze"

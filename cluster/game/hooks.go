@@ -28,6 +28,8 @@ type hooks struct {
 	// that concurrent requests do not each propose the same rules.
 	installing sync.Map
 	lowBudgets *lru.Cache[lowBudget, struct{}] // the warnings that were logged
+	// surveyed is true for the hunts that are ahead and await RepairTime. Only Maintain uses it.
+	surveyed map[fsm.HuntRef]bool
 }
 
 // NewHunt implements engine.Hooks.
@@ -188,6 +190,7 @@ func (k *hooks) Maintain(ctx context.Context) {
 			k.expireUploads(ctx, r, st)
 		}
 	}
+	k.repairUnrecordedTimes(ctx)
 	if k.catalog.meta.Leads() {
 		for _, h := range st.Deleted() {
 			k.removeTombstone(ctx, h)

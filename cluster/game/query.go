@@ -48,6 +48,8 @@ const (
 	queryInbox
 	queryItem
 	queryGuesses
+	queryLogTime
+	queryTimeSurvey
 	queryExport
 	querySubmitted
 	queryAudit
@@ -76,6 +78,8 @@ var evaluators = map[queryKind]evaluator{
 	queryStats:       evalStats,
 	queryMilestones:  evalMilestones,
 	queryTimeline:    evalTimeline,
+	queryLogTime:     evalLogTime,
+	queryTimeSurvey:  evalTimeSurvey,
 	queryExport:      evalExport,
 	querySubmitted:   evalSubmitted,
 	queryTails:       evalTails,

@@ -81,7 +81,7 @@ func (s Archives) restoreSchedule(ctx context.Context, want *archive.Schedule) e
 	}
 	cmd := &controller.SetHuntState{Now: s.service.meta.Now(), Hunt: s.ref.ID, State: want.State, Pauses: want.Pauses}
 	if _, err = s.store.as(s.Act()).change(ctx, s.ref.ID, cmd); err == nil && want.FreezeAt != nil {
-		_, err = s.Hunts().setFreeze(ctx, func(freeze) fsm.Time { return *want.FreezeAt })
+		_, err = s.Hunts().setFreeze(ctx, func(freeze) (fsm.Time, bool) { return *want.FreezeAt, false })
 	}
 	return err
 }

@@ -44,7 +44,7 @@ func (s Webhooks) Add(ctx context.Context, key, url string, types []string) (w *
 	w = &webhook.Webhook{ID: hex.EncodeToString(id[:8]), URL: url, Types: types, Key: make([]byte, 32), Created: s.service.meta.Now()}
 	rand.Read(w.Key)
 	w.Creator = s.req.Who.Token
-	res, err := s.commit(ctx, "webhook.create", "webhook/"+w.ID, details(types...), &controller.AddWebhook{Webhook: w.Stored(s.store.cipher, s.ref.Incarnation)})
+	res, err := s.commit(ctx, "webhook.create", "webhook/"+w.ID, details(types...), &controller.AddWebhook{Webhook: w.Stored(s.store.cipher, s.hunt.Hunt)})
 	if err != nil {
 		return nil, false, err
 	}

@@ -81,6 +81,7 @@ func (r *Message) fields(c codec) {
 	list(c, &r.Warnings, func(w *Warning, c codec) {
 		c.text(&w.Code)
 		c.text(&w.Message)
+		c.text((*string)(&w.Hunt))
 	})
 }
 

@@ -93,8 +93,9 @@ type Store struct {
 
 // Warning is a condition that needs an operator's attention.
 type Warning struct {
-	Code    string `json:"code"`    // stable, in snake case
-	Message string `json:"message"` // complete sentences: what is wrong, and what to do
+	Code    string     `json:"code"`    // stable, in snake case
+	Message string     `json:"message"` // complete sentences: what is wrong, and what to do
+	Hunt    fsm.HuntID `json:"hunt,omitempty"`
 }
 
 // Replica is the state of one replica on the sending node. Rates are per second.
@@ -124,7 +125,7 @@ type Replica struct {
 	Median fsm.Slot  `json:"median,omitempty"`
 	// Outgoing is set while it keeps the state of slots that it has given up in a split.
 	Outgoing bool `json:"outgoing,omitempty"`
-	// LogTime is the latest time that the partition has given to a command.
+	// LogTime is the latest log time of the partition's hunts.
 	LogTime fsm.Time `json:"log_time,omitempty"`
 }
 

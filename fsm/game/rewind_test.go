@@ -180,3 +180,12 @@ func TestMilestonesAcrossRewind(t *testing.T) {
 		t.Errorf("milestones of %v, want %v", got, want)
 	}
 }
+
+func TestOrderWhileTimeStandsStill(t *testing.T) {
+	m := populated(t, 2, 0)
+	first := applyAt(t, m, epoch+micros(3*time.Hour), benchSubmit(1, 3)).Submission
+	second := applyAt(t, m, epoch, benchSubmit(0, 3)).Submission
+	if second.At != first.At+1 {
+		t.Errorf("a solve at %v is followed by one at %v", first.At, second.At)
+	}
+}

@@ -31,6 +31,17 @@ func (m *Machine) LogTime() (latest fsm.Time) {
 	return latest
 }
 
+// HuntsAhead returns the hunts whose log time is more than fsm.MaxLead after now, ordered by id.
+func (m *Machine) HuntsAhead(now fsm.Time) (ahead []fsm.HuntRef) {
+	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
+		if h.now-now > fsm.MaxLead {
+			ahead = append(ahead, fsm.HuntRef{ID: id, Incarnation: h.incarnation})
+		}
+		return true
+	})
+	return ahead
+}
+
 // Timestamp returns that of the last command that Apply was given. It is not part of the state.
 func (m *Machine) Timestamp() fsm.Time { return m.stamp }
 

@@ -31,7 +31,7 @@ func huntCommand(a *app) *cobra.Command {
 		huntState(a, "open", "open", "Open a hunt, so that teams can play according to its schedule"),
 		huntState(a, "pause", "paused", "Pause a hunt: answers are rejected until it is reopened"),
 		huntState(a, "close", "closed", "Close a hunt: answers are rejected, and teams can see the solutions"),
-		huntFreeze(a), huntReveal(a), huntBudget(a),
+		huntFreeze(a), huntReveal(a), huntBudget(a), huntRepairTime(a),
 		huntRejudge(a), huntSubmissions(a), huntWrongAnswers(a),
 		huntExport(a), huntErase(a), huntRetention(a),
 		huntDelete(a), huntValidate(a), huntTry(a), huntInit(a), huntImport(a), huntPrint(a),

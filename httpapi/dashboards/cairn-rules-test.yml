@@ -656,6 +656,17 @@ tests:
       - {expr: *firing, eval_time: 16m}
       - {expr: *firing, eval_time: 17m}
 
+  - name: CairnHuntTimeAhead
+    interval: 1m
+    input_series:
+      - {series: 'up{job="cairn",instance="a"}', values: 1x30}
+      - {series: 'cairn_hunts_time_ahead{job="cairn",instance="a"}', values: 0x9 1x20}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 6m}
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="CairnHuntTimeAhead",severity="critical"}', value: 1}]
+
   - name: CairnFilesRunOut
     interval: 15s
     input_series:

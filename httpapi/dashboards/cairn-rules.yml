@@ -344,6 +344,15 @@ groups:
             The leader of a partition timestamps its submissions, so clock skew makes tie-breaks unfair. Beyond 250 ms the
             node cannot lead. Check its time synchronization (chronyc tracking, timedatectl). If all nodes but one show the
             same offset, that one node is wrong.
+      - alert: CairnHuntTimeAhead
+        expr: max by (job) (cairn_hunts_time_ahead) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The time of a hunt on {{ $labels.job }} is ahead of the clock"
+          description: >-
+            Its timers stand still, and it may be over early. "cairn status" names the hunt. Check the clocks, and
+            then run "cairn hunt repair-time HUNT".
       - alert: CairnFilesRunOut
         expr: process_open_fds{job=~"cairn.*"} / process_max_fds{job=~"cairn.*"} > 0.8
         for: 10m

@@ -75,8 +75,9 @@ type ExternalStore struct {
 
 // ClusterWarning is a condition that needs an operator's attention.
 type ClusterWarning struct {
-	Code    string `json:"code"`    // stable, such as disk_full; releases may add codes
-	Message string `json:"message"` // what is wrong, and what to do
+	Code    string     `json:"code"`           // stable, such as disk_full; releases may add codes
+	Message string     `json:"message"`        // what is wrong, and what to do
+	Hunt    fsm.HuntID `json:"hunt,omitempty"` // the hunt that it concerns, if there is one
 }
 
 // LocalView marks a response to ?consistency=stale that a node built without the controller's

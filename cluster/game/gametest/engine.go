@@ -114,6 +114,13 @@ func (e *Engine) Tick() {
 	e.now = e.Clock()
 }
 
+// SetBack is Tick for a Clock that has moved backward.
+func (e *Engine) SetBack() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.now = e.Clock()
+}
+
 // Now returns the time of the last partition command or Tick.
 func (e *Engine) Now() fsm.Time {
 	e.mu.Lock()

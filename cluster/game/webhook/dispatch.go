@@ -126,6 +126,7 @@ func (d *Dispatcher) save(ctx context.Context, w *Webhook) bool {
 func (d *Dispatcher) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (more, failed bool) {
 	readCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
+	w.startBy(d.Meta.Now())
 	pages, err := d.Source(readCtx, hunt, w.Cursors)
 	if err != nil {
 		d.Log.Debug("failed to read a webhook's events; will retry", "hunt", hunt.ID, "webhook", w.ID, "err", err)

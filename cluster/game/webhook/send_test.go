@@ -11,6 +11,7 @@ import (
 
 	"cairn/cluster/atrest"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 	"cairn/fsm/game"
 )
 
@@ -93,7 +94,7 @@ func TestSplitPartitionsInheritTheCursor(t *testing.T) {
 
 func FuzzDecode(f *testing.F) {
 	c := atrest.New([32]byte{})
-	stored := (&Webhook{URL: "https://example.org", Types: Types, Key: []byte("key"), Created: 1}).Stored(c, 1)
+	stored := (&Webhook{URL: "https://example.org", Types: Types, Key: []byte("key"), Created: 1}).Stored(c, controller.Hunt{Incarnation: 1})
 	config, _ := c.Open(configPurpose, stored.Config)
 	f.Add(config, stored.Progress)
 	f.Fuzz(func(t *testing.T, config, progress []byte) {
@@ -102,4 +103,15 @@ func FuzzDecode(f *testing.F) {
 			t.Errorf("progress %x encodes as %x", progress, w.encode())
 		}
 	})
+}
+
+func TestWebhookAddedUnderWrongClock(t *testing.T) {
+	w := Webhook{Created: 180 * fsm.MaxLead}
+	w.Cursors = make(Cursors, 2)
+	w.Cursors[0].After.At = w.Created
+	w.Cursors[1].After.At = w.Created + 1 // it has delivered events, and follows the hunt's rewind
+	w.startBy(7)
+	if w.Cursors[0].After.At != 7 || w.Cursors[1].After.At != w.Created+1 {
+		t.Errorf("the cursors are %v", w.Cursors)
+	}
 }

@@ -103,7 +103,7 @@ const configPurpose = "webhook"
 
 // Stored returns a new webhook in the controller's form, with its URL and key encrypted. It will
 // deliver the events after w.Created.
-func (w *Webhook) Stored(c *atrest.Cipher, hunt fsm.Incarnation) controller.Webhook {
+func (w *Webhook) Stored(c *atrest.Cipher, hunt controller.Hunt) controller.Webhook {
 	var config wire.Writer
 	config.String(w.URL)
 	config.Bytes(w.Key)
@@ -113,12 +113,22 @@ func (w *Webhook) Stored(c *atrest.Cipher, hunt fsm.Incarnation) controller.Webh
 		config.String(t)
 	}
 	var progress Progress
+	start := game.Cursor{At: w.Created, Rewind: hunt.Rewind.Number}
 	for _, slots := range fsm.SplitSlots(maxParallel) { // even one partition is delivered concurrently
-		progress.Cursors = append(progress.Cursors, game.RangeCursor{Slots: slots, After: game.Cursor{At: w.Created}})
+		progress.Cursors = append(progress.Cursors, game.RangeCursor{Slots: slots, After: start})
 	}
 	return controller.Webhook{
-		ID: w.ID, Hunt: hunt, Creator: w.Creator,
+		ID: w.ID, Hunt: hunt.Incarnation, Creator: w.Creator,
 		Config: c.Seal(configPurpose, config.B), Progress: progress.encode(),
+	}
+}
+
+// startBy moves the start of a webhook that was added under a wrong clock from the future to now.
+func (w *Webhook) startBy(now fsm.Time) {
+	for i := range w.Cursors {
+		if after := &w.Cursors[i].After; after.At == w.Created && after.At-now > fsm.MaxLead {
+			after.At = now
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 import { format } from '../../i18n';
 import { text } from '../../i18n/admin/cluster';
 import { Callout } from '../../ui/Callout';
+import { TimeWarning } from '../repair/TimeWarning';
 import { Stat, Stats } from '../ui';
 import { isUp, type View } from './changes';
 
@@ -52,11 +53,15 @@ export function StorageStats({ cluster }: Props) {
 export function Warnings({ cluster }: Props) {
   return (
     <>
-      {cluster.warnings?.map(({ code, message }) => (
-        <Callout key={message} tone={CRITICAL.includes(code) ? 'bad' : 'warn'} title={text.warnings[code]}>
-          {message}
-        </Callout>
-      ))}
+      {cluster.warnings?.map(({ code, message, hunt }) =>
+        code === 'hunt_time_ahead' && hunt ? (
+          <TimeWarning key={hunt} hunt={hunt} />
+        ) : (
+          <Callout key={message} tone={CRITICAL.includes(code) ? 'bad' : 'warn'} title={text.warnings[code]}>
+            {message}
+          </Callout>
+        ),
+      )}
     </>
   );
 }

@@ -9,6 +9,7 @@ import { MediaUrl } from '../../ui/MediaUrl';
 import { mediaUrl, useStaff, type Hunt, type Live } from '../data';
 import { CurrentHunt, useHuntSource } from '../data/hunt';
 import { session, type Staff } from '../data/session';
+import { TimeWarning } from '../repair/TimeWarning';
 import { Link, Redirect, useRoute, type Route } from '../router';
 import { Loaded } from '../ui';
 import { Toasts } from '../ui/Toasts';
@@ -51,6 +52,9 @@ function Console() {
     <CurrentHunt value={hunt.data}>
       <MediaUrl value={resolveMedia}>
         <Frame hunt={hunt.data} connection={connection}>
+          {hunt.data && staff.role !== 'judge' && (
+            <TimeWarning hunt={hunt.data.id} title={hunt.data.title} className="console-time-warning" />
+          )}
           <Boundary key={`${route.hunt}/${route.page}`}>{content(route, staff, hunt)}</Boundary>
         </Frame>
       </MediaUrl>

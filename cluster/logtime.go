@@ -1,0 +1,81 @@
+package cluster
+
+import (
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"cairn/cluster/heartbeat"
+	"cairn/cluster/replica"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+const (
+	// maxTimeWarnings limits the hunts that a node names. Others appear once those are repaired.
+	maxTimeWarnings = 10
+	// timeLogInterval is how often the log repeats that a hunt is ahead.
+	timeLogInterval = 10 * time.Minute
+)
+
+// logTimeMonitor reports the hunts whose log time in a local replica is ahead of the node's clock.
+// It is safe for concurrent use.
+type logTimeMonitor struct {
+	mu     sync.Mutex
+	ahead  []fsm.HuntID // sorted
+	logged time.Time
+}
+
+func (t *logTimeMonitor) update(replicas []*replica.Replica, now fsm.Time, log *slog.Logger) {
+	times := map[fsm.HuntID]fsm.Time{}
+	for _, r := range replicas {
+		r.View(func(m *partition.Machine) {
+			for _, h := range m.HuntsAhead(now) {
+				times[h.ID] = max(times[h.ID], m.HuntTime(h.ID))
+			}
+		})
+	}
+	ahead := slices.Sorted(maps.Keys(times))
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if slices.Equal(ahead, t.ahead) && time.Since(t.logged) < timeLogInterval {
+		return
+	}
+	if len(ahead) == 0 && len(t.ahead) > 0 {
+		log.Info("no hunt's time is ahead of the clock any more")
+	}
+	for _, id := range ahead[:min(len(ahead), maxTimeWarnings)] {
+		log.Error(`a hunt's time is ahead of the clock and stands still: if the clock is right, run "cairn hunt repair-time"`,
+			"hunt", id, "log_time", times[id], "ahead", times[id].Std().Sub(now.Std()).Round(time.Second))
+	}
+	t.ahead = ahead
+	t.logged = time.Now()
+}
+
+func (t *logTimeMonitor) hunts() []fsm.HuntID {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.ahead
+}
+
+func (t *logTimeMonitor) warnings() (all []heartbeat.Warning) {
+	ahead := t.hunts()
+	for _, id := range ahead[:min(len(ahead), maxTimeWarnings)] {
+		message := fmt.Sprintf("The time of hunt %s is ahead of the clock, so its timers stand still and it may end early. "+
+			`If the clock is right, run "cairn hunt repair-time %[1]s".`, id)
+		all = append(all, heartbeat.Warning{Code: "hunt_time_ahead", Message: message, Hunt: id})
+	}
+	return all
+}
+
+// check always passes, because the node serves all other hunts. Readiness is public, so it names none.
+func (t *logTimeMonitor) check() Check {
+	c := Check{Name: "time", OK: true}
+	if len(t.hunts()) > 0 {
+		c.Detail = `the log time of a hunt is ahead of this node's clock: see "cairn status"`
+	}
+	return c
+}
