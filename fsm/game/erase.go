@@ -55,7 +55,7 @@ func (cmd *Erase) rewriteJournal(h *hunt, t *team) (*rewrite, *fsm.Error) {
 			stored.Data = data
 			w.changed++
 		}
-		if err := w.keep(stored); err != nil {
+		if err := w.journal.AppendReserved(stored.Kind, string(stored.Key), stored.Data); err != nil {
 			return nil, err
 		}
 	}

@@ -13,6 +13,7 @@ const MaxRetain = 3650 * 24 * time.Hour
 // retention is what the expiry of a team's personal data depends on.
 type retention struct {
 	since   fsm.Time // the latest of the team's registration, import, reset, play and use after an expiry
+	asked   fsm.Time // of the latest question
 	played  bool
 	expired bool // the team has no personal data, join code or issued token
 }
@@ -25,9 +26,13 @@ func (r *retention) update(rec *record) {
 		r.since = max(rec.at, e.imported)
 	case *reset:
 		r.since = max(r.since, rec.at)
-	case *started, *submitted, *hintTaken, *skipped, *asked:
+	case *started, *submitted, *hintTaken, *skipped:
 		r.played = true
 		renewed = true
+	case *asked:
+		r.played = true
+		r.asked = max(r.asked, rec.at)
+		renewed = r.expired
 	case *adjusted:
 		if find[*solved](rec) != nil { // the only way to play a clue that staff judge
 			r.played = true
@@ -62,7 +67,12 @@ func (h *ruleset) expiresAt(t *team, restored fsm.Time) fsm.Time {
 	if !t.retention.played && (h.end() == 0 || h.rules.State == Draft) {
 		return fsm.Never
 	}
-	since := min(max(h.end(), t.retention.since, restored), maxTime)
+	// Questions are accepted after the end, where they would let any holder of a card postpone the expiry.
+	end := h.end()
+	if end == 0 {
+		end = t.retention.asked
+	}
+	since := min(max(end, t.retention.since, restored), maxTime)
 	return min(since+fsm.Time(h.rules.Retain.Microseconds()), maxTime)
 }
 
@@ -99,6 +109,7 @@ func (cmd *Expire) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		return record{}, err
 	}
 	rec := newRecord(now, &tokenRotated{generation: max(t.generation+1, cmd.MinGeneration), expired: true})
+	w.useReserve = true
 	rec.rewrite = w
 	return rec, nil
 }

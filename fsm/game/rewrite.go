@@ -13,6 +13,7 @@ type rewrite struct {
 	journal     partition.Journal
 	rules       *ruleset // replaces the hunt's if it is set; see ruleset.withClues
 	removeFiles bool     // of the team
+	useReserve  bool     // for the command's record; see partition.Journal.AppendReserved
 
 	growth  int64            // bytes of memory that an import adds
 	changed int              // records that were erased or imported
@@ -28,7 +29,11 @@ func (w *rewrite) keep(stored partition.Record) *fsm.Error {
 func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record) *fsm.Error {
 	w := rec.rewrite
 	if len(rec.events) > 0 {
-		if err := w.journal.Append(c.Kind, c.Key, marshal(rec)); err != nil {
+		add := w.journal.Append
+		if w.useReserve {
+			add = w.journal.AppendReserved
+		}
+		if err := add(c.Kind, c.Key, marshal(rec)); err != nil {
 			return err
 		}
 		// The positions that identify the team's items will be used again.

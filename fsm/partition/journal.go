@@ -90,10 +90,25 @@ func (j *Journal) Find(kind Kind, key string) (Record, bool) {
 // Append adds a record, or returns TooLarge if the journal is full or the key is too long. The game
 // may call it only on a journal that it has created.
 func (j *Journal) Append(kind Kind, key string, data []byte) *fsm.Error {
+	return j.appendWithin(MaxRecords-reservedRecords, MaxJournal-reservedBytes, kind, key, data)
+}
+
+// Append leaves room for one small record, so that a full journal can still record its expiry.
+const (
+	reservedRecords = 1
+	reservedBytes   = 1 << 10
+)
+
+// AppendReserved is like Append, but may use the room that Append leaves.
+func (j *Journal) AppendReserved(kind Kind, key string, data []byte) *fsm.Error {
+	return j.appendWithin(MaxRecords, MaxJournal, kind, key, data)
+}
+
+func (j *Journal) appendWithin(records, size int, kind Kind, key string, data []byte) *fsm.Error {
 	if len(key) > MaxKey {
 		return fsm.Errorf(fsm.TooLarge, "a key may have at most %d bytes", MaxKey)
 	}
-	if j.Len() >= MaxRecords || len(j.log)+len(key)+len(data)+recordOverhead > MaxJournal {
+	if j.Len() >= records || len(j.log)+len(key)+len(data)+recordOverhead > size {
 		return fsm.Errorf(fsm.TooLarge, "the team's history has reached the limit of %d events or %d MiB", MaxRecords, MaxJournal>>20)
 	}
 	j.append(kind, key, data)

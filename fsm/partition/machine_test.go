@@ -129,7 +129,8 @@ func TestFullJournal(t *testing.T) {
 	if invariants {
 		t.Skip("too slow with a check after every entry")
 	}
-	for body, want := range map[string]int{"": MaxRecords, strings.Repeat("x", 200<<10): MaxJournal / (200 << 10)} {
+	const records = MaxRecords - reservedRecords
+	for body, want := range map[string]int{"": records, strings.Repeat("x", 200<<10): MaxJournal / (200 << 10)} {
 		m, n := populated(t, 0), 0
 		for ; do(t, m, say("a", "", body)).Err == nil; n++ {
 		}
