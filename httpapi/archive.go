@@ -49,8 +49,13 @@ func exportHunt(c *call) error {
 	if err := c.acquire(c.pools.archives); err != nil {
 		return err
 	}
+	// An archive with personal data must not be mistaken for one that can be passed on.
+	name := string(c.session.Ref().ID)
+	if results {
+		name += "-results"
+	}
 	// The buffer delays the headers, so that an early failure still gets an error response.
-	out := bufio.NewWriterSize(&attachment{call: c, media: "application/zip", name: string(c.session.Ref().ID) + ".zip"}, 64<<10)
+	out := bufio.NewWriterSize(&attachment{call: c, media: "application/zip", name: name + ".zip"}, 64<<10)
 	newPace(c).extend(archiveTimeout)
 	if err := c.session.Archives().Export(c.r.Context(), out, results); err != nil {
 		return err

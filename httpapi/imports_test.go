@@ -59,3 +59,14 @@ func TestImportRejects(t *testing.T) {
 		t.Errorf("a large file: got %d, want 413", r.status)
 	}
 }
+
+func TestExportNamesAnArchiveWithResults(t *testing.T) {
+	s := newServer(t)
+	s.withMaze(t)
+	for query, want := range map[string]string{"": "maze.zip", "?results=true": "maze-results.zip"} {
+		response := s.must(t, nil, "GET", "/v1/hunts/maze/export"+query, apitest.Organizer, "")
+		if got := response.header.Get("Content-Disposition"); got != `attachment; filename="`+want+`"` {
+			t.Errorf("Content-Disposition is %q, want the name %s", got, want)
+		}
+	}
+}
