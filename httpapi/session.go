@@ -71,7 +71,8 @@ func (a *api) postJoin(c *call) error {
 	if err != nil {
 		return a.limits.Load().join(c, err)
 	}
-	out := rest.Joined{Team: restTeam(joined.Team), Privacy: rest.Privacy(c.session.Hunts().Hunt().Privacy)}
+	view := c.session.Hunts().Hunt()
+	out := rest.Joined{Team: restTeam(joined.Team), Title: view.Title, Privacy: rest.Privacy(view.Privacy)}
 	if !in.DryRun {
 		if out.Token = joined.Token; crossOrigin == nil {
 			a.cookies(c).set(teamCookiePrefix+string(hunt), joined.Token)

@@ -63,7 +63,7 @@ func TestJoin(t *testing.T) {
 	}
 	var joined rest.Joined
 	dry := s.must(t, &joined, "POST", "/v1/hunts/maze/join", "", `{"code":"`+code+`","dry_run":true}`)
-	if joined.Team.Name != "Team red" || joined.Token != "" || dry.header.Get("Set-Cookie") != "" {
+	if joined.Team.Name != "Team red" || joined.Title == "" || joined.Token != "" || dry.header.Get("Set-Cookie") != "" {
 		t.Errorf("a dry run: %s %v", dry.body, dry.header)
 	}
 	s.must(t, nil, "PATCH", "/v1/hunts/maze/teams/red", apitest.Organizer, `{"meta":{"note":"for staff"}}`)

@@ -13,6 +13,7 @@ type Join struct {
 type Joined struct {
 	Team    Team    `json:"team"`             // after a dry run, only its id and name are set
 	Token   string  `json:"token,omitempty"`  // the player's bearer token; absent after a dry run
+	Title   string  `json:"title"`            // the hunt's title
 	Privacy Privacy `json:"privacy,omitzero"` // what to tell the player after a dry run, since a private hunt cannot be read yet
 }
 

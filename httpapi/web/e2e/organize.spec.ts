@@ -209,7 +209,7 @@ test('a teacher builds, runs and finishes a hunt without a terminal', async ({ c
     await teacher.audit('results-reveal');
     await expectRanks(/Foxes.*9 points/, /Owls.*6 points/);
     await button(stage, 'Publish the results').click();
-    await expect(stage).toContainText('Everybody can see these results.');
+    await expect(stage).toContainText('All teams can see these results.');
     await expectRanks(/Owls.*22 points/, /Foxes.*9 points/);
     await button(stage, 'Close').click();
   });

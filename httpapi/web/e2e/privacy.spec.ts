@@ -53,6 +53,8 @@ for (const id of ['sign-out', 'erasure', 'expiry']) {
 
     if (id === 'erasure') {
       await cluster.api('POST', `/hunts/${id}/erase`, { teams: ['otters'] });
+      await expect(page.locator('.thumbnail')).toHaveCount(0);
+      await expect(page.getByRole('list', { name: 'Your team’s guesses' })).toContainText('Photo');
     } else if (id === 'expiry') {
       await cluster.api('POST', `/hunts/${id}/state`, { state: 'closed' });
       await expect(page.getByText('You were signed out')).toBeVisible();
@@ -77,6 +79,7 @@ test('players read the notice before joining, and organizers see the date', asyn
   await expect(shown).toContainText('Ask Ms. Okafor');
   await phone.open(`/h/week/join#${code}`);
   await expect(shown).toContainText(/erased 7\sdays after/);
+  await expect(phone.page.getByRole('heading', { level: 1 })).toHaveText('Harbor Walk');
   await phone.audit('privacy-notice');
 
   await cluster.api('POST', '/hunts/week/state', { state: 'closed' });

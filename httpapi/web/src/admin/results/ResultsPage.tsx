@@ -6,8 +6,9 @@ import { format } from '../../i18n';
 import { results as t } from '../../i18n/admin/results';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
-import { api, useAction, useHunt, useNow, UserError } from '../data';
+import { api, body, useAction, useHunt, useNow, useQuery, UserError } from '../data';
 import { StoragePanel } from '../frame/Storage';
+import { Link } from '../router';
 import { FormDialog, Page, toast } from '../ui';
 import { Erasure } from './Erasure';
 import { Exports } from './Exports';
@@ -58,6 +59,7 @@ export default function ResultsPage() {
       }
     >
       <Alert>{opening.error}</Alert>
+      <UnjudgedPhotos hunt={hunt.id} />
       {hunt.frozen && (
         <Callout tone="info" icon={Snowflake} title={t.frozen(format.time(hunt.freeze_at!))}>
           {t.frozenHelp}
@@ -93,5 +95,17 @@ export default function ResultsPage() {
         />
       )}
     </Page>
+  );
+}
+
+function UnjudgedPhotos({ hunt }: { hunt: string }) {
+  const params = { path: { hunt }, query: { kind: 'photo', page_size: 1 } } as const;
+  const read = () => body(api.GET('/v1/hunts/{hunt}/inbox', { params }));
+  const open = useQuery(hunt, read, { on: ['inbox'], spacing: 1000 }).data?.open;
+  if (!open) return null;
+  return (
+    <Callout tone="warn" title={t.unjudged(open)}>
+      {t.unjudgedHelp} <Link to={`h/${hunt}/inbox`}>{t.openInbox}</Link>
+    </Callout>
   );
 }

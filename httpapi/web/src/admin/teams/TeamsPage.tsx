@@ -11,6 +11,7 @@ import {
   Users,
 } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
+import { shareUrl } from '../../data/page';
 import { format } from '../../i18n';
 import { text } from '../../i18n/admin/teams';
 import { Button, IconButton } from '../../ui/Button';
@@ -81,7 +82,7 @@ export default function TeamsPage() {
   return (
     <Page
       title={text.title}
-      subtitle={text.registration[hunt.registration]}
+      subtitle={text.registration[hunt.registration](shareUrl(hunt))}
       actions={
         <>
           {printing}

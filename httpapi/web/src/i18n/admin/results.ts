@@ -7,6 +7,9 @@ const place = (n: number) => ordinal(n, { one: '#st', two: '#nd', few: '#rd', ot
 export const results = {
   title: 'Results',
   provisional: 'The hunt has not ended, so these results can still change.',
+  unjudged: (n: number) => plural(n, { one: '# photo awaits a judge', other: '# photos await a judge' }),
+  unjudgedHelp: 'The places can still change.',
+  openInbox: 'Open the inbox',
   frozen: (time: string) => `The leaderboard has been frozen since ${time}`,
   frozenHelp: 'Teams and the big screen see the standings of that moment. Present the real ones, then publish them.',
 
@@ -42,7 +45,7 @@ export const results = {
     back: 'Previous place',
     next: 'Next place',
     skip: (n: number) => `Skip to the top ${n}`,
-    isPublic: 'Everybody can see these results.',
+    isPublic: 'All teams can see these results.',
   },
 
   publish: {
@@ -62,7 +65,7 @@ export const results = {
     hunt: 'The hunt',
     huntHelp: 'A zip archive of the clues, answers and files, to run it again.',
     results: 'The hunt with its results',
-    resultsHelp: 'Also the teams, their guesses, positions and photos.',
+    resultsHelp: 'Also the teams, their guesses, nicknames, questions, positions and photos.',
   },
 
   erase: {
@@ -92,7 +95,7 @@ export const results = {
     action: 'Erase permanently',
     progress: (teams: number) => plural(teams, { one: '# team done…', other: '# teams done…' }),
     done: (photos: number, events: number) =>
-      `Erased ${plural(photos, { one: '# photo', other: '# photos' })}, and data of ${plural(events, { one: '# event', other: '# events' })}.`,
+      `Erased ${plural(photos, { one: '# photo', other: '# photos' })}, and the personal data in ${plural(events, { one: '# record', other: '# records' })}.`,
     delayed: 'Some files are deleted when their storage is available again.',
   },
 

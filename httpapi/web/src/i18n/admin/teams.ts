@@ -6,9 +6,10 @@ const teams = (n: number) => plural(n, { one: '# team', other: '# teams' });
 export const text = {
   title: 'Teams',
   registration: {
-    closed: 'Teams join with a code from their card.',
-    open: 'Teams can also register themselves in the player app.',
-    code: 'Teams can also register themselves, with the registration code.',
+    closed: () => 'Teams join with a code from their card.',
+    open: (url: string) => `Teams can also register themselves at ${url}`,
+    code: (url: string) =>
+      `Teams can also register themselves at ${url}, with the code under Build → Hunt settings → Registration.`,
   },
   empty: 'No teams yet',
   emptyHelp: 'Paste a list from a spreadsheet, then print a card for each team. Players need no account.',

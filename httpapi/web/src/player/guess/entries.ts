@@ -63,7 +63,9 @@ export function verdictStyle(verdict = ''): { label: string; tone: Tone; icon: L
 /** Returns a guess in words. Choices are sent as ids and shown as their texts. */
 export function describeGuess({ answer, photo, media }: Guess & { media?: string }, clue?: Clue): string {
   if (photo || media) return t.guesses.photo;
-  if (!answer) return t.guesses.checkIn;
+  // An erased photo has neither an answer nor a file.
+  if (!answer)
+    return clue?.kinds.includes('photo') && !clue.kinds.includes('geo') ? t.guesses.photo : t.guesses.checkIn;
   const texts = answer.split(',').map((id) => clue?.choices?.find((choice) => choice.id === id)?.text);
   return texts.includes(undefined) ? answer : texts.join(', ');
 }

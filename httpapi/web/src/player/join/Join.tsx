@@ -33,7 +33,7 @@ export function Join() {
   useEffect(() => void (alreadyJoined && leave()));
 
   return (
-    <Cover>
+    <Cover huntTitle={typeof step === 'object' ? step.title : undefined}>
       <div className="card stack">
         {session === 'expired' && team && (
           <Callout tone="warn" title={t.join.expired}>
@@ -80,14 +80,14 @@ export function Connecting() {
   );
 }
 
-function Cover({ children }: { children: ReactNode }) {
-  const { hunt } = useGameState();
+function Cover({ huntTitle, children }: { huntTitle?: string; children: ReactNode }) {
+  const title = useGameState().hunt?.title ?? huntTitle;
   return (
     <main className="cover">
       <div className="cover-head brand">
         <Mark size={76} className="stacking" />
-        {hunt && <p className="eyebrow">{t.common.tagline}</p>}
-        <Title>{hunt?.title ?? t.common.tagline}</Title>
+        {title && <p className="eyebrow">{t.common.tagline}</p>}
+        <Title>{title ?? t.common.tagline}</Title>
       </div>
       <div className="page">{children}</div>
     </main>

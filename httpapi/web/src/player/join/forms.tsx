@@ -17,6 +17,8 @@ import { PrivacyNotice } from './PrivacyNotice';
 export interface Invitation {
   code: string;
   team: Pick<Team, 'id' | 'name'>;
+  /** The hunt's title. A private hunt cannot be read before joining. */
+  title: string;
   privacy?: Privacy;
 }
 
@@ -43,8 +45,8 @@ export function CodeForm({ initial, onFound }: { initial: string; onFound: (invi
     void action.run(async () => {
       const link = parseTyped(input, 'join', bases);
       if (link.type !== 'join') throw new UserError(t.code.rejected[link.type]);
-      const { team, privacy } = await game.previewJoin(link.code);
-      onFound({ code: link.code, team, privacy });
+      const { team, title, privacy } = await game.previewJoin(link.code);
+      onFound({ code: link.code, team, title, privacy });
     });
   }
   useEffect(() => void (initial && lookUp(initial)), []);

@@ -86,7 +86,7 @@ function Privacy({ hunt }: { hunt: Cursor }) {
     <f.Section title={words.privacy} of={[privacy, hunt.at('public')]} summary={describe(retain.text)}>
       <f.Toggle at={hunt.at('public')} label={words.public} on={true} />
       <f.SelectField at={retain} label={words.retain} hint={words.retainHelp} options={options} />
-      <MarkdownField at={privacy.at('notice')} label={words.notice} placeholder={words.noticeExample} />
+      <f.TextArea at={privacy.at('notice')} label={words.notice} placeholder={words.noticeExample} />
     </f.Section>
   );
 }
