@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"cairn/cluster/admin"
@@ -62,10 +63,11 @@ type Node struct {
 	backups     *backup.Service
 	exchange    *Exchange
 
-	disk     diskProbe
-	logTimes logTimeMonitor
-	stores   []*storeMonitor
-	foreign  *membership.ForeignPeers
+	disk        diskProbe
+	quarantined atomic.Bool // the last result of Dir.HasQuarantine
+	logTimes    logTimeMonitor
+	stores      []*storeMonitor
+	foreign     *membership.ForeignPeers
 }
 
 // Open starts a node. On an empty data directory it joins the cluster at Config.Join, retrying until

@@ -149,6 +149,7 @@ func TestRecover(t *testing.T) {
 // checkQuarantined checks that the state of fenced replicas is preserved for inspection.
 func (s *sim) checkQuarantined(h HuntRef, teams int, gone []int, lost []fsm.PartitionID) {
 	s.t.Helper()
+	s.until("the status names the quarantine", func() bool { return s.warns(gone[0], "quarantine") })
 	for i := range teams {
 		p := s.live(0).meta.State().PartitionOf(fsm.SlotOf(h.ID, team(i)))
 		if !slices.Contains(lost, p) {

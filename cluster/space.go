@@ -71,6 +71,7 @@ func (n *Node) watchSpace(ctx context.Context) {
 	previous := store.SpaceOK
 	for {
 		n.conf.Dir.Preallocate()
+		n.quarantined.Store(n.conf.Dir.HasQuarantine())
 		space := n.conf.Dir.Space()
 		switch space {
 		case previous:

@@ -117,8 +117,7 @@ func (n *Node) buildControlPlane() {
 	n.rotation = rotation.New(n.certs, n.meta, n.router)
 	n.heartbeats = heartbeat.NewSender(heartbeat.Config{
 		Meta: n.meta, Router: n.router, Clock: n.clock, Dir: n.conf.Dir, Source: n.replicas, Bar: n.leadership.Bar,
-		Stores:        n.storeResults,
-		Warnings:      func() []heartbeat.Warning { return append(n.logTimes.warnings(), n.foreign.Warnings()...) },
+		Stores: n.storeResults, Warnings: n.warnings,
 		MinPartitions: n.conf.Partitions, MaxPartitions: n.conf.MaxPartitions, Advertise: n.conf.Advertise, Log: n.log,
 	})
 	poller := heartbeat.NewPoller(n.heartbeats, n.book)
@@ -136,6 +135,19 @@ func (n *Node) buildControlPlane() {
 		Link: n.link, Router: n.router, Meta: n.meta, Replicas: n.replicas, Blobs: n.blobs, Clock: n.clock, Auth: n.auth,
 		Version: n.conf.Version, Schedule: n.conf.Backups, Log: n.log,
 	})
+}
+
+// warnings returns the problems that only this node can observe.
+func (n *Node) warnings() []heartbeat.Warning {
+	warnings := append(n.logTimes.warnings(), n.foreign.Warnings()...)
+	if n.quarantined.Load() {
+		warnings = append(warnings, heartbeat.Warning{
+			Code: "quarantine",
+			Message: "Erasure does not reach the personal data in quarantine/. " +
+				"Its files may be the last copy of lost writes, so move them to where you keep backups.",
+		})
+	}
+	return warnings
 }
 
 func (n *Node) membershipConfig() membership.Config {

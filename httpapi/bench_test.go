@@ -71,7 +71,7 @@ func BenchmarkSubmit(b *testing.B) {
 // TestSubmissionAllocations guards the cost of the two paths of a submission. The counts include
 // the test's engine and keyring, and a margin for the race detector, which empties pools.
 func TestSubmissionAllocations(t *testing.T) {
-	if n := testing.AllocsPerRun(200, submitter(t)); n > 51 {
+	if n := testing.AllocsPerRun(200, submitter(t)); n > 45 {
 		t.Errorf("a submission takes %v allocations", n)
 	}
 	s := newServer(t)

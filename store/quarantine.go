@@ -92,6 +92,12 @@ func (d *Dir) KeepSnapshots(name string) error {
 	return nil
 }
 
+// HasQuarantine reports whether quarantine/ holds any files.
+func (d *Dir) HasQuarantine() bool {
+	entries, _ := os.ReadDir(filepath.Join(d.path, quarantineDir))
+	return len(entries) > 0
+}
+
 // nextQuarantine empties the quarantine directory and returns the next sequence number.
 func (d *Dir) nextQuarantine() (int, error) {
 	dir := filepath.Join(d.path, quarantineDir)

@@ -20,7 +20,8 @@ func (h *hunt) Verify(restored partition.Hunt) error {
 	if !reflect.DeepEqual(h.tally, other.tally) {
 		return fmt.Errorf("statistics are %+v, restored %+v", h.tally, other.tally)
 	}
-	if !slices.Equal(h.joinCodes.Items(), other.joinCodes.Items()) {
+	sameCode := func(a, b *team) bool { return a.id == b.id && a.joinCode == b.joinCode }
+	if !slices.EqualFunc(h.joinCodes.Items(), other.joinCodes.Items(), sameCode) {
 		return fmt.Errorf("the index has %d join codes, and differs from the restored one", h.joinCodes.Len())
 	}
 	if !slices.Equal(h.deleted.Keys(), other.deleted.Keys()) || !reflect.DeepEqual(h.deleted.Values(), other.deleted.Values()) {

@@ -37,7 +37,7 @@ type hunt struct {
 	unlisted boards
 	tally    tally
 
-	joinCodes *btree.BTreeG[joinEntry]
+	joinCodes *btree.BTreeG[*team]
 	inbox     inbox
 	claims    claims // part of State; some may no longer be in effect
 

@@ -83,26 +83,18 @@ func (c SealedCode) validate() *fsm.Error {
 	return nil
 }
 
-// joinEntry is a row of a hunt's index of join codes. The team is part of the
-// key, so that the index does not depend on the order of folding if codes collide.
-type joinEntry struct {
-	code SealedCode
-	team fsm.TeamID
-}
-
-func (a joinEntry) less(b joinEntry) bool {
-	return a.code < b.code || a.code == b.code && a.team < b.team
-}
-
-func newJoinIndex() *btree.BTreeG[joinEntry] {
-	return btree.NewBTreeGOptions(joinEntry.less, btree.Options{NoLocks: true})
+// newJoinIndex returns an index of teams by join code. The id is part of the key, so that the index
+// does not depend on the order of folding if codes collide.
+func newJoinIndex() *btree.BTreeG[*team] {
+	less := func(a, b *team) bool { return a.joinCode < b.joinCode || a.joinCode == b.joinCode && a.id < b.id }
+	return btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})
 }
 
 func (h *hunt) setJoinCode(t *team, code SealedCode) {
-	h.joinCodes.Delete(joinEntry{t.joinCode, t.id})
+	h.joinCodes.Delete(t)
 	t.joinCode = SealedCode(strings.Clone(string(code)))
 	if code != "" {
-		h.joinCodes.Set(joinEntry{t.joinCode, t.id})
+		h.joinCodes.Set(t)
 	}
 }
 
@@ -122,9 +114,9 @@ func (q Reader) TeamByJoinCode(hunt fsm.HuntRef, slot fsm.Slot, code SealedCode)
 		return "", err
 	}
 	if h := q.hunt(hunt.ID, hunt.Incarnation); h != nil {
-		h.joinCodes.Ascend(joinEntry{code: code}, func(e joinEntry) bool {
-			if e.code == code {
-				id = e.team
+		h.joinCodes.Ascend(&team{joinCode: code}, func(t *team) bool {
+			if t.joinCode == code {
+				id = t.id
 			}
 			return false
 		})

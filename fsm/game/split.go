@@ -16,7 +16,7 @@ func (h *hunt) Split(moves func(fsm.TeamID) bool) partition.Hunt {
 	child := h.withoutTeams()
 	h.teams, child.teams = splitMap(h.teams, moves)
 	h.deleted, child.deleted = splitMap(h.deleted, moves)
-	h.joinCodes, child.joinCodes = splitTree(h.joinCodes, newJoinIndex, func(e joinEntry) fsm.TeamID { return e.team }, moves)
+	h.joinCodes, child.joinCodes = splitTree(h.joinCodes, newJoinIndex, func(t *team) fsm.TeamID { return t.id }, moves)
 	h.boards, child.boards = h.boards.split(moves)
 	h.unlisted, child.unlisted = h.unlisted.split(moves)
 	h.inbox, child.inbox = h.inbox.split(moves)
