@@ -22,7 +22,8 @@ import (
 
 // call is the state of one request.
 type call struct {
-	w      *response
+	w      *response // points to sent
+	sent   response
 	r      *http.Request
 	route  *route
 	match  *chi.Context // see param

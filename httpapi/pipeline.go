@@ -46,10 +46,11 @@ func (p *pipeline) serve(rt *route, h handlers) routeHandler {
 	observe := p.metrics.requestObserver(rt)
 	return func(w http.ResponseWriter, r *http.Request, match *chi.Context) {
 		c := &call{
-			w: &response{ResponseWriter: w, unread: r.ContentLength != 0 && !rt.stream, http1: r.ProtoMajor == 1}, r: r,
+			sent: response{ResponseWriter: w, unread: r.ContentLength != 0 && !rt.stream, http1: r.ProtoMajor == 1}, r: r,
 			route: rt, match: match, id: requestID(r), began: time.Now(), logger: p.logger,
 			pools: p.pools, leases: new(leases),
 		}
+		c.w = &c.sent
 		defer c.w.finish()
 		defer p.tracer.start(c)()
 		c.setHeaders()

@@ -253,3 +253,15 @@ func TestDownloadsOnNearlyFullDisk(t *testing.T) {
 		w.Close()
 	}
 }
+
+func TestControllerPurgeOnFullDisk(t *testing.T) {
+	path, fill := fullDisk(t, "40m")
+	d := open(t, filepath.Join(path, "data"), Options{Ballast: 16 << 20})
+	c, err := d.OpenController("node.1")
+	must(t, err)
+	must(t, c.StoreLog(logEntry(1, 1)))
+	d.Preallocate()
+	fill(filepath.Join(path, "other"))
+	must(t, c.Purge())
+	must(t, c.StoreLog(logEntry(2, 1)))
+}

@@ -128,15 +128,18 @@ func (c *ControllerStore) Purge() error {
 	defer c.write.Unlock()
 	path := filepath.Join(c.dir.path, controllerDir, controllerLog)
 	temp := path + tempSuffix
-	if err := c.dir.disk.RemoveAll(temp); err != nil {
-		return err
-	}
-	if err := c.timed(func() error { return c.copyTo(temp) }); err != nil {
+	err := c.dir.ballast.retry(controllerPrealloc, func() error {
+		if err := c.dir.disk.RemoveAll(temp); err != nil {
+			return err
+		}
+		return c.timed(func() error { return c.copyTo(temp) })
+	})
+	if err != nil {
 		return errors.Join(fmt.Errorf("copy the controller's log: %w", err), c.dir.disk.RemoveAll(temp))
 	}
 	c.replacing.Lock()
 	defer c.replacing.Unlock()
-	err := c.timed(func() error {
+	err = c.timed(func() error {
 		if err := c.bolt.Close(); err != nil {
 			return err
 		}

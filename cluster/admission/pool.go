@@ -103,7 +103,7 @@ func (p *Pool) Acquire(ctx context.Context, c Claim) (*Lease, error) {
 	c.Units = max(c.Units, 1)
 	l := &Lease{pool: p, claim: c}
 	p.mu.Lock()
-	victims := p.makeRoom(&c)
+	victims := p.makeRoom(&l.claim)
 	granted := !p.full()
 	if granted {
 		p.grant(l)

@@ -60,7 +60,7 @@ func changeState(t *testing.T, c *cluster) {
 					t.Errorf("round %d: after %q through %s, %s answers %s (%v)", n, change.state, c.Name(by), node, show(s), err)
 				}
 			})
-			c.everywhere("", by, func(cl *client.Client, node string) {
+			c.everywhere(tokens[team], by, func(cl *client.Client, node string) {
 				if h, _, err := cl.Hunt(t.Context(), doc.id()); err != nil || h.State != change.state {
 					t.Errorf("round %d: after %q through %s, %s shows %s (%v)", n, change.state, c.Name(by), node, show(h), err)
 				}
