@@ -74,6 +74,20 @@ func TestHuntsArePrivateByDefault(t *testing.T) {
 	}
 }
 
+func TestTeamOfDraftReadsNoOtherNames(t *testing.T) {
+	for state, listed := range map[string]bool{"draft": false, "open": true} {
+		s := newServer(t)
+		doc := strings.Replace(secret, `"public": false`, `"state": "`+state+`"`, 1)
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, doc)
+		s.team(t, "secret", "pupils")
+		stranger := s.team(t, "secret", "stranger")
+		body := s.must(t, nil, "GET", "/v1/hunts/secret/leaderboard?include=all", stranger, "").body
+		if strings.Contains(body, "pupils") != listed {
+			t.Errorf("in the state %s, the leaderboard is %s", state, body)
+		}
+	}
+}
+
 func TestOpenRegistrationShowsOnlyTheTitle(t *testing.T) {
 	s := newServer(t)
 	doc := strings.Replace(maze, `"public": true`, `"registration_code": "open sesame now"`, 1)

@@ -133,6 +133,9 @@ func (s Standings) Leaderboard(ctx context.Context, q BoardQuery) (*LeaderboardP
 			return &LeaderboardPage{Board: b, Rows: b.Rows(), Whole: true, More: b.more}, nil
 		}
 	}
+	if s.req.Who != nil && s.req.Who.isTeam() && isDraft(&s.hunt.Hunt) {
+		q.Unlisted = false // a stranger may have registered, and must not read the list of teams
+	}
 	top := q.Division == "" && q.After == nil && 0 < q.Limit && q.Limit <= topRows
 	b, result, err := s.cachedBoard(ctx, boardKey{whole: !top, unlisted: q.Unlisted}, q.Consistency)
 	if err != nil {

@@ -176,7 +176,8 @@ func (k *hooks) repairUnrecordedTimes(ctx context.Context) {
 			continue
 		}
 		var ahead []fsm.HuntRef
-		r.View(func(m *partition.Machine) { ahead = m.HuntsAhead(k.catalog.meta.Now()) })
+		now := k.catalog.meta.Now()
+		r.View(func(m *partition.Machine) { ahead = m.HuntsAhead(now) })
 		for _, h := range ahead {
 			surveyed[h] = surveyed[h] || k.surveyed[h] || k.repairUnrecordedTime(ctx, r, h)
 		}

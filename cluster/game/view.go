@@ -114,8 +114,12 @@ func (s *summary) size() int {
 // isPublic reports whether anyone may read a hunt. A draft is never public, because its organizer
 // enters the teams before checking the settings.
 func isPublic(entry *controller.Hunt, sum *summary) bool {
+	return sum.Public && !isDraft(entry)
+}
+
+func isDraft(entry *controller.Hunt) bool {
 	state, _ := hunt.ParseState(entry.State)
-	return sum.Public && state != fsmgame.Draft
+	return state == fsmgame.Draft
 }
 
 func (h *Hunt) public() bool { return isPublic(&h.Hunt, h.summary) }

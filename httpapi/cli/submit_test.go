@@ -11,6 +11,7 @@ import (
 )
 
 const trailHunt = `id: trail
+privacy: {retain: 90d}
 clues:
   - {id: pier, location: {}, answers: [{kind: geo, lat: -16.8, lon: 179.9995}, {kind: code}]}
   - {id: oak, location: {lat: -16.801, lon: 179.999, show: area, required_within_m: 30}, answers: [{kind: code, value: ACORN}]}

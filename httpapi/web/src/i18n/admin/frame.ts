@@ -3,7 +3,7 @@ export const text = {
   product: 'Cairn',
   home: 'Cairn: home of the console',
   retention: {
-    warning: (date: string) => `Photos and other personal data will be erased from ${date}.`,
+    warning: (date: string) => `Any remaining photos and personal data will be erased from ${date}.`,
     details: 'Save what you need',
     short: (date: string) => `Erasure: ${date}`,
   },
