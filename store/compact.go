@@ -37,7 +37,7 @@ func (l *Logs) roll(room int) error {
 	for _, number := range drop {
 		delete(l.used, number)
 	}
-	victims := l.victims(l.journal.Segments())
+	victims := l.victims(l.journal.Segments(), l.dir.Space())
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.compacting && !l.closed {
@@ -49,7 +49,7 @@ func (l *Logs) roll(room int) error {
 
 // victims returns the segments to compact if there are too many: those with the fewest live bytes,
 // excluding the newest.
-func (l *Logs) victims(segments []journal.Segment) []uint32 {
+func (l *Logs) victims(segments []journal.Segment, space Space) []uint32 {
 	var live, size int64
 	for _, s := range segments {
 		live += l.used[s.Number]
@@ -57,7 +57,7 @@ func (l *Logs) victims(segments []journal.Segment) []uint32 {
 	}
 	old := segments[:len(segments)-1]
 	tolerated := 2 * live / size
-	if l.dir.Space() != SpaceFull {
+	if space != SpaceFull {
 		tolerated += spareSegments
 	}
 	if int64(len(old)) <= tolerated {

@@ -157,7 +157,7 @@ func TestVictims(t *testing.T) {
 			segments = append(segments, journal.Segment{Number: uint32(i + 1), Size: 1000})
 			l.used[uint32(i+1)] = n
 		}
-		if got := l.victims(segments); !slices.Equal(got, test.want) {
+		if got := l.victims(segments, SpaceOK); !slices.Equal(got, test.want) {
 			t.Errorf("%s: %v, want %v", test.name, got, test.want)
 		}
 	}

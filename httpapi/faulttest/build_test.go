@@ -117,7 +117,7 @@ func askedForOld() bool {
 }
 
 // untagged is the older commit to use until there is a release tag.
-const untagged = "0be90a0c1e534b7b333577d94ff9a020b2e79471"
+const untagged = "7278d6c6f689762c9e7174046720f4efff6ac8d5"
 
 // oldCommit returns CAIRN_OLD_COMMIT, or else the newest release tag before this commit, or else untagged.
 // It returns "" if the repository has none of them.
