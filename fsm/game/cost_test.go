@@ -92,6 +92,7 @@ func applyAll(t testing.TB, m *machine, entries [][]byte) {
 func liveHeap() float64 {
 	var s runtime.MemStats
 	runtime.GC()
+	runtime.GC() // the contents of a sync.Pool survive one collection
 	runtime.ReadMemStats(&s)
 	return float64(s.HeapAlloc)
 }

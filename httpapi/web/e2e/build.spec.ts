@@ -120,6 +120,7 @@ test('a template comes with its files, and is edited on the map and as YAML', as
   await view(page, 'YAML');
   const yaml = field(page, 'Hunt file');
   await expect(yaml).toHaveValue(/tides\.txt/);
+  await expect(yaml).toHaveValue(/bollard\.\s+!\[\]\(media:/);
   const text = await yaml.inputValue();
   await yaml.fill(`${text}title: [`);
   await expect(page.getByText('The YAML could not be read')).toBeVisible();
