@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -183,6 +182,10 @@ func (w *faultWorld) tune(sn *simNode, c *Config) {
 // time.
 func (w *faultWorld) start(i int) bool {
 	sn := w.nodes[i]
+	if sn.starting.Swap(true) { // by a concurrent fault; a second attempt would replace sn.dead
+		return false
+	}
+	defer sn.starting.Store(false)
 	sn.used.Store(true)
 	n, dir, err := w.open(i, sn)
 	if err != nil {
@@ -265,24 +268,6 @@ func (w *faultWorld) die(rng *rand.Rand, which []int, power bool) {
 		})
 	}
 	all.Wait()
-}
-
-// restoreDisk rolls a disk back to its power cut. The controller's log bypasses the simulated disk and
-// may have been compacted since, so the controller keeps a snapshot that it completed after the cut.
-func restoreDisk(sn *simNode, tear bool, rng *rand.Rand) error {
-	paths, _ := filepath.Glob(filepath.Join(sn.data, "snapshots", "controller", "*.snap")) // the pattern is valid
-	var newest []byte
-	if len(paths) > 0 {
-		newest, _ = os.ReadFile(paths[len(paths)-1]) // if it fails, the snapshot is rolled back
-	}
-	if _, err := sn.disk.Restore(tear, rng); err != nil || newest == nil {
-		return err
-	}
-	path := paths[len(paths)-1]
-	if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, newest, 0o600))
 }
 
 // retire stops the process of a node that has left.

@@ -59,6 +59,8 @@ type simNode struct {
 	replaced bool        // it has lost its disk
 	bare     bool        // start without a join token
 	fatal    func(error) // Config.Fatal; nil fails the test
+
+	starting atomic.Bool // faultWorld.start is running
 }
 
 const simPartitions = 4
