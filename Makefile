@@ -58,7 +58,7 @@ test-full: web ## the tests that "make test" omits: mutants, long simulations, p
 	@GO=$(GO) .ci/test.sh full
 
 test-deploy: ## run docs/deploy under real systemd, Podman and a Kubernetes API server, and the Windows binary under Wine
-	CAIRN_LONG=1 $(GO) test -count 1 -v -run 'TestProxies' ./httpapi/e2e
+	CAIRN_LONG=1 $(GO) test -count 1 -v -run 'TestProxies' ./httpapi/systemtest/e2e
 	for check in systemd compose kubernetes windows; do .ci/deploy/$$check.sh || exit; done
 
 vulncheck: toolchain ## check the release toolchain and the dependencies with govulncheck
@@ -69,7 +69,7 @@ security: web vulncheck ## run govulncheck and the attacks of docs/security.md, 
 
 # Process tests use the whole machine, so they run one package at a time. They are never
 # cached, because go test does not track the binary that they build.
-PROCESSES = ./httpapi/e2e ./httpapi/faulttest
+PROCESSES = ./httpapi/systemtest/e2e ./httpapi/systemtest/faulttest
 OTHERS = $(filter-out $(PROCESSES),$(patsubst cairn%,.%,$(shell $(GO) list ./...)))
 
 race: ## run both tiers with the race detector
@@ -83,7 +83,7 @@ lint: web ## check formatting, vet, staticcheck, the Windows and macOS builds an
 	$(GO) vet ./...
 	for os in windows/amd64 darwin/arm64; do CGO_ENABLED=0 GOOS=$${os%/*} GOARCH=$${os#*/} $(GO) build -trimpath -o /dev/null . || exit; done
 	$(TOOL) staticcheck ./...
-	$(GO) test -count 1 -run "Tidy|TopLevel|Import" ./fsm
+	$(GO) test -count 1 ./httpapi/systemtest/conventions
 
 release: vulncheck ## build archives for six platforms in bin/release; a snapshot unless HEAD is tagged (needs goreleaser, syft)
 	GOTOOLCHAIN=auto goreleaser release --clean $$(git describe --tags --exact-match >/dev/null 2>&1 || echo --snapshot) $(ARGS)
@@ -92,7 +92,7 @@ deps: ## install the system packages that some tests need (as root)
 	.ci/deps.sh
 
 bench: build ## run a research benchmark (ARGS=throughput, overload, fairness, events, scale, split, backup, failure, soak or help)
-	$(GO) build -trimpath -o bin/bench ./httpapi/bench
+	$(GO) build -trimpath -o bin/bench ./httpapi/systemtest/bench
 	bin/bench $(or $(ARGS),throughput)
 
 sim: ## run the long form of every test, verbosely
@@ -104,14 +104,14 @@ seeds: ## simulate random faults in virtual time (TIME=10m NEMESIS=power,clock Q
 
 jepsen: ## inject each fault into real processes and check the histories (TIME=5m NEMESIS=halves SEED=7 RACE=1 MUTANT=every)
 	NEMESIS="$(or $(NEMESIS),every)" SEED="$(SEED)" TIME="$(or $(TIME),5m)" \
-	  $(GO) test -count 1 -v -timeout 0 -run 'TestFaults$$' ./httpapi/faulttest
+	  $(GO) test -count 1 -v -timeout 0 -run 'TestFaults$$' ./httpapi/systemtest/faulttest
 
 jepsen-short: ## one short run with mixed faults, as in "make test-full"
-	NEMESIS= SEED="$(SEED)" TIME= $(GO) test -count 1 -v -run 'TestFaults$$' ./httpapi/faulttest
+	NEMESIS= SEED="$(SEED)" TIME= $(GO) test -count 1 -v -run 'TestFaults$$' ./httpapi/systemtest/faulttest
 
 docs: ## regenerate docs/reference, and check the links and commands of all documents
-	$(GO) test -p 1 ./httpapi/dashboards ./httpapi/cli -run 'Reference$$|Documented' -update
-	$(GO) test ./httpapi/doctest -update
+	$(GO) test -p 1 ./httpapi/internal/dashboards ./httpapi/cli -run 'Reference$$|Documented' -update
+	$(GO) test ./httpapi/systemtest/doctest -update
 
 screenshots: build ## retake the pictures in docs/images (needs Chromium, openssl, zip and unzip)
 	$(NPM) run screenshots

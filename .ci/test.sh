@@ -7,7 +7,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 go="${GO:-go}"
 
-processes=(./httpapi/e2e ./httpapi/faulttest)
+processes=(./httpapi/systemtest/e2e ./httpapi/systemtest/faulttest)
 slow_tests=$(awk '/^Test/ { print $1 }' .ci/slow-tests)
 slow=$(paste -sd '|' <<<"$slow_tests")
 

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
-	"cairn/cluster/membership"
-	"cairn/cluster/rpc"
-	"cairn/cluster/transport"
+	"cairn/cluster/internal/membership"
+	"cairn/cluster/internal/rpc"
+	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )

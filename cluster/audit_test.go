@@ -12,7 +12,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/game"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"

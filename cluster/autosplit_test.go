@@ -13,7 +13,7 @@ import (
 
 	"cairn/cluster/admin"
 	"cairn/cluster/game"
-	"cairn/cluster/placement"
+	"cairn/cluster/internal/placement"
 	"cairn/fsm"
 )
 

@@ -19,9 +19,9 @@ import (
 
 	"cairn/cluster/auth"
 	"cairn/cluster/backup"
+	"cairn/cluster/clustertest"
+	"cairn/cluster/internal/rpc"
 	"cairn/cluster/restore"
-	"cairn/cluster/rpc"
-	"cairn/cluster/simtest"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -43,13 +43,13 @@ func (b *interruptedBuffer) Write(p []byte) (int, error) {
 }
 
 // backUp takes a backup through node i, and checks it against its entry.
-func (s *sim) backUp(i int, to *interruptedBuffer) (controller.Backup, *simtest.Archive) {
+func (s *sim) backUp(i int, to *interruptedBuffer) (controller.Backup, *clustertest.Archive) {
 	s.t.Helper()
 	entry, err := s.nodes[i].node.Backups().Create(s.t.Context(), backup.Request{}, to)
 	if err != nil {
 		s.t.Fatalf("backup through node %d: %v", i, err)
 	}
-	archive, err := simtest.ReadArchive(to.content)
+	archive, err := clustertest.ReadArchive(to.content)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func (s *sim) longGuesses(h HuntRef, teams, n int) (keys []string) {
 	return keys
 }
 
-func (s *sim) requireKeys(a *simtest.Archive, want []string) {
+func (s *sim) requireKeys(a *clustertest.Archive, want []string) {
 	s.t.Helper()
 	if got := slices.Sorted(slices.Values(a.Keys())); !slices.Equal(got, want) {
 		s.t.Errorf("the archive has %d keys, and %d were acknowledged", len(got), len(want))
@@ -106,7 +106,7 @@ func TestBackupThroughEveryNode(t *testing.T) {
 		for i := range s.nodes {
 			entry, archive := s.backUp(i, &interruptedBuffer{})
 			s.requireKeys(archive, keys)
-			if !slices.Equal(archive.Files, []string{simtest.MediaID(photo)}) || entry.Node != s.nodes[s.controllerLeader()].id {
+			if !slices.Equal(archive.Files, []string{clustertest.MediaID(photo)}) || entry.Node != s.nodes[s.controllerLeader()].id {
 				t.Errorf("the files are %q, and the entry is %+v", archive.Files, entry)
 			}
 			if last := s.backupCatalog().Entries[i]; last.ID != entry.ID || last.Partitions[0].Index == 0 || last.Partitions[0].Term == 0 {
@@ -126,7 +126,7 @@ func TestBackupThroughEveryNode(t *testing.T) {
 		if err != nil || !entry.Encrypted || bytes.Contains(encrypted.Bytes(), []byte("xxxxxxxx")) {
 			t.Fatalf("an encrypted backup: %+v, %v", entry, err)
 		}
-		if _, err := simtest.ReadArchive(encrypted.Bytes(), identity); err != nil {
+		if _, err := clustertest.ReadArchive(encrypted.Bytes(), identity); err != nil {
 			t.Error(err)
 		}
 		if _, err := s.live(1).Backups().Create(t.Context(), backup.Request{Recipients: []string{"age1"}}, io.Discard); fsm.KindOf(err) != fsm.Invalid {
@@ -167,7 +167,7 @@ func TestBackupFailsWithControllerLeader(t *testing.T) {
 		if _, err := s.nodes[through].node.Backups().Create(t.Context(), backup.Request{}, partial); fsm.KindOf(err) != fsm.Unavailable {
 			t.Fatalf("the backup of a dead leader: %v", err)
 		}
-		if _, err := simtest.ReadArchive(partial.content); err == nil {
+		if _, err := clustertest.ReadArchive(partial.content); err == nil {
 			t.Error("the partial archive is valid")
 		}
 		if c := s.backupCatalog(); len(c.Entries) != 0 || c.Failures != 1 {
@@ -231,7 +231,7 @@ func TestBackupOfDamagedFiles(t *testing.T) {
 			os.Remove(s.blobPath(i, lost))
 		}
 		entry, archive := s.backUp(control, &interruptedBuffer{})
-		if entry.Lost != 1 || !slices.Equal(archive.Missing, []string{simtest.MediaID(lost)}) || !slices.Equal(archive.Files, []string{simtest.MediaID(corrupt)}) {
+		if entry.Lost != 1 || !slices.Equal(archive.Missing, []string{clustertest.MediaID(lost)}) || !slices.Equal(archive.Files, []string{clustertest.MediaID(corrupt)}) {
 			t.Errorf("%d files are lost; the archive has %q and lacks %q", entry.Lost, archive.Files, archive.Missing)
 		}
 	})
@@ -244,7 +244,7 @@ func TestBackupDuringErasure(t *testing.T) {
 		s.longGuesses(s.create(1), 1, 200)
 		photo := s.photos(10, 0)[0]
 		entry, archive := s.backUp(0, &interruptedBuffer{at: 1, call: s.eraseAll})
-		if entry.Lost != 0 || !slices.Equal(archive.Missing, []string{simtest.MediaID(photo)}) {
+		if entry.Lost != 0 || !slices.Equal(archive.Missing, []string{clustertest.MediaID(photo)}) {
 			t.Errorf("%d files are lost, and the archive lacks %q", entry.Lost, archive.Missing)
 		}
 	})

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/membership"
+	"cairn/cluster/internal/membership"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/store"

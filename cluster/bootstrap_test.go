@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"cairn/cluster/identity"
+	"cairn/cluster/internal/identity"
 	"cairn/fsm"
 )
 

@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/raftgroup"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 )
 

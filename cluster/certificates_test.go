@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/rotation"
-	"cairn/cluster/transport"
+	"cairn/cluster/internal/rotation"
+	"cairn/cluster/internal/transport"
 )
 
 const (

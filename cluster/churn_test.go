@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/raftgroup"
+	"cairn/cluster/internal/raftgroup"
 	"cairn/fsm"
 )
 

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"cairn/cluster/heartbeat"
-	"cairn/cluster/raftgroup"
-	"cairn/cluster/replica"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )

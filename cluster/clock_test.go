@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/clock"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/clock"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"

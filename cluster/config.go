@@ -14,11 +14,13 @@ import (
 
 	"cairn/cluster/auth"
 	"cairn/cluster/backup"
-	"cairn/cluster/blobs"
-	"cairn/cluster/bootstrap"
 	"cairn/cluster/engine"
-	"cairn/cluster/raftgroup"
-	"cairn/cluster/transport"
+	"cairn/cluster/internal/blobs"
+	"cairn/cluster/internal/bootstrap"
+	"cairn/cluster/internal/membership"
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/replica"
+	"cairn/cluster/internal/transport"
 	"cairn/store"
 )
 
@@ -67,7 +69,7 @@ type Config struct {
 
 	// Objects, if set, stores uploaded files in place of the partitions' replicas. It must be the
 	// same store on all nodes.
-	Objects blobs.ObjectStore
+	Objects ObjectStore
 	// Backups is the schedule of backups. The zero value disables it.
 	Backups backup.Schedule
 	// Stores are checked periodically, for the status and the metrics.
@@ -178,3 +180,15 @@ func (c Config) ValidateBootstrap() error {
 	}
 	return nil
 }
+
+// ObjectStore is the interface of Config.Objects.
+type ObjectStore = blobs.ObjectStore
+
+// InitialTokens are the secrets that Open delivers when it creates a cluster.
+type InitialTokens = membership.InitialTokens
+
+// SnapshotsOf is the store.Options.SnapshotsOf of a node's data directory.
+func SnapshotsOf(group uint32) string { return replica.SnapshotsOf(group) }
+
+// IsPermanent reports whether a node that failed with err must not be restarted.
+func IsPermanent(err error) bool { return membership.IsPermanent(err) }

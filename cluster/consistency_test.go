@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
-	"cairn/cluster/replica"
+	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"

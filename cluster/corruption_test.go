@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
-	"cairn/cluster/heartbeat"
-	"cairn/cluster/replica"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/replica"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"

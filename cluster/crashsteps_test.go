@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/placement"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/placement"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm/controller"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/membership"
+	"cairn/cluster/internal/membership"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
-	"cairn/cluster/identity"
-	"cairn/cluster/membership"
-	"cairn/cluster/rpc"
-	"cairn/cluster/transport"
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/membership"
+	"cairn/cluster/internal/rpc"
+	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 )
 

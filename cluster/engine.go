@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/clock"
 	"cairn/cluster/engine"
-	"cairn/cluster/meta"
-	"cairn/cluster/replica"
+	"cairn/cluster/internal/clock"
+	"cairn/cluster/internal/meta"
+	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"

@@ -14,8 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/clustertest"
 	"cairn/cluster/game"
-	"cairn/cluster/simtest"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -93,7 +93,7 @@ func TestErasureReachesTheDisks(t *testing.T) {
 			t.Errorf("the photo is still in %v", paths)
 		}
 		s.do("download the shared photo", func(ctx context.Context) error {
-			_, err := s.live(2).download(ctx, "other", simtest.MediaID(photos[1]))
+			_, err := s.live(2).download(ctx, "other", clustertest.MediaID(photos[1]))
 			return err
 		})
 		for range 2 { // the previous snapshot is kept for salvage
@@ -142,13 +142,13 @@ func TestTeamIsDeletedDuringItsUpload(t *testing.T) {
 		deletion := readHook(func() {
 			s.do("delete the team", func(ctx context.Context) error { return organizer.Teams().Delete(ctx, "k") })
 		})
-		photo := simtest.Photo(rand.New(rand.NewPCG(1, 1)), 2)
+		photo := clustertest.Photo(rand.New(rand.NewPCG(1, 1)), 2)
 		upload := game.Upload{Team: team(0), Size: -1, Body: io.MultiReader(deletion, bytes.NewReader(photo))}
 		if _, err := organizer.Media().Upload(t.Context(), upload); !isKind(err, fsm.NotFound) {
 			t.Errorf("the upload returned %v", err)
 		}
 		s.eraseAll()
-		if _, err := s.live(0).download(t.Context(), "h", simtest.MediaID(photo)); !isKind(err, fsm.NotFound) {
+		if _, err := s.live(0).download(t.Context(), "h", clustertest.MediaID(photo)); !isKind(err, fsm.NotFound) {
 			t.Errorf("the download after an erasure returned %v", err)
 		}
 	})

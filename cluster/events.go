@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/placement"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/placement"
+	"cairn/cluster/internal/rpc"
 )
 
 // Events are a node's callbacks for logs and metrics. Each may be nil. They are called

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/rpc"
 )
 
 // TestFrozenNode checks that the partitions of a frozen node accept submissions again

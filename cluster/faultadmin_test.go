@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/simtest"
+	"cairn/cluster/clustertest"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
 // faultWorld implements the organizer's operations by calling the node directly, without HTTP.
-var _ simtest.Admin = (*faultWorld)(nil)
+var _ clustertest.Admin = (*faultWorld)(nil)
 
 func (w *faultWorld) CreateHunt(ctx context.Context, i int, document []byte) error {
 	return w.ask(ctx, i, func(ctx context.Context, n *Node) error {
@@ -58,7 +58,7 @@ func (w *faultWorld) tokenOf(ctx context.Context, i int, id fsm.HuntID, call fun
 func (w *faultWorld) RegisterTeam(ctx context.Context, i int, id fsm.HuntID, key string) (token string, err error) {
 	return w.tokenOf(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) (*game.Team, error) {
 		t, _, err := n.CreateTeam(ctx, &game.CreateTeam{
-			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.AdminTeam, Key: key},
+			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: clustertest.AdminTeam, Key: key},
 			Name:     "T",
 		})
 		return t, err
@@ -67,7 +67,7 @@ func (w *faultWorld) RegisterTeam(ctx context.Context, i int, id fsm.HuntID, key
 
 func (w *faultWorld) RotateToken(ctx context.Context, i int, id fsm.HuntID, key string) (token string, err error) {
 	return w.tokenOf(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) (*game.Team, error) {
-		return n.RotateToken(ctx, &game.RotateToken{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.AdminTeam, Key: key}})
+		return n.RotateToken(ctx, &game.RotateToken{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: clustertest.AdminTeam, Key: key}})
 	})
 }
 
@@ -78,7 +78,7 @@ func (w *faultWorld) Disqualify(ctx context.Context, i int, id fsm.HuntID, on bo
 	}
 	return w.withHunt(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
 		_, err := n.PatchTeam(ctx, &game.PatchTeam{
-			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: simtest.AdminTeam},
+			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: clustertest.AdminTeam},
 			Status:   &status,
 		})
 		return err
@@ -86,13 +86,13 @@ func (w *faultWorld) Disqualify(ctx context.Context, i int, id fsm.HuntID, on bo
 }
 
 // SubmitAs takes the hunt's incarnation from the token.
-func (w *faultWorld) SubmitAs(ctx context.Context, i int, _ fsm.HuntID, token, answer, key string) (out simtest.Result, err error) {
+func (w *faultWorld) SubmitAs(ctx context.Context, i int, _ fsm.HuntID, token, answer, key string) (out clustertest.Result, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		principal, err := n.game().AuthenticateTeam(ctx, token)
 		if err != nil {
 			return err
 		}
-		s, err := n.Submit(ctx, Submission{Hunt: principal.Hunt, Team: principal.Team, Generation: principal.Generation, Clue: simtest.AdminClue, Answer: answer, Key: key})
+		s, err := n.Submit(ctx, Submission{Hunt: principal.Hunt, Team: principal.Team, Generation: principal.Generation, Clue: clustertest.AdminClue, Answer: answer, Key: key})
 		if err == nil {
 			out = result(s)
 		}
@@ -120,7 +120,7 @@ func (w *faultWorld) StartAs(ctx context.Context, i int, _ fsm.HuntID, token, ke
 
 func (w *faultWorld) Starts(ctx context.Context, i int, id fsm.HuntID) (starts []fsm.Time, err error) {
 	err = w.withHunt(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
-		entries, _, err := n.game().Store.Timeline(ctx, h, simtest.AdminTeam, 0, partition.MaxRecords, Default)
+		entries, _, err := n.game().Store.Timeline(ctx, h, clustertest.AdminTeam, 0, partition.MaxRecords, Default)
 		for _, e := range entries {
 			if e.Type == "started" {
 				starts = append(starts, e.At)
@@ -172,10 +172,10 @@ func TestPausedEverywhere(t *testing.T) {
 		lead, late := s.lagLeader()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		if err := s.SwitchHunt(ctx, lead, simtest.HuntID, "paused"); err != nil {
+		if err := s.SwitchHunt(ctx, lead, clustertest.HuntID, "paused"); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.Submit(ctx, late, simtest.TeamID(0), "free", "wrong one", "k"); fsm.KindOf(err) != fsm.HuntPaused {
+		if _, err := s.Submit(ctx, late, clustertest.TeamID(0), "free", "wrong one", "k"); fsm.KindOf(err) != fsm.HuntPaused {
 			t.Errorf("a submission during the pause returned %v", err)
 		}
 	})
@@ -187,12 +187,12 @@ func TestRevokedEverywhere(t *testing.T) {
 	runScenario(t, 3, func(t *testing.T, s *scenario) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		id, token, err := s.CreateToken(ctx, 0, simtest.HuntID)
+		id, token, err := s.CreateToken(ctx, 0, clustertest.HuntID)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for i := range s.nodes {
-			if err := s.ListTeams(ctx, i, simtest.HuntID, token); err != nil {
+			if err := s.ListTeams(ctx, i, clustertest.HuntID, token); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -200,7 +200,7 @@ func TestRevokedEverywhere(t *testing.T) {
 		if err := s.RevokeToken(ctx, lead, id); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.ListTeams(ctx, late, simtest.HuntID, token); err == nil {
+		if err := s.ListTeams(ctx, late, clustertest.HuntID, token); err == nil {
 			t.Error("a revoked token was accepted")
 		}
 	})

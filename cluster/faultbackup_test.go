@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"cairn/cluster/backup"
-	"cairn/cluster/simtest"
+	"cairn/cluster/clustertest"
 )
 
 // backUp takes a backup through a node, and records its content in the history.
 func (w *faultWorld) backUp(i int) error {
-	return simtest.RecordBackup(w.log, i, func(archive io.Writer) error {
+	return clustertest.RecordBackup(w.log, i, func(archive io.Writer) error {
 		return w.ask(w.t.Context(), i, func(ctx context.Context, n *Node) error {
 			_, err := n.Backups().Create(ctx, backup.Request{}, archive)
 			return err
@@ -79,7 +79,7 @@ func TestBackupThroughDeposedLeader(t *testing.T) {
 		if _, err := s.nodeAt(old).Backups().Create(t.Context(), backup.Request{}, &out); err != nil {
 			t.Fatal(err)
 		}
-		archive, err := simtest.ReadArchive(out.Bytes())
+		archive, err := clustertest.ReadArchive(out.Bytes())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,9 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/raftgroup"
-	"cairn/cluster/rpc"
-	"cairn/cluster/simtest"
+	"cairn/cluster/clustertest"
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 )
 
@@ -80,11 +80,11 @@ func (s *scenario) move(to int) {
 }
 
 // mustSubmit submits through a node and fails the test on an error.
-func (s *scenario) mustSubmit(i int, answer, key string) simtest.Result {
+func (s *scenario) mustSubmit(i int, answer, key string) clustertest.Result {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 30*time.Second)
 	defer cancel()
-	r, err := s.Submit(ctx, i, simtest.TeamID(0), "free", answer, key)
+	r, err := s.Submit(ctx, i, clustertest.TeamID(0), "free", answer, key)
 	if err != nil {
 		s.t.Fatalf("%s through node %d: %v", key, i, err)
 	}
@@ -93,7 +93,7 @@ func (s *scenario) mustSubmit(i int, answer, key string) simtest.Result {
 
 // submitResult is the outcome of submitAsync.
 type submitResult struct {
-	result simtest.Result
+	result clustertest.Result
 	err    error
 }
 
@@ -103,7 +103,7 @@ func (s *scenario) submitAsync(i int, answer, key string) chan submitResult {
 	go func() {
 		ctx, cancel := context.WithTimeout(s.t.Context(), 20*time.Second)
 		defer cancel()
-		r, err := s.Submit(ctx, i, simtest.TeamID(0), "free", answer, key)
+		r, err := s.Submit(ctx, i, clustertest.TeamID(0), "free", answer, key)
 		out <- submitResult{r, err}
 	}()
 	return out
@@ -115,7 +115,7 @@ func (s *scenario) record(i int) (keys map[string]int) {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 30*time.Second)
 	defer cancel()
-	list, err := s.History(ctx, i, simtest.TeamID(0))
+	list, err := s.History(ctx, i, clustertest.TeamID(0))
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -164,14 +164,14 @@ func TestReadBehindEntryUnderWay(t *testing.T) {
 			t.Fatalf("precondition failed: want two leaders; the old one leads %t, its successor %t", s.group(lead).Leads(), g.Leads())
 		}
 		type seen struct {
-			simtest.State
+			clustertest.State
 			err error
 		}
 		read := make(chan seen, 1)
 		go func() {
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 			defer cancel()
-			st, err := s.Team(ctx, lead, simtest.TeamID(0))
+			st, err := s.Team(ctx, lead, clustertest.TeamID(0))
 			read <- seen{st, err}
 		}()
 		time.Sleep(10 * time.Millisecond)
@@ -388,7 +388,7 @@ func TestLaggingCatalog(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if st := s.nodeAt(late).meta.State(); func() bool { h, _ := st.Hunt(simtest.HuntID); return h.Version >= version }() {
+		if st := s.nodeAt(late).meta.State(); func() bool { h, _ := st.Hunt(clustertest.HuntID); return h.Version >= version }() {
 			t.Fatal("precondition failed: the catalog is not behind")
 		}
 		s.move(late)
@@ -397,7 +397,7 @@ func TestLaggingCatalog(t *testing.T) {
 			time.Sleep(time.Second)
 			s.net.repair()
 		})
-		r, err := s.Submit(ctx, lead, simtest.TeamID(0), "dated-1", "edition b", "k")
+		r, err := s.Submit(ctx, lead, clustertest.TeamID(0), "dated-1", "edition b", "k")
 		both.Wait()
 		if err != nil || r.Version != version || r.Verdict != "correct" {
 			t.Errorf("got %+v (%v), want a correct verdict under version %d", r, err, version)

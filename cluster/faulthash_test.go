@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"cairn/cluster/rpc"
-	"cairn/cluster/simtest"
+	"cairn/cluster/clustertest"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm/partition"
 )
 
@@ -17,7 +17,7 @@ const controllerHash = -1
 const hashTries = 100
 
 // Hashes returns the replicas' state hashes, retrying while they differ.
-func (w *faultWorld) Hashes(ctx context.Context, _ int) (out []simtest.Hash, err error) {
+func (w *faultWorld) Hashes(ctx context.Context, _ int) (out []clustertest.Hash, err error) {
 	for try := range hashTries {
 		out = w.hashes()
 		if same(out) || !rpc.Backoff(ctx, try) {
@@ -27,21 +27,21 @@ func (w *faultWorld) Hashes(ctx context.Context, _ int) (out []simtest.Hash, err
 	return out, ctx.Err()
 }
 
-func (w *faultWorld) hashes() (out []simtest.Hash) {
+func (w *faultWorld) hashes() (out []clustertest.Hash) {
 	for _, i := range w.running() {
 		n := w.nodeAt(i)
 		sum := n.meta.State().Hash()
-		out = append(out, simtest.Hash{Partition: controllerHash, Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
+		out = append(out, clustertest.Hash{Partition: controllerHash, Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
 		for _, r := range n.replicas.All() {
 			var sum [32]byte
 			r.View(func(m *partition.Machine) { sum = m.Hash() })
-			out = append(out, simtest.Hash{Partition: int(r.ID()), Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
+			out = append(out, clustertest.Hash{Partition: int(r.ID()), Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
 		}
 	}
 	return out
 }
 
-func same(hashes []simtest.Hash) bool {
+func same(hashes []clustertest.Hash) bool {
 	first := map[int]string{}
 	for _, h := range hashes {
 		if first[h.Partition] == "" {

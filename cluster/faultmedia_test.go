@@ -5,8 +5,8 @@ import (
 	"context"
 	"io"
 
+	"cairn/cluster/clustertest"
 	"cairn/cluster/game"
-	"cairn/cluster/simtest"
 	"cairn/fsm"
 )
 
@@ -41,14 +41,14 @@ func (n *Node) download(ctx context.Context, hunt fsm.HuntID, id string) ([]byte
 	return io.ReadAll(content)
 }
 
-// Upload and Download implement simtest.Media.
+// Upload and Download implement clustertest.Media.
 func (w *faultWorld) Upload(ctx context.Context, i int, team fsm.TeamID, photo []byte) error {
-	return w.ask(ctx, i, func(ctx context.Context, n *Node) error { return n.uploadPhoto(ctx, simtest.HuntID, team, photo) })
+	return w.ask(ctx, i, func(ctx context.Context, n *Node) error { return n.uploadPhoto(ctx, clustertest.HuntID, team, photo) })
 }
 
 func (w *faultWorld) Download(ctx context.Context, i int, _ fsm.TeamID, id string) (content []byte, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) (err error) {
-		content, err = n.download(ctx, simtest.HuntID, id)
+		content, err = n.download(ctx, clustertest.HuntID, id)
 		return err
 	})
 	return content, err

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/cluster/raftgroup"
+	"cairn/cluster/internal/raftgroup"
 	"cairn/fsm/controller"
 )
 

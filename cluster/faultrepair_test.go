@@ -15,10 +15,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/clustertest"
 	"cairn/cluster/game"
-	"cairn/cluster/game/archive"
-	"cairn/cluster/game/guesses"
-	"cairn/cluster/simtest"
+	"cairn/cluster/hunt/archive"
+	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -41,7 +41,7 @@ func TestRepairsUnderFaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFaultWorld(t, 3, 2, 0, DefaultReassignAfter, rand.New(rand.NewPCG(seed, 0)))
 		defer w.close()
-		w.log = simtest.NewLog(time.Now(), io.Discard)
+		w.log = clustertest.NewLog(time.Now(), io.Discard)
 		r := &repairRun{w: w, rng: rand.New(rand.NewPCG(seed, 1)), model: newRepairModel()}
 		if _, _, err := w.live(0).CreateHunt(t.Context(), r.model.document()); err != nil {
 			t.Fatal(err)
@@ -217,11 +217,11 @@ func (r *repairRun) submit(t *repairTeam, g game.Guess) {
 
 // photo submits a photo, which a judge accepts.
 func (r *repairRun) photo(t *repairTeam) {
-	content, item := simtest.Photo(r.rng, 2), ""
+	content, item := clustertest.Photo(r.rng, 2), ""
 	r.must("upload", t.as, func(ctx context.Context, s *game.Session) error {
 		return onlyErr(s.Media().Upload(ctx, game.Upload{Team: t.as.Team, Size: -1, Body: bytes.NewReader(content)}))
 	})
-	r.submit(t, game.Guess{Clue: "photo", Media: simtest.MediaID(content)})
+	r.submit(t, game.Guess{Clue: "photo", Media: clustertest.MediaID(content)})
 	r.must("list the inbox", asOrganizer("h", ""), func(ctx context.Context, s *game.Session) error {
 		items, _, err := s.Inbox().List(ctx, fsmgame.InboxQuery{Limit: repairSteps}, Default)
 		if len(items) > 0 {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cairn/cluster/backup"
-	"cairn/cluster/simtest"
+	"cairn/cluster/clustertest"
 )
 
 // maxRestores is the number of a run's latest backups that are restored.
@@ -17,7 +17,7 @@ const maxRestores = 3
 
 // takenBackup is a complete archive, and the operation that took it.
 type takenBackup struct {
-	op      simtest.Op
+	op      clustertest.Op
 	archive []byte
 }
 
@@ -44,7 +44,7 @@ func (w *faultWorld) backUpForRestore(rng *rand.Rand) string {
 			crashed = " during a crash of " + w.crash(rng, false)
 		})
 	}
-	op := simtest.Op{Node: node, Call: w.log.Now()}
+	op := clustertest.Op{Node: node, Call: w.log.Now()}
 	err := w.ask(w.t.Context(), node, func(ctx context.Context, n *Node) error {
 		entry, err := n.Backups().Create(ctx, backup.Request{}, out)
 		op.Backup = entry.ID
@@ -58,7 +58,7 @@ func (w *faultWorld) backUpForRestore(rng *rand.Rand) string {
 }
 
 // auditRestores restores the latest backups, each into a cluster of its own, and audits them.
-func (w *faultWorld) auditRestores(play simtest.Workload, ops []simtest.Op) {
+func (w *faultWorld) auditRestores(play clustertest.Workload, ops []clustertest.Op) {
 	for _, b := range w.archives[max(0, len(w.archives)-maxRestores):] {
 		r := &faultWorld{churn: newChurn(&sim{t: w.t, net: newMemNet()}, w.rng), root: scratch(w.t), begins: make(chan struct{})}
 		r.sim.stored, r.sim.tune, r.hunt = r.stored, r.tune, w.hunt

@@ -14,10 +14,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/simtest"
+	"cairn/cluster/clustertest"
 )
 
-// Randomized fault tests in virtual time, with the workload and checkers of package simtest. A run
+// Randomized fault tests in virtual time, with the workload and checkers of package clustertest. A run
 // checks safety under faults, then heals them and checks liveness. The seed fixes the schedule of
 // faults but not goroutine interleaving, so a failure may take several runs to reproduce.
 //
@@ -34,7 +34,7 @@ type faultSize struct {
 	nodes, most int
 	partitions  int // 0 selects the defaults, under which partitions split as nodes join
 	kinds       []string
-	play        simtest.Workload
+	play        clustertest.Workload
 	maxPause    time.Duration // maximum pause between two faults of one kind
 	look        time.Duration // interval of the invariant checks
 	reassign    time.Duration // see Config.ReassignAfter
@@ -50,7 +50,7 @@ func sizeOf(seed uint64, only []string, quiet bool) faultSize {
 	s := faultSize{seed: seed, nodes: 3 + 2*rng.IntN(2), partitions: 2 + rng.IntN(3), maxPause: 10 * time.Second, look: 200 * time.Millisecond, quiet: quiet}
 	s.reassign = []time.Duration{5 * time.Second, DefaultReassignAfter}[rng.IntN(2)]
 	s.trailing = shortTrailing * rng.IntN(2)
-	s.play = simtest.Workload{
+	s.play = clustertest.Workload{
 		Seed: seed, Clients: 6, PerTeam: 2, Rounds: 2, Round: 20 * time.Second,
 		Pause: 500 * time.Millisecond, Timeout: 8 * time.Second, Editors: 2, Edits: 4 * time.Second, TablePoll: time.Second / 2,
 	}
@@ -100,12 +100,12 @@ func (s faultSize) label() string {
 
 // faultResult holds the results of a run.
 type faultResult struct {
-	simtest.Summary
+	clustertest.Summary
 	virtual   time.Duration
 	elections int64
 	snapshots int64
 	caught    int
-	ops       []simtest.Op
+	ops       []clustertest.Op
 	findings  []string
 }
 
@@ -132,7 +132,7 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	w.elect.Store(0)
 	dir, history := createHistory(w.t, s.seed)
 	defer history.Close()
-	w.log = simtest.NewLog(begin, history)
+	w.log = clustertest.NewLog(begin, history)
 	w.dates = !slices.ContainsFunc(s.kinds, func(kind string) bool { // these prevent nodes from comparing clocks
 		return slices.Contains([]string{"partition", "silence", "delay", "disk"}, kind)
 	})
@@ -158,9 +158,9 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	if err != nil {
 		w.t.Error(err)
 	}
-	res = faultResult{Summary: simtest.Summarize(ops), virtual: time.Since(begin), elections: w.elect.Load(), snapshots: w.snaps.Load(), caught: w.caught, ops: ops}
-	checks := simtest.Check(ops, dir)
-	res.findings = simtest.Findings(checks)
+	res = faultResult{Summary: clustertest.Summarize(ops), virtual: time.Since(begin), elections: w.elect.Load(), snapshots: w.snaps.Load(), caught: w.caught, ops: ops}
+	checks := clustertest.Check(ops, dir)
+	res.findings = clustertest.Findings(checks)
 	for _, f := range res.findings {
 		w.t.Error(f)
 	}
@@ -207,8 +207,8 @@ func (w *faultWorld) playUnderFaults(ctx context.Context, s faultSize) {
 
 // minimums are low, because a majority may be down for most of a run. With crashes, power cuts and
 // membership changes combined, one run in a hundred acknowledged only 9 submissions.
-func (s faultSize) minimums() simtest.Minimums {
-	return simtest.Minimums{Acked: 2 * s.play.Rounds, Faults: 1}
+func (s faultSize) minimums() clustertest.Minimums {
+	return clustertest.Minimums{Acked: 2 * s.play.Rounds, Faults: 1}
 }
 
 // createHistory creates the run's history file. Its directory is kept if the run fails or hangs.
@@ -225,13 +225,13 @@ func createHistory(t *testing.T, seed uint64) (dir string, history *os.File) {
 }
 
 // drawSeed writes the timeline of a failed run.
-func drawSeed(dir string, s faultSize, ops []simtest.Op, checks []simtest.CheckResult) error {
+func drawSeed(dir string, s faultSize, ops []clustertest.Op, checks []clustertest.CheckResult) error {
 	file, err := os.Create(filepath.Join(dir, "timeline.html"))
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	return simtest.WriteTimeline(file, fmt.Sprintf("%s, seed %d", s.label(), s.seed), ops, checks)
+	return clustertest.WriteTimeline(file, fmt.Sprintf("%s, seed %d", s.label(), s.seed), ops, checks)
 }
 
 // injectFaults injects one fault after another until ctx is done.
@@ -251,7 +251,7 @@ func (w *faultWorld) injectFaults(ctx context.Context, rng *rand.Rand, from []ne
 		}
 		since := w.log.Now()
 		if did := n.do(w, rng); did != "" {
-			w.log.Add(simtest.Op{Kind: simtest.Fault, Text: n.name + ": " + did, Call: since, Return: w.log.Now()})
+			w.log.Add(clustertest.Op{Kind: clustertest.Fault, Text: n.name + ": " + did, Call: since, Return: w.log.Now()})
 		}
 		w.stopDeparted()
 	}

@@ -11,12 +11,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/cluster/simtest"
+	"cairn/cluster/clustertest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
-	"cairn/store/crashfs"
-	"cairn/store/journal"
+	"cairn/store"
+	"cairn/store/storetest/crashfs"
 )
 
 // splitStep is the nth occurrence of a log message, on any node.
@@ -179,16 +179,16 @@ func (w *faultWorld) unfinishedSplit() (found string) {
 	return found
 }
 
-func (w *faultWorld) Board(ctx context.Context, i int) ([]simtest.Row, error) {
+func (w *faultWorld) Board(ctx context.Context, i int) ([]clustertest.Row, error) {
 	rows, _, err := w.readBoard(ctx, i, Strong)
 	return rows, err
 }
 
-func (w *faultWorld) StaleBoard(ctx context.Context, i int) ([]simtest.Row, time.Duration, error) {
+func (w *faultWorld) StaleBoard(ctx context.Context, i int) ([]clustertest.Row, time.Duration, error) {
 	return w.readBoard(ctx, i, Stale)
 }
 
-func (w *faultWorld) readBoard(ctx context.Context, i int, c Consistency) (rows []simtest.Row, age time.Duration, err error) {
+func (w *faultWorld) readBoard(ctx context.Context, i int, c Consistency) (rows []clustertest.Row, age time.Duration, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		page, old, err := n.Board(ctx, w.hunt, BoardQuery{Limit: maxPage - 1, Consistency: c})
 		if err != nil {
@@ -196,7 +196,7 @@ func (w *faultWorld) readBoard(ctx context.Context, i int, c Consistency) (rows 
 		}
 		age = time.Duration(old)
 		for j, r := range page.Rows {
-			rows = append(rows, simtest.Row{Rank: page.Ranks[j], Team: r.Team, Score: r.Score, Solves: int(r.Solves), LastSolve: r.LastSolve})
+			rows = append(rows, clustertest.Row{Rank: page.Ranks[j], Team: r.Team, Score: r.Score, Solves: int(r.Solves), LastSolve: r.LastSolve})
 		}
 		return nil
 	})
@@ -253,7 +253,7 @@ func (f watchedFS) SyncDir(name string) error {
 	return f.do(name, false, func() error { return f.FS.SyncDir(name) })
 }
 
-func (f watchedFS) OpenFile(name string, flag int, perm fs.FileMode) (file journal.File, err error) {
+func (f watchedFS) OpenFile(name string, flag int, perm fs.FileMode) (file store.File, err error) {
 	err = f.do(name, true, func() (err error) {
 		if file, err = f.FS.OpenFile(name, flag, perm); err == nil && f.m.onDisk.Load() != nil {
 			file = watchedFile{file, f, name}
@@ -264,7 +264,7 @@ func (f watchedFS) OpenFile(name string, flag int, perm fs.FileMode) (file journ
 }
 
 type watchedFile struct {
-	journal.File
+	store.File
 	fs   watchedFS
 	name string
 }

@@ -12,22 +12,22 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/clock"
-	"cairn/cluster/hunt"
-	"cairn/cluster/replica"
-	"cairn/cluster/simtest"
+	"cairn/cluster/clustertest"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/internal/clock"
+	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/store"
-	"cairn/store/crashfs"
+	"cairn/store/storetest/crashfs"
 )
 
-// faultWorld is a cluster on simulated machines that can lose power. It implements simtest.Cluster
+// faultWorld is a cluster on simulated machines that can lose power. It implements clustertest.Cluster
 // and runs in one synctest bubble.
 type faultWorld struct {
 	*churn
-	log      *simtest.Log
+	log      *clustertest.Log
 	root     string // parent of all data directories
 	elect    atomic.Int64
 	snaps    atomic.Int64  // snapshots taken
@@ -90,14 +90,14 @@ func newFaultWorldTrailing(t *testing.T, nodes, partitions, teams, trailing int,
 	w.settle()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	info, _, err := w.live(0).CreateHunt(ctx, simtest.Document(0))
+	info, _, err := w.live(0).CreateHunt(ctx, clustertest.Document(0))
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.hunt = HuntRef{ID: info.ID, Incarnation: info.Incarnation}
 	for i := range teams {
 		if _, _, err := w.live(i).CreateTeam(ctx, &game.CreateTeam{
-			Envelope: partition.Envelope{Hunt: w.hunt.ID, Incarnation: w.hunt.Incarnation, Team: simtest.TeamID(i), Key: "create"},
+			Envelope: partition.Envelope{Hunt: w.hunt.ID, Incarnation: w.hunt.Incarnation, Team: clustertest.TeamID(i), Key: "create"},
 			Name:     "T",
 		}); err != nil {
 			t.Fatal(err)
@@ -338,7 +338,7 @@ func (w *faultWorld) inFlight() (end func()) {
 	}
 }
 
-func (w *faultWorld) Submit(ctx context.Context, i int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (out simtest.Result, err error) {
+func (w *faultWorld) Submit(ctx context.Context, i int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (out clustertest.Result, err error) {
 	defer w.inFlight()()
 	began := time.Now()
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
@@ -356,7 +356,7 @@ func (w *faultWorld) Submit(ctx context.Context, i int, team fsm.TeamID, clue fs
 
 // checkDate verifies a submission's timestamp despite skewed clocks. A wrong one would end a hunt
 // early for all teams of a partition.
-func (w *faultWorld) checkDate(r simtest.Result, began time.Time) {
+func (w *faultWorld) checkDate(r clustertest.Result, began time.Time) {
 	w.mu.Lock()
 	judged := w.dates
 	w.mu.Unlock()
@@ -382,25 +382,25 @@ func (w *faultWorld) countClocks() {
 	w.dates = w.dates && (wrong == 0 || right > max(wrong, 1))
 }
 
-func (w *faultWorld) Team(ctx context.Context, i int, team fsm.TeamID) (simtest.State, error) {
+func (w *faultWorld) Team(ctx context.Context, i int, team fsm.TeamID) (clustertest.State, error) {
 	s, _, err := w.readTeam(ctx, i, team, Default)
 	return s, err
 }
 
-func (w *faultWorld) StaleTeam(ctx context.Context, i int, team fsm.TeamID) (simtest.State, time.Duration, error) {
+func (w *faultWorld) StaleTeam(ctx context.Context, i int, team fsm.TeamID) (clustertest.State, time.Duration, error) {
 	return w.readTeam(ctx, i, team, Stale)
 }
 
-func (w *faultWorld) readTeam(ctx context.Context, i int, team fsm.TeamID, c Consistency) (out simtest.State, age time.Duration, err error) {
+func (w *faultWorld) readTeam(ctx context.Context, i int, team fsm.TeamID, c Consistency) (out clustertest.State, age time.Duration, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		t, old, err := n.Team(ctx, w.hunt, team, c)
 		if err != nil {
 			return err
 		}
 		age = time.Duration(old)
-		out = simtest.State{Score: t.Score, Solves: int(t.Solves)}
+		out = clustertest.State{Score: t.Score, Solves: int(t.Solves)}
 		for _, c := range t.Clues {
-			out.Clues = append(out.Clues, simtest.ClueState{ID: c.ID, Attempts: int(c.Attempts), Solved: c.SolvedAt != 0})
+			out.Clues = append(out.Clues, clustertest.ClueState{ID: c.ID, Attempts: int(c.Attempts), Solved: c.SolvedAt != 0})
 		}
 		return nil
 	})
@@ -420,7 +420,7 @@ func (w *faultWorld) Hunt(ctx context.Context, i int) (version uint64, number in
 
 func (w *faultWorld) Edit(ctx context.Context, i, number int, onto uint64) (version uint64, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		info, err := n.PutHunt(ctx, w.hunt.ID, onto, simtest.Document(number))
+		info, err := n.PutHunt(ctx, w.hunt.ID, onto, clustertest.Document(number))
 		if err == nil {
 			version = info.Version
 		}
@@ -429,10 +429,10 @@ func (w *faultWorld) Edit(ctx context.Context, i, number int, onto uint64) (vers
 	return version, err
 }
 
-func (w *faultWorld) Table(ctx context.Context, i int) (out simtest.Table, err error) {
+func (w *faultWorld) Table(ctx context.Context, i int) (out clustertest.Table, err error) {
 	err = w.ask(ctx, i, func(_ context.Context, n *Node) error {
 		st := n.meta.State()
-		out = simtest.Table{Life: w.lifeOf(n), Version: st.TableVersion()}
+		out = clustertest.Table{Life: w.lifeOf(n), Version: st.TableVersion()}
 		for _, row := range st.Partitions() {
 			out.Epochs = append(out.Epochs, row.Epoch)
 		}
@@ -453,7 +453,7 @@ func (w *faultWorld) lifeOf(n *Node) int {
 	return 0
 }
 
-func (w *faultWorld) History(ctx context.Context, i int, team fsm.TeamID) (out []simtest.Result, err error) {
+func (w *faultWorld) History(ctx context.Context, i int, team fsm.TeamID) (out []clustertest.Result, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		for below := uint32(0); ; {
 			page, _, err := n.Submissions(ctx, w.hunt, team, below, maxPage, Default)
@@ -463,7 +463,7 @@ func (w *faultWorld) History(ctx context.Context, i int, team fsm.TeamID) (out [
 			for j := range page { // newest first
 				r := result(&page[j])
 				r.Answer, r.Replayed = page[j].Answer, false
-				out = append([]simtest.Result{r}, out...)
+				out = append([]clustertest.Result{r}, out...)
 				below = page[j].Number
 			}
 			if below <= 1 {
@@ -476,10 +476,10 @@ func (w *faultWorld) History(ctx context.Context, i int, team fsm.TeamID) (out [
 
 // documentOf returns the number of a hunt's document.
 func documentOf(t *testing.T, info *HuntInfo) int {
-	doc, err := hunt.Parse(info.JSON)
+	doc, err := document.Parse(info.JSON)
 	if err != nil {
 		t.Error(err)
 		return -1
 	}
-	return simtest.NumberOf(doc.Title)
+	return clustertest.NumberOf(doc.Title)
 }

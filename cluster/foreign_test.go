@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/heartbeat"
+	"cairn/cluster/internal/heartbeat"
 )
 
 // lineCounter counts the log lines that contain a text.

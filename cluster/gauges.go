@@ -7,8 +7,8 @@ import (
 	"cairn/cluster/admin"
 	"cairn/cluster/admission"
 	"cairn/cluster/backup"
-	"cairn/cluster/blobs"
-	"cairn/cluster/health"
+	"cairn/cluster/internal/blobs"
+	"cairn/cluster/internal/health"
 	"cairn/fsm/controller"
 )
 

@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/simtest"
+	"cairn/cluster/clustertest"
 )
 
 // TestGrowthUnderLoad grows a cluster with the default settings from 1 to 3, 9 and 21 nodes, under the
 // workload and the checkers of the random seeds. Nodes retry internally, so no request fails.
 func TestGrowthUnderLoad(t *testing.T) {
 	size := faultSize{seed: rand.Uint64() >> 32, nodes: 1, most: 21, look: time.Second}
-	size.play = simtest.Workload{
+	size.play = clustertest.Workload{
 		Seed: size.seed, Clients: 16, PerTeam: 1, Rounds: 4, Round: 40 * time.Second, Pause: time.Second,
 		Timeout: 8 * time.Second, Editors: 1, Edits: 2 * time.Second, TablePoll: 5 * time.Second, BoardPoll: 500 * time.Millisecond,
 	}
@@ -31,7 +31,7 @@ func TestGrowthUnderLoad(t *testing.T) {
 		}
 	}
 	for _, op := range runFaults(t, size).ops {
-		if op.Outcome == simtest.NotApplied || op.Outcome == simtest.Unknown {
+		if op.Outcome == clustertest.NotApplied || op.Outcome == clustertest.Unknown {
 			t.Errorf("a call (%s) to node %d at %v failed after %v: %s", op.Kind, op.Node, op.Call, op.Return-op.Call, op.Text)
 		}
 	}

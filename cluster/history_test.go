@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
-	"cairn/cluster/meta"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/meta"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 )
 

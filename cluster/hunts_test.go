@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
-	"cairn/cluster/hunt"
-	"cairn/cluster/rpc"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
@@ -47,8 +47,8 @@ func TestSameDocumentDeflatedOtherwise(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		file := func(document string) (hash [32]byte) {
-			_, stored, err := hunt.Prepare([]byte(document), nil)
+		file := func(source string) (hash [32]byte) {
+			_, stored, err := document.Prepare([]byte(source), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -205,7 +205,7 @@ func TestTooManyClueIDs(t *testing.T) {
 		}
 		var doc strings.Builder
 		doc.WriteString(`{"id":"h","clues":[{"id":"a","answers":["yes"]}`)
-		for i := range hunt.MaxClues - 1 {
+		for i := range document.MaxClues - 1 {
 			fmt.Fprintf(&doc, `,{"id":"new-%d","answers":["x"]}`, i)
 		}
 		if _, err := n.PutHunt(t.Context(), h.ID, version, []byte(doc.String()+"]}")); fsm.KindOf(err) != fsm.TooLarge {

@@ -19,11 +19,11 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
-	"cairn/cluster/identity"
-	"cairn/cluster/membership"
-	"cairn/cluster/replica"
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/membership"
+	"cairn/cluster/internal/replica"
 	"cairn/store"
-	"cairn/store/crashfs"
+	"cairn/store/storetest/crashfs"
 )
 
 const (

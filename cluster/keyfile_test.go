@@ -20,7 +20,7 @@ import (
 	"testing/synctest"
 
 	"cairn/cluster/game"
-	"cairn/cluster/replica"
+	"cairn/cluster/internal/replica"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
 	"cairn/store"

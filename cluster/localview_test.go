@@ -9,7 +9,7 @@ import (
 
 	"cairn/cluster/admin"
 	"cairn/cluster/auth"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 )
 

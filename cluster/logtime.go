@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/heartbeat"
-	"cairn/cluster/replica"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"cairn/cluster/game"
-	"cairn/cluster/heartbeat"
+	"cairn/cluster/internal/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 )
 

@@ -17,8 +17,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/rpc"
-	"cairn/cluster/simtest"
+	"cairn/cluster/clustertest"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 )
 
@@ -32,7 +32,7 @@ const scrubInterval = time.Hour
 func (s *sim) photos(kib int, through ...int) (photos [][]byte) {
 	s.t.Helper()
 	for _, i := range through {
-		photo := simtest.Photo(rand.New(rand.NewPCG(rand.Uint64(), 0)), kib)
+		photo := clustertest.Photo(rand.New(rand.NewPCG(rand.Uint64(), 0)), kib)
 		s.do("upload", func(ctx context.Context) error { return s.nodes[i].node.uploadPhoto(ctx, "h", team(0), photo) })
 		photos = append(photos, photo)
 	}
@@ -45,7 +45,7 @@ func (s *sim) readable(photos [][]byte) {
 	for _, sn := range s.nodes {
 		for i := 0; sn.node != nil && i < len(photos); i++ {
 			s.do("download through "+sn.name, func(ctx context.Context) error {
-				content, err := sn.node.download(ctx, "h", simtest.MediaID(photos[i]))
+				content, err := sn.node.download(ctx, "h", clustertest.MediaID(photos[i]))
 				if err == nil && !bytes.Equal(content, photos[i]) {
 					err = errors.New("wrong content")
 				}
@@ -56,7 +56,7 @@ func (s *sim) readable(photos [][]byte) {
 }
 
 func (s *sim) blobPath(i int, photo []byte) string {
-	return filepath.Join(s.nodes[i].data, "blobs", simtest.MediaID(photo))
+	return filepath.Join(s.nodes[i].data, "blobs", clustertest.MediaID(photo))
 }
 
 func (s *sim) holds(i int, photo []byte) bool {
@@ -114,11 +114,11 @@ func TestUploadNeedsAMajority(t *testing.T) {
 		s.create(1)
 		s.blockBlobs(1)
 		s.blockBlobs(2)
-		photo := simtest.Photo(rand.New(rand.NewPCG(1, 1)), 1)
+		photo := clustertest.Photo(rand.New(rand.NewPCG(1, 1)), 1)
 		if err := s.live(0).uploadPhoto(t.Context(), "h", team(0), photo); fsm.KindOf(err) != fsm.Unavailable {
 			t.Fatalf("an upload that only one replica can store: %v", err)
 		}
-		if _, err := s.live(0).download(t.Context(), "h", simtest.MediaID(photo)); fsm.KindOf(err) != fsm.NotFound {
+		if _, err := s.live(0).download(t.Context(), "h", clustertest.MediaID(photo)); fsm.KindOf(err) != fsm.NotFound {
 			t.Errorf("the failed upload has a reference: %v", err)
 		}
 	})
@@ -188,7 +188,7 @@ func TestLostPhotoDoesNotBlockRepair(t *testing.T) {
 		fresh := s.another(1)
 		s.whole(3, 0)
 		s.until("the loss is reported", func() bool { return s.nodes[fresh].node.Gauges().Blobs.Missing == 1 })
-		if _, err := s.live(1).download(t.Context(), "h", simtest.MediaID(photo)); fsm.KindOf(err) != fsm.Unavailable {
+		if _, err := s.live(1).download(t.Context(), "h", clustertest.MediaID(photo)); fsm.KindOf(err) != fsm.Unavailable {
 			t.Errorf("downloading a lost photo: %v", err)
 		}
 		s.do("upload it again", func(ctx context.Context) error { return s.live(1).uploadPhoto(ctx, "h", team(0), photo) })
@@ -222,7 +222,7 @@ func TestCorruptionAndCollection(t *testing.T) {
 		s.readable(photos[:1])
 		s.do("delete", func(ctx context.Context) error {
 			m, err := s.live(0).media(ctx, "h")
-			return errors.Join(err, m.Delete(ctx, simtest.MediaID(deleted)))
+			return errors.Join(err, m.Delete(ctx, clustertest.MediaID(deleted)))
 		})
 		if time.Sleep(5 * time.Minute); !s.holds(0, deleted) {
 			t.Error("a file was collected before the end of its grace period")
@@ -260,7 +260,7 @@ func TestDownloadsShareOneTransfer(t *testing.T) {
 		var phones sync.WaitGroup
 		for range 50 {
 			phones.Go(func() {
-				if content, err := s.live(other).download(t.Context(), "h", simtest.MediaID(photo)); err != nil || !bytes.Equal(content, photo) {
+				if content, err := s.live(other).download(t.Context(), "h", clustertest.MediaID(photo)); err != nil || !bytes.Equal(content, photo) {
 					t.Errorf("%d bytes, %v", len(content), err)
 				}
 			})
@@ -274,8 +274,8 @@ func TestDownloadsShareOneTransfer(t *testing.T) {
 
 func TestPhotoSurvivesPowerCutOfAll(t *testing.T) {
 	runScenario(t, 3, func(t *testing.T, s *scenario) {
-		photo := simtest.Photo(s.rng, 100)
-		if err := s.Upload(t.Context(), 0, simtest.TeamID(0), photo); err != nil {
+		photo := clustertest.Photo(s.rng, 100)
+		if err := s.Upload(t.Context(), 0, clustertest.TeamID(0), photo); err != nil {
 			t.Fatal(err)
 		}
 		s.die(rand.New(rand.NewPCG(2, 2)), s.running(), true)
@@ -283,7 +283,7 @@ func TestPhotoSurvivesPowerCutOfAll(t *testing.T) {
 			s.revive(i)
 		}
 		s.until("the photo can be read", func() bool {
-			content, err := s.Download(t.Context(), 1, "", simtest.MediaID(photo))
+			content, err := s.Download(t.Context(), 1, "", clustertest.MediaID(photo))
 			return err == nil && bytes.Equal(content, photo)
 		})
 	})
@@ -365,7 +365,7 @@ func TestObjectStore(t *testing.T) {
 		// A node with other settings must fail the uploads that it could not read back.
 		stores["n3"] = &bucket{}
 		for _, i := range []int{s.another(0), s.another(0)} {
-			if _, err := s.live(i).download(t.Context(), "h", simtest.MediaID(photo)); fsm.KindOf(err) != fsm.Unavailable {
+			if _, err := s.live(i).download(t.Context(), "h", clustertest.MediaID(photo)); fsm.KindOf(err) != fsm.Unavailable {
 				t.Errorf("a download through node %d: %v", i, err)
 			}
 			if err := s.live(i).uploadPhoto(t.Context(), "h", team(0), photo); err == nil {

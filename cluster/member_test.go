@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
-	"cairn/cluster/heartbeat"
-	"cairn/cluster/membership"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/membership"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/simtest"
+	"cairn/cluster/clustertest"
 )
 
 // trial is a test that should kill a mutant.
@@ -83,7 +83,7 @@ var (
 // (per mutant), it also runs random seeds against those in seeded. They must kill more than half,
 // which shows that the history checkers are effective.
 func TestMutants(t *testing.T) {
-	if os.Getenv(simtest.MutantVariable) != "" {
+	if os.Getenv(clustertest.MutantVariable) != "" {
 		t.Skip("this is a mutant")
 	}
 	b := buildMutants(t)
@@ -102,7 +102,7 @@ func TestMutants(t *testing.T) {
 	}
 	fmt.Printf("%-18s %-8s %-50s %s\n", "mutant", "after", "caught by", "how")
 	found := 0
-	for _, m := range simtest.Mutants {
+	for _, m := range clustertest.Mutants {
 		tr, known := directed[m.Name]
 		if !known {
 			t.Errorf("the mutant %s has no directed test", m.Name)
@@ -125,7 +125,7 @@ func TestMutants(t *testing.T) {
 const maxTries = 6
 
 // kill runs a trial against a mutant and prints a row of the table.
-func (b builtMutants) kill(t *testing.T, m simtest.Mutant, tr trial, limit time.Duration) (caught bool) {
+func (b builtMutants) kill(t *testing.T, m clustertest.Mutant, tr trial, limit time.Duration) (caught bool) {
 	t.Helper()
 	begin := time.Now()
 	by, out, tries := "", "", 0
@@ -160,7 +160,7 @@ func buildMutants(t *testing.T) builtMutants {
 	if err != nil {
 		t.Fatal(err)
 	}
-	overlay, err := simtest.Overlay(root, b.dir, simtest.MutantChanges())
+	overlay, err := clustertest.Overlay(root, b.dir, clustertest.MutantChanges())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -189,7 +189,7 @@ func (b builtMutants) try(t *testing.T, mutant string, tr trial, limit time.Dura
 	defer cancel()
 	cmd := exec.CommandContext(ctx, b.program(tr.where), "-test.run", "^("+tr.run+")", "-test.failfast")
 	cmd.Dir = filepath.Join(".", tr.where)
-	cmd.Env = append(os.Environ(), simtest.MutantVariable+"="+mutant, "CAIRN_LONG=", "CAIRN_SEED=", "CAIRN_FAULTS_DIR=", "TMPDIR="+b.dir, "TIME="+limit.String(), "NEMESIS="+tr.kinds)
+	cmd.Env = append(os.Environ(), clustertest.MutantVariable+"="+mutant, "CAIRN_LONG=", "CAIRN_SEED=", "CAIRN_FAULTS_DIR=", "TMPDIR="+b.dir, "TIME="+limit.String(), "NEMESIS="+tr.kinds)
 	raw, err := cmd.CombinedOutput()
 	if err == nil {
 		return "", string(raw)

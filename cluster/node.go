@@ -13,19 +13,19 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/auth"
 	"cairn/cluster/backup"
-	"cairn/cluster/blobs"
-	"cairn/cluster/clock"
-	"cairn/cluster/coordinator"
 	"cairn/cluster/engine"
-	"cairn/cluster/heartbeat"
-	"cairn/cluster/identity"
-	"cairn/cluster/membership"
-	"cairn/cluster/meta"
-	"cairn/cluster/placement"
-	"cairn/cluster/replica"
-	"cairn/cluster/rotation"
-	"cairn/cluster/rpc"
-	"cairn/cluster/transport"
+	"cairn/cluster/internal/blobs"
+	"cairn/cluster/internal/clock"
+	"cairn/cluster/internal/coordinator"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/membership"
+	"cairn/cluster/internal/meta"
+	"cairn/cluster/internal/placement"
+	"cairn/cluster/internal/replica"
+	"cairn/cluster/internal/rotation"
+	"cairn/cluster/internal/rpc"
+	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -76,7 +76,7 @@ type Node struct {
 //
 // A new cluster's tokens are passed to deliver. If that fails, or the process exits before it returns,
 // the next start creates and delivers new tokens.
-func Open(ctx context.Context, conf Config, deliver func(membership.InitialTokens) error) (*Node, error) {
+func Open(ctx context.Context, conf Config, deliver func(InitialTokens) error) (*Node, error) {
 	conf = conf.WithDefaults()
 	if err := conf.Validate(); err != nil {
 		return nil, err
@@ -147,7 +147,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 }
 
 // bootstrap creates a new cluster on this node and passes its tokens to deliver.
-func (n *Node) bootstrap(ctx context.Context, deliver func(membership.InitialTokens) error) error {
+func (n *Node) bootstrap(ctx context.Context, deliver func(InitialTokens) error) error {
 	expected := placement.SplitView{Nodes: n.conf.BootstrapExpect, Min: n.conf.Partitions, Max: n.conf.MaxPartitions}
 	return n.membership.Bootstrap(ctx, membership.Bootstrap{
 		Partitions: expected.Want(),
@@ -156,7 +156,7 @@ func (n *Node) bootstrap(ctx context.Context, deliver func(membership.InitialTok
 			ReassignAfter: cmp.Or(n.conf.ReassignAfter, DefaultReassignAfter).Microseconds(),
 		},
 		Start: n.replicas.Bootstrap,
-		Deliver: func(tokens membership.InitialTokens) error {
+		Deliver: func(tokens InitialTokens) error {
 			n.heartbeats.Send(n.ctx) // the previous one may lack some partitions, which would appear lost
 			return deliver(tokens)
 		},

@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/rpc"
-	"cairn/cluster/rpc/breaker"
+	"cairn/cluster/internal/rpc"
+	"cairn/cluster/internal/rpc/breaker"
 	"cairn/fsm"
 )
 

@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )

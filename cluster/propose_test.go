@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
-	"cairn/cluster/rpc"
-	"cairn/cluster/simtest"
+	"cairn/cluster/clustertest"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -125,7 +125,7 @@ func TestStaleAfterRestart(t *testing.T) {
 				}
 			}
 			for n := range teams {
-				if _, err := w.Submit(t.Context(), i%3, simtest.TeamID(n), "free", "wrong", fmt.Sprint("k", i)); err != nil {
+				if _, err := w.Submit(t.Context(), i%3, clustertest.TeamID(n), "free", "wrong", fmt.Sprint("k", i)); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -152,7 +152,7 @@ func TestStaleAfterRestart(t *testing.T) {
 					reads.Go(func() {
 						ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 						defer cancel()
-						team, age, err := w.nodeAt(late).Team(ctx, w.hunt, simtest.TeamID(n), Stale)
+						team, age, err := w.nodeAt(late).Team(ctx, w.hunt, clustertest.TeamID(n), Stale)
 						if err != nil {
 							return
 						}

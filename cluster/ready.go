@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/clock"
-	"cairn/cluster/heartbeat"
-	"cairn/cluster/replica"
+	"cairn/cluster/internal/clock"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/store"

@@ -7,8 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/heartbeat"
-	"cairn/cluster/replica"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/replica"
 )
 
 // unready returns the names of a node's failing checks.

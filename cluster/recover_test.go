@@ -14,15 +14,14 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
-	"cairn/cluster/heartbeat"
-	"cairn/cluster/raftgroup"
-	"cairn/cluster/replica"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/store"
-	"cairn/store/journal"
 )
 
 // lose crashes two nodes, never the first, that hold replicas of one partition. It returns them
@@ -296,7 +295,7 @@ type fullFor struct {
 	full *atomic.Bool
 }
 
-func (f fullFor) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, error) {
+func (f fullFor) OpenFile(name string, flag int, perm fs.FileMode) (store.File, error) {
 	if f.full.Load() && flag&os.O_CREATE != 0 && (strings.Contains(name, "snapshots/p") || strings.Contains(name, "/files/")) {
 		return nil, syscall.ENOSPC
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
-	"cairn/cluster/identity"
+	"cairn/cluster/internal/identity"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"cairn/cluster/game"
-	"cairn/cluster/game/guesses"
+	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 )

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/membership"
+	"cairn/cluster/internal/membership"
 	"cairn/fsm/controller"
 )
 

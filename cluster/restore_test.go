@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"cairn/cluster/backup"
+	"cairn/cluster/clustertest"
 	"cairn/cluster/game"
-	"cairn/cluster/replica"
+	"cairn/cluster/internal/replica"
 	"cairn/cluster/restore"
-	"cairn/cluster/simtest"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/store"
@@ -266,7 +266,7 @@ func TestHuntDeletedDuringBackup(t *testing.T) {
 		}
 		r.do("read", func(ctx context.Context) error {
 			teams, _, err := r.live(0).Teams(ctx, again, "", 10, Default)
-			if _, lookup := r.live(0).download(ctx, "h", simtest.MediaID(photo)); err == nil && (len(teams) > 0 || fsm.KindOf(lookup) != fsm.NotFound) {
+			if _, lookup := r.live(0).download(ctx, "h", clustertest.MediaID(photo)); err == nil && (len(teams) > 0 || fsm.KindOf(lookup) != fsm.NotFound) {
 				t.Errorf("the new hunt has %d teams, and the photo yields %v", len(teams), lookup)
 			}
 			return err

@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/rotation"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/rotation"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/hunt"
-	"cairn/cluster/rpc"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -86,14 +86,14 @@ func TestRetryAfterConcurrentUpdate(t *testing.T) {
 		h := s.create(0)
 		time.Sleep(20 * time.Second)
 		put := func(version uint64, title string) func(context.Context, *Node) error {
-			document := []byte(strings.Replace(simHunt, `"title":"H"`, `"title":"`+title+`"`, 1))
-			if _, stored, err := hunt.Prepare(document, nil); err != nil {
+			source := []byte(strings.Replace(simHunt, `"title":"H"`, `"title":"`+title+`"`, 1))
+			if _, stored, err := document.Prepare(source, nil); err != nil {
 				t.Error(err)
 			} else {
 				upload(t, s.nodes[0].node, stored, flate.BestSpeed)
 			}
 			return func(ctx context.Context, n *Node) error {
-				_, err := n.PutHunt(ctx, h.ID, version, document)
+				_, err := n.PutHunt(ctx, h.ID, version, source)
 				return err
 			}
 		}

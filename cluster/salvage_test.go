@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
-	"cairn/cluster/replica"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/replica"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )

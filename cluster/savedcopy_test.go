@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
-	"cairn/cluster/identity"
-	"cairn/cluster/meta"
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/meta"
 	"cairn/fsm"
 )
 

@@ -11,21 +11,21 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/clock"
-	"cairn/cluster/simtest"
+	"cairn/cluster/clustertest"
+	"cairn/cluster/internal/clock"
 )
 
 // seedRow is the result of one seed, and one line of the results file.
 type seedRow struct {
-	Seed      uint64          `json:"seed"`
-	Nemesis   string          `json:"nemesis"`
-	Quiet     bool            `json:"quiet"`
-	Failed    bool            `json:"failed"`
-	Virtual   time.Duration   `json:"virtual"`
-	Elections int64           `json:"elections"`
-	Snapshots int64           `json:"snapshots"`
-	Caught    int             `json:"caught"` // submissions in flight at a crash
-	Summary   simtest.Summary `json:"summary"`
+	Seed      uint64              `json:"seed"`
+	Nemesis   string              `json:"nemesis"`
+	Quiet     bool                `json:"quiet"`
+	Failed    bool                `json:"failed"`
+	Virtual   time.Duration       `json:"virtual"`
+	Elections int64               `json:"elections"`
+	Snapshots int64               `json:"snapshots"`
+	Caught    int                 `json:"caught"` // submissions in flight at a crash
+	Summary   clustertest.Summary `json:"summary"`
 }
 
 // seedResults holds the rows of this run and of all earlier runs with the same CAIRN_FAULTS_DIR.

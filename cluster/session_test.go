@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
-	"cairn/cluster/simtest"
-	"cairn/cluster/transport"
+	"cairn/cluster/clustertest"
+	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -15,7 +15,7 @@ import (
 // signIn returns the id of a new token, and a session of it.
 func (s *scenario) signIn(ctx context.Context, t *testing.T) (id, secret string) {
 	t.Helper()
-	id, _, err := s.CreateToken(ctx, 0, simtest.HuntID)
+	id, _, err := s.CreateToken(ctx, 0, clustertest.HuntID)
 	if err != nil {
 		t.Fatal(err)
 	}

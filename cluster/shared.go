@@ -5,8 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"cairn/cluster/identity"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 )
 

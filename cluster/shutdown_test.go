@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
-	"cairn/cluster/heartbeat"
-	"cairn/cluster/raftgroup"
-	"cairn/cluster/replica"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/replica"
+	"cairn/cluster/internal/rpc"
 )
 
 // TestBeginShutdown checks that a stopping node leads nothing and still routes requests.

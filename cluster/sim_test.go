@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/membership"
-	"cairn/cluster/replica"
+	"cairn/cluster/internal/membership"
+	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"cairn/cluster/heartbeat"
+	"cairn/cluster/internal/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"

@@ -16,7 +16,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/game"
-	"cairn/cluster/game/guesses"
+	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	fsmgame "cairn/fsm/game"

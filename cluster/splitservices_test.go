@@ -20,10 +20,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/clustertest"
 	"cairn/cluster/engine"
 	"cairn/cluster/game"
-	"cairn/cluster/replica"
-	"cairn/cluster/simtest"
+	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/store"
 )
@@ -196,7 +196,7 @@ func TestWebhookFollowsSplits(t *testing.T) {
 	})
 }
 
-func randomPhoto() []byte { return simtest.Photo(rand.New(rand.NewPCG(rand.Uint64(), 0)), 40) }
+func randomPhoto() []byte { return clustertest.Photo(rand.New(rand.NewPCG(rand.Uint64(), 0)), 40) }
 
 // TestUploadDuringSplit uploads while no partition owns the team.
 func TestUploadDuringSplit(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/placement"
+	"cairn/cluster/internal/placement"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"

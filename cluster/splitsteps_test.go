@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/rpc"
-	"cairn/cluster/simtest"
+	"cairn/cluster/clustertest"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
@@ -43,7 +43,7 @@ type splitRun struct {
 func runSplit(t *testing.T, nodes int, script func(t *testing.T, s *splitRun)) {
 	t.Helper()
 	size := faultSize{seed: rand.Uint64() >> 32, nodes: nodes, most: nodes, partitions: 1, look: 200 * time.Millisecond, reassign: 20 * time.Second, trailing: shortTrailing}
-	size.play = simtest.Workload{
+	size.play = clustertest.Workload{
 		Seed: size.seed, Clients: splitTeams, PerTeam: 1, Rounds: 1, Round: time.Minute, Pause: 500 * time.Millisecond,
 		Timeout: 8 * time.Second, Editors: 1, Edits: time.Second, TablePoll: time.Second, BoardPoll: 500 * time.Millisecond,
 	}
@@ -71,7 +71,7 @@ func newSplitRun(w *faultWorld) *splitRun {
 		}
 	}
 	for i := range splitTeams {
-		if team := simtest.TeamID(i); fsm.SlotOf(simtest.HuntID, team) < halfway {
+		if team := clustertest.TeamID(i); fsm.SlotOf(clustertest.HuntID, team) < halfway {
 			s.lower = team
 		} else {
 			s.upper = team
@@ -374,10 +374,10 @@ func TestSplitWithoutController(t *testing.T) {
 		if len(s.table()) != 1 || s.unfinishedSplit() == "" {
 			t.Fatal("precondition failed: the split has not stopped between steps 1 and 2")
 		}
-		for team, want := range map[fsm.TeamID]simtest.Outcome{s.lower: simtest.OK, s.upper: simtest.NotApplied} {
+		for team, want := range map[fsm.TeamID]clustertest.Outcome{s.lower: clustertest.OK, s.upper: clustertest.NotApplied} {
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 			_, err := s.Team(ctx, s.followers[1], team)
-			if got, _ := simtest.OutcomeOf(err); got != want {
+			if got, _ := clustertest.OutcomeOf(err); got != want {
 				t.Errorf("a read of %s returned %v, want %s", team, err, want)
 			}
 			cancel()
@@ -445,7 +445,7 @@ func TestRequestsBeforePublication(t *testing.T) {
 
 // checkWrite creates a team in the upper slots, and reads it.
 func (s *splitRun) checkWrite(ctx context.Context) error {
-	id := simtest.TeamID(splitTeams)
+	id := clustertest.TeamID(splitTeams)
 	for fsm.SlotOf(s.hunt.ID, id) < halfway {
 		id += "x"
 	}

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
-	"cairn/cluster/placement"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/placement"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )

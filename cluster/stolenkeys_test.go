@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
-	"cairn/cluster/identity"
-	"cairn/cluster/rpc"
-	"cairn/cluster/transport"
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/rpc"
+	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/cluster/heartbeat"
+	"cairn/cluster/internal/heartbeat"
 )
 
 const (

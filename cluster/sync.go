@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"cairn/cluster/rpc"
-	"cairn/cluster/transport"
+	"cairn/cluster/internal/rpc"
+	"cairn/cluster/internal/transport"
 	"cairn/fsm/controller"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/rpc"
 )
 
 // TestShortDeadlineIsNotUnresponsive checks that a timeout counts against a node only if it had

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
-	"cairn/cluster/heartbeat"
+	"cairn/cluster/internal/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/store"
-	"cairn/store/crashfs"
+	"cairn/store/storetest/crashfs"
 )
 
 // TestViewAfterLeaderChange checks that a new controller leader reports no healthy node as

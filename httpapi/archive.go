@@ -9,7 +9,7 @@ import (
 	"os"
 	"time"
 
-	"cairn/cluster/game/archive"
+	"cairn/cluster/hunt/archive"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )

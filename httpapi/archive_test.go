@@ -17,7 +17,7 @@ import (
 
 	"cairn/cluster/game/gametest"
 	"cairn/fsm"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

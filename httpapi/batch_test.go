@@ -8,7 +8,7 @@ import (
 
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

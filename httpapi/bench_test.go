@@ -14,7 +14,7 @@ import (
 	"cairn/fsm/partition"
 	fsmwire "cairn/fsm/wire"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 // inner lets a test embed a Cluster, which has a method of that name.

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"cairn/fsm/controller"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

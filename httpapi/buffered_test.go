@@ -11,7 +11,7 @@ import (
 
 	fsmgame "cairn/fsm/game"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 // postBatch serves a batch of the given Content-Length (-1: chunked) with one more header, if named.

@@ -10,7 +10,7 @@ import (
 	clusteradmin "cairn/cluster/admin"
 	"cairn/fsm"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster/hunt"
-	"cairn/httpapi/apitest"
+	"cairn/cluster/hunt/document"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 
@@ -46,40 +46,40 @@ func TestShortCodeSpendsAttempts(t *testing.T) {
 
 // TestStationCodesAreSalted uses servers with equal keys, like a cluster and its restored backup.
 func TestStationCodesAreSalted(t *testing.T) {
-	const document = `{"id":"h","clues":[{"id":"gate","answers":[{"kind":"code"}]}]}`
+	const source = `{"id":"h","clues":[{"id":"gate","answers":[{"kind":"code"}]}]}`
 	code := func(s *server, method, path, body string) string {
 		var h rest.Hunt
 		s.must(t, &h, method, path, apitest.Organizer, body, "If-Match", "*")
-		doc, err := hunt.Parse(h.Document)
+		doc, err := document.Parse(h.Document)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return doc.Clues[0].Answers[0].Value
 	}
 	s := newServer(t)
-	printed := code(s, "POST", "/v1/hunts", document)
-	if code(newServer(t), "POST", "/v1/hunts", document) == printed {
+	printed := code(s, "POST", "/v1/hunts", source)
+	if code(newServer(t), "POST", "/v1/hunts", source) == printed {
 		t.Error("the cluster's keys determine the code")
 	}
-	if code(s, "POST", "/v1/hunts", document) != printed {
+	if code(s, "POST", "/v1/hunts", source) != printed {
 		t.Error("a retry changed the code")
 	}
-	code(s, "PUT", "/v1/hunts/h", strings.Replace(document, "gate", "door", 1))
-	if code(s, "PUT", "/v1/hunts/h", document) != printed {
+	code(s, "PUT", "/v1/hunts/h", strings.Replace(source, "gate", "door", 1))
+	if code(s, "PUT", "/v1/hunts/h", source) != printed {
 		t.Error("removing the clue and adding it again changed the code")
 	}
 
 	other := newServer(t)
 	exported := s.must(t, nil, "GET", "/v1/hunts/h/export", apitest.Organizer, "").body
 	other.must(t, nil, "POST", "/v1/archives", apitest.Organizer, exported)
-	if code(other, "PUT", "/v1/hunts/h", document) != printed {
+	if code(other, "PUT", "/v1/hunts/h", source) != printed {
 		t.Error("an import and an edit changed the code")
 	}
 
 	before := s.cluster.Metadata().State()
 	s.must(t, nil, "DELETE", "/v1/hunts/h", apitest.Organizer, "")
 	s.cluster.Lag(before)
-	if code(s, "POST", "/v1/hunts", document) == printed {
+	if code(s, "POST", "/v1/hunts", source) == printed {
 		t.Error("a later hunt with the same id has the same code")
 	}
 }

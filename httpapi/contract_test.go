@@ -15,7 +15,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 // contract is the served OpenAPI document. Every response in this package's tests is checked

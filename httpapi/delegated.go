@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/httpapi/rest"
@@ -75,7 +75,7 @@ func (a delegatedAPI) postToken(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	name, err := hunt.CleanName(in.Name)
+	name, err := document.CleanName(in.Name)
 	if err != nil {
 		return invalid("name", err.Error())
 	}

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"cairn/cluster/game"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -64,12 +64,12 @@ func postValidate(c *call) error {
 }
 
 func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, error) {
-	parse := hunt.ParseDraft
+	parse := document.ParseDraft
 	if isYAML {
-		parse = hunt.ParseDraftYAML
+		parse = document.ParseDraftYAML
 	}
 	draft, err := parse(ctx, body)
-	if bad, ok := errors.AsType[*hunt.Error](err); ok {
+	if bad, ok := errors.AsType[*document.Error](err); ok {
 		return &rest.Validation{Errors: convert(bad.Problems, restDocumentProblem), Warnings: []rest.DocumentProblem{}}, nil
 	} else if err != nil {
 		return nil, err
@@ -81,8 +81,8 @@ func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, 
 	} else {
 		out.Document, out.YAML = draft.JSON(), string(draft.YAML())
 	}
-	if !isYAML && len(errs)+len(warnings) > 0 && len(out.YAML) <= hunt.MaxRemoteYAML {
-		if written, err := hunt.ParseDraftYAML(ctx, []byte(out.YAML)); err == nil { // it may exceed a limit
+	if !isYAML && len(errs)+len(warnings) > 0 && len(out.YAML) <= document.MaxRemoteYAML {
+		if written, err := document.ParseDraftYAML(ctx, []byte(out.YAML)); err == nil { // it may exceed a limit
 			errs, warnings = written.Locate(errs), written.Locate(warnings)
 		}
 	}
@@ -90,18 +90,18 @@ func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, 
 	return out, nil
 }
 
-func restDocumentProblem(p *hunt.Problem) rest.DocumentProblem { return rest.DocumentProblem(*p) }
+func restDocumentProblem(p *document.Problem) rest.DocumentProblem { return rest.DocumentProblem(*p) }
 
 // decodeDraft reads a body that contains a document, and parses that. Such a body can be large,
 // so it counts as an upload.
-func (c *call) decodeDraft(body any, document func() []byte) (*hunt.Draft, error) {
+func (c *call) decodeDraft(body any, source func() []byte) (*document.Draft, error) {
 	if err := c.acquire(c.pools.documents); err != nil {
 		return nil, err
 	}
 	if err := c.decodeBody(body); err != nil {
 		return nil, err
 	}
-	return hunt.ParseDraft(c.ctx, document())
+	return document.ParseDraft(c.ctx, source())
 }
 
 func postTrial(c *call) error {

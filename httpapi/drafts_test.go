@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 
@@ -102,7 +102,7 @@ func TestTemplatesComeWithTheirFiles(t *testing.T) {
 	references := 0
 	for _, template := range list.Templates {
 		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, string(template.Document))
-		doc, err := hunt.Parse(template.Document)
+		doc, err := document.Parse(template.Document)
 		if err != nil {
 			t.Fatal(err)
 		}

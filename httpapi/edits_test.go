@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

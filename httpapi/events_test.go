@@ -13,7 +13,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

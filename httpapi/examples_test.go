@@ -11,8 +11,8 @@ import (
 	"testing/fstest"
 
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
-	"cairn/httpapi/openapi"
+	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/openapi"
 )
 
 const exampleHunt = `{"id": "old-town", "title": "The Old Town Trail", "ranking": ["points", "elapsed"], "finish_clue": "tower",

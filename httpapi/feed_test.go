@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

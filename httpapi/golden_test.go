@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 // absent checks that missing values are omitted rather than null.

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 
 	"cairn/cluster/game"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	fsmgame "cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
@@ -27,7 +27,7 @@ func describeGuesses(out *rest.Clue, c *game.ClueView) {
 	for _, kind := range c.Form.Kinds {
 		out.Kinds = append(out.Kinds, kind.String())
 	}
-	out.Choices = convert(c.Form.Choices, func(c *hunt.Choice) rest.Choice { return rest.Choice(*c) })
+	out.Choices = convert(c.Form.Choices, func(c *document.Choice) rest.Choice { return rest.Choice(*c) })
 	out.Multiple, out.MaxAccuracyM, out.Location = c.Form.Multiple, c.Form.MaxAccuracyM, restLocation(c.Form.Location)
 	out.Parts, out.Tags, out.Meta = restParts(c.Found, c.Needed), c.Tags, json.RawMessage(c.Meta)
 	out.Accepted = convert(c.Accepted, func(g *fsmgame.Guess) rest.Guess {
@@ -35,7 +35,7 @@ func describeGuesses(out *rest.Clue, c *game.ClueView) {
 	})
 }
 
-func restLocation(l *hunt.VisibleLocation) *rest.Location {
+func restLocation(l *document.VisibleLocation) *rest.Location {
 	if l == nil {
 		return nil
 	}

@@ -15,7 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

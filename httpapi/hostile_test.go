@@ -14,7 +14,7 @@ import (
 	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

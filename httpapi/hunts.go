@@ -8,7 +8,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/game"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -23,8 +23,8 @@ func (c *call) hasYAML(body []byte) (bool, error) {
 	if !strings.Contains(c.r.Header.Get("Content-Type"), "yaml") && bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
 		return false, nil
 	}
-	if len(body) > hunt.MaxRemoteYAML {
-		return true, fsm.Errorf(fsm.TooLarge, "a hunt in YAML may have %d bytes; send JSON, or use cairn hunt create", hunt.MaxRemoteYAML)
+	if len(body) > document.MaxRemoteYAML {
+		return true, fsm.Errorf(fsm.TooLarge, "a hunt in YAML may have %d bytes; send JSON, or use cairn hunt create", document.MaxRemoteYAML)
 	}
 	return true, nil
 }
@@ -37,7 +37,7 @@ func (c *call) withDocument(use func([]byte) error) error {
 		} else if !isYAML {
 			return use(body)
 		}
-		doc, err := hunt.ParseYAMLContext(c.ctx, body)
+		doc, err := document.ParseYAMLContext(c.ctx, body)
 		if err != nil {
 			return err
 		}

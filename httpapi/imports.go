@@ -7,7 +7,7 @@ import (
 	"io"
 	"net/http"
 
-	"cairn/cluster/hunt/importer"
+	"cairn/cluster/hunt/document/importer"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )

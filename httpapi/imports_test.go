@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster/hunt"
-	"cairn/httpapi/apitest"
+	"cairn/cluster/hunt/document"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 
@@ -30,7 +30,7 @@ func TestImportedHuntIsPlayable(t *testing.T) {
 	if im.Format != "ctfcli" || len(im.Files) != 2 || len(im.Notes) != 1 || im.Notes[0].Item != "Cipher" || im.Notes[0].Detail != "not imported: author" {
 		t.Fatalf("got %+v", im)
 	}
-	if doc, err := hunt.ParseYAML([]byte(im.YAML)); err != nil || !bytes.Equal(doc.JSON(), im.Document) {
+	if doc, err := document.ParseYAML([]byte(im.YAML)); err != nil || !bytes.Equal(doc.JSON(), im.Document) {
 		t.Fatalf("the YAML differs from the document: %v\n%s\n%s", err, im.YAML, im.Document)
 	}
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, string(im.Document))

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

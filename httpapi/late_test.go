@@ -9,7 +9,7 @@ import (
 	fsmgame "cairn/fsm/game"
 	fsmwire "cairn/fsm/wire"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

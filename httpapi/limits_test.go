@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 // TestRateLimits checks that each token has its own quota, that requests without a valid token

@@ -14,7 +14,7 @@ import (
 
 	"cairn/fsm/partition"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 // row is a line of the matrix.

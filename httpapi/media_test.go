@@ -17,7 +17,7 @@ import (
 
 	"cairn/cluster/game"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 // TestNamesAreCleaned: every route that sets a name strips direction controls, and rejects a

@@ -11,7 +11,7 @@ import (
 
 	"cairn/cluster"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 // gauged is a node with two replicas that have never had a leader.

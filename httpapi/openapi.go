@@ -10,7 +10,7 @@ import (
 
 	"cairn/cluster/game"
 	"cairn/fsm"
-	"cairn/httpapi/openapi"
+	"cairn/httpapi/internal/openapi"
 	"cairn/httpapi/rest"
 )
 

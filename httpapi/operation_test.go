@@ -14,7 +14,7 @@ import (
 
 	fsmgame "cairn/fsm/game"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 // TestLogHidesSecrets: at debug level every request is logged, and neither

@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 // TestEarlyFailuresAreCounted checks that a submission counts as failed if its token cannot be

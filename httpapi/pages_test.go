@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 // withPages gives the server a small build in the form of Vite's.

@@ -8,7 +8,7 @@ import (
 	"cairn/cluster/game"
 	"cairn/fsm"
 	"cairn/fsm/partition"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 // setTime stops the cluster's clock at d after its start.

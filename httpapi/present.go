@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cairn/cluster/game"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/httpapi/rest"
@@ -114,11 +114,11 @@ func restHint(h *game.HintView) rest.Hint {
 	}
 }
 
-func restFile(f *hunt.File) rest.File { return rest.File(*f) }
+func restFile(f *document.File) rest.File { return rest.File(*f) }
 
 func restRound(r *game.Round) rest.Round { return rest.Round{ID: r.ID, Title: r.Title} }
 
-func restProblem(p *hunt.Problem) rest.FieldError {
+func restProblem(p *document.Problem) rest.FieldError {
 	return rest.FieldError{Path: p.Path, Detail: p.Detail}
 }
 

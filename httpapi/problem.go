@@ -9,7 +9,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/game"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -125,7 +125,7 @@ func fieldErrors(err error) []rest.FieldError {
 	if e, ok := errors.AsType[*game.FieldError](err); ok {
 		return []rest.FieldError{{Path: e.Path, Detail: e.Detail}}
 	}
-	e, ok := errors.AsType[*hunt.Error](err)
+	e, ok := errors.AsType[*document.Error](err)
 	if !ok {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 
 	"cairn/cluster/auth"
 	"cairn/cluster/game"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -82,6 +82,6 @@ func (a *api) getMetrics(c *call) error {
 
 func (a *api) getOpenAPI(c *call) error { return c.writeBody(http.StatusOK, a.openAPI()) }
 
-var huntSchema = sync.OnceValue(hunt.Schema)
+var huntSchema = sync.OnceValue(document.Schema)
 
 func getHuntSchema(c *call) error { return c.writeBody(http.StatusOK, huntSchema()) }

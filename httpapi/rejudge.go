@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cairn/cluster/game"
-	"cairn/cluster/game/guesses"
+	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/wire"

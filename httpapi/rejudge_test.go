@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 func TestRouter(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 
 	"cairn/cluster/game"
 	"cairn/fsm"
-	"cairn/httpapi/openapi"
+	"cairn/httpapi/internal/openapi"
 	"cairn/httpapi/rest"
 )
 

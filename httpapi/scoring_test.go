@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

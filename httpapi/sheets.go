@@ -8,8 +8,8 @@ import (
 	_ "time/tzdata" // a container may have no time zone database
 
 	"cairn/fsm"
+	"cairn/httpapi/internal/sheets"
 	"cairn/httpapi/rest"
-	"cairn/httpapi/sheets"
 )
 
 // maxCards bounds the cards of one response: 50 printed pages. A card takes about 4 KiB.

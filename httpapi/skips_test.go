@@ -10,7 +10,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

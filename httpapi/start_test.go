@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 // TestPostponedStart checks that once a postponement is acknowledged, a node with a lagging

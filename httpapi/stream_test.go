@@ -22,7 +22,7 @@ import (
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

@@ -7,7 +7,7 @@ import (
 	"path"
 	"slices"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/httpapi/rest"
 )
 
@@ -37,11 +37,11 @@ func loadTemplate(dir fs.FS, huntFile string) (rest.Template, error) {
 	if err != nil {
 		return t, err
 	}
-	doc, err := hunt.ParseYAML(source)
+	doc, err := document.ParseYAML(source)
 	if err != nil {
 		return t, err
 	}
-	err = doc.ResolveMedia(func(name string, _ hunt.Use) (string, error) {
+	err = doc.ResolveMedia(func(name string, _ document.Use) (string, error) {
 		data, err := fs.ReadFile(dir, path.Join(t.Name, name))
 		id := fmt.Sprintf("%x", sha256.Sum256(data))
 		if !slices.ContainsFunc(t.Files, func(f rest.ImportFile) bool { return f.ID == id }) {

@@ -15,8 +15,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
-	"cairn/httpapi/certs/certstest"
+	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/certs/certstest"
 )
 
 // tlsServer serves HTTPS over pipes, so that it runs in virtual time.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

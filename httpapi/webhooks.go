@@ -3,7 +3,7 @@ package httpapi
 import (
 	"net/http"
 
-	"cairn/cluster/game/webhook"
+	"cairn/cluster/hunt/webhook"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"cairn/cluster/game"
-	"cairn/cluster/game/webhook"
-	"cairn/cluster/game/webhook/webhooktest"
+	"cairn/cluster/hunt/webhook"
+	"cairn/cluster/hunt/webhook/webhooktest"
 	"cairn/fsm"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"cairn/fsm/partition"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 // TestBatchRounds checks that the lines of a buffered batch are proposed in as few calls as the order

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

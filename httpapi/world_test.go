@@ -11,10 +11,9 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/engine"
 	"cairn/cluster/game"
-	"cairn/cluster/membership"
 	"cairn/fsm"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 	"cairn/store"
 )
 
@@ -140,7 +139,7 @@ func newRealServer(t *testing.T) *server {
 			n.Service = game.New(e, game.Config{})
 			return n.Service.Hooks()
 		},
-	}, func(tokens membership.InitialTokens) error { n.admin = tokens.AdminToken; return nil })
+	}, func(tokens cluster.InitialTokens) error { n.admin = tokens.AdminToken; return nil })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"cairn/store/journal"
+	"cairn/store/internal/journal"
 )
 
 // Another program can fill the disk at any time, and even reads, deletions and restarts write to the

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"cairn/store/journal"
+	"cairn/store/internal/journal"
 )
 
 // A journal batch holds the changes of one commit, by group:

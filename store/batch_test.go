@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 	"pgregory.net/rapid"
 
-	"cairn/store/journal"
+	"cairn/store/internal/journal"
 )
 
 // TestParts checks that a batch round-trips and that malformed batches are rejected.

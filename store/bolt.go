@@ -8,7 +8,7 @@ import (
 
 	bolterrors "go.etcd.io/bbolt/errors"
 
-	"cairn/store/boltcheck"
+	"cairn/store/internal/boltcheck"
 )
 
 // lockWait is how long bbolt waits for its file lock. Only a process that ignores LOCK can be

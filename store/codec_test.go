@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/journal"
+	"cairn/store/internal/journal"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")

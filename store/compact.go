@@ -3,7 +3,7 @@ package store
 import (
 	"slices"
 
-	"cairn/store/journal"
+	"cairn/store/internal/journal"
 )
 
 // A segment is deleted when it holds no live entry. A mostly idle group could pin one segment per

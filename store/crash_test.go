@@ -20,7 +20,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/lazyfs"
+	"cairn/store/storetest/lazyfs"
 )
 
 // Crash tests. A child process works on lazyfs and reports each acknowledged write on a pipe. The

@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/store/osfs"
+	"cairn/store/internal/osfs"
 )
 
 // Format is the version of the directory layout and file formats. Open rejects any other.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"cairn/store/osfs"
+	"cairn/store/internal/osfs"
 )
 
 // ErrCorrupt reports that data on disk differs from what was written. The affected object must not

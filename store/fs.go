@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"cairn/store/journal"
-	"cairn/store/osfs"
+	"cairn/store/internal/journal"
+	"cairn/store/internal/osfs"
 )
 
 // FS is the file system through which a data directory is modified; see journal.FS. Only LOCK and the
@@ -19,6 +19,9 @@ type FS interface {
 	MkdirAll(name string, perm fs.FileMode) error
 	RemoveAll(name string) error
 }
+
+// File is a file that an FS has opened.
+type File = journal.File
 
 // OS is the operating system's file system.
 type OS struct{ journal.OS }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/journal"
+	"cairn/store/internal/journal"
 )
 
 // GroupLog is one group's Raft log and stable store.

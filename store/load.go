@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cairn/store/journal"
+	"cairn/store/internal/journal"
 )
 
 // openJournal opens the journal at path with the given segment list.

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"cairn/store/journal"
+	"cairn/store/internal/journal"
 )
 
 // Logs holds the Raft logs of all partition groups on a node in one journal, with group commit. It

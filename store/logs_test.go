@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/journal"
+	"cairn/store/internal/journal"
 )
 
 func openLogs(t testing.TB, path string) (*Dir, *Logs) {

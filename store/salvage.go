@@ -14,7 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/osfs"
+	"cairn/store/internal/osfs"
 )
 
 // The readable entries of a corrupt log may be the last copy in the cluster. They are saved next

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"cairn/store/journal"
+	"cairn/store/internal/journal"
 )
 
 // Whole-sector mutations, the journal's equivalent of misdirected page references. By design, one

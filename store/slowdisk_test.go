@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/journal"
+	"cairn/store/internal/journal"
 )
 
 // steady is a disk with a fixed write rate that does all its work during sync, like a kernel that

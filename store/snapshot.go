@@ -16,7 +16,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/journal"
+	"cairn/store/internal/journal"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/osfs"
+	"cairn/store/internal/osfs"
 )
 
 const (

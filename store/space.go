@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"cairn/store/journal"
-	"cairn/store/osfs"
+	"cairn/store/internal/journal"
+	"cairn/store/internal/osfs"
 )
 
 // A full disk is not fatal in itself: the write is abandoned and existing data is intact. Only a

@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"cairn/store/journal"
+	"cairn/store/internal/journal"
 )
 
 // worn is a disk that cannot read the 4 KiB page containing a given text.

@@ -16,11 +16,11 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/clock"
-	"cairn/cluster/heartbeat"
-	"cairn/cluster/meta"
-	"cairn/cluster/replica"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/clock"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/meta"
+	"cairn/cluster/internal/replica"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/heartbeat"
+	"cairn/cluster/internal/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/replica"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/replica"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 )

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
-	"cairn/cluster/identity"
-	"cairn/cluster/meta"
-	"cairn/cluster/raftgroup"
-	"cairn/cluster/transport"
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/meta"
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -60,6 +60,7 @@ func SkipAt(now time.Time) uint64 { return MinSkip + SkipPerSecond*uint64(max(0,
 const probeTimeout = 2 * time.Second
 
 // ReadController describes a stopped node's controller replica, and probes the other voters' addresses.
+// A nil dial, here and in RecoverController, dials TCP.
 func ReadController(ctx context.Context, dir *store.Dir, dial transport.Dialer) (ControllerCopy, error) {
 	c, err := OpenOffline(dir)
 	if err != nil {
@@ -224,6 +225,9 @@ func (o *Offline) describe(ctx context.Context, dial transport.Dialer) Controlle
 }
 
 func probe(ctx context.Context, dial transport.Dialer, address string) bool {
+	if dial == nil {
+		dial = transport.DialTCP
+	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	conn, err := dial(ctx, address)

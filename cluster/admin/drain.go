@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"cairn/cluster/heartbeat"
-	"cairn/cluster/placement"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/placement"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"cairn/cluster/heartbeat"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )

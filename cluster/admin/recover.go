@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/cluster/heartbeat"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"

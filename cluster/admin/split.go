@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"cairn/cluster/placement"
-	"cairn/cluster/replica"
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/placement"
+	"cairn/cluster/internal/replica"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"cairn/cluster/heartbeat"
+	"cairn/cluster/internal/heartbeat"
 	"cairn/fsm/controller"
 	"cairn/store"
 )

@@ -19,9 +19,9 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/clock"
-	"cairn/cluster/identity"
-	"cairn/cluster/meta"
+	"cairn/cluster/internal/clock"
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/meta"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )

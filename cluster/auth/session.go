@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/transport"
+	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )

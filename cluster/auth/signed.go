@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/atrest"
-	"cairn/cluster/identity"
+	"cairn/cluster/internal/atrest"
+	"cairn/cluster/internal/identity"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/wire"

@@ -11,9 +11,9 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
-	"cairn/cluster/meta"
-	"cairn/cluster/rpc"
-	"cairn/cluster/transport"
+	"cairn/cluster/internal/meta"
+	"cairn/cluster/internal/rpc"
+	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"

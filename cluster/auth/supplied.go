@@ -3,7 +3,7 @@ package auth
 import (
 	"regexp"
 
-	"cairn/cluster/transport"
+	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )

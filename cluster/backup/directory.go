@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"cairn/store/osfs"
+	"cairn/store"
 )
 
 const (
@@ -56,10 +56,10 @@ func (d Directory) Upload(_ context.Context, name string, content io.Reader) err
 	if err := cmp.Or(err, f.Close()); err != nil {
 		return err
 	}
-	if err := osfs.Rename(f.Name(), filepath.Join(string(d), name)); err != nil {
+	if err := (store.OS{}).Rename(f.Name(), filepath.Join(string(d), name)); err != nil {
 		return err
 	}
-	return osfs.SyncDir(string(d))
+	return store.OS{}.SyncDir(string(d))
 }
 
 // removePartials ignores errors: the next backup tries again.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/rpc"
+	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 )
 

@@ -16,7 +16,7 @@ import (
 	"context"
 	"time"
 
-	"cairn/cluster/atrest"
+	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
@@ -101,18 +101,18 @@ func (s Hunts) fitBudget(ctx context.Context) error {
 }
 
 // warnBudget returns a warning if more teams can register than the budget is likely to hold.
-func warnBudget(h *Hunt) hunt.Problems {
+func warnBudget(h *Hunt) document.Problems {
 	teams := h.Budget / budgetPerTeam
 	if !h.Document.OpenRegistration || int64(h.Document.TeamLimit()) <= teams {
 		return nil
 	}
 	const format = "the hunt's storage budget of %d MiB suits about %d teams; ask an admin to raise it"
-	return hunt.Problems{{Path: "max_teams", Detail: fmt.Sprintf(format, h.Budget>>20, teams)}}
+	return document.Problems{{Path: "max_teams", Detail: fmt.Sprintf(format, h.Budget>>20, teams)}}
 }
 
 // checkDocumentBudget rejects an organizer's document if it takes more than half of the budget, with the
 // partitions' copies of its rules. The partitions cannot do that, because all must install each version.
-func (c *Catalog) checkDocumentBudget(doc *hunt.Document, stored []byte) error {
+func (c *Catalog) checkDocumentBudget(doc *document.Document, stored []byte) error {
 	if c.creator() == "" {
 		return nil
 	}

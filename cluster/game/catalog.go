@@ -6,9 +6,9 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 
-	"cairn/cluster/atrest"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -84,8 +84,8 @@ func (c *Catalog) CreateHunt(ctx context.Context, document []byte) (h *Hunt, cre
 	return h, created, err
 }
 
-func (c *Catalog) createHunt(ctx context.Context, document []byte) (h *Hunt, created bool, err error) {
-	doc, err := hunt.ParseContext(ctx, document)
+func (c *Catalog) createHunt(ctx context.Context, source []byte) (h *Hunt, created bool, err error) {
+	doc, err := document.ParseContext(ctx, source)
 	if err != nil {
 		return nil, false, err
 	}
@@ -107,8 +107,8 @@ func (c *Catalog) createHunt(ctx context.Context, document []byte) (h *Hunt, cre
 
 // PutHunt replaces a hunt's document if the hunt has version ifVersion. The caller must have read
 // that version through this node.
-func (c *Catalog) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*Hunt, error) {
-	doc, err := hunt.ParseContext(ctx, document)
+func (c *Catalog) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, source []byte) (*Hunt, error) {
+	doc, err := document.ParseContext(ctx, source)
 	if err != nil {
 		return nil, err
 	}
@@ -138,8 +138,8 @@ func (c *Catalog) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, 
 // prepare completes a posted document and returns its stored form. It keeps the salt and the
 // generated values of the existing hunt with that id, so posting the same document again changes
 // nothing. A new hunt gets a random salt, because every backup holds the key of KeyedHash.
-func (c *Catalog) prepare(ctx context.Context, doc *hunt.Document) (stored []byte, salt [32]byte, err error) {
-	var previous *hunt.Document
+func (c *Catalog) prepare(ctx context.Context, doc *document.Document) (stored []byte, salt [32]byte, err error) {
+	var previous *document.Document
 	st := c.meta.State()
 	if entry, exists := st.Hunt(doc.ID); exists {
 		salt = entry.Salt
@@ -166,7 +166,7 @@ func (c *Catalog) prepare(ctx context.Context, doc *hunt.Document) (stored []byt
 // checkInstallable rejects a document that the partitions could not install,
 // which would block all submissions until it was replaced. It checks the local
 // replicas only, because all partitions install the same versions after first use.
-func (c *Catalog) checkInstallable(doc *hunt.Document) error {
+func (c *Catalog) checkInstallable(doc *document.Document) error {
 	entry, _ := c.meta.State().Hunt(doc.ID)
 	rules, err := doc.Rules(fsmgame.Open)
 	if err != nil {
@@ -183,7 +183,7 @@ func (c *Catalog) checkInstallable(doc *hunt.Document) error {
 
 // SetHuntState sets a hunt's state to draft, open, paused or closed.
 func (c *Catalog) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason string) (*Hunt, error) {
-	if _, ok := hunt.ParseState(state); !ok {
+	if _, ok := document.ParseState(state); !ok {
 		return nil, fsm.Errorf(fsm.Invalid, "state %q is not one of draft, open, paused, closed", state)
 	}
 	return c.change(ctx, id, &controller.SetHuntState{Now: c.meta.Now(), Hunt: id, State: state, Reason: reason})

@@ -11,8 +11,8 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
-	"cairn/cluster/hunt/answer"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -189,7 +189,7 @@ func ignoreNotFound(err error) error {
 }
 
 // cluesWithPositions returns the clues for which a typed guess can be a position.
-func cluesWithPositions(doc *hunt.Document) (ids []fsm.ClueID) {
+func cluesWithPositions(doc *document.Document) (ids []fsm.ClueID) {
 	for i := range doc.Clues {
 		if c := &doc.Clues[i]; c.HasKind(answer.Coordinates) || c.HasKind(answer.Geo) {
 			ids = append(ids, c.ID)

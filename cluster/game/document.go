@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"cairn/cluster/atrest"
+	"cairn/cluster/internal/atrest"
 )
 
 // documentPurpose separates the encryption of documents from that of other values.

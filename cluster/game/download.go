@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
@@ -33,7 +33,7 @@ type mediaUse struct {
 }
 
 // indexMedia returns the uses of each media id in a document.
-func indexMedia(d *hunt.Document) map[string]mediaUse {
+func indexMedia(d *document.Document) map[string]mediaUse {
 	index := map[string]mediaUse{}
 	for ref := range d.Media() {
 		use, a := index[ref.ID], audienceSome
@@ -166,7 +166,7 @@ func (l *ClueList) refersTo(id string) bool {
 		slices.ContainsFunc(l.Clues, func(c ClueView) bool {
 			return links(c.Prompt) || links(c.Solution) ||
 				slices.ContainsFunc(c.Hints, func(h HintView) bool { return links(h.Text) }) ||
-				slices.ContainsFunc(c.Files, func(f hunt.File) bool { return f.Media == id })
+				slices.ContainsFunc(c.Files, func(f document.File) bool { return f.Media == id })
 		})
 }
 

@@ -3,7 +3,7 @@ package game
 import (
 	"cmp"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 )
@@ -22,7 +22,7 @@ var trialVerdicts = map[fsmgame.Match]string{
 
 // Try judges a guess as a team's first at an unlocked clue of a valid document. It uses the matcher
 // of real submissions, and needs no cluster.
-func Try(doc *hunt.Document, g Guess) (Trial, error) {
+func Try(doc *document.Document, g Guess) (Trial, error) {
 	if err := cmp.Or(checkClue(g.Clue), g.check()); err != nil {
 		return Trial{}, err
 	}
@@ -30,7 +30,7 @@ func Try(doc *hunt.Document, g Guess) (Trial, error) {
 		return Trial{}, fsm.Errorf(fsm.NotFound, "the document has no clue %s", g.Clue)
 	}
 	s := fsmgame.Submit{Clue: g.Clue, Answer: g.Answer, Position: g.Position.stored(), Media: g.Media}
-	hunt.NewMatcher(doc).Match(&s)
+	document.NewMatcher(doc).Match(&s)
 	t := Trial{Verdict: trialVerdicts[s.Match], Reply: s.Reply, DistanceM: float64(s.Distance) / 1000}
 	if s.Part != 0 {
 		t.Verdict = "partial"
@@ -39,7 +39,7 @@ func Try(doc *hunt.Document, g Guess) (Trial, error) {
 }
 
 // Preview returns a clue of a draft as a team would see it if it unlocked the clue now.
-func (s Hunts) Preview(draft *hunt.Draft, id fsm.ClueID) (*ClueView, error) {
+func (s Hunts) Preview(draft *document.Draft, id fsm.ClueID) (*ClueView, error) {
 	doc, clue, err := draft.Preview(id)
 	if err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/game/archive"
+	"cairn/cluster/hunt/archive"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"

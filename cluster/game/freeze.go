@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
@@ -24,7 +24,7 @@ func freezeOf(entry *controller.Hunt, doc *summary) freeze {
 	if entry.Freeze.Set && entry.Freeze.Replaces == doc.freezeAt {
 		f.from = entry.Freeze.At
 	}
-	state, _ := hunt.ParseState(entry.State)
+	state, _ := document.ParseState(entry.State)
 	switch {
 	case f.from == 0 || doc.revealAtEnd && state == fsmgame.Closed:
 		return freeze{}

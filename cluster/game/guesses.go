@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/game/guesses"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/wire"
@@ -47,24 +47,24 @@ func (s Guesses) Rejudge(ctx context.Context, r Rejudge) (*guesses.Step, error) 
 }
 
 // accept returns the matcher of the hunt with the request's answer.
-func (s Guesses) accept(ctx context.Context, r Rejudge) (*hunt.Matcher, error) {
+func (s Guesses) accept(ctx context.Context, r Rejudge) (*document.Matcher, error) {
 	if r.Accept == "" {
 		return s.hunt.matcher, nil
 	}
 	if r.Clue == "" {
 		return nil, invalid("clue", "is missing; accept adds an answer to one clue")
 	}
-	if err := hunt.CheckAnswer(r.Accept); err != nil {
+	if err := document.CheckAnswer(r.Accept); err != nil {
 		return nil, invalid("accept", err.Error())
 	}
-	doc, err := hunt.Accept(ctx, s.hunt.JSON, r.Clue, r.Accept)
+	doc, err := document.Accept(ctx, s.hunt.JSON, r.Clue, r.Accept)
 	switch {
 	case err != nil:
 		return nil, invalid("accept", err.Error())
 	case doc == nil:
 		return s.hunt.matcher, nil
 	case r.DryRun: // the answer changes no rule of the partitions
-		return hunt.NewMatcher(doc), nil
+		return document.NewMatcher(doc), nil
 	}
 	h, err := s.store.as(s.Act()).PutHunt(ctx, s.ref.ID, s.hunt.Version, doc.JSON())
 	if fsm.KindOf(err) == fsm.PreconditionFailed {
@@ -119,7 +119,7 @@ func (s Guesses) check(clue fsm.ClueID) error {
 	return nil
 }
 
-func (s Guesses) source(matcher *hunt.Matcher) guesses.Source {
+func (s Guesses) source(matcher *document.Matcher) guesses.Source {
 	ref := s.ref
 	return guesses.Source{
 		Engine: s.store.engine, Hunt: ref, Version: s.hunt.Version, Matcher: matcher,

@@ -6,7 +6,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 )
@@ -18,7 +18,7 @@ type HintView struct {
 }
 
 // hintText returns the text of a clue's hint, or "" if the clue is nil or lacks the hint.
-func hintText(clue *hunt.Clue, id string) string {
+func hintText(clue *document.Clue, id string) string {
 	if clue != nil {
 		for i := range clue.Hints {
 			if clue.Hints[i].ID == id {
@@ -29,7 +29,7 @@ func hintText(clue *hunt.Clue, id string) string {
 	return ""
 }
 
-func hintViews(clue *hunt.Clue, hints []fsmgame.Hint) []HintView {
+func hintViews(clue *document.Clue, hints []fsmgame.Hint) []HintView {
 	views := make([]HintView, len(hints))
 	for i, h := range hints {
 		if views[i].Hint = h; h.Taken {

@@ -10,8 +10,8 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/game/guesses"
-	"cairn/cluster/game/webhook"
+	"cairn/cluster/hunt/guesses"
+	"cairn/cluster/hunt/webhook"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"

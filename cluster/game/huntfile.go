@@ -9,9 +9,9 @@ import (
 	"io"
 	"slices"
 
-	"cairn/cluster/game/archive"
-	"cairn/cluster/game/picture"
-	"cairn/cluster/hunt/secrets"
+	"cairn/cluster/hunt/archive"
+	"cairn/cluster/hunt/document/secrets"
+	"cairn/cluster/hunt/media/picture"
 	"cairn/fsm"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
-	"cairn/cluster/atrest"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
@@ -24,11 +24,11 @@ import (
 type Hunt struct {
 	controller.Hunt
 	JSON     []byte // the stored document, including its answers
-	Document *hunt.Document
+	Document *document.Document
 
 	summary *summary
 	media   func() map[string]mediaUse // by id; computed on first use
-	matcher *hunt.Matcher
+	matcher *document.Matcher
 	rules   []byte // encoded fsmgame.Rules
 	memory  int    // see compiledMemory
 }
@@ -167,7 +167,7 @@ func (c *huntCache) summary(ctx context.Context, st *controller.State, entry con
 	if err != nil {
 		return nil, err
 	}
-	doc, err := hunt.ParseStored(raw)
+	doc, err := document.ParseStored(raw)
 	if err != nil {
 		return nil, err
 	}
@@ -189,11 +189,11 @@ func (c *huntCache) document(st *controller.State, entry controller.Hunt) ([]byt
 }
 
 func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
-	doc, err := hunt.ParseStored(raw)
+	doc, err := document.ParseStored(raw)
 	if err != nil {
 		return nil, err
 	}
-	state, ok := hunt.ParseState(entry.State)
+	state, ok := document.ParseState(entry.State)
 	if !ok {
 		return nil, fmt.Errorf("unknown state %q", entry.State)
 	}
@@ -207,14 +207,14 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 	media := sync.OnceValue(func() map[string]mediaUse { return indexMedia(doc) })
 	return &Hunt{
 		Hunt: entry, JSON: raw, Document: doc, summary: summarize(doc), media: media,
-		matcher: hunt.NewMatcher(doc), rules: rules.Encode(), memory: compiledMemory(doc, raw),
+		matcher: document.NewMatcher(doc), rules: rules.Encode(), memory: compiledMemory(doc, raw),
 	}, nil
 }
 
 // compiledMemory estimates the bytes of a compiled hunt. Short answers and patterns take far more than their text.
-func compiledMemory(doc *hunt.Document, raw []byte) int {
+func compiledMemory(doc *document.Document, raw []byte) int {
 	const perValue, perClue, perAnswer, perInstruction = 64, 1024, 320, 200
-	values := min(bytes.Count(raw, []byte(",")), hunt.MaxValues)
+	values := min(bytes.Count(raw, []byte(",")), document.MaxValues)
 	n := 3*len(raw) + perValue*values + perClue*len(doc.Clues)
 	for i := range doc.Clues {
 		for _, a := range slices.Concat(doc.Clues[i].Answers, doc.Clues[i].Nudges) {

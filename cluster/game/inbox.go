@@ -11,7 +11,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/wire"
@@ -88,8 +88,8 @@ func evalQuestions(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writ
 // Item is an inbox item as a judge sees it.
 type Item struct {
 	fsmgame.Item
-	Mine       bool       // the caller holds the claim, or made the decision
-	Definition *hunt.Clue // nil if the item has no clue, or the clue has been removed
+	Mine       bool           // the caller holds the claim, or made the decision
+	Definition *document.Clue // nil if the item has no clue, or the clue has been removed
 }
 
 func (s Inbox) view(item *fsmgame.Item) *Item {

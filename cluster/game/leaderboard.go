@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 )
@@ -107,7 +107,7 @@ func (s Standings) Ranking(ctx context.Context, fresh bool) (string, error) {
 	return rankingOf(s.hunt.Document), nil
 }
 
-func rankingOf(doc *hunt.Document) string {
+func rankingOf(doc *document.Document) string {
 	return strings.Join(doc.Ranking, ",") + " " + string(doc.FinishClue)
 }
 

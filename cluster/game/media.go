@@ -5,7 +5,7 @@ import (
 	"encoding/hex"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -17,7 +17,7 @@ type MediaHash = [32]byte
 
 // parseMediaID returns false if id is not 64 lowercase hex digits.
 func parseMediaID(id string) (hash MediaHash, ok bool) {
-	if !hunt.IsMediaID(id) {
+	if !document.IsMediaID(id) {
 		return hash, false
 	}
 	_, err := hex.Decode(hash[:], []byte(id))

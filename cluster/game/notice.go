@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
@@ -77,7 +77,7 @@ func (n *Notice) clean() error {
 	case len(n.Teams) > MaxNoticeTeams:
 		return invalid("teams", fmt.Sprintf("has %d teams; at most %d are allowed, so send several notices", len(n.Teams), MaxNoticeTeams))
 	}
-	if err := hunt.CheckMarkdown(n.Text); err != nil {
+	if err := document.CheckMarkdown(n.Text); err != nil {
 		return invalid("text", err.Error())
 	}
 	return nil

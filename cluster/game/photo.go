@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/answer"
+	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"

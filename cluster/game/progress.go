@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
-	"cairn/cluster/hunt/answer"
-	"cairn/cluster/hunt/geo"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/geo"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/wire"
@@ -115,7 +115,7 @@ func (s *Store) progressRows(ctx context.Context, h fsm.HuntRef, keys []fsmgame.
 	return rows, oldest, err
 }
 
-func lastCheckIn(d *hunt.Document, row *fsmgame.TeamProgress) (last *CheckIn) {
+func lastCheckIn(d *document.Document, row *fsmgame.TeamProgress) (last *CheckIn) {
 	if row.Position.Valid {
 		last = &CheckIn{At: row.PositionAt, Clue: row.PositionClue, Position: row.Position}
 	}

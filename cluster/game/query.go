@@ -1,7 +1,7 @@
 package game
 
 import (
-	"cairn/cluster/game/guesses"
+	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"

@@ -11,7 +11,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -268,7 +268,7 @@ func (r *selfRegistration) checkCode() error {
 
 // admit creates the team unless the hunt is closed or full.
 func (r *selfRegistration) admit(ctx context.Context) (out *TeamWithToken, err error) {
-	if state, _ := hunt.ParseState(r.hunt.State); state == fsmgame.Closed {
+	if state, _ := document.ParseState(r.hunt.State); state == fsmgame.Closed {
 		return r.replay(ctx, fsmgame.ErrRegistrationOver)
 	}
 	count, err := r.service.teamCount(ctx, r.ref)

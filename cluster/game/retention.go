@@ -9,7 +9,7 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	fsmgame "cairn/fsm/game"
@@ -25,7 +25,7 @@ type Privacy struct {
 	TileHost string // from which phones load the map; may be empty
 }
 
-func privacyOf(d *hunt.Document) Privacy {
+func privacyOf(d *document.Document) Privacy {
 	p := Privacy{Notice: d.Privacy.Notice, Retain: d.Privacy.RetainText(), Public: d.Public}
 	if d.Map != nil {
 		if tiles, err := url.Parse(d.Map.Tiles); err == nil {
@@ -62,13 +62,13 @@ func (h *Hunt) codesLapsed(now fsm.Time) bool {
 		return false
 	}
 	over := h.Transitioned
-	if state, _ := hunt.ParseState(h.State); state != fsmgame.Closed {
+	if state, _ := document.ParseState(h.State); state != fsmgame.Closed {
 		if state == fsmgame.Draft || doc.EndsAt == 0 || doc.UnrankedAfterEnd {
 			return false
 		}
 		over = max(over, doc.EndsAt)
 	}
-	return now.Std().Sub(over.Std()) > hunt.SuggestedRetain
+	return now.Std().Sub(over.Std()) > document.SuggestedRetain
 }
 
 // A hunt's teams are scanned scansPerPeriod times per confirmation period, which is once a minute for

@@ -40,8 +40,8 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/game/guesses"
-	"cairn/cluster/game/webhook"
+	"cairn/cluster/hunt/guesses"
+	"cairn/cluster/hunt/webhook"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"

@@ -5,7 +5,7 @@ import (
 	"context"
 	"math"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 )
@@ -79,12 +79,12 @@ func (g *Guess) check() error {
 		return invalid("no_finish", "is only for a code without a clue")
 	case g.Media != "" && g.Answer != "":
 		return invalid("media", "cannot be sent together with an answer; submit them separately")
-	case g.Media != "" && !hunt.IsMediaID(g.Media):
+	case g.Media != "" && !document.IsMediaID(g.Media):
 		return invalid("media", "must be the id of an upload")
 	case g.Answer == "" && g.Media == "" && g.Position == nil:
 		return invalid("answer", "is missing or empty; send an answer, a position or the media id of a photo")
 	case g.Answer != "":
-		if err := hunt.CheckAnswer(g.Answer); err != nil {
+		if err := document.CheckAnswer(g.Answer); err != nil {
 			return invalid("answer", err.Error())
 		}
 	}

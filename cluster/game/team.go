@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -53,7 +53,7 @@ func (s Teams) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team, e
 	now := s.service.meta.Now()
 	if !begun(s.hunt, t, now) || s.barred(t) {
 		t.Clues = nil
-		if state, _ := hunt.ParseState(s.hunt.State); state != fsmgame.Open || s.barred(t) {
+		if state, _ := document.ParseState(s.hunt.State); state != fsmgame.Open || s.barred(t) {
 			t.NextChange = 0
 		}
 	}
@@ -103,7 +103,7 @@ func begun(h *Hunt, t *fsmgame.Team, now fsm.Time) bool {
 	case now < t.StartsAt: // the team may just have started, at a leader whose clock is ahead
 		return t.Clock.State == fsmgame.ClockRunning
 	}
-	if state, _ := hunt.ParseState(h.State); t.Kind == fsmgame.Test {
+	if state, _ := document.ParseState(h.State); t.Kind == fsmgame.Test {
 		return state != fsmgame.Draft
 	}
 	played := slices.ContainsFunc(t.Clues, func(c fsmgame.Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
@@ -124,13 +124,13 @@ type ClueView struct {
 	Finish      bool    // solving it ends the team's play
 	Solution    string  // set once the hunt is closed
 	Hints       []HintView
-	Files       []hunt.File
-	Form        hunt.Form
+	Files       []document.File
+	Form        document.Form
 	Tags        []string
 	Meta        string // JSON; empty if the clue has none
 }
 
-func clueView(doc *hunt.Document, c *hunt.Clue, progress fsmgame.Clue) ClueView {
+func clueView(doc *document.Document, c *document.Clue, progress fsmgame.Clue) ClueView {
 	v := ClueView{Clue: progress, Round: c.Round, Title: c.DisplayTitle(), Prompt: c.Prompt, Points: c.Points}
 	v.Value, v.FirstSolves = c.Points, c.FirstSolves
 	v.Hints = hintViews(c, progress.Hints)
@@ -162,7 +162,7 @@ func (s Play) Clues(ctx context.Context, c engine.Consistency) (*ClueList, error
 		}
 	}
 	// The team's partition must have applied the closing too, or an answer could still count.
-	state, _ := hunt.ParseState(s.hunt.State)
+	state, _ := document.ParseState(s.hunt.State)
 	closed := state == fsmgame.Closed && t.Version >= s.hunt.Version
 	var clues []ClueView
 	for _, progress := range t.Clues {

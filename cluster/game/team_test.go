@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
@@ -32,7 +32,7 @@ func TestBegun(t *testing.T) {
 		{"test teams play before", "paused", start, start - 5, fsmgame.Test, true},
 		{"postponed, although it was played", "paused", start, start - 5, fsmgame.Normal, true},
 	} {
-		h := &Hunt{Hunt: controller.Hunt{State: c.state, Created: created, Transitioned: c.changed}, Document: &hunt.Document{StartsAt: c.starts}}
+		h := &Hunt{Hunt: controller.Hunt{State: c.state, Created: created, Transitioned: c.changed}, Document: &document.Document{StartsAt: c.starts}}
 		team := &fsmgame.Team{Kind: c.kind, Clues: make([]fsmgame.Clue, 2)}
 		if strings.Contains(c.name, "played") {
 			team.Clues[1].Attempts = 1
@@ -60,7 +60,7 @@ func TestBegunAtOwnStart(t *testing.T) {
 		{"closed before its start", "closed", 100, now + 1, 150, fsmgame.ClockOver, false},
 		{"paused before its start", "paused", 100, 180, 150, fsmgame.ClockPaused, false},
 	} {
-		doc := &hunt.Document{StartsAt: c.hunt, Clock: fsmgame.ClockRule{Enabled: true, TeamStart: true}}
+		doc := &document.Document{StartsAt: c.hunt, Clock: fsmgame.ClockRule{Enabled: true, TeamStart: true}}
 		h := &Hunt{Hunt: controller.Hunt{State: c.state, Transitioned: c.changed}, Document: doc}
 		if got := begun(h, &fsmgame.Team{StartsAt: c.own, Clock: &fsmgame.Clock{State: c.clock}}, now); got != c.want {
 			t.Errorf("%s: %t", c.name, got)

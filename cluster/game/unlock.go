@@ -8,7 +8,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 )
@@ -41,7 +41,7 @@ func (s *Session) applyDueChanges(ctx context.Context, t *fsmgame.Team) *fsmgame
 
 // warnKeptUnlocks returns a warning if an edit restricts clues that teams may have unlocked
 // already. An organizer who is still preparing the hunt would expect them to be locked again.
-func (s Hunts) warnKeptUnlocks(ctx context.Context, before, after *Hunt) hunt.Problems {
+func (s Hunts) warnKeptUnlocks(ctx context.Context, before, after *Hunt) document.Problems {
 	if after.State == "draft" || max(before.Document.StartsAt, after.Document.StartsAt) > s.service.meta.Now() {
 		return nil
 	}
@@ -58,7 +58,7 @@ func (s Hunts) warnKeptUnlocks(ctx context.Context, before, after *Hunt) hunt.Pr
 	if len(ids) > 1 {
 		clues += fmt.Sprintf(" and %d more", len(ids)-1)
 	}
-	return hunt.Problems{{Path: "clues", Detail: fmt.Sprintf("the edit changes the unlock of %s, but teams keep the clues that they already have, "+
+	return document.Problems{{Path: "clues", Detail: fmt.Sprintf("the edit changes the unlock of %s, but teams keep the clues that they already have, "+
 		"even if they have not played; to apply it to them, make the hunt a draft and open it again "+
 		"(cairn hunt draft %s, cairn hunt open %[2]s), which can restart their clocks and timers", clues, after.ID)}}
 }
@@ -88,7 +88,7 @@ type RoundProgress struct {
 }
 
 // roundProgress returns the rounds of the given clues, in the document's order.
-func roundProgress(d *hunt.Document, clues []ClueView) (rounds []RoundProgress) {
+func roundProgress(d *document.Document, clues []ClueView) (rounds []RoundProgress) {
 	solved := map[string]int{} // has an entry for each round of an unlocked clue
 	for i := range clues {
 		n := solved[clues[i].Round]

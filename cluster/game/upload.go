@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/game/picture"
+	"cairn/cluster/hunt/media/picture"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	fsmgame "cairn/fsm/game"

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 )
@@ -22,7 +22,7 @@ func invalid(path, detail string) error { return &FieldError{path, detail} }
 
 // cleanName validates a name and replaces it with its stored form; see hunt.CleanName.
 func cleanName(path string, name *string) (err error) {
-	if *name, err = hunt.CleanName(*name); err != nil {
+	if *name, err = document.CleanName(*name); err != nil {
 		return invalid(path, err.Error())
 	}
 	return nil
@@ -48,7 +48,7 @@ func checkReason(reason string) error {
 	if reason == "" {
 		return nil
 	}
-	if err := hunt.CheckName(reason); err != nil {
+	if err := document.CheckName(reason); err != nil {
 		return invalid("reason", err.Error())
 	}
 	return nil

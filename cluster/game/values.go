@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/wire"
@@ -56,7 +56,7 @@ func newValues(h *Hunt, cutoff fsm.Time, solves map[fsm.ClueID]fsmgame.ClueSolve
 }
 
 // apply sets a clue's count and value in a team's view of it, and the team's bonus.
-func (v *values) apply(view *ClueView, c *hunt.Clue, team fsm.TeamID) {
+func (v *values) apply(view *ClueView, c *document.Clue, team fsm.TeamID) {
 	s := v.solves[c.ID]
 	view.Solved, view.Value = s.Count, c.Value(s.Count)
 	if i := slices.IndexFunc(s.First, func(f fsmgame.FirstSolve) bool { return f.Team == team }); 0 <= i && i < len(c.FirstSolves) && view.Ranked {

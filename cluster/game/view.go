@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"
@@ -53,13 +53,13 @@ type HuntView struct {
 	// Preview is true if the view has only what a registration form needs; see AccessPreview.
 	Preview bool
 
-	Map *hunt.Map // for the hunt's teams and organizers; not set in lists
+	Map *document.Map // for the hunt's teams and organizers; not set in lists
 
 	// The remaining fields are set for organizers only.
 	Reason     string // of the last state change
 	FinishClue fsm.ClueID
-	Document   []byte        // JSON; not set in lists
-	Warnings   hunt.Problems // about a document that was just stored
+	Document   []byte            // JSON; not set in lists
+	Warnings   document.Problems // about a document that was just stored
 }
 
 // summary is a Summary with all rounds, plus the rounds that are unlocked at the start.
@@ -71,7 +71,7 @@ type summary struct {
 	revealAtEnd bool
 }
 
-func summarize(d *hunt.Document) *summary {
+func summarize(d *document.Document) *summary {
 	s := &summary{initial: roundsOf(d.InitialRounds()), finishClue: d.FinishClue, Summary: Summary{
 		Title: d.DisplayTitle(), Description: d.Description, Public: d.Public,
 		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Ranking: d.Ranking, Rounds: roundsOf(d.Rounds),
@@ -84,7 +84,7 @@ func summarize(d *hunt.Document) *summary {
 	return s
 }
 
-func registrationOf(d *hunt.Document) string {
+func registrationOf(d *document.Document) string {
 	switch {
 	case !d.OpenRegistration:
 		return "closed"
@@ -94,7 +94,7 @@ func registrationOf(d *hunt.Document) string {
 	return "open"
 }
 
-func roundsOf(rounds []hunt.Round) []Round {
+func roundsOf(rounds []document.Round) []Round {
 	out := make([]Round, len(rounds))
 	for i := range rounds {
 		out[i] = Round{ID: rounds[i].ID, Title: rounds[i].DisplayTitle()}
@@ -118,7 +118,7 @@ func isPublic(entry *controller.Hunt, sum *summary) bool {
 }
 
 func isDraft(entry *controller.Hunt) bool {
-	state, _ := hunt.ParseState(entry.State)
+	state, _ := document.ParseState(entry.State)
 	return state == fsmgame.Draft
 }
 
@@ -159,7 +159,7 @@ func (s Hunts) fullView(h *Hunt) *HuntView {
 // started reports whether play has begun. A hunt that was paused or closed before
 // its start time begins when it is opened, unless the team in question has played.
 func started(h *controller.Hunt, startsAt, now fsm.Time, played bool) bool {
-	state, _ := hunt.ParseState(h.State)
+	state, _ := document.ParseState(h.State)
 	return state != fsmgame.Draft && startsAt <= now && (state == fsmgame.Open || played || h.Transitioned > max(startsAt, h.Created))
 }
 
@@ -226,18 +226,18 @@ func (s Hunts) ListHunts(ctx context.Context, after fsm.HuntID, limit int) (page
 
 // CreateHunt creates a hunt from a JSON document, which it does not retain.
 // Repeating it returns created false. It needs AccessCreate.
-func (s Hunts) CreateHunt(ctx context.Context, document []byte) (view *HuntView, created bool, err error) {
+func (s Hunts) CreateHunt(ctx context.Context, source []byte) (view *HuntView, created bool, err error) {
 	if err := s.require(AccessCreate); err != nil {
 		return nil, false, err
 	}
-	doc, err := hunt.ParseContext(ctx, document)
+	doc, err := document.ParseContext(ctx, source)
 	if err != nil {
 		return nil, false, err
 	}
 	if s.ref.ID = doc.ID; !s.organizes() {
 		return nil, false, fsm.Errorf(fsm.Forbidden, "the token is for hunt %s only", s.req.Who.Hunt.ID)
 	}
-	h, created, err := s.store.as(s.Act()).CreateHunt(ctx, slices.Clone(document))
+	h, created, err := s.store.as(s.Act()).CreateHunt(ctx, slices.Clone(source))
 	if err != nil {
 		return nil, false, err
 	}
@@ -249,11 +249,11 @@ func (s Hunts) CreateHunt(ctx context.Context, document []byte) (view *HuntView,
 
 // PutHunt replaces the hunt's document if the hunt has version ifVersion. It
 // does not retain the document, and needs AccessOrganize.
-func (s Hunts) PutHunt(ctx context.Context, ifVersion uint64, document []byte) (*HuntView, error) {
+func (s Hunts) PutHunt(ctx context.Context, ifVersion uint64, source []byte) (*HuntView, error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}
-	doc, err := hunt.ParseContext(ctx, document)
+	doc, err := document.ParseContext(ctx, source)
 	if err != nil {
 		return nil, err
 	}
@@ -267,7 +267,7 @@ func (s Hunts) PutHunt(ctx context.Context, ifVersion uint64, document []byte) (
 	} else if current.Ref() != s.ref {
 		return nil, fsm.Errorf(fsm.PreconditionFailed, "hunt %s was deleted and recreated during the request", s.ref.ID)
 	}
-	h, err := s.store.as(s.Act()).PutHunt(ctx, s.ref.ID, ifVersion, slices.Clone(document))
+	h, err := s.store.as(s.Act()).PutHunt(ctx, s.ref.ID, ifVersion, slices.Clone(source))
 	if err != nil {
 		return nil, err
 	}
@@ -278,8 +278,8 @@ func (s Hunts) PutHunt(ctx context.Context, ifVersion uint64, document []byte) (
 }
 
 // warningsOf never returns nil, which distinguishes "none" from "not checked".
-func warningsOf(ctx context.Context, doc *hunt.Document) hunt.Problems {
-	return append(hunt.Problems{}, doc.WarningsContext(ctx)...)
+func warningsOf(ctx context.Context, doc *document.Document) document.Problems {
+	return append(document.Problems{}, doc.WarningsContext(ctx)...)
 }
 
 // SetHuntState sets the hunt's state to draft, open, paused or closed. The reason
@@ -288,7 +288,7 @@ func (s Hunts) SetHuntState(ctx context.Context, state, reason string) (*HuntVie
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}
-	if _, ok := hunt.ParseState(state); !ok {
+	if _, ok := document.ParseState(state); !ok {
 		return nil, invalid("state", "must be draft, open, paused or closed")
 	}
 	if err := checkReason(reason); err != nil {

@@ -11,7 +11,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/game/webhook"
+	"cairn/cluster/hunt/webhook"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"

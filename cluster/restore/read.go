@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"cairn/cluster/auth"
-	"cairn/cluster/identity"
+	"cairn/cluster/internal/identity"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"

@@ -18,11 +18,11 @@ import (
 
 	"filippo.io/age"
 
-	"cairn/cluster/hunt"
-	"cairn/cluster/identity"
-	"cairn/cluster/meta"
-	"cairn/cluster/raftgroup"
-	"cairn/cluster/replica"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/meta"
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -31,8 +31,7 @@ import (
 	"cairn/store"
 	"cairn/store/backup"
 	"cairn/store/blob"
-	"cairn/store/crashfs"
-	"cairn/store/journal"
+	"cairn/store/storetest/crashfs"
 )
 
 var photo = bytes.Repeat([]byte("photo"), 1000)
@@ -90,7 +89,7 @@ func sampleController(t testing.TB) *controller.State {
 // sample returns the sections of a cluster whose hunt has one team, with a photo in an object store.
 // play may apply further entries to each partition.
 func sample(t testing.TB, play ...func(*partition.Machine)) (sections []section) {
-	doc, err := hunt.Parse([]byte(`{"id":"h","clues":[{"id":"a","answers":["yes"]}]}`))
+	doc, err := document.Parse([]byte(`{"id":"h","clues":[{"id":"a","answers":["yes"]}]}`))
 	must(t, err)
 	rules, err := doc.Rules(game.Open)
 	must(t, err)
@@ -313,7 +312,7 @@ func (f *cuttingFS) MkdirAll(name string, perm fs.FileMode) error {
 	return f.Mkdir(name, perm)
 }
 
-func (f *cuttingFS) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, error) {
+func (f *cuttingFS) OpenFile(name string, flag int, perm fs.FileMode) (store.File, error) {
 	f.step()
 	return f.FS.OpenFile(name, flag, perm)
 }

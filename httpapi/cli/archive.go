@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/hunt/zipfs"
+	"cairn/cluster/hunt/document/zipfs"
 	"cairn/fsm"
 	"cairn/httpapi/cli/huntfiles"
 	"cairn/httpapi/client"

@@ -20,8 +20,8 @@ import (
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/server"
+	"cairn/store"
 	"cairn/store/backup"
-	"cairn/store/osfs"
 )
 
 // Defaults of scheduled backups.
@@ -114,7 +114,7 @@ func createBackup(ctx context.Context, a *app, c *client.Client, in rest.NewBack
 			return checkBackup(io.TeeReader(io.NewSectionReader(f, 0, entry.Size+1), progress("Verifying", io.Discard)), entry)
 		})
 		if err == nil {
-			return entry, osfs.SyncDir(filepath.Dir(path))
+			return entry, store.OS{}.SyncDir(filepath.Dir(path))
 		}
 		if !errors.Is(err, client.ErrBackupInterrupted) || attempt == backupAttempts || ctx.Err() != nil {
 			return nil, err

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/fsm"
+	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/cli/load"
-	"cairn/httpapi/cli/local"
 	"cairn/httpapi/client"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -72,8 +72,8 @@ func setOwnClock(t *rest.NewTeam, startsAt, limit string) error {
 		}
 	}
 	if t.TimeLimit = limit; limit != "" {
-		if d, err := time.ParseDuration(limit); err != nil || d < time.Second || d > hunt.MaxTimeLimit {
-			return fmt.Errorf("the time limit %.40q is not a duration with a unit, as in 90m or 2h, from 1s to %.0fh", limit, hunt.MaxTimeLimit.Hours())
+		if d, err := time.ParseDuration(limit); err != nil || d < time.Second || d > document.MaxTimeLimit {
+			return fmt.Errorf("the time limit %.40q is not a duration with a unit, as in 90m or 2h, from 1s to %.0fh", limit, document.MaxTimeLimit.Hours())
 		}
 	}
 	return nil

@@ -3,7 +3,7 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"cairn/httpapi/dashboards"
+	"cairn/httpapi/internal/dashboards"
 )
 
 func dashboardsCommand(a *app) *cobra.Command {

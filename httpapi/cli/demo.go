@@ -13,14 +13,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
+	"cairn/httpapi/cli/demo/local"
+	"cairn/httpapi/cli/demo/play"
 	"cairn/httpapi/cli/huntfiles"
-	"cairn/httpapi/cli/local"
-	"cairn/httpapi/cli/play"
 	"cairn/httpapi/client"
+	"cairn/httpapi/internal/sheets"
 	"cairn/httpapi/rest"
-	"cairn/httpapi/sheets"
 )
 
 // Limits and timings of the demo.
@@ -141,7 +141,7 @@ func runDemo(ctx context.Context, a *app, flags demoFlags) error {
 }
 
 // playDemo runs the simulated teams until the hunt ends, and checks the result.
-func playDemo(ctx context.Context, a *app, cl *local.Cluster, c *client.Client, doc *hunt.Document, teams []play.Team, flags demoFlags) error {
+func playDemo(ctx context.Context, a *app, cl *local.Cluster, c *client.Client, doc *document.Document, teams []play.Team, flags demoFlags) error {
 	g := newDemoMonitor(cl, c, doc.ID)
 	playCtx, stop := context.WithDeadline(ctx, doc.EndsAt.Std())
 	defer stop()
@@ -178,7 +178,7 @@ To operate the cluster from another terminal, with its admin token:
 }
 
 // createDemoHunt creates the sample hunt. The returned document includes the generated codes.
-func createDemoHunt(ctx context.Context, a *app, c *client.Client, duration time.Duration) (*rest.Hunt, *hunt.Document, error) {
+func createDemoHunt(ctx context.Context, a *app, c *client.Client, duration time.Duration) (*rest.Hunt, *document.Document, error) {
 	files, err := a.example(demoExample)
 	if err != nil {
 		return nil, nil, err
@@ -187,7 +187,7 @@ func createDemoHunt(ctx context.Context, a *app, c *client.Client, duration time
 	if err != nil {
 		return nil, nil, err
 	}
-	doc, err := hunt.ParseYAML(source)
+	doc, err := document.ParseYAML(source)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -205,7 +205,7 @@ func createDemoHunt(ctx context.Context, a *app, c *client.Client, duration time
 	if _, err := pictures.Upload(ctx, c, nil); err != nil {
 		return nil, nil, err
 	}
-	doc, err = hunt.Parse(h.Document)
+	doc, err = document.Parse(h.Document)
 	return h, doc, err
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"cairn/fsm"
-	"cairn/httpapi/cli/local"
+	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )

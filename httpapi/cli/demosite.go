@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/httpapi/cli/local"
-	"cairn/httpapi/sheets"
+	"cairn/httpapi/cli/demo/local"
+	"cairn/httpapi/internal/sheets"
 )
 
 // sheetsPath is where the demo shows its station sheets, to be scanned from the screen.

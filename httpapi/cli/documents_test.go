@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"cairn/httpapi/doctest"
+	"cairn/httpapi/systemtest/doctest"
 )
 
 // commandTree returns a new tree, including the commands that cobra adds when it runs.

@@ -11,7 +11,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/httpapi/client"
-	"cairn/httpapi/dashboards"
+	"cairn/httpapi/internal/dashboards"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/server"
 )

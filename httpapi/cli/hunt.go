@@ -14,7 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/httpapi/cli/huntfiles"
 	"cairn/httpapi/client"
@@ -146,7 +146,7 @@ a solve counts if it lies within the new schedule, at the clue's new value. But:
 
 // warnEdit reports a state in the file that an update has ignored, and the server's warnings that
 // readHunt has not printed.
-func warnEdit(a *app, h *rest.Hunt, doc *hunt.Document) {
+func warnEdit(a *app, h *rest.Hunt, doc *document.Document) {
 	switch {
 	case h.State == "draft" && doc.State == "open":
 		fmt.Fprintf(a.Stderr, "Hunt %s is still a draft and cannot be played; open it with \"cairn hunt open %s\".\n", h.ID, h.ID)
@@ -155,7 +155,7 @@ func warnEdit(a *app, h *rest.Hunt, doc *hunt.Document) {
 	}
 	printed := doc.Warnings()
 	for _, w := range h.Warnings {
-		if !slices.ContainsFunc(printed, func(p hunt.Problem) bool { return p.Path == w.Path && p.Detail == w.Detail }) {
+		if !slices.ContainsFunc(printed, func(p document.Problem) bool { return p.Path == w.Path && p.Detail == w.Detail }) {
 			fmt.Fprintf(a.Stderr, "warning: %s: %s\n", printable(w.Path), printable(w.Detail))
 		}
 	}
@@ -163,13 +163,13 @@ func warnEdit(a *app, h *rest.Hunt, doc *hunt.Document) {
 
 // warnRemovedClues warns about solved clues that are no longer in the hunt, so that an accidental
 // change of an ID can be reverted in time.
-func warnRemovedClues(ctx context.Context, a *app, c *client.Client, doc *hunt.Document) {
+func warnRemovedClues(ctx context.Context, a *app, c *client.Client, doc *document.Document) {
 	stats, err := c.Standings().Stats(ctx, doc.ID, client.Default)
 	if err != nil {
 		return // the update succeeded; the warning is best effort
 	}
 	for _, clue := range stats.Clues {
-		gone := !slices.ContainsFunc(doc.Clues, func(in hunt.Clue) bool { return in.ID == clue.ID })
+		gone := !slices.ContainsFunc(doc.Clues, func(in document.Clue) bool { return in.ID == clue.ID })
 		if gone && clue.Solved > 0 {
 			fmt.Fprintf(a.Stderr, "Clue %s, solved by %s, was removed; its points are kept. If you only changed its ID, restore the old ID, or teams can solve it again for points.\n",
 				clue.ID, count(clue.Solved, "team"))
@@ -364,7 +364,7 @@ lists the files that would be uploaded, and who would see them.`,
 			if err != nil {
 				return err
 			}
-			doc, _, err := hunt.Prepare(read.JSON(), nil)
+			doc, _, err := document.Prepare(read.JSON(), nil)
 			if err != nil {
 				return err
 			}
@@ -394,22 +394,22 @@ func fileFlag(cmd *cobra.Command, file *string) {
 
 // readHunt reads and validates a hunt file, replaces its paths with media ids, and prints its
 // problems and files on stderr. JSON is recognized by the file extension or, without one, by a leading "{".
-func readHunt(a *app, path string) (*hunt.Document, *huntfiles.Set, error) {
+func readHunt(a *app, path string) (*document.Document, *huntfiles.Set, error) {
 	data, err := a.readFile(path, maxDocument)
 	if err != nil {
 		return nil, nil, err
 	}
 	data = bytes.TrimPrefix(data, []byte("\ufeff")) // byte order mark
-	parse := hunt.ParseYAML
+	parse := document.ParseYAML
 	if ext := strings.ToLower(filepath.Ext(path)); ext == ".json" || ext == "" && strings.HasPrefix(strings.TrimSpace(string(data)), "{") {
-		parse = hunt.Parse
+		parse = document.Parse
 	}
 	var files *huntfiles.Set
 	doc, err := parse(data)
 	if err == nil {
 		files, err = huntfiles.Resolve(doc, directoryOf(path))
 	}
-	if bad, ok := errors.AsType[*hunt.Error](err); ok {
+	if bad, ok := errors.AsType[*document.Error](err); ok {
 		for _, p := range bad.Problems {
 			fmt.Fprintf(a.Stderr, "%s: %s\n", path, printable(p.String()))
 		}

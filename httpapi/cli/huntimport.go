@@ -15,7 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/hunt/importer"
+	"cairn/cluster/hunt/document/importer"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )

@@ -15,7 +15,7 @@ import (
 	fsmgame "cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 // TestReplayStop checks that a replay continues on another node after one shuts down.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/game/picture"
-	"cairn/cluster/hunt/secrets"
+	"cairn/cluster/hunt/document/secrets"
+	"cairn/cluster/hunt/media/picture"
 	"cairn/fsm"
 	"cairn/httpapi/cli/huntfiles"
 	"cairn/httpapi/client"

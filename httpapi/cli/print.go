@@ -16,8 +16,8 @@ import (
 
 	"cairn/fsm"
 	"cairn/httpapi/client"
+	"cairn/httpapi/internal/sheets"
 	"cairn/httpapi/rest"
-	"cairn/httpapi/sheets"
 )
 
 type printFlags struct {

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/httpapi/sheets"
+	"cairn/httpapi/internal/sheets"
 )
 
 func TestPrintSelection(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
 	"cairn/httpapi/client"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"cairn/fsm"
-	"cairn/httpapi/doctest"
+	"cairn/httpapi/systemtest/doctest"
 )
 
 // TestCommandReference generates docs/reference/commands.md from the command tree.

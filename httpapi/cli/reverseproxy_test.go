@@ -21,8 +21,8 @@ import (
 	"time"
 
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
 	"cairn/httpapi/client"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"cairn/httpapi/cli/local"
-	"cairn/httpapi/debug"
+	"cairn/httpapi/cli/demo/local"
+	"cairn/httpapi/internal/debug"
 	"cairn/httpapi/server"
 )
 

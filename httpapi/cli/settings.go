@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v3"
 
-	"cairn/cluster/yamldoc"
+	"cairn/cluster/hunt/document/yamldoc"
 )
 
 // maxSettingsFile bounds a --config file, in bytes.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/hunt/geo"
+	"cairn/cluster/hunt/document/geo"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"

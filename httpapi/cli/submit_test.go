@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
+	"cairn/httpapi/internal/apitest"
 )
 
 const trailHunt = `id: trail

@@ -19,8 +19,8 @@ import (
 	"cairn/fsm"
 	fsmgame "cairn/fsm/game"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
 	"cairn/httpapi/client"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

@@ -20,8 +20,8 @@ import (
 
 	"cairn/fsm"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
 	"cairn/httpapi/client"
+	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cairn/httpapi"
-	"cairn/httpapi/traces"
+	"cairn/httpapi/internal/traces"
 	"cairn/store"
 	"cairn/store/blob/s3"
 )

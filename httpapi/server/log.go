@@ -8,8 +8,7 @@ import (
 	"os"
 
 	"cairn/cluster"
-	"cairn/cluster/membership"
-	"cairn/httpapi/debug"
+	"cairn/httpapi/internal/debug"
 	"cairn/store"
 )
 
@@ -21,7 +20,7 @@ const (
 
 // ExitCode returns the exit code for an error of Run, or 0 if the error has none of its own.
 func ExitCode(err error) int {
-	if membership.IsPermanent(err) || errors.Is(err, store.ErrIncomplete) {
+	if cluster.IsPermanent(err) || errors.Is(err, store.ErrIncomplete) {
 		return exitPermanent
 	}
 	return 0

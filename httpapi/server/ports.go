@@ -14,8 +14,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cairn/httpapi"
-	"cairn/httpapi/certs"
-	"cairn/httpapi/debug"
+	"cairn/httpapi/internal/certs"
+	"cairn/httpapi/internal/debug"
 )
 
 // shutdownTimeout is how long requests in flight may take to finish during shutdown.

@@ -6,7 +6,6 @@ import (
 
 	"cairn/cluster/admin"
 	"cairn/cluster/auth"
-	"cairn/cluster/transport"
 	"cairn/store"
 )
 
@@ -43,9 +42,9 @@ func RecoverController(ctx context.Context, data DataDir, accept bool) (*Control
 	defer dir.Close()
 	var c admin.ControllerCopy
 	if accept {
-		c, err = admin.RecoverController(ctx, dir, transport.DialTCP, time.Now())
+		c, err = admin.RecoverController(ctx, dir, nil, time.Now())
 	} else {
-		c, err = admin.ReadController(ctx, dir, transport.DialTCP)
+		c, err = admin.ReadController(ctx, dir, nil)
 	}
 	if err != nil {
 		return nil, err

@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"cairn/cluster/replica"
+	"cairn/cluster"
 	"cairn/cluster/restore"
 	"cairn/fsm/game"
 	"cairn/store"
@@ -32,7 +32,7 @@ func Restore(ctx context.Context, s restore.Source, data DataDir, t restore.Targ
 		return nil, err
 	}
 	t.Path, t.Now = data.Path, time.Now()
-	t.Store = store.Options{Keys: keys, HungAfter: restoreHungAfter, SnapshotsOf: replica.SnapshotsOf, OnFatal: func(err error) {
+	t.Store = store.Options{Keys: keys, HungAfter: restoreHungAfter, SnapshotsOf: cluster.SnapshotsOf, OnFatal: func(err error) {
 		fmt.Fprintf(stderr, "cairn: the restore did not finish, and can be repeated: %v\n", err)
 		os.Exit(exitFatal)
 	}}

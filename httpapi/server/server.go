@@ -25,10 +25,8 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/engine"
 	"cairn/cluster/game"
-	"cairn/cluster/membership"
-	"cairn/cluster/replica"
 	"cairn/httpapi"
-	"cairn/httpapi/traces"
+	"cairn/httpapi/internal/traces"
 	"cairn/store"
 )
 
@@ -113,7 +111,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 		})
 		return service.Hooks()
 	}
-	node, err := cluster.Open(ctx, nodeConf, func(f membership.InitialTokens) error {
+	node, err := cluster.Open(ctx, nodeConf, func(f cluster.InitialTokens) error {
 		notify := p.observer.Bootstrapped
 		if f.Restored {
 			notify = p.observer.Restored
@@ -148,7 +146,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 func (p *process) openDir(conf Config, metrics store.Metrics) (*store.Dir, error) {
 	return store.Open(conf.Data, store.Options{
 		Keys: conf.keys, Logger: p.log.Logger, OnFatal: p.log.fatal, Metrics: metrics,
-		SnapshotsOf: replica.SnapshotsOf, Ballast: store.DefaultBallast,
+		SnapshotsOf: cluster.SnapshotsOf, Ballast: store.DefaultBallast,
 	})
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/backup"
-	"cairn/cluster/blobs"
 	"cairn/store"
 	"cairn/store/blob/s3"
 )
@@ -17,8 +16,8 @@ const probeTimeout = 30 * time.Second
 
 // externalStores are the places outside the data directory to which a node writes.
 type externalStores struct {
-	objects blobs.ObjectStore // nil without --media
-	backups backup.Schedule   // zero without --backup-to
+	objects cluster.ObjectStore // nil without --media
+	backups backup.Schedule     // zero without --backup-to
 	all     []cluster.ExternalStore
 }
 

@@ -16,8 +16,8 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/auth"
 	"cairn/httpapi"
-	"cairn/httpapi/certs"
-	"cairn/httpapi/debug"
+	"cairn/httpapi/internal/certs"
+	"cairn/httpapi/internal/debug"
 )
 
 // TLS configures HTTPS on the client port. The zero value serves plain HTTP.

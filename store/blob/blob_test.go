@@ -17,7 +17,7 @@ import (
 
 	"cairn/store"
 	"cairn/store/blob"
-	"cairn/store/crashfs"
+	"cairn/store/storetest/crashfs"
 )
 
 const block = 32 << 10

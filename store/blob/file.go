@@ -14,8 +14,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"cairn/store/journal"
-	"cairn/store/osfs"
+	"cairn/store/internal/journal"
+	"cairn/store/internal/osfs"
 )
 
 const (

@@ -27,7 +27,7 @@ import (
 	"sync"
 	"time"
 
-	"cairn/store/journal"
+	"cairn/store/internal/journal"
 )
 
 // Hash is the SHA-256 of a file's content.

@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/atrest"
 	"cairn/cluster/engine"
+	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	fsmgame "cairn/fsm/game"

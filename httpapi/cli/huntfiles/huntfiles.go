@@ -14,9 +14,9 @@ import (
 	"slices"
 
 	"cairn/cluster/game"
-	"cairn/cluster/game/picture"
-	"cairn/cluster/hunt"
-	"cairn/cluster/hunt/secrets"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/secrets"
+	"cairn/cluster/hunt/media/picture"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 )
@@ -24,7 +24,7 @@ import (
 // Set is the files of one hunt.
 type Set struct {
 	// Warnings are likely mistakes that only the files' content reveals.
-	Warnings hunt.Problems
+	Warnings document.Problems
 	// Listing has an entry for each file and audience.
 	Listing []Entry
 
@@ -35,7 +35,7 @@ type Set struct {
 
 type file struct {
 	path      string
-	use       hunt.Use
+	use       document.Use
 	id        string
 	size      int64
 	mediaType string
@@ -45,11 +45,11 @@ type file struct {
 // directory of the hunt file; its files must implement io.ReaderAt. A file that is shown as an
 // image loses its metadata, which could give away the place; downloads are kept byte for byte.
 // The error is a *hunt.Error that lists every unusable path, including those of secrets.
-func Resolve(doc *hunt.Document, dir fs.FS) (*Set, error) {
+func Resolve(doc *document.Document, dir fs.FS) (*Set, error) {
 	s := &Set{dir: dir, hunt: doc.ID}
 	resolved := map[file]string{}
 	found := map[string]file{} // by id
-	resolve := func(name string, use hunt.Use) (string, error) {
+	resolve := func(name string, use document.Use) (string, error) {
 		key := file{path: path.Clean(name), use: use}
 		if id, ok := resolved[key]; ok {
 			return id, nil
@@ -63,7 +63,7 @@ func Resolve(doc *hunt.Document, dir fs.FS) (*Set, error) {
 		return f.id, nil
 	}
 	if err := s.resolveUnpacked(doc, resolve); err != nil {
-		return s, &hunt.Error{Problems: hunt.Problems{{Detail: err.Error()}}}
+		return s, &document.Error{Problems: document.Problems{{Detail: err.Error()}}}
 	}
 	err := doc.ResolveMedia(resolve)
 	for ref := range doc.Media() {
@@ -81,12 +81,12 @@ func Resolve(doc *hunt.Document, dir fs.FS) (*Set, error) {
 
 // resolveUnpacked resolves the files that doc names by id, if they are where an exported archive
 // keeps them.
-func (s *Set) resolveUnpacked(doc *hunt.Document, resolve func(string, hunt.Use) (string, error)) error {
+func (s *Set) resolveUnpacked(doc *document.Document, resolve func(string, document.Use) (string, error)) error {
 	paths := map[string]string{} // by id
 	for ref := range doc.Media() {
 		names, _ := fs.Glob(s.dir, "media/"+ref.ID+"*") // the pattern is valid
 		for _, name := range names {
-			id, err := resolve(name, hunt.UseDownload)
+			id, err := resolve(name, document.UseDownload)
 			if err != nil {
 				return err
 			}
@@ -97,19 +97,19 @@ func (s *Set) resolveUnpacked(doc *hunt.Document, resolve func(string, hunt.Use)
 		if paths[id] == "" {
 			return id, nil
 		}
-		return resolve(paths[id], hunt.UseImage)
+		return resolve(paths[id], document.UseImage)
 	})
 }
 
 // inspect sets a file's id and size. Its errors continue a sentence about the file.
-func (s *Set) inspect(f *file, doc *hunt.Document) error {
+func (s *Set) inspect(f *file, doc *document.Document) error {
 	content, mediaType, closer, err := s.open(f)
 	if err != nil {
 		return err
 	}
 	defer closer.Close()
 	f.mediaType = mediaType
-	if f.use == hunt.UsePMTiles {
+	if f.use == document.UsePMTiles {
 		if err := s.checkTiles(content, doc); err != nil {
 			return fmt.Errorf("is not a usable PMTiles archive: %w", err)
 		}
@@ -147,7 +147,7 @@ func (s *Set) open(f *file) (content *io.SectionReader, mediaType string, _ io.C
 	}
 	content = io.NewSectionReader(opened.(io.ReaderAt), 0, info.Size())
 	mediaType = Type(content)
-	if f.use == hunt.UseImage {
+	if f.use == document.UseImage {
 		if content, err = Clean(content); err != nil {
 			opened.Close()
 			return nil, "", nil, err

@@ -16,18 +16,18 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 	"cairn/httpapi"
-	"cairn/httpapi/apitest"
 	"cairn/httpapi/client"
+	"cairn/httpapi/internal/apitest"
 	"cairn/store"
 )
 
 func id(content string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(content))) }
 
-func resolve(t *testing.T, yaml string, files map[string]string) (*hunt.Document, *Set, error) {
+func resolve(t *testing.T, yaml string, files map[string]string) (*document.Document, *Set, error) {
 	t.Helper()
-	doc, err := hunt.ParseYAML([]byte(yaml))
+	doc, err := document.ParseYAML([]byte(yaml))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +94,7 @@ func TestUpload(t *testing.T) {
 			t.Fatalf("uploaded %d files, %v, want %d", n, err, want)
 		}
 	}
-	if file := doc.Clues[0].Files[0]; file != (hunt.File{Name: "p.jpg", Media: id(tagged)}) || !strings.Contains(doc.Description, id(plain.String())) {
+	if file := doc.Clues[0].Files[0]; file != (document.File{Name: "p.jpg", Media: id(tagged)}) || !strings.Contains(doc.Description, id(plain.String())) {
 		t.Errorf("only the image should lose its metadata: %+v, %s", file, doc.Description)
 	}
 	for ref := range doc.Media() {
@@ -114,7 +114,7 @@ func TestDataDirectoryIsNotPublished(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "data", "files", "keys"), []byte("any content"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, err = Resolve(&hunt.Document{Description: "[](data/files/keys)"}, os.DirFS(dir))
+	_, err = Resolve(&document.Document{Description: "[](data/files/keys)"}, os.DirFS(dir))
 	if err == nil || !strings.Contains(err.Error(), "data directory") {
 		t.Errorf("got %v", err)
 	}

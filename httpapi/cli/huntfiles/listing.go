@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"cairn/cluster/game/picture"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/media/picture"
 )
 
 // Entry says who can download a file once it is uploaded, besides the organizers.
@@ -21,7 +21,7 @@ type Entry struct {
 
 func (s *Set) list(f file, audience string) {
 	e := Entry{Path: f.path, Size: f.size, VisibleTo: audience}
-	if f.use == hunt.UseImage {
+	if f.use == document.UseImage {
 		e.Metadata = "removed"
 	} else if picture.IsPicture(f.mediaType) || strings.HasPrefix(f.mediaType, "video/") {
 		e.Metadata = "kept"
@@ -35,7 +35,7 @@ func (s *Set) list(f file, audience string) {
 var itemField = regexp.MustCompile(`^(rounds|clues)\[(\d+)\]\.(\w+)`)
 
 // audience describes who can see the field at a path of doc.
-func audience(doc *hunt.Document, path string) string {
+func audience(doc *document.Document, path string) string {
 	m := itemField.FindStringSubmatch(path)
 	if m == nil {
 		if !strings.HasPrefix(path, "map.") && (doc.Public || doc.OpenRegistration) {

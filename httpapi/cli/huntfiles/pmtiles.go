@@ -9,7 +9,7 @@ import (
 	"io"
 	"math"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/document"
 )
 
 // This file looks up tiles in an archive of the PMTiles specification, version 3. The bounds in
@@ -35,7 +35,7 @@ type archive struct {
 }
 
 // checkTiles warns of clues whose place has no tile at the archive's highest zoom level.
-func (s *Set) checkTiles(file *io.SectionReader, doc *hunt.Document) error {
+func (s *Set) checkTiles(file *io.SectionReader, doc *document.Document) error {
 	a, err := openArchive(file)
 	if err != nil {
 		return err
@@ -43,7 +43,7 @@ func (s *Set) checkTiles(file *io.SectionReader, doc *hunt.Document) error {
 	const maxWarnings = 20
 	for i := 0; i < len(doc.Clues) && len(s.Warnings) < maxWarnings; i++ {
 		l := doc.Clues[i].Location
-		if l == nil || l.Show == hunt.ShowNone {
+		if l == nil || l.Show == document.ShowNone {
 			continue
 		}
 		x, y := tileAt(l.Point.Lat, l.Point.Lon, a.zoom)
@@ -52,7 +52,7 @@ func (s *Set) checkTiles(file *io.SectionReader, doc *hunt.Document) error {
 			return err
 		}
 		if !found {
-			s.Warnings = append(s.Warnings, hunt.Problem{
+			s.Warnings = append(s.Warnings, document.Problem{
 				Path:   fmt.Sprintf("clues[%d].location", i),
 				Detail: fmt.Sprintf("the map has no tile here (%d/%d/%d); extract the archive again with bounds that include this place", a.zoom, x, y),
 			})

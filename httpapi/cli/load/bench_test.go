@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/httpapi/cli/play"
+	"cairn/httpapi/cli/demo/play"
 )
 
 // BenchmarkGenerator measures the generator's cost per request, against a trivial in-process

@@ -18,7 +18,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"cairn/fsm"
-	"cairn/httpapi/cli/play"
+	"cairn/httpapi/cli/demo/play"
 )
 
 // Config configures a measurement. See Plan for the fields that they share.

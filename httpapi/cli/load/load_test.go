@@ -21,7 +21,7 @@ import (
 	"go.uber.org/goleak"
 
 	"cairn/fsm"
-	"cairn/httpapi/cli/play"
+	"cairn/httpapi/cli/demo/play"
 	"cairn/httpapi/rest"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/httpapi/cli/play"
+	"cairn/httpapi/cli/demo/play"
 )
 
 // Hunt is a hunt under load.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/httpapi/cli/play"
+	"cairn/httpapi/cli/demo/play"
 )
 
 // key makes a submission unique by run, client and request number. The numbers are separated by

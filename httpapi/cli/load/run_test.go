@@ -16,7 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/httpapi/cli/play"
+	"cairn/httpapi/cli/demo/play"
 )
 
 // The tests of Run use synctest, so only the stub's delays take time.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"cairn/fsm"
-	"cairn/httpapi/cli/play"
+	"cairn/httpapi/cli/demo/play"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )

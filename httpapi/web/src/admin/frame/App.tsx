@@ -19,10 +19,10 @@ import { ReplaceSession, SignInAgain, SignInPage } from './SignIn';
 
 const pages: Record<Section | 'new' | 'team', ComponentType> = {
   hunts: lazy(() => import('../hunts/HuntsPage')),
-  new: lazy(() => import('../build/NewPage')),
+  new: lazy(() => import('../editor/NewPage')),
   cluster: lazy(() => import('../cluster/ClusterPage')),
   audit: lazy(() => import('../audit/AuditPage')),
-  build: lazy(() => import('../build/BuildPage')),
+  build: lazy(() => import('../editor/BuildPage')),
   teams: lazy(() => import('../teams/TeamsPage')),
   team: lazy(() => import('../teams/TeamPage')),
   live: lazy(() => import('../live/LivePage')),

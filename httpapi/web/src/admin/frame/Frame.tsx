@@ -11,7 +11,7 @@ import { Alert, Callout } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
 import { Mark } from '../../ui/Mark';
 import { Segmented } from '../../ui/Segmented';
-import { forgetAllDrafts, huntsWithDrafts } from '../build/storage';
+import { forgetAllDrafts, huntsWithDrafts } from '../editor/storage';
 import { api, body, useAction, useQuery, useStaff, type Hunt } from '../data';
 import { signOut } from '../data/session';
 import { Link, navigate, useRoute } from '../router';

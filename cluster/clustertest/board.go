@@ -1,0 +1,173 @@
+package clustertest
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"cairn/fsm"
+)
+
+// checkPoints verifies that a strong board includes all points acknowledged before the read
+// started, and none submitted after it returned.
+func checkPoints(e *history) (findings []string) {
+	awards := e.awards()
+	for i := range e.ops {
+		op := &e.ops[i]
+		if op.Outcome != OK || op.Kind != ReadBoard && op.Kind != FinalBoard {
+			continue
+		}
+		total := int64(0)
+		for _, row := range op.Board {
+			total += row.Score
+		}
+		least, most := int64(0), int64(0)
+		for _, a := range awards {
+			switch {
+			case a.acked < op.Call:
+				least, most = least+a.points, most+a.points
+			case a.called <= op.Return:
+				least, most = least+min(a.points, 0), most+max(a.points, 0)
+			}
+		}
+		if total < least || total > most {
+			findings = append(findings, fmt.Sprintf("the board from node %d at %v totals %d points, but the writes before and during the read allow only %d to %d",
+				op.Node, op.Return, total, least, most))
+		}
+	}
+	return findings
+}
+
+// checkListed verifies that no board lists a team twice, and that each lists every team with a solve
+// that was acknowledged before the read started and not revoked before it returned. A stale read
+// starts earlier by its reported age.
+func checkListed(e *history) (findings []string) {
+	solves := e.solves()
+	for i := range e.ops {
+		op := &e.ops[i]
+		if op.Outcome != OK || op.Kind != ReadBoard && op.Kind != StaleBoard && op.Kind != FinalBoard {
+			continue
+		}
+		rows := map[fsm.TeamID]int{}
+		for _, row := range op.Board {
+			rows[row.Team]++
+		}
+		counts := func(s span) bool { return s.from < op.Call-op.Age && op.Return < s.to }
+		for _, team := range e.teams {
+			if n := rows[team]; n > 1 || n == 0 && slices.ContainsFunc(solves[team], counts) {
+				findings = append(findings, fmt.Sprintf("the %s from node %d at %v lists %s %d times", op.Kind, op.Node, op.Return, team, n))
+			}
+		}
+	}
+	return findings
+}
+
+// solves returns for each acknowledged solve the time from then until the first request to revoke
+// a solve of that clue.
+func (e *history) solves() map[fsm.TeamID][]span {
+	out := map[fsm.TeamID][]span{}
+	for i := range e.ops {
+		op := &e.ops[i]
+		if op.Kind != Submit || op.Outcome != OK || op.Result.Verdict != "correct" {
+			continue
+		}
+		s := span{op.Return, e.end}
+		for _, attempts := range e.changes[op.Team] {
+			if first := attempts[0]; first.Request.Detail == "unsolve" && first.Request.Clue == op.Clue {
+				s.to = min(s.to, first.Call)
+			}
+		}
+		out[op.Team] = append(out[op.Team], s)
+	}
+	return out
+}
+
+// award is a write that changed a score.
+type award struct {
+	points int64
+	called time.Duration // start of the first attempt
+	acked  time.Duration // first acknowledgement, or the end of the history
+}
+
+// awards returns the awards that were acknowledged or appear in the audit.
+func (e *history) awards() (out []award) {
+	for _, team := range e.teams {
+		final, _ := e.recorded(team)
+		kept := byKey(final)
+		out = append(out, e.changeAwards(team)...)
+		for key, attempts := range e.attempts[team] {
+			a := award{called: attempts[0].Call, acked: e.end, points: kept[key].Points}
+			for _, op := range attempts {
+				if op.Outcome == OK {
+					a.acked, a.points = min(a.acked, op.Return), op.Result.Points
+				}
+			}
+			if a.points > 0 {
+				out = append(out, a)
+			}
+		}
+	}
+	return out
+}
+
+// checkBoard verifies that every node's final board matches the teams' histories.
+func checkBoard(e *history) (findings []string) {
+	want := e.board()
+	boards := 0
+	for i := range e.ops {
+		op := &e.ops[i]
+		if op.Kind != FinalBoard {
+			continue
+		}
+		boards++
+		switch {
+		case op.Outcome != OK:
+			findings = append(findings, fmt.Sprintf("node %d did not return the final board: %s", op.Node, op.Text))
+		case !slices.Equal(op.Board, want):
+			findings = append(findings, fmt.Sprintf("the final board of node %d does not match the histories: %s", op.Node, difference(op.Board, want)))
+		}
+	}
+	if boards == 0 {
+		findings = append(findings, "the final board was not read")
+	}
+	return findings
+}
+
+// board computes the leaderboard from the timelines: by score, then by the time of the last own
+// solve, since every clue has points. Tied teams share a rank and are ordered by id.
+func (e *history) board() (rows []Row) {
+	lastScore := map[fsm.TeamID]fsm.Time{}
+	for _, team := range e.teams {
+		if row, at := standing(team, e.timeline(team)); row.Solves > 0 || row.Score != 0 {
+			rows, lastScore[team] = append(rows, row), cmp.Or(at, math.MaxInt64)
+		}
+	}
+	before := func(a, b Row) int {
+		return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(lastScore[a.Team], lastScore[b.Team]))
+	}
+	slices.SortFunc(rows, func(a, b Row) int { return cmp.Or(before(a, b), cmp.Compare(a.Team, b.Team)) })
+	for i := range rows {
+		rows[i].Rank = i + 1
+		if i > 0 && before(rows[i-1], rows[i]) == 0 {
+			rows[i].Rank = rows[i-1].Rank
+		}
+	}
+	return rows
+}
+
+// difference describes the first difference between two boards.
+func difference(got, want []Row) string {
+	for i := range max(len(got), len(want)) {
+		switch {
+		case i >= len(got):
+			return fmt.Sprintf("%s is missing", want[i].Team)
+		case i >= len(want):
+			return fmt.Sprintf("%s is unexpected", got[i].Team)
+		case got[i] != want[i]:
+			return fmt.Sprintf("row %d is %+v, want %+v", i+1, got[i], want[i])
+		}
+	}
+	return "nothing"
+}

@@ -1,0 +1,149 @@
+package clustertest
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/anishathalye/porcupine"
+
+	"cairn/fsm"
+)
+
+// timeline returns a team's entries from the first successful audit read.
+func (e *history) timeline(team fsm.TeamID) []Entry {
+	for _, op := range e.histories[team] {
+		if op.Outcome == OK {
+			return op.Timeline
+		}
+	}
+	return nil
+}
+
+// confirmed reports whether the response to a change proves that the timeline has its entry. A
+// skip without a cost does not, because it is also the response for a solved clue.
+func confirmed(op *Op) bool {
+	return op.Outcome == OK && (op.Request.Type != Skip || op.Effect.Cost > 0)
+}
+
+// changeOperations returns a team's changes as input for the model, which deduplicates keys
+// itself. An acknowledged attempt may take effect as early as an earlier attempt of its key whose
+// outcome is unknown. An unacknowledged key counts, at any time after its call, only if the audit
+// contains its effect.
+func (e *history) changeOperations(team fsm.TeamID) (out []porcupine.Operation) {
+	recorded := map[string]bool{}
+	for _, entry := range e.timeline(team) {
+		recorded[entry.identity()] = true
+	}
+	for identity, ops := range e.changes[team] {
+		unknown, acknowledged := map[string]*Op{}, map[string]bool{} // by key
+		for _, op := range ops {
+			key, call := op.Request.Key, op.Call
+			if op.Outcome == Unknown && unknown[key] == nil {
+				unknown[key] = op
+			}
+			if confirmed(op) && !acknowledged[key] {
+				if acknowledged[key] = true; unknown[key] != nil {
+					call = unknown[key].Call
+				}
+			}
+			if op.Outcome == OK || op.Outcome == Rejected {
+				out = append(out, porcupine.Operation{ClientId: op.Client, Input: modelOp{op: op}, Call: int64(call), Return: int64(op.Return)})
+			}
+		}
+		for key, op := range unknown {
+			if recorded[identity] && !acknowledged[key] {
+				out = append(out, porcupine.Operation{ClientId: op.Client, Input: modelOp{op: op}, Call: int64(op.Call), Return: int64(e.end)})
+			}
+		}
+	}
+	return out
+}
+
+// checkTimeline verifies that a team's timeline adds up, agrees with its submissions, and has
+// each acknowledged change exactly once and no change that was reported as not applied.
+func (e *history) checkTimeline(team fsm.TeamID, results []Result) (findings []string) {
+	report := func(format string, args ...any) {
+		findings = append(findings, fmt.Sprintf("%s: ", team)+fmt.Sprintf(format, args...))
+	}
+	counts, score := map[string]int{}, int64(0)
+	var submissions []Entry
+	for i, entry := range e.timeline(team) {
+		if score += entry.Points; score != entry.Score {
+			report("entry %d of the timeline has the score %d, but the points add up to %d", i+1, entry.Score, score)
+			score = entry.Score
+		}
+		if identity := entry.identity(); identity != "" {
+			counts[identity]++
+		} else {
+			submissions = append(submissions, entry)
+		}
+	}
+	if !slices.EqualFunc(submissions, results, func(e Entry, r Result) bool { return e == r.entry() }) {
+		report("the timeline does not match the submissions")
+	}
+	for _, identity := range slices.Sorted(maps.Keys(counts)) {
+		if counts[identity] > 1 {
+			report("%s was counted %d times", identity, counts[identity])
+		}
+		if !slices.ContainsFunc(e.changes[team][identity], func(op *Op) bool { return confirmed(op) || op.Outcome == Unknown }) {
+			report("%s is recorded, but no request for it can have been applied", identity)
+		}
+	}
+	for _, identity := range slices.Sorted(maps.Keys(e.changes[team])) {
+		if counts[identity] == 0 && slices.ContainsFunc(e.changes[team][identity], confirmed) {
+			report("%s was acknowledged and is lost", identity)
+		}
+	}
+	return findings
+}
+
+// entry returns the submission as the timeline shows it.
+func (r Result) entry() Entry {
+	return Entry{Type: "submission", Detail: r.Verdict, Clue: r.Clue, At: r.At, Points: r.Points, Score: r.Score}
+}
+
+// changeAwards returns the changes in a team's timeline that affected its score.
+func (e *history) changeAwards(team fsm.TeamID) (out []award) {
+	for _, entry := range e.timeline(team) {
+		ops := e.changes[team][entry.identity()]
+		if entry.Points == 0 || len(ops) == 0 {
+			continue
+		}
+		a := award{points: entry.Points, called: ops[0].Call, acked: e.end}
+		for _, op := range ops {
+			if confirmed(op) {
+				a.acked = min(a.acked, op.Return)
+			}
+		}
+		out = append(out, a)
+	}
+	return out
+}
+
+// standing computes a team's row from its timeline, and the time of its last own solve that still
+// stands, which breaks ties. That time is zero if there is none.
+func standing(team fsm.TeamID, timeline []Entry) (row Row, lastScore fsm.Time) {
+	solves, revoked := map[fsm.ClueID]Entry{}, map[int]Entry{}
+	row.Team = team
+	for _, e := range timeline {
+		row.Score += e.Points
+		switch {
+		case e.Detail == "correct", e.Type == Adjust && e.Detail == "solve":
+			solves[e.Clue] = e
+		case e.Type == Undo && e.Detail == "unsolve":
+			solves[e.Clue] = revoked[e.ID]
+		case e.Type == Adjust && e.Detail == "unsolve", e.Type == Undo && e.Detail == "solve":
+			revoked[e.ID] = solves[e.Clue]
+			delete(solves, e.Clue)
+		}
+	}
+	for _, e := range solves {
+		row.Solves++
+		row.LastSolve = max(row.LastSolve, e.At)
+		if e.Type != Adjust {
+			lastScore = max(lastScore, e.At)
+		}
+	}
+	return row, lastScore
+}

@@ -1,0 +1,126 @@
+package clustertest
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"cairn/fsm"
+)
+
+// checkDurable compares the responses with each node's final state. An acknowledged submission is
+// recorded exactly once, as acknowledged. An unacknowledged one may be recorded, unless every
+// attempt was reported as not applied. All nodes agree.
+func checkDurable(e *history) (findings []string) {
+	report := func(format string, args ...any) { findings = append(findings, fmt.Sprintf(format, args...)) }
+	for _, team := range e.teams {
+		first, known := e.recorded(team)
+		if !known {
+			report("%s: no node returned its final history", team)
+			continue
+		}
+		for _, read := range e.histories[team] {
+			switch {
+			case read.Outcome != OK:
+				report("%s: node %d did not return its final history: %s", team, read.Node, read.Text)
+			case !slices.Equal(read.Results, first) || !slices.Equal(read.Timeline, e.timeline(team)):
+				report("%s: the history on node %d differs from that on node %d", team, read.Node, e.histories[team][0].Node)
+			}
+		}
+		findings = append(findings, checkSequence(team, first)...)
+		findings = append(findings, e.compare(team, first)...)
+		findings = append(findings, e.checkTimeline(team, first)...)
+	}
+	return findings
+}
+
+// checkSequence verifies that a team's submissions are numbered from 1, have distinct keys, and
+// have times that never decrease.
+func checkSequence(team fsm.TeamID, results []Result) (findings []string) {
+	seen := map[string]int{}
+	var last fsm.Time
+	for i, r := range results {
+		if r.Number != i+1 {
+			findings = append(findings, fmt.Sprintf("%s: submission %d has the number %d", team, i+1, r.Number))
+		}
+		if before, twice := seen[r.Key]; twice {
+			findings = append(findings, fmt.Sprintf("%s: %s was counted twice, as %d and %d", team, r.Key, before, r.Number))
+		}
+		seen[r.Key] = r.Number
+		if r.At < last {
+			findings = append(findings, fmt.Sprintf("%s: submission %d (%s) has time %v, before its predecessor's %v", team, r.Number, r.Key, r.At, last))
+		}
+		last = r.At
+	}
+	return findings
+}
+
+// compare checks a team's attempts against its recorded submissions.
+func (e *history) compare(team fsm.TeamID, results []Result) (findings []string) {
+	report := func(format string, args ...any) { findings = append(findings, fmt.Sprintf(format, args...)) }
+	kept := byKey(results)
+	for _, key := range slices.Sorted(maps.Keys(e.attempts[team])) {
+		attempts := e.attempts[team][key]
+		r, found := kept[key]
+		delete(kept, key)
+		mayBeApplied := false
+		for _, a := range attempts {
+			switch a.Outcome {
+			case OK:
+				mayBeApplied = true
+				if !found {
+					report("%s: %s was acknowledged by node %d at %v and is lost", team, key, a.Node, a.Return)
+				} else if !a.Result.same(r) {
+					report("%s: %s was acknowledged as %+v but is recorded as %+v", team, key, *a.Result, r)
+				}
+			case Unknown:
+				mayBeApplied = true
+			}
+		}
+		if found && (r.Clue != attempts[0].Clue || r.Answer != attempts[0].Answer) {
+			report("%s: %s is recorded as %q for %s, but was sent as %q for %s", team, key, r.Answer, r.Clue, attempts[0].Answer, attempts[0].Clue)
+		}
+		if found && !mayBeApplied {
+			report("%s: %s is recorded, but every attempt was reported as not applied", team, key)
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(kept)) {
+		report("%s: %s is recorded but was never sent", team, key)
+	}
+	return findings
+}
+
+// checkOnce verifies that all acknowledgements of a key are equal, that at most one is not a
+// replay, and that the key is not rejected after it was acknowledged.
+func checkOnce(e *history) (findings []string) {
+	report := func(format string, args ...any) { findings = append(findings, fmt.Sprintf(format, args...)) }
+	for _, team := range e.teams {
+		for _, key := range slices.Sorted(maps.Keys(e.attempts[team])) {
+			var first *Op // earliest acknowledgement
+			fresh := 0
+			for _, a := range e.attempts[team][key] {
+				if a.Outcome != OK {
+					continue
+				}
+				if !a.Result.Replayed {
+					fresh++
+				}
+				if first != nil && !a.Result.same(*first.Result) {
+					report("%s: %s was acknowledged as %+v and as %+v", team, key, *first.Result, *a.Result)
+				}
+				if first == nil || a.Return < first.Return {
+					first = a
+				}
+			}
+			if fresh > 1 {
+				report("%s: %s was acknowledged %d times without the replayed flag", team, key, fresh)
+			}
+			for _, a := range e.attempts[team][key] {
+				if first != nil && a.Outcome == Rejected && a.Call > first.Return {
+					report("%s: %s was rejected (%s) at %v, after it was acknowledged at %v", team, key, a.Code, a.Call, first.Return)
+				}
+			}
+		}
+	}
+	return findings
+}

@@ -1,0 +1,113 @@
+package clustertest
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+
+	"cairn/fsm"
+)
+
+// linearTimeout bounds the search for a linearization of one team's operations. A timeout is a
+// finding, because the history was not verified.
+const linearTimeout = time.Minute
+
+var teamModel = porcupine.Model{
+	Init:              func() any { return teamState{} },
+	Step:              func(state, input, _ any) (bool, any) { return state.(teamState).step(input.(modelOp)) },
+	Equal:             func(a, b any) bool { return a.(teamState).equal(b.(teamState)) },
+	DescribeOperation: func(input, _ any) string { return fmt.Sprintf("%s -> %s", input, input.(modelOp).response()) },
+	DescribeState:     func(state any) string { return fmt.Sprint(state) },
+}
+
+// checkLinear verifies that each team's operations are linearizable with respect to the model
+// (Herlihy and Wing, 1990).
+//
+// The attempts of one key form one operation, which takes effect between the first call and the
+// first acknowledgement. An unacknowledged submission counts if the audit contains it, at any time
+// after its call; checkDurable verifies that this is allowed. A stale read may take effect up to
+// its reported age before its call.
+func checkLinear(e *history, diagramDir string) (findings []string) {
+	for _, team := range e.teams {
+		ops := e.operations(team)
+		if len(ops) == 0 {
+			continue
+		}
+		result, info := porcupine.CheckOperationsVerbose(teamModel, ops, linearTimeout)
+		if result == porcupine.Ok {
+			continue
+		}
+		text := fmt.Sprintf("%s: its %d operations are not linearizable", team, len(ops))
+		if result == porcupine.Unknown {
+			text = fmt.Sprintf("%s: no linearization of its %d operations was found within %v", team, len(ops), linearTimeout)
+		}
+		if diagramDir != "" {
+			path := filepath.Join(diagramDir, string(team)+".html")
+			if err := porcupine.VisualizePath(teamModel, info, path); err != nil {
+				text += ": " + err.Error()
+			} else {
+				text += ": see " + path
+			}
+		}
+		findings = append(findings, text)
+	}
+	return findings
+}
+
+// operations returns a team's operations as input for the model.
+func (e *history) operations(team fsm.TeamID) (out []porcupine.Operation) {
+	final, _ := e.recorded(team)
+	kept := byKey(final)
+	out = e.changeOperations(team)
+	for key, attempts := range e.attempts[team] {
+		if op, ok := e.submission(attempts, kept, key); ok {
+			out = append(out, op)
+		}
+	}
+	for i := range e.ops {
+		op := &e.ops[i]
+		read := (op.Kind == ReadTeam || op.Kind == StaleRead) && op.Outcome == OK
+		if op.Kind == ReadBoard && op.Outcome == OK { // a strong board reads every team
+			row := Row{Team: team}
+			if at := slices.IndexFunc(op.Board, func(r Row) bool { return r.Team == team }); at >= 0 {
+				row = op.Board[at]
+			}
+			out = append(out, porcupine.Operation{ClientId: op.Client, Input: modelOp{op: op, row: row}, Call: int64(op.Call), Return: int64(op.Return)})
+		}
+		rejected := op.Kind == Submit && op.Outcome == Rejected
+		if op.Team == team && (read || rejected) {
+			out = append(out, porcupine.Operation{
+				ClientId: op.Client, Input: modelOp{op: op, clue: clueIndex(op.Clue)}, Call: int64(op.Call - op.Age), Return: int64(op.Return),
+			})
+		}
+	}
+	return out
+}
+
+// submission merges the attempts of a key into one operation. It returns false if the key had no
+// effect.
+func (e *history) submission(attempts []*Op, kept map[string]Result, key string) (porcupine.Operation, bool) {
+	merged := *attempts[0]
+	merged.Return, merged.Result = e.end, nil
+	if i := slices.IndexFunc(attempts, func(a *Op) bool { return a.Outcome == OK || a.Outcome == Unknown }); i >= 0 {
+		merged.Call = attempts[i].Call // earlier attempts were reported as not applied
+	}
+	for _, a := range attempts {
+		if a.Outcome == OK && a.Return < merged.Return {
+			merged.Return, merged.Result = a.Return, a.Result
+		}
+	}
+	if r, ok := kept[key]; ok && merged.Result == nil {
+		merged.Result = &r
+	}
+	if merged.Result == nil {
+		return porcupine.Operation{}, false
+	}
+	merged.Outcome = OK
+	clue := clueIndex(merged.Clue)
+	m := modelOp{op: &merged, clue: clue, match: e.matchOf(clue, merged.Answer, merged.Result.Version)}
+	return porcupine.Operation{ClientId: merged.Client, Input: m, Call: int64(merged.Call), Return: int64(merged.Return)}, true
+}

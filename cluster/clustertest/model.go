@@ -1,0 +1,196 @@
+package clustertest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"cairn/fsm"
+)
+
+// teamState is a simple reference model of the rules for one team of the quiz.
+type teamState struct {
+	totals
+	adjustments []adjustment // shared between states, so never modified in place
+}
+
+func (s teamState) equal(o teamState) bool {
+	return s.totals == o.totals && slices.Equal(s.adjustments, o.adjustments)
+}
+
+// totals is the comparable part of a teamState.
+type totals struct {
+	recorded int
+	score    int64
+	solves   int
+	clues    [clues]clueModel
+}
+
+// clueModel is a team's state for one clue. wrong holds the wrong answers so far, each followed by
+// a newline.
+type clueModel struct {
+	attempts int
+	solved   bool
+	wrong    string
+	part     string // the code of the paired clue that was found first
+
+	granted  int    // attempts added by adjustments
+	unlocks  int    // unlock adjustments in effect
+	solvedBy int    // the adjustment that solved it, or 0
+	hintKey  string // of the request that took the hint
+	hint     Effect // the response to that request
+	skipKey  string // of the request that skipped it
+	skip     Effect
+}
+
+func (c clueModel) had(answer string) bool { return strings.Contains("\n"+c.wrong, "\n"+answer+"\n") }
+
+// unlocked reports whether the team can see clue i.
+func (s teamState) unlocked(i int) bool {
+	return i != later || s.clues[free].solved || s.clues[i].solved || s.clues[i].unlocks > 0
+}
+
+// closed reports whether clue i accepts no answer because it was skipped.
+func (s teamState) closed(i int) bool { return s.clues[i].skipKey != "" && !s.clues[i].solved }
+
+// exhausted reports whether clue i has no attempts left.
+func (s teamState) exhausted(i int) bool {
+	return i == limited && !s.clues[i].solved && s.clues[i].attempts >= attemptLimit+s.clues[i].granted
+}
+
+// modelOp is an input to the model: a submission, a change, a rejection or a read.
+type modelOp struct {
+	op    *Op
+	clue  int
+	match match
+	row   Row // for a board read
+}
+
+// match states whether an answer is correct under the version that judged it.
+type match uint8
+
+const (
+	unsure match = iota // the version's document is unknown, so the verdict is trusted
+	matches
+	differs
+)
+
+// submit applies a submission and returns the new state and the expected result.
+func (s teamState) submit(m modelOp) (teamState, Result) {
+	c := &s.clues[m.clue] // s is a copy
+	s.recorded++
+	r := Result{Number: s.recorded, Key: m.op.Key, Clue: m.op.Clue, Answer: m.op.Answer}
+	switch {
+	case c.solved:
+		r.Verdict = "already_solved"
+	case m.match == matches && m.clue == paired && c.part == "":
+		r.Verdict, c.part = "partial", m.op.Answer
+	case m.clue == paired && m.op.Answer == c.part:
+		r.Verdict = "duplicate"
+	case m.match == matches || m.match == unsure && m.op.Result.Verdict == "correct":
+		r.Verdict, r.Points = "correct", points[m.clue]
+		c.solved = true
+		s.score += r.Points
+		s.solves++
+	case c.had(m.op.Answer):
+		r.Verdict = "duplicate"
+	default:
+		r.Verdict = "incorrect"
+		c.attempts++
+		c.wrong += m.op.Answer + "\n"
+	}
+	r.Score, r.Solves, r.Attempts = s.score, s.solves, c.attempts
+	return s, r
+}
+
+// step reports whether an operation's result is valid in state s, and returns the next state.
+func (s teamState) step(m modelOp) (bool, teamState) {
+	switch {
+	case m.op.Kind == ChangeTeam:
+		return s.stepChange(m.op)
+	case m.reads():
+		return s.shows(m.op.State), s
+	case m.op.Kind == ReadBoard:
+		return m.row.Score == s.score && m.row.Solves == s.solves, s
+	case m.op.Outcome == Rejected:
+		return s.rejects(m.clue, m.op.Code), s
+	case !s.unlocked(m.clue) || s.closed(m.clue) || s.exhausted(m.clue):
+		return false, s
+	}
+	next, want := s.submit(m)
+	got := *m.op.Result
+	want.At, want.Version = got.At, got.Version // verified by other checkers
+	return got.same(want), next
+}
+
+func (s teamState) rejects(clue int, code string) bool {
+	switch code {
+	case fsm.ClueLocked.String():
+		return !s.unlocked(clue)
+	case fsm.ClueClosed.String():
+		return s.closed(clue)
+	case fsm.AttemptsExhausted.String():
+		return s.exhausted(clue) && !s.closed(clue)
+	}
+	return false
+}
+
+func (s teamState) shows(read *State) bool {
+	if read.Score != s.score || read.Solves != s.solves {
+		return false
+	}
+	n := 0
+	for i, id := range clueIDs {
+		if !s.unlocked(i) {
+			continue
+		}
+		if n >= len(read.Clues) || read.Clues[n] != (ClueState{ID: id, Attempts: s.clues[i].attempts, Solved: s.clues[i].solved}) {
+			return false
+		}
+		n++
+	}
+	return n == len(read.Clues)
+}
+
+func (s teamState) String() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%d recorded, %d points", s.recorded, s.score)
+	for i, c := range s.clues {
+		fmt.Fprintf(&b, ", %s %d", clueIDs[i], c.attempts)
+		if c.solved {
+			b.WriteString(" solved")
+		}
+	}
+	return b.String()
+}
+
+// reads reports whether the operation reads the team.
+func (m modelOp) reads() bool { return m.op.Kind == ReadTeam || m.op.Kind == StaleRead }
+
+func (m modelOp) String() string {
+	switch {
+	case m.reads():
+		return "read"
+	case m.op.Kind == ReadBoard:
+		return "board"
+	case m.op.Kind == ChangeTeam:
+		return fmt.Sprintf("%+v", *m.op.Request)
+	case m.op.Outcome == Rejected:
+		return fmt.Sprintf("%s %q rejected: %s", m.op.Clue, m.op.Answer, m.op.Code)
+	}
+	return fmt.Sprintf("%s %q (%s)", m.op.Clue, m.op.Answer, m.op.Key)
+}
+
+// response describes the operation's result in diagrams.
+func (m modelOp) response() string {
+	switch {
+	case m.reads():
+		return fmt.Sprintf("%+v", *m.op.State)
+	case m.op.Effect != nil:
+		return fmt.Sprintf("%+v", *m.op.Effect)
+	case m.op.Result == nil:
+		return m.op.Code
+	}
+	r := m.op.Result
+	return fmt.Sprintf("#%d %s, %d attempts, %d points", r.Number, r.Verdict, r.Attempts, r.Score)
+}

@@ -1,0 +1,145 @@
+package clustertest
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+
+	"cairn/fsm"
+)
+
+// HuntID is the id of the workload's hunt, the quiz.
+const HuntID fsm.HuntID = "quiz"
+
+// The quiz has a clue for each game rule that a fault could violate.
+const (
+	free    = iota // unlocked, unlimited attempts
+	limited        // three attempts; can be skipped
+	later          // locked until free is solved
+	paired         // needs both of two codes, which are often sent without the clue's id
+	dated          // this and the following clues have an answer that changes with each edit
+	clues   = dated + 6
+)
+
+// The clues' ids and points, which edits do not change.
+var (
+	clueIDs [clues]fsm.ClueID
+	points  [clues]int64
+)
+
+func init() {
+	copy(clueIDs[:], []fsm.ClueID{"free", "limited", "later", "paired"})
+	for i := range clues {
+		points[i] = int64(3 + 2*i)
+		if i >= dated {
+			clueIDs[i] = fsm.ClueID(fmt.Sprintf("dated-%d", i-dated+1))
+		}
+	}
+}
+
+const (
+	attemptLimit = 3
+	hintID       = "tip" // every clue has this hint
+	hintCost     = 2
+	skipCost     = 4
+	right        = "the right one"
+)
+
+// codes are the parts of the paired clue.
+var codes = []string{"NORTH-GATE", "SOUTH-GATE"}
+
+// isRight reports whether an answer is correct for a clue whose answers edits do not change.
+func isRight(clue int, answer string) bool {
+	if clue == paired {
+		return slices.Contains(codes, answer)
+	}
+	return answer == right
+}
+
+// sentClue returns the clue that a submission names. Half of the codes are sent without one. The
+// choice depends on the key, so that a retry is the same request.
+func sentClue(op *Op) fsm.ClueID {
+	if slices.Contains(codes, op.Answer) && op.Key[len(op.Key)-1]%2 == 0 {
+		return ""
+	}
+	return op.Clue
+}
+
+// Document returns the quiz with the given number in its title and in the answers of the dated
+// clues. A version's number therefore determines its verdicts.
+func Document(number int) []byte {
+	type clue map[string]any
+	var list []clue
+	for i, id := range clueIDs {
+		c := clue{"id": id, "title": "A clue", "points": points[i], "answers": []any{right}}
+		c["hints"] = []clue{{"id": hintID, "text": "Think.", "cost": hintCost}}
+		switch {
+		case i == limited:
+			c["attempts"], c["skip"] = clue{"limit": attemptLimit}, clue{"cost": skipCost}
+		case i == later:
+			c["unlock"] = clue{"solved": clueIDs[free]}
+		case i == paired:
+			c["require"], c["answers"] = "all", []clue{{"kind": "code", "value": codes[0]}, {"kind": "code", "value": codes[1]}}
+		case i >= dated:
+			c["answers"] = []any{clue{"kind": "text", "value": datedAnswer(number), "normalize": "exact"}}
+		}
+		list = append(list, c)
+	}
+	doc, err := json.Marshal(clue{
+		"id": HuntID, "public": true, "title": fmt.Sprintf("Number %d", number), "attempts": clue{"cooldown": "none"}, "clues": list,
+	})
+	if err != nil {
+		panic(err) // unreachable for maps and strings
+	}
+	return doc
+}
+
+// NumberOf returns the number in the title of a Document, or -1.
+func NumberOf(title string) int {
+	n := -1
+	if _, err := fmt.Sscanf(title, "Number %d", &n); err != nil {
+		return -1
+	}
+	return n
+}
+
+// datedAnswer spells the number in letters, so that normalization cannot make two answers equal.
+func datedAnswer(number int) string {
+	return "edition " + letters(number)
+}
+
+func letters(n int) string {
+	return strings.Map(func(r rune) rune { return r - '0' + 'a' }, strconv.Itoa(n))
+}
+
+// clueIndex returns the index of a clue in the quiz, or -1.
+func clueIndex(id fsm.ClueID) int {
+	for i, c := range clueIDs {
+		if c == id {
+			return i
+		}
+	}
+	return -1
+}
+
+// guess returns a random answer. Most are wrong, and some repeat. For a dated clue it often
+// returns the answer of the previous or the next document.
+func guess(rng *rand.Rand, clue, number int) string {
+	switch r := rng.IntN(40); {
+	case clue >= dated && r < 2:
+		return datedAnswer(number)
+	case clue >= dated && r < 20:
+		return datedAnswer(max(0, number-1+2*rng.IntN(2)))
+	case clue == paired && r < 16:
+		return codes[r%len(codes)]
+	case clue < paired && r == 0:
+		return right
+	}
+	return "wrong " + letters(rng.IntN(200))
+}
+
+// TeamID returns the id of the nth team.
+func TeamID(n int) fsm.TeamID { return fsm.TeamID(fmt.Sprintf("team-%03d", n)) }

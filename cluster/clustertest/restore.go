@@ -1,0 +1,125 @@
+package clustertest
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"cairn/fsm"
+)
+
+// AuditRestored records a backup that was taken during the history ops, and reads a cluster that was
+// restored from it, through node 0. backup has the fields Backup, Call and Return. The audit also
+// retries each team's last submission that was acknowledged before the backup.
+func (w Workload) AuditRestored(ctx context.Context, cluster Cluster, m Media, log *Log, backup Op, ops []Op) {
+	backup.Kind, backup.Outcome = Restore, OK
+	log.Add(backup)
+	c := newClient(w, &shared{}, cluster, log, mediaClient(w)+1)
+	last := map[fsm.TeamID]*Op{}
+	for i := range ops {
+		switch op := &ops[i]; {
+		case !acknowledgedBefore(op, &backup):
+		case op.Kind == Submit:
+			last[op.Team] = op
+		case op.Kind == Upload:
+			c.callUntilOK(ctx, Op{Kind: RestoredFile, Backup: backup.Backup, Team: op.Team, Key: op.Key}, download(m))
+		}
+	}
+	for team := range w.Teams() {
+		c.callUntilOK(ctx, Op{Kind: RestoredTeam, Backup: backup.Backup, Team: TeamID(team)}, func(ctx context.Context, op *Op) (err error) {
+			if op.Results, err = cluster.History(ctx, 0, op.Team); err == nil {
+				op.Timeline, err = cluster.Timeline(ctx, 0, op.Team)
+			}
+			if sent := last[op.Team]; err == nil && sent != nil {
+				op.Result = new(Result)
+				*op.Result, err = cluster.Submit(ctx, 0, op.Team, sentClue(sent), sent.Answer, sent.Key)
+			}
+			return err
+		})
+	}
+	c.callUntilOK(ctx, Op{Kind: RestoredHunt, Backup: backup.Backup}, func(ctx context.Context, op *Op) (err error) {
+		op.Version, op.Number, err = cluster.Hunt(ctx, 0)
+		return err
+	})
+}
+
+// acknowledgedBefore reports whether a backup must contain the effect of op.
+func acknowledgedBefore(op, backup *Op) bool { return op.Outcome == OK && op.Return < backup.Call }
+
+// checkRestores compares each restored cluster with the history of the one that it came from.
+func checkRestores(e *history) (findings []string) {
+	backups := map[string]*Op{}
+	for i := range e.ops { // a backup precedes its audit
+		op := &e.ops[i]
+		var found []string
+		switch backup := backups[op.Backup]; {
+		case op.Kind == Restore:
+			backups[op.Backup] = op
+		case backup == nil:
+		case op.Outcome != OK:
+			found = []string{fmt.Sprintf("%s %s %s cannot be read: %s", op.Kind, op.Team, op.Key, op.Text)}
+		case op.Kind == RestoredFile && op.Answer != op.Key:
+			found = []string{fmt.Sprintf("file %s has other content", op.Key)}
+		case op.Kind == RestoredTeam:
+			found = e.checkRestoredTeam(backup, op)
+		case op.Kind == RestoredHunt:
+			found = e.checkRestoredHunt(backup, op)
+		}
+		for _, f := range found {
+			findings = append(findings, fmt.Sprintf("backup %s: %s", op.Backup, f))
+		}
+	}
+	return findings
+}
+
+// checkRestoredTeam requires a prefix of the team's final history, with everything that was
+// acknowledged before the backup. The durable checker has verified that final history.
+func (e *history) checkRestoredTeam(backup, read *Op) (findings []string) {
+	report := func(format string, args ...any) {
+		findings = append(findings, fmt.Sprintf("%s: ", read.Team)+fmt.Sprintf(format, args...))
+	}
+	if final, _ := e.recorded(read.Team); !isPrefix(read.Results, final) || !isPrefix(read.Timeline, e.timeline(read.Team)) {
+		report("the restored history is not a prefix of the final one")
+	}
+	restored := byKey(read.Results)
+	for key, attempts := range e.attempts[read.Team] {
+		if _, ok := restored[key]; !ok && slices.ContainsFunc(attempts, func(op *Op) bool { return acknowledgedBefore(op, backup) }) {
+			report("%s was acknowledged before the backup and is lost", key)
+		}
+	}
+	for identity, attempts := range e.changes[read.Team] {
+		if slices.ContainsFunc(attempts, func(op *Op) bool { return confirmed(op) && acknowledgedBefore(op, backup) }) &&
+			!slices.ContainsFunc(read.Timeline, func(entry Entry) bool { return entry.identity() == identity }) {
+			report("%s was acknowledged before the backup and is lost", identity)
+		}
+	}
+	if r := read.Result; r != nil && (!r.Replayed || !r.same(restored[r.Key])) {
+		report("the retry of %s was not replayed: %+v", r.Key, *r)
+	}
+	slices.Sort(findings)
+	return findings
+}
+
+func isPrefix[E comparable](prefix, all []E) bool {
+	return len(prefix) <= len(all) && slices.Equal(prefix, all[:len(prefix)])
+}
+
+// checkRestoredHunt requires the document of the last edit before the backup or of a later one, and
+// a version that the old cluster never had.
+func (e *history) checkRestoredHunt(backup, read *Op) (findings []string) {
+	var least, most uint64
+	for _, edit := range e.edits {
+		if most = max(most, edit.Version); acknowledgedBefore(edit, backup) {
+			least = max(least, edit.Version)
+		}
+	}
+	if read.Version <= most {
+		findings = append(findings, fmt.Sprintf("the hunt has version %d, but the old cluster reached %d", read.Version, most))
+	}
+	if least > 0 && !slices.ContainsFunc(e.ops, func(op Op) bool {
+		return op.Kind == Edit && op.Number == read.Number && (op.Outcome == Unknown || op.Outcome == OK && op.Version >= least)
+	}) {
+		findings = append(findings, fmt.Sprintf("the hunt has document %d, which is older than version %d", read.Number, least))
+	}
+	return findings
+}

@@ -1,0 +1,120 @@
+package clustertest
+
+import (
+	"fmt"
+
+	"cairn/fsm"
+)
+
+// checkVersions verifies that each submission was judged by one version of the hunt, according to
+// that version's document, and that versions never decrease. An edit applies to every submission
+// that starts after it returned, and to none that returned before it started.
+func checkVersions(e *history) (findings []string) {
+	findings = append(findings, e.checkDocuments()...)
+	findings = append(findings, e.checkHuntReads()...)
+	findings = append(findings, e.checkEdits()...)
+	for _, team := range e.teams {
+		final, _ := e.recorded(team)
+		last := uint64(0)
+		for _, r := range final {
+			if r.Version < last {
+				findings = append(findings, fmt.Sprintf("%s: submission %d (%s) was judged by version %d, after one by version %d", team, r.Number, r.Key, r.Version, last))
+			}
+			last = max(last, r.Version)
+		}
+		findings = append(findings, e.checkVerdicts(team, final)...)
+	}
+	return findings
+}
+
+// checkDocuments verifies that all clients see the same document for a version.
+func (e *history) checkDocuments() (findings []string) {
+	for i := range e.ops {
+		op := &e.ops[i]
+		if (op.Kind == Edit || op.Kind == ReadHunt) && op.Outcome == OK && e.numbers[op.Version] != op.Number {
+			findings = append(findings, fmt.Sprintf("version %d of the hunt was observed as document %d, and as %d by client %d", op.Version, e.numbers[op.Version], op.Number, op.Client))
+		}
+	}
+	return findings
+}
+
+// checkEdits verifies that an applied edit directly follows its base version, and that a rejected
+// edit is not applied.
+func (e *history) checkEdits() (findings []string) {
+	made := map[int]uint64{} // version by document number
+	for version, number := range e.numbers {
+		made[number] = version
+	}
+	for i := range e.ops {
+		op := &e.ops[i]
+		version, there := made[op.Number]
+		switch {
+		case op.Kind != Edit || !there:
+		case op.Outcome != OK && op.Outcome != Unknown:
+			findings = append(findings, fmt.Sprintf("document %d is version %d of the hunt, although node %d rejected it (%s) at %v", op.Number, version, op.Node, op.Code, op.Return))
+		case version != op.BaseVersion+1:
+			findings = append(findings, fmt.Sprintf("document %d was based on version %d of the hunt at %v, but became version %d", op.Number, op.BaseVersion, op.Call, version))
+		}
+	}
+	return findings
+}
+
+// checkHuntReads verifies that a read of the hunt returns no version older than one returned
+// earlier, and that no submission was judged by a version that is later lost.
+func (e *history) checkHuntReads() (findings []string) {
+	newest := uint64(0)
+	for i := range e.ops {
+		op := &e.ops[i]
+		if op.Kind != ReadHunt || op.Outcome != OK {
+			continue
+		}
+		newest = max(newest, op.Version)
+		for j := range i { // operations that started earlier
+			b := &e.ops[j]
+			if (b.Kind == Edit || b.Kind == ReadHunt) && b.Outcome == OK && b.Return < op.Call && b.Version > op.Version {
+				findings = append(findings, fmt.Sprintf("node %d returned version %d of the hunt at %v, after node %d returned version %d at %v", op.Node, op.Version, op.Return, b.Node, b.Version, b.Return))
+				break
+			}
+		}
+	}
+	for _, team := range e.teams {
+		final, _ := e.recorded(team)
+		for _, r := range final {
+			if r.Version > newest {
+				findings = append(findings, fmt.Sprintf("%s: %s was judged by version %d, and the newest is %d", team, r.Key, r.Version, newest))
+			}
+		}
+	}
+	return findings
+}
+
+// checkVerdicts checks a team's submissions against the edits.
+func (e *history) checkVerdicts(team fsm.TeamID, final []Result) (findings []string) {
+	for _, r := range final {
+		attempts := e.attempts[team][r.Key]
+		if len(attempts) == 0 {
+			continue // reported by checkDurable
+		}
+		called, acked := attempts[0].Call, e.end
+		for _, a := range attempts {
+			if a.Outcome == OK {
+				acked = min(acked, a.Return)
+			}
+		}
+		for _, op := range e.edits {
+			if op.Return < called && r.Version < op.Version {
+				findings = append(findings, fmt.Sprintf("%s: %s was sent at %v and judged by version %d, although version %d was in effect since %v", team, r.Key, called, r.Version, op.Version, op.Return))
+			}
+			if acked < op.Call && r.Version >= op.Version {
+				findings = append(findings, fmt.Sprintf("%s: %s was acknowledged at %v as judged by version %d, which was not requested until %v", team, r.Key, acked, op.Version, op.Call))
+			}
+		}
+		clue := clueIndex(r.Clue)
+		m := e.matchOf(clue, r.Answer, r.Version)
+		if m == matches && (r.Verdict == "incorrect" || r.Verdict == "duplicate" && clue != paired) ||
+			m == differs && (r.Verdict == "correct" || r.Verdict == "partial") {
+			findings = append(findings, fmt.Sprintf("%s: %s submitted %q for %s and was judged %s, which contradicts version %d", team, r.Key, r.Answer, r.Clue, r.Verdict, r.Version))
+		}
+	}
+	return findings
+}

@@ -1,0 +1,373 @@
+package clustertest
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"cairn/fsm"
+)
+
+// Cluster is the system under test. Each call goes to one node and is not retried, so that every
+// response is recorded. Errors wrap an *fsm.Error, as in the Go client; an unreachable node yields
+// Unavailable if nothing was sent. Implementations must be safe for concurrent use.
+type Cluster interface {
+	// Nodes returns the maximum number of nodes. Stopped nodes are called too.
+	Nodes() int
+	// Submit sends one answer. The clue is empty for a code that identifies it.
+	Submit(ctx context.Context, node int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (Result, error)
+	// Change takes a hint or skips a clue as the team, or makes or undoes an adjustment as an organizer.
+	Change(ctx context.Context, node int, team fsm.TeamID, r Request) (Effect, error)
+	// Team reads a team with default consistency.
+	Team(ctx context.Context, node int, team fsm.TeamID) (State, error)
+	// StaleTeam is a stale read of a team. It also returns the staleness bound.
+	StaleTeam(ctx context.Context, node int, team fsm.TeamID) (State, time.Duration, error)
+	// Board returns the complete board with strong consistency.
+	Board(ctx context.Context, node int) ([]Row, error)
+	// StaleBoard is a stale read of the complete board. It also returns the staleness bound.
+	StaleBoard(ctx context.Context, node int) ([]Row, time.Duration, error)
+	// Hunt reads the hunt with default consistency. Edit replaces its document if the current
+	// version is onto.
+	Hunt(ctx context.Context, node int) (version uint64, number int, err error)
+	Edit(ctx context.Context, node, number int, onto uint64) (version uint64, err error)
+	// Table returns the node's local copy of the partition table.
+	Table(ctx context.Context, node int) (Table, error)
+	// History returns all of a team's submissions, oldest first, with default consistency.
+	History(ctx context.Context, node int, team fsm.TeamID) ([]Result, error)
+	// Timeline returns a team's submissions and changes, oldest first, with default consistency.
+	Timeline(ctx context.Context, node int, team fsm.TeamID) ([]Entry, error)
+	// Hashes returns the state hashes of all replicas, taken at one log index per partition. It is
+	// empty if they are unavailable.
+	Hashes(ctx context.Context, node int) ([]Hash, error)
+}
+
+// Workload describes the clients of a run. Several clients play for the same team at once. Teams
+// change every round, which keeps each history short enough to check.
+type Workload struct {
+	Seed      uint64
+	First     int           // id of this process's first client
+	Clients   int           // total number of players
+	PerTeam   int           // concurrent clients per team
+	Rounds    int           // number of teams that each client plays for, in sequence
+	Round     time.Duration // duration of a round
+	Pause     time.Duration // mean delay between a client's operations
+	Timeout   time.Duration // per call
+	Editors   int           // clients that edit the hunt, each with distinct documents
+	Edits     time.Duration // mean delay between an editor's edits
+	TablePoll time.Duration // mean delay between reads of all nodes' tables
+	BoardPoll time.Duration // mean delay of two clients that only read strong and stale boards; 0 omits them
+}
+
+// shared is the state common to the clients of one Run: the newest known version of the hunt in
+// the upper 32 bits, and its document number in the lower.
+type shared struct{ newest atomic.Uint64 }
+
+func (p *shared) learn(version uint64, number int) {
+	for now := version<<32 | uint64(number); ; {
+		if old := p.newest.Load(); now <= old || p.newest.CompareAndSwap(old, now) {
+			return
+		}
+	}
+}
+
+func (p *shared) number() int { return int(uint32(p.newest.Load())) }
+
+// Teams returns the total number of teams.
+func (w Workload) Teams() int { return w.activeTeams() * w.Rounds }
+
+// activeTeams returns the number of teams per round.
+func (w Workload) activeTeams() int { return (w.Clients + w.PerTeam - 1) / w.PerTeam }
+
+// Duration returns the length of the workload.
+func (w Workload) Duration() time.Duration { return time.Duration(w.Rounds) * w.Round }
+
+// Run runs the n clients from First on until the last round ends or ctx is done, and waits for
+// their calls to return. Several processes can each run a part of one Workload.
+func (w Workload) Run(ctx context.Context, c Cluster, log *Log, n int) {
+	ctx, cancel := context.WithTimeout(ctx, w.Duration())
+	defer cancel()
+	var all sync.WaitGroup
+	p := &shared{}
+	for i := w.First; i < min(w.First+n, w.Clients); i++ {
+		all.Go(func() { newClient(w, p, c, log, i).play(ctx) })
+		all.Go(func() { newClient(w, p, c, log, w.Clients+w.Editors+2+i).change(ctx, i) })
+	}
+	if w.First == 0 {
+		for i := range w.Editors {
+			all.Go(func() { newClient(w, p, c, log, w.Clients+i).edit(ctx) })
+		}
+		all.Go(func() { newClient(w, p, c, log, w.Clients+w.Editors).observe(ctx) })
+		if id := 2*w.Clients + w.Editors + 2; w.BoardPoll > 0 {
+			all.Go(func() { newClient(w, p, c, log, id).pollBoard(ctx, ReadBoard, (*client).board) })
+			all.Go(func() { newClient(w, p, c, log, id+1).pollBoard(ctx, StaleBoard, (*client).staleBoard) })
+		}
+	}
+	all.Wait()
+}
+
+// client is a player, an editor or an observer.
+type client struct {
+	Workload
+	*shared
+	cluster Cluster
+	log     *Log
+	id      int
+	rng     *rand.Rand
+	begin   time.Duration
+	sent    []Op // acknowledged writes, some of which are retried much later
+}
+
+func newClient(w Workload, p *shared, c Cluster, log *Log, id int) *client {
+	return &client{Workload: w, shared: p, cluster: c, log: log, id: id, rng: rand.New(rand.NewPCG(w.Seed, uint64(id))), begin: log.Now()}
+}
+
+// wait sleeps for 0.5 to 1.5 times d. It returns false if ctx is done.
+func (c *client) wait(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d/2 + time.Duration(c.rng.Int64N(int64(d)))):
+		return ctx.Err() == nil
+	case <-ctx.Done():
+		return false
+	}
+}
+
+func (c *client) play(ctx context.Context) {
+	for n := 0; c.wait(ctx, c.Pause); n++ {
+		team := c.currentTeam(c.id)
+		switch r := c.rng.IntN(100); {
+		case r < 3:
+			c.call(Op{Kind: ReadBoard, Node: c.node()}, c.board)
+		case r < 5:
+			c.readHunt()
+		case r < 12:
+			c.call(Op{Kind: StaleRead, Node: c.node(), Team: team}, c.staleTeam)
+		case r < 30:
+			c.call(Op{Kind: ReadTeam, Node: c.node(), Team: team}, c.team)
+		default:
+			c.submit(team, n)
+		}
+	}
+}
+
+func (c *client) currentTeam(player int) fsm.TeamID {
+	round := min(int((c.log.Now()-c.begin)/c.Round), c.Rounds-1)
+	return TeamID(round*c.activeTeams() + player/c.PerTeam)
+}
+
+func (c *client) node() int { return c.rng.IntN(c.cluster.Nodes()) }
+
+// submit sends one submission up to five times through random nodes: after an unknown outcome,
+// after an acknowledgement, and concurrently.
+func (c *client) submit(team fsm.TeamID, n int) {
+	clue := c.rng.IntN(clues)
+	op := Op{
+		Kind: Submit, Team: team, Clue: clueIDs[clue], Key: fmt.Sprintf("c%d-%d", c.id, n),
+		Answer: guess(c.rng, clue, c.number()),
+	}
+	if len(c.sent) > 0 && c.rng.IntN(8) == 0 {
+		op = c.sent[c.rng.IntN(len(c.sent))]
+	}
+	copies := 1
+	if c.rng.IntN(5) == 0 {
+		copies = 1 + c.rng.IntN(5)
+	}
+	if copies > 1 && c.rng.IntN(2) == 0 { // send the first two concurrently
+		var both sync.WaitGroup
+		for _, node := range []int{c.node(), c.node()} {
+			both.Go(func() { c.attempt(op, node) })
+		}
+		both.Wait()
+		copies -= 2
+	}
+	for ; copies > 0; copies-- {
+		out := c.attempt(op, c.node())
+		if out == Unknown && copies == 1 && c.rng.IntN(3) > 0 {
+			copies++ // retry, as a user would
+		}
+		if out == OK {
+			c.sent = append(c.sent, op)
+		}
+	}
+}
+
+func (c *client) attempt(op Op, node int) Outcome {
+	op.Node = node
+	return c.call(op, func(ctx context.Context, op *Op) error {
+		r, err := c.cluster.Submit(ctx, op.Node, op.Team, sentClue(op), op.Answer, op.Key)
+		if err == nil {
+			op.Result = &r
+		}
+		return err
+	})
+}
+
+func (c *client) team(ctx context.Context, op *Op) error {
+	s, err := c.cluster.Team(ctx, op.Node, op.Team)
+	op.State = &s
+	return err
+}
+
+func (c *client) staleTeam(ctx context.Context, op *Op) error {
+	s, age, err := c.cluster.StaleTeam(ctx, op.Node, op.Team)
+	op.State, op.Age = &s, age
+	return err
+}
+
+func (c *client) board(ctx context.Context, op *Op) (err error) {
+	op.Board, err = c.cluster.Board(ctx, op.Node)
+	return err
+}
+
+func (c *client) staleBoard(ctx context.Context, op *Op) (err error) {
+	op.Board, op.Age, err = c.cluster.StaleBoard(ctx, op.Node)
+	return err
+}
+
+// pollBoard reads the board often enough that some reads overlap a split.
+func (c *client) pollBoard(ctx context.Context, kind Kind, read func(*client, context.Context, *Op) error) {
+	for c.wait(ctx, c.BoardPoll) {
+		c.call(Op{Kind: kind, Node: c.node()}, func(ctx context.Context, op *Op) error { return read(c, ctx, op) })
+	}
+}
+
+// call makes and records one call, and returns its outcome.
+func (c *client) call(op Op, do func(context.Context, *Op) error) Outcome {
+	ctx, cancel := context.WithTimeout(context.Background(), c.Timeout) // not canceled when the workload ends
+	defer cancel()
+	op.Client, op.Call = c.id, c.log.Now()
+	err := do(ctx, &op)
+	op.Return = c.log.Now()
+	if op.Outcome, op.Code = OutcomeOf(err); err != nil {
+		op.Text, op.State = err.Error(), nil
+	}
+	if op.Kind == ChangeTeam && op.Code == fsm.Conflict.String() {
+		op.Outcome = Rejected
+	}
+	c.log.Add(op)
+	return op.Outcome
+}
+
+// readHunt returns the hunt's version, or 0 on failure.
+func (c *client) readHunt() (version uint64) {
+	c.call(Op{Kind: ReadHunt, Node: c.node()}, func(ctx context.Context, op *Op) (err error) {
+		op.Version, op.Number, err = c.cluster.Hunt(ctx, op.Node)
+		if err == nil {
+			version = op.Version
+			c.learn(op.Version, op.Number)
+		}
+		return err
+	})
+	return version
+}
+
+// edit repeatedly changes the hunt. Some edits are based on an outdated version, to simulate a
+// slow editor.
+func (c *client) edit(ctx context.Context) {
+	before := uint64(0)
+	for number := 1 + c.id - c.Clients; c.wait(ctx, c.Edits); {
+		onto := c.readHunt()
+		if onto == 0 {
+			continue
+		}
+		if old := before; old != 0 && c.rng.IntN(4) == 0 {
+			before, onto = onto, old
+		} else {
+			before = onto
+		}
+		// Each document is sent only once, so a read of it identifies the call.
+		op := Op{Kind: Edit, Node: c.node(), Number: number, BaseVersion: onto}
+		number += c.Editors
+		c.call(op, func(ctx context.Context, op *Op) (err error) {
+			op.Version, err = c.cluster.Edit(ctx, op.Node, op.Number, onto)
+			if err == nil {
+				c.learn(op.Version, op.Number)
+			}
+			return err
+		})
+	}
+}
+
+// observe polls every node's partition table.
+func (c *client) observe(ctx context.Context) {
+	for c.wait(ctx, c.TablePoll) {
+		for node := range c.cluster.Nodes() {
+			c.call(Op{Kind: ReadTable, Node: node}, func(ctx context.Context, op *Op) error {
+				t, err := c.cluster.Table(ctx, op.Node)
+				if err == nil {
+					op.Table = &t
+				}
+				return err
+			})
+		}
+	}
+}
+
+// Audit reads the final state through each of the given nodes, for the checkers to compare with
+// the earlier responses. It retries until ctx is done. Check reports any read that did not
+// succeed.
+func (w Workload) Audit(ctx context.Context, cluster Cluster, log *Log, nodes []int) {
+	c := newClient(w, &shared{}, cluster, log, w.Clients+w.Editors+1)
+	var all sync.WaitGroup
+	for _, node := range nodes {
+		all.Go(func() {
+			for team := range w.Teams() {
+				c.callUntilOK(ctx, Op{Kind: History, Node: node, Team: TeamID(team)}, func(ctx context.Context, op *Op) (err error) {
+					if op.Results, err = cluster.History(ctx, op.Node, op.Team); err == nil {
+						op.Timeline, err = cluster.Timeline(ctx, op.Node, op.Team)
+					}
+					return err
+				})
+			}
+			c.callUntilOK(ctx, Op{Kind: FinalBoard, Node: node}, c.board)
+		})
+	}
+	all.Wait()
+	for _, node := range nodes {
+		c.callUntilOK(ctx, Op{Kind: ReadHunt, Node: node}, func(ctx context.Context, op *Op) (err error) {
+			op.Version, op.Number, err = cluster.Hunt(ctx, op.Node)
+			return err
+		})
+		c.callUntilOK(ctx, Op{Kind: ReadTable, Node: node}, func(ctx context.Context, op *Op) error {
+			t, err := cluster.Table(ctx, op.Node)
+			op.Table = &t
+			return err
+		})
+	}
+	c.callUntilOK(ctx, Op{Kind: Hashes, Node: slices.Min(nodes)}, func(ctx context.Context, op *Op) (err error) {
+		op.Hashes, err = cluster.Hashes(ctx, op.Node)
+		return err
+	})
+}
+
+// callUntilOK retries a call until it succeeds or ctx is done, and records only the last attempt.
+func (c *client) callUntilOK(ctx context.Context, op Op, do func(context.Context, *Op) error) {
+	op.Client = c.id
+	for {
+		op.Call = c.log.Now()
+		call, cancel := context.WithTimeout(ctx, c.Timeout)
+		err := do(call, &op)
+		cancel()
+		if err == nil {
+			op.Return, op.Outcome = c.log.Now(), OK
+			c.log.Add(op)
+			return
+		}
+		select {
+		case <-time.After(100 * time.Millisecond):
+		case <-ctx.Done():
+			op.Return, op.Outcome, op.Text = c.log.Now(), Unknown, op.Text+err.Error()
+			c.log.Add(op)
+			return
+		}
+	}
+}
+
+// String summarizes the workload for reports.
+func (w Workload) String() string {
+	return strconv.Itoa(w.Clients) + " clients, " + strconv.Itoa(w.Teams()) + " teams, " + w.Duration().String()
+}

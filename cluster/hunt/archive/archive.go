@@ -1,0 +1,67 @@
+// Package archive reads and writes the zip archives in which a hunt leaves and enters a cluster.
+// docs/archive-format.md specifies the format:
+//
+//	manifest.json        the format's version; with results, the hunt's state, pauses and freeze
+//	hunt.yaml            the hunt file, or hunt.json if it exceeds hunt.MaxRemoteYAML
+//	media/ID.EXT         the files that it refers to
+//	events.ndjson        with results: one line per timeline entry, grouped by team
+//	photos/TEAM/ID.EXT   with results: the teams' photos
+//
+// An archive is untrusted. Every error in reading one is Invalid or TooLarge.
+package archive
+
+import (
+	"cairn/cluster/hunt/document/zipfs"
+	"cairn/fsm"
+)
+
+const (
+	format  = "cairn-archive"
+	version = 1
+
+	manifestName = "manifest.json"
+	yamlName     = "hunt.yaml"
+	jsonName     = "hunt.json"
+	eventsName   = "events.ndjson"
+	mediaDir     = "media"
+	photosDir    = "photos"
+)
+
+// Limits of an archive, in bytes.
+const (
+	// MaxSize applies before and after decompression. It exceeds the default quotas of a hunt's files and photos.
+	MaxSize     = 16 << 30
+	maxManifest = 4 << 20
+	maxLine     = 256 << 10 // of events.ndjson
+)
+
+var limits = zipfs.Limits{Files: 200_000, Depth: 4, FileBytes: MaxSize, Bytes: MaxSize}
+
+// manifest is the content of manifest.json.
+type manifest struct {
+	Format     string   `json:"format"`
+	Version    int      `json:"version"`
+	ExportedAt fsm.Time `json:"exported_at"`
+	Results    *results `json:"results,omitempty"`
+}
+
+type results struct {
+	State        string               `json:"state"`
+	Pauses       []pause              `json:"pauses"`
+	FreezeAt     fsm.Time             `json:"freeze_at,omitempty"`
+	Revealed     bool                 `json:"revealed,omitempty"`
+	RemovedClues map[fsm.ClueID]int64 `json:"removed_clues,omitempty"`
+}
+
+type pause struct {
+	From  fsm.Time `json:"from"`
+	Until fsm.Time `json:"until,omitempty"` // absent while it lasts
+}
+
+// Schedule is the part of a hunt's results that belongs to no team.
+type Schedule struct {
+	State  string // draft, open, paused or closed
+	Pauses fsm.Pauses
+	// FreezeAt, if not nil, overrides the hunt file's freeze_at. It is 0 after a reveal.
+	FreezeAt *fsm.Time
+}

@@ -1,0 +1,254 @@
+package archive
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"path"
+	"strings"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/zipfs"
+	"cairn/fsm"
+	"cairn/fsm/game"
+)
+
+// Archive is an archive that is open for reading.
+type Archive struct {
+	Document *document.Document
+	Schedule *Schedule // nil if the archive has no results
+	Media    []File    // of the hunt
+	Photos   []File    // of the teams
+
+	files   fs.FS
+	removed map[fsm.ClueID]int64
+}
+
+// File is a media file in an archive.
+type File struct {
+	Team fsm.TeamID // empty for a file of the hunt
+	ID   string     // what its name claims to be the SHA-256 of its content
+	Path string
+	// Clean is set by an import for a picture that loses its metadata. ID is then that of the result.
+	Clean bool
+}
+
+func invalid(format string, args ...any) error { return fsm.Errorf(fsm.Invalid, format, args...) }
+
+// Open reads an archive's manifest, hunt file and directory. ctx bounds only the call.
+func Open(ctx context.Context, r io.ReaderAt, size int64) (*Archive, error) {
+	files, err := zipfs.Open(r, size, limits)
+	if err != nil {
+		return nil, err
+	}
+	a := &Archive{files: files}
+	if err := a.readManifest(); err != nil {
+		return nil, err
+	}
+	if a.Document, err = a.readDocument(ctx); err != nil {
+		return nil, err
+	}
+	if err := fs.WalkDir(files, ".", a.addFile); err != nil {
+		return nil, invalid("cannot list the archive's files: %v", err)
+	}
+	return a, nil
+}
+
+func (a *Archive) readDocument(ctx context.Context) (*document.Document, error) {
+	name, limit, parse := yamlName, int64(document.MaxRemoteYAML), document.ParseYAMLContext
+	if _, err := fs.Stat(a.files, jsonName); err == nil {
+		if _, err := fs.Stat(a.files, yamlName); err == nil {
+			return nil, invalid("the archive has both %s and %s; remove one", yamlName, jsonName)
+		}
+		name, limit, parse = jsonName, document.MaxDocument, document.ParseContext
+	}
+	text, err := a.readFile(name, limit)
+	if err != nil {
+		return nil, err
+	}
+	return parse(ctx, text)
+}
+
+func (a *Archive) readFile(name string, limit int64) ([]byte, error) {
+	f, err := a.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	content, err := io.ReadAll(io.LimitReader(f, limit+1))
+	if err == nil && int64(len(content)) > limit {
+		err = fsm.Errorf(fsm.TooLarge, "%s exceeds %d MiB", name, limit>>20)
+	}
+	return content, err
+}
+
+// Open opens a file by its path. A corrupt file fails with Invalid when it is read.
+func (a *Archive) Open(name string) (io.ReadCloser, error) {
+	f, err := a.files.Open(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, invalid("the archive has no %s, so it is not an export of a hunt; for another format, use the import", name)
+	} else if err != nil {
+		return nil, invalid("cannot read %s: %v", name, err)
+	}
+	return entry{f, name}, nil
+}
+
+type entry struct {
+	fs.File
+	name string
+}
+
+func (e entry) Read(p []byte) (int, error) {
+	n, err := e.File.Read(p)
+	if err != nil && err != io.EOF { //nolint:errorlint // io.Reader returns it unwrapped
+		err = invalid("cannot read %s: %v", e.name, err)
+	}
+	return n, err
+}
+
+func (a *Archive) readManifest() error {
+	text, err := a.readFile(manifestName, maxManifest)
+	if err != nil {
+		return err
+	}
+	var m manifest
+	malformed := json.Unmarshal(text, &m)
+	switch {
+	case m.Format == format && m.Version > version:
+		return invalid("the archive has version %d of the format, and this release reads version %d; upgrade it", m.Version, version)
+	case malformed != nil:
+		return invalid("%s: %v", manifestName, malformed)
+	case m.Format != format || m.Version < 1:
+		return invalid("%s is not the manifest of an exported hunt", manifestName)
+	case m.Results == nil:
+		return nil
+	}
+	a.Schedule, a.removed = &Schedule{State: m.Results.State}, m.Results.RemovedClues
+	for _, p := range m.Results.Pauses {
+		a.Schedule.Pauses = append(a.Schedule.Pauses, fsm.Pause{From: p.From, Until: cmp.Or(p.Until, fsm.Never)})
+	}
+	if r := m.Results; r.Revealed {
+		a.Schedule.FreezeAt = new(fsm.Time(0))
+	} else if r.FreezeAt > 0 {
+		a.Schedule.FreezeAt = &r.FreezeAt
+	}
+	if _, ok := document.ParseState(a.Schedule.State); !ok || !a.Schedule.Pauses.Valid() {
+		return invalid("%s: the state is unknown, or the pauses overlap or are more than %d", manifestName, fsm.MaxPauses)
+	}
+	return nil
+}
+
+// addFile ignores what is not named like a media file, such as the metadata that some programs add.
+func (a *Archive) addFile(name string, entry fs.DirEntry, err error) error {
+	if err != nil || entry.IsDir() {
+		return err
+	}
+	dir := path.Dir(name)
+	id, _, _ := strings.Cut(entry.Name(), ".")
+	switch team, isPhoto := strings.CutPrefix(dir, photosDir+"/"); {
+	case !document.IsMediaID(id):
+	case dir == mediaDir:
+		a.Media = append(a.Media, File{ID: id, Path: name})
+	case isPhoto && fsm.ValidID(team):
+		a.Photos = append(a.Photos, File{Team: fsm.TeamID(team), ID: id, Path: name})
+	}
+	return nil
+}
+
+// batchBytes is the size of the records after which a Batch ends. With one more record and the
+// clues that they name, it fits in a log entry.
+const batchBytes = 64 << 10
+
+// Batch is a part of a team's events.
+type Batch struct {
+	Team fsm.TeamID
+	game.Excerpt
+	Last bool // the team has no further events
+
+	size int
+}
+
+// Events passes the teams' events to handle, in the order of the file, until it returns an error.
+// handle may retain the batch.
+func (a *Archive) Events(handle func(*Batch) error) error {
+	f, err := a.Open(eventsName)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	r := eventReader{removed: a.removed, handle: handle, seen: map[fsm.TeamID]bool{}}
+	lines := bufio.NewScanner(f)
+	lines.Buffer(nil, maxLine)
+	for r.line = 1; lines.Scan(); r.line++ {
+		if len(bytes.TrimSpace(lines.Bytes())) == 0 {
+			continue
+		}
+		if err := r.add(lines.Bytes()); err != nil {
+			return cmp.Or(lines.Err(), err) // a read error has cut the line short
+		}
+	}
+	if err := lines.Err(); errors.Is(err, bufio.ErrTooLong) {
+		return fsm.Errorf(fsm.TooLarge, "%s, line %d: exceeds %d KiB", eventsName, r.line, maxLine>>10)
+	} else if err != nil {
+		return err
+	}
+	return r.flush(true)
+}
+
+// eventReader groups lines into batches.
+type eventReader struct {
+	removed map[fsm.ClueID]int64
+	handle  func(*Batch) error
+	seen    map[fsm.TeamID]bool
+	line    int
+	batch   *Batch
+}
+
+func (r *eventReader) add(text []byte) (err error) {
+	fail := func(cause any) error { return invalid("%s, line %d: %v", eventsName, r.line, cause) }
+	l, err := parseLine(text)
+	if err != nil {
+		return fail(err)
+	}
+	switch b := r.batch; {
+	case b != nil && b.Team == l.Team && b.size < batchBytes:
+	case b != nil && b.Team == l.Team:
+		next := &Batch{Team: l.Team, Excerpt: game.Excerpt{Offset: b.Offset + uint32(len(b.Records))}}
+		err, r.batch = r.flush(false), next
+	case r.seen[l.Team]:
+		return fail("the lines of a team must be consecutive")
+	case len(r.seen) == document.MaxTeams:
+		return fsm.Errorf(fsm.TooLarge, "the archive has more than %d teams", document.MaxTeams)
+	default:
+		err = r.flush(true)
+		r.batch, r.seen[l.Team] = &Batch{Team: l.Team}, true
+	}
+	if err != nil {
+		return err
+	}
+	b, clues := r.batch, len(r.batch.Clues)
+	rec, err := l.record(&b.Excerpt)
+	if err != nil {
+		return fail(err)
+	}
+	b.Records, b.size = append(b.Records, rec), b.size+rec.Size()
+	for i := clues; i < len(b.Clues); i++ {
+		clue := &b.Clues[i]
+		clue.Points, clue.Removed = r.removed[clue.ID]
+		b.size += len(clue.ID)
+	}
+	return nil
+}
+
+func (r *eventReader) flush(last bool) error {
+	if r.batch == nil {
+		return nil
+	}
+	r.batch.Last = last
+	return r.handle(r.batch)
+}

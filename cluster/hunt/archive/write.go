@@ -1,0 +1,110 @@
+package archive
+
+import (
+	"archive/zip"
+	"encoding/json"
+	"fmt"
+	"io"
+	"path"
+	"strings"
+
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/partition"
+)
+
+// Writer writes an archive as a stream. The calls of Events must not be interleaved with those of
+// File. After an error the output is not a valid archive.
+type Writer struct {
+	zip      *zip.Writer
+	manifest manifest
+	events   io.Writer
+	line     []byte
+}
+
+// NewWriter begins the archive of a hunt. If schedule is not nil, it is one with results.
+func NewWriter(out io.Writer, now fsm.Time, doc *document.Document, schedule *Schedule) (*Writer, error) {
+	w := &Writer{zip: zip.NewWriter(out), manifest: manifest{Format: format, Version: version, ExportedAt: now}}
+	name, text := yamlName, doc.YAML()
+	if len(text) > document.MaxRemoteYAML {
+		name, text = jsonName, doc.JSON()
+	}
+	file, err := w.create(name, zip.Deflate)
+	if err == nil {
+		_, err = file.Write(text)
+	}
+	if err != nil || schedule == nil {
+		return w, err
+	}
+	r := &results{State: schedule.State, Pauses: []pause{}, RemovedClues: map[fsm.ClueID]int64{}}
+	for _, p := range schedule.Pauses {
+		if p.Until == fsm.Never {
+			p.Until = 0
+		}
+		r.Pauses = append(r.Pauses, pause(p))
+	}
+	if at := schedule.FreezeAt; at != nil {
+		r.FreezeAt, r.Revealed = *at, *at == 0
+	}
+	w.manifest.Results = r
+	w.events, err = w.create(eventsName, zip.Deflate)
+	return w, err
+}
+
+func (w *Writer) create(name string, method uint16) (io.Writer, error) {
+	return w.zip.CreateHeader(&zip.FileHeader{Name: name, Method: method, Modified: w.manifest.ExportedAt.Std()})
+}
+
+// Events appends a part of a team's journal. A team's parts must be consecutive and in order.
+func (w *Writer) Events(team fsm.TeamID, x *game.Excerpt) (err error) {
+	for _, clue := range x.Clues {
+		if clue.Removed {
+			w.manifest.Results.RemovedClues[clue.ID] = clue.Points
+		}
+	}
+	for i := range x.Records {
+		if w.line, err = appendLine(w.line[:0], team, x, &x.Records[i]); err != nil {
+			return fmt.Errorf("encode event %d of team %s: %w", int(x.Offset)+i+1, team, err)
+		}
+		if _, err := w.events.Write(w.line); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// extensions make the files of an unpacked archive open with a double click. Readers ignore them.
+var extensions = map[string]string{
+	"image/jpeg": ".jpg", "image/png": ".png", "image/webp": ".webp", "image/gif": ".gif", "image/svg+xml": ".svg",
+	"audio/mpeg": ".mp3", "video/mp4": ".mp4", "video/webm": ".webm", "text/plain": ".txt",
+	"application/pdf": ".pdf", "application/zip": ".zip", "application/vnd.pmtiles": ".pmtiles",
+}
+
+// File adds a file of the hunt, or a photo if b has an owner. Most are compressed already.
+func (w *Writer) File(b partition.Blob, content io.Reader) error {
+	dir := mediaDir
+	if b.Owner != "" {
+		dir = path.Join(photosDir, string(b.Owner))
+	}
+	mediaType, _, _ := strings.Cut(b.Type, ";")
+	file, err := w.create(fmt.Sprintf("%s/%x%s", dir, b.Hash, extensions[mediaType]), zip.Store)
+	if err == nil {
+		_, err = io.Copy(file, content)
+	}
+	return err
+}
+
+// Close completes the archive.
+func (w *Writer) Close() error {
+	file, err := w.create(manifestName, zip.Deflate)
+	if err != nil {
+		return err
+	}
+	enc := json.NewEncoder(file)
+	enc.SetIndent("", "  ")
+	if err := enc.Encode(w.manifest); err != nil {
+		return err
+	}
+	return w.zip.Close()
+}

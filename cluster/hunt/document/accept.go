@@ -1,0 +1,61 @@
+package document
+
+import (
+	"context"
+	"slices"
+
+	"cairn/cluster/hunt/document/answer"
+	"cairn/fsm"
+	"cairn/fsm/game"
+)
+
+// Accept returns a copy of a stored document in which a clue also accepts a text, or nil if the
+// clue accepts it already. The new answer ignores what the clue ignores among wrong guesses, so it
+// matches all duplicates of the text. Nudges that it makes unreachable are removed.
+//
+// The error is NotFound if there is no such clue, and Invalid if the clue cannot take the answer.
+func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*Document, error) {
+	d, err := ParseStored(stored)
+	if err != nil {
+		return nil, err
+	}
+	c := d.Clue(clue)
+	if c == nil {
+		return nil, fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", clue)
+	}
+	if answer.NewMatcher(d.Guessable(c)).Match(answer.Guess{Text: text}).Match == game.Correct {
+		return nil, nil
+	}
+	if d.Guessable(c).Has(answer.Choice) {
+		return nil, fsm.Errorf(fsm.Invalid, "clue %s has choices; edit the hunt to mark another one as right, then rejudge", clue)
+	}
+	if c.Require != 0 {
+		return nil, fsm.Errorf(fsm.Invalid, "clue %s needs several answers; edit the hunt to add this one to the right part, then rejudge", clue)
+	}
+	added := answer.Answer{Kind: answer.Text, Value: text, Normalize: d.Normalize.DefaultFor(text)}
+	if d.Guessable(c).Has(answer.Text) {
+		added.Normalize = answer.DigestNormalization(c.Answers)
+	}
+	c.Answers = append(c.Answers, added)
+	accepts := answer.NewMatcher(&answer.Clue{Answers: []answer.Answer{added}})
+	c.Nudges = slices.DeleteFunc(c.Nudges, func(nudge answer.Answer) bool { return shadows(accepts, &nudge) })
+	return ParseContext(ctx, d.JSON())
+}
+
+// shadows reports whether the answers of m leave no guess to a nudge.
+func shadows(m *answer.Matcher, nudge *answer.Answer) bool {
+	isRange := nudge.Tolerance != "" || nudge.Center != nil // it may surround an answer
+	g, ok := nudge.Example()
+	return ok && !isRange && m.Match(g).Match == game.Correct
+}
+
+// WrongAnswer reports whether a text is neither accepted nor nudged by a clue, wherever it was
+// sent from. The digest is equal for texts that are duplicates.
+func (m *Matcher) WrongAnswer(clue fsm.ClueID, text string) (digest uint64, wrong bool) {
+	c := m.clues[clue]
+	if c == nil {
+		return 0, false
+	}
+	r := c.answers.Match(answer.Guess{Text: text})
+	return r.Digest, r.Match == game.Wrong
+}

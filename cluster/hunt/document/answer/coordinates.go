@@ -1,0 +1,20 @@
+package answer
+
+import (
+	"fmt"
+
+	"cairn/cluster/hunt/document/geo"
+)
+
+// coordinatesMatcher matches a typed position. A short Plus Code is read near the first answer.
+type coordinatesMatcher struct{ places }
+
+func newCoordinatesMatcher(*Clue) matcher { return &coordinatesMatcher{} }
+
+func (m *coordinatesMatcher) match(g Guess) (int, uint64, error) {
+	p, err := geo.Parse(trim(g.Text), m.values[0].Center)
+	if err != nil {
+		return none, 0, fmt.Errorf("the answer must be coordinates: %w", err)
+	}
+	return m.locate(p)
+}

@@ -1,0 +1,72 @@
+package document
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"cairn/fsm/game"
+)
+
+func withFields(fields string) []byte {
+	return []byte(`{"id":"h",` + fields + `,"clues":[{"id":"a","answers":["x"],"hints":[{"id":"h","text":"t","penalty":"1m"}]}]}`)
+}
+
+func TestClockIsStoredAndCompiled(t *testing.T) {
+	for clock, want := range map[string]game.ClockRule{
+		`{}`: {Enabled: true},
+		`{"late_penalty":{"points":0,"per":"1m"}}`: {Enabled: true, LatePer: time.Minute},
+		`{"start":"team","limit":"90m","grace":"5m","late_penalty":{"points":2,"per":"30s"}}`: {
+			Enabled: true, TeamStart: true, Limit: 90 * time.Minute, Grace: 5 * time.Minute, LatePoints: 2, LatePer: 30 * time.Second,
+		},
+	} {
+		d, err := Parse(withFields(`"clock":` + clock))
+		if err == nil {
+			d, err = ParseStored(d.JSON())
+		}
+		if err != nil {
+			t.Fatalf("%s: %v", clock, err)
+		}
+		if rules, err := d.Rules(game.Open); err != nil || rules.Clock != want || rules.Validate() != nil {
+			t.Errorf("%s: %+v, %v", clock, rules, err)
+		}
+	}
+}
+
+func TestClockProblemsAndWarnings(t *testing.T) {
+	const hour = `"starts_at":"2026-01-01T10:00:00Z","ends_at":"2026-01-01T11:00:00Z",`
+	for fields, want := range map[string]string{
+		`"clock":{"start":"now"}`:                           `clock.start: must be "hunt" or "team"`,
+		`"clock":{"limit":90}`:                              "clock.limit: must be a duration with a unit",
+		`"clock":{"limit":"0s"}`:                            "clock.limit: must be at least 1s",
+		`"clock":{"limit":"721h"}`:                          "at most 720h",
+		`"clock":{"grace":"61m"}`:                           "clock.grace: must be at most 1h",
+		`"clock":{"late_penalty":{"points":1}}`:             "needs both points and per",
+		`"clock":{"late_penalty":{"points":-1,"per":"1m"}}`: "clock.late_penalty.points: is -1",
+		`"ranking":["elapsed"]`:                             "the ranking by elapsed needs it",
+
+		`"clock":{"limit":"1h"}`:        "counts from the moment that each team is added",
+		`"clock":{}`:                    "time penalties do not affect ranks",
+		hour + `"clock":{"limit":"2h"}`: "is longer than the 1h from starts_at to ends_at",
+		hour + `"clock":{"limit":"1h","late_penalty":{"points":1,"per":"1m"}}`: "never applies",
+	} {
+		d, err := Parse(withFields(fields))
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = fmt.Sprint(d.Warnings())
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %q", fields, got, want)
+		}
+	}
+}
+
+func TestFinishPhotoWarning(t *testing.T) {
+	for review, want := range map[string]bool{"before": true, "after": false} {
+		d := mustParse(t, `{"id":"h","clock":{},"finish_clue":"a","clues":[{"id":"a","answers":[{"kind":"photo","review":"`+review+`"}]}]}`)
+		if got := fmt.Sprint(d.Warnings()); strings.Contains(got, "keep scoring until it is accepted") != want {
+			t.Errorf("review: %s: got the warnings %s", review, got)
+		}
+	}
+}

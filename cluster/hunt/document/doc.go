@@ -1,0 +1,16 @@
+// Package document parses, validates and compiles hunt documents.
+//
+// A document is JSON ([Parse]) or YAML ([ParseYAML]). Both are parsed into the same tree, which is
+// decoded strictly: unknown fields, duplicate fields and wrong types are errors, as is everything
+// that [Document.Validate] finds. An [*Error] lists all problems at once, each with its path and
+// line.
+//
+// A valid document compiles into two disjoint parts:
+//
+//	Document ── Rules ──> game.Rules   replicated: points, unlocks, limits; no text
+//	         └─ NewMatcher ──> Matcher      not replicated: answers, nudges, replies, locations
+//
+// Package answer has the kinds of answer. Matching needs floating point, and Unicode tables that
+// change between Go releases. It therefore runs before a submission is proposed, and the
+// command carries its outcome.
+package document

@@ -1,0 +1,181 @@
+package document
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"cairn/fsm"
+)
+
+// Draft is a document that is being edited: its syntax is correct, but it may have any other
+// problem. It is immutable.
+type Draft struct{ root *node }
+
+// ParseDraft parses JSON. The error is TooLarge, or an *Error with the syntax error.
+func ParseDraft(ctx context.Context, data []byte) (*Draft, error) {
+	root, err := parseTree(ctx, data, readJSON)
+	return &Draft{root}, err
+}
+
+// ParseDraftYAML is ParseDraft for YAML.
+func ParseDraftYAML(ctx context.Context, data []byte) (*Draft, error) {
+	root, err := parseTree(ctx, data, readYAML)
+	return &Draft{root}, err
+}
+
+// Check returns the problems that would keep the draft from being stored. If there are none, it
+// returns the document and its warnings. All problems have the lines of the draft's source.
+func (d *Draft) Check(ctx context.Context) (doc *Document, errs, warnings Problems) {
+	doc, err := decode(ctx, d.root, false)
+	if err == nil {
+		err = doc.checkStorable()
+	}
+	if bad, ok := errors.AsType[*Error](err); ok {
+		for i, p := range bad.Problems {
+			bad.Problems[i].Line = cmp.Or(p.Line, d.root.lineOf(p.Path))
+		}
+		return nil, bad.Problems, nil
+	} else if err != nil {
+		return nil, Problems{{Detail: err.Error()}}, nil
+	}
+	return doc, nil, d.Locate(doc.WarningsContext(ctx))
+}
+
+// Locate returns the problems with the lines that their paths have in the draft's source.
+func (d *Draft) Locate(problems Problems) Problems {
+	problems = slices.Clone(problems)
+	for i, p := range problems {
+		problems[i].Line = d.root.lineOf(p.Path)
+	}
+	return problems
+}
+
+// JSON returns the draft as it was written, including unknown fields. A number that JSON cannot
+// express exactly becomes a string.
+func (d *Draft) JSON() []byte {
+	w := writer{}
+	w.node(d.root)
+	return w.b
+}
+
+// YAML is JSON in the form of a hunt file.
+func (d *Draft) YAML() []byte {
+	if d.root.kind != objectNode || len(d.root.keys) == 0 {
+		return d.JSON()
+	}
+	return writeYAML(d.root)
+}
+
+func (w *writer) node(n *node) {
+	switch n.kind {
+	case nullNode:
+		w.b = append(w.b, "null"...)
+	case boolNode:
+		w.b = strconv.AppendBool(w.b, n.boolean)
+	case numberNode, textNode:
+		if n.kind == numberNode && survivesFloat(n.text) {
+			w.b = append(w.b, n.text...)
+		} else {
+			w.quote(n.text)
+		}
+	case listNode:
+		w.b = append(w.b, '[')
+		for i := range n.elems {
+			if i > 0 {
+				w.b = append(w.b, ',')
+			}
+			w.node(&n.elems[i])
+		}
+		w.b = append(w.b, ']')
+	case objectNode:
+		w.object(func() {
+			for i, key := range n.keys {
+				w.name(key)
+				w.node(&n.elems[i])
+			}
+		})
+	}
+}
+
+// survivesFloat reports whether a literal is a JSON number that a client can hold in a float64
+// without a loss of digits.
+func survivesFloat(literal string) bool {
+	f, err := strconv.ParseFloat(literal, 64)
+	if err != nil || !json.Valid([]byte(literal)) {
+		return false
+	}
+	if strings.Contains(literal, ".") {
+		literal = strings.TrimSuffix(strings.TrimRight(literal, "0"), ".")
+	}
+	return formatFloat(f) == literal
+}
+
+// Clue returns a valid document that has only the given clue, with the fields that determine how
+// a guess is matched. A problem elsewhere in the draft therefore does not prevent trying a guess.
+// The error is NotFound, or an *Error whose paths are those of the draft.
+func (d *Draft) Clue(ctx context.Context, id fsm.ClueID) (*Document, error) {
+	index, clue, err := d.clue(id)
+	if err != nil {
+		return nil, err
+	}
+	root := d.root.only("id", "normalize")
+	root.keys = append(root.keys, "clues")
+	root.elems = append(root.elems, node{kind: listNode, elems: []node{clue.only("id", "answers", "nudges", "choices", "require", "location")}})
+	doc, err := decode(ctx, &root, false)
+	if bad, ok := errors.AsType[*Error](err); ok {
+		for i := range bad.Problems {
+			p := &bad.Problems[i]
+			p.Path = strings.Replace(p.Path, "clues[0]", at("clues", index), 1)
+		}
+	}
+	return doc, err
+}
+
+// Preview returns as much of the document and one of its clues as can be decoded. They are not
+// validated, so they are fit for display only. The error is NotFound.
+func (d *Draft) Preview(id fsm.ClueID) (*Document, *Clue, error) {
+	index, _, err := d.clue(id)
+	if err != nil {
+		return nil, nil, err
+	}
+	root := d.root.only("attempts", "clock", "finish_clue", "clues")
+	doc := new(reader).document(&root)
+	clue := &doc.Clues[index]
+	if l := clue.Location; l != nil && l.Show == ShowArea {
+		l.Center = cmp.Or(l.Center, l.Point) // Generate chooses it when the hunt is stored
+	}
+	return doc, clue, nil
+}
+
+// Allowance returns a clue's limit of attempts and the number of parts that solve it. Zero means
+// no limit, or no parts.
+func (d *Document) Allowance(c *Clue) (attempts, parts uint32) {
+	return d.attemptLimit(c), c.partsRule().Needed
+}
+
+func (d *Draft) clue(id fsm.ClueID) (index int, clue *node, err error) {
+	if clues := d.root.child("clues"); clues != nil && clues.kind == listNode {
+		for i := range clues.elems {
+			if n := clues.elems[i].child("id"); n != nil && n.text == string(id) {
+				return i, &clues.elems[i], nil
+			}
+		}
+	}
+	return 0, nil, fsm.Errorf(fsm.NotFound, "the document has no clue %s", quote(string(id)))
+}
+
+// only returns a copy of an object without its other fields.
+func (n *node) only(fields ...string) node {
+	out := node{kind: objectNode, line: n.line}
+	for _, name := range fields {
+		if child := n.child(name); child != nil {
+			out.keys, out.elems = append(out.keys, name), append(out.elems, *child)
+		}
+	}
+	return out
+}

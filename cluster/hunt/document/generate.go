@@ -1,0 +1,147 @@
+package document
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"math"
+	"slices"
+
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/geo"
+)
+
+// Generate fills in what the author may leave to the server: the values of codes, the centers of
+// search areas, and the identities of edited parts. It must be called before the document is shared
+// between goroutines.
+//
+// Values are copied from before, the document being replaced, wherever they still apply. They are
+// stored with the document, so printed codes survive edits and a change of the secret. New values
+// are derived from the secret, not drawn at random, so that every node and every retry stores the
+// same bytes. It returns Unavailable if ctx ends first.
+func (d *Document) Generate(ctx context.Context, before *Document, secret []byte) error {
+	g := generator{secret: secret, codes: map[string]bool{}}
+	g.fillRegistrationCode(d, before)
+	for i := range d.Clues {
+		for _, a := range d.Clues[i].codes() {
+			g.codes[answer.CodeKey(a.Value)] = true
+		}
+	}
+	for i := range d.Clues {
+		if ctx.Err() != nil {
+			return errInterrupted
+		}
+		c, earlier := &d.Clues[i], &Clue{}
+		if before != nil && before.Clue(c.ID) != nil {
+			earlier = before.Clue(c.ID)
+		}
+		g.fillCodes(c, earlier)
+		g.fillArea(c, earlier.Location)
+		if c.Require != 0 && earlier.Require != 0 {
+			answer.KeepParts(c.Answers, earlier.Answers)
+		}
+	}
+	return nil
+}
+
+// codes returns the clue's answers and nudges of kind code.
+func (c *Clue) codes() []*answer.Answer { return append(codesOf(c.Answers), codesOf(c.Nudges)...) }
+
+func codesOf(list []answer.Answer) (codes []*answer.Answer) {
+	for i := range list {
+		if list[i].Kind == answer.Code {
+			codes = append(codes, &list[i])
+		}
+	}
+	return codes
+}
+
+type generator struct {
+	secret []byte
+	codes  map[string]bool // the keys of the codes in use
+}
+
+func (g *generator) derive(format string, args ...any) []byte {
+	mac := hmac.New(sha256.New, g.secret)
+	fmt.Fprintf(mac, format, args...)
+	return mac.Sum(nil)
+}
+
+// assign gives a code to an answer without one, unless the code is in use.
+func (g *generator) assign(a *answer.Answer, code string) {
+	if key := answer.CodeKey(code); a.Value == "" && !g.codes[key] {
+		a.Value, g.codes[key] = code, true
+	}
+}
+
+func (g *generator) fillCodes(c, earlier *Clue) {
+	g.keepCodes(codesOf(c.Answers), codesOf(earlier.Answers))
+	g.keepCodes(codesOf(c.Nudges), codesOf(earlier.Nudges))
+	n := 0
+	for _, a := range c.codes() {
+		for ; a.Value == ""; n++ {
+			// The sheet of a code that this edit removes may still be around.
+			code := answer.NewCode([answer.CodeBytes]byte(g.derive("code %s %d", c.ID, n)))
+			if !slices.ContainsFunc(earlier.codes(), func(old *answer.Answer) bool { return old.Value == code }) {
+				g.assign(a, code)
+			}
+		}
+	}
+}
+
+// keepCodes copies the generated codes of a clue. If it has several, they are told apart by their
+// parts, then by their replies, and then by their order.
+func (g *generator) keepCodes(codes, earlier []*answer.Answer) {
+	// A new value in the place of a generated code revokes it, so it must not move to another answer.
+	if len(codes) == len(earlier) {
+		earlier = slices.Clone(earlier)
+		for i, a := range slices.Backward(codes) {
+			known := func(old *answer.Answer) bool { return answer.CodeKey(old.Value) == answer.CodeKey(a.Value) }
+			if a.Value != "" && a.Part == earlier[i].Part && a.Reply == earlier[i].Reply && !slices.ContainsFunc(earlier, known) {
+				earlier = slices.Delete(earlier, i, i+1)
+			}
+		}
+	}
+	for _, same := range []func(a, b *answer.Answer) bool{
+		func(a, b *answer.Answer) bool { return a.Part != "" && a.Part == b.Part },
+		func(a, b *answer.Answer) bool { return a.Reply == b.Reply },
+		func(_, _ *answer.Answer) bool { return true },
+	} {
+		for _, a := range codes {
+			for _, old := range earlier {
+				if a.Value == "" && same(a, old) && answer.LooksGenerated(old.Value) {
+					g.assign(a, old.Value)
+				}
+			}
+		}
+	}
+}
+
+// A location lies between these fractions of its search area's radius from the center.
+const (
+	minAreaOffset = 0.2
+	maxAreaOffset = 0.9
+)
+
+// fillArea chooses the center of a search area, so that the location is equally likely to be
+// anywhere between the two offsets. It keeps the earlier center if it can. A new one is independent
+// of it: two centers in the same direction from the location would reveal it.
+func (g *generator) fillArea(c *Clue, earlier *Location) {
+	l := c.Location
+	if l == nil || l.Show != ShowArea || l.Center != nil {
+		return
+	}
+	radius := l.areaRadius()
+	if earlier != nil && earlier.Center != nil {
+		if d := geo.Distance(*earlier.Center, *l.Point); d >= minAreaOffset/2*radius && d <= radius {
+			l.Center = earlier.Center
+			return
+		}
+	}
+	random := g.derive("area %s %v %v", c.ID, *l.Point, radius)
+	uniform := func(i int) float64 { return float64(binary.BigEndian.Uint32(random[4*i:])) / (1 << 32) }
+	offset := math.Sqrt(minAreaOffset*minAreaOffset + uniform(0)*(maxAreaOffset*maxAreaOffset-minAreaOffset*minAreaOffset))
+	l.Center = new(l.Point.Move(offset*radius, 360*uniform(1)).Round(6))
+}

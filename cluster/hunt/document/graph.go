@@ -1,0 +1,231 @@
+package document
+
+import (
+	"cmp"
+	"container/heap"
+	"slices"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game"
+)
+
+// unlockGraph computes the earliest time at which a team can unlock each clue, by solving every
+// clue as soon as it is unlocked. Each condition is a gate that opens when need of its inputs are
+// open: "all" needs all of them, "any" needs one, "solved" is the clue's own gate, and a clue needs
+// its own condition, its round's and its route's. Gates never close, so opening them in the order
+// of their times, as in Dijkstra's algorithm, visits each once.
+//
+// The first gates are those of the clues, in document order. References to unknown clues or rounds
+// count as open, because they are reported separately. A spread route holds back only the finish
+// clue, because any other station can be a team's first.
+type unlockGraph struct {
+	doc    *Document
+	gates  []gate
+	feeds  [][]int // the gates that each gate is an input of
+	own    []int   // the gate of each clue's own condition
+	index  map[fsm.ClueID]int
+	inside map[string][]int // clues of a round
+
+	scores, solves []int // the gates of MinScore and MinSolves, by rising need
+}
+
+type gate struct {
+	need   int
+	inputs []int
+	op     game.CondOp   // for MinScore and MinSolves, need counts points or clues, and there are no inputs
+	delay  time.Duration // after the inputs are open
+	date   fsm.Time      // before which the gate does not open
+	route  string        // the round whose route the gate represents
+}
+
+// alwaysOpen stands for a condition without a gate.
+const alwaysOpen = -1
+
+func newUnlockGraph(d *Document) *unlockGraph {
+	g := &unlockGraph{
+		doc: d, gates: make([]gate, len(d.Clues)), own: make([]int, len(d.Clues)),
+		index: make(map[fsm.ClueID]int, len(d.Clues)), inside: map[string][]int{},
+	}
+	for i := range d.Clues {
+		clue := &d.Clues[i]
+		if _, twice := g.index[clue.ID]; !twice {
+			g.index[clue.ID] = i
+		}
+		g.inside[clue.Round] = append(g.inside[clue.Round], i)
+	}
+	for i := range d.Clues {
+		g.own[i] = g.addCondition(&d.Clues[i].Unlock)
+		g.require(i, g.own[i])
+	}
+	for i := range d.Rounds {
+		if r := &d.Rounds[i]; r.ID != "" {
+			round := g.addCondition(&r.Unlock)
+			for _, clue := range g.inside[r.ID] {
+				g.require(clue, round)
+			}
+			g.addRoute(r)
+		}
+	}
+	g.feeds = make([][]int, len(g.gates))
+	for i, gate := range g.gates {
+		for _, input := range gate.inputs {
+			g.feeds[input] = append(g.feeds[input], i)
+		}
+	}
+	byNeed := func(a, b int) int { return cmp.Compare(g.gates[a].need, g.gates[b].need) }
+	slices.SortFunc(g.scores, byNeed)
+	slices.SortFunc(g.solves, byNeed)
+	return g
+}
+
+func (g *unlockGraph) add(made gate) int {
+	g.gates = append(g.gates, made)
+	return len(g.gates) - 1
+}
+
+// require adds an input that gate i needs.
+func (g *unlockGraph) require(i, input int) {
+	if input != alwaysOpen {
+		g.gates[i].need++
+		g.gates[i].inputs = append(g.gates[i].inputs, input)
+	}
+}
+
+// addCondition creates the gate for a condition and returns its index.
+func (g *unlockGraph) addCondition(c *Condition) int {
+	clue, known := g.index[c.Clue]
+	switch {
+	case c.Op == game.Always, c.Op.NamesClue() && !known:
+		return alwaysOpen
+	case c.Op == game.Solved:
+		return clue
+	case c.Op.NamesClue():
+		return g.add(gate{need: 1, inputs: []int{clue}, delay: c.Delay})
+	case c.Op == game.MinScore:
+		g.scores = append(g.scores, len(g.gates))
+		return g.add(gate{op: c.Op, need: c.K})
+	case c.Op == game.MinSolves:
+		g.solves = append(g.solves, len(g.gates))
+		return g.add(gate{op: c.Op, need: min(c.K, len(g.doc.Clues)-1)}) // a larger k is reported separately
+	case c.Round != "":
+		return g.add(gate{need: min(c.K, len(g.inside[c.Round])), inputs: g.inside[c.Round]})
+	}
+	made := gate{need: len(c.Of), delay: c.Delay, date: c.At}
+	if c.Op == game.Any {
+		made.need = min(1, made.need)
+	} else if c.Op == game.AtLeast {
+		made.need = min(c.K, made.need)
+	}
+	for i := range c.Of {
+		if input := g.addCondition(&c.Of[i]); input == alwaysOpen {
+			made.need--
+		} else {
+			made.inputs = append(made.inputs, input)
+		}
+	}
+	return g.add(made)
+}
+
+// stations returns the clues of a round other than the finish clue.
+func (g *unlockGraph) stations(r *Round) []int {
+	return slices.DeleteFunc(slices.Clone(g.inside[r.ID]), func(i int) bool { return g.doc.Clues[i].ID == g.doc.FinishClue })
+}
+
+// addRoute makes each clue of a route wait for those before it; see game.RouteRule.
+func (g *unlockGraph) addRoute(r *Round) {
+	if r.Open <= 0 {
+		return
+	}
+	var passed []int // opens when a station is solved or closed
+	for n, i := range g.stations(r) {
+		if n >= r.Open && !r.Spread {
+			g.require(i, g.add(gate{need: n - r.Open + 1, inputs: passed, route: r.ID}))
+		}
+		if closes := g.doc.Clues[i].ClosesAt; closes != 0 {
+			i = g.add(gate{need: 1, inputs: []int{i, g.add(gate{date: closes})}})
+		}
+		passed = append(passed, i)
+	}
+	if finish, ok := g.index[g.doc.FinishClue]; ok && g.doc.Clues[finish].Round == r.ID {
+		g.require(finish, g.add(gate{need: len(passed), inputs: passed, route: r.ID}))
+	}
+}
+
+// scenario is what unlockGraph.solve assumes.
+type scenario struct {
+	start   fsm.Time        // of the team
+	undated bool            // every date has passed, so times are relative to the start
+	stuck   map[string]bool // rounds whose clues the team does not solve
+}
+
+// reach is the result of unlockGraph.solve.
+type reach struct {
+	opens  []fsm.Time // of each gate, or fsm.Never
+	score  int64      // of all reachable clues
+	solves int64
+}
+
+func (r *reach) open(gate int) bool { return gate == alwaysOpen || r.opens[gate] != fsm.Never }
+
+func (g *unlockGraph) solve(s scenario) *reach {
+	r := &reach{opens: slices.Repeat([]fsm.Time{fsm.Never}, len(g.gates))}
+	var queue gateQueue
+	schedule := func(i int, at fsm.Time) {
+		if at += fsm.Time(g.gates[i].delay.Microseconds()); !s.undated {
+			at = max(at, g.gates[i].date)
+		}
+		heap.Push(&queue, gateAt{i, at})
+	}
+	// scheduleMet schedules the thresholds that a total meets, and returns the others.
+	scheduleMet := func(gates []int, total int64, at fsm.Time) []int {
+		for ; len(gates) > 0 && int64(g.gates[gates[0]].need) <= total; gates = gates[1:] {
+			schedule(gates[0], at)
+		}
+		return gates
+	}
+	missing := make([]int, len(g.gates))
+	for i, gate := range g.gates {
+		if missing[i] = gate.need; gate.need <= 0 && gate.op == game.Always {
+			schedule(i, s.start)
+		}
+	}
+	scores, solves := scheduleMet(g.scores, 0, s.start), scheduleMet(g.solves, 0, s.start)
+	for queue.Len() > 0 {
+		next := heap.Pop(&queue).(gateAt)
+		if next.gate < len(g.doc.Clues) {
+			clue := &g.doc.Clues[next.gate]
+			if s.stuck[clue.Round] {
+				continue
+			}
+			r.score, r.solves = r.score+clue.Points, r.solves+1
+			scores, solves = scheduleMet(scores, r.score, next.at), scheduleMet(solves, r.solves, next.at)
+		}
+		r.opens[next.gate] = next.at
+		for _, fed := range g.feeds[next.gate] {
+			if missing[fed]--; missing[fed] == 0 {
+				schedule(fed, next.at)
+			}
+		}
+	}
+	return r
+}
+
+type gateAt struct {
+	gate int
+	at   fsm.Time
+}
+
+// gateQueue implements heap.Interface, earliest first.
+type gateQueue []gateAt
+
+func (q gateQueue) Len() int           { return len(q) }
+func (q gateQueue) Less(i, j int) bool { return q[i].at < q[j].at }
+func (q gateQueue) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
+func (q *gateQueue) Push(x any)        { *q = append(*q, x.(gateAt)) }
+
+func (q *gateQueue) Pop() any {
+	last := (*q)[len(*q)-1]
+	*q = (*q)[:len(*q)-1]
+	return last
+}

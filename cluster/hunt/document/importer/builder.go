@@ -1,0 +1,250 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"path"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
+	"cairn/fsm"
+	"cairn/fsm/game"
+)
+
+// builder assembles a document, and records what is lost on the way.
+type builder struct {
+	ctx     context.Context
+	options Options
+	budget  budget
+	notes   notes
+
+	doc      *document.Document
+	clues    []*clue
+	clueIDs  ids
+	roundIDs ids
+	rounds   map[string]string // ids by title
+
+	courses   []string // see Result
+	regexSize int      // of all regex flags so far
+
+	attachments
+}
+
+// clue is a clue under construction.
+type clue struct {
+	document.Clue
+	item     string   // its name in notes
+	key      string   // its id in the source, if any
+	requires []string // the keys or titles of the clues that must be solved first
+	notes    *notes
+}
+
+func (c *clue) note(format string, args ...any) { c.notes.add(c.item, format, args...) }
+
+func newBuilder(ctx context.Context, tree fs.FS, o Options) *builder {
+	return &builder{
+		ctx: ctx, options: o, notes: notes{index: map[subject]*group{}}, doc: emptyDocument(answer.Loose),
+		clueIDs: ids{}, roundIDs: ids{}, rounds: map[string]string{},
+		attachments: attachments{source: tree, attached: map[string]string{}, paths: ids{}},
+	}
+}
+
+// newClue starts a clue for a node of the source. Its id derives from key, or else from its title.
+// fallback names a clue that has neither.
+func (b *builder) newClue(n *node, key, title, fallback string) *clue {
+	c := &clue{key: key, item: cmp.Or(oneLine(title), oneLine(key), fallback), notes: &b.notes}
+	c.ID = fsm.ClueID(b.clueIDs.unique(slug(cmp.Or(key, c.item), "clue"), ""))
+	c.Title, n.item = b.title(c.item, title), c.item
+	return c
+}
+
+// add appends a clue to the hunt, if there is room.
+func (b *builder) add(c *clue) {
+	if len(b.clues) == document.MaxClues {
+		c.note("not imported, because a hunt has at most %d clues", document.MaxClues)
+	} else {
+		b.clues = append(b.clues, c)
+	}
+}
+
+// round returns the id of the round with a title, and adds the round if it is new.
+func (b *builder) round(title string) string {
+	if id, ok := b.rounds[title]; ok || title == "" {
+		return id
+	}
+	b.rounds[title] = b.newRound(title).ID
+	return b.rounds[title]
+}
+
+// newRound adds a round, which may be changed until the next one is added. If there is no room, its id is empty.
+func (b *builder) newRound(title string) *document.Round {
+	if len(b.doc.Rounds) == document.MaxRounds {
+		b.notes.add(title, "its clues are in no round, because a hunt has at most %d rounds", document.MaxRounds)
+		return &document.Round{}
+	}
+	b.doc.Rounds = append(b.doc.Rounds, document.Round{ID: b.roundIDs.unique(slug(title, "round"), ""), Title: b.title(title, title)})
+	return &b.doc.Rounds[len(b.doc.Rounds)-1]
+}
+
+// title returns a text as a valid title.
+func (b *builder) title(item, s string) string {
+	s = oneLine(s)
+	if short := clip(s, document.MaxNameChars); short != s {
+		b.notes.add(item, "the title was shortened to %d characters", document.MaxNameChars)
+		return short
+	}
+	return s
+}
+
+// number parses a finite number with a decimal point or comma.
+func number(s string) (float64, bool) {
+	f, err := strconv.ParseFloat(strings.Replace(strings.TrimSpace(s), ",", ".", 1), 64)
+	return f, err == nil && math.Abs(f) < 1e15
+}
+
+// integer parses the whole number in a field, or returns 0 if it is blank or, with a note, malformed.
+func (c *clue) integer(field, s string) int64 {
+	f, ok := number(s)
+	switch {
+	case s == "":
+	case !ok || strings.Contains(s, ",") && len(s)-strings.Index(s, ",") > 3: // 1,000 is ambiguous
+		c.note("%s was left out, because %s is not a plain number", field, quote(s))
+		return 0
+	case f != math.Round(f):
+		c.note("%s was rounded to a whole number", field)
+	}
+	return int64(math.Round(f))
+}
+
+// hint adds a hint, unless its text is blank.
+func (c *clue) hint(text string, cost int64) {
+	if strings.TrimSpace(text) != "" {
+		c.Hints = append(c.Hints, document.Hint{ID: "hint-" + strconv.Itoa(len(c.Hints)+1), Text: text, Cost: cost})
+	}
+}
+
+// finish completes the document after a format has been converted with the given outcome.
+func (b *builder) finish(format string, err error) (*Result, error) {
+	if err = cmp.Or(err, b.ctx.Err()); err != nil {
+		return nil, err
+	}
+	if b.options.Course != "" && format != "iof" {
+		return nil, invalid("a course can be selected only in IOF course data, but the format is %s", format)
+	}
+	if len(b.clues) == 0 {
+		detail, list := "", b.notes.list()
+		for _, n := range list[:min(len(list), 3)] {
+			detail += " (" + clip(n.String(), 200) + ")"
+		}
+		return nil, invalid("the source was read as %s, but has nothing that can become a clue%s", format, detail)
+	}
+	name := path.Base(strings.ReplaceAll(cmp.Or(b.options.Name, "hunt"), `\`, "/"))
+	b.doc.Title = b.title("", cmp.Or(b.doc.Title, strings.TrimSuffix(name, path.Ext(name))))
+	b.doc.ID = fsm.HuntID(slug(cmp.Or(b.doc.Title, "hunt"), "hunt"))
+	b.resolveRequirements()
+	doc, err := b.validDocument()
+	if err != nil {
+		return nil, err
+	}
+	if _, err := doc.Rules(game.Open); err != nil {
+		return nil, err
+	}
+	return &Result{Format: format, Document: doc, Files: b.usedFiles(doc), Notes: b.notes.list(), Courses: b.courses}, nil
+}
+
+// resolveRequirements turns the requirements of each clue into its unlock condition.
+func (b *builder) resolveRequirements() {
+	byKey, byTitle := map[string]fsm.ClueID{}, map[string]fsm.ClueID{}
+	for _, c := range b.clues {
+		byKey[c.key], byTitle[c.item] = cmp.Or(byKey[c.key], c.ID), cmp.Or(byTitle[c.item], c.ID)
+	}
+	for _, c := range b.clues {
+		var all []document.Condition
+		if c.Unlock.Op != game.Always {
+			all = append(all, c.Unlock)
+		}
+		listed := map[fsm.ClueID]bool{}
+		for _, name := range c.requires {
+			switch id := cmp.Or(byKey[name], byTitle[oneLine(name)]); {
+			case id == "":
+				c.note("the requirement %s was left out, because no clue has that name", quote(name))
+			case !listed[id]:
+				listed[id], all = true, append(all, document.Condition{Op: game.Solved, Clue: id})
+			}
+		}
+		c.Unlock = allOf(all)
+	}
+}
+
+func allOf(conditions []document.Condition) document.Condition {
+	switch len(conditions) {
+	case 0:
+		return document.Condition{}
+	case 1:
+		return conditions[0]
+	}
+	return document.Condition{Op: game.All, Of: conditions}
+}
+
+// maxSlug leaves room in an id for a hash and a counter.
+const maxSlug = fsm.MaxID - 16
+
+var latin = strings.NewReplacer("ß", "ss", "æ", "ae", "œ", "oe", "ø", "o", "ł", "l", "đ", "d", "ð", "d", "þ", "th", "ı", "i", "'", "", "’", "")
+
+// slug derives an id from a text. If letters are lost, a hash of the text keeps it distinct from
+// others. kind is the prefix of an id that is only a hash.
+func slug(text, kind string) string {
+	if fsm.ValidID(text) && len(text) <= maxSlug {
+		return text
+	}
+	lost := false
+	words := strings.Fields(strings.Map(func(c rune) rune {
+		switch {
+		case c >= 'a' && c <= 'z', c >= '0' && c <= '9':
+			return c
+		case unicode.Is(unicode.Mn, c):
+			return -1
+		}
+		lost = lost || unicode.IsLetter(c)
+		return ' '
+	}, latin.Replace(strings.ToLower(norm.NFKD.String(text)))))
+	id := strings.Join(words, "-")
+	if id == "" || lost || len(id) > maxSlug {
+		sum := sha256.Sum256([]byte(text))
+		id = fmt.Sprintf("%s-%x", cmp.Or(strings.TrimRight(id[:min(len(id), maxSlug)], "-"), kind), sum[:3])
+	}
+	return id
+}
+
+// ids counts the uses of each name, ignoring case.
+type ids map[string]int
+
+// unique returns base+suffix, with a counter between them if that is taken.
+func (used ids) unique(base, suffix string) string {
+	first := strings.ToLower(base + suffix)
+	id := base + suffix
+	for used[strings.ToLower(id)] > 0 {
+		used[first]++
+		id = base + "-" + strconv.Itoa(used[first]) + suffix
+	}
+	used[strings.ToLower(id)] = 1
+	return id
+}
+
+// asInvalid classifies an error of a decoder, unless it has a kind.
+func asInvalid(err error) error {
+	if errors.As(err, new(*fsm.Error)) {
+		return err
+	}
+	return invalid("the source is malformed: %v", err)
+}

@@ -1,0 +1,158 @@
+package importer
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+	"time"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
+	"cairn/fsm"
+	"cairn/fsm/game"
+)
+
+// challenge converts the fields that ctfcli's files share with the rows of CTFd's table of
+// challenges. dynamic, which may be nil, overrides the fields of the value.
+func (b *builder) challenge(c *clue, n, dynamic *node) {
+	b.doc.Normalize = answer.Trim // CTFd strips a guess, and then compares it exactly
+	c.Round = b.round(n.str("category"))
+	c.Prompt = paragraphs(n.raw("description"), connectionInfo(n.str("connection_info")), n.str("attribution"))
+	c.Attempts.Limit = int(c.integer("attempts", cmp.Or(n.str("attempts"), n.str("max_attempts"))))
+	c.value(n, dynamic)
+	switch logic := n.str("logic"); logic {
+	case "", "any":
+	case "all":
+		c.Require = document.RequireAll
+	default:
+		c.note("the logic %s is not supported, so any one flag solves it", quote(logic))
+	}
+	if state := n.str("state"); state != "" && state != "visible" {
+		b.doc.State = "draft"
+		c.note("is %s in the source, but teams will see it; the hunt is a draft so that you can remove it first", clip(state, 20))
+	}
+	if at := c.time("scheduled_at", n.str("scheduled_at")); at != 0 {
+		c.Unlock = document.Condition{Op: game.AtTime, At: at}
+	}
+}
+
+func connectionInfo(s string) string {
+	switch {
+	case s == "":
+		return ""
+	case isWebAddress(s) && !strings.ContainsAny(s, " \n<>"):
+		return "<" + s + ">"
+	}
+	return "    " + strings.ReplaceAll(s, "\n", "\n    ")
+}
+
+// time parses ISO 8601. A time without a zone is in UTC, as in CTFd's database.
+func (c *clue) time(field, s string) fsm.Time {
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04Z07:00"} {
+		if t, err := time.Parse(layout, strings.Replace(s, " ", "T", 1)); err == nil {
+			return fsm.TimeOf(t)
+		}
+	}
+	if s != "" {
+		c.note("%s was left out, because %s is not a time", field, quote(s))
+	}
+	return 0
+}
+
+// value sets the points and the curve. Since CTFd 3.8.1, the columns of a dynamic challenge have a
+// prefix, and a standard challenge is dynamic if it has a function.
+func (c *clue) value(n, dynamic *node) {
+	field := func(name string) string {
+		return cmp.Or(dynamic.str("dynamic_"+name), dynamic.str(name), n.str(name))
+	}
+	kind, function := cmp.Or(n.str("type"), "standard"), cmp.Or(dynamic.str("dynamic_function"), dynamic.str("function"), n.str("function"))
+	if kind != "standard" && kind != "dynamic" {
+		c.note("the challenge type %s was imported as a clue with flags; what its plug-in adds is missing", quote(kind))
+	}
+	if kind == "dynamic" && function == "static" && dynamic != nil { // the default of the other table's column
+		function = ""
+	}
+	if function == "static" || kind == "standard" && function == "" || field("decay") == "" {
+		if c.Points = c.integer("value", cmp.Or(n.str("value"), field("initial"))); kind == "dynamic" {
+			c.note("is dynamic but has no decay, so its points are fixed")
+		}
+		return
+	}
+	// In an export, value is what the challenge was worth after its last solve.
+	c.Points = c.integer("initial", cmp.Or(field("initial"), n.str("value")))
+	scoring := &document.Scoring{Minimum: c.integer("minimum", field("minimum")), Decay: c.integer("decay", field("decay"))}
+	switch function {
+	case "", "logarithmic":
+		scoring.Decay = max(scoring.Decay, 1)
+	case "linear":
+		scoring.Linear = true
+	default:
+		c.note("the decay function %s is unknown, so its points are fixed; scoring.values can list any curve", quote(function))
+		return
+	}
+	if scoring.Decay != 0 && scoring.Minimum != c.Points {
+		c.Scoring = scoring
+	}
+}
+
+// flag adds a flag, which is a string or has a type, content and data.
+func (b *builder) flag(c *clue, n *node) {
+	a := answer.Answer{Value: cmp.Or(n.text, n.raw("content")), Normalize: answer.Trim}
+	ignoreCase := n.str("data") == "case_insensitive"
+	if data := n.str("data"); !ignoreCase && data != "" && data != "case_sensitive" {
+		c.note("a flag is case-sensitive, because its data is %s and not \"case_insensitive\"", quote(data))
+	}
+	switch kind := n.str("type"); kind {
+	case "", "static":
+		if ignoreCase {
+			a.Normalize = answer.Case
+		}
+	case "regex":
+		if a = (answer.Answer{Kind: answer.Regex, Value: a.Value, IgnoreCase: ignoreCase}); !b.translateRegex(c, &a) {
+			return
+		}
+	default:
+		c.note("a flag of the type %s was left out", quote(kind))
+		return
+	}
+	c.Answers = append(c.Answers, a)
+}
+
+// challengeHint adds a hint, which is a string or has content, a cost and a title.
+func (c *clue) challengeHint(n *node) {
+	text := cmp.Or(n.text, n.raw("content"))
+	if title := n.str("title"); title != "" {
+		text = paragraphs("**"+escape(oneLine(title))+"**", text)
+	}
+	c.hint(text, c.integer("the hint's cost", n.str("cost")))
+}
+
+// prerequisites reads a list, or a map that has one.
+func (c *clue) prerequisites(n *node) {
+	if n != nil && !n.list && len(n.children) > 0 {
+		if n.peek("anonymize").str() == "false" {
+			n.ignore("anonymize")
+		}
+		n = n.get("prerequisites")
+	}
+	for _, v := range n.values() {
+		if v.str() != "" {
+			c.requires = append(c.requires, v.str())
+		}
+	}
+}
+
+// localImage matches an HTML image with a path, which a hunt can have only in Markdown's syntax.
+var localImage = regexp.MustCompile(`(?i)<img\s[^<>]*?\bsrc=["']([^"':<>]+)["'][^<>]*>`)
+
+// addChallenge attaches the files that a challenge's texts link to, and adds it.
+func (b *builder) addChallenge(c *clue) {
+	c.Prompt = localImage.ReplaceAllStringFunc(c.Prompt, func(tag string) string {
+		return "\n\n!" + markdownLink("", localImage.FindStringSubmatch(tag)[1]) + "\n\n"
+	})
+	if c.Solution != "" {
+		c.note("its solution will be shown to teams once the hunt is closed")
+	}
+	b.linkClue(c)
+	b.add(c)
+}

@@ -1,0 +1,257 @@
+package importer
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/secrets"
+	"cairn/cluster/hunt/media/picture"
+	"cairn/fsm"
+)
+
+// Limits of attachments, which are those of a hunt's media. A file that exceeds one is left out, with a note.
+const (
+	MaxFile      = 512 << 20 // bytes
+	MaxFiles     = 10_000
+	MaxFileBytes = 4 << 30 // of all files
+)
+
+// File is an attachment or a picture.
+type File struct {
+	// Path is files/CLUE/NAME, or files/NAME for the hunt itself. The importer chooses it, so a source
+	// cannot make its caller write to any other place.
+	Path string
+	Size int64
+
+	tree fs.FS
+	name string // in tree
+}
+
+// Open returns the file's content, from the source.
+func (f File) Open() (io.ReadCloser, error) { return f.tree.Open(f.name) }
+
+// attachments are the files that an import takes from its source.
+type attachments struct {
+	source   fs.FS             // nil if the source is a single file
+	dir      string            // of source: the directory that the current file's paths are relative to
+	main     string            // of source: the file that is imported, if there is only one
+	attached map[string]string // the Path of each name in source
+	paths    ids
+	files    []File
+	bytes    int64
+}
+
+// stat returns the size of a regular file of the source. Its errors continue a sentence about the file.
+func (a *attachments) stat(name string) (int64, error) {
+	if a.source == nil {
+		return 0, errors.New("is not part of the source; import the directory or a zip archive that contains it")
+	}
+	if !fs.ValidPath(name) {
+		return 0, errors.New("is outside the source")
+	}
+	switch info, err := fs.Stat(a.source, name); { // before Open, which would block on a named pipe
+	case errors.Is(err, fs.ErrNotExist):
+		return 0, errors.New("is missing")
+	case err != nil:
+		return 0, errors.New("is unreadable, or a link that leaves the source")
+	case !info.Mode().IsRegular():
+		return 0, errors.New("is not a regular file")
+	default:
+		return info.Size(), nil
+	}
+}
+
+// readFile returns a file that is to be parsed.
+func (b *builder) readFile(name string) ([]byte, error) {
+	if _, err := b.stat(name); err != nil {
+		return nil, invalid("%s %v", name, err)
+	}
+	f, err := b.source.Open(name)
+	if err != nil {
+		return nil, asInvalid(err)
+	}
+	defer f.Close()
+	return b.budget.read(f)
+}
+
+// resolve returns the name in the source of a relative path, or an invalid name for an absolute one.
+func (a *attachments) resolve(file string) string {
+	if file = strings.ReplaceAll(file, `\`, "/"); path.IsAbs(file) {
+		return file
+	}
+	return path.Join(a.dir, file)
+}
+
+var unsafeInName = regexp.MustCompile(`^[.-]+|[^\pL\pN._+-]+|\.+$`)
+
+// attach takes a file from the source for the clue with the given id, and returns its Path.
+func (a *attachments) attach(owner fsm.ClueID, file string, use document.Use) (string, error) {
+	name := a.resolve(file)
+	size, err := a.stat(name)
+	switch {
+	case err != nil:
+		return "", err
+	case size == 0:
+		return "", errors.New("is empty")
+	case use == document.UseImage && !a.isPicture(name):
+		return "", errors.New("is not a JPEG, PNG, WebP, GIF or SVG picture")
+	case name == a.main || isChallengeFile(name):
+		return "", errors.New("is a source of the import, which has answers")
+	case a.attached[name] != "":
+		return a.attached[name], nil
+	case size > MaxFile || a.bytes+size > MaxFileBytes || len(a.files) == MaxFiles:
+		return "", fmt.Errorf("exceeds the limits of %d MiB per file, and %d files with %d GiB per hunt", MaxFile>>20, MaxFiles, MaxFileBytes>>30)
+	}
+	a.bytes += size // a rejected file counts too, because it has been read
+	if err := secrets.CheckFile(a.source, name); err != nil {
+		return "", err
+	}
+	base := unsafeInName.ReplaceAllString(clip(path.Base(name), 60), "_")
+	to := a.paths.unique(path.Join("files", string(owner), strings.TrimSuffix(base, path.Ext(base))), path.Ext(base))
+	a.attached[name] = to
+	a.files = append(a.files, File{Path: to, Size: size, tree: a.source, name: name})
+	return to, nil
+}
+
+func (a *attachments) isPicture(name string) bool {
+	f, err := a.source.Open(name)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	head, _ := io.ReadAll(io.LimitReader(f, picture.SniffLen)) // a short read has no picture's type
+	return picture.CanClean(picture.Type(head))
+}
+
+// download adds a file of the source to a clue's files. A web address becomes a link in its prompt.
+func (b *builder) download(c *clue, file string) {
+	if isWebAddress(file) {
+		c.Prompt = paragraphs(c.Prompt, markdownLink(path.Base(file), file))
+	} else if to, err := b.attach(c.ID, file, document.UseDownload); err != nil {
+		b.notes.add(fileOf(c.item, file), "the file %v", err)
+	} else {
+		c.Files = append(c.Files, document.File{Name: path.Base(b.resolve(file)), Media: to})
+	}
+}
+
+// fileOf names a file of an item in a note.
+func fileOf(item, file string) string {
+	return strings.TrimSpace(clip(item, 40) + " (" + clip(path.Base(file), 50) + ")")
+}
+
+func isWebAddress(s string) bool {
+	return strings.HasPrefix(s, "https://") || strings.HasPrefix(s, "http://")
+}
+
+var remotePicture = regexp.MustCompile(`(?i)(?:!\[[^\]\n]*\]\(<?|<img\s[^>]*src=["']?)(?:https?:)?//`)
+
+// linkFiles attaches the files that a Markdown text refers to. A reference to an unusable file gets
+// a leading slash, which makes it plain text for players, and keeps the document valid.
+func (b *builder) linkFiles(item string, owner fsm.ClueID, markdown string) string {
+	if remotePicture.MatchString(markdown) {
+		b.notes.add(item, "pictures from other sites appear as links; download them and add them to the hunt to show them")
+	}
+	if b.ctx.Err() != nil {
+		return ""
+	}
+	return document.ReplaceLinks(b.cut(item, markdown), func(file string, use document.Use) string {
+		if strings.HasPrefix(file, "www.") {
+			return "https://" + unsafeInLink.Replace(file)
+		}
+		to, err := b.attach(owner, file, use)
+		if err != nil {
+			b.notes.add(fileOf(item, file), "the linked file %v", err)
+			return "/" + unsafeInLink.Replace(file)
+		}
+		return to
+	})
+}
+
+// linkClue applies linkFiles to the texts of a clue.
+func (b *builder) linkClue(c *clue) {
+	c.Prompt = b.linkFiles(c.item, c.ID, c.Prompt)
+	for i := range c.Hints {
+		c.Hints[i].Text = b.linkFiles(c.item, c.ID, c.Hints[i].Text)
+	}
+}
+
+// usedFiles returns the attachments that remain in the repaired document.
+func (a *attachments) usedFiles(doc *document.Document) []File {
+	used := map[string]bool{}
+	_ = doc.ResolveMedia(func(file string, _ document.Use) (string, error) {
+		used[file] = true
+		return "", errors.ErrUnsupported // leaves the document unchanged
+	})
+	return slices.DeleteFunc(a.files, func(f File) bool { return !used[f.Path] })
+}
+
+// Upload is the content of a File, ready to be stored as media of a hunt.
+type Upload struct {
+	Path string
+	ID   string // the media id
+	Data []byte
+}
+
+// Load reads the files into memory, and replaces the paths in the document with media ids. As in a
+// hunt file, a file that is shown as an image loses its metadata. The error is TooLarge if the
+// files exceed limit bytes.
+func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
+	type reference struct {
+		path string
+		use  document.Use
+	}
+	files, resolved, listed, left := map[string]File{}, map[reference]string{}, map[string]bool{}, limit
+	for _, f := range r.Files {
+		files[f.Path] = f
+	}
+	var failure error
+	err := r.Document.ResolveMedia(func(name string, use document.Use) (string, error) {
+		f, known := files[name]
+		if id, ok := resolved[reference{name, use}]; ok || failure != nil {
+			return id, failure
+		} else if !known {
+			return "", fmt.Errorf("the file %s is not part of the source", quote(name))
+		}
+		if left -= f.Size; left < 0 {
+			failure = fsm.Errorf(fsm.TooLarge, "the attachments exceed %d MiB; use cairn hunt import, which has no such limit", limit>>20)
+			return "", failure
+		}
+		data, err := f.load(use)
+		if err != nil {
+			return "", fmt.Errorf("the file %s cannot be used: %w", quote(f.name), err)
+		}
+		sum := sha256.Sum256(data)
+		id := hex.EncodeToString(sum[:])
+		if resolved[reference{name, use}] = id; !listed[id] {
+			listed[id], uploads = true, append(uploads, Upload{name, id, data})
+		}
+		return id, nil
+	})
+	return uploads, cmp.Or(failure, err)
+}
+
+func (f File) load(use document.Use) ([]byte, error) {
+	in, err := f.Open()
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	data, err := io.ReadAll(io.LimitReader(in, f.Size+1)) // reaching the end verifies an archive's checksum
+	if err != nil || use != document.UseImage {
+		return data, err
+	}
+	var stripped bytes.Buffer
+	err = picture.Clean(&stripped, bytes.NewReader(data), picture.Type(data[:min(len(data), picture.SniffLen)]))
+	return stripped.Bytes(), err
+}

@@ -1,0 +1,192 @@
+// Package importer converts files of other formats to hunt documents.
+//
+// The formats are GPX, KML and KMZ, GeoJSON, IOF XML 3.0 course data, CSV, trees of ctfcli
+// challenge.yml files, and CTFd exports. Each has one file here, and is detected by content.
+//
+//	source ── decode ──> node tree ── format ──> builder ── repair ──> valid document
+//	                         └── unread nodes ──> notes <──────┘
+//
+// An import has three properties, which do not depend on the code of a format:
+//
+//  1. Nothing is dropped silently. Every source is decoded into a tree that records which nodes
+//     were read, and the others are reported by name. Their values are not, as they may be secret.
+//  2. The document is valid. The builder passes each clue through the hunt parser, and removes
+//     what that rejects, with a note. A clue that is left without an answer is awarded by staff.
+//  3. The result depends only on the source. Ids derive from ids and titles, so they survive edits
+//     and reordering of the source, unless titles are missing or repeated.
+package importer
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/zipfs"
+	"cairn/fsm"
+)
+
+// Limits of a source. Exceeding one is TooLarge. An archive also has the default zipfs.Limits.
+const (
+	MaxText    = 32 << 20  // bytes of all files that are parsed
+	MaxNodes   = 1_000_000 // elements, attributes, values and cells in them
+	MaxDepth   = 64        // of their nesting
+	MaxEntries = 200_000   // files and directories of a tree
+)
+
+// Options are the settings of an import.
+type Options struct {
+	// Name is the source's file name. It names the hunt if the content has no title.
+	Name string
+	// Course selects one course of IOF course data by name. Empty selects all.
+	Course string
+}
+
+// Result is an imported hunt.
+type Result struct {
+	Format   string             // gpx, kml, geojson, iof, csv, ctfcli or ctfd
+	Document *document.Document // valid; it refers to Files by their Path
+	Files    []File
+	Notes    []Note
+	Courses  []string // the choices for Options.Course, if there are several
+}
+
+// Read imports a file or a zip archive. A file that is not an archive brings no other files with
+// it. The error is Invalid if the format is unknown or the source yields no clue, or TooLarge.
+func Read(ctx context.Context, r io.ReaderAt, size int64, o Options) (*Result, error) {
+	head := make([]byte, 4)
+	if n, _ := r.ReadAt(head, 0); zipfs.HasSignature(head[:n]) { // the reads below report any error
+		archive, err := zipfs.Open(r, size, zipfs.Limits{})
+		if err != nil {
+			return nil, err
+		}
+		return ReadTree(ctx, archive, o)
+	}
+	b := newBuilder(ctx, nil, o)
+	data, err := b.budget.read(io.NewSectionReader(r, 0, size))
+	if err != nil {
+		return nil, err
+	}
+	return b.finish(b.file(data, "."))
+}
+
+// ReadTree imports a directory: a CTFd export, ctfcli challenges, or one file of another format with
+// its pictures. tree must not follow links that leave it; use [os.Root.FS], not [os.DirFS]. It must
+// stay open while the result's files are read. The errors are those of Read.
+func ReadTree(ctx context.Context, tree fs.FS, o Options) (*Result, error) {
+	names, err := listFiles(tree)
+	if err != nil {
+		return nil, err
+	}
+	b := newBuilder(ctx, tree, o)
+	return b.finish(b.tree(names))
+}
+
+// listFiles returns the paths of a tree's files in lexical order, without those of hidden directories.
+func listFiles(tree fs.FS) (names []string, _ error) {
+	entries := 0
+	err := fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
+		switch entries++; {
+		case err != nil:
+			return invalid("the source cannot be read: %v", err)
+		case entries > MaxEntries:
+			return fsm.Errorf(fsm.TooLarge, "the directory has more than %d entries", MaxEntries)
+		case !d.IsDir():
+			names = append(names, name)
+		case name != "." && strings.HasPrefix(d.Name(), "."), d.Name() == "__MACOSX", d.Name() == "node_modules":
+			return fs.SkipDir
+		}
+		return nil
+	})
+	return names, err
+}
+
+// extensions are those of the files that may be the main file of a tree, in order of preference.
+var extensions = []string{".kml", ".gpx", ".geojson", ".csv", ".tsv", ".xml", ".json"}
+
+// tree detects the format of a tree and converts it.
+func (b *builder) tree(names []string) (format string, _ error) {
+	if challenges := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !isChallengeFile(name) }); len(challenges) > 0 {
+		return "ctfcli", b.ctfcli(challenges)
+	}
+	if i := slices.IndexFunc(names, func(name string) bool { return strings.HasSuffix("/"+name, "/db/challenges.json") }); i >= 0 {
+		return "ctfd", ctfdReader{b}.read(path.Dir(path.Dir(names[i])), names)
+	}
+	if slices.Contains(names, "xl/workbook.xml") || slices.Contains(names, "content.xml") {
+		return "", invalid("the file is a spreadsheet or another office document; save it as CSV, and import that")
+	}
+	rank := func(name string) uint { return uint(slices.Index(extensions, strings.ToLower(path.Ext(name)))) } // -1 is last
+	var main string
+	if len(names) > 0 { // the shortest name is a KMZ's doc.kml, or a pocket query's file of caches
+		main = slices.MinFunc(names, func(x, y string) int { return cmp.Or(cmp.Compare(rank(x), rank(y)), len(x)-len(y)) })
+	}
+	if rank(main) >= uint(len(extensions)) {
+		return "", invalid("found no challenge.yml, no CTFd export, and no file that ends in %s", strings.Join(extensions, ", "))
+	}
+	b.main = main
+	data, err := b.readFile(main)
+	if err != nil {
+		return "", err
+	}
+	format, err = b.file(data, path.Dir(main))
+	for _, name := range names {
+		if name != main && b.attached[name] == "" {
+			b.notes.add(name, "the file was not imported, because %s does not refer to it", main)
+		}
+	}
+	return format, err
+}
+
+// file detects the format of one file and converts it. dir is its directory in the tree.
+func (b *builder) file(data []byte, dir string) (format string, _ error) {
+	text := b.decodeText(data)
+	b.dir = dir
+	switch start := strings.TrimSpace(text); {
+	case strings.HasPrefix(start, "<"):
+		return b.xmlFile(text)
+	case strings.HasPrefix(start, "{"), strings.HasPrefix(start, "[") && strings.HasSuffix(start, "]"):
+		return "geojson", b.geoJSON(text)
+	case strings.Contains(text, "\nclues:"):
+		return "", errHunt
+	case looksLikeChallenge(text):
+		return "ctfcli", b.challengeFile(text, "challenge")
+	case start == "":
+		return "", invalid("the file is empty")
+	case strings.ContainsRune(text, 0):
+		return "", invalid("the file's format is unknown; %s", supported)
+	}
+	return "csv", b.csv(text)
+}
+
+var errHunt = invalid("the file is a hunt already, and needs no import")
+
+const supported = "the formats are GPX, KML, KMZ, GeoJSON, IOF XML 3.0 course data, CSV, ctfcli challenges and CTFd exports"
+
+func (b *builder) xmlFile(text string) (format string, _ error) {
+	root, err := b.decodeXML(text)
+	if err != nil {
+		return "", err
+	}
+	defer b.notes.unread(root, "")
+	root.ignore("version", "creator")
+	switch root.name {
+	case "gpx":
+		gpxReader{b}.read(root)
+		return "gpx", nil
+	case "kml":
+		kmlReader{b}.read(root, "")
+		return "kml", nil
+	case "Document", "Folder", "Placemark":
+		kmlReader{b}.read(&node{children: []*node{root}}, "")
+		return "kml", nil
+	case "CourseData":
+		return "iof", iofReader{b}.read(root)
+	}
+	return "", invalid("the file is XML with the root element %s; %s", quote(root.name), supported)
+}
+
+func invalid(format string, args ...any) error { return fsm.Errorf(fsm.Invalid, format, args...) }

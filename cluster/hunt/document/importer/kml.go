@@ -1,0 +1,156 @@
+package importer
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"cairn/cluster/hunt/document/geo"
+)
+
+// kmlReader reads KML into a builder.
+type kmlReader struct{ *builder }
+
+// read converts the content of a kml, Document or Folder element. Placemarks become clues, and
+// folders rounds. A map with one layer has no folder.
+func (b kmlReader) read(container *node, round string) {
+	for _, n := range container.all("Document", "Folder", "Placemark", "NetworkLink", "GroundOverlay", "Style", "StyleMap", "Schema") {
+		switch n.name {
+		case "Placemark":
+			b.placemark(n, round)
+		case "NetworkLink":
+			n.ignored = true
+			b.notes.add(n.str("name"), "a link to another map was not followed; export the map with its data, and not as a network link")
+		case "GroundOverlay":
+			n.ignored = true
+			b.notes.add(n.str("name"), "an image overlay was not imported; to use it as the background, set map.image and map.bounds")
+		case "Style", "StyleMap":
+			n.ignored = true
+			b.notes.add("", "icons, colors and other styles were not imported")
+		case "Schema": // declares the fields of placemarks
+			n.ignored = true
+		default:
+			b.kmlFolder(n, round)
+		}
+	}
+}
+
+func (b kmlReader) kmlFolder(n *node, round string) {
+	n.ignore("id", "open")
+	switch name := n.str("name"); {
+	case n.name == "Document" && b.doc.Title+b.doc.Description == "" && len(b.clues) == 0:
+		b.doc.Title, b.doc.Description = name, b.linkFiles("", "", b.markdown("", n.str("description")))
+	case name != "":
+		n.item = name
+		r := b.newRound(name)
+		round, r.Description = r.ID, b.linkFiles(name, "", b.markdown(name, n.str("description")))
+	}
+	b.read(n, round)
+}
+
+func (b kmlReader) placemark(n *node, round string) {
+	data := extendedData(n)
+	r := newRecord(data)
+	n.ignore("id", "styleUrl")
+	title := n.str("name")
+	if title == "" {
+		title = r.title()
+	}
+	c := b.newClue(n, r.one("id"), title, fmt.Sprintf("placemark %d", len(b.clueIDs)+1))
+	c.Round = round
+	c.Prompt = b.markdown(c.item, withoutData(n.str("description"), data))
+	if strings.Contains(c.Prompt, "![") {
+		r["picture"] = slices.DeleteFunc(r["picture"], func(f *node) bool {
+			f.read = f.name == mediaLinks
+			return f.read
+		})
+	}
+	var p place
+	p.addKML(c, n)
+	b.applyRecord(c, &p, r)
+	if address := n.peek("address").str(); address != "" && len(p.points)+len(p.polygons) == 0 {
+		c.Prompt = paragraphs(c.Prompt, escape(n.str("address")))
+		c.note("has an address but no position; place it on the map")
+	}
+	b.addPlace(c, p)
+}
+
+// extendedData replaces a placemark's untyped and typed data with plain fields, and returns them.
+func extendedData(placemark *node) []*node {
+	data := placemark.get("ExtendedData")
+	if data == nil {
+		return nil
+	}
+	var fields []*node
+	for _, n := range data.children {
+		switch n.name {
+		case "Data":
+			fields = append(fields, &node{name: n.str("name"), text: n.raw("value")})
+		case "SchemaData":
+			for _, field := range n.all("SimpleData", "SimpleArrayData") {
+				fields = append(fields, &node{name: field.str("name"), text: field.text, children: field.children[min(1, len(field.children)):]})
+			}
+		default:
+			fields = append(fields, n)
+		}
+	}
+	data.children = fields
+	return fields
+}
+
+// mediaLinks is the field in which Google My Maps repeats the pictures of a description.
+const mediaLinks = "gx_media_links"
+
+// withoutData cuts off the lines "name: value" that Google My Maps appends to a description for a
+// placemark's data, because they would show the answer in the prompt.
+func withoutData(description string, data []*node) string {
+	lines, end := "<br>"+description, len(description)+len("<br>")
+	for _, f := range data[:min(len(data), 50)] {
+		if at := strings.Index(lines, "<br>"+f.name+": "); at >= 0 {
+			end = min(end, at)
+		} else if f.name != mediaLinks && !f.empty() {
+			return description
+		}
+	}
+	return strings.TrimPrefix(lines[:end], "<br>")
+}
+
+// addKML adds the geometries in a Placemark or a MultiGeometry.
+func (p *place) addKML(c *clue, parent *node) {
+	for _, n := range parent.all("Point", "Polygon", "MultiGeometry", "LineString", "LinearRing", "Track", "MultiTrack") {
+		n.ignore("id", "extrude", "tessellate", "altitudeMode")
+		switch n.name {
+		case "Point":
+			for _, position := range kmlPositions(c, n) {
+				p.addPoint(c, position[1], position[0])
+			}
+		case "Polygon":
+			var poly geo.Polygon
+			for _, boundary := range append(n.all("outerBoundaryIs"), n.all("innerBoundaryIs")...) {
+				for _, ring := range boundary.all("LinearRing") {
+					ring.ignore("id", "extrude", "tessellate", "altitudeMode")
+					poly = append(poly, c.ring(kmlPositions(c, ring)))
+				}
+			}
+			p.polygons = append(p.polygons, poly)
+		case "MultiGeometry":
+			p.addKML(c, n)
+		default:
+			n.ignored, p.lines = true, true
+		}
+	}
+}
+
+var spacedComma = regexp.MustCompile(`\s*,\s*`)
+
+// kmlPositions splits "lon,lat[,altitude] ...". Google Earth tolerates spaces around the commas.
+func kmlPositions(c *clue, geometry *node) (positions [][2]string) {
+	for tuple := range strings.FieldsSeq(spacedComma.ReplaceAllString(geometry.str("coordinates"), ",")) {
+		lon, rest, _ := strings.Cut(tuple, ",")
+		lat, altitude, _ := strings.Cut(rest, ",")
+		c.altitude(altitude)
+		positions = append(positions, [2]string{lon, lat})
+	}
+	return positions
+}

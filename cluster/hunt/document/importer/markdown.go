@@ -1,0 +1,129 @@
+package importer
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"golang.org/x/net/html"
+
+	"cairn/cluster/hunt/document"
+)
+
+// paragraphs joins the texts that are not blank, leaving out repetitions.
+func paragraphs(texts ...string) string {
+	if len(texts[0]) > document.MaxText { // it will be cut off; appending to it again and again would take quadratic time
+		return texts[0]
+	}
+	var kept []string
+	for _, text := range texts {
+		if text = strings.TrimRight(text, " \t\r\n"); text != "" && !slices.Contains(kept, text) {
+			kept = append(kept, text)
+		}
+	}
+	return strings.Join(kept, "\n\n")
+}
+
+var (
+	// markup matches what Markdown would interpret inside a line. An underscore inside a word is plain.
+	markup = regexp.MustCompile("[\\\\*`\\[\\]<~]|\\b_|_\\b|&[#\\w]+;")
+	// blockStart matches what would start a heading, a quotation, a list or a rule. Lists with a
+	// hyphen or a number are kept, because they mean the same in plain text.
+	blockStart = regexp.MustCompile(`(?m)^(?:[#>+]|[-=]+ *$)`)
+	htmlTag    = regexp.MustCompile(`(?i)<(?:br|p|div|span|img|a|b|i|u|em|strong|font|center|table|ul|ol|h[1-6]|html)(?:\s[^<>]*)?/?>`)
+	lineBreaks = regexp.MustCompile(`[ \t\r]*\n[ \t\r\n]*`)
+	spaces     = regexp.MustCompile(`[ \t\r\n\f]+`)
+)
+
+// layout turns single line breaks into hard ones, and more into the end of a paragraph.
+func layout(s string) string {
+	s = lineBreaks.ReplaceAllStringFunc(strings.TrimSpace(s), func(run string) string {
+		if strings.Count(run, "\n") == 1 {
+			return "  \n"
+		}
+		return "\n\n"
+	})
+	return blockStart.ReplaceAllString(s, `\$0`)
+}
+
+func escape(s string) string { return markup.ReplaceAllString(s, `\$0`) }
+
+var unsafeInLink = strings.NewReplacer(" ", "%20", "(", "%28", ")", "%29", "<", "%3C", ">", "%3E", `\`, "/", "\n", "", "\r", "", "\t", "")
+
+func markdownLink(text, target string) string {
+	return "[" + escape(oneLine(text)) + "](" + unsafeInLink.Replace(strings.TrimSpace(target)) + ")"
+}
+
+// markdown converts a description that is either HTML or plain text.
+func (b *builder) markdown(item, s string) string {
+	if htmlTag.MatchString(s) {
+		return b.fromHTML(item, s)
+	}
+	return layout(escape(s))
+}
+
+// htmlBreaks is what the start or the end of an element becomes.
+var htmlBreaks = map[string]string{
+	"p": "\n\n", "div": "\n\n", "center": "\n\n", "blockquote": "\n\n", "hr": "\n\n", "table": "\n\n", "ul": "\n\n", "ol": "\n\n", "dl": "\n\n",
+	"h1": "\n\n", "h2": "\n\n", "h3": "\n\n", "h4": "\n\n", "h5": "\n\n", "h6": "\n\n",
+}
+
+// htmlStarts is what the start of an element becomes.
+var htmlStarts = map[string]string{"br": "\n", "li": "\n- ", "tr": "\n", "dt": "\n", "dd": "\n", "td": " ", "th": " "}
+
+// fromHTML keeps the text, paragraphs, lists, links and pictures of HTML. Emphasis stays HTML, which
+// Markdown allows, because asterisks do not work next to spaces and punctuation.
+func (b *builder) fromHTML(item, s string) string {
+	var out strings.Builder
+	var href string // of the open link
+	hidden, preformatted := false, false
+	for z := html.NewTokenizer(strings.NewReader(s)); z.Next() != html.ErrorToken; {
+		t := z.Token()
+		end := t.Type == html.EndTagToken
+		switch {
+		case t.Type == html.TextToken && hidden, t.Type == html.DoctypeToken:
+		case t.Type == html.TextToken && preformatted:
+			out.WriteString(escape(t.Data))
+		case t.Type == html.TextToken:
+			out.WriteString(escape(spaces.ReplaceAllString(t.Data, " ")))
+		case t.Type == html.CommentToken:
+			b.notes.add(item, "HTML comments were left out")
+		case slices.Contains([]string{"script", "style", "iframe", "object", "embed", "video", "audio", "svg", "form"}, t.Data):
+			hidden = t.Type == html.StartTagToken && (t.Data == "script" || t.Data == "style")
+			b.notes.add(item, "the HTML element %s was left out", t.Data)
+		case slices.Contains([]string{"b", "strong", "i", "em", "u", "s", "sub", "sup", "code"}, t.Data):
+			out.WriteString(html.Token{Type: t.Type, Data: t.Data}.String())
+		case t.Data == "img" && attribute(t, "src") != "":
+			out.WriteString("!" + markdownLink(cmp.Or(attribute(t, "alt"), attribute(t, "title")), attribute(t, "src")))
+		case t.Data == "a":
+			if href != "" {
+				out.WriteString(markdownLink("", href)[1:])
+			}
+			if href = attribute(t, "href"); href != "" {
+				out.WriteByte('[')
+			}
+		case t.Data == "pre":
+			preformatted = !end
+			out.WriteString("\n\n")
+		case end:
+			out.WriteString(htmlBreaks[t.Data])
+		default:
+			out.WriteString(htmlBreaks[t.Data] + htmlStarts[t.Data])
+			if t.Data == "table" || t.Data == "font" || attribute(t, "style") != "" {
+				b.notes.add(item, "the tables, colors and fonts of HTML became plain text")
+			}
+		}
+	}
+	if href != "" {
+		out.WriteString(markdownLink("", href)[1:])
+	}
+	return layout(out.String())
+}
+
+func attribute(t html.Token, name string) string {
+	if i := slices.IndexFunc(t.Attr, func(a html.Attribute) bool { return a.Key == name }); i >= 0 {
+		return t.Attr[i].Val
+	}
+	return ""
+}

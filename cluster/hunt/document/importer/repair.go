@@ -1,0 +1,191 @@
+package importer
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+	"sort"
+	"strconv"
+	"strings"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
+	"cairn/fsm/game"
+)
+
+// maxRepairs bounds the passes over a document. One pass repairs up to 100 problems.
+const maxRepairs = 50
+
+// validDocument repairs each clue on its own, which takes linear time, and then what depends on
+// several: cycles, repeated codes and the limits of a hunt.
+func (b *builder) validDocument() (*document.Document, error) {
+	b.doc.Description = b.text("", b.doc.Description)
+	sizes := map[string]int{}
+	for _, c := range b.clues {
+		b.fit(c)
+		sizes[c.Round]++
+		round, unlock := c.Round, c.Unlock
+		c.Round, c.Unlock = "", document.Condition{}
+		if _, err := b.repair(emptyDocument(b.doc.Normalize), []*clue{c}); err != nil {
+			return nil, err
+		}
+		c.Round, c.Unlock = round, unlock
+	}
+	b.doc.Rounds = slices.DeleteFunc(b.doc.Rounds, func(r document.Round) bool {
+		if sizes[r.ID] == 0 {
+			b.notes.add(r.Title, "not imported as a round, because it has no clues")
+		}
+		return sizes[r.ID] == 0
+	})
+	routes := 0
+	for i := range b.doc.Rounds {
+		r := &b.doc.Rounds[i]
+		r.Description = b.text(r.Title, r.Description)
+		if routes += r.Open; r.Open > 0 && (routes > game.MaxRoutes || sizes[r.ID] > game.MaxStops) {
+			r.Open = 0
+			b.notes.add(r.Title, "its clues can be solved in any order, because a hunt has at most %d routes of %d clues", game.MaxRoutes, game.MaxStops)
+		}
+	}
+	return b.repair(b.doc, b.clues)
+}
+
+func emptyDocument(normalize answer.Normalization) *document.Document {
+	doc, _ := document.Parse([]byte(`{"id":"hunt"}`)) // applies the defaults
+	doc.Normalize = normalize
+	doc.Privacy.Retain = document.SuggestedRetain
+	return doc
+}
+
+// fit shortens a clue's texts and lists to their limits.
+func (b *builder) fit(c *clue) {
+	c.Answers, c.Hints = first(c, "answers", c.Answers, document.MaxAnswers), first(c, "hints", c.Hints, document.MaxHints)
+	c.Files, c.Tags = first(c, "files", c.Files, document.MaxFiles), first(c, "tags", c.Tags, document.MaxTags)
+	c.Prompt, c.Solution = b.text(c.item, c.Prompt), b.text(c.item, c.Solution)
+	for i := range c.Hints {
+		c.Hints[i].Text = b.text(c.item, c.Hints[i].Text)
+	}
+}
+
+func first[T any](c *clue, field string, list []T, most int) []T {
+	if len(list) > most {
+		c.note("only the first %d %s were imported", most, field)
+	}
+	return list[:min(len(list), most)]
+}
+
+// text returns Markdown in its final form: without carriage returns and outer empty lines, within
+// the size limit, and without links to files other than attachments. Creating the hunt would take
+// those from the organizer's own directory.
+func (b *builder) text(item, s string) string {
+	if b.ctx.Err() != nil {
+		return ""
+	}
+	s = b.cut(item, strings.TrimLeft(strings.TrimRight(strings.ReplaceAll(s, "\r\n", "\n"), " \t\n"), "\n"))
+	stray := false
+	document.ReplaceLinks(s, func(file string, _ document.Use) string {
+		stray = stray || !slices.ContainsFunc(b.files, func(f File) bool { return f.Path == file })
+		return ""
+	})
+	if stray {
+		b.notes.add(item, "the links of a text became plain text, because one of them is malformed")
+		s = b.cut(item, strings.NewReplacer("](", `]\(`, "]:", `]\:`).Replace(s))
+	}
+	return s
+}
+
+func (b *builder) cut(item, s string) string {
+	if len(s) > document.MaxText {
+		b.notes.add(item, "a text was cut off at %d KiB", document.MaxText>>10)
+		s = strings.ToValidUTF8(s[:document.MaxText], "")
+	}
+	if err := document.CheckMarkdown(s); err != nil {
+		b.notes.add(item, "a text was cut off, because it %v", err)
+		tooLong := sort.Search(len(s), func(n int) bool { return document.CheckMarkdown(s[:n]) != nil })
+		s = strings.ToValidUTF8(s[:tooLong-1], "")
+	}
+	return s
+}
+
+// cluePath captures the clue, the field and the element that a problem is about.
+var cluePath = regexp.MustCompile(`^clues\[(\d+)\]\.(\w+)(?:\[(\d+)\])?`)
+
+// repair makes clues the clues of doc, and removes what the parser rejects until it is valid.
+func (b *builder) repair(doc *document.Document, clues []*clue) (*document.Document, error) {
+	for pass := 0; b.ctx.Err() == nil; pass++ {
+		doc.Clues = doc.Clues[:0]
+		for _, c := range clues {
+			if len(c.Answers) == 0 {
+				c.Answers, c.Require = []answer.Answer{{Kind: answer.Staff}}, 0
+				c.note("has no usable answer or position, so only staff can award it; give it an answer")
+			}
+			doc.Clues = append(doc.Clues, c.Clue)
+		}
+		valid, err := document.ParseContext(b.ctx, doc.JSON())
+		if b.ctx.Err() != nil {
+			break
+		}
+		bad, ok := errors.AsType[*document.Error](err)
+		if !ok {
+			return valid, err
+		}
+		// Each pass removes one thing from a clue, because a removal shifts indexes and may solve its other problems.
+		repaired := map[int]bool{}
+		for _, p := range bad.Problems {
+			m := cluePath.FindStringSubmatch(p.Path)
+			if m == nil || strings.HasPrefix(p.Detail, "can never be unlocked") { // the consequence of a cycle
+				continue
+			}
+			if i, _ := strconv.Atoi(m[1]); !repaired[i] && clues[i].remove(m[2], m[3], pass > maxRepairs/2) {
+				repaired[i] = true
+				clues[i].note("left out as invalid: %s %s", p.Path[len(m[1])+len("clues[]."):], p.Detail)
+			}
+		}
+		if len(repaired) == 0 || pass == maxRepairs {
+			return nil, invalid("the source cannot be converted: %v", err)
+		}
+	}
+	return nil, b.ctx.Err()
+}
+
+// remove removes a field, or one element of it, and reports whether it could. If all is set, it
+// removes the whole list.
+func (c *clue) remove(field, element string, all bool) bool {
+	if element != "" && all {
+		c.note("all %s were left out, because too many of them are invalid", field)
+		element = ""
+	}
+	switch field {
+	case "answers":
+		c.Answers = without(c.Answers, element)
+	case "hints":
+		c.Hints = without(c.Hints, element)
+	case "files":
+		c.Files = without(c.Files, element)
+	case "tags":
+		c.Tags = without(c.Tags, element)
+	case "points":
+		c.Points = 0
+	case "scoring":
+		c.Scoring = nil
+	case "attempts":
+		c.Attempts = document.Attempts{}
+	case "unlock":
+		c.Unlock = document.Condition{}
+	case "require":
+		c.Require = 0
+	case "location":
+		c.Location = nil
+	case "meta":
+		c.Meta = ""
+	default:
+		return false
+	}
+	return true
+}
+
+func without[T any](list []T, index string) []T {
+	if i, err := strconv.Atoi(index); err == nil {
+		return slices.Delete(list, i, i+1)
+	}
+	return nil
+}

@@ -1,0 +1,222 @@
+package document
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/yuin/goldmark"
+	"github.com/yuin/goldmark/ast"
+	gtext "github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/util"
+)
+
+// eachMarkdown calls f for the fields that teams see as Markdown.
+func (d *Document) eachMarkdown(f func(path string, markdown *string)) {
+	f("description", &d.Description)
+	f("privacy.notice", &d.Privacy.Notice)
+	for i := range d.Rounds {
+		f(under(at("rounds", i), "description"), &d.Rounds[i].Description)
+	}
+	for i := range d.Clues {
+		c, path := &d.Clues[i], at("clues", i)
+		f(under(path, "prompt"), &c.Prompt)
+		f(under(path, "solution"), &c.Solution)
+		for j := range c.Hints {
+			f(under(at(under(path, "hints"), j), "text"), &c.Hints[j].Text)
+		}
+	}
+}
+
+// MediaRef is a document's reference to an upload.
+type MediaRef struct {
+	ID   string
+	Path string // of the field, as in Problem
+	Name string // set for an entry of a clue's files
+}
+
+// Media returns the document's references to uploads.
+func (d *Document) Media() iter.Seq[MediaRef] {
+	var refs []MediaRef
+	d.eachFile(func(path, name string, media *string, _ Use) {
+		if IsMediaID(*media) {
+			refs = append(refs, MediaRef{*media, path, name})
+		}
+	})
+	d.eachMarkdown(func(path string, markdown *string) {
+		for _, m := range mediaLink.FindAllStringSubmatch(*markdown, -1) {
+			refs = append(refs, MediaRef{ID: m[1], Path: path})
+		}
+	})
+	return slices.Values(refs)
+}
+
+// ResolveMedia replaces each relative path in files, map, and Markdown links and images with the
+// media id that resolve returns for it. Its errors are returned together, as an *Error. Unlike
+// other methods, it modifies the document.
+func (d *Document) ResolveMedia(resolve func(file string, use Use) (id string, err error)) error {
+	var problems Problems
+	d.eachFile(func(path, _ string, media *string, use Use) {
+		if IsMediaID(*media) {
+			return
+		}
+		if id, err := resolve(*media, use); err != nil {
+			problems.add(0, path, "%v", err)
+		} else {
+			*media = id
+		}
+	})
+	d.eachMarkdown(func(path string, markdown *string) {
+		*markdown = ReplaceLinks(*markdown, func(file string, use Use) string {
+			id, err := resolve(file, use)
+			if err != nil {
+				problems.add(0, path, "%v", err)
+				return ""
+			}
+			return "media:" + id
+		})
+	})
+	return problems.err()
+}
+
+// ReplacePictures replaces the id of each upload that is shown as a picture with the result of
+// replace, and stops at the first error. It modifies the document.
+func (d *Document) ReplacePictures(ctx context.Context, replace func(id string) (string, error)) (err error) {
+	if d.Map != nil && IsMediaID(d.Map.Image) {
+		d.Map.Image, err = replace(d.Map.Image)
+	}
+	d.eachMarkdown(func(_ string, markdown *string) {
+		if ctx.Err() != nil || !mediaLink.MatchString(*markdown) {
+			return
+		}
+		shown := picturesIn(*markdown)
+		*markdown = mediaLink.ReplaceAllStringFunc(*markdown, func(link string) string {
+			id := strings.TrimPrefix(link, "media:")
+			if shown[link] && err == nil {
+				id, err = replace(id)
+			}
+			return "media:" + id
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return ctx.Err()
+}
+
+var htmlPicture = regexp.MustCompile(`(?i:src)\s*=\s*["']?(media:[0-9a-f]{64})`)
+
+// picturesIn returns the destinations of a text's images.
+func picturesIn(markdown string) map[string]bool {
+	shown := map[string]bool{}
+	for _, l := range linksIn(markdown) {
+		if l.use == UseImage {
+			shown[l.destination] = true
+		}
+	}
+	for _, m := range htmlPicture.FindAllStringSubmatch(markdown, -1) {
+		shown[m[1]] = true
+	}
+	return shown
+}
+
+// ReplaceLinks replaces each relative path in the links and images of a Markdown text with the
+// destination that replace returns for it, unless that is empty.
+func ReplaceLinks(markdown string, replace func(file string, use Use) string) string {
+	targets := map[string]string{}
+	for _, l := range linksIn(markdown) {
+		if l.file == "" {
+			continue
+		}
+		if target := replace(l.file, l.use); target != "" && (l.use == UseImage || targets[l.destination] == "") {
+			targets[l.destination] = target + l.fragment
+		}
+	}
+	return destination.ReplaceAllStringFunc(markdown, func(match string) string {
+		m := destination.FindStringSubmatch(match)
+		return m[1] + cmp.Or(targets[strings.Trim(m[2], "<>")], m[2])
+	})
+}
+
+// destination matches what may be the destination of an inline link or of a link reference
+// definition. The parser decides which of them are, but does not report their positions.
+var destination = regexp.MustCompile(`(\][(:]\s*)(<[^<>\n]*>|(?:\\.|[^\s()]|\([^\s()]*\))+)`)
+
+// link is a link or image in Markdown.
+type link struct {
+	destination string // as written
+	use         Use
+	file        string // the decoded path, unless it is a URL or starts with a slash
+	fragment    string // empty, or starts with #
+}
+
+// linksIn parses CommonMark, so that code which merely looks like a link is left alone. It finds
+// nothing in a text that CheckMarkdown rejects.
+func linksIn(markdown string) (links []link) {
+	if !strings.Contains(markdown, "](") && !strings.Contains(markdown, "]:") {
+		return nil
+	}
+	if CheckMarkdown(markdown) != nil {
+		return nil
+	}
+	add := func(destination []byte, use Use) {
+		l := link{destination: string(destination), use: use}
+		target := string(util.ResolveEntityNames(util.UnescapePunctuations(destination)))
+		if u, err := url.Parse(target); err != nil && !strings.Contains(target, ":") { // a bare percent sign
+			l.file = target
+		} else if err == nil && u.Scheme == "" && u.Host == "" && !strings.HasPrefix(u.Path, "/") {
+			if l.file = u.Path; u.Fragment != "" {
+				l.fragment = "#" + u.EscapedFragment()
+			}
+		}
+		links = append(links, l)
+	}
+	_ = ast.Walk(goldmark.DefaultParser().Parse(gtext.NewReader([]byte(markdown))), func(n ast.Node, entering bool) (ast.WalkStatus, error) {
+		if image, ok := n.(*ast.Image); ok && entering {
+			add(image.Destination, UseImage)
+		} else if link, ok := n.(*ast.Link); ok && entering {
+			add(link.Destination, UseDownload)
+		}
+		return ast.WalkContinue, nil
+	})
+	return links
+}
+
+// imageWithSpace matches an image whose file name has a space, which CommonMark treats as plain text.
+var imageWithSpace = regexp.MustCompile(`!\[[^\]\n]*\]\(([^\s()<"]+(?: +[^\s()"]+)+\.\w+)\)`)
+
+// warnLinks reports images and links that will not work in the player app.
+func (d *Document) warnLinks(ctx context.Context, w *Problems) {
+	d.eachMarkdown(func(path string, markdown *string) {
+		if ctx.Err() != nil {
+			return
+		}
+		if m := imageWithSpace.FindStringSubmatch(*markdown); m != nil {
+			w.add(0, path, "the image %s is shown as text because its name has a space; put the name between < and >, or rename the file", quote(m[1]))
+		}
+		for _, l := range linksIn(*markdown) {
+			switch {
+			case l.file != "":
+				w.add(0, path, "%s is a relative path; upload the file and write media:ID, or let cairn hunt create do it", quote(l.destination))
+			case l.use == UseImage && !strings.HasPrefix(l.destination, "media:") && !strings.HasPrefix(l.destination, "data:"):
+				w.add(0, path, "the player app does not load the image %s from another site; save it next to the hunt file and give its path", quote(l.destination))
+			}
+		}
+	})
+	d.eachReply(func(path string, markdown *string) {
+		if ctx.Err() != nil {
+			return
+		}
+		for _, l := range linksIn(*markdown) {
+			isImage := l.use == UseImage && !strings.HasPrefix(l.destination, "data:")
+			if l.file != "" || isImage || strings.HasPrefix(l.destination, "media:") {
+				w.add(0, path, "a reply cannot show the file %s; put it in the prompt of a clue that this one unlocks",
+					quote(l.destination))
+			}
+		}
+	})
+}

@@ -1,0 +1,160 @@
+package document
+
+import (
+	"fmt"
+	"math"
+
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/geo"
+	"cairn/fsm"
+	"cairn/fsm/game"
+)
+
+// Matcher matches guesses against the answers of one version of a hunt. It is immutable and safe
+// for concurrent use.
+type Matcher struct {
+	hunt     fsm.HuntID
+	clues    map[fsm.ClueID]*clueMatcher
+	codes    map[string]fsm.ClueID // those that identify their clue, by answer.CodeKey
+	hasCodes bool
+}
+
+type clueMatcher struct {
+	answers      *answer.Matcher
+	parts        []uint32 // by answer; nil if any answer solves the clue
+	location     *Location
+	maxAccuracyM float64
+	hasShortCode bool
+}
+
+// NewMatcher prepares the answers of a valid document for lookup.
+func NewMatcher(d *Document) *Matcher {
+	m := &Matcher{hunt: d.ID, clues: make(map[fsm.ClueID]*clueMatcher, len(d.Clues)), codes: map[string]fsm.ClueID{}}
+	for i := range d.Clues {
+		c := &d.Clues[i]
+		cm := &clueMatcher{answers: answer.NewMatcher(d.Guessable(c)), location: c.Location, maxAccuracyM: c.maxAccuracyM()}
+		if parts, _ := c.parts(); parts != nil {
+			cm.parts = make([]uint32, len(c.Answers))
+			for _, p := range parts {
+				for _, j := range p.Answers {
+					cm.parts[j] = p.ID
+				}
+			}
+		}
+		for _, a := range c.codes() {
+			if a.Value == "" {
+				continue
+			}
+			m.hasCodes = true
+			cm.hasShortCode = cm.hasShortCode || answer.IsShortCode(a.Value)
+			if !d.needsClue(c, a.Value) {
+				m.codes[answer.CodeKey(a.Value)] = c.ID
+			}
+		}
+		m.clues[c.ID] = cm
+	}
+	return m
+}
+
+// Match sets the fields of s that describe the outcome of matching, except for the version. The answer must
+// be empty or have passed CheckAnswer.
+//
+// Match does not know which clues the team has unlocked. A guess that cannot be judged is therefore
+// not an error but an outcome, which the state machine reports only for an unlocked clue. A guess
+// for a clue that does not exist is Wrong.
+func (m *Matcher) Match(s *game.Submit) {
+	s.Match, s.Digest, s.Reply, s.Target, s.Part, s.Distance = game.Wrong, 0, "", "", 0, 0
+	if s.Clue != "" {
+		m.clues[s.Clue].match(s)
+		return
+	}
+	code, digest, err := answer.ReadCode(string(m.hunt), s.Answer)
+	switch {
+	case !m.hasCodes:
+		s.Match, s.Reply = game.Malformed, "clue: is missing; only a code identifies its clue, and this hunt has none"
+	case err != nil:
+		s.Match, s.Reply = game.Malformed, err.Error()
+	default:
+		s.Target = m.target(code)
+		m.clues[s.Target].match(s)
+		s.Digest = digest // the same for a locked clue as for none
+	}
+}
+
+// target returns the clue of a code that was sent without one, or "". A qualified code counts for
+// the clue that it names even if it is wrong, so it spends an attempt.
+func (m *Matcher) target(code string) fsm.ClueID {
+	if clue, ok := m.codes[answer.CodeKey(code)]; ok {
+		return clue
+	}
+	clue := fsm.ClueID(answer.CodeQualifier(code))
+	if c := m.clues[clue]; c != nil && c.hasShortCode {
+		return clue
+	}
+	return ""
+}
+
+// needsClue reports whether a code is accepted only together with its clue. An unknown code counts
+// against no clue, so a team could otherwise search for a short one despite the clue's limits.
+func (d *Document) needsClue(c *Clue, code string) bool {
+	restricted := d.attemptLimit(c) > 0 || c.Attempts.Cooldown != Cooldown{}
+	return restricted && answer.IsShortCode(code)
+}
+
+// PrintedCodes returns the codes that solve a clue, in a form that identifies the clue.
+func (d *Document) PrintedCodes(c *Clue) []string {
+	var codes []string
+	for _, a := range codesOf(c.Answers) {
+		code := a.Value
+		if d.needsClue(c, code) {
+			code = answer.QualifyCode(string(c.ID), code)
+		}
+		codes = append(codes, code)
+	}
+	return codes
+}
+
+// match does nothing if c is nil.
+func (c *clueMatcher) match(s *game.Submit) {
+	if c == nil {
+		return
+	}
+	g := answer.Guess{Text: s.Answer, Media: s.Media}
+	if p := s.Position; p.Valid {
+		g.Located, g.AccuracyM = true, float64(p.Accuracy)/1000
+		g.Position = geo.Point{Lat: float64(p.Lat) / game.Degree, Lon: float64(p.Lon) / game.Degree}
+	}
+	if s.Match, s.Reply = c.checkPresence(g); s.Match != game.Wrong {
+		return
+	}
+	r := c.answers.Match(g)
+	s.Match, s.Digest, s.Reply = r.Match, r.Digest, r.Reply
+	if r.Match == game.Correct && c.parts != nil {
+		s.Part = c.parts[r.Index]
+	}
+	// Three distances to a hidden point would locate it, so only a visible pin is measured.
+	if l := c.location; r.Match == game.Wrong && g.IsCheckIn() && l != nil && l.Show == ShowExact {
+		s.Distance = uint64(math.Round(1000 * geo.Distance(*l.Point, g.Position)))
+	}
+}
+
+// checkPresence enforces required_within_m. It returns Wrong if matching may proceed.
+func (c *clueMatcher) checkPresence(g answer.Guess) (game.Match, string) {
+	l := c.location
+	if l == nil || l.RequiredWithinM == 0 {
+		return game.Wrong, ""
+	}
+	if !g.Located {
+		return game.NotThere, fmt.Sprintf("this clue takes guesses only within %g m of its place; send your position with the guess", l.RequiredWithinM)
+	}
+	if err := answer.CheckAccuracy(g.AccuracyM, c.maxAccuracyM); err != nil {
+		return game.PoorFix, err.Error()
+	}
+	switch d := geo.Distance(*l.Point, g.Position); {
+	case d <= l.RequiredWithinM:
+		return game.Wrong, ""
+	case l.Show == ShowExact:
+		return game.NotThere, fmt.Sprintf("you are %.0f m from this clue's place; go within %g m of it and try again", math.Ceil(d), l.RequiredWithinM)
+	}
+	return game.NotThere, fmt.Sprintf("you are not at this clue's place; go within %g m of it and try again", l.RequiredWithinM)
+}

@@ -1,0 +1,134 @@
+package document
+
+import (
+	"context"
+	"math"
+	"slices"
+
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/geo"
+)
+
+const (
+	// maxComparedPlaces bounds the warnings that compare every pair of places.
+	maxComparedPlaces = 2_000
+	// A place is an outlier if its nearest neighbor is farther than outlierM, and more than
+	// outlierFactor times as far as is usual in the hunt.
+	outlierM      = 10_000
+	outlierFactor = 20
+)
+
+// place is a location or a geo answer: somewhere that teams must go.
+type place struct {
+	path   string
+	clue   *Clue
+	point  geo.Point      // for a polygon, its first corner
+	answer *answer.Answer // nil for a location
+}
+
+func (d *Document) places() (list []place) {
+	for i := range d.Clues {
+		c, path := &d.Clues[i], at("clues", i)
+		if c.Location != nil {
+			list = append(list, place{under(path, "location"), c, *c.Location.Point, nil})
+		}
+		for j := range c.Answers {
+			if a := &c.Answers[j]; a.Kind == answer.Geo && a.Center != nil {
+				list = append(list, place{at(under(path, "answers"), j), c, *a.Center, a})
+			} else if a.Kind == answer.Geo {
+				list = append(list, place{at(under(path, "answers"), j), c, a.Polygon[0][0], a})
+			}
+		}
+	}
+	return list[:min(len(list), maxComparedPlaces)]
+}
+
+// warnPlaces reports places that are probably not where their author meant them to be.
+func (d *Document) warnPlaces(ctx context.Context, w *Problems) {
+	places := d.places()
+	gaps := make([]float64, len(places))
+	for i, p := range places {
+		gaps[i] = p.gap(p.point, places)
+	}
+	sorted := slices.Sorted(slices.Values(gaps))
+	for i, p := range places {
+		if ctx.Err() != nil {
+			return
+		}
+		swapped := geo.Point{Lat: p.point.Lon, Lon: p.point.Lat}
+		far := gaps[i] > outlierM && !math.IsInf(gaps[i], 1)
+		switch {
+		case p.point == geo.Point{}:
+			w.add(0, p.path, "is at 0, 0, in the Atlantic Ocean; the coordinates are probably missing")
+		case far && swapped.Valid() && p.gap(swapped, places) <= outlierM, d.offMap(p.point) && !d.offMap(swapped):
+			w.add(0, p.path, "has latitude and longitude swapped, it seems: %v is near the rest of the hunt, and %v is not", swapped, p.point)
+		case far && gaps[i] > outlierFactor*sorted[(len(sorted)-1)/2]:
+			w.add(0, p.path, "is %.0f km from the nearest other clue; check the signs and digits of %v", gaps[i]/1000, p.point)
+		case d.offMap(p.point):
+			w.add(0, p.path, "is outside the bounds of the map")
+		}
+		if j := slices.IndexFunc(places[:i], p.overlaps); j >= 0 {
+			w.add(0, p.path, "overlaps %s, so a team can check in to both from one spot; use smaller radii", places[j].path)
+		}
+	}
+}
+
+// gap returns the distance from a point to the nearest place of a clue other than p's.
+func (p place) gap(from geo.Point, places []place) float64 {
+	const minMetersPerDegree = 110_000 // of latitude
+	nearest := math.Inf(1)
+	for _, q := range places {
+		if q.clue != p.clue && math.Abs(from.Lat-q.point.Lat)*minMetersPerDegree < nearest {
+			nearest = min(nearest, geo.Distance(from, q.point))
+		}
+	}
+	return nearest
+}
+
+// overlaps reports whether one position can satisfy two geo answers that are not alternatives.
+// Of a polygon it tests only the first corner, and the other's center.
+func (p place) overlaps(q place) bool {
+	a, b := p.answer, q.answer
+	switch {
+	case a == nil || b == nil, p.clue == q.clue && (p.clue.Require == 0 || a.Part != "" && a.Part == b.Part):
+		return false
+	case a.Center != nil && b.Center != nil:
+		return geo.Distance(p.point, q.point) < a.Radius()+b.Radius()
+	}
+	return a.Contains(q.point) || b.Contains(p.point)
+}
+
+// offMap reports whether the hunt's map has bounds that exclude p.
+func (d *Document) offMap(p geo.Point) bool {
+	if d.Map == nil || len(d.Map.Bounds) != 4 {
+		return false
+	}
+	west, south, east, north := d.Map.Bounds[0], d.Map.Bounds[1], d.Map.Bounds[2], d.Map.Bounds[3]
+	return p.Lat < south || p.Lat > north || math.Mod(p.Lon-west+720, 360) > math.Mod(east-west+720, 360) && east-west < 360
+}
+
+// warnLocation reports contradictions between a clue's location and its answers.
+func warnLocation(w *Problems, path string, c *Clue) {
+	l := c.Location
+	if l == nil {
+		return
+	}
+	if l.RequiredWithinM != 0 && l.RequiredWithinM < answer.TypicalAccuracyM {
+		w.add(0, under(path, "location.required_within_m"), "is %g, but phones are often %d m off; a team at the right spot may be turned away",
+			l.RequiredWithinM, answer.TypicalAccuracyM)
+	}
+	for i := range c.Answers {
+		a, where := &c.Answers[i], at(under(path, "answers"), i)
+		if a.Center == nil {
+			continue
+		}
+		switch gap := geo.Distance(*a.Center, *l.Point) - a.Radius(); {
+		case a.Kind == answer.Geo && l.RequiredWithinM != 0 && gap > l.RequiredWithinM:
+			w.add(0, where, "is farther from the location than required_within_m, so no check-in can be correct")
+		case a.Kind == answer.Geo && gap > outlierM:
+			w.add(0, where, "is %.0f km from the clue's location; check the coordinates of both", gap/1000)
+		case a.Kind == answer.Coordinates && l.Show == ShowExact && gap <= 0:
+			w.add(0, where, "accepts the coordinates of the clue's pin, which teams can see; use show: area or none")
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package document
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"cairn/fsm"
+)
+
+// maxProblems caps the problems reported, so that a malicious document cannot cause a large
+// response.
+const maxProblems = 100
+
+// shownProblems is the number of problems included in the error message.
+const shownProblems = 5
+
+// Problem is one error or warning about a document.
+type Problem struct {
+	Path   string // as in clues[3].unlock.all[0]; empty for the whole document
+	Detail string // what is wrong and, unless obvious, how to fix it
+	Line   int    // 1-based source line; 0 if unknown
+}
+
+// String formats the problem on one line.
+func (p Problem) String() string {
+	out := p.Detail
+	if p.Path != "" {
+		out = p.Path + ": " + out
+	}
+	if p.Line > 0 {
+		out = fmt.Sprintf("line %d: %s", p.Line, out)
+	}
+	return out
+}
+
+// Problems lists up to 100 problems of one document, ordered by line.
+type Problems []Problem
+
+func (p *Problems) add(line int, path, format string, args ...any) {
+	if len(*p) < maxProblems {
+		*p = append(*p, Problem{Path: path, Detail: fmt.Sprintf(format, args...), Line: line})
+	}
+}
+
+// err returns nil if there are no problems.
+func (p Problems) err() error {
+	if len(p) == 0 {
+		return nil
+	}
+	slices.SortStableFunc(p, func(a, b Problem) int { return a.Line - b.Line })
+	return &Error{Problems: p}
+}
+
+// Error reports an invalid hunt document. It wraps an *fsm.Error of kind Invalid with the same
+// text.
+type Error struct{ Problems Problems }
+
+func (e *Error) Error() string {
+	var b strings.Builder
+	if n := len(e.Problems); n == 1 {
+		b.WriteString("the hunt has a problem: ")
+	} else if n < maxProblems {
+		fmt.Fprintf(&b, "the hunt has %d problems: ", n)
+	} else {
+		fmt.Fprintf(&b, "the hunt has %d problems or more: ", n)
+	}
+	for i, p := range e.Problems {
+		if i == shownProblems {
+			fmt.Fprintf(&b, "; and %d more", len(e.Problems)-i)
+			break
+		}
+		if i > 0 {
+			b.WriteString("; ")
+		}
+		b.WriteString(p.String())
+	}
+	return b.String()
+}
+
+// Unwrap returns the error as an *fsm.Error of kind Invalid.
+func (e *Error) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%s", e.Error()) }

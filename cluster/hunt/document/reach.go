@@ -1,0 +1,175 @@
+package document
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game"
+)
+
+// blocker is what keeps a clue locked: another clue, or a gate of MinScore or MinSolves.
+type blocker struct {
+	gate  int
+	route string // the round whose route leads to it, if any
+}
+
+func (g *unlockGraph) blocker(r *reach, clue int) (b blocker) {
+	for b.gate = clue; len(g.gates[b.gate].inputs) > 0; {
+		inputs := g.gates[b.gate].inputs
+		b.gate = inputs[slices.IndexFunc(inputs, func(in int) bool { return !r.open(in) })]
+		if b.gate < len(g.doc.Clues) {
+			break
+		}
+		if route := g.gates[b.gate].route; route != "" {
+			b.route = route
+		}
+	}
+	return b
+}
+
+// validateReach reports each cycle once, at its first clue in the document's order, every
+// other clue that no team can ever unlock, and spread routes on which some teams would be stuck.
+func (d *Document) validateReach(p *Problems) {
+	g := newUnlockGraph(d)
+	r := g.solve(scenario{})
+	if r.solves == int64(len(d.Clues)) {
+		g.validateSpread(p)
+		return
+	}
+	blockers := map[int]blocker{} // of the locked clues
+	for i := range d.Clues {
+		if !r.open(i) {
+			blockers[i] = g.blocker(r, i)
+		}
+	}
+	inCycle := d.reportCycles(blockers, p)
+	for i := range d.Clues {
+		b, locked := blockers[i]
+		switch path, gate := under(at("clues", i), "unlock"), g.gates[b.gate]; {
+		case !locked || inCycle[i]:
+		case gate.op == game.MinScore:
+			p.add(0, path, "can never be unlocked: it needs a score of %d, but the reachable clues give %d", gate.need, r.score)
+		case gate.op == game.MinSolves:
+			p.add(0, path, "can never be unlocked: it needs %d solves, but only %d clues are reachable", gate.need, r.solves)
+		default:
+			p.add(0, path, "can never be unlocked: it needs %s, which is unreachable", d.Clues[b.gate].ID)
+		}
+	}
+}
+
+const cycleDetail = "has a dependency cycle: "
+
+// shownCycle is the maximum number of clues listed for a cycle.
+const shownCycle = 12
+
+// reportCycles reports the cycles among blockers, and returns the clues that are on one.
+func (d *Document) reportCycles(blockers map[int]blocker, p *Problems) map[int]bool {
+	inCycle := map[int]bool{}
+	seenFrom := map[int]int{} // 1-based number of the walk that visited each clue
+	for start := range d.Clues {
+		i := start
+		for _, locked := blockers[i]; locked && seenFrom[i] == 0; _, locked = blockers[i] {
+			seenFrom[i], i = start+1, blockers[i].gate
+		}
+		if seenFrom[i] != start+1 {
+			continue
+		}
+		first, route := i, ""
+		for ; !inCycle[i]; i = blockers[i].gate {
+			inCycle[i], first, route = true, min(first, i), max(route, blockers[i].route)
+		}
+		var ids []string
+		for i := first; len(ids) == 0 || i != first; i = blockers[i].gate {
+			ids = append(ids, string(d.Clues[i].ID))
+		}
+		if more := len(ids) - shownCycle; more > 0 {
+			ids = append(ids[:shownCycle], fmt.Sprintf("… (%d more)", more))
+		}
+		cycle := strings.Join(append(ids, ids[0]), " needs ")
+		if route != "" {
+			cycle += fmt.Sprintf("; on the route of round %s, a clue needs those before it", route)
+		}
+		p.add(0, under(at("clues", first), "unlock"), "%s%s", cycleDetail, cycle)
+	}
+	return inCycle
+}
+
+// validateSpread reports spread routes that deadlock in some order. That happens if as many
+// stations as are open at a time wait for others of the route, or of another such route: a team
+// may have those first.
+func (g *unlockGraph) validateSpread(p *Problems) {
+	rounds, stuck := g.doc.Rounds, map[string]bool{}
+	for i := range rounds {
+		if rounds[i].Spread {
+			stuck[rounds[i].ID] = true
+		}
+	}
+	waiting := map[string][]int{}
+	for before := 0; len(stuck) > 0 && len(stuck) != before; {
+		before = len(stuck)
+		r := g.solve(scenario{stuck: stuck})
+		for i := range rounds {
+			id, stations := rounds[i].ID, g.stations(&rounds[i])
+			allOpen := len(stations) <= rounds[i].Open
+			waiting[id] = slices.DeleteFunc(stations, func(n int) bool { return r.open(g.own[n]) || g.doc.Clues[n].ClosesAt != 0 })
+			if allOpen || len(waiting[id]) < rounds[i].Open {
+				delete(stuck, id)
+			}
+		}
+	}
+	for i := range rounds {
+		if id := rounds[i].ID; stuck[id] {
+			p.add(0, under(at("rounds", i), "order"), "can leave a team without an open clue: its route may begin with %s, whose unlock "+
+				"needs other stations; move that clue to another round, raise open, or use order: fixed", g.doc.Clues[waiting[id][0]].ID)
+		}
+	}
+}
+
+// deadline is a time after which a clue is of no use, in the time of one scenario.
+type deadline struct {
+	at    fsm.Time // zero: none
+	name  string
+	reach *reach
+	show  func(fsm.Time) string
+}
+
+// warnLate reports clues, hints and skips that even a team that solves every clue at once gets
+// too late. They are not errors, because an organizer may end a hunt early or give a team more time.
+func (d *Document) warnLate(w *Problems) {
+	g := newUnlockGraph(d)
+	dated, limit := g.solve(scenario{start: d.StartsAt}), fsm.Time(d.Clock.Limit.Microseconds())
+	date := func(t fsm.Time) string { return t.Std().Format(time.RFC3339) }
+	common := []deadline{{d.EndsAt, "ends_at", dated, date}}
+	if limit != 0 && d.StartsAt != 0 && !d.Clock.TeamStart {
+		common = append(common, deadline{d.StartsAt + limit, "clock.limit", dated, date})
+	} else if limit != 0 {
+		common = append(common, deadline{limit, "clock.limit", g.solve(scenario{undated: true}), func(t fsm.Time) string {
+			return formatDuration(time.Duration(t)*time.Microsecond) + " after the start"
+		}})
+	}
+	for i := range d.Clues {
+		c, path := &d.Clues[i], at("clues", i)
+		deadlines := append([]deadline{{c.ClosesAt, "closes_at", dated, date}}, common...)
+		late := func(path, problem string, after time.Duration) bool {
+			for _, end := range deadlines {
+				if at := end.reach.opens[i] + fsm.Time(after.Microseconds()); end.at != 0 && at >= end.at {
+					w.add(0, path, "%s: the earliest time is %s, and %s is %s", problem, end.show(at), end.name, end.show(end.at))
+					return true
+				}
+			}
+			return false
+		}
+		if late(path, "no team can unlock it in time", 0) {
+			continue
+		}
+		for j, hint := range c.Hints {
+			late(under(at(under(path, "hints"), j), "after"), "no team can take the hint in time", hint.After)
+		}
+		if c.Skip != nil {
+			late(under(path, "skip.after"), "no team can skip the clue in time", c.Skip.After)
+		}
+	}
+}

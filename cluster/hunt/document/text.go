@@ -1,0 +1,59 @@
+package document
+
+import (
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"cairn/cluster/hunt/document/answer"
+	"cairn/fsm"
+)
+
+// pasted lists the control characters allowed in an answer, because answers are often pasted from
+// documents and chats.
+const pasted = "\t\n\r"
+
+// CheckAnswer returns Invalid unless guess is 1 to 1,000 characters of valid UTF-8 and contains
+// more than white space and invisible characters. Tabs and line breaks are allowed. Other control
+// characters are not, because they are invisible in the history and terminals interpret them.
+func CheckAnswer(guess string) error {
+	if guess != "" && answer.Blank(guess) {
+		return invalid("the answer", "is blank")
+	}
+	return invalid("the answer", lineProblem(guess, 1, MaxAnswerChars, pasted))
+}
+
+// CheckName returns Invalid unless name is 1 to 200 characters of valid UTF-8 without control
+// characters. Joiners, emoji sequences and direction marks do not count as control characters.
+func CheckName(name string) error {
+	return invalid("the name", lineProblem(name, 1, MaxNameChars, ""))
+}
+
+func invalid(what, problem string) error {
+	if problem == "" {
+		return nil
+	}
+	return fsm.Errorf(fsm.Invalid, "%s %s", what, problem)
+}
+
+// lineProblem describes why s is invalid, or returns "". s must have between least and most
+// characters, and no control characters other than those in allowed.
+func lineProblem(s string, least, most int, allowed string) string {
+	if !utf8.ValidString(s) {
+		return "is not valid UTF-8"
+	}
+	n := utf8.RuneCountInString(s)
+	switch {
+	case n == 0 && least > 0:
+		return "is empty"
+	case n > most:
+		return fmt.Sprintf("has %d characters; at most %d are allowed", n, most)
+	}
+	for _, c := range s {
+		if unicode.IsControl(c) && !strings.ContainsRune(allowed, c) {
+			return fmt.Sprintf("contains the control character %U", c)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,86 @@
+package document
+
+import (
+	"strconv"
+	"strings"
+)
+
+// node is a JSON or YAML value. It keeps its line number so that validation can report where a
+// problem is.
+type node struct {
+	kind    nodeKind
+	line    int
+	text    string   // string value or number literal
+	boolean bool     // boolean value
+	keys    []string // object keys in source order, including duplicates
+	elems   []node   // list elements or object values
+}
+
+type nodeKind uint8
+
+const (
+	nullNode nodeKind = iota
+	boolNode
+	numberNode
+	textNode
+	listNode
+	objectNode
+)
+
+func (k nodeKind) String() string {
+	return [...]string{"null", "true or false", "a number", "a string", "a list", "an object"}[k]
+}
+
+// lineOf returns the line of the value at path. For a missing value it returns the line of the
+// closest existing ancestor.
+func (n *node) lineOf(path string) int {
+	for path != "" {
+		step, rest := cutStep(path)
+		child := n.child(step)
+		if child == nil {
+			break
+		}
+		n, path = child, rest
+	}
+	return n.line
+}
+
+// cutStep cuts "a[0].b" into "a" and "[0].b", and "[0].b" into "[0]" and "b".
+func cutStep(path string) (step, rest string) {
+	if path[0] == '[' {
+		end := strings.IndexByte(path, ']') + 1
+		return path[:end], strings.TrimPrefix(path[end:], ".")
+	}
+	if i := strings.IndexAny(path, ".["); i >= 0 {
+		return path[:i], strings.TrimPrefix(path[i:], ".")
+	}
+	return path, ""
+}
+
+// child returns the child selected by step, which is a field name or a bracketed index.
+func (n *node) child(step string) *node {
+	if strings.HasPrefix(step, "[") {
+		i, err := strconv.Atoi(strings.Trim(step, "[]"))
+		if err != nil || n.kind != listNode || i >= len(n.elems) {
+			return nil
+		}
+		return &n.elems[i]
+	}
+	for i, key := range n.keys {
+		if key == step {
+			return &n.elems[i]
+		}
+	}
+	return nil
+}
+
+// under joins a path and the name of a field.
+func under(path, field string) string {
+	if path == "" {
+		return field
+	}
+	return path + "." + field
+}
+
+// at joins a path and an index.
+func at(path string, i int) string { return path + "[" + strconv.Itoa(i) + "]" }

@@ -1,0 +1,180 @@
+package document
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"cairn/cluster/hunt/document/yamldoc"
+)
+
+// MaxRemoteYAML limits the bytes of YAML that a server parses for a client. It is lower than
+// MaxDocument, because the parser needs about 100 times the size of its input in the worst case.
+const MaxRemoteYAML = 2 << 20
+
+// ParseYAML is Parse for YAML. The input must be a single document without anchors, aliases, merge
+// keys or tags, so that every value appears where it applies. A string that looks like a number,
+// true, false or null must be quoted.
+func ParseYAML(data []byte) (*Document, error) {
+	return ParseYAMLContext(context.Background(), data)
+}
+
+// ParseYAMLContext is ParseContext for YAML.
+func ParseYAMLContext(ctx context.Context, data []byte) (*Document, error) {
+	return parse(ctx, data, readYAML, false)
+}
+
+func readYAML(ctx context.Context, data []byte) (*node, *Problem) {
+	docs, err := yamldoc.ParseContext(ctx, data)
+	switch {
+	case err != nil:
+		return nil, &Problem{Detail: "is not YAML: " + err.Msg, Line: err.Line}
+	case len(docs) == 0:
+		return nil, &Problem{Detail: "is empty"}
+	case len(docs) > 1:
+		return nil, &Problem{Detail: "is more than one YAML document", Line: docs[1].Line}
+	}
+	var b yamlBuilder
+	for line := range strings.Lines(strings.TrimPrefix(string(data), "\ufeff")) {
+		b.lines = append(b.lines, []rune(line))
+	}
+	var root node
+	if p := b.value(&root, docs[0], 1); p != nil {
+		return nil, p
+	}
+	return &root, nil
+}
+
+// yamlBuilder builds a tree from a parsed YAML document.
+type yamlBuilder struct {
+	lines  [][]rune // of the source; columns count characters
+	values int
+}
+
+// source returns a line from the given column on. Both are 1-based.
+func (b *yamlBuilder) source(line, column int) []rune {
+	if line > len(b.lines) || column > len(b.lines[line-1]) {
+		return nil
+	}
+	return b.lines[line-1][column-1:]
+}
+
+func (b *yamlBuilder) value(n *node, from *yaml.Node, depth int) *Problem {
+	n.line = from.Line
+	b.values++
+	if p := checkTreeSize(b.values, depth, n.line); p != nil {
+		return p
+	}
+	if feature := b.unsupported(from); feature != "" {
+		return &Problem{Detail: fmt.Sprintf("YAML's %q is not supported in a hunt; write the value out", feature), Line: n.line}
+	}
+	switch from.Kind {
+	case yaml.SequenceNode:
+		n.kind, n.elems = listNode, make([]node, len(from.Content))
+		for i, element := range from.Content {
+			if p := b.value(&n.elems[i], element, depth+1); p != nil {
+				return p
+			}
+		}
+		return nil
+	case yaml.MappingNode:
+		return b.fields(n, from.Content, depth)
+	default:
+		return b.scalar(n, from)
+	}
+}
+
+// unsupported returns the indicator of a YAML feature that n uses and hunts exclude.
+func (b *yamlBuilder) unsupported(n *yaml.Node) string {
+	switch {
+	case n.Anchor != "":
+		return "&"
+	case n.Kind == yaml.AliasNode:
+		return "*"
+	case n.Tag == "!!merge":
+		return "<<"
+	case n.Style&yaml.TaggedStyle != 0, first(b.source(n.Line, n.Column)) == '!': // a lone ! leaves no trace in n
+		return "!"
+	}
+	return ""
+}
+
+// fields reads alternating keys and values. Duplicate keys are reported by reader.
+func (b *yamlBuilder) fields(n *node, from []*yaml.Node, depth int) *Problem {
+	n.kind = objectNode
+	n.keys, n.elems = make([]string, len(from)/2), make([]node, len(from)/2)
+	for i := range n.keys {
+		var key node
+		if p := b.value(&key, from[2*i], depth); p != nil {
+			return p
+		}
+		if key.kind != textNode {
+			return &Problem{Detail: "a field's name must be a plain word", Line: key.line}
+		}
+		n.keys[i] = key.text
+		if p := b.value(&n.elems[i], from[2*i+1], depth+1); p != nil {
+			return p
+		}
+	}
+	return nil
+}
+
+func (b *yamlBuilder) scalar(n *node, from *yaml.Node) *Problem {
+	switch from.Tag {
+	case "!!null":
+		n.kind = nullNode
+	case "!!bool":
+		n.kind, n.boolean, n.text = boolNode, strings.EqualFold(from.Value, "true"), from.Value
+	case "!!int", "!!float":
+		n.kind, n.text = numberNode, from.Value
+	default: // timestamps too
+		n.kind, n.text = textNode, from.Value
+		if from.Style == 0 && json.Valid([]byte(n.text)) { // a number beyond the range of float64
+			n.kind = numberNode
+		} else if from.Style == 0 {
+			return b.misread(from)
+		}
+	}
+	return nil
+}
+
+// misread detects two common mistakes in unquoted strings: a number sign that starts a comment
+// ("Room #5"), and a string that absorbs the next list element because that element's dash is
+// indented too far.
+func (b *yamlBuilder) misread(n *yaml.Node) *Problem {
+	text, line, source := []rune(n.Value), n.Line, b.source(n.Line, n.Column)
+	for len(text) > len(source) || !slices.Equal(text, source[:len(text)]) { // it continues on the next line
+		consumed := len([]rune(strings.TrimRight(string(source), " \t\r\n")))
+		if line++; consumed > len(text) || line > len(b.lines) {
+			return nil
+		}
+		text, source = skipSpace(text[consumed:]), skipSpace(b.source(line, 1))
+		if first(source) == '-' && first(source[1:]) == ' ' {
+			return &Problem{Detail: "this text continues on a line that starts with a dash; align the dash with the others, or quote the text", Line: line}
+		}
+	}
+	if rest := skipSpace(source[len(text):]); len(rest) > 1 && rest[0] == '#' && !strings.ContainsRune(" \t\r\n#", rest[1]) {
+		return &Problem{Line: line, Detail: fmt.Sprintf("the text ends before %s, which YAML treats as a comment; "+
+			"quote the text, or add a space after the # if it is a comment", quote(strings.TrimSpace(string(rest))))}
+	}
+	return nil
+}
+
+func skipSpace(text []rune) []rune {
+	for len(text) > 0 && strings.ContainsRune(" \t\r\n", text[0]) {
+		text = text[1:]
+	}
+	return text
+}
+
+// first returns the first character of text, or 0.
+func first(text []rune) rune {
+	if len(text) == 0 {
+		return 0
+	}
+	return text[0]
+}

@@ -1,0 +1,260 @@
+package document
+
+import (
+	"bytes"
+	"encoding/json"
+	"math"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// yamlWidth is the column beyond which a list or object is spread over lines, and a text is folded.
+const yamlWidth = 100
+
+// YAML returns the document as a hunt file for people to edit: the fields of [Document.JSON] in the
+// same order, with block scalars for long texts and the short forms of files, times and locations.
+// For a valid document, ParseYAML returns an equal one.
+//
+// The library's encoder is not used, because it cannot choose a style by line length, and escapes
+// emoji and every text that has a space at the end of a line.
+func (d *Document) YAML() []byte {
+	data := d.JSON()
+	b := jsonBuilder{data: data, dec: json.NewDecoder(bytes.NewReader(data)), values: math.MinInt} // of any size
+	b.dec.UseNumber()
+	var root node
+	if p := b.value(&root, 1); p != nil {
+		return data // only an invalid document; JSON is YAML
+	}
+	shorten(&root)
+	return writeYAML(&root)
+}
+
+// writeYAML writes a tree whose root is an object. It need not be a valid document.
+func writeYAML(root *node) []byte {
+	var w yamlWriter
+	w.fields(root, 0)
+	return w.Bytes()
+}
+
+// shorten replaces values of the canonical form with shorter equivalents.
+func shorten(n *node) {
+	for i := range n.elems {
+		value, key := &n.elems[i], ""
+		if n.kind == objectNode {
+			key = n.keys[i]
+		}
+		switch {
+		case key == "meta":
+		case key == "at" || strings.HasSuffix(key, "_at"):
+			value.text = strings.Replace(value.text, ".000000Z", "Z", 1)
+		case key == "files":
+			for j, file := range value.elems {
+				if len(file.elems) == 2 && !IsMediaID(file.elems[1].text) && file.elems[0].text == path.Base(file.elems[1].text) {
+					value.elems[j] = file.elems[1]
+				}
+			}
+		case key == "location":
+			shortenLocation(value, n.child("answers"))
+		default:
+			shorten(value)
+		}
+	}
+}
+
+// shortenLocation omits coordinates that equal their default, so that a place is written only once.
+func shortenLocation(location, answers *node) {
+	if answers == nil || location.child("lat") == nil {
+		return
+	}
+	i := slices.IndexFunc(answers.elems, func(a node) bool { return a.child("lat") != nil && a.child("kind").text == "geo" })
+	if i < 0 || answers.elems[i].child("lat").text != location.child("lat").text || answers.elems[i].child("lon").text != location.child("lon").text {
+		return
+	}
+	location.keys, location.elems = location.keys[2:], location.elems[2:]
+	if len(location.keys) == 0 {
+		location.keys, location.elems = []string{"show"}, []node{{kind: textNode, text: ShowExact.String()}}
+	}
+}
+
+type yamlWriter struct{ bytes.Buffer }
+
+func (w *yamlWriter) indent(columns int) { w.WriteString(strings.Repeat(" ", columns)) }
+
+// fields writes an object in block style. The caller has indented its first line.
+func (w *yamlWriter) fields(n *node, indent int) {
+	for i, key := range n.keys {
+		if i > 0 {
+			w.indent(indent)
+		}
+		name, value := yamlScalar(key, false), &n.elems[i]
+		if indent == 0 && (key == "rounds" || key == "clues") && value.kind == listNode && len(value.elems) > 0 {
+			w.section(key, value)
+			continue
+		}
+		w.WriteString(name + ":")
+		if !w.inline(value, indent, yamlWidth-indent-len(name)-2) {
+			w.WriteByte('\n')
+			w.indent(indent + 2)
+			w.block(value, indent+2)
+		}
+	}
+}
+
+// section writes the rounds or the clues, always in block style, with an empty line between clues.
+func (w *yamlWriter) section(name string, list *node) {
+	w.WriteString("\n" + name + ":\n")
+	for i := range list.elems {
+		if i > 0 && name == "clues" {
+			w.WriteByte('\n')
+		}
+		if w.WriteString("  -"); len(list.elems[i].keys) > 0 || !w.inline(&list.elems[i], 2, yamlWidth) {
+			w.WriteByte(' ')
+			w.block(&list.elems[i], 4)
+		}
+	}
+}
+
+// block writes a list or an object in block style. The caller has indented its first line.
+func (w *yamlWriter) block(n *node, indent int) {
+	if n.kind == objectNode {
+		w.fields(n, indent)
+		return
+	}
+	for i := range n.elems {
+		if i > 0 {
+			w.indent(indent)
+		}
+		w.WriteByte('-')
+		if !w.inline(&n.elems[i], indent, yamlWidth-indent-2) {
+			w.WriteByte(' ')
+			w.block(&n.elems[i], indent+2)
+		}
+	}
+}
+
+// inline writes a value after its key or dash. It returns false, having written nothing, for a list
+// or object that needs more than width columns.
+func (w *yamlWriter) inline(n *node, indent, width int) bool {
+	if n.kind == textNode {
+		w.text(n.text, indent+2, width)
+		return true
+	}
+	flow := appendFlow(nil, n)
+	if len(n.elems) > 0 && (utf8.RuneCount(flow) > width || bytes.Contains(flow, []byte(`\n`))) {
+		return false
+	}
+	w.WriteString(" " + string(flow) + "\n")
+	return true
+}
+
+// appendFlow appends a value in flow style. It stops early once the result cannot fit in a line.
+func appendFlow(b []byte, n *node) []byte {
+	switch n.kind {
+	case nullNode:
+		return append(b, "null"...)
+	case boolNode:
+		return strconv.AppendBool(b, n.boolean)
+	case numberNode:
+		return append(b, n.text...)
+	case textNode:
+		return append(b, yamlScalar(n.text, true)...)
+	}
+	brackets := "[]"
+	if n.kind == objectNode {
+		brackets = "{}"
+	}
+	b = append(b, brackets[0])
+	for i := 0; i < len(n.elems) && len(b) <= yamlWidth*utf8.UTFMax; i++ {
+		if i > 0 {
+			b = append(b, ", "...)
+		}
+		if n.kind == objectNode {
+			b = append(b, yamlScalar(n.keys[i], true)+": "...)
+		}
+		b = appendFlow(b, &n.elems[i])
+	}
+	return append(b, brackets[1])
+}
+
+// text writes several lines as a literal block, one long line as a folded block, and anything else,
+// including what a block cannot hold, as a scalar on one line.
+func (w *yamlWriter) text(s string, indent, width int) {
+	body, final := strings.CutSuffix(s, "\n")
+	header, lines := "|", strings.Split(body, "\n")
+	if len(lines) == 1 && utf8.RuneCountInString(body) > width {
+		header, lines = ">", fold(body, yamlWidth-indent)
+	}
+	if len(lines) == 1 && !final || body == "" || strings.TrimLeft(body, " \t\n") != body || strings.HasSuffix(body, "\n") || needsEscapes(body, "\t\n") {
+		w.WriteString(" " + yamlScalar(s, false) + "\n")
+		return
+	}
+	if !final {
+		header += "-"
+	}
+	w.WriteString(" " + header + "\n")
+	for _, line := range lines {
+		if line != "" {
+			w.indent(indent)
+		}
+		w.WriteString(line + "\n")
+	}
+}
+
+// fold breaks a line at single spaces into lines of at most width characters, where possible.
+func fold(s string, width int) (lines []string) {
+	start, column, space := 0, 0, 0
+	for i, c := range s {
+		if c == ' ' && i > 0 && i+1 < len(s) && s[i-1] > ' ' && s[i+1] > ' ' {
+			space = i
+		}
+		if column++; column > width && space > start {
+			lines, start = append(lines, s[start:space]), space+1
+			column = utf8.RuneCountInString(s[space:i])
+		}
+	}
+	return append(lines, s[start:])
+}
+
+var (
+	// notPlain matches what a reader of YAML 1.1 or 1.2 takes for another type or for syntax.
+	notPlain = regexp.MustCompile(`(?i)^(y|n|yes|no|on|off|true|false|null|\d[-+.:_\da-fxo]*)$|^[^\pL\pN]|[ :]$|: | #`)
+	// maskEscape matches the escapes that package yamldoc rejects wherever they appear.
+	maskEscape = regexp.MustCompile(`\\((u|U0000)(?i:FDD[0-3]))`)
+)
+
+// yamlScalar returns a string on one line, with the least quoting that preserves it.
+func yamlScalar(s string, inFlow bool) string {
+	switch {
+	case needsEscapes(s, ""):
+		// Every escape that Go uses for valid UTF-8 has the same meaning in YAML.
+		parts := strings.Split(s, `\`)
+		for i := range parts {
+			quoted := strconv.Quote(parts[i])
+			parts[i] = quoted[1 : len(quoted)-1]
+		}
+		backslash := `\\`
+		if maskEscape.MatchString(s) {
+			backslash = `\x5c`
+		}
+		return `"` + strings.Join(parts, backslash) + `"`
+	case s != "" && !notPlain.MatchString(s) && !(inFlow && strings.ContainsAny(s, ",[]{}?")):
+		return s
+	case strings.ContainsAny(s, `"\`):
+		return "'" + strings.ReplaceAll(s, "'", "''") + "'"
+	default:
+		return `"` + s + `"`
+	}
+}
+
+// needsEscapes reports whether s has a character, other than the allowed ones, that YAML forbids or
+// takes for a line break.
+func needsEscapes(s, allowed string) bool {
+	return maskEscape.MatchString(s) || strings.ContainsFunc(s, func(c rune) bool {
+		return unicode.IsControl(c) && !strings.ContainsRune(allowed, c) || strings.ContainsRune("\u2028\u2029\ufeff\ufffe\uffff", c)
+	})
+}

@@ -1,0 +1,126 @@
+// Package guesses works on the recorded guesses of all teams of a hunt: it judges them
+// again, lists them by time, and counts the common wrong ones.
+//
+// Partitions only return bounded pages of guesses. Matching runs on the node that received
+// the request, so it never holds the lock of a state machine. Every cursor consists of team
+// ids and times, and is therefore valid on any node, after a failover, and for any
+// partition table.
+//
+// The package neither authorizes nor validates; package game does.
+package guesses
+
+import (
+	"context"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	fsmgame "cairn/fsm/game"
+	"cairn/fsm/wire"
+)
+
+// Source is one version of a hunt, and the means to query its partitions.
+type Source struct {
+	Engine  engine.Engine
+	Hunt    fsm.HuntRef
+	Version uint64
+	Matcher *document.Matcher
+	Act     *audit.Act // that the changes of a rejudge are recorded as
+	// NewQuery starts a query that a partition passes to Evaluate.
+	NewQuery func() *wire.Writer
+}
+
+// Limits of a batch, over all partitions.
+const (
+	batchTeams   = 4_096
+	batchRecords = 128 << 10
+	// partitionRecords limits one partition's share of batchRecords, which is in memory at one time.
+	partitionRecords = 8 << 10
+	// maxScans is the number of partitions that a batch reads at a time. On two cores, a second
+	// one shortens a dry run by a third but can quadruple the players' p99 latency.
+	maxScans = 1
+)
+
+// batch is a range of team ids whose guesses are read together.
+type batch struct {
+	after, until fsm.TeamID // until is empty in the last batch
+	total        int        // teams of the hunt
+}
+
+// nextBatch returns the batch that follows a team. It ends where the first partition has used
+// its share of the limits, and always includes a team if one follows.
+func (s Source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) {
+	partitions := max(len(s.Engine.Metadata().State().Partitions()), 1)
+	query := s.spanQuery(after, batchTeams/partitions, min(batchRecords/partitions, partitionRecords))
+	spans, _, err := engine.Gather(ctx, s.Engine, s.Hunt.ID, engine.Default, func(read engine.ReadFunc) (batch, error) {
+		resp, _, err := read(query)
+		if err != nil {
+			return batch{}, err
+		}
+		r := wire.NewReader(resp)
+		span := batch{until: fsm.TeamID(r.String(fsm.MaxID)), total: int(r.Uvarint())}
+		return span, r.Done()
+	})
+	b := batch{after: after}
+	for _, span := range spans {
+		if b.total += span.total; span.until != "" && (b.until == "" || span.until < b.until) {
+			b.until = span.until
+		}
+	}
+	return b, err
+}
+
+// scanBatch reads a batch, and returns what each makes of the teams of every partition. If a query
+// of each finds that the partition has split, the teams are read again; see engine.Gather.
+func scanBatch[T any](ctx context.Context, s Source, b batch, scan fsmgame.Scan, each func(engine.ReadFunc, []fsmgame.TeamGuesses) (T, error)) ([]T, error) {
+	scan.Team, scan.After, scan.Until = b.after, fsmgame.WholeTeam, b.until
+	permits := make(chan struct{}, maxScans)
+	results, _, err := engine.Gather(ctx, s.Engine, s.Hunt.ID, engine.Default, func(read engine.ReadFunc) (result T, _ error) {
+		permits <- struct{}{}
+		defer func() { <-permits }()
+		teams, err := s.readTeams(read, scan)
+		if err != nil {
+			return result, err
+		}
+		return each(read, teams)
+	})
+	return results, err
+}
+
+// readTeams returns all pages of a scan of one partition, with one element per team.
+func (s Source) readTeams(read engine.ReadFunc, scan fsmgame.Scan) (teams []fsmgame.TeamGuesses, err error) {
+	for {
+		page, err := fetch[fsmgame.GuessPage](read, s.scanQuery(&scan))
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range page.Teams {
+			if n := len(teams) - 1; n >= 0 && teams[n].Team == t.Team {
+				teams[n].Guesses, teams[n].Mark = append(teams[n].Guesses, t.Guesses...), t.Mark
+			} else {
+				teams = append(teams, t)
+			}
+			scan.Team, scan.After = t.Team, t.Mark.Seq
+		}
+		if !page.More {
+			return teams, nil
+		}
+	}
+}
+
+// fetch runs a query and decodes its response.
+func fetch[T any, P fsmgame.Pointer[T]](read engine.ReadFunc, query []byte) (*T, error) {
+	resp, _, err := read(query)
+	if err != nil {
+		return nil, err
+	}
+	return fsmgame.Unmarshal[T, P](resp)
+}
+
+// match returns the outcome of a recorded guess under the source's version.
+func (s Source) match(g *fsmgame.RecordedGuess) fsmgame.Submit {
+	outcome := fsmgame.Submit{Clue: g.Clue, Answer: g.Answer, Position: g.Position}
+	s.Matcher.Match(&outcome)
+	return outcome
+}

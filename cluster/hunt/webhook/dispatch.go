@@ -1,0 +1,189 @@
+package webhook
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/internal/atrest"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/game"
+)
+
+const (
+	// PageSize is the number of milestones that one round reads for each cursor.
+	PageSize = 100
+
+	maxParallel  = 8 // requests to one receiver
+	pollInterval = 500 * time.Millisecond
+	idleInterval = 2 * time.Second // of polls after idleAfter without an event
+	idleAfter    = 10 * time.Minute
+	maxBackoff   = time.Minute
+	saveInterval = time.Second     // the least time between two saves of one webhook's progress
+	pageTime     = 5 * time.Second // after which the rest of a page is left to the next round, so that progress is saved
+	callTimeout  = 10 * time.Second
+)
+
+// Source reads the milestones that follow the cursors: one page for each intersection of a
+// cursor's range with a partition's.
+type Source func(ctx context.Context, hunt fsm.HuntRef, after Cursors) ([]game.Milestones, error)
+
+// Dispatcher delivers all webhooks while this node leads the controller.
+type Dispatcher struct {
+	Meta   engine.Metadata
+	Cipher *atrest.Cipher
+	Source Source
+	Sender *Sender
+	Log    *slog.Logger
+
+	running sync.Map // the set of webhook IDs that have a goroutine
+}
+
+// Maintain starts the deliveries that are not running. Each ends with ctx, its webhook or the
+// node's leadership.
+func (d *Dispatcher) Maintain(ctx context.Context) {
+	if !d.Meta.Leads() {
+		return
+	}
+	for _, stored := range d.Meta.State().Webhooks() {
+		if _, running := d.running.LoadOrStore(stored.ID, true); running {
+			continue
+		}
+		go func() {
+			defer d.running.Delete(stored.ID)
+			if w, err := Decode(d.Cipher, stored); err != nil {
+				d.Log.Error("cannot deliver a webhook", "err", err)
+			} else {
+				d.run(ctx, w)
+			}
+		}()
+	}
+}
+
+// hunt returns the hunt of a webhook, if this node is still to deliver it.
+func (d *Dispatcher) hunt(w *Webhook) (controller.Hunt, bool) {
+	state := d.Meta.State()
+	if creator, ok := state.Token(w.Creator); ok && creator.Expired(d.Meta.Now()) {
+		return controller.Hunt{}, false
+	}
+	for _, stored := range state.Webhooks() {
+		if stored.ID == w.ID && stored.Creator == w.Creator && d.Meta.Leads() {
+			return state.HuntByIncarnation(stored.Hunt)
+		}
+	}
+	return controller.Hunt{}, false
+}
+
+func (d *Dispatcher) run(ctx context.Context, w *Webhook) {
+	var backoff time.Duration
+	var savedAt time.Time
+	for saved := w.Progress; ctx.Err() == nil; {
+		hunt, ok := d.hunt(w)
+		if !ok {
+			return
+		}
+		more, failed := d.round(ctx, w, fsm.HuntRef{ID: hunt.ID, Incarnation: hunt.Incarnation})
+		// Cursors also advance over events of other types, which need not be saved.
+		if (w.Delivered != saved.Delivered || w.Failure != saved.Failure) && time.Since(savedAt) >= saveInterval && d.save(ctx, w) {
+			saved, savedAt = w.Progress, time.Now()
+		}
+		wait := pollInterval
+		if backoff = min(max(2*backoff, time.Second), maxBackoff); !failed {
+			backoff = 0
+		}
+		switch {
+		case failed:
+			wait = backoff
+		case more:
+			continue
+		case d.Meta.Now().Std().Sub(max(w.Created, w.DeliveredAt).Std()) > idleAfter:
+			wait = idleInterval
+		}
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (d *Dispatcher) save(ctx context.Context, w *Webhook) bool {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	_, err := d.Meta.Propose(ctx, &controller.SetWebhookProgress{ID: w.ID, Progress: w.encode()})
+	return err == nil
+}
+
+// round delivers one page of each range and updates w.Progress. It reports whether more events
+// may be ready, and whether the receiver failed.
+func (d *Dispatcher) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (more, failed bool) {
+	readCtx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	w.startBy(d.Meta.Now())
+	pages, err := d.Source(readCtx, hunt, w.Cursors)
+	if err != nil {
+		d.Log.Debug("failed to read a webhook's events; will retry", "hunt", hunt.ID, "webhook", w.ID, "err", err)
+		return false, false
+	}
+	results := make([]result, len(pages))
+	var g errgroup.Group
+	g.SetLimit(maxParallel)
+	for i := range pages {
+		g.Go(func() error {
+			results[i] = d.deliver(ctx, w, hunt, &pages[i])
+			return results[i].err
+		})
+	}
+	err = g.Wait()
+	w.Cursors = nil
+	for i, r := range results {
+		w.Cursors, more = append(w.Cursors, game.RangeCursor{Slots: pages[i].Slots, After: r.after}), more || len(pages[i].List) > 0
+		if w.Delivered += r.delivered; r.delivered > 0 {
+			w.DeliveredAt = d.Meta.Now()
+		}
+	}
+	slices.SortFunc(w.Cursors, func(a, b game.RangeCursor) int { return cmp.Compare(a.Slots.First, b.Slots.First) })
+	switch {
+	case err == nil:
+		w.Failure, w.FailingSince = "", 0
+	case w.Failure == "":
+		d.Log.Warn("failed to deliver a webhook; will retry", "hunt", hunt.ID, "webhook", w.ID, "err", err)
+		w.FailingSince = d.Meta.Now()
+		fallthrough
+	default:
+		w.Failure = fmt.Sprintf("%.200s", err)
+	}
+	return more, err != nil
+}
+
+// result is the outcome of delivering a page.
+type result struct {
+	after     game.Cursor
+	delivered uint64
+	err       error
+}
+
+func (d *Dispatcher) deliver(ctx context.Context, w *Webhook, hunt fsm.HuntRef, page *game.Milestones) result {
+	r, deadline := result{after: w.Cursors.at(page.Slots.First)}, time.Now().Add(pageTime)
+	for i := range page.List {
+		if _, ok := d.hunt(w); !ok || time.Now().After(deadline) {
+			return r
+		}
+		for _, e := range w.events(hunt, &page.List[i]) {
+			if r.err = d.Sender.send(ctx, w, e, time.Now()); r.err != nil {
+				return r
+			}
+			r.delivered++
+		}
+		r.after = page.List[i].Cursor
+	}
+	r.after = page.Next
+	return r
+}

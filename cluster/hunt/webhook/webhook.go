@@ -1,0 +1,201 @@
+// Package webhook delivers a hunt's solves, finishes and inbox items to other systems, in the format
+// of Standard Webhooks (https://www.standardwebhooks.com).
+//
+// There is no queue: the teams' journals hold the events, and a webhook holds a cursor for each
+// range of slots. The controller's leader reads what follows the cursors, sends it, and saves the
+// cursors in the controller. Hence:
+//
+//  1. An event is sent until the receiver responds with a 2xx status. After a change of leader, the
+//     events since the last save are sent again. An event's id is the same every time.
+//  2. The events of one range, and so of one team, are sent in order and one at a time. An
+//     event that the receiver rejects delays those after it.
+//  3. A receiver that is slow or down costs the cluster no memory, and players no time.
+package webhook
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"cairn/cluster/internal/atrest"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/game"
+	"cairn/fsm/wire"
+)
+
+// The types of event.
+const (
+	Solved   = "clue.solved"
+	Finished = "team.finished"
+	Inbox    = "inbox.created"
+)
+
+// Types lists all types of event.
+var Types = []string{Solved, Finished, Inbox}
+
+// MaxURL is the limit of a URL, in bytes.
+const MaxURL = 2048
+
+// Webhook is a subscription to a hunt's events.
+type Webhook struct {
+	ID      string
+	URL     string // may hold a secret, so it must not be logged
+	Types   []string
+	Key     []byte // of the signatures
+	Created fsm.Time
+	Creator string // id of the token with which the webhook ends
+	Progress
+}
+
+// Secret returns the key in the form that receivers' libraries take.
+func (w *Webhook) Secret() string { return "whsec_" + base64.StdEncoding.EncodeToString(w.Key) }
+
+// Progress is the state of a webhook's deliveries.
+type Progress struct {
+	Delivered    uint64   // confirmed requests, including repeated ones
+	DeliveredAt  fsm.Time // of the latest
+	Failure      string   // why the latest attempt failed; empty if it did not
+	FailingSince fsm.Time
+
+	Cursors Cursors
+}
+
+// Cursors holds the positions that deliveries have reached, for disjoint ranges that cover all slots.
+// A range that spans several partitions is divided by the next read, and each part continues from
+// its position.
+type Cursors []game.RangeCursor
+
+// at returns the position of a slot.
+func (c Cursors) at(slot fsm.Slot) game.Cursor {
+	for _, r := range c {
+		if r.Slots.Contains(slot) {
+			return r.After
+		}
+	}
+	return game.Cursor{}
+}
+
+// Write encodes the cursors as a count, then the first slot, the last slot and the cursor of each.
+func (c Cursors) Write(w *wire.Writer) {
+	w.Uvarint(uint64(len(c)))
+	for i := range c {
+		w.Uvarint(uint64(c[i].Slots.First))
+		w.Uvarint(uint64(c[i].Slots.Last))
+		game.Write(w, &c[i].After)
+	}
+}
+
+// ReadCursors is the inverse of Cursors.Write.
+func ReadCursors(r *wire.Reader) (c Cursors) {
+	for range r.Count(fsm.Slots) {
+		slots := fsm.Range{First: fsm.Slot(r.Int(fsm.Slots - 1)), Last: fsm.Slot(r.Int(fsm.Slots - 1))}
+		c = append(c, game.RangeCursor{Slots: slots, After: game.Read[game.Cursor](r)})
+	}
+	return c
+}
+
+// configPurpose separates the encryption of webhooks from that of other values.
+const configPurpose = "webhook"
+
+// Stored returns a new webhook in the controller's form, with its URL and key encrypted. It will
+// deliver the events after w.Created.
+func (w *Webhook) Stored(c *atrest.Cipher, hunt controller.Hunt) controller.Webhook {
+	var config wire.Writer
+	config.String(w.URL)
+	config.Bytes(w.Key)
+	config.Varint(int64(w.Created))
+	config.Uvarint(uint64(len(w.Types)))
+	for _, t := range w.Types {
+		config.String(t)
+	}
+	var progress Progress
+	start := game.Cursor{At: w.Created, Rewind: hunt.Rewind.Number}
+	for _, slots := range fsm.SplitSlots(maxParallel) { // even one partition is delivered concurrently
+		progress.Cursors = append(progress.Cursors, game.RangeCursor{Slots: slots, After: start})
+	}
+	return controller.Webhook{
+		ID: w.ID, Hunt: hunt.Incarnation, Creator: w.Creator,
+		Config: c.Seal(configPurpose, config.B), Progress: progress.encode(),
+	}
+}
+
+// startBy moves the start of a webhook that was added under a wrong clock from the future to now.
+func (w *Webhook) startBy(now fsm.Time) {
+	for i := range w.Cursors {
+		if after := &w.Cursors[i].After; after.At == w.Created && after.At-now > fsm.MaxLead {
+			after.At = now
+		}
+	}
+}
+
+func (p *Progress) encode() []byte {
+	var w wire.Writer
+	w.Uvarint(p.Delivered)
+	w.Varint(int64(p.DeliveredAt))
+	w.String(p.Failure)
+	w.Varint(int64(p.FailingSince))
+	p.Cursors.Write(&w)
+	return w.B
+}
+
+// Decode is the inverse of Stored.
+func Decode(c *atrest.Cipher, stored controller.Webhook) (*Webhook, error) {
+	const limit = controller.MaxWebhookConfig
+	plaintext, err := c.Open(configPurpose, stored.Config)
+	if err != nil {
+		return nil, fmt.Errorf("decrypt webhook %s: %w", stored.ID, err)
+	}
+	config, progress := wire.NewReader(plaintext), wire.NewReader(stored.Progress)
+	w := &Webhook{ID: stored.ID, URL: config.String(limit), Key: config.Bytes(limit), Created: fsm.Time(config.Varint())}
+	w.Creator = stored.Creator
+	for range config.Count(limit) {
+		w.Types = append(w.Types, config.String(limit))
+	}
+	w.Progress = Progress{
+		Delivered: progress.Uvarint(), DeliveredAt: fsm.Time(progress.Varint()),
+		Failure: progress.String(limit), FailingSince: fsm.Time(progress.Varint()), Cursors: ReadCursors(progress),
+	}
+	for _, r := range []*wire.Reader{config, progress} {
+		if err := r.Done(); err != nil {
+			return nil, fmt.Errorf("decode webhook %s: %w", stored.ID, err)
+		}
+	}
+	return w, nil
+}
+
+// event is the same in every attempt and for every webhook, unless its team is renamed.
+type event struct {
+	id   string
+	body []byte // the API documents it as WebhookEvent
+}
+
+// events returns the events of a milestone that w subscribes to.
+func (w *Webhook) events(hunt fsm.HuntRef, m *game.Milestone) (events []event) {
+	happened := map[string]bool{Solved: m.SolvedAt != 0, Finished: m.Finish, Inbox: m.Item != ""}
+	for _, t := range Types {
+		if !happened[t] || !slices.Contains(w.Types, t) {
+			continue
+		}
+		data := map[string]any{"hunt": hunt.ID, "team": m.Team, "team_name": m.Name, "test": m.Test, "seq": m.Seq}
+		if m.Clue != "" {
+			data["clue"] = m.Clue
+		}
+		if t == Inbox {
+			data["kind"], data["item"] = m.Item, m.ItemID
+		} else {
+			data["solved_at"] = m.SolvedAt
+		}
+		body, err := json.Marshal(map[string]any{"type": t, "timestamp": m.At, "data": data})
+		if err != nil {
+			panic(err) // it has only strings, numbers and times
+		}
+		// The time distinguishes the events of a team that was deleted and created again.
+		id := sha256.Sum256(fmt.Appendf(nil, "%s %d %s %d %d %s", hunt.ID, hunt.Incarnation, m.Team, m.Seq, m.At, t))
+		events = append(events, event{"msg_" + hex.EncodeToString(id[:16]), body})
+	}
+	return events
+}

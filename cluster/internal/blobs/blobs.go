@@ -1,0 +1,201 @@
+// Package blobs keeps files outside the Raft log, on the replicas of the partition that refers to
+// them or in an object store. It implements [engine.Blobs]. DESIGN.md describes the protocol.
+//
+// Invariants:
+//  1. An upload is acknowledged only when its reference is committed, and its content is durable in
+//     the object store or on a majority of the partition's voters.
+//  2. A replica becomes a voter, and a live voter is removed, only when the new voter or the
+//     remaining ones have every file that any live voter has.
+//  3. Content is deleted only if it has no reference, according to state that is known to be recent,
+//     and either has had none for gracePeriod or is purged while no other owner is uploading it.
+//  4. Content that comes from another machine is stored only if it has the expected hash.
+package blobs
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"io"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"cairn/cluster/internal/clock"
+	"cairn/cluster/internal/meta"
+	"cairn/cluster/internal/replica"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+	"cairn/store"
+	"cairn/store/blob"
+)
+
+// CacheSize bounds the files that a node keeps without being their replica, in bytes.
+const CacheSize = 2 << 30
+
+// Config configures a Service. All fields but Objects are required.
+type Config struct {
+	Dir      *store.Dir
+	Cluster  string // the cluster's ID
+	Router   *rpc.Router
+	Meta     *meta.Group
+	Replicas *replica.Set
+	Clock    *clock.Clock
+	Log      *slog.Logger
+	// Objects, if set, holds new files in place of the replicas.
+	Objects ObjectStore
+}
+
+// Service stores and serves the files of one node. It is safe for concurrent use.
+type Service struct {
+	conf    Config
+	ctx     context.Context
+	durable *blob.Store // the files of this node's replicas
+	cache   *blob.Store // uploads in progress, and copies for downloads
+	fetcher *fetcher
+	uploads recentUploads
+
+	configLocks      sync.Map // fsm.PartitionID to a semaphore (chan struct{}) of capacity 1; see Guard
+	missing, corrupt atomic.Int64
+}
+
+// New opens the node's blob stores and registers its methods. Background work ends with ctx.
+func New(ctx context.Context, conf Config) (s *Service, err error) {
+	s = &Service{conf: conf, ctx: ctx, fetcher: newFetcher(ctx, conf.Router)}
+	s.uploads.stored = map[blob.Hash]map[partition.BlobOwner]time.Time{}
+	s.durable, s.cache, err = conf.Dir.OpenBlobs(CacheSize, func(hash blob.Hash, cause error) {
+		s.corrupt.Add(1)
+		conf.Log.Error("a stored file is corrupt; it will be fetched again", "hash", hex.EncodeToString(hash[:]), "err", cause)
+	})
+	if err != nil {
+		return nil, err
+	}
+	readMethod.Handle(conf.Router, s.serveRead)
+	storeMethod.Handle(conf.Router, s.serveStore)
+	commitMethod.Handle(conf.Router, s.serveCommit)
+	catchUpMethod.Handle(conf.Router, s.serveCatchUp)
+	purgeMethod.Handle(conf.Router, s.servePurge)
+	return s, nil
+}
+
+// Wait blocks until the context of New has ended and all transfers have returned.
+func (s *Service) Wait() { s.fetcher.wait() }
+
+// Stats describes the files of a node.
+type Stats struct {
+	Bytes      int64 // held for its replicas
+	CacheBytes int64
+	Missing    int64 // files that its replicas refer to, and that it failed to fetch
+	Corrupt    int64 // corrupt copies found since the start
+	Fetched    int64 // bytes received from peers and the object store since the start
+}
+
+// Stats returns the current values.
+func (s *Service) Stats() Stats {
+	st := Stats{Missing: s.missing.Load(), Corrupt: s.corrupt.Load(), Fetched: s.fetcher.fetched.Load()}
+	_, st.Bytes = s.durable.Usage()
+	_, st.CacheBytes = s.cache.Usage()
+	return st
+}
+
+// Open implements engine.Blobs. A node without a copy fetches the whole file into its cache, once
+// for all concurrent readers.
+func (s *Service) Open(ctx context.Context, hunt fsm.HuntID, b partition.Blob) (io.ReadSeekCloser, error) {
+	f := &file{reopen: func(ctx context.Context) (*blob.Reader, error) { return s.open(ctx, hunt, b) }, ctx: s.ctx}
+	var err error
+	if f.reader, err = f.reopen(ctx); err != nil {
+		return nil, err
+	}
+	return struct {
+		io.ReadSeeker
+		io.Closer
+	}{io.NewSectionReader(f, 0, b.Size), f}, nil
+}
+
+func (s *Service) open(ctx context.Context, hunt fsm.HuntID, b partition.Blob) (*blob.Reader, error) {
+	if r, err := s.openLocal(b.Hash, b.Size); err == nil {
+		return r, nil
+	}
+	sources, err := s.sources(b, s.likelyHolders(s.conf.Meta.State().PartitionOf(fsm.SlotOf(hunt, b.Owner))))
+	if err != nil {
+		return nil, err
+	}
+	if err = s.fetcher.fetch(ctx, s.holder(hunt, b), s.cache, b, sources); err == nil {
+		return s.cache.Open(b.Hash, b.Size)
+	}
+	if ctx.Err() == nil {
+		s.conf.Log.Warn("cannot fetch a file for a download", "hunt", hunt, "hash", hex.EncodeToString(b.Hash[:]), "err", err)
+	}
+	return nil, fsm.Errorf(fsm.Unavailable, "this node could not get a copy of the file; try again")
+}
+
+// sources returns the object store if the file is there, and otherwise the given nodes.
+func (s *Service) sources(b partition.Blob, nodes []fsm.NodeID) ([]source, error) {
+	if b.Location == "" {
+		return s.fetcher.peers(b, nodes), nil
+	}
+	key, err := s.objectKey(b.Location)
+	if err != nil {
+		return nil, err
+	}
+	return []source{func(ctx context.Context, w io.Writer) error { return s.conf.Objects.Get(ctx, key, w) }}, nil
+}
+
+func (s *Service) openLocal(hash blob.Hash, size int64) (*blob.Reader, error) {
+	if r, err := s.durable.Open(hash, size); err == nil {
+		return r, nil
+	}
+	return s.cache.Open(hash, size)
+}
+
+// likelyHolders returns all members, starting with this node and the partition's target replicas.
+// The others may be former replicas, or have the file in their cache.
+func (s *Service) likelyHolders(p fsm.PartitionID) []fsm.NodeID {
+	st, nodes := s.conf.Meta.State(), []fsm.NodeID{s.conf.Router.Self()}
+	add := func(id fsm.NodeID) {
+		if !slices.Contains(nodes, id) {
+			nodes = append(nodes, id)
+		}
+	}
+	row, _ := st.Partition(p)
+	for _, t := range row.Target {
+		add(t.Replica.Node)
+	}
+	for _, m := range st.Members() {
+		if m.State != controller.Left {
+			add(m.ID)
+		}
+	}
+	return nodes
+}
+
+// reopenTimeout bounds how long a download waits for another copy after it has met corruption.
+const reopenTimeout = 30 * time.Second
+
+// file is an open blob. If its copy turns out to be corrupt, it continues with another.
+type file struct {
+	ctx    context.Context
+	reopen func(context.Context) (*blob.Reader, error)
+	reader *blob.Reader
+}
+
+func (f *file) ReadAt(p []byte, off int64) (int, error) {
+	n, err := f.reader.ReadAt(p, off)
+	for copies := 0; errors.Is(err, blob.ErrCorrupt) && copies < 2; copies++ { // the durable and the cached one
+		ctx, cancel := context.WithTimeout(f.ctx, reopenTimeout)
+		other, openErr := f.reopen(ctx)
+		cancel()
+		if openErr != nil {
+			return n, openErr
+		}
+		f.reader.Close()
+		f.reader = other
+		n, err = other.ReadAt(p, off)
+	}
+	return n, err
+}
+
+func (f *file) Close() error { return f.reader.Close() }

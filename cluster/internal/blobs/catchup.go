@@ -1,0 +1,153 @@
+package blobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/internal/replica"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+const (
+	// catchUpWorkers is the number of files that a replica fetches at a time.
+	catchUpWorkers = 4
+	// catchUpTimeout is how long Guard waits for a replica. The reconciler calls it again.
+	catchUpTimeout = 2 * time.Second
+	// barrierTimeout bounds the wait for a log entry.
+	barrierTimeout = 10 * time.Second
+)
+
+// lockConfiguration excludes changes of a partition's voters by this node.
+func (s *Service) lockConfiguration(ctx context.Context, p fsm.PartitionID) (release func(), err error) {
+	return acquire(ctx, &s.configLocks, p, 1)
+}
+
+// Guard is the replica.Guard that maintains invariant 2.
+//
+// An upload reads the configuration under the same lock after its reference is committed. So either
+// the check here includes that reference, or the upload sees the new voters and copies its file to
+// them. A first check without the lock keeps a long catch-up from delaying uploads.
+func (s *Service) Guard(ctx context.Context, r *replica.Replica, holders, sources []fsm.NodeID, change func() error) error {
+	if err := s.awaitCatchUp(ctx, r, holders, sources); err != nil {
+		return err
+	}
+	release, err := s.lockConfiguration(ctx, r.ID())
+	if err != nil {
+		return err
+	}
+	defer release()
+	term := r.Raft().Term()
+	if err := barrier(ctx, r); err != nil { // applies what earlier leaders have acknowledged
+		return err
+	}
+	if err := s.awaitCatchUp(ctx, r, holders, sources); err != nil {
+		return err
+	}
+	if r.Raft().Term() != term {
+		return errors.New("the leader changed")
+	}
+	return change()
+}
+
+// barrier commits and applies a log entry.
+func barrier(ctx context.Context, r *replica.Replica) error {
+	ctx, cancel := context.WithTimeout(ctx, barrierTimeout)
+	defer cancel()
+	return r.Queue().Read(ctx)
+}
+
+// awaitCatchUp returns nil once each of the holders has the files that the leader r refers to.
+func (s *Service) awaitCatchUp(ctx context.Context, r *replica.Replica, holders, sources []fsm.NodeID) error {
+	req, needed := catchUpRequest{Index: r.Raft().Applied(), Sources: sources}, false
+	for range replicated(r) {
+		needed = true
+		break
+	}
+	if !needed {
+		return nil
+	}
+	// Idle followers would learn that the index is committed only after a second or two.
+	if err := barrier(ctx, r); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	defer cancel()
+	for _, node := range holders {
+		if err := callAnyNode(ctx, s.conf.Router, catchUpMethod, node, rpc.GroupOf(r.ID()), req); err != nil {
+			return fmt.Errorf("%w: node %s is fetching files: %v", replica.ErrNotCaughtUp, node, err)
+		}
+	}
+	return nil
+}
+
+// replicated returns the references whose content a replica must hold.
+func replicated(r *replica.Replica) iter.Seq[partition.Blob] {
+	all := r.Machine().Blobs()
+	return func(yield func(partition.Blob) bool) {
+		for b := range all {
+			if b.Location == "" && !yield(b) {
+				return
+			}
+		}
+	}
+}
+
+// catchUpRequest asks a replica to fetch the files of all references up to a log index.
+type catchUpRequest struct {
+	Index   uint64
+	Sources []fsm.NodeID
+}
+
+var catchUpMethod = rpc.Method[catchUpRequest, struct{}]{ID: rpc.IDBlobCatchUp, Request: rpc.JSON[catchUpRequest](), Response: rpc.Empty}
+
+// serveCatchUp ignores a file that none of the sources has. Waiting cannot bring it back, and
+// would keep the partition from ever being repaired.
+func (s *Service) serveCatchUp(ctx context.Context, _ fsm.NodeID, group uint32, req catchUpRequest) (none struct{}, _ error) {
+	r, err := s.conf.Replicas.ServingGroup(group)
+	if err == nil {
+		err = r.Raft().Wait(ctx, req.Index)
+	}
+	if err == nil {
+		_, err = s.fetchMissing(ctx, r, req.Sources)
+	}
+	if err != nil {
+		return none, fsm.Errorf(fsm.Unavailable, "%v", err)
+	}
+	return none, nil
+}
+
+// fetchMissing fetches the files that a replica lacks. It returns how many are still missing, and
+// the first error other than errLost.
+func (s *Service) fetchMissing(ctx context.Context, r *replica.Replica, sources []fsm.NodeID) (missing int64, _ error) {
+	var failed atomic.Int64
+	var workers errgroup.Group
+	workers.SetLimit(catchUpWorkers)
+	for b := range replicated(r) {
+		if s.durable.Has(b.Hash, b.Size) {
+			continue
+		}
+		if ctx.Err() != nil {
+			return 0, errors.Join(workers.Wait(), ctx.Err())
+		}
+		workers.Go(func() error {
+			err := s.fetcher.fetch(ctx, maintenance, s.durable, b, s.fetcher.peers(b, sources))
+			if err != nil {
+				failed.Add(1)
+			}
+			if errors.Is(err, errLost) {
+				return nil
+			}
+			return err
+		})
+	}
+	err := workers.Wait()
+	return failed.Load(), err
+}

@@ -1,0 +1,251 @@
+package blobs
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+	"cairn/store/blob"
+)
+
+// Chunks share a connection with Raft's messages. These limits keep the bytes that can be queued
+// ahead of a heartbeat at 512 KiB, or 40 ms at 100 Mbit/s.
+const (
+	chunkSize     = 256 << 10
+	chunksPerPeer = 2 // requested and not yet received
+)
+
+const (
+	// maxTransfers bounds the files being fetched. More fail, and are retried by their callers.
+	maxTransfers = 256
+	// transferTimeout bounds the fetch of one file, from all of its sources.
+	transferTimeout = 30 * time.Minute
+)
+
+// maintenance is the holder of the transfers for repairs and backups.
+var maintenance = admission.Holder{}
+
+// holder returns the holder of a transfer for an upload or a download.
+func (s *Service) holder(hunt fsm.HuntID, b partition.Blob) admission.Holder {
+	return admission.Holder{Tenant: s.conf.Meta.State().Tenant(hunt), Hunt: hunt, Owner: string(b.Owner)}
+}
+
+// errLost means that every source responded, and none has an intact copy.
+var errLost = errors.New("no source has an intact copy")
+
+// A source writes a file's content to w. It returns fs.ErrNotExist if it has no copy.
+type source func(ctx context.Context, w io.Writer) error
+
+// fetcher copies files into this node's stores.
+type fetcher struct {
+	ctx     context.Context
+	router  *rpc.Router
+	windows sync.Map        // fsm.NodeID to a semaphore (chan struct{}) of capacity chunksPerPeer
+	pool    *admission.Pool // of transfers
+	fetched atomic.Int64
+	running sync.WaitGroup
+
+	mu        sync.Mutex
+	transfers map[transferKey]*transfer
+}
+
+type transferKey struct {
+	to   *blob.Store
+	hash blob.Hash
+}
+
+type transfer struct {
+	done chan struct{} // closed when err is set
+	err  error
+}
+
+func newFetcher(ctx context.Context, router *rpc.Router) *fetcher {
+	pool := admission.NewPool(admission.PoolConfig{Name: "file transfers", Size: maxTransfers})
+	return &fetcher{ctx: ctx, pool: pool, router: router, transfers: map[transferKey]*transfer{}}
+}
+
+func (f *fetcher) wait() {
+	<-f.ctx.Done()
+	f.mu.Lock() // orders every start of a transfer before Wait
+	defer f.running.Wait()
+	f.mu.Unlock()
+}
+
+// fetch returns once the store has the file. A file has one transfer at a time, which continues
+// after ctx has ended, so that a caller with a short deadline makes progress by retrying. If another
+// caller's transfer fails, fetch starts its own, since the sources may differ.
+func (f *fetcher) fetch(
+	ctx context.Context, holder admission.Holder, to *blob.Store, b partition.Blob, sources []source,
+) error {
+	for !to.Has(b.Hash, b.Size) {
+		t, started, err := f.join(holder, to, b, sources)
+		if err != nil {
+			return err
+		}
+		select {
+		case <-t.done:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		if started {
+			return t.err
+		}
+	}
+	return nil
+}
+
+// await returns when a file is not being copied into a store, or ctx ends.
+func (f *fetcher) await(ctx context.Context, to *blob.Store, hash blob.Hash) {
+	f.mu.Lock()
+	t := f.transfers[transferKey{to, hash}]
+	f.mu.Unlock()
+	if t != nil {
+		select {
+		case <-t.done:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// join returns the running transfer of a file, or starts one.
+func (f *fetcher) join(
+	holder admission.Holder, to *blob.Store, b partition.Blob, sources []source,
+) (t *transfer, started bool, err error) {
+	key := transferKey{to, b.Hash}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch t = f.transfers[key]; {
+	case t != nil:
+		return t, false, nil
+	case f.ctx.Err() != nil:
+		return nil, false, f.ctx.Err()
+	}
+	ctx, release, err := f.pool.Start(f.ctx, holder)
+	if err != nil {
+		return nil, false, err
+	}
+	t = &transfer{done: make(chan struct{})}
+	f.transfers[key] = t
+	f.running.Go(func() {
+		t.err = f.copyAny(ctx, to, b, sources)
+		release()
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		delete(f.transfers, key)
+		close(t.done)
+	})
+	return t, true, nil
+}
+
+// copyAny tries the sources in order.
+func (f *fetcher) copyAny(ctx context.Context, to *blob.Store, b partition.Blob, sources []source) error {
+	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
+	defer cancel()
+	failure := errLost
+	for _, from := range sources {
+		w, err := to.Create()
+		if err != nil {
+			return err
+		}
+		err = from(ctx, w)
+		hash, size := w.Sum()
+		intact := err == nil && hash == b.Hash
+		f.fetched.Add(size)
+		if intact {
+			return errors.Join(w.Commit(), w.Close())
+		}
+		w.Close()
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			failure = err
+		}
+	}
+	return failure
+}
+
+// peers returns a source for each node, which may be this one.
+func (f *fetcher) peers(b partition.Blob, nodes []fsm.NodeID) (sources []source) {
+	for _, node := range nodes {
+		sources = append(sources, func(ctx context.Context, w io.Writer) error {
+			for offset := int64(0); offset < b.Size; offset += chunkSize {
+				if err := f.copyChunk(ctx, w, node, readRequest{b.Hash, b.Size, offset}); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	}
+	return sources
+}
+
+func (f *fetcher) copyChunk(ctx context.Context, w io.Writer, node fsm.NodeID, req readRequest) error {
+	release, err := acquire(ctx, &f.windows, node, chunksPerPeer)
+	if err != nil {
+		return err
+	}
+	chunk, err := readMethod.CallNode(ctx, f.router, node, rpc.ControllerGroup, req)
+	release()
+	if fsm.KindOf(err) == fsm.NotFound {
+		return fs.ErrNotExist
+	}
+	if err == nil {
+		_, err = w.Write(chunk)
+	}
+	return err
+}
+
+// acquire takes a permit of the semaphore with the given key, which it creates if necessary.
+func acquire(ctx context.Context, semaphores *sync.Map, key any, capacity int) (release func(), err error) {
+	entry, _ := semaphores.LoadOrStore(key, make(chan struct{}, capacity))
+	sem := entry.(chan struct{})
+	select {
+	case sem <- struct{}{}:
+		return func() { <-sem }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// readRequest asks for up to chunkSize bytes of a file.
+type readRequest struct {
+	hash         blob.Hash
+	size, offset int64
+}
+
+var readMethod = rpc.Method[readRequest, []byte]{
+	ID: rpc.IDBlobRead,
+	Request: rpc.Wire(
+		func(w *wire.Writer, q readRequest) { w.Bytes(q.hash[:]); w.Varint(q.size); w.Varint(q.offset) },
+		func(r *wire.Reader) readRequest { return readRequest{partition.ReadHash(r), r.Varint(), r.Varint()} },
+	),
+	Response: rpc.Bytes,
+}
+
+// serveRead returns a chunk, or NotFound if this node has no intact copy.
+func (s *Service) serveRead(_ context.Context, _ fsm.NodeID, _ uint32, req readRequest) ([]byte, error) {
+	if req.offset < 0 || req.offset >= req.size {
+		return nil, fsm.Errorf(fsm.Invalid, "offset %d is outside a file of %d bytes", req.offset, req.size)
+	}
+	for { // a corrupt copy is not opened again
+		r, err := s.openLocal(req.hash, req.size)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, fsm.Errorf(fsm.NotFound, "this node has no copy of file %x", req.hash)
+		} else if err != nil {
+			return nil, err
+		}
+		chunk := make([]byte, min(chunkSize, req.size-req.offset))
+		_, err = r.ReadAt(chunk, req.offset)
+		r.Close()
+		if !errors.Is(err, blob.ErrCorrupt) {
+			return chunk, err
+		}
+	}
+}

@@ -1,0 +1,163 @@
+package blobs
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/internal/replica"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+	"cairn/store/blob"
+)
+
+const (
+	// purgeBatch is the number of references in one request to a node.
+	purgeBatch = 256
+	// purgeWorkers is the number of objects that are deleted at a time.
+	purgeWorkers = 16
+)
+
+// Purge implements engine.Blobs. It asks every member, because any may have a copy in its cache.
+func (s *Service) Purge(ctx context.Context, hunt fsm.HuntRef, removed []partition.Blob) error {
+	removed = slices.Clone(removed) // references to one file should arrive together; see servePurge
+	slices.SortFunc(removed, func(a, b partition.Blob) int { return bytes.Compare(a.Hash[:], b.Hash[:]) })
+	var calls errgroup.Group
+	calls.Go(func() error { return s.deleteObjects(ctx, removed) })
+	for _, m := range s.conf.Meta.State().Members() {
+		if m.State == controller.Left {
+			continue
+		}
+		calls.Go(func() (failure error) {
+			for batch := range slices.Chunk(removed, purgeBatch) {
+				if _, err := purgeMethod.CallNode(ctx, s.conf.Router, m.ID, rpc.ControllerGroup, purgeRequest{hunt, batch}); err != nil {
+					failure = fmt.Errorf("node %s: %w", m.ID, err)
+				}
+			}
+			return failure
+		})
+	}
+	return calls.Wait()
+}
+
+// deleteObjects needs no check of other references, because each has an object of its own.
+func (s *Service) deleteObjects(ctx context.Context, removed []partition.Blob) error {
+	var workers errgroup.Group
+	workers.SetLimit(purgeWorkers)
+	for _, b := range removed {
+		if b.Location == "" {
+			continue
+		}
+		workers.Go(func() error {
+			key, err := s.objectKey(b.Location)
+			if err != nil {
+				return err
+			}
+			return s.conf.Objects.Delete(ctx, key)
+		})
+	}
+	return workers.Wait()
+}
+
+// purgeRequest asks a node to delete the content of references that have been removed.
+type purgeRequest struct {
+	Hunt    fsm.HuntRef
+	Removed []partition.Blob
+}
+
+var purgeMethod = rpc.Method[purgeRequest, struct{}]{ID: rpc.IDBlobPurge, Request: rpc.JSON[purgeRequest](), Response: rpc.Empty}
+
+// servePurge keeps a durable file that another owner refers to or is uploading. The request's own
+// references do not count, because this node's replicas may not have applied their removal yet.
+func (s *Service) servePurge(ctx context.Context, _ fsm.NodeID, _ uint32, req purgeRequest) (none struct{}, err error) {
+	owners := map[blob.Hash][]partition.BlobOwner{}
+	for _, b := range req.Removed {
+		owners[b.Hash] = append(owners[b.Hash], partition.BlobOwner{Hunt: req.Hunt, Team: b.Owner})
+	}
+	for hash, removed := range owners {
+		s.fetcher.await(ctx, s.durable, hash) // the transfer to a slow replica outlasts its upload
+		err = errors.Join(err, s.cache.Remove(hash), s.uploads.release(hash, removed, func() error {
+			if !s.durable.Contains(hash) {
+				return nil
+			}
+			switch found, known := s.referenced(hash, removed); {
+			case found:
+				return nil
+			case !known:
+				return errors.New("a replica is damaged, behind or being split")
+			}
+			return s.durable.Remove(hash)
+		}))
+	}
+	if err != nil {
+		return none, fsm.Errorf(fsm.Conflict, "cannot delete files now: %v", err)
+	}
+	return none, nil
+}
+
+// referenced reports whether a local replica has a reference to a file, other than those of except,
+// and whether all of the node's references are known.
+func (s *Service) referenced(hash blob.Hash, except []partition.BlobOwner) (found, known bool) {
+	known = s.visitReferences(func(r *replica.Replica) {
+		r.View(func(m *partition.Machine) {
+			for owner := range m.BlobOwners(hash) {
+				found = found || !slices.Contains(except, owner)
+			}
+		})
+	})
+	return found, known
+}
+
+// recentUploads records for whom this node has stored a file within gracePeriod. The reference of
+// such a file may not have been committed yet.
+type recentUploads struct {
+	mu     sync.Mutex
+	stored map[blob.Hash]map[partition.BlobOwner]time.Time
+}
+
+func (u *recentUploads) add(hash blob.Hash, owner partition.BlobOwner) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.stored[hash] == nil {
+		u.stored[hash] = map[partition.BlobOwner]time.Time{}
+	}
+	u.stored[hash][owner] = time.Now()
+}
+
+// release drops the uploads of some owners. If no others remain, it calls remove, during which no
+// upload can begin.
+func (u *recentUploads) release(hash blob.Hash, owners []partition.BlobOwner, remove func() error) error {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for _, owner := range owners {
+		delete(u.stored[hash], owner)
+	}
+	if len(u.stored[hash]) > 0 {
+		return nil
+	}
+	delete(u.stored, hash)
+	return remove()
+}
+
+func (u *recentUploads) expire() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for hash, owners := range u.stored {
+		for owner, at := range owners {
+			if time.Since(at) > gracePeriod {
+				delete(owners, owner)
+			}
+		}
+		if len(owners) == 0 {
+			delete(u.stored, hash)
+		}
+	}
+}

@@ -1,0 +1,302 @@
+package blobs
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/replica"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+	"cairn/store"
+)
+
+// An upload that has been received has minCommitTime, plus a second for each minCommitRate bytes,
+// to become durable. maxCommitTime plus maxStaleness must be below gracePeriod.
+const (
+	minCommitTime = 10 * time.Second
+	minCommitRate = 2 << 20
+	maxCommitTime = 5 * time.Minute
+)
+
+// Put implements engine.Blobs. It writes the file to the cache, from which the replicas fetch it.
+func (s *Service) Put(ctx context.Context, u engine.Upload) (partition.Blob, error) {
+	b, err := s.receive(u)
+	if store.IsDiskFull(err) {
+		s.conf.Log.Error("cannot accept an upload", "err", err)
+		err = &fsm.Error{Kind: fsm.Unavailable, After: time.Minute, Msg: "the server's disk is too full for uploads; tell the organizers"}
+	}
+	if err != nil {
+		return b, err
+	}
+	pinned, err := s.cache.Open(b.Hash, b.Size)
+	if err != nil {
+		return b, err
+	}
+	defer pinned.Close()
+	// A client that could cancel from here on could store copies that count against no quota.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(minCommitTime+time.Duration(b.Size/minCommitRate)*time.Second, maxCommitTime))
+	defer cancel()
+	defer context.AfterFunc(s.ctx, cancel)()
+	req := commitRequest{Hunt: u.Hunt, Blob: b, Quota: u.Quota, Store: s.storeName()}
+	if u.Act != nil {
+		req.Act = u.Act(b)
+	}
+	if b, err = s.commit(ctx, req); err != nil || b.Location == "" {
+		return b, err
+	}
+	return b, s.checkObject(ctx, b)
+}
+
+func (s *Service) receive(u engine.Upload) (b partition.Blob, err error) {
+	w, err := s.cache.CreateWith(s.conf.Dir.CheckUploadSpace)
+	if err != nil {
+		return b, err
+	}
+	defer w.Close()
+	if err := u.Write(w); err != nil {
+		return b, err
+	}
+	b = partition.Blob{Owner: u.Owner, Type: u.Type}
+	b.Hash, b.Size = w.Sum()
+	if u.Expires != nil {
+		b.Expires = u.Expires()
+	}
+	return b, w.Commit()
+}
+
+// commitRequest asks a partition's leader to store a file that the caller has.
+type commitRequest struct {
+	Hunt  fsm.HuntRef
+	Blob  partition.Blob
+	Quota partition.BlobUsage
+	Store string     // the caller's storeName
+	Act   *audit.Act `json:",omitempty"`
+}
+
+// commitResponse has either the reference, or the reason why the content could not be stored. The
+// reason is not an error, because the router would retry it and report a missing leader.
+type commitResponse struct {
+	Blob    partition.Blob
+	Failure string
+}
+
+var commitMethod = rpc.Method[commitRequest, commitResponse]{ID: rpc.IDBlobCommit, Request: rpc.JSON[commitRequest](), Response: rpc.JSON[commitResponse]()}
+
+// commit calls the leader. An attempt lasts as long as the transfer, so it has no timeout of its
+// own; the transport's keepalive ends one to a failed node.
+func (s *Service) commit(ctx context.Context, req commitRequest) (partition.Blob, error) {
+	st, err := s.conf.Meta.Table(ctx)
+	if err != nil {
+		return req.Blob, err
+	}
+	slot := fsm.SlotOf(req.Hunt.ID, req.Blob.Owner)
+	router, group := s.conf.Router, rpc.GroupOf(st.PartitionOf(slot))
+	var resp commitResponse
+	kind := fsm.Unavailable
+	observe := func(err error) error {
+		if fsm.KindOf(err) == fsm.OutcomeUnknown {
+			kind = fsm.OutcomeUnknown
+		}
+		return err
+	}
+	err = router.Route(ctx, group, rpc.Call{
+		Local: func(ctx context.Context) (err error) {
+			resp, err = s.serveCommit(ctx, router.Self(), group, req)
+			return observe(err)
+		},
+		Remote: func(ctx context.Context, to fsm.NodeID) (err error) {
+			if router.Breakers().Open(to) {
+				return fsm.Errorf(fsm.Unavailable, "node %s is unresponsive", to)
+			}
+			resp, err = commitMethod.Send(ctx, router, to, group, req)
+			return observe(err)
+		},
+		Relocate: func(context.Context, uint32) uint32 {
+			group = rpc.GroupOf(s.conf.Meta.State().PartitionOf(slot))
+			return group
+		},
+	})
+	if err == nil && resp.Failure != "" {
+		err = fsm.Errorf(kind, "the file could not be stored: %s", resp.Failure)
+	}
+	return resp.Blob, err
+}
+
+// serveCommit makes a file durable and then commits its reference.
+func (s *Service) serveCommit(ctx context.Context, from fsm.NodeID, group uint32, req commitRequest) (resp commitResponse, _ error) {
+	r, err := s.conf.Replicas.ServingGroup(group)
+	if err != nil {
+		return resp, err
+	}
+	if !r.Leads() {
+		return resp, fsm.NotLeaderError(r.Raft().Leader().Node)
+	}
+	b := req.Blob
+	fail := func(reason string, cause error) (commitResponse, error) {
+		s.conf.Log.Error("cannot store an upload", "partition", r.ID(), "from", from, "hash", hex.EncodeToString(b.Hash[:]), "err", cause)
+		return commitResponse{Failure: reason}, nil
+	}
+	if req.Store != s.storeName() {
+		return fail("the nodes have different --media settings", fmt.Errorf("the receiving node stores files in %s, and this one in %s", req.Store, s.storeName()))
+	}
+	exists := false
+	r.View(func(m *partition.Machine) {
+		if old, ok := m.Blob(req.Hunt, b.Owner, b.Hash); ok {
+			b, exists = old, true
+			b.Expires = req.Blob.Expires
+		}
+		err = cmp.Or(m.CheckOwner(req.Hunt.ID, b.Owner), m.CheckBlob(req.Hunt, b, req.Quota))
+	})
+	if err != nil {
+		return resp, err
+	}
+	copies := &replication{service: s, replica: r, hunt: req.Hunt, origin: from, holders: map[fsm.NodeID]bool{}}
+	if b.Location != "" || s.conf.Objects != nil && !exists {
+		if b.Location, err = s.putObject(ctx, req.Hunt.ID, b, from); err != nil {
+			return fail("the object store is not available", err)
+		}
+	} else if err := copies.ensure(ctx, b); err != nil {
+		if !r.Leads() {
+			return resp, fsm.NotLeaderError(r.Raft().Leader().Node)
+		}
+		return fail("too few nodes are reachable and have disk space", err)
+	}
+	if resp.Blob, err = addReference(ctx, r, req, b); err != nil || resp.Blob.Location != "" {
+		return resp, err
+	}
+	// The voters may have changed before the reference was committed, when Guard could not see it.
+	// After a split, the voters that count are those of another partition.
+	if err = copies.ensure(ctx, b); err == nil {
+		r.View(func(m *partition.Machine) { err = m.CheckOwner(req.Hunt.ID, b.Owner) })
+	}
+	if err != nil {
+		return resp, fsm.Errorf(fsm.OutcomeUnknown, "the partition's replicas changed during the upload; repeat it")
+	}
+	return resp, nil
+}
+
+func addReference(ctx context.Context, r *replica.Replica, req commitRequest, b partition.Blob) (partition.Blob, error) {
+	cmd := partition.AddBlob(req.Hunt, b, req.Quota)
+	cmd.Act = req.Act
+	res, err := r.Execute(ctx, cmd)
+	if err != nil {
+		return b, err
+	}
+	body := wire.NewReader(res.Body)
+	return partition.ReadBlob(body), body.Done()
+}
+
+// replication is the leader's record of which nodes have stored an upload.
+type replication struct {
+	service *Service
+	replica *replica.Replica
+	hunt    fsm.HuntRef
+	origin  fsm.NodeID
+	holders map[fsm.NodeID]bool
+}
+
+// ensure returns once a majority of the current voters has the file.
+func (c *replication) ensure(ctx context.Context, b partition.Blob) error {
+	for {
+		release, err := c.service.lockConfiguration(ctx, c.replica.ID())
+		if err != nil {
+			return err
+		}
+		conf, err := c.replica.Raft().Configuration()
+		release()
+		if err != nil || c.hasQuorum(conf) {
+			return err
+		}
+		if err := c.replicate(ctx, conf, b); err != nil {
+			return err
+		}
+	}
+}
+
+func (c *replication) hasQuorum(conf raftgroup.Configuration) bool {
+	voters, holders := 0, 0
+	for _, server := range conf.Servers {
+		if server.Voter {
+			voters++
+			if c.holders[server.Replica.Node] {
+				holders++
+			}
+		}
+	}
+	return holders > voters/2
+}
+
+// replicate asks every member to store the file, and waits for a quorum. The transfers of the
+// others continue.
+func (c *replication) replicate(ctx context.Context, conf raftgroup.Configuration, b partition.Blob) error {
+	type result struct {
+		node fsm.NodeID
+		err  error
+	}
+	var calls sync.WaitGroup
+	defer calls.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	req := storeRequest{Hunt: c.hunt, Blob: b, Sources: []fsm.NodeID{c.origin}}
+	for _, server := range conf.Servers {
+		req.Sources = append(req.Sources, server.Replica.Node)
+	}
+	results := make(chan result, len(conf.Servers))
+	for _, node := range req.Sources[1:] {
+		calls.Go(func() {
+			results <- result{node, callAnyNode(ctx, c.service.conf.Router, storeMethod, node, rpc.ControllerGroup, req)}
+		})
+	}
+	var failures error
+	for range conf.Servers {
+		if res := <-results; res.err != nil {
+			failures = errors.Join(failures, fmt.Errorf("node %s: %w", res.node, res.err))
+		} else if c.holders[res.node] = true; c.hasQuorum(conf) {
+			return nil
+		}
+	}
+	return cmp.Or(failures, errors.New("the partition has no voters"))
+}
+
+// callAnyNode calls a method on this node or another, limited only by ctx.
+func callAnyNode[Req any](ctx context.Context, router *rpc.Router, m rpc.Method[Req, struct{}], to fsm.NodeID, group uint32, req Req) (err error) {
+	if to == router.Self() {
+		_, err = m.CallNode(ctx, router, to, group, req)
+	} else {
+		_, err = m.Send(ctx, router, to, group, req)
+	}
+	return err
+}
+
+// storeRequest asks a node to make a file durable.
+type storeRequest struct {
+	Hunt    fsm.HuntRef
+	Blob    partition.Blob
+	Sources []fsm.NodeID
+}
+
+var storeMethod = rpc.Method[storeRequest, struct{}]{ID: rpc.IDBlobStore, Request: rpc.JSON[storeRequest](), Response: rpc.Empty}
+
+// serveStore verifies an existing copy, which also keeps it from being collected before the
+// reference arrives.
+func (s *Service) serveStore(ctx context.Context, _ fsm.NodeID, _ uint32, req storeRequest) (none struct{}, _ error) {
+	s.uploads.add(req.Blob.Hash, partition.BlobOwner{Hunt: req.Hunt, Team: req.Blob.Owner})
+	if s.durable.Verify(req.Blob.Hash, req.Blob.Size) == nil {
+		return none, nil
+	}
+	sources := s.fetcher.peers(req.Blob, req.Sources)
+	if err := s.fetcher.fetch(ctx, s.holder(req.Hunt.ID, req.Blob), s.durable, req.Blob, sources); err != nil {
+		return none, fsm.Errorf(fsm.Unavailable, "cannot store the file: %v", err)
+	}
+	return none, nil
+}

@@ -1,0 +1,265 @@
+// Package coordinator runs the control loops of the controller's leader. It collects
+// heartbeats, marks nodes down and up, changes the partition table, starts splits, completes
+// decommissions, records snapshots and raises the feature level. The loops run on every node and are
+// idle unless it leads the controller; only the loop that detects a failed leader runs on followers.
+//
+// The decisions are pure functions in packages health and placement. This package gathers
+// their input and commits their output to the controller's log. It persists nothing itself, so
+// a new leader starts with a grace period, and it moves and splits nothing while any node is suspect.
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"cairn/cluster/internal/clock"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/meta"
+	"cairn/cluster/internal/replica"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// Leadership controls the Raft groups on this node and starts elections on others.
+type Leadership interface {
+	// Draining reports whether this node is shutting down.
+	Draining() bool
+	// Bar transfers this node's leaderships, and declines new ones for a while. It does not block.
+	Bar(reason string)
+	// Nominate asks the candidates to campaign in the groups that silent leads.
+	Nominate(ctx context.Context, silent fsm.NodeID, best replica.Candidates)
+}
+
+// Config holds the dependencies of a Coordinator.
+type Config struct {
+	Meta       *meta.Group
+	Router     *rpc.Router
+	Clock      *clock.Clock
+	Poller     *heartbeat.Poller
+	Leadership Leadership
+	// RaftHeartbeat is Raft's heartbeat timeout.
+	RaftHeartbeat time.Duration
+	// Reassigned is called with the reason for each committed change of a partition's target.
+	Reassigned func(reason string)
+	// Split splits a partition, see replica.Client.Split. DidSplit is called with the reason for
+	// each one that succeeds.
+	Split    func(ctx context.Context, parent controller.Partition, at fsm.Slot) error
+	DidSplit func(reason string)
+	Log      *slog.Logger
+}
+
+const (
+	// planInterval is the period of placement, decommissioning and feature level checks.
+	planInterval = 500 * time.Millisecond
+	// snapshotInterval is how often new snapshots are recorded in the controller's state.
+	snapshotInterval = time.Second
+	// checksPerHeartbeat is how often failure detection runs per heartbeat interval.
+	checksPerHeartbeat = 2
+)
+
+// Coordinator is one node's instance of the control loops.
+type Coordinator struct {
+	conf    Config
+	started time.Time
+	monitor *monitor
+	splits  *splitter
+
+	mu       sync.Mutex // acquired before monitor.mu
+	received map[fsm.NodeID]arrival
+	lost     []fsm.PartitionID // partitions without a quorum
+}
+
+type arrival struct {
+	message *heartbeat.Message
+	at      time.Time
+}
+
+// New returns a Coordinator and registers its RPC handlers.
+func New(conf Config) *Coordinator {
+	c := &Coordinator{
+		conf: conf, started: time.Now(), received: map[fsm.NodeID]arrival{},
+		monitor: &monitor{self: conf.Router.Self(), meta: conf.Meta, log: conf.Log},
+		splits:  &splitter{split: conf.Split, done: conf.DidSplit, log: conf.Log},
+	}
+	heartbeat.SendMethod.Handle(conf.Router, func(_ context.Context, from fsm.NodeID, _ uint32, m *heartbeat.Message) (heartbeat.Response, error) {
+		if m.Node != from {
+			return heartbeat.Response{}, fsm.Errorf(fsm.Forbidden, "node %s cannot send a heartbeat for node %s", from, m.Node)
+		}
+		return c.Record(m)
+	})
+	heartbeat.TableMethod.Handle(conf.Router, c.serveTable)
+	return c
+}
+
+// Run runs the loops until ctx ends.
+func (c *Coordinator) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	wg.Go(func() { c.monitorNodes(ctx) })
+	wg.Go(func() {
+		for c.wait(ctx, heartbeat.DefaultInterval/checksPerHeartbeat) {
+			c.checkLeader(ctx)
+		}
+	})
+	wg.Go(func() {
+		for c.wait(ctx, planInterval) {
+			if st := c.conf.Meta.State(); c.active(st) {
+				c.raiseLevel(st)
+				c.plan(ctx, st, time.Now())
+				c.finishDecommissions(st)
+				c.forgetDeparted(st)
+			}
+		}
+	})
+	wg.Go(func() {
+		for c.wait(ctx, snapshotInterval) {
+			c.registerSnapshots()
+		}
+	})
+	wg.Wait()
+	c.splits.wg.Wait()
+}
+
+// wait blocks until the next tick. It returns false if ctx ends first.
+func (c *Coordinator) wait(ctx context.Context, period time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-c.conf.Clock.Tick(period):
+		return true
+	}
+}
+
+// active reports whether this node should make decisions for the cluster.
+func (c *Coordinator) active(st *controller.State) bool {
+	return c.conf.Meta.Raft().Leads() && st.Bootstrapped() && !c.conf.Leadership.Draining()
+}
+
+// commit proposes a command as the leader. A rejection by the state machine is an error too.
+func (c *Coordinator) commit(cmd controller.Command) error {
+	_, res, err := c.conf.Meta.ProposeLocal(cmd)
+	if err == nil && res.Err != nil {
+		return res.Err
+	}
+	return err
+}
+
+// Record stores a heartbeat, which must not be modified afterwards, and returns the response.
+// It returns NotLeader unless this node leads the controller.
+func (c *Coordinator) Record(m *heartbeat.Message) (heartbeat.Response, error) {
+	if !c.conf.Meta.Raft().Leads() {
+		return heartbeat.Response{}, c.conf.Meta.NotLeader()
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := time.Now()
+	c.received[m.Node] = arrival{m, now}
+	resp := c.monitor.record(m, now)
+	resp.Node, resp.Clock, resp.Lost = c.conf.Router.Self(), fsm.TimeOf(c.conf.Clock.Wall()), c.lost
+	for id, a := range c.received {
+		if a.message.Full() && now.Sub(a.at) < heartbeat.MaxAge {
+			resp.Full = append(resp.Full, id)
+		}
+	}
+	return resp, nil
+}
+
+// Heartbeats returns the latest heartbeats that this node received, without State and Unfit.
+func (c *Coordinator) Heartbeats() heartbeat.Table {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	table := make(heartbeat.Table, len(c.received))
+	for id, a := range c.received {
+		table[id] = heartbeat.Received{Message: *a.message, Age: time.Since(a.at)}
+	}
+	return table
+}
+
+// serveTable returns the heartbeats with the failure detector's assessment. A new leader first
+// waits briefly for all of them, because a node without one would appear suspect.
+func (c *Coordinator) serveTable(context.Context, fsm.NodeID, uint32, struct{}) (heartbeat.Table, error) {
+	const step, limit = 50 * time.Millisecond, 3 * heartbeat.DefaultInterval
+	m := c.conf.Meta
+	if !m.Raft().Leads() {
+		return nil, m.NotLeader()
+	}
+	for waited := time.Duration(0); waited < limit && m.Raft().Leads() && !c.monitor.warmedUp(m.State(), time.Now()); waited += step {
+		time.Sleep(step)
+	}
+	table, unfit := c.Heartbeats(), c.Unfit()
+	for id, h := range table {
+		h.State, _ = c.NodeState(id)
+		h.Unfit = unfit[id]
+		table[id] = h
+	}
+	return table, nil
+}
+
+func (c *Coordinator) forgetDeparted(st *controller.State) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.received, func(id fsm.NodeID, _ arrival) bool {
+		m, ok := st.Member(id)
+		return ok && m.State == controller.Left
+	})
+}
+
+// registerSnapshots records each partition's newest snapshot, all in one entry.
+func (c *Coordinator) registerSnapshots() {
+	if !c.conf.Meta.Raft().Leads() {
+		return
+	}
+	st := c.conf.Meta.State()
+	known := map[fsm.PartitionID]uint64{}
+	for _, s := range st.Snapshots() {
+		known[s.Partition] = s.Index
+	}
+	newest := map[fsm.PartitionID]controller.Snapshot{}
+	for _, h := range c.Heartbeats() {
+		for _, r := range h.Message.Replicas {
+			row, _ := st.Partition(r.Partition)
+			if s := r.Snapshot; s != nil && !row.Fenced(r.Replica) && s.Index > known[r.Partition] && s.Index > newest[r.Partition].Index {
+				dated := *s // the message is shared
+				dated.Taken = h.Message.Clock
+				newest[r.Partition] = dated
+			}
+		}
+	}
+	if len(newest) > 0 {
+		sorted := slices.SortedFunc(maps.Values(newest), func(a, b controller.Snapshot) int { return cmp.Compare(a.Partition, b.Partition) })
+		_ = c.commit(&controller.RegisterSnapshots{Snapshots: sorted}) // retried at the next tick
+	}
+}
+
+// raiseLevel raises the feature level once the last node of a rolling upgrade has restarted.
+func (c *Coordinator) raiseLevel(st *controller.State) {
+	level := commonLevel(st.Members(), controller.FeatureLevel)
+	if level <= st.Level() {
+		return
+	}
+	if err := c.commit(&controller.SetFeatureLevel{Level: level}); err != nil {
+		c.conf.Log.Warn("failed to raise the feature level; retrying", "level", level, "err", err)
+		return
+	}
+	c.conf.Log.Info("raised the feature level", "level", level, "from", st.Level())
+}
+
+// commonLevel returns the highest feature level that this build and all members support. It
+// returns 0 while a member is down: that node may be rolling back, which a raise would prevent.
+func commonLevel(members []controller.Member, supported uint32) uint32 {
+	for _, m := range members {
+		switch m.State {
+		case controller.Left:
+		case controller.Down:
+			return 0
+		default:
+			supported = min(supported, m.Level)
+		}
+	}
+	return supported
+}

@@ -1,0 +1,117 @@
+package coordinator
+
+import (
+	"slices"
+	"time"
+
+	"cairn/cluster/internal/heartbeat"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// finishDecommissions removes leaving nodes that hold no replicas. It is the last of three
+// steps, each committed before the next starts: the admin state becomes Leaving; placement
+// moves the node's replicas until no Raft configuration includes it; the node is marked as
+// left, which also removes it from the controller group.
+func (c *Coordinator) finishDecommissions(st *controller.State) {
+	if c.monitor.undecided() || !c.monitor.warmedUp(st, time.Now()) {
+		return // a node without a heartbeat may hold the only copy of an entry
+	}
+	holds := replicaHolders(c.conf.Meta.State(), c.Heartbeats())
+	for _, m := range st.Members() {
+		if m.State == controller.Left || m.AdminState != controller.Leaving || holds[m.ID] || hasTarget(st, m.ID) {
+			continue
+		}
+		if m.ID == c.conf.Router.Self() {
+			continue // this node transfers its leadership, and the next leader removes it
+		}
+		if m.Replaced() && !c.rebuiltWithout(st, m.ID) {
+			continue // its successor becomes ready when it leaves, and then the next disk may be replaced
+		}
+		if err := c.commit(&controller.RemoveMember{Now: c.conf.Clock.Time(), Node: m.ID}); err != nil {
+			c.conf.Log.Warn("failed to remove a decommissioned node; retrying", "member", m.Name, "err", err)
+			continue
+		}
+		c.conf.Log.Info("node left the cluster", "member", m.Name)
+	}
+}
+
+// rebuiltWithout reports whether every group that has a leader has its full number of voters,
+// without a node that holds no partition replica.
+func (c *Coordinator) rebuiltWithout(st *controller.State, id fsm.NodeID) bool {
+	conf, err := c.conf.Meta.Raft().Configuration()
+	voters := 0
+	for _, s := range conf.Servers {
+		if s.Voter && s.Replica.Node == id {
+			return false
+		}
+		if s.Voter {
+			voters++
+		}
+	}
+	if err != nil || !conf.Committed || voters%2 == 0 {
+		return false
+	}
+	leaders := c.Heartbeats().Leaders()
+	return !slices.ContainsFunc(st.Partitions(), func(row controller.Partition) bool {
+		leader, ok := leaders[row.ID]
+		voters := slices.DeleteFunc(slices.Clone(leader.Members), func(m heartbeat.Member) bool { return !m.Voter })
+		return ok && len(voters) < len(heartbeat.TargetVoters(row))
+	})
+}
+
+// replicaHolders returns the nodes that may hold a replica: those that report one, and the
+// members of each leader's configuration.
+//
+// A leaderless partition that can still elect a leader may include any node. One that has lost
+// its quorum includes its known voters and its target. If no live node has an entry of it, every
+// node without a fresh heartbeat counts too, because it may hold the only copy.
+func replicaHolders(st *controller.State, table heartbeat.Table) map[fsm.NodeID]bool {
+	holds := map[fsm.NodeID]bool{}
+	for id, h := range table {
+		if h.Fresh() && len(h.Message.Replicas)+len(h.Message.Salvageable) > 0 {
+			holds[id] = true
+		}
+	}
+	leaders, up := table.Leaders(), heartbeat.Up(st)
+	for _, row := range st.Partitions() {
+		if leader, ok := leaders[row.ID]; ok {
+			for _, m := range leader.Members {
+				holds[m.Replica.Node] = true
+			}
+			continue
+		}
+		voters := table.Voters(row)
+		if table.HasQuorum(voters, up) {
+			for _, m := range st.Members() {
+				holds[m.ID] = true
+			}
+			return holds
+		}
+		for _, r := range voters {
+			holds[r.Node] = true
+		}
+		for _, t := range row.Target {
+			holds[t.Replica.Node] = true
+		}
+		if hasEntries(table, row.ID) {
+			continue
+		}
+		for _, m := range st.Members() {
+			if !table[m.ID].Fresh() {
+				holds[m.ID] = true
+			}
+		}
+	}
+	return holds
+}
+
+// hasEntries reports whether a fresh heartbeat lists a nonempty replica of a partition.
+func hasEntries(table heartbeat.Table, p fsm.PartitionID) bool {
+	for _, h := range table {
+		if h.Fresh() && slices.ContainsFunc(h.Message.Replicas, func(r heartbeat.Replica) bool { return r.Partition == p && r.Last > 0 }) {
+			return true
+		}
+	}
+	return false
+}

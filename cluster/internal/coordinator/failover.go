@@ -1,0 +1,119 @@
+package coordinator
+
+import (
+	"context"
+	"time"
+
+	"cairn/cluster/internal/health"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/replica"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// monitorNodes acts on the failure detector's verdicts. Transitions to down and up become log
+// entries, and a suspect node loses its leaderships immediately.
+func (c *Coordinator) monitorNodes(ctx context.Context) {
+	leaderless := false
+	for c.wait(ctx, heartbeat.Interval(c.conf.Meta.State())/checksPerHeartbeat) {
+		st := c.conf.Meta.State()
+		if st.Bootstrapped() && !c.conf.Leadership.Draining() {
+			leaderless = c.logLeaderless(leaderless)
+		}
+		if !c.active(st) {
+			c.monitor.reset()
+			continue
+		}
+		verdict, depose, unreachable := c.monitor.check(st, time.Now())
+		if unreachable {
+			c.conf.Leadership.Bar("other nodes respond to this node but cannot reach it: check the address and the firewall")
+		}
+		for _, id := range depose {
+			c.depose(ctx, id)
+		}
+		if len(verdict.Down) > 0 {
+			c.mark("down", verdict.Down, &controller.NodeDown{Now: c.conf.Clock.Time(), Nodes: verdict.Down})
+		}
+		if len(verdict.Up) > 0 {
+			c.mark("up", verdict.Up, &controller.NodeUp{Now: c.conf.Clock.Time(), Nodes: verdict.Up})
+		}
+	}
+}
+
+// logLeaderless returns whether the controller is leaderless, and logs if that has changed.
+func (c *Coordinator) logLeaderless(before bool) bool {
+	now := c.conf.Meta.Raft().SinceLeaderContact() >= heartbeat.LeaderlessTimeout
+	switch {
+	case now && !before:
+		c.conf.Log.Warn("no controller leader is known: check that a majority of its voters is running and reachable")
+	case before && !now:
+		c.conf.Log.Info("the controller has a leader again")
+	}
+	return now
+}
+
+func (c *Coordinator) mark(state string, nodes []fsm.NodeID, cmd controller.Command) {
+	if err := c.commit(cmd); err != nil {
+		c.conf.Log.Warn("failed to mark nodes "+state+"; retrying", "nodes", nodes, "err", err)
+		return
+	}
+	c.conf.Log.Warn("heartbeat checks marked nodes "+state, "nodes", nodes)
+}
+
+// depose starts an election in each partition that a silent node leads. The candidate is the
+// live voter with the longest log.
+func (c *Coordinator) depose(ctx context.Context, silent fsm.NodeID) {
+	best := replica.Candidates{}
+	for id, h := range c.Heartbeats() {
+		if s, _ := c.NodeState(id); id == silent || s != health.Alive {
+			continue
+		}
+		for _, r := range h.Message.Replicas {
+			best.Consider(rpc.GroupOf(r.Partition), r, silent)
+		}
+	}
+	c.conf.Leadership.Nominate(ctx, silent, best)
+}
+
+// checkLeader runs on the controller's followers and detects a silent controller leader, which
+// monitorNodes cannot do because it runs on that node. Raft's own timers would take up to three
+// heartbeat timeouts.
+//
+// It nominates successors in all groups led by that node if it does not respond and a majority
+// of the controller's voters have lost contact with it. Nomination bypasses Raft's pre-vote, so
+// without the majority one broken link would depose a healthy leader.
+func (c *Coordinator) checkLeader(ctx context.Context) {
+	// Together with the poll's timeout, this equals the silence that makes any other node suspect.
+	threshold := c.conf.RaftHeartbeat / 2
+	g := c.conf.Meta.Raft()
+	silent := g.Leader().Node
+	if silent == "" || g.SinceLeaderContact() < threshold || c.conf.Leadership.Draining() {
+		return
+	}
+	conf, err := g.Configuration()
+	if self, _ := conf.Has(g.Replica()); err != nil || !self.Voter {
+		return
+	}
+	poll, cancel := context.WithTimeout(ctx, rpc.PingTimeout)
+	defer cancel()
+	peers := c.conf.Poller.Poll(poll)
+	if _, responded := peers[silent]; responded {
+		return
+	}
+	// Wait even if the call failed at once. Several voters poll at about the same time, and they
+	// choose the same candidates only if none of them has started an election yet.
+	<-poll.Done()
+	agree, voters := heartbeat.CountVoters(conf, peers, func(p heartbeat.PeerStatus) bool { return p.Silence >= threshold })
+	if 2*agree <= voters || g.SinceLeaderContact() < threshold {
+		return
+	}
+	best := replica.Candidates{}
+	for _, p := range peers {
+		best.Consider(rpc.ControllerGroup, p.Controller, silent)
+		for _, r := range p.Message.Replicas {
+			best.Consider(rpc.GroupOf(r.Partition), r, silent)
+		}
+	}
+	c.conf.Leadership.Nominate(ctx, silent, best)
+}

@@ -1,0 +1,285 @@
+package coordinator
+
+import (
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"cairn/cluster/internal/clock"
+	"cairn/cluster/internal/health"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/meta"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+const (
+	// deposeInterval is how often elections are repeated in the groups of a node that stays
+	// silent. Peers that it still reaches may reelect it, although it receives no metadata.
+	deposeInterval = 5 * time.Second
+	// recentResponse, two heartbeat intervals, is the maximum age of a live node's last response.
+	recentResponse = time.Second
+	// minClocks is how many clocks are needed to identify a wrong one.
+	minClocks = 3
+)
+
+// monitor feeds heartbeats and the controller group's replication state to the failure detector.
+type monitor struct {
+	self fsm.NodeID
+	meta *meta.Group
+	log  *slog.Logger
+
+	mu sync.Mutex
+	observations
+}
+
+// observations is the monitor's state. It is zero unless this node leads the controller.
+type observations struct {
+	detector      *health.Detector
+	since         time.Time                    // start of the leadership
+	samples       map[fsm.NodeID]health.Sample // the latest of each node
+	pending       []fsm.NodeID                 // nodes whose sample is not classified yet
+	offsets       map[fsm.NodeID]time.Duration // how far each clock is ahead of this node's
+	slow          map[fsm.NodeID]bool
+	busy          map[fsm.NodeID]bool
+	suspects      map[fsm.NodeID]bool
+	deposed       map[fsm.NodeID]time.Time // the last elections in a silent node's groups
+	lastResponse  map[fsm.NodeID]time.Time // to an append to the controller's log
+	lastHeartbeat map[fsm.NodeID]time.Time
+}
+
+// reset discards all observations, so the next leadership starts with a grace period.
+func (m *monitor) reset() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.observations = observations{}
+}
+
+// check runs the failure detector. depose lists the nodes that have just become suspect, or
+// have stayed silent for another deposeInterval. If this node is the unreachable one, there is
+// no verdict on the others.
+func (m *monitor) check(st *controller.State, now time.Time) (v health.Verdict, depose []fsm.NodeID, unreachable bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.detector == nil {
+		m.observations = observations{
+			detector: health.New(health.Default(heartbeat.Interval(st), heartbeat.NodeTimeout(st)), now), since: now,
+			samples: map[fsm.NodeID]health.Sample{}, offsets: map[fsm.NodeID]time.Duration{},
+			deposed: map[fsm.NodeID]time.Time{}, lastResponse: map[fsm.NodeID]time.Time{}, lastHeartbeat: map[fsm.NodeID]time.Time{},
+		}
+	}
+	var members []health.Member
+	for _, member := range st.Members() {
+		if member.State != controller.Left {
+			members = append(members, health.Member{ID: member.ID, Down: member.State == controller.Down})
+		}
+	}
+	m.updateResponses(st, now)
+	if v = m.detector.Check(members, now); m.selfUnreachable(st, v, now) {
+		m.pending, m.suspects = nil, map[fsm.NodeID]bool{m.self: true} // suspends placement, see undecided
+		return health.Verdict{}, nil, true
+	}
+	suspects := map[fsm.NodeID]bool{}
+	for _, id := range v.Suspects {
+		suspects[id] = true
+	}
+	for _, member := range members {
+		if id := member.ID; suspects[id] && !m.suspects[id] || (suspects[id] || member.Down) && now.Sub(m.deposed[id]) >= deposeInterval {
+			depose = append(depose, id)
+			m.deposed[id] = now
+		}
+	}
+	m.suspects = suspects
+	m.prune(members)
+	if len(m.pending) > 0 {
+		slow, busy := m.detector.Classify(m.samples, m.pending, now)
+		m.pending = nil
+		m.slow = m.logAdded(m.slow, slow, "node is slow, nearly full or has a wrong clock; moving its leaderships")
+		m.busy = m.logAdded(m.busy, busy, "node is busier than its peers; moving some of its leaderships")
+	}
+	return v, depose, false
+}
+
+// logAdded returns nodes as a set, and logs those that are not in before. The caller holds mu.
+func (m *monitor) logAdded(before map[fsm.NodeID]bool, nodes []fsm.NodeID, msg string) map[fsm.NodeID]bool {
+	set := map[fsm.NodeID]bool{}
+	for _, id := range nodes {
+		if set[id] = true; !before[id] {
+			m.log.Warn(msg, "member", id, "sample", m.samples[id])
+		}
+	}
+	return set
+}
+
+// updateResponses copies response times from the controller group, which includes every node.
+// A node that had no chance to respond yet counts as responsive. The caller holds mu.
+func (m *monitor) updateResponses(st *controller.State, now time.Time) {
+	g := m.meta.Raft()
+	conf, err := g.Configuration()
+	if err != nil {
+		return
+	}
+	configured := map[fsm.Replica]bool{}
+	for _, s := range conf.Servers {
+		configured[s.Replica] = true
+	}
+	for _, member := range st.Members() {
+		r := fsm.Replica{Node: member.ID, Incarnation: member.Incarnation}
+		peer := g.Peer(r)
+		at := peer.LastResponse
+		if !configured[r] || peer.SendingSnapshot || member.ID == m.self || m.lastResponse[member.ID].IsZero() {
+			at = now
+		}
+		if at.After(m.lastResponse[member.ID]) {
+			m.lastResponse[member.ID] = at
+		}
+	}
+}
+
+// selfUnreachable reports whether most peers stopped sending heartbeats but still respond to
+// appends, and one of them can take over. The fault is then in this node's inbound connections.
+// (A dead node's last response is as old as its last heartbeat.) The caller holds mu.
+func (m *monitor) selfUnreachable(st *controller.State, v health.Verdict, now time.Time) bool {
+	g := m.meta.Raft()
+	conf, err := g.Configuration()
+	if err != nil || len(v.Suspects) == 0 {
+		return false
+	}
+	peers, oneWay, successors := 0, 0, 0
+	for _, member := range st.Members() {
+		if member.State != controller.Alive || member.ID == m.self {
+			continue
+		}
+		peers++
+		r := fsm.Replica{Node: member.ID, Incarnation: member.Incarnation}
+		at := g.Peer(r).LastResponse
+		if slices.Contains(v.Suspects, member.ID) && now.Sub(at) < recentResponse && at.Sub(m.lastHeartbeat[member.ID]) > 2*heartbeat.Interval(st) {
+			oneWay++
+			if s, _ := conf.Has(r); s.Voter {
+				successors++
+			}
+		}
+	}
+	return 2*oneWay > peers && successors > 0
+}
+
+// prune drops the samples of nodes that are down or have left, so that live nodes are
+// compared only with each other.
+func (o *observations) prune(members []health.Member) {
+	up := map[fsm.NodeID]bool{}
+	for _, m := range members {
+		up[m.ID] = !m.Down
+	}
+	maps.DeleteFunc(o.samples, func(id fsm.NodeID, _ health.Sample) bool { return !up[id] })
+	maps.DeleteFunc(o.offsets, func(id fsm.NodeID, _ time.Duration) bool { return !up[id] })
+	o.pending = slices.DeleteFunc(o.pending, func(id fsm.NodeID) bool { return !up[id] })
+}
+
+// record processes a heartbeat and returns the assessment of its sender.
+func (m *monitor) record(msg *heartbeat.Message, now time.Time) heartbeat.Response {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.detector == nil {
+		return heartbeat.Response{}
+	}
+	id := msg.Node
+	if now.Sub(m.lastHeartbeat[id]) > heartbeat.MaxAge-recentResponse { // after a gap, the node had no time to respond yet
+		m.lastResponse[id] = now
+	}
+	m.lastHeartbeat[id] = now
+	// A node behind a wrong address or a firewall cannot serve, so it is treated as silent.
+	if at, known := m.lastResponse[id]; known && now.Sub(at) >= heartbeat.MaxAge {
+		return heartbeat.Response{Unreachable: true}
+	}
+	m.detector.RecordHeartbeat(id, now)
+	delete(m.offsets, id)
+	if msg.Against == m.self {
+		m.offsets[id] = msg.Offset
+	}
+	ahead, compared := m.clockAhead(id)
+	m.samples[id] = health.Sample{
+		Sync: msg.Sync, Stall: msg.Stall, CPU: msg.Load, ClockOff: ahead != 0, DiskPressure: int(msg.Space),
+	}
+	m.pending = append(m.pending, id)
+	return heartbeat.Response{Slow: m.slow[id], Compared: compared, Ahead: ahead, TooFew: !compared && tooFewClocks(m.meta.State())}
+}
+
+// tooFewClocks counts live members rather than heartbeats, because a node may still be starting.
+func tooFewClocks(st *controller.State) bool {
+	up := 0
+	for _, m := range st.Members() {
+		if m.State == controller.Alive {
+			up++
+		}
+	}
+	return up < minClocks
+}
+
+// clockAhead returns how far a node's clock is ahead of the median, or 0 if it is within the
+// allowed skew.
+func (o *observations) clockAhead(id fsm.NodeID) (ahead time.Duration, compared bool) {
+	all := slices.Sorted(maps.Values(o.offsets))
+	own, known := o.offsets[id]
+	if len(all) < minClocks || !known {
+		return 0, false
+	}
+	if ahead = own - all[(len(all)-1)/2]; ahead.Abs() <= clock.MaxSkew {
+		ahead = 0
+	}
+	return ahead, true
+}
+
+// classes returns the nodes that should lead nothing, and those that should lead less. The
+// sets are replaced, never modified.
+func (m *monitor) classes() (slow, busy map[fsm.NodeID]bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.slow, m.busy
+}
+
+// undecided reports whether a node is suspect, or the monitor has not started.
+func (m *monitor) undecided() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.detector == nil || len(m.suspects) > 0
+}
+
+// warmedUp reports whether every live member has sent this leader a heartbeat, or had time to.
+func (m *monitor) warmedUp(st *controller.State, now time.Time) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.detector == nil {
+		return false
+	}
+	return now.Sub(m.since) >= 2*heartbeat.Interval(st) || !slices.ContainsFunc(st.Members(), func(member controller.Member) bool {
+		return member.State == controller.Alive && m.lastHeartbeat[member.ID].IsZero()
+	})
+}
+
+// dead calls [health.Detector.Dead].
+func (m *monitor) dead(id fsm.NodeID, downFor time.Duration, now time.Time, reassignAfter time.Duration) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.detector != nil && m.detector.Dead(id, downFor, now, reassignAfter)
+}
+
+// Unfit returns the nodes that should lead nothing, because of their speed, free space or
+// clock. The set is empty unless this node leads the controller, and must not be modified.
+func (c *Coordinator) Unfit() map[fsm.NodeID]bool {
+	slow, _ := c.monitor.classes()
+	return slow
+}
+
+// NodeState returns the failure detector's current state of a node. ok is false unless this
+// node leads the controller.
+func (c *Coordinator) NodeState(id fsm.NodeID) (_ health.State, ok bool) {
+	m := c.monitor
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.detector == nil {
+		return 0, false
+	}
+	return m.detector.State(id, time.Now()), true
+}

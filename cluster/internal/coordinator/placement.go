@@ -1,0 +1,204 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/placement"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// targetsPerEntry keeps a batch of target changes well below the size limit of a log entry.
+const targetsPerEntry = 512
+
+// plan starts the splits that are due, and commits one round of changes to the partition table.
+func (c *Coordinator) plan(ctx context.Context, st *controller.State, now time.Time) {
+	rows := st.Partitions()
+	if slices.ContainsFunc(rows, func(row controller.Partition) bool { return !row.Bootstrapped && row.Base == 0 }) {
+		return // the initial node is still creating the partitions
+	}
+	table := c.Heartbeats()
+	v := c.PlacementView(st, table, now)
+	c.publishLost(v)
+	if c.monitor.undecided() {
+		return
+	}
+	changes := renewals(rows, table)
+	if len(changes) == 0 {
+		var splitting []fsm.PartitionID
+		if c.monitor.warmedUp(st, now) { // any heartbeat may carry a limit
+			splitting, v.Hold = c.splits.advance(ctx, rows, table.SplitView(st), now)
+		}
+		for _, p := range splitting {
+			v.Moving[p] = true
+		}
+		changes = placement.Plan(v)
+	}
+	c.commitTargets(st, table, changes)
+}
+
+// publishLost sets the list of partitions without a quorum that heartbeat responses carry.
+func (c *Coordinator) publishLost(v placement.View) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.lost = nil
+	for i, lost := range v.Lost {
+		if lost {
+			c.lost = append(c.lost, v.Table[i].ID)
+		}
+	}
+}
+
+// PlacementView returns the planner's input for a state and a set of heartbeats.
+func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table, now time.Time) placement.View {
+	rows := st.Partitions()
+	n := len(rows)
+	v := placement.View{
+		Table: rows, Nodes: c.placementNodes(st, table, now),
+		Lost: make([]bool, n), Moving: make([]bool, n), Missing: make([][]fsm.NodeID, n), Rate: make([]float64, n), LongTermRate: make([]float64, n),
+	}
+	leaders, rates, up := table.Leaders(), partitionRates(table), heartbeat.Up(st)
+	splitting := heartbeat.Splitting(rows, leaders)
+	for i, row := range rows {
+		v.Rate[i], v.LongTermRate[i] = rates[row.ID].Recent, rates[row.ID].Steady
+		leader, ok := leaders[row.ID]
+		switch {
+		case !row.Bootstrapped: // an unsafe recovery is recreating it
+			v.Lost[i], v.Moving[i] = true, true
+		case !ok: // only a leader can confirm that no change is in progress
+			v.Lost[i], v.Moving[i] = !table.HasQuorum(table.Voters(row), up), true
+		default:
+			v.Moving[i] = !leader.Converged(row.Target) || splitting[row.ID]
+			for _, t := range row.Target {
+				// A split creates voters that have yet to start. One that left the target never would,
+				// although the quorum may need it until it is removed.
+				h := table[t.Replica.Node]
+				pending := h.Fresh() && !h.Runs(t.Replica) && h.Message.Damaged[row.ID].IsZero()
+				v.Moving[i] = v.Moving[i] || pending
+				if pending || !slices.ContainsFunc(leader.Members, func(m heartbeat.Member) bool { return m.Replica == t.Replica && (m.Voter || m.CaughtUp) }) {
+					v.Missing[i] = append(v.Missing[i], t.Replica.Node)
+				}
+			}
+		}
+	}
+	return v
+}
+
+func (c *Coordinator) placementNodes(st *controller.State, table heartbeat.Table, now time.Time) (nodes []placement.Node) {
+	slow, busy := c.monitor.classes()
+	reassignAfter := time.Duration(st.Settings().ReassignAfter) * time.Microsecond
+	for _, m := range st.Members() {
+		if m.State == controller.Left {
+			continue
+		}
+		down, leaving := m.State == controller.Down, m.AdminState == controller.Leaving
+		// Time before this process started does not count: the whole cluster may have been stopped.
+		downFor := min(c.conf.Clock.Now().Sub(m.Since.Std()), now.Sub(c.started))
+		nodes = append(nodes, placement.Node{
+			ID: m.ID, Zone: m.Zone, Leaving: leaving,
+			// A node that has returned but is not marked up yet keeps its replicas.
+			Dead:   down && (leaving || !hasTarget(st, m.ID) || c.monitor.dead(m.ID, downFor, now, reassignAfter)),
+			Barred: down || m.AdminState == controller.Draining || slow[m.ID],
+			CPU:    table[m.ID].Message.Load,
+			Busy:   busy[m.ID],
+			Full:   table[m.ID].Message.Full(),
+		})
+	}
+	return nodes
+}
+
+// hasTarget reports whether the partition table assigns any replica to a node.
+func hasTarget(st *controller.State, id fsm.NodeID) bool {
+	return slices.ContainsFunc(st.Partitions(), func(p controller.Partition) bool { return p.HasTarget(id) })
+}
+
+// partitionRates returns each partition's load. Every replica applies all commands, so the
+// highest rate is that of a replica that ran throughout. Reads load only the leader, and are
+// left out of the steady rate, which decides where replicas go.
+func partitionRates(table heartbeat.Table) map[fsm.PartitionID]heartbeat.Rate {
+	rates := map[fsm.PartitionID]heartbeat.Rate{}
+	for _, h := range table {
+		if !h.Fresh() {
+			continue
+		}
+		for _, r := range h.Message.Replicas {
+			rate := rates[r.Partition]
+			rates[r.Partition] = heartbeat.Rate{Recent: max(rate.Recent, r.Rate+r.Reads), Steady: max(rate.Steady, cmp.Or(r.Steady, r.Rate))}
+		}
+	}
+	return rates
+}
+
+// renewals assigns a new incarnation to each target replica that is reported as damaged.
+func renewals(rows []controller.Partition, table heartbeat.Table) (changes []placement.Change) {
+	damaged := map[fsm.Replica]bool{}
+	for _, h := range table {
+		if h.Fresh() {
+			for _, r := range h.Message.Damaged {
+				damaged[r] = true
+			}
+		}
+	}
+	for _, row := range rows {
+		if !row.Bootstrapped || row.Splitting() {
+			continue
+		}
+		change := controller.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: row.Preferred}
+		for _, t := range row.Target {
+			change.Target = append(change.Target, controller.DesiredReplica{Node: t.Replica.Node, Voter: t.Voter})
+			if damaged[t.Replica] {
+				change.Renew = append(change.Renew, t.Replica.Node)
+			}
+		}
+		if len(change.Renew) > 0 {
+			changes = append(changes, placement.Change{TargetChange: change, Reason: placement.ReasonRepair})
+		}
+	}
+	return changes
+}
+
+// runningMembers returns the members of a leader's configuration that their nodes report as running.
+func runningMembers(leader heartbeat.Replica, table heartbeat.Table) (members []placement.Member) {
+	for _, m := range leader.Members {
+		if h := table[m.Replica.Node]; h.Fresh() && h.Runs(m.Replica) {
+			members = append(members, placement.Member{Replica: m.Replica, Voter: m.Voter, Alive: m.Alive, Match: m.Match, CaughtUp: m.CaughtUp})
+		}
+	}
+	return members
+}
+
+// commitTargets commits a plan in batches. A node that is assigned a partition of which it
+// still runs a replica reuses that replica.
+func (c *Coordinator) commitTargets(st *controller.State, table heartbeat.Table, changes []placement.Change) {
+	leaders := table.Leaders()
+	for batch := range slices.Chunk(changes, targetsPerEntry) {
+		reuse := &controller.ReuseReplicas{}
+		reasons := map[string]int{}
+		for _, change := range batch {
+			reuse.Changes = append(reuse.Changes, change.TargetChange)
+			reasons[change.Reason]++
+			row, _ := st.Partition(change.Partition)
+			for _, r := range placement.ReusableReplicas(row, change.TargetChange, runningMembers(leaders[change.Partition], table)) {
+				reuse.Keep = append(reuse.Keep, controller.ReusedReplica{Partition: change.Partition, Replica: r})
+			}
+		}
+		var cmd controller.Command = reuse
+		if len(reuse.Keep) == 0 {
+			cmd = &controller.SetTargets{Changes: reuse.Changes}
+		}
+		if err := c.commit(cmd); err != nil {
+			if fsm.KindOf(err) != fsm.NotLeader {
+				c.conf.Log.Warn("failed to change the partition table; replanning", "err", err)
+			}
+			return
+		}
+		c.conf.Log.Info("changed the partition table", "partitions", len(batch), "reasons", reasons, "reused", len(reuse.Keep))
+		for _, change := range batch {
+			c.conf.Reassigned(change.Reason)
+		}
+	}
+}

@@ -1,0 +1,114 @@
+package heartbeat
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"cairn/cluster/internal/clock"
+	"cairn/fsm"
+)
+
+// loadMeter averages CPU use over about recentWindow.
+type loadMeter struct {
+	started, at time.Time
+	load        float64
+}
+
+// add records the CPU use since the last call and returns the average. It returns 0 for the
+// first half window, because the load of a starting node is not representative.
+func (m *loadMeter) add(cpu float64, now time.Time) float64 {
+	if m.started.IsZero() {
+		m.started, m.at = now, now
+		return 0
+	}
+	age := now.Sub(m.started)
+	m.load += min(1, float64(now.Sub(m.at))/float64(min(age, recentWindow))) * (cpu - m.load)
+	m.at = now
+	if age < recentWindow/2 {
+		return 0
+	}
+	return m.load
+}
+
+// stallMeter measures scheduling delay as the lateness of a periodic timer.
+type stallMeter struct {
+	mu    sync.Mutex
+	worst time.Duration
+}
+
+// stallInterval is short compared with the stalls that matter, and long enough to be cheap.
+const stallInterval = 125 * time.Millisecond
+
+func (m *stallMeter) run(ctx context.Context) {
+	for {
+		wait := clock.Next(stallInterval, 0)
+		due := time.Now().Add(wait)
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(wait):
+		}
+		late := time.Since(due)
+		m.mu.Lock()
+		m.worst = max(m.worst, late)
+		m.mu.Unlock()
+	}
+}
+
+// take returns the longest delay since the last call.
+func (m *stallMeter) take() time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	worst := m.worst
+	m.worst = 0
+	return worst
+}
+
+// clockFilter estimates the offset to another node's clock from the recent sample with the
+// shortest round trip, like NTP's clock filter (RFC 5905, section 10).
+type clockFilter struct {
+	from    fsm.NodeID // the reference clock
+	samples []clockSample
+}
+
+type clockSample struct {
+	at           time.Time
+	trip, offset time.Duration
+}
+
+const (
+	// clockWindow is how long a sample is kept.
+	clockWindow = time.Minute
+	// clockDrift is about how far two clocks diverge within clockWindow when ntpd slews both at
+	// 500 ppm. A larger change counts as a step, which only discards the older samples.
+	clockDrift = 50 * time.Millisecond
+)
+
+// add records a sample. It discards those that have expired, refer to another node, or
+// precede a step of either clock.
+func (f *clockFilter) add(from fsm.NodeID, s clockSample) {
+	if f.from != from {
+		f.from, f.samples = from, nil
+	}
+	f.samples = slices.DeleteFunc(f.samples, func(old clockSample) bool {
+		return s.at.Sub(old.at) > clockWindow || !s.consistent(old)
+	})
+	f.samples = append(f.samples, s)
+}
+
+// consistent reports whether drift and measurement error, which is half a round trip,
+// explain the difference between two samples.
+func (s clockSample) consistent(old clockSample) bool {
+	return (s.offset - old.offset).Abs() <= (s.trip+old.trip)/2+clockDrift
+}
+
+// offset returns the estimate, or 0 if there is no sample.
+func (f *clockFilter) offset() time.Duration {
+	if len(f.samples) == 0 {
+		return 0
+	}
+	return slices.MinFunc(f.samples, func(a, b clockSample) int { return cmp.Compare(a.trip, b.trip) }).offset
+}

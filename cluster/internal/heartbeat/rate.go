@@ -1,0 +1,95 @@
+package heartbeat
+
+import (
+	"math"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"cairn/cluster/internal/placement"
+)
+
+// RateMeter estimates an event rate with exponentially weighted moving averages. A sustained
+// step change replaces the recent average at once, so a partition that becomes hot is noticed
+// within seconds. It is safe for concurrent use, and the zero value is ready.
+type RateMeter struct {
+	events atomic.Int64
+
+	mu   sync.Mutex
+	at   time.Time // of the last Read
+	seen int64     // events at that time
+	rate Rate
+
+	stepAt   time.Time // start of a possible step; zero if there is none
+	stepSeen int64     // events at that time
+	stepUp   bool      // its direction
+}
+
+// Rate is in events per second.
+type Rate struct {
+	Recent float64 // averaged over about a minute
+	Steady float64 // averaged over about ten minutes
+}
+
+const (
+	// Load balancing should follow trends rather than bursts.
+	recentWindow = time.Minute
+	steadyWindow = 10 * time.Minute
+	// A step changes the rate by stepRatio, which the planner does not treat as noise, for stepAfter.
+	stepRatio = 1 + placement.Noise
+	stepAfter = 5 * time.Second
+	// To rule out chance, the count must also deviate from its expected value by stepEvents,
+	// and by stepSigmas standard deviations of a Poisson process.
+	stepEvents = 30
+	stepSigmas = 5
+)
+
+// Add counts n events.
+func (m *RateMeter) Add(n int) { m.events.Add(int64(n)) }
+
+// Divide moves a share of the averages to the meter of a partition that was split off. Otherwise
+// both would misstate their load for minutes, and cause needless moves and splits.
+func (m *RateMeter) Divide(child *RateMeter, share float64) {
+	m.mu.Lock()
+	moved := Rate{Recent: share * m.rate.Recent, Steady: share * m.rate.Steady}
+	m.rate = Rate{Recent: m.rate.Recent - moved.Recent, Steady: m.rate.Steady - moved.Steady}
+	m.mu.Unlock()
+	child.mu.Lock()
+	defer child.mu.Unlock()
+	child.rate = moved
+}
+
+// Read updates and returns the averages.
+func (m *RateMeter) Read(now time.Time) Rate {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	span := now.Sub(m.at)
+	if m.at.IsZero() || span <= 0 {
+		m.at, m.seen = now, m.events.Load()
+		return m.rate
+	}
+	events := m.events.Load()
+	current := float64(events-m.seen) / span.Seconds()
+	m.detectStep(now, events, current)
+	m.rate.Recent += min(1, float64(span)/float64(recentWindow)) * (current - m.rate.Recent)
+	m.rate.Steady += min(1, float64(span)/float64(steadyWindow)) * (current - m.rate.Steady)
+	m.at, m.seen = now, events
+	return m.rate
+}
+
+// detectStep takes the rate since the last Read as current.
+func (m *RateMeter) detectStep(now time.Time, events int64, current float64) {
+	average := m.rate.Recent
+	if max(current, average) < stepRatio*min(current, average) || current == average {
+		m.stepAt = time.Time{}
+		return
+	}
+	if up := current > average; m.stepAt.IsZero() || up != m.stepUp { // a burst followed by silence is not a step
+		m.stepAt, m.stepSeen, m.stepUp = m.at, m.seen, up
+	}
+	elapsed := now.Sub(m.stepAt).Seconds()
+	deviation := math.Abs(float64(events-m.stepSeen) - average*elapsed)
+	if elapsed >= stepAfter.Seconds() && deviation >= max(stepEvents, stepSigmas*math.Sqrt(average*elapsed)) {
+		m.rate.Recent, m.stepAt = float64(events-m.stepSeen)/elapsed, time.Time{}
+	}
+}

@@ -1,0 +1,200 @@
+package heartbeat
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"cairn/cluster/internal/clock"
+	"cairn/cluster/internal/meta"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/store"
+)
+
+// Source describes the replicas on this node.
+type Source interface {
+	// Statuses returns the state of every running replica.
+	Statuses() []Replica
+	// Heartbeat sets Replicas, Damaged, Salvageable, Queue and Wait, and resets the meter behind Wait.
+	Heartbeat(*Message)
+}
+
+// Config holds the dependencies of a Sender.
+type Config struct {
+	Meta   *meta.Group
+	Router *rpc.Router
+	Clock  *clock.Clock
+	Dir    *store.Dir
+	Source Source
+	// Stores and Warnings return those fields of a Message. They must not block.
+	Stores   func() []Store
+	Warnings func() []Warning
+	// Bar is called when the controller's leader finds this node unfit to lead. It must not block.
+	Bar func(reason string)
+	// MinPartitions and MaxPartitions are sent with every heartbeat.
+	MinPartitions, MaxPartitions int
+	// Advertise is this node's address, for log messages.
+	Advertise string
+	Log       *slog.Logger
+}
+
+// Sender sends this node's heartbeats, and adjusts its clock from the responses.
+type Sender struct {
+	conf         Config
+	stall        stallMeter
+	last         atomic.Pointer[Message]      // nil before the first heartbeat
+	full         atomic.Pointer[[]fsm.NodeID] // see FullNodes
+	sent, failed atomic.Uint64
+
+	sendMu     sync.Mutex // serializes Send and guards the following
+	cpu        clock.CPUMeter
+	load       loadMeter
+	commits    int64 // the store's counters at the last heartbeat
+	commitTime time.Duration
+
+	mu          sync.Mutex
+	filter      clockFilter
+	response    Response
+	respondedAt time.Time
+	lostAt      time.Time // when a response last listed lost partitions
+}
+
+// NewSender returns a Sender. It sends nothing until Run or Send is called.
+func NewSender(conf Config) *Sender {
+	s := &Sender{conf: conf}
+	s.updateFull(conf.Dir.Space())
+	return s
+}
+
+// Run sends a heartbeat per interval until ctx ends.
+func (s *Sender) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { s.stall.run(ctx) })
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.conf.Clock.Tick(Interval(s.conf.Meta.State())):
+		}
+		s.Send(ctx)
+	}
+}
+
+// Send sends one heartbeat, and waits up to one interval for the response.
+func (s *Sender) Send(ctx context.Context) {
+	s.sendMu.Lock()
+	defer s.sendMu.Unlock()
+	m := s.measure()
+	s.last.Store(m)
+	defer s.updateFull(m.Space)
+	ctx, cancel := context.WithTimeout(ctx, Interval(s.conf.Meta.State()))
+	defer cancel()
+	start, wall := time.Now(), s.conf.Clock.Wall()
+	resp, err := SendMethod.CallLeader(ctx, s.conf.Router, rpc.ControllerGroup, m)
+	if err != nil {
+		s.failed.Add(1)
+		return
+	}
+	s.HandleResponse(resp, start, wall)
+	s.sent.Add(1)
+}
+
+// measure builds a heartbeat. As a side effect it reads the clock, which must be read
+// regularly to tell steps from drift. The caller holds sendMu.
+func (s *Sender) measure() *Message {
+	dir := s.conf.Dir
+	m := &Message{Node: s.conf.Router.Self(), Clock: s.conf.Clock.Time(), CPU: s.cpu.Read(), Stall: s.stall.take()}
+	m.Free, _ = dir.Free() // 0 if unknown
+	m.Space = dir.Space()
+	m.Stores = s.conf.Stores()
+	m.Warnings = s.conf.Warnings()
+	m.MinPartitions, m.MaxPartitions = s.conf.MinPartitions, s.conf.MaxPartitions
+	m.Offset, m.Against = s.ClockOffset()
+	m.Load = s.load.add(m.CPU, time.Now())
+	commits, commitTime := dir.Commits()
+	if n := commits - s.commits; n > 0 {
+		m.Sync = (commitTime - s.commitTime) / time.Duration(n)
+	}
+	m.Sync = max(m.Sync, dir.Committing())
+	s.commits, s.commitTime = commits, commitTime
+	s.conf.Source.Heartbeat(m)
+	return m
+}
+
+// HandleResponse acts on the response to a heartbeat that was sent at start, when the wall clock read wall.
+func (s *Sender) HandleResponse(resp Response, start, wall time.Time) {
+	trip := time.Since(start)
+	sample := clockSample{at: start.Add(trip), trip: trip, offset: wall.Add(trip / 2).Sub(resp.Clock.Std())}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if resp.Unreachable && !s.response.Unreachable {
+		s.conf.Log.Error("other nodes cannot reach this node, so its heartbeats are ignored: check the address and the firewall", "advertise", s.conf.Advertise)
+	}
+	if resp.Slow {
+		s.conf.Bar("the controller reports that this node is slow, its clock is wrong or its disk is nearly full")
+	}
+	switch {
+	case resp.Compared:
+		s.conf.Clock.Correct(resp.Ahead)
+	case resp.TooFew:
+		s.conf.Clock.Settle()
+	}
+	switch {
+	case len(resp.Lost) > 0:
+		s.lostAt = sample.at
+	case sample.at.Sub(s.lostAt) < PartitionTimeout(s.conf.Meta.State()): // a new leader has yet to detect them
+		resp.Lost = s.response.Lost
+	}
+	s.response, s.respondedAt = resp, sample.at
+	s.filter.add(resp.Node, sample)
+}
+
+// FullNodes returns the nodes whose disks are full. Without a controller leader it knows only about
+// this one. It takes no lock, and the result must not be modified.
+func (s *Sender) FullNodes() []fsm.NodeID { return *s.full.Load() }
+
+func (s *Sender) updateFull(own store.Space) {
+	var full []fsm.NodeID
+	if s.SinceResponse() < LeaderlessTimeout {
+		full = slices.Clone(s.LastResponse().Full)
+	}
+	if self := s.conf.Router.Self(); own == store.SpaceFull && !slices.Contains(full, self) {
+		full = append(full, self)
+	}
+	s.full.Store(&full)
+}
+
+// LastResponse returns the latest response, or the zero value if there was none.
+func (s *Sender) LastResponse() Response {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.response
+}
+
+// SinceResponse returns the age of the latest response, or 0 if there was none.
+func (s *Sender) SinceResponse() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.respondedAt.IsZero() {
+		return 0
+	}
+	return time.Since(s.respondedAt)
+}
+
+// ClockOffset returns how far this node's clock is ahead of that of against, the controller
+// leader that responded last. The error is at most half the shortest round trip of the last
+// minute. Before the first response, against is this node.
+func (s *Sender) ClockOffset() (offset time.Duration, against fsm.NodeID) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.filter.offset(), cmp.Or(s.filter.from, s.conf.Router.Self())
+}
+
+// Counts returns how many heartbeats got a response, and how many did not.
+func (s *Sender) Counts() (acknowledged, failed uint64) { return s.sent.Load(), s.failed.Load() }

@@ -1,0 +1,147 @@
+package heartbeat
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"cairn/cluster/internal/placement"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// SplitView returns the input of [placement.Splits]. No partition is Ready while Confirm fails.
+func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
+	healthy, staying := map[fsm.NodeID]bool{}, 0
+	for _, m := range st.Members() {
+		h := t[m.ID]
+		if m.State == controller.Left || m.AdminState == controller.Leaving {
+			continue
+		}
+		staying++
+		if limit := h.Message.MaxPartitions; limit > 0 && (v.Max == 0 || limit < v.Max) {
+			v.Max = limit
+		}
+		if m.State == controller.Alive {
+			v.Nodes, v.Min = v.Nodes+1, max(v.Min, h.Message.MinPartitions)
+			healthy[m.ID] = h.Fresh() && !h.Message.Full()
+		}
+	}
+	rows, leaders := st.Partitions(), t.Leaders()
+	splitting := Splitting(rows, leaders)
+	confirmed := t.Confirm(rows) == nil
+	for _, row := range rows {
+		leader := leaders[row.ID]
+		ready := confirmed && row.Bootstrapped && !splitting[row.ID] &&
+			len(row.Target) == min(placement.Voters, staying) && leader.Converged(row.Target) &&
+			!slices.ContainsFunc(leader.Members, func(m Member) bool { return !m.CaughtUp || !healthy[m.Replica.Node] })
+		v.Partitions = append(v.Partitions, placement.Shape{
+			ID: row.ID, Range: row.Range, Ready: ready, Bytes: leader.Bytes, Teams: leader.Teams,
+			Rate: leader.Rate, LongTermRate: leader.Steady, Median: leader.Median,
+		})
+	}
+	return v
+}
+
+// Splitting returns the partitions that take part in an unfinished split, as parent or child.
+func Splitting(rows []controller.Partition, leaders map[fsm.PartitionID]Replica) map[fsm.PartitionID]bool {
+	splitting := map[fsm.PartitionID]bool{}
+	for _, row := range rows {
+		if leader, ok := leaders[row.ID]; ok && (leader.Range != row.Range || leader.Outgoing) {
+			splitting[row.ID] = true
+		}
+		if row.Splitting() {
+			splitting[row.ID], splitting[row.Seed.Parent] = true, true
+		}
+	}
+	return splitting
+}
+
+// AwaitsSeeding reports whether a partition is the child of a split, and will have a quorum once
+// the voters that heartbeats do not show yet have been seeded from their replicas of the parent.
+func (t Table) AwaitsSeeding(row controller.Partition, up map[fsm.NodeID]bool) bool {
+	parent, ok := t.parentOf(row)
+	if !ok {
+		return false
+	}
+	voters, live := TargetVoters(row), 0
+	for _, v := range voters {
+		h := t[v.Node]
+		hasParent := slices.ContainsFunc(h.Message.Replicas, func(r Replica) bool { return r.Partition == parent && r.Last > 0 })
+		pending := hasParent && !h.Runs(v) && h.Message.Damaged[row.ID].IsZero()
+		if up[v.Node] && (pending || h.canVote(v)) {
+			live++
+		}
+	}
+	return live > len(voters)/2
+}
+
+// parentOf returns the partition from which row is being split. A split can finish within one
+// heartbeat interval, so the parent's latest heartbeat may show it after the table has ceased to.
+func (t Table) parentOf(row controller.Partition) (fsm.PartitionID, bool) {
+	if row.Splitting() {
+		return row.Seed.Parent, true
+	}
+	for id, leader := range t.Leaders() {
+		first, r := row.Range.First, leader.Range
+		if id != row.ID && first > r.First && (first <= r.Last || leader.Outgoing && first-1 == r.Last) {
+			return id, true
+		}
+	}
+	return 0, false
+}
+
+// Confirm returns an error unless the heartbeats show that the partition table has all splits so
+// far. One may be unpublished, or lost in an unsafe recovery of the controller; a new split would
+// then be planned from a wrong table, and could take the id of a running partition.
+func (t Table) Confirm(rows []controller.Partition) error {
+	leaders := t.Leaders()
+	for _, row := range rows {
+		switch leader, ok := leaders[row.ID]; {
+		case !ok:
+			return fmt.Errorf("partition %d has no leader", row.ID)
+		case leader.Range != row.Range:
+			return fmt.Errorf("partition %d reports other slots than the table has", row.ID)
+		}
+	}
+	for id, h := range t {
+		if i := slices.IndexFunc(h.Message.Replicas, func(r Replica) bool { return int(r.Partition) >= len(rows) }); i >= 0 && h.Fresh() {
+			return fmt.Errorf("node %s runs partition %d, which the table lacks", id, h.Message.Replicas[i].Partition)
+		}
+	}
+	return nil
+}
+
+const (
+	// A SlotSampler keeps sampleSize of every sampleEvery-th command: at placement.HotRate, those
+	// of the last eight seconds.
+	sampleSize  = 256
+	sampleEvery = 32
+)
+
+// SlotSampler keeps a random sample of the slots of recent commands. It is not safe for concurrent
+// use, and the zero value is ready.
+type SlotSampler struct {
+	slots [sampleSize]fsm.Slot
+	added uint
+	skip  int // commands until the next sample
+}
+
+// Add counts a command of a team.
+func (s *SlotSampler) Add(hunt fsm.HuntID, team fsm.TeamID) {
+	if s.skip--; s.skip > 0 {
+		return
+	}
+	s.skip = 1 + rand.N(2*sampleEvery-1) // a fixed stride could match a pattern in the load
+	s.slots[s.added%sampleSize] = fsm.SlotOf(hunt, team)
+	s.added++
+}
+
+// Median returns [placement.Median] of the sample, or 0 until the sample is complete and within r.
+func (s *SlotSampler) Median(r fsm.Range) fsm.Slot {
+	sample := s.slots
+	if s.added < sampleSize || slices.ContainsFunc(sample[:], func(slot fsm.Slot) bool { return !r.Contains(slot) }) {
+		return 0
+	}
+	return placement.Median(sample[:])
+}

@@ -1,0 +1,124 @@
+package heartbeat
+
+import (
+	"slices"
+	"time"
+
+	"cairn/cluster/internal/health"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// Received is a node's latest heartbeat. The zero value stands for a node that sent none.
+type Received struct {
+	Message Message       `json:"message"`
+	Age     time.Duration `json:"age"`
+	State   health.State  `json:"state"` // according to the failure detector
+	Unfit   bool          `json:"unfit"` // barred from leading
+}
+
+// Fresh reports whether there is a heartbeat and it is younger than MaxAge.
+func (h Received) Fresh() bool { return h.Message.Node != "" && h.Age < MaxAge }
+
+// Runs reports whether the heartbeat lists a replica as running.
+func (h Received) Runs(name fsm.Replica) bool {
+	return slices.ContainsFunc(h.Message.Replicas, func(r Replica) bool { return r.Replica == name })
+}
+
+// canVote is Runs for a replica with at least one entry. An empty one has no configuration.
+func (h Received) canVote(name fsm.Replica) bool {
+	return slices.ContainsFunc(h.Message.Replicas, func(r Replica) bool { return r.Replica == name && r.Last > 0 })
+}
+
+// Table holds the latest heartbeat of each node. With a nil Table, the methods rely on the
+// controller's state alone.
+type Table map[fsm.NodeID]Received
+
+// Leaders returns the fresh state of each partition's leader. Of two replicas that claim
+// leadership, it returns the one with the higher term.
+func (t Table) Leaders() map[fsm.PartitionID]Replica {
+	leaders := map[fsm.PartitionID]Replica{}
+	for _, h := range t {
+		for _, r := range h.Message.Replicas {
+			if other, ok := leaders[r.Partition]; r.Leads && h.Fresh() && (!ok || r.Term > other.Term) {
+				leaders[r.Partition] = r
+			}
+		}
+	}
+	return leaders
+}
+
+// Voters returns the voters of a leaderless partition. It prefers the newest configuration
+// that a replica reports, because the partition table's target may not have been reached.
+func (t Table) Voters(row controller.Partition) []fsm.Replica {
+	var newest Replica
+	for _, h := range t {
+		for _, r := range h.Message.Replicas {
+			if r.Partition == row.ID && !row.Fenced(r.Replica) && h.Fresh() && len(r.Voters) > 0 && r.Config >= newest.Config {
+				newest = r
+			}
+		}
+	}
+	if len(newest.Voters) > 0 {
+		return newest.Voters
+	}
+	return TargetVoters(row)
+}
+
+// TargetVoters returns the voters that the partition table assigns to a partition.
+func TargetVoters(row controller.Partition) (voters []fsm.Replica) {
+	for _, t := range row.Target {
+		if t.Voter {
+			voters = append(voters, t.Replica)
+		}
+	}
+	return voters
+}
+
+// HasQuorum reports whether a majority of voters may be running. A voter on a node that is up
+// counts unless a fresh heartbeat shows it to be missing, damaged or empty.
+func (t Table) HasQuorum(voters []fsm.Replica, up map[fsm.NodeID]bool) bool {
+	live := 0
+	for _, r := range voters {
+		if h := t[r.Node]; up[r.Node] && (!h.Fresh() || h.canVote(r)) {
+			live++
+		}
+	}
+	return live > len(voters)/2
+}
+
+// Up returns the set of members that the controller's state records as alive.
+func Up(st *controller.State) map[fsm.NodeID]bool {
+	up := map[fsm.NodeID]bool{}
+	for _, m := range st.Members() {
+		up[m.ID] = m.State == controller.Alive
+	}
+	return up
+}
+
+// FullNodes returns the nodes whose fresh heartbeats report a full disk, sorted.
+func (t Table) FullNodes() (nodes []fsm.NodeID) {
+	for id, h := range t {
+		if h.Fresh() && h.Message.Full() {
+			nodes = append(nodes, id)
+		}
+	}
+	slices.Sort(nodes)
+	return nodes
+}
+
+// OutOfSpace reports whether a group's quorum depends on one of the full nodes. Its data must then
+// stop growing: a node exits when its log cannot grow, and the group could not even serve reads.
+func OutOfSpace(st *controller.State, voters []fsm.Replica, full []fsm.NodeID) bool {
+	anyFull := false
+	withSpace := 0
+	for _, r := range voters {
+		m, _ := st.Member(r.Node)
+		if slices.Contains(full, r.Node) {
+			anyFull = true
+		} else if m.State == controller.Alive {
+			withSpace++
+		}
+	}
+	return anyFull && withSpace <= len(voters)/2
+}

@@ -1,0 +1,139 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"cairn/cluster/internal/rpc"
+	"cairn/cluster/internal/transport"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// Announce commits this node's current name, addresses and version. It is the first step after a
+// restart, because peers cannot reach a node that has moved until then.
+//
+// It returns false if the node must not proceed: ctx ended, the node has rejoined and is
+// restarting, or the cluster rejects it, in which case err says why.
+//
+// A rejection may come from the leader of a superseded history, or one whose state is stale. The
+// announcement is then sent to every member, and fails only after RejectionTimeout.
+func (s *Service) Announce(ctx context.Context) (ok bool, err error) {
+	var rejectedSince time.Time
+	for attempt := 0; ; attempt++ {
+		s.UpdateMembers(s.meta.State()) // replicated entries may have addresses that the book lacks
+		err := s.announceToLeader(ctx)
+		if err != nil && !isRejection(err) && s.RefreshFailedWith(transport.ErrUnlisted) {
+			err = fsm.Errorf(fsm.NotFound, "node %s is not in the cluster's member list", s.id.Node)
+		}
+		switch {
+		case err == nil || isRejection(err) && s.announceToAll(ctx):
+			return true, nil
+		case !isRejection(err):
+			rejectedSince = time.Time{}
+		case rejectedSince.IsZero():
+			rejectedSince = time.Now()
+		case time.Since(rejectedSince) >= RejectionTimeout:
+			return false, s.handleRejection(ctx, err)
+		}
+		if attempt > 0 { // the first attempt usually precedes the bootstrap or the first election
+			s.conf.Log.Warn("failed to announce this node's addresses; retrying", "err", err)
+		}
+		if !rpc.Backoff(ctx, 4+attempt) {
+			return false, nil
+		}
+	}
+}
+
+func isRejection(err error) bool {
+	switch fsm.KindOf(err) {
+	case fsm.Conflict, fsm.NotFound, fsm.Invalid:
+		return true
+	}
+	return false
+}
+
+func (s *Service) announcement() controller.Command {
+	return &controller.AddMember{Now: s.conf.Clock.Time(), Member: s.Self()}
+}
+
+func (s *Service) announceToLeader(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
+	defer cancel()
+	_, _, err := s.meta.Commit(ctx, s.announcement())
+	return err
+}
+
+// announceToAll reaches every node that claims leadership, and reports whether one accepted.
+func (s *Service) announceToAll(ctx context.Context) bool {
+	cmd := s.announcement()
+	return slices.ContainsFunc(s.peers(), func(id fsm.NodeID) bool {
+		ctx, cancel := context.WithTimeout(ctx, rpc.PingTimeout)
+		defer cancel()
+		return s.meta.ProposeTo(ctx, id, cmd) == nil
+	})
+}
+
+var errUnknownNode = errors.New("the cluster has no record of this node: the entry that added it was lost when " +
+	"the controller was recovered from another node's copy, or it was removed long ago. Its data is intact. To readmit it, create a join token " +
+	"(cairn token create --role join) and start it with --join and --token on the same directory; it keeps its identity. " +
+	"Keep the directory: it may hold the last copy of some partitions")
+
+// handleRejection returns the error with which a rejected node stops. A node that the
+// controller does not know rejoins instead if it was given a join token.
+func (s *Service) handleRejection(ctx context.Context, rejection error) error {
+	switch {
+	case s.id.Bootstrapping || ctx.Err() != nil:
+		return nil
+	case fsm.KindOf(rejection) != fsm.NotFound:
+		return permanent(fmt.Errorf("the cluster rejects this node: %w", rejection))
+	case s.conf.JoinToken == "":
+		return permanent(fmt.Errorf("%w (%w)", errUnknownNode, rejection))
+	}
+	if err := s.rejoin(ctx); err != nil {
+		return fmt.Errorf("%w (rejoining with the given token failed: %w)", errUnknownNode, err)
+	}
+	return nil
+}
+
+// rejoin joins under this node's existing id. Its controller replica gets a new incarnation, so
+// the node restarts with an empty one. As after any restart, its partition replicas remain for as
+// long as their groups include them.
+func (s *Service) rejoin(ctx context.Context) error {
+	_, fingerprint, err := transport.ParseJoinToken(s.conf.JoinToken)
+	if err != nil {
+		return err
+	}
+	s.conf.Log.Warn("no member has a record of this node; rejoining")
+	addrs := slices.Clone(s.conf.Join)
+	for _, id := range s.peers() {
+		if addr, ok := s.conf.Book.Resolve(id); ok {
+			addrs = append(addrs, addr)
+		}
+	}
+	err = errors.New("no member's address is known")
+	for _, addr := range addrs {
+		var raw []byte
+		if raw, err = s.conf.requestJoin(ctx, s.id, addr, fingerprint); err != nil {
+			continue
+		}
+		var resp joinResponse
+		if resp, err = decodeJoinResponse(raw); err != nil {
+			continue
+		}
+		if resp.Incarnation <= s.id.Incarnation {
+			err = fmt.Errorf("the member at %s belongs to a superseded history", addr)
+			continue
+		}
+		if err := s.id.SetKeys(s.conf.Dir, resp.Keys); err != nil {
+			return err
+		}
+		s.setMembers(resp.Members, true)
+		s.meta.Supersede(fsm.Replica{Node: s.id.Node, Incarnation: resp.Incarnation}, "")
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,144 @@
+package membership
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+)
+
+// Two processes that run on copies of one data directory would vote twice under one name. A node
+// therefore calls every other address at which the cluster has known it. A response there proves a
+// copy, because it needs this node's key. Both processes then apply the same order to each other.
+
+// maxAsked limits the members that a starting node asks for its address.
+const maxAsked = 8
+
+const notStarted = math.MaxInt64
+
+var (
+	// addressMethod returns the address that a member has for the caller.
+	addressMethod = rpc.Method[struct{}, []byte]{ID: rpc.IDAddress, Request: rpc.Empty, Response: rpc.Bytes}
+	// processMethod exchanges the descriptions of two processes of one node.
+	processMethod = rpc.Method[process, process]{ID: rpc.IDProcess, Request: rpc.JSON[process](), Response: rpc.JSON[process]()}
+)
+
+// process describes one run of a node.
+type process struct {
+	Nonce   string `json:"nonce"`
+	Started int64  `json:"started"` // in Unix nanoseconds; notStarted until it accepts connections
+	Address string `json:"address"`
+}
+
+// yieldsTo reports whether p must stop because of q: it started later.
+func (p process) yieldsTo(q process) bool {
+	return cmp.Or(cmp.Compare(p.Started, q.Started), cmp.Compare(p.Nonce, q.Nonce)) > 0
+}
+
+// CheckNotRunning fails if another process runs as this node, at its previous address or at one
+// that a member has for it. It must be called before this node accepts connections.
+func (s *Service) CheckNotRunning(ctx context.Context) error {
+	peers := s.peers() // in random order
+	peers = peers[:min(len(peers), maxAsked)]
+	addrs := make([]string, len(peers))
+	var wg sync.WaitGroup
+	for i, id := range peers {
+		wg.Go(func() {
+			addr, _ := s.conf.Book.Resolve(id)
+			raw, _ := s.callAt(ctx, id, addr, addressMethod.ID, nil)
+			addrs[i] = string(raw)
+		})
+	}
+	wg.Wait()
+	starting := s.process
+	starting.Started = notStarted
+	s.probeCopies(ctx, starting, addrs...)
+	return s.copyError()
+}
+
+// AwaitCopy finds a copy that CheckNotRunning could not: the two processes started at the same time,
+// or while the network was partitioned. It returns an error if this one must stop, and nil when ctx ends.
+func (s *Service) AwaitCopy(ctx context.Context) error {
+	for s.copyError() == nil {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-s.conf.Clock.Tick(refreshInterval):
+		}
+		var addrs []string
+		if reported := s.reportedAt.Swap(nil); reported != nil {
+			addrs = *reported
+		}
+		s.probeCopies(ctx, s.process, addrs...)
+		if s.reannounce.Swap(false) && s.announceToLeader(ctx) != nil { // the copy may have announced its address last
+			s.reannounce.Store(true)
+		}
+	}
+	return s.copyError()
+}
+
+// probeCopies calls this node at addrs and at its address in the member list, except for its own.
+func (s *Service) probeCopies(ctx context.Context, own process, addrs ...string) {
+	listed, _ := s.conf.Book.Resolve(s.id.Node)
+	addrs = slices.DeleteFunc(append(addrs, listed), func(addr string) bool { return addr == "" || addr == own.Address })
+	slices.Sort(addrs)
+	var wg sync.WaitGroup
+	for _, addr := range slices.Compact(addrs) {
+		wg.Go(func() {
+			req, _ := json.Marshal(own) // cannot fail
+			if raw, err := s.callAt(ctx, s.id.Node, addr, processMethod.ID, req); err == nil {
+				if other, err := processMethod.Response.Decode(raw); err == nil {
+					s.compareProcesses(own, other)
+				}
+			}
+		})
+	}
+	wg.Wait()
+}
+
+func (s *Service) callAt(ctx context.Context, id fsm.NodeID, addr string, method rpc.ID, body []byte) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
+	defer cancel()
+	return s.link.CallAt(ctx, id, addr, uint8(method), body)
+}
+
+func (s *Service) compareProcesses(own, other process) {
+	switch {
+	case own.Nonce == other.Nonce: // another address of this process
+	case own.yieldsTo(other):
+		s.outrankedBy.Store(&other)
+	case other.Started == notStarted:
+		s.conf.Log.Error("a copy of this node's data directory was started; that process stops", "address", other.Address)
+	default:
+		s.conf.Log.Error("a copy of this node's data directory has been running; that process stops", "address", other.Address)
+		s.reannounce.Store(true)
+	}
+}
+
+func (s *Service) copyError() error {
+	other := s.outrankedBy.Load()
+	if other == nil {
+		return nil
+	}
+	return permanent(fmt.Errorf("node %s is already running at %s, on a copy of this data directory: never start this directory again; "+
+		"to add a node, use a new directory and another name", s.id.Node, other.Address))
+}
+
+func (s *Service) serveAddress(_ context.Context, from fsm.NodeID, _ uint32, _ struct{}) ([]byte, error) {
+	addr, _ := s.conf.Book.Resolve(from)
+	return []byte(addr), nil
+}
+
+func (s *Service) serveProcess(_ context.Context, from fsm.NodeID, _ uint32, other process) (process, error) {
+	if from != s.id.Node {
+		return process{}, fsm.Errorf(fsm.Forbidden, "node %s is not a copy of node %s", from, s.id.Node)
+	}
+	s.compareProcesses(s.process, other)
+	return s.process, nil
+}

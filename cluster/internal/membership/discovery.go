@@ -1,0 +1,245 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/rpc"
+	"cairn/cluster/internal/transport"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// The controller's log carries the membership, but a node can be cut off from the log by
+// what it has missed: the leader joined while the node was down, or the node is part of
+// the quorum and has a new address. So nodes also exchange member lists and their own
+// addresses directly, which needs no quorum.
+
+const (
+	// refreshInterval is the minimum time between two refreshes of the member list.
+	refreshInterval = time.Second
+	// searchInterval is the time between refreshes while a member is down. It may have moved,
+	// and know no current address.
+	searchInterval = 10 * time.Second
+)
+
+// membersMethod takes the caller's address and returns the member list.
+var membersMethod = rpc.Method[[]byte, identity.MemberList]{ID: rpc.IDMembers, Request: rpc.Bytes, Response: rpc.JSON[identity.MemberList]()}
+
+// Discover refreshes the member list whenever it may be stale, until ctx ends.
+func (s *Service) Discover(ctx context.Context) {
+	last := time.Now()
+	for {
+		st := s.meta.State()
+		s.UpdateMembers(st) // Announce may be waiting for a leader that is not on the list yet
+		search := time.Since(last) >= searchInterval && slices.ContainsFunc(st.Members(), func(m controller.Member) bool { return m.State == controller.Down })
+		if s.sawUnlisted.Swap(false) || search || !s.upToDate() {
+			err := s.refresh(ctx)
+			s.refreshErr.Store(&err)
+			last = time.Now()
+		} else {
+			s.refreshErr.Store(nil)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.conf.Clock.Tick(refreshInterval):
+		}
+	}
+}
+
+// RefreshFailedWith reports whether a node responded to the last refresh with target.
+func (s *Service) RefreshFailedWith(target error) bool {
+	err := s.refreshErr.Load()
+	return err != nil && errors.Is(*err, target)
+}
+
+// inContact reports whether this node leads the controller or is in contact with its leader.
+func (s *Service) inContact() bool {
+	g := s.meta.Raft()
+	return g.Leads() || time.Since(g.LastContact()) <= heartbeat.MaxAge
+}
+
+func (s *Service) upToDate() bool { return s.meta.Synced() && s.inContact() }
+
+// RejectPeer returns the reason why a certificate outside the member list is rejected.
+// A peer may shut down on Forbidden or NotFound, so a stale list yields Unavailable.
+func (s *Service) RejectPeer(id fsm.NodeID) error {
+	if s.conf.Book.List().Left[id] {
+		return fsm.Errorf(fsm.Forbidden, "node %s has left the cluster or was removed: its data directory cannot be used again", id)
+	}
+	s.sawUnlisted.Store(true)
+	if s.upToDate() {
+		return fsm.Errorf(fsm.NotFound, "node %s is not in the member list of %s", id, s.id.Name)
+	}
+	return fsm.Errorf(fsm.Unavailable, "node %s is not in the member list of %s, which may be stale: if this persists, restart %[2]s with --join and the address of a current member", id, s.id.Name)
+}
+
+// refresh sends this node's address to all known members and to the nodes at the join
+// addresses, and adopts the newest member list. It returns the errors of all calls.
+func (s *Service) refresh(ctx context.Context) error {
+	call, cancel := context.WithTimeout(ctx, identifyTimeout)
+	defer cancel()
+	peers := s.peers()
+	lists, errs := make([]identity.MemberList, len(peers)), make([]error, len(peers))
+	var wg sync.WaitGroup
+	for i, id := range peers {
+		wg.Go(func() {
+			if lists[i], errs[i] = membersMethod.Send(call, s.router, id, rpc.ControllerGroup, []byte(s.conf.Advertise)); errs[i] == nil {
+				s.setMembers(lists[i], false)
+			}
+		})
+	}
+	wg.Wait()
+	own := make([]string, len(lists))
+	for i, l := range lists {
+		own[i] = l.Address[s.id.Node]
+	}
+	s.reportedAt.Store(&own)
+	// Another member may have learned the new address of one that did not respond.
+	var hints []string
+	for i, id := range peers {
+		known, _ := s.conf.Book.Resolve(id)
+		for _, l := range lists {
+			if addr := l.Address[id]; errs[i] != nil && addr != "" && addr != known && !slices.Contains(hints, addr) {
+				hints = append(hints, addr)
+			}
+		}
+	}
+	return errors.Join(append(errs, s.ProbeAddresses(ctx, hints...))...)
+}
+
+// ProbeAddresses identifies the nodes at the join addresses and at hints, and records the
+// addresses of members that have moved there. An unknown node at a join address is asked
+// for its member list, as all known members may have been replaced. It returns the errors
+// of those calls.
+func (s *Service) ProbeAddresses(ctx context.Context, hints ...string) error {
+	type move struct {
+		id   fsm.NodeID
+		from string
+	}
+	book, listed := s.conf.Book, s.conf.joinAddresses(ctx)
+	addrs := slices.Concat(listed, hints)
+	moves, errs := make([]move, len(addrs)), make([]error, len(addrs))
+	var wg sync.WaitGroup
+	for i, addr := range addrs {
+		wg.Go(func() {
+			id := s.identify(ctx, addr)
+			if id == "" || id == s.id.Node || book.List().Left[id] {
+				return
+			}
+			if i < len(listed) && !book.Allows(id) {
+				errs[i] = s.refreshAt(ctx, id, addr)
+			}
+			known, _ := book.Resolve(id)
+			if known == addr || !book.Allows(id) {
+				return
+			}
+			if s.identify(ctx, known) != id { // otherwise addr is an alias, perhaps of several nodes
+				moves[i] = move{id, known}
+			}
+		})
+	}
+	wg.Wait()
+	moved := map[fsm.NodeID]string{}
+	for i, m := range moves {
+		// Probing takes seconds, in which the member may have announced a newer address.
+		if current, _ := book.Resolve(m.id); m.id != "" && current == m.from {
+			moved[m.id] = addrs[i]
+		}
+	}
+	if len(moved) > 0 {
+		s.learnAddresses(moved)
+	}
+	return errors.Join(errs...)
+}
+
+// identify returns the node of this cluster that responds at an address, or "".
+func (s *Service) identify(ctx context.Context, addr string) fsm.NodeID {
+	if addr == "" {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
+	defer cancel()
+	id, err := transport.Identify(ctx, s.conf.Dial, addr, s.id.Cluster, identity.OwnsID)
+	if fsm.KindOf(err) == fsm.Forbidden {
+		s.foreign.foundAt(addr)
+	}
+	return id
+}
+
+// refreshAt requests the member list from a node that is not on this node's.
+func (s *Service) refreshAt(ctx context.Context, id fsm.NodeID, addr string) error {
+	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
+	defer cancel()
+	raw, err := s.link.CallAt(ctx, id, addr, uint8(membersMethod.ID), []byte(s.conf.Advertise))
+	if err != nil {
+		return err
+	}
+	l, err := membersMethod.Response.Decode(raw)
+	if err == nil {
+		s.setMembers(l, false)
+	}
+	return err
+}
+
+// serveMembers records the address of the authenticated caller. It returns the member list from
+// before that, in which the caller finds the address of a copy of itself.
+func (s *Service) serveMembers(_ context.Context, from fsm.NodeID, _ uint32, address []byte) (identity.MemberList, error) {
+	if len(address) == 0 || len(address) > controller.MaxAddress {
+		return identity.MemberList{}, fsm.Errorf(fsm.Invalid, "a node's address must be 1 to %d bytes", controller.MaxAddress)
+	}
+	list := s.conf.Book.List()
+	if list.Address[from] != string(address) {
+		s.learnAddresses(map[fsm.NodeID]string{from: string(address)})
+	}
+	return list, nil
+}
+
+func (s *Service) learnAddresses(moved map[fsm.NodeID]string) {
+	s.conf.Log.Warn("members have changed their addresses", "now", moved)
+	if err := s.conf.Book.Learn(moved); err != nil {
+		s.conf.Log.Error("failed to persist the members' addresses", "err", err)
+	}
+}
+
+// UpdateMembers adopts the membership of a controller state if it is newer.
+func (s *Service) UpdateMembers(st *controller.State) {
+	var l identity.MemberList // an empty one only retries a failed write
+	if st.MembersVersion() > s.conf.Book.List().Version {
+		l = identity.MemberListOf(st)
+	}
+	s.setMembers(l, false)
+}
+
+// ResetMembers adopts the membership of a controller state that is known to be current, even
+// if the address book has a higher version from a superseded history.
+func (s *Service) ResetMembers(st *controller.State) { s.setMembers(identity.MemberListOf(st), true) }
+
+// setMembers updates the address book and closes the connections of nodes that are no longer allowed.
+func (s *Service) setMembers(l identity.MemberList, authoritative bool) {
+	removed, err := s.conf.Book.Update(l, authoritative)
+	if err != nil {
+		s.conf.Log.Error("failed to persist the members' addresses; retrying", "err", err)
+	}
+	for _, id := range removed {
+		s.link.Drop(id)
+	}
+}
+
+// AllowConfigured allows the nodes of the controller's Raft configuration until the member
+// list is known to be current.
+func (s *Service) AllowConfigured() error {
+	conf, err := s.meta.Raft().Configuration()
+	var nodes []fsm.NodeID
+	for _, server := range conf.Servers {
+		nodes = append(nodes, server.Replica.Node)
+	}
+	s.conf.Book.AllowConfigured(nodes)
+	return err
+}

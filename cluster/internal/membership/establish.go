@@ -1,0 +1,124 @@
+package membership
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/transport"
+	"cairn/fsm"
+)
+
+// identifyTimeout bounds a TLS handshake that only determines which node is at an address.
+const identifyTimeout = time.Second
+
+// Establish returns the node's identity: the one in the data directory, or a new one that it
+// obtains by joining a cluster, or creates for a cluster that is yet to be bootstrapped. A join
+// is retried until ctx ends.
+func Establish(ctx context.Context, c Config) (*identity.Identity, error) {
+	id, err := identity.Load(c.Dir)
+	if errors.Is(err, identity.ErrNotFound) {
+		c.Name = cmp.Or(c.Name, hostName())
+		switch {
+		case c.ExpectCluster != "":
+			return nil, fmt.Errorf("%w, but cluster %s is expected: check the directory's path", err, c.ExpectCluster)
+		case len(c.Join) > 0 && c.Secret != "" && (c.JoinToken == "" || c.BootstrapExpect > 0):
+			return c.joinOrBootstrap(ctx, id)
+		case len(c.Join) > 0:
+			return c.join(ctx, id)
+		case id != nil:
+			return nil, errors.New("this data directory has an unfinished join: start the node with --join and a join token or the secret, or give --data a new directory")
+		case c.JoinToken != "":
+			return nil, fmt.Errorf("%w, and a join token is set: name a member with --join, or unset the token to start a new cluster", err)
+		}
+		return c.newCluster()
+	}
+	if err != nil {
+		return nil, err
+	}
+	if c.ExpectCluster != "" && id.Cluster != c.ExpectCluster {
+		return nil, permanent(fmt.Errorf("this data directory belongs to cluster %s, but %s is expected", id.Cluster, c.ExpectCluster))
+	}
+	if err := c.checkCluster(ctx, id); err != nil {
+		return nil, err
+	}
+	return id, c.updateName(id)
+}
+
+// updateName persists a changed name or zone.
+func (c *Config) updateName(id *identity.Identity) error {
+	name, zone := cmp.Or(c.Name, id.Name, hostName()), cmp.Or(c.Zone, id.Zone) // a restore leaves no name
+	if id.Name == name && id.Zone == zone {
+		return nil
+	}
+	id.Name, id.Zone = name, zone
+	return id.Save(c.Dir)
+}
+
+func hostName() string {
+	name, _ := os.Hostname()
+	return cmp.Or(name, "node")
+}
+
+// checkCluster fails if a node that has never had a peer is told to join another cluster, because it
+// would silently serve alone. Any other node relies on its stored members, even if none responds yet,
+// and only warns of another cluster at a join address; see ForeignPeers.
+//
+// A join token that names another CA proves nothing, because it may precede a rotation.
+func (c *Config) checkCluster(ctx context.Context, id *identity.Identity) error {
+	members := c.Book.List() // empty if its file is lost
+	alwaysAlone := len(members.Address) == 1 && len(members.Left) == 0
+	if !id.Bootstrapping && !alwaysAlone {
+		return nil
+	}
+	if c.JoinToken != "" && len(c.Join) > 0 {
+		_, fingerprint, err := transport.ParseJoinToken(c.JoinToken)
+		if err != nil || fingerprint == id.Keys.Load().Active().Authority.Fingerprint() {
+			return err
+		}
+	}
+	if foreign := c.foreignAddresses(ctx, id.Cluster); len(foreign) > 0 {
+		return permanent(fmt.Errorf("this data directory belongs to cluster %s, and the node at %s to another: "+
+			"keep this directory, which is its cluster's only copy. To run that cluster, omit --join, "+
+			"or after a restore stop those nodes and start this one first; to join theirs, give --data a new directory",
+			id.Cluster, strings.Join(foreign, ", ")))
+	}
+	return nil
+}
+
+// foreignAddresses probes the join addresses concurrently, and returns those that belong to
+// another cluster. It returns nil if any belongs to this one.
+func (c *Config) foreignAddresses(ctx context.Context, cluster string) (addrs []string) {
+	listed := c.joinAddresses(ctx)
+	ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
+	defer cancel()
+	errs := make([]error, len(listed))
+	var wg sync.WaitGroup
+	for i, addr := range listed {
+		if addr == c.Advertise { // this node does not accept connections yet
+			errs[i] = transport.ErrUnsent
+			continue
+		}
+		wg.Go(func() {
+			if _, errs[i] = transport.Identify(ctx, c.Dial, addr, cluster, identity.OwnsID); errs[i] == nil {
+				cancel()
+			}
+		})
+	}
+	wg.Wait()
+	for i, err := range errs {
+		if err == nil {
+			return nil
+		}
+		if fsm.KindOf(err) == fsm.Forbidden {
+			addrs = append(addrs, listed[i])
+		}
+	}
+	return addrs
+}

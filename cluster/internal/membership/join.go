@@ -1,0 +1,133 @@
+package membership
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/rpc"
+	"cairn/cluster/internal/transport"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// JoinRequest is sent by a joining node. Its public key is not part of it: that comes from the
+// TLS handshake, which proves possession of the private key.
+type JoinRequest struct {
+	Token  string            `json:"token"`
+	Member controller.Member `json:"member"`
+	Clock  fsm.Time          `json:"clock"` // the sender's wall clock
+}
+
+type joinResponse struct {
+	Cluster     string              `json:"cluster"`
+	Incarnation uint64              `json:"incarnation"`
+	Keys        identity.KeyBundle  `json:"keys"`
+	Members     identity.MemberList `json:"members"`
+}
+
+// join tries the join addresses in turn until one admits this node, the rejection is final, or
+// ctx ends. pending is the identity that an earlier start tried to join with, or nil.
+func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identity.Identity, error) {
+	if c.JoinToken == "" {
+		return nil, fsm.Errorf(fsm.Unauthenticated, "joining a cluster requires a join token or the shared secret")
+	}
+	_, fingerprint, err := transport.ParseJoinToken(c.JoinToken)
+	if err != nil {
+		return nil, err
+	}
+	id, err := c.savePending(pending)
+	if err != nil {
+		return nil, err
+	}
+	defer c.listen(id, func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) { return nil, errStarting })()
+	foreign := map[string]error{} // addresses of other clusters
+	progress := progress{conf: c}
+	for attempt := 0; ; attempt++ {
+		addr := c.Join[attempt%len(c.Join)]
+		if foreign[addr] != nil {
+			continue
+		}
+		hosts, _ := c.resolve(ctx, addr)
+		raw, err := c.requestJoin(ctx, id, hosts[rand.N(len(hosts))], fingerprint)
+		if err == nil {
+			return id, c.completeJoin(id, raw)
+		}
+		err = fmt.Errorf("join at %s: %w", addr, err)
+		switch fsm.KindOf(err) {
+		case fsm.Forbidden:
+			if !errors.Is(err, transport.ErrUnsent) {
+				return nil, err
+			}
+			foreign[addr] = err
+			if !slices.ContainsFunc(c.Join, func(addr string) bool { return foreign[addr] == nil }) {
+				return nil, errors.Join(slices.Collect(maps.Values(foreign))...)
+			}
+		case fsm.Conflict:
+			if pending != nil { // it was admitted and then removed without ever running
+				return c.join(ctx, nil)
+			}
+			return nil, err
+		case fsm.Unauthenticated, fsm.Invalid: // every member would return the same
+			return nil, err
+		}
+		progress.report("waiting to " + err.Error())
+		if !rpc.Backoff(ctx, 4+attempt) {
+			return nil, errors.Join(append(slices.Collect(maps.Values(foreign)), err)...)
+		}
+	}
+}
+
+// savePending persists the node's id and key before the first request, so a retry after a lost
+// response is for the same member.
+func (c *Config) savePending(id *identity.Identity) (*identity.Identity, error) {
+	if id == nil {
+		node, key, _, err := identity.NewNodeKey()
+		if err != nil {
+			return nil, err
+		}
+		id = &identity.Identity{Node: node, Key: key}
+	}
+	id.Name, id.Zone = c.Name, c.Zone
+	return id, id.Save(c.Dir)
+}
+
+func (c *Config) joinRequest(id *identity.Identity, token string) *JoinRequest {
+	return &JoinRequest{Token: token, Member: c.member(id), Clock: fsm.TimeOf(c.Clock.Wall())}
+}
+
+func (c *Config) requestJoin(ctx context.Context, id *identity.Identity, addr, fingerprint string) ([]byte, error) {
+	req, err := json.Marshal(c.joinRequest(id, c.JoinToken))
+	if err != nil {
+		return nil, err
+	}
+	return transport.Join(ctx, c.Dial, addr, fingerprint, id.Key, req)
+}
+
+func decodeJoinResponse(raw []byte) (resp joinResponse, err error) {
+	if err = json.Unmarshal(raw, &resp); err != nil {
+		err = fmt.Errorf("malformed join response: %w", err)
+	}
+	return resp, err
+}
+
+func (c *Config) completeJoin(id *identity.Identity, raw []byte) error {
+	resp, err := decodeJoinResponse(raw)
+	if err != nil {
+		return err
+	}
+	id.Cluster, id.Incarnation = resp.Cluster, resp.Incarnation
+	if err := id.SetKeys(c.Dir, resp.Keys); err != nil {
+		return err
+	}
+	if _, err := c.Book.Update(resp.Members, true); err != nil {
+		return err
+	}
+	return id.Save(c.Dir)
+}

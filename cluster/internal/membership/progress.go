@@ -1,0 +1,42 @@
+package membership
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"cairn/cluster/internal/transport"
+)
+
+// progressInterval is the time between two log records of a waiting node, which retries several
+// times a second. The first few changes of the reason are logged sooner.
+const progressInterval = 10 * time.Second
+
+// progress reports what a node that has no cluster yet is waiting for.
+type progress struct {
+	conf     *Config
+	reason   string
+	logged   string
+	loggedAt time.Time
+	delay    time.Duration // before a changed reason is logged
+}
+
+// report publishes and logs the reason. failures are those of individual addresses, and are only logged.
+func (p *progress) report(reason string, failures ...error) {
+	if slices.ContainsFunc(failures, func(err error) bool { return errors.Is(err, transport.ErrWrongSecret) }) {
+		reason += "; a peer has a different secret"
+	}
+	if reason != p.reason {
+		p.reason = reason
+		p.conf.Waiting(reason)
+	}
+	if age := time.Since(p.loggedAt); age < p.delay || reason == p.logged && age < progressInterval {
+		return
+	}
+	p.logged, p.loggedAt, p.delay = reason, time.Now(), min(2*p.delay+time.Second, progressInterval)
+	attrs := []any{"reason", reason}
+	if len(failures) > 0 {
+		attrs = append(attrs, "err", errors.Join(failures...))
+	}
+	p.conf.Log.Warn("this node is not a member yet", attrs...)
+}

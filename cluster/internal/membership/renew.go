@@ -1,0 +1,64 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// renewMethod returns a new incarnation for the caller's controller replica.
+var renewMethod = rpc.Method[struct{}, uint64]{ID: rpc.IDRenew, Request: rpc.Empty, Response: rpc.JSON[uint64]()}
+
+// Renew obtains a new incarnation from the other members for a controller replica that is
+// unusable because of cause. It runs before that replica is open, and retries until ctx ends.
+func (s *Service) Renew(ctx context.Context, cause error) (incarnation uint64, err error) {
+	_ = s.refresh(ctx) // the address book may be damaged too
+	if len(s.peers()) == 0 {
+		return 0, fmt.Errorf("%w; no other member is known to restore it from. Keep this directory, which may be the last copy. "+
+			"If this is the cluster's only node, restore a backup into a new directory; otherwise join again with a new one", cause)
+	}
+	s.conf.Log.Error("this node's controller replica is unusable; requesting a new one from the other members", "err", cause)
+	if incarnation, err = s.requestRenewal(ctx); err != nil {
+		return 0, fmt.Errorf("%w; the other members could not assign a new replica: %w", cause, err)
+	}
+	return incarnation, nil
+}
+
+func (s *Service) requestRenewal(ctx context.Context) (uint64, error) {
+	for attempt := 0; ; attempt++ {
+		peers := s.peers()
+		if len(peers) == 0 {
+			return 0, errors.New("no other member is left")
+		}
+		call, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout) // a member without a leader would block until ctx ends
+		incarnation, err := renewMethod.Send(call, s.router, peers[attempt%len(peers)], rpc.ControllerGroup, struct{}{})
+		cancel()
+		if err == nil {
+			if incarnation > s.id.Renew {
+				return incarnation, nil
+			}
+			err = errors.New("the response came from a member of a superseded history")
+		}
+		if k := fsm.KindOf(err); k == fsm.NotFound || k == fsm.Conflict {
+			return 0, err
+		}
+		s.conf.Log.Warn("failed to obtain a new controller replica; retrying", "err", err)
+		if !rpc.Backoff(ctx, 6+attempt) {
+			return 0, errors.Join(ctx.Err(), err)
+		}
+		_ = s.refresh(ctx) // the members may have moved, or been replaced
+	}
+}
+
+func (s *Service) serveRenew(ctx context.Context, from fsm.NodeID, _ uint32, _ struct{}) (uint64, error) {
+	res, err := s.meta.Propose(ctx, &controller.RenewMember{Node: from, Now: s.conf.Clock.Time()})
+	if err != nil {
+		return 0, err
+	}
+	s.conf.Log.Warn("assigned a new incarnation to a member's unusable controller replica", "member", from)
+	return res.Incarnation, nil
+}

@@ -1,0 +1,202 @@
+package membership
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"cairn/cluster/internal/bootstrap"
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/transport"
+	"cairn/fsm"
+)
+
+const (
+	// electionFile holds the bootstrap.State of a node that has no cluster yet.
+	electionFile = "election"
+	// pollInterval is the mean time between two polls of the peers.
+	pollInterval = 400 * time.Millisecond
+)
+
+// secretRequest is sent over transport.CallWithSecret. The response to Join is a joinResponse, and
+// otherwise a bootstrap.Status.
+type secretRequest struct {
+	Address string       `json:"address"` // the caller's
+	Join    *JoinRequest `json:"join,omitempty"`
+}
+
+func decodeSecretRequest(raw []byte) (req secretRequest, err error) {
+	if json.Unmarshal(raw, &req) != nil {
+		err = fsm.Errorf(fsm.Invalid, "malformed request")
+	}
+	return req, err
+}
+
+// HandleSecret serves a node that has proved the shared secret. It is the handler of the
+// transport's SecretServer.
+func (s *Service) HandleSecret(ctx context.Context, remote string, pub *ecdsa.PublicKey, raw []byte) ([]byte, error) {
+	req, err := decodeSecretRequest(raw)
+	switch {
+	case err != nil:
+		return nil, err
+	case req.Join == nil:
+		return json.Marshal(bootstrap.Status{Node: s.id.Node, Name: s.id.Name, Address: s.conf.Advertise, Cluster: s.id.Cluster})
+	}
+	return s.admit(ctx, remote, pub, req.Join, true)
+}
+
+var errStarting = fsm.Errorf(fsm.Unavailable, "the node is starting")
+
+// listen serves the node port until stop is called. Every waiting node must: members keep dialing
+// the node that had its address, and would fill the port's backlog.
+func (c *Config) listen(id *identity.Identity, handle transport.JoinHandler) (stop func()) {
+	if c.Listener == nil {
+		return func() {}
+	}
+	var loggedAt atomic.Int64 // in Unix nanoseconds
+	rejected := func(remote string, err error) {
+		if last, now := loggedAt.Load(), time.Now().UnixNano(); now-last >= int64(progressInterval) && loggedAt.CompareAndSwap(last, now) {
+			c.Log.Warn("connection rejected", "remote", remote, "err", err)
+		}
+	}
+	var serving sync.WaitGroup
+	ctx, cancel := context.WithCancel(context.Background())
+	server, key := transport.SecretServer{Secret: c.Secret, Handle: handle}, id.Key
+	serving.Go(func() {
+		if err := server.Serve(ctx, c.Listener, key, rejected); err != nil {
+			c.Log.Error("the node port failed", "err", err)
+		}
+	})
+	return func() { cancel(); serving.Wait() }
+}
+
+// newcomer is a node with the shared secret and no cluster.
+type newcomer struct {
+	conf     *Config
+	id       *identity.Identity // only Node, Key and the name
+	election bootstrap.Election
+	poller   bootstrap.Poller
+	status   atomic.Pointer[bootstrap.Status] // durable; nil once this node is elected
+	progress progress
+}
+
+// joinOrBootstrap polls the peers until a member admits this node, or it is elected to bootstrap
+// their cluster. A rejection does not end it, because another node may be the misconfigured one.
+// pending is as in join.
+func (c *Config) joinOrBootstrap(ctx context.Context, pending *identity.Identity) (*identity.Identity, error) {
+	id, err := c.savePending(pending)
+	if err != nil {
+		return nil, err
+	}
+	n := &newcomer{conf: c, id: id, progress: progress{conf: c}}
+	n.poller = bootstrap.Poller{Addrs: c.Join, Resolve: c.Resolve, Call: n.requestStatus}
+	n.election.Self = bootstrap.Status{Node: id.Node, Name: id.Name, Address: c.Advertise, Expect: c.BootstrapExpect}
+	raw, err := c.Dir.ReadFile(electionFile)
+	if err == nil {
+		err = json.Unmarshal(raw, &n.election.State)
+	}
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return nil, fmt.Errorf("read this node's vote: %w; it has no data yet, so it can start on a new directory", err)
+	}
+	n.status.Store(new(n.election.Status()))
+	c.Waiting("looking for peers")
+	if id, err = n.run(ctx, pending != nil); errors.Is(err, errStaleID) {
+		return c.joinOrBootstrap(ctx, nil)
+	}
+	return id, err
+}
+
+// errStaleID means that an earlier start may have been admitted, and then removed without ever running.
+var errStaleID = errors.New("the node needs a new id")
+
+func (n *newcomer) run(ctx context.Context, resumed bool) (*identity.Identity, error) {
+	defer n.conf.listen(n.id, n.serve)()
+	for {
+		view := n.poller.Poll(ctx)
+		d, err := n.step(view)
+		switch {
+		case err != nil:
+			return nil, err
+		case d.Bootstrap:
+			n.conf.Log.Info("this node was elected to bootstrap the cluster")
+			return n.conf.newCluster()
+		case len(d.Join) > 0:
+			member := d.Join[rand.N(len(d.Join))]
+			raw, err := n.call(ctx, member.At, n.conf.joinRequest(n.id, ""))
+			if err == nil {
+				return n.id, n.conf.completeJoin(n.id, raw)
+			}
+			if resumed && fsm.KindOf(err) == fsm.Conflict {
+				return nil, errStaleID
+			}
+			d.Reason = fmt.Sprintf("waiting to join cluster %s: %v", member.Cluster, err)
+		}
+		if ctx.Err() == nil {
+			n.progress.report(d.Reason, view.Silent...)
+		}
+		select {
+		case <-time.After(pollInterval/2 + rand.N(pollInterval)):
+		case <-ctx.Done():
+			return nil, fmt.Errorf("%s: %w", n.progress.reason, ctx.Err())
+		}
+	}
+}
+
+// step advances the election, and publishes this node's vote once it is durable.
+func (n *newcomer) step(view bootstrap.View) (bootstrap.Decision, error) {
+	before := n.election.State
+	d := n.election.Step(view)
+	if n.election.State != before {
+		raw, err := json.Marshal(n.election.State)
+		if err == nil {
+			err = n.conf.Dir.WriteFile(electionFile, raw)
+		}
+		if err != nil {
+			return d, fmt.Errorf("persist this node's vote: %w", err)
+		}
+	}
+	if d.Bootstrap {
+		n.status.Store(nil)
+	} else {
+		n.status.Store(new(n.election.Status()))
+	}
+	return d, nil
+}
+
+// serve returns this node's status. The caller is polled in turn, since this node's own addresses
+// may lack it.
+func (n *newcomer) serve(_ context.Context, _ string, _ *ecdsa.PublicKey, raw []byte) ([]byte, error) {
+	req, err := decodeSecretRequest(raw)
+	if err != nil {
+		return nil, err
+	}
+	status := n.status.Load()
+	if status == nil || req.Join != nil {
+		return nil, errStarting
+	}
+	n.poller.Remember(req.Address)
+	return json.Marshal(status)
+}
+
+func (n *newcomer) call(ctx context.Context, addr string, join *JoinRequest) ([]byte, error) {
+	req, err := json.Marshal(secretRequest{Address: n.conf.Advertise, Join: join})
+	if err != nil {
+		return nil, err
+	}
+	return transport.CallWithSecret(ctx, n.conf.Dial, addr, n.conf.Secret, n.id.Key, req)
+}
+
+func (n *newcomer) requestStatus(ctx context.Context, addr string) (status bootstrap.Status, err error) {
+	raw, err := n.call(ctx, addr, nil)
+	if err == nil {
+		err = json.Unmarshal(raw, &status)
+	}
+	return status, err
+}

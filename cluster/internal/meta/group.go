@@ -1,0 +1,277 @@
+// Package meta runs this node's replica of the controller, the Raft group that holds the members,
+// the partition table, the catalog and the credentials.
+//
+// Every member has a replica, so [Group.State] is a local read that may be stale. [Group.ReadIndex]
+// makes the next read linearizable, and [Group.Propose] commits a command through the leader and
+// waits until it is applied locally.
+//
+// After an unsafe recovery two histories of the controller can exist for a while, with different
+// entries at the same index. A log [Position] therefore includes the replica that issued it, and a
+// node accepts only positions from its own history. A node that learns that its history was
+// superseded saves its state and restarts with an empty replica under a new incarnation.
+package meta
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/store"
+)
+
+// Name names the controller group in logs, metrics and the data directory.
+const Name = "controller"
+
+// Config configures a Group. All fields are required.
+type Config struct {
+	Dir *store.Dir
+	// Identity is updated and saved when the replica is replaced.
+	Identity *identity.Identity
+	Router   *rpc.Router
+	// Raft holds the settings and callbacks of the Raft group. Open sets its name, machine and storage.
+	Raft raftgroup.Config
+	// Restart is called at most once, when the node must be closed and opened again.
+	Restart func()
+}
+
+// Group is this node's replica of the controller. State, Changed and Synced may be called before
+// Open; all other methods need an open group. It is safe for concurrent use.
+type Group struct {
+	conf    Config
+	log     *slog.Logger
+	ctx     context.Context
+	machine *Machine
+	raft    *raftgroup.Group
+
+	changed   chan struct{}                 // capacity 1
+	committed chan struct{}                 // capacity 1, see Run
+	next      atomic.Pointer[chan struct{}] // closed and replaced when the state changes
+	synced    atomic.Bool
+
+	restart    sync.Once
+	valid      context.Context // ends when this replica's history is superseded
+	invalidate context.CancelFunc
+
+	requests requestBatcher
+	barriers barrierBatcher
+}
+
+// New returns an unopened group and registers its methods. Background work ends with ctx.
+func New(ctx context.Context, conf Config) *Group {
+	g := &Group{conf: conf, log: conf.Raft.Logger, ctx: ctx, changed: make(chan struct{}, 1), committed: make(chan struct{}, 1)}
+	g.next.Store(new(make(chan struct{})))
+	g.machine = newMachine(func() {
+		signal(g.changed)
+		close(*g.next.Swap(new(make(chan struct{}))))
+	})
+	g.valid, g.invalidate = context.WithCancel(ctx)
+	g.requests.slots = make(chan struct{}, maxRounds)
+	conf.Router.Handle(rpc.IDPropose, g.servePropose)
+	readIndexMethod.Handle(conf.Router, g.serveReadIndex)
+	appliedMethod.Handle(conf.Router, g.serveApplied)
+	return g
+}
+
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+var errSuperseded = errors.New("the controller's history was superseded")
+
+// Open opens the replica. If its data is corrupt or superseded, Open calls renew to obtain a new
+// incarnation from the other members, and starts empty. The old incarnation never votes again.
+func (g *Group) Open(ctx context.Context, renew func(ctx context.Context, cause error) (incarnation uint64, err error)) error {
+	id, dir := g.conf.Identity, g.conf.Dir
+	if id.Resuming > 0 {
+		return errors.New("the recovery of the controller from this node's copy was not completed: run \"cairn operator raft recover --accept-loss\" on this directory again")
+	}
+	if err := g.finishRenewal(); err != nil {
+		return err
+	}
+	replace := func(cause error) error {
+		incarnation, err := renew(ctx, cause)
+		if err != nil {
+			return err
+		}
+		id.Incarnation, id.Renewing, id.Renew = incarnation, true, 0
+		if err := id.Save(dir); err != nil { // first, so that the old name is never used without its data
+			return err
+		}
+		return g.finishRenewal()
+	}
+	if id.Renew > 0 {
+		if err := SaveCopy(dir, id.Replica()); errors.Is(err, store.ErrCorrupt) {
+			g.log.Error("the superseded controller replica is corrupt and cannot be saved", "err", err)
+		} else if err != nil {
+			return err
+		}
+		if err := replace(errSuperseded); err != nil {
+			return err
+		}
+	}
+	log, snaps, err := OpenStorage(dir, id.Replica())
+	if errors.Is(err, store.ErrCorrupt) {
+		if err := replace(err); err != nil {
+			return err
+		}
+		log, snaps, err = OpenStorage(dir, id.Replica())
+	}
+	if err != nil {
+		return err
+	}
+	conf := g.conf.Raft
+	conf.ID, conf.Name, conf.Replica, conf.Machine = rpc.ControllerGroup, Name, id.Replica(), g.machine
+	conf.Logs, conf.Stable, conf.Snapshots, conf.OnSuperseded = log, log, snaps, g.Supersede
+	conf.Discarded = func() bool { return g.machine.deletedHunt }
+	conf.Purge = func() error { return errors.Join(snaps.Purge(), log.Purge()) }
+	conf.OnLeader = func(leads bool, term uint64) {
+		g.conf.Raft.OnLeader(leads, term)
+		signal(g.changed)
+	}
+	if g.raft, err = raftgroup.Open(conf); err != nil || !id.Bootstrapping {
+		return err
+	}
+	return g.raft.Bootstrap()
+}
+
+// finishRenewal deletes the data of the previous incarnation. It is repeated after a crash.
+func (g *Group) finishRenewal() error {
+	id, dir := g.conf.Identity, g.conf.Dir
+	if !id.Renewing {
+		return nil
+	}
+	if err := dir.DropController(); err != nil {
+		return err
+	}
+	if err := dir.DropSnapshots(Name); err != nil {
+		return err
+	}
+	id.Renewing = false
+	return id.Save(dir)
+}
+
+// Close stops the replica, if it was opened.
+func (g *Group) Close() {
+	if g.raft != nil {
+		g.raft.Close()
+	}
+}
+
+// Run follows each committed entry with an empty one until ctx ends. Followers learn the commit
+// index from the next append, which an idle leader delays; this way they have it in one round trip.
+func (g *Group) Run(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-g.committed:
+			g.raft.Propose(nil) // only the append matters
+		}
+	}
+}
+
+// Raft returns the underlying Raft group.
+func (g *Group) Raft() *raftgroup.Group { return g.raft }
+
+// State returns the local state, which is immutable and may be stale.
+func (g *Group) State() *controller.State { return g.machine.State() }
+
+// Table returns State, but first calls ReadIndex if this node has not received any state yet.
+func (g *Group) Table(ctx context.Context) (*controller.State, error) {
+	if st := g.State(); st.Bootstrapped() {
+		return st, nil
+	}
+	err := g.ReadIndex(ctx)
+	return g.State(), err
+}
+
+// Changed receives a value after the state or this node's leadership changes. Notifications are
+// coalesced, and there must be only one receiver.
+func (g *Group) Changed() <-chan struct{} { return g.changed }
+
+// AwaitChange blocks until State no longer returns old, or ctx ends.
+func (g *Group) AwaitChange(ctx context.Context, old *controller.State) {
+	for next := *g.next.Load(); g.State() == old; next = *g.next.Load() {
+		select {
+		case <-next:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Synced reports whether MarkSynced was called. Until then State may be arbitrarily old, because a
+// restarted node replays its log.
+func (g *Group) Synced() bool { return g.synced.Load() }
+
+// MarkSynced records that the node has completed a ReadIndex since it started, and has acted on it.
+func (g *Group) MarkSynced() { g.synced.Store(true) }
+
+// NotLeader returns a NotLeader error with the leader known to this node.
+func (g *Group) NotLeader() error { return g.raft.NotLeader() }
+
+// DescribeOutage explains the lack of a leader. It calls no other node, so it is safe to use for
+// anonymous requests.
+func (g *Group) DescribeOutage() string {
+	conf, _ := g.raft.Configuration() // empty on error
+	voters := 0
+	for _, s := range conf.Servers {
+		if s.Voter {
+			voters++
+		}
+	}
+	text := fmt.Sprintf("no contact with a controller leader for %v", g.raft.SinceLeaderContact().Round(time.Second))
+	if voters == 0 { // this node has just joined
+		return text
+	}
+	return fmt.Sprintf("%s: the quorum (%d of %d voters) is lost, or unreachable from this node", text, voters/2+1, voters)
+}
+
+// Supersede restarts the node because member by knows its controller replica under the later name
+// as. Either the controller was recovered from another copy, or this node's data was rolled back.
+// The node cannot simply adopt that name: it may have voted under it before.
+func (g *Group) Supersede(as fsm.Replica, by fsm.NodeID) {
+	g.restart.Do(func() {
+		g.log.Warn("the controller replica is superseded; restarting with an empty one", "replica", as, "called_by", by)
+		id := *g.conf.Identity
+		id.Renew, id.Survivor = as.Incarnation, by
+		if err := id.Save(g.conf.Dir); err != nil {
+			g.conf.Raft.Fatal(err)
+			return
+		}
+		g.invalidate()
+		g.conf.Restart()
+	})
+}
+
+// RestartIfStuck restarts the node if an unfinished leadership transfer blocks the group's writes.
+// The group cannot be reopened alone, because every component depends on it.
+func (g *Group) RestartIfStuck() {
+	if !g.raft.ConfirmWedged() {
+		return
+	}
+	g.restart.Do(func() {
+		g.log.Error("a leadership transfer of the controller is stuck; restarting")
+		g.conf.Restart()
+	})
+}
+
+// sleep waits for d, or until ctx ends.
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}

@@ -1,0 +1,120 @@
+package meta
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/wire"
+)
+
+// Propose commits a command through the controller's leader and returns once this node has applied
+// it. The error is the state machine's rejection, or one of [rpc.Router.Route].
+func (g *Group) Propose(ctx context.Context, cmd controller.Command) (controller.Result, error) {
+	at, res, err := g.Commit(ctx, cmd)
+	if err != nil {
+		return res, err
+	}
+	if err = g.WaitApplied(ctx, at); !errors.Is(err, errLeaderChanged) {
+		return res, err
+	}
+	// The new leader may or may not continue the same history.
+	if err = g.ReadIndex(ctx); err == nil {
+		err = g.checkHistory(at)
+	}
+	if err != nil {
+		err = fsm.Errorf(fsm.OutcomeUnknown, "the controller's leader changed before this node applied the change; try again")
+	}
+	return res, err
+}
+
+// Commit is Propose without the wait, for a node that the leader may not be able to reach yet.
+func (g *Group) Commit(ctx context.Context, cmd controller.Command) (at Position, res controller.Result, err error) {
+	entry := controller.Encode(cmd)
+	once := false
+	switch controller.Unwrap(cmd).(type) {
+	case *controller.SetHuntState, *controller.SetAdminState: // a retry could undo a later change
+		once = true
+	}
+	err = g.conf.Router.Route(ctx, rpc.ControllerGroup, rpc.Call{
+		Method: rpc.IDPropose, Body: entry, Once: once,
+		Local: func(context.Context) (err error) {
+			var index uint64
+			index, res, err = g.proposeEntry(entry)
+			at = g.Here(index)
+			return cmp.Or(err, rpc.Inconclusive(res.Err))
+		},
+		Decode: func(body []byte) (err error) {
+			at, res, err = decodeCommitted(body)
+			return cmp.Or(err, rpc.Inconclusive(res.Err))
+		},
+	})
+	if err == nil && res.Err != nil {
+		err = res.Err
+	}
+	return at, res, err
+}
+
+// ProposeTo sends a command to one member, once. It fails unless that member leads and the state
+// machine accepts the command.
+func (g *Group) ProposeTo(ctx context.Context, member fsm.NodeID, cmd controller.Command) error {
+	raw := rpc.Method[[]byte, []byte]{ID: rpc.IDPropose, Request: rpc.Bytes, Response: rpc.Bytes}
+	body, err := raw.Send(ctx, g.conf.Router, member, rpc.ControllerGroup, controller.Encode(cmd))
+	if err != nil {
+		return err
+	}
+	_, res, err := decodeCommitted(body)
+	if err == nil && res.Err != nil {
+		err = res.Err
+	}
+	return err
+}
+
+// ProposeLocal commits a command if this node leads, and returns its index. A rejection by the
+// state machine is reported in the result.
+func (g *Group) ProposeLocal(cmd controller.Command) (uint64, controller.Result, error) {
+	return g.proposeEntry(controller.Encode(cmd))
+}
+
+// proposeEntry rejects an entry that cannot be decoded. In the log it would stop every replica,
+// and again at every restart.
+func (g *Group) proposeEntry(entry []byte) (uint64, controller.Result, error) {
+	if _, err := controller.Decode(entry); err != nil {
+		return 0, controller.Result{}, fsm.Errorf(fsm.Invalid, "malformed or unknown controller command: %v", err)
+	}
+	index, out, err := g.raft.Propose(entry)
+	if err != nil {
+		return 0, controller.Result{}, err
+	}
+	signal(g.committed)
+	return index, out.(controller.Result), nil
+}
+
+func (g *Group) servePropose(_ context.Context, from fsm.NodeID, _ uint32, entry []byte) ([]byte, error) {
+	if !g.raft.Leads() {
+		return nil, g.NotLeader()
+	}
+	cmd, _ := controller.Decode(entry) // proposeEntry reports the error
+	if add, ok := controller.Unwrap(cmd).(*controller.AddMember); ok && add.Token == "" && add.Member.ID != from {
+		return nil, fsm.Errorf(fsm.Forbidden, "node %s cannot announce node %.80q", from, add.Member.ID)
+	}
+	index, res, err := g.proposeEntry(bytes.Clone(entry)) // the log retains it
+	if err != nil {
+		return nil, err
+	}
+	var w wire.Writer
+	writePosition(&w, g.Here(index))
+	controller.AppendResult(&w, &res)
+	return w.B, nil
+}
+
+// decodeCommitted decodes the response of servePropose.
+func decodeCommitted(body []byte) (Position, controller.Result, error) {
+	r := wire.NewReader(body)
+	at, res := readPosition(r), controller.ReadResult(r)
+	return at, res, rpc.FinishResponse(r)
+}

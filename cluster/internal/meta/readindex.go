@@ -1,0 +1,156 @@
+package meta
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+)
+
+// A read index is the index of an empty entry that the leader proposes after the request arrives.
+// Requests are batched twice: callers on one node share a request, and the requests of all nodes
+// share an entry. A round is closed to new callers before it is sent.
+
+const (
+	// ReadIndexTimeout limits one round of ReadIndex.
+	ReadIndexTimeout = 10 * time.Second
+	// roundInterval is the minimum time between two rounds.
+	roundInterval = 10 * time.Millisecond
+	// maxRounds limits the rounds in flight. They accumulate while there is no leader, and each
+	// becomes an entry once there is one.
+	maxRounds = 8
+	// maxWaiters limits the callers of ReadIndex. More are rejected, because they hold admission
+	// permits that other requests could use.
+	maxWaiters = 1024
+)
+
+// round is a batch of requests. Its results are valid once done is closed.
+type round struct {
+	done  chan struct{}
+	index uint64
+	err   error
+}
+
+// requestBatcher batches this node's calls of ReadIndex.
+type requestBatcher struct {
+	slots chan struct{} // semaphore of maxRounds
+
+	mu      sync.Mutex
+	next    *round // the round that new callers join
+	sent    time.Time
+	waiters int
+}
+
+// barrierBatcher batches the requests that this node serves as the leader.
+type barrierBatcher struct {
+	mu       sync.Mutex
+	next     *round
+	proposed time.Time
+}
+
+var readIndexMethod = rpc.Method[struct{}, Position]{ID: rpc.IDReadIndex, Request: rpc.Empty, Response: positionCodec}
+
+var errTimeout = fsm.Errorf(fsm.Unavailable, "the controller did not respond in time; the request was not applied")
+
+// ReadIndex blocks until State includes every change that was acknowledged, on any node, before the
+// call. It returns Unavailable on a timeout or if too many callers are waiting.
+func (g *Group) ReadIndex(ctx context.Context) error {
+	b := &g.requests
+	b.mu.Lock()
+	if b.waiters >= maxWaiters {
+		b.mu.Unlock()
+		return &fsm.Error{Kind: fsm.Unavailable, After: time.Second, Msg: "too many requests are waiting for the controller, which is not responding; the request was not applied"}
+	}
+	b.waiters++
+	defer func() {
+		b.mu.Lock()
+		b.waiters--
+		b.mu.Unlock()
+	}()
+	r := b.next
+	if r == nil {
+		r = &round{done: make(chan struct{})}
+		b.next = r
+		go g.runRequest(r)
+	}
+	b.mu.Unlock()
+	select {
+	case <-r.done:
+		return r.err
+	case <-ctx.Done():
+		return errTimeout
+	}
+}
+
+func (g *Group) runRequest(r *round) {
+	b := &g.requests
+	select {
+	case b.slots <- struct{}{}:
+		defer func() { <-b.slots }()
+	case <-g.ctx.Done():
+	}
+	ctx, cancel := context.WithTimeout(g.ctx, ReadIndexTimeout)
+	defer cancel()
+	b.mu.Lock()
+	wait := time.Until(b.sent.Add(roundInterval))
+	b.mu.Unlock()
+	sleep(ctx, wait)
+	b.mu.Lock()
+	b.next, b.sent = nil, time.Now()
+	b.mu.Unlock()
+	for attempt := 0; ; attempt++ {
+		var at Position
+		if at, r.err = readIndexMethod.CallLeader(ctx, g.conf.Router, rpc.ControllerGroup, struct{}{}); r.err == nil {
+			r.err = g.WaitApplied(ctx, at)
+		}
+		if !errors.Is(r.err, errLeaderChanged) || !rpc.Backoff(ctx, attempt) {
+			break
+		}
+		g.conf.Router.SetHint(rpc.ControllerGroup, "") // that node may lead a superseded history
+	}
+	if errors.Is(r.err, context.DeadlineExceeded) || errors.Is(r.err, context.Canceled) || errors.Is(r.err, errLeaderChanged) {
+		r.err = errTimeout
+	}
+	close(r.done)
+}
+
+func (g *Group) serveReadIndex(_ context.Context, from fsm.NodeID, _ uint32, _ struct{}) (Position, error) {
+	// A local request waits for its round instead: this node may be about to win an election.
+	if from != g.conf.Router.Self() && !g.raft.Leads() {
+		return Position{}, g.NotLeader()
+	}
+	index, err := g.Barrier()
+	return g.Here(index), err
+}
+
+// Barrier commits an empty entry that is proposed after the call, and returns its index. It fails
+// unless this node leads. Concurrent calls share an entry.
+func (g *Group) Barrier() (uint64, error) {
+	b := &g.barriers
+	b.mu.Lock()
+	r := b.next
+	if r == nil {
+		r = &round{done: make(chan struct{})}
+		b.next = r
+		go g.runBarrier(r, time.Until(b.proposed.Add(roundInterval)))
+	}
+	b.mu.Unlock()
+	<-r.done
+	return r.index, r.err
+}
+
+func (g *Group) runBarrier(r *round, wait time.Duration) {
+	b := &g.barriers
+	sleep(g.ctx, wait)
+	b.mu.Lock()
+	b.next, b.proposed = nil, time.Now()
+	b.mu.Unlock()
+	r.index, _, r.err = g.raft.Propose(nil)
+	if r.err == nil {
+		signal(g.committed)
+	}
+	close(r.done)
+}

@@ -1,0 +1,89 @@
+package meta
+
+import (
+	"fmt"
+
+	"cairn/cluster/internal/raftgroup"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/store"
+)
+
+// OpenStorage opens and verifies the log and snapshots of a controller replica. Corruption is
+// reported as store.ErrCorrupt.
+func OpenStorage(dir *store.Dir, replica fsm.Replica) (*store.ControllerStore, *store.Snapshots, error) {
+	log, err := dir.OpenController(replica.String())
+	if err != nil {
+		return nil, nil, fmt.Errorf("open the controller's log: %w", err)
+	}
+	snaps, err := dir.Snapshots(Name)
+	if err != nil {
+		return nil, nil, fmt.Errorf("open the controller's snapshots: %w", err)
+	}
+	return log, snaps, raftgroup.VerifyStorage(log, snaps)
+}
+
+// SavedName names the snapshot directory that holds the saved copy of a superseded replica.
+//
+// After an unsafe recovery all other nodes restart empty, so for a few seconds the new history is on
+// the survivor's disk only. Each node keeps its old state until it has the new history, so that the
+// controller can be recovered again if the survivor is lost.
+//
+// No replica is ever opened on a saved copy, so it cannot vote. A recovery from it assigns
+// incarnations above all that the node has seen.
+const SavedName = "controller-saved"
+
+// SavedCopy returns the storage of the saved copy, without a machine.
+func SavedCopy(dir *store.Dir, replica fsm.Replica) (raftgroup.Config, error) {
+	snaps, err := dir.Snapshots(SavedName)
+	if err != nil {
+		return raftgroup.Config{}, fmt.Errorf("open the saved copy of the controller: %w", err)
+	}
+	return raftgroup.Config{Name: SavedName, Replica: replica, Snapshots: snaps}, nil
+}
+
+// SaveCopy saves the state of a stopped replica, unless the existing saved copy is newer. The replica
+// is not modified, so one of the two is complete after a crash at any point.
+func SaveCopy(dir *store.Dir, replica fsm.Replica) error {
+	log, snaps, err := OpenStorage(dir, replica)
+	if err != nil {
+		return err
+	}
+	saved, err := SavedCopy(dir, replica)
+	if err != nil {
+		return err
+	}
+	own, old := NewMachine(), NewMachine()
+	have, err := raftgroup.Replay(raftgroup.Config{Name: Name, Replica: replica, Machine: own, Logs: log, Snapshots: snaps})
+	if err != nil {
+		return err
+	}
+	saved.Machine = old
+	if _, err := raftgroup.Replay(saved); err == nil && !Newer(own.State(), old.State()) || !own.State().Bootstrapped() {
+		return nil
+	}
+	if err := dir.DropSnapshots(SavedName); err != nil {
+		return err
+	}
+	if saved, err = SavedCopy(dir, replica); err != nil {
+		return err
+	}
+	saved.Machine = own
+	return raftgroup.SaveSnapshot(saved, have)
+}
+
+// Newer reports whether a replica's state is to be preferred to a saved copy. A recovery raises the
+// version by more than normal operation can, so a new history is always newer than its origin.
+func Newer(own, saved *controller.State) bool {
+	return own.Bootstrapped() && (!saved.Bootstrapped() || own.Version() >= saved.Version())
+}
+
+// DropSavedCopy deletes the saved copy. It is called once the current history is on this node's disk.
+func (g *Group) DropSavedCopy() {
+	if !g.State().Bootstrapped() {
+		return
+	}
+	if err := g.conf.Dir.DropSnapshots(SavedName); err != nil {
+		g.log.Warn("cannot delete the saved copy of the controller", "err", err)
+	}
+}

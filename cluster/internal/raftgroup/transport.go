@@ -1,0 +1,467 @@
+package raftgroup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"cairn/cluster/internal/clock"
+	"cairn/fsm"
+	"cairn/fsm/wire"
+)
+
+// Kind is the kind of a Raft message on the wire. The node's other messages
+// use kinds from KindEnd on.
+type Kind uint8
+
+const (
+	KindAppend Kind = iota
+	KindVote
+	KindPreVote
+	KindTimeoutNow
+	KindSnapshot // a stream, not a call
+	KindEnd
+)
+
+// Timeouts of calls between replicas. Raft treats a call that times out as a lost message.
+const (
+	appendTimeout   = 8 * time.Second
+	voteTimeout     = 4 * time.Second  // the longest election; persisting a vote can take seconds on a slow disk
+	transferTimeout = 2 * time.Second  // for TimeoutNow; the leader accepts no entries meanwhile
+	snapshotIdle    = 30 * time.Second // without progress on a snapshot stream
+	restoreTimeout  = 2 * time.Minute  // for a follower to restore a snapshot; occupies a snapshot slot
+	unreachableWait = 30 * time.Second // how long an append is retried while its peer is unreachable
+	voteRetryMin    = 2 * time.Millisecond
+	voteRetryFor    = time.Second
+	redialMin       = 20 * time.Millisecond
+	redialMax       = 200 * time.Millisecond
+)
+
+// Link sends messages to other nodes. Call returns an error that wraps Config.Unsent if the peer
+// provably received nothing.
+type Link interface {
+	Call(ctx context.Context, to fsm.NodeID, kind uint8, group uint32, body []byte) ([]byte, error)
+	Stream(ctx context.Context, to fsm.NodeID, kind uint8, group uint32) (net.Conn, error)
+}
+
+// Transport is the raft.Transport of one group over the shared Link. Server ids
+// and addresses are replica names ("node.incarnation").
+type Transport struct {
+	group           uint32
+	local           fsm.Replica
+	name            string // of local
+	link            Link
+	unsent          error // wrapped by Link's errors when nothing was sent
+	now             func() time.Time
+	wall            func() time.Time                    // timestamps envelopes
+	beat            time.Duration                       // interval to which heartbeats are aligned; 0 disables alignment
+	phase           time.Duration                       // of the node's beats
+	onSuperseded    func(as fsm.Replica, by fsm.NodeID) // see Config.OnSuperseded; may be nil
+	snapshotSlots   chan struct{}                       // see Config.SnapshotSlots; may be nil
+	peers           *Progress
+	waitDurable     func(index uint64) error    // see asyncLog
+	committedPrefix func() (index, term uint64) // see Group.committedPrefix
+	applied         func() uint64               // see Group.Applied
+	termOf          func(index uint64) uint64   // see asyncLog.termOf
+	deferral        deferral
+	ownCommit       atomic.Pointer[committed] // a committed entry from the newest term in which this leader committed one
+	transferAt      atomic.Pointer[time.Time] // when a leader last transferred its leadership to this replica
+	rpcs            chan raft.RPC
+	ctx             context.Context
+	stop            context.CancelFunc
+}
+
+// committed is the position of a committed entry.
+type committed struct{ term, index uint64 }
+
+var (
+	_ raft.Transport   = (*Transport)(nil)
+	_ raft.WithPreVote = (*Transport)(nil)
+	_ raft.WithClose   = (*Transport)(nil)
+)
+
+// NewTransport returns the transport of one replica. unsent is the error that the link wraps when
+// nothing was sent, and beat is the heartbeat interval.
+func NewTransport(group uint32, local fsm.Replica, l Link, unsent error, beat time.Duration) *Transport {
+	ctx, stop := context.WithCancel(context.Background())
+	return &Transport{
+		group: group, local: local, name: local.String(), link: l, unsent: unsent, now: time.Now, wall: time.Now, beat: beat,
+		peers: newProgress(), waitDurable: func(uint64) error { return nil }, committedPrefix: func() (index, term uint64) { return 0, 0 },
+		termOf: func(uint64) uint64 { return 0 }, applied: func() uint64 { return 0 }, rpcs: make(chan raft.RPC), ctx: ctx, stop: stop,
+	}
+}
+
+// Close cancels all calls in flight. Raft calls it again at shutdown.
+func (t *Transport) Close() error {
+	t.stop()
+	return nil
+}
+
+func (t *Transport) Consumer() <-chan raft.RPC     { return t.rpcs }
+func (t *Transport) LocalAddr() raft.ServerAddress { return raft.ServerAddress(t.name) }
+
+func (t *Transport) EncodePeer(_ raft.ServerID, a raft.ServerAddress) []byte { return []byte(a) }
+func (t *Transport) DecodePeer(b []byte) raft.ServerAddress                  { return raft.ServerAddress(b) }
+
+// SetHeartbeatHandler ignores the fast path: see the package comment.
+func (t *Transport) SetHeartbeatHandler(func(raft.RPC)) {}
+
+// AppendEntriesPipeline disables pipelining: see the package comment.
+func (t *Transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+	return nil, raft.ErrPipelineReplicationNotSupported
+}
+
+func (t *Transport) envelope(to raft.ServerAddress) envelope {
+	return envelope{to: string(to), from: t.name, sent: fsm.TimeOf(t.wall())}
+}
+
+// call sends one message and returns the response's body and envelope.
+func (t *Transport) call(to raft.ServerAddress, kind Kind, timeout time.Duration, body []byte) (*wire.Reader, envelope, error) {
+	peer, err := fsm.ParseReplica(string(to))
+	if err != nil {
+		return nil, envelope{}, err
+	}
+	ctx, cancel := context.WithTimeout(t.ctx, timeout)
+	defer cancel()
+	resp, err := t.link.Call(ctx, peer.Node, uint8(kind), t.group, body)
+	if err != nil {
+		return nil, envelope{}, err
+	}
+	r := wire.NewReader(resp)
+	return r, readEnvelope(r), nil
+}
+
+// AppendEntries sends one append. A heartbeat, which has no previous entry, fails immediately if
+// the peer is unreachable. Any other append is retried (see the package comment), also after
+// NotFound, which a starting node returns until it has opened its replicas.
+func (t *Transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, p *raft.AppendEntriesResponse) error {
+	heartbeat := q.PrevLogEntry == 0 && len(q.Entries) == 0
+	if heartbeat {
+		t.awaitBeat(q.Term, string(to))
+	} else if err := t.deferral.await(id, q); err != nil {
+		return err
+	}
+	trim(q)
+	w := wire.Writer{B: make([]byte, 0, headerBytes+entryBytes*len(q.Entries)+sizeOf(q.Entries))}
+	env := t.envelope(to)
+	current := !heartbeat && t.commitIsCurrent(q.Term, q.LeaderCommitIndex)
+	if !heartbeat && !current {
+		env.sent = 0
+	}
+	env.append(&w)
+	appendAppend(&w, q)
+	start := t.now()
+	sent := start
+	if !heartbeat {
+		t.peers.recordRequest(q.Term, string(to), start)
+	}
+	r, e, err := t.call(to, KindAppend, appendTimeout, w.B)
+	for err != nil && !heartbeat && (errors.Is(err, t.unsent) || fsm.KindOf(err) == fsm.NotFound) && t.now().Sub(start) < unreachableWait {
+		select {
+		case <-time.After(redialMin + rand.N(redialMax-redialMin)):
+		case <-t.ctx.Done():
+			return t.ctx.Err()
+		}
+		if fsm.KindOf(err) == fsm.NotFound {
+			// These retries reach the network, for every group, so send the entries only after a
+			// probe has succeeded.
+			if _, err = t.probe(to, q.Term, appendTimeout); err != nil {
+				continue
+			}
+		}
+		sent = t.now()
+		r, e, err = t.call(to, KindAppend, appendTimeout, w.B)
+	}
+	if err != nil {
+		return err
+	}
+	readAppendResponse(r, e, p)
+	if err := r.Done(); err != nil {
+		return err
+	}
+	if heartbeat && p.Term > q.Term {
+		return errStaleTerm
+	}
+	if p.Success && len(q.Entries) > 0 {
+		t.deferral.acknowledged(q, id)
+		if err := t.waitDurable(q.Entries[len(q.Entries)-1].Index); err != nil {
+			return err
+		}
+	}
+	if p.Term <= q.Term {
+		t.peers.recordResponse(q.Term, string(to), sent, t.now(), func(peer *Peer) {
+			if !heartbeat {
+				peer.recordMatch(q, p.Success, current, start)
+			}
+		})
+	}
+	return nil
+}
+
+// recordMatch notes a response to an append that was first sent at start. current is the result
+// of commitIsCurrent.
+func (p *Peer) recordMatch(q *raft.AppendEntriesRequest, success, current bool, start time.Time) {
+	p.PendingSince, p.AppendsSinceTransfer = time.Time{}, p.AppendsSinceTransfer+1
+	if success {
+		p.Match = q.PrevLogEntry + uint64(len(q.Entries))
+		if current && p.Match >= q.LeaderCommitIndex {
+			p.CaughtUpAt = start
+		}
+	}
+}
+
+// commitIsCurrent reports whether a leader's commit index covers everything committed in earlier
+// terms, which requires a committed entry of its own term (Raft paper, section 5.4.2). A follower
+// that relied on an earlier commit index, as after a restart of all nodes, would report an old
+// state as fresh.
+//
+// Concurrent appends may call it with indexes out of order.
+func (t *Transport) commitIsCurrent(term, index uint64) bool {
+	if p := t.ownCommit.Load(); p != nil && p.term == term && p.index <= index {
+		return true
+	}
+	if t.termOf(index) != term {
+		return false
+	}
+	t.ownCommit.Store(&committed{term, index})
+	return true
+}
+
+// errStaleTerm replaces the response to a heartbeat that a follower in a later term rejected. Raft
+// counts any heartbeat response toward its lease and checks the term only in other responses, of
+// which there are none while a snapshot is in flight.
+var errStaleTerm = errors.New("the follower is in a later term")
+
+// errTermEnded fails an append that was deferred beyond the end of its term.
+var errTermEnded = errors.New("the leader's term has ended")
+
+// probe sends a heartbeat to check whether the peer has opened the replica, and returns the last
+// index of its log. A heartbeat of term 0 has no effect on a member.
+func (t *Transport) probe(to raft.ServerAddress, term uint64, timeout time.Duration) (last uint64, _ error) {
+	var w wire.Writer
+	t.envelope(to).append(&w)
+	appendAppend(&w, &raft.AppendEntriesRequest{Term: term})
+	r, e, err := t.call(to, KindAppend, timeout, w.B)
+	if err != nil {
+		return 0, err
+	}
+	var p raft.AppendEntriesResponse
+	readAppendResponse(r, e, &p)
+	return p.LastLog, r.Done()
+}
+
+// trim drops trailing entries from an oversized append, because Raft limits only their number.
+// Raft reads q afterwards to see what was sent, and sends the rest immediately.
+func trim(q *raft.AppendEntriesRequest) {
+	size := 0
+	for i, l := range q.Entries {
+		size += len(l.Data) + len(l.Extensions)
+		if i > 0 && size > appendBytes {
+			q.Entries = q.Entries[:i]
+			return
+		}
+	}
+}
+
+// beatsPerTimeout is the number of heartbeat intervals in a heartbeat timeout. The default lease
+// spans three.
+const beatsPerTimeout = 4
+
+// awaitBeat delays a heartbeat until the node's next tick. Raft sends one per group and follower
+// at random intervals of 10 to 20% of the heartbeat timeout; aligning them lets the heartbeats,
+// and their responses, share a network write. A follower that has not responded for an interval
+// gets its heartbeat immediately, so that it learns of a new leader quickly.
+func (t *Transport) awaitBeat(term uint64, to string) {
+	now := t.now()
+	if t.beat <= 0 || now.Sub(t.peers.Peer(term, to).LastResponse) >= t.beat {
+		return
+	}
+	beat := time.NewTimer(clock.Next(t.beat, t.phase))
+	defer beat.Stop()
+	select {
+	case <-beat.C:
+	case <-t.ctx.Done():
+	}
+}
+
+// RequestVote retries briefly after NotFound, because the voters of a new group open their replicas
+// at slightly different times, and the next election would be seconds later.
+func (t *Transport) RequestVote(_ raft.ServerID, to raft.ServerAddress, q *raft.RequestVoteRequest, p *raft.RequestVoteResponse) error {
+	var w wire.Writer
+	t.envelope(to).append(&w)
+	appendVote(&w, q)
+	start := t.now()
+	r, e, err := t.call(to, KindVote, voteTimeout, w.B)
+	for ; fsm.KindOf(err) == fsm.NotFound && t.now().Sub(start) < voteRetryFor; r, e, err = t.call(to, KindVote, voteTimeout, w.B) {
+		select {
+		case <-time.After(voteRetryMin + t.now().Sub(start)/8):
+		case <-t.ctx.Done():
+			return t.ctx.Err()
+		}
+	}
+	if err != nil {
+		return err
+	}
+	*p = raft.RequestVoteResponse{RPCHeader: e.header(), Term: r.Uvarint(), Granted: r.Bool()}
+	return r.Done()
+}
+
+func (t *Transport) RequestPreVote(_ raft.ServerID, to raft.ServerAddress, q *raft.RequestPreVoteRequest, p *raft.RequestPreVoteResponse) error {
+	var w wire.Writer
+	t.envelope(to).append(&w)
+	appendPreVote(&w, q)
+	r, e, err := t.call(to, KindPreVote, voteTimeout, w.B)
+	if err != nil {
+		return err
+	}
+	*p = raft.RequestPreVoteResponse{RPCHeader: e.header(), Term: r.Uvarint(), Granted: r.Bool()}
+	return r.Done()
+}
+
+func (t *Transport) TimeoutNow(_ raft.ServerID, to raft.ServerAddress, _ *raft.TimeoutNowRequest, p *raft.TimeoutNowResponse) error {
+	var w wire.Writer
+	t.envelope(to).append(&w)
+	r, e, err := t.call(to, KindTimeoutNow, transferTimeout, w.B)
+	if err != nil {
+		return err
+	}
+	*p = raft.TimeoutNowResponse{RPCHeader: e.header()}
+	return r.Done()
+}
+
+// Serve handles one message from a peer and returns the response.
+func (t *Transport) Serve(ctx context.Context, from fsm.NodeID, kind Kind, body []byte) ([]byte, error) {
+	r := wire.NewReader(body)
+	e := readEnvelope(r)
+	var command any
+	switch kind {
+	case KindAppend:
+		command = readAppend(r, e)
+	case KindVote:
+		command = readVote(r, e)
+	case KindPreVote:
+		command = readPreVote(r, e)
+	case KindTimeoutNow:
+		command = &raft.TimeoutNowRequest{RPCHeader: e.header()}
+	default:
+		return nil, fmt.Errorf("raft message of unknown kind %d", kind)
+	}
+	if err := t.validate(from, e, r.Done()); err != nil {
+		return nil, err
+	}
+	if kind == KindTimeoutNow {
+		t.transferAt.Store(new(t.now()))
+	}
+	var resp any
+	var err error
+	if q, ok := command.(*raft.AppendEntriesRequest); ok {
+		resp, err = t.handleAppend(ctx, q, e)
+	} else {
+		resp, err = t.consume(ctx, raft.RPC{Command: command})
+	}
+	if err != nil {
+		return nil, err
+	}
+	w := wire.Writer{B: make([]byte, 0, headerBytes)}
+	t.envelope(raft.ServerAddress(e.from)).append(&w)
+	switch p := resp.(type) {
+	case *raft.AppendEntriesResponse:
+		appendAppendResponse(&w, p)
+	case *raft.RequestVoteResponse:
+		appendGrant(&w, p.Term, p.Granted)
+	case *raft.RequestPreVoteResponse:
+		appendGrant(&w, p.Term, p.Granted)
+	case *raft.TimeoutNowResponse:
+	}
+	return w.B, nil
+}
+
+// handleAppend passes AppendEntries to Raft and returns once the entries are durable.
+func (t *Transport) handleAppend(ctx context.Context, q *raft.AppendEntriesRequest, e envelope) (any, error) {
+	prev, committed, last := q.PrevLogEntry, q.LeaderCommitIndex, q.PrevLogEntry+uint64(len(q.Entries))
+	// Cap the commit index at the last new entry (Raft paper, figure 2). The library would also
+	// commit later local entries, which may be from another leader.
+	q.LeaderCommitIndex = min(committed, last)
+	resp, err := t.consume(ctx, raft.RPC{Command: q})
+	if err != nil {
+		return nil, err
+	}
+	prefix, term := t.committedPrefix()
+	if !resp.(*raft.AppendEntriesResponse).Success && q.Term >= term && prev <= prefix {
+		// The previous entry is committed here but may have been compacted, and Raft looks only in
+		// the log. Retry without the entries known to match.
+		q.Entries = q.Entries[min(prefix-prev, last-prev):]
+		q.PrevLogEntry, q.PrevLogTerm = 0, 0 // skips the consistency check
+		if resp, err = t.consume(ctx, raft.RPC{Command: q}); err != nil {
+			return nil, err
+		}
+	}
+	if !resp.(*raft.AppendEntriesResponse).Success {
+		return resp, nil
+	}
+	if last > prev {
+		if err := t.waitDurable(last); err != nil {
+			return nil, err
+		}
+	}
+	if prev > 0 && e.sent != 0 { // sent is 0 unless commitIsCurrent
+		t.peers.recordAppend(committed, e.sent, t.now(), t.applied())
+	}
+	return resp, nil
+}
+
+// validate rejects a message that is malformed, claims to come from another node, or is addressed
+// to another incarnation. A later incarnation must not accept messages for an earlier one, because
+// it lacks what that one acknowledged.
+func (t *Transport) validate(from fsm.NodeID, e envelope, decode error) error {
+	if decode != nil {
+		return decode
+	}
+	sender, err := fsm.ParseReplica(e.from)
+	if err != nil || sender.Node != from {
+		return fsm.Errorf(fsm.Forbidden, "node %s claims to be replica %q", from, e.from)
+	}
+	if e.to != t.name {
+		if r, err := fsm.ParseReplica(e.to); t.onSuperseded != nil && err == nil && r.Node == t.local.Node && r.Incarnation > t.local.Incarnation {
+			t.onSuperseded(r, from)
+		}
+		return fsm.Errorf(fsm.NotFound, "replica %s not found; this node has %s", e.to, t.local)
+	}
+	return nil
+}
+
+// consume passes a message to Raft's main loop and waits for the response.
+func (t *Transport) consume(ctx context.Context, rpc raft.RPC) (any, error) {
+	done := make(chan raft.RPCResponse, 1)
+	rpc.RespChan = done
+	select {
+	case t.rpcs <- rpc:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-t.ctx.Done():
+		return nil, t.ctx.Err()
+	}
+	select {
+	case a := <-done:
+		return a.Response, a.Error
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-t.ctx.Done():
+		return nil, t.ctx.Err()
+	}
+}
+
+// campaign makes the local Raft start an election now. The caller must ensure that the replica is
+// a voter without a leader, because Raft does not check.
+func (t *Transport) campaign() {
+	own := envelope{to: t.name, from: t.name}
+	ctx, cancel := context.WithTimeout(t.ctx, transferTimeout)
+	defer cancel()
+	t.consume(ctx, raft.RPC{Command: &raft.TimeoutNowRequest{RPCHeader: own.header()}})
+}

@@ -1,0 +1,103 @@
+package replica
+
+import (
+	"context"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+)
+
+// Client routes commands and queries to partitions, on this node or another. It does not apply
+// admission control. It is safe for concurrent use.
+type Client struct {
+	set       *Set
+	router    *rpc.Router
+	forwarder *rpc.Forwarder[partition.Result]
+}
+
+// NewClient returns a client that uses the set's replicas and router.
+func NewClient(s *Set) *Client {
+	return &Client{s, s.conf.Router, rpc.NewForwarder(s.ctx, s.conf.Router, partition.ReadResult, s.conf.Rejected)}
+}
+
+// Read evaluates a query on the partition that owns a slot. The error is never OutcomeUnknown.
+func (c *Client) Read(ctx context.Context, slot fsm.Slot, consistency engine.Consistency, query []byte) ([]byte, engine.Staleness, error) {
+	req := queryRequest{slots: fsm.Range{First: slot, Last: slot}, body: query}
+	for group := rpc.GroupOf(c.Locate(slot).ID); ctx.Err() == nil; group = c.Relocate(ctx, slot, group) {
+		if resp, err := c.read(ctx, group, consistency, req); fsm.KindOf(err) != fsm.Moved {
+			return resp.body, resp.age, err
+		}
+	}
+	return nil, 0, errSplitting
+}
+
+// PartitionReader returns a function that is like Read, but returns Moved unless the partition has
+// exactly the row's slots. It is not safe for concurrent use.
+//
+// Only its first query waits for a read barrier, so that a scan of a large partition does not take
+// one commit per step. The others see every write that was acknowledged before the first.
+func (c *Client) PartitionReader(ctx context.Context, row controller.Partition, consistency engine.Consistency) engine.ReadFunc {
+	req := queryRequest{slots: row.Range, exact: true}
+	return func(query []byte) ([]byte, engine.Staleness, error) {
+		req.body = query
+		resp, err := c.read(ctx, rpc.GroupOf(row.ID), consistency, req)
+		if err == nil {
+			req.after = resp.index
+		}
+		return resp.body, resp.age, err
+	}
+}
+
+// read calls a partition's leader. A stale read first tries the local replica, then one other replica.
+func (c *Client) read(ctx context.Context, group uint32, consistency engine.Consistency, req queryRequest) (queryResponse, error) {
+	req.stale = consistency == engine.Stale
+	if consistency == engine.Stale {
+		if resp, err := c.set.serveQuery(ctx, c.router.Self(), group, req); err == nil {
+			return resp, nil
+		}
+		if to := c.router.PickReplica(group); to != "" {
+			if resp, err := queryMethod.CallNode(ctx, c.router, to, group, req); err == nil {
+				return resp, nil
+			}
+		}
+	}
+	resp, err := queryMethod.CallLeader(ctx, c.router, group, req)
+	return resp, rpc.ReadError(err)
+}
+
+// Locator implements rpc.Locator. The router is created before the Set, so Set is assigned later.
+type Locator struct {
+	Members *identity.AddressBook
+	Set     *Set
+}
+
+// Leader returns the leader known to the local replica of a group, or "".
+func (l *Locator) Leader(group uint32) fsm.NodeID {
+	if local := l.Set.Group(group); local != nil {
+		return local.Leader().Node
+	}
+	return ""
+}
+
+// Candidates returns all members for the controller, and the target replicas for a partition, with
+// the preferred leader first.
+func (l *Locator) Candidates(group uint32) []fsm.NodeID {
+	if group == rpc.ControllerGroup {
+		return append([]fsm.NodeID{l.Set.self}, l.Members.Peers(l.Set.self)...)
+	}
+	row, ok := l.Set.conf.Meta.State().Partition(rpc.PartitionOf(group))
+	if !ok {
+		return nil
+	}
+	out := []fsm.NodeID{row.Preferred}
+	for _, t := range row.Target {
+		if t.Replica.Node != row.Preferred {
+			out = append(out, t.Replica.Node)
+		}
+	}
+	return out
+}

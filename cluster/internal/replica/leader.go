@@ -1,0 +1,219 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"go.opentelemetry.io/otel/trace"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/rpc"
+	"cairn/cluster/internal/transport"
+	"cairn/cluster/tracing"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+const (
+	// lookupTimeout limits how long a forwarded batch waits for the controller when this node does
+	// not know a hunt's version yet. The whole batch is delayed, so it is better to let the
+	// affected callers retry.
+	lookupTimeout = 300 * time.Millisecond
+	// maxResultBytes leaves room in a response to replace all further results with errResultDropped.
+	maxResultBytes = transport.MaxBody - 256*rpc.MaxBatch
+)
+
+var (
+	errResultDropped = fsm.Errorf(fsm.OutcomeUnknown, "the result did not fit into the leader's response; retry with the same key")
+	errHuntChanged   = fsm.Errorf(fsm.Unavailable, "the hunt is being changed; the request was not applied")
+	errWouldWait     = errors.New("the command needs a read barrier")
+)
+
+// withoutWaiting makes Hooks.Prepare fail instead of waiting for the controller or for a read barrier.
+var withoutWaiting = func() engine.Preparation {
+	ended, cancel := context.WithCancel(context.Background())
+	cancel()
+	return engine.Preparation{Lookup: ended, Barrier: func() error { return errWouldWait }}
+}()
+
+// Execute prepares and commits a command as the leader. It returns Result.Err as the error.
+func (r *Replica) Execute(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
+	p := &proposal{cmd: cmd}
+	r.execute(ctx, []*proposal{p}, 0)
+	return p.res, p.err
+}
+
+// execute prepares and commits commands as the leader. If a hunt's version changes between the two
+// steps, the state machine rejects the command as Stale and execute prepares it again. Unless
+// maxLookup is 0, it limits each of the two waits for the controller.
+func (r *Replica) execute(ctx context.Context, ps []*proposal, maxLookup time.Duration) {
+	r.commit(ctx, ps, maxLookup)
+	if ps = staleOf(ps); len(ps) == 0 {
+		return
+	}
+	lookup, cancel := limit(ctx, maxLookup)
+	defer cancel()
+	for attempt := 0; len(ps) > 0; attempt++ {
+		// A previous leader had a newer catalog, or the hunt was deleted.
+		if err := r.meta.ReadIndex(lookup); err != nil {
+			failAll(ps, err)
+			return
+		}
+		if !rpc.Backoff(lookup, attempt) {
+			failAll(ps, errHuntChanged)
+			return
+		}
+		r.commit(ctx, ps, maxLookup)
+		ps = staleOf(ps)
+	}
+}
+
+// limit is context.WithTimeout, except that a timeout of 0 means none.
+func limit(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	if timeout == 0 {
+		return ctx, func() {}
+	}
+	return context.WithTimeout(ctx, timeout)
+}
+
+func isStale(res partition.Result) bool { return res.Err != nil && res.Err.Kind == fsm.Stale }
+
+func staleOf(ps []*proposal) (stale []*proposal) {
+	for _, p := range ps {
+		if isStale(p.res) {
+			stale = append(stale, p)
+		}
+	}
+	return stale
+}
+
+// commit prepares and proposes commands once. Those that can be prepared without waiting are queued
+// first, so that the others do not delay them; the others share one read barrier.
+func (r *Replica) commit(ctx context.Context, ps []*proposal, maxLookup time.Duration) {
+	if !r.group.Leads() {
+		failAll(ps, r.notLeader())
+		return
+	}
+	first, slow := r.start(ctx, ps, withoutWaiting)
+	if len(slow) > 0 {
+		lookup, cancel := limit(ctx, maxLookup)
+		defer cancel()
+		second, _ := r.start(ctx, slow, engine.Preparation{Lookup: lookup, Barrier: sync.OnceValue(func() error { return r.queue.Read(ctx) })})
+		second.wait()
+	}
+	first.wait()
+}
+
+// queued is a slice of proposals in the replica's queue.
+type queued struct {
+	proposals []*proposal
+	future    *raftgroup.Future
+}
+
+// start prepares commands and queues them together. It also returns those that Prepare has failed.
+func (r *Replica) start(ctx context.Context, ps []*proposal, prep engine.Preparation) (q queued, failed []*proposal) {
+	ready := make([]*partition.Command, 0, len(ps))
+	for _, p := range ps {
+		cmd, err := r.hooks.Prepare(cmp.Or(p.ctx, ctx), r, p.cmd, prep)
+		if p.res, p.err = (partition.Result{}), err; err == nil {
+			ready = append(ready, cmd)
+		} else {
+			failed = append(failed, p)
+		}
+	}
+	if q.proposals = ps; len(failed) > 0 {
+		q.proposals = slices.DeleteFunc(slices.Clone(ps), func(p *proposal) bool { return p.err != nil })
+	}
+	if len(ready) == 0 {
+		return queued{}, failed
+	}
+	var err error
+	if q.future, err = r.queue.Start(ctx, ready); err != nil {
+		failAll(q.proposals, err)
+		return queued{}, failed
+	}
+	return q, failed
+}
+
+func (q queued) wait() {
+	if q.future == nil {
+		return
+	}
+	out := q.future.Wait()
+	for i, p := range q.proposals {
+		if p.setResult(out.Results[i]); p.ctx != nil && out.Index != 0 {
+			tracing.Committed(p.ctx, out.Index, out.Size)
+		}
+	}
+}
+
+// serveCommands commits a forwarded batch as one slice. A failure to propose a command is reported
+// in its result.
+func (s *Set) serveCommands(ctx context.Context, _ fsm.NodeID, group uint32, body []byte) ([]byte, error) {
+	r, err := s.ServingGroup(group)
+	if err != nil {
+		return nil, err
+	}
+	if !r.group.Leads() {
+		return nil, r.notLeader()
+	}
+	all, err := r.decodeBatch(ctx, body)
+	if err != nil {
+		return nil, fsm.Errorf(fsm.Invalid, "malformed batch of forwarded commands: %v", err)
+	}
+	ps := make([]*proposal, len(all))
+	for i := range all {
+		ps[i] = &all[i]
+	}
+	r.execute(ctx, ps, lookupTimeout)
+	size := 0
+	for _, p := range ps {
+		size += len(p.res.Body) + 16
+	}
+	w := wire.Writer{B: make([]byte, 0, min(size, transport.MaxBody))}
+	for _, p := range ps {
+		before, res := len(w.B), p.result()
+		if partition.AppendResult(&w, &res); len(w.B) > maxResultBytes {
+			w.B = w.B[:before]
+			partition.AppendResult(&w, &partition.Result{Err: errResultDropped})
+		}
+		if p.ctx != nil {
+			tracing.End(trace.SpanFromContext(p.ctx), p.err)
+		}
+	}
+	return w.B, nil
+}
+
+// decodeBatch returns the commands of a forwarded batch. It starts a span for the first command of
+// each sampled request.
+func (r *Replica) decodeBatch(ctx context.Context, body []byte) ([]proposal, error) {
+	requests, err := rpc.DecodeBatch(body)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]proposal, 0, len(requests))
+	for _, req := range requests {
+		cmds, err := partition.Decode(req.Body)
+		if err != nil {
+			return nil, err
+		}
+		if len(cmds) == 0 || len(all)+len(cmds) > rpc.MaxBatch {
+			return nil, fmt.Errorf("a request of %d commands follows %d others", len(cmds), len(all))
+		}
+		all = slices.Grow(all, len(cmds))
+		for i := range cmds {
+			all = append(all, proposal{cmd: &cmds[i].Command})
+		}
+		if req.Span != nil {
+			all[len(all)-len(cmds)].ctx, _ = req.Span.Resume(ctx, r.tracer, "execute")
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,149 @@
+package replica
+
+import (
+	"io"
+	"iter"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/placement"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+)
+
+// Machine adapts a partition's state machine to a Raft group, and lets readers run between entries.
+type Machine struct {
+	game partition.Game
+
+	mu     sync.RWMutex
+	m      *partition.Machine
+	opened fsm.Time            // earlier entries are replays and do not count as load
+	rate   heartbeat.RateMeter // applied commands
+	sample heartbeat.SlotSampler
+	median stateMedian
+	hashes *hasher // nil for a machine that is not part of a running replica
+	feed   feed
+
+	restored *partition.Machine // if set, the first Restore uses it in place of the snapshot
+	split    chan<- struct{}    // signaled when the state gets an outgoing part; may be nil
+	shrunk   atomic.Bool        // an outgoing part was discarded since the last snapshot
+}
+
+// NewMachine returns an empty machine.
+func NewMachine(game partition.Game) *Machine { return &Machine{game: game, m: partition.New(game)} }
+
+// Apply applies a batch of commands and returns their []partition.Result.
+func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	defer p.observeSplit(p.m.Outgoing())
+	slots := p.m.Info().Range
+	results, err := p.m.Apply(entry)
+	if p.m.Info().Range != slots {
+		p.feed.reset()
+	} else if err == nil {
+		p.feed.add(p.m.Changes())
+	}
+	if p.m.Timestamp() >= p.opened {
+		p.rate.Add(len(results))
+		changes := p.m.Changes()
+		for i := range changes {
+			p.sample.Add(changes[i].Hunt.ID, changes[i].Team)
+		}
+	}
+	if err == nil && p.hashes != nil && slices.ContainsFunc(results, func(r partition.Result) bool { return r.Checkpoint }) {
+		p.hashes.add(index, p.m.Freeze())
+	}
+	return results, err
+}
+
+// discarded implements raftgroup.Config.Discarded. It needs no lock, because it runs between entries.
+func (p *Machine) discarded() bool { return p.m.Discarded() }
+
+// observeSplit reacts to a change of the outgoing state, given the previous one. It requires p.mu.
+func (p *Machine) observeSplit(before partition.Outgoing, had bool) {
+	switch now, has := p.m.Outgoing(); {
+	case has && now != before:
+		select {
+		case p.split <- struct{}{}:
+		default:
+		}
+	case had && !has:
+		p.shrunk.Store(true)
+	}
+}
+
+// child calls partition.Machine.Child.
+func (p *Machine) child(split uint64, id fsm.PartitionID) (*partition.Frozen, *partition.Machine) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.m.Child(split, id)
+}
+
+// describe sets what the heartbeat of a leader has for the planning of splits, given its Rate.
+func (p *Machine) describe(out *heartbeat.Replica) {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	size := p.m.Size()
+	out.Range, out.Bytes, out.Teams = p.m.Info().Range, size.Bytes, size.Teams
+	_, out.Outgoing = p.m.Outgoing()
+	out.LogTime = p.m.LogTime()
+	if placement.Oversized(size.Bytes, size.Teams) {
+		out.Median = p.median.of(p.m)
+	} else if out.Rate > placement.HotRate {
+		out.Median = p.sample.Median(out.Range)
+	}
+}
+
+// Freeze returns an immutable copy of the state for a snapshot.
+func (p *Machine) Freeze() io.WriterTo {
+	p.shrunk.Store(false)
+	return p.Frozen()
+}
+
+// Frozen is Freeze with the concrete type.
+func (p *Machine) Frozen() *partition.Frozen {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.m.Freeze()
+}
+
+// Blobs returns the current blob references. Iterating does not block Apply.
+func (p *Machine) Blobs() iter.Seq[partition.Blob] {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.m.Blobs()
+}
+
+// Restore replaces the state with a snapshot.
+func (p *Machine) Restore(r io.Reader) (err error) {
+	m := p.restored
+	if p.restored = nil; m == nil {
+		if m, err = partition.Restore(p.game, r); err != nil {
+			return err
+		}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	defer p.observeSplit(p.m.Outgoing())
+	p.m = m
+	p.feed.reset()
+	return nil
+}
+
+// View calls f while no entry is being applied. f must not retain the machine.
+func (p *Machine) View(f func(m *partition.Machine)) {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	f(p.m)
+}
+
+// initEntry returns the first log entry of a partition.
+func initEntry(row controller.Partition) []byte {
+	var b partition.Batch
+	b.Add(0, partition.Init(row.ID, row.Range, row.Epoch))
+	return b.Bytes()
+}

@@ -1,0 +1,254 @@
+package replica
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// leaderTimeout is how long to look for a partition's leader before assuming that a damaged replica
+// may be its last copy.
+const leaderTimeout = time.Second
+
+// Manager starts and drops this node's replicas according to the partition table. Only Repairing may
+// be called concurrently with its other methods.
+type Manager struct {
+	set  *Set
+	log  *slog.Logger
+	lost func() []fsm.PartitionID
+}
+
+// NewManager returns a manager. The function lost returns the partitions that have lost their
+// quorum according to the controller's leader.
+func NewManager(s *Set, lost func() []fsm.PartitionID) *Manager {
+	return &Manager{set: s, log: s.log, lost: lost}
+}
+
+// Sync makes one pass over the table; what fails is retried by the next. The state must be
+// bootstrapped, and at least as new as a ReadIndex of this process.
+func (m *Manager) Sync(ctx context.Context, st *controller.State) {
+	m.set.incarnations.rebuild(st)
+	desired := map[fsm.PartitionID]fsm.Replica{}
+	for _, row := range st.Partitions() {
+		for _, t := range row.Target {
+			if t.Replica.Node == m.set.self && row.Bootstrapped {
+				desired[row.ID] = t.Replica
+			}
+		}
+	}
+	m.DropFenced(st)
+	m.startMissing(ctx, st, desired, true) // first, because their teams are waiting
+	for p, name := range m.set.Damaged() {
+		row, listed := st.Partition(p)
+		switch {
+		case !listed: // see Replica.restoreRow
+		case name == row.Adopt:
+			m.adopt(row)
+		case m.retained(p, row, name):
+		case desired[p].Incarnation > name.Incarnation && m.quarantineIfLast(ctx, p),
+			desired[p].IsZero() && m.Excluded(ctx, row, name) != nil:
+			m.drop(p, "it is damaged and has been replaced")
+		}
+	}
+	for _, r := range m.set.All() {
+		name := r.group.Replica()
+		row, _ := st.Partition(r.id)
+		switch {
+		case name == row.Adopt:
+			m.adopt(row)
+		case desired[r.id] != name && row.Bootstrapped && m.dropIfExcluded(ctx, r, row):
+		default:
+			m.restartIfWedged(ctx, r)
+		}
+	}
+	for _, row := range st.Partitions() {
+		if !row.Bootstrapped && row.Bootstrapper().Node == m.set.self {
+			m.recreate(ctx, row)
+		}
+	}
+	m.startMissing(ctx, st, desired, false)
+}
+
+// startMissing starts the desired replicas of either the Splitting partitions or all others.
+func (m *Manager) startMissing(ctx context.Context, st *controller.State, desired map[fsm.PartitionID]fsm.Replica, splitting bool) {
+	for _, p := range slices.Sorted(maps.Keys(desired)) {
+		row, _ := st.Partition(p)
+		if row.Splitting() == splitting && ctx.Err() == nil && m.set.Get(p) == nil && m.set.Damaged()[p].IsZero() { // shutdown also empties the set
+			m.start(row, desired[p])
+		}
+	}
+}
+
+// retained reports whether a damaged replica is kept instead of replaced: it is fenced and not
+// quarantined yet, or it may be the last copy of a partition that has lost its quorum.
+func (m *Manager) retained(p fsm.PartitionID, row controller.Partition, name fsm.Replica) bool {
+	return row.Fenced(name) || m.set.isSalvageable(p) && slices.Contains(m.lost(), p)
+}
+
+// Repairing returns how many damaged replicas are being replaced, and which partitions have a damaged
+// replica that instead waits for disk space or for an operator.
+func (m *Manager) Repairing() (count int, retained map[fsm.PartitionID]bool) {
+	st, retained := m.set.conf.Meta.State(), map[fsm.PartitionID]bool{}
+	for p, name := range m.set.Damaged() {
+		if row, _ := st.Partition(p); m.retained(p, row, name) {
+			retained[p] = true
+		} else {
+			count++
+		}
+	}
+	return count, retained
+}
+
+// DropFenced quarantines and drops the replicas that an unsafe recovery has fenced, except survivors.
+// It must run before the node starts to serve.
+func (m *Manager) DropFenced(st *controller.State) {
+	local := m.set.Damaged()
+	for _, r := range m.set.All() {
+		local[r.id] = r.group.Replica()
+	}
+	for p, r := range m.set.unsaved { // the survivor of an earlier recovery
+		local[p] = r.group.Replica()
+	}
+	for p, name := range local {
+		if row, _ := st.Partition(p); row.Fenced(name) && name != row.Adopt && m.set.quarantineState(p, name) {
+			m.drop(p, "its partition was recovered without it; its last state is in the data directory's quarantine/")
+		}
+	}
+}
+
+// quarantineIfLast reports whether a damaged replica may be dropped in favor of an empty one. If the
+// partition has no leader, the replica must have no readable entries, and its snapshots are kept.
+func (m *Manager) quarantineIfLast(ctx context.Context, p fsm.PartitionID) bool {
+	if _, err := m.leaderConfig(ctx, p, leaderTimeout); err == nil {
+		return true
+	}
+	if m.set.isSalvageable(p) {
+		return false
+	}
+	if err := m.set.conf.Dir.KeepSnapshots(Name(p)); err != nil {
+		m.log.Error("cannot quarantine the snapshots of a damaged replica; will retry", "partition", p, "err", err)
+		return false
+	}
+	m.log.Warn("the partition of a damaged replica has no leader; any snapshots are kept in the data directory's quarantine/", "partition", p)
+	return true
+}
+
+func (m *Manager) leaderConfig(ctx context.Context, p fsm.PartitionID, timeout time.Duration) (raftgroup.Configuration, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return configMethod.CallLeader(ctx, m.set.conf.Router, rpc.GroupOf(p), struct{}{})
+}
+
+func (m *Manager) start(row controller.Partition, name fsm.Replica) {
+	if name == row.Adopter() {
+		m.adopt(row) // must not start empty
+		return
+	}
+	if row.Splitting() && m.seed(row, name) {
+		return
+	}
+	m.log.Info("starting a replica", "partition", row.ID, "replica", name)
+	if _, err := m.set.Create(row.ID, name); err != nil {
+		m.log.Error("cannot start a replica; will retry", "partition", row.ID, "err", err)
+	}
+}
+
+func (m *Manager) adopt(row controller.Partition) {
+	began := time.Now()
+	if err := m.set.adopt(row); err != nil {
+		m.log.Error("cannot recover a partition; will retry", "partition", row.ID, "from", row.Adopt, "as", row.Adopter(), "err", err)
+		return
+	}
+	m.log.Warn("partition recovered from this node's replica", "partition", row.ID, "from", row.Adopt, "as", row.Adopter(), "took", time.Since(began))
+}
+
+// recreate bootstraps an empty partition and records that in the controller. Every step is idempotent.
+func (m *Manager) recreate(ctx context.Context, row controller.Partition) {
+	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
+	defer cancel()
+	began, name := time.Now(), row.Bootstrapper()
+	r, err := m.set.recreate(row.ID, name)
+	if err == nil {
+		err = r.group.Bootstrap()
+	}
+	if err == nil {
+		err = r.Initialize(ctx, row)
+	}
+	if err == nil {
+		_, err = m.set.conf.Meta.Propose(ctx, &controller.MarkRecreated{Partition: row.ID, Replica: name})
+	}
+	if err != nil {
+		m.log.Error("cannot recreate a partition; will retry", "partition", row.ID, "as", name, "err", err)
+		return
+	}
+	m.log.Warn("partition recreated empty", "partition", row.ID, "as", name, "took", time.Since(began))
+}
+
+// restartIfWedged reopens a replica whose writes are blocked by an unfinished leadership transfer.
+func (m *Manager) restartIfWedged(ctx context.Context, r *Replica) {
+	if !r.group.ConfirmWedged() {
+		return
+	}
+	m.log.Error("a leadership transfer is stuck; restarting the group", "group", r.group.Name())
+	m.set.Stop(r)
+	m.reopen(ctx, r)
+}
+
+// reopen restarts a stopped replica. A failure is fatal, because its data is still needed.
+func (m *Manager) reopen(ctx context.Context, r *Replica) {
+	if err := m.set.start(r.id, r.group.Replica(), false); err != nil && ctx.Err() == nil {
+		m.set.conf.Fatal(err)
+	}
+}
+
+func (m *Manager) drop(p fsm.PartitionID, reason string) {
+	m.log.Info("deleting a replica", "partition", p, "reason", reason)
+	if err := m.set.Drop(p); err != nil {
+		m.log.Error("cannot delete a replica; will retry", "partition", p, "err", err)
+	}
+}
+
+// dropIfExcluded calls DropExcluded if the leader has removed the replica, and reports whether it did.
+func (m *Manager) dropIfExcluded(ctx context.Context, r *Replica, row controller.Partition) bool {
+	conf := m.Excluded(ctx, row, r.group.Replica())
+	if conf != nil {
+		m.DropExcluded(ctx, r, *conf)
+	}
+	return conf != nil
+}
+
+// Excluded returns the leader's configuration if it is committed and does not contain the replica,
+// and nil otherwise. Until then an acknowledged entry may depend on the replica's copy. The leader of
+// a fenced history is ignored.
+func (m *Manager) Excluded(ctx context.Context, row controller.Partition, name fsm.Replica) *raftgroup.Configuration {
+	conf, err := m.leaderConfig(ctx, row.ID, rpc.AttemptTimeout)
+	if err != nil || !conf.Committed || slices.ContainsFunc(conf.Servers, func(s raftgroup.Server) bool { return row.Fenced(s.Replica) }) {
+		return nil
+	}
+	if _, member := conf.Has(name); member {
+		return nil
+	}
+	return &conf
+}
+
+// DropExcluded deletes a replica given a result of Excluded. That result may have been delayed for
+// so long that the replica was added again and has acknowledged entries. Its log would show that, so
+// the log is checked once the replica is stopped and can receive nothing more.
+func (m *Manager) DropExcluded(ctx context.Context, r *Replica, conf raftgroup.Configuration) {
+	m.set.Stop(r)
+	if r.group.AddedSince(conf) {
+		m.reopen(ctx, r)
+		return
+	}
+	m.log.Info("deleting a replica", "partition", r.id, "reason", "a committed configuration excludes it")
+	if err := m.set.deleteData(r.id); err != nil && ctx.Err() == nil {
+		m.log.Error("cannot delete a replica; will retry", "partition", r.id, "err", err)
+	}
+}

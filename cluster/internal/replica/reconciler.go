@@ -1,0 +1,301 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"cairn/cluster/internal/meta"
+	"cairn/cluster/internal/placement"
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+const (
+	// ReconcileInterval is the time between two rounds of the Reconciler.
+	ReconcileInterval = 500 * time.Millisecond
+	// MaxLag is how many entries a replica may trail the leader and still count as caught up.
+	MaxLag = 64
+
+	aliveWindow  = 3 * time.Second // a follower is alive if it has responded this recently
+	stableWindow = 4 * time.Second // and may take leadership once it has responded for this long
+	paceWindow   = time.Second     // it keeps pace if it had every committed entry this recently
+
+	transferGap        = 100 * time.Millisecond // between any two leadership transfers of a node
+	minTransferBackoff = 10 * time.Second       // between transfers of one group to the same node; doubles
+	maxTransferBackoff = 10 * time.Minute
+)
+
+// Reconciler changes the configuration and leader of the groups that this node leads, one step at a
+// time, until they match the controller's state. Package placement plans the steps.
+type Reconciler struct {
+	set        *Set
+	meta       *meta.Group
+	leadership *Leadership
+	unfit      func() map[fsm.NodeID]bool
+	guard      Guard
+	transfers  transferLimiter
+}
+
+// Guard calls change, which changes the voters of a partition that r leads, once each of the
+// holders has the partition's data that is not in the log. They can get it from the sources. While
+// they do, Guard returns ErrNotCaughtUp.
+type Guard func(ctx context.Context, r *Replica, holders, sources []fsm.NodeID, change func() error) error
+
+// ErrNotCaughtUp means that a change of voters has to wait.
+var ErrNotCaughtUp = errors.New("a replica has not caught up")
+
+// NewReconciler returns a reconciler. The function unfit returns the nodes that should not lead; it
+// is called only while this node leads the controller.
+func NewReconciler(s *Set, l *Leadership, unfit func() map[fsm.NodeID]bool, guard Guard) *Reconciler {
+	return &Reconciler{set: s, meta: s.conf.Meta, leadership: l, unfit: unfit, guard: guard, transfers: transferLimiter{byGroup: map[uint32]transfer{}}}
+}
+
+// Run reconciles every ReconcileInterval until ctx ends.
+func (rc *Reconciler) Run(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-rc.set.conf.Clock.Tick(ReconcileInterval):
+		}
+		synced := rc.meta.Synced() // an old table may name replicas that no longer exist
+		st := rc.meta.State()
+		if rc.leadership.Draining() || !st.Bootstrapped() {
+			continue
+		}
+		var wg sync.WaitGroup
+		wg.Go(func() { rc.reconcileController(ctx, st) })
+		for _, r := range rc.set.All() {
+			switch row, listed := st.Partition(r.id); {
+			case !synced || !r.group.Leads():
+			case !listed:
+				wg.Go(func() { r.restoreRow(ctx) })
+			case row.Bootstrapped:
+				wg.Go(func() { rc.reconcilePartition(ctx, r, row) })
+			}
+		}
+		wg.Wait()
+	}
+}
+
+func (rc *Reconciler) reconcilePartition(ctx context.Context, r *Replica, row controller.Partition) {
+	select {
+	case r.reconfiguring <- struct{}{}:
+		defer func() { <-r.reconfiguring }()
+	default:
+		return
+	}
+	if rc.set.continueSplit(ctx, r) {
+		return
+	}
+	desired := make([]placement.DesiredReplica, len(row.Target))
+	for i, t := range row.Target {
+		desired[i] = placement.DesiredReplica{Replica: t.Replica, Voter: t.Voter}
+	}
+	for rc.step(ctx, r.group, desired, row.Preferred) {
+	}
+}
+
+// reconcileController keeps every member in the controller group, with the right number of voters.
+func (rc *Reconciler) reconcileController(ctx context.Context, st *controller.State) {
+	g := rc.meta.Raft()
+	if !g.Leads() {
+		return
+	}
+	for {
+		conf, err := g.Configuration()
+		if err != nil {
+			return
+		}
+		isVoter := func(r fsm.Replica) bool { s, ok := conf.Has(r); return ok && s.Voter }
+		nodes := controllerNodes(st, rc.unfit())
+		if !rc.step(ctx, g, placement.DesiredControllerMembers(nodes, isVoter), placement.ControllerPreferred(nodes, isVoter, g.Replica())) {
+			return
+		}
+	}
+}
+
+func controllerNodes(st *controller.State, unfit map[fsm.NodeID]bool) []placement.ControllerNode {
+	var nodes []placement.ControllerNode
+	for _, m := range st.Members() {
+		if m.State == controller.Left {
+			continue
+		}
+		nodes = append(nodes, placement.ControllerNode{
+			Replica: fsm.Replica{Node: m.ID, Incarnation: m.Incarnation}, Zone: m.Zone, Joined: m.Joined,
+			Alive: m.State == controller.Alive, Unfit: unfit[m.ID], Draining: m.AdminState == controller.Draining, Leaving: m.AdminState == controller.Leaving,
+		})
+	}
+	return nodes
+}
+
+// step plans and takes one step. It reports whether the configuration changed, in which case another
+// step may follow.
+func (rc *Reconciler) step(ctx context.Context, g *raftgroup.Group, desired []placement.DesiredReplica, preferred fsm.NodeID) bool {
+	s, view, err := rc.plan(g, desired, preferred)
+	if err == nil && s.Action == placement.Transfer {
+		if rc.leadership.Fitness(ctx, s.Replica.Node, rpc.PingTimeout) < requiredFitness(g, desired) {
+			return false
+		}
+		if wait, ok := rc.transfers.reserve(g.ID(), s.Replica.Node, time.Now()); !ok || !sleep(ctx, wait) {
+			return false
+		}
+		s, view, err = rc.plan(g, desired, preferred) // the group may have changed during the wait
+	}
+	if err == nil && s.Action == placement.Promote && rc.leadership.Fitness(ctx, s.Replica.Node, aliveWindow) == Absent {
+		return false // promoting a node that has just failed could cost the quorum
+	}
+	if err != nil || rc.leadership.Draining() || ctx.Err() != nil {
+		return false
+	}
+	switch s.Action {
+	case placement.AddNonvoter:
+		err = g.AddNonvoter(s.Replica, view.ConfigIndex)
+	case placement.Promote:
+		err = rc.changeVoters(ctx, g, view, s, g.AddVoter)
+	case placement.Demote:
+		err = rc.changeVoters(ctx, g, view, s, g.Demote)
+	case placement.Remove:
+		err = rc.changeVoters(ctx, g, view, s, g.Remove)
+	case placement.Transfer:
+		err = g.TransferTo(s.Replica)
+	default:
+		return false
+	}
+	if errors.Is(err, ErrNotCaughtUp) {
+		rc.set.log.Debug("reconciliation step postponed", "group", g.Name(), "step", s.Action, "err", err)
+		return false
+	}
+	if err != nil {
+		rc.set.log.Warn("reconciliation step failed; will plan again", "group", g.Name(), "step", s.Action, "replica", s.Replica, "err", err)
+		return false
+	}
+	rc.set.log.Info("reconciled", "group", g.Name(), "step", s.Action, "replica", s.Replica, "reason", s.Reason)
+	return s.Action != placement.Transfer
+}
+
+// changeVoters takes a step through the guard: a new voter must have all of the partition's data,
+// and so must the live voters that remain when a live one goes. Removing a dead member loses nothing.
+func (rc *Reconciler) changeVoters(ctx context.Context, g *raftgroup.Group, view placement.Group, s placement.Step, apply func(fsm.Replica, uint64) error) error {
+	change := func() error { return apply(s.Replica, view.ConfigIndex) }
+	var live, remaining, holders []fsm.NodeID
+	for _, m := range view.Members {
+		if m.Voter && m.Alive {
+			live = append(live, m.Replica.Node)
+			if m.Replica != s.Replica {
+				remaining = append(remaining, m.Replica.Node)
+			}
+		}
+	}
+	if s.Action == placement.Promote {
+		holders = []fsm.NodeID{s.Replica.Node}
+	} else if len(remaining) < len(live) {
+		holders = remaining
+	}
+	if g.ID() == rpc.ControllerGroup || holders == nil {
+		return change()
+	}
+	r, err := rc.set.ServingGroup(g.ID())
+	if err != nil {
+		return err
+	}
+	return rc.guard(ctx, r, holders, live, change)
+}
+
+// requiredFitness returns the minimum fitness of the next leader. A leader that is to be demoted or
+// removed must accept an unfit successor.
+func requiredFitness(g *raftgroup.Group, desired []placement.DesiredReplica) Fitness {
+	for _, d := range desired {
+		if d.Replica == g.Replica() && d.Voter {
+			return Fit
+		}
+	}
+	return Unfit
+}
+
+func (rc *Reconciler) plan(g *raftgroup.Group, desired []placement.DesiredReplica, preferred fsm.NodeID) (placement.Step, placement.Group, error) {
+	view, err := Observe(g)
+	if err != nil {
+		return placement.Step{}, view, err
+	}
+	view.Desired, view.Preferred = desired, preferred
+	for i := range view.Members {
+		m := &view.Members[i]
+		member, _ := rc.meta.State().Member(m.Replica.Node)
+		m.Leaving = member.AdminState == controller.Leaving
+	}
+	return placement.Next(view), view, nil
+}
+
+// Observe returns a leader's view of its group's members.
+func Observe(g *raftgroup.Group) (placement.Group, error) {
+	now := time.Now()
+	conf, err := g.Configuration()
+	if err != nil {
+		return placement.Group{}, err
+	}
+	v := placement.Group{Self: g.Replica(), ConfigIndex: conf.Index, Committed: conf.Committed, KeepLiveVoters: g.ID() != rpc.ControllerGroup}
+	last := g.Last()
+	for _, s := range conf.Servers {
+		m := placement.Member{Replica: s.Replica, Voter: s.Voter, Alive: true, Stable: true, CaughtUp: true, Match: last}
+		if s.Replica != g.Replica() {
+			peer := g.Peer(s.Replica)
+			m.Match = peer.Match
+			m.Alive = now.Sub(peer.LastResponse) < aliveWindow
+			m.Stable = m.Alive && now.Sub(peer.ResponsiveSince) >= stableWindow
+			// An empty replica is never caught up, however short the log is.
+			m.CaughtUp = m.Alive && peer.Match > 0 && peer.Match+MaxLag >= last
+			m.KeepsPace = m.Alive && peer.Match > 0 && now.Sub(peer.CaughtUpAt) < paceWindow
+		}
+		v.Members = append(v.Members, m)
+	}
+	return v, nil
+}
+
+// transferLimiter spaces leadership transfers, so that a node's partitions do not all pause at once.
+// It also backs off when a group keeps returning from the same node, which may be unhealthy.
+type transferLimiter struct {
+	mu      sync.Mutex
+	last    time.Time // of any group
+	byGroup map[uint32]transfer
+}
+
+type transfer struct {
+	to      fsm.NodeID
+	at      time.Time
+	backoff time.Duration
+}
+
+// reserve returns how long to wait before a transfer. It fails if that is longer than one round.
+func (t *transferLimiter) reserve(group uint32, to fsm.NodeID, now time.Time) (wait time.Duration, ok bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	prev := t.byGroup[group]
+	at := t.last.Add(transferGap)
+	if at.Before(now) {
+		at = now
+	}
+	if at.Sub(now) > ReconcileInterval || prev.to == to && now.Sub(prev.at) < prev.backoff {
+		return 0, false
+	}
+	backoff := min(max(minTransferBackoff, 2*prev.backoff), maxTransferBackoff)
+	if prev.to != to || now.Sub(prev.at) > 2*maxTransferBackoff {
+		backoff = minTransferBackoff
+	}
+	t.last, t.byGroup[group] = at, transfer{to, at, backoff}
+	return at.Sub(now), true
+}
+
+// sleep waits for d. It returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

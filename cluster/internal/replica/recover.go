@@ -1,0 +1,221 @@
+package replica
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"time"
+
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+	"cairn/store"
+)
+
+// An unsafe recovery starts a new history for a partition that has lost its quorum. One node adopts
+// its surviving replica under a new name, or recreates the partition empty. All other replicas are
+// fenced; their state is moved to quarantine/, because it may be more complete than the survivor's.
+
+// QuarantineRetry is the interval between attempts to save a fenced replica on a full disk.
+const QuarantineRetry = time.Minute
+
+// adopt restarts the surviving replica as the only voter of a new history, see controller.Recover.
+// It resumes after a crash at any step.
+func (s *Set) adopt(row controller.Partition) error {
+	p, old, as := row.ID, row.Adopt, row.Adopter()
+	if err := s.stopAndSave(p, s.Get(p)); err != nil {
+		return err
+	}
+	logs, err := s.conf.Dir.Logs()
+	if err != nil {
+		return err
+	}
+	switch _, err := logs.Open(rpc.GroupOf(p), as.String()); {
+	case err == nil:
+		s.clearDamaged(p)
+		return s.start(p, as, false)
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	}
+	log, snaps, err := s.openStorage(p, old, false)
+	if errors.Is(err, store.ErrCorrupt) {
+		return s.salvage(row)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		s.markDamaged(p, as, err) // the survivor's data is gone
+		return err
+	}
+	if err != nil {
+		return err
+	}
+	if err := s.incarnations.record(p, as); err != nil {
+		return err
+	}
+	err = s.startHistory(row, raftgroup.Config{
+		Name: Name(p), Replica: old, Machine: NewMachine(s.hooks.NewHunt), Logs: log, Snapshots: snaps, Fatal: s.conf.Fatal,
+	})
+	if err != nil {
+		return err
+	}
+	if err := logs.Rename(rpc.GroupOf(p), old.String(), as.String()); err != nil {
+		return err
+	}
+	return s.start(p, as, false)
+}
+
+// startHistory writes the first snapshot of the new history: the survivor's state. If the survivor
+// is empty, that is what a local parent has of the slots, or else an initialized partition.
+func (s *Set) startHistory(row controller.Partition, c raftgroup.Config) error {
+	last, err := c.Logs.LastIndex()
+	if err != nil {
+		return err
+	}
+	snaps, err := c.Snapshots.List()
+	if err != nil {
+		return err
+	}
+	if last > 0 || len(snaps) > 0 {
+		return raftgroup.ForceSingleVoter(c, row.Adopter())
+	}
+	switch state, err := s.inherited(row); {
+	case err != nil:
+		return err
+	case state != nil:
+		c.Machine = &Machine{m: state}
+	default:
+		if _, err := c.Machine.Apply(1, initEntry(row)); err != nil {
+			return err
+		}
+	}
+	return raftgroup.WriteSingleVoterSnapshot(c, raftgroup.DiskState{Index: 1, Term: 1}, row.Adopter())
+}
+
+// inherited returns the state of a row's slots in a local replica that missed the split which
+// created the row, or has not finished it. It returns nil if there is none.
+func (s *Set) inherited(row controller.Partition) (*partition.Machine, error) {
+	at := row.Range.First
+	for _, r := range s.All() {
+		owned := r.slots()
+		if out, ok := r.outgoing(); ok && out.Slots.First != at || !ok && (at <= owned.First || at > owned.Last) {
+			continue
+		}
+		var snapshot bytes.Buffer
+		if _, err := r.machine.Frozen().WriteTo(&snapshot); err != nil {
+			return nil, err
+		}
+		parent, err := partition.Restore(s.hooks.NewHunt, &snapshot)
+		if err != nil {
+			return nil, err
+		}
+		var b partition.Batch
+		b.Add(0, partition.Split(1, owned, at)) // rejected if the parent has split already
+		if _, err := parent.Apply(b.Bytes()); err != nil {
+			return nil, err
+		}
+		out, _ := parent.Outgoing()
+		_, child := parent.Child(out.Split, row.ID)
+		return child, nil
+	}
+	return nil, nil
+}
+
+// recreate opens the empty first replica of a recreated partition, unless it is running. The name
+// may be reused after a crash, because the partition serves nothing until it is marked as recreated.
+func (s *Set) recreate(p fsm.PartitionID, name fsm.Replica) (*Replica, error) {
+	if r := s.Get(p); r != nil && r.group.Replica() == name {
+		return r, nil
+	}
+	if damaged := s.Damaged()[p]; !damaged.IsZero() {
+		if !s.quarantineState(p, damaged) {
+			return nil, errors.New("the data of a damaged replica has not been quarantined yet")
+		}
+		if err := s.Drop(p); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.incarnations.record(p, name); err != nil {
+		return nil, err
+	}
+	if err := s.start(p, name, true); err != nil {
+		return nil, err
+	}
+	return s.Get(p), nil
+}
+
+// stopAndSave closes a replica and makes its state durable. The snapshot on disk may have been
+// corrupted since it was loaded, so it is verified and, if necessary, rewritten from memory. An
+// error means that the disk is full; the call must then be repeated with a nil replica.
+func (s *Set) stopAndSave(p fsm.PartitionID, r *Replica) error {
+	if r != nil {
+		s.remove(p)
+		_ = r.group.Snapshot() // fails if there is nothing new
+		r.close()
+		s.unsaved[p] = r
+	}
+	if r = s.unsaved[p]; r == nil {
+		return nil
+	}
+	snaps, err := s.conf.Dir.Snapshots(Name(p))
+	if err == nil && errors.Is(snaps.Verify(0, 0), store.ErrCorrupt) {
+		err = r.group.RewriteSnapshot()
+	}
+	if store.IsDiskFull(err) {
+		return err
+	}
+	delete(s.unsaved, p)
+	if err != nil {
+		s.log.Error("cannot rewrite a replica's snapshot", "partition", p, "err", err)
+	}
+	return nil
+}
+
+// compact writes the log and snapshots of a stopped replica as one snapshot.
+func (s *Set) compact(p fsm.PartitionID, name fsm.Replica) error {
+	log, snaps, err := s.openStorage(p, name, false)
+	if err != nil {
+		return err
+	}
+	conf := raftgroup.Config{Name: Name(p), Replica: name, Machine: NewMachine(s.hooks.NewHunt), Logs: log, Snapshots: snaps}
+	have, err := raftgroup.Replay(conf)
+	if err != nil || have.Index == 0 {
+		return err
+	}
+	return raftgroup.SaveSnapshot(conf, have)
+}
+
+// quarantineState stops a fenced replica and moves its state to quarantine/. If it returns false,
+// the replica's data must not be deleted yet.
+func (s *Set) quarantineState(p fsm.PartitionID, name fsm.Replica) bool {
+	if time.Now().Before(s.retryAt[p]) {
+		return false
+	}
+	r := s.Get(p)
+	switch {
+	case r != nil || s.unsaved[p] != nil:
+		s.mu.Lock()
+		s.damaged[p] = name // prevents a restart until it is dropped
+		s.mu.Unlock()
+	case s.Damaged()[p].IsZero():
+		return false // the set was closed
+	}
+	err := s.stopAndSave(p, r)
+	if err == nil {
+		err = s.compact(p, name)
+	}
+	if err != nil && !store.IsDiskFull(err) {
+		s.log.Warn("only the newest snapshot of a fenced replica can be kept", "partition", p, "err", err)
+		err = nil
+	}
+	if err == nil {
+		err = s.conf.Dir.KeepSnapshots(Name(p))
+	}
+	if err != nil {
+		s.retryAt[p] = time.Now().Add(QuarantineRetry)
+		s.log.Error("cannot quarantine a fenced replica; will retry", "partition", p, "err", err)
+		return false
+	}
+	delete(s.retryAt, p)
+	return true
+}

@@ -1,0 +1,132 @@
+package replica
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"go.opentelemetry.io/otel/trace"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/meta"
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+)
+
+// Replica is this node's replica of one partition. It implements engine.Replica and is safe for
+// concurrent use.
+type Replica struct {
+	id      fsm.PartitionID
+	group   *raftgroup.Group
+	queue   *raftgroup.Queue
+	machine *Machine
+	reads   heartbeat.RateMeter // linearizable reads served
+
+	opened time.Time
+	// reconfiguring is a lock that keeps splits and changes of the configuration apart.
+	reconfiguring chan struct{}
+
+	log    *slog.Logger
+	meta   *meta.Group
+	hooks  engine.Hooks
+	tracer trace.TracerProvider
+}
+
+// ID returns the replica's partition.
+func (r *Replica) ID() fsm.PartitionID { return r.id }
+
+// Raft returns the replica's Raft group.
+func (r *Replica) Raft() *raftgroup.Group { return r.group }
+
+// Queue returns the queue that batches the replica's proposals.
+func (r *Replica) Queue() *raftgroup.Queue { return r.queue }
+
+// Machine returns the replica's state machine.
+func (r *Replica) Machine() *Machine { return r.machine }
+
+// Leads reports whether the replica believes that it is the leader.
+func (r *Replica) Leads() bool { return r.group.Leads() }
+
+// View calls f while no entry is being applied. f must not retain the machine.
+func (r *Replica) View(f func(*partition.Machine)) { r.machine.View(f) }
+
+// Propose commits a command as it is. A rejection by the state machine is in the result.
+func (r *Replica) Propose(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
+	return r.queue.Do(ctx, cmd)
+}
+
+func (r *Replica) notLeader() error { return fsm.NotLeaderError(r.group.Leader().Node) }
+
+func (r *Replica) close() {
+	r.queue.Close()
+	r.group.Close()
+	r.machine.hashes.close()
+	r.machine.feed.reset()
+}
+
+// Initialize assigns a bootstrapped partition its slot range, retrying until ctx ends. It is idempotent.
+func (r *Replica) Initialize(ctx context.Context, row controller.Partition) error {
+	cmd := partition.Init(row.ID, row.Range, row.Epoch)
+	for attempt := 0; ; attempt++ {
+		res, err := r.queue.Do(ctx, cmd)
+		if err == nil && (res.Err == nil || res.Err.Kind == fsm.Conflict) {
+			return nil
+		}
+		if err == nil {
+			return res.Err
+		}
+		if !rpc.Backoff(ctx, attempt) {
+			return err
+		}
+	}
+}
+
+// StateHash returns the hash of the state after the checkpoint at index. It waits until that entry
+// is applied and hashed, and returns HashPending if ctx ends first.
+func (r *Replica) StateHash(ctx context.Context, index uint64) (Hash, HashState) {
+	if r.group.Wait(ctx, index) != nil {
+		return Hash{}, HashPending
+	}
+	return r.machine.hashes.wait(ctx, index)
+}
+
+// Status describes the replica for a heartbeat.
+func (r *Replica) Status() heartbeat.Replica {
+	out := heartbeat.Replica{
+		Partition: r.id, Replica: r.group.Replica(), Leads: r.group.Leads(),
+		Term: r.group.Term(), Applied: r.group.Applied(), Last: r.group.Last(), Leader: r.group.Leader(),
+	}
+	rate := r.machine.rate.Read(time.Now())
+	out.Rate, out.Steady, out.Reads = rate.Recent, rate.Steady, r.reads.Read(time.Now()).Recent
+	if out.Leader.IsZero() {
+		out.LastTerm = r.group.LastTerm()
+	}
+	if conf, err := r.group.Configuration(); err == nil {
+		self, _ := conf.Has(r.group.Replica())
+		out.Voter, out.Config = self.Voter, conf.Index
+		for _, s := range conf.Servers {
+			if s.Voter && out.Leader.IsZero() {
+				out.Voters = append(out.Voters, s.Replica)
+			}
+		}
+	}
+	if s := r.group.LastSnapshot(); s != nil {
+		out.Snapshot = &controller.Snapshot{Partition: r.id, Replica: r.group.Replica(), Index: s.Index, Term: s.Term, Size: s.Size}
+	}
+	if !out.Leads {
+		return out
+	}
+	r.machine.describe(&out)
+	v, err := Observe(r.group)
+	if err != nil {
+		return out
+	}
+	for _, m := range v.Members {
+		out.Members = append(out.Members, heartbeat.Member{Replica: m.Replica, Voter: m.Voter, Alive: m.Alive, Match: m.Match, CaughtUp: m.CaughtUp || m.KeepsPace})
+	}
+	return out
+}

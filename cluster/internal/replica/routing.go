@@ -1,0 +1,92 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+)
+
+var (
+	errMoved     = fsm.Errorf(fsm.Moved, "the partition's slots have changed; the request was not applied")
+	errSplitting = &fsm.Error{Kind: fsm.Unavailable, Msg: "the partition is being split; the request was not applied", After: time.Second}
+)
+
+// Locate returns the partition that owns a slot according to this node's table. The table must be
+// bootstrapped; see meta.Group.Table.
+func (c *Client) Locate(slot fsm.Slot) controller.Partition {
+	st := c.set.conf.Meta.State()
+	row, _ := st.Partition(st.PartitionOf(slot))
+	return row
+}
+
+// Relocate returns the group that owns a slot, after the group from has rejected it as Moved. It is
+// the function that rpc.Call needs.
+func (c *Client) Relocate(ctx context.Context, slot fsm.Slot, from uint32) uint32 {
+	st := c.awaitTable(ctx, func(st *controller.State) bool { return rpc.GroupOf(st.PartitionOf(slot)) != from })
+	return rpc.GroupOf(st.PartitionOf(slot))
+}
+
+// awaitTable returns the controller's state once it satisfies changed, or after rpc.MaxBackoff. The
+// wait is bounded because after an unsafe recovery it is the partition that must catch up.
+func (c *Client) awaitTable(ctx context.Context, changed func(*controller.State) bool) *controller.State {
+	ctx, cancel := context.WithTimeout(ctx, rpc.MaxBackoff)
+	defer cancel()
+	for {
+		st := c.set.conf.Meta.State()
+		if changed(st) || ctx.Err() != nil {
+			return st
+		}
+		c.set.conf.Meta.AwaitChange(ctx, st)
+	}
+}
+
+// Cover calls f concurrently for every partition, and returns the first error. If f returns Moved,
+// Cover calls it for each partition that has the same slots in a later table. So the ranges of the
+// calls that succeed cover every slot exactly once.
+func (c *Client) Cover(ctx context.Context, f func(controller.Partition) error) error {
+	st, err := c.set.conf.Meta.Table(ctx)
+	if err != nil {
+		return err
+	}
+	return c.cover(ctx, st, fsm.Range{Last: fsm.Slots - 1}, f)
+}
+
+func (c *Client) cover(ctx context.Context, st *controller.State, slots fsm.Range, f func(controller.Partition) error) error {
+	rows := st.Covering(slots)
+	if rows[0].Range.First != slots.First || rows[len(rows)-1].Range.Last != slots.Last {
+		return errSplitting // ranges only shrink, unless the controller has been recovered
+	}
+	errs := make([]error, len(rows))
+	var wg sync.WaitGroup
+	for i, row := range rows {
+		wg.Go(func() {
+			if errs[i] = f(row); fsm.KindOf(errs[i]) != fsm.Moved {
+				return
+			}
+			next := c.awaitTable(ctx, func(st *controller.State) bool { return st.PartitionOf(row.Range.Last) != row.ID })
+			if errs[i] = errSplitting; ctx.Err() == nil {
+				errs[i] = c.cover(ctx, next, row.Range, f)
+			}
+		})
+	}
+	wg.Wait()
+	return cmp.Or(errs...)
+}
+
+// Broadcast commits an InstallHunt or a DeleteHunt for every slot. A partition that splits after it
+// has applied the command passes the effect on to its child.
+func (c *Client) Broadcast(ctx context.Context, cmd *partition.Command) error {
+	return c.Cover(ctx, func(row controller.Partition) error {
+		res, err := c.Propose(ctx, row.ID, cmd)
+		if err == nil && res.Slots.Last < row.Range.Last {
+			return errMoved
+		}
+		return err
+	})
+}

@@ -1,0 +1,171 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"cairn/cluster/internal/heartbeat"
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+	"cairn/store"
+)
+
+// A damaged replica never rejoins its group, because it may have forgotten votes and entries. If the
+// partition has a leader, a new incarnation is filled from it. Otherwise the damaged data may be the
+// last copy, so it is kept, and an operator can recover the partition from what is readable.
+
+// quarantineAll quarantines the shared log when its structure is corrupt, which damages every replica.
+func (s *Set) quarantineAll(cause error) error {
+	groups, err := s.conf.Dir.QuarantineLogs()
+	if err != nil {
+		return errors.Join(cause, err)
+	}
+	for _, info := range groups {
+		name, err := fsm.ParseReplica(info.Replica)
+		if err != nil {
+			return err
+		}
+		s.markDamaged(rpc.PartitionOf(info.Group), name, cause)
+	}
+	return nil
+}
+
+func (s *Set) markDamaged(p fsm.PartitionID, name fsm.Replica, cause error) {
+	s.log.Error("replica data is damaged; it will be restored from other replicas, if there are any", "partition", p, "replica", name, "err", cause)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.damaged[p], s.recovering[p] = name, true
+	delete(s.salvageable, p) // only scanDamaged adds entries
+}
+
+func (s *Set) clearDamaged(p fsm.PartitionID) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.damaged, p)
+	delete(s.salvageable, p)
+}
+
+// scanDamaged records how much of each damaged replica is readable.
+func (s *Set) scanDamaged() error {
+	for p, name := range s.Damaged() {
+		data, err := s.conf.Dir.Salvage(rpc.GroupOf(p))
+		if err != nil {
+			return err
+		}
+		last, covered, contiguous, err := raftgroup.SalvageExtent(data)
+		if err = errors.Join(err, data.Close()); err != nil {
+			return fmt.Errorf("scan the damaged replica of partition %d: %w", p, err)
+		}
+		if last.Index > 0 {
+			s.mu.Lock()
+			s.salvageable[p] = heartbeat.Replica{Partition: p, Replica: name, Last: last.Index, LastTerm: last.Term, Applied: contiguous, Covered: covered}
+			s.mu.Unlock()
+		}
+	}
+	return nil
+}
+
+// salvage is adopt for a damaged survivor: the new history starts from whatever is readable, and the
+// corrupt files go to quarantine/. A crash before the new log exists restarts it, from the new
+// snapshot if that was written.
+func (s *Set) salvage(row controller.Partition) error {
+	began := time.Now()
+	p, as, dir := row.ID, row.Adopter(), s.conf.Dir
+	logs, err := dir.Logs()
+	if err == nil {
+		err = logs.Quarantine(rpc.GroupOf(p)) // needed if the corruption was found after startup
+	}
+	if err != nil {
+		return err
+	}
+	data, err := dir.Salvage(rpc.GroupOf(p))
+	if err != nil {
+		return err
+	}
+	defer data.Close()
+	m := &salvageMachine{Machine: NewMachine(s.hooks.NewHunt), rules: s.hooks.Rules}
+	conf := raftgroup.Config{Name: Name(p), Replica: row.Adopt, Machine: m}
+	have, missing, err := raftgroup.Salvage(conf, data, initEntry(row))
+	if err == nil && have.Index == 0 {
+		err = fmt.Errorf("nothing of %s can be read: %w", row.Adopt, store.ErrCorrupt)
+		s.markDamaged(p, as, err)
+	}
+	if err != nil {
+		return err
+	}
+	if err := data.QuarantineCorruptSnapshots(); err != nil {
+		return err
+	}
+	conf.Snapshots = data.Snapshots
+	if err := raftgroup.WriteSingleVoterSnapshot(conf, have, as); err != nil {
+		return err
+	}
+	if err := s.incarnations.record(p, as); err != nil {
+		return err
+	}
+	if _, err := logs.Create(rpc.GroupOf(p), as.String()); err != nil {
+		return err
+	}
+	if err := data.Release(); err != nil {
+		return err
+	}
+	s.clearDamaged(p)
+	s.log.Warn("partition salvaged from a damaged replica", "partition", p, "from", row.Adopt, "as", as,
+		"last", have.Index, "missing", missing, "rejected", m.rejected, "took", time.Since(began))
+	return s.start(p, as, false)
+}
+
+// salvageMachine replays a log with gaps. If the entry that installed a hunt is missing, it installs
+// the hunt's current rules; otherwise all later commands of that hunt would be rejected.
+type salvageMachine struct {
+	*Machine
+	rules    func(fsm.HuntRef) []byte
+	rejected int // commands that were stale nevertheless
+}
+
+func (m *salvageMachine) Apply(_ uint64, entry []byte) (any, error) {
+	commands, err := partition.Decode(entry)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range commands {
+		res, err := m.applyOne(c.Now, &c.Command)
+		if isStale(res) && c.Command.NeedsHunt() {
+			res, err = m.installAndRetry(c.Now, &c.Command, res)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if isStale(res) {
+			m.rejected++
+		}
+	}
+	return nil, nil
+}
+
+// installAndRetry applies a command again under its hunt's current rules. It returns stale if the
+// hunt no longer exists.
+func (m *salvageMachine) installAndRetry(now fsm.Time, c *partition.Command, stale partition.Result) (partition.Result, error) {
+	rules := m.rules(fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation})
+	if rules == nil {
+		return stale, nil
+	}
+	if _, err := m.applyOne(now, partition.InstallHunt(c.Hunt, c.Incarnation, max(c.Version, 1), rules)); err != nil {
+		return stale, err
+	}
+	return m.applyOne(now, c)
+}
+
+func (m *salvageMachine) applyOne(now fsm.Time, c *partition.Command) (partition.Result, error) {
+	var b partition.Batch
+	b.Add(now, c)
+	results, err := m.m.Apply(b.Bytes())
+	if err != nil {
+		return partition.Result{}, err
+	}
+	return results[0], nil
+}

@@ -1,0 +1,293 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+	"cairn/store"
+)
+
+// Name names a partition's group in logs, metrics and the data directory.
+func Name(p fsm.PartitionID) string { return fmt.Sprintf("p%04d", p) }
+
+// SnapshotsOf returns the Name for a group ID, as store.Options.SnapshotsOf requires.
+func SnapshotsOf(group uint32) string { return Name(rpc.PartitionOf(group)) }
+
+// Open opens every replica in the store's registry. A corrupt one is quarantined and reported as
+// damaged until the controller replaces it.
+func (s *Set) Open(hooks engine.Hooks) error {
+	s.hooks = hooks
+	if err := s.deleteOrphanedSnapshots(); err != nil { // first, because the logs may need the space
+		return fmt.Errorf("delete the snapshots of dropped replicas: %w", err)
+	}
+	if err := s.openAll(); err != nil {
+		return err
+	}
+	return s.scanDamaged()
+}
+
+var errQuarantined = errors.New("quarantined at an earlier start")
+
+func (s *Set) openAll() error {
+	logs, err := s.conf.Dir.Logs()
+	if errors.Is(err, store.ErrCorrupt) {
+		return s.quarantineAll(err)
+	}
+	if err != nil {
+		return fmt.Errorf("open the partitions' log: %w", err)
+	}
+	for _, info := range logs.Groups() {
+		p := rpc.PartitionOf(info.Group)
+		name, err := fsm.ParseReplica(info.Replica)
+		if err != nil {
+			return err
+		}
+		if info.Quarantined {
+			s.markDamaged(p, name, cmp.Or(info.Err, errQuarantined))
+			continue
+		}
+		err = s.start(p, name, false)
+		if errors.Is(err, store.ErrCorrupt) {
+			s.markDamaged(p, name, err)
+			err = logs.Quarantine(info.Group)
+		}
+		if err != nil {
+			return err
+		}
+		s.mu.Lock()
+		s.recovering[p] = true
+		s.mu.Unlock()
+	}
+	return nil
+}
+
+// deleteOrphanedSnapshots completes drops that a crash interrupted after the log was deleted.
+func (s *Set) deleteOrphanedSnapshots() error {
+	dir := s.conf.Dir
+	registered, err := dir.Replicas()
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, store.ErrCorrupt) {
+		return nil // opening the logs reports the problem
+	}
+	if err != nil || len(registered) == 0 { // an empty registry may have replaced a corrupt one
+		return err
+	}
+	names, err := dir.SnapshotGroups()
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		var p fsm.PartitionID
+		if n, _ := fmt.Sscanf(name, "p%d", &p); n == 0 || name != Name(p) {
+			continue // belongs to the controller
+		}
+		if slices.ContainsFunc(registered, func(info store.GroupInfo) bool { return info.Group == rpc.GroupOf(p) }) {
+			continue
+		}
+		s.log.Info("deleting the snapshots of a dropped replica", "partition", p)
+		if err := dir.DropSnapshots(name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Create starts an empty replica, or returns it if it is already running. A name that was used
+// before is rejected and reported as damaged.
+func (s *Set) Create(p fsm.PartitionID, name fsm.Replica) (*Replica, error) {
+	if r := s.Get(p); r != nil {
+		if r.group.Replica() == name {
+			return r, nil
+		}
+		return nil, fmt.Errorf("partition %d runs here as %s, not %s", p, r.group.Replica(), name)
+	}
+	if err := s.create(p, name, nil, startup{}); err != nil {
+		return nil, err
+	}
+	return s.Get(p), nil
+}
+
+// create starts a replica under a name that has not run before. seed, if not nil, writes its first
+// snapshot.
+//
+// The name is recorded only once the storage is in place, so that a crash or a full disk does not use
+// it up. The first replicas of a partition that a split creates are voters from the start, and a new
+// name could be assigned only by a quorum of the others.
+func (s *Set) create(p fsm.PartitionID, name fsm.Replica, seed func(*store.Snapshots) error, up startup) error {
+	// Reuse is safe while bootstrapping, because the cluster has acknowledged nothing.
+	if s.incarnations.used(p, name) && !s.conf.Identity.Bootstrapping {
+		s.markDamaged(p, name, errUsed)
+		return errUsed
+	}
+	dir := s.conf.Dir
+	logs, err := dir.Logs()
+	if err != nil {
+		return err
+	}
+	if err := dir.DropSnapshots(Name(p)); err != nil { // of an earlier incarnation or attempt
+		return err
+	}
+	snaps, err := dir.Snapshots(Name(p))
+	if err == nil && seed != nil {
+		err = seed(snaps)
+	}
+	if err != nil {
+		return err
+	}
+	log, err := logs.Create(rpc.GroupOf(p), name.String())
+	if err != nil {
+		return fmt.Errorf("create the log of partition %d: %w", p, err)
+	}
+	if err := s.incarnations.ensure(p, name); err != nil {
+		return errors.Join(err, logs.Drop(rpc.GroupOf(p))) // it would block the next attempt
+	}
+	return s.run(p, name, log, snaps, up)
+}
+
+// openStorage opens a replica's log and snapshots, and verifies that there is no gap between them.
+func (s *Set) openStorage(p fsm.PartitionID, name fsm.Replica, create bool) (*store.GroupLog, *store.Snapshots, error) {
+	dir := s.conf.Dir
+	logs, err := dir.Logs()
+	if err != nil {
+		return nil, nil, err
+	}
+	open := logs.Open
+	if create {
+		if err := dir.DropSnapshots(Name(p)); err != nil { // of an earlier incarnation
+			return nil, nil, err
+		}
+		open = logs.Create
+	}
+	log, err := open(rpc.GroupOf(p), name.String())
+	if err != nil {
+		return nil, nil, fmt.Errorf("open the log of partition %d: %w", p, err)
+	}
+	snaps, err := dir.Snapshots(Name(p))
+	if err != nil {
+		return nil, nil, fmt.Errorf("open the snapshots of partition %d: %w", p, err)
+	}
+	if err := raftgroup.VerifyStorage(log, snaps); err != nil {
+		return nil, nil, fmt.Errorf("verify partition %d: %w", p, err)
+	}
+	return log, snaps, nil
+}
+
+// start runs a replica on existing or newly created storage.
+func (s *Set) start(p fsm.PartitionID, name fsm.Replica, create bool) error {
+	log, snaps, err := s.openStorage(p, name, create)
+	if err != nil {
+		return err
+	}
+	return s.run(p, name, log, snaps, startup{})
+}
+
+// startup holds what speeds up the start of a partition that a split has created.
+type startup struct {
+	restored *partition.Machine // in the state of the newest snapshot; may be nil
+	campaign bool
+}
+
+func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snaps *store.Snapshots, up startup) error {
+	if err := s.incarnations.ensure(p, name); err != nil {
+		return err
+	}
+	m := NewMachine(s.hooks.NewHunt)
+	m.opened, m.hashes, m.restored, m.split = s.conf.Clock.Time(), newHasher(s.Limits.Hashes), up.restored, s.split
+	conf := s.conf.Raft(Name(p))
+	conf.Campaign, conf.SnapshotDue = up.campaign, m.shrunk.Load
+	conf.ID, conf.Name, conf.Replica, conf.Machine = rpc.GroupOf(p), Name(p), name, m
+	conf.Logs, conf.Stable, conf.Snapshots = log, log, snaps
+	conf.SnapshotSlots, conf.ClockValid, conf.DeferAppends = s.Limits.SnapshotSends, s.conf.Clock.Settled, true
+	conf.Discarded = m.discarded
+	conf.Purge = func() error {
+		log.RequestPurge()
+		return snaps.Purge()
+	}
+	group, err := raftgroup.Open(conf)
+	if err != nil {
+		m.hashes.close()
+		return err
+	}
+	queue := raftgroup.NewQueue(group, s.pacer, raftgroup.QueueEvents{Committed: s.conf.Committed, Rejected: s.conf.Rejected})
+	r := &Replica{
+		id: p, group: group, queue: queue, machine: m, opened: time.Now(), reconfiguring: make(chan struct{}, 1),
+		log: s.log, meta: s.conf.Meta, hooks: s.hooks, tracer: s.conf.Tracer,
+	}
+	s.mu.Lock()
+	closed := s.closed
+	if !closed {
+		s.open[p] = r
+	}
+	s.mu.Unlock()
+	if closed { // Close ran in the meantime and missed this replica
+		r.close()
+		return s.ctx.Err()
+	}
+	return nil
+}
+
+// Stop closes a replica and keeps its data.
+func (s *Set) Stop(r *Replica) {
+	s.remove(r.id)
+	r.close()
+}
+
+// remove takes a replica out of the set without closing it, and returns it or nil.
+func (s *Set) remove(p fsm.PartitionID) *Replica {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r := s.open[p]
+	delete(s.open, p)
+	return r
+}
+
+// Drop closes a partition's replica, if it is open, and deletes its data.
+func (s *Set) Drop(p fsm.PartitionID) error {
+	r := s.remove(p)
+	s.clearDamaged(p)
+	if r != nil {
+		r.close()
+	}
+	return s.deleteData(p)
+}
+
+func (s *Set) deleteData(p fsm.PartitionID) error {
+	logs, err := s.conf.Dir.Logs()
+	if err != nil {
+		return err
+	}
+	if err := logs.Drop(rpc.GroupOf(p)); err != nil {
+		return err
+	}
+	return s.conf.Dir.DropSnapshots(Name(p))
+}
+
+// Bootstrap creates the first replica of each partition of a new cluster, and commits its slot
+// range. It may be repeated after a crash.
+func (s *Set) Bootstrap(ctx context.Context, rows []controller.Partition) error {
+	for _, row := range rows {
+		r, err := s.Create(row.ID, row.Target[0].Replica)
+		if err != nil {
+			return err
+		}
+		if err := r.group.Bootstrap(); err != nil {
+			return err
+		}
+	}
+	for _, row := range rows { // a second pass, so that the elections overlap
+		if err := s.Get(row.ID).Initialize(ctx, row); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,148 @@
+package rotation
+
+import (
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"cairn/cluster/internal/clock"
+	"cairn/cluster/internal/identity"
+	"cairn/cluster/internal/transport"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+const (
+	// Lifetime is the validity of a node's certificate.
+	Lifetime = 30 * 24 * time.Hour
+	// renewAfter is the age at which a certificate is replaced.
+	renewAfter = 24 * time.Hour
+	// logInterval limits the logging of keys that cannot be adopted, which repeats at every dial.
+	logInterval = time.Minute
+)
+
+// Certificates keeps a node's certificate valid for its peers. Every member holds the CA's key, so
+// it issues its own certificate, in memory and without a quorum: at every start, daily, when the
+// keys change, and when a member's clock is ahead. It is safe for concurrent use.
+type Certificates struct {
+	id       *identity.Identity
+	clock    *clock.Clock
+	isMember func(fsm.NodeID) bool
+	log      *slog.Logger
+	link     *transport.Link
+
+	mu      sync.Mutex
+	issued  time.Time // monotonic
+	expires time.Time
+	logged  time.Time
+}
+
+// NewCertificates returns a node's Certificates. NewLink must be called next.
+func NewCertificates(id *identity.Identity, c *clock.Clock, isMember func(fsm.NodeID) bool, log *slog.Logger) *Certificates {
+	return &Certificates{id: id, clock: c, isMember: isMember, log: log}
+}
+
+// NewLink completes conf with the node's credentials, and returns a link whose credentials c renews.
+func (c *Certificates) NewLink(conf transport.Config) (_ *transport.Link, err error) {
+	c.issued, c.expires = time.Now(), expiry(c.clock.Now())
+	if conf.Credentials, err = c.id.Credentials(c.expires); err != nil {
+		return nil, err
+	}
+	conf.OwnsID, conf.Exchanger, conf.Now = identity.OwnsID, c, c.clock.Now
+	c.id.Keys.OnChange(func() {
+		public := c.id.Keys.Load().Public
+		c.log.Info("the cluster's keys changed", "generation", public.Latest.Number, "phase", public.Phase.String())
+		c.issue(c.clock.Now())
+	})
+	c.link, err = transport.New(conf)
+	return c.link, err
+}
+
+// expiry returns the end of a certificate issued at now. X.509 has a resolution of one second.
+func expiry(now time.Time) time.Time { return now.Add(Lifetime).Truncate(time.Second) }
+
+// Expires returns the expiry of the node's certificate.
+func (c *Certificates) Expires() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.expires
+}
+
+func (c *Certificates) issue(now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	creds, err := c.id.Credentials(expiry(now))
+	if err == nil {
+		err = c.link.SetCredentials(creds)
+	}
+	if err != nil {
+		c.log.Error("cannot renew this node's certificate", "err", err)
+		return
+	}
+	c.issued, c.expires = time.Now(), expiry(now)
+}
+
+// renew replaces a certificate that is old by a clock that reads now. The monotonic clock counts
+// too, so that a certificate issued while a clock was far ahead does not last.
+func (c *Certificates) renew(now time.Time) {
+	c.mu.Lock()
+	due := c.expires.Sub(now) < Lifetime-renewAfter || time.Since(c.issued) > renewAfter
+	c.mu.Unlock()
+	if due {
+		c.issue(now)
+	}
+}
+
+// offer is the message of an exchange; see transport.Exchanger.
+type offer struct {
+	Now  fsm.Time        `json:"now"`
+	Keys controller.Keys `json:"keys"`
+}
+
+// Offer implements transport.Exchanger.
+func (c *Certificates) Offer(to fsm.NodeID) []byte {
+	o := offer{Now: c.clock.Time()}
+	if c.isMember(to) {
+		o.Keys = c.id.Keys.Load().Public
+	}
+	raw, _ := json.Marshal(o) // numbers, strings and bytes always encode
+	return raw
+}
+
+// Accept implements transport.Exchanger. Of two clocks that disagree, either may be wrong, so the
+// certificate is made valid by the later one.
+func (c *Certificates) Accept(from fsm.NodeID, raw []byte) {
+	var o offer
+	if json.Unmarshal(raw, &o) != nil {
+		return // the next handshake fails, and reports that
+	}
+	c.adopt(o.Keys, from)
+	now := c.clock.Now()
+	if c.isMember(from) && o.Now.Std().After(now) {
+		now = o.Now.Std()
+	}
+	c.renew(now)
+}
+
+// adopt moves to the keys of a later record, and reports whether that succeeded or was unnecessary.
+func (c *Certificates) adopt(public controller.Keys, from fsm.NodeID) bool {
+	err := c.id.Keys.Adopt(public)
+	if err == nil {
+		return true
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if time.Since(c.logged) < logInterval {
+		return false
+	}
+	c.logged = time.Now()
+	if errors.Is(err, identity.ErrUnrelated) {
+		c.log.Error("another node has unrelated keys: remove whichever of the two \"cairn operator keys\" reports as unreachable, and join it again with a new data directory; keep the old one",
+			"from", from, "err", err)
+	} else {
+		c.log.Error("cannot adopt the cluster's new keys; retrying", "from", from, "err", err)
+	}
+	return false
+}

@@ -1,0 +1,153 @@
+// Package rotation renews a node's certificate, and rotates the cluster's CA and cluster key.
+// DESIGN.md describes the protocol and its failure cases.
+package rotation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"cairn/cluster/internal/meta"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+)
+
+const (
+	// idleInterval is the time between checks of the certificate's age.
+	idleInterval = 5 * time.Second
+	// busyInterval is the time between attempts to advance a rotation.
+	busyInterval = 100 * time.Millisecond
+	// maxAttempts limits how often Begin starts over because the members changed.
+	maxAttempts = 3
+)
+
+// Service is one node's part in rotations. It is safe for concurrent use.
+type Service struct {
+	certs  *Certificates
+	meta   *meta.Group
+	router *rpc.Router
+}
+
+// New returns a Service and registers its RPC handler.
+func New(certs *Certificates, m *meta.Group, r *rpc.Router) *Service {
+	s := &Service{certs: certs, meta: m, router: r}
+	reportMethod.Handle(r, s.serveReport)
+	return s
+}
+
+// CertificateExpiry returns the expiry of this node's certificate.
+func (s *Service) CertificateExpiry() time.Time { return s.certs.Expires() }
+
+// Begun describes a rotation that has been committed.
+type Begun struct {
+	Generation uint64
+	JoinTokens []string // ids of the join tokens that it revoked
+}
+
+// Begin commits the first step of a rotation. The controller's leader, whichever node that is,
+// completes it. With teamTokens, it also replaces the key that signs team tokens. The errors are
+// those of [controller.BeginRotation].
+func (s *Service) Begin(ctx context.Context, act audit.Act, teamTokens bool) (b Begun, err error) {
+	for range maxAttempts {
+		if b, err = s.begin(ctx, act, teamTokens); err == nil || fsm.KindOf(err) != fsm.PreconditionFailed {
+			return b, err
+		}
+	}
+	return b, fsm.Errorf(fsm.Conflict, "%v", err)
+}
+
+func (s *Service) begin(ctx context.Context, act audit.Act, teamTokens bool) (b Begun, err error) {
+	if err := s.meta.ReadIndex(ctx); err != nil {
+		return b, err
+	}
+	st, keyring := s.meta.State(), s.certs.id.Keys
+	if err := keyring.Adopt(st.Keys()); err != nil {
+		return b, err
+	}
+	keys := keyring.Load()
+	if keys.Public.Compare(st.Keys()) != 0 {
+		return b, fsm.Errorf(fsm.Conflict, "another rotation is in progress: wait until it is complete")
+	}
+	next, err := keys.Next(s.certs.clock.Time(), st.Members(), teamTokens)
+	if err != nil {
+		return b, err
+	}
+	detail := fmt.Sprint("generation ", next.Number)
+	if teamTokens {
+		detail += ", with team tokens"
+	}
+	cmd := &controller.Audited{Act: act.Describe("keys.rotate", "", detail), Command: &controller.BeginRotation{Next: next}}
+	if _, err := s.meta.Propose(ctx, cmd); err != nil {
+		return b, err
+	}
+	b.Generation = next.Number
+	for _, t := range st.Tokens() {
+		if t.Role == "join" {
+			b.JoinTokens = append(b.JoinTokens, t.ID)
+		}
+	}
+	return b, nil
+}
+
+// Run renews the certificate, follows the controller's keys and, on the leader, advances a
+// rotation, until ctx ends.
+func (s *Service) Run(ctx context.Context) {
+	completed := s.certs.id.Keys.Load().Public
+	for ctx.Err() == nil {
+		s.certs.renew(s.certs.clock.Now())
+		st, interval := s.meta.State(), idleInterval
+		if !s.step(ctx, st) {
+			interval = busyInterval
+		}
+		if held := s.certs.id.Keys.Load().Public; !held.Rotating() && held.Compare(completed) != 0 {
+			completed = held
+			s.dropSkipped()
+		}
+		wait, cancel := context.WithTimeout(ctx, interval)
+		s.meta.AwaitChange(wait, st)
+		cancel()
+	}
+}
+
+// step does what is due in a state, and reports whether nothing remains to be done.
+func (s *Service) step(ctx context.Context, st *controller.State) (idle bool) {
+	if !s.certs.adopt(st.Keys(), s.router.Self()) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
+	defer cancel()
+	// A proposal that fails is repeated by the next step.
+	switch held := s.certs.id.Keys.Load().Public; {
+	case !s.meta.Synced():
+		// the state may be arbitrarily old
+	case held.Compare(st.Keys()) > 0:
+		// This node lags, or an unsafe recovery lost entries. Reverting would readmit removed nodes.
+		if s.meta.ReadIndex(ctx) == nil && held.Compare(s.meta.State().Keys()) > 0 {
+			_, _ = s.meta.Propose(ctx, &controller.SetKeys{Keys: held})
+		}
+		return false
+	case held.Rotating() && s.meta.Raft().Leads() && s.confirmed(ctx, st):
+		_, _ = s.meta.Propose(ctx, &controller.SetKeys{Keys: held.Advance()})
+	}
+	return !st.Keys().Rotating()
+}
+
+// confirmed reports whether every member that is not down has durably entered the current phase.
+func (s *Service) confirmed(ctx context.Context, st *controller.State) bool {
+	alive := slices.DeleteFunc(st.Members(), func(m controller.Member) bool { return m.State != controller.Alive })
+	return !slices.ContainsFunc(s.poll(ctx, st.Keys(), alive), func(n Node) bool { return !n.Current })
+}
+
+// dropSkipped closes the connections to members that a rotation did not wait for. One that is cut
+// off from the controller's leader only would otherwise keep accepting the retired keys. Its next
+// handshake fails, and it then obtains the current ones.
+func (s *Service) dropSkipped() {
+	for _, m := range s.meta.State().Members() {
+		if m.State == controller.Down && m.ID != s.router.Self() {
+			s.certs.link.Drop(m.ID)
+		}
+	}
+}

@@ -1,0 +1,100 @@
+package rotation
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"cairn/cluster/internal/clock"
+	"cairn/cluster/internal/rpc"
+	"cairn/cluster/internal/transport"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// reportTimeout bounds the wait for one member's report.
+const reportTimeout = 2 * time.Second
+
+// Report is what a member holds durably.
+type Report struct {
+	Generation  uint64           `json:"generation"`
+	Phase       controller.Phase `json:"phase"`
+	Fingerprint string           `json:"fingerprint"` // of that generation's CA
+	Expires     fsm.Time         `json:"expires"`     // of the member's certificate
+}
+
+var reportMethod = rpc.Method[struct{}, Report]{ID: rpc.IDKeys, Request: rpc.Empty, Response: rpc.JSON[Report]()}
+
+// serveReport adopts the local state's keys first, which saves the leader a round of polling.
+func (s *Service) serveReport(context.Context, fsm.NodeID, uint32, struct{}) (Report, error) {
+	s.certs.adopt(s.meta.State().Keys(), s.router.Self())
+	k := s.certs.id.Keys.Load()
+	return Report{k.Public.Latest.Number, k.Public.Phase, k.Latest.Authority.Fingerprint(), fsm.TimeOf(s.certs.Expires())}, nil
+}
+
+// Node is a member and its report.
+type Node struct {
+	Member controller.Member
+	Report
+	Err     error // why there is no report
+	Current bool  // it has the cluster's latest generation, in the cluster's phase or a later one
+}
+
+// Status describes the cluster's keys.
+type Status struct {
+	Keys        controller.Keys
+	Fingerprint string // of the latest CA
+	Nodes       []Node // current members
+	// Exposed are the removed nodes that were given the latest generation.
+	Exposed []controller.Member
+}
+
+// Status reads the controller's keys linearizably, and asks every member for its report.
+func (s *Service) Status(ctx context.Context) (Status, error) {
+	if err := s.meta.ReadIndex(ctx); err != nil {
+		return Status{}, err
+	}
+	st := s.meta.State()
+	status := Status{Keys: st.Keys()}
+	var members []controller.Member
+	for _, m := range st.Members() {
+		if m.State != controller.Left {
+			members = append(members, m)
+		} else if wasGiven(&status.Keys.Latest, &m) {
+			status.Exposed = append(status.Exposed, m)
+		}
+	}
+	status.Nodes = s.poll(ctx, status.Keys, members)
+	var err error
+	status.Fingerprint, err = transport.Fingerprint(status.Keys.Latest.CA)
+	return status, err
+}
+
+// wasGiven reports whether a node received a generation, in an envelope or when it joined.
+func wasGiven(g *controller.Generation, m *controller.Member) bool {
+	return g.Number == 1 || g.Created.Std().Sub(m.Joined.Std()) <= clock.MaxSkew ||
+		slices.ContainsFunc(g.Envelopes, func(e controller.Envelope) bool { return e.Node == m.ID })
+}
+
+// poll asks the members for their reports concurrently, and compares them with keys.
+func (s *Service) poll(ctx context.Context, keys controller.Keys, members []controller.Member) []Node {
+	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	defer cancel()
+	fingerprint, _ := transport.Fingerprint(keys.Latest.CA) // empty on error, which matches no report
+	nodes := make([]Node, len(members))
+	var wg sync.WaitGroup
+	for i, m := range members {
+		wg.Go(func() {
+			n := &nodes[i]
+			if n.Member = m; m.ID == s.router.Self() {
+				n.Report, n.Err = s.serveReport(ctx, m.ID, rpc.ControllerGroup, struct{}{})
+			} else {
+				n.Report, n.Err = reportMethod.Send(ctx, s.router, m.ID, rpc.ControllerGroup, struct{}{})
+			}
+			n.Current = n.Err == nil && n.Fingerprint == fingerprint && n.Phase >= keys.Phase
+		})
+	}
+	wg.Wait()
+	return nodes
+}

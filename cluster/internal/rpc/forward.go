@@ -1,0 +1,274 @@
+package rpc
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/bits"
+	"sync"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/internal/transport"
+	"cairn/cluster/tracing"
+	"cairn/fsm"
+	"cairn/fsm/wire"
+)
+
+const (
+	// CallsPerQueue is how many batches may be in flight to one partition's leader. While one is
+	// being committed, the next waits in the leader's queue and becomes its next entry. More
+	// calls only make the batches smaller.
+	CallsPerQueue = 2
+	// MaxBatch is the maximum number of commands in a batch.
+	MaxBatch        = 1024
+	maxBatchBytes   = 1 << 20
+	maxRequestBytes = 256 << 10
+	maxQueued       = 16384 // commands per queue; more are rejected as Overloaded
+
+	// minTimeoutClass is the width of the lowest timeout class.
+	minTimeoutClass = 250 * time.Millisecond
+	// deadlineGrace makes a batch outlive its callers, so that their timeouts can be told apart
+	// from an unresponsive node.
+	deadlineGrace = 100 * time.Millisecond
+)
+
+// Forwarder sends requests to partition leaders on other nodes. A request is an encoded slice of
+// commands, each of which has a result of type R.
+//
+// A batch holds the requests that queued while earlier batches were in flight, so batches grow with
+// load and a single request is never delayed. Each partition has its own batches, because a shared
+// response would wait for the slowest partition. The transport still coalesces them into one write.
+//
+//	request:  uvarint n, n × bytes request, bytes trace contexts (empty if none is sampled)
+//	response: R for each command
+type Forwarder[R any] struct {
+	ctx      context.Context
+	router   *Router
+	read     func(*wire.Reader) R
+	rejected func(reason string)
+
+	mu     sync.Mutex
+	queues map[destination]*queue[R]
+}
+
+type destination struct {
+	node  fsm.NodeID
+	group uint32
+}
+
+// queue is guarded by the forwarder's mutex.
+type queue[R any] struct {
+	waiting  []*request[R]
+	commands int // in waiting
+	calls    int // in flight
+}
+
+// request is a queued call of Send. The forwarder's mutex guards sent and abandoned; res and err are
+// valid once done is closed.
+type request[R any] struct {
+	body      []byte
+	commands  int
+	span      *tracing.SpanRef // nil unless sampled
+	arrived   time.Time
+	deadline  time.Time // zero if there is none
+	sent      bool
+	abandoned bool // the caller has returned, so the request must not be sent
+
+	done chan struct{}
+	res  []R
+	err  error
+}
+
+// NewForwarder returns a forwarder whose calls end with ctx. It decodes results with read, and calls
+// rejected with an admission reason for each request that it drops.
+func NewForwarder[R any](ctx context.Context, r *Router, read func(*wire.Reader) R, rejected func(reason string)) *Forwarder[R] {
+	return &Forwarder[R]{ctx: ctx, router: r, read: read, rejected: rejected, queues: map[destination]*queue[R]{}}
+}
+
+// Send forwards a request of at most MaxBatch commands and returns their results. The error is
+// Overloaded if the queue is full, and otherwise that of the batch's call. If ctx ends first, it
+// wraps transport.ErrUnsent or ErrLost.
+func (f *Forwarder[R]) Send(ctx context.Context, to fsm.NodeID, group uint32, body []byte, commands int) (res []R, err error) {
+	req := &request[R]{body: body, commands: commands, span: tracing.RefOf(ctx), done: make(chan struct{}), arrived: time.Now()}
+	req.deadline, _ = ctx.Deadline()
+	dst := destination{to, group}
+	f.mu.Lock()
+	q := f.queues[dst]
+	if q == nil {
+		q = &queue[R]{}
+		f.queues[dst] = q
+	}
+	if q.commands+commands > maxQueued {
+		f.mu.Unlock()
+		f.rejected(admission.ReasonQueueFull)
+		return res, admission.Reject("too many commands are queued for this partition's leader; the request was not applied")
+	}
+	q.waiting, q.commands = append(q.waiting, req), q.commands+commands
+	start := q.calls < CallsPerQueue
+	if start {
+		q.calls++
+	}
+	f.mu.Unlock()
+	if start {
+		go f.drain(dst, q)
+	}
+	select {
+	case <-req.done:
+		return req.res, req.err
+	case <-ctx.Done():
+		return res, fmt.Errorf("%w: %w", f.abandon(req, ctx.Err()), ctx.Err())
+	}
+}
+
+// abandon withdraws a request and returns ErrUnsent, or ErrLost if it is too late for that.
+func (f *Forwarder[R]) abandon(req *request[R], cause error) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if req.sent {
+		return transport.ErrLost
+	}
+	req.abandoned = true
+	if errors.Is(cause, context.DeadlineExceeded) {
+		f.rejected(admission.ReasonDeadline)
+	}
+	return transport.ErrUnsent
+}
+
+// drain sends batches until the queue is empty.
+func (f *Forwarder[R]) drain(dst destination, q *queue[R]) {
+	for {
+		f.mu.Lock()
+		batch, size := q.nextBatch()
+		if len(batch) == 0 {
+			q.calls--
+			if q.calls == 0 {
+				delete(f.queues, dst)
+			}
+		}
+		f.mu.Unlock()
+		if len(batch) == 0 {
+			return
+		}
+		ctx, cancel := batchContext(f.ctx, batch)
+		err := f.router.callRemote(ctx, dst.group, dst.node, Call{
+			Method: IDCommands, Body: encodeBatch(batch, size),
+			Decode: func(body []byte) error { return f.decodeResults(body, batch) },
+		})
+		cancel()
+		for _, req := range batch {
+			req.err = err
+			close(req.done)
+		}
+	}
+}
+
+// nextBatch removes a batch from the queue and returns it with its size in bytes. All its requests
+// have a similar timeout, because the leader sees only the batch's deadline and would otherwise
+// commit commands whose callers have long returned.
+func (q *queue[R]) nextBatch() (batch []*request[R], size int) {
+	rest, commands := q.waiting[:0], 0
+	batch = make([]*request[R], 0, min(len(q.waiting), MaxBatch))
+	for _, req := range q.waiting {
+		switch {
+		case req.abandoned:
+			q.commands -= req.commands
+		case len(batch) == 0,
+			commands+req.commands <= MaxBatch && size+len(req.body) <= maxBatchBytes && req.timeoutClass() == batch[0].timeoutClass():
+			size, commands = size+len(req.body), commands+req.commands
+			req.sent = true
+			batch = append(batch, req)
+		default:
+			rest = append(rest, req)
+		}
+	}
+	q.commands -= commands
+	clear(q.waiting[len(rest):])
+	q.waiting = rest
+	return batch, size
+}
+
+// timeoutClass groups timeouts by powers of two, up to AttemptTimeout.
+func (req *request[R]) timeoutClass() int {
+	timeout := AttemptTimeout
+	if !req.deadline.IsZero() {
+		timeout = min(timeout, req.deadline.Sub(req.arrived))
+	}
+	return bits.Len64(uint64(max(timeout/minTimeoutClass, 0)))
+}
+
+// batchContext ends shortly after the batch's last deadline. The leader then drops what is still queued.
+func batchContext[R any](ctx context.Context, batch []*request[R]) (context.Context, context.CancelFunc) {
+	var last time.Time
+	for _, req := range batch {
+		if req.deadline.IsZero() {
+			return ctx, func() {}
+		}
+		if req.deadline.After(last) {
+			last = req.deadline
+		}
+	}
+	if time.Until(last) > AttemptTimeout { // the call times out first
+		return ctx, func() {}
+	}
+	return context.WithDeadline(ctx, last.Add(deadlineGrace))
+}
+
+func encodeBatch[R any](batch []*request[R], size int) []byte {
+	w := wire.Writer{B: make([]byte, 0, size+4*len(batch)+8)}
+	w.Uvarint(uint64(len(batch)))
+	sampled := false
+	for _, req := range batch {
+		w.Bytes(req.body)
+		sampled = sampled || req.span != nil
+	}
+	var refs []byte
+	if sampled {
+		spans := make([]*tracing.SpanRef, len(batch))
+		for i, req := range batch {
+			spans[i] = req.span
+		}
+		refs = tracing.AppendRefs(nil, spans)
+	}
+	w.Bytes(refs)
+	return w.B
+}
+
+func (f *Forwarder[R]) decodeResults(body []byte, batch []*request[R]) error {
+	commands := 0
+	for _, req := range batch {
+		commands += req.commands
+	}
+	r, results := wire.NewReader(body), make([]R, commands)
+	for i := range results {
+		results[i] = f.read(r)
+	}
+	for _, req := range batch {
+		req.res, results = results[:req.commands], results[req.commands:]
+	}
+	return FinishResponse(r)
+}
+
+// Forwarded is a request of a received batch.
+type Forwarded struct {
+	Body []byte
+	Span *tracing.SpanRef // nil unless sampled
+}
+
+// DecodeBatch decodes the body of an IDCommands request. The requests alias it.
+func DecodeBatch(body []byte) ([]Forwarded, error) {
+	r := wire.NewReader(body)
+	batch := make([]Forwarded, r.Int(MaxBatch))
+	for i := range batch {
+		batch[i].Body = r.Bytes(maxRequestBytes)
+	}
+	refs := r.Bytes(tracing.RefSize * len(batch))
+	if err := r.Done(); err != nil || len(refs) == 0 {
+		return batch, err
+	}
+	spans, err := tracing.ReadRefs(refs, len(batch))
+	for i, span := range spans {
+		batch[i].Span = span
+	}
+	return batch, err
+}

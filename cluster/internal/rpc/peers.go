@@ -1,0 +1,84 @@
+package rpc
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"cairn/cluster/internal/rpc/breaker"
+	"cairn/fsm"
+)
+
+// PingTimeout is how long a node has to respond to Ping.
+const PingTimeout = 500 * time.Millisecond
+
+// Ping checks that a node's process responds. It bypasses the circuit breaker.
+func (r *Router) Ping(ctx context.Context, to fsm.NodeID) error {
+	ctx, cancel := context.WithTimeout(ctx, PingTimeout)
+	defer cancel()
+	return r.ping(ctx, to)
+}
+
+func (r *Router) ping(ctx context.Context, to fsm.NodeID) error {
+	_, err := r.conf.Link.Call(ctx, to, uint8(IDPing), ControllerGroup, nil)
+	return err
+}
+
+func (r *Router) newBreakers(ctx context.Context) *breaker.Set {
+	log := r.conf.Logger
+	return breaker.New(ctx, breaker.Config{
+		Probe: func(ctx context.Context, to fsm.NodeID) error {
+			if err := r.ping(ctx, to); Unresponsive(err) {
+				return err
+			}
+			return nil // a rejection is a response too
+		},
+		Failed:    Unresponsive,
+		Throttled: throttled,
+		Member:    r.conf.Member,
+		Opened:    func(id fsm.NodeID) { log.Warn("member is unresponsive; circuit breaker opened", "member", id) },
+		Closed:    func(id fsm.NodeID) { log.Info("member responds again; circuit breaker closed", "member", id) },
+	})
+}
+
+// Breakers returns the circuit breakers of all nodes that have been called.
+func (r *Router) Breakers() *breaker.Set { return r.breakers }
+
+// callRemote sends a call's Method and Body to another node, through the circuit breaker and
+// within AttemptTimeout.
+func (r *Router) callRemote(ctx context.Context, group uint32, to fsm.NodeID, c Call) error {
+	err := r.breakers.Do(ctx, to, AttemptTimeout, func(ctx context.Context) error {
+		body, err := r.conf.Link.Call(ctx, to, uint8(c.Method), group, c.Body)
+		if err != nil {
+			return err
+		}
+		return c.Decode(body)
+	})
+	if Unresponsive(err) && ctx.Err() == nil { // the caller's own deadline is not the target's fault
+		r.conf.Unresponsive()
+	}
+	return err
+}
+
+// PickReplica chooses another node with a replica of a group, for a call that any replica can serve.
+// It takes the less loaded of two random choices, which balances nearly as well as taking the least
+// loaded and avoids herding (Mitzenmacher, 2001). It returns "" if there is no other replica or the
+// chosen node's breaker is open.
+func (r *Router) PickReplica(group uint32) fsm.NodeID {
+	nodes := slices.DeleteFunc(r.conf.Locator.Candidates(group), func(id fsm.NodeID) bool { return id == r.conf.Self })
+	if len(nodes) == 0 {
+		return ""
+	}
+	i := rand.IntN(len(nodes))
+	to := nodes[i]
+	if len(nodes) > 1 {
+		if other := nodes[(i+1+rand.IntN(len(nodes)-1))%len(nodes)]; r.breakers.Less(other, to) {
+			to = other
+		}
+	}
+	if r.breakers.Open(to) {
+		return ""
+	}
+	return to
+}

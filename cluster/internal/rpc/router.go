@@ -1,0 +1,284 @@
+// Package rpc delivers requests to the leader of a Raft group, on this node or another.
+//
+// Components declare a [Method] and register its handler on the [Router]. The router guesses the
+// leader, follows the hints in NotLeader errors, and retries with backoff until it has a definite
+// result or the context ends. A circuit breaker per node fails calls to unresponsive nodes early.
+//
+// Invariants:
+//  1. A request travels at most one hop. A node that does not lead returns a hint and never forwards.
+//  2. Once an attempt may have taken effect, the router never reports that the request was not
+//     applied. It returns a result that covers all attempts, or OutcomeUnknown.
+package rpc
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.opentelemetry.io/otel/attribute"
+
+	"cairn/cluster/internal/rpc/breaker"
+	"cairn/cluster/internal/transport"
+	"cairn/cluster/tracing"
+	"cairn/fsm"
+)
+
+// ControllerGroup is the group ID of the controller.
+const ControllerGroup uint32 = 0
+
+// GroupOf returns the group ID of a partition.
+func GroupOf(p fsm.PartitionID) uint32 { return uint32(p) + 1 }
+
+// PartitionOf is the inverse of GroupOf. The group must not be ControllerGroup.
+func PartitionOf(group uint32) fsm.PartitionID { return fsm.PartitionID(group - 1) }
+
+const (
+	// AttemptTimeout limits one attempt on another node.
+	AttemptTimeout = 3 * time.Second
+	// MinBackoff and MaxBackoff bound the random part of Backoff.
+	MinBackoff = 10 * time.Millisecond
+	MaxBackoff = 250 * time.Millisecond
+)
+
+// Locator supplies the router's guesses. Its results may be stale. It must not block.
+type Locator interface {
+	// Leader returns the leader known to this node's replica of a group, or "".
+	Leader(group uint32) fsm.NodeID
+	// Candidates returns a new slice of the nodes that may lead a group, the likeliest first.
+	Candidates(group uint32) []fsm.NodeID
+}
+
+// Link is the part of [transport.Link] that the router uses.
+type Link interface {
+	Call(ctx context.Context, to fsm.NodeID, method uint8, group uint32, body []byte) ([]byte, error)
+}
+
+// Config configures a Router. All fields are required, and the functions must not block.
+type Config struct {
+	Self    fsm.NodeID
+	Link    Link
+	Locator Locator
+	// Member reports whether a node is still a member. The circuit breaker forgets other nodes.
+	Member func(fsm.NodeID) bool
+	Logger *slog.Logger
+	// Forwarded is called after each attempt on a partition of another node, with one of ForwardResults.
+	Forwarded func(result string)
+	// Unresponsive is called when a node is unreachable or misses AttemptTimeout.
+	Unresponsive func()
+}
+
+// Router holds the method table and routes calls. It is safe for concurrent use.
+type Router struct {
+	conf           Config
+	methods        [256]method
+	breakers       *breaker.Set
+	controllerSeen atomic.Int64 // Unix nanoseconds
+
+	mu    sync.Mutex
+	hints map[uint32]fsm.NodeID // last known leader by group
+}
+
+// NewRouter returns a router whose background probes end with ctx, see Wait.
+func NewRouter(ctx context.Context, conf Config) *Router {
+	r := &Router{conf: conf, hints: map[uint32]fsm.NodeID{}}
+	r.breakers = r.newBreakers(ctx)
+	return r
+}
+
+// Wait blocks until the context of NewRouter has ended and all probes have returned.
+func (r *Router) Wait() { r.breakers.Wait() }
+
+// Self returns this node's ID.
+func (r *Router) Self() fsm.NodeID { return r.conf.Self }
+
+// Call describes a request for callers that need more control than Method gives.
+type Call struct {
+	// Local runs the request on this node. It returns NotLeader if the node does not lead.
+	Local func(context.Context) error
+	// Method and Body are sent to another node, and Decode reads its response.
+	Method ID
+	Body   []byte
+	Decode func(body []byte) error
+	// Remote, if set, replaces Method, Body and Decode. It applies its own timeout.
+	Remote func(ctx context.Context, to fsm.NodeID) error
+	// Once marks a request that is not idempotent. It is not retried after an unknown outcome.
+	Once bool
+	// Relocate, if set, returns the group to try after the group from has rejected the request as
+	// Moved. It may block for a bounded time. If it is nil, Route returns the rejection, whatever
+	// earlier attempts did; that is correct only for reads.
+	Relocate func(ctx context.Context, from uint32) uint32
+}
+
+// Route runs a call on the leader of a group, retrying until there is a definite result. If ctx ends
+// first, the error is Unavailable when no attempt can have taken effect, and OutcomeUnknown otherwise.
+func (r *Router) Route(ctx context.Context, group uint32, c Call) (err error) {
+	h := History{Once: c.Once}
+	record := func(outcome error) (retry bool) {
+		retry, err = h.Record(outcome)
+		return retry
+	}
+	for moves := 0; r.Retry(ctx, group, c, record); moves++ {
+		if err == nil || c.Relocate == nil || fsm.KindOf(err) != fsm.Moved {
+			return err
+		}
+		from := group
+		if group = c.Relocate(ctx, from); ctx.Err() != nil || group == from && !Backoff(ctx, moves) {
+			break
+		}
+	}
+	return h.Timeout()
+}
+
+// Retry is the loop of Route, for callers that keep a History for each of several requests. It runs
+// a call on one guess at the group's leader after another, for as long as again returns true for the
+// attempt's error. It returns false if ctx ends first.
+func (r *Router) Retry(ctx context.Context, group uint32, c Call, again func(error) bool) bool {
+	var s search
+	for {
+		to := s.next(func(n int) fsm.NodeID { return r.guess(group, n) })
+		err := r.try(ctx, group, to, c)
+		if err == nil {
+			r.SetHint(group, to)
+		} else if kind := fsm.KindOf(err); kind == fsm.NotLeader {
+			s.redirect(to, fsm.AsError(err).Leader)
+			if group == ControllerGroup && s.hint != "" && to != r.conf.Self {
+				r.controllerSeen.Store(time.Now().UnixNano())
+			}
+			r.SetHint(group, s.hint)
+		} else if kind == fsm.OutcomeUnknown || kind == fsm.Unavailable || errors.Is(err, transport.ErrUnsent) {
+			r.SetHint(group, "")
+		}
+		if !again(err) {
+			return true
+		}
+		if !s.pause(ctx) {
+			return false
+		}
+	}
+}
+
+// try runs a call once on one node: directly if that is this node, otherwise through the circuit
+// breaker and within AttemptTimeout.
+func (r *Router) try(ctx context.Context, group uint32, to fsm.NodeID, c Call) (err error) {
+	if to == "" {
+		return fsm.Errorf(fsm.Unavailable, "no replica of this group is known yet")
+	}
+	ctx, span := tracing.Start(ctx, "attempt")
+	defer func() { tracing.End(span, err) }()
+	if span.IsRecording() {
+		span.SetAttributes(attribute.String("cairn.node", string(to)))
+		if group != ControllerGroup {
+			span.SetAttributes(attribute.Int("cairn.partition", int(PartitionOf(group))))
+		}
+	}
+	switch {
+	case to == r.conf.Self:
+		return c.Local(ctx) // needs no timeout: a leader either commits or steps down
+	case c.Remote != nil:
+		err = c.Remote(ctx, to)
+	default:
+		err = r.callRemote(ctx, group, to, c)
+	}
+	if group != ControllerGroup { // heartbeats would dominate the count
+		r.conf.Forwarded(forwardResult(ctx, err))
+	}
+	return err
+}
+
+// guess returns the n-th guess at a group's leader. The first is the leader known to the local
+// replica or from the last call, if there is one.
+func (r *Router) guess(group uint32, n int) fsm.NodeID {
+	if n == 0 {
+		if leader := r.conf.Locator.Leader(group); leader != "" {
+			return leader
+		}
+		if hint := r.Hint(group); hint != "" {
+			return hint
+		}
+	}
+	nodes := r.conf.Locator.Candidates(group)
+	if len(nodes) == 0 {
+		return ""
+	}
+	return nodes[n%len(nodes)]
+}
+
+// Hint returns the leader of a group as of the last call, or "".
+func (r *Router) Hint(group uint32) fsm.NodeID {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.hints[group]
+}
+
+// SetHint replaces the result of Hint.
+func (r *Router) SetHint(group uint32, leader fsm.NodeID) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.hints[group] = leader
+}
+
+// ControllerLeaderSeen returns when another node last named a controller leader in a hint.
+func (r *Router) ControllerLeaderSeen() time.Time { return time.Unix(0, r.controllerSeen.Load()) }
+
+// search chooses the next node to try: the last hint if there is one, otherwise the next guess.
+// Hints are needed because the leader of a moving partition may not be among the guesses. They can
+// form a cycle, so at most maxHops are followed in a row.
+type search struct {
+	hint    fsm.NodeID
+	guesses int
+	hops    int           // hints followed since the last guess
+	waited  time.Duration // in pause
+}
+
+const maxHops = 2
+
+func (s *search) next(guess func(n int) fsm.NodeID) fsm.NodeID {
+	to := s.hint
+	s.hint = ""
+	if to != "" && s.hops < maxHops {
+		s.hops++
+		return to
+	}
+	s.hops = 0
+	s.guesses++
+	return guess(s.guesses - 1)
+}
+
+// pause waits before the next guess, but not before following a hint. It returns false if ctx ends
+// first. A pause is at most about as long as all earlier ones, so a short outage, such as a split,
+// delays no request by much more than twice its duration.
+func (s *search) pause(ctx context.Context) bool {
+	if s.hint != "" && s.hops < maxHops {
+		return ctx.Err() == nil
+	}
+	d := jitter(max(MinBackoff, s.waited))
+	s.waited += d
+	return sleep(ctx, d)
+}
+
+// redirect records the hint of a node that returned NotLeader.
+func (s *search) redirect(from, hint fsm.NodeID) {
+	if hint != from {
+		s.hint = hint
+	}
+}
+
+// Backoff sleeps for an exponentially growing, jittered time. It returns false if ctx ends first.
+func Backoff(ctx context.Context, attempt int) bool {
+	return sleep(ctx, jitter(MinBackoff<<min(attempt, 10)))
+}
+
+func jitter(limit time.Duration) time.Duration { return MinBackoff/2 + rand.N(min(limit, MaxBackoff)) }
+
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -1,0 +1,56 @@
+package dashboards_test
+
+import (
+	"cmp"
+	"flag"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"cairn/httpapi/systemtest/doctest"
+)
+
+var update = flag.Bool("update", false, "rewrite docs/reference/metrics.md")
+
+// templateAction matches what Prometheus substitutes in an annotation.
+var templateAction = regexp.MustCompile(`\{\{ \$(?:labels\.)?(\w+).*?\}\}`)
+
+// TestMetricsReference generates docs/reference/metrics.md from a node's registry and the rules.
+func TestMetricsReference(t *testing.T) {
+	families, err := nodeRegistry().Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var r doctest.Reference
+	r.Paragraph("# Metrics and alerts")
+	r.Paragraph("A node serves these metrics at `/metrics`, with those of the Go runtime and the process. No label contains a hunt or a\n" +
+		"team. `cairn dashboards export` writes the alerts and a Grafana dashboard; see [Monitoring](../operations.md#monitoring).")
+	r.Paragraph("## Metrics")
+	r.Table("metric", "type", "labels", "meaning")
+	for _, f := range families {
+		if !strings.HasPrefix(f.GetName(), "cairn_") {
+			continue
+		}
+		var labels []string
+		for _, l := range f.Metric[0].Label {
+			labels = append(labels, l.GetName())
+		}
+		r.Row(doctest.Spans(f.GetName()), strings.ToLower(f.GetType().String()), doctest.Spans(labels...), f.GetHelp())
+	}
+	r.Paragraph("## Alerts")
+	r.Table("alert", "severity", "after", "summary")
+	docs := doctest.Load(t)
+	all, _ := rules(t)
+	for _, rule := range all {
+		if rule.Alert == "" {
+			continue
+		}
+		name, anchor := doctest.Spans(rule.Alert), doctest.Anchor(rule.Alert)
+		if slices.ContainsFunc(docs, func(d *doctest.Document) bool { return d.Path == "docs/runbooks.md" && d.Anchors[anchor] }) {
+			name = "[" + name + "](../runbooks.md#" + anchor + ")"
+		}
+		r.Row(name, rule.Labels["severity"], cmp.Or(rule.For, "0s"), templateAction.ReplaceAllString(rule.Annotations["summary"], "*$1*"))
+	}
+	r.Check(t, "metrics.md", *update)
+}

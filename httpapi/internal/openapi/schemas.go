@@ -1,0 +1,100 @@
+package openapi
+
+import (
+	"bytes"
+	"encoding/json"
+	"reflect"
+	"strings"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/httpapi/rest"
+)
+
+const schemaPrefix = "#/components/schemas/"
+
+// schemas collects the schemas that operations refer to.
+type schemas struct {
+	registry huma.Registry
+	requests map[reflect.Type]bool
+}
+
+func newSchemas() *schemas {
+	registry := huma.NewMapRegistry(schemaPrefix, huma.DefaultSchemaNamer)
+	registry.RegisterTypeAlias(reflect.TypeFor[fsm.Time](), reflect.TypeFor[time.Time]())
+	return &schemas{registry, map[reflect.Type]bool{}}
+}
+
+// of returns the schema of a Body's Value, which is not nil.
+func (s *schemas) of(value any) *huma.Schema {
+	switch value := value.(type) {
+	case Document:
+		return &huma.Schema{Ref: schemaPrefix + "HuntDocument"}
+	case rest.BatchResult:
+		return s.of(OneOf{rest.Submission{}, rest.BatchError{}})
+	case OneOf:
+		union := &huma.Schema{}
+		for _, alternative := range value {
+			union.AnyOf = append(union.AnyOf, s.of(alternative))
+		}
+		return union
+	}
+	return s.registry.Schema(reflect.TypeOf(value), true, "")
+}
+
+// markRequest notes the type of a request's body, in which unknown fields are an error.
+func (s *schemas) markRequest(value any) { s.requests[reflect.TypeOf(value)] = true }
+
+// finish describes the collected schemas, and adds those of a hunt's document.
+func (s *schemas) finish() {
+	comments, all := readComments(rest.Source), s.registry.Map()
+	for name, schema := range all {
+		t := s.registry.TypeFromRef(schemaPrefix + name)
+		schema.Description, schema.AdditionalProperties = comments.ofType(t), nil
+		if s.requests[t] {
+			schema.AdditionalProperties = false
+		}
+		s.describeFields(schema, t, comments)
+	}
+
+	var source struct {
+		Defs map[string]map[string]any `json:"$defs"`
+	}
+	if err := json.Unmarshal(bytes.ReplaceAll(document.Schema(), []byte("#/$defs/"), []byte(schemaPrefix)), &source); err != nil {
+		panic(err)
+	}
+	for name, keywords := range source.Defs {
+		if all[name] != nil {
+			panic("openapi: two schemas are named " + name)
+		}
+		all[name] = &huma.Schema{Extensions: keywords}
+	}
+}
+
+// describeFields completes the properties that are fields of t, or of a type that t embeds.
+func (s *schemas) describeFields(schema *huma.Schema, t reflect.Type, c comments) {
+	for f := range t.Fields() {
+		if f.Anonymous {
+			s.describeFields(schema, f.Type, c)
+		}
+		p := schema.Properties[jsonName(f)]
+		if p == nil {
+			continue
+		}
+		if name := f.Tag.Get("schema"); name != "" { // the type of raw JSON
+			*p = huma.Schema{Ref: schemaPrefix + name}
+		}
+		p.Description = c.ofField(t, f.Name)
+		for ; p != nil; p = p.Items {
+			p.Nullable = false // an empty list is [], and anything else is absent
+		}
+	}
+}
+
+func jsonName(f reflect.StructField) string {
+	name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+	return name
+}

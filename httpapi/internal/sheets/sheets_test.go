@@ -1,0 +1,171 @@
+package sheets_test
+
+import (
+	"bytes"
+	"fmt"
+	"image"
+	"image/color"
+	"image/png"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"cairn/fsm"
+	"cairn/httpapi/internal/sheets"
+	"cairn/httpapi/rest"
+)
+
+const app = "https://hunt.example.org/games/h/spring"
+
+func sample(t *testing.T) *sheets.Set {
+	t.Helper()
+	h := &rest.Hunt{Title: "Spring <Hunt>", Registration: "code", Document: []byte(`{"id":"spring","registration_code":"daffodil","clues":[
+		{"id":"riddle","answers":["secret-text",{"kind":"number","value":42}]},
+		{"id":"gate","title":"The Gate","location":{"lat":47.20575,"lon":-8.5},"answers":[{"kind":"geo","lat":1,"lon":2},{"kind":"code","value":"7K2M-Q9XD"}]},
+		{"id":"pair","answers":[{"kind":"code","value":"Tür #1 & 50%"},{"kind":"code","value":"B"}]}]}`)}
+	start := fsm.TimeOf(time.Date(2026, 5, 1, 10, 30, 0, 0, time.UTC))
+	var teams []rest.Team
+	for i, name := range []string{"Owls", "灯台クラブ", "نجوم البحر", "<script>", strings.Repeat("Long name ", 20), "🧭 North", "Seventh"} {
+		teams = append(teams, rest.Team{
+			ID: fsm.TeamID(fmt.Sprint("t", i)), Name: name, Division: "juniors", StartsAt: &start, JoinCode: fmt.Sprintf("ABCD-EFGH-000%d", i),
+		})
+	}
+	set, err := sheets.New(h, teams, app, time.UTC)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return set
+}
+
+func render(t *testing.T, set *sheets.Set) string {
+	t.Helper()
+	var b strings.Builder
+	if err := set.Write(&b); err != nil {
+		t.Fatal(err)
+	}
+	return b.String()
+}
+
+func TestPage(t *testing.T) {
+	page := render(t, sample(t))
+	for _, want := range []string{"Spring &lt;Hunt&gt;", "7K2M-Q9XD", "47.20575, -8.50000", "(2 of 2)", "daffodil", "ABCD-EFGH-0006", "juniors · Starts May 1, 10:30 UTC"} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the page lacks %q", want)
+		}
+	}
+	for _, secret := range []string{"secret-text", "riddle", "<script>"} {
+		if strings.Contains(page, secret) {
+			t.Errorf("the page contains %q", secret)
+		}
+	}
+	if _, err := sheets.New(&rest.Hunt{}, nil, app, time.UTC); err == nil {
+		t.Error("a hunt without its document was accepted")
+	}
+}
+
+func run(t *testing.T, program string, args ...string) string {
+	t.Helper()
+	if _, err := exec.LookPath(program); err != nil {
+		t.Skipf("SKIPPED: %s is not installed; run make deps", program)
+	}
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", program, err, &stderr)
+	}
+	return string(out)
+}
+
+func scan(t *testing.T, files ...string) []string {
+	t.Helper()
+	links := strings.Fields(run(t, "zbarimg", append([]string{"--quiet", "--nodbus", "--raw", "-Sdisable", "-Sqrcode.enable"}, files...)...))
+	slices.Sort(links)
+	return links
+}
+
+// TestPrintedCodes prints the page with a browser, and scans the PDF.
+func TestPrintedCodes(t *testing.T) {
+	want := []string{app, app + "/c#7K2M-Q9XD", app + "/c#B", app + "/c#T%C3%BCr%20%231%20&%2050%25"}
+	for i := range 7 {
+		want = append(want, fmt.Sprintf("%s/join#ABCD-EFGH-000%d", app, i))
+	}
+	for _, paper := range []string{"A4", "letter"} {
+		t.Run(paper, func(t *testing.T) {
+			dir := t.TempDir()
+			html, pdf := filepath.Join(dir, "sheets.html"), filepath.Join(dir, "sheets.pdf")
+			page := strings.Replace(render(t, sample(t)), "@page {", "@page { size: "+paper+";", 1)
+			if err := os.WriteFile(html, []byte(page), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			args := []string{"--headless", "--disable-gpu", "--disable-background-networking", "--no-pdf-header-footer", "--user-data-dir=" + dir}
+			if os.Geteuid() == 0 {
+				args = append(args, "--no-sandbox")
+			}
+			run(t, "chromium", append(args, "--print-to-pdf="+pdf, html)...)
+			run(t, "pdftoppm", "-r", "150", "-gray", pdf, filepath.Join(dir, "page"))
+			pages, _ := filepath.Glob(filepath.Join(dir, "page-*"))
+			if len(pages) != 7 {
+				t.Fatalf("%d pages, want a checklist, 3 stations, a poster and 2 pages of cards", len(pages))
+			}
+			if got := scan(t, pages[1:]...); !slices.Equal(got, want) {
+				t.Errorf("scanned %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+// TestTerminalCode scans the text form as a terminal would draw it.
+func TestTerminalCode(t *testing.T) {
+	const scale = 6
+	link := sheets.JoinLink(app, "ABCD-EFGH-JKMN")
+	qr, err := sheets.NewQR(link)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for ansi, foreground := range map[bool]uint8{true: 0, false: 255} {
+		text := strings.NewReplacer("\x1b[38;5;16;48;5;231m", "", "\x1b[0m", "").Replace(qr.Text(ansi))
+		lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
+		img := image.NewGray(image.Rect(0, 0, len([]rune(lines[0]))*scale, len(lines)*2*scale))
+		for y := range img.Rect.Dy() {
+			cells := []rune(lines[y/scale/2])
+			for x := range img.Rect.Dx() {
+				shade := ^foreground
+				if cell := cells[x/scale]; cell == '█' || cell == []rune("▀▄")[y/scale%2] {
+					shade = foreground
+				}
+				img.SetGray(x, y, color.Gray{shade})
+			}
+		}
+		var encoded bytes.Buffer
+		file := filepath.Join(t.TempDir(), "qr.png")
+		if err := png.Encode(&encoded, img); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(file, encoded.Bytes(), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := scan(t, file); !slices.Equal(got, []string{link}) {
+			t.Errorf("ansi %v: scanned %q", ansi, got)
+		}
+	}
+}
+
+func TestLinkWarning(t *testing.T) {
+	for link, want := range map[string]string{
+		"http://127.0.0.1:8080/h/x":    "cannot reach",
+		"https://localhost/h/x":        "cannot reach",
+		"http://[::1]:8080/h/x":        "cannot reach",
+		"http://192.168.1.9:8080/h/x":  "not HTTPS",
+		"https://hunt.example.org/h/x": "",
+	} {
+		if got := sheets.LinkWarning(link); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: got %q, want %q", link, got, want)
+		}
+	}
+}

@@ -1,0 +1,90 @@
+package e2e
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"cairn/cluster/clustertest"
+	"cairn/fsm"
+	"cairn/httpapi/cli/demo/local"
+	"cairn/httpapi/cli/demo/play"
+	"cairn/httpapi/cli/load"
+	"cairn/httpapi/rest"
+)
+
+func (c *cluster) partitionTable() []rest.Partition {
+	c.t.Helper()
+	list, err := c.admin().Admin().Partitions(c.t.Context())
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return list.Partitions
+}
+
+// awaitSplit waits until a node has counted one split for the reason.
+func (c *cluster) awaitSplit(reason string, within time.Duration, meanwhile func()) {
+	c.t.Helper()
+	line := fmt.Sprintf("cairn_partition_splits_total{reason=%q} 1\n", reason)
+	eventually(c.t, within, "a split for "+reason, func() error {
+		meanwhile()
+		for i := range c.Nodes() {
+			if _, _, body := c.get(i, "/metrics"); strings.Contains(string(body), line) {
+				return nil
+			}
+		}
+		return fmt.Errorf("no node has the metric %s", line)
+	})
+	c.settle()
+}
+
+// TestSplitBySize registers one team more than a partition may have, and then splits by hand.
+func TestSplitBySize(t *testing.T) {
+	c := start(t, 1, local.NoRateLimits()...)
+	if _, err := load.CreateHunt(t.Context(), c.admin(), "large", clustertest.SplitTeams+1); err != nil {
+		t.Fatal(err)
+	}
+	c.awaitSplit("size", settleWithin, func() {})
+	c.mustCLI("partitions", "split", "0", "--at", "100")
+	c.mustCLI("partitions", "split", "0", "--at", "100") // a retry
+	c.awaitSplit("manual", settleWithin, func() {})
+	c.mustCLI("partitions", "split", "1")
+	parts, teams := c.partitionTable(), 0
+	for _, p := range parts {
+		teams += p.Teams
+	}
+	if len(parts) != 4 || parts[3].Slots[0] < fsm.Slots*74/100 || parts[3].Slots[0] > fsm.Slots*76/100 || teams != clustertest.SplitTeams+1 {
+		t.Errorf("%d teams in %+v", teams, parts)
+	}
+}
+
+// TestSplitByLoad sends all submissions to teams in the lowest tenth of the slots. Their partition
+// must be cut among them, and not in the middle of its range.
+func TestSplitByLoad(t *testing.T) {
+	if !longForm {
+		t.Skip("takes 600,000 submissions: CAIRN_LONG=1 (make sim) runs it")
+	}
+	const hotSlots = fsm.Slots / 10
+	c := start(t, 3, local.NoRateLimits()...)
+	hunt, err := load.CreateHunt(t.Context(), c.admin(), "hot", 10_000)
+	if err != nil {
+		t.Fatal(err)
+	}
+	hot := slices.DeleteFunc(hunt.Teams, func(team play.Team) bool { return fsm.SlotOf(hunt.ID, team.ID) >= hotSlots })
+	runs := 0
+	c.awaitSplit("load", 10*time.Minute, func() {
+		runs++
+		r, err := load.Batch(t.Context(), load.Config{
+			Addrs: c.URLs(), Token: c.AdminToken(), Hunt: hunt.ID, Clue: load.Clue, Teams: hot,
+			Concurrency: len(hot), Streams: 1, For: 2 * time.Second, Run: fmt.Sprint("run", runs),
+		})
+		if err != nil || len(r.Errors) > 0 {
+			t.Fatalf("%v, %+v", err, r)
+		}
+	})
+	if parts := c.partitionTable(); len(parts) != 4 || parts[1].Slots[0] < hotSlots/4 || parts[1].Slots[0] > hotSlots*3/4 {
+		t.Errorf("want four partitions, of which the second begins near slot %d: %+v", hotSlots/2, parts)
+	}
+}

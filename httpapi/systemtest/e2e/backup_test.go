@@ -1,0 +1,171 @@
+package e2e
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/iotest"
+	"time"
+
+	"filippo.io/age"
+	"github.com/minio/minio-go/v7"
+
+	"cairn/cluster/clustertest"
+	"cairn/httpapi/rest"
+	"cairn/store/blob/s3"
+)
+
+// huntWithLargeFile creates a hunt with a file that exceeds both the buffers of connections and one
+// part of an S3 upload. It returns the file's id.
+func huntWithLargeFile(t *testing.T, c *cluster) string {
+	dir, large := t.TempDir(), make([]byte, 40<<20)
+	rand.NewChaCha8([32]byte{}).Read(large)
+	for name, content := range map[string][]byte{"hunt.yaml": []byte(`{id: files, clues: [{id: a, files: [large.bin], answers: [x]}]}`), "large.bin": large} {
+		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.mustCLI("hunt", "create", "-f", filepath.Join(dir, "hunt.yaml"))
+	return clustertest.MediaID(large)
+}
+
+// interruptedBody calls a function before its first read, and reports any error as a regular end,
+// like a proxy that speaks HTTP/1.0 to its upstream.
+type interruptedBody struct {
+	io.ReadCloser
+	interrupt func()
+}
+
+func (b interruptedBody) Read(p []byte) (int, error) {
+	b.interrupt()
+	n, err := b.ReadCloser.Read(p)
+	if err != nil {
+		err = io.EOF
+	}
+	return n, err
+}
+
+// TestBackupStartsAgain kills the controller's leader while a backup passes through another node
+// and a proxy that hides the failure.
+func TestBackupStartsAgain(t *testing.T) {
+	parallel(t)
+	c := start(t, 3)
+	large := huntWithLargeFile(t, c)
+	status, err := c.admin().Status(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	leader := 0
+	for _, n := range status.Cluster.Nodes {
+		for n.ID == status.Cluster.ControllerLeader && c.Name(leader) != n.Name {
+			leader++
+		}
+	}
+	upstream, _ := url.Parse(c.URLs()[(leader+1)%3])
+	forward, kill := httputil.NewSingleHostReverseProxy(upstream), sync.OnceFunc(func() { c.Kill(leader) })
+	forward.ModifyResponse = func(r *http.Response) error {
+		if r.Request.Method == http.MethodPost && r.StatusCode == http.StatusOK {
+			r.Body = interruptedBody{r.Body, kill}
+		}
+		return nil
+	}
+	proxy := httptest.NewServer(forward)
+	defer proxy.Close()
+
+	dir := t.TempDir()
+	file := filepath.Join(dir, "cluster.backup")
+	res := c.cli("backup", "create", file, "--addr", proxy.URL, "-o", "json")
+	var entry rest.Backup
+	if err := json.Unmarshal([]byte(res.stdout), &entry); err != nil || res.code != 0 || !strings.Contains(res.stderr, "Starting again") {
+		t.Fatalf("%v: %+v", err, res)
+	}
+	content, _ := os.ReadFile(file)
+	archive, err := clustertest.ReadArchive(content)
+	if err != nil || !slices.Equal(archive.Files, []string{large}) || entry.SHA256 != fmt.Sprintf("%x", sha256.Sum256(content)) {
+		t.Fatalf("the archive of %+v: %v", entry, err)
+	}
+	files, _ := os.ReadDir(dir)
+	if info, _ := os.Stat(file); len(files) != 1 || info.Mode().Perm() != 0o600 {
+		t.Errorf("the directory has %v, and the file the mode %v", files, info.Mode())
+	}
+	if list := c.mustCLI("backup", "list"); !strings.Contains(list, entry.ID) || strings.Count(list, "downloaded") != 1 {
+		t.Errorf("backup list:\n%s", list)
+	}
+	if text := c.mustCLI("status"); !strings.Contains(text, "last backup "+entry.Started.Std().Format(time.RFC3339)) {
+		t.Errorf("status:\n%s", text)
+	}
+	if _, err := clustertest.ReadArchive([]byte(c.mustCLI("backup", "create", "-"))); err != nil {
+		t.Errorf("a backup on standard output: %v", err)
+	}
+}
+
+func TestBackupsInS3(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", s3Key)
+	t.Setenv("AWS_SECRET_ACCESS_KEY", s3Secret)
+	endpoint, admin := startSeaweedFS(t)
+	var bucket *s3.Store
+	eventually(t, time.Minute, "open the bucket", func() (err error) {
+		bucket, err = s3.Open(t.Context(), s3.Config{URL: "s3://media/backups", Endpoint: endpoint})
+		return err
+	})
+	for to, want := range map[string]string{"s3://typo": "no such bucket", filepath.Join(os.DevNull, "backups"): "not a directory"} {
+		res := runCommand(t, []string{"AWS_ENDPOINT_URL=" + endpoint}, "serve", "--data", t.TempDir(), "--http=127.0.0.1:0", "--cluster=127.0.0.1:0", "--backup-to", to)
+		if res.code != 1 || !strings.Contains(res.stderr, want) {
+			t.Errorf("--backup-to %s: %+v", to, res)
+		}
+	}
+	// The broken upload must leave no object, and retention must leave the other.
+	const foreign = "cairn-OTHER-20200101T000000Z-abcdef.backup"
+	broken := io.MultiReader(strings.NewReader("half"), iotest.ErrReader(errors.New("broken")))
+	if err := bucket.Upload(t.Context(), foreign, strings.NewReader("x")); err != nil || bucket.Upload(t.Context(), "broken", broken) == nil {
+		t.Fatal("an upload: ", err)
+	}
+
+	identity, _ := age.GenerateX25519Identity()
+	c := start(t, 1, "--media=s3://media/files", "--media-endpoint", endpoint, "--backup-to=s3://media/backups", "--backup-endpoint", endpoint,
+		"--backup-every=3s", "--backup-keep=2", "--backup-recipient", identity.Recipient().String())
+	large := huntWithLargeFile(t, c)
+	var newest rest.Backup
+	var content bytes.Buffer
+	eventually(t, 2*time.Minute, "retention leaves the last two backups", func() error {
+		catalog, err := c.admin().Backups().List(t.Context())
+		if err != nil || len(catalog.Backups) < 3 || catalog.Backups[0].Files == 0 {
+			return fmt.Errorf("the catalog is %+v: %v", catalog, err)
+		}
+		newest = catalog.Backups[0]
+		want, got := []string{catalog.Backups[1].Location, newest.Location, "s3://media/backups/" + foreign}, []string(nil)
+		for object := range admin.ListObjectsIter(t.Context(), "media", minio.ListObjectsOptions{Prefix: "backups/", Recursive: true}) {
+			got = append(got, "s3://media/"+object.Key)
+		}
+		if !slices.Equal(got, want) {
+			return fmt.Errorf("the bucket has %q, not %q", got, want)
+		}
+		content.Reset()
+		return bucket.Get(t.Context(), filepath.Base(newest.Location), &content)
+	})
+	archive, err := clustertest.ReadArchive(content.Bytes(), identity)
+	if err != nil || !slices.Equal(archive.Files, []string{large}) || !bytes.HasPrefix(content.Bytes(), []byte("age-encryption.org/")) ||
+		newest.SHA256 != fmt.Sprintf("%x", sha256.Sum256(content.Bytes())) {
+		t.Errorf("the archive of %+v: %v", newest, err)
+	}
+	_, _, metrics := c.get(0, "/metrics")
+	for _, want := range []string{"cairn_backup_interval_seconds 3\n", "cairn_backup_failures_total 0\n", "cairn_backup_size_bytes 4.19"} {
+		if !bytes.Contains(metrics, []byte(want)) {
+			t.Errorf("the metrics lack %q", want)
+		}
+	}
+}

@@ -1,0 +1,262 @@
+package e2e
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"cairn/fsm"
+	"cairn/httpapi/client"
+	"cairn/httpapi/internal/certs/certstest"
+	"cairn/httpapi/rest"
+)
+
+// proxy is nginx or Caddy with its file from docs/deploy, in front of the nodes of the unit.
+type proxy struct {
+	*deployment
+	dir           string
+	public, admin string // addresses
+	roots         string // the file with the certificate to trust
+}
+
+func (p *proxy) url() string {
+	return "https://" + strings.Replace(p.public, "127.0.0.1", "localhost", 1)
+}
+
+// substitute replaces pairs of strings, each of which must occur.
+func substitute(t *testing.T, text string, pairs ...string) string {
+	t.Helper()
+	for i := 0; i < len(pairs); i += 2 {
+		if !strings.Contains(text, pairs[i]) {
+			t.Fatalf("the file does not contain %q", pairs[i])
+		}
+	}
+	return strings.NewReplacer(pairs...).Replace(text)
+}
+
+func (p *proxy) startNginx(program string) {
+	t := p.t
+	cert, key := certstest.New(t, time.Hour)
+	p.roots = writeTo(t, filepath.Join(p.dir, "fullchain.pem"), cert)
+	writeTo(t, filepath.Join(p.dir, "privkey.pem"), key)
+	site := substitute(t, p.resolve(-1, deployFile(t, "nginx.conf")), "listen 80;", "listen "+unusedAddr(t)+";",
+		"listen 443", "listen "+p.public, "127.0.0.1:8081", p.admin, "/etc/letsencrypt/live/hunt.example.org", p.dir)
+	config := writeTo(t, filepath.Join(p.dir, "nginx.conf"), fmt.Appendf(nil, nginxMain, site))
+	p.run(exec.Command(program, "-e", "stderr", "-p", p.dir, "-c", config))
+}
+
+func (p *proxy) startCaddy(program string) {
+	t := p.t
+	p.roots = filepath.Join(p.dir, "caddy/pki/authorities/local/root.crt")
+	port := func(addr string) string { return addr[strings.Index(addr, ":")+1:] }
+	// All nodes share one host here, so the ports differ, and each upstream is an argument.
+	upstreams := func(port string) string {
+		return "import nodes " + p.addr(0, port) + " " + p.addr(1, port) + " " + p.addr(2, port)
+	}
+	config := substitute(t, deployFile(t, "Caddyfile"),
+		"cairn-1.internal:{args[0]} cairn-2.internal:{args[0]} cairn-3.internal:{args[0]}", "{args[:]}",
+		"import nodes 8080", upstreams("8080"), "import nodes 8081", upstreams("8081"),
+		"http://:8081", "http://:"+port(p.admin), "\n{\n", "\n{\n\tdefault_bind 127.0.0.1\n\thttp_port "+port(unusedAddr(t))+"\n")
+	cmd := exec.Command(program, "run", "--config", writeTo(t, filepath.Join(p.dir, "Caddyfile"), []byte(config)))
+	cmd.Env = []string{"DOMAIN=localhost:" + port(p.public), "CADDY_ADMIN=" + unusedAddr(t), "HOME=" + p.dir, "XDG_DATA_HOME=" + p.dir}
+	p.run(cmd)
+}
+
+// run starts the proxy, and waits until both of its ports reach a node.
+func (p *proxy) run(cmd *exec.Cmd) {
+	cmd.Stderr = p.t.Output()
+	if err := cmd.Start(); err != nil {
+		p.t.Fatal(err)
+	}
+	p.t.Cleanup(func() { cmd.Process.Kill(); cmd.Wait() })
+	eventually(p.t, startWithin, "the proxy serves", func() error {
+		return errors.Join(getOK(p.from("127.0.0.1"), p.url()+"/readyz"), getOK(p.http, "http://"+p.admin+"/readyz"))
+	})
+}
+
+// from returns an HTTP/2 client with the given source address.
+func (p *proxy) from(ip string) *http.Client {
+	conf := &tls.Config{RootCAs: x509.NewCertPool()}
+	roots, _ := os.ReadFile(p.roots) // Caddy writes it when it starts
+	conf.RootCAs.AppendCertsFromPEM(roots)
+	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(ip)}}
+	transport := &http.Transport{TLSClientConfig: conf, DialContext: dialer.DialContext, ForceAttemptHTTP2: true}
+	p.t.Cleanup(transport.CloseIdleConnections)
+	return &http.Client{Transport: transport}
+}
+
+// client returns a client of the public port. Zero attempts means the default.
+func (p *proxy) client(token string, attempts int) *client.Client {
+	return &client.Client{Addrs: []string{p.url()}, Token: token, HTTP: p.from("127.0.0.1"), Attempts: attempts}
+}
+
+func (p *proxy) cli(args ...string) string {
+	p.t.Helper()
+	return mustRun(p.t, []string{"CAIRN_ADDR=" + p.url(), "CAIRN_CA_CERT=" + p.roots}, args...)
+}
+
+func TestProxies(t *testing.T) {
+	skipShort(t)
+	for name, start := range map[string]func(*proxy, string){"nginx": (*proxy).startNginx, "caddy": (*proxy).startCaddy} {
+		t.Run(name, func(t *testing.T) {
+			program := needProgram(t, name)
+			parallel(t)
+			p := &proxy{dir: t.TempDir(), public: unusedAddr(t), admin: unusedAddr(t)}
+			p.deployment = deploy(t, systemdNodes(t), "CAIRN_PARTITIONS=3", "CAIRN_JOIN_CODE_RATE=1", "CAIRN_PROXY=127.0.0.1", "CAIRN_PUBLIC_URL="+p.url())
+			start(p, program)
+			p.cli("hunt", "create", "-f", writeTo(t, filepath.Join(p.dir, "hunt.json"), []byte(smallHunt)))
+			p.cli("team", "add", "park", "red")
+			p.checkAddresses()
+			p.checkUploads(form(16<<20, 512<<20))
+			p.checkArchives()
+			p.checkKilledNode()
+		})
+	}
+}
+
+// checkAddresses checks that rate limits apply to the client's address, which it cannot forge.
+func (p *proxy) checkAddresses() {
+	guess := func(c *http.Client, forged int) int {
+		req, _ := http.NewRequest("POST", p.url()+"/v1/hunts/park/join", strings.NewReader(`{"code":"7KQ2-M9XD-40TB"}`))
+		req.Header.Set("Origin", p.url())
+		req.Header.Set("X-Forwarded-For", fmt.Sprint("203.0.113.", forged))
+		resp, err := c.Do(req)
+		if err != nil {
+			p.t.Fatal(err)
+		}
+		if resp.Body.Close(); resp.ProtoMajor != 2 {
+			p.t.Errorf("the protocol is %s", resp.Proto)
+		}
+		return resp.StatusCode
+	}
+	attacker := p.from("127.0.0.2")
+	wrong := guess(attacker, 0)
+	for i, limited := 1, 0; limited < 2*len(p.specs); i++ { // each node counts for itself
+		if limited++; guess(attacker, i) != http.StatusTooManyRequests {
+			limited = 0
+		}
+		if i == 100 {
+			p.t.Fatal("a client evades the rate limit by forging X-Forwarded-For")
+		}
+	}
+	if got := guess(p.from("127.0.0.3"), 0); got != wrong || got == http.StatusTooManyRequests {
+		p.t.Errorf("another client gets status %d, want %d", got, wrong)
+	}
+}
+
+func (p *proxy) checkUploads(size int) {
+	t, content := p.t, make([]byte, size)
+	rand.NewChaCha8([32]byte{}).Read(content)
+	copy(content, "%PDF-1.7\n")
+	_, err := p.client("", 1).Media().Upload(t.Context(), "park", "", bytes.NewReader(content), int64(size))
+	wantKind(t, "an upload without a token", err, fsm.Unauthenticated, fsm.NotFound)
+
+	media := p.client(deployToken, 1).Media()
+	file, err := media.Upload(t.Context(), "park", "", bytes.NewReader(content), int64(size))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := sha256.New()
+	if err := media.Download(t.Context(), "park", file.ID, got); err != nil || [32]byte(got.Sum(nil)) != sha256.Sum256(content) {
+		t.Errorf("the download differs from the upload: %v", err)
+	}
+}
+
+// checkArchives passes an export and its import through the public port, and a backup through the
+// administration port.
+func (p *proxy) checkArchives() {
+	export, backup := filepath.Join(p.dir, "park.zip"), filepath.Join(p.dir, "backup")
+	p.cli("hunt", "export", "park", "--results", "-f", export)
+	p.cli("hunt", "create", "-f", export, "--id", "copy")
+	mustRun(p.t, []string{"CAIRN_ADDR=http://" + p.admin}, "backup", "create", backup)
+	if getOK(p.from("127.0.0.1"), p.url()+"/metrics") == nil {
+		p.t.Error("the public port serves metrics")
+	}
+}
+
+// checkKilledNode kills a node while it has event streams. Each stream must then deliver each
+// notice once, and requests must succeed without retries by the client.
+func (p *proxy) checkKilledNode() {
+	t := p.t
+	ctx, cancel := context.WithTimeout(t.Context(), settleWithin)
+	defer cancel()
+	streams, resumed := make([]chan string, len(p.specs)), make(chan struct{}, 100)
+	for i := range streams { // round robin gives each node one
+		streams[i] = make(chan string, 100)
+		c := p.client(deployToken, 100)
+		c.Retrying = func(error) { resumed <- struct{}{} }
+		go c.Events().Stream(ctx, "park", client.FromStart, func(e client.ServerEvent) error {
+			if e.Type == rest.EventNotice || e.Type == rest.EventHunt {
+				streams[i] <- e.Type + string(e.Data)
+			}
+			return nil
+		})
+		receive(ctx, t, streams[i])
+	}
+	announce := func(text string) {
+		p.cli("notice", "send", "park", text)
+		for _, events := range streams {
+			got := receive(ctx, t, events)
+			for strings.HasPrefix(got, rest.EventHunt) {
+				got = receive(ctx, t, events)
+			}
+			if !strings.Contains(got, text) {
+				t.Fatalf("got %s, want the notice %q", got, text)
+			}
+		}
+	}
+	announce("before the failure")
+	p.stop(1, syscall.SIGKILL)
+	receive(ctx, t, resumed)
+
+	// These need no leader, so only the proxy can make them fail.
+	once := p.from("127.0.0.1")
+	for range 3 * len(p.specs) {
+		if err := errors.Join(getOK(once, p.url()+"/livez"), postReachesNode(once, p.url())); err != nil {
+			t.Error(err)
+		}
+	}
+	announce("after the failure")
+	got, err := p.client(deployToken, 0).Submit(ctx, "park", "red", rest.NewSubmission{Clue: "gate", Answer: "iron"}, "")
+	if err != nil || got.Verdict != "correct" {
+		t.Errorf("submit: %+v, %v", got, err)
+	}
+}
+
+// postReachesNode sends a POST request, and checks that a node responds to it.
+func postReachesNode(c *http.Client, base string) error {
+	resp, err := c.Post(base+"/v1/hunts", "application/json", strings.NewReader(smallHunt))
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	if text, _ := io.ReadAll(resp.Body); resp.StatusCode != http.StatusUnauthorized {
+		return fmt.Errorf("POST: %s: %s", resp.Status, text)
+	}
+	return nil
+}
+
+func receive[V any](ctx context.Context, t *testing.T, from <-chan V) (v V) {
+	t.Helper()
+	select {
+	case v = <-from:
+	case <-ctx.Done():
+		t.Fatal("nothing was received")
+	}
+	return v
+}

@@ -1,0 +1,193 @@
+//go:build linux
+
+package faulttest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"cairn/cluster/clustertest"
+)
+
+// root is the module root.
+const root = "../../.."
+
+// programs holds the paths of the binaries under test.
+type programs struct {
+	dir     string
+	current string // built from this tree
+	old     string // built from an older commit; empty if there is none
+
+	always []clustertest.Change // applied to every build of this tree; includes the mutants if MUTANT is set
+
+	mu    sync.Mutex
+	clock string // built with an adjustable clock; empty until needed
+}
+
+var builds programs
+
+// snapshots makes snapshots frequent enough that a run of a few minutes takes and installs some.
+var snapshots = clustertest.Change{File: "cluster/internal/raftgroup/config.go", Old: "const DefaultTrailing = 2048", New: "const DefaultTrailing = 64"}
+
+// make builds the binaries that every run needs, in dir.
+func (p *programs) make(dir string) error {
+	p.dir, p.current = dir, filepath.Join(dir, "cairn")
+	p.always = []clustertest.Change{snapshots}
+	if os.Getenv("MUTANT") != "" {
+		p.always = append(p.always, clustertest.MutantChanges()...)
+	}
+	if err := build(context.Background(), root, p.current, p.always); err != nil {
+		return err
+	}
+	if !askedForOld() {
+		return nil
+	}
+	return p.makeOld()
+}
+
+// build builds the module at root with changes applied, and writes the binary to the path to.
+func build(ctx context.Context, root, to string, changes []clustertest.Change) error {
+	dir, err := os.MkdirTemp(filepath.Dir(to), "overlay-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	tree, err := filepath.Abs(root)
+	if err != nil {
+		return err
+	}
+	overlay, err := clustertest.Overlay(tree, dir, changes)
+	if err != nil {
+		return err
+	}
+	args := []string{"build", "-buildvcs=false", "-overlay", overlay, "-o", to}
+	if racing() {
+		args = append(args, "-race")
+	}
+	cmd := exec.CommandContext(ctx, "go", append(args, ".")...)
+	cmd.Dir = tree
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("build the program: %w\n%s", err, out)
+	}
+	return nil
+}
+
+// racing reports whether the nodes are built with the race detector. A race fails the run.
+func racing() bool { return os.Getenv("RACE") != "" }
+
+// program returns the binary that the nodes start with.
+func (p *programs) program(t *testing.T, needs need) string {
+	t.Helper()
+	switch {
+	case needs&clocks != 0:
+		return p.clockBinary(t)
+	case needs&older != 0:
+		return p.old
+	}
+	return p.current
+}
+
+// clockBinary builds this tree with an adjustable clock, once.
+func (p *programs) clockBinary(t *testing.T) string {
+	t.Helper()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.clock == "" {
+		to := filepath.Join(p.dir, "cairn-clock")
+		if err := build(t.Context(), root, to, append(slices.Clone(p.always), clockChanges...)); err != nil {
+			t.Fatal(err)
+		}
+		p.clock = to
+	}
+	return p.clock
+}
+
+// askedForOld reports whether any requested nemesis needs the older binary.
+func askedForOld() bool {
+	asked := os.Getenv("NEMESIS")
+	return asked == "every" && os.Getenv("MUTANT") != "every" || strings.Contains(asked, "mixed")
+}
+
+// untagged is the older commit to use until there is a release tag.
+const untagged = "7278d6c6f689762c9e7174046720f4efff6ac8d5"
+
+// oldCommit returns CAIRN_OLD_COMMIT, or else the newest release tag before this commit, or else untagged.
+// It returns "" if the repository has none of them.
+func oldCommit() string {
+	if named := os.Getenv("CAIRN_OLD_COMMIT"); named != "" {
+		return named
+	}
+	if tag, err := git("describe", "--tags", "--match=v*", "--abbrev=0", "HEAD^"); err == nil {
+		return tag
+	}
+	if _, err := git("cat-file", "-e", untagged); err == nil {
+		return untagged
+	}
+	return ""
+}
+
+// makeOld builds the old commit, if there is one.
+func (p *programs) makeOld() error {
+	commit := oldCommit()
+	if commit == "" {
+		return nil // reported by probe
+	}
+	tree := filepath.Join(p.dir, "old")
+	if err := os.Mkdir(tree, 0o700); err != nil {
+		return err
+	}
+	archive := exec.Command("git", "archive", "--format=tar", commit)
+	archive.Dir = root
+	extract := exec.Command("tar", "-x", "-C", tree)
+	var err error
+	if extract.Stdin, err = archive.StdoutPipe(); err != nil {
+		return err
+	}
+	if err := errors.Join(extract.Start(), archive.Run(), extract.Wait()); err != nil {
+		return fmt.Errorf("get commit %s: %w", commit, err)
+	}
+	old := filepath.Join(p.dir, "cairn-old")
+	if err := build(context.Background(), tree, old, nil); err != nil {
+		return err
+	}
+	p.old = old
+	return nil
+}
+
+func git(args ...string) (string, error) {
+	cmd := exec.Command("git", args...)
+	cmd.Dir = root
+	out, err := cmd.Output()
+	return strings.TrimSpace(string(out)), err
+}
+
+// dirty is the suffix of the commit name if the tree has uncommitted changes to Go code.
+const dirty = "-dirty"
+
+// commit names the state of the tree when the test started.
+var commit = sync.OnceValue(func() string {
+	head, err := git("rev-parse", "--short=12", "HEAD")
+	if err != nil {
+		return "unknown"
+	}
+	if changes, err := git("status", "--porcelain", "--", "*.go", "go.mod"); err != nil || changes != "" {
+		head += dirty
+	}
+	return head
+})
+
+// TestClockChanges checks that the clock overlay still applies and compiles.
+func TestClockChanges(t *testing.T) {
+	if testing.Short() || os.Getenv("NEMESIS") == "" {
+		t.Skip("builds the standard library: NEMESIS=clock-jump (make jepsen) runs it")
+	}
+	builds.clockBinary(t)
+}

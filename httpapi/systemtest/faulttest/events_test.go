@@ -1,0 +1,206 @@
+//go:build linux
+
+package faulttest
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"cairn/cluster/clustertest"
+	"cairn/fsm"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+const (
+	// maxSubscribers bounds the teams whose streams are followed.
+	maxSubscribers = 32
+	// maxConnection is the longest that an impatient subscriber stays on one node.
+	maxConnection = 4 * time.Second
+	// maxNotices stays below a hunt's limit, however long the run.
+	maxNotices = 500
+	// deliverWithin lets a client detect a connection that a fault left dead.
+	deliverWithin = time.Minute
+)
+
+// streams follows event streams and sends notices during a run.
+type streams struct {
+	r           *rig
+	subscribers []*subscriber
+	stop        context.CancelFunc // of the subscribers
+	stopNotices context.CancelFunc
+	sending     sync.WaitGroup
+	acked       []rest.Notice // in the order of sending; the sender may have one more in doubt
+}
+
+// subscriber records what one team's stream has delivered, over all connections.
+type subscriber struct {
+	team fsm.TeamID
+
+	mu       sync.Mutex
+	timeline []rest.Event
+	notices  []string // ids
+	problems []string
+}
+
+// subscribe starts the subscribers and the sender, unless some nodes run the older binary.
+func (r *rig) subscribe(p *plan, w clustertest.Workload) *streams {
+	s := &streams{r: r}
+	ctx, stop := context.WithCancel(r.ctx)
+	sending, stopNotices := context.WithCancel(r.ctx)
+	if s.stop, s.stopNotices = stop, stopNotices; r.mixed(p) {
+		return s
+	}
+	for i := 0; i < w.Teams(); i += (w.Teams() + maxSubscribers - 1) / maxSubscribers {
+		sub, impatient := &subscriber{team: clustertest.TeamID(i)}, len(s.subscribers)%2 == 0
+		s.subscribers = append(s.subscribers, sub)
+		r.all.Go(func() { s.follow(ctx, sub, impatient) })
+	}
+	s.sending.Go(func() { s.send(sending, max(time.Second/2, w.Duration()/maxNotices)) })
+	return s
+}
+
+// anyNode returns a client of a random node, without retries.
+func (s *streams) anyNode(token string) *client.Client {
+	urls := s.r.clusterInfo.URLs
+	return &client.Client{Addrs: []string{urls[rand.IntN(len(urls))]}, Token: token, HTTP: s.r.http, Timeout: nodeTimeout, Attempts: 1}
+}
+
+// follow reconnects until ctx ends. An impatient subscriber tests resumption. The others keep
+// their connection, so their node must deliver across leader changes or end the stream.
+func (s *streams) follow(ctx context.Context, sub *subscriber, impatient bool) {
+	for id := client.FromStart; wait(ctx, movePause); {
+		connection, cancel := context.WithCancel(ctx)
+		timer := time.AfterFunc(rand.N(maxConnection), func() {
+			if impatient {
+				cancel()
+			}
+		})
+		c := s.anyNode(s.r.clusterInfo.Tokens[sub.team])
+		c.Retrying = func(error) { cancel() }
+		_ = c.Events().Stream(connection, clustertest.HuntID, id, func(e client.ServerEvent) error { // every error leads to another node
+			id = e.ID
+			sub.record(e)
+			s.r.count.add(e.Type+" events", 1)
+			return nil
+		})
+		timer.Stop()
+		cancel()
+	}
+}
+
+func (sub *subscriber) record(e client.ServerEvent) {
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	var err error
+	switch e.Type {
+	case rest.EventTeam:
+		sub.timeline = append(sub.timeline, rest.Event{})
+		err = json.Unmarshal(e.Data, &sub.timeline[len(sub.timeline)-1])
+	case rest.EventNotice:
+		var n rest.Notice
+		err = json.Unmarshal(e.Data, &n)
+		sub.notices = append(sub.notices, n.ID)
+	case rest.EventReset:
+		sub.problems = append(sub.problems, "a reset at "+e.ID)
+	}
+	if err != nil {
+		sub.problems = append(sub.problems, err.Error())
+	}
+}
+
+// send retries each notice with its key until it is acknowledged. Notices are in turn for all
+// teams, for one, and for a clue that is locked at first.
+func (s *streams) send(ctx context.Context, interval time.Duration) {
+	for len(s.acked) < maxNotices && wait(ctx, interval) {
+		n := len(s.acked)
+		in := rest.NewNotice{Text: strconv.Itoa(n)}
+		switch n % 3 {
+		case 1:
+			in.Teams = []fsm.TeamID{s.subscribers[n%len(s.subscribers)].team}
+		case 2:
+			in.Clue = "later"
+		}
+		if sent, err := s.anyNode(s.r.clusterInfo.Admin).Events().SendNotice(ctx, clustertest.HuntID, in, in.Text); err == nil {
+			s.acked = append(s.acked, *sent)
+		}
+	}
+}
+
+// check compares what was delivered with the final state, and stops the subscribers.
+func (s *streams) check(within time.Duration) (findings []string) {
+	defer s.stop()
+	if s.sending.Wait(); len(s.subscribers) == 0 {
+		return nil
+	}
+	admin := s.r.admin(client.DefaultAttempts, s.r.wanted()...)
+	admin.Timeout = auditTimeout
+	stored, err := admin.Events().Notices(s.r.ctx, clustertest.HuntID)
+	if err != nil {
+		return []string{"list the notices: " + err.Error()}
+	}
+	if n := len(s.acked); len(stored.Notices) < n || len(stored.Notices) > n+1 || n > 0 && !reflect.DeepEqual(stored.Notices[:n], s.acked) {
+		findings = append(findings, fmt.Sprintf("the notices are %v, but %v were acknowledged", stored.Notices, s.acked))
+	}
+	if len(s.acked) == 0 {
+		findings = append(findings, "no notice was acknowledged")
+	}
+	deadline := time.Now().Add(min(within, deliverWithin))
+	for _, sub := range s.subscribers {
+		if err := s.r.poll(max(time.Until(deadline), time.Second), func() error { return s.compare(admin, sub, stored.Notices) }); err != nil {
+			findings = append(findings, fmt.Sprintf("team %s: %v", sub.team, err))
+		}
+	}
+	return findings
+}
+
+func (s *streams) compare(admin *client.Client, sub *subscriber, stored []rest.Notice) error {
+	var timeline []rest.Event
+	for page := (client.Page{Size: pageSize}); ; {
+		part, err := admin.Timeline(s.r.ctx, clustertest.HuntID, sub.team, page)
+		if err != nil {
+			return err
+		}
+		if timeline, page.Token = append(timeline, part.Events...), part.NextPageToken; page.Token == "" {
+			break
+		}
+	}
+	clues, err := admin.Clues(s.r.ctx, clustertest.HuntID, sub.team, client.Default)
+	if err != nil {
+		return err
+	}
+	sub.mu.Lock()
+	defer sub.mu.Unlock()
+	if !reflect.DeepEqual(sub.timeline, timeline) {
+		return fmt.Errorf("received %d events that are not its timeline of %d", len(sub.timeline), len(timeline))
+	}
+	received := map[string]int{}
+	for _, id := range sub.notices {
+		received[id]++
+	}
+	for _, n := range stored {
+		most := 1
+		if n.Teams != nil && !slices.Contains(n.Teams, sub.team) {
+			most = 0
+		}
+		least := most
+		if n.Clue != "" && !slices.ContainsFunc(clues.Clues, func(c rest.Clue) bool { return c.ID == n.Clue }) {
+			least = 0 // an adjustment may have locked the clue again
+		}
+		if got := received[n.ID]; got < least || got > most {
+			return fmt.Errorf("received the notice %+v %d times", n, got)
+		}
+	}
+	if problem := cmp.Or(sub.problems...); problem != "" {
+		return fmt.Errorf("received %s", problem)
+	}
+	return nil
+}

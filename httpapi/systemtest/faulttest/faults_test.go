@@ -1,0 +1,345 @@
+//go:build linux
+
+package faulttest
+
+import (
+	"bytes"
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"cairn/cluster/clustertest"
+	"cairn/fsm"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+	"cairn/httpapi/systemtest/faulttest/netns"
+)
+
+const (
+	// shortTime is the default duration of a run.
+	shortTime = 36 * time.Second
+	// auditWithin bounds the whole audit, and auditTimeout one call in it.
+	auditWithin  = 3 * time.Minute
+	auditTimeout = 30 * time.Second
+	// logTail is how much of a node's log is shown after a panic or a race.
+	logTail = 4 << 10
+)
+
+func TestMain(m *testing.M) {
+	if path := os.Getenv(playVariable); path != "" {
+		if err := playPart(path); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+		os.Exit(0)
+	}
+	flag.Parse()
+	if !testing.Short() {
+		code, ran, err := netns.BeRoot()
+		if ran {
+			os.Exit(code)
+		}
+		if err != nil {
+			machine.without = append(machine.without, "NO ROOT: "+err.Error())
+		}
+	}
+	os.Exit(run(m))
+}
+
+func run(m *testing.M) int {
+	if testing.Short() {
+		return m.Run() // tests that need binaries are skipped
+	}
+	dir, err := os.MkdirTemp("", "cairn-faulttest-")
+	if err == nil {
+		defer os.RemoveAll(dir)
+		err = builds.make(dir)
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	commit()
+	probe()
+	code := m.Run()
+	if code == 0 {
+		if err := goleak.Find(); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			return 1
+		}
+	}
+	return code
+}
+
+// TestFaults does one run of length TIME with SEED for each nemesis in NEMESIS (a comma-separated
+// list, or "every"). By default it does one short run. With MUTANT, the run must detect that
+// mutant; "every" runs all trials.
+func TestFaults(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs real processes")
+	}
+	for _, line := range machine.without {
+		t.Log(line)
+	}
+	duration := shortTime
+	if text := os.Getenv("TIME"); text != "" {
+		var err error
+		if duration, err = time.ParseDuration(text); err != nil {
+			t.Fatalf("TIME: %v", err)
+		}
+	}
+	plans, err := plansOf(os.Getenv("NEMESIS"), os.Getenv("MUTANT"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range plans {
+		p.seed, p.duration = seed(t), duration
+	}
+	results := openResults(t)
+	for _, p := range plans {
+		t.Run(strings.TrimPrefix(p.mutant+"/"+p.name, "/"), func(t *testing.T) { faults(t, p, results) })
+	}
+	results.print(t)
+}
+
+// seed returns SEED, or a random seed.
+func seed(t *testing.T) uint64 {
+	t.Helper()
+	text := os.Getenv("SEED")
+	if text == "" {
+		return rand.Uint64() >> 1
+	}
+	n, err := strconv.ParseUint(text, 10, 64)
+	if err != nil {
+		t.Fatalf("SEED: %v", err)
+	}
+	return n
+}
+
+// faults does one run, records its row, and fails the test on any finding.
+func faults(t *testing.T, p *plan, results *resultStore) {
+	if results.has(p) {
+		t.Skip("already passed according to " + results.path)
+	}
+	if lacking := p.needs &^ machine.has; lacking&older != 0 || lacking != 0 && !p.mix {
+		if asked := os.Getenv("NEMESIS"); asked != "" && asked != "every" {
+			t.Fatal("this machine cannot run the requested nemesis: " + strings.Join(machine.without, "; "))
+		}
+		t.Skip("UNSUPPORTED ON THIS MACHINE: " + strings.Join(machine.without, "; "))
+	}
+	dir := results.dir(t, p)
+	t.Logf("NEMESIS=%s SEED=%d TIME=%v, files in %s", p.name, p.seed, p.duration, dir)
+	w := workloadOf(p.seed, p.duration)
+	begun, begin := time.Now(), monotonic()
+	file, err := os.Create(filepath.Join(dir, "history-rig.ndjson"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	r := newRig(t, p, dir, clustertest.NewLog(begun, file))
+	r.open(w)
+	r.logf("starting %s", w)
+	r.meter.begin()
+	until := r.log.Now() + w.Duration()
+	played := r.play(w, begin, r.mixed(p))
+	r.streams = r.subscribe(p, w)
+	r.runNemesis(p, until)
+	r.streams.stopNotices()
+	if err := played(); err != nil {
+		t.Error(err)
+	}
+	row := r.check(p, w)
+	row.Wall = time.Since(begun).Round(time.Second).String()
+	results.add(t, row)
+	if p.mutant != "" {
+		r.requireKilled(row)
+	} else if len(row.Findings) > 0 {
+		t.Fatalf("%d findings, see %s:\n%s", len(row.Findings), dir, strings.Join(row.Findings, "\n"))
+	}
+	r.discardFiles = !t.Failed() && os.Getenv("CAIRN_FAULTS_KEEP") == ""
+}
+
+// requireKilled fails the test unless the run detected the mutant. Findings about minimums or logs
+// do not count.
+func (r *rig) requireKilled(row *row) {
+	r.t.Logf("the mutant %s:\n%s", row.Mutant, strings.Join(row.Findings, "\n"))
+	if len(row.Findings) == row.Anomalies["minimums"]+row.Anomalies["logs"] {
+		r.t.Errorf("the mutant %s survived", row.Mutant)
+	}
+}
+
+// open creates the hunt and its teams.
+func (r *rig) open(w clustertest.Workload) {
+	r.t.Helper()
+	cl, ctx := r.admin(50, r.wanted()...), r.ctx
+	if _, _, err := cl.CreateHunt(ctx, clustertest.Document(0)); err != nil {
+		r.t.Fatal(err)
+	}
+	_, etag, err := cl.Hunt(ctx, clustertest.HuntID)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	var version uint64
+	if _, err := fmt.Sscanf(etag, `"v%d-%d"`, &version, &r.clusterInfo.Hunt); err != nil {
+		r.t.Fatalf("the ETag %s: %v", etag, err)
+	}
+	teams := make([]rest.NewTeam, w.Teams())
+	for i := range teams {
+		teams[i] = rest.NewTeam{ID: clustertest.TeamID(i), Name: fmt.Sprint("Team ", i)}
+	}
+	cl.Timeout = startWithin / 2
+	r.clusterInfo.Tokens = map[fsm.TeamID]string{}
+	err = cl.CreateTeams(ctx, clustertest.HuntID, slices.Values(teams), func(l rest.TeamLine) error {
+		if l.Error != nil {
+			return client.ProblemError(l.Error)
+		}
+		r.clusterInfo.Tokens[l.Team.ID] = l.Token
+		return nil
+	})
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+// check waits for the cluster to recover, audits it, and runs the checkers.
+func (r *rig) check(p *plan, w clustertest.Workload) *row {
+	row := &row{
+		Commit: commit(), Nemesis: p.name, Mutant: p.mutant, Race: racing(), Seed: p.seed, Time: p.duration.String(),
+		Date: time.Now().UTC().Format(time.RFC3339), Without: machine.without,
+		Counts: map[string]int{}, Anomalies: map[string]int{},
+	}
+	report := func(checker, format string, args ...any) {
+		row.Findings = append(row.Findings, checker+": "+fmt.Sprintf(format, args...))
+		row.Anomalies[checker]++
+	}
+	begun, timeout := time.Now(), auditWithin
+	if err := r.poll(healWithin, r.healthy); err != nil {
+		timeout = 10 * callTimeout // the run has already failed
+		report("heals", "the cluster is not healthy %v after the last fault: %v", healWithin, err)
+	}
+	row.Healed = time.Since(begun).Round(100 * time.Millisecond).String()
+	r.logf("healthy after %s", row.Healed)
+	if err := r.awaitKeys(); err != nil {
+		report("keys", "%v", err)
+	}
+	r.audit(p, w, timeout)
+	for _, f := range r.streams.check(timeout) {
+		report("events", "%s", f)
+	}
+	ops, err := r.histories()
+	if err != nil {
+		report("history", "%v", err)
+	}
+	r.finish(p, row, report)
+	checks := clustertest.Check(ops, r.dir)
+	for _, v := range checks {
+		for _, f := range v.Findings {
+			report(v.Checker, "%s", f)
+		}
+	}
+	row.Summary, row.Workloads = clustertest.Summarize(ops), clustertest.Tallies(ops)
+	for _, f := range r.minimums(p, w).Missing(row.Summary) {
+		report("minimums", "%s", f)
+	}
+	if r.t.Failed() {
+		report("run", "the test reported errors during the run; see its output")
+	}
+	if len(row.Findings) > 0 {
+		r.draw(p, ops, checks)
+	}
+	return row
+}
+
+// audit reads the final state through every node that should be running.
+func (r *rig) audit(p *plan, w clustertest.Workload, within time.Duration) {
+	ctx, cancel := context.WithTimeout(r.ctx, within)
+	defer cancel()
+	w.Timeout = auditTimeout
+	c := &remote{clusterInfo: r.clusterInfo, http: r.http, timeout: auditTimeout / 2, replicas: r.wanted(), old: r.mixed(p)}
+	w.Audit(ctx, c, r.log, r.wanted())
+	played, _ := r.histories() // check reports an error
+	w.AuditMedia(ctx, c, r.log, r.wanted(), played)
+	r.auditRestores(ctx, w, played)
+	r.logf("audit complete")
+}
+
+// mixed reports whether some nodes run the older binary.
+func (r *rig) mixed(p *plan) bool { return r.has&p.needs&older != 0 }
+
+// minimums returns the counts that a run must reach.
+func (r *rig) minimums(p *plan, w clustertest.Workload) clustertest.Minimums {
+	seconds := int(w.Duration().Seconds())
+	f := clustertest.Minimums{Acked: 10 * seconds, Since: 5 * seconds, Under: seconds, Faults: max(1, seconds/30), Replayed: seconds / 4}
+	if p.noQuorum {
+		f.Acked, f.Since, f.Under = 2*seconds, seconds, 0
+	}
+	return f
+}
+
+// finish collects the fault counts and checks the nodes' exits and logs.
+func (r *rig) finish(p *plan, row *row, report func(checker, format string, args ...any)) {
+	for _, what := range []string{"leader changes", dropped, delayed, "packets passed"} {
+		row.Counts[what] = r.counted(what)
+	}
+	r.count.mu.Lock()
+	for what, n := range r.count.m {
+		row.Counts[what] = n
+	}
+	r.count.mu.Unlock()
+	if r.counted(p.counter) == 0 {
+		report("minimums", "%s had no effect: the count of %q is zero", p.name, p.counter)
+	}
+	if (strings.HasSuffix(p.name, "-leader") || p.name == "kill-majority" || p.name == "kill-all") && r.meter.total() == 0 {
+		report("minimums", "%s caused no leader change", p.name)
+	}
+	if n := r.count.of("failed decommissions"); n > 0 && !p.mix {
+		report("leave", "%d decommissions failed", n)
+	}
+	for _, d := range r.deaths() {
+		row.Counts["unexpected exits"]++
+		if !slices.ContainsFunc(p.allowedExits, func(how string) bool { return strings.HasSuffix(d, how) }) {
+			report("alive", "%s", d)
+		}
+	}
+	led := terms{}
+	for i := range r.Nodes() {
+		text, err := os.ReadFile(r.Log(i))
+		if err != nil {
+			report("logs", "%v", err)
+		}
+		for _, f := range led.add(r.Name(i), text) {
+			report("leaders", "%s", f)
+		}
+		for _, sign := range []string{"WARNING: DATA RACE", "\npanic: ", "\nfatal error: "} {
+			if at := bytes.Index(text, []byte(sign)); at >= 0 {
+				report("logs", "the log of %s contains %q:\n%s", r.Name(i), sign, text[at:min(len(text), at+logTail)])
+			}
+		}
+	}
+	if len(led) == 0 && p.needs&older == 0 { // the older binary does not log terms
+		report("minimums", "no log records a leader, so leader uniqueness was not checked")
+	}
+}
+
+// draw writes the timeline of a run with findings.
+func (r *rig) draw(p *plan, ops []clustertest.Op, checks []clustertest.CheckResult) {
+	path := filepath.Join(r.dir, "timeline.html")
+	file, err := os.Create(path)
+	if err == nil {
+		err = clustertest.WriteTimeline(file, fmt.Sprintf("%s, seed %d", p.name, p.seed), ops, checks)
+		file.Close()
+	}
+	if err != nil {
+		r.t.Error(err)
+	}
+}

@@ -1,0 +1,126 @@
+//go:build linux
+
+package faulttest
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"cairn/cluster/clustertest"
+	"cairn/httpapi/cli/demo/local"
+)
+
+const (
+	grownNodes = 21
+	// growWithin bounds each stage of the growth. One takes about a tenth of it on two idle cores.
+	growWithin = 5 * time.Minute
+)
+
+// growing is a remote whose nodes join one after another.
+type growing struct {
+	*remote
+	joined atomic.Int64
+}
+
+func (g *growing) Nodes() int { return int(g.joined.Load()) }
+
+// TestGrowth grows a cluster with the default settings from 1 to 3, 9 and 21 nodes, under the workload
+// and the checkers of TestFaults. No client may see two submissions in a row fail.
+func TestGrowth(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs real processes")
+	}
+	w := clustertest.Workload{
+		Seed: seed(t), Clients: 16, PerTeam: 1, Rounds: 30, Round: 30 * time.Second, Pause: 250 * time.Millisecond,
+		Timeout: auditTimeout, Editors: 1, Edits: 2 * time.Second, TablePoll: 5 * time.Second, BoardPoll: time.Second / 2,
+	}
+	r := newSingleNode(t)
+	r.open(w)
+	c := &growing{remote: &remote{clusterInfo: r.clusterInfo, http: r.http, timeout: auditTimeout / 2}}
+	c.joined.Store(1)
+	stop := r.during(func(ctx context.Context) {
+		var all sync.WaitGroup
+		all.Go(func() { w.Run(ctx, c, r.log, w.Clients) })
+		all.Go(func() { w.RunAdmin(ctx, c, r.log) })
+		all.Wait()
+	})
+	defer stop()
+	r.eventually(startWithin, "the teams play", func() error {
+		if ops, _ := r.log.Ops(); clustertest.Summarize(ops).Acked < 10*w.Clients {
+			return fmt.Errorf("too few submissions were acknowledged")
+		}
+		return nil
+	})
+	for _, size := range []int{3, 9, grownNodes} {
+		r.growTo(size, c)
+	}
+	stop()
+	ctx, cancel := context.WithTimeout(r.ctx, auditWithin)
+	defer cancel()
+	w.Audit(ctx, c, r.log, []int{0, 2, 8, grownNodes - 1})
+	ops, _ := r.log.Ops() // the log has no file
+	for _, finding := range clustertest.Findings(clustertest.Check(ops, "")) {
+		t.Error(finding)
+	}
+	failed := map[int]bool{}
+	for _, op := range ops { // Check has sorted them by call
+		if op.Kind != clustertest.Submit {
+			continue
+		}
+		now := op.Outcome == clustertest.Unknown || op.Outcome == clustertest.NotApplied
+		if now && failed[op.Client] {
+			t.Errorf("a second submission of client %d failed at %v: %s", op.Client, op.Return, op.Text)
+		}
+		failed[op.Client] = now
+	}
+	t.Logf("%+v", clustertest.Tallies(ops))
+}
+
+// newSingleNode starts a rig of one node on loopback, without fault injection or restarts.
+func newSingleNode(t *testing.T) *rig {
+	r := &rig{t: t, log: clustertest.NewLog(time.Now(), nil), nodes: []*member{{want: true}}}
+	r.ctx, r.stop = context.WithCancel(context.Background())
+	r.useDialer((&net.Dialer{}).DialContext)
+	dir := t.TempDir()
+	t.Cleanup(r.end)
+	ctx, cancel := context.WithTimeout(r.ctx, startWithin)
+	defer cancel()
+	var err error
+	if r.Cluster, err = local.Start(ctx, local.Config{Binary: builds.current, Dir: dir, Nodes: 1, Flags: noRateLimits}); err != nil {
+		t.Fatal(err)
+	}
+	r.clusterInfo = clusterInfo{Admin: r.AdminToken(), URLs: make([]string, grownNodes)}
+	r.clusterInfo.URLs[0] = r.URLs()[0]
+	return r
+}
+
+// growTo joins nodes, and waits until there is one healthy partition for each.
+func (r *rig) growTo(size int, c *growing) {
+	ctx, cancel := context.WithTimeout(r.ctx, growWithin)
+	defer cancel()
+	for r.Nodes() < size {
+		i, err := r.Add(ctx)
+		if err != nil {
+			r.t.Fatal(err)
+		}
+		r.nodes, r.clusterInfo.URLs[i] = append(r.nodes, &member{want: true}), r.URLs()[i]
+		c.joined.Add(1)
+	}
+	r.eventually(growWithin, fmt.Sprintf("%d nodes have as many partitions", size), func() error {
+		wait(r.ctx, time.Second)
+		table, err := r.admin(1, 0).Routing(r.ctx)
+		if err != nil {
+			return err
+		}
+		if len(table.Partitions) != size {
+			return fmt.Errorf("there are %d", len(table.Partitions))
+		}
+		return r.healthy()
+	})
+	r.logf("%d nodes and partitions", size)
+}

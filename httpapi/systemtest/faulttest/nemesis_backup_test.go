@@ -1,0 +1,47 @@
+//go:build linux
+
+package faulttest
+
+import (
+	"context"
+	"io"
+	"math/rand/v2"
+	"time"
+
+	"cairn/cluster/clustertest"
+	"cairn/httpapi/rest"
+)
+
+var backupNemeses = []nemesis{{name: "backup", counter: "backups", inject: backUp}}
+
+// backupGrace is how long after its fault the nemesis waits for a first complete backup.
+const backupGrace = 10 * time.Second
+
+// backUp takes one backup after another through random nodes, and kills a leader meanwhile. The
+// checker "backups" compares them with the history.
+func backUp(r *rig, rng *rand.Rand) (string, func(), error) {
+	own, through := rand.New(rand.NewPCG(rng.Uint64(), 0)), r.wanted()
+	first, completed := context.WithCancel(r.ctx)
+	stop := r.during(func(ctx context.Context) {
+		for ctx.Err() == nil {
+			node := through[own.IntN(len(through))]
+			err := clustertest.RecordBackup(r.log, node, func(w io.Writer) error {
+				_, err := r.admin(1, node).Backups().Create(ctx, rest.NewBackup{}, w)
+				return err
+			})
+			if err == nil {
+				r.count.add("backups", 1)
+				completed()
+			} else {
+				wait(ctx, pollEvery)
+			}
+		}
+	})
+	wait(r.ctx, between(rng, 0, time.Second))
+	what, restart, err := kill(oneOf(leading, controlling))(r, rng)
+	return "backups, and " + what, func() {
+		restart()
+		wait(first, backupGrace)
+		stop()
+	}, err
+}

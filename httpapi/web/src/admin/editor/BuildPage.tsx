@@ -1,0 +1,240 @@
+import { Check, CircleAlert, Printer, Redo2, RotateCcw, TriangleAlert, Undo2 } from 'lucide-preact';
+import { useEffect, useMemo, useRef, useState, type ReactNode } from 'preact/compat';
+import { asApiError } from '../../data/api';
+import { useObservable } from '../../data/live';
+import type { Live } from '../../data/model';
+import { b } from '../../i18n/admin/editor';
+import { Button, IconButton } from '../../ui/Button';
+import { Alert, Callout } from '../../ui/Callout';
+import { api, body, downloadUrl, updates, useAction, useHunt } from '../data';
+import { session } from '../data/session';
+import { RejudgeDialog } from '../repair/RejudgeDialog';
+import { Loaded, Menu, Page, toast } from '../ui';
+import './build.css';
+import { ConflictsDialog, ProblemsDialog } from './dialogs';
+import { Editor, isDirty, type SaveResult } from './editor';
+import { AllProblems, problemsOf, sentence, type Problem } from './forms/problems';
+import { rematched, subjectOf } from './items';
+import { serverOf } from './server';
+import { draftStorage } from './storage';
+import { useNavigation, Workspace } from './Workspace';
+
+export default function BuildPage() {
+  const { id, version } = useHunt();
+  const [opened, setOpened] = useState<Live<Editor>>({});
+  useEffect(() => {
+    if (opened.data) return () => opened.data!.close();
+    const open = () =>
+      Editor.open(serverOf(id), draftStorage(id)).then(
+        (data) => setOpened({ data }),
+        (cause) => setOpened({ error: asApiError(cause).problem }),
+      );
+    void open();
+    return updates.subscribe(({ type }) => type === 'reset' && void open());
+  }, [opened.data]);
+  useEffect(() => void opened.data?.refresh(), [opened.data, version]);
+  return <Loaded query={opened}>{(editor) => <Build hunt={id} editor={editor} />}</Loaded>;
+}
+
+/** Returns those of the clues that teams have guessed at. If that is unknown, it returns all. */
+async function guessed(hunt: string, clues: string[]): Promise<string[]> {
+  if (clues.length === 0) return [];
+  const params = { path: { hunt }, query: { consistency: 'strong' as const } };
+  const stats = await body(api.GET('/v1/hunts/{hunt}/stats', { params })).catch(() => undefined);
+  const played = (id: string) => stats?.clues.some((clue) => clue.id === id && clue.attempts + clue.solved > 0);
+  return clues.filter((id) => played(id) ?? true);
+}
+
+function Build({ hunt, editor }: { hunt: string; editor: Editor }) {
+  const state = useObservable(editor.state);
+  const { document, check, unparsed } = state;
+  const dirty = isDirty(state);
+  const problems = useMemo(() => problemsOf(check), [check]);
+  const navigation = useNavigation(hunt);
+  const saving = useAction();
+  const [listing, setListing] = useState(false);
+  const [conflict, setConflict] = useState<SaveResult & { outcome: 'conflict' }>();
+  const [afterSave, setAfterSave] = useState<{ rejudge: string[]; warnings: string[] }>({ rejudge: [], warnings: [] });
+  const [rejudging, setRejudging] = useState(false);
+
+  const save = () =>
+    saving.run(async () => {
+      const known = editor.state.get().check?.warnings ?? [];
+      const result = await editor.save();
+      if (result.outcome === 'conflict') return setConflict(result);
+      if (result.outcome === 'invalid') return setListing(true);
+      if (result.merged) toast(b.save.merged);
+      else if (!result.before.clues && result.after.clues) toast(b.save.next);
+      // Some warnings depend on what teams have played, so only a save returns them.
+      const warnings = result.warnings.filter(({ detail }) => !known.some((warning) => warning.detail === detail));
+      const changed = await guessed(hunt, rematched(result.before, result.after));
+      setAfterSave(({ rejudge }) => ({
+        rejudge: [...new Set([...rejudge, ...changed])],
+        warnings: warnings.map(({ detail }) => detail),
+      }));
+    });
+  useShortcuts(editor, () => dirty && !saving.busy && void save());
+  useLeaveWarning(editor, dirty);
+
+  function showProblem({ path }: Problem) {
+    if (unparsed !== undefined) navigation.show('yaml');
+    else navigation.select(subjectOf(check?.document ?? document, path), { path });
+  }
+  function print() {
+    if (dirty) toast(b.save.beforePrinting, { tone: 'bad' });
+    else open(downloadUrl(`/v1/hunts/${hunt}/sheets/stations`), '_blank', 'noopener');
+  }
+
+  const errors = check?.errors.length ?? 0;
+  const broken = unparsed !== undefined && (state.offline || (check?.yaml === unparsed && !check.document));
+  const actions = (
+    <>
+      {problems.length > 0 && (
+        <Button
+          className={`build-count tone-${errors ? 'bad' : 'warn'}`}
+          icon={errors ? CircleAlert : TriangleAlert}
+          onClick={() => setListing(true)}
+        >
+          {errors ? b.problems.errors(errors) : b.problems.warnings(problems.length)}
+        </Button>
+      )}
+      <IconButton
+        icon={Undo2}
+        label={b.save.undo}
+        disabled={state.undo.length === 0 || unparsed !== undefined}
+        onClick={() => editor.undo()}
+      />
+      <Button className="build-wide" icon={Printer} onClick={print}>
+        {b.save.print}
+      </Button>
+      <Menu
+        label={b.save.more}
+        items={[
+          state.redo.length > 0 &&
+            unparsed === undefined && { label: b.save.redo, icon: Redo2, onSelect: () => editor.redo() },
+          { label: b.save.print, icon: Printer, onSelect: print },
+          dirty && {
+            label: b.save.discard,
+            icon: RotateCcw,
+            danger: true,
+            onSelect: () => (editor.discard(), void editor.refresh()),
+          },
+        ]}
+      />
+      <Button
+        className="build-save"
+        variant="primary"
+        icon={dirty ? undefined : Check}
+        busy={saving.busy}
+        disabled={!dirty}
+        onClick={save}
+      >
+        {dirty ? b.save.save : b.save.saved}
+      </Button>
+    </>
+  );
+  return (
+    <div className="build-page">
+      <Page wide title={b.title} actions={actions}>
+        <Alert>{saving.error && b.save.failed(saving.error)}</Alert>
+        <div className="build-banners" role="status">
+          {state.volatile && <Callout tone="warn">{b.save.volatile}</Callout>}
+          {state.behind && <Callout tone="info">{b.save.behind}</Callout>}
+          {broken && (
+            <Banner text={b.yaml.broken}>
+              <Button onClick={() => editor.editYaml(undefined)}>{b.yaml.discard}</Button>
+            </Banner>
+          )}
+          {afterSave.warnings.length > 0 && (
+            <Banner text={afterSave.warnings.map(sentence).join('. ')}>
+              <Button onClick={() => setAfterSave({ ...afterSave, warnings: [] })}>{b.save.dismiss}</Button>
+            </Banner>
+          )}
+          {afterSave.rejudge.length > 0 && (
+            <Banner text={b.save.rejudge(afterSave.rejudge.length)}>
+              <Button onClick={() => setRejudging(true)}>{b.save.previewRejudge}</Button>
+              <Button variant="quiet" onClick={() => setAfterSave({ ...afterSave, rejudge: [] })}>
+                {b.save.dismiss}
+              </Button>
+            </Banner>
+          )}
+        </div>
+        <AllProblems value={problems}>
+          <Workspace {...state} {...{ hunt, editor, problems, navigation }} saved={!dirty} />
+        </AllProblems>
+      </Page>
+      {listing && (
+        <ProblemsDialog
+          document={check?.document ?? document}
+          problems={problems}
+          onSelect={showProblem}
+          onClose={() => setListing(false)}
+        />
+      )}
+      {conflict && (
+        <ConflictsDialog
+          mine={document}
+          theirs={conflict.theirs.document}
+          conflicts={conflict.conflicts}
+          onResolve={(choose) => (editor.resolve(conflict.theirs, choose), void save())}
+          onClose={() => setConflict((shown) => (shown === conflict ? undefined : shown))}
+        />
+      )}
+      {rejudging && (
+        <RejudgeDialog
+          clue={afterSave.rejudge.length === 1 ? afterSave.rejudge[0] : undefined}
+          onClose={() => (setRejudging(false), setAfterSave({ ...afterSave, rejudge: [] }))}
+        />
+      )}
+    </div>
+  );
+}
+
+function Banner({ text, children }: { text: string; children: ReactNode }) {
+  return (
+    <Callout tone="warn">
+      <div className="row wrap">
+        <p className="build-banner-text">{text}</p>
+        {children}
+      </div>
+    </Callout>
+  );
+}
+
+/** Stores the draft before the page goes away, and warns that it is not saved. */
+function useLeaveWarning(editor: Editor, dirty: boolean) {
+  useEffect(() => {
+    const done = new AbortController();
+    // A phone may discard a hidden page without any further event.
+    document.addEventListener('visibilitychange', () => editor.flush(), { signal: done.signal });
+    addEventListener('pagehide', () => editor.flush(), { signal: done.signal });
+    if (dirty) addEventListener('beforeunload', (event) => event.preventDefault(), { signal: done.signal });
+    return () => done.abort();
+  }, [editor, dirty]);
+  useEffect(() => {
+    if (dirty) toast(b.save.restored);
+    return () => {
+      // Signing out discards the draft.
+      if (isDirty(editor.state.get()) && session.get().staff) toast(b.save.left, { tone: 'bad' });
+    };
+  }, [editor]);
+}
+
+/** Ctrl+S saves. Outside a text field, which has a history of its own, Ctrl+Z undoes and Ctrl+Shift+Z redoes. */
+function useShortcuts(editor: Editor, save: () => void) {
+  const latest = useRef(save);
+  latest.current = save;
+  useEffect(() => {
+    function onKeyDown(event: KeyboardEvent) {
+      if (!(event.ctrlKey || event.metaKey) || document.querySelector('dialog[open]')) return;
+      const key = event.key.toLowerCase();
+      const typing = (event.target as Element).matches('input, textarea') || editor.state.get().unparsed !== undefined;
+      if (key === 's') latest.current();
+      else if (key === 'z' && !typing) editor[event.shiftKey ? 'redo' : 'undo']();
+      else return;
+      event.preventDefault();
+    }
+    addEventListener('keydown', onKeyDown);
+    return () => removeEventListener('keydown', onKeyDown);
+  }, [editor]);
+}

@@ -1,0 +1,120 @@
+/** The form of whatever is selected. */
+
+import { ArrowDown, ArrowLeft, ArrowUp, Copy, Trash2 } from 'lucide-preact';
+import { useId, useState } from 'preact/compat';
+import { b } from '../../i18n/admin/editor';
+import { IconButton } from '../../ui/Button';
+import { Menu, toast } from '../ui';
+import { ClueForm } from './forms/ClueForm';
+import { Frame } from './forms/fields';
+import { RoundForm } from './forms/RoundForm';
+import { SettingsForm } from './forms/SettingsForm';
+import { asObject, Cursor, setIn, getIn, type JsonObject } from './json';
+import * as items from './items';
+import type { ViewProps } from './Workspace';
+
+export function Inspector(props: ViewProps & { onBack: () => void }) {
+  const { editor, document, selection, select, onBack } = props;
+  const heading = useId();
+  const hunt = new Cursor(document, [], (change, source) => editor.edit((latest) => asObject(change(latest)), source));
+  const { list, id } = selection && selection.list !== 'settings' ? selection : { list: undefined, id: '' };
+  const index = list ? items.indexOf(document, list, id) : -1;
+  const item = list && items.itemsOf(document, list)[index];
+  // A new id must not mount the form again, which would take the focus from the next field.
+  const [firstIds] = useState(() => new Map<string, string>());
+  const firstId = firstIds.get(id) ?? id;
+
+  function form() {
+    if (!list || !item) return <SettingsForm hunt={hunt} />;
+    // An upload may end after the item has moved, so it is looked up by its id.
+    const at = new Cursor(item, [list, index], (change, source) =>
+      editor.edit((latest) => {
+        const path = [list, items.indexOf(latest, list, id)];
+        return path[1] === -1 ? latest : asObject(setIn(latest, path, change(getIn(latest, path))));
+      }, source),
+    );
+    function rename(to: string) {
+      firstIds.set(to, firstId);
+      editor.edit((latest) => items.rename(latest, list!, id, to));
+      select({ list: list!, id: to }, { stay: true });
+    }
+    const Form = list === 'clues' ? ClueForm : RoundForm;
+    const taken = (to: string) => items.indexOf(document, list, to) >= 0;
+    return <Form hunt={hunt} at={at} idField={<IdField key={id} at={at.at('id')} taken={taken} onRename={rename} />} />;
+  }
+  return (
+    <section key={`${list} ${firstId}`} className="build-inspector" aria-labelledby={heading}>
+      <header className="build-toolbar row">
+        <IconButton className="build-narrow" variant="quiet" icon={ArrowLeft} label={b.outline.back} onClick={onBack} />
+        <h2 id={heading} className="grow">
+          <bdi>{item ? items.titleOf(item) : b.settings.title}</bdi>
+        </h2>
+        {list && item && <ItemMenu {...props} list={list} item={item} />}
+      </header>
+      <div className="build-form">{form()}</div>
+    </section>
+  );
+}
+
+function ItemMenu({ editor, document, select, list, item }: ViewProps & { list: items.List; item: JsonObject }) {
+  const [id, title] = [items.idOf(item), items.titleOf(item)];
+  const siblings = items.itemsOf(document, list).filter((other) => other.round === item.round);
+  const [before, after] = [-1, 1].map((step) => siblings[siblings.indexOf(item) + step]);
+  const moveTo = (other: JsonObject) => editor.edit((latest) => items.move(latest, list, id, items.idOf(other)));
+  function duplicate() {
+    const copy = items.copyOf(item, items.newId(list === 'clues' ? 'clue' : 'round'), b.outline.copy(title));
+    editor.edit((latest) => items.insert(latest, list, copy, id));
+    select({ list, id: items.idOf(copy) });
+  }
+  function remove() {
+    editor.edit((latest) => items.remove(latest, list, id));
+    const neighbor = after ?? before;
+    select(neighbor && { list, id: items.idOf(neighbor) }, { stay: true });
+    toast(b.outline.deleted(title));
+  }
+  return (
+    <Menu
+      label={b.outline.actions[list]}
+      items={[
+        { label: b.outline.duplicate, icon: Copy, onSelect: duplicate },
+        before && { label: b.outline.up, icon: ArrowUp, onSelect: () => moveTo(before) },
+        after && { label: b.outline.down, icon: ArrowDown, onSelect: () => moveTo(after) },
+        { label: b.outline.delete, icon: Trash2, danger: true, onSelect: remove },
+      ]}
+    />
+  );
+}
+
+/** An id is changed when the field is left, because it must not pass through the id of another item. */
+function IdField({
+  at,
+  taken,
+  onRename,
+}: {
+  at: Cursor;
+  taken: (id: string) => boolean;
+  onRename: (id: string) => void;
+}) {
+  const [text, setText] = useState(at.text);
+  const id = text.trim();
+  const clash = id !== at.text && taken(id);
+  return (
+    <Frame
+      at={at}
+      label={b.form.id}
+      hint={b.form.idHelp}
+      error={clash ? b.form.idTaken : undefined}
+      control={(common) => (
+        <input
+          className="input grow mono"
+          autoCapitalize="none"
+          spellcheck={false}
+          value={text}
+          onChange={(event) => setText(event.currentTarget.value)}
+          onBlur={() => id && id !== at.text && !clash && onRename(id)}
+          {...common}
+        />
+      )}
+    />
+  );
+}

@@ -1,0 +1,270 @@
+import { FileUp, Flag, Footprints, ListChecks, MapPinned, Puzzle, Timer, type LucideIcon } from 'lucide-preact';
+import { useRef, useState, type DragEvent } from 'preact/compat';
+import { asApiError } from '../../data/api';
+import type { Schemas } from '../../data/model';
+import { b } from '../../i18n/admin/editor';
+import { Button } from '../../ui/Button';
+import { Alert, Callout } from '../../ui/Callout';
+import { Field } from '../../ui/Field';
+import { api, body, defaultMap, useAction, useQuery } from '../data';
+import { LONG_TIMEOUT, withTimeout } from '../data/api';
+import { UserError } from '../data/errors';
+import { navigate } from '../router';
+import { Checkbox, FormDialog, Loaded, Page, Select } from '../ui';
+import './build.css';
+import { UploadProgress } from './forms/media';
+import { sentence } from './forms/problems';
+import { asObject, asText, type JsonObject } from './json';
+import { itemsOf, newId, slug, titleOf } from './items';
+import { validate } from './server';
+import { forgetDraft } from './storage';
+import { isExport, postFile, uploadMedia } from './upload';
+
+const words = b.create;
+
+/** What a hunt is created from: a document with its files, or an exported archive. */
+interface Source {
+  heading: string;
+  document?: JsonObject;
+  files?: Schemas['ImportFile'][];
+  notes?: Schemas['ImportNote'][];
+  archive?: File;
+  /** For IOF data with several courses. The chosen one is empty if the document has all of them. */
+  courses?: { file: File; names: string[]; chosen: string };
+}
+
+const icons: Record<string, LucideIcon | undefined> = { 'city-trail': Footprints, 'score-event': Timer, ctf: Flag };
+
+export default function NewPage() {
+  const [source, setSource] = useState<Source>();
+  const templates = useQuery('templates', () => body(api.GET('/v1/templates')), { interval: 3_600_000 });
+  const blank = (document: JsonObject) => () => setSource({ heading: words.title, document });
+  return (
+    <Page title={words.title} back={{ to: '', label: words.back }}>
+      <h2>{words.scratch}</h2>
+      <div className="build-sources">
+        <SourceCard icon={MapPinned} {...words.outdoors} onClick={blank({ map: defaultMap })} />
+        <SourceCard icon={ListChecks} {...words.indoors} onClick={blank({})} />
+      </div>
+      <h2>{words.templates}</h2>
+      <Loaded query={templates}>
+        {({ templates }) => (
+          <div className="build-sources">
+            {templates.map(({ name, files, ...template }) => {
+              const document = template.document as JsonObject;
+              const { title, help } = words.examples[name as keyof typeof words.examples] ?? {
+                title: titleOf(document),
+              };
+              return (
+                <SourceCard
+                  key={name}
+                  icon={icons[name] ?? Puzzle}
+                  title={title}
+                  help={help}
+                  onClick={() => setSource({ heading: title, document, files })}
+                />
+              );
+            })}
+          </div>
+        )}
+      </Loaded>
+      <h2>{words.import}</h2>
+      <DropZone onRead={setSource} />
+      {source && <CreateDialog source={source} onClose={() => setSource(undefined)} />}
+    </Page>
+  );
+}
+
+function SourceCard({
+  icon: Icon,
+  title,
+  help,
+  onClick,
+}: {
+  icon: LucideIcon;
+  title: string;
+  help?: string;
+  onClick: () => void;
+}) {
+  return (
+    <button type="button" className="card build-source" onClick={onClick}>
+      <span className="stone tone-accent">
+        <Icon />
+      </span>
+      <span className="grow">
+        <strong>{title}</strong>
+        <span className="muted">{help}</span>
+      </span>
+    </button>
+  );
+}
+
+async function readSource(file: File, onProgress: (fraction: number) => void): Promise<Source> {
+  const heading = words.importing(file.name);
+  if (await isExport(file)) return { heading, archive: file };
+  if (/\.(ya?ml|json)$/i.test(file.name)) {
+    // GeoJSON and a ctfcli challenge have the same extensions as a hunt file, but no clues.
+    const { document, errors } = await validate(await file.text());
+    if ((document as JsonObject | undefined)?.clues) {
+      if (errors.length === 0) return { heading, document: document as JsonObject };
+      throw new UserError(
+        errors
+          .slice(0, 3)
+          .map(({ line = 1, path, detail }) => words.invalid(line, path, detail))
+          .join(' '),
+      );
+    }
+  }
+  return importFile(file, '', onProgress);
+}
+
+async function importFile(file: File, course: string, onProgress: (fraction: number) => void): Promise<Source> {
+  const query = { name: file.name, course: course || undefined };
+  const { document, files, notes, courses } = await postFile<Schemas['Import']>('/v1/imports', query, file, onProgress);
+  return {
+    heading: words.importing(file.name),
+    document: document as JsonObject,
+    files,
+    notes,
+    courses: courses && { file, names: courses, chosen: course },
+  };
+}
+
+function DropZone({ onRead }: { onRead: (source: Source) => void }) {
+  const input = useRef<HTMLInputElement>(null);
+  const [over, setOver] = useState(false);
+  const [progress, setProgress] = useState({ name: '', fraction: 0 });
+  const { busy, error, run } = useAction();
+  function read(file?: File) {
+    if (!file || busy) return;
+    const report = (fraction: number) => setProgress({ name: file.name, fraction });
+    report(0);
+    void run(async () => onRead(await readSource(file, report)));
+  }
+  function onDrag(event: DragEvent<HTMLElement>) {
+    event.preventDefault();
+    setOver(event.type === 'dragover');
+    if (event.type === 'drop') read(event.dataTransfer?.files[0]);
+  }
+  return (
+    <div className="build-drop" data-over={over} onDragOver={onDrag} onDragLeave={onDrag} onDrop={onDrag}>
+      <p>
+        <strong>{words.drop}</strong>
+      </p>
+      <p className="muted">{words.formats}</p>
+      <Button icon={FileUp} busy={busy} onClick={() => input.current?.click()}>
+        {words.choose}
+      </Button>
+      <input
+        ref={input}
+        hidden
+        type="file"
+        onChange={({ currentTarget: target }) => {
+          read(target.files?.[0]);
+          target.value = ''; // so that the same file can be chosen again
+        }}
+      />
+      {busy && <UploadProgress {...progress} />}
+      <Alert>{error}</Alert>
+    </div>
+  );
+}
+
+const decode = (base64: string) => new Blob([Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))]);
+
+function CreateDialog({ source, onClose }: { source: Source; onClose: () => void }) {
+  const [{ heading, document = {}, files = [], notes = [], archive, courses }, setSource] = useState(source);
+  const reimport = useAction();
+  const [typedTitle, setTitle] = useState<string>();
+  const title = typedTitle ?? asText(document.title);
+  const [typedId, setId] = useState<string>();
+  const [fallbackId] = useState(() => newId('hunt'));
+  const [results, setResults] = useState(false);
+  const [progress, setProgress] = useState<{ name: string; fraction: number }>();
+  const created = useRef<string | undefined>(undefined);
+  const id = typedId ?? (archive ? '' : slug(title) || (title && fallbackId));
+
+  async function createFromDocument(): Promise<string> {
+    // After a failed upload, the hunt exists and only its files are sent again.
+    if (created.current !== id) {
+      const privacy = { retain: '90d', ...asObject(document.privacy) };
+      const hunt = { ...document, privacy, id, title: title || undefined, state: 'draft' };
+      await api.POST('/v1/hunts', { body: hunt as never, ...withTimeout(LONG_TIMEOUT) });
+      created.current = id;
+    }
+    for (const [i, { path, data }] of files.entries()) {
+      await uploadMedia(id, decode(data), (sent) => setProgress({ name: path, fraction: (i + sent) / files.length }));
+    }
+    return id;
+  }
+  async function createFromArchive(file: File): Promise<string> {
+    const report = (fraction: number) => setProgress({ name: file.name, fraction });
+    const query = { id: id || undefined, results };
+    return (await postFile<Schemas['ArchiveImport']>('/v1/archives', query, file, report)).hunt;
+  }
+  async function create() {
+    try {
+      const hunt = await (archive ? createFromArchive(archive) : createFromDocument());
+      forgetDraft(hunt); // of a deleted hunt with this id
+      navigate(`h/${hunt}/build`);
+    } catch (cause) {
+      throw asApiError(cause).code === 'conflict' ? new UserError(words.taken) : cause;
+    } finally {
+      setProgress(undefined);
+    }
+  }
+  const clues = itemsOf(document, 'clues').length;
+  return (
+    <FormDialog
+      title={heading}
+      wide={notes.length > 0 || !!courses}
+      action={words.submit}
+      disabled={reimport.busy}
+      onSubmit={create}
+      onClose={onClose}
+    >
+      {courses && (
+        <Select
+          label={words.course}
+          options={['', ...courses.names].map((value) => ({ value, label: value || words.allCourses }))}
+          value={courses.chosen}
+          onChange={(course) => reimport.run(async () => setSource(await importFile(courses.file, course, () => {})))}
+        />
+      )}
+      <Alert>{reimport.error}</Alert>
+      {!archive && <Field required label={b.form.title} value={title} onChange={setTitle} />}
+      <Field
+        verbatim
+        required={!archive}
+        label={words.id}
+        hint={archive ? words.archiveIdHelp : words.idHelp}
+        value={id}
+        onChange={setId}
+      />
+      {archive && <Checkbox label={words.results} hint={words.resultsHelp} value={results} onChange={setResults} />}
+      {notes.length > 0 && (
+        <Callout tone="warn" title={words.notes}>
+          <ul className="build-import-notes" tabIndex={0}>
+            {notes.map(({ item, detail }, i) => (
+              <li key={i}>
+                {item ? (
+                  <>
+                    <strong>{item}:</strong> {detail}
+                  </>
+                ) : (
+                  sentence(detail)
+                )}
+              </li>
+            ))}
+          </ul>
+        </Callout>
+      )}
+      {!archive && (
+        <p className="muted">
+          {clues > 0 && words.contents(clues, files.length)} {words.draft}
+        </p>
+      )}
+      {progress && <UploadProgress {...progress} />}
+    </FormDialog>
+  );
+}

@@ -1,0 +1,141 @@
+import { Layers, Plus, Settings2 } from 'lucide-preact';
+import { memo, useEffect, useRef, useState, type DragEvent } from 'preact/compat';
+import { b } from '../../i18n/admin/editor';
+import { Button } from '../../ui/Button';
+import { SearchBox } from '../ui';
+import type { Editor } from './editor';
+import { ProblemIcon, type Problem } from './forms/problems';
+import { asText, type JsonObject } from './json';
+import { groups, idOf, insert, itemsOf, mapItems, move, newId, subjectOf, titleOf, type List } from './items';
+import type { Select, ViewProps } from './Workspace';
+
+/** A longer list can be searched. */
+const SEARCH_FROM = 15;
+const DRAG_TYPE = 'application/x-cairn-clue';
+
+/** The settings, rounds and clues of a hunt. */
+export function Outline({ editor, document, check, problems, selection, round, select }: ViewProps) {
+  const [query, setQuery] = useState('');
+  const tones = new Map<string, Problem['tone']>();
+  for (const { path, tone } of problems.toReversed()) {
+    const { list, id } = subjectOf(check?.document ?? document, path);
+    tones.set(`${list} ${id}`, tone);
+  }
+  const count = itemsOf(document, 'clues').length;
+  const matches = (clue: JsonObject) =>
+    `${titleOf(clue)} ${idOf(clue)}`.toLowerCase().includes(query.trim().toLowerCase());
+
+  function add(list: List, item: JsonObject) {
+    editor.edit((latest) => insert(latest, list, item));
+    setQuery('');
+    select({ list, id: idOf(item) }, { path: `${list}[${itemsOf(document, list).length}].title` });
+  }
+  const addClue = () =>
+    add('clues', { id: newId('clue'), round, title: b.outline.newClue(count + 1), points: 10, answers: [''] });
+  const addRound = () =>
+    add('rounds', { id: newId('round'), title: b.outline.newRound(itemsOf(document, 'rounds').length + 1) });
+
+  function row(list: List, item: JsonObject, number?: number) {
+    const [id, selected] = [idOf(item), selection?.list === list && selection.id === idOf(item)];
+    return (
+      <Row
+        key={id}
+        {...{ editor, list, id, number, selected, select }}
+        title={titleOf(item)}
+        points={asText(item.points)}
+        tone={tones.get(`${list} ${id}`)}
+      />
+    );
+  }
+  let number = 0;
+  return (
+    <nav className="build-outline" aria-label={b.outline.label}>
+      <button
+        type="button"
+        className="build-row"
+        aria-current={selection?.list === 'settings'}
+        onClick={() => select({ list: 'settings', id: '' })}
+      >
+        <Settings2 />
+        <strong className="grow">{b.settings.title}</strong>
+        <Mark tone={tones.get('settings ')} />
+      </button>
+      {(count >= SEARCH_FROM || query) && (
+        <div>
+          <SearchBox label={b.outline.search} value={query} onChange={setQuery} />
+        </div>
+      )}
+      <div className="build-rows">
+        {groups(document).map(({ round, clues }) => (
+          <div key={round ? idOf(round) : ''} className="build-group">
+            {round && row('rounds', round)}
+            {clues.map((clue) => ++number > 0 && matches(clue) && row('clues', clue, number))}
+          </div>
+        ))}
+        {count === 0 && <p className="muted small">{b.outline.empty}</p>}
+      </div>
+      <div className="build-outline-actions">
+        <Button icon={Plus} aria-label={b.outline.addClue} onClick={addClue}>
+          {b.outline.clue}
+        </Button>
+        <Button icon={Plus} aria-label={b.outline.addRound} onClick={addRound}>
+          {b.outline.round}
+        </Button>
+      </div>
+    </nav>
+  );
+}
+
+function Mark({ tone }: { tone?: Problem['tone'] }) {
+  return tone ? <ProblemIcon tone={tone} label={b.problems.tones[tone]} /> : null;
+}
+
+interface RowProps {
+  editor: Editor;
+  list: List;
+  id: string;
+  title: string;
+  number?: number;
+  points: string;
+  tone?: Problem['tone'];
+  selected: boolean;
+  select: Select;
+}
+
+/** A clue can be dropped on another, or on a round. The form's menu does the same without a mouse. */
+const Row = memo(function Row({ editor, list, id, title, number, points, tone, selected, select }: RowProps) {
+  const [over, setOver] = useState(false);
+  const ref = useRef<HTMLButtonElement>(null);
+  useEffect(() => void (selected && ref.current?.scrollIntoView({ block: 'nearest' })), [selected]);
+  function onDragOver(event: DragEvent<HTMLElement>) {
+    if (!event.dataTransfer?.types.includes(DRAG_TYPE)) return;
+    event.preventDefault();
+    setOver(true);
+  }
+  function onDrop(event: DragEvent<HTMLElement>) {
+    event.preventDefault();
+    setOver(false);
+    const dragged = event.dataTransfer!.getData(DRAG_TYPE);
+    const join = (clue: JsonObject) => (idOf(clue) === dragged ? { ...clue, round: id } : clue);
+    editor.edit((latest) => (list === 'clues' ? move(latest, list, dragged, id) : mapItems(latest, 'clues', join)));
+  }
+  return (
+    <button
+      ref={ref}
+      type="button"
+      className={`build-row ${list}`}
+      aria-current={selected}
+      data-over={over}
+      draggable={list === 'clues'}
+      onClick={() => select({ list, id })}
+      onDragStart={(event) => event.dataTransfer?.setData(DRAG_TYPE, id)}
+      onDragOver={onDragOver}
+      onDragLeave={() => setOver(false)}
+      onDrop={onDrop}
+    >
+      {list === 'rounds' ? <Layers /> : <span className="build-number">{number}</span>}
+      <bdi className="grow">{title}</bdi>
+      {tone ? <Mark tone={tone} /> : points && <span className="muted small numeric">{points}</span>}
+    </button>
+  );
+});

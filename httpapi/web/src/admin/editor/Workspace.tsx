@@ -1,0 +1,159 @@
+/** The panes of the editor. A wide screen shows the outline, the form and a view; a narrow one shows one of them. */
+
+import { Maximize2, Minimize2 } from 'lucide-preact';
+import { lazy, Suspense, useCallback, useEffect, useRef, useState, useSyncExternalStore } from 'preact/compat';
+import { b } from '../../i18n/admin/editor';
+import { IconButton } from '../../ui/Button';
+import { Loading } from '../../ui/Empty';
+import { Segmented } from '../../ui/Segmented';
+import { navigate, useRoute } from '../router';
+import type { Editor, EditorState } from './editor';
+import { focusPath, type Problem } from './forms/problems';
+import { Inspector } from './Inspector';
+import { asText, type JsonObject } from './json';
+import { Outline } from './Outline';
+import { idOf, itemsOf, type Selection } from './items';
+import { pointsOf } from './places';
+import YamlView from './views/YamlView';
+
+const views = {
+  map: lazy(() => import('./views/MapView')),
+  preview: lazy(() => import('./views/Preview')),
+  graph: lazy(() => import('./views/GraphView')),
+  yaml: YamlView,
+};
+type View = keyof typeof views | 'edit';
+
+/** Selects an item. A narrow screen then shows its form, unless `stay` is set. The field at `path` gets the focus. */
+export type Select = (selection: Selection | undefined, options?: { stay?: boolean; path?: string }) => void;
+
+export interface ViewProps extends EditorState {
+  hunt: string;
+  editor: Editor;
+  /** The draft equals the stored hunt. */
+  saved: boolean;
+  problems: Problem[];
+  selection?: Selection;
+  /** The selected clue. */
+  clue?: JsonObject;
+  /** The round that a new clue joins. */
+  round?: string;
+  select: Select;
+}
+
+const wideScreen = matchMedia('(min-width: 75rem)');
+
+function onResize(listener: () => void) {
+  wideScreen.addEventListener('change', listener);
+  return () => wideScreen.removeEventListener('change', listener);
+}
+
+const parameters = { clues: 'clue', rounds: 'round', settings: 'settings' } as const;
+
+/** The selection and the view are in the URL, so that a reload and the back button work. */
+export function useNavigation(hunt: string) {
+  const { query } = useRoute();
+  const [focus, setFocus] = useState<{ path: string }>();
+  const go = useCallback(
+    (change: (query: URLSearchParams) => void, replace = true) => {
+      const next = new URLSearchParams(location.search);
+      change(next);
+      navigate(`h/${hunt}/build?${next}`, { replace });
+    },
+    [hunt],
+  );
+  const select = useCallback<Select>(
+    (selection, { stay, path } = {}) => {
+      const opensForm = !stay && !wideScreen.matches;
+      go((next) => {
+        for (const name of Object.values(parameters)) next.delete(name);
+        if (selection) next.set(parameters[selection.list], selection.id);
+        if (opensForm) next.set('view', 'edit');
+      }, !opensForm);
+      if (path !== undefined) setFocus({ path });
+    },
+    [go],
+  );
+  const list = (['clues', 'rounds', 'settings'] as const).find((list) => query.has(parameters[list]));
+  return {
+    selection: list && ({ list, id: query.get(parameters[list])! } as Selection),
+    select,
+    focus,
+    view: query.get('view') ?? '',
+    show: (view: View) => go((next) => next.set('view', view)),
+  };
+}
+
+type Props = Omit<ViewProps, 'select'> & { navigation: ReturnType<typeof useNavigation> };
+
+export function Workspace({ navigation, ...state }: Props) {
+  const { document, unparsed } = state;
+  const { select, focus, show } = navigation;
+  const wide = useSyncExternalStore(onResize, () => wideScreen.matches);
+  const [expanded, setExpanded] = useState(false);
+  const [outdoors] = useState(() => !!document.map || itemsOf(document, 'clues').some((clue) => pointsOf(clue)[0]));
+  const root = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (!focus) return undefined;
+    setExpanded(false);
+    const frame = requestAnimationFrame(() => focusPath(root.current!, focus.path));
+    return () => cancelAnimationFrame(frame);
+  }, [focus]);
+
+  const { list, id } = navigation.selection ?? {};
+  const item = list && list !== 'settings' ? itemsOf(document, list).find((item) => idOf(item) === id) : undefined;
+  const settings = list === 'settings' || (wide && !item) ? ({ list: 'settings', id: '' } as const) : undefined;
+  const selection = item ? navigation.selection : settings;
+  const clue = list === 'clues' ? item : undefined;
+  const props = { ...state, selection, select, clue, round: asText(clue ? clue.round : item?.id) || undefined };
+
+  const offered = [...(wide ? [] : ['edit']), ...Object.keys(views)] as View[];
+  const view = offered.find((name) => name === navigation.view) ?? (outdoors ? 'map' : wide ? 'preview' : 'edit');
+  const Shown = view === 'edit' ? undefined : views[view];
+  const editing = wide ? !expanded : !Shown;
+  // YAML that is not parsed yet would overwrite any other change.
+  const locked = unparsed !== undefined;
+  const tabs = (
+    <Segmented
+      label={b.views.label}
+      options={offered.map((value) => ({ value, label: b.views[value] }))}
+      value={view}
+      onChange={show}
+    />
+  );
+  return (
+    <div ref={root} className="build-workspace" data-expanded={expanded}>
+      {!wide && tabs}
+      {editing && (wide || !selection) && (
+        <div className="build-pane" inert={locked}>
+          <Outline {...props} />
+        </div>
+      )}
+      {editing && selection && (
+        <div className="build-pane" inert={locked}>
+          <Inspector {...props} onBack={() => select(undefined)} />
+        </div>
+      )}
+      {Shown && (
+        <div className="build-pane build-viewer">
+          {wide && (
+            <div className="build-toolbar row">
+              <div className="grow">{tabs}</div>
+              <IconButton
+                variant="quiet"
+                icon={expanded ? Minimize2 : Maximize2}
+                label={expanded ? b.views.shrink : b.views.expand}
+                onClick={() => setExpanded(!expanded)}
+              />
+            </div>
+          )}
+          <div className="build-view" inert={locked && view !== 'yaml'}>
+            <Suspense fallback={<Loading />}>
+              <Shown {...props} />
+            </Suspense>
+          </div>
+        </div>
+      )}
+    </div>
+  );
+}

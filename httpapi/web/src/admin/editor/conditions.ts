@@ -1,0 +1,69 @@
+/** Unlock conditions, by kind and in words. */
+
+import { format } from '../../i18n';
+import { b } from '../../i18n/admin/editor';
+import { parseDuration } from '../../i18n/format';
+import { asList, asNumber, asObject, asText, isObject, type JsonObject, type Value } from './json';
+import { idOf, itemsOf, titleOf, type List } from './items';
+
+/** The field that tells each kind from those after it. */
+const KINDS = [
+  'solved',
+  'all',
+  'any',
+  'of',
+  'round',
+  'at_least',
+  'score',
+  'since',
+  'since_unlock',
+  'after',
+  'at',
+] as const;
+export type Kind = (typeof KINDS)[number];
+
+export function kindOf(condition: Value): Kind | undefined {
+  return typeof condition === 'string' ? 'solved' : KINDS.find((field) => field in asObject(condition));
+}
+
+/** Returns a function that gives the title of a clue or a round, or its id if there is none. */
+export function titles(document: JsonObject): (list: List, id: Value) => string {
+  const of = (list: List) => new Map(itemsOf(document, list).map((item) => [idOf(item), titleOf(item)]));
+  const all = { clues: of('clues'), rounds: of('rounds') };
+  return (list, id) => all[list].get(asText(id)) ?? asText(id);
+}
+
+export function describe(condition: Value, title: ReturnType<typeof titles>, nested = false): string {
+  const { solved, all, any, of, round, at_least, score, since, since_unlock, after, at } = asObject(condition);
+  const words = b.unlock.words;
+  const count = asNumber(at_least) ?? 0;
+  const delay = () => format.duration(parseDuration(asText(after)));
+  const parts = (list: Value) => asList(list).map((part) => describe(part, title, true));
+  const group = (text: string) => (nested ? `(${text})` : text);
+  switch (kindOf(condition)) {
+    case 'solved':
+      return words.solved(title('clues', isObject(condition) ? solved : condition));
+    case 'all':
+      return group(words.all(parts(all)));
+    case 'any':
+      return group(words.any(parts(any)));
+    case 'of':
+      return group(words.of(count, parts(of)));
+    case 'round':
+      return words.round(count, title('rounds', round));
+    case 'at_least':
+      return words.at_least(count);
+    case 'score':
+      return words.score(asNumber(score) ?? 0);
+    case 'since':
+      return words.since(delay(), title('clues', since));
+    case 'since_unlock':
+      return words.since_unlock(delay(), title('clues', since_unlock));
+    case 'after':
+      return words.after(delay());
+    case 'at':
+      return isNaN(Date.parse(asText(at))) ? '' : words.at(format.time(asText(at)));
+    default:
+      return '';
+  }
+}

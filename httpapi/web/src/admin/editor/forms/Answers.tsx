@@ -1,0 +1,253 @@
+/** The answers and nudges of a clue, with a form for each kind. */
+
+import { Plus, X } from 'lucide-preact';
+import type { ReactNode } from 'preact/compat';
+import { b } from '../../../i18n/admin/editor';
+import { Button, IconButton } from '../../../ui/Button';
+import { Checkbox } from '../../ui';
+import { asList, asObject, asText, equal, isObject, type Cursor, type JsonObject, type Value } from '../json';
+import { newId } from '../items';
+import * as places from '../places';
+import { Columns, Items, NumberField, SelectField, TextArea, TextField, Toggle, type Codec } from './fields';
+import { PointField } from './place';
+import { GroupProblems } from './problems';
+
+/** Reads a plain string as a text answer, and writes one back where that is enough. */
+function expanded(at: Cursor): Cursor {
+  return at.view(
+    (value) => (value === undefined || isObject(value) ? value : { value }),
+    (value) => (isObject(value) && equal({ ...value, value: undefined }, {}) ? asText(value.value) : value),
+  );
+}
+
+const kindOf = (answer: Value) => asText(asObject(answer).kind) || 'text';
+const hasChoice = (clue: JsonObject) => asList(clue.answers).some((answer) => kindOf(answer) === 'choice');
+
+/** Changes the kind of an answer. The first answer of kind choice brings choices, and the last takes them away. */
+function withKind(clue: JsonObject, list: 'answers' | 'nudges', index: number, kind: string): JsonObject {
+  const { reply, part } = asObject(asList(clue[list])[index]);
+  const point = kind === 'geo' || kind === 'coordinates' ? places.pointsOf(clue)[0] : undefined;
+  const answer = { kind: kind === 'text' ? undefined : kind, ...point, reply, part };
+  return withChoices({ ...clue, [list]: asList(clue[list]).map((old, i) => (i === index ? answer : old)) });
+}
+
+function withChoices(clue: JsonObject): JsonObject {
+  return { ...clue, choices: hasChoice(clue) ? (clue.choices ?? [{ id: 'a' }, { id: 'b' }]) : undefined };
+}
+
+export function Answers({ clue }: { clue: Cursor }) {
+  const tidied = clue.view(
+    (value) => value,
+    (value) => withChoices(asObject(value)),
+  );
+  const [answers, require] = [tidied.at('answers'), clue.at('require')];
+  const counts = answers.items.slice(2).map((_, i): [string, string] => [String(i + 2), b.answers.require.some(i + 2)]);
+  return (
+    <>
+      <Items at={answers} name={b.answers.name} add={{ label: b.answers.add, item: () => '' }}>
+        {(answer) => <Answer clue={clue} list="answers" answer={expanded(answer)} />}
+      </Items>
+      {(answers.items.length > 1 || require.value !== undefined) && (
+        <SelectField
+          at={require.view(asText, (value) => Number(value) || value)}
+          label={b.answers.require.label}
+          options={[['', b.answers.require.any], ...counts, ['all', b.answers.require.all]]}
+        />
+      )}
+    </>
+  );
+}
+
+export function Nudges({ clue }: { clue: Cursor }) {
+  return (
+    <>
+      <p className="muted small">{b.nudges.help}</p>
+      <Items at={clue.at('nudges').optional} name={b.nudges.name} add={{ label: b.nudges.add, item: () => '' }}>
+        {(nudge) => <Answer clue={clue} list="nudges" answer={expanded(nudge)} />}
+      </Items>
+    </>
+  );
+}
+
+interface Props {
+  clue: Cursor;
+  answer: Cursor;
+}
+
+function Answer({ clue, list, answer }: Props & { list: 'answers' | 'nudges' }) {
+  const kind = kindOf(answer.value);
+  const { Form, Options } = forms[kind] ?? {};
+  const kinds = Object.entries(b.answers.kinds).filter(([kind]) => list === 'answers' || forms[kind]?.nudge);
+  const index = answer.path.at(-1) as number;
+  const reply = <TextField at={answer.at('reply')} label={b.answers.reply[list]} />;
+  const kindField = answer.at('kind').with(kind, (to) => {
+    clue.update((value) => withKind(asObject(value), list, index, asText(to)));
+  });
+  return (
+    <>
+      <SelectField bare at={kindField} label={b.answers.kind} options={kinds} />
+      {Form && <Form clue={clue} answer={answer} />}
+      {list === 'nudges' && reply}
+      <GroupProblems at={answer} />
+      {(Options || list === 'answers') && kind !== 'staff' && (
+        <details className="build-more">
+          <summary>{b.form.more}</summary>
+          <div className="stack form">
+            {Options && <Options clue={clue} answer={answer} />}
+            {list === 'answers' && reply}
+            {list === 'answers' && clue.at('require').value !== undefined && (
+              <TextField at={answer.at('part')} label={b.answers.part} hint={b.answers.partHelp} />
+            )}
+          </div>
+        </details>
+      )}
+    </>
+  );
+}
+
+type Fields = (props: Props) => ReactNode;
+
+const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } | undefined> = {
+  text: {
+    nudge: true,
+    Form: ({ answer }) => <TextField verbatim at={answer.at('value')} label={b.answers.text} />,
+    Options: ({ answer }) => (
+      <SelectField
+        at={answer.at('normalize')}
+        label={b.matching.label}
+        options={{ '': b.matching.inherit, ...b.matching.modes }}
+      />
+    ),
+  },
+  number: {
+    nudge: true,
+    // As text, so that no digit is lost.
+    Form: ({ answer }) => (
+      <Columns>
+        <TextField verbatim at={answer.at('value')} label={b.answers.number} />
+        <TextField verbatim at={answer.at('tolerance')} label={b.answers.tolerance} placeholder="0" />
+      </Columns>
+    ),
+  },
+  choice: { nudge: true, Form: Choices },
+  geo: {
+    nudge: true,
+    Form: (props) => (props.answer.at('polygon').value ? <Corners {...props} /> : <Circle {...props} />),
+    Options: ({ answer }) => (
+      <>
+        <Checkbox
+          label={b.answers.polygon}
+          value={!!answer.at('polygon').value}
+          onChange={(polygon) => answer.update((value) => reshaped(asObject(value), polygon))}
+        />
+        <NumberField
+          at={answer.at('max_accuracy_m')}
+          label={b.answers.accuracy}
+          unit={b.units.meters}
+          placeholder="50"
+        />
+      </>
+    ),
+  },
+  coordinates: { nudge: true, Form: Circle },
+  code: {
+    nudge: true,
+    Form: ({ answer }) => (
+      <TextField verbatim at={answer.at('value')} label={b.answers.code} placeholder={b.answers.generated} />
+    ),
+  },
+  photo: {
+    Form: ({ answer }) => <SelectField at={answer.at('review')} label={b.answers.review} options={b.answers.reviews} />,
+  },
+  regex: {
+    nudge: true,
+    Form: ({ answer }) => (
+      <>
+        <TextField verbatim at={answer.at('value')} label={b.answers.pattern} hint={b.answers.patternHelp} />
+        <Toggle at={answer.at('ignore_case')} label={b.answers.ignoreCase} on={true} />
+      </>
+    ),
+  },
+  staff: { Form: () => <p className="muted small">{b.answers.staffHelp}</p> },
+};
+
+/** A check-in at the clue's pin has no coordinates of its own in the form: it moves with the pin. */
+function Circle({ clue, answer }: Props) {
+  const point = places.pointOf(answer.value);
+  const pinned = kindOf(answer.value) === 'geo' && places.samePoint(point, places.pointOf(clue.at('location').value));
+  const move = (to: places.Point, source?: string) => answer.update((value) => ({ ...asObject(value), ...to }), source);
+  return (
+    <>
+      {!pinned && <PointField path={answer.path} point={point} onChange={move} />}
+      <NumberField
+        at={answer.at('radius_m')}
+        label={pinned ? b.answers.radiusAtPin : b.answers.radius}
+        unit={b.units.meters}
+        placeholder={String(places.DEFAULT_RADIUS_M)}
+      />
+    </>
+  );
+}
+
+/** Half the side of the first polygon, in degrees of latitude: about 30 m. */
+const SQUARE = 0.0003;
+
+function reshaped({ lat, lon, radius_m, polygon, ...rest }: JsonObject, toPolygon: boolean): JsonObject {
+  if (!toPolygon) return { ...rest, ...places.cornersOf(polygon)[0] };
+  const around = places.translation({ lat: 0, lon: 0 }, places.pointOf({ lat, lon }) ?? { lat: 0, lon: 0 });
+  const square = [-1, 1].flatMap((y) => [y, -y].map((x) => around({ lat: y * SQUARE, lon: x * SQUARE })));
+  return { ...rest, polygon: places.withCorners([], square) };
+}
+
+function Corners({ answer }: Props) {
+  const polygon = answer.at('polygon');
+  const codec: Codec = {
+    format: (value) => places.cornersOf(value).map(places.formatPoint).join('\n'),
+    parse(text) {
+      const corners = text.trim().split(/\n+/).map(places.parsePoint);
+      return corners.every((corner) => !!corner) ? places.withCorners(polygon.value, corners) : null;
+    },
+  };
+  const { corners: label, cornersHelp: hint } = b.answers;
+  return <TextArea at={polygon} codec={codec} label={label} hint={hint} unreadable={b.place.unreadable} />;
+}
+
+/** The clue's choices, with those of this answer marked. */
+function Choices({ clue, answer }: Props) {
+  const [choices, value] = [clue.at('choices'), answer.at('value')];
+  const multiple = Array.isArray(value.value);
+  const selected = multiple ? value.items.map(({ text }) => text) : value.text ? [value.text] : [];
+  const toggled = (id: string) => (selected.includes(id) ? selected.filter((on) => on !== id) : [...selected, id]);
+  function remove(choice: Cursor, id: string) {
+    if (selected.includes(id)) value.set(multiple ? toggled(id) : undefined);
+    choice.set(undefined);
+  }
+  return (
+    <>
+      <p className="muted small">{b.answers.choicesHelp}</p>
+      {choices.items.map((choice, i) => {
+        const [id, name] = [choice.at('id').text, b.answers.choice(i + 1)];
+        return (
+          <div key={i} className="build-choice">
+            <input
+              type={(multiple ? 'checkbox' : 'radio') as 'radio'}
+              name={value.path.join()}
+              aria-label={b.answers.marked(name)}
+              checked={selected.includes(id)}
+              onChange={() => value.set(multiple ? toggled(id) : id)}
+            />
+            <TextField bare at={choice.at('text')} label={name} placeholder={name}>
+              <IconButton variant="quiet" icon={X} label={b.form.remove(name)} onClick={() => remove(choice, id)} />
+            </TextField>
+          </div>
+        );
+      })}
+      <GroupProblems at={value} />
+      <GroupProblems at={choices} />
+      <Button className="build-add" icon={Plus} onClick={() => choices.append({ id: newId('choice') })}>
+        {b.answers.addChoice}
+      </Button>
+      <Checkbox label={b.answers.multiple} value={multiple} onChange={(on) => value.set(on ? selected : selected[0])} />
+    </>
+  );
+}

@@ -1,0 +1,220 @@
+import { Paperclip } from 'lucide-preact';
+import type { ReactNode } from 'preact/compat';
+import { format, t } from '../../../i18n';
+import { b } from '../../../i18n/admin/editor';
+import { Button } from '../../../ui/Button';
+import { asNumber, asObject, isObject, type Cursor, type JsonObject, type Value } from '../json';
+import { itemsOf, newId } from '../items';
+import { DEFAULT_AREA_M, formatPoint, placeClue, pointsOf, withRadius } from '../places';
+import { Answers, Nudges } from './Answers';
+import { Attempts } from './Attempts';
+import * as f from './fields';
+import { MarkdownField, UploadButton } from './media';
+import { PointField } from './place';
+import { GroupProblems } from './problems';
+import { TryBox } from './TryBox';
+import { optionsOf, Unlock } from './Unlock';
+
+export interface ItemFormProps {
+  hunt: Cursor;
+  at: Cursor;
+  /** The field for the item's id. */
+  idField: ReactNode;
+}
+
+export function ClueForm({ hunt, at: clue, idField }: ItemFormProps) {
+  const document = asObject(hunt.value);
+  const count = (field: string) => (clue.at(field).items.length > 0 ? format.number(clue.at(field).items.length) : '');
+  const of = (...fields: string[]) => fields.map((field) => clue.at(field));
+  const hasRounds = itemsOf(document, 'rounds').length > 0 || clue.at('round').value !== undefined;
+  return (
+    <>
+      <div className="stack form build-basics">
+        <GroupProblems at={clue} />
+        <f.TextField at={clue.at('title')} label={b.form.title} />
+        <MarkdownField at={clue.at('prompt')} label={b.clue.prompt} placeholder={b.clue.promptExample} />
+        <f.Columns>
+          <f.NumberField at={clue.at('points')} label={b.clue.points} placeholder="0" />
+          {hasRounds && (
+            <f.SelectField
+              at={clue.at('round')}
+              label={b.clue.round}
+              options={[['', b.clue.noRound], ...optionsOf(document, 'rounds')]}
+            />
+          )}
+        </f.Columns>
+      </div>
+      <f.Section open title={b.answers.title} of={of('answers', 'choices', 'require')} summary={count('answers')}>
+        <Answers clue={clue} />
+      </f.Section>
+      <f.Section title={b.trial.title} of={[]}>
+        <TryBox document={document} clue={asObject(clue.value)} />
+      </f.Section>
+      <Place clue={clue} />
+      <f.Section title={b.hints.title} of={of('hints')} summary={count('hints')}>
+        <f.Items
+          at={clue.at('hints').optional}
+          name={b.hints.name}
+          add={{ label: b.hints.add, item: () => ({ id: newId('hint') }) }}
+        >
+          {(hint) => (
+            <>
+              <MarkdownField at={hint.at('text')} label={b.hints.text} />
+              <Price at={hint} />
+            </>
+          )}
+        </f.Items>
+      </f.Section>
+      <f.Section title={b.nudges.title} of={of('nudges')} summary={count('nudges')}>
+        <Nudges clue={clue} />
+      </f.Section>
+      <Unlock
+        document={document}
+        at={clue.at('unlock')}
+        always={clue.at('round').value ? b.unlock.withRound : b.unlock.always}
+      />
+      <Scoring clue={clue} />
+      <Attempts at={clue.at('attempts')} inherited={hunt.at('attempts')} />
+      <f.Section
+        title={b.skip.title}
+        of={of('skip', 'closes_at')}
+        summary={clue.at('skip').value ? b.skip.allowed : ''}
+      >
+        <f.Toggle at={clue.at('skip')} label={b.skip.allow} on={{}} />
+        <GroupProblems at={clue.at('skip')} />
+        {clue.at('skip').value && <Price at={clue.at('skip')} />}
+        <f.TimeField at={clue.at('closes_at')} label={b.skip.closes} />
+      </f.Section>
+      <f.Section title={b.uploads.files} of={of('files')} summary={count('files')}>
+        <Files at={clue.at('files').optional} />
+      </f.Section>
+      <f.Section title={b.clue.more} of={of('solution', 'tags', 'id', 'meta')}>
+        <MarkdownField at={clue.at('solution')} label={b.clue.solution} hint={b.clue.solutionHelp} />
+        <f.ListField at={clue.at('tags')} label={b.clue.tags} hint={b.clue.tagsHelp} />
+        {idField}
+        <GroupProblems at={clue.at('meta')} />
+      </f.Section>
+    </>
+  );
+}
+
+/** The terms of a hint or a skip. */
+function Price({ at }: { at: Cursor }) {
+  return (
+    <f.Columns>
+      <f.NumberField at={at.at('cost')} label={b.hints.cost} unit={b.units.points} placeholder="0" />
+      <f.DurationField at={at.at('penalty')} label={b.hints.penalty} placeholder="0" />
+      <f.DurationField at={at.at('after')} label={b.hints.after} placeholder="0" />
+    </f.Columns>
+  );
+}
+
+function Place({ clue }: { clue: Cursor }) {
+  const location = clue.at('location');
+  const point = location.value === undefined ? undefined : pointsOf(asObject(clue.value))[0];
+  const [show, radius] = [location.at('show'), location.at('radius_m')];
+  const setRadius = (to: Value, source?: string) =>
+    clue.update((value) => withRadius(asObject(value), { kind: 'area', path: ['location', 'radius_m'] }, to), source);
+  // Only a search area may have a radius and a center.
+  const setShow = (to: Value) =>
+    location.update((old) => ({ ...asObject(old), show: to, radius_m: undefined, center: undefined }));
+  const place = (clue: JsonObject) => ({ ...clue, location: clue.location ?? {} });
+  return (
+    <f.Section title={b.place.title} of={[location]} summary={formatPoint(point) || b.place.none}>
+      <PointField
+        path={location.path}
+        point={point}
+        onChange={(to, source) => clue.update((value) => placeClue(place(asObject(value)), to), source)}
+      />
+      <GroupProblems at={location} />
+      <GroupProblems at={location.at('center')} />
+      {location.value !== undefined && (
+        <>
+          <f.SelectField at={show.with(show.value, setShow)} label={b.place.show} options={b.place.shows} />
+          {show.value === 'area' && (
+            <f.NumberField
+              at={radius.with(radius.value, setRadius)}
+              label={b.place.area}
+              unit={b.units.meters}
+              placeholder={String(DEFAULT_AREA_M)}
+            />
+          )}
+          <f.NumberField
+            at={location.at('required_within_m')}
+            label={b.place.presence}
+            unit={b.units.meters}
+            placeholder={b.place.anywhere}
+          />
+          <Button className="build-add" onClick={() => location.set(undefined)}>
+            {b.place.remove}
+          </Button>
+        </>
+      )}
+    </f.Section>
+  );
+}
+
+function Scoring({ clue }: { clue: Cursor }) {
+  const scoring = clue.at('scoring');
+  const points = asNumber(clue.at('points').value) ?? 0;
+  const kind = scoring.at('values').value ? 'values' : scoring.at('curve').text;
+  function setKind(to: Value) {
+    const { minimum = Math.ceil(points / 5), decay = 10 } = asObject(scoring.value);
+    scoring.set(to === 'values' ? { values: [points] } : to && { curve: to, minimum, decay });
+  }
+  const summary = b.scoring.kinds[kind as keyof typeof b.scoring.kinds];
+  return (
+    <f.Section
+      title={b.scoring.title}
+      of={[scoring, clue.at('first_solves')]}
+      summary={kind ? summary : t.common.points(points)}
+    >
+      <f.SelectField exact at={scoring.with(kind, setKind)} label={b.scoring.value} options={b.scoring.kinds} />
+      {kind === 'values' && (
+        <f.ListField
+          numbers
+          at={scoring.at('values').view(
+            (v) => v,
+            (v) => v ?? [],
+          )}
+          label={b.scoring.values}
+          hint={b.scoring.valuesHelp}
+        />
+      )}
+      {kind && kind !== 'values' && (
+        <f.Columns>
+          <f.NumberField at={scoring.at('minimum')} label={b.scoring.minimum} unit={b.units.points} />
+          <f.NumberField at={scoring.at('decay')} label={kind === 'linear' ? b.scoring.step : b.scoring.decay} />
+        </f.Columns>
+      )}
+      <f.ListField
+        numbers
+        at={clue.at('first_solves')}
+        label={b.scoring.bonuses}
+        placeholder={b.scoring.bonusesExample}
+      />
+    </f.Section>
+  );
+}
+
+function Files({ at }: { at: Cursor }) {
+  return (
+    <>
+      <f.Items at={at} name={b.uploads.file}>
+        {(file) => (
+          <>
+            <f.TextField bare at={isObject(file.value) ? file.at('name') : file} label={b.uploads.name} />
+            {isObject(file.value) && <GroupProblems at={file} />}
+          </>
+        )}
+      </f.Items>
+      <p className="small muted">{b.uploads.filesHelp}</p>
+      <UploadButton
+        multiple
+        icon={Paperclip}
+        label={b.uploads.addFile}
+        onUploaded={(media, { name }) => at.append({ name, media })}
+      />
+    </>
+  );
+}

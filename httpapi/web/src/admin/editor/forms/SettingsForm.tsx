@@ -1,0 +1,215 @@
+import { Upload } from 'lucide-preact';
+import { useState } from 'preact/compat';
+import { format } from '../../../i18n';
+import { b } from '../../../i18n/admin/editor';
+import { parseDuration } from '../../../i18n/format';
+import { defaultMap } from '../../data';
+import { asList, asObject, type Cursor, type Value } from '../json';
+import { Attempts } from './Attempts';
+import * as f from './fields';
+import { MarkdownField, UploadButton } from './media';
+import { GroupProblems } from './problems';
+import { optionsOf } from './Unlock';
+
+const words = b.settings;
+
+export function SettingsForm({ hunt }: { hunt: Cursor }) {
+  const of = (...fields: string[]) => fields.map((field) => hunt.at(field));
+  const times = of('starts_at', 'ends_at').map(({ text }) => (isNaN(Date.parse(text)) ? '' : format.time(text)));
+  const registration = hunt.at('registration');
+  return (
+    <>
+      <div className="stack form build-basics">
+        <GroupProblems at={hunt} />
+        <GroupProblems at={hunt.at('id')} />
+        <f.TextField at={hunt.at('title')} label={b.form.title} />
+        <MarkdownField at={hunt.at('description')} label={b.form.description} placeholder={words.descriptionExample} />
+      </div>
+      <f.Section
+        title={words.schedule}
+        of={of('starts_at', 'ends_at', 'after_end', 'freeze_at', 'reveal')}
+        summary={words.scheduleSummary(times[0]!, times[1]!)}
+      >
+        <f.TimeField at={hunt.at('starts_at')} label={words.starts} hint={words.startsHelp} />
+        <f.TimeField at={hunt.at('ends_at')} label={words.ends} hint={words.endsHelp} />
+        <f.Toggle at={hunt.at('after_end')} label={words.unranked} on="unranked" />
+        <f.TimeField at={hunt.at('freeze_at')} label={words.freeze} hint={words.freezeHelp} />
+        <f.Toggle at={hunt.at('reveal')} label={words.revealAtEnd} on="at_end" />
+      </f.Section>
+      <Clock hunt={hunt} />
+      <f.Section
+        title={words.registration}
+        of={of('registration', 'registration_code', 'max_teams')}
+        summary={words.registrations[registration.value === 'open' ? 'open' : '']}
+      >
+        <f.SelectField at={registration} label={words.who} options={words.registrations} />
+        {registration.value === 'open' && (
+          <f.Columns>
+            <f.TextField
+              verbatim
+              at={hunt.at('registration_code')}
+              label={words.code}
+              hint={words.codeHint}
+              placeholder={b.form.none}
+            />
+            <f.NumberField at={hunt.at('max_teams')} label={words.maxTeams} placeholder="500" />
+          </f.Columns>
+        )}
+      </f.Section>
+      <Privacy hunt={hunt} />
+      <Ranking at={hunt.at('ranking').optional} />
+      <Background at={hunt.at('map')} />
+      <Attempts at={hunt.at('attempts')} />
+      <f.Section title={b.matching.title} of={of('normalize')}>
+        <f.SelectField
+          at={hunt.at('normalize').view(
+            (value) => value ?? 'loose',
+            (value) => (value === 'loose' ? undefined : value),
+          )}
+          label={b.matching.label}
+          options={b.matching.modes}
+        />
+      </f.Section>
+    </>
+  );
+}
+
+const PERIODS = ['7d', '30d', '90d', '180d', '365d'];
+
+function Privacy({ hunt }: { hunt: Cursor }) {
+  const privacy = hunt.at('privacy').optional;
+  const retain = privacy.at('retain');
+  const describe = (period: string) =>
+    parseDuration(period) ? words.eraseAfter(format.duration(parseDuration(period))) : words.keep;
+  const options = Object.fromEntries([...PERIODS, 'forever'].map((period) => [period, describe(period)]));
+  return (
+    <f.Section title={words.privacy} of={[privacy, hunt.at('public')]} summary={describe(retain.text)}>
+      <f.Toggle at={hunt.at('public')} label={words.public} on={true} />
+      <f.SelectField at={retain} label={words.retain} hint={words.retainHelp} options={options} />
+      <f.TextArea at={privacy.at('notice')} label={words.notice} placeholder={words.noticeExample} />
+    </f.Section>
+  );
+}
+
+function Clock({ hunt }: { hunt: Cursor }) {
+  const [clock, finish] = [hunt.at('clock'), hunt.at('finish_clue')];
+  const [limit, late] = [clock.at('limit'), clock.at('late_penalty')];
+  const summary = limit.text ? format.duration(parseDuration(limit.text)) : words.noLimit;
+  return (
+    <f.Section title={words.clock} of={[clock, finish]} summary={summary}>
+      <f.SelectField
+        at={finish}
+        label={words.finish}
+        options={[['', b.form.none], ...optionsOf(asObject(hunt.value), 'clues')]}
+      />
+      <f.Toggle at={clock} label={words.timed} on={{ start: 'team' }} />
+      <GroupProblems at={clock} />
+      {clock.value !== undefined && (
+        <>
+          <f.SelectField
+            at={clock.at('start').with(clock.at('start').text || 'hunt', clock.at('start').set)}
+            label={words.start}
+            options={words.starters}
+          />
+          <f.DurationField at={limit} label={words.limit} placeholder={words.noLimit} />
+          <f.Toggle at={late} label={words.late} on={{ points: 1, per: '1m' }} />
+          <GroupProblems at={late} />
+          {late.value !== undefined && (
+            <f.Columns>
+              <f.NumberField at={late.at('points')} label={words.latePoints} unit={b.units.points} />
+              <f.DurationField at={late.at('per')} label={words.latePer} />
+            </f.Columns>
+          )}
+          <f.DurationField at={clock.at('grace')} label={words.grace} hint={words.graceHelp} placeholder="0" />
+        </>
+      )}
+    </f.Section>
+  );
+}
+
+function Ranking({ at }: { at: Cursor }) {
+  const names: Record<string, string> = words.criteria;
+  const chosen = at.items.map(({ text }) => text);
+  const unused = Object.keys(names).filter((key) => !chosen.includes(key));
+  const summary = chosen.map((key) => names[key] ?? key).join(' · ') || b.form.default;
+  return (
+    <f.Section title={words.ranking} of={[at]} summary={summary}>
+      <p className="muted small">{words.rankingHelp}</p>
+      <f.Items
+        at={at}
+        name={words.criterion}
+        add={unused[0] ? { label: words.addCriterion, item: () => unused[0]! } : undefined}
+      >
+        {(key) => <f.SelectField bare at={key} label={words.rankBy} options={names} />}
+      </f.Items>
+    </f.Section>
+  );
+}
+
+const EDGES = ['west', 'south', 'east', 'north'] as const;
+/** Two corners, each in the order in which map applications show coordinates. */
+const CORNERS = ['north', 'west', 'south', 'east'] as const;
+
+function Background({ at }: { at: Cursor }) {
+  const { tiles, pmtiles, image } = asObject(at.value);
+  const stored = image ? 'image' : pmtiles ? 'pmtiles' : tiles === defaultMap.tiles ? 'streets' : tiles ? 'tiles' : '';
+  // A kind whose file or address is still missing cannot be told from the document.
+  const [chosen, choose] = useState('');
+  const kind = (stored || chosen) as keyof typeof words.backgrounds;
+  function setKind(to: Value) {
+    choose(to === 'streets' ? '' : ((to as string) ?? ''));
+    at.set(to === 'streets' ? defaultMap : undefined);
+  }
+  const map = at.optional;
+  const bounds = map.at('bounds').view(
+    (value) => EDGES.map((_, i) => asList(value)[i] ?? ''),
+    (value) => value,
+  );
+  // An emptied edge keeps its place in the list.
+  const edge = (i: number) =>
+    bounds.at(i).view(
+      (value) => (value === '' ? undefined : value),
+      (value) => value ?? '',
+    );
+  return (
+    <f.Section title={words.map} of={[at]} summary={words.backgrounds[kind]}>
+      <f.SelectField
+        exact
+        at={at.with(kind, setKind)}
+        label={words.background}
+        options={words.backgrounds}
+        hint={words.backgroundHelp[kind]}
+      />
+      {kind === 'tiles' && (
+        <f.TextField verbatim at={map.at('tiles')} label={words.tiles} placeholder={words.tilesExample} />
+      )}
+      {(kind === 'image' || kind === 'pmtiles') && (
+        <>
+          <UploadButton
+            icon={Upload}
+            label={stored ? words.replaceFile : words.uploadFile}
+            picture={kind === 'image'}
+            onUploaded={map.at(kind).set}
+          />
+          <GroupProblems at={map.at(kind)} />
+        </>
+      )}
+      {kind === 'image' && (
+        <>
+          <f.Columns>
+            {CORNERS.map((name) => (
+              <f.NumberField
+                key={name}
+                at={edge(EDGES.indexOf(name))}
+                label={words.edges[name]}
+                attributes={{ inputMode: 'text' }}
+              />
+            ))}
+          </f.Columns>
+          <GroupProblems at={bounds} />
+        </>
+      )}
+      {kind && kind !== 'streets' && <f.TextField at={map.at('attribution')} label={words.attribution} />}
+    </f.Section>
+  );
+}

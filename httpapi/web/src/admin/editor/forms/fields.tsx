@@ -1,0 +1,270 @@
+/** Form fields that are bound to a value of the draft. They convert input, and leave its validation to the server. */
+
+import { ChevronRight, Plus, X } from 'lucide-preact';
+import { useEffect, useId, useState, type ComponentProps, type ReactNode } from 'preact/compat';
+import { b } from '../../../i18n/admin/editor';
+import { parseDuration } from '../../../i18n/format';
+import { Button, IconButton } from '../../../ui/Button';
+import { Checkbox } from '../../ui';
+import { asList, asText, equal, formatPath, type Cursor, type Json, type Value } from '../json';
+import { GroupProblems, Messages, ProblemIcon, useProblems } from './problems';
+
+export interface FieldProps {
+  at: Cursor;
+  label: string;
+  hint?: string;
+  placeholder?: string;
+  /** The label is for screen readers only. */
+  bare?: boolean;
+  /** What follows the control on its line. */
+  children?: ReactNode;
+}
+
+type Attributes = { id: string; 'data-path': string; 'aria-invalid': boolean; 'aria-describedby': string };
+
+interface FrameProps extends FieldProps {
+  control: (attributes: Attributes) => ReactNode;
+  /** The value has fields of its own, which show their problems. */
+  exact?: boolean;
+  /** Why the typed text is not in the draft. */
+  error?: string;
+}
+
+/** A control with its label, its hint and its problems. */
+export function Frame({ at, label, hint, bare, control, exact, error, children }: FrameProps) {
+  const id = useId();
+  const path = formatPath(at.path);
+  const problems = [...useProblems([at], exact), ...(error ? [{ path, detail: error, tone: 'bad' as const }] : [])];
+  const invalid = problems.some(({ tone }) => tone === 'bad');
+  return (
+    <div className="field build-field">
+      <label htmlFor={id} className={bare ? 'visually-hidden' : undefined}>
+        {label}
+      </label>
+      <div className="row">
+        {control({ id, 'data-path': path, 'aria-invalid': invalid, 'aria-describedby': `${id}-notes` })}
+        {children}
+      </div>
+      <div id={`${id}-notes`} className="build-notes">
+        <Messages problems={problems} />
+        {hint && <p className="muted small">{hint}</p>}
+      </div>
+    </div>
+  );
+}
+
+/** How a value is typed. `parse` returns null for a text that stands for no value. */
+export interface Codec {
+  format(value: Value): string;
+  parse(text: string): Value;
+}
+
+/** Keeps the typed text while it stands for the value, so that "1." or "47.2," is not rewritten under the caret. */
+export function useTyped(at: Cursor, { format, parse }: Codec) {
+  const [typed, setTyped] = useState<{ text: string; value: Value }>();
+  const text = typed && equal(typed.value, at.value) ? typed.text : format(at.value);
+  function onChange({ currentTarget: { value: text } }: { currentTarget: { value: string } }) {
+    const value = parse(text);
+    setTyped({ text, value: value === null ? at.value : value });
+    if (value !== null) at.type(value);
+  }
+  return { value: text, onChange, unreadable: text === typed?.text && parse(text) === null };
+}
+
+const plain: Codec = { format: asText, parse: (text) => text || undefined };
+
+interface InputProps extends FieldProps {
+  codec?: Codec;
+  /** What to say if the codec cannot read the text. */
+  unreadable?: string;
+  exact?: boolean;
+  /** Turns off autocorrection. */
+  verbatim?: boolean;
+  attributes?: Pick<ComponentProps<'input'>, 'inputMode' | 'className'> & { type?: string };
+}
+
+export function TextField({ codec = plain, unreadable, verbatim, attributes, placeholder, ...frame }: InputProps) {
+  const { unreadable: failed, ...typed } = useTyped(frame.at, codec);
+  const [editing, setEditing] = useState(false);
+  return (
+    <Frame
+      {...frame}
+      error={failed && !editing ? unreadable : undefined}
+      control={(common) => (
+        <input
+          className="input grow"
+          dir="auto"
+          autoComplete="off"
+          placeholder={placeholder}
+          onFocus={() => setEditing(true)}
+          onBlur={() => setEditing(false)}
+          {...(verbatim && { autoCorrect: 'off', autoCapitalize: 'none', spellcheck: false })}
+          {...(attributes as object)}
+          {...common}
+          {...typed}
+        />
+      )}
+    />
+  );
+}
+
+/** Anything but a number is kept as text, so that the server reports it. */
+function parseNumber(text: string): number | string | undefined {
+  const trimmed = text.trim();
+  return /^-?(\d+[.,]?\d*|[.,]\d+)$/.test(trimmed) ? Number(trimmed.replace(',', '.')) : trimmed || undefined;
+}
+
+export function NumberField({ unit, codec, ...props }: InputProps & { unit?: string }) {
+  return (
+    <TextField codec={codec ?? { format: asText, parse: parseNumber }} attributes={{ inputMode: 'decimal' }} {...props}>
+      {unit && <span className="muted small">{unit}</span>}
+    </TextField>
+  );
+}
+
+export function DurationField({ seconds, ...props }: FieldProps & { seconds?: boolean }) {
+  const [suffix, ms] = seconds ? ['s', 1000] : ['m', 60_000];
+  const codec: Codec = {
+    format: (value) => (value === undefined ? '' : String(Number((parseDuration(asText(value)) / ms).toFixed(3)))),
+    parse(text) {
+      const number = parseNumber(text);
+      return typeof number === 'number' ? `${number}${suffix}` : number;
+    },
+  };
+  return <NumberField codec={codec} unit={seconds ? b.units.seconds : b.units.minutes} {...props} />;
+}
+
+const localTime: Codec = {
+  format(value) {
+    const date = new Date(asText(value));
+    return isNaN(+date) ? '' : new Date(+date - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+  },
+  parse: (text) => (!text ? undefined : isNaN(Date.parse(text)) ? null : new Date(text).toISOString()),
+};
+
+/** A time in the browser's time zone. */
+export function TimeField(props: FieldProps) {
+  return <TextField codec={localTime} attributes={{ type: 'datetime-local' }} {...props} />;
+}
+
+/** A list on one line, separated by commas. */
+export function ListField({ numbers, ...props }: FieldProps & { numbers?: boolean }) {
+  const codec: Codec = {
+    format: (value) => asList(value).map(asText).join(', '),
+    parse(text) {
+      const items = text.split(',').flatMap((item) => (numbers ? parseNumber(item) : item.trim() || undefined) ?? []);
+      return items.length > 0 ? items : undefined;
+    },
+  };
+  return <TextField verbatim codec={codec} {...props} />;
+}
+
+export function TextArea({ codec = plain, unreadable, placeholder, ...frame }: InputProps) {
+  const { unreadable: failed, ...typed } = useTyped(frame.at, codec);
+  const rows = Math.min(12, Math.max(3, typed.value.split('\n').length));
+  return (
+    <Frame
+      {...frame}
+      error={failed ? unreadable : undefined}
+      control={(common) => (
+        <textarea className="input grow" dir="auto" rows={rows} placeholder={placeholder} {...common} {...typed} />
+      )}
+    />
+  );
+}
+
+/** Labels by value. The empty value stands for an absent field. */
+export type Options = Record<string, string> | [string, string][];
+
+export function SelectField({ options, exact, ...frame }: FieldProps & { options: Options; exact?: boolean }) {
+  const { text, set } = frame.at;
+  const known = Array.isArray(options) ? options : Object.entries(options);
+  const all = known.some(([value]) => value === text) ? known : [[text, text || b.form.choose] as const, ...known];
+  return (
+    <Frame
+      {...frame}
+      exact={exact}
+      control={(common) => (
+        <select
+          className="input grow"
+          value={text}
+          onChange={(event) => set(event.currentTarget.value || undefined)}
+          {...common}
+        >
+          {all.map(([value, label]) => (
+            <option key={value} value={value}>
+              {label}
+            </option>
+          ))}
+        </select>
+      )}
+    />
+  );
+}
+
+/** A checkbox that chooses between two values, of which one is usually absent. */
+export function Toggle({ at, label, on, off }: { at: Cursor; label: string; on?: Json; off?: Json }) {
+  const checked = on === undefined ? !equal(at.value, off) : at.value !== undefined && !equal(at.value, off ?? false);
+  return <Checkbox label={label} value={checked} onChange={(checked) => at.set(checked ? on : off)} />;
+}
+
+/** Fields side by side, where they fit. */
+export function Columns({ children }: { children: ReactNode }) {
+  return <div className="build-columns">{children}</div>;
+}
+
+interface SectionProps {
+  title: string;
+  /** The values in the section. It opens when one of them has a problem. */
+  of: Cursor[];
+  /** What the values amount to, shown while the section is closed. */
+  summary?: string;
+  open?: boolean;
+  children: ReactNode;
+}
+
+/** A part of a form that can be collapsed. */
+export function Section({ title, of, summary, open: initially = false, children }: SectionProps) {
+  const tone = useProblems(of)[0]?.tone;
+  const [open, setOpen] = useState(initially || !!tone);
+  useEffect(() => void (tone && setOpen(true)), [tone]);
+  return (
+    <details className="build-section" open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>
+        <ChevronRight className="directional" />
+        <strong>{title}</strong>
+        <span className="grow muted small">{!open && summary}</span>
+        {tone && <ProblemIcon tone={tone} label={b.problems.tones[tone]} />}
+      </summary>
+      <div className="stack form">{children}</div>
+    </details>
+  );
+}
+
+interface ItemsProps {
+  at: Cursor;
+  /** Names the item with a number from 1. */
+  name: (n: number) => string;
+  add?: { label: string; item: () => Json };
+  children: (item: Cursor) => ReactNode;
+}
+
+/** A list whose items can be added and removed. */
+export function Items({ at, name, add, children }: ItemsProps) {
+  return (
+    <>
+      {at.items.map((item, i) => (
+        <div key={i} className="build-item" role="group" aria-label={name(i + 1)}>
+          <div className="stack form grow">{children(item)}</div>
+          <IconButton variant="quiet" icon={X} label={b.form.remove(name(i + 1))} onClick={() => item.set(undefined)} />
+        </div>
+      ))}
+      <GroupProblems at={at} />
+      {add && (
+        <Button className="build-add" icon={Plus} onClick={() => at.append(add.item())}>
+          {add.label}
+        </Button>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,86 @@
+/** A clue in the components of the player app, with a Game that only has state. */
+
+import { Smartphone } from 'lucide-preact';
+import { useEffect, useMemo, useState } from 'preact/compat';
+import { PreviewGame, type Clue, type Game, type GameState, type Schemas } from '../../../data';
+import { Cell } from '../../../data/observable';
+import { b } from '../../../i18n/admin/editor';
+import { ClueBody } from '../../../player/clues/ClueScreen';
+import { Alert } from '../../../ui/Callout';
+import { Empty } from '../../../ui/Empty';
+import { Markdown } from '../../../ui/Markdown';
+import { api, body, errorMessage, useHunt } from '../../data';
+import { asText, type JsonObject } from '../json';
+import { idOf, itemsOf, titleOf } from '../items';
+import type { ViewProps } from '../Workspace';
+
+const DELAY_MS = 150;
+
+/** Asks the server what a team sees of a clue. The last result stays until the next arrives. */
+function useTeamView(document: JsonObject, clue: JsonObject) {
+  const [result, setResult] = useState<{ view?: Clue; error?: string }>({});
+  useEffect(() => {
+    let current = true;
+    const request = { document: { ...document, rounds: undefined, clues: [clue] }, clue: idOf(clue) };
+    const load = () =>
+      body(api.POST('/v1/hunts:preview', { body: request as Schemas['NewPreview'] })).then(
+        (view) => current && setResult({ view }),
+        (cause) => current && setResult({ error: errorMessage(cause) }),
+      );
+    const timer = setTimeout(load, result.view?.id === clue.id ? DELAY_MS : 0);
+    return () => {
+      current = false;
+      clearTimeout(timer);
+    };
+  }, [document, clue]);
+  return result;
+}
+
+export default function Preview({ document, clue }: ViewProps) {
+  if (!clue && !document.description) {
+    return (
+      <Empty icon={Smartphone} title={b.preview.empty}>
+        {b.preview.emptyHelp}
+      </Empty>
+    );
+  }
+  return (
+    <div className="build-preview">
+      <div className="build-phone">
+        <p className="build-phone-bar brand">{titleOf(document)}</p>
+        <div className="build-phone-screen" role="group" aria-label={b.preview.label} tabIndex={0}>
+          {clue ? <PreviewClue document={document} clue={clue} /> : <Markdown text={asText(document.description)} />}
+        </div>
+      </div>
+    </div>
+  );
+}
+
+function PreviewClue({ document, clue }: { document: JsonObject; clue: JsonObject }) {
+  const hunt = useHunt();
+  const { view, error } = useTeamView(document, clue);
+  const game = useMemo(() => {
+    const rounds = itemsOf(document, 'rounds').map((round) => ({ id: idOf(round), title: titleOf(round) }));
+    const team = { id: 'preview' } as GameState['team'];
+    const state = {
+      session: 'joined',
+      hunt,
+      team,
+      player: '',
+      clues: view ? [view] : [],
+      rounds,
+      timeline: [],
+      notices: [],
+    };
+    // The components are inert, so they call none of the operations.
+    return { state: new Cell(state), outbox: new Cell({ entries: [], durable: true }) } as unknown as Game;
+  }, [view, document.rounds]);
+  if (!view) return <Alert>{error}</Alert>;
+  return (
+    <PreviewGame value={game}>
+      <article className="stack loose" inert>
+        <ClueBody key={view.id} clue={view} />
+      </article>
+    </PreviewGame>
+  );
+}

@@ -1,0 +1,75 @@
+import { Download } from 'lucide-preact';
+import { useRef } from 'preact/compat';
+import { b } from '../../../i18n/admin/editor';
+import { IconButton } from '../../../ui/Button';
+import { saveFile } from '../../data';
+import { ProblemIcon } from '../forms/problems';
+import type { ViewProps } from '../Workspace';
+
+/** The draft as a hunt file. Code editors for the web inject styles, which the page's policy forbids. */
+export default function YamlView({ hunt, editor, document, unparsed, check, problems }: ViewProps) {
+  const area = useRef<HTMLTextAreaElement>(null);
+  const text = unparsed ?? check?.yaml ?? '';
+  // Typing into the text of an earlier document would revert the change since.
+  const outdated = unparsed === undefined && check?.document !== document;
+  const lines = text.split('\n');
+
+  function goTo(line: number) {
+    const start = lines.slice(0, line - 1).reduce((sum, { length }) => sum + length + 1, 0);
+    area.current!.focus({ preventScroll: true });
+    area.current!.setSelectionRange(start, start + (lines[line - 1]?.length ?? 0));
+    area
+      .current!.parentElement!.querySelector(`[data-line="${line}"]`)
+      ?.scrollIntoView({ block: 'center', inline: 'start' });
+  }
+  return (
+    <div className="build-yaml-view">
+      <div className="build-toolbar row">
+        <p className="grow muted small">{b.yaml.help}</p>
+        <IconButton
+          icon={Download}
+          label={b.yaml.download}
+          onClick={() => saveFile(`${hunt}.yaml`, new Blob([text]))}
+        />
+      </div>
+      <div className="build-yaml" dir="ltr">
+        <div className="build-yaml-sheet">
+          <pre aria-hidden="true">{lines.map((_, i) => i + 1).join('\n')}</pre>
+          {problems.map(
+            ({ line, tone }, i) =>
+              line && <mark key={i} className={`tone-${tone}`} data-line={line} style={{ '--line-number': line }} />,
+          )}
+          <textarea
+            ref={area}
+            aria-label={b.yaml.label}
+            aria-invalid={problems[0]?.tone === 'bad'}
+            wrap="off"
+            rows={lines.length + 1}
+            style={{ minWidth: `${lines.reduce((most, { length }) => Math.max(most, length), 0) + 4}ch` }}
+            readOnly={outdated}
+            spellcheck={false}
+            autoCapitalize="none"
+            autoCorrect="off"
+            value={text}
+            onChange={(event) => editor.editYaml(event.currentTarget.value)}
+          />
+        </div>
+      </div>
+      {problems.length > 0 && (
+        <ul className="plain build-notes-bar" aria-label={b.problems.title}>
+          {problems.map(({ line = 1, path, detail, tone }, i) => (
+            <li key={i}>
+              <button type="button" className="build-problem-link" onClick={() => goTo(line)}>
+                <ProblemIcon tone={tone} />
+                <span>
+                  <strong>{b.yaml.line(line)}</strong> {path && `${path}: `}
+                  {detail}
+                </span>
+              </button>
+            </li>
+          ))}
+        </ul>
+      )}
+    </div>
+  );
+}
