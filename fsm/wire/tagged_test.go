@@ -1,0 +1,82 @@
+package wire
+
+import (
+	"bytes"
+	"errors"
+	"reflect"
+	"testing"
+	"time"
+)
+
+type olderRecord struct {
+	Name string `cbor:"1,keyasint,omitempty"`
+}
+
+type newerRecord struct {
+	Name   string         `cbor:"1,keyasint,omitempty"`
+	Count  *int           `cbor:"2,keyasint,omitempty"`
+	Hash   [4]byte        `cbor:"3,keyasint,omitzero"`
+	List   []olderRecord  `cbor:"4,keyasint,omitempty"`
+	Nested nestedRecord   `cbor:"5,keyasint,omitzero"`
+	At     time.Time      `cbor:"6,keyasint,omitzero"`
+	Scores map[string]int `cbor:"7,keyasint,omitempty"`
+}
+
+type nestedRecord struct {
+	Hash [4]byte `cbor:"1,keyasint,omitzero"`
+	List []int   `cbor:"2,keyasint,omitempty"`
+}
+
+func TestUnsetFieldsTakeNoBytes(t *testing.T) {
+	older := Marshal(olderRecord{Name: "a"})
+	newer := Marshal(newerRecord{Name: "a", List: []olderRecord{}})
+	if !bytes.Equal(older, newer) {
+		t.Errorf("encoded %x, want %x", newer, older)
+	}
+}
+
+func TestUnknownFields(t *testing.T) {
+	data := Marshal(newerRecord{Name: "a", Count: new(0)})
+	var got olderRecord
+	if err := Unmarshal(data, &got); err != nil || got.Name != "a" {
+		t.Errorf("Unmarshal: %+v, %v", got, err)
+	}
+	if err := UnmarshalStrict(data, new(olderRecord)); !errors.Is(err, ErrMalformed) {
+		t.Errorf("UnmarshalStrict: %v, want ErrMalformed", err)
+	}
+}
+
+func TestTaggedRoundTrip(t *testing.T) {
+	want := newerRecord{
+		Name: "\xff", Count: new(0), Hash: [4]byte{1}, List: make([]olderRecord, 200_000),
+		Nested: nestedRecord{Hash: [4]byte{2}}, At: time.Unix(1, 1).UTC(), Scores: map[string]int{"a": 1, "b": 2, "c": 0},
+	}
+	data := Marshal(want)
+	var got newerRecord
+	if err := UnmarshalStrict(data, &got); err != nil {
+		t.Fatal(err)
+	}
+	if !reflect.DeepEqual(got, want) || !bytes.Equal(Marshal(got), data) {
+		t.Error("the value changed in a round trip")
+	}
+}
+
+func TestCheckTags(t *testing.T) {
+	for name, v := range map[string]any{
+		"no tag":     []struct{ A int }{},
+		"unexported": struct{ a int }{},
+		"always encoded": struct {
+			A int `cbor:"1,keyasint"`
+		}{},
+		"array": struct {
+			A [2]int `cbor:"1,keyasint,omitempty"`
+		}{},
+		"reused key": struct {
+			A, B int `cbor:"1,keyasint,omitempty"`
+		}{},
+	} {
+		if checkTags(reflect.TypeOf(v), map[reflect.Type]bool{}) == nil {
+			t.Errorf("%s: accepted", name)
+		}
+	}
+}
