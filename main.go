@@ -18,7 +18,9 @@ var docs embed.FS
 
 func main() {
 	examples, _ := fs.Sub(docs, "docs/examples") // fails only for an invalid path
-	app := cli.New(cli.Config{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Examples: examples})
+	app := cli.New(cli.Config{
+		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Getenv: os.Getenv, Examples: examples,
+	})
 	ctx, stop := signal.NotifyContext(untilHangup(app.Reload), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, func() {
 		// Ctrl-C also terminates the reader of a pipe, such as tee. Catch SIGPIPE, which would

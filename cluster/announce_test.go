@@ -22,7 +22,9 @@ import (
 func (s *sim) another(via int) int {
 	s.t.Helper()
 	i := len(s.nodes)
-	s.nodes = append(s.nodes, &simNode{name: fmt.Sprintf("n%d", i), data: filepath.Join(s.t.TempDir(), "data"), via: s.nodes[via].name})
+	s.nodes = append(s.nodes, &simNode{
+		name: fmt.Sprintf("n%d", i), data: filepath.Join(s.t.TempDir(), "data"), via: s.nodes[via].name,
+	})
 	s.start(i)
 	return i
 }
@@ -102,7 +104,9 @@ func TestAnnounceRejected(t *testing.T) {
 		s.start(2)
 		began := time.Now()
 		s.until("it ends", func() bool { return ended.Load() != nil })
-		if err := *ended.Load(); time.Since(began) < membership.RejectionTimeout || !strings.Contains(err.Error(), "the name \"n1\" is taken") {
+		err := *ended.Load()
+		if time.Since(began) < membership.RejectionTimeout ||
+			!strings.Contains(err.Error(), "the name \"n1\" is taken") {
 			t.Errorf("after %v: %v", time.Since(began), err)
 		}
 	})
@@ -142,7 +146,8 @@ func testLostJoin(t *testing.T, token bool) {
 	s.start(late)
 	if !token {
 		s.until("it ends", func() bool { return ended.Load() != nil })
-		if err := (*ended.Load()).Error(); !strings.Contains(err, "lost when") || !strings.Contains(err, "cairn token create --role join") {
+		err := (*ended.Load()).Error()
+		if !strings.Contains(err, "lost when") || !strings.Contains(err, "cairn token create --role join") {
 			t.Errorf("it says: %v", err)
 		}
 		return
@@ -161,7 +166,8 @@ func testLostJoin(t *testing.T, token bool) {
 	}
 	s.until("all nodes follow the survivor", func() bool {
 		s.again()
-		return s.nodes[0].node.meta.Synced() && s.nodes[1].node.meta.Synced() && s.nodes[0].node.id.Incarnation > admin.MinSkip && s.nodes[1].node.id.Incarnation > admin.MinSkip
+		return s.nodes[0].node.meta.Synced() && s.nodes[1].node.meta.Synced() &&
+			s.nodes[0].node.id.Incarnation > admin.MinSkip && s.nodes[1].node.id.Incarnation > admin.MinSkip
 	})
 	s.whole(3)
 	s.remembered(h, 12)

@@ -24,7 +24,9 @@ var noAct audit.Act
 
 // asAdmin opens an admin's session on this node.
 func (n *Node) asAdmin(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID) (*game.Session, error) {
-	return n.game().Authorize(ctx, game.Request{Who: &game.Principal{Role: game.RoleAdmin, Token: "k"}, Access: game.AccessAdmin, Hunt: hunt, Team: team})
+	return n.game().Authorize(ctx, game.Request{
+		Who: &game.Principal{Role: game.RoleAdmin, Token: "k"}, Access: game.AccessAdmin, Hunt: hunt, Team: team,
+	})
 }
 
 // staff runs f in an admin's session on the i-th live node.
@@ -62,7 +64,9 @@ func (s *sim) wantActs(want map[string]int) []audit.Record {
 		s.t.Errorf("the actions are %v, want %v", got, want)
 	}
 	for i := range s.nodes {
-		s.until("a node's own replicas have the same records", func() bool { return slices.Equal(s.auditLog(i, engine.Stale), records) })
+		s.until("a node's own replicas have the same records", func() bool {
+			return slices.Equal(s.auditLog(i, engine.Stale), records)
+		})
 	}
 	return records
 }
@@ -107,17 +111,24 @@ func TestAuditSurvivesCrashes(t *testing.T) {
 		s.staff(0, "h", "", func(ctx context.Context, session *game.Session) error {
 			im, err := session.Play().Import(ctx)
 			for i := 0; err == nil && i < teams; i++ {
-				line := &game.ImportedSubmission{Key: "line", Team: team(i), Guess: game.Guess{Clue: "a", Answer: "yes"}}
+				line := &game.ImportedSubmission{
+					Key: "line", Team: team(i), Guess: game.Guess{Clue: "a", Answer: "yes"},
+				}
 				im.Submit(ctx, []*game.ImportedSubmission{line})
 				err = line.Err
 			}
 			return err
 		})
 		s.photos(1, 1)
-		s.staff(1, "h", "", func(ctx context.Context, session *game.Session) error { return session.Hunts().DeleteHunt(ctx) })
-		want := map[string]int{"node.join": 2, "team.adjust": 3 * teams, "import.submissions": 1, "media.upload": 1, "hunt.delete": 1}
+		s.staff(1, "h", "", func(ctx context.Context, session *game.Session) error {
+			return session.Hunts().DeleteHunt(ctx)
+		})
+		want := map[string]int{
+			"node.join": 2, "team.adjust": 3 * teams, "import.submissions": 1, "media.upload": 1, "hunt.delete": 1,
+		}
 		before := s.wantActs(want)
-		if i := slices.IndexFunc(before, func(r audit.Record) bool { return r.Count != 1 }); i < 0 || before[i].Count != teams {
+		if i := slices.IndexFunc(before, func(r audit.Record) bool { return r.Count != 1 }); i < 0 ||
+			before[i].Count != teams {
 			t.Errorf("no record counts the lines of the import in all partitions: %v", before)
 		}
 		s.snapshotAll()
@@ -162,7 +173,9 @@ func TestAuditOfOperatorCommands(t *testing.T) {
 		s.whole(3)
 		n, last := s.live(0), s.nodes[3].node.ID()
 		row, _ := n.meta.State().Partition(0)
-		follower := row.Target[slices.IndexFunc(row.Target, func(r controller.TargetReplica) bool { return r.Replica.Node != row.Preferred })].Replica.Node
+		follower := row.Target[slices.IndexFunc(row.Target, func(r controller.TargetReplica) bool {
+			return r.Replica.Node != row.Preferred
+		})].Replica.Node
 		var token controller.Token
 		for _, command := range []func(context.Context, audit.Act) error{
 			func(ctx context.Context, act audit.Act) error { return n.admin.Transfer(ctx, act, 0, follower) },
@@ -176,14 +189,19 @@ func TestAuditOfOperatorCommands(t *testing.T) {
 			func(ctx context.Context, act audit.Act) error { return n.admin.Drain(ctx, act, last, false) },
 			func(ctx context.Context, act audit.Act) error { return n.admin.Leave(ctx, act, last) },
 		} {
-			s.staff(0, "", "", func(ctx context.Context, session *game.Session) error { return command(ctx, session.Act()) })
+			s.staff(0, "", "", func(ctx context.Context, session *game.Session) error {
+				return command(ctx, session.Act())
+			})
 		}
 		var got []string
 		for _, r := range slices.Backward(s.auditLog(1, engine.Default)[:6]) {
 			got = append(got, r.Action+" "+r.Target)
 		}
 		node := " node/" + string(last)
-		want := []string{"partition.transfer partition/0", "token.create token/" + token.ID, "token.revoke token/" + token.ID, "node.drain" + node, "node.undrain" + node, "node.leave" + node}
+		want := []string{
+			"partition.transfer partition/0", "token.create token/" + token.ID, "token.revoke token/" + token.ID,
+			"node.drain" + node, "node.undrain" + node, "node.leave" + node,
+		}
 		if !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}

@@ -59,7 +59,8 @@ func (s *sim) wantWidths(want ...int) {
 		width := int(p.Range.Last-p.Range.First) + 1
 		got = append(got, (fsm.Slots+width/2)/width)
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		s.t.Errorf("the ranges are the fractions %v, want %v", got, want)
 	}
 }
@@ -81,17 +82,21 @@ func TestPartitionsFollowNodes(t *testing.T) {
 			s.wantWidths(slices.Repeat([]int{nodes}, nodes)...)
 			s.until("every node has three replicas and leads one", func() bool {
 				v := s.view()
-				return v != nil && !slices.ContainsFunc(v.Nodes, func(n admin.NodeView) bool { return n.Replicas != 3 || n.Leading != 1 })
+				return v != nil && !slices.ContainsFunc(v.Nodes, func(n admin.NodeView) bool {
+					return n.Replicas != 3 || n.Leading != 1
+				})
 			})
 			took := time.Since(began)
-			if t.Logf("%d nodes are balanced after %v", nodes, took); took > 30*time.Second {
+			t.Logf("%d nodes are balanced after %v", nodes, took)
+			if took > 30*time.Second {
 				t.Error("want at most 30 s")
 			}
 		}
 		splits.want(t, map[string]int{placement.SplitNodes: 8})
 		teams := 0
 		for _, p := range s.view().Partitions {
-			if teams += p.Teams; p.Teams > 0 && p.Bytes == 0 {
+			teams += p.Teams
+			if p.Teams > 0 && p.Bytes == 0 {
 				t.Errorf("partition %d has %d teams and no size", p.ID, p.Teams)
 			}
 		}
@@ -133,7 +138,8 @@ func TestPartitionBounds(t *testing.T) {
 		var splits splitCounter
 		limit := 2
 		s := newSimTuned(t, 3, 0, func(sn *simNode, c *Config) {
-			switch splits.tune(sn, c); sn.name {
+			splits.tune(sn, c)
+			switch sn.name {
 			case "n1":
 				c.MaxPartitions = limit
 			case "n3":
@@ -173,7 +179,8 @@ func TestManualSplit(t *testing.T) {
 		}
 		for node := range 3 {
 			lower, upper, err := split(node, 0, 32768)
-			if err != nil || lower.Range != (fsm.Range{Last: 32767}) || upper.Range != (fsm.Range{First: 32768, Last: 65535}) ||
+			if err != nil || lower.Range != (fsm.Range{Last: 32767}) ||
+				upper.Range != (fsm.Range{First: 32768, Last: 65535}) ||
 				upper.ID != 1 || upper.State != admin.PartitionOK || lower.Teams+upper.Teams != 20 {
 				t.Fatalf("through node %d: %+v, %+v, %v", node, lower, upper, err)
 			}
@@ -187,7 +194,13 @@ func TestManualSplit(t *testing.T) {
 			p    fsm.PartitionID
 			at   fsm.Slot
 			want fsm.Kind
-		}{{3, 100, fsm.NotFound}, {0, 0, fsm.Invalid}, {1, 32768, fsm.Invalid}, {2, 40000, fsm.Invalid}, {1, 40000, fsm.Conflict}} {
+		}{
+			{3, 100, fsm.NotFound},
+			{0, 0, fsm.Invalid},
+			{1, 32768, fsm.Invalid},
+			{2, 40000, fsm.Invalid},
+			{1, 40000, fsm.Conflict},
+		} {
 			if _, _, err := split(0, tt.p, tt.at); err == nil || fsm.KindOf(err) != tt.want {
 				t.Errorf("partition %d at %d: %v, want %v", tt.p, tt.at, err, tt.want)
 			}

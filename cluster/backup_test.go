@@ -53,10 +53,13 @@ func (s *sim) backUp(i int, to *interruptedBuffer) (controller.Backup, *clustert
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	if _, err := restore.Verify(s.t.Context(), restore.Source{Archive: bytes.NewReader(to.content), Game: s.nodes[i].node.hooks.NewHunt}); err != nil {
+	if _, err := restore.Verify(s.t.Context(), restore.Source{
+		Archive: bytes.NewReader(to.content), Game: s.nodes[i].node.hooks.NewHunt,
+	}); err != nil {
 		s.t.Fatal(err)
 	}
-	if entry.Size != int64(len(to.content)) || entry.Hash != sha256.Sum256(to.content) || entry.Files != len(archive.Files) ||
+	if entry.Size != int64(len(to.content)) || entry.Hash != sha256.Sum256(to.content) ||
+		entry.Files != len(archive.Files) ||
 		len(entry.Partitions) != s.partitions || len(archive.Partitions) != s.partitions {
 		s.t.Fatalf("the entry %+v does not describe the archive", entry)
 	}
@@ -77,7 +80,8 @@ func (s *sim) longGuesses(h HuntRef, teams, n int) (keys []string) {
 	s.t.Helper()
 	for i := range n {
 		keys = append(keys, fmt.Sprint("c0-", i))
-		if _, err := s.submit(i, h, team(i%teams), "free", fmt.Sprint(i, strings.Repeat("x", 3900)), keys[i]); err != nil {
+		_, err := s.submit(i, h, team(i%teams), "free", fmt.Sprint(i, strings.Repeat("x", 3900)), keys[i])
+		if err != nil {
 			s.t.Fatal(err)
 		}
 	}
@@ -106,19 +110,24 @@ func TestBackupThroughEveryNode(t *testing.T) {
 		for i := range s.nodes {
 			entry, archive := s.backUp(i, &interruptedBuffer{})
 			s.requireKeys(archive, keys)
-			if !slices.Equal(archive.Files, []string{clustertest.MediaID(photo)}) || entry.Node != s.nodes[s.controllerLeader()].id {
+			if !slices.Equal(archive.Files, []string{clustertest.MediaID(photo)}) ||
+				entry.Node != s.nodes[s.controllerLeader()].id {
 				t.Errorf("the files are %q, and the entry is %+v", archive.Files, entry)
 			}
-			if last := s.backupCatalog().Entries[i]; last.ID != entry.ID || last.Partitions[0].Index == 0 || last.Partitions[0].Term == 0 {
+			last := s.backupCatalog().Entries[i]
+			if last.ID != entry.ID || last.Partitions[0].Index == 0 || last.Partitions[0].Term == 0 {
 				t.Errorf("the catalog has %+v", last)
 			}
 		}
 
 		identity, _ := age.GenerateX25519Identity()
 		var encrypted bytes.Buffer
-		req := backup.Request{Act: auth.NewAct(1, audit.Actor{Role: auth.RoleAdmin}), Recipients: []string{identity.Recipient().String()}}
+		req := backup.Request{
+			Act: auth.NewAct(1, audit.Actor{Role: auth.RoleAdmin}), Recipients: []string{identity.Recipient().String()},
+		}
 		req.Accepted = func(id string) {
-			if log := fmt.Sprint(controller.Audit(s.live(1).meta.State(), &audit.Query{Limit: 100})); !strings.Contains(log, "backup/"+id) {
+			log := fmt.Sprint(controller.Audit(s.live(1).meta.State(), &audit.Query{Limit: 100}))
+			if !strings.Contains(log, "backup/"+id) {
 				t.Errorf("before the first byte, the audit log is %s", log)
 			}
 		}
@@ -129,7 +138,8 @@ func TestBackupThroughEveryNode(t *testing.T) {
 		if _, err := clustertest.ReadArchive(encrypted.Bytes(), identity); err != nil {
 			t.Error(err)
 		}
-		if _, err := s.live(1).Backups().Create(t.Context(), backup.Request{Recipients: []string{"age1"}}, io.Discard); fsm.KindOf(err) != fsm.Invalid {
+		if _, err := s.live(1).Backups().Create(t.Context(), backup.Request{Recipients: []string{"age1"}},
+			io.Discard); fsm.KindOf(err) != fsm.Invalid {
 			t.Errorf("a malformed recipient: %v", err)
 		}
 	})
@@ -147,7 +157,8 @@ func TestBackupSurvivesPartitionLeader(t *testing.T) {
 			s.net.silence(s.nodes[lead].name, true)
 			s.crash(lead)
 		}})
-		if s.requireKeys(archive, keys); archive.Abandoned != 1 {
+		s.requireKeys(archive, keys)
+		if archive.Abandoned != 1 {
 			t.Errorf("%d sections were abandoned", archive.Abandoned)
 		}
 	})
@@ -164,7 +175,8 @@ func TestBackupFailsWithControllerLeader(t *testing.T) {
 			s.net.silence(s.nodes[control].name, true)
 			s.crash(control)
 		}}
-		if _, err := s.nodes[through].node.Backups().Create(t.Context(), backup.Request{}, partial); fsm.KindOf(err) != fsm.Unavailable {
+		if _, err := s.nodes[through].node.Backups().Create(t.Context(), backup.Request{},
+			partial); fsm.KindOf(err) != fsm.Unavailable {
 			t.Fatalf("the backup of a dead leader: %v", err)
 		}
 		if _, err := clustertest.ReadArchive(partial.content); err == nil {
@@ -200,13 +212,15 @@ func TestStalledBackupIsAborted(t *testing.T) {
 		resume := make(chan struct{})
 		var stalled sync.WaitGroup
 		stalled.Go(func() {
-			_, err := s.live(0).Backups().Create(t.Context(), backup.Request{}, &interruptedBuffer{at: 1, call: func() { <-resume }})
+			_, err := s.live(0).Backups().Create(t.Context(), backup.Request{},
+				&interruptedBuffer{at: 1, call: func() { <-resume }})
 			if fsm.KindOf(err) != fsm.Unavailable {
 				t.Errorf("the stalled backup: %v", err)
 			}
 		})
 		time.Sleep(time.Second)
-		if _, err := s.live(0).Backups().Create(t.Context(), backup.Request{}, io.Discard); fsm.KindOf(err) != fsm.Overloaded {
+		_, err := s.live(0).Backups().Create(t.Context(), backup.Request{}, io.Discard)
+		if fsm.KindOf(err) != fsm.Overloaded {
 			t.Errorf("a second backup: %v", err)
 		}
 		time.Sleep(30 * time.Second)
@@ -231,7 +245,8 @@ func TestBackupOfDamagedFiles(t *testing.T) {
 			os.Remove(s.blobPath(i, lost))
 		}
 		entry, archive := s.backUp(control, &interruptedBuffer{})
-		if entry.Lost != 1 || !slices.Equal(archive.Missing, []string{clustertest.MediaID(lost)}) || !slices.Equal(archive.Files, []string{clustertest.MediaID(corrupt)}) {
+		if entry.Lost != 1 || !slices.Equal(archive.Missing, []string{clustertest.MediaID(lost)}) ||
+			!slices.Equal(archive.Files, []string{clustertest.MediaID(corrupt)}) {
 			t.Errorf("%d files are lost; the archive has %q and lacks %q", entry.Lost, archive.Files, archive.Missing)
 		}
 	})
@@ -274,7 +289,8 @@ func TestBackupOfObjectStore(t *testing.T) {
 		s.crash(0) // empties the cache
 		objects.down = true
 		s.start(0)
-		if _, err := s.live(0).Backups().Create(t.Context(), backup.Request{}, io.Discard); err == nil || !strings.Contains(err.Error(), "connection refused") {
+		_, err := s.live(0).Backups().Create(t.Context(), backup.Request{}, io.Discard)
+		if err == nil || !strings.Contains(err.Error(), "connection refused") {
 			t.Errorf("a backup during an outage: %v", err)
 		}
 		objects.down = false
@@ -293,7 +309,9 @@ func TestScheduledBackups(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := newSimTuned(t, 3, 1, func(_ *simNode, c *Config) { c.Backups = backup.Schedule{To: dir, Every: every, Keep: 2} })
+		s := newSimTuned(t, 3, 1, func(_ *simNode, c *Config) {
+			c.Backups = backup.Schedule{To: dir, Every: every, Keep: 2}
+		})
 		defer s.close()
 		await := func(n int) controller.Backups {
 			for range 3 * every / time.Second {
@@ -312,14 +330,16 @@ func TestScheduledBackups(t *testing.T) {
 			time.Sleep(10 * time.Second)
 			s.start(old)
 			c := await(n)
-			if gap := c.Entries[n-1].Started.Std().Sub(c.Entries[n-2].Started.Std()); len(c.Entries) != n || gap < every || gap > every+5*time.Second {
+			gap := c.Entries[n-1].Started.Std().Sub(c.Entries[n-2].Started.Std())
+			if len(c.Entries) != n || gap < every || gap > every+5*time.Second {
 				t.Fatalf("%d backups, the last %v after the one before", len(c.Entries), gap)
 			}
 		}
 		time.Sleep(time.Second)
 		c := s.backupCatalog()
 		files, _ := os.ReadDir(string(dir))
-		if len(files) != 2 || files[0].Name() != backup.FileName(s.live(0).Cluster(), c.Entries[1].ID, false) || c.Failures != 0 {
+		if len(files) != 2 || files[0].Name() != backup.FileName(s.live(0).Cluster(), c.Entries[1].ID, false) ||
+			c.Failures != 0 {
 			t.Fatalf("after %d failures, the directory has %v", c.Failures, files)
 		}
 
@@ -327,7 +347,8 @@ func TestScheduledBackups(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(every + 20*time.Second)
-		if c = s.backupCatalog(); c.Failures != 2 || len(c.Entries) != 3 || !strings.Contains(c.LastFailure.Cause, string(dir)) {
+		c = s.backupCatalog()
+		if c.Failures != 2 || len(c.Entries) != 3 || !strings.Contains(c.LastFailure.Cause, string(dir)) {
 			t.Errorf("without the directory: %d backups, %d failures, %+v", len(c.Entries), c.Failures, c.LastFailure)
 		}
 		if err := os.Rename(string(dir)+".away", string(dir)); err != nil {

@@ -32,7 +32,8 @@ func BenchmarkSubmit(b *testing.B) {
 					for left.Add(-1) >= 0 {
 						i := n.Add(1)
 						_, err := nodes[c%len(nodes)].Submit(b.Context(), Submission{
-							Hunt: h, Team: team(int(i) % 1024), Clue: "a", Answer: "a wrong answer", Key: fmt.Sprintf("k%d", i),
+							Hunt: h, Team: team(int(i) % 1024), Clue: "a", Answer: "a wrong answer",
+							Key: fmt.Sprintf("k%d", i),
 						})
 						if err != nil {
 							b.Error(err)
@@ -65,7 +66,8 @@ func benchCluster(b *testing.B, teams int) ([]*Node, HuntRef) {
 		}
 		conf := Config{
 			Dir: dir, Listener: ln, Advertise: ln.Addr().String(), HTTP: "127.0.0.1:1", Name: fmt.Sprint("n", i),
-			Attach: attachGame, Version: "bench", Logger: slog.New(slog.DiscardHandler), Fatal: func(err error) { b.Error(err) },
+			Attach: attachGame, Version: "bench", Logger: slog.New(slog.DiscardHandler),
+			Fatal: func(err error) { b.Error(err) },
 		}
 		if i > 0 {
 			conf.Join, conf.JoinToken = []string{nodes[0].conf.Advertise}, reported.JoinToken

@@ -63,7 +63,8 @@ func TestRankExcludesOwnTeam(t *testing.T) {
 			t.Fatal(err)
 		}
 		solve("b")
-		if rank, _, err := n.Rank(t.Context(), h, game.Place{Key: first.Rank, Team: first.ID}, Default); err != nil || rank != 1 {
+		if rank, _, err := n.Rank(t.Context(), h, game.Place{Key: first.Rank, Team: first.ID}, Default); err != nil ||
+			rank != 1 {
 			t.Errorf("the only team on the board has rank %d, %v", rank, err)
 		}
 	})
@@ -84,8 +85,10 @@ func TestWholeBoardDuringPlay(t *testing.T) {
 				wg.Go(func() {
 					for i := teams - 1 - p; i >= 0; i -= players {
 						cmd := &game.CreateTeam{
-							Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Key: "create"},
-							Name:     "T",
+							Envelope: partition.Envelope{
+								Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Key: "create",
+							},
+							Name: "T",
 						}
 						if _, _, err := s.live(i).CreateTeam(t.Context(), cmd); err != nil {
 							t.Error(err)
@@ -119,7 +122,8 @@ func TestWholeBoardDuringPlay(t *testing.T) {
 				return 1
 			})
 			if len(board.Rows) != teams || len(seen) != teams || counted < acknowledged || !sorted || board.More {
-				t.Fatalf("%d rows of %d teams with %d of %d solves, sorted: %v", len(board.Rows), len(seen), counted, acknowledged, sorted)
+				t.Fatalf("%d rows of %d teams with %d of %d solves, sorted: %v",
+					len(board.Rows), len(seen), counted, acknowledged, sorted)
 			}
 		}
 		if reads < 5 {

@@ -22,7 +22,10 @@ func TestForeignDirectory(t *testing.T) {
 			}
 		})
 		defer s.close()
-		other := &sim{t: t, partitions: 1, net: s.net, nodes: []*simNode{{name: "other", data: filepath.Join(t.TempDir(), "data")}}}
+		other := &sim{
+			t: t, partitions: 1, net: s.net,
+			nodes: []*simNode{{name: "other", data: filepath.Join(t.TempDir(), "data")}},
+		}
 		other.start(0)
 		defer other.crash(0)
 		for _, tt := range []struct {
@@ -59,7 +62,10 @@ func TestJoinAgain(t *testing.T) {
 			}
 		})
 		defer s.close()
-		other := &sim{t: t, partitions: 1, net: s.net, nodes: []*simNode{{name: "other", data: filepath.Join(t.TempDir(), "data")}}}
+		other := &sim{
+			t: t, partitions: 1, net: s.net,
+			nodes: []*simNode{{name: "other", data: filepath.Join(t.TempDir(), "data")}},
+		}
 		other.start(0)
 		defer other.crash(0)
 		s.nodes = append(s.nodes, &simNode{name: "late", data: filepath.Join(t.TempDir(), "data")})
@@ -99,7 +105,10 @@ func TestTokenWithoutJoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 1, 1)
 		defer s.close()
-		s.tune = func(_ *simNode, c *Config) { c.Join, c.JoinToken = nil, "cairn_j_stale" }
+		s.tune = func(_ *simNode, c *Config) {
+			c.Join = nil
+			c.JoinToken = "cairn_j_stale"
+		}
 		s.crash(0)
 		s.start(0)
 		s.nodes = append(s.nodes, &simNode{name: "empty", data: filepath.Join(t.TempDir(), "data")})

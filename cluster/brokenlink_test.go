@@ -40,13 +40,18 @@ func TestLeaderWithoutController(t *testing.T) {
 				continue
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-			_, err := s.nodes[last].node.Submit(ctx, Submission{Hunt: h, Team: team(i), Clue: "a", Answer: "yes", Key: fmt.Sprint(i)})
+			_, err := s.nodes[last].node.Submit(ctx, Submission{
+				Hunt: h, Team: team(i), Clue: "a", Answer: "yes", Key: fmt.Sprint(i),
+			})
 			cancel()
 			if fsm.KindOf(err) != fsm.HuntPaused || err == nil {
 				t.Errorf("a minute after the hunt was paused, a submission of %s returned %v", team(i), err)
 			}
 		}
-		if conf, err := s.nodes[last].node.replicas.Get(p).Raft().Configuration(); err != nil || len(conf.Servers) != 3 || slices.ContainsFunc(conf.Servers, func(m raftgroup.Server) bool { return m.Replica.Node == s.nodes[leader].id }) {
+		if conf, err := s.nodes[last].node.replicas.Get(p).Raft().Configuration(); err != nil ||
+			len(conf.Servers) != 3 || slices.ContainsFunc(conf.Servers, func(m raftgroup.Server) bool {
+			return m.Replica.Node == s.nodes[leader].id
+		}) {
 			t.Errorf("four minutes after the crash the partition is not repaired: %+v, %v", conf, err)
 		}
 	})
@@ -128,9 +133,12 @@ func (s *sim) outage(h HuntRef, p fsm.PartitionID, through, teams int) (dark int
 		all.Go(func() {
 			for i := 0; ctx.Err() == nil; i++ {
 				c, end := context.WithTimeout(ctx, 10*time.Second)
-				_, err := s.nodes[through].node.Submit(c, Submission{Hunt: h, Team: mine[k%len(mine)], Clue: "a", Answer: "no", Key: fmt.Sprint(k, "-", i)})
+				_, err := s.nodes[through].node.Submit(c, Submission{
+					Hunt: h, Team: mine[k%len(mine)], Clue: "a", Answer: "no", Key: fmt.Sprint(k, "-", i),
+				})
 				end()
-				if kind := fsm.KindOf(err); err == nil || kind != fsm.Unavailable && kind != fsm.OutcomeUnknown && kind != fsm.Overloaded {
+				kind := fsm.KindOf(err)
+				if err == nil || kind != fsm.Unavailable && kind != fsm.OutcomeUnknown && kind != fsm.Overloaded {
 					done.Add(1)
 				} else {
 					time.Sleep(10 * time.Millisecond)

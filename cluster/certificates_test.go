@@ -38,7 +38,7 @@ func TestCertificatesExpire(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		elapsed := time.Duration(0)
+		var elapsed time.Duration
 		for _, step := range []time.Duration{2 * day, 27 * day, 2 * day, year, 2 * year} {
 			elapsed += step
 			for _, sn := range s.nodes {
@@ -46,7 +46,8 @@ func TestCertificatesExpire(t *testing.T) {
 			}
 			s.until("all certificates are renewed", func() bool {
 				for _, sn := range s.nodes {
-					if left := time.Until(sn.node.Keys().CertificateExpiry()) - elapsed; left < rotation.Lifetime-day || left > rotation.Lifetime {
+					left := time.Until(sn.node.Keys().CertificateExpiry()) - elapsed
+					if left < rotation.Lifetime-day || left > rotation.Lifetime {
 						return false
 					}
 				}
@@ -83,7 +84,9 @@ func TestCertificatesWithWrongClock(t *testing.T) {
 				clocks.of(s.nodes[1]).Store(int64(offset))
 				s.start(0)
 				s.start(1)
-				s.until("the controller has a quorum", func() bool { return s.live(0).meta.Synced() && s.live(1).meta.Synced() })
+				s.until("the controller has a quorum", func() bool {
+					return s.live(0).meta.Synced() && s.live(1).meta.Synced()
+				})
 				s.start(2)
 				s.healthy()
 				s.rotate(false)

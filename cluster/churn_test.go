@@ -62,7 +62,8 @@ type churn struct {
 	tables  map[*Node]uint64
 	confs   map[string]raftgroup.Configuration // newest observed, by group
 	seen    map[fsm.NodeID]time.Time           // when each node was last seen running
-	started map[fsm.Replica]bool               // for the first voters of partitions that splits created: whether each has been seen
+	// for the first voters of partitions that splits created: whether each has been seen
+	started map[fsm.Replica]bool
 	did     map[string]int
 }
 
@@ -100,7 +101,8 @@ func (c *churn) run() {
 	for _, keys := range c.acked {
 		total += len(keys)
 	}
-	c.t.Logf("%v of virtual time, %v, %d submissions acknowledged, %d nodes at the end", c.size.span, c.did, total, len(c.running()))
+	c.t.Logf("%v of virtual time, %v, %d submissions acknowledged, %d nodes at the end",
+		c.size.span, c.did, total, len(c.running()))
 	if total < int(c.size.span/time.Second) {
 		c.t.Errorf("only %d submissions were acknowledged, too few for a meaningful run", total)
 	}

@@ -68,7 +68,9 @@ func (c *churn) inspect(n *Node) {
 func (c *churn) inspectVoters() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	nodes, leader, newest := map[fsm.NodeID]*Node{}, map[fsm.PartitionID]*replica.Replica{}, map[fsm.PartitionID]uint64{}
+	nodes := map[fsm.NodeID]*Node{}
+	leader := map[fsm.PartitionID]*replica.Replica{}
+	newest := map[fsm.PartitionID]uint64{}
 	for _, sn := range c.nodes {
 		if sn.node == nil || sn.machine != nil && sn.dead.Load() {
 			continue
@@ -130,7 +132,8 @@ func (c *churn) majority(conf raftgroup.Configuration) bool {
 	for _, s := range conf.Servers {
 		if s.Voter {
 			voters++
-			if time.Since(c.seen[s.Replica.Node]) < 2*heartbeat.MaxAge+c.look { // it may have run until just before this check
+			// it may have run until just before this check
+			if time.Since(c.seen[s.Replica.Node]) < 2*heartbeat.MaxAge+c.look {
 				live++
 			}
 		}
@@ -197,7 +200,8 @@ func (c *churn) isHealthy() bool {
 		if m.AdminState == controller.Draining {
 			_ = c.live(0).admin.Drain(c.t.Context(), noAct, m.ID, false)
 		}
-		if members++; m.Status != "alive" {
+		members++
+		if m.Status != "alive" {
 			return false
 		}
 	}

@@ -166,7 +166,8 @@ func wrongClockLeads(t *testing.T, nodes int) {
 			}
 		}
 	}
-	if leads(); led > 0 || !w.nodes[wrong].node.heartbeats.LastResponse().ClockOff() {
+	leads()
+	if led > 0 || !w.nodes[wrong].node.heartbeats.LastResponse().ClockOff() {
 		t.Fatalf("its clock is an hour ahead, and it leads %d partitions", led)
 	}
 	w.die(rand.New(rand.NewPCG(1, 1)), []int{dies}, false)
@@ -217,7 +218,9 @@ func wrongClockAfterRestart(t *testing.T, wrong int, off time.Duration) {
 	for n := range 300 {
 		for i := range teams {
 			ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-			sub, err := w.nodeAt(n%3).Submit(ctx, Submission{Hunt: h, Team: team(i), Clue: "a", Answer: "no", Key: fmt.Sprint("k", n)})
+			sub, err := w.nodeAt(n%3).Submit(ctx, Submission{
+				Hunt: h, Team: team(i), Clue: "a", Answer: "no", Key: fmt.Sprint("k", n),
+			})
 			cancel()
 			if k := fsm.KindOf(err); err != nil && k != fsm.Unavailable && k != fsm.OutcomeUnknown {
 				t.Fatalf("after %v, team %d: %v", time.Since(begin), i, err)
@@ -234,7 +237,8 @@ func wrongClockAfterRestart(t *testing.T, wrong int, off time.Duration) {
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
-	if t.Logf("the first submission is recorded after %v", first); first == 0 {
+	t.Logf("the first submission is recorded after %v", first)
+	if first == 0 {
 		t.Error("nothing was recorded")
 	}
 }
@@ -340,7 +344,8 @@ func TestReassignmentUsesOneClock(t *testing.T) {
 		s.until("the node is marked down", func() bool { return s.member(3).State == controller.Down })
 		time.Sleep(DefaultReassignAfter / 2)
 		if now := targeted(); now != before || now == 0 {
-			t.Errorf("after half of the reassignment delay, %d of its %d replicas are still assigned to it", now, before)
+			t.Errorf("after half of the reassignment delay, %d of its %d replicas are still assigned to it",
+				now, before)
 		}
 		s.whole(3, 3)
 	})

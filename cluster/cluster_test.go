@@ -41,7 +41,8 @@ func TestClusterPlays(t *testing.T) {
 				t.Fatalf("board: %+v, %v", board, err)
 			}
 			stats, _, err := s.live(i).Stats(ctx, h, Default)
-			if err != nil || stats.Teams != 9 || stats.Submissions[game.VerdictCorrect] != 9 || stats.Clues[0].Solved != 9 {
+			if err != nil || stats.Teams != 9 || stats.Submissions[game.VerdictCorrect] != 9 ||
+				stats.Clues[0].Solved != 9 {
 				t.Fatalf("stats: %+v, %v", stats, err)
 			}
 		}

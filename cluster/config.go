@@ -168,9 +168,15 @@ const minSecret = 32
 func (c Config) ValidateBootstrap() error {
 	switch expect := c.BootstrapExpect; {
 	case c.Secret != "" && len(c.Secret) < minSecret:
-		return fmt.Errorf("the shared secret must have at least %d random characters; generate one with: openssl rand -hex 32", minSecret)
+		return fmt.Errorf(
+			"the shared secret must have at least %d random characters; generate one with: openssl rand -hex 32",
+			minSecret,
+		)
 	case expect != 0 && (expect < bootstrap.MinExpect || expect > bootstrap.MaxExpect):
-		return fmt.Errorf("--bootstrap-expect must be %d to %d, and is usually 3; a single node needs neither it nor --join", bootstrap.MinExpect, bootstrap.MaxExpect)
+		return fmt.Errorf(
+			"--bootstrap-expect must be %d to %d, and is usually 3; a single node needs neither it nor --join",
+			bootstrap.MinExpect, bootstrap.MaxExpect,
+		)
 	case expect != 0 && len(c.Join) == 0:
 		return errors.New("--bootstrap-expect needs --join with the addresses of the nodes, or a DNS name for them")
 	case expect != 0 && c.Secret == "":

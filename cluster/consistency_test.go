@@ -69,7 +69,8 @@ func TestReplicasAgree(t *testing.T) {
 		for i := range 12 {
 			load.Go(func() {
 				for n := range 10 {
-					if _, err := s.submit(i, h, team(i), "free", fmt.Sprint("guess ", n), fmt.Sprint("load", n)); err != nil {
+					_, err := s.submit(i, h, team(i), "free", fmt.Sprint("guess ", n), fmt.Sprint("load", n))
+					if err != nil {
 						t.Error(err)
 					}
 				}
@@ -77,7 +78,8 @@ func TestReplicasAgree(t *testing.T) {
 		}
 		s.agreed(1)
 		load.Wait()
-		if second := s.agreed(2); slices.ContainsFunc(second, func(h string) bool { return slices.Contains(first, h) }) {
+		second := s.agreed(2)
+		if slices.ContainsFunc(second, func(h string) bool { return slices.Contains(first, h) }) {
 			t.Errorf("120 answers left the hash of a partition as it was: %v, then %v", first, second)
 		}
 
@@ -118,7 +120,8 @@ func (s *sim) atRest(reported []string) {
 		for _, r := range sn.node.replicas.All() {
 			r.View(func(m *partition.Machine) {
 				if hash := m.Hash(); hex.EncodeToString(hash[:]) != reported[r.ID()] {
-					s.t.Errorf("%s has %x in partition %d, the check reported %s", sn.name, hash, r.ID(), reported[r.ID()])
+					s.t.Errorf("%s has %x in partition %d, the check reported %s",
+						sn.name, hash, r.ID(), reported[r.ID()])
 				}
 			})
 		}
@@ -130,7 +133,9 @@ func (s *sim) atRest(reported []string) {
 func TestTamperedReplicaIsFound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var diverged atomic.Int64
-		s := newSimTuned(t, 3, simPartitions, func(_ *simNode, c *Config) { c.Events.Diverged = func() { diverged.Add(1) } })
+		s := newSimTuned(t, 3, simPartitions, func(_ *simNode, c *Config) {
+			c.Events.Diverged = func() { diverged.Add(1) }
+		})
 		defer s.close()
 		h := s.create(4)
 		s.played(h, 4)
@@ -177,7 +182,9 @@ func (s *sim) tamper(i int, p fsm.PartitionID, h HuntRef, id fsm.TeamID) {
 	s.t.Helper()
 	m := s.nodes[i].node.replicas.Get(p).Machine()
 	var b partition.Batch
-	b.Add(0, fsmgame.Encode(&fsmgame.PatchTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id}, Name: new("Cheats")}))
+	b.Add(0, fsmgame.Encode(&fsmgame.PatchTeam{
+		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id}, Name: new("Cheats"),
+	}))
 	if res, err := m.Apply(0, b.Bytes()); err != nil || res.([]partition.Result)[0].Err != nil {
 		s.t.Fatalf("%+v, %v", res, err)
 	}
@@ -237,7 +244,8 @@ func TestCheckpointOfUnknownPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 1, 1)
 		defer s.close()
-		if _, err := s.live(0).admin.CheckConsistency(t.Context(), []fsm.PartitionID{7}); fsm.KindOf(err) != fsm.NotFound {
+		_, err := s.live(0).admin.CheckConsistency(t.Context(), []fsm.PartitionID{7})
+		if fsm.KindOf(err) != fsm.NotFound {
 			t.Errorf("got %v, want NotFound", err)
 		}
 	})

@@ -112,7 +112,9 @@ func TestLastCopyIsKept(t *testing.T) {
 		r := s.nodes[0].node.replicas.Get(0)
 		for i := range 2 {
 			s.played(h, 8)
-			s.until("a snapshot is taken", func() bool { return r.Raft().Snapshot() == nil && r.Raft().LastSnapshot() != nil })
+			s.until("a snapshot is taken", func() bool {
+				return r.Raft().Snapshot() == nil && r.Raft().LastSnapshot() != nil
+			})
 			if _, _, err := r.Raft().Propose(nil); err != nil {
 				t.Fatal(i, err)
 			}
@@ -137,7 +139,10 @@ func TestLastCopyIsKept(t *testing.T) {
 			s.start(0)
 		}
 		var plan []admin.Recovery
-		s.until("the partition can be recovered", func() bool { plan, _ = s.plan(); return len(plan) == 1 && plan[0].Damaged })
+		s.until("the partition can be recovered", func() bool {
+			plan, _ = s.plan()
+			return len(plan) == 1 && plan[0].Damaged
+		})
 		s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, noAct, plan) })
 		s.settle()
 		s.remembered(h, 8)
@@ -151,7 +156,9 @@ func TestInterruptedDrop(t *testing.T) {
 		s := newSim(t, 1)
 		defer s.close()
 		for _, r := range s.nodes[0].node.replicas.All() {
-			s.until("a snapshot is taken", func() bool { return r.Raft().Snapshot() == nil && r.Raft().LastSnapshot() != nil })
+			s.until("a snapshot is taken", func() bool {
+				return r.Raft().Snapshot() == nil && r.Raft().LastSnapshot() != nil
+			})
 		}
 		s.crash(0)
 		const dropped = 2
@@ -224,7 +231,8 @@ func TestGrows(t *testing.T) {
 			s.nodes = append(s.nodes, &simNode{name: fmt.Sprintf("n%d", n-1), data: filepath.Join(t.TempDir(), "data")})
 			s.start(n - 1)
 			for i := range 4 {
-				if _, err := s.submit(i, h, team(i), "a", fmt.Sprintf("guess %d", n), fmt.Sprintf("k%d", n)); err != nil && fsm.KindOf(err) != fsm.AttemptsExhausted {
+				_, err := s.submit(i, h, team(i), "a", fmt.Sprintf("guess %d", n), fmt.Sprintf("k%d", n))
+				if err != nil && fsm.KindOf(err) != fsm.AttemptsExhausted {
 					t.Errorf("with %d nodes: %v", n, err)
 				}
 			}
@@ -283,7 +291,8 @@ func TestChangesAreInForce(t *testing.T) {
 			t.Fatal(err)
 		}
 		other := strings.ReplaceAll(simHunt, `"yes"`, `"no"`)
-		if _, err := s.live(0).PutHunt(ctx, "h", info.Version-1, []byte(other)); fsm.KindOf(err) != fsm.PreconditionFailed {
+		if _, err := s.live(0).PutHunt(ctx, "h", info.Version-1,
+			[]byte(other)); fsm.KindOf(err) != fsm.PreconditionFailed {
 			t.Errorf("a stale version: %v", err)
 		}
 		if _, err := s.live(0).PutHunt(ctx, "h", info.Version, []byte(other)); err != nil {
@@ -346,11 +355,14 @@ func TestTokens(t *testing.T) {
 		for i := range mine[8:] {
 			forged := []byte(mine)
 			forged[8+i] ^= 1
-			if _, err := s.live(0).game().AuthenticateTeam(ctx, string(forged)); fsm.KindOf(err) != fsm.Unauthenticated {
+			_, err := s.live(0).game().AuthenticateTeam(ctx, string(forged))
+			if fsm.KindOf(err) != fsm.Unauthenticated {
 				t.Fatalf("a token with another character %d: %v", i, err)
 			}
 		}
-		if _, err := s.live(0).RotateToken(ctx, &game.RotateToken{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Key: "r"}}); err != nil {
+		if _, err := s.live(0).RotateToken(ctx, &game.RotateToken{
+			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Key: "r"},
+		}); err != nil {
 			t.Fatal(err)
 		}
 		if err := s.live(1).CheckTeam(ctx, who, Default); fsm.KindOf(err) != fsm.Unauthenticated {

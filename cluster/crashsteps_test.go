@@ -55,7 +55,8 @@ func TestCrashAtEveryStep(t *testing.T) {
 func crashAt(t *testing.T, at int, party string) string {
 	trip := &tripwire{at: at, gone: make(chan int, 1)}
 	s := newSimTuned(t, 4, 1, func(_ *simNode, c *Config) {
-		c.Logger, c.Fatal = slog.New(stepHandler{trip}), func(error) {} // killing a node closes its listener, which is fatal
+		// killing a node closes its listener, which is fatal
+		c.Logger, c.Fatal = slog.New(stepHandler{trip}), func(error) {}
 	})
 	defer s.close()
 	h := s.create(4)
@@ -93,7 +94,10 @@ func crashAt(t *testing.T, at int, party string) string {
 	for _, r := range now.Target {
 		if isTarget(row, r.Replica) {
 			kept++
-		} else if made++; s.number(r.Replica.Node) != destination {
+			continue
+		}
+		made++
+		if s.number(r.Replica.Node) != destination {
 			t.Errorf("a replica went to %s", r.Replica.Node)
 		}
 	}
@@ -137,12 +141,16 @@ func TestReassignmentOutlivesTheController(t *testing.T) {
 				s.crash(lead)
 				time.Sleep(10 * time.Second)
 				s.start(lead) // restarted before its own replicas are reassigned
-				s.until("the dead node has no replicas", func() bool { return !hasTarget(s.live(0).meta.State(), s.nodes[dead].id) })
+				s.until("the dead node has no replicas", func() bool {
+					return !hasTarget(s.live(0).meta.State(), s.nodes[dead].id)
+				})
 				s.whole(3, dead)
 				s.remembered(h, 8)
 				lost := 0
 				for _, row := range before {
-					if slices.ContainsFunc(row.Target, func(r controller.TargetReplica) bool { return r.Replica.Node == s.nodes[dead].id }) {
+					if slices.ContainsFunc(row.Target, func(r controller.TargetReplica) bool {
+						return r.Replica.Node == s.nodes[dead].id
+					}) {
 						lost++
 					}
 				}
@@ -232,7 +240,8 @@ func (w *tripwire) took(step string) {
 	if w.s == nil || !steps[step] || w.only != "" && step != w.only {
 		return
 	}
-	if w.seen++; w.seen == w.at {
+	w.seen++
+	if w.seen == w.at {
 		i := w.victim()
 		w.after = step
 		w.s.net.kill(w.s.nodes[i].name, false) // nothing more leaves the node

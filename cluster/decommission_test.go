@@ -165,18 +165,22 @@ func TestLeaveWithAVote(t *testing.T) {
 		s := newSimTuned(t, 6, 2, func(_ *simNode, c *Config) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
 		defer s.close()
 		s.until("five vote", func() bool { return len(s.controllers()) == 5 })
-		lead, dead := s.controllerLeader(), slices.IndexFunc(s.nodes, func(sn *simNode) bool { return !slices.Contains(s.controllers(), sn.id) })
+		lead := s.controllerLeader()
+		dead := slices.IndexFunc(s.nodes, func(sn *simNode) bool { return !slices.Contains(s.controllers(), sn.id) })
 		s.crash(dead)
 		s.until("it is down", func() bool { return s.member(dead).State == controller.Down })
 		s.whole(3, dead)
-		leaves := s.nodes[slices.IndexFunc(s.nodes, func(sn *simNode) bool { return sn != s.nodes[lead] && sn != s.nodes[dead] })]
+		leaves := s.nodes[slices.IndexFunc(s.nodes, func(sn *simNode) bool {
+			return sn != s.nodes[lead] && sn != s.nodes[dead]
+		})]
 		if voters := s.controllers(); len(voters) != 5 || !slices.Contains(voters, leaves.id) {
 			t.Fatalf("the voters are %v: this test shows nothing", voters)
 		}
 		before := len(log.String())
 		s.do("leave", func(ctx context.Context) error { return s.live(lead).admin.Leave(ctx, noAct, leaves.id) })
 		s.until("it has left and has no vote", func() bool {
-			return s.member(s.number(leaves.id)).State == controller.Left && !slices.Contains(s.controllers(), leaves.id)
+			return s.member(s.number(leaves.id)).State == controller.Left &&
+				!slices.Contains(s.controllers(), leaves.id)
 		})
 		synctest.Wait()
 		// The steps may all happen at one virtual instant, so polling cannot observe their order.
@@ -184,7 +188,9 @@ func TestLeaveWithAVote(t *testing.T) {
 		if first, _, _ := strings.Cut(steps, "\n"); !strings.HasPrefix(first, "remove replica="+string(leaves.id)) {
 			t.Errorf("the first configuration change is %q, want the removal of %s", first, leaves.id)
 		}
-		s.do("drain", func(ctx context.Context) error { return s.live(lead).admin.Drain(ctx, noAct, s.nodes[lead].id, true) })
+		s.do("drain", func(ctx context.Context) error {
+			return s.live(lead).admin.Drain(ctx, noAct, s.nodes[lead].id, true)
+		})
 	})
 }
 

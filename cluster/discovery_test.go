@@ -64,7 +64,8 @@ func TestAllowList(t *testing.T) {
 			}
 			// A stale list must not make a new member shut down.
 			err := s.callAs(outsider, 0)
-			if !errors.Is(err, transport.ErrUnsent) || errors.Is(err, transport.ErrNotMember) || errors.Is(err, transport.ErrUnlisted) != current {
+			if !errors.Is(err, transport.ErrUnsent) || errors.Is(err, transport.ErrNotMember) ||
+				errors.Is(err, transport.ErrUnlisted) != current {
 				t.Errorf("%s, a node that never joined: %v", when, err)
 			}
 		}
@@ -114,7 +115,9 @@ func TestStaleMemberList(t *testing.T) {
 					s.start(0)
 					time.Sleep(2 * membership.RejectionTimeout)
 					if s.nodes[0].node.book.Allows(survivor.ID()) || s.nodes[0].left.Load() {
-						t.Fatal("without a source for its member list, the node must reject new members and keep running")
+						t.Fatal(
+							"without a source for its member list, the node must reject new members and keep running",
+						)
 					}
 					s.crash(0)
 					join = []string{"n4"}
@@ -196,7 +199,9 @@ func TestAddressHints(t *testing.T) {
 			sn.called, sn.name = sn.name, "moved-"+sn.name
 			s.start(i)
 		}
-		s.until("both have caught up", func() bool { return s.nodes[1].node.meta.Synced() && s.nodes[2].node.meta.Synced() })
+		s.until("both have caught up", func() bool {
+			return s.nodes[1].node.meta.Synced() && s.nodes[2].node.meta.Synced()
+		})
 	})
 }
 

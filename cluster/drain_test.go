@@ -21,7 +21,9 @@ func TestTransferHolds(t *testing.T) {
 		time.Sleep(time.Minute)
 		for p := range fsm.PartitionID(6) {
 			for _, sn := range s.nodes {
-				s.do("transfer", func(ctx context.Context) error { return s.live(0).admin.Transfer(ctx, noAct, p, sn.id) })
+				s.do("transfer", func(ctx context.Context) error {
+					return s.live(0).admin.Transfer(ctx, noAct, p, sn.id)
+				})
 			}
 			last := s.nodes[len(s.nodes)-1].id
 			time.Sleep(10 * time.Second)
@@ -98,7 +100,9 @@ func TestDrainSoleVoter(t *testing.T) {
 		if s.member(1).Leading > 0 {
 			lead = 1
 		}
-		s.refusedFor("the only voter", func(ctx context.Context) error { return s.live(0).admin.Drain(ctx, noAct, s.nodes[lead].id, true) })
+		s.refusedFor("the only voter", func(ctx context.Context) error {
+			return s.live(0).admin.Drain(ctx, noAct, s.nodes[lead].id, true)
+		})
 	})
 }
 

@@ -33,7 +33,9 @@ func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res p
 	if err := e.checkSpace(p, cmd); err != nil {
 		return res, err
 	}
-	err = e.scheduler.Do(ctx, admission.Request{Class: admission.Class(cmd.Class), Hunt: cmd.Hunt, Team: cmd.Team, Partition: p}, func() (err error) {
+	err = e.scheduler.Do(ctx, admission.Request{
+		Class: admission.Class(cmd.Class), Hunt: cmd.Hunt, Team: cmd.Team, Partition: p,
+	}, func() (err error) {
 		res, err = e.client.Propose(ctx, p, cmd)
 		return err
 	})
@@ -44,7 +46,9 @@ func (e *nodeEngine) Broadcast(ctx context.Context, cmd *partition.Command) erro
 	return e.client.Broadcast(ctx, cmd)
 }
 
-func (e *nodeEngine) Read(ctx context.Context, key engine.Key, c engine.Consistency, query []byte) (resp []byte, age engine.Staleness, err error) {
+func (e *nodeEngine) Read(
+	ctx context.Context, key engine.Key, c engine.Consistency, query []byte,
+) (resp []byte, age engine.Staleness, err error) {
 	slot := fsm.SlotOf(key.Hunt, key.Team)
 	if key.Slot != nil {
 		slot = *key.Slot
@@ -53,16 +57,24 @@ func (e *nodeEngine) Read(ctx context.Context, key engine.Key, c engine.Consiste
 	if err != nil {
 		return nil, 0, err
 	}
-	err = e.scheduler.Do(ctx, admission.Request{Class: readClass(c), Hunt: key.Hunt, Team: key.Team, Partition: p}, func() (err error) {
+	err = e.scheduler.Do(ctx, admission.Request{
+		Class: readClass(c), Hunt: key.Hunt, Team: key.Team, Partition: p,
+	}, func() (err error) {
 		resp, age, err = e.client.Read(ctx, slot, c, query)
 		return err
 	})
 	return resp, age, err
 }
 
-func (e *nodeEngine) Scatter(ctx context.Context, hunt fsm.HuntID, c engine.Consistency, each func(engine.ReadFunc) error) error {
-	return e.scheduler.Do(ctx, admission.Request{Class: readClass(c), Hunt: hunt, Partition: admission.AllPartitions}, func() error {
-		return e.client.Cover(ctx, func(row controller.Partition) error { return each(e.client.PartitionReader(ctx, row, c)) })
+func (e *nodeEngine) Scatter(
+	ctx context.Context, hunt fsm.HuntID, c engine.Consistency, each func(engine.ReadFunc) error,
+) error {
+	return e.scheduler.Do(ctx, admission.Request{
+		Class: readClass(c), Hunt: hunt, Partition: admission.AllPartitions,
+	}, func() error {
+		return e.client.Cover(ctx, func(row controller.Partition) error {
+			return each(e.client.PartitionReader(ctx, row, c))
+		})
 	})
 }
 

@@ -69,7 +69,9 @@ func TestErasureReachesTheDisks(t *testing.T) {
 		s.usePositions()
 		position := fsmgame.Position{Valid: true, Lat: 47_123_456_789, Lon: 8_987_654_321}
 		s.do("submit", func(ctx context.Context) error {
-			_, err := s.live(0).Submit(ctx, Submission{Hunt: h, Team: team(0), Clue: "a", Answer: "no", Key: "k", Position: position})
+			_, err := s.live(0).Submit(ctx, Submission{
+				Hunt: h, Team: team(0), Clue: "a", Answer: "no", Key: "k", Position: position,
+			})
 			return err
 		})
 		// Another hunt shares the second photo.
@@ -85,7 +87,8 @@ func TestErasureReachesTheDisks(t *testing.T) {
 			return s.live(0).uploadPhoto(ctx, "other", team(0), photos[1])
 		})
 		latitude, pixels := binary.AppendVarint(nil, position.Lat), photos[0][1000:1100]
-		if s.snapshotAll(); len(s.filesWith("snapshots", latitude)) == 0 || len(s.filesWith("", pixels)) < 4 {
+		s.snapshotAll()
+		if len(s.filesWith("snapshots", latitude)) == 0 || len(s.filesWith("", pixels)) < 4 {
 			t.Fatal("the data is not found even before the erasure")
 		}
 		s.eraseAll()
@@ -97,7 +100,10 @@ func TestErasureReachesTheDisks(t *testing.T) {
 			return err
 		})
 		for range 2 { // the previous snapshot is kept for salvage
-			s.do("commit an entry", func(context.Context) error { _, err := s.submit(0, h, team(0), "free", "no", "later"); return err })
+			s.do("commit an entry", func(context.Context) error {
+				_, err := s.submit(0, h, team(0), "free", "no", "later")
+				return err
+			})
 			time.Sleep(5 * time.Second) // virtual time, in which the followers apply it
 			s.snapshotAll()
 		}

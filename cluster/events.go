@@ -43,9 +43,12 @@ var (
 	ForwardResults  = rpc.ForwardResults
 	RejectReasons   = []string{admission.ReasonQueueFull, admission.ReasonDeadline, admission.ReasonRate}
 	ReassignReasons = []string{
-		placement.ReasonRepair, placement.ReasonLeave, placement.ReasonJoin, placement.ReasonZone, placement.ReasonBalance, placement.ReasonLeader, placement.ReasonLoad,
+		placement.ReasonRepair, placement.ReasonLeave, placement.ReasonJoin, placement.ReasonZone,
+		placement.ReasonBalance, placement.ReasonLeader, placement.ReasonLoad,
 	}
-	SplitReasons = []string{placement.SplitNodes, placement.SplitMinimum, placement.SplitSize, placement.SplitLoad, placement.SplitManual}
+	SplitReasons = []string{
+		placement.SplitNodes, placement.SplitMinimum, placement.SplitSize, placement.SplitLoad, placement.SplitManual,
+	}
 )
 
 func (e Events) withDefaults() Events {

@@ -22,7 +22,9 @@ func (w *faultWorld) CreateHunt(ctx context.Context, i int, document []byte) err
 }
 
 // withHunt runs call with the hunt's current incarnation.
-func (w *faultWorld) withHunt(ctx context.Context, i int, id fsm.HuntID, call func(context.Context, *Node, HuntRef) error) error {
+func (w *faultWorld) withHunt(
+	ctx context.Context, i int, id fsm.HuntID, call func(context.Context, *Node, HuntRef) error,
+) error {
 	return w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		info, err := n.FreshHunt(ctx, id)
 		if err != nil {
@@ -44,7 +46,9 @@ func (w *faultWorld) SwitchHunt(ctx context.Context, i int, id fsm.HuntID, state
 }
 
 // tokenOf runs a call that returns a team, and returns that team's token.
-func (w *faultWorld) tokenOf(ctx context.Context, i int, id fsm.HuntID, call func(context.Context, *Node, HuntRef) (*game.Team, error)) (token string, err error) {
+func (w *faultWorld) tokenOf(
+	ctx context.Context, i int, id fsm.HuntID, call func(context.Context, *Node, HuntRef) (*game.Team, error),
+) (token string, err error) {
 	err = w.withHunt(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
 		t, err := call(ctx, n, h)
 		if err == nil {
@@ -67,7 +71,9 @@ func (w *faultWorld) RegisterTeam(ctx context.Context, i int, id fsm.HuntID, key
 
 func (w *faultWorld) RotateToken(ctx context.Context, i int, id fsm.HuntID, key string) (token string, err error) {
 	return w.tokenOf(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) (*game.Team, error) {
-		return n.RotateToken(ctx, &game.RotateToken{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: clustertest.AdminTeam, Key: key}})
+		return n.RotateToken(ctx, &game.RotateToken{
+			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: clustertest.AdminTeam, Key: key},
+		})
 	})
 }
 
@@ -86,13 +92,18 @@ func (w *faultWorld) Disqualify(ctx context.Context, i int, id fsm.HuntID, on bo
 }
 
 // SubmitAs takes the hunt's incarnation from the token.
-func (w *faultWorld) SubmitAs(ctx context.Context, i int, _ fsm.HuntID, token, answer, key string) (out clustertest.Result, err error) {
+func (w *faultWorld) SubmitAs(
+	ctx context.Context, i int, _ fsm.HuntID, token, answer, key string,
+) (out clustertest.Result, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		principal, err := n.game().AuthenticateTeam(ctx, token)
 		if err != nil {
 			return err
 		}
-		s, err := n.Submit(ctx, Submission{Hunt: principal.Hunt, Team: principal.Team, Generation: principal.Generation, Clue: clustertest.AdminClue, Answer: answer, Key: key})
+		s, err := n.Submit(ctx, Submission{
+			Hunt: principal.Hunt, Team: principal.Team, Generation: principal.Generation, Clue: clustertest.AdminClue,
+			Answer: answer, Key: key,
+		})
 		if err == nil {
 			out = result(s)
 		}
@@ -108,7 +119,10 @@ func (w *faultWorld) StartAs(ctx context.Context, i int, _ fsm.HuntID, token, ke
 			return err
 		}
 		t, err := n.game().Store.Start(ctx, &game.Start{
-			Envelope: partition.Envelope{Hunt: who.Hunt.ID, Incarnation: who.Hunt.Incarnation, Team: who.Team, Generation: who.Generation, Key: key},
+			Envelope: partition.Envelope{
+				Hunt: who.Hunt.ID, Incarnation: who.Hunt.Incarnation, Team: who.Team,
+				Generation: who.Generation, Key: key,
+			},
 		})
 		if err == nil {
 			at = t.StartsAt
@@ -175,7 +189,8 @@ func TestPausedEverywhere(t *testing.T) {
 		if err := s.SwitchHunt(ctx, lead, clustertest.HuntID, "paused"); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.Submit(ctx, late, clustertest.TeamID(0), "free", "wrong one", "k"); fsm.KindOf(err) != fsm.HuntPaused {
+		_, err := s.Submit(ctx, late, clustertest.TeamID(0), "free", "wrong one", "k")
+		if fsm.KindOf(err) != fsm.HuntPaused {
 			t.Errorf("a submission during the pause returned %v", err)
 		}
 	})

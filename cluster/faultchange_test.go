@@ -10,7 +10,9 @@ import (
 )
 
 // Change implements clustertest.Cluster.
-func (w *faultWorld) Change(ctx context.Context, i int, team fsm.TeamID, r clustertest.Request) (out clustertest.Effect, err error) {
+func (w *faultWorld) Change(
+	ctx context.Context, i int, team fsm.TeamID, r clustertest.Request,
+) (out clustertest.Effect, err error) {
 	e := partition.Envelope{Hunt: w.hunt.ID, Incarnation: w.hunt.Incarnation, Team: team, Key: r.Key}
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		switch r.Type {
@@ -31,7 +33,9 @@ func (w *faultWorld) Change(ctx context.Context, i int, team fsm.TeamID, r clust
 			return err
 		}
 		kind, _ := game.ParseAdjustmentKind(r.Detail)
-		a, err := n.game().Store.Adjust(ctx, &game.Adjust{Envelope: e, Kind: kind, Clue: r.Clue, Value: r.Value, Reason: r.Key})
+		a, err := n.game().Store.Adjust(ctx, &game.Adjust{
+			Envelope: e, Kind: kind, Clue: r.Clue, Value: r.Value, Reason: r.Key,
+		})
 		if err == nil {
 			out = clustertest.Effect{ID: int(a.ID), Score: a.Score}
 		}
@@ -45,7 +49,10 @@ func (w *faultWorld) Timeline(ctx context.Context, i int, team fsm.TeamID) (out 
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		entries, _, err := n.game().Store.Timeline(ctx, w.hunt, team, 0, partition.MaxRecords, Default)
 		for _, e := range entries {
-			entry := clustertest.Entry{Type: e.Type, Detail: e.Detail, Clue: e.Clue, ID: int(e.Adjustment), At: e.At, Points: e.Points, Score: e.Score}
+			entry := clustertest.Entry{
+				Type: e.Type, Detail: e.Detail, Clue: e.Clue, ID: int(e.Adjustment), At: e.At, Points: e.Points,
+				Score: e.Score,
+			}
 			if e.Type == clustertest.Adjust {
 				entry.Reason = e.Text
 			}

@@ -121,7 +121,8 @@ func (s *scenario) record(i int) (keys map[string]int) {
 	}
 	keys, last := map[string]int{}, fsm.Time(0)
 	for _, r := range list {
-		if keys[r.Key]++; keys[r.Key] > 1 {
+		keys[r.Key]++
+		if keys[r.Key] > 1 {
 			s.t.Errorf("%s is recorded %d times", r.Key, keys[r.Key])
 		}
 		if r.At < last {
@@ -161,7 +162,8 @@ func TestReadBehindEntryUnderWay(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 		s.mustSubmit(voter, "wrong two", "second")
 		if !s.group(lead).Leads() || !g.Leads() {
-			t.Fatalf("precondition failed: want two leaders; the old one leads %t, its successor %t", s.group(lead).Leads(), g.Leads())
+			t.Fatalf("precondition failed: want two leaders; the old one leads %t, its successor %t",
+				s.group(lead).Leads(), g.Leads())
 		}
 		type seen struct {
 			clustertest.State
@@ -371,7 +373,9 @@ func TestNewcomerCatchesUpFirst(t *testing.T) {
 // votes reports whether a node is a voter in g's configuration.
 func votes(g *raftgroup.Group, id fsm.NodeID) bool {
 	conf, err := g.Configuration()
-	return err == nil && slices.ContainsFunc(conf.Servers, func(m raftgroup.Server) bool { return m.Voter && m.Replica.Node == id })
+	return err == nil && slices.ContainsFunc(conf.Servers, func(m raftgroup.Server) bool {
+		return m.Voter && m.Replica.Node == id
+	})
 }
 
 // TestLaggingCatalog checks that a leader whose catalog is older than its partition's installed
@@ -388,7 +392,8 @@ func TestLaggingCatalog(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if st := s.nodeAt(late).meta.State(); func() bool { h, _ := st.Hunt(clustertest.HuntID); return h.Version >= version }() {
+		st := s.nodeAt(late).meta.State()
+		if func() bool { h, _ := st.Hunt(clustertest.HuntID); return h.Version >= version }() {
 			t.Fatal("precondition failed: the catalog is not behind")
 		}
 		s.move(late)
@@ -431,7 +436,9 @@ func TestWipedReplica(t *testing.T) {
 			}
 			return g != nil && g.Replica().Incarnation > was.Incarnation
 		})
-		s.until("the new replica has caught up", func() bool { return s.group(i).Applied() == s.group(others[1]).Applied() })
+		s.until("the new replica has caught up", func() bool {
+			return s.group(i).Applied() == s.group(others[1]).Applied()
+		})
 		s.requireSameState()
 	})
 }

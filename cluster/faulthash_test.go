@@ -31,11 +31,15 @@ func (w *faultWorld) hashes() (out []clustertest.Hash) {
 	for _, i := range w.running() {
 		n := w.nodeAt(i)
 		sum := n.meta.State().Hash()
-		out = append(out, clustertest.Hash{Partition: controllerHash, Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
+		out = append(out, clustertest.Hash{
+			Partition: controllerHash, Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8]),
+		})
 		for _, r := range n.replicas.All() {
 			var sum [32]byte
 			r.View(func(m *partition.Machine) { sum = m.Hash() })
-			out = append(out, clustertest.Hash{Partition: int(r.ID()), Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8])})
+			out = append(out, clustertest.Hash{
+				Partition: int(r.ID()), Node: n.conf.Name, Sum: fmt.Sprintf("%x", sum[:8]),
+			})
 		}
 	}
 	return out

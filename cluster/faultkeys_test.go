@@ -60,7 +60,8 @@ func (w *faultWorld) auditKeys() {
 	w.until("all nodes have the controller's keys and no others", func() bool {
 		for _, i := range w.running() {
 			if l := w.alive(i); l != nil && !w.nodes[i].left.Load() {
-				if held := l.node.id.Keys.Load().Public; held.Phase != controller.Complete || held.Compare(l.node.meta.State().Keys()) != 0 {
+				held := l.node.id.Keys.Load().Public
+				if held.Phase != controller.Complete || held.Compare(l.node.meta.State().Keys()) != 0 {
 					return false
 				}
 			}

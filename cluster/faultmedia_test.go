@@ -12,7 +12,9 @@ import (
 
 // media returns an admin's operations on the files of a hunt.
 func (n *Node) media(ctx context.Context, hunt fsm.HuntID) (game.Media, error) {
-	s, err := n.game().Authorize(ctx, game.Request{Who: &game.Principal{Role: game.RoleAdmin}, Access: game.AccessMember, Hunt: hunt})
+	s, err := n.game().Authorize(ctx, game.Request{
+		Who: &game.Principal{Role: game.RoleAdmin}, Access: game.AccessMember, Hunt: hunt,
+	})
 	return game.Media{Session: s}, err
 }
 
@@ -43,7 +45,9 @@ func (n *Node) download(ctx context.Context, hunt fsm.HuntID, id string) ([]byte
 
 // Upload and Download implement clustertest.Media.
 func (w *faultWorld) Upload(ctx context.Context, i int, team fsm.TeamID, photo []byte) error {
-	return w.ask(ctx, i, func(ctx context.Context, n *Node) error { return n.uploadPhoto(ctx, clustertest.HuntID, team, photo) })
+	return w.ask(ctx, i, func(ctx context.Context, n *Node) error {
+		return n.uploadPhoto(ctx, clustertest.HuntID, team, photo)
+	})
 }
 
 func (w *faultWorld) Download(ctx context.Context, i int, _ fsm.TeamID, id string) (content []byte, err error) {

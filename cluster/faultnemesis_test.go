@@ -245,7 +245,8 @@ func (w *faultWorld) join(rng *rand.Rand) string {
 	if i < 0 || w.alive(0) == nil {
 		return ""
 	}
-	if w.renewJoinToken(); !w.start(i) {
+	w.renewJoinToken()
+	if !w.start(i) {
 		return fmt.Sprintf("node %d did not find the cluster", i)
 	}
 	return fmt.Sprint("node ", i)

@@ -111,7 +111,8 @@ func (r *repairRun) send(q repairRequest) (err error) {
 		})
 		end()
 		cancel()
-		if !errors.Is(err, context.DeadlineExceeded) && !isKind(err, fsm.Unavailable, fsm.OutcomeUnknown, fsm.Overloaded) {
+		if !errors.Is(err, context.DeadlineExceeded) &&
+			!isKind(err, fsm.Unavailable, fsm.OutcomeUnknown, fsm.Overloaded) {
 			break
 		}
 	}
@@ -130,7 +131,9 @@ func (r *repairRun) must(what string, as game.Request, call func(context.Context
 }
 
 // keyed is must for a request that resend may repeat.
-func (r *repairRun) keyed(what string, as game.Request, call func(ctx context.Context, s *game.Session, key string) error) {
+func (r *repairRun) keyed(
+	what string, as game.Request, call func(ctx context.Context, s *game.Session, key string) error,
+) {
 	r.w.t.Helper()
 	key := fmt.Sprint(what, r.step)
 	q := repairRequest{key, as, func(ctx context.Context, s *game.Session) error { return call(ctx, s, key) }}
@@ -243,7 +246,8 @@ func (r *repairRun) question(t *repairTeam) {
 		}
 		return err
 	})
-	if r.claim(item); r.rng.IntN(2) == 0 {
+	r.claim(item)
+	if r.rng.IntN(2) == 0 {
 		t.open++
 	} else {
 		r.decide(item, fsmgame.Decide{Action: fsmgame.ActionAnswer, Text: "North."})
@@ -289,7 +293,9 @@ func (r *repairRun) accept(clue fsm.ClueID, word string) {
 }
 
 func (r *repairRun) erase(e game.Erasure) {
-	r.must("erase", asOrganizer("h", ""), func(ctx context.Context, s *game.Session) error { return s.Hunts().Erase(ctx, &e) })
+	r.must("erase", asOrganizer("h", ""), func(ctx context.Context, s *game.Session) error {
+		return s.Hunts().Erase(ctx, &e)
+	})
 }
 
 // copyHunt exports the hunt with its results, and imports it as "copy".
@@ -351,7 +357,8 @@ func readRepairState(ctx context.Context, s *game.Session) (state repairState, e
 	for i := range teams {
 		f := guesses.Filter{FeedQuery: fsmgame.FeedQuery{Team: teams[i].ID}}
 		page, err := s.Guesses().Feed(ctx, f, repairSteps, Default)
-		if state.guesses[teams[i].ID] = len(page.Rows); err != nil {
+		state.guesses[teams[i].ID] = len(page.Rows)
+		if err != nil {
 			return state, err
 		}
 	}

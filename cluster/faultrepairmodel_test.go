@@ -53,7 +53,8 @@ func (m *repairModel) document() []byte {
 		{"id":"fixed","points":%d,"answers":%s},
 		{"id":"dynamic","points":%d,"scoring":{"curve":"linear","decay":%d},"first_solves":%s,"answers":%s},
 		{"id":"photo","points":%d,"answers":[{"kind":"photo"}]}]}`,
-		m.points, list(m.answers["fixed"]), dynamicPoints, dynamicDecay, list(firstSolves), list(m.answers["dynamic"]), photoPoints)
+		m.points, list(m.answers["fixed"]), dynamicPoints, dynamicDecay, list(firstSolves),
+		list(m.answers["dynamic"]), photoPoints)
 }
 
 // solvedAt returns the step of a team's first right guess, or 0.
@@ -69,7 +70,9 @@ func (m *repairModel) solvedAt(t *repairTeam, clue fsm.ClueID) int {
 // scores counts the solves before a step, or all if it is 0.
 func (m *repairModel) scores(before int) map[fsm.TeamID]int64 {
 	scores := map[fsm.TeamID]int64{}
-	for clue, points := range map[fsm.ClueID]int64{"fixed": m.points, "dynamic": dynamicPoints, "photo": photoPoints + photoBonus} {
+	for clue, points := range map[fsm.ClueID]int64{
+		"fixed": m.points, "dynamic": dynamicPoints, "photo": photoPoints + photoBonus,
+	} {
 		solvers := map[int]fsm.TeamID{}
 		for id, t := range m.teams {
 			if at := m.solvedAt(t, clue); at != 0 && (before == 0 || at < before) {
@@ -81,7 +84,8 @@ func (m *repairModel) scores(before int) map[fsm.TeamID]int64 {
 			points, bonuses = points-dynamicDecay*int64(len(solvers)-1), firstSolves
 		}
 		for i, at := range slices.Sorted(maps.Keys(solvers)) {
-			if scores[solvers[at]] += points; i < len(bonuses) {
+			scores[solvers[at]] += points
+			if i < len(bonuses) {
 				scores[solvers[at]] += bonuses[i]
 			}
 		}

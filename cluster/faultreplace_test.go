@@ -28,7 +28,8 @@ func (w *faultWorld) replaceDisk(rng *rand.Rand) string {
 		return fmt.Sprintf("node %d, which has not been admitted yet", i)
 	}
 	if n := w.nodeAt(i); n != nil && (n.Cluster() != l.node.Cluster() || n.ID() == l.node.ID()) {
-		w.t.Errorf("node %s of cluster %s returned as node %s of cluster %s", l.node.ID(), l.node.Cluster(), n.ID(), n.Cluster())
+		w.t.Errorf("node %s of cluster %s returned as node %s of cluster %s",
+			l.node.ID(), l.node.Cluster(), n.ID(), n.Cluster())
 	}
 	return fmt.Sprint("node ", i)
 }

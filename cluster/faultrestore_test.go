@@ -50,7 +50,8 @@ func (w *faultWorld) backUpForRestore(rng *rand.Rand) string {
 		op.Backup = entry.ID
 		return err
 	})
-	if op.Return = w.log.Now(); err == nil {
+	op.Return = w.log.Now()
+	if err == nil {
 		w.archives = append(w.archives, takenBackup{op, out.Bytes()})
 	}
 	crash.Wait()
@@ -60,7 +61,9 @@ func (w *faultWorld) backUpForRestore(rng *rand.Rand) string {
 // auditRestores restores the latest backups, each into a cluster of its own, and audits them.
 func (w *faultWorld) auditRestores(play clustertest.Workload, ops []clustertest.Op) {
 	for _, b := range w.archives[max(0, len(w.archives)-maxRestores):] {
-		r := &faultWorld{churn: newChurn(&sim{t: w.t, net: newMemNet()}, w.rng), root: scratch(w.t), begins: make(chan struct{})}
+		r := &faultWorld{
+			churn: newChurn(&sim{t: w.t, net: newMemNet()}, w.rng), root: scratch(w.t), begins: make(chan struct{}),
+		}
 		r.sim.stored, r.sim.tune, r.hunt = r.stored, r.tune, w.hunt
 		r.add(0)
 		if _, err := restoreArchive(w.t, b.archive, r.nodes[0].data); err != nil || !r.start(0) {

@@ -47,12 +47,16 @@ type faultSize struct {
 // sizeOf derives a run's parameters. only lists the kinds of fault to choose from.
 func sizeOf(seed uint64, only []string, quiet bool) faultSize {
 	rng := rand.New(rand.NewPCG(seed, 1))
-	s := faultSize{seed: seed, nodes: 3 + 2*rng.IntN(2), partitions: 2 + rng.IntN(3), maxPause: 10 * time.Second, look: 200 * time.Millisecond, quiet: quiet}
+	s := faultSize{
+		seed: seed, nodes: 3 + 2*rng.IntN(2), partitions: 2 + rng.IntN(3), maxPause: 10 * time.Second,
+		look: 200 * time.Millisecond, quiet: quiet,
+	}
 	s.reassign = []time.Duration{5 * time.Second, DefaultReassignAfter}[rng.IntN(2)]
 	s.trailing = shortTrailing * rng.IntN(2)
 	s.play = clustertest.Workload{
 		Seed: seed, Clients: 6, PerTeam: 2, Rounds: 2, Round: 20 * time.Second,
-		Pause: 500 * time.Millisecond, Timeout: 8 * time.Second, Editors: 2, Edits: 4 * time.Second, TablePoll: time.Second / 2,
+		Pause: 500 * time.Millisecond, Timeout: 8 * time.Second, Editors: 2, Edits: 4 * time.Second,
+		TablePoll: time.Second / 2,
 	}
 	if quiet {
 		s.nodes, s.partitions, s.maxPause, s.look = 3, 2, 10*time.Minute, 10*time.Second
@@ -158,7 +162,10 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	if err != nil {
 		w.t.Error(err)
 	}
-	res = faultResult{Summary: clustertest.Summarize(ops), virtual: time.Since(begin), elections: w.elect.Load(), snapshots: w.snaps.Load(), caught: w.caught, ops: ops}
+	res = faultResult{
+		Summary: clustertest.Summarize(ops), virtual: time.Since(begin), elections: w.elect.Load(),
+		snapshots: w.snaps.Load(), caught: w.caught, ops: ops,
+	}
 	checks := clustertest.Check(ops, dir)
 	res.findings = clustertest.Findings(checks)
 	for _, f := range res.findings {
@@ -251,7 +258,9 @@ func (w *faultWorld) injectFaults(ctx context.Context, rng *rand.Rand, from []ne
 		}
 		since := w.log.Now()
 		if did := n.do(w, rng); did != "" {
-			w.log.Add(clustertest.Op{Kind: clustertest.Fault, Text: n.name + ": " + did, Call: since, Return: w.log.Now()})
+			w.log.Add(clustertest.Op{
+				Kind: clustertest.Fault, Text: n.name + ": " + did, Call: since, Return: w.log.Now(),
+			})
 		}
 		w.stopDeparted()
 	}
@@ -314,7 +323,10 @@ func TestFaultSeeds(t *testing.T) {
 		ended := mustEnd(seed)
 		ok := t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { res = runFaults(t, size) })
 		ended()
-		results.add(t, seedRow{Seed: seed, Nemesis: size.label(), Quiet: size.quiet, Failed: !ok, Virtual: res.virtual, Elections: res.elections, Snapshots: res.snapshots, Caught: res.caught, Summary: res.Summary})
+		results.add(t, seedRow{
+			Seed: seed, Nemesis: size.label(), Quiet: size.quiet, Failed: !ok, Virtual: res.virtual,
+			Elections: res.elections, Snapshots: res.snapshots, Caught: res.caught, Summary: res.Summary,
+		})
 		if single {
 			break
 		}
@@ -344,7 +356,8 @@ func missingCoverage(rows []seedRow) string {
 		{"elections", 1, int(sum.Elections)},
 	} {
 		if x.have < x.least*sum.seeds {
-			return fmt.Sprintf("%d seeds had %d %s, at least %d are needed", sum.seeds, x.have, x.what, x.least*sum.seeds)
+			return fmt.Sprintf("%d seeds had %d %s, at least %d are needed",
+				sum.seeds, x.have, x.what, x.least*sum.seeds)
 		}
 	}
 	return ""

@@ -108,9 +108,15 @@ var shapes = []shape{
 	{"halves", 3, func(nodes []string, _ *rand.Rand) [][2]string {
 		return between(nodes[:len(nodes)/2], nodes[len(nodes)/2:])
 	}},
-	{"majority and minority", 5, func(nodes []string, _ *rand.Rand) [][2]string { return between(nodes[:2], nodes[2:]) }},
+	{
+		"majority and minority", 5,
+		func(nodes []string, _ *rand.Rand) [][2]string { return between(nodes[:2], nodes[2:]) },
+	},
 	{"block inbound of one", 2, func(nodes []string, _ *rand.Rand) [][2]string { return oneWay(nodes[1:], nodes[:1]) }},
-	{"block outbound of one", 2, func(nodes []string, _ *rand.Rand) [][2]string { return oneWay(nodes[:1], nodes[1:]) }},
+	{
+		"block outbound of one", 2,
+		func(nodes []string, _ *rand.Rand) [][2]string { return oneWay(nodes[:1], nodes[1:]) },
+	},
 	{"one link, one way", 2, func(nodes []string, _ *rand.Rand) [][2]string { return oneWay(nodes[:1], nodes[1:2]) }},
 	{"bridge", 3, func(nodes []string, _ *rand.Rand) [][2]string {
 		half := (len(nodes) - 1) / 2

@@ -109,7 +109,9 @@ func (w *faultWorld) interruptSplit(rng *rand.Rand, within time.Duration, begin 
 
 // crashAtStep calls begin, and kills the chosen nodes at the instant of a step. It returns them, or nil
 // if the step does not occur within the given time. choose gets the node that took the step.
-func (w *faultWorld) crashAtStep(step splitStep, power bool, within time.Duration, begin func(), choose func(*simNode) []int) (victims []int) {
+func (w *faultWorld) crashAtStep(
+	step splitStep, power bool, within time.Duration, begin func(), choose func(*simNode) []int,
+) (victims []int) {
 	var seen atomic.Int32
 	var claimed atomic.Bool // by the step or by the timeout
 	severed := make(chan []int, 1)
@@ -147,7 +149,7 @@ func (w *faultWorld) indexOf(sn *simNode) (i int) {
 
 // table returns the newest partition table of any running node.
 func (w *faultWorld) table() (rows []controller.Partition) {
-	version := uint64(0)
+	var version uint64
 	for _, i := range w.running() {
 		if n := w.nodeAt(i); n != nil {
 			if st := n.meta.State(); st.TableVersion() > version {
@@ -171,7 +173,8 @@ func (w *faultWorld) unfinishedSplit() (found string) {
 			}
 			n.replicas.Get(row.ID).View(func(m *partition.Machine) {
 				if _, outgoing := m.Outgoing(); outgoing || m.Info().Range != row.Range {
-					found = fmt.Sprintf("partition %d has the slots %v, but %v on node %d; outgoing state: %t", row.ID, row.Range, m.Info().Range, i, outgoing)
+					found = fmt.Sprintf("partition %d has the slots %v, but %v on node %d; outgoing state: %t",
+						row.ID, row.Range, m.Info().Range, i, outgoing)
 				}
 			})
 		}
@@ -188,7 +191,9 @@ func (w *faultWorld) StaleBoard(ctx context.Context, i int) ([]clustertest.Row, 
 	return w.readBoard(ctx, i, Stale)
 }
 
-func (w *faultWorld) readBoard(ctx context.Context, i int, c Consistency) (rows []clustertest.Row, age time.Duration, err error) {
+func (w *faultWorld) readBoard(
+	ctx context.Context, i int, c Consistency,
+) (rows []clustertest.Row, age time.Duration, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		page, old, err := n.Board(ctx, w.hunt, BoardQuery{Limit: maxPage - 1, Consistency: c})
 		if err != nil {
@@ -196,7 +201,9 @@ func (w *faultWorld) readBoard(ctx context.Context, i int, c Consistency) (rows 
 		}
 		age = time.Duration(old)
 		for j, r := range page.Rows {
-			rows = append(rows, clustertest.Row{Rank: page.Ranks[j], Team: r.Team, Score: r.Score, Solves: int(r.Solves), LastSolve: r.LastSolve})
+			rows = append(rows, clustertest.Row{
+				Rank: page.Ranks[j], Team: r.Team, Score: r.Score, Solves: int(r.Solves), LastSolve: r.LastSolve,
+			})
 		}
 		return nil
 	})

@@ -77,9 +77,14 @@ func newFaultWorld(t *testing.T, nodes, partitions, teams int, reassign time.Dur
 }
 
 // newFaultWorldTrailing is newFaultWorld with a given Config.Trailing.
-func newFaultWorldTrailing(t *testing.T, nodes, partitions, teams, trailing int, reassign time.Duration, rng *rand.Rand) *faultWorld {
+func newFaultWorldTrailing(
+	t *testing.T, nodes, partitions, teams, trailing int, reassign time.Duration, rng *rand.Rand,
+) *faultWorld {
 	t.Helper()
-	w := &faultWorld{churn: newChurn(&sim{t: t, partitions: partitions, net: newMemNet()}, rng), root: scratch(t), stretch: 1, reassign: reassign, trailing: trailing, begins: make(chan struct{})}
+	w := &faultWorld{
+		churn: newChurn(&sim{t: t, partitions: partitions, net: newMemNet()}, rng), root: scratch(t), stretch: 1,
+		reassign: reassign, trailing: trailing, begins: make(chan struct{}),
+	}
 	w.sim.stored, w.sim.tune = w.stored, w.tune
 	for i := range nodes {
 		w.add(i)
@@ -97,8 +102,10 @@ func newFaultWorldTrailing(t *testing.T, nodes, partitions, teams, trailing int,
 	w.hunt = HuntRef{ID: info.ID, Incarnation: info.Incarnation}
 	for i := range teams {
 		if _, _, err := w.live(i).CreateTeam(ctx, &game.CreateTeam{
-			Envelope: partition.Envelope{Hunt: w.hunt.ID, Incarnation: w.hunt.Incarnation, Team: clustertest.TeamID(i), Key: "create"},
-			Name:     "T",
+			Envelope: partition.Envelope{
+				Hunt: w.hunt.ID, Incarnation: w.hunt.Incarnation, Team: clustertest.TeamID(i), Key: "create",
+			},
+			Name: "T",
 		}); err != nil {
 			t.Fatal(err)
 		}
@@ -134,14 +141,20 @@ func (w *faultWorld) add(i int) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.nodes = append(w.nodes, &simNode{name: name, data: filepath.Join(w.root, name), machine: &machine{disk: crashfs.New(trash), dead: &atomic.Bool{}}})
+	w.nodes = append(w.nodes, &simNode{
+		name: name, data: filepath.Join(w.root, name),
+		machine: &machine{disk: crashfs.New(trash), dead: &atomic.Bool{}},
+	})
 	w.lives = append(w.lives, nil)
 }
 
 // stored returns the store options. It is called first when a process starts.
 func (w *faultWorld) stored(sn *simNode) store.Options {
 	sn.dead = &atomic.Bool{}
-	return store.Options{FS: watchedFS{sn.disk, sn.machine}, Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf, OnFatal: w.onFatal(sn, "disk")}
+	return store.Options{
+		FS: watchedFS{sn.disk, sn.machine}, Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf,
+		OnFatal: w.onFatal(sn, "disk"),
+	}
 }
 
 // onFatal returns a handler that fails the test on a fatal error of a live process.
@@ -338,7 +351,9 @@ func (w *faultWorld) inFlight() (end func()) {
 	}
 }
 
-func (w *faultWorld) Submit(ctx context.Context, i int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (out clustertest.Result, err error) {
+func (w *faultWorld) Submit(
+	ctx context.Context, i int, team fsm.TeamID, clue fsm.ClueID, answer, key string,
+) (out clustertest.Result, err error) {
 	defer w.inFlight()()
 	began := time.Now()
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
@@ -362,7 +377,8 @@ func (w *faultWorld) checkDate(r clustertest.Result, began time.Time) {
 	w.mu.Unlock()
 	early, late := began.Add(-2*clock.MaxSkew), time.Now().Add(2*clock.MaxSkew)
 	if at := r.At.Std(); judged && (at.After(late) || !r.Replayed && at.Before(early)) {
-		w.t.Errorf("times: %s, sent at %v and acknowledged at %v, has the timestamp %v", r.Key, began.UTC(), time.Now().UTC(), at)
+		w.t.Errorf("times: %s, sent at %v and acknowledged at %v, has the timestamp %v",
+			r.Key, began.UTC(), time.Now().UTC(), at)
 	}
 }
 
@@ -391,7 +407,9 @@ func (w *faultWorld) StaleTeam(ctx context.Context, i int, team fsm.TeamID) (clu
 	return w.readTeam(ctx, i, team, Stale)
 }
 
-func (w *faultWorld) readTeam(ctx context.Context, i int, team fsm.TeamID, c Consistency) (out clustertest.State, age time.Duration, err error) {
+func (w *faultWorld) readTeam(
+	ctx context.Context, i int, team fsm.TeamID, c Consistency,
+) (out clustertest.State, age time.Duration, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		t, old, err := n.Team(ctx, w.hunt, team, c)
 		if err != nil {
@@ -400,7 +418,9 @@ func (w *faultWorld) readTeam(ctx context.Context, i int, team fsm.TeamID, c Con
 		age = time.Duration(old)
 		out = clustertest.State{Score: t.Score, Solves: int(t.Solves)}
 		for _, c := range t.Clues {
-			out.Clues = append(out.Clues, clustertest.ClueState{ID: c.ID, Attempts: int(c.Attempts), Solved: c.SolvedAt != 0})
+			out.Clues = append(out.Clues, clustertest.ClueState{
+				ID: c.ID, Attempts: int(c.Attempts), Solved: c.SolvedAt != 0,
+			})
 		}
 		return nil
 	})

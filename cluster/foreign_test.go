@@ -58,10 +58,12 @@ func TestInitialNodeLosesItsDisk(t *testing.T) {
 				s.crash(0)
 				logged := &lineCounter{text: `ERROR msg="Members of another cluster are calling`}
 				empty := &simNode{name: "n0", data: filepath.Join(scratch(t), "data")}
-				other := &sim{t: t, partitions: 1, net: s.net, nodes: []*simNode{empty}, tune: func(sn *simNode, c *Config) {
-					tune(sn, c)
-					logged.attach(sn, c)
-				}}
+				other := &sim{
+					t: t, partitions: 1, net: s.net, nodes: []*simNode{empty}, tune: func(sn *simNode, c *Config) {
+						tune(sn, c)
+						logged.attach(sn, c)
+					},
+				}
 				other.start(0)
 				defer other.stopNodes()
 

@@ -41,15 +41,21 @@ func TestLargeResults(t *testing.T) {
 			all.Wait()
 		}
 		each(func(id fsm.TeamID) error {
-			_, _, err := here.CreateTeam(t.Context(), &fsmgame.CreateTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id, Key: "c"}, Name: "T"})
+			_, _, err := here.CreateTeam(t.Context(), &fsmgame.CreateTeam{
+				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id, Key: "c"}, Name: "T",
+			})
 			return err
 		})
 		each(func(id fsm.TeamID) error {
-			_, err := here.PatchTeam(t.Context(), &fsmgame.PatchTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id}, Meta: &meta})
+			_, err := here.PatchTeam(t.Context(), &fsmgame.PatchTeam{
+				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id}, Meta: &meta,
+			})
 			return err
 		})
 		each(func(id fsm.TeamID) error {
-			got, err := far.RotateToken(t.Context(), &fsmgame.RotateToken{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id, Key: "r"}})
+			got, err := far.RotateToken(t.Context(), &fsmgame.RotateToken{
+				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id, Key: "r"},
+			})
 			if err == nil && got.Generation != 2 {
 				err = fmt.Errorf("%s was rotated %d times", id, got.Generation-1)
 			}
@@ -71,7 +77,9 @@ func TestExpiredCommandIsNotForwarded(t *testing.T) {
 		set := func(n *Node, status fsmgame.TeamStatus, timeout time.Duration) error {
 			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			defer cancel()
-			_, err := n.PatchTeam(ctx, &fsmgame.PatchTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}, Status: &status})
+			_, err := n.PatchTeam(ctx, &fsmgame.PatchTeam{
+				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}, Status: &status,
+			})
 			return err
 		}
 		s.net.hold(s.nodes[lead].name, from.name, true)
@@ -93,7 +101,8 @@ func TestExpiredCommandIsNotForwarded(t *testing.T) {
 		s.net.repair()
 		all.Wait()
 		time.Sleep(time.Second)
-		if got, _, err := other.node.Team(t.Context(), h, team(0), Default); err != nil || got.Status != fsmgame.Hidden {
+		got, _, err := other.node.Team(t.Context(), h, team(0), Default)
+		if err != nil || got.Status != fsmgame.Hidden {
 			t.Errorf("the team that was hidden last is %+v, %v", got, err)
 		}
 	})
@@ -166,8 +175,10 @@ func TestStaleRetryDoesNotDelayBatch(t *testing.T) {
 		s.until("it leads", r.Raft().Leads)
 		results, took := forwardBatch(t, next.node,
 			fsmgame.Encode(&fsmgame.Submit{
-				Envelope: partition.Envelope{Hunt: "changed", Incarnation: changed.Incarnation, Team: team(0), Key: "k"},
-				Clue:     "a", Answer: "yes",
+				Envelope: partition.Envelope{
+					Hunt: "changed", Incarnation: changed.Incarnation, Team: team(0), Key: "k",
+				},
+				Clue: "a", Answer: "yes",
 			}),
 			fsmgame.Encode(&fsmgame.Submit{
 				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Key: "k"},
@@ -208,7 +219,7 @@ func TestForwardsShareWrites(t *testing.T) {
 			of[far.meta.State().PartitionOf(fsm.SlotOf(h.ID, team(i)))] = team(i)
 		}
 		const rounds = 20
-		writes := uint64(0)
+		var writes uint64
 		s.net.slow(s.nodes[1].name, time.Millisecond) // no response arrives before the writes are counted
 		for round := range rounds {
 			synctest.Wait()
@@ -234,7 +245,9 @@ func TestForwardsShareWrites(t *testing.T) {
 
 // forwardBatch has a leader execute commands as one forwarded batch, and returns their results and
 // the duration.
-func forwardBatch(t *testing.T, leader *Node, commands ...*partition.Command) (results []partition.Result, took time.Duration) {
+func forwardBatch(
+	t *testing.T, leader *Node, commands ...*partition.Command,
+) (results []partition.Result, took time.Duration) {
 	t.Helper()
 	var w wire.Writer
 	w.Uvarint(uint64(len(commands)))

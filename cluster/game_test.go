@@ -90,7 +90,9 @@ func (n *Node) Team(ctx context.Context, h HuntRef, team fsm.TeamID, c Consisten
 	return n.game().Store.Team(ctx, h, team, c)
 }
 
-func (n *Node) Submissions(ctx context.Context, h HuntRef, team fsm.TeamID, below uint32, limit int, c Consistency) ([]fsmgame.Submission, Staleness, error) {
+func (n *Node) Submissions(
+	ctx context.Context, h HuntRef, team fsm.TeamID, below uint32, limit int, c Consistency,
+) ([]fsmgame.Submission, Staleness, error) {
 	return n.game().Store.Submissions(ctx, h, team, below, limit, c)
 }
 
@@ -98,7 +100,9 @@ func (n *Node) Rank(ctx context.Context, h HuntRef, place fsmgame.Place, c Consi
 	return n.game().Store.Rank(ctx, h, place, c)
 }
 
-func (n *Node) Teams(ctx context.Context, h HuntRef, after fsm.TeamID, limit int, c Consistency) ([]fsmgame.Team, Staleness, error) {
+func (n *Node) Teams(
+	ctx context.Context, h HuntRef, after fsm.TeamID, limit int, c Consistency,
+) ([]fsmgame.Team, Staleness, error) {
 	return n.game().Store.Teams(ctx, h, after, limit, c)
 }
 

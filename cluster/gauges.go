@@ -13,7 +13,9 @@ import (
 )
 
 // NodeStates lists the label values of Gauges.Nodes.
-var NodeStates = []string{admin.StatusAlive, admin.StatusSuspect, admin.StatusDown, admin.StatusDraining, admin.StatusLeft}
+var NodeStates = []string{
+	admin.StatusAlive, admin.StatusSuspect, admin.StatusDown, admin.StatusDraining, admin.StatusLeft,
+}
 
 // Gauges is a snapshot of a node's state, for metrics.
 type Gauges struct {
@@ -57,10 +59,13 @@ func (n *Node) Gauges() Gauges {
 	g.ClockOffset, _ = n.heartbeats.ClockOffset()
 	g.HuntsAhead = len(n.logTimes.hunts())
 	g.Messages, g.Bytes = n.link.Sent()
-	g.Writes, g.Certificate = n.link.Writes(), n.certs.Expires()
+	g.Writes = n.link.Writes()
+	g.Certificate = n.certs.Expires()
 	g.Heartbeats, g.Lost = n.heartbeats.Counts()
-	g.Admission, g.CutOff = n.scheduler.Stats(), n.router.Breakers().Count()
-	g.Blobs, g.Backups = n.blobs.Stats(), n.backups.Stats()
+	g.Admission = n.scheduler.Stats()
+	g.CutOff = n.router.Breakers().Count()
+	g.Blobs = n.blobs.Stats()
+	g.Backups = n.backups.Stats()
 	g.Free, _ = n.conf.Dir.Free()
 	g.StoreFailing = map[string]bool{}
 	for _, s := range n.storeResults() {

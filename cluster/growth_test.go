@@ -14,7 +14,8 @@ func TestGrowthUnderLoad(t *testing.T) {
 	size := faultSize{seed: rand.Uint64() >> 32, nodes: 1, most: 21, look: time.Second}
 	size.play = clustertest.Workload{
 		Seed: size.seed, Clients: 16, PerTeam: 1, Rounds: 4, Round: 40 * time.Second, Pause: time.Second,
-		Timeout: 8 * time.Second, Editors: 1, Edits: 2 * time.Second, TablePoll: 5 * time.Second, BoardPoll: 500 * time.Millisecond,
+		Timeout: 8 * time.Second, Editors: 1, Edits: 2 * time.Second, TablePoll: 5 * time.Second,
+		BoardPoll: 500 * time.Millisecond,
 	}
 	size.script = func(w *faultWorld) {
 		time.Sleep(10 * time.Second)
@@ -32,7 +33,8 @@ func TestGrowthUnderLoad(t *testing.T) {
 	}
 	for _, op := range runFaults(t, size).ops {
 		if op.Outcome == clustertest.NotApplied || op.Outcome == clustertest.Unknown {
-			t.Errorf("a call (%s) to node %d at %v failed after %v: %s", op.Kind, op.Node, op.Call, op.Return-op.Call, op.Text)
+			t.Errorf("a call (%s) to node %d at %v failed after %v: %s",
+				op.Kind, op.Node, op.Call, op.Return-op.Call, op.Text)
 		}
 	}
 }

@@ -106,7 +106,9 @@ func TestPositionFromAnotherHistory(t *testing.T) {
 		if err := n.meta.WaitApplied(ctx, n.meta.Here(1)); err != nil {
 			t.Errorf("a position in its own log: %v", err)
 		}
-		there := meta.Position{Index: 1, Issuer: fsm.Replica{Node: n.ID(), Incarnation: n.id.Incarnation + admin.MinSkip}}
+		there := meta.Position{
+			Index: 1, Issuer: fsm.Replica{Node: n.ID(), Incarnation: n.id.Incarnation + admin.MinSkip},
+		}
 		if err := n.meta.WaitApplied(ctx, there); err == nil {
 			t.Error("WaitApplied accepted a position from another history")
 		}

@@ -60,11 +60,16 @@ func (p *fleetProcess) Write(b []byte) (int, error) {
 }
 
 func newFleet(t *testing.T, n int) *fleet {
-	f := &fleet{sim: &sim{t: t, partitions: 2, net: newMemNet()}, procs: map[*simNode]*fleetProcess{}, clusters: map[string]bool{}}
+	f := &fleet{
+		sim: &sim{t: t, partitions: 2, net: newMemNet()}, procs: map[*simNode]*fleetProcess{},
+		clusters: map[string]bool{},
+	}
 	var names []string
 	for i := range n {
 		names = append(names, fmt.Sprintf("n%d", i))
-		f.nodes = append(f.nodes, &simNode{name: names[i], data: filepath.Join(scratch(t), "data"), machine: &machine{disk: crashfs.New(scratch(t))}})
+		f.nodes = append(f.nodes, &simNode{
+			name: names[i], data: filepath.Join(scratch(t), "data"), machine: &machine{disk: crashfs.New(scratch(t))},
+		})
 	}
 	f.resolve = func() []string { return names }
 	return f
@@ -81,12 +86,17 @@ func (f *fleet) launch(which ...int) {
 				f.t.Errorf("%s: fatal: %v", sn.name, err)
 			}
 		}
-		if p.dir, p.err = store.Open(sn.data, store.Options{FS: sn.disk, Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf, OnFatal: fatal}); p.err != nil {
+		p.dir, p.err = store.Open(sn.data, store.Options{
+			FS: sn.disk, Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf, OnFatal: fatal,
+		})
+		if p.err != nil {
 			f.t.Fatal(p.err)
 		}
 		conf := Config{
-			Dir: p.dir, Listener: f.net.listen(sn.name), Dial: f.net.dialer(sn.name), Advertise: sn.name, HTTP: sn.name + ":80", Name: sn.name,
-			Partitions: f.partitions, MaxPartitions: f.partitions, Attach: attachGame, Phase: rand.N(time.Second), Fatal: fatal, Logger: slog.New(slog.NewTextHandler(p, nil)),
+			Dir: p.dir, Listener: f.net.listen(sn.name), Dial: f.net.dialer(sn.name), Advertise: sn.name,
+			HTTP: sn.name + ":80", Name: sn.name,
+			Partitions: f.partitions, MaxPartitions: f.partitions, Attach: attachGame, Phase: rand.N(time.Second),
+			Fatal: fatal, Logger: slog.New(slog.NewTextHandler(p, nil)),
 			Join: []string{"all"}, Secret: simSecret, BootstrapExpect: 3, InitialAdminToken: simAdminToken,
 			Resolve: func(context.Context, string) ([]string, error) { return f.resolve(), nil },
 			Waiting: func(reason string) { p.mu.Lock(); p.reason = reason; p.mu.Unlock() },
@@ -131,7 +141,8 @@ func (f *fleet) kill(rng *rand.Rand, which ...int) {
 		p.cancel()
 		f.net.kill(sn.name, false)
 		sn.disk.Cut()
-		if <-p.done; p.node != nil {
+		<-p.done
+		if p.node != nil {
 			p.node.stop()
 		}
 		closeErr := p.dir.Close()
@@ -189,7 +200,9 @@ func (f *fleet) converge(which ...int) {
 			return !f.started(i) || slices.ContainsFunc(f.nodes[i].node.Ready(), func(c Check) bool { return !c.OK })
 		})
 	})
-	f.until("the cluster is healthy", func() bool { return newChurn(f.sim, nil).isHealthy() && hasThreeVoters(f.live(0)) })
+	f.until("the cluster is healthy", func() bool {
+		return newChurn(f.sim, nil).isHealthy() && hasThreeVoters(f.live(0))
+	})
 }
 
 // waits checks that nodes are still waiting after a while, for the given reason.
@@ -202,7 +215,8 @@ func (f *fleet) waits(reason string, which ...int) {
 		got := p.reason
 		p.mu.Unlock()
 		if f.started(i) || !strings.Contains(got, reason) || !strings.Contains(f.logOf(i), strings.Trim(strconv.Quote(reason), `"`)) {
-			f.t.Fatalf("%s: started %t, with the reason %q; want it to wait and log %q", f.nodes[i].name, f.started(i), got, reason)
+			f.t.Fatalf("%s: started %t, with the reason %q; want it to wait and log %q",
+				f.nodes[i].name, f.started(i), got, reason)
 		}
 	}
 }
@@ -241,7 +255,8 @@ func TestBootstrapExpect(t *testing.T) {
 				t.Errorf("%s logged a secret:\n%s", sn.name, log)
 			}
 			err := filepath.WalkDir(sn.data, func(path string, _ fs.DirEntry, _ error) error {
-				if raw, _ := os.ReadFile(path); bytes.Contains(raw, []byte(simSecret)) || bytes.Contains(raw, []byte(simAdminToken)) {
+				raw, _ := os.ReadFile(path)
+				if bytes.Contains(raw, []byte(simSecret)) || bytes.Contains(raw, []byte(simAdminToken)) {
 					return fmt.Errorf("%s contains a secret", path)
 				}
 				return nil
@@ -323,12 +338,14 @@ func TestReadyOnceComplete(t *testing.T) {
 		f := newFleet(t, 3)
 		defer f.close(1)
 		f.tune = func(_ *simNode, c *Config) {
-			c.Now = func() time.Time { return time.Now().Add(time.Duration(c.Name[1]-'0') * time.Hour) } // joins are rejected
+			// joins are rejected
+			c.Now = func() time.Time { return time.Now().Add(time.Duration(c.Name[1]-'0') * time.Hour) }
 		}
 		f.launch(0, 1, 2)
 		f.until("a node has started", func() bool { return f.started(0) || f.started(1) || f.started(2) })
 		time.Sleep(10 * time.Second)
-		if checks := f.live(0).Ready(); !slices.Contains(checks, Check{"members", false, "1 of 3 expected nodes have joined"}) {
+		checks := f.live(0).Ready()
+		if !slices.Contains(checks, Check{"members", false, "1 of 3 expected nodes have joined"}) {
 			t.Errorf("checks: %+v", checks)
 		}
 	})

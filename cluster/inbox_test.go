@@ -22,7 +22,9 @@ func TestInboxSurvivesLeaderChanges(t *testing.T) {
 		ctx, h := t.Context(), s.create(teams)
 		inbox := func(node int, role, name string, team fsm.TeamID) game.Inbox {
 			who := &game.Principal{Role: role, Hunt: h, Token: name, Name: name}
-			session, err := s.live(node).game().Authorize(ctx, game.Request{Who: who, Access: game.AccessJudge, Hunt: h.ID, Team: team})
+			session, err := s.live(node).game().Authorize(ctx, game.Request{
+				Who: who, Access: game.AccessJudge, Hunt: h.ID, Team: team,
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -51,7 +53,8 @@ func TestInboxSurvivesLeaderChanges(t *testing.T) {
 				}
 				for _, item := range items {
 					got, q.After = append(got, item.ID()), &item.Key
-					if _, err := inbox(via, game.RoleJudge, "bob", "").Decide(ctx, "k", item.ID(), answer); fsm.KindOf(err) != fsm.Conflict {
+					_, err := inbox(via, game.RoleJudge, "bob", "").Decide(ctx, "k", item.ID(), answer)
+					if fsm.KindOf(err) != fsm.Conflict {
 						t.Fatalf("deciding another judge's item: %v", err)
 					}
 				}
@@ -59,7 +62,8 @@ func TestInboxSurvivesLeaderChanges(t *testing.T) {
 			if !slices.Equal(got, want) {
 				t.Fatalf("the inbox is %v, want %v", got, want)
 			}
-			if _, err := inbox(via, game.RoleJudge, "ada", "").Decide(ctx, fmt.Sprint(victim), want[0], answer); err != nil {
+			_, err := inbox(via, game.RoleJudge, "ada", "").Decide(ctx, fmt.Sprint(victim), want[0], answer)
+			if err != nil {
 				t.Fatal(err)
 			}
 			want = want[1:]

@@ -98,7 +98,8 @@ func TestAnnounceAnother(t *testing.T) {
 		m.Address = "elsewhere"
 		n := s.nodes[1-lead].node
 		entry := controller.Encode(&controller.AddMember{Now: n.clock.Time(), Member: m})
-		if _, err := n.link.Call(t.Context(), m.ID, uint8(rpc.IDPropose), rpc.ControllerGroup, entry); fsm.KindOf(err) != fsm.Forbidden {
+		_, err := n.link.Call(t.Context(), m.ID, uint8(rpc.IDPropose), rpc.ControllerGroup, entry)
+		if fsm.KindOf(err) != fsm.Forbidden {
 			t.Errorf("got %v, want Forbidden", err)
 		}
 	})

@@ -92,7 +92,8 @@ func deflated(data []byte) []byte {
 // storeSecrets creates a hunt, a webhook and a team, and returns what they must not leave on a disk.
 func (s *sim) storeSecrets() needles {
 	secrets := needles{}
-	secrets.addText("Title-Quokka", "code-narwhal", "Prompt-Axolotl", "answer-pangolin", "Solution-Okapi", "Hint-Tapir", "nudge-ibex",
+	secrets.addText("Title-Quokka", "code-narwhal", "Prompt-Axolotl", "answer-pangolin", "Solution-Okapi",
+		"Hint-Tapir", "nudge-ibex",
 		"Reply-Dugong", "path-manatee", s.tokens.AdminToken, s.tokens.JoinToken)
 	s.do("store secrets", func(ctx context.Context) error {
 		h, _, err := s.live(0).CreateHunt(ctx, []byte(confidentialHunt))
@@ -102,7 +103,9 @@ func (s *sim) storeSecrets() needles {
 		secrets.addText(h.Document.Clue("b").Answers[0].Value)
 		plain, compressed := sha256.Sum256(h.JSON), sha256.Sum256(deflated(h.JSON))
 		secrets["hash of the document"] = [][]byte{plain[:], compressed[:]}
-		session, err := s.live(0).game().Authorize(ctx, game.Request{Who: &game.Principal{Role: game.RoleAdmin}, Access: game.AccessOrganize, Hunt: "h"})
+		session, err := s.live(0).game().Authorize(ctx, game.Request{
+			Who: &game.Principal{Role: game.RoleAdmin}, Access: game.AccessOrganize, Hunt: "h",
+		})
 		if err != nil {
 			return err
 		}
@@ -111,12 +114,16 @@ func (s *sim) storeSecrets() needles {
 			return err
 		}
 		secrets.addKey("webhook key", hook.Key)
-		red, err := session.Teams().Register(ctx, game.Registration{NewTeam: game.NewTeam{ID: "red", Name: "Name-Wombat"}, Key: "k"})
+		red, err := session.Teams().Register(ctx, game.Registration{
+			NewTeam: game.NewTeam{ID: "red", Name: "Name-Wombat"}, Key: "k",
+		})
 		if err != nil {
 			return err
 		}
 		secrets.addText(red.Token)
-		secrets["join code"] = [][]byte{binary.BigEndian.AppendUint64(nil, uint64(red.JoinCode)), []byte(red.JoinCode.String())}
+		secrets["join code"] = [][]byte{
+			binary.BigEndian.AppendUint64(nil, uint64(red.JoinCode)), []byte(red.JoinCode.String()),
+		}
 		secrets["stored join code"] = [][]byte{[]byte(red.SealedCode)}
 		_, err = s.submit(0, h.Ref(), "red", "a", "guess-capybara", "guess")
 		return err
@@ -125,7 +132,8 @@ func (s *sim) storeSecrets() needles {
 	keys := id.Keys.Load().Latest
 	for name, key := range map[string][]byte{
 		"cluster key": keys.ClusterKey[:], "CA key": keys.Secrets.CAKey,
-		"team key": keys.Secrets.TeamKey[:], "hash key": keys.Secrets.HashKey[:], "document key": keys.Secrets.DocumentKey[:],
+		"team key": keys.Secrets.TeamKey[:], "hash key": keys.Secrets.HashKey[:],
+		"document key": keys.Secrets.DocumentKey[:],
 	} {
 		secrets.addKey(name, key)
 	}
@@ -162,7 +170,9 @@ func TestStolenDisk(t *testing.T) {
 			t.Fatal("the control is not compressed")
 		}
 		s.do("upload a document in the clear", func(ctx context.Context) error {
-			_, err := s.live(0).meta.Propose(ctx, &controller.PutChunk{Hash: sha256.Sum256(control), Total: len(control), Data: control})
+			_, err := s.live(0).meta.Propose(ctx, &controller.PutChunk{
+				Hash: sha256.Sum256(control), Total: len(control), Data: control,
+			})
 			return err
 		})
 		secrets.addText("control-lemur", "guess-capybara", "Name-Wombat")
@@ -171,7 +181,9 @@ func TestStolenDisk(t *testing.T) {
 		s.snapshotAll()
 		steal := func(i int, want ...string) {
 			t.Helper()
-			s.until("the controller has a snapshot", func() bool { return s.nodes[i].node.meta.Raft().Snapshot() == nil })
+			s.until("the controller has a snapshot", func() bool {
+				return s.nodes[i].node.meta.Raft().Snapshot() == nil
+			})
 			s.crash(i)
 			want = slices.Sorted(slices.Values(append(want, uncovered...)))
 			if got := secrets.in(t, s.nodes[i].data); !slices.Equal(got, want) {
@@ -196,7 +208,8 @@ func TestStolenDisk(t *testing.T) {
 		s.settle()
 		steal(2)
 		s.start(2)
-		if sub, err := s.submit(2, HuntRef{ID: "h", Incarnation: 1}, "red", "a", "answer-pangolin", "solve"); err != nil || sub.Verdict != fsmgame.VerdictCorrect {
+		sub, err := s.submit(2, HuntRef{ID: "h", Incarnation: 1}, "red", "a", "answer-pangolin", "solve")
+		if err != nil || sub.Verdict != fsmgame.VerdictCorrect {
 			t.Errorf("after the restarts: %+v, %v", sub, err)
 		}
 	})

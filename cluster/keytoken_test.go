@@ -69,7 +69,9 @@ func TestKeyTokenOnSkippedMember(t *testing.T) {
 		if _, err := s.begin(lead, false); err != nil {
 			t.Fatal(err)
 		}
-		s.until("the rotation is complete", func() bool { return s.held(lead).Latest.Number == 2 && !s.held(lead).Rotating() })
+		s.until("the rotation is complete", func() bool {
+			return s.held(lead).Latest.Number == 2 && !s.held(lead).Rotating()
+		})
 		if s.held(late).Latest.Number != 1 {
 			t.Fatal("the member has the new keys")
 		}

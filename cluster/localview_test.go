@@ -44,7 +44,8 @@ func TestStaleViewWithoutQuorum(t *testing.T) {
 					time.Sleep(time.Minute)
 				}
 				for _, c := range n.Ready() {
-					if c.Name == "calls" && !c.OK || c.Name == "controller" && !strings.Contains(c.Detail, "quorum (2 of 3 voters) is lost") {
+					if c.Name == "calls" && !c.OK ||
+						c.Name == "controller" && !strings.Contains(c.Detail, "quorum (2 of 3 voters) is lost") {
 						t.Errorf("readiness check %+v", c)
 					}
 				}
@@ -66,7 +67,8 @@ func checkQuorumLost(t *testing.T, n *Node, token string) {
 	if took := time.Since(start); took > admin.ViewTimeout+rpc.PingTimeout {
 		t.Errorf("the view took %v", took)
 	}
-	if l := v.Local; l == nil || !l.QuorumLost() || l.Reachable != 1 || l.Voters != 3 || v.Leader != "" || v.FailureTolerance() != 0 {
+	l := v.Local
+	if l == nil || !l.QuorumLost() || l.Reachable != 1 || l.Voters != 3 || v.Leader != "" || v.FailureTolerance() != 0 {
 		t.Errorf("local view %+v, leader %q", l, v.Leader)
 	}
 	for _, m := range v.Nodes {
@@ -120,14 +122,17 @@ func TestAuthenticateStale(t *testing.T) {
 		s.crash(1)
 		s.crash(2)
 		time.Sleep(time.Minute)
-		if p, err := s.live(0).auth.AuthenticateStale(t.Context(), s.tokens.AdminToken); err != nil || p.Role != "admin" {
+		if p, err := s.live(0).auth.AuthenticateStale(t.Context(), s.tokens.AdminToken); err != nil ||
+			p.Role != "admin" {
 			t.Errorf("a valid admin token: %+v, %v", p, err)
 		}
 		rejected := func(name, token string) {
 			t.Helper()
 			start := time.Now()
 			_, err := s.live(0).auth.AuthenticateStale(t.Context(), token)
-			if took := time.Since(start); err == nil || fsm.KindOf(err) != fsm.Unavailable || !strings.Contains(err.Error(), "quorum") || took > auth.StaleTimeout {
+			took := time.Since(start)
+			if err == nil || fsm.KindOf(err) != fsm.Unavailable || !strings.Contains(err.Error(), "quorum") ||
+				took > auth.StaleTimeout {
 				t.Errorf("%s token: %v after %v", name, err, took)
 			}
 		}
@@ -153,7 +158,9 @@ func TestDegraded(t *testing.T) {
 		for _, wait := range []time.Duration{10 * time.Second, 2 * DefaultReassignAfter} {
 			time.Sleep(wait)
 			v := s.view()
-			if slices.ContainsFunc(v.Partitions, func(p admin.PartitionView) bool { return p.State != "degraded" }) || v.FailureTolerance() != 0 {
+			if slices.ContainsFunc(v.Partitions, func(p admin.PartitionView) bool {
+				return p.State != "degraded"
+			}) || v.FailureTolerance() != 0 {
 				t.Fatalf("failure tolerance %d, partitions %+v", v.FailureTolerance(), v.Partitions)
 			}
 		}
@@ -161,7 +168,9 @@ func TestDegraded(t *testing.T) {
 		s.start(3)
 		s.until("a new node restores redundancy", func() bool {
 			v := s.view()
-			return v.FailureTolerance() == 1 && !slices.ContainsFunc(v.Partitions, func(p admin.PartitionView) bool { return p.State != "ok" })
+			return v.FailureTolerance() == 1 && !slices.ContainsFunc(v.Partitions, func(p admin.PartitionView) bool {
+				return p.State != "ok"
+			})
 		})
 	})
 }

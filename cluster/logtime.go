@@ -64,8 +64,10 @@ func (t *logTimeMonitor) hunts() []fsm.HuntID {
 func (t *logTimeMonitor) warnings() (all []heartbeat.Warning) {
 	ahead := t.hunts()
 	for _, id := range ahead[:min(len(ahead), maxTimeWarnings)] {
-		message := fmt.Sprintf("The time of hunt %s is ahead of the clock, so its timers stand still and it may end early. "+
-			`If the clock is right, run "cairn hunt repair-time %[1]s".`, id)
+		message := fmt.Sprintf(
+			"The time of hunt %s is ahead of the clock, so its timers stand still and it may end early. "+
+				`If the clock is right, run "cairn hunt repair-time %[1]s".`, id,
+		)
 		all = append(all, heartbeat.Warning{Code: "hunt_time_ahead", Message: message, Hunt: id})
 	}
 	return all

@@ -15,7 +15,9 @@ import (
 func TestDeposedLeaderReportsNoConfiguration(t *testing.T) {
 	runScenario(t, 4, func(t *testing.T, s *scenario) {
 		lead, others := s.leader()
-		free := slices.IndexFunc(s.nodes, func(sn *simNode) bool { return sn.node.replicas.Group(rpc.GroupOf(0)) == nil })
+		free := slices.IndexFunc(s.nodes, func(sn *simNode) bool {
+			return sn.node.replicas.Group(rpc.GroupOf(0)) == nil
+		})
 		for _, i := range others {
 			s.net.hold(s.nodes[i].name, s.nodes[lead].name, true) // drops only the followers' messages to the leader
 		}
@@ -38,7 +40,9 @@ func TestDeposedLeaderReportsNoConfiguration(t *testing.T) {
 			}
 		}
 		s.net.hold(s.nodes[others[0]].name, s.nodes[free].name, true) // so that it asks the old leader
-		if body, err := s.nodeAt(free).link.Call(t.Context(), s.nodeAt(lead).ID(), uint8(rpc.IDConfig), rpc.GroupOf(0), nil); err == nil {
+		body, err := s.nodeAt(free).link.Call(t.Context(), s.nodeAt(lead).ID(), uint8(rpc.IDConfig),
+			rpc.GroupOf(0), nil)
+		if err == nil {
 			t.Errorf("%s is a voter, and the deposed leader returned %s", name, body)
 		}
 		s.net.repair()

@@ -138,7 +138,8 @@ func TestPhotosOutliveTheirReplicas(t *testing.T) {
 			unblock := s.blockBlobs(fresh)
 			s.until("the newcomer has a replica", func() bool { return s.nodes[fresh].node.replicas.Get(0) != nil })
 			photos = append(photos, s.photos(40, fresh)...)
-			if time.Sleep(15 * time.Second); s.votes(fresh) {
+			time.Sleep(15 * time.Second)
+			if s.votes(fresh) {
 				t.Fatal("a replica without its files has become a voter")
 			}
 			unblock()
@@ -163,7 +164,8 @@ func TestDecommissionWaitsForFiles(t *testing.T) {
 		unblock := s.blockBlobs(1)
 		photos := s.photos(1, 2)
 		s.do("leave", func(ctx context.Context) error { return s.live(0).admin.Leave(ctx, noAct, s.nodes[2].id) })
-		if time.Sleep(30 * time.Second); !s.votes(2) {
+		time.Sleep(30 * time.Second)
+		if !s.votes(2) {
 			t.Fatal("the node has left a photo with a single copy")
 		}
 		unblock()
@@ -188,10 +190,13 @@ func TestLostPhotoDoesNotBlockRepair(t *testing.T) {
 		fresh := s.another(1)
 		s.whole(3, 0)
 		s.until("the loss is reported", func() bool { return s.nodes[fresh].node.Gauges().Blobs.Missing == 1 })
-		if _, err := s.live(1).download(t.Context(), "h", clustertest.MediaID(photo)); fsm.KindOf(err) != fsm.Unavailable {
+		_, err := s.live(1).download(t.Context(), "h", clustertest.MediaID(photo))
+		if fsm.KindOf(err) != fsm.Unavailable {
 			t.Errorf("downloading a lost photo: %v", err)
 		}
-		s.do("upload it again", func(ctx context.Context) error { return s.live(1).uploadPhoto(ctx, "h", team(0), photo) })
+		s.do("upload it again", func(ctx context.Context) error {
+			return s.live(1).uploadPhoto(ctx, "h", team(0), photo)
+		})
 		s.readable([][]byte{photo})
 	})
 }
@@ -224,7 +229,8 @@ func TestCorruptionAndCollection(t *testing.T) {
 			m, err := s.live(0).media(ctx, "h")
 			return errors.Join(err, m.Delete(ctx, clustertest.MediaID(deleted)))
 		})
-		if time.Sleep(5 * time.Minute); !s.holds(0, deleted) {
+		time.Sleep(5 * time.Minute)
+		if !s.holds(0, deleted) {
 			t.Error("a file was collected before the end of its grace period")
 		}
 		repaired := func(i int) bool {
@@ -242,7 +248,8 @@ func TestCorruptionAndCollection(t *testing.T) {
 		}
 		time.Sleep(collectionTime - 5*time.Minute)
 		for i := range s.nodes {
-			if st := s.live(i).Gauges().Blobs; s.holds(i, deleted) || st.Bytes != int64(len(read)+len(unread)) || st.CacheBytes != 0 {
+			st := s.live(i).Gauges().Blobs
+			if s.holds(i, deleted) || st.Bytes != int64(len(read)+len(unread)) || st.CacheBytes != 0 {
 				t.Errorf("node %d after collection: %+v", i, st)
 			}
 		}
@@ -260,7 +267,8 @@ func TestDownloadsShareOneTransfer(t *testing.T) {
 		var phones sync.WaitGroup
 		for range 50 {
 			phones.Go(func() {
-				if content, err := s.live(other).download(t.Context(), "h", clustertest.MediaID(photo)); err != nil || !bytes.Equal(content, photo) {
+				content, err := s.live(other).download(t.Context(), "h", clustertest.MediaID(photo))
+				if err != nil || !bytes.Equal(content, photo) {
 					t.Errorf("%d bytes, %v", len(content), err)
 				}
 			})
@@ -358,14 +366,16 @@ func TestObjectStore(t *testing.T) {
 			objects.objects.Store(s.live(0).Cluster()+"/"+slot+"/failed-upload", []byte{})
 		}
 		time.Sleep(collectionTime + 15*time.Minute)
-		if got, want := objects.keys(), slices.Sorted(slices.Values(append(referenced, "other-cluster/0000/file"))); !slices.Equal(got, want) {
+		got, want := objects.keys(), slices.Sorted(slices.Values(append(referenced, "other-cluster/0000/file")))
+		if !slices.Equal(got, want) {
 			t.Errorf("after collection the bucket has %v, want %v", got, want)
 		}
 
 		// A node with other settings must fail the uploads that it could not read back.
 		stores["n3"] = &bucket{}
 		for _, i := range []int{s.another(0), s.another(0)} {
-			if _, err := s.live(i).download(t.Context(), "h", clustertest.MediaID(photo)); fsm.KindOf(err) != fsm.Unavailable {
+			if _, err := s.live(i).download(t.Context(),
+				"h", clustertest.MediaID(photo)); fsm.KindOf(err) != fsm.Unavailable {
 				t.Errorf("a download through node %d: %v", i, err)
 			}
 			if err := s.live(i).uploadPhoto(t.Context(), "h", team(0), photo); err == nil {

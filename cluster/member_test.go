@@ -109,7 +109,8 @@ func TestReassignment(t *testing.T) {
 		s.crash(4)
 		down := time.Now()
 		s.until("it is marked down", func() bool { return s.member(4).State == controller.Down })
-		if silent := time.Since(down); silent < DefaultNodeTimeout-heartbeat.DefaultInterval || silent > 3*DefaultNodeTimeout {
+		silent := time.Since(down)
+		if silent < DefaultNodeTimeout-heartbeat.DefaultInterval || silent > 3*DefaultNodeTimeout {
 			t.Errorf("detection took %v", silent)
 		}
 		time.Sleep(DefaultReassignAfter - 10*time.Second)
@@ -231,7 +232,8 @@ func TestQuorumChecks(t *testing.T) {
 		defer s.close()
 		id := func(i int) fsm.NodeID { return s.nodes[i].node.ID() }
 		ctx := t.Context()
-		if err := s.live(0).admin.Remove(ctx, noAct, id(1)); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "leave") {
+		if err := s.live(0).admin.Remove(ctx, noAct, id(1)); fsm.KindOf(err) != fsm.Conflict ||
+			!strings.Contains(err.Error(), "leave") {
 			t.Errorf("removing a live node: %v", err)
 		}
 		dead := id(2)
@@ -342,7 +344,8 @@ func testTakeover(t *testing.T, within time.Duration, lose func(s *sim, i int)) 
 			}
 		}
 		if took := time.Since(start); took > within {
-			t.Errorf("it took %v until all groups accepted, want at most %v: an election timeout is 2 to 4 s", took, within)
+			t.Errorf("it took %v until all groups accepted, want at most %v: an election timeout is 2 to 4 s",
+				took, within)
 		}
 	})
 }
@@ -387,7 +390,8 @@ func TestCheckJoiner(t *testing.T) {
 			err := n.membership.CheckJoiner(t.Context(), "pipe", &membership.JoinRequest{
 				Member: controller.Member{Address: tt.address}, Clock: fsm.TimeOf(time.Now().Add(tt.clock)),
 			})
-			if tt.says == "" && err != nil || tt.says != "" && (fsm.KindOf(err) != fsm.Invalid || !strings.Contains(err.Error(), tt.says)) {
+			if tt.says == "" && err != nil ||
+				tt.says != "" && (fsm.KindOf(err) != fsm.Invalid || !strings.Contains(err.Error(), tt.says)) {
 				t.Errorf("%s, %v: got %v, want an error with %q", tt.address, tt.clock, err, tt.says)
 			}
 		}

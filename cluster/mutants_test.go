@@ -70,11 +70,14 @@ var (
 		"split-name-first":   {"", "TestLateVoterKeepsItsName", ""},
 	}
 	seeded = map[string]string{
-		"no-fsync": "power", "disk-later": "power,disk", "dedup-off": "leaders", "stale-as-strong": "partition", "early-ack": "partition,crash",
+		"no-fsync": "power", "disk-later": "power,disk", "dedup-off": "leaders", "stale-as-strong": "partition",
+		"early-ack":       "partition,crash",
 		"answers-deposed": "leaders,partition", "apply-order": "leaders", "snapshot-forgets": "leaders,power",
 		"verify-leader": "leaders", "read-under-way": "leaders", "time-back": "clock,leaders",
-		"any-version": "leaders", "new-key": "delay,partition", "hasty-change": "leaders", "hasty-revocation": "silence",
-		"backup-no-files": "backup", "restore-no-skip": "restore", "no-key-exchange": "keys", "no-replacement": "replace",
+		"any-version": "leaders", "new-key": "delay,partition", "hasty-change": "leaders",
+		"hasty-revocation": "silence",
+		"backup-no-files":  "backup", "restore-no-skip": "restore", "no-key-exchange": "keys",
+		"no-replacement":    "replace",
 		"split-keeps-slots": "split", "split-forgets-keys": "split", "split-any-range": "split",
 	}
 )
@@ -87,13 +90,15 @@ func TestMutants(t *testing.T) {
 		t.Skip("this is a mutant")
 	}
 	b := buildMutants(t)
-	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv|TestUploadNeeds|TestPhotosOutlive|TestPhotoSurvivesPower|TestRepairsUnder" +
+	scenarios := "TestReadBehind|TestIsolatedLeader|TestPowerCutOfAll|TestKeyOutlives" +
+		"|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv" +
+		"|TestUploadNeeds|TestPhotosOutlive|TestPhotoSurvivesPower|TestRepairsUnder" +
 		"|TestBackupThrough|TestRestoreReuses|TestMemberMissesRotations|TestReplaceEveryDisk|TestLeaderClockJumps" +
 		"|TestRequestsBeforePublication|TestSplitAwaits|TestSeedingAwaits|TestVotersStay|TestLateVoter"
 	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
 		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
 	}
-	seedTime := time.Duration(0)
+	var seedTime time.Duration
 	if os.Getenv("CAIRN_LONG") == "1" {
 		seedTime = 2 * time.Minute
 	}
@@ -165,7 +170,8 @@ func buildMutants(t *testing.T) builtMutants {
 		t.Fatal(err)
 	}
 	for _, pkg := range []string{"", "raftgroup"} {
-		cmd := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", overlay, "-o", b.program(pkg), "./"+filepath.Join("cluster", pkg))
+		cmd := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", overlay,
+			"-o", b.program(pkg), "./"+filepath.Join("cluster", pkg))
 		cmd.Dir = root
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("build the mutants: %v\n%s", err, out)
@@ -189,7 +195,8 @@ func (b builtMutants) try(t *testing.T, mutant string, tr trial, limit time.Dura
 	defer cancel()
 	cmd := exec.CommandContext(ctx, b.program(tr.where), "-test.run", "^("+tr.run+")", "-test.failfast")
 	cmd.Dir = filepath.Join(".", tr.where)
-	cmd.Env = append(os.Environ(), clustertest.MutantVariable+"="+mutant, "CAIRN_LONG=", "CAIRN_SEED=", "CAIRN_FAULTS_DIR=", "TMPDIR="+b.dir, "TIME="+limit.String(), "NEMESIS="+tr.kinds)
+	cmd.Env = append(os.Environ(), clustertest.MutantVariable+"="+mutant,
+		"CAIRN_LONG=", "CAIRN_SEED=", "CAIRN_FAULTS_DIR=", "TMPDIR="+b.dir, "TIME="+limit.String(), "NEMESIS="+tr.kinds)
 	raw, err := cmd.CombinedOutput()
 	if err == nil {
 		return "", string(raw)
@@ -199,7 +206,8 @@ func (b builtMutants) try(t *testing.T, mutant string, tr trial, limit time.Dura
 		if s := seedLine.FindString(line); s != "" {
 			seed = s + " "
 		}
-		if strings.Contains(line, "precondition failed") { // the scenario was not reached, which does not kill the mutant
+		// the scenario was not reached, which does not kill the mutant
+		if strings.Contains(line, "precondition failed") {
 			return "", string(raw)
 		}
 		if m := findingLine.FindStringSubmatch(line); m != nil {

@@ -109,7 +109,8 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if n.id.Bootstrapping { // there is no other clock to compare with
 		n.clock.Settle()
 	}
-	n.conf.Name, n.conf.Zone = n.id.Name, n.id.Zone
+	n.conf.Name = n.id.Name
+	n.conf.Zone = n.id.Zone
 	n.log = n.log.With("node", n.conf.Name)
 	if err := n.build(); err != nil {
 		return err
@@ -166,7 +167,9 @@ func (n *Node) bootstrap(ctx context.Context, deliver func(InitialTokens) error)
 // awaitRemoval calls Config.Left once this node is no longer a member.
 func (n *Node) awaitRemoval(ctx context.Context) {
 	if n.membership.AwaitRemoval(ctx, func() bool { return len(n.replicas.All()) == 0 }) {
-		n.log.Info("this node has left the cluster or was removed; to join again, use a new data directory and keep this one until all partitions are ok")
+		n.log.Info(
+			"this node has left the cluster or was removed; to join again, use a new data directory and keep this one until all partitions are ok",
+		)
 		n.leadership.SetDraining(true)
 		n.conf.Left()
 	}

@@ -158,7 +158,10 @@ func TestStoppedNodeWithManyCalls(t *testing.T) {
 			asked++
 		}
 		// The calls bypass admission, which would keep them below the transport's limit.
-		call := rpc.Call{Method: rpc.IDConfig, Local: func(context.Context) error { return nil }, Decode: func([]byte) error { return nil }}
+		call := rpc.Call{
+			Method: rpc.IDConfig, Local: func(context.Context) error { return nil },
+			Decode: func([]byte) error { return nil },
+		}
 		p, _ := from.engine.partitionOf(t.Context(), fsm.SlotOf(h.ID, team(asked)))
 		for range 5000 {
 			all.Go(func() {

@@ -47,17 +47,24 @@ const bytesPerCommand = 512
 
 // proposeTo admits as many of the commands at the given indexes as fit into one request, commits them,
 // stores their results at the same indexes, and returns their number.
-func (e *nodeEngine) proposeTo(ctx context.Context, p fsm.PartitionID, indexes []int, cmds []*partition.Command, results []partition.Result) int {
-	own, weight := make([]*partition.Command, 0, min(len(indexes), rpc.MaxBatch)), 0
+func (e *nodeEngine) proposeTo(
+	ctx context.Context, p fsm.PartitionID, indexes []int, cmds []*partition.Command, results []partition.Result,
+) int {
+	own := make([]*partition.Command, 0, min(len(indexes), rpc.MaxBatch))
+	weight := 0
 	for len(own) < len(indexes) && weight < rpc.MaxBatch {
 		cmd := cmds[indexes[len(own)]]
-		own, weight = append(own, cmd), weight+(cmd.Size()+bytesPerCommand-1)/bytesPerCommand
+		own = append(own, cmd)
+		weight = weight + (cmd.Size()+bytesPerCommand-1)/bytesPerCommand
 	}
 	admitted := false
-	err := e.scheduler.Do(ctx, admission.Request{Class: admission.Class(own[0].Class), Hunt: own[0].Hunt, Partition: p, Commands: weight}, func() (err error) {
+	err := e.scheduler.Do(ctx, admission.Request{
+		Class: admission.Class(own[0].Class), Hunt: own[0].Hunt, Partition: p, Commands: weight,
+	}, func() (err error) {
 		admitted = true
 		for i, res := range e.client.ProposeAll(ctx, p, own) {
-			if results[indexes[i]] = res; res.Err != nil {
+			results[indexes[i]] = res
+			if res.Err != nil {
 				err = res.Err // keeps a wait for a leader from being sampled as latency
 			}
 		}

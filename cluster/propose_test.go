@@ -21,7 +21,8 @@ func createTeams(h HuntRef, prefix string, n int) (cmds []*partition.Command) {
 	for i := range n {
 		id := fmt.Sprint(prefix, i)
 		cmd := fsmgame.Encode(&fsmgame.CreateTeam{
-			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: fsm.TeamID(id), Key: "k"}, Name: id,
+			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: fsm.TeamID(id), Key: "k"},
+			Name:     id,
 		})
 		cmd.Class = uint8(admission.Bulk)
 		cmds = append(cmds, cmd)
@@ -104,7 +105,8 @@ func TestSliceAfterLostResponse(t *testing.T) {
 		lead := s.leads(rpc.GroupOf(0))
 		from := s.nodes[(lead+1)%3]
 		cmds := append(createTeams(h, "a", 1), fsmgame.Encode(&fsmgame.PatchTeam{
-			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}, Status: new(fsmgame.Hidden),
+			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)},
+			Status:   new(fsmgame.Hidden),
 		}))
 		s.net.hold(s.nodes[lead].name, from.name, true)
 		var repair sync.WaitGroup
@@ -114,7 +116,8 @@ func TestSliceAfterLostResponse(t *testing.T) {
 		defer cancel()
 		results := from.node.client.ProposeAll(ctx, 0, cmds)
 		if results[0].Err != nil || !results[0].Replayed || fsm.KindOf(errOf(results[1])) != fsm.OutcomeUnknown {
-			t.Errorf("with a key: %v, replayed: %v; without: %v", errOf(results[0]), results[0].Replayed, errOf(results[1]))
+			t.Errorf("with a key: %v, replayed: %v; without: %v",
+				errOf(results[0]), results[0].Replayed, errOf(results[1]))
 		}
 	})
 }
@@ -164,7 +167,9 @@ func TestLargeCommandsWait(t *testing.T) {
 			cmds := createTeams(h, fmt.Sprint("t", i, "-"), rpc.MaxBatch)
 			checkCreated(t, cmds, leader.ProposeAll(t.Context(), cmds))
 			for j, create := range cmds {
-				cmds[j] = fsmgame.Encode(&fsmgame.Submit{Envelope: create.Envelope, Clue: "free", Answer: strings.Repeat("𝑥", fsmgame.MaxAnswer/4)})
+				cmds[j] = fsmgame.Encode(&fsmgame.Submit{
+					Envelope: create.Envelope, Clue: "free", Answer: strings.Repeat("𝑥", fsmgame.MaxAnswer/4),
+				})
 				cmds[j].Class = uint8(admission.Bulk)
 			}
 			imports.Go(func() {

@@ -76,7 +76,9 @@ func TestErasedDataLeavesIdleDisks(t *testing.T) {
 		"erasure by a node that crashes before it deletes the photos": func(s *sim, h HuntRef, _ map[string][]byte) {
 			s.do("erase", func(ctx context.Context) error {
 				envelope := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}
-				erase := &fsmgame.Erase{Envelope: envelope, Photos: true, Positions: true, Nicknames: true, Questions: true}
+				erase := &fsmgame.Erase{
+					Envelope: envelope, Photos: true, Positions: true, Nicknames: true, Questions: true,
+				}
 				return onlyErr(s.live(0).engine.Propose(ctx, fsmgame.Encode(erase)))
 			})
 		},

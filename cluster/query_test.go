@@ -38,11 +38,13 @@ func TestStaleWithoutQuorum(t *testing.T) {
 			if _, age, err := n.Team(ctx, h, team(i), Stale); err != nil || time.Duration(age) < alone {
 				t.Errorf("%s: at most %v old, %v", team(i), time.Duration(age), err)
 			}
-			if rank, age, err := n.Rank(ctx, h, game.Place{Team: team(i)}, Stale); err != nil || rank != 1 || time.Duration(age) < alone {
+			rank, age, err := n.Rank(ctx, h, game.Place{Team: team(i)}, Stale)
+			if err != nil || rank != 1 || time.Duration(age) < alone {
 				t.Errorf("%s: rank %d, at most %v old, %v", team(i), rank, time.Duration(age), err)
 			}
 		}
-		if page, age, err := n.Board(ctx, h, BoardQuery{Limit: teams, Consistency: Stale}); err != nil || time.Duration(age) < alone {
+		page, age, err := n.Board(ctx, h, BoardQuery{Limit: teams, Consistency: Stale})
+		if err != nil || time.Duration(age) < alone {
 			t.Errorf("the board: %+v, at most %v old, %v", page, time.Duration(age), err)
 		}
 	})
@@ -76,7 +78,9 @@ func TestLargePages(t *testing.T) {
 					Name:     strings.Repeat("N", 200),
 				})
 				if err == nil {
-					_, err = here.PatchTeam(t.Context(), &game.PatchTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id}, Meta: &meta})
+					_, err = here.PatchTeam(t.Context(), &game.PatchTeam{
+						Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id}, Meta: &meta,
+					})
 				}
 				if err != nil {
 					t.Error(err)
@@ -125,7 +129,8 @@ func TestStaleAfterRestart(t *testing.T) {
 				}
 			}
 			for n := range teams {
-				if _, err := w.Submit(t.Context(), i%3, clustertest.TeamID(n), "free", "wrong", fmt.Sprint("k", i)); err != nil {
+				_, err := w.Submit(t.Context(), i%3, clustertest.TeamID(n), "free", "wrong", fmt.Sprint("k", i))
+				if err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -158,7 +163,8 @@ func TestStaleAfterRestart(t *testing.T) {
 						}
 						responses.Add(1)
 						if team.Submitted < answers && asked > time.Duration(age) {
-							t.Errorf("%d of %d submissions, read %v after the last, are reported as at most %v old", team.Submitted, answers, asked, time.Duration(age))
+							t.Errorf("%d of %d submissions, read %v after the last, are reported as at most %v old",
+								team.Submitted, answers, asked, time.Duration(age))
 						}
 					})
 				}

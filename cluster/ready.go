@@ -37,7 +37,8 @@ func check(name string, ok bool, detail string) Check {
 // balancer at once. That covers elections, partitions without a quorum, replicas that are being added
 // to replace a failed node's, and the loss of the controller's quorum while partitions still work.
 func (n *Node) Ready() []Check {
-	c, incomplete := n.servingChecks(), n.membership.Incomplete()
+	c := n.servingChecks()
+	incomplete := n.membership.Incomplete()
 	return []Check{
 		c.controller,
 		check("table", n.meta.Synced(), "the current partition table has not been received"),
@@ -45,7 +46,8 @@ func (n *Node) Ready() []Check {
 		n.checkApply(),
 		check("members", incomplete == nil, fmt.Sprint(incomplete)),
 		n.disk.check(n.conf.Dir),
-		check("address", !n.heartbeats.LastResponse().Unreachable, "other nodes cannot reach this one at "+n.conf.Advertise),
+		check("address", !n.heartbeats.LastResponse().Unreachable,
+			"other nodes cannot reach this one at "+n.conf.Advertise),
 		c.calls, n.checkClock(), n.logTimes.check(), c.duty, c.stopping,
 	}
 }
@@ -128,7 +130,8 @@ func (n *Node) checkReplicas(controllerDown bool) Check {
 		return check("replicas", false, `all data of this node is corrupt or lost: see "cairn partitions recover --help"`)
 	}
 	lagging := n.laggingReplicas(retained)
-	return check("replicas", lagging == 0 || controllerDown, fmt.Sprintf("%d replicas have not caught up or have no contact with a leader", lagging))
+	return check("replicas", lagging == 0 ||
+		controllerDown, fmt.Sprintf("%d replicas have not caught up or have no contact with a leader", lagging))
 }
 
 // hasLostAllData reports whether all of this node's replicas are corrupt, or have been replaced with
@@ -149,13 +152,15 @@ func (n *Node) hasLostAllData() bool {
 func (n *Node) laggingReplicas(retained map[fsm.PartitionID]bool) (count int) {
 	st := n.meta.State()
 	// The state shows failed nodes. Quorums lost to corruption are known only from heartbeats.
-	up, lost := heartbeat.Up(st), n.heartbeats.LastResponse().Lost
+	up := heartbeat.Up(st)
+	lost := n.heartbeats.LastResponse().Lost
 	for _, row := range st.Partitions() {
 		for _, t := range row.Target {
 			if t.Replica.Node != n.id.Node || retained[row.ID] || slices.Contains(lost, row.ID) {
 				continue
 			}
-			if heartbeat.Table(nil).HasQuorum(heartbeat.TargetVoters(row), up) && !n.replicas.Ready(row.ID, t, heartbeat.PartitionTimeout(st)) {
+			if heartbeat.Table(nil).HasQuorum(heartbeat.TargetVoters(row), up) &&
+				!n.replicas.Ready(row.ID, t, heartbeat.PartitionTimeout(st)) {
 				count++
 			}
 		}
@@ -167,7 +172,8 @@ func (n *Node) checkClock() Check {
 	if !n.clock.Settled() {
 		return check("clock", false, "this node's clock has not been compared with the other nodes' yet")
 	}
-	return check("clock", !n.heartbeats.LastResponse().ClockOff(), fmt.Sprintf("this node's clock is off by more than %v, so it is barred from leading", clock.MaxSkew))
+	return check("clock", !n.heartbeats.LastResponse().ClockOff(),
+		fmt.Sprintf("this node's clock is off by more than %v, so it is barred from leading", clock.MaxSkew))
 }
 
 var spaceWarnings = map[store.Space]string{

@@ -34,7 +34,9 @@ func TestFailedNonvoterIsNotPromoted(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		for i := range teams {
 			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-			_, err := s.nodes[0].node.Submit(ctx, Submission{Hunt: h, Team: team(i), Clue: "a", Answer: "yes", Key: "k"})
+			_, err := s.nodes[0].node.Submit(ctx, Submission{
+				Hunt: h, Team: team(i), Clue: "a", Answer: "yes", Key: "k",
+			})
 			cancel()
 			if err != nil {
 				t.Errorf("team %d: %v", i, err)

@@ -154,7 +154,8 @@ func (s *sim) checkQuarantined(h HuntRef, teams int, gone []int, lost []fsm.Part
 		if !slices.Contains(lost, p) {
 			continue
 		}
-		if had, err := fsmgame.Query(keptState(s.t, s.nodes[gone[i%2]].data, p)).Team(h.ID, h.Incarnation, team(i)); err != nil || had.Submitted == 0 {
+		had, err := fsmgame.Query(keptState(s.t, s.nodes[gone[i%2]].data, p)).Team(h.ID, h.Incarnation, team(i))
+		if err != nil || had.Submitted == 0 {
 			s.t.Errorf("the quarantined state of team %d is %+v, %v", i, had, err)
 		}
 	}
@@ -204,7 +205,9 @@ func TestRecoverPartially(t *testing.T) {
 			t.Errorf("partition %d was planned although a node is silent: %v", gone.ID, err)
 		}
 		plan, err := s.planBy(lead)
-		if err != nil || len(plan) == 0 || slices.ContainsFunc(plan, func(r admin.Recovery) bool { return r.Partition == gone.ID }) {
+		if err != nil || len(plan) == 0 || slices.ContainsFunc(plan, func(r admin.Recovery) bool {
+			return r.Partition == gone.ID
+		}) {
 			t.Fatalf("without partition %d the plan is %+v, %v", gone.ID, plan, err)
 		}
 		s.net.isolate(s.nodes[silent].name, false)
@@ -223,10 +226,14 @@ func TestRecoverThroughCrashes(t *testing.T) {
 		gone, _, plan := s.losePlanned()
 		cmd := &controller.Recover{}
 		for _, r := range plan {
-			cmd.Partitions = append(cmd.Partitions, controller.Recovery{Partition: r.Partition, Epoch: r.Epoch, Survivor: r.Survivor})
+			cmd.Partitions = append(cmd.Partitions, controller.Recovery{
+				Partition: r.Partition, Epoch: r.Epoch, Survivor: r.Survivor,
+			})
 		}
 		s.do("decide", func(ctx context.Context) error { _, err := s.live(0).meta.Propose(ctx, cmd); return err })
-		survivor := slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.node != nil && n.node.ID() == plan[0].Survivor.Node })
+		survivor := slices.IndexFunc(s.nodes, func(n *simNode) bool {
+			return n.node != nil && n.node.ID() == plan[0].Survivor.Node
+		})
 		for i := range 8 {
 			time.Sleep(time.Duration(i) * time.Millisecond)
 			s.crash(survivor)
@@ -296,7 +303,8 @@ type fullFor struct {
 }
 
 func (f fullFor) OpenFile(name string, flag int, perm fs.FileMode) (store.File, error) {
-	if f.full.Load() && flag&os.O_CREATE != 0 && (strings.Contains(name, "snapshots/p") || strings.Contains(name, "/files/")) {
+	if f.full.Load() && flag&os.O_CREATE != 0 &&
+		(strings.Contains(name, "snapshots/p") || strings.Contains(name, "/files/")) {
 		return nil, syscall.ENOSPC
 	}
 	return f.OS.OpenFile(name, flag, perm)
@@ -307,7 +315,9 @@ func (s *sim) onFillingDisk(i int) *atomic.Bool {
 	full := &atomic.Bool{}
 	s.crash(i)
 	s.stored = func(*simNode) store.Options {
-		return store.Options{OnFatal: func(err error) { s.t.Error(err) }, NoSync: true, Segment: 1 << 20, FS: fullFor{full: full}}
+		return store.Options{
+			OnFatal: func(err error) { s.t.Error(err) }, NoSync: true, Segment: 1 << 20, FS: fullFor{full: full},
+		}
 	}
 	s.start(i)
 	return full
@@ -353,7 +363,8 @@ func recoverOntoFullDisk(t *testing.T, corrupt bool) {
 			return err
 		})
 		time.Sleep(10 * time.Second)
-		if _, err := s.plan(row.ID); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "is being recovered") {
+		if _, err := s.plan(row.ID); fsm.KindOf(err) != fsm.Conflict ||
+			!strings.Contains(err.Error(), "is being recovered") {
 			t.Errorf("planning again returned %v", err)
 		}
 		full.Store(false)

@@ -160,13 +160,15 @@ func TestRecoverStaleController(t *testing.T) {
 		s.whole(3)
 		s.remembered(h, 12)
 		for i := range 12 {
-			if sub, err := s.submit(i, h, team(i), "b", "yes", "after"); err != nil || sub.Verdict != game.VerdictCorrect {
+			sub, err := s.submit(i, h, team(i), "b", "yes", "after")
+			if err != nil || sub.Verdict != game.VerdictCorrect {
 				t.Fatalf("under the recovered version of the hunt: %+v, %v", sub, err)
 			}
 		}
 		s.put(1, strings.ReplaceAll(simHunt, `"yes"`, `"no"`))
 		for i := range 12 {
-			if sub, err := s.submit(i, h, team(i), "free", "no", "new"); err != nil || sub.Verdict != game.VerdictCorrect {
+			sub, err := s.submit(i, h, team(i), "free", "no", "new")
+			if err != nil || sub.Verdict != game.VerdictCorrect {
 				t.Fatalf("under a new document: %+v, %v", sub, err)
 			}
 		}

@@ -58,7 +58,8 @@ func (s *sim) loseWhole(between func()) (gone controller.Partition) {
 	}
 	s.until("they are marked down, and all others vote in the controller", func() bool {
 		for i, n := range s.nodes {
-			if m := s.member(i); n.node == nil && m.State != controller.Down || n.node != nil && m.Controller == "non_voter" {
+			m := s.member(i)
+			if n.node == nil && m.State != controller.Down || n.node != nil && m.Controller == "non_voter" {
 				return false
 			}
 		}
@@ -71,14 +72,18 @@ func (s *sim) loseWhole(between func()) (gone controller.Partition) {
 // controller.
 func (s *sim) bystander(gone controller.Partition) int {
 	lead := s.controllerLeader()
-	return slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.node != nil && n != s.nodes[lead] && !gone.HasTarget(n.id) })
+	return slices.IndexFunc(s.nodes, func(n *simNode) bool {
+		return n.node != nil && n != s.nodes[lead] && !gone.HasTarget(n.id)
+	})
 }
 
 // emptied returns the partitions whose target lies entirely on the nodes of gone.
 func emptied(table []controller.Partition, gone controller.Partition) map[fsm.PartitionID]bool {
 	out := map[fsm.PartitionID]bool{}
 	for _, row := range table {
-		out[row.ID] = !slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return !gone.HasTarget(t.Replica.Node) })
+		out[row.ID] = !slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool {
+			return !gone.HasTarget(t.Replica.Node)
+		})
 	}
 	return out
 }
@@ -100,13 +105,15 @@ func TestRecreate(t *testing.T) {
 		s.played(h, teams)
 		time.Sleep(5 * time.Second)
 		gone := s.loseWhole(func() {
-			if plan, err := s.plan(); slices.ContainsFunc(plan, func(r admin.Recovery) bool { return r.RecreateOn != "" }) {
+			plan, err := s.plan()
+			if slices.ContainsFunc(plan, func(r admin.Recovery) bool { return r.RecreateOn != "" }) {
 				t.Errorf("got a plan before all of its nodes were down: %+v, %v", plan, err)
 			}
 		})
 		plan, err := s.plan()
 		at := slices.IndexFunc(plan, func(r admin.Recovery) bool { return r.Partition == gone.ID })
-		if err != nil || at < 0 || plan[at].RecreateOn == "" || len(plan[at].Fenced) != 3 || gone.HasTarget(plan[at].RecreateOn) {
+		if err != nil || at < 0 || plan[at].RecreateOn == "" || len(plan[at].Fenced) != 3 ||
+			gone.HasTarget(plan[at].RecreateOn) {
 			t.Fatalf("nothing of partition %d is left, and the plan is %+v, %v", gone.ID, plan, err)
 		}
 		empty := emptied(s.live(0).meta.State().Partitions(), gone)
@@ -147,7 +154,9 @@ func TestRecreate(t *testing.T) {
 			s.start(i)
 		}
 		s.until("the old nodes are back", func() bool {
-			return !slices.ContainsFunc(dead, func(i int) bool { return s.member(i).Status != "alive" || !s.nodes[i].node.meta.Synced() })
+			return !slices.ContainsFunc(dead, func(i int) bool {
+				return s.member(i).Status != "alive" || !s.nodes[i].node.meta.Synced()
+			})
 		})
 		s.whole(3)
 		check()
@@ -169,7 +178,8 @@ func (s *sim) playAgain(in map[fsm.PartitionID]bool, h HuntRef, teams int) {
 			})
 			return err
 		})
-		if sub, err := s.submit(i, h, team(i), "a", "yes", "again"); err != nil || sub.Replayed || sub.Verdict != game.VerdictCorrect {
+		sub, err := s.submit(i, h, team(i), "a", "yes", "again")
+		if err != nil || sub.Replayed || sub.Verdict != game.VerdictCorrect {
 			s.t.Errorf("team %d plays again: %+v, %v", i, sub, err)
 		}
 	}

@@ -24,8 +24,13 @@ func (s *sim) importGuesses(h HuntRef) {
 	var all sync.WaitGroup
 	for i := range rejudgedTeams {
 		all.Go(func() {
-			for n, answer := range []string{"no", []string{"maybe", "Maybe!", "never"}[i%3], []string{"yes", "maybe"}[i%2]} {
-				in := Submission{Hunt: h, Team: team(i), Clue: "free", Answer: answer, Key: fmt.Sprint(n), At: fsm.Time(1 + 10*n + i%25)}
+			for n, answer := range []string{
+				"no", []string{"maybe", "Maybe!", "never"}[i%3], []string{"yes", "maybe"}[i%2],
+			} {
+				in := Submission{
+					Hunt: h, Team: team(i), Clue: "free", Answer: answer, Key: fmt.Sprint(n),
+					At: fsm.Time(1 + 10*n + i%25),
+				}
 				if _, err := s.live(i).Submit(s.t.Context(), in); err != nil {
 					s.t.Error(err)
 				}
@@ -36,7 +41,9 @@ func (s *sim) importGuesses(h HuntRef) {
 }
 
 func organizerOf(ctx context.Context, n *Node) (game.Guesses, error) {
-	session, err := n.game().Authorize(ctx, game.Request{Who: &game.Principal{Role: game.RoleAdmin}, Access: game.AccessOrganize, Hunt: "h", Fresh: true})
+	session, err := n.game().Authorize(ctx, game.Request{
+		Who: &game.Principal{Role: game.RoleAdmin}, Access: game.AccessOrganize, Hunt: "h", Fresh: true,
+	})
 	return session.Guesses(), err
 }
 
@@ -53,7 +60,8 @@ func acceptMaybe(ctx context.Context, n *Node) (changes []fsmgame.ClueChange, er
 		if err != nil {
 			return changes, err
 		}
-		if changes = append(changes, step.Changes...); step.Done {
+		changes = append(changes, step.Changes...)
+		if step.Done {
 			return changes, nil
 		}
 		r.From, r.Version = step.Next, organizer.Version()
@@ -81,7 +89,8 @@ func (s *sim) rejudgeOutcome(node int, h HuntRef) (o rejudgeOutcome) {
 		o.rows, o.stats = board.Rows, stats.Clues
 		for i := range rejudgedTeams {
 			entries, _, err := n.game().Store.Timeline(ctx, h, team(i), 0, 10, Stale)
-			if o.records = append(o.records, len(entries)); err != nil {
+			o.records = append(o.records, len(entries))
+			if err != nil {
 				return err
 			}
 		}
@@ -118,12 +127,15 @@ func TestRejudgeSurvivesFailover(t *testing.T) {
 			running.Go(func() { changes, err = acceptMaybe(ctx, n) })
 			if fault != "none" {
 				s.awaitPartialRejudge(survivor, h)
-				if s.crash(victim); through == victim {
+				s.crash(victim)
+				if through == victim {
 					cancel()
 				}
 			}
-			if running.Wait(); through == victim {
-				if changes, err = acceptMaybe(t.Context(), survivor); len(changes) == 0 || len(changes) >= len(wantChanges) {
+			running.Wait()
+			if through == victim {
+				changes, err = acceptMaybe(t.Context(), survivor)
+				if len(changes) == 0 || len(changes) >= len(wantChanges) {
 					t.Errorf("the second run made %d of %d changes", len(changes), len(wantChanges))
 				}
 			} else if fault == "none" {
@@ -195,7 +207,8 @@ func TestFeedAcrossPartitions(t *testing.T) {
 			}
 			newestFirst := slices.IsSortedFunc(got, func(a, b fsmgame.FeedPosition) int { return b.Compare(a) })
 			if n := len(got); n != want || !newestFirst || len(slices.Compact(got)) != want {
-				t.Errorf("answer %q: %d submissions, want %d different ones; in order: %v", answer, n, want, newestFirst)
+				t.Errorf("answer %q: %d submissions, want %d different ones; in order: %v",
+					answer, n, want, newestFirst)
 			}
 		}
 	})

@@ -36,7 +36,8 @@ func TestReplaceEveryDisk(t *testing.T) {
 		f.converge(0, 1, 2)
 		check()
 		for i, old := range former {
-			if m, _ := f.live(0).meta.State().Member(old.ID()); m.State != controller.Left || f.nodes[i].id == old.ID() {
+			m, _ := f.live(0).meta.State().Member(old.ID())
+			if m.State != controller.Left || f.nodes[i].id == old.ID() {
 				t.Errorf("the former %s: %+v", old.Name(), m)
 			}
 		}

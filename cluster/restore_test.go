@@ -25,7 +25,9 @@ import (
 
 func restoreArchive(t *testing.T, archive []byte, path string) (*restore.Result, error) {
 	return restore.Restore(t.Context(), restore.Source{Archive: bytes.NewReader(archive), Game: fsmgame.NewHunt},
-		restore.Target{Path: path, Now: time.Now(), Store: store.Options{Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf}})
+		restore.Target{
+			Path: path, Now: time.Now(), Store: store.Options{Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf},
+		})
 }
 
 func (s *sim) takeArchive() []byte {
@@ -59,7 +61,9 @@ func (s *sim) restored(archive []byte, n int) *sim {
 
 // teams returns an admin's operations on a team of the hunt h.
 func (n *Node) teams(ctx context.Context, id fsm.TeamID) (game.Teams, error) {
-	s, err := n.game().Authorize(ctx, game.Request{Who: &game.Principal{Role: game.RoleAdmin}, Access: game.AccessOrganize, Hunt: "h", Team: id})
+	s, err := n.game().Authorize(ctx, game.Request{
+		Who: &game.Principal{Role: game.RoleAdmin}, Access: game.AccessOrganize, Hunt: "h", Team: id,
+	})
 	return game.Teams{Session: s}, err
 }
 
@@ -144,16 +148,19 @@ func TestRestoreReusesNoNumber(t *testing.T) {
 		r.do("read the hunt", func(ctx context.Context) error {
 			info, err := r.live(0).FreshHunt(ctx, h.ID)
 			if err == nil && info.Version <= oldEdited.Version {
-				t.Errorf("the restored hunt has version %d, and the old cluster reached %d", info.Version, oldEdited.Version)
+				t.Errorf("the restored hunt has version %d, and the old cluster reached %d",
+					info.Version, oldEdited.Version)
 			}
 			return err
 		})
 		tokens, edited, created := proceed(r, "new")
 		if edited.Version <= oldEdited.Version || created.Incarnation <= oldCreated.Incarnation {
-			t.Errorf("version %d and incarnation %d, after the old cluster's %d and %d", edited.Version, created.Incarnation, oldEdited.Version, oldCreated.Incarnation)
+			t.Errorf("version %d and incarnation %d, after the old cluster's %d and %d",
+				edited.Version, created.Incarnation, oldEdited.Version, oldCreated.Incarnation)
 		}
 		for i := range tokens {
-			if valid, stale := r.checkTeamToken(tokens[i]), r.checkTeamToken(oldTokens[i]); valid != nil || fsm.KindOf(stale) != fsm.Unauthenticated {
+			valid, stale := r.checkTeamToken(tokens[i]), r.checkTeamToken(oldTokens[i])
+			if valid != nil || fsm.KindOf(stale) != fsm.Unauthenticated {
 				t.Errorf("token %d: the new one yields %v, the old cluster's %v", i, valid, stale)
 			}
 		}
@@ -182,7 +189,10 @@ func TestRestoredClusterIsSeparate(t *testing.T) {
 		r.start(2)
 		r.settle()
 		for key, s := range map[string]*sim{"old": old, "new": r} {
-			s.do("submit", func(context.Context) error { _, err := s.submit(0, h, team(0), "free", "no", key); return err })
+			s.do("submit", func(context.Context) error {
+				_, err := s.submit(0, h, team(0), "free", "no", key)
+				return err
+			})
 		}
 		time.Sleep(30 * time.Second) // virtual time, in which the old cluster redials
 		for key, s := range map[string]*sim{"old": old, "new": r} {
@@ -194,8 +204,13 @@ func TestRestoredClusterIsSeparate(t *testing.T) {
 				return err
 			})
 		}
-		for _, via := range []struct{ node, token string }{{r.nodes[0].name, old.tokens.JoinToken}, {old.nodes[0].name, r.tokens.JoinToken}} {
-			stranger := &sim{t: t, net: old.net, nodes: []*simNode{nil, {name: "x", via: via.node, data: filepath.Join(scratch(t), "data")}}}
+		for _, via := range []struct{ node, token string }{
+			{r.nodes[0].name, old.tokens.JoinToken}, {old.nodes[0].name, r.tokens.JoinToken},
+		} {
+			stranger := &sim{
+				t: t, net: old.net,
+				nodes: []*simNode{nil, {name: "x", via: via.node, data: filepath.Join(scratch(t), "data")}},
+			}
 			stranger.nodes[0], stranger.tokens.JoinToken = old.nodes[0], via.token
 			if err := stranger.tryStart(1); err == nil {
 				stranger.crash(1)
@@ -209,7 +224,8 @@ func TestRestoredClusterIsSeparate(t *testing.T) {
 				t.Errorf("%s does not hold the photo", r.nodes[i].name)
 			}
 		}
-		if r.eraseAll(); len(keys) != 1 || !slices.Equal(objects.keys(), keys) {
+		r.eraseAll()
+		if len(keys) != 1 || !slices.Equal(objects.keys(), keys) {
 			t.Errorf("the bucket had %v, and has %v after an erasure in the restored cluster", keys, objects.keys())
 		}
 		old.readable(photos)
@@ -250,7 +266,10 @@ func TestHuntDeletedDuringBackup(t *testing.T) {
 		defer old.close()
 		h, guess := old.create(1), "a guess that must not remain"
 		photo := old.photos(40, 0)[0]
-		old.do("submit", func(context.Context) error { _, err := old.submit(0, h, team(0), "free", guess, "k"); return err })
+		old.do("submit", func(context.Context) error {
+			_, err := old.submit(0, h, team(0), "free", guess, "k")
+			return err
+		})
 		earlier := old.takeArchive()
 		old.do("delete", func(ctx context.Context) error { return old.live(0).DeleteHunt(ctx, "h") })
 		old.until("the hunt is forgotten", func() bool { return len(old.live(0).meta.State().Deleted()) == 0 })
@@ -266,7 +285,8 @@ func TestHuntDeletedDuringBackup(t *testing.T) {
 		}
 		r.do("read", func(ctx context.Context) error {
 			teams, _, err := r.live(0).Teams(ctx, again, "", 10, Default)
-			if _, lookup := r.live(0).download(ctx, "h", clustertest.MediaID(photo)); err == nil && (len(teams) > 0 || fsm.KindOf(lookup) != fsm.NotFound) {
+			_, lookup := r.live(0).download(ctx, "h", clustertest.MediaID(photo))
+			if err == nil && (len(teams) > 0 || fsm.KindOf(lookup) != fsm.NotFound) {
 				t.Errorf("the new hunt has %d teams, and the photo yields %v", len(teams), lookup)
 			}
 			return err

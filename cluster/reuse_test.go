@@ -44,7 +44,8 @@ func TestReplicaIsReused(t *testing.T) {
 		}
 		s.crash(to) // not detected yet
 		s.do("move it", func(ctx context.Context) error {
-			_, err := s.nodes[lead].node.meta.Propose(ctx, &controller.SetTargets{Changes: []controller.TargetChange{c}})
+			_, err := s.nodes[lead].node.meta.Propose(ctx,
+				&controller.SetTargets{Changes: []controller.TargetChange{c}})
 			return err
 		})
 		fewest, gone := 3, false
@@ -62,7 +63,8 @@ func TestReplicaIsReused(t *testing.T) {
 			t.Error("vacuous test: the target never changed")
 		}
 		if !isTarget(table()[at], old) || fewest < 3 {
-			t.Errorf("%s had %s, and its new target is %+v; the minimum number of voters was %d", s.nodes[s.number(old.Node)].name, old, table()[at].Target, fewest)
+			t.Errorf("%s had %s, and its new target is %+v; the minimum number of voters was %d",
+				s.nodes[s.number(old.Node)].name, old, table()[at].Target, fewest)
 		}
 		s.remembered(h, 8)
 	})

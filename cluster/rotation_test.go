@@ -64,7 +64,8 @@ func (s keySim) awaitGeneration(number uint64) {
 			if sn.node == nil {
 				continue
 			}
-			if k := s.held(i); k.Rotating() || k.Latest.Number != number || k.Compare(sn.node.meta.State().Keys()) != 0 {
+			k := s.held(i)
+			if k.Rotating() || k.Latest.Number != number || k.Compare(sn.node.meta.State().Keys()) != 0 {
 				return false
 			}
 		}
@@ -96,7 +97,8 @@ func (s keySim) healthy() {
 	s.until("all running nodes reach each other", func() bool {
 		for _, from := range s.nodes {
 			for _, to := range s.nodes {
-				if from != to && from.node != nil && to.node != nil && from.node.router.Ping(s.t.Context(), to.id) != nil {
+				if from != to && from.node != nil && to.node != nil &&
+					from.node.router.Ping(s.t.Context(), to.id) != nil {
 					return false
 				}
 			}
@@ -139,7 +141,8 @@ func TestRotationIsSeamless(t *testing.T) {
 		for i, sn := range s.nodes {
 			load.Go(func() {
 				for n := 0; ctx.Err() == nil; n++ {
-					if _, err := s.submit(i, s.hunt, team(i), "free", fmt.Sprint("no ", n), fmt.Sprint("load", n)); err != nil {
+					_, err := s.submit(i, s.hunt, team(i), "free", fmt.Sprint("no ", n), fmt.Sprint("load", n))
+					if err != nil {
 						t.Errorf("a submission through %s: %v", sn.name, err)
 					}
 					time.Sleep(20 * time.Millisecond)
@@ -165,7 +168,8 @@ func TestRotationIsSeamless(t *testing.T) {
 
 // TestRotationSurvivesCrashes crashes nodes at the moment when one of them has stored a phase.
 func TestRotationSurvivesCrashes(t *testing.T) {
-	victims := map[string][]int{"leader": {0}, "follower": {1}, "majority": {0, 1}, "all": {1, 2, 0}} // relative to the leader
+	// relative to the leader
+	victims := map[string][]int{"leader": {0}, "follower": {1}, "majority": {0, 1}, "all": {1, 2, 0}}
 	for phase := controller.Distributing; phase <= controller.Complete; phase++ {
 		for name, offsets := range victims {
 			t.Run(fmt.Sprint(phase, "/", name), func(t *testing.T) {
@@ -260,7 +264,9 @@ func TestSkippedMemberIsDisconnected(t *testing.T) {
 		if _, err := s.begin(other, false); err != nil {
 			t.Fatal(err)
 		}
-		s.until("the member has only the new keys", func() bool { return s.held(late).Latest.Number == 2 && !s.held(late).Rotating() })
+		s.until("the member has only the new keys", func() bool {
+			return s.held(late).Latest.Number == 2 && !s.held(late).Rotating()
+		})
 	})
 }
 
@@ -279,7 +285,8 @@ func TestJoinDuringRotation(t *testing.T) {
 		if b, err := s.begin(lead, false); err != nil || len(b.JoinTokens) != 1 {
 			t.Fatalf("began %+v, %v", b, err)
 		}
-		if _, _, err := s.live(lead).auth.CreateToken(t.Context(), noAct, "join", "", 0, 0); fsm.KindOf(err) != fsm.Conflict {
+		if _, _, err := s.live(lead).auth.CreateToken(t.Context(), noAct, "join", "", 0,
+			0); fsm.KindOf(err) != fsm.Conflict {
 			t.Errorf("a join token during the rotation: %v", err)
 		}
 		s.nodes = append(s.nodes, &simNode{name: "n3", data: t.TempDir() + "/data", via: "n0"})
@@ -289,7 +296,8 @@ func TestJoinDuringRotation(t *testing.T) {
 		s.nodes[3].bare = true // it uses the secret instead
 		s.start(3)
 		if k := s.held(3); k.Phase != controller.Distributing || len(k.Latest.Envelopes) != 3 {
-			t.Fatalf("precondition failed: the node joined in the phase %s, with %d envelopes", k.Phase, len(k.Latest.Envelopes))
+			t.Fatalf("precondition failed: the node joined in the phase %s, with %d envelopes",
+				k.Phase, len(k.Latest.Envelopes))
 		}
 		s.crash(3) // it misses the remaining steps
 		s.net.silence(failed, false)
@@ -370,7 +378,8 @@ func TestRotationAndTeamTokens(t *testing.T) {
 		if err := check(issue()); err != nil {
 			t.Errorf("a new token: %v", err)
 		}
-		if now := s.live(0).id.Keys.Load().Latest.Secrets; now.HashKey != app.HashKey || now.DocumentKey != app.DocumentKey {
+		now := s.live(0).id.Keys.Load().Latest.Secrets
+		if now.HashKey != app.HashKey || now.DocumentKey != app.DocumentKey {
 			t.Error("the hash key or the document key changed")
 		}
 	})

@@ -30,12 +30,14 @@ func TestLastLeaderFirst(t *testing.T) {
 		}
 		var asked []fsm.NodeID
 		for range 2 {
-			if err := n.router.Route(t.Context(), rpc.GroupOf(0), rpc.Call{Remote: func(_ context.Context, to fsm.NodeID) error {
-				if asked = append(asked, to); to != other {
-					return fsm.NotLeaderError(other)
-				}
-				return nil
-			}}); err != nil {
+			if err := n.router.Route(t.Context(),
+				rpc.GroupOf(0), rpc.Call{Remote: func(_ context.Context, to fsm.NodeID) error {
+					asked = append(asked, to)
+					if to != other {
+						return fsm.NotLeaderError(other)
+					}
+					return nil
+				}}); err != nil {
 				t.Error(err)
 			}
 		}
@@ -62,12 +64,15 @@ func TestRetryDoesNotOverwrite(t *testing.T) {
 		}
 		status := func(to game.TeamStatus) func(context.Context, *Node) error {
 			return func(ctx context.Context, n *Node) error {
-				_, err := n.PatchTeam(ctx, &game.PatchTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}, Status: &to})
+				_, err := n.PatchTeam(ctx, &game.PatchTeam{
+					Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}, Status: &to,
+				})
 				return err
 			}
 		}
 		s.lostThen(rpc.GroupOf(0), status(game.Active), status(game.Disqualified))
-		if got, _, err := s.nodes[0].node.Team(t.Context(), h, team(0), Default); err != nil || got.Status != game.Disqualified {
+		if got, _, err := s.nodes[0].node.Team(t.Context(), h, team(0), Default); err != nil ||
+			got.Status != game.Disqualified {
 			t.Errorf("the team that was disqualified last is %+v, %v", got, err)
 		}
 		s.lostThen(rpc.ControllerGroup, set("draft"), set("paused"))

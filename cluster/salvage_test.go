@@ -45,7 +45,9 @@ func (s *sim) corrupt(p fsm.PartitionID, copies int, wholly bool) {
 func TestReadyWithCorruptPartition(t *testing.T) {
 	for _, copies := range []int{2, 3} {
 		for _, wholly := range []bool{false, true} {
-			t.Run(fmt.Sprint(copies, wholly), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { readyWhileRotten(t, copies, wholly) }) })
+			t.Run(fmt.Sprint(copies, wholly), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) { readyWhileRotten(t, copies, wholly) })
+			})
 		}
 	}
 }
@@ -127,7 +129,8 @@ func TestSalvageThroughCrashes(t *testing.T) {
 		s.until("a new incarnation is assigned", func() bool {
 			var known bool // false until the node has read its log
 			row, known = s.live(0).meta.State().Partition(corrupted)
-			return known && len(s.live(0).replicas.Salvageable()) == 1 && row.Target[0].Replica.Incarnation > s.live(0).replicas.Damaged()[corrupted].Incarnation
+			return known && len(s.live(0).replicas.Salvageable()) == 1 &&
+				row.Target[0].Replica.Incarnation > s.live(0).replicas.Damaged()[corrupted].Incarnation
 		})
 		s.do("decide", func(ctx context.Context) error {
 			_, err := s.live(0).meta.Propose(ctx, &controller.Recover{Partitions: []controller.Recovery{{
@@ -149,7 +152,9 @@ func TestSalvageThroughCrashes(t *testing.T) {
 // The partition must be reported as lost, and recreated when the operator accepts that.
 func TestRecreateCorruptPartition(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
-		t.Run(fmt.Sprint(nodes), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { refoundRotten(t, nodes) }) })
+		t.Run(fmt.Sprint(nodes), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { refoundRotten(t, nodes) })
+		})
 	}
 }
 
@@ -174,7 +179,8 @@ func refoundRotten(t *testing.T, nodes int) {
 	s.settle()
 	for i := range teams {
 		sub, err := s.submit(i, h, team(i), "a", "yes", "k")
-		if lost := s.of(h, i) == corrupted; lost && fsm.KindOf(err) != fsm.NotFound || !lost && (err != nil || !sub.Replayed) {
+		lost := s.of(h, i) == corrupted
+		if lost && fsm.KindOf(err) != fsm.NotFound || !lost && (err != nil || !sub.Replayed) {
 			t.Errorf("team %d, of partition %d: %+v, %v", i, s.of(h, i), sub, err)
 		}
 	}

@@ -30,7 +30,8 @@ func TestSurvivorIsLost(t *testing.T) {
 		survivor := 4
 		s.recoverFrom(survivor)
 		highest := s.discardAndCrash(survivor)
-		if c, err := s.inherit(1); fsm.KindOf(err) != fsm.Conflict || !c.Saved || !strings.Contains(err.Error(), "n4, which is reachable") {
+		if c, err := s.inherit(1); fsm.KindOf(err) != fsm.Conflict || !c.Saved ||
+			!strings.Contains(err.Error(), "n4, which is reachable") {
 			t.Errorf("recovered from %+v while the survivor is reachable: %v", c, err)
 		}
 		s.crash(survivor)
@@ -136,8 +137,11 @@ func (s *sim) hasController(i int) bool {
 // that node must find a complete copy, and survive an interruption itself.
 func TestSavedCopyThroughCrashes(t *testing.T) {
 	for name, stop := range map[string]func(id *identity.Identity){
-		"before it has a new name":     func(id *identity.Identity) { id.Renew = id.Incarnation + 1<<21 },
-		"while the replica is deleted": func(id *identity.Identity) { id.Renewing, id.Incarnation = true, id.Incarnation+1<<21 },
+		"before it has a new name": func(id *identity.Identity) { id.Renew = id.Incarnation + 1<<21 },
+		"while the replica is deleted": func(id *identity.Identity) {
+			id.Renewing = true
+			id.Incarnation = id.Incarnation + 1<<21
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -188,7 +192,8 @@ func TestSavedCopyThroughCrashes(t *testing.T) {
 				s.start(1)
 				s.until("both follow the new history", func() bool {
 					s.again()
-					return s.nodes[0].node.meta.Synced() && s.nodes[1].node.id.Incarnation > admin.MinSkip && s.nodes[1].node.meta.Synced()
+					return s.nodes[0].node.meta.Synced() && s.nodes[1].node.id.Incarnation > admin.MinSkip &&
+						s.nodes[1].node.meta.Synced()
 				})
 				s.remembered(h, 4)
 			})

@@ -81,7 +81,8 @@ func (b *seedResults) add(t *testing.T, r seedRow) {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	if _, err := file.Write(append(line, '\n')); err != nil { // a single write, since concurrent runs may share the file
+	// a single write, since concurrent runs may share the file
+	if _, err := file.Write(append(line, '\n')); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -128,12 +129,15 @@ func (b *seedResults) table() string {
 		}
 	}
 	var out strings.Builder
-	fmt.Fprintf(&out, "%-28s %6s %9s %9s %9s %9s %8s %9s %8s %9s %9s %8s %7s %6s\n", "nemesis", "seeds", "virtual h", "ops",
+	fmt.Fprintf(&out, "%-28s %6s %9s %9s %9s %9s %8s %9s %8s %9s %9s %8s %7s %6s\n",
+		"nemesis", "seeds", "virtual h", "ops",
 		"acked", "under", "unknown", "unapplied", "tasks", "elections", "snapshots", "faults", "caught", "failed")
 	for _, name := range sortedKeys(sums) {
 		s := sums[name]
-		fmt.Fprintf(&out, "%-28s %6d %9.2f %9d %9d %9d %8d %9d %8d %9d %9d %8d %7d %6d\n", name, s.seeds, s.Virtual.Hours(), s.Summary.Ops,
-			s.Summary.Acked, s.Summary.Under, s.Summary.Unknown, s.Summary.NotApplied, s.Summary.AdminTasks, s.Elections, s.Snapshots, s.Summary.Faults, s.Caught, s.failed)
+		fmt.Fprintf(&out, "%-28s %6d %9.2f %9d %9d %9d %8d %9d %8d %9d %9d %8d %7d %6d\n",
+			name, s.seeds, s.Virtual.Hours(), s.Summary.Ops,
+			s.Summary.Acked, s.Summary.Under, s.Summary.Unknown, s.Summary.NotApplied, s.Summary.AdminTasks,
+			s.Elections, s.Snapshots, s.Summary.Faults, s.Caught, s.failed)
 	}
 	return out.String()
 }

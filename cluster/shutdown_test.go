@@ -61,7 +61,10 @@ func TestConcurrentShutdown(t *testing.T) {
 				t.Errorf("%d nodes took %v to transfer leadership", len(stop), took)
 			}
 			if len(stop) < 3 {
-				if led := s.view().Nodes; !slices.ContainsFunc(led, func(m admin.NodeView) bool { return m.ID == s.nodes[2].id && m.Leading == s.partitions }) {
+				led := s.view().Nodes
+				if !slices.ContainsFunc(led, func(m admin.NodeView) bool {
+					return m.ID == s.nodes[2].id && m.Leading == s.partitions
+				}) {
 					time.Sleep(time.Second) // until it has sent a heartbeat
 				}
 				if m := s.member(2); m.Leading != s.partitions {
@@ -107,7 +110,9 @@ func TestSlowNodeTransfers(t *testing.T) {
 			return slices.ContainsFunc(n.replicas.Groups(), func(g *raftgroup.Group) bool { return g.Leads() })
 		}
 		now := time.Now()
-		n.heartbeats.HandleResponse(heartbeat.Response{Node: s.nodes[0].id, Clock: n.clock.Time(), Slow: true}, now, now)
+		n.heartbeats.HandleResponse(heartbeat.Response{
+			Node: s.nodes[0].id, Clock: n.clock.Time(), Slow: true,
+		}, now, now)
 		time.Sleep(time.Second)
 		for time.Since(now) < replica.BarDuration {
 			if leads() {

@@ -37,7 +37,8 @@ type sim struct {
 	nodes  []*simNode
 	tokens membership.InitialTokens
 
-	partitions int                          // both the minimum and the maximum, so only a manual split changes the table; 0 runs the defaults
+	// both the minimum and the maximum, so only a manual split changes the table; 0 runs the defaults
+	partitions int
 	stored     func(*simNode) store.Options // nil uses the real file system
 	tune       func(*simNode, *Config)      // optional; adjusts a node's configuration
 }
@@ -113,8 +114,10 @@ func (s *sim) open(i int, sn *simNode) (*Node, *store.Dir, error) {
 		return nil, nil, err
 	}
 	conf := Config{
-		Dir: dir, Listener: s.net.listen(sn.name), Dial: s.net.dialer(sn.name), Advertise: sn.name, HTTP: sn.name + ":80",
-		Name: cmp.Or(sn.called, sn.name), Version: "test", Partitions: s.partitions, MaxPartitions: s.partitions, Logger: slog.New(slog.DiscardHandler),
+		Dir: dir, Listener: s.net.listen(sn.name), Dial: s.net.dialer(sn.name), Advertise: sn.name,
+		HTTP: sn.name + ":80",
+		Name: cmp.Or(sn.called, sn.name), Version: "test", Partitions: s.partitions, MaxPartitions: s.partitions,
+		Logger: slog.New(slog.DiscardHandler),
 		Attach: attachGame, Phase: rand.N(time.Second),
 		Fatal:   sn.fatal,
 		Left:    func() { sn.left.Store(true) },

@@ -60,11 +60,14 @@ func (s *sim) populate(teams int) {
 				envelope := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Key: "create"}
 				code := fsmgame.NewJoinCode(h.ID, team(i), rand.Uint64())
 				sealed := s.live(0).auth.Cipher().Seal("join code", binary.BigEndian.AppendUint64(nil, uint64(code)))
-				_, _, err := s.live(0).CreateTeam(s.t.Context(), &fsmgame.CreateTeam{Envelope: envelope, Name: "T", JoinCode: fsmgame.SealedCode(sealed)})
+				_, _, err := s.live(0).CreateTeam(s.t.Context(), &fsmgame.CreateTeam{
+					Envelope: envelope, Name: "T", JoinCode: fsmgame.SealedCode(sealed),
+				})
 				if err == nil {
 					_, err = s.submit(0, h.Ref(), team(i), "a", []string{"yes", "maybe", "no"}[i%3], "k")
 				}
-				if session, _ := s.live(0).teams(s.t.Context(), team(i)); err == nil && i%10 == 0 {
+				session, _ := s.live(0).teams(s.t.Context(), team(i))
+				if err == nil && i%10 == 0 {
 					_, _, err = session.Inbox().Ask(s.t.Context(), "ask", "", "Where?", "")
 				}
 				if err != nil {
@@ -109,7 +112,8 @@ var readsOfAllPartitions = map[string]func(context.Context, *game.Session) (any,
 			if err != nil {
 				return nil, err
 			}
-			if changes = append(changes, step.Changes...); step.Done {
+			changes = append(changes, step.Changes...)
+			if step.Done {
 				return []any{changes, step.Next.Teams, step.Total}, nil
 			}
 			r.From, r.Version = step.Next, s.Version()
@@ -183,7 +187,8 @@ func TestReadsDuringSplit(t *testing.T) {
 			for query := range 4 {
 				hooks.countdown.Store(int64(query + 1))
 				if got := run(name); !reflect.DeepEqual(got, want[name]) {
-					t.Errorf("%s with a split before query %d:\n%.300s\nwant\n%.300s", name, query, fmt.Sprint(got), fmt.Sprint(want[name]))
+					t.Errorf("%s with a split before query %d:\n%.300s\nwant\n%.300s",
+						name, query, fmt.Sprint(got), fmt.Sprint(want[name]))
 				}
 				if hooks.countdown.Swap(0) > 0 { // the operation has no more queries
 					break

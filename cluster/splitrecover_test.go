@@ -48,7 +48,9 @@ func TestRecoverFromReplicaThatMissedSplit(t *testing.T) {
 						plan, _ = s.plan(ids...)
 						return len(plan) == len(ids) && s.member(survivor).State == controller.Alive
 					})
-					s.do("recover", func(ctx context.Context) error { return s.live(0).admin.Recover(ctx, noAct, plan) })
+					s.do("recover", func(ctx context.Context) error {
+						return s.live(0).admin.Recover(ctx, noAct, plan)
+					})
 					time.Sleep(10 * time.Second)
 				}
 				s.remembered(h, teams)
@@ -101,7 +103,8 @@ func TestRecoverControllerThatMissedSplit(t *testing.T) {
 		s.until("every node has both partitions in the new history", func() bool {
 			s.again()
 			for _, sn := range s.nodes {
-				if n := sn.node; n.id.Incarnation <= admin.MinSkip || !n.meta.Synced() || len(n.meta.State().Partitions()) != 2 {
+				n := sn.node
+				if n.id.Incarnation <= admin.MinSkip || !n.meta.Synced() || len(n.meta.State().Partitions()) != 2 {
 					return false
 				}
 			}

@@ -94,7 +94,8 @@ func TestStreamsFollowSplits(t *testing.T) {
 		play := func(when string, teams ...fsm.TeamID) {
 			for _, id := range teams {
 				guesses++
-				if _, err := s.submit(guesses, h, id, "free", fmt.Sprint("guess ", guesses), fmt.Sprint(guesses)); err != nil {
+				_, err := s.submit(guesses, h, id, "free", fmt.Sprint("guess ", guesses), fmt.Sprint(guesses))
+				if err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -104,7 +105,8 @@ func TestStreamsFollowSplits(t *testing.T) {
 				for _, r := range streams[id] {
 					r.update(func() {
 						if err != nil || r.err != nil || r.resets > 0 || !slices.Equal(r.entries, want) {
-							t.Fatalf("%s, team %s has %d of %d entries and %d resets: %v, %v", when, id, len(r.entries), len(want), r.resets, r.err, err)
+							t.Fatalf("%s, team %s has %d of %d entries and %d resets: %v, %v",
+								when, id, len(r.entries), len(want), r.resets, r.err, err)
 						}
 					})
 				}
@@ -163,7 +165,9 @@ func TestWebhookFollowsSplits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimTuned(t, 3, 1, func(_ *simNode, c *Config) {
 			c.Attach = func(e engine.Engine) engine.Hooks {
-				service := game.New(e, game.Config{WebhookNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})
+				service := game.New(e, game.Config{
+					WebhookNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
+				})
 				return gameHooks{service.Hooks(), service}
 			}
 		})
@@ -179,10 +183,14 @@ func TestWebhookFollowsSplits(t *testing.T) {
 		})
 		time.Sleep(time.Second)
 		s.played(h, teams)
-		s.until("a rejected event delays only a part of its partition", func() bool { return receiver.teamsWith("a") > teams/2 })
+		s.until("a rejected event delays only a part of its partition", func() bool {
+			return receiver.teamsWith("a") > teams/2
+		})
 		for _, at := range []fsm.Slot{fsm.SlotOf(h.ID, team(0)), 12_345, 54_321} { // within the ranges of cursors
 			s.splitsFinished()
-			s.do("split", func(ctx context.Context) error { return s.live(0).client.Split(ctx, s.live(0).client.Locate(at), at) })
+			s.do("split", func(ctx context.Context) error {
+				return s.live(0).client.Split(ctx, s.live(0).client.Locate(at), at)
+			})
 		}
 		for i := range teams {
 			if _, err := s.submit(i, h, team(i), "b", "yes", "b"); err != nil {
@@ -192,7 +200,9 @@ func TestWebhookFollowsSplits(t *testing.T) {
 		receiver.mu.Lock()
 		receiver.rejected = ""
 		receiver.mu.Unlock()
-		s.until("all events have arrived once and in order", func() bool { return receiver.teamsWith("a", "b") == teams })
+		s.until("all events have arrived once and in order", func() bool {
+			return receiver.teamsWith("a", "b") == teams
+		})
 	})
 }
 
@@ -206,7 +216,10 @@ func TestUploadDuringSplit(t *testing.T) {
 		defer s.close()
 		s.create(8)
 		photo, session := randomPhoto(), game.Media{}
-		s.do("authorize", func(ctx context.Context) (err error) { session, err = s.live(1).media(ctx, "h"); return err })
+		s.do("authorize", func(ctx context.Context) (err error) {
+			session, err = s.live(1).media(ctx, "h")
+			return err
+		})
 		content := &interruptedReader{bytes.NewReader(photo), func() { time.AfterFunc(time.Second, gate.begin(s)) }}
 		s.do("upload", func(ctx context.Context) error {
 			_, err := session.Upload(ctx, game.Upload{Team: teamIn(true), Size: -1, Body: content})
@@ -285,7 +298,9 @@ func TestPurgeKeepsFilesOfMovedTeams(t *testing.T) {
 		"unseeded replica": func(s *sim, _ splitGate) func() {
 			s.crash(2)
 			s.stored = func(*simNode) store.Options {
-				return store.Options{FS: withoutChildDirectory{}, NoSync: true, Segment: 1 << 20, SnapshotsOf: replica.SnapshotsOf}
+				return store.Options{
+					FS: withoutChildDirectory{}, NoSync: true, Segment: 1 << 20, SnapshotsOf: replica.SnapshotsOf,
+				}
 			}
 			s.start(2)
 			s.settle()
@@ -301,9 +316,13 @@ func TestPurgeKeepsFilesOfMovedTeams(t *testing.T) {
 				s.create(8)
 				photo := randomPhoto()
 				for _, upper := range []bool{false, true} {
-					s.do("upload", func(ctx context.Context) error { return s.live(0).uploadPhoto(ctx, "h", teamIn(upper), photo) })
+					s.do("upload", func(ctx context.Context) error {
+						return s.live(0).uploadPhoto(ctx, "h", teamIn(upper), photo)
+					})
 				}
-				s.until("all nodes have the photo", func() bool { return s.holds(0, photo) && s.holds(1, photo) && s.holds(2, photo) })
+				s.until("all nodes have the photo", func() bool {
+					return s.holds(0, photo) && s.holds(1, photo) && s.holds(2, photo)
+				})
 				s.stopNodes() // until a restart, a recent upload protects its file
 				for i := range s.nodes {
 					s.start(i)
@@ -339,8 +358,12 @@ func TestBackupDuringSplits(t *testing.T) {
 		partitions     int
 	}{
 		// The archive has the partitions 0, 1 and 3 of four.
-		"after one snapshot and before another": {during: func(s *sim, _ splitGate) { s.split(0); s.split(1) }, partitions: 3},
-		"that is not published yet":             {before: func(s *sim, g splitGate) { time.AfterFunc(3*time.Second, g.begin(s)) }, partitions: 3},
+		"after one snapshot and before another": {
+			during: func(s *sim, _ splitGate) { s.split(0); s.split(1) }, partitions: 3,
+		},
+		"that is not published yet": {
+			before: func(s *sim, g splitGate) { time.AfterFunc(3*time.Second, g.begin(s)) }, partitions: 3,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -352,7 +375,9 @@ func TestBackupDuringSplits(t *testing.T) {
 				keys, photos := s.longGuesses(h, teams, 400), [][]byte{}
 				for i := range teams {
 					photos = append(photos, randomPhoto())
-					s.do("upload", func(ctx context.Context) error { return s.live(i).uploadPhoto(ctx, "h", team(i), photos[i]) })
+					s.do("upload", func(ctx context.Context) error {
+						return s.live(i).uploadPhoto(ctx, "h", team(i), photos[i])
+					})
 				}
 				out := &interruptedBuffer{at: 1}
 				if test.before != nil {

@@ -23,7 +23,9 @@ func TestSizeSplitHalvesChosenIDs(t *testing.T) {
 		n := s.live(0)
 		meta := strings.Repeat("x", game.MaxMeta)
 		for i, created := 0, 0; created < teams; i++ {
-			e := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: fsm.TeamID(fmt.Sprint("x", i)), Key: "k"}
+			e := partition.Envelope{
+				Hunt: h.ID, Incarnation: h.Incarnation, Team: fsm.TeamID(fmt.Sprint("x", i)), Key: "k",
+			}
 			if fsm.SlotOf(h.ID, e.Team) >= 64 {
 				continue
 			}

@@ -42,10 +42,14 @@ type splitRun struct {
 // runSplit runs script, heals all faults, and requires that the split has completed.
 func runSplit(t *testing.T, nodes int, script func(t *testing.T, s *splitRun)) {
 	t.Helper()
-	size := faultSize{seed: rand.Uint64() >> 32, nodes: nodes, most: nodes, partitions: 1, look: 200 * time.Millisecond, reassign: 20 * time.Second, trailing: shortTrailing}
+	size := faultSize{
+		seed: rand.Uint64() >> 32, nodes: nodes, most: nodes, partitions: 1, look: 200 * time.Millisecond,
+		reassign: 20 * time.Second, trailing: shortTrailing,
+	}
 	size.play = clustertest.Workload{
 		Seed: size.seed, Clients: splitTeams, PerTeam: 1, Rounds: 1, Round: time.Minute, Pause: 500 * time.Millisecond,
-		Timeout: 8 * time.Second, Editors: 1, Edits: time.Second, TablePoll: time.Second, BoardPoll: 500 * time.Millisecond,
+		Timeout: 8 * time.Second, Editors: 1, Edits: time.Second, TablePoll: time.Second,
+		BoardPoll: 500 * time.Millisecond,
 	}
 	size.script = func(w *faultWorld) {
 		time.Sleep(6 * time.Second) // the teams score, and the controller's voters are promoted
@@ -146,8 +150,8 @@ var splitParties = []struct {
 }
 
 // TestCrashAtEverySplitStep crashes each party after each step of a split. The party restarts after a
-// crash, after a power cut or with an empty disk, or it never returns. The long form covers all four; the short form one for
-// each pair.
+// crash, after a power cut or with an empty disk, or it never returns. The long form covers all four; the short
+// form one for each pair.
 func TestCrashAtEverySplitStep(t *testing.T) {
 	for n, step := range splitSteps {
 		for m, party := range splitParties {
@@ -185,7 +189,8 @@ func (s *splitRun) crashAfter(step splitStep, fate string, choose func(*splitRun
 		s.t.Fatalf("precondition failed: the step %q was not logged", step)
 	}
 	s.nodes[s.leader].onDisk.Store(nil)
-	if sn := s.nodes[victims[0]]; fate == "empty disk" {
+	sn := s.nodes[victims[0]]
+	if fate == "empty disk" {
 		sn.data, sn.replaced = sn.data+".new", true
 	}
 	if fate != "permanent" {
@@ -232,12 +237,14 @@ func (s *splitRun) failSeeding(at int32, power bool) bool {
 		fail := func(path string, allocates bool) error {
 			name, _ := filepath.Rel(sn.data, path)
 			registry := name == "." || strings.HasPrefix(name, "replicas")
-			seeding := strings.Contains(name, "p0001") || ops.Load() > 0 && (name == "snapshots" || strings.HasPrefix(name, "files") || registry)
+			seeding := strings.Contains(name, "p0001") ||
+				ops.Load() > 0 && (name == "snapshots" || strings.HasPrefix(name, "files") || registry)
 			// A failure to sync, or to write the registry, ends the process.
 			if !seeding || !power && (!allocates || registry) || ops.Add(1) < at {
 				return nil
 			}
-			if reached.Store(true); !power {
+			reached.Store(true)
+			if !power {
 				return syscall.ENOSPC
 			}
 			sn.onDisk.Store(nil)
@@ -332,7 +339,8 @@ func TestFollowerMissesTheSplit(t *testing.T) {
 					s.blockSeeding(other)
 				}
 				s.die(s.rng, []int{late}, true)
-				if s.request(s.leader); when == "after" {
+				s.request(s.leader)
+				if when == "after" {
 					s.awaitFinished()
 				}
 				s.compactParent(s.leader, other)
@@ -370,11 +378,15 @@ func (s *splitRun) compactParent(nodes ...int) {
 func TestSplitWithoutController(t *testing.T) {
 	runSplit(t, 5, func(t *testing.T, s *splitRun) {
 		begin := func() { s.request(s.leader) }
-		s.crashAtStep(splitSteps[0], false, time.Minute, begin, func(*simNode) []int { return slices.Concat(s.outsiders, s.followers[:1]) })
+		s.crashAtStep(splitSteps[0], false, time.Minute, begin, func(*simNode) []int {
+			return slices.Concat(s.outsiders, s.followers[:1])
+		})
 		if len(s.table()) != 1 || s.unfinishedSplit() == "" {
 			t.Fatal("precondition failed: the split has not stopped between steps 1 and 2")
 		}
-		for team, want := range map[fsm.TeamID]clustertest.Outcome{s.lower: clustertest.OK, s.upper: clustertest.NotApplied} {
+		for team, want := range map[fsm.TeamID]clustertest.Outcome{
+			s.lower: clustertest.OK, s.upper: clustertest.NotApplied,
+		} {
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 			_, err := s.Team(ctx, s.followers[1], team)
 			if got, _ := clustertest.OutcomeOf(err); got != want {
@@ -396,7 +408,8 @@ func TestVotersStayDuringSplit(t *testing.T) {
 		for _, i := range append(s.outsiders, s.leader) {
 			change.Target = append(change.Target, controller.DesiredReplica{Node: s.nodeAt(i).ID(), Voter: true})
 		}
-		if _, err := n.meta.Propose(t.Context(), &controller.SetTargets{Changes: []controller.TargetChange{change}}); err != nil {
+		_, err := n.meta.Propose(t.Context(), &controller.SetTargets{Changes: []controller.TargetChange{change}})
+		if err != nil {
 			t.Fatalf("precondition failed: %v", err)
 		}
 		time.Sleep(15 * time.Second)
@@ -431,7 +444,8 @@ func TestRequestsBeforePublication(t *testing.T) {
 				s.played(s.second, splitTeams)
 				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 				defer cancel()
-				res, err := s.nodeAt(s.leader).replicas.Get(0).Propose(ctx, partition.Split(1, s.table()[0].Range, halfway))
+				res, err := s.nodeAt(s.leader).replicas.Get(0).Propose(ctx,
+					partition.Split(1, s.table()[0].Range, halfway))
 				if err != nil || res.Err != nil || len(s.table()) != 1 {
 					t.Fatalf("precondition failed: %v, %v", err, res.Err)
 				}
@@ -449,7 +463,10 @@ func (s *splitRun) checkWrite(ctx context.Context) error {
 	for fsm.SlotOf(s.hunt.ID, id) < halfway {
 		id += "x"
 	}
-	create := &game.CreateTeam{Envelope: partition.Envelope{Hunt: s.hunt.ID, Incarnation: s.hunt.Incarnation, Team: id, Key: "create"}, Name: "T"}
+	create := &game.CreateTeam{
+		Envelope: partition.Envelope{Hunt: s.hunt.ID, Incarnation: s.hunt.Incarnation, Team: id, Key: "create"},
+		Name:     "T",
+	}
 	if _, _, err := s.nodeAt(s.leader).CreateTeam(ctx, create); err != nil {
 		return err
 	}
@@ -468,7 +485,8 @@ func (s *splitRun) checkBroadcast(ctx context.Context) error {
 		s.nodeAt(i).replicas.Get(1).View(func(m *partition.Machine) { installed, _ = m.Installed(info.ID) })
 	}
 	if installed.Version != info.Version {
-		return fmt.Errorf("version %d of a hunt was acknowledged, but the child has version %d", info.Version, installed.Version)
+		return fmt.Errorf("version %d of a hunt was acknowledged, but the child has version %d",
+			info.Version, installed.Version)
 	}
 	return nil
 }

@@ -159,7 +159,9 @@ func TestReplayIsNotLoad(t *testing.T) {
 		version := lead.meta.State().TableVersion()
 		for range 60 {
 			time.Sleep(time.Second)
-			if busy := slices.Max(lead.coordinator.PlacementView(lead.meta.State(), lead.coordinator.Heartbeats(), time.Now()).Rate); busy > 1 {
+			busy := slices.Max(lead.coordinator.PlacementView(lead.meta.State(), lead.coordinator.Heartbeats(),
+				time.Now()).Rate)
+			if busy > 1 {
 				t.Fatalf("an idle partition reports %.0f events per second", busy)
 			}
 		}
@@ -208,7 +210,8 @@ func TestLostPartition(t *testing.T) {
 				continue
 			}
 			err := sn.node.admin.Leave(t.Context(), noAct, sn.id)
-			if holds[s.nodes[i].id] && (fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "partitions recover")) {
+			if holds[s.nodes[i].id] &&
+				(fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "partitions recover")) {
 				t.Errorf("leaving with the last copy of a partition: %v", err)
 			}
 			if !holds[s.nodes[i].id] && err == nil {
@@ -242,7 +245,8 @@ func TestNoOtherLeader(t *testing.T) {
 		if err := drain(2); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "no other node") {
 			t.Errorf("draining the last one that serves: %v", err)
 		}
-		if err := s.live(2).admin.Transfer(t.Context(), noAct, 0, s.nodes[0].id); fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "draining") {
+		err := s.live(2).admin.Transfer(t.Context(), noAct, 0, s.nodes[0].id)
+		if fsm.KindOf(err) != fsm.Conflict || !strings.Contains(err.Error(), "draining") {
 			t.Errorf("a drained node takes over: %v", err)
 		}
 	})

@@ -33,9 +33,13 @@ func (a thief) as(node fsm.NodeID) transport.Credentials {
 // listen runs a node port at the address "thief", and counts the requests that reach it.
 func (a thief) listen(creds transport.Credentials, reached *int) (stop func()) {
 	l, err := transport.New(transport.Config{
-		Credentials: creds, Listener: a.net.listen("thief"), Resolve: func(fsm.NodeID) (string, bool) { return "", false },
-		Handle: func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) { *reached++; return nil, nil },
-		Join:   func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) { *reached++; return nil, nil },
+		Credentials: creds, Listener: a.net.listen("thief"),
+		Resolve: func(fsm.NodeID) (string, bool) { return "", false },
+		Handle: func(context.Context, fsm.NodeID, uint8, uint32, []byte) ([]byte, error) {
+			*reached++
+			return nil, nil
+		},
+		Join: func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) { *reached++; return nil, nil },
 	})
 	if err != nil {
 		a.t.Fatal(err)
@@ -148,7 +152,8 @@ func TestStolenDataDirectory(t *testing.T) {
 		attack(false)
 		derived := s.live(0).auth.DeriveKey("test")
 		s.rotate(false)
-		if now := s.live(0).auth.DeriveKey("test"); bytes.Equal(now, derived) || !bytes.Equal(now, s.live(1).auth.DeriveKey("test")) {
+		now := s.live(0).auth.DeriveKey("test")
+		if bytes.Equal(now, derived) || !bytes.Equal(now, s.live(1).auth.DeriveKey("test")) {
 			t.Error("a derived key is unchanged, or differs between members")
 		}
 		attack(true)

@@ -82,7 +82,8 @@ func TestStreamsSurviveLeaderChanges(t *testing.T) {
 		play := func(via int) {
 			for i := range teams {
 				guesses++
-				if _, err := s.submit(via, h, team(i), "free", fmt.Sprint("guess ", guesses), fmt.Sprint(guesses)); err != nil {
+				_, err := s.submit(via, h, team(i), "free", fmt.Sprint("guess ", guesses), fmt.Sprint(guesses))
+				if err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -93,7 +94,8 @@ func TestStreamsSurviveLeaderChanges(t *testing.T) {
 				want, _, err := s.live(home).game().Store.Timeline(ctx, h, team(i), 0, 1000, Default)
 				r.update(func() {
 					if err != nil || r.err != nil || r.resets > 0 || !slices.Equal(r.entries, want) {
-						t.Fatalf("%s, team %d has %d of %d entries and %d resets: %v, %v", when, i, len(r.entries), len(want), r.resets, r.err, err)
+						t.Fatalf("%s, team %d has %d of %d entries and %d resets: %v, %v",
+							when, i, len(r.entries), len(want), r.resets, r.err, err)
 					}
 				})
 			}
@@ -136,7 +138,8 @@ func TestCutOffNodeEndsStreams(t *testing.T) {
 				t.Errorf("the stream: %v; its node: %v; another: %v", r.err, n.Serving(), s.live(0).Serving())
 			}
 		})
-		if s.live(0).BeginShutdown(); s.live(0).Serving() == nil {
+		s.live(0).BeginShutdown()
+		if s.live(0).Serving() == nil {
 			t.Error("a stopping node keeps its streams")
 		}
 	})

@@ -82,11 +82,14 @@ func hasOneMember(st *controller.State) bool {
 // warnIgnoredSettings logs the flags that differ from the cluster's settings.
 func (n *Node) warnIgnoredSettings(st *controller.State) {
 	warn := func(flag string, requested, actual any) {
-		n.log.Warn("flag ignored: the setting was fixed when the cluster was bootstrapped", "flag", flag, "requested", requested, "actual", actual)
+		n.log.Warn("flag ignored: the setting was fixed when the cluster was bootstrapped", "flag", flag,
+			"requested", requested, "actual", actual)
 	}
 	if token := n.conf.InitialAdminToken; token != "" {
 		if _, ok := st.TokenByHash(transport.HashToken(token)); !ok {
-			n.log.Warn("the initial admin token is not valid: the cluster was bootstrapped with another one, or it was revoked")
+			n.log.Warn(
+				"the initial admin token is not valid: the cluster was bootstrapped with another one, or it was revoked",
+			)
 		}
 	}
 	for flag, pair := range map[string][2]time.Duration{

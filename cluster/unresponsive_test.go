@@ -18,7 +18,9 @@ import (
 func TestShortDeadlineIsNotUnresponsive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var silent atomic.Int64
-		s := newSimTuned(t, 3, simPartitions, func(_ *simNode, c *Config) { c.Events.Unresponsive = func() { silent.Add(1) } })
+		s := newSimTuned(t, 3, simPartitions, func(_ *simNode, c *Config) {
+			c.Events.Unresponsive = func() { silent.Add(1) }
+		})
 		defer s.close()
 		h := s.create(8)
 		for _, other := range s.nodes[1:] { // silent, with its connections open
@@ -33,10 +35,12 @@ func TestShortDeadlineIsNotUnresponsive(t *testing.T) {
 			}
 		}
 		silent.Store(0)
-		if ask(10 * time.Millisecond); silent.Load() > 0 {
+		ask(10 * time.Millisecond)
+		if silent.Load() > 0 {
 			t.Errorf("counted %d times although the caller allowed no time", silent.Load())
 		}
-		if ask(10 * time.Second); silent.Load() == 0 {
+		ask(10 * time.Second)
+		if silent.Load() == 0 {
 			t.Error("an unresponsive node was not counted")
 		}
 	})
@@ -58,7 +62,9 @@ func TestLostCallCountsOnce(t *testing.T) {
 		var all sync.WaitGroup
 		for i := range many {
 			all.Go(func() {
-				in := Submission{Hunt: h, Team: team(0), Clue: "a", Answer: "no", Key: fmt.Sprint(i), Class: admission.Bulk}
+				in := Submission{
+					Hunt: h, Team: team(0), Clue: "a", Answer: "no", Key: fmt.Sprint(i), Class: admission.Bulk,
+				}
 				if _, err := s.live((lead+1)%3).Submit(t.Context(), in); err != nil {
 					t.Error(err)
 				}

@@ -30,7 +30,8 @@ func TestViewAfterLeaderChange(t *testing.T) {
 			begin := time.Now()
 			for _, n := range s.view().Nodes {
 				if n.Status != "alive" {
-					t.Errorf("change %d: after %v the new leader reports %s as %s", i, time.Since(begin), n.Name, n.Status)
+					t.Errorf("change %d: after %v the new leader reports %s as %s",
+						i, time.Since(begin), n.Name, n.Status)
 				}
 			}
 			if err := s.live(old).admin.CheckCanLead(t.Context(), next.ID()); err != nil {
@@ -45,7 +46,10 @@ func TestViewAfterLeaderChange(t *testing.T) {
 // were sent while only some partitions existed.
 func TestViewAfterBootstrap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &sim{t: t, partitions: simPartitions, net: newMemNet(), nodes: []*simNode{{name: "n0", data: scratch(t) + "/data"}}}
+		s := &sim{
+			t: t, partitions: simPartitions, net: newMemNet(),
+			nodes: []*simNode{{name: "n0", data: scratch(t) + "/data"}},
+		}
 		defer s.close()
 		s.stored = func(*simNode) store.Options {
 			disk := crashfs.New(scratch(t))
@@ -109,8 +113,11 @@ func TestViewOfLargestCluster(t *testing.T) {
 				m := messages[id]
 				m.Node = id
 				m.Replicas = append(m.Replicas, heartbeat.Replica{
-					Partition: fsm.PartitionID(p), Replica: name, Leader: name, Term: 3, Last: 1 << 20, Applied: 1 << 20, Rate: 100.0 / 7, Steady: 100.0 / 3,
-					Snapshot: &controller.Snapshot{Partition: fsm.PartitionID(p), Replica: name, Index: 1 << 20, Size: 1 << 20},
+					Partition: fsm.PartitionID(p), Replica: name, Leader: name, Term: 3, Last: 1 << 20,
+					Applied: 1 << 20, Rate: 100.0 / 7, Steady: 100.0 / 3,
+					Snapshot: &controller.Snapshot{
+						Partition: fsm.PartitionID(p), Replica: name, Index: 1 << 20, Size: 1 << 20,
+					},
 				})
 				messages[id] = m
 			}

@@ -76,9 +76,12 @@ func (n *Node) buildDataPlane() (err error) {
 		Join: func(ctx context.Context, remote string, pub *ecdsa.PublicKey, req []byte) ([]byte, error) {
 			return n.membership.HandleJoin(ctx, remote, pub, req)
 		},
-		Secret: transport.SecretServer{Secret: n.conf.Secret, Handle: func(ctx context.Context, remote string, pub *ecdsa.PublicKey, req []byte) ([]byte, error) {
-			return n.membership.HandleSecret(ctx, remote, pub, req)
-		}},
+		Secret: transport.SecretServer{
+			Secret: n.conf.Secret,
+			Handle: func(ctx context.Context, remote string, pub *ecdsa.PublicKey, req []byte) ([]byte, error) {
+				return n.membership.HandleSecret(ctx, remote, pub, req)
+			},
+		},
 		Reject: func(id fsm.NodeID) error { return n.membership.RejectPeer(id) },
 		Member: n.book.Allows, Events: events,
 	})
@@ -90,19 +93,24 @@ func (n *Node) buildDataPlane() (err error) {
 		Self: n.id.Node, Link: n.link, Locator: locator, Member: n.book.Allows, Logger: n.log,
 		Forwarded: n.conf.Events.Forwarded, Unresponsive: n.conf.Events.Unresponsive,
 	})
-	n.meta = meta.New(n.ctx, meta.Config{Dir: n.conf.Dir, Identity: n.id, Router: n.router, Raft: n.raftConfig(meta.Name), Restart: n.conf.Restart})
+	n.meta = meta.New(n.ctx, meta.Config{
+		Dir: n.conf.Dir, Identity: n.id, Router: n.router, Raft: n.raftConfig(meta.Name), Restart: n.conf.Restart,
+	})
 	n.replicas, err = replica.NewSet(n.ctx, replica.Config{
 		Dir: n.conf.Dir, Identity: n.id, Clock: n.clock, Router: n.router, Meta: n.meta, Raft: n.raftConfig,
-		Tracer: n.conf.Tracer, Logger: n.log, Fatal: n.conf.Fatal, Committed: n.conf.Events.Committed, Rejected: n.conf.Events.Rejected,
+		Tracer: n.conf.Tracer, Logger: n.log, Fatal: n.conf.Fatal, Committed: n.conf.Events.Committed,
+		Rejected: n.conf.Events.Rejected,
 	})
 	if err != nil {
 		return err
 	}
 	locator.Set = n.replicas
-	n.client, n.leadership = replica.NewClient(n.replicas), replica.NewLeadership(n.replicas)
+	n.client = replica.NewClient(n.replicas)
+	n.leadership = replica.NewLeadership(n.replicas)
 	n.manager = replica.NewManager(n.replicas, func() []fsm.PartitionID { return n.heartbeats.LastResponse().Lost })
 	n.blobs, err = blobs.New(n.ctx, blobs.Config{
-		Dir: n.conf.Dir, Cluster: n.id.Cluster, Router: n.router, Meta: n.meta, Replicas: n.replicas, Clock: n.clock, Log: n.log, Objects: n.conf.Objects,
+		Dir: n.conf.Dir, Cluster: n.id.Cluster, Router: n.router, Meta: n.meta, Replicas: n.replicas, Clock: n.clock,
+		Log: n.log, Objects: n.conf.Objects,
 	})
 	return err
 }
@@ -127,12 +135,14 @@ func (n *Node) buildControlPlane() {
 		Split: n.client.Split, DidSplit: n.conf.Events.Split, Log: n.log,
 	})
 	n.admin = admin.New(admin.Config{
-		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Replicas: n.replicas, Diverged: n.conf.Events.Diverged,
+		Meta: n.meta, Router: n.router, Clock: n.clock, Poller: poller, Replicas: n.replicas,
+		Diverged:    n.conf.Events.Diverged,
 		BackupEvery: n.conf.Backups.Every,
 		Split:       n.client.Split, DidSplit: n.conf.Events.Split, Log: n.log,
 	})
 	n.backups = backup.New(n.ctx, backup.Config{
-		Link: n.link, Router: n.router, Meta: n.meta, Replicas: n.replicas, Blobs: n.blobs, Clock: n.clock, Auth: n.auth,
+		Link: n.link, Router: n.router, Meta: n.meta, Replicas: n.replicas, Blobs: n.blobs,
+		Clock: n.clock, Auth: n.auth,
 		Version: n.conf.Version, Schedule: n.conf.Backups, Log: n.log,
 	})
 }
@@ -196,12 +206,14 @@ func transportEvents(log *slog.Logger, disconnected func(fsm.NodeID)) transport.
 			if !log.Enabled(context.Background(), level) {
 				return
 			}
-			last, now := loggedAt.Load(), time.Now().UnixNano()
+			last := loggedAt.Load()
+			now := time.Now().UnixNano()
 			if now-last < int64(rejectionLogInterval) || !loggedAt.CompareAndSwap(last, now) {
 				suppressed.Add(1)
 				return
 			}
-			log.Log(context.Background(), level, "connection rejected", "remote", remote, "err", err, "suppressed", suppressed.Swap(0))
+			log.Log(context.Background(), level, "connection rejected", "remote", remote, "err", err,
+				"suppressed", suppressed.Swap(0))
 		},
 		AcceptFailed: func(err error) { log.Error("cannot accept connections on the node port", "err", err) },
 	}

@@ -40,7 +40,7 @@ const (
 	SkipNotAvailable                 // the clue cannot be skipped, or not before Error.At
 	ClueClosed                       // the clue has closed, or the team has skipped it
 	WouldFinish                      // the code would end the team's play, which the request forbids
-	Moved                            // the partition does not own the slot; find the one that does (internal to the cluster)
+	Moved                            // the partition does not own the slot (internal to the cluster)
 	BudgetExceeded                   // the hunt has used its storage budget
 	kindEnd
 )

@@ -95,7 +95,8 @@ func TestSplitSlotsCoversOnce(t *testing.T) {
 			if int(r.First) != next || r.Last < r.First {
 				t.Fatalf("%d ranges: range %d is %v and should begin at %d", n, i, r, next)
 			}
-			if !r.Contains(r.First) || !r.Contains(r.Last) || r.First > 0 && r.Contains(r.First-1) || r.Last < Slots-1 && r.Contains(r.Last+1) {
+			if !r.Contains(r.First) || !r.Contains(r.Last) || r.First > 0 && r.Contains(r.First-1) ||
+				r.Last < Slots-1 && r.Contains(r.Last+1) {
 				t.Fatalf("%d ranges: range %v does not contain what it should", n, r)
 			}
 			size := int(r.Last) - int(r.First) + 1
@@ -123,7 +124,9 @@ func TestKindCodes(t *testing.T) {
 		t.Error("an unknown kind must map to internal")
 	}
 	// The numeric values are sent between nodes; pin both ends and the middle.
-	for k, code := range map[Kind]string{0: "internal", 6: "conflict", 13: "too_large", 18: "unavailable", 21: "not_leader"} {
+	for k, code := range map[Kind]string{
+		0: "internal", 6: "conflict", 13: "too_large", 18: "unavailable", 21: "not_leader",
+	} {
 		if k.String() != code {
 			t.Errorf("kind %d is %s and must stay %s", k, k, code)
 		}
@@ -174,13 +177,18 @@ func TestTimeRoundTrip(t *testing.T) {
 
 func TestTimeReadsAnyZone(t *testing.T) {
 	want := TimeOf(time.Date(2026, 3, 1, 12, 0, 0, 500_000_000, time.UTC))
-	for _, text := range []string{"2026-03-01T12:00:00.5Z", "2026-03-01T14:00:00.500000999+02:00", "2026-03-01T07:30:00.50-04:30"} {
+	for _, text := range []string{
+		"2026-03-01T12:00:00.5Z", "2026-03-01T14:00:00.500000999+02:00", "2026-03-01T07:30:00.50-04:30",
+	} {
 		var got Time
 		if err := got.UnmarshalText([]byte(text)); err != nil || got != want {
 			t.Errorf("%s is read as %s: %v", text, got, err)
 		}
 	}
-	for _, text := range []string{"", "now", "2026-03-01", "2026-03-01T12:00:00", "1770000000", "9999-12-31T23:59:59-05:00", "0000-01-01T00:00:00+05:00"} {
+	for _, text := range []string{
+		"", "now", "2026-03-01", "2026-03-01T12:00:00", "1770000000", "9999-12-31T23:59:59-05:00",
+		"0000-01-01T00:00:00+05:00",
+	} {
 		var got Time
 		if err := got.UnmarshalText([]byte(text)); err == nil {
 			t.Errorf("%q is read as %s", text, got)
@@ -194,7 +202,9 @@ func TestReplicaRoundTrip(t *testing.T) {
 			t.Errorf("%v comes back as %v: %v", r, back, err)
 		}
 	}
-	for _, s := range []string{"", ".", "n", "n.", ".1", "n.x", "n.-1", "n.1.2", "n.18446744073709551616", "n. 1", "n.+1"} {
+	for _, s := range []string{
+		"", ".", "n", "n.", ".1", "n.x", "n.-1", "n.1.2", "n.18446744073709551616", "n. 1", "n.+1",
+	} {
 		if r, err := ParseReplica(s); err == nil {
 			t.Errorf("%q is read as %v", s, r)
 		}

@@ -69,7 +69,8 @@ func (ps Pauses) Add(from Time, d time.Duration) Time {
 		if left <= before {
 			break
 		}
-		from, left = p.Until, left-before
+		from = p.Until
+		left = left - before
 	}
 	if from > Never-left {
 		return Never

@@ -14,7 +14,8 @@ func TestPauses(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var ps Pauses
 		for range rapid.IntRange(0, 8).Draw(t, "changes") { // in any order, as from skewed clocks
-			if at := instant.Draw(t, "at"); rapid.Bool().Draw(t, "begin") {
+			at := instant.Draw(t, "at")
+			if rapid.Bool().Draw(t, "begin") {
 				ps = ps.Begin(at)
 			} else {
 				ps = ps.End(at)

@@ -27,7 +27,8 @@ func (t Time) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
 // UnmarshalText parses RFC 3339 with any zone offset and precision.
 func (t *Time) UnmarshalText(b []byte) error {
 	p, err := time.Parse(time.RFC3339Nano, string(b))
-	if y := p.UTC().Year(); err != nil || y < 0 || y > 9999 { // a zone offset can push the year outside TimeLayout's range
+	// A zone offset can push the year outside TimeLayout's range.
+	if y := p.UTC().Year(); err != nil || y < 0 || y > 9999 {
 		return fmt.Errorf("%.40q is not a time in RFC 3339, as in 2026-05-01T18:00:00Z", b)
 	}
 	*t = TimeOf(p)

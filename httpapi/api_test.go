@@ -53,7 +53,8 @@ func TestVersions(t *testing.T) {
 	if tag := second.header.Get("ETag"); second.status != 200 || tag == first || get(first) != 200 || get(tag) != 304 {
 		t.Errorf("PUT: %d %s, ETag %s after %s", second.status, second.body, second.header.Get("ETag"), first)
 	}
-	if a := s.do(t, "PUT", "/v1/hunts/maze", org, maze, "If-Match", first); a.status != 412 || a.code(t) != "precondition_failed" {
+	if a := s.do(t, "PUT", "/v1/hunts/maze", org, maze, "If-Match", first); a.status != 412 ||
+		a.code(t) != "precondition_failed" {
 		t.Errorf("PUT of a stale version: %d %s", a.status, a.body)
 	}
 	if a := s.do(t, "PUT", "/v1/hunts/maze", org, strings.Replace(maze, `"maze"`, `"other"`, 1), "If-Match", "*"); a.status != 400 {
@@ -135,7 +136,10 @@ func TestBadRequests(t *testing.T) {
 		{"POST", "/v1/hunts/maze/teams/red/submissions", `{"clue":"gate","answer":""}`, "invalid", "answer", 400, nil},
 		{"POST", "/v1/hunts/maze/teams/red/submissions", `{"clue":"gate","answer":"x","player":"` + long + `"}`, "invalid", "player", 400, nil},
 		{"POST", "/v1/hunts/maze/teams/red/submissions", `{"clue":"gate","answer":"x"}`, "invalid", "uncompressed", 400, []string{"Content-Encoding", "gzip"}},
-		{"POST", "/v1/hunts/maze/teams/red/submissions", strings.Repeat(" ", httpapi.MaxBody+1), "too_large", "", 413, nil},
+		{
+			"POST", "/v1/hunts/maze/teams/red/submissions", strings.Repeat(" ", httpapi.MaxBody+1),
+			"too_large", "", 413, nil,
+		},
 		{"POST", "/v1/hunts", strings.Repeat(" ", httpapi.MaxHuntBody+1), "too_large", "", 413, nil},
 		{"POST", "/v1/hunts", "", "invalid", "", 400, nil},
 		{"PATCH", "/v1/hunts/maze/teams/red", `{"meta":[1]}`, "invalid", "meta", 400, nil},
@@ -181,8 +185,9 @@ func TestCutBody(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer conn.Close()
-		fmt.Fprintf(conn, "POST /v1/hunts/maze/teams/red/submissions HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n%s"+
-			`{"clue":"gate","answer":"frie`, red, framing)
+		fmt.Fprintf(conn,
+			"POST /v1/hunts/maze/teams/red/submissions HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n%s"+
+				`{"clue":"gate","answer":"frie`, red, framing)
 		if err := conn.(*net.TCPConn).CloseWrite(); err != nil {
 			t.Fatal(err)
 		}
@@ -211,11 +216,17 @@ func TestFailures(t *testing.T) {
 		readCode, retry    string
 		neverSaid, logWord string
 	}{
-		{"overloaded", &fsm.Error{Kind: fsm.Overloaded, Msg: "full", After: 1500 * time.Millisecond}, 503, 503, "overloaded", "2", "", ""},
+		{
+			"overloaded", &fsm.Error{Kind: fsm.Overloaded, Msg: "full", After: 1500 * time.Millisecond}, 503, 503,
+			"overloaded", "2", "", "",
+		},
 		{"no advice", fsm.Errorf(fsm.Unavailable, "no quorum"), 503, 503, "unavailable", "1", "", ""},
 		{"unknown", fsm.Errorf(fsm.OutcomeUnknown, "sent"), 503, 504, "unavailable", "", "", ""},
 		{"deadline", context.DeadlineExceeded, 503, 504, "unavailable", "", "context", ""},
-		{"wrapped", fmt.Errorf("ask n3: %w", fsm.Errorf(fsm.Unavailable, "no quorum")), 503, 503, "unavailable", "1", "n3", ""},
+		{
+			"wrapped", fmt.Errorf("ask n3: %w", fsm.Errorf(fsm.Unavailable, "no quorum")), 503, 503,
+			"unavailable", "1", "n3", "",
+		},
 		{"internal", errGone, 500, 500, "internal", "", "sda1", "sda1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -264,7 +275,8 @@ func TestPages(t *testing.T) {
 		s.must(t, nil, "POST", "/v1/hunts/maze/teams/t00/submissions", org, `{"clue":"gate","answer":"x"}`)
 	}
 	for _, path := range []string{
-		"/v1/hunts/maze/leaderboard", "/v1/hunts/maze/teams", "/v1/hunts/maze/teams/t00/submissions", "/v1/hunts", "/v1/tokens",
+		"/v1/hunts/maze/leaderboard", "/v1/hunts/maze/teams", "/v1/hunts/maze/teams/t00/submissions",
+		"/v1/hunts", "/v1/tokens",
 	} {
 		whole, _ := pages(t, s, path, 1000)
 		rapid.Check(t, func(rt *rapid.T) {
@@ -286,7 +298,8 @@ func pages(t *testing.T, s *server, path string, size int) (rows string, n int) 
 	t.Helper()
 	for token := ""; ; {
 		var body map[string]any
-		s.must(t, &body, "GET", fmt.Sprintf("%s?consistency=strong&page_size=%d&page_token=%s", path, size, token), apitest.Admin, "")
+		s.must(t, &body, "GET", fmt.Sprintf("%s?consistency=strong&page_size=%d&page_token=%s", path, size, token),
+			apitest.Admin, "")
 		n++
 		for _, v := range body {
 			if list, ok := v.([]any); ok {
@@ -309,7 +322,9 @@ func TestStaleness(t *testing.T) { synctest.Test(t, testStaleness) } // a cached
 func testStaleness(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
-	for _, path := range []string{"leaderboard", "stats", "teams", "teams/red", "teams/red/clues", "teams/red/submissions"} {
+	for _, path := range []string{
+		"leaderboard", "stats", "teams", "teams/red", "teams/red/clues", "teams/red/submissions",
+	} {
 		for cons, want := range map[string]string{"": "", "strong": "", "stale": "120ms"} {
 			a := s.must(t, nil, "GET", "/v1/hunts/maze/"+path+"?consistency="+cons, apitest.Organizer, "")
 			if got := a.header.Get("Cairn-Staleness"); got != want {

@@ -17,21 +17,25 @@ import (
 func archiveRoutes() []route {
 	return []route{
 		{
-			id: "exportHunt", method: "GET", path: "/v1/hunts/{hunt}/export", access: organize, summary: "Download a hunt as an archive",
+			id: "exportHunt", method: "GET", path: "/v1/hunts/{hunt}/export", access: organize,
+			summary: "Download a hunt as an archive",
 			doc: "The zip archive has the hunt file, with its answers, and the files that it refers to. With `results=true` it also has " +
 				"the teams, their events and photos, and the pauses, but no tokens or join codes. Teams are read one after another, " +
 				"so pause or close the hunt to get the results of one instant.",
 			query: []string{"results"}, plain: "application/zip", status: ok200, fresh: true, handle: exportHunt,
 		},
 		{
-			id: "importArchive", method: "POST", path: "/v1/archives", access: createHunt, summary: "Create a hunt from an archive",
+			id: "importArchive", method: "POST", path: "/v1/archives", access: createHunt,
+			summary: "Create a hunt from an archive",
 			doc: "The body is an archive from `exportHunt`. With `results=true`, its results are imported too, as by `importResults`. " +
 				"Repeating the request completes an interrupted one, and otherwise has no effect.",
 			errors: []fsm.Kind{fsm.Conflict, fsm.TooLarge},
-			query:  []string{"results", "id"}, in: fileBody{}, out: rest.ArchiveImport{}, status: ok201, handle: importArchive,
+			query:  []string{"results", "id"}, in: fileBody{}, out: rest.ArchiveImport{}, status: ok201,
+			handle: importArchive,
 		},
 		{
-			id: "importResults", method: "POST", path: "/v1/hunts/{hunt}/results", access: organize, summary: "Import the results of an archive",
+			id: "importResults", method: "POST", path: "/v1/hunts/{hunt}/results", access: organize,
+			summary: "Import the results of an archive",
 			doc: "The body is an archive from `exportHunt` with `results=true`. Its teams are created with their recorded events, which are " +
 				"not judged again, and with new tokens and join codes. A hunt without teams also takes the archive's state, pauses and freeze. " +
 				"Repeating the request completes an interrupted one. It is a conflict if a team exists with other events.",
@@ -71,7 +75,8 @@ type attachment struct {
 }
 
 func (a *attachment) Write(p []byte) (int, error) {
-	if h := a.call.w.Header(); a.call.w.status == 0 {
+	h := a.call.w.Header()
+	if a.call.w.status == 0 {
 		h.Set("Content-Type", a.media)
 		h.Set("Content-Disposition", `attachment; filename="`+a.name+`"`)
 	}
@@ -95,7 +100,8 @@ func importArchive(c *call) error {
 		if err != nil {
 			return err
 		}
-		return c.finishImport(ctx, a, rest.ArchiveImport{Created: created, Files: len(a.Media)}, results && a.Schedule != nil)
+		return c.finishImport(ctx, a, rest.ArchiveImport{Created: created, Files: len(a.Media)},
+			results && a.Schedule != nil)
 	})
 }
 
@@ -107,13 +113,17 @@ func importResults(c *call) error {
 
 // finishImport imports the results if they are wanted, and responds.
 func (c *call) finishImport(ctx context.Context, a *archive.Archive, out rest.ArchiveImport, results bool) error {
-	out.Hunt, out.HasResults = c.session.Ref().ID, a.Schedule != nil
+	out.Hunt = c.session.Ref().ID
+	out.HasResults = a.Schedule != nil
 	if results {
 		r, err := c.session.Archives().ImportResults(ctx, a)
 		if err != nil {
 			return err
 		}
-		out.Teams, out.Events, out.Replayed, out.Photos = r.Teams, r.Events, r.Replayed, r.Photos
+		out.Teams = r.Teams
+		out.Events = r.Events
+		out.Replayed = r.Replayed
+		out.Photos = r.Photos
 		c.log().Info("results imported", "hunt", out.Hunt, "teams", r.Teams, "events", r.Events, "replayed", r.Replayed)
 	}
 	if out.Created {

@@ -88,7 +88,8 @@ func (p festivalPlay) step() {
 		send("POST", team+"/submissions", `{"clue":"pose","media":"`+mediaID(content)+`"}`)
 	case n < 67:
 		var inbox struct{ Inbox []rest.InboxItem }
-		if send("GET", hunt+"/inbox", "").decode(p.t, &inbox); len(inbox.Inbox) > 0 {
+		send("GET", hunt+"/inbox", "").decode(p.t, &inbox)
+		if len(inbox.Inbox) > 0 {
 			send("POST", hunt+"/inbox/"+pick(p, inbox.Inbox...).ID+"/"+pick(p, "accept", "accept", "reject"), "{}")
 		}
 	case n < 75:
@@ -126,11 +127,14 @@ func standings(t *testing.T, s *server) (out []string) {
 	time.Sleep(2 * time.Second) // for the cache
 	s.cluster.Tick()
 	const board = "/v1/hunts/fest/leaderboard"
-	for _, path := range []string{board + "?include=all", board + "?view=public", board + "?division=north&format=csv", board + "/history"} {
+	for _, path := range []string{
+		board + "?include=all", board + "?view=public", board + "?division=north&format=csv", board + "/history",
+	} {
 		out = append(out, s.must(t, nil, "GET", path, apitest.Organizer, "").body)
 	}
 	for i := range 6 {
-		if a := s.do(t, "GET", fmt.Sprintf("/v1/hunts/fest/teams/t%d/timeline?page_size=1000", i), apitest.Organizer, ""); a.status == http.StatusOK {
+		a := s.do(t, "GET", fmt.Sprintf("/v1/hunts/fest/teams/t%d/timeline?page_size=1000", i), apitest.Organizer, "")
+		if a.status == http.StatusOK {
 			out = append(out, itemEpoch.ReplaceAllString(a.body, `$1"`))
 		}
 	}
@@ -146,7 +150,8 @@ func unzip(t *testing.T, archive string) map[string]string {
 	files := map[string]string{}
 	for _, f := range z.File {
 		content, err := fs.ReadFile(z, f.Name)
-		if files[f.Name] = string(content); err != nil {
+		files[f.Name] = string(content)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -195,7 +200,8 @@ func TestArchiveRoundTrip(t *testing.T) {
 			}
 			got, want := unzip(t, to.must(t, nil, "GET", export, apitest.Organizer, "").body), unzip(t, archive)
 			events += want["events.ndjson"]
-			if got["manifest.json"], want["manifest.json"] = "", ""; !maps.Equal(got, want) || want["media/"+mediaID("a map")+".txt"] != "a map" {
+			got["manifest.json"], want["manifest.json"] = "", ""
+			if !maps.Equal(got, want) || want["media/"+mediaID("a map")+".txt"] != "a map" {
 				t.Errorf("seed %d: the export of the import has\n%v\nwant\n%v", seed, got, want)
 			}
 		})
@@ -223,7 +229,8 @@ func TestLongHistoryIsImported(t *testing.T) {
 	if want := (rest.ArchiveImport{Hunt: "copy", Created: true, HasResults: true, Teams: 2, Events: 302}); got != want {
 		t.Errorf("imported %+v, want %+v", got, want)
 	}
-	if copied.JoinCode == "" || copied.JoinCode == old.JoinCode || strings.Contains(fmt.Sprint(unzip(t, archive)), old.JoinCode) {
+	if copied.JoinCode == "" || copied.JoinCode == old.JoinCode ||
+		strings.Contains(fmt.Sprint(unzip(t, archive)), old.JoinCode) {
 		t.Errorf("the join code %s became %s", old.JoinCode, copied.JoinCode)
 	}
 }
@@ -244,7 +251,8 @@ func TestHuntTooLargeForYAMLIsArchived(t *testing.T) {
 }
 
 func TestArchiveSentAsHuntFile(t *testing.T) {
-	if a := newServer(t).do(t, "POST", "/v1/hunts", apitest.Organizer, mazeArchive(t)); !strings.Contains(a.body, "/v1/archives") {
+	a := newServer(t).do(t, "POST", "/v1/hunts", apitest.Organizer, mazeArchive(t))
+	if !strings.Contains(a.body, "/v1/archives") {
 		t.Errorf("the response does not name the right route: %d %s", a.status, a.body)
 	}
 }
@@ -274,7 +282,8 @@ func TestBadArchives(t *testing.T) {
 	} {
 		files := maps.Clone(good)
 		files[c.file] = strings.Replace(files[c.file], c.old, c.new, 1)
-		if a := newServerFrom(t, nextDay).do(t, "POST", "/v1/archives?results=true", apitest.Organizer, rezip(files)); a.status/100 != 4 || !strings.Contains(a.body, c.want) {
+		a := newServerFrom(t, nextDay).do(t, "POST", "/v1/archives?results=true", apitest.Organizer, rezip(files))
+		if a.status/100 != 4 || !strings.Contains(a.body, c.want) {
 			t.Errorf("%.40s in %s: %d %s", c.new, c.file, a.status, a.body)
 		}
 	}
@@ -307,12 +316,14 @@ func TestLeaderboardFormats(t *testing.T) {
 			"ctftime&division=none": `{"standings":[]}` + "\n",
 		} {
 			a := s.must(t, nil, "GET", "/v1/hunts/maze/leaderboard?format="+query, "", "")
-			if a.body != want || strings.HasPrefix(a.header.Get("Content-Type"), "text/csv") != strings.HasPrefix(query, "csv") {
+			if a.body != want ||
+				strings.HasPrefix(a.header.Get("Content-Type"), "text/csv") != strings.HasPrefix(query, "csv") {
 				t.Errorf("%s is %s:\n%s\nwant\n%s", query, a.header.Get("Content-Type"), a.body, want)
 			}
 		}
 		for _, query := range []string{"xml", "csv&page_size=1"} {
-			if a := s.do(t, "GET", "/v1/hunts/maze/leaderboard?format="+query, "", ""); a.status != http.StatusBadRequest {
+			a := s.do(t, "GET", "/v1/hunts/maze/leaderboard?format="+query, "", "")
+			if a.status != http.StatusBadRequest {
 				t.Errorf("%s: %d", query, a.status)
 			}
 		}

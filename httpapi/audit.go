@@ -11,7 +11,8 @@ import (
 
 func auditRoutes() []route {
 	return []route{{
-		id: "listAuditRecords", method: "GET", path: "/v1/audit", access: createHunt, summary: "List administrative acts, newest first",
+		id: "listAuditRecords", method: "GET", path: "/v1/audit", access: createHunt,
+		summary: "List administrative acts, newest first",
 		doc: "An admin sees all acts, and an organizer those on the hunts of its token. Requests that were rejected or changed " +
 			"nothing have no record, except for splits. The list needs every partition; without a quorum, use `consistency=stale`.",
 		query: append([]string{"hunt audit", "action", "target", "actor", "since audit"}, pagedRead...),
@@ -30,15 +31,21 @@ func getAudit(c *call) error {
 			return invalid(name, fmt.Sprintf("must have at most %d bytes", audit.MaxField))
 		}
 	}
-	q := audit.Query{Hunt: fsm.HuntRef{ID: fsm.HuntID(params.Get("hunt"))}, Action: params.Get("action"), Target: params.Get("target"), Actor: params.Get("actor")}
+	q := audit.Query{
+		Hunt: fsm.HuntRef{ID: fsm.HuntID(params.Get("hunt"))}, Action: params.Get("action"),
+		Target: params.Get("target"), Actor: params.Get("actor"),
+	}
 	if q.Since, err = sinceOf(params); err != nil {
 		return err
 	}
-	l := listing{route: c.route.path, hunt: q.Hunt, filter: fmt.Sprintf("%q %q %q %d", q.Action, q.Target, q.Actor, q.Since)}
+	l := listing{
+		route: c.route.path, hunt: q.Hunt, filter: fmt.Sprintf("%q %q %q %d", q.Action, q.Target, q.Actor, q.Since),
+	}
 	if r, err := l.position(p.token); err != nil {
 		return err
 	} else if r != nil {
-		if q.Before = (audit.Key{At: fsm.Time(r.Varint()), ID: r.String(audit.MaxField)}); r.Done() != nil {
+		q.Before = (audit.Key{At: fsm.Time(r.Varint()), ID: r.String(audit.MaxField)})
+		if r.Done() != nil {
 			return errCursor
 		}
 	}
@@ -47,7 +54,10 @@ func getAudit(c *call) error {
 	if err != nil {
 		return err
 	}
-	out := rest.AuditLog{Records: convert(page.Records[:min(len(page.Records), p.size)], restAuditRecord), DroppedUntil: optionalTime(page.Dropped)}
+	out := rest.AuditLog{
+		Records:      convert(page.Records[:min(len(page.Records), p.size)], restAuditRecord),
+		DroppedUntil: optionalTime(page.Dropped),
+	}
 	if len(page.Records) > p.size {
 		var w wire.Writer
 		w.Varint(int64(page.Records[p.size-1].At))
@@ -59,7 +69,8 @@ func getAudit(c *call) error {
 
 func restAuditRecord(r *audit.Record) rest.AuditRecord {
 	return rest.AuditRecord{
-		ID: r.ID, At: r.At, Actor: rest.AuditActor(r.Actor), Action: r.Action, Hunt: r.Hunt.ID, Target: r.Target, Detail: r.Detail,
-		Count: r.Count, LastAt: r.Last,
+		ID: r.ID, At: r.At, Actor: rest.AuditActor(r.Actor), Action: r.Action, Hunt: r.Hunt.ID, Target: r.Target,
+		Detail: r.Detail,
+		Count:  r.Count, LastAt: r.Last,
 	}
 }

@@ -58,7 +58,9 @@ func (s *server) audit(t *testing.T, token, query string) (log rest.AuditLog) {
 // summarize returns the fields of records that do not depend on the time, oldest first.
 func summarize(log rest.AuditLog) (lines []string) {
 	for _, r := range slices.Backward(log.Records) {
-		lines = append(lines, strings.Join(strings.Fields(fmt.Sprintln(r.Actor.Token, r.Action, r.Hunt, r.Target, r.Detail, r.Count)), " "))
+		lines = append(lines, strings.Join(
+			strings.Fields(fmt.Sprintln(r.Actor.Token, r.Action, r.Hunt, r.Target, r.Detail, r.Count)), " ",
+		))
 	}
 	return lines
 }
@@ -93,10 +95,14 @@ func TestEveryRouteIsAudited(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, r := range last.audit(t, apitest.Admin, "page_size=1000").Records {
-		if r.Actor != (rest.AuditActor{Role: "admin", Token: "tk-admin"}) || !strings.Contains(string(document), "`"+r.Action+"`") {
+		if r.Actor != (rest.AuditActor{Role: "admin", Token: "tk-admin"}) ||
+			!strings.Contains(string(document), "`"+r.Action+"`") {
 			t.Errorf("%+v has the wrong actor, or an action that docs/security.md lacks", r)
 		}
-		for _, private := range []string{"cairn_", "whsec_", "example.org", "iron", "steel", "47.37", "Foxes", "7b", "Ada", "Thunder", "Helped", "lifelike", "Lunch", "until six"} {
+		for _, private := range []string{
+			"cairn_", "whsec_", "example.org", "iron", "steel", "47.37", "Foxes", "7b", "Ada", "Thunder", "Helped",
+			"lifelike", "Lunch", "until six",
+		} {
 			if strings.Contains(r.Target+r.Detail, private) {
 				t.Errorf("%+v contains %q", r, private)
 			}
@@ -188,7 +194,9 @@ func TestAuditFiltersAndPages(t *testing.T) {
 		}
 	}
 	token := w.audit(t, apitest.Admin, "page_size=1").NextPageToken
-	for _, query := range []string{"since=yesterday", "actor=" + strings.Repeat("x", 101), "hunt=lake&page_token=" + token} {
+	for _, query := range []string{
+		"since=yesterday", "actor=" + strings.Repeat("x", 101), "hunt=lake&page_token=" + token,
+	} {
 		if a := w.do(t, "GET", "/v1/audit?"+query, apitest.Admin, ""); a.status != 400 {
 			t.Errorf("%s: %d %s", query, a.status, a.body)
 		}

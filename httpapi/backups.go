@@ -23,10 +23,12 @@ type Backups interface {
 func backupRoutes(b Backups) []route {
 	return []route{
 		{
-			id: "createBackup", method: "POST", path: "/v1/cluster/backups", access: admin, summary: "Take a backup and download it",
+			id: "createBackup", method: "POST", path: "/v1/cluster/backups", access: admin,
+			summary: "Take a backup and download it",
 			doc: "The archive has everything that was acknowledged before the request, including the keys that sign tokens, so it is " +
 				"a secret unless it is encrypted. A failure after the first byte aborts the response. The download is complete if " +
-				"`listBackups` has the id from the header `" + rest.BackupIDHeader + "` with the same SHA-256. While another backup is " +
+				"`listBackups` has the id from the header `" + rest.BackupIDHeader +
+				"` with the same SHA-256. While another backup is " +
 				"in progress, the request waits for 20 s and is then rejected as overloaded. Read at least 128 KiB per second.",
 			in: rest.NewBackup{}, optionalBody: true, plain: backupMedia, status: ok200,
 			handle:       func(c *call) error { return createBackup(c, b) },
@@ -46,11 +48,13 @@ func createBackup(c *call, b Backups) error {
 	}
 	out := &attachment{call: c, media: backupMedia}
 	newPace(c).extend(archiveTimeout)
-	return b.CreateBackup(c.r.Context(), backup.Request{Act: c.session.Act(), Recipients: in.Recipients, Accepted: func(id string) {
-		out.name = "cairn-" + id + ".backup"
-		c.w.Header().Set(rest.BackupIDHeader, id)
-		c.w.Header().Set("X-Accel-Buffering", "no") // nginx would keep the secrets in a temporary file
-	}}, out)
+	return b.CreateBackup(c.r.Context(), backup.Request{
+		Act: c.session.Act(), Recipients: in.Recipients, Accepted: func(id string) {
+			out.name = "cairn-" + id + ".backup"
+			c.w.Header().Set(rest.BackupIDHeader, id)
+			c.w.Header().Set("X-Accel-Buffering", "no") // nginx would keep the secrets in a temporary file
+		},
+	}, out)
 }
 
 // CreateBackup implements Backups.
@@ -91,7 +95,8 @@ func lastBackup(st *controller.State) *rest.Backup {
 // restBackup omits the partitions.
 func restBackup(cluster string, b controller.Backup) *rest.Backup {
 	out := &rest.Backup{
-		ID: b.ID, Started: b.Started, Finished: b.Finished, Node: b.Node, Size: b.Size, SHA256: hex.EncodeToString(b.Hash[:]),
+		ID: b.ID, Started: b.Started, Finished: b.Finished, Node: b.Node, Size: b.Size,
+		SHA256:    hex.EncodeToString(b.Hash[:]),
 		Encrypted: b.Encrypted, Files: b.Files, LostFiles: b.Lost,
 	}
 	if b.Destination != "" {

@@ -26,7 +26,8 @@ func (s *server) skipReplication() {
 	s.cluster.Intercept = func(cmd *partition.Command) *partition.Result {
 		var w fsmwire.Writer
 		fsmgame.Write(&w, &fsmgame.Submission{
-			Number: 1, Key: cmd.Key, Verdict: fsmgame.VerdictIncorrect, Clue: "gate", At: fsm.Time(1_700_000_000_000_000),
+			Number: 1, Key: cmd.Key, Verdict: fsmgame.VerdictIncorrect, Clue: "gate",
+			At:      fsm.Time(1_700_000_000_000_000),
 			Version: 3, Attempts: 1, Limit: 5, Ranked: true,
 		})
 		return &partition.Result{Body: w.B}
@@ -79,7 +80,9 @@ func TestSubmissionAllocations(t *testing.T) {
 	s.skipReplication()
 	const lines = 1000
 	body, _ := io.ReadAll(&endless{n: lines, bad: -1})
-	perBatch := testing.AllocsPerRun(5, func() { s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer, string(body)) })
+	perBatch := testing.AllocsPerRun(5, func() {
+		s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer, string(body))
+	})
 	if n := perBatch / lines; n > 24 {
 		t.Errorf("a line of a batch takes %v allocations", n)
 	}

@@ -27,7 +27,8 @@ func boardQuery(q url.Values) (query game.BoardQuery, token string, err error) {
 		return query, "", err
 	}
 	query = game.BoardQuery{Division: q.Get("division"), Limit: p.size, Consistency: cons}
-	if query.Unlisted = q.Get("include") == "all"; !query.Unlisted && q.Get("include") != "" {
+	query.Unlisted = q.Get("include") == "all"
+	if !query.Unlisted && q.Get("include") != "" {
 		return query, "", invalid("include", "must be all, or left out")
 	}
 	switch _, err := boolParam(q, "paginate"); {
@@ -109,7 +110,9 @@ const rowPrefix = `{"rank":`
 func encodeBoard(b *game.Leaderboard) *encodedBoard {
 	return &encodedBoard{
 		pages: map[pageKey]*boardPage{},
-		rows:  convert(b.Rows(), func(r *game.RankedRow) []byte { return appendJSON(nil, restRow(r.Row, 0))[len(rowPrefix+"0"):] }),
+		rows: convert(b.Rows(), func(r *game.RankedRow) []byte {
+			return appendJSON(nil, restRow(r.Row, 0))[len(rowPrefix+"0"):]
+		}),
 	}
 }
 
@@ -128,7 +131,8 @@ func (b *encodedBoard) page(page *game.LeaderboardPage, list listing) *boardPage
 	p := newBoardPage(b.encode(page, list))
 	if page.Cache != game.CacheBypassed && len(p.plain) >= minGzip && (b.size < maxPageBytes || page.Whole) {
 		p.gzipped = sync.OnceValue(func() []byte { return gzipped(p.plain) })
-		b.pages[key], b.size = p, b.size+len(p.plain)
+		b.pages[key] = p
+		b.size = b.size + len(p.plain)
 	}
 	return p
 }
@@ -196,7 +200,8 @@ func gzipped(body []byte) []byte {
 
 // writePage responds with a page, or with 304 if the client has it.
 func (c *call) writePage(p *boardPage) error {
-	h, body := c.w.Header(), p.plain
+	h := c.w.Header()
+	body := p.plain
 	h.Set("ETag", "W/"+p.tag) // weak: one tag for both encodings
 	h.Set("Cache-Control", "no-cache")
 	h.Add("Vary", "Accept-Encoding, Authorization, Cookie")

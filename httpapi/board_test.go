@@ -53,7 +53,8 @@ func TestBoardIsAtMostASecondOld(t *testing.T) {
 		if has(boardPath, "blue") || b.asked.Load() != 1 {
 			t.Error("the leaderboard was not cached")
 		}
-		if !strings.Contains(s.must(t, nil, "GET", boardPath+"?consistency=strong", apitest.Organizer, "").body, "blue") || b.asked.Load() != 2 {
+		if !strings.Contains(s.must(t, nil, "GET", boardPath+"?consistency=strong", apitest.Organizer, "").body,
+			"blue") || b.asked.Load() != 2 {
 			t.Error("a strong read was served from the cache")
 		}
 		<-time.After(time.Second) // virtual time
@@ -82,7 +83,8 @@ func TestBoardUnchanged(t *testing.T) {
 		first := s.must(t, nil, "GET", path, "", "")
 		tag := first.header.Get("ETag")
 		<-time.After(2 * time.Second) // the cache entry expires
-		if a := s.do(t, "GET", path, "", "", "If-None-Match", tag); a.status != 304 || a.body != "" || a.header.Get("ETag") != tag {
+		if a := s.do(t, "GET", path, "", "", "If-None-Match", tag); a.status != 304 || a.body != "" ||
+			a.header.Get("ETag") != tag {
 			t.Errorf("with the tag of an unchanged page: %d %q, ETag %s", a.status, a.body, a.header.Get("ETag"))
 		}
 		compressed := s.must(t, nil, "GET", path, "", "", "Accept-Encoding", "br, gzip")
@@ -90,8 +92,10 @@ func TestBoardUnchanged(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if plain, err := io.ReadAll(r); err != nil || string(plain) != first.body || len(compressed.body) > len(plain)/2 || compressed.header.Get("Content-Encoding") != "gzip" {
-			t.Errorf("compressed: %d bytes of %d, %v, %v", len(compressed.body), len(first.body), compressed.header, err)
+		if plain, err := io.ReadAll(r); err != nil || string(plain) != first.body ||
+			len(compressed.body) > len(plain)/2 || compressed.header.Get("Content-Encoding") != "gzip" {
+			t.Errorf("compressed: %d bytes of %d, %v, %v",
+				len(compressed.body), len(first.body), compressed.header, err)
 		}
 		s.must(t, nil, "PATCH", "/v1/hunts/maze/teams/team-0", apitest.Organizer, `{"name":"Ravens"}`)
 		<-time.After(2 * time.Second)
@@ -191,7 +195,7 @@ func TestCachedPages(t *testing.T) {
 		for _, size := range []string{"1", "7", "100", "115", "230", "1000"} {
 			queries = append(queries, "page_size="+size, "division=d0&page_size="+size)
 		}
-		direct := int64(0)
+		var direct int64
 		for _, query := range queries {
 			for path := boardPath + "?" + query; ; {
 				var page rest.Leaderboard
@@ -228,7 +232,8 @@ func TestTeamsShareStrongReads(t *testing.T) {
 		var wg sync.WaitGroup
 		for range 20 {
 			wg.Go(func() {
-				if a := s.do(t, "GET", boardPath+"?paginate=false&consistency=strong", token, ""); !strings.Contains(a.body, "green") {
+				a := s.do(t, "GET", boardPath+"?paginate=false&consistency=strong", token, "")
+				if !strings.Contains(a.body, "green") {
 					t.Errorf("%d %s", a.status, a.body)
 				}
 			})
@@ -309,7 +314,8 @@ func TestDivisionRank(t *testing.T) {
 	for _, want := range teams {
 		for _, token := range []string{tokens[want.id], apitest.Organizer} {
 			var got rest.Team
-			if s.must(t, &got, "GET", path+want.id+"?rank=true", token, ""); got.Rank != want.rank || got.DivisionRank != want.divisionRank {
+			s.must(t, &got, "GET", path+want.id+"?rank=true", token, "")
+			if got.Rank != want.rank || got.DivisionRank != want.divisionRank {
 				t.Errorf("got ranks %d and %d, want %+v", got.Rank, got.DivisionRank, want)
 			}
 		}

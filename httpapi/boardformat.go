@@ -33,7 +33,8 @@ func boardFormatOf(q url.Values) (*boardFormat, error) {
 	case f == nil:
 		return nil, invalid("format", "must be json, csv or ctftime")
 	case q.Get("page_size") != "" || q.Get("page_token") != "":
-		return nil, invalid("format", name+" is the whole leaderboard, and cannot be combined with page_size or page_token")
+		return nil, invalid("format",
+			name+" is the whole leaderboard, and cannot be combined with page_size or page_token")
 	default:
 		return f, nil
 	}
@@ -74,10 +75,13 @@ func encodeCSV(rows []rest.Row) []byte {
 	var out bytes.Buffer
 	w := csv.NewWriter(&out) // writing to a Buffer cannot fail
 	w.UseCRLF = true
-	_ = w.Write([]string{"rank", "team", "name", "division", "score", "solves", "elapsed", "finished_at", "last_solve_at"})
+	_ = w.Write([]string{
+		"rank", "team", "name", "division", "score", "solves", "elapsed", "finished_at", "last_solve_at",
+	})
 	for _, r := range rows {
 		_ = w.Write([]string{
-			strconv.Itoa(r.Rank), string(r.Team), textCell(r.Name), textCell(r.Division), strconv.FormatInt(r.Score, 10),
+			strconv.Itoa(r.Rank), string(r.Team), textCell(r.Name), textCell(r.Division),
+			strconv.FormatInt(r.Score, 10),
 			strconv.FormatUint(uint64(r.Solves), 10), r.Elapsed, timeCell(r.FinishedAt), timeCell(r.LastSolve),
 		})
 	}

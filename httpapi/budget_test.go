@@ -71,7 +71,8 @@ func TestDefaultBudgetStopsAnArchive(t *testing.T) {
 	}
 	grown := heap() - before
 	b := s.budget(t)
-	t.Logf("an archive of %d KiB took %d MiB of heap, and %d MiB of the budget", len(archive)>>10, grown>>20, b.UsedBytes>>20)
+	t.Logf("an archive of %d KiB took %d MiB of heap, and %d MiB of the budget",
+		len(archive)>>10, grown>>20, b.UsedBytes>>20)
 	if grown > controller.DefaultBudget || !b.Low {
 		t.Errorf("the budget is %+v", b)
 	}

@@ -37,12 +37,14 @@ func TestBatchBuffered(t *testing.T) {
 			w := httptest.NewRecorder()
 			go postBatch(s, w, body, length, header)
 			io.WriteString(lines, line)
-			if synctest.Wait(); w.Flushed || s.cluster.Calls("Submit") > 0 {
+			synctest.Wait()
+			if w.Flushed || s.cluster.Calls("Submit") > 0 {
 				t.Errorf("header %q, length %d: the batch began before its body ended", header, length)
 			}
 			io.WriteString(lines, line)
 			lines.Close()
-			if synctest.Wait(); strings.Count(w.Body.String(), `"verdict"`) != 2 {
+			synctest.Wait()
+			if strings.Count(w.Body.String(), `"verdict"`) != 2 {
 				t.Errorf("header %q, length %d: got %s", header, length, w.Body)
 			}
 		})
@@ -91,11 +93,13 @@ func TestBatchMemory(t *testing.T) {
 		for range 8 {
 			held.Go(func() { status(large) })
 		}
-		if synctest.Wait(); status(large) != 503 || status("\n") != 200 {
+		synctest.Wait()
+		if status(large) != 503 || status("\n") != 200 {
 			t.Error("beside 8 large batches, want a ninth rejected and a small one served")
 		}
 		close(release)
-		if held.Wait(); status(large) != 200 {
+		held.Wait()
+		if status(large) != 200 {
 			t.Error("the permits were not released")
 		}
 	})

@@ -141,7 +141,8 @@ func (c *call) rejectStream(err error) {
 
 // drain discards the rest of the body for as long as it keeps arriving.
 func (c *call) drain() {
-	rc, left := http.NewResponseController(c.w), int64(maxDrained)
+	rc := http.NewResponseController(c.w)
+	left := int64(maxDrained)
 	if _, upload := c.route.in.(fileBody); upload && c.session != nil {
 		left = maxDrainedUpload
 	}
@@ -151,7 +152,8 @@ func (c *call) drain() {
 			return
 		}
 		n, err := io.CopyN(io.Discard, c.r.Body, min(left, 4<<10))
-		if left -= n; errors.Is(err, io.EOF) {
+		left -= n
+		if errors.Is(err, io.EOF) {
 			c.w.unread = false
 			return
 		}
@@ -191,7 +193,8 @@ func (c *call) timeout() (time.Duration, error) {
 	if d > DefaultTimeout && !c.route.stream {
 		end := time.Now().Add(d + readTimeout)
 		rc := http.NewResponseController(c.w)
-		if err := errors.Join(rc.SetReadDeadline(end), rc.SetWriteDeadline(end)); err != nil && !errors.Is(err, http.ErrNotSupported) {
+		err := errors.Join(rc.SetReadDeadline(end), rc.SetWriteDeadline(end))
+		if err != nil && !errors.Is(err, http.ErrNotSupported) {
 			return 0, fmt.Errorf("extend the connection's deadlines: %w", err)
 		}
 	}

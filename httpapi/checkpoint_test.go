@@ -60,11 +60,18 @@ func TestRestCheckpoint(t *testing.T) {
 		want string
 	}{
 		{
-			clusteradmin.Comparison{Partition: 3, Index: 8, Replicas: []clusteradmin.ReplicaHash{{Node: "a", Hash: "1"}, {Node: "b", Missing: "away"}}},
+			clusteradmin.Comparison{
+				Partition: 3, Index: 8,
+				Replicas: []clusteradmin.ReplicaHash{{Node: "a", Hash: "1"}, {Node: "b", Missing: "away"}},
+			},
 			`{"id":3,"index":8,"agree":true,"replicas":[{"node":"a","hash":"1"},{"node":"b","missing":"away"}]}`,
 		},
 		{
-			clusteradmin.Comparison{Partition: 3, Index: 8, Replicas: []clusteradmin.ReplicaHash{{Node: "a", Hash: "1", Differs: true}, {Node: "b", Hash: "2", Differs: true}}},
+			clusteradmin.Comparison{
+				Partition: 3, Index: 8, Replicas: []clusteradmin.ReplicaHash{
+					{Node: "a", Hash: "1", Differs: true}, {Node: "b", Hash: "2", Differs: true},
+				},
+			},
 			`{"id":3,"index":8,"agree":false,"replicas":[{"node":"a","hash":"1","differs":true},{"node":"b","hash":"2","differs":true}]}`,
 		},
 		{clusteradmin.Comparison{Partition: 3, Err: errors.New("no leader")}, `{"id":3,"agree":false,"detail":"no leader","replicas":[]}`},

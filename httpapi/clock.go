@@ -46,7 +46,8 @@ func parseTimeLimit(text string) (time.Duration, error) {
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil || d < time.Second || d > fsmgame.MaxDuration {
-		return 0, invalid("time_limit", fmt.Sprintf("must be a duration with a unit, as in 90m or 2h, from 1s to %.0fh", fsmgame.MaxDuration.Hours()))
+		return 0, invalid("time_limit", fmt.Sprintf("must be a duration with a unit, as in 90m or 2h, from 1s to %.0fh",
+			fsmgame.MaxDuration.Hours()))
 	}
 	return d, nil
 }

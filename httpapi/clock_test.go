@@ -35,7 +35,8 @@ func newForest(t *testing.T) (s *server, red string, advance func(time.Duration)
 // expectClock makes a request that returns a team, and compares the team's clock.
 func (s *server) expectClock(t *testing.T, want rest.TeamClock, method, path, token, body string) (team rest.Team) {
 	t.Helper()
-	if a := s.must(t, &team, method, path, token, body); team.Clock == nil || !reflect.DeepEqual(*team.Clock, want) {
+	a := s.must(t, &team, method, path, token, body)
+	if team.Clock == nil || !reflect.DeepEqual(*team.Clock, want) {
 		t.Errorf("%s %s: got %s, want the clock %+v", method, path, a.body, want)
 	}
 	return team
@@ -44,7 +45,8 @@ func (s *server) expectClock(t *testing.T, want rest.TeamClock, method, path, to
 func TestTeamStartsItsClock(t *testing.T) {
 	s, red, advance := newForest(t)
 	team := s.expectClock(t, rest.TeamClock{State: "ready"}, "GET", runners, red, "")
-	if body := s.must(t, nil, "GET", runners+"/clues", red, "").body; strings.Contains(body, "oak") || len(team.Clues) > 0 {
+	if body := s.must(t, nil, "GET", runners+"/clues", red, "").body; strings.Contains(body, "oak") ||
+		len(team.Clues) > 0 {
 		t.Errorf("before the start the team has %+v and sees %s", team.Clues, body)
 	}
 	for path, body := range map[string]string{"/submissions": `{"clue":"oak","answer":"acorn"}`, "/hints": `{"clue":"oak","hint":"h"}`} {
@@ -53,14 +55,17 @@ func TestTeamStartsItsClock(t *testing.T) {
 		}
 	}
 	advance(time.Minute)
-	running := rest.TeamClock{State: "running", StartsAt: new(afterStart(time.Minute)), Deadline: new(afterStart(61 * time.Minute))}
+	running := rest.TeamClock{
+		State: "running", StartsAt: new(afterStart(time.Minute)), Deadline: new(afterStart(61 * time.Minute)),
+	}
 	if team := s.expectClock(t, running, "POST", runners+"/start", red, ""); len(team.Clues) != 3 {
 		t.Errorf("after the start the team has %+v", team.Clues)
 	}
 	advance(time.Minute)
 	s.expectClock(t, running, "POST", runners+"/start", red, `{"player":"Bob"}`)
 	var clues rest.Clues
-	if s.must(t, &clues, "GET", runners+"/clues", red, ""); clues.Clues[0].Finish || !clues.Clues[2].Finish {
+	s.must(t, &clues, "GET", runners+"/clues", red, "")
+	if clues.Clues[0].Finish || !clues.Clues[2].Finish {
 		t.Errorf("only home is the finish: %+v", clues.Clues)
 	}
 	golden(t, "hunt_with_clock", s.must(t, nil, "GET", "/v1/hunts/forest", red, "").body)
@@ -72,13 +77,16 @@ func TestPauseStopsClocks(t *testing.T) {
 	advance(10 * time.Minute)
 	s.must(t, nil, "POST", "/v1/hunts/forest/state", apitest.Organizer, `{"state":"paused"}`)
 	advance(2 * time.Hour) // without writes, so the log time stays behind
-	want := rest.TeamClock{State: "paused", StartsAt: new(afterStart(0)), Deadline: new(afterStart(3 * time.Hour)), Remaining: "50m0s"}
+	want := rest.TeamClock{
+		State: "paused", StartsAt: new(afterStart(0)), Deadline: new(afterStart(3 * time.Hour)), Remaining: "50m0s",
+	}
 	s.expectClock(t, want, "GET", runners, red, "")
 	s.must(t, nil, "POST", "/v1/hunts/forest/state", apitest.Organizer, `{"state":"open"}`)
 	want.State, want.Remaining = "running", ""
 	s.expectClock(t, want, "GET", runners, red, "")
 	var p rest.Problem
-	if s.do(t, "POST", runners+"/hints", red, `{"clue":"oak","hint":"h"}`).decode(t, &p); p.AvailableAt == nil || *p.AvailableAt != afterStart(140*time.Minute) {
+	s.do(t, "POST", runners+"/hints", red, `{"clue":"oak","hint":"h"}`).decode(t, &p)
+	if p.AvailableAt == nil || *p.AvailableAt != afterStart(140*time.Minute) {
 		t.Errorf("the hint after the pause: %+v", p)
 	}
 }
@@ -102,12 +110,14 @@ func TestGraceAndLateness(t *testing.T) {
 	if a := s.do(t, "POST", runners+"/submissions", red, `{"clue":"elm","answer":"leaf"}`); a.code(t) != "hunt_over" {
 		t.Errorf("after the finish: %s", a.body)
 	}
-	if body := s.must(t, nil, "GET", runners+"/submissions", apitest.Organizer, "").body; strings.Count(body, "claimed_at") != 1 {
+	if body := s.must(t, nil, "GET", runners+"/submissions", apitest.Organizer, "").body; strings.Count(body,
+		"claimed_at") != 1 {
 		t.Errorf("the history must mark one submission: %s", body)
 	}
 	s.must(t, nil, "PATCH", runners, apitest.Organizer, `{"division":"juniors"}`)
 	golden(t, "timeline_late", s.must(t, nil, "GET", runners+"/timeline", red, "").body)
-	golden(t, "board_elapsed", s.must(t, nil, "GET", "/v1/hunts/forest/leaderboard?consistency=strong", apitest.Organizer, "").body)
+	golden(t, "board_elapsed",
+		s.must(t, nil, "GET", "/v1/hunts/forest/leaderboard?consistency=strong", apitest.Organizer, "").body)
 }
 
 func TestOwnStartAndLimit(t *testing.T) {
@@ -116,7 +126,9 @@ func TestOwnStartAndLimit(t *testing.T) {
 	var made rest.TeamCreated
 	s.must(t, &made, "POST", "/v1/hunts/forest/teams", apitest.Organizer,
 		fmt.Sprintf(`{"id":"blue","name":"Blue","starts_at":%q,"time_limit":"90m"}`, afterStart(time.Hour)))
-	want := rest.TeamClock{State: "waiting", StartsAt: new(afterStart(time.Hour)), Deadline: new(afterStart(150 * time.Minute))}
+	want := rest.TeamClock{
+		State: "waiting", StartsAt: new(afterStart(time.Hour)), Deadline: new(afterStart(150 * time.Minute)),
+	}
 	if team := s.expectClock(t, want, "GET", blue, made.Token, ""); len(team.Clues) > 0 || team.TimeLimit != "1h30m0s" {
 		t.Errorf("before its start: %+v", team)
 	}

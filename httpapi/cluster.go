@@ -43,7 +43,9 @@ type Tokens interface {
 	// AuthenticateStale is Authenticate, but may accept an admin token whose revocation this
 	// node has missed. Its result authorizes local views of the cluster and nothing else.
 	AuthenticateStale(ctx context.Context, token string) (*game.Principal, error)
-	CreateToken(ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error)
+	CreateToken(
+		ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
+	) (controller.Token, string, error)
 	CreateDelegated(
 		ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
 	) (controller.Token, string, error)

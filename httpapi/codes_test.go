@@ -39,7 +39,8 @@ func TestShortCodeSpendsAttempts(t *testing.T) {
 	} {
 		newWalker(t, s, fmt.Sprint("team", i)).send(body, "correct")
 	}
-	if page := s.must(t, nil, "GET", "/v1/hunts/out/sheets/stations", apitest.Organizer, ""); !strings.Contains(page.body, "safe/42") {
+	page := s.must(t, nil, "GET", "/v1/hunts/out/sheets/stations", apitest.Organizer, "")
+	if !strings.Contains(page.body, "safe/42") {
 		t.Error("the station's sheet does not name its clue")
 	}
 }

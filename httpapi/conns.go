@@ -55,7 +55,8 @@ func connOf(r *http.Request) *clientConn {
 // NewConns returns a limit of max connections and registers its metrics. max must be at least 1.
 func NewConns(reg prometheus.Registerer, max int) *Conns {
 	closed := prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "cairn_http_connections_closed_total", Help: "Client connections closed at the connection limit: idle ones, or new ones without an admitted request.",
+		Name: "cairn_http_connections_closed_total",
+		Help: "Client connections closed at the connection limit: idle ones, or new ones without an admitted request.",
 	}, []string{"which"})
 	c := &Conns{
 		max: max, evicted: closed.WithLabelValues("idle"), rejected: closed.WithLabelValues("new"),

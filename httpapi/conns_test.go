@@ -40,10 +40,12 @@ func TestConns(t *testing.T) {
 	dial := func() wire { return dialWire(t, l.Addr().String()) }
 	all := []wire{dial(), dial(), dial()}
 	served := func(i, idle int) {
-		if all[i].ask("/"); all[i].answer() != nil {
+		all[i].ask("/")
+		if all[i].answer() != nil {
 			t.Fatalf("connection %d has no answer", i)
 		}
-		for until := time.Now().Add(20 * time.Second); conns.Idle() != idle; runtime.Gosched() { // the server reports the state after the response
+		// the server reports the state after the response
+		for until := time.Now().Add(20 * time.Second); conns.Idle() != idle; runtime.Gosched() {
 			if time.Now().After(until) {
 				t.Fatalf("%d connections are idle, want %d", conns.Idle(), idle)
 			}
@@ -54,7 +56,8 @@ func TestConns(t *testing.T) {
 	}
 	served(0, 3) // makes the second connection the longest idle
 	fourth := dial()
-	if fourth.ask("/slow"); !all[1].closed() {
+	fourth.ask("/slow")
+	if !all[1].closed() {
 		t.Error("the connection that was idle for longest is open")
 	}
 	for _, c := range []wire{all[0], all[2]} {
@@ -64,7 +67,8 @@ func TestConns(t *testing.T) {
 		<-entered
 	}
 	fifth := dial()
-	if fifth.ask("/"); !fifth.closed() {
+	fifth.ask("/")
+	if !fifth.closed() {
 		t.Error("one more than the bound was served beside busy ones")
 	}
 	if n := conns.Open(); n != 3 {
@@ -91,20 +95,24 @@ func TestConns(t *testing.T) {
 // are displaced.
 func TestSilentConns(t *testing.T) {
 	conns := httpapi.NewConns(prometheus.NewRegistry(), 3)
-	ts := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "done") }))
+	ts := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, "done")
+	}))
 	conns.Bound(ts.Config)
 	ts.Start()
 	defer ts.Close()
 	addr := ts.Listener.Addr().String()
 	silent := []wire{dialWire(t, addr), dialWire(t, addr), dialWire(t, addr)}
 	player := dialWire(t, addr)
-	if player.ask("/"); player.answer() != nil {
+	player.ask("/")
+	if player.answer() != nil {
 		t.Fatal("who asks was closed, and those who say nothing were not")
 	}
 	if !silent[0].closed() {
 		t.Error("the first that said nothing is open")
 	}
-	if silent[1].ask("/"); silent[1].answer() != nil {
+	silent[1].ask("/")
+	if silent[1].answer() != nil {
 		t.Error("another one was closed, too")
 	}
 }
@@ -200,7 +208,9 @@ func (w wire) closed() bool {
 // TestConnsLeave checks that a stopping server responds with "Connection: close".
 func TestConnsLeave(t *testing.T) {
 	conns := httpapi.NewConns(prometheus.NewRegistry(), 3)
-	ts := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "done") }))
+	ts := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, "done")
+	}))
 	conns.Bound(ts.Config)
 	ts.Start()
 	defer ts.Close()
@@ -250,7 +260,8 @@ func TestEventStreamsAreCounted(t *testing.T) {
 		t.Errorf("%d connections are counted while the stream is open (%v)", conns.Open(), err)
 	}
 	resp.Body.Close()
-	if <-closed; conns.Open() != 0 {
+	<-closed
+	if conns.Open() != 0 {
 		t.Errorf("%d connections are counted after the stream has ended", conns.Open())
 	}
 }

@@ -89,7 +89,8 @@ func (c *contract) check(method, target string, a response) error {
 			return fmt.Errorf("%s does not document the error %s", op.ID, a.body)
 		}
 	case media == "application/json" && a.header.Get("Content-Encoding") == "" && len(a.body) < 32<<10:
-		return c.validate(a.body, "paths", op.path, op.method, "responses", fmt.Sprint(a.status), "content", media, "schema")
+		return c.validate(a.body, "paths", op.path, op.method, "responses", fmt.Sprint(a.status),
+			"content", media, "schema")
 	}
 	return nil
 }
@@ -123,7 +124,8 @@ func TestEverythingIsDescribed(t *testing.T) {
 	walk = func(at string, value any) {
 		if list, ok := value.([]any); ok {
 			for _, element := range list {
-				if walk(at, element); strings.HasSuffix(at, " parameters") {
+				walk(at, element)
+				if strings.HasSuffix(at, " parameters") {
 					require(fmt.Sprint(at, " ", element.(map[string]any)["name"]), element)
 				}
 			}

@@ -109,7 +109,9 @@ func TestLinkRunsNoExport(t *testing.T) {
 		t.Errorf("the cookie is %s", c)
 	}
 	// Links from another site, another port, a mail program and a hunt's text, and any link over plain HTTP.
-	for site, want := range map[string]int{"cross-site": 403, "same-site": 403, "none": 401, "same-origin": 401, "": 401} {
+	for site, want := range map[string]int{
+		"cross-site": 403, "same-site": 403, "none": 401, "same-origin": 401, "": 401,
+	} {
 		s.do(t, "GET", export, "", "", "Cookie", a.cookie(t), "Sec-Fetch-Site", site).is(t, want, "a link: "+site)
 	}
 	s.do(t, "GET", export+"&proof="+who.Proof, "", "", "Cookie", a.cookie(t)).is(t, 200, "the console's link")
@@ -178,7 +180,8 @@ func TestWebhookExpiresWithItsCreator(t *testing.T) {
 		if polls() {
 			t.Error("the webhook still reads events")
 		}
-		if a := s.must(t, nil, "GET", "/v1/hunts/maze/webhooks", apitest.Admin, ""); !strings.Contains(a.body, "expired") {
+		a := s.must(t, nil, "GET", "/v1/hunts/maze/webhooks", apitest.Admin, "")
+		if !strings.Contains(a.body, "expired") {
 			t.Errorf("the list does not explain it: %s", a.body)
 		}
 	})
@@ -250,7 +253,9 @@ func TestDisplayIsFrozen(t *testing.T) {
 		both := staff + "; " + s.signIn(t, display, "Cookie", staff)
 		var board rest.Leaderboard
 		s.must(t, &board, "GET", "/v1/hunts/maze/leaderboard?consistency=strong", "", "", "Cookie", both)
-		for _, rows := range []string{rowsText(board.Leaderboard), rowsText(screen.boards[len(screen.boards)-1].Leaderboard)} {
+		for _, rows := range []string{
+			rowsText(board.Leaderboard), rowsText(screen.boards[len(screen.boards)-1].Leaderboard),
+		} {
 			if rows != "1 red 10; " {
 				t.Errorf("the display sees %s", rows)
 			}

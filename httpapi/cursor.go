@@ -89,14 +89,16 @@ func (l listing) position(token string) (*wire.Reader, error) {
 	if err != nil || len(b) < 5 || b[0] != cursorVersion {
 		return nil, errCursor
 	}
-	body, sum := b[:len(b)-4], b[len(b)-4:]
+	body := b[:len(b)-4]
+	sum := b[len(b)-4:]
 	if l.sum(body) != binary.LittleEndian.Uint32(sum) {
 		return nil, errCursor
 	}
 	return wire.NewReader(body[1:]), nil
 }
 
-var errCursor = invalid("page_token", "is not a token of this list, or the list's order has changed; start again without it")
+var errCursor = invalid("page_token",
+	"is not a token of this list, or the list's order has changed; start again without it")
 
 // idToken and idPosition are for lists ordered by id.
 func (l listing) idToken(id string) string { return l.token([]byte(id)) }

@@ -46,7 +46,8 @@ func (c *call) withBody(use func([]byte) error) error {
 	if c.r.ContentLength > limit {
 		return tooLarge(limit)
 	}
-	if c.budget > DefaultTimeout && limit <= MaxBody { // a longer Cairn-Timeout does not extend the time to send a small body
+	// A longer Cairn-Timeout does not extend the time to send a small body.
+	if c.budget > DefaultTimeout && limit <= MaxBody {
 		rc := http.NewResponseController(c.w)
 		_ = rc.SetReadDeadline(c.began.Add(readTimeout)) // on error, the server's timeout applies
 		defer func() { _ = rc.SetReadDeadline(c.began.Add(c.budget + readTimeout)) }()
@@ -72,8 +73,12 @@ func bodyError(err error, limit int64) error {
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return tooLarge(limit)
 	}
-	if errors.Is(err, os.ErrDeadlineExceeded) && limit <= MaxBody { // likely a poor mobile connection, so a retry may succeed
-		return &fsm.Error{Kind: fsm.Unavailable, Msg: "the body did not arrive in time; the request was not applied, retry it", After: defaultRetry}
+	if errors.Is(err, os.ErrDeadlineExceeded) && limit <= MaxBody {
+		// Likely a poor mobile connection, so a retry may succeed.
+		return &fsm.Error{
+			Kind: fsm.Unavailable, Msg: "the body did not arrive in time; the request was not applied, retry it",
+			After: defaultRetry,
+		}
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return invalid("", "the body did not arrive in time; the request was not applied")

@@ -93,17 +93,20 @@ func FuzzFastDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		line, fastErr := decodeBatchLine(b)
 		var strict rest.BatchLine
-		if err := decodeStrict(b, &strict); (err == nil) != (fastErr == nil) || err == nil && !reflect.DeepEqual(line, strict) {
+		if err := decodeStrict(b, &strict); (err == nil) != (fastErr == nil) ||
+			err == nil && !reflect.DeepEqual(line, strict) {
 			t.Fatalf("%q: got %+v, %v; strictly %+v, %v", b, line, fastErr, strict, err)
 		}
 		sub, fastErr := decodeSubmission(b)
 		var strictSub rest.NewSubmission
-		if err := decodeStrict(b, &strictSub); (err == nil) != (fastErr == nil) || err == nil && !reflect.DeepEqual(sub, strictSub) {
+		if err := decodeStrict(b, &strictSub); (err == nil) != (fastErr == nil) ||
+			err == nil && !reflect.DeepEqual(sub, strictSub) {
 			t.Fatalf("%q: got %+v, %v; strictly %+v, %v", b, sub, fastErr, strictSub, err)
 		}
 		team, fastErr := decodeTeamLine(b)
 		var strictTeam rest.NewTeam
-		if err := decodeStrict(b, &strictTeam); (err == nil) != (fastErr == nil) || err == nil && !reflect.DeepEqual(team, strictTeam) {
+		err := decodeStrict(b, &strictTeam)
+		if (err == nil) != (fastErr == nil) || err == nil && !reflect.DeepEqual(team, strictTeam) {
 			t.Fatalf("%q: got %+v, %v; strictly %+v, %v", b, team, fastErr, strictTeam, err)
 		}
 	})
@@ -151,8 +154,10 @@ func TestBadBodyIsCheap(t *testing.T) {
 		_, err := decodeSubmission([]byte(body))
 		bad := problem(err)
 		runtime.ReadMemStats(&after)
-		if took := int(after.TotalAlloc - before.TotalAlloc); bad.Code != "invalid" || len(bad.Errors) > maxFieldErrors || took > 200*len(body) {
-			t.Errorf("%s: %s with %d errors; %d bytes were allocated for %d", name, bad.Code, len(bad.Errors), took, len(body))
+		took := int(after.TotalAlloc - before.TotalAlloc)
+		if bad.Code != "invalid" || len(bad.Errors) > maxFieldErrors || took > 200*len(body) {
+			t.Errorf("%s: %s with %d errors; %d bytes were allocated for %d",
+				name, bad.Code, len(bad.Errors), took, len(body))
 		}
 	}
 }

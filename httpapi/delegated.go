@@ -22,23 +22,29 @@ func judgeRoutes(a delegatedAPI) []route {
 	const judges = "/v1/hunts/{hunt}/judges"
 	return []route{
 		{
-			method: "POST", path: judges, access: organize, id: "createJudge", summary: "Create a token for a judge of the hunt",
-			doc: fmt.Sprintf("A judge can use the hunt's inbox, and otherwise sees only what a spectator sees. The link `/admin#token=TOKEN` "+
-				"signs a browser in. A hunt can have %d judges, whose tokens end with it and with the token "+
-				"that created them.", controller.MaxDelegated),
+			method: "POST", path: judges, access: organize, id: "createJudge",
+			summary: "Create a token for a judge of the hunt",
+			doc: fmt.Sprintf(
+				"A judge can use the hunt's inbox, and otherwise sees only what a spectator sees. The link `/admin#token=TOKEN` "+
+					"signs a browser in. A hunt can have %d judges, whose tokens end with it and with the token "+
+					"that created them.", controller.MaxDelegated,
+			),
 			errors: []fsm.Kind{fsm.TooLarge},
-			in:     rest.NewHuntToken{}, out: rest.TokenCreated{}, status: []int{http.StatusCreated}, fresh: true, handle: a.postToken,
+			in:     rest.NewHuntToken{}, out: rest.TokenCreated{}, status: []int{http.StatusCreated}, fresh: true,
+			handle:       a.postToken,
 			grantsAccess: true,
 		},
 		{
-			method: "GET", path: judges, access: organize, id: "listJudges", summary: "List the hunt's judges, oldest first",
-			doc: "The list has no secrets, and includes expired tokens.",
-			out: rest.Judges{}, status: ok200, handle: a.getJudges,
+			method: "GET", path: judges, access: organize, id: "listJudges",
+			summary: "List the hunt's judges, oldest first",
+			doc:     "The list has no secrets, and includes expired tokens.",
+			out:     rest.Judges{}, status: ok200, handle: a.getJudges,
 		},
 		{
-			method: "DELETE", path: judges + "/{judge}", access: organize, id: "revokeJudge", summary: "Revoke a judge's token",
-			doc:    "No node accepts the token once this returns. The judge's decisions remain in effect.",
-			errors: []fsm.Kind{fsm.NotFound}, status: deleted, handle: a.deleteToken,
+			method: "DELETE", path: judges + "/{judge}", access: organize, id: "revokeJudge",
+			summary: "Revoke a judge's token",
+			doc:     "No node accepts the token once this returns. The judge's decisions remain in effect.",
+			errors:  []fsm.Kind{fsm.NotFound}, status: deleted, handle: a.deleteToken,
 		},
 	}
 }

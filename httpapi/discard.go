@@ -12,24 +12,28 @@ import (
 func discardRoutes() []route {
 	return []route{
 		{
-			id: "deleteTeam", method: "DELETE", path: "/v1/hunts/{hunt}/teams/{team}", access: organize, summary: "Delete a team",
+			id: "deleteTeam", method: "DELETE", path: "/v1/hunts/{hunt}/teams/{team}", access: organize,
+			summary: "Delete a team",
 			doc: "Its events and photos are deleted, and its tokens and join code are revoked. The id may be used again, for a team that " +
 				"shares nothing with this one. A retry with the same `Idempotency-Key` does not delete that new team.",
 			headers: keyed, status: deleted, handle: deleteTeam,
 		},
 		{
-			id: "resetTeam", method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/reset", access: organize, summary: "Clear a team's play",
+			id: "resetTeam", method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/reset", access: organize,
+			summary: "Clear a team's play",
 			doc: "Its guesses, solves, hints, skips, adjustments, questions and photos are deleted, and so is a start that it took itself. " +
 				"It keeps its profile, token and join code. A retry of a request that preceded the reset is a conflict.",
 			headers: keyed, out: rest.Team{}, status: ok200, handle: resetTeam,
 		},
 		{
-			id: "eraseHunt", method: "POST", path: "/v1/hunts/{hunt}/erase", access: organize, summary: "Erase the teams' personal data",
+			id: "eraseHunt", method: "POST", path: "/v1/hunts/{hunt}/erase", access: organize,
+			summary: "Erase the teams' personal data",
 			doc: "It is gone from the API at once, and from the data directories of running nodes within 10 minutes. " +
 				"Team names and scores stay, and teams stay signed in. A timeline from which something was erased " +
 				"gets the event `erased`, on which an app must discard its copy. " +
 				"One request works for at most half of its timeout; repeat it with `page_token` until `done` is true.",
-			errors: []fsm.Kind{fsm.Invalid}, in: rest.NewErasure{}, out: rest.Erasure{}, status: ok200, fresh: true, handle: eraseHunt,
+			errors: []fsm.Kind{fsm.Invalid}, in: rest.NewErasure{}, out: rest.Erasure{}, status: ok200, fresh: true,
+			handle: eraseHunt,
 		},
 		{
 			id: "getRetention", method: "GET", path: "/v1/hunts/{hunt}/retention", access: organize,
@@ -83,7 +87,8 @@ func eraseHunt(c *call) error {
 			return err
 		}
 	}
-	c.log().Info("hunt erased", "hunt", c.session.Ref().ID, "submissions", e.Submissions, "photos", e.Files, "done", e.Done)
+	c.log().Info("hunt erased", "hunt", c.session.Ref().ID, "submissions", e.Submissions, "photos", e.Files,
+		"done", e.Done)
 	out := rest.Erasure{Teams: e.Teams, Submissions: e.Submissions, Photos: e.Files, Delayed: e.Delayed, Done: e.Done}
 	if !e.Done {
 		out.NextPageToken = list.idToken(string(e.After))

@@ -48,7 +48,8 @@ func TestDeletedTeamSharesNothingWithItsSuccessor(t *testing.T) {
 	}
 	s.wantStatus(t, http.StatusConflict, "POST", team+"/adjustments", org, adjustment, key, "adjust")
 	var first rest.Submission
-	if s.must(t, &first, "POST", team+"/submissions", created.Token, guess, key, "guess"); first.Replayed || first.Score != 10 || first.Verdict != "correct" {
+	s.must(t, &first, "POST", team+"/submissions", created.Token, guess, key, "guess")
+	if first.Replayed || first.Score != 10 || first.Verdict != "correct" {
 		t.Errorf("the new team's first guess: %+v", first)
 	}
 }
@@ -65,7 +66,8 @@ func TestDeletedTeamIsImportedAgain(t *testing.T) {
 	if retry := load("first"); retry.Error == nil {
 		t.Errorf("a retry of the first import: %+v", retry)
 	}
-	if again := load("second"); again.Status != "created" || again.Token == old.Token || again.Team.JoinCode == old.Team.JoinCode {
+	again := load("second")
+	if again.Status != "created" || again.Token == old.Token || again.Team.JoinCode == old.Team.JoinCode {
 		t.Errorf("the second import: %+v", again)
 	}
 }
@@ -84,11 +86,13 @@ func TestResetTeam(t *testing.T) {
 	}
 	s.wantStatus(t, http.StatusConflict, "POST", team+"/submissions", red, guess, key, "old")
 	s.must(t, nil, "POST", team+"/submissions", red, guess, key, "new")
-	if s.must(t, &after, "POST", team+"/reset", apitest.Organizer, "", key, "reset"); after.Score != 10 {
+	s.must(t, &after, "POST", team+"/reset", apitest.Organizer, "", key, "reset")
+	if after.Score != 10 {
 		t.Errorf("after a retry of the reset: %+v", after)
 	}
 	var stats rest.Stats
-	if s.must(t, &stats, "GET", "/v1/hunts/maze/stats", apitest.Organizer, ""); stats.Clues[0].Solved != 2 || stats.Clues[0].FirstSolve.Team != "blue" {
+	s.must(t, &stats, "GET", "/v1/hunts/maze/stats", apitest.Organizer, "")
+	if stats.Clues[0].Solved != 2 || stats.Clues[0].FirstSolve.Team != "blue" {
 		t.Errorf("the statistics are %+v", stats.Clues[0])
 	}
 }
@@ -130,10 +134,14 @@ func TestErasureKeepsScoresAndSurvivesARejudge(t *testing.T) {
 		red.team(t, "out", fmt.Sprint("idle-", i))
 	}
 	read := func() (all string) {
-		for _, path := range []string{red.path + "/submissions", red.path + "/timeline", red.path + "/clues", hunt + "/submissions", hunt + "/inbox?state=closed", hunt + "/progress"} {
+		for _, path := range []string{
+			red.path + "/submissions", red.path + "/timeline", red.path + "/clues", hunt + "/submissions",
+			hunt + "/inbox?state=closed", hunt + "/progress",
+		} {
 			all += red.must(t, nil, "GET", path, apitest.Organizer, "").body
 		}
-		return all + fmt.Sprint(unzip(t, red.must(t, nil, "GET", hunt+"/export?results=true", apitest.Organizer, "").body))
+		return all +
+			fmt.Sprint(unzip(t, red.must(t, nil, "GET", hunt+"/export?results=true", apitest.Organizer, "").body))
 	}
 	board := func() string {
 		return red.must(t, nil, "GET", hunt+"/leaderboard?consistency=strong", apitest.Organizer, "").body
@@ -148,11 +156,13 @@ func TestErasureKeepsScoresAndSurvivesARejudge(t *testing.T) {
 	after := read()
 	for _, trace := range []string{"47.205751", "47.219876", "47.234568", "distance_m", mediaID(photo(1))} {
 		if !strings.Contains(before, trace) || strings.Contains(after, trace) {
-			t.Errorf("%s: found before the erasure: %v; after it: %v", trace, strings.Contains(before, trace), strings.Contains(after, trace))
+			t.Errorf("%s: found before the erasure: %v; after it: %v",
+				trace, strings.Contains(before, trace), strings.Contains(after, trace))
 		}
 	}
 	var rejudge rest.Rejudge
-	if red.must(t, &rejudge, "POST", hunt+"/rejudge", apitest.Organizer, `{"revoke":true}`); len(rejudge.Changes) > 0 || board() != scores {
+	red.must(t, &rejudge, "POST", hunt+"/rejudge", apitest.Organizer, `{"revoke":true}`)
+	if len(rejudge.Changes) > 0 || board() != scores {
 		t.Errorf("a rejudge made the changes %+v; the leaderboard is %s, was %s", rejudge.Changes, board(), scores)
 	}
 	red.send(checkIn, "correct", "Idempotency-Key", "in")
@@ -167,7 +177,8 @@ func TestErasureCoversRemovedClues(t *testing.T) {
 	h.guess("red", "word", "coral")
 	h.edit(`"clues":[` + word + `]`)
 	h.post(nil, "/erase", apitest.Organizer, `{"positions":true}`)
-	if feed := h.get(nil, "/submissions", apitest.Organizer).body; strings.Contains(feed, "47.212345") || !strings.Contains(feed, "coral") {
+	feed := h.get(nil, "/submissions", apitest.Organizer).body
+	if strings.Contains(feed, "47.212345") || !strings.Contains(feed, "coral") {
 		t.Errorf("after the erasure, the guesses are %s", feed)
 	}
 }

@@ -18,26 +18,32 @@ func draftRoutes(templates fs.FS) []route {
 	load := sync.OnceValues(func() (rest.Templates, error) { return loadTemplates(templates) })
 	return []route{
 		{
-			method: "POST", path: "/v1/hunts:validate", access: createHunt, id: "validateHunt", summary: "Check a hunt's document without storing it",
+			method: "POST", path: "/v1/hunts:validate", access: createHunt, id: "validateHunt",
+			summary: "Check a hunt's document without storing it",
 			doc: "An invalid document is not an error of this request: the response lists its problems. " +
 				"The response also has the document as JSON and as YAML, so the operation converts between the two.",
 			in: huntDocument{}, maxBody: MaxHuntBody, out: rest.Validation{}, status: ok200, handle: postValidate,
 		},
 		{
-			method: "POST", path: "/v1/hunts:try", access: createHunt, id: "tryGuess", summary: "Judge a guess against a document without recording it",
+			method: "POST", path: "/v1/hunts:try", access: createHunt, id: "tryGuess",
+			summary: "Judge a guess against a document without recording it",
 			doc: "The guess is matched like a submission, but unlock conditions, the schedule and cooldowns are ignored. " +
 				"A code without a `value` matches nothing, because it is generated when the hunt is stored.",
-			errors: []fsm.Kind{fsm.NotFound}, in: rest.NewTrial{}, maxBody: MaxHuntBody, out: rest.Trial{}, status: ok200, handle: postTrial,
+			errors: []fsm.Kind{fsm.NotFound}, in: rest.NewTrial{}, maxBody: MaxHuntBody, out: rest.Trial{},
+			status: ok200, handle: postTrial,
 		},
 		{
-			method: "POST", path: "/v1/hunts:preview", access: createHunt, id: "previewClue", summary: "Get a clue of a document as a team would see it",
-			doc:    "The response is the clue of a team that has just unlocked it.",
-			errors: []fsm.Kind{fsm.NotFound}, in: rest.NewPreview{}, maxBody: MaxHuntBody, out: rest.Clue{}, status: ok200, handle: postPreview,
+			method: "POST", path: "/v1/hunts:preview", access: createHunt, id: "previewClue",
+			summary: "Get a clue of a document as a team would see it",
+			doc:     "The response is the clue of a team that has just unlocked it.",
+			errors:  []fsm.Kind{fsm.NotFound}, in: rest.NewPreview{}, maxBody: MaxHuntBody, out: rest.Clue{},
+			status: ok200, handle: postPreview,
 		},
 		{
-			method: "GET", path: "/v1/templates", access: createHunt, id: "listTemplates", summary: "List the templates of new hunts",
-			doc: "To use one, give its document an id of your own, create the hunt, and upload each of the files.",
-			out: rest.Templates{}, status: ok200,
+			method: "GET", path: "/v1/templates", access: createHunt, id: "listTemplates",
+			summary: "List the templates of new hunts",
+			doc:     "To use one, give its document an id of your own, create the hunt, and upload each of the files.",
+			out:     rest.Templates{}, status: ok200,
 			handle: func(c *call) error {
 				out, err := load()
 				if err != nil {
@@ -70,23 +76,29 @@ func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, 
 	}
 	draft, err := parse(ctx, body)
 	if bad, ok := errors.AsType[*document.Error](err); ok {
-		return &rest.Validation{Errors: convert(bad.Problems, restDocumentProblem), Warnings: []rest.DocumentProblem{}}, nil
+		return &rest.Validation{
+			Errors: convert(bad.Problems, restDocumentProblem), Warnings: []rest.DocumentProblem{},
+		}, nil
 	} else if err != nil {
 		return nil, err
 	}
 	doc, errs, warnings := draft.Check(ctx)
 	out := &rest.Validation{}
 	if doc != nil {
-		out.Document, out.YAML = doc.JSON(), string(doc.YAML())
+		out.Document = doc.JSON()
+		out.YAML = string(doc.YAML())
 	} else {
-		out.Document, out.YAML = draft.JSON(), string(draft.YAML())
+		out.Document = draft.JSON()
+		out.YAML = string(draft.YAML())
 	}
 	if !isYAML && len(errs)+len(warnings) > 0 && len(out.YAML) <= document.MaxRemoteYAML {
 		if written, err := document.ParseDraftYAML(ctx, []byte(out.YAML)); err == nil { // it may exceed a limit
-			errs, warnings = written.Locate(errs), written.Locate(warnings)
+			errs = written.Locate(errs)
+			warnings = written.Locate(warnings)
 		}
 	}
-	out.Errors, out.Warnings = convert(errs, restDocumentProblem), convert(warnings, restDocumentProblem)
+	out.Errors = convert(errs, restDocumentProblem)
+	out.Warnings = convert(warnings, restDocumentProblem)
 	return out, nil
 }
 

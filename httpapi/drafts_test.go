@@ -23,7 +23,8 @@ func TestValidate(t *testing.T) {
 		{"canonical form", yaml, "id: a\npublic: false\n", `{"id":"a"}`, nil},
 		{"syntax error", yaml, "id: a\ntitle: [\n", "", []string{"error  at title: ["}},
 		{
-			"invalid YAML keeps unknown fields and long numbers", yaml, "id: a\n# comment\nfuture: [0.50, 12345678901234567891, 010]\nmax_teams: 0\n",
+			"invalid YAML keeps unknown fields and long numbers", yaml,
+			"id: a\n# comment\nfuture: [0.50, 12345678901234567891, 010]\nmax_teams: 0\n",
 			`{"id":"a","future":[0.50,"12345678901234567891","010"],"max_teams":0}`,
 			[]string{"error  at future: [0.50, 12345678901234567891, 010]", "error max_teams at max_teams: 0"},
 		},
@@ -90,7 +91,8 @@ func TestTryGuess(t *testing.T) {
 func TestPreviewOfAnInvalidClue(t *testing.T) {
 	var c rest.Clue
 	r := newServer(t).must(t, &c, "POST", "/v1/hunts:preview", apitest.Organizer, `{"document":`+unfinished+`,"clue":"new"}`)
-	if c.Title != "New" || !slices.Equal(c.Kinds, []string{"text", "geo"}) || *c.AttemptsLeft != 3 || c.Hints[0].Cost != 2 || strings.Contains(r.body, "Secret") {
+	if c.Title != "New" || !slices.Equal(c.Kinds, []string{"text", "geo"}) || *c.AttemptsLeft != 3 ||
+		c.Hints[0].Cost != 2 || strings.Contains(r.body, "Secret") {
 		t.Errorf("got %s", r.body)
 	}
 }

@@ -38,7 +38,9 @@ func TestEditWarnsOfKeptUnlocks(t *testing.T) {
 			}
 			var h rest.Hunt
 			s.must(t, &h, "PUT", "/v1/hunts/h", apitest.Organizer, tt.after, "If-Match", "*")
-			warned := slices.ContainsFunc(h.Warnings, func(w rest.FieldError) bool { return strings.Contains(w.Detail, "cairn hunt draft h") })
+			warned := slices.ContainsFunc(h.Warnings, func(w rest.FieldError) bool {
+				return strings.Contains(w.Detail, "cairn hunt draft h")
+			})
 			if warned != (tt.kept > 0) {
 				t.Fatalf("got the warnings %v", h.Warnings)
 			}
@@ -51,7 +53,8 @@ func TestEditWarnsOfKeptUnlocks(t *testing.T) {
 			s.must(t, nil, "POST", "/v1/hunts/h/state", apitest.Organizer, `{"state":"open"}`)
 			s.must(t, &locked, "GET", "/v1/hunts/h/teams/red/clues", token, "")
 			if len(kept.Clues) != 3 || len(locked.Clues) != 3-tt.kept {
-				t.Errorf("the team has %d clues after the edit and %d after the draft, want 3 and %d", len(kept.Clues), len(locked.Clues), 3-tt.kept)
+				t.Errorf("the team has %d clues after the edit and %d after the draft, want 3 and %d",
+					len(kept.Clues), len(locked.Clues), 3-tt.kept)
 			}
 		})
 	}

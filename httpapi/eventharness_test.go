@@ -37,7 +37,9 @@ func (p *pipeServer) Close() error   { p.close(); return nil }
 func (p *pipeServer) Addr() net.Addr { return &net.TCPAddr{} }
 
 // withStreams runs test in a bubble, over HTTP/1.1 or HTTP/2, with the maze and its teams red and blue.
-func withStreams(t *testing.T, major int, test func(t *testing.T, s *pipeServer, red, blue string), edit ...func(*httpapi.Config)) {
+func withStreams(
+	t *testing.T, major int, test func(t *testing.T, s *pipeServer, red, blue string), edit ...func(*httpapi.Config),
+) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &pipeServer{server: newServer(t, edit...), t: t, conns: make(chan net.Conn)}
 		p.close = sync.OnceFunc(func() { close(p.conns) })

@@ -45,13 +45,16 @@ func newEventStreams(cfg Config, service *game.Service) *eventStreams {
 	for _, reason := range []string{endClient, endSlow, endDisplaced, endRevoked, endUnavailable} {
 		s.closed.WithLabelValues(reason)
 	}
-	open := prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "cairn_event_streams", Help: "Open event streams."}, func() float64 {
+	open := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "cairn_event_streams", Help: "Open event streams.",
+	}, func() float64 {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		return float64(s.open)
 	})
 	computed := prometheus.NewCounterFunc(prometheus.CounterOpts{
-		Name: "cairn_board_computations_total", Help: "Leaderboards merged from the partitions for the cache, for requests and event streams together.",
+		Name: "cairn_board_computations_total",
+		Help: "Leaderboards merged from the partitions for the cache, for requests and event streams together.",
 	}, func() float64 { return float64(service.BoardComputations()) })
 	cfg.Registry.MustRegister(s.closed, open, computed)
 	return s
@@ -89,7 +92,9 @@ func (s *eventStreams) serving() error {
 		err = errStopping
 	}
 	if err != nil {
-		return &fsm.Error{Kind: fsm.Unavailable, Msg: err.Error() + "; open the event stream on another node", After: time.Second}
+		return &fsm.Error{
+			Kind: fsm.Unavailable, Msg: err.Error() + "; open the event stream on another node", After: time.Second,
+		}
 	}
 	return nil
 }

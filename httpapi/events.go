@@ -42,22 +42,34 @@ func eventRoutes(a *api) []route {
 | team | Event, for each entry of the timeline | the team |
 | submission | SubmissionEvent | organizers |
 | inbox | InboxEvent | judges and organizers |`,
-			query: []string{"last_event_id", "view"}, headers: []string{"Last-Event-ID"}, plain: "text/event-stream", status: ok200, handle: withView(a.getEvents),
-			events:    []any{rest.HuntEvent{}, rest.Leaderboard{}, rest.Notice{}, rest.Event{}, rest.SubmissionEvent{}, rest.InboxEvent{}},
+			query: []string{"last_event_id", "view"}, headers: []string{"Last-Event-ID"}, plain: "text/event-stream",
+			status: ok200, handle: withView(a.getEvents),
+			events: []any{
+				rest.HuntEvent{},
+				rest.Leaderboard{},
+				rest.Notice{},
+				rest.Event{},
+				rest.SubmissionEvent{},
+				rest.InboxEvent{},
+			},
 			bigScreen: true,
 		},
 		{
-			id: "sendNotice", method: "POST", path: hunt + "/notices", access: organize, summary: "Send a notice to all teams, to some, or to those that have a clue",
+			id: "sendNotice", method: "POST", path: hunt + "/notices", access: organize,
+			summary: "Send a notice to all teams, to some, or to those that have a clue",
 			errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused},
-			headers: keyed, in: rest.NewNotice{}, maxBody: maxNoticeBody, out: rest.Notice{}, status: ok201, fresh: true, handle: postNotice,
+			headers: keyed, in: rest.NewNotice{}, maxBody: maxNoticeBody, out: rest.Notice{}, status: ok201,
+			fresh: true, handle: postNotice,
 		},
 		{
-			id: "listNotices", method: "GET", path: hunt + "/notices", access: readHunt, summary: "List the notices that the caller may see, oldest first",
-			out: rest.Notices{}, status: ok200, fresh: true, handle: getNotices,
+			id: "listNotices", method: "GET", path: hunt + "/notices", access: readHunt,
+			summary: "List the notices that the caller may see, oldest first",
+			out:     rest.Notices{}, status: ok200, fresh: true, handle: getNotices,
 		},
 		{
-			id: "getLeaderboardHistory", method: "GET", path: hunt + "/leaderboard/history", access: readHunt, summary: "Get the leading teams' scores over time",
-			query: []string{"top", "division", "view"}, headers: []string{"If-None-Match"},
+			id: "getLeaderboardHistory", method: "GET", path: hunt + "/leaderboard/history", access: readHunt,
+			summary: "Get the leading teams' scores over time",
+			query:   []string{"top", "division", "view"}, headers: []string{"If-None-Match"},
 			out: rest.History{}, status: []int{http.StatusOK, http.StatusNotModified}, handle: withView(getHistory),
 			bigScreen: true,
 		},
@@ -73,7 +85,8 @@ func (a *api) getEvents(c *call) error {
 		return err
 	}
 	// A browser that reconnects sends the header along with the original, older parameter.
-	stream, err := c.session.Events().Open(c.ctx, cmp.Or(c.r.Header.Get("Last-Event-ID"), c.r.URL.Query().Get("last_event_id")))
+	stream, err := c.session.Events().Open(c.ctx,
+		cmp.Or(c.r.Header.Get("Last-Event-ID"), c.r.URL.Query().Get("last_event_id")))
 	if err != nil {
 		release()
 		return err
@@ -88,7 +101,8 @@ func (a *api) getEvents(c *call) error {
 		c.w.WriteHeader(http.StatusOK)
 		return nil
 	}
-	w, request := &eventWriter{stream: stream}, c.id
+	w := &eventWriter{stream: stream}
+	request := c.id
 	switch token := c.token; {
 	case c.principal == nil:
 	case c.principal.Role == game.RoleTeam: // the stream itself ends when the team's token is revoked
@@ -179,7 +193,8 @@ func (w *eventWriter) write(b []byte) {
 	if w.pending == nil {
 		w.pending = eventBuffers.Get().(*bytes.Buffer)
 	}
-	if w.pending.Write(b); w.pending.Len() >= flushAt {
+	w.pending.Write(b)
+	if w.pending.Len() >= flushAt {
 		w.Flush()
 	}
 }

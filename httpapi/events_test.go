@@ -28,14 +28,17 @@ func TestEventsByRole(t *testing.T) {
 	overBothProtocols(t, func(t *testing.T, s *pipeServer, red, blue string) {
 		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, lake)
 		phone, teammate, rival := s.subscribe(red, ""), s.subscribe(red, ""), s.subscribe(blue, "")
-		organizer, spectator, foreign := s.subscribe(apitest.OfMaze, ""), s.subscribe("", ""), s.subscribe(s.team(t, "lake", "red"), "")
+		organizer := s.subscribe(apitest.OfMaze, "")
+		spectator := s.subscribe("", "")
+		foreign := s.subscribe(s.team(t, "lake", "red"), "")
 		all := []*subscriber{phone, teammate, rival, organizer, spectator, foreign}
 		if h := phone.resp.Header; h.Get("Content-Type") != "text/event-stream" || h.Get("X-Accel-Buffering") != "no" {
 			t.Errorf("headers: %v", h)
 		}
 		time.Sleep(2*time.Minute + time.Second)
 		for _, sub := range all {
-			if sub.expect("hunt open"); sub.comments != 9 {
+			sub.expect("hunt open")
+			if sub.comments != 9 {
 				t.Errorf("%d comments in two minutes, want one at once and one every 15 s", sub.comments)
 			}
 		}
@@ -137,8 +140,14 @@ func TestEventStreamsEnd(t *testing.T) {
 		{"private", "s", "revoked", 404, func(t *testing.T, s *server) {
 			s.must(t, nil, "PUT", "/v1/hunts/maze", apitest.Organizer, strings.Replace(maze, `"public": true`, `"public": false`, 1), "If-Match", `"v1-1"`)
 		}},
-		{"deleted", "tos", "revoked", 401, func(t *testing.T, s *server) { s.must(t, nil, "DELETE", "/v1/hunts/maze", apitest.Organizer, "") }},
-		{"drained", "tos", "unavailable", 503, func(*testing.T, *server) { draining.Store(true); time.Sleep(time.Second) }},
+		{
+			"deleted", "tos", "revoked", 401,
+			func(t *testing.T, s *server) { s.must(t, nil, "DELETE", "/v1/hunts/maze", apitest.Organizer, "") },
+		},
+		{
+			"drained", "tos", "unavailable", 503,
+			func(*testing.T, *server) { draining.Store(true); time.Sleep(time.Second) },
+		},
 		{"stopping", "tos", "unavailable", 503, func(*testing.T, *server) { stop() }},
 		{"partition unreachable", "t", "unavailable", 200, func(_ *testing.T, s *server) {
 			s.cluster.Interrupt(fsm.Errorf(fsm.Unavailable, "no leader"))
@@ -168,7 +177,8 @@ func TestEventStreamsEnd(t *testing.T) {
 				if n := s.metric(t, `cairn_event_streams_closed_total{reason="`+tt.reason+`"}`); n != fmt.Sprint(len(tt.ends)) {
 					t.Errorf("%s streams counted as %s", n, tt.reason)
 				}
-				if status := s.request(tokens[tt.ends[0]], "").StatusCode; status != tt.status && (tt.name != "deleted" || status != 404) {
+				status := s.request(tokens[tt.ends[0]], "").StatusCode
+				if status != tt.status && (tt.name != "deleted" || status != 404) {
 					t.Errorf("reconnecting: %d", status)
 				}
 			}, func(c *httpapi.Config) { c.Stopping, stop = context.WithCancel(context.Background()) })
@@ -183,7 +193,8 @@ func TestSlowReaderIsDropped(t *testing.T) {
 		for range 30 { // more than the window of an HTTP/2 stream
 			s.must(t, nil, "POST", noticesPath, apitest.Organizer, `{"text":"`+strings.Repeat("x", 4000)+`"}`)
 		}
-		if synctest.Wait(); len(reader.events) != 31 {
+		synctest.Wait()
+		if len(reader.events) != 31 {
 			t.Errorf("the slow reader delayed another: %d events", len(reader.events))
 		}
 		time.Sleep(31 * time.Second)
@@ -215,7 +226,8 @@ func TestLeaderboardWork(t *testing.T) {
 				time.Sleep(100 * time.Millisecond)
 			}
 			time.Sleep(time.Second)
-			if fmt.Sscan(s.metric(t, computations), &after); after-before != want {
+			fmt.Sscan(s.metric(t, computations), &after)
+			if after-before != want {
 				t.Errorf("%s: %d computations, want %d", what, after-before, want)
 			}
 			for _, sub := range subs {
@@ -255,7 +267,8 @@ func TestLeaderboardEventHasTenRows(t *testing.T) {
 		sub := s.subscribe("", "")
 		var want rest.Leaderboard
 		s.must(t, &want, "GET", boardPath+"?page_size=10", "", "")
-		if want.NextPageToken = ""; fmt.Sprint(sub.boards[0]) != fmt.Sprint(want) {
+		want.NextPageToken = ""
+		if fmt.Sprint(sub.boards[0]) != fmt.Sprint(want) {
 			t.Errorf("got %+v, want %+v", sub.boards[0], want)
 		}
 	})

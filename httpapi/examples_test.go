@@ -138,7 +138,9 @@ var (
 // the id of its operation.
 func runScript(t *testing.T, script string, each func(s *server, line, id, body string, a response)) {
 	s := newServer(t, func(cfg *httpapi.Config) {
-		cfg.Templates = fstest.MapFS{"quiz/hunt.yaml": {Data: []byte("{id: quiz, title: A Quiz, clues: [{id: first, answers: [four]}]}")}}
+		cfg.Templates = fstest.MapFS{
+			"quiz/hunt.yaml": {Data: []byte("{id: quiz, title: A Quiz, clues: [{id: first, answers: [four]}]}")},
+		}
 	})
 	values := map[string]string{"HUNT": exampleHunt, "PNG": examplePhoto, "TOKEN": apitest.Organizer}
 	for i, line := range strings.Split(strings.TrimSpace(script), "\n") {
@@ -147,7 +149,8 @@ func runScript(t *testing.T, script string, each func(s *server, line, id, body 
 		path := regexp.MustCompile(`^H`).ReplaceAllString(regexp.MustCompile(`^T`).ReplaceAllString(m[3], "H/teams/red"), "/hunts/old-town")
 		path, body := "/v1"+expand(path), expand(strings.ReplaceAll(m[4], `\n`, "\n"))
 		a := s.must(t, nil, m[2], path, apitest.Admin, body, "If-Match", "*", "Idempotency-Key", fmt.Sprint("key-", i))
-		if values[m[5]] = a.body; json.Valid([]byte(a.body)) && m[5] != "" {
+		values[m[5]] = a.body
+		if json.Valid([]byte(a.body)) && m[5] != "" {
 			values[m[5]] = firstID.FindStringSubmatch(a.body)[1]
 		}
 		if code := joinCode.FindStringSubmatch(a.body); code != nil {
@@ -167,7 +170,8 @@ func TestExamples(t *testing.T) {
 		}
 	})
 	for _, op := range theContract().operations {
-		hasJSON := op.Responses["200"].Content["application/json"] != nil || op.Responses["201"].Content["application/json"] != nil
+		hasJSON := op.Responses["200"].Content["application/json"] != nil ||
+			op.Responses["201"].Content["application/json"] != nil
 		if hasJSON && strings.HasPrefix(op.path, "/v1/") && examples[op.ID].Response == nil {
 			t.Errorf("the script has no example of %s", op.ID)
 		}
@@ -177,7 +181,8 @@ func TestExamples(t *testing.T) {
 		t.Fatal(err)
 	}
 	const file = "openapi/examples.json"
-	if got = append(got, '\n'); *update {
+	got = append(got, '\n')
+	if *update {
 		err = os.WriteFile(file, got, 0o644)
 	}
 	if want, _ := os.ReadFile(file); err != nil || !bytes.Equal(got, want) {

@@ -37,7 +37,8 @@ func flat(b []byte, required int, names []string, into []*string) bool {
 		}
 		seen |= 1 << f
 		*into[f] = string(value)
-		if i = skipSpace(b, next); i >= len(b) {
+		i = skipSpace(b, next)
+		if i >= len(b) {
 			return false
 		}
 		switch b[i] {
@@ -77,7 +78,8 @@ func plainString(b []byte, i int) (value []byte, next int) {
 		return nil, -1
 	}
 	i++
-	start, ascii := i, true
+	start := i
+	ascii := true
 	for ; i < len(b); i++ {
 		switch c := b[i]; {
 		case c == '"':

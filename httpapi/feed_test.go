@@ -51,11 +51,13 @@ func TestFeedFilters(t *testing.T) {
 	}
 	var first rest.HuntSubmissions
 	h.must(t, &first, "GET", "/v1/hunts/h/submissions?page_size=1", apitest.Organizer, "")
-	if s := first.Submissions[0]; s.TeamName != "Team red" || s.Submission.Submission != "2" || s.Verdict != "incorrect" {
+	s := first.Submissions[0]
+	if s.TeamName != "Team red" || s.Submission.Submission != "2" || s.Verdict != "incorrect" {
 		t.Errorf("the newest submission is %+v", s)
 	}
 	for query, want := range map[string]int{
-		"verdict=right": 400, "since=today": 400, "clue=A": 400, "team=A": 400, "team=ghost": 404, "clue=a&page_token=" + first.NextPageToken: 400,
+		"verdict=right": 400, "since=today": 400, "clue=A": 400, "team=A": 400, "team=ghost": 404,
+		"clue=a&page_token=" + first.NextPageToken: 400,
 	} {
 		if r := h.do(t, "GET", "/v1/hunts/h/submissions?"+query, apitest.Organizer, ""); r.status != want {
 			t.Errorf("%s: %d %s, want %d", query, r.status, r.body, want)
@@ -109,7 +111,8 @@ func TestWrongAnswers(t *testing.T) {
 
 		h.guess("blue", "a", "plum")
 		scatters := h.cluster.Calls("Scatter")
-		if want("page_size=2", "a pear 2/3", "a plum 1/1"); h.cluster.Calls("Scatter") != scatters {
+		want("page_size=2", "a pear 2/3", "a plum 1/1")
+		if h.cluster.Calls("Scatter") != scatters {
 			t.Error("a repeated request read the partitions")
 		}
 		time.Sleep(2 * time.Second)
@@ -120,7 +123,8 @@ func TestWrongAnswers(t *testing.T) {
 
 		h.edit(`"clues":[{"id":"a","answers":["plum"],"nudges":[{"value":"pear","reply":"No."}]},{"id":"b","answers":[{"value":"f{y}","normalize":"case"}]}]`)
 		want("", "b f{X} 2/2")
-		if r := h.do(t, "GET", "/v1/hunts/h/wrong_answers?clue=c", apitest.Organizer, ""); r.status != http.StatusNotFound {
+		r := h.do(t, "GET", "/v1/hunts/h/wrong_answers?clue=c", apitest.Organizer, "")
+		if r.status != http.StatusNotFound {
 			t.Errorf("an unknown clue: %d %s", r.status, r.body)
 		}
 	})

@@ -28,8 +28,12 @@ func describeGuesses(out *rest.Clue, c *game.ClueView) {
 		out.Kinds = append(out.Kinds, kind.String())
 	}
 	out.Choices = convert(c.Form.Choices, func(c *document.Choice) rest.Choice { return rest.Choice(*c) })
-	out.Multiple, out.MaxAccuracyM, out.Location = c.Form.Multiple, c.Form.MaxAccuracyM, restLocation(c.Form.Location)
-	out.Parts, out.Tags, out.Meta = restParts(c.Found, c.Needed), c.Tags, json.RawMessage(c.Meta)
+	out.Multiple = c.Form.Multiple
+	out.MaxAccuracyM = c.Form.MaxAccuracyM
+	out.Location = restLocation(c.Form.Location)
+	out.Parts = restParts(c.Found, c.Needed)
+	out.Tags = c.Tags
+	out.Meta = json.RawMessage(c.Meta)
 	out.Accepted = convert(c.Accepted, func(g *fsmgame.Guess) rest.Guess {
 		return rest.Guess{Answer: g.Answer, Position: restPosition(g.Position), Media: g.Media, Player: g.Player}
 	})
@@ -41,7 +45,8 @@ func restLocation(l *document.VisibleLocation) *rest.Location {
 	}
 	out := &rest.Location{Show: l.Show.String(), RadiusM: l.RadiusM, RequiredWithinM: l.RequiredWithinM}
 	if l.Point != nil {
-		out.Lat, out.Lon = &l.Point.Lat, &l.Point.Lon
+		out.Lat = &l.Point.Lat
+		out.Lon = &l.Point.Lon
 	}
 	return out
 }

@@ -40,7 +40,8 @@ func (w walker) send(body, want string, headers ...string) (out rest.Submission,
 	a := w.do(w.t, "POST", w.path+"/submissions", w.token, body, headers...)
 	var p rest.Problem
 	a.decode(w.t, &p)
-	if a.decode(w.t, &out); cmp.Or(out.Verdict, p.Code) != want {
+	a.decode(w.t, &out)
+	if cmp.Or(out.Verdict, p.Code) != want {
 		w.t.Errorf("%s: got %d %s, want %s", body, a.status, a.body, want)
 	}
 	return out, a.body
@@ -129,7 +130,8 @@ func TestCheckIns(t *testing.T) {
 	var history rest.Submissions
 	w.must(t, &history, "GET", w.path+"/submissions", w.token, "")
 	want := rest.Position{Lat: 47.205751, Lon: 8.5, AccuracyM: 4.5}
-	if got, accepted := history.Submissions[0].Position, w.clue("pier").Accepted; *got != want || len(accepted) != 1 || *accepted[0].Position != want {
+	got, accepted := history.Submissions[0].Position, w.clue("pier").Accepted
+	if *got != want || len(accepted) != 1 || *accepted[0].Position != want {
 		t.Errorf("the history has %+v and the clue %+v, want %+v", got, accepted, want)
 	}
 }
@@ -144,7 +146,8 @@ func TestCodesWithoutAClue(t *testing.T) {
 			t.Errorf("code %d: the cooldowns end at %v and %v", i, locked.NextAttemptAt, unknown.NextAttemptAt)
 		}
 		locked.At, locked.NextAttemptAt = unknown.At, unknown.NextAttemptAt
-		if a, b := rest.AppendSubmission(nil, &locked), rest.AppendSubmission(nil, &unknown); string(a) != string(b) || locked.Clue != "" {
+		a, b := rest.AppendSubmission(nil, &locked), rest.AppendSubmission(nil, &unknown)
+		if string(a) != string(b) || locked.Clue != "" {
 			t.Errorf("a locked clue's code gets %s, and an unknown one %s", a, b)
 		}
 	}
@@ -152,7 +155,8 @@ func TestCodesWithoutAClue(t *testing.T) {
 		Clues []struct{ Answers []json.RawMessage }
 	}
 	var code struct{ Value string }
-	if json.Unmarshal(h.Document, &doc) != nil || json.Unmarshal(doc.Clues[0].Answers[1], &code) != nil || code.Value == "" {
+	if json.Unmarshal(h.Document, &doc) != nil || json.Unmarshal(doc.Clues[0].Answers[1], &code) != nil ||
+		code.Value == "" {
 		t.Fatalf("the document has no generated code: %s", h.Document)
 	}
 	red.send(`{"answer":"`+code.Value+`"}`, "cooldown")
@@ -162,7 +166,8 @@ func TestCodesWithoutAClue(t *testing.T) {
 	if again.status != http.StatusOK {
 		t.Errorf("creating the hunt again: %d", again.status)
 	}
-	red.must(t, nil, "PUT", "/v1/hunts/out", apitest.Organizer, strings.Replace(outdoors, "acorn", "leaf", 1), "If-Match", again.header.Get("ETag"))
+	red.must(t, nil, "PUT", "/v1/hunts/out", apitest.Organizer, strings.Replace(outdoors, "acorn", "leaf", 1),
+		"If-Match", again.header.Get("ETag"))
 	if got, _ := newWalker(t, red.server, "green").send(`{"answer":"https://hunt.example/h/out/c#`+code.Value+`"}`, "correct"); got.Clue != "pier" {
 		t.Errorf("after an edit, the station's link gets %+v", got)
 	}
@@ -187,7 +192,8 @@ func TestPartsAndPhotos(t *testing.T) {
 		t.Errorf("got %+v and the state %s", got, w.clue("pose").State)
 	}
 	w.adjust("unsolve", "pose")
-	if w.send(guess(1), "duplicate"); w.clue("pose").State != "open" {
+	w.send(guess(1), "duplicate")
+	if w.clue("pose").State != "open" {
 		t.Errorf("a rejected photo leaves the clue %s", w.clue("pose").State)
 	}
 	w.send(guess(2), "pending")

@@ -153,7 +153,8 @@ func golden(t *testing.T, name, body string) {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(want, b.Bytes()) {
-		t.Errorf("%s differs from its golden file (run with -update if that is meant):\ngot\n%s\nwant\n%s", name, b.Bytes(), want)
+		t.Errorf("%s differs from its golden file (run with -update if that is meant):\ngot\n%s\nwant\n%s",
+			name, b.Bytes(), want)
 	}
 }
 

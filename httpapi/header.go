@@ -59,7 +59,8 @@ func unquote(s string) (string, bool) {
 		case '"':
 			return out.String(), i == len(s)-1
 		case '\\':
-			if i++; i == len(s) || s[i] != '"' && s[i] != '\\' {
+			i++
+			if i == len(s) || s[i] != '"' && s[i] != '\\' {
 				return "", false
 			}
 		}
@@ -119,7 +120,8 @@ var entityTag = regexp.MustCompile(`^(W/)?"[^"]*"$`)
 func (c *call) ifMatch(current uint64, incarnation fsm.Incarnation) (version uint64, err error) {
 	header := strings.TrimSpace(c.r.Header.Get("If-Match"))
 	if header == "" {
-		return 0, fsm.Errorf(fsm.PreconditionRequired, "send If-Match with the ETag of the version you changed; GET the hunt for it")
+		return 0, fsm.Errorf(fsm.PreconditionRequired,
+			"send If-Match with the ETag of the version you changed; GET the hunt for it")
 	}
 	if header == "*" {
 		return current, nil
@@ -127,11 +129,13 @@ func (c *call) ifMatch(current uint64, incarnation fsm.Incarnation) (version uin
 	version, inc, ok := parseETag(originalTag(header))
 	switch {
 	case !ok && entityTag.MatchString(header):
-		return 0, fsm.Errorf(fsm.PreconditionFailed, "If-Match is not a version of this hunt; GET the hunt for its ETag")
+		return 0, fsm.Errorf(fsm.PreconditionFailed,
+			"If-Match is not a version of this hunt; GET the hunt for its ETag")
 	case !ok:
 		return 0, invalid("If-Match", "must be one ETag as GET of the hunt returns it, or *")
 	case inc != incarnation:
-		return 0, fsm.Errorf(fsm.PreconditionFailed, "If-Match belongs to another hunt, or to a deleted hunt with this id; GET the hunt for its ETag")
+		return 0, fsm.Errorf(fsm.PreconditionFailed,
+			"If-Match belongs to another hunt, or to a deleted hunt with this id; GET the hunt for its ETag")
 	}
 	return version, nil
 }

@@ -116,7 +116,8 @@ func TestCursorIsBound(t *testing.T) {
 	for i := range token {
 		bad := []byte(token)
 		bad[i] ^= 1
-		if p, err := own.placePosition(string(bad)); err == nil && string(bad) != token && own.placeToken(*p) != string(bad) {
+		p, err := own.placePosition(string(bad))
+		if err == nil && string(bad) != token && own.placeToken(*p) != string(bad) {
 			t.Errorf("changed at %d, and taken as %+v", i, p)
 		}
 	}
@@ -178,7 +179,8 @@ func TestEveryKindHasAResponse(t *testing.T) {
 
 func TestTakesGzip(t *testing.T) {
 	for header, want := range map[string]bool{
-		"": false, "gzip": true, "br, GZIP": true, "br;q=1.0, gzip;q=0.8": true, "gzip;q=0": false, "gzip; q=0.000, br": false, "identity": false,
+		"": false, "gzip": true, "br, GZIP": true, "br;q=1.0, gzip;q=0.8": true, "gzip;q=0": false,
+		"gzip; q=0.000, br": false, "identity": false,
 	} {
 		if takesGzip(header) != want {
 			t.Errorf("%q: %v", header, !want)

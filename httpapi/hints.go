@@ -15,25 +15,33 @@ func hintRoutes() []route {
 	const team = "/v1/hunts/{hunt}/teams/{team}"
 	return []route{
 		{
-			id: "takeHint", method: "POST", path: team + "/hints", access: ownTeam, summary: "Take a hint; the team is charged once",
-			errors:  []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.HintNotAvailable, fsm.AttemptsExhausted, fsm.KeyReused},
+			id: "takeHint", method: "POST", path: team + "/hints", access: ownTeam,
+			summary: "Take a hint; the team is charged once",
+			errors: []fsm.Kind{
+				fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.HintNotAvailable,
+				fsm.AttemptsExhausted, fsm.KeyReused,
+			},
 			headers: keyed, in: rest.NewHint{}, out: rest.TakenHint{}, status: ok200, handle: postHint,
 		},
 		{
-			id: "adjustTeam", method: "POST", path: team + "/adjustments", access: organize, summary: "Adjust a team's score, time, attempts or clues",
+			id: "adjustTeam", method: "POST", path: team + "/adjustments", access: organize,
+			summary: "Adjust a team's score, time, attempts or clues",
 			doc:     "It is accepted in every state of the hunt, and the team sees it in its timeline.",
 			errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused},
 			headers: keyed, in: rest.NewAdjustment{}, out: rest.Adjustment{}, status: ok201, handle: postAdjustment,
 		},
 		{
-			id: "undoAdjustment", method: "DELETE", path: team + "/adjustments/{adjustment}", access: organize, summary: "Undo an adjustment",
-			doc:    "The adjustment stays in the timeline, followed by its undo.",
-			errors: []fsm.Kind{fsm.Conflict, fsm.KeyReused},
-			query:  []string{"reason"}, headers: keyed, out: rest.Adjustment{}, status: ok200, handle: deleteAdjustment,
+			id: "undoAdjustment", method: "DELETE", path: team + "/adjustments/{adjustment}", access: organize,
+			summary: "Undo an adjustment",
+			doc:     "The adjustment stays in the timeline, followed by its undo.",
+			errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused},
+			query:   []string{"reason"}, headers: keyed, out: rest.Adjustment{}, status: ok200,
+			handle: deleteAdjustment,
 		},
 		{
-			id: "getTimeline", method: "GET", path: team + "/timeline", access: ownTeam, summary: "List a team's events and their effects, oldest first",
-			query: pagedRead, out: rest.Timeline{}, status: ok200, handle: getTimeline,
+			id: "getTimeline", method: "GET", path: team + "/timeline", access: ownTeam,
+			summary: "List a team's events and their effects, oldest first",
+			query:   pagedRead, out: rest.Timeline{}, status: ok200, handle: getTimeline,
 		},
 	}
 }
@@ -52,7 +60,8 @@ func postHint(c *call) error {
 		return err
 	}
 	return c.write(http.StatusOK, rest.TakenHint{
-		Clue: h.Clue, Hint: h.Hint, Text: h.Text, Cost: h.Cost, Penalty: optionalDuration(h.Penalty), Score: h.Score, Replayed: h.Replayed,
+		Clue: h.Clue, Hint: h.Hint, Text: h.Text, Cost: h.Cost, Penalty: optionalDuration(h.Penalty), Score: h.Score,
+		Replayed: h.Replayed,
 	})
 }
 
@@ -73,7 +82,9 @@ func postAdjustment(c *call) error {
 	if err != nil {
 		return err
 	}
-	a, err := c.session.Teams().Adjust(c.ctx, key, fsmgame.Adjust{Kind: kind, Clue: in.Clue, Value: value, Reason: in.Reason})
+	a, err := c.session.Teams().Adjust(c.ctx, key, fsmgame.Adjust{
+		Kind: kind, Clue: in.Clue, Value: value, Reason: in.Reason,
+	})
 	if err != nil {
 		return err
 	}
@@ -118,8 +129,9 @@ func restValue(kind string, value int64) json.RawMessage {
 func restAdjustment(a *fsmgame.Adjustment) rest.Adjustment {
 	kind := a.Kind.String()
 	return rest.Adjustment{
-		ID: strconv.FormatUint(uint64(a.ID), 10), Kind: kind, Clue: a.Clue, Value: restValue(kind, a.Value), Reason: a.Reason,
-		At: a.At, Points: a.Points, Score: a.Score, Undone: a.Undone, Replayed: a.Replayed,
+		ID: strconv.FormatUint(uint64(a.ID), 10), Kind: kind, Clue: a.Clue, Value: restValue(kind, a.Value),
+		Reason: a.Reason,
+		At:     a.At, Points: a.Points, Score: a.Score, Undone: a.Undone, Replayed: a.Replayed,
 	}
 }
 
@@ -169,18 +181,28 @@ func restEvent(e *fsmgame.Entry) rest.Event {
 	}
 	switch e.Type {
 	case "submission":
-		out.Verdict, out.Answer, out.Media = e.Detail, e.Text, e.Media
+		out.Verdict = e.Detail
+		out.Answer = e.Text
+		out.Media = e.Media
 	case "question", "question_answered", "photo_accepted", "photo_reopened":
-		out.Text, out.Media, out.Bonus = e.Text, e.Media, e.Value
+		out.Text = e.Text
+		out.Media = e.Media
+		out.Bonus = e.Value
 	case "question_dismissed", "photo_rejected":
-		out.Reason, out.Media = e.Text, e.Media
+		out.Reason = e.Text
+		out.Media = e.Media
 	case "rejudged":
-		out.Before, out.After, out.Answer, out.GuessedAt = e.Before, e.Detail, e.Text, optionalTime(e.GuessedAt)
+		out.Before = e.Before
+		out.After = e.Detail
+		out.Answer = e.Text
+		out.GuessedAt = optionalTime(e.GuessedAt)
 	case "hint":
 		out.Hint = e.Detail
 	case "adjustment", "undo":
 		out.Adjustment = strconv.FormatUint(uint64(e.Adjustment), 10)
-		out.Kind, out.Value, out.Reason = e.Detail, restValue(e.Detail, e.Value), e.Text
+		out.Kind = e.Detail
+		out.Value = restValue(e.Detail, e.Value)
+		out.Reason = e.Text
 	}
 	return out
 }

@@ -61,7 +61,8 @@ func TestHintIsChargedOnce(t *testing.T) {
 	}
 	golden(t, "clues_with_hints", s.must(t, nil, "GET", cavers+"/clues", red, "").body)
 	var team rest.Team
-	if s.must(t, &team, "GET", cavers, red, ""); team.Penalty != "2m0s" || !slices.Equal(team.Clues[0].HintsTaken, []string{"now"}) {
+	s.must(t, &team, "GET", cavers, red, "")
+	if team.Penalty != "2m0s" || !slices.Equal(team.Clues[0].HintsTaken, []string{"now"}) {
 		t.Errorf("team: %+v", team)
 	}
 }
@@ -70,7 +71,9 @@ func TestHintNotAvailable(t *testing.T) {
 	s, red, advance := newCave(t)
 	var p rest.Problem
 	a := s.do(t, "POST", cavers+"/hints", red, `{"clue":"pool","hint":"later"}`)
-	if a.decode(t, &p); a.status != 409 || p.Code != "hint_not_available" || p.AvailableAt == nil || *p.AvailableAt != afterStart(time.Hour) {
+	a.decode(t, &p)
+	if a.status != 409 || p.Code != "hint_not_available" || p.AvailableAt == nil ||
+		*p.AvailableAt != afterStart(time.Hour) {
 		t.Errorf("too early: %d %s", a.status, a.body)
 	}
 	advance(time.Hour)
@@ -138,7 +141,8 @@ func TestHintsAfterTheEnd(t *testing.T) {
 		if err := json.Unmarshal([]byte(a.body), &list); err != nil {
 			t.Fatal(err)
 		}
-		if h := list.Clues[0].Hints; h[0].Cost != 0 || h[0].Penalty != "" || h[1].Cost != 0 || h[1].AvailableAt != available {
+		h := list.Clues[0].Hints
+		if h[0].Cost != 0 || h[0].Penalty != "" || h[1].Cost != 0 || h[1].AvailableAt != available {
 			t.Errorf("%s: %s", afterEnd, a.body)
 		}
 	}
@@ -163,20 +167,23 @@ func TestCooldown(t *testing.T) {
 	}
 	var second rest.Submission
 	guess("a")
-	if guess("b").decode(t, &second); second.NextAttemptAt == nil || *second.NextAttemptAt != afterStart(30*time.Second) {
+	guess("b").decode(t, &second)
+	if second.NextAttemptAt == nil || *second.NextAttemptAt != afterStart(30*time.Second) {
 		t.Errorf("the second wrong answer: %+v", second)
 	}
 	advance(10 * time.Second)
 	var p rest.Problem
 	a := guess("water")
-	if a.decode(t, &p); a.status != 429 || p.Code != "cooldown" || a.header.Get("Retry-After") != "20" ||
+	a.decode(t, &p)
+	if a.status != 429 || p.Code != "cooldown" || a.header.Get("Retry-After") != "20" ||
 		p.NextAttemptAt == nil || *p.NextAttemptAt != afterStart(30*time.Second) {
 		t.Errorf("during the cooldown: %d %v %s", a.status, a.header, a.body)
 	}
 	if body := s.must(t, nil, "GET", cavers+"/clues", red, "").body; !strings.Contains(body, "next_attempt_at") {
 		t.Errorf("the clue list lacks the cooldown: %s", body)
 	}
-	if a := s.must(t, nil, "POST", "/v1/hunts/cave/submissions:batch", apitest.Organizer, batchLine("k", "red", "pool", "c")); !strings.Contains(a.body, "incorrect") {
+	if a := s.must(t, nil, "POST", "/v1/hunts/cave/submissions:batch", apitest.Organizer,
+		batchLine("k", "red", "pool", "c")); !strings.Contains(a.body, "incorrect") {
 		t.Errorf("an import during the cooldown: %s", a.body)
 	}
 	advance(time.Hour)
@@ -215,7 +222,8 @@ func TestAdjustmentsAndTimeline(t *testing.T) {
 	}
 	var whole rest.Timeline
 	body := s.must(t, &whole, "GET", cavers+"/timeline", red, "").body
-	if golden(t, "timeline", body); strings.Contains(body, "suspect") {
+	golden(t, "timeline", body)
+	if strings.Contains(body, "suspect") {
 		t.Errorf("the team sees the organizers' notes: %s", body)
 	}
 	var paged []rest.Event

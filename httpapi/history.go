@@ -14,7 +14,8 @@ const defaultTop = 10
 
 func getHistory(c *call) error {
 	q := c.r.URL.Query()
-	top, division := defaultTop, q.Get("division")
+	top := defaultTop
+	division := q.Get("division")
 	if v := q.Get("top"); v != "" {
 		var err error
 		if top, err = strconv.Atoi(v); err != nil || top < 1 || top > game.MaxHistoryTeams {
@@ -37,7 +38,9 @@ func historyPages(h *game.History) []func() *boardPage {
 	pages := make([]func() *boardPage, len(h.Teams)+1)
 	for n := range pages {
 		pages[n] = sync.OnceValue(func() *boardPage {
-			out := rest.History{AsOf: optionalTime(h.AsOf), Frozen: h.Frozen, History: convert(h.Teams[:n], restTeamHistory)}
+			out := rest.History{
+				AsOf: optionalTime(h.AsOf), Frozen: h.Frozen, History: convert(h.Teams[:n], restTeamHistory),
+			}
 			p := newBoardPage(append(appendJSON(nil, out), '\n'))
 			if len(p.plain) >= minGzip {
 				p.gzipped = sync.OnceValue(func() []byte { return gzipped(p.plain) })
@@ -49,7 +52,9 @@ func historyPages(h *game.History) []func() *boardPage {
 }
 
 func restTeamHistory(t *game.TeamHistory) rest.TeamHistory {
-	return rest.TeamHistory{Team: t.Team, Name: t.Name, Points: convert(t.Points, func(p *game.ScorePoint) rest.ScorePoint {
-		return rest.ScorePoint{At: p.At, Score: p.Score}
-	})}
+	return rest.TeamHistory{
+		Team: t.Team, Name: t.Name, Points: convert(t.Points, func(p *game.ScorePoint) rest.ScorePoint {
+			return rest.ScorePoint{At: p.At, Score: p.Score}
+		}),
+	}
 }

@@ -49,7 +49,8 @@ func TestIncludeAll(t *testing.T) {
 					for _, row := range page.Leaderboard {
 						rows = append(rows, fmt.Sprintf("%d:%s", row.Rank, row.Team))
 					}
-					if next = page.NextPageToken; fmt.Sprint(page.Divisions) != "[adults aliens kids]" {
+					next = page.NextPageToken
+					if fmt.Sprint(page.Divisions) != "[adults aliens kids]" {
 						t.Errorf("%s%s%s: divisions %v", query, paging, consistency, page.Divisions)
 					}
 				}
@@ -59,7 +60,9 @@ func TestIncludeAll(t *testing.T) {
 			}
 		}
 	}
-	for _, query := range []string{"?include=some", "?paginate=false&page_size=1", "/history?top=0", "/history?top=21"} {
+	for _, query := range []string{
+		"?include=some", "?paginate=false&page_size=1", "/history?top=0", "/history?top=21",
+	} {
 		if a := s.do(t, "GET", boardPath+query, "", ""); a.code(t) != "invalid" {
 			t.Errorf("%s: %s", query, a.body)
 		}

@@ -108,7 +108,10 @@ func TestTokenCheckConsistency(t *testing.T) {
 		s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/submissions"+query, red, `{"clue":"gate","answer":"no"}`)
 	}
 	// Each GET checks the token and then reads the team.
-	if want := []engine.Consistency{engine.Default, engine.Default, engine.Stale, engine.Stale, engine.Default, engine.Strong}; !slices.Equal(got, want) {
+	want := []engine.Consistency{
+		engine.Default, engine.Default, engine.Stale, engine.Stale, engine.Default, engine.Strong,
+	}
+	if !slices.Equal(got, want) {
 		t.Errorf("read with %v, want %v", got, want)
 	}
 }

@@ -61,7 +61,8 @@ func TestArchivedPicturesAreCleaned(t *testing.T) {
 	for _, content := range []string{photo(1), photo(2), puzzle} {
 		to.must(t, nil, "GET", "/v1/hunts/h/media/"+mediaID(content), red, "")
 	}
-	if a := to.do(t, "GET", "/v1/hunts/h/media/"+mediaID(shown), apitest.Organizer, ""); a.status != http.StatusNotFound {
+	a := to.do(t, "GET", "/v1/hunts/h/media/"+mediaID(shown), apitest.Organizer, "")
+	if a.status != http.StatusNotFound {
 		t.Errorf("the original picture: %d", a.status)
 	}
 }

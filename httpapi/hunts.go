@@ -20,11 +20,13 @@ type huntDocument struct{}
 // hasYAML reports whether a hunt's body is YAML, and rejects one that is too large for that.
 // Without a YAML media type, a body is JSON if it begins with a brace.
 func (c *call) hasYAML(body []byte) (bool, error) {
-	if !strings.Contains(c.r.Header.Get("Content-Type"), "yaml") && bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
+	if !strings.Contains(c.r.Header.Get("Content-Type"), "yaml") &&
+		bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
 		return false, nil
 	}
 	if len(body) > document.MaxRemoteYAML {
-		return true, fsm.Errorf(fsm.TooLarge, "a hunt in YAML may have %d bytes; send JSON, or use cairn hunt create", document.MaxRemoteYAML)
+		return true, fsm.Errorf(fsm.TooLarge, "a hunt in YAML may have %d bytes; send JSON, or use cairn hunt create",
+			document.MaxRemoteYAML)
 	}
 	return true, nil
 }
@@ -103,7 +105,8 @@ func (a *api) putHunt(c *call) error {
 
 func (a *api) getHunt(c *call) error {
 	v := c.session.Hunts().Hunt()
-	if tag := eTag(v.Version, v.Incarnation); v.FreezeAt == 0 && !v.Preview && notModified(c.r.Header.Get("If-None-Match"), tag) {
+	tag := eTag(v.Version, v.Incarnation)
+	if v.FreezeAt == 0 && !v.Preview && notModified(c.r.Header.Get("If-None-Match"), tag) {
 		c.w.Header().Set("ETag", tag)
 		c.w.Header().Add("Vary", "Authorization, Cookie")
 		c.w.WriteHeader(http.StatusNotModified)

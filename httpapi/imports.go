@@ -21,7 +21,8 @@ const (
 
 func importRoutes() []route {
 	return []route{{
-		method: "POST", path: "/v1/imports", access: createHunt, id: "importHunt", summary: "Convert a file of another format to a hunt",
+		method: "POST", path: "/v1/imports", access: createHunt, id: "importHunt",
+		summary: "Convert a file of another format to a hunt",
 		doc: "The body is a GPX, KML, KMZ, GeoJSON, IOF XML 3.0 or CSV file, a zip archive of ctfcli `challenge.yml` files, or a CTFd export, " +
 			"of at most 64 MiB, with at most 64 MiB of attachments. A zip archive may also hold one of the other formats with its pictures. " +
 			"Nothing is stored: check the notes, create the hunt from `document`, and upload `files`.",
@@ -48,9 +49,12 @@ func postImport(c *call) error {
 	ctx, cancel := context.WithTimeout(c.r.Context(), c.budget)
 	defer cancel()
 	query := c.r.URL.Query()
-	r, err := importer.Read(ctx, bytes.NewReader(data), int64(len(data)), importer.Options{Name: query.Get("name"), Course: query.Get("course")})
+	r, err := importer.Read(ctx, bytes.NewReader(data), int64(len(data)), importer.Options{
+		Name: query.Get("name"), Course: query.Get("course"),
+	})
 	if errors.Is(err, context.DeadlineExceeded) {
-		return fsm.Errorf(fsm.TooLarge, "the file could not be converted in %v; set a longer Cairn-Timeout, or use cairn hunt import", c.budget)
+		return fsm.Errorf(fsm.TooLarge,
+			"the file could not be converted in %v; set a longer Cairn-Timeout, or use cairn hunt import", c.budget)
 	} else if err != nil {
 		return err
 	}
@@ -58,7 +62,10 @@ func postImport(c *call) error {
 	if err != nil {
 		return err
 	}
-	out := rest.Import{Format: r.Format, Document: r.Document.JSON(), YAML: string(r.Document.YAML()), Courses: r.Courses, Notes: []rest.ImportNote{}}
+	out := rest.Import{
+		Format: r.Format, Document: r.Document.JSON(), YAML: string(r.Document.YAML()), Courses: r.Courses,
+		Notes: []rest.ImportNote{},
+	}
 	for _, u := range uploads {
 		out.Files = append(out.Files, rest.ImportFile(u))
 	}

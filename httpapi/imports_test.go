@@ -16,9 +16,10 @@ func TestImportedHuntIsPlayable(t *testing.T) {
 	var archive bytes.Buffer
 	z := zip.NewWriter(&archive)
 	for name, content := range map[string]string{
-		"a/challenge.yml": "name: Cipher\nauthor: Kim\nvalue: 100\nflags: ['flag{x}']\nfiles: [cipher.txt]\ndescription: '![](key.jpg)'",
-		"a/cipher.txt":    "synt{k}",
-		"a/key.jpg":       photo(1),
+		"a/challenge.yml": "name: Cipher\nauthor: Kim\nvalue: 100\nflags: ['flag{x}']\nfiles: " +
+			"[cipher.txt]\ndescription: '![](key.jpg)'",
+		"a/cipher.txt": "synt{k}",
+		"a/key.jpg":    photo(1),
 	} {
 		w, _ := z.Create(name)
 		w.Write([]byte(content))
@@ -27,7 +28,8 @@ func TestImportedHuntIsPlayable(t *testing.T) {
 	s := newServer(t)
 	var im rest.Import
 	s.must(t, &im, "POST", "/v1/imports?name=Autumn.zip", apitest.Organizer, archive.String())
-	if im.Format != "ctfcli" || len(im.Files) != 2 || len(im.Notes) != 1 || im.Notes[0].Item != "Cipher" || im.Notes[0].Detail != "not imported: author" {
+	if im.Format != "ctfcli" || len(im.Files) != 2 || len(im.Notes) != 1 || im.Notes[0].Item != "Cipher" ||
+		im.Notes[0].Detail != "not imported: author" {
 		t.Fatalf("got %+v", im)
 	}
 	if doc, err := document.ParseYAML([]byte(im.YAML)); err != nil || !bytes.Equal(doc.JSON(), im.Document) {
@@ -37,13 +39,15 @@ func TestImportedHuntIsPlayable(t *testing.T) {
 	red := s.team(t, "autumn", "red")
 	for _, f := range im.Files {
 		var m rest.Media
-		if s.must(t, &m, "POST", "/v1/hunts/autumn/media", apitest.Organizer, string(f.Data)); m.ID != f.ID {
+		s.must(t, &m, "POST", "/v1/hunts/autumn/media", apitest.Organizer, string(f.Data))
+		if m.ID != f.ID {
 			t.Errorf("%s has the id %s, but its upload has %s", f.Path, f.ID, m.ID)
 		}
 		s.must(t, nil, "GET", "/v1/hunts/autumn/media/"+f.ID, red, "")
 	}
 	var result rest.Submission
-	if s.must(t, &result, "POST", "/v1/hunts/autumn/teams/red/submissions", red, `{"clue":"cipher","answer":"flag{x}"}`); result.Points != 100 {
+	s.must(t, &result, "POST", "/v1/hunts/autumn/teams/red/submissions", red, `{"clue":"cipher","answer":"flag{x}"}`)
+	if result.Points != 100 {
 		t.Errorf("got %+v, want 100 points", result)
 	}
 }
@@ -55,7 +59,8 @@ func TestImportRejects(t *testing.T) {
 			t.Errorf("%s %s: got %d, want 400", query, body, r.status)
 		}
 	}
-	if r := s.do(t, "POST", "/v1/imports", apitest.Organizer, strings.Repeat(" ", 64<<20+1), "Expect", "100-continue"); r.status != 413 {
+	r := s.do(t, "POST", "/v1/imports", apitest.Organizer, strings.Repeat(" ", 64<<20+1), "Expect", "100-continue")
+	if r.status != 413 {
 		t.Errorf("a large file: got %d, want 413", r.status)
 	}
 }

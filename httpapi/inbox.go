@@ -16,14 +16,19 @@ func requestRoutes() []route {
 	return []route{
 		{
 			id: "askQuestion", method: "POST", path: requests, access: ownTeam, summary: "Send a question to the staff",
-			doc: fmt.Sprintf("A team can ask in every state of the hunt. It can have %d unanswered questions, and %d in all. "+
-				"The reply arrives as a `team` event of type `question_answered`.", fsmgame.MaxOpenQuestions, fsmgame.MaxQuestions),
+			doc: fmt.Sprintf(
+				"A team can ask in every state of the hunt. It can have %d unanswered questions, and %d in all. "+
+					"The reply arrives as a `team` event of type `question_answered`.", fsmgame.MaxOpenQuestions,
+				fsmgame.MaxQuestions,
+			),
 			errors:  []fsm.Kind{fsm.ClueLocked, fsm.HuntNotOpen, fsm.Conflict, fsm.AttemptsExhausted},
-			headers: keyed, in: rest.NewRequest{}, maxBody: maxMessageBody, out: rest.Request{}, status: ok201, handle: postRequest,
+			headers: keyed, in: rest.NewRequest{}, maxBody: maxMessageBody, out: rest.Request{}, status: ok201,
+			handle: postRequest,
 		},
 		{
-			id: "listQuestions", method: "GET", path: requests, access: ownTeam, summary: "List a team's questions with their replies, oldest first",
-			query: read, out: rest.Requests{}, status: ok200, handle: getRequests,
+			id: "listQuestions", method: "GET", path: requests, access: ownTeam,
+			summary: "List a team's questions with their replies, oldest first",
+			query:   read, out: rest.Requests{}, status: ok200, handle: getRequests,
 		},
 	}
 }
@@ -33,52 +38,69 @@ const maxMessageBody = 16 << 10
 
 func inboxRoutes() []route {
 	const inbox, item = "/v1/hunts/{hunt}/inbox", "/v1/hunts/{hunt}/inbox/{item}"
-	const once = " The item need not be claimed. If it is closed, or another judge has claimed it, the error is `conflict`."
+	const once = " The item need not be claimed. If it is closed, or another judge has claimed it, the error " +
+		"is `conflict`."
 	conflict := []fsm.Kind{fsm.Conflict}
 	return []route{
 		{
-			id: "listInbox", method: "GET", path: inbox, access: judge, summary: "List the questions and photos of all teams",
-			doc:   "Open items are listed oldest first, and closed ones by their decision, latest first. The server-sent event `inbox` reports changes.",
-			query: append([]string{"state inbox", "kind inbox"}, pagedRead...), out: rest.Inbox{}, status: ok200, handle: getInbox,
+			id: "listInbox", method: "GET", path: inbox, access: judge,
+			summary: "List the questions and photos of all teams",
+			doc:     "Open items are listed oldest first, and closed ones by their decision, latest first. The server-sent event `inbox` reports changes.",
+			query:   append([]string{"state inbox", "kind inbox"}, pagedRead...), out: rest.Inbox{}, status: ok200,
+			handle: getInbox,
 		},
 		{
-			id: "getInboxItem", method: "GET", path: item, access: judge, summary: "Get an item with its clue's text and the team's recent guesses",
-			out: rest.InboxDetail{}, status: ok200, handle: getInboxItem,
+			id: "getInboxItem", method: "GET", path: item, access: judge,
+			summary: "Get an item with its clue's text and the team's recent guesses",
+			out:     rest.InboxDetail{}, status: ok200, handle: getInboxItem,
 		},
 		{
-			id: "downloadInboxMedia", method: "GET", path: item + "/media/{media}", access: judge, summary: "Download an item's photo, or a file that its reference links to",
+			id: "downloadInboxMedia", method: "GET", path: item + "/media/{media}", access: judge,
+			summary: "Download an item's photo, or a file that its reference links to",
 			headers: []string{"Range", "If-None-Match"}, plain: "application/octet-stream",
 			status: []int{http.StatusOK, http.StatusPartialContent, http.StatusNotModified}, handle: getInboxMedia,
 			cookieOnly: true,
 		},
 		{
-			id: "claimInboxItem", method: "POST", path: item + "/claim", access: judge, summary: "Reserve an open item, or renew the reservation",
-			doc:    fmt.Sprintf("For %.0f minutes, only this token can decide the item, unless an organizer takes it over.", fsmgame.ClaimTTL.Minutes()),
+			id: "claimInboxItem", method: "POST", path: item + "/claim", access: judge,
+			summary: "Reserve an open item, or renew the reservation",
+			doc: fmt.Sprintf(
+				"For %.0f minutes, only this token can decide the item, unless an organizer takes it over.",
+				fsmgame.ClaimTTL.Minutes(),
+			),
 			errors: []fsm.Kind{fsm.Conflict, fsm.TooLarge},
 			in:     rest.NewClaim{}, optionalBody: true, out: rest.InboxItem{}, status: ok200, handle: postClaim(false),
 		},
 		{
-			id: "releaseInboxItem", method: "POST", path: item + "/release", access: judge, summary: "End the claim on an item",
-			doc: "It has no effect on another judge's claim, unless an organizer sets `take_over`.",
-			in:  rest.NewClaim{}, optionalBody: true, out: rest.InboxItem{}, status: ok200, handle: postClaim(true),
+			id: "releaseInboxItem", method: "POST", path: item + "/release", access: judge,
+			summary: "End the claim on an item",
+			doc:     "It has no effect on another judge's claim, unless an organizer sets `take_over`.",
+			in:      rest.NewClaim{}, optionalBody: true, out: rest.InboxItem{}, status: ok200, handle: postClaim(true),
 		},
 		{
 			id: "answerQuestion", method: "POST", path: item + "/answer", access: judge, summary: "Answer a question",
 			doc: "The team sees the text, but not the judge's name." + once, errors: conflict,
-			headers: keyed, in: rest.NewReply{}, maxBody: maxMessageBody, out: rest.InboxItem{}, status: ok200, handle: postAnswer,
+			headers: keyed, in: rest.NewReply{}, maxBody: maxMessageBody, out: rest.InboxItem{}, status: ok200,
+			handle: postAnswer,
 		},
 		{
 			id: "acceptPhoto", method: "POST", path: item + "/accept", access: judge, summary: "Accept a photo",
-			doc: "The clue is solved at the time at which the photo was sent, so the wait for a judge costs the team nothing." + once, errors: conflict,
-			headers: keyed, in: rest.NewAcceptance{}, optionalBody: true, maxBody: maxMessageBody, out: rest.InboxItem{}, status: ok200, handle: postAccept,
+			doc: "The clue is solved at the time at which the photo was sent, so the wait for a judge costs the " +
+				"team nothing." + once, errors: conflict,
+			headers: keyed, in: rest.NewAcceptance{}, optionalBody: true, maxBody: maxMessageBody,
+			out: rest.InboxItem{}, status: ok200, handle: postAccept,
 		},
 		{
-			id: "rejectInboxItem", method: "POST", path: item + "/reject", access: judge, summary: "Reject a photo, or close a question without an answer",
-			doc: "The team sees the reason, and can send another photo. A photo that counted already loses its solve." + once, errors: conflict,
-			headers: keyed, in: rest.NewRejection{}, optionalBody: true, maxBody: maxMessageBody, out: rest.InboxItem{}, status: ok200, handle: postReject,
+			id: "rejectInboxItem", method: "POST", path: item + "/reject", access: judge,
+			summary: "Reject a photo, or close a question without an answer",
+			doc: "The team sees the reason, and can send another photo. A photo that counted already loses its solve." +
+				once, errors: conflict,
+			headers: keyed, in: rest.NewRejection{}, optionalBody: true, maxBody: maxMessageBody, out: rest.InboxItem{},
+			status: ok200, handle: postReject,
 		},
 		{
-			id: "reopenInboxItem", method: "POST", path: item + "/reopen", access: judge, summary: "Reverse the decision on an item",
+			id: "reopenInboxItem", method: "POST", path: item + "/reopen", access: judge,
+			summary: "Reverse the decision on an item",
 			doc: "The item is open again, and the decision's effects on the score are reversed. A judge can reverse its own decisions, " +
 				"and an organizer all. A rejection cannot be reversed while the team has another photo waiting, or once it has solved the clue.",
 			errors:  []fsm.Kind{fsm.Conflict, fsm.TooLarge},
@@ -139,7 +161,8 @@ func getInbox(c *call) error {
 	if r, err := l.position(p.token); err != nil {
 		return err
 	} else if r != nil {
-		if q.After = new(fsmgame.Read[fsmgame.ItemKey](r)); r.Done() != nil {
+		q.After = new(fsmgame.Read[fsmgame.ItemKey](r))
+		if r.Done() != nil {
 			return errCursor
 		}
 	}
@@ -158,7 +181,8 @@ func getInbox(c *call) error {
 }
 
 func inboxQueryOf(state, kind string) (q fsmgame.InboxQuery, err error) {
-	if q.Closed = state == "closed"; !q.Closed && state != "" && state != "open" {
+	q.Closed = state == "closed"
+	if !q.Closed && state != "" && state != "open" {
 		return q, invalid("state", "must be open or closed")
 	}
 	for _, k := range []fsmgame.ItemKind{fsmgame.KindQuestion, fsmgame.KindPhoto} {
@@ -189,7 +213,9 @@ func restItem(v *game.Item) rest.InboxItem {
 		out.Claim = &rest.InboxClaim{Judge: v.Judge.Name, Mine: v.Mine, ExpiresAt: v.ClaimedUntil}
 	}
 	if v.DecidedAt != 0 {
-		out.Decision = &rest.InboxDecision{Judge: v.Judge.Name, Mine: v.Mine, At: v.DecidedAt, Text: v.Reply, Bonus: v.Bonus}
+		out.Decision = &rest.InboxDecision{
+			Judge: v.Judge.Name, Mine: v.Mine, At: v.DecidedAt, Text: v.Reply, Bonus: v.Bonus,
+		}
 	}
 	return out
 }
@@ -201,7 +227,9 @@ func getInboxItem(c *call) error {
 	}
 	out := rest.InboxDetail{InboxItem: restItem(v.Item), Guesses: convert(v.Guesses, restEvent)}
 	if clue := v.Definition; clue != nil {
-		out.Reference = &rest.InboxReference{Prompt: clue.Prompt, Solution: clue.Solution, Points: clue.Points, Hints: append([]string{}, v.Hints...)}
+		out.Reference = &rest.InboxReference{
+			Prompt: clue.Prompt, Solution: clue.Solution, Points: clue.Points, Hints: append([]string{}, v.Hints...),
+		}
 	}
 	return c.write(http.StatusOK, out)
 }
@@ -220,7 +248,9 @@ func postClaim(release bool) func(*call) error {
 		if err := c.decodeOptionalBody(&in); err != nil {
 			return err
 		}
-		item, err := c.session.Inbox().Claim(c.ctx, c.param("item"), fsmgame.Claim{Release: release, TakeOver: in.TakeOver})
+		item, err := c.session.Inbox().Claim(c.ctx, c.param("item"), fsmgame.Claim{
+			Release: release, TakeOver: in.TakeOver,
+		})
 		if err != nil {
 			return err
 		}

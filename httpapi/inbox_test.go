@@ -45,7 +45,8 @@ func (h *testHunt) wantInbox(query string, open int, want ...string) {
 		for _, item := range page.Inbox {
 			got = append(got, item.ID+" "+item.State)
 		}
-		if token = page.NextPageToken; page.Open != open {
+		token = page.NextPageToken
+		if page.Open != open {
 			h.t.Errorf("?%s: %d items are open, want %d", query, page.Open, open)
 		}
 	}
@@ -86,7 +87,9 @@ func TestQuestions(t *testing.T) {
 	h.post(nil, "/inbox/"+asked.ID+"/answer", ada, `{"text":"North."}`)
 	var list rest.Requests
 	a := h.must(t, &list, "GET", requests, h.tokens["red"], "")
-	if q := list.Requests; len(q) != 1 || q[0].Text != "Where?\nPlease." || q[0].State != "answered" || q[0].Reply != "North." || strings.Contains(a.body, "Ada") {
+	q := list.Requests
+	if len(q) != 1 || q[0].Text != "Where?\nPlease." || q[0].State != "answered" || q[0].Reply != "North." ||
+		strings.Contains(a.body, "Ada") {
 		t.Errorf("the team's questions are %s", a.body)
 	}
 	if e := h.lastEvent("red"); e.Type != "question_answered" || e.Item != asked.ID || e.Text != "North." {
@@ -98,7 +101,9 @@ func TestQuestions(t *testing.T) {
 			t.Errorf("%s: %s", path, a.body)
 		}
 	}
-	for _, id := range []string{"red", "2", ".2", "red.", "red.1", "red.02", "red.2-0", "red.2-1", "red.99999999999999999999", "ghost.2"} {
+	for _, id := range []string{
+		"red", "2", ".2", "red.", "red.1", "red.02", "red.2-0", "red.2-1", "red.99999999999999999999", "ghost.2",
+	} {
 		if a := h.do(t, "POST", "/v1/hunts/h/inbox/"+id+"/claim", ada, ""); a.code(t) != "not_found" {
 			t.Errorf("item %s: %s", id, a.body)
 		}
@@ -117,7 +122,8 @@ func TestConcurrentDecisions(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if slices.Sort(statuses); statuses[0] != 200 || statuses[1] != 409 || statuses[7] != 409 {
+	slices.Sort(statuses)
+	if statuses[0] != 200 || statuses[1] != 409 || statuses[7] != 409 {
 		t.Errorf("the statuses are %v", statuses)
 	}
 	h.wantBoard("1 red 13")
@@ -210,12 +216,14 @@ func TestJudgeSeesOnlyWhatItemsNeed(t *testing.T) {
 	h.post(&general, "/teams/red/requests", h.tokens["red"], `{"text":"Help"}`)
 
 	for _, path := range []string{"", "/inbox", "/inbox/" + item, "/inbox/" + general.ID, "/notices"} {
-		if a := h.must(t, nil, "GET", "/v1/hunts/h"+path, ada, ""); strings.Contains(a.body, "kelp") || strings.Contains(a.body, "SECRET77") {
+		a := h.must(t, nil, "GET", "/v1/hunts/h"+path, ada, "")
+		if strings.Contains(a.body, "kelp") || strings.Contains(a.body, "SECRET77") {
 			t.Errorf("GET %s reveals an answer: %s", path, a.body)
 		}
 	}
 	var detail rest.InboxDetail
-	if h.must(t, &detail, "GET", "/v1/hunts/h/inbox/"+general.ID, ada, ""); len(detail.Guesses) != 1 || detail.Guesses[0].Answer != "coral" {
+	h.must(t, &detail, "GET", "/v1/hunts/h/inbox/"+general.ID, ada, "")
+	if len(detail.Guesses) != 1 || detail.Guesses[0].Answer != "coral" {
 		t.Errorf("the guesses are %+v", detail.Guesses)
 	}
 	for path, want := range map[string]int{

@@ -20,11 +20,13 @@ type KeyRotator interface {
 func keyRoutes(k KeyRotator) []route {
 	return []route{
 		{
-			id: "getKeys", method: "GET", path: "/v1/cluster/keys", access: admin, summary: "Get the generation of the keys and the expiry of each node's certificate",
-			out: rest.Keys{}, status: ok200, handle: func(c *call) error { return view(c, k.KeyStatus) },
+			id: "getKeys", method: "GET", path: "/v1/cluster/keys", access: admin,
+			summary: "Get the generation of the keys and the expiry of each node's certificate",
+			out:     rest.Keys{}, status: ok200, handle: func(c *call) error { return view(c, k.KeyStatus) },
 		},
 		{
-			id: "rotateKeys", method: "POST", path: "/v1/cluster/keys/rotate", access: admin, summary: "Rotate the CA and the cluster key",
+			id: "rotateKeys", method: "POST", path: "/v1/cluster/keys/rotate", access: admin,
+			summary: "Rotate the CA and the cluster key",
 			doc: "This revokes all join tokens and returns at once; the rotation has ended when `getKeys` reports the phase `complete`. " +
 				"It is rejected during another rotation, and while a node is being removed.",
 			errors: []fsm.Kind{fsm.Conflict},
@@ -60,16 +62,21 @@ func (n Node) KeyStatus(ctx context.Context) (*rest.Keys, error) {
 	}
 	g := st.Keys.Latest
 	out := &rest.Keys{
-		Generation: g.Number, Phase: st.Keys.Phase.String(), Created: g.Created, Fingerprint: st.Fingerprint, TeamTokens: g.TeamTokens,
-		Exposed: []rest.ExposedNode{},
+		Generation: g.Number, Phase: st.Keys.Phase.String(), Created: g.Created, Fingerprint: st.Fingerprint,
+		TeamTokens: g.TeamTokens,
+		Exposed:    []rest.ExposedNode{},
 	}
 	for _, node := range st.Nodes {
 		m := node.Member
-		row := rest.NodeKeys{ID: m.ID, Name: m.Name, Down: m.State == controller.Down, Joined: m.Joined, Current: node.Current}
+		row := rest.NodeKeys{
+			ID: m.ID, Name: m.Name, Down: m.State == controller.Down, Joined: m.Joined, Current: node.Current,
+		}
 		if node.Err != nil {
 			row.Error = node.Err.Error()
 		} else {
-			row.Generation, row.Phase, row.ExpiresAt = node.Generation, node.Phase.String(), &node.Expires
+			row.Generation = node.Generation
+			row.Phase = node.Phase.String()
+			row.ExpiresAt = &node.Expires
 		}
 		out.Nodes = append(out.Nodes, row)
 	}

@@ -44,7 +44,8 @@ func TestReadsByTheNewVersion(t *testing.T) {
 	var reads, fail int // the partition lags until reads reaches 0, and read number fail fails
 	s.cluster.Fault = func(op string) error {
 		if op == "Read" {
-			if reads--; reads == fail {
+			reads--
+			if reads == fail {
 				return fsm.Errorf(fsm.Unavailable, "an election")
 			}
 		}

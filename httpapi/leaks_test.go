@@ -141,7 +141,8 @@ func TestDisqualifiedTeamReadsNoClues(t *testing.T) {
 	if body := s.must(t, nil, "GET", teamsPath+"/red", red, "").body; strings.Contains(body, "gate") {
 		t.Errorf("team: %s", body)
 	}
-	if body := s.must(t, nil, "GET", teamsPath+"/red/clues", apitest.Organizer, "").body; !strings.Contains(body, "gate") {
+	body := s.must(t, nil, "GET", teamsPath+"/red/clues", apitest.Organizer, "").body
+	if !strings.Contains(body, "gate") {
 		t.Errorf("for an organizer: %s", body)
 	}
 }

@@ -42,13 +42,15 @@ func TestRateLimits(t *testing.T) {
 		if a.status != 429 || a.code(t) != "rate_limited" || a.header.Get("Retry-After") != "1" || a.header.Get("RateLimit") != `"team";r=0;t=1` {
 			t.Errorf("beyond the quota: %d %v %s", a.status, a.header, a.body)
 		}
-		if a := s.do(t, "GET", "/v1/hunts/maze/teams/red/clues", "", "", "Authorization", "bearer   "+red+" "); a.status != 429 {
+		if a := s.do(t, "GET", "/v1/hunts/maze/teams/red/clues", "", "", "Authorization",
+			"bearer   "+red+" "); a.status != 429 {
 			t.Errorf("the same token, written in another way: %d", a.status)
 		}
 		if a := clues(blue, "blue"); a.status != 200 {
 			t.Errorf("another team: %d", a.status)
 		}
-		if a := s.do(t, "GET", "/v1/hunts/maze/stats", apitest.Organizer, ""); a.status != 200 || a.header.Get("RateLimit") != "" {
+		if a := s.do(t, "GET", "/v1/hunts/maze/stats", apitest.Organizer, ""); a.status != 200 ||
+			a.header.Get("RateLimit") != "" {
 			t.Errorf("an organizer, who has no limit: %d %v", a.status, a.header)
 		}
 		for range 5 {
@@ -57,7 +59,10 @@ func TestRateLimits(t *testing.T) {
 			}
 		}
 		for _, r := range []struct{ path, token string }{
-			{"/v1/hunts/maze/teams/red/clues", "cairn_t_guess"}, {"/v1/hunts/maze/leaderboard", ""}, {"/openapi.json", ""}, {"/nothing", ""},
+			{"/v1/hunts/maze/teams/red/clues", "cairn_t_guess"},
+			{"/v1/hunts/maze/leaderboard", ""},
+			{"/openapi.json", ""},
+			{"/nothing", ""},
 		} {
 			if a := s.do(t, "GET", r.path, r.token, ""); a.status != 429 || !strings.HasPrefix(a.header.Get("RateLimit"), `"address";r=0`) {
 				t.Errorf("%s with %q from a spent address: %d %v", r.path, r.token, a.status, a.header)

@@ -48,7 +48,8 @@ func (s *slowLog) observe(c *call, took time.Duration) {
 	if took < slowRequest || c.route.stream {
 		return
 	}
-	last, now := s.last.Load(), time.Now().UnixNano()
+	last := s.last.Load()
+	now := time.Now().UnixNano()
 	if now-last < int64(slowEvery) || !s.last.CompareAndSwap(last, now) {
 		s.skipped.Add(1)
 		return

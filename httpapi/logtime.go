@@ -43,5 +43,7 @@ func postTimeRepair(c *call) error {
 }
 
 func presentHuntTime(t game.HuntTime) rest.HuntTime {
-	return rest.HuntTime{Now: t.Now, LogTime: t.Log, Ahead: t.Ahead(), MovedBackSeconds: int64(t.MovedBack / time.Second)}
+	return rest.HuntTime{
+		Now: t.Now, LogTime: t.Log, Ahead: t.Ahead(), MovedBackSeconds: int64(t.MovedBack / time.Second),
+	}
 }

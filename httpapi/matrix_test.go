@@ -79,7 +79,8 @@ func TestEveryRouteHasARow(t *testing.T) {
 		method := strings.Replace(r.method, "HEAD", "GET", 1) // a GET of a stream would not return
 		path, _, _ := strings.Cut(r.path, "?")
 		pattern := router.Find(chi.NewRouteContext(), method, path)
-		if covered[method+" "+pattern] = true; pattern == "" {
+		covered[method+" "+pattern] = true
+		if pattern == "" {
 			t.Errorf("%s matches no route", r)
 		}
 	}
@@ -223,9 +224,11 @@ func (t *trial) checkRole(r row, column string) {
 // checkLooksMissing compares a response with the one for a hunt that does not exist.
 func (t *trial) checkLooksMissing(r row, column string, via carrier, a response) {
 	missing := strings.Replace(r.path, "/maze", "/nowhere", 1)
-	b := t.do(unchecked{t.T}, r.method, withFileIDs(missing), "", t.bodies[r.String()], append(via(t.tokens[column]), "If-Match", "*")...)
+	b := t.do(unchecked{t.T}, r.method, withFileIDs(missing), "", t.bodies[r.String()],
+		append(via(t.tokens[column]), "If-Match", "*")...)
 	if a.status != b.status || a.body != strings.ReplaceAll(b.body, "nowhere", "maze") {
-		t.Errorf("%s as %s: %d %.300s\nbut for a missing hunt: %d %.300s", r, column, a.status, a.body, b.status, b.body)
+		t.Errorf("%s as %s: %d %.300s\nbut for a missing hunt: %d %.300s",
+			r, column, a.status, a.body, b.status, b.body)
 	}
 }
 
@@ -271,7 +274,8 @@ func (t *trial) issueInvalidTokens() {
 	}
 	t.must(t.T, nil, "DELETE", "/v1/tokens/"+revoked.ID, apitest.Admin, "")
 	t.must(t.T, nil, "POST", "/v1/hunts/maze/teams/red/token", apitest.Admin, "")
-	for deadline := time.Now().Add(time.Minute); t.do(t.T, "GET", "/v1/whoami", expired.Token, "").status == http.StatusOK; time.Sleep(50 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); t.do(t.T, "GET", "/v1/whoami", expired.Token,
+		"").status == http.StatusOK; time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the token does not expire")
 		}
@@ -351,7 +355,8 @@ func printMatrix(t *testing.T, columns []string, rows []row, seen *sync.Map) {
 		for _, column := range columns {
 			public, _ := seen.Load(cell{r.String(), column, true})
 			private, _ := seen.Load(cell{r.String(), column, false})
-			if fmt.Fprint(w, "\t", public); private != public {
+			fmt.Fprint(w, "\t", public)
+			if private != public {
 				fmt.Fprint(w, "/", private)
 			}
 		}

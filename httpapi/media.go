@@ -33,23 +33,29 @@ type fileBody struct{}
 func mediaRoutes() []route {
 	return []route{
 		{
-			id: "uploadMedia", method: "POST", path: "/v1/hunts/{hunt}/media", access: member, summary: "Upload a file of the hunt, or a team's photo; repeating it has no effect",
+			id: "uploadMedia", method: "POST", path: "/v1/hunts/{hunt}/media", access: member,
+			summary: "Upload a file of the hunt, or a team's photo; repeating it has no effect",
 			doc: "The body is the file. Photos are JPEG, PNG or WebP, and are stored without their metadata. " +
 				"A team needs an open photo clue, and its upload is deleted unless a guess names it within 15 minutes.",
-			errors: []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted},
-			query:  []string{"team of a photo", "picture"}, in: fileBody{}, out: rest.Media{}, status: []int{http.StatusCreated}, handle: postMedia,
+			errors: []fsm.Kind{
+				fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted,
+			},
+			query: []string{"team of a photo", "picture"}, in: fileBody{}, out: rest.Media{},
+			status: []int{http.StatusCreated}, handle: postMedia,
 		},
 		{
-			id: "downloadMedia", method: "GET", path: "/v1/hunts/{hunt}/media/{media}", access: readHunt, summary: "Download a file that is visible to the caller",
+			id: "downloadMedia", method: "GET", path: "/v1/hunts/{hunt}/media/{media}", access: readHunt,
+			summary: "Download a file that is visible to the caller",
 			doc:     "A file of a locked clue and another team's photo are not found.",
 			headers: []string{"Range", "If-None-Match"}, plain: "application/octet-stream",
 			status: []int{http.StatusOK, http.StatusPartialContent, http.StatusNotModified}, handle: getMedia,
 			cookieOnly: true,
 		},
 		{
-			id: "deleteMedia", method: "DELETE", path: "/v1/hunts/{hunt}/media/{media}", access: organize, summary: "Delete a photo, or a file that the hunt does not refer to",
-			errors: []fsm.Kind{fsm.Conflict},
-			status: deleted, fresh: true, handle: deleteMedia,
+			id: "deleteMedia", method: "DELETE", path: "/v1/hunts/{hunt}/media/{media}", access: organize,
+			summary: "Delete a photo, or a file that the hunt does not refer to",
+			errors:  []fsm.Kind{fsm.Conflict},
+			status:  deleted, fresh: true, handle: deleteMedia,
 		},
 	}
 }
@@ -68,7 +74,8 @@ func postMedia(c *call) error {
 	}
 	b, err := c.session.Media().Upload(c.ctx, game.Upload{
 		Picture: isPicture,
-		Team:    fsm.TeamID(c.r.URL.Query().Get("team")), Size: c.r.ContentLength, Body: &uploadBody{call: c, pace: newPace(c)},
+		Team:    fsm.TeamID(c.r.URL.Query().Get("team")), Size: c.r.ContentLength,
+		Body: &uploadBody{call: c, pace: newPace(c)},
 	})
 	if err != nil {
 		return err
@@ -136,16 +143,19 @@ func (c *call) openFile(f *game.File) (io.ReadSeekCloser, error) {
 
 // mediaPolicy keeps a file that is opened as a page from running script, submitting forms or
 // loading anything. allow-same-origin lets the browser's own player send the cookie.
-const mediaPolicy = "sandbox allow-same-origin allow-downloads; default-src 'none'; img-src 'self' data:; media-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'none'"
+const mediaPolicy = "sandbox allow-same-origin allow-downloads; default-src 'none'; img-src 'self' data:; " +
+	"media-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'none'"
 
 // setContentHeaders declares only types that cannot contain script as inline. An SVG picture is an
 // attachment, which still displays in an img element, where script never runs. A PDF is one too,
 // because not every browser's viewer works in a sandbox.
 func setContentHeaders(h http.Header, f *game.File) {
-	mediaType, disposition := f.Type, "attachment"
+	mediaType := f.Type
+	disposition := "attachment"
 	base, _, _ := strings.Cut(mediaType, ";")
 	switch class, _, _ := strings.Cut(base, "/"); {
-	case base == "image/svg+xml", base == "application/pdf", base == "application/zip", base == "application/vnd.pmtiles":
+	case base == "image/svg+xml", base == "application/pdf", base == "application/zip",
+		base == "application/vnd.pmtiles":
 	case class == "image", class == "audio", class == "video", base == "application/ogg", base == "text/plain":
 		disposition = "inline"
 	default:

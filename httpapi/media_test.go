@@ -148,17 +148,25 @@ func TestRangesAndCaching(t *testing.T) {
 	} {
 		before := s.cluster.Calls("OpenBlob")
 		a := s.do(t, tt.method, path, "", "", tt.header, tt.value)
-		if opens := s.cluster.Calls("OpenBlob") - before; a.status != tt.status || a.body != tt.body || opens != tt.opens {
+		opens := s.cluster.Calls("OpenBlob") - before
+		if a.status != tt.status || a.body != tt.body || opens != tt.opens {
 			t.Errorf("%+v: got %d %q after %d opens", tt, a.status, a.body, opens)
 		}
-		if cache := a.header.Get("Cache-Control"); a.header.Get("ETag") != etag || !strings.HasPrefix(cache, "private") || !strings.Contains(cache, "immutable") {
+		cache := a.header.Get("Cache-Control")
+		if a.header.Get("ETag") != etag || !strings.HasPrefix(cache, "private") ||
+			!strings.Contains(cache, "immutable") {
 			t.Errorf("%+v: headers %v", tt, a.header)
 		}
 	}
-	if a := s.do(t, "GET", path, "", "", "Range", "bytes=11-"); a.status != http.StatusRequestedRangeNotSatisfiable || strings.Contains(a.header.Get("Cache-Control"), "immutable") {
+	a := s.do(t, "GET", path, "", "", "Range", "bytes=11-")
+	if a.status != http.StatusRequestedRangeNotSatisfiable ||
+		strings.Contains(a.header.Get("Cache-Control"), "immutable") {
 		t.Errorf("a range beyond the end: %d %v", a.status, a.header)
 	}
-	if got := s.must(t, nil, "GET", "/v1/hunts/g/media/"+mediaID("FILE"), apitest.Organizer, "").header.Get("Content-Disposition"); got != "inline; filename*=utf-8''Plan%20%C3%A4.txt" {
+	got := s.must(t, nil, "GET", "/v1/hunts/g/media/"+mediaID("FILE"), apitest.Organizer, "").header.Get(
+		"Content-Disposition",
+	)
+	if got != "inline; filename*=utf-8''Plan%20%C3%A4.txt" {
 		t.Errorf("Content-Disposition: %s", got)
 	}
 }
@@ -181,7 +189,8 @@ func TestUploadsCannotRunScript(t *testing.T) {
 			t.Errorf("%q is served as %s, want %s", content, got, want)
 		}
 		policy := h.Get("Content-Security-Policy")
-		if h.Get("X-Content-Type-Options") != "nosniff" || !strings.HasPrefix(policy, "sandbox ") || strings.Contains(policy, "script") {
+		if h.Get("X-Content-Type-Options") != "nosniff" || !strings.HasPrefix(policy, "sandbox ") ||
+			strings.Contains(policy, "script") {
 			t.Errorf("%q: headers %v", content, h)
 		}
 	}
@@ -199,8 +208,12 @@ func TestBadPhotos(t *testing.T) {
 		{strings.NewReader(photo(1)[:50]), "invalid", "incomplete"},
 		{strings.NewReader("\xff\xd8\xff<script>"), "invalid", "damaged"},
 		{strings.NewReader(photo(1) + strings.Repeat("x", game.MaxPhoto)), "too_large", "10 MiB"},
-		{io.MultiReader(strings.NewReader(photo(1) + strings.Repeat("x", game.MaxPhoto))), "too_large", "10 MiB"}, // of unknown length
-		{io.MultiReader(strings.NewReader(photo(1)), iotest.ErrReader(io.ErrUnexpectedEOF)), "unavailable", "interrupted"},
+		// of unknown length
+		{io.MultiReader(strings.NewReader(photo(1) + strings.Repeat("x", game.MaxPhoto))), "too_large", "10 MiB"},
+		{
+			io.MultiReader(strings.NewReader(photo(1)), iotest.ErrReader(io.ErrUnexpectedEOF)),
+			"unavailable", "interrupted",
+		},
 	} {
 		r, w := httptest.NewRequest("POST", "/v1/hunts/g/media", tt.body), httptest.NewRecorder()
 		r.Header.Set("Authorization", "Bearer "+red)
@@ -221,12 +234,16 @@ func (deadlineRecorder) SetReadDeadline(time.Time) error { return nil }
 // TestRejectedPhotoIsRead checks that a client that sends the whole body first can receive the error.
 func TestRejectedPhotoIsRead(t *testing.T) {
 	s, red, _ := newGallery(t, "")
-	for token, status := range map[string]int{red: http.StatusRequestEntityTooLarge, "nonsense": http.StatusUnauthorized} {
+	for token, status := range map[string]int{
+		red: http.StatusRequestEntityTooLarge, "nonsense": http.StatusUnauthorized,
+	} {
 		body := bytes.NewReader(make([]byte, game.MaxPhoto+1))
 		r, w := httptest.NewRequest("POST", "/v1/hunts/g/media", body), deadlineRecorder{httptest.NewRecorder()}
 		r.Header.Set("Authorization", "Bearer "+token)
-		if s.ServeHTTP(w, r); w.Code != status || (body.Len() == 0) != (token == red) {
-			t.Errorf("got %d with %d bytes unread, want %d, and the body read only for a team", w.Code, body.Len(), status)
+		s.ServeHTTP(w, r)
+		if w.Code != status || (body.Len() == 0) != (token == red) {
+			t.Errorf("got %d with %d bytes unread, want %d, and the body read only for a team",
+				w.Code, body.Len(), status)
 		}
 	}
 }
@@ -248,7 +265,8 @@ func TestPhotoLifecycle(t *testing.T) {
 		}
 	}
 	s.must(t, nil, "POST", "/v1/hunts/g/media", blue, photo(1))
-	if a := s.do(t, "DELETE", "/v1/hunts/g/media/"+mediaID("MAP"), apitest.Organizer, ""); a.status != http.StatusConflict {
+	if a := s.do(t, "DELETE", "/v1/hunts/g/media/"+mediaID("MAP"), apitest.Organizer,
+		""); a.status != http.StatusConflict {
 		t.Errorf("deleting a file in use: %d", a.status)
 	}
 	s.must(t, nil, "DELETE", path, apitest.Organizer, "")
@@ -260,7 +278,8 @@ func TestPhotoLifecycle(t *testing.T) {
 	s.must(t, nil, "DELETE", "/v1/hunts/g", apitest.Organizer, "")
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"g","clues":[{"id":"one","answers":["x"]}]}`)
 	s.wantVisible(t, "the organizer of a new hunt with the same id", apitest.Organizer, "")
-	if a := s.do(t, "POST", "/v1/hunts/g/media?team=red", apitest.Organizer, photo(1)); a.status != http.StatusNotFound {
+	a := s.do(t, "POST", "/v1/hunts/g/media?team=red", apitest.Organizer, photo(1))
+	if a.status != http.StatusNotFound {
 		t.Errorf("a photo for a missing team: %d %s", a.status, a.body)
 	}
 }
@@ -308,11 +327,13 @@ func TestPhotoQuotaOfAHunt(t *testing.T) {
 		}
 		reject := func(token string, n int) {
 			t.Helper()
-			if a := s.do(t, "POST", "/v1/hunts/g/media", token, photo(n)); a.status != http.StatusRequestEntityTooLarge || !strings.Contains(a.body, "no space left") {
+			a := s.do(t, "POST", "/v1/hunts/g/media", token, photo(n))
+			if a.status != http.StatusRequestEntityTooLarge || !strings.Contains(a.body, "no space left") {
 				t.Errorf("photo %d: %d %s", n, a.status, a.body)
 			}
 		}
-		s.must(t, nil, "POST", "/v1/hunts/g/media", apitest.Organizer, strings.Repeat("an organizer's file does not count", 100))
+		s.must(t, nil, "POST", "/v1/hunts/g/media", apitest.Organizer,
+			strings.Repeat("an organizer's file does not count", 100))
 		accept(open.Token, 1)
 		// Uploads that no guess names are bounded, and take no space from the others.
 		s.must(t, nil, "POST", "/v1/hunts/g/media", open.Token, photo(6))

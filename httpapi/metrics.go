@@ -23,7 +23,8 @@ const (
 )
 
 var outcomes = []string{
-	outcomeRecorded, outcomeReplayed, outcomeImported, outcomeRefused, outcomeUnavailable, outcomeUnknown, outcomeInternal,
+	outcomeRecorded, outcomeReplayed, outcomeImported, outcomeRefused, outcomeUnavailable, outcomeUnknown,
+	outcomeInternal,
 }
 
 // durations are the histogram buckets in seconds. They span a local read to the longest timeout.
@@ -52,7 +53,8 @@ func newMetrics(reg prometheus.Registerer, table []route) *metrics {
 		Name: "cairn_submissions_total", Help: "Verdicts returned by this node, including replayed ones.",
 	}, []string{"verdict"})
 	latency := prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name: "cairn_submission_duration_seconds", Help: "Time from reading a submission to its result, on the node that received it.", Buckets: durations,
+		Name: "cairn_submission_duration_seconds",
+		Help: "Time from reading a submission to its result, on the node that received it.", Buckets: durations,
 	}, []string{"outcome"})
 	for v := range m.verdicts {
 		m.verdicts[v] = verdicts.WithLabelValues(game.Verdict(v).String())
@@ -104,7 +106,8 @@ func (m *metrics) submitted(c *call, s *game.Submission, err error, took time.Du
 	outcome := outcomeRecorded
 	switch {
 	case err != nil:
-		if outcome = outcomeOf(err); outcome != outcomeInternal && c.r.Context().Err() != nil && took < minClientTimeout {
+		outcome = outcomeOf(err)
+		if outcome != outcomeInternal && c.r.Context().Err() != nil && took < minClientTimeout {
 			return
 		}
 	case c.route.stream:

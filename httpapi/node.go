@@ -40,7 +40,9 @@ func (n Node) AuthenticateStale(ctx context.Context, token string) (*game.Princi
 }
 
 // CreateToken implements Tokens.
-func (n Node) CreateToken(ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error) {
+func (n Node) CreateToken(
+	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
+) (controller.Token, string, error) {
 	return n.Auth().CreateToken(ctx, act, role, hunt, ttl, uses)
 }
 
@@ -104,7 +106,10 @@ func restLocal(l *clusteradmin.LocalView) *rest.LocalView {
 	if l == nil {
 		return nil
 	}
-	return &rest.LocalView{Node: l.Node, QuorumLost: l.QuorumLost(), Voters: l.Voters, Reachable: l.Reachable, SilenceMS: l.Silence.Milliseconds()}
+	return &rest.LocalView{
+		Node: l.Node, QuorumLost: l.QuorumLost(), Voters: l.Voters, Reachable: l.Reachable,
+		SilenceMS: l.Silence.Milliseconds(),
+	}
 }
 
 // Cluster implements Operator.
@@ -156,7 +161,8 @@ func restNode(m clusteradmin.NodeView) rest.Node {
 	if m.HasHeartbeat {
 		out.Disk = &rest.Disk{FreeBytes: m.Free, State: m.Space.String()}
 		out.Load = &rest.Load{
-			Replicas: m.Replicas, Leading: m.Leading, CPU: m.CPU, QueueDepth: m.Queue, QueueWait: float64(m.Wait.Microseconds()) / 1e3, AgeMS: m.Age.Milliseconds(),
+			Replicas: m.Replicas, Leading: m.Leading, CPU: m.CPU, QueueDepth: m.Queue,
+			QueueWait: float64(m.Wait.Microseconds()) / 1e3, AgeMS: m.Age.Milliseconds(),
 		}
 	}
 	return out
@@ -203,7 +209,8 @@ func (n Node) change(ctx context.Context, node string, do func(fsm.NodeID) error
 // appliedButUnread is the error for a change that was applied, but whose result cannot be read. An
 // error that implied otherwise would cause a retry.
 func appliedButUnread(err error) error {
-	return fsm.Errorf(fsm.OutcomeUnknown, "the change was applied, but the cluster's new state could not be read (%v)", err)
+	return fsm.Errorf(fsm.OutcomeUnknown,
+		"the change was applied, but the cluster's new state could not be read (%v)", err)
 }
 
 // Transfer implements Operator.
@@ -233,7 +240,9 @@ func (n Node) Split(ctx context.Context, act audit.Act, p fsm.PartitionID, at fs
 }
 
 // Recover implements Operator.
-func (n Node) Recover(ctx context.Context, act audit.Act, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error) {
+func (n Node) Recover(
+	ctx context.Context, act audit.Act, partitions []fsm.PartitionID, accept bool,
+) (*rest.Recoveries, error) {
 	plan, err := n.Admin().PlanRecovery(ctx, partitions)
 	if err == nil && accept && len(partitions) == 0 {
 		plan, err = withoutEmpty(plan)
@@ -243,7 +252,10 @@ func (n Node) Recover(ctx context.Context, act audit.Act, partitions []fsm.Parti
 	}
 	out := &rest.Recoveries{Done: accept, Recoveries: []rest.Recovery{}}
 	for _, r := range plan {
-		rec := rest.Recovery{Partition: r.Partition, Survivor: r.Survivor.Node, RecreateOn: r.RecreateOn, Last: r.Last, Damaged: r.Damaged, GivenUp: []fsm.NodeID{}}
+		rec := rest.Recovery{
+			Partition: r.Partition, Survivor: r.Survivor.Node, RecreateOn: r.RecreateOn, Last: r.Last,
+			Damaged: r.Damaged, GivenUp: []fsm.NodeID{},
+		}
 		for _, g := range r.Fenced {
 			rec.GivenUp = append(rec.GivenUp, g.Node)
 		}
@@ -270,7 +282,9 @@ func withoutEmpty(plan []clusteradmin.Recovery) ([]clusteradmin.Recovery, error)
 		}
 	}
 	if len(rest) == 0 && len(empty) > 0 {
-		return nil, fsm.Errorf(fsm.Conflict, "no replica of partition %s survives: a partition is recreated empty only if it is named explicitly", strings.Join(empty, ", "))
+		return nil, fsm.Errorf(fsm.Conflict,
+			"no replica of partition %s survives: a partition is recreated empty only if it is named explicitly",
+			strings.Join(empty, ", "))
 	}
 	return rest, nil
 }
@@ -316,14 +330,17 @@ func (n Node) Partitions(ctx context.Context, c Consistency) (*rest.Partitions, 
 func restPartition(p clusteradmin.PartitionView) rest.Partition {
 	row := rest.Partition{
 		ID: p.ID, Slots: [2]fsm.Slot{p.Range.First, p.Range.Last}, Epoch: p.Epoch, Leader: p.Leader,
-		Preferred: p.Preferred, State: p.State, Replicas: []rest.ReplicaInfo{}, Target: []fsm.NodeID{}, Teams: p.Teams, Bytes: p.Bytes,
+		Preferred: p.Preferred, State: p.State, Replicas: []rest.ReplicaInfo{}, Target: []fsm.NodeID{}, Teams: p.Teams,
+		Bytes: p.Bytes,
 	}
 	for _, m := range p.Members {
 		role := "non_voter"
 		if m.Voter {
 			role = "voter"
 		}
-		row.Replicas = append(row.Replicas, rest.ReplicaInfo{Node: m.Node, Role: role, Applied: m.Applied, CaughtUp: m.CaughtUp})
+		row.Replicas = append(row.Replicas, rest.ReplicaInfo{
+			Node: m.Node, Role: role, Applied: m.Applied, CaughtUp: m.CaughtUp,
+		})
 	}
 	for _, t := range p.Target {
 		row.Target = append(row.Target, t.Replica.Node)

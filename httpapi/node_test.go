@@ -11,7 +11,8 @@ import (
 // empty.
 func TestOnlyNamedBeginEmpty(t *testing.T) {
 	lasting, empty := clusteradmin.Recovery{Partition: 3}, clusteradmin.Recovery{Partition: 7, RecreateOn: "n"}
-	if plan, err := withoutEmpty([]clusteradmin.Recovery{lasting, empty}); err != nil || len(plan) != 1 || plan[0].Partition != 3 {
+	if plan, err := withoutEmpty([]clusteradmin.Recovery{lasting, empty}); err != nil || len(plan) != 1 ||
+		plan[0].Partition != 3 {
 		t.Errorf("%+v, %v", plan, err)
 	}
 	if _, err := withoutEmpty([]clusteradmin.Recovery{empty}); fsm.KindOf(err) != fsm.Conflict {

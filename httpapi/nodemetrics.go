@@ -28,8 +28,10 @@ var fsyncs = prometheus.ExponentialBuckets(50e-6, 2, 16)
 // NewNodeMetrics registers the node, Go runtime, process and build metrics.
 func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 	m := &NodeMetrics{reg: reg}
-	changes := m.groupCounter("cairn_raft_leader_changes_total", "Times this node gained or lost the leadership of a group.")
-	elections := m.groupCounter("cairn_raft_elections_total", "Times this node gained the leadership of a group other than by a transfer from the previous leader.")
+	changes := m.groupCounter("cairn_raft_leader_changes_total",
+		"Times this node gained or lost the leadership of a group.")
+	elections := m.groupCounter("cairn_raft_elections_total",
+		"Times this node gained the leadership of a group other than by a transfer from the previous leader.")
 	counter := func(name, help string, labels ...string) *prometheus.CounterVec {
 		c := prometheus.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, labels)
 		reg.MustRegister(c)
@@ -40,19 +42,31 @@ func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 		reg.MustRegister(h)
 		return h
 	}
-	forwards := counter("cairn_forwards_total", "Requests forwarded to the presumed leader of their partition.", "result")
-	rejected := counter("cairn_admission_rejected_total", "Requests rejected because a queue was full, they were queued for too long, or they exceeded a rate limit.", "reason")
-	reassigned := counter("cairn_reassignments_total", "Changes to the desired replicas or the preferred leader (reasons leader and load) of a partition, committed by this node.", "reason")
+	forwards := counter("cairn_forwards_total",
+		"Requests forwarded to the presumed leader of their partition.", "result")
+	rejected := counter("cairn_admission_rejected_total",
+		"Requests rejected because a queue was full, they were queued for too long, or they exceeded a rate limit.",
+		"reason")
+	reassigned := counter("cairn_reassignments_total",
+		"Changes to the desired replicas or the preferred leader (reasons leader and load) of a partition, "+
+			"committed by this node.", "reason")
 	splits := counter("cairn_partition_splits_total", "Splits of partitions that this node started.", "reason")
-	unresponsive := counter("cairn_node_unresponsive_total", "Calls to other members that failed to connect or timed out.").WithLabelValues()
-	diverged := counter("cairn_checkpoint_divergence_total", "Consistency checks run by this node that found replicas with different states.").WithLabelValues()
-	waits := histogram("cairn_queue_wait_seconds", "Queueing time of the oldest request in each committed log entry.", durations).WithLabelValues()
-	admitted := histogram("cairn_admission_wait_seconds", "Time that admitted requests waited for a permit, excluding batch lines.", durations).WithLabelValues()
-	batches := histogram("cairn_batch_size", "Commands per committed log entry, excluding read barriers.", prometheus.ExponentialBuckets(1, 2, 13)).WithLabelValues()
+	unresponsive := counter("cairn_node_unresponsive_total",
+		"Calls to other members that failed to connect or timed out.").WithLabelValues()
+	diverged := counter("cairn_checkpoint_divergence_total",
+		"Consistency checks run by this node that found replicas with different states.").WithLabelValues()
+	waits := histogram("cairn_queue_wait_seconds", "Queueing time of the oldest request in each committed log entry.",
+		durations).WithLabelValues()
+	admitted := histogram("cairn_admission_wait_seconds",
+		"Time that admitted requests waited for a permit, excluding batch lines.", durations).WithLabelValues()
+	batches := histogram("cairn_batch_size", "Commands per committed log entry, excluding read barriers.",
+		prometheus.ExponentialBuckets(1, 2, 13)).WithLabelValues()
 	snapshots := histogram("cairn_snapshot_duration_seconds", "Time to write a snapshot.", durations).WithLabelValues()
-	fsync := histogram("cairn_log_fsync_duration_seconds", "Duration of one write and fsync of the shared partition log.", fsyncs).WithLabelValues()
+	fsync := histogram("cairn_log_fsync_duration_seconds",
+		"Duration of one write and fsync of the shared partition log.", fsyncs).WithLabelValues()
 	for values, vec := range map[*[]string]*prometheus.CounterVec{
-		&cluster.ForwardResults: forwards, &cluster.RejectReasons: rejected, &cluster.ReassignReasons: reassigned, &cluster.SplitReasons: splits,
+		&cluster.ForwardResults: forwards, &cluster.RejectReasons: rejected, &cluster.ReassignReasons: reassigned,
+		&cluster.SplitReasons: splits,
 	} {
 		for _, v := range *values {
 			vec.WithLabelValues(v)
@@ -91,7 +105,8 @@ func registerProcess(reg *prometheus.Registry, version string) {
 		ConstLabels: prometheus.Labels{"version": version, "go": goVersion()},
 	})
 	build.Set(1)
-	reg.MustRegister(build, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	reg.MustRegister(build, collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 }
 
 func goVersion() string {
@@ -133,13 +148,18 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 var (
 	descDepth   = desc("cairn_queue_depth", "Requests in the proposal queue of a local replica.", "partition")
 	descLeads   = desc("cairn_partition_leader", "1 if this node leads the partition, otherwise 0.", "partition")
-	descApplied = desc("cairn_partition_applied_index", "Index of the last log entry applied by the local replica.", "partition")
-	descContact = desc("cairn_raft_last_contact_seconds", "Time since the local replica last had contact with its leader.", "group")
-	descParts   = desc("cairn_partitions", "Number of partitions in the partition table.")
-	descTable   = desc("cairn_table_version", "Version of the partition table on this node.")
-	descNodes   = desc("cairn_nodes", "Members by replicated state; suspect comes from this node's failure detector.", "state")
-	descSent    = desc("cairn_peer_messages_total", "Requests, responses and pings sent to other nodes, excluding snapshots.")
-	descWrites  = desc("cairn_peer_writes_total", "Network writes to other nodes. One write carries all pending messages for a node.")
+	descApplied = desc("cairn_partition_applied_index",
+		"Index of the last log entry applied by the local replica.", "partition")
+	descContact = desc("cairn_raft_last_contact_seconds",
+		"Time since the local replica last had contact with its leader.", "group")
+	descParts = desc("cairn_partitions", "Number of partitions in the partition table.")
+	descTable = desc("cairn_table_version", "Version of the partition table on this node.")
+	descNodes = desc("cairn_nodes",
+		"Members by replicated state; suspect comes from this node's failure detector.", "state")
+	descSent = desc("cairn_peer_messages_total",
+		"Requests, responses and pings sent to other nodes, excluding snapshots.")
+	descWrites = desc("cairn_peer_writes_total",
+		"Network writes to other nodes. One write carries all pending messages for a node.")
 	descBytes   = desc("cairn_peer_sent_bytes_total", "Bytes of the messages sent to other nodes, before TLS.")
 	descBeats   = desc("cairn_heartbeats_total", "Heartbeats sent to the controller leader, by result.", "result")
 	descLimit   = desc("cairn_admission_limit", "Adaptive limit on the client requests in flight.")
@@ -147,28 +167,40 @@ var (
 	descWaiting = desc("cairn_admission_waiting", "Client requests queued for a permit.")
 	descCutOff  = desc("cairn_breakers_open", "Members whose circuit breaker is open on this node.")
 	descFree    = desc("cairn_disk_free_bytes", "Free space on the file system of the data directory.")
-	descStore   = desc("cairn_external_store_failing", "1 if this node's last check of the store for media or for backups failed, otherwise 0.", "use")
-	descForeign = desc("cairn_foreign_cluster_seen", "1 if nodes of another cluster are calling this node or are at its join addresses, otherwise 0.")
-	descAhead   = desc("cairn_hunts_time_ahead", "Hunts whose log time is more than a minute ahead of this node's clock.")
-	descClock   = desc("cairn_clock_offset_seconds", "Offset of this node's clock from the controller leader's; positive if ahead.")
+	descStore   = desc("cairn_external_store_failing",
+		"1 if this node's last check of the store for media or for backups failed, otherwise 0.", "use")
+	descForeign = desc("cairn_foreign_cluster_seen",
+		"1 if nodes of another cluster are calling this node or are at its join addresses, otherwise 0.")
+	descAhead = desc("cairn_hunts_time_ahead",
+		"Hunts whose log time is more than a minute ahead of this node's clock.")
+	descClock = desc("cairn_clock_offset_seconds",
+		"Offset of this node's clock from the controller leader's; positive if ahead.")
 
-	descMedia        = desc("cairn_media_bytes", "Bytes of uploaded files on this node: those of its replicas, and cached ones.", "store")
-	descCertificate  = desc("cairn_node_certificate_expiry_timestamp_seconds", "Unix time at which the certificate of this node's cluster port expires.")
+	descMedia = desc("cairn_media_bytes",
+		"Bytes of uploaded files on this node: those of its replicas, and cached ones.", "store")
+	descCertificate = desc("cairn_node_certificate_expiry_timestamp_seconds",
+		"Unix time at which the certificate of this node's cluster port expires.")
 	descMediaMissing = desc("cairn_media_missing_files", "Files of this node's replicas that it failed to fetch.")
 	descMediaCorrupt = desc("cairn_media_corrupt_files_total", "Corrupt copies of uploaded files found on this node.")
-	descMediaFetched = desc("cairn_media_fetched_bytes_total", "Bytes of uploaded files copied from a node or from the object store.")
+	descMediaFetched = desc("cairn_media_fetched_bytes_total",
+		"Bytes of uploaded files copied from a node or from the object store.")
 
-	descBackupTime     = desc("cairn_backup_last_success_timestamp_seconds", "Unix time at which the last complete backup began; 0 if there is none.")
-	descBackupEvery    = desc("cairn_backup_interval_seconds", "Time between scheduled backups, as set on this node; 0 without a schedule.")
-	descBackupFailures = desc("cairn_backup_failures_total", "Failed backups of the cluster. All nodes report the same count.")
-	descBackupSize     = desc("cairn_backup_size_bytes", "Size of the last complete backup.")
-	descBackupLost     = desc("cairn_backup_lost_files", "Uploaded files that the last complete backup lacks because the cluster had no copy.")
+	descBackupTime = desc("cairn_backup_last_success_timestamp_seconds",
+		"Unix time at which the last complete backup began; 0 if there is none.")
+	descBackupEvery = desc("cairn_backup_interval_seconds",
+		"Time between scheduled backups, as set on this node; 0 without a schedule.")
+	descBackupFailures = desc("cairn_backup_failures_total",
+		"Failed backups of the cluster. All nodes report the same count.")
+	descBackupSize = desc("cairn_backup_size_bytes", "Size of the last complete backup.")
+	descBackupLost = desc("cairn_backup_lost_files",
+		"Uploaded files that the last complete backup lacks because the cluster had no copy.")
 )
 
 func (c *nodeCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		descDepth, descLeads, descApplied, descContact, descParts, descTable, descNodes, descClock, descAhead,
-		descSent, descWrites, descBytes, descBeats, descLimit, descBusy, descWaiting, descCutOff, descFree, descCertificate,
+		descSent, descWrites, descBytes, descBeats, descLimit, descBusy, descWaiting, descCutOff, descFree,
+		descCertificate,
 		descMedia, descMediaMissing, descMediaCorrupt, descMediaFetched, descStore, descForeign,
 		descBackupTime, descBackupEvery, descBackupFailures, descBackupSize, descBackupLost,
 	} {

@@ -127,7 +127,8 @@ func TestBatchSize(t *testing.T) {
 	}
 	for _, f := range families {
 		h := f.Metric[0].GetHistogram()
-		if want, ok := map[string]uint64{"cairn_batch_size": 1, "cairn_queue_wait_seconds": 4}[f.GetName()]; ok && h.GetSampleCount() != want {
+		want, ok := map[string]uint64{"cairn_batch_size": 1, "cairn_queue_wait_seconds": 4}[f.GetName()]
+		if ok && h.GetSampleCount() != want {
 			t.Errorf("%s counts %d entries, want %d", f.GetName(), h.GetSampleCount(), want)
 		}
 	}
@@ -145,7 +146,8 @@ func TestAdmissionWait(t *testing.T) {
 	}
 	count, sum := uint64(0), 0.0
 	for _, f := range families {
-		if h := f.Metric[0].GetHistogram(); f.GetName() == "cairn_admission_wait_seconds" {
+		h := f.Metric[0].GetHistogram()
+		if f.GetName() == "cairn_admission_wait_seconds" {
 			count, sum = h.GetSampleCount(), h.GetSampleSum()
 		}
 	}

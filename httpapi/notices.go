@@ -20,7 +20,9 @@ func postNotice(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	n, created, err := c.session.Events().SendNotice(c.ctx, key, game.Notice{Text: in.Text, Clue: in.Clue, Teams: in.Teams})
+	n, created, err := c.session.Events().SendNotice(c.ctx, key, game.Notice{
+		Text: in.Text, Clue: in.Clue, Teams: in.Teams,
+	})
 	if err != nil {
 		return err
 	}

@@ -44,7 +44,9 @@ func TestNoticeAudience(t *testing.T) {
 		offline = resumed.close()
 		late := s.subscribe(red, "")
 		late.expect("hunt open")
-		for token, want := range map[string]string{"": "all", red: "all red gate", blue: "all gate", apitest.OfMaze: "core all red[red] both[blue] gate"} {
+		for token, want := range map[string]string{
+			"": "all", red: "all red gate", blue: "all gate", apitest.OfMaze: "core all red[red] both[blue] gate",
+		} {
 			if got := s.notices(t, token); got != want {
 				t.Errorf("listed %q, want %q", got, want)
 			}
@@ -120,7 +122,8 @@ func TestNoticeOfTimedClue(t *testing.T) {
 		s.must(t, nil, "POST", noticesPath, apitest.Organizer, `{"text":"core","clue":"core"}`)
 		sub, reads := s.subscribe(red, ""), s.cluster.Calls("Read")
 		time.Sleep(time.Minute - time.Millisecond)
-		if sub.expect("hunt open"); s.cluster.Calls("Read") != reads {
+		sub.expect("hunt open")
+		if s.cluster.Calls("Read") != reads {
 			t.Error("the stream polls for its clues")
 		}
 		s.cluster.Tick()
@@ -136,7 +139,8 @@ func TestMarkdownOfNoticesIsLimited(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	body := `{"text":"Bring:\n` + strings.Repeat(" ", 99) + `- a pen"}`
-	if a := s.do(t, "POST", "/v1/hunts/maze/notices", apitest.Organizer, body); !strings.Contains(a.body, "indent it less") {
+	a := s.do(t, "POST", "/v1/hunts/maze/notices", apitest.Organizer, body)
+	if !strings.Contains(a.body, "indent it less") {
 		t.Errorf("got %d %s", a.status, a.body)
 	}
 }

@@ -44,10 +44,12 @@ func TestPanicBecomesAResponse(t *testing.T) {
 	if a.status != 500 || a.code(t) != "internal" || strings.Contains(a.body, "sky") {
 		t.Errorf("%d %s", a.status, a.body)
 	}
-	if a.header.Get("X-Request-Id") != "my-id" || !strings.Contains(log.String(), "my-id") || !strings.Contains(log.String(), "sky") {
+	if a.header.Get("X-Request-Id") != "my-id" || !strings.Contains(log.String(), "my-id") ||
+		!strings.Contains(log.String(), "sky") {
 		t.Errorf("header %q, log %s", a.header.Get("X-Request-Id"), &log)
 	}
-	if id := s.do(t, "GET", "/livez", "", "", "X-Request-Id", "a\x01b").header.Get("X-Request-Id"); id == "a\x01b" || id == "" {
+	id := s.do(t, "GET", "/livez", "", "", "X-Request-Id", "a\x01b").header.Get("X-Request-Id")
+	if id == "a\x01b" || id == "" {
 		t.Errorf("request id %q", id)
 	}
 }
@@ -72,7 +74,8 @@ func TestTooManyRequests(t *testing.T) {
 		done <- s.do(t, "POST", path, apitest.Organizer, `{"clue":"gate","answer":"x"}`)
 	}()
 	<-inside
-	if a := s.do(t, "GET", "/v1/hunts", "", ""); a.status != 503 || a.code(t) != "overloaded" || a.header.Get("Retry-After") == "" {
+	if a := s.do(t, "GET", "/v1/hunts", "", ""); a.status != 503 || a.code(t) != "overloaded" ||
+		a.header.Get("Retry-After") == "" {
 		t.Errorf("%d %s", a.status, a.body)
 	}
 	if !slices.Equal(refused, []string{"queue_full"}) {
@@ -101,7 +104,8 @@ func TestChecks(t *testing.T) {
 		t.Errorf("%q", a.body)
 	}
 	s.cluster.Failing = "the last sync took 12s"
-	if a := s.do(t, "GET", "/readyz", "", ""); a.status != 503 || a.body != "[-]disk failed: the last sync took 12s\nfailed\n" {
+	if a := s.do(t, "GET", "/readyz", "", ""); a.status != 503 ||
+		a.body != "[-]disk failed: the last sync took 12s\nfailed\n" {
 		t.Errorf("%d %q", a.status, a.body)
 	}
 	if a := s.do(t, "HEAD", "/livez", "", ""); a.status != 200 {

@@ -213,7 +213,10 @@ func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
 }
 
 func restToken(t *controller.Token) rest.Token {
-	out := rest.Token{ID: t.ID, Role: t.Role, Hunt: t.Hunt, Name: t.Name, Created: t.Created, ExpiresAt: optionalTime(t.Expires), FromKey: t.FromKey}
+	out := rest.Token{
+		ID: t.ID, Role: t.Role, Hunt: t.Hunt, Name: t.Name, Created: t.Created, ExpiresAt: optionalTime(t.Expires),
+		FromKey: t.FromKey,
+	}
 	out.CreatedBy = t.Creator
 	if t.Limited {
 		uses := t.Uses

@@ -142,7 +142,8 @@ func TestOrganizerBesideSlowBodies(t *testing.T) {
 	s := newServer(t)
 	red, _ := s.withMaze(t)
 	s.slowly(t, red, "red", 520, strings.Repeat(" ", 32<<10))
-	if a := s.do(t, "PUT", "/v1/hunts/maze", apitest.Organizer, maze+strings.Repeat(" ", 32<<10), "If-Match", "*"); a.status != 200 {
+	a := s.do(t, "PUT", "/v1/hunts/maze", apitest.Organizer, maze+strings.Repeat(" ", 32<<10), "If-Match", "*")
+	if a.status != 200 {
 		t.Errorf("%d %s", a.status, a.body)
 	}
 }

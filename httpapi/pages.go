@@ -94,7 +94,8 @@ func (p pages) hunt(c *call) (web.Hunt, error) {
 	for _, who := range append(principals, nil) {
 		req := game.Request{Who: who, Access: preview, Hunt: fsm.HuntID(hunt.ID), BigScreen: true}
 		if session, err := p.api.game.Authorize(c.ctx, req); err == nil {
-			hunt.Title, hunt.Tiles = session.Hunts().Hunt().Title, session.Hunts().Tiles()
+			hunt.Title = session.Hunts().Hunt().Title
+			hunt.Tiles = session.Hunts().Tiles()
 			if !session.Hunts().Hunt().Preview { // otherwise another cookie may show more
 				break
 			}

@@ -84,11 +84,14 @@ func TestPagePolicies(t *testing.T) {
 	for path, thirdParties := range map[string]int{"/": 0, "/h/city/board": 0, "/h/city": 1} {
 		a := s.must(t, nil, "GET", path, "", "")
 		csp := a.header.Get("Content-Security-Policy")
-		if !strings.Contains(csp, "default-src 'none'; script-src 'self';") || !strings.Contains(csp, "frame-ancestors 'none'") ||
-			strings.Contains(csp, "unsafe") || strings.Contains(csp, "*") || strings.Count(csp, "http") != thirdParties {
+		if !strings.Contains(csp, "default-src 'none'; script-src 'self';") ||
+			!strings.Contains(csp, "frame-ancestors 'none'") ||
+			strings.Contains(csp, "unsafe") || strings.Contains(csp, "*") ||
+			strings.Count(csp, "http") != thirdParties {
 			t.Errorf("%s: %s", path, csp)
 		}
-		if thirdParties > 0 && !strings.HasSuffix(csp, "img-src 'self' blob: data: "+tileOrigin) || strings.Contains(a.body, "k3y") {
+		if thirdParties > 0 && !strings.HasSuffix(csp, "img-src 'self' blob: data: "+tileOrigin) ||
+			strings.Contains(a.body, "k3y") {
 			t.Errorf("%s must name the tiles' origin and no more: %s\n%s", path, csp, a.body)
 		}
 		camera := strings.Contains(a.header.Get("Permissions-Policy"), "camera=(self)")
@@ -121,8 +124,11 @@ func TestPagesOfPrivateHunt(t *testing.T) {
 			}
 		}
 	}
-	for _, cookie := range []string{"cairn_team_city=" + member, "cairn_team_city=forged; " + s.signIn(t, apitest.Organizer)} {
-		if got := get("/h/city", cookie); !strings.Contains(got, "data: "+tileOrigin) || !strings.Contains(got, "Cache-Control: private") {
+	for _, cookie := range []string{
+		"cairn_team_city=" + member, "cairn_team_city=forged; " + s.signIn(t, apitest.Organizer),
+	} {
+		got := get("/h/city", cookie)
+		if !strings.Contains(got, "data: "+tileOrigin) || !strings.Contains(got, "Cache-Control: private") {
 			t.Errorf("with cookie %q:\n%s", cookie, got)
 		}
 	}
@@ -130,15 +136,21 @@ func TestPagesOfPrivateHunt(t *testing.T) {
 
 func TestAssets(t *testing.T) {
 	s := newServer(t, withPages)
-	for accept, want := range map[string]string{"": "identity", "gzip, deflate": "gzip", "gzip, br": "br", "br;q=0, gzip": "gzip"} {
+	for accept, want := range map[string]string{
+		"": "identity", "gzip, deflate": "gzip", "gzip, br": "br", "br;q=0, gzip": "gzip",
+	} {
 		a := s.must(t, nil, "GET", "/assets/player-1.js", "", "", "Accept-Encoding", accept)
-		if a.body != want || a.header.Get("Content-Encoding") != strings.TrimSuffix(want, "identity") || a.header.Get("Vary") != "Accept-Encoding" ||
-			!strings.Contains(a.header.Get("Cache-Control"), "immutable") || !strings.HasPrefix(a.header.Get("Content-Type"), "text/javascript") {
+		if a.body != want || a.header.Get("Content-Encoding") != strings.TrimSuffix(want, "identity") ||
+			a.header.Get("Vary") != "Accept-Encoding" ||
+			!strings.Contains(a.header.Get("Cache-Control"), "immutable") ||
+			!strings.HasPrefix(a.header.Get("Content-Type"), "text/javascript") {
 			t.Errorf("Accept-Encoding %q: %q %v", accept, a.body, a.header)
 		}
 	}
 	// Another node may have the file, so its absence must not be cached.
-	for _, path := range []string{"/assets/player-2.js", "/assets/player-1.js.br", "/assets/..%2fsw.js", "/icons/1.png", "/h/%3Cb%3E"} {
+	for _, path := range []string{
+		"/assets/player-2.js", "/assets/player-1.js.br", "/assets/..%2fsw.js", "/icons/1.png", "/h/%3Cb%3E",
+	} {
 		if a := s.do(t, "GET", path, "", ""); a.status != 404 || a.header.Get("Cache-Control") != "no-store" {
 			t.Errorf("%s: %d %v", path, a.status, a.header)
 		}
@@ -149,7 +161,9 @@ func TestAssets(t *testing.T) {
 func TestSchoolLoadsPages(t *testing.T) {
 	s := newServer(t, withPages, func(cfg *httpapi.Config) { cfg.Limits.Address = 12 })
 	for range 100 {
-		for _, path := range []string{"/", "/h/city", "/h/city/manifest.webmanifest", "/assets/player-1.js", "/sw.js", "/icons/64.png"} {
+		for _, path := range []string{
+			"/", "/h/city", "/h/city/manifest.webmanifest", "/assets/player-1.js", "/sw.js", "/icons/64.png",
+		} {
 			s.must(t, nil, "GET", path, "", "")
 		}
 	}

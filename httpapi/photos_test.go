@@ -81,7 +81,8 @@ func TestUnusedUploadsExpire(t *testing.T) {
 	}
 	s.submitPhoto(t, "red", red, 3).is(t, 400, "a guess whose photo expires before it is applied")
 	for n, want := range map[int]int{1: 200, 2: 200, 3: 404, 100: 404} {
-		s.do(t, "GET", "/v1/hunts/g/media/"+mediaID(photo(n)), apitest.Organizer, "").is(t, want, fmt.Sprint("photo ", n))
+		s.do(t, "GET", "/v1/hunts/g/media/"+mediaID(photo(n)), apitest.Organizer, "").is(t, want,
+			fmt.Sprint("photo ", n))
 	}
 	upload(3).is(t, 201, "after the expiry")
 }

@@ -46,7 +46,9 @@ func (p *pipeline) serve(rt *route, h handlers) routeHandler {
 	observe := p.metrics.requestObserver(rt)
 	return func(w http.ResponseWriter, r *http.Request, match *chi.Context) {
 		c := &call{
-			sent: response{ResponseWriter: w, unread: r.ContentLength != 0 && !rt.stream, http1: r.ProtoMajor == 1}, r: r,
+			sent: response{
+				ResponseWriter: w, unread: r.ContentLength != 0 && !rt.stream, http1: r.ProtoMajor == 1,
+			}, r: r,
 			route: rt, match: match, id: requestID(r), began: time.Now(), logger: p.logger,
 			pools: p.pools, leases: new(leases),
 		}
@@ -82,7 +84,8 @@ func (p *pipeline) run(c *call, h handlers) (err error) {
 	if c.route.stream {
 		// Without this, net/http would not send a response, even an error, until it had read
 		// the body, which the client keeps open.
-		if err := http.NewResponseController(c.w).EnableFullDuplex(); err != nil && !errors.Is(err, http.ErrNotSupported) {
+		err := http.NewResponseController(c.w).EnableFullDuplex()
+		if err != nil && !errors.Is(err, http.ErrNotSupported) {
 			return fmt.Errorf("enable full duplex: %w", err)
 		}
 	}

@@ -67,8 +67,9 @@ func attemptsLeft(limit, spent uint32) *uint32 {
 // restTeam does not set Rank and Clues.
 func restTeam(t *fsmgame.Team) rest.Team {
 	out := rest.Team{
-		ID: t.ID, Name: t.Name, Kind: kindWords[t.Kind], Status: statusWords[t.Status], Division: t.Division, JoinCode: t.JoinCode.String(),
-		Created: t.Created, Score: t.Score, Solves: t.Solves, Penalty: optionalDuration(t.Penalty),
+		ID: t.ID, Name: t.Name, Kind: kindWords[t.Kind], Status: statusWords[t.Status], Division: t.Division,
+		JoinCode: t.JoinCode.String(),
+		Created:  t.Created, Score: t.Score, Solves: t.Solves, Penalty: optionalDuration(t.Penalty),
 		FinishedAt: optionalTime(t.FinishedAt), LastSolve: optionalTime(t.LastSolve),
 		StartsAt: optionalTime(t.StartsAt), TimeLimit: optionalDuration(t.TimeLimit), Clock: restTeamClock(t),
 	}
@@ -80,8 +81,9 @@ func restTeam(t *fsmgame.Team) rest.Team {
 
 func restTeamClue(c *fsmgame.Clue) rest.TeamClue {
 	out := rest.TeamClue{
-		ID: c.ID, State: clueState(c, "unlocked"), Attempts: c.Attempts, AttemptsLeft: attemptsLeft(c.Limit, c.Attempts),
-		SolvedAt: optionalTime(c.SolvedAt), HintsTaken: []string{}, NextAttemptAt: optionalTime(c.NextAttemptAt),
+		ID: c.ID, State: clueState(c, "unlocked"), Attempts: c.Attempts,
+		AttemptsLeft: attemptsLeft(c.Limit, c.Attempts),
+		SolvedAt:     optionalTime(c.SolvedAt), HintsTaken: []string{}, NextAttemptAt: optionalTime(c.NextAttemptAt),
 	}
 	if c.Pending {
 		out.State = clueState(c, "pending")
@@ -110,7 +112,8 @@ func restClue(c *game.ClueView) rest.Clue {
 
 func restHint(h *game.HintView) rest.Hint {
 	return rest.Hint{
-		ID: h.ID, Cost: h.Cost, Penalty: optionalDuration(h.Penalty), AvailableAt: optionalTime(h.AvailableAt), Taken: h.Taken, Text: h.Text,
+		ID: h.ID, Cost: h.Cost, Penalty: optionalDuration(h.Penalty), AvailableAt: optionalTime(h.AvailableAt),
+		Taken: h.Taken, Text: h.Text,
 	}
 }
 
@@ -144,7 +147,9 @@ func restStats(s *game.Stats) rest.Stats {
 		out.Submissions[fsmgame.Verdict(v).String()] = n
 	}
 	for i, clue := range s.Clues {
-		out.Clues[i] = rest.ClueStats{ID: clue.ID, Value: s.Values[clue.ID], Solved: clue.Ranked, Attempts: clue.Attempts}
+		out.Clues[i] = rest.ClueStats{
+			ID: clue.ID, Value: s.Values[clue.ID], Solved: clue.Ranked, Attempts: clue.Attempts,
+		}
 		if clue.FirstSolve != 0 {
 			out.Clues[i].FirstSolve = &rest.FirstSolve{Team: clue.FirstTeam, At: clue.FirstSolve}
 		}
@@ -170,8 +175,10 @@ func restSubmission(s *fsmgame.Submission) rest.Submission {
 	return rest.Submission{
 		Submission: strconv.FormatUint(uint64(s.Number), 10), Key: s.Key, Verdict: s.Verdict.String(), Clue: s.Clue,
 		At: s.At, HuntVersion: s.Version, Points: s.Points, Score: s.Score, Solves: s.Solves,
-		Attempts: s.Attempts, AttemptsLeft: attemptsLeft(s.Limit, s.Attempts), NextAttemptAt: optionalTime(s.NextAttemptAt),
-		Reply: s.Reply, Unlocked: unlocked, Ranked: s.Ranked, Replayed: s.Replayed, ClaimedAt: optionalTime(s.ClaimedAt),
+		Attempts: s.Attempts, AttemptsLeft: attemptsLeft(s.Limit, s.Attempts),
+		NextAttemptAt: optionalTime(s.NextAttemptAt),
+		Reply:         s.Reply, Unlocked: unlocked, Ranked: s.Ranked, Replayed: s.Replayed,
+		ClaimedAt: optionalTime(s.ClaimedAt),
 		DistanceM: float64(s.Distance) / 1000, Parts: restParts(s.Found, s.Needed),
 	}
 }

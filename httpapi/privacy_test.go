@@ -84,7 +84,8 @@ func TestPhotosAreNotCached(t *testing.T) {
 	h := newTestHunt(t, personalClues, "red")
 	h.playPersonally("red")
 	for path, token := range map[string]string{"/media/": h.tokens["red"], "/inbox/red.2/media/": apitest.Organizer} {
-		if got := h.get(nil, path+mediaID(photo(1)), token).header.Get("Cache-Control"); !strings.Contains(got, "no-store") {
+		got := h.get(nil, path+mediaID(photo(1)), token).header.Get("Cache-Control")
+		if !strings.Contains(got, "no-store") {
 			t.Errorf("%s has Cache-Control: %s", path, got)
 		}
 	}
@@ -103,7 +104,8 @@ func TestOnlyUsedPositionsAreStored(t *testing.T) {
 	} {
 		body := `{` + tt.guess + `,` + positionAt(47.200012789, 8.5, 5) + `}`
 		for range 2 {
-			h.must(t, nil, "POST", "/v1/hunts/h/teams/red/submissions", h.tokens["red"], body, "Idempotency-Key", fmt.Sprint(i))
+			h.must(t, nil, "POST", "/v1/hunts/h/teams/red/submissions", h.tokens["red"], body,
+				"Idempotency-Key", fmt.Sprint(i))
 		}
 		var list rest.Submissions
 		h.get(&list, "/teams/red/submissions", apitest.Organizer)

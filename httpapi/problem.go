@@ -85,14 +85,19 @@ func invalid(path, detail string) error {
 // because other errors are not written for users.
 func problem(err error) *rest.Problem {
 	kind := fsm.KindOf(err)
-	detail, after, at := "", time.Duration(0), fsm.Time(0)
+	detail := ""
+	var after time.Duration
+	var at fsm.Time
 	switch e, ok := errors.AsType[*fsm.Error](err); {
 	case kind == fsm.Internal:
 		detail = "internal error; the node's log has details under this request's id"
 	case kind.Redirects():
-		kind, detail = fsm.Unavailable, "the partition is changing its leader or configuration; retry"
+		kind = fsm.Unavailable
+		detail = "the partition is changing its leader or configuration; retry"
 	case ok:
-		detail, after, at = e.Msg, e.After, e.At
+		detail = e.Msg
+		after = e.After
+		at = e.At
 	default: // a context error
 		detail = "the request timed out and may have been applied; retry with the same Idempotency-Key"
 	}

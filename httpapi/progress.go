@@ -15,10 +15,14 @@ func progressRoutes() []route {
 	return []route{{
 		method: "GET", path: "/v1/hunts/{hunt}/progress", access: organize,
 		id: "getProgress", summary: "Get each team's state of each clue, the longest stuck first",
-		doc: fmt.Sprintf("The response counts all teams and lists the first ones. It has no further pages, because the order changes "+
-			"with every solve; use the filters to see other teams. It lists fewer than `limit` teams if teams times clues would exceed %d. "+
-			"Every request scans all teams, so a client should wait some seconds between requests in a large hunt.", game.MaxProgressCells),
-		query: []string{"division", "not_back", "limit", "consistency"}, out: rest.Progress{}, status: ok200, handle: getProgress,
+		doc: fmt.Sprintf(
+			"The response counts all teams and lists the first ones. It has no further pages, because the order changes "+
+				"with every solve; use the filters to see other teams. It lists fewer than `limit` teams if teams times clues would exceed %d. "+
+				"Every request scans all teams, so a client should wait some seconds between requests in a large hunt.",
+			game.MaxProgressCells,
+		),
+		query: []string{"division", "not_back", "limit", "consistency"}, out: rest.Progress{}, status: ok200,
+		handle: getProgress,
 	}}
 }
 
@@ -51,8 +55,10 @@ func getProgress(c *call) error {
 func restProgressTotals(t *fsmgame.ProgressTotals) rest.ProgressTotals {
 	n := &t.Clocks
 	out := rest.ProgressTotals{
-		Waiting: n[fsmgame.ClockWaiting] + n[fsmgame.ClockReady], Playing: n[fsmgame.ClockRunning] + n[fsmgame.ClockPaused],
-		Late: n[fsmgame.ClockLate], Finished: n[fsmgame.ClockFinished], Over: n[fsmgame.ClockOver], NotBack: t.NotBack,
+		Waiting: n[fsmgame.ClockWaiting] + n[fsmgame.ClockReady],
+		Playing: n[fsmgame.ClockRunning] + n[fsmgame.ClockPaused],
+		Late:    n[fsmgame.ClockLate], Finished: n[fsmgame.ClockFinished], Over: n[fsmgame.ClockOver],
+		NotBack: t.NotBack,
 	}
 	for _, count := range n {
 		out.Teams += count
@@ -64,7 +70,8 @@ func restTeamProgress(p *game.TeamProgress) rest.TeamProgress {
 	t := restTeam(&p.Team)
 	return rest.TeamProgress{
 		Team: t.ID, Name: t.Name, Division: t.Division, Kind: t.Kind, Status: t.Status, Clock: *restTeamClock(&p.Team),
-		Stuck: wholeSeconds(p.Stuck), NotBack: p.NotBack, CheckIn: restCheckIn(p.CheckIn), Clues: convert(p.Clues, restClueProgress),
+		Stuck: wholeSeconds(p.Stuck), NotBack: p.NotBack, CheckIn: restCheckIn(p.CheckIn),
+		Clues: convert(p.Clues, restClueProgress),
 	}
 }
 
@@ -89,9 +96,13 @@ func restCheckIn(c *game.CheckIn) *rest.CheckIn {
 	}
 	out := &rest.CheckIn{Source: "station", At: c.At, Clue: c.Clue}
 	if p := restPosition(c.Position); p != nil {
-		out.Source, out.Lat, out.Lon, out.AccuracyM = "position", &p.Lat, &p.Lon, p.AccuracyM
+		out.Source = "position"
+		out.Lat = &p.Lat
+		out.Lon = &p.Lon
+		out.AccuracyM = p.AccuracyM
 	} else if c.Station != nil {
-		out.Lat, out.Lon = &c.Station.Lat, &c.Station.Lon
+		out.Lat = &c.Station.Lat
+		out.Lon = &c.Station.Lon
 	}
 	return out
 }

@@ -86,7 +86,8 @@ func TestProgressFollowsPlay(t *testing.T) {
 	h.at(12)
 	h.post("state", `{"state":"paused"}`)
 	h.at(20)
-	h.expect("", "ant paused 7m0s oak:open", "bee paused 2m0s oak:solved well:open @station:oak:47.1,8.1", "cat waiting")
+	h.expect("", "ant paused 7m0s oak:open", "bee paused 2m0s oak:solved well:open @station:oak:47.1,8.1",
+		"cat waiting")
 
 	h.post("state", `{"state":"open"}`)
 	h.post("teams/ant/skips", `{"clue":"oak"}`)
@@ -98,7 +99,8 @@ func TestProgressFollowsPlay(t *testing.T) {
 	h.at(53)
 	report = h.expect("?limit=2", "ant running 33m0s oak:skipped well:open @position:well:47.3,8.3",
 		"bee running 3m0s oak:solved well:solved view:open @position:well:47.2,8.2")
-	if want := (rest.ProgressTotals{Teams: 3, Waiting: 1, Playing: 2, NotBack: 2}); report.Totals != want || !report.More {
+	want := (rest.ProgressTotals{Teams: 3, Waiting: 1, Playing: 2, NotBack: 2})
+	if report.Totals != want || !report.More {
 		t.Errorf("totals are %+v and more is %v, want %+v and true", report.Totals, report.More, want)
 	}
 
@@ -121,14 +123,16 @@ func TestProgressListsTeamsThatAreNotBack(t *testing.T) {
 	h.post("teams/cat/adjustments", `{"kind":"solve","clue":"hut","reason":"came back"}`)
 	h.at(130)
 	report := h.expect("?not_back=true", "bee over oak:open", "ant running 1h40m0s oak:open")
-	if want := (rest.ProgressTotals{Teams: 5, Waiting: 1, Playing: 1, Finished: 1, Over: 2, NotBack: 2}); report.Totals != want || report.More {
+	want := (rest.ProgressTotals{Teams: 5, Waiting: 1, Playing: 1, Finished: 1, Over: 2, NotBack: 2})
+	if report.Totals != want || report.More {
 		t.Errorf("totals are %+v and more is %v, want %+v and false", report.Totals, report.More, want)
 	}
 	if n := h.expect("?division=junior", "ant running 1h40m0s oak:open").Totals.Teams; n != 1 {
 		t.Errorf("the division has %d teams", n)
 	}
 	for _, query := range []string{"limit=0", "limit=501", "not_back=perhaps"} {
-		if r := h.do(t, "GET", "/v1/hunts/ridge/progress?"+query, apitest.Organizer, ""); r.status != http.StatusBadRequest {
+		r := h.do(t, "GET", "/v1/hunts/ridge/progress?"+query, apitest.Organizer, "")
+		if r.status != http.StatusBadRequest {
 			t.Errorf("%s: %d %s", query, r.status, r.body)
 		}
 	}

@@ -67,13 +67,19 @@ func newRateLimits(l Limits, rejected func(reason string)) *rateLimits {
 	const seconds, minutes = int(RateWindow / time.Second), int(RegisterWindow / time.Minute)
 	perSecond := func(name string, rate int) *ratePolicy {
 		return newRatePolicy(name, rate*seconds, RateWindow,
-			fmt.Sprintf("rate limit exceeded: more than %d requests per second over %d seconds; the request was not applied", rate, seconds))
+			fmt.Sprintf(
+				"rate limit exceeded: more than %d requests per second over %d seconds; the request was not applied",
+				rate, seconds,
+			))
 	}
 	limits := &rateLimits{
 		team: perSecond("team", l.Team), staff: perSecond("staff", l.Staff), address: perSecond("address", l.Address),
 		pages: perSecond("pages", l.Address*pageRateFactor),
 		registrations: newRatePolicy("register", l.Register*minutes, RegisterWindow,
-			fmt.Sprintf("this address registered more than %d teams per minute over %d minutes; retry later, or ask the organizers to create the team", l.Register, minutes)),
+			fmt.Sprintf(
+				"this address registered more than %d teams per minute over %d minutes; retry later, or ask the "+
+					"organizers to create the team", l.Register, minutes,
+			)),
 		conf: l, rejected: rejected,
 	}
 	if l.Join > 0 {
@@ -98,7 +104,8 @@ func (l *rateLimits) count(c *call, authErr error) error {
 	}
 	// The players of a team have different tokens, and share one quota.
 	p := c.principal
-	key := binary.AppendUvarint(binary.AppendUvarint(make([]byte, 0, 96), uint64(p.Hunt.Incarnation)), uint64(p.Generation))
+	key := binary.AppendUvarint(binary.AppendUvarint(make([]byte, 0, 96), uint64(p.Hunt.Incarnation)),
+		uint64(p.Generation))
 	return l.take(c, l.team, string(append(key, p.Team...)))
 }
 
@@ -177,7 +184,8 @@ func clientAddr(remote string, forwarded []string, proxies []netip.Prefix) netip
 		next, err := netip.ParseAddr(last)
 		if err != nil { // Azure Application Gateway and IIS append a port
 			port, withPort := netip.ParseAddrPort(last)
-			next, err = port.Addr(), withPort
+			next = port.Addr()
+			err = withPort
 		}
 		if err != nil {
 			break // fall back to the proxy that wrote the malformed entry

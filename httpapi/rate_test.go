@@ -17,7 +17,9 @@ func TestRateUnknownSender(t *testing.T) {
 	l := newRateLimits(Limits{Address: 1}, func(string) {})
 	const quota = int(RateWindow / time.Second)
 	count := func(authErr error) (http.Header, error) {
-		c := &call{r: httptest.NewRequest("GET", "/v1/hunts", nil), w: &response{ResponseWriter: httptest.NewRecorder()}}
+		c := &call{
+			r: httptest.NewRequest("GET", "/v1/hunts", nil), w: &response{ResponseWriter: httptest.NewRecorder()},
+		}
 		err := l.count(c, authErr)
 		return c.w.Header(), err
 	}
@@ -34,7 +36,10 @@ func TestRateUnknownSender(t *testing.T) {
 	if _, err := count(fsm.Errorf(fsm.Unauthenticated, "no such token")); fsm.KindOf(err) != fsm.RateLimited {
 		t.Errorf("one guess more than the quota: %v", err)
 	}
-	team := &call{r: httptest.NewRequest("POST", "/v1/hunts/h/teams", nil), w: &response{ResponseWriter: httptest.NewRecorder()}, principal: &game.Principal{Role: game.RoleTeam}, route: &route{access: register}}
+	team := &call{
+		r: httptest.NewRequest("POST", "/v1/hunts/h/teams", nil), w: &response{ResponseWriter: httptest.NewRecorder()},
+		principal: &game.Principal{Role: game.RoleTeam}, route: &route{access: register},
+	}
 	if err := l.count(team, nil); fsm.KindOf(err) != fsm.RateLimited {
 		t.Errorf("a team registers another: %v", err)
 	}
@@ -45,7 +50,10 @@ func TestRateUnknownSender(t *testing.T) {
 func TestRegistrationRate(t *testing.T) {
 	l := newRateLimits(Limits{Register: 3}, func(string) {})
 	register := func(from string) (func(), error) {
-		c := &call{r: httptest.NewRequest("POST", "/v1/hunts/h/teams", nil), w: &response{ResponseWriter: httptest.NewRecorder()}}
+		c := &call{
+			r: httptest.NewRequest("POST", "/v1/hunts/h/teams", nil),
+			w: &response{ResponseWriter: httptest.NewRecorder()},
+		}
 		c.holder.Address = from
 		return l.register(c)
 	}
@@ -61,7 +69,8 @@ func TestRegistrationRate(t *testing.T) {
 		}
 	}
 	_, err := register(here)
-	if e := new(fsm.Error); !errors.As(err, &e) || e.Kind != fsm.RateLimited || e.After <= 0 || e.After > 20*time.Second {
+	e := new(fsm.Error)
+	if !errors.As(err, &e) || e.Kind != fsm.RateLimited || e.After <= 0 || e.After > 20*time.Second {
 		t.Errorf("one more: %v", err)
 	}
 	if _, err := register("192.0.2.2:5"); err != nil {

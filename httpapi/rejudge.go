@@ -27,7 +27,8 @@ func rejudgeRoutes() []route {
 				"`conflict`; start again without the token.\n\n" +
 				"To undo a rejudge, restore the earlier answers and rejudge with `revoke`.",
 			errors: []fsm.Kind{fsm.Conflict},
-			in:     rest.NewRejudge{}, maxBody: MaxBody, out: rest.Rejudge{}, status: ok200, fresh: true, handle: postRejudge,
+			in:     rest.NewRejudge{}, maxBody: MaxBody, out: rest.Rejudge{}, status: ok200, fresh: true,
+			handle: postRejudge,
 		},
 		{
 			method: "GET", path: "/v1/hunts/{hunt}/submissions", access: organize, id: "listHuntSubmissions",
@@ -44,7 +45,8 @@ func rejudgeRoutes() []route {
 			doc: "Typed guesses are grouped as the clue's current answers normalize them. Those that the current version accepts " +
 				"or nudges are left out. Unless `consistency` is `strong`, a node reuses its counts for a second, " +
 				"or in a large hunt for twenty times as long as counting took.",
-			query: []string{"clue", "page_size", "consistency"}, out: rest.WrongAnswers{}, status: ok200, fresh: true, handle: getWrongAnswers,
+			query: []string{"clue", "page_size", "consistency"}, out: rest.WrongAnswers{}, status: ok200, fresh: true,
+			handle: getWrongAnswers,
 		},
 	}
 }
@@ -116,11 +118,15 @@ func getHuntSubmissions(c *call) error {
 	if err != nil {
 		return err
 	}
-	l := listing{route: c.route.path, hunt: c.session.Ref(), filter: fmt.Sprintf("%q %q %q %q %d", f.Clue, f.Team, q.Get("verdict"), f.Answer, f.Since)}
+	l := listing{
+		route: c.route.path, hunt: c.session.Ref(),
+		filter: fmt.Sprintf("%q %q %q %q %d", f.Clue, f.Team, q.Get("verdict"), f.Answer, f.Since),
+	}
 	if r, err := l.position(p.token); err != nil {
 		return err
 	} else if r != nil {
-		if f.Before = new(fsmgame.Read[fsmgame.FeedPosition](r)); r.Done() != nil {
+		f.Before = new(fsmgame.Read[fsmgame.FeedPosition](r))
+		if r.Done() != nil {
 			return errCursor
 		}
 	}
@@ -129,7 +135,9 @@ func getHuntSubmissions(c *call) error {
 		return err
 	}
 	out := rest.HuntSubmissions{Submissions: convert(page.Rows, func(row *fsmgame.FeedRow) rest.HuntSubmission {
-		return rest.HuntSubmission{Submission: restRecorded(&row.Submission), Team: row.Position.Team, TeamName: row.TeamName}
+		return rest.HuntSubmission{
+			Submission: restRecorded(&row.Submission), Team: row.Position.Team, TeamName: row.TeamName,
+		}
 	})}
 	if page.Next != nil {
 		var w wire.Writer
@@ -140,11 +148,14 @@ func getHuntSubmissions(c *call) error {
 }
 
 func feedFilterOf(q url.Values) (f guesses.Filter, err error) {
-	f.Clue, f.Team, f.Answer = fsm.ClueID(q.Get("clue")), fsm.TeamID(q.Get("team")), q.Get("answer")
+	f.Clue = fsm.ClueID(q.Get("clue"))
+	f.Team = fsm.TeamID(q.Get("team"))
+	f.Answer = q.Get("answer")
 	if name := q.Get("verdict"); name != "" {
 		var names []string
 		for v := range fsmgame.Verdict(fsmgame.Verdicts) {
-			if names = append(names, v.String()); v.String() == name {
+			names = append(names, v.String())
+			if v.String() == name {
 				f.Verdict = &v
 			}
 		}
@@ -178,6 +189,8 @@ func getWrongAnswers(c *call) error {
 	if err != nil {
 		return err
 	}
-	list := convert(counted.List[:min(len(counted.List), p.size)], func(w *guesses.WrongAnswer) rest.WrongAnswer { return rest.WrongAnswer(*w) })
+	list := convert(counted.List[:min(len(counted.List), p.size)], func(w *guesses.WrongAnswer) rest.WrongAnswer {
+		return rest.WrongAnswer(*w)
+	})
 	return c.write(http.StatusOK, rest.WrongAnswers{WrongAnswers: list, Approximate: counted.Approximate})
 }

@@ -72,7 +72,10 @@ var mutableClues = []struct {
 	},
 	{
 		"coordinates",
-		[3]string{circleAnswer("coordinates", 50, 25), circleAnswer("coordinates", 50, 200), circleAnswer("coordinates", 50.01, 25)},
+		[3]string{
+			circleAnswer("coordinates", 50, 25), circleAnswer("coordinates", 50, 200),
+			circleAnswer("coordinates", 50.01, 25),
+		},
 		[]string{`"answer":"50, 8"`, `"answer":"50.001, 8"`, `"answer":"50.01, 8"`},
 	},
 	{
@@ -119,7 +122,8 @@ func (h *testHunt) outcome() string {
 		var clues rest.Clues
 		h.must(h.t, &clues, "GET", "/v1/hunts/h/teams/"+team+"/clues", h.tokens[team], "")
 		for _, c := range clues.Clues {
-			if all = append(all, team, c.ID, c.SolvedAt); c.SolvedAt == nil {
+			all = append(all, team, c.ID, c.SolvedAt)
+			if c.SolvedAt == nil {
 				all = append(all, c.Parts)
 			}
 		}
@@ -166,7 +170,8 @@ func TestRejudgeEqualsPlay(t *testing.T) {
 			r.Fatalf("a repetition made %+v", again.Changes)
 		}
 		edited.edit(mutableHunt(from))
-		if edited.rejudge(`{"revoke":true}`); edited.outcome() != before {
+		edited.rejudge(`{"revoke":true}`)
+		if edited.outcome() != before {
 			r.Fatalf("after undoing the rejudge:\n%s\nbefore it:\n%s", edited.outcome(), before)
 		}
 	})
@@ -241,7 +246,8 @@ func TestRejudgeSteps(t *testing.T) {
 	}
 	failed := next("")
 	if failed.Done || failed.Progress != (rest.RejudgeProgress{Teams: 0, Total: teams}) || len(failed.Changes) == 0 {
-		t.Fatalf("a step that failed halfway: %d changes, %+v, done: %v", len(failed.Changes), failed.Progress, failed.Done)
+		t.Fatalf("a step that failed halfway: %d changes, %+v, done: %v",
+			len(failed.Changes), failed.Progress, failed.Done)
 	}
 	step := next(failed.NextPageToken)
 	if r := h.do(t, "POST", "/v1/hunts/h/rejudge", apitest.Organizer, `{"page_token":"`+step.NextPageToken+`"}`); r.status != http.StatusBadRequest {
@@ -255,7 +261,8 @@ func TestRejudgeSteps(t *testing.T) {
 	for step = next(""); !step.Done; {
 		step = next(step.NextPageToken)
 	}
-	if n := slices.Max(slices.Collect(maps.Values(changed))); len(changed) != teams || n != 1 || step.Progress.Teams != teams {
+	n := slices.Max(slices.Collect(maps.Values(changed)))
+	if len(changed) != teams || n != 1 || step.Progress.Teams != teams {
 		t.Errorf("%d teams changed, up to %d times each; progress %+v", len(changed), n, step.Progress)
 	}
 }
@@ -289,7 +296,8 @@ func TestRejudgeReachesTheTeam(t *testing.T) {
 		var timeline rest.Timeline
 		s.must(t, &timeline, "GET", teamsPath+"/red/timeline", red, "")
 		guess, e := timeline.Events[1], timeline.Events[2]
-		if e.Type != "rejudged" || e.Before != "unsolved" || e.After != "solved" || e.Answer != "pal" || e.Points != 10 || *e.GuessedAt != guess.At {
+		if e.Type != "rejudged" || e.Before != "unsolved" || e.After != "solved" || e.Answer != "pal" ||
+			e.Points != 10 || *e.GuessedAt != guess.At {
 			t.Errorf("the timeline has %+v", e)
 		}
 	})

@@ -69,9 +69,11 @@ func (h *testHunt) wantBoard(want ...string) {
 		var team rest.Team
 		var timeline rest.Timeline
 		h.must(h.t, &team, "GET", "/v1/hunts/h/teams/"+string(row.Team)+"?consistency=strong", apitest.Organizer, "")
-		h.must(h.t, &timeline, "GET", "/v1/hunts/h/teams/"+string(row.Team)+"/timeline?consistency=strong", apitest.Organizer, "")
+		h.must(h.t, &timeline, "GET", "/v1/hunts/h/teams/"+string(row.Team)+"/timeline?consistency=strong",
+			apitest.Organizer, "")
 		if last := timeline.Events[len(timeline.Events)-1]; team.Score != row.Score || last.Score != row.Score {
-			h.t.Errorf("%s has %d points on the leaderboard, %d as a team and %d in its timeline", row.Team, row.Score, team.Score, last.Score)
+			h.t.Errorf("%s has %d points on the leaderboard, %d as a team and %d in its timeline",
+				row.Team, row.Score, team.Score, last.Score)
 		}
 	}
 	if !slices.Equal(got, want) {

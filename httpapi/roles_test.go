@@ -259,7 +259,8 @@ func TestRevokedTokens(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	for _, auth := range []string{"Bearer nonsense", "Bearer", "Basic YTpi", "Bearer  ", "nonsense"} {
-		if a := s.do(t, "GET", "/v1/hunts/maze", "", "", "Authorization", auth); a.status != 401 || a.code(t) != "unauthenticated" {
+		a := s.do(t, "GET", "/v1/hunts/maze", "", "", "Authorization", auth)
+		if a.status != 401 || a.code(t) != "unauthenticated" {
 			t.Errorf("Authorization: %s: %d %s", auth, a.status, a.body)
 		}
 	}
@@ -283,7 +284,8 @@ func TestPublicViewHidesTheDocument(t *testing.T) {
 	}
 	// A list never carries documents, and shows the hunts of the token.
 	for column, want := range map[string][]string{
-		"none": {"lake", "maze"}, "own": {"lake", "maze"}, "org": {"lake", "maze"}, "orgall": {"lake", "maze", "secret"},
+		"none": {"lake", "maze"}, "own": {"lake", "maze"}, "org": {"lake", "maze"},
+		"orgall": {"lake", "maze", "secret"},
 	} {
 		var out struct {
 			Hunts []struct {

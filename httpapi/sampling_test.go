@@ -44,7 +44,8 @@ func TestSampledRequests(t *testing.T) {
 			}
 		}
 	}
-	if got, want := strings.Join(names, ", "), "POST /v1/hunts/{hunt}/teams/{team}/submissions, other other, GET /v1/hunts"; got != want {
+	got, want := strings.Join(names, ", "), "POST /v1/hunts/{hunt}/teams/{team}/submissions, other other, GET /v1/hunts"
+	if got != want {
 		t.Fatalf("followed: %s; want %s", got, want)
 	}
 	if last := followed.Ended()[2]; last.Status().Code != codes.Error {
@@ -74,7 +75,8 @@ func TestSampledStream(t *testing.T) {
 	if len(followed.Ended()) == 0 {
 		t.Fatal("nothing was followed")
 	}
-	if id := followed.Ended()[len(followed.Ended())-1].SpanContext().TraceID(); !strings.Contains(out.String(), "trace="+id.String()) {
+	id := followed.Ended()[len(followed.Ended())-1].SpanContext().TraceID()
+	if !strings.Contains(out.String(), "trace="+id.String()) {
 		t.Errorf("the log does not name trace %s:\n%s", id, &out)
 	}
 }

@@ -61,7 +61,8 @@ func (h *testHunt) checkAgreement(token string) {
 			}
 		}
 		if rowsText(paged) != rowsText(whole.Leaderboard) || rowsText(top.Leaderboard) != rowsText(paged) {
-			h.t.Errorf("the pages%s are %s and the top is %s, want %s", query, rowsText(paged), rowsText(top.Leaderboard), rowsText(whole.Leaderboard))
+			h.t.Errorf("the pages%s are %s and the top is %s, want %s",
+				query, rowsText(paged), rowsText(top.Leaderboard), rowsText(whole.Leaderboard))
 		}
 	}
 	for i, row := range whole.Leaderboard {
@@ -72,8 +73,10 @@ func (h *testHunt) checkAgreement(token string) {
 		}
 		h.get(&team, "/teams/"+string(row.Team)+"?rank=true", reader)
 		points := append([]rest.ScorePoint{{}}, history.History[i].Points...)
-		if team.Rank != row.Rank || !whole.Frozen && team.Score != row.Score || points[len(points)-1].Score != row.Score {
-			h.t.Errorf("the row is %+v, but the team has rank %d, score %d and the history %v", row, team.Rank, team.Score, points)
+		if team.Rank != row.Rank || !whole.Frozen && team.Score != row.Score ||
+			points[len(points)-1].Score != row.Score {
+			h.t.Errorf("the row is %+v, but the team has rank %d, score %d and the history %v",
+				row, team.Rank, team.Score, points)
 		}
 	}
 }
@@ -101,14 +104,16 @@ func TestDynamicValues(t *testing.T) {
 		h.checkAgreement(h.tokens["red"])
 
 		var stats rest.Stats
-		if h.get(&stats, "/stats", apitest.Organizer); stats.Clues[0].Value != 300 || stats.Clues[0].Solved != 3 || stats.Clues[2].Value != 50 {
+		h.get(&stats, "/stats", apitest.Organizer)
+		if stats.Clues[0].Value != 300 || stats.Clues[0].Solved != 3 || stats.Clues[2].Value != 50 {
 			t.Errorf("the statistics are %+v", stats.Clues)
 		}
 
 		var hidden rest.Team
 		h.must(t, nil, "PATCH", "/v1/hunts/h/teams/red", apitest.Organizer, `{"status":"hidden"}`)
 		h.wantBoard("1 blue 515", "2 green 505")
-		if h.must(t, &hidden, "PATCH", "/v1/hunts/h/teams/red", apitest.Organizer, `{"name":"Red"}`); hidden.Score != 485 {
+		h.must(t, &hidden, "PATCH", "/v1/hunts/h/teams/red", apitest.Organizer, `{"name":"Red"}`)
+		if hidden.Score != 485 {
 			t.Errorf("the hidden team has %d points, want the values without a bonus", hidden.Score)
 		}
 		h.must(t, nil, "PATCH", "/v1/hunts/h/teams/red", apitest.Organizer, `{"status":"active"}`)
@@ -137,7 +142,8 @@ func TestValuesOutlastAnOutage(t *testing.T) {
 			return nil
 		}
 		var team rest.Team
-		if h.get(&team, "/teams/red", h.tokens["red"]); team.Score != 530 {
+		h.get(&team, "/teams/red", h.tokens["red"])
+		if team.Score != 530 {
 			t.Errorf("the score is %d, want the last known one", team.Score)
 		}
 		if a := h.do(t, "GET", "/v1/hunts/h/teams/red?consistency=strong", h.tokens["red"], ""); a.status != 503 {
@@ -158,7 +164,8 @@ func TestFreezeAndReveal(t *testing.T) {
 			h.get(&hunt, "", "")
 			h.get(&public, "/leaderboard", "")
 			h.get(&projector, "/leaderboard?view=public&consistency=strong", apitest.Organizer)
-			if hunt.Frozen != frozen || public.Frozen != frozen || rowsText(public.Leaderboard) != want || rowsText(projector.Leaderboard) != want {
+			if hunt.Frozen != frozen || public.Frozen != frozen || rowsText(public.Leaderboard) != want ||
+				rowsText(projector.Leaderboard) != want {
 				t.Errorf("got %+v and %+v, want frozen %t and %s", public, projector, frozen, want)
 			}
 		}
@@ -174,7 +181,8 @@ func TestFreezeAndReveal(t *testing.T) {
 		h.wantBoard("1 blue 520", "2 red 430")
 		h.wantValues("blue", "a 500 1 0", "b 100 0 0", "c 50 0 0")
 		var blue rest.Team
-		if h.get(&blue, "/teams/blue?rank=true", h.tokens["blue"]); blue.Score != 600 || blue.Solves != 2 || blue.Rank != 0 {
+		h.get(&blue, "/teams/blue?rank=true", h.tokens["blue"])
+		if blue.Score != 600 || blue.Solves != 2 || blue.Rank != 0 {
 			t.Errorf("the team sees %+v, want its solves at the frozen values and no rank", blue)
 		}
 
@@ -221,7 +229,8 @@ func (h *testHunt) play(t *rapid.T, teams *[]string) {
 			`submissions {"clue":"a","answer":"no"}`, `hints {"clue":"a","hint":"h"}`, `skips {"clue":"b"}`,
 		}).Draw(t, "move"), " ")
 		h.keys++
-		h.do(h.t, "POST", "/v1/hunts/h/teams/"+team+"/"+path, h.tokens[team], body, "Idempotency-Key", fmt.Sprint("key-", h.keys))
+		h.do(h.t, "POST", "/v1/hunts/h/teams/"+team+"/"+path, h.tokens[team], body,
+			"Idempotency-Key", fmt.Sprint("key-", h.keys))
 	}
 }
 
@@ -229,8 +238,10 @@ func (h *testHunt) play(t *rapid.T, teams *[]string) {
 func (h *testHunt) publicViews() (views []string) {
 	expire()
 	for _, path := range []string{
-		"", "/leaderboard", "/leaderboard?page_size=1", "/leaderboard?include=all", "/leaderboard?paginate=false&include=all",
-		"/leaderboard?division=d1", "/leaderboard?consistency=strong", "/leaderboard?consistency=stale", "/leaderboard?format=csv",
+		"", "/leaderboard", "/leaderboard?page_size=1", "/leaderboard?include=all",
+		"/leaderboard?paginate=false&include=all",
+		"/leaderboard?division=d1", "/leaderboard?consistency=strong", "/leaderboard?consistency=stale",
+		"/leaderboard?format=csv",
 		"/leaderboard?format=ctftime", "/leaderboard/history", "/leaderboard/history?division=d2",
 		"/teams/watcher?rank=true", "/teams/watcher/clues", "/teams/watcher/timeline",
 	} {
@@ -275,7 +286,8 @@ func TestLaterPlayChangesNoByte(t *testing.T) {
 
 			live = h.get(nil, "/leaderboard?consistency=strong", apitest.Organizer).body
 			h.post(nil, "/reveal", apitest.Organizer, "")
-			if expire(); h.get(nil, "/leaderboard", "").body != live {
+			expire()
+			if h.get(nil, "/leaderboard", "").body != live {
 				rt.Fatalf("the reveal does not show %s", live)
 			}
 			expire()
@@ -362,7 +374,8 @@ func TestFreezeSendsNoEvents(t *testing.T) {
 		s.answer(t, "blue", blue, "core", "heart")
 		s.team(t, "maze", "late")
 		wantLast(organizer, false, "1 blue 30; 2 red 10; ")
-		if spectator.expect(); len(spectator.boards)+len(rival.boards) != sent {
+		spectator.expect()
+		if len(spectator.boards)+len(rival.boards) != sent {
 			t.Errorf("later play sent events: %+v and %+v", spectator.boards, rival.boards)
 		}
 

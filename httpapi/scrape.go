@@ -18,7 +18,8 @@ const scrapeGap = 100 * time.Millisecond
 // rendering, which begins after they have arrived.
 func Metrics(registry prometheus.Gatherer) http.Handler {
 	render := promhttp.HandlerFor(registry, promhttp.HandlerOpts{})
-	plain, gzipped := newScrapes(render, ""), newScrapes(render, "gzip")
+	plain := newScrapes(render, "")
+	gzipped := newScrapes(render, "gzip")
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if takesGzip(r.Header.Get("Accept-Encoding")) {
 			gzipped.serve(w, r)
@@ -59,7 +60,8 @@ func (p *scraped) Write(b []byte) (int, error) { return p.body.Write(b) }
 
 func (s *scrapes) serve(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
-	p, first := s.next, s.next == nil
+	p := s.next
+	first := s.next == nil
 	if first {
 		p = &scraped{done: make(chan struct{}), status: http.StatusOK, header: http.Header{}}
 		s.next = p

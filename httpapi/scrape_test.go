@@ -25,11 +25,13 @@ func TestManyScrapes(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var now, rendered atomic.Int32
 				registry := prometheus.NewRegistry()
-				registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "now", Help: "Milliseconds."}, func() float64 {
-					rendered.Add(1)
-					defer time.Sleep(10 * time.Millisecond) // lets more requests arrive
-					return float64(now.Load())
-				}))
+				registry.MustRegister(
+					prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "now", Help: "Milliseconds."}, func() float64 {
+						rendered.Add(1)
+						defer time.Sleep(10 * time.Millisecond) // lets more requests arrive
+						return float64(now.Load())
+					}),
+				)
 				h := httpapi.Metrics(registry)
 				for ms := range 1000 {
 					now.Store(int32(ms))

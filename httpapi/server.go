@@ -226,7 +226,9 @@ func New(cfg Config) *Handler {
 func withoutAdmin(table []route) (public []route) {
 	for _, rt := range table {
 		if rt.access == admin {
-			rt = route{method: rt.method, path: rt.path, access: open, handle: func(*call) error { return errAdminElsewhere }}
+			rt = route{
+				method: rt.method, path: rt.path, access: open, handle: func(*call) error { return errAdminElsewhere },
+			}
 		}
 		if rt.path != "/metrics" {
 			public = append(public, rt)

@@ -23,13 +23,15 @@ func newSignInPolicy() *ratePolicy {
 func sessionRoutes(a *api) []route {
 	return []route{
 		{
-			id: "joinTeam", method: "POST", path: "/v1/hunts/{hunt}/join", access: open, summary: "Join a team with its join code, and sign the browser in",
-			doc:    "Failed attempts are rate limited.",
-			errors: []fsm.Kind{fsm.Forbidden, fsm.HuntOver},
-			in:     rest.Join{}, out: rest.Joined{}, status: ok200, handle: a.postJoin,
+			id: "joinTeam", method: "POST", path: "/v1/hunts/{hunt}/join", access: open,
+			summary: "Join a team with its join code, and sign the browser in",
+			doc:     "Failed attempts are rate limited.",
+			errors:  []fsm.Kind{fsm.Forbidden, fsm.HuntOver},
+			in:      rest.Join{}, out: rest.Joined{}, status: ok200, handle: a.postJoin,
 		},
 		{
-			id: "replaceJoinCode", method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/join_code", access: organize, summary: "Replace a team's join code; its players stay signed in",
+			id: "replaceJoinCode", method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/join_code", access: organize,
+			summary: "Replace a team's join code; its players stay signed in",
 			errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused},
 			headers: keyed, out: rest.Team{}, status: ok200, handle: a.postJoinCode,
 		},
@@ -42,9 +44,10 @@ func sessionRoutes(a *api) []route {
 			status: ok200, handle: a.postSession,
 		},
 		{
-			id: "signOut", method: "DELETE", path: "/v1/session", access: open, summary: "Sign a browser out and revoke its session; the token stays valid",
-			errors: []fsm.Kind{fsm.Forbidden},
-			query:  []string{"hunt"}, status: deleted, handle: a.deleteSession,
+			id: "signOut", method: "DELETE", path: "/v1/session", access: open,
+			summary: "Sign a browser out and revoke its session; the token stays valid",
+			errors:  []fsm.Kind{fsm.Forbidden},
+			query:   []string{"hunt"}, status: deleted, handle: a.deleteSession,
 		},
 	}
 }
@@ -74,7 +77,8 @@ func (a *api) postJoin(c *call) error {
 	view := c.session.Hunts().Hunt()
 	out := rest.Joined{Team: restTeam(joined.Team), Title: view.Title, Privacy: rest.Privacy(view.Privacy)}
 	if !in.DryRun {
-		if out.Token = joined.Token; crossOrigin == nil {
+		out.Token = joined.Token
+		if crossOrigin == nil {
 			a.cookies(c).set(teamCookiePrefix+string(hunt), joined.Token)
 		}
 	}

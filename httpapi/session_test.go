@@ -63,13 +63,16 @@ func TestJoin(t *testing.T) {
 	}
 	var joined rest.Joined
 	dry := s.must(t, &joined, "POST", "/v1/hunts/maze/join", "", `{"code":"`+code+`","dry_run":true}`)
-	if joined.Team.Name != "Team red" || joined.Title == "" || joined.Token != "" || dry.header.Get("Set-Cookie") != "" {
+	if joined.Team.Name != "Team red" || joined.Title == "" || joined.Token != "" ||
+		dry.header.Get("Set-Cookie") != "" {
 		t.Errorf("a dry run: %s %v", dry.body, dry.header)
 	}
 	s.must(t, nil, "PATCH", "/v1/hunts/maze/teams/red", apitest.Organizer, `{"meta":{"note":"for staff"}}`)
 	a := s.join(t, "maze", strings.ToLower(strings.ReplaceAll(code, "-", " ")))
 	a.decode(t, &joined)
-	if c := a.setCookie(t); c.Value != joined.Token || !c.HttpOnly || c.Secure || c.SameSite != http.SameSiteLaxMode || c.Path != "/" || c.MaxAge < 30*86400 {
+	c := a.setCookie(t)
+	if c.Value != joined.Token || !c.HttpOnly || c.Secure || c.SameSite != http.SameSiteLaxMode || c.Path != "/" ||
+		c.MaxAge < 30*86400 {
 		t.Errorf("the cookie is %s", c)
 	}
 	if joined.Team.Meta != nil {
@@ -82,7 +85,8 @@ func TestJoin(t *testing.T) {
 	}
 	s.must(t, nil, "POST", "/v1/hunts/maze/teams/red/submissions", "", guess, "Cookie", a.cookie(t))
 	var history rest.Submissions
-	if s.must(t, &history, "GET", "/v1/hunts/maze/teams/red/submissions", joined.Token, ""); history.Submissions[0].Player != "Ada" {
+	s.must(t, &history, "GET", "/v1/hunts/maze/teams/red/submissions", joined.Token, "")
+	if history.Submissions[0].Player != "Ada" {
 		t.Errorf("the guess is not recorded with the player's name: %+v", history)
 	}
 	s.do(t, "GET", "/v1/hunts/maze/teams/blue", "", "", "Cookie", a.cookie(t)).is(t, 403, "another team")
@@ -104,7 +108,8 @@ func TestReplacingJoinCodes(t *testing.T) {
 	s.must(t, &second, "POST", "/v1/hunts/maze/teams/red/join_code", apitest.Organizer, "", "Idempotency-Key", "k")
 	s.must(t, &retried, "POST", "/v1/hunts/maze/teams/red/join_code", apitest.Organizer, "", "Idempotency-Key", "k")
 	if retried.JoinCode != second.JoinCode || create() != "" {
-		t.Errorf("a retry returns %q after %q, and the creation's retry %q", retried.JoinCode, second.JoinCode, create())
+		t.Errorf("a retry returns %q after %q, and the creation's retry %q",
+			retried.JoinCode, second.JoinCode, create())
 	}
 	s.join(t, "maze", first).is(t, 404, "the replaced code")
 	s.join(t, "maze", second.JoinCode).is(t, 200, "the new code")
@@ -127,7 +132,8 @@ func TestJoinHidesPrivateHunts(t *testing.T) {
 		with.join(t, "secret", code).is(t, 200, "the right code")
 		for i := range 15 { // through both quotas
 			wrong := code[:5] + "0000-0000"
-			a, b := with.join(t, "secret", wrong, "X-Request-Id", "r"), without.join(t, "secret", wrong, "X-Request-Id", "r")
+			a := with.join(t, "secret", wrong, "X-Request-Id", "r")
+			b := without.join(t, "secret", wrong, "X-Request-Id", "r")
 			if fmt.Sprint(a) != fmt.Sprint(b) || a.status < 400 {
 				t.Fatalf("attempt %d:\nprivate %v\nmissing %v", i, a, b)
 			}
@@ -186,9 +192,12 @@ func TestTwoCookies(t *testing.T) {
 		t.Error("the player app gets the answers")
 	}
 	s.do(t, "GET", "/v1/whoami?hunt=lake", "", "", "Cookie", both).is(t, 401, "a hunt that was not joined")
-	s.do(t, "GET", "/v1/whoami", "", "", "Cookie", both, "Authorization", "Basic YTpi").is(t, 200, "behind a proxy with a password")
+	s.do(t, "GET", "/v1/whoami", "", "", "Cookie", both, "Authorization", "Basic YTpi").is(t, 200,
+		"behind a proxy with a password")
 	s.do(t, "GET", "/v1/whoami", "nonsense", "", "Cookie", both).is(t, 401, "an invalid bearer token")
-	for path, name := range map[string]string{"/v1/session": "cairn_staff", "/v1/session?hunt=maze": "cairn_team_maze"} {
+	for path, name := range map[string]string{
+		"/v1/session": "cairn_staff", "/v1/session?hunt=maze": "cairn_team_maze",
+	} {
 		if c := s.must(t, nil, "DELETE", path, "", "").setCookie(t); c.Name != name || c.MaxAge >= 0 {
 			t.Errorf("DELETE %s sets %s", path, c)
 		}
@@ -204,11 +213,14 @@ func TestTeamSessionWithoutHunt(t *testing.T) {
 	red, _ := s.withMaze(t)
 	cookie := s.must(t, nil, "POST", "/v1/session", "", `{"token":"`+red+`"}`).cookie(t)
 	var who rest.WhoAmI
-	if s.must(t, &who, "GET", "/v1/whoami", "", "", "Cookie", "cairn_team_gone=nonsense; "+cookie); who.Team != "red" {
+	s.must(t, &who, "GET", "/v1/whoami", "", "", "Cookie", "cairn_team_gone=nonsense; "+cookie)
+	if who.Team != "red" {
 		t.Errorf("whoami: %+v", who)
 	}
 	s.do(t, "GET", "/v1/whoami?session=staff", "", "", "Cookie", cookie).is(t, 401, "the staff session of a player")
-	if c := s.must(t, nil, "DELETE", "/v1/session?session=staff", "", "", "Cookie", cookie).setCookie(t); c.Name != "cairn_staff" {
+	if c := s.must(t, nil, "DELETE", "/v1/session?session=staff", "", "", "Cookie", cookie).setCookie(
+		t,
+	); c.Name != "cairn_staff" {
 		t.Errorf("signing out of the console deletes %s", c.Name)
 	}
 	for cookies, name := range map[string]string{cookie: "cairn_team_maze", cookie + "; cairn_staff=x": "cairn_staff"} {
@@ -250,15 +262,31 @@ func TestCrossOriginWrites(t *testing.T) {
 		{"cross-site", httpapi.Site{}, []string{"Sec-Fetch-Site", "cross-site", "Origin", app}, 403, 403},
 		{"a sibling host", httpapi.Site{}, []string{"Sec-Fetch-Site", "same-site", "Origin", app}, 403, 403},
 		{"a form over plain HTTP", httpapi.Site{}, []string{"Origin", "null"}, 403, 403},
-		{"a proxy that replaces Host", httpapi.Site{PublicURL: "http://School.example:80/hunt"}, []string{"Origin", "http://school.example"}, 200, 200},
-		{"a listed origin", httpapi.Site{CORS: []string{app}}, []string{"Sec-Fetch-Site", "same-site", "Origin", app}, 200, 200},
-		{"any origin", httpapi.Site{CORS: []string{"*"}}, []string{"Sec-Fetch-Site", "cross-site", "Origin", app}, 403, 200},
+		{
+			"a proxy that replaces Host",
+			httpapi.Site{PublicURL: "http://School.example:80/hunt"},
+			[]string{"Origin", "http://school.example"},
+			200, 200,
+		},
+		{
+			"a listed origin",
+			httpapi.Site{CORS: []string{app}},
+			[]string{"Sec-Fetch-Site", "same-site", "Origin", app},
+			200, 200,
+		},
+		{
+			"any origin",
+			httpapi.Site{CORS: []string{"*"}},
+			[]string{"Sec-Fetch-Site", "cross-site", "Origin", app},
+			403, 200,
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := newServer(t, func(c *httpapi.Config) { c.Site = tt.site })
 			red, _ := s.withMaze(t)
 			const path = "/v1/hunts/maze/teams/red/submissions"
-			s.do(t, "POST", path, "", guess, append(tt.headers, "Cookie", "cairn_team_maze="+red)...).is(t, tt.write, "a cookie")
+			s.do(t, "POST", path, "", guess, append(tt.headers, "Cookie", "cairn_team_maze="+red)...).is(t,
+				tt.write, "a cookie")
 			s.do(t, "POST", path, red, guess, tt.headers...).is(t, 200, "a bearer token")
 			join := s.join(t, "maze", s.joinCode(t, "maze", "red"), tt.headers...)
 			join.is(t, tt.joinWith, "joining")
@@ -284,7 +312,8 @@ func TestSecureCookie(t *testing.T) {
 		"an untrusted proxy": {proxy: "10.0.0.0/8"},
 	} {
 		s := newServer(t, func(c *httpapi.Config) {
-			if c.Site.PublicURL = tt.public; tt.proxy != "" {
+			c.Site.PublicURL = tt.public
+			if tt.proxy != "" {
 				c.Limits.Proxies = []netip.Prefix{netip.MustParsePrefix(tt.proxy)}
 			}
 		})

@@ -15,7 +15,8 @@ import (
 // maxCards bounds the cards of one response: 50 printed pages. A card takes about 4 KiB.
 const maxCards = 300
 
-const sheetsDoc = "The page fits A4 and US Letter, and contains secret codes. Its QR codes lead to the node's public URL, " +
+const sheetsDoc = "The page fits A4 and US Letter, and contains secret codes. Its QR codes lead to the " +
+	"node's public URL, " +
 	"or else to the address of this request."
 
 func sheetRoutes(a *api) []route {
@@ -30,7 +31,8 @@ func sheetRoutes(a *api) []route {
 			summary: "Get a page to print, with a card for each team",
 			doc: sheetsDoc + " It has at most 300 cards, and a link to the next ones. " +
 				"If teams register themselves, the first page without a filter also has a poster.",
-			query: []string{"team", "search", "time_zone", "page_token"}, status: ok200, plain: "text/html", fresh: true, handle: a.getCards,
+			query: []string{"team", "search", "time_zone", "page_token"}, status: ok200, plain: "text/html",
+			fresh: true, handle: a.getCards,
 		},
 	}
 }
@@ -89,7 +91,8 @@ func cardTeams(c *call) (teams []rest.Team, next string, err error) {
 	}
 	page, err := c.session.Teams().Search(c.ctx, q.Get("search"), fsm.TeamID(from), maxCards+1, Default)
 	if len(page) > maxCards {
-		page, next = page[:maxCards], l.idToken(string(page[maxCards-1].ID))
+		page = page[:maxCards]
+		next = l.idToken(string(page[maxCards-1].ID))
 	}
 	return convert(page, restTeam), next, err
 }

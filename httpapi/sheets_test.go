@@ -32,7 +32,9 @@ func (s *server) withPark(t *testing.T, numbered int) {
 func TestSearchTeams(t *testing.T) {
 	s := newServer(t)
 	s.withPark(t, 12)
-	for search, want := range map[string]string{"OWL": "b owl", "écu": "a", "junior": "b", "team 1": "t001 t010 t011", "none": ""} {
+	for search, want := range map[string]string{
+		"OWL": "b owl", "écu": "a", "junior": "b", "team 1": "t001 t010 t011", "none": "",
+	} {
 		var got []string
 		for page := (rest.Teams{}); ; {
 			q := url.Values{"search": {search}, "page_size": {"2"}, "page_token": {page.NextPageToken}}
@@ -49,7 +51,8 @@ func TestSearchTeams(t *testing.T) {
 			t.Errorf("%q finds %q, want %q", search, got, want)
 		}
 	}
-	s.do(t, "GET", "/v1/hunts/park/teams?search="+strings.Repeat("x", 257), apitest.Organizer, "").is(t, 400, "a long search")
+	s.do(t, "GET", "/v1/hunts/park/teams?search="+strings.Repeat("x", 257), apitest.Organizer, "").is(t, 400,
+		"a long search")
 }
 
 func TestSheets(t *testing.T) {
@@ -59,10 +62,18 @@ func TestSheets(t *testing.T) {
 		path       string
 		has, lacks []string
 	}{
-		{"stations", []string{"GATE-CODE", "POND-CODE", "lead to http://example.com/h/park, where phones"}, []string{"Night Owls", "Join the hunt"}},
+		{
+			"stations",
+			[]string{"GATE-CODE", "POND-CODE", "lead to http://example.com/h/park, where phones"},
+			[]string{"Night Owls", "Join the hunt"},
+		},
 		{"stations?clue=pond", []string{"POND-CODE"}, []string{"GATE-CODE"}},
 		{"stations?clue=none", []string{"nothing to print"}, nil},
-		{"cards", []string{s.joinCode(t, "park", "b"), "Join the hunt", "08:00 UTC"}, []string{"GATE-CODE", "next cards"}},
+		{
+			"cards",
+			[]string{s.joinCode(t, "park", "b"), "Join the hunt", "08:00 UTC"},
+			[]string{"GATE-CODE", "next cards"},
+		},
 		{"cards?team=a&time_zone=Europe/Zurich", []string{"10:00 CEST"}, []string{"Night Owls", "Join the hunt"}},
 		{"cards?search=juniors", []string{"Night Owls"}, []string{"ÉCUREUILS"}},
 	} {
@@ -92,7 +103,8 @@ func TestCardsArePaged(t *testing.T) {
 	var sizes []int
 	seen := map[string]bool{}
 	for next := []string{"", ""}; next != nil; {
-		page := s.must(t, nil, "GET", "/v1/hunts/park/sheets/cards"+html.UnescapeString(next[1]), apitest.Organizer, "").body
+		page := s.must(t, nil, "GET", "/v1/hunts/park/sheets/cards"+html.UnescapeString(next[1]),
+			apitest.Organizer, "").body
 		cards := card.FindAllString(page, -1)
 		for _, id := range cards {
 			seen[id] = true

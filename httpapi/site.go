@@ -29,7 +29,10 @@ type Site struct {
 
 // reservedSegments begin the node's own paths. If a prefix began with one, a path could not
 // be told from the same path without the prefix.
-var reservedSegments = []string{"v1", "h", "admin", "assets", "icons", "sw.js", "docs", "livez", "readyz", "metrics", "openapi.json", "hunt.schema.json"}
+var reservedSegments = []string{
+	"v1", "h", "admin", "assets", "icons", "sw.js", "docs", "livez", "readyz", "metrics", "openapi.json",
+	"hunt.schema.json",
+}
 
 // validPrefix admits only characters that need no escaping in URLs, cookies and HTML.
 var validPrefix = regexp.MustCompile(`^(/[\w~-][\w.~-]*)*$`)
@@ -42,7 +45,8 @@ func (s Site) Validate() error {
 			return fmt.Errorf("public URL %q: %w", s.PublicURL, err)
 		}
 		if first, _, _ := strings.Cut(strings.TrimPrefix(prefix, "/"), "/"); slices.Contains(reservedSegments, first) {
-			return fmt.Errorf("public URL %q: the node has paths that begin with /%s; choose another prefix", s.PublicURL, first)
+			return fmt.Errorf("public URL %q: the node has paths that begin with /%s; choose another prefix",
+				s.PublicURL, first)
 		}
 	}
 	if s.anyOrigin() {
@@ -50,7 +54,8 @@ func (s Site) Validate() error {
 	}
 	for _, origin := range s.CORS {
 		if _, path, err := splitURL(origin); err != nil || path != "" {
-			return fmt.Errorf("CORS origin %q: must be a scheme and host such as https://app.example.org, or * alone", origin)
+			return fmt.Errorf("CORS origin %q: must be a scheme and host such as https://app.example.org, or * alone",
+				origin)
 		}
 	}
 	return nil
@@ -61,10 +66,14 @@ func (s Site) anyOrigin() bool { return slices.Equal(s.CORS, []string{"*"}) }
 // splitURL returns a URL's origin as browsers serialize it, and its path without a trailing slash.
 func splitURL(raw string) (origin, path string, err error) {
 	u, err := url.Parse(raw)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil || strings.ContainsAny(raw, "?#*") {
-		return "", "", errors.New("must be http:// or https://, a host and an optional path, such as https://example.org/cairn")
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil ||
+		strings.ContainsAny(raw, "?#*") {
+		return "", "", errors.New(
+			"must be http:// or https://, a host and an optional path, such as https://example.org/cairn",
+		)
 	}
-	if path = strings.TrimSuffix(u.EscapedPath(), "/"); !validPrefix.MatchString(path) {
+	path = strings.TrimSuffix(u.EscapedPath(), "/")
+	if !validPrefix.MatchString(path) {
 		return "", "", errors.New("the path may contain only letters, digits and - . _ ~")
 	}
 	defaultPort := map[string]string{"http": ":80", "https": ":443"}[u.Scheme]
@@ -85,7 +94,8 @@ type site struct {
 func newSite(conf Site, proxies []netip.Prefix) *site {
 	s := &site{anyOrigin: conf.anyOrigin(), origins: http.NewCrossOriginProtection(), proxies: proxies}
 	if origin, prefix, err := splitURL(conf.PublicURL); err == nil {
-		s.url, s.prefix = origin+prefix, prefix
+		s.url = origin + prefix
+		s.prefix = prefix
 		_ = s.origins.AddTrustedOrigin(origin) // a proxy may replace the Host header
 	}
 	for _, raw := range conf.CORS {
@@ -112,7 +122,8 @@ func (s *site) wrap(h http.Handler) http.Handler {
 		AllowedOrigins: s.corsOrigins, AllowCredentials: true, MaxAge: 7200, // Chromium's limit, in seconds
 		AllowedMethods: []string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"},
 		AllowedHeaders: []string{
-			"Authorization", "Cache-Control", "Cairn-Timeout", "Content-Type", "Idempotency-Key", "If-Match", "If-None-Match",
+			"Authorization", "Cache-Control", "Cairn-Timeout", "Content-Type", "Idempotency-Key", "If-Match",
+			"If-None-Match",
 			"If-Range", "Last-Event-ID", "Range", "Traceparent", "Tracestate", "X-Request-Id", sessionKeyHeader,
 		},
 		ExposedHeaders: []string{
@@ -122,7 +133,8 @@ func (s *site) wrap(h http.Handler) http.Handler {
 	}
 	switch {
 	case s.anyOrigin:
-		options.AllowedOrigins, options.AllowCredentials = []string{"*"}, false
+		options.AllowedOrigins = []string{"*"}
+		options.AllowCredentials = false
 	case len(s.corsOrigins) == 0:
 		return h
 	}
@@ -165,8 +177,9 @@ func (s *site) stripPrefix(h http.Handler) http.Handler {
 	})
 }
 
-var errCrossOrigin = fsm.Errorf(fsm.Forbidden, "a page of another origin may not use or change this browser's session; "+
-	"send a bearer token, or add the origin to --cors. Behind a proxy, set --public-url")
+var errCrossOrigin = fsm.Errorf(fsm.Forbidden,
+	"a page of another origin may not use or change this browser's session; "+
+		"send a bearer token, or add the origin to --cors. Behind a proxy, set --public-url")
 
 // checkOrigin returns Forbidden for a write that a browser sent for a page of an untrusted origin.
 func (s *site) checkOrigin(r *http.Request) error {
@@ -212,5 +225,6 @@ func (s *site) secure(r *http.Request) bool {
 		return true
 	}
 	proto, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Proto"), ",")
-	return strings.EqualFold(strings.TrimSpace(proto), "https") && trusted(clientAddr(r.RemoteAddr, nil, nil), s.proxies)
+	return strings.EqualFold(strings.TrimSpace(proto), "https") &&
+		trusted(clientAddr(r.RemoteAddr, nil, nil), s.proxies)
 }

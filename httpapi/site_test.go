@@ -14,7 +14,8 @@ func TestPathPrefix(t *testing.T) {
 		s := newServer(t, func(c *httpapi.Config) { c.Site.PublicURL = "https://example.org/games/cairn/" })
 		var hunt rest.Hunt
 		a := s.must(t, &hunt, "POST", sent+"/v1/hunts", apitest.Organizer, maze)
-		if hunt.URL != "https://example.org/games/cairn/h/maze" || a.header.Get("Location") != "/games/cairn/v1/hunts/maze" {
+		if hunt.URL != "https://example.org/games/cairn/h/maze" ||
+			a.header.Get("Location") != "/games/cairn/v1/hunts/maze" {
 			t.Errorf("the hunt is at %s and %s", hunt.URL, a.header.Get("Location"))
 		}
 		var made rest.TeamCreated
@@ -26,7 +27,8 @@ func TestPathPrefix(t *testing.T) {
 			t.Errorf("the cookie is %s", c)
 		}
 		var doc struct{ Servers []struct{ URL string } }
-		if s.must(t, &doc, "GET", sent+"/openapi.json", "", ""); doc.Servers[0].URL != "/games/cairn" {
+		s.must(t, &doc, "GET", sent+"/openapi.json", "", "")
+		if doc.Servers[0].URL != "/games/cairn" {
 			t.Errorf("the servers are %v", doc.Servers)
 		}
 		if a := s.do(t, "PUT", sent+"/v1/hunts", "", ""); a.status != 405 || a.header.Get("Allow") == "" {
@@ -41,14 +43,18 @@ func TestPathPrefix(t *testing.T) {
 
 func TestInvalidSites(t *testing.T) {
 	for _, url := range []string{
-		"example.org", "ftp://example.org", "https://", "https://u:p@example.org", "https://example.org/?", "https://example.org/#x",
-		"https://example.org/a b", "https://example.org/a;b", "https://example.org//a", "https://example.org/../a", "https://example.org/v1", "https://example.org/h/x",
+		"example.org", "ftp://example.org", "https://", "https://u:p@example.org", "https://example.org/?",
+		"https://example.org/#x",
+		"https://example.org/a b", "https://example.org/a;b", "https://example.org//a", "https://example.org/../a",
+		"https://example.org/v1", "https://example.org/h/x",
 	} {
 		if (httpapi.Site{PublicURL: url}).Validate() == nil {
 			t.Errorf("the public URL %q is accepted", url)
 		}
 	}
-	for _, origins := range []string{"example.org", "https://example.org/app", "https://*.example.org", "null", "* https://example.org"} {
+	for _, origins := range []string{
+		"example.org", "https://example.org/app", "https://*.example.org", "null", "* https://example.org",
+	} {
 		if (httpapi.Site{CORS: strings.Fields(origins)}).Validate() == nil {
 			t.Errorf("the origins %q are accepted", origins)
 		}
@@ -63,14 +69,18 @@ func TestCORS(t *testing.T) {
 		s := newServer(t, func(c *httpapi.Config) { c.Site.CORS = strings.Fields(tt.allowed) })
 		s.withMaze(t)
 		preflight := s.do(t, "OPTIONS", "/v1/hunts/maze/teams/red", "", "", "Origin", app,
-			"Access-Control-Request-Method", "PATCH", "Access-Control-Request-Headers", "authorization,content-type,idempotency-key")
-		board, failed := s.do(t, "GET", "/v1/hunts/maze/leaderboard", "", "", "Origin", app), s.do(t, "GET", "/v1/whoami", "", "", "Origin", app)
+			"Access-Control-Request-Method", "PATCH", "Access-Control-Request-Headers",
+			"authorization,content-type,idempotency-key")
+		board := s.do(t, "GET", "/v1/hunts/maze/leaderboard", "", "", "Origin", app)
+		failed := s.do(t, "GET", "/v1/whoami", "", "", "Origin", app)
 		for _, a := range []response{preflight, board, failed} {
-			if a.header.Get("Access-Control-Allow-Origin") != tt.origin || a.header.Get("Access-Control-Allow-Credentials") != tt.credentials {
+			if a.header.Get("Access-Control-Allow-Origin") != tt.origin ||
+				a.header.Get("Access-Control-Allow-Credentials") != tt.credentials {
 				t.Errorf("with %q: %d %v", tt.allowed, a.status, a.header)
 			}
 		}
-		if tt.origin != "" && (!strings.Contains(failed.header.Get("Access-Control-Expose-Headers"), "Retry-After") || board.header.Get("Vary") != "Origin") {
+		if tt.origin != "" && (!strings.Contains(failed.header.Get("Access-Control-Expose-Headers"), "Retry-After") ||
+			board.header.Get("Vary") != "Origin") {
 			t.Errorf("with %q: %v and %v", tt.allowed, failed.header, board.header)
 		}
 	}

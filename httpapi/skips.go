@@ -13,7 +13,10 @@ func skipRoutes() []route {
 	return []route{{
 		id: "skipClue", method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/skips", access: ownTeam,
 		summary: "Give up a clue and unlock what its solve would; the team is charged once",
-		errors:  []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.SkipNotAvailable, fsm.AttemptsExhausted, fsm.KeyReused},
+		errors: []fsm.Kind{
+			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.SkipNotAvailable,
+			fsm.AttemptsExhausted, fsm.KeyReused,
+		},
 		headers: keyed, in: rest.NewSkip{}, out: rest.Skip{}, status: ok200, handle: postSkip,
 	}}
 }
@@ -58,5 +61,7 @@ func clueState(c *fsmgame.Clue, otherwise string) string {
 }
 
 func restRoundProgress(r *game.RoundProgress) rest.Round {
-	return rest.Round{ID: r.ID, Title: r.Title, Description: r.Description, Total: r.Total, Solved: &r.Solved, Needed: r.Needed}
+	return rest.Round{
+		ID: r.ID, Title: r.Title, Description: r.Description, Total: r.Total, Solved: &r.Solved, Needed: r.Needed,
+	}
 }

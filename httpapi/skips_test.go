@@ -67,7 +67,9 @@ func TestSkip(t *testing.T) {
 	golden(t, "clues_on_a_route", h.must(t, nil, "GET", sailors+"/clues", h.red, "").body)
 	var p rest.Problem
 	a := h.do(t, "POST", sailors+"/skips", h.red, `{"clue":"crane"}`)
-	if a.decode(t, &p); a.status != 409 || p.Code != "skip_not_available" || p.AvailableAt == nil || *p.AvailableAt != afterStart(10*time.Minute) {
+	a.decode(t, &p)
+	if a.status != 409 || p.Code != "skip_not_available" || p.AvailableAt == nil ||
+		*p.AvailableAt != afterStart(10*time.Minute) {
 		t.Errorf("too early: %d %s", a.status, a.body)
 	}
 	h.at(10 * time.Minute)
@@ -81,7 +83,8 @@ func TestSkip(t *testing.T) {
 			t.Errorf("request %d: got %+v, want %+v", i+1, got, want)
 		}
 	}
-	if got, list := h.states(t, ""); got != "crane:skipped ferry:open" || *list.Rounds[0].Solved != 1 || list.Clues[0].Skip != nil {
+	got, list := h.states(t, "")
+	if got != "crane:skipped ferry:open" || *list.Rounds[0].Solved != 1 || list.Clues[0].Skip != nil {
 		t.Errorf("after the skip: %s, %+v", got, list)
 	}
 	for _, c := range [][3]string{
@@ -96,7 +99,9 @@ func TestSkip(t *testing.T) {
 	}
 	var timeline rest.Timeline
 	h.must(t, &timeline, "GET", sailors+"/timeline", h.red, "")
-	want := rest.Event{Seq: 2, At: h.now, Type: "skip", Clue: "crane", Player: "ann", Points: -4, Penalty: "5m0s", Score: -4}
+	want := rest.Event{
+		Seq: 2, At: h.now, Type: "skip", Clue: "crane", Player: "ann", Points: -4, Penalty: "5m0s", Score: -4,
+	}
 	if !reflect.DeepEqual(timeline.Events[1:], []rest.Event{want}) {
 		t.Errorf("timeline: %+v", timeline.Events)
 	}
@@ -108,7 +113,8 @@ func TestTimedUnlockInAQuietPartition(t *testing.T) {
 	for _, query := range []string{"", "?consistency=stale"} {
 		h := newHarbor(t)
 		h.at(time.Hour - time.Microsecond)
-		if got, list := h.states(t, query); got != "crane:open" || *list.NextChangeAt != afterStart(time.Hour) || h.cluster.Calls("Tick") != 0 {
+		if got, list := h.states(t, query); got != "crane:open" || *list.NextChangeAt != afterStart(time.Hour) ||
+			h.cluster.Calls("Tick") != 0 {
 			t.Errorf("before: %s, %+v, %d ticks", got, list, h.cluster.Calls("Tick"))
 		}
 		h.at(time.Hour + time.Minute)
@@ -121,7 +127,8 @@ func TestTimedUnlockInAQuietPartition(t *testing.T) {
 		h.cluster.Intercept = nil
 		for range 2 {
 			got, list := h.states(t, query)
-			if got != "crane:open bell:open" || *list.Clues[1].UnlockedAt != afterStart(time.Hour) || h.cluster.Calls("Tick") != 1 {
+			if got != "crane:open bell:open" || *list.Clues[1].UnlockedAt != afterStart(time.Hour) ||
+				h.cluster.Calls("Tick") != 1 {
 				t.Errorf("after: %s, %+v, %d ticks", got, list, h.cluster.Calls("Tick"))
 			}
 		}
@@ -146,7 +153,8 @@ func TestClosingClue(t *testing.T) {
 			t.Errorf("without a claim: %d %s", a.status, a.body)
 		}
 		body := fmt.Sprintf(`{"clue":"ferry","answer":"x","claimed_at":"%v"}`, afterStart(time.Hour))
-		if a := h.do(t, "POST", sailors+"/submissions", h.red, body); a.status != want || want == 200 && !strings.Contains(a.body, "claimed_at") {
+		a := h.do(t, "POST", sailors+"/submissions", h.red, body)
+		if a.status != want || want == 200 && !strings.Contains(a.body, "claimed_at") {
 			t.Errorf("queued offline, and %v late: %d %s", late, a.status, a.body)
 		}
 	}
@@ -155,14 +163,18 @@ func TestClosingClue(t *testing.T) {
 func TestRouteIsForOrganizers(t *testing.T) {
 	h := newHarbor(t)
 	h.must(t, nil, "POST", "/v1/hunts/harbor/teams:batch", apitest.Organizer, `{"id":"a","name":"A"}`+"\n"+`{"id":"b","name":"B"}`+"\n")
-	for team, want := range map[string][]fsm.ClueID{"a": {"crane", "ferry", "market", "pier"}, "b": {"ferry", "market", "crane", "pier"}} {
+	for team, want := range map[string][]fsm.ClueID{
+		"a": {"crane", "ferry", "market", "pier"}, "b": {"ferry", "market", "crane", "pier"},
+	} {
 		var got rest.Team
-		if h.must(t, &got, "GET", "/v1/hunts/harbor/teams/"+team, apitest.Organizer, ""); !slices.Equal(got.Route, want) {
+		h.must(t, &got, "GET", "/v1/hunts/harbor/teams/"+team, apitest.Organizer, "")
+		if !slices.Equal(got.Route, want) {
 			t.Errorf("team %s has the route %v, want %v", team, got.Route, want)
 		}
 	}
 	for _, path := range []string{sailors, sailors + "/clues", "/v1/hunts/harbor"} {
-		if body := h.must(t, nil, "GET", path, h.red, "").body; strings.Contains(body, "market") || strings.Contains(body, "extra") {
+		body := h.must(t, nil, "GET", path, h.red, "").body
+		if strings.Contains(body, "market") || strings.Contains(body, "extra") {
 			t.Errorf("%s shows the team what is locked: %s", path, body)
 		}
 	}

@@ -32,7 +32,8 @@ func TestStartByTheClustersClock(t *testing.T) {
 	if time.Now().Before(starts) {
 		t.Skip("this machine's clock is not ahead")
 	}
-	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, strings.Replace(maze, "2020-01-01T00:00:00Z", starts.Format(time.RFC3339), 1))
+	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer,
+		strings.Replace(maze, "2020-01-01T00:00:00Z", starts.Format(time.RFC3339), 1))
 	red := s.team(t, "maze", "red")
 	if a := s.do(t, "POST", "/v1/hunts/maze/teams/red/submissions", red, `{"clue":"gate","answer":"friend"}`); a.code(t) != "hunt_not_open" {
 		t.Fatalf("it has begun: %s", a.body)
@@ -66,7 +67,8 @@ func TestRecreated(t *testing.T) {
 	}
 	s.cluster.Lag(old)
 	w := httptest.NewRecorder()
-	if postBatch(s, w, strings.NewReader(batchLine("k", "red", "gate", "x")), -1, ""); w.Code != 503 {
+	postBatch(s, w, strings.NewReader(batchLine("k", "red", "gate", "x")), -1, "")
+	if w.Code != 503 {
 		t.Errorf("a streamed batch: %d %s", w.Code, w.Body)
 	}
 	s.cluster.Lag(old)
@@ -90,7 +92,8 @@ func TestRecreatedDuringImport(t *testing.T) {
 	go io.WriteString(lines, batchLine("k1", "red", "gate", "x"))
 	answers := 0
 	post(t, url, "/v1/hunts/maze/submissions:batch", body, func(line []byte) {
-		if answers++; answers == 1 {
+		answers++
+		if answers == 1 {
 			s.must(t, nil, "DELETE", "/v1/hunts/maze", apitest.Organizer, "")
 			s.withMaze(t)
 			io.WriteString(lines, batchLine("k2", "red", "gate", "x"))

@@ -29,7 +29,9 @@ func (s *Startup) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "/readyz":
 		_ = writeChecks(w, r, []rest.Check{{Name: "started", Detail: reason}})
 	default:
-		writeProblem(w, problem(&fsm.Error{Kind: fsm.Unavailable, Msg: rest.DetailStarting + reason, After: time.Second}))
+		writeProblem(w, problem(&fsm.Error{
+			Kind: fsm.Unavailable, Msg: rest.DetailStarting + reason, After: time.Second,
+		}))
 	}
 }
 

@@ -57,12 +57,15 @@ func serveStream[T any](a *api, c *call, h lineHandler[T]) error {
 	// net/http cancels the request's context when the body is truncated, but the complete lines
 	// must still run. Each round has its own deadline, and none starts once a write has failed.
 	ctx, cancel := context.WithCancel(context.WithoutCancel(c.r.Context()))
-	s := &stream{ctx: ctx, stop: cancel, stopping: a.Stopping, rc: rc, timeout: c.budget, allowed: a.stillValid(c.token)}
+	s := &stream{
+		ctx: ctx, stop: cancel, stopping: a.Stopping, rc: rc, timeout: c.budget, allowed: a.stillValid(c.token),
+	}
 	// Interrupt a blocked read when the stream is canceled or the server stops. The callbacks are
 	// unregistered first on return, because a deadline that is set after the handler has returned
 	// would affect the connection's next request.
 	wake := func() { s.setReadDeadline(time.Now()) }
-	stop, stopToo := context.AfterFunc(ctx, wake), context.AfterFunc(a.Stopping, wake)
+	stop := context.AfterFunc(ctx, wake)
+	stopToo := context.AfterFunc(a.Stopping, wake)
 	var reader sync.WaitGroup
 	defer reader.Wait()
 	defer cancel()
@@ -118,7 +121,8 @@ func (s *stream) receive(c *call) (body io.Reader, err error) {
 }
 
 var errBatchTooLarge = fsm.Errorf(fsm.TooLarge,
-	"a batch through a proxy can have at most %d bytes; no line was applied: split it, or use \"cairn replay\" or \"cairn team import\"", MaxBatch)
+	"a batch through a proxy can have at most %d bytes; no line was applied: split it, or use \"cairn replay\" or "+
+		"\"cairn team import\"", MaxBatch)
 
 // streamed reports whether results are sent while the body is still being read. The headers need
 // not be trusted: a client that forges one only has its own request buffered.
@@ -196,11 +200,15 @@ var errStopping = errors.New("this node is stopping")
 func streamError(err error, line int) error {
 	switch {
 	case errors.Is(err, errStopping):
-		return fsm.Errorf(fsm.Unavailable, "%v: line %d was not applied; send it and the following lines to another node", err, line)
+		return fsm.Errorf(fsm.Unavailable,
+			"%v: line %d was not applied; send it and the following lines to another node", err, line)
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return fsm.Errorf(fsm.Unavailable, "no data arrived for %v: line %d was not applied; send it and the following lines in another request", streamIdle, line)
+		return fsm.Errorf(fsm.Unavailable,
+			"no data arrived for %v: line %d was not applied; send it and the following lines in another request",
+			streamIdle, line)
 	}
-	return invalid("", fmt.Sprintf("the stream was truncated in line %d, which was not applied: %v", line, bodyError(err, 0)))
+	return invalid("", fmt.Sprintf("the stream was truncated in line %d, which was not applied: %v",
+		line, bodyError(err, 0)))
 }
 
 // resultWriter buffers the results of a stream.
@@ -244,7 +252,8 @@ func (s *stream) send(w io.Writer, b []byte) error {
 func (s *stream) renewRead() {
 	s.setReadDeadline(time.Now().Add(streamIdle))
 	_ = s.rc.SetWriteDeadline(time.Now().Add(streamIdle)) // HTTP/2 enforces it while the handler reads, too
-	if s.ctx.Err() != nil || s.stopping.Err() != nil {    // the line above may have overwritten the deadline that interrupts the reader
+	// The line above may have overwritten the deadline that interrupts the reader.
+	if s.ctx.Err() != nil || s.stopping.Err() != nil {
 		s.setReadDeadline(time.Now())
 	}
 }

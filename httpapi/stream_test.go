@@ -91,7 +91,10 @@ func TestBatchLines(t *testing.T) {
 		{"long key", batchLine(strings.Repeat("k", 65), "red", "door", "a"), "invalid", strings.Repeat("k", 65), "key"},
 		{"no such team", batchLine("k", "green", "door", "a"), "not_found", "k", "green"},
 		{"no such clue", batchLine("k", "red", "nope", "a"), "not_found", "k", "nope"},
-		{"not UTF-8", "{\"key\":\"k\",\"team\":\"red\",\"clue\":\"door\",\"answer\":\"\xff\"}\n", "invalid", "", "UTF-8"},
+		{
+			"not UTF-8", "{\"key\":\"k\",\"team\":\"red\",\"clue\":\"door\",\"answer\":\"\xff\"}\n",
+			"invalid", "", "UTF-8",
+		},
 		{"bad time", `{"key":"k","team":"red","clue":"door","answer":"a","at":"noon"}` + "\n", "invalid", "k", "at: must be a time"},
 		{"future", `{"key":"k","team":"red","clue":"door","answer":"a","at":"2999-01-01T00:00:00Z"}` + "\n", "invalid", "k", "future"},
 		{"no time", `{"key":"k","team":"red","clue":"door","answer":"a","at":"1970-01-01T00:00:00Z"}` + "\n", "invalid", "k", "at: must be after"},
@@ -100,7 +103,8 @@ func TestBatchLines(t *testing.T) {
 		{"far too long", strings.Repeat("x", 10*httpapi.MaxLine) + "\n", "too_large", "", "line 2"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			got := results(t, url, strings.NewReader(batchLine("a"+tt.name[:3], "blue", "door", "x")+tt.line+batchLine("b"+tt.name[:3], "blue", "door", "y")))
+			got := results(t, url, strings.NewReader(batchLine("a"+tt.name[:3], "blue", "door", "x")+tt.line+
+				batchLine("b"+tt.name[:3], "blue", "door", "y")))
 			if len(got) != 3 {
 				t.Fatalf("%d answers to 3 lines", len(got))
 			}
@@ -123,7 +127,8 @@ func TestBatchEnds(t *testing.T) {
 	if got := results(t, url, strings.NewReader("")); len(got) != 0 {
 		t.Errorf("an empty body was answered with %d lines", len(got))
 	}
-	body := "\n" + batchLine("1", "red", "door", "x") + "\r\n" + strings.TrimSpace(batchLine("2", "red", "gate", "friend"))
+	body := "\n" + batchLine("1", "red", "door", "x") + "\r\n" +
+		strings.TrimSpace(batchLine("2", "red", "gate", "friend"))
 	got := results(t, url, strings.NewReader(body))
 	if len(got) != 2 || got[0].Error != nil || got[1].Submission == nil || got[1].Verdict != "correct" {
 		t.Errorf("got %+v", got)
@@ -157,7 +162,8 @@ func TestBatchOrder(t *testing.T) {
 		if i%2 == 1 {
 			team = i % teams
 		}
-		body.WriteString(batchLine(fmt.Sprintf("k%d", i), fmt.Sprintf("t%02d", team), "gate", fmt.Sprintf("guess %d", i)))
+		body.WriteString(batchLine(fmt.Sprintf("k%d", i), fmt.Sprintf("t%02d", team),
+			"gate", fmt.Sprintf("guess %d", i)))
 	}
 	last := map[string]int{}
 	for i, r := range results(t, listen(t, s), strings.NewReader(body.String())) {
@@ -227,14 +233,16 @@ func TestBatchDeadline(t *testing.T) {
 		return nil
 	}
 	req := httptest.NewRequest("POST", "/v1/hunts/maze/submissions:batch", strings.NewReader(
-		batchLine("1", "red", "gate", "slow")+batchLine("2", "red", "gate", "slow")+batchLine("3", "red", "gate", "friend"),
+		batchLine("1", "red", "gate", "slow")+batchLine("2", "red", "gate", "slow")+
+			batchLine("3", "red", "gate", "friend"),
 	))
 	req.Header.Set("Authorization", "Bearer "+apitest.Organizer)
 	req.Header.Set("Cairn-Timeout", "20ms")
 	w := httptest.NewRecorder()
 	s.ServeHTTP(w, req)
 	lines := strings.Split(strings.TrimSpace(w.Body.String()), "\n")
-	if len(lines) != 3 || !strings.Contains(lines[0], "outcome_unknown") || !strings.Contains(lines[1], "outcome_unknown") ||
+	if len(lines) != 3 || !strings.Contains(lines[0], "outcome_unknown") ||
+		!strings.Contains(lines[1], "outcome_unknown") ||
 		!strings.Contains(lines[2], `"correct"`) {
 		t.Errorf("got %s", w.Body)
 	}
@@ -447,7 +455,8 @@ func TestBatchMany(t *testing.T) {
 		if bad != (i == n/2) || !bad && !strings.Contains(string(b), fmt.Sprintf(`"key":"k%d"`, i)) {
 			t.Fatalf("answer %d: %s", i, b)
 		}
-		if i++; i%(n/20) == 0 {
+		i++
+		if i%(n/20) == 0 {
 			var m runtime.MemStats
 			runtime.ReadMemStats(&m)
 			peak = max(peak, m.HeapAlloc)
@@ -469,7 +478,8 @@ func TestBatchInternalErrorStaysInside(t *testing.T) {
 	s.withMaze(t)
 	s.cluster.Before = func(context.Context, *fsmgame.Submit) error { return errGone }
 	got := results(t, listen(t, s), strings.NewReader(batchLine("1", "red", "gate", "x")))
-	if len(got) != 1 || got[0].Error == nil || got[0].Error.Code != "internal" || strings.Contains(got[0].Error.Detail, "sda1") {
+	if len(got) != 1 || got[0].Error == nil || got[0].Error.Code != "internal" ||
+		strings.Contains(got[0].Error.Detail, "sda1") {
 		t.Errorf("got %+v", got[0].Error)
 	}
 }

@@ -70,6 +70,9 @@ func (a *api) getSubmissions(c *call) error {
 // restRecorded is restSubmission plus what the team sent.
 func restRecorded(row *fsmgame.Submission) rest.Submission {
 	s := restSubmission(row)
-	s.Answer, s.Player, s.Position, s.Media = row.Answer, row.Player, restPosition(row.Position), row.Media
+	s.Answer = row.Answer
+	s.Player = row.Player
+	s.Position = restPosition(row.Position)
+	s.Media = row.Media
 	return s
 }

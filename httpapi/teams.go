@@ -47,7 +47,8 @@ func (a *api) postTeam(c *call) error {
 func newTeam(in *rest.NewTeam) (team game.NewTeam, err error) {
 	team = game.NewTeam{ID: in.ID, Name: in.Name, Division: in.Division, Position: in.Position}
 	if in.StartsAt != nil {
-		if team.StartsAt = *in.StartsAt; team.StartsAt <= 0 {
+		team.StartsAt = *in.StartsAt
+		if team.StartsAt <= 0 {
 			return team, errStartsAt
 		}
 	}
@@ -93,7 +94,8 @@ func (a *api) getTeam(c *call) error {
 		return err
 	}
 	out := restTeam(t)
-	out.Clues, out.Route = convert(t.Clues, restTeamClue), t.Route
+	out.Clues = convert(t.Clues, restTeamClue)
+	out.Route = t.Route
 	if withRank {
 		if out.Rank, out.DivisionRank, err = c.session.Standings().Rank(c.ctx, t, cons); err != nil {
 			return err
@@ -112,7 +114,8 @@ func (a *api) getClues(c *call) error {
 		return err
 	}
 	return c.writeRead(cons, &rest.Clues{
-		Clues: convert(list.Clues, restClue), Rounds: convert(list.Rounds, restRoundProgress), NextChangeAt: optionalTime(list.NextChange),
+		Clues: convert(list.Clues, restClue), Rounds: convert(list.Rounds, restRoundProgress),
+		NextChangeAt: optionalTime(list.NextChange),
 	})
 }
 

@@ -25,10 +25,14 @@ func http2Config() *http.HTTP2Config {
 
 // ListenTLS returns a listener for a Server that speaks TLS with HTTP/2 and HTTP/1.1 on l. If a
 // connection begins with plain HTTP instead, plain handles one request on it.
-func ListenTLS(l net.Listener, certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error), plain http.Handler) net.Listener {
+func ListenTLS(
+	l net.Listener, certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error), plain http.Handler,
+) net.Listener {
 	s := Server("", plain)
 	s.SetKeepAlivesEnabled(false)
-	return tls.NewListener(&sniffingListener{l, s}, &tls.Config{GetCertificate: certificate, NextProtos: []string{"h2", "http/1.1"}})
+	return tls.NewListener(&sniffingListener{l, s}, &tls.Config{
+		GetCertificate: certificate, NextProtos: []string{"h2", "http/1.1"},
+	})
 }
 
 type sniffingListener struct {
@@ -63,7 +67,8 @@ func (c *sniffingConn) Read(b []byte) (int, error) {
 			return 0, err
 		}
 		if first[0] != recordHandshake {
-			_ = plain.Serve(&singleListener{conn: &handedConn{Conn: c, closed: make(chan struct{})}}) // always net.ErrClosed
+			// The error is always net.ErrClosed.
+			_ = plain.Serve(&singleListener{conn: &handedConn{Conn: c, closed: make(chan struct{})}})
 			return 0, io.EOF
 		}
 	}
@@ -117,7 +122,9 @@ func RedirectToHTTPS(conf Site, port string) http.Handler {
 		}
 		read := r.Method == http.MethodGet || r.Method == http.MethodHead
 		if !read || r.Header.Get("Authorization") != "" || !strings.HasPrefix(r.URL.Path, "/") {
-			writeProblem(w, problem(fsm.Errorf(fsm.Invalid, "this node serves HTTPS only, so the request was not applied: use %s", origin)))
+			writeProblem(w, problem(
+				fsm.Errorf(fsm.Invalid, "this node serves HTTPS only, so the request was not applied: use %s", origin),
+			))
 			return
 		}
 		// Temporary, because a browser would remember a permanent redirect after TLS is turned off.

@@ -33,7 +33,10 @@ func newTLSServer(t *testing.T, maxConns int) *tlsServer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &tlsServer{server: newServer(t), conns: httpapi.NewConns(prometheus.NewRegistry(), maxConns), incoming: make(chan net.Conn)}
+	s := &tlsServer{
+		server: newServer(t), conns: httpapi.NewConns(prometheus.NewRegistry(), maxConns),
+		incoming: make(chan net.Conn),
+	}
 	s.closed, s.close = context.WithCancel(t.Context())
 	s.withMaze(t)
 	web := httpapi.Server("", s.server)
@@ -64,7 +67,9 @@ func (s *tlsServer) dial(context.Context, string, string) (net.Conn, error) {
 
 // client returns a function that sends requests over one HTTP/2 connection, and follows no redirects.
 func (s *tlsServer) client(t *testing.T) func(method, url, token string, body io.Reader) *http.Response {
-	tr := &http.Transport{DialContext: s.dial, ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	tr := &http.Transport{
+		DialContext: s.dial, ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
+	}
 	return func(method, url, token string, body io.Reader) *http.Response {
 		t.Helper()
 		req, _ := http.NewRequest(method, url, body)
@@ -78,7 +83,8 @@ func (s *tlsServer) client(t *testing.T) func(method, url, token string, body io
 		if err != nil {
 			t.Fatal(err)
 		}
-		if t.Cleanup(func() { resp.Body.Close() }); (resp.ProtoMajor == 2) != strings.HasPrefix(url, "https:") {
+		t.Cleanup(func() { resp.Body.Close() })
+		if (resp.ProtoMajor == 2) != strings.HasPrefix(url, "https:") {
 			t.Fatalf("%s is served with %s", url, resp.Proto)
 		}
 		return resp
@@ -106,7 +112,8 @@ func TestHTTP2Batch(t *testing.T) {
 				t.Fatalf("%s, with %d connections", resp.Status, s.conns.Open())
 			}
 		}
-		if lines.Close(); results.Scan() || results.Err() != nil {
+		lines.Close()
+		if results.Scan() || results.Err() != nil {
 			t.Errorf("the end: %s %v", results.Text(), results.Err())
 		}
 	})
@@ -117,7 +124,9 @@ func TestHTTP2Batch(t *testing.T) {
 func TestHTTP2Events(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newTLSServer(t, 10)
-		lines := bufio.NewScanner(s.client(t)("GET", "https://localhost/v1/hunts/maze/events", apitest.Organizer, nil).Body)
+		lines := bufio.NewScanner(
+			s.client(t)("GET", "https://localhost/v1/hunts/maze/events", apitest.Organizer, nil).Body,
+		)
 		timeouts := httpapi.Server("", nil)
 		for _, text := range []string{"first notice", "second notice"} {
 			time.Sleep(2 * max(timeouts.WriteTimeout, timeouts.ReadTimeout, timeouts.IdleTimeout))
@@ -156,11 +165,13 @@ func TestConnectionLimitWithTLS(t *testing.T) {
 		busy := bufio.NewScanner(s.client(t)("POST", batchURL, apitest.Organizer, body).Body)
 		for range 5 { // each displaces its idle predecessor
 			io.Copy(io.Discard, s.client(t)("GET", "https://localhost/livez", "", nil).Body)
-			if synctest.Wait(); s.conns.Open() != 2 {
+			synctest.Wait()
+			if s.conns.Open() != 2 {
 				t.Fatalf("%d connections", s.conns.Open())
 			}
 		}
-		if io.WriteString(lines, batchLine("k", "red", "gate", "x")); !busy.Scan() {
+		io.WriteString(lines, batchLine("k", "red", "gate", "x"))
+		if !busy.Scan() {
 			t.Errorf("the busy connection was closed: %v", busy.Err())
 		}
 		silent, _ := s.dial(t.Context(), "", "")
@@ -175,16 +186,19 @@ func TestPlainHTTPOnTheTLSPort(t *testing.T) {
 		s := newTLSServer(t, 10)
 		send := s.client(t)
 		resp := send("GET", "http://hunt.example:8443/h/maze?a=b", "", nil)
-		if io.Copy(io.Discard, resp.Body); resp.StatusCode != 307 || resp.Header.Get("Location") != "https://hunt.example:8443/h/maze?a=b" {
+		io.Copy(io.Discard, resp.Body)
+		if resp.StatusCode != 307 || resp.Header.Get("Location") != "https://hunt.example:8443/h/maze?a=b" {
 			t.Errorf("%s to %s", resp.Status, resp.Header.Get("Location"))
 		}
 		for method, token := range map[string]string{"GET": apitest.Admin, "POST": ""} {
 			resp := send(method, "http://[::1]/v1/hunts", token, nil)
-			if body, _ := io.ReadAll(resp.Body); resp.StatusCode != 400 || !strings.Contains(string(body), "use https://[::1]:8443") {
+			body, _ := io.ReadAll(resp.Body)
+			if resp.StatusCode != 400 || !strings.Contains(string(body), "use https://[::1]:8443") {
 				t.Errorf("%s: %s %s", method, resp.Status, body)
 			}
 		}
-		if synctest.Wait(); s.conns.Open() != 0 {
+		synctest.Wait()
+		if s.conns.Open() != 0 {
 			t.Errorf("%d connections remain", s.conns.Open())
 		}
 	})

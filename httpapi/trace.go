@@ -63,7 +63,8 @@ func (t *requestTracer) start(c *call) (end func()) {
 	}
 	method := cmp.Or(c.route.method, "other") // the client's method could be any string
 	ctx := trace.ContextWithRemoteSpanContext(c.r.Context(), parent)
-	ctx, span := t.provider.Tracer(tracing.Scope).Start(ctx, method+" "+c.route.path, trace.WithSpanKind(trace.SpanKindServer))
+	ctx, span := t.provider.Tracer(tracing.Scope).Start(ctx, method+" "+c.route.path,
+		trace.WithSpanKind(trace.SpanKindServer))
 	if span.IsRecording() {
 		c.trace = span.SpanContext().TraceID().String()
 		if !c.route.stream {

@@ -34,7 +34,8 @@ func TestTraceID(t *testing.T) {
 			t.Errorf("%q: %q, want %q", v, got, want)
 		}
 	}
-	if traceID(&http.Request{Header: http.Header{"Traceparent": {goodTrace, goodTrace}}}) != "" || traceID(&http.Request{}) != "" {
+	if traceID(&http.Request{Header: http.Header{"Traceparent": {goodTrace, goodTrace}}}) != "" ||
+		traceID(&http.Request{}) != "" {
 		t.Error("two headers, or none, name a trace")
 	}
 }
@@ -45,7 +46,8 @@ func FuzzTraceID(f *testing.F) {
 	valid := regexp.MustCompile(`^(00-[0-9a-f]{32}-[0-9a-f]{16}-0[0-3]|([1-9a-e][0-9a-f]|0[1-9a-f]|f[0-9a-e])-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}(-(?s:.*))?)$`)
 	f.Fuzz(func(t *testing.T, v string) {
 		want := valid.MatchString(v) && v[3:35] != strings.Repeat("0", 32) && v[36:52] != strings.Repeat("0", 16)
-		if got := traceID(&http.Request{Header: http.Header{"Traceparent": {v}}}); (got != "") != want || want && got != v[3:35] {
+		got := traceID(&http.Request{Header: http.Header{"Traceparent": {v}}})
+		if (got != "") != want || want && got != v[3:35] {
 			t.Errorf("%q: %q, valid %v", v, got, want)
 		}
 	})
@@ -74,7 +76,10 @@ func TestSlowRequests(t *testing.T) {
 			t.Fatalf("%d lines:\n%s", len(lines), &out)
 		}
 		for i, want := range []string{"skipped=0", "skipped=4"} {
-			for _, part := range []string{want, "level=WARN", "request=abc-1", "trace=4bf92f3577b34da6a3ce929d0e0e4736", "route=/v1/hunts", "took=2s"} {
+			for _, part := range []string{
+				want, "level=WARN", "request=abc-1", "trace=4bf92f3577b34da6a3ce929d0e0e4736",
+				"route=/v1/hunts", "took=2s",
+			} {
 				if !strings.Contains(lines[i], part) {
 					t.Errorf("line %d lacks %s: %s", i, part, lines[i])
 				}

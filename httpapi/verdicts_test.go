@@ -46,7 +46,8 @@ func TestDuplicateAndBlankGuessesCostNoAttempt(t *testing.T) {
 		var got rest.Submission
 		s.guess(t, "red", "metal", tt.guess).decode(t, &got)
 		if got.Verdict != tt.verdict || int(got.Attempts) != tt.attempts {
-			t.Errorf("%q: got %s and %d attempts, want %s and %d", tt.guess, got.Verdict, got.Attempts, tt.verdict, tt.attempts)
+			t.Errorf("%q: got %s and %d attempts, want %s and %d",
+				tt.guess, got.Verdict, got.Attempts, tt.verdict, tt.attempts)
 		}
 	}
 }
@@ -71,7 +72,8 @@ func TestWarningsOnCreateAndUpdate(t *testing.T) {
 	const doc = `{"id":"h","public":true,"normalize":"alnum","clues":[{"id":"a","answers":["-3.5"]}]}`
 	created := s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, doc)
 	repeated := s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, doc)
-	updated := s.must(t, nil, "PUT", "/v1/hunts/h", apitest.Organizer, strings.Replace(doc, "-", "", 1), "If-Match", created.header.Get("ETag"))
+	updated := s.must(t, nil, "PUT", "/v1/hunts/h", apitest.Organizer, strings.Replace(doc, "-", "", 1),
+		"If-Match", created.header.Get("ETag"))
 	for _, a := range []response{created, repeated, updated} {
 		var h rest.Hunt
 		a.decode(t, &h)

@@ -12,7 +12,8 @@ func webhookRoutes() []route {
 	const path = "/v1/hunts/{hunt}/webhooks"
 	return []route{
 		{
-			id: "createWebhook", method: "POST", path: path, access: organize, summary: "Send solves, finishes and inbox items to a URL",
+			id: "createWebhook", method: "POST", path: path, access: organize,
+			summary: "Send solves, finishes and inbox items to a URL",
 			doc: "The response has the secret with which the receiver verifies signatures. Webhooks ignore the freeze. " +
 				"A webhook ends when the token that created it is revoked or expires.",
 			errors:  []fsm.Kind{fsm.KeyReused},
@@ -20,13 +21,15 @@ func webhookRoutes() []route {
 			grantsAccess: true,
 		},
 		{
-			id: "listWebhooks", method: "GET", path: path, access: organize, summary: "List webhooks with the state of their deliveries",
-			out: rest.Webhooks{}, status: ok200, fresh: true, handle: getWebhooks,
+			id: "listWebhooks", method: "GET", path: path, access: organize,
+			summary: "List webhooks with the state of their deliveries",
+			out:     rest.Webhooks{}, status: ok200, fresh: true, handle: getWebhooks,
 		},
 		{
-			id: "deleteWebhook", method: "DELETE", path: path + "/{webhook}", access: organize, summary: "Delete a webhook",
-			doc:    "Events that have not been delivered are not sent.",
-			status: deleted, fresh: true, handle: deleteWebhook,
+			id: "deleteWebhook", method: "DELETE", path: path + "/{webhook}", access: organize,
+			summary: "Delete a webhook",
+			doc:     "Events that have not been delivered are not sent.",
+			status:  deleted, fresh: true, handle: deleteWebhook,
 		},
 	}
 }
@@ -45,7 +48,8 @@ func postWebhook(c *call) error {
 		return err
 	}
 	out := restWebhook(w)
-	if out.Secret = w.Secret(); created {
+	out.Secret = w.Secret()
+	if created {
 		return c.write(http.StatusCreated, out)
 	}
 	return c.write(http.StatusOK, out)
@@ -70,6 +74,7 @@ func deleteWebhook(c *call) error {
 func restWebhook(w *webhook.Webhook) rest.Webhook {
 	return rest.Webhook{
 		ID: w.ID, URL: w.URL, Events: w.Types, Created: w.Created,
-		Delivered: w.Delivered, DeliveredAt: optionalTime(w.DeliveredAt), Failure: w.Failure, FailingSince: optionalTime(w.FailingSince),
+		Delivered: w.Delivered, DeliveredAt: optionalTime(w.DeliveredAt), Failure: w.Failure,
+		FailingSince: optionalTime(w.FailingSince),
 	}
 }

@@ -30,7 +30,8 @@ func (s *server) awaitWebhook(t *testing.T, hunt string, ready func(rest.Webhook
 	var list rest.Webhooks
 	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
 		list = rest.Webhooks{}
-		if s.must(t, &list, "GET", "/v1/hunts/"+hunt+"/webhooks", apitest.Organizer, ""); ready(list.Webhooks[0]) {
+		s.must(t, &list, "GET", "/v1/hunts/"+hunt+"/webhooks", apitest.Organizer, "")
+		if ready(list.Webhooks[0]) {
 			return list.Webhooks[0]
 		}
 	}
@@ -59,7 +60,8 @@ func TestWebhookRetriesInOrder(t *testing.T) {
 	s.cluster.Game().Hooks().Maintain(t.Context())
 
 	failing := s.awaitWebhook(t, "h", func(w rest.Webhook) bool { return w.Failure != "" })
-	if !strings.Contains(failing.Failure, "503") || failing.FailingSince == nil || failing.Secret != "" || failing.Delivered != 0 {
+	if !strings.Contains(failing.Failure, "503") || failing.FailingSince == nil || failing.Secret != "" ||
+		failing.Delivered != 0 {
 		t.Errorf("while the receiver is down: %+v", failing)
 	}
 	receiver.Accept(t, hook.Secret)
@@ -73,9 +75,13 @@ func TestWebhookRetriesInOrder(t *testing.T) {
 		if err := decoder.Decode(&e); err != nil {
 			t.Fatalf("%v: %s", err, body)
 		}
-		got = append(got, strings.TrimSpace(fmt.Sprintln(e.Type, e.Data.Hunt, e.Data.TeamName, e.Data.Clue, e.Data.Kind)))
+		got = append(got,
+			strings.TrimSpace(fmt.Sprintln(e.Type, e.Data.Hunt, e.Data.TeamName, e.Data.Clue, e.Data.Kind)))
 	}
-	want := []string{"clue.solved h Team red b", "inbox.created h Team red c question", "clue.solved h Team red c", "team.finished h Team red c"}
+	want := []string{
+		"clue.solved h Team red b", "inbox.created h Team red c question", "clue.solved h Team red c",
+		"team.finished h Team red c",
+	}
 	if !slices.Equal(got, want) || repeats != 0 {
 		t.Errorf("got %q and %d repeats, want %q", got, repeats, want)
 	}
@@ -129,7 +135,8 @@ func TestWebhookRequests(t *testing.T) {
 		{"DELETE", path + "/" + first.ID, "", 204},
 		{"DELETE", path + "/" + first.ID, "", 404},
 	} {
-		if a := s.do(t, step.method, step.path, apitest.Organizer, step.body, "Idempotency-Key", "k"); a.status != step.status {
+		a := s.do(t, step.method, step.path, apitest.Organizer, step.body, "Idempotency-Key", "k")
+		if a.status != step.status {
 			t.Errorf("%s %s %s: %d %s, want %d", step.method, step.path, step.body, a.status, a.body, step.status)
 		}
 	}

@@ -72,13 +72,17 @@ func (w *window[T]) process(out *resultWriter) error {
 	out.idle() // sends the header
 	<-w.queued
 	n := len(w.queue)
-	w.slots, w.ready, w.round, w.last = make([]*slot[T], 0, n), make([]*slot[T], 0, n), make([]T, 0, n), make(map[fsm.TeamID]*slot[T], n)
+	w.slots = make([]*slot[T], 0, n)
+	w.ready = make([]*slot[T], 0, n)
+	w.round = make([]T, 0, n)
+	w.last = make(map[fsm.TeamID]*slot[T], n)
 	for out.err == nil {
 		more := w.fill()
 		w.write(out) // invalid lines need not wait for the round
 		switch {
 		case len(w.ready) > 0:
-			if out.idle(); out.err == nil {
+			out.idle()
+			if out.err == nil {
 				w.runRound()
 				w.write(out)
 			}
@@ -86,7 +90,8 @@ func (w *window[T]) process(out *resultWriter) error {
 			out.flush()
 			return out.err
 		case len(w.queue) == 0:
-			if out.idle(); out.err == nil {
+			out.idle()
+			if out.err == nil {
 				<-w.queued
 			}
 		}
@@ -134,7 +139,8 @@ func (w *window[T]) runRound() {
 	done := w.run(w.round)
 	next := w.ready[:0]
 	for _, sl := range w.ready[:done] {
-		if sl.done = true; sl.next != nil {
+		sl.done = true
+		if sl.next != nil {
 			next = append(next, sl.next)
 		} else {
 			delete(w.last, sl.team)
@@ -160,9 +166,11 @@ func (w *window[T]) run(lines []T) (done int) {
 // write removes the finished lines from the start of the window, and buffers their results.
 func (w *window[T]) write(out *resultWriter) {
 	for len(w.slots) > 0 && w.slots[0].done {
-		if out.buf = append(w.handler.append(out.buf, w.slots[0].line), '\n'); len(out.buf) >= flushBytes {
+		out.buf = append(w.handler.append(out.buf, w.slots[0].line), '\n')
+		if len(out.buf) >= flushBytes {
 			out.flush()
 		}
-		w.slots[0], w.slots = nil, w.slots[1:]
+		w.slots[0] = nil
+		w.slots = w.slots[1:]
 	}
 }

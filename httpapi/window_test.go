@@ -24,15 +24,18 @@ func TestBatchRounds(t *testing.T) {
 			s.cluster.OnProposeAll = func(cmds []*partition.Command) {
 				var keys string
 				for _, cmd := range cmds {
-					if keys += cmd.Key; cmd.Act == nil || cmd.Act != cmds[0].Act {
+					keys += cmd.Key
+					if cmd.Act == nil || cmd.Act != cmds[0].Act {
 						t.Errorf("line %s has the act %v", cmd.Key, cmd.Act)
 					}
 				}
 				rounds = append(rounds, keys)
 			}
 			body := batchLine("a", "red", "gate", "1") + batchLine("b", "red", "gate", "2") + "invalid\n" +
-				batchLine("c", "blue", "gate", "1") + batchLine("d", "red", "gate", "3") + batchLine("e", "blue", "gate", "2")
-			results := s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer, body, "Cairn-Timeout", timeout).body
+				batchLine("c", "blue", "gate", "1") + batchLine("d", "red", "gate", "3") +
+				batchLine("e", "blue", "gate", "2")
+			results := s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer, body,
+				"Cairn-Timeout", timeout).body
 			if got := strings.Join(rounds, " "); got != want || strings.Count(results, `"verdict"`) != 5 {
 				t.Errorf("with a timeout of %s, the rounds are %q and the results %s", timeout, got, results)
 			}
@@ -47,7 +50,8 @@ func TestBatchOfInvalidLines(t *testing.T) {
 		s := newServer(t, func(c *httpapi.Config) { c.Window = window })
 		s.withMaze(t)
 		for lines := range 3*window + 2 {
-			got := s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer, strings.Repeat("invalid\n", lines))
+			got := s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer,
+				strings.Repeat("invalid\n", lines))
 			if n := strings.Count(got.body, "\n"); n != lines {
 				t.Errorf("%d results for %d lines", n, lines)
 			}

@@ -61,7 +61,8 @@ func TestRejectedUpload(t *testing.T) {
 // late that the server may have stopped waiting, which makes the run inconclusive.
 func slowUpload(t *testing.T, conn net.Conn, r *bufio.Reader) bool {
 	t.Helper()
-	fmt.Fprint(conn, "POST /v1/hunts HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer cairn_a_none\r\nContent-Length: 40000\r\n\r\n")
+	fmt.Fprint(conn,
+		"POST /v1/hunts HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer cairn_a_none\r\nContent-Length: 40000\r\n\r\n")
 	steady := true
 	for range 10 {
 		began := time.Now()
@@ -76,7 +77,8 @@ func slowUpload(t *testing.T, conn net.Conn, r *bufio.Reader) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := io.Copy(io.Discard, resp.Body); err != nil || resp.StatusCode != http.StatusUnauthorized || resp.Close {
+	if _, err := io.Copy(io.Discard, resp.Body); err != nil ||
+		resp.StatusCode != http.StatusUnauthorized || resp.Close {
 		t.Errorf("%s, closes %t, %v", resp.Status, resp.Close, err)
 	}
 	return true
@@ -99,7 +101,8 @@ func TestBatchTokenRevoked(t *testing.T) {
 		if !answers.Scan() || json.Unmarshal(answers.Bytes(), &got) != nil {
 			t.Fatalf("line %d: %q %v", i, answers.Bytes(), answers.Err())
 		}
-		if code := ""; got.Error != nil {
+		code := ""
+		if got.Error != nil {
 			code = got.Error.Code
 			if code != want {
 				t.Errorf("line %d: %s", i, code)

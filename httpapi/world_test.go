@@ -20,7 +20,8 @@ import (
 // matrixFiles are the contents of the files that the matrix names: those of the hunt's description,
 // an unlocked clue, its hint and solution, a locked clue, no clue, and red's photo.
 var matrixFiles = map[string]string{
-	"COVER": "cover", "PROMPT": "prompt", "HINT": "hint", "SOLUTION": "solution", "LOCKED": "locked", "UNUSED": "unused", "PHOTO": photo(1),
+	"COVER": "cover", "PROMPT": "prompt", "HINT": "hint", "SOLUTION": "solution", "LOCKED": "locked",
+	"UNUSED": "unused", "PHOTO": photo(1),
 }
 
 // withFileIDs replaces the names of matrixFiles with their ids.
@@ -102,7 +103,9 @@ func bodiesOf(t testing.TB, public bool) map[string]string {
 	s.must(t, nil, "POST", "/v1/hunts/maze/teams/gray/submissions", s.team(t, "maze", "gray"), `{"clue":"gate","answer":"friend"}`)
 	archive := s.must(t, nil, "GET", "/v1/hunts/maze/export?results=true", apitest.Organizer, "").body
 	bodies := maps.Clone(matrixBodies)
-	bodies["POST /v1/hunts"], bodies["POST /v1/archives"], bodies["POST /v1/hunts/maze/results"] = illustratedMaze(public), archive, archive
+	bodies["POST /v1/hunts"], bodies["POST /v1/archives"], bodies["POST /v1/hunts/maze/results"] = illustratedMaze(
+		public,
+	), archive, archive
 	return bodies
 }
 

@@ -18,7 +18,8 @@ func TestParts(t *testing.T) {
 		{group: &GroupLog{group: 7}, state: s, entries: []stored{{index: 1, value: []byte("entry")}}},
 		{group: &GroupLog{group: 8}},
 	})
-	if found, ok := parts(&journal.Batch{Data: whole}); !ok || len(found) != 2 || found[0].group != 7 || found[1].group != 8 {
+	if found, ok := parts(&journal.Batch{Data: whole}); !ok || len(found) != 2 || found[0].group != 7 ||
+		found[1].group != 8 {
 		t.Fatalf("parts %+v, %v", found, ok)
 	}
 	many := bytes.Clone(whole)
@@ -38,7 +39,8 @@ func TestParts(t *testing.T) {
 			t.Errorf("%s: parts %+v", name, found)
 		}
 	}
-	if found, ok := parts(&journal.Batch{Data: whole, Holes: []journal.Hole{{From: 30, To: 31}}}); !ok || len(found) != 2 {
+	found, ok := parts(&journal.Batch{Data: whole, Holes: []journal.Hole{{From: 30, To: 31}}})
+	if !ok || len(found) != 2 {
 		t.Errorf("a hole in a part hides the other: %+v", found)
 	}
 }

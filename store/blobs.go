@@ -17,11 +17,14 @@ const (
 // called at most once. corrupt is called for each file that is found to be corrupt. Neither store
 // uses the ballast.
 func (d *Dir) OpenBlobs(cacheSize int64, corrupt func(blob.Hash, error)) (durable, cache *blob.Store, err error) {
-	conf := blob.Config{Path: filepath.Join(d.path, blobsDir), FS: d.opts.FS, CheckSpace: d.CheckUploadSpace, Corrupt: corrupt}
+	conf := blob.Config{
+		Path: filepath.Join(d.path, blobsDir), FS: d.opts.FS, CheckSpace: d.CheckUploadSpace, Corrupt: corrupt,
+	}
 	if durable, err = blob.Open(conf); err != nil {
 		return nil, nil, err
 	}
-	conf.Path, conf.CacheSize = filepath.Join(d.path, blobCacheDir), cacheSize
+	conf.Path = filepath.Join(d.path, blobCacheDir)
+	conf.CacheSize = cacheSize
 	// Downloads pass through the cache, so it works on with less space, but keeps few files.
 	conf.CheckSpace = func() error { return d.checkBlobSpace(d.headroom()) }
 	conf.LowOnSpace = func() bool { return d.Space() != SpaceOK }
@@ -37,5 +40,6 @@ func (d *Dir) checkBlobSpace(least uint64) error {
 	if err != nil || free >= least {
 		return err
 	}
-	return fmt.Errorf("the remaining %d MiB of disk space are reserved for logs and snapshots: %w", free>>20, syscall.ENOSPC)
+	return fmt.Errorf("the remaining %d MiB of disk space are reserved for logs and snapshots: %w",
+		free>>20, syscall.ENOSPC)
 }

@@ -31,7 +31,9 @@ func TestGolden(t *testing.T) {
 	}}
 	snapshot, err := encodeSnapshotHeader(&raft.SnapshotMeta{
 		ID: snapshotID(7, 3, 1), Index: 7, Term: 3, ConfigurationIndex: 2,
-		Configuration: raft.Configuration{Servers: []raft.Server{{Suffrage: raft.Nonvoter, ID: "node.1", Address: "addr"}}},
+		Configuration: raft.Configuration{
+			Servers: []raft.Server{{Suffrage: raft.Nonvoter, ID: "node.1", Address: "addr"}},
+		},
 	})
 	must(t, err)
 	for name, got := range map[string][]byte{
@@ -164,7 +166,8 @@ func FuzzBatch(f *testing.F) {
 		}
 		for i, p := range found {
 			s, entries, err := openPart(retryRead[p.from:p.to])
-			if err != nil || p.group != changes[i].group.group || !reflect.DeepEqual(s, changes[i].state) || len(entries) != len(changes[i].entries) {
+			if err != nil || p.group != changes[i].group.group || !reflect.DeepEqual(s, changes[i].state) ||
+				len(entries) != len(changes[i].entries) {
 				t.Fatalf("group %d became group %d with %+v, %v", changes[i].group.group, p.group, s, err)
 			}
 			for k, e := range entries {

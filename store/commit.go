@@ -66,13 +66,15 @@ func (l *Logs) commit(r *request) error {
 
 // take removes the requests for the next commit from the queue.
 func (l *Logs) take() []*request {
-	n, bytes := 0, 0
+	n := 0
+	bytes := 0
 	for n < len(l.queue) && (n == 0 || bytes+l.queue[n].bytes <= maxCommitBytes) {
 		bytes += l.queue[n].bytes
 		n++
 	}
 	batch := l.queue[:n:n]
-	if l.queue = l.queue[n:]; len(l.queue) == 0 {
+	l.queue = l.queue[n:]
+	if len(l.queue) == 0 {
 		l.queue = nil // release the written requests
 	}
 	return batch
@@ -120,10 +122,14 @@ func (l *Logs) write(batch []*request) {
 	}
 	l.dir.commits.Add(1)
 	l.dir.committing.Add(int64(took))
-	callers, entries, bytes := 0, 0, 0
+	callers := 0
+	entries := 0
+	bytes := 0
 	for _, r := range batch {
 		if r.err == nil {
-			callers, entries, bytes = callers+1, entries+r.entries, bytes+r.bytes
+			callers = callers + 1
+			entries = entries + r.entries
+			bytes = bytes + r.bytes
 		}
 	}
 	if callers > 0 {
@@ -164,7 +170,8 @@ func (l *Logs) transact(batch []*request) (time.Duration, error) {
 	took := time.Since(start)
 	segment := l.journal.Newest().Number
 	for _, c := range t.changes {
-		if c.group.publish(c, segment, addr, l.used); c.state == nil {
+		c.group.publish(c, segment, addr, l.used)
+		if c.state == nil {
 			delete(l.live, c.group.group)
 		} else {
 			l.live[c.group.group] = c.group
@@ -193,7 +200,8 @@ func (t *txn) change(g *GroupLog) *change {
 	if g.staged == nil {
 		g.staged = &change{group: g}
 		if s := g.snapshot(); s != nil {
-			g.staged.state, g.staged.keep = s.clone(), s.last
+			g.staged.state = s.clone()
+			g.staged.keep = s.last
 		}
 		t.changes = append(t.changes, g.staged)
 	}
@@ -203,7 +211,9 @@ func (t *txn) change(g *GroupLog) *change {
 // drop stages the deletion of a group.
 func (t *txn) drop(g *GroupLog) {
 	c := t.change(g)
-	c.state, c.keep, c.entries = nil, 0, nil
+	c.state = nil
+	c.keep = 0
+	c.entries = nil
 }
 
 // unstage clears the staged changes of the commit's groups.

@@ -123,7 +123,9 @@ func TestGroupCommit(t *testing.T) {
 func TestWriterYields(t *testing.T) {
 	const groups = 8
 	var callers []int
-	d := open(t, ramDir(t), Options{Metrics: Metrics{Commit: func(_ time.Duration, n, _, _ int) { callers = append(callers, n) }}})
+	d := open(t, ramDir(t), Options{
+		Metrics: Metrics{Commit: func(_ time.Duration, n, _, _ int) { callers = append(callers, n) }},
+	})
 	_, logs := newLogs(t, d, groups)
 	callers = nil
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // the others run only if the first blocks or yields
@@ -166,13 +168,17 @@ func TestRejectionIsIsolated(t *testing.T) {
 	must(t, err)
 	must(t, g.StoreLogs(logEntries(1, 3, 1)))
 	for name, err := range map[string]error{
-		"a gap within":            g.StoreLogs([]*raft.Log{logEntry(4, 1), logEntry(6, 1)}),
-		"index 0":                 g.StoreLog(&raft.Log{}),
-		"too large":               g.StoreLog(&raft.Log{Index: 4, Data: make([]byte, MaxEntry+1)}),
-		"a hole":                  g.DeleteRange(2, 2),
-		"a long key":              g.Set(bytes.Repeat([]byte("k"), maxStableKey+1), nil),
-		"a long value":            g.Set([]byte("k"), make([]byte, maxStableValue+1)),
-		"no number":               func() error { must(t, g.Set([]byte("k"), []byte("v"))); _, err := g.GetUint64([]byte("k")); return err }(),
+		"a gap within": g.StoreLogs([]*raft.Log{logEntry(4, 1), logEntry(6, 1)}),
+		"index 0":      g.StoreLog(&raft.Log{}),
+		"too large":    g.StoreLog(&raft.Log{Index: 4, Data: make([]byte, MaxEntry+1)}),
+		"a hole":       g.DeleteRange(2, 2),
+		"a long key":   g.Set(bytes.Repeat([]byte("k"), maxStableKey+1), nil),
+		"a long value": g.Set([]byte("k"), make([]byte, maxStableValue+1)),
+		"no number": func() error {
+			must(t, g.Set([]byte("k"), []byte("v")))
+			_, err := g.GetUint64([]byte("k"))
+			return err
+		}(),
 		"the 17th key":            seventeenth(g),
 		"a second Create":         errOf(l.Create(1, "node.2")),
 		"an invalid name":         errOf(l.Create(2, "a name")),
@@ -376,7 +382,8 @@ func TestRecentIsBounded(t *testing.T) {
 		t.Fatalf("%d entries are kept, the last one: %v", kept, r.get(last) != nil)
 	}
 	r.keep(last-5, last-3)
-	if r.get(last-6) != nil || r.get(last-5) == nil || r.get(last-3) == nil || r.get(last-2) != nil || r.bytes != 3*10_000 {
+	if r.get(last-6) != nil || r.get(last-5) == nil || r.get(last-3) == nil || r.get(last-2) != nil ||
+		r.bytes != 3*10_000 {
 		t.Fatalf("after keep: %d entries from %d, %d bytes", len(r.entries), r.first, r.bytes)
 	}
 	r.append(last-2, make([]byte, 2*recentBytes))

@@ -128,7 +128,8 @@ func (l *Logs) evacuate(segment uint32) bool {
 				if !l.move(segment, step) {
 					return false
 				}
-				step, size = nil, 0
+				step = nil
+				size = 0
 			}
 			next = after
 		}

@@ -106,7 +106,7 @@ func TestFileStopsGrowing(t *testing.T) {
 				if r%50 != 49 {
 					continue
 				}
-				live := int64(0)
+				var live int64
 				for _, g := range groups {
 					for _, p := range g.index.locations {
 						live += int64(p.size)
@@ -300,8 +300,10 @@ func (w *model) check(t testing.TB) {
 	for i, term := range w.terms {
 		var got raft.Log
 		index := w.first + uint64(i)
-		if err := w.log.GetLog(index, &got); err != nil || got.Term != term || !bytes.Equal(got.Data, logEntry(index, term).Data) {
-			t.Fatalf("entry %d of group %d reads %q of term %d, %v, want term %d", index, w.log.group, got.Data, got.Term, err, term)
+		err := w.log.GetLog(index, &got)
+		if err != nil || got.Term != term || !bytes.Equal(got.Data, logEntry(index, term).Data) {
+			t.Fatalf("entry %d of group %d reads %q of term %d, %v, want term %d",
+				index, w.log.group, got.Data, got.Term, err, term)
 		}
 	}
 }

@@ -77,7 +77,8 @@ func (d *Dir) OpenController(replica string) (*ControllerStore, error) {
 		}
 		d.controller = c
 	case d.controller.Replica() != replica:
-		return nil, fmt.Errorf("store: the controller's log is open for replica %s, not %s", d.controller.Replica(), replica)
+		return nil, fmt.Errorf("store: the controller's log is open for replica %s, not %s",
+			d.controller.Replica(), replica)
 	}
 	return d.controller, nil
 }
@@ -192,7 +193,7 @@ func (c *ControllerStore) load(replica string) error {
 	if s.replica != replica {
 		return corruptf("file "+controllerLog, "its record belongs to replica %s", s.replica)
 	}
-	tail := uint32(0)
+	var tail uint32
 	for i := s.first; i <= s.last && i != 0; i++ {
 		_, sum, prev, err := c.read(i)
 		if err != nil {
@@ -251,7 +252,8 @@ func encodeRecord(s *state) *raft.Log {
 
 func decodeRecord(l *raft.Log) (*state, error) {
 	end := len(l.Data) - 4
-	if l.Index != recordIndex || end < 0 || binary.BigEndian.Uint32(l.Data[end:]) != crc32.Checksum(l.Data[:end], castagnoli) {
+	if l.Index != recordIndex || end < 0 ||
+		binary.BigEndian.Uint32(l.Data[end:]) != crc32.Checksum(l.Data[:end], castagnoli) {
 		return nil, errors.New("its record has a wrong checksum")
 	}
 	return decodeState(l.Data[:end])

@@ -21,7 +21,8 @@ func TestControllerBelongsToOneReplica(t *testing.T) {
 		t.Fatalf("opened twice: %v", err)
 	}
 	for range 2 { // while it is open, and after a restart
-		if _, err := d.OpenController("node.2"); err == nil || errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "node.1") {
+		_, err := d.OpenController("node.2")
+		if err == nil || errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "node.1") {
 			t.Fatalf("another replica's log: %v", err)
 		}
 		must(t, d.Close())
@@ -90,7 +91,8 @@ func TestControllerCrashWithinDelete(t *testing.T) {
 			d = open(t, path, Options{})
 			c, err = d.OpenController("node.1")
 			must(t, err)
-			if first, _ := c.bolt.FirstIndex(); test.first > 0 && first != test.first || test.first == 0 && first != recordIndex {
+			first, _ := c.bolt.FirstIndex()
+			if test.first > 0 && first != test.first || test.first == 0 && first != recordIndex {
 				t.Errorf("the file begins at %d", first)
 			}
 			if err := c.bolt.GetLog(test.last+1, new(raft.Log)); !errors.Is(err, raft.ErrLogNotFound) {

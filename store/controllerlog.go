@@ -117,12 +117,15 @@ func (c *ControllerStore) DeleteRange(lo, hi uint64) error {
 // proceed. The caller holds write.
 func (c *ControllerStore) deleteRange(lo, hi uint64) error {
 	s := c.state.Load().clone()
-	lo, hi = max(lo, s.first), min(hi, s.last)
+	lo = max(lo, s.first)
+	hi = min(hi, s.last)
 	switch {
 	case s.last == 0 || lo > hi:
 		return nil
 	case lo == s.first && hi == s.last:
-		s.first, s.last, s.tail = 0, 0, 0
+		s.first = 0
+		s.last = 0
+		s.tail = 0
 	case lo == s.first:
 		s.first = hi + 1
 	case hi == s.last:
@@ -134,7 +137,8 @@ func (c *ControllerStore) deleteRange(lo, hi uint64) error {
 		if err != nil {
 			return c.fail("read", err)
 		}
-		s.last, s.tail = lo-1, sum
+		s.last = lo - 1
+		s.tail = sum
 	default:
 		return fmt.Errorf("store: deleting %d..%d out of %d..%d would leave a gap", lo, hi, s.first, s.last)
 	}
@@ -147,7 +151,8 @@ func (c *ControllerStore) deleteRange(lo, hi uint64) error {
 		if err := c.timed(func() error { return c.bolt.DeleteRange(from, hi) }); err != nil {
 			return c.fail("write", err)
 		}
-		if hi = from - 1; stay {
+		hi = from - 1
+		if stay {
 			c.write.Unlock()
 			runtime.Gosched()
 			c.write.Lock()

@@ -60,7 +60,9 @@ func childMain(dir string) {
 			os.Exit(1)
 		}
 	}
-	d, err := Open(dir, Options{OnFatal: fatal, HungAfter: childHung, Segment: childSegment, NoSync: os.Getenv(childNoSync) != ""})
+	d, err := Open(dir, Options{
+		OnFatal: fatal, HungAfter: childHung, Segment: childSegment, NoSync: os.Getenv(childNoSync) != "",
+	})
 	check(err)
 	l, err := d.Logs()
 	check(err)
@@ -94,7 +96,7 @@ func childMain(dir string) {
 
 // childSnapshots writes snapshots and a small file, continuing the previous child's numbering.
 func childSnapshots(d *Dir, s *Snapshots, say func(string, ...any)) error {
-	done := uint64(0)
+	var done uint64
 	if data, err := d.ReadFile("counter"); err == nil {
 		if _, err = fmt.Sscan(string(data), &done); err != nil {
 			return err
@@ -240,7 +242,7 @@ func (r *rig) lost(known acked) error {
 		}
 	}
 	if want := known["file"]; want > 0 {
-		got := uint64(0)
+		var got uint64
 		data, err := d.ReadFile("counter")
 		_, scanErr := fmt.Sscan(string(data), &got)
 		if err = errors.Join(err, scanErr); err != nil || got < want {

@@ -189,8 +189,11 @@ func (d disk) prepare(path string) error {
 		return d.initialize(path)
 	}
 	if errors.Is(err, ErrCorrupt) {
-		return fmt.Errorf("%w. The file only records layout version %d: if the rest of the directory is intact, restore "+
-			"the file from another node's directory; otherwise keep the directory and join the cluster again with a new one", err, Format)
+		return fmt.Errorf(
+			"%w. The file only records layout version %d: if the rest of the directory is intact, restore "+
+				"the file from another node's directory; otherwise keep the directory and join the cluster again "+
+				"with a new one", err, Format,
+		)
 	}
 	if err != nil {
 		return err
@@ -255,7 +258,8 @@ func checkFormat(version string) error {
 	case err != nil || n < 1:
 		return corruptf(versionFile, "it contains %q", version)
 	case n > Format:
-		return fmt.Errorf("%w: it has format %d, but this build supports %d; run the newer version that wrote it", ErrForeign, n, Format)
+		return fmt.Errorf("%w: it has format %d, but this build supports %d; run the newer version that wrote it",
+			ErrForeign, n, Format)
 	case n < Format:
 		return fmt.Errorf("%w: it has the pre-release format %d; this build supports %d", ErrForeign, n, Format)
 	}
@@ -288,7 +292,9 @@ func checkEmpty(path string, allowed ...string) error {
 		case lockFile, versionFile + tempSuffix:
 		case filesDir, snapshotsDir, quarantineDir:
 			if inside, err := os.ReadDir(filepath.Join(path, e.Name())); err != nil || len(inside) > 0 {
-				return errors.Join(err, fmt.Errorf("%w: it contains files in %s/ but no %s; restore the file, or use a new directory", ErrForeign, e.Name(), versionFile))
+				return errors.Join(err,
+					fmt.Errorf("%w: it contains files in %s/ but no %s; restore the file, or use a new directory",
+						ErrForeign, e.Name(), versionFile))
 			}
 		default:
 			return fmt.Errorf("%w: it contains %q but no %s; use a new directory", ErrForeign, e.Name(), versionFile)

@@ -80,7 +80,8 @@ func readSealed(path string) ([]byte, error) {
 // checkName checks that the name of a small file or snapshot store is a safe file name.
 func checkName(name string) error {
 	if name == "" || len(name) > maxName || strings.HasSuffix(name, tempSuffix) {
-		return fmt.Errorf("store: invalid file name %q (1 to %d characters, not ending in %s)", name, maxName, tempSuffix)
+		return fmt.Errorf("store: invalid file name %q (1 to %d characters, not ending in %s)",
+			name, maxName, tempSuffix)
 	}
 	for i, c := range []byte(name) {
 		switch {

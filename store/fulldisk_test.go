@@ -39,7 +39,9 @@ func fullDisk(t *testing.T, size string) (path string, fill func(ballast string)
 func onSmallDisk(t *testing.T) (d *Dir, l *Logs, g *GroupLog, fill func() (ballast string)) {
 	t.Helper()
 	path, write := fullDisk(t, "128m")
-	d, err := Open(filepath.Join(path, "data"), Options{OnFatal: func(err error) { t.Errorf("the process ends: %v", err); runtime.Goexit() }})
+	d, err := Open(filepath.Join(path, "data"), Options{
+		OnFatal: func(err error) { t.Errorf("the process ends: %v", err); runtime.Goexit() },
+	})
 	must(t, err)
 	t.Cleanup(func() { must(t, d.Close()) })
 	l, err = d.Logs()
@@ -162,7 +164,7 @@ func TestRoomForTwoSnapshots(t *testing.T) {
 	path, _ := fullDisk(t, "100m")
 	index := uint64(1)
 	for start := range 4 {
-		fatalErr := error(nil)
+		var fatalErr error
 		d, err := Open(path, Options{Segment: 1 << 20, OnFatal: func(err error) { fatalErr = err; runtime.Goexit() }})
 		must(t, err)
 		s, err := d.Snapshots("p0000")
@@ -191,7 +193,9 @@ func TestRoomForTwoSnapshots(t *testing.T) {
 // Otherwise one membership change could stop all nodes at once.
 func TestControllerOnFullDisk(t *testing.T) {
 	path, fill := fullDisk(t, "64m")
-	d, err := Open(filepath.Join(path, "data"), Options{OnFatal: func(err error) { t.Errorf("the process ends: %v", err); runtime.Goexit() }})
+	d, err := Open(filepath.Join(path, "data"), Options{
+		OnFatal: func(err error) { t.Errorf("the process ends: %v", err); runtime.Goexit() },
+	})
 	must(t, err)
 	defer func() { must(t, d.Close()) }()
 	c, err := d.OpenController("node.1")

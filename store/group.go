@@ -178,12 +178,14 @@ func (g *GroupLog) StoreLogs(logs []*raft.Log) error {
 		return err
 	}
 	for len(values) > 0 {
-		n, bytes := 0, 0
+		n := 0
+		bytes := 0
 		for n < len(values) && (n == 0 || bytes+len(values[n]) <= maxCommitBytes) {
 			bytes += len(values[n])
 			n++
 		}
-		some, at := values[:n], first
+		some := values[:n]
+		at := first
 		err := g.logs.commit(&request{
 			apply:   func(t *txn) error { return t.append(g, at, some) },
 			entries: n,
@@ -192,7 +194,8 @@ func (g *GroupLog) StoreLogs(logs []*raft.Log) error {
 		if err != nil {
 			return err
 		}
-		first, values = first+uint64(n), values[n:]
+		first = first + uint64(n)
+		values = values[n:]
 	}
 	return nil
 }
@@ -239,7 +242,8 @@ func (g *GroupLog) DeleteRange(lo, hi uint64) error {
 	if err != nil {
 		return err
 	}
-	lo, hi = max(lo, s.first), min(hi, s.last)
+	lo = max(lo, s.first)
+	hi = min(hi, s.last)
 	r := &request{}
 	switch {
 	case s.last == 0 || lo > hi:
@@ -263,7 +267,10 @@ func (t *txn) truncateFront(g *GroupLog, upTo uint64) error {
 	c.entries = slices.DeleteFunc(c.entries, func(e stored) bool { return e.index <= upTo })
 	c.state.first = max(c.state.first, upTo+1)
 	if c.state.first > c.state.last {
-		c.state.first, c.state.last, c.state.tail, c.keep = 0, 0, 0, 0
+		c.state.first = 0
+		c.state.last = 0
+		c.state.tail = 0
+		c.keep = 0
 	}
 	return nil
 }
@@ -278,7 +285,8 @@ func (t *txn) truncateBack(g *GroupLog, from uint64) error {
 		return t.truncateFront(g, c.state.last)
 	}
 	c.entries = slices.DeleteFunc(c.entries, func(e stored) bool { return e.index >= from })
-	c.state.last, c.keep = from-1, min(c.keep, from-1)
+	c.state.last = from - 1
+	c.keep = min(c.keep, from-1)
 	c.state.tail = g.sumOf(c, from-1)
 	return nil
 }

@@ -109,7 +109,8 @@ func wantIn(t *rapid.T, x *index, w *indexModel) {
 			bytes += int(w.locations[i].size)
 		}
 		if bytes >= limit && len(found) > 1 || len(found) == 0 && after > 0 {
-			t.Fatalf("a step of %d entries, %d bytes without the last, limit %d, then %d", len(found), bytes, limit, after)
+			t.Fatalf("a step of %d entries, %d bytes without the last, limit %d, then %d",
+				len(found), bytes, limit, after)
 		}
 		got, next = append(got, found...), after
 	}

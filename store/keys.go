@@ -56,7 +56,10 @@ func ReadKeyFile(path, dir string) (Keys, error) {
 	}
 	defer f.Close()
 	if within(dir, path) {
-		return nil, fmt.Errorf("the key file %s is inside the data directory, so it would be copied with it: keep it on another volume", path)
+		return nil, fmt.Errorf(
+			"the key file %s is inside the data directory, so it would be copied with it: keep it on another volume",
+			path,
+		)
 	}
 	text, err := io.ReadAll(io.LimitReader(f, maxKeyFile+1))
 	if err != nil {
@@ -82,7 +85,8 @@ func ParseKeys(text []byte) (Keys, error) {
 		}
 		// Rejecting spaces keeps a comment or a PEM header from becoming the key.
 		if len(line) < minKey || strings.ContainsFunc(line, func(r rune) bool { return r <= ' ' || r > '~' }) {
-			return nil, fmt.Errorf("line %d must have at least %d printable ASCII characters and no spaces", i+1, minKey)
+			return nil, fmt.Errorf("line %d must have at least %d printable ASCII characters and no spaces",
+				i+1, minKey)
 		}
 		key, err := newKey(line)
 		if err != nil {
@@ -152,7 +156,10 @@ func (k Keys) decrypt(name string, stored []byte) (data []byte, current bool, er
 			return data, i == 0, nil
 		}
 	}
-	return nil, false, fmt.Errorf("%w with a key that is not in the key file: name the right file with --key-file, or, to change the key, put the new one on the first line and keep the old one on the second", ErrKey)
+	return nil, false, fmt.Errorf(
+		"%w with a key that is not in the key file: name the right file with --key-file, or, to change the key, "+
+			"put the new one on the first line and keep the old one on the second", ErrKey,
+	)
 }
 
 // read returns the content of a small file of the data directory dir; see decrypt.
@@ -200,7 +207,9 @@ func (d *Dir) reencrypt() error {
 		}
 	}
 	if len(files) > 0 {
-		d.opts.Logger.Info("encrypted the node's identity with the first key of the key file; other keys can be removed from it")
+		d.opts.Logger.Info(
+			"encrypted the node's identity with the first key of the key file; other keys can be removed from it",
+		)
 	}
 	return nil
 }

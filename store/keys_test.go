@@ -60,11 +60,13 @@ func TestKeyIsTurnedOnAndChanged(t *testing.T) {
 
 	d, err = Open(path, Options{Keys: keysOf(t, keyA), Existing: true})
 	must(t, err)
-	if must(t, d.Close()); !readable() {
+	must(t, d.Close())
+	if !readable() {
 		t.Fatal("an offline command encrypted the directory")
 	}
 	for _, lines := range [][]string{{keyA}, {keyB, keyA}, {keyB}} {
-		if wantFile(t, path, keysOf(t, lines...), "identity", "private key"); readable() {
+		wantFile(t, path, keysOf(t, lines...), "identity", "private key")
+		if readable() {
 			t.Fatalf("with the keys %q, the file is in the clear", lines)
 		}
 	}
@@ -104,7 +106,8 @@ func TestWrongKeyChangesNothing(t *testing.T) {
 		_, opening := Open(path, Options{Keys: keys})
 		_, reading := ReadFile(path, keys, "identity")
 		for _, err := range []error{opening, reading} {
-			if !errors.Is(err, ErrKey) || errors.Is(err, ErrCorrupt) || errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), says) {
+			if !errors.Is(err, ErrKey) || errors.Is(err, ErrCorrupt) || errors.Is(err, fs.ErrNotExist) ||
+				!strings.Contains(err.Error(), says) {
 				t.Errorf("%v, want ErrKey with %q", err, says)
 			}
 		}
@@ -140,14 +143,17 @@ func TestReadKeyFile(t *testing.T) {
 	at := func(name string) string { return filepath.Join(root, name) }
 	for name, text := range map[string]string{
 		"data/files/key": keyA, "data-key": keyA + "\r\n", "mount/..2026/key": "\n " + keyA + "\n" + keyB,
-		"empty": "\n", "short": keyA[1:], "binary": keyA + "\xff", "comment": "# the key of the first node, made in May\n" + keyA,
-		"large": strings.Repeat(keyA+"\n", 200),
+		"empty": "\n", "short": keyA[1:], "binary": keyA + "\xff",
+		"comment": "# the key of the first node, made in May\n" + keyA,
+		"large":   strings.Repeat(keyA+"\n", 200),
 	} {
 		must(t, os.MkdirAll(filepath.Dir(at(name)), 0o700))
 		must(t, os.WriteFile(at(name), []byte(text), 0o444))
 	}
 	// Kubernetes mounts a secret through two links.
-	for link, target := range map[string]string{"mount/..data": "..2026", "mount/key": "..data/key", "link": "data/files/key", "alias": "data"} {
+	for link, target := range map[string]string{
+		"mount/..data": "..2026", "mount/key": "..data/key", "link": "data/files/key", "alias": "data",
+	} {
 		must(t, os.Symlink(target, at(link)))
 	}
 	sample := keysOf(t, keyA).encrypt("f", nil)

@@ -168,7 +168,8 @@ func (r *replay) part(b *journal.Batch, p part) {
 		delete(r.groups, p.group)
 		return
 	}
-	g.state, g.lost = s, false
+	g.state = s
+	g.lost = false
 	for _, e := range entries {
 		sum, prev, err := checkEntry(e.value, p.group, e.index)
 		if err != nil {
@@ -211,7 +212,10 @@ func (g *replayed) index(used usage, covered uint64) (index, error) {
 	case g.state == nil:
 		return index{}, errors.New("its record is missing")
 	}
-	x, s, tail, mine := index{}, g.state.clone(), uint32(0), usage{}
+	x := index{}
+	s := g.state.clone()
+	var tail uint32
+	mine := usage{}
 	for i := s.first; i <= s.last && i > 0; i++ {
 		at, ok := g.locations[i]
 		follows := i == s.first || at.prev == tail
@@ -221,10 +225,14 @@ func (g *replayed) index(used usage, covered uint64) (index, error) {
 		case ok && !follows && i > covered+1:
 			return index{}, fmt.Errorf("entry %d does not follow entry %d", i, i-1)
 		case !ok:
-			x, mine, s.first = index{}, usage{}, i+1
+			x = index{}
+			mine = usage{}
+			s.first = i + 1
 			continue
 		case !follows:
-			x, mine, s.first = index{}, usage{}, i
+			x = index{}
+			mine = usage{}
+			s.first = i
 		}
 		tail = at.sum
 		x.put(i, at.location, nil, mine)
@@ -271,7 +279,8 @@ func (l *Logs) adopt(r *replay) error {
 			return corruptf("file "+registryFile, "it assigns group %d to replica %s, but the log has %s in %s",
 				group, info.Replica, was.state.replica, logsDir)
 		}
-		g.state, g.index = was.state, x
+		g.state = was.state
+		g.index = x
 		l.live[group] = g
 	}
 	return nil

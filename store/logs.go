@@ -160,9 +160,11 @@ func (l *Logs) Create(group uint32, replica string) (*GroupLog, error) {
 	if old, ok := l.registry[group]; ok {
 		switch {
 		case !old.Quarantined:
-			return nil, fmt.Errorf("store: group %d already has replica %s; drop it before creating %s", group, old.Replica, replica)
+			return nil, fmt.Errorf("store: group %d already has replica %s; drop it before creating %s",
+				group, old.Replica, replica)
 		case old.Replica == replica:
-			return nil, fmt.Errorf("store: replica %s of group %d was quarantined; its ID must not be reused", replica, group)
+			return nil, fmt.Errorf("store: replica %s of group %d was quarantined; its ID must not be reused",
+				replica, group)
 		}
 	}
 	if len(l.registry) >= maxReplicas {
@@ -192,7 +194,8 @@ func (l *Logs) Open(group uint32, replica string) (*GroupLog, error) {
 	case !ok:
 		return nil, fmt.Errorf("store: no log for group %d: %w", group, fs.ErrNotExist)
 	case info.Replica != replica:
-		return nil, fmt.Errorf("store: group %d has replica %s here, not %s: %w", group, info.Replica, replica, fs.ErrNotExist)
+		return nil, fmt.Errorf("store: group %d has replica %s here, not %s: %w",
+			group, info.Replica, replica, fs.ErrNotExist)
 	case info.Quarantined:
 		return nil, corruptf(fmt.Sprintf("replica %s", replica), "it was quarantined and needs a new incarnation")
 	}
@@ -241,7 +244,8 @@ func (l *Logs) Rename(group uint32, from, to string) error {
 	l.admin.Lock()
 	defer l.admin.Unlock()
 	g := l.group(group)
-	if info, ok := l.registry[group]; !ok || info.Replica != from || info.Quarantined || g == nil || g.corruption != nil {
+	info, ok := l.registry[group]
+	if !ok || info.Replica != from || info.Quarantined || g == nil || g.corruption != nil {
 		return fmt.Errorf("store: no intact log for group %d and replica %s: %w", group, from, fs.ErrNotExist)
 	}
 	l.setRegistry(l.registry.with(GroupInfo{Group: group, Replica: to, was: from}))

@@ -71,7 +71,10 @@ func TestDropped(t *testing.T) {
 	must(t, l.Drop(1))
 	_, err1 := g.FirstIndex()
 	_, err2 := g.Get([]byte("CurrentTerm"))
-	for i, err := range []error{err1, err2, g.GetLog(1, new(raft.Log)), g.StoreLog(logEntry(1, 1)), g.Set([]byte("k"), nil), g.DeleteRange(1, 2)} {
+	for i, err := range []error{
+		err1, err2, g.GetLog(1, new(raft.Log)), g.StoreLog(logEntry(1, 1)), g.Set([]byte("k"), nil),
+		g.DeleteRange(1, 2),
+	} {
 		if !errors.Is(err, fs.ErrClosed) {
 			t.Errorf("call %d: %v, want ErrClosed", i, err)
 		}
@@ -203,8 +206,14 @@ func TestLostLogs(t *testing.T) {
 		corruption func(t *testing.T, path string)
 		lost       string
 	}{
-		{"no log", func(t *testing.T, path string) { must(t, os.RemoveAll(filepath.Join(path, logsDir))) }, "[{1 node.1 true <nil> }]"},
-		{"no register", func(t *testing.T, path string) { must(t, os.Remove(filepath.Join(path, registryFile))) }, "[]"},
+		{
+			"no log", func(t *testing.T, path string) { must(t, os.RemoveAll(filepath.Join(path, logsDir))) },
+			"[{1 node.1 true <nil> }]",
+		},
+		{
+			"no register",
+			func(t *testing.T, path string) { must(t, os.Remove(filepath.Join(path, registryFile))) }, "[]",
+		},
 		{"no list of segments", func(t *testing.T, path string) {
 			must(t, os.Remove(filepath.Join(path, logsDir, segmentsFile)))
 		}, "[{1 node.1 true <nil> }]"},
@@ -219,7 +228,8 @@ func TestLostLogs(t *testing.T) {
 			must(t, os.Mkdir(filepath.Join(path, logsDir), 0o700))
 		}, "[{1 node.1 true <nil> }]"},
 		{"an old registry", func(t *testing.T, path string) {
-			must(t, disk{OS{}}.writeSealed(filepath.Join(path, registryFile), registry{1: {Group: 1, Replica: "node.0"}}.encode()))
+			must(t, disk{OS{}}.writeSealed(filepath.Join(path, registryFile),
+				registry{1: {Group: 1, Replica: "node.0"}}.encode()))
 		}, "[{1 node.0 true <nil> }]"},
 		{"a malformed registry", func(t *testing.T, path string) {
 			must(t, os.WriteFile(filepath.Join(path, registryFile), []byte("1 node.1 live\n"), 0o600))
@@ -269,8 +279,12 @@ func TestLostSegment(t *testing.T) {
 		"missing":                func(t *testing.T, file string, _ int64) { must(t, os.Remove(file)) },
 		"empty":                  func(t *testing.T, file string, _ int64) { must(t, os.Truncate(file, 0)) },
 		"cut behind what counts": func(t *testing.T, file string, size int64) { must(t, os.Truncate(file, size-1)) },
-		"cut":                    func(t *testing.T, file string, _ int64) { must(t, os.Truncate(file, 3*pageSize+100)) },
-		"cut after one sector":   func(t *testing.T, file string, _ int64) { must(t, os.Truncate(file, journal.SectorSize)) },
+		"cut": func(t *testing.T, file string, _ int64) {
+			must(t, os.Truncate(file, 3*pageSize+100))
+		},
+		"cut after one sector": func(t *testing.T, file string, _ int64) {
+			must(t, os.Truncate(file, journal.SectorSize))
+		},
 		"full of zeros": func(t *testing.T, file string, size int64) {
 			must(t, os.Truncate(file, 0))
 			must(t, os.Truncate(file, size))
@@ -307,7 +321,8 @@ func TestLostSegment(t *testing.T) {
 				l, err = d.Logs()
 				must(t, err)
 				for _, info := range l.Groups() {
-					if _, err := l.Open(info.Group, info.Replica); !errors.Is(err, ErrCorrupt) || !errors.Is(info.Err, ErrCorrupt) {
+					_, err := l.Open(info.Group, info.Replica)
+					if !errors.Is(err, ErrCorrupt) || !errors.Is(info.Err, ErrCorrupt) {
 						t.Fatalf("group %d: %v and %v, want ErrCorrupt", info.Group, err, info.Err)
 					}
 				}
@@ -345,9 +360,18 @@ func TestOneGroupCorrupt(t *testing.T) {
 		says  string
 	}{
 		{"its last entry", func(*testing.T, *GroupLog) {}, 10, "latest write is unreadable"},
-		{"its last entry of many", func(t *testing.T, g *GroupLog) { must(t, g.StoreLogs(logEntries(11, 20, 1))) }, 20, "latest write is unreadable"},
-		{"an earlier entry", func(t *testing.T, g *GroupLog) { must(t, g.StoreLogs(logEntries(11, 20, 1))) }, 10, "entry 10 "},
-		{"an entry before a vote", func(t *testing.T, g *GroupLog) { must(t, g.SetUint64([]byte("LastVoteTerm"), 7)) }, 10, "entry 10 "},
+		{
+			"its last entry of many", func(t *testing.T, g *GroupLog) { must(t, g.StoreLogs(logEntries(11, 20, 1))) },
+			20, "latest write is unreadable",
+		},
+		{
+			"an earlier entry", func(t *testing.T, g *GroupLog) { must(t, g.StoreLogs(logEntries(11, 20, 1))) },
+			10, "entry 10 ",
+		},
+		{
+			"an entry before a vote",
+			func(t *testing.T, g *GroupLog) { must(t, g.SetUint64([]byte("LastVoteTerm"), 7)) }, 10, "entry 10 ",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			path := ramDir(t)
@@ -415,7 +439,14 @@ func TestCorruptionCoveredBySnapshot(t *testing.T) {
 	for _, test := range []struct {
 		hit, first      uint64 // 0: the log is rejected
 		corruptSnapshot bool   // corrupt the snapshot too
-	}{{hit: 1, first: 2}, {hit: 10, first: 11}, {hit: 12, first: 13}, {hit: 13}, {hit: 20}, {hit: 10, corruptSnapshot: true}} {
+	}{
+		{hit: 1, first: 2},
+		{hit: 10, first: 11},
+		{hit: 12, first: 13},
+		{hit: 13},
+		{hit: 20},
+		{hit: 10, corruptSnapshot: true},
+	} {
 		t.Run(fmt.Sprintf("%+v", test), func(t *testing.T) {
 			path := ramDir(t)
 			o := Options{SnapshotsOf: func(uint32) string { return "p0001" }}

@@ -107,7 +107,8 @@ func (s *Snapshots) Purge() error {
 		return err
 	}
 	defer content.Close()
-	sink, err := s.Create(raft.SnapshotVersionMax, meta.Index, meta.Term, meta.Configuration, meta.ConfigurationIndex, nil)
+	sink, err := s.Create(raft.SnapshotVersionMax, meta.Index, meta.Term, meta.Configuration,
+		meta.ConfigurationIndex, nil)
 	if err == nil {
 		defer sink.Cancel()
 		_, err = io.Copy(sink, content)

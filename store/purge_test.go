@@ -31,8 +31,10 @@ func TestPurge(t *testing.T) {
 		path  string
 		purge func(storetest.Store) error
 	}{
-		"partition":  {groups, groups.path, func(s storetest.Store) error { return s.(*GroupLog).logs.Purge() }},
-		"controller": {controller, controller.path, func(s storetest.Store) error { return s.(*ControllerStore).Purge() }},
+		"partition": {groups, groups.path, func(s storetest.Store) error { return s.(*GroupLog).logs.Purge() }},
+		"controller": {
+			controller, controller.path, func(s storetest.Store) error { return s.(*ControllerStore).Purge() },
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			secret := []byte("nickname")

@@ -78,7 +78,8 @@ func (d *Dir) KeepSnapshots(name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.snapshots, name)
-	from, to := filepath.Join(d.path, snapshotsDir, name), filepath.Join(d.path, quarantineDir, name)
+	from := filepath.Join(d.path, snapshotsDir, name)
+	to := filepath.Join(d.path, quarantineDir, name)
 	if inside, err := os.ReadDir(from); errors.Is(err, fs.ErrNotExist) || err == nil && len(inside) == 0 {
 		return nil
 	}

@@ -93,7 +93,9 @@ func startRaft(t *testing.T, d *Dir, s logStore) (*raft.Raft, *counter, func()) 
 	must(t, err)
 	config := raft.DefaultConfig()
 	config.LocalID = "node.1"
-	config.HeartbeatTimeout, config.ElectionTimeout, config.LeaderLeaseTimeout = 50*time.Millisecond, 50*time.Millisecond, 50*time.Millisecond
+	config.HeartbeatTimeout = 50 * time.Millisecond
+	config.ElectionTimeout = 50 * time.Millisecond
+	config.LeaderLeaseTimeout = 50 * time.Millisecond
 	config.TrailingLogs = 50
 	config.Logger = hclog.NewNullLogger()
 	address, transport := raft.NewInmemTransport("node.1")

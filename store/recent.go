@@ -15,7 +15,9 @@ type recent struct {
 // append adds an entry, resetting the cache if it does not follow the last one.
 func (r *recent) append(index uint64, entry []byte) {
 	if index != r.first+uint64(len(r.entries)) {
-		r.first, r.entries, r.bytes = index, nil, 0
+		r.first = index
+		r.entries = nil
+		r.bytes = 0
 	}
 	r.entries = append(r.entries, entry)
 	r.bytes += len(entry)

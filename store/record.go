@@ -33,7 +33,8 @@ func (s *state) clone() *state {
 // set replaces the stable map, because clones share it.
 func (s *state) set(key string, value []byte) error {
 	if key == "" || len(key) > maxStableKey || len(value) > maxStableValue {
-		return fmt.Errorf("store: key %q with a value of %d bytes exceeds the limits (%d and %d bytes)", key, len(value), maxStableKey, maxStableValue)
+		return fmt.Errorf("store: key %q with a value of %d bytes exceeds the limits (%d and %d bytes)",
+			key, len(value), maxStableKey, maxStableValue)
 	}
 	if _, ok := s.stable[key]; !ok && len(s.stable) >= maxStable {
 		return fmt.Errorf("store: %q would be the %dth key", key, maxStable+1)
@@ -74,7 +75,9 @@ func decodeState(b []byte) (*state, error) {
 	r := reader{b: b}
 	s := &state{stable: map[string][]byte{}}
 	s.replica = string(r.take(int(r.uint8())))
-	s.first, s.last, s.tail = r.uint64(), r.uint64(), r.uint32()
+	s.first = r.uint64()
+	s.last = r.uint64()
+	s.tail = r.uint32()
 	for n := r.uint8(); n > 0 && !r.short; n-- {
 		key := string(r.take(int(r.uint8())))
 		s.stable[key] = slices.Clone(r.take(int(r.uint16())))
@@ -96,7 +99,8 @@ type reader struct {
 
 func (r *reader) take(n int) []byte {
 	if n > len(r.b) {
-		r.b, r.short = nil, true
+		r.b = nil
+		r.short = true
 		return nil
 	}
 	out := r.b[:n:n]

@@ -31,7 +31,10 @@ func CheckRestorable(path string) error {
 	}
 	switch err := checkEmpty(path); {
 	case errors.Is(err, ErrForeign):
-		return fmt.Errorf("%w: %s is not empty, and a restore overwrites nothing; move it away, or use another directory", ErrForeign, path)
+		return fmt.Errorf(
+			"%w: %s is not empty, and a restore overwrites nothing; move it away, or use another directory",
+			ErrForeign, path,
+		)
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	}
@@ -60,7 +63,9 @@ func (d disk) prepareRestore(path string, restore bool) error {
 		return err
 	}
 	// Only known names are removed, because an operator may have put other files here since.
-	for _, name := range append([]string{versionFile, registryFile, logsDir, controllerDir, blobsDir, blobCacheDir, reserveFile}, subdirectories...) {
+	for _, name := range append([]string{
+		versionFile, registryFile, logsDir, controllerDir, blobsDir, blobCacheDir, reserveFile,
+	}, subdirectories...) {
 		if err := d.RemoveAll(filepath.Join(path, name)); err != nil {
 			return err
 		}

@@ -38,14 +38,16 @@ func (d *Dir) saveEntries(group uint32, first, last uint64, read func(index uint
 		return err
 	}
 	path := filepath.Join(dir, entriesFile)
-	if err := d.disk.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // from an interrupted start; the log still has its entries
+	// The file may be left from an interrupted start; the log still has its entries.
+	if err := d.disk.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	f, err := d.disk.OpenFile(path+tempSuffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
-	w, n := bufio.NewWriterSize(f, snapshotBuffer), uint64(0)
+	w := bufio.NewWriterSize(f, snapshotBuffer)
+	var n uint64
 	for i := first; i <= last && err == nil; i++ {
 		v := read(i)
 		if v == nil {
@@ -66,7 +68,8 @@ func (d *Dir) saveEntries(group uint32, first, last uint64, read func(index uint
 		}
 		return errors.Join(err, removed)
 	}
-	d.opts.Logger.Warn("saved the readable entries of a corrupt replica", "group", group, "entries", n, "missing", last-first+1-n)
+	d.opts.Logger.Warn("saved the readable entries of a corrupt replica", "group", group, "entries", n,
+		"missing", last-first+1-n)
 	return errors.Join(d.disk.renameSynced(path+tempSuffix, path), d.disk.SyncDir(filepath.Dir(dir)))
 }
 
@@ -83,7 +86,9 @@ func (l *Logs) saveCorrupt(r *replay) error {
 		if g.corruption == nil || was == nil || was.state == nil {
 			continue
 		}
-		err := l.dir.saveEntries(group, was.state.first, was.state.last, func(i uint64) []byte { return l.salvage(group, was, i) })
+		err := l.dir.saveEntries(group, was.state.first, was.state.last, func(i uint64) []byte {
+			return l.salvage(group, was, i)
+		})
 		if err != nil {
 			return fmt.Errorf("save the readable entries of group %d: %w", group, err)
 		}
@@ -179,7 +184,8 @@ func (r *Salvage) scan() {
 		if _, err := io.ReadFull(b, head); err != nil {
 			return
 		}
-		index, size := binary.BigEndian.Uint64(head), binary.BigEndian.Uint32(head[8:])
+		index := binary.BigEndian.Uint64(head)
+		size := binary.BigEndian.Uint32(head[8:])
 		if !bytes.Equal(head, appendHead(nil, index, int(size))) {
 			return
 		}

@@ -93,7 +93,9 @@ func wantSalvage(t *testing.T, d *Dir, whole, last, missing uint64) {
 	for i := uint64(1); i <= last; i++ {
 		var got raft.Log
 		err := left.GetLog(i, &got)
-		if gone := i == missing; gone != errors.Is(err, raft.ErrLogNotFound) || !gone && (err != nil || string(got.Data) != string(logEntry(i, 1).Data)) {
+		gone := i == missing
+		if gone != errors.Is(err, raft.ErrLogNotFound) ||
+			!gone && (err != nil || string(got.Data) != string(logEntry(i, 1).Data)) {
 			t.Errorf("entry %d: %v, %v", i, got, err)
 		}
 	}

@@ -69,7 +69,8 @@ func (f *segmentFile) lastBatch() (from, to int) {
 
 // drawSector returns a random sector, usually one in use.
 func (f *segmentFile) drawSector(rng *rand.Rand) int {
-	if _, end := f.lastBatch(); rng.IntN(10) > 0 {
+	_, end := f.lastBatch()
+	if rng.IntN(10) > 0 {
 		return rng.IntN(end)
 	}
 	return rng.IntN(f.count())
@@ -93,7 +94,8 @@ func exchangeSectors(t testing.TB, rng *rand.Rand, dir string) string {
 		}
 		copy(target.sector(to), source.sector(from))
 		must(t, os.WriteFile(target.path, target.bytes, 0o600))
-		return fmt.Sprintf("copying sector %d of segment %d over sector %d of segment %d", from, source.number, to, target.number)
+		return fmt.Sprintf("copying sector %d of segment %d over sector %d of segment %d",
+			from, source.number, to, target.number)
 	}
 	t.Fatal("found no two sectors")
 	return ""
@@ -112,7 +114,8 @@ func zeroSector(t testing.TB, rng *rand.Rand, dir string) string {
 	n := rng.IntN(len(files))
 	f := &files[n]
 	at := f.drawSector(rng)
-	if start, _ := f.lastBatch(); n == len(files)-1 {
+	start, _ := f.lastBatch()
+	if n == len(files)-1 {
 		at = rng.IntN(start)
 	}
 	clear(f.sector(at))

@@ -194,7 +194,7 @@ func (s *Snapshots) verify(first, last uint64) error {
 	if err != nil {
 		return err
 	}
-	covered := uint64(0)
+	var covered uint64
 	if len(metas) > 0 {
 		_, content, err := s.Open(metas[0].ID)
 		if err != nil {
@@ -291,7 +291,8 @@ func (k *sink) Write(b []byte) (int, error) {
 	}
 	err := k.try(func() error {
 		_, err := k.w.Write(b)
-		if k.since += uint64(len(b)); err != nil || k.since < snapshotStep {
+		k.since += uint64(len(b))
+		if err != nil || k.since < snapshotStep {
 			return err
 		}
 		k.since = 0

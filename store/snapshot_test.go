@@ -107,7 +107,8 @@ func TestSnapshotAbandoned(t *testing.T) {
 	writeSnapshot(t, s, 5, "good")
 	for _, end := range []func(raft.SnapshotSink){
 		func(k raft.SnapshotSink) { must(t, k.Cancel()) },
-		func(k raft.SnapshotSink) { must(t, k.(*sink).w.Flush()); must(t, k.(*sink).f.Close()) }, // simulate a power loss
+		// simulate a power loss
+		func(k raft.SnapshotSink) { must(t, k.(*sink).w.Flush()); must(t, k.(*sink).f.Close()) },
 	} {
 		sink, err := s.Create(1, 50, 3, raft.Configuration{}, 0, nil)
 		must(t, err)
@@ -182,7 +183,8 @@ func TestSnapshotVerify(t *testing.T) {
 		first, last uint64
 		ok          bool
 	}{{0, 0, true}, {1, 30, true}, {1, 200, true}, {100, 200, true}, {101, 200, true}, {102, 200, false}} {
-		if err := s.Verify(test.first, test.last); (err == nil) != test.ok || err != nil && !errors.Is(err, ErrCorrupt) {
+		err := s.Verify(test.first, test.last)
+		if (err == nil) != test.ok || err != nil && !errors.Is(err, ErrCorrupt) {
 			t.Errorf("a log %d..%d behind a snapshot of 100: %v", test.first, test.last, err)
 		}
 	}

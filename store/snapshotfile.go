@@ -177,7 +177,8 @@ func (c *contentReader) Read(b []byte) (int, error) {
 		err = corruptf("snapshot "+c.id, "it is truncated")
 	}
 	if err == nil && c.left == 0 {
-		if c.end = c.finish(); c.end != io.EOF {
+		c.end = c.finish()
+		if c.end != io.EOF {
 			return 0, c.end
 		}
 	}

@@ -65,7 +65,8 @@ func TestUnreadableSector(t *testing.T) {
 		t.Fatalf("one bad sector, and no partition can be opened: %v", err)
 	}
 	for group := range uint32(3) {
-		if _, err := l.Open(group, "node.1"); (err == nil) != (group != 1) || err != nil && !errors.Is(err, ErrCorrupt) {
+		_, err := l.Open(group, "node.1")
+		if (err == nil) != (group != 1) || err != nil && !errors.Is(err, ErrCorrupt) {
 			t.Errorf("the log of group %d: %v", group, err)
 		}
 	}
@@ -126,7 +127,8 @@ func TestRetryRead(t *testing.T) {
 	for fails, tries := range []int{1, 2, 2} {
 		n := 0
 		err := retryRead(func() error {
-			if n++; n <= fails {
+			n++
+			if n <= fails {
 				return unreadable("it", syscall.EIO)
 			}
 			return nil
@@ -146,7 +148,9 @@ func TestUnreadableFile(t *testing.T) {
 	writeSnapshot(t, s, 10, "content")
 	must(t, d.WriteFile("identity", []byte("me")))
 	const unreadable = "/proc/self/mem" // its first page is never mapped: reading it is an I/O error
-	for _, name := range []string{filepath.Join(snapshotsDir, "p0001", snapshotID(10, 3, 1)+snapshotSuffix), filepath.Join(filesDir, "identity")} {
+	for _, name := range []string{
+		filepath.Join(snapshotsDir, "p0001", snapshotID(10, 3, 1)+snapshotSuffix), filepath.Join(filesDir, "identity"),
+	} {
 		must(t, os.Remove(filepath.Join(path, name)))
 		must(t, os.Symlink(unreadable, filepath.Join(path, name)))
 	}

@@ -65,10 +65,12 @@ func startWatchdog(hungAfter time.Duration, hung func(error)) *watchdog {
 			for i := range w.slots {
 				now := w.slots[i].Load()
 				if now == 0 || now != seen[i] {
-					seen[i], ticks[i] = now, 0
+					seen[i] = now
+					ticks[i] = 0
 					continue
 				}
-				if ticks[i]++; ticks[i] >= watchTicks {
+				ticks[i]++
+				if ticks[i] >= watchTicks {
 					hung(fmt.Errorf("a %v has not returned for %v: the disk is hung", operation(now&0xff), hungAfter))
 					return
 				}

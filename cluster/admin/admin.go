@@ -94,7 +94,8 @@ func (s *Service) Find(ctx context.Context, ref string) (controller.Member, erro
 	case 1:
 		return matches[0], nil
 	}
-	return controller.Member{}, fsm.Errorf(fsm.Invalid, "%d node ids begin with %q: use a longer prefix", len(matches), ref)
+	return controller.Member{}, fsm.Errorf(fsm.Invalid, "%d node ids begin with %q: use a longer prefix",
+		len(matches), ref)
 }
 
 // Route is a row of the partition table with the HTTP address of its presumed leader.

@@ -59,18 +59,24 @@ func TestChooseSurvivor(t *testing.T) {
 		"gap within the intact log":      {replicas{intact(98, 1)}, replicas{damaged(49, 99, 100, 1)}, "i0"},
 		"gap after the intact log":       {replicas{intact(40, 1)}, replicas{damaged(49, 99, 100, 1)}, "d0"},
 		"damaged log of an earlier term": {replicas{intact(40, 2)}, replicas{damaged(49, 99, 100, 1)}, "i0"},
-		"longest damaged log has a gap":  {replicas{intact(100, 1)}, replicas{damaged(49, 199, 200, 1), damaged(198, 198, 198, 1)}, "d1"},
-		"only damaged":                   {nil, replicas{damaged(0, 60, 100, 1), damaged(20, 99, 100, 1)}, "d1"},
-		"first entry missing":            {nil, replicas{damaged(0, 60, 100, 1)}, "d0"},
+		"longest damaged log has a gap": {
+			replicas{intact(100, 1)}, replicas{damaged(49, 199, 200, 1), damaged(198, 198, 198, 1)}, "d1",
+		},
+		"only damaged":        {nil, replicas{damaged(0, 60, 100, 1), damaged(20, 99, 100, 1)}, "d1"},
+		"first entry missing": {nil, replicas{damaged(0, 60, 100, 1)}, "d0"},
 	} {
 		table := heartbeat.Table{}
 		for i, r := range tt.intact {
 			r.Replica = fsm.Replica{Node: fsm.NodeID(fmt.Sprint("i", i)), Incarnation: uint64(len(table) + 1)}
-			table[r.Replica.Node] = heartbeat.Received{Message: heartbeat.Message{Node: r.Replica.Node, Replicas: replicas{r}}}
+			table[r.Replica.Node] = heartbeat.Received{
+				Message: heartbeat.Message{Node: r.Replica.Node, Replicas: replicas{r}},
+			}
 		}
 		for i, r := range tt.damaged {
 			r.Replica = fsm.Replica{Node: fsm.NodeID(fmt.Sprint("d", i)), Incarnation: uint64(len(table) + 1)}
-			table[r.Replica.Node] = heartbeat.Received{Message: heartbeat.Message{Node: r.Replica.Node, Salvageable: replicas{r}}}
+			table[r.Replica.Node] = heartbeat.Received{
+				Message: heartbeat.Message{Node: r.Replica.Node, Salvageable: replicas{r}},
+			}
 		}
 		got, found := chooseSurvivor(controller.Partition{}, table)
 		if !found || got.Survivor.Node != tt.want || got.Damaged != (tt.want[0] == 'd') {
@@ -81,7 +87,9 @@ func TestChooseSurvivor(t *testing.T) {
 
 // TestCheckAllReported checks that a recovery waits for every node that may have an intact replica.
 func TestCheckAllReported(t *testing.T) {
-	members := []controller.Member{{ID: "a", State: controller.Alive}, {ID: "b", State: controller.Alive}, {ID: "c", State: controller.Alive}}
+	members := []controller.Member{
+		{ID: "a", State: controller.Alive}, {ID: "b", State: controller.Alive}, {ID: "c", State: controller.Alive},
+	}
 	table, row := heartbeat.Table{}, controller.Partition{}
 	for i, m := range members {
 		if err := checkAllReported(row, members, table); fsm.KindOf(err) != fsm.Conflict {

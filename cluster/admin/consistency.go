@@ -47,7 +47,8 @@ type ReplicaHash struct {
 
 // Agree reports whether there is at least one hash and all are equal. Missing ones may still differ.
 func (c *Comparison) Agree() bool {
-	return c.Err == nil && slices.ContainsFunc(c.Replicas, func(r ReplicaHash) bool { return r.Hash != "" }) && len(c.Diverged()) == 0
+	return c.Err == nil && slices.ContainsFunc(c.Replicas, func(r ReplicaHash) bool { return r.Hash != "" }) &&
+		len(c.Diverged()) == 0
 }
 
 // Diverged returns the nodes whose hash differs.
@@ -107,14 +108,16 @@ func (s *Service) compare(ctx context.Context, p fsm.PartitionID) Comparison {
 	markMinority(out.Replicas)
 	if nodes := out.Diverged(); len(nodes) > 0 {
 		s.diverged()
-		s.log.Error("replicas of a partition have different states", "partition", p, "index", out.Index, "different", nodes, "replicas", out.Replicas)
+		s.log.Error("replicas of a partition have different states", "partition", p, "index", out.Index,
+			"different", nodes, "replicas", out.Replicas)
 	}
 	return out
 }
 
 // markMinority sets Differs. If no hash has a majority, all differ.
 func markMinority(replicas []ReplicaHash) {
-	count, total := map[string]int{}, 0
+	count := map[string]int{}
+	total := 0
 	for _, r := range replicas {
 		if r.Hash != "" {
 			count[r.Hash]++
@@ -133,7 +136,9 @@ type checkpoint struct {
 }
 
 // checkpointMethod is safe to retry: each entry is an independent checkpoint.
-var checkpointMethod = rpc.Method[struct{}, checkpoint]{ID: rpc.IDCheckpoint, Request: rpc.Empty, Response: rpc.JSON[checkpoint]()}
+var checkpointMethod = rpc.Method[struct{}, checkpoint]{
+	ID: rpc.IDCheckpoint, Request: rpc.Empty, Response: rpc.JSON[checkpoint](),
+}
 
 func (s *Service) commitCheckpoint(ctx context.Context, p fsm.PartitionID) (checkpoint, error) {
 	if deadline, ok := ctx.Deadline(); ok {
@@ -145,7 +150,9 @@ func (s *Service) commitCheckpoint(ctx context.Context, p fsm.PartitionID) (chec
 	return cp, rpc.ReadError(err)
 }
 
-func (s *Service) serveCheckpoint(ctx context.Context, _ fsm.NodeID, group uint32, _ struct{}) (cp checkpoint, _ error) {
+func (s *Service) serveCheckpoint(
+	ctx context.Context, _ fsm.NodeID, group uint32, _ struct{},
+) (cp checkpoint, _ error) {
 	r, err := s.replicas.ServingGroup(group)
 	if err != nil {
 		return cp, err
@@ -180,7 +187,9 @@ type hashResponse struct {
 	Skipped bool   `json:"skipped,omitempty"` // the replica will never have it
 }
 
-var hashMethod = rpc.Method[hashRequest, hashResponse]{ID: rpc.IDStateHash, Request: rpc.JSON[hashRequest](), Response: rpc.JSON[hashResponse]()}
+var hashMethod = rpc.Method[hashRequest, hashResponse]{
+	ID: rpc.IDStateHash, Request: rpc.JSON[hashRequest](), Response: rpc.JSON[hashResponse](),
+}
 
 // fetchHash polls one replica until it has the hash or never will, has failed for
 // unresponsiveTimeout, or ctx ends.
@@ -191,7 +200,8 @@ func (s *Service) fetchHash(ctx context.Context, p fsm.PartitionID, req hashRequ
 		resp, err := hashMethod.CallNode(ctx, s.router, out.Node, rpc.GroupOf(p), req)
 		switch {
 		case err != nil:
-			if out.Missing = err.Error(); rpc.Unresponsive(err) {
+			out.Missing = err.Error()
+			if rpc.Unresponsive(err) {
 				out.Missing = "it does not respond"
 			}
 			if failingSince.IsZero() {
@@ -200,10 +210,12 @@ func (s *Service) fetchHash(ctx context.Context, p fsm.PartitionID, req hashRequ
 		case resp.Hash != "":
 			return ReplicaHash{Node: out.Node, Hash: resp.Hash}
 		case resp.Skipped:
-			out.Missing = "it has no hash of the entry: it installed a snapshot instead, or discarded the hash for newer checkpoints"
+			out.Missing = "it has no hash of the entry: it installed a snapshot instead, or discarded the hash for " +
+				"newer checkpoints"
 			return out
 		default:
-			out.Missing, failingSince = "it did not apply and hash the entry in time", time.Time{}
+			out.Missing = "it did not apply and hash the entry in time"
+			failingSince = time.Time{}
 		}
 		if !failingSince.IsZero() && time.Since(failingSince) >= unresponsiveTimeout || !rpc.Backoff(ctx, attempt) {
 			return out
@@ -215,7 +227,8 @@ func (s *Service) serveHash(ctx context.Context, _ fsm.NodeID, group uint32, req
 	p := rpc.PartitionOf(group)
 	r := s.replicas.Serving(p)
 	if r == nil || r.Raft().Replica() != req.Replica {
-		return hashResponse{}, fsm.Errorf(fsm.NotFound, "replica %s of partition %d is not running on this node, or has just started", req.Replica, p)
+		return hashResponse{}, fsm.Errorf(fsm.NotFound,
+			"replica %s of partition %d is not running on this node, or has just started", req.Replica, p)
 	}
 	ctx, cancel := context.WithTimeout(ctx, hashWait)
 	defer cancel()

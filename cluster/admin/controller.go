@@ -73,7 +73,9 @@ func ReadController(ctx context.Context, dir *store.Dir, dial transport.Dialer) 
 // that node as the only voter. Entries that the replica lacks are lost, and all other replicas are
 // superseded. It returns Conflict while a quorum of the voters is reachable. After a crash, either
 // nothing has changed, or the node does not start until another call completes the recovery.
-func RecoverController(ctx context.Context, dir *store.Dir, dial transport.Dialer, now time.Time) (ControllerCopy, error) {
+func RecoverController(
+	ctx context.Context, dir *store.Dir, dial transport.Dialer, now time.Time,
+) (ControllerCopy, error) {
 	c, err := OpenOffline(dir)
 	if err != nil {
 		return ControllerCopy{}, err
@@ -90,7 +92,8 @@ func RecoverController(ctx context.Context, dir *store.Dir, dial transport.Diale
 // checkQuorumLost returns Conflict if starting this node would restore the quorum.
 func (c ControllerCopy) checkQuorumLost() error {
 	if c.Saved && slices.ContainsFunc(c.Voters, func(v ControllerVoter) bool { return v.Reachable }) {
-		return fsm.Errorf(fsm.Conflict, "the controller was recovered from node %s, which is reachable and will replicate to this node: start this node instead; no recovery is needed",
+		return fsm.Errorf(fsm.Conflict,
+			"the controller was recovered from node %s, which is reachable and will replicate to this node: start this node instead; no recovery is needed",
 			c.Voters[0].Name)
 	}
 	var available []string
@@ -102,8 +105,9 @@ func (c ControllerCopy) checkQuorumLost() error {
 	if len(c.Voters) > 0 && len(available) <= len(c.Voters)/2 {
 		return nil
 	}
-	return fsm.Errorf(fsm.Conflict, "%s can form a quorum of the controller's %d voters: start this node instead; no recovery is needed. "+
-		"(If a new machine listens at the address of a lost one, stop it first)",
+	return fsm.Errorf(fsm.Conflict,
+		"%s can form a quorum of the controller's %d voters: start this node instead; no recovery is needed. "+
+			"(If a new machine listens at the address of a lost one, stop it first)",
 		strings.Join(available, ", "), len(c.Voters))
 }
 
@@ -131,7 +135,9 @@ func OpenOffline(dir *store.Dir) (*Offline, error) {
 	}
 	o.conf = raftgroup.Config{Name: meta.Name, Replica: old, Machine: o.machine}
 	if id.Renewing { // the replica is partly deleted
-		return o, o.preferSaved(errors.New("this node stopped while its controller replica was being replaced, so the replica is unusable: choose another node"))
+		return o, o.preferSaved(errors.New(
+			"this node stopped while its controller replica was being replaced, so the replica is unusable: choose another node",
+		))
 	}
 	snaps, err := dir.Snapshots(meta.Name)
 	if err != nil {
@@ -187,7 +193,10 @@ func (o *Offline) preferSaved(unusable error) error {
 	case unusable == nil && meta.Newer(o.machine.State(), m.State()):
 		return nil
 	}
-	o.saved, o.machine, o.conf.Machine, o.disk = true, m, m, disk
+	o.saved = true
+	o.machine = m
+	o.conf.Machine = m
+	o.disk = disk
 	return nil
 }
 
@@ -208,9 +217,12 @@ func (o *Offline) describe(ctx context.Context, dial transport.Dialer) Controlle
 		servers = []raftgroup.Server{{Replica: fsm.Replica{Node: o.id.Survivor}, Voter: true}}
 	}
 	for _, s := range servers {
-		if id := s.Replica.Node; s.Voter {
+		id := s.Replica.Node
+		if s.Voter {
 			m, _ := st.Member(id)
-			c.Voters = append(c.Voters, ControllerVoter{Node: id, Name: cmp.Or(m.Name, string(id)), Address: m.Address, Self: id == o.id.Node})
+			c.Voters = append(c.Voters, ControllerVoter{
+				Node: id, Name: cmp.Or(m.Name, string(id)), Address: m.Address, Self: id == o.id.Node,
+			})
 		}
 	}
 	var wg sync.WaitGroup
@@ -269,7 +281,9 @@ func (o *Offline) recover(now time.Time) error {
 // writeSnapshot writes the first snapshot of the new history. It persists the new incarnation
 // first; from then on the node does not start until the recovery is complete.
 func (o *Offline) writeSnapshot(now time.Time) error {
-	act := auth.NewAct(fsm.TimeOf(now), audit.Actor{Role: audit.RoleOffline, Node: o.id.Node}).Describe("cluster.recover_controller", "", "")
+	act := auth.NewAct(fsm.TimeOf(now), audit.Actor{Role: audit.RoleOffline, Node: o.id.Node}).Describe(
+		"cluster.recover_controller", "", "",
+	)
 	resume := &controller.Resume{Now: fsm.TimeOf(now), Node: o.id.Node, Skip: o.skip(now)}
 	out, err := o.machine.Apply(0, controller.Encode(&controller.Audited{Act: act, Command: resume}))
 	if err != nil {
@@ -285,7 +299,9 @@ func (o *Offline) writeSnapshot(now time.Time) error {
 			return err
 		}
 	}
-	o.id.Incarnation, o.id.Renew, o.id.Renewing = res.Incarnation, 0, false
+	o.id.Incarnation = res.Incarnation
+	o.id.Renew = 0
+	o.id.Renewing = false
 	if err := o.id.Save(o.dir); err != nil {
 		return err
 	}
@@ -303,6 +319,7 @@ func (o *Offline) writeSnapshot(now time.Time) error {
 // skip returns how far the counters advance. They must also pass every incarnation that this
 // node has seen for itself, which may come from a history that the replica does not contain.
 func (o *Offline) skip(now time.Time) uint64 {
-	seen, next := max(o.id.Incarnation, o.id.Renew), o.machine.State().NextReplica()
+	seen := max(o.id.Incarnation, o.id.Renew)
+	next := o.machine.State().NextReplica()
 	return max(SkipAt(now), MinSkip+seen-min(seen, next))
 }

@@ -44,22 +44,33 @@ func (s *Service) Drain(ctx context.Context, act audit.Act, id fsm.NodeID, on bo
 // setAdminState commits a member's admin state, and reverts it with Conflict if no other live
 // member does more work. Concurrent requests for all nodes each pass validation, but the last
 // one in the log sees the others.
-func (s *Service) setAdminState(ctx context.Context, act audit.Act, action string, id fsm.NodeID, state controller.AdminState) error {
+func (s *Service) setAdminState(
+	ctx context.Context, act audit.Act, action string, id fsm.NodeID, state controller.AdminState,
+) error {
 	before, _ := s.meta.State().Member(id)
 	act = act.Describe(action, "node/"+string(id), before.Name)
-	_, err := s.meta.Propose(ctx, &controller.Audited{Act: act, Command: &controller.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: state}})
-	if err != nil || state == controller.Serving || slices.ContainsFunc(s.meta.State().Members(), func(m controller.Member) bool {
-		return m.ID != id && m.State == controller.Alive && m.AdminState < state
-	}) {
+	_, err := s.meta.Propose(ctx, &controller.Audited{
+		Act: act, Command: &controller.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: state},
+	})
+	if err != nil || state == controller.Serving ||
+		slices.ContainsFunc(s.meta.State().Members(), func(m controller.Member) bool {
+			return m.ID != id && m.State == controller.Alive && m.AdminState < state
+		}) {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rpc.AttemptTimeout) // the caller's deadline may be near
+	// The caller's deadline may be near.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rpc.AttemptTimeout)
 	defer cancel()
-	revert := &controller.Audited{Act: act.FollowUp("node.revert"), Command: &controller.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: before.AdminState}}
+	revert := &controller.Audited{
+		Act:     act.FollowUp("node.revert"),
+		Command: &controller.SetAdminState{Now: s.clock.Time(), Node: id, AdminState: before.AdminState},
+	}
 	if _, err := s.meta.Propose(ctx, revert); err != nil {
 		return err
 	}
-	return fsm.Errorf(fsm.Conflict, "all nodes were set to %s concurrently, so node %s stays %s: retry one node at a time", state, before.Name, before.AdminState)
+	return fsm.Errorf(fsm.Conflict,
+		"all nodes were set to %s concurrently, so node %s stays %s: retry one node at a time",
+		state, before.Name, before.AdminState)
 }
 
 // checkDrain returns Conflict if no other node can take over a node's leaderships.
@@ -73,7 +84,9 @@ func (v *View) checkDrain(id fsm.NodeID) error {
 		target := heartbeat.TargetVoters(p.Partition)
 		otherVoter := slices.ContainsFunc(p.Members, func(m MemberView) bool { return m.Voter && m.Node != id })
 		if len(target) == 1 && target[0].Node == id || len(p.Members) > 0 && !otherVoter {
-			return fsm.Errorf(fsm.Conflict, "this node is the only voter of partition %d and cannot transfer its leadership: add a third node and wait until it has replicas, or let this node leave", p.ID)
+			return fsm.Errorf(fsm.Conflict,
+				"this node is the only voter of partition %d and cannot transfer its leadership: add a third node "+
+					"and wait until it has replicas, or let this node leave", p.ID)
 		}
 	}
 	return nil
@@ -100,7 +113,8 @@ func (s *Service) Remove(ctx context.Context, act audit.Act, id fsm.NodeID) erro
 
 func checkDown(_ *View, m NodeView) error {
 	if m.Status != StatusDown {
-		return fsm.Errorf(fsm.Conflict, "node %s is %s: let it leave, or stop it first and wait until it is down", m.Name, m.Status)
+		return fsm.Errorf(fsm.Conflict, "node %s is %s: let it leave, or stop it first and wait until it is down",
+			m.Name, m.Status)
 	}
 	return nil
 }
@@ -120,7 +134,9 @@ func (s *Service) CheckRemovable(ctx context.Context, id fsm.NodeID) error {
 
 // decommission sets a member to Leaving if check and the quorums allow it. It does nothing for
 // a member that has left.
-func (s *Service) decommission(ctx context.Context, act audit.Act, action string, id fsm.NodeID, check func(*View, NodeView) error) error {
+func (s *Service) decommission(
+	ctx context.Context, act audit.Act, action string, id fsm.NodeID, check func(*View, NodeView) error,
+) error {
 	for deadline := time.Now().Add(quorumGrace); ; {
 		v, err := s.View(ctx)
 		if err != nil {
@@ -148,7 +164,8 @@ func (s *Service) decommission(ctx context.Context, act audit.Act, action string
 // checkCapacityWithout returns Conflict if too few live nodes would remain to take a node's
 // replicas, while placement still counts on members that are down.
 func (v *View) checkCapacityWithout(id fsm.NodeID) error {
-	live, down := 0, []string(nil)
+	live := 0
+	var down []string
 	for _, m := range v.Nodes {
 		switch {
 		case m.ID == id || m.State == controller.Left || m.AdminState == controller.Leaving:
@@ -161,7 +178,9 @@ func (v *View) checkCapacityWithout(id fsm.NodeID) error {
 	if live >= placement.Voters || live+len(down) < placement.Voters {
 		return nil
 	}
-	return fsm.Errorf(fsm.Conflict, "%d other nodes are alive, and a partition needs %d: start %s, or join another node first", live, placement.Voters, joinWords(down))
+	return fsm.Errorf(fsm.Conflict,
+		"%d other nodes are alive, and a partition needs %d: start %s, or join another node first",
+		live, placement.Voters, joinWords(down))
 }
 
 // CheckQuorumsWithout returns Conflict if the cluster cannot currently do without a node: it is
@@ -187,11 +206,13 @@ func (v *View) CheckQuorumsWithout(id fsm.NodeID) error {
 		}
 	}
 	if len(lost) > 0 {
-		return fsm.Errorf(fsm.Conflict, "its replicas of %s cannot be moved without a quorum: start the nodes that are down, or run \"cairn partitions recover\" to see what a recovery would lose",
+		return fsm.Errorf(fsm.Conflict,
+			"its replicas of %s cannot be moved without a quorum: start the nodes that are down, or run \"cairn partitions recover\" to see what a recovery would lose",
 			partitionList(lost))
 	}
 	if len(endangered) > 0 {
-		return fsm.Errorf(fsm.Conflict, "would leave %s without a quorum: other replicas are down or not caught up; repair those nodes, or wait until their replicas are replaced",
+		return fsm.Errorf(fsm.Conflict,
+			"would leave %s without a quorum: other replicas are down or not caught up; repair those nodes, or wait until their replicas are replaced",
 			partitionList(endangered))
 	}
 	return nil
@@ -209,10 +230,12 @@ func partitionList(ids []string) string {
 // partition is copied before the node leaves.
 func (p *PartitionView) hasQuorumWithout(id fsm.NodeID, status map[fsm.NodeID]string) bool {
 	involved := p.HasTarget(id)
-	voters, live := 0, 0
+	voters := 0
+	live := 0
 	for _, m := range p.Members {
 		involved = involved || m.Node == id
-		if m.Node == id || !m.Voter || !m.CaughtUp && !p.HasTarget(m.Node) { // a dead voter is removed once its replacement has caught up
+		// A dead voter is removed once its replacement has caught up.
+		if m.Node == id || !m.Voter || !m.CaughtUp && !p.HasTarget(m.Node) {
 			continue
 		}
 		voters++

@@ -45,7 +45,8 @@ func (s *Service) StaleView(ctx context.Context) (v *View, err error) {
 		}
 	}
 	if err == nil && !s.meta.Synced() {
-		return nil, fsm.Errorf(fsm.Unavailable, "this node has not loaded the cluster's state since it started: %s", s.meta.DescribeOutage())
+		return nil, fsm.Errorf(fsm.Unavailable, "this node has not loaded the cluster's state since it started: %s",
+			s.meta.DescribeOutage())
 	}
 	return v, err
 }
@@ -61,11 +62,16 @@ func (s *Service) localView(ctx context.Context) (*View, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &View{State: s.meta.State(), Local: &LocalView{Node: s.router.Self(), Silence: s.meta.Raft().SinceLeaderContact()}}
-	v.Local.Reachable, v.Local.Voters = heartbeat.CountVoters(conf, peers, func(heartbeat.PeerStatus) bool { return true })
-	table, up := heartbeat.Table{}, map[fsm.NodeID]bool{}
+	v := &View{
+		State: s.meta.State(), Local: &LocalView{Node: s.router.Self(), Silence: s.meta.Raft().SinceLeaderContact()},
+	}
+	v.Local.Reachable, v.Local.Voters = heartbeat.CountVoters(conf, peers,
+		func(heartbeat.PeerStatus) bool { return true })
+	table := heartbeat.Table{}
+	up := map[fsm.NodeID]bool{}
 	for id, p := range peers {
-		table[id], up[id] = heartbeat.Received{Message: p.Message}, true
+		table[id] = heartbeat.Received{Message: p.Message}
+		up[id] = true
 	}
 	// A leader that lost its quorum steps down only when its lease ends.
 	own := table[s.router.Self()].Message.Replicas

@@ -44,7 +44,8 @@ func (s *Service) PlanRecovery(ctx context.Context, ids []fsm.PartitionID) ([]Re
 	if err != nil {
 		return nil, err
 	}
-	up, explicit := heartbeat.Up(st), len(ids) > 0
+	up := heartbeat.Up(st)
+	explicit := len(ids) > 0
 	var plan []Recovery
 	var skipped error
 	for _, row := range rows {
@@ -94,7 +95,9 @@ func whyNotLost(row controller.Partition, table heartbeat.Table, up map[fsm.Node
 // replica, and lasts as long as the disk is full.
 func adopting(row controller.Partition, h heartbeat.Received) bool {
 	damaged := h.Message.Damaged[row.ID]
-	inTarget := slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return t.Replica == row.Adopter() })
+	inTarget := slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool {
+		return t.Replica == row.Adopter()
+	})
 	return row.Base > 0 && inTarget && !h.Runs(row.Adopter()) && (damaged.IsZero() || damaged == row.Adopt)
 }
 
@@ -141,7 +144,8 @@ func bestIntact(row controller.Partition, table heartbeat.Table) (best heartbeat
 			if r.Partition != row.ID || !h.Fresh() || r.Last == 0 || row.Fenced(r.Replica) {
 				continue
 			}
-			if cmp.Or(cmp.Compare(r.LastTerm, best.LastTerm), cmp.Compare(r.Last, best.Last), cmp.Compare(best.Replica.Incarnation, r.Replica.Incarnation)) > 0 {
+			if cmp.Or(cmp.Compare(r.LastTerm, best.LastTerm), cmp.Compare(r.Last, best.Last),
+				cmp.Compare(best.Replica.Incarnation, r.Replica.Incarnation)) > 0 {
 				best = r
 			}
 		}
@@ -160,7 +164,8 @@ func bestDamaged(row controller.Partition, table heartbeat.Table, intact heartbe
 			if !intact.Replica.IsZero() && (r.Applied <= intact.Last || r.LastTerm < intact.LastTerm) {
 				continue
 			}
-			if cmp.Or(cmp.Compare(r.Covered, best.Covered), cmp.Compare(r.LastTerm, best.LastTerm), cmp.Compare(best.Replica.Incarnation, r.Replica.Incarnation)) > 0 {
+			if cmp.Or(cmp.Compare(r.Covered, best.Covered), cmp.Compare(r.LastTerm, best.LastTerm),
+				cmp.Compare(best.Replica.Incarnation, r.Replica.Incarnation)) > 0 {
 				best = r
 			}
 		}
@@ -172,7 +177,9 @@ func bestDamaged(row controller.Partition, table heartbeat.Table, intact heartbe
 func checkAllReported(row controller.Partition, members []controller.Member, table heartbeat.Table) error {
 	for _, m := range members {
 		if m.State == controller.Alive && !table[m.ID].Fresh() {
-			return fsm.Errorf(fsm.Conflict, "node %s sends no heartbeats and is not marked down yet: it may have a replica of partition %d", m.Name, row.ID)
+			return fsm.Errorf(fsm.Conflict,
+				"node %s sends no heartbeats and is not marked down yet: it may have a replica of partition %d",
+				m.Name, row.ID)
 		}
 	}
 	return nil
@@ -183,28 +190,35 @@ func checkAllReported(row controller.Partition, members []controller.Member, tab
 // and can never be filled, takes precedence, because its node may be the only one.
 func planRecreation(row controller.Partition, members []controller.Member, table heartbeat.Table) (Recovery, error) {
 	out := Recovery{Partition: row.ID, Epoch: row.Epoch}
-	fewest, lacking := 0, ""
+	fewest := 0
+	lacking := ""
 	for _, m := range members {
 		if m.State != controller.Alive {
 			continue
 		}
 		replicas := table[m.ID].Message.Replicas
-		switch i := slices.IndexFunc(replicas, func(r heartbeat.Replica) bool { return r.Partition == row.ID && !row.Fenced(r.Replica) }); {
+		switch i := slices.IndexFunc(replicas, func(r heartbeat.Replica) bool {
+			return r.Partition == row.ID && !row.Fenced(r.Replica)
+		}); {
 		case i >= 0:
 			out.Empty = cmp.Or(out.Empty, replicas[i].Replica)
 		case row.HasTarget(m.ID):
 			lacking = m.Name
 		case m.AdminState == controller.Serving && (out.RecreateOn == "" || len(replicas) < fewest):
-			out.RecreateOn, fewest = m.ID, len(replicas)
+			out.RecreateOn = m.ID
+			fewest = len(replicas)
 		}
 	}
 	switch {
 	case !out.Empty.IsZero():
 		out.RecreateOn = out.Empty.Node
 	case lacking != "":
-		return Recovery{}, fsm.Errorf(fsm.Conflict, "node %s is up but lacks its assigned replica of partition %d: stop it until it is marked down", lacking, row.ID)
+		return Recovery{}, fsm.Errorf(fsm.Conflict,
+			"node %s is up but lacks its assigned replica of partition %d: stop it until it is marked down",
+			lacking, row.ID)
 	case out.RecreateOn == "":
-		return Recovery{}, fsm.Errorf(fsm.Conflict, "no node is up and serving, so partition %d cannot be recreated", row.ID)
+		return Recovery{}, fsm.Errorf(fsm.Conflict, "no node is up and serving, so partition %d cannot be recreated",
+			row.ID)
 	}
 	for _, t := range row.Target {
 		out.Fenced = append(out.Fenced, t.Replica)
@@ -218,19 +232,26 @@ func (s *Service) Recover(ctx context.Context, act audit.Act, plan []Recovery) e
 	if len(plan) == 0 {
 		return nil
 	}
-	adopt, recreate := &controller.Recover{}, &controller.Recreate{}
+	adopt := &controller.Recover{}
+	recreate := &controller.Recreate{}
 	var adopted, recreated []string
 	for _, r := range plan {
 		if r.RecreateOn != "" {
-			s.log.Warn("recreating a partition that has no surviving data", "partition", r.Partition, "on", r.RecreateOn, "fenced", fmt.Sprint(r.Fenced))
+			s.log.Warn("recreating a partition that has no surviving data", "partition", r.Partition,
+				"on", r.RecreateOn, "fenced", fmt.Sprint(r.Fenced))
 		} else {
-			s.log.Warn("recovering a partition with data loss", "partition", r.Partition, "survivor", r.Survivor, "last", r.Last, "fenced", fmt.Sprint(r.Fenced))
+			s.log.Warn("recovering a partition with data loss", "partition", r.Partition, "survivor", r.Survivor,
+				"last", r.Last, "fenced", fmt.Sprint(r.Fenced))
 		}
 		if from := cmp.Or(r.Empty, r.Survivor); !from.IsZero() {
-			adopt.Partitions = append(adopt.Partitions, controller.Recovery{Partition: r.Partition, Epoch: r.Epoch, Survivor: from})
+			adopt.Partitions = append(adopt.Partitions, controller.Recovery{
+				Partition: r.Partition, Epoch: r.Epoch, Survivor: from,
+			})
 			adopted = append(adopted, fmt.Sprint(r.Partition))
 		} else {
-			recreate.Partitions = append(recreate.Partitions, controller.Recreation{Partition: r.Partition, Epoch: r.Epoch, Node: r.RecreateOn})
+			recreate.Partitions = append(recreate.Partitions, controller.Recreation{
+				Partition: r.Partition, Epoch: r.Epoch, Node: r.RecreateOn,
+			})
 			recreated = append(recreated, fmt.Sprint(r.Partition))
 		}
 	}
@@ -248,11 +269,14 @@ func (s *Service) Recover(ctx context.Context, act audit.Act, plan []Recovery) e
 	}
 	for attempt := 0; ; attempt++ {
 		v, err := s.View(ctx)
-		if err == nil && !slices.ContainsFunc(plan, func(r Recovery) bool { return v.Partitions[r.Partition].Leader == "" }) {
+		if err == nil && !slices.ContainsFunc(plan, func(r Recovery) bool {
+			return v.Partitions[r.Partition].Leader == ""
+		}) {
 			return nil
 		}
 		if !rpc.Backoff(ctx, 4+attempt) {
-			return fsm.Errorf(fsm.OutcomeUnknown, "the recovery is committed, but not every partition has a leader yet: check the partitions' state")
+			return fsm.Errorf(fsm.OutcomeUnknown,
+				"the recovery is committed, but not every partition has a leader yet: check the partitions' state")
 		}
 	}
 }

@@ -24,7 +24,9 @@ const splitPatience = 4 * time.Second
 //
 // It returns Invalid if at does not divide the partition, Conflict if the partition is not healthy
 // or the table is in doubt, and OutcomeUnknown if ctx ends after the split may have begun.
-func (s *Service) Split(ctx context.Context, act audit.Act, p fsm.PartitionID, at fsm.Slot) (lower, upper PartitionView, _ error) {
+func (s *Service) Split(
+	ctx context.Context, act audit.Act, p fsm.PartitionID, at fsm.Slot,
+) (lower, upper PartitionView, _ error) {
 	v, err := s.awaitView(ctx, func(v *View) bool {
 		return int(p) >= len(v.Partitions) || v.unconfirmed == nil && !v.Partitions[p].busy
 	})
@@ -40,8 +42,10 @@ func (s *Service) Split(ctx context.Context, act audit.Act, p fsm.PartitionID, a
 		if err := s.split(ctx, act, v.Partitions[p].Partition, at); err != nil {
 			return lower, upper, err
 		}
-		if v, err = s.awaitView(ctx, func(v *View) bool { return v.unconfirmed == nil && !v.Partitions[p].busy }); err != nil {
-			return lower, upper, fsm.Errorf(fsm.OutcomeUnknown, "partition %d was split, but its new state could not be read (%v)", p, err)
+		v, err = s.awaitView(ctx, func(v *View) bool { return v.unconfirmed == nil && !v.Partitions[p].busy })
+		if err != nil {
+			return lower, upper, fsm.Errorf(fsm.OutcomeUnknown,
+				"partition %d was split, but its new state could not be read (%v)", p, err)
 		}
 	}
 	return v.Partitions[p], v.Partitions[v.State.PartitionOf(at)], nil
@@ -64,15 +68,20 @@ func (v *View) checkSplit(p PartitionView, at fsm.Slot) error {
 	case r.First == r.Last:
 		return fsm.Errorf(fsm.Invalid, "partition %d has only one slot and cannot be split", p.ID)
 	case at <= r.First || at > r.Last:
-		return fsm.Errorf(fsm.Invalid, "slot %d does not divide partition %d: choose %d to %d as the first slot of the new partition", at, p.ID, r.First+1, r.Last)
+		return fsm.Errorf(fsm.Invalid,
+			"slot %d does not divide partition %d: choose %d to %d as the first slot of the new partition",
+			at, p.ID, r.First+1, r.Last)
 	case len(v.Partitions) >= replica.MaxSplitPartitions:
-		return fsm.Errorf(fsm.Conflict, "the cluster has reached the limit of %d partitions", replica.MaxSplitPartitions)
+		return fsm.Errorf(fsm.Conflict, "the cluster has reached the limit of %d partitions",
+			replica.MaxSplitPartitions)
 	case p.busy || p.State != PartitionOK && p.State != PartitionSplitting:
 		return fsm.Errorf(fsm.Conflict, "partition %d is %s: try again when its state is ok", p.ID, p.State)
 	case v.unconfirmed != nil:
-		return fsm.Errorf(fsm.Conflict, "nothing can be split while %v: try again when all partitions are ok", v.unconfirmed)
+		return fsm.Errorf(fsm.Conflict, "nothing can be split while %v: try again when all partitions are ok",
+			v.unconfirmed)
 	case full >= 0:
-		return fsm.Errorf(fsm.Conflict, "node %s has a replica of partition %d and too little disk space for a split", v.Nodes[full].Name, p.ID)
+		return fsm.Errorf(fsm.Conflict, "node %s has a replica of partition %d and too little disk space for a split",
+			v.Nodes[full].Name, p.ID)
 	}
 	return nil
 }

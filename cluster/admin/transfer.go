@@ -43,7 +43,8 @@ func (s *Service) CheckCanLead(ctx context.Context, id fsm.NodeID) error {
 		case m.Status != StatusAlive:
 			return fsm.Errorf(fsm.Conflict, "node %s is %s and cannot lead", m.Name, m.Status)
 		case m.Slow:
-			return fsm.Errorf(fsm.Conflict, "node %s is barred from leading: its disk or CPU is slow, or its clock is wrong", m.Name)
+			return fsm.Errorf(fsm.Conflict,
+				"node %s is barred from leading: its disk or CPU is slow, or its clock is wrong", m.Name)
 		}
 	}
 	return nil
@@ -67,7 +68,8 @@ func (s *Service) setPreferred(ctx context.Context, act audit.Act, p fsm.Partiti
 			changes = append(changes, swap)
 		}
 		_, err := s.meta.Propose(ctx, &controller.Audited{Act: act, Command: &controller.SetTargets{Changes: changes}})
-		if err == nil || fsm.KindOf(err) != fsm.Conflict || !rpc.Backoff(ctx, attempt) { // Conflict: the row has changed
+		// Conflict means that the row has changed.
+		if err == nil || fsm.KindOf(err) != fsm.Conflict || !rpc.Backoff(ctx, attempt) {
 			return err
 		}
 	}
@@ -86,15 +88,20 @@ func withPreferred(row controller.Partition, to fsm.NodeID) (change controller.T
 // chooseSwap returns a leadership to move in the opposite direction if the receiving node would
 // exceed its share, since rebalancing would then undo the transfer. It picks the lowest epoch,
 // which spares the partitions that the operator has just transferred.
-func chooseSwap(st *controller.State, moved controller.Partition, to fsm.NodeID) (swap controller.TargetChange, found bool) {
-	leads, epoch := map[fsm.NodeID]int{}, uint64(math.MaxUint64)
+func chooseSwap(
+	st *controller.State, moved controller.Partition, to fsm.NodeID,
+) (swap controller.TargetChange, found bool) {
+	leads := map[fsm.NodeID]int{}
+	epoch := uint64(math.MaxUint64)
 	for _, row := range st.Partitions() {
 		leads[row.Preferred]++
 		if row.Preferred != to || row.Epoch >= epoch {
 			continue
 		}
 		if change, voter := withPreferred(row, moved.Preferred); voter {
-			swap, found, epoch = change, true, row.Epoch
+			swap = change
+			found = true
+			epoch = row.Epoch
 		}
 	}
 	return swap, found && leads[to] >= leads[moved.Preferred]
@@ -108,10 +115,13 @@ func (s *Service) awaitLeader(ctx context.Context, p fsm.PartitionID, to fsm.Nod
 			return false, nil
 		}
 		if row, _ := s.meta.State().Partition(p); row.Preferred != to {
-			return true, fsm.Errorf(fsm.Conflict, "rebalancing changed the preferred leader of partition %d from node %s to %s", p, to, row.Preferred)
+			return true, fsm.Errorf(fsm.Conflict,
+				"rebalancing changed the preferred leader of partition %d from node %s to %s", p, to, row.Preferred)
 		}
 		if !rpc.Backoff(ctx, 4+attempt) {
-			return false, fsm.Errorf(fsm.OutcomeUnknown, "node %s is now the preferred leader of partition %d, but does not lead yet: it takes over once it has caught up and is stable", to, p)
+			return false, fsm.Errorf(fsm.OutcomeUnknown,
+				"node %s is now the preferred leader of partition %d, but does not lead yet: it takes over once it "+
+					"has caught up and is stable", to, p)
 		}
 	}
 }

@@ -136,10 +136,13 @@ func (v *View) fill(conf raftgroup.Configuration, table heartbeat.Table, up map[
 	for _, row := range rows {
 		p := viewPartition(row, table, up)
 		// Nothing is copied while the table still assigns a replica to a node that is down.
-		if p.State == PartitionRepairing && slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return !running[t.Replica.Node] }) {
+		if p.State == PartitionRepairing && slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool {
+			return !running[t.Replica.Node]
+		}) {
 			p.State = PartitionDegraded
 		}
-		if p.busy = splitting[row.ID]; p.busy && (p.State == PartitionOK || p.State == PartitionRepairing) {
+		p.busy = splitting[row.ID]
+		if p.busy && (p.State == PartitionOK || p.State == PartitionRepairing) {
 			p.State = PartitionSplitting
 		}
 		v.Partitions = append(v.Partitions, p)
@@ -160,7 +163,8 @@ func (v NodeView) running() bool { return v.Status == StatusAlive || v.Status ==
 // controller or a partition loses its quorum. It is 0 if one has lost it already.
 func (v *View) FailureTolerance() int {
 	running := map[fsm.NodeID]bool{}
-	voters, live := 0, 0
+	voters := 0
+	live := 0
 	for _, m := range v.Nodes {
 		running[m.ID] = m.running()
 		if m.Controller != "non_voter" {
@@ -175,7 +179,8 @@ func (v *View) FailureTolerance() int {
 		if p.State == PartitionQuorumLost {
 			return 0
 		}
-		voters, live = 0, 0
+		voters = 0
+		live = 0
 		for _, m := range p.Members {
 			if m.Voter {
 				voters++
@@ -227,11 +232,13 @@ func viewPartition(row controller.Partition, table heartbeat.Table, up map[fsm.N
 			}
 			applied[r.Replica] = r.Applied
 			if r.Leads && h.Fresh() && r.Term >= leader.Term {
-				leader, v.Leader = r, id
+				leader = r
+				v.Leader = id
 			}
 		}
 	}
-	v.Bytes, v.Teams = leader.Bytes, leader.Teams
+	v.Bytes = leader.Bytes
+	v.Teams = leader.Teams
 	caughtUp := true
 	for _, m := range leader.Members {
 		v.Members = append(v.Members, MemberView{m.Replica.Node, m.Voter, applied[m.Replica], m.CaughtUp})

@@ -46,5 +46,7 @@ func (l *adaptiveLimit) observe(now time.Time, latency time.Duration, queued boo
 	case l.saturated:
 		l.value = min(l.value*5/4, MaxLimit)
 	}
-	l.fast, l.slow, l.saturated = 0, 0, false
+	l.fast = 0
+	l.slow = 0
+	l.saturated = false
 }

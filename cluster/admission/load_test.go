@@ -46,7 +46,8 @@ func simulate(t *testing.T, test func(*testing.T, *simulation)) {
 				for len(s.pending) > 0 {
 					batch = append(batch, <-s.pending)
 				}
-				time.Sleep(batchCost + time.Duration(len(batch))*requestCost + time.Duration(s.rejections.Swap(0))*rejectionCost)
+				time.Sleep(batchCost + time.Duration(len(batch))*requestCost +
+					time.Duration(s.rejections.Swap(0))*rejectionCost)
 				for _, done := range batch {
 					close(done)
 				}
@@ -71,7 +72,9 @@ func (s *simulation) run(n int, class Class, hunt fsm.HuntID, think time.Duratio
 	end := s.start.Add(warmup + measured)
 	for i := range n {
 		s.clients.Go(func() {
-			r := Request{Class: class, Hunt: hunt, Team: fsm.TeamID(fmt.Sprint(i)), Partition: fsm.PartitionID(i % partitions)}
+			r := Request{
+				Class: class, Hunt: hunt, Team: fsm.TeamID(fmt.Sprint(i)), Partition: fsm.PartitionID(i % partitions),
+			}
 			for time.Sleep(think * time.Duration(i) / time.Duration(n)); time.Now().Before(end); {
 				err := s.Do(context.Background(), r, func() error { return s.commit(r.Partition) })
 				pause := think
@@ -129,7 +132,8 @@ func TestThreeTimesCapacity(t *testing.T) {
 		s.clients.Wait()
 		wantGoodput(t, hot.perSecond()+quiet.perSecond(), 85)
 		if hot.rejected.Load() == 0 || quiet.rejected.Load() > 0 {
-			t.Errorf("%d rejections in the hot hunt and %d in the quiet one", hot.rejected.Load(), quiet.rejected.Load())
+			t.Errorf("%d rejections in the hot hunt and %d in the quiet one",
+				hot.rejected.Load(), quiet.rejected.Load())
 		}
 	})
 }

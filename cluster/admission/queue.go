@@ -34,7 +34,8 @@ func (q *fairQueue[W]) push(w W, path ...string) *fairQueue[W] {
 }
 
 func (q *fairQueue[W]) attach(child *fairQueue[W]) *fairQueue[W] {
-	child.parent, child.element = q, q.turns.PushBack(child)
+	child.parent = q
+	child.element = q.turns.PushBack(child)
 	return child
 }
 
@@ -68,7 +69,8 @@ func (q *fairQueue[W]) victim() W {
 // remove takes the leaf q out of its tree, with every ancestor that becomes empty.
 func (q *fairQueue[W]) remove() {
 	for ; q != nil; q = q.parent {
-		if q.size--; q.size == 0 && q.parent != nil {
+		q.size--
+		if q.size == 0 && q.parent != nil {
 			q.parent.turns.Remove(q.element)
 			delete(q.parent.children, q.key)
 		}

@@ -28,7 +28,9 @@ type RateLimiter struct {
 // window, all of which may arrive at once. Both arguments must be positive.
 func NewRateLimiter(quota int, window time.Duration) *RateLimiter {
 	buckets, _ := simplelru.NewLRU[uint64, *rate.Limiter](MaxPrincipals, nil) // fails only for a size below 1
-	return &RateLimiter{quota: quota, rate: rate.Limit(float64(quota) / window.Seconds()), seed: maphash.MakeSeed(), buckets: buckets}
+	return &RateLimiter{
+		quota: quota, rate: rate.Limit(float64(quota) / window.Seconds()), seed: maphash.MakeSeed(), buckets: buckets,
+	}
 }
 
 // Decision is the result of RateLimiter.Take.

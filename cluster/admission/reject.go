@@ -60,5 +60,7 @@ func (b *backoff) advance(now time.Time) {
 	for ; windows > 0 && b.ceiling > minCeiling; windows-- {
 		b.ceiling = max(b.ceiling*3/4, minCeiling)
 	}
-	b.start, b.admitted, b.rejected = now, 0, 0
+	b.start = now
+	b.admitted = 0
+	b.rejected = 0
 }

@@ -249,7 +249,8 @@ type Permit struct {
 
 // Release returns the permit. err is the outcome of the request.
 func (p Permit) Release(err error) {
-	s, now := p.scheduler, time.Now()
+	s := p.scheduler
+	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p.lane.inFlight -= p.weight

@@ -71,7 +71,9 @@ func TestRoundRobinByHuntThenTeam(t *testing.T) {
 		permits := f.fill(Request{})
 		var order []string // only one permit circulates
 		for _, name := range []string{"Aa1", "Aa2", "Aa3", "Ab1", "Ba1", "Ba2"} {
-			f.enqueue(t.Context(), Request{Hunt: fsm.HuntID(name[:1]), Team: fsm.TeamID(name[1:2])}, func() { order = append(order, name) })
+			f.enqueue(t.Context(), Request{Hunt: fsm.HuntID(name[:1]), Team: fsm.TeamID(name[1:2])}, func() {
+				order = append(order, name)
+			})
 		}
 		permits[0].Release(nil)
 		synctest.Wait()
@@ -157,7 +159,9 @@ func TestStalledPartitions(t *testing.T) {
 		if s := f.Stats(); s.InFlight < s.Limit {
 			t.Fatalf("the node is not full: %+v", s)
 		}
-		for r, want := range map[Request]int{{Partition: 99}: 1, {Class: StaleRead}: 1, {Class: Operator}: OperatorReserve} {
+		for r, want := range map[Request]int{
+			{Partition: 99}: 1, {Class: StaleRead}: 1, {Class: Operator}: OperatorReserve,
+		} {
 			if got := len(f.fill(r)); got != want {
 				t.Errorf("%+v got %d permits, want %d", r, got, want)
 			}
@@ -224,13 +228,16 @@ func TestBackoff(t *testing.T) {
 			delays[fsm.AsError(err).After] = true
 		}
 	}
-	if run(10, admittedPerRejected); b.ceiling != minCeiling {
+	run(10, admittedPerRejected)
+	if b.ceiling != minCeiling {
 		t.Errorf("with few rejections the ceiling is %v", b.ceiling)
 	}
-	if run(10, admittedPerRejected-1); b.ceiling != maxCeiling {
+	run(10, admittedPerRejected-1)
+	if b.ceiling != maxCeiling {
 		t.Errorf("with many rejections the ceiling is %v", b.ceiling)
 	}
-	if b.admit(now.Add(time.Minute)); b.ceiling != minCeiling {
+	b.admit(now.Add(time.Minute))
+	if b.ceiling != minCeiling {
 		t.Errorf("after an idle minute the ceiling is %v", b.ceiling)
 	}
 	if len(delays) < 10 {

@@ -96,7 +96,8 @@ func (s *Service) Authenticate(ctx context.Context, token string) (*Principal, e
 	if t.Hunt == "" {
 		return p, nil
 	}
-	switch p.Hunt, err = s.findHunt(ctx, t.Hunt); {
+	p.Hunt, err = s.findHunt(ctx, t.Hunt)
+	switch {
 	case err != nil && fsm.KindOf(err) == fsm.NotFound:
 		return nil, fsm.Errorf(fsm.Unauthenticated, "the token is for hunt %s, which no longer exists", t.Hunt)
 	case err != nil:

@@ -39,7 +39,8 @@ const (
 
 var (
 	errSignature = fsm.Errorf(fsm.Unauthenticated, "invalid signature")
-	errKeyToken  = fsm.Errorf(fsm.Unauthenticated, "the token is not signed with this cluster's key: check that the data directory belongs to a current member")
+	errKeyToken  = fsm.Errorf(fsm.Unauthenticated,
+		"the token is not signed with this cluster's key: check that the data directory belongs to a current member")
 )
 
 func mac(key [32]byte, message []byte) []byte {
@@ -169,12 +170,14 @@ func (s *Service) authenticateKey(token string) (*Principal, error) {
 		return nil, errKeyToken
 	}
 	r := wire.NewReader(payload)
-	expires, node := fsm.Time(r.Varint()), fsm.NodeID(r.String(controller.MaxName))
+	expires := fsm.Time(r.Varint())
+	node := fsm.NodeID(r.String(controller.MaxName))
 	if r.Done() != nil {
 		return nil, errKeyToken
 	}
 	if left := expires.Std().Sub(s.clock.Now()); left <= 0 || left > 2*KeyTokenTTL {
-		return nil, fsm.Errorf(fsm.Unauthenticated, "the token is expired or postdated by this node's clock: create it on the node's machine and use it immediately")
+		return nil, fsm.Errorf(fsm.Unauthenticated,
+			"the token is expired or postdated by this node's clock: create it on the node's machine and use it immediately")
 	}
 	s.log.Warn("admin access granted to a token signed with the cluster key")
 	return &Principal{Role: RoleAdmin, Node: node, Expires: expires}, nil

@@ -44,7 +44,9 @@ func hasRolePrefix(token string) bool {
 // Generate returns the record and the text of a new token, without storing it. Only an
 // organizer, judge or display token may name a hunt, and only a join token may limit its uses; other
 // combinations are Invalid. A zero ttl means one day for a join token, and no expiry otherwise.
-func (s *Service) Generate(role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (t controller.Token, text string, err error) {
+func (s *Service) Generate(
+	role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
+) (t controller.Token, text string, err error) {
 	id := strings.ToLower(ulid.Make().String())
 	switch {
 	case role != RoleJoin && rolePrefix[role] == "":
@@ -65,7 +67,10 @@ func (s *Service) Generate(role string, hunt fsm.HuntID, ttl time.Duration, uses
 		return t, "", err
 	}
 	now := s.clock.Now()
-	t = controller.Token{ID: id, Role: role, Hunt: hunt, Hash: transport.HashToken(text), Created: fsm.TimeOf(now), Uses: uses, Limited: uses > 0}
+	t = controller.Token{
+		ID: id, Role: role, Hunt: hunt, Hash: transport.HashToken(text), Created: fsm.TimeOf(now), Uses: uses,
+		Limited: uses > 0,
+	}
 	if ttl > 0 {
 		t.Expires = fsm.TimeOf(now.Add(ttl))
 	}
@@ -79,7 +84,9 @@ func (s *Service) joinTokenText(id string) (string, error) {
 
 // CreateToken generates and stores a token. Its text cannot be retrieved later. It returns
 // NotFound if the hunt does not exist.
-func (s *Service) CreateToken(ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error) {
+func (s *Service) CreateToken(
+	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
+) (controller.Token, string, error) {
 	t, text, err := s.Generate(role, hunt, ttl, uses)
 	if err != nil {
 		return t, "", err
@@ -99,7 +106,9 @@ func (s *Service) CreateDelegated(
 	return s.store(ctx, act, t, text)
 }
 
-func (s *Service) store(ctx context.Context, act audit.Act, t controller.Token, text string) (controller.Token, string, error) {
+func (s *Service) store(
+	ctx context.Context, act audit.Act, t controller.Token, text string,
+) (controller.Token, string, error) {
 	if t.Hunt != "" {
 		if _, err := s.findHunt(ctx, t.Hunt); err != nil {
 			return t, "", err
@@ -109,7 +118,9 @@ func (s *Service) store(ctx context.Context, act audit.Act, t controller.Token, 
 	if controller.Delegated(t.Role) {
 		t.Creator = act.Actor.Token
 	}
-	cmd := &controller.Audited{Act: tokenAct(act, "token.create", t), Command: &controller.CreateToken{Now: s.clock.Time(), Token: t}}
+	cmd := &controller.Audited{
+		Act: tokenAct(act, "token.create", t), Command: &controller.CreateToken{Now: s.clock.Time(), Token: t},
+	}
 	_, err := s.meta.Propose(ctx, cmd)
 	// Despite an error, an attempt whose response was lost may have stored it.
 	if stored, ok := s.meta.State().Token(t.ID); ok && stored.Hash == t.Hash {
@@ -149,7 +160,9 @@ func (s *Service) RevokeToken(ctx context.Context, act audit.Act, id string) err
 	}
 	t, existed := s.meta.State().Token(id)
 	t.ID = id
-	cmd := &controller.Audited{Act: tokenAct(act, "token.revoke", t), Command: &controller.RevokeToken{Now: s.clock.Time(), ID: id}}
+	cmd := &controller.Audited{
+		Act: tokenAct(act, "token.revoke", t), Command: &controller.RevokeToken{Now: s.clock.Time(), ID: id},
+	}
 	// If the token existed, NotFound comes from a retry after a lost response.
 	if _, err := s.meta.Propose(ctx, cmd); err != nil && !(existed && fsm.KindOf(err) == fsm.NotFound) {
 		return err
@@ -164,7 +177,9 @@ func (s *Service) awaitRevocation(ctx context.Context) error {
 	defer cancel()
 	s.awaitMembers(ctx, s.meta.Here(s.meta.Raft().Applied()))
 	if ctx.Err() != nil && time.Since(committed) < Lease {
-		return fsm.Errorf(fsm.OutcomeUnknown, "the token is revoked, but not every member confirmed that in time; it stops working everywhere within %v", Lease)
+		return fsm.Errorf(fsm.OutcomeUnknown,
+			"the token is revoked, but not every member confirmed that in time; it stops working everywhere within %v",
+			Lease)
 	}
 	return nil
 }

@@ -112,7 +112,8 @@ func (s *Service) Create(ctx context.Context, req Request, w io.Writer) (control
 	id := s.newID()
 	began := false
 	entry, err := s.receive(ctx, archiveRequest{id, req.Recipients}, func(archive io.Reader) error {
-		act := req.Act.Describe("backup.create", "backup/"+id, fmt.Sprintf("encrypted to %d recipients", len(req.Recipients)))
+		act := req.Act.Describe("backup.create", "backup/"+id, fmt.Sprintf("encrypted to %d recipients",
+			len(req.Recipients)))
 		switch len(req.Recipients) {
 		case 0:
 			act.Detail = "not encrypted"
@@ -122,7 +123,8 @@ func (s *Service) Create(ctx context.Context, req Request, w io.Writer) (control
 		if err := s.propose(ctx, &controller.Audited{Act: act}); err != nil {
 			return err
 		}
-		if began = true; req.Accepted != nil {
+		began = true
+		if req.Accepted != nil {
 			req.Accepted(id)
 		}
 		_, err := io.Copy(w, archive)
@@ -152,7 +154,9 @@ func (s *Service) newID() string {
 
 // receive requests an archive from the controller's leader and passes it to store, which must read
 // it to its end. The reader returns io.EOF only for a complete archive.
-func (s *Service) receive(ctx context.Context, req archiveRequest, store func(io.Reader) error) (entry controller.Backup, err error) {
+func (s *Service) receive(
+	ctx context.Context, req archiveRequest, store func(io.Reader) error,
+) (entry controller.Backup, err error) {
 	in, err := s.openStream(ctx, rpc.IDBackup, rpc.ControllerGroup, req, &struct{}{})
 	if err != nil {
 		return entry, err
@@ -200,7 +204,10 @@ func (s *Service) serveArchive(ctx context.Context, out *sender, req archiveRequ
 	case s.writing <- struct{}{}:
 		defer func() { <-s.writing }()
 	case <-time.After(queueTimeout):
-		return &fsm.Error{Kind: fsm.Overloaded, Msg: "another backup is in progress; try again when it has finished", After: time.Second}
+		return &fsm.Error{
+			Kind: fsm.Overloaded, Msg: "another backup is in progress; try again when it has finished",
+			After: time.Second,
+		}
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -221,8 +228,10 @@ func (s *Service) serveArchive(ctx context.Context, out *sender, req archiveRequ
 		s.conf.Log.Warn("backup aborted", "backup", req.ID, "err", err)
 		return err
 	}
-	j.entry.Hash, j.entry.Finished = [sha256.Size]byte(hash.Sum(nil)), s.conf.Clock.Time()
-	s.conf.Log.Info("backup written", "backup", req.ID, "bytes", j.entry.Size, "files", j.entry.Files, "lost_files", j.entry.Lost)
+	j.entry.Hash = [sha256.Size]byte(hash.Sum(nil))
+	j.entry.Finished = s.conf.Clock.Time()
+	s.conf.Log.Info("backup written", "backup", req.ID, "bytes", j.entry.Size, "files", j.entry.Files,
+		"lost_files", j.entry.Lost)
 	return out.sendJSON(j.entry)
 }
 

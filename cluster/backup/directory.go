@@ -84,7 +84,8 @@ func (d Directory) List(_ context.Context, prefix, after string) iter.Seq2[strin
 			return
 		}
 		for _, e := range entries {
-			if name := e.Name(); e.Type().IsRegular() && strings.HasPrefix(name, prefix) && name > after && !yield(name, nil) {
+			name := e.Name()
+			if e.Type().IsRegular() && strings.HasPrefix(name, prefix) && name > after && !yield(name, nil) {
 				return
 			}
 		}

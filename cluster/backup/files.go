@@ -86,7 +86,8 @@ func (j *job) addFile(ctx context.Context, refs []reference) error {
 func (j *job) addMissing(ctx context.Context, refs []reference) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, retryTimeout)
 	defer cancel()
-	ref, lost := refs[0], false
+	ref := refs[0]
+	lost := false
 	for i := 0; i < len(refs) && !lost; i++ {
 		ref = refs[i]
 		group := rpc.GroupOf(j.conf.Meta.State().PartitionOf(fsm.SlotOf(ref.Hunt.ID, ref.Owner)))
@@ -97,7 +98,8 @@ func (j *job) addMissing(ctx context.Context, refs []reference) (err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if lost {
-		if j.entry.Lost++; j.entry.Lost <= maxLostLogged {
+		j.entry.Lost++
+		if j.entry.Lost <= maxLostLogged {
 			j.conf.Log.Error("a file is lost, and the backup lacks it; upload it again or delete it",
 				"backup", j.entry.ID, "hunt", ref.Hunt.ID, "team", ref.Owner, "hash", hex.EncodeToString(ref.Hash[:]))
 		}
@@ -107,9 +109,13 @@ func (j *job) addMissing(ctx context.Context, refs []reference) (err error) {
 
 // referenceMethod reports whether a partition still has a reference. It returns Moved if the owner
 // belongs to another partition.
-var referenceMethod = rpc.Method[reference, bool]{ID: rpc.IDBackupReference, Request: rpc.JSON[reference](), Response: rpc.JSON[bool]()}
+var referenceMethod = rpc.Method[reference, bool]{
+	ID: rpc.IDBackupReference, Request: rpc.JSON[reference](), Response: rpc.JSON[bool](),
+}
 
-func (s *Service) serveReference(ctx context.Context, _ fsm.NodeID, group uint32, ref reference) (exists bool, _ error) {
+func (s *Service) serveReference(
+	ctx context.Context, _ fsm.NodeID, group uint32, ref reference,
+) (exists bool, _ error) {
 	r, err := s.conf.Replicas.ServingGroup(group)
 	if err == nil {
 		err = r.Queue().Read(ctx)
@@ -128,7 +134,8 @@ func retry(ctx context.Context, f func() error) error {
 	deadline := time.Now().Add(retryTimeout)
 	for attempt := 0; ; attempt++ {
 		err := f()
-		if err == nil || fsm.KindOf(err) != fsm.Unavailable || time.Now().After(deadline) || !rpc.Backoff(ctx, attempt) {
+		if err == nil || fsm.KindOf(err) != fsm.Unavailable || time.Now().After(deadline) ||
+			!rpc.Backoff(ctx, attempt) {
 			return err
 		}
 	}

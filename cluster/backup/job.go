@@ -25,7 +25,9 @@ func (j *job) write(ctx context.Context, w io.Writer, keys []string) error {
 		return err
 	}
 	st := j.conf.Meta.State()
-	manifest := format.Manifest{ID: j.entry.ID, Cluster: st.Cluster(), Version: j.conf.Version, Started: j.entry.Started.Std()}
+	manifest := format.Manifest{
+		ID: j.entry.ID, Cluster: st.Cluster(), Version: j.conf.Version, Started: j.entry.Started.Std(),
+	}
 	if j.archive, err = format.NewWriter(w, manifest, recipients...); err != nil {
 		return err
 	}

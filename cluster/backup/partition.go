@@ -92,7 +92,10 @@ func (j *job) transferPartition(ctx context.Context, row controller.Partition, h
 	if err != nil {
 		return err
 	}
-	section := format.Section{Kind: format.Partition, Partition: uint16(row.ID), FirstSlot: uint16(header.Slots.First), LastSlot: uint16(header.Slots.Last)}
+	section := format.Section{
+		Kind: format.Partition, Partition: uint16(row.ID), FirstSlot: uint16(header.Slots.First),
+		LastSlot: uint16(header.Slots.Last),
+	}
 	err = j.archive.Add(section, func(w io.Writer) error {
 		return in.receiveWith(func(r io.Reader) error {
 			_, err := io.Copy(w, r)
@@ -123,13 +126,15 @@ func (s *Service) servePartition(ctx context.Context, out *sender, group uint32,
 		}
 		return err
 	}
-	if position.Index = r.Raft().Applied(); r.Raft().Term() != position.Term {
+	position.Index = r.Raft().Applied()
+	if r.Raft().Term() != position.Term {
 		return r.Raft().NotLeader()
 	}
 	state := r.Machine().Frozen().As(r.ID()) // an outgoing state may lack writes that the child has acknowledged
 	info := state.Info()
 	if !info.Initialized || info.Range.First != req.First {
-		return fsm.Errorf(fsm.Unavailable, "the partition owns slots %d to %d, which differs from the table", info.Range.First, info.Range.Last)
+		return fsm.Errorf(fsm.Unavailable, "the partition owns slots %d to %d, which differs from the table",
+			info.Range.First, info.Range.Last)
 	}
 	if err := out.sendJSON(partitionHeader{position, info.Range}); err != nil {
 		return err

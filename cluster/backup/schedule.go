@@ -73,7 +73,8 @@ func (s *Service) Run(ctx context.Context) {
 		case ctx.Err() == nil && fsm.KindOf(err) != fsm.Overloaded:
 			delay = min(max(2*delay, firstRetry), s.conf.Schedule.Every)
 			retryAt = time.Now().Add(delay)
-			s.conf.Log.Error("the scheduled backup failed", "to", s.conf.Schedule.To.URL(), "retry_in", delay, "err", err)
+			s.conf.Log.Error("the scheduled backup failed", "to", s.conf.Schedule.To.URL(),
+				"retry_in", delay, "err", err)
 			s.recordFailure(ctx, id, err)
 		}
 	}
@@ -91,7 +92,8 @@ func (s *Service) due() bool {
 }
 
 func (s *Service) takeScheduled(ctx context.Context, id string) error {
-	schedule, req := s.conf.Schedule, archiveRequest{id, s.conf.Schedule.Recipients}
+	schedule := s.conf.Schedule
+	req := archiveRequest{id, s.conf.Schedule.Recipients}
 	name := FileName(s.conf.Meta.State().Cluster(), req.ID, len(req.Recipients) > 0)
 	entry, err := s.receive(ctx, req, func(archive io.Reader) error {
 		ctx, cancel := context.WithCancel(ctx)
@@ -148,13 +150,16 @@ var nameSuffix = regexp.MustCompile(`^(\d{8}T\d{6}Z-[a-z2-7]{6})\.backup(\.age)?
 // written, which a clock that was set back makes look old, nor the last one without lost files.
 // It lists the destination, because the catalog is bounded and a directory differs between nodes.
 func prune(ctx context.Context, schedule Schedule, cluster string, catalog controller.Backups, written string) error {
-	complete, _ := catalog.Last(func(b *controller.Backup) bool { return b.Destination == schedule.To.URL() && b.Lost == 0 })
+	complete, _ := catalog.Last(func(b *controller.Backup) bool {
+		return b.Destination == schedule.To.URL() && b.Lost == 0
+	})
 	var older []string
 	for name, err := range schedule.To.List(ctx, namePrefix(cluster), "") {
 		if err != nil {
 			return err
 		}
-		if m := nameSuffix.FindStringSubmatch(strings.TrimPrefix(name, namePrefix(cluster))); m != nil && m[1] != written {
+		m := nameSuffix.FindStringSubmatch(strings.TrimPrefix(name, namePrefix(cluster)))
+		if m != nil && m[1] != written {
 			older = append(older, name)
 		}
 	}

@@ -30,7 +30,8 @@ func names(t *testing.T, d Directory) (all []string) {
 func TestPrune(t *testing.T) {
 	id := func(day rune) string { return "2026010" + string(day) + "T000000Z-abcdef" }
 	foreign := []string{
-		"notes.txt", FileName("OTHER", id('0'), false), FileName("C", id('0'), false) + ".copy", "cairn-C-before-the-final.backup", "old-" + FileName("C", id('0'), true),
+		"notes.txt", FileName("OTHER", id('0'), false), FileName("C", id('0'), false) + ".copy",
+		"cairn-C-before-the-final.backup", "old-" + FileName("C", id('0'), true),
 	}
 	for name, tt := range map[string]struct {
 		keep              int
@@ -58,12 +59,15 @@ func TestPrune(t *testing.T) {
 				}
 			}
 			catalog := controller.Backups{Entries: []controller.Backup{
-				{ID: id(tt.complete), Destination: d.URL(), Encrypted: tt.complete == '2'}, {ID: id('3'), Destination: d.URL(), Lost: 1}, {ID: "downloaded"},
+				{ID: id(tt.complete), Destination: d.URL(), Encrypted: tt.complete == '2'},
+				{ID: id('3'), Destination: d.URL(), Lost: 1},
+				{ID: "downloaded"},
 			}}
 			if err := prune(t.Context(), Schedule{To: d, Keep: tt.keep}, "C", catalog, id(tt.written)); err != nil {
 				t.Fatal(err)
 			}
-			if slices.Sort(want); !slices.Equal(names(t, d), want) {
+			slices.Sort(want)
+			if !slices.Equal(names(t, d), want) {
 				t.Errorf("the directory has %q, not %q", names(t, d), want)
 			}
 		})
@@ -82,7 +86,8 @@ func TestDirectory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := d.Upload(t.Context(), "broken", io.MultiReader(strings.NewReader("half"), iotest.ErrReader(errBroken))); !errors.Is(err, errBroken) {
+	if err := d.Upload(t.Context(),
+		"broken", io.MultiReader(strings.NewReader("half"), iotest.ErrReader(errBroken))); !errors.Is(err, errBroken) {
 		t.Errorf("an upload of a broken stream: %v", err)
 	}
 	if err := d.Upload(t.Context(), "whole", strings.NewReader("content")); err != nil {

@@ -255,7 +255,8 @@ func (r *receiver) Read(p []byte) (int, error) {
 		return 0, r.err
 	}
 	n, err := r.in.Read(p[:min(len(p), r.left)])
-	if r.left -= n; err != nil {
+	r.left -= n
+	if err != nil {
 		r.err = broken(err)
 	}
 	return n, r.err
@@ -266,7 +267,9 @@ func (r *receiver) nextFrame() error {
 	if _, err := io.ReadFull(r.in, header[:]); err != nil {
 		return broken(err)
 	}
-	switch typ, length := header[0], binary.BigEndian.Uint32(header[1:]); {
+	typ := header[0]
+	length := binary.BigEndian.Uint32(header[1:])
+	switch {
 	case typ == frameData && length <= bufferSize:
 		r.left = int(length)
 		return nil

@@ -58,11 +58,13 @@ func FuzzStream(f *testing.F) {
 			got, err := receivePart(in)
 			if err == nil {
 				if !bytes.Equal(got, content) {
-					t.Fatalf("%d of %d bytes yield a part of %d bytes, not %d", length, len(frames), len(got), len(content))
+					t.Fatalf("%d of %d bytes yield a part of %d bytes, not %d",
+						length, len(frames), len(got), len(content))
 				}
 				_, err = receivePart(in)
 			}
-			if whole := length == len(frames); whole && fsm.AsError(err).Leader != "n1" || !whole && !errors.Is(err, errBroken) {
+			whole := length == len(frames)
+			if whole && fsm.AsError(err).Leader != "n1" || !whole && !errors.Is(err, errBroken) {
 				t.Fatalf("%d of %d bytes end with %v", length, len(frames), err)
 			}
 		}

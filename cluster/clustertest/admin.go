@@ -93,7 +93,8 @@ var tasks = []task{
 	{"rotate the team's token", func(ctx context.Context, o Admin, node int, c *lifecycle) (string, error) {
 		token, err := o.RotateToken(ctx, node, c.hunt, "renew")
 		if err == nil {
-			c.oldTeam, c.team = c.team, token
+			c.oldTeam = c.team
+			c.team = token
 		}
 		return done, err
 	}, done, true},
@@ -160,9 +161,11 @@ func switchTask(state string) task {
 }
 
 func disqualify(on bool) task {
-	return task{fmt.Sprint("disqualify ", on), func(ctx context.Context, o Admin, node int, c *lifecycle) (string, error) {
-		return done, o.Disqualify(ctx, node, c.hunt, on)
-	}, done, false}
+	return task{
+		fmt.Sprint("disqualify ", on), func(ctx context.Context, o Admin, node int, c *lifecycle) (string, error) {
+			return done, o.Disqualify(ctx, node, c.hunt, on)
+		}, done, false,
+	}
 }
 
 func countTask(want string) task {
@@ -180,7 +183,8 @@ func listTask(what, want string) task {
 
 func smallHunt(id fsm.HuntID) []byte {
 	doc, err := json.Marshal(map[string]any{
-		"id": id, "title": "Small", "attempts": map[string]any{"cooldown": "none"}, "clock": map[string]any{"start": "team"},
+		"id": id, "title": "Small", "attempts": map[string]any{"cooldown": "none"},
+		"clock": map[string]any{"start": "team"},
 		"clues": []any{map[string]any{"id": AdminClue, "title": "A clue", "points": 5, "answers": []string{right}}},
 	})
 	if err != nil {
@@ -223,8 +227,10 @@ func (c *client) runLifecycle(ctx context.Context, o Admin, hunt fsm.HuntID) {
 		default:
 			op.Outcome = Unexpected
 		}
-		op.Return, op.Code = c.log.Now(), got
-		if c.log.Add(op); !wanted {
+		op.Return = c.log.Now()
+		op.Code = got
+		c.log.Add(op)
+		if !wanted {
 			return
 		}
 	}

@@ -38,7 +38,9 @@ type fakeHunt struct {
 }
 
 func newFakeAdmin(bug string) *fakeAdmin {
-	return &fakeAdmin{bug: bug, rng: rand.New(rand.NewPCG(1, 1)), hunts: map[fsm.HuntID]*fakeHunt{}, tokens: map[string]*fakeHunt{}}
+	return &fakeAdmin{
+		bug: bug, rng: rand.New(rand.NewPCG(1, 1)), hunts: map[fsm.HuntID]*fakeHunt{}, tokens: map[string]*fakeHunt{},
+	}
 }
 
 // do runs call on a hunt, and drops one response in nine. A fixed period could hit the same task
@@ -225,7 +227,8 @@ func TestOrganizers(t *testing.T) {
 		t.Errorf("only %d hunts were deleted in %d tasks", ends, len(ops))
 	}
 	for _, bug := range []string{
-		"deletes nothing", "keeps the teams of a deleted hunt", "accepts answers while paused", "does not rotate tokens",
+		"deletes nothing", "keeps the teams of a deleted hunt", "accepts answers while paused",
+		"does not rotate tokens",
 		"ignores disqualification", "forgets keys", "lists disqualified teams", "honors revoked tokens",
 		"accepts answers before the start", "starts twice", "moves the start",
 	} {

@@ -69,10 +69,13 @@ func RecordBackup(log *Log, node int, create func(io.Writer) error) error {
 	op := Op{Kind: Backup, Node: node, Call: log.Now(), Outcome: OK}
 	var archive bytes.Buffer
 	err := create(&archive)
-	if op.Return = log.Now(); err != nil {
-		op.Outcome, op.Text = NotApplied, err.Error()
+	op.Return = log.Now()
+	if err != nil {
+		op.Outcome = NotApplied
+		op.Text = err.Error()
 	} else if a, err := ReadArchive(archive.Bytes()); err != nil {
-		op.Outcome, op.Text = Unexpected, err.Error()
+		op.Outcome = Unexpected
+		op.Text = err.Error()
 	} else {
 		op.Holds = append(a.Keys(), a.Files...)
 	}
@@ -93,7 +96,9 @@ func checkBackups(h *history) (findings []string) {
 				continue
 			}
 			if _, found := slices.BinarySearch(holds, op.Key); !found {
-				findings = append(findings, fmt.Sprintf("the backup that began at %v lacks %s %s of team %s, acknowledged at %v", b.Call, op.Kind, op.Key, op.Team, op.Return))
+				findings = append(findings,
+					fmt.Sprintf("the backup that began at %v lacks %s %s of team %s, acknowledged at %v",
+						b.Call, op.Kind, op.Key, op.Team, op.Return))
 			}
 		}
 	}

@@ -19,22 +19,27 @@ func checkPoints(e *history) (findings []string) {
 		if op.Outcome != OK || op.Kind != ReadBoard && op.Kind != FinalBoard {
 			continue
 		}
-		total := int64(0)
+		var total int64
 		for _, row := range op.Board {
 			total += row.Score
 		}
-		least, most := int64(0), int64(0)
+		var least int64
+		var most int64
 		for _, a := range awards {
 			switch {
 			case a.acked < op.Call:
-				least, most = least+a.points, most+a.points
+				least = least + a.points
+				most = most + a.points
 			case a.called <= op.Return:
-				least, most = least+min(a.points, 0), most+max(a.points, 0)
+				least = least + min(a.points, 0)
+				most = most + max(a.points, 0)
 			}
 		}
 		if total < least || total > most {
-			findings = append(findings, fmt.Sprintf("the board from node %d at %v totals %d points, but the writes before and during the read allow only %d to %d",
-				op.Node, op.Return, total, least, most))
+			findings = append(findings, fmt.Sprintf(
+				"the board from node %d at %v totals %d points, but the writes before and during the read allow only %d to %d",
+				op.Node, op.Return, total, least, most,
+			))
 		}
 	}
 	return findings
@@ -57,7 +62,8 @@ func checkListed(e *history) (findings []string) {
 		counts := func(s span) bool { return s.from < op.Call-op.Age && op.Return < s.to }
 		for _, team := range e.teams {
 			if n := rows[team]; n > 1 || n == 0 && slices.ContainsFunc(solves[team], counts) {
-				findings = append(findings, fmt.Sprintf("the %s from node %d at %v lists %s %d times", op.Kind, op.Node, op.Return, team, n))
+				findings = append(findings, fmt.Sprintf("the %s from node %d at %v lists %s %d times",
+					op.Kind, op.Node, op.Return, team, n))
 			}
 		}
 	}
@@ -101,7 +107,8 @@ func (e *history) awards() (out []award) {
 			a := award{called: attempts[0].Call, acked: e.end, points: kept[key].Points}
 			for _, op := range attempts {
 				if op.Outcome == OK {
-					a.acked, a.points = min(a.acked, op.Return), op.Result.Points
+					a.acked = min(a.acked, op.Return)
+					a.points = op.Result.Points
 				}
 			}
 			if a.points > 0 {
@@ -126,7 +133,8 @@ func checkBoard(e *history) (findings []string) {
 		case op.Outcome != OK:
 			findings = append(findings, fmt.Sprintf("node %d did not return the final board: %s", op.Node, op.Text))
 		case !slices.Equal(op.Board, want):
-			findings = append(findings, fmt.Sprintf("the final board of node %d does not match the histories: %s", op.Node, difference(op.Board, want)))
+			findings = append(findings, fmt.Sprintf("the final board of node %d does not match the histories: %s",
+				op.Node, difference(op.Board, want)))
 		}
 	}
 	if boards == 0 {
@@ -141,7 +149,8 @@ func (e *history) board() (rows []Row) {
 	lastScore := map[fsm.TeamID]fsm.Time{}
 	for _, team := range e.teams {
 		if row, at := standing(team, e.timeline(team)); row.Solves > 0 || row.Score != 0 {
-			rows, lastScore[team] = append(rows, row), cmp.Or(at, math.MaxInt64)
+			rows = append(rows, row)
+			lastScore[team] = cmp.Or(at, math.MaxInt64)
 		}
 	}
 	before := func(a, b Row) int {

@@ -82,7 +82,8 @@ func (c *client) change(ctx context.Context, player int) {
 			outcome := c.call(op, func(ctx context.Context, op *Op) error {
 				effect, err := c.cluster.Change(ctx, op.Node, op.Team, *op.Request)
 				if err == nil {
-					op.Effect, newest[op.Team] = &effect, max(newest[op.Team], effect.ID)
+					op.Effect = &effect
+					newest[op.Team] = max(newest[op.Team], effect.ID)
 				}
 				return err
 			})
@@ -142,7 +143,8 @@ func (s teamState) change(r *Request) (teamState, Effect, string) {
 	if i := slices.IndexFunc(s.adjustments, func(a adjustment) bool { return a.Key == r.Key }); i >= 0 {
 		return s, Effect{ID: i + 1, Score: s.adjustments[i].score}, ""
 	}
-	a, id := adjustment{Request: *r}, len(s.adjustments)+1
+	a := adjustment{Request: *r}
+	id := len(s.adjustments) + 1
 	if !s.adjust(&a, id, 1) {
 		return s, Effect{}, fsm.Conflict.String()
 	}
@@ -165,7 +167,8 @@ func (s teamState) takeHint(r *Request) (teamState, Effect, string) {
 		c.hint.Cost = hintCost
 	}
 	s.score -= c.hint.Cost
-	c.hintKey, c.hint.Score = r.Key, s.score
+	c.hintKey = r.Key
+	c.hint.Score = s.score
 	return s, c.hint, ""
 }
 
@@ -178,7 +181,8 @@ func (s teamState) skip(r *Request) (teamState, Effect, string) {
 		return s, Effect{Score: s.score}, ""
 	}
 	s.score -= skipCost
-	c.skipKey, c.skip = r.Key, Effect{Cost: skipCost, Score: s.score}
+	c.skipKey = r.Key
+	c.skip = Effect{Cost: skipCost, Score: s.score}
 	return s, c.skip, ""
 }
 
@@ -216,14 +220,19 @@ func (s *teamState) adjust(a *adjustment, id, sign int) bool {
 	case solves == c.solved, a.Detail == "solve" && sign < 0 && c.solvedBy != id:
 		return false
 	case solves:
-		c.solved, c.solvedBy = true, a.solvedBy
+		c.solved = true
+		c.solvedBy = a.solvedBy
 		if sign > 0 {
 			c.solvedBy = id
 		}
-		s.score, s.solves = s.score+points[i], s.solves+1
+		s.score = s.score + points[i]
+		s.solves = s.solves + 1
 	default:
-		a.solvedBy, c.solved, c.solvedBy = c.solvedBy, false, 0
-		s.score, s.solves = s.score-points[i], s.solves-1
+		a.solvedBy = c.solvedBy
+		c.solved = false
+		c.solvedBy = 0
+		s.score = s.score - points[i]
+		s.solves = s.solves - 1
 	}
 	return true
 }

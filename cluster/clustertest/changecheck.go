@@ -36,24 +36,31 @@ func (e *history) changeOperations(team fsm.TeamID) (out []porcupine.Operation) 
 		recorded[entry.identity()] = true
 	}
 	for identity, ops := range e.changes[team] {
-		unknown, acknowledged := map[string]*Op{}, map[string]bool{} // by key
+		unknown := map[string]*Op{}
+		acknowledged := map[string]bool{} // by key
 		for _, op := range ops {
-			key, call := op.Request.Key, op.Call
+			key := op.Request.Key
+			call := op.Call
 			if op.Outcome == Unknown && unknown[key] == nil {
 				unknown[key] = op
 			}
 			if confirmed(op) && !acknowledged[key] {
-				if acknowledged[key] = true; unknown[key] != nil {
+				acknowledged[key] = true
+				if unknown[key] != nil {
 					call = unknown[key].Call
 				}
 			}
 			if op.Outcome == OK || op.Outcome == Rejected {
-				out = append(out, porcupine.Operation{ClientId: op.Client, Input: modelOp{op: op}, Call: int64(call), Return: int64(op.Return)})
+				out = append(out, porcupine.Operation{
+					ClientId: op.Client, Input: modelOp{op: op}, Call: int64(call), Return: int64(op.Return),
+				})
 			}
 		}
 		for key, op := range unknown {
 			if recorded[identity] && !acknowledged[key] {
-				out = append(out, porcupine.Operation{ClientId: op.Client, Input: modelOp{op: op}, Call: int64(op.Call), Return: int64(e.end)})
+				out = append(out, porcupine.Operation{
+					ClientId: op.Client, Input: modelOp{op: op}, Call: int64(op.Call), Return: int64(e.end),
+				})
 			}
 		}
 	}
@@ -66,10 +73,12 @@ func (e *history) checkTimeline(team fsm.TeamID, results []Result) (findings []s
 	report := func(format string, args ...any) {
 		findings = append(findings, fmt.Sprintf("%s: ", team)+fmt.Sprintf(format, args...))
 	}
-	counts, score := map[string]int{}, int64(0)
+	counts := map[string]int{}
+	var score int64
 	var submissions []Entry
 	for i, entry := range e.timeline(team) {
-		if score += entry.Points; score != entry.Score {
+		score += entry.Points
+		if score != entry.Score {
 			report("entry %d of the timeline has the score %d, but the points add up to %d", i+1, entry.Score, score)
 			score = entry.Score
 		}
@@ -86,7 +95,9 @@ func (e *history) checkTimeline(team fsm.TeamID, results []Result) (findings []s
 		if counts[identity] > 1 {
 			report("%s was counted %d times", identity, counts[identity])
 		}
-		if !slices.ContainsFunc(e.changes[team][identity], func(op *Op) bool { return confirmed(op) || op.Outcome == Unknown }) {
+		if !slices.ContainsFunc(e.changes[team][identity], func(op *Op) bool {
+			return confirmed(op) || op.Outcome == Unknown
+		}) {
 			report("%s is recorded, but no request for it can have been applied", identity)
 		}
 	}
@@ -124,7 +135,8 @@ func (e *history) changeAwards(team fsm.TeamID) (out []award) {
 // standing computes a team's row from its timeline, and the time of its last own solve that still
 // stands, which breaks ties. That time is zero if there is none.
 func standing(team fsm.TeamID, timeline []Entry) (row Row, lastScore fsm.Time) {
-	solves, revoked := map[fsm.ClueID]Entry{}, map[int]Entry{}
+	solves := map[fsm.ClueID]Entry{}
+	revoked := map[int]Entry{}
 	row.Team = team
 	for _, e := range timeline {
 		row.Score += e.Points

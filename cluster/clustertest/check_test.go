@@ -23,34 +23,57 @@ func audited(ops []Op, results ...Result) []Op {
 	e := &history{histories: map[fsm.TeamID][]*Op{"a": {{Outcome: OK, Timeline: timeline}}}, teams: []fsm.TeamID{"a"}}
 	for n := range 3 {
 		ops = append(
-			ops, Op{Node: n, Kind: History, Team: "a", Outcome: OK, Results: results, Timeline: timeline, Call: 100 * time.Second, Return: 101 * time.Second},
-			Op{Node: n, Kind: FinalBoard, Outcome: OK, Board: e.board(), Call: 100 * time.Second, Return: 101 * time.Second},
+			ops, Op{
+				Node: n, Kind: History, Team: "a", Outcome: OK, Results: results, Timeline: timeline,
+				Call: 100 * time.Second, Return: 101 * time.Second,
+			},
+			Op{
+				Node: n, Kind: FinalBoard, Outcome: OK, Board: e.board(), Call: 100 * time.Second,
+				Return: 101 * time.Second,
+			},
 		)
 	}
-	return append(ops, Op{Kind: Hashes, Outcome: OK, Hashes: []Hash{{0, "a", "x"}, {0, "b", "x"}}, Call: 102 * time.Second, Return: 103 * time.Second})
+	return append(ops, Op{
+		Kind: Hashes, Outcome: OK, Hashes: []Hash{{0, "a", "x"}, {0, "b", "x"}}, Call: 102 * time.Second,
+		Return: 103 * time.Second,
+	})
 }
 
 // TestCheckersOnHandwrittenHistories covers violations that depend on timing, which the fake
 // cluster does not produce.
 func TestCheckersOnHandwrittenHistories(t *testing.T) {
-	solved := Result{Number: 1, Key: "k", Clue: "free", Answer: right, Verdict: "correct", At: 5, Version: 1, Points: points[free], Score: points[free], Solves: 1}
+	solved := Result{
+		Number: 1, Key: "k", Clue: "free", Answer: right, Verdict: "correct", At: 5, Version: 1, Points: points[free],
+		Score: points[free], Solves: 1,
+	}
 	again := solved
 	again.Replayed = true
 	submit := func(from, to time.Duration, r *Result, o Outcome) Op {
-		return Op{Kind: Submit, Team: "a", Clue: "free", Answer: right, Key: "k", Call: from, Return: to, Outcome: o, Result: r}
+		return Op{
+			Kind: Submit, Team: "a", Clue: "free", Answer: right, Key: "k", Call: from, Return: to,
+			Outcome: o, Result: r,
+		}
 	}
 	board := func(from time.Duration, rows ...Row) Op {
 		return Op{Kind: ReadBoard, Outcome: OK, Call: from, Return: from + 1, Board: rows}
 	}
 	hunt := func(kind Kind, at time.Duration, version uint64, number int) Op {
-		return Op{Kind: kind, Outcome: OK, Version: version, BaseVersion: version - 1, Number: number, Call: at, Return: at + 1}
+		return Op{
+			Kind: kind, Outcome: OK, Version: version, BaseVersion: version - 1, Number: number, Call: at,
+			Return: at + 1,
+		}
 	}
 	table := func(at time.Duration, node, life int, version uint64, epochs ...uint64) Op {
-		return Op{Kind: ReadTable, Node: node, Outcome: OK, Call: at, Return: at + 1, Table: &Table{life, version, epochs}}
+		return Op{
+			Kind: ReadTable, Node: node, Outcome: OK, Call: at, Return: at + 1, Table: &Table{life, version, epochs},
+		}
 	}
 	one := Row{1, "a", points[free], 1, 5}
 	judged := func(answer string, version uint64) Result {
-		return Result{Number: 1, Key: "k", Clue: "dated-1", Answer: answer, Verdict: "correct", At: 5, Version: version, Points: points[dated], Score: points[dated], Solves: 1}
+		return Result{
+			Number: 1, Key: "k", Clue: "dated-1", Answer: answer, Verdict: "correct", At: 5, Version: version,
+			Points: points[dated], Score: points[dated], Solves: 1,
+		}
 	}
 	dates := func(r Result) []Op { // version 2 comes from an edit whose response was lost
 		op := submit(20, 21, &r, OK)
@@ -72,26 +95,48 @@ func TestCheckersOnHandwrittenHistories(t *testing.T) {
 		"a write reported as not applied is visible before its retry": {"linear", audited([]Op{
 			submit(1, 2, nil, NotApplied), board(3, one), submit(5, 6, &again, OK),
 		}, solved)},
-		"the points go to another team":                           {"linear", audited([]Op{submit(1, 2, &solved, OK), board(3, Row{1, "b", points[free], 1, 5})}, solved)},
-		"points appear and disappear":                             {"linear", audited([]Op{submit(1, 20, &solved, OK), board(3, one), board(5)}, solved)},
-		"valid history with an edit of unknown outcome":           {"", audited(dates(lost), lost)},
-		"a wrong answer is accepted under an unobserved version":  {"linear", audited(dates(never), never)},
-		"a submission is judged by a version that does not exist": {"versions", audited([]Op{submit(1, 2, &phantom, OK), hunt(ReadHunt, 4, 1, 0)}, phantom)},
+		"the points go to another team": {
+			"linear", audited([]Op{submit(1, 2, &solved, OK), board(3, Row{1, "b", points[free], 1, 5})}, solved),
+		},
+		"points appear and disappear": {
+			"linear", audited([]Op{submit(1, 20, &solved, OK), board(3, one), board(5)}, solved),
+		},
+		"valid history with an edit of unknown outcome":          {"", audited(dates(lost), lost)},
+		"a wrong answer is accepted under an unobserved version": {"linear", audited(dates(never), never)},
+		"a submission is judged by a version that does not exist": {
+			"versions", audited([]Op{submit(1, 2, &phantom, OK), hunt(ReadHunt, 4, 1, 0)}, phantom),
+		},
 
-		"an edit is lost":                          {"versions", audited([]Op{hunt(ReadHunt, 1, 1, 0), hunt(Edit, 3, 2, 1), hunt(ReadHunt, 9, 1, 0)})},
-		"the table regresses after a full restart": {"table", audited([]Op{table(1, 0, 1, 50, 9), table(99, 0, 2, 3, 1), table(99, 1, 2, 3, 1)})},
-		"one table version has two contents":       {"table", audited([]Op{table(1, 0, 1, 3, 1), table(1, 1, 1, 3, 2)})},
-		"valid history of a table that grows":      {"", audited([]Op{table(1, 0, 1, 3, 1), table(3, 0, 1, 4, 2, 2), hunt(ReadHunt, 4, 1, 0)})},
-		"the table loses a partition":              {"table", audited([]Op{table(1, 0, 1, 3, 1, 1), table(3, 0, 1, 4, 2)})},
-		"only one replica reports a hash":          {"hashes", append(audited(nil), Op{Kind: Hashes, Outcome: OK, Hashes: []Hash{{0, "a", "x"}}})},
-		"an internal error":                        {"responses", audited([]Op{{Kind: ReadTeam, Team: "a", Outcome: Unknown, Code: "internal", Call: 1, Return: 2}})},
+		"an edit is lost": {
+			"versions", audited([]Op{hunt(ReadHunt, 1, 1, 0), hunt(Edit, 3, 2, 1), hunt(ReadHunt, 9, 1, 0)}),
+		},
+		"the table regresses after a full restart": {
+			"table", audited([]Op{table(1, 0, 1, 50, 9), table(99, 0, 2, 3, 1), table(99, 1, 2, 3, 1)}),
+		},
+		"one table version has two contents": {
+			"table", audited([]Op{table(1, 0, 1, 3, 1), table(1, 1, 1, 3, 2)}),
+		},
+		"valid history of a table that grows": {
+			"", audited([]Op{table(1, 0, 1, 3, 1), table(3, 0, 1, 4, 2, 2), hunt(ReadHunt, 4, 1, 0)}),
+		},
+		"the table loses a partition": {
+			"table", audited([]Op{table(1, 0, 1, 3, 1, 1), table(3, 0, 1, 4, 2)}),
+		},
+		"only one replica reports a hash": {
+			"hashes", append(audited(nil), Op{Kind: Hashes, Outcome: OK, Hashes: []Hash{{0, "a", "x"}}}),
+		},
+		"an internal error": {
+			"responses",
+			audited([]Op{{Kind: ReadTeam, Team: "a", Outcome: Unknown, Code: "internal", Call: 1, Return: 2}}),
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			results := Check(tt.ops, "")
 			if all := Findings(results); tt.by == "" && len(all) > 0 {
 				t.Errorf("unexpected findings: %q", all)
 			}
-			if i := slices.IndexFunc(results, func(v CheckResult) bool { return v.Checker == tt.by }); tt.by != "" && len(results[i].Findings) == 0 {
+			i := slices.IndexFunc(results, func(v CheckResult) bool { return v.Checker == tt.by })
+			if tt.by != "" && len(results[i].Findings) == 0 {
 				t.Errorf("%s found nothing; all findings: %q", tt.by, Findings(results))
 			}
 		})
@@ -104,7 +149,9 @@ type expiringKeys struct {
 	seen map[string]time.Time
 }
 
-func (f *expiringKeys) Submit(ctx context.Context, n int, id fsm.TeamID, clue fsm.ClueID, answer, key string) (Result, error) {
+func (f *expiringKeys) Submit(
+	ctx context.Context, n int, id fsm.TeamID, clue fsm.ClueID, answer, key string,
+) (Result, error) {
 	f.mu.Lock()
 	if f.seen[key].IsZero() {
 		f.seen[key] = time.Now()

@@ -25,7 +25,9 @@ func TestDocumentIsAHunt(t *testing.T) {
 		}
 		m := document.NewMatcher(doc)
 		for i, id := range clueIDs {
-			for _, answer := range []string{right, codes[0], codes[1], datedAnswer(number), datedAnswer(number + 1), "wrong ab"} {
+			for _, answer := range []string{
+				right, codes[0], codes[1], datedAnswer(number), datedAnswer(number + 1), "wrong ab",
+			} {
 				want := differs
 				if (&history{numbers: map[uint64]int{1: number}}).matchOf(i, answer, 1) == matches {
 					want = matches
@@ -34,7 +36,8 @@ func TestDocumentIsAHunt(t *testing.T) {
 				m.Match(&s)
 				got := s.Match
 				if (got == game.Correct) != (want == matches) {
-					t.Errorf("document %d, clue %s, %q: the matcher returns %v, the model %v", number, id, answer, got, want)
+					t.Errorf("document %d, clue %s, %q: the matcher returns %v, the model %v",
+						number, id, answer, got, want)
 				}
 			}
 		}
@@ -46,7 +49,10 @@ func TestLogIsReadBack(t *testing.T) {
 	var text bytes.Buffer
 	log := NewLog(time.Now(), &text)
 	over := log.Fault("power loss")
-	log.Add(Op{Kind: Submit, Outcome: OK, Team: "a", Key: "k", Result: &Result{Number: 1, Verdict: "correct", At: fsm.Time(12345)}})
+	log.Add(Op{
+		Kind: Submit, Outcome: OK, Team: "a", Key: "k",
+		Result: &Result{Number: 1, Verdict: "correct", At: fsm.Time(12345)},
+	})
 	log.Add(Op{Kind: ReadTeam, Outcome: OK, Team: "a", State: &State{Score: 3, Clues: []ClueState{{"free", 1, true}}}})
 	over()
 	over()
@@ -70,7 +76,8 @@ func TestLogIsReadBack(t *testing.T) {
 func TestOutcomes(t *testing.T) {
 	for kind, want := range map[fsm.Kind]Outcome{
 		fsm.OutcomeUnknown: Unknown, fsm.Internal: Unknown, fsm.Unavailable: NotApplied, fsm.Overloaded: NotApplied,
-		fsm.ClueLocked: Rejected, fsm.AttemptsExhausted: Rejected, fsm.NotFound: Unexpected, fsm.KeyReused: Unexpected, fsm.Unauthenticated: Unexpected,
+		fsm.ClueLocked: Rejected, fsm.AttemptsExhausted: Rejected, fsm.NotFound: Unexpected, fsm.KeyReused: Unexpected,
+		fsm.Unauthenticated: Unexpected,
 	} {
 		if got, code := OutcomeOf(fsm.Errorf(kind, "x")); got != want || code != kind.String() {
 			t.Errorf("%v: %v (%s), want %v", kind, got, code, want)
@@ -100,17 +107,24 @@ func TestSummary(t *testing.T) {
 	if got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
-	if by := Tallies(ops); len(by) != 2 || by[Submit] != (Tally{Ops: 5, Acked: 5}) || by[ReadTeam] != (Tally{Ops: 1, Unknown: 1}) {
+	by := Tallies(ops)
+	if len(by) != 2 || by[Submit] != (Tally{Ops: 5, Acked: 5}) || by[ReadTeam] != (Tally{Ops: 1, Unknown: 1}) {
 		t.Errorf("by workload: %+v", by)
 	}
-	if missing := (Minimums{Acked: 6, Under: 1, Faults: 2}).Missing(got); len(missing) != 1 || !strings.Contains(missing[0], "5 submissions acknowledged,") {
+	missing := (Minimums{Acked: 6, Under: 1, Faults: 2}).Missing(got)
+	if len(missing) != 1 || !strings.Contains(missing[0], "5 submissions acknowledged,") {
 		t.Errorf("missing: %q", missing)
 	}
 }
 
 // TestMissingAuditIsReported checks that a history without an audit fails.
 func TestMissingAuditIsReported(t *testing.T) {
-	ops := []Op{{Kind: Submit, Outcome: OK, Team: "a", Key: "k", Clue: "free", Answer: "x", Result: &Result{Number: 1, Verdict: "incorrect", Attempts: 1}}}
+	ops := []Op{
+		{
+			Kind: Submit, Outcome: OK, Team: "a", Key: "k", Clue: "free", Answer: "x",
+			Result: &Result{Number: 1, Verdict: "incorrect", Attempts: 1},
+		},
+	}
 	found := strings.Join(Findings(Check(ops, "")), "\n")
 	for _, want := range []string{"durable: a: no node returned", "board: the final board was not read"} {
 		if !strings.Contains(found, want) {

@@ -24,7 +24,8 @@ func checkDurable(e *history) (findings []string) {
 			case read.Outcome != OK:
 				report("%s: node %d did not return its final history: %s", team, read.Node, read.Text)
 			case !slices.Equal(read.Results, first) || !slices.Equal(read.Timeline, e.timeline(team)):
-				report("%s: the history on node %d differs from that on node %d", team, read.Node, e.histories[team][0].Node)
+				report("%s: the history on node %d differs from that on node %d",
+					team, read.Node, e.histories[team][0].Node)
 			}
 		}
 		findings = append(findings, checkSequence(team, first)...)
@@ -44,11 +45,13 @@ func checkSequence(team fsm.TeamID, results []Result) (findings []string) {
 			findings = append(findings, fmt.Sprintf("%s: submission %d has the number %d", team, i+1, r.Number))
 		}
 		if before, twice := seen[r.Key]; twice {
-			findings = append(findings, fmt.Sprintf("%s: %s was counted twice, as %d and %d", team, r.Key, before, r.Number))
+			findings = append(findings, fmt.Sprintf("%s: %s was counted twice, as %d and %d",
+				team, r.Key, before, r.Number))
 		}
 		seen[r.Key] = r.Number
 		if r.At < last {
-			findings = append(findings, fmt.Sprintf("%s: submission %d (%s) has time %v, before its predecessor's %v", team, r.Number, r.Key, r.At, last))
+			findings = append(findings, fmt.Sprintf("%s: submission %d (%s) has time %v, before its predecessor's %v",
+				team, r.Number, r.Key, r.At, last))
 		}
 		last = r.At
 	}
@@ -78,7 +81,8 @@ func (e *history) compare(team fsm.TeamID, results []Result) (findings []string)
 			}
 		}
 		if found && (r.Clue != attempts[0].Clue || r.Answer != attempts[0].Answer) {
-			report("%s: %s is recorded as %q for %s, but was sent as %q for %s", team, key, r.Answer, r.Clue, attempts[0].Answer, attempts[0].Clue)
+			report("%s: %s is recorded as %q for %s, but was sent as %q for %s",
+				team, key, r.Answer, r.Clue, attempts[0].Answer, attempts[0].Clue)
 		}
 		if found && !mayBeApplied {
 			report("%s: %s is recorded, but every attempt was reported as not applied", team, key)
@@ -117,7 +121,8 @@ func checkOnce(e *history) (findings []string) {
 			}
 			for _, a := range e.attempts[team][key] {
 				if first != nil && a.Outcome == Rejected && a.Call > first.Return {
-					report("%s: %s was rejected (%s) at %v, after it was acknowledged at %v", team, key, a.Code, a.Call, first.Return)
+					report("%s: %s was rejected (%s) at %v, after it was acknowledged at %v",
+						team, key, a.Code, a.Call, first.Return)
 				}
 			}
 		}

@@ -37,7 +37,10 @@ type fakeTeam struct {
 }
 
 func newFakeCluster(bug string) *fakeCluster {
-	return &fakeCluster{bug: bug, slow: func() { time.Sleep(3 * time.Millisecond) }, teams: map[fsm.TeamID]*fakeTeam{}, version: 1, clock: 1000}
+	return &fakeCluster{
+		bug: bug, slow: func() { time.Sleep(3 * time.Millisecond) }, teams: map[fsm.TeamID]*fakeTeam{},
+		version: 1, clock: 1000,
+	}
 }
 
 // enter starts a call and counts it, so that a bug can affect every nth one.
@@ -59,7 +62,9 @@ func (t *fakeCluster) team(id fsm.TeamID) *fakeTeam {
 
 func (t *fakeCluster) Nodes() int { return 3 }
 
-func (t *fakeCluster) Submit(_ context.Context, _ int, id fsm.TeamID, clue fsm.ClueID, answer, key string) (Result, error) {
+func (t *fakeCluster) Submit(
+	_ context.Context, _ int, id fsm.TeamID, clue fsm.ClueID, answer, key string,
+) (Result, error) {
 	defer t.enter()()
 	team := t.team(id)
 	if clue == "" {
@@ -74,7 +79,10 @@ func (t *fakeCluster) Submit(_ context.Context, _ int, id fsm.TeamID, clue fsm.C
 		return r, nil
 	}
 	if t.has("loses submissions", 50) {
-		return Result{Number: team.state.recorded + 1, Key: key, Clue: clue, Verdict: "incorrect", Attempts: 1, Version: t.version, At: t.clock}, nil
+		return Result{
+			Number: team.state.recorded + 1, Key: key, Clue: clue, Verdict: "incorrect", Attempts: 1,
+			Version: t.version, At: t.clock,
+		}, nil
 	}
 	i := clueIndex(clue)
 	switch {
@@ -148,7 +156,10 @@ func (t *fakeCluster) Change(_ context.Context, _ int, id fsm.TeamID, r Request)
 		return effect, nil
 	}
 	t.clock++
-	entry := Entry{Type: r.Type, Detail: r.Detail, Clue: r.Clue, ID: effect.ID, At: t.clock, Points: next.score - before.score, Score: next.score}
+	entry := Entry{
+		Type: r.Type, Detail: r.Detail, Clue: r.Clue, ID: effect.ID, At: t.clock, Points: next.score - before.score,
+		Score: next.score,
+	}
 	switch r.Type {
 	case Adjust:
 		entry.Reason = r.Key
@@ -250,7 +261,8 @@ func (t *fakeCluster) Edit(_ context.Context, _, number int, onto uint64) (uint6
 
 func (t *fakeCluster) Table(context.Context, int) (Table, error) {
 	defer t.enter()()
-	if t.tables++; t.has("forgets its table", 10) {
+	t.tables++
+	if t.has("forgets its table", 10) {
 		t.tables = 1
 	}
 	return Table{Version: t.tables, Epochs: []uint64{t.tables}}, nil
@@ -289,7 +301,8 @@ func runWorkload(t *testing.T, c Cluster) []Op {
 	t.Helper()
 	w := Workload{
 		Seed: 7, Clients: 6, PerTeam: 3, Rounds: 2, Round: 20 * time.Second,
-		Pause: 50 * time.Millisecond, Timeout: time.Second, Editors: 2, Edits: 4 * time.Second, TablePoll: time.Second / 2, BoardPoll: time.Second,
+		Pause: 50 * time.Millisecond, Timeout: time.Second, Editors: 2, Edits: 4 * time.Second,
+		TablePoll: time.Second / 2, BoardPoll: time.Second,
 	}
 	log := NewLog(time.Now(), nil)
 	w.Run(t.Context(), c, log, w.Clients)

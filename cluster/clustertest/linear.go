@@ -42,7 +42,8 @@ func checkLinear(e *history, diagramDir string) (findings []string) {
 		}
 		text := fmt.Sprintf("%s: its %d operations are not linearizable", team, len(ops))
 		if result == porcupine.Unknown {
-			text = fmt.Sprintf("%s: no linearization of its %d operations was found within %v", team, len(ops), linearTimeout)
+			text = fmt.Sprintf("%s: no linearization of its %d operations was found within %v",
+				team, len(ops), linearTimeout)
 		}
 		if diagramDir != "" {
 			path := filepath.Join(diagramDir, string(team)+".html")
@@ -75,12 +76,15 @@ func (e *history) operations(team fsm.TeamID) (out []porcupine.Operation) {
 			if at := slices.IndexFunc(op.Board, func(r Row) bool { return r.Team == team }); at >= 0 {
 				row = op.Board[at]
 			}
-			out = append(out, porcupine.Operation{ClientId: op.Client, Input: modelOp{op: op, row: row}, Call: int64(op.Call), Return: int64(op.Return)})
+			out = append(out, porcupine.Operation{
+				ClientId: op.Client, Input: modelOp{op: op, row: row}, Call: int64(op.Call), Return: int64(op.Return),
+			})
 		}
 		rejected := op.Kind == Submit && op.Outcome == Rejected
 		if op.Team == team && (read || rejected) {
 			out = append(out, porcupine.Operation{
-				ClientId: op.Client, Input: modelOp{op: op, clue: clueIndex(op.Clue)}, Call: int64(op.Call - op.Age), Return: int64(op.Return),
+				ClientId: op.Client, Input: modelOp{op: op, clue: clueIndex(op.Clue)}, Call: int64(op.Call - op.Age),
+				Return: int64(op.Return),
 			})
 		}
 	}
@@ -91,13 +95,15 @@ func (e *history) operations(team fsm.TeamID) (out []porcupine.Operation) {
 // effect.
 func (e *history) submission(attempts []*Op, kept map[string]Result, key string) (porcupine.Operation, bool) {
 	merged := *attempts[0]
-	merged.Return, merged.Result = e.end, nil
+	merged.Return = e.end
+	merged.Result = nil
 	if i := slices.IndexFunc(attempts, func(a *Op) bool { return a.Outcome == OK || a.Outcome == Unknown }); i >= 0 {
 		merged.Call = attempts[i].Call // earlier attempts were reported as not applied
 	}
 	for _, a := range attempts {
 		if a.Outcome == OK && a.Return < merged.Return {
-			merged.Return, merged.Result = a.Return, a.Result
+			merged.Return = a.Return
+			merged.Result = a.Result
 		}
 	}
 	if r, ok := kept[key]; ok && merged.Result == nil {
@@ -109,5 +115,7 @@ func (e *history) submission(attempts []*Op, kept map[string]Result, key string)
 	merged.Outcome = OK
 	clue := clueIndex(merged.Clue)
 	m := modelOp{op: &merged, clue: clue, match: e.matchOf(clue, merged.Answer, merged.Result.Version)}
-	return porcupine.Operation{ClientId: merged.Client, Input: m, Call: int64(merged.Call), Return: int64(merged.Return)}, true
+	return porcupine.Operation{
+		ClientId: merged.Client, Input: m, Call: int64(merged.Call), Return: int64(merged.Return),
+	}, true
 }

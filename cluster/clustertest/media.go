@@ -105,7 +105,9 @@ func checkMedia(h *history) (findings []string) {
 	}
 	for _, op := range h.ops {
 		if op.Kind == Upload && op.Outcome == OK && !audited[op.Key] {
-			findings = append(findings, fmt.Sprintf("file %s of team %s was acknowledged at %v, but cannot be read at the end", op.Key, op.Team, op.Return))
+			findings = append(findings, fmt.Sprintf(
+				"file %s of team %s was acknowledged at %v, but cannot be read at the end", op.Key, op.Team, op.Return,
+			))
 		}
 	}
 	return findings

@@ -84,11 +84,13 @@ func (s teamState) submit(m modelOp) (teamState, Result) {
 	case c.solved:
 		r.Verdict = "already_solved"
 	case m.match == matches && m.clue == paired && c.part == "":
-		r.Verdict, c.part = "partial", m.op.Answer
+		r.Verdict = "partial"
+		c.part = m.op.Answer
 	case m.clue == paired && m.op.Answer == c.part:
 		r.Verdict = "duplicate"
 	case m.match == matches || m.match == unsure && m.op.Result.Verdict == "correct":
-		r.Verdict, r.Points = "correct", points[m.clue]
+		r.Verdict = "correct"
+		r.Points = points[m.clue]
 		c.solved = true
 		s.score += r.Points
 		s.solves++
@@ -99,7 +101,9 @@ func (s teamState) submit(m modelOp) (teamState, Result) {
 		c.attempts++
 		c.wrong += m.op.Answer + "\n"
 	}
-	r.Score, r.Solves, r.Attempts = s.score, s.solves, c.attempts
+	r.Score = s.score
+	r.Solves = s.solves
+	r.Attempts = c.attempts
 	return s, r
 }
 
@@ -119,7 +123,8 @@ func (s teamState) step(m modelOp) (bool, teamState) {
 	}
 	next, want := s.submit(m)
 	got := *m.op.Result
-	want.At, want.Version = got.At, got.Version // verified by other checkers
+	want.At = got.At
+	want.Version = got.Version // verified by other checkers
 	return got.same(want), next
 }
 
@@ -144,7 +149,8 @@ func (s teamState) shows(read *State) bool {
 		if !s.unlocked(i) {
 			continue
 		}
-		if n >= len(read.Clues) || read.Clues[n] != (ClueState{ID: id, Attempts: s.clues[i].attempts, Solved: s.clues[i].solved}) {
+		if n >= len(read.Clues) ||
+			read.Clues[n] != (ClueState{ID: id, Attempts: s.clues[i].attempts, Solved: s.clues[i].solved}) {
 			return false
 		}
 		n++

@@ -43,19 +43,39 @@ func On(mutant string) bool { return mutant == name }
 var Mutants = append(splitMutants, []Mutant{
 	{
 		"one-copy", "an upload is acknowledged when one replica has stored it",
-		[]Change{{"cluster/internal/blobs/upload.go", "	return holders > voters/2\n", "	return holders > voters/2 || holders > 0 && mutant.On(\"one-copy\")\n"}},
+		[]Change{
+			{
+				"cluster/internal/blobs/upload.go", "	return holders > voters/2\n",
+				"	return holders > voters/2 || holders > 0 && mutant.On(\"one-copy\")\n",
+			},
+		},
 	},
 	{
 		"no-file-catch-up", "voters change before the replicas have fetched their files",
-		[]Change{{"cluster/internal/blobs/catchup.go", "	if !needed {\n", "	if !needed || mutant.On(\"no-file-catch-up\") {\n"}},
+		[]Change{
+			{
+				"cluster/internal/blobs/catchup.go", "	if !needed {\n",
+				"	if !needed || mutant.On(\"no-file-catch-up\") {\n",
+			},
+		},
 	},
 	{
 		"unsynced-file", "an uploaded file is stored without fsync",
-		[]Change{{"store/blob/file.go", "	if w.store.isCache() {\n", "	if w.store.isCache() || mutant.On(\"unsynced-file\") {\n"}},
+		[]Change{
+			{
+				"store/blob/file.go", "	if w.store.isCache() {\n",
+				"	if w.store.isCache() || mutant.On(\"unsynced-file\") {\n",
+			},
+		},
 	},
 	{
 		"no-fsync", "the partitions' log is written without fsync",
-		[]Change{{"store/internal/journal/files.go", "	if !j.o.NoSync {\n		flags |= writeThrough", "	if !j.o.NoSync && !mutant.On(\"no-fsync\") {\n		flags |= writeThrough"}},
+		[]Change{
+			{
+				"store/internal/journal/files.go", "	if !j.o.NoSync {\n		flags |= writeThrough",
+				"	if !j.o.NoSync && !mutant.On(\"no-fsync\") {\n		flags |= writeThrough",
+			},
+		},
 	},
 	{
 		"fast-heartbeats", "heartbeats are handled outside Raft's main loop (hashicorp/raft issue 695)",
@@ -86,7 +106,12 @@ var Mutants = append(splitMutants, []Mutant{
 	},
 	{
 		"rash-removal", "an uncommitted configuration is reported as committed",
-		[]Change{{"cluster/internal/raftgroup/members.go", "	c.Committed = committed\n", "	c.Committed = committed || mutant.On(\"rash-removal\")\n"}},
+		[]Change{
+			{
+				"cluster/internal/raftgroup/members.go", "	c.Committed = committed\n",
+				"	c.Committed = committed || mutant.On(\"rash-removal\")\n",
+			},
+		},
 	},
 	{
 		"dedup-off", "a duplicate key is recorded again",
@@ -95,21 +120,31 @@ var Mutants = append(splitMutants, []Mutant{
 	{
 		"stale-as-strong", "a default read is served from any replica's local state",
 		[]Change{
-			{"cluster/internal/replica/client.go", "	if consistency == engine.Stale {\n", "	if consistency == engine.Stale || mutant.On(\"stale-as-strong\") {\n"},
-			{"cluster/internal/replica/serve.go", "	if req.stale {\n", "	if req.stale || mutant.On(\"stale-as-strong\") {\n"},
+			{
+				"cluster/internal/replica/client.go", "	if consistency == engine.Stale {\n",
+				"	if consistency == engine.Stale || mutant.On(\"stale-as-strong\") {\n",
+			},
+			{
+				"cluster/internal/replica/serve.go", "	if req.stale {\n",
+				"	if req.stale || mutant.On(\"stale-as-strong\") {\n",
+			},
 		},
 	},
 	{
 		"no-catch-up", "replicas are promoted before they have caught up",
 		[]Change{
-			{"cluster/internal/placement/next.go", "		case w.Voter && m.mayVote():\n			ready", "		case w.Voter && (m.mayVote() || mutant.On(\"no-catch-up\")):\n			ready"},
+			{
+				"cluster/internal/placement/next.go", "		case w.Voter && m.mayVote():\n			ready",
+				"		case w.Voter && (m.mayVote() || mutant.On(\"no-catch-up\")):\n			ready",
+			},
 		},
 	},
 	{
 		"early-ack", "a command is acknowledged before it is committed",
 		[]Change{
 			{
-				"cluster/internal/raftgroup/group.go", "	f := g.raft.Apply(entry, enqueueTimeout)\n	err = g.await(f)\n",
+				"cluster/internal/raftgroup/group.go",
+				"	f := g.raft.Apply(entry, enqueueTimeout)\n	err = g.await(f)\n",
 				`	guess := guessResult(g, entry, "early-ack", "answers-deposed")
 	f := g.raft.Apply(entry, enqueueTimeout)
 	if guess != nil && mutant.On("early-ack") {
@@ -126,20 +161,28 @@ var Mutants = append(splitMutants, []Mutant{
 			{"cluster/internal/replica/mutantguess.go", "", mutantGuessMachine},
 		},
 	},
-	{"answers-deposed", "a deposed leader acknowledges its pending commands", nil}, // implemented by the changes of early-ack
+	// Implemented by the changes of early-ack.
+	{"answers-deposed", "a deposed leader acknowledges its pending commands", nil},
 	{
 		"apply-order", "a follower sometimes applies two entries out of order",
 		[]Change{
-			{"cluster/internal/raftgroup/machine.go", "		if result, err = a.machine.Apply(l.Index, l.Data); err != nil {", "		if result, err = applyLate(a, l.Data, l.Index); err != nil {"},
+			{
+				"cluster/internal/raftgroup/machine.go",
+				"		if result, err = a.machine.Apply(l.Index, l.Data); err != nil {",
+				"		if result, err = applyLate(a, l.Data, l.Index); err != nil {",
+			},
 			{"cluster/internal/raftgroup/mutantorder.go", "", mutantOrder},
-			{"cluster/internal/raftgroup/group.go", "	g.raft = r\n", "	g.raft = r\n	leads.Store(g.fsm, g.Leads)\n"},
+			{
+				"cluster/internal/raftgroup/group.go", "	g.raft = r\n",
+				"	g.raft = r\n	leads.Store(g.fsm, g.Leads)\n",
+			},
 		},
 	},
 	{
 		"snapshot-forgets", "restoring a snapshot loses its idempotency keys",
 		[]Change{{
-			"fsm/partition/restore.go", "	h.teams[j.team], s.lastTeam = j, j.team\n",
-			`	h.teams[j.team], s.lastTeam = j, j.team
+			"fsm/partition/restore.go", "	s.lastTeam = j.team\n",
+			`	s.lastTeam = j.team
 	for i := 1; i < j.Len() && mutant.On("snapshot-forgets"); i++ {
 		j.index[i].record ^= 1
 	}
@@ -226,7 +269,12 @@ var Mutants = append(splitMutants, []Mutant{
 	},
 	{
 		"first-offset", "a starting node settles its clock on a single comparison",
-		[]Change{{"cluster/internal/clock/clock.go", "c.repeated >= confirmations\n", "c.repeated >= confirmations || mutant.On(\"first-offset\")\n"}},
+		[]Change{
+			{
+				"cluster/internal/clock/clock.go", "c.repeated >= confirmations\n",
+				"c.repeated >= confirmations || mutant.On(\"first-offset\")\n",
+			},
+		},
 	},
 	{
 		"any-version", "a submission matched under one version of the hunt is applied under another",
@@ -270,7 +318,12 @@ var Mutants = append(splitMutants, []Mutant{
 	},
 	{
 		"backup-no-files", "a backup omits the uploaded files",
-		[]Change{{"cluster/backup/files.go", "		if ctx.Err() != nil {\n			break\n", "		if ctx.Err() != nil || mutant.On(\"backup-no-files\") {\n			break\n"}},
+		[]Change{
+			{
+				"cluster/backup/files.go", "		if ctx.Err() != nil {\n			break\n",
+				"		if ctx.Err() != nil || mutant.On(\"backup-no-files\") {\n			break\n",
+			},
+		},
 	},
 	{
 		"restore-no-skip", "a restored cluster reuses the numbers that the old one issued after the backup",
@@ -281,11 +334,21 @@ var Mutants = append(splitMutants, []Mutant{
 	},
 	{
 		"no-key-exchange", "a member that missed a rotation does not obtain the new keys from its peers",
-		[]Change{{"cluster/internal/rotation/certificates.go", "	if c.isMember(to) {\n", "	if c.isMember(to) && !mutant.On(\"no-key-exchange\") {\n"}},
+		[]Change{
+			{
+				"cluster/internal/rotation/certificates.go", "	if c.isMember(to) {\n",
+				"	if c.isMember(to) && !mutant.On(\"no-key-exchange\") {\n",
+			},
+		},
 	},
 	{
 		"no-replacement", "a node with an empty disk does not replace the member of its name",
-		[]Change{{"cluster/internal/membership/replace.go", "	if i < 0 {\n", "	if i < 0 || mutant.On(\"no-replacement\") {\n"}},
+		[]Change{
+			{
+				"cluster/internal/membership/replace.go", "	if i < 0 {\n",
+				"	if i < 0 || mutant.On(\"no-replacement\") {\n",
+			},
+		},
 	},
 }...)
 

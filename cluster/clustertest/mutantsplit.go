@@ -37,7 +37,12 @@ var splitMutants = []Mutant{
 	},
 	{
 		"split-unsaved", "the parent's snapshots omit the outgoing state",
-		[]Change{{"fsm/partition/snapshot.go", "	if m.outgoing != nil {\n", "	if m.outgoing != nil && !mutant.On(\"split-unsaved\") {\n"}},
+		[]Change{
+			{
+				"fsm/partition/snapshot.go", "	if m.outgoing != nil {\n",
+				"	if m.outgoing != nil && !mutant.On(\"split-unsaved\") {\n",
+			},
+		},
 	},
 	{
 		"split-starts-empty", "a replica of the child starts empty if the local parent has not applied the split",
@@ -50,11 +55,21 @@ var splitMutants = []Mutant{
 	},
 	{
 		"split-moves-voters", "the parent's voters change before the child is seeded",
-		[]Change{{"cluster/internal/replica/reconciler.go", "continueSplit(ctx, r) {\n", "continueSplit(ctx, r) && !mutant.On(\"split-moves-voters\") {\n"}},
+		[]Change{
+			{
+				"cluster/internal/replica/reconciler.go", "continueSplit(ctx, r) {\n",
+				"continueSplit(ctx, r) && !mutant.On(\"split-moves-voters\") {\n",
+			},
+		},
 	},
 	{
 		"split-moves-early", "the child's replicas are balanced before all of them have started",
-		[]Change{{"cluster/internal/coordinator/placement.go", "v.Moving[i] || pending\n", "v.Moving[i] || pending && !mutant.On(\"split-moves-early\")\n"}},
+		[]Change{
+			{
+				"cluster/internal/coordinator/placement.go", "v.Moving[i] || pending\n",
+				"v.Moving[i] || pending && !mutant.On(\"split-moves-early\")\n",
+			},
+		},
 	},
 	{
 		"split-name-first", "a new replica's name is recorded before its storage exists",

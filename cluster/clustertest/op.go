@@ -35,8 +35,9 @@ const (
 	Backup     Kind = "backup"     // -> Holds
 	Fault      Kind = "fault"      // an injected fault: Text; Return is its end
 
-	Restore      Kind = "restore"      // a backup that was restored: Backup; Call and Return are those of taking it
-	RestoredTeam Kind = "restoredteam" // audit of a restored team: Backup, Team -> Results, Timeline, Result (of a retry)
+	Restore Kind = "restore" // a backup that was restored: Backup; Call and Return are those of taking it
+	// RestoredTeam audits a restored team: Backup, Team -> Results, Timeline, Result (of a retry).
+	RestoredTeam Kind = "restoredteam"
 	RestoredFile Kind = "restoredfile" // audit of a restored photo, like Download
 	RestoredHunt Kind = "restoredhunt" // audit of the restored hunt, like ReadHunt
 )
@@ -104,7 +105,8 @@ type Result struct {
 
 // same reports whether two results are equal, ignoring the fields that only some responses have.
 func (r Result) same(o Result) bool {
-	r.Replayed, r.Answer = o.Replayed, o.Answer
+	r.Replayed = o.Replayed
+	r.Answer = o.Answer
 	return r == o
 }
 

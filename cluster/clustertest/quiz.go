@@ -78,18 +78,23 @@ func Document(number int) []byte {
 		c["hints"] = []clue{{"id": hintID, "text": "Think.", "cost": hintCost}}
 		switch {
 		case i == limited:
-			c["attempts"], c["skip"] = clue{"limit": attemptLimit}, clue{"cost": skipCost}
+			c["attempts"] = clue{"limit": attemptLimit}
+			c["skip"] = clue{"cost": skipCost}
 		case i == later:
 			c["unlock"] = clue{"solved": clueIDs[free]}
 		case i == paired:
-			c["require"], c["answers"] = "all", []clue{{"kind": "code", "value": codes[0]}, {"kind": "code", "value": codes[1]}}
+			c["require"] = "all"
+			c["answers"] = []clue{
+				{"kind": "code", "value": codes[0]}, {"kind": "code", "value": codes[1]},
+			}
 		case i >= dated:
 			c["answers"] = []any{clue{"kind": "text", "value": datedAnswer(number), "normalize": "exact"}}
 		}
 		list = append(list, c)
 	}
 	doc, err := json.Marshal(clue{
-		"id": HuntID, "public": true, "title": fmt.Sprintf("Number %d", number), "attempts": clue{"cooldown": "none"}, "clues": list,
+		"id": HuntID, "public": true, "title": fmt.Sprintf("Number %d", number), "attempts": clue{"cooldown": "none"},
+		"clues": list,
 	})
 	if err != nil {
 		panic(err) // unreachable for maps and strings

@@ -12,7 +12,8 @@ import (
 // restored from it, through node 0. backup has the fields Backup, Call and Return. The audit also
 // retries each team's last submission that was acknowledged before the backup.
 func (w Workload) AuditRestored(ctx context.Context, cluster Cluster, m Media, log *Log, backup Op, ops []Op) {
-	backup.Kind, backup.Outcome = Restore, OK
+	backup.Kind = Restore
+	backup.Outcome = OK
 	log.Add(backup)
 	c := newClient(w, &shared{}, cluster, log, mediaClient(w)+1)
 	last := map[fsm.TeamID]*Op{}
@@ -26,16 +27,17 @@ func (w Workload) AuditRestored(ctx context.Context, cluster Cluster, m Media, l
 		}
 	}
 	for team := range w.Teams() {
-		c.callUntilOK(ctx, Op{Kind: RestoredTeam, Backup: backup.Backup, Team: TeamID(team)}, func(ctx context.Context, op *Op) (err error) {
-			if op.Results, err = cluster.History(ctx, 0, op.Team); err == nil {
-				op.Timeline, err = cluster.Timeline(ctx, 0, op.Team)
-			}
-			if sent := last[op.Team]; err == nil && sent != nil {
-				op.Result = new(Result)
-				*op.Result, err = cluster.Submit(ctx, 0, op.Team, sentClue(sent), sent.Answer, sent.Key)
-			}
-			return err
-		})
+		c.callUntilOK(ctx, Op{Kind: RestoredTeam, Backup: backup.Backup, Team: TeamID(team)},
+			func(ctx context.Context, op *Op) (err error) {
+				if op.Results, err = cluster.History(ctx, 0, op.Team); err == nil {
+					op.Timeline, err = cluster.Timeline(ctx, 0, op.Team)
+				}
+				if sent := last[op.Team]; err == nil && sent != nil {
+					op.Result = new(Result)
+					*op.Result, err = cluster.Submit(ctx, 0, op.Team, sentClue(sent), sent.Answer, sent.Key)
+				}
+				return err
+			})
 	}
 	c.callUntilOK(ctx, Op{Kind: RestoredHunt, Backup: backup.Backup}, func(ctx context.Context, op *Op) (err error) {
 		op.Version, op.Number, err = cluster.Hunt(ctx, 0)
@@ -78,17 +80,21 @@ func (e *history) checkRestoredTeam(backup, read *Op) (findings []string) {
 	report := func(format string, args ...any) {
 		findings = append(findings, fmt.Sprintf("%s: ", read.Team)+fmt.Sprintf(format, args...))
 	}
-	if final, _ := e.recorded(read.Team); !isPrefix(read.Results, final) || !isPrefix(read.Timeline, e.timeline(read.Team)) {
+	final, _ := e.recorded(read.Team)
+	if !isPrefix(read.Results, final) || !isPrefix(read.Timeline, e.timeline(read.Team)) {
 		report("the restored history is not a prefix of the final one")
 	}
 	restored := byKey(read.Results)
 	for key, attempts := range e.attempts[read.Team] {
-		if _, ok := restored[key]; !ok && slices.ContainsFunc(attempts, func(op *Op) bool { return acknowledgedBefore(op, backup) }) {
+		_, ok := restored[key]
+		if !ok && slices.ContainsFunc(attempts, func(op *Op) bool { return acknowledgedBefore(op, backup) }) {
 			report("%s was acknowledged before the backup and is lost", key)
 		}
 	}
 	for identity, attempts := range e.changes[read.Team] {
-		if slices.ContainsFunc(attempts, func(op *Op) bool { return confirmed(op) && acknowledgedBefore(op, backup) }) &&
+		if slices.ContainsFunc(attempts, func(op *Op) bool {
+			return confirmed(op) && acknowledgedBefore(op, backup)
+		}) &&
 			!slices.ContainsFunc(read.Timeline, func(entry Entry) bool { return entry.identity() == identity }) {
 			report("%s was acknowledged before the backup and is lost", identity)
 		}
@@ -109,17 +115,21 @@ func isPrefix[E comparable](prefix, all []E) bool {
 func (e *history) checkRestoredHunt(backup, read *Op) (findings []string) {
 	var least, most uint64
 	for _, edit := range e.edits {
-		if most = max(most, edit.Version); acknowledgedBefore(edit, backup) {
+		most = max(most, edit.Version)
+		if acknowledgedBefore(edit, backup) {
 			least = max(least, edit.Version)
 		}
 	}
 	if read.Version <= most {
-		findings = append(findings, fmt.Sprintf("the hunt has version %d, but the old cluster reached %d", read.Version, most))
+		findings = append(findings, fmt.Sprintf("the hunt has version %d, but the old cluster reached %d",
+			read.Version, most))
 	}
 	if least > 0 && !slices.ContainsFunc(e.ops, func(op Op) bool {
-		return op.Kind == Edit && op.Number == read.Number && (op.Outcome == Unknown || op.Outcome == OK && op.Version >= least)
+		return op.Kind == Edit && op.Number == read.Number &&
+			(op.Outcome == Unknown || op.Outcome == OK && op.Version >= least)
 	}) {
-		findings = append(findings, fmt.Sprintf("the hunt has document %d, which is older than version %d", read.Number, least))
+		findings = append(findings, fmt.Sprintf("the hunt has document %d, which is older than version %d",
+			read.Number, least))
 	}
 	return findings
 }

@@ -8,7 +8,10 @@ func TestCheckRestores(t *testing.T) {
 	replayed.Replayed = true
 	original := []Op{
 		{Kind: Submit, Team: "t", Key: "a", Call: 1, Return: 2, Outcome: OK},
-		{Kind: ChangeTeam, Team: "t", Request: &Request{Type: TakeHint, Clue: "c", Detail: "h"}, Call: 1, Return: 2, Outcome: OK},
+		{
+			Kind: ChangeTeam, Team: "t", Request: &Request{Type: TakeHint, Clue: "c", Detail: "h"}, Call: 1,
+			Return: 2, Outcome: OK,
+		},
 		{Kind: Edit, Number: 7, Version: 2, Call: 1, Return: 2, Outcome: OK},
 		{Kind: Restore, Backup: "1", Call: 3, Return: 6, Outcome: OK},
 		{Kind: Submit, Team: "t", Key: "b", Call: 4, Return: 5, Outcome: OK},

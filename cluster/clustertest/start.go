@@ -13,9 +13,11 @@ import (
 const phones = 3
 
 // beforeStart is not repeatable, because a delayed attempt would be accepted after the start.
-var beforeStart = task{"an answer before the team's start", func(ctx context.Context, o Admin, node int, c *lifecycle) (string, error) {
-	return describe(o.SubmitAs(ctx, node, c.hunt, c.team, right, "early"))
-}, "hunt_not_open", false}
+var beforeStart = task{
+	"an answer before the team's start", func(ctx context.Context, o Admin, node int, c *lifecycle) (string, error) {
+		return describe(o.SubmitAs(ctx, node, c.hunt, c.team, right, "early"))
+	}, "hunt_not_open", false,
+}
 
 // startTask starts the team's clock concurrently through several nodes, each under its own key.
 // It is done once one request is acknowledged, unless another one is rejected.
@@ -25,7 +27,9 @@ func startTask(key string) task {
 		var errs [phones]error
 		var all sync.WaitGroup
 		for i := range phones {
-			all.Go(func() { times[i], errs[i] = o.StartAs(ctx, (node+i)%o.Nodes(), c.hunt, c.team, fmt.Sprint(key, i)) })
+			all.Go(func() {
+				times[i], errs[i] = o.StartAs(ctx, (node+i)%o.Nodes(), c.hunt, c.team, fmt.Sprint(key, i))
+			})
 		}
 		all.Wait()
 		result := errs[0]
@@ -34,7 +38,8 @@ func startTask(key string) task {
 				return "", err
 			}
 			if err == nil {
-				c.starts, result = append(c.starts, times[i]), nil
+				c.starts = append(c.starts, times[i])
+				result = nil
 			}
 		}
 		return done, result

@@ -61,16 +61,20 @@ func Summarize(ops []Op) (s Summary) {
 	if len(faults) > 0 {
 		first = faults[0].from
 	}
-	under := time.Duration(0)
+	var under time.Duration
 	for _, f := range faults {
 		under += max(0, min(f.to, last)-f.from)
 	}
-	s.BeforeRate, s.UnderRate, s.BetweenRate = rate(s.Before, first), rate(s.Under, under), rate(s.Between, last-first-under)
+	s.BeforeRate = rate(s.Before, first)
+	s.UnderRate = rate(s.Under, under)
+	s.BetweenRate = rate(s.Between, last-first-under)
 	return s
 }
 
 // Workloads lists the kinds of client calls made during faults.
-var Workloads = []Kind{Submit, ChangeTeam, ReadTeam, StaleRead, ReadBoard, ReadHunt, Edit, AdminTask, Upload, Download, Backup}
+var Workloads = []Kind{
+	Submit, ChangeTeam, ReadTeam, StaleRead, ReadBoard, ReadHunt, Edit, AdminTask, Upload, Download, Backup,
+}
 
 // Tally counts the outcomes of one kind of call.
 type Tally struct {

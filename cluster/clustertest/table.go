@@ -9,16 +9,22 @@ import (
 // version survives to the end, and that neither the version, an epoch nor the number of partitions
 // decreases on a node between restarts.
 func checkTable(e *history) (findings []string) {
-	same, newest, ends := map[uint64]*Op{}, uint64(0), map[int]*Op{}
+	same := map[uint64]*Op{}
+	var newest uint64
+	ends := map[int]*Op{}
 	for _, op := range e.tableReads() {
 		if b := same[op.Table.Version]; b != nil && !slices.Equal(b.Table.Epochs, op.Table.Epochs) {
-			findings = append(findings, fmt.Sprintf("version %d of the table is %v on node %d and %v on node %d", op.Table.Version, b.Table.Epochs, b.Node, op.Table.Epochs, op.Node))
+			findings = append(findings, fmt.Sprintf("version %d of the table is %v on node %d and %v on node %d",
+				op.Table.Version, b.Table.Epochs, b.Node, op.Table.Epochs, op.Node))
 		}
-		same[op.Table.Version], ends[op.Node] = op, op
+		same[op.Table.Version] = op
+		ends[op.Node] = op
 	}
-	final, lastAt := uint64(0), e.end
+	var final uint64
+	lastAt := e.end
 	for _, op := range ends {
-		final, lastAt = max(final, op.Table.Version), min(lastAt, op.Call)
+		final = max(final, op.Table.Version)
+		lastAt = min(lastAt, op.Call)
 	}
 	if lastAt > e.end*9/10 {
 		for _, b := range e.tableReads() {
@@ -27,7 +33,8 @@ func checkTable(e *history) (findings []string) {
 			}
 		}
 		if final < newest {
-			findings = append(findings, fmt.Sprintf("the final version of the table is %d, but %d was observed earlier", final, newest))
+			findings = append(findings, fmt.Sprintf("the final version of the table is %d, but %d was observed earlier",
+				final, newest))
 		}
 	}
 	type observer struct{ node, life, client int }
@@ -41,14 +48,19 @@ func checkTable(e *history) (findings []string) {
 			continue
 		}
 		if op.Table.Version < before.Table.Version {
-			findings = append(findings, fmt.Sprintf("node %d went from version %d of the table back to %d at %v", op.Node, before.Table.Version, op.Table.Version, op.Return))
+			findings = append(findings, fmt.Sprintf("node %d went from version %d of the table back to %d at %v",
+				op.Node, before.Table.Version, op.Table.Version, op.Return))
 		}
-		if now, was := len(op.Table.Epochs), len(before.Table.Epochs); now < was {
-			findings = append(findings, fmt.Sprintf("node %d went from %d partitions back to %d at %v", op.Node, was, now, op.Return))
+		now := len(op.Table.Epochs)
+		was := len(before.Table.Epochs)
+		if now < was {
+			findings = append(findings, fmt.Sprintf("node %d went from %d partitions back to %d at %v",
+				op.Node, was, now, op.Return))
 		}
 		for p := range min(len(op.Table.Epochs), len(before.Table.Epochs)) {
 			if op.Table.Epochs[p] < before.Table.Epochs[p] {
-				findings = append(findings, fmt.Sprintf("on node %d partition %d went from epoch %d back to %d at %v", op.Node, p, before.Table.Epochs[p], op.Table.Epochs[p], op.Return))
+				findings = append(findings, fmt.Sprintf("on node %d partition %d went from epoch %d back to %d at %v",
+					op.Node, p, before.Table.Epochs[p], op.Table.Epochs[p], op.Return))
 			}
 		}
 	}
@@ -74,17 +86,21 @@ func checkHashes(e *history) (findings []string) {
 		if op.Outcome != OK {
 			findings = append(findings, "the final hashes could not be read: "+op.Text)
 		}
-		sums, reported := map[int]string{}, map[int]int{}
+		sums := map[int]string{}
+		reported := map[int]int{}
 		for _, h := range op.Hashes {
 			reported[h.Partition]++
 			first, known := sums[h.Partition]
 			switch {
 			case h.Sum == "":
-				findings = append(findings, fmt.Sprintf("%s did not report its hash of partition %d", h.Node, h.Partition))
+				findings = append(findings, fmt.Sprintf("%s did not report its hash of partition %d",
+					h.Node, h.Partition))
 			case !known:
 				sums[h.Partition] = h.Sum
 			case first != h.Sum:
-				findings = append(findings, fmt.Sprintf("partition %d: the state of %s differs from that of the first replica", h.Partition, h.Node))
+				findings = append(findings, fmt.Sprintf(
+					"partition %d: the state of %s differs from that of the first replica", h.Partition, h.Node,
+				))
 			}
 		}
 		for p, n := range reported {
@@ -104,7 +120,8 @@ func checkResponses(e *history) (findings []string) {
 	for i := range e.ops {
 		op := &e.ops[i]
 		if op.Outcome == Unexpected || op.Code == "internal" {
-			findings = append(findings, fmt.Sprintf("node %d responded to a call (%s) at %v with %s: %s", op.Node, op.Kind, op.Return, op.Code, op.Text))
+			findings = append(findings, fmt.Sprintf("node %d responded to a call (%s) at %v with %s: %s",
+				op.Node, op.Kind, op.Return, op.Code, op.Text))
 		}
 		if op.Outcome == Rejected && op.Kind == Submit && op.Code == "precondition_failed" {
 			findings = append(findings, fmt.Sprintf("node %d responded to a submission with %s", op.Node, op.Code))

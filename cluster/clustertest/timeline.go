@@ -57,7 +57,8 @@ func WriteTimeline(w io.Writer, title string, ops []Op, results []CheckResult) e
 	for i := range ops {
 		if op := &ops[i]; op.Kind == Fault {
 			t.Lanes = append(t.Lanes, lane{
-				X: x(op.Call), W: max(2, x(op.Return)-x(op.Call)), Y: barsHeight + 20 + len(t.Lanes)*(laneHeight+laneGap),
+				X: x(op.Call), W: max(2, x(op.Return)-x(op.Call)),
+				Y:    barsHeight + 20 + len(t.Lanes)*(laneHeight+laneGap),
 				Text: op.Text, Seconds: (op.Return - op.Call).Seconds(),
 			})
 		}
@@ -75,7 +76,8 @@ func bars(ops []Op, end time.Duration) (out []bar, peak int) {
 	out = make([]bar, timelineBars)
 	for i := range ops {
 		op := &ops[i]
-		if slices.Contains([]Kind{Fault, ReadTable, History, FinalBoard, FinalFile, Hashes}, op.Kind) || op.Backup != "" {
+		if slices.Contains([]Kind{Fault, ReadTable, History, FinalBoard, FinalFile, Hashes}, op.Kind) ||
+			op.Backup != "" {
 			continue
 		}
 		b := &out[min(int(int64(op.Return)*timelineBars/int64(end)), timelineBars-1)]
@@ -91,7 +93,8 @@ func bars(ops []Op, end time.Duration) (out []bar, peak int) {
 	}
 	for i := range out {
 		b := &out[i]
-		b.X, b.W = i*timelineWidth/timelineBars, timelineWidth/timelineBars-1
+		b.X = i * timelineWidth / timelineBars
+		b.W = timelineWidth/timelineBars - 1
 		scale := func(n *int) int { *n = *n * barsHeight / max(peak, 1); return *n }
 		b.OKTop = barsHeight - scale(&b.OK)
 		b.NoneTop = b.OKTop - scale(&b.None)

@@ -15,10 +15,12 @@ func checkVersions(e *history) (findings []string) {
 	findings = append(findings, e.checkEdits()...)
 	for _, team := range e.teams {
 		final, _ := e.recorded(team)
-		last := uint64(0)
+		var last uint64
 		for _, r := range final {
 			if r.Version < last {
-				findings = append(findings, fmt.Sprintf("%s: submission %d (%s) was judged by version %d, after one by version %d", team, r.Number, r.Key, r.Version, last))
+				findings = append(findings,
+					fmt.Sprintf("%s: submission %d (%s) was judged by version %d, after one by version %d",
+						team, r.Number, r.Key, r.Version, last))
 			}
 			last = max(last, r.Version)
 		}
@@ -32,7 +34,9 @@ func (e *history) checkDocuments() (findings []string) {
 	for i := range e.ops {
 		op := &e.ops[i]
 		if (op.Kind == Edit || op.Kind == ReadHunt) && op.Outcome == OK && e.numbers[op.Version] != op.Number {
-			findings = append(findings, fmt.Sprintf("version %d of the hunt was observed as document %d, and as %d by client %d", op.Version, e.numbers[op.Version], op.Number, op.Client))
+			findings = append(findings,
+				fmt.Sprintf("version %d of the hunt was observed as document %d, and as %d by client %d",
+					op.Version, e.numbers[op.Version], op.Number, op.Client))
 		}
 	}
 	return findings
@@ -51,9 +55,13 @@ func (e *history) checkEdits() (findings []string) {
 		switch {
 		case op.Kind != Edit || !there:
 		case op.Outcome != OK && op.Outcome != Unknown:
-			findings = append(findings, fmt.Sprintf("document %d is version %d of the hunt, although node %d rejected it (%s) at %v", op.Number, version, op.Node, op.Code, op.Return))
+			findings = append(findings,
+				fmt.Sprintf("document %d is version %d of the hunt, although node %d rejected it (%s) at %v",
+					op.Number, version, op.Node, op.Code, op.Return))
 		case version != op.BaseVersion+1:
-			findings = append(findings, fmt.Sprintf("document %d was based on version %d of the hunt at %v, but became version %d", op.Number, op.BaseVersion, op.Call, version))
+			findings = append(findings,
+				fmt.Sprintf("document %d was based on version %d of the hunt at %v, but became version %d",
+					op.Number, op.BaseVersion, op.Call, version))
 		}
 	}
 	return findings
@@ -62,7 +70,7 @@ func (e *history) checkEdits() (findings []string) {
 // checkHuntReads verifies that a read of the hunt returns no version older than one returned
 // earlier, and that no submission was judged by a version that is later lost.
 func (e *history) checkHuntReads() (findings []string) {
-	newest := uint64(0)
+	var newest uint64
 	for i := range e.ops {
 		op := &e.ops[i]
 		if op.Kind != ReadHunt || op.Outcome != OK {
@@ -71,8 +79,13 @@ func (e *history) checkHuntReads() (findings []string) {
 		newest = max(newest, op.Version)
 		for j := range i { // operations that started earlier
 			b := &e.ops[j]
-			if (b.Kind == Edit || b.Kind == ReadHunt) && b.Outcome == OK && b.Return < op.Call && b.Version > op.Version {
-				findings = append(findings, fmt.Sprintf("node %d returned version %d of the hunt at %v, after node %d returned version %d at %v", op.Node, op.Version, op.Return, b.Node, b.Version, b.Return))
+			if (b.Kind == Edit || b.Kind == ReadHunt) && b.Outcome == OK && b.Return < op.Call &&
+				b.Version > op.Version {
+				findings = append(findings,
+					fmt.Sprintf(
+						"node %d returned version %d of the hunt at %v, after node %d returned version %d at %v",
+						op.Node, op.Version, op.Return, b.Node, b.Version, b.Return,
+					))
 				break
 			}
 		}
@@ -81,7 +94,8 @@ func (e *history) checkHuntReads() (findings []string) {
 		final, _ := e.recorded(team)
 		for _, r := range final {
 			if r.Version > newest {
-				findings = append(findings, fmt.Sprintf("%s: %s was judged by version %d, and the newest is %d", team, r.Key, r.Version, newest))
+				findings = append(findings, fmt.Sprintf("%s: %s was judged by version %d, and the newest is %d",
+					team, r.Key, r.Version, newest))
 			}
 		}
 	}
@@ -95,7 +109,8 @@ func (e *history) checkVerdicts(team fsm.TeamID, final []Result) (findings []str
 		if len(attempts) == 0 {
 			continue // reported by checkDurable
 		}
-		called, acked := attempts[0].Call, e.end
+		called := attempts[0].Call
+		acked := e.end
 		for _, a := range attempts {
 			if a.Outcome == OK {
 				acked = min(acked, a.Return)
@@ -103,17 +118,27 @@ func (e *history) checkVerdicts(team fsm.TeamID, final []Result) (findings []str
 		}
 		for _, op := range e.edits {
 			if op.Return < called && r.Version < op.Version {
-				findings = append(findings, fmt.Sprintf("%s: %s was sent at %v and judged by version %d, although version %d was in effect since %v", team, r.Key, called, r.Version, op.Version, op.Return))
+				findings = append(findings,
+					fmt.Sprintf(
+						"%s: %s was sent at %v and judged by version %d, although version %d was in effect since %v",
+						team, r.Key, called, r.Version, op.Version, op.Return,
+					))
 			}
 			if acked < op.Call && r.Version >= op.Version {
-				findings = append(findings, fmt.Sprintf("%s: %s was acknowledged at %v as judged by version %d, which was not requested until %v", team, r.Key, acked, op.Version, op.Call))
+				findings = append(findings,
+					fmt.Sprintf(
+						"%s: %s was acknowledged at %v as judged by version %d, which was not requested until %v",
+						team, r.Key, acked, op.Version, op.Call,
+					))
 			}
 		}
 		clue := clueIndex(r.Clue)
 		m := e.matchOf(clue, r.Answer, r.Version)
 		if m == matches && (r.Verdict == "incorrect" || r.Verdict == "duplicate" && clue != paired) ||
 			m == differs && (r.Verdict == "correct" || r.Verdict == "partial") {
-			findings = append(findings, fmt.Sprintf("%s: %s submitted %q for %s and was judged %s, which contradicts version %d", team, r.Key, r.Answer, r.Clue, r.Verdict, r.Version))
+			findings = append(findings,
+				fmt.Sprintf("%s: %s submitted %q for %s and was judged %s, which contradicts version %d",
+					team, r.Key, r.Answer, r.Clue, r.Verdict, r.Version))
 		}
 	}
 	return findings

@@ -102,7 +102,8 @@ func (w Workload) Run(ctx context.Context, c Cluster, log *Log, n int) {
 			all.Go(func() { newClient(w, p, c, log, w.Clients+i).edit(ctx) })
 		}
 		all.Go(func() { newClient(w, p, c, log, w.Clients+w.Editors).observe(ctx) })
-		if id := 2*w.Clients + w.Editors + 2; w.BoardPoll > 0 {
+		id := 2*w.Clients + w.Editors + 2
+		if w.BoardPoll > 0 {
 			all.Go(func() { newClient(w, p, c, log, id).pollBoard(ctx, ReadBoard, (*client).board) })
 			all.Go(func() { newClient(w, p, c, log, id+1).pollBoard(ctx, StaleBoard, (*client).staleBoard) })
 		}
@@ -123,7 +124,10 @@ type client struct {
 }
 
 func newClient(w Workload, p *shared, c Cluster, log *Log, id int) *client {
-	return &client{Workload: w, shared: p, cluster: c, log: log, id: id, rng: rand.New(rand.NewPCG(w.Seed, uint64(id))), begin: log.Now()}
+	return &client{
+		Workload: w, shared: p, cluster: c, log: log, id: id, rng: rand.New(rand.NewPCG(w.Seed, uint64(id))),
+		begin: log.Now(),
+	}
 }
 
 // wait sleeps for 0.5 to 1.5 times d. It returns false if ctx is done.
@@ -214,7 +218,8 @@ func (c *client) team(ctx context.Context, op *Op) error {
 
 func (c *client) staleTeam(ctx context.Context, op *Op) error {
 	s, age, err := c.cluster.StaleTeam(ctx, op.Node, op.Team)
-	op.State, op.Age = &s, age
+	op.State = &s
+	op.Age = age
 	return err
 }
 
@@ -239,11 +244,14 @@ func (c *client) pollBoard(ctx context.Context, kind Kind, read func(*client, co
 func (c *client) call(op Op, do func(context.Context, *Op) error) Outcome {
 	ctx, cancel := context.WithTimeout(context.Background(), c.Timeout) // not canceled when the workload ends
 	defer cancel()
-	op.Client, op.Call = c.id, c.log.Now()
+	op.Client = c.id
+	op.Call = c.log.Now()
 	err := do(ctx, &op)
 	op.Return = c.log.Now()
-	if op.Outcome, op.Code = OutcomeOf(err); err != nil {
-		op.Text, op.State = err.Error(), nil
+	op.Outcome, op.Code = OutcomeOf(err)
+	if err != nil {
+		op.Text = err.Error()
+		op.State = nil
 	}
 	if op.Kind == ChangeTeam && op.Code == fsm.Conflict.String() {
 		op.Outcome = Rejected
@@ -268,14 +276,15 @@ func (c *client) readHunt() (version uint64) {
 // edit repeatedly changes the hunt. Some edits are based on an outdated version, to simulate a
 // slow editor.
 func (c *client) edit(ctx context.Context) {
-	before := uint64(0)
+	var before uint64
 	for number := 1 + c.id - c.Clients; c.wait(ctx, c.Edits); {
 		onto := c.readHunt()
 		if onto == 0 {
 			continue
 		}
 		if old := before; old != 0 && c.rng.IntN(4) == 0 {
-			before, onto = onto, old
+			before = onto
+			onto = old
 		} else {
 			before = onto
 		}
@@ -316,12 +325,13 @@ func (w Workload) Audit(ctx context.Context, cluster Cluster, log *Log, nodes []
 	for _, node := range nodes {
 		all.Go(func() {
 			for team := range w.Teams() {
-				c.callUntilOK(ctx, Op{Kind: History, Node: node, Team: TeamID(team)}, func(ctx context.Context, op *Op) (err error) {
-					if op.Results, err = cluster.History(ctx, op.Node, op.Team); err == nil {
-						op.Timeline, err = cluster.Timeline(ctx, op.Node, op.Team)
-					}
-					return err
-				})
+				c.callUntilOK(ctx,
+					Op{Kind: History, Node: node, Team: TeamID(team)}, func(ctx context.Context, op *Op) (err error) {
+						if op.Results, err = cluster.History(ctx, op.Node, op.Team); err == nil {
+							op.Timeline, err = cluster.Timeline(ctx, op.Node, op.Team)
+						}
+						return err
+					})
 			}
 			c.callUntilOK(ctx, Op{Kind: FinalBoard, Node: node}, c.board)
 		})
@@ -353,14 +363,17 @@ func (c *client) callUntilOK(ctx context.Context, op Op, do func(context.Context
 		err := do(call, &op)
 		cancel()
 		if err == nil {
-			op.Return, op.Outcome = c.log.Now(), OK
+			op.Return = c.log.Now()
+			op.Outcome = OK
 			c.log.Add(op)
 			return
 		}
 		select {
 		case <-time.After(100 * time.Millisecond):
 		case <-ctx.Done():
-			op.Return, op.Outcome, op.Text = c.log.Now(), Unknown, op.Text+err.Error()
+			op.Return = c.log.Now()
+			op.Outcome = Unknown
+			op.Text = op.Text + err.Error()
 			c.log.Add(op)
 			return
 		}

@@ -12,14 +12,17 @@ import (
 //
 // If a partition splits during a call of read, Gather discards that call's result and makes one
 // call for each new range. read must therefore have no other effect before its last query.
-func Gather[T any](ctx context.Context, e Engine, hunt fsm.HuntID, c Consistency, read func(ReadFunc) (T, error)) (all []T, oldest Staleness, err error) {
+func Gather[T any](
+	ctx context.Context, e Engine, hunt fsm.HuntID, c Consistency, read func(ReadFunc) (T, error),
+) (all []T, oldest Staleness, err error) {
 	var mu sync.Mutex
 	err = e.Scatter(ctx, hunt, c, func(partition ReadFunc) error {
 		var age Staleness
 		var moved error
 		value, err := read(func(query []byte) ([]byte, Staleness, error) {
 			resp, staleness, err := partition(query)
-			if age = max(age, staleness); fsm.KindOf(err) == fsm.Moved {
+			age = max(age, staleness)
+			if fsm.KindOf(err) == fsm.Moved {
 				moved = err
 			}
 			return resp, staleness, err
@@ -31,7 +34,8 @@ func Gather[T any](ctx context.Context, e Engine, hunt fsm.HuntID, c Consistency
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		all, oldest = append(all, value), max(oldest, age)
+		all = append(all, value)
+		oldest = max(oldest, age)
 		return nil
 	})
 	if err != nil {

@@ -290,7 +290,8 @@ func (s *Session) bind(ctx context.Context, lookup func(context.Context, fsm.Hun
 	if who := s.req.Who; who != nil && who.Hunt.Incarnation != 0 && who.Hunt.ID == h.ID && who.Hunt != h.Ref() {
 		return errForbidden // the token belongs to a deleted hunt with the same id
 	}
-	s.hunt, s.ref = h, h.Ref()
+	s.hunt = h
+	s.ref = h.Ref()
 	return nil
 }
 

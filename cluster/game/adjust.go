@@ -67,11 +67,14 @@ func (s *Store) Undo(ctx context.Context, cmd *fsmgame.Undo) (*fsmgame.Adjustmen
 
 // Timeline returns up to limit of a team's events with sequence numbers greater
 // than after, oldest first. It returns fewer only at the end.
-func (s *Store) Timeline(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, after uint32, limit int, c engine.Consistency) ([]fsmgame.Entry, engine.Staleness, error) {
+func (s *Store) Timeline(
+	ctx context.Context, h fsm.HuntRef, team fsm.TeamID, after uint32, limit int, c engine.Consistency,
+) ([]fsmgame.Entry, engine.Staleness, error) {
 	return paginate(limit, func(last *fsmgame.Entry, limit int) ([]fsmgame.Entry, engine.Staleness, error) {
 		if last != nil {
 			after = last.Seq
 		}
-		return fetch(s.teamReader(ctx, h, team, c), s.withValuation(timelineQuery(h, team, after, limit)), fsmgame.ReadList[fsmgame.Entry])
+		return fetch(s.teamReader(ctx, h, team, c), s.withValuation(timelineQuery(h, team, after, limit)),
+			fsmgame.ReadList[fsmgame.Entry])
 	})
 }

@@ -24,7 +24,9 @@ func (s *Session) Act() audit.Act {
 	if who == nil || who.isTeam() {
 		return audit.Act{}
 	}
-	return audit.Act{Key: audit.Key{At: s.service.meta.Now(), ID: ulid.Make().String()}, Actor: who.actor(), Hunt: s.ref}
+	return audit.Act{
+		Key: audit.Key{At: s.service.meta.Now(), ID: ulid.Make().String()}, Actor: who.actor(), Hunt: s.ref,
+	}
 }
 
 func (p *Principal) actor() audit.Actor {
@@ -40,7 +42,9 @@ func (s *Session) teamAct() *audit.Act {
 }
 
 // commit proposes a command to the controller as an act of the caller.
-func (s *Session) commit(ctx context.Context, action, target, detail string, cmd controller.Command) (controller.Result, error) {
+func (s *Session) commit(
+	ctx context.Context, action, target, detail string, cmd controller.Command,
+) (controller.Result, error) {
 	return s.service.meta.Propose(ctx, &controller.Audited{Act: s.Act().Describe(action, target, detail), Command: cmd})
 }
 
@@ -56,11 +60,14 @@ func (c *Catalog) commit(ctx context.Context, hunt fsm.HuntID, cmd controller.Co
 	act.Hunt.ID = hunt
 	switch cmd := cmd.(type) {
 	case *controller.CreateHunt:
-		act.Action, act.Detail = "hunt.create", cmd.State
+		act.Action = "hunt.create"
+		act.Detail = cmd.State
 	case *controller.PutHunt:
-		act.Action, act.Detail = "hunt.update", fmt.Sprintf("version %d", cmd.IfVersion+1)
+		act.Action = "hunt.update"
+		act.Detail = fmt.Sprintf("version %d", cmd.IfVersion+1)
 	case *controller.SetHuntState:
-		act.Action, act.Detail = "hunt.set_state", cmd.State
+		act.Action = "hunt.set_state"
+		act.Detail = cmd.State
 	case *controller.SetBudget:
 		act.Action = "hunt.set_budget"
 		act.Detail = fmt.Sprintf("%d MiB", cmd.Bytes>>20)
@@ -74,42 +81,58 @@ func (c *Catalog) commit(ctx context.Context, hunt fsm.HuntID, cmd controller.Co
 // names of fields; see audit.Act.
 func describe(act audit.Act, cmd fsmgame.Command) audit.Act {
 	team := cmd.Header().Team
-	action, detail := "team.change", fmt.Sprintf("%T", cmd) // a command without a case is still recorded
+	action := "team.change"
+	detail := fmt.Sprintf("%T", cmd) // a command without a case is still recorded
 	switch cmd := cmd.(type) {
 	case *fsmgame.CreateTeam:
-		action, detail = "team.create", ""
+		action = "team.create"
+		detail = ""
 	case *fsmgame.PatchTeam:
-		action, detail = "team.update", describePatch(cmd)
+		action = "team.update"
+		detail = describePatch(cmd)
 	case *fsmgame.RotateToken:
-		action, detail = "team.rotate_token", ""
+		action = "team.rotate_token"
+		detail = ""
 	case *fsmgame.ReplaceJoinCode:
-		action, detail = "team.replace_join_code", ""
+		action = "team.replace_join_code"
+		detail = ""
 	case *fsmgame.ResetTeam:
-		action, detail = "team.reset", ""
+		action = "team.reset"
+		detail = ""
 	case *fsmgame.DeleteTeam:
-		action, detail = "team.delete", ""
+		action = "team.delete"
+		detail = ""
 	case *fsmgame.Adjust:
-		action, detail = "team.adjust", describeAdjustment(cmd)
+		action = "team.adjust"
+		detail = describeAdjustment(cmd)
 	case *fsmgame.Undo:
-		action, detail = "team.undo", fmt.Sprint("adjustment ", cmd.ID)
+		action = "team.undo"
+		detail = fmt.Sprint("adjustment ", cmd.ID)
 	case *fsmgame.Start:
-		action, detail = "team.start", ""
+		action = "team.start"
+		detail = ""
 	case *fsmgame.Submit:
-		action, detail = "team.submit", labeled("clue", cmd.Clue)
+		action = "team.submit"
+		detail = labeled("clue", cmd.Clue)
 	case *fsmgame.TakeHint:
-		action, detail = "team.take_hint", details(labeled("clue", cmd.Clue), labeled("hint", cmd.Hint))
+		action = "team.take_hint"
+		detail = details(labeled("clue", cmd.Clue), labeled("hint", cmd.Hint))
 	case *fsmgame.SkipClue:
-		action, detail = "team.skip", labeled("clue", cmd.Clue)
+		action = "team.skip"
+		detail = labeled("clue", cmd.Clue)
 	case *fsmgame.Ask:
-		action, detail = "team.ask", labeled("clue", cmd.Clue)
+		action = "team.ask"
+		detail = labeled("clue", cmd.Clue)
 	case *fsmgame.Decide:
-		action, detail = decisions[cmd.Action], details("item "+cmd.Item.ID(team), labeled("bonus", cmd.Bonus))
+		action = decisions[cmd.Action]
+		detail = details("item "+cmd.Item.ID(team), labeled("bonus", cmd.Bonus))
 	}
 	return act.Describe(action, "team/"+string(team), detail)
 }
 
 var decisions = map[fsmgame.Action]string{
-	fsmgame.ActionAnswer: "inbox.answer", fsmgame.ActionAccept: "inbox.accept", fsmgame.ActionReject: "inbox.reject", fsmgame.ActionReopen: "inbox.reopen",
+	fsmgame.ActionAnswer: "inbox.answer", fsmgame.ActionAccept: "inbox.accept", fsmgame.ActionReject: "inbox.reject",
+	fsmgame.ActionReopen: "inbox.reopen",
 }
 
 func describePatch(p *fsmgame.PatchTeam) string {
@@ -120,7 +143,8 @@ func describePatch(p *fsmgame.PatchTeam) string {
 	if p.Status != nil {
 		status = "status " + p.Status.Name()
 	}
-	return details(status, kind, flag(p.Name != nil, "name"), flag(p.Division != nil, "division"), flag(p.Meta != nil, "meta"),
+	return details(status, kind, flag(p.Name != nil, "name"), flag(p.Division != nil, "division"),
+		flag(p.Meta != nil, "meta"),
 		flag(p.StartsAt != nil, "starts_at"), flag(p.TimeLimit != nil, "time_limit"))
 }
 
@@ -178,7 +202,8 @@ type bulkAct struct {
 
 // bulkAct returns the act for commands that are part of work on many teams. It is safe for concurrent use.
 func (s *Session) bulkAct(action, detail string) *audit.Act {
-	work, now := audit.Act{Actor: s.req.Who.actor(), Action: action, Hunt: s.ref, Detail: detail}, s.service.meta.Now()
+	work := audit.Act{Actor: s.req.Who.actor(), Action: action, Hunt: s.ref, Detail: detail}
+	now := s.service.meta.Now()
 	b := &s.service.bulk
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -201,7 +226,8 @@ func (s *Session) Audit(ctx context.Context, q audit.Query, c engine.Consistency
 		return page, err
 	}
 	who := s.req.Who
-	if q.HuntsOnly = who.Role != RoleAdmin; who.Hunt.ID != "" {
+	q.HuntsOnly = who.Role != RoleAdmin
+	if who.Hunt.ID != "" {
 		if q.Hunt.ID != "" && q.Hunt.ID != who.Hunt.ID {
 			return page, errForbidden
 		}

@@ -35,7 +35,10 @@ type BoardPage struct {
 }
 
 // fetchAll runs one query on every partition; see engine.Gather.
-func fetchAll[T any](ctx context.Context, e engine.Engine, h fsm.HuntRef, c engine.Consistency, query []byte, decode func(*wire.Reader) T) ([]T, engine.Staleness, error) {
+func fetchAll[T any](
+	ctx context.Context, e engine.Engine, h fsm.HuntRef, c engine.Consistency, query []byte,
+	decode func(*wire.Reader) T,
+) ([]T, engine.Staleness, error) {
 	return engine.Gather(ctx, e, h.ID, c, func(read engine.ReadFunc) (T, error) {
 		value, _, err := fetch(read, query, decode)
 		return value, err
@@ -44,8 +47,12 @@ func fetchAll[T any](ctx context.Context, e engine.Engine, h fsm.HuntRef, c engi
 
 // Rank returns the rank of a leaderboard position: one plus the number of teams
 // that are strictly better.
-func (s *Store) Rank(ctx context.Context, h fsm.HuntRef, place fsmgame.Place, c engine.Consistency) (int, engine.Staleness, error) {
-	counts, age, err := fetchAll(ctx, s.engine, h, c, s.withValuation(betterQuery(h, place)), func(r *wire.Reader) int { return r.Int(1 << 31) })
+func (s *Store) Rank(
+	ctx context.Context, h fsm.HuntRef, place fsmgame.Place, c engine.Consistency,
+) (int, engine.Staleness, error) {
+	counts, age, err := fetchAll(ctx, s.engine, h, c, s.withValuation(betterQuery(h, place)), func(r *wire.Reader) int {
+		return r.Int(1 << 31)
+	})
 	rank := 1
 	for _, n := range counts {
 		rank += n
@@ -54,16 +61,21 @@ func (s *Store) Rank(ctx context.Context, h fsm.HuntRef, place fsmgame.Place, c 
 }
 
 // List returns up to limit teams with ids greater than after, in order of id.
-func (s *Store) Teams(ctx context.Context, h fsm.HuntRef, after fsm.TeamID, limit int, c engine.Consistency) ([]fsmgame.Team, engine.Staleness, error) {
+func (s *Store) Teams(
+	ctx context.Context, h fsm.HuntRef, after fsm.TeamID, limit int, c engine.Consistency,
+) ([]fsmgame.Team, engine.Staleness, error) {
 	return s.searchTeams(ctx, h, "", after, limit, c)
 }
 
-func (s *Store) searchTeams(ctx context.Context, h fsm.HuntRef, search string, after fsm.TeamID, limit int, c engine.Consistency) ([]fsmgame.Team, engine.Staleness, error) {
+func (s *Store) searchTeams(
+	ctx context.Context, h fsm.HuntRef, search string, after fsm.TeamID, limit int, c engine.Consistency,
+) ([]fsmgame.Team, engine.Staleness, error) {
 	return paginate(limit, func(last *fsmgame.Team, limit int) ([]fsmgame.Team, engine.Staleness, error) {
 		if last != nil {
 			after = last.ID
 		}
-		lists, age, err := fetchAll(ctx, s.engine, h, c, s.withValuation(teamsQuery(h, search, after, limit)), fsmgame.ReadList[fsmgame.Team])
+		lists, age, err := fetchAll(ctx, s.engine, h, c, s.withValuation(teamsQuery(h, search, after, limit)),
+			fsmgame.ReadList[fsmgame.Team])
 		teams := slices.Concat(lists...)
 		slices.SortFunc(teams, func(a, b fsmgame.Team) int { return cmp.Compare(a.ID, b.ID) })
 		teams = teams[:min(limit, len(teams))]
@@ -78,9 +90,11 @@ func (s *Store) searchTeams(ctx context.Context, h fsm.HuntRef, search string, a
 // fsmgame.Page. Rank keys of different hunt versions are not comparable, so it
 // retries while an edit is being installed. A stale read does not wait.
 func (s *Store) Board(ctx context.Context, h fsm.HuntRef, q BoardQuery) (*BoardPage, engine.Staleness, error) {
-	read, limit := s.readPages, q.Limit
+	read := s.readPages
+	limit := q.Limit
 	if limit == 0 {
-		read, limit = s.scanPages, math.MaxInt
+		read = s.scanPages
+		limit = math.MaxInt
 	}
 	for attempt := 0; ; attempt++ {
 		pages, age, err := read(ctx, h, q)
@@ -91,7 +105,8 @@ func (s *Store) Board(ctx context.Context, h fsm.HuntRef, q BoardQuery) (*BoardP
 			return merge(pages, q.After, limit), age, nil
 		}
 		if !backoff(ctx, attempt) {
-			return nil, 0, fsm.Errorf(fsm.Unavailable, "an edit of the hunt has not reached all partitions yet; try again")
+			return nil, 0, fsm.Errorf(fsm.Unavailable,
+				"an edit of the hunt has not reached all partitions yet; try again")
 		}
 	}
 }
@@ -104,7 +119,8 @@ func oneVersion(pages []fsmgame.Page, oldest uint64) bool {
 		if p.Total == 0 {
 			continue
 		}
-		if version = cmp.Or(version, p.Version); p.Version != version || version < oldest {
+		version = cmp.Or(version, p.Version)
+		if p.Version != version || version < oldest {
 			return false
 		}
 	}
@@ -113,31 +129,38 @@ func oneVersion(pages []fsmgame.Page, oldest uint64) bool {
 
 // readPages reads each partition's page, with one extra row to detect a next page.
 func (s *Store) readPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]fsmgame.Page, engine.Staleness, error) {
-	pages, age, err := fetchAll(ctx, s.engine, h, q.Consistency, s.withValuation(boardQuery(h, q, q.Limit+1)), fsmgame.ReadList[fsmgame.Page])
+	pages, age, err := fetchAll(ctx, s.engine, h, q.Consistency, s.withValuation(boardQuery(h, q, q.Limit+1)),
+		fsmgame.ReadList[fsmgame.Page])
 	return slices.Concat(pages...), age, err
 }
 
 // scanPages reads every listed team. It scans by team id, because a team that
 // scores between two reads could move past a cursor by rank and be missed.
 func (s *Store) scanPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]fsmgame.Page, engine.Staleness, error) {
-	pages, age, err := engine.Gather(ctx, s.engine, h.ID, q.Consistency, func(read engine.ReadFunc) (pages []fsmgame.Page, _ error) {
-		for after := fsm.TeamID(""); ; {
-			scan, _, err := fetch(read, s.withValuation(scanQuery(h, q, after)), readScan)
-			if q.Division != "" {
-				scan.Rows = slices.DeleteFunc(scan.Rows, func(r fsmgame.Row) bool { return r.Division != q.Division })
+	pages, age, err := engine.Gather(ctx, s.engine, h.ID,
+		q.Consistency, func(read engine.ReadFunc) (pages []fsmgame.Page, _ error) {
+			for after := fsm.TeamID(""); ; {
+				scan, _, err := fetch(read, s.withValuation(scanQuery(h, q, after)), readScan)
+				if q.Division != "" {
+					scan.Rows = slices.DeleteFunc(scan.Rows, func(r fsmgame.Row) bool {
+						return r.Division != q.Division
+					})
+				}
+				pages = append(pages, scan.Page)
+				after = scan.next
+				if err != nil || after == "" {
+					return pages, err
+				}
 			}
-			if pages, after = append(pages, scan.Page), scan.next; err != nil || after == "" {
-				return pages, err
-			}
-		}
-	})
+		})
 	return slices.Concat(pages...), age, err
 }
 
 // merge combines the partitions' pages for one cursor.
 func merge(pages []fsmgame.Page, after *fsmgame.Place, limit int) *BoardPage {
 	out := &BoardPage{}
-	before, better := 0, 0
+	before := 0
+	better := 0
 	for _, p := range pages {
 		out.Rows = append(out.Rows, p.Rows...)
 		out.AsOf = max(out.AsOf, p.AsOf)
@@ -148,7 +171,8 @@ func merge(pages []fsmgame.Page, after *fsmgame.Place, limit int) *BoardPage {
 	}
 	out.Divisions = fsmgame.FirstDivisions(out.Divisions)
 	slices.SortFunc(out.Rows, func(a, b fsmgame.Row) int { return a.Compare(b.Place) })
-	if out.More = len(out.Rows) > limit; out.More {
+	out.More = len(out.Rows) > limit
+	if out.More {
 		out.Rows = out.Rows[:limit]
 	}
 	for i, row := range out.Rows {
@@ -166,7 +190,9 @@ func merge(pages []fsmgame.Page, after *fsmgame.Place, limit int) *BoardPage {
 
 // Stats sums a hunt's counters over all partitions. Clues are in document order,
 // followed by removed clues in order of id.
-func (s *Store) Stats(ctx context.Context, ref fsm.HuntRef, c engine.Consistency) (*fsmgame.Stats, engine.Staleness, error) {
+func (s *Store) Stats(
+	ctx context.Context, ref fsm.HuntRef, c engine.Consistency,
+) (*fsmgame.Stats, engine.Staleness, error) {
 	parts, age, err := fetchAll(ctx, s.engine, ref, c, statsQuery(ref), fsmgame.Read[fsmgame.Stats])
 	if err != nil {
 		return nil, 0, err
@@ -208,7 +234,8 @@ func addClue(a, b fsmgame.ClueStats) fsmgame.ClueStats {
 	b.Attempts += a.Attempts
 	earlier := a.FirstSolve < b.FirstSolve || a.FirstSolve == b.FirstSolve && a.FirstTeam < b.FirstTeam
 	if a.FirstSolve != 0 && (b.FirstSolve == 0 || earlier) {
-		b.FirstSolve, b.FirstTeam = a.FirstSolve, a.FirstTeam
+		b.FirstSolve = a.FirstSolve
+		b.FirstTeam = a.FirstTeam
 	}
 	return b
 }

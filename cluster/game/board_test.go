@@ -39,7 +39,8 @@ func TestMergeIsExact(t *testing.T) {
 			for i, row := range got.Rows {
 				rank := 1 + slices.IndexFunc(all, func(r fsmgame.Row) bool { return r.Key == row.Key })
 				if row != all[seen+i] || got.Ranks[i] != rank {
-					t.Fatalf("position %d: %v at rank %d, want %v at %d", seen+i, row.Place, got.Ranks[i], all[seen+i].Place, rank)
+					t.Fatalf("position %d: %v at rank %d, want %v at %d",
+						seen+i, row.Place, got.Ranks[i], all[seen+i].Place, rank)
 				}
 			}
 			seen += len(got.Rows)

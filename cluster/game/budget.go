@@ -131,8 +131,9 @@ func (c *Catalog) checkDocumentBudget(doc *document.Document, stored []byte) err
 		replicas[0].View(func(m *partition.Machine) { each = rules.MemoryIn(m, ref) })
 	}
 	if need := int64(len(stored)) + each*int64(len(st.Partitions())); need > entry.Budget/2 {
-		return fsm.Errorf(fsm.BudgetExceeded, "the hunt file and its rules need %d KiB, over half of the storage budget; "+
-			"make it smaller, or ask an admin to store it and to raise the budget", need>>10)
+		return fsm.Errorf(fsm.BudgetExceeded,
+			"the hunt file and its rules need %d KiB, over half of the storage budget; "+
+				"make it smaller, or ask an admin to store it and to raise the budget", need>>10)
 	}
 	return nil
 }

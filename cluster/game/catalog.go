@@ -235,8 +235,9 @@ func (c *Catalog) DeleteHunt(ctx context.Context, id fsm.HuntID) error {
 	}
 	err = c.engine.Broadcast(ctx, deleteCommand(*res.Hunt))
 	if unconfirmed(err) {
-		return fsm.Errorf(fsm.OutcomeUnknown, "the hunt is deleted, but not every partition confirmed the removal of its teams in time; "+
-			"it completes in the background")
+		return fsm.Errorf(fsm.OutcomeUnknown,
+			"the hunt is deleted, but not every partition confirmed the removal of its teams in time; "+
+				"it completes in the background")
 	}
 	return err
 }
@@ -255,13 +256,16 @@ func unconfirmed(err error) bool {
 // The hash depends on the deflated bytes, which differ between Go releases. To keep
 // a retry through another node idempotent, a rejected command is proposed again
 // with the hunt's current hash if that denotes the same document.
-func (c *Catalog) store(ctx context.Context, id fsm.HuntID, doc []byte, command func(hash [32]byte) controller.Command) (controller.Result, error) {
+func (c *Catalog) store(
+	ctx context.Context, id fsm.HuntID, doc []byte, command func(hash [32]byte) controller.Command,
+) (controller.Result, error) {
 	hash, err := c.upload(ctx, doc)
 	if err != nil {
 		return controller.Result{}, err
 	}
 	res, rejection := c.commit(ctx, id, command(hash))
-	if k := fsm.KindOf(rejection); rejection == nil || k != fsm.Conflict && k != fsm.PreconditionFailed || c.meta.ReadIndex(ctx) != nil {
+	k := fsm.KindOf(rejection)
+	if rejection == nil || k != fsm.Conflict && k != fsm.PreconditionFailed || c.meta.ReadIndex(ctx) != nil {
 		return res, rejection
 	}
 	st := c.meta.State()
@@ -284,7 +288,8 @@ func (c *Catalog) upload(ctx context.Context, raw []byte) ([32]byte, error) {
 	}
 	for off := 0; off < len(stored); off += controller.MaxChunk {
 		data := stored[off:min(off+controller.MaxChunk, len(stored))]
-		if _, err := c.meta.Propose(ctx, &controller.PutChunk{Hash: hash, Total: len(stored), Off: off, Data: data}); err != nil {
+		_, err := c.meta.Propose(ctx, &controller.PutChunk{Hash: hash, Total: len(stored), Off: off, Data: data})
+		if err != nil {
 			return hash, err
 		}
 	}

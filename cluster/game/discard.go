@@ -59,7 +59,8 @@ func (s *Service) purge(ctx context.Context, h fsm.HuntRef, removed []partition.
 	defer cancel()
 	err := s.Store.engine.Blobs().Purge(ctx, h, removed)
 	if err != nil {
-		s.log.Warn("cannot delete all copies of removed photos now; they will be collected", "hunt", h.ID, "photos", len(removed), "err", err)
+		s.log.Warn("cannot delete all copies of removed photos now; they will be collected", "hunt", h.ID,
+			"photos", len(removed), "err", err)
 	}
 	return err == nil
 }

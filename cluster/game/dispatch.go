@@ -54,7 +54,8 @@ func (h *hub) planChanges(c engine.Changes) map[*watchedHunt][]tailRequest {
 		hunt *watchedHunt
 		team fsm.TeamID
 	}
-	requests, index := map[*watchedHunt][]tailRequest{}, map[key]int{}
+	requests := map[*watchedHunt][]tailRequest{}
+	index := map[key]int{}
 	for _, change := range c.List {
 		w := h.hunts[change.Hunt]
 		if w == nil {
@@ -70,7 +71,8 @@ func (h *hub) planChanges(c engine.Changes) map[*watchedHunt][]tailRequest {
 		}
 		team := w.teams[change.Team]
 		if change.Tags&fsmgame.TagProgress != 0 {
-			if h.boardChanged(w); team != nil {
+			h.boardChanged(w)
+			if team != nil {
 				team.clues.invalidate()
 			}
 		}
@@ -137,7 +139,8 @@ func (h *hub) deliver(w *watchedHunt, requests []tailRequest, c engine.Changes) 
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for i := range tails {
-		tail, id := &tails[i], requests[i].team
+		tail := &tails[i]
+		id := requests[i].team
 		if team := w.teams[id]; team != nil {
 			for s := range team.streams {
 				s.mailbox.addTail(tail, c.Gap)
@@ -151,7 +154,9 @@ func (h *hub) deliver(w *watchedHunt, requests []tailRequest, c engine.Changes) 
 }
 
 // readTails returns the tails at the values that teams see, and at those that organizers see.
-func (h *hub) readTails(w *watchedHunt, requests []tailRequest, read engine.ReadFunc) (public, live []fsmgame.Tail, err error) {
+func (h *hub) readTails(
+	w *watchedHunt, requests []tailRequest, read engine.ReadFunc,
+) (public, live []fsmgame.Tail, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), fetchTimeout)
 	defer cancel()
 	hunt, err := h.service.Store.load(ctx, w.ref)
@@ -196,7 +201,8 @@ func evalTails(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) 
 	tails := make([]fsmgame.Tail, r.Count(maxTails))
 	for i := range tails {
 		tail, failed := m.Tail(h.ID, h.Incarnation, readTeamID(r), uint32(r.Int(math.MaxUint32)), r.Int(math.MaxUint32))
-		if tails[i] = tail; failed != nil {
+		tails[i] = tail
+		if failed != nil {
 			err = failed
 		}
 	}

@@ -36,7 +36,8 @@ type mediaUse struct {
 func indexMedia(d *document.Document) map[string]mediaUse {
 	index := map[string]mediaUse{}
 	for ref := range d.Media() {
-		use, a := index[ref.ID], audienceSome
+		use := index[ref.ID]
+		a := audienceSome
 		if ref.Path == "description" || ref.Path == "privacy.notice" {
 			a = audienceReaders
 		} else if strings.HasPrefix(ref.Path, "map.") {
@@ -173,7 +174,8 @@ func (l *ClueList) refersTo(id string) bool {
 // huntFile returns the hunt's own reference to a file that its document names. All such references
 // are in one partition, so each node reads one at most once in recentAge.
 func (s Media) huntFile(ctx context.Context, hash MediaHash) ([]partition.Blob, error) {
-	store, ref := s.store, s.ref
+	store := s.store
+	ref := s.ref
 	key := huntFile{ref.Incarnation, hash}
 	holder := store.huntHolder(ref.ID)
 	f, _, err := s.service.files.get(ctx, holder, key, func(ctx context.Context) ([]partition.Blob, error) {
@@ -217,7 +219,8 @@ func (s Media) Delete(ctx context.Context, id string) error {
 		}
 		switch {
 		case unconfirmed(err) && (removed || len(found) > 0):
-			return fsm.Errorf(fsm.OutcomeUnknown, "the file may not have been deleted for all of its owners; repeat the request")
+			return fsm.Errorf(fsm.OutcomeUnknown,
+				"the file may not have been deleted for all of its owners; repeat the request")
 		case err == nil && len(found) == 0 && !removed:
 			return errNoFile
 		case err != nil || len(found) == 0:

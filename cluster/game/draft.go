@@ -48,10 +48,14 @@ func (s Hunts) Preview(draft *document.Draft, id fsm.ClueID) (*ClueView, error) 
 	now := s.service.meta.Now()
 	progress := fsmgame.Clue{ID: id, Limit: limit, Needed: parts, UnlockedAt: now, ClosesAt: clue.ClosesAt}
 	for _, h := range clue.Hints {
-		progress.Hints = append(progress.Hints, fsmgame.Hint{ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, AvailableAt: now + fsm.Time(h.After.Microseconds())})
+		progress.Hints = append(progress.Hints, fsmgame.Hint{
+			ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, AvailableAt: now + fsm.Time(h.After.Microseconds()),
+		})
 	}
 	if s := clue.Skip; s != nil {
-		progress.Skip = &fsmgame.SkipOffer{Cost: s.Cost, Penalty: s.Penalty, AvailableAt: now + fsm.Time(s.After.Microseconds())}
+		progress.Skip = &fsmgame.SkipOffer{
+			Cost: s.Cost, Penalty: s.Penalty, AvailableAt: now + fsm.Time(s.After.Microseconds()),
+		}
 	}
 	return new(clueView(doc, clue, progress)), nil
 }

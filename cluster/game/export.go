@@ -135,7 +135,8 @@ func (s Archives) exportTeams(ctx context.Context, w *archive.Writer) (photos []
 			return nil, err
 		}
 		for i, first := range pages {
-			if after = teams[i].ID; first == nil {
+			after = teams[i].ID
+			if first == nil {
 				continue
 			}
 			if err := s.exportTeam(ctx, w, after, first); err != nil {
@@ -147,7 +148,9 @@ func (s Archives) exportTeams(ctx context.Context, w *archive.Writer) (photos []
 }
 
 // exportTeam writes the records that a team had when its first page was read.
-func (s Archives) exportTeam(ctx context.Context, w *archive.Writer, team fsm.TeamID, first *fsmgame.Export) (err error) {
+func (s Archives) exportTeam(
+	ctx context.Context, w *archive.Writer, team fsm.TeamID, first *fsmgame.Export,
+) (err error) {
 	for page := first; ; {
 		page.Records = page.Records[:min(len(page.Records), int(first.Len-page.Offset))]
 		next := page.Offset + uint32(len(page.Records))

@@ -29,7 +29,8 @@ func freezeOf(entry *controller.Hunt, doc *summary) freeze {
 	case f.from == 0 || doc.revealAtEnd && state == fsmgame.Closed:
 		return freeze{}
 	case doc.revealAtEnd && doc.EndsAt != 0:
-		if f.until = doc.EndsAt; doc.Clock.Grace != 0 { // answers can still count
+		f.until = doc.EndsAt
+		if doc.Clock.Grace != 0 { // answers can still count
 			f.until = entry.Pauses.Add(doc.EndsAt, doc.Clock.Grace)
 		}
 	}
@@ -115,14 +116,17 @@ func (s Hunts) setFreeze(ctx context.Context, choose func(current freeze) (fsm.T
 		h := s.hunt
 		set := controller.Freeze{Set: true, Replaces: h.Document.FreezeAt}
 		set.At, set.Immediate = choose(h.freeze())
-		action, detail := "hunt.reveal", labeled("at", set.At)
+		action := "hunt.reveal"
+		detail := labeled("at", set.At)
 		if set.At != 0 {
 			action = "hunt.freeze"
 		}
 		if set.At == set.Replaces {
 			set = controller.Freeze{}
 		}
-		res, err := s.commit(ctx, action, "", detail, &controller.SetFreeze{Hunt: s.ref, IfVersion: h.Version, Freeze: set})
+		res, err := s.commit(ctx, action, "", detail, &controller.SetFreeze{
+			Hunt: s.ref, IfVersion: h.Version, Freeze: set,
+		})
 		if err != nil && fsm.KindOf(err) == fsm.PreconditionFailed {
 			if backoff(ctx, attempt) {
 				continue

@@ -68,7 +68,8 @@ func (s Guesses) accept(ctx context.Context, r Rejudge) (*document.Matcher, erro
 	}
 	h, err := s.store.as(s.Act()).PutHunt(ctx, s.ref.ID, s.hunt.Version, doc.JSON())
 	if fsm.KindOf(err) == fsm.PreconditionFailed {
-		return nil, fsm.Errorf(fsm.Conflict, "the hunt was edited at the same time, and the answer was not added; repeat the request")
+		return nil, fsm.Errorf(fsm.Conflict,
+			"the hunt was edited at the same time, and the answer was not added; repeat the request")
 	}
 	if err != nil {
 		return nil, err
@@ -79,7 +80,9 @@ func (s Guesses) accept(ctx context.Context, r Rejudge) (*document.Matcher, erro
 
 // Feed returns a page of the submissions of all teams; see guesses.Source.Feed. The filter's clue
 // may have been removed from the hunt.
-func (s Guesses) Feed(ctx context.Context, f guesses.Filter, limit int, c engine.Consistency) (page fsmgame.FeedPage, err error) {
+func (s Guesses) Feed(
+	ctx context.Context, f guesses.Filter, limit int, c engine.Consistency,
+) (page fsmgame.FeedPage, err error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return page, err
 	}

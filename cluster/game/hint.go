@@ -32,7 +32,8 @@ func hintText(clue *document.Clue, id string) string {
 func hintViews(clue *document.Clue, hints []fsmgame.Hint) []HintView {
 	views := make([]HintView, len(hints))
 	for i, h := range hints {
-		if views[i].Hint = h; h.Taken {
+		views[i].Hint = h
+		if h.Taken {
 			views[i].Text = hintText(clue, h.ID)
 		}
 	}
@@ -58,7 +59,9 @@ func (s Play) TakeHint(ctx context.Context, key string, clue fsm.ClueID, hint, p
 	if err := s.requireBegun(ctx); err != nil {
 		return nil, err
 	}
-	res, err := s.store.TakeHint(ctx, &fsmgame.TakeHint{Envelope: s.envelope(key), Clue: clue, Hint: hint, Player: player})
+	res, err := s.store.TakeHint(ctx, &fsmgame.TakeHint{
+		Envelope: s.envelope(key), Clue: clue, Hint: hint, Player: player,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +69,8 @@ func (s Play) TakeHint(ctx context.Context, key string, clue fsm.ClueID, hint, p
 	if text == "" { // this node's catalog may lag behind the partition
 		h, err := s.store.FreshHunt(ctx, s.ref.ID)
 		if err != nil { // the team has been charged, so no error may claim otherwise
-			return nil, fsm.Errorf(fsm.OutcomeUnknown, "the hint was taken, but its text is not available on this node yet; retry, which costs nothing")
+			return nil, fsm.Errorf(fsm.OutcomeUnknown,
+				"the hint was taken, but its text is not available on this node yet; retry, which costs nothing")
 		}
 		if h.Ref() == s.ref {
 			text = hintText(h.Document.Clue(clue), hint)

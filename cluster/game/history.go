@@ -52,7 +52,8 @@ func (s Standings) History(ctx context.Context, division string) (*History, erro
 	if len(page.Rows) == 0 { // a made-up division must not become a key of the cache
 		return &History{AsOf: page.Board.AsOf, Frozen: page.Board.Frozen}, nil
 	}
-	store, ref := s.store.under(page.Board.valuation), s.ref // the fetch may outlive the session
+	store := s.store.under(page.Board.valuation)
+	ref := s.ref // the fetch may outlive the session
 	key := historyKey{ref.Incarnation, division, page.Board.visibility}
 	holder := s.store.huntHolder(ref.ID)
 	f, _, err := s.service.histories.get(ctx, holder, key, func(ctx context.Context) (*History, error) {
@@ -77,7 +78,8 @@ func (s Standings) History(ctx context.Context, division string) (*History, erro
 func (s *Store) scores(ctx context.Context, h fsm.HuntRef, team fsm.TeamID) ([]ScorePoint, error) {
 	w := newQuery(queryScores, h)
 	w.String(string(team))
-	points, _, err := fetch(s.teamReader(ctx, h, team, engine.Default), s.withValuation(w.B), fsmgame.ReadList[ScorePoint])
+	points, _, err := fetch(s.teamReader(ctx, h, team, engine.Default), s.withValuation(w.B),
+		fsmgame.ReadList[ScorePoint])
 	if err != nil && fsm.KindOf(err) != fsm.NotFound { // the team may have been deleted since the leaderboard was read
 		return nil, fmt.Errorf("read the scores of team %s: %w", team, err)
 	}

@@ -42,7 +42,9 @@ var kindSubmit = fsmgame.Encode(&fsmgame.Submit{}).Kind
 
 // Prepare installs the current version of the command's hunt, and ensures that a
 // submission's answer has been matched against that version.
-func (k *hooks) Prepare(ctx context.Context, r engine.Replica, cmd *partition.Command, p engine.Preparation) (*partition.Command, error) {
+func (k *hooks) Prepare(
+	ctx context.Context, r engine.Replica, cmd *partition.Command, p engine.Preparation,
+) (*partition.Command, error) {
 	ref := fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}
 	if cmd.Kind == partition.KindInstallHunt {
 		return k.prepareInstall(p.Lookup, ref, cmd.Version)
@@ -62,7 +64,8 @@ func (k *hooks) Prepare(ctx context.Context, r engine.Replica, cmd *partition.Co
 	}
 	decoded, err := fsmgame.Decode(cmd)
 	if err != nil {
-		return nil, fsm.Errorf(fsm.Invalid, "cannot decode the command; this node may be older than its caller: %v", err)
+		return nil, fsm.Errorf(fsm.Invalid,
+			"cannot decode the command; this node may be older than its caller: %v", err)
 	}
 	if _, ok := decoded.(*fsmgame.Rejudge); ok && cmd.Version < h.Version { // it would be Stale forever
 		return nil, guesses.ErrEdited
@@ -112,7 +115,8 @@ func (k *hooks) prepareInstall(ctx context.Context, ref fsm.HuntRef, version uin
 // after a read barrier.
 func rejectRepeat(r engine.Replica, c *fsmgame.Submit, barrier func() error) (err error) {
 	check := func(m *partition.Machine) { err = fsmgame.Query(m).CheckRepeat(c) }
-	if r.View(check); err == nil {
+	r.View(check)
+	if err == nil {
 		return nil
 	}
 	if err := barrier(); err != nil {
@@ -133,7 +137,11 @@ func (k *hooks) install(ctx context.Context, r engine.Replica, h *Hunt) error {
 	case sem <- struct{}{}:
 		defer func() { <-sem }()
 	case <-ctx.Done():
-		return &fsm.Error{Kind: fsm.Unavailable, Msg: "the partition has not installed the hunt's current version yet; the request was not applied", After: time.Second}
+		return &fsm.Error{
+			Kind:  fsm.Unavailable,
+			Msg:   "the partition has not installed the hunt's current version yet; the request was not applied",
+			After: time.Second,
+		}
 	}
 	if installedVersion(r, h.Hunt) >= h.Version {
 		return nil
@@ -212,7 +220,8 @@ func (k *hooks) reconcile(ctx context.Context, r engine.Replica, st *controller.
 			err = k.install(ctx, r, h)
 		}
 		if err != nil && !errors.Is(err, context.Canceled) {
-			k.log.Warn("failed to install a hunt's new version; will retry", "hunt", entry.ID, "partition", r.ID(), "err", err)
+			k.log.Warn("failed to install a hunt's new version; will retry", "hunt", entry.ID,
+				"partition", r.ID(), "err", err)
 		}
 	}
 	for _, entry := range st.Deleted() {

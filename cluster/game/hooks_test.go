@@ -18,7 +18,9 @@ func withTeam(t testing.TB) (*Service, *gametest.Engine, Submission) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	team := &fsmgame.CreateTeam{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: "red", Key: "k"}, Name: "Red"}
+	team := &fsmgame.CreateTeam{
+		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: "red", Key: "k"}, Name: "Red",
+	}
 	if _, _, err := s.Store.CreateTeam(t.Context(), admission.Player, team); err != nil {
 		t.Fatal(err)
 	}
@@ -32,12 +34,14 @@ func TestMatchedAgain(t *testing.T) {
 		if cmd.Version != 1 {
 			t.Errorf("the receiving node matched against version %d", cmd.Version)
 		}
-		if _, err := s.Store.PutHunt(t.Context(), "h", 1, []byte(strings.Replace(testHunt, "yes", "no", 1))); err != nil {
+		_, err := s.Store.PutHunt(t.Context(), "h", 1, []byte(strings.Replace(testHunt, "yes", "no", 1)))
+		if err != nil {
 			t.Error(err)
 		}
 		return nil
 	}
-	if got, err := s.Store.Submit(t.Context(), in); err != nil || got.Version != 2 || got.Verdict != fsmgame.VerdictIncorrect {
+	got, err := s.Store.Submit(t.Context(), in)
+	if err != nil || got.Version != 2 || got.Verdict != fsmgame.VerdictIncorrect {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }

@@ -79,7 +79,8 @@ func (c *coverage) add(r fsm.Range) {
 		if !ok {
 			return
 		}
-		if c.next = int(last) + 1; c.next == fsm.Slots {
+		c.next = int(last) + 1
+		if c.next == fsm.Slots {
 			close(c.complete)
 		}
 	}
@@ -96,16 +97,19 @@ func (h *hub) join(s *Stream) (subscribed <-chan struct{}) {
 	if w == nil {
 		ctx, stop := context.WithCancel(context.Background())
 		w = &watchedHunt{
-			ref: s.session.ref, all: streamSet{}, staff: streamSet{}, judges: streamSet{}, teams: map[fsm.TeamID]*watchedTeam{},
-			stop: stop, version: s.session.Version(), changed: make(chan struct{}, 1),
+			ref: s.session.ref, all: streamSet{}, staff: streamSet{}, judges: streamSet{},
+			teams: map[fsm.TeamID]*watchedTeam{},
+			stop:  stop, version: s.session.Version(), changed: make(chan struct{}, 1),
 		}
 		h.hunts[w.ref] = w
 		h.boardChanged(w)
 		go h.followBoard(ctx, w)
 	}
-	s.hunt, w.all[s] = w, struct{}{}
+	s.hunt = w
+	w.all[s] = struct{}{}
 	if s.session.organizes() {
-		if w.staff[s] = struct{}{}; w.live.Load() == nil {
+		w.staff[s] = struct{}{}
+		if w.live.Load() == nil {
 			h.boardChanged(w)
 		}
 	}
@@ -126,7 +130,8 @@ func (h *hub) join(s *Stream) (subscribed <-chan struct{}) {
 func (h *hub) start() {
 	ctx, stop := context.WithCancel(context.Background())
 	covered := newCoverage()
-	h.stop, h.covered = stop, covered
+	h.stop = stop
+	h.covered = covered
 	go h.followCatalog(ctx)
 	go h.service.Store.engine.Subscribe(ctx, func(c engine.Changes) error {
 		err := h.dispatch(c)
@@ -145,7 +150,8 @@ func (h *hub) leave(s *Stream) {
 	delete(w.staff, s)
 	delete(w.judges, s)
 	if s.team != nil {
-		if delete(s.team.streams, s); len(s.team.streams) == 0 {
+		delete(s.team.streams, s)
+		if len(s.team.streams) == 0 {
 			delete(w.teams, s.session.player())
 		}
 	}
@@ -153,7 +159,8 @@ func (h *hub) leave(s *Stream) {
 		return
 	}
 	w.stop()
-	if delete(h.hunts, w.ref); len(h.hunts) == 0 {
+	delete(h.hunts, w.ref)
+	if len(h.hunts) == 0 {
 		h.stop()
 	}
 }
@@ -177,12 +184,15 @@ func (h *hub) followCatalog(ctx context.Context) {
 		h.mu.Lock()
 		for _, w := range h.hunts {
 			entry, _ := st.HuntByIncarnation(w.ref.Incarnation)
-			notices, wake := len(st.Notices(w.ref.Incarnation)), w.judges
+			notices := len(st.Notices(w.ref.Incarnation))
+			wake := w.judges
 			if entry.Version != w.version {
 				h.boardChanged(w)
 			}
 			if entry.Version != w.version || notices != w.notices {
-				w.version, w.notices, wake = entry.Version, notices, w.all
+				w.version = entry.Version
+				w.notices = notices
+				wake = w.all
 			}
 			for s := range wake {
 				s.mailbox.wake()
@@ -219,11 +229,14 @@ func (h *hub) followBoard(ctx context.Context, w *watchedHunt) {
 			return
 		}
 		h.mu.Lock()
-		outdated, staff := w.outdated, len(w.staff) > 0
+		outdated := w.outdated
+		staff := len(w.staff) > 0
 		h.mu.Unlock()
 		for published <= outdated {
 			if number, next, err := h.refreshBoards(ctx, w, outdated, staff); err == nil {
-				if published, due = number, nil; next != fsm.Never {
+				published = number
+				due = nil
+				if next != fsm.Never {
 					due = time.After(next.Std().Sub(h.service.meta.Now().Std()))
 				}
 			} else if !sleep(ctx, recentAge) {
@@ -237,7 +250,9 @@ var errOutdated = errors.New("the leaderboard was computed for an earlier freeze
 
 // refreshBoards publishes leaderboards whose numbers are greater than outdated. It returns the
 // lower number, and when the freeze next begins or ends.
-func (h *hub) refreshBoards(ctx context.Context, w *watchedHunt, outdated uint64, staff bool) (number uint64, next fsm.Time, err error) {
+func (h *hub) refreshBoards(
+	ctx context.Context, w *watchedHunt, outdated uint64, staff bool,
+) (number uint64, next fsm.Time, err error) {
 	short, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	hunt, err := h.service.Store.load(short, w.ref)
@@ -250,12 +265,14 @@ func (h *hub) refreshBoards(ctx context.Context, w *watchedHunt, outdated uint64
 		return 0, 0, err
 	}
 	if public.version > hunt.Version { // this node's catalog may lack a freeze
-		if hunt, err = h.service.Store.FreshHunt(short, w.ref.ID); err != nil || hunt.freeze().at(now) != public.visibility {
+		hunt, err = h.service.Store.FreshHunt(short, w.ref.ID)
+		if err != nil || hunt.freeze().at(now) != public.visibility {
 			return 0, 0, cmp.Or(err, errOutdated)
 		}
 	}
 	page := headOf(public)
-	livePage, number := page, public.number
+	livePage := page
+	number = public.number
 	if public.visibility.cutoff != 0 {
 		livePage = nil
 		if staff {
@@ -263,9 +280,11 @@ func (h *hub) refreshBoards(ctx context.Context, w *watchedHunt, outdated uint64
 			if err != nil {
 				return 0, 0, err
 			}
-			livePage, number = headOf(live), min(number, live.number)
+			livePage = headOf(live)
+			number = min(number, live.number)
 		}
-		if last := w.public.Load(); last != nil && public.equal(last.Board) { // an event would show that a team has scored
+		if last := w.public.Load(); last != nil && public.equal(last.Board) {
+			// An event would show that a team has scored.
 			page = last
 		}
 	}

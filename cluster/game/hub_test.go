@@ -8,7 +8,13 @@ import (
 
 func TestCoverageAcrossSplits(t *testing.T) {
 	c := newCoverage()
-	ranges := []fsm.Range{{Last: 0x7fff}, {Last: 0x3fff}, {First: 0x4000, Last: 0x7fff}, {First: 0xc000, Last: 0xffff}, {First: 0x8000, Last: 0xbfff}}
+	ranges := []fsm.Range{
+		{Last: 0x7fff},
+		{Last: 0x3fff},
+		{First: 0x4000, Last: 0x7fff},
+		{First: 0xc000, Last: 0xffff},
+		{First: 0x8000, Last: 0xbfff},
+	}
 	for i, r := range ranges {
 		c.add(r)
 		select {

@@ -159,7 +159,9 @@ func TestUnreadableHuntHidesNoOther(t *testing.T) {
 	createHunts(t, s, 1)
 	hash, err := s.Store.upload(t.Context(), []byte(`{"id":"bad","from":"a newer release"}`))
 	if err == nil {
-		_, err = s.meta.Propose(t.Context(), &controller.CreateHunt{Now: s.meta.Now(), Hunt: "bad", State: "open", Hash: hash})
+		_, err = s.meta.Propose(t.Context(), &controller.CreateHunt{
+			Now: s.meta.Now(), Hunt: "bad", State: "open", Hash: hash,
+		})
 	}
 	if err != nil {
 		t.Fatal(err)

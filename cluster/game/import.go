@@ -108,20 +108,25 @@ func (im *Import) Submit(ctx context.Context, lines []*ImportedSubmission) (done
 // milliseconds for one answer, so it stops early enough to leave most of ctx's time for the commit.
 func (im *Import) match(ctx context.Context, lines []*ImportedSubmission) []*partition.Command {
 	h, _ := im.service.Store.load(ctx, im.ref) // without it, the leader matches or reports the error
-	began, limit := time.Now(), maxMatchTime
+	began := time.Now()
+	limit := maxMatchTime
 	if deadline, ok := ctx.Deadline(); ok {
 		limit = min(limit, deadline.Sub(began)/4)
 	}
-	act, cmd := im.act("import.submissions", ""), new(fsmgame.Submit)
+	act := im.act("import.submissions", "")
+	cmd := new(fsmgame.Submit)
 	cmds := make([]*partition.Command, 0, len(lines))
 	for _, l := range lines {
 		in := l.submission(im.ref, l.Team, l.Key)
-		if in.Import, in.Act = true, act; l.At != nil {
+		in.Import = true
+		in.Act = act
+		if l.At != nil {
 			in.At = *l.At
 		}
 		*cmd = in.command()
 		h.match(cmd)
-		if cmds = append(cmds, encode(admission.Bulk, cmd)); time.Since(began) >= limit {
+		cmds = append(cmds, encode(admission.Bulk, cmd))
+		if time.Since(began) >= limit {
 			break
 		}
 	}
@@ -137,7 +142,9 @@ func (im *Import) checkLines(ctx context.Context, lines []*ImportedSubmission) {
 	for _, l := range lines {
 		l.Err = nil
 		if earlier := im.pending[l.Team]; l.At != nil && earlier != "" && earlier != l.Key {
-			l.Err = fsm.Errorf(fsm.Unavailable, "the team's line with key %s has no result yet; this line was not applied: retry that one first", earlier)
+			l.Err = fsm.Errorf(fsm.Unavailable,
+				"the team's line with key %s has no result yet; this line was not applied: retry that one first",
+				earlier)
 		} else if l.Media != "" {
 			reads.Go(func() error {
 				l.Err = im.service.Store.checkPicture(ctx, new(l.submission(im.ref, l.Team, l.Key)))
@@ -193,7 +200,8 @@ func (im *Import) PrepareTeam(ctx context.Context, t NewTeam, key string) (*Impo
 // CreateTeams creates prepared teams, which must have different ids. If an earlier import created
 // one, the result is its current state and token: the original token may have been revoked.
 func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
-	store, act := im.service.Store, im.act("import.teams", "")
+	store := im.service.Store
+	act := im.act("import.teams", "")
 	cmds := make([]*partition.Command, len(teams))
 	for i, t := range teams {
 		t.cmd.Act = act

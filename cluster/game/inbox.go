@@ -32,8 +32,10 @@ func (s Inbox) selectItem(id string) (ref fsmgame.ItemRef, err error) {
 		return ref, err
 	}
 	team := id[:max(strings.LastIndexByte(id, '.'), 0)]
-	fmt.Sscanf(id[len(team):], ".%d-%d", &ref.Seq, &ref.Epoch) //nolint:errcheck // the epoch is optional, and the id is compared below
-	if s.req.Team = fsm.TeamID(team); !fsm.ValidID(team) || ref.ID(s.req.Team) != id {
+	// The epoch is optional, and the id is compared below.
+	_, _ = fmt.Sscanf(id[len(team):], ".%d-%d", &ref.Seq, &ref.Epoch)
+	s.req.Team = fsm.TeamID(team)
+	if !fsm.ValidID(team) || ref.ID(s.req.Team) != id {
 		return ref, fsm.Errorf(fsm.NotFound, "there is no inbox item %.80q", id)
 	}
 	return ref, nil
@@ -47,7 +49,9 @@ func cleanMessage(path string, text *string, required bool) error {
 		return invalid(path, "must not be empty")
 	case utf8.RuneCountInString(*text) > MaxMessage:
 		return invalid(path, fmt.Sprintf("has more than %d characters", MaxMessage))
-	case !utf8.ValidString(*text) || strings.ContainsFunc(*text, func(r rune) bool { return unicode.IsControl(r) && r != '\n' && r != '\t' }):
+	case !utf8.ValidString(*text) || strings.ContainsFunc(*text, func(r rune) bool {
+		return unicode.IsControl(r) && r != '\n' && r != '\t'
+	}):
 		return invalid(path, "must be UTF-8 without control characters")
 	}
 	return nil
@@ -55,7 +59,9 @@ func cleanMessage(path string, text *string, required bool) error {
 
 // Ask sends a question of the request's team, once per idempotency key. The clue and the player's
 // name are optional. It needs AccessTeam.
-func (s Inbox) Ask(ctx context.Context, key string, clue fsm.ClueID, text, player string) (item *fsmgame.Item, replayed bool, err error) {
+func (s Inbox) Ask(
+	ctx context.Context, key string, clue fsm.ClueID, text, player string,
+) (item *fsmgame.Item, replayed bool, err error) {
 	err = cmp.Or(s.requireTeam(AccessTeam), cleanMessage("text", &text, true), s.resolvePlayer(&player))
 	if err == nil && clue != "" { // the response must not reveal the clues of a hunt that has not begun
 		err = cmp.Or(checkClue(clue), s.requireBegun(ctx))
@@ -63,7 +69,9 @@ func (s Inbox) Ask(ctx context.Context, key string, clue fsm.ClueID, text, playe
 	if err != nil {
 		return nil, false, err
 	}
-	return propose[fsmgame.Item](ctx, s.store.engine, admission.Player, &fsmgame.Ask{Envelope: s.envelope(key), Clue: clue, Text: text, Player: player})
+	return propose[fsmgame.Item](ctx, s.store.engine, admission.Player, &fsmgame.Ask{
+		Envelope: s.envelope(key), Clue: clue, Text: text, Player: player,
+	})
 }
 
 // Questions returns the questions of the request's team, oldest first. It needs AccessTeam. The
@@ -97,26 +105,31 @@ func (s Inbox) view(item *fsmgame.Item) *Item {
 }
 
 // List returns a page of all teams' items, and the number of open ones. It needs AccessJudge.
-func (s Inbox) List(ctx context.Context, q fsmgame.InboxQuery, c engine.Consistency) (items []Item, open int, err error) {
+func (s Inbox) List(
+	ctx context.Context, q fsmgame.InboxQuery, c engine.Consistency,
+) (items []Item, open int, err error) {
 	if err := s.require(AccessJudge); err != nil {
 		return nil, 0, err
 	}
-	merged, age, err := paginate(q.Limit, func(last *fsmgame.Item, limit int) ([]fsmgame.Item, engine.Staleness, error) {
-		if q.Limit = limit; last != nil {
-			q.After = &last.Key
-		}
-		w := newQuery(queryInbox, s.ref)
-		w.Varint(int64(s.service.meta.Now()))
-		fsmgame.Write(w, &q)
-		pages, age, err := fetchAll(ctx, s.store.engine, s.ref, c, w.B, fsmgame.Read[fsmgame.InboxPage])
-		var all []fsmgame.Item
-		open = 0
-		for _, p := range pages {
-			all, open = append(all, p.Items...), open+p.Open
-		}
-		slices.SortFunc(all, func(a, b fsmgame.Item) int { return a.Key.Compare(b.Key) })
-		return all[:min(len(all), limit)], age, err
-	})
+	merged, age, err := paginate(q.Limit,
+		func(last *fsmgame.Item, limit int) ([]fsmgame.Item, engine.Staleness, error) {
+			q.Limit = limit
+			if last != nil {
+				q.After = &last.Key
+			}
+			w := newQuery(queryInbox, s.ref)
+			w.Varint(int64(s.service.meta.Now()))
+			fsmgame.Write(w, &q)
+			pages, age, err := fetchAll(ctx, s.store.engine, s.ref, c, w.B, fsmgame.Read[fsmgame.InboxPage])
+			var all []fsmgame.Item
+			open = 0
+			for _, p := range pages {
+				all = append(all, p.Items...)
+				open = open + p.Open
+			}
+			slices.SortFunc(all, func(a, b fsmgame.Item) int { return a.Key.Compare(b.Key) })
+			return all[:min(len(all), limit)], age, err
+		})
 	s.observe(age)
 	for i := range merged {
 		items = append(items, *s.view(&merged[i]))
@@ -125,7 +138,8 @@ func (s Inbox) List(ctx context.Context, q fsmgame.InboxQuery, c engine.Consiste
 }
 
 func evalInbox(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	m, q := m.At(fsm.Time(r.Varint())), fsmgame.Read[fsmgame.InboxQuery](r)
+	m = m.At(fsm.Time(r.Varint()))
+	q := fsmgame.Read[fsmgame.InboxQuery](r)
 	if r.Err() == nil {
 		fsmgame.Write(w, new(m.Inbox(h, q)))
 	}
@@ -149,7 +163,8 @@ func (s Inbox) Item(ctx context.Context, id string) (*ItemDetail, error) {
 	w.Varint(int64(s.service.meta.Now()))
 	w.String(string(s.req.Team))
 	fsmgame.Write(w, &ref)
-	v, _, err := fetch(s.store.teamReader(ctx, s.ref, s.req.Team, engine.Default), w.B, fsmgame.Read[fsmgame.ItemDetail])
+	v, _, err := fetch(s.store.teamReader(ctx, s.ref, s.req.Team, engine.Default), w.B,
+		fsmgame.Read[fsmgame.ItemDetail])
 	if fsm.KindOf(err) == fsm.NotFound {
 		return nil, fsm.Errorf(fsm.NotFound, "there is no inbox item %s", id)
 	} else if err != nil {
@@ -210,7 +225,8 @@ func (s Inbox) Claim(ctx context.Context, id string, cmd fsmgame.Claim) (item *I
 		return nil, err
 	}
 	// A claim is not recorded, so its key is never replayed. It only lets the router retry.
-	cmd.Envelope, cmd.Judge = s.envelope("claim"), s.judge()
+	cmd.Envelope = s.envelope("claim")
+	cmd.Judge = s.judge()
 	cmd.Act = nil // a lease that consoles renew is not an act
 	return s.execute(ctx, &cmd)
 }
@@ -231,7 +247,8 @@ func (s Inbox) Decide(ctx context.Context, key, id string, cmd fsmgame.Decide) (
 	if cmd.Bonus < 0 || cmd.Bonus > fsmgame.MaxPoints {
 		return nil, invalid("bonus", fmt.Sprintf("must be from 0 to %d", fsmgame.MaxPoints))
 	}
-	cmd.Envelope, cmd.Judge = s.envelope(key), s.judge()
+	cmd.Envelope = s.envelope(key)
+	cmd.Judge = s.judge()
 	return s.execute(ctx, &cmd)
 }
 

@@ -13,7 +13,8 @@ import (
 )
 
 // errJoinCode is the error for a wrong code and for a missing hunt alike.
-var errJoinCode = fsm.Errorf(fsm.NotFound, "no team of this hunt has this join code; check the code and the link, or ask the organizers")
+var errJoinCode = fsm.Errorf(fsm.NotFound,
+	"no team of this hunt has this join code; check the code and the link, or ask the organizers")
 
 // newJoinCode returns the code that a command issues, encrypted. The secret bits are
 // a keyed hash of the command's identity, so clients cannot predict them.
@@ -82,10 +83,12 @@ func (s Teams) Join(ctx context.Context, code fsmgame.JoinCode, player string) (
 		return nil, err
 	}
 	if s.hunt.codesLapsed(s.service.meta.Now()) {
-		return nil, fsm.Errorf(fsm.HuntOver, "the hunt ended long ago, and its join codes no longer work; ask the organizers")
+		return nil, fsm.Errorf(fsm.HuntOver,
+			"the hunt ended long ago, and its join codes no longer work; ask the organizers")
 	}
 	who := &Principal{Role: RoleTeam, Hunt: s.ref, Team: id, Player: player}
-	s.req.Who, s.req.Team = who, id
+	s.req.Who = who
+	s.req.Team = id
 	t, err := s.Team(ctx, engine.Default)
 	if err != nil {
 		return nil, err

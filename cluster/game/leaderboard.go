@@ -70,7 +70,9 @@ func (b *Leaderboard) Rows() []RankedRow { return b.rows[""] }
 // equal reports whether two leaderboards look the same, and are of the same version of the hunt.
 func (b *Leaderboard) equal(o *Leaderboard) bool {
 	return b.AsOf == o.AsOf && b.visibility == o.visibility && b.version == o.version && b.more == o.more &&
-		slices.Equal(b.Divisions, o.Divisions) && slices.EqualFunc(b.Rows(), o.Rows(), func(x, y RankedRow) bool { return *x.Row == *y.Row })
+		slices.Equal(b.Divisions, o.Divisions) && slices.EqualFunc(b.Rows(), o.Rows(), func(x, y RankedRow) bool {
+		return *x.Row == *y.Row
+	})
 }
 
 // CacheResult says how a page relates to the leaderboard cache.
@@ -117,7 +119,8 @@ func rankingOf(doc *document.Document) string {
 func (s Standings) Leaderboard(ctx context.Context, q BoardQuery) (*LeaderboardPage, error) {
 	if q.Consistency == engine.Strong {
 		if s.req.Who == nil {
-			return nil, fsm.Errorf(fsm.Unauthenticated, "consistency=strong needs a token; without it the leaderboard is at most 1 s old")
+			return nil, fsm.Errorf(fsm.Unauthenticated,
+				"consistency=strong needs a token; without it the leaderboard is at most 1 s old")
 		}
 		if err := s.checkToken(ctx, engine.Default); err != nil {
 			return nil, err
@@ -142,7 +145,8 @@ func (s Standings) Leaderboard(ctx context.Context, q BoardQuery) (*LeaderboardP
 		return nil, err
 	}
 	rows := b.rows[q.Division]
-	start, end := 0, len(rows)
+	start := 0
+	end := len(rows)
 	if q.After != nil {
 		start = sort.Search(len(rows), func(i int) bool { return q.After.Less(rows[i].Place) })
 	}
@@ -150,16 +154,22 @@ func (s Standings) Leaderboard(ctx context.Context, q BoardQuery) (*LeaderboardP
 		end = min(end, start+q.Limit)
 	}
 	return &LeaderboardPage{
-		Board: b, Rows: rows[start:end], Start: start, Whole: end-start == len(rows), More: b.more || end < len(rows), Cache: result,
+		Board: b, Rows: rows[start:end], Start: start, Whole: end-start == len(rows), More: b.more || end < len(rows),
+		Cache: result,
 	}, nil
 }
 
 // cachedBoard returns the hunt's cached leaderboard. A strong read waits for the
 // next fetch: anyone may be able to register a team, so a team's token must not be
 // enough to trigger a read of all partitions.
-func (s Standings) cachedBoard(ctx context.Context, key boardKey, c engine.Consistency) (*Leaderboard, CacheResult, error) {
-	key.incarnation, key.ranking, key.stale = s.ref.Incarnation, rankingOf(s.hunt.Document), c == engine.Stale
-	if key.visibility = s.visibility(); c == engine.Strong {
+func (s Standings) cachedBoard(
+	ctx context.Context, key boardKey, c engine.Consistency,
+) (*Leaderboard, CacheResult, error) {
+	key.incarnation = s.ref.Incarnation
+	key.ranking = rankingOf(s.hunt.Document)
+	key.stale = c == engine.Stale
+	key.visibility = s.visibility()
+	if c == engine.Strong {
 		if err := s.service.boards.awaitExpiry(ctx, key); err != nil {
 			return nil, 0, err
 		}
@@ -184,7 +194,9 @@ func (s Standings) cachedBoard(ctx context.Context, key boardKey, c engine.Consi
 }
 
 // fetchBoard returns the leaderboard that is cached under key, and computes it if there is none.
-func (s *Service) fetchBoard(ctx context.Context, h *Hunt, key boardKey) (f *fetched[*Leaderboard], hit bool, err error) {
+func (s *Service) fetchBoard(
+	ctx context.Context, h *Hunt, key boardKey,
+) (f *fetched[*Leaderboard], hit bool, err error) {
 	return s.boards.get(ctx, s.Store.huntHolder(h.ID), key, func(ctx context.Context) (*Leaderboard, error) {
 		q := BoardQuery{Unlisted: key.unlisted}
 		if key.stale {
@@ -219,7 +231,8 @@ func (s *Service) leaderboard(ctx context.Context, h *Hunt, visible visibility, 
 	}
 	b := &Leaderboard{
 		AsOf: page.AsOf, Frozen: visible.frozen, Divisions: page.Divisions, version: page.Version, valuation: valuation,
-		visibility: visible, age: age, more: page.More, rows: map[string][]RankedRow{"": make([]RankedRow, 0, len(page.Rows))},
+		visibility: visible, age: age, more: page.More,
+		rows: map[string][]RankedRow{"": make([]RankedRow, 0, len(page.Rows))},
 	}
 	b.index = sync.OnceValue(func() map[fsm.TeamID]int {
 		index := make(map[fsm.TeamID]int, len(page.Rows))
@@ -235,7 +248,8 @@ func (s *Service) leaderboard(ctx context.Context, h *Hunt, visible visibility, 
 			continue
 		}
 		rows := b.rows[row.Division]
-		if row.Rank = len(rows) + 1; len(rows) > 0 && rows[len(rows)-1].Key == row.Key {
+		row.Rank = len(rows) + 1
+		if len(rows) > 0 && rows[len(rows)-1].Key == row.Key {
 			row.Rank = rows[len(rows)-1].Rank
 		}
 		b.rows[row.Division] = append(rows, row)
@@ -256,13 +270,15 @@ func (s Standings) Rank(ctx context.Context, t *fsmgame.Team, c engine.Consisten
 		if err != nil {
 			return 0, 0, err
 		}
-		if overall = b.rank("", t); t.Division != "" {
+		overall = b.rank("", t)
+		if t.Division != "" {
 			division = b.rank(t.Division, t)
 		}
 	}
 	if s.organizes() {
 		var age engine.Staleness
-		overall, age, err = s.store.under(s.values.valuation).Rank(ctx, s.ref, fsmgame.Place{Key: t.Rank, Team: t.ID}, c)
+		overall, age, err = s.store.under(s.values.valuation).Rank(ctx, s.ref,
+			fsmgame.Place{Key: t.Rank, Team: t.ID}, c)
 		s.observe(age)
 	}
 	return overall, division, err
@@ -270,7 +286,8 @@ func (s Standings) Rank(ctx context.Context, t *fsmgame.Team, c engine.Consisten
 
 // rank returns the rank of t among the other teams of a division.
 func (b *Leaderboard) rank(division string, t *fsmgame.Team) int {
-	key, ahead := t.Rank, 0
+	key := t.Rank
+	ahead := 0
 	if i, listed := b.index()[t.ID]; listed {
 		switch own := b.Rows()[i]; {
 		case b.valuation != nil: // t was read under other values, so its key is not comparable

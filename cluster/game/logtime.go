@@ -193,7 +193,9 @@ func (k *hooks) repairUnrecordedTime(ctx context.Context, r engine.Replica, h fs
 	if len(local.Future) > 0 {
 		return true
 	}
-	act := audit.Act{Key: audit.Key{At: now, ID: ulid.Make().String()}, Actor: audit.Actor{Role: audit.RoleNode}, Hunt: h}
+	act := audit.Act{
+		Key: audit.Key{At: now, ID: ulid.Make().String()}, Actor: audit.Actor{Role: audit.RoleNode}, Hunt: h,
+	}
 	t, err := timeRepair{catalog: k.catalog, hunt: h, act: act}.run(ctx)
 	if err != nil {
 		k.log.Warn("failed to repair a hunt's time; will retry", "hunt", h.ID, "err", err)

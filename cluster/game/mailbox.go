@@ -75,9 +75,11 @@ func (m *mailbox) addTail(t *fsmgame.Tail, exact bool) {
 			d.err = errRevoked
 		}
 		if t.Epoch != d.epoch {
-			d.entries, d.epoch = nil, t.Epoch
+			d.entries = nil
+			d.epoch = t.Epoch
 		}
-		d.length, d.exact = t.Len, exact
+		d.length = t.Len
+		d.exact = exact
 		for i := 0; i < len(t.Entries) && len(d.entries) < maxTeamBacklog; i++ {
 			d.entries = append(d.entries, teamEntry{entry: &t.Entries[i]})
 		}

@@ -35,7 +35,8 @@ func (s *Store) checkPicture(ctx context.Context, in *Submission) error {
 		w.String(string(in.Team))
 		w.U32(in.Generation)
 		w.String(in.Key)
-		if retry, _, err := fetch(s.teamReader(ctx, in.Hunt, in.Team, engine.Default), w.B, (*wire.Reader).Bool); retry || err != nil {
+		retry, _, err := fetch(s.teamReader(ctx, in.Hunt, in.Team, engine.Default), w.B, (*wire.Reader).Bool)
+		if retry || err != nil {
 			return err
 		}
 	}
@@ -43,7 +44,9 @@ func (s *Store) checkPicture(ctx context.Context, in *Submission) error {
 }
 
 func evalSubmitted(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	e := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: readTeamID(r), Generation: r.U32(), Key: r.String(len(r.B))}
+	e := partition.Envelope{
+		Hunt: h.ID, Incarnation: h.Incarnation, Team: readTeamID(r), Generation: r.U32(), Key: r.String(len(r.B)),
+	}
 	retry, err := m.IsRetry(&fsmgame.Submit{Envelope: e})
 	w.Bool(retry)
 	return err
@@ -59,7 +62,8 @@ func (s *Store) blobs(ctx context.Context, h fsm.HuntRef, owner fsm.TeamID, hash
 }
 
 func evalBlob(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	owner, hash := readTeamID(r), partition.ReadHash(r)
+	owner := readTeamID(r)
+	hash := partition.ReadHash(r)
 	if b, ok := m.Machine().Blob(h, owner, hash); ok {
 		b.Append(w)
 	}

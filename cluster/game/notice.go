@@ -75,7 +75,8 @@ func (n *Notice) clean() error {
 	case !utf8.ValidString(n.Text) || strings.ContainsFunc(n.Text, control):
 		return invalid("text", "must be UTF-8 without control characters")
 	case len(n.Teams) > MaxNoticeTeams:
-		return invalid("teams", fmt.Sprintf("has %d teams; at most %d are allowed, so send several notices", len(n.Teams), MaxNoticeTeams))
+		return invalid("teams", fmt.Sprintf("has %d teams; at most %d are allowed, so send several notices",
+			len(n.Teams), MaxNoticeTeams))
 	}
 	if err := document.CheckMarkdown(n.Text); err != nil {
 		return invalid("text", err.Error())
@@ -97,13 +98,16 @@ func (s Events) SendNotice(ctx context.Context, key string, n Notice) (sent *Not
 	}
 	meta := s.service.meta
 	hasKey := func(n controller.Notice) bool { return n.Key == key }
-	if !slices.ContainsFunc(meta.State().Notices(s.ref.Incarnation), hasKey) { // a retry succeeds even if the clue is gone
+	// A retry succeeds even if the clue is gone.
+	if !slices.ContainsFunc(meta.State().Notices(s.ref.Incarnation), hasKey) {
 		if err := s.checkAudience(ctx, &n); err != nil {
 			return nil, false, err
 		}
 	}
 	detail := details(labeled("clue", n.Clue), labeled("teams", len(n.Teams)))
-	res, err := s.commit(ctx, "notice.send", "", detail, &controller.AddNotice{Hunt: s.ref, Notice: controller.Notice{At: meta.Now(), Key: key, Body: n.encode()}})
+	res, err := s.commit(ctx, "notice.send", "", detail, &controller.AddNotice{
+		Hunt: s.ref, Notice: controller.Notice{At: meta.Now(), Key: key, Body: n.encode()},
+	})
 	if err != nil {
 		return nil, false, err
 	}
@@ -159,7 +163,9 @@ func (s Events) Notices(ctx context.Context) ([]Notice, error) {
 				return nil, err
 			}
 		}
-		if addressed && (!locked || slices.ContainsFunc(team.Clues, func(c fsmgame.Clue) bool { return c.ID == n.Clue })) {
+		if addressed && (!locked || slices.ContainsFunc(team.Clues, func(c fsmgame.Clue) bool {
+			return c.ID == n.Clue
+		})) {
 			list = append(list, *s.redact(n))
 		}
 	}

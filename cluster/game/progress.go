@@ -50,7 +50,9 @@ type CheckIn struct {
 //
 // The partitions are read twice: a scan in bounded steps finds the first teams, and only their
 // rows are then built. A team that advances in between keeps its place until the next report.
-func (s Standings) Progress(ctx context.Context, f fsmgame.ProgressFilter, limit int, c engine.Consistency) (*Progress, error) {
+func (s Standings) Progress(
+	ctx context.Context, f fsmgame.ProgressFilter, limit int, c engine.Consistency,
+) (*Progress, error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}
@@ -64,7 +66,8 @@ func (s Standings) Progress(ctx context.Context, f fsmgame.ProgressFilter, limit
 	if err != nil {
 		return nil, err
 	}
-	out.More, keys = len(keys) > limit, keys[:min(len(keys), limit)]
+	out.More = len(keys) > limit
+	keys = keys[:min(len(keys), limit)]
 	rows, rowsAge, err := s.store.progressRows(ctx, s.ref, keys, out.At, c)
 	if err != nil {
 		return nil, err
@@ -79,16 +82,22 @@ func (s Standings) Progress(ctx context.Context, f fsmgame.ProgressFilter, limit
 }
 
 // scanProgress returns the first limit keys of all partitions, and sets p.Totals.
-func (s *Store) scanProgress(ctx context.Context, h fsm.HuntRef, f fsmgame.ProgressFilter, limit int, c engine.Consistency, p *Progress) (keys []fsmgame.ProgressKey, oldest engine.Staleness, err error) {
-	parts, oldest, err := engine.Gather(ctx, s.engine, h.ID, c, func(read engine.ReadFunc) (part fsmgame.ProgressScan, _ error) {
-		for {
-			step, _, err := fetch(read, progressScanQuery(h, p.At, f, part.Next, limit), fsmgame.Read[fsmgame.ProgressScan])
-			part.Keys, part.Next = firstKeys(append(part.Keys, step.Keys...), limit), step.Next
-			if part.Totals.Add(step.Totals); err != nil || part.Next == "" {
-				return part, err
+func (s *Store) scanProgress(
+	ctx context.Context, h fsm.HuntRef, f fsmgame.ProgressFilter, limit int, c engine.Consistency, p *Progress,
+) (keys []fsmgame.ProgressKey, oldest engine.Staleness, err error) {
+	parts, oldest, err := engine.Gather(ctx, s.engine, h.ID,
+		c, func(read engine.ReadFunc) (part fsmgame.ProgressScan, _ error) {
+			for {
+				step, _, err := fetch(read, progressScanQuery(h, p.At, f, part.Next, limit),
+					fsmgame.Read[fsmgame.ProgressScan])
+				part.Keys = firstKeys(append(part.Keys, step.Keys...), limit)
+				part.Next = step.Next
+				part.Totals.Add(step.Totals)
+				if err != nil || part.Next == "" {
+					return part, err
+				}
 			}
-		}
-	})
+		})
 	for _, part := range parts {
 		keys = append(keys, part.Keys...)
 		p.Totals.Add(part.Totals)
@@ -101,11 +110,14 @@ func firstKeys(keys []fsmgame.ProgressKey, limit int) []fsmgame.ProgressKey {
 	return keys[:min(len(keys), limit)]
 }
 
-func (s *Store) progressRows(ctx context.Context, h fsm.HuntRef, keys []fsmgame.ProgressKey, now fsm.Time, c engine.Consistency) (rows map[fsm.TeamID]*fsmgame.TeamProgress, oldest engine.Staleness, err error) {
+func (s *Store) progressRows(
+	ctx context.Context, h fsm.HuntRef, keys []fsmgame.ProgressKey, now fsm.Time, c engine.Consistency,
+) (rows map[fsm.TeamID]*fsmgame.TeamProgress, oldest engine.Staleness, err error) {
 	if len(keys) == 0 {
 		return nil, 0, nil
 	}
-	lists, oldest, err := fetchAll(ctx, s.engine, h, c, progressQuery(h, now, keys), fsmgame.ReadList[fsmgame.TeamProgress])
+	lists, oldest, err := fetchAll(ctx, s.engine, h, c, progressQuery(h, now, keys),
+		fsmgame.ReadList[fsmgame.TeamProgress])
 	rows = map[fsm.TeamID]*fsmgame.TeamProgress{}
 	for _, list := range lists {
 		for i := range list {

@@ -109,7 +109,8 @@ func newQuery(kind queryKind, h fsm.HuntRef) *wire.Writer {
 // the caller's catalog is behind, and an empty leaderboard would be wrong.
 func (*hooks) Query(m *partition.Machine, query []byte) ([]byte, error) {
 	r := wire.NewReader(query)
-	kind, reader := queryKind(r.U8()), fsmgame.Query(m)
+	kind := queryKind(r.U8())
+	reader := fsmgame.Query(m)
 	if kind == queryValued {
 		reader = reader.Under(new(fsmgame.Read[fsmgame.Valuation](r)))
 		kind = queryKind(r.U8())
@@ -119,7 +120,8 @@ func (*hooks) Query(m *partition.Machine, query []byte) ([]byte, error) {
 	if eval == nil {
 		return nil, fsm.Errorf(fsm.Invalid, "unknown query kind %d: this node may be older than its caller", kind)
 	}
-	if in, ok := m.Installed(h.ID); ok && (in.Incarnation > h.Incarnation || in.Deleted && in.Incarnation == h.Incarnation) {
+	in, ok := m.Installed(h.ID)
+	if ok && (in.Incarnation > h.Incarnation || in.Deleted && in.Incarnation == h.Incarnation) {
 		return nil, fsm.Errorf(fsm.NotFound, "hunt %s has been deleted", h.ID)
 	}
 	var w wire.Writer
@@ -198,7 +200,9 @@ func boardQuery(h fsm.HuntRef, q BoardQuery, limit int) []byte {
 }
 
 func evalBoard(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	division, limit, unlisted := r.String(fsm.MaxID), r.Int(MaxPage), r.Bool()
+	division := r.String(fsm.MaxID)
+	limit := r.Int(MaxPage)
+	unlisted := r.Bool()
 	var after *fsmgame.Place
 	if r.Bool() {
 		after = new(fsmgame.Read[fsmgame.Place](r))

@@ -60,7 +60,8 @@ func (r *recent[K, V]) get(
 ) (f *fetched[V], hit bool, err error) {
 	r.mu.Lock()
 	f = r.latest[key]
-	if hit = f != nil && time.Since(f.began) < recentAge; !hit {
+	hit = f != nil && time.Since(f.began) < recentAge
+	if !hit {
 		fetchCtx, release, err := r.fetches.Start(context.WithoutCancel(ctx), holder)
 		if err != nil {
 			r.mu.Unlock()
@@ -101,7 +102,9 @@ func (r *recent[K, V]) wait(ctx context.Context, holder admission.Holder, event 
 	}
 	ctx, release, err := r.waiters.Start(ctx, holder)
 	if err != nil {
-		return &fsm.Error{Kind: fsm.Unavailable, After: 2 * time.Second, Msg: "the hunt's partitions are slow to respond; try again"}
+		return &fsm.Error{
+			Kind: fsm.Unavailable, After: 2 * time.Second, Msg: "the hunt's partitions are slow to respond; try again",
+		}
 	}
 	defer release()
 	select {

@@ -84,13 +84,16 @@ type TeamWithToken struct {
 func (s Teams) Register(ctx context.Context, r Registration) (*TeamWithToken, error) {
 	// A player needs the current settings. The hunt is loaded after validation, so
 	// that a validation error does not reveal a private hunt.
-	by, load := byPlayer, s.refresh
+	by := byPlayer
+	load := s.refresh
 	switch {
 	case s.organizes():
-		by, load = byOrganizer, s.load
+		by = byOrganizer
+		load = s.load
 	case len(r.Key) < minRegistrationKey:
-		return nil, invalid("Idempotency-Key", "must have at least 22 random characters, because a replay returns the team's token; "+
-			"use a UUID, or leave it out")
+		return nil, invalid("Idempotency-Key",
+			"must have at least 22 random characters, because a replay returns the team's token; "+
+				"use a UUID, or leave it out")
 	case r.ID != "": // it selects the partition
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can choose a team's id; leave it out")
 	case r.Position != 0:
@@ -138,7 +141,9 @@ const (
 // team. The hashes are keyed, because ids are public and must not allow offline
 // guessing of the key. request identifies the request if the key does not; a team that
 // is deleted and imported again thus gets another join code.
-func (s *Service) createCommand(ctx context.Context, h fsm.HuntRef, by, key, request string, t NewTeam) (*fsmgame.CreateTeam, error) {
+func (s *Service) createCommand(
+	ctx context.Context, h fsm.HuntRef, by, key, request string, t NewTeam,
+) (*fsmgame.CreateTeam, error) {
 	stored, err := s.digest(ctx, keyDigestLength, "key", by, key)
 	if err != nil {
 		return nil, err
@@ -174,7 +179,9 @@ func (s *Service) digest(ctx context.Context, n int, parts ...string) (string, e
 	return digestEncoding.EncodeToString(sum)[:n], nil
 }
 
-func (s *Service) createTeam(ctx context.Context, h fsm.HuntRef, class admission.Class, cmd *fsmgame.CreateTeam) (*TeamWithToken, error) {
+func (s *Service) createTeam(
+	ctx context.Context, h fsm.HuntRef, class admission.Class, cmd *fsmgame.CreateTeam,
+) (*TeamWithToken, error) {
 	t, created, err := s.Store.CreateTeam(ctx, class, cmd)
 	if err != nil {
 		return nil, err
@@ -209,7 +216,8 @@ func (r *selfRegistration) run(ctx context.Context) (out *TeamWithToken, err err
 	case err == nil:
 		out.Meta = ""
 		if !out.New && r.service.meta.Now().Std().Sub(out.Created.Std()) > tokenReplayWindow {
-			out.Token, out.JoinCode = "", 0
+			out.Token = ""
+			out.JoinCode = 0
 		}
 		return out, nil
 	case rejection != nil && !r.hunt.Document.OpenRegistration && !r.visible():
@@ -276,7 +284,8 @@ func (r *selfRegistration) admit(ctx context.Context) (out *TeamWithToken, err e
 		return nil, err
 	}
 	if limit := r.hunt.Document.TeamLimit(); count.Add(1) > int64(limit) {
-		out, err = r.replay(ctx, fsm.Errorf(fsm.Conflict, "the hunt is full (max_teams is %d); ask the organizers for a team", limit))
+		out, err = r.replay(ctx,
+			fsm.Errorf(fsm.Conflict, "the hunt is full (max_teams is %d); ask the organizers for a team", limit))
 	} else {
 		out, err = r.service.createTeam(ctx, r.ref, admission.Player, r.cmd)
 	}

@@ -13,7 +13,8 @@ import (
 func TestGeneratedTeamID(t *testing.T) {
 	s, _ := newTestService()
 	command := func(incarnation fsm.Incarnation, by, key, name string) *fsmgame.CreateTeam {
-		cmd, err := s.createCommand(t.Context(), fsm.HuntRef{ID: "h", Incarnation: incarnation}, by, key, key, NewTeam{Name: name})
+		cmd, err := s.createCommand(t.Context(), fsm.HuntRef{ID: "h", Incarnation: incarnation}, by, key, key,
+			NewTeam{Name: name})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -24,7 +25,8 @@ func TestGeneratedTeamID(t *testing.T) {
 		t.Errorf("the retry is %+v, want %+v", retry, first)
 	}
 	for _, other := range []*fsmgame.CreateTeam{
-		command(1, byPlayer, "1", "Blue"), command(1, byPlayer, "2", "Red"), command(1, byOrganizer, "1", "Red"), command(2, byPlayer, "1", "Red"),
+		command(1, byPlayer, "1", "Blue"), command(1, byPlayer, "2", "Red"), command(1, byOrganizer, "1", "Red"),
+		command(2, byPlayer, "1", "Red"),
 	} {
 		if other.Team == first.Team {
 			t.Errorf("%+v has the id of %+v", other, first)

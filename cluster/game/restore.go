@@ -37,7 +37,8 @@ func (s Archives) CreateHunt(ctx context.Context, a *archive.Archive, id fsm.Hun
 		if err != nil {
 			return err
 		}
-		s.ref, created = view.HuntRef, created || isNew
+		s.ref = view.HuntRef
+		created = created || isNew
 		return s.refresh(ctx)
 	}); err != nil {
 		return false, err
@@ -74,8 +75,11 @@ func (s Archives) restoreSchedule(ctx context.Context, want *archive.Schedule) e
 	}
 	if len(teams) > 0 {
 		has := s.hunt.Pauses[:min(len(s.hunt.Pauses), len(want.Pauses))]
-		if !slices.EqualFunc(has, want.Pauses, func(a, b fsm.Pause) bool { return a == b || a.From == b.From && b.Until == fsm.Never }) {
-			return fsm.Errorf(fsm.Conflict, "hunt %s has teams, and other pauses than the archive; import into a new hunt", s.ref.ID)
+		if !slices.EqualFunc(has, want.Pauses, func(a, b fsm.Pause) bool {
+			return a == b || a.From == b.From && b.Until == fsm.Never
+		}) {
+			return fsm.Errorf(fsm.Conflict,
+				"hunt %s has teams, and other pauses than the archive; import into a new hunt", s.ref.ID)
 		}
 		return nil
 	}
@@ -100,7 +104,8 @@ func (s Archives) importTeams(ctx context.Context, a *archive.Archive) (*Restore
 			added.Add(int64(n))
 			return err
 		}
-		if out.Events += len(b.Records); !b.Last {
+		out.Events += len(b.Records)
+		if !b.Last {
 			return send() // before the team's next batch
 		}
 		out.Teams++
@@ -115,7 +120,10 @@ func (s Archives) importTeams(ctx context.Context, a *archive.Archive) (*Restore
 // importBatch returns the number of records that were new.
 func (s Archives) importBatch(ctx context.Context, b *archive.Batch, nonce string) (added int, _ error) {
 	cmd := &fsmgame.ImportTeam{Excerpt: b.Excerpt}
-	cmd.Hunt, cmd.Incarnation, cmd.Team, cmd.Act = s.ref.ID, s.ref.Incarnation, b.Team, s.bulkAct("import.results", "")
+	cmd.Hunt = s.ref.ID
+	cmd.Incarnation = s.ref.Incarnation
+	cmd.Team = b.Team
+	cmd.Act = s.bulkAct("import.results", "")
 	err := step(ctx, func(ctx context.Context) (err error) {
 		if cmd.JoinCode, err = s.service.newJoinCode(ctx, "import "+nonce, cmd.Envelope); err != nil {
 			return err
@@ -139,7 +147,8 @@ func (s Archives) uploadAll(ctx context.Context, a *archive.Archive, files []arc
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			if err := step(ctx, func(ctx context.Context) error { return session.Archives().upload(ctx, a, files[i]) }); err != nil {
+			err := step(ctx, func(ctx context.Context) error { return session.Archives().upload(ctx, a, files[i]) })
+			if err != nil {
 				return fmt.Errorf("%s: %w", files[i].Path, err)
 			}
 			return nil

@@ -108,7 +108,10 @@ func New(e engine.Engine, conf Config) *Service {
 		wrongAnswers: guesses.NewCounts(conf.Rejected),
 	}
 	s.hooks.lowBudgets, _ = lru.New[lowBudget, struct{}](controller.MaxHunts) // the size is valid
-	s.hooks.webhooks = &webhook.Dispatcher{Meta: s.meta, Cipher: cipher, Source: s.Store.milestones, Sender: webhook.NewSender(conf.WebhookNetworks), Log: s.log}
+	s.hooks.webhooks = &webhook.Dispatcher{
+		Meta: s.meta, Cipher: cipher, Source: s.Store.milestones,
+		Sender: webhook.NewSender(conf.WebhookNetworks), Log: s.log,
+	}
 	s.hooks.expirer.service = s
 	s.values = newValueCache(s.Store, conf)
 	s.hub = &hub{service: s, hunts: map[fsm.HuntRef]*watchedHunt{}}

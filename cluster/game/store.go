@@ -58,14 +58,19 @@ func (s *Store) Submit(ctx context.Context, in Submission) (*fsmgame.Submission,
 
 func (in *Submission) command() fsmgame.Submit {
 	return fsmgame.Submit{
-		Envelope: partition.Envelope{Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation, Key: in.Key, Act: in.Act},
-		Clue:     in.Clue, Answer: in.Answer, Player: in.Player, At: in.At, Import: in.Import,
+		Envelope: partition.Envelope{
+			Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation,
+			Key: in.Key, Act: in.Act,
+		},
+		Clue: in.Clue, Answer: in.Answer, Player: in.Player, At: in.At, Import: in.Import,
 		Position: in.Position, Media: in.Media, ClaimedAt: in.ClaimedAt, NoFinish: in.NoFinish,
 	}
 }
 
 // CreateTeam creates a team. A retry with the same key returns that team, with created false.
-func (s *Store) CreateTeam(ctx context.Context, class admission.Class, cmd *fsmgame.CreateTeam) (team *fsmgame.Team, created bool, err error) {
+func (s *Store) CreateTeam(
+	ctx context.Context, class admission.Class, cmd *fsmgame.CreateTeam,
+) (team *fsmgame.Team, created bool, err error) {
 	team, replayed, err := s.proposeTeam(ctx, class, cmd)
 	return team, err == nil && !replayed, err
 }
@@ -84,14 +89,18 @@ func (s *Store) RotateToken(ctx context.Context, cmd *fsmgame.RotateToken) (*fsm
 }
 
 // proposeTeam commits a command whose result is its team.
-func (s *Store) proposeTeam(ctx context.Context, class admission.Class, cmd fsmgame.Command) (team *fsmgame.Team, replayed bool, err error) {
+func (s *Store) proposeTeam(
+	ctx context.Context, class admission.Class, cmd fsmgame.Command,
+) (team *fsmgame.Team, replayed bool, err error) {
 	team, replayed, err = propose[fsmgame.Team](ctx, s.engine, class, cmd)
 	s.decryptJoinCode(team)
 	return team, replayed, err
 }
 
 // propose commits a command and decodes its result.
-func propose[T any, P fsmgame.Pointer[T]](ctx context.Context, e engine.Engine, class admission.Class, cmd fsmgame.Command) (result *T, replayed bool, err error) {
+func propose[T any, P fsmgame.Pointer[T]](
+	ctx context.Context, e engine.Engine, class admission.Class, cmd fsmgame.Command,
+) (result *T, replayed bool, err error) {
 	res, err := e.Propose(ctx, encode(class, cmd))
 	if err == nil {
 		result, err = decodeResult[T, P](&res)
@@ -122,8 +131,11 @@ func decodeResult[T any, P fsmgame.Pointer[T]](res *partition.Result) (*T, error
 }
 
 // Team returns a team with its clues.
-func (s *Store) Team(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency) (*fsmgame.Team, engine.Staleness, error) {
-	t, age, err := fetch(s.teamReader(ctx, h, team, c), s.withValuation(teamQuery(h, team, s.meta.Now())), fsmgame.Read[fsmgame.Team])
+func (s *Store) Team(
+	ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency,
+) (*fsmgame.Team, engine.Staleness, error) {
+	t, age, err := fetch(s.teamReader(ctx, h, team, c), s.withValuation(teamQuery(h, team, s.meta.Now())),
+		fsmgame.Read[fsmgame.Team])
 	s.decryptJoinCode(&t)
 	return &t, age, err
 }
@@ -134,7 +146,9 @@ const maxTokenStaleness = 5 * time.Second
 
 // CheckGeneration returns Unauthenticated if a team's token of the given
 // generation has been revoked.
-func (s *Store) CheckGeneration(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, generation uint32, c engine.Consistency) error {
+func (s *Store) CheckGeneration(
+	ctx context.Context, h fsm.HuntRef, team fsm.TeamID, generation uint32, c engine.Consistency,
+) error {
 	query := generationQuery(h, team, generation)
 	if c == engine.Stale {
 		_, age, err := s.teamReader(ctx, h, team, c)(query)
@@ -148,12 +162,15 @@ func (s *Store) CheckGeneration(ctx context.Context, h fsm.HuntRef, team fsm.Tea
 
 // Submissions returns up to limit of a team's submissions, newest first, with
 // numbers less than below. A below of 0 starts at the newest.
-func (s *Store) Submissions(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, below uint32, limit int, c engine.Consistency) ([]fsmgame.Submission, engine.Staleness, error) {
+func (s *Store) Submissions(
+	ctx context.Context, h fsm.HuntRef, team fsm.TeamID, below uint32, limit int, c engine.Consistency,
+) ([]fsmgame.Submission, engine.Staleness, error) {
 	return paginate(limit, func(last *fsmgame.Submission, limit int) ([]fsmgame.Submission, engine.Staleness, error) {
 		if last != nil {
 			below = last.Number
 		}
-		return fetch(s.teamReader(ctx, h, team, c), submissionsQuery(h, team, below, limit), fsmgame.ReadList[fsmgame.Submission])
+		return fetch(s.teamReader(ctx, h, team, c), submissionsQuery(h, team, below, limit),
+			fsmgame.ReadList[fsmgame.Submission])
 	})
 }
 
@@ -171,7 +188,9 @@ func (s *Store) teamReader(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, 
 }
 
 // fetch runs a query and decodes its response.
-func fetch[T any](read engine.ReadFunc, query []byte, decode func(*wire.Reader) T) (value T, age engine.Staleness, err error) {
+func fetch[T any](
+	read engine.ReadFunc, query []byte, decode func(*wire.Reader) T,
+) (value T, age engine.Staleness, err error) {
 	resp, age, err := read(query)
 	if err != nil {
 		return value, 0, err
@@ -183,7 +202,9 @@ func fetch[T any](read engine.ReadFunc, query []byte, decode func(*wire.Reader) 
 
 // paginate collects up to limit rows. next returns the rows after last, which is
 // nil at first. The page size is halved whenever a response is too large.
-func paginate[T any](limit int, next func(last *T, limit int) ([]T, engine.Staleness, error)) (all []T, oldest engine.Staleness, err error) {
+func paginate[T any](
+	limit int, next func(last *T, limit int) ([]T, engine.Staleness, error),
+) (all []T, oldest engine.Staleness, err error) {
 	var last *T
 	for step := min(limit, MaxPage); len(all) < limit; {
 		n := min(step, limit-len(all))
@@ -195,7 +216,8 @@ func paginate[T any](limit int, next func(last *T, limit int) ([]T, engine.Stale
 		if err != nil {
 			return nil, 0, err
 		}
-		all, oldest = append(all, rows...), max(oldest, age)
+		all = append(all, rows...)
+		oldest = max(oldest, age)
 		if len(rows) < n {
 			break
 		}

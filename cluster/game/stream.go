@@ -113,7 +113,8 @@ func (s *Stream) seek(position string) bool {
 // AccessRead. It must be closed.
 func (s Events) Open(ctx context.Context, position string) (*Stream, error) {
 	stream := &Stream{session: s}
-	stream.mailbox.ready, stream.mailbox.generation = make(chan struct{}, 1), s.generation()
+	stream.mailbox.ready = make(chan struct{}, 1)
+	stream.mailbox.generation = s.generation()
 	// Joining first ensures that every change is either read by start or pushed.
 	if err := stream.start(ctx, position, s.service.hub.join(stream)); err != nil {
 		stream.Close()
@@ -129,7 +130,8 @@ func (s *Stream) start(ctx context.Context, position string, subscribed <-chan s
 		if err != nil {
 			return err
 		}
-		s.epoch, s.length = tail.Epoch, tail.Len
+		s.epoch = tail.Epoch
+		s.length = tail.Len
 	}
 	staff := s.session.judges()
 	if staff {
@@ -152,7 +154,8 @@ func (s *Stream) start(ctx context.Context, position string, subscribed <-chan s
 func (s *Stream) readTail(ctx context.Context, count uint32) (*fsmgame.Tail, error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	ref, team := s.session.ref, s.session.player()
+	ref := s.session.ref
+	team := s.session.player()
 	store, err := s.session.valued(ctx, engine.Default)
 	if err != nil {
 		return nil, err
@@ -234,7 +237,8 @@ func (s *Stream) pollHunt(sink Sink) (err error) {
 	if !s.session.visible() {
 		return hiddenHunt(entry.ID)
 	}
-	s.version, s.frozen = entry.Version, s.session.frozen()
+	s.version = entry.Version
+	s.frozen = s.session.frozen()
 	sink.Hunt(entry.Version, entry.State, s.frozen)
 	return nil
 }
@@ -249,13 +253,15 @@ func (s *Stream) pollTeam(ctx context.Context, d *delivery, sink Sink) error {
 		}
 	}
 	if d.length > 0 && d.epoch != s.epoch { // the team was reset, or the delivery is older than the stream
-		s.verify, d = true, &delivery{}
+		s.verify = true
+		d = &delivery{}
 	}
 	s.verify = s.verify || d.exact && d.length < s.seq
 	for _, e := range d.entries {
 		send(e.entry)
 	}
-	if s.length = max(s.length, d.length); s.seq >= s.length && !s.verify || time.Now().Before(s.retryAt) {
+	s.length = max(s.length, d.length)
+	if s.seq >= s.length && !s.verify || time.Now().Before(s.retryAt) {
 		return nil
 	}
 	tail, err := s.readTail(ctx, catchUpPage)
@@ -268,8 +274,10 @@ func (s *Stream) pollTeam(ctx context.Context, d *delivery, sink Sink) error {
 		return err
 	}
 	s.verify = false
-	if s.length = tail.Len; tail.Len < s.seq || tail.Epoch != s.epoch { // an unsafe recovery or a reset has removed entries
-		s.epoch, s.seq = tail.Epoch, tail.Len
+	s.length = tail.Len
+	if tail.Len < s.seq || tail.Epoch != s.epoch { // an unsafe recovery or a reset has removed entries
+		s.epoch = tail.Epoch
+		s.seq = tail.Len
 		sink.Reset()
 	}
 	for i := range tail.Entries {

@@ -42,7 +42,8 @@ func FuzzNotice(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again, err := decodeNotice([]controller.Notice{{Body: n.encode()}}, 0); err != nil || !reflect.DeepEqual(n, again) {
+		if again, err := decodeNotice([]controller.Notice{{Body: n.encode()}}, 0); err != nil ||
+			!reflect.DeepEqual(n, again) {
 			t.Errorf("%+v comes back as %+v: %v", n, again, err)
 		}
 	})

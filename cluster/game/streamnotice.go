@@ -37,7 +37,8 @@ func (c *noticeCursor) stop() {
 
 // pollNotices sends the notices that have become visible.
 func (s *Stream) pollNotices(ctx context.Context, send func(*Notice)) error {
-	c, stored := &s.notices, s.session.service.meta.State().Notices(s.session.ref.Incarnation)
+	c := &s.notices
+	stored := s.session.service.meta.State().Notices(s.session.ref.Incarnation)
 	if len(stored) < c.examined {
 		return errDeleted(s.session.ref.ID)
 	}
@@ -128,7 +129,9 @@ func (u *unlockedClues) get(ctx context.Context, s Events) (ids []fsm.ClueID, ne
 		u.invalidate()
 		return nil, 0, err
 	}
-	u.ids, u.version, u.next = make([]fsm.ClueID, len(t.Clues)), s.Version(), t.NextChange
+	u.ids = make([]fsm.ClueID, len(t.Clues))
+	u.version = s.Version()
+	u.next = t.NextChange
 	for i := range t.Clues {
 		u.ids[i] = t.Clues[i].ID
 	}

@@ -37,7 +37,10 @@ func PositionOf(p fsmgame.Position) *Position {
 	if !p.Valid {
 		return nil
 	}
-	return &Position{Lat: float64(p.Lat) / fsmgame.Degree, Lon: float64(p.Lon) / fsmgame.Degree, AccuracyM: float64(p.Accuracy) / 1000}
+	return &Position{
+		Lat: float64(p.Lat) / fsmgame.Degree, Lon: float64(p.Lon) / fsmgame.Degree,
+		AccuracyM: float64(p.Accuracy) / 1000,
+	}
 }
 
 func (p *Position) stored() fsmgame.Position {
@@ -94,7 +97,8 @@ func (g *Guess) check() error {
 func (g *Guess) submission(ref fsm.HuntRef, team fsm.TeamID, key string) Submission {
 	s := Submission{
 		Hunt: ref, Team: team, Key: key,
-		Clue: g.Clue, Answer: g.Answer, Position: g.Position.stored(), Media: g.Media, Player: g.Player, NoFinish: g.NoFinish,
+		Clue: g.Clue, Answer: g.Answer, Position: g.Position.stored(), Media: g.Media, Player: g.Player,
+		NoFinish: g.NoFinish,
 	}
 	if g.ClaimedAt != nil {
 		s.ClaimedAt = *g.ClaimedAt
@@ -108,6 +112,7 @@ func (s Play) Submit(ctx context.Context, key string, g Guess) (*fsmgame.Submiss
 		return nil, err
 	}
 	in := g.submission(s.ref, s.req.Team, key)
-	in.Generation, in.Act = s.generation(), s.teamAct()
+	in.Generation = s.generation()
+	in.Act = s.teamAct()
 	return s.store.Submit(ctx, in)
 }

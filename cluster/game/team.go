@@ -41,10 +41,12 @@ func (s Teams) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team, e
 		if err != nil {
 			return nil, err
 		}
-		if s.hunt = h; h.Ref() != s.ref {
+		s.hunt = h
+		if h.Ref() != s.ref {
 			return nil, s.noTeam()
 		}
-		if h.summary.Dynamic || s.visibility().cutoff != 0 || s.values.valuation != nil { // the valuation may have changed
+		if h.summary.Dynamic || s.visibility().cutoff != 0 || s.values.valuation != nil {
+			// The valuation may have changed.
 			if t, err = s.readInstalled(ctx, c); err != nil {
 				return nil, err
 			}
@@ -63,7 +65,8 @@ func (s Teams) Team(ctx context.Context, c engine.Consistency) (*fsmgame.Team, e
 		}
 	}
 	if !s.organizes() {
-		t.Meta, t.Route = "", nil
+		t.Meta = ""
+		t.Route = nil
 	}
 	return t, nil
 }
@@ -103,7 +106,8 @@ func begun(h *Hunt, t *fsmgame.Team, now fsm.Time) bool {
 	case now < t.StartsAt: // the team may just have started, at a leader whose clock is ahead
 		return t.Clock.State == fsmgame.ClockRunning
 	}
-	if state, _ := document.ParseState(h.State); t.Kind == fsmgame.Test {
+	state, _ := document.ParseState(h.State)
+	if t.Kind == fsmgame.Test {
 		return state != fsmgame.Draft
 	}
 	played := slices.ContainsFunc(t.Clues, func(c fsmgame.Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
@@ -132,9 +136,13 @@ type ClueView struct {
 
 func clueView(doc *document.Document, c *document.Clue, progress fsmgame.Clue) ClueView {
 	v := ClueView{Clue: progress, Round: c.Round, Title: c.DisplayTitle(), Prompt: c.Prompt, Points: c.Points}
-	v.Value, v.FirstSolves = c.Points, c.FirstSolves
+	v.Value = c.Points
+	v.FirstSolves = c.FirstSolves
 	v.Hints = hintViews(c, progress.Hints)
-	v.Files, v.Form, v.Tags, v.Meta = c.Files, c.Form(), c.Tags, c.Meta
+	v.Files = c.Files
+	v.Form = c.Form()
+	v.Tags = c.Tags
+	v.Meta = c.Meta
 	v.Finish = doc.Clock.Enabled && c.ID == doc.FinishClue
 	return v
 }
@@ -189,7 +197,9 @@ func (s Teams) List(ctx context.Context, after fsm.TeamID, limit int, c engine.C
 }
 
 // Search is List for the teams whose id, name or division contains text, ignoring case.
-func (s Teams) Search(ctx context.Context, text string, after fsm.TeamID, limit int, c engine.Consistency) ([]fsmgame.Team, error) {
+func (s Teams) Search(
+	ctx context.Context, text string, after fsm.TeamID, limit int, c engine.Consistency,
+) ([]fsmgame.Team, error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}
@@ -242,7 +252,9 @@ func (s Teams) RotateToken(ctx context.Context, key string) (*TeamWithToken, err
 	if err != nil {
 		return nil, err
 	}
-	t, err := s.store.RotateToken(ctx, &fsmgame.RotateToken{Envelope: s.envelope(key), JoinCode: code, MinGeneration: s.service.minGeneration()})
+	t, err := s.store.RotateToken(ctx, &fsmgame.RotateToken{
+		Envelope: s.envelope(key), JoinCode: code, MinGeneration: s.service.minGeneration(),
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -260,11 +272,16 @@ func (s *Session) generation() uint32 {
 
 // envelope returns the envelope of a command for the request's team.
 func (s *Session) envelope(key string) partition.Envelope {
-	return partition.Envelope{Hunt: s.ref.ID, Incarnation: s.ref.Incarnation, Team: s.req.Team, Generation: s.generation(), Key: key, Act: s.teamAct()}
+	return partition.Envelope{
+		Hunt: s.ref.ID, Incarnation: s.ref.Incarnation, Team: s.req.Team, Generation: s.generation(), Key: key,
+		Act: s.teamAct(),
+	}
 }
 
 // Submissions returns a page of the team's history; see Store.Submissions. It needs AccessTeam.
-func (s Play) Submissions(ctx context.Context, below uint32, limit int, c engine.Consistency) ([]fsmgame.Submission, error) {
+func (s Play) Submissions(
+	ctx context.Context, below uint32, limit int, c engine.Consistency,
+) ([]fsmgame.Submission, error) {
 	if err := s.requireTeam(AccessTeam); err != nil {
 		return nil, err
 	}

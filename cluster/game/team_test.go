@@ -32,7 +32,10 @@ func TestBegun(t *testing.T) {
 		{"test teams play before", "paused", start, start - 5, fsmgame.Test, true},
 		{"postponed, although it was played", "paused", start, start - 5, fsmgame.Normal, true},
 	} {
-		h := &Hunt{Hunt: controller.Hunt{State: c.state, Created: created, Transitioned: c.changed}, Document: &document.Document{StartsAt: c.starts}}
+		h := &Hunt{
+			Hunt:     controller.Hunt{State: c.state, Created: created, Transitioned: c.changed},
+			Document: &document.Document{StartsAt: c.starts},
+		}
 		team := &fsmgame.Team{Kind: c.kind, Clues: make([]fsmgame.Clue, 2)}
 		if strings.Contains(c.name, "played") {
 			team.Clues[1].Attempts = 1

@@ -22,7 +22,8 @@ import (
 // Any node verifies it locally. Only the generation is checked by the team's partition.
 const teamTokenPrefix = "cairn_t_"
 
-var errInvalidTeamToken = fsm.Errorf(fsm.Unauthenticated, "the team token is not valid; ask the organizer for a new one")
+var errInvalidTeamToken = fsm.Errorf(fsm.Unauthenticated,
+	"the team token is not valid; ask the organizer for a new one")
 
 // restoredAt returns when this cluster was restored from a backup, in Unix seconds, or 0.
 func (s *Service) restoredAt() int64 { return int64(s.meta.State().Backups().Origin.Restored) / 1e6 }
@@ -81,7 +82,9 @@ func (s *Service) AuthenticateTeam(ctx context.Context, token string) (*Principa
 		return nil, err
 	}
 	r := wire.NewReader(payload)
-	incarnation, generation, team := fsm.Incarnation(r.Uvarint()), uint32(r.Int(1<<31)), readTeamID(r)
+	incarnation := fsm.Incarnation(r.Uvarint())
+	generation := uint32(r.Int(1 << 31))
+	team := readTeamID(r)
 	var player string
 	if len(r.B) > 0 {
 		player = r.String(fsmgame.MaxName)
@@ -91,7 +94,10 @@ func (s *Service) AuthenticateTeam(ctx context.Context, token string) (*Principa
 	}
 	for synced := false; ; synced = true {
 		if h, ok := s.meta.State().HuntByIncarnation(incarnation); ok {
-			return &Principal{Role: RoleTeam, Hunt: fsm.HuntRef{ID: h.ID, Incarnation: incarnation}, Team: team, Generation: generation, Player: player}, nil
+			return &Principal{
+				Role: RoleTeam, Hunt: fsm.HuntRef{ID: h.ID, Incarnation: incarnation}, Team: team,
+				Generation: generation, Player: player,
+			}, nil
 		}
 		if synced {
 			return nil, fsm.Errorf(fsm.Unauthenticated, "the token's hunt does not exist any more")

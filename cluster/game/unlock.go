@@ -29,7 +29,8 @@ func (s *Session) applyDueChanges(ctx context.Context, t *fsmgame.Team) *fsmgame
 	}
 	ctx, cancel := context.WithTimeout(ctx, tickTimeout)
 	defer cancel()
-	if _, _, err := propose[fsmgame.Tick](ctx, s.store.engine, admission.Player, &fsmgame.Tick{Envelope: s.envelope("")}); err != nil {
+	if _, _, err := propose[fsmgame.Tick](ctx, s.store.engine, admission.Player,
+		&fsmgame.Tick{Envelope: s.envelope("")}); err != nil {
 		return t
 	}
 	// The tick has reached a quorum, so a linearizable read costs a stale reader no availability.
@@ -58,9 +59,15 @@ func (s Hunts) warnKeptUnlocks(ctx context.Context, before, after *Hunt) documen
 	if len(ids) > 1 {
 		clues += fmt.Sprintf(" and %d more", len(ids)-1)
 	}
-	return document.Problems{{Path: "clues", Detail: fmt.Sprintf("the edit changes the unlock of %s, but teams keep the clues that they already have, "+
-		"even if they have not played; to apply it to them, make the hunt a draft and open it again "+
-		"(cairn hunt draft %s, cairn hunt open %[2]s), which can restart their clocks and timers", clues, after.ID)}}
+	return document.Problems{
+		{
+			Path: "clues",
+			Detail: fmt.Sprintf("the edit changes the unlock of %s, but teams keep the clues that they already have, "+
+				"even if they have not played; to apply it to them, make the hunt a draft and open it again "+
+				"(cairn hunt draft %s, cairn hunt open %[2]s), which can restart their clocks and timers",
+				clues, after.ID),
+		},
+	}
 }
 
 // Skip gives up an unlocked clue, and charges the team for it once. Before the clue can be
@@ -102,7 +109,8 @@ func roundProgress(d *document.Document, clues []ClueView) (rounds []RoundProgre
 		if n, unlocked := solved[r.ID]; unlocked {
 			size := d.RoundSize(r.ID)
 			rounds = append(rounds, RoundProgress{
-				Round: Round{ID: r.ID, Title: r.DisplayTitle()}, Description: r.Description, Total: size.Clues, Solved: n, Needed: size.Needed(n),
+				Round: Round{ID: r.ID, Title: r.DisplayTitle()}, Description: r.Description, Total: size.Clues,
+				Solved: n, Needed: size.Needed(n),
 			})
 		}
 	}

@@ -59,13 +59,17 @@ func (u *uploads) begin(key engine.Key) (end func(), err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.active[key] >= maxTeamUploads {
-		return nil, &fsm.Error{Kind: fsm.RateLimited, After: 2 * time.Second, Msg: "the team is uploading several photos already; try again when they are done"}
+		return nil, &fsm.Error{
+			Kind: fsm.RateLimited, After: 2 * time.Second,
+			Msg: "the team is uploading several photos already; try again when they are done",
+		}
 	}
 	u.active[key]++
 	return func() {
 		u.mu.Lock()
 		defer u.mu.Unlock()
-		if u.active[key]--; u.active[key] == 0 {
+		u.active[key]--
+		if u.active[key] == 0 {
 			delete(u.active, key)
 		}
 	}, nil
@@ -91,7 +95,8 @@ func (s Media) act(u Upload) func(partition.Blob) *audit.Act {
 		if act == nil || u.bulk != nil {
 			return u.bulk
 		}
-		return new(act.Describe("media.upload", "media/"+hex.EncodeToString(b.Hash[:]), details(labeled("team", b.Owner), b.Type, fmt.Sprint(b.Size, " bytes"))))
+		return new(act.Describe("media.upload", "media/"+hex.EncodeToString(b.Hash[:]),
+			details(labeled("team", b.Owner), b.Type, fmt.Sprint(b.Size, " bytes"))))
 	}
 }
 
@@ -102,7 +107,8 @@ func (s Media) Upload(ctx context.Context, u Upload) (partition.Blob, error) {
 	if err := s.require(AccessMember); err != nil {
 		return partition.Blob{}, err
 	}
-	if s.req.Team = cmp.Or(u.Team, s.req.Who.Team); s.req.Team != "" {
+	s.req.Team = cmp.Or(u.Team, s.req.Who.Team)
+	if s.req.Team != "" {
 		return s.uploadPhoto(ctx, u)
 	}
 	body, mediaType, err := sniff(u, MaxFile, errFileTooLarge)
@@ -134,12 +140,14 @@ func (s Media) uploadPhoto(ctx context.Context, u Upload) (b partition.Blob, err
 	} else if closed != nil {
 		return b, closed
 	}
-	body, mediaType, err := sniff(u, MaxPhoto, fsm.Errorf(fsm.TooLarge, "a photo may have at most %d MiB; choose a lower resolution", MaxPhoto>>20))
+	body, mediaType, err := sniff(u, MaxPhoto,
+		fsm.Errorf(fsm.TooLarge, "a photo may have at most %d MiB; choose a lower resolution", MaxPhoto>>20))
 	switch {
 	case err != nil:
 		return b, err
 	case mediaType == picture.HEIC:
-		return b, fsm.Errorf(fsm.Invalid, "HEIC photos are not supported; send a JPEG (on an iPhone: Settings, Camera, Formats, Most Compatible)")
+		return b, fsm.Errorf(fsm.Invalid,
+			"HEIC photos are not supported; send a JPEG (on an iPhone: Settings, Camera, Formats, Most Compatible)")
 	case !picture.CanStrip(mediaType):
 		return b, fsm.Errorf(fsm.Invalid, "the file is not a photo; send a JPEG, PNG or WebP picture")
 	}
@@ -177,15 +185,18 @@ func (s Media) admitPhoto(ctx context.Context) (quota partition.BlobUsage, used 
 	if err != nil {
 		return quota, nil, err
 	}
-	store, ref := s.store, s.ref
+	store := s.store
+	ref := s.ref
 	read := func(ctx context.Context) (*photoUsage, error) { return store.photoUsage(ctx, ref) }
 	f, _, err := s.service.uploads.usage.get(ctx, store.huntHolder(ref.ID), ref.Incarnation, read)
 	if err != nil {
 		return quota, nil, err
 	}
-	quota, limit := teamQuota, s.service.uploads.quota
+	quota = teamQuota
+	limit := s.service.uploads.quota
 	if restricted { // anyone may have created such teams, so they cannot use up the others' space
-		quota, limit = openTeamQuota, limit/2
+		quota = openTeamQuota
+		limit = limit / 2
 	}
 	if f.value.kept.Load() >= limit || s.req.Who.isTeam() && f.value.temporary.Load() >= limit {
 		return quota, nil, fsm.Errorf(fsm.TooLarge, "the hunt has no space left for photos; tell the organizers")
@@ -223,7 +234,8 @@ type limitedReader struct {
 
 func (l *limitedReader) Read(p []byte) (int, error) {
 	n, err := l.r.Read(p)
-	if l.left -= int64(n); l.left < 0 {
+	l.left -= int64(n)
+	if l.left < 0 {
 		return 0, l.exceeded
 	}
 	return n, err

@@ -58,8 +58,10 @@ func newValues(h *Hunt, cutoff fsm.Time, solves map[fsm.ClueID]fsmgame.ClueSolve
 // apply sets a clue's count and value in a team's view of it, and the team's bonus.
 func (v *values) apply(view *ClueView, c *document.Clue, team fsm.TeamID) {
 	s := v.solves[c.ID]
-	view.Solved, view.Value = s.Count, c.Value(s.Count)
-	if i := slices.IndexFunc(s.First, func(f fsmgame.FirstSolve) bool { return f.Team == team }); 0 <= i && i < len(c.FirstSolves) && view.Ranked {
+	view.Solved = s.Count
+	view.Value = c.Value(s.Count)
+	i := slices.IndexFunc(s.First, func(f fsmgame.FirstSolve) bool { return f.Team == team })
+	if 0 <= i && i < len(c.FirstSolves) && view.Ranked {
 		view.Bonus = c.FirstSolves[i]
 	}
 }
@@ -102,28 +104,34 @@ func newValueCache(store *Store, conf Config) *valueCache {
 // read merges the solves of all partitions. It bypasses the cache, and updates it.
 func (c *valueCache) read(ctx context.Context, h *Hunt, cutoff fsm.Time, cons engine.Consistency) (*values, error) {
 	began := time.Now()
-	parts, age, err := fetchAll(ctx, c.store.engine, h.Ref(), cons, solvesQuery(h.Ref(), cutoff), fsmgame.ReadList[fsmgame.ClueSolves])
+	parts, age, err := fetchAll(ctx, c.store.engine, h.Ref(), cons, solvesQuery(h.Ref(), cutoff),
+		fsmgame.ReadList[fsmgame.ClueSolves])
 	if err != nil {
 		return nil, err
 	}
 	solves := map[fsm.ClueID]fsmgame.ClueSolves{}
 	for _, part := range slices.Concat(parts...) {
 		s := solves[part.ID]
-		s.Count, s.First = s.Count+part.Count, append(s.First, part.First...)
+		s.Count = s.Count + part.Count
+		s.First = append(s.First, part.First...)
 		slices.SortFunc(s.First, fsmgame.FirstSolve.Compare)
 		s.First = s.First[:min(len(s.First), fsmgame.MaxBonuses)]
 		solves[part.ID] = s
 	}
 	v := newValues(h, cutoff, solves)
-	v.began, v.age = began, age
-	c.known.put(valuesKey{h.Incarnation, cutoff, cons == engine.Stale}, knownValues{values: v}, func(old knownValues) bool {
-		return old.began.After(began)
-	})
+	v.began = began
+	v.age = age
+	c.known.put(valuesKey{h.Incarnation, cutoff, cons == engine.Stale},
+		knownValues{values: v}, func(old knownValues) bool {
+			return old.began.After(began)
+		})
 	return v, nil
 }
 
 // valuation returns a valuation from new counts, which it reads only if scores depend on them.
-func (c *valueCache) valuation(ctx context.Context, h *Hunt, cutoff fsm.Time, cons engine.Consistency) (*fsmgame.Valuation, error) {
+func (c *valueCache) valuation(
+	ctx context.Context, h *Hunt, cutoff fsm.Time, cons engine.Consistency,
+) (*fsmgame.Valuation, error) {
 	if !h.summary.Dynamic {
 		return newValues(h, cutoff, nil).valuation, nil
 	}
@@ -171,7 +179,9 @@ func (c *valueCache) shared(ctx context.Context, h *Hunt, cutoff fsm.Time, cons 
 		return v, nil
 	}
 	if ctx.Err() == nil {
-		c.known.put(key, knownValues{last.values, time.Now()}, func(old knownValues) bool { return old.began.After(last.began) })
+		c.known.put(key, knownValues{last.values, time.Now()}, func(old knownValues) bool {
+			return old.began.After(last.began)
+		})
 	}
 	return last.under(h, cutoff), nil
 }
@@ -182,7 +192,8 @@ func (v *values) under(h *Hunt, cutoff fsm.Time) *values {
 		return v
 	}
 	edited := newValues(h, cutoff, v.solves)
-	edited.began, edited.age = v.began, v.age
+	edited.began = v.began
+	edited.age = v.age
 	return edited
 }
 
@@ -219,7 +230,8 @@ func (s *Session) revalue(ctx context.Context, t *fsmgame.Team) {
 	}
 	if store, err := s.valued(ctx, engine.Default); err == nil {
 		if valued, _, err := store.Team(ctx, s.ref, t.ID, engine.Default); err == nil {
-			t.Score, t.LatePoints = valued.Score, valued.LatePoints
+			t.Score = valued.Score
+			t.LatePoints = valued.LatePoints
 		}
 	}
 }

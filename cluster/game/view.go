@@ -77,7 +77,8 @@ func summarize(d *document.Document) *summary {
 		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Ranking: d.Ranking, Rounds: roundsOf(d.Rounds),
 		Registration: registrationOf(d), Clock: d.Clock, Privacy: privacyOf(d),
 	}}
-	s.freezeAt, s.revealAtEnd = d.FreezeAt, d.RevealAtEnd
+	s.freezeAt = d.FreezeAt
+	s.revealAtEnd = d.RevealAtEnd
 	for i := range d.Clues {
 		s.Dynamic = s.Dynamic || d.Clues[i].Dynamic()
 	}
@@ -132,14 +133,17 @@ func (s Hunts) view(entry *controller.Hunt, sum *summary) HuntView {
 	}
 	v.Public = isPublic(entry, sum)
 	f := freezeOf(entry, sum)
-	v.FreezeAt, v.Frozen = f.from, f.at(s.service.meta.Now()).frozen
+	v.FreezeAt = f.from
+	v.Frozen = f.at(s.service.meta.Now()).frozen
 	switch {
 	case s.req.Who.can(AccessOrganize, entry.ID, ""):
-		v.Reason, v.FinishClue = entry.Reason, sum.finishClue
+		v.Reason = entry.Reason
+		v.FinishClue = sum.finishClue
 	case started(entry, sum.StartsAt, s.service.meta.Now(), false):
 		v.Rounds = sum.initial
 	default:
-		v.Rounds, v.Stable = nil, false
+		v.Rounds = nil
+		v.Stable = false
 	}
 	return v
 }
@@ -160,7 +164,8 @@ func (s Hunts) fullView(h *Hunt) *HuntView {
 // its start time begins when it is opened, unless the team in question has played.
 func started(h *controller.Hunt, startsAt, now fsm.Time, played bool) bool {
 	state, _ := document.ParseState(h.State)
-	return state != fsmgame.Draft && startsAt <= now && (state == fsmgame.Open || played || h.Transitioned > max(startsAt, h.Created))
+	return state != fsmgame.Draft && startsAt <= now &&
+		(state == fsmgame.Open || played || h.Transitioned > max(startsAt, h.Created))
 }
 
 // Hunt returns the session's hunt. It needs AccessPreview.
@@ -172,7 +177,8 @@ func (s Hunts) Hunt() *HuntView {
 	return &HuntView{
 		HuntRef: h.Ref(), Version: h.Version, State: h.State, Preview: true,
 		Summary: Summary{
-			Title: h.summary.Title, Registration: h.summary.Registration, Privacy: h.summary.Privacy, Ranking: []string{},
+			Title: h.summary.Title, Registration: h.summary.Registration, Privacy: h.summary.Privacy,
+			Ranking: []string{},
 		},
 	}
 }
@@ -200,7 +206,8 @@ func (s Hunts) ListHunts(ctx context.Context, after fsm.HuntID, limit int) (page
 	} else if err := meta.ReadIndex(ctx); err != nil {
 		return nil, false, err
 	}
-	st, size := meta.State(), 0
+	st := meta.State()
+	size := 0
 	for _, entry := range st.Hunts() {
 		if entry.ID <= after {
 			continue
@@ -219,7 +226,8 @@ func (s Hunts) ListHunts(ctx context.Context, after fsm.HuntID, limit int) (page
 		if len(page) == limit || size > maxListBytes {
 			return page, true, nil
 		}
-		page, size = append(page, s.view(&entry, sum)), size+sum.size()
+		page = append(page, s.view(&entry, sum))
+		size = size + sum.size()
 	}
 	return page, false, nil
 }
@@ -234,7 +242,8 @@ func (s Hunts) CreateHunt(ctx context.Context, source []byte) (view *HuntView, c
 	if err != nil {
 		return nil, false, err
 	}
-	if s.ref.ID = doc.ID; !s.organizes() {
+	s.ref.ID = doc.ID
+	if !s.organizes() {
 		return nil, false, fsm.Errorf(fsm.Forbidden, "the token is for hunt %s only", s.req.Who.Hunt.ID)
 	}
 	h, created, err := s.store.as(s.Act()).CreateHunt(ctx, slices.Clone(source))
@@ -258,7 +267,8 @@ func (s Hunts) PutHunt(ctx context.Context, ifVersion uint64, source []byte) (*H
 		return nil, err
 	}
 	if doc.ID != s.ref.ID {
-		return nil, invalid("id", fmt.Sprintf("is %s, but the path names %s; a hunt cannot be renamed", doc.ID, s.ref.ID))
+		return nil, invalid("id", fmt.Sprintf("is %s, but the path names %s; a hunt cannot be renamed",
+			doc.ID, s.ref.ID))
 	}
 	// The upload may have been slow, and ifVersion refers to the session's incarnation.
 	current, err := s.store.FreshHunt(ctx, s.ref.ID)
@@ -321,7 +331,8 @@ func (s Standings) Stats(ctx context.Context, c engine.Consistency) (*Stats, err
 		return nil, err
 	}
 	stats, age, err := s.store.Stats(ctx, s.ref, c)
-	if s.observe(age); err != nil {
+	s.observe(age)
+	if err != nil {
 		return nil, err
 	}
 	h, err := s.store.load(ctx, s.ref)

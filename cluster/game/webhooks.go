@@ -26,7 +26,9 @@ type Webhooks struct{ *Session }
 func (s *Session) Webhooks() Webhooks { return Webhooks{s} }
 
 // Add subscribes a URL to the given types of event, or to all of them, once per idempotency key.
-func (s Webhooks) Add(ctx context.Context, key, url string, types []string) (w *webhook.Webhook, created bool, err error) {
+func (s Webhooks) Add(
+	ctx context.Context, key, url string, types []string,
+) (w *webhook.Webhook, created bool, err error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, false, err
 	}
@@ -37,14 +39,21 @@ func (s Webhooks) Add(ctx context.Context, key, url string, types []string) (w *
 		types = webhook.Types
 	}
 	types = slices.Compact(slices.Sorted(slices.Values(types)))
-	if len(types) == 0 || slices.ContainsFunc(types, func(t string) bool { return !slices.Contains(webhook.Types, t) }) {
-		return nil, false, invalid("events", "must be one or more of "+strings.Join(webhook.Types, ", ")+"; omit it for all")
+	if len(types) == 0 || slices.ContainsFunc(types, func(t string) bool {
+		return !slices.Contains(webhook.Types, t)
+	}) {
+		return nil, false, invalid("events",
+			"must be one or more of "+strings.Join(webhook.Types, ", ")+"; omit it for all")
 	}
 	id := sha256.Sum256(fmt.Append(nil, s.ref.Incarnation, " ", key))
-	w = &webhook.Webhook{ID: hex.EncodeToString(id[:8]), URL: url, Types: types, Key: make([]byte, 32), Created: s.service.meta.Now()}
+	w = &webhook.Webhook{
+		ID: hex.EncodeToString(id[:8]), URL: url, Types: types, Key: make([]byte, 32), Created: s.service.meta.Now(),
+	}
 	rand.Read(w.Key)
 	w.Creator = s.req.Who.Token
-	res, err := s.commit(ctx, "webhook.create", "webhook/"+w.ID, details(types...), &controller.AddWebhook{Webhook: w.Stored(s.store.cipher, s.hunt.Hunt)})
+	res, err := s.commit(ctx, "webhook.create", "webhook/"+w.ID, details(types...), &controller.AddWebhook{
+		Webhook: w.Stored(s.store.cipher, s.hunt.Hunt),
+	})
 	if err != nil {
 		return nil, false, err
 	}
@@ -52,7 +61,8 @@ func (s Webhooks) Add(ctx context.Context, key, url string, types []string) (w *
 		return nil, false, err
 	}
 	if w.URL != url || !slices.Equal(w.Types, types) {
-		return nil, false, fsm.Errorf(fsm.KeyReused, "the Idempotency-Key was used for a different webhook; choose a new one")
+		return nil, false, fsm.Errorf(fsm.KeyReused,
+			"the Idempotency-Key was used for a different webhook; choose a new one")
 	}
 	return w, res.Created, nil
 }

@@ -153,7 +153,10 @@ func (c *contents) readSection(s backup.Section, r io.Reader) error {
 	case err != nil:
 		return err
 	case invalid != nil:
-		return fmt.Errorf("the backup cannot be restored: %v does not load in this build; it was written by version %.64q: %w", s, c.manifest.Version, invalid)
+		return fmt.Errorf(
+			"the backup cannot be restored: %v does not load in this build; it was written by version %.64q: %w",
+			s, c.manifest.Version, invalid,
+		)
 	}
 	record()
 	return nil
@@ -191,7 +194,8 @@ func (c *contents) decodePartition(id fsm.PartitionID, slots fsm.Range, r io.Rea
 	if info := m.Info(); !info.Initialized || info.Partition != id || info.Range != slots {
 		return p, errors.New("the snapshot is of another partition")
 	}
-	if p.hunts = m.Contents(); c.depth == load {
+	p.hunts = m.Contents()
+	if c.depth == load {
 		p.state = m.Freeze()
 	}
 	return p, nil
@@ -233,7 +237,9 @@ func (c *contents) checkSlots() error {
 	matched := 0
 	for next := 0; next < fsm.Slots; matched++ {
 		row, _ := c.controller.Partition(c.controller.PartitionOf(fsm.Slot(next)))
-		i := slices.IndexFunc(c.partitions, func(p archivedPartition) bool { return p.id == row.ID && int(p.slots.First) == next })
+		i := slices.IndexFunc(c.partitions, func(p archivedPartition) bool {
+			return p.id == row.ID && int(p.slots.First) == next
+		})
 		if i < 0 {
 			return fmt.Errorf("it lacks partition %d (slots %d to %d)", row.ID, next, row.Range.Last)
 		}
@@ -271,7 +277,9 @@ func (c *contents) summary() *Summary {
 	for _, p := range c.partitions {
 		for _, part := range p.hunts {
 			if h := hunts[part.Hunt]; h != nil {
-				h.Teams, h.Events, h.Files = h.Teams+part.Teams, h.Events+part.Records, h.Files+len(part.Blobs)
+				h.Teams = h.Teams + part.Teams
+				h.Events = h.Events + part.Records
+				h.Files = h.Files + len(part.Blobs)
 			}
 		}
 	}

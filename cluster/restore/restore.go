@@ -111,16 +111,23 @@ func (c *contents) write(ctx context.Context, dir *store.Dir, t Target) (cluster
 		ranges = append(ranges, p.slots)
 	}
 	st, err := controller.FromBackup(c.controller, controller.NewCluster{
-		Cluster: id.Cluster, Keys: id.Keys.Load().Public, Skip: admin.SkipAt(t.Now), KeepWebhooks: t.KeepWebhooks, Ranges: ranges,
-		Member: controller.Member{ID: id.Node, Name: placeholder, Address: placeholder, Level: controller.FeatureLevel, PublicKey: id.PublicKey()},
-		Origin: controller.Origin{Cluster: c.manifest.Cluster, Backup: c.manifest.ID, Started: fsm.TimeOf(c.manifest.Started), Restored: now},
-		Act:    act.Describe("backup.restore", "backup/"+c.manifest.ID, "from cluster "+c.manifest.Cluster),
+		Cluster: id.Cluster, Keys: id.Keys.Load().Public, Skip: admin.SkipAt(t.Now), KeepWebhooks: t.KeepWebhooks,
+		Ranges: ranges,
+		Member: controller.Member{
+			ID: id.Node, Name: placeholder, Address: placeholder, Level: controller.FeatureLevel,
+			PublicKey: id.PublicKey(),
+		},
+		Origin: controller.Origin{
+			Cluster: c.manifest.Cluster, Backup: c.manifest.ID, Started: fsm.TimeOf(c.manifest.Started), Restored: now,
+		},
+		Act: act.Describe("backup.restore", "backup/"+c.manifest.ID, "from cluster "+c.manifest.Cluster),
 	})
 	if err != nil {
 		return "", err
 	}
 	self, _ := st.Member(id.Node)
-	id.Incarnation, id.Bootstrapping = self.Incarnation, true // the first start delivers a join token
+	id.Incarnation = self.Incarnation
+	id.Bootstrapping = true // the first start delivers a join token
 	if err := writeController(dir, id.Replica(), st); err != nil {
 		return "", fmt.Errorf("write the controller's state: %w", err)
 	}

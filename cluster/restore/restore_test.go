@@ -72,7 +72,9 @@ func sampleController(t testing.TB) *controller.State {
 		&controller.Bootstrap{
 			Cluster: "old", Now: 1, Partitions: 2, Member: controller.Member{ID: "n1", Name: "n1", Address: "old:7400"},
 			Settings: controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
-			Tokens:   []controller.Token{{ID: "admin", Role: "admin", Hash: [32]byte{1}}, {ID: "join", Role: "join", Hash: [32]byte{2}}},
+			Tokens: []controller.Token{
+				{ID: "admin", Role: "admin", Hash: [32]byte{1}}, {ID: "join", Role: "join", Hash: [32]byte{2}},
+			},
 		},
 		&controller.MarkBootstrapped{Partitions: []fsm.PartitionID{0, 1}},
 		&controller.PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc},
@@ -93,13 +95,17 @@ func sample(t testing.TB, play ...func(*partition.Machine)) (sections []section)
 	must(t, err)
 	rules, err := doc.Rules(game.Open)
 	must(t, err)
-	st, file := sampleController(t), partition.Blob{Hash: sha256.Sum256(photo), Owner: "red", Size: int64(len(photo)), Location: "s3://old/key"}
+	st := sampleController(t)
+	file := partition.Blob{Hash: sha256.Sum256(photo), Owner: "red", Size: int64(len(photo)), Location: "s3://old/key"}
 	for _, row := range st.Partitions() {
 		var b partition.Batch
 		b.Add(1, partition.Init(row.ID, row.Range, row.Epoch))
 		b.Add(1, partition.InstallHunt("h", 1, 1, rules.Encode()))
-		b.Add(1, game.Encode(&game.CreateTeam{Envelope: partition.Envelope{Hunt: "h", Incarnation: 1, Team: "red", Key: "k"}, Name: "Red"}))
-		b.Add(1, partition.AddBlob(fsm.HuntRef{ID: "h", Incarnation: 1}, file, partition.BlobUsage{Files: 1, Bytes: 1 << 20}))
+		b.Add(1, game.Encode(&game.CreateTeam{
+			Envelope: partition.Envelope{Hunt: "h", Incarnation: 1, Team: "red", Key: "k"}, Name: "Red",
+		}))
+		b.Add(1, partition.AddBlob(fsm.HuntRef{ID: "h", Incarnation: 1}, file,
+			partition.BlobUsage{Files: 1, Bytes: 1 << 20}))
 		m := partition.New(game.NewHunt)
 		_, err := m.Apply(b.Bytes()) // the partition that does not own the team rejects its commands
 		must(t, err)
@@ -107,7 +113,10 @@ func sample(t testing.TB, play ...func(*partition.Machine)) (sections []section)
 			f(m)
 		}
 		sections = append(sections, section{
-			Section: backup.Section{Kind: backup.Partition, Partition: uint16(row.ID), FirstSlot: uint16(row.Range.First), LastSlot: uint16(row.Range.Last)},
+			Section: backup.Section{
+				Kind: backup.Partition, Partition: uint16(row.ID), FirstSlot: uint16(row.Range.First),
+				LastSlot: uint16(row.Range.Last),
+			},
 			content: snapshot(t, m.Freeze()),
 		})
 	}
@@ -142,7 +151,9 @@ func source(archive []byte, with ...backup.Identity) Source {
 }
 
 func target(path string) Target {
-	return Target{Path: path, Now: time.Now(), Store: store.Options{Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf}}
+	return Target{
+		Path: path, Now: time.Now(), Store: store.Options{Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf},
+	}
 }
 
 // requireRestored checks that a directory holds all of the sample, and returns the controller's state.
@@ -156,7 +167,8 @@ func requireRestored(t *testing.T, path string) *controller.State {
 	replay := func(name string, as fsm.Replica, m raftgroup.Machine) {
 		snaps, err := dir.Snapshots(name)
 		must(t, err)
-		if have, err := raftgroup.Replay(raftgroup.Config{Machine: m, Snapshots: snaps}); err != nil || !have.HasOnly(as) {
+		if have, err := raftgroup.Replay(raftgroup.Config{Machine: m, Snapshots: snaps}); err != nil ||
+			!have.HasOnly(as) {
 			t.Fatalf("%s: %+v, %v", name, have, err)
 		}
 	}
@@ -182,22 +194,29 @@ func TestRestore(t *testing.T) {
 	s := sample(t)
 	var withRetries []section
 	for _, part := range s { // every section is abandoned once, after more than a frame
-		withRetries = append(withRetries, section{part.Section, slices.Concat(part.content, make([]byte, 300<<10)), true}, part)
+		withRetries = append(withRetries, section{
+			part.Section, slices.Concat(part.content, make([]byte, 300<<10)), true,
+		}, part)
 	}
 	for _, keep := range []bool{false, true} {
 		to := target(filepath.Join(t.TempDir(), "new"))
 		to.KeepWebhooks = keep
 		r, err := Restore(t.Context(), source(encode(t, withRetries)), to)
 		must(t, err)
-		want := Summary{Manifest: r.Backup.Manifest, Partitions: 2, Hunts: []Hunt{{"h", "open", 1, 1, 1}}, Tokens: 1, Webhooks: 1, Files: 1, FileBytes: 5000}
+		want := Summary{
+			Manifest: r.Backup.Manifest, Partitions: 2, Hunts: []Hunt{{"h", "open", 1, 1, 1}}, Tokens: 1, Webhooks: 1,
+			Files: 1, FileBytes: 5000,
+		}
 		if !reflect.DeepEqual(*r.Backup, want) {
 			t.Errorf("got %+v, want %+v", *r.Backup, want)
 		}
 		st := requireRestored(t, to.Path)
-		if st.Cluster() != r.Cluster || r.Cluster == "old" || len(st.Members()) != 1 || st.Members()[0].ID == "n1" || st.Backups().Origin.Backup != "b1" {
+		if st.Cluster() != r.Cluster || r.Cluster == "old" || len(st.Members()) != 1 || st.Members()[0].ID == "n1" ||
+			st.Backups().Origin.Backup != "b1" {
 			t.Errorf("cluster %s with %v, from %+v", st.Cluster(), st.Members(), st.Backups().Origin)
 		}
-		if acts := controller.Audit(st, &audit.Query{Limit: 10}).Records; len(acts) != 1 || acts[0].Action != "backup.restore" {
+		acts := controller.Audit(st, &audit.Query{Limit: 10}).Records
+		if len(acts) != 1 || acts[0].Action != "backup.restore" {
 			t.Errorf("the audit log is %+v", acts)
 		}
 		if tokens := st.Tokens(); len(tokens) != 1 || tokens[0].ID != "admin" || keep != (len(st.Webhooks()) == 1) {
@@ -223,9 +242,15 @@ func TestInconsistentArchivesAreRejected(t *testing.T) {
 		"lacks partition 1": func(s []section) []section { s[secondPartition].abandoned = true; return s },
 		"lacks file":        func(s []section) []section { return s[:photoFile] },
 		"the same slots":    func(s []section) []section { return slices.Insert(s, 0, s[firstPartition]) },
-		"another partition": func(s []section) []section { s[firstPartition].content = s[secondPartition].content; return s },
-		"partition 0 (slot": func(s []section) []section { s[firstPartition].content = s[firstPartition].content[:40]; return s },
-		"state does not":    func(s []section) []section { s[controllerState].content = []byte("other"); return s },
+		"another partition": func(s []section) []section {
+			s[firstPartition].content = s[secondPartition].content
+			return s
+		},
+		"partition 0 (slot": func(s []section) []section {
+			s[firstPartition].content = s[firstPartition].content[:40]
+			return s
+		},
+		"state does not": func(s []section) []section { s[controllerState].content = []byte("other"); return s },
 		"not of cluster": func(s []section) []section {
 			s[controllerState].content = snapshot(t, controller.New().State())
 			return s
@@ -237,7 +262,10 @@ func TestInconsistentArchivesAreRejected(t *testing.T) {
 			m := partition.New(game.NewHunt)
 			_, err := m.Apply(b.Bytes())
 			must(t, err)
-			return slices.Insert(s, 0, section{Section: backup.Section{Kind: backup.Partition, Partition: 2, LastSlot: 9}, content: snapshot(t, m.Freeze())})
+			return slices.Insert(s, 0, section{
+				Section: backup.Section{Kind: backup.Partition, Partition: 2, LastSlot: 9},
+				content: snapshot(t, m.Freeze()),
+			})
 		},
 	} {
 		if err := requireRejected(t, encode(t, change(sample(t)))); !strings.Contains(err.Error(), want) {
@@ -266,7 +294,8 @@ func TestDamagedArchivesAreRejected(t *testing.T) {
 			flipped := slices.Clone(archive)
 			flipped[rng.IntN(len(flipped))] ^= 1 << rng.IntN(8)
 			for _, damaged := range [][]byte{flipped, archive[:rng.IntN(len(archive))]} {
-				if err := requireRejected(t, damaged, key); !errors.Is(err, backup.ErrCorrupt) && !errors.Is(err, backup.ErrEncrypted) {
+				err := requireRejected(t, damaged, key)
+				if !errors.Is(err, backup.ErrCorrupt) && !errors.Is(err, backup.ErrEncrypted) {
 					t.Fatalf("corruption is reported as %v", err)
 				}
 			}
@@ -337,7 +366,9 @@ func TestPowerLossAtEveryStep(t *testing.T) {
 			dir, err := store.Open(to.Path, store.Options{})
 			if finished = err == nil; finished {
 				must(t, dir.Close())
-			} else if incomplete++; !errors.Is(err, store.ErrIncomplete) {
+			} else if errors.Is(err, store.ErrIncomplete) {
+				incomplete++
+			} else {
 				t.Fatalf("step %d: %v", step, err)
 			}
 		}

@@ -66,8 +66,11 @@ func (m *SpanRef) Resume(ctx context.Context, p trace.TracerProvider, name strin
 	if m == nil {
 		return ctx, noop.Span{}
 	}
-	parent := trace.NewSpanContext(trace.SpanContextConfig{TraceID: m.Trace, SpanID: m.Span, TraceFlags: trace.FlagsSampled, Remote: true})
-	return p.Tracer(Scope).Start(trace.ContextWithRemoteSpanContext(ctx, parent), name, trace.WithSpanKind(trace.SpanKindServer))
+	parent := trace.NewSpanContext(trace.SpanContextConfig{
+		TraceID: m.Trace, SpanID: m.Span, TraceFlags: trace.FlagsSampled, Remote: true,
+	})
+	return p.Tracer(Scope).Start(trace.ContextWithRemoteSpanContext(ctx, parent), name,
+		trace.WithSpanKind(trace.SpanKindServer))
 }
 
 // RefSize is the encoded size of a SpanRef in bytes.

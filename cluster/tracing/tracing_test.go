@@ -27,13 +27,16 @@ func TestAcrossNodes(t *testing.T) {
 	End(call, fsm.Errorf(fsm.NotFound, "there is no team owls"))
 	request.End()
 	client, server := here.Ended()[0], there.Ended()[0]
-	if client.Status().Code != codes.Error || client.Status().Description != fsm.NotFound.String() || client.Parent().SpanID() != request.SpanContext().SpanID() {
+	if client.Status().Code != codes.Error || client.Status().Description != fsm.NotFound.String() ||
+		client.Parent().SpanID() != request.SpanContext().SpanID() {
 		t.Errorf("client span: %+v, parent %v", client.Status(), client.Parent().SpanID())
 	}
-	if server.SpanContext().TraceID() != request.SpanContext().TraceID() || server.Parent().SpanID() != call.SpanContext().SpanID() {
+	if server.SpanContext().TraceID() != request.SpanContext().TraceID() ||
+		server.Parent().SpanID() != call.SpanContext().SpanID() {
 		t.Errorf("server span %v has parent %v", server.SpanContext(), server.Parent())
 	}
-	if e := server.Events(); len(e) != 1 || e[0].Attributes[0].Value.AsInt64() != 7 || e[0].Attributes[1].Value.AsInt64() != 3 {
+	e := server.Events()
+	if len(e) != 1 || e[0].Attributes[0].Value.AsInt64() != 7 || e[0].Attributes[1].Value.AsInt64() != 3 {
 		t.Errorf("events %v", e)
 	}
 }
@@ -65,7 +68,9 @@ func FuzzReadMarks(f *testing.F) {
 			return
 		}
 		again, err := ReadRefs(AppendRefs(nil, refs), 3)
-		if err != nil || !slices.EqualFunc(refs, again, func(a, b *SpanRef) bool { return a == b || a != nil && b != nil && *a == *b }) {
+		if err != nil || !slices.EqualFunc(refs, again, func(a, b *SpanRef) bool {
+			return a == b || a != nil && b != nil && *a == *b
+		}) {
 			t.Errorf("%v became %v: %v", refs, again, err)
 		}
 	})

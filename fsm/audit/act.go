@@ -64,13 +64,16 @@ type Act struct {
 
 // Describe returns a copy of a with the given action, target and detail.
 func (a Act) Describe(action, target, detail string) Act {
-	a.Action, a.Target, a.Detail = action, target, detail
+	a.Action = action
+	a.Target = target
+	a.Detail = detail
 	return a
 }
 
 // FollowUp returns a second act of the same request, which is listed directly after a.
 func (a Act) FollowUp(action string) Act {
-	if a.Action = action; a.ID != "" {
+	a.Action = action
+	if a.ID != "" {
 		a.ID += "+"
 	}
 	return a
@@ -80,7 +83,9 @@ func (a Act) FollowUp(action string) Act {
 // uvarint; target, detail string.
 func (a *Act) Append(w *wire.Writer) {
 	w.Varint(int64(a.At))
-	for _, s := range [...]string{a.ID, a.Actor.Role, a.Actor.Token, a.Actor.Name, string(a.Actor.Node), a.Action, string(a.Hunt.ID)} {
+	for _, s := range [...]string{
+		a.ID, a.Actor.Role, a.Actor.Token, a.Actor.Name, string(a.Actor.Node), a.Action, string(a.Hunt.ID),
+	} {
 		w.String(s)
 	}
 	w.Uvarint(uint64(a.Hunt.Incarnation))
@@ -106,7 +111,10 @@ func readHunt(r *wire.Reader) fsm.HuntRef {
 
 // truncated returns a with every field within its limit.
 func (a Act) truncated() Act {
-	for _, s := range [...]*string{&a.ID, &a.Actor.Role, &a.Actor.Token, &a.Actor.Name, (*string)(&a.Actor.Node), &a.Action, (*string)(&a.Hunt.ID), &a.Target} {
+	for _, s := range [...]*string{
+		&a.ID, &a.Actor.Role, &a.Actor.Token, &a.Actor.Name, (*string)(&a.Actor.Node), &a.Action,
+		(*string)(&a.Hunt.ID), &a.Target,
+	} {
 		truncate(s, MaxField)
 	}
 	truncate(&a.Detail, MaxDetail)

@@ -88,7 +88,9 @@ func (l *Log) init() {
 func (l *Log) Clone() Log {
 	c := *l
 	if l.records != nil {
-		c.records, c.positions, c.streams = l.records.Copy(), l.positions.Copy(), l.streams.Copy()
+		c.records = l.records.Copy()
+		c.positions = l.positions.Copy()
+		c.streams = l.streams.Copy()
 	}
 	return c
 }
@@ -136,7 +138,8 @@ func (l *Log) insert(rec *Record) stream {
 	}
 	id := rec.stream()
 	s, _ := l.streams.Get(stream{streamID: id})
-	s.streamID, s.len = id, s.len+1
+	s.streamID = id
+	s.len = s.len + 1
 	l.streams.Set(s)
 	l.records.Set(rec)
 	l.positions.Set(position{id, rec.Key})
@@ -155,7 +158,8 @@ func (l *Log) oldest(s stream) (first position) {
 // longest returns the longest stream of a pool, and of several the one with the oldest record.
 func (l *Log) longest(pool int) (best stream) {
 	l.streams.Scan(func(s stream) bool {
-		if s.pool() == pool && (s.len > best.len || s.len == best.len && l.oldest(s).key.Compare(l.oldest(best).key) < 0) {
+		if s.pool() == pool &&
+			(s.len > best.len || s.len == best.len && l.oldest(s).key.Compare(l.oldest(best).key) < 0) {
 			best = s
 		}
 		return true
@@ -169,7 +173,9 @@ func (l *Log) dropOldest(s stream) {
 	l.positions.Delete(p)
 	l.records.Delete(rec)
 	l.pools[s.pool()]--
-	if s.len, s.dropped = s.len-1, max(s.dropped, rec.At); s.len > 0 {
+	s.len = s.len - 1
+	s.dropped = max(s.dropped, rec.At)
+	if s.len > 0 {
 		l.streams.Set(s)
 		return
 	}
@@ -180,7 +186,8 @@ func (l *Log) dropOldest(s stream) {
 // Append encodes l canonically: a count and the records in the order of their keys; then, unless
 // the count is 0, the times of the last dropped records of the log and of each stream, in order.
 func (l *Log) Append(w *wire.Writer) {
-	if w.Uvarint(uint64(l.Len())); l.Len() == 0 {
+	w.Uvarint(uint64(l.Len()))
+	if l.Len() == 0 {
 		return
 	}
 	l.records.Scan(func(rec *Record) bool {
@@ -199,7 +206,8 @@ func ReadLog(r *wire.Reader) (l Log) {
 	var last Key
 	for i := range r.Count(2 * MaxPool) {
 		rec := readRecord(r)
-		if rec.ID == "" || rec.Act != rec.truncated() || rec.Count == 0 || rec.Last < rec.At || i > 0 && rec.Compare(last) <= 0 {
+		if rec.ID == "" || rec.Act != rec.truncated() || rec.Count == 0 || rec.Last < rec.At ||
+			i > 0 && rec.Compare(last) <= 0 {
 			r.Fail("audit record %d is invalid or out of order", i)
 			return Log{}
 		}

@@ -16,7 +16,9 @@ import (
 )
 
 func act(at int, role, token string, hunt int) Act {
-	a := Act{Key: Key{fsm.Time(at), fmt.Sprint("id", at)}, Actor: Actor{Role: role, Token: token}, Action: "team.update"}
+	a := Act{
+		Key: Key{fsm.Time(at), fmt.Sprint("id", at)}, Actor: Actor{Role: role, Token: token}, Action: "team.update",
+	}
 	if hunt != 0 {
 		a.Hunt = fsm.HuntRef{ID: fsm.HuntID(fmt.Sprint("h", hunt)), Incarnation: fsm.Incarnation(hunt)}
 	}
@@ -55,13 +57,17 @@ func TestPagesMatchAModel(t *testing.T) {
 			a.At /= 2 // ties
 			l := &logs[rapid.IntRange(0, 2).Draw(t, "log")]
 			frozen, before := l.Clone(), encode(l)
-			if l.Add(a, now); !bytes.Equal(encode(&frozen), before) {
+			l.Add(a, now)
+			if !bytes.Equal(encode(&frozen), before) {
 				t.Fatal("Add changed a clone")
 			}
 			*l = restore(t, l)
 			model[a.Key] = Record{a, model[a.Key].Count + 1, max(a.At, now)}
 		}
-		q := Query{HuntsOnly: rapid.Bool().Draw(t, "hunts"), Since: fsm.Time(rapid.IntRange(0, 15).Draw(t, "since")), Limit: rapid.IntRange(1, 9).Draw(t, "limit")}
+		q := Query{
+			HuntsOnly: rapid.Bool().Draw(t, "hunts"), Since: fsm.Time(rapid.IntRange(0, 15).Draw(t, "since")),
+			Limit: rapid.IntRange(1, 9).Draw(t, "limit"),
+		}
 		var got, want []Record
 		for _, rec := range model {
 			if rec.At >= q.Since && (!q.HuntsOnly || rec.Hunt.ID != "") {
@@ -71,7 +77,8 @@ func TestPagesMatchAModel(t *testing.T) {
 		slices.SortFunc(want, func(a, b Record) int { return b.Compare(a.Key) })
 		for {
 			page := Merge([]Page{logs[0].List(&q), logs[1].List(&q), logs[2].List(&q)}, q.Limit)
-			if got = append(got, page.Records...); len(page.Records) < q.Limit {
+			got = append(got, page.Records...)
+			if len(page.Records) < q.Limit {
 				break
 			}
 			q.Before = got[len(got)-1].Key
@@ -84,7 +91,10 @@ func TestPagesMatchAModel(t *testing.T) {
 
 func TestRepeatedActsDisplaceOnlyTheirOwnStream(t *testing.T) {
 	var l Log
-	others := []Act{act(1, "admin", "a", 1), act(2, "organizer", "colleague", 1), act(3, "organizer", "flood", 2), act(4, "judge", "j", 2)}
+	others := []Act{
+		act(1, "admin", "a", 1), act(2, "organizer", "colleague", 1), act(3, "organizer", "flood", 2),
+		act(4, "judge", "j", 2),
+	}
 	for _, a := range others {
 		l.Add(a, a.At)
 	}
@@ -101,7 +111,12 @@ func TestRepeatedActsDisplaceOnlyTheirOwnStream(t *testing.T) {
 	for _, tt := range []struct {
 		q    Query
 		want fsm.Time
-	}{{Query{}, dropped}, {Query{Hunt: fsm.HuntRef{ID: "h1"}}, dropped}, {Query{Hunt: fsm.HuntRef{ID: "h2"}}, 0}, {Query{Since: dropped + 1}, 0}} {
+	}{
+		{Query{}, dropped},
+		{Query{Hunt: fsm.HuntRef{ID: "h1"}}, dropped},
+		{Query{Hunt: fsm.HuntRef{ID: "h2"}}, 0},
+		{Query{Since: dropped + 1}, 0},
+	} {
 		if got := list(&l, tt.q).Dropped; got != tt.want {
 			t.Errorf("%+v: dropped until %d, want %d", tt.q, got, tt.want)
 		}
@@ -116,7 +131,8 @@ func TestAFullPoolTrimsItsLongestStream(t *testing.T) {
 	for at := 10; at < 2*MaxPool; at++ {
 		l.Add(act(at, "organizer", "all", 2+at%20), 0)
 	}
-	if l = restore(t, &l); l.Len() != MaxPool+1 || !l.Has(admin) || !l.Has(quiet) || list(&l, Query{Hunt: quiet.Hunt}).Dropped != 0 {
+	l = restore(t, &l)
+	if l.Len() != MaxPool+1 || !l.Has(admin) || !l.Has(quiet) || list(&l, Query{Hunt: quiet.Hunt}).Dropped != 0 {
 		t.Errorf("%d records remain, or a short stream lost one", l.Len())
 	}
 }
@@ -135,11 +151,18 @@ func TestAStreamThatLosesItsLastRecordIsStillReported(t *testing.T) {
 func TestLongFieldsAreTruncated(t *testing.T) {
 	var l Log
 	long := "x" + strings.Repeat("é", 1000)
-	a := Act{Key{1, long}, Actor{long, long, long, fsm.NodeID(long)}, long, fsm.HuntRef{ID: fsm.HuntID(long), Incarnation: 1 << 63}, long, long}
+	a := Act{
+		Key{1, long},
+		Actor{long, long, long, fsm.NodeID(long)},
+		long,
+		fsm.HuntRef{ID: fsm.HuntID(long), Incarnation: 1 << 63},
+		long, long,
+	}
 	l.Add(a, 1<<62)
 	l.Add(Act{Action: "without an id"}, 1)
 	l = restore(t, &l)
-	if l.Len() != 1 || !l.Has(a) || !utf8.ValidString(list(&l, Query{}).Records[0].Detail) || 2*MaxPool*len(encode(&l)) > MaxEncoded {
+	if l.Len() != 1 || !l.Has(a) || !utf8.ValidString(list(&l, Query{}).Records[0].Detail) ||
+		2*MaxPool*len(encode(&l)) > MaxEncoded {
 		t.Errorf("%d records in %d bytes", l.Len(), len(encode(&l)))
 	}
 }
@@ -165,7 +188,8 @@ func FuzzDecode(f *testing.F) {
 			var w wire.Writer
 			r := wire.NewReader(b)
 			v := read(r)
-			if v.Append(&w); r.Done() == nil && !bytes.Equal(w.B, b) {
+			v.Append(&w)
+			if r.Done() == nil && !bytes.Equal(w.B, b) {
 				t.Errorf("%v: %x comes back as %x", reflect.TypeOf(v), b, w.B)
 			}
 		}
@@ -175,7 +199,10 @@ func FuzzDecode(f *testing.F) {
 // BenchmarkImportedLine is what its act adds to the decoding and application of one line of an import.
 func BenchmarkImportedLine(b *testing.B) {
 	const ulid = "01JEXAMPLE0000000000000000"
-	a := Act{Key: Key{1 << 50, ulid}, Actor: Actor{Role: "organizer", Token: ulid}, Action: "import.submissions", Hunt: fsm.HuntRef{ID: "lighthouse", Incarnation: 1}}
+	a := Act{
+		Key: Key{1 << 50, ulid}, Actor: Actor{Role: "organizer", Token: ulid}, Action: "import.submissions",
+		Hunt: fsm.HuntRef{ID: "lighthouse", Incarnation: 1},
+	}
 	var (
 		l Log
 		w wire.Writer

@@ -80,13 +80,15 @@ func (l *Log) List(q *Query) (p Page) {
 func Merge(pages []Page, limit int) (out Page) {
 	var all []Record
 	for _, p := range pages {
-		all, out.Dropped = append(all, p.Records...), max(out.Dropped, p.Dropped)
+		all = append(all, p.Records...)
+		out.Dropped = max(out.Dropped, p.Dropped)
 	}
 	slices.SortStableFunc(all, func(a, b Record) int { return b.Compare(a.Key) })
 	for _, rec := range all {
 		if n := len(out.Records); n > 0 && out.Records[n-1].Key == rec.Key {
 			sum := &out.Records[n-1]
-			sum.Count, sum.Last = sum.Count+rec.Count, max(sum.Last, rec.Last)
+			sum.Count = sum.Count + rec.Count
+			sum.Last = max(sum.Last, rec.Last)
 		} else if n < limit {
 			out.Records = append(out.Records, rec)
 		}

@@ -29,12 +29,14 @@ func (a *AdmitMember) fields(c *codec) {
 }
 
 func (a *AdmitMember) apply(t *tx) Result {
-	if old := t.members.get(a.Replaces); old != nil && old.State != Left && old.ID != a.Member.ID && old.Name == a.Member.Name {
+	old := t.members.get(a.Replaces)
+	if old != nil && old.State != Left && old.ID != a.Member.ID && old.Name == a.Member.Name {
 		if old.State != Down {
 			return reject(fsm.Unavailable, "the name %q is taken by node %s, which is not down", old.Name, old.ID)
 		}
 		former := *old
-		former.Name, former.AdminState = ReplacedName(old.Name, old.ID), Leaving
+		former.Name = ReplacedName(old.Name, old.ID)
+		former.AdminState = Leaving
 		if err := checkNameFree(&t.State, &former); err != nil {
 			return rejected(err)
 		}

@@ -27,13 +27,15 @@ func (*Audited) kind() kind { return kindAudited }
 func (a *Audited) fields(c *codec) {
 	var k kind // 0 for no command
 	if c.w != nil {
-		if a.Act.Append(c.w); a.Command != nil {
+		a.Act.Append(c.w)
+		if a.Command != nil {
 			k = a.Command.kind()
 		}
 		c.w.U8(uint8(k))
 	} else {
 		a.Act = audit.ReadAct(c.r)
-		switch k = kind(c.r.U8()); {
+		k = kind(c.r.U8())
+		switch {
 		case k >= kindEnd || k == kindAudited:
 			c.r.Fail("kind %d cannot be audited by this build", k)
 		case k != 0:
@@ -47,7 +49,8 @@ func (a *Audited) fields(c *codec) {
 
 func (a *Audited) apply(t *tx) (res Result) {
 	if a.Command != nil {
-		if res = t.apply(a.Command); res.Err != nil || !res.Changed {
+		res = t.apply(a.Command)
+		if res.Err != nil || !res.Changed {
 			return res
 		}
 	}
@@ -71,7 +74,8 @@ func (s *State) auditFields(c *codec) {
 		return
 	}
 	repeated := s.audit.Len() > 0
-	if s.audit = audit.ReadLog(c.r); repeated || s.audit.Len() == 0 {
+	s.audit = audit.ReadLog(c.r)
+	if repeated || s.audit.Len() == 0 {
 		c.r.Fail("the audit log is empty or repeated")
 	}
 }

@@ -99,7 +99,8 @@ func (b *Backups) record(e Backup) Result {
 	b.Entries = append(slices.Clone(b.Entries), e)
 	if len(b.Entries) > MaxBackups {
 		evicted := 0
-		if kept, _ := b.Last(func(e *Backup) bool { return e.Destination != "" && e.Lost == 0 }); kept.ID == b.Entries[0].ID {
+		kept, _ := b.Last(func(e *Backup) bool { return e.Destination != "" && e.Lost == 0 })
+		if kept.ID == b.Entries[0].ID {
 			evicted = 1
 		}
 		b.Entries = slices.Delete(b.Entries, evicted, evicted+1)
@@ -114,7 +115,8 @@ func (b *Backups) recordFailure(f BackupFailure) Result {
 	case f == b.LastFailure:
 		return Result{}
 	}
-	b.Failures, b.LastFailure = b.Failures+1, f
+	b.Failures = b.Failures + 1
+	b.LastFailure = f
 	return Result{Changed: true}
 }
 

@@ -13,7 +13,9 @@ import (
 func TestBackupCatalog(t *testing.T) {
 	m := bootstrapped(t)
 	record := func(id, destination string, lost int) Result {
-		return apply(t, m, &RecordBackup{Backup{ID: id, Started: 1, Node: "n0", Size: 1, Destination: destination, Lost: lost}})
+		return apply(t, m, &RecordBackup{
+			Backup{ID: id, Started: 1, Node: "n0", Size: 1, Destination: destination, Lost: lost},
+		})
 	}
 	record("older", "/backups", 0)
 	record("complete", "/backups", 0)
@@ -53,7 +55,8 @@ func TestBackupCatalog(t *testing.T) {
 func TestForBackup(t *testing.T) {
 	s := goldenState(t)
 	sealed, snapshot := s.keys.Latest.Secrets, snapshotOf(t, ForBackup(s))
-	if _, err := Restore(bytes.NewReader(snapshot)); err != nil || bytes.Contains(snapshot, sealed) || len(s.keys.Latest.Secrets) == 0 {
+	_, err := Restore(bytes.NewReader(snapshot))
+	if err != nil || bytes.Contains(snapshot, sealed) || len(s.keys.Latest.Secrets) == 0 {
 		t.Errorf("the snapshot has the sealed secrets, the state has lost them, or: %v", err)
 	}
 }
@@ -63,8 +66,12 @@ func TestBackupCatalogRejects(t *testing.T) {
 	for _, c := range []Command{
 		&RecordBackup{Backup{ID: "../b", Started: 1, Node: "n0", Size: 1}},
 		&RecordBackup{Backup{ID: "b", Node: "n0", Size: 1}},
-		&RecordBackup{Backup{ID: "b", Started: 1, Node: "n0", Size: 1, Destination: strings.Repeat("d", MaxBackupText+1)}},
-		&RecordBackup{Backup{ID: "b", Started: 1, Node: "n0", Size: 1, Partitions: make([]BackupPartition, MaxPartitions+1)}},
+		&RecordBackup{
+			Backup{ID: "b", Started: 1, Node: "n0", Size: 1, Destination: strings.Repeat("d", MaxBackupText+1)},
+		},
+		&RecordBackup{
+			Backup{ID: "b", Started: 1, Node: "n0", Size: 1, Partitions: make([]BackupPartition, MaxPartitions+1)},
+		},
 		&RecordBackupFailure{BackupFailure{"b2", 1, "n0", "two\nlines"}},
 		&RecordBackupFailure{BackupFailure{"b2", 0, "n0", "no time"}},
 	} {

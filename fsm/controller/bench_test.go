@@ -37,7 +37,14 @@ func BenchmarkApply(b *testing.B) {
 	for name, command := range map[string]func(i int) Command{
 		"member": func(i int) Command { return &SetAdminState{Now: 3, Node: "m7", AdminState: AdminState(i % 2)} },
 		"targets": func(i int) Command {
-			return &SetTargets{[]TargetChange{{Partition: 1, Epoch: uint64(i + 1), Target: []DesiredReplica{{"m1", true}, {"m2", true}, {"m3", true}}, Preferred: "m1"}}}
+			return &SetTargets{
+				[]TargetChange{
+					{
+						Partition: 1, Epoch: uint64(i + 1),
+						Target: []DesiredReplica{{"m1", true}, {"m2", true}, {"m3", true}}, Preferred: "m1",
+					},
+				},
+			}
 		},
 		"hunt": func(i int) Command { return &SetHuntState{Now: 3, Hunt: "h05000", State: states[i%2]} },
 		"register": func(i int) Command {

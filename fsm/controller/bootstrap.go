@@ -16,10 +16,17 @@ func (t *tx) bootstrap(c *Bootstrap) Result {
 	}
 	m := c.Member
 	m.Level = max(m.Level, 1)
-	m.State, m.Since, m.Joined, m.Incarnation, m.AdminState = Alive, c.Now, c.Now, t.replica(), Serving
+	m.State = Alive
+	m.Since = c.Now
+	m.Joined = c.Now
+	m.Incarnation = t.replica()
+	m.AdminState = Serving
 
-	t.cluster, t.created, t.settings = c.Cluster, c.Now, c.Settings
-	t.slotVersion, t.level = fsm.SlotVersion, m.Level
+	t.cluster = c.Cluster
+	t.created = c.Now
+	t.settings = c.Settings
+	t.slotVersion = fsm.SlotVersion
+	t.level = m.Level
 	t.keys = InitialKeys(c.Now, bytes.Clone(c.CA), bytes.Clone(c.Secrets))
 	t.members = t.members.with(m.ID, &m)
 	for i, r := range fsm.SplitSlots(c.Partitions) {
@@ -34,7 +41,8 @@ func (t *tx) bootstrap(c *Bootstrap) Result {
 			return res
 		}
 	}
-	t.tableVersion, t.membersVersion = t.version, t.version
+	t.tableVersion = t.version
+	t.membersVersion = t.version
 	return Result{Incarnation: m.Incarnation, Changed: true}
 }
 
@@ -49,7 +57,8 @@ func (c *Bootstrap) validate() *fsm.Error {
 	case c.Settings.NodeTimeout <= 0 || c.Settings.ReassignAfter <= 0:
 		return fsm.Errorf(fsm.Invalid, "the node timeout and the reassignment delay must be positive")
 	case len(c.CA) > MaxSecret || len(c.Secrets) > MaxSecret:
-		return fsm.Errorf(fsm.TooLarge, "the CA certificate and the sealed secrets are limited to %d bytes each", MaxSecret)
+		return fsm.Errorf(fsm.TooLarge, "the CA certificate and the sealed secrets are limited to %d bytes each",
+			MaxSecret)
 	}
 	return c.Member.validate()
 }
@@ -62,7 +71,8 @@ func (t *tx) setFeatureLevel(c *SetFeatureLevel) Result {
 	}
 	for id, m := range t.members.all() {
 		if m.State != Left && m.Level < c.Level {
-			return reject(fsm.Conflict, "node %s (%s) supports only feature level %d: upgrade it before raising the cluster to %d",
+			return reject(fsm.Conflict,
+				"node %s (%s) supports only feature level %d: upgrade it before raising the cluster to %d",
 				m.Name, id, m.Level, c.Level)
 		}
 	}

@@ -12,7 +12,9 @@ func (t *tx) createHunt(c *CreateHunt) Result {
 	case c.Now <= 0:
 		return rejected(errNoTime)
 	case !fsm.ValidID(string(c.Hunt)):
-		return reject(fsm.Invalid, "hunt id %.80q must be 1 to %d of a-z, 0-9, '.', '_', '-' and begin with a letter or digit", c.Hunt, fsm.MaxID)
+		return reject(fsm.Invalid,
+			"hunt id %.80q must be 1 to %d of a-z, 0-9, '.', '_', '-' and begin with a letter or digit",
+			c.Hunt, fsm.MaxID)
 	case !validHuntState(c.State):
 		return rejected(errHuntState(c.State))
 	}
@@ -20,7 +22,8 @@ func (t *tx) createHunt(c *CreateHunt) Result {
 		if old.Hash == c.Hash {
 			return huntResult(old, false)
 		}
-		return reject(fsm.Conflict, "hunt %s already exists with a different document: update it or choose another id", c.Hunt)
+		return reject(fsm.Conflict, "hunt %s already exists with a different document: update it or choose another id",
+			c.Hunt)
 	}
 	if t.hunts.len() >= MaxHunts {
 		return reject(fsm.TooLarge, "the catalog has reached the limit of %d hunts: delete one first", MaxHunts)
@@ -90,7 +93,8 @@ func (t *tx) setHuntState(c *SetHuntState) Result {
 	if len(c.Pauses) > 0 {
 		h.Pauses = slices.Clone(c.Pauses)
 	}
-	if t.transition(&h, c.State, c.Now); !h.Pauses.Valid() {
+	t.transition(&h, c.State, c.Now)
+	if !h.Pauses.Valid() {
 		return reject(fsm.Conflict, "a hunt can be paused at most %d times: close it to stop play", fsm.MaxPauses)
 	}
 	if old.State == c.State && (c.Reason == "" || c.Reason == old.Reason) && slices.Equal(h.Pauses, old.Pauses) {
@@ -108,7 +112,8 @@ func (t *tx) transition(h *Hunt, state string, now fsm.Time) {
 	if (h.State == open) != (state == open) {
 		h.Transitioned = now
 	}
-	switch h.State = state; state {
+	h.State = state
+	switch state {
 	case "paused":
 		h.Pauses = h.Pauses.Begin(now)
 	case open:

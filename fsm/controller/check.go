@@ -50,10 +50,12 @@ func broken(invariant int, format string, args ...any) error {
 }
 
 func (s *State) checkEmpty() error {
-	rows := s.members.len() + len(s.partitions) + s.hunts.len() + s.deleted.len() + s.documents.len() + s.tokens.len() + s.snapshots.len() + s.notices.len() + s.webhooks.len() + s.audit.Len()
+	rows := s.members.len() + len(s.partitions) + s.hunts.len() + s.deleted.len() + s.documents.len() + s.tokens.len() +
+		s.snapshots.len() + s.notices.len() + s.webhooks.len() + s.audit.Len()
 	rows += s.sessions.len()
 	bare := State{nextReplica: 1, nextHunt: 1}
-	if rows > 0 || !s.backups.empty() || s.version != 0 || s.level != 0 || s.slotVersion != 0 || s.created != 0 || s.settings != bare.settings ||
+	if rows > 0 || !s.backups.empty() || s.version != 0 || s.level != 0 || s.slotVersion != 0 || s.created != 0 ||
+		s.settings != bare.settings ||
 		s.keys.Compare(Keys{}) != 0 || s.nextReplica != bare.nextReplica || s.nextHunt != bare.nextHunt ||
 		s.tableVersion|s.membersVersion|s.catalogVersion != 0 {
 		return broken(1, "the state is not empty before bootstrap")
@@ -72,7 +74,8 @@ func (s *State) checkTable() error {
 	for i := range s.partitions {
 		p := &s.partitions[i]
 		if int(p.ID) != i || p.Range.Last < p.Range.First || p.Epoch == 0 {
-			return broken(3, "partition %d at index %d has slots %d..%d and epoch %d", p.ID, i, p.Range.First, p.Range.Last, p.Epoch)
+			return broken(3, "partition %d at index %d has slots %d..%d and epoch %d",
+				p.ID, i, p.Range.First, p.Range.Last, p.Epoch)
 		}
 		if s.slots[p.Range.First] != p.ID || s.slots[p.Range.Last] != p.ID {
 			return broken(3, "slots disagree with partition %d", p.ID)
@@ -85,7 +88,9 @@ func (s *State) checkTable() error {
 		}
 	}
 	next := 0
-	for _, p := range slices.SortedFunc(slices.Values(s.partitions), func(a, b Partition) int { return cmp.Compare(a.Range.First, b.Range.First) }) {
+	for _, p := range slices.SortedFunc(slices.Values(s.partitions), func(a, b Partition) int {
+		return cmp.Compare(a.Range.First, b.Range.First)
+	}) {
 		if int(p.Range.First) != next {
 			return broken(3, "partition %d has slots %d..%d (want start %d)", p.ID, p.Range.First, p.Range.Last, next)
 		}
@@ -114,7 +119,8 @@ func (s *State) checkTarget(p *Partition) error {
 	if p.Base >= s.nextReplica || p.Adopt.Incarnation >= max(p.Base, 1) || (p.Base == 0) != p.Adopt.IsZero() {
 		return broken(12, "partition %d has base %d and adopts %s", p.ID, p.Base, p.Adopt)
 	}
-	if p.Base > 0 && !p.Bootstrapped && (p.Adopt.Incarnation != 0 || len(p.Target) != 1 || p.Target[0].Replica != p.first()) {
+	if p.Base > 0 && !p.Bootstrapped &&
+		(p.Adopt.Incarnation != 0 || len(p.Target) != 1 || p.Target[0].Replica != p.first()) {
 		return broken(13, "partition %d is being recreated by %s but has target %v", p.ID, p.first(), p.Target)
 	}
 	if n := len(p.Target); !leads || n < 1 || n > MaxReplicas {
@@ -190,7 +196,8 @@ func (s *State) checkHunts() error {
 		}
 	}
 	if s.byIncarnation.len() != s.hunts.len() || s.hunts.len() > MaxHunts || s.deleted.len() > MaxDeleted {
-		return broken(7, "%d hunts, %d deleted, %d by incarnation", s.hunts.len(), s.deleted.len(), s.byIncarnation.len())
+		return broken(7, "%d hunts, %d deleted, %d by incarnation",
+			s.hunts.len(), s.deleted.len(), s.byIncarnation.len())
 	}
 	return nil
 }
@@ -208,7 +215,8 @@ func (s *State) checkDocuments() error {
 	for hash, d := range s.documents.all() {
 		if d.total < 1 || d.total > MaxDocument || len(d.data) == 0 || len(d.data) > d.total ||
 			d.refs != refs[[32]byte([]byte(hash))] || (d.refs == 0) != (d.idle > 0) {
-			return broken(8, "document %x: %d of %d bytes, %d references, idle since %d", hash, len(d.data), d.total, d.refs, d.idle)
+			return broken(8, "document %x: %d of %d bytes, %d references, idle since %d",
+				hash, len(d.data), d.total, d.refs, d.idle)
 		}
 		if d.refs > 0 {
 			held += d.total

@@ -138,7 +138,8 @@ func list[T any](c *codec, v *[]T, element func(*codec, *T)) {
 	*v = nil
 	for range c.r.Count(maxField) {
 		var e T
-		if element(c, &e); c.r.Err() != nil {
+		element(c, &e)
+		if c.r.Err() != nil {
 			return
 		}
 		*v = append(*v, e)
@@ -148,7 +149,8 @@ func list[T any](c *codec, v *[]T, element func(*codec, *T)) {
 // optional encodes a presence flag followed by the value, if any.
 func optional[T any](c *codec, v **T, fields func(*codec, *T)) {
 	present := *v != nil
-	if c.bool(&present); !present {
+	c.bool(&present)
+	if !present {
 		*v = nil
 		return
 	}

@@ -124,12 +124,15 @@ func Encode(c Command) []byte {
 // entry. An error means that the entry is corrupt or was written by a newer build.
 func Decode(entry []byte) (Command, error) {
 	if len(entry) > MaxEntry {
-		return nil, fmt.Errorf("decode controller entry: %w: %d bytes, over the limit of %d", wire.ErrMalformed, len(entry), MaxEntry)
+		return nil, fmt.Errorf("decode controller entry: %w: %d bytes, over the limit of %d",
+			wire.ErrMalformed, len(entry), MaxEntry)
 	}
 	r := wire.NewReader(entry)
-	version, k := r.U8(), kind(r.U8())
+	version := r.U8()
+	k := kind(r.U8())
 	if r.Err() == nil && (version != entryVersion || k == 0 || k >= kindEnd) {
-		r.Fail("version %d kind %d is unknown to this build, of feature level %d: upgrade this node", version, k, FeatureLevel)
+		r.Fail("version %d kind %d is unknown to this build, of feature level %d: upgrade this node",
+			version, k, FeatureLevel)
 	}
 	if err := r.Err(); err != nil {
 		return nil, fmt.Errorf("decode controller entry: %w", err)

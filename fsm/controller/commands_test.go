@@ -39,7 +39,9 @@ func (r *random) hash() [32]byte { return sha256.Sum256(r.document()) }
 
 func (r *random) member() Member {
 	id := r.node()
-	m := Member{ID: id, Name: "name-" + string(id), Address: "a:1", Zone: []string{"", "east"}[r.n(2)], Level: uint32(r.n(3))}
+	m := Member{
+		ID: id, Name: "name-" + string(id), Address: "a:1", Zone: []string{"", "east"}[r.n(2)], Level: uint32(r.n(3)),
+	}
 	if !r.often(6) {
 		m.Name = "name-n1"
 	}
@@ -85,7 +87,9 @@ func (r *random) change(s *State) TargetChange {
 func (r *random) recovery(s *State) *Recover {
 	c := &Recover{}
 	for range r.n(3) {
-		v := Recovery{Partition: r.partition(), Epoch: 1, Survivor: fsm.Replica{Node: r.node(), Incarnation: uint64(r.n(40))}}
+		v := Recovery{
+			Partition: r.partition(), Epoch: 1, Survivor: fsm.Replica{Node: r.node(), Incarnation: uint64(r.n(40))},
+		}
 		if p, ok := s.Partition(v.Partition); ok && r.often(5) {
 			v.Epoch = p.Epoch
 			if r.often(4) {
@@ -104,7 +108,8 @@ func (r *random) recreation(s *State) Command {
 		v := Recreation{Partition: r.partition(), Epoch: 1, Node: r.node()}
 		if p, ok := s.Partition(v.Partition); ok && r.often(5) {
 			v.Epoch = p.Epoch
-			if down := p.Target[0].Replica.Node; r.n(2) == 0 {
+			down := p.Target[0].Replica.Node
+			if r.n(2) == 0 {
 				return &NodeDown{Now: r.now, Nodes: []fsm.NodeID{down}}
 			}
 		}
@@ -205,13 +210,17 @@ func (r *random) command(s *State) Command {
 	case 12:
 		return &PutHunt{Now: r.now, Hunt: r.hunt(), Hash: r.hash(), IfVersion: uint64(r.n(5))}
 	case 13:
-		if h, _ := s.Hunt(r.hunt()); r.n(3) == 0 {
+		h, _ := s.Hunt(r.hunt())
+		if r.n(3) == 0 {
 			ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation + fsm.Incarnation(r.n(8)/7)}
 			if r.n(2) == 0 {
 				move := fsm.Move{From: h.Transitioned, To: h.Transitioned + 1 - fsm.Time(r.n(4))}
 				return &RewindHunt{Hunt: ref, IfVersion: h.Version - uint64(r.n(4)/3), Moves: []fsm.Move{move}}
 			}
-			return &SetFreeze{Hunt: ref, IfVersion: h.Version - uint64(r.n(4)/3), Freeze: Freeze{Set: r.n(2) == 0, At: fsm.Time(r.n(2))}}
+			return &SetFreeze{
+				Hunt: ref, IfVersion: h.Version - uint64(r.n(4)/3),
+				Freeze: Freeze{Set: r.n(2) == 0, At: fsm.Time(r.n(2))},
+			}
 		}
 		return &SetHuntState{Now: r.now, Hunt: r.hunt(), State: r.state(), Reason: "rain"}
 	case 14:
@@ -221,7 +230,9 @@ func (r *random) command(s *State) Command {
 	case 17:
 		h, _ := s.Hunt(r.hunt())
 		ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation + fsm.Incarnation(r.n(8)/7)}
-		return &AddNotice{ref, Notice{At: max(1, r.now-fsm.Time(r.n(20))), Key: fmt.Sprint("k", r.n(3)), Body: []byte{byte(r.n(2))}}}
+		return &AddNotice{
+			ref, Notice{At: max(1, r.now-fsm.Time(r.n(20))), Key: fmt.Sprint("k", r.n(3)), Body: []byte{byte(r.n(2))}},
+		}
 	case 18:
 		h, _ := s.Hunt(r.hunt())
 		id, data := fmt.Sprint("w", r.n(3)), []byte{byte(r.n(2))}
@@ -261,8 +272,11 @@ func (r *random) rare(s *State) Command {
 // randomBootstrap bootstraps a cluster with the names that command uses.
 func randomBootstrap(now fsm.Time) *Bootstrap {
 	return &Bootstrap{
-		Cluster: "c", Now: now, Partitions: randomPartitions, Settings: Settings{1, 1}, CA: []byte("ca"), Secrets: []byte("sealed"),
-		Member: Member{ID: "n0", Name: "name-n0", Address: "a:1"},
-		Tokens: []Token{{ID: "join", Role: "join", Hash: [32]byte{1}}, {ID: "admin", Role: "admin", Hash: [32]byte{2}}},
+		Cluster: "c", Now: now, Partitions: randomPartitions, Settings: Settings{1, 1}, CA: []byte("ca"),
+		Secrets: []byte("sealed"),
+		Member:  Member{ID: "n0", Name: "name-n0", Address: "a:1"},
+		Tokens: []Token{
+			{ID: "join", Role: "join", Hash: [32]byte{1}}, {ID: "admin", Role: "admin", Hash: [32]byte{2}},
+		},
 	}
 }

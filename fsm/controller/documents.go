@@ -69,14 +69,17 @@ func (t *tx) putChunk(c *PutChunk) Result {
 // dropUploads evicts the oldest unreferenced document if there are more than MaxUploads. There are
 // no ties, because a command makes at most one document idle.
 func (t *tx) dropUploads() {
-	idle, oldest, since := 0, "", uint64(0)
+	idle := 0
+	oldest := ""
+	var since uint64
 	for key, d := range t.documents.all() {
 		if d.refs > 0 {
 			continue
 		}
 		idle++
 		if since == 0 || d.idle < since {
-			oldest, since = key, d.idle
+			oldest = key
+			since = d.idle
 		}
 	}
 	if idle > MaxUploads {
@@ -95,7 +98,8 @@ func (t *tx) retain(hash [32]byte) *fsm.Error {
 		t.held += d.total
 	}
 	if t.held > MaxDocuments {
-		return fsm.Errorf(fsm.TooLarge, "hunt documents would total %d bytes deflated; the limit is %d: delete a hunt first",
+		return fsm.Errorf(fsm.TooLarge,
+			"hunt documents would total %d bytes deflated; the limit is %d: delete a hunt first",
 			t.held, MaxDocuments)
 	}
 	d.refs++

@@ -67,7 +67,8 @@ func FuzzReadResult(f *testing.F) {
 			return
 		}
 		var w wire.Writer
-		if AppendResult(&w, &r); !bytes.Equal(w.B, b) {
+		AppendResult(&w, &r)
+		if !bytes.Equal(w.B, b) {
 			t.Fatalf("one result has two encodings:\n%x\n%x", b, w.B)
 		}
 	})

@@ -31,15 +31,27 @@ func goldenCommands() []Command {
 		Level: 1, State: Down, Since: now, AdminState: Draining, Incarnation: 300, Joined: now - 1, PublicKey: hash,
 	}
 	generation := Generation{2, now, []byte("ca"), []byte("sealed"), true, []Envelope{{"01NODE", []byte("key")}}}
-	token := Token{ID: "k1", Role: "organizer", Hunt: "h", Hash: hash, Created: now, Expires: now + 1, Uses: 2, Limited: true, FromKey: true}
+	token := Token{
+		ID: "k1", Role: "organizer", Hunt: "h", Hash: hash, Created: now, Expires: now + 1, Uses: 2, Limited: true,
+		FromKey: true,
+	}
 	return []Command{
-		&Bootstrap{"01CLUSTER", now, member, 16, Settings{5_000_000, 30_000_000}, []byte("ca"), []byte("sealed"), []Token{token}},
+		&Bootstrap{
+			"01CLUSTER", now, member, 16,
+			Settings{5_000_000, 30_000_000},
+			[]byte("ca"), []byte("sealed"),
+			[]Token{token},
+		},
 		&AddMember{now, member, "k1"},
 		&AdmitMember{now, member, "k1", "02NODE"},
 		&RemoveMember{now, "01NODE"},
 		&RenewMember{now, "01NODE"},
 		&NodeDown{now, []fsm.NodeID{"01NODE", "02NODE"}},
-		&SetTargets{[]TargetChange{{7, 3, []DesiredReplica{{"01NODE", true}, {"02NODE", false}}, "01NODE", []fsm.NodeID{"02NODE"}}}},
+		&SetTargets{
+			[]TargetChange{
+				{7, 3, []DesiredReplica{{"01NODE", true}, {"02NODE", false}}, "01NODE", []fsm.NodeID{"02NODE"}},
+			},
+		},
 		&MarkBootstrapped{[]fsm.PartitionID{0, 300}},
 		&PutChunk{hash, 1 << 20, 200 << 10, []byte("part")},
 		&CreateHunt{now, "h", hash, [32]byte{7}, "open", "token/a"},
@@ -60,7 +72,11 @@ func goldenCommands() []Command {
 		&Resume{now, "01NODE", 1 << 20},
 		&Recreate{[]Recreation{{7, 3, "01NODE"}}},
 		&MarkRecreated{7, fsm.Replica{Node: "01NODE", Incarnation: 5}},
-		&ReuseReplicas{[]TargetChange{{7, 3, []DesiredReplica{{"01NODE", true}, {"02NODE", false}}, "01NODE", []fsm.NodeID{"02NODE"}}}, []ReusedReplica{{7, fsm.Replica{Node: "01NODE", Incarnation: 5}}}},
+		&ReuseReplicas{
+			[]TargetChange{
+				{7, 3, []DesiredReplica{{"01NODE", true}, {"02NODE", false}}, "01NODE", []fsm.NodeID{"02NODE"}},
+			}, []ReusedReplica{{7, fsm.Replica{Node: "01NODE", Incarnation: 5}}},
+		},
 		&AddNotice{fsm.HuntRef{ID: "h", Incarnation: 9}, Notice{now, "k1", []byte("body")}},
 		&AddWebhook{Webhook{"w1", 9, []byte("config"), []byte("progress"), "t1"}},
 		&CreateSession{"t1", Session{hash, hash, now}},
@@ -74,7 +90,9 @@ func goldenCommands() []Command {
 		&RestorePartition{2, 40_000, []fsm.Replica{{Node: "01NODE", Incarnation: 9}}, "01NODE"},
 		&Audited{goldenAct, &RemoveWebhook{"w1"}},
 		&Audited{goldenAct, nil},
-		&RecordBackup{Backup{"b1", now, now + 1, "01NODE", "s3://b/p", 4096, hash, true, 3, 1, []BackupPartition{{7, 1000, 2}}}},
+		&RecordBackup{
+			Backup{"b1", now, now + 1, "01NODE", "s3://b/p", 4096, hash, true, 3, 1, []BackupPartition{{7, 1000, 2}}},
+		},
 		&RecordBackupFailure{BackupFailure{"b2", now, "01NODE", "disk full"}},
 		&SetWebhookProgress{"w1", []byte("progress")},
 	}
@@ -144,7 +162,18 @@ func goldenResults() []Result {
 		{},
 		{Incarnation: 7, Changed: true},
 		{Err: &fsm.Error{Kind: fsm.Unavailable, Msg: "later", After: time.Second}},
-		{Hunt: &Hunt{"h", 2, 3, 1, "open", "rain", [32]byte{1}, [32]byte{7}, 4, 5, fsm.Pauses{{From: 3, Until: 4}, {From: 5, Until: fsm.Never}}, Freeze{true, 6, 7, true}, rewind, "token/a", DefaultBudget, true}, Created: true, Changed: true},
+		{
+			Hunt: &Hunt{
+				"h", 2, 3, 1, "open", "rain",
+				[32]byte{1},
+				[32]byte{7},
+				4, 5,
+				fsm.Pauses{{From: 3, Until: 4}, {From: 5, Until: fsm.Never}},
+				Freeze{true, 6, 7, true},
+				rewind,
+				"token/a", DefaultBudget, true,
+			}, Created: true, Changed: true,
+		},
 	}
 }
 

@@ -63,7 +63,8 @@ func (k Keys) Rotating() bool { return k.Previous != nil }
 
 // Advance returns the keys of the next phase. k must be Rotating.
 func (k Keys) Advance() Keys {
-	if k.Phase++; k.Phase == Complete {
+	k.Phase++
+	if k.Phase == Complete {
 		k.Previous = nil
 	}
 	return k
@@ -72,7 +73,8 @@ func (k Keys) Advance() Keys {
 // Compare orders keys by generation and phase. The CA breaks a tie, which is possible only between
 // two histories of the controller.
 func (k Keys) Compare(o Keys) int {
-	return cmp.Or(cmp.Compare(k.Latest.Number, o.Latest.Number), cmp.Compare(k.Phase, o.Phase), bytes.Compare(k.Latest.CA, o.Latest.CA))
+	return cmp.Or(cmp.Compare(k.Latest.Number, o.Latest.Number), cmp.Compare(k.Phase, o.Phase),
+		bytes.Compare(k.Latest.CA, o.Latest.CA))
 }
 
 // Validate checks the structure and the limits.
@@ -90,7 +92,9 @@ func (k Keys) Validate() *fsm.Error {
 
 func (g *Generation) validate() *fsm.Error {
 	if len(g.CA) > MaxSecret || len(g.Secrets) > MaxSecret || len(g.Envelopes) > MaxMembers {
-		return fsm.Errorf(fsm.TooLarge, "a generation of keys is limited to %d envelopes, and its CA certificate and sealed secrets to %d bytes each", MaxMembers, MaxSecret)
+		return fsm.Errorf(fsm.TooLarge,
+			"a generation of keys is limited to %d envelopes, and its CA certificate and sealed secrets to "+
+				"%d bytes each", MaxMembers, MaxSecret)
 	}
 	for i, e := range g.Envelopes {
 		if !validName(string(e.Node)) || len(e.Sealed) > MaxEnvelope || i > 0 && e.Node <= g.Envelopes[i-1].Node {
@@ -103,7 +107,9 @@ func (g *Generation) validate() *fsm.Error {
 // clone returns a copy that shares no memory with g.
 func (g Generation) clone() Generation {
 	envelopes := g.Envelopes
-	g.CA, g.Secrets, g.Envelopes = bytes.Clone(g.CA), bytes.Clone(g.Secrets), nil
+	g.CA = bytes.Clone(g.CA)
+	g.Secrets = bytes.Clone(g.Secrets)
+	g.Envelopes = nil
 	for _, e := range envelopes {
 		g.Envelopes = append(g.Envelopes, Envelope{e.Node, bytes.Clone(e.Sealed)})
 	}
@@ -133,21 +139,25 @@ func (c *BeginRotation) apply(t *tx) Result {
 	case c.Next.Number == old.Number && bytes.Equal(c.Next.CA, old.CA):
 		return Result{}
 	case t.keys.Rotating():
-		return reject(fsm.Conflict, "the rotation to generation %d is in progress: wait until it is complete", old.Number)
+		return reject(fsm.Conflict, "the rotation to generation %d is in progress: wait until it is complete",
+			old.Number)
 	}
-	n, matches := 0, c.Next.Number == old.Number+1
+	n := 0
+	matches := c.Next.Number == old.Number+1
 	for id, m := range t.members.all() {
 		if m.State == Left {
 			continue
 		}
 		if m.AdminState == Leaving {
-			return reject(fsm.Conflict, "node %s is being removed and would receive the new keys: wait until it has left", m.Name)
+			return reject(fsm.Conflict,
+				"node %s is being removed and would receive the new keys: wait until it has left", m.Name)
 		}
 		matches = matches && n < len(c.Next.Envelopes) && c.Next.Envelopes[n].Node == id
 		n++
 	}
 	if !matches || n != len(c.Next.Envelopes) {
-		return reject(fsm.PreconditionFailed, "the members or the keys changed while the rotation was prepared: try again")
+		return reject(fsm.PreconditionFailed,
+			"the members or the keys changed while the rotation was prepared: try again")
 	}
 	return (&SetKeys{Keys{Phase: Distributing, Latest: c.Next, Previous: &old}}).apply(t)
 }

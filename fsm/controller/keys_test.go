@@ -27,7 +27,12 @@ func TestRotation(t *testing.T) {
 		command Command
 		want    string // an error's kind, or the generation, phase and number of tokens afterwards
 	}{
-		{&Bootstrap{Cluster: "c", Now: 1, Member: node("a", 1), Partitions: 1, Settings: Settings{1, 1}, CA: first.CA, Tokens: []Token{join("j1")}}, "1 complete 1"},
+		{
+			&Bootstrap{
+				Cluster: "c", Now: 1, Member: node("a", 1), Partitions: 1, Settings: Settings{1, 1}, CA: first.CA,
+				Tokens: []Token{join("j1")},
+			}, "1 complete 1",
+		},
 		{&AddMember{1, node("b", 2), "j1"}, "1 complete 1"},
 		{&AddMember{1, node("b", 9), ""}, "1 complete 1"}, // must not change the key
 		{&AddMember{1, node("c", 3), "j1"}, "1 complete 1"},
@@ -76,7 +81,8 @@ func TestRotation(t *testing.T) {
 func TestLargestKeysFitInAnEntry(t *testing.T) {
 	g := Generation{Number: 1 << 60, Created: 1 << 60, CA: make([]byte, MaxSecret), Secrets: make([]byte, MaxSecret)}
 	for i := range MaxMembers {
-		g.Envelopes = append(g.Envelopes, Envelope{fsm.NodeID(fmt.Sprintf("%026d", i)), make([]byte, MaxEnvelope)}) // the length of a ULID
+		// the length of a ULID
+		g.Envelopes = append(g.Envelopes, Envelope{fsm.NodeID(fmt.Sprintf("%026d", i)), make([]byte, MaxEnvelope)})
 	}
 	if size := len(Encode(&SetKeys{Keys{Switching, g, &g}})); size > MaxEntry {
 		t.Errorf("the entry has %d bytes", size)

@@ -57,41 +57,52 @@ func TestLimitsNeverStop(t *testing.T) {
 		kind fsm.Kind
 		bare bool // before Bootstrap
 	}{
-		"no partitions":             {found(func(c *Bootstrap) { c.Partitions = 0 }), fsm.Invalid, true},
-		"too many partitions":       {found(func(c *Bootstrap) { c.Partitions = MaxPartitions + 1 }), fsm.Invalid, true},
-		"negative partitions":       {found(func(c *Bootstrap) { c.Partitions = -1 }), fsm.Invalid, true},
-		"long secrets":              {found(func(c *Bootstrap) { c.Secrets = []byte(long) }), fsm.TooLarge, true},
-		"long CA":                   {found(func(c *Bootstrap) { c.CA = []byte(long) }), fsm.TooLarge, true},
-		"no timeouts":               {found(func(c *Bootstrap) { c.Settings = Settings{} }), fsm.Invalid, true},
-		"no time":                   {found(func(c *Bootstrap) { c.Now = 0 }), fsm.Invalid, true},
-		"no cluster id":             {found(func(c *Bootstrap) { c.Cluster = "" }), fsm.Invalid, true},
-		"a bad first token":         {found(func(c *Bootstrap) { c.Tokens[0].Role = "king" }), fsm.Invalid, true},
-		"long name":                 {member(func(m *Member) { m.Name = long }), fsm.Invalid, false},
-		"long address":              {member(func(m *Member) { m.Address = long }), fsm.Invalid, false},
-		"long HTTP":                 {member(func(m *Member) { m.HTTP = long }), fsm.Invalid, false},
-		"long zone":                 {member(func(m *Member) { m.Zone = long }), fsm.Invalid, false},
-		"broken UTF-8":              {member(func(m *Member) { m.Version = "\xff" }), fsm.Invalid, false},
-		"long node id":              {member(func(m *Member) { m.ID = fsm.NodeID(long) }), fsm.Invalid, false},
-		"long hunt id":              {&DeleteHunt{Now: 2, Hunt: fsm.HuntID(long)}, fsm.NotFound, false},
-		"long reason":               {&SetHuntState{Now: 2, Hunt: "h", State: "open", Reason: long}, fsm.Invalid, false},
-		"long chunk":                {&PutChunk{Total: MaxDocument, Data: make([]byte, MaxChunk+1)}, fsm.TooLarge, false},
-		"long document":             {&PutChunk{Total: MaxDocument + 1, Data: doc}, fsm.TooLarge, false},
-		"negative total":            {&PutChunk{Total: -1, Data: doc}, fsm.Invalid, false},
-		"negative offset":           {&PutChunk{Total: 9, Off: -1, Data: doc}, fsm.Invalid, false},
-		"overflowing offset":        {&PutChunk{Total: 9, Off: 1<<63 - 1, Data: doc}, fsm.Invalid, false},
-		"huge entry":                {&PutChunk{Total: MaxDocument, Data: make([]byte, MaxEntry)}, fsm.TooLarge, false},
-		"admin state 200":           {&SetAdminState{Now: 2, Node: "n0", AdminState: 200}, fsm.Invalid, false},
-		"no node is down":           {&NodeDown{Now: 2}, fsm.Invalid, false},
-		"an unknown node is down":   {&NodeDown{Now: 2, Nodes: []fsm.NodeID{"n0", "unknown"}}, fsm.NotFound, false},
-		"no changes":                {&SetTargets{}, fsm.Invalid, false},
-		"too many replicas":         {&SetTargets{Changes: []TargetChange{{Epoch: 1, Target: make([]DesiredReplica, MaxReplicas+1)}}}, fsm.Invalid, false},
+		"no partitions": {found(func(c *Bootstrap) { c.Partitions = 0 }), fsm.Invalid, true},
+		"too many partitions": {
+			found(func(c *Bootstrap) { c.Partitions = MaxPartitions + 1 }), fsm.Invalid, true,
+		},
+		"negative partitions": {found(func(c *Bootstrap) { c.Partitions = -1 }), fsm.Invalid, true},
+		"long secrets":        {found(func(c *Bootstrap) { c.Secrets = []byte(long) }), fsm.TooLarge, true},
+		"long CA":             {found(func(c *Bootstrap) { c.CA = []byte(long) }), fsm.TooLarge, true},
+		"no timeouts":         {found(func(c *Bootstrap) { c.Settings = Settings{} }), fsm.Invalid, true},
+		"no time":             {found(func(c *Bootstrap) { c.Now = 0 }), fsm.Invalid, true},
+		"no cluster id":       {found(func(c *Bootstrap) { c.Cluster = "" }), fsm.Invalid, true},
+		"a bad first token":   {found(func(c *Bootstrap) { c.Tokens[0].Role = "king" }), fsm.Invalid, true},
+		"long name":           {member(func(m *Member) { m.Name = long }), fsm.Invalid, false},
+		"long address":        {member(func(m *Member) { m.Address = long }), fsm.Invalid, false},
+		"long HTTP":           {member(func(m *Member) { m.HTTP = long }), fsm.Invalid, false},
+		"long zone":           {member(func(m *Member) { m.Zone = long }), fsm.Invalid, false},
+		"broken UTF-8":        {member(func(m *Member) { m.Version = "\xff" }), fsm.Invalid, false},
+		"long node id":        {member(func(m *Member) { m.ID = fsm.NodeID(long) }), fsm.Invalid, false},
+		"long hunt id":        {&DeleteHunt{Now: 2, Hunt: fsm.HuntID(long)}, fsm.NotFound, false},
+		"long reason": {
+			&SetHuntState{Now: 2, Hunt: "h", State: "open", Reason: long}, fsm.Invalid, false,
+		},
+		"long chunk": {
+			&PutChunk{Total: MaxDocument, Data: make([]byte, MaxChunk+1)}, fsm.TooLarge, false,
+		},
+		"long document":           {&PutChunk{Total: MaxDocument + 1, Data: doc}, fsm.TooLarge, false},
+		"negative total":          {&PutChunk{Total: -1, Data: doc}, fsm.Invalid, false},
+		"negative offset":         {&PutChunk{Total: 9, Off: -1, Data: doc}, fsm.Invalid, false},
+		"overflowing offset":      {&PutChunk{Total: 9, Off: 1<<63 - 1, Data: doc}, fsm.Invalid, false},
+		"huge entry":              {&PutChunk{Total: MaxDocument, Data: make([]byte, MaxEntry)}, fsm.TooLarge, false},
+		"admin state 200":         {&SetAdminState{Now: 2, Node: "n0", AdminState: 200}, fsm.Invalid, false},
+		"no node is down":         {&NodeDown{Now: 2}, fsm.Invalid, false},
+		"an unknown node is down": {&NodeDown{Now: 2, Nodes: []fsm.NodeID{"n0", "unknown"}}, fsm.NotFound, false},
+		"no changes":              {&SetTargets{}, fsm.Invalid, false},
+		"too many replicas": {
+			&SetTargets{Changes: []TargetChange{{Epoch: 1, Target: make([]DesiredReplica, MaxReplicas+1)}}},
+			fsm.Invalid, false,
+		},
 		"nothing to recover":        {&Recover{}, fsm.Invalid, false},
 		"resume without a skip":     {&Resume{Now: 2, Node: "n0"}, fsm.Invalid, false},
 		"resume with a huge skip":   {&Resume{Now: 2, Node: "n0", Skip: MaxSkip + 1}, fsm.Invalid, false},
 		"resume on an unknown node": {&Resume{Now: 2, Node: "unknown", Skip: 1}, fsm.NotFound, false},
 		"resume at no time":         {&Resume{Node: "n0", Skip: 1}, fsm.Invalid, false},
-		"recover 65535":             {&Recover{Partitions: []Recovery{{Partition: 65535, Epoch: 1}}}, fsm.NotFound, false},
-		"partition 65535":           {&MarkBootstrapped{Partitions: []fsm.PartitionID{65535}}, fsm.NotFound, false},
+		"recover 65535": {
+			&Recover{Partitions: []Recovery{{Partition: 65535, Epoch: 1}}}, fsm.NotFound, false,
+		},
+		"partition 65535": {&MarkBootstrapped{Partitions: []fsm.PartitionID{65535}}, fsm.NotFound, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := New()
@@ -121,7 +132,8 @@ func TestRecreateLimits(t *testing.T) {
 	} {
 		m := bootstrapped(t)
 		before := m.State()
-		if wantKind(t, apply(t, m, tc.c), tc.kind); m.State() != before {
+		wantKind(t, apply(t, m, tc.c), tc.kind)
+		if m.State() != before {
 			t.Errorf("%s: a rejected command published a new State", name)
 		}
 	}
@@ -133,7 +145,9 @@ func TestMemberEviction(t *testing.T) {
 	m := bootstrapped(t)
 	add := func(i int) Result {
 		id := fmt.Sprintf("m%04d", i)
-		return apply(t, m, &AddMember{Now: fsm.Time(i), Token: "join", Member: Member{ID: fsm.NodeID(id), Name: id, Address: "a:1"}})
+		return apply(t, m, &AddMember{
+			Now: fsm.Time(i), Token: "join", Member: Member{ID: fsm.NodeID(id), Name: id, Address: "a:1"},
+		})
 	}
 	for i := 1; i < MaxMembers; i++ {
 		if res := add(i); res.Err != nil {
@@ -218,7 +232,8 @@ func TestNewerLevelStops(t *testing.T) {
 	if _, err := m.Apply(Encode(c)); err == nil || !strings.Contains(err.Error(), "upgrade") {
 		t.Fatalf("bootstrapped at a level this build does not support: %v", err)
 	}
-	if _, err := Restore(bytes.NewReader(snapshotOf(t, m.State()))); err == nil || !strings.Contains(err.Error(), "upgrade") {
+	_, err := Restore(bytes.NewReader(snapshotOf(t, m.State())))
+	if err == nil || !strings.Contains(err.Error(), "upgrade") {
 		t.Fatalf("restored at a level this build does not support: %v", err)
 	}
 }
@@ -227,7 +242,9 @@ func TestNewerLevelStops(t *testing.T) {
 func TestRaiseLevel(t *testing.T) {
 	m := bootstrapped(t)
 	member := func(id string, level uint32) Result {
-		c := &AddMember{Now: 2, Token: "join", Member: Member{ID: fsm.NodeID(id), Name: "name-" + id, Address: "a:1", Level: level}}
+		c := &AddMember{
+			Now: 2, Token: "join", Member: Member{ID: fsm.NodeID(id), Name: "name-" + id, Address: "a:1", Level: level},
+		}
 		return apply(t, m, c)
 	}
 	raise := &SetFeatureLevel{Level: FeatureLevel + 1}

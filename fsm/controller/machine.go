@@ -59,7 +59,8 @@ func (m *Machine) Apply(entry []byte) (Result, error) {
 }
 
 func errLevel(level uint32) error {
-	return fmt.Errorf("the cluster is at feature level %d, but this build supports only %d: upgrade this node", level, FeatureLevel)
+	return fmt.Errorf("the cluster is at feature level %d, but this build supports only %d: upgrade this node",
+		level, FeatureLevel)
 }
 
 // tx is the State under construction in one Apply: a private shallow copy of the published State.

@@ -13,13 +13,15 @@ func (t *tx) addMember(c *AddMember, proved bool) Result {
 	}
 	m.Level = max(m.Level, 1)
 	if m.Level < t.level {
-		return reject(fsm.Conflict, "node %s supports only feature level %d, but the cluster is at %d: upgrade it", m.Name, m.Level, t.level)
+		return reject(fsm.Conflict, "node %s supports only feature level %d, but the cluster is at %d: upgrade it",
+			m.Name, m.Level, t.level)
 	}
 	old := t.members.get(m.ID)
 	if old != nil && old.State == Left {
 		return reject(fsm.Conflict, "node %s has left the cluster: join again with a new data directory", m.ID)
 	}
-	if old != nil && old.Name == ReplacedName(m.Name, m.ID) { // it has returned, and must be able to hand over its replicas
+	if old != nil && old.Name == ReplacedName(m.Name, m.ID) {
+		// It has returned, and must be able to hand over its replicas.
 		m.Name = old.Name
 	}
 	if err := checkNameFree(&t.State, &m); err != nil {
@@ -41,14 +43,22 @@ func (t *tx) addMember(c *AddMember, proved bool) Result {
 	if err := t.makeRoomForMember(); err != nil {
 		return rejected(err)
 	}
-	m.State, m.Since, m.Joined, m.Incarnation, m.AdminState = Alive, c.Now, c.Now, t.replica(), Serving
+	m.State = Alive
+	m.Since = c.Now
+	m.Joined = c.Now
+	m.Incarnation = t.replica()
+	m.AdminState = Serving
 	t.putMember(&m)
 	return Result{Incarnation: m.Incarnation, Changed: true}
 }
 
 // updateMember stores the fields that a member reports about itself and keeps the rest.
 func (t *tx) updateMember(old, m *Member) Result {
-	m.State, m.Since, m.Joined, m.Incarnation, m.AdminState = old.State, old.Since, old.Joined, old.Incarnation, old.AdminState
+	m.State = old.State
+	m.Since = old.Since
+	m.Joined = old.Joined
+	m.Incarnation = old.Incarnation
+	m.AdminState = old.AdminState
 	m.PublicKey = old.PublicKey
 	if *m == *old {
 		return Result{Incarnation: m.Incarnation}
@@ -65,7 +75,8 @@ func (s *State) CheckJoinToken(id string, node fsm.NodeID, now fsm.Time) *fsm.Er
 	if id == "" {
 		return fsm.Errorf(fsm.NotFound, "node %s is not a member: join with a token", node)
 	}
-	k, m := s.tokens.get(id), s.members.get(node)
+	k := s.tokens.get(id)
+	m := s.members.get(node)
 	switch {
 	case k == nil:
 		return fsm.Errorf(fsm.Unauthenticated, "unknown join token: it was revoked or belongs to another cluster")
@@ -112,11 +123,13 @@ func (t *tx) removeMember(c *RemoveMember) Result {
 	}
 	for _, p := range t.partitions {
 		if p.HasTarget(c.Node) {
-			return reject(fsm.Conflict, "partition %d has a replica assigned to node %s: move the node's replicas first", p.ID, c.Node)
+			return reject(fsm.Conflict,
+				"partition %d has a replica assigned to node %s: move the node's replicas first", p.ID, c.Node)
 		}
 	}
 	m := *old
-	m.State, m.Since = Left, c.Now
+	m.State = Left
+	m.Since = c.Now
 	t.putMember(&m)
 	return Result{Changed: true}
 }
@@ -153,7 +166,8 @@ func (t *tx) setStates(now fsm.Time, nodes []fsm.NodeID, state MemberState) Resu
 			continue
 		}
 		m := *old
-		m.State, m.Since = state, now
+		m.State = state
+		m.Since = now
 		t.putMember(&m)
 		changed = true
 	}

@@ -146,8 +146,9 @@ func (w *model) create(c *CreateHunt) fsm.Kind {
 		return fsm.Unavailable
 	}
 	w.answer(Hunt{
-		ID: c.Hunt, Incarnation: w.Life, Version: 1, Document: 1, State: c.State, Hash: c.Hash, Created: c.Now, Transitioned: c.Now,
-		Pauses: modelPauses(nil, c.State, c.Now), Creator: c.Creator, Budget: DefaultBudget,
+		ID: c.Hunt, Incarnation: w.Life, Version: 1, Document: 1, State: c.State, Hash: c.Hash, Created: c.Now,
+		Transitioned: c.Now,
+		Pauses:       modelPauses(nil, c.State, c.Now), Creator: c.Creator, Budget: DefaultBudget,
 	})
 	w.Life++
 	w.Created = true
@@ -253,7 +254,8 @@ func (w *model) addNotice(c *AddNotice) fsm.Kind {
 	}
 	n := c.Notice
 	for _, old := range w.Notices[h.Incarnation] {
-		switch n.At = max(n.At, old.At); {
+		n.At = max(n.At, old.At)
+		switch {
 		case old.Key != n.Key:
 		case slices.Equal(old.Body, n.Body):
 			return fine

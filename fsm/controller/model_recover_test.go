@@ -165,7 +165,8 @@ func (w *model) reuseReplicas(c *ReuseReplicas) fsm.Kind {
 			return fsm.Invalid
 		case !ok:
 			return fsm.NotFound
-		case !slices.ContainsFunc(desired[p.ID].Target, is) || slices.Contains(desired[p.ID].Renew, node) || slices.ContainsFunc(p.Target, has):
+		case !slices.ContainsFunc(desired[p.ID].Target, is) || slices.Contains(desired[p.ID].Renew, node) ||
+			slices.ContainsFunc(p.Target, has):
 			return fsm.Invalid
 		case inc < max(p.Base, 1) || inc >= w.Replica:
 			return fsm.Invalid

@@ -41,8 +41,9 @@ func newTwin(c *Bootstrap) *model {
 	w := &model{
 		Members: map[fsm.NodeID]Member{m.ID: m}, Table: map[fsm.PartitionID]Partition{}, Hunts: map[fsm.HuntID]Hunt{},
 		Deleted: map[fsm.Incarnation]Hunt{}, Documents: map[string]int{}, Tokens: map[string]Token{},
-		Register: map[fsm.PartitionID]Snapshot{}, Notices: map[fsm.Incarnation][]Notice{}, Webhooks: map[string]Webhook{},
-		Level: 1, Replica: 2, Life: 1,
+		Register: map[fsm.PartitionID]Snapshot{}, Notices: map[fsm.Incarnation][]Notice{},
+		Webhooks: map[string]Webhook{},
+		Level:    1, Replica: 2, Life: 1,
 	}
 	for i, r := range fsm.SplitSlots(c.Partitions) {
 		w.Table[fsm.PartitionID(i)] = Partition{
@@ -61,8 +62,14 @@ func (w *model) next() uint64 { w.Replica++; return w.Replica - 1 }
 
 func (w *model) clone() *model {
 	c := *w
-	c.Members, c.Table, c.Hunts, c.Deleted = maps.Clone(w.Members), maps.Clone(w.Table), maps.Clone(w.Hunts), maps.Clone(w.Deleted)
-	c.Documents, c.Age, c.Tokens, c.Register = maps.Clone(w.Documents), slices.Clone(w.Age), maps.Clone(w.Tokens), maps.Clone(w.Register)
+	c.Members = maps.Clone(w.Members)
+	c.Table = maps.Clone(w.Table)
+	c.Hunts = maps.Clone(w.Hunts)
+	c.Deleted = maps.Clone(w.Deleted)
+	c.Documents = maps.Clone(w.Documents)
+	c.Age = slices.Clone(w.Age)
+	c.Tokens = maps.Clone(w.Tokens)
+	c.Register = maps.Clone(w.Register)
 	c.Notices, c.Webhooks = maps.Clone(w.Notices), maps.Clone(w.Webhooks)
 	c.Incarnated, c.Hunt, c.Created = 0, nil, false
 	return &c
@@ -190,7 +197,11 @@ func (w *model) add(c *AddMember) fsm.Kind {
 	if !known {
 		old = Member{Since: c.Now, Joined: c.Now, Incarnation: w.next()}
 	}
-	m.State, m.Since, m.Joined, m.Incarnation, m.AdminState = old.State, old.Since, old.Joined, old.Incarnation, old.AdminState
+	m.State = old.State
+	m.Since = old.Since
+	m.Joined = old.Joined
+	m.Incarnation = old.Incarnation
+	m.AdminState = old.AdminState
 	w.Members[m.ID] = m
 	w.Incarnated = m.Incarnation
 	return fine
@@ -421,7 +432,8 @@ func sameAnswer(t rapid.TB, c Command, res Result, w *model, kind fsm.Kind, chan
 	if got != kind || res.Changed != changed {
 		t.Fatalf("%T %+v: kind %d changed %t, the model says %d %t: %v", c, c, got, res.Changed, kind, changed, res.Err)
 	}
-	if kind == fine && (res.Incarnation != w.Incarnated || res.Created != w.Created || !reflect.DeepEqual(res.Hunt, w.Hunt)) {
+	if kind == fine &&
+		(res.Incarnation != w.Incarnated || res.Created != w.Created || !reflect.DeepEqual(res.Hunt, w.Hunt)) {
 		t.Fatalf("%T %+v: %+v %v, the model says %d %t %v", c, c, res, res.Hunt, w.Incarnated, w.Created, w.Hunt)
 	}
 }

@@ -54,7 +54,8 @@ type noticeList struct {
 
 func (l *noticeList) fields(c *codec) {
 	c.incarnation(&l.hunt)
-	if list(c, &l.notices, (*codec).notice); c.r != nil {
+	list(c, &l.notices, (*codec).notice)
+	if c.r != nil {
 		for i := range l.notices {
 			l.size += l.notices[i].size()
 		}
@@ -101,14 +102,17 @@ func (t *tx) addNotice(c *AddNotice) Result {
 	case len(l.notices) >= MaxNotices:
 		return reject(fsm.TooLarge, "the hunt has reached the limit of %d notices", MaxNotices)
 	case int64(l.size+n.size()) > h.NoticeBudget():
-		return reject(fsm.BudgetExceeded, "the notices have used their part of the hunt's storage budget; an admin can raise it")
+		return reject(fsm.BudgetExceeded,
+			"the notices have used their part of the hunt's storage budget; an admin can raise it")
 	case t.noticeBytes()+n.size() > MaxNoticeBytes:
-		return reject(fsm.TooLarge, "the notices of all hunts have reached the limit of %d MiB: delete a hunt first", MaxNoticeBytes>>20)
+		return reject(fsm.TooLarge, "the notices of all hunts have reached the limit of %d MiB: delete a hunt first",
+			MaxNoticeBytes>>20)
 	case len(l.notices) > 0: // the nodes' clocks differ
 		n.At = max(n.At, l.notices[len(l.notices)-1].At)
 	}
 	n.Body = bytes.Clone(n.Body)
-	l.notices, l.size = append(slices.Clip(l.notices), n), l.size+n.size()
+	l.notices = append(slices.Clip(l.notices), n)
+	l.size = l.size + n.size()
 	t.notices = t.notices.with(l.hunt, &l)
 	return Result{Created: true, Changed: true}
 }

@@ -51,15 +51,24 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 	case !validName(c.Cluster) || c.Cluster == old.cluster:
 		return nil, fsm.Errorf(fsm.Invalid, "a restored cluster needs a new id, not %.80q", c.Cluster)
 	}
-	t, now, m := &tx{State: *old}, c.Origin.Restored, c.Member
-	t.cluster, t.created, t.keys = c.Cluster, now, c.Keys
-	t.backups, t.snapshots = Backups{Origin: c.Origin}, sorted[fsm.PartitionID, Snapshot]{}
-	m.State, m.Since, m.Joined, m.AdminState = Alive, now, now, Serving
+	t := &tx{State: *old}
+	now := c.Origin.Restored
+	m := c.Member
+	t.cluster = c.Cluster
+	t.created = now
+	t.keys = c.Keys
+	t.backups = Backups{Origin: c.Origin}
+	t.snapshots = sorted[fsm.PartitionID, Snapshot]{}
+	m.State = Alive
+	m.Since = now
+	m.Joined = now
+	m.AdminState = Serving
 	t.members = sorted[fsm.NodeID, Member]{}.with(m.ID, &m)
 	t.partitions = make([]Partition, len(c.Ranges))
 	for i, slots := range c.Ranges {
 		t.partitions[i] = Partition{
-			ID: fsm.PartitionID(i), Range: slots, Epoch: old.partitions[old.PartitionOf(slots.First)].Epoch, Preferred: m.ID, Bootstrapped: true,
+			ID: fsm.PartitionID(i), Range: slots, Epoch: old.partitions[old.PartitionOf(slots.First)].Epoch,
+			Preferred: m.ID, Bootstrapped: true,
 			Target: []TargetReplica{{fsm.Replica{Node: m.ID, Incarnation: t.replica()}, true}},
 		}
 	}

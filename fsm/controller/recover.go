@@ -21,16 +21,21 @@ func (t *tx) recover(c *Recover) Result {
 		case row.Epoch != t.partitions[r.Partition].Epoch:
 			return reject(fsm.Invalid, "partition %d is listed twice", r.Partition)
 		case row.Epoch != r.Epoch:
-			return reject(fsm.Conflict, "partition %d is at epoch %d, but the recovery was planned at epoch %d: plan it again", r.Partition, row.Epoch, r.Epoch)
+			return reject(fsm.Conflict,
+				"partition %d is at epoch %d, but the recovery was planned at epoch %d: plan it again",
+				r.Partition, row.Epoch, r.Epoch)
 		case !row.Bootstrapped:
 			return reject(fsm.Conflict, "partition %d is not bootstrapped yet", r.Partition)
 		case r.Survivor.Incarnation == 0 || r.Survivor.Incarnation >= t.nextReplica || row.Fenced(r.Survivor):
-			return reject(fsm.Invalid, "replica %s of partition %d was never allocated or is fenced", r.Survivor, r.Partition)
+			return reject(fsm.Invalid, "replica %s of partition %d was never allocated or is fenced",
+				r.Survivor, r.Partition)
 		}
 		if _, err := t.currentMember(r.Survivor.Node); err != nil {
 			return reject(err.Kind, "partition %d: %s", r.Partition, err.Msg)
 		}
-		row.Base, row.Adopt, row.Seed = t.replica(), r.Survivor, Seed{}
+		row.Base = t.replica()
+		row.Adopt = r.Survivor
+		row.Seed = Seed{}
 		row.Target = []TargetReplica{{Replica: row.Adopter(), Voter: true}}
 		row.Preferred = r.Survivor.Node
 		row.Epoch++
@@ -55,14 +60,19 @@ func (t *tx) recreate(c *Recreate) Result {
 		case row.Epoch != t.partitions[r.Partition].Epoch:
 			return reject(fsm.Invalid, "partition %d is listed twice", r.Partition)
 		case row.Epoch != r.Epoch:
-			return reject(fsm.Conflict, "partition %d is at epoch %d, but the recreation was planned at epoch %d: plan it again", r.Partition, row.Epoch, r.Epoch)
+			return reject(fsm.Conflict,
+				"partition %d is at epoch %d, but the recreation was planned at epoch %d: plan it again",
+				r.Partition, row.Epoch, r.Epoch)
 		case !row.Bootstrapped && row.Base == 0:
 			return reject(fsm.Conflict, "partition %d is not bootstrapped yet", r.Partition)
 		}
 		if err := t.checkRecreate(row, r.Node); err != nil {
 			return rejected(err)
 		}
-		row.Base, row.Adopt, row.Bootstrapped, row.Seed = t.replica(), fsm.Replica{Node: r.Node}, false, Seed{}
+		row.Base = t.replica()
+		row.Adopt = fsm.Replica{Node: r.Node}
+		row.Bootstrapped = false
+		row.Seed = Seed{}
 		row.Target = []TargetReplica{{Replica: row.Bootstrapper(), Voter: true}}
 		row.Preferred = r.Node
 		row.Epoch++
@@ -77,7 +87,8 @@ func (t *tx) recreate(c *Recreate) Result {
 func (t *tx) checkRecreate(row *Partition, node fsm.NodeID) *fsm.Error {
 	for _, r := range row.Target {
 		if m := t.members.get(r.Replica.Node); m != nil && m.State == Alive {
-			return fsm.Errorf(fsm.Conflict, "cannot recreate partition %d: node %s is alive and may hold a replica", row.ID, m.Name)
+			return fsm.Errorf(fsm.Conflict, "cannot recreate partition %d: node %s is alive and may hold a replica",
+				row.ID, m.Name)
 		}
 	}
 	m, err := t.currentMember(node)

@@ -26,7 +26,10 @@ func TestNothingPrintsSecrets(t *testing.T) {
 	} {
 		for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%q", "%x", "%X", "%d"} {
 			out := strings.ToLower(fmt.Sprintf(verb, v))
-			for _, leak := range []string{secret, fmt.Sprintf("%x", secret), fmt.Sprintf("%x", fmt.Sprintf("%q", secret)), "109 101 108", "0x6d, 0x65, 0x6c", "6d656c"} {
+			for _, leak := range []string{
+				secret, fmt.Sprintf("%x", secret), fmt.Sprintf("%x", fmt.Sprintf("%q", secret)), "109 101 108",
+				"0x6d, 0x65, 0x6c", "6d656c",
+			} {
 				if strings.Contains(out, leak) {
 					t.Errorf("%s of %s shows a secret: %.200s", verb, name, out)
 				}

@@ -73,7 +73,9 @@ func TestRestoreRejects(t *testing.T) {
 		"a snapshot twice":     {twice(tagSnapshot), "key out of order"},
 		"no end":               {without(tagEnd), "read record header: EOF"},
 		"two ends":             {twice(tagEnd), "bytes after the last record"},
-		"an unknown record":    {func(rs [][]byte) [][]byte { return slices.Insert(rs, len(rs)-1, []byte{77, 0, 0, 0, 0}) }, "tag 77"},
+		"an unknown record": {
+			func(rs [][]byte) [][]byte { return slices.Insert(rs, len(rs)-1, []byte{77, 0, 0, 0, 0}) }, "tag 77",
+		},
 		"a token before the members": {func(rs [][]byte) [][]byte {
 			token := rs[first(rs, tagToken)]
 			return slices.Insert(without(tagToken)(rs), 1, token)
@@ -103,7 +105,8 @@ func TestRestoreRejects(t *testing.T) {
 			}
 		})
 	}
-	if _, err := Restore(strings.NewReader(strings.Replace(snapshotHeader, "1", "2", 1))); err == nil || !strings.Contains(err.Error(), "unsupported version") {
+	_, err := Restore(strings.NewReader(strings.Replace(snapshotHeader, "1", "2", 1)))
+	if err == nil || !strings.Contains(err.Error(), "unsupported version") {
 		t.Errorf("a snapshot of version 2: %v", err)
 	}
 }

@@ -22,7 +22,8 @@ func ReadResult(rd *wire.Reader) Result {
 		rd.Fail("unsupported result version %d", v)
 	}
 	var r Result
-	if r.fields(&codec{r: rd}); rd.Err() != nil {
+	r.fields(&codec{r: rd})
+	if rd.Err() != nil {
 		return Result{}
 	}
 	return r

@@ -138,13 +138,17 @@ func (s *script) run(l line) string {
 	case "show":
 		return show(st, l.word(0))
 	case "admit":
-		c := &AdmitMember{Now: s.now, Member: scriptMember(l), Token: l.opts["token"], Replaces: fsm.NodeID(l.opts["replaces"])}
+		c := &AdmitMember{
+			Now: s.now, Member: scriptMember(l), Token: l.opts["token"], Replaces: fsm.NodeID(l.opts["replaces"]),
+		}
 		return "admit " + l.word(0) + ": " + s.apply(c)
 	case "split", "seeded", "restore-row":
 		return l.verb + " " + l.word(0) + ": " + s.apply(splitCommand(l))
 	case "upload": // a whole document in one chunk
 		data := scriptDocument(l.word(0))
-		return "upload " + l.word(0) + ": " + s.apply(&PutChunk{Hash: sha256.Sum256(data), Total: len(data), Data: data})
+		return "upload " + l.word(0) + ": " + s.apply(&PutChunk{
+			Hash: sha256.Sum256(data), Total: len(data), Data: data,
+		})
 	case "targets": // changes are separated by "/"
 		c := &SetTargets{}
 		for part := range strings.SplitSeq(strings.Join(l.words, " "), "/") {
@@ -214,7 +218,10 @@ func (s *script) token(l line) Token {
 
 func scriptMember(l line) Member {
 	id := l.word(0)
-	m := Member{ID: fsm.NodeID(id), Name: "name-" + id, Address: id + ":7400", Level: uint32(l.num("level", 1)), Zone: l.opts["zone"]}
+	m := Member{
+		ID: fsm.NodeID(id), Name: "name-" + id, Address: id + ":7400", Level: uint32(l.num("level", 1)),
+		Zone: l.opts["zone"],
+	}
 	if name, ok := l.opts["name"]; ok {
 		m.Name = name
 	}
@@ -241,8 +248,9 @@ func (s *script) command(l line) Command {
 		admin := s.token(parseLine("token first role=admin ttl=" + l.opts["admin"]))
 		return &Bootstrap{
 			Cluster: "c1", Now: s.now, Member: scriptMember(l), Partitions: l.num("partitions", 2),
-			Settings: Settings{NodeTimeout: 5_000_000, ReassignAfter: 30_000_000}, CA: []byte("ca"), Secrets: []byte("sealed"),
-			Tokens: []Token{admin, s.token(parseLine("token join role=join ttl=24h"))},
+			Settings: Settings{NodeTimeout: 5_000_000, ReassignAfter: 30_000_000}, CA: []byte("ca"),
+			Secrets: []byte("sealed"),
+			Tokens:  []Token{admin, s.token(parseLine("token join role=join ttl=24h"))},
 		}
 	case "add":
 		return &AddMember{Now: s.now, Member: scriptMember(l), Token: l.opts["token"]}
@@ -281,9 +289,14 @@ func (s *script) command(l line) Command {
 		}
 		return &PutChunk{Hash: sha256.Sum256(data), Total: l.num("total", len(data)), Off: off, Data: body}
 	case "create":
-		return &CreateHunt{Now: s.now, Hunt: hunt, Hash: sha256.Sum256(scriptDocument(l.opts["doc"])), State: l.opts["state"]}
+		return &CreateHunt{
+			Now: s.now, Hunt: hunt, Hash: sha256.Sum256(scriptDocument(l.opts["doc"])), State: l.opts["state"],
+		}
 	case "put":
-		return &PutHunt{Now: s.now, Hunt: hunt, IfVersion: uint64(l.num("if", 0)), Hash: sha256.Sum256(scriptDocument(l.opts["doc"]))}
+		return &PutHunt{
+			Now: s.now, Hunt: hunt, IfVersion: uint64(l.num("if", 0)),
+			Hash: sha256.Sum256(scriptDocument(l.opts["doc"])),
+		}
 	case "switch":
 		return &SetHuntState{Now: s.now, Hunt: hunt, State: l.word(1), Reason: l.opts["reason"]}
 	case "delete":
@@ -352,7 +365,8 @@ func (s *script) register(l line, node fsm.NodeID) *RegisterSnapshots {
 		pn, _ := strconv.Atoi(p)
 		in, _ := strconv.ParseUint(index, 10, 64)
 		c.Snapshots = append(c.Snapshots, Snapshot{
-			Partition: fsm.PartitionID(pn), Replica: fsm.Replica{Node: node, Incarnation: 2}, Index: in, Term: 1, Size: 100, Taken: s.now,
+			Partition: fsm.PartitionID(pn), Replica: fsm.Replica{Node: node, Incarnation: 2}, Index: in, Term: 1,
+			Size: 100, Taken: s.now,
 		})
 	}
 	return c

@@ -13,12 +13,15 @@ func show(s *State, what string) string {
 	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	switch what {
 	case "cluster":
-		say("%s bootstrapped=%t level=%d slots=%d created=%s %+v", s.Cluster(), s.Bootstrapped(), s.Level(), s.SlotVersion(), s.Created(), s.Settings())
+		say("%s bootstrapped=%t level=%d slots=%d created=%s %+v",
+			s.Cluster(), s.Bootstrapped(), s.Level(), s.SlotVersion(), s.Created(), s.Settings())
 	case "versions":
-		say("%d: table %d, members %d, catalog %d", s.Version(), s.TableVersion(), s.MembersVersion(), s.CatalogVersion())
+		say("%d: table %d, members %d, catalog %d",
+			s.Version(), s.TableVersion(), s.MembersVersion(), s.CatalogVersion())
 	case "members":
 		for _, m := range s.Members() {
-			say("%s %s %s%s level=%d %s %s since %s incarnation=%d", m.ID, m.Name, m.Address, m.Zone, m.Level, m.State, m.AdminState, m.Since, m.Incarnation)
+			say("%s %s %s%s level=%d %s %s since %s incarnation=%d",
+				m.ID, m.Name, m.Address, m.Zone, m.Level, m.State, m.AdminState, m.Since, m.Incarnation)
 		}
 	case "table":
 		for _, p := range s.Partitions() {
@@ -40,7 +43,8 @@ func show(s *State, what string) string {
 		}
 		var lines []string
 		for hash, d := range s.documents.all() {
-			lines = append(lines, fmt.Sprintf("%s %d/%d refs=%d idle=%d\n", names[hash], len(d.data), d.total, d.refs, d.idle))
+			lines = append(lines, fmt.Sprintf("%s %d/%d refs=%d idle=%d\n",
+				names[hash], len(d.data), d.total, d.refs, d.idle))
 		}
 		slices.Sort(lines)
 		b.WriteString(strings.Join(lines, ""))

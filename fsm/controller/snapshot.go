@@ -246,7 +246,8 @@ func (s *State) readBody(tag uint8, r *wire.Reader) error {
 	case tagToken:
 		ordered = pushRecord(c, &s.tokens, (*Token).fields, func(k *Token) string { return k.ID })
 	case tagSnapshot:
-		ordered = pushRecord(c, &s.snapshots, (*Snapshot).fields, func(e *Snapshot) fsm.PartitionID { return e.Partition })
+		ordered = pushRecord(c, &s.snapshots, (*Snapshot).fields,
+			func(e *Snapshot) fsm.PartitionID { return e.Partition })
 	case tagNotices:
 		ordered = pushRecord(c, &s.notices, (*noticeList).fields, func(l *noticeList) fsm.Incarnation { return l.hunt })
 	case tagSessions:
@@ -257,7 +258,8 @@ func (s *State) readBody(tag uint8, r *wire.Reader) error {
 		ordered = pushRecord(c, &s.webhooks, (*Webhook).fields, func(w *Webhook) string { return w.ID })
 	case tagBackups:
 		ordered = s.backups.empty()
-		if s.backups.fields(c); s.backups.empty() {
+		s.backups.fields(c)
+		if s.backups.empty() {
 			r.Fail("an empty backup catalog")
 		}
 	}

@@ -103,11 +103,16 @@ func (r *RestorePartition) fields(c *codec) {
 
 func (r *RestorePartition) apply(t *tx) Result {
 	if int(r.Partition) != len(t.partitions) || t.partitions[t.PartitionOf(r.First)].Range.First == r.First {
-		return reject(fsm.Conflict, "partition %d, which begins at slot %d, does not continue the table", r.Partition, r.First)
+		return reject(fsm.Conflict, "partition %d, which begins at slot %d, does not continue the table",
+			r.Partition, r.First)
 	}
 	row := Partition{Preferred: r.Leader}
-	for _, v := range slices.SortedFunc(slices.Values(r.Voters), func(a, b fsm.Replica) int { return cmp.Compare(a.Node, b.Node) }) {
-		taken := slices.ContainsFunc(row.Target, func(o TargetReplica) bool { return o.Replica.Incarnation == v.Incarnation })
+	for _, v := range slices.SortedFunc(slices.Values(r.Voters), func(a, b fsm.Replica) int {
+		return cmp.Compare(a.Node, b.Node)
+	}) {
+		taken := slices.ContainsFunc(row.Target, func(o TargetReplica) bool {
+			return o.Replica.Incarnation == v.Incarnation
+		})
 		if v.Incarnation == 0 || v.Incarnation >= t.nextReplica || taken || t.inUse(v.Incarnation) {
 			return reject(fsm.Invalid, "replica %s was never allocated or is in use", v)
 		}
@@ -127,8 +132,11 @@ func appendPartition(t *tx, row Partition, at fsm.Slot) Result {
 		return reject(fsm.Conflict, "partition %d has not finished the split that created it", parent.ID)
 	}
 	parent.Epoch++
-	row.ID, row.Epoch, row.Bootstrapped = fsm.PartitionID(len(rows)), parent.Epoch, true
-	row.Range, parent.Range.Last = fsm.Range{First: at, Last: parent.Range.Last}, at-1
+	row.ID = fsm.PartitionID(len(rows))
+	row.Epoch = parent.Epoch
+	row.Bootstrapped = true
+	row.Range = fsm.Range{First: at, Last: parent.Range.Last}
+	parent.Range.Last = at - 1
 	row.Target = slices.DeleteFunc(row.Target, func(r TargetReplica) bool {
 		_, err := t.currentMember(r.Replica.Node)
 		return err != nil

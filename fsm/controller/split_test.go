@@ -47,7 +47,8 @@ func TestRestoredRowsRepeatSplits(t *testing.T) {
 		apply(t, restored, &Resume{Now: 1, Node: "n1", Skip: 1 << 20})
 		for _, at := range rapid.SliceOfN(rapid.Uint16(), 0, 12).Draw(rt, "slots") {
 			parent, child := split.State().PartitionOf(fsm.Slot(at)), len(split.State().Partitions())
-			if res := apply(t, split, &PublishSplit{Seed{parent, 1}, fsm.Slot(at), []fsm.NodeID{"n1"}, "n1"}); res.Changed {
+			res := apply(t, split, &PublishSplit{Seed{parent, 1}, fsm.Slot(at), []fsm.NodeID{"n1"}, "n1"})
+			if res.Changed {
 				apply(t, split, &FinishSplit{fsm.PartitionID(child)})
 			}
 		}
@@ -55,7 +56,9 @@ func TestRestoredRowsRepeatSplits(t *testing.T) {
 			apply(t, restored, &RestorePartition{row.ID, row.Range.First, []fsm.Replica{row.Target[0].Replica}, "n1"})
 		}
 		st := reopen(t, restored).State()
-		if !slices.EqualFunc(split.State().Partitions(), st.Partitions(), func(a, b Partition) bool { return a.Range == b.Range }) {
+		if !slices.EqualFunc(split.State().Partitions(), st.Partitions(), func(a, b Partition) bool {
+			return a.Range == b.Range
+		}) {
 			rt.Fatalf("the table is %v, but was restored as %v", split.State().Partitions(), st.Partitions())
 		}
 		next := 0

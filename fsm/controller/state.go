@@ -176,7 +176,7 @@ type Snapshot struct {
 type Result struct {
 	Err         *fsm.Error
 	Incarnation uint64 // AddMember, RenewMember, Resume
-	Hunt        *Hunt  // CreateHunt, PutHunt, SetHuntState, SetFreeze, DeleteHunt (the deleted hunt; nil once forgotten)
+	Hunt        *Hunt  // commands on a hunt; after DeleteHunt, nil once it is forgotten
 	Created     bool   // CreateHunt, AddNotice, AddWebhook
 	Changed     bool   // whether the state changed
 }

@@ -97,7 +97,8 @@ func TestStateNeverChanges(t *testing.T) {
 		}
 		if i%every == 0 {
 			was := m.State().Hash()
-			if clear(entry); m.State().Hash() != was {
+			clear(entry)
+			if m.State().Hash() != was {
 				t.Errorf("entry %d is retained", i)
 			}
 			work <- m.State()

@@ -35,7 +35,8 @@ func (t *tx) setTargets(changes []TargetChange, kept []ReusedReplica) Result {
 			return reject(fsm.Invalid, "partition %d is listed twice", ch.Partition)
 		}
 		if row.Epoch != ch.Epoch {
-			return reject(fsm.Conflict, "partition %d is at epoch %d, but the change was planned at epoch %d: plan it again",
+			return reject(fsm.Conflict,
+				"partition %d is at epoch %d, but the change was planned at epoch %d: plan it again",
 				ch.Partition, row.Epoch, ch.Epoch)
 		}
 		if row.Base > 0 && !row.Bootstrapped {
@@ -63,7 +64,9 @@ func (t *tx) target(row *Partition, ch *TargetChange, kept []ReusedReplica) []Ta
 	out := make([]TargetReplica, len(desired))
 	for i, w := range desired {
 		old := row.replicaOn(w.Node)
-		back := slices.IndexFunc(kept, func(k ReusedReplica) bool { return k.Partition == row.ID && k.Replica.Node == w.Node })
+		back := slices.IndexFunc(kept, func(k ReusedReplica) bool {
+			return k.Partition == row.ID && k.Replica.Node == w.Node
+		})
 		switch {
 		case back >= 0:
 			out[i] = TargetReplica{kept[back].Replica, w.Voter}
@@ -79,7 +82,8 @@ func (t *tx) target(row *Partition, ch *TargetChange, kept []ReusedReplica) []Ta
 func (t *tx) reuseReplicas(c *ReuseReplicas) Result {
 	for i, k := range c.Keep {
 		if slices.ContainsFunc(c.Keep[:i], func(o ReusedReplica) bool {
-			return o.Replica.Incarnation == k.Replica.Incarnation || o.Partition == k.Partition && o.Replica.Node == k.Replica.Node
+			return o.Replica.Incarnation == k.Replica.Incarnation ||
+				o.Partition == k.Partition && o.Replica.Node == k.Replica.Node
 		}) {
 			return reject(fsm.Invalid, "replica %s is reused twice, or its node is listed twice", k.Replica)
 		}
@@ -98,13 +102,19 @@ func (t *tx) checkReuse(changes []TargetChange, k ReusedReplica) *fsm.Error {
 	row := &t.partitions[k.Partition]
 	i := slices.IndexFunc(changes, func(ch TargetChange) bool { return ch.Partition == k.Partition })
 	switch {
-	case i < 0 || !slices.ContainsFunc(changes[i].Target, func(w DesiredReplica) bool { return w.Node == k.Replica.Node }) ||
+	case i < 0 || !slices.ContainsFunc(changes[i].Target, func(w DesiredReplica) bool {
+		return w.Node == k.Replica.Node
+	}) ||
 		slices.Contains(changes[i].Renew, k.Replica.Node) || row.HasTarget(k.Replica.Node):
-		return fsm.Errorf(fsm.Invalid, "cannot reuse replica %s of partition %d: the change does not add its node, or renews it", k.Replica, k.Partition)
+		return fsm.Errorf(fsm.Invalid,
+			"cannot reuse replica %s of partition %d: the change does not add its node, or renews it",
+			k.Replica, k.Partition)
 	case k.Replica.Incarnation == 0 || k.Replica.Incarnation >= t.nextReplica || row.Fenced(k.Replica):
-		return fsm.Errorf(fsm.Invalid, "replica %s of partition %d was never allocated or is fenced", k.Replica, k.Partition)
+		return fsm.Errorf(fsm.Invalid, "replica %s of partition %d was never allocated or is fenced",
+			k.Replica, k.Partition)
 	case t.inUse(k.Replica.Incarnation):
-		return fsm.Errorf(fsm.Conflict, "the incarnation of replica %s of partition %d is already in use", k.Replica, k.Partition)
+		return fsm.Errorf(fsm.Conflict, "the incarnation of replica %s of partition %d is already in use",
+			k.Replica, k.Partition)
 	}
 	return nil
 }
@@ -125,7 +135,8 @@ func (t *tx) inUse(incarnation uint64) bool {
 // left to the planner.
 func (t *tx) validTarget(ch *TargetChange) *fsm.Error {
 	if n := len(ch.Target); n < 1 || n > MaxReplicas {
-		return fsm.Errorf(fsm.Invalid, "partition %d: a target must have 1 to %d replicas, got %d", ch.Partition, MaxReplicas, n)
+		return fsm.Errorf(fsm.Invalid, "partition %d: a target must have 1 to %d replicas, got %d",
+			ch.Partition, MaxReplicas, n)
 	}
 	leads := false
 	for i, w := range ch.Target {
@@ -138,11 +149,13 @@ func (t *tx) validTarget(ch *TargetChange) *fsm.Error {
 		leads = leads || w.Voter && w.Node == ch.Preferred
 	}
 	if !leads {
-		return fsm.Errorf(fsm.Invalid, "partition %d: the preferred leader %.80q must be a voter of the target", ch.Partition, ch.Preferred)
+		return fsm.Errorf(fsm.Invalid, "partition %d: the preferred leader %.80q must be a voter of the target",
+			ch.Partition, ch.Preferred)
 	}
 	for _, node := range ch.Renew {
 		if !slices.ContainsFunc(ch.Target, func(w DesiredReplica) bool { return w.Node == node }) {
-			return fsm.Errorf(fsm.Invalid, "partition %d: cannot renew node %.80q, which is not in the target", ch.Partition, node)
+			return fsm.Errorf(fsm.Invalid, "partition %d: cannot renew node %.80q, which is not in the target",
+				ch.Partition, node)
 		}
 	}
 	return nil
@@ -188,8 +201,10 @@ func (t *tx) registerSnapshots(c *RegisterSnapshots) Result {
 		switch {
 		case int(s.Partition) >= len(t.partitions):
 			return rejected(errNoPartition(s.Partition))
-		case !validName(string(s.Replica.Node)) || s.Replica.Incarnation == 0 || s.Index == 0 || s.Size < 0 || s.Taken <= 0:
-			return reject(fsm.Invalid, "the snapshot of partition %d lacks its replica, index, size or time", s.Partition)
+		case !validName(string(s.Replica.Node)) || s.Replica.Incarnation == 0 || s.Index == 0 ||
+			s.Size < 0 || s.Taken <= 0:
+			return reject(fsm.Invalid, "the snapshot of partition %d lacks its replica, index, size or time",
+				s.Partition)
 		}
 		if old := t.snapshots.get(s.Partition); old == nil || s.Index > old.Index {
 			t.snapshots = t.snapshots.with(s.Partition, &s)

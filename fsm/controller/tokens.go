@@ -80,7 +80,8 @@ func (t *tx) revokeToken(c *RevokeToken) Result {
 		return reject(fsm.NotFound, "there is no token %.80q", c.ID)
 	}
 	if old.permanentAdmin() && !t.otherAdmin(old.ID) {
-		return reject(fsm.Conflict, "this is the last admin token that does not expire: create another before you revoke it")
+		return reject(fsm.Conflict,
+			"this is the last admin token that does not expire: create another before you revoke it")
 	}
 	t.dropToken(old)
 	return Result{Changed: true}

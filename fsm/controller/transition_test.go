@@ -50,7 +50,8 @@ func TestPauseLimit(t *testing.T) {
 		apply(t, m, &SetHuntState{Now: pause.Until, Hunt: "h", State: "open"})
 		want = append(want, pause)
 	}
-	if res := apply(t, m, &SetHuntState{Now: 1 << 51, Hunt: "h", State: "paused"}); res.Err == nil || res.Err.Kind != fsm.Conflict {
+	if res := apply(t, m, &SetHuntState{Now: 1 << 51, Hunt: "h", State: "paused"}); res.Err == nil ||
+		res.Err.Kind != fsm.Conflict {
 		t.Errorf("one pause too many: %s", describe(res))
 	}
 	if res := apply(t, m, &SetHuntState{Now: 1 << 51, Hunt: "h", State: "closed"}); res.Err != nil {

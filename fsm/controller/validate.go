@@ -55,7 +55,8 @@ func (m *Member) validate() *fsm.Error {
 		{"name", m.Name}, {"address", m.Address}, {"HTTP address", m.HTTP}, {"zone", m.Zone}, {"version", m.Version},
 	} {
 		if !validText(f.text, MaxAddress) {
-			return fsm.Errorf(fsm.Invalid, "node %s: its %s must be text of at most %d bytes without control characters",
+			return fsm.Errorf(fsm.Invalid,
+				"node %s: its %s must be text of at most %d bytes without control characters",
 				m.ID, f.what, MaxAddress)
 		}
 	}
@@ -68,7 +69,8 @@ func (k *Token) validate() *fsm.Error {
 	case !validName(k.ID):
 		return fsm.Errorf(fsm.Invalid, "token id %.80q must be 1 to %d letters, digits, - or _", k.ID, MaxName)
 	case !slices.Contains([]string{"admin", "organizer", "judge", "display", "join"}, k.Role):
-		return fsm.Errorf(fsm.Invalid, "the token role must be admin, organizer, judge, display or join, not %.80q", k.Role)
+		return fsm.Errorf(fsm.Invalid, "the token role must be admin, organizer, judge, display or join, not %.80q",
+			k.Role)
 	case Delegated(k.Role) && k.Hunt == "":
 		return fsm.Errorf(fsm.Invalid, "a %s token must be scoped to a hunt", k.Role)
 	case k.Creator != "" && !Delegated(k.Role):
@@ -76,7 +78,8 @@ func (k *Token) validate() *fsm.Error {
 	case len(k.Name) > MaxTokenName:
 		return fsm.Errorf(fsm.Invalid, "a token's name can have at most %d bytes", MaxTokenName)
 	case k.Hunt != "" && (k.Role != "organizer" && !Delegated(k.Role) || !fsm.ValidID(string(k.Hunt))):
-		return fsm.Errorf(fsm.Invalid, "only an organizer, judge or display token can be scoped to a hunt, and %.80q must be a valid id", k.Hunt)
+		return fsm.Errorf(fsm.Invalid,
+			"only an organizer, judge or display token can be scoped to a hunt, and %.80q must be a valid id", k.Hunt)
 	case k.Hash == [32]byte{}:
 		return fsm.Errorf(fsm.Invalid, "token %s has no hash", k.ID)
 	case k.Limited != (k.Uses > 0) || k.Limited && k.Role != "join":

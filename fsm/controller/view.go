@@ -149,7 +149,8 @@ func (s *State) PartitionOf(slot fsm.Slot) fsm.PartitionID {
 func (s *State) Covering(slots fsm.Range) (rows []Partition) {
 	for next := int(slots.First); s.slots != nil && next <= int(slots.Last); {
 		row := s.partitions[s.slots[next]]
-		rows, next = append(rows, row), int(row.Range.Last)+1
+		rows = append(rows, row)
+		next = int(row.Range.Last) + 1
 	}
 	return rows
 }

@@ -66,7 +66,8 @@ func (p *SetWebhookProgress) fields(c *codec) {
 func (s *State) Webhooks() []Webhook { return s.webhooks.values() }
 
 func (t *tx) addWebhook(c *AddWebhook) Result {
-	w, siblings := c.Webhook, 0
+	w := c.Webhook
+	siblings := 0
 	for _, other := range t.webhooks.all() {
 		if other.Hunt == w.Hunt {
 			siblings++
@@ -88,7 +89,8 @@ func (t *tx) addWebhook(c *AddWebhook) Result {
 	case t.webhooks.len() >= MaxWebhooks:
 		return reject(fsm.TooLarge, "all hunts together can have %d webhooks: delete one first", MaxWebhooks)
 	}
-	w.Config, w.Progress = bytes.Clone(w.Config), bytes.Clone(w.Progress)
+	w.Config = bytes.Clone(w.Config)
+	w.Progress = bytes.Clone(w.Progress)
 	t.webhooks = t.webhooks.with(w.ID, &w)
 	return Result{Created: true, Changed: true}
 }

@@ -26,7 +26,7 @@ const (
 	AdjustCooldownReset                       // clears the strikes of the clue, or of all clues
 	AdjustUnlock                              // unlocks the clue regardless of its condition
 	AdjustSolve                               // solves the clue now; Conflict if it is solved
-	AdjustUnsolve                             // revokes the clue's solve, parts and pending photo; Conflict if it has none
+	AdjustUnsolve                             // revokes the solve, parts and pending photo; Conflict without any
 )
 
 // adjustmentKinds lists each kind's name in the API, whether it requires a clue,
@@ -73,9 +73,11 @@ func (k AdjustmentKind) check(hasClue bool, value int64) *fsm.Error {
 	case kind.max != 0 && value == 0:
 		return fsm.Errorf(fsm.Invalid, "an adjustment of kind %s requires a nonzero value", k)
 	case k == AdjustTime && (value < kind.min || value > kind.max):
-		return fsm.Errorf(fsm.Invalid, "the value of a time adjustment must be from -%v to %v", MaxDuration, MaxDuration)
+		return fsm.Errorf(fsm.Invalid, "the value of a time adjustment must be from -%v to %v",
+			MaxDuration, MaxDuration)
 	case value < kind.min || value > kind.max:
-		return fsm.Errorf(fsm.Invalid, "the value of an adjustment of kind %s must be from %d to %d", k, kind.min, kind.max)
+		return fsm.Errorf(fsm.Invalid, "the value of an adjustment of kind %s must be from %d to %d",
+			k, kind.min, kind.max)
 	}
 	return nil
 }
@@ -111,23 +113,29 @@ func (cmd *Adjust) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	if len(t.adjustments) >= MaxAdjustments {
 		return record{}, fsm.Errorf(fsm.TooLarge, "a team can have at most %d adjustments", MaxAdjustments)
 	}
-	e := &adjusted{id: uint32(len(t.adjustments) + 1), change: change{kind: cmd.Kind, value: cmd.Value}, reason: cmd.Reason}
+	e := &adjusted{
+		id: uint32(len(t.adjustments) + 1), change: change{kind: cmd.Kind, value: cmd.Value}, reason: cmd.Reason,
+	}
 	i, exists := h.index[cmd.Clue]
 	if cmd.Kind == AdjustUnsolve { // also for a clue that was removed from the hunt
 		_, exists = h.number[cmd.Clue]
 	}
 	if exists {
-		e.hasClue, e.clue = true, h.number[cmd.Clue]
+		e.hasClue = true
+		e.clue = h.number[cmd.Clue]
 	} else if cmd.Clue != "" {
 		return record{}, fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", cmd.Clue)
 	}
 	switch p := t.progress(e.clue); {
 	case cmd.Kind == AdjustAttempts && h.rules.Clues[i].Limit == 0:
-		return record{}, fsm.Errorf(fsm.Conflict, "clue %s has no attempt limit to raise; cooldown_reset ends a cooldown", cmd.Clue)
+		return record{}, fsm.Errorf(fsm.Conflict,
+			"clue %s has no attempt limit to raise; cooldown_reset ends a cooldown", cmd.Clue)
 	case cmd.Kind == AdjustSolve && p.solved:
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has already solved clue %s", cmd.Clue)
 	case cmd.Kind == AdjustSolve:
-		return newRecord(now, e, h.solve(t, solved{clue: p.clue, practice: t.kind == Test, adjustment: e.id}, now, now)), nil
+		return newRecord(now, e, h.solve(t, solved{
+			clue: p.clue, practice: t.kind == Test, adjustment: e.id,
+		}, now, now)), nil
 	case cmd.Kind == AdjustUnsolve && !p.solved && p.pending == 0 && p.accepted.len() == 0:
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has not solved clue %s", cmd.Clue)
 	case cmd.Kind == AdjustUnsolve && p.solved:
@@ -209,11 +217,13 @@ func (e *adjusted) fold(h *hunt, t *team, at fsm.Time) error {
 			return err
 		}
 	}
-	a, p := adjustment{change: e.change, at: at, seq: uint32(t.journal.Len())}, t.progress(e.clue)
+	a := adjustment{change: e.change, at: at, seq: uint32(t.journal.Len())}
+	p := t.progress(e.clue)
 	switch e.kind {
 	case AdjustSolve:
 	case AdjustPoints:
-		t.adjustedPoints, t.correctedAt = t.adjustedPoints+e.value, at
+		t.adjustedPoints = t.adjustedPoints + e.value
+		t.correctedAt = at
 	case AdjustTime:
 		t.adjustedTime += micros(time.Duration(e.value))
 	case AdjustAttempts:
@@ -230,12 +240,14 @@ func (e *adjusted) fold(h *hunt, t *team, at fsm.Time) error {
 		}
 	case AdjustUnlock:
 		if !p.forced {
-			p.forced, p.forcedAt = true, at
+			p.forced = true
+			p.forcedAt = at
 			h.setProgress(t, p)
 		}
 	case AdjustUnsolve:
 		a.before = []progress{p.recorded()}
-		p.accepted, p.pending = acceptances{}, 0
+		p.accepted = acceptances{}
+		p.pending = 0
 		h.setProgress(t, p)
 	}
 	t.retained += int32(progressSize * len(a.before) * 3 / 2)
@@ -244,8 +256,13 @@ func (e *adjusted) fold(h *hunt, t *team, at fsm.Time) error {
 }
 
 func (e *adjusted) describe(h *hunt, _ *team, entry *Entry) {
-	entry.Type, entry.Detail, entry.Clue, entry.Text = "adjustment", e.kind.String(), e.clueID(h), e.reason
-	entry.Adjustment, entry.Value, entry.Penalty = e.id, e.value, time.Duration(e.valueIf(AdjustTime))
+	entry.Type = "adjustment"
+	entry.Detail = e.kind.String()
+	entry.Clue = e.clueID(h)
+	entry.Text = e.reason
+	entry.Adjustment = e.id
+	entry.Value = e.value
+	entry.Penalty = time.Duration(e.valueIf(AdjustTime))
 }
 
 // Adjustment is the result of Adjust and Undo. Reason, At, Points and Score are

@@ -143,7 +143,8 @@ func (e *adjusted) fields(f *fields) {
 		e.clue = noClue
 	}
 	f.optionalClue("clue", &e.clue)
-	if e.hasClue = e.clue != noClue; !e.hasClue {
+	e.hasClue = e.clue != noClue
+	if !e.hasClue {
 		e.clue = 0
 	}
 	if e.kind == AdjustTime {

@@ -49,7 +49,8 @@ func (d *Cooldown) wait(strikes uint32) fsm.Time {
 	if !d.enabled() || strikes < d.After {
 		return 0
 	}
-	wait, limit := micros(d.Base), micros(d.Max)
+	wait := micros(d.Base)
+	limit := micros(d.Max)
 	for n := d.After; n < strikes && wait < limit && d.FactorPercent > 100; n++ {
 		wait = wait * fsm.Time(d.FactorPercent) / 100
 	}

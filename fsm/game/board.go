@@ -154,7 +154,8 @@ func (b *boards) move(before, after standing) {
 	if b.holds(before) {
 		b.all.Delete(before.place)
 		if d, ok := b.divisions.Get(before.division); ok {
-			if d.Delete(before.place); d.Len() == 0 {
+			d.Delete(before.place)
+			if d.Len() == 0 {
 				b.divisions.Delete(before.division)
 			}
 		}
@@ -252,7 +253,9 @@ func (b *pageBuilder) finish(h *hunt) Page {
 // Scan returns the rows of the limit teams whose ids follow after, in the order of their ids, and
 // the id to continue from, which is empty at the end. With unlisted set, every competing team has
 // a row. Total counts these rows, and AsOf and Divisions may cover only these teams.
-func (q Reader) Scan(hunt fsm.HuntID, inc fsm.Incarnation, unlisted bool, after fsm.TeamID, limit int) (_ Page, next fsm.TeamID) {
+func (q Reader) Scan(
+	hunt fsm.HuntID, inc fsm.Incarnation, unlisted bool, after fsm.TeamID, limit int,
+) (_ Page, next fsm.TeamID) {
 	h := q.hunt(hunt, inc)
 	if h == nil {
 		return Page{}, ""
@@ -272,10 +275,13 @@ func (q Reader) Scan(hunt fsm.HuntID, inc fsm.Incarnation, unlisted bool, after 
 		} else {
 			t, s = v.visible(t)
 		}
-		if page.observe(t, s); s.listed || s.competes && unlisted {
-			page.Rows, page.Total = append(page.Rows, newRow(&h.ruleset, t, s.place)), page.Total+1
+		page.observe(t, s)
+		if s.listed || s.competes && unlisted {
+			page.Rows = append(page.Rows, newRow(&h.ruleset, t, s.place))
+			page.Total = page.Total + 1
 		}
-		if limit--; limit <= 0 {
+		limit--
+		if limit <= 0 {
 			next = id
 		}
 		return next == ""

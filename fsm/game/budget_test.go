@@ -98,7 +98,8 @@ func TestFullHunt(t *testing.T) {
 	if o := applyOne(t, m, benchSubmit(0, 3)); o.Err != nil || !o.Submission.Replayed {
 		t.Errorf("a retry: %v", o.Err)
 	}
-	upload := partition.AddBlob(budgetHunt, partition.Blob{Owner: benchTeam(0)}, partition.BlobUsage{Files: 1, Bytes: 1})
+	upload := partition.AddBlob(budgetHunt, partition.Blob{Owner: benchTeam(0)},
+		partition.BlobUsage{Files: 1, Bytes: 1})
 	if err := applyOne(t, m, upload).Err; err != partition.ErrBudget {
 		t.Errorf("an upload: %v", err)
 	}
@@ -155,7 +156,10 @@ func TestAccountedMemory(t *testing.T) {
 		applyAll(t, m, (&workload{now: epoch}).entries(teams*(1+tt.each), 40, func(i int) operation {
 			if i < teams {
 				id := benchTeam(i)
-				return &CreateTeam{Envelope: to(id, strings.Repeat("k", 25)), Name: "A team", JoinCode: SealedCode(fmt.Sprintf("%025d", uint64(i)))}
+				return &CreateTeam{
+					Envelope: to(id, strings.Repeat("k", 25)), Name: "A team",
+					JoinCode: SealedCode(fmt.Sprintf("%025d", uint64(i))),
+				}
 			}
 			return tt.op(i%teams, i/teams-1)
 		}))
@@ -180,17 +184,23 @@ func memoryWorkloads() map[string]memoryWorkload {
 	return map[string]memoryWorkload{
 		"teams":      {},
 		"tombstones": {1, func(i, n int) operation { return &DeleteTeam{Envelope: key(i, n)} }},
-		"divisions":  {1, func(i, n int) operation { return &PatchTeam{Envelope: key(i, n), Division: new(fmt.Sprint(i))} }},
-		"notes":      {2, func(i, n int) operation { return &PatchTeam{Envelope: key(i, n), Meta: new(strings.Repeat("x", 999))} }},
-		"guesses":    {200, func(i, n int) operation { return benchSubmit(i, n) }},
-		"hints":      {9, func(i, n int) operation { return &TakeHint{Envelope: key(i, n), Clue: clue(n), Hint: "h"} }},
-		"skips":      {9, func(i, n int) operation { return &SkipClue{Envelope: key(i, n), Clue: clue(n)} }},
-		"questions":  {5, func(i, n int) operation { return &Ask{Envelope: key(i, n), Text: "?"} }},
+		"divisions": {
+			1, func(i, n int) operation { return &PatchTeam{Envelope: key(i, n), Division: new(fmt.Sprint(i))} },
+		},
+		"notes": {
+			2, func(i, n int) operation { return &PatchTeam{Envelope: key(i, n), Meta: new(strings.Repeat("x", 999))} },
+		},
+		"guesses":   {200, func(i, n int) operation { return benchSubmit(i, n) }},
+		"hints":     {9, func(i, n int) operation { return &TakeHint{Envelope: key(i, n), Clue: clue(n), Hint: "h"} }},
+		"skips":     {9, func(i, n int) operation { return &SkipClue{Envelope: key(i, n), Clue: clue(n)} }},
+		"questions": {5, func(i, n int) operation { return &Ask{Envelope: key(i, n), Text: "?"} }},
 		"adjustments": {200, func(i, n int) operation {
 			return &Adjust{Envelope: key(i, n), Kind: AdjustSolve + AdjustmentKind(n%2), Clue: "clue-0", Reason: "r"}
 		}},
 		"files": {20, func(i, n int) operation {
-			b := partition.Blob{Hash: [32]byte{byte(n)}, Owner: benchTeam(i), Type: "image/jpeg", Location: strings.Repeat("x", 150)}
+			b := partition.Blob{
+				Hash: [32]byte{byte(n)}, Owner: benchTeam(i), Type: "image/jpeg", Location: strings.Repeat("x", 150),
+			}
 			return partition.AddBlob(budgetHunt, b, partition.BlobUsage{Files: 20, Bytes: 1})
 		}},
 	}

@@ -14,7 +14,8 @@ import (
 // the teams, so that an error in their incremental updates cannot cancel out.
 func (h *hunt) Verify(restored partition.Hunt) error {
 	other := restored.(*hunt)
-	if !reflect.DeepEqual(h.durable, other.durable) || !reflect.DeepEqual(h.gates, other.gates) || !slices.Equal(h.numbers, other.numbers) {
+	if !reflect.DeepEqual(h.durable, other.durable) || !reflect.DeepEqual(h.gates, other.gates) ||
+		!slices.Equal(h.numbers, other.numbers) {
 		return fmt.Errorf("hunt state is %v, restored %v", h.durable, other.durable)
 	}
 	if !reflect.DeepEqual(h.tally, other.tally) {
@@ -24,10 +25,13 @@ func (h *hunt) Verify(restored partition.Hunt) error {
 	if !slices.EqualFunc(h.joinCodes.Items(), other.joinCodes.Items(), sameCode) {
 		return fmt.Errorf("the index has %d join codes, and differs from the restored one", h.joinCodes.Len())
 	}
-	if !slices.Equal(h.deleted.Keys(), other.deleted.Keys()) || !reflect.DeepEqual(h.deleted.Values(), other.deleted.Values()) {
+	if !slices.Equal(h.deleted.Keys(), other.deleted.Keys()) ||
+		!reflect.DeepEqual(h.deleted.Values(), other.deleted.Values()) {
 		return fmt.Errorf("the deleted teams are %v, restored %v", h.deleted.Keys(), other.deleted.Keys())
 	}
-	if used, want := h.teamsMemory+h.rulesMemory, sumTeamsMemory(other)+other.rulesMemory; used != want {
+	used := h.teamsMemory + h.rulesMemory
+	want := sumTeamsMemory(other) + other.rulesMemory
+	if used != want {
 		return fmt.Errorf("the memory is %d bytes, recounted %d", used, want)
 	}
 	other.rescore()
@@ -55,7 +59,9 @@ func (b *boards) verify(rebuilt *boards, divisions []string) error {
 		return fmt.Errorf("%d division leaderboards, rebuilt %d", b.divisions.Len(), rebuilt.divisions.Len())
 	}
 	for _, name := range divisions {
-		if got, want := b.rows(name), rebuilt.rows(name); !slices.Equal(got, want) {
+		got := b.rows(name)
+		want := rebuilt.rows(name)
+		if !slices.Equal(got, want) {
 			return fmt.Errorf("leaderboard %q is %v, rebuilt %v", name, got, want)
 		}
 	}

@@ -84,7 +84,8 @@ func (h *hunt) checkAvailable(t *team, it *item, judge Judge, takeOver bool, now
 	case ItemObsolete:
 		return fsm.Errorf(fsm.Conflict, "this %s no longer needs a decision", it.kind)
 	default:
-		return fsm.Errorf(fsm.Conflict, "%s has already %s this %s", find[*decided](t.record(it.decision)).judge.Name, state, it.kind)
+		return fsm.Errorf(fsm.Conflict, "%s has already %s this %s",
+			find[*decided](t.record(it.decision)).judge.Name, state, it.kind)
 	}
 	if c := h.claimOn(t, it, now); c != nil && c.judge.Token != judge.Token && !takeOver {
 		return fsm.Errorf(fsm.Conflict, "%s has claimed this %s until %v", c.judge.Name, it.kind, c.expires)
@@ -125,10 +126,12 @@ func (cmd *Claim) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	if err := h.checkAvailable(t, it, cmd.Judge, cmd.TakeOver, now); err != nil {
 		return record{}, err
 	}
-	all, own := 0, 0
+	all := 0
+	own := 0
 	for i := range h.claims {
 		if c := &h.claims[i]; (c.item != cmd.Item || c.team != t.id) && h.inEffect(c, now) {
-			if all++; c.judge.Token == cmd.Judge.Token {
+			all++
+			if c.judge.Token == cmd.Judge.Token {
 				own++
 			}
 		}
@@ -147,12 +150,16 @@ func (cmd *Claim) apply(h *hunt, t *team, now fsm.Time) partition.Tags {
 	if cmd.Release && !own && (old == nil || !cmd.TakeOver) {
 		return 0
 	}
-	h.claims = slices.DeleteFunc(h.claims, func(c claim) bool { return c.item.Seq == it.seq && c.team == t.id || !h.inEffect(&c, now) })
+	h.claims = slices.DeleteFunc(h.claims, func(c claim) bool {
+		return c.item.Seq == it.seq && c.team == t.id || !h.inEffect(&c, now)
+	})
 	if cmd.Release {
 		return TagInbox
 	}
 	judge := Judge{strings.Clone(cmd.Judge.Token), strings.Clone(cmd.Judge.Name), cmd.Judge.Organizer}
-	h.claims = append(h.claims, claim{team: t.id, item: cmd.Item, decisions: it.decisions, judge: judge, expires: now + micros(ClaimTTL)})
+	h.claims = append(h.claims, claim{
+		team: t.id, item: cmd.Item, decisions: it.decisions, judge: judge, expires: now + micros(ClaimTTL),
+	})
 	if own {
 		return 0
 	}

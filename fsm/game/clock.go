@@ -129,7 +129,8 @@ func (h *ruleset) finishedPlay(t *team) bool { return h.rules.Clock.Enabled && h
 // elapsed returns the microseconds of unpaused time from t's start to its finish, plus
 // its time penalties. It is 0 if the team has not finished.
 func (h *ruleset) elapsed(t *team) fsm.Time {
-	finish, start := h.finish(t), h.start(t)
+	finish := h.finish(t)
+	start := h.start(t)
 	if !finish.solved {
 		return 0
 	}
@@ -176,7 +177,8 @@ func (k *Clock) code(c *codec) {
 }
 
 func (h *ruleset) clock(t *team, now fsm.Time) *Clock {
-	r, k := h.rules, &Clock{State: h.clockState(t, now), Finished: h.finish(t).solved}
+	r := h.rules
+	k := &Clock{State: h.clockState(t, now), Finished: h.finish(t).solved}
 	deadline := never
 	if r.Ends != 0 && !(r.Unranked && r.ended(now)) {
 		deadline = r.Ends
@@ -197,7 +199,8 @@ func (h *ruleset) clock(t *team, now fsm.Time) *Clock {
 }
 
 func (h *ruleset) clockState(t *team, now fsm.Time) ClockState {
-	started, expired := h.start(t) != never, now >= h.limitAt(t)
+	started := h.start(t) != never
+	expired := now >= h.limitAt(t)
 	switch r := h.rules; {
 	case r.State == Draft:
 		return ClockWaiting

@@ -17,14 +17,18 @@ func TestPenaltySumDoesNotOverflow(t *testing.T) {
 	}
 	var b batch
 	for n := range 4_000 { // 328 years
-		b.Add(epoch, &Adjust{Envelope: to(benchTeam(0), strconv.Itoa(n)), Kind: AdjustTime, Value: int64(MaxDuration), Reason: "r"})
+		b.Add(epoch, &Adjust{
+			Envelope: to(benchTeam(0), strconv.Itoa(n)), Kind: AdjustTime, Value: int64(MaxDuration), Reason: "r",
+		})
 		if n%500 == 499 {
 			apply(t, m, &b)
 			b.Reset()
 		}
 	}
 	rows := m.Board("h", 1, "", nil, 2).Rows
-	if last := rows[1]; last.Team != benchTeam(0) || last.Key[0] != 4_000*MaxDuration.Microseconds() || last.Elapsed < 3_500*MaxDuration {
+	last := rows[1]
+	if last.Team != benchTeam(0) || last.Key[0] != 4_000*MaxDuration.Microseconds() ||
+		last.Elapsed < 3_500*MaxDuration {
 		t.Errorf("the board is %+v", rows)
 	}
 }

@@ -145,7 +145,8 @@ func text[T ~string](c *codec, v *T) {
 
 func optional[T any](c *codec, v **T, elem func(*codec, *T)) {
 	present := *v != nil
-	if boolean(c, &present); !present {
+	boolean(c, &present)
+	if !present {
 		return
 	}
 	if c.r != nil {
@@ -183,7 +184,8 @@ func (b *bitmap) flag(v *bool) {
 func sparse[T comparable](b *bitmap, v *T, elem func(*codec, *T)) {
 	var zero T
 	present := *v != zero
-	if b.flag(&present); present {
+	b.flag(&present)
+	if present {
 		elem(b.c, v)
 		b.c.require(*v != zero, "a field is present but zero")
 	}

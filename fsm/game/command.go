@@ -195,7 +195,8 @@ func (h *hunt) Replay(c *partition.Command, stored partition.Record) (partition.
 	return h.handle(c, t, func(cmd Command) (Value, *fsm.Error) {
 		rec := mustDecode(stored)
 		if !cmd.matches(h, rec) {
-			return nil, fsm.Errorf(fsm.KeyReused, "the Idempotency-Key was used for a different request; choose a new one")
+			return nil, fsm.Errorf(fsm.KeyReused,
+				"the Idempotency-Key was used for a different request; choose a new one")
 		}
 		rec.replayed = true
 		return cmd.result(h, t, rec), nil

@@ -45,14 +45,18 @@ func newWorkload(t testing.TB, teams int) (*workload, *machine) {
 	applyOne(t, m, partition.InstallHunt("h", 1, 1, workloadRules().Encode()))
 	applyAll(t, m, w.entries(teams, 1000, func(i int) operation {
 		id := fsm.TeamID(fmt.Sprint("t", i))
-		return &CreateTeam{Envelope: to(id, "import:"+string(id)), Name: fmt.Sprint("Team ", i), JoinCode: SealedCode(fmt.Sprintf("%025d", w.rand.Uint64()))}
+		return &CreateTeam{
+			Envelope: to(id, "import:"+string(id)), Name: fmt.Sprint("Team ", i),
+			JoinCode: SealedCode(fmt.Sprintf("%025d", w.rand.Uint64())),
+		}
 	}))
 	return w, m
 }
 
 // submit returns the next submission. In a run, consecutive teams send the same answer.
 func (w *workload) submit(i int) operation {
-	if w.team++; i%max(w.run, 1) == 0 {
+	w.team++
+	if i%max(w.run, 1) == 0 {
 		w.team, w.clue, w.right = w.rand.IntN(w.teams), w.rand.IntN(workloadClues), w.rand.IntN(2) == 0
 	}
 	clue := w.clue
@@ -158,9 +162,15 @@ func BenchmarkLargePartition(b *testing.B) {
 		{"no milestones", func() {
 			m.Milestones("h", 1, []RangeCursor{{fsm.Range{Last: fsm.Slots - 1}, Cursor{At: w.now - 1000}}}, 100)
 		}},
-		{"first milestones", func() { m.Milestones("h", 1, []RangeCursor{{fsm.Range{Last: fsm.Slots - 1}, Cursor{}}}, 100) }},
+		{
+			"first milestones",
+			func() { m.Milestones("h", 1, []RangeCursor{{fsm.Range{Last: fsm.Slots - 1}, Cursor{}}}, 100) },
+		},
 		{"search", func() { m.SearchTeams("h", 1, "absent", "", 100) }},
-		{"install the same", func() { version++; applyOne(b, m, partition.InstallHunt("h", 1, version, workloadRules().Encode())) }},
+		{
+			"install the same",
+			func() { version++; applyOne(b, m, partition.InstallHunt("h", 1, version, workloadRules().Encode())) },
+		},
 		{"install new points", func() {
 			rules := workloadRules()
 			version++

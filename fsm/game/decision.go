@@ -169,10 +169,14 @@ func (h *hunt) photoEffects(t *team, it *item, outcome ItemState, now fsm.Time) 
 func (t *team) withOutcome(p progress, it *item, outcome ItemState) progress {
 	counts := outcome == ItemAccepted || outcome == ItemOpen && it.counted
 	accepted := p.accepted.list()
-	i, listed := slices.BinarySearchFunc(accepted, it.seq, func(a acceptance, seq uint32) int { return int(a.seq) - int(seq) })
+	i, listed := slices.BinarySearchFunc(accepted, it.seq, func(a acceptance, seq uint32) int {
+		return int(a.seq) - int(seq)
+	})
 	switch {
 	case counts && !listed && !(it.counted && it.outcome == ItemAccepted): // not if an adjustment has revoked it since
-		p.accepted = acceptancesOf(slices.Insert(slices.Clone(accepted), i, acceptance{seq: it.seq, part: find[*submitted](t.record(it.seq)).part}))
+		p.accepted = acceptancesOf(slices.Insert(slices.Clone(accepted), i, acceptance{
+			seq: it.seq, part: find[*submitted](t.record(it.seq)).part,
+		}))
 	case !counts && listed:
 		p.accepted = acceptancesOf(slices.Concat(accepted[:i], accepted[i+1:]))
 	}
@@ -212,9 +216,11 @@ func (cmd *Decide) matches(_ *hunt, rec *record) bool {
 	e := find[*decided](rec)
 	question, _ := cmd.Action.outcome(KindQuestion)
 	photo, _ := cmd.Action.outcome(KindPhoto)
-	sameAction := (cmd.Action == ActionReopen) == (e.outcome == ItemOpen) && (e.outcome == question || e.outcome == photo)
+	sameAction := (cmd.Action == ActionReopen) == (e.outcome == ItemOpen) &&
+		(e.outcome == question || e.outcome == photo)
 	sameText := e.erased || e.text == cmd.Text
-	return sameAction && e.item == cmd.Item.Seq && e.judge.Token == cmd.Judge.Token && sameText && max(e.bonus, 0) == cmd.Bonus
+	return sameAction && e.item == cmd.Item.Seq && e.judge.Token == cmd.Judge.Token && sameText &&
+		max(e.bonus, 0) == cmd.Bonus
 }
 
 // result is the item as it is now, so a retry may find the decision reversed.
@@ -249,7 +255,8 @@ func (e *decided) fold(h *hunt, t *team, at fsm.Time) error {
 	switch {
 	case it == nil || it.decisions >= MaxDecisions || (it.outcome == ItemOpen) == (e.outcome == ItemOpen):
 		return errors.New("the decision matches no open item, or the reversal no decided one")
-	case e.outcome != ItemOpen && (it.kind == KindPhoto) != (e.outcome >= ItemAccepted), e.bonus != 0 && it.kind != KindPhoto:
+	case e.outcome != ItemOpen && (it.kind == KindPhoto) != (e.outcome >= ItemAccepted),
+		e.bonus != 0 && it.kind != KindPhoto:
 		return errors.New("the decision is not one for this kind of item")
 	}
 	if it.kind == KindPhoto {
@@ -258,9 +265,13 @@ func (e *decided) fold(h *hunt, t *team, at fsm.Time) error {
 	if e.bonus != 0 {
 		t.charges = append(t.charges, charge{at: t.earnedAt(it.seq), cost: -e.bonus, clue: noClue})
 	}
-	it.outcome, it.decision, it.decidedAt = e.outcome, uint32(t.journal.Len()), at
-	if it.decisions++; e.outcome == ItemOpen {
-		it.decision, it.decidedAt = 0, 0
+	it.outcome = e.outcome
+	it.decision = uint32(t.journal.Len())
+	it.decidedAt = at
+	it.decisions++
+	if e.outcome == ItemOpen {
+		it.decision = 0
+		it.decidedAt = 0
 	}
 	return t.advance(at)
 }
@@ -275,8 +286,12 @@ func (t *team) earnedAt(photo uint32) fsm.Time {
 // describe omits the judge, whom only the staff see.
 func (e *decided) describe(h *hunt, t *team, entry *Entry) {
 	it := t.item(e.item)
-	entry.Item, entry.Clue, entry.Text, entry.Value = t.itemID(e.item), h.clueID(it.clue), e.text, e.bonus
-	if entry.Type = it.kind.String() + "_" + e.outcome.String(); e.outcome == ItemOpen {
+	entry.Item = t.itemID(e.item)
+	entry.Clue = h.clueID(it.clue)
+	entry.Text = e.text
+	entry.Value = e.bonus
+	entry.Type = it.kind.String() + "_" + e.outcome.String()
+	if e.outcome == ItemOpen {
 		entry.Type = it.kind.String() + "_reopened"
 	}
 	if photo := find[*submitted](t.record(it.seq)); photo != nil {

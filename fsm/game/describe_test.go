@@ -57,7 +57,8 @@ func describeSubmission(s *Submission) string {
 
 func describeTeam(t *Team) string {
 	b := &strings.Builder{}
-	fmt.Fprintf(b, "%s score=%d solves=%d submitted=%d generation=%d", t.ID, t.Score, t.Solves, t.Submitted, t.Generation)
+	fmt.Fprintf(b, "%s score=%d solves=%d submitted=%d generation=%d",
+		t.ID, t.Score, t.Solves, t.Submitted, t.Generation)
 	option(b, t.Penalty != 0, " penalty=%v", t.Penalty)
 	option(b, t.LatePoints != 0, " late=%d", t.LatePoints)
 	option(b, t.Name != "", " name=%s", t.Name)
@@ -237,7 +238,8 @@ func (s *script) board(b *strings.Builder, w words, inc fsm.Incarnation, limit i
 			case i == 0 || row.Key != p.Rows[i-1].Key:
 				rank = p.Before + i + 1
 			}
-			fmt.Fprintf(b, "%d. %s score=%d solves=%d key=%s\n", rank, row.Team, row.Score, row.Solves, describeKey(row.Key))
+			fmt.Fprintf(b, "%d. %s score=%d solves=%d key=%s\n",
+				rank, row.Team, row.Score, row.Solves, describeKey(row.Key))
 		}
 		if len(p.Rows) < limit {
 			return

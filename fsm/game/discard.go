@@ -170,8 +170,10 @@ func (*ResetTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		stored := t.journal.At(i)
 		switch rec := mustDecode(stored); rec.events[0].(type) {
 		case *registered, *patched, *tokenRotated, *joinCodeReplaced:
-			rec.score, rec.events = 0, rec.events[:1]
-			if stored.Data = marshal(rec); w.keep(stored) != nil {
+			rec.score = 0
+			rec.events = rec.events[:1]
+			stored.Data = marshal(rec)
+			if w.keep(stored) != nil {
 				return record{}, fsm.Errorf(fsm.TooLarge, "the team's history is full; delete the team instead")
 			}
 		default:
@@ -203,7 +205,9 @@ func (e *reset) code(c *codec) {
 func (*reset) points() int64 { return 0 }
 
 func (e *reset) fold(_ *hunt, t *team, at fsm.Time) error {
-	t.lineage, t.resetAt, t.opened = e.lineage, at, e.opened
+	t.lineage = e.lineage
+	t.resetAt = at
+	t.opened = e.opened
 	return nil
 }
 

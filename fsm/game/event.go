@@ -74,7 +74,8 @@ func codeEvent(c *codec, e *event) {
 	if c.w != nil {
 		tag = eventIndex.of(*e)
 	}
-	if unsigned(c, &tag); int(tag) >= len(events) {
+	unsigned(c, &tag)
+	if int(tag) >= len(events) {
 		c.require(false, "unknown event type")
 		return
 	}

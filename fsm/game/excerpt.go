@@ -120,12 +120,14 @@ func (q Reader) Export(ref fsm.HuntRef, id fsm.TeamID, offset uint32) (*Export, 
 			_ = renumber.of(e) // an import reports what is out of range
 			out.Events = append(out.Events, Event{e})
 		}
-		x.Records, size = append(x.Records, out), size+len(stored.Key)+len(stored.Data)
+		x.Records = append(x.Records, out)
+		size = size + len(stored.Key) + len(stored.Data)
 	}
 	for i := range x.Clues {
 		clue := &x.Clues[i]
 		if _, present := h.index[clue.ID]; !present {
-			clue.Removed, clue.Points = true, h.durable.kept[h.number[clue.ID]]
+			clue.Removed = true
+			clue.Points = h.durable.kept[h.number[clue.ID]]
 		}
 	}
 	return x, nil
@@ -147,7 +149,9 @@ func (h *hunt) detach(t *team, e event) {
 	}
 	switch e := e.(type) {
 	case *registered:
-		e.joinCode, e.predecessor, e.opened = "", nil, opened
+		e.joinCode = ""
+		e.predecessor = nil
+		e.opened = opened
 		e.imported = 0
 	case *tokenRotated:
 		*e = tokenRotated{}
@@ -247,15 +251,19 @@ func (cmd *ImportTeam) newRecords(j *partition.Journal) ([]ExcerptRecord, *fsm.E
 	}
 	known := min(j.Len()-int(cmd.Offset), len(cmd.Records))
 	for i, r := range cmd.Records[:known] {
-		if stored := j.At(int(cmd.Offset) + i); !bytes.Equal(stored.Key, []byte(r.Key)) || mustDecode(stored).at != r.At {
-			return nil, fsm.Errorf(fsm.Conflict, "team %s exists with other events; delete it, or import into a new hunt", cmd.Team)
+		stored := j.At(int(cmd.Offset) + i)
+		if !bytes.Equal(stored.Key, []byte(r.Key)) || mustDecode(stored).at != r.At {
+			return nil, fsm.Errorf(fsm.Conflict,
+				"team %s exists with other events; delete it, or import into a new hunt", cmd.Team)
 		}
 	}
 	return cmd.Records[known:], nil
 }
 
 // encode validates a record, and returns it as the given rules store it.
-func (cmd *ImportTeam) encode(h *hunt, rules *ruleset, t *team, r *ExcerptRecord, now fsm.Time) (partition.Record, *fsm.Error) {
+func (cmd *ImportTeam) encode(
+	h *hunt, rules *ruleset, t *team, r *ExcerptRecord, now fsm.Time,
+) (partition.Record, *fsm.Error) {
 	kind, err := r.kind()
 	if err != nil {
 		return partition.Record{}, err
@@ -296,7 +304,9 @@ func withClues(h *ruleset, clues []ExcerptClue) (*ruleset, *fsm.Error) {
 		return nil, fsm.Errorf(fsm.TooLarge, "the events name more than %d clues", MaxClueIDs/2)
 	}
 	next := *h
-	next.durable.dict, next.durable.kept, next.number = slices.Clone(h.durable.dict), slices.Clone(h.durable.kept), map[fsm.ClueID]uint32{}
+	next.durable.dict = slices.Clone(h.durable.dict)
+	next.durable.kept = slices.Clone(h.durable.kept)
+	next.number = map[fsm.ClueID]uint32{}
 	for n, id := range h.durable.dict {
 		next.number[id] = uint32(n)
 	}
@@ -304,7 +314,8 @@ func withClues(h *ruleset, clues []ExcerptClue) (*ruleset, *fsm.Error) {
 		if _, repeated := next.number[clue.ID]; !repeated {
 			id := fsm.ClueID(strings.Clone(string(clue.ID)))
 			next.number[id] = uint32(len(next.durable.dict))
-			next.durable.dict, next.durable.kept = append(next.durable.dict, id), append(next.durable.kept, clue.Points)
+			next.durable.dict = append(next.durable.dict, id)
+			next.durable.kept = append(next.durable.kept, clue.Points)
 		}
 	}
 	next.indexRules()

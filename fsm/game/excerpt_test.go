@@ -83,7 +83,10 @@ func exportAll(t testing.TB, m *machine, ref fsm.HuntRef, batch int) (cmds []*Im
 				t.Fatal(err)
 			}
 			x.Records = x.Records[:min(len(x.Records), batch)]
-			cmds = append(cmds, &ImportTeam{Envelope: partition.Envelope{Hunt: ref.ID, Incarnation: ref.Incarnation, Team: team.ID}, Excerpt: x.Excerpt})
+			cmds = append(cmds, &ImportTeam{
+				Envelope: partition.Envelope{Hunt: ref.ID, Incarnation: ref.Incarnation, Team: team.ID},
+				Excerpt:  x.Excerpt,
+			})
 			offset, end = offset+uint32(len(x.Records)), x.Len
 		}
 	}
@@ -94,7 +97,8 @@ func exportAll(t testing.TB, m *machine, ref fsm.HuntRef, batch int) (cmds []*Im
 func (h *history) emptyCopy(t testing.TB) *machine {
 	m := newMachine()
 	applyAt(t, m, h.LogTime(), partition.Init(0, generatedRange, 0))
-	applyAt(t, m, h.LogTime(), partition.InstallHunt(h.ref.ID, h.ref.Incarnation, 1, h.hunt(h.ref.ID, h.ref.Incarnation).rules.Encode()))
+	applyAt(t, m, h.LogTime(),
+		partition.InstallHunt(h.ref.ID, h.ref.Incarnation, 1, h.hunt(h.ref.ID, h.ref.Incarnation).rules.Encode()))
 	return m
 }
 
@@ -165,7 +169,8 @@ func TestImportOfMutatedEvents(t *testing.T) {
 		for _, cmd := range exportAll(t, h.machine, h.ref, partition.MaxRecords) {
 			for round := range uint64(15) {
 				x, _ := Unmarshal[Excerpt](marshal(&cmd.Excerpt))
-				if mutate(x, pick); importAndUse(t, h, x, round) {
+				mutate(x, pick)
+				if importAndUse(t, h, x, round) {
 					accepted++
 				}
 			}

@@ -80,7 +80,9 @@ func (p *FeedPage) code(c *codec) {
 
 // Feed returns at most limit of the submissions that f selects and whose answers satisfy keep. It
 // returns fewer if their texts are long, or if it has examined maxFeedRecords.
-func (q Reader) Feed(ref fsm.HuntRef, f FeedQuery, limit int, keep func(answer string) bool) (page FeedPage, err error) {
+func (q Reader) Feed(
+	ref fsm.HuntRef, f FeedQuery, limit int, keep func(answer string) bool,
+) (page FeedPage, err error) {
 	h := q.hunt(ref.ID, ref.Incarnation)
 	var heads feedHeads
 	if f.Team != "" {
@@ -108,10 +110,12 @@ func (q Reader) Feed(ref fsm.HuntRef, f FeedQuery, limit int, keep func(answer s
 		}
 		last = head.FeedPosition
 		e, _ := d.decode(head.t, head.Seq)
-		if (f.Clue == "" || f.Clue == h.clueID(e.clue)) && (f.Verdict == nil || *f.Verdict == e.verdict) && keep(e.answer) {
+		if (f.Clue == "" || f.Clue == h.clueID(e.clue)) && (f.Verdict == nil || *f.Verdict == e.verdict) &&
+			keep(e.answer) {
 			stored := head.t.journal.At(int(head.Seq - 1))
 			s := h.submission(string(stored.Key), mustDecode(stored))
-			page.Rows, size = append(page.Rows, FeedRow{last, head.t.name, s}), size+len(s.Answer)+len(s.Player)+len(s.Reply)
+			page.Rows = append(page.Rows, FeedRow{last, head.t.name, s})
+			size = size + len(s.Answer) + len(s.Player) + len(s.Reply)
 		}
 	}
 }
@@ -137,16 +141,20 @@ func (hs *feedHeads) add(t *team, f *FeedQuery) {
 func (hs *feedHeads) next(f *FeedQuery) (feedHead, bool) {
 	for len(*hs) > 0 {
 		head := (*hs)[0]
-		t, below := head.t, head.Seq-1
+		t := head.t
+		below := head.Seq - 1
 		if head.Seq == WholeTeam {
 			below = t.recordsBefore(f.Before)
 		}
 		if seq := t.lastSubmission(below); seq != 0 && t.recordTime(seq) >= f.Since {
-			(*hs)[0].At, (*hs)[0].Seq = t.recordTime(seq), seq
+			(*hs)[0].At = t.recordTime(seq)
+			(*hs)[0].Seq = seq
 		} else {
-			(*hs)[0], *hs = (*hs)[len(*hs)-1], (*hs)[:len(*hs)-1]
+			(*hs)[0] = (*hs)[len(*hs)-1]
+			*hs = (*hs)[:len(*hs)-1]
 		}
-		if hs.sink(0); head.Seq != WholeTeam {
+		hs.sink(0)
+		if head.Seq != WholeTeam {
 			return head, true
 		}
 	}
@@ -164,7 +172,8 @@ func (hs feedHeads) sink(i int) {
 		if newest == i {
 			return
 		}
-		hs[i], hs[newest], i = hs[newest], hs[i], newest
+		hs[i], hs[newest] = hs[newest], hs[i]
+		i = newest
 	}
 }
 

@@ -89,7 +89,8 @@ func (f *fields) of(e event) *fsm.Error {
 		return fsm.Errorf(fsm.Invalid, "an event of this type cannot be archived")
 	}
 	f.invalid = ""
-	if row.fields(f, e); f.invalid != "" {
+	row.fields(f, e)
+	if f.invalid != "" {
 		return fsm.Errorf(fsm.Invalid, "the field %s of the event %s is missing or out of range", f.invalid, row.name)
 	}
 	return nil
@@ -141,7 +142,8 @@ func changed[V, T any](f *fields, name string, v **T, show func(T) V, store func
 	if *v != nil {
 		shown = new(show(**v))
 	}
-	if f.visit(name, &shown); shown == nil {
+	f.visit(name, &shown)
+	if shown == nil {
 		*v = nil
 		return
 	}
@@ -151,7 +153,9 @@ func changed[V, T any](f *fields, name string, v **T, show func(T) V, store func
 }
 
 func changedText[V ~string](f *fields, name string, v **string, limit int) {
-	changed(f, name, v, func(s string) V { return V(s) }, func(s V) (string, bool) { return string(s), len(s) <= limit })
+	changed(f, name, v, func(s string) V { return V(s) }, func(s V) (string, bool) {
+		return string(s), len(s) <= limit
+	})
 }
 
 func changedRange[T ~int64](f *fields, name string, v **T, highest T) {
@@ -198,7 +202,8 @@ func (list names[T]) parse(name string) (T, bool) {
 }
 
 func (list names[T]) field(f *fields, name string, v *T) {
-	shown, ok := list.name(*v), false
+	shown := list.name(*v)
+	ok := false
 	f.visit(name, &shown)
 	*v, ok = list.parse(shown)
 	f.require(name, ok)
@@ -207,7 +212,8 @@ func (list names[T]) field(f *fields, name string, v *T) {
 // optionalClue visits the id of a clue, which is empty for noClue.
 func (f *fields) optionalClue(name string, n *uint32) {
 	id := f.clueID(*n)
-	if f.visit(name, &id); id == "" {
+	f.visit(name, &id)
+	if id == "" {
 		*n = noClue
 		return
 	}

@@ -65,7 +65,9 @@ func TestFoldRejectsContradictions(t *testing.T) {
 			t.Fatal(err)
 		}
 		var b batch
-		b.Add(epoch, &partition.Command{Kind: kindOf(&Submit{}), Envelope: to(benchTeam(0), "new"), Body: marshal(&tc.rec)})
+		b.Add(epoch, &partition.Command{
+			Kind: kindOf(&Submit{}), Envelope: to(benchTeam(0), "new"), Body: marshal(&tc.rec),
+		})
 		apply(t, &machine{Machine: m}, &b)
 		_, err = restore(bytes.NewReader(snapshot(t, m.Freeze())))
 		if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
@@ -92,7 +94,9 @@ func TestApplyDoesNotRetainEntry(t *testing.T) {
 // TestLaterRelease checks that input which a later release may accept stops the
 // replica, whereas input which no release accepts is only rejected.
 func TestLaterRelease(t *testing.T) {
-	unknown := &partition.Command{Kind: partition.FirstGameKind + partition.Kind(len(commands)), Envelope: to(benchTeam(0), "x")}
+	unknown := &partition.Command{
+		Kind: partition.FirstGameKind + partition.Kind(len(commands)), Envelope: to(benchTeam(0), "x"),
+	}
 	for _, c := range []*partition.Command{unknown, partition.InstallHunt("h", 1, 2, []byte{rulesVersion + 1})} {
 		var b batch
 		b.Add(epoch, c)
@@ -135,13 +139,22 @@ func TestNoCommandStops(t *testing.T) {
 }
 
 var arbitraryCommands = []*rapid.Generator[Command]{
-	arbitrary(func(c *CreateTeam) { c.Team, c.JoinCode = c.Team+"x", "" }),
+	arbitrary(func(c *CreateTeam) {
+		c.Team = c.Team + "x"
+		c.JoinCode = ""
+	}),
 	arbitrary(func(*PatchTeam) {}),
 	arbitrary(func(c *RotateToken) { c.JoinCode = "" }),
 	arbitrary(func(c *ReplaceJoinCode) { c.JoinCode = c.JoinCode[:min(len(c.JoinCode), MaxSealedCode)] }),
 	arbitrary(func(c *Submit) { c.Clue = "clue-1" }),
-	arbitrary(func(c *TakeHint) { c.Clue, c.Hint = "clue-1", "h" }),
-	arbitrary(func(c *Adjust) { c.Clue, c.Kind = "clue-1", c.Kind%(AdjustUnsolve+1) }),
+	arbitrary(func(c *TakeHint) {
+		c.Clue = "clue-1"
+		c.Hint = "h"
+	}),
+	arbitrary(func(c *Adjust) {
+		c.Clue = "clue-1"
+		c.Kind = c.Kind % (AdjustUnsolve + 1)
+	}),
 	arbitrary(func(c *SkipClue) { c.Clue = "clue-1" }),
 	arbitrary(func(*Tick) {}),
 	arbitrary(func(c *Undo) { c.ID %= 3 }),
@@ -160,7 +173,10 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	arbitrary(func(c *Decide) {
 		c.Item, c.Action, c.Bonus = ItemRef{Seq: c.Item.Seq % 8}, c.Action%(ActionReopen+1), 0
 	}),
-	arbitrary(func(c *Rejudge) { c.Clue, c.Mark = "clue-1", Mark{1, epoch} }),
+	arbitrary(func(c *Rejudge) {
+		c.Clue = "clue-1"
+		c.Mark = Mark{1, epoch}
+	}),
 }
 
 // arbitrary generates commands with arbitrary fields. Half of them are addressed
@@ -171,7 +187,8 @@ func arbitrary[T any, P interface {
 }](aim func(P)) *rapid.Generator[Command] {
 	return rapid.Custom(func(t *rapid.T) Command {
 		c := P(new(rapid.Make[T]().Draw(t, "command")))
-		if e := c.Header(); rapid.Bool().Draw(t, "aimed") {
+		e := c.Header()
+		if rapid.Bool().Draw(t, "aimed") {
 			*e = to(benchTeam(rapid.IntRange(0, 2).Draw(t, "team")), e.Key)
 			e.Version = 1
 			aim(c)
@@ -183,7 +200,8 @@ func arbitrary[T any, P interface {
 // TestRegistriesAreCovered fails if a new command or event is missing from the
 // golden files, which also seed the fuzzers, or from the random tests.
 func TestRegistriesAreCovered(t *testing.T) {
-	kinds, tags := map[partition.Kind]bool{kindOf(new(Tick)): true, kindOf(new(Claim)): true}, map[uint8]bool{} // these leave no record
+	// these leave no record
+	kinds, tags := map[partition.Kind]bool{kindOf(new(Tick)): true, kindOf(new(Claim)): true}, map[uint8]bool{}
 	h := goldenMachine(t).hunt("h", 300)
 	for _, team := range h.teams.Values() {
 		for i := range team.journal.Len() {
@@ -203,7 +221,8 @@ func TestRegistriesAreCovered(t *testing.T) {
 		}
 	}
 	if len(kinds) != len(commands) || len(tags) != len(events) {
-		t.Errorf("goldenCommands covers %d of %d commands and %d of %d events", len(kinds), len(commands), len(tags), len(events))
+		t.Errorf("goldenCommands covers %d of %d commands and %d of %d events",
+			len(kinds), len(commands), len(tags), len(events))
 	}
 	if len(arbitraryCommands) != len(commands) {
 		t.Errorf("arbitraryCommands covers %d of %d commands", len(arbitraryCommands), len(commands))
@@ -215,7 +234,8 @@ func TestRegistriesAreCovered(t *testing.T) {
 		}
 	}
 	if len(generated) != len(commands) {
-		t.Errorf("the generator, and so the model or TestRewrites, covers %d of %d commands", len(generated), len(commands))
+		t.Errorf("the generator, and so the model or TestRewrites, covers %d of %d commands",
+			len(generated), len(commands))
 	}
 }
 

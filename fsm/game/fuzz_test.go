@@ -21,7 +21,9 @@ func FuzzDecode(f *testing.F) {
 	}
 	seed := bytes.Clone(b.Bytes())
 	b.Reset()
-	for _, c := range []*partition.Command{partition.Split(1, goldenMachine(f).Info().Range, fsm.Slots/2), partition.FinishSplit(1)} {
+	for _, c := range []*partition.Command{
+		partition.Split(1, goldenMachine(f).Info().Range, fsm.Slots/2), partition.FinishSplit(1),
+	} {
 		b.Add(epoch, c)
 		f.Add(bytes.Clone(b.Bytes()))
 	}

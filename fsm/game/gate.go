@@ -78,7 +78,9 @@ func (rev *revision) check(clues int) error {
 		}
 	}
 	for _, r := range rev.routes {
-		if !r.valid() || len(r.stops) == 0 || slices.ContainsFunc(r.stops, func(s stop) bool { return int(s.clue) >= clues }) {
+		if !r.valid() || len(r.stops) == 0 || slices.ContainsFunc(r.stops, func(s stop) bool {
+			return int(s.clue) >= clues
+		}) {
 			return fmt.Errorf("the past route of round %.64q is invalid", r.Round)
 		}
 	}
@@ -127,9 +129,11 @@ func (h *ruleset) compileRoute(rule RouteRule) route {
 	r := route{RouteRule: rule}
 	var finish []stop
 	for i := range h.rules.Clues {
-		c, n := &h.rules.Clues[i], uint16(h.numbers[i])
+		c := &h.rules.Clues[i]
+		n := uint16(h.numbers[i])
 		if c.Round == rule.Round && c.ID == h.rules.Finish {
-			finish, r.finish = []stop{{n, c.Closes}}, true
+			finish = []stop{{n, c.Closes}}
+			r.finish = true
 		} else if c.Round == rule.Round {
 			r.stops = append(r.stops, stop{n, c.Closes})
 		}
@@ -158,7 +162,8 @@ func (rev *revision) replacedBy(next *revision, now fsm.Time) revision {
 		var usesScore bool
 		g.cond.visit(func(c *Cond) { usesScore = usesScore || c.Op == MinScore })
 		if rescheduled || rerouted[g.round] || usesScore && rescored || !reflect.DeepEqual(g, unmatched[g.clue]) {
-			if past.gates = append(past.gates, *g); usesScore {
+			past.gates = append(past.gates, *g)
+			if usesScore {
 				past.scoring = rev.scoring
 			}
 			if g.round != "" && past.route(g.round) == nil {
@@ -179,7 +184,8 @@ func (rev *revision) replacedBy(next *revision, now fsm.Time) revision {
 // that they replace. previous is nil for a new or restored hunt. The cost does not
 // depend on the number of teams.
 func (h *hunt) installGates(previous *Rules, now fsm.Time) {
-	current, past := h.compileGates(), h.durable.revisions
+	current := h.compileGates()
+	past := h.durable.revisions
 	switch {
 	case previous == nil:
 	case previous.State == Draft || h.teams.Len() == 0: // no team has seen a clue
@@ -192,7 +198,8 @@ func (h *hunt) installGates(previous *Rules, now fsm.Time) {
 	if previous != nil && h.rules.Starts > now { // the hunt was postponed, so no past gate has opened
 		past = slices.Clone(past)
 		for i := range past {
-			past[i].starts, past[i].scoring.starts = h.rules.Starts, h.rules.Starts
+			past[i].starts = h.rules.Starts
+			past[i].scoring.starts = h.rules.Starts
 		}
 	}
 	h.durable.revisions = past
@@ -203,7 +210,8 @@ func (h *hunt) installGates(previous *Rules, now fsm.Time) {
 func newestRevisions(all []revision) []revision {
 	size := len(marshal(&all[len(all)-1]))
 	for i := len(all) - 2; i >= 0; i-- {
-		if size += len(marshal(&all[i])); size > maxRevisionBytes || len(all)-i > maxRevisions {
+		size += len(marshal(&all[i]))
+		if size > maxRevisionBytes || len(all)-i > maxRevisions {
 			return slices.Clone(all[i+1:])
 		}
 	}

@@ -32,7 +32,9 @@ type generatedHunt struct {
 }
 
 func newGenerator(pick func(int) int, hunts, teams, keys, lifetime int) *generator {
-	g := &generator{pick: pick, teams: teams, keys: keys, lifetime: lifetime, now: epoch, states: map[fsm.HuntID]*generatedHunt{}}
+	g := &generator{
+		pick: pick, teams: teams, keys: keys, lifetime: lifetime, now: epoch, states: map[fsm.HuntID]*generatedHunt{},
+	}
 	for i := range hunts {
 		id := fsm.HuntID("hunt-" + strconv.Itoa(i))
 		g.hunts = append(g.hunts, id)
@@ -69,13 +71,18 @@ func (g *generator) next() (fsm.Time, operation) {
 	case n < 250:
 		return now, g.clockCommand(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})
 	case n < 255:
-		return now, &SkipClue{Envelope: partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()}, Clue: g.clue()}
+		return now, &SkipClue{
+			Envelope: partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()}, Clue: g.clue(),
+		}
 	case n < 257:
 		return now, &Tick{Envelope: partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team()}}
 	case n >= 765 && n < 780:
-		return now, g.inboxCommand(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()}, uint32(g.pick(1+g.pick(30))))
+		return now, g.inboxCommand(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()},
+			uint32(g.pick(1+g.pick(30))))
 	case n < 262:
-		return now, g.rejudge(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()}, state.version)
+		return now, g.rejudge(partition.Envelope{
+			Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key(),
+		}, state.version)
 	case n < 780:
 		return now, g.submit(hunt, inc, state.version, now)
 	case n < 900:
@@ -123,7 +130,8 @@ func (g *generator) submit(hunt fsm.HuntID, inc fsm.Incarnation, version uint64,
 	answer := strconv.Itoa(g.pick(6))
 	c := &Submit{
 		Envelope: partition.Envelope{Hunt: hunt, Incarnation: inc, Version: version, Team: g.team(), Key: g.key()},
-		Clue:     g.clue(), Match: [...]Match{Wrong, Wrong, Wrong, Correct, Nudged}[g.pick(5)], Answer: answer, Digest: uint64(answer[0] / 2),
+		Clue:     g.clue(), Match: [...]Match{Wrong, Wrong, Wrong, Correct, Nudged}[g.pick(5)], Answer: answer,
+		Digest: uint64(answer[0] / 2),
 	}
 	if g.one(30) {
 		c.Version += uint64(g.pick(3)) - 1
@@ -185,7 +193,8 @@ func (g *generator) create(hunt fsm.HuntID, inc fsm.Incarnation) *CreateTeam {
 	team := g.team()
 	c := &CreateTeam{
 		Envelope: partition.Envelope{Hunt: hunt, Incarnation: inc, Team: team, Key: "make"},
-		Name:     fmt.Sprintf("Team %q", team), Division: [...]string{"", "", "north", "south"}[g.pick(4)], Public: g.one(10),
+		Name:     fmt.Sprintf("Team %q", team), Division: [...]string{"", "", "north", "south"}[g.pick(4)],
+		Public: g.one(10),
 	}
 	c.JoinCode = g.joinCode(c.Envelope)
 	c.Position = uint32(g.pick(9))
@@ -257,7 +266,9 @@ func (g *generator) rules() *Rules {
 			}
 		}
 		for i := range g.pick(3) {
-			c.Hints = append(c.Hints, HintRule{ID: strconv.Itoa(i), Cost: int64(g.pick(8)), Penalty: g.seconds(3), After: 100 * g.seconds(4)})
+			c.Hints = append(c.Hints, HintRule{
+				ID: strconv.Itoa(i), Cost: int64(g.pick(8)), Penalty: g.seconds(3), After: 100 * g.seconds(4),
+			})
 		}
 		r.Clues = append(r.Clues, c)
 	}

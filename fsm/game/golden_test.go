@@ -55,24 +55,35 @@ func goldenRules() *Rules {
 	return &Rules{
 		State: Open, Starts: epoch, Ends: epoch + 3_600_000_000, Unranked: true, Registration: true,
 		Ranking: []Criterion{ByFinish, BySolves, ByPoints, ByLastSolve}, Finish: "gate",
-		Clock:  ClockRule{Enabled: true, TeamStart: true, Limit: time.Hour, Grace: time.Minute, LatePoints: 2, LatePer: time.Second},
+		Clock: ClockRule{
+			Enabled: true, TeamStart: true, Limit: time.Hour, Grace: time.Minute, LatePoints: 2, LatePer: time.Second,
+		},
 		Pauses: fsm.Pauses{{From: epoch - 2, Until: epoch - 1}},
 		Routes: []RouteRule{{Round: "two", Open: 2, Spread: true}},
 		Clues: []ClueRule{
-			{ID: "start", Round: "one", Points: 10, Limit: 3, Hints: []HintRule{{"h1", 3, time.Minute, time.Microsecond}}},
-			{ID: "gate", Points: 1_000_000, Cooldown: Cooldown{1, time.Second, time.Minute, 150}, Unlock: Cond{Op: All, Of: []Cond{
-				{Op: Solved, Clue: 0},
-				{Op: Any, Of: []Cond{{Op: Solved, Clue: 0}, {Op: Always}}},
-				{Op: AtLeast, K: 1, Of: []Cond{{Op: Solved, Clue: 1}, {Op: Solved, Clue: 0}}},
-			}}},
-			{ID: "well", Round: "two", Closes: epoch + 60_000_000, Skip: &SkipRule{time.Microsecond, 2, time.Minute}, Unlock: Cond{Op: Any, Of: []Cond{
-				{Op: SinceStart, Delay: time.Second},
-				{Op: SinceSolve, Clue: 1, Delay: time.Minute},
-				{Op: SinceUnlock, Clue: 1, Delay: time.Hour},
-				{Op: AtTime, At: epoch + 9_000_000},
-				{Op: MinScore, K: 20},
-				{Op: MinSolves, K: 2},
-			}}},
+			{
+				ID: "start", Round: "one", Points: 10, Limit: 3,
+				Hints: []HintRule{{"h1", 3, time.Minute, time.Microsecond}},
+			},
+			{
+				ID: "gate", Points: 1_000_000,
+				Cooldown: Cooldown{1, time.Second, time.Minute, 150}, Unlock: Cond{Op: All, Of: []Cond{
+					{Op: Solved, Clue: 0},
+					{Op: Any, Of: []Cond{{Op: Solved, Clue: 0}, {Op: Always}}},
+					{Op: AtLeast, K: 1, Of: []Cond{{Op: Solved, Clue: 1}, {Op: Solved, Clue: 0}}},
+				}},
+			},
+			{
+				ID: "well", Round: "two", Closes: epoch + 60_000_000,
+				Skip: &SkipRule{time.Microsecond, 2, time.Minute}, Unlock: Cond{Op: Any, Of: []Cond{
+					{Op: SinceStart, Delay: time.Second},
+					{Op: SinceSolve, Clue: 1, Delay: time.Minute},
+					{Op: SinceUnlock, Clue: 1, Delay: time.Hour},
+					{Op: AtTime, At: epoch + 9_000_000},
+					{Op: MinScore, K: 20},
+					{Op: MinSolves, K: 2},
+				}},
+			},
 			{ID: "mill", Round: "two", Unlock: Cond{Op: Solved, Clue: 2}},
 		},
 	}
@@ -106,7 +117,12 @@ func goldenCommands(rules []byte) []timedOperation {
 	return []timedOperation{
 		{epoch, partition.Init(7, fsm.Range{First: 0, Last: fsm.Slots - 1}, 5)},
 		{epoch, partition.InstallHunt("h", 300, 2, rules)},
-		{epoch, &CreateTeam{Envelope: red("make"), Public: true, Name: "Röd", Kind: Normal, Division: "north", Position: 3, TimeLimit: time.Second}},
+		{
+			epoch, &CreateTeam{
+				Envelope: red("make"), Public: true, Name: "Röd", Kind: Normal, Division: "north", Position: 3,
+				TimeLimit: time.Second,
+			},
+		},
 		{epoch, &Start{Envelope: red("go"), Player: "ann"}},
 		{epoch + 1, &RotateToken{Envelope: red("turn"), JoinCode: "sealed 1"}},
 		{epoch + 1, &ReplaceJoinCode{Envelope: red("code"), JoinCode: "sealed 2"}},
@@ -116,7 +132,12 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, &SkipClue{Envelope: red("k1"), Clue: "well", Player: "bob"}},
 		{later, &right},
 		{later, &wrong},
-		{later, &Rejudge{Envelope: rejudge, Clue: "start", Mark: Mark{8, later}, Right: []RightGuess{{5, 1}}, Revoke: true, Wrong: []uint32{8}}},
+		{
+			later, &Rejudge{
+				Envelope: rejudge, Clue: "start", Mark: Mark{8, later}, Right: []RightGuess{{5, 1}}, Revoke: true,
+				Wrong: []uint32{8},
+			},
+		},
 		{later, &Adjust{Envelope: red("k1"), Kind: AdjustUnsolve, Clue: "start", Reason: "shared"}},
 		{later, &Adjust{Envelope: red("k2"), Kind: AdjustPoints, Value: -2, Reason: "late"}},
 		{later, &Undo{Envelope: red("k1"), ID: 1, Reason: "a mistake"}},
@@ -127,7 +148,12 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, &PatchTeam{Envelope: red(""), Kind: new(Normal), Status: new(Active)}},
 		{later, &Ask{Envelope: red("k1"), Clue: "start", Text: "Which door?", Player: "ann"}},
 		{later, &Claim{Envelope: red("k1"), Item: ItemRef{Seq: 16}, Judge: Judge{"t1", "Ada", true}, TakeOver: true}},
-		{later, &Decide{Envelope: red("k1"), Item: ItemRef{Seq: 16}, Action: ActionAnswer, Judge: Judge{"t1", "Ada", true}, Text: "The red one."}},
+		{
+			later, &Decide{
+				Envelope: red("k1"), Item: ItemRef{Seq: 16}, Action: ActionAnswer, Judge: Judge{"t1", "Ada", true},
+				Text: "The red one.",
+			},
+		},
 		{later, &ImportTeam{Envelope: other("blue", ""), JoinCode: "sealed 3", Excerpt: Excerpt{
 			Clues: []ExcerptClue{{ID: "former", Removed: true, Points: 4}},
 			Records: []ExcerptRecord{
@@ -187,11 +213,17 @@ func goldenValues(t testing.TB, m *machine) []Value {
 		&timeline[0], &HintResult{"start", "h1", 3, time.Minute, -3, epoch, true},
 		&Adjustment{1, AdjustTime, "start", 5, "late", epoch, -1, 2, true, true},
 		&SkipResult{"well", 2, time.Minute, -5, []fsm.ClueID{"mill"}, true},
-		&GuessPage{[]TeamGuesses{{"red", []RecordedGuess{{5, "start", "almost", Position{}, []fsm.ClueID{"start"}}}, Mark{8, epoch}}}, true},
+		&GuessPage{
+			[]TeamGuesses{
+				{"red", []RecordedGuess{{5, "start", "almost", Position{}, []fsm.ClueID{"start"}}}, Mark{8, epoch}},
+			}, true,
+		},
 		&FeedPage{[]FeedRow{{FeedPosition{epoch, "red", 5}, "Red", list[0]}}, &FeedPosition{epoch, "red", 4}},
 		&ClueChange{true, "red", "Red", "start", CompletionPartial, CompletionSolved, epoch, "almost", 10},
-		team, &list[0], new(m.Board("h", 300, "", nil, 10)), new(m.Stats("h", 300)), &Place{RankKey{-1, 2, 3, 4}, "red"},
-		&Valuation{epoch, []ClueValue{{"start", 7, []Bonus{{"red", 3}}}}}, &ClueSolves{"start", 2, []FirstSolve{{epoch, "red"}}}, &ScorePoint{epoch, -4},
+		team, &list[0], new(m.Board("h", 300, "", nil, 10)), new(m.Stats("h", 300)),
+		&Place{RankKey{-1, 2, 3, 4}, "red"},
+		&Valuation{epoch, []ClueValue{{"start", 7, []Bonus{{"red", 3}}}}},
+		&ClueSolves{"start", 2, []FirstSolve{{epoch, "red"}}}, &ScorePoint{epoch, -4},
 	}
 }
 
@@ -212,7 +244,9 @@ func TestGolden(t *testing.T) {
 		for _, v := range goldenValues(t, m) {
 			Write(&w, v)
 		}
-		for name, now := range map[string][]byte{"entry": b.Bytes(), "snapshot": snapshot(t, m.Freeze()), "answers": w.B} {
+		for name, now := range map[string][]byte{
+			"entry": b.Bytes(), "snapshot": snapshot(t, m.Freeze()), "answers": w.B,
+		} {
 			if want := golden(t, version, name, now); version == goldenVersion && !bytes.Equal(now, want) {
 				t.Errorf("%s is encoded as %x", name, now)
 			}

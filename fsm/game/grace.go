@@ -26,7 +26,8 @@ func (h *ruleset) acceptClaim(t *team, clue fsm.ClueID, claimed, at, now fsm.Tim
 	var closes fsm.Time
 	if i, ok := h.index[clue]; ok {
 		if unlocked := h.unlockedAt(t, i); unlocked <= now {
-			claimed, closes = max(claimed, unlocked), h.rules.Clues[i].Closes
+			claimed = max(claimed, unlocked)
+			closes = h.rules.Clues[i].Closes
 		}
 	}
 	if h.inGrace(h.limitAt(t), claimed, at) || h.inGrace(h.rules.Ends, claimed, at) || h.inGrace(closes, claimed, at) {

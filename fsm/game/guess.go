@@ -26,7 +26,8 @@ type Position struct {
 }
 
 func (p *Position) code(c *codec) {
-	if boolean(c, &p.Valid); p.Valid {
+	boolean(c, &p.Valid)
+	if p.Valid {
 		signed(c, &p.Lat)
 		signed(c, &p.Lon)
 		unsigned(c, &p.Accuracy)
@@ -66,7 +67,8 @@ func (d *details) isPhoto() bool { return d.media != "" || d.photoErased }
 
 func (d *details) code(c *codec) {
 	present := *d != details{}
-	if boolean(c, &present); !present {
+	boolean(c, &present)
+	if !present {
 		return
 	}
 	d.position.code(c)
@@ -163,10 +165,12 @@ func (cmd *Submit) decideUnknownCode(h *hunt, t *team, e *submitted) *fsm.Error 
 		return cmd.rejection()
 	}
 	cooldown := &h.rules.CodeCooldown
-	e.clue, e.verdict = noClue, VerdictIncorrect
+	e.clue = noClue
+	e.verdict = VerdictIncorrect
 	e.position = Position{} // the leader has kept it only if the Target uses it
 	if repeated, _ := cmd.repeats(h, t, noClue); cooldown.enabled() && !cmd.imported() && !repeated {
-		e.strike, e.wait = true, cooldown.wait(t.codeStrikes+1)
+		e.strike = true
+		e.wait = cooldown.wait(t.codeStrikes + 1)
 	}
 	return nil
 }
@@ -187,7 +191,8 @@ func (cmd *Submit) checkCodeCooldown(h *hunt, t *team, now fsm.Time) *fsm.Error 
 // accept returns the verdict of a guess that matched an answer of an unsolved clue.
 // e.found counts the parts that were found before it.
 func (cmd *Submit) accept(h *hunt, t *team, rule *ClueRule, p progress, e *submitted) Verdict {
-	if cmd.Media != "" && t.sentPhoto(&h.scratch.guesses, p.clue, cmd.Digest) { // or a revoked photo could be sent again
+	// Without this check, a revoked photo could be sent again.
+	if cmd.Media != "" && t.sentPhoto(&h.scratch.guesses, p.clue, cmd.Digest) {
 		return VerdictDuplicate
 	}
 	if cmd.Match == Pending {
@@ -241,11 +246,13 @@ const maxAcceptedText = 256
 // viewGuesses adds the team's parts, accepted guesses and pending photo to v.
 func (t *team) viewGuesses(v *Clue, rule *ClueRule, p progress) {
 	v.Pending = p.pending != 0 && !p.solved
-	v.Found, v.Needed = rule.Parts.found(p), rule.Parts.Needed
+	v.Found = rule.Parts.found(p)
+	v.Needed = rule.Parts.Needed
 	show := func(seq uint32) {
 		e := find[*submitted](mustDecode(t.journal.At(int(seq - 1))))
 		v.Accepted = append(v.Accepted, Guess{
-			Answer: abbreviateTo(e.answer, maxAcceptedText), Position: e.position, Media: e.media, Player: abbreviate(e.player),
+			Answer: abbreviateTo(e.answer, maxAcceptedText), Position: e.position, Media: e.media,
+			Player: abbreviate(e.player),
 		})
 	}
 	seen := map[uint32]bool{}
@@ -266,5 +273,6 @@ func (p *progress) restoreGuesses(was progress) {
 	accepted := slices.Concat(was.accepted.list(), p.accepted.list())
 	slices.SortStableFunc(accepted, acceptance.compare)
 	accepted = slices.CompactFunc(accepted, func(a, b acceptance) bool { return a.seq == b.seq })
-	p.accepted, p.pending = acceptancesOf(accepted), max(p.pending, was.pending)
+	p.accepted = acceptancesOf(accepted)
+	p.pending = max(p.pending, was.pending)
 }

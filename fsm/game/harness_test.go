@@ -197,7 +197,10 @@ func populated(t testing.TB, teams, submissions int) *machine {
 func tenClues() *Rules {
 	r := &Rules{Ranking: []Criterion{ByPoints, ByLastSolve}}
 	for i := range 10 {
-		r.Clues = append(r.Clues, ClueRule{ID: fsm.ClueID(fmt.Sprintf("clue-%d", i)), Points: 10, Skip: &SkipRule{Cost: 1}, Hints: []HintRule{{ID: "h", Cost: 1}}})
+		r.Clues = append(r.Clues, ClueRule{
+			ID: fsm.ClueID(fmt.Sprintf("clue-%d", i)), Points: 10, Skip: &SkipRule{Cost: 1},
+			Hints: []HintRule{{ID: "h", Cost: 1}},
+		})
 	}
 	return r
 }

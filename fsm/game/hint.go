@@ -87,7 +87,8 @@ func (cmd *TakeHint) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error)
 	if err != nil {
 		return record{}, err
 	}
-	rule, p := findHint(h.rules.Clues[i].Hints, cmd.Hint), t.progress(h.numbers[i])
+	rule := findHint(h.rules.Clues[i].Hints, cmd.Hint)
+	p := t.progress(h.numbers[i])
 	switch {
 	case rule == nil:
 		return record{}, fsm.Errorf(fsm.NotFound, "clue %s has no hint %.64q", cmd.Clue, cmd.Hint)
@@ -107,7 +108,8 @@ func (cmd *TakeHint) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error)
 	}
 	e := &hintTaken{clue: p.clue, hint: rule.ID, player: cmd.Player}
 	if h.ranked(t, now) {
-		e.cost, e.penalty = offer.Cost, offer.Penalty
+		e.cost = offer.Cost
+		e.penalty = offer.Penalty
 	}
 	return newRecord(now, e), nil
 }
@@ -120,7 +122,8 @@ func (cmd *TakeHint) matches(h *hunt, rec *record) bool {
 func (cmd *TakeHint) result(_ *hunt, _ *team, rec *record) Value {
 	r := &HintResult{Clue: cmd.Clue, Hint: cmd.Hint, Score: rec.score, At: rec.at, Replayed: rec.replayed}
 	if e := find[*hintTaken](rec); e != nil {
-		r.Cost, r.Penalty = e.cost, e.penalty
+		r.Cost = e.cost
+		r.Penalty = e.penalty
 	}
 	return r
 }
@@ -182,8 +185,11 @@ func (e *hintTaken) fold(h *hunt, t *team, at fsm.Time) error {
 }
 
 func (e *hintTaken) describe(h *hunt, _ *team, entry *Entry) {
-	entry.Type, entry.Detail, entry.Clue = "hint", e.hint, h.clueID(e.clue)
-	entry.Player, entry.Penalty = abbreviate(e.player), e.penalty
+	entry.Type = "hint"
+	entry.Detail = e.hint
+	entry.Clue = h.clueID(e.clue)
+	entry.Player = abbreviate(e.player)
+	entry.Penalty = e.penalty
 }
 
 type hintKey struct {
@@ -221,7 +227,8 @@ func (h *ruleset) offerHint(clue *ClueRule, p progress, rule *HintRule, unlocked
 	}
 	offer := Hint{ID: rule.ID, AvailableAt: h.estimate(unlockedAt, rule.After, now)}
 	if !r.ended(now) {
-		offer.Cost, offer.Penalty = rule.Cost, rule.Penalty
+		offer.Cost = rule.Cost
+		offer.Penalty = rule.Penalty
 		return offer
 	}
 	if !r.Unranked {

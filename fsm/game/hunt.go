@@ -114,7 +114,9 @@ func NewHunt(state []byte) (partition.Hunt, error) {
 
 func emptyHunt() *hunt {
 	h := &hunt{ruleset: ruleset{number: map[fsm.ClueID]uint32{}}, teams: btree.NewMap[fsm.TeamID, *team](0)}
-	h.deleted, h.joinCodes, h.inbox = new(btree.Map[fsm.TeamID, *deleted]), newJoinIndex(), newInbox()
+	h.deleted = new(btree.Map[fsm.TeamID, *deleted])
+	h.joinCodes = newJoinIndex()
+	h.inbox = newInbox()
 	return h
 }
 
@@ -130,7 +132,8 @@ func (h *hunt) State() []byte {
 type stateOf struct{ *hunt }
 
 func (s stateOf) code(c *codec) {
-	if s.durable.code(c); len(c.r.B) > 0 {
+	s.durable.code(c)
+	if len(c.r.B) > 0 {
 		s.claims.code(c)
 	}
 }
@@ -152,7 +155,8 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 	for _, id := range added {
 		id = fsm.ClueID(strings.Clone(string(id)))
 		h.number[id] = uint32(len(h.durable.dict))
-		h.durable.dict, h.durable.kept = append(h.durable.dict, id), append(h.durable.kept, 0)
+		h.durable.dict = append(h.durable.dict, id)
+		h.durable.kept = append(h.durable.kept, 0)
 	}
 	before := h.ruleset
 	if h.rules != nil && h.rules.State == Draft && rules.State != Draft {
@@ -163,7 +167,8 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 	} else if h.durable.closed == 0 {
 		h.durable.closed = now
 	}
-	h.version, h.rules = version, rules
+	h.version = version
+	h.rules = rules
 	h.indexRules()
 	h.installGates(before.rules, now)
 	h.encoded = marshal(&h.durable)
@@ -192,7 +197,8 @@ func (h *ruleset) indexRules() {
 	h.numbers = make([]uint32, len(clues))
 	h.index = make(map[fsm.ClueID]int, len(clues))
 	for i := range clues {
-		h.index[clues[i].ID], h.numbers[i] = i, h.number[clues[i].ID]
+		h.index[clues[i].ID] = i
+		h.numbers[i] = h.number[clues[i].ID]
 		h.durable.kept[h.numbers[i]] = clues[i].Points - clues[i].MaxDecay
 	}
 	h.finishClue = noClue

@@ -62,7 +62,8 @@ func TestRealHunt(t *testing.T) {
 	}
 	for i, row := range page.Rows {
 		rank := m.Better(doc.ID, 1, row.Place) + 1
-		if strconv.Itoa(rank) != want[i][0] || string(row.Team) != want[i][1] || strconv.Itoa(int(row.Solves)) != want[i][2] {
+		if strconv.Itoa(rank) != want[i][0] || string(row.Team) != want[i][1] ||
+			strconv.Itoa(int(row.Solves)) != want[i][2] {
 			t.Errorf("row %d is %d %s with %d, want %v", i, rank, row.Team, row.Solves, want[i])
 		}
 	}

@@ -133,7 +133,9 @@ func TestManyAcceptedGuessesAreCheap(t *testing.T) {
 	budget := stepBudget(&x.Excerpt)
 	within(t, budget, "the queries", func() { readEverything(m, fsm.HuntRef{ID: "h", Incarnation: 1}, "a") })
 	within(t, budget, "a decision", func() {
-		cmd := &Decide{Envelope: to("a", "k"), Item: ItemRef{Seq: 2}, Action: ActionReject, Judge: Judge{Token: "j", Name: "J"}}
+		cmd := &Decide{
+			Envelope: to("a", "k"), Item: ItemRef{Seq: 2}, Action: ActionReject, Judge: Judge{Token: "j", Name: "J"},
+		}
 		if err := applyOne(t, m, cmd).Err; err != nil {
 			t.Fatal(err)
 		}

@@ -179,14 +179,16 @@ func (x *inbox) update(t *team) {
 		it := &t.items[i]
 		key := ItemKey{Kind: it.kind, Time: it.at, Team: t.id, Seq: it.seq}
 		if t.itemState(it) != ItemOpen {
-			key.Closed, key.Time = true, -max(it.at, it.decidedAt)
+			key.Closed = true
+			key.Time = -max(it.at, it.decidedAt)
 		}
 		if key == it.indexed {
 			continue
 		}
 		x.delete(it.indexed)
 		x.keys.Set(key)
-		if it.indexed = key; !key.Closed {
+		it.indexed = key
+		if !key.Closed {
 			x.open[key.Kind]++
 		}
 	}
@@ -217,7 +219,9 @@ func (h *hunt) verifyInbox(restored *hunt) error {
 		}
 		rebuilt.update(&copied)
 	}
-	if got, want := h.inbox.keys.Items(), rebuilt.keys.Items(); !slices.Equal(got, want) || h.inbox.open != rebuilt.open {
+	got := h.inbox.keys.Items()
+	want := rebuilt.keys.Items()
+	if !slices.Equal(got, want) || h.inbox.open != rebuilt.open {
 		return fmt.Errorf("the inbox is %v with %v open, rebuilt %v with %v", got, h.inbox.open, want, rebuilt.open)
 	}
 	if !slices.Equal(h.claims, restored.claims) {

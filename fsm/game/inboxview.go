@@ -49,18 +49,27 @@ func (v *Item) code(c *codec) {
 }
 
 func (h *hunt) viewItem(t *team, it *item, now fsm.Time) *Item {
-	v := &Item{Key: it.indexed, Epoch: t.epoch, State: t.itemState(it), TeamName: t.name, Clue: h.clueID(it.clue), At: it.at, Counted: it.counted}
+	v := &Item{
+		Key: it.indexed, Epoch: t.epoch, State: t.itemState(it), TeamName: t.name, Clue: h.clueID(it.clue), At: it.at,
+		Counted: it.counted,
+	}
 	switch e := t.record(it.seq).events[0].(type) {
 	case *asked:
-		v.Player, v.Text = e.player, e.text
+		v.Player = e.player
+		v.Text = e.text
 	case *submitted:
-		v.Player, v.Media = e.player, e.media
+		v.Player = e.player
+		v.Media = e.media
 	}
 	if it.outcome != ItemOpen {
 		e := find[*decided](t.record(it.decision))
-		v.Judge, v.DecidedAt, v.Reply, v.Bonus = e.judge, it.decidedAt, e.text, e.bonus
+		v.Judge = e.judge
+		v.DecidedAt = it.decidedAt
+		v.Reply = e.text
+		v.Bonus = e.bonus
 	} else if c := h.claimOn(t, it, now); c != nil {
-		v.Judge, v.ClaimedUntil = c.judge, c.expires
+		v.Judge = c.judge
+		v.ClaimedUntil = c.expires
 	}
 	return v
 }
@@ -122,7 +131,8 @@ func (x *inbox) scan(kind ItemKind, query InboxQuery) (keys []ItemKey) {
 	if query.After != nil {
 		from = *query.After
 	}
-	from.Closed, from.Kind = query.Closed, kind
+	from.Closed = query.Closed
+	from.Kind = kind
 	x.keys.Ascend(from, func(key ItemKey) bool {
 		if key.Closed != from.Closed || key.Kind != kind || len(keys) == query.Limit {
 			return false

@@ -35,7 +35,8 @@ func ParseJoinCode(s string) (code JoinCode, ok bool) {
 			r -= 'a' - 'A'
 		}
 		switch r {
-		case ' ', '\t', '\r', '\n', '\u00a0', '-', '\u2010', '\u2011', '\u2013', '\u2014': // phones replace hyphens with dashes
+		// Phones replace hyphens with dashes.
+		case ' ', '\t', '\r', '\n', '\u00a0', '-', '\u2010', '\u2011', '\u2013', '\u2014':
 			continue
 		case 'O':
 			r = '0'
@@ -43,7 +44,8 @@ func ParseJoinCode(s string) (code JoinCode, ok bool) {
 			r = '1'
 		}
 		digit := strings.IndexRune(joinAlphabet, r)
-		if n++; digit < 0 || n > joinCodeLength {
+		n++
+		if digit < 0 || n > joinCodeLength {
 			return 0, false
 		}
 		code = code<<5 | JoinCode(digit)

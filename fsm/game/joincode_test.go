@@ -16,12 +16,15 @@ func TestParseJoinCode(t *testing.T) {
 			t.Errorf("%q is %s, %v", typed, code, ok)
 		}
 	}
-	for _, typed := range []string{"", "01AB-CDEF-XYZ", "01AB-CDEF-XYZ12", "01AB-CDEF-XYZU", "01AB-CDEF-XYZé", "01AB_CDEF_XYZ1"} {
+	for _, typed := range []string{
+		"", "01AB-CDEF-XYZ", "01AB-CDEF-XYZ12", "01AB-CDEF-XYZU", "01AB-CDEF-XYZé", "01AB_CDEF_XYZ1",
+	} {
 		if code, ok := ParseJoinCode(typed); ok {
 			t.Errorf("%q is accepted as %s", typed, code)
 		}
 	}
-	if code := NewJoinCode("h", "red", ^uint64(0)); code.Slot() != fsm.SlotOf("h", "red") || !strings.HasSuffix(code.String(), "-ZZZZ-ZZZZ") {
+	code := NewJoinCode("h", "red", ^uint64(0))
+	if code.Slot() != fsm.SlotOf("h", "red") || !strings.HasSuffix(code.String(), "-ZZZZ-ZZZZ") {
 		t.Errorf("%s has slot %d", code, code.Slot())
 	}
 }

@@ -44,7 +44,8 @@ func (h *ruleset) latePoints(t *team, score int64, solves *progressTable) int64 
 
 // settle sets the score that t will have once rec is folded.
 func (h *ruleset) settle(t *team, rec *record) {
-	if rec.score = t.score + rec.points(); max(rec.at, t.lastEvent) <= h.lateAfter(t) {
+	rec.score = t.score + rec.points()
+	if max(rec.at, t.lastEvent) <= h.lateAfter(t) {
 		return
 	}
 	after := ledger{h: h, t: t, solves: t.clues.clone()}

@@ -73,7 +73,8 @@ func (l *ledger) seek(n uint32) {
 		if l.valuer != nil {
 			own = l.valuer.value(l.t, never)
 		}
-		l.score, l.solves = own.score, own.clues.clone()
+		l.score = own.score
+		l.solves = own.clues.clone()
 		l.settle()
 		return
 	}
@@ -91,14 +92,17 @@ func (l *ledger) seek(n uint32) {
 
 // post applies the next record, and sets its effect in its entry.
 func (l *ledger) post(rec *record, entry *Entry) {
-	score, late := l.score-l.late, l.late
+	score := l.score - l.late
+	late := l.late
 	for _, e := range rec.events {
 		l.apply(e, rec.at)
 	}
-	if entry.Score = score; rec.changesScore() {
+	entry.Score = score
+	if rec.changesScore() {
 		entry.Score = l.settle()
 	}
-	entry.Points, entry.LatePoints = entry.Score-score, l.late-late
+	entry.Points = entry.Score - score
+	entry.LatePoints = l.late - late
 	if (find[*hintTaken](rec) != nil || find[*skipped](rec) != nil) && !l.h.scoring.during(l.t, 0, rec.at) {
 		entry.Penalty = 0
 	}
@@ -124,7 +128,8 @@ func (q Reader) Scores(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, limi
 	}
 	l := newLedger(h, t, q.valuer(h))
 	if l.valuer != nil {
-		l.cutoff, l.t = q.valuation.Cutoff, l.valuer.public(t)
+		l.cutoff = q.valuation.Cutoff
+		l.t = l.valuer.public(t)
 	}
 	var points []ScorePoint
 	var last int64
@@ -141,7 +146,8 @@ func (q Reader) Scores(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, limi
 			continue
 		}
 		if score := l.settle(); score != last {
-			points, last = append(points, ScorePoint{s.effective, score}), score
+			points = append(points, ScorePoint{s.effective, score})
+			last = score
 		}
 	}
 	if len(points) <= limit {
@@ -164,7 +170,8 @@ type step struct {
 // takes effect at that guess, but not before the previous change of the same clue.
 func (t *team) steps() []step {
 	changes := t.marked(markScore, nil)
-	steps, latest := make([]step, len(changes)), map[uint32]fsm.Time{}
+	steps := make([]step, len(changes))
+	latest := map[uint32]fsm.Time{}
 	for n, seq := range changes {
 		rec := t.record(seq)
 		steps[n] = step{rec, rec.at}

@@ -57,7 +57,9 @@ func TestFieldLimits(t *testing.T) {
 	}
 	for i, c := range []operation{
 		&CreateTeam{Envelope: to("new", "k"), Kind: Test + 1},
-		&CreateTeam{Envelope: partition.Envelope{Hunt: "h", Incarnation: 1, Team: "new", Key: long(partition.MaxKey + 1)}},
+		&CreateTeam{
+			Envelope: partition.Envelope{Hunt: "h", Incarnation: 1, Team: "new", Key: long(partition.MaxKey + 1)},
+		},
 		&PatchTeam{Envelope: to(benchTeam(0), ""), Kind: new(Test + 1)},
 		&PatchTeam{Envelope: to(benchTeam(0), ""), Status: new(Disqualified + 1)},
 		partition.InstallHunt("h", 1, 2, []byte{rulesVersion, 0xff}),
@@ -92,7 +94,8 @@ func TestFullHistory(t *testing.T) {
 	}
 	g := m.hunt("h", 1)
 	team, _ := g.teams.Get(benchTeam(0))
-	if r.Err == nil || r.Err.Kind != fsm.AttemptsExhausted || team.size() > MaxHistory+2*MaxAnswer || team.size() < MaxHistory {
+	if r.Err == nil || r.Err.Kind != fsm.AttemptsExhausted || team.size() > MaxHistory+2*MaxAnswer ||
+		team.size() < MaxHistory {
 		t.Errorf("a history of %d bytes: %+v", team.size(), r)
 	}
 	restored(t, m)
@@ -181,7 +184,8 @@ func TestRulesBomb(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, encoded := range map[string][]byte{
-		"bomb": bomb.Bytes(), "tail": append(tenClues().Encode(), 0), "too long": append([]byte{rulesVersion}, make([]byte, partition.MaxRules)...),
+		"bomb": bomb.Bytes(), "tail": append(tenClues().Encode(), 0),
+		"too long": append([]byte{rulesVersion}, make([]byte, partition.MaxRules)...),
 	} {
 		if _, err := DecodeRules(encoded); !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%s: %v", name, err)
@@ -196,8 +200,15 @@ func TestOpenQuota(t *testing.T) {
 	for name, fill := range map[string]func(*Submit){
 		"long wrong answers":  func(c *Submit) { c.Answer = long },
 		"short wrong answers": func(c *Submit) { c.Answer = "x" },
-		"nudges":              func(c *Submit) { c.Match, c.Answer, c.Reply = Nudged, long, long[:MaxReply] },
-		"duplicates":          func(c *Submit) { c.Digest, c.Player = 1, long[:MaxName] },
+		"nudges": func(c *Submit) {
+			c.Match = Nudged
+			c.Answer = long
+			c.Reply = long[:MaxReply]
+		},
+		"duplicates": func(c *Submit) {
+			c.Digest = 1
+			c.Player = long[:MaxName]
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := populated(t, 0, 0)
@@ -211,8 +222,11 @@ func TestOpenQuota(t *testing.T) {
 			submit := func(team fsm.TeamID, generation uint32, edit func(*Submit)) *fsm.Error {
 				n++
 				c := &Submit{
-					Envelope: partition.Envelope{Hunt: hunt.Hunt, Incarnation: hunt.Incarnation, Version: 2, Team: team, Generation: generation, Key: fmt.Sprint(n)},
-					Clue:     rules.Clues[0].ID, Digest: uint64(n),
+					Envelope: partition.Envelope{
+						Hunt: hunt.Hunt, Incarnation: hunt.Incarnation, Version: 2, Team: team, Generation: generation,
+						Key: fmt.Sprint(n),
+					},
+					Clue: rules.Clues[0].ID, Digest: uint64(n),
 				}
 				edit(c)
 				return applyOne(t, m, c).Err
@@ -230,13 +244,16 @@ func TestOpenQuota(t *testing.T) {
 				t.Errorf("the team stored %d bytes; the quota is %d", got, OpenQuota)
 			}
 			// A rejection must not reveal the verdict.
-			if err := submit("greedy", 1, func(c *Submit) { c.Match = Correct }); err == nil || err.Kind != fsm.AttemptsExhausted {
+			if err := submit("greedy", 1, func(c *Submit) { c.Match = Correct }); err == nil ||
+				err.Kind != fsm.AttemptsExhausted {
 				t.Errorf("correct answer beyond the quota: %v", err)
 			}
 			if err := submit("honest", 1, fill); err != nil {
 				t.Errorf("other team: %v", err)
 			}
-			applyOne(t, m, &RotateToken{Envelope: partition.Envelope{Hunt: hunt.Hunt, Incarnation: hunt.Incarnation, Team: "greedy"}})
+			applyOne(t, m, &RotateToken{
+				Envelope: partition.Envelope{Hunt: hunt.Hunt, Incarnation: hunt.Incarnation, Team: "greedy"},
+			})
 			if err := submit("greedy", 2, fill); err != nil {
 				t.Errorf("with a new token: %v", err)
 			}

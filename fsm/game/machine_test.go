@@ -44,7 +44,8 @@ func TestModel(t *testing.T) {
 			}
 			for i, c := range cmds {
 				if want := naive.apply(c.Now, decode(&c.Command)); !same(results[i], want) {
-					t.Fatalf("%T %+v:\n got %s want %s", decode(&c.Command), decode(&c.Command), describe(&results[i]), describe(&want))
+					t.Fatalf("%T %+v:\n got %s want %s",
+						decode(&c.Command), decode(&c.Command), describe(&results[i]), describe(&want))
 				}
 			}
 			if rapid.IntRange(0, 3).Draw(t, "freeze") == 0 {
@@ -73,7 +74,8 @@ func TestModelLongHistories(t *testing.T) {
 			if !same(got, want) {
 				t.Fatalf("seed %d, %T %+v:\n got %s want %s", seed, op, op, describe(&got), describe(&want))
 			}
-			if countOutcomes(outcomes, []outcome{got}); n%50 == 0 {
+			countOutcomes(outcomes, []outcome{got})
+			if n%50 == 0 {
 				compareQueries(t, m, naive)
 			}
 		}
@@ -131,7 +133,8 @@ func compareTeam(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, team *mode
 	want, timeline := h.viewAt(team, *h.now), h.timeline(team)
 	h.listClues(team, &want)
 	for _, after := range []int{0, 1, len(timeline) * 3 / 4} {
-		if got, err := m.Timeline(id, h.inc, team.ID, uint32(after), len(timeline)); err != nil || !slices.Equal(got, timeline[after:]) {
+		got, err := m.Timeline(id, h.inc, team.ID, uint32(after), len(timeline))
+		if err != nil || !slices.Equal(got, timeline[after:]) {
 			t.Fatalf("timeline %+v, %v, want %+v", got, err, timeline[after:])
 		}
 	}
@@ -140,7 +143,8 @@ func compareTeam(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, team *mode
 	}
 	history := slices.Clone(team.subs)
 	slices.Reverse(history)
-	if got, err := m.Submissions(id, h.inc, team.ID, 0, len(history)+1); err != nil || !reflect.DeepEqual(got, history) && len(got)+len(history) > 0 {
+	got, err := m.Submissions(id, h.inc, team.ID, 0, len(history)+1)
+	if err != nil || !reflect.DeepEqual(got, history) && len(got)+len(history) > 0 {
 		t.Fatalf("history %+v, %v, want %+v", got, err, history)
 	}
 }
@@ -159,7 +163,8 @@ func compareBoard(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, division 
 					better++
 				}
 			}
-			if got.Total != want.Total || got.AsOf != want.AsOf || got.Before != at || got.Better != better || !slices.Equal(got.Rows, rows) {
+			if got.Total != want.Total || got.AsOf != want.AsOf || got.Before != at || got.Better != better ||
+				!slices.Equal(got.Rows, rows) {
 				t.Fatalf("division %q after %v: %+v, want %+v", division, after, got, rows)
 			}
 			if len(rows) == 0 {
@@ -225,7 +230,8 @@ func TestSameBytes(t *testing.T) {
 		}
 		countOutcomes(outcomes, ra)
 		if outcomes["checkpoint"] > 0 && n >= hashed*commands/20 {
-			if hashed++; a.Freeze().Hash() != b.Freeze().Hash() {
+			hashed++
+			if a.Freeze().Hash() != b.Freeze().Hash() {
 				t.Fatalf("seed %d: the hashes differ after %d commands", seed, n)
 			}
 		}

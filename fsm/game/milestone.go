@@ -108,9 +108,12 @@ func (t *team) indexMilestone(rec *record) {
 // The cursors' ranges must be disjoint. Following Next yields each milestone once, on any replica
 // and across splits, except that imported ones may be dated before the cursor.
 func (q Reader) Milestones(id fsm.HuntID, inc fsm.Incarnation, cursors []RangeCursor, limit int) (pages []Milestones) {
-	owned, now := q.m.Info().Range, q.m.HuntTime(id)
+	owned := q.m.Info().Range
+	now := q.m.HuntTime(id)
 	for _, c := range cursors {
-		if first, last := max(c.Slots.First, owned.First), min(c.Slots.Last, owned.Last); first <= last {
+		first := max(c.Slots.First, owned.First)
+		last := min(c.Slots.Last, owned.Last)
+		if first <= last {
 			pages = append(pages, Milestones{Slots: fsm.Range{First: first, Last: last}, Next: c.After})
 		}
 	}
@@ -143,7 +146,8 @@ func (q Reader) Milestones(id fsm.HuntID, inc fsm.Incarnation, cursors []RangeCu
 // and now, and sets Waiting. It visits every team once.
 func (h *hunt) findMilestones(hunt fsm.HuntID, pages []Milestones, now fsm.Time, limit int) [][]Cursor {
 	found := make([][]Cursor, len(pages))
-	worst := slices.Repeat([]Cursor{{At: never}}, len(pages)) // a milestone that follows it cannot be among the first limit
+	// A milestone that follows it cannot be among the first limit.
+	worst := slices.Repeat([]Cursor{{At: never}}, len(pages))
 	oldest := slices.MinFunc(pages, func(a, b Milestones) int { return a.Next.Compare(b.Next) }).Next
 	var seqs []uint32
 	h.teams.Scan(func(id fsm.TeamID, t *team) bool {
@@ -188,10 +192,13 @@ func (h *hunt) describeMilestone(k Cursor) Milestone {
 	rec := mustDecode(t.journal.At(int(k.Seq - 1)))
 	m := Milestone{Cursor: k, Name: t.name, Test: t.kind == Test}
 	if it := t.item(k.Seq); it != nil {
-		m.Clue, m.Item, m.ItemID = h.clueID(it.clue), it.kind.String(), t.itemID(it.seq)
+		m.Clue = h.clueID(it.clue)
+		m.Item = it.kind.String()
+		m.ItemID = t.itemID(it.seq)
 	}
 	if e := find[*solved](rec); e != nil {
-		m.Clue, m.SolvedAt = h.clueID(e.clue), rec.at-e.age
+		m.Clue = h.clueID(e.clue)
+		m.SolvedAt = rec.at - e.age
 		m.Finish = m.Clue == h.rules.Finish
 	}
 	return m

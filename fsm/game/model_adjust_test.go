@@ -71,7 +71,8 @@ func (t *modelTeam) nextAttempt(rule *ClueRule, pauses fsm.Pauses) fsm.Time {
 	n, last, d := uint32(0), fsm.Time(0), rule.Cooldown
 	for _, s := range t.strikes {
 		if s.clue == rule.ID {
-			if last = s.at; s.resetBy == nil || s.resetBy.Undone {
+			last = s.at
+			if s.resetBy == nil || s.resetBy.Undone {
 				n++
 			}
 		}
@@ -103,7 +104,8 @@ func (t *modelTeam) record(e Entry) (points int64) {
 // playedAfter reports whether the team has an event of play later than at.
 func (t *modelTeam) playedAfter(at fsm.Time) bool {
 	return slices.ContainsFunc(t.timeline, func(e Entry) bool {
-		return (e.Detail != "" || e.Item != "" && e.Type != "question" || e.Type == "started" || e.Type == "skip") && at < e.At
+		return (e.Detail != "" || e.Item != "" && e.Type != "question" || e.Type == "started" ||
+			e.Type == "skip") && at < e.At
 	})
 }
 
@@ -123,7 +125,9 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) Clue {
 	t.viewGuesses(&c, rule)
 	useless := h.viewSkip(t, rule, &c, now)
 	for _, r := range rule.Hints {
-		hint := Hint{ID: r.ID, Cost: r.Cost, Penalty: r.Penalty, AvailableAt: timer(h.resumed(now), c.UnlockedAt, r.After)}
+		hint := Hint{
+			ID: r.ID, Cost: r.Cost, Penalty: r.Penalty, AvailableAt: timer(h.resumed(now), c.UnlockedAt, r.After),
+		}
 		if useless || h.over(now) {
 			hint = Hint{ID: r.ID, AvailableAt: min(now, c.UnlockedAt)}
 		}
@@ -133,7 +137,9 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) Clue {
 				hint.AvailableAt = max(hint.AvailableAt, graceEnd)
 			}
 		}
-		hint.Taken = slices.ContainsFunc(t.hints, func(taken HintResult) bool { return taken.Clue == rule.ID && taken.Hint == r.ID })
+		hint.Taken = slices.ContainsFunc(t.hints, func(taken HintResult) bool {
+			return taken.Clue == rule.ID && taken.Hint == r.ID
+		})
 		c.Hints = append(c.Hints, hint)
 	}
 	return c
@@ -229,7 +235,8 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 		return rejected(fsm.NotFound)
 	case c.Kind == AdjustAttempts && h.rules.Clues[i].Limit == 0:
 		return rejected(fsm.Conflict)
-	case c.Kind == AdjustSolve && solve != nil, c.Kind == AdjustUnsolve && solve == nil && len(t.guessesOf(c.Clue)) == 0:
+	case c.Kind == AdjustSolve && solve != nil,
+		c.Kind == AdjustUnsolve && solve == nil && len(t.guessesOf(c.Clue)) == 0:
 		return rejected(fsm.Conflict)
 	case c.Kind == AdjustSolve:
 		t.solved[c.Clue] = &modelSolve{At: now, practice: t.Kind == Test, by: a.ID}
@@ -272,9 +279,11 @@ func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {
 }
 
 func (h *modelHunt) adjusted(t *modelTeam, entryType string, a Adjustment, recorded bool) outcome {
-	if a.Score = h.score(t); recorded {
+	a.Score = h.score(t)
+	if recorded {
 		a.Points = t.record(Entry{
-			At: a.At, Type: entryType, Detail: a.Kind.String(), Clue: a.Clue, Text: a.Reason, Adjustment: a.ID, Value: a.Value,
+			At: a.At, Type: entryType, Detail: a.Kind.String(), Clue: a.Clue, Text: a.Reason, Adjustment: a.ID,
+			Value: a.Value,
 		})
 	}
 	return outcome{Adjustment: &a}

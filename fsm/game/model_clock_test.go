@@ -234,11 +234,13 @@ func (g *generator) addClock(r *Rules) {
 	if g.one(3) { // a pause that this partition did not install
 		g.pauses = g.pauses.Begin(g.now - micros(g.seconds(30)))
 	}
-	if g.pauses = g.pauses.End(g.now); r.State == Paused {
+	g.pauses = g.pauses.End(g.now)
+	if r.State == Paused {
 		g.pauses = g.pauses.Begin(g.now)
 	}
 	g.pauses = g.pauses[max(len(g.pauses)-8, 0):]
-	if r.Pauses = g.pauses; !g.one(3) {
+	r.Pauses = g.pauses
+	if !g.one(3) {
 		return
 	}
 	r.Clock = ClockRule{Enabled: true, TeamStart: g.one(3), Limit: g.seconds(200), Grace: g.seconds(100)}
@@ -271,7 +273,8 @@ func countClockOutcomes(outcomes map[string]int, r *outcome) {
 		outcomes["in grace"]++
 	}
 	if r.Team != nil {
-		if outcomes["clock "+r.Team.Clock.State.String()]++; r.Team.LatePoints > 0 {
+		outcomes["clock "+r.Team.Clock.State.String()]++
+		if r.Team.LatePoints > 0 {
 			outcomes["late points"]++
 		}
 	}

@@ -43,7 +43,10 @@ func (t *modelTeam) accept(c *Submit, rule *ClueRule) (verdict Verdict, reply st
 			return VerdictDuplicate, ""
 		}
 	}
-	g := &modelGuess{Guess: Guess{c.Answer, c.Position, c.Media, c.Player}, clue: rule.ID, pending: c.Match == Pending, seq: uint32(len(t.timeline) + 1)}
+	g := &modelGuess{
+		Guess: Guess{c.Answer, c.Position, c.Media, c.Player}, clue: rule.ID, pending: c.Match == Pending,
+		seq: uint32(len(t.timeline) + 1),
+	}
 	if g.pending {
 		t.guesses = append(t.guesses, g)
 		return VerdictPending, ""
@@ -56,8 +59,10 @@ func (t *modelTeam) accept(c *Submit, rule *ClueRule) (verdict Verdict, reply st
 	if isNew {
 		found = append(found, g.part)
 	}
-	if verdict = VerdictCorrect; len(found) < int(rule.Parts.Needed) {
-		if verdict = VerdictPartial; !isNew {
+	verdict = VerdictCorrect
+	if len(found) < int(rule.Parts.Needed) {
+		verdict = VerdictPartial
+		if !isNew {
 			return VerdictDuplicate, c.Reply
 		}
 	}
@@ -118,7 +123,10 @@ func (h *modelHunt) unknownCode(t *modelTeam, c *Submit, at fsm.Time) outcome {
 		t.strikes = append(t.strikes, modelStrike{at: at})
 		s.NextAttemptAt = t.nextAttempt(h.codeRule(), nil)
 	}
-	t.record(Entry{At: at, Type: "submission", Detail: "incorrect", Text: c.Answer, Player: c.Player, Media: c.Media, ClaimedAt: s.ClaimedAt})
+	t.record(Entry{
+		At: at, Type: "submission", Detail: "incorrect", Text: c.Answer, Player: c.Player, Media: c.Media,
+		ClaimedAt: s.ClaimedAt,
+	})
 	s.Score, s.Solves = h.score(t), t.solves()
 	t.subs, t.sent = append(t.subs, s), append(t.sent, c)
 	return outcome{Submission: &s}
@@ -129,7 +137,8 @@ func (g *generator) vary(c *Submit) {
 	c.Part = uint32(g.pick(4))
 	switch g.pick(12) {
 	case 0, 1:
-		if c.Target, c.Clue = c.Clue, ""; g.one(3) {
+		c.Target, c.Clue = c.Clue, ""
+		if g.one(3) {
 			c.Target, c.Match = "", [...]Match{Wrong, Wrong, Malformed}[g.pick(3)]
 		}
 	case 2, 4:

@@ -28,7 +28,10 @@ func (t *modelTeam) addPhoto(s *Submission) {
 		g := t.guesses[n-1]
 		g.solve = modelSolve{At: s.At, practice: t.Kind == Test, claimed: s.ClaimedAt}
 		if s.Media != "" {
-			item := Item{Key: ItemKey{Kind: KindPhoto, Team: t.ID, Seq: seq}, Clue: s.Clue, At: s.At, Player: s.Player, Media: s.Media, Counted: !g.pending}
+			item := Item{
+				Key: ItemKey{Kind: KindPhoto, Team: t.ID, Seq: seq}, Clue: s.Clue, At: s.At, Player: s.Player,
+				Media: s.Media, Counted: !g.pending,
+			}
 			t.items = append(t.items, &modelItem{Item: item, guess: *g})
 			t.timeline[seq-1].Item = ItemRef{Seq: seq}.ID(t.ID)
 		}
@@ -46,13 +49,16 @@ func (t *modelTeam) pending(clue fsm.ClueID) (seq uint32) {
 }
 
 func (t *modelTeam) counts(it *modelItem) bool {
-	return slices.ContainsFunc(t.guessesOf(it.Clue), func(g *modelGuess) bool { return g.seq == it.Key.Seq && !g.pending })
+	return slices.ContainsFunc(t.guessesOf(it.Clue), func(g *modelGuess) bool {
+		return g.seq == it.Key.Seq && !g.pending
+	})
 }
 
 func (t *modelTeam) viewItem(it *modelItem, now fsm.Time) Item {
 	v := it.Item
 	v.TeamName, v.Key.Time = t.Name, v.At
-	waits := v.Key.Kind == KindQuestion || v.Counted && t.counts(it) || !v.Counted && t.pending(v.Clue) == v.Key.Seq && t.solved[v.Clue] == nil
+	waits := v.Key.Kind == KindQuestion || v.Counted && t.counts(it) ||
+		!v.Counted && t.pending(v.Clue) == v.Key.Seq && t.solved[v.Clue] == nil
 	if v.State == ItemOpen && (!waits || t.Status == Disqualified) {
 		v.State = ItemObsolete
 	}
@@ -112,7 +118,9 @@ func (t *modelTeam) item(seq uint32) *modelItem {
 
 func (h *modelHunt) ask(t *modelTeam, now fsm.Time, c *Ask) (*modelItem, fsm.Kind) {
 	i := slices.IndexFunc(h.rules.Clues, func(rule ClueRule) bool { return rule.ID == c.Clue })
-	open := slices.DeleteFunc(slices.Clone(t.items), func(it *modelItem) bool { return it.Key.Kind != KindQuestion || it.State != ItemOpen })
+	open := slices.DeleteFunc(slices.Clone(t.items), func(it *modelItem) bool {
+		return it.Key.Kind != KindQuestion || it.State != ItemOpen
+	})
 	switch {
 	case t.Status == Disqualified:
 		return nil, fsm.Forbidden
@@ -125,7 +133,9 @@ func (h *modelHunt) ask(t *modelTeam, now fsm.Time, c *Ask) (*modelItem, fsm.Kin
 	}
 	seq := uint32(len(t.timeline) + 1)
 	t.record(Entry{At: now, Type: "question", Item: ItemRef{Seq: seq}.ID(t.ID), Clue: c.Clue, Text: c.Text})
-	t.items = append(t.items, &modelItem{Item: Item{Key: ItemKey{Team: t.ID, Seq: seq}, Clue: c.Clue, At: now, Text: c.Text}})
+	t.items = append(t.items, &modelItem{
+		Item: Item{Key: ItemKey{Team: t.ID, Seq: seq}, Clue: c.Clue, At: now, Text: c.Text},
+	})
 	return t.items[len(t.items)-1], 0
 }
 
@@ -162,29 +172,38 @@ func (h *modelHunt) decide(t *modelTeam, now fsm.Time, c *Decide) (*modelItem, f
 	}
 	v, photo, reopens := t.viewItem(it, now), it.Key.Kind == KindPhoto, c.Action == ActionReopen
 	rule := &ClueRule{ID: it.Clue}
-	if i := slices.IndexFunc(h.rules.Clues, func(rule ClueRule) bool { return rule.ID == it.Clue }); i >= 0 && it.Counted {
+	i := slices.IndexFunc(h.rules.Clues, func(rule ClueRule) bool { return rule.ID == it.Clue })
+	if i >= 0 && it.Counted {
 		rule = &h.rules.Clues[i]
 	}
 	switch {
 	case c.Action == ActionAnswer && photo, c.Action == ActionAccept && !photo:
 		return nil, fsm.Invalid
-	case !reopens && (v.State != ItemOpen || v.ClaimedUntil != 0 && v.Judge.Token != c.Judge.Token), reopens && v.DecidedAt == 0:
+	case !reopens && (v.State != ItemOpen || v.ClaimedUntil != 0 && v.Judge.Token != c.Judge.Token),
+		reopens && v.DecidedAt == 0:
 		return nil, fsm.Conflict
 	case reopens && v.Judge.Token != c.Judge.Token && !c.Judge.Organizer:
 		return nil, fsm.Forbidden
 	case reopens && it.decisions >= MaxDecisions:
 		return nil, fsm.TooLarge
-	case reopens && v.State == ItemRejected && (t.pending(it.Clue) != 0 || t.solved[it.Clue] != nil && rule.Parts.Needed == 0):
+	case reopens && v.State == ItemRejected &&
+		(t.pending(it.Clue) != 0 || t.solved[it.Clue] != nil && rule.Parts.Needed == 0):
 		return nil, fsm.Conflict
 	}
 	it.decisions++
-	it.State = map[Action]ItemState{ActionAnswer: ItemAnswered, ActionAccept: ItemAccepted, ActionReject: ItemDismissed}[c.Action]
+	it.State = map[Action]ItemState{
+		ActionAnswer: ItemAnswered, ActionAccept: ItemAccepted, ActionReject: ItemDismissed,
+	}[c.Action]
 	if photo && c.Action == ActionReject {
 		it.State = ItemRejected
 	}
 	it.Judge, it.ClaimedUntil, it.DecidedAt, it.Reply, it.Bonus = c.Judge, 0, now, c.Text, c.Bonus
-	entry := Entry{At: now, Type: fmt.Sprint(it.Key.Kind, "_", it.State), Item: c.Item.ID(t.ID), Clue: it.Clue, Text: c.Text, Media: it.Media}
-	if entry.Value = c.Bonus; reopens {
+	entry := Entry{
+		At: now, Type: fmt.Sprint(it.Key.Kind, "_", it.State), Item: c.Item.ID(t.ID), Clue: it.Clue, Text: c.Text,
+		Media: it.Media,
+	}
+	entry.Value = c.Bonus
+	if reopens {
 		it.Judge, it.DecidedAt, it.Reply = Judge{}, 0, ""
 		entry.Type, entry.Value = fmt.Sprint(it.Key.Kind, "_reopened"), -v.Bonus
 	}
@@ -230,7 +249,9 @@ func (t *modelTeam) review(it *modelItem, rule *ClueRule) {
 
 // compareInbox reads each list in pages of two items.
 func compareInbox(t rapid.TB, m *machine, ref fsm.HuntRef, h *modelHunt) {
-	for _, q := range []InboxQuery{{}, {Closed: true}, {Kind: new(KindPhoto)}, {Closed: true, Kind: new(KindQuestion)}} {
+	for _, q := range []InboxQuery{
+		{}, {Closed: true}, {Kind: new(KindPhoto)}, {Closed: true, Kind: new(KindQuestion)},
+	} {
 		var want, got []Item
 		open := 0
 		for _, team := range h.teams {
@@ -250,7 +271,8 @@ func compareInbox(t rapid.TB, m *machine, ref fsm.HuntRef, h *modelHunt) {
 		slices.SortFunc(want, func(a, b Item) int { return a.Key.Compare(b.Key) })
 		for q.Limit = 2; ; q.After = &got[len(got)-1].Key {
 			page := m.Inbox(ref, q)
-			if got = append(got, page.Items...); page.Open != open {
+			got = append(got, page.Items...)
+			if page.Open != open {
 				t.Fatalf("%d items are open, want %d", page.Open, open)
 			}
 			if len(page.Items) < q.Limit {
@@ -275,7 +297,10 @@ func (g *generator) inboxCommand(e partition.Envelope, item uint32) Command {
 	case 1:
 		return &Claim{Envelope: e, Item: ItemRef{Seq: item}, Judge: judge, Release: g.one(3), TakeOver: g.one(4)}
 	}
-	c := &Decide{Envelope: e, Item: ItemRef{Seq: item}, Judge: judge, Action: Action(min(g.pick(5), int(ActionReopen))), Text: "well"}
+	c := &Decide{
+		Envelope: e, Item: ItemRef{Seq: item}, Judge: judge,
+		Action: Action(min(g.pick(5), int(ActionReopen))), Text: "well",
+	}
 	if c.Action == ActionAccept {
 		c.Bonus = int64(g.pick(3))
 	}
@@ -313,7 +338,8 @@ func TestModelInbox(t *testing.T) {
 	}
 	for _, name := range []string{
 		"answered counted=false", "dismissed counted=false", "accepted counted=false", "accepted counted=true",
-		"rejected counted=false", "rejected counted=true", "open counted=false", "open counted=true", "obsolete counted=false",
+		"rejected counted=false", "rejected counted=true", "open counted=false", "open counted=true",
+		"obsolete counted=false",
 	} {
 		if n := seen["*game.Decide "+name]; n < 3 {
 			t.Errorf("the histories have only %d decisions %q", n, name)

@@ -53,7 +53,9 @@ func (t *modelTeam) scan(g *generator, c *Rejudge) {
 
 // submissionAt returns the index in t.subs of the submission at a position of the timeline.
 func (t *modelTeam) submissionAt(seq uint32) int {
-	return len(slices.DeleteFunc(slices.Clone(t.timeline[:seq]), func(e Entry) bool { return e.Type != "submission" })) - 1
+	return len(slices.DeleteFunc(slices.Clone(t.timeline[:seq]), func(e Entry) bool {
+		return e.Type != "submission"
+	})) - 1
 }
 
 // counting returns the part of each guess that counts for a clue, by position.
@@ -70,10 +72,12 @@ func (h *modelHunt) counting(t *modelTeam, c *Rejudge, clue int) map[uint32]uint
 	for _, g := range c.Right {
 		s := t.subs[t.submissionAt(g.Seq)]
 		unsolvedLater := slices.ContainsFunc(t.timeline[g.Seq:], func(e Entry) bool {
-			return e.Type == "adjustment" && e.Detail == "unsolve" && e.Clue == c.Clue && !t.adjustments[e.Adjustment-1].Undone
+			return e.Type == "adjustment" && e.Detail == "unsolve" && e.Clue == c.Clue &&
+				!t.adjustments[e.Adjustment-1].Undone
 		})
 		locked := s.Clue != c.Clue && h.unlockedAt(t, clue) > s.At
-		if !unsolvedLater && !locked && h.meets(rule.Closes, s.ClaimedAt, s.At) || slices.ContainsFunc(had, func(a *modelGuess) bool { return a.seq == g.Seq }) {
+		if !unsolvedLater && !locked && h.meets(rule.Closes, s.ClaimedAt, s.At) ||
+			slices.ContainsFunc(had, func(a *modelGuess) bool { return a.seq == g.Seq }) {
 			parts[g.Seq] = g.Part
 		}
 	}
@@ -92,7 +96,9 @@ func (t *modelTeam) playAgain(rule *ClueRule, parts map[uint32]uint32) (guesses 
 		missing = slices.DeleteFunc(missing, func(id uint32) bool { return id == part })
 		s := t.subs[i]
 		solve = &modelSolve{At: s.At, practice: t.practiced[seq], claimed: s.ClaimedAt}
-		guesses = append(guesses, &modelGuess{Guess: Guess{s.Answer, s.Position, s.Media, s.Player}, clue: rule.ID, part: part, seq: seq, solve: *solve})
+		guesses = append(guesses, &modelGuess{
+			Guess: Guess{s.Answer, s.Position, s.Media, s.Player}, clue: rule.ID, part: part, seq: seq, solve: *solve,
+		})
 		if whole || len(guesses) == int(rule.Parts.Needed) {
 			return guesses, solve
 		}
@@ -150,7 +156,8 @@ func (h *modelHunt) rejudge(now fsm.Time, c *Rejudge) outcome {
 	case old != nil && solve != nil && old.At == solve.At,
 		protected && (solve == nil || solve.At > old.At),
 		protected && solve.by == 0 && old.Ranked && !t.valuedSolve(c.Clue, *solve, h.current()).Ranked,
-		old == nil && solve == nil && slices.Equal(slices.Sorted(slices.Values(parts)), slices.Sorted(slices.Values(t.foundParts(rule)))):
+		old == nil && solve == nil &&
+			slices.Equal(slices.Sorted(slices.Values(parts)), slices.Sorted(slices.Values(t.foundParts(rule)))):
 		return outcome{Change: &ClueChange{}}
 	case c.Revoke && slices.ContainsFunc(t.timeline[c.Mark.Seq:], func(e Entry) bool {
 		return e.Clue == c.Clue && (e.Detail == "already_solved" || e.Detail == "duplicate")
@@ -160,11 +167,16 @@ func (h *modelHunt) rejudge(now fsm.Time, c *Rejudge) outcome {
 	return t.recordRejudge(now, c.Key, rule, guesses, solve)
 }
 
-func (t *modelTeam) recordRejudge(now fsm.Time, key string, rule *ClueRule, guesses []*modelGuess, solve *modelSolve) outcome {
+func (t *modelTeam) recordRejudge(
+	now fsm.Time, key string, rule *ClueRule, guesses []*modelGuess, solve *modelSolve,
+) outcome {
 	change := &ClueChange{Changed: true, Team: t.ID, Name: t.Name, Clue: rule.ID, Before: t.completion(rule)}
 	replaced := t.guessesOf(rule.ID)
-	t.guesses = slices.DeleteFunc(t.guesses, func(g *modelGuess) bool { return !g.pending && g.Media == "" && slices.Contains(replaced, g) })
-	t.guesses = append(t.guesses, slices.DeleteFunc(slices.Clone(guesses), func(g *modelGuess) bool { return g.Media != "" })...)
+	t.guesses = slices.DeleteFunc(t.guesses, func(g *modelGuess) bool {
+		return !g.pending && g.Media == "" && slices.Contains(replaced, g)
+	})
+	t.guesses = append(t.guesses,
+		slices.DeleteFunc(slices.Clone(guesses), func(g *modelGuess) bool { return g.Media != "" })...)
 	slices.SortStableFunc(t.guesses, func(a, b *modelGuess) int { return int(a.seq) - int(b.seq) })
 	entry := Entry{At: now, Type: "rejudged", Clue: rule.ID, Before: change.Before.String()}
 	if n := len(guesses); n > 0 && (solve == nil || solve.by == 0) {
@@ -205,7 +217,8 @@ func TestModelRejudges(t *testing.T) {
 			return got
 		}
 		for n := 1; n <= 800; n++ {
-			if run(gen.next()); n%50 == 0 {
+			run(gen.next())
+			if n%50 == 0 {
 				compareQueries(t, m, naive)
 			}
 			ref, id := fsm.HuntRef{ID: gen.hunts[0]}, gen.team()
@@ -214,7 +227,9 @@ func TestModelRejudges(t *testing.T) {
 				continue
 			}
 			ref.Incarnation = h.inc
-			c := gen.rejudge(partition.Envelope{Hunt: ref.ID, Incarnation: h.inc, Team: id, Key: fmt.Sprint("rejudge-", n)}, h.version)
+			c := gen.rejudge(partition.Envelope{
+				Hunt: ref.ID, Incarnation: h.inc, Team: id, Key: fmt.Sprint("rejudge-", n),
+			}, h.version)
 			h.teams[id].scan(gen, c)
 			preview, _ := m.PreviewRejudges(ref, []TeamRejudges{{id, []Rejudge{*c}}})
 			got := run(naive.now, c)
@@ -222,10 +237,12 @@ func TestModelRejudges(t *testing.T) {
 				outcomes[got.Err.Kind.String()]++
 				continue
 			}
-			if got.Change.Changed != (len(preview) > 0) || len(preview) > 0 && !reflect.DeepEqual(preview[0], *got.Change) {
+			if got.Change.Changed != (len(preview) > 0) ||
+				len(preview) > 0 && !reflect.DeepEqual(preview[0], *got.Change) {
 				t.Fatalf("seed %d: the preview is %+v, but the change %+v", seed, preview, got.Change)
 			}
-			if c.Key += " again"; len(preview) == 1 {
+			c.Key += " again"
+			if len(preview) == 1 {
 				outcomes[got.Change.Before.String()+" to "+got.Change.After.String()]++
 				if again := run(naive.now, c); again.Err != nil || again.Change.Changed {
 					t.Fatalf("seed %d: repeating %+v: %s", seed, c, describe(&again))

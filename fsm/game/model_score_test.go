@@ -19,7 +19,10 @@ type modelAccount struct {
 }
 
 func (t *modelTeam) account() modelAccount {
-	a := modelAccount{maps.Clone(t.solved), slices.Concat(t.hints, t.bonuses), t.sum(AdjustPoints, ""), time.Duration(t.sum(AdjustTime, ""))}
+	a := modelAccount{
+		maps.Clone(t.solved), slices.Concat(t.hints, t.bonuses), t.sum(AdjustPoints, ""),
+		time.Duration(t.sum(AdjustTime, "")),
+	}
 	for clue, skip := range t.skips {
 		a.charges = append(a.charges, HintResult{Clue: clue, At: skip.at, Cost: skip.Cost, Penalty: skip.Penalty})
 	}
@@ -47,7 +50,9 @@ func (t *modelTeam) valued(a modelAccount, v modelVersion) modelAccount {
 		solved[id] = t.valuedSolve(id, *s, v)
 	}
 	a.solved = solved
-	a.charges = slices.DeleteFunc(slices.Clone(a.charges), func(c HintResult) bool { return !t.within(v.Rules, 0, c.At) })
+	a.charges = slices.DeleteFunc(slices.Clone(a.charges), func(c HintResult) bool {
+		return !t.within(v.Rules, 0, c.At)
+	})
 	return a
 }
 
@@ -117,7 +122,9 @@ func (h *modelHunt) timeline(t *modelTeam) []Entry {
 }
 
 func (h *modelHunt) stats() Stats {
-	competing := slices.DeleteFunc(h.sorted(), func(t *modelTeam) bool { return t.Kind != Normal || t.Status != Active })
+	competing := slices.DeleteFunc(h.sorted(), func(t *modelTeam) bool {
+		return t.Kind != Normal || t.Status != Active
+	})
 	s := Stats{Registered: len(h.teams), Teams: len(competing)}
 	var ids []fsm.ClueID
 	for _, c := range h.rules.Clues {
@@ -133,7 +140,8 @@ func (h *modelHunt) stats() Stats {
 		for _, t := range competing {
 			c.Attempts += int(t.attempts(id))
 			if solve := t.solve(id); solve != nil {
-				if c.Solved++; solve.Ranked {
+				c.Solved++
+				if solve.Ranked {
 					c.Ranked++
 				}
 				if solve.Ranked && (c.FirstTeam == "" || solve.At < c.FirstSolve) {

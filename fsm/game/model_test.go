@@ -101,7 +101,9 @@ func (w *model) apply(now fsm.Time, op operation) outcome {
 		})
 	case *Ask, *Claim, *Decide:
 		e := op.Header()
-		return w.enter(e.Hunt, e.Incarnation, e.Team, func(h *modelHunt) outcome { return h.inboxCommand(w.now, op.(Command)) })
+		return w.enter(e.Hunt, e.Incarnation, e.Team, func(h *modelHunt) outcome {
+			return h.inboxCommand(w.now, op.(Command))
+		})
 	case *Rejudge:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.rejudge(w.now, c) })
 	case *Tick:
@@ -208,9 +210,13 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 		return rejected(fsm.HuntOver)
 	}
 	h.teams[c.Team] = &modelTeam{
-		Team: Team{ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1, StartsAt: c.StartsAt, TimeLimit: c.TimeLimit},
+		Team: Team{
+			ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1,
+			StartsAt: c.StartsAt, TimeLimit: c.TimeLimit,
+		},
 		hunt: h, position: c.Position, skips: map[fsm.ClueID]*modelSkip{},
-		createKey: c.Key, rotations: map[string]uint32{}, keyTimes: map[string]fsm.Time{}, codes: map[string]SealedCode{},
+		createKey: c.Key, rotations: map[string]uint32{}, keyTimes: map[string]fsm.Time{},
+		codes:  map[string]SealedCode{},
 		solved: map[fsm.ClueID]*modelSolve{}, requests: map[string]modelRequest{}, modelRejudges: newModelRejudges(),
 	}
 	h.teams[c.Team].record(Entry{At: now, Type: "registered"})
@@ -276,7 +282,8 @@ func (h *modelHunt) submit(now fsm.Time, c *Submit) outcome {
 	}
 	for i, s := range t.subs {
 		if s.Key == c.Key {
-			if t.sent[i].Clue != c.Clue || s.Answer != c.Answer || s.Position.Valid && c.Position.Valid && s.Position != c.Position || s.Media != c.Media {
+			if t.sent[i].Clue != c.Clue || s.Answer != c.Answer ||
+				s.Position.Valid && c.Position.Valid && s.Position != c.Position || s.Media != c.Media {
 				return rejected(fsm.KeyReused)
 			}
 			s.Replayed = true
@@ -370,7 +377,10 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *ClueRule
 			s.NextAttemptAt = t.nextAttempt(rule, nil)
 		}
 	}
-	t.record(Entry{At: at, Type: "submission", Detail: s.Verdict.String(), Clue: s.Clue, Text: c.Answer, Player: c.Player, Media: c.Media, ClaimedAt: s.ClaimedAt})
+	t.record(Entry{
+		At: at, Type: "submission", Detail: s.Verdict.String(), Clue: s.Clue, Text: c.Answer, Player: c.Player,
+		Media: c.Media, ClaimedAt: s.ClaimedAt,
+	})
 	t.addPhoto(&s)
 	s.Found, s.Needed = uint32(len(t.foundParts(rule))), rule.Parts.Needed
 	t.subs, t.sent = append(t.subs, s), append(t.sent, c)
@@ -434,7 +444,8 @@ func (h *modelHunt) view(t *modelTeam) Team {
 		v.Listed = v.Solves > 0 || v.Score != 0
 		for i, by := range h.rules.Ranking {
 			v.Rank[i] = map[Criterion]int64{
-				ByPoints: -v.Score, BySolves: -int64(v.Solves), ByFinish: orLast(v.FinishedAt), ByLastSolve: orLast(v.LastSolve),
+				ByPoints: -v.Score, BySolves: -int64(v.Solves), ByFinish: orLast(v.FinishedAt),
+				ByLastSolve: orLast(v.LastSolve),
 				ByLastScore: orLast(lastScore), ByElapsed: elapsedKey,
 			}[by]
 		}

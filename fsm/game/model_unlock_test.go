@@ -41,7 +41,8 @@ func (h *modelHunt) addVersion(rules *Rules, now fsm.Time) {
 	}
 	h.versions[len(h.versions)-1].until = now
 	for i, v := range h.versions {
-		if postponed := *v.Rules; rules.Starts > now {
+		postponed := *v.Rules
+		if rules.Starts > now {
 			postponed.Starts, h.versions[i].Rules = rules.Starts, &postponed
 		}
 	}
@@ -199,7 +200,8 @@ func (h *modelHunt) routeOrder(t *modelTeam, r *Rules, round string) []int {
 	row := cmp.Or(t.position, uint32(xxhash.Sum64String(string(t.ID)))+1) - 1
 	var design []fsm.ClueID
 	for _, v := range h.versions {
-		if first, last := roundOf(v.Rules, round); v.until >= t.Created && routeOf(v.Rules, round).Spread && len(first)+len(last) > 0 {
+		first, last := roundOf(v.Rules, round)
+		if v.until >= t.Created && routeOf(v.Rules, round).Spread && len(first)+len(last) > 0 {
 			for _, i := range williams(len(first), row) {
 				design = append(design, v.Clues[first[i]].ID)
 			}
@@ -236,11 +238,13 @@ func (h *modelHunt) listClues(t *modelTeam, view *Team) {
 			i, taken[rule.Round] = order[taken[rule.Round]], taken[rule.Round]+1
 			view.Route = append(view.Route, h.rules.Clues[i].ID)
 		}
-		if changes = append(changes, h.unlockedAt(t, i)); !h.open(t, i) {
+		changes = append(changes, h.unlockedAt(t, i))
+		if !h.open(t, i) {
 			continue
 		}
 		c := h.clue(t, i, *h.now)
-		if view.Clues = append(view.Clues, c); c.ClosesAt != 0 && t.done(c.ID) == never {
+		view.Clues = append(view.Clues, c)
+		if c.ClosesAt != 0 && t.done(c.ID) == never {
 			changes = append(changes, c.ClosesAt, timer(h.rules.Pauses, c.ClosesAt, h.rules.Clock.Grace))
 		}
 	}
@@ -266,7 +270,9 @@ type modelSkip struct {
 func (h *modelHunt) skip(t *modelTeam, now fsm.Time, c *SkipClue) outcome {
 	r := h.rules
 	i := slices.IndexFunc(r.Clues, func(rule ClueRule) bool { return rule.ID == c.Clue })
-	byState := map[State]fsm.Kind{Open: h.clockRejection(t, 0, now), Draft: fsm.HuntNotOpen, Paused: fsm.HuntPaused, Closed: fsm.HuntOver}[r.State]
+	byState := map[State]fsm.Kind{
+		Open: h.clockRejection(t, 0, now), Draft: fsm.HuntNotOpen, Paused: fsm.HuntPaused, Closed: fsm.HuntOver,
+	}[r.State]
 	switch {
 	case t.Status == Disqualified:
 		return rejected(fsm.Forbidden)
@@ -327,7 +333,10 @@ func TestModelUnlocks(t *testing.T) {
 				state.version++
 				op = partition.InstallHunt(id, state.inc, state.version, gen.rules().Encode())
 			case gen.one(4):
-				op = &SkipClue{Envelope: partition.Envelope{Hunt: id, Incarnation: state.inc, Team: gen.team(), Key: gen.key()}, Clue: gen.clue()}
+				op = &SkipClue{
+					Envelope: partition.Envelope{Hunt: id, Incarnation: state.inc, Team: gen.team(), Key: gen.key()},
+					Clue:     gen.clue(),
+				}
 			}
 			got, want := applyAt(t, m, now, op), naive.apply(now, op)
 			if !same(got, want) {
@@ -385,8 +394,13 @@ func (g *generator) addRoutes(r *Rules) {
 		}
 	}
 	if last := g.lastRules; last != nil && g.one(2) {
-		r.Starts, r.Clock, r.Finish, r.Routes, r.Clues = last.Starts, last.Clock, last.Finish, last.Routes, slices.Clone(last.Clues)
-		if c := &r.Clues[g.pick(len(r.Clues))]; g.one(2) {
+		r.Starts = last.Starts
+		r.Clock = last.Clock
+		r.Finish = last.Finish
+		r.Routes = last.Routes
+		r.Clues = slices.Clone(last.Clues)
+		c := &r.Clues[g.pick(len(r.Clues))]
+		if g.one(2) {
 			c.Unlock = g.cond(len(r.Clues), 1)
 		} else if g.one(2) {
 			c.Points, c.MaxDecay = int64(g.pick(6)*5), 0

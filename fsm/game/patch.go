@@ -113,7 +113,9 @@ func (e *patched) fold(h *hunt, t *team, at fsm.Time) error {
 		h.countTeam(t, -1)
 	}
 	if e.startsAt != nil {
-		t.startsAt, t.startedAt, t.correctedAt = *e.startsAt, 0, at
+		t.startsAt = *e.startsAt
+		t.startedAt = 0
+		t.correctedAt = at
 		h.revalue(t)
 	}
 	return nil

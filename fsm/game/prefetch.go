@@ -25,7 +25,8 @@ func prefetched[T any](seq iter.Seq[T], load func(group []T) int) iter.Seq[T] {
 			return true
 		}
 		for v := range seq {
-			if group = append(group, v); len(group) == cap(group) && !flush() {
+			group = append(group, v)
+			if len(group) == cap(group) && !flush() {
 				return
 			}
 		}
@@ -43,10 +44,13 @@ func (h *hunt) allTeams() iter.Seq[*team] {
 	teams := func(yield func(*team) bool) { h.teams.Scan(func(_ fsm.TeamID, t *team) bool { return yield(t) }) }
 	return prefetched(teams, func(group []*team) (sum int) {
 		for _, t := range group { // a field of each cache line
-			sum += t.clues.len() + int(t.lastEvent) + int(t.generation) + len(t.division) + len(t.charges) + len(t.corrections)
+			sum += t.clues.len() + int(t.lastEvent) + int(t.generation) + len(t.division) + len(t.charges) +
+				len(t.corrections)
 		}
 		for _, t := range group {
-			if rows, n := t.clues.rows, t.clues.len(); n > 0 {
+			rows := t.clues.rows
+			n := t.clues.len()
+			if n > 0 {
 				sum += int(rows[0].clue) + int(rows[n/3].clue) + int(rows[2*n/3].clue) + int(rows[n-1].clue)
 			}
 		}

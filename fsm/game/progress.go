@@ -45,7 +45,8 @@ type rareProgress struct {
 
 // recorded returns p without what is derived from the rules, for a copy that outlasts them.
 func (p progress) recorded() progress {
-	p.ranked, p.award = false, 0
+	p.ranked = false
+	p.award = 0
 	return p
 }
 
@@ -73,12 +74,17 @@ const (
 
 // row returns p's stored form.
 func (p *progress) row() progressRow {
-	r := progressRow{solvedAt: p.solvedAt, award: int32(p.award), clue: uint16(p.clue), solved: p.solved, ranked: p.ranked, adjusted: p.solvedBy != 0}
+	r := progressRow{
+		solvedAt: p.solvedAt, award: int32(p.award), clue: uint16(p.clue), solved: p.solved, ranked: p.ranked,
+		adjusted: p.solvedBy != 0,
+	}
 	r.overflows = p.rareProgress != rareProgress{} || p.accepted.several != nil || p.accepted.single.part != 0 ||
 		max(p.attempts, p.strikes) > math.MaxUint8 || max(p.lastStrike, p.accepted.single.seq) > math.MaxUint16
 	if !r.overflows {
-		r.attempts, r.strikes = uint8(p.attempts), uint8(p.strikes)
-		r.lastStrike, r.accepted = uint16(p.lastStrike), uint16(p.accepted.single.seq)
+		r.attempts = uint8(p.attempts)
+		r.strikes = uint8(p.strikes)
+		r.lastStrike = uint16(p.lastStrike)
+		r.accepted = uint16(p.accepted.single.seq)
 	}
 	return r
 }
@@ -119,11 +125,16 @@ func (pt *progressTable) expand(r *progressRow) (p progress) {
 		i, _ := pt.searchOverflow(uint32(r.clue))
 		p = pt.overflow[i]
 	} else {
-		p.clue, p.solved, p.solvedAt = uint32(r.clue), r.solved, r.solvedAt
-		p.attempts, p.strikes, p.lastStrike = uint32(r.attempts), uint32(r.strikes), uint32(r.lastStrike)
+		p.clue = uint32(r.clue)
+		p.solved = r.solved
+		p.solvedAt = r.solvedAt
+		p.attempts = uint32(r.attempts)
+		p.strikes = uint32(r.strikes)
+		p.lastStrike = uint32(r.lastStrike)
 		p.accepted.single.seq = uint32(r.accepted)
 	}
-	p.ranked, p.award = r.ranked, int64(r.award)
+	p.ranked = r.ranked
+	p.award = int64(r.award)
 	return p
 }
 
@@ -236,7 +247,8 @@ func (t *team) progress(clue uint32) progress {
 // setProgress stores p and updates the statistics.
 func (h *hunt) setProgress(t *team, p progress) {
 	if p.clue == noClue {
-		t.codeStrikes, t.lastCodeStrike = p.strikes, p.lastStrike
+		t.codeStrikes = p.strikes
+		t.lastCodeStrike = p.lastStrike
 		return
 	}
 	before := t.clues.get(p.clue)

@@ -99,13 +99,16 @@ const maxPageText = 64 << 10
 // Submissions returns at most limit submissions whose numbers are less than below
 // (0 for no bound), newest first. It returns fewer if their texts are long; there
 // are more unless the last number is 1.
-func (q Reader) Submissions(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, below uint32, limit int) ([]Submission, error) {
+func (q Reader) Submissions(
+	hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, below uint32, limit int,
+) ([]Submission, error) {
 	h, t, err := q.lookup(hunt, inc, id, 0)
 	if err != nil {
 		return nil, err
 	}
 	var out []Submission
-	number, size := uint32(t.submissions()), 0
+	number := uint32(t.submissions())
+	size := 0
 	for i := t.journal.Len() - 1; i >= 0 && len(out) < limit && size <= maxPageText; i-- {
 		if t.mark(i)&markSubmission == 0 {
 			continue
@@ -113,7 +116,8 @@ func (q Reader) Submissions(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID,
 		if below == 0 || number < below {
 			stored := t.journal.At(i)
 			s := h.submission(string(stored.Key), mustDecode(stored))
-			out, size = append(out, s), size+len(s.Answer)+len(s.Player)+len(s.Reply)
+			out = append(out, s)
+			size = size + len(s.Answer) + len(s.Player) + len(s.Reply)
 		}
 		number--
 	}

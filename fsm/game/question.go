@@ -64,7 +64,8 @@ func (cmd *Ask) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 func (t *team) countQuestions() (all, open int) {
 	for i := range t.items {
 		if it := &t.items[i]; it.kind == KindQuestion {
-			if all++; it.outcome == ItemOpen {
+			all++
+			if it.outcome == ItemOpen {
 				open++
 			}
 		}
@@ -111,5 +112,9 @@ func (e *asked) fold(h *hunt, t *team, at fsm.Time) error {
 }
 
 func (e *asked) describe(h *hunt, t *team, entry *Entry) {
-	entry.Type, entry.Item, entry.Clue, entry.Text, entry.Player = "question", t.itemID(e.seq), h.clueID(e.clue), e.text, abbreviate(e.player)
+	entry.Type = "question"
+	entry.Item = t.itemID(e.seq)
+	entry.Clue = h.clueID(e.clue)
+	entry.Text = e.text
+	entry.Player = abbreviate(e.player)
 }

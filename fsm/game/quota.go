@@ -57,9 +57,11 @@ func (q Reader) CheckUploader(h fsm.HuntRef, id fsm.TeamID, generation uint32) (
 func (t *team) checkQuota(generation uint32) *fsm.Error {
 	switch {
 	case t.size() >= MaxHistory:
-		return fsm.Errorf(fsm.AttemptsExhausted, "the team's submissions have reached the limit of %d MiB", MaxHistory>>20)
+		return fsm.Errorf(fsm.AttemptsExhausted, "the team's submissions have reached the limit of %d MiB",
+			MaxHistory>>20)
 	case t.size() >= t.quota(generation):
-		return fsm.Errorf(fsm.AttemptsExhausted, "the team has used the storage of a self-registered team; ask an organizer for a new token")
+		return fsm.Errorf(fsm.AttemptsExhausted,
+			"the team has used the storage of a self-registered team; ask an organizer for a new token")
 	}
 	return nil
 }
@@ -87,7 +89,8 @@ func (q Reader) CheckRepeat(c *Submit) error {
 	now := q.m.HuntTime(c.Hunt)
 	n, exists := h.number[c.Clue]
 	_, retry := t.journal.Find(kindOf(c), c.Key)
-	if !exists || retry || c.Version != h.version || h.checkAnswerTime(t, c.Clue, c.ClaimedAt, c.time(now), now) != nil {
+	if !exists || retry || c.Version != h.version ||
+		h.checkAnswerTime(t, c.Clue, c.ClaimedAt, c.time(now), now) != nil {
 		return nil //nolint:nilerr // Apply reports it
 	}
 	repeats := t.progress(n).solved

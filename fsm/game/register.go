@@ -130,11 +130,18 @@ func (e *registered) fold(h *hunt, t *team, at fsm.Time) error {
 	if t.generation != 0 {
 		return errors.New("the team is already registered")
 	}
-	t.name, t.division = strings.Clone(e.name), strings.Clone(e.division)
-	t.kind, t.public, t.created, t.opened = e.kind, e.public, at, e.opened
+	t.name = strings.Clone(e.name)
+	t.division = strings.Clone(e.division)
+	t.kind = e.kind
+	t.public = e.public
+	t.created = at
+	t.opened = e.opened
 	gone := deref(e.predecessor)
-	t.lineage, t.generation, t.firstGeneration = gone.lineage, gone.generation+1, gone.generation+1
-	t.startsAt, t.timeLimit = e.startsAt, e.timeLimit
+	t.lineage = gone.lineage
+	t.generation = gone.generation + 1
+	t.firstGeneration = gone.generation + 1
+	t.startsAt = e.startsAt
+	t.timeLimit = e.timeLimit
 	h.setJoinCode(t, e.joinCode)
 	t.position = e.position
 	if t.competes() {
@@ -162,7 +169,9 @@ func (cmd *RotateToken) code(c *codec) {
 func (cmd *RotateToken) validate() *fsm.Error { return cmd.JoinCode.validate() }
 
 func (cmd *RotateToken) decide(_ *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	return newRecord(now, &tokenRotated{generation: max(t.generation+1, cmd.MinGeneration), joinCode: cmd.JoinCode}), nil
+	return newRecord(now, &tokenRotated{
+		generation: max(t.generation+1, cmd.MinGeneration), joinCode: cmd.JoinCode,
+	}), nil
 }
 
 func (*RotateToken) matches(*hunt, *record) bool { return true }

@@ -123,7 +123,8 @@ func (r *review) guessedSince(m Mark) bool {
 	var d guessDecoder
 	for seq := m.Seq + 1; int(seq) <= r.t.journal.Len(); seq++ {
 		if r.t.isSubmission(seq) {
-			if e, _ := d.decode(r.t, seq); e.clue == r.was.clue && (e.verdict == VerdictAlreadySolved || e.verdict == VerdictDuplicate) {
+			e, _ := d.decode(r.t, seq)
+			if e.clue == r.was.clue && (e.verdict == VerdictAlreadySolved || e.verdict == VerdictDuplicate) {
 				return true
 			}
 		}
@@ -138,7 +139,8 @@ func (r *review) staffDecisions() (unsolvedAt, grant uint32) {
 		switch {
 		case a.undone || a.clue != r.was.clue:
 		case a.kind == AdjustUnsolve:
-			unsolvedAt, grant = a.seq, 0
+			unsolvedAt = a.seq
+			grant = 0
 		case a.kind == AdjustSolve:
 			grant = uint32(i + 1)
 		}
@@ -154,13 +156,16 @@ func (r *review) candidates() (list []acceptance) {
 	unlockedAt := r.h.unlockedAt(r.t, r.i)
 	for _, g := range r.Right {
 		e, at := d.decode(r.t, g.Seq)
-		barred := g.Seq < unsolvedAt || r.h.missed(r.rule.Closes, e.claimedAt, at) || e.clue != r.was.clue && unlockedAt > at
+		barred := g.Seq < unsolvedAt || r.h.missed(r.rule.Closes, e.claimedAt, at) ||
+			e.clue != r.was.clue && unlockedAt > at
 		if !barred || r.was.hasAccepted(g.Seq) {
 			list = append(list, acceptance{g.Seq, g.Part})
 		}
 	}
 	for _, a := range r.was.accepted.list() {
-		_, right := slices.BinarySearchFunc(r.Right, a.seq, func(g RightGuess, seq uint32) int { return cmp.Compare(g.Seq, seq) })
+		_, right := slices.BinarySearchFunc(r.Right, a.seq, func(g RightGuess, seq uint32) int {
+			return cmp.Compare(g.Seq, seq)
+		})
 		_, wrong := slices.BinarySearch(r.Wrong, a.seq)
 		wrong = wrong && !r.isErased(a)
 		// A part of an earlier version does not solve a clue that now has no parts.
@@ -184,7 +189,8 @@ func (r *review) accepted() (list []acceptance, complete bool) {
 			return []acceptance{a}, true
 		}
 		if slices.Contains(parts.IDs, a.part) && !(progress{accepted: acceptancesOf(list)}).hasPart(a.part) {
-			if list = append(list, a); len(list) == int(parts.Needed) {
+			list = append(list, a)
+			if len(list) == int(parts.Needed) {
 				return list, true
 			}
 		}
@@ -223,14 +229,20 @@ func (a acceptance) compare(b acceptance) int { return cmp.Compare(a.seq, b.seq)
 // events returns the events that bring the clue to its new state, or none if it is in that state.
 func (r *review) events(now fsm.Time) []event {
 	accepted, complete := r.accepted()
-	e := &rejudged{clue: r.was.clue, before: r.rule.completion(r.was), after: CompletionSolved, accepted: r.withPhotos(accepted)}
-	solvedAt, solvedBy := never, uint32(0)
+	e := &rejudged{
+		clue: r.was.clue, before: r.rule.completion(r.was), after: CompletionSolved, accepted: r.withPhotos(accepted),
+	}
+	solvedAt := never
+	var solvedBy uint32
 	if complete {
 		e.guess = accepted[len(accepted)-1].seq
 		solvedAt = r.t.recordTime(e.guess)
 	}
-	if _, grant := r.staffDecisions(); grant != 0 && r.t.adjustment(grant).at < solvedAt { // an earlier rejudge may have replaced it
-		e.guess, solvedAt, solvedBy = 0, r.t.adjustment(grant).at, grant
+	// An earlier rejudge may have replaced it.
+	if _, grant := r.staffDecisions(); grant != 0 && r.t.adjustment(grant).at < solvedAt {
+		e.guess = 0
+		solvedAt = r.t.adjustment(grant).at
+		solvedBy = grant
 	}
 	keeps := r.was.solved && (!r.Revoke || r.was.solvedBy != 0)
 	var effects []event
@@ -238,7 +250,9 @@ func (r *review) events(now fsm.Time) []event {
 	case r.was.solved && solvedAt == r.was.solvedAt, keeps && solvedAt > r.was.solvedAt:
 		return nil
 	case solvedBy != 0:
-		effects = append(r.revocation(), r.h.solve(r.t, solved{clue: e.clue, practice: r.t.kind == Test, adjustment: solvedBy, age: now - solvedAt}, now, now))
+		effects = append(r.revocation(), r.h.solve(r.t, solved{
+			clue: e.clue, practice: r.t.kind == Test, adjustment: solvedBy, age: now - solvedAt,
+		}, now, now))
 	case complete:
 		effects = solveAtGuess(r.h, r.t, e.clue, e.guess, now)
 		if keeps && r.was.ranked && !find[*solved](&record{events: effects}).ranked {
@@ -246,10 +260,14 @@ func (r *review) events(now fsm.Time) []event {
 		}
 	default:
 		after := progress{accepted: acceptancesOf(accepted)}
-		if !r.was.solved && !slices.ContainsFunc(r.rule.Parts.IDs, func(id uint32) bool { return r.was.hasPart(id) != after.hasPart(id) }) {
+		if !r.was.solved && !slices.ContainsFunc(r.rule.Parts.IDs, func(id uint32) bool {
+			return r.was.hasPart(id) != after.hasPart(id)
+		}) {
 			return nil
 		}
-		if e.after, effects = r.rule.completion(after), r.revocation(); len(accepted) > 0 {
+		e.after = r.rule.completion(after)
+		effects = r.revocation()
+		if len(accepted) > 0 {
 			e.guess = accepted[len(accepted)-1].seq
 		}
 	}

@@ -50,9 +50,11 @@ func (e *rejudged) refunded(s *scoring, t *team, cutoff fsm.Time) (points int64,
 		switch c := t.charges[r.charge]; {
 		case c.at >= cutoff || !s.during(t, 0, c.at):
 		case r.reversed:
-			points, penalty = points-c.cost, penalty+c.penalty
+			points = points - c.cost
+			penalty = penalty + c.penalty
 		default:
-			points, penalty = points+c.cost, penalty-c.penalty
+			points = points + c.cost
+			penalty = penalty - c.penalty
 		}
 	}
 	return points, penalty
@@ -64,7 +66,9 @@ func (e *rejudged) fold(h *hunt, t *team, at fsm.Time) error {
 	}
 	p := t.progress(e.clue)
 	p.accepted = acceptancesOf(e.accepted)
-	if slices.ContainsFunc(e.accepted, func(a acceptance) bool { return !t.isSubmission(a.seq) }) || e.guess != 0 && !p.hasAccepted(e.guess) {
+	if slices.ContainsFunc(e.accepted, func(a acceptance) bool {
+		return !t.isSubmission(a.seq)
+	}) || e.guess != 0 && !p.hasAccepted(e.guess) {
 		return errors.New("the rejudge accepts a guess that does not exist")
 	}
 	for _, r := range e.charges {
@@ -84,7 +88,10 @@ func (e *rejudged) fold(h *hunt, t *team, at fsm.Time) error {
 }
 
 func (e *rejudged) describe(h *hunt, t *team, entry *Entry) {
-	entry.Type, entry.Clue, entry.Before, entry.Detail = "rejudged", h.clueID(e.clue), e.before.String(), e.after.String()
+	entry.Type = "rejudged"
+	entry.Clue = h.clueID(e.clue)
+	entry.Before = e.before.String()
+	entry.Detail = e.after.String()
 	entry.Text, entry.GuessedAt = e.decisiveGuess(t)
 	_, penalty := e.refunded(&h.scoring, t, never)
 	entry.Penalty = duration(penalty)
@@ -128,7 +135,10 @@ func clueChange(h *hunt, t *team, rec *record) *ClueChange {
 	if e == nil {
 		return &ClueChange{}
 	}
-	v := &ClueChange{Changed: true, Team: t.id, Name: t.name, Clue: h.clueID(e.clue), Before: e.before, After: e.after, Points: rec.points()}
+	v := &ClueChange{
+		Changed: true, Team: t.id, Name: t.name, Clue: h.clueID(e.clue), Before: e.before, After: e.after,
+		Points: rec.points(),
+	}
 	v.Answer, v.At = e.decisiveGuess(t)
 	if solve := find[*solved](rec); solve != nil {
 		v.At = rec.at - solve.age
@@ -192,7 +202,8 @@ func previewTeam(h *hunt, t *team, cmds []Rejudge, now fsm.Time) (changes []Clue
 	for i := 0; i < len(order); i++ {
 		work += 100 + 10*len(order[i].Right) + (len(t.adjustments)+len(t.charges))/4
 		if work > maxWork || len(changes) > 2*MaxClues {
-			return nil, fsm.Errorf(fsm.TooLarge, "the rejudge changes too much of team %s; rejudge one clue at a time", t.id)
+			return nil, fsm.Errorf(fsm.TooLarge,
+				"the rejudge changes too much of team %s; rejudge one clue at a time", t.id)
 		}
 		r, err := order[i].review(h, t)
 		if err != nil {
@@ -204,7 +215,8 @@ func previewTeam(h *hunt, t *team, cmds []Rejudge, now fsm.Time) (changes []Clue
 		}
 		changes = append(changes, *clueChange(h, t, &rec))
 		if len(dependent) > 0 {
-			t, i = afterRejudge(h, t, &rec), min(i, len(independent)-1)
+			t = afterRejudge(h, t, &rec)
+			i = min(i, len(independent)-1)
 		}
 	}
 	return changes, nil
@@ -224,13 +236,18 @@ func (cmd *Rejudge) hasForeignCode(t *team, clue uint32) bool {
 
 // afterRejudge returns a copy of t with the solves, guesses and charges that rec leads to.
 func afterRejudge(h *hunt, t *team, rec *record) *team {
-	e, after := find[*rejudged](rec), *t
-	after.clues, after.charges = t.clues.clone(), slices.Clone(t.charges)
+	e := find[*rejudged](rec)
+	after := *t
+	after.clues = t.clues.clone()
+	after.charges = slices.Clone(t.charges)
 	for _, r := range e.charges {
 		after.charges[r.charge].refunded = !r.reversed
 	}
 	p := t.progress(e.clue)
-	p.accepted, p.solved, p.ranked, p.award = acceptancesOf(e.accepted), false, false, 0
+	p.accepted = acceptancesOf(e.accepted)
+	p.solved = false
+	p.ranked = false
+	p.award = 0
 	if solve := find[*solved](rec); solve != nil {
 		p = solve.apply(&h.scoring, t, p, rec.at)
 	}

@@ -70,12 +70,15 @@ func (s *ProgressScan) code(c *codec) {
 
 // ScanProgress evaluates at most limit teams whose ids are greater than after, and fewer if
 // the hunt has many clues.
-func (q Reader) ScanProgress(hunt fsm.HuntID, inc fsm.Incarnation, f ProgressFilter, after fsm.TeamID, limit int) (s ProgressScan) {
+func (q Reader) ScanProgress(
+	hunt fsm.HuntID, inc fsm.Incarnation, f ProgressFilter, after fsm.TeamID, limit int,
+) (s ProgressScan) {
 	h := q.hunt(hunt, inc)
 	if h == nil {
 		return s
 	}
-	now, left := q.time(hunt), min(limit, maxScanCells/max(len(h.numbers), 1))
+	now := q.time(hunt)
+	left := min(limit, maxScanCells/max(len(h.numbers), 1))
 	h.teams.Ascend(after, func(id fsm.TeamID, t *team) bool {
 		if id == after {
 			return true
@@ -83,7 +86,8 @@ func (q Reader) ScanProgress(hunt fsm.HuntID, inc fsm.Incarnation, f ProgressFil
 		if f.Division == "" || t.division == f.Division {
 			s.add(&unlocks{h: &h.ruleset, t: t}, f.NotBack, now)
 		}
-		if left--; left <= 0 {
+		left--
+		if left <= 0 {
 			s.Next = id
 		}
 		return left > 0
@@ -154,7 +158,8 @@ func (u *unlocks) stuck(k *Clock, now fsm.Time) time.Duration {
 	if !k.playing() || k.Finished || u.t.status == Disqualified {
 		return 0
 	}
-	advanced, since := u.h.firstPlay(u.t), never
+	advanced := u.h.firstPlay(u.t)
+	since := never
 	for p := range u.t.clues.all() {
 		if at := p.doneAt(); at != never {
 			advanced = max(advanced, at)
@@ -229,10 +234,13 @@ func (q Reader) Progress(hunt fsm.HuntID, inc fsm.Incarnation, ids []fsm.TeamID)
 }
 
 func (u *unlocks) report(now fsm.Time) TeamProgress {
-	h, t := u.h, u.t
+	h := u.h
+	t := u.t
 	row := TeamProgress{Team: *h.viewAt(t, now)}
 	clock := row.Team.Clock
-	row.Team.Meta, row.Stuck, row.NotBack = "", u.stuck(clock, now), u.notBack(clock)
+	row.Team.Meta = ""
+	row.Stuck = u.stuck(clock, now)
+	row.NotBack = u.notBack(clock)
 	for i := range h.numbers {
 		if at := u.at(i); at <= now && h.rules.State != Draft {
 			row.Clues = append(row.Clues, u.reportClue(i, at, clock.playing() && !clock.Finished, now))
@@ -241,23 +249,28 @@ func (u *unlocks) report(now fsm.Time) TeamProgress {
 	if t.located != 0 {
 		rec := mustDecode(t.journal.At(int(t.located - 1)))
 		if e := find[*submitted](rec); e.position.Valid {
-			row.Position, row.PositionAt, row.PositionClue = e.position, rec.at, h.clueID(e.clue)
+			row.Position = e.position
+			row.PositionAt = rec.at
+			row.PositionClue = h.clueID(e.clue)
 		}
 	}
 	return row
 }
 
 func (u *unlocks) reportClue(i int, unlockedAt fsm.Time, playing bool, now fsm.Time) ClueProgress {
-	rule, p := &u.h.rules.Clues[i], u.t.progress(u.h.numbers[i])
+	rule := &u.h.rules.Clues[i]
+	p := u.t.progress(u.h.numbers[i])
 	c := ClueProgress{ID: rule.ID, State: u.state(i, p, now), UnlockedAt: unlockedAt, Attempts: p.attempts}
 	switch c.State {
 	case ClueSolved:
-		c.DoneAt, c.Guessed = p.solvedAt, p.accepted.len() > 0
+		c.DoneAt = p.solvedAt
+		c.Guessed = p.accepted.len() > 0
 	case ClueSkipped:
 		c.DoneAt = p.skippedAt
 	case ClueOpen:
 		limit := rule.limit(p)
-		if c.Exhausted = limit != 0 && p.attempts >= limit; playing {
+		c.Exhausted = limit != 0 && p.attempts >= limit
+		if playing {
 			c.OpenFor = duration(u.h.rules.Pauses.Between(unlockedAt, now))
 		}
 	case CluePending, ClueClosed:

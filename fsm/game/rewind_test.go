@@ -136,7 +136,8 @@ func TestRewindKeepsResults(t *testing.T) {
 		parts := halves{h.machine, h.split(t, generatedRange.Last/2, h.gen.one(2))}
 		wantOrder, wantPoints := parts.eventOrder(h.ref)
 		install := parts.rewind(t, h.ref, h.gen.now)
-		if order, points := parts.eventOrder(h.ref); !slices.Equal(order, wantOrder) || !slices.Equal(points, wantPoints) {
+		order, points := parts.eventOrder(h.ref)
+		if !slices.Equal(order, wantOrder) || !slices.Equal(points, wantPoints) {
 			t.Fatalf("seed %d: order %v and points %v, want %v and %v", seed, order, points, wantOrder, wantPoints)
 		}
 		for _, m := range parts {

@@ -69,7 +69,9 @@ func (h *history) next() (fsm.Time, operation) {
 
 // staffCommand returns a decision or a rejudge that fits a team, which random ones seldom do.
 func (h *history) staffCommand(t *team, version uint64) Command {
-	e := partition.Envelope{Hunt: h.ref.ID, Incarnation: h.ref.Incarnation, Version: version, Team: t.id, Key: h.gen.key()}
+	e := partition.Envelope{
+		Hunt: h.ref.ID, Incarnation: h.ref.Incarnation, Version: version, Team: t.id, Key: h.gen.key(),
+	}
 	if n := len(t.items); n > 0 && h.gen.one(2) {
 		return h.gen.inboxCommand(e, t.items[n-1-h.gen.pick(min(n, 3))].seq)
 	}
@@ -117,7 +119,8 @@ func resultsOf(m *machine, ref fsm.HuntRef) results {
 	for _, team := range m.Teams(ref.ID, ref.Incarnation, "", 100) {
 		entries, _ := m.Timeline(ref.ID, ref.Incarnation, team.ID, 0, partition.MaxRecords)
 		for _, e := range entries {
-			if e.Type != "erased" && e.Type != "expired" && e.Type != "token_rotated" { // an expiry is exported as a rotation
+			// an expiry is exported as a rotation
+			if e.Type != "erased" && e.Type != "expired" && e.Type != "token_rotated" {
 				r.Scores[team.ID] = append(r.Scores[team.ID], e.Score)
 			}
 		}
@@ -138,14 +141,17 @@ func TestRewrites(t *testing.T) {
 			case *Erase, *Expire, *ResetTeam, *DeleteTeam:
 				before = resultsOf(h.machine, h.ref)
 			}
-			if _, installs := op.(*partition.Command); applyAt(t, h.machine, now, op).Err != nil || installs || len(h.Changes()) == 0 {
+			_, installs := op.(*partition.Command)
+			if applyAt(t, h.machine, now, op).Err != nil || installs || len(h.Changes()) == 0 {
 				continue
 			}
 			switch cmd := op.(type) {
 			case *Erase:
 				checkErased(t, h, cmd, before)
 			case *Expire:
-				checkErased(t, h, &Erase{Envelope: cmd.Envelope, Photos: true, Positions: true, Typed: cmd.Typed}, before)
+				checkErased(t, h, &Erase{
+					Envelope: cmd.Envelope, Photos: true, Positions: true, Typed: cmd.Typed,
+				}, before)
 				if got := teamOf(h, id); got.Generation <= old.Generation {
 					t.Fatalf("an expiry left the token of %+v valid", got)
 				}
@@ -193,7 +199,8 @@ func checkErased(t *testing.T, h *history, cmd *Erase, before results) {
 			continue
 		}
 		typed := h.hunt(h.ref.ID, h.ref.Incarnation).clueID(e.clue) == cmd.Typed[0]
-		if cmd.Photos && e.media != "" || cmd.Positions && (e.position.Valid || e.distance != 0 || typed && e.answer != "") || e.photoErased && e.digest != 0 {
+		if cmd.Photos && e.media != "" || cmd.Positions &&
+			(e.position.Valid || e.distance != 0 || typed && e.answer != "") || e.photoErased && e.digest != 0 {
 			t.Fatalf("%+v left %+v", cmd, e)
 		}
 	}
@@ -208,8 +215,11 @@ func checkReset(t *testing.T, h *history, old Team, before results) {
 			SealedCode: v.SealedCode, Created: v.Created, Generation: v.Generation, TimeLimit: v.TimeLimit,
 		}
 	}
-	played := slices.ContainsFunc(got.Clues, func(c Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 || c.Skipped || c.Pending })
-	if !reflect.DeepEqual(identity(got), identity(old)) || played || got.Listed || got.Submitted != 0 || got.Penalty != 0 {
+	played := slices.ContainsFunc(got.Clues, func(c Clue) bool {
+		return c.Attempts > 0 || c.SolvedAt != 0 || c.Skipped || c.Pending
+	})
+	if !reflect.DeepEqual(identity(got), identity(old)) || played || got.Listed || got.Submitted != 0 ||
+		got.Penalty != 0 {
 		t.Fatalf("a reset changed %+v to %+v", old, got)
 	}
 	checkOthersUnchanged(t, h, old.ID, before)
@@ -219,7 +229,8 @@ func checkDeleted(t *testing.T, h *history, old Team, before results) {
 	t.Helper()
 	_, byCode := h.TeamByJoinCode(h.ref, fsm.SlotOf(h.ref.ID, old.ID), old.SealedCode)
 	byToken := h.CheckGeneration(h.ref.ID, h.ref.Incarnation, old.ID, old.Generation)
-	if teamOf(h, old.ID).ID != "" || byCode == nil && old.SealedCode != "" || fsm.KindOf(byToken) != fsm.Unauthenticated {
+	if teamOf(h, old.ID).ID != "" || byCode == nil && old.SealedCode != "" ||
+		fsm.KindOf(byToken) != fsm.Unauthenticated {
 		t.Fatalf("the deleted team is %+v; its code: %v; its token: %v", teamOf(h, old.ID), byCode, byToken)
 	}
 	checkOthersUnchanged(t, h, old.ID, before)
@@ -241,7 +252,8 @@ func checkRetries(t *testing.T, h *history, applied []Command) {
 			again := *submit
 			again.Version, cmd = h.hunt(h.ref.ID, h.ref.Incarnation).version, &again
 		}
-		if applyAt(t, h.machine, h.LogTime(), cmd); len(h.Changes()) > 0 {
+		applyAt(t, h.machine, h.LogTime(), cmd)
+		if len(h.Changes()) > 0 {
 			t.Fatalf("the retry of %T %+v took effect", cmd, cmd)
 		}
 	}
@@ -251,7 +263,8 @@ func TestResetRestartsTheClock(t *testing.T) {
 	m := populated(t, 1, 4)
 	const later = epoch + 1_000_000
 	applyAt(t, m, later, &ResetTeam{Envelope: to(benchTeam(0), "reset")})
-	if team, _ := m.Team("h", 1, benchTeam(0)); team.Clock.Start != later || team.Clues[0].UnlockedAt != later || team.Created != epoch {
+	team, _ := m.Team("h", 1, benchTeam(0))
+	if team.Clock.Start != later || team.Clues[0].UnlockedAt != later || team.Created != epoch {
 		t.Errorf("the team is %+v with the clock %+v", team, team.Clock)
 	}
 }

@@ -106,7 +106,8 @@ func (r *route) order(h *ruleset, t *team) []stop {
 	if !r.Spread {
 		return r.stops
 	}
-	row, original := t.designRow(), r.atRegistration(h, t).stations()
+	row := t.designRow()
+	original := r.atRegistration(h, t).stations()
 	// The upper half of a key is 2i+1 for step i of the design, and 2i for the gap before it.
 	keys := make(map[uint16]uint64, len(r.stops))
 	for step, i := range williams(len(original), row) {
@@ -166,7 +167,8 @@ func williams(n int, row uint32) []int {
 			units = append(units, u, n-u)
 		}
 	}
-	first, u := int(row%uint32(n)), units[row/uint32(n)%uint32(len(units))]
+	first := int(row % uint32(n))
+	u := units[row/uint32(n)%uint32(len(units))]
 	order := make([]int, n)
 	for step := range order {
 		offset := (step + 1) / 2
@@ -180,7 +182,9 @@ func williams(n int, row uint32) []int {
 
 func gcd(a, b int) int {
 	for b != 0 {
-		a, b = b, a%b
+		rest := a % b
+		a = b
+		b = rest
 	}
 	return a
 }

@@ -23,7 +23,8 @@ func (s *script) route(r *Rules, c *ClueRule, w words) {
 		c.Skip = &SkipRule{s.duration(f[0]), int64(s.number(f[1])), s.duration(f[2])}
 	}
 	f := strings.Split(w.opt["route"], "/")
-	if c.Round = f[0]; len(f) == 3 {
+	c.Round = f[0]
+	if len(f) == 3 {
 		r.Routes = append(r.Routes, RouteRule{Round: f[0], Spread: f[1] == "spread", Open: int(s.number(f[2]))})
 	}
 }
@@ -72,14 +73,18 @@ func TestWilliamsIsBalanced(t *testing.T) {
 			orders = append(orders, order)
 			bound := (teams + n - 1) / n
 			if station, leg := sharing(orders); station > bound || leg > bound+n%2 {
-				t.Fatalf("%d teams on %d stations: %d share a station and %d a leg; the bound is %d", teams, n, station, leg, bound)
+				t.Fatalf("%d teams on %d stations: %d share a station and %d a leg; the bound is %d",
+					teams, n, station, leg, bound)
 			}
 		}
 	}
 }
 
 func spreadRules(stations ...int) *Rules {
-	r := &Rules{Finish: "finish", Routes: []RouteRule{{Round: "r", Open: 1, Spread: true}}, Clues: []ClueRule{{ID: "finish", Round: "r"}}}
+	r := &Rules{
+		Finish: "finish", Routes: []RouteRule{{Round: "r", Open: 1, Spread: true}},
+		Clues: []ClueRule{{ID: "finish", Round: "r"}},
+	}
 	for _, n := range stations {
 		r.Clues = append(r.Clues, ClueRule{ID: fsm.ClueID(fmt.Sprintf("station-%d", n)), Round: "r"})
 	}
@@ -136,7 +141,8 @@ func TestSpreadRoutes(t *testing.T) {
 		m := spreadHunt(t, c.stations, c.teams, c.numbered)
 		applyOne(t, m, partition.InstallHunt("h", 1, 3, spreadRules(upTo(c.stations+c.added)...).Encode()))
 		station, leg := sharing(routes(t, m, c.teams))
-		t.Logf("%d+%d stations, %d teams, numbered %v: at most %d at a station and %d on a leg", c.stations, c.added, c.teams, c.numbered, station, leg)
+		t.Logf("%d+%d stations, %d teams, numbered %v: at most %d at a station and %d on a leg",
+			c.stations, c.added, c.teams, c.numbered, station, leg)
 		if station > c.station || leg > c.leg {
 			t.Errorf("%+v: %d share a station and %d a leg", c, station, leg)
 		}
@@ -161,7 +167,8 @@ func TestSpreadOrderSurvivesEdits(t *testing.T) {
 				}
 			}
 			stations := rapid.SliceOfDistinct(rapid.IntRange(0, 12), rapid.ID).Draw(r, "edit")
-			applyAt(t, m, epoch+fsm.Time(version), partition.InstallHunt("h", 1, 3+version, spreadRules(stations...).Encode()))
+			applyAt(t, m, epoch+fsm.Time(version),
+				partition.InstallHunt("h", 1, 3+version, spreadRules(stations...).Encode()))
 		}
 	})
 }
@@ -178,7 +185,10 @@ func TestUnlocksAreKept(t *testing.T) {
 			now, op := gen.next()
 			if c, ok := op.(*partition.Command); ok && c.Kind == partition.KindInstallHunt {
 				rules, _ := DecodeRules(c.Body)
-				rules.State, rules.Starts, rules.Clock.TeamStart, rules.Pauses = Open, min(rules.Starts, m.LogTime()), false, nil
+				rules.State = Open
+				rules.Starts = min(rules.Starts, m.LogTime())
+				rules.Clock.TeamStart = false
+				rules.Pauses = nil
 				c.Body = rules.Encode()
 			}
 			got, e := applyAt(t, m, now, op), op.Header()
@@ -190,7 +200,8 @@ func TestUnlocksAreKept(t *testing.T) {
 					delete(shown, e.Team)
 				}
 			case *Submit:
-				if got.Err != nil && got.Err.Kind == fsm.ClueLocked && lists(shown[e.Team], c.Clue) && hasClue(m, e, c.Clue) {
+				if got.Err != nil && got.Err.Kind == fsm.ClueLocked && lists(shown[e.Team], c.Clue) &&
+					hasClue(m, e, c.Clue) {
 					t.Fatalf("seed %d: %s was shown to %s, but is locked", seed, c.Clue, e.Team)
 				}
 			}
@@ -202,11 +213,16 @@ func TestUnlocksAreKept(t *testing.T) {
 					continue
 				}
 				for _, c := range shown[id] {
-					if checked++; !lists(team.Clues, c.ID) && hasClue(m, &partition.Envelope{Hunt: gen.hunts[0], Incarnation: in.Incarnation}, c.ID) {
+					checked++
+					if !lists(team.Clues, c.ID) && hasClue(m, &partition.Envelope{
+						Hunt: gen.hunts[0], Incarnation: in.Incarnation,
+					}, c.ID) {
 						t.Fatalf("seed %d: %T locked %s for %s", seed, op, c.ID, id)
 					}
 				}
-				shown[id] = append(shown[id], slices.DeleteFunc(team.Clues, func(c Clue) bool { return lists(shown[id], c.ID) })...)
+				shown[id] = append(shown[id], slices.DeleteFunc(team.Clues, func(c Clue) bool {
+					return lists(shown[id], c.ID)
+				})...)
 			}
 		}
 	}
@@ -229,11 +245,14 @@ func TestRevisionsAreBounded(t *testing.T) {
 	for _, c := range []struct{ edits, conds int }{{maxRevisions + 5, 1}, {12, 20_000}} {
 		m, rules := populated(t, 1, 0), tenClues()
 		for n := range c.edits {
-			rules.Clues[0].Unlock = Cond{Op: Any, Of: slices.Repeat([]Cond{{Op: AtTime, At: 2*epoch + fsm.Time(n)}}, c.conds)}
+			rules.Clues[0].Unlock = Cond{
+				Op: Any, Of: slices.Repeat([]Cond{{Op: AtTime, At: 2*epoch + fsm.Time(n)}}, c.conds),
+			}
 			applyAt(t, m, epoch+fsm.Time(n), partition.InstallHunt("h", 1, uint64(n+2), rules.Encode()))
 		}
 		h := restored(t, m).hunt("h", 1)
-		if n := len(h.durable.revisions); n == 0 || n >= c.edits || n > maxRevisions || len(h.State()) > maxRevisionBytes+1_000 {
+		n := len(h.durable.revisions)
+		if n == 0 || n >= c.edits || n > maxRevisions || len(h.State()) > maxRevisionBytes+1_000 {
 			t.Errorf("%+v: %d revisions in %d bytes", c, n, len(h.State()))
 		}
 	}
@@ -246,7 +265,9 @@ func BenchmarkUnlock(b *testing.B) {
 	for i := 1; i < len(chain.Clues); i++ {
 		chain.Clues[i].Unlock = Cond{Op: SinceUnlock, Clue: uint16(i - 1), Delay: time.Minute}
 	}
-	for name, rules := range map[string]*Rules{"plain": tenClues(), "spread": spreadRules(upTo(20)...), "since_unlock": chain} {
+	for name, rules := range map[string]*Rules{
+		"plain": tenClues(), "spread": spreadRules(upTo(20)...), "since_unlock": chain,
+	} {
 		b.Run(name, func(b *testing.B) {
 			m := populated(b, 0, 0)
 			applyOne(b, m, partition.InstallHunt("h", 1, 2, rules.Encode()))

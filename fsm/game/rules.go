@@ -117,7 +117,8 @@ func (r *Rules) Validate() error {
 			return fsm.Errorf(fsm.Invalid, "ranking criterion %d is unknown or repeated", i+1)
 		}
 	}
-	seen, conds := make(map[fsm.ClueID]bool, len(r.Clues)), condValidator{clues: len(r.Clues), anchors: map[uint16]bool{}}
+	seen := make(map[fsm.ClueID]bool, len(r.Clues))
+	conds := condValidator{clues: len(r.Clues), anchors: map[uint16]bool{}}
 	for i := range r.Clues {
 		c := &r.Clues[i]
 		switch {
@@ -145,5 +146,6 @@ func (c *ClueRule) validate(conds *condValidator) error {
 	case c.MaxDecay < 0 || c.MaxDecay > c.Points || c.Bonuses > MaxBonuses:
 		return fmt.Errorf("the decay or the number of bonuses is out of range")
 	}
-	return cmp.Or(conds.validate(&c.Unlock, MaxDepth), c.Cooldown.validate(), validateHints(c.Hints), c.Parts.validate())
+	return cmp.Or(conds.validate(&c.Unlock, MaxDepth), c.Cooldown.validate(), validateHints(c.Hints),
+		c.Parts.validate())
 }

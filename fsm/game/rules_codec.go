@@ -45,7 +45,8 @@ func (r *Rules) Encode() []byte {
 // DecodeRules decodes and validates what Encode returned.
 func DecodeRules(encoded []byte) (*Rules, error) {
 	if len(encoded) > partition.MaxRules {
-		return nil, fmt.Errorf("%w: rules of %d bytes exceed the limit of %d", wire.ErrMalformed, len(encoded), partition.MaxRules)
+		return nil, fmt.Errorf("%w: rules of %d bytes exceed the limit of %d",
+			wire.ErrMalformed, len(encoded), partition.MaxRules)
 	}
 	if len(encoded) == 0 || encoded[0] != rulesVersion {
 		return nil, fmt.Errorf("%w: %x", errRulesVersion, encoded[:min(1, len(encoded))])

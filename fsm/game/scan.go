@@ -117,7 +117,9 @@ func (q Reader) Span(ref fsm.HuntRef, after fsm.TeamID, teams, records int) (unt
 		case last != after && (teams <= 0 || records <= 0):
 			until = last
 		default:
-			last, teams, records = id, teams-1, records-t.journal.Len()
+			last = id
+			teams = teams - 1
+			records = records - t.journal.Len()
 		}
 		return until == ""
 	})
@@ -132,10 +134,12 @@ func (q Reader) Guesses(ref fsm.HuntRef, s Scan) (page GuessPage) {
 	}
 	var d guessDecoder
 	all := make([]RecordedGuess, 0, maxScanRecords) // shared by the teams
-	records, size := 0, 0
+	records := 0
+	size := 0
 	full := func() bool { return records >= maxScanRecords || size >= maxScanText }
 	h.teams.Ascend(s.Team, func(id fsm.TeamID, t *team) bool {
-		seq, first := uint32(0), len(all)
+		var seq uint32
+		first := len(all)
 		if id == s.Team {
 			seq = s.After
 		}
@@ -146,9 +150,11 @@ func (q Reader) Guesses(ref fsm.HuntRef, s Scan) (page GuessPage) {
 			return true
 		}
 		for ; seq < uint32(t.journal.Len()) && !full(); records++ {
-			if seq++; t.isSubmission(seq) {
+			seq++
+			if t.isSubmission(seq) {
 				if g, ok := s.choose(h, t, seq, &d); ok {
-					all, size = append(all, g), size+len(g.Answer)
+					all = append(all, g)
+					size = size + len(g.Answer)
 				}
 			}
 		}

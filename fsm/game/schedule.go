@@ -86,6 +86,7 @@ func micros(d time.Duration) fsm.Time { return fsm.Time(d.Microseconds()) }
 // waitUntil returns an error that asks the client to retry at the given time.
 func waitUntil(kind fsm.Kind, problem string, at, now fsm.Time) *fsm.Error {
 	err := fsm.Errorf(kind, "%s until %v", problem, at)
-	err.At, err.After = at, time.Duration(at-now)*time.Microsecond
+	err.At = at
+	err.After = time.Duration(at-now) * time.Microsecond
 	return err
 }

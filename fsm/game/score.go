@@ -93,7 +93,8 @@ func (sum *totals) addSolve(p progressRow) {
 	}
 	sum.score += int64(p.award)
 	sum.solves++
-	sum.lastSolve, sum.changedAt = max(sum.lastSolve, p.solvedAt), max(sum.changedAt, p.solvedAt)
+	sum.lastSolve = max(sum.lastSolve, p.solvedAt)
+	sum.changedAt = max(sum.changedAt, p.solvedAt)
 	if p.award > 0 && !p.adjusted {
 		sum.lastScore = max(sum.lastScore, p.solvedAt)
 	}
@@ -113,7 +114,9 @@ func (s *scoring) total(t *team, cutoff fsm.Time) totals {
 	}
 	for _, c := range t.charges {
 		if !c.refunded && c.at < cutoff && s.during(t, 0, c.at) {
-			sum.score, sum.penalty, sum.changedAt = sum.score-c.cost, sum.penalty+c.penalty, max(sum.changedAt, c.at)
+			sum.score = sum.score - c.cost
+			sum.penalty = sum.penalty + c.penalty
+			sum.changedAt = max(sum.changedAt, c.at)
 		}
 	}
 	return sum
@@ -150,7 +153,8 @@ func (s *scoring) valueSolves(t *team) {
 // rescore derives all scores, statistics and leaderboards from the installed rules.
 func (h *hunt) rescore() {
 	h.tally = newTally(&h.ruleset)
-	h.boards, h.unlisted = boards{all: newBoard()}, boards{unlisted: true, all: newBoard()}
+	h.boards = boards{all: newBoard()}
+	h.unlisted = boards{unlisted: true, all: newBoard()}
 	for t := range h.allTeams() {
 		h.rescoreTeam(t, standing{})
 	}

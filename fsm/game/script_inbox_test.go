@@ -18,18 +18,27 @@ import (
 // The judge is ada by default, and boss is an organizer.
 func (s *script) inboxCommand(w words, inc fsm.Incarnation) Command {
 	e := partition.Envelope{
-		Hunt: s.hunt, Incarnation: inc, Team: fsm.TeamID(w.get(1)), Key: w.get(len(w.at) - 1), Generation: uint32(s.number("0" + w.opt["gen"])),
+		Hunt: s.hunt, Incarnation: inc, Team: fsm.TeamID(w.get(1)), Key: w.get(len(w.at) - 1),
+		Generation: uint32(s.number("0" + w.opt["gen"])),
 	}
 	if w.at[0] == "ask" {
 		return &Ask{Envelope: e, Clue: fsm.ClueID(w.opt["clue"]), Text: w.opt["text"]}
 	}
 	name := cmp.Or(w.opt["by"], "ada")
-	item, judge := ItemRef{Seq: uint32(s.number(w.get(2)))}, Judge{Token: "token-" + name, Name: name, Organizer: name == "boss"}
-	action, decides := map[string]Action{"answer": ActionAnswer, "accept": ActionAccept, "reject": ActionReject, "reopen": ActionReopen}[w.at[0]]
+	item := ItemRef{Seq: uint32(s.number(w.get(2)))}
+	judge := Judge{Token: "token-" + name, Name: name, Organizer: name == "boss"}
+	action, decides := map[string]Action{
+		"answer": ActionAnswer, "accept": ActionAccept, "reject": ActionReject, "reopen": ActionReopen,
+	}[w.at[0]]
 	if !decides {
-		return &Claim{Envelope: e, Item: item, Judge: judge, Release: w.at[0] == "release", TakeOver: w.opt["takeover"] != ""}
+		return &Claim{
+			Envelope: e, Item: item, Judge: judge, Release: w.at[0] == "release", TakeOver: w.opt["takeover"] != "",
+		}
 	}
-	return &Decide{Envelope: e, Item: item, Action: action, Judge: judge, Text: w.opt["text"], Bonus: int64(s.number("0" + w.opt["bonus"]))}
+	return &Decide{
+		Envelope: e, Item: item, Action: action, Judge: judge, Text: w.opt["text"],
+		Bonus: int64(s.number("0" + w.opt["bonus"])),
+	}
 }
 
 // inbox reads "inbox [closed]", and prints all pages of limit items.

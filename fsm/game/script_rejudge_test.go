@@ -17,7 +17,9 @@ func (s *script) rejudge(w words, inc fsm.Incarnation, version uint64) string {
 	if v, ok := w.opt["through"]; ok {
 		entries, _ := s.m.Timeline(s.hunt, inc, team, uint32(s.number(v))-1, 1)
 		scanned.Mark = Mark{entries[0].Seq, entries[0].At}
-		scanned.Guesses = slices.DeleteFunc(scanned.Guesses, func(g RecordedGuess) bool { return g.Seq > scanned.Mark.Seq })
+		scanned.Guesses = slices.DeleteFunc(scanned.Guesses, func(g RecordedGuess) bool {
+			return g.Seq > scanned.Mark.Seq
+		})
 	}
 	all := TeamRejudges{Team: team}
 	for _, rule := range s.m.hunt(s.hunt, inc).rules.Clues {
@@ -41,7 +43,9 @@ func (s *script) rejudge(w words, inc fsm.Incarnation, version uint64) string {
 			continue
 		}
 		cmd := *all.Of(c.Clue)
-		cmd.Envelope = partition.Envelope{Hunt: s.hunt, Incarnation: inc, Version: version, Team: team, Key: fmt.Sprint(scanned.Mark.Seq, "-", i)}
+		cmd.Envelope = partition.Envelope{
+			Hunt: s.hunt, Incarnation: inc, Version: version, Team: team, Key: fmt.Sprint(scanned.Mark.Seq, "-", i),
+		}
 		out.WriteString(s.apply(&cmd))
 	}
 	return out.String()

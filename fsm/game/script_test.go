@@ -57,7 +57,8 @@ func runScript(t *testing.T, path string) {
 		}
 		s.m = restored(t, s.m)
 	}
-	if got := out.String() + "\n"; *update {
+	got := out.String() + "\n"
+	if *update {
 		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -137,7 +138,9 @@ func (s *script) run(w words, below []string) string {
 		return ""
 	case "init":
 		first, last, _ := strings.Cut(w.get(1), "-")
-		return s.apply(partition.Init(7, fsm.Range{First: fsm.Slot(s.number(first)), Last: fsm.Slot(s.number(last))}, 1))
+		return s.apply(partition.Init(7, fsm.Range{
+			First: fsm.Slot(s.number(first)), Last: fsm.Slot(s.number(last)),
+		}, 1))
 	case "install":
 		s.inc, s.version = inc, version
 		return s.apply(partition.InstallHunt(s.hunt, inc, version, s.rules(w, below).Encode()))
@@ -163,7 +166,9 @@ func (s *script) run(w words, below []string) string {
 	case "start":
 		return s.apply(&Start{Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.get(2)}})
 	case "rotate":
-		return s.apply(&RotateToken{Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.opt["key"]}})
+		return s.apply(&RotateToken{
+			Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.opt["key"]},
+		})
 	case "submit":
 		return s.apply(s.submit(w, inc, version))
 	case "hint", "skip", "adjust", "undo":
@@ -182,7 +187,8 @@ func (s *script) run(w words, below []string) string {
 }
 
 var scriptMatches = map[string]Match{
-	"wrong": Wrong, "right": Correct, "near": Nudged, "pending": Pending, "malformed": Malformed, "poor": PoorFix, "far": NotThere,
+	"wrong": Wrong, "right": Correct, "near": Nudged, "pending": Pending, "malformed": Malformed, "poor": PoorFix,
+	"far": NotThere,
 }
 
 // submit reads "submit TEAM CLUE MATCH:ANSWER KEY", with underscores for spaces. CLUE is "-" for
@@ -191,8 +197,11 @@ func (s *script) submit(w words, inc fsm.Incarnation, version uint64) *Submit {
 	match, answer, _ := strings.Cut(w.get(3), ":")
 	answer = strings.ReplaceAll(answer, "_", " ")
 	c := &Submit{
-		Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Version: version, Team: fsm.TeamID(w.get(1)), Key: w.get(4)},
-		Clue:     fsm.ClueID(w.get(2)), Digest: digest(answer), Answer: answer, Player: w.opt["player"], Reply: w.opt["reply"], Match: scriptMatches[match],
+		Envelope: partition.Envelope{
+			Hunt: s.hunt, Incarnation: inc, Version: version, Team: fsm.TeamID(w.get(1)), Key: w.get(4),
+		},
+		Clue: fsm.ClueID(w.get(2)), Digest: digest(answer), Answer: answer, Player: w.opt["player"],
+		Reply: w.opt["reply"], Match: scriptMatches[match],
 	}
 	c.Part = uint32(s.number("0" + w.opt["part"]))
 	if c.Clue == "-" {
@@ -302,7 +311,8 @@ func (s *script) duration(v string) time.Duration {
 
 // rules reads the options of an install and one clue a line:
 //
-//	ID POINTS [limit=N] [cooldown=AFTER/BASE/PERCENT/MAX] [hints=ID/COST/PENALTY/AFTER,…] [unlock=COND] [parts=NEEDED/ID,…]
+//	ID POINTS [limit=N] [cooldown=AFTER/BASE/PERCENT/MAX] [hints=ID/COST/PENALTY/AFTER,…]
+//		[unlock=COND] [parts=NEEDED/ID,…]
 //	  [closes=TIME] [skip=AFTER/COST/PENALTY] [route=ROUND/ORDER/OPEN]
 //	COND = ID, all(COND,…), any(COND,…), Nof(COND,…) or a threshold
 func (s *script) rules(w words, below []string) *Rules {
@@ -322,8 +332,9 @@ func (s *script) rules(w words, below []string) *Rules {
 	}
 	for c := range strings.SplitSeq(ranking, ",") {
 		r.Ranking = append(r.Ranking, map[string]Criterion{
-			"points": ByPoints, "solves": BySolves, "finish": ByFinish, "last_solve": ByLastSolve, "last_score": ByLastScore,
-			"elapsed": ByElapsed,
+			"points": ByPoints, "solves": BySolves, "finish": ByFinish, "last_solve": ByLastSolve,
+			"last_score": ByLastScore,
+			"elapsed":    ByElapsed,
 		}[c])
 	}
 	number := map[string]uint16{}

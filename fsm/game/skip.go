@@ -54,7 +54,8 @@ func (cmd *SkipClue) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error)
 	if err != nil {
 		return record{}, err
 	}
-	rule, p := &h.rules.Clues[i], t.progress(h.numbers[i])
+	rule := &h.rules.Clues[i]
+	p := t.progress(h.numbers[i])
 	if p.solved || p.skipped {
 		return newRecord(now), nil
 	}
@@ -67,10 +68,12 @@ func (cmd *SkipClue) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error)
 	if at := h.estimate(h.unlockedAt(t, i), rule.Skip.After, now); now < at {
 		return record{}, waitUntil(fsm.SkipNotAvailable, "the clue cannot be skipped", at, now)
 	}
-	p.skipped, p.skippedAt = true, now
+	p.skipped = true
+	p.skippedAt = now
 	e := &skipped{clue: p.clue, unlocked: h.unlockedBy(t, p, now), player: cmd.Player}
 	if h.ranked(t, now) {
-		e.cost, e.penalty = rule.Skip.Cost, rule.Skip.Penalty
+		e.cost = rule.Skip.Cost
+		e.penalty = rule.Skip.Penalty
 	}
 	return newRecord(now, e), nil
 }
@@ -82,7 +85,8 @@ func (cmd *SkipClue) matches(h *hunt, rec *record) bool {
 func (cmd *SkipClue) result(h *hunt, _ *team, rec *record) Value {
 	r := &SkipResult{Clue: cmd.Clue, Score: rec.score, Replayed: rec.replayed}
 	if e := find[*skipped](rec); e != nil {
-		r.Cost, r.Penalty = e.cost, e.penalty
+		r.Cost = e.cost
+		r.Penalty = e.penalty
 		for _, n := range e.unlocked {
 			r.Unlocked = append(r.Unlocked, h.clueID(n))
 		}
@@ -136,14 +140,18 @@ func (e *skipped) fold(h *hunt, t *team, at fsm.Time) error {
 	if p.solved || p.skipped {
 		return errors.New("the clue is already solved or skipped")
 	}
-	p.skipped, p.skippedAt = true, at
+	p.skipped = true
+	p.skippedAt = at
 	h.setProgress(t, p)
 	t.charge(e.clue, at, e.cost, e.penalty)
 	return nil
 }
 
 func (e *skipped) describe(h *hunt, _ *team, entry *Entry) {
-	entry.Type, entry.Clue, entry.Player, entry.Penalty = "skip", h.clueID(e.clue), abbreviate(e.player), e.penalty
+	entry.Type = "skip"
+	entry.Clue = h.clueID(e.clue)
+	entry.Player = abbreviate(e.player)
+	entry.Penalty = e.penalty
 }
 
 // charge records the price of a hint or a skip.

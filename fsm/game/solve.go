@@ -25,7 +25,9 @@ type solved struct {
 // time, which differs from at for an import.
 func (h *ruleset) solve(t *team, e solved, at, now fsm.Time) *solved {
 	p := e.apply(&h.scoring, t, t.progress(e.clue), at)
-	e.ranked, e.award, e.unlocked = p.ranked, p.award, h.unlockedBy(t, p, now)
+	e.ranked = p.ranked
+	e.award = p.award
+	e.unlocked = h.unlockedBy(t, p, now)
 	return &e
 }
 
@@ -45,7 +47,11 @@ func solveAtGuess(h *hunt, t *team, clue, seq uint32, now fsm.Time) (events []ev
 
 // apply returns p after the solve, which is part of a record of time at.
 func (e *solved) apply(s *scoring, t *team, p progress, at fsm.Time) progress {
-	p.solved, p.practice, p.solvedAt, p.solvedBy, p.claimedAt = true, e.practice, at-e.age, e.adjustment, e.claimedAt
+	p.solved = true
+	p.practice = e.practice
+	p.solvedAt = at - e.age
+	p.solvedBy = e.adjustment
+	p.claimedAt = e.claimedAt
 	p.ranked, p.award = s.value(t, &p)
 	return p
 }
@@ -105,7 +111,12 @@ func (e *unsolved) fold(h *hunt, t *team, at fsm.Time) error {
 	if p.solvedBy == 0 {
 		c.playAt = p.solvedAt
 	}
-	p.solved, p.practice, p.ranked, p.solvedAt, p.award, p.solvedBy = false, false, false, 0, 0, 0
+	p.solved = false
+	p.practice = false
+	p.ranked = false
+	p.solvedAt = 0
+	p.award = 0
+	p.solvedBy = 0
 	h.setProgress(t, p)
 	t.corrections = append(t.corrections, c)
 	return nil

@@ -30,7 +30,8 @@ func (h *hunt) Split(moves func(fsm.TeamID) bool) partition.Hunt {
 }
 
 func splitMap[V any](m *btree.Map[fsm.TeamID, V], moves func(fsm.TeamID) bool) (kept, moved *btree.Map[fsm.TeamID, V]) {
-	kept, moved = new(btree.Map[fsm.TeamID, V]), new(btree.Map[fsm.TeamID, V])
+	kept = new(btree.Map[fsm.TeamID, V])
+	moved = new(btree.Map[fsm.TeamID, V])
 	m.Scan(func(id fsm.TeamID, v V) bool {
 		if moves(id) {
 			moved.Load(id, v)
@@ -42,8 +43,11 @@ func splitMap[V any](m *btree.Map[fsm.TeamID, V], moves func(fsm.TeamID) bool) (
 	return kept, moved
 }
 
-func splitTree[T any](tree *btree.BTreeG[T], empty func() *btree.BTreeG[T], team func(T) fsm.TeamID, moves func(fsm.TeamID) bool) (kept, moved *btree.BTreeG[T]) {
-	kept, moved = empty(), empty()
+func splitTree[T any](
+	tree *btree.BTreeG[T], empty func() *btree.BTreeG[T], team func(T) fsm.TeamID, moves func(fsm.TeamID) bool,
+) (kept, moved *btree.BTreeG[T]) {
+	kept = empty()
+	moved = empty()
 	loadIDs := func(group []T) (sum int) {
 		for _, item := range group {
 			if id := team(item); id != "" {
@@ -64,7 +68,8 @@ func splitTree[T any](tree *btree.BTreeG[T], empty func() *btree.BTreeG[T], team
 
 func (b *boards) split(moves func(fsm.TeamID) bool) (kept, moved boards) {
 	team := func(p Place) fsm.TeamID { return p.Team }
-	kept.unlisted, moved.unlisted = b.unlisted, b.unlisted
+	kept.unlisted = b.unlisted
+	moved.unlisted = b.unlisted
 	kept.all, moved.all = splitTree(b.all, newBoard, team, moves)
 	b.divisions.Scan(func(name string, division *board) bool {
 		lower, upper := splitTree(division, newBoard, team, moves)
@@ -80,13 +85,15 @@ func (b *boards) split(moves func(fsm.TeamID) bool) (kept, moved boards) {
 }
 
 func (x *inbox) split(moves func(fsm.TeamID) bool) (kept, moved inbox) {
-	kept, moved = newInbox(), newInbox()
+	kept = newInbox()
+	moved = newInbox()
 	x.keys.Scan(func(key ItemKey) bool {
 		half := &kept
 		if moves(key.Team) {
 			half = &moved
 		}
-		if half.keys.Load(key); !key.Closed {
+		half.keys.Load(key)
+		if !key.Closed {
 			half.open[key.Kind]++
 		}
 		return true
@@ -101,7 +108,9 @@ func (h *hunt) withoutTeams() *hunt {
 		panic(fmt.Sprintf("game: the hunt's state does not decode: %v", err))
 	}
 	c := state.(*hunt)
-	c.version, c.rules, c.encoded = h.version, h.rules, h.encoded
+	c.version = h.version
+	c.rules = h.rules
+	c.encoded = h.encoded
 	c.rulesMemory = h.rulesMemory
 	c.indexRules()
 	c.installGates(nil, 0)

@@ -49,12 +49,15 @@ func splitWithModel(t fataler, m *machine, naive *model, pick func(int) int) *ma
 	if slots.First == slots.Last {
 		return m
 	}
-	if child := m.split(t, slots.First+1+fsm.Slot(pick(int(slots.Last-slots.First))), false); pick(2) == 0 {
+	child := m.split(t, slots.First+1+fsm.Slot(pick(int(slots.Last-slots.First))), false)
+	if pick(2) == 0 {
 		m = child
 	}
 	naive.bounds = m.Info().Range
 	for id, h := range naive.hunts {
-		maps.DeleteFunc(h.teams, func(team fsm.TeamID, _ *modelTeam) bool { return !naive.bounds.Contains(fsm.SlotOf(id, team)) })
+		maps.DeleteFunc(h.teams, func(team fsm.TeamID, _ *modelTeam) bool {
+			return !naive.bounds.Contains(fsm.SlotOf(id, team))
+		})
 	}
 	return m
 }
@@ -96,7 +99,8 @@ func (hs halves) apply(t *testing.T, now fsm.Time, c *partition.Command) (result
 		if err != nil {
 			t.Fatal(err)
 		}
-		if res[0].Slots = (fsm.Range{}); addressed {
+		res[0].Slots = (fsm.Range{})
+		if addressed {
 			results = append(results, res[0])
 		}
 	}
@@ -132,7 +136,10 @@ type merged struct {
 }
 
 func (hs halves) merge(ref fsm.HuntRef, teams int) merged {
-	all := merged{Teams: map[fsm.TeamID][]any{}, Boards: map[string][]Row{}, Clues: map[fsm.ClueID]ClueStats{}, Items: map[ItemKey]Item{}}
+	all := merged{
+		Teams: map[fsm.TeamID][]any{}, Boards: map[string][]Row{}, Clues: map[fsm.ClueID]ClueStats{},
+		Items: map[ItemKey]Item{},
+	}
 	for _, m := range hs {
 		for i := range teams {
 			if id := (&generator{pick: func(int) int { return i }}).team(); m.CheckOwner(ref.ID, id) == nil {
@@ -177,7 +184,8 @@ func (all *merged) addStats(s Stats) {
 	}
 	for _, c := range s.Clues {
 		sum := all.Clues[c.ID]
-		if sum.FirstTeam == "" || c.FirstTeam != "" && (FirstSolve{c.FirstSolve, c.FirstTeam}).Compare(FirstSolve{sum.FirstSolve, sum.FirstTeam}) < 0 {
+		if sum.FirstTeam == "" || c.FirstTeam != "" &&
+			(FirstSolve{c.FirstSolve, c.FirstTeam}).Compare(FirstSolve{sum.FirstSolve, sum.FirstTeam}) < 0 {
 			sum.FirstSolve, sum.FirstTeam = c.FirstSolve, c.FirstTeam
 		}
 		sum.Solved, sum.Ranked, sum.Attempts = sum.Solved+c.Solved, sum.Ranked+c.Ranked, sum.Attempts+c.Attempts
@@ -229,7 +237,9 @@ func TestSplitIsInvisible(t *testing.T) {
 			}
 		}
 	}
-	for _, what := range []string{"teams", "tombstones", "claims", "items", "join codes", "divisions", "past gates", "blobs"} {
+	for _, what := range []string{
+		"teams", "tombstones", "claims", "items", "join codes", "divisions", "past gates", "blobs",
+	} {
 		if moved[what] < 3 {
 			t.Errorf("the splits have moved only %d %s", moved[what], what)
 		}

@@ -47,13 +47,15 @@ func (*started) fold(h *hunt, t *team, at fsm.Time) error {
 	if t.startsAt != 0 {
 		return errors.New("the team already has a start")
 	}
-	t.startsAt, t.startedAt = at, at
+	t.startsAt = at
+	t.startedAt = at
 	h.revalue(t)
 	return t.advance(at)
 }
 
 func (e *started) describe(_ *hunt, _ *team, entry *Entry) {
-	entry.Type, entry.Player = "started", abbreviate(e.player)
+	entry.Type = "started"
+	entry.Player = abbreviate(e.player)
 }
 
 // checkOwnClock validates the start and the time limit that an organizer gives a

@@ -123,7 +123,8 @@ func (h *hunt) recount() {
 
 // count adds a team, whether or not it competes, to new statistics.
 func (h *hunt) count(t *team) {
-	if h.tally.newest = max(h.tally.newest, t.changedAt); t.competes() {
+	h.tally.newest = max(h.tally.newest, t.changedAt)
+	if t.competes() {
 		h.countTeam(t, 1)
 	}
 }
@@ -163,7 +164,8 @@ func (c *clueTally) add(id fsm.TeamID, p *progressRow, attempts uint32, sign int
 	if !p.ranked {
 		return false
 	}
-	if c.ranked += sign; sign < 0 {
+	c.ranked += sign
+	if sign < 0 {
 		return c.first.remove(FirstSolve{p.solvedAt, id})
 	}
 	c.first.offer(FirstSolve{p.solvedAt, id})
@@ -210,7 +212,8 @@ func (h *hunt) clueStats(n uint32) ClueStats {
 	c := &h.tally.clues[n]
 	s := ClueStats{ID: h.clueID(n), Solved: c.solved, Ranked: c.ranked, Attempts: c.attempts}
 	if first := c.first.solves; len(first) > 0 {
-		s.FirstSolve, s.FirstTeam = first[0].At, first[0].Team
+		s.FirstSolve = first[0].At
+		s.FirstTeam = first[0].Team
 	}
 	return s
 }

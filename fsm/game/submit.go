@@ -115,14 +115,16 @@ func (cmd *Submit) time(now fsm.Time) fsm.Time { return cmp.Or(cmd.At, now) }
 func (cmd *Submit) imported() bool { return cmd.Generation == 0 && (cmd.Import || cmd.At != 0) }
 
 func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	at, clue := cmd.time(now), cmd.resolve(h, t, now)
+	at := cmd.time(now)
+	clue := cmd.resolve(h, t, now)
 	claimed := h.acceptClaim(t, clue, cmd.ClaimedAt, at, now)
 	if err := cmd.admit(h, t, clue, claimed, at, now); err != nil {
 		return record{}, err
 	}
 	e := &h.scratch.decided
 	*e = submitted{
-		number: uint32(t.submissions() + 1), ranked: h.rankedByClaim(t, claimed, at), version: h.version, digest: cmd.Digest,
+		number: uint32(t.submissions() + 1), ranked: h.rankedByClaim(t, claimed, at), version: h.version,
+		digest:   cmd.Digest,
 		practice: t.kind == Test, solves: t.solves, answer: cmd.Answer, player: cmd.Player, claimedAt: claimed,
 		details: details{position: cmd.Position, media: cmd.Media, implicit: cmd.Clue == ""},
 	}
@@ -133,21 +135,27 @@ func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	if err != nil {
 		return record{}, err
 	}
-	rule, p := &h.rules.Clues[i], t.progress(h.numbers[i])
+	rule := &h.rules.Clues[i]
+	p := t.progress(h.numbers[i])
 	if err := h.checkClueOpen(rule, p, claimed, at); err != nil {
 		return record{}, err
 	}
-	if err := rule.checkAttempt(t, p, h.rules.Pauses, cmd.imported(), now); err != nil { // whatever the Match, or it would reveal it
+	// The error does not depend on the Match, which it would otherwise reveal.
+	if err := rule.checkAttempt(t, p, h.rules.Pauses, cmd.imported(), now); err != nil {
 		return record{}, err
 	}
 	if err := cmd.rejection(); err != nil && !p.solved {
 		return record{}, err
 	}
-	if cmd.judge(h, t, rule, p, e); e.verdict == VerdictCorrect {
+	cmd.judge(h, t, rule, p, e)
+	if e.verdict == VerdictCorrect {
 		if cmd.NoFinish && h.rules.Clock.Enabled && clue == h.rules.Finish {
-			return record{}, fsm.Errorf(fsm.WouldFinish, "this code ends the team's play; to finish, send it without no_finish")
+			return record{}, fsm.Errorf(fsm.WouldFinish,
+				"this code ends the team's play; to finish, send it without no_finish")
 		}
-		return newRecord(at, e, h.solve(t, solved{clue: p.clue, practice: e.practice, claimedAt: claimed}, at, now)), nil
+		return newRecord(at, e, h.solve(t, solved{
+			clue: p.clue, practice: e.practice, claimedAt: claimed,
+		}, at, now)), nil
 	}
 	return newRecord(at, e), nil
 }
@@ -155,20 +163,27 @@ func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 // judge sets the verdict of e and its effect on the clue.
 func (cmd *Submit) judge(h *hunt, t *team, rule *ClueRule, p progress, e *submitted) {
 	counts := rule.Cooldown.enabled() && !cmd.imported()
-	e.clue, e.attempts, e.limit = p.clue, p.attempts, rule.limit(p)
-	e.found, e.needed = rule.Parts.found(p), rule.Parts.Needed
+	e.clue = p.clue
+	e.attempts = p.attempts
+	e.limit = rule.limit(p)
+	e.found = rule.Parts.found(p)
+	e.needed = rule.Parts.Needed
 	switch {
 	case p.solved:
 		e.verdict = VerdictAlreadySolved
 	case cmd.Match == Nudged:
-		e.verdict, e.reply = VerdictNudge, cmd.Reply
+		e.verdict = VerdictNudge
+		e.reply = cmd.Reply
 	case cmd.Match == Correct || cmd.Match == Pending:
 		e.verdict = cmd.accept(h, t, rule, p, e)
 	default:
 		if incorrect, verbatim := cmd.repeats(h, t, p.clue); incorrect {
-			e.verdict, e.strike = VerdictDuplicate, counts && !verbatim
+			e.verdict = VerdictDuplicate
+			e.strike = counts && !verbatim
 		} else {
-			e.verdict, e.strike, e.attempts = VerdictIncorrect, counts, e.attempts+1
+			e.verdict = VerdictIncorrect
+			e.strike = counts
+			e.attempts = e.attempts + 1
 		}
 		e.distance = cmd.Distance
 	}
@@ -263,7 +278,9 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 	if err := t.advance(at); err != nil {
 		return err
 	}
-	p, seq, changed := t.progress(e.clue), uint32(t.journal.Len()), true
+	p := t.progress(e.clue)
+	seq := uint32(t.journal.Len())
+	changed := true
 	switch {
 	case e.verdict == VerdictIncorrect && e.clue != noClue:
 		p.attempts++
@@ -275,7 +292,8 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 		changed = e.strike
 	}
 	if e.strike {
-		p.strikes, p.lastStrike = p.strikes+1, seq
+		p.strikes = p.strikes + 1
+		p.lastStrike = seq
 	}
 	if changed {
 		h.setProgress(t, p)
@@ -284,7 +302,9 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 		t.located = seq
 	}
 	if e.needsReview() {
-		t.items = append(t.items, item{seq: seq, clue: e.clue, at: at, kind: KindPhoto, counted: e.verdict != VerdictPending})
+		t.items = append(t.items, item{
+			seq: seq, clue: e.clue, at: at, kind: KindPhoto, counted: e.verdict != VerdictPending,
+		})
 	}
 	t.verdicts[e.verdict]++
 	if t.competes() {
@@ -302,8 +322,12 @@ func (e *submitted) describe(h *hunt, t *team, entry *Entry) {
 	if e.needsReview() {
 		entry.Item = t.itemID(entry.Seq)
 	}
-	entry.Type, entry.Detail, entry.Clue = "submission", e.verdict.String(), h.clueID(e.clue)
-	entry.Text, entry.Player, entry.Media = abbreviate(e.answer), abbreviate(e.player), e.media
+	entry.Type = "submission"
+	entry.Detail = e.verdict.String()
+	entry.Clue = h.clueID(e.clue)
+	entry.Text = abbreviate(e.answer)
+	entry.Player = abbreviate(e.player)
+	entry.Media = e.media
 	entry.ClaimedAt = e.claimedAt
 }
 
@@ -334,7 +358,8 @@ func (t *team) sameAnswers(d *guessDecoder, clue uint32, digest uint64) iter.Seq
 // it has sent the very same text.
 func (cmd *Submit) repeats(h *hunt, t *team, clue uint32) (incorrect, verbatim bool) {
 	for e := range t.sameAnswers(&h.scratch.guesses, clue, cmd.Digest) {
-		incorrect, verbatim = incorrect || e.verdict == VerdictIncorrect, verbatim || e.answer == cmd.Answer
+		incorrect = incorrect || e.verdict == VerdictIncorrect
+		verbatim = verbatim || e.answer == cmd.Answer
 		if incorrect && verbatim {
 			break
 		}
@@ -403,8 +428,9 @@ func (h *ruleset) submission(key string, rec *record) Submission {
 	s := Submission{
 		Number: e.number, Key: key, Verdict: e.verdict, Clue: h.clueID(e.clue), At: rec.at, Version: e.version,
 		Points: rec.points(), Score: rec.score, Solves: e.solves, Attempts: e.attempts, Limit: e.limit,
-		Reply: e.reply, Ranked: e.ranked, Replayed: rec.replayed, Answer: e.answer, Player: e.player, ClaimedAt: e.claimedAt,
-		Position: e.position, Media: e.media, Distance: e.distance, Found: e.found, Needed: e.needed,
+		Reply: e.reply, Ranked: e.ranked, Replayed: rec.replayed, Answer: e.answer, Player: e.player,
+		ClaimedAt: e.claimedAt,
+		Position:  e.position, Media: e.media, Distance: e.distance, Found: e.found, Needed: e.needed,
 	}
 	if e.wait > 0 {
 		s.NextAttemptAt = rec.at + e.wait

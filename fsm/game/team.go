@@ -172,11 +172,13 @@ func (t *Team) code(c *codec) {
 }
 
 func (h *ruleset) view(t *team) *Team {
-	s, score := h.standing(t), h.score(t)
+	s := h.standing(t)
+	score := h.score(t)
 	finished, _ := h.finishedAt(t)
 	return &Team{
-		ID: t.id, Name: t.name, Kind: t.kind, Status: t.status, Division: t.division, Meta: t.meta, SealedCode: t.joinCode,
-		Created: t.created, Generation: t.generation, Score: score, Solves: t.solves, FinishedAt: finished,
+		ID: t.id, Name: t.name, Kind: t.kind, Status: t.status, Division: t.division, Meta: t.meta,
+		SealedCode: t.joinCode,
+		Created:    t.created, Generation: t.generation, Score: score, Solves: t.solves, FinishedAt: finished,
 		LastSolve: t.lastSolve, Submitted: uint32(t.submissions()), Listed: s.listed, Rank: s.place.Key,
 		Version: h.version, Penalty: duration(t.penalty), ChangedAt: t.changedAt,
 		StartsAt: t.startsAt, TimeLimit: t.timeLimit, Elapsed: duration(h.elapsed(t)), LatePoints: t.score - score,
@@ -225,14 +227,19 @@ func (v *Clue) code(c *codec) {
 }
 
 func (h *ruleset) viewClue(t *team, i int, unlockedAt, now fsm.Time) Clue {
-	rule, p := &h.rules.Clues[i], t.progress(h.numbers[i])
+	rule := &h.rules.Clues[i]
+	p := t.progress(h.numbers[i])
 	v := Clue{
 		ID: rule.ID, Attempts: p.attempts, Limit: rule.limit(p), SolvedAt: p.solvedAt, Ranked: p.ranked,
 		UnlockedAt: unlockedAt, NextAttemptAt: rule.nextAttempt(t, p, h.rules.Pauses.End(now)),
 	}
-	v.ClosesAt, v.Closed, v.Skipped = rule.Closes, h.missed(rule.Closes, 0, now), p.skipped
+	v.ClosesAt = rule.Closes
+	v.Closed = h.missed(rule.Closes, 0, now)
+	v.Skipped = p.skipped
 	if skip := rule.Skip; skip != nil && !p.solved && !p.skipped && !v.Closed {
-		v.Skip = &SkipOffer{Cost: skip.Cost, Penalty: skip.Penalty, AvailableAt: h.estimate(unlockedAt, skip.After, now)}
+		v.Skip = &SkipOffer{
+			Cost: skip.Cost, Penalty: skip.Penalty, AvailableAt: h.estimate(unlockedAt, skip.After, now),
+		}
 	}
 	t.viewGuesses(&v, rule, p)
 	for j := range rule.Hints {

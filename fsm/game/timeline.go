@@ -8,9 +8,11 @@ import (
 
 // Entry is one record of a team's journal, as the team may see it.
 type Entry struct {
-	Seq        uint32 // position in the timeline, from 1
-	At         fsm.Time
-	Type       string // registered, updated, started, token_rotated, join_code_replaced, reset, erased, expired, submission, hint, skip, adjustment, undo or rejudged
+	Seq uint32 // position in the timeline, from 1
+	At  fsm.Time
+	// Type is registered, updated, started, token_rotated, join_code_replaced, reset, erased, expired, submission,
+	// hint, skip, adjustment, undo or rejudged.
+	Type       string
 	Detail     string // the verdict, the hint's id or the adjustment's kind
 	Clue       fsm.ClueID
 	Text       string // the abbreviated answer, or the organizer's reason
@@ -58,7 +60,9 @@ func (e *Entry) code(c *codec) {
 
 // Timeline returns the entries that follow position after, in the order in which
 // they were recorded. It returns fewer than limit only at the end.
-func (q Reader) Timeline(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, after uint32, limit int) ([]Entry, error) {
+func (q Reader) Timeline(
+	hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, after uint32, limit int,
+) ([]Entry, error) {
 	h, t, err := q.lookup(hunt, inc, id, 0)
 	if err != nil {
 		return nil, err

@@ -38,14 +38,18 @@ func (cmd *Undo) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	case a.undone:
 		return newRecord(now), nil
 	case a.kind == AdjustSolve && p.solvedBy != cmd.ID:
-		return record{}, fsm.Errorf(fsm.Conflict, "a later adjustment or rejudge has already replaced this solve of clue %s", a.clueID(h))
+		return record{}, fsm.Errorf(fsm.Conflict,
+			"a later adjustment or rejudge has already replaced this solve of clue %s", a.clueID(h))
 	case a.kind == AdjustSolve:
 		return newRecord(now, e, &unsolved{clue: p.clue, award: p.award}), nil
 	case a.kind == AdjustUnsolve && p.solved:
 		return record{}, fsm.Errorf(fsm.Conflict, "clue %s has been solved again since this adjustment", a.clueID(h))
 	case a.kind == AdjustUnsolve && a.before[0].solved:
 		was := a.before[0]
-		restored := solved{clue: was.clue, practice: was.practice, adjustment: was.solvedBy, age: now - was.solvedAt, claimedAt: was.claimedAt}
+		restored := solved{
+			clue: was.clue, practice: was.practice, adjustment: was.solvedBy, age: now - was.solvedAt,
+			claimedAt: was.claimedAt,
+		}
 		return newRecord(now, e, h.solve(t, restored, now, now)), nil
 	}
 	return newRecord(now, e), nil
@@ -94,7 +98,8 @@ func (e *undone) fold(h *hunt, t *team, at fsm.Time) error {
 	switch p := t.progress(a.clue); a.kind {
 	case AdjustSolve:
 	case AdjustPoints:
-		t.adjustedPoints, t.correctedAt = t.adjustedPoints-a.value, at
+		t.adjustedPoints = t.adjustedPoints - a.value
+		t.correctedAt = at
 	case AdjustUnsolve:
 		p.restoreGuesses(a.before[0])
 		t.addWork(p.accepted.len())
@@ -112,10 +117,12 @@ func (e *undone) fold(h *hunt, t *team, at fsm.Time) error {
 		}
 	case AdjustUnlock:
 		t.addWork(len(t.adjustments) / 4)
-		p.forced, p.forcedAt = false, 0
+		p.forced = false
+		p.forcedAt = 0
 		for _, other := range t.adjustments {
 			if other.kind == AdjustUnlock && other.clue == a.clue && !other.undone && !p.forced {
-				p.forced, p.forcedAt = true, other.at
+				p.forced = true
+				p.forcedAt = other.at
 			}
 		}
 		h.setProgress(t, p)
@@ -126,6 +133,11 @@ func (e *undone) fold(h *hunt, t *team, at fsm.Time) error {
 
 func (e *undone) describe(h *hunt, t *team, entry *Entry) {
 	a := t.adjustment(e.id)
-	entry.Type, entry.Detail, entry.Clue, entry.Text = "undo", a.kind.String(), a.clueID(h), e.reason
-	entry.Adjustment, entry.Value, entry.Penalty = e.id, a.value, -time.Duration(a.valueIf(AdjustTime))
+	entry.Type = "undo"
+	entry.Detail = a.kind.String()
+	entry.Clue = a.clueID(h)
+	entry.Text = e.reason
+	entry.Adjustment = e.id
+	entry.Value = a.value
+	entry.Penalty = -time.Duration(a.valueIf(AdjustTime))
 }

@@ -118,7 +118,8 @@ func (u *unlocks) anchor(clue uint16) fsm.Time {
 			changed = false
 			for i, n := range anchors {
 				if at := u.earliest(n); at < u.anchors[i] {
-					u.anchors[i], changed = at, true
+					u.anchors[i] = at
+					changed = true
 				}
 			}
 		}
@@ -182,7 +183,9 @@ func (s *scoring) changes(t *team) []scoreAt {
 		}
 	}
 	// Gains come first, so that a charge in the same microsecond locks nothing again.
-	slices.SortFunc(changes, func(a, b scoreAt) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(b.points, a.points)) })
+	slices.SortFunc(changes, func(a, b scoreAt) int {
+		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(b.points, a.points))
+	})
 	return changes
 }
 
@@ -227,7 +230,8 @@ func (h *ruleset) unlockedBy(t *team, p progress, now fsm.Time) (numbers []uint3
 	changed := *t
 	changed.clues = t.clues.clone()
 	changed.clues.set(p)
-	before, after := unlocks{h: h, t: t}, unlocks{h: h, t: &changed}
+	before := unlocks{h: h, t: t}
+	after := unlocks{h: h, t: &changed}
 	for _, j := range slices.Compact(candidates) {
 		if n := h.numbers[j]; n != p.clue && after.at(int(j)) <= now && before.at(int(j)) > now {
 			numbers = append(numbers, n)
@@ -253,7 +257,8 @@ func (h *ruleset) playable(t *team, id fsm.ClueID, generation uint32, now fsm.Ti
 // listClues sets the Clues, Route and NextChange of a team's view. The log time decides
 // which clues are unlocked, and now how they are shown.
 func (u *unlocks) listClues(view *Team, logTime, now fsm.Time) {
-	h, next := u.h, never
+	h := u.h
+	next := never
 	expect := func(at fsm.Time) {
 		if at > logTime {
 			next = min(next, at)
@@ -267,10 +272,13 @@ func (u *unlocks) listClues(view *Team, logTime, now fsm.Time) {
 	for i, g := range h.gates.current.gates {
 		if order := orders[g.round]; len(order) > 0 { // a route's clues fill its positions in the team's order
 			id := h.clueID(uint32(order[0].clue))
-			i, orders[g.round], view.Route = h.index[id], order[1:], append(view.Route, id)
+			i = h.index[id]
+			orders[g.round] = order[1:]
+			view.Route = append(view.Route, id)
 		}
 		at := u.at(i)
-		if expect(at); at > logTime {
+		expect(at)
+		if at > logTime {
 			continue
 		}
 		clue := h.viewClue(u.t, i, at, now)

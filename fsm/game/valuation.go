@@ -99,13 +99,15 @@ func (p *progressRow) counts(cutoff fsm.Time) bool {
 // value returns a copy of t that has only its solves and charges before a cutoff, at their
 // values. The next call overwrites it.
 func (v *valuer) value(t *team, cutoff fsm.Time) *team {
-	solves, bonuses := v.scratch.clues.rows[:0], v.bonuses[t.id]
+	solves := v.scratch.clues.rows[:0]
+	bonuses := v.bonuses[t.id]
 	for _, row := range t.clues.rows {
 		if !row.counts(cutoff) {
 			continue
 		}
 		if row.ranked {
-			if row.award = int32(v.values[row.clue]); bonuses != nil {
+			row.award = int32(v.values[row.clue])
+			if bonuses != nil {
 				row.award += int32(bonuses[uint32(row.clue)])
 			}
 		}
@@ -134,7 +136,8 @@ func (v *valuer) revise(view *Team, t *team) {
 	view.Score = v.h.score(own)
 	view.LatePoints = own.score - view.Score
 	s := v.h.standing(v.public(t))
-	view.Listed, view.Rank = s.listed, s.place.Key
+	view.Listed = s.listed
+	view.Rank = s.place.Key
 }
 
 // visible returns the public form and the standing of a team. The standing is zero for a team
@@ -160,16 +163,20 @@ func (v *valuer) page(unlisted bool, division string, after *Place, limit int) P
 	}
 	for t := range v.h.allTeams() {
 		t, s := v.visible(t)
-		if page.observe(t, s); !s.competes || s.listed == unlisted || division != "" && division != s.division {
+		page.observe(t, s)
+		if !s.competes || s.listed == unlisted || division != "" && division != s.division {
 			continue
 		}
-		switch page.Total++; {
+		page.Total++
+		switch {
 		case after != nil && !after.Less(s.place):
-			if page.Before++; s.place.Key.Less(after.Key) {
+			page.Before++
+			if s.place.Key.Less(after.Key) {
 				page.Better++
 			}
 		case limit > 0 && (worst == nil || s.place.Less(*worst)):
-			if page.Rows = append(page.Rows, newRow(&v.h.ruleset, t, s.place)); len(page.Rows) >= 2*limit {
+			page.Rows = append(page.Rows, newRow(&v.h.ruleset, t, s.place))
+			if len(page.Rows) >= 2*limit {
 				keepBest()
 				worst = new(page.Rows[limit-1].Place)
 			}
@@ -221,7 +228,9 @@ func (q Reader) Solves(hunt fsm.HuntID, inc fsm.Incarnation, cutoff fsm.Time) (o
 		}
 	}
 	for i, n := range h.numbers {
-		if c, rule := &clues[n], &h.rules.Clues[i]; c.ranked > 0 {
+		c := &clues[n]
+		rule := &h.rules.Clues[i]
+		if c.ranked > 0 {
 			first := c.first.solves[:min(len(c.first.solves), int(rule.Bonuses))]
 			out = append(out, ClueSolves{rule.ID, c.ranked, append([]FirstSolve(nil), first...)})
 		}

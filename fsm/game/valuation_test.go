@@ -29,7 +29,9 @@ func (h *modelHunt) under(v *Valuation, t *modelTeam) (*modelHunt, *modelTeam) {
 	maps.DeleteFunc(team.solved, func(_ fsm.ClueID, s *modelSolve) bool { return s.by == 0 && s.At >= cutoff })
 	maps.DeleteFunc(team.skips, func(_ fsm.ClueID, s *modelSkip) bool { return s.at >= cutoff })
 	team.hints = slices.DeleteFunc(slices.Clone(t.hints), func(r HintResult) bool { return r.At >= cutoff })
-	if t.StartsAt >= cutoff && slices.ContainsFunc(t.timeline, func(e Entry) bool { return e.Type == "started" && e.At == t.StartsAt }) {
+	if t.StartsAt >= cutoff && slices.ContainsFunc(t.timeline, func(e Entry) bool {
+		return e.Type == "started" && e.At == t.StartsAt
+	}) {
 		team.StartsAt = 0
 	}
 	return &hunt, &team
@@ -78,11 +80,17 @@ func compareValued(t *testing.T, q Reader, id fsm.HuntID, h *modelHunt, v *Valua
 		got, _ := q.Team(id, h.inc, team.ID)
 		timeline, _ := q.Timeline(id, h.inc, team.ID, 0, len(team.timeline))
 		scores, _ := q.Scores(id, h.inc, team.ID, 3)
-		if last := append([]ScorePoint{{}}, scores...)[len(scores)]; got.Score != ownHunt.score(own) || got.Listed != want.Listed ||
-			want.Listed && got.Rank != want.Rank || last.Score != want.Score || !slices.Equal(timeline, ownHunt.timeline(own)) {
+		if last := append([]ScorePoint{{}}, scores...)[len(scores)]; got.Score != ownHunt.score(own) ||
+			got.Listed != want.Listed ||
+			want.Listed && got.Rank != want.Rank || last.Score != want.Score ||
+			!slices.Equal(timeline, ownHunt.timeline(own)) {
 			t.Fatalf("under %+v: team %+v with scores %v and timeline %+v, want %+v", v, got, scores, timeline, want)
 		}
-		row := Row{Place{want.Rank, want.ID}, want.Name, want.Division, want.Score, want.Solves, want.FinishedAt, want.LastSolve, want.Elapsed}
+		row := Row{
+			Place{want.Rank, want.ID},
+			want.Name, want.Division, want.Score, want.Solves, want.FinishedAt,
+			want.LastSolve, want.Elapsed,
+		}
 		if want.Listed {
 			listed = append(listed, row)
 		}
@@ -115,13 +123,16 @@ func compareSolves(t *testing.T, q Reader, id fsm.HuntID, h *modelHunt, cutoff f
 		var solves []FirstSolve
 		for _, team := range h.sorted() {
 			s := team.solve(c.ID)
-			if s != nil && s.Ranked && team.Kind == Normal && team.Status == Active && (s.by != 0 || s.At < cmp.Or(cutoff, never)) {
+			if s != nil && s.Ranked && team.Kind == Normal && team.Status == Active &&
+				(s.by != 0 || s.At < cmp.Or(cutoff, never)) {
 				solves = append(solves, FirstSolve{s.At, team.ID})
 			}
 		}
 		slices.SortStableFunc(solves, func(a, b FirstSolve) int { return cmp.Compare(a.At, b.At) })
 		if len(solves) > 0 {
-			want = append(want, ClueSolves{c.ID, len(solves), append([]FirstSolve(nil), solves[:min(len(solves), int(c.Bonuses))]...)})
+			want = append(want, ClueSolves{
+				c.ID, len(solves), append([]FirstSolve(nil), solves[:min(len(solves), int(c.Bonuses))]...),
+			})
 		}
 	}
 	if got := q.Solves(id, h.inc, cutoff); !reflect.DeepEqual(got, want) {

@@ -16,7 +16,8 @@ func (t *team) addWork(units int) { t.work += int32(units) }
 
 func (t *team) checkWork() *fsm.Error {
 	if t.work >= maxWork {
-		return fsm.Errorf(fsm.TooLarge, "the team's history has too many corrections; an organizer must reset or delete it")
+		return fsm.Errorf(fsm.TooLarge,
+			"the team's history has too many corrections; an organizer must reset or delete it")
 	}
 	return nil
 }

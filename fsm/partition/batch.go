@@ -52,7 +52,9 @@ func (b *Batch) Add(now fsm.Time, c *Command) bool {
 		b.w.B = b.w.B[:before]
 		return false
 	}
-	b.n, b.now, b.act = b.n+1, now, cmp.Or(c.Act, b.act)
+	b.n = b.n + 1
+	b.now = now
+	b.act = cmp.Or(c.Act, b.act)
 	return true
 }
 
@@ -83,7 +85,7 @@ func decode(entry []byte, out []Timed) ([]Timed, error) {
 	if len(entry) > MaxEntry {
 		r.Fail("entry of %d bytes exceeds the limit of %d", len(entry), MaxEntry)
 	}
-	now := fsm.Time(0)
+	var now fsm.Time
 	for len(r.B) > 0 {
 		if len(out) == MaxBatch {
 			r.Fail("more than %d commands", MaxBatch)

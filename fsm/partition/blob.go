@@ -48,12 +48,16 @@ func AddBlob(h fsm.HuntRef, b Blob, quota BlobUsage) *Command {
 	b.Append(&w)
 	w.Varint(quota.Files)
 	w.Varint(quota.Bytes)
-	return &Command{Kind: KindAddBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: b.Owner}, Body: w.B}
+	return &Command{
+		Kind: KindAddBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: b.Owner}, Body: w.B,
+	}
 }
 
 // RemoveBlob returns the command that removes a reference, if it exists.
 func RemoveBlob(h fsm.HuntRef, owner fsm.TeamID, hash [sha256.Size]byte) *Command {
-	return &Command{Kind: KindRemoveBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: owner}, Body: hash[:]}
+	return &Command{
+		Kind: KindRemoveBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: owner}, Body: hash[:],
+	}
 }
 
 // Append encodes b as hash bytes, owner string, size uvarint, type, location string, expires varint.
@@ -73,7 +77,9 @@ func ReadBlob(r *wire.Reader) Blob {
 	if size > MaxBlobSize {
 		r.Fail("a blob of %d bytes is too large", size)
 	}
-	b.Size, b.Type, b.Location = int64(size&math.MaxInt64), r.String(MaxBlobType), r.String(MaxBlobLocation)
+	b.Size = int64(size & math.MaxInt64)
+	b.Type = r.String(MaxBlobType)
+	b.Location = r.String(MaxBlobLocation)
 	b.Expires = fsm.Time(r.Varint())
 	return b
 }
@@ -188,7 +194,8 @@ func (s *blobs) apply(c *Command, memory Usage) Result {
 		return Result{}
 	}
 	r := wire.NewReader(c.Body)
-	b, quota := ReadBlob(r), BlobUsage{r.Varint(), r.Varint()}
+	b := ReadBlob(r)
+	quota := BlobUsage{r.Varint(), r.Varint()}
 	if r.Done() != nil || b.Owner != c.Team {
 		return Result{Err: fsm.Errorf(fsm.Invalid, "malformed blob reference")}
 	}

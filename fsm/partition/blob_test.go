@@ -51,7 +51,8 @@ func TestBlobs(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
 				b := drawBlob(t)
-				u, known := usageOf(model, func(owner fsm.TeamID) bool { return owner == b.Owner }), slices.Contains(model, b)
+				u := usageOf(model, func(owner fsm.TeamID) bool { return owner == b.Owner })
+				known := slices.Contains(model, b)
 				fits := known || u.Files < quota.Files && u.Bytes+b.Size <= quota.Bytes
 				before, earlier := slices.Clone(model), m.Blobs()
 				if res := apply(AddBlob(h, b, quota)); (res.Err == nil) != fits || res.Replayed != known {
@@ -95,7 +96,9 @@ func TestBlobs(t *testing.T) {
 				apply(InstallHunt(h.ID, h.Incarnation, 1, nil))
 			},
 			"": func(t *rapid.T) {
-				if got := slices.Collect(m.Blobs()); !slices.Equal(got, model) || m.TeamBlobUsage(h) != usageOf(model, func(owner fsm.TeamID) bool { return owner != "" }) {
+				got := slices.Collect(m.Blobs())
+				if !slices.Equal(got, model) ||
+					m.TeamBlobUsage(h) != usageOf(model, func(owner fsm.TeamID) bool { return owner != "" }) {
 					t.Fatalf("got %+v using %+v, want %+v", got, m.TeamBlobUsage(h), model)
 				}
 			},
@@ -105,5 +108,8 @@ func TestBlobs(t *testing.T) {
 
 func drawBlob(t *rapid.T) Blob {
 	n := rapid.Byte().Draw(t, "n") % 5
-	return Blob{Hash: [32]byte{n}, Expires: fsm.Time(n % 3), Size: int64(n), Owner: rapid.SampledFrom([]fsm.TeamID{"", "a", "b"}).Draw(t, "owner")}
+	return Blob{
+		Hash: [32]byte{n}, Expires: fsm.Time(n % 3), Size: int64(n),
+		Owner: rapid.SampledFrom([]fsm.TeamID{"", "a", "b"}).Draw(t, "owner"),
+	}
 }

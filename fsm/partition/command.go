@@ -95,7 +95,9 @@ func Init(p fsm.PartitionID, slots fsm.Range, epoch uint64) *Command {
 // version, or an incarnation that was replaced or deleted, is Stale. Version 0
 // is Invalid, and the game may reject the rules.
 func InstallHunt(hunt fsm.HuntID, inc fsm.Incarnation, version uint64, rules []byte) *Command {
-	return &Command{Kind: KindInstallHunt, Envelope: Envelope{Hunt: hunt, Incarnation: inc, Version: version}, Body: rules}
+	return &Command{
+		Kind: KindInstallHunt, Envelope: Envelope{Hunt: hunt, Incarnation: inc, Version: version}, Body: rules,
+	}
 }
 
 // DeleteHunt returns the command that removes a hunt with its teams. Commands
@@ -166,20 +168,26 @@ func (r *reader) command() Command {
 	if !c.ForTeam() && (c.Kind < KindInit || c.Kind > KindExpireBlobs) {
 		r.Fail("unknown command kind %d", c.Kind)
 	}
-	c.Hunt, c.Incarnation, c.Version = fsm.HuntID(r.str()), fsm.Incarnation(r.Uvarint()), r.Uvarint()
+	c.Hunt = fsm.HuntID(r.str())
+	c.Incarnation = fsm.Incarnation(r.Uvarint())
+	c.Version = r.Uvarint()
 	c.Team = fsm.TeamID(r.str())
 	generation := r.Uvarint()
 	if generation > math.MaxUint32 {
 		r.Fail("generation %d overflows", generation)
 	}
-	c.Generation, c.Key, c.Class, c.Body = uint32(generation), r.str(), r.U8(), readBody(&r.Reader)
+	c.Generation = uint32(generation)
+	c.Key = r.str()
+	c.Class = r.U8()
+	c.Body = readBody(&r.Reader)
 	return c
 }
 
 func (r *reader) readAct(prefix Kind) *audit.Act {
 	switch previous := r.act; {
 	case prefix == prefixAct:
-		if r.act = new(audit.ReadAct(&r.Reader)); previous != nil && *previous == *r.act {
+		r.act = new(audit.ReadAct(&r.Reader))
+		if previous != nil && *previous == *r.act {
 			r.Fail("an act is repeated in full")
 		}
 	case previous == nil:
@@ -231,10 +239,14 @@ func ReadResult(r *wire.Reader) Result {
 	var out Result
 	if r.Bool() {
 		out.Err = &fsm.Error{
-			Kind: fsm.Kind(r.U8()), Msg: r.String(anyLength), After: time.Duration(r.Varint()), At: fsm.Time(r.Varint()),
+			Kind: fsm.Kind(r.U8()), Msg: r.String(anyLength), After: time.Duration(r.Varint()),
+			At:     fsm.Time(r.Varint()),
 			Leader: fsm.NodeID(r.String(anyLength)),
 		}
 	}
-	out.Body, out.Replayed, out.Checkpoint, out.Slots = readBody(r), r.Bool(), r.Bool(), ReadRange(r)
+	out.Body = readBody(r)
+	out.Replayed = r.Bool()
+	out.Checkpoint = r.Bool()
+	out.Slots = ReadRange(r)
 	return out
 }

@@ -109,7 +109,8 @@ func (j *Journal) appendWithin(records, size int, kind Kind, key string, data []
 		return fsm.Errorf(fsm.TooLarge, "a key may have at most %d bytes", MaxKey)
 	}
 	if j.Len() >= records || len(j.log)+len(key)+len(data)+recordOverhead > size {
-		return fsm.Errorf(fsm.TooLarge, "the team's history has reached the limit of %d events or %d MiB", MaxRecords, MaxJournal>>20)
+		return fsm.Errorf(fsm.TooLarge, "the team's history has reached the limit of %d events or %d MiB",
+			MaxRecords, MaxJournal>>20)
 	}
 	j.append(kind, key, data)
 	return nil
@@ -127,7 +128,8 @@ func (j *Journal) append(kind Kind, key string, data []byte) {
 // refold makes the records of log those of j, which must be empty, and calls fold after each. log
 // must be well formed, and is not retained.
 func (j *Journal) refold(log []byte, records int, fold func() error) error {
-	j.log, j.index = slices.Clone(log)[:0], make([]indexEntry, 0, records)
+	j.log = slices.Clone(log)[:0]
+	j.index = make([]indexEntry, 0, records)
 	for r := (wire.Reader{B: log}); len(r.B) > 0; {
 		hash := uint8(xxhash.Sum64(readRecord(&r).Key))
 		j.index = append(j.index, indexEntry{record: uint32(len(j.log))<<8 | uint32(hash)})

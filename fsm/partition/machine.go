@@ -96,7 +96,8 @@ func (m *Machine) Apply(entry []byte) ([]Result, error) {
 		return nil, fmt.Errorf("decoding an entry: %w", err)
 	}
 	defer clear(cmds) // they refer to the entry
-	m.cmds, m.changes = cmds[:0], m.changes[:0]
+	m.cmds = cmds[:0]
+	m.changes = m.changes[:0]
 	m.discarded = false
 	results := make([]Result, len(cmds))
 	for i := range cmds {
@@ -131,7 +132,8 @@ func (m *Machine) apply(c *Command) (res Result, fatal error) {
 		res.Err, fatal = m.install(c)
 		res.Slots = m.info.Range
 	case c.Kind == KindDeleteHunt:
-		res.Err, res.Slots = m.delete(c), m.info.Range
+		res.Err = m.delete(c)
+		res.Slots = m.info.Range
 	case c.Kind == KindSplit:
 		res.Err = m.split(c)
 	case c.Kind == KindFinishSplit:
@@ -145,7 +147,10 @@ func (m *Machine) apply(c *Command) (res Result, fatal error) {
 }
 
 func errUninitialized() *fsm.Error {
-	return &fsm.Error{Kind: fsm.Unavailable, After: 100 * time.Millisecond, Msg: "the partition is not initialized yet; the request was not applied"}
+	return &fsm.Error{
+		Kind: fsm.Unavailable, After: 100 * time.Millisecond,
+		Msg: "the partition is not initialized yet; the request was not applied",
+	}
 }
 
 func wrongPartition() *fsm.Error {
@@ -195,7 +200,8 @@ func (m *Machine) install(c *Command) (rejected *fsm.Error, fatal error) {
 			return nil, fatal
 		}
 	case c.Version < h.version:
-		return fsm.Errorf(fsm.Stale, "hunt %s: version %d is older than the installed version %d", c.Hunt, c.Version, h.version), nil
+		return fsm.Errorf(fsm.Stale, "hunt %s: version %d is older than the installed version %d",
+			c.Hunt, c.Version, h.version), nil
 	case c.Version == h.version:
 		return nil, nil
 	}
@@ -205,7 +211,8 @@ func (m *Machine) install(c *Command) (rejected *fsm.Error, fatal error) {
 	if rejected, fatal = h.state.Install(h.now, c.Version, c.Body); rejected != nil || fatal != nil {
 		return rejected, fatal
 	}
-	h.version, h.rules = c.Version, bytes.Clone(c.Body)
+	h.version = c.Version
+	h.rules = bytes.Clone(c.Body)
 	if r := h.state.LastRewind(); r.Number > previousRewind && r.Affects(previousTime) {
 		// The rules are installed even if this fails: the hunt then remains ahead, and the replica runs on.
 		if err := m.rewind(&h, r); err != nil {
@@ -303,7 +310,9 @@ func (m *Machine) execute(c *Command) (Result, error) {
 		return res, fatal
 	}
 	if c.Version != 0 && c.Version != h.version {
-		return Result{Err: fsm.Errorf(fsm.Stale, "prepared for version %d, but version %d is installed", c.Version, h.version)}, nil
+		return Result{
+			Err: fsm.Errorf(fsm.Stale, "prepared for version %d, but version %d is installed", c.Version, h.version),
+		}, nil
 	}
 	m.tx = Tx{m: m, hunt: h, journal: j, cmd: c}
 	res, fatal := h.state.Execute(h.now, c, &m.tx)

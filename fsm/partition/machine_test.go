@@ -50,7 +50,9 @@ func (e *echo) RetimeState(func(fsm.Time) fsm.Time) []byte              { return
 func (*echo) RetimeRecord(rec Record, _ func(fsm.Time) fsm.Time) []byte { return rec.Data }
 
 func say(team fsm.TeamID, key, body string) *Command {
-	return &Command{Kind: FirstGameKind, Envelope: Envelope{Hunt: "h", Incarnation: 1, Team: team, Key: key}, Body: []byte(body)}
+	return &Command{
+		Kind: FirstGameKind, Envelope: Envelope{Hunt: "h", Incarnation: 1, Team: team, Key: key}, Body: []byte(body),
+	}
 }
 
 func do(t testing.TB, m *Machine, c *Command) Result {
@@ -206,7 +208,8 @@ func TestSharedAct(t *testing.T) {
 	}
 	var plain Batch
 	plain.Add(0, Checkpoint())
-	if _, err := Decode(slices.Insert(plain.Bytes(), 2, byte(prefixSameAct))); err == nil { // after the version and the time
+	// after the version and the time
+	if _, err := Decode(slices.Insert(plain.Bytes(), 2, byte(prefixSameAct))); err == nil {
 		t.Error("an entry that refers to a missing act was decoded")
 	}
 }
@@ -218,7 +221,8 @@ func TestUndecodableEntry(t *testing.T) {
 	more.Add(0, InstallHunt("h", 1, 2, []byte("more than twenty bytes")))
 	overflow := []byte{entryVersion, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1}
 	for name, entry := range map[string][]byte{
-		"empty": nil, "later version": {entryVersion + 1}, "unknown kind": unknown.Bytes(), "truncated": more.Bytes()[:4],
+		"empty": nil, "later version": {entryVersion + 1}, "unknown kind": unknown.Bytes(),
+		"truncated": more.Bytes()[:4],
 		"too large": append(huge.Bytes(), more.Bytes()[1:]...), "time overflow": append(overflow, more.Bytes()[2:]...),
 	} {
 		m := populated(t, 1)
@@ -271,7 +275,8 @@ func TestRestoreRejects(t *testing.T) {
 		do(t, m, DeleteHunt("i", 1))
 		f := m.Freeze()
 		tc.change(f, &f.hunts[0])
-		if _, err := Restore(newEcho, bytes.NewReader(snapshot(t, f))); !errors.Is(err, wire.ErrMalformed) || !strings.Contains(err.Error(), tc.want) {
+		_, err := Restore(newEcho, bytes.NewReader(snapshot(t, f)))
+		if !errors.Is(err, wire.ErrMalformed) || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("got %v, want %q", err, tc.want)
 		}
 	}
@@ -312,7 +317,9 @@ func FuzzDecode(f *testing.F) {
 		}
 		return b.Bytes()
 	}
-	for _, c := range []*Command{Init(1, fsm.Range{Last: 9}, 2), InstallHunt("h", 1, 2, []byte("r")), Checkpoint(), say("a", "k", "b")} {
+	for _, c := range []*Command{
+		Init(1, fsm.Range{Last: 9}, 2), InstallHunt("h", 1, 2, []byte("r")), Checkpoint(), say("a", "k", "b"),
+	} {
 		f.Add(encode(Timed{Command: *c}))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -328,7 +335,8 @@ func FuzzReadResult(f *testing.F) {
 	f.Add(w.B)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, again := wire.NewReader(b), &wire.Writer{}
-		if AppendResult(again, new(ReadResult(r))); r.Done() == nil && !bytes.Equal(again.B, b) {
+		AppendResult(again, new(ReadResult(r)))
+		if r.Done() == nil && !bytes.Equal(again.B, b) {
 			t.Fatalf("%x is encoded again as %x", b, again.B)
 		}
 	})

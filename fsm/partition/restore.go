@@ -61,7 +61,8 @@ func (s *snapshotReader) outgoing() error {
 	if err != nil {
 		return err
 	}
-	split, child := r.U64(), &snapshotReader{in: s.in, m: New(s.m.game)}
+	split := r.U64()
+	child := &snapshotReader{in: s.in, m: New(s.m.game)}
 	if err := r.Done(); err != nil {
 		return err
 	}
@@ -105,7 +106,8 @@ func (s *snapshotReader) frame(limit uint32) (*wire.Reader, error) {
 		return nil, fmt.Errorf("%w: frame of %d bytes exceeds the limit of %d", wire.ErrMalformed, n, limit)
 	}
 	for s.buf = s.buf[:0]; len(s.buf) < int(n); {
-		at, step := len(s.buf), min(int(n)-len(s.buf), 1<<20)
+		at := len(s.buf)
+		step := min(int(n)-len(s.buf), 1<<20)
 		s.buf = slices.Grow(s.buf, step)[:at+step]
 		if _, err := io.ReadFull(s.in, s.buf[at:]); err != nil {
 			return nil, fmt.Errorf("reading a frame of %d bytes: %w", n, err)
@@ -119,7 +121,8 @@ func (s *snapshotReader) header() (hunts uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	initialized, info := r.Bool(), readInfo(r)
+	initialized := r.Bool()
+	info := readInfo(r)
 	info.Initialized = initialized
 	s.m.info = info
 	hunts = r.Uvarint()
@@ -158,8 +161,12 @@ func (s *snapshotReader) hunt() error {
 		return r.Done()
 	}
 	h.now = fsm.Time(r.Varint())
-	h.version, h.rules, h.teams = r.Uvarint(), bytes.Clone(r.Bytes(MaxRules)), map[fsm.TeamID]*Journal{}
-	state, teams, refs := r.Bytes(MaxState), r.Int(MaxTeams), r.Int(MaxBlobs)
+	h.version = r.Uvarint()
+	h.rules = bytes.Clone(r.Bytes(MaxRules))
+	h.teams = map[fsm.TeamID]*Journal{}
+	state := r.Bytes(MaxState)
+	teams := r.Int(MaxTeams)
+	refs := r.Int(MaxBlobs)
 	h.shareOffset = r.Varint()
 	if h.incarnation <= h.deleted {
 		r.Fail("incarnation %d is installed although %d was deleted", h.incarnation, h.deleted)
@@ -245,6 +252,7 @@ func (s *snapshotReader) team(id fsm.HuntID, h *hunt) error {
 		return fmt.Errorf("record %d of %s: %w", j.Len(), j.team, err)
 	}
 	h.bytes += int64(len(log))
-	h.teams[j.team], s.lastTeam = j, j.team
+	h.teams[j.team] = j
+	s.lastTeam = j.team
 	return nil
 }

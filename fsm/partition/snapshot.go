@@ -85,7 +85,8 @@ func (m *Machine) Freeze() *Frozen {
 func (m *Machine) view() *Frozen {
 	f := &Frozen{info: m.info, audit: m.audit, hunts: make([]frozenHunt, 0, m.hunts.Len())}
 	if m.outgoing != nil {
-		f.split, f.outgoing = m.outgoing.split, m.outgoing.frozen
+		f.split = m.outgoing.split
+		f.outgoing = m.outgoing.frozen
 	}
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
 		fh := frozenHunt{id: id, deleted: h.deleted, incarnation: h.incarnation, version: h.version, rules: h.rules}
@@ -93,7 +94,8 @@ func (m *Machine) view() *Frozen {
 		fh.shareOffset = h.shareOffset
 		if h.state != nil {
 			fh.now = h.now
-			fh.state, fh.blobs = h.state.State(), h.blobs.refs
+			fh.state = h.state.State()
+			fh.blobs = h.blobs.refs
 			fh.teams = make([]frozenTeam, 0, len(h.teams))
 			for id, j := range h.teams {
 				fh.teams = append(fh.teams, frozenTeam{id, j.log})

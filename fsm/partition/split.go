@@ -59,18 +59,22 @@ func ReadRange(r *wire.Reader) fsm.Range {
 
 func (m *Machine) split(c *Command) *fsm.Error {
 	r := wire.NewReader(c.Body)
-	id, slots, at := r.U64(), ReadRange(r), fsm.Slot(r.Int(math.MaxUint16))
+	id := r.U64()
+	slots := ReadRange(r)
+	at := fsm.Slot(r.Int(math.MaxUint16))
 	switch owned := m.info.Range; {
 	case r.Done() != nil || at <= slots.First || at > slots.Last:
 		return fsm.Errorf(fsm.Invalid, "cannot split slots %d to %d at %d", slots.First, slots.Last, at)
 	case slots != owned:
-		return fsm.Errorf(fsm.Conflict, "partition %d has slots %d to %d, not %d to %d", m.info.Partition, owned.First, owned.Last, slots.First, slots.Last)
+		return fsm.Errorf(fsm.Conflict, "partition %d has slots %d to %d, not %d to %d",
+			m.info.Partition, owned.First, owned.Last, slots.First, slots.Last)
 	case m.outgoing != nil:
 		return fsm.Errorf(fsm.Conflict, "partition %d has not finished its previous split", m.info.Partition)
 	}
 	child := New(m.game)
 	child.info = m.info
-	child.info.Range.First, m.info.Range.Last = at, at-1
+	child.info.Range.First = at
+	m.info.Range.Last = at - 1
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
 		moved := h.split(func(team fsm.TeamID) bool { return fsm.SlotOf(id, team) >= at })
 		h.splitShare(moved, m.info.Range, child.info.Range)
@@ -87,7 +91,8 @@ func (h *hunt) split(moves func(fsm.TeamID) bool) *hunt {
 	if h.incarnation == 0 {
 		return &child
 	}
-	child.teams, child.bytes = make(map[fsm.TeamID]*Journal, len(h.teams)/2), 0
+	child.teams = make(map[fsm.TeamID]*Journal, len(h.teams)/2)
+	child.bytes = 0
 	for id, j := range h.teams {
 		if moves(id) {
 			delete(h.teams, id)
@@ -97,7 +102,8 @@ func (h *hunt) split(moves func(fsm.TeamID) bool) *hunt {
 	}
 	h.bytes -= child.bytes
 	refs := h.blobs.refs
-	h.blobs, child.blobs = newBlobs(), newBlobs()
+	h.blobs = newBlobs()
+	child.blobs = newBlobs()
 	refs.Scan(func(b Blob) bool {
 		if moves(b.Owner) {
 			child.blobs.add(b)
@@ -139,7 +145,8 @@ func (m *Machine) Child(split uint64, p fsm.PartitionID) (*Frozen, *Machine) {
 		return nil, nil
 	}
 	live := m.outgoing.live
-	if m.outgoing.live = nil; live != nil {
+	m.outgoing.live = nil
+	if live != nil {
 		live.info.Partition = p
 	}
 	return m.outgoing.frozen.As(p), live
@@ -151,7 +158,9 @@ func (f *Frozen) Outgoing() *Frozen { return f.outgoing }
 // As returns f as the state of partition p, without Outgoing.
 func (f *Frozen) As(p fsm.PartitionID) *Frozen {
 	out := *f
-	out.info.Partition, out.split, out.outgoing = p, 0, nil
+	out.info.Partition = p
+	out.split = 0
+	out.outgoing = nil
 	return &out
 }
 

@@ -26,7 +26,8 @@ func (tx *Tx) Append(data []byte, tags Tags) *fsm.Error {
 	if err := tx.checkTeams(); err != nil {
 		return err
 	}
-	j, size := tx.journal, len(tx.journal.log)
+	j := tx.journal
+	size := len(tx.journal.log)
 	if err := j.Append(tx.cmd.Kind, tx.cmd.Key, data); err != nil {
 		return err
 	}
@@ -87,13 +88,17 @@ func (tx *Tx) fold() error { return tx.hunt.state.Fold(tx.hunt.now, tx.journal.t
 // mustFold panics if Fold has failed, because the next snapshot could not be restored.
 func (tx *Tx) mustFold(err error) {
 	if err != nil {
-		panic(fmt.Sprintf("partition: hunt %s, team %s: invalid record committed: %v", tx.cmd.Hunt, tx.journal.team, err))
+		panic(fmt.Sprintf("partition: hunt %s, team %s: invalid record committed: %v",
+			tx.cmd.Hunt, tx.journal.team, err))
 	}
 }
 
 // Notify reports a Change of the team to subscribers. Append and Replace call it.
 func (tx *Tx) Notify(tags Tags) {
-	j, c := tx.journal, tx.cmd
+	j := tx.journal
+	c := tx.cmd
 	tx.changed = true
-	tx.m.changes = append(tx.m.changes, Change{fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}, j.team, uint32(j.Len()), tags})
+	tx.m.changes = append(tx.m.changes, Change{
+		fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}, j.team, uint32(j.Len()), tags,
+	})
 }

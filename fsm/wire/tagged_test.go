@@ -49,7 +49,8 @@ func TestUnknownFields(t *testing.T) {
 func TestTaggedRoundTrip(t *testing.T) {
 	want := newerRecord{
 		Name: "\xff", Count: new(0), Hash: [4]byte{1}, List: make([]olderRecord, 200_000),
-		Nested: nestedRecord{Hash: [4]byte{2}}, At: time.Unix(1, 1).UTC(), Scores: map[string]int{"a": 1, "b": 2, "c": 0},
+		Nested: nestedRecord{Hash: [4]byte{2}}, At: time.Unix(1, 1).UTC(),
+		Scores: map[string]int{"a": 1, "b": 2, "c": 0},
 	}
 	data := Marshal(want)
 	var got newerRecord

@@ -161,12 +161,15 @@ func TestRejectsNonCanonical(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := NewReader(tc.b)
-			if tc.read(r); !errors.Is(r.Err(), ErrMalformed) {
+			tc.read(r)
+			if !errors.Is(r.Err(), ErrMalformed) {
 				t.Errorf("%x: %v", tc.b, r.Err())
 			}
 		})
 	}
-	for v, want := range map[int64]uint64{0: 0, -1: 1, 1: 2, math.MaxInt64: math.MaxUint64 - 1, math.MinInt64: math.MaxUint64} {
+	for v, want := range map[int64]uint64{
+		0: 0, -1: 1, 1: 2, math.MaxInt64: math.MaxUint64 - 1, math.MinInt64: math.MaxUint64,
+	} {
 		b := binary.AppendUvarint(nil, want)
 		if got := NewReader(b).Varint(); got != v {
 			t.Errorf("zigzag %d is read as %d, want %d", want, got, v)

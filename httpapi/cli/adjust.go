@@ -80,7 +80,8 @@ func adjustmentText(p *page, adj *rest.Adjustment) {
 		state = "undone"
 	}
 	t := newTable("=ID", "=KIND", "=CLUE", ">VALUE", ">POINTS", ">SCORE", "=STATE")
-	t.add(adj.ID, adj.Kind, orDash(string(adj.Clue)), orDash(valueText(adj.Value)), thousands(int(adj.Points)), thousands(int(adj.Score)), state)
+	t.add(adj.ID, adj.Kind, orDash(string(adj.Clue)), orDash(valueText(adj.Value)), thousands(int(adj.Points)),
+		thousands(int(adj.Score)), state)
 	p.table(t)
 }
 
@@ -143,16 +144,20 @@ func timelineTable(events []rest.Event) *table {
 	t := newTable("@AT", "=EVENT", "=CLUE", "DETAIL", ">POINTS", ">LATE", ">PENALTY", ">SCORE")
 	for i := range events {
 		e := &events[i]
-		event, detail := strings.ReplaceAll(e.Type, "_", " "), e.Hint
+		event := strings.ReplaceAll(e.Type, "_", " ")
+		detail := e.Hint
 		switch {
 		case e.Verdict != "":
-			detail = strings.ReplaceAll(e.Verdict, "_", " ") + claimText(e.ClaimedAt) + ": " + guessText(e.Answer, e.Media, nil)
+			detail = strings.ReplaceAll(e.Verdict, "_", " ") + claimText(e.ClaimedAt) + ": " +
+				guessText(e.Answer, e.Media, nil)
 		case e.After != "":
 			detail = strings.TrimSuffix(rejudgeText(e.Before, e.After)+": "+e.Answer, ": ")
 		case e.Item != "":
-			event, detail = event+" "+e.Item, oneLine(e.Text+e.Reason)
+			event = event + " " + e.Item
+			detail = oneLine(e.Text + e.Reason)
 		case e.Adjustment != "":
-			event, detail = event+" "+e.Adjustment, strings.TrimSpace(e.Kind+" "+valueText(e.Value))
+			event = event + " " + e.Adjustment
+			detail = strings.TrimSpace(e.Kind + " " + valueText(e.Value))
 			if e.Reason != "" {
 				detail += ": " + e.Reason
 			}
@@ -161,7 +166,8 @@ func timelineTable(events []rest.Event) *table {
 		if e.LatePoints != 0 {
 			late = thousands(int(-e.LatePoints))
 		}
-		t.add(when(&e.At), event, orDash(string(e.Clue)), orDash(detail), thousands(int(e.Points)), late, orDash(e.Penalty), thousands(int(e.Score)))
+		t.add(when(&e.At), event, orDash(string(e.Clue)), orDash(detail), thousands(int(e.Points)), late,
+			orDash(e.Penalty), thousands(int(e.Score)))
 	}
 	return t.withoutEmpty("LATE")
 }

@@ -55,7 +55,9 @@ Without -f, the archive goes to standard output, or to HUNT.zip if that is a ter
 				return err
 			}
 			body.Bytes = out.n
-			return a.emit(view{body, func(p *page) { p.printf("Wrote %s, %s.\n", body.File, count(int(out.n), "byte")) }})
+			return a.emit(view{
+				body, func(p *page) { p.printf("Wrote %s, %s.\n", body.File, count(int(out.n), "byte")) },
+			})
 		}),
 	}
 	cmd.Flags().StringVarP(&file, "file", "f", "", "write to this `FILE`; - for standard output")
@@ -119,7 +121,9 @@ func (a *app) isArchive(path string) bool {
 }
 
 // sendArchive uploads an archive with a status line, and prints the result.
-func (a *app) sendArchive(path string, send func(*io.SectionReader) (*rest.ArchiveImport, error), text func(*page, *rest.ArchiveImport)) error {
+func (a *app) sendArchive(
+	path string, send func(*io.SectionReader) (*rest.ArchiveImport, error), text func(*page, *rest.ArchiveImport),
+) error {
 	if path == "-" { // a retry reads the archive again
 		dir, err := os.MkdirTemp("", "cairn-archive-")
 		if err != nil {
@@ -143,7 +147,8 @@ func (a *app) sendArchive(path string, send func(*io.SectionReader) (*rest.Archi
 	progress, done := a.uploadProgress()
 	content := huntfiles.Observed{File: f, Progress: func(offset int64) { progress(offset, info.Size()) }}
 	out, err := send(io.NewSectionReader(content, 0, info.Size()))
-	if done(); err != nil {
+	done()
+	if err != nil {
 		return err
 	}
 	return a.emit(view{out, func(p *page) { text(p, out) }})
@@ -160,7 +165,8 @@ func createFromArchive(ctx context.Context, a *app, c *client.Client, path strin
 			p.printf("Hunt %s already exists with this document and its %s.\n", r.Hunt, count(r.Files, "file"))
 		}
 		if r.HasResults {
-			fmt.Fprintf(a.Stderr, "The archive also has results; import them with \"cairn replay %s %s\".\n", r.Hunt, path)
+			fmt.Fprintf(a.Stderr, "The archive also has results; import them with \"cairn replay %s %s\".\n",
+				r.Hunt, path)
 		}
 	})
 }
@@ -178,6 +184,7 @@ func replayArchive(ctx context.Context, a *app, hunt fsm.HuntID, path string, fl
 		return c.Data().ImportResults(ctx, hunt, archive)
 	}
 	return a.sendArchive(path, send, func(p *page, r *rest.ArchiveImport) {
-		p.printf("Imported %s with %s (%s replayed) and %s.\n", count(r.Teams, "team"), count(r.Events, "event"), thousands(r.Replayed), count(r.Photos, "photo"))
+		p.printf("Imported %s with %s (%s replayed) and %s.\n",
+			count(r.Teams, "team"), count(r.Events, "event"), thousands(r.Replayed), count(r.Photos, "photo"))
 	})
 }

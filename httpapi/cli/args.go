@@ -37,12 +37,14 @@ func protectLastArgument(root *cobra.Command, args []string) []string {
 		arg := args[i]
 		switch flag, isFlag := lookupFlag(flags, arg); {
 		case flag != nil && flag.NoOptDefVal == "" && !strings.Contains(arg, "="):
-			if i++; i == len(args) {
+			i++
+			if i == len(args) {
 				return args // its value is missing
 			}
 		case isFlag:
 		case arg == "-" || !strings.HasPrefix(arg, "-"):
-			if words = append(words, arg); last >= 0 {
+			words = append(words, arg)
+			if last >= 0 {
 				return args
 			}
 		case last < 0:

@@ -16,7 +16,8 @@ func TestDashArgument(t *testing.T) {
 	mustRun(t, addr, "team", "add", "maze", "red")
 	history := func() []rest.Submission {
 		var h rest.Submissions
-		if err := json.Unmarshal([]byte(mustRun(t, addr, "team", "history", "maze", "red", "-o", "json")), &h); err != nil {
+		err := json.Unmarshal([]byte(mustRun(t, addr, "team", "history", "maze", "red", "-o", "json")), &h)
+		if err != nil {
 			t.Fatal(err)
 		}
 		return h.Submissions
@@ -37,7 +38,8 @@ func TestDashArgument(t *testing.T) {
 			args[i] = strings.ReplaceAll(args[i], "_", " ")
 		}
 		mustRun(t, addr, args...)
-		if answers++; history()[0].Answer != tt.answer {
+		answers++
+		if history()[0].Answer != tt.answer {
 			t.Errorf("cairn %s submitted %q", tt.line, history()[0].Answer)
 		}
 	}

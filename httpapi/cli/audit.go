@@ -39,18 +39,21 @@ record, with the number of its changes.`,
 				return err
 			}
 			return a.emit(view{log, func(p *page) {
-				if p.table(auditTable(log.Records)); more {
+				p.table(auditTable(log.Records))
+				if more {
 					p.printf("There are older records; --limit 0 lists all.\n")
 				}
 				if log.DroppedUntil != nil {
-					p.printf("Some records up to %s were dropped, because the log reached a limit.\n", when(log.DroppedUntil))
+					p.printf("Some records up to %s were dropped, because the log reached a limit.\n",
+						when(log.DroppedUntil))
 				}
 			}})
 		}),
 	}
 	f := cmd.Flags()
 	f.StringVar((*string)(&filter.Hunt), "hunt", "", "only acts on this `HUNT`, which may have been deleted")
-	f.StringVar(&filter.Action, "action", "", "only this `ACTION`, such as team.adjust, or all of one noun, such as team")
+	f.StringVar(&filter.Action,
+		"action", "", "only this `ACTION`, such as team.adjust, or all of one noun, such as team")
 	f.StringVar(&filter.Target, "target", "", "only acts on this `KIND/ID`, such as team/owls")
 	f.StringVar(&filter.Actor, "actor", "", "only acts of this `ACTOR`: a role, or the id of a token or node")
 	f.StringVar(&since, "since", "", "only acts since this `TIME`, or in the last period such as 15m")
@@ -60,7 +63,9 @@ record, with the number of its changes.`,
 }
 
 // readAudit reads up to limit records, or all if it is 0, and reports whether there are more.
-func readAudit(ctx context.Context, c *client.Client, filter client.AuditFilter, limit int, stale bool) (all *rest.AuditLog, more bool, err error) {
+func readAudit(
+	ctx context.Context, c *client.Client, filter client.AuditFilter, limit int, stale bool,
+) (all *rest.AuditLog, more bool, err error) {
 	all = &rest.AuditLog{Records: []rest.AuditRecord{}}
 	err = pages(func(token string) (string, error) {
 		p := client.Page{Size: maxPage, Token: token}
@@ -74,7 +79,9 @@ func readAudit(ctx context.Context, c *client.Client, filter client.AuditFilter,
 		if err != nil {
 			return "", err
 		}
-		all.Records, all.DroppedUntil, more = append(all.Records, page.Records...), page.DroppedUntil, page.NextPageToken != ""
+		all.Records = append(all.Records, page.Records...)
+		all.DroppedUntil = page.DroppedUntil
+		more = page.NextPageToken != ""
 		if limit > 0 && len(all.Records) == limit {
 			return "", nil
 		}

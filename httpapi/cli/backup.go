@@ -35,12 +35,16 @@ const backupAttempts = 5
 
 // backupFlags declares the flags of serve for scheduled backups.
 func backupFlags(f *pflag.FlagSet, b *server.Backups) {
-	f.StringVar(&b.To, "backup-to", "", "take scheduled backups to `DIR` on the controller's leader, or to s3://BUCKET[/PREFIX]; set it on every node")
+	f.StringVar(&b.To, "backup-to", "",
+		"take scheduled backups to `DIR` on the controller's leader, or to s3://BUCKET[/PREFIX]; set it on every node")
 	f.DurationVar(&b.Every, "backup-every", DefaultBackupEvery, "time between scheduled backups")
 	f.IntVar(&b.Keep, "backup-keep", DefaultBackupKeep, "keep the newest `N` scheduled backups")
-	f.StringSliceVar(&b.Recipients, "backup-recipient", nil, "encrypt scheduled backups to the age public `KEY[,KEY...]`")
-	f.StringVar(&b.Endpoint, "backup-endpoint", "", "`URL` of the S3 server for backups (default: AWS_ENDPOINT_URL, or Amazon S3)")
-	f.StringVar(&b.Region, "backup-region", "", "`REGION` of the bucket for backups (default: AWS_REGION, or ask the server)")
+	f.StringSliceVar(&b.Recipients, "backup-recipient", nil,
+		"encrypt scheduled backups to the age public `KEY[,KEY...]`")
+	f.StringVar(&b.Endpoint,
+		"backup-endpoint", "", "`URL` of the S3 server for backups (default: AWS_ENDPOINT_URL, or Amazon S3)")
+	f.StringVar(&b.Region,
+		"backup-region", "", "`REGION` of the bucket for backups (default: AWS_REGION, or ask the server)")
 }
 
 func backupCommand(a *app) *cobra.Command {
@@ -73,7 +77,8 @@ exit code is 1.`,
 			entry, err := createBackup(ctx, a, c, in, args[0])
 			if err == nil && args[0] != "-" {
 				err = a.emit(view{entry, func(p *page) {
-					p.printf("Wrote backup %s to %s: %s, with %s.\n", entry.ID, args[0], byteSize(entry.Size), count(entry.Files, "file"))
+					p.printf("Wrote backup %s to %s: %s, with %s.\n",
+						entry.ID, args[0], byteSize(entry.Size), count(entry.Files, "file"))
 				}})
 			}
 			if err == nil && entry.LostFiles > 0 {
@@ -87,15 +92,21 @@ exit code is 1.`,
 }
 
 func lostFilesText(b *rest.Backup) string {
-	return fmt.Sprintf("backup %s can be restored, but lacks %s of which the cluster has no copy.\nThe log of the controller's leader names them.",
-		b.ID, count(b.LostFiles, "uploaded file"))
+	return fmt.Sprintf(
+		"backup %s can be restored, but lacks %s of which the cluster has no copy.\nThe log of the controller's leader names them.",
+		b.ID, count(b.LostFiles, "uploaded file"),
+	)
 }
 
-func createBackup(ctx context.Context, a *app, c *client.Client, in rest.NewBackup, path string) (entry *rest.Backup, err error) {
+func createBackup(
+	ctx context.Context, a *app, c *client.Client, in rest.NewBackup, path string,
+) (entry *rest.Backup, err error) {
 	line := newLive(newScreen(a.Stderr, a.Getenv))
 	defer line.clear()
 	progress := func(verb string, w io.Writer) io.Writer {
-		return &countingWriter{Writer: w, progress: func(n int64) { line.status(func(int) string { return verb + ": " + byteSize(n) }) }}
+		return &countingWriter{
+			Writer: w, progress: func(n int64) { line.status(func(int) string { return verb + ": " + byteSize(n) }) },
+		}
 	}
 	if path == "-" {
 		if newScreen(a.Stdout, a.Getenv).tty {
@@ -111,7 +122,9 @@ func createBackup(ctx context.Context, a *app, c *client.Client, in rest.NewBack
 			if entry, err = c.Backups().Create(ctx, in, progress("Backing up", f)); err != nil {
 				return err
 			}
-			return checkBackup(io.TeeReader(io.NewSectionReader(f, 0, entry.Size+1), progress("Verifying", io.Discard)), entry)
+			return checkBackup(
+				io.TeeReader(io.NewSectionReader(f, 0, entry.Size+1), progress("Verifying", io.Discard)), entry,
+			)
 		})
 		if err == nil {
 			return entry, store.OS{}.SyncDir(filepath.Dir(path))
@@ -191,15 +204,19 @@ that is named beside it. -o json adds each archive's SHA-256.`,
 			return a.emit(view{catalog, func(p *page) {
 				t := newTable("=ID", ">SIZE", ">TOOK", ">FILES", ">LOST", "ENCRYPTED", "NODE", "=LOCATION")
 				for _, b := range catalog.Backups {
-					took, encrypted := b.Finished.Std().Sub(b.Started.Std()).Round(100*time.Millisecond), "no"
+					took := b.Finished.Std().Sub(b.Started.Std()).Round(100 * time.Millisecond)
+					encrypted := "no"
 					if b.Encrypted {
 						encrypted = "yes"
 					}
-					t.add(b.ID, byteSize(b.Size), took.String(), strconv.Itoa(b.Files), strconv.Itoa(b.LostFiles), encrypted, nameOf(name, b.Node), backupLocation(&b))
+					t.add(b.ID, byteSize(b.Size), took.String(), strconv.Itoa(b.Files), strconv.Itoa(b.LostFiles),
+						encrypted, nameOf(name, b.Node), backupLocation(&b))
 				}
 				p.table(t)
 				if f := catalog.LastFailure; f != nil {
-					p.printf("\n%s failed; the last at %s on %s: %s\n", count(int(catalog.Failures), "backup"), f.At.Std().Format(time.RFC3339), nameOf(name, f.Node), printable(f.Cause))
+					p.printf("\n%s failed; the last at %s on %s: %s\n",
+						count(int(catalog.Failures), "backup"), f.At.Std().Format(time.RFC3339), nameOf(name, f.Node),
+						printable(f.Cause))
 				}
 			}})
 		}),

@@ -46,7 +46,10 @@ type loadFlags struct {
 
 // plan validates the flags and returns the plan, without addresses and hunts.
 func (f *loadFlags) plan() (load.Plan, error) {
-	p := load.Plan{Clue: load.Clue, Skew: f.skew, HuntSkew: f.huntSkew, Seed: f.seed, Polite: f.polite, Clients: f.clients, DrainTimeout: loadDrainTimeout, Run: "load"}
+	p := load.Plan{
+		Clue: load.Clue, Skew: f.skew, HuntSkew: f.huntSkew, Seed: f.seed, Polite: f.polite, Clients: f.clients,
+		DrainTimeout: loadDrainTimeout, Run: "load",
+	}
 	var err error
 	if p.Phases, err = f.schedule(); err != nil {
 		return p, &usageError{err}
@@ -96,7 +99,8 @@ func (f *loadFlags) schedule() ([]load.Phase, error) {
 	}
 	steady := load.Phase{Name: "steady", For: f.duration, Rate: f.rate}
 	if f.rate == 0 {
-		first.Clients, steady.Clients = f.clients, f.clients
+		first.Clients = f.clients
+		steady.Clients = f.clients
 	}
 	phases := []load.Phase{first, steady}
 	return phases, load.CheckPhases(phases)
@@ -158,8 +162,10 @@ Kinds of requests for --mix:
 	flags.IntVarP(&f.clients, "concurrency", "c", loadClients, "`N` clients")
 	flags.IntVar(&f.teams, "teams", benchTeams, "`N` teams across all hunts")
 	flags.IntVar(&f.hunts, "hunts", 1, "`N` hunts")
-	flags.Float64Var(&f.skew, "skew", 0, "choose teams from a Zipf distribution with exponent `S`, such as 1.1 (default: uniform)")
-	flags.Float64Var(&f.huntSkew, "hunt-skew", 0, "choose hunts from a Zipf distribution with exponent `S` (default: uniform)")
+	flags.Float64Var(&f.skew, "skew", 0,
+		"choose teams from a Zipf distribution with exponent `S`, such as 1.1 (default: uniform)")
+	flags.Float64Var(&f.huntSkew, "hunt-skew", 0,
+		"choose hunts from a Zipf distribution with exponent `S` (default: uniform)")
 	flags.BoolVar(&f.polite, "polite", false, "honor Retry-After")
 	flags.Uint64Var(&f.seed, "seed", 1, "random `SEED` for the choice of requests, hunts and teams")
 	flags.BoolVar(&f.direct, "direct", false, "send a team's requests to the leader of its partition")
@@ -217,7 +223,7 @@ func runLoad(ctx context.Context, a *app, c *client.Client, f *loadFlags, plan l
 		}
 		plan.Leader = leader
 	}
-	duration := time.Duration(0)
+	var duration time.Duration
 	for _, p := range plan.Phases {
 		duration += p.For
 	}

@@ -24,7 +24,8 @@ func (c ServeConfig) Bootstrapped(cluster, admin, join, web, peers string) error
 func (c ServeConfig) Restored(cluster, admin, join, web, peers string) error {
 	heading := "Started the restored cluster " + cluster + ". The admin tokens in the backup still work."
 	if _, err := os.Stat(c.AdminTokenFile); err == nil {
-		heading, admin = heading+" "+c.AdminTokenFile+" was left as it is.", ""
+		heading = heading + " " + c.AdminTokenFile + " was left as it is."
+		admin = ""
 	}
 	if c.JoinTokenFile != "" {
 		if err := os.Remove(c.JoinTokenFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -35,8 +36,12 @@ func (c ServeConfig) Restored(cluster, admin, join, web, peers string) error {
 }
 
 func (c ServeConfig) outputTokens(heading, admin, join, web, peers string) error {
-	tokens := fmt.Sprintf("These tokens are shown only once:\n\n  admin token  %s\n  join token   %s   (reusable, valid for 24 hours)", admin, join)
-	console := "Open this link in a browser to run a hunt. It signs you in as the admin, so keep it secret:\n\n  " + signInLink(c.PlayerURL(web), admin)
+	tokens := fmt.Sprintf(
+		"These tokens are shown only once:\n\n  admin token  %s\n  join token   %s   (reusable, valid for 24 hours)",
+		admin, join,
+	)
+	console := "Open this link in a browser to run a hunt. It signs you in as the admin, so keep it secret:\n\n  " +
+		signInLink(c.PlayerURL(web), admin)
 	if c.AdminTokenFile != "" || c.JoinTokenFile != "" || c.LogFormat == server.LogJSON || c.InitialAdminToken != "" {
 		var err error
 		if admin, err = storeToken(c.AdminTokenFile, admin, "admin --data "+shellQuote(c.Data)); err != nil {
@@ -47,9 +52,11 @@ func (c ServeConfig) outputTokens(heading, admin, join, web, peers string) error
 		}
 		tokens = "No token is printed, because a token file or --log-format json was given."
 		if c.InitialAdminToken != "" {
-			tokens, admin = "Use the admin token that was supplied. No token is printed.", "YOUR_ADMIN_TOKEN"
+			tokens = "Use the admin token that was supplied. No token is printed."
+			admin = "YOUR_ADMIN_TOKEN"
 		}
-		console = "Open the console in a browser to run a hunt, and sign in with the admin token:\n\n  " + c.PlayerURL(web) + consolePath
+		console = "Open the console in a browser to run a hunt, and sign in with the admin token:\n\n  " +
+			c.PlayerURL(web) + consolePath
 	}
 	addNode := fmt.Sprintf("CAIRN_JOIN_TOKEN=%s cairn join %s --data DIR", join, peers)
 	if c.Secret != "" {

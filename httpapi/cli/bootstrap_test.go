@@ -13,7 +13,9 @@ import (
 // TestBootstrapPrintsNextSteps checks that the printed commands can be copied as they are.
 func TestBootstrapPrintsNextSteps(t *testing.T) {
 	var out bytes.Buffer
-	if err := (ServeConfig{Config: server.Config{Stderr: &out}}).Bootstrapped("c", "cairn_a_x", "cairn_j_x", "192.0.2.1:8080", "192.0.2.1:7400"); err != nil {
+	err := (ServeConfig{Config: server.Config{Stderr: &out}}).Bootstrapped("c",
+		"cairn_a_x", "cairn_j_x", "192.0.2.1:8080", "192.0.2.1:7400")
+	if err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
@@ -59,9 +61,13 @@ func TestBootstrapWithTokenFile(t *testing.T) {
 func TestRestoredWithOldTokenFiles(t *testing.T) {
 	var out bytes.Buffer
 	dir := t.TempDir()
-	c := ServeConfig{Config: server.Config{Stderr: &out}, AdminTokenFile: filepath.Join(dir, "a"), JoinTokenFile: filepath.Join(dir, "j")}
+	c := ServeConfig{
+		Config: server.Config{Stderr: &out}, AdminTokenFile: filepath.Join(dir, "a"),
+		JoinTokenFile: filepath.Join(dir, "j"),
+	}
 	for _, suffix := range []string{"old", "new"} { // the first call finds no files
-		if err := c.Restored("c", "cairn_a_"+suffix, "cairn_j_"+suffix, "192.0.2.1:8080", "192.0.2.1:7400"); err != nil {
+		err := c.Restored("c", "cairn_a_"+suffix, "cairn_j_"+suffix, "192.0.2.1:8080", "192.0.2.1:7400")
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -36,7 +36,8 @@ are rejected at 90%, and all play stops at 95%. Deleting, resetting and erasing 
 				p.table(t)
 				if b.Low {
 					suggested := 4 * max(b.Bytes, b.UsedBytes) >> 20
-					p.printf("Storage is running low. An admin can raise it: cairn hunt budget %s %dMiB\n", args[0], suggested)
+					p.printf("Storage is running low. An admin can raise it: cairn hunt budget %s %dMiB\n",
+						args[0], suggested)
 				}
 			}})
 		}),

@@ -111,14 +111,17 @@ be collected are listed in manifest.json and are not an error.`,
 		}),
 	}
 	cmd.Flags().StringVar(&to, "to", "", "`FILE` to create (default: cairn-debug-TIME.tar.gz)")
-	cmd.Flags().StringSliceVar(&from.debug, "debug", nil, "collect profiles, logs and metrics from these debug ports, `URL[,URL...]`")
+	cmd.Flags().StringSliceVar(&from.debug, "debug", nil,
+		"collect profiles, logs and metrics from these debug ports, `URL[,URL...]`")
 	cmd.Flags().StringVar(&from.data, "data", "", "list the files in this data `DIR`")
 	cmd.Flags().StringVar(&from.log, "log", "", "include the tail of this log `FILE`")
 	return cmd
 }
 
 // writeBundle writes the archive. Entries that cannot be collected are listed in the manifest.
-func writeBundle(ctx context.Context, a *app, c *client.Client, out io.Writer, now time.Time, from bundleSources) (*bundle, error) {
+func writeBundle(
+	ctx context.Context, a *app, c *client.Client, out io.Writer, now time.Time, from bundleSources,
+) (*bundle, error) {
 	compressed := gzip.NewWriter(out)
 	b := &bundle{
 		tar: tar.NewWriter(compressed), now: now, Version: a.Version, Made: now,
@@ -184,7 +187,8 @@ func (b *bundle) nodes(ctx context.Context, c *client.Client, nodes *rest.Nodes)
 			if n.State == "left" { // its address may have been reused
 				continue
 			}
-			bases[path.Join("nodes", clean(n.Name)+"-"+clean(string(n.ID)))] = "http://" + n.HTTP // no token is sent, and a TLS port serves these paths without TLS too
+			// No token is sent, and a TLS port serves these paths without TLS too.
+			bases[path.Join("nodes", clean(n.Name)+"-"+clean(string(n.ID)))] = "http://" + n.HTTP
 		}
 	} else { // fall back to --addr
 		for i, addr := range c.Addrs {
@@ -199,7 +203,11 @@ func (b *bundle) nodes(ctx context.Context, c *client.Client, nodes *rest.Nodes)
 	for _, dir := range slices.Sorted(maps.Keys(bases)) {
 		for _, p := range []string{"/metrics", "/readyz?verbose", "/livez?verbose"} {
 			name := dir + strings.TrimSuffix(p, "?verbose") + ".txt"
-			pages = append(pages, page{name, prefetch(ctx, func(ctx context.Context) ([]byte, error) { return getAsAdmin(ctx, c, bases[dir]+p) })})
+			pages = append(pages, page{
+				name, prefetch(ctx, func(ctx context.Context) ([]byte, error) {
+					return getAsAdmin(ctx, c, bases[dir]+p)
+				}),
+			})
 		}
 	}
 	for _, p := range pages {
@@ -216,7 +224,10 @@ func (b *bundle) nodes(ctx context.Context, c *client.Client, nodes *rest.Nodes)
 	// The nodes respond but have no metrics at the addresses that they advertise, as with --admin.
 	for i, addr := range c.Addrs {
 		name := fmt.Sprintf("admin/%d/metrics.txt", i+1)
-		if err := b.add(ctx, name, func(ctx context.Context) ([]byte, error) { return getAsAdmin(ctx, c, addr+"/metrics") }); err != nil {
+		err := b.add(ctx, name, func(ctx context.Context) ([]byte, error) {
+			return getAsAdmin(ctx, c, addr+"/metrics")
+		})
+		if err != nil {
 			return err
 		}
 	}
@@ -255,7 +266,8 @@ func (b *bundle) profiles(ctx context.Context, hc *http.Client, ports []string) 
 			{"cpu.pprof", "/debug/pprof/profile?seconds=" + fmt.Sprint(int(cpuProfile.Seconds()))},
 		} {
 			name := fmt.Sprintf("debug/%d/%s", i+1, p.name)
-			if err := b.add(ctx, name, func(ctx context.Context) ([]byte, error) { return get(ctx, hc, base+p.path, "") }); err != nil {
+			err := b.add(ctx, name, func(ctx context.Context) ([]byte, error) { return get(ctx, hc, base+p.path, "") })
+			if err != nil {
 				return err
 			}
 		}
@@ -282,7 +294,8 @@ func (b *bundle) files(dir string) error {
 				return err
 			}
 			name, _ := filepath.Rel(dir, p)
-			fmt.Fprintf(&list, "%v %12d %s %s\n", info.Mode(), info.Size(), info.ModTime().UTC().Format(time.RFC3339), name)
+			fmt.Fprintf(&list, "%v %12d %s %s\n",
+				info.Mode(), info.Size(), info.ModTime().UTC().Format(time.RFC3339), name)
 			return nil
 		})
 		return []byte(list.String()), err
@@ -339,7 +352,9 @@ func (b *bundle) write(name string, data []byte) error {
 		data = secret.ReplaceAll(data, []byte(redacted))
 	}
 	b.size += int64(len(data))
-	if err := b.tar.WriteHeader(&tar.Header{Name: "cairn-debug/" + name, Mode: 0o600, Size: int64(len(data)), ModTime: b.now}); err != nil {
+	if err := b.tar.WriteHeader(&tar.Header{
+		Name: "cairn-debug/" + name, Mode: 0o600, Size: int64(len(data)), ModTime: b.now,
+	}); err != nil {
 		return err
 	}
 	_, err := b.tar.Write(data)

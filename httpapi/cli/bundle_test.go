@@ -59,7 +59,9 @@ func (hung) RoundTrip(r *http.Request) (*http.Response, error) {
 		nodes = append(nodes, fmt.Sprintf(`{"id":"%d","name":"n%[1]d","http":"10.0.0.%[1]d:8080"}`, i))
 	}
 	body := io.NopCloser(strings.NewReader(`{"nodes":[` + strings.Join(nodes, ",") + `]}`))
-	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: body, Request: r}, nil
+	return &http.Response{
+		StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: body, Request: r,
+	}, nil
 }
 
 // TestHungNodes checks that the timeouts of unresponsive nodes overlap, and that former members

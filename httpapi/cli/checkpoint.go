@@ -81,7 +81,8 @@ func checkpointTable(all []rest.Checkpoint, name map[fsm.NodeID]string) *table {
 			case r.Differs:
 				state = "DIFFERS"
 			}
-			t.add(id, strconv.FormatUint(p.Index, 10), nameOf(name, r.Node), orDash(r.Hash[:min(shownHash, len(r.Hash))]), state)
+			t.add(id, strconv.FormatUint(p.Index, 10), nameOf(name, r.Node),
+				orDash(r.Hash[:min(shownHash, len(r.Hash))]), state)
 		}
 	}
 	return t
@@ -100,8 +101,10 @@ func checkpointSummary(all []rest.Checkpoint) string {
 	if missing == 0 {
 		return count(len(all), "partition") + " compared: all replicas agree."
 	}
-	return fmt.Sprintf("%s compared: the replicas that responded agree. %s did not respond: start their nodes and compare again.",
-		count(len(all), "partition"), count(missing, "replica"))
+	return fmt.Sprintf(
+		"%s compared: the replicas that responded agree. %s did not respond: start their nodes and compare again.",
+		count(len(all), "partition"), count(missing, "replica"),
+	)
 }
 
 // checkpointVerdict returns an error if replicas differ or a partition could not be checked.
@@ -118,10 +121,12 @@ func checkpointVerdict(all []rest.Checkpoint, name map[fsm.NodeID]string) error 
 			not = append(not, fmt.Sprintf("partition %d was not compared: %s", p.ID, whyNot(p)))
 		case agree:
 			one = true
-			differ = append(differ, fmt.Sprintf("partition %d: the state on %s differs from the other replicas'", p.ID, strings.Join(nodes, ", ")))
+			differ = append(differ, fmt.Sprintf("partition %d: the state on %s differs from the other replicas'",
+				p.ID, strings.Join(nodes, ", ")))
 		default:
 			unclear = true
-			differ = append(differ, fmt.Sprintf("partition %d: the states on %s differ from each other", p.ID, strings.Join(nodes, ", ")))
+			differ = append(differ, fmt.Sprintf("partition %d: the states on %s differ from each other",
+				p.ID, strings.Join(nodes, ", ")))
 		}
 	}
 	if len(differ) > 0 {

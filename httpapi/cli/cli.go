@@ -177,9 +177,11 @@ func commands(a *app) []*cobra.Command {
 	return []*cobra.Command{
 		serveCommand(a), joinCommand(a), readyCommand(a), demoCommand(a),
 		statusCommand(a), nodesCommand(a), partitionsCommand(a),
-		drainCommand(a), undrainCommand(a), leaveCommand(a), removeCommand(a), operatorCommand(a), tokenCommand(a), auditCommand(a), backupCommand(a),
+		drainCommand(a), undrainCommand(a), leaveCommand(a), removeCommand(a), operatorCommand(a), tokenCommand(a),
+		auditCommand(a), backupCommand(a),
 		huntCommand(a), mediaCommand(a), teamCommand(a), cluesCommand(a), hintCommand(a), skipCommand(a),
-		submitCommand(a), replayCommand(a), leaderboardCommand(a), noticeCommand(a), inboxCommand(a), webhookCommand(a), eventsCommand(a),
+		submitCommand(a), replayCommand(a), leaderboardCommand(a), noticeCommand(a), inboxCommand(a), webhookCommand(a),
+		eventsCommand(a),
 		benchCommand(a), dashboardsCommand(a), debugCommand(a), versionCommand(a),
 	}
 }

@@ -71,9 +71,11 @@ func setOwnClock(t *rest.NewTeam, startsAt, limit string) error {
 			return fmt.Errorf("the start %.40q is not a time with a zone, as in 2026-05-01T10:15:00+02:00", startsAt)
 		}
 	}
-	if t.TimeLimit = limit; limit != "" {
+	t.TimeLimit = limit
+	if limit != "" {
 		if d, err := time.ParseDuration(limit); err != nil || d < time.Second || d > document.MaxTimeLimit {
-			return fmt.Errorf("the time limit %.40q is not a duration with a unit, as in 90m or 2h, from 1s to %.0fh", limit, document.MaxTimeLimit.Hours())
+			return fmt.Errorf("the time limit %.40q is not a duration with a unit, as in 90m or 2h, from 1s to %.0fh",
+				limit, document.MaxTimeLimit.Hours())
 		}
 	}
 	return nil
@@ -92,9 +94,11 @@ func stopwatch(duration string) string {
 	if err != nil {
 		return orDash(duration)
 	}
-	sign, seconds := "", int64(d/time.Second)
+	sign := ""
+	seconds := int64(d / time.Second)
 	if seconds < 0 {
-		sign, seconds = "-", -seconds
+		sign = "-"
+		seconds = -seconds
 	}
 	return fmt.Sprintf("%s%d:%02d:%02d", sign, seconds/3600, seconds/60%60, seconds%60)
 }

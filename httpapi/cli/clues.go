@@ -75,7 +75,9 @@ func cluesText(p *page, clues []rest.Clue) {
 	t := newTable("=CLUE", "TITLE", ">POINTS", ">ATTEMPTS", ">LEFT", ">HINTS", "=STATE")
 	for i := range clues {
 		c := &clues[i]
-		left, hints, taken := "-", "-", 0
+		left := "-"
+		hints := "-"
+		taken := 0
 		if c.AttemptsLeft != nil {
 			left = thousands(int(*c.AttemptsLeft))
 		}
@@ -105,7 +107,8 @@ func clueState(c *rest.Clue) string {
 }
 
 func clueText(p *page, c *rest.Clue) {
-	p.printf("%s  %s\n%s, %s, %s\n", c.ID, c.Title, count(int(c.Points), "point"), count(int(c.Attempts), "wrong answer"), clueState(c))
+	p.printf("%s  %s\n%s, %s, %s\n",
+		c.ID, c.Title, count(int(c.Points), "point"), count(int(c.Attempts), "wrong answer"), clueState(c))
 	if c.ClosesAt != nil && c.State == "open" {
 		p.printf("closes at %s\n", when(c.ClosesAt))
 	}
@@ -182,12 +185,15 @@ CLUE" lists a clue's hints with their prices and the times when they become avai
 			if err != nil {
 				return err
 			}
-			h, err := c.TakeHint(ctx, fsm.HuntID(args[0]), team, rest.NewHint{Clue: fsm.ClueID(args[1]), Hint: args[2], Player: player}, key)
+			h, err := c.TakeHint(ctx, fsm.HuntID(args[0]), team, rest.NewHint{
+				Clue: fsm.ClueID(args[1]), Hint: args[2], Player: player,
+			}, key)
 			if err != nil {
 				return err
 			}
 			return a.emit(view{h, func(p *page) {
-				p.printf("%s\ncost %s, score %s\n", strings.TrimSpace(h.Text), price(h.Cost, h.Penalty), thousands(int(h.Score)))
+				p.printf("%s\ncost %s, score %s\n",
+					strings.TrimSpace(h.Text), price(h.Cost, h.Penalty), thousands(int(h.Score)))
 			}})
 		}),
 	}

@@ -28,7 +28,8 @@ func (a *app) online(cmd *cobra.Command) *cobra.Command {
 	f := cmd.PersistentFlags()
 	f.StringSliceVar(&a.addrs, "addr", []string{defaultAddr}, "base `URL[,URL...]` of one or more nodes")
 	f.StringVar(&a.token, "token", "", "bearer `TOKEN`")
-	f.StringVar(&a.caCert, "ca-cert", "", "verify HTTPS with the certificates in this PEM `FILE` instead of the system's")
+	f.StringVar(&a.caCert,
+		"ca-cert", "", "verify HTTPS with the certificates in this PEM `FILE` instead of the system's")
 	return cmd
 }
 
@@ -58,7 +59,9 @@ func (a *app) connect() (*client.Client, error) {
 }
 
 // call adapts the body of a command that needs a client. It adds a hint if no node is reachable.
-func (a *app) call(body func(ctx context.Context, c *client.Client, args []string) error) func(*cobra.Command, []string) error {
+func (a *app) call(
+	body func(ctx context.Context, c *client.Client, args []string) error,
+) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		c, err := a.connect()
 		if err != nil {

@@ -7,7 +7,8 @@ import (
 )
 
 func dashboardsCommand(a *app) *cobra.Command {
-	return group("dashboards", "Export the Grafana dashboard and the Prometheus alerts", groupTools, dashboardsExport(a))
+	return group("dashboards", "Export the Grafana dashboard and the Prometheus alerts", groupTools,
+		dashboardsExport(a))
 }
 
 func dashboardsExport(a *app) *cobra.Command {

@@ -58,7 +58,8 @@ func readLog(ctx context.Context, a *app, page string) error {
 		if ctx.Err() != nil {
 			return nil // Ctrl-C is the normal way to stop
 		}
-		return fsm.Errorf(fsm.Unavailable, "connect to the debug port: %v; enable it with \"cairn serve --debug 127.0.0.1:6060\"", err)
+		return fsm.Errorf(fsm.Unavailable,
+			"connect to the debug port: %v; enable it with \"cairn serve --debug 127.0.0.1:6060\"", err)
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {

@@ -141,7 +141,10 @@ func runDemo(ctx context.Context, a *app, flags demoFlags) error {
 }
 
 // playDemo runs the simulated teams until the hunt ends, and checks the result.
-func playDemo(ctx context.Context, a *app, cl *local.Cluster, c *client.Client, doc *document.Document, teams []play.Team, flags demoFlags) error {
+func playDemo(
+	ctx context.Context, a *app, cl *local.Cluster, c *client.Client, doc *document.Document, teams []play.Team,
+	flags demoFlags,
+) error {
 	g := newDemoMonitor(cl, c, doc.ID)
 	playCtx, stop := context.WithDeadline(ctx, doc.EndsAt.Std())
 	defer stop()
@@ -178,7 +181,9 @@ To operate the cluster from another terminal, with its admin token:
 }
 
 // createDemoHunt creates the sample hunt. The returned document includes the generated codes.
-func createDemoHunt(ctx context.Context, a *app, c *client.Client, duration time.Duration) (*rest.Hunt, *document.Document, error) {
+func createDemoHunt(
+	ctx context.Context, a *app, c *client.Client, duration time.Duration,
+) (*rest.Hunt, *document.Document, error) {
 	files, err := a.example(demoExample)
 	if err != nil {
 		return nil, nil, err
@@ -210,7 +215,9 @@ func createDemoHunt(ctx context.Context, a *app, c *client.Client, duration time
 }
 
 // createDemoTeams registers the simulated teams, and one for people, whose join code it returns.
-func createDemoTeams(ctx context.Context, c *client.Client, id fsm.HuntID, flags demoFlags) (teams []play.Team, joinCode string, err error) {
+func createDemoTeams(
+	ctx context.Context, c *client.Client, id fsm.HuntID, flags demoFlags,
+) (teams []play.Team, joinCode string, err error) {
 	people := rest.NewTeam{ID: "you", Name: "Your Team"}
 	all := append(play.NewTeams(flags.teams, flags.seed), people)
 	err = c.CreateTeams(ctx, id, slices.Values(all), func(line rest.TeamLine) error {
@@ -270,7 +277,9 @@ func finishDemo(ctx context.Context, a *app, g *demoMonitor, teams []play.Team) 
 	return mine.audit(stored)
 }
 
-func readSubmissions(ctx context.Context, c *client.Client, id fsm.HuntID, teams []play.Team) (all []rest.Submission, err error) {
+func readSubmissions(
+	ctx context.Context, c *client.Client, id fsm.HuntID, teams []play.Team,
+) (all []rest.Submission, err error) {
 	for _, team := range teams {
 		err := pages(func(token string) (string, error) {
 			page, err := c.Submissions(ctx, id, team.ID, client.Page{Size: maxPage, Token: token})
@@ -311,7 +320,8 @@ func (c *counts) sentence() string {
 			parts = append(parts, fmt.Sprintf("%s %s", thousands(n), strings.ReplaceAll(v, "_", " ")))
 		}
 	}
-	s := fmt.Sprintf("%s answers (%s); %s sent twice and counted once", thousands(c.total()), strings.Join(parts, ", "), thousands(c.retried))
+	s := fmt.Sprintf("%s answers (%s); %s sent twice and counted once",
+		thousands(c.total()), strings.Join(parts, ", "), thousands(c.retried))
 	if c.kills > 0 {
 		s += "; " + count(c.kills, "kill")
 	}
@@ -321,17 +331,20 @@ func (c *counts) sentence() string {
 // audit checks that every acknowledged submission is stored with its verdict, and that no key is
 // stored twice. A submission that was in flight at the end may be stored without a response.
 func (c *counts) audit(stored []rest.Submission) error {
-	missing, seen := maps.Clone(c.keys), map[string]bool{}
+	missing := maps.Clone(c.keys)
+	seen := map[string]bool{}
 	for _, s := range stored {
 		if seen[s.Key] {
 			c.wrong = append(c.wrong, fmt.Sprintf("submission %s is stored twice", s.Key))
 		}
-		if seen[s.Key] = true; missing[s.Key] == s.Verdict {
+		seen[s.Key] = true
+		if missing[s.Key] == s.Verdict {
 			delete(missing, s.Key)
 		}
 	}
 	if len(missing) > 0 {
-		c.wrong = append(c.wrong, count(len(missing), "acknowledged submission")+" missing or stored with another verdict")
+		c.wrong = append(c.wrong,
+			count(len(missing), "acknowledged submission")+" missing or stored with another verdict")
 	}
 	if len(c.wrong) > 0 {
 		return fsm.Errorf(fsm.Internal, "the demo detected violations:\n  %s", strings.Join(c.wrong, "\n  "))

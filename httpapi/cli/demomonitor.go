@@ -90,7 +90,8 @@ func (g *demoMonitor) line(elapsed, duration time.Duration) string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return fmt.Sprintf("%s left  %s  p50 %s  p99 %s  leads %s  top %s",
-		max(duration-elapsed, 0).Round(time.Second), count(g.counted.total(), "answer"), micros(g.latency.ValueAtQuantile(50)), micros(g.latency.ValueAtQuantile(99)), g.leaders, g.top)
+		max(duration-elapsed, 0).Round(time.Second), count(g.counted.total(), "answer"),
+		micros(g.latency.ValueAtQuantile(50)), micros(g.latency.ValueAtQuantile(99)), g.leaders, g.top)
 }
 
 // micros formats a latency with two or three significant digits.

@@ -32,7 +32,8 @@ func listenDemo(addr, public string) (*demoSite, error) {
 	phones := host
 	if host == "" {
 		// Without a private address, the machine may be on the internet.
-		if phones = privateAddress(); phones == "" {
+		phones = privateAddress()
+		if phones == "" {
 			host = "127.0.0.1"
 		}
 	}
@@ -84,13 +85,15 @@ func (s *demoSite) serve(cl *local.Cluster, stations *sheets.Set) (stop func()) 
 
 // invite prints the links that join the team with the given code, and the console's link.
 func (s *demoSite) invite(a *app, hunt fsm.HuntID, code, adminToken string) error {
-	out, path := newScreen(a.Stderr, a.Getenv), "/h/"+string(hunt)
+	out := newScreen(a.Stderr, a.Getenv)
+	path := "/h/" + string(hunt)
 	link := sheets.JoinLink(s.public+path, code)
 	qr, err := sheets.NewQR(link)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Stderr, "%s\n  %s  %s\n", qr.Text(out.color), out.bold("Play here     "), sheets.JoinLink(s.local+path, code))
+	fmt.Fprintf(a.Stderr, "%s\n  %s  %s\n",
+		qr.Text(out.color), out.bold("Play here     "), sheets.JoinLink(s.local+path, code))
 	if s.public != s.local {
 		fmt.Fprintf(a.Stderr, "  %s  %s (the QR code)\n", out.bold("On a phone    "), link)
 	}
@@ -98,7 +101,8 @@ func (s *demoSite) invite(a *app, hunt fsm.HuntID, code, adminToken string) erro
 	fmt.Fprintf(a.Stderr, "  %s  %s/board\n", out.bold("Big screen    "), s.local+path)
 	fmt.Fprintf(a.Stderr, "  %s  %s (scan or type their codes)\n\n", out.bold("Station sheets"), s.local+sheetsPath)
 	if s.public != s.local && strings.HasPrefix(s.public, "http://") {
-		fmt.Fprint(a.Stderr, "The phone must be on the same network. Without HTTPS, scan stations with its camera app.\n\n")
+		fmt.Fprint(a.Stderr,
+			"The phone must be on the same network. Without HTTPS, scan stations with its camera app.\n\n")
 	}
 	return nil
 }

@@ -24,7 +24,8 @@ be used again. To keep a team but take it off the leaderboard, use "cairn team u
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			if !yes {
-				return usagef("this permanently deletes team %s with its events and photos; confirm with --yes", args[1])
+				return usagef("this permanently deletes team %s with its events and photos; confirm with --yes",
+					args[1])
 			}
 			if err := c.Data().DeleteTeam(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), key); err != nil {
 				return err
@@ -34,7 +35,8 @@ be used again. To keep a team but take it off the leaderboard, use "cairn team u
 		}),
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "confirm the deletion")
-	cmd.Flags().StringVar(&key, "key", "", "idempotency `KEY`; a retry with the same key does not delete a new team with this ID")
+	cmd.Flags().StringVar(&key,
+		"key", "", "idempotency `KEY`; a retry with the same key does not delete a new team with this ID")
 	return cmd
 }
 
@@ -50,7 +52,8 @@ start that it took itself. The team keeps its profile, token and join code.`,
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			if !yes {
-				return usagef("this permanently deletes the play and the photos of team %s; confirm with --yes", args[1])
+				return usagef("this permanently deletes the play and the photos of team %s; confirm with --yes",
+					args[1])
 			}
 			t, err := c.Data().ResetTeam(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), key)
 			if err != nil {
@@ -83,10 +86,14 @@ Close the hunt first: what teams send after the erasure is kept.`,
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			if !yes {
-				return usagef("an erasure cannot be undone, and \"cairn hunt export --results\" keeps a copy; confirm with --yes")
+				return usagef(
+					"an erasure cannot be undone, and \"cairn hunt export --results\" keeps a copy; confirm with --yes",
+				)
 			}
 			if !slices.ContainsFunc([]string{"photos", "positions", "nicknames", "questions"}, cmd.Flags().Changed) {
-				in = rest.NewErasure{Photos: new(true), Positions: new(true), Nicknames: new(true), Questions: new(true)}
+				in = rest.NewErasure{
+					Photos: new(true), Positions: new(true), Nicknames: new(true), Questions: new(true),
+				}
 			}
 			for _, team := range teams {
 				in.Teams = append(in.Teams, fsm.TeamID(team))
@@ -95,14 +102,17 @@ Close the hunt first: what teams send after the erasure is kept.`,
 			e, err := c.Data().Erase(ctx, fsm.HuntID(args[0]), in, func(e *rest.Erasure) {
 				line.status(func(int) string { return "Erased " + count(e.Teams, "team") })
 			})
-			if line.clear(); err != nil {
+			line.clear()
+			if err != nil {
 				return err
 			}
 			if e.Delayed {
-				fmt.Fprintln(a.Stderr, "warning: a node or the object store is unavailable; its copies of the photos are deleted once it is back")
+				fmt.Fprintln(a.Stderr,
+					"warning: a node or the object store is unavailable; its copies of the photos are deleted once it is back")
 			}
 			return a.emit(view{e, func(p *page) {
-				p.printf("Examined %s: erased data of %s, and deleted %s.\n", count(e.Teams, "team"), count(e.Submissions, "event"), count(e.Photos, "photo"))
+				p.printf("Examined %s: erased data of %s, and deleted %s.\n",
+					count(e.Teams, "team"), count(e.Submissions, "event"), count(e.Photos, "photo"))
 			}})
 		}),
 	}

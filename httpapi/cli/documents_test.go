@@ -71,7 +71,8 @@ func parseDocumented(words []string, partial bool) error {
 	cmd.InitDefaultHelpFlag() // also merges the inherited flags
 	flags := cmd.Flags()
 	err = flags.ParseAll(args, func(f *pflag.Flag, value string) error {
-		if f.Changed = true; placeholder.MatchString(value) {
+		f.Changed = true
+		if placeholder.MatchString(value) {
 			return nil
 		}
 		return f.Value.Set(value)

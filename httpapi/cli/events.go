@@ -17,7 +17,10 @@ import (
 // eventAttempts keeps "cairn events" reconnecting through an outage of about a minute.
 const eventAttempts = 30
 
-var eventTypes = []string{rest.EventHunt, rest.EventLeaderboard, rest.EventNotice, rest.EventTeam, rest.EventSubmission, rest.EventInbox, rest.EventReset}
+var eventTypes = []string{
+	rest.EventHunt, rest.EventLeaderboard, rest.EventNotice, rest.EventTeam, rest.EventSubmission, rest.EventInbox,
+	rest.EventReset,
+}
 
 func eventsCommand(a *app) *cobra.Command {
 	var after string
@@ -42,14 +45,16 @@ command continues on another. A reset event reports that events were omitted.`,
 			if count < 0 {
 				return usagef("--count must not be negative")
 			}
-			printed, done := 0, errors.New("done")
+			printed := 0
+			done := errors.New("done")
 			err := c.Events().Stream(ctx, fsm.HuntID(args[0]), after, func(e client.ServerEvent) error {
 				c.Attempts = eventAttempts // a wrong address still fails quickly
 				if len(types) > 0 && !slices.Contains(types, e.Type) {
 					return nil
 				}
 				err := a.printEvent(e)
-				if printed++; err == nil && printed == count {
+				printed++
+				if err == nil && printed == count {
 					return done
 				}
 				return err
@@ -61,7 +66,8 @@ command continues on another. A reset event reports that events were omitted.`,
 		}),
 	}
 	f := cmd.Flags()
-	f.StringVar(&after, "after", "", "resume after the event with this `ID`; 0: start with the team's whole timeline and all notices")
+	f.StringVar(&after,
+		"after", "", "resume after the event with this `ID`; 0: start with the team's whole timeline and all notices")
 	f.StringSliceVar(&types, "type", nil, "print only events of this `TYPE`; may be repeated")
 	f.IntVar(&count, "count", 0, "exit after `N` events")
 	return a.online(cmd)
@@ -145,7 +151,8 @@ func noticeTable(notices ...rest.Notice) *table {
 		for i, team := range n.Teams {
 			teams[i] = string(team)
 		}
-		t.add(n.ID, when(&n.At), orDash(string(n.Clue)), orDash(strings.Join(teams, ",")), strings.Join(strings.Fields(n.Text), " "))
+		t.add(n.ID, when(&n.At), orDash(string(n.Clue)), orDash(strings.Join(teams, ",")),
+			strings.Join(strings.Fields(n.Text), " "))
 	}
 	return t
 }

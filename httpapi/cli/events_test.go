@@ -26,7 +26,8 @@ func TestNoticeAndEventCommands(t *testing.T) {
 		{[]string{"leaderboard", "maze", "--all"}, exitOK, `\n +1 +blue .*\n +2 +red +Red +-5 `},
 		{[]string{"leaderboard", "maze", "--history"}, exitOK, `^TEAM .*\nred +Red .* -5\n$`},
 	} {
-		if code, out, errs := runCairn(t, node, tt.args...); code != tt.code || !regexp.MustCompile(tt.want).MatchString(out+errs) {
+		code, out, errs := runCairn(t, node, tt.args...)
+		if code != tt.code || !regexp.MustCompile(tt.want).MatchString(out+errs) {
 			t.Errorf("%q: exit %d, and the output does not match %s:\n%s%s", tt.args, code, tt.want, out, errs)
 		}
 	}

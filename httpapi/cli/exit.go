@@ -98,7 +98,8 @@ func advice(cmd *cobra.Command, err error) string {
 		if strings.Contains(err.Error(), rest.DetailStarting) { // it may not have a cluster yet
 			return "The node keeps trying, and its log has the details. \"cairn ready --wait 1m\" waits for it."
 		}
-		if slices.Contains([]string{"status", "nodes", "partitions", "list-peers"}, cmd.Name()) { // "cairn status" would fail the same way
+		if slices.Contains([]string{"status", "nodes", "partitions", "list-peers"}, cmd.Name()) {
+			// "cairn status" would fail the same way.
 			return quorumAdvice
 		}
 		return "\"cairn status\" shows whether a quorum is lost, which nodes are down, and what to do."
@@ -113,10 +114,12 @@ func advice(cmd *cobra.Command, err error) string {
 		if cmd.Name() == "join" || cmd.Name() == "serve" {
 			return "Set a join token with --token or CAIRN_JOIN_TOKEN; \"cairn token create --role join\" creates one."
 		}
-		return "Set a token with --token or CAIRN_TOKEN. The initial node prints the admin token on its first start, or writes it to --admin-token-file.\n" +
+		return "Set a token with --token or CAIRN_TOKEN. The initial node prints the admin token on its first " +
+			"start, or writes it to --admin-token-file.\n" +
 			"If it was supplied, it is in --initial-admin-token-file. If it is lost, see --data in \"cairn token create --help\"."
 	case fsm.OutcomeUnknown:
-		return "The request may or may not have been applied. Check before you retry; a submission is safe to retry with the same --key."
+		return "The request may or may not have been applied. Check before you retry; a submission is safe to " +
+			"retry with the same --key."
 	}
 	return ""
 }

@@ -21,8 +21,9 @@ func TestExitCodes(t *testing.T) {
 		fsm.NotFound:        3,
 		fsm.Unauthenticated: 4, fsm.Forbidden: 4, fsm.ClueLocked: 4, fsm.Conflict: 4,
 		fsm.HuntNotOpen: 4, fsm.HuntPaused: 4, fsm.HuntOver: 4, fsm.AttemptsExhausted: 4,
-		fsm.PreconditionFailed: 4, fsm.PreconditionRequired: 4, fsm.Cooldown: 4, fsm.HintNotAvailable: 4, fsm.RateLimited: 4,
-		fsm.PoorFix: 4, fsm.NotThere: 4,
+		fsm.PreconditionFailed: 4, fsm.PreconditionRequired: 4, fsm.Cooldown: 4, fsm.HintNotAvailable: 4,
+		fsm.RateLimited: 4,
+		fsm.PoorFix:     4, fsm.NotThere: 4,
 		fsm.SkipNotAvailable: 4, fsm.ClueClosed: 4, fsm.WouldFinish: 4, fsm.BudgetExceeded: 4,
 		fsm.Overloaded: 5, fsm.Unavailable: 5,
 		fsm.OutcomeUnknown: 6,
@@ -74,7 +75,8 @@ func TestAdviceWhileStarting(t *testing.T) {
 	if got := advice(status, fsm.Errorf(fsm.Unavailable, "no leader")); got != quorumAdvice {
 		t.Errorf("without a quorum: %q", got)
 	}
-	if got := advice(status, fsm.Errorf(fsm.Unavailable, rest.DetailStarting+"found 2 of 3 nodes")); !strings.Contains(got, "cairn ready") {
+	got := advice(status, fsm.Errorf(fsm.Unavailable, rest.DetailStarting+"found 2 of 3 nodes"))
+	if !strings.Contains(got, "cairn ready") {
 		t.Errorf("while starting: %q", got)
 	}
 }

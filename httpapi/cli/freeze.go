@@ -28,7 +28,8 @@ The command overrides freeze_at in the hunt's document until you change that fie
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			var in rest.Freeze
 			if at != "" {
-				if in.At = new(fsm.Time); in.At.UnmarshalText([]byte(at)) != nil {
+				in.At = new(fsm.Time)
+				if in.At.UnmarshalText([]byte(at)) != nil {
 					return usagef("--at must be a time with its offset from UTC, as in 2026-05-01T17:00:00+02:00")
 				}
 			}

@@ -14,13 +14,17 @@ import (
 
 // tlsFlags declares the flags of HTTPS on the client port.
 func tlsFlags(f *pflag.FlagSet, t *server.TLS) {
-	f.StringVar(&t.CertFile, "tls-cert", "", "serve HTTPS with the certificate chain in this PEM `FILE`; reloaded when it changes")
+	f.StringVar(&t.CertFile,
+		"tls-cert", "", "serve HTTPS with the certificate chain in this PEM `FILE`; reloaded when it changes")
 	f.StringVar(&t.KeyFile, "tls-key", "", "PEM `FILE` with the private key of --tls-cert")
-	f.StringSliceVar(&t.ACME.Domains, "acme-domain", nil, "serve HTTPS on port 443 with an automatic certificate for `NAME[,NAME...]`, accepting the authority's terms")
+	f.StringSliceVar(&t.ACME.Domains, "acme-domain", nil,
+		"serve HTTPS on port 443 with an automatic certificate for `NAME[,NAME...]`, accepting the authority's terms")
 	f.StringVar(&t.ACME.Email, "acme-email", "", "contact `ADDRESS` for the certificate authority")
-	f.StringVar(&t.ACME.Directory, "acme-directory", server.DefaultACMEDirectory, "directory `URL` of the certificate authority")
+	f.StringVar(&t.ACME.Directory, "acme-directory", server.DefaultACMEDirectory,
+		"directory `URL` of the certificate authority")
 	f.StringVar(&t.ACME.CACert, "acme-ca-cert", "", "verify --acme-directory with the roots in this PEM `FILE`")
-	f.StringVar(&t.Redirect, "redirect-http", "", "listen `HOST:PORT` for ACME challenges and redirects to HTTPS (default :80 with --acme-domain)")
+	f.StringVar(&t.Redirect, "redirect-http", "",
+		"listen `HOST:PORT` for ACME challenges and redirects to HTTPS (default :80 with --acme-domain)")
 }
 
 // applyACMEDefaults sets the ports and the public URL that --acme-domain implies.

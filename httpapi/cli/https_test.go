@@ -32,7 +32,8 @@ func TestPlayerNotice(t *testing.T) {
 		if err := cfg.Ready(tt.bound, "", ""); err != nil {
 			t.Fatal(err)
 		}
-		if !strings.Contains(out.String(), "Players open "+tt.want) || strings.Contains(out.String(), "no camera") != tt.warns {
+		if !strings.Contains(out.String(), "Players open "+tt.want) ||
+			strings.Contains(out.String(), "no camera") != tt.warns {
 			t.Errorf("with %q at %s:%s", tt.flags, tt.bound, &out)
 		}
 	}

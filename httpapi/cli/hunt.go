@@ -27,7 +27,8 @@ const maxDocument = 16 << 20
 func huntCommand(a *app) *cobra.Command {
 	return a.online(group("hunt", "Create, change and list hunts", groupHunt,
 		huntCreate(a), huntList(a), huntShow(a), huntProgress(a), huntUpdate(a),
-		huntState(a, "draft", "draft", "Make a hunt a draft: clues are hidden, and unlocks are computed anew when it is opened"),
+		huntState(a,
+			"draft", "draft", "Make a hunt a draft: clues are hidden, and unlocks are computed anew when it is opened"),
 		huntState(a, "open", "open", "Open a hunt, so that teams can play according to its schedule"),
 		huntState(a, "pause", "paused", "Pause a hunt: answers are rejected until it is reopened"),
 		huntState(a, "close", "closed", "Close a hunt: answers are rejected, and teams can see the solutions"),
@@ -71,7 +72,8 @@ FILE may also be an archive from "hunt export". "cairn replay" then imports its 
 				if created {
 					p.printf("Created hunt %s, version %d, %s.\n", h.ID, h.Version, describeState(h))
 				} else {
-					p.printf("Hunt %s already exists with this document: version %d, %s.\n", h.ID, h.Version, describeState(h))
+					p.printf("Hunt %s already exists with this document: version %d, %s.\n",
+						h.ID, h.Version, describeState(h))
 				}
 			}})
 		}),
@@ -149,13 +151,17 @@ a solve counts if it lies within the new schedule, at the clue's new value. But:
 func warnEdit(a *app, h *rest.Hunt, doc *document.Document) {
 	switch {
 	case h.State == "draft" && doc.State == "open":
-		fmt.Fprintf(a.Stderr, "Hunt %s is still a draft and cannot be played; open it with \"cairn hunt open %s\".\n", h.ID, h.ID)
+		fmt.Fprintf(a.Stderr, "Hunt %s is still a draft and cannot be played; open it with \"cairn hunt open %s\".\n",
+			h.ID, h.ID)
 	case doc.State != h.State && doc.State != "open": // "open" is the default, so the file may not have set it
-		fmt.Fprintf(a.Stderr, "The file says %s, but hunt %s stays %s: an update does not change the state.\n", doc.State, h.ID, h.State)
+		fmt.Fprintf(a.Stderr, "The file says %s, but hunt %s stays %s: an update does not change the state.\n",
+			doc.State, h.ID, h.State)
 	}
 	printed := doc.Warnings()
 	for _, w := range h.Warnings {
-		if !slices.ContainsFunc(printed, func(p document.Problem) bool { return p.Path == w.Path && p.Detail == w.Detail }) {
+		if !slices.ContainsFunc(printed, func(p document.Problem) bool {
+			return p.Path == w.Path && p.Detail == w.Detail
+		}) {
 			fmt.Fprintf(a.Stderr, "warning: %s: %s\n", printable(w.Path), printable(w.Detail))
 		}
 	}
@@ -171,7 +177,8 @@ func warnRemovedClues(ctx context.Context, a *app, c *client.Client, doc *docume
 	for _, clue := range stats.Clues {
 		gone := !slices.ContainsFunc(doc.Clues, func(in document.Clue) bool { return in.ID == clue.ID })
 		if gone && clue.Solved > 0 {
-			fmt.Fprintf(a.Stderr, "Clue %s, solved by %s, was removed; its points are kept. If you only changed its ID, restore the old ID, or teams can solve it again for points.\n",
+			fmt.Fprintf(a.Stderr,
+				"Clue %s, solved by %s, was removed; its points are kept. If you only changed its ID, restore the old ID, or teams can solve it again for points.\n",
 				clue.ID, count(clue.Solved, "team"))
 		}
 	}
@@ -190,7 +197,8 @@ func huntList(a *app) *cobra.Command {
 			return a.emit(view{hunts, func(p *page) {
 				t := newTable("=ID", "TITLE", "STATE", ">VERSION", "PUBLIC", "=STARTS", "=ENDS")
 				for _, h := range hunts.Hunts {
-					t.add(string(h.ID), h.Title, scheduleState(&h), strconv.FormatUint(h.Version, 10), yesNo(h.Public), when(h.StartsAt), when(h.EndsAt))
+					t.add(string(h.ID), h.Title, scheduleState(&h), strconv.FormatUint(h.Version, 10), yesNo(h.Public),
+						when(h.StartsAt), when(h.EndsAt))
 				}
 				p.table(t)
 			}})
@@ -294,7 +302,8 @@ func huntState(a *app, verb, state, short string) *cobra.Command {
 				return err
 			}
 			if state == "paused" {
-				fmt.Fprintf(a.Stderr, "Teams see the pause but not its reason; tell them with \"cairn notice send %s TEXT\".\n", h.ID)
+				fmt.Fprintf(a.Stderr,
+					"Teams see the pause but not its reason; tell them with \"cairn notice send %s TEXT\".\n", h.ID)
 			}
 			return a.emit(view{h, func(p *page) { p.printf("Hunt %s is %s.\n", h.ID, describeState(h)) }})
 		}),
@@ -335,7 +344,10 @@ an archive of "hunt export".`,
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			if !yes {
-				return usagef("this permanently deletes %s with all its teams, submissions and organizer tokens; confirm with --yes", args[0])
+				return usagef(
+					"this permanently deletes %s with all its teams, submissions and organizer tokens; "+
+						"confirm with --yes", args[0],
+				)
 			}
 			if err := c.DeleteHunt(ctx, fsm.HuntID(args[0])); err != nil {
 				return err
@@ -379,7 +391,8 @@ lists the files that would be uploaded, and who would see them.`,
 				body.Warnings = append(body.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail})
 			}
 			return a.emit(view{body, func(p *page) {
-				p.printf("%s is valid: id %s, %s, %s.\n", file, doc.ID, count(len(doc.Rounds), "round"), count(len(doc.Clues), "clue"))
+				p.printf("%s is valid: id %s, %s, %s.\n",
+					file, doc.ID, count(len(doc.Rounds), "round"), count(len(doc.Clues), "clue"))
 			}})
 		},
 	}
@@ -401,7 +414,8 @@ func readHunt(a *app, path string) (*document.Document, *huntfiles.Set, error) {
 	}
 	data = bytes.TrimPrefix(data, []byte("\ufeff")) // byte order mark
 	parse := document.ParseYAML
-	if ext := strings.ToLower(filepath.Ext(path)); ext == ".json" || ext == "" && strings.HasPrefix(strings.TrimSpace(string(data)), "{") {
+	ext := strings.ToLower(filepath.Ext(path))
+	if ext == ".json" || ext == "" && strings.HasPrefix(strings.TrimSpace(string(data)), "{") {
 		parse = document.Parse
 	}
 	var files *huntfiles.Set

@@ -27,7 +27,8 @@ func differences(old, now []byte) (out []string) {
 			continue
 		}
 		before := len(out)
-		was, is := byID(a[field]), byID(b[field])
+		was := byID(a[field])
+		is := byID(b[field])
 		what := strings.TrimSuffix(field, "s")
 		for _, id := range slices.Sorted(maps.Keys(joined(was, is))) {
 			switch {

@@ -44,7 +44,9 @@ only from inside the given directory or archive.`,
 			"  cairn hunt import challenges/ --dir ctf > ctf/hunt.yaml",
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return withImport(cmd.Context(), a, args[0], flags.course, func(r *importer.Result) error { return writeImport(a, r, flags) })
+			return withImport(cmd.Context(), a, args[0], flags.course, func(r *importer.Result) error {
+				return writeImport(a, r, flags)
+			})
 		},
 	}
 	f := cmd.Flags()
@@ -108,8 +110,11 @@ func writeImport(a *app, r *importer.Result, flags importFlags) error {
 	for _, f := range r.Files {
 		body.Files = append(body.Files, f.Path)
 	}
-	summary := fmt.Sprintf("Imported %s from %s, with %s.", count(len(r.Document.Clues), "clue"), r.Format, count(len(r.Notes), "note"))
-	switch files, to := count(len(r.Files), "file"), filepath.Join(flags.dir, "files"); {
+	summary := fmt.Sprintf("Imported %s from %s, with %s.",
+		count(len(r.Document.Clues), "clue"), r.Format, count(len(r.Notes), "note"))
+	files := count(len(r.Files), "file")
+	to := filepath.Join(flags.dir, "files")
+	switch {
 	case len(r.Files) == 0:
 	case flags.dryRun:
 		summary += fmt.Sprintf(" Without --dry-run, %s would be copied to %s.", files, to)
@@ -146,11 +151,13 @@ func copyFiles(files []importer.File, dir string, force bool) error {
 			continue
 		}
 		want, sourceErr := digest(f.Open())
-		switch err = errors.Join(err, sourceErr); {
+		err = errors.Join(err, sourceErr)
+		switch {
 		case err != nil:
 			return fmt.Errorf("compare %s: %w", f.Path, err)
 		case have != want && !force:
-			return fsm.Errorf(fsm.Conflict, "%s exists with other content; use another --dir, or --force to replace it", filepath.Join(dir, f.Path))
+			return fsm.Errorf(fsm.Conflict, "%s exists with other content; use another --dir, or --force to replace it",
+				filepath.Join(dir, f.Path))
 		case have != want:
 			changed = append(changed, f)
 		}

@@ -32,7 +32,9 @@ after "--". A code without a value matches nothing, because the server generates
 			if err != nil {
 				return err
 			}
-			trial, err := game.Try(doc, game.Guess{Clue: in.Clue, Answer: in.Answer, Position: (*game.Position)(in.Position)})
+			trial, err := game.Try(doc, game.Guess{
+				Clue: in.Clue, Answer: in.Answer, Position: (*game.Position)(in.Position),
+			})
 			if err != nil {
 				return err
 			}
@@ -41,7 +43,8 @@ after "--". A code without a value matches nothing, because the server generates
 				if trial.DistanceM > 0 {
 					p.printf(": %s m away", thousands(int(math.Round(trial.DistanceM))))
 				}
-				if p.printf("\n"); trial.Reply != "" {
+				p.printf("\n")
+				if trial.Reply != "" {
 					p.printf("%s\n", trial.Reply)
 				}
 			}})

@@ -25,7 +25,8 @@ func allItems(ctx context.Context, inbox client.Inbox, state, kind string) (*res
 		if err != nil {
 			return "", err
 		}
-		all.Inbox, all.Open = append(all.Inbox, page.Inbox...), page.Open
+		all.Inbox = append(all.Inbox, page.Inbox...)
+		all.Open = page.Open
 		return page.NextPageToken, nil
 	})
 }
@@ -56,13 +57,18 @@ closed, latest first. "cairn media photos --pending --save DIR" downloads the ph
 func itemTable(items ...rest.InboxItem) *table {
 	t := newTable("=ITEM", "@SENT", "KIND", "=CLUE", "STATE", "JUDGE", "QUESTION", "REPLY")
 	for _, item := range items {
-		state, judge, reply := item.State, "", ""
+		state := item.State
+		judge := ""
+		reply := ""
 		if item.Claim != nil {
-			state, judge = "claimed", item.Claim.Judge
+			state = "claimed"
+			judge = item.Claim.Judge
 		} else if item.Decision != nil {
-			judge, reply = item.Decision.Judge, item.Decision.Text
+			judge = item.Decision.Judge
+			reply = item.Decision.Text
 		}
-		t.add(item.ID, when(&item.At), item.Kind, orDash(string(item.Clue)), state, orDash(judge), oneLine(item.Text), oneLine(reply))
+		t.add(item.ID, when(&item.At), item.Kind, orDash(string(item.Clue)), state, orDash(judge), oneLine(item.Text),
+			oneLine(reply))
 	}
 	return t.withoutEmpty("QUESTION").withoutEmpty("REPLY")
 }
@@ -84,7 +90,9 @@ func inboxShow(a *app) *cobra.Command {
 			return a.emit(view{item, func(p *page) {
 				p.table(itemTable(item.InboxItem))
 				ref := cmp.Or(item.Reference, &rest.InboxReference{})
-				for _, part := range [][2]string{{"Question", item.Text}, {"Photo", item.Media}, {"Prompt", ref.Prompt}, {"Solution", ref.Solution}} {
+				for _, part := range [][2]string{
+					{"Question", item.Text}, {"Photo", item.Media}, {"Prompt", ref.Prompt}, {"Solution", ref.Solution},
+				} {
 					if part[1] != "" {
 						p.printf("\n%s:\n%s\n", part[0], part[1])
 					}
@@ -103,10 +111,14 @@ func inboxShow(a *app) *cobra.Command {
 }
 
 // decisionCommand completes a command whose arguments begin with HUNT ITEM.
-func decisionCommand(a *app, cmd *cobra.Command, decide func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error)) *cobra.Command {
+func decisionCommand(
+	a *app, cmd *cobra.Command,
+	decide func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error),
+) *cobra.Command {
 	var key string
 	var takeOver bool
-	cmd.Args, cmd.ValidArgsFunction = cobra.ExactArgs(strings.Count(cmd.Use, " ")), a.completeHunt
+	cmd.Args = cobra.ExactArgs(strings.Count(cmd.Use, " "))
+	cmd.ValidArgsFunction = a.completeHunt
 	cmd.RunE = a.call(func(ctx context.Context, c *client.Client, args []string) error {
 		inbox := c.Inbox(fsm.HuntID(args[0]))
 		if takeOver {
@@ -132,9 +144,10 @@ func inboxAnswer(a *app) *cobra.Command {
 		Use: "answer HUNT ITEM TEXT", Short: "Answer a question",
 		Example: `  cairn inbox answer lighthouse red.12 "Look behind the anchor."`,
 	}
-	return decisionCommand(a, cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
-		return inbox.Answer(ctx, args[1], rest.NewReply{Text: args[2]}, key)
-	})
+	return decisionCommand(a,
+		cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
+			return inbox.Answer(ctx, args[1], rest.NewReply{Text: args[2]}, key)
+		})
 }
 
 func inboxAccept(a *app) *cobra.Command {
@@ -145,9 +158,10 @@ func inboxAccept(a *app) *cobra.Command {
 	}
 	cmd.Flags().Int64Var(&in.Bonus, "bonus", 0, "`POINTS` in addition to the clue's")
 	cmd.Flags().StringVar(&in.Text, "text", "", "a comment, which the team sees")
-	return decisionCommand(a, cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
-		return inbox.Accept(ctx, args[1], in, key)
-	})
+	return decisionCommand(a,
+		cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
+			return inbox.Accept(ctx, args[1], in, key)
+		})
 }
 
 func inboxReject(a *app) *cobra.Command {
@@ -157,16 +171,18 @@ func inboxReject(a *app) *cobra.Command {
 		Example: `  cairn inbox reject lighthouse red.14 --reason "The lighthouse is not in the picture."`,
 	}
 	cmd.Flags().StringVar(&in.Reason, "reason", "", "the `REASON`, which the team sees")
-	return decisionCommand(a, cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
-		return inbox.Reject(ctx, args[1], in, key)
-	})
+	return decisionCommand(a,
+		cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
+			return inbox.Reject(ctx, args[1], in, key)
+		})
 }
 
 func inboxReopen(a *app) *cobra.Command {
 	cmd := &cobra.Command{Use: "reopen HUNT ITEM", Short: "Reverse a decision and its effect on the score"}
-	return decisionCommand(a, cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
-		return inbox.Reopen(ctx, args[1], key)
-	})
+	return decisionCommand(a,
+		cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
+			return inbox.Reopen(ctx, args[1], key)
+		})
 }
 
 func inboxAsk(a *app) *cobra.Command {
@@ -183,7 +199,8 @@ func inboxAsk(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			q, err := c.Inbox(fsm.HuntID(args[0])).Ask(ctx, team, rest.NewRequest{Clue: fsm.ClueID(clue), Text: args[1]}, key)
+			q, err := c.Inbox(fsm.HuntID(args[0])).Ask(ctx, team,
+				rest.NewRequest{Clue: fsm.ClueID(clue), Text: args[1]}, key)
 			if err != nil {
 				return err
 			}

@@ -58,7 +58,10 @@ func printKeys(p *page, keys *rest.Keys) {
 	}
 	p.table(t)
 	for _, n := range keys.Exposed {
-		p.printf("\nThe data directory of %s (removed %s) has these keys. It gives admin access, unless a --key-file protects it.\n", n.Name, when(&n.Removed))
+		p.printf(
+			"\nThe data directory of %s (removed %s) has these keys. It gives admin access, unless a --key-file "+
+				"protects it.\n", n.Name, when(&n.Removed),
+		)
 	}
 	if len(keys.Exposed) > 0 {
 		p.printf("Unless it was erased, run \"cairn operator rotate-keys\".\n")
@@ -115,7 +118,9 @@ obtains the keys when it returns. Ctrl-C stops only the waiting.`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
 			begun, err := c.Admin().RotateKeys(ctx, in)
 			if err != nil {
-				return fmt.Errorf("%w\n\"cairn operator keys\" shows the current generation and any rotation in progress", err)
+				return fmt.Errorf(
+					"%w\n\"cairn operator keys\" shows the current generation and any rotation in progress", err,
+				)
 			}
 			r := rotationResult{Rotation: *begun, TeamTokens: in.TeamTokens}
 			if r.Keys, err = awaitRotation(ctx, a, c, begun.Generation, timeout); err != nil {
@@ -128,20 +133,25 @@ obtains the keys when it returns. Ctrl-C stops only the waiting.`,
 			return a.emit(view{r, r.print})
 		}),
 	}
-	cmd.Flags().BoolVar(&in.TeamTokens, "team-tokens", false, "also invalidate all team tokens; players sign in again with their join codes")
+	cmd.Flags().BoolVar(&in.TeamTokens, "team-tokens", false,
+		"also invalidate all team tokens; players sign in again with their join codes")
 	cmd.Flags().DurationVar(&timeout, "timeout", rotationTimeout, "how long to wait")
 	return cmd
 }
 
 // awaitRotation shows progress until every member that is not down has retired the keys that
 // precede a generation.
-func awaitRotation(ctx context.Context, a *app, c *client.Client, generation uint64, timeout time.Duration) (*rest.Keys, error) {
+func awaitRotation(
+	ctx context.Context, a *app, c *client.Client, generation uint64, timeout time.Duration,
+) (*rest.Keys, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	status, last := newLive(newScreen(a.Stderr, a.Getenv)), "The rotation has started"
+	status := newLive(newScreen(a.Stderr, a.Getenv))
+	last := "The rotation has started"
 	for {
 		switch keys, err := c.Admin().Keys(ctx); {
-		case err == nil && keys.Generation >= generation && keys.Phase == rest.PhaseComplete && len(lagging(keys, false)) == 0:
+		case err == nil && keys.Generation >= generation && keys.Phase == rest.PhaseComplete &&
+			len(lagging(keys, false)) == 0:
 			status.finish(func(int) string { return "The keys are rotated." })
 			return keys, nil
 		case err == nil:
@@ -152,8 +162,10 @@ func awaitRotation(ctx context.Context, a *app, c *client.Client, generation uin
 		}
 		select {
 		case <-ctx.Done():
-			return nil, fsm.Errorf(fsm.OutcomeUnknown, "%s. The rotation continues in the background: follow it with \"cairn operator keys --watch\". "+
-				"The log of a node that it waits for has the reason; if you stop that node, the rotation completes without it", last)
+			return nil, fsm.Errorf(fsm.OutcomeUnknown,
+				"%s. The rotation continues in the background: follow it with \"cairn operator keys --watch\". "+
+					"The log of a node that it waits for has the reason; if you stop that node, the rotation "+
+					"completes without it", last)
 		case <-time.After(rotationPollInterval):
 		}
 	}
@@ -165,14 +177,21 @@ func (r rotationResult) print(p *page) {
 		p.printf("\nDown: %s. A member obtains the new keys when it returns; until then it accepts the old ones.\n"+
 			"If its data directory may be in other hands, remove it and rotate again.\n", strings.Join(down, ", "))
 	}
-	p.printf("\nJoin tokens: %d revoked. Create another with \"cairn token create --role join\"; members need none to restart.\n", len(r.RevokedJoinTokens))
+	p.printf(
+		"\nJoin tokens: %d revoked. Create another with \"cairn token create --role join\"; members need none "+
+			"to restart.\n", len(r.RevokedJoinTokens),
+	)
 	if r.TeamTokens {
 		p.printf("Team tokens: all invalid. Players sign in again with their join codes.\n")
 	} else {
-		p.printf("Team tokens: still valid, and a removed node's data directory can create more; --team-tokens replaces them.\n")
+		p.printf(
+			"Team tokens: still valid, and a removed node's data directory can create more; --team-tokens replaces them.\n",
+		)
 	}
 	p.printf("Join codes and printed codes: still valid.\n")
-	p.printf("\nThese tokens remain valid. Revoke those that you do not recognize, and remove such nodes and rotate again.\n\n")
+	p.printf(
+		"\nThese tokens remain valid. Revoke those that you do not recognize, and remove such nodes and rotate again.\n\n",
+	)
 	t := newTable("=ID", "ROLE", "HUNT", "=CREATED", "NAME", "ORIGIN")
 	for _, k := range r.Tokens {
 		origin := "-"
@@ -183,7 +202,9 @@ func (r rotationResult) print(p *page) {
 	}
 	p.table(t.withoutEmpty("NAME").withoutEmpty("ORIGIN"))
 	if slices.ContainsFunc(r.Tokens, func(k rest.Token) bool { return k.FromKey }) {
-		p.printf("\nThe origin \"data directory\" means \"cairn token create --data\", or a token that was created that way.\n" +
-			"Unless you did that yourself, run \"cairn token revoke ID --yes\" for each.\n")
+		p.printf(
+			"\nThe origin \"data directory\" means \"cairn token create --data\", or a token that was created that way.\n" +
+				"Unless you did that yourself, run \"cairn token revoke ID --yes\" for each.\n",
+		)
 	}
 }

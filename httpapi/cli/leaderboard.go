@@ -65,7 +65,8 @@ func leaderboardCommand(a *app) *cobra.Command {
 	f.BoolVar(&history, "history", false, "show each change of the score of the first teams, at most 20")
 	f.BoolVar(&which.Public, "public", false, "during a freeze, show what everyone but organizers sees")
 	f.StringVar(&which.Division, "division", "", "only this `DIVISION`")
-	f.BoolVar(&strong, "strong", false, "include every acknowledged submission, bypassing the 1 s cache; requires a token")
+	f.BoolVar(&strong, "strong", false,
+		"include every acknowledged submission, bypassing the 1 s cache; requires a token")
 	f.StringVar(&format, "format", "", "print all rows in this `FORMAT`: csv or ctftime")
 	watchFlag(cmd, &watch)
 	return a.online(cmd)
@@ -73,13 +74,16 @@ func leaderboardCommand(a *app) *cobra.Command {
 
 // readBoard returns the first limit rows (0: all) in one request, because pages
 // of a changing leaderboard can miss teams. more reports whether rows were left out.
-func readBoard(ctx context.Context, c *client.Client, hunt fsm.HuntID, which client.Board, limit int, cons client.Consistency) (b *rest.Leaderboard, more bool, err error) {
+func readBoard(
+	ctx context.Context, c *client.Client, hunt fsm.HuntID, which client.Board, limit int, cons client.Consistency,
+) (b *rest.Leaderboard, more bool, err error) {
 	if 0 < limit && limit <= maxPage {
 		b, err = c.Standings().Leaderboard(ctx, hunt, which, client.Page{Size: limit, Consistency: cons})
 		return b, err == nil && b.NextPageToken != "", err
 	}
 	b, err = c.Standings().WholeLeaderboard(ctx, hunt, which, cons)
-	if more = err == nil && limit > 0 && len(b.Leaderboard) > limit; more {
+	more = err == nil && limit > 0 && len(b.Leaderboard) > limit
+	if more {
 		b.Leaderboard = b.Leaderboard[:limit]
 	}
 	return b, more, err
@@ -101,7 +105,8 @@ func boardText(p *page, b *rest.Leaderboard, more bool) {
 func boardTable(rows []rest.Row) *table {
 	t := newTable(">RANK", "TEAM", "NAME", "DIVISION", ">SCORE", ">SOLVES", ">ELAPSED", "@LAST SOLVE", "@FINISHED")
 	for _, r := range rows {
-		t.add(strconv.Itoa(r.Rank), string(r.Team), r.Name, orDash(r.Division), thousands(int(r.Score)), strconv.FormatUint(uint64(r.Solves), 10),
+		t.add(strconv.Itoa(r.Rank), string(r.Team), r.Name, orDash(r.Division), thousands(int(r.Score)),
+			strconv.FormatUint(uint64(r.Solves), 10),
 			stopwatch(r.Elapsed), when(r.LastSolve), when(r.FinishedAt))
 	}
 	return t.withoutEmpty("DIVISION", "ELAPSED")

@@ -92,15 +92,17 @@ func msAt(h *hdrhistogram.Histogram, percentile float64) float64 {
 
 func loadRowOf(what string, t *load.Tally, duration time.Duration) loadRow {
 	return loadRow{
-		Request: what, Offered: t.Offered(), Accepted: t.Accepted, Rejected: t.Rejected, Deferred: t.Deferred, Failed: t.Failed(), Errors: t.Errors,
+		Request: what, Offered: t.Offered(), Accepted: t.Accepted, Rejected: t.Rejected, Deferred: t.Deferred,
+		Failed: t.Failed(), Errors: t.Errors,
 		OfferedRate: float64(t.Offered()) / duration.Seconds(), AcceptedRate: float64(t.Completed) / duration.Seconds(),
-		P50: msAt(t.Latency, 50), P90: msAt(t.Latency, 90), P99: msAt(t.Latency, 99), P999: msAt(t.Latency, 99.9), Max: float64(t.Latency.Max()) / 1e3,
+		P50: msAt(t.Latency, 50), P90: msAt(t.Latency, 90), P99: msAt(t.Latency, 99), P999: msAt(t.Latency, 99.9),
+		Max: float64(t.Latency.Max()) / 1e3,
 	}
 }
 
 func reportOf(plan load.Plan, r *load.Report, used *meter) *loadReport {
 	out := &loadReport{Seed: plan.Seed, Clients: plan.Clients, Series: loadSeries{Step: r.Step.Seconds()}}
-	from := time.Duration(0)
+	var from time.Duration
 	for _, p := range plan.Phases {
 		s := loadSpan{Phase: p.Name, From: from.Seconds(), Seconds: p.For.Seconds(), Rate: p.Rate}
 		if p.Rate == 0 {
@@ -110,7 +112,9 @@ func reportOf(plan load.Plan, r *load.Report, used *meter) *loadReport {
 		from += p.For
 	}
 	for _, p := range r.Phases {
-		phase := loadPhase{Phase: p.Name, Seconds: p.For.Seconds(), loadRow: loadRowOf("all", p.All(), p.For), Requests: []loadRow{}}
+		phase := loadPhase{
+			Phase: p.Name, Seconds: p.For.Seconds(), loadRow: loadRowOf("all", p.All(), p.For), Requests: []loadRow{},
+		}
 		for op, t := range p.Ops {
 			if t != nil {
 				phase.Requests = append(phase.Requests, loadRowOf(load.Op(op).String(), t, p.For))
@@ -120,8 +124,9 @@ func reportOf(plan load.Plan, r *load.Report, used *meter) *loadReport {
 	}
 	for _, p := range r.Series {
 		out.Series.Points = append(out.Series.Points, loadPoint{
-			At: p.At.Seconds(), Offered: p.Offered, Accepted: p.Accepted, Rejected: p.Rejected, Deferred: p.Deferred, Errors: p.Errors,
-			P50: inMillis(p.P50), P99: inMillis(p.P99), InFlight: p.InFlight,
+			At: p.At.Seconds(), Offered: p.Offered, Accepted: p.Accepted, Rejected: p.Rejected, Deferred: p.Deferred,
+			Errors: p.Errors,
+			P50:    inMillis(p.P50), P99: inMillis(p.P99), InFlight: p.InFlight,
 		})
 	}
 	out.GeneratorCores, out.ClusterCores = used.cores(r.Elapsed)
@@ -131,7 +136,7 @@ func reportOf(plan load.Plan, r *load.Report, used *meter) *loadReport {
 // reportLoad prints the report. It returns an error if any request failed, because the figures are
 // then misleading.
 func reportLoad(a *app, r *loadReport) error {
-	failed := int64(0)
+	var failed int64
 	err := a.emit(view{r, func(p *page) {
 		p.table(loadTable(r))
 		if r.GeneratorCores != nil {
@@ -145,7 +150,8 @@ func reportLoad(a *app, r *loadReport) error {
 	for _, phase := range r.Phases {
 		for _, row := range phase.Requests {
 			for _, text := range slices.Sorted(maps.Keys(row.Errors)) {
-				fmt.Fprintf(a.Stderr, "%s, %s: %d times: %s\n", phase.Phase, row.Request, row.Errors[text], printable(text))
+				fmt.Fprintf(a.Stderr, "%s, %s: %d times: %s\n",
+					phase.Phase, row.Request, row.Errors[text], printable(text))
 			}
 		}
 		failed += phase.Failed
@@ -158,7 +164,8 @@ func reportLoad(a *app, r *loadReport) error {
 
 // loadTable has one row per phase, followed by one per kind of request if there are several.
 func loadTable(r *loadReport) *table {
-	t := newTable("PHASE", ">TIME", "REQUEST", ">OFFERED", ">OFFERED/S", ">ACCEPTED/S", ">REJECTED", ">DEFERRED", ">ERRORS", ">P50", ">P90", ">P99", ">P99.9", ">MAX")
+	t := newTable("PHASE", ">TIME", "REQUEST", ">OFFERED", ">OFFERED/S", ">ACCEPTED/S", ">REJECTED", ">DEFERRED",
+		">ERRORS", ">P50", ">P90", ">P99", ">P99.9", ">MAX")
 	for _, p := range r.Phases {
 		rows := []loadRow{p.loadRow}
 		if len(p.Requests) > 1 {
@@ -166,11 +173,15 @@ func loadTable(r *loadReport) *table {
 		} else if len(p.Requests) == 1 {
 			rows = p.Requests
 		}
-		name, duration := p.Phase, strconv.FormatFloat(p.Seconds, 'g', 4, 64)+" s"
+		name := p.Phase
+		duration := strconv.FormatFloat(p.Seconds, 'g', 4, 64) + " s"
 		for _, row := range rows {
-			t.add(name, duration, row.Request, thousands(int(row.Offered)), thousands(int(row.OfferedRate)), thousands(int(row.AcceptedRate)),
-				thousands(int(row.Rejected)), thousands(int(row.Deferred)), thousands(int(row.Failed)), millis(row.P50), millis(row.P90), millis(row.P99), millis(row.P999), millis(row.Max))
-			name, duration = "", ""
+			t.add(name, duration, row.Request, thousands(int(row.Offered)), thousands(int(row.OfferedRate)),
+				thousands(int(row.AcceptedRate)),
+				thousands(int(row.Rejected)), thousands(int(row.Deferred)), thousands(int(row.Failed)), millis(row.P50),
+				millis(row.P90), millis(row.P99), millis(row.P999), millis(row.Max))
+			name = ""
+			duration = ""
 		}
 	}
 	return t

@@ -48,7 +48,8 @@ func TestReplayStop(t *testing.T) {
 	for i := range 100 {
 		fmt.Fprintf(&lines, `{"key":"k%d","team":"red","clue":"gate","answer":"x%d"}`+"\n", i, i)
 	}
-	code, out, errs := runCairn(t, one.URL+","+two.URL, "replay", "maze", written(t, "s.ndjson", lines.String()), "--workers", "1")
+	code, out, errs := runCairn(t, one.URL+","+two.URL, "replay", "maze", written(t, "s.ndjson", lines.String()),
+		"--workers", "1")
 	if code != 0 {
 		t.Errorf("exit %d\n%s%s", code, out, errs)
 	}
@@ -69,7 +70,8 @@ func TestImportElection(t *testing.T) {
 		}
 		return nil
 	}
-	code, out, errs := runCairn(t, node.URL, "team", "import", "maze", written(t, "t.tsv", "team\tname\na\tA\nb\tB\nc\tC\n"))
+	code, out, errs := runCairn(t, node.URL,
+		"team", "import", "maze", written(t, "t.tsv", "team\tname\na\tA\nb\tB\nc\tC\n"))
 	if code != 0 {
 		t.Errorf("exit %d\n%s%s", code, out, errs)
 	}
@@ -99,7 +101,8 @@ func TestTeamAddUnknown(t *testing.T) {
 		t.Fatalf("exit %d, and no key in %s", code, errs)
 	}
 	cut.Store(false)
-	if code, out, errs := runCairn(t, node.URL, "team", "add", "maze", "red", "--key", key[1]); code != 0 || !strings.Contains(out, "cairn_t_") {
+	if code, out, errs := runCairn(t, node.URL, "team", "add", "maze", "red", "--key", key[1]); code != 0 ||
+		!strings.Contains(out, "cairn_t_") {
 		t.Errorf("again: exit %d\n%s%s", code, out, errs)
 	}
 }

@@ -20,7 +20,8 @@ import (
 )
 
 func mediaCommand(a *app) *cobra.Command {
-	return a.online(group("media", "Upload, download and delete files and photos", groupHunt, mediaUpload(a), mediaGet(a), mediaPhotos(a), mediaDelete(a)))
+	return a.online(group("media", "Upload, download and delete files and photos", groupHunt, mediaUpload(a),
+		mediaGet(a), mediaPhotos(a), mediaDelete(a)))
 }
 
 func mediaUpload(a *app) *cobra.Command {
@@ -63,7 +64,8 @@ backups, hunt files, and files with a token or a key are rejected.`,
 			progress, done := a.uploadProgress()
 			content := huntfiles.Observed{File: file, Progress: func(offset int64) { progress(offset, file.Size()) }}
 			m, err := c.Media().Upload(ctx, fsm.HuntID(args[0]), fsm.TeamID(team), content, file.Size())
-			if done(); err != nil {
+			done()
+			if err != nil {
 				return err
 			}
 			return a.emit(view{m, func(p *page) { p.printf("%s\n", m.ID) }})
@@ -114,7 +116,8 @@ func mediaDelete(a *app) *cobra.Command {
 
 // uploadProgress returns functions that update and remove a status line.
 func (a *app) uploadProgress() (progress func(sent, total int64), done func()) {
-	line, began := newLive(newScreen(a.Stderr, a.Getenv)), time.Now()
+	line := newLive(newScreen(a.Stderr, a.Getenv))
+	began := time.Now()
 	return func(sent, total int64) {
 		line.status(func(columns int) string {
 			const label = "Uploading, in KiB: "
@@ -141,7 +144,8 @@ func (a *app) listFiles(files *huntfiles.Set) {
 func (a *app) uploadFiles(ctx context.Context, c *client.Client, files *huntfiles.Set) error {
 	progress, done := a.uploadProgress()
 	n, err := files.Upload(ctx, c, progress)
-	if done(); err == nil && files.Len() > 0 {
+	done()
+	if err == nil && files.Len() > 0 {
 		fmt.Fprintf(a.Stderr, "Uploaded %s; the hunt already had %d.\n", count(n, "file"), files.Len()-n)
 	}
 	return err

@@ -79,7 +79,9 @@ it. Its data directory cannot be reused.`,
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
 			if !force {
-				return usagef("removal is permanent and only for dead nodes; confirm with --force. For a live node use \"cairn leave\"")
+				return usagef(
+					"removal is permanent and only for dead nodes; confirm with --force. For a live node use \"cairn leave\"",
+				)
 			}
 			n, err := c.Admin().Remove(ctx, node)
 			if err != nil {
@@ -117,7 +119,8 @@ undrain". The node keeps its replicas as followers.`,
 				return err
 			}
 			return await(ctx, a, c, n, timeout, nil, func(h nodeProgress) (string, bool, error) {
-				return fmt.Sprintf("%s leads %s", n.Name, counted(h.leads, "partition")), h.leads == 0, h.still(n.Name, "draining")
+				return fmt.Sprintf("%s leads %s",
+					n.Name, counted(h.leads, "partition")), h.leads == 0, h.still(n.Name, "draining")
 			}, "drained")
 		}),
 	}
@@ -169,14 +172,18 @@ func serves(addr string) bool {
 }
 
 // awaitGone waits until a node has left, and then up to exitTimeout until it stops serving.
-func awaitGone(ctx context.Context, a *app, c *client.Client, n *rest.Node, timeout time.Duration, serves func(addr string) bool) error {
+func awaitGone(
+	ctx context.Context, a *app, c *client.Client, n *rest.Node, timeout time.Duration, serves func(addr string) bool,
+) error {
 	var left time.Time
 	empty := false
 	ended := func() error { // called while no node is reachable
 		if !empty || serves(n.HTTP) {
 			return nil
 		}
-		return fsm.Errorf(fsm.OutcomeUnknown, "%s had no replicas and its process has exited, so it has probably left, but no other node is reachable to confirm it: check with another --addr", n.Name)
+		return fsm.Errorf(fsm.OutcomeUnknown,
+			"%s had no replicas and its process has exited, so it has probably left, but no other node is "+
+				"reachable to confirm it: check with another --addr", n.Name)
 	}
 	return await(ctx, a, c, n, timeout, ended, func(h nodeProgress) (string, bool, error) {
 		empty = h.adminState == "leaving" && h.replicas+h.leads == 0
@@ -184,15 +191,20 @@ func awaitGone(ctx context.Context, a *app, c *client.Client, n *rest.Node, time
 			if left.IsZero() {
 				left = time.Now()
 			}
-			return n.Name + " has left; waiting for its process to exit", time.Since(left) >= exitTimeout || !serves(n.HTTP), nil
+			return n.Name + " has left; waiting for its process to exit", time.Since(left) >= exitTimeout ||
+				!serves(n.HTTP), nil
 		}
-		return fmt.Sprintf("%s has %s left and leads %s", n.Name, counted(h.replicas, "replica"), counted(h.leads, "partition")), false, h.still(n.Name, "leaving")
+		return fmt.Sprintf("%s has %s left and leads %s",
+			n.Name, counted(h.replicas, "replica"), counted(h.leads, "partition")), false, h.still(n.Name, "leaving")
 	}, "left the cluster")
 }
 
 // await polls and shows progress until done reports true. While no node is reachable it calls
 // onUnreachable, if that is set, and stops on its error.
-func await(ctx context.Context, a *app, c *client.Client, n *rest.Node, timeout time.Duration, onUnreachable func() error, done func(nodeProgress) (string, bool, error), end string) error {
+func await(
+	ctx context.Context, a *app, c *client.Client, n *rest.Node, timeout time.Duration, onUnreachable func() error,
+	done func(nodeProgress) (string, bool, error), end string,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	status := newLive(newScreen(a.Stderr, a.Getenv))
@@ -215,12 +227,14 @@ func await(ctx context.Context, a *app, c *client.Client, n *rest.Node, timeout 
 			if err := onUnreachable(); err != nil {
 				return err
 			}
-		case ctx.Err() == nil && fsm.KindOf(err) != fsm.Unavailable && fsm.KindOf(err) != fsm.OutcomeUnknown && !errors.Is(err, client.ErrUnreachable):
+		case ctx.Err() == nil && fsm.KindOf(err) != fsm.Unavailable && fsm.KindOf(err) != fsm.OutcomeUnknown &&
+			!errors.Is(err, client.ErrUnreachable):
 			return err
 		}
 		select {
 		case <-ctx.Done():
-			return fsm.Errorf(fsm.OutcomeUnknown, "%s; the operation continues in the background: follow it with \"cairn nodes --watch\"", orDash(last))
+			return fsm.Errorf(fsm.OutcomeUnknown,
+				"%s; the operation continues in the background: follow it with \"cairn nodes --watch\"", orDash(last))
 		case <-time.After(memberPollInterval):
 		}
 	}
@@ -237,7 +251,8 @@ func pollNode(ctx context.Context, c *client.Client, n *rest.Node) (nodeProgress
 	if err != nil {
 		return nodeProgress{}, nil, err
 	}
-	h, found := nodeProgress{state: "left"}, n // a node that is no longer listed has left
+	h := nodeProgress{state: "left"}
+	found := n // a node that is no longer listed has left
 	known := map[string]bool{}
 	for _, addr := range c.Addrs {
 		known[strings.TrimSuffix(addr, "/")] = true
@@ -245,7 +260,9 @@ func pollNode(ctx context.Context, c *client.Client, n *rest.Node) (nodeProgress
 	for i := range nodes.Nodes {
 		m := &nodes.Nodes[i]
 		if m.ID == n.ID {
-			h.state, h.adminState, found = m.State, m.Duty, m
+			h.state = m.State
+			h.adminState = m.Duty
+			found = m
 		} else if url := c.Base(m.HTTP); m.State == "alive" && !known[url] {
 			c.Addrs = append(c.Addrs, url)
 		}
@@ -261,7 +278,8 @@ func pollNode(ctx context.Context, c *client.Client, n *rest.Node) (nodeProgress
 		}
 	}
 	if found.Load != nil {
-		found.Load.Leading, found.Load.Replicas = h.leads, h.replicas // more recent than its last heartbeat
+		found.Load.Leading = h.leads
+		found.Load.Replicas = h.replicas // more recent than its last heartbeat
 	}
 	return h, found, nil
 }

@@ -15,9 +15,12 @@ import (
 
 // operatorCommand groups the rarely needed administrative commands.
 func operatorCommand(a *app) *cobra.Command {
-	raft := group("raft", "Inspect and manage the Raft groups", "", listPeersCommand(a), transferCommand(a), raftRecoverCommand(a))
-	return a.online(group("operator", "Inspect Raft groups, check replicas, transfer leadership and rotate keys", groupCluster,
-		raft, transferCommand(a), checkpointCommand(a), keysCommand(a), rotateKeysCommand(a)))
+	raft := group("raft", "Inspect and manage the Raft groups", "", listPeersCommand(a), transferCommand(a),
+		raftRecoverCommand(a))
+	return a.online(
+		group("operator", "Inspect Raft groups, check replicas, transfer leadership and rotate keys", groupCluster,
+			raft, transferCommand(a), checkpointCommand(a), keysCommand(a), rotateKeysCommand(a)),
+	)
 }
 
 // peer is a member of a group, as list-peers shows it.
@@ -53,7 +56,8 @@ configurations, as reported by the groups' leaders.`,
 			if len(shown) == 0 {
 				return fsm.Errorf(fsm.NotFound, "group %q not found: use controller or a partition number", only)
 			}
-			return cmp.Or(a.emit(view{map[string]any{"peers": shown}, func(p *page) { p.table(peerTable(shown)) }}), localViewError(s))
+			return cmp.Or(a.emit(view{map[string]any{"peers": shown}, func(p *page) { p.table(peerTable(shown)) }}),
+				localViewError(s))
 		}),
 	}
 	cmd.Flags().StringVar(&only, "group", "", "show only this `GROUP`: controller or a partition number")
@@ -75,7 +79,8 @@ func listPeers(s *client.Status) []peer {
 				role = "leader"
 			}
 			peers = append(peers, peer{
-				Group: strconv.Itoa(int(p.ID)), Node: r.Node, Name: nameOf(name, r.Node), Role: role, Applied: &r.Applied, CaughtUp: &r.CaughtUp,
+				Group: strconv.Itoa(int(p.ID)), Node: r.Node, Name: nameOf(name, r.Node), Role: role,
+				Applied: &r.Applied, CaughtUp: &r.CaughtUp,
 			})
 		}
 	}
@@ -85,9 +90,11 @@ func listPeers(s *client.Status) []peer {
 func peerTable(peers []peer) *table {
 	t := newTable("GROUP", "NODE", "ROLE", ">APPLIED", "CAUGHT UP", "ID")
 	for _, p := range peers {
-		applied, caught := "-", "-"
+		applied := "-"
+		caught := "-"
 		if p.Applied != nil {
-			applied, caught = strconv.FormatUint(*p.Applied, 10), strconv.FormatBool(*p.CaughtUp)
+			applied = strconv.FormatUint(*p.Applied, 10)
+			caught = strconv.FormatBool(*p.CaughtUp)
 		}
 		t.add(p.Group, p.Name, p.Role, applied, caught, string(p.Node))
 	}
@@ -128,7 +135,9 @@ later.`,
 				return err
 			}
 			fmt.Fprintf(a.Stderr, "Partition %d is led by %s.\n", p.ID, nameOf(names(nodes.Nodes), p.Leader))
-			return a.emit(view{p, func(out *page) { out.table(partitionTable([]rest.Partition{*p}, names(nodes.Nodes))) }})
+			return a.emit(view{
+				p, func(out *page) { out.table(partitionTable([]rest.Partition{*p}, names(nodes.Nodes))) },
+			})
 		}),
 	}
 }

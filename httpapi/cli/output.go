@@ -106,7 +106,8 @@ func (a *app) watch(ctx context.Context, out *screen, v view, get func(context.C
 		if ctx.Err() != nil {
 			return nil
 		}
-		if code := exitCode(err); err != nil && code != exitUnavailable && code != exitUnknown && fsm.KindOf(err) != fsm.RateLimited {
+		code := exitCode(err)
+		if err != nil && code != exitUnavailable && code != exitUnknown && fsm.KindOf(err) != fsm.RateLimited {
 			return err
 		}
 		if err == nil {

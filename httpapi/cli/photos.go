@@ -51,7 +51,9 @@ accept" and "cairn inbox reject" decide one by its ITEM.`,
 					return err
 				}
 			}
-			return a.emit(view{map[string][]photo{"photos": photos}, func(p *page) { photosText(p, photos, dir != "") }})
+			return a.emit(view{
+				map[string][]photo{"photos": photos}, func(p *page) { photosText(p, photos, dir != "") },
+			})
 		}),
 	}
 	cmd.Flags().BoolVar(&pending, "pending", false, "only the photos that await review")
@@ -72,7 +74,9 @@ func listPhotos(ctx context.Context, inbox client.Inbox, onlyPending bool) ([]ph
 			return nil, err
 		}
 		for _, item := range list.Inbox {
-			byItem[item.ID] = photo{ID: item.Media, Item: item.ID, At: item.At, Team: item.Team, Clue: item.Clue, State: item.State}
+			byItem[item.ID] = photo{
+				ID: item.Media, Item: item.ID, At: item.At, Team: item.Team, Clue: item.Clue, State: item.State,
+			}
 		}
 	}
 	photos := slices.AppendSeq([]photo{}, maps.Values(byItem))

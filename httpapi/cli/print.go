@@ -47,7 +47,8 @@ The QR codes lead to --url, or else to the node's --public-url, or else to --add
 				return usagef("--only must be stations or cards")
 			}
 			if ext := filepath.Ext(flags.file); strings.EqualFold(ext, ".pdf") {
-				return usagef("the output is HTML; write %s.html and save it as a PDF from a browser", strings.TrimSuffix(flags.file, ext))
+				return usagef("the output is HTML; write %s.html and save it as a PDF from a browser",
+					strings.TrimSuffix(flags.file, ext))
 			}
 			set, err := readSheets(ctx, c, fsm.HuntID(args[0]), flags.url)
 			if err != nil {
@@ -57,13 +58,16 @@ The QR codes lead to --url, or else to the node's --public-url, or else to --add
 				return err
 			}
 			if warning := sheets.LinkWarning(set.URL); warning != "" {
-				fmt.Fprintf(a.Stderr, "Warning: the codes lead to %s, %s. Pass --url, or start the node with --public-url.\n", set.URL, warning)
+				fmt.Fprintf(a.Stderr,
+					"Warning: the codes lead to %s, %s. Pass --url, or start the node with --public-url.\n",
+					set.URL, warning)
 			}
 			return writeSheets(a, set, cmp.Or(flags.file, flags.defaultFile(args[0])))
 		}),
 	}
 	f := cmd.Flags()
-	f.StringVarP(&flags.file, "file", "f", "", "write to `FILE`; - for standard output (default: HUNT-sheets.html, or HUNT-selection.html for a part)")
+	f.StringVarP(&flags.file, "file", "f", "",
+		"write to `FILE`; - for standard output (default: HUNT-sheets.html, or HUNT-selection.html for a part)")
 	f.StringVar(&flags.url, "url", "", "base `URL` at which players reach the cluster")
 	f.StringVar(&flags.only, "only", "", "print only this `KIND`: stations or cards")
 	f.StringSliceVar(&flags.clues, "clue", nil, "print only the stations of `CLUE[,CLUE...]`")
@@ -85,7 +89,8 @@ func readSheets(ctx context.Context, c *client.Client, id fsm.HuntID, base strin
 	if base != "" || link == "" {
 		base = cmp.Or(base, c.Addrs[0])
 		u, err := url.Parse(base)
-		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
+		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.User != nil ||
+			u.RawQuery != "" || u.Fragment != "" {
 			return nil, usagef("--url must look like https://hunt.example.org")
 		}
 		path := "/h/" + string(id)
@@ -120,10 +125,13 @@ func (f *printFlags) defaultFile(hunt string) string {
 
 // filter removes what was not asked for. Naming clues or teams implies --only.
 func (f *printFlags) filter(set *sheets.Set) (err error) {
-	if set.Stations, err = selectByID(set.Stations, f.clues, "no clue %q with a code", func(s sheets.Station) string { return s.Clue }); err != nil {
+	set.Stations, err = selectByID(set.Stations, f.clues, "no clue %q with a code",
+		func(s sheets.Station) string { return s.Clue })
+	if err != nil {
 		return err
 	}
-	if set.Cards, err = selectByID(set.Cards, f.teams, "no team %q", func(c sheets.Card) string { return c.Team }); err != nil {
+	set.Cards, err = selectByID(set.Cards, f.teams, "no team %q", func(c sheets.Card) string { return c.Team })
+	if err != nil {
 		return err
 	}
 	if f.only == "cards" || f.teams != nil && f.clues == nil {

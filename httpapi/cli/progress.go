@@ -52,13 +52,17 @@ func progressText(p *page, report *rest.Progress) {
 	for i := range report.Progress {
 		row := &report.Progress[i]
 		solved, open := summarizeClues(row.Clues)
-		place, at := "-", (*fsm.Time)(nil)
+		place := "-"
+		var at *fsm.Time
 		if c := row.CheckIn; c != nil {
-			if place, at = string(c.Clue), &c.At; c.Source == "position" {
+			place = string(c.Clue)
+			at = &c.At
+			if c.Source == "position" {
 				place = fmt.Sprintf("%.5f,%.5f", *c.Lat, *c.Lon)
 			}
 		}
-		t.add(string(row.Team), row.Name, row.Clock.State, stopwatch(row.Stuck), strconv.Itoa(solved), orDash(open), place, when(at))
+		t.add(string(row.Team), row.Name, row.Clock.State, stopwatch(row.Stuck), strconv.Itoa(solved), orDash(open),
+			place, when(at))
 	}
 	p.table(t.withoutEmpty("LAST SEEN", "SEEN AT"))
 	n := report.Totals

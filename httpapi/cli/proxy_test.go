@@ -24,7 +24,9 @@ func runCairn(t *testing.T, addr string, args ...string) (code int, stdout, stde
 	t.Helper()
 	var out, errs bytes.Buffer
 	env := map[string]string{"CAIRN_ADDR": addr, "CAIRN_TOKEN": apitest.Admin}
-	code = New(Config{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs, Getenv: func(k string) string { return env[k] }}).Run(t.Context(), args)
+	code = New(Config{
+		Stdin: strings.NewReader(""), Stdout: &out, Stderr: &errs, Getenv: func(k string) string { return env[k] },
+	}).Run(t.Context(), args)
 	return code, out.String(), errs.String()
 }
 
@@ -87,7 +89,8 @@ func TestRedirectedStream(t *testing.T) {
 			"team import maze " + written(t, "t.tsv", "team\tname\na\tA\n"),
 			"replay maze --give-up 2s " + written(t, "s.ndjson", `{"key":"k","team":"a","clue":"gate","answer":"x"}`),
 		} {
-			if code, out, errs := runCairn(t, proxy.URL, strings.Fields(args)...); code != exitFailed || !strings.Contains(errs, "redirects to "+proxy.URL) {
+			code, out, errs := runCairn(t, proxy.URL, strings.Fields(args)...)
+			if code != exitFailed || !strings.Contains(errs, "redirects to "+proxy.URL) {
 				t.Errorf("%d, cairn %s: exit %d\n%s%s", status, args, code, out, errs)
 			}
 		}
@@ -109,7 +112,8 @@ func TestGateway(t *testing.T) {
 		h.ServeHTTP(w, r)
 	}))
 	defer balancer.Close()
-	if code, _, errs := runCairn(t, balancer.URL, "hunt", "create", "-f", written(t, "maze.json", twoClues)); code != 0 {
+	if code, _, errs := runCairn(t, balancer.URL,
+		"hunt", "create", "-f", written(t, "maze.json", twoClues)); code != 0 {
 		t.Fatal(errs)
 	}
 	if code, _, errs := runCairn(t, balancer.URL, "team", "add", "maze", "red"); code != 0 {
@@ -117,7 +121,9 @@ func TestGateway(t *testing.T) {
 	}
 	for _, status := range []int64{429, 502, 503, 504, 520, 524} {
 		runCairn(t, balancer.URL, "hunt", "open", "maze")
-		for _, args := range []string{"submit maze gate friend --team red", "team import maze " + written(t, "t.tsv", "team\tname\na\tA\n")} {
+		for _, args := range []string{
+			"submit maze gate friend --team red", "team import maze " + written(t, "t.tsv", "team\tname\na\tA\n"),
+		} {
 			bad.Store(status)
 			if code, out, errs := runCairn(t, balancer.URL, strings.Fields(args)...); code != 0 {
 				t.Errorf("%d once, cairn %s: exit %d\n%s%s", status, args, code, out, errs)
@@ -153,7 +159,8 @@ func TestPlainToken(t *testing.T) {
 	defer secure.Close()
 	c := &client.Client{Addrs: []string{secure.URL}, Token: "cairn_a_secret", HTTP: secure.Client()}
 	n := &rest.Node{ID: "A", Name: "n1"}
-	if _, _, err := pollNode(t.Context(), c, n); err != nil { // as "cairn drain", "leave" and "remove" do twice a second
+	// as "cairn drain", "leave" and "remove" do twice a second
+	if _, _, err := pollNode(t.Context(), c, n); err != nil {
 		t.Fatal(err)
 	}
 	down = true
@@ -165,7 +172,9 @@ func TestPlainToken(t *testing.T) {
 
 // TestReadWithoutNode checks that a gateway error on a read is not reported as an unknown outcome.
 func TestReadWithoutNode(t *testing.T) {
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.WriteHeader(http.StatusBadGateway)
+	}))
 	defer proxy.Close()
 	if code, _, errs := runCairn(t, proxy.URL, "hunt", "list"); code != exitUnavailable {
 		t.Errorf("exit %d, want %d\n%s", code, exitUnavailable, errs)
@@ -192,7 +201,8 @@ func TestLostThenBroken(t *testing.T) {
 	if code, _, errs := runCairn(t, node.URL, "hunt", "create", "-f", written(t, "maze.json", twoClues)); code != 0 {
 		t.Fatal(errs)
 	}
-	if code, _, errs := runCairn(t, node.URL, "team", "add", "maze", "red"); code != exitUnknown || !strings.Contains(errs, "its key is") {
+	code, _, errs := runCairn(t, node.URL, "team", "add", "maze", "red")
+	if code != exitUnknown || !strings.Contains(errs, "its key is") {
 		t.Errorf("exit %d, want %d\n%s", code, exitUnknown, errs)
 	}
 }

@@ -61,7 +61,8 @@ Without --accept-loss, the command only shows what it would do.`,
 			}})
 		}),
 	}
-	cmd.Flags().BoolVar(&accept, "accept-loss", false, "perform the recovery, losing entries that only the abandoned replicas have")
+	cmd.Flags().BoolVar(&accept, "accept-loss", false,
+		"perform the recovery, losing entries that only the abandoned replicas have")
 	return cmd
 }
 
@@ -69,9 +70,11 @@ func recovered(out *rest.Recoveries) string {
 	n := len(out.Recoveries)
 	switch {
 	case n == 0:
-		return "No partition has lost its quorum: there is nothing to recover. A node that stopped recently must first be marked down; see \"cairn nodes\"."
+		return "No partition has lost its quorum: there is nothing to recover. A node that stopped recently must " +
+			"first be marked down; see \"cairn nodes\"."
 	case out.Done:
-		return count(n, "partition") + " recovered, each from one replica; the other replicas are being rebuilt." + emptied(out, "is empty now: its", "are empty now: their")
+		return count(n, "partition") + " recovered, each from one replica; the other replicas are being rebuilt." +
+			emptied(out, "is empty now: its", "are empty now: their")
 	}
 	return count(n, "partition") + ` without a quorum. Nothing was done.
 First try to start the nodes listed as abandoned below: with them, nothing is lost.
@@ -92,7 +95,8 @@ func emptied(out *rest.Recoveries, one, many string) string {
 	case 1:
 		many = one
 	}
-	return fmt.Sprintf("\nNO REPLICA IS LEFT of %s, which %s teams and submissions are permanently lost.", count(n, "partition"), many)
+	return fmt.Sprintf("\nNO REPLICA IS LEFT of %s, which %s teams and submissions are permanently lost.",
+		count(n, "partition"), many)
 }
 
 func recoveryTable(all []rest.Recovery, name map[fsm.NodeID]string) *table {

@@ -55,7 +55,8 @@ new one, so if this node is lost before then, run the command on one of them.`,
 	}
 	cmd.Flags().StringVar(&data.Path, "data", "", "the stopped node's `DIR`")
 	keyFileFlag(cmd.Flags(), &data.KeyFile)
-	cmd.Flags().BoolVar(&accept, "accept-loss", false, "perform the recovery, losing entries that only other copies have")
+	cmd.Flags().BoolVar(&accept, "accept-loss", false,
+		"perform the recovery, losing entries that only other copies have")
 	return cmd
 }
 
@@ -63,7 +64,8 @@ func describeControllerCopy(c *server.ControllerCopy) string {
 	have := fmt.Sprintf("%s, %s and %s, up to entry %d of term %d",
 		count(c.Members, "member"), count(c.Partitions, "partition"), count(c.Hunts, "hunt"), c.Index, c.Term)
 	if c.Done {
-		return "The controller was recovered from this copy: " + have + ".\nStart this node, and then the other remaining nodes."
+		return "The controller was recovered from this copy: " + have +
+			".\nStart this node, and then the other remaining nodes."
 	}
 	if c.Interrupted {
 		return "This node's copy of the controller: " + have + `.

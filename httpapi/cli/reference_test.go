@@ -25,9 +25,13 @@ func TestCommandReference(t *testing.T) {
 	status, _, _ := root.Find([]string{"status"})
 	var r doctest.Reference
 	r.Paragraph("# Commands")
-	r.Paragraph("`cairn COMMAND --help` has longer descriptions and examples. A flag overrides its environment variable, which\n" +
-		"overrides the key with the flag's name in the `--config` file. Data goes to stdout, and everything else to stderr.")
-	r.Paragraph("## Common flags\n\nEvery command has `--config` and `--output`, and commands that call a cluster have all of these.")
+	r.Paragraph(
+		"`cairn COMMAND --help` has longer descriptions and examples. A flag overrides its environment variable, which\n" +
+			"overrides the key with the flag's name in the `--config` file. Data goes to stdout, and everything else to stderr.",
+	)
+	r.Paragraph(
+		"## Common flags\n\nEvery command has `--config` and `--output`, and commands that call a cluster have all of these.",
+	)
 	common := flagTable(&r, status, root.PersistentFlags(), status.PersistentFlags())
 	r.Paragraph("## Flags of a node\n\n`cairn serve` and `cairn join` have these flags.")
 	node := flagTable(&r, serve, serve.LocalFlags())

@@ -29,7 +29,8 @@ To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
-			all, began := &rest.Rejudge{Changes: []rest.RejudgeChange{}}, time.Now()
+			all := &rest.Rejudge{Changes: []rest.RejudgeChange{}}
+			began := time.Now()
 			status := newLive(newScreen(a.Stderr, a.Getenv))
 			err := c.Guesses().Rejudge(ctx, fsm.HuntID(args[0]), in, func(step *rest.Rejudge) {
 				step.Changes = append(all.Changes, step.Changes...)
@@ -58,7 +59,8 @@ func rejudgeReport(p *page, r *rest.Rejudge, dryRun bool) {
 	t := newTable("=TEAM", "NAME", "=CLUE", "=CHANGE", "@AT", "ANSWER", ">POINTS")
 	for _, c := range r.Changes {
 		teams[c.Team] = true
-		t.add(string(c.Team), c.Name, string(c.Clue), rejudgeText(c.Before, c.After), when(c.At), orDash(c.Answer), thousands(int(c.Points)))
+		t.add(string(c.Team), c.Name, string(c.Clue), rejudgeText(c.Before, c.After), when(c.At), orDash(c.Answer),
+			thousands(int(c.Points)))
 	}
 	if len(teams) > 0 {
 		p.table(t)
@@ -67,7 +69,8 @@ func rejudgeReport(p *page, r *rest.Rejudge, dryRun bool) {
 	if dryRun {
 		verb = "Dry run: would change"
 	}
-	p.printf("%s %s of %s, by version %d of the hunt.\n", verb, thousands(len(teams)), count(r.Progress.Total, "team"), r.HuntVersion)
+	p.printf("%s %s of %s, by version %d of the hunt.\n",
+		verb, thousands(len(teams)), count(r.Progress.Total, "team"), r.HuntVersion)
 }
 
 // rejudgeText describes a change of a team's state of a clue.
@@ -103,11 +106,13 @@ func huntSubmissions(a *app) *cobra.Command {
 				if limit > 0 {
 					size = min(size, limit-len(all.Submissions))
 				}
-				page, err := c.Guesses().Submissions(ctx, fsm.HuntID(args[0]), filter, client.Page{Size: size, Token: token})
+				page, err := c.Guesses().Submissions(ctx, fsm.HuntID(args[0]), filter,
+					client.Page{Size: size, Token: token})
 				if err != nil {
 					return "", err
 				}
-				if all.Submissions = append(all.Submissions, page.Submissions...); limit > 0 && len(all.Submissions) == limit {
+				all.Submissions = append(all.Submissions, page.Submissions...)
+				if limit > 0 && len(all.Submissions) == limit {
 					return "", nil
 				}
 				return page.NextPageToken, nil
@@ -144,7 +149,8 @@ func feedTable(rows []rest.HuntSubmission) *table {
 	t := newTable("@AT", "=TEAM", "=CLUE", "=VERDICT", "ANSWER", "PLAYER")
 	for i := range rows {
 		s := &rows[i]
-		t.add(when(&s.At), string(s.Team), orDash(string(s.Clue)), strings.ReplaceAll(s.Verdict, "_", " "), guessText(s.Answer, s.Media, s.Position), orDash(s.Player))
+		t.add(when(&s.At), string(s.Team), orDash(string(s.Clue)), strings.ReplaceAll(s.Verdict, "_", " "),
+			guessText(s.Answer, s.Media, s.Position), orDash(s.Player))
 	}
 	return t.withoutEmpty("PLAYER")
 }
@@ -163,7 +169,9 @@ apart are one row. If one should count, accept it with "cairn hunt rejudge --acc
 			if limit < 1 || limit > maxPage {
 				return usagef("--limit must be from 1 to %d", maxPage)
 			}
-			list, err := c.Guesses().WrongAnswers(ctx, fsm.HuntID(args[0]), fsm.ClueID(clue), client.Page{Size: limit, Consistency: client.Strong})
+			list, err := c.Guesses().WrongAnswers(ctx, fsm.HuntID(args[0]), fsm.ClueID(clue), client.Page{
+				Size: limit, Consistency: client.Strong,
+			})
 			if err != nil {
 				return err
 			}
@@ -172,7 +180,8 @@ apart are one row. If one should count, accept it with "cairn hunt rejudge --acc
 				for _, w := range list.WrongAnswers {
 					t.add(string(w.Clue), w.Answer, thousands(w.Teams), thousands(w.Count))
 				}
-				if p.table(t); list.Approximate {
+				p.table(t)
+				if list.Approximate {
 					p.printf("There are too many different answers to count them all; the numbers are lower bounds.\n")
 				}
 			}})

@@ -20,10 +20,14 @@ import (
 func reloadableFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.Var((*logLevel)(&cfg.LogLevel), "log-level", "log records of `LEVEL` and above: debug, info, warn or error")
 	f.IntVar(&cfg.TeamRate, "team-rate", DefaultTeamRate, "limit each team to `N` requests per second; 0 disables")
-	f.IntVar(&cfg.StaffRate, "staff-rate", DefaultStaffRate, "limit each organizer or admin token to `N` requests per second; 0 disables")
-	f.IntVar(&cfg.AddressRate, "address-rate", DefaultAddressRate, "limit each address to `N` anonymous requests per second; 0 disables")
-	f.IntVar(&cfg.RegisterRate, "register-rate", DefaultRegisterRate, "limit each address to `N` self-registrations per minute; 0 disables")
-	f.IntVar(&cfg.JoinRate, "join-code-rate", DefaultJoinRate, "limit each address to `N` wrong join codes per minute; 0 disables")
+	f.IntVar(&cfg.StaffRate, "staff-rate", DefaultStaffRate,
+		"limit each organizer or admin token to `N` requests per second; 0 disables")
+	f.IntVar(&cfg.AddressRate, "address-rate", DefaultAddressRate,
+		"limit each address to `N` anonymous requests per second; 0 disables")
+	f.IntVar(&cfg.RegisterRate, "register-rate", DefaultRegisterRate,
+		"limit each address to `N` self-registrations per minute; 0 disables")
+	f.IntVar(&cfg.JoinRate, "join-code-rate", DefaultJoinRate,
+		"limit each address to `N` wrong join codes per minute; 0 disables")
 }
 
 // logLevel is a flag value.
@@ -63,7 +67,8 @@ func runNode(a *app, cmd *cobra.Command, cfg ServeConfig) error {
 			return true
 		}
 		if len(ignored) > 0 {
-			slog.Warn("some changed settings take effect only at the next start", "settings", strings.Join(ignored, ","))
+			slog.Warn("some changed settings take effect only at the next start",
+				"settings", strings.Join(ignored, ","))
 		}
 		select {
 		case reloads <- next.Config:
@@ -106,7 +111,8 @@ func readAgain(a *app, running *cobra.Command, cfg ServeConfig) (next ServeConfi
 	var reloadable pflag.FlagSet
 	reloadableFlags(&reloadable, &cfg)
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if value := f.Value.String(); reloadable.Lookup(f.Name) != nil {
+		value := f.Value.String()
+		if reloadable.Lookup(f.Name) != nil {
 			err = errors.Join(err, reloadable.Set(f.Name, value))
 		} else if value != running.Flag(f.Name).Value.String() {
 			ignored = append(ignored, settingOf(f))

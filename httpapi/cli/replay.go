@@ -65,7 +65,8 @@ change nothing; with --allow hunt_over they do not fail the command either.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.speed, "speed", "max", "replay `N` times faster than real time, based on \"at\"; max for no pacing")
+	f.StringVar(&flags.speed,
+		"speed", "max", "replay `N` times faster than real time, based on \"at\"; max for no pacing")
 	f.DurationVar(&flags.atLeast, "min-duration", 0, "spread the lines evenly over at least this time")
 	f.IntVar(&flags.workers, "workers", 4, "number of concurrent requests")
 	f.DurationVar(&flags.giveUp, "give-up", 2*time.Minute, "stop after this long without any result")
@@ -98,14 +99,17 @@ func runReplay(ctx context.Context, a *app, hunt fsm.HuntID, path string, flags 
 	}
 	defer c.HTTP.CloseIdleConnections()
 
-	progress, start, done := newLive(newScreen(a.Stderr, a.Getenv)), time.Now(), 0
+	progress := newLive(newScreen(a.Stderr, a.Getenv))
+	start := time.Now()
+	done := 0
 	draw := func(columns int) string { return bar(columns, done, pace.Total, time.Since(start)) }
 	sum, err := replay.Run(ctx, in, replay.Config{
 		Send: sender(c, hunt), Workers: flags.workers, Pace: pace, GiveUp: flags.giveUp,
 		Result: func(line replay.Line, res rest.BatchResult) {
 			done++
 			if res.Error != nil {
-				progress.printf("line %d (key %s, team %s): %s: %v", line.Number, line.Key, line.Team, res.Error.Code, client.ProblemError(res.Error))
+				progress.printf("line %d (key %s, team %s): %s: %v",
+					line.Number, line.Key, line.Team, res.Error.Code, client.ProblemError(res.Error))
 			}
 			progress.status(draw)
 		},
@@ -126,9 +130,11 @@ func runReplay(ctx context.Context, a *app, hunt fsm.HuntID, path string, flags 
 
 // replayOutcome converts the result of a replay to the command's error.
 func replayOutcome(sum *replay.Summary, allow []string, err error) error {
-	failed, codes := sum.Errors+sum.Unanswered, ""
+	failed := sum.Errors + sum.Unanswered
+	codes := ""
 	for _, code := range slices.Sorted(maps.Keys(sum.Rejections)) {
-		if n := sum.Rejections[code]; slices.Contains(allow, code) {
+		n := sum.Rejections[code]
+		if slices.Contains(allow, code) {
 			failed -= n
 		} else {
 			codes += fmt.Sprintf(", %d rejected as %s", n, code)
@@ -138,11 +144,14 @@ func replayOutcome(sum *replay.Summary, allow []string, err error) error {
 	case errors.Is(err, context.Canceled):
 		return fmt.Errorf("interrupted with %d lines in flight; run the same command again to resume", sum.Unanswered)
 	case errors.Is(err, replay.ErrStalled):
-		return fsm.Errorf(fsm.OutcomeUnknown, "%v: %d lines have no result. Check \"cairn status\", then run the same command again to resume", err, sum.Unanswered)
+		return fsm.Errorf(fsm.OutcomeUnknown,
+			"%v: %d lines have no result. Check \"cairn status\", then run the same command again to resume",
+			err, sum.Unanswered)
 	case err != nil:
 		return fmt.Errorf("after %d lines: %w", sum.Lines, err)
 	case failed > 0 && codes != "":
-		return fmt.Errorf("%d of %d lines have no result%s; if the rejections are expected, see --allow", failed, sum.Lines, codes)
+		return fmt.Errorf("%d of %d lines have no result%s; if the rejections are expected, see --allow",
+			failed, sum.Lines, codes)
 	case failed > 0:
 		return fmt.Errorf("%d of %d lines have no result", failed, sum.Lines)
 	}
@@ -163,7 +172,8 @@ func summary(sum *replay.Summary) view {
 		t.add("unanswered", thousands(sum.Unanswered))
 		t.add("total", thousands(sum.Lines))
 		p.table(t)
-		p.printf("\n%s replayed (counted before), %s sent again, %.1f s, %s lines/s\n", thousands(sum.Replayed), thousands(sum.Resent),
+		p.printf("\n%s replayed (counted before), %s sent again, %.1f s, %s lines/s\n",
+			thousands(sum.Replayed), thousands(sum.Resent),
 			sum.Elapsed.Seconds(), thousands(int(float64(sum.Lines)/max(sum.Elapsed.Seconds(), 1e-9))))
 	}}
 }
@@ -197,7 +207,8 @@ func openLines(a *app, path string) (*replay.Reader, func() error, error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		in, closeIn = f, f.Close
+		in = f
+		closeIn = f.Close
 	}
 	r, err := replay.NewReader(in)
 	if err != nil {
@@ -226,7 +237,8 @@ func checkLines(ctx context.Context, a *app, path string) (int, error) {
 	defer closeIn()
 	bad := 0
 	lines, err := r.Check(ctx, func(line *replay.LineError) {
-		if bad++; bad <= maxReported {
+		bad++
+		if bad <= maxReported {
 			fmt.Fprintln(a.Stderr, printable(line.Error()))
 		}
 	})

@@ -106,7 +106,9 @@ func (b *storedLines) record(line rest.BatchLine) rest.Submission {
 	if !replayed {
 		b.keys[line.Team] = append(b.keys[line.Team], line.Key)
 	}
-	return rest.Submission{Submission: "1", Key: line.Key, Verdict: "incorrect", Unlocked: []fsm.ClueID{}, Replayed: replayed}
+	return rest.Submission{
+		Submission: "1", Key: line.Key, Verdict: "incorrect", Unlocked: []fsm.ClueID{}, Replayed: replayed,
+	}
 }
 
 // TestReplayOverHTTP runs the command against three flaky nodes, one of which is down. Every line
@@ -125,7 +127,9 @@ func TestReplayOverHTTP(t *testing.T) {
 	want := map[fsm.TeamID][]string{}
 	var text bytes.Buffer
 	for i := range lines {
-		line := rest.BatchLine{Key: fmt.Sprintf("k%d", i), Team: fsm.TeamID(fmt.Sprintf("t%d", rng.IntN(teams))), Clue: "c", Answer: "x"}
+		line := rest.BatchLine{
+			Key: fmt.Sprintf("k%d", i), Team: fsm.TeamID(fmt.Sprintf("t%d", rng.IntN(teams))), Clue: "c", Answer: "x",
+		}
 		want[line.Team] = append(want[line.Team], line.Key)
 		json.NewEncoder(&text).Encode(line)
 	}
@@ -167,7 +171,9 @@ func TestReplayOverHTTP(t *testing.T) {
 // TestReplayPipe checks that a file that can be read only once, such as <(zcat *.gz), is not
 // consumed by counting its lines.
 func TestReplayPipe(t *testing.T) {
-	node := httptest.NewServer(&flaky{storedLines: &storedLines{keys: map[fsm.TeamID][]string{}}, rng: rand.New(rand.NewPCG(0, 7))})
+	node := httptest.NewServer(&flaky{
+		storedLines: &storedLines{keys: map[fsm.TeamID][]string{}}, rng: rand.New(rand.NewPCG(0, 7)),
+	})
 	defer node.Close()
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -196,11 +202,14 @@ func TestInterruptedInput(t *testing.T) {
 		var stdout, stderr bytes.Buffer
 		done := make(chan int)
 		go func() {
-			done <- New(Config{Stdin: stdin, Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" }}).Run(ctx, strings.Fields(args))
+			done <- New(Config{
+				Stdin: stdin, Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return "" },
+			}).Run(ctx, strings.Fields(args))
 		}()
 		select {
 		case code := <-done:
-			if code != exitFailed || strings.HasPrefix(args, "replay") && (!json.Valid(stdout.Bytes()) || !strings.Contains(stderr.String(), "interrupted")) {
+			if code != exitFailed || strings.HasPrefix(args, "replay") &&
+				(!json.Valid(stdout.Bytes()) || !strings.Contains(stderr.String(), "interrupted")) {
 				t.Errorf("cairn %s: exit %d\n%s%s", args, code, &stdout, &stderr)
 			}
 		case <-time.After(10 * time.Second):

@@ -32,12 +32,16 @@ type backupInput struct {
 
 func newBackupInput(a *app, cmd *cobra.Command) *backupInput {
 	in := &backupInput{app: a}
-	cmd.Flags().StringArrayVar(&in.identities, "identity", nil, "decrypt with the age private key in `FILE`; may be repeated")
+	cmd.Flags().StringArrayVar(&in.identities, "identity", nil,
+		"decrypt with the age private key in `FILE`; may be repeated")
 	return in
 }
 
 // begin starts the progress of a pass over the archive.
-func (in *backupInput) begin(verb string) { in.verb, in.began = verb, time.Now() }
+func (in *backupInput) begin(verb string) {
+	in.verb = verb
+	in.began = time.Now()
+}
 
 func (in *backupInput) progress(offset, size int64) {
 	in.line.status(func(columns int) string {
@@ -64,7 +68,9 @@ func (in *backupInput) read(path, verb string, use func(restore.Source) error) e
 		defer f.Close()
 		archive = io.TeeReader(f, counter)
 		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
-			archive = io.NewSectionReader(huntfiles.Observed{File: f, Progress: func(n int64) { in.progress(n, info.Size()) }}, 0, info.Size())
+			archive = io.NewSectionReader(huntfiles.Observed{
+				File: f, Progress: func(n int64) { in.progress(n, info.Size()) },
+			}, 0, info.Size())
 		}
 	}
 	source, err := server.BackupSource(archive, in.identities)
@@ -78,7 +84,10 @@ func (in *backupInput) read(path, verb string, use func(restore.Source) error) e
 }
 
 // backupReport completes a command that reads an archive and prints its summary.
-func backupReport(a *app, cmd *cobra.Command, verb string, read func(context.Context, restore.Source) (*restore.Summary, error), text func(*page, *restore.Summary)) *cobra.Command {
+func backupReport(
+	a *app, cmd *cobra.Command, verb string, read func(context.Context, restore.Source) (*restore.Summary, error),
+	text func(*page, *restore.Summary),
+) *cobra.Command {
 	in := newBackupInput(a, cmd)
 	cmd.Args = cobra.ExactArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -110,8 +119,10 @@ func backupText(p *page, s *restore.Summary) {
 	if s.Encrypted {
 		encrypted = "yes"
 	}
-	p.printf("backup      %s\ncluster     %s\nstarted     %s\nversion     %s\nencrypted   %s\n", s.ID, s.Cluster, backupTime(s), s.Version, encrypted)
-	p.printf("partitions  %d\ntokens      %d\nwebhooks    %d\nfiles       %s (%s)\n", s.Partitions, s.Tokens, s.Webhooks, thousands(s.Files), byteSize(s.FileBytes))
+	p.printf("backup      %s\ncluster     %s\nstarted     %s\nversion     %s\nencrypted   %s\n",
+		s.ID, s.Cluster, backupTime(s), s.Version, encrypted)
+	p.printf("partitions  %d\ntokens      %d\nwebhooks    %d\nfiles       %s (%s)\n",
+		s.Partitions, s.Tokens, s.Webhooks, thousands(s.Files), byteSize(s.FileBytes))
 	if len(s.Hunts) == 0 {
 		p.printf("\nIt has no hunts.\n")
 		return
@@ -146,14 +157,16 @@ func backupContents(s *restore.Summary) string {
 	for _, h := range s.Hunts {
 		teams += h.Teams
 	}
-	return fmt.Sprintf("%s, %s and %s", count(len(s.Hunts), "hunt"), count(teams, "team"), count(s.Files-len(s.MissingFiles), "file"))
+	return fmt.Sprintf("%s, %s and %s",
+		count(len(s.Hunts), "hunt"), count(teams, "team"), count(s.Files-len(s.MissingFiles), "file"))
 }
 
 func warnMissingFiles(a *app, s *restore.Summary) {
 	if len(s.MissingFiles) == 0 {
 		return
 	}
-	fmt.Fprintf(a.Stderr, "Warning: the backup lacks %s, deleted while it was taken or lost before. Uploading a file again repairs it.\n",
+	fmt.Fprintf(a.Stderr,
+		"Warning: the backup lacks %s, deleted while it was taken or lost before. Uploading a file again repairs it.\n",
 		count(len(s.MissingFiles), "uploaded file"))
 	for _, hash := range s.MissingFiles[:min(len(s.MissingFiles), maxMissingShown)] {
 		fmt.Fprintln(a.Stderr, "  "+hash)
@@ -197,7 +210,9 @@ starts on the directory until it has been run again.`,
 		var r *restore.Result
 		if err := in.read(args[0], "Verifying", func(source restore.Source) (err error) {
 			if _, ok := source.Archive.(io.Seeker); !ok {
-				return usagef("the backup must be a regular file, because it is verified before it is restored: save it first")
+				return usagef(
+					"the backup must be a regular file, because it is verified before it is restored: save it first",
+				)
 			}
 			r, err = server.Restore(cmd.Context(), source, data, target, a.Stderr)
 			return err
@@ -211,19 +226,27 @@ starts on the directory until it has been run again.`,
 }
 
 func restoreText(p *page, r *restore.Result, data server.DataDir) {
-	p.printf("Restored %s, as of %s, into the new cluster %s.\n", backupContents(r.Backup), backupTime(r.Backup), r.Cluster)
+	p.printf("Restored %s, as of %s, into the new cluster %s.\n",
+		backupContents(r.Backup), backupTime(r.Backup), r.Cluster)
 	if len(r.Backup.Hunts) == 0 {
-		p.printf("Warning: this backup of cluster %s has no hunts. Nodes that restart with empty directories form a new cluster\nand back it up, so look for a backup of an earlier cluster.\n", r.Backup.Cluster)
+		p.printf(
+			"Warning: this backup of cluster %s has no hunts. Nodes that restart with empty directories form a new "+
+				"cluster\nand back it up, so look for a backup of an earlier cluster.\n", r.Backup.Cluster,
+		)
 	}
 	switch n := r.Backup.Webhooks; {
 	case n > 0 && r.WebhooksKept:
 		p.printf("Kept %s. Deliveries continue when the node starts.\n", count(n, "webhook"))
 	case n > 0:
-		p.printf("Deleted %s. To keep webhooks, restore into a new directory with --keep-webhooks.\n", count(n, "webhook"))
+		p.printf("Deleted %s. To keep webhooks, restore into a new directory with --keep-webhooks.\n",
+			count(n, "webhook"))
 	}
 	flags := "--data " + shellQuote(data.Path)
 	if data.KeyFile != "" {
 		flags += " --key-file " + shellQuote(data.KeyFile)
 	}
-	p.printf("\nStart this node, adding its usual flags or --config:\n\n  cairn serve %s\n\nOnce it runs, let the other nodes join it with new directories.\n", flags)
+	p.printf(
+		"\nStart this node, adding its usual flags or --config:\n\n  cairn serve %s\n\nOnce it runs, let the other "+
+			"nodes join it with new directories.\n", flags,
+	)
 }

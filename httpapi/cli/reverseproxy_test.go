@@ -89,7 +89,8 @@ func TestNginx(t *testing.T) {
 		checkETags(t, proxy)
 		checkEvents(t, proxy)
 		huge := strings.Replace(twoClues, `"id":"maze"`, `"id":"maze","description":"`+strings.Repeat("x", 2<<20)+`"`, 1)
-		if resp, _ := send(t, "PUT", proxy+"/v1/hunts/maze", strings.NewReader(huge), "Expect", "100-continue"); resp.StatusCode != http.StatusRequestEntityTooLarge {
+		resp, _ := send(t, "PUT", proxy+"/v1/hunts/maze", strings.NewReader(huge), "Expect", "100-continue")
+		if resp.StatusCode != http.StatusRequestEntityTooLarge {
 			t.Errorf("nginx has no body limit, so this test shows less than it should: %s", resp.Status)
 		}
 	})
@@ -112,7 +113,8 @@ func checkBatches(t *testing.T, proxy string) {
 	for i := range teams {
 		text += fmt.Sprintf("t%d,%s\n", i, padding)
 	}
-	if n := strings.Count(mustRun(t, proxy, "team", "import", "maze", written(t, "t.csv", text)), "\tcreated\t"); n != teams {
+	if n := strings.Count(mustRun(t, proxy, "team", "import", "maze", written(t, "t.csv", text)),
+		"\tcreated\t"); n != teams {
 		t.Errorf("%d of %d teams were created", n, teams)
 	}
 	submissions := func(prefix string, n int) string {
@@ -122,7 +124,8 @@ func checkBatches(t *testing.T, proxy string) {
 		}
 		return b.String()
 	}
-	out := mustRun(t, proxy, "replay", "maze", written(t, "s.ndjson", submissions("r", lines)), "--give-up", "30s", "-o", "json")
+	out := mustRun(t, proxy, "replay", "maze", written(t, "s.ndjson", submissions("r", lines)),
+		"--give-up", "30s", "-o", "json")
 	if !strings.Contains(out, fmt.Sprintf(`"incorrect": %d`, lines)) || !strings.Contains(out, `"resent": 0`) {
 		t.Errorf("replay printed %s", out)
 	}
@@ -168,7 +171,8 @@ func checkETags(t *testing.T, proxy string) {
 	}
 	for i, want := range []int{http.StatusOK, http.StatusPreconditionFailed} { // the second time the tag is stale
 		doc := strings.Replace(twoClues, "friend", fmt.Sprint("foe", i), 1)
-		if resp, body := send(t, "PUT", proxy+"/v1/hunts/maze", strings.NewReader(doc), "If-Match", tag); resp.StatusCode != want {
+		resp, body := send(t, "PUT", proxy+"/v1/hunts/maze", strings.NewReader(doc), "If-Match", tag)
+		if resp.StatusCode != want {
 			t.Errorf("PUT with If-Match %s: %s, want %d\n%s", tag, resp.Status, want, body)
 		}
 	}
@@ -223,7 +227,8 @@ func startNginx(t *testing.T, node, settings string) string {
 		program, err = exec.LookPath("/usr/sbin/nginx")
 	}
 	if err != nil {
-		fmt.Fprintf(os.Stderr, "\n*** %s: SKIPPED because nginx is not installed. To install it: make deps\n\n", t.Name())
+		fmt.Fprintf(os.Stderr, "\n*** %s: SKIPPED because nginx is not installed. To install it: make deps\n\n",
+			t.Name())
 		t.Skip("nginx is not installed")
 	}
 	free, err := net.Listen("tcp", "127.0.0.1:0")
@@ -241,7 +246,8 @@ func startNginx(t *testing.T, node, settings string) string {
 	}
 	t.Cleanup(func() {
 		cmd.Process.Kill()
-		if cmd.Wait(); t.Failed() {
+		cmd.Wait()
+		if t.Failed() {
 			t.Logf("nginx logged:\n%s", &log)
 		}
 	})

@@ -167,7 +167,9 @@ func bar(columns, done, total int, elapsed time.Duration) string {
 	done = min(done, total)
 	text := fmt.Sprintf(" %3d %%  %s/%s  %s/s", done*100/total, thousands(done), thousands(total), thousands(int(rate)))
 	if left := total - done; left > 0 && rate > 0 {
-		text += "  " + (time.Duration(float64(left)/rate*float64(time.Second)) + time.Second/2).Truncate(time.Second).String() + " left"
+		text += "  " + (time.Duration(float64(left)/rate*float64(time.Second)) + time.Second/2).Truncate(
+			time.Second,
+		).String() + " left"
 	}
 	if columns == 0 {
 		return strings.TrimLeft(text, " ")

@@ -20,14 +20,23 @@ func TestBar(t *testing.T) {
 		elapsed       time.Duration
 		want          string
 	}{
-		{"half", 80, 50, 100, 10 * time.Second, "[####################....................]  50 %  50/100  5/s  10s left"},
+		{
+			"half", 80, 50, 100, 10 * time.Second,
+			"[####################....................]  50 %  50/100  5/s  10s left",
+		},
 		{"nothing yet", 80, 0, 100, 0, "[........................................]   0 %  0/100  0/s"},
-		{"finished", 80, 41649, 41649, 60 * time.Second, "[########################################] 100 %  41,649/41,649  694/s"},
+		{
+			"finished", 80, 41649, 41649, 60 * time.Second,
+			"[########################################] 100 %  41,649/41,649  694/s",
+		},
 		{"narrow", 50, 50, 100, 10 * time.Second, "[#########.........]  50 %  50/100  5/s  10s left"},
 		{"too narrow for a bar", 40, 50, 100, 10 * time.Second, "50 %  50/100  5/s  10s left"},
 		{"no terminal", 0, 50, 100, 10 * time.Second, "50 %  50/100  5/s  10s left"},
 		{"unknown total", 80, 1234, 0, 10 * time.Second, "1,234 done  123/s"},
-		{"more than expected", 80, 101, 100, 10 * time.Second, "[########################################] 100 %  100/100  10/s"},
+		{
+			"more than expected", 80, 101, 100, 10 * time.Second,
+			"[########################################] 100 %  100/100  10/s",
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			if got := bar(tt.columns, tt.done, tt.total, tt.elapsed); got != tt.want {
@@ -53,7 +62,9 @@ func TestBarFits(t *testing.T) {
 }
 
 func TestThousands(t *testing.T) {
-	for n, want := range map[int]string{0: "0", 999: "999", 1000: "1,000", -1000: "-1,000", -999: "-999", 1234567: "1,234,567"} {
+	for n, want := range map[int]string{
+		0: "0", 999: "999", 1000: "1,000", -1000: "-1,000", -999: "-999", 1234567: "1,234,567",
+	} {
 		if got := thousands(n); got != want {
 			t.Errorf("thousands(%d) = %q, want %q", n, got, want)
 		}
@@ -161,7 +172,12 @@ func TestSecretsAreWhole(t *testing.T) {
 func TestBoardFits(t *testing.T) {
 	at := fsm.TimeOf(time.Date(2026, 5, 2, 18, 4, 46, 0, time.UTC))
 	var b strings.Builder
-	table := boardTable([]rest.Row{{Rank: 1, Team: "team-001", Name: "North by Northwest", Score: 3_550, Solves: 16, LastSolve: &at, FinishedAt: &at}})
+	table := boardTable([]rest.Row{
+		{
+			Rank: 1, Team: "team-001", Name: "North by Northwest", Score: 3_550, Solves: 16, LastSolve: &at,
+			FinishedAt: &at,
+		},
+	})
 	if err := table.write(&b, 80, func(s string) string { return s }); err != nil {
 		t.Fatal(err)
 	}
@@ -177,7 +193,8 @@ func TestHistoryFits(t *testing.T) {
 	at := fsm.TimeOf(time.Date(2026, 5, 2, 18, 4, 46, 0, time.UTC))
 	var b strings.Builder
 	table := historyTable([]rest.Submission{{
-		At: at, Clue: "gate", Answer: "iron\nthe bridge of stone", Verdict: "correct", Points: 10, Score: 10, HuntVersion: 7,
+		At: at, Clue: "gate", Answer: "iron\nthe bridge of stone", Verdict: "correct", Points: 10, Score: 10,
+		HuntVersion: 7,
 	}})
 	if err := table.write(&b, 80, func(s string) string { return s }); err != nil {
 		t.Fatal(err)

@@ -50,7 +50,8 @@ func printConfig(_ context.Context, cfg ServeConfig) error {
 // aloneOfThree is a fake RecoverController whose other two voters are unreachable.
 func aloneOfThree(_ context.Context, data server.DataDir, accept bool) (*server.ControllerCopy, error) {
 	return &server.ControllerCopy{
-		Cluster: "01C", Node: "01A", Index: 815, Term: 7, Members: 3, Partitions: 16, Hunts: 1, Interrupted: data.Path == "begun", Saved: data.Path == "aside", Done: accept,
+		Cluster: "01C", Node: "01A", Index: 815, Term: 7, Members: 3, Partitions: 16, Hunts: 1,
+		Interrupted: data.Path == "begun", Saved: data.Path == "aside", Done: accept,
 		Voters: []server.ControllerVoter{
 			{Node: "01A", Name: "n1", Address: "10.0.0.1:7400", State: "self"},
 			{Node: "01B", Name: "n2", Address: "10.0.0.2:7400", State: "unreachable"},

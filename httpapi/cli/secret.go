@@ -17,9 +17,12 @@ const maxSecretFile = 4 << 10
 
 // secretFlags declares the flags with which identical nodes form a cluster.
 func secretFlags(f *pflag.FlagSet, cfg *ServeConfig) {
-	f.IntVar(&cfg.BootstrapExpect, "bootstrap-expect", 0, "bootstrap a cluster once `N` nodes with empty directories have found each other through --join")
-	f.StringVar(&cfg.SecretFile, "secret-file", "", "`FILE` with the secret that the nodes share, in place of join tokens (or set CAIRN_SECRET)")
-	f.StringVar(&cfg.InitialAdminTokenFile, "initial-admin-token-file", "", "`FILE` with the admin token for a new cluster, which then prints no tokens (or set CAIRN_INITIAL_ADMIN_TOKEN)")
+	f.IntVar(&cfg.BootstrapExpect, "bootstrap-expect", 0,
+		"bootstrap a cluster once `N` nodes with empty directories have found each other through --join")
+	f.StringVar(&cfg.SecretFile,
+		"secret-file", "", "`FILE` with the secret that the nodes share, in place of join tokens (or set CAIRN_SECRET)")
+	f.StringVar(&cfg.InitialAdminTokenFile, "initial-admin-token-file", "",
+		"`FILE` with the admin token for a new cluster, which then prints no tokens (or set CAIRN_INITIAL_ADMIN_TOKEN)")
 }
 
 // readSecrets fills in the secrets that have no flag, because other users can read a process's arguments.
@@ -31,7 +34,9 @@ func (c *ServeConfig) readSecrets(getenv func(string) string) (err error) {
 		return err
 	}
 	if c.InitialAdminToken != "" && c.AdminTokenFile != "" {
-		return errors.New("--admin-token-file receives a generated token, so it cannot be used with an initial admin token")
+		return errors.New(
+			"--admin-token-file receives a generated token, so it cannot be used with an initial admin token",
+		)
 	}
 	return server.ValidateBootstrap(c.Config)
 }
@@ -55,7 +60,8 @@ func readSecret(name, path string, getenv func(string) string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("--%s-file: %w", name, err)
 	}
-	if value = strings.TrimSpace(string(raw)); value == "" || len(raw) > maxSecretFile {
+	value = strings.TrimSpace(string(raw))
+	if value == "" || len(raw) > maxSecretFile {
 		return "", fmt.Errorf("--%s-file %s must not be empty or larger than %d bytes", name, path, maxSecretFile)
 	}
 	return value, nil

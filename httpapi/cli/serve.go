@@ -72,7 +72,15 @@ func (c ServeConfig) Validate() error {
 	if c.Data == "" {
 		return errors.New("--data DIR is required: the directory for the node's durable state")
 	}
-	for _, a := range []struct{ flag, addr string }{{"--http", c.HTTP}, {"--cluster", c.Cluster}, {"--advertise", c.Advertise}, {"--debug", c.Debug}, {"--admin", c.Admin}, {"--metrics", c.Metrics}, {"--redirect-http", c.TLS.Redirect}} {
+	for _, a := range []struct{ flag, addr string }{
+		{"--http", c.HTTP},
+		{"--cluster", c.Cluster},
+		{"--advertise", c.Advertise},
+		{"--debug", c.Debug},
+		{"--admin", c.Admin},
+		{"--metrics", c.Metrics},
+		{"--redirect-http", c.TLS.Redirect},
+	} {
 		if a.addr == "" {
 			continue
 		}
@@ -81,7 +89,10 @@ func (c ServeConfig) Validate() error {
 		}
 	}
 	if c.Debug != "" && !debug.Loopback(c.Debug) {
-		return fmt.Errorf("--debug %q must be a loopback address, such as 127.0.0.1:6060: the debug port is unauthenticated and exposes the process's memory", c.Debug)
+		return fmt.Errorf(
+			"--debug %q must be a loopback address, such as 127.0.0.1:6060: the debug port is unauthenticated and "+
+				"exposes the process's memory", c.Debug,
+		)
 	}
 	for _, addr := range c.Join {
 		if host, port, err := net.SplitHostPort(addr); err != nil || host == "" || port == "" {
@@ -177,7 +188,8 @@ from --config.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runServe(a, cmd, cfg) },
 	}
 	nodeFlags(cmd.Flags(), &cfg)
-	cmd.Flags().StringSliceVar(&cfg.Join, "join", nil, "cluster `ADDR[,ADDR...]` of members to join through; a DNS name stands for all its addresses")
+	cmd.Flags().StringSliceVar(&cfg.Join, "join", nil,
+		"cluster `ADDR[,ADDR...]` of members to join through; a DNS name stands for all its addresses")
 	return cmd
 }
 
@@ -211,38 +223,59 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	tlsFlags(f, &cfg.TLS)
 	f.StringVar(&cfg.Cluster, "cluster", ":7400", "listen `HOST:PORT` for other nodes")
 	f.StringVar(&cfg.Advertise, "advertise", "", "`HOST:PORT` at which other nodes reach --cluster")
-	f.StringVar(&cfg.Admin, "admin", "", "serve /metrics and the administration of the cluster at `HOST:PORT` instead of on the client port")
+	f.StringVar(&cfg.Admin, "admin", "",
+		"serve /metrics and the administration of the cluster at `HOST:PORT` instead of on the client port")
 	f.StringVar(&cfg.Metrics, "metrics", "", "serve /metrics alone at `HOST:PORT`, and on no other port")
-	f.StringVar(&cfg.Traces.Collector, "traces", "", "export traces to the OpenTelemetry collector at `URL`, such as http://localhost:4318")
-	f.Float64Var(&cfg.Traces.Share, "traces-share", DefaultTracesShare, "`FRACTION` of requests to sample, 0 to 1, in addition to those sampled by the client")
+	f.StringVar(&cfg.Traces.Collector,
+		"traces", "", "export traces to the OpenTelemetry collector at `URL`, such as http://localhost:4318")
+	f.Float64Var(&cfg.Traces.Share, "traces-share", DefaultTracesShare,
+		"`FRACTION` of requests to sample, 0 to 1, in addition to those sampled by the client")
 	f.StringVar(&cfg.Traces.Headers, "traces-headers", "", "headers `NAME=VALUE[,...]` to send to the collector")
 	f.StringVar(&cfg.Debug, "debug", "", "listen `HOST:PORT` for profiles (pprof); loopback only (default: none)")
 	f.StringVar(&cfg.Name, "name", "", "node `NAME` (default: the previous name, or the host name)")
-	f.StringVar(&cfg.Zone, "zone", "", "the node's `ZONE`; replicas are spread across zones (default: the previous zone)")
-	f.StringVar(&cfg.JoinToken, "token", "", "join `TOKEN` (prefer the variable, which \"ps\" does not show, or join-token in --config)")
+	f.StringVar(&cfg.Zone,
+		"zone", "", "the node's `ZONE`; replicas are spread across zones (default: the previous zone)")
+	f.StringVar(&cfg.JoinToken,
+		"token", "", "join `TOKEN` (prefer the variable, which \"ps\" does not show, or join-token in --config)")
 	f.SetAnnotation("token", settingName, []string{"join-token"})
 	secretFlags(f, cfg)
-	f.StringVar(&cfg.ExpectCluster, "expect-cluster", "", "fail unless the data directory belongs to the cluster with this `ID`")
-	f.IntVar(&cfg.Partitions, "partitions", 1, "at least `N` partitions; they also split as the cluster grows, and never merge")
-	f.IntVar(&cfg.MaxPartitions, "max-partitions", maxPartitions, "stop splitting automatically at `N` partitions; the lowest value of any node applies")
-	f.DurationVar(&cfg.NodeTimeout, "node-timeout", DefaultNodeTimeout, "time without heartbeats after which a node is down; fixed at bootstrap")
-	f.DurationVar(&cfg.ReassignAfter, "reassign-after", DefaultReassignAfter, "downtime after which a node's replicas are moved; fixed at bootstrap")
+	f.StringVar(&cfg.ExpectCluster,
+		"expect-cluster", "", "fail unless the data directory belongs to the cluster with this `ID`")
+	f.IntVar(&cfg.Partitions, "partitions", 1,
+		"at least `N` partitions; they also split as the cluster grows, and never merge")
+	f.IntVar(&cfg.MaxPartitions, "max-partitions", maxPartitions,
+		"stop splitting automatically at `N` partitions; the lowest value of any node applies")
+	f.DurationVar(&cfg.NodeTimeout, "node-timeout", DefaultNodeTimeout,
+		"time without heartbeats after which a node is down; fixed at bootstrap")
+	f.DurationVar(&cfg.ReassignAfter, "reassign-after", DefaultReassignAfter,
+		"downtime after which a node's replicas are moved; fixed at bootstrap")
 	reloadableFlags(f, cfg)
 	f.StringVar(&cfg.LogFormat, "log-format", server.LogText, "`FORMAT` of the log on stderr: text or json")
-	f.StringVar(&cfg.Site.PublicURL, "public-url", "", "`URL` at which players reach the cluster; its path is the prefix behind a proxy")
-	f.StringSliceVar(&cfg.Site.CORS, "cors", nil, "let pages of `ORIGIN[,ORIGIN...]` call the API; * admits any origin, without cookies")
-	f.StringVar(&cfg.Media.URL, "media", "", "keep uploaded files in `s3://BUCKET[/PREFIX]` instead of on the replicas; the same on all nodes")
-	f.StringVar(&cfg.Media.Endpoint, "media-endpoint", "", "`URL` of the S3 server (default: AWS_ENDPOINT_URL, or Amazon S3)")
-	f.StringVar(&cfg.Media.Region, "media-region", "", "`REGION` of the bucket (default: AWS_REGION, or ask the server)")
+	f.StringVar(&cfg.Site.PublicURL,
+		"public-url", "", "`URL` at which players reach the cluster; its path is the prefix behind a proxy")
+	f.StringSliceVar(&cfg.Site.CORS, "cors", nil,
+		"let pages of `ORIGIN[,ORIGIN...]` call the API; * admits any origin, without cookies")
+	f.StringVar(&cfg.Media.URL,
+		"media", "", "keep uploaded files in `s3://BUCKET[/PREFIX]` instead of on the replicas; the same on all nodes")
+	f.StringVar(&cfg.Media.Endpoint,
+		"media-endpoint", "", "`URL` of the S3 server (default: AWS_ENDPOINT_URL, or Amazon S3)")
+	f.StringVar(&cfg.Media.Region,
+		"media-region", "", "`REGION` of the bucket (default: AWS_REGION, or ask the server)")
 	backupFlags(f, &cfg.Backups)
 	f.IntVar(&cfg.PhotoQuota, "photo-quota", DefaultPhotoQuota, "`GIB` of photos that all teams of one hunt may upload")
-	f.IntVar(&cfg.Connections, "connections", DefaultConnections, "at most `N` client connections; also limited by the open file limit")
-	f.DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0, "keep serving for this long after SIGTERM, with /readyz failing")
-	f.Var((*prefixes)(&cfg.WebhookNetworks), "webhook-allow", "let webhooks reach the private networks `CIDR[,CIDR...]`; set it on every node")
+	f.IntVar(&cfg.Connections, "connections", DefaultConnections,
+		"at most `N` client connections; also limited by the open file limit")
+	f.DurationVar(&cfg.ShutdownDelay, "shutdown-delay", 0,
+		"keep serving for this long after SIGTERM, with /readyz failing")
+	f.Var((*prefixes)(&cfg.WebhookNetworks),
+		"webhook-allow", "let webhooks reach the private networks `CIDR[,CIDR...]`; set it on every node")
 	f.Var((*prefixes)(&cfg.Proxies), "proxy", "trust X-Forwarded-For and -Proto from proxies in `CIDR[,CIDR...]`")
-	f.StringVar(&cfg.AdminTokenFile, "admin-token-file", "", "at bootstrap, write the admin token to this new `FILE` and print no tokens")
-	f.StringVar(&cfg.JoinTokenFile, "join-token-file", "", "at bootstrap, write the join token to this new `FILE` and print no tokens")
-	f.StringVar(&cfg.ReadyFile, "ready-file", "", "write the bound addresses to this `FILE` (JSON) once the node is serving")
+	f.StringVar(&cfg.AdminTokenFile,
+		"admin-token-file", "", "at bootstrap, write the admin token to this new `FILE` and print no tokens")
+	f.StringVar(&cfg.JoinTokenFile,
+		"join-token-file", "", "at bootstrap, write the join token to this new `FILE` and print no tokens")
+	f.StringVar(&cfg.ReadyFile,
+		"ready-file", "", "write the bound addresses to this `FILE` (JSON) once the node is serving")
 }
 
 // prefixes is a flag value: a comma-separated list of networks or addresses.
@@ -282,7 +315,9 @@ func runServe(a *app, cmd *cobra.Command, cfg ServeConfig) error {
 		return &usageError{err}
 	}
 	if len(cfg.Join) == 0 && cfg.JoinToken != "" && server.Empty(cfg.Data) {
-		return usagef("a join token is set and the data directory is empty: name a member with --join, or unset --token and CAIRN_JOIN_TOKEN to start a new cluster")
+		return usagef(
+			"a join token is set and the data directory is empty: name a member with --join, or unset --token and CAIRN_JOIN_TOKEN to start a new cluster",
+		)
 	}
 	f := cmd.Flags()
 	if !f.Changed("node-timeout") {
@@ -293,8 +328,11 @@ func runServe(a *app, cmd *cobra.Command, cfg ServeConfig) error {
 	if !f.Changed("reassign-after") {
 		cfg.ReassignAfter = 0
 	} else if cfg.ReassignAfter < minReassignAfter {
-		return usagef("--reassign-after must be at least %v, or every restart moves the node's replicas", minReassignAfter)
+		return usagef("--reassign-after must be at least %v, or every restart moves the node's replicas",
+			minReassignAfter)
 	}
-	cfg.Version, cfg.Stderr, cfg.Templates = a.Version, a.Stderr, a.Examples
+	cfg.Version = a.Version
+	cfg.Stderr = a.Stderr
+	cfg.Templates = a.Examples
 	return runNode(a, cmd, cfg)
 }

@@ -67,7 +67,8 @@ func applySettings(cmd *cobra.Command, getenv func(string) string) error {
 // isSetting reports whether a flag of cmd can be set by the environment or the --config file.
 func isSetting(cmd *cobra.Command, f *pflag.Flag) bool {
 	_, all := cmd.Annotations[ownSettings]
-	return f.Name != "help" && f.Name != "version" && f.Name != "config" && (all || f.Annotations[settingName] != nil || cmd.LocalNonPersistentFlags().Lookup(f.Name) == nil)
+	return f.Name != "help" && f.Name != "version" && f.Name != "config" &&
+		(all || f.Annotations[settingName] != nil || cmd.LocalNonPersistentFlags().Lookup(f.Name) == nil)
 }
 
 func settingOf(f *pflag.Flag) string {
@@ -144,13 +145,15 @@ func parseSettings(path string, data []byte, known map[string]bool) (map[string]
 	out := map[string]setting{}
 	for i, doc := range docs {
 		if doc.Kind != yaml.MappingNode || i > 0 {
-			return nil, fmt.Errorf("%s:%d: want one mapping of settings, like \"addr: http://127.0.0.1:8080\"", path, doc.Line)
+			return nil, fmt.Errorf("%s:%d: want one mapping of settings, like \"addr: http://127.0.0.1:8080\"",
+				path, doc.Line)
 		}
 		for entry := range slices.Chunk(doc.Content, 2) {
 			name := entry[0].Value
 			origin := fmt.Sprintf("%s:%d", path, entry[0].Line)
 			if !known[name] {
-				return nil, fmt.Errorf("%s: unknown setting %q; settings have the names of the long flags", origin, name)
+				return nil, fmt.Errorf("%s: unknown setting %q; settings have the names of the long flags",
+					origin, name)
 			}
 			if earlier, ok := out[name]; ok {
 				return nil, fmt.Errorf("%s: mapping key %q already defined at %s", origin, name, earlier.origin)

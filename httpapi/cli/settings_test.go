@@ -57,14 +57,23 @@ func TestPrecedence(t *testing.T) {
 		{"file beats default", nil, nil, whole, "limit", "30"},
 		{"environment beats file", nil, map[string]string{"CAIRN_LIMIT": "20"}, whole, "limit", "20"},
 		{"flag beats all", []string{"--limit", "5"}, map[string]string{"CAIRN_LIMIT": "20"}, whole, "limit", "5"},
-		{"a flag at its default beats all, too", []string{"--limit", "10"}, map[string]string{"CAIRN_LIMIT": "20"}, whole, "limit", "10"},
+		{
+			"a flag at its default beats all, too",
+			[]string{"--limit", "10"},
+			map[string]string{"CAIRN_LIMIT": "20"},
+			whole, "limit", "10",
+		},
 		{"empty variable is unset", nil, map[string]string{"CAIRN_LIMIT": ""}, whole, "limit", "30"},
 		{"list of the file", nil, nil, whole, "addr", "[file1,file2]"},
 		{"list replaces the default", nil, map[string]string{"CAIRN_ADDR": "a,b"}, "", "addr", "[a,b]"},
 		{"dashes", nil, map[string]string{"CAIRN_NODE_TIMEOUT": "7s"}, whole, "node-timeout", "7s"},
 		{"bool", nil, nil, whole, "watch", "true"},
 		{"setting of another name", nil, map[string]string{"CAIRN_TOKEN": "admin"}, "", "token", ""},
-		{"its variable", nil, map[string]string{"CAIRN_TOKEN": "admin", "CAIRN_JOIN_TOKEN": "join"}, "", "token", "join"},
+		{
+			"its variable", nil,
+			map[string]string{"CAIRN_TOKEN": "admin", "CAIRN_JOIN_TOKEN": "join"},
+			"", "token", "join",
+		},
 		{"its line", nil, nil, whole, "token", "file"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -110,7 +119,9 @@ func TestSettingsErrors(t *testing.T) {
 			}
 		})
 	}
-	for _, wrong := range []string{"limit: 1\nlimit: 2", "limit: [", "\tlimit: 1", "limit: 'x", "limit: {a", "- b", "a: b: c", "%x"} {
+	for _, wrong := range []string{
+		"limit: 1\nlimit: 2", "limit: [", "\tlimit: 1", "limit: 'x", "limit: {a", "- b", "a: b: c", "%x",
+	} {
 		for _, file := range []string{"token: s3cret\n" + wrong + "\naddr: s3cret\n", wrong + "\ntoken: s3cret\n"} {
 			_, err := probe(t, []string{"--config", write(t, file)}, nil)
 			if err == nil || strings.Contains(err.Error(), "s3cret") {
@@ -121,7 +132,8 @@ func TestSettingsErrors(t *testing.T) {
 	if _, err := probe(t, []string{"--config", "no/such/file"}, nil); err == nil {
 		t.Error("a missing file passes")
 	}
-	if _, err := probe(t, nil, map[string]string{"CAIRN_LIMIT": "many"}); err == nil || !strings.HasPrefix(err.Error(), "CAIRN_LIMIT: ") {
+	if _, err := probe(t, nil, map[string]string{"CAIRN_LIMIT": "many"}); err == nil ||
+		!strings.HasPrefix(err.Error(), "CAIRN_LIMIT: ") {
 		t.Errorf("got %v, want the variable's name", err)
 	}
 	for _, empty := range []string{"", "\n", "# only a comment\n", "---\n"} {
@@ -142,7 +154,10 @@ func write(t *testing.T, text string) string {
 
 // FuzzSettings: no file makes it panic, and only known settings come out.
 func FuzzSettings(f *testing.F) {
-	for _, seed := range []string{"addr: [a, b]\nlimit: 1", "a: {b: c}", "- x", "limit: &a 1\naddr: *a", "? [a]\n: b", "<<: x", "!!str limit: 1", "limit: |\n  1\n"} {
+	for _, seed := range []string{
+		"addr: [a, b]\nlimit: 1", "a: {b: c}", "- x", "limit: &a 1\naddr: *a", "? [a]\n: b", "<<: x", "!!str limit: 1",
+		"limit: |\n  1\n",
+	} {
 		f.Add([]byte(seed))
 	}
 	known := map[string]bool{"addr": true, "limit": true}
@@ -170,7 +185,8 @@ func TestNotSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	env := map[string]string{"CAIRN_ADDR": "a", "CAIRN_NAME": "node-7"}
-	if err := applySettings(cmd, func(name string) string { return env[name] }); err != nil || addr != "a" || name != "" {
+	err := applySettings(cmd, func(name string) string { return env[name] })
+	if err != nil || addr != "a" || name != "" {
 		t.Errorf("addr %q, name %q, %v", addr, name, err)
 	}
 }

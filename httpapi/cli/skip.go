@@ -28,7 +28,9 @@ HUNT CLUE" shows the price, and the time from which the clue can be skipped.`,
 			if err != nil {
 				return err
 			}
-			s, err := c.Skip(ctx, fsm.HuntID(args[0]), team, rest.NewSkip{Clue: fsm.ClueID(args[1]), Player: player}, key)
+			s, err := c.Skip(ctx, fsm.HuntID(args[0]), team, rest.NewSkip{
+				Clue: fsm.ClueID(args[1]), Player: player,
+			}, key)
 			if err != nil {
 				return err
 			}

@@ -35,7 +35,8 @@ halves the partition again.`,
 		if err != nil {
 			return err
 		}
-		id, slot := ids[0], fsm.Slot(at)
+		id := ids[0]
+		slot := fsm.Slot(at)
 		for _, p := range s.Partitions.Partitions {
 			if p.ID == id && !cmd.Flags().Changed("at") {
 				slot = fsm.Slot((int(p.Slots[0]) + int(p.Slots[1]) + 1) / 2)
@@ -43,12 +44,14 @@ halves the partition again.`,
 		}
 		split, err := c.Admin().Split(ctx, id, slot)
 		if fsm.KindOf(err) == fsm.OutcomeUnknown {
-			return fmt.Errorf("%w.\nTo retry without splitting twice, run: cairn partitions split %d --at %d", err, id, slot)
+			return fmt.Errorf("%w.\nTo retry without splitting twice, run: cairn partitions split %d --at %d",
+				err, id, slot)
 		}
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(a.Stderr, "Partition %d is split at slot %d; partition %d has the upper slots.\n", id, slot, split.Upper.ID)
+		fmt.Fprintf(a.Stderr, "Partition %d is split at slot %d; partition %d has the upper slots.\n",
+			id, slot, split.Upper.ID)
 		return a.emit(view{split, func(p *page) {
 			p.table(partitionTable([]rest.Partition{split.Lower, split.Upper}, names(s.Cluster.Nodes)))
 		}})

@@ -55,7 +55,10 @@ on its data directory's disk.`,
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
 			return showStatus(ctx, a, c, watch, func(s *client.Status) view {
-				return view{rest.Nodes{Nodes: s.Cluster.Nodes, Local: s.Cluster.Local}, func(p *page) { nodesText(p, s.Cluster.Nodes) }}
+				return view{
+					rest.Nodes{Nodes: s.Cluster.Nodes, Local: s.Cluster.Local},
+					func(p *page) { nodesText(p, s.Cluster.Nodes) },
+				}
 			})
 		}),
 	}
@@ -82,7 +85,10 @@ is unavailable.`,
 		Args:    cobra.NoArgs,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
 			return showStatus(ctx, a, c, watch, func(s *client.Status) view {
-				return view{s.Partitions, func(p *page) { p.table(partitionTable(s.Partitions.Partitions, names(s.Cluster.Nodes))) }}
+				return view{
+					s.Partitions,
+					func(p *page) { p.table(partitionTable(s.Partitions.Partitions, names(s.Cluster.Nodes))) },
+				}
 			})
 		}),
 	}
@@ -100,7 +106,8 @@ func showStatus(ctx context.Context, a *app, c *client.Client, watch bool, rende
 		if err != nil {
 			return view{}, err
 		}
-		v, local := render(s), localViewError(s)
+		v := render(s)
+		local := localViewError(s)
 		if !watch || local == nil {
 			problem = local
 			return v, nil
@@ -124,8 +131,11 @@ func localViewError(s *client.Status) error {
 	}
 	self := nameOf(names(s.Cluster.Nodes), l.Node)
 	if !l.QuorumLost {
-		return fmt.Errorf("%w; %w.\nAn election may be under way. If this lasts, check the network between the nodes, and their logs",
-			fsm.Errorf(fsm.Unavailable, "%s reaches %d of %d controller voters, but no leader responds", self, l.Reachable, l.Voters), errLocalView)
+		return fmt.Errorf(
+			"%w; %w.\nAn election may be under way. If this lasts, check the network between the nodes, and their logs",
+			fsm.Errorf(fsm.Unavailable, "%s reaches %d of %d controller voters, but no leader responds",
+				self, l.Reachable, l.Voters), errLocalView,
+		)
 	}
 	var missing []string
 	for _, n := range s.Cluster.Nodes {
@@ -134,7 +144,8 @@ func localViewError(s *client.Status) error {
 		}
 	}
 	return fmt.Errorf("%w; %w.\nUnreachable: %s.\n%s",
-		fsm.Errorf(fsm.Unavailable, "the quorum is lost: %s reaches %d of %d controller voters and needs %d", self, l.Reachable, l.Voters, l.Voters/2+1),
+		fsm.Errorf(fsm.Unavailable, "the quorum is lost: %s reaches %d of %d controller voters and needs %d",
+			self, l.Reachable, l.Voters, l.Voters/2+1),
 		errLocalView, orDash(strings.Join(missing, ", ")), quorumAdvice)
 }
 
@@ -148,7 +159,8 @@ func watchFlag(cmd *cobra.Command, watch *bool) {
 }
 
 func statusText(p *page, c *rest.Cluster, parts []rest.Partition) {
-	alive, members := 0, 0
+	alive := 0
+	members := 0
 	for _, n := range c.Nodes {
 		if n.State != "left" {
 			members++
@@ -157,7 +169,8 @@ func statusText(p *page, c *rest.Cluster, parts []rest.Partition) {
 			alive++
 		}
 	}
-	states, leaderless := map[string]int{}, 0
+	states := map[string]int{}
+	leaderless := 0
 	for _, part := range parts {
 		states[part.State]++
 		if part.Leader == "" {
@@ -229,18 +242,22 @@ func warnings(c *rest.Cluster, states map[string]int, alive, members int) (out [
 	const replicas = 3
 	switch {
 	case states["quorum_lost"] > 0:
-		out = append(out, "the quorum of "+count(states["quorum_lost"], "partition")+" is lost. Start the nodes that are down.\n"+
-			`Only if their data is permanently lost, see "cairn partitions recover --help".`)
+		out = append(out,
+			"the quorum of "+count(states["quorum_lost"], "partition")+" is lost. Start the nodes that are down.\n"+
+				`Only if their data is permanently lost, see "cairn partitions recover --help".`)
 	case c.FailureTolerance > 0:
 	case members < replicas:
-		out = append(out, "no redundancy: the failure of one node can stop the cluster. Run at least 3 nodes (\"cairn join --help\").")
+		out = append(out,
+			"no redundancy: the failure of one node can stop the cluster. Run at least 3 nodes (\"cairn join --help\").")
 	default:
-		out = append(out, "no redundancy at the moment: the failure of one more node can stop partitions or the controller.")
+		out = append(out,
+			"no redundancy at the moment: the failure of one more node can stop partitions or the controller.")
 	}
 	switch {
 	case states["degraded"] == 0:
 	case alive < replicas:
-		out = append(out, "no node is available for repairs. Start the nodes that are down, or add one (\"cairn join --help\").")
+		out = append(out,
+			"no node is available for repairs. Start the nodes that are down, or add one (\"cairn join --help\").")
 	default:
 		out = append(out, "replicas are missing. Start the nodes that are down; otherwise their replicas are rebuilt\n"+
 			"after --reassign-after, on nodes that have disk space.")
@@ -258,11 +275,18 @@ func nodesText(p *page, nodes []rest.Node) {
 }
 
 func nodeTable(nodes []rest.Node) *table {
-	t := newTable("NAME", "STATE", "ZONE", "CONTROLLER", ">LEADING", ">REPLICAS", ">QUEUE", ">CPU", ">FREE", ">HEARD", "=HTTP", "=ADDRESS", "VERSION", "ID")
+	t := newTable("NAME", "STATE", "ZONE", "CONTROLLER", ">LEADING", ">REPLICAS", ">QUEUE", ">CPU", ">FREE", ">HEARD",
+		"=HTTP", "=ADDRESS", "VERSION", "ID")
 	for _, n := range nodes {
-		leading, replicas, queue, cpu, heard := "-", "-", "-", "-", "-"
+		leading := "-"
+		replicas := "-"
+		queue := "-"
+		cpu := "-"
+		heard := "-"
 		if l := n.Load; l != nil {
-			leading, replicas, queue = strconv.Itoa(l.Leading), strconv.Itoa(l.Replicas), strconv.Itoa(l.QueueDepth)
+			leading = strconv.Itoa(l.Leading)
+			replicas = strconv.Itoa(l.Replicas)
+			queue = strconv.Itoa(l.QueueDepth)
 			cpu = fmt.Sprintf("%.0f %%", l.CPU*100)
 			heard = (time.Duration(l.AgeMS) * time.Millisecond).Round(100*time.Millisecond).String() + " ago"
 		}
@@ -276,7 +300,8 @@ func nodeTable(nodes []rest.Node) *table {
 		} else if n.Slow {
 			state += ", slow"
 		}
-		t.add(n.Name, state, orDash(n.Zone), n.Controller, leading, replicas, queue, cpu, free, heard, n.HTTP, n.Address, n.Version, string(n.ID))
+		t.add(n.Name, state, orDash(n.Zone), n.Controller, leading, replicas, queue, cpu, free, heard, n.HTTP,
+			n.Address, n.Version, string(n.ID))
 	}
 	return t
 }
@@ -284,7 +309,9 @@ func nodeTable(nodes []rest.Node) *table {
 func partitionTable(parts []rest.Partition, name map[fsm.NodeID]string) *table {
 	t := newTable(">ID", "SLOTS", ">TEAMS", ">SIZE", ">EPOCH", "STATE", "LEADER", "REPLICAS", ">APPLIED", "TARGET")
 	for _, p := range parts {
-		real, replicas, applied := map[fsm.NodeID]bool{}, []string(nil), uint64(0)
+		real := map[fsm.NodeID]bool{}
+		var replicas []string
+		var applied uint64
 		for _, r := range p.Replicas {
 			real[r.Node] = true
 			mark := ""
@@ -300,7 +327,8 @@ func partitionTable(parts []rest.Partition, name map[fsm.NodeID]string) *table {
 			replicas = append(replicas, nameOf(name, r.Node)+mark)
 			applied = max(applied, r.Applied)
 		}
-		target, differs := []string(nil), len(p.Target) != len(p.Replicas)
+		var target []string
+		differs := len(p.Target) != len(p.Replicas)
 		for _, n := range p.Target {
 			target = append(target, nameOf(name, n))
 			differs = differs || !real[n]
@@ -309,11 +337,14 @@ func partitionTable(parts []rest.Partition, name map[fsm.NodeID]string) *table {
 		if differs {
 			desired = strings.Join(target, " ")
 		}
-		teams, size := "-", "-"
+		teams := "-"
+		size := "-"
 		if p.Leader != "" {
-			teams, size = thousands(p.Teams), byteSize(p.Bytes)
+			teams = thousands(p.Teams)
+			size = byteSize(p.Bytes)
 		}
-		t.add(strconv.Itoa(int(p.ID)), fmt.Sprintf("%d-%d", p.Slots[0], p.Slots[1]), teams, size, strconv.FormatUint(p.Epoch, 10), p.State,
+		t.add(strconv.Itoa(int(p.ID)), fmt.Sprintf("%d-%d", p.Slots[0], p.Slots[1]), teams, size,
+			strconv.FormatUint(p.Epoch, 10), p.State,
 			orDash(nameOf(name, p.Leader)), strings.Join(replicas, " "), strconv.FormatUint(applied, 10), desired)
 	}
 	return t

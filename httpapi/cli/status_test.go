@@ -30,7 +30,8 @@ func TestStatusShowsStorage(t *testing.T) {
 		Warnings:   []rest.ClusterWarning{{Code: "disk_full", Message: "The disk is full."}},
 	}, nil)
 	for _, want := range []string{
-		"(3h0m0s AHEAD", "(9 days ago)", "alive, disk full", "12 MiB", "s3://photos, failing", "Warning: The disk is full.",
+		"(3h0m0s AHEAD", "(9 days ago)", "alive, disk full", "12 MiB", "s3://photos, failing",
+		"Warning: The disk is full.",
 	} {
 		if !strings.Contains(p.String(), want) {
 			t.Errorf("%q is missing from\n%s", want, p.String())

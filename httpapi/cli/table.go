@@ -25,7 +25,10 @@ func newTable(head ...string) *table {
 	n := len(head)
 	t := &table{head: make([]string, n), right: make([]bool, n), whole: make([]bool, n), times: make([]bool, n)}
 	for i, h := range head {
-		t.head[i], t.right[i], t.whole[i], t.times[i] = strings.TrimLeft(h, ">=@"), h[0] == '>', h[0] == '=', h[0] == '@'
+		t.head[i] = strings.TrimLeft(h, ">=@")
+		t.right[i] = h[0] == '>'
+		t.whole[i] = h[0] == '='
+		t.times[i] = h[0] == '@'
 	}
 	return t
 }
@@ -47,7 +50,9 @@ func (t *table) withoutEmpty(titles ...string) *table {
 			continue
 		}
 		t.head = slices.Delete(t.head, i, i+1)
-		t.right, t.whole, t.times = slices.Delete(t.right, i, i+1), slices.Delete(t.whole, i, i+1), slices.Delete(t.times, i, i+1)
+		t.right = slices.Delete(t.right, i, i+1)
+		t.whole = slices.Delete(t.whole, i, i+1)
+		t.times = slices.Delete(t.times, i, i+1)
 		for r := range t.rows {
 			t.rows[r] = slices.Delete(t.rows[r], i, i+1)
 		}
@@ -130,9 +135,11 @@ func cut(s string, n int) string {
 	if cells(s) <= n {
 		return s
 	}
-	used, last := 0, rune(0)
+	used := 0
+	last := rune(0)
 	for i, r := range s {
-		if used += runeCells(last, r); used > n-1 {
+		used += runeCells(last, r)
+		if used > n-1 {
 			return s[:i] + "…"
 		}
 		last = r
@@ -143,7 +150,8 @@ func cut(s string, n int) string {
 // cells returns the width of s in terminal cells. For joined emoji, where terminals differ, it
 // follows the most common behavior.
 func cells(s string) int {
-	n, last := 0, rune(0)
+	n := 0
+	last := rune(0)
 	for _, r := range s {
 		n += runeCells(last, r)
 		last = r

@@ -18,7 +18,8 @@ import (
 
 func teamCommand(a *app) *cobra.Command {
 	return a.online(group("team", "Register, show and change teams", groupHunt, teamAdd(a), teamImport(a),
-		teamList(a), teamShow(a), teamHistory(a), teamUpdate(a), teamToken(a), teamCode(a), teamAdjust(a), teamUndo(a), teamTimeline(a), teamStart(a),
+		teamList(a), teamShow(a), teamHistory(a), teamUpdate(a), teamToken(a), teamCode(a), teamAdjust(a), teamUndo(a),
+		teamTimeline(a), teamStart(a),
 		teamReset(a), teamDelete(a)))
 }
 
@@ -52,7 +53,8 @@ func teamAdd(a *app) *cobra.Command {
 		}),
 	}
 	f := cmd.Flags()
-	cmd.Flags().Uint32Var(&in.Position, "position", 0, "the team's `NUMBER`, from 1, which selects its order on spread routes (default: a hash of its id)")
+	cmd.Flags().Uint32Var(&in.Position, "position", 0,
+		"the team's `NUMBER`, from 1, which selects its order on spread routes (default: a hash of its id)")
 	f.StringVar(&in.Name, "name", "", "the team's `NAME` (default: its id)")
 	f.StringVar(&in.Kind, "kind", "", "`KIND`: normal, or test (can play before the start, never ranked)")
 	f.StringVar(&in.Division, "division", "", "leaderboard `DIVISION`")
@@ -110,7 +112,8 @@ status "exists". A team that was created in another way has the status "conflict
 				fmt.Fprintf(a.Stderr, "%s: %s\n", args[1], printable(p))
 			}
 			if len(file.problems) > 0 {
-				return fsm.Errorf(fsm.Invalid, "%s has %s; no team was registered", args[1], count(len(file.problems), "bad line"))
+				return fsm.Errorf(fsm.Invalid, "%s has %s; no team was registered",
+					args[1], count(len(file.problems), "bad line"))
 			}
 			return importTeams(ctx, a, c, fsm.HuntID(args[0]), file.teams)
 		}),
@@ -133,14 +136,19 @@ func importTeams(ctx context.Context, a *app, c *client.Client, hunt fsm.HuntID,
 		writeRow(out, append(columns, "join_code", "join_link")...) // an error recurs in Flush
 	}
 	link := joinLinks(ctx, c, string(hunt))
-	progress, start := newLive(newScreen(a.Stderr, a.Getenv)), time.Now()
-	done, failed := 0, map[int]int{}             // by exit code
-	try, held, budget := 0, 0, importRetryBudget // held counts consecutive retries of the next team
+	progress := newLive(newScreen(a.Stderr, a.Getenv))
+	start := time.Now()
+	done := 0
+	failed := map[int]int{} // by exit code
+	try := 0
+	held := 0
+	budget := importRetryBudget // held counts consecutive retries of the next team
 	draw := func(columns int) string { return bar(columns, done, len(teams), time.Since(start)) }
 	result := func(line rest.TeamLine) error {
 		if line.Error != nil {
 			err := client.ProblemError(line.Error)
-			if code := exitCode(err); held < importTries && budget > 0 && (code == exitUnavailable || code == exitUnknown) {
+			code := exitCode(err)
+			if held < importTries && budget > 0 && (code == exitUnavailable || code == exitUnknown) {
 				held++
 				budget--   // an unavailable partition must not block the other teams
 				return err // retry from this team
@@ -162,7 +170,8 @@ func importTeams(ctx context.Context, a *app, c *client.Client, hunt fsm.HuntID,
 		return writeRow(out, teamRow(sent, line, len(columns), link)...)
 	}
 	for ; done < len(teams); try++ {
-		before, heldBefore := done, held
+		before := done
+		heldBefore := held
 		err := c.CreateTeams(ctx, hunt, slices.Values(teams[done:]), result)
 		if done > before || held > heldBefore { // a node responded
 			try = 0
@@ -211,9 +220,11 @@ func importOutcome(all int, by map[int]int) error {
 	case failed == 0:
 		return nil
 	case failed == by[exitUnavailable]:
-		return fsm.Errorf(fsm.Unavailable, "%d of %d teams could not be registered now; run the same command again", failed, all)
+		return fsm.Errorf(fsm.Unavailable, "%d of %d teams could not be registered now; run the same command again",
+			failed, all)
 	case failed == by[exitUnavailable]+by[exitUnknown]:
-		return fsm.Errorf(fsm.OutcomeUnknown, "%d of %d teams may not be registered; run the same command again", failed, all)
+		return fsm.Errorf(fsm.OutcomeUnknown, "%d of %d teams may not be registered; run the same command again",
+			failed, all)
 	}
 	return fsm.Errorf(fsm.Invalid, "%d of %d teams could not be registered", failed, all)
 }
@@ -221,9 +232,14 @@ func importOutcome(all int, by map[int]int) error {
 // teamRow returns the cells of an import's output: the first n of team, name, token, status and
 // division, and then the join code and link.
 func teamRow(sent rest.NewTeam, line rest.TeamLine, n int, link func(code string) string) []string {
-	name, division, status, code := sent.Name, sent.Division, line.Status, ""
+	name := sent.Name
+	division := sent.Division
+	status := line.Status
+	code := ""
 	if line.Team != nil {
-		name, division, code = line.Team.Name, line.Team.Division, line.Team.JoinCode
+		name = line.Team.Name
+		division = line.Team.Division
+		code = line.Team.JoinCode
 	}
 	if line.Error != nil {
 		status = line.Error.Code

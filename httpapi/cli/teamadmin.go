@@ -32,7 +32,8 @@ func teamList(a *app) *cobra.Command {
 }
 
 func teamsText(p *page, teams []rest.Team, link func(code string) string) {
-	t := newTable("=TEAM", "NAME", "KIND", "STATUS", "DIVISION", ">SCORE", ">SOLVES", "@START", ">LIMIT", "=JOIN CODE", "=JOIN LINK")
+	t := newTable("=TEAM", "NAME", "KIND", "STATUS", "DIVISION", ">SCORE", ">SOLVES", "@START", ">LIMIT",
+		"=JOIN CODE", "=JOIN LINK")
 	for i := range teams {
 		team := &teams[i]
 		t.add(string(team.ID), team.Name, team.Kind, team.Status, orDash(team.Division),
@@ -130,7 +131,8 @@ attempts left, or while the hunt was paused or over.`,
 				if limit > 0 {
 					size = min(size, limit-len(all.Submissions))
 				}
-				page, err := c.Submissions(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), client.Page{Size: size, Token: token})
+				page, err := c.Submissions(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]),
+					client.Page{Size: size, Token: token})
 				if err != nil {
 					return "", err
 				}
@@ -164,7 +166,8 @@ func historyTable(submissions []rest.Submission) *table {
 		if s.Verdict == "correct" && !s.Ranked {
 			verdict += ", not ranked"
 		}
-		t.add(when(&s.At), orDash(string(s.Clue)), guessText(s.Answer, s.Media, s.Position), verdict+claimText(s.ClaimedAt), thousands(int(s.Points)), thousands(int(s.Score)),
+		t.add(when(&s.At), orDash(string(s.Clue)), guessText(s.Answer, s.Media, s.Position),
+			verdict+claimText(s.ClaimedAt), thousands(int(s.Points)), thousands(int(s.Score)),
 			strconv.FormatUint(s.HuntVersion, 10), orDash(s.Player))
 	}
 	return t

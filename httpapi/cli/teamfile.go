@@ -113,8 +113,12 @@ func (f *teamFile) readTeam(cells []string) {
 		f.reject("%s where the header has %d", count(len(cells), "column"), len(f.header))
 		return
 	}
-	t := rest.NewTeam{ID: fsm.TeamID(strings.TrimSpace(f.cell(cells, "team"))), Name: f.cell(cells, "name"), Division: strings.TrimSpace(f.cell(cells, "division"))}
-	badClock := setOwnClock(&t, strings.TrimSpace(f.cell(cells, "starts_at")), strings.TrimSpace(f.cell(cells, "time_limit")))
+	t := rest.NewTeam{
+		ID: fsm.TeamID(strings.TrimSpace(f.cell(cells, "team"))), Name: f.cell(cells, "name"),
+		Division: strings.TrimSpace(f.cell(cells, "division")),
+	}
+	badClock := setOwnClock(&t, strings.TrimSpace(f.cell(cells, "starts_at")),
+		strings.TrimSpace(f.cell(cells, "time_limit")))
 	switch earlier := f.defined[t.ID]; {
 	case !utf8.ValidString(string(t.ID) + t.Name + t.Division):
 		f.reject(`not UTF-8; save the file as "CSV UTF-8" or "Unicode Text"`)
@@ -164,7 +168,8 @@ func (f *teamFile) clean(team fsm.TeamID, column string, name *string) bool {
 // Legacy code pages are left as invalid UTF-8: a wrong guess would silently change names.
 func decodeText(data []byte) string {
 	// A header begins with an ASCII character, so a zero byte reveals UTF-16 without a mark.
-	if len(data) >= 2 && (data[0] == 0 || data[1] == 0 || string(data[:2]) == "\xff\xfe" || string(data[:2]) == "\xfe\xff") {
+	if len(data) >= 2 &&
+		(data[0] == 0 || data[1] == 0 || string(data[:2]) == "\xff\xfe" || string(data[:2]) == "\xfe\xff") {
 		order := unicode.LittleEndian
 		if data[0] == 0 {
 			order = unicode.BigEndian
@@ -195,12 +200,14 @@ func newRows(text string) *rows {
 	r := rows{text: text, line: 1, delimiter: '\t', buf: bufio.NewReader(nil)}
 	if m := sepLine.FindStringSubmatch(text); m != nil {
 		r.delimiter, _ = utf8.DecodeRuneInString(m[1])
-		r.text, r.line = text[len(m[0]):], 2
+		r.text = text[len(m[0]):]
+		r.line = 2
 		return &r
 	}
 	for _, delimiter := range ",;" {
 		probe := r
-		probe.text, probe.delimiter = strings.TrimLeft(text, "\r\n,;"), delimiter
+		probe.text = strings.TrimLeft(text, "\r\n,;")
+		probe.delimiter = delimiter
 		if cells, _ := probe.next(); isHeader(columnNames(cells)) {
 			r.delimiter = delimiter
 		}
@@ -215,8 +222,10 @@ func newRows(text string) *rows {
 // instead, a cell that merely begins with a quote would swallow the following lines.
 func (r *rows) next() ([]string, error) {
 	first, after, _ := strings.Cut(r.text, "\n")
-	if first = strings.TrimSuffix(first, "\r"); first == "" {
-		r.text, r.line = after, r.line+1
+	first = strings.TrimSuffix(first, "\r")
+	if first == "" {
+		r.text = after
+		r.line = r.line + 1
 		return nil, nil
 	}
 	r.buf.Reset(strings.NewReader(r.text))
@@ -225,10 +234,12 @@ func (r *rows) next() ([]string, error) {
 	cells, err := in.Read()
 	if err == nil {
 		row := r.text[:in.InputOffset()]
-		r.text, r.line = r.text[len(row):], r.line+strings.Count(row, "\n")
+		r.text = r.text[len(row):]
+		r.line = r.line + strings.Count(row, "\n")
 		return cells, nil
 	}
-	r.text, r.line = after, r.line+1
+	r.text = after
+	r.line = r.line + 1
 	if r.delimiter == '\t' || errors.Is(err, csv.ErrBareQuote) {
 		return strings.Split(first, string(r.delimiter)), nil
 	}

@@ -16,7 +16,8 @@ import (
 )
 
 func tokenCommand(a *app) *cobra.Command {
-	return a.online(group("token", "Create, list and revoke tokens", groupCluster, tokenCreate(a), tokenRevoke(a), tokenList(a)))
+	return a.online(group("token", "Create, list and revoke tokens", groupCluster, tokenCreate(a), tokenRevoke(a),
+		tokenList(a)))
 }
 
 func tokenCreate(a *app) *cobra.Command {
@@ -69,7 +70,8 @@ func tokenCreate(a *app) *cobra.Command {
 	f.StringVar(&name, "name", "", "`NAME` of a judge or display, which other staff see")
 	f.DurationVar(&ttl, "ttl", 0, "time until it expires (default: never; join: 24h)")
 	f.Uint32Var(&in.Uses, "uses", 0, "number of nodes that can join with the token (default: unlimited)")
-	f.StringVar(&a.data.Path, "data", "", "authenticate with the data `DIR` of the node at --addr, if all admin tokens are lost")
+	f.StringVar(&a.data.Path,
+		"data", "", "authenticate with the data `DIR` of the node at --addr, if all admin tokens are lost")
 	keyFileFlag(f, &a.data.KeyFile)
 	cmd.MarkFlagRequired("role") // cannot fail: the flag was just declared
 	return cmd

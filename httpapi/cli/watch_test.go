@@ -19,7 +19,8 @@ func TestWatchOutlives(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		looks := 0
 		err := a.watch(ctx, &screen{w: &out, tty: true}, board("red 1"), func(context.Context) (view, error) {
-			switch looks++; looks {
+			looks++
+			switch looks {
 			case 1, 2:
 				return view{}, fsm.Errorf(fsm.Unavailable, "no network\nAdvice")
 			case 3:

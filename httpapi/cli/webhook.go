@@ -14,7 +14,8 @@ import (
 )
 
 func webhookCommand(a *app) *cobra.Command {
-	return a.online(group("webhook", "Send a hunt's events to other systems", groupHunt, webhookAdd(a), webhookList(a), webhookDelete(a)))
+	return a.online(group("webhook", "Send a hunt's events to other systems", groupHunt, webhookAdd(a), webhookList(a),
+		webhookDelete(a)))
 }
 
 func webhookAdd(a *app) *cobra.Command {
@@ -30,7 +31,8 @@ with a 2xx status, always with the same webhook-id.`,
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.completeHunt,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
-			w, err := c.Events().AddWebhook(ctx, fsm.HuntID(args[0]), rest.NewWebhook{URL: args[1], Events: events}, key)
+			w, err := c.Events().AddWebhook(ctx, fsm.HuntID(args[0]),
+				rest.NewWebhook{URL: args[1], Events: events}, key)
 			if err != nil {
 				return err
 			}
@@ -39,7 +41,8 @@ with a 2xx status, always with the same webhook-id.`,
 			return a.emit(view{w, func(p *page) { p.table(t) }})
 		}),
 	}
-	cmd.Flags().StringSliceVar(&events, "event", nil, "send only this `TYPE`: clue.solved, team.finished or inbox.created; may be repeated")
+	cmd.Flags().StringSliceVar(&events, "event", nil,
+		"send only this `TYPE`: clue.solved, team.finished or inbox.created; may be repeated")
 	cmd.Flags().StringVar(&key, "key", "", "idempotency `KEY`; a retry with the same key counts once")
 	return cmd
 }
@@ -57,7 +60,8 @@ func webhookList(a *app) *cobra.Command {
 			}
 			t := newTable("=ID", "URL", "EVENTS", "DELIVERED", "@LAST", "FAILURE")
 			for _, w := range list.Webhooks {
-				t.add(w.ID, w.URL, strings.Join(w.Events, ","), strconv.FormatUint(w.Delivered, 10), when(w.DeliveredAt), orDash(w.Failure))
+				t.add(w.ID, w.URL, strings.Join(w.Events, ","), strconv.FormatUint(w.Delivered, 10),
+					when(w.DeliveredAt), orDash(w.Failure))
 			}
 			return a.emit(view{list, func(p *page) { p.table(t) }})
 		}),

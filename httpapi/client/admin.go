@@ -79,7 +79,9 @@ func (a Admin) Split(ctx context.Context, p fsm.PartitionID, at fsm.Slot) (out *
 
 // Recover performs unsafe recovery of the given partitions that lost their quorum, or of all of
 // them. Acknowledged writes may be lost. Unless accept is set, it only returns the plan.
-func (a Admin) Recover(ctx context.Context, partitions []fsm.PartitionID, accept bool) (out *rest.Recoveries, err error) {
+func (a Admin) Recover(
+	ctx context.Context, partitions []fsm.PartitionID, accept bool,
+) (out *rest.Recoveries, err error) {
 	_, err = a.client.do(ctx, call{
 		method: http.MethodPost, path: path("cluster", "recover"),
 		body: rest.Recover{Partitions: partitions, AcceptLoss: accept}, out: &out,

@@ -21,7 +21,9 @@ type AuditFilter struct {
 // only the acts on that token's hunts.
 func (a Admin) Audit(ctx context.Context, f AuditFilter, p Page) (out *rest.AuditLog, err error) {
 	q := p.query()
-	for name, value := range map[string]string{"hunt": string(f.Hunt), "action": f.Action, "target": f.Target, "actor": f.Actor} {
+	for name, value := range map[string]string{
+		"hunt": string(f.Hunt), "action": f.Action, "target": f.Target, "actor": f.Actor,
+	} {
 		if value != "" {
 			q.Set(name, value)
 		}

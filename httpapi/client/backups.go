@@ -42,7 +42,9 @@ func (b Backups) Create(ctx context.Context, in rest.NewBackup, w io.Writer) (*r
 	sum := &idleHash{sha256.New(), time.AfterFunc(backupIdle, cancel)}
 	defer sum.timer.Stop()
 	body := &download{w: io.MultiWriter(w, sum), generated: true}
-	r, err := b.client.do(transfer, call{method: http.MethodPost, path: path("cluster", "backups"), body: in, safe: true, download: body})
+	r, err := b.client.do(transfer, call{
+		method: http.MethodPost, path: path("cluster", "backups"), body: in, safe: true, download: body,
+	})
 	switch {
 	case body.err != nil:
 		return nil, body.err

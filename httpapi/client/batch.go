@@ -41,7 +41,9 @@ const (
 //     with At, if more requests would follow. They are not sent, because a later line of
 //     the same team would be applied first.
 //   - The error of result or ctx, or the cluster's rejection of a whole request.
-func (c *Client) SubmitBatch(ctx context.Context, hunt fsm.HuntID, lines iter.Seq[rest.BatchLine], result func(rest.BatchResult) error) error {
+func (c *Client) SubmitBatch(
+	ctx context.Context, hunt fsm.HuntID, lines iter.Seq[rest.BatchLine], result func(rest.BatchResult) error,
+) error {
 	var pending error
 	for b := range batches(lines, rest.AppendBatchLine) {
 		if pending != nil {
@@ -49,15 +51,17 @@ func (c *Client) SubmitBatch(ctx context.Context, hunt fsm.HuntID, lines iter.Se
 		}
 		for _, l := range b.lines {
 			if !utf8.ValidString(l.Answer) || !utf8.ValidString(l.Key) {
-				return fsm.Errorf(fsm.Invalid, "the answer or the key of %q is not UTF-8; the lines without a result were not sent", l.Key)
+				return fsm.Errorf(fsm.Invalid,
+					"the answer or the key of %q is not UTF-8; the lines without a result were not sent", l.Key)
 			}
 		}
-		err := postBatch(ctx, c, path("hunts", string(hunt))+"/submissions:batch", b, func(sent rest.BatchLine, r rest.BatchResult) error {
-			if r.Error != nil && sent.At != nil && retryable(ProblemError(r.Error), true) {
-				pending = ProblemError(r.Error)
-			}
-			return result(r)
-		})
+		err := postBatch(ctx, c, path("hunts", string(hunt))+"/submissions:batch",
+			b, func(sent rest.BatchLine, r rest.BatchResult) error {
+				if r.Error != nil && sent.At != nil && retryable(ProblemError(r.Error), true) {
+					pending = ProblemError(r.Error)
+				}
+				return result(r)
+			})
 		if err != nil {
 			return err
 		}
@@ -66,18 +70,21 @@ func (c *Client) SubmitBatch(ctx context.Context, hunt fsm.HuntID, lines iter.Se
 }
 
 // CreateTeams is SubmitBatch for teams. For an existing team, the result holds its current token.
-func (c *Client) CreateTeams(ctx context.Context, hunt fsm.HuntID, teams iter.Seq[rest.NewTeam], result func(rest.TeamLine) error) error {
+func (c *Client) CreateTeams(
+	ctx context.Context, hunt fsm.HuntID, teams iter.Seq[rest.NewTeam], result func(rest.TeamLine) error,
+) error {
 	encode := func(b []byte, t *rest.NewTeam) []byte {
 		line, _ := json.Marshal(t) // a struct of strings always encodes
 		return append(b, line...)
 	}
 	for b := range batches(teams, encode) {
-		err := postBatch(ctx, c, path("hunts", string(hunt))+"/teams:batch", b, func(sent rest.NewTeam, l rest.TeamLine) error {
-			if l.Team != nil && sent.ID != "" && l.Team.ID != sent.ID {
-				return fmt.Errorf("client: the result for team %s is that of team %s", sent.ID, l.Team.ID)
-			}
-			return result(l)
-		})
+		err := postBatch(ctx, c, path("hunts", string(hunt))+"/teams:batch",
+			b, func(sent rest.NewTeam, l rest.TeamLine) error {
+				if l.Team != nil && sent.ID != "" && l.Team.ID != sent.ID {
+					return fmt.Errorf("client: the result for team %s is that of team %s", sent.ID, l.Team.ID)
+				}
+				return result(l)
+			})
 		if err != nil {
 			return err
 		}
@@ -104,7 +111,8 @@ func batches[T any](lines iter.Seq[T], encode func([]byte, *T) []byte) iter.Seq[
 				}
 				b = batch[T]{} // the transport may still be reading the old body
 			}
-			b.lines, b.body = append(b.lines, line), append(b.body, text...)
+			b.lines = append(b.lines, line)
+			b.body = append(b.body, text...)
 		}
 		if len(b.lines) > 0 {
 			yield(b)
@@ -139,7 +147,9 @@ func postBatch[T, R any](ctx context.Context, c *Client, path string, b batch[T]
 var errSilent = errors.New("results are outstanding and the node is silent")
 
 // postLines posts a body of n lines to one node and calls result for each line of the response.
-func (c *Client) postLines(ctx context.Context, addr, path string, body []byte, n int, result func(int, []byte) error) error {
+func (c *Client) postLines(
+	ctx context.Context, addr, path string, body []byte, n int, result func(int, []byte) error,
+) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	req, sent, err := c.request(ctx, addr, call{method: http.MethodPost, path: path}, bytes.NewReader(body))

@@ -75,15 +75,19 @@ func TestBatchRequests(t *testing.T) {
 	h := httpapi.New(httpapi.Config{Cluster: fake})
 	var from sync.Map
 	ts := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if from.Store(r.RemoteAddr, true); r.ContentLength <= 0 || r.ContentLength > 1<<20 {
+		from.Store(r.RemoteAddr, true)
+		if r.ContentLength <= 0 || r.ContentLength > 1<<20 {
 			t.Errorf("Content-Length is %d", r.ContentLength)
 		}
 		h.ServeHTTP(w, r)
 	}))
 	defer ts.Close()
-	lines := slices.Repeat([]rest.BatchLine{{Key: "k", Team: "red", Clue: "gate", Answer: strings.Repeat("🧭", 1000)}}, 600)
+	lines := slices.Repeat([]rest.BatchLine{
+		{Key: "k", Team: "red", Clue: "gate", Answer: strings.Repeat("🧭", 1000)},
+	}, 600)
 	got, connections := 0, 0
-	err := dial(t, ts.URL).SubmitBatch(t.Context(), "maze", slices.Values(lines), func(rest.BatchResult) error { got++; return nil })
+	err := dial(t, ts.URL).SubmitBatch(t.Context(), "maze", slices.Values(lines),
+		func(rest.BatchResult) error { got++; return nil })
 	for range from.Range {
 		connections++
 	}
@@ -119,7 +123,8 @@ func TestBatchCallbackError(t *testing.T) {
 	ctx := context.Background()
 	_, c := withRed(t)
 	enough := errors.New("enough")
-	if err := c.SubmitBatch(ctx, "maze", guesses, func(rest.BatchResult) error { return enough }); !errors.Is(err, enough) {
+	err := c.SubmitBatch(ctx, "maze", guesses, func(rest.BatchResult) error { return enough })
+	if !errors.Is(err, enough) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -128,7 +133,8 @@ func TestBatchCallbackError(t *testing.T) {
 func TestBatchRejected(t *testing.T) {
 	ctx := context.Background()
 	_, c := withRed(t)
-	if err := c.SubmitBatch(ctx, "nowhere", guesses, func(rest.BatchResult) error { return nil }); fsm.KindOf(err) != fsm.NotFound {
+	err := c.SubmitBatch(ctx, "nowhere", guesses, func(rest.BatchResult) error { return nil })
+	if fsm.KindOf(err) != fsm.NotFound {
 		t.Errorf("got %v", err)
 	}
 }
@@ -166,7 +172,8 @@ func TestBatchNodeDies(t *testing.T) {
 
 // TestBatchUnreachable: lines that reached no node are not reported as lost.
 func TestBatchUnreachable(t *testing.T) {
-	if err := dial(t, deadAddress(t)).SubmitBatch(t.Context(), "maze", guesses, nil); !errors.Is(err, client.ErrUnreachable) {
+	err := dial(t, deadAddress(t)).SubmitBatch(t.Context(), "maze", guesses, nil)
+	if !errors.Is(err, client.ErrUnreachable) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -179,12 +186,14 @@ func TestBatchLineRejected(t *testing.T) {
 		return &fsm.Error{Kind: fsm.Overloaded, Msg: "full", After: 20 * time.Millisecond}
 	}
 	defer func() { fake.Before = nil }()
-	err := c.SubmitBatch(ctx, "maze", values(rest.BatchLine{Key: "z", Team: "red", Clue: "gate", Answer: "x"}), func(r rest.BatchResult) error {
-		if e := client.ProblemError(r.Error); e.Kind != fsm.Overloaded || e.Msg != "full" || e.After != 20*time.Millisecond {
-			t.Errorf("got %+v", e)
-		}
-		return nil
-	})
+	err := c.SubmitBatch(ctx, "maze",
+		values(rest.BatchLine{Key: "z", Team: "red", Clue: "gate", Answer: "x"}), func(r rest.BatchResult) error {
+			e := client.ProblemError(r.Error)
+			if e.Kind != fsm.Overloaded || e.Msg != "full" || e.After != 20*time.Millisecond {
+				t.Errorf("got %+v", e)
+			}
+			return nil
+		})
 	if err != nil {
 		t.Error(err)
 	}
@@ -209,7 +218,8 @@ func TestBatchFrozen(t *testing.T) {
 		f := &frozen{}
 		c := &client.Client{Addrs: []string{"http://one", "http://two"}, HTTP: &http.Client{Transport: f}}
 		for range 2 {
-			if err := c.SubmitBatch(t.Context(), "maze", guesses, nil); !errors.Is(err, client.ErrLost) || !strings.Contains(err.Error(), "silent") {
+			err := c.SubmitBatch(t.Context(), "maze", guesses, nil)
+			if !errors.Is(err, client.ErrLost) || !strings.Contains(err.Error(), "silent") {
 				t.Errorf("got %v", err)
 			}
 		}
@@ -231,7 +241,11 @@ func TestBatchSlowCaller(t *testing.T) {
 				}
 			}
 		}
-		if err := c.SubmitBatch(t.Context(), "maze", slow, func(rest.BatchResult) error { time.Sleep(time.Minute); return nil }); err != nil {
+		err := c.SubmitBatch(t.Context(), "maze", slow, func(rest.BatchResult) error {
+			time.Sleep(time.Minute)
+			return nil
+		})
+		if err != nil {
 			t.Error(err)
 		}
 	})

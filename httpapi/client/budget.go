@@ -10,7 +10,9 @@ import (
 
 // Budget returns a hunt's storage budget and its use.
 func (a Admin) Budget(ctx context.Context, hunt fsm.HuntID) (b *rest.Budget, err error) {
-	_, err = a.client.do(ctx, call{method: http.MethodGet, path: path("hunts", string(hunt), "budget"), safe: true, out: &b})
+	_, err = a.client.do(ctx, call{
+		method: http.MethodGet, path: path("hunts", string(hunt), "budget"), safe: true, out: &b,
+	})
 	return b, err
 }
 
@@ -18,6 +20,8 @@ func (a Admin) Budget(ctx context.Context, hunt fsm.HuntID) (b *rest.Budget, err
 // outcome, because a retry could undo a later change.
 func (a Admin) SetBudget(ctx context.Context, hunt fsm.HuntID, bytes int64) (b *rest.Budget, err error) {
 	in := rest.NewBudget{Bytes: bytes}
-	_, err = a.client.do(ctx, call{method: http.MethodPut, path: path("hunts", string(hunt), "budget"), body: in, out: &b})
+	_, err = a.client.do(ctx, call{
+		method: http.MethodPut, path: path("hunts", string(hunt), "budget"), body: in, out: &b,
+	})
 	return b, err
 }

@@ -82,8 +82,12 @@ func (c *Client) Hunt(ctx context.Context, hunt fsm.HuntID) (h *rest.Hunt, etag 
 
 // PutHunt replaces a hunt's document and returns the new ETag. It fails with PreconditionFailed if
 // etag is not current.
-func (c *Client) PutHunt(ctx context.Context, hunt fsm.HuntID, etag string, document []byte) (h *rest.Hunt, newETag string, err error) {
-	r, err := c.do(ctx, call{method: http.MethodPut, path: path("hunts", string(hunt)), ifMatch: etag, raw: document, out: &h})
+func (c *Client) PutHunt(
+	ctx context.Context, hunt fsm.HuntID, etag string, document []byte,
+) (h *rest.Hunt, newETag string, err error) {
+	r, err := c.do(ctx, call{
+		method: http.MethodPut, path: path("hunts", string(hunt)), ifMatch: etag, raw: document, out: &h,
+	})
 	return h, r.header.Get("ETag"), err
 }
 
@@ -102,7 +106,9 @@ func (c *Client) DeleteHunt(ctx context.Context, hunt fsm.HuntID) error {
 
 // CreateTeam registers a team. If the idempotency key is empty, one is generated. created is false
 // if the key had already created the team.
-func (c *Client) CreateTeam(ctx context.Context, hunt fsm.HuntID, in rest.NewTeam, key string) (t *rest.TeamCreated, created bool, err error) {
+func (c *Client) CreateTeam(
+	ctx context.Context, hunt fsm.HuntID, in rest.NewTeam, key string,
+) (t *rest.TeamCreated, created bool, err error) {
 	r, err := c.do(ctx, call{
 		method: http.MethodPost, path: path("hunts", string(hunt), "teams"),
 		key: orNewKey(key), body: in, safe: true, out: &t,
@@ -116,7 +122,9 @@ func (c *Client) Teams(ctx context.Context, hunt fsm.HuntID, p Page) (out *rest.
 }
 
 // Team returns a team with its progress on each unlocked clue and, if rank is set, its rank.
-func (c *Client) Team(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, rank bool, cons Consistency) (out *rest.Team, err error) {
+func (c *Client) Team(
+	ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, rank bool, cons Consistency,
+) (out *rest.Team, err error) {
 	q := cons.in(url.Values{})
 	if rank {
 		q.Set("rank", "true")
@@ -126,7 +134,9 @@ func (c *Client) Team(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, ran
 
 // PatchTeam updates the fields that are set in in. It is not retried after an unknown outcome,
 // because a retry could overwrite a later change.
-func (c *Client) PatchTeam(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, in rest.TeamPatch) (out *rest.Team, err error) {
+func (c *Client) PatchTeam(
+	ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, in rest.TeamPatch,
+) (out *rest.Team, err error) {
 	_, err = c.do(ctx, call{
 		method: http.MethodPatch, path: path("hunts", string(hunt), "teams", string(team)),
 		body: in, out: &out,
@@ -136,7 +146,9 @@ func (c *Client) PatchTeam(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID
 
 // RotateToken issues a new team token and revokes the old ones. If the idempotency key is empty,
 // one is generated.
-func (c *Client) RotateToken(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, key string) (out *rest.TeamCreated, err error) {
+func (c *Client) RotateToken(
+	ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, key string,
+) (out *rest.TeamCreated, err error) {
 	_, err = c.do(ctx, call{
 		method: http.MethodPost, path: path("hunts", string(hunt), "teams", string(team), "token"),
 		key: orNewKey(key), safe: true, out: &out,
@@ -145,13 +157,17 @@ func (c *Client) RotateToken(ctx context.Context, hunt fsm.HuntID, team fsm.Team
 }
 
 // Clues lists a team's unlocked clues.
-func (c *Client) Clues(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, cons Consistency) (out *rest.Clues, err error) {
+func (c *Client) Clues(
+	ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, cons Consistency,
+) (out *rest.Clues, err error) {
 	return out, c.get(ctx, path("hunts", string(hunt), "teams", string(team), "clues"), cons.in(url.Values{}), &out)
 }
 
 // Submit submits an answer to a clue. If the idempotency key is empty, one is generated; the
 // result includes it.
-func (c *Client) Submit(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, in rest.NewSubmission, key string) (out *rest.Submission, err error) {
+func (c *Client) Submit(
+	ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, in rest.NewSubmission, key string,
+) (out *rest.Submission, err error) {
 	if !utf8.ValidString(in.Answer) { // JSON encoding would alter it
 		return nil, fsm.Errorf(fsm.Invalid, "the answer is not UTF-8; nothing was sent")
 	}
@@ -163,7 +179,9 @@ func (c *Client) Submit(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, i
 }
 
 // Submissions lists a team's history, newest first.
-func (c *Client) Submissions(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, p Page) (out *rest.Submissions, err error) {
+func (c *Client) Submissions(
+	ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, p Page,
+) (out *rest.Submissions, err error) {
 	return out, c.get(ctx, path("hunts", string(hunt), "teams", string(team), "submissions"), p.query(), &out)
 }
 
@@ -193,14 +211,19 @@ func (b Board) in(q url.Values) url.Values {
 }
 
 // Leaderboard returns a page of a hunt's leaderboard.
-func (s Standings) Leaderboard(ctx context.Context, hunt fsm.HuntID, b Board, p Page) (out *rest.Leaderboard, err error) {
+func (s Standings) Leaderboard(
+	ctx context.Context, hunt fsm.HuntID, b Board, p Page,
+) (out *rest.Leaderboard, err error) {
 	return out, s.client.get(ctx, path("hunts", string(hunt), "leaderboard"), b.in(p.query()), &out)
 }
 
 // WholeLeaderboard returns every selected team exactly once. Pages of Leaderboard can miss a team
 // that moves up between them.
-func (s Standings) WholeLeaderboard(ctx context.Context, hunt fsm.HuntID, b Board, cons Consistency) (out *rest.Leaderboard, err error) {
-	return out, s.client.get(ctx, path("hunts", string(hunt), "leaderboard"), b.in(cons.in(url.Values{"paginate": {"false"}})), &out)
+func (s Standings) WholeLeaderboard(
+	ctx context.Context, hunt fsm.HuntID, b Board, cons Consistency,
+) (out *rest.Leaderboard, err error) {
+	return out, s.client.get(ctx, path("hunts", string(hunt), "leaderboard"),
+		b.in(cons.in(url.Values{"paginate": {"false"}})), &out)
 }
 
 // WhoAmI returns the principal that the token authenticates.

@@ -111,10 +111,11 @@ func playTeams(t *testing.T, c *client.Client) {
 	team, created, err := c.CreateTeam(ctx, "maze", rest.NewTeam{ID: "red", Name: "Red"}, "")
 	check(t, "CreateTeam", err == nil && created && team.Token != "", err)
 	var imported []rest.TeamLine
-	err = c.CreateTeams(ctx, "maze", values(rest.NewTeam{ID: "blue", Name: "Blue"}, rest.NewTeam{ID: "RED", Name: "?"}), func(l rest.TeamLine) error {
-		imported = append(imported, l)
-		return nil
-	})
+	err = c.CreateTeams(ctx, "maze", values(rest.NewTeam{ID: "blue", Name: "Blue"}, rest.NewTeam{ID: "RED", Name: "?"}),
+		func(l rest.TeamLine) error {
+			imported = append(imported, l)
+			return nil
+		})
 	check(t, "CreateTeams", len(imported) == 2 && imported[0].Status == "created" && imported[1].Error != nil, err)
 	teams, err := c.Teams(ctx, "maze", client.Page{Size: 1})
 	check(t, "Teams", err == nil && len(teams.Teams) == 1 && teams.NextPageToken != "", err)
@@ -197,7 +198,9 @@ func scripted(t *testing.T, steps ...int) (addr string, requests *atomic.Int64) 
 		case 200:
 			fmt.Fprint(w, `{"role":"admin"}`)
 		default:
-			code := map[int]string{500: "internal", 503: "unavailable", 504: "outcome_unknown", 404: "not_found", 429: "cooldown"}[status]
+			code := map[int]string{
+				500: "internal", 503: "unavailable", 504: "outcome_unknown", 404: "not_found", 429: "cooldown",
+			}[status]
 			w.WriteHeader(status)
 			fmt.Fprintf(w, `{"code":%q,"detail":"no"}`, code)
 		}
@@ -244,7 +247,8 @@ func TestRetries(t *testing.T) {
 			c := dial(t, addr)
 			c.Attempts = 4
 			err := tt.do(c)
-			if (err == nil) != tt.ok || err != nil && fsm.KindOf(err) != tt.kind || tt.is != nil && !errors.Is(err, tt.is) {
+			if (err == nil) != tt.ok || err != nil && fsm.KindOf(err) != tt.kind ||
+				tt.is != nil && !errors.Is(err, tt.is) {
 				t.Errorf("got %v of kind %v", err, fsm.KindOf(err))
 			}
 			if n := requests.Load(); n != tt.requests {
@@ -269,7 +273,8 @@ func TestNextNode(t *testing.T) {
 	}
 	alone := dial(t, deadAddress(t))
 	alone.Attempts = 1
-	if _, err := alone.Admin().CreateToken(context.Background(), rest.NewToken{}); !errors.Is(err, client.ErrUnreachable) || fsm.KindOf(err) != fsm.Unavailable {
+	_, err := alone.Admin().CreateToken(context.Background(), rest.NewToken{})
+	if !errors.Is(err, client.ErrUnreachable) || fsm.KindOf(err) != fsm.Unavailable {
 		t.Errorf("got %v", err)
 	}
 }
@@ -340,12 +345,14 @@ func TestFinalError(t *testing.T) {
 	cl := dial(t, addr, deadAddress(t))
 	cl.Attempts = 4
 	c.Fault = func(string) error { return fsm.Errorf(fsm.Unavailable, "no quorum") }
-	if _, err := cl.Admin().Nodes(t.Context()); fsm.KindOf(err) != fsm.Unavailable || !strings.Contains(err.Error(), "no quorum") {
+	if _, err := cl.Admin().Nodes(t.Context()); fsm.KindOf(err) != fsm.Unavailable ||
+		!strings.Contains(err.Error(), "no quorum") {
 		t.Errorf("got %v", err)
 	}
 	tries := 0
 	c.Fault = func(string) error {
-		if tries++; tries == 1 {
+		tries++
+		if tries == 1 {
 			return fsm.Errorf(fsm.OutcomeUnknown, "lost")
 		}
 		return fsm.Errorf(fsm.Unavailable, "no quorum")
@@ -360,7 +367,9 @@ func TestFinalError(t *testing.T) {
 // does not expose the token.
 func TestNoDowngrade(t *testing.T) {
 	var leaked atomic.Value
-	plain := serve(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { leaked.Store(r.Header.Get("Authorization")) }))
+	plain := serve(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		leaked.Store(r.Header.Get("Authorization"))
+	}))
 	secure := httptest.NewTLSServer(http.RedirectHandler(plain, http.StatusTemporaryRedirect))
 	defer secure.Close()
 	c := dial(t, secure.URL)

@@ -29,7 +29,8 @@ func (c *Client) leader(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID) s
 	}
 	r := &c.routes
 	r.mu.Lock()
-	table, refresh := r.table, time.Since(r.fetched) > routesTTL
+	table := r.table
+	refresh := time.Since(r.fetched) > routesTTL
 	if refresh {
 		r.fetched = time.Now()
 	}
@@ -67,5 +68,6 @@ func (c *Client) Base(address string) string {
 func (r *routes) invalidate() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.table, r.fetched = nil, time.Time{}
+	r.table = nil
+	r.fetched = time.Time{}
 }

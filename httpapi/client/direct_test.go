@@ -32,7 +32,9 @@ func (j *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case j.down.Load():
 		w.Header().Set("Content-Type", "application/problem+json")
 		w.WriteHeader(http.StatusServiceUnavailable)
-		json.NewEncoder(w).Encode(rest.Problem{Code: "unavailable", Title: "unavailable", Status: http.StatusServiceUnavailable})
+		json.NewEncoder(w).Encode(rest.Problem{
+			Code: "unavailable", Title: "unavailable", Status: http.StatusServiceUnavailable,
+		})
 	default:
 		j.submissions.Add(1)
 		json.NewEncoder(w).Encode(rest.Submission{Verdict: "incorrect"})
@@ -61,10 +63,12 @@ func TestDirect(t *testing.T) {
 	c.Direct = true
 	submit := func(team fsm.TeamID, entries, leaders, tables int64) {
 		t.Helper()
-		if _, err := c.Submit(t.Context(), "maze", team, rest.NewSubmission{Clue: "gate", Answer: "x"}, ""); err != nil {
+		_, err := c.Submit(t.Context(), "maze", team, rest.NewSubmission{Clue: "gate", Answer: "x"}, "")
+		if err != nil {
 			t.Fatal(err)
 		}
-		if e, l, n := entry.submissions.Load(), leader.submissions.Load(), entry.tables.Load(); e != entries || l != leaders || n != tables {
+		e, l, n := entry.submissions.Load(), leader.submissions.Load(), entry.tables.Load()
+		if e != entries || l != leaders || n != tables {
 			t.Fatalf("%d at the entry, %d at the leader, %d tables; want %d, %d, %d", e, l, n, entries, leaders, tables)
 		}
 	}
@@ -112,7 +116,8 @@ func TestDirectFrozen(t *testing.T) {
 		f := &freezing{asked: map[string]int{}}
 		c := &client.Client{Addrs: []string{"http://one", "http://two"}, HTTP: &http.Client{Transport: f}, Direct: true}
 		for range 5 {
-			if _, err := c.Submit(t.Context(), "maze", "red", rest.NewSubmission{Clue: "gate", Answer: "x"}, ""); err != nil {
+			_, err := c.Submit(t.Context(), "maze", "red", rest.NewSubmission{Clue: "gate", Answer: "x"}, "")
+			if err != nil {
 				t.Error(err)
 			}
 			time.Sleep(10 * time.Second)

@@ -129,7 +129,8 @@ func (c *Client) do(ctx context.Context, k call) (reply, error) {
 // idempotency key, with which a retry learns the outcome.
 func (k *call) finalError(err error, lost bool) error {
 	kind := fsm.KindOf(err)
-	if err == nil || !lost || k.method == http.MethodGet || kind != fsm.OutcomeUnknown && kind != fsm.Internal && !retryable(err, false) {
+	if err == nil || !lost || k.method == http.MethodGet ||
+		kind != fsm.OutcomeUnknown && kind != fsm.Internal && !retryable(err, false) {
 		return err
 	}
 	if kind != fsm.OutcomeUnknown {
@@ -237,7 +238,8 @@ func redirected(addr, method string, resp *http.Response) error {
 	if to.Scheme != "https" && strings.HasPrefix(addr, "https:") {
 		advice = "the token would be sent there in the clear"
 	}
-	return fsm.Errorf(fsm.Invalid, "%s redirects to %s://%s, so the request was not applied: %s", addr, to.Scheme, to.Host, advice)
+	return fsm.Errorf(fsm.Invalid, "%s redirects to %s://%s, so the request was not applied: %s",
+		addr, to.Scheme, to.Host, advice)
 }
 
 // connected records whether a request got a connection, after which its bytes
@@ -270,7 +272,8 @@ func (c *Client) request(ctx context.Context, addr string, k call, body io.Reade
 	}
 	for name, value := range map[string]string{"token": c.Token, "Idempotency-Key": k.key, "If-Match": k.ifMatch} {
 		if strings.ContainsFunc(value, unicode.IsControl) { // net/http would report this as a transport error
-			return nil, nil, fsm.Errorf(fsm.Invalid, "the %s contains a control character, such as a newline; nothing was sent", name)
+			return nil, nil, fsm.Errorf(fsm.Invalid,
+				"the %s contains a control character, such as a newline; nothing was sent", name)
 		}
 	}
 	h := req.Header
@@ -309,10 +312,14 @@ func problemError(resp *http.Response, body []byte) error {
 		case s == http.StatusTooManyRequests:
 			kind = fsm.RateLimited
 		case s == http.StatusRequestEntityTooLarge:
-			return fsm.Errorf(fsm.TooLarge, "a proxy at %s rejected the request as too large: raise its body limit (nginx: client_max_body_size)", resp.Request.URL.Host)
-		case s == http.StatusServiceUnavailable, (s == http.StatusBadGateway || s >= cdnStatus) && resp.Request.Method == http.MethodGet:
+			return fsm.Errorf(fsm.TooLarge,
+				"a proxy at %s rejected the request as too large: raise its body limit (nginx: client_max_body_size)",
+				resp.Request.URL.Host)
+		case s == http.StatusServiceUnavailable,
+			(s == http.StatusBadGateway || s >= cdnStatus) && resp.Request.Method == http.MethodGet:
 			kind = fsm.Unavailable
-		case s == http.StatusBadGateway, s == http.StatusGatewayTimeout, s >= cdnStatus: // the proxy may have forwarded it
+		case s == http.StatusBadGateway, s == http.StatusGatewayTimeout, s >= cdnStatus:
+			// The proxy may have forwarded it.
 			kind = fsm.OutcomeUnknown
 		}
 		return fsm.Errorf(kind, "unexpected response %s from %s", resp.Status, resp.Request.URL.Host)
@@ -326,7 +333,9 @@ func problemError(resp *http.Response, body []byte) error {
 
 // ProblemError converts the problem in a response or batch line into an *fsm.Error.
 func ProblemError(p *rest.Problem) *fsm.Error {
-	e := &fsm.Error{Kind: fsm.KindByCode(p.Code), Msg: p.Detail, After: time.Duration(p.RetryAfterMS) * time.Millisecond}
+	e := &fsm.Error{
+		Kind: fsm.KindByCode(p.Code), Msg: p.Detail, After: time.Duration(p.RetryAfterMS) * time.Millisecond,
+	}
 	if e.Msg == "" {
 		e.Msg = p.Title
 	}

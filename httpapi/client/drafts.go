@@ -15,7 +15,9 @@ func (c *Client) Drafts() Drafts { return Drafts{c} }
 
 // Validate returns the errors and warnings of a JSON document. An invalid document is not an error.
 func (d Drafts) Validate(ctx context.Context, document []byte) (out *rest.Validation, err error) {
-	_, err = d.client.do(ctx, call{method: http.MethodPost, path: "/v1/hunts:validate", raw: document, safe: true, out: &out})
+	_, err = d.client.do(ctx, call{
+		method: http.MethodPost, path: "/v1/hunts:validate", raw: document, safe: true, out: &out,
+	})
 	return out, err
 }
 

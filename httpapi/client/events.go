@@ -44,14 +44,17 @@ func (e Events) Stream(ctx context.Context, hunt fsm.HuntID, after string, handl
 		var stopped error
 		at := e.client.preferred.Load()
 		err := e.streamEvents(ctx, e.client.addr(at), hunt, after, func(e ServerEvent) bool {
-			after, failures, stopped = e.ID, 0, handle(e)
+			after = e.ID
+			failures = 0
+			stopped = handle(e)
 			return stopped == nil
 		})
 		attempts := max(cmp.Or(e.client.Attempts, DefaultAttempts), len(e.client.Addrs))
 		if stopped != nil || ctx.Err() != nil || failures >= attempts || !retryable(err, true) {
 			return cmp.Or(stopped, ctx.Err(), err)
 		}
-		if e.client.preferred.CompareAndSwap(at, at+1); e.client.Retrying != nil {
+		e.client.preferred.CompareAndSwap(at, at+1)
+		if e.client.Retrying != nil {
 			e.client.Retrying(err)
 		}
 		if !e.client.backoff(ctx, max(failures, 1), err) {
@@ -61,7 +64,9 @@ func (e Events) Stream(ctx context.Context, hunt fsm.HuntID, after string, handl
 }
 
 // streamEvents reads one connection to its end, which is always an error.
-func (e Events) streamEvents(ctx context.Context, addr string, hunt fsm.HuntID, after string, yield func(ServerEvent) bool) error {
+func (e Events) streamEvents(
+	ctx context.Context, addr string, hunt fsm.HuntID, after string, yield func(ServerEvent) bool,
+) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	watchdog := time.AfterFunc(e.client.timeout()+grace, cancel)
@@ -118,7 +123,8 @@ func readEvents(r io.Reader, id string, yield func(ServerEvent) bool) error {
 		case field == "id":
 			e.ID = value
 		case field == "data":
-			if e.Data = append(append(e.Data, value...), '\n'); len(e.Data) > maxEvent {
+			e.Data = append(append(e.Data, value...), '\n')
+			if len(e.Data) > maxEvent {
 				return bufio.ErrTooLong
 			}
 		case len(lines.Bytes()) == 0:
@@ -132,8 +138,13 @@ func readEvents(r io.Reader, id string, yield func(ServerEvent) bool) error {
 }
 
 // SendNotice sends a notice. If the idempotency key is empty, one is generated.
-func (e Events) SendNotice(ctx context.Context, hunt fsm.HuntID, in rest.NewNotice, key string) (out *rest.Notice, err error) {
-	_, err = e.client.do(ctx, call{method: http.MethodPost, path: path("hunts", string(hunt), "notices"), key: orNewKey(key), body: in, safe: true, out: &out})
+func (e Events) SendNotice(
+	ctx context.Context, hunt fsm.HuntID, in rest.NewNotice, key string,
+) (out *rest.Notice, err error) {
+	_, err = e.client.do(ctx, call{
+		method: http.MethodPost, path: path("hunts", string(hunt), "notices"), key: orNewKey(key), body: in,
+		safe: true, out: &out,
+	})
 	return out, err
 }
 
@@ -143,7 +154,9 @@ func (e Events) Notices(ctx context.Context, hunt fsm.HuntID) (out *rest.Notices
 }
 
 // History returns the scores over time of the top teams, limited to division unless it is empty.
-func (s Standings) History(ctx context.Context, hunt fsm.HuntID, division string, top int) (out *rest.History, err error) {
+func (s Standings) History(
+	ctx context.Context, hunt fsm.HuntID, division string, top int,
+) (out *rest.History, err error) {
 	q := url.Values{"top": {strconv.Itoa(top)}}
 	if division != "" {
 		q.Set("division", division)

@@ -20,7 +20,8 @@ func TestEventsFailOver(t *testing.T) {
 			requests = append(requests, name+r.URL.Query().Get("last_event_id"))
 			switch len(requests) {
 			case 1:
-				io.WriteString(w, ":\n\nretry: 5\n\nevent: team\nid: 1\ndata: {}\n\nevent: leaderboard\r\ndata: [1,\r\ndata:2]\r\n\r\nevent: team\nid: 2\ndata: {}\n")
+				io.WriteString(w,
+					":\n\nretry: 5\n\nevent: team\nid: 1\ndata: {}\n\nevent: leaderboard\r\ndata: [1,\r\ndata:2]\r\n\r\nevent: team\nid: 2\ndata: {}\n")
 			case 2:
 				w.WriteHeader(http.StatusServiceUnavailable)
 			case 3:

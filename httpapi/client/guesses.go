@@ -20,10 +20,14 @@ func (c *Client) Guesses() Guesses { return Guesses{c} }
 func (g Guesses) Rejudge(ctx context.Context, hunt fsm.HuntID, in rest.NewRejudge, each func(*rest.Rejudge)) error {
 	for {
 		var step *rest.Rejudge
-		if _, err := g.client.do(ctx, call{method: http.MethodPost, path: path("hunts", string(hunt), "rejudge"), body: in, safe: true, out: &step}); err != nil {
+		_, err := g.client.do(ctx, call{
+			method: http.MethodPost, path: path("hunts", string(hunt), "rejudge"), body: in, safe: true, out: &step,
+		})
+		if err != nil {
 			return err
 		}
-		if each(step); step.Done {
+		each(step)
+		if step.Done {
 			return nil
 		}
 		in.PageToken = step.NextPageToken
@@ -41,9 +45,13 @@ type SubmissionFilter struct {
 
 // Submissions lists the submissions of all teams, newest first. A page may be short, or empty, and
 // still have a NextPageToken.
-func (g Guesses) Submissions(ctx context.Context, hunt fsm.HuntID, f SubmissionFilter, p Page) (out *rest.HuntSubmissions, err error) {
+func (g Guesses) Submissions(
+	ctx context.Context, hunt fsm.HuntID, f SubmissionFilter, p Page,
+) (out *rest.HuntSubmissions, err error) {
 	q := p.query()
-	for name, value := range map[string]string{"clue": string(f.Clue), "team": string(f.Team), "verdict": f.Verdict, "answer": f.Answer} {
+	for name, value := range map[string]string{
+		"clue": string(f.Clue), "team": string(f.Team), "verdict": f.Verdict, "answer": f.Answer,
+	} {
 		if value != "" {
 			q.Set(name, value)
 		}
@@ -56,7 +64,9 @@ func (g Guesses) Submissions(ctx context.Context, hunt fsm.HuntID, f SubmissionF
 
 // WrongAnswers lists the most common wrong answers of a clue, or of all clues if it is empty. The
 // list has one page.
-func (g Guesses) WrongAnswers(ctx context.Context, hunt fsm.HuntID, clue fsm.ClueID, p Page) (out *rest.WrongAnswers, err error) {
+func (g Guesses) WrongAnswers(
+	ctx context.Context, hunt fsm.HuntID, clue fsm.ClueID, p Page,
+) (out *rest.WrongAnswers, err error) {
 	q := p.query()
 	if clue != "" {
 		q.Set("clue", string(clue))

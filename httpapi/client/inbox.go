@@ -20,7 +20,9 @@ type Inbox struct {
 func (c *Client) Inbox(hunt fsm.HuntID) Inbox { return Inbox{c, string(hunt)} }
 
 // Ask sends a team's question to the staff.
-func (x Inbox) Ask(ctx context.Context, team fsm.TeamID, in rest.NewRequest, key string) (out *rest.Request, err error) {
+func (x Inbox) Ask(
+	ctx context.Context, team fsm.TeamID, in rest.NewRequest, key string,
+) (out *rest.Request, err error) {
 	_, err = x.client.do(ctx, call{
 		method: http.MethodPost, path: path("hunts", x.hunt, "teams", string(team), "requests"),
 		key: orNewKey(key), body: in, safe: true, out: &out,
@@ -37,7 +39,8 @@ func (x Inbox) Questions(ctx context.Context, team fsm.TeamID) (out *rest.Reques
 // questions and photos.
 func (x Inbox) List(ctx context.Context, state, kind string, p Page) (out *rest.Inbox, err error) {
 	q := p.query()
-	if q.Set("state", state); kind != "" {
+	q.Set("state", state)
+	if kind != "" {
 		q.Set("kind", kind)
 	}
 	return out, x.client.get(ctx, path("hunts", x.hunt, "inbox"), q, &out)
@@ -80,7 +83,8 @@ func (x Inbox) Reopen(ctx context.Context, item, key string) (*rest.InboxItem, e
 
 func (x Inbox) post(ctx context.Context, item, action string, in any, key string) (out *rest.InboxItem, err error) {
 	_, err = x.client.do(ctx, call{
-		method: http.MethodPost, path: path("hunts", x.hunt, "inbox", item, action), key: key, body: in, safe: true, out: &out,
+		method: http.MethodPost, path: path("hunts", x.hunt, "inbox", item, action), key: key, body: in,
+		safe: true, out: &out,
 	})
 	return out, err
 }

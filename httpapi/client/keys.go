@@ -16,6 +16,8 @@ func (a Admin) Keys(ctx context.Context) (out *rest.Keys, err error) {
 // RotateKeys starts a rotation of the CA and the cluster key; follow it with Keys. It is not
 // retried after an unknown outcome, because that could start a second rotation.
 func (a Admin) RotateKeys(ctx context.Context, in rest.NewRotation) (out *rest.Rotation, err error) {
-	_, err = a.client.do(ctx, call{method: http.MethodPost, path: path("cluster", "keys", "rotate"), body: in, out: &out})
+	_, err = a.client.do(ctx, call{
+		method: http.MethodPost, path: path("cluster", "keys", "rotate"), body: in, out: &out,
+	})
 	return out, err
 }

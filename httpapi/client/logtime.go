@@ -10,7 +10,9 @@ import (
 
 // Time compares a hunt's time with the server's clock.
 func (d Data) Time(ctx context.Context, hunt fsm.HuntID) (t *rest.HuntTime, err error) {
-	_, err = d.client.do(ctx, call{method: http.MethodGet, path: path("hunts", string(hunt), "time"), safe: true, out: &t})
+	_, err = d.client.do(ctx, call{
+		method: http.MethodGet, path: path("hunts", string(hunt), "time"), safe: true, out: &t,
+	})
 	return t, err
 }
 

@@ -29,9 +29,14 @@ func mediaPath(hunt fsm.HuntID, id string) string { return path("hunts", string(
 
 // Upload stores a file of a hunt. With a team's token, or if team is set, the file is a photo of
 // that team. A retry reads the content again.
-func (m Media) Upload(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, content io.ReaderAt, size int64) (*rest.Media, error) {
+func (m Media) Upload(
+	ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, content io.ReaderAt, size int64,
+) (*rest.Media, error) {
 	var out rest.Media
-	k := call{method: http.MethodPost, path: path("hunts", string(hunt), "media"), file: io.NewSectionReader(content, 0, size), safe: true, out: &out}
+	k := call{
+		method: http.MethodPost, path: path("hunts", string(hunt), "media"),
+		file: io.NewSectionReader(content, 0, size), safe: true, out: &out,
+	}
 	if team != "" {
 		k.query = url.Values{"team": {string(team)}}
 	}
@@ -54,7 +59,9 @@ func (m Media) Has(ctx context.Context, hunt fsm.HuntID, id string) (bool, error
 // where it stopped. After an error, w may have received part of the file, or wrong bytes.
 func (m Media) Download(ctx context.Context, hunt fsm.HuntID, id string, w io.Writer) error {
 	sum := sha256.New()
-	_, err := m.client.do(ctx, call{method: http.MethodGet, path: mediaPath(hunt, id), safe: true, download: &download{w: io.MultiWriter(w, sum)}})
+	_, err := m.client.do(ctx, call{
+		method: http.MethodGet, path: mediaPath(hunt, id), safe: true, download: &download{w: io.MultiWriter(w, sum)},
+	})
 	if got := hex.EncodeToString(sum.Sum(nil)); err == nil && got != id {
 		return fmt.Errorf("client: the downloaded file has the SHA-256 %s, not %s", got, id)
 	}

@@ -76,7 +76,9 @@ func (c *Client) statusOf(ctx context.Context, addr string) (*Status, error) {
 	defer cancel()
 	get := func(route string, out any) error {
 		for n := 1; ; n++ {
-			_, err := c.once(ctx, addr, call{method: http.MethodGet, path: route, query: Page{Consistency: Stale}.query(), out: out})
+			_, err := c.once(ctx, addr, call{
+				method: http.MethodGet, path: route, query: Page{Consistency: Stale}.query(), out: out,
+			})
 			if err == nil || !retryable(err, true) || !c.backoff(retry, n, err) {
 				return err
 			}

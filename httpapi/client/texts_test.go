@@ -34,7 +34,9 @@ func TestTextsThatCannotBeSent(t *testing.T) {
 		},
 		"an answer in Latin-1, in a batch": func() error {
 			lines := []rest.BatchLine{{Key: "k", Team: "t", Clue: "c", Answer: "caf\xe9"}}
-			return c.SubmitBatch(ctx, "h", slices.Values(lines), func(rest.BatchResult) error { return errors.New("answered") })
+			return c.SubmitBatch(ctx, "h", slices.Values(lines), func(rest.BatchResult) error {
+				return errors.New("answered")
+			})
 		},
 	} {
 		if err := send(); fsm.KindOf(err) != fsm.Invalid {

@@ -36,7 +36,8 @@ func dialTLS(conf *tls.Config, addrs []string) func(ctx context.Context, network
 		hosts[i] = u.Hostname()
 	}
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
-		d := tls.Dialer{NetDialer: &net.Dialer{Timeout: 2 * dialTimeout}, Config: conf.Clone()} // the timeout includes the handshake
+		// The timeout includes the handshake.
+		d := tls.Dialer{NetDialer: &net.Dialer{Timeout: 2 * dialTimeout}, Config: conf.Clone()}
 		host, _, _ := net.SplitHostPort(addr)
 		if isIP(host) && !slices.Contains(hosts, host) && !isIP(hosts[0]) {
 			d.Config.ServerName = hosts[0]

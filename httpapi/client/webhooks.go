@@ -9,8 +9,13 @@ import (
 )
 
 // AddWebhook subscribes a URL to a hunt's events. If the idempotency key is empty, one is generated.
-func (e Events) AddWebhook(ctx context.Context, hunt fsm.HuntID, in rest.NewWebhook, key string) (out *rest.Webhook, err error) {
-	_, err = e.client.do(ctx, call{method: http.MethodPost, path: path("hunts", string(hunt), "webhooks"), key: orNewKey(key), body: in, safe: true, out: &out})
+func (e Events) AddWebhook(
+	ctx context.Context, hunt fsm.HuntID, in rest.NewWebhook, key string,
+) (out *rest.Webhook, err error) {
+	_, err = e.client.do(ctx, call{
+		method: http.MethodPost, path: path("hunts", string(hunt), "webhooks"), key: orNewKey(key), body: in,
+		safe: true, out: &out,
+	})
 	return out, err
 }
 

@@ -37,16 +37,20 @@ func optional[T any](t *rapid.T, g *rapid.Generator[T], name string) *T {
 	return nil
 }
 
-var times = rapid.Map(rapid.Int64Range(-62167219200_000000, 253402300799_999999), func(n int64) fsm.Time { return fsm.Time(n) })
+var times = rapid.Map(rapid.Int64Range(-62167219200_000000, 253402300799_999999),
+	func(n int64) fsm.Time { return fsm.Time(n) })
 
-var positions = rapid.Map(rapid.Float64Range(-90, 90), func(f float64) Position { return Position{Lat: f, Lon: 2 * f, AccuracyM: f + 90} })
+var positions = rapid.Map(rapid.Float64Range(-90, 90), func(f float64) Position {
+	return Position{Lat: f, Lon: 2 * f, AccuracyM: f + 90}
+})
 
 func TestAppendSubmission(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := Submission{
 			Submission: nasty.Draw(t, "submission"), Key: nasty.Draw(t, "key"), Verdict: nasty.Draw(t, "verdict"),
-			Clue: fsm.ClueID(nasty.Draw(t, "clue")), At: times.Draw(t, "at"), HuntVersion: rapid.Uint64().Draw(t, "version"),
-			Points: rapid.Int64().Draw(t, "points"), Score: rapid.Int64().Draw(t, "score"),
+			Clue: fsm.ClueID(nasty.Draw(t, "clue")), At: times.Draw(t, "at"),
+			HuntVersion: rapid.Uint64().Draw(t, "version"),
+			Points:      rapid.Int64().Draw(t, "points"), Score: rapid.Int64().Draw(t, "score"),
 			Solves: rapid.Uint32().Draw(t, "solves"), Attempts: rapid.Uint32().Draw(t, "attempts"),
 			AttemptsLeft: optional(t, rapid.Uint32(), "left"), NextAttemptAt: optional(t, times, "next"),
 			Reply: nasty.Draw(t, "reply"), Unlocked: []fsm.ClueID{},
@@ -82,7 +86,11 @@ func TestBatchResultRoundTrip(t *testing.T) {
 	for _, want := range []BatchResult{
 		{LineKey: "k", Error: &Problem{Type: "t", Title: "T", Status: 404, Code: "not_found", Detail: "d"}},
 		{LineKey: "", Error: &Problem{Type: "t", Title: "T", Status: 400, Code: "invalid"}},
-		{LineKey: "k", Submission: &Submission{Submission: "7", Key: "k", Verdict: "correct", AttemptsLeft: &left, Unlocked: []fsm.ClueID{"a"}}},
+		{
+			LineKey: "k", Submission: &Submission{
+				Submission: "7", Key: "k", Verdict: "correct", AttemptsLeft: &left, Unlocked: []fsm.ClueID{"a"},
+			},
+		},
 	} {
 		b, err := json.Marshal(want)
 		if err != nil {

@@ -12,7 +12,8 @@ import (
 // Beginnings of the details of problems for which the command line has its own advice.
 const (
 	DetailStarting       = "this node is starting: "
-	DetailAdminElsewhere = "this node serves the administration of the cluster only at its --admin address; use that address"
+	DetailAdminElsewhere = "this node serves the administration of the cluster only at its --admin address; " +
+		"use that address"
 )
 
 // Problem is an RFC 9457 problem+json body.

@@ -68,7 +68,8 @@ func (c Config) ValidateBackups() error {
 		return errors.New("--backup-to must be outside the data directory, or the backups are lost with it")
 	}
 	if !controller.ValidBackupText(to) {
-		return fmt.Errorf("--backup-to must be at most %d bytes of UTF-8, without control characters", controller.MaxBackupText)
+		return fmt.Errorf("--backup-to must be at most %d bytes of UTF-8, without control characters",
+			controller.MaxBackupText)
 	}
 	return nil
 }

@@ -14,8 +14,10 @@ import (
 
 // Exit codes of a node.
 const (
-	exitFatal     = 70 // a node had an unrecoverable error, such as a failed fsync (EX_SOFTWARE)
-	exitPermanent = 78 // a node must not be restarted: a copy of it is running, its directory is another cluster's or partly restored, or the cluster rejects it (EX_CONFIG)
+	exitFatal = 70 // a node had an unrecoverable error, such as a failed fsync (EX_SOFTWARE)
+	// exitPermanent (EX_CONFIG) means that a node must not be restarted: a copy of it is running, its directory is
+	// another cluster's or partly restored, or the cluster rejects it.
+	exitPermanent = 78
 )
 
 // ExitCode returns the exit code for an error of Run, or 0 if the error has none of its own.

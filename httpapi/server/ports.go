@@ -53,8 +53,12 @@ type ports struct {
 
 // openPorts serves all configured ports. The caller must close them.
 func openPorts(conf Config, registry *prometheus.Registry, log *logger, fail context.CancelCauseFunc) (*ports, error) {
-	p := &ports{conf: conf, log: log.Logger, fail: fail, startup: new(httpapi.Startup), store: certs.NewStore(registry, log.Logger)}
-	p.client, p.admin = httpapi.NewSwitch(conf.Site.StripPrefix(p.startup)), httpapi.NewSwitch(p.startup)
+	p := &ports{
+		conf: conf, log: log.Logger, fail: fail, startup: new(httpapi.Startup),
+		store: certs.NewStore(registry, log.Logger),
+	}
+	p.client = httpapi.NewSwitch(conf.Site.StripPrefix(p.startup))
+	p.admin = httpapi.NewSwitch(p.startup)
 	p.conns = httpapi.NewConns(registry, connectionLimit(conf.Connections))
 	for _, open := range []func() error{
 		p.loadCertificate, p.openClient, p.openAdmin, p.openRedirect,
@@ -73,7 +77,8 @@ func (p *ports) openClient() error {
 	if err != nil {
 		return err
 	}
-	if p.clientAddr = l.Addr(); p.conf.TLS.Enabled() {
+	p.clientAddr = l.Addr()
+	if p.conf.TLS.Enabled() {
 		p.plain = plainHandler(p.conf.Site, l.Addr(), p.client)
 		l = httpapi.ListenTLS(l, p.store.GetCertificate, p.plain)
 	}
@@ -125,7 +130,9 @@ func (p *ports) openMonitoring(recent *debug.Log, metrics http.Handler) error {
 		}
 		p.debugAddr = l.Addr().String()
 		// No write timeout: a profile can take minutes.
-		p.serve(l, &http.Server{Handler: debug.Handler(recent, metrics), ReadHeaderTimeout: time.Second, IdleTimeout: time.Minute}, limitConns(maxMetricsConns))
+		p.serve(l, &http.Server{
+			Handler: debug.Handler(recent, metrics), ReadHeaderTimeout: time.Second, IdleTimeout: time.Minute,
+		}, limitConns(maxMetricsConns))
 	}
 	return nil
 }
@@ -147,8 +154,11 @@ func (p *ports) serve(l net.Listener, s *http.Server, conns *httpapi.Conns) *htt
 
 // apiConfig completes api with the settings that concern the ports.
 func (p *ports) apiConfig(api httpapi.Config) httpapi.Config {
-	api.Version, api.Site, api.Templates = p.conf.Version, p.conf.Site, p.conf.Templates
-	api.HideMetrics, api.SeparateAdmin = p.conf.Metrics != "", p.conf.Admin != ""
+	api.Version = p.conf.Version
+	api.Site = p.conf.Site
+	api.Templates = p.conf.Templates
+	api.HideMetrics = p.conf.Metrics != ""
+	api.SeparateAdmin = p.conf.Admin != ""
 	// Event streams leave room for other requests, and those leave room for new connections.
 	connections := connectionLimit(p.conf.Connections)
 	api.MaxEventStreams = max(1, connections*3/4)

@@ -63,5 +63,8 @@ func (p *process) reload(conf Config) {
 }
 
 func (c Config) limits() httpapi.Limits {
-	return httpapi.Limits{Team: c.TeamRate, Staff: c.StaffRate, Address: c.AddressRate, Register: c.RegisterRate, Join: c.JoinRate, Proxies: c.Proxies}
+	return httpapi.Limits{
+		Team: c.TeamRate, Staff: c.StaffRate, Address: c.AddressRate, Register: c.RegisterRate, Join: c.JoinRate,
+		Proxies: c.Proxies,
+	}
 }

@@ -51,7 +51,8 @@ func RecoverController(ctx context.Context, data DataDir, accept bool) (*Control
 	}
 	out := &ControllerCopy{
 		Cluster: c.Cluster, Node: string(c.Node), Index: c.Index, Term: c.Term,
-		Members: c.Members, Partitions: c.Partitions, Hunts: c.Hunts, Interrupted: c.Incomplete && !accept, Saved: c.Saved, Done: accept,
+		Members: c.Members, Partitions: c.Partitions, Hunts: c.Hunts, Interrupted: c.Incomplete && !accept,
+		Saved: c.Saved, Done: accept,
 	}
 	for _, v := range c.Voters {
 		state := "unreachable"
@@ -61,7 +62,9 @@ func RecoverController(ctx context.Context, data DataDir, accept bool) (*Control
 		case v.Reachable:
 			state = "reachable"
 		}
-		out.Voters = append(out.Voters, ControllerVoter{Node: string(v.Node), Name: v.Name, Address: v.Address, State: state})
+		out.Voters = append(out.Voters, ControllerVoter{
+			Node: string(v.Node), Name: v.Name, Address: v.Address, State: state,
+		})
 	}
 	return out, nil
 }

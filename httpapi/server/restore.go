@@ -26,15 +26,20 @@ func BackupSource(archive io.Reader, identityFiles []string) (restore.Source, er
 
 // Restore restores a backup into a data directory. It sets the target's directory and time. As in
 // a node, an I/O error exits the process.
-func Restore(ctx context.Context, s restore.Source, data DataDir, t restore.Target, stderr io.Writer) (*restore.Result, error) {
+func Restore(
+	ctx context.Context, s restore.Source, data DataDir, t restore.Target, stderr io.Writer,
+) (*restore.Result, error) {
 	keys, err := store.ReadKeyFile(data.KeyFile, data.Path)
 	if err != nil {
 		return nil, err
 	}
-	t.Path, t.Now = data.Path, time.Now()
-	t.Store = store.Options{Keys: keys, HungAfter: restoreHungAfter, SnapshotsOf: cluster.SnapshotsOf, OnFatal: func(err error) {
-		fmt.Fprintf(stderr, "cairn: the restore did not finish, and can be repeated: %v\n", err)
-		os.Exit(exitFatal)
-	}}
+	t.Path = data.Path
+	t.Now = time.Now()
+	t.Store = store.Options{
+		Keys: keys, HungAfter: restoreHungAfter, SnapshotsOf: cluster.SnapshotsOf, OnFatal: func(err error) {
+			fmt.Fprintf(stderr, "cairn: the restore did not finish, and can be repeated: %v\n", err)
+			os.Exit(exitFatal)
+		},
+	}
 	return restore.Restore(ctx, s, t)
 }

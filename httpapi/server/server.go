@@ -73,7 +73,8 @@ func Run(ctx context.Context, conf Config, observer Observer) error {
 
 // serve runs the node once. It returns errRestart if the node must be reopened.
 func (p *process) serve(parent context.Context, conf Config) error {
-	log, fatal := p.log.Logger, p.log.fatal
+	log := p.log.Logger
+	fatal := p.log.fatal
 	ctx, fail := context.WithCancelCause(parent)
 	defer fail(nil)
 	registry := prometheus.NewRegistry()
@@ -95,7 +96,9 @@ func (p *process) serve(parent context.Context, conf Config) error {
 	}
 	nodeConf := p.nodeConfig(conf, dir, web.clientAddr, peers)
 	nodeConf.Waiting = func(reason string) { web.startup.SetReason(reason); p.notify("STATUS=" + reason) }
-	nodeConf.Logger, nodeConf.Fatal, nodeConf.Events = log, fatal, metrics.Events
+	nodeConf.Logger = log
+	nodeConf.Fatal = fatal
+	nodeConf.Events = metrics.Events
 	tracer, stopTraces, err := startTracing(conf, nodeConf.Advertise, log)
 	if err != nil {
 		return err
@@ -107,7 +110,8 @@ func (p *process) serve(parent context.Context, conf Config) error {
 	var service *game.Service
 	nodeConf.Attach = func(e engine.Engine) engine.Hooks {
 		service = game.New(e, game.Config{
-			Logger: log, Rejected: nodeConf.Events.Rejected, PhotoQuota: int64(conf.PhotoQuota) << 30, WebhookNetworks: conf.WebhookNetworks,
+			Logger: log, Rejected: nodeConf.Events.Rejected, PhotoQuota: int64(conf.PhotoQuota) << 30,
+			WebhookNetworks: conf.WebhookNetworks,
 		})
 		return service.Hooks()
 	}
@@ -131,7 +135,10 @@ func (p *process) serve(parent context.Context, conf Config) error {
 		return err
 	}
 	defer stopRenewal() // before the node closes
-	api := httpapi.Config{Cluster: httpapi.Node{Node: node, Service: service}, Logger: log, Registry: registry, Rejected: metrics.Events.Rejected, Tracer: tracer}
+	api := httpapi.Config{
+		Cluster: httpapi.Node{Node: node, Service: service}, Logger: log, Registry: registry,
+		Rejected: metrics.Events.Rejected, Tracer: tracer,
+	}
 	if err := p.publish(node, web, api, peers.Addr()); err != nil {
 		return err
 	}
@@ -155,7 +162,8 @@ func (p *process) publish(node *cluster.Node, web *ports, conf httpapi.Config, p
 	api := p.newAPI(web.apiConfig(conf))
 	web.client.Set(api)
 	web.admin.Set(api.Admin)
-	p.log.Info("serving", "cluster", node.Cluster(), "node", node.ID(), "name", node.Name(), "http", web.clientAddr.String(), "peers", peers.String())
+	p.log.Info("serving", "cluster", node.Cluster(), "node", node.ID(), "name", node.Name(),
+		"http", web.clientAddr.String(), "peers", peers.String())
 	if err := p.observer.Ready(web.clientAddr.String(), peers.String(), web.debugAddr); err != nil {
 		return err
 	}
@@ -194,13 +202,16 @@ func (p *process) nodeConfig(conf Config, dir *store.Dir, web net.Addr, peers ne
 		Objects: p.stores.objects, Backups: p.stores.backups, Stores: p.stores.all,
 		Join: conf.Join, JoinToken: conf.JoinToken, ExpectCluster: conf.ExpectCluster,
 		Secret: conf.Secret, BootstrapExpect: conf.BootstrapExpect, InitialAdminToken: conf.InitialAdminToken,
-		Partitions: conf.Partitions, MaxPartitions: conf.MaxPartitions, NodeTimeout: conf.NodeTimeout, ReassignAfter: conf.ReassignAfter,
+		Partitions: conf.Partitions, MaxPartitions: conf.MaxPartitions, NodeTimeout: conf.NodeTimeout,
+		ReassignAfter: conf.ReassignAfter,
 	}
 }
 
 // ValidateBootstrap checks the fields with which identical nodes form a cluster.
 func ValidateBootstrap(c Config) error {
-	return cluster.Config{Join: c.Join, Secret: c.Secret, BootstrapExpect: c.BootstrapExpect, InitialAdminToken: c.InitialAdminToken}.ValidateBootstrap()
+	return cluster.Config{
+		Join: c.Join, Secret: c.Secret, BootstrapExpect: c.BootstrapExpect, InitialAdminToken: c.InitialAdminToken,
+	}.ValidateBootstrap()
 }
 
 // startTracing returns the tracer provider and a function that stops it. The provider is nil if

@@ -56,13 +56,17 @@ func (t TLS) Validate() error {
 	}
 	for _, name := range t.ACME.Domains {
 		if !domainName.MatchString(name) {
-			return fmt.Errorf("--acme-domain %q must be a DNS name in lower-case ASCII, such as hunt.example.org, without a scheme, port or wildcard", name)
+			return fmt.Errorf(
+				"--acme-domain %q must be a DNS name in lower-case ASCII, such as hunt.example.org, without a "+
+					"scheme, port or wildcard", name,
+			)
 		}
 	}
 	if u, err := url.Parse(t.ACME.Directory); err != nil || u.Scheme != "https" || u.Host == "" {
 		return fmt.Errorf("--acme-directory %q must be an https:// URL", t.ACME.Directory)
 	}
-	if addr, err := mail.ParseAddress(t.ACME.Email); t.ACME.Email != "" && (err != nil || addr.Address != t.ACME.Email) {
+	addr, err := mail.ParseAddress(t.ACME.Email)
+	if t.ACME.Email != "" && (err != nil || addr.Address != t.ACME.Email) {
 		return fmt.Errorf("--acme-email %q is not an email address", t.ACME.Email)
 	}
 	return nil
@@ -122,8 +126,10 @@ func (p *ports) renewCertificate(node *cluster.Node, disk certs.Disk) (stop func
 type httpLog struct{ *slog.Logger }
 
 func (l httpLog) Write(b []byte) (int, error) {
-	level, message := slog.LevelWarn, strings.TrimSpace(string(b))
-	if strings.HasPrefix(message, "http: TLS handshake error") || strings.HasPrefix(message, "http2: ") && !strings.Contains(message, "panic") {
+	level := slog.LevelWarn
+	message := strings.TrimSpace(string(b))
+	if strings.HasPrefix(message, "http: TLS handshake error") ||
+		strings.HasPrefix(message, "http2: ") && !strings.Contains(message, "panic") {
 		level = slog.LevelDebug
 	}
 	l.Log(context.Background(), level, message)

@@ -49,10 +49,12 @@ func firstLoad(t *testing.T, s *Site, coding string) int {
 // TestBuild checks what the server and the service worker assume of Vite's output.
 func TestBuild(t *testing.T) {
 	s := builtSite(t)
-	listed := slices.Concat(s.assets(Player, true), s.assets(Board, true), s.assets(Home, true), s.assets(Admin, true), s.assets(Docs, true))
+	listed := slices.Concat(s.assets(Player, true), s.assets(Board, true), s.assets(Home, true), s.assets(Admin, true),
+		s.assets(Docs, true))
 	files, _ := fs.Glob(s.files, "assets/*")
 	for _, name := range files {
-		if ext := path.Ext(name); ext != ".br" && ext != ".gz" && (mediaTypes[ext] == "" || !slices.Contains(listed, name)) {
+		ext := path.Ext(name)
+		if ext != ".br" && ext != ".gz" && (mediaTypes[ext] == "" || !slices.Contains(listed, name)) {
 			t.Errorf("%s has an unknown type, or no page lists it for offline use", name)
 		}
 	}

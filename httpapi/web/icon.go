@@ -71,7 +71,8 @@ func icon(size int, fraction float64) func() []byte {
 // distance approximates the distance from the stone's edge to first order. It is negative inside.
 func (s stone) distance(x, y float64) float64 {
 	sin, cos := math.Sincos(s.tilt)
-	u, v := ((x-s.x)*cos+(y-s.y)*sin)/s.rx, ((y-s.y)*cos-(x-s.x)*sin)/s.ry
+	u := ((x-s.x)*cos + (y-s.y)*sin) / s.rx
+	v := ((y-s.y)*cos - (x-s.x)*sin) / s.ry
 	r := math.Hypot(u, v)
 	if r == 0 {
 		return -s.ry

@@ -58,18 +58,24 @@ const defaultTileOrigin = "https://tile.openstreetmap.org"
 
 // setPolicies sets the security headers of a page.
 func setPolicies(h http.Header, entry Entry, tileOrigin string) {
-	sources, camera, geolocation := "img-src 'self'", "()", "()"
+	sources := "img-src 'self'"
+	camera := "()"
+	geolocation := "()"
 	switch entry {
 	case Docs:
 		sources = "img-src 'self' data:" // the viewer's icons
 	case Admin:
 		// Uploads are previewed from blob: URLs, and a pin can be placed at the organizer's position.
-		sources = strings.TrimSpace("media-src 'self' blob:; img-src 'self' blob: data: " + defaultTileOrigin + " " + tileOrigin)
+		sources = strings.TrimSpace("media-src 'self' blob:; img-src 'self' blob: data: " + defaultTileOrigin +
+			" " + tileOrigin)
 		geolocation = "(self)"
 	case Player:
 		// Photos are previewed from blob: URLs, and the QR decoder starts its worker from one.
-		sources = strings.TrimSpace("worker-src 'self' blob:; media-src 'self' blob:; img-src 'self' blob: data: " + tileOrigin)
-		camera, geolocation = "(self)", "(self)"
+		sources = strings.TrimSpace(
+			"worker-src 'self' blob:; media-src 'self' blob:; img-src 'self' blob: data: " + tileOrigin,
+		)
+		camera = "(self)"
+		geolocation = "(self)"
 	}
 	h.Set("Content-Security-Policy", basePolicy+sources)
 	h.Set("Permissions-Policy", "camera="+camera+", geolocation="+geolocation+", microphone=(), payment=(), usb=()")
@@ -126,7 +132,8 @@ func (s *Site) ServePage(w http.ResponseWriter, r *http.Request, entry Entry, hu
 	data := struct{ Title, Prefix, Hunt, Tiles, Assets string }{Title: hunt.name(), Prefix: s.prefix, Hunt: hunt.ID}
 	switch entry {
 	case Player:
-		data.Tiles, data.Assets = hunt.tileOrigin(), strings.Join(s.assets(entry, true), " ")
+		data.Tiles = hunt.tileOrigin()
+		data.Assets = strings.Join(s.assets(entry, true), " ")
 	case Admin:
 		data.Tiles = hunt.tileOrigin()
 	}
@@ -146,7 +153,10 @@ func (s *Site) ServeManifest(w http.ResponseWriter, r *http.Request, hunt Hunt) 
 	var icons []object
 	for _, size := range []string{"192", "512"} {
 		for _, purpose := range []string{"any", "maskable"} {
-			icons = append(icons, object{"src": s.prefix + "/icons/" + size + ".png", "sizes": size + "x" + size, "type": "image/png", "purpose": purpose})
+			icons = append(icons, object{
+				"src": s.prefix + "/icons/" + size + ".png", "sizes": size + "x" + size, "type": "image/png",
+				"purpose": purpose,
+			})
 		}
 	}
 	app := s.prefix + "/h/" + hunt.ID

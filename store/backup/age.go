@@ -31,7 +31,9 @@ func ParseRecipients(keys []string) ([]Recipient, error) {
 	for i, key := range keys {
 		parsed, err := age.ParseRecipients(strings.NewReader(key))
 		if err != nil || len(parsed) != 1 {
-			return nil, fmt.Errorf("recipient %d is not an age public key: use the age1... value that age-keygen prints", i+1)
+			return nil, fmt.Errorf(
+				"recipient %d is not an age public key: use the age1... value that age-keygen prints", i+1,
+			)
 		}
 		recipients = append(recipients, parsed[0])
 	}
@@ -62,7 +64,8 @@ func ReadIdentities(paths []string) ([]Identity, error) {
 // decrypt replaces the input by its plaintext, if it is encrypted.
 func (r *Reader) decrypt(identities []Identity) error {
 	start, _ := r.in.Peek(len(agePrefix)) // the next read reports a short input
-	if r.Encrypted = string(start) == agePrefix; !r.Encrypted {
+	r.Encrypted = string(start) == agePrefix
+	if !r.Encrypted {
 		return nil
 	}
 	if len(identities) == 0 {

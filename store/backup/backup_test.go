@@ -34,7 +34,9 @@ type part struct {
 }
 
 func file(content string) part {
-	return part{Section: Section{Kind: File, Hash: sha256.Sum256([]byte(content)), Size: int64(len(content))}, content: content}
+	return part{
+		Section: Section{Kind: File, Hash: sha256.Sum256([]byte(content)), Size: int64(len(content))}, content: content,
+	}
 }
 
 func sample(snapshot string) []part {
@@ -125,7 +127,8 @@ func TestRoundTrip(t *testing.T) {
 			}
 			r, err := NewReader(bytes.NewReader(archive), with...)
 			must(t, err)
-			if r.Manifest != manifest || r.Encrypted != (to != nil) || bytes.Contains(archive, []byte("secrets")) == r.Encrypted {
+			if r.Manifest != manifest || r.Encrypted != (to != nil) ||
+				bytes.Contains(archive, []byte("secrets")) == r.Encrypted {
 				t.Errorf("manifest %+v, encrypted %v", r.Manifest, r.Encrypted)
 			}
 			for _, p := range parts { // without reading their content
@@ -141,7 +144,8 @@ func TestEveryChangeIsDetected(t *testing.T) {
 	eachMode(t, func(t *testing.T, to []Recipient, with []Identity) {
 		archive := encode(t, sample("snapshot"), to...)
 		rejected := func(what string, at int, b []byte) {
-			if _, err := decode(bytes.NewReader(b), with...); !errors.Is(err, ErrCorrupt) && !errors.Is(err, ErrEncrypted) {
+			_, err := decode(bytes.NewReader(b), with...)
+			if !errors.Is(err, ErrCorrupt) && !errors.Is(err, ErrEncrypted) {
 				t.Fatalf("%s at byte %d: %v", what, at, err)
 			}
 		}
@@ -198,7 +202,8 @@ func TestIOErrorsAreReportedAsSuch(t *testing.T) {
 	r.Close()
 	w, err := NewWriter(closed, manifest)
 	must(t, err)
-	if err := w.Add(Section{Kind: Controller}, part{content: strings.Repeat("x", maxPayload)}.write); err != io.ErrClosedPipe {
+	if err := w.Add(Section{Kind: Controller},
+		part{content: strings.Repeat("x", maxPayload)}.write); err != io.ErrClosedPipe {
 		t.Errorf("write error: %v", err)
 	}
 }

@@ -131,13 +131,17 @@ func (s Section) encode() []byte {
 
 func decodeSection(b []byte) (s Section, err error) {
 	if len(b) > 0 {
-		s.Kind, b = Kind(b[0]), b[1:]
+		s.Kind = Kind(b[0])
+		b = b[1:]
 	}
 	switch {
 	case s.Kind == Partition && len(b) == 6:
-		s.Partition, s.FirstSlot, s.LastSlot = binary.BigEndian.Uint16(b), binary.BigEndian.Uint16(b[2:]), binary.BigEndian.Uint16(b[4:])
+		s.Partition = binary.BigEndian.Uint16(b)
+		s.FirstSlot = binary.BigEndian.Uint16(b[2:])
+		s.LastSlot = binary.BigEndian.Uint16(b[4:])
 	case (s.Kind == File || s.Kind == MissingFile) && len(b) == sha256.Size+8:
-		s.Hash, s.Size = [sha256.Size]byte(b), int64(binary.BigEndian.Uint64(b[sha256.Size:]))
+		s.Hash = [sha256.Size]byte(b)
+		s.Size = int64(binary.BigEndian.Uint64(b[sha256.Size:]))
 	case (s.Kind == Controller || s.Kind == Secrets) && len(b) == 0:
 	default:
 		return s, fmt.Errorf("the description of %v is malformed", s)

@@ -48,7 +48,9 @@ func (s *sourceReader) Read(p []byte) (int, error) {
 // ErrCorrupt for an invalid archive, and the source's error if that fails. It returns ErrEncrypted
 // if no identity fits.
 func NewReader(source io.Reader, identities ...Identity) (*Reader, error) {
-	r := &Reader{source: &sourceReader{r: source}, buf: make([]byte, frameHeader+maxPayload+crc32.Size), sectionErr: io.EOF}
+	r := &Reader{
+		source: &sourceReader{r: source}, buf: make([]byte, frameHeader+maxPayload+crc32.Size), sectionErr: io.EOF,
+	}
 	r.in = bufio.NewReaderSize(r.source, 64<<10)
 	if err := r.decrypt(identities); err != nil {
 		return nil, err
@@ -160,7 +162,8 @@ func (r *Reader) frame(types ...byte) (typ byte, payload []byte, err error) {
 	if err := r.read(r.buf[:frameHeader]); err != nil {
 		return 0, nil, err
 	}
-	typ, length := r.buf[0], binary.BigEndian.Uint32(r.buf[1:])
+	typ = r.buf[0]
+	length := binary.BigEndian.Uint32(r.buf[1:])
 	hasPayload := typ == frameManifest || typ == frameSection || typ == frameData
 	if !slices.Contains(types, typ) || length > maxPayload || hasPayload != (length > 0) {
 		return 0, nil, r.fail(fmt.Errorf("the frame at byte %d has an invalid type or length", at))
@@ -169,7 +172,8 @@ func (r *Reader) frame(types ...byte) (typ byte, payload []byte, err error) {
 	if err := r.read(r.buf[frameHeader : end+crc32.Size]); err != nil {
 		return 0, nil, err
 	}
-	if r.crc = crc32.Update(r.crc, castagnoli, r.buf[:end]); r.crc != binary.BigEndian.Uint32(r.buf[end:]) {
+	r.crc = crc32.Update(r.crc, castagnoli, r.buf[:end])
+	if r.crc != binary.BigEndian.Uint32(r.buf[end:]) {
 		return 0, nil, r.fail(fmt.Errorf("the frame at byte %d fails its checksum", at))
 	}
 	return typ, r.buf[frameHeader:end], nil

@@ -26,7 +26,9 @@ func (v *validator) begin(s Section) error {
 	case s.Kind == Controller && v.controller, s.Kind == Secrets && v.secrets:
 		return fmt.Errorf("a second section holds %v", s)
 	}
-	v.section, v.size, v.sum = s, 0, sha256.New()
+	v.section = s
+	v.size = 0
+	v.sum = sha256.New()
 	return nil
 }
 
@@ -41,7 +43,8 @@ func (v *validator) data(p []byte) error {
 		limit = v.section.Size
 		v.sum.Write(p)
 	}
-	if v.size += int64(len(p)); v.size > limit {
+	v.size += int64(len(p))
+	if v.size > limit {
 		return fmt.Errorf("the content exceeds %d bytes", limit)
 	}
 	return nil

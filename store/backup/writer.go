@@ -39,7 +39,8 @@ func NewWriter(w io.Writer, m Manifest, recipients ...Recipient) (*Writer, error
 		if err != nil {
 			return nil, fmt.Errorf("encrypt the backup: %w", err)
 		}
-		w, a.encrypter = encrypted, encrypted
+		w = encrypted
+		a.encrypter = encrypted
 	}
 	a.out = bufio.NewWriterSize(w, 64<<10)
 	a.write([]byte(magic))
@@ -100,7 +101,8 @@ func (s *sectionWriter) Write(p []byte) (n int, _ error) {
 	s.err = cmp.Or(s.err, w.valid.data(p))
 	for n < len(p) && s.err == nil && w.err == nil {
 		part := p[n:min(len(p), n+maxPayload-len(w.pending))]
-		w.pending, n = append(w.pending, part...), n+len(part)
+		w.pending = append(w.pending, part...)
+		n = n + len(part)
 		if len(w.pending) == maxPayload {
 			w.flushPending()
 		}

@@ -23,7 +23,10 @@ import (
 const block = 32 << 10
 
 func config(t *testing.T) blob.Config {
-	return blob.Config{Path: filepath.Join(t.TempDir(), "blobs"), FS: store.OS{}, CheckSpace: func() error { return nil }, Corrupt: func(blob.Hash, error) {}}
+	return blob.Config{
+		Path: filepath.Join(t.TempDir(), "blobs"), FS: store.OS{}, CheckSpace: func() error { return nil },
+		Corrupt: func(blob.Hash, error) {},
+	}
 }
 
 func open(t *testing.T, conf blob.Config) *blob.Store {
@@ -100,7 +103,9 @@ func TestCorruptionIsNeverReturned(t *testing.T) {
 		"content":   func(b []byte) []byte { b[frame+7] ^= 1; return b },
 		"checksum":  func(b []byte) []byte { b[len(b)-1] ^= 0x80; return b },
 		"truncated": func(b []byte) []byte { return b[:2*frame] },
-		"swapped":   func(b []byte) []byte { return bytes.Join([][]byte{b[frame : 2*frame], b[:frame], b[2*frame:]}, nil) },
+		"swapped": func(b []byte) []byte {
+			return bytes.Join([][]byte{b[frame : 2*frame], b[:frame], b[2*frame:]}, nil)
+		},
 	} {
 		conf, reports := config(t), 0
 		conf.Corrupt = func(blob.Hash, error) { reports++ }
@@ -132,13 +137,17 @@ func TestCorruptionIsNeverReturned(t *testing.T) {
 func TestCollect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, config(t))
-		referenced, garbage, reused, reading := put(t, s, random(9)), put(t, s, random(10)), put(t, s, random(11)), put(t, s, random(12))
+		referenced := put(t, s, random(9))
+		garbage := put(t, s, random(10))
+		reused := put(t, s, random(11))
+		reading := put(t, s, random(12))
 		r, _ := s.Open(reading.id())
 		defer r.Close()
 		keep := map[blob.Hash]bool{sha256.Sum256(referenced): true}
 		s.Collect(keep, time.Hour)
 		time.Sleep(time.Hour - time.Nanosecond)
-		if s.Collect(keep, time.Hour); !s.Has(garbage.id()) {
+		s.Collect(keep, time.Hour)
+		if !s.Has(garbage.id()) {
 			t.Error("a file was collected early")
 		}
 		put(t, s, reused)
@@ -159,7 +168,8 @@ func TestCacheEvictsLeastRecentlyUsed(t *testing.T) {
 	defer r.Close()
 	for range 30 {
 		last := put(t, s, random(100))
-		if _, size := s.Usage(); size > conf.CacheSize || s.Verify(hot.id()) != nil || !s.Has(reading.id()) || !s.Has(last.id()) {
+		_, size := s.Usage()
+		if size > conf.CacheSize || s.Verify(hot.id()) != nil || !s.Has(reading.id()) || !s.Has(last.id()) {
 			t.Fatalf("the cache has %d bytes, or has evicted a file in use", size)
 		}
 	}

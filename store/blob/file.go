@@ -74,7 +74,8 @@ func (w *Writer) Write(p []byte) (n int, err error) {
 	w.size += int64(len(p))
 	for n < len(p) && err == nil {
 		step := min(len(p)-n, blockSize-len(w.block))
-		w.block, n = append(w.block, p[n:n+step]...), n+step
+		w.block = append(w.block, p[n:n+step]...)
+		n = n + step
 		if len(w.block) == blockSize {
 			err = w.flush()
 		}
@@ -85,7 +86,8 @@ func (w *Writer) Write(p []byte) (n int, err error) {
 func (w *Writer) flush() error {
 	_, err := w.file.Write(binary.BigEndian.AppendUint32(w.block, checksum(w.blocks, w.block)))
 	w.block = w.block[:0]
-	if w.blocks++; err == nil && w.blocks%syncBlocks == 0 {
+	w.blocks++
+	if err == nil && w.blocks%syncBlocks == 0 {
 		err = errors.Join(w.sync(), w.checkSpace())
 	}
 	return err
@@ -123,7 +125,8 @@ func (w *Writer) Commit() error {
 	s.mu.Unlock()
 	err := s.conf.FS.Rename(w.temp, s.path(hash))
 	if err == nil {
-		w.temp, err = "", s.syncDir(s.conf.Path)
+		w.temp = ""
+		err = s.syncDir(s.conf.Path)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -150,7 +153,8 @@ func (w *Writer) Close() error {
 // use protects a file from eviction and restarts its grace period. The caller holds mu.
 func (s *Store) use(e *entry) {
 	s.uses++
-	e.lastUse, e.idleSince = s.uses, time.Time{}
+	e.lastUse = s.uses
+	e.idleSince = time.Time{}
 }
 
 // Reader reads a file. It must be closed, and is not safe for concurrent use.
@@ -219,7 +223,8 @@ func (r *Reader) load(block int64) error {
 	if binary.BigEndian.Uint32(frame[size:]) != checksum(block, frame[:size]) {
 		return fmt.Errorf("block %d has a wrong checksum", block)
 	}
-	r.content, r.block = frame[:size], block
+	r.content = frame[:size]
+	r.block = block
 	return nil
 }
 

@@ -251,7 +251,9 @@ func (s *Store) evict(size int64) {
 	if !s.isCache() || s.bytes+size <= limit {
 		return
 	}
-	byAge := slices.SortedFunc(maps.Keys(s.files), func(a, b Hash) int { return cmp.Compare(s.files[a].lastUse, s.files[b].lastUse) })
+	byAge := slices.SortedFunc(maps.Keys(s.files), func(a, b Hash) int {
+		return cmp.Compare(s.files[a].lastUse, s.files[b].lastUse)
+	})
 	for i := 0; i < len(byAge) && s.bytes+size > limit-limit/8; i++ {
 		s.remove(byAge[i])
 	}

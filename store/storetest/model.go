@@ -18,7 +18,8 @@ func (w *model) last() uint64 { return w.first + uint64(len(w.logs)) - 1 }
 
 func (w *model) store(first uint64, logs []*raft.Log) {
 	if len(w.logs) == 0 || first < w.first || first > w.last()+1 {
-		w.first, w.logs = first, nil
+		w.first = first
+		w.logs = nil
 	}
 	w.logs = append(w.logs[:first-w.first:first-w.first], logs...)
 }
@@ -53,7 +54,8 @@ func RunModel(t *testing.T, newDisk func(testing.TB) Disk) {
 				if len(w.logs) > 0 {
 					n := rapid.IntRange(1, len(w.logs)).Draw(rt, "n")
 					must(t, s.DeleteRange(w.first, w.first+uint64(n)-1))
-					w.first, w.logs = w.first+uint64(n), w.logs[n:]
+					w.first = w.first + uint64(n)
+					w.logs = w.logs[n:]
 				}
 			},
 			"delete back": func(rt *rapid.T) {
@@ -92,7 +94,8 @@ func compareModel(t *rapid.T, s Store, w *model) {
 	}
 	for _, want := range w.logs {
 		var got raft.Log
-		if err := s.GetLog(want.Index, &got); err != nil || got.Term != want.Term || string(got.Data) != string(want.Data) {
+		err := s.GetLog(want.Index, &got)
+		if err != nil || got.Term != want.Term || string(got.Data) != string(want.Data) {
 			t.Fatalf("entry %d: %+v, %v, want %+v", want.Index, got, err, want)
 		}
 	}

@@ -187,7 +187,9 @@ func (e *Engine) Broadcast(ctx context.Context, cmd *partition.Command) error {
 // lead does what a partition's leader does with a command.
 func (e *Engine) lead(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
 	for {
-		ready, err := e.hooks.Prepare(ctx, replica{e}, cmd, engine.Preparation{Lookup: ctx, Barrier: func() error { return nil }})
+		ready, err := e.hooks.Prepare(ctx, replica{e}, cmd, engine.Preparation{
+			Lookup: ctx, Barrier: func() error { return nil },
+		})
 		if err != nil {
 			return partition.Result{}, err
 		}
@@ -240,7 +242,9 @@ func (e *Engine) applyController(cmd controller.Command) (controller.Result, err
 }
 
 // Read implements engine.Engine.
-func (e *Engine) Read(ctx context.Context, _ engine.Key, c engine.Consistency, query []byte) ([]byte, engine.Staleness, error) {
+func (e *Engine) Read(
+	ctx context.Context, _ engine.Key, c engine.Consistency, query []byte,
+) ([]byte, engine.Staleness, error) {
 	if err := e.Begin(ctx, "Read"); err != nil {
 		return nil, 0, err
 	}
@@ -253,14 +257,17 @@ func (e *Engine) Read(ctx context.Context, _ engine.Key, c engine.Consistency, q
 
 // Scatter implements engine.Engine. It always behaves as if the partition split before the first
 // query of each, and again before the second, so that every test detects a partial result.
-func (e *Engine) Scatter(ctx context.Context, _ fsm.HuntID, c engine.Consistency, each func(engine.ReadFunc) error) error {
+func (e *Engine) Scatter(
+	ctx context.Context, _ fsm.HuntID, c engine.Consistency, each func(engine.ReadFunc) error,
+) error {
 	if err := e.Begin(ctx, "Scatter"); err != nil {
 		return err
 	}
 	for splitAt := 0; ; splitAt++ {
 		queries := 0
 		err := each(func(query []byte) ([]byte, engine.Staleness, error) {
-			if queries++; queries > splitAt && splitAt < 2 {
+			queries++
+			if queries > splitAt && splitAt < 2 {
 				return nil, 0, fsm.Errorf(fsm.Moved, "the partition has split")
 			}
 			return e.read(c, query)

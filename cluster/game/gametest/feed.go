@@ -18,7 +18,8 @@ func (e *Engine) Subscribe(ctx context.Context, handle func(engine.Changes) erro
 	defer e.update(func() { delete(e.subscribers, s) })
 	var c engine.Changes
 	for e.await(ctx, func() bool {
-		c, s.pending = s.pending, engine.Changes{}
+		c = s.pending
+		s.pending = engine.Changes{}
 		return c.Gap || c.Err != nil || len(c.List) > 0
 	}) {
 		c.Slots = fsm.Range{Last: fsm.Slots - 1}

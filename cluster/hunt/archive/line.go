@@ -114,7 +114,8 @@ func parseEvent(x *game.Excerpt, fields map[string]json.RawMessage) (_ game.Even
 		}
 	})
 	if len(fields) > 0 {
-		return e, fmt.Errorf("the event %s has the unknown field %.64q", typ, slices.Min(slices.Collect(maps.Keys(fields))))
+		return e, fmt.Errorf("the event %s has the unknown field %.64q",
+			typ, slices.Min(slices.Collect(maps.Keys(fields))))
 	}
 	return e, cmp.Or(malformed, outOfRange)
 }
@@ -134,7 +135,9 @@ func jsonValue(v reflect.Value) any {
 	case game.Digest: // not a number, because many programs read those as floating point
 		return fmt.Sprintf("%016x", uint64(value))
 	case game.Position:
-		return position{float64(value.Lat) / game.Degree, float64(value.Lon) / game.Degree, float64(value.Accuracy) / 1000}
+		return position{
+			float64(value.Lat) / game.Degree, float64(value.Lon) / game.Degree, float64(value.Accuracy) / 1000,
+		}
 	case game.Meta:
 		return json.RawMessage(cmp.Or(value, "{}"))
 	default:

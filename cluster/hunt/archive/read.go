@@ -60,12 +60,16 @@ func Open(ctx context.Context, r io.ReaderAt, size int64) (*Archive, error) {
 }
 
 func (a *Archive) readDocument(ctx context.Context) (*document.Document, error) {
-	name, limit, parse := yamlName, int64(document.MaxRemoteYAML), document.ParseYAMLContext
+	name := yamlName
+	limit := int64(document.MaxRemoteYAML)
+	parse := document.ParseYAMLContext
 	if _, err := fs.Stat(a.files, jsonName); err == nil {
 		if _, err := fs.Stat(a.files, yamlName); err == nil {
 			return nil, invalid("the archive has both %s and %s; remove one", yamlName, jsonName)
 		}
-		name, limit, parse = jsonName, document.MaxDocument, document.ParseContext
+		name = jsonName
+		limit = document.MaxDocument
+		parse = document.ParseContext
 	}
 	text, err := a.readFile(name, limit)
 	if err != nil {
@@ -91,7 +95,9 @@ func (a *Archive) readFile(name string, limit int64) ([]byte, error) {
 func (a *Archive) Open(name string) (io.ReadCloser, error) {
 	f, err := a.files.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, invalid("the archive has no %s, so it is not an export of a hunt; for another format, use the import", name)
+		return nil, invalid(
+			"the archive has no %s, so it is not an export of a hunt; for another format, use the import", name,
+		)
 	} else if err != nil {
 		return nil, invalid("cannot read %s: %v", name, err)
 	}
@@ -120,7 +126,8 @@ func (a *Archive) readManifest() error {
 	malformed := json.Unmarshal(text, &m)
 	switch {
 	case m.Format == format && m.Version > version:
-		return invalid("the archive has version %d of the format, and this release reads version %d; upgrade it", m.Version, version)
+		return invalid("the archive has version %d of the format, and this release reads version %d; upgrade it",
+			m.Version, version)
 	case malformed != nil:
 		return invalid("%s: %v", manifestName, malformed)
 	case m.Format != format || m.Version < 1:
@@ -128,7 +135,8 @@ func (a *Archive) readManifest() error {
 	case m.Results == nil:
 		return nil
 	}
-	a.Schedule, a.removed = &Schedule{State: m.Results.State}, m.Results.RemovedClues
+	a.Schedule = &Schedule{State: m.Results.State}
+	a.removed = m.Results.RemovedClues
 	for _, p := range m.Results.Pauses {
 		a.Schedule.Pauses = append(a.Schedule.Pauses, fsm.Pause{From: p.From, Until: cmp.Or(p.Until, fsm.Never)})
 	}
@@ -138,7 +146,8 @@ func (a *Archive) readManifest() error {
 		a.Schedule.FreezeAt = &r.FreezeAt
 	}
 	if _, ok := document.ParseState(a.Schedule.State); !ok || !a.Schedule.Pauses.Valid() {
-		return invalid("%s: the state is unknown, or the pauses overlap or are more than %d", manifestName, fsm.MaxPauses)
+		return invalid("%s: the state is unknown, or the pauses overlap or are more than %d",
+			manifestName, fsm.MaxPauses)
 	}
 	return nil
 }
@@ -219,24 +228,28 @@ func (r *eventReader) add(text []byte) (err error) {
 	case b != nil && b.Team == l.Team && b.size < batchBytes:
 	case b != nil && b.Team == l.Team:
 		next := &Batch{Team: l.Team, Excerpt: game.Excerpt{Offset: b.Offset + uint32(len(b.Records))}}
-		err, r.batch = r.flush(false), next
+		err = r.flush(false)
+		r.batch = next
 	case r.seen[l.Team]:
 		return fail("the lines of a team must be consecutive")
 	case len(r.seen) == document.MaxTeams:
 		return fsm.Errorf(fsm.TooLarge, "the archive has more than %d teams", document.MaxTeams)
 	default:
 		err = r.flush(true)
-		r.batch, r.seen[l.Team] = &Batch{Team: l.Team}, true
+		r.batch = &Batch{Team: l.Team}
+		r.seen[l.Team] = true
 	}
 	if err != nil {
 		return err
 	}
-	b, clues := r.batch, len(r.batch.Clues)
+	b := r.batch
+	clues := len(r.batch.Clues)
 	rec, err := l.record(&b.Excerpt)
 	if err != nil {
 		return fail(err)
 	}
-	b.Records, b.size = append(b.Records, rec), b.size+rec.Size()
+	b.Records = append(b.Records, rec)
+	b.size = b.size + rec.Size()
 	for i := clues; i < len(b.Clues); i++ {
 		clue := &b.Clues[i]
 		clue.Points, clue.Removed = r.removed[clue.ID]

@@ -26,9 +26,11 @@ type Writer struct {
 // NewWriter begins the archive of a hunt. If schedule is not nil, it is one with results.
 func NewWriter(out io.Writer, now fsm.Time, doc *document.Document, schedule *Schedule) (*Writer, error) {
 	w := &Writer{zip: zip.NewWriter(out), manifest: manifest{Format: format, Version: version, ExportedAt: now}}
-	name, text := yamlName, doc.YAML()
+	name := yamlName
+	text := doc.YAML()
 	if len(text) > document.MaxRemoteYAML {
-		name, text = jsonName, doc.JSON()
+		name = jsonName
+		text = doc.JSON()
 	}
 	file, err := w.create(name, zip.Deflate)
 	if err == nil {
@@ -45,7 +47,8 @@ func NewWriter(out io.Writer, now fsm.Time, doc *document.Document, schedule *Sc
 		r.Pauses = append(r.Pauses, pause(p))
 	}
 	if at := schedule.FreezeAt; at != nil {
-		r.FreezeAt, r.Revealed = *at, *at == 0
+		r.FreezeAt = *at
+		r.Revealed = *at == 0
 	}
 	w.manifest.Results = r
 	w.events, err = w.create(eventsName, zip.Deflate)

@@ -27,10 +27,12 @@ func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*
 		return nil, nil
 	}
 	if d.Guessable(c).Has(answer.Choice) {
-		return nil, fsm.Errorf(fsm.Invalid, "clue %s has choices; edit the hunt to mark another one as right, then rejudge", clue)
+		return nil, fsm.Errorf(fsm.Invalid,
+			"clue %s has choices; edit the hunt to mark another one as right, then rejudge", clue)
 	}
 	if c.Require != 0 {
-		return nil, fsm.Errorf(fsm.Invalid, "clue %s needs several answers; edit the hunt to add this one to the right part, then rejudge", clue)
+		return nil, fsm.Errorf(fsm.Invalid,
+			"clue %s needs several answers; edit the hunt to add this one to the right part, then rejudge", clue)
 	}
 	added := answer.Answer{Kind: answer.Text, Value: text, Normalize: d.Normalize.DefaultFor(text)}
 	if d.Guessable(c).Has(answer.Text) {

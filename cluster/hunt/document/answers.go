@@ -46,7 +46,8 @@ func (c *Clue) parts() (parts []answer.Part, needed int) {
 		return nil, 0
 	}
 	parts = answer.Parts(c.Answers)
-	if needed = c.Require; needed == RequireAll {
+	needed = c.Require
+	if needed == RequireAll {
 		needed = len(parts)
 	}
 	if needed < 2 {
@@ -77,12 +78,16 @@ func (r *reader) answer(to *answer.Answer, n *node, path string) {
 	if kind := n.child("kind"); kind != nil {
 		i := slices.Index(answer.KindNames(), kind.text)
 		if i < 0 {
-			r.problem(kind, path, "has the unknown kind %s; the kinds are %s", quote(kind.text), strings.Join(answer.KindNames(), ", "))
+			r.problem(kind, path, "has the unknown kind %s; the kinds are %s",
+				quote(kind.text), strings.Join(answer.KindNames(), ", "))
 			return
 		}
 		to.Kind = answer.Kind(i)
 	}
-	known := map[string]field{"kind": func(*node, string) {}, "reply": text(r, &to.Reply), "part": text(r, &to.Part), "part_id": r.partID(&to.PartID)}
+	known := map[string]field{
+		"kind": func(*node, string) {}, "reply": text(r, &to.Reply), "part": text(r, &to.Part),
+		"part_id": r.partID(&to.PartID),
+	}
 	for _, name := range to.Kind.Fields() {
 		known[name] = r.answerField(to, name)
 	}
@@ -137,7 +142,8 @@ func (r *reader) decimal(to *string) field {
 // selection reads the id of a choice or a list of ids.
 func (r *reader) selection(to *answer.Answer) field {
 	return func(n *node, path string) {
-		if to.Multiple = n.kind == listNode; !to.Multiple {
+		to.Multiple = n.kind == listNode
+		if !to.Multiple {
 			text(r, &to.Value)(n, path)
 			return
 		}
@@ -154,7 +160,8 @@ func texts(r *reader, to *[]string) field {
 func (r *reader) partID(to *uint32) field {
 	return func(n *node, path string) {
 		id, err := strconv.ParseUint(n.text, 10, 32)
-		if *to = uint32(id); err != nil {
+		*to = uint32(id)
+		if err != nil {
 			r.problem(n, path, "is set by the server; leave it out")
 		}
 	}
@@ -246,17 +253,20 @@ func (w *writer) option(c *Choice) {
 
 // answers checks a clue's answers, nudges and choices.
 func (v *validator) answers(path string, c *Clue) {
-	answers, nudges := under(path, "answers"), under(path, "nudges")
+	answers := under(path, "answers")
+	nudges := under(path, "nudges")
 	if len(c.Answers) == 0 {
 		v.problem(answers, "is empty: the clue could never be solved")
 	}
-	if !v.counted(answers, len(c.Answers), MaxAnswers) || !v.counted(nudges, len(c.Nudges), MaxAnswers) || !v.choices(path, c) {
+	if !v.counted(answers, len(c.Answers), MaxAnswers) || !v.counted(nudges, len(c.Nudges), MaxAnswers) ||
+		!v.choices(path, c) {
 		return
 	}
 	if !v.regexClasses(answers, c) {
 		return
 	}
-	before, guessable := len(v.problems), v.doc.Guessable(c)
+	before := len(v.problems)
+	guessable := v.doc.Guessable(c)
 	for i := range c.Answers {
 		v.answer(at(answers, i), &c.Answers[i], guessable)
 	}
@@ -283,13 +293,16 @@ func (v *validator) answer(path string, a *answer.Answer, c *answer.Clue) {
 		a.Check(c, v.problems.reporter(path))
 	}
 	if len(a.Reply) > game.MaxReply || !utf8.ValidString(a.Reply) {
-		v.problem(under(path, "reply"), "has %d bytes; at most %d bytes of UTF-8 are allowed", len(a.Reply), game.MaxReply)
+		v.problem(under(path, "reply"), "has %d bytes; at most %d bytes of UTF-8 are allowed",
+			len(a.Reply), game.MaxReply)
 	}
 	v.name(under(path, "part"), a.Part)
 	if a.Kind == answer.Code && a.Value != "" && !v.accepted {
 		key := answer.CodeKey(a.Value)
 		if first, twice := v.codes[key]; twice {
-			v.problem(value, "is the same code as %s; a code must identify one clue, and codes ignore case, punctuation, O for 0, and I or L for 1", first)
+			v.problem(value,
+				"is the same code as %s; a code must identify one clue, and codes ignore case, punctuation, O for "+
+					"0, and I or L for 1", first)
 		} else {
 			v.codes[key] = path
 		}
@@ -331,7 +344,9 @@ func (v *validator) choices(path string, c *Clue) bool {
 			v.problem(under(at(path, i), "text"), "%s", problem)
 		}
 	}
-	if len(c.Choices) > 0 && !slices.ContainsFunc(c.Answers, func(a answer.Answer) bool { return a.Kind == answer.Choice }) {
+	if len(c.Choices) > 0 && !slices.ContainsFunc(c.Answers, func(a answer.Answer) bool {
+		return a.Kind == answer.Choice
+	}) {
 		v.problem(path, "need an answer such as {kind: choice, value: ID}")
 	}
 	return true
@@ -350,7 +365,8 @@ func (v *validator) require(path string, c *Clue) {
 		case needed > 0 && a.Kind == answer.Staff:
 			v.problem(where, "an adjustment solves the whole clue, so a staff answer cannot be one of its parts")
 		case needed > 0 && a.Kind == answer.Photo && !a.ReviewAfter:
-			v.problem(where, "a judge's decision solves the whole clue, so a photo that is one of its parts needs review: after")
+			v.problem(where,
+				"a judge's decision solves the whole clue, so a photo that is one of its parts needs review: after")
 		}
 	}
 }
@@ -378,7 +394,9 @@ func (v *validator) regexSize(path string, c *Clue) bool {
 			return false // reported for an earlier clue
 		}
 		n := a.RegexSize()
-		if size, v.regexTotal = size+n, v.regexTotal+n; size > MaxClueRegex || v.regexTotal > MaxHuntRegex {
+		size = size + n
+		v.regexTotal = v.regexTotal + n
+		if size > MaxClueRegex || v.regexTotal > MaxHuntRegex {
 			v.problem(under(path, "answers"), "the regular expressions are too large: with repetitions expanded, "+
 				"a clue may have about %d characters of them, and a hunt %d", MaxClueRegex, MaxHuntRegex)
 			return false
@@ -400,7 +418,8 @@ func (v *validator) shadowed(path string, c *Clue, guessable answer.Clue) {
 			return
 		}
 		if shadows(accepts, &nudge) {
-			v.problem(at(under(path, "nudges"), i), "%s is accepted as an answer, so the nudge would never be given", quote(nudge.Value))
+			v.problem(at(under(path, "nudges"), i), "%s is accepted as an answer, so the nudge would never be given",
+				quote(nudge.Value))
 		}
 	}
 	for _, part := range parts {
@@ -426,7 +445,8 @@ func (d *Document) warnAnswers(ctx context.Context, w *Problems, path string, c 
 		if ctx.Err() != nil {
 			return
 		}
-		a, where := &c.Answers[i], at(under(path, "answers"), i)
+		a := &c.Answers[i]
+		where := at(under(path, "answers"), i)
 		a.Warn(guessable, w.reporter(where))
 		if a.Kind == answer.Code && a.Value != "" && d.needsClue(c, a.Value) {
 			w.add(0, where, "is short and attempts are restricted, so outside its clue it works only as %s; "+

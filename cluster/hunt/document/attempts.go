@@ -46,7 +46,9 @@ func (a Attempts) compile(hunt Attempts) (limit uint32, cooldown game.Cooldown) 
 		return limit, game.Cooldown{}
 	}
 	c := a.Cooldown.over(hunt.Cooldown.over(DefaultCooldown))
-	return limit, game.Cooldown{After: uint32(c.After), Base: c.Base, Max: c.Max, FactorPercent: uint32(c.FactorPercent)}
+	return limit, game.Cooldown{
+		After: uint32(c.After), Base: c.Base, Max: c.Max, FactorPercent: uint32(c.FactorPercent),
+	}
 }
 
 func (d *Document) attemptLimit(c *Clue) uint32 {
@@ -81,7 +83,8 @@ func (r *reader) cooldown(to *Cooldown) field {
 // orNone reads the word none, or else a value.
 func (r *reader) orNone(none *bool, value field) field {
 	return func(n *node, path string) {
-		if *none = n.kind == textNode && n.text == "none"; !*none {
+		*none = n.kind == textNode && n.text == "none"
+		if !*none {
 			value(n, path)
 		}
 	}
@@ -116,7 +119,10 @@ func (r *reader) duration(to *time.Duration, least time.Duration) field {
 		d, err := time.ParseDuration(n.text)
 		if err != nil || n.kind != textNode && n.text != "0" {
 			r.problem(n, path, "must be a duration with a unit, as in 30s, 10m or 1h30m")
-		} else if *to = d; d < least {
+			return
+		}
+		*to = d
+		if d < least {
 			r.problem(n, path, "must be at least %v", least)
 		}
 	}
@@ -124,7 +130,8 @@ func (r *reader) duration(to *time.Duration, least time.Duration) field {
 
 func (v *validator) attempts(path string, a *Attempts) {
 	v.amount(under(path, "limit"), int64(a.Limit), MaxAttempts)
-	c, path := &a.Cooldown, under(path, "cooldown")
+	c := &a.Cooldown
+	path = under(path, "cooldown")
 	v.amount(under(path, "after"), int64(c.After), game.MaxCooldownAfter)
 	v.duration(under(path, "base"), c.Base)
 	v.duration(under(path, "max"), c.Max)
@@ -138,7 +145,8 @@ func (v *validator) attempts(path string, a *Attempts) {
 
 func (v *validator) duration(path string, d time.Duration) {
 	if d < 0 || d > game.MaxDuration || d%time.Millisecond != 0 {
-		v.problem(path, "is %v; it must be a whole number of milliseconds, at most %s", d, formatDuration(game.MaxDuration))
+		v.problem(path, "is %v; it must be a whole number of milliseconds, at most %s",
+			d, formatDuration(game.MaxDuration))
 	}
 }
 

@@ -48,7 +48,10 @@ func TestAttemptsInheritance(t *testing.T) {
 		{"{limit: 3}", "{limit: none}", 0, standard},
 		{"{cooldown: none}", "{limit: 5}", 5, game.Cooldown{}},
 		{"{cooldown: none}", "{cooldown: {after: 2}}", 0, cooldown(2, 5*time.Second, 200, 5*time.Minute)},
-		{"{cooldown: {after: 2, max: 1h}}", "{cooldown: {base: 1m30s, factor: 1.5}}", 0, cooldown(2, 90*time.Second, 150, time.Hour)},
+		{
+			"{cooldown: {after: 2, max: 1h}}", "{cooldown: {base: 1m30s, factor: 1.5}}", 0,
+			cooldown(2, 90*time.Second, 150, time.Hour),
+		},
 		{"{}", "{cooldown: {base: 10m}}", 0, cooldown(10, 10*time.Minute, 200, 10*time.Minute)},
 	} {
 		rule, err := compileClue(t, "attempts: "+tc.hunt, "attempts: "+tc.clue)
@@ -59,7 +62,8 @@ func TestAttemptsInheritance(t *testing.T) {
 }
 
 func TestHintRules(t *testing.T) {
-	rule, err := compileClue(t, "", "hints: [{id: a, text: t, cost: 2, penalty: 10m, after: 2h}, {id: b, text: t, after: 0}]")
+	rule, err := compileClue(t,
+		"", "hints: [{id: a, text: t, cost: 2, penalty: 10m, after: 2h}, {id: b, text: t, after: 0}]")
 	want := []game.HintRule{{ID: "a", Cost: 2, Penalty: 10 * time.Minute, After: 2 * time.Hour}, {ID: "b"}}
 	if err != nil || !slices.Equal(rule.Hints, want) {
 		t.Errorf("%+v, %v", rule.Hints, err)

@@ -35,7 +35,8 @@ func (r *reader) clock(to *game.ClockRule) field {
 func (v *validator) clock(c *game.ClockRule) {
 	v.duration("clock.limit", c.Limit)
 	if c.Grace > game.MaxGrace {
-		v.problem("clock.grace", "must be at most %s: a team can use all of it as extra time", formatDuration(game.MaxGrace))
+		v.problem("clock.grace", "must be at most %s: a team can use all of it as extra time",
+			formatDuration(game.MaxGrace))
 	} else {
 		v.duration("clock.grace", c.Grace)
 	}
@@ -46,12 +47,14 @@ func (v *validator) clock(c *game.ClockRule) {
 func (d *Document) warnClock(w *Problems) {
 	c := &d.Clock
 	if c.Limit != 0 && !c.TeamStart && d.StartsAt == 0 && d.State == states[game.Open] {
-		w.add(0, "clock.limit", "counts from the moment that each team is added; set starts_at, start: team or state: draft")
+		w.add(0,
+			"clock.limit", "counts from the moment that each team is added; set starts_at, start: team or state: draft")
 	}
 	if c.Limit != 0 && d.StartsAt != 0 && d.EndsAt != 0 {
 		switch window := d.EndsAt.Std().Sub(d.StartsAt.Std()); {
 		case c.Limit > window:
-			w.add(0, "clock.limit", "is longer than the %s from starts_at to ends_at, when all play ends", formatDuration(window))
+			w.add(0, "clock.limit", "is longer than the %s from starts_at to ends_at, when all play ends",
+				formatDuration(window))
 		case c.Limit == window && c.LatePer != 0:
 			w.add(0, "clock.late_penalty", "never applies, because all play ends with the limit; set a later ends_at")
 		}
@@ -63,7 +66,8 @@ func (d *Document) warnClock(w *Problems) {
 	timed := c.Enabled || slices.Contains(d.Ranking, "elapsed") || slices.Contains(d.Ranking, "finish")
 	awaitsJudge := func(a answer.Answer) bool { return a.Kind == answer.Photo && !a.ReviewAfter }
 	if finish := d.Clue(d.FinishClue); timed && finish != nil && slices.ContainsFunc(finish.Answers, awaitsJudge) {
-		w.add(0, "finish_clue", "takes a photo that awaits a judge, so a team can keep scoring until it is accepted; set review: after")
+		w.add(0, "finish_clue",
+			"takes a photo that awaits a judge, so a team can keep scoring until it is accepted; set review: after")
 	}
 }
 

@@ -18,7 +18,8 @@ func TestClockIsStoredAndCompiled(t *testing.T) {
 		`{}`: {Enabled: true},
 		`{"late_penalty":{"points":0,"per":"1m"}}`: {Enabled: true, LatePer: time.Minute},
 		`{"start":"team","limit":"90m","grace":"5m","late_penalty":{"points":2,"per":"30s"}}`: {
-			Enabled: true, TeamStart: true, Limit: 90 * time.Minute, Grace: 5 * time.Minute, LatePoints: 2, LatePer: 30 * time.Second,
+			Enabled: true, TeamStart: true, Limit: 90 * time.Minute, Grace: 5 * time.Minute, LatePoints: 2,
+			LatePer: 30 * time.Second,
 		},
 	} {
 		d, err := Parse(withFields(`"clock":` + clock))

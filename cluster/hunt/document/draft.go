@@ -125,7 +125,9 @@ func (d *Draft) Clue(ctx context.Context, id fsm.ClueID) (*Document, error) {
 	}
 	root := d.root.only("id", "normalize")
 	root.keys = append(root.keys, "clues")
-	root.elems = append(root.elems, node{kind: listNode, elems: []node{clue.only("id", "answers", "nudges", "choices", "require", "location")}})
+	root.elems = append(root.elems, node{
+		kind: listNode, elems: []node{clue.only("id", "answers", "nudges", "choices", "require", "location")},
+	})
 	doc, err := decode(ctx, &root, false)
 	if bad, ok := errors.AsType[*Error](err); ok {
 		for i := range bad.Problems {
@@ -174,7 +176,8 @@ func (n *node) only(fields ...string) node {
 	out := node{kind: objectNode, line: n.line}
 	for _, name := range fields {
 		if child := n.child(name); child != nil {
-			out.keys, out.elems = append(out.keys, name), append(out.elems, *child)
+			out.keys = append(out.keys, name)
+			out.elems = append(out.elems, *child)
 		}
 	}
 	return out

@@ -25,7 +25,8 @@ func FuzzDraft(f *testing.F) {
 		if doc, errs, _ := draft.Check(t.Context()); (doc == nil) == (len(errs) == 0) {
 			t.Fatalf("document %v with errors %v", doc, errs)
 		}
-		if again, err := ParseDraftYAML(t.Context(), draft.YAML()); err != nil || string(again.JSON()) != string(draft.JSON()) {
+		if again, err := ParseDraftYAML(t.Context(), draft.YAML()); err != nil ||
+			string(again.JSON()) != string(draft.JSON()) {
 			t.Fatalf("%s does not read back from its YAML (%v):\n%s", draft.JSON(), err, draft.YAML())
 		}
 		if doc, clue, err := draft.Preview("a"); err == nil {

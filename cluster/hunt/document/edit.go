@@ -14,11 +14,13 @@ import (
 func (d *Document) RestrictedSince(before *Document) (ids []fsm.ClueID) {
 	changed := func(was, is Condition) bool { return is.Op != game.Always && !reflect.DeepEqual(was, is) }
 	for i := range d.Clues {
-		c, old := &d.Clues[i], before.Clue(d.Clues[i].ID)
+		c := &d.Clues[i]
+		old := before.Clue(d.Clues[i].ID)
 		if old == nil {
 			continue
 		}
-		was, is := before.roundOf(old), d.roundOf(c)
+		was := before.roundOf(old)
+		is := d.roundOf(c)
 		rerouted := is.Open != 0 && (was.Open == 0 || is.Open < was.Open || is.Spread != was.Spread || is.ID != was.ID)
 		if changed(old.Unlock, c.Unlock) || changed(was.Unlock, is.Unlock) || rerouted {
 			ids = append(ids, c.ID)

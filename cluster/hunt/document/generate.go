@@ -33,7 +33,8 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 		if ctx.Err() != nil {
 			return errInterrupted
 		}
-		c, earlier := &d.Clues[i], &Clue{}
+		c := &d.Clues[i]
+		earlier := &Clue{}
 		if before != nil && before.Clue(c.ID) != nil {
 			earlier = before.Clue(c.ID)
 		}
@@ -72,7 +73,8 @@ func (g *generator) derive(format string, args ...any) []byte {
 // assign gives a code to an answer without one, unless the code is in use.
 func (g *generator) assign(a *answer.Answer, code string) {
 	if key := answer.CodeKey(code); a.Value == "" && !g.codes[key] {
-		a.Value, g.codes[key] = code, true
+		a.Value = code
+		g.codes[key] = true
 	}
 }
 
@@ -99,7 +101,8 @@ func (g *generator) keepCodes(codes, earlier []*answer.Answer) {
 		earlier = slices.Clone(earlier)
 		for i, a := range slices.Backward(codes) {
 			known := func(old *answer.Answer) bool { return answer.CodeKey(old.Value) == answer.CodeKey(a.Value) }
-			if a.Value != "" && a.Part == earlier[i].Part && a.Reply == earlier[i].Reply && !slices.ContainsFunc(earlier, known) {
+			if a.Value != "" && a.Part == earlier[i].Part && a.Reply == earlier[i].Reply &&
+				!slices.ContainsFunc(earlier, known) {
 				earlier = slices.Delete(earlier, i, i+1)
 			}
 		}
@@ -142,6 +145,8 @@ func (g *generator) fillArea(c *Clue, earlier *Location) {
 	}
 	random := g.derive("area %s %v %v", c.ID, *l.Point, radius)
 	uniform := func(i int) float64 { return float64(binary.BigEndian.Uint32(random[4*i:])) / (1 << 32) }
-	offset := math.Sqrt(minAreaOffset*minAreaOffset + uniform(0)*(maxAreaOffset*maxAreaOffset-minAreaOffset*minAreaOffset))
+	offset := math.Sqrt(
+		minAreaOffset*minAreaOffset + uniform(0)*(maxAreaOffset*maxAreaOffset-minAreaOffset*minAreaOffset),
+	)
 	l.Center = new(l.Point.Move(offset*radius, 360*uniform(1)).Round(6))
 }

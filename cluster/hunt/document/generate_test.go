@@ -38,7 +38,9 @@ func TestGeneratedCodes(t *testing.T) {
 	if other := values(generated(t, clue, nil, "other key")); other[0] == codes[0] {
 		t.Errorf("code %s does not depend on the secret", codes[0])
 	}
-	for name, d := range map[string]*Document{"created again": generated(t, clue, nil, "key"), "under a new key": generated(t, clue, first, "new key")} {
+	for name, d := range map[string]*Document{
+		"created again": generated(t, clue, nil, "key"), "under a new key": generated(t, clue, first, "new key"),
+	} {
 		if !bytes.Equal(d.JSON(), first.JSON()) {
 			t.Errorf("%s: got %s, want %s", name, d.JSON(), first.JSON())
 		}
@@ -80,7 +82,8 @@ func TestReplacedCode(t *testing.T) {
 
 func TestSearchArea(t *testing.T) {
 	area := func(lat float64, radius int, before *Document, secret string) (*Document, geo.Point) {
-		d := generated(t, fmt.Sprintf("answers: [x], location: {lat: %v, lon: 180, show: area, radius_m: %d}", lat, radius), before, secret)
+		d := generated(t, fmt.Sprintf("answers: [x], location: {lat: %v, lon: 180, show: area, radius_m: %d}",
+			lat, radius), before, secret)
 		return d, *d.Clues[0].Form().Location.Point
 	}
 	quadrants := map[[2]bool]int{}

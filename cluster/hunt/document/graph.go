@@ -129,7 +129,9 @@ func (g *unlockGraph) addCondition(c *Condition) int {
 
 // stations returns the clues of a round other than the finish clue.
 func (g *unlockGraph) stations(r *Round) []int {
-	return slices.DeleteFunc(slices.Clone(g.inside[r.ID]), func(i int) bool { return g.doc.Clues[i].ID == g.doc.FinishClue })
+	return slices.DeleteFunc(slices.Clone(g.inside[r.ID]), func(i int) bool {
+		return g.doc.Clues[i].ID == g.doc.FinishClue
+	})
 }
 
 // addRoute makes each clue of a route wait for those before it; see game.RouteRule.
@@ -172,7 +174,8 @@ func (g *unlockGraph) solve(s scenario) *reach {
 	r := &reach{opens: slices.Repeat([]fsm.Time{fsm.Never}, len(g.gates))}
 	var queue gateQueue
 	schedule := func(i int, at fsm.Time) {
-		if at += fsm.Time(g.gates[i].delay.Microseconds()); !s.undated {
+		at += fsm.Time(g.gates[i].delay.Microseconds())
+		if !s.undated {
 			at = max(at, g.gates[i].date)
 		}
 		heap.Push(&queue, gateAt{i, at})
@@ -186,11 +189,13 @@ func (g *unlockGraph) solve(s scenario) *reach {
 	}
 	missing := make([]int, len(g.gates))
 	for i, gate := range g.gates {
-		if missing[i] = gate.need; gate.need <= 0 && gate.op == game.Always {
+		missing[i] = gate.need
+		if gate.need <= 0 && gate.op == game.Always {
 			schedule(i, s.start)
 		}
 	}
-	scores, solves := scheduleMet(g.scores, 0, s.start), scheduleMet(g.solves, 0, s.start)
+	scores := scheduleMet(g.scores, 0, s.start)
+	solves := scheduleMet(g.solves, 0, s.start)
 	for queue.Len() > 0 {
 		next := heap.Pop(&queue).(gateAt)
 		if next.gate < len(g.doc.Clues) {
@@ -198,12 +203,15 @@ func (g *unlockGraph) solve(s scenario) *reach {
 			if s.stuck[clue.Round] {
 				continue
 			}
-			r.score, r.solves = r.score+clue.Points, r.solves+1
-			scores, solves = scheduleMet(scores, r.score, next.at), scheduleMet(solves, r.solves, next.at)
+			r.score = r.score + clue.Points
+			r.solves = r.solves + 1
+			scores = scheduleMet(scores, r.score, next.at)
+			solves = scheduleMet(solves, r.solves, next.at)
 		}
 		r.opens[next.gate] = next.at
 		for _, fed := range g.feeds[next.gate] {
-			if missing[fed]--; missing[fed] == 0 {
+			missing[fed]--
+			if missing[fed] == 0 {
 				schedule(fed, next.at)
 			}
 		}

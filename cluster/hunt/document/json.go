@@ -51,7 +51,9 @@ func parseTree(ctx context.Context, data []byte, syntax treeReader) (*node, erro
 		return nil, fsm.Errorf(fsm.TooLarge, "the hunt has %d bytes; at most %d are allowed", len(data), MaxDocument)
 	}
 	if bytes.HasPrefix(data, []byte("PK\x03\x04")) {
-		return nil, Problems{{Detail: "is a zip archive, not a hunt file; pass an export to cairn hunt create -f or POST /v1/archives"}}.err()
+		return nil, Problems{
+			{Detail: "is a zip archive, not a hunt file; pass an export to cairn hunt create -f or POST /v1/archives"},
+		}.err()
 	}
 	if !utf8.Valid(data) {
 		return nil, Problems{{Detail: "is not valid UTF-8"}}.err()
@@ -140,11 +142,14 @@ func (b *jsonBuilder) value(n *node, depth int) *Problem {
 	}
 	switch v := token.(type) {
 	case bool:
-		n.kind, n.boolean = boolNode, v
+		n.kind = boolNode
+		n.boolean = v
 	case json.Number:
-		n.kind, n.text = numberNode, v.String()
+		n.kind = numberNode
+		n.text = v.String()
 	case string:
-		n.kind, n.text = textNode, v
+		n.kind = textNode
+		n.text = v
 		if strings.ContainsAny(v, "\uFDD0\uFDD1\uFDD2\uFDD3") { // YAML could not express the document
 			return &Problem{Detail: "the noncharacters U+FDD0 to U+FDD3 are not allowed", Line: b.line}
 		}

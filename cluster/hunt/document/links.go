@@ -23,7 +23,8 @@ func (d *Document) eachMarkdown(f func(path string, markdown *string)) {
 		f(under(at("rounds", i), "description"), &d.Rounds[i].Description)
 	}
 	for i := range d.Clues {
-		c, path := &d.Clues[i], at("clues", i)
+		c := &d.Clues[i]
+		path := at("clues", i)
 		f(under(path, "prompt"), &c.Prompt)
 		f(under(path, "solution"), &c.Solution)
 		for j := range c.Hints {
@@ -169,20 +170,22 @@ func linksIn(markdown string) (links []link) {
 		if u, err := url.Parse(target); err != nil && !strings.Contains(target, ":") { // a bare percent sign
 			l.file = target
 		} else if err == nil && u.Scheme == "" && u.Host == "" && !strings.HasPrefix(u.Path, "/") {
-			if l.file = u.Path; u.Fragment != "" {
+			l.file = u.Path
+			if u.Fragment != "" {
 				l.fragment = "#" + u.EscapedFragment()
 			}
 		}
 		links = append(links, l)
 	}
-	_ = ast.Walk(goldmark.DefaultParser().Parse(gtext.NewReader([]byte(markdown))), func(n ast.Node, entering bool) (ast.WalkStatus, error) {
-		if image, ok := n.(*ast.Image); ok && entering {
-			add(image.Destination, UseImage)
-		} else if link, ok := n.(*ast.Link); ok && entering {
-			add(link.Destination, UseDownload)
-		}
-		return ast.WalkContinue, nil
-	})
+	_ = ast.Walk(goldmark.DefaultParser().Parse(gtext.NewReader([]byte(markdown))),
+		func(n ast.Node, entering bool) (ast.WalkStatus, error) {
+			if image, ok := n.(*ast.Image); ok && entering {
+				add(image.Destination, UseImage)
+			} else if link, ok := n.(*ast.Link); ok && entering {
+				add(link.Destination, UseDownload)
+			}
+			return ast.WalkContinue, nil
+		})
 	return links
 }
 
@@ -196,14 +199,21 @@ func (d *Document) warnLinks(ctx context.Context, w *Problems) {
 			return
 		}
 		if m := imageWithSpace.FindStringSubmatch(*markdown); m != nil {
-			w.add(0, path, "the image %s is shown as text because its name has a space; put the name between < and >, or rename the file", quote(m[1]))
+			w.add(0, path,
+				"the image %s is shown as text because its name has a space; put the name between < and >, or "+
+					"rename the file", quote(m[1]))
 		}
 		for _, l := range linksIn(*markdown) {
 			switch {
 			case l.file != "":
-				w.add(0, path, "%s is a relative path; upload the file and write media:ID, or let cairn hunt create do it", quote(l.destination))
-			case l.use == UseImage && !strings.HasPrefix(l.destination, "media:") && !strings.HasPrefix(l.destination, "data:"):
-				w.add(0, path, "the player app does not load the image %s from another site; save it next to the hunt file and give its path", quote(l.destination))
+				w.add(0, path,
+					"%s is a relative path; upload the file and write media:ID, or let cairn hunt create do it",
+					quote(l.destination))
+			case l.use == UseImage && !strings.HasPrefix(l.destination, "media:") &&
+				!strings.HasPrefix(l.destination, "data:"):
+				w.add(0, path,
+					"the player app does not load the image %s from another site; save it next to the hunt file "+
+						"and give its path", quote(l.destination))
 			}
 		}
 	})

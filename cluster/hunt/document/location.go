@@ -73,8 +73,11 @@ type Form struct {
 
 // Form returns the description of the clue's guesses for teams that have unlocked it.
 func (c *Clue) Form() Form {
-	guessable, l := answer.Clue{Answers: c.Answers}, c.Location
-	f := Form{Kinds: guessable.Kinds(), Choices: c.Choices, Multiple: guessable.Multiple(), MaxAccuracyM: c.maxAccuracyM()}
+	guessable := answer.Clue{Answers: c.Answers}
+	l := c.Location
+	f := Form{
+		Kinds: guessable.Kinds(), Choices: c.Choices, Multiple: guessable.Multiple(), MaxAccuracyM: c.maxAccuracyM(),
+	}
 	if l == nil {
 		return f
 	}
@@ -88,7 +91,8 @@ func (c *Clue) Form() Form {
 			}
 		}
 	case ShowArea:
-		f.Location.Point, f.Location.RadiusM = l.Center, l.areaRadius()
+		f.Location.Point = l.Center
+		f.Location.RadiusM = l.areaRadius()
 	case ShowNone:
 	}
 	return f
@@ -117,7 +121,8 @@ func (r *reader) location(to **Location) field {
 			"lon": r.longitude(&l.Point),
 			"show": func(n *node, path string) {
 				i := slices.Index(shows[:], n.text)
-				if l.Show = Show(max(i, 0)); i < 0 {
+				l.Show = Show(max(i, 0))
+				if i < 0 {
 					r.problem(n, path, "must be one of %s", strings.Join(shows[:], ", "))
 				}
 			},
@@ -151,7 +156,8 @@ func (r *reader) float(n *node, path string, low, high float64, advice string) f
 	}
 	f, err := strconv.ParseFloat(n.text, 64)
 	if err != nil || !decimalFloat.MatchString(n.text) || f < low || f > high {
-		r.problem(n, path, "is %s; it must be from %s to %s%s", quote(n.text), formatFloat(low), formatFloat(high), advice)
+		r.problem(n, path, "is %s; it must be from %s to %s%s",
+			quote(n.text), formatFloat(low), formatFloat(high), advice)
 		return low
 	}
 	return f
@@ -237,13 +243,15 @@ func (v *validator) location(path string, l *Location) {
 	case l.Point == nil:
 		v.problem(path, "needs lat and lon, unless the clue has a geo answer with them")
 	case l.Show != ShowArea && (l.RadiusM != 0 || l.Center != nil):
-		v.problem(path, "has radius_m or center, which describe the circle of show: area; for a check-in, use a geo answer")
+		v.problem(path,
+			"has radius_m or center, which describe the circle of show: area; for a check-in, use a geo answer")
 	case l.areaRadius() < MinAreaM:
 		v.problem(under(path, "radius_m"), "must be at least %d", MinAreaM)
 	case l.Center != nil && !v.accepted: // another CPU may round differently
 		if d := geo.Distance(*l.Center, *l.Point); d > l.areaRadius() || d < 1 {
-			v.problem(under(path, "center"), "is %.0f m from the location, which must be in the area but not at its center; "+
-				"leave it out to have it chosen", math.Round(d))
+			v.problem(under(path, "center"),
+				"is %.0f m from the location, which must be in the area but not at its center; "+
+					"leave it out to have it chosen", math.Round(d))
 		}
 	}
 }

@@ -39,7 +39,9 @@ func TestMarkdownLimits(t *testing.T) {
 		"divided into paragraphs": {strings.Repeat(emphasized(20)+"\n\n", 100), nil},
 		"a list of words":         {strings.Repeat("- word\n", 9000), nil},
 		"a grid":                  {strings.Repeat(strings.Repeat("| _ ", 30)+"|\n", 30), nil},
-		"a program":               {"```\n" + strings.Repeat("    total += item_price[i] * count;\n", 400) + "```", nil},
+		"a program": {
+			"```\n" + strings.Repeat("    total += item_price[i] * count;\n", 400) + "```", nil,
+		},
 	} {
 		if err := CheckMarkdown(tt.text); !errors.Is(err, tt.want) {
 			t.Errorf("%s: got %v, want %v", name, err, tt.want)

@@ -32,7 +32,9 @@ func NewMatcher(d *Document) *Matcher {
 	m := &Matcher{hunt: d.ID, clues: make(map[fsm.ClueID]*clueMatcher, len(d.Clues)), codes: map[string]fsm.ClueID{}}
 	for i := range d.Clues {
 		c := &d.Clues[i]
-		cm := &clueMatcher{answers: answer.NewMatcher(d.Guessable(c)), location: c.Location, maxAccuracyM: c.maxAccuracyM()}
+		cm := &clueMatcher{
+			answers: answer.NewMatcher(d.Guessable(c)), location: c.Location, maxAccuracyM: c.maxAccuracyM(),
+		}
 		if parts, _ := c.parts(); parts != nil {
 			cm.parts = make([]uint32, len(c.Answers))
 			for _, p := range parts {
@@ -63,7 +65,12 @@ func NewMatcher(d *Document) *Matcher {
 // not an error but an outcome, which the state machine reports only for an unlocked clue. A guess
 // for a clue that does not exist is Wrong.
 func (m *Matcher) Match(s *game.Submit) {
-	s.Match, s.Digest, s.Reply, s.Target, s.Part, s.Distance = game.Wrong, 0, "", "", 0, 0
+	s.Match = game.Wrong
+	s.Digest = 0
+	s.Reply = ""
+	s.Target = ""
+	s.Part = 0
+	s.Distance = 0
 	if s.Clue != "" {
 		m.clues[s.Clue].match(s)
 		return
@@ -71,9 +78,11 @@ func (m *Matcher) Match(s *game.Submit) {
 	code, digest, err := answer.ReadCode(string(m.hunt), s.Answer)
 	switch {
 	case !m.hasCodes:
-		s.Match, s.Reply = game.Malformed, "clue: is missing; only a code identifies its clue, and this hunt has none"
+		s.Match = game.Malformed
+		s.Reply = "clue: is missing; only a code identifies its clue, and this hunt has none"
 	case err != nil:
-		s.Match, s.Reply = game.Malformed, err.Error()
+		s.Match = game.Malformed
+		s.Reply = err.Error()
 	default:
 		s.Target = m.target(code)
 		m.clues[s.Target].match(s)
@@ -121,14 +130,17 @@ func (c *clueMatcher) match(s *game.Submit) {
 	}
 	g := answer.Guess{Text: s.Answer, Media: s.Media}
 	if p := s.Position; p.Valid {
-		g.Located, g.AccuracyM = true, float64(p.Accuracy)/1000
+		g.Located = true
+		g.AccuracyM = float64(p.Accuracy) / 1000
 		g.Position = geo.Point{Lat: float64(p.Lat) / game.Degree, Lon: float64(p.Lon) / game.Degree}
 	}
 	if s.Match, s.Reply = c.checkPresence(g); s.Match != game.Wrong {
 		return
 	}
 	r := c.answers.Match(g)
-	s.Match, s.Digest, s.Reply = r.Match, r.Digest, r.Reply
+	s.Match = r.Match
+	s.Digest = r.Digest
+	s.Reply = r.Reply
 	if r.Match == game.Correct && c.parts != nil {
 		s.Part = c.parts[r.Index]
 	}
@@ -145,7 +157,10 @@ func (c *clueMatcher) checkPresence(g answer.Guess) (game.Match, string) {
 		return game.Wrong, ""
 	}
 	if !g.Located {
-		return game.NotThere, fmt.Sprintf("this clue takes guesses only within %g m of its place; send your position with the guess", l.RequiredWithinM)
+		return game.NotThere, fmt.Sprintf(
+			"this clue takes guesses only within %g m of its place; send your position with the guess",
+			l.RequiredWithinM,
+		)
 	}
 	if err := answer.CheckAccuracy(g.AccuracyM, c.maxAccuracyM); err != nil {
 		return game.PoorFix, err.Error()
@@ -154,7 +169,9 @@ func (c *clueMatcher) checkPresence(g answer.Guess) (game.Match, string) {
 	case d <= l.RequiredWithinM:
 		return game.Wrong, ""
 	case l.Show == ShowExact:
-		return game.NotThere, fmt.Sprintf("you are %.0f m from this clue's place; go within %g m of it and try again", math.Ceil(d), l.RequiredWithinM)
+		return game.NotThere, fmt.Sprintf("you are %.0f m from this clue's place; go within %g m of it and try again",
+			math.Ceil(d), l.RequiredWithinM)
 	}
-	return game.NotThere, fmt.Sprintf("you are not at this clue's place; go within %g m of it and try again", l.RequiredWithinM)
+	return game.NotThere, fmt.Sprintf("you are not at this clue's place; go within %g m of it and try again",
+		l.RequiredWithinM)
 }

@@ -154,7 +154,8 @@ func TestDefaultNormalization(t *testing.T) {
 	} {
 		posted := mustParse(t, `{"id":"h","clues":[{"id":"a","answers":[`+tt.answer+`]},{"id":"b","answers":["z"],"nudges":[`+tt.answer+`]}]`+tt.hunt+`}`)
 		for _, d := range []*Document{posted, mustParse(t, string(posted.JSON()))} {
-			if answer, nudge := d.Clues[0].Answers[0].Normalize, d.Clues[1].Nudges[0].Normalize; answer != tt.want || nudge != tt.want {
+			answer, nudge := d.Clues[0].Answers[0].Normalize, d.Clues[1].Nudges[0].Normalize
+			if answer != tt.want || nudge != tt.want {
 				t.Errorf("%s%s: got %v and %v, want %v", tt.answer, tt.hunt, answer, nudge, tt.want)
 			}
 		}

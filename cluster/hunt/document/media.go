@@ -120,7 +120,8 @@ func (v *validator) background(m *Map) {
 		v.problem("map", "must have only one of tiles, pmtiles and image")
 	}
 	if m.Tiles != "" && !validTileURL(m.Tiles) {
-		v.problem("map.tiles", "must be an http or https URL with {z}, {x} and {y} after the host, as in https://tiles.example.org/{z}/{x}/{y}.png")
+		v.problem("map.tiles",
+			"must be an http or https URL with {z}, {x} and {y} after the host, as in https://tiles.example.org/{z}/{x}/{y}.png")
 	}
 	switch b := m.Bounds; {
 	case b == nil && m.Image != "":
@@ -137,7 +138,8 @@ var tileHost = regexp.MustCompile(`^[A-Za-z0-9.-]+(:\d+)?$`)
 
 func validTileURL(s string) bool {
 	u, err := url.Parse(s)
-	return err == nil && len(s) <= maxTileURL && (u.Scheme == "https" || u.Scheme == "http") && u.User == nil && tileHost.MatchString(u.Host) &&
+	return err == nil && len(s) <= maxTileURL && (u.Scheme == "https" || u.Scheme == "http") && u.User == nil &&
+		tileHost.MatchString(u.Host) &&
 		strings.Contains(s, "{z}") && strings.Contains(s, "{x}") && strings.Contains(s, "{y}")
 }
 
@@ -170,7 +172,8 @@ func (d *Document) requireUploaded() error {
 	var p Problems
 	d.eachFile(func(path, _ string, media *string, _ Use) {
 		if !IsMediaID(*media) {
-			p.add(0, path, "%s is not the id of an upload; upload the file first, or let cairn hunt create do it", quote(*media))
+			p.add(0, path, "%s is not the id of an upload; upload the file first, or let cairn hunt create do it",
+				quote(*media))
 		}
 	})
 	return p.err()

@@ -31,7 +31,8 @@ func (r *reader) copyJSON(w *writer, n *node, path string) {
 	case boolNode:
 		w.b = strconv.AppendBool(w.b, n.boolean)
 	case numberNode:
-		if w.b = append(w.b, n.text...); !json.Valid([]byte(n.text)) {
+		w.b = append(w.b, n.text...)
+		if !json.Valid([]byte(n.text)) {
 			r.problem(n, path, "is %s, which is not a number in JSON; use plain digits or quotes", quote(n.text))
 		}
 	case textNode:

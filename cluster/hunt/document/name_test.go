@@ -22,7 +22,10 @@ func TestCleanName(t *testing.T) {
 			t.Errorf("CleanName(%+q) = %+q, %v; want it unchanged", name, got, err)
 		}
 	}
-	for _, name := range []string{"", "\u202e", " \u202e ", "\u00a0\u3000", "\u200b\u200d\ufeff\u00ad", "\u3164", "\u2800", "\ufe0f", "a\n", "\u202e\xff"} {
+	for _, name := range []string{
+		"", "\u202e", " \u202e ", "\u00a0\u3000", "\u200b\u200d\ufeff\u00ad", "\u3164", "\u2800", "\ufe0f",
+		"a\n", "\u202e\xff",
+	} {
 		if _, err := CleanName(name); fsm.KindOf(err) != fsm.Invalid {
 			t.Errorf("CleanName(%+q): %v; want Invalid", name, err)
 		}

@@ -199,7 +199,10 @@ func TestOversized(t *testing.T) {
 		{"encoding", "{\"id\":\"\xff\"}", fsm.Invalid, "UTF-8"},
 		{"bytes", strings.Repeat(" ", MaxDocument+1), fsm.TooLarge, "16777216"},
 		{"values", `{"id":[` + strings.Repeat("1,", MaxValues) + `1]}`, fsm.Invalid, "too many values"},
-		{"nesting", strings.Repeat("[", MaxNesting+1) + strings.Repeat("]", MaxNesting+1), fsm.Invalid, "nested too deeply"},
+		{
+			"nesting", strings.Repeat("[", MaxNesting+1) + strings.Repeat("]", MaxNesting+1), fsm.Invalid,
+			"nested too deeply",
+		},
 		{"conditions", `{"id":"h","rounds":[{"id":"r"}],"clues":[` +
 			many(500, `{"id":"c%d","round":"r","answers":["x"],"unlock":{"at_least":1,"round":"r"}}`) + `]}`, fsm.Invalid, "at most 250000"},
 		{"conditions of a round without clues", `{"id":"h","rounds":[{"id":"r"},{"id":"empty","unlock":{"any":[` +
@@ -261,7 +264,8 @@ func TestYAMLText(t *testing.T) {
 		"one\n  Room #5\n":  `line 3: the text ends before "#5"`,
 		"a\ndescription: b": "line 3: description: is given twice",
 	} {
-		if _, err := ParseYAML([]byte("id: h\ndescription: " + source)); err == nil || !strings.Contains(err.Error(), want) {
+		_, err := ParseYAML([]byte("id: h\ndescription: " + source))
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", source, err, want)
 		}
 	}

@@ -28,7 +28,8 @@ type place struct {
 
 func (d *Document) places() (list []place) {
 	for i := range d.Clues {
-		c, path := &d.Clues[i], at("clues", i)
+		c := &d.Clues[i]
+		path := at("clues", i)
 		if c.Location != nil {
 			list = append(list, place{under(path, "location"), c, *c.Location.Point, nil})
 		}
@@ -61,14 +62,18 @@ func (d *Document) warnPlaces(ctx context.Context, w *Problems) {
 		case p.point == geo.Point{}:
 			w.add(0, p.path, "is at 0, 0, in the Atlantic Ocean; the coordinates are probably missing")
 		case far && swapped.Valid() && p.gap(swapped, places) <= outlierM, d.offMap(p.point) && !d.offMap(swapped):
-			w.add(0, p.path, "has latitude and longitude swapped, it seems: %v is near the rest of the hunt, and %v is not", swapped, p.point)
+			w.add(0, p.path,
+				"has latitude and longitude swapped, it seems: %v is near the rest of the hunt, and %v is not",
+				swapped, p.point)
 		case far && gaps[i] > outlierFactor*sorted[(len(sorted)-1)/2]:
-			w.add(0, p.path, "is %.0f km from the nearest other clue; check the signs and digits of %v", gaps[i]/1000, p.point)
+			w.add(0, p.path, "is %.0f km from the nearest other clue; check the signs and digits of %v",
+				gaps[i]/1000, p.point)
 		case d.offMap(p.point):
 			w.add(0, p.path, "is outside the bounds of the map")
 		}
 		if j := slices.IndexFunc(places[:i], p.overlaps); j >= 0 {
-			w.add(0, p.path, "overlaps %s, so a team can check in to both from one spot; use smaller radii", places[j].path)
+			w.add(0, p.path, "overlaps %s, so a team can check in to both from one spot; use smaller radii",
+				places[j].path)
 		}
 	}
 }
@@ -88,7 +93,8 @@ func (p place) gap(from geo.Point, places []place) float64 {
 // overlaps reports whether one position can satisfy two geo answers that are not alternatives.
 // Of a polygon it tests only the first corner, and the other's center.
 func (p place) overlaps(q place) bool {
-	a, b := p.answer, q.answer
+	a := p.answer
+	b := q.answer
 	switch {
 	case a == nil || b == nil, p.clue == q.clue && (p.clue.Require == 0 || a.Part != "" && a.Part == b.Part):
 		return false
@@ -103,8 +109,12 @@ func (d *Document) offMap(p geo.Point) bool {
 	if d.Map == nil || len(d.Map.Bounds) != 4 {
 		return false
 	}
-	west, south, east, north := d.Map.Bounds[0], d.Map.Bounds[1], d.Map.Bounds[2], d.Map.Bounds[3]
-	return p.Lat < south || p.Lat > north || math.Mod(p.Lon-west+720, 360) > math.Mod(east-west+720, 360) && east-west < 360
+	west := d.Map.Bounds[0]
+	south := d.Map.Bounds[1]
+	east := d.Map.Bounds[2]
+	north := d.Map.Bounds[3]
+	return p.Lat < south || p.Lat > north ||
+		math.Mod(p.Lon-west+720, 360) > math.Mod(east-west+720, 360) && east-west < 360
 }
 
 // warnLocation reports contradictions between a clue's location and its answers.
@@ -114,11 +124,13 @@ func warnLocation(w *Problems, path string, c *Clue) {
 		return
 	}
 	if l.RequiredWithinM != 0 && l.RequiredWithinM < answer.TypicalAccuracyM {
-		w.add(0, under(path, "location.required_within_m"), "is %g, but phones are often %d m off; a team at the right spot may be turned away",
+		w.add(0, under(path, "location.required_within_m"),
+			"is %g, but phones are often %d m off; a team at the right spot may be turned away",
 			l.RequiredWithinM, answer.TypicalAccuracyM)
 	}
 	for i := range c.Answers {
-		a, where := &c.Answers[i], at(under(path, "answers"), i)
+		a := &c.Answers[i]
+		where := at(under(path, "answers"), i)
 		if a.Center == nil {
 			continue
 		}

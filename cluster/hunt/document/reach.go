@@ -48,12 +48,16 @@ func (d *Document) validateReach(p *Problems) {
 	inCycle := d.reportCycles(blockers, p)
 	for i := range d.Clues {
 		b, locked := blockers[i]
-		switch path, gate := under(at("clues", i), "unlock"), g.gates[b.gate]; {
+		path := under(at("clues", i), "unlock")
+		gate := g.gates[b.gate]
+		switch {
 		case !locked || inCycle[i]:
 		case gate.op == game.MinScore:
-			p.add(0, path, "can never be unlocked: it needs a score of %d, but the reachable clues give %d", gate.need, r.score)
+			p.add(0, path, "can never be unlocked: it needs a score of %d, but the reachable clues give %d",
+				gate.need, r.score)
 		case gate.op == game.MinSolves:
-			p.add(0, path, "can never be unlocked: it needs %d solves, but only %d clues are reachable", gate.need, r.solves)
+			p.add(0, path, "can never be unlocked: it needs %d solves, but only %d clues are reachable",
+				gate.need, r.solves)
 		default:
 			p.add(0, path, "can never be unlocked: it needs %s, which is unreachable", d.Clues[b.gate].ID)
 		}
@@ -72,14 +76,18 @@ func (d *Document) reportCycles(blockers map[int]blocker, p *Problems) map[int]b
 	for start := range d.Clues {
 		i := start
 		for _, locked := blockers[i]; locked && seenFrom[i] == 0; _, locked = blockers[i] {
-			seenFrom[i], i = start+1, blockers[i].gate
+			seenFrom[i] = start + 1
+			i = blockers[i].gate
 		}
 		if seenFrom[i] != start+1 {
 			continue
 		}
-		first, route := i, ""
+		first := i
+		route := ""
 		for ; !inCycle[i]; i = blockers[i].gate {
-			inCycle[i], first, route = true, min(first, i), max(route, blockers[i].route)
+			inCycle[i] = true
+			first = min(first, i)
+			route = max(route, blockers[i].route)
 		}
 		var ids []string
 		for i := first; len(ids) == 0 || i != first; i = blockers[i].gate {
@@ -101,7 +109,8 @@ func (d *Document) reportCycles(blockers map[int]blocker, p *Problems) map[int]b
 // stations as are open at a time wait for others of the route, or of another such route: a team
 // may have those first.
 func (g *unlockGraph) validateSpread(p *Problems) {
-	rounds, stuck := g.doc.Rounds, map[string]bool{}
+	rounds := g.doc.Rounds
+	stuck := map[string]bool{}
 	for i := range rounds {
 		if rounds[i].Spread {
 			stuck[rounds[i].ID] = true
@@ -112,9 +121,12 @@ func (g *unlockGraph) validateSpread(p *Problems) {
 		before = len(stuck)
 		r := g.solve(scenario{stuck: stuck})
 		for i := range rounds {
-			id, stations := rounds[i].ID, g.stations(&rounds[i])
+			id := rounds[i].ID
+			stations := g.stations(&rounds[i])
 			allOpen := len(stations) <= rounds[i].Open
-			waiting[id] = slices.DeleteFunc(stations, func(n int) bool { return r.open(g.own[n]) || g.doc.Clues[n].ClosesAt != 0 })
+			waiting[id] = slices.DeleteFunc(stations, func(n int) bool {
+				return r.open(g.own[n]) || g.doc.Clues[n].ClosesAt != 0
+			})
 			if allOpen || len(waiting[id]) < rounds[i].Open {
 				delete(stuck, id)
 			}
@@ -122,8 +134,10 @@ func (g *unlockGraph) validateSpread(p *Problems) {
 	}
 	for i := range rounds {
 		if id := rounds[i].ID; stuck[id] {
-			p.add(0, under(at("rounds", i), "order"), "can leave a team without an open clue: its route may begin with %s, whose unlock "+
-				"needs other stations; move that clue to another round, raise open, or use order: fixed", g.doc.Clues[waiting[id][0]].ID)
+			p.add(0, under(at("rounds", i), "order"),
+				"can leave a team without an open clue: its route may begin with %s, whose unlock "+
+					"needs other stations; move that clue to another round, raise open, or use order: fixed",
+				g.doc.Clues[waiting[id][0]].ID)
 		}
 	}
 }
@@ -140,23 +154,28 @@ type deadline struct {
 // too late. They are not errors, because an organizer may end a hunt early or give a team more time.
 func (d *Document) warnLate(w *Problems) {
 	g := newUnlockGraph(d)
-	dated, limit := g.solve(scenario{start: d.StartsAt}), fsm.Time(d.Clock.Limit.Microseconds())
+	dated := g.solve(scenario{start: d.StartsAt})
+	limit := fsm.Time(d.Clock.Limit.Microseconds())
 	date := func(t fsm.Time) string { return t.Std().Format(time.RFC3339) }
 	common := []deadline{{d.EndsAt, "ends_at", dated, date}}
 	if limit != 0 && d.StartsAt != 0 && !d.Clock.TeamStart {
 		common = append(common, deadline{d.StartsAt + limit, "clock.limit", dated, date})
 	} else if limit != 0 {
-		common = append(common, deadline{limit, "clock.limit", g.solve(scenario{undated: true}), func(t fsm.Time) string {
-			return formatDuration(time.Duration(t)*time.Microsecond) + " after the start"
-		}})
+		common = append(common, deadline{
+			limit, "clock.limit", g.solve(scenario{undated: true}), func(t fsm.Time) string {
+				return formatDuration(time.Duration(t)*time.Microsecond) + " after the start"
+			},
+		})
 	}
 	for i := range d.Clues {
-		c, path := &d.Clues[i], at("clues", i)
+		c := &d.Clues[i]
+		path := at("clues", i)
 		deadlines := append([]deadline{{c.ClosesAt, "closes_at", dated, date}}, common...)
 		late := func(path, problem string, after time.Duration) bool {
 			for _, end := range deadlines {
 				if at := end.reach.opens[i] + fsm.Time(after.Microseconds()); end.at != 0 && at >= end.at {
-					w.add(0, path, "%s: the earliest time is %s, and %s is %s", problem, end.show(at), end.name, end.show(end.at))
+					w.add(0, path, "%s: the earliest time is %s, and %s is %s",
+						problem, end.show(at), end.name, end.show(end.at))
 					return true
 				}
 			}

@@ -31,37 +31,72 @@ func TestUnlockProblems(t *testing.T) {
 		doc  []byte
 		want string // empty: the hunt is valid
 	}{
-		"cycle through since":    {trail("", "a, unlock: {after: 1m, since: b}", "b, unlock: {after: 1m, since_unlock: a}"), "a needs b needs a"},
-		"cycle beside an error":  {trail("", "a, unlock: {all: [b, z]}", "b, unlock: a"), "a needs b needs a"},
-		"cycle with a way out":   {trail("", "a, unlock: {any: [{after: 1m, since_unlock: b}, {after: 1h}]}", "b, unlock: a"), ""},
+		"cycle through since": {
+			trail("", "a, unlock: {after: 1m, since: b}", "b, unlock: {after: 1m, since_unlock: a}"),
+			"a needs b needs a",
+		},
+		"cycle beside an error": {trail("", "a, unlock: {all: [b, z]}", "b, unlock: a"), "a needs b needs a"},
+		"cycle with a way out": {
+			trail("", "a, unlock: {any: [{after: 1m, since_unlock: b}, {after: 1h}]}", "b, unlock: a"), "",
+		},
 		"unknown since":          {trail("", "a, unlock: {after: 1m, since: z}"), `unlock.since: there is no clue "z"`},
 		"since without after":    {trail("", "a", "b, unlock: {since: a}"), `{"after":DURATION,"since":CLUE}`},
 		"no delay":               {trail("", "a, unlock: {after: 0s}"), "must be at least 1ms"},
 		"two timers of one clue": {trail("", "a", "b, unlock: {any: [a, {after: 1m, since_unlock: a}]}"), ""},
 		"too many anchors":       {trail("", anchors...), "clues[201].unlock.since_unlock: can name at most 200"},
-		"exact score":            {trail("", "a, points: 5", "b, points: 5, unlock: {score: 5}", "c, unlock: {score: 10}"), ""},
-		"own points do not help": {trail("", "a, points: 5", "b, points: 50, unlock: {score: 6}"), "needs a score of 6, but the reachable clues give 5"},
-		"behind a high score":    {trail("", "a, unlock: {score: 1}", "b, unlock: a"), "it needs a, which is unreachable"},
-		"no score":               {trail("", "a, unlock: {score: 0}"), "unlock.score: must be from 1"},
-		"all clues":              {trail("", "a", "b, unlock: {at_least: 2}"), "is 2, but the other clues are only 1"},
-		"too few reachable":      {trail("", "a", "b, unlock: {at_least: 2}", "c, unlock: b"), "needs 2 solves, but only 1"},
-		"skip of the finish":     {trail("finish_clue: a", "a, skip: {}"), "clues[0].skip: is not allowed on finish_clue"},
-		"negative skip":          {trail("", "a, skip: {cost: -1}"), "skip.cost: is -1"},
-		"open: 0":                {trail("rounds: [{id: r, open: 0}]", "a"), "open: must be from 1 to 500"},
-		"negative open":          {trail("rounds: [{id: r, open: -1}]", "a, round: r"), "open: is -1"},
+		"exact score": {
+			trail("", "a, points: 5", "b, points: 5, unlock: {score: 5}", "c, unlock: {score: 10}"), "",
+		},
+		"own points do not help": {
+			trail("", "a, points: 5", "b, points: 50, unlock: {score: 6}"),
+			"needs a score of 6, but the reachable clues give 5",
+		},
+		"behind a high score": {
+			trail("", "a, unlock: {score: 1}", "b, unlock: a"), "it needs a, which is unreachable",
+		},
+		"no score":  {trail("", "a, unlock: {score: 0}"), "unlock.score: must be from 1"},
+		"all clues": {trail("", "a", "b, unlock: {at_least: 2}"), "is 2, but the other clues are only 1"},
+		"too few reachable": {
+			trail("", "a", "b, unlock: {at_least: 2}", "c, unlock: b"), "needs 2 solves, but only 1",
+		},
+		"skip of the finish": {
+			trail("finish_clue: a", "a, skip: {}"), "clues[0].skip: is not allowed on finish_clue",
+		},
+		"negative skip": {trail("", "a, skip: {cost: -1}"), "skip.cost: is -1"},
+		"open: 0":       {trail("rounds: [{id: r, open: 0}]", "a"), "open: must be from 1 to 500"},
+		"negative open": {trail("rounds: [{id: r, open: -1}]", "a, round: r"), "open: is -1"},
 
-		"fixed, forward":        {trail(fixed, "a, round: r", "b, round: r, unlock: a"), ""},
-		"fixed, backward":       {trail(fixed, "a, round: r, unlock: b", "b, round: r"), "a needs b needs a; on the route of round r"},
+		"fixed, forward": {trail(fixed, "a, round: r", "b, round: r, unlock: a"), ""},
+		"fixed, backward": {
+			trail(fixed, "a, round: r, unlock: b", "b, round: r"), "a needs b needs a; on the route of round r",
+		},
 		"fixed, two open":       {trail("rounds: [{id: r, open: 2}]", "a, round: r, unlock: b", "b, round: r"), ""},
 		"fixed, blocker closes": {trail(fixed, "a, round: r, unlock: b, closes_at: "+noon, "b, round: r"), ""},
-		"station after finish":  {trail(spread+"\nfinish_clue: a", "a, round: r", "b, round: r, unlock: a"), "a needs b needs a"},
-		"spread, dependent":     {trail(spread, "a, round: r", "b, round: r, unlock: a"), "rounds[0].order: can leave a team without an open clue: its route may begin with b"},
-		"spread, by score":      {trail(spread, "a, round: r, points: 1", "b, round: r, unlock: {score: 1}"), "may begin with b"},
-		"spread, two open":      {trail("rounds: [{id: r, order: spread, open: 2}]", "a, round: r", "b, round: r, unlock: a", "c, round: r"), ""},
-		"spread, outside clue":  {trail(spread, "z", "a, round: r", "b, round: r, unlock: z"), ""},
-		"spread, finish":        {trail(spread+"\nfinish_clue: c", "a, round: r", "b, round: r", "c, round: r, unlock: a"), ""},
-		"spread after spread":   {trail(spread, "a, round: r, unlock: c", "b, round: r", "c, round: s", "d, round: s"), ""},
-		"spread, mutual":        {trail(spread, "a, round: r, unlock: d", "b, round: r", "c, round: s, unlock: b", "d, round: s"), "may begin with c"},
+		"station after finish": {
+			trail(spread+"\nfinish_clue: a", "a, round: r", "b, round: r, unlock: a"), "a needs b needs a",
+		},
+		"spread, dependent": {
+			trail(spread, "a, round: r", "b, round: r, unlock: a"),
+			"rounds[0].order: can leave a team without an open clue: its route may begin with b",
+		},
+		"spread, by score": {
+			trail(spread, "a, round: r, points: 1", "b, round: r, unlock: {score: 1}"), "may begin with b",
+		},
+		"spread, two open": {
+			trail("rounds: [{id: r, order: spread, open: 2}]", "a, round: r", "b, round: r, unlock: a", "c, round: r"),
+			"",
+		},
+		"spread, outside clue": {trail(spread, "z", "a, round: r", "b, round: r, unlock: z"), ""},
+		"spread, finish": {
+			trail(spread+"\nfinish_clue: c", "a, round: r", "b, round: r", "c, round: r, unlock: a"), "",
+		},
+		"spread after spread": {
+			trail(spread, "a, round: r, unlock: c", "b, round: r", "c, round: s", "d, round: s"), "",
+		},
+		"spread, mutual": {
+			trail(spread, "a, round: r, unlock: d", "b, round: r", "c, round: s, unlock: b", "d, round: s"),
+			"may begin with c",
+		},
 	} {
 		d, err := ParseYAML(c.doc)
 		if got := fmt.Sprint(err); (err == nil) != (c.want == "") || !strings.Contains(got, c.want) {
@@ -91,22 +126,40 @@ func TestLateWarnings(t *testing.T) {
 			trail(team, "a, unlock: {after: 30m}", "b, unlock: {after: 30m, since_unlock: a}"),
 			"clues[1]: no team can unlock it in time: the earliest time is 1h after the start, and clock.limit is 1h after the start",
 		},
-		"faster alternative":  {trail(team, "a", "b, unlock: {any: [a, {after: 2h}]}"), ""},
-		"late starter":        {trail(morning+team, "a, unlock: {at: "+noon+"}"), ""},
-		"common start":        {trail(morning+"clock: {limit: 1h}", "a, unlock: {at: "+noon+"}"), "clock.limit is 2026-05-01T11:00:00Z"},
-		"at after the end":    {trail("ends_at: 2026-05-01T11:00:00Z", "a, unlock: {at: "+noon+"}"), "the earliest time is " + noon + ", and ends_at is"},
-		"after past the end":  {trail(morning+"ends_at: "+noon, "a, unlock: {after: 2h}"), "ends_at is " + noon},
-		"closes before it":    {trail(morning, "a, unlock: {after: 3h}", "b, unlock: a, closes_at: "+noon), "clues[1]: no team can unlock it in time"},
-		"behind on the route": {trail(morning+fixed, "a, round: r, unlock: {after: 3h}", "b, round: r, closes_at: "+noon), "closes_at is " + noon},
-		"late score":          {trail(team, "a, points: 1, unlock: {after: 50m}", "b, unlock: {score: 1}, skip: {after: 10m}"), "clues[1].skip.after: no team can skip"},
-		"hint":                {trail(morning, "a, closes_at: "+noon+", hints: [{id: h, text: t, after: 2h}]"), "clues[0].hints[0].after: no team can take"},
+		"faster alternative": {trail(team, "a", "b, unlock: {any: [a, {after: 2h}]}"), ""},
+		"late starter":       {trail(morning+team, "a, unlock: {at: "+noon+"}"), ""},
+		"common start": {
+			trail(morning+"clock: {limit: 1h}", "a, unlock: {at: "+noon+"}"), "clock.limit is 2026-05-01T11:00:00Z",
+		},
+		"at after the end": {
+			trail("ends_at: 2026-05-01T11:00:00Z", "a, unlock: {at: "+noon+"}"),
+			"the earliest time is " + noon + ", and ends_at is",
+		},
+		"after past the end": {trail(morning+"ends_at: "+noon, "a, unlock: {after: 2h}"), "ends_at is " + noon},
+		"closes before it": {
+			trail(morning, "a, unlock: {after: 3h}", "b, unlock: a, closes_at: "+noon),
+			"clues[1]: no team can unlock it in time",
+		},
+		"behind on the route": {
+			trail(morning+fixed, "a, round: r, unlock: {after: 3h}", "b, round: r, closes_at: "+noon),
+			"closes_at is " + noon,
+		},
+		"late score": {
+			trail(team, "a, points: 1, unlock: {after: 50m}", "b, unlock: {score: 1}, skip: {after: 10m}"),
+			"clues[1].skip.after: no team can skip",
+		},
+		"hint": {
+			trail(morning, "a, closes_at: "+noon+", hints: [{id: h, text: t, after: 2h}]"),
+			"clues[0].hints[0].after: no team can take",
+		},
 	} {
 		d, err := ParseYAML(c.doc)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 		var got Problems
-		if d.warnLate(&got); len(got) != min(len(c.want), 1) || !strings.Contains(fmt.Sprint(got), c.want) {
+		d.warnLate(&got)
+		if len(got) != min(len(c.want), 1) || !strings.Contains(fmt.Sprint(got), c.want) {
 			t.Errorf("%s: got %v, want %q", name, got, c.want)
 		}
 		if c.want != "" && !strings.Contains(fmt.Sprint(d.Warnings()), c.want) {

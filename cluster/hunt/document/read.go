@@ -153,7 +153,8 @@ func (r *reader) condition(to *Condition, n *node, path string) {
 	ops := map[string]game.CondOp{
 		"solved": game.Solved, "all": game.All, "any": game.Any,
 		"at_least of": game.AtLeast, "at_least round": game.AtLeast, "at_least": game.MinSolves, "score": game.MinScore,
-		"after": game.SinceStart, "after since": game.SinceSolve, "after since_unlock": game.SinceUnlock, "at": game.AtTime,
+		"after": game.SinceStart, "after since": game.SinceSolve, "after since_unlock": game.SinceUnlock,
+		"at": game.AtTime,
 	}
 	op, ok := ops[strings.Join(slices.Sorted(slices.Values(n.keys)), " ")]
 	if !ok {
@@ -167,7 +168,8 @@ func (r *reader) condition(to *Condition, n *node, path string) {
 	r.object(n, path, map[string]field{
 		"solved": text(r, &to.Clue), "all": of, "any": of,
 		"at_least": integer(r, &to.K), "of": of, "round": text(r, &to.Round), "score": integer(r, &to.K),
-		"after": r.duration(&to.Delay, time.Millisecond), "since": text(r, &to.Clue), "since_unlock": text(r, &to.Clue), "at": r.time(&to.At),
+		"after": r.duration(&to.Delay, time.Millisecond), "since": text(r, &to.Clue), "since_unlock": text(r, &to.Clue),
+		"at": r.time(&to.At),
 	})
 }
 
@@ -182,7 +184,8 @@ func (r *reader) object(n *node, path string, known map[string]field) {
 		read, ok := known[key]
 		switch {
 		case !ok:
-			r.problem(value, path, "unknown field %s; known fields: %s", quote(key), strings.Join(slices.Sorted(maps.Keys(known)), ", "))
+			r.problem(value, path, "unknown field %s; known fields: %s",
+				quote(key), strings.Join(slices.Sorted(maps.Keys(known)), ", "))
 		case slices.Contains(n.keys[:i], key):
 			r.problem(value, under(path, key), "is given twice")
 		default:
@@ -257,7 +260,8 @@ func (r *reader) time(to *fsm.Time) field {
 		if n.kind != textNode {
 			r.wrongType(n, path, textNode)
 		} else if err := to.UnmarshalText([]byte(n.text)); err != nil {
-			r.problem(n, path, "is not a time in RFC 3339; write seconds and your offset from UTC, as in 2026-05-01T18:00:00+02:00")
+			r.problem(n, path,
+				"is not a time in RFC 3339; write seconds and your offset from UTC, as in 2026-05-01T18:00:00+02:00")
 		} else if *to <= 0 {
 			r.problem(n, path, "is before 1970")
 		}

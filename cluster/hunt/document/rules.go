@@ -38,7 +38,8 @@ func (d *Document) Rules(state game.State) (*game.Rules, error) {
 	}
 	if n := len(rules.Encode()); n > MaxRules {
 		return nil, fsm.Errorf(fsm.TooLarge,
-			"the rules of the hunt take %d bytes, more than the %d that are allowed: use simpler unlock conditions or fewer clues and hints", n, MaxRules)
+			"the rules of the hunt take %d bytes, more than the %d that are allowed: use simpler unlock conditions "+
+				"or fewer clues and hints", n, MaxRules)
 	}
 	return rules, nil
 }
@@ -69,15 +70,19 @@ func newCompiler(d *Document) *compiler {
 }
 
 func (c *compiler) clue(clue *Clue, defaults Attempts) game.ClueRule {
-	unlock, round := c.cond(clue.Unlock), c.rounds[clue.Round]
+	unlock := c.cond(clue.Unlock)
+	round := c.rounds[clue.Round]
 	switch {
 	case unlock.Op == game.Always:
 		unlock = round
 	case round.Op != game.Always:
 		unlock = game.Cond{Op: game.All, Of: []game.Cond{round, unlock}}
 	}
-	rule := game.ClueRule{ID: clue.ID, Round: clue.Round, Points: clue.Points, Unlock: unlock, Closes: clue.ClosesAt, Skip: clue.Skip}
-	rule.MaxDecay, rule.Bonuses = clue.Points-clue.lowestValue(), uint32(len(clue.FirstSolves))
+	rule := game.ClueRule{
+		ID: clue.ID, Round: clue.Round, Points: clue.Points, Unlock: unlock, Closes: clue.ClosesAt, Skip: clue.Skip,
+	}
+	rule.MaxDecay = clue.Points - clue.lowestValue()
+	rule.Bonuses = uint32(len(clue.FirstSolves))
 	rule.Parts = clue.partsRule()
 	rule.Limit, rule.Cooldown = clue.Attempts.compile(defaults)
 	for _, h := range clue.Hints {

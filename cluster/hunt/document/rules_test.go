@@ -126,7 +126,9 @@ func TestLargestUsualHunt(t *testing.T) {
 		}
 		d.Rounds = append(d.Rounds, round)
 		for i := range 50 {
-			d.Clues = append(d.Clues, Clue{ID: clueID(50*r + i), Round: round.ID, Answers: []answer.Answer{{Value: "x"}}})
+			d.Clues = append(d.Clues, Clue{
+				ID: clueID(50*r + i), Round: round.ID, Answers: []answer.Answer{{Value: "x"}},
+			})
 		}
 	}
 	if problems := d.Validate(); len(problems) > 0 {

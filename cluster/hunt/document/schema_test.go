@@ -73,7 +73,10 @@ func TestSchemaAcceptsExamples(t *testing.T) {
 			t.Errorf("%s: %v", doc.ID, err)
 		}
 	}
-	for _, wrong := range []string{"{title: a}", "{id: A}", "{id: a, titel: a}", "{id: a, clues: [{id: b, answers: [42]}]}", "{id: a, clock: {limit: 90}}"} {
+	for _, wrong := range []string{
+		"{title: a}", "{id: A}", "{id: a, titel: a}", "{id: a, clues: [{id: b, answers: [42]}]}",
+		"{id: a, clock: {limit: 90}}",
+	} {
 		if validateYAML(schema, []byte(wrong)) == nil {
 			t.Errorf("%s was accepted", wrong)
 		}
@@ -115,14 +118,16 @@ func TestSchema(t *testing.T) {
 				}
 			}
 		}
-		if got, want := slices.Sorted(maps.Keys(s.Properties)), slices.Sorted(maps.Keys(known)); !slices.Equal(got, want) {
+		got, want := slices.Sorted(maps.Keys(s.Properties)), slices.Sorted(maps.Keys(known))
+		if !slices.Equal(got, want) {
 			t.Errorf("at %s the schema has\n%v, the parser\n%v", before, got, want)
 		}
 		for name, p := range s.Properties {
 			walk(p, before+`{"`+name+`":`, "}"+after)
 		}
 	}
-	if walk(compileSchema(t), "", ""); objects < 15 {
+	walk(compileSchema(t), "", "")
+	if objects < 15 {
 		t.Errorf("only %d objects were compared", objects)
 	}
 }

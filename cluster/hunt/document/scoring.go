@@ -28,7 +28,8 @@ type Scoring struct {
 // Value returns what the clue is worth to each team once it has the given number of solves.
 // The curves are those of CTFd 3.8, which calls the parabola logarithmic.
 func (c *Clue) Value(solves int) int64 {
-	s, k := c.Scoring, int64(max(solves-1, 0))
+	s := c.Scoring
+	k := int64(max(solves-1, 0))
 	switch {
 	case s == nil:
 		return c.Points
@@ -80,7 +81,8 @@ func (r *reader) scoring(to **Scoring) field {
 		case listed && len(s.Values) == 0:
 			r.problem(n, under(path, "values"), "needs at least one value")
 		case !listed && n.child("decay") == nil:
-			r.problem(n, path, "needs decay, as in {curve: parabola, minimum: 100, decay: 20}, or values, as in {values: [500, 450, 400]}")
+			r.problem(n, path,
+				"needs decay, as in {curve: parabola, minimum: 100, decay: 20}, or values, as in {values: [500, 450, 400]}")
 		default:
 			*to = s
 		}
@@ -105,9 +107,11 @@ func (v *validator) scoring(path string, c *Clue) {
 	v.amount(under(path, "scoring.decay"), s.Decay, MaxPoints)
 	switch {
 	case len(s.Values) > 0 && s.Values[0] != c.Points:
-		v.problem(under(path, "points"), "is %d, but the first of scoring.values is %d; make them equal, or leave out points", c.Points, s.Values[0])
+		v.problem(under(path, "points"),
+			"is %d, but the first of scoring.values is %d; make them equal, or leave out points", c.Points, s.Values[0])
 	case s.Minimum < 0 || s.Minimum > max(c.Points, 0):
-		v.problem(under(path, "scoring.minimum"), "must be from 0 to the clue's points, %d, which are its initial value", c.Points)
+		v.problem(under(path, "scoring.minimum"),
+			"must be from 0 to the clue's points, %d, which are its initial value", c.Points)
 	}
 }
 

@@ -40,7 +40,8 @@ func (n *node) lineOf(path string) int {
 		if child == nil {
 			break
 		}
-		n, path = child, rest
+		n = child
+		path = rest
 	}
 	return n.line
 }

@@ -11,7 +11,9 @@ func (r *reader) skip(to **game.SkipRule) field {
 	return func(n *node, path string) {
 		s := new(game.SkipRule)
 		*to = s
-		r.object(n, path, map[string]field{"after": r.duration(&s.After, 0), "cost": integer(r, &s.Cost), "penalty": r.duration(&s.Penalty, 0)})
+		r.object(n, path, map[string]field{
+			"after": r.duration(&s.After, 0), "cost": integer(r, &s.Cost), "penalty": r.duration(&s.Penalty, 0),
+		})
 	}
 }
 
@@ -50,7 +52,8 @@ func (v *validator) threshold(path string, c *Condition) {
 	case game.SinceUnlock:
 		v.known(under(path, "since_unlock"), c.Clue)
 		if !v.anchors[c.Clue] && len(v.anchors) == game.MaxAnchors {
-			v.problem(under(path, "since_unlock"), "can name at most %d different clues in a hunt; use after alone where you can", game.MaxAnchors)
+			v.problem(under(path, "since_unlock"),
+				"can name at most %d different clues in a hunt; use after alone where you can", game.MaxAnchors)
 		}
 		v.anchors[c.Clue] = true
 	case game.MinScore:
@@ -64,12 +67,14 @@ func (v *validator) threshold(path string, c *Condition) {
 
 // routes reports whether the rounds' routes are within their limits.
 func (v *validator) routes() bool {
-	problems, routes := len(v.problems), 0
+	problems := len(v.problems)
+	routes := 0
 	for i, r := range v.doc.Rounds {
 		if r.Open == 0 {
 			continue
 		}
-		if routes++; routes == game.MaxRoutes+1 {
+		routes++
+		if routes == game.MaxRoutes+1 {
 			v.problem("rounds", "has more than %d rounds with order or open", game.MaxRoutes)
 		}
 		v.amount(under(at("rounds", i), "open"), int64(r.Open), game.MaxStops)
@@ -99,7 +104,8 @@ func (s RoundSize) Needed(solved int) int {
 // RoundSize returns the size of the round with the given ID.
 func (d *Document) RoundSize(id string) RoundSize {
 	d.sizesOnce.Do(func() {
-		clues, thresholds := map[string]int{}, map[string][]int{}
+		clues := map[string]int{}
+		thresholds := map[string][]int{}
 		var collect func(c *Condition)
 		collect = func(c *Condition) {
 			if c.Round != "" {

@@ -53,7 +53,9 @@ func drawCondition(t *rapid.T, to, n, depth int) Condition {
 	}
 	if form == 4 && to == n { // the rounds are full only where any clue may be named
 		r := rapid.IntRange(0, (n-1)/3).Draw(t, "round")
-		return Condition{Op: game.AtLeast, Round: fmt.Sprintf("r%d", r), K: rapid.IntRange(1, min(3, n-3*r)).Draw(t, "k")}
+		return Condition{
+			Op: game.AtLeast, Round: fmt.Sprintf("r%d", r), K: rapid.IntRange(1, min(3, n-3*r)).Draw(t, "k"),
+		}
 	}
 	c := Condition{Op: []game.CondOp{game.All, game.Any, game.AtLeast}[form%3]}
 	named := map[fsm.ClueID]bool{}

@@ -199,7 +199,8 @@ func (v *validator) condition(path string, c *Condition, depth int) {
 	for i := range c.Of {
 		path := at(under(path, word), i)
 		v.condition(path, &c.Of[i], depth+1)
-		if clue := c.Of[i].Clue; c.Of[i].Op != game.Solved {
+		clue := c.Of[i].Clue
+		if c.Of[i].Op != game.Solved {
 			continue
 		} else if named[clue] {
 			v.problem(path, "clue %s is listed twice", clue)
@@ -227,7 +228,8 @@ func (v *validator) known(path string, clue fsm.ClueID) {
 
 // expandedConditions counts the conditions in the compiled rules.
 func (v *validator) expandedConditions() int {
-	rounds, total := map[string]int{}, 0
+	rounds := map[string]int{}
+	total := 0
 	for i := range v.doc.Rounds {
 		n := v.count(&v.doc.Rounds[i].Unlock)
 		rounds[v.doc.Rounds[i].ID] = n
@@ -259,7 +261,8 @@ func (v *validator) id(path, id string, seen map[string]string) {
 	case id == "":
 		v.problem(where, "is missing")
 	case !fsm.ValidID(id):
-		v.problem(where, "%s is not a valid id: use 1 to %d of a-z, 0-9, dot, underscore and hyphen, starting with a letter or digit",
+		v.problem(where,
+			"%s is not a valid id: use 1 to %d of a-z, 0-9, dot, underscore and hyphen, starting with a letter or digit",
 			quote(id), fsm.MaxID)
 	case twice:
 		v.problem(where, "%s is already the id of %s", id, first)

@@ -22,7 +22,8 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	d.warnClock(&w)
 	d.warnFreeze(&w)
 	for i := 0; i < len(d.Clues) && len(w) < maxProblems && ctx.Err() == nil; i++ {
-		c, path := &d.Clues[i], at("clues", i)
+		c := &d.Clues[i]
+		path := at("clues", i)
 		warnStrayField(&w, under(path, "prompt"), c.Prompt)
 		warnStrayField(&w, under(path, "solution"), c.Solution)
 		d.warnAnswers(ctx, &w, path, c)
@@ -33,8 +34,13 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	d.warnPlaces(ctx, &w)
 	d.warnPrivacy(&w)
 	d.warnLinks(ctx, &w)
-	if d.OpenRegistration && d.RegistrationCode == "" && slices.ContainsFunc(d.Clues, func(c Clue) bool { return d.attemptLimit(&c) > 0 }) {
-		w.add(0, "registration", "anyone can register up to %d teams, each with attempts of its own; set registration_code or a lower max_teams", d.TeamLimit())
+	if d.OpenRegistration && d.RegistrationCode == "" && slices.ContainsFunc(d.Clues, func(c Clue) bool {
+		return d.attemptLimit(&c) > 0
+	}) {
+		w.add(0,
+			"registration",
+			"anyone can register up to %d teams, each with attempts of its own; set registration_code or a "+
+				"lower max_teams", d.TeamLimit())
 	}
 	return w
 }

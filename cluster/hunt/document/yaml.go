@@ -70,11 +70,14 @@ func (b *yamlBuilder) value(n *node, from *yaml.Node, depth int) *Problem {
 		return p
 	}
 	if feature := b.unsupported(from); feature != "" {
-		return &Problem{Detail: fmt.Sprintf("YAML's %q is not supported in a hunt; write the value out", feature), Line: n.line}
+		return &Problem{
+			Detail: fmt.Sprintf("YAML's %q is not supported in a hunt; write the value out", feature), Line: n.line,
+		}
 	}
 	switch from.Kind {
 	case yaml.SequenceNode:
-		n.kind, n.elems = listNode, make([]node, len(from.Content))
+		n.kind = listNode
+		n.elems = make([]node, len(from.Content))
 		for i, element := range from.Content {
 			if p := b.value(&n.elems[i], element, depth+1); p != nil {
 				return p
@@ -106,7 +109,8 @@ func (b *yamlBuilder) unsupported(n *yaml.Node) string {
 // fields reads alternating keys and values. Duplicate keys are reported by reader.
 func (b *yamlBuilder) fields(n *node, from []*yaml.Node, depth int) *Problem {
 	n.kind = objectNode
-	n.keys, n.elems = make([]string, len(from)/2), make([]node, len(from)/2)
+	n.keys = make([]string, len(from)/2)
+	n.elems = make([]node, len(from)/2)
 	for i := range n.keys {
 		var key node
 		if p := b.value(&key, from[2*i], depth); p != nil {
@@ -128,11 +132,15 @@ func (b *yamlBuilder) scalar(n *node, from *yaml.Node) *Problem {
 	case "!!null":
 		n.kind = nullNode
 	case "!!bool":
-		n.kind, n.boolean, n.text = boolNode, strings.EqualFold(from.Value, "true"), from.Value
+		n.kind = boolNode
+		n.boolean = strings.EqualFold(from.Value, "true")
+		n.text = from.Value
 	case "!!int", "!!float":
-		n.kind, n.text = numberNode, from.Value
+		n.kind = numberNode
+		n.text = from.Value
 	default: // timestamps too
-		n.kind, n.text = textNode, from.Value
+		n.kind = textNode
+		n.text = from.Value
 		if from.Style == 0 && json.Valid([]byte(n.text)) { // a number beyond the range of float64
 			n.kind = numberNode
 		} else if from.Style == 0 {
@@ -146,18 +154,26 @@ func (b *yamlBuilder) scalar(n *node, from *yaml.Node) *Problem {
 // ("Room #5"), and a string that absorbs the next list element because that element's dash is
 // indented too far.
 func (b *yamlBuilder) misread(n *yaml.Node) *Problem {
-	text, line, source := []rune(n.Value), n.Line, b.source(n.Line, n.Column)
+	text := []rune(n.Value)
+	line := n.Line
+	source := b.source(n.Line, n.Column)
 	for len(text) > len(source) || !slices.Equal(text, source[:len(text)]) { // it continues on the next line
 		consumed := len([]rune(strings.TrimRight(string(source), " \t\r\n")))
-		if line++; consumed > len(text) || line > len(b.lines) {
+		line++
+		if consumed > len(text) || line > len(b.lines) {
 			return nil
 		}
-		text, source = skipSpace(text[consumed:]), skipSpace(b.source(line, 1))
+		text = skipSpace(text[consumed:])
+		source = skipSpace(b.source(line, 1))
 		if first(source) == '-' && first(source[1:]) == ' ' {
-			return &Problem{Detail: "this text continues on a line that starts with a dash; align the dash with the others, or quote the text", Line: line}
+			return &Problem{
+				Detail: "this text continues on a line that starts with a dash; align the dash with the others, or " +
+					"quote the text", Line: line,
+			}
 		}
 	}
-	if rest := skipSpace(source[len(text):]); len(rest) > 1 && rest[0] == '#' && !strings.ContainsRune(" \t\r\n#", rest[1]) {
+	rest := skipSpace(source[len(text):])
+	if len(rest) > 1 && rest[0] == '#' && !strings.ContainsRune(" \t\r\n#", rest[1]) {
 		return &Problem{Line: line, Detail: fmt.Sprintf("the text ends before %s, which YAML treats as a comment; "+
 			"quote the text, or add a space after the # if it is a comment", quote(strings.TrimSpace(string(rest))))}
 	}

@@ -44,7 +44,8 @@ func writeYAML(root *node) []byte {
 // shorten replaces values of the canonical form with shorter equivalents.
 func shorten(n *node) {
 	for i := range n.elems {
-		value, key := &n.elems[i], ""
+		value := &n.elems[i]
+		key := ""
 		if n.kind == objectNode {
 			key = n.keys[i]
 		}
@@ -54,7 +55,8 @@ func shorten(n *node) {
 			value.text = strings.Replace(value.text, ".000000Z", "Z", 1)
 		case key == "files":
 			for j, file := range value.elems {
-				if len(file.elems) == 2 && !IsMediaID(file.elems[1].text) && file.elems[0].text == path.Base(file.elems[1].text) {
+				if len(file.elems) == 2 && !IsMediaID(file.elems[1].text) &&
+					file.elems[0].text == path.Base(file.elems[1].text) {
 					value.elems[j] = file.elems[1]
 				}
 			}
@@ -71,13 +73,18 @@ func shortenLocation(location, answers *node) {
 	if answers == nil || location.child("lat") == nil {
 		return
 	}
-	i := slices.IndexFunc(answers.elems, func(a node) bool { return a.child("lat") != nil && a.child("kind").text == "geo" })
-	if i < 0 || answers.elems[i].child("lat").text != location.child("lat").text || answers.elems[i].child("lon").text != location.child("lon").text {
+	i := slices.IndexFunc(answers.elems, func(a node) bool {
+		return a.child("lat") != nil && a.child("kind").text == "geo"
+	})
+	if i < 0 || answers.elems[i].child("lat").text != location.child("lat").text ||
+		answers.elems[i].child("lon").text != location.child("lon").text {
 		return
 	}
-	location.keys, location.elems = location.keys[2:], location.elems[2:]
+	location.keys = location.keys[2:]
+	location.elems = location.elems[2:]
 	if len(location.keys) == 0 {
-		location.keys, location.elems = []string{"show"}, []node{{kind: textNode, text: ShowExact.String()}}
+		location.keys = []string{"show"}
+		location.elems = []node{{kind: textNode, text: ShowExact.String()}}
 	}
 }
 
@@ -91,7 +98,8 @@ func (w *yamlWriter) fields(n *node, indent int) {
 		if i > 0 {
 			w.indent(indent)
 		}
-		name, value := yamlScalar(key, false), &n.elems[i]
+		name := yamlScalar(key, false)
+		value := &n.elems[i]
 		if indent == 0 && (key == "rounds" || key == "clues") && value.kind == listNode && len(value.elems) > 0 {
 			w.section(key, value)
 			continue
@@ -112,7 +120,8 @@ func (w *yamlWriter) section(name string, list *node) {
 		if i > 0 && name == "clues" {
 			w.WriteByte('\n')
 		}
-		if w.WriteString("  -"); len(list.elems[i].keys) > 0 || !w.inline(&list.elems[i], 2, yamlWidth) {
+		w.WriteString("  -")
+		if len(list.elems[i].keys) > 0 || !w.inline(&list.elems[i], 2, yamlWidth) {
 			w.WriteByte(' ')
 			w.block(&list.elems[i], 4)
 		}
@@ -185,11 +194,14 @@ func appendFlow(b []byte, n *node) []byte {
 // including what a block cannot hold, as a scalar on one line.
 func (w *yamlWriter) text(s string, indent, width int) {
 	body, final := strings.CutSuffix(s, "\n")
-	header, lines := "|", strings.Split(body, "\n")
+	header := "|"
+	lines := strings.Split(body, "\n")
 	if len(lines) == 1 && utf8.RuneCountInString(body) > width {
-		header, lines = ">", fold(body, yamlWidth-indent)
+		header = ">"
+		lines = fold(body, yamlWidth-indent)
 	}
-	if len(lines) == 1 && !final || body == "" || strings.TrimLeft(body, " \t\n") != body || strings.HasSuffix(body, "\n") || needsEscapes(body, "\t\n") {
+	if len(lines) == 1 && !final || body == "" || strings.TrimLeft(body, " \t\n") != body ||
+		strings.HasSuffix(body, "\n") || needsEscapes(body, "\t\n") {
 		w.WriteString(" " + yamlScalar(s, false) + "\n")
 		return
 	}
@@ -207,13 +219,17 @@ func (w *yamlWriter) text(s string, indent, width int) {
 
 // fold breaks a line at single spaces into lines of at most width characters, where possible.
 func fold(s string, width int) (lines []string) {
-	start, column, space := 0, 0, 0
+	start := 0
+	column := 0
+	space := 0
 	for i, c := range s {
 		if c == ' ' && i > 0 && i+1 < len(s) && s[i-1] > ' ' && s[i+1] > ' ' {
 			space = i
 		}
-		if column++; column > width && space > start {
-			lines, start = append(lines, s[start:space]), space+1
+		column++
+		if column > width && space > start {
+			lines = append(lines, s[start:space])
+			start = space + 1
 			column = utf8.RuneCountInString(s[space:i])
 		}
 	}
@@ -255,6 +271,7 @@ func yamlScalar(s string, inFlow bool) string {
 // takes for a line break.
 func needsEscapes(s, allowed string) bool {
 	return maskEscape.MatchString(s) || strings.ContainsFunc(s, func(c rune) bool {
-		return unicode.IsControl(c) && !strings.ContainsRune(allowed, c) || strings.ContainsRune("\u2028\u2029\ufeff\ufffe\uffff", c)
+		return unicode.IsControl(c) && !strings.ContainsRune(allowed, c) ||
+			strings.ContainsRune("\u2028\u2029\ufeff\ufffe\uffff", c)
 	})
 }

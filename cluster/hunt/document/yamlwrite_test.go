@@ -37,10 +37,13 @@ func checkYAMLText(t interface{ Fatalf(string, ...any) }, s string) {
 
 // awkward are strings that YAML libraries respell or lose.
 var awkward = []string{
-	"", " ", "0042", "1.10", "0x1F", "0o7", "1_000", "1e3", "1e999", "1:30", ".inf", "-.5", ".nan", "~", "null", "No", "y", "TRUE", "2026-05-01", "<<", "=",
+	"", " ", "0042", "1.10", "0x1F", "0o7", "1_000", "1e3", "1e999", "1:30", ".inf", "-.5", ".nan", "~", "null", "No",
+	"y", "TRUE", "2026-05-01", "<<", "=",
 	"\t", "a\tb", "? ", "? a", "a?", "\n", "\r\n", "a\r\nb", "a\n", "a\n\n", "\na", "a \nb  ", "a\n ", " a\nb", "a\n\tb", "'", "''", `"`, `\`, `\u00e9\x41`, `\uFDD0`,
-	"a: b", "a:", "a #b", "a#b", "#", "- a", "-", "---", "...", "[", "a]", "{a}", "a,b", "!", "&a", "*a", "|", ">", "%", "@", "`",
-	"\u0085", "\u2028", "\u2029", "\ufeff", "\uffff", "\u00a0", "\x00", "\x7f", "é", "👩‍👩‍👧", strings.Repeat("word ", 25),
+	"a: b", "a:", "a #b", "a#b", "#", "- a", "-", "---", "...", "[", "a]", "{a}", "a,b", "!", "&a", "*a", "|", ">", "%",
+	"@", "`",
+	"\u0085", "\u2028", "\u2029", "\ufeff", "\uffff", "\u00a0", "\x00", "\x7f", "é", "👩‍👩‍👧",
+	strings.Repeat("word ", 25),
 }
 
 func TestYAMLRoundTrip(t *testing.T) {
@@ -48,7 +51,9 @@ func TestYAMLRoundTrip(t *testing.T) {
 		checkYAMLText(t, s)
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		checkYAMLText(t, strings.Join(rapid.SliceOfN(rapid.OneOf(rapid.SampledFrom(awkward), rapid.StringN(0, 3, -1)), 1, 6).Draw(t, "parts"), ""))
+		checkYAMLText(t,
+			strings.Join(rapid.SliceOfN(rapid.OneOf(rapid.SampledFrom(awkward), rapid.StringN(0, 3, -1)), 1, 6).Draw(t,
+				"parts"), ""))
 	})
 	checkYAML(t, mustParse(t, `{"id":"h","clues":[{"id":"a","answers":["x"],"meta":[1e999,-0,1.0,12345678901234567890123,{},[],null,true,{"at":"1.000000Z"}]}]}`))
 }

@@ -77,7 +77,9 @@ func (c *Counts) Get(
 	case <-result.done:
 		return result.answers, result.err
 	case <-ctx.Done():
-		return nil, &fsm.Error{Kind: fsm.Unavailable, After: time.Second, Msg: "the wrong answers are still being counted; try again"}
+		return nil, &fsm.Error{
+			Kind: fsm.Unavailable, After: time.Second, Msg: "the wrong answers are still being counted; try again",
+		}
 	}
 }
 

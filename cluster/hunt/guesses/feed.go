@@ -19,15 +19,20 @@ type Filter struct {
 
 // Feed returns at most limit submissions, newest first, and the staleness of the oldest read. A
 // page whose Next is set may have fewer, or none, if the filter selects few.
-func (s Source) Feed(ctx context.Context, f Filter, limit int, c engine.Consistency) (page fsmgame.FeedPage, oldest engine.Staleness, err error) {
+func (s Source) Feed(
+	ctx context.Context, f Filter, limit int, c engine.Consistency,
+) (page fsmgame.FeedPage, oldest engine.Staleness, err error) {
 	for range maxFeedRounds {
 		pages, age, err := s.readFeed(ctx, &f, limit-len(page.Rows), c)
 		if err != nil {
 			return fsmgame.FeedPage{}, 0, err
 		}
 		merged := merge(pages, limit-len(page.Rows))
-		page.Rows, page.Next, oldest = append(page.Rows, merged.Rows...), merged.Next, max(oldest, age)
-		if f.Before = page.Next; page.Next == nil || len(page.Rows) == limit || textSize(page.Rows) > maxFeedText {
+		page.Rows = append(page.Rows, merged.Rows...)
+		page.Next = merged.Next
+		oldest = max(oldest, age)
+		f.Before = page.Next
+		if page.Next == nil || len(page.Rows) == limit || textSize(page.Rows) > maxFeedText {
 			break
 		}
 	}
@@ -46,7 +51,9 @@ func textSize(rows []fsmgame.FeedRow) (n int) {
 }
 
 // readFeed returns a page of each partition that may have selected submissions.
-func (s Source) readFeed(ctx context.Context, f *Filter, limit int, c engine.Consistency) ([]*fsmgame.FeedPage, engine.Staleness, error) {
+func (s Source) readFeed(
+	ctx context.Context, f *Filter, limit int, c engine.Consistency,
+) ([]*fsmgame.FeedPage, engine.Staleness, error) {
 	query := s.feedQuery(f, limit)
 	if f.Team == "" {
 		return engine.Gather(ctx, s.Engine, s.Hunt.ID, c, func(read engine.ReadFunc) (*fsmgame.FeedPage, error) {

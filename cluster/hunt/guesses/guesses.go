@@ -64,7 +64,8 @@ func (s Source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) 
 	})
 	b := batch{after: after}
 	for _, span := range spans {
-		if b.total += span.total; span.until != "" && (b.until == "" || span.until < b.until) {
+		b.total += span.total
+		if span.until != "" && (b.until == "" || span.until < b.until) {
 			b.until = span.until
 		}
 	}
@@ -73,18 +74,24 @@ func (s Source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) 
 
 // scanBatch reads a batch, and returns what each makes of the teams of every partition. If a query
 // of each finds that the partition has split, the teams are read again; see engine.Gather.
-func scanBatch[T any](ctx context.Context, s Source, b batch, scan fsmgame.Scan, each func(engine.ReadFunc, []fsmgame.TeamGuesses) (T, error)) ([]T, error) {
-	scan.Team, scan.After, scan.Until = b.after, fsmgame.WholeTeam, b.until
+func scanBatch[T any](
+	ctx context.Context, s Source, b batch, scan fsmgame.Scan,
+	each func(engine.ReadFunc, []fsmgame.TeamGuesses) (T, error),
+) ([]T, error) {
+	scan.Team = b.after
+	scan.After = fsmgame.WholeTeam
+	scan.Until = b.until
 	permits := make(chan struct{}, maxScans)
-	results, _, err := engine.Gather(ctx, s.Engine, s.Hunt.ID, engine.Default, func(read engine.ReadFunc) (result T, _ error) {
-		permits <- struct{}{}
-		defer func() { <-permits }()
-		teams, err := s.readTeams(read, scan)
-		if err != nil {
-			return result, err
-		}
-		return each(read, teams)
-	})
+	results, _, err := engine.Gather(ctx, s.Engine, s.Hunt.ID,
+		engine.Default, func(read engine.ReadFunc) (result T, _ error) {
+			permits <- struct{}{}
+			defer func() { <-permits }()
+			teams, err := s.readTeams(read, scan)
+			if err != nil {
+				return result, err
+			}
+			return each(read, teams)
+		})
 	return results, err
 }
 
@@ -97,11 +104,13 @@ func (s Source) readTeams(read engine.ReadFunc, scan fsmgame.Scan) (teams []fsmg
 		}
 		for _, t := range page.Teams {
 			if n := len(teams) - 1; n >= 0 && teams[n].Team == t.Team {
-				teams[n].Guesses, teams[n].Mark = append(teams[n].Guesses, t.Guesses...), t.Mark
+				teams[n].Guesses = append(teams[n].Guesses, t.Guesses...)
+				teams[n].Mark = t.Mark
 			} else {
 				teams = append(teams, t)
 			}
-			scan.Team, scan.After = t.Team, t.Mark.Seq
+			scan.Team = t.Team
+			scan.After = t.Mark.Seq
 		}
 		if !page.More {
 			return teams, nil

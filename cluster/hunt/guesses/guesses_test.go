@@ -23,7 +23,8 @@ func TestCounterIsBounded(t *testing.T) {
 		}
 	}
 	top := c.top(1)
-	if got := top.List[0]; !top.Approximate || got.Answer != "common" || got.Teams < teams/20-1 || got.Teams > teams/20 {
+	got := top.List[0]
+	if !top.Approximate || got.Answer != "common" || got.Teams < teams/20-1 || got.Teams > teams/20 {
 		t.Errorf("got %+v, want about %d teams", top, teams/20)
 	}
 }
@@ -45,7 +46,9 @@ func FuzzEvaluate(f *testing.F) {
 	s := Source{Version: 1, NewQuery: func() *wire.Writer { return new(wire.Writer) }}
 	f.Add(s.spanQuery("", 1, 1))
 	f.Add(s.scanQuery(&fsmgame.Scan{Team: "red", After: 1}))
-	f.Add(s.feedQuery(&Filter{FeedQuery: fsmgame.FeedQuery{Verdict: new(fsmgame.VerdictIncorrect), Before: &fsmgame.FeedPosition{At: 2}}}, 1))
+	f.Add(s.feedQuery(&Filter{
+		FeedQuery: fsmgame.FeedQuery{Verdict: new(fsmgame.VerdictIncorrect), Before: &fsmgame.FeedPosition{At: 2}},
+	}, 1))
 	f.Add(s.previewQuery([]fsmgame.TeamRejudges{{Team: "red", Clues: []fsmgame.Rejudge{
 		{Clue: "a", Mark: fsmgame.Mark{Seq: 2, At: 1}, Right: []fsmgame.RightGuess{{Seq: 2}}},
 	}}}))

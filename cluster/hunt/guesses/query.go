@@ -64,7 +64,8 @@ func (s Source) scanQuery(scan *fsmgame.Scan) []byte {
 }
 
 func evalScan(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	version, scan := r.Uvarint(), fsmgame.Read[fsmgame.Scan](r)
+	version := r.Uvarint()
+	scan := fsmgame.Read[fsmgame.Scan](r)
 	if scan.Purpose != fsmgame.ScanWrong { // which does not depend on the partition's rules
 		if err := checkVersion(m, h, version); err != nil {
 			return err
@@ -82,7 +83,10 @@ func checkVersion(m fsmgame.Reader, h fsm.HuntRef, version uint64) error {
 	case in.Version > version:
 		return ErrEdited
 	}
-	return &fsm.Error{Kind: fsm.Unavailable, After: time.Second, Msg: "a partition has not installed the hunt's current version yet; try again"}
+	return &fsm.Error{
+		Kind: fsm.Unavailable, After: time.Second,
+		Msg: "a partition has not installed the hunt's current version yet; try again",
+	}
 }
 
 func (s Source) previewQuery(teams []fsmgame.TeamRejudges) []byte {
@@ -93,7 +97,8 @@ func (s Source) previewQuery(teams []fsmgame.TeamRejudges) []byte {
 }
 
 func evalPreview(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	version, teams := r.Uvarint(), fsmgame.ReadList[fsmgame.TeamRejudges](r)
+	version := r.Uvarint()
+	teams := fsmgame.ReadList[fsmgame.TeamRejudges](r)
 	if err := checkVersion(m, h, version); err != nil {
 		return err
 	}
@@ -111,11 +116,15 @@ func (s Source) feedQuery(f *Filter, limit int) []byte {
 }
 
 func evalFeed(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	query, text, limit := fsmgame.Read[fsmgame.FeedQuery](r), r.String(2*fsmgame.MaxAnswer), r.Int(math.MaxInt32)
+	query := fsmgame.Read[fsmgame.FeedQuery](r)
+	text := r.String(2 * fsmgame.MaxAnswer)
+	limit := r.Int(math.MaxInt32)
 	if r.Err() != nil {
 		return nil
 	}
-	page, err := m.Feed(h, query, limit, func(answer string) bool { return text == "" || strings.Contains(strings.ToLower(answer), text) })
+	page, err := m.Feed(h, query, limit, func(answer string) bool {
+		return text == "" || strings.Contains(strings.ToLower(answer), text)
+	})
 	fsmgame.Write(w, &page)
 	return err
 }

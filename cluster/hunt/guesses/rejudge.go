@@ -83,10 +83,13 @@ func (s Source) judgeBatch(ctx context.Context, o Options, b batch, step *Step) 
 	if err != nil {
 		return err
 	}
-	next, changes := b.until, 0
+	next := b.until
+	changes := 0
 	for i, p := range plans {
-		if changes += len(p.changes); changes >= maxChanges && i < len(plans)-1 {
-			plans, next = plans[:i+1], p.Team
+		changes += len(p.changes)
+		if changes >= maxChanges && i < len(plans)-1 {
+			plans = plans[:i+1]
+			next = p.Team
 			break
 		}
 	}
@@ -97,7 +100,8 @@ func (s Source) judgeBatch(ctx context.Context, o Options, b batch, step *Step) 
 		step.Changes = append(step.Changes, p.changes...)
 	}
 	if err == nil {
-		step.Next, step.Done = Cursor{After: next, Teams: step.Next.Teams + len(plans)}, next == ""
+		step.Next = Cursor{After: next, Teams: step.Next.Teams + len(plans)}
+		step.Done = next == ""
 	}
 	return err
 }
@@ -114,13 +118,14 @@ func (s Source) plan(ctx context.Context, o Options, b batch) ([]*teamPlan, erro
 	if o.Revoke {
 		scan.Purpose = fsmgame.ScanAll
 	}
-	parts, err := scanBatch(ctx, s, b, scan, func(read engine.ReadFunc, teams []fsmgame.TeamGuesses) ([]*teamPlan, error) {
-		plans := make([]*teamPlan, len(teams))
-		for i := range teams {
-			plans[i] = &teamPlan{TeamRejudges: s.judge(&teams[i], o)}
-		}
-		return plans, s.preview(read, plans)
-	})
+	parts, err := scanBatch(ctx, s, b,
+		scan, func(read engine.ReadFunc, teams []fsmgame.TeamGuesses) ([]*teamPlan, error) {
+			plans := make([]*teamPlan, len(teams))
+			for i := range teams {
+				plans[i] = &teamPlan{TeamRejudges: s.judge(&teams[i], o)}
+			}
+			return plans, s.preview(read, plans)
+		})
 	all := slices.Concat(parts...)
 	slices.SortFunc(all, func(a, b *teamPlan) int { return cmp.Compare(a.Team, b.Team) })
 	return all, err
@@ -151,7 +156,9 @@ func (s Source) judge(t *fsmgame.TeamGuesses, o Options) fsmgame.TeamRejudges {
 			}
 		}
 	}
-	out.Clues = slices.DeleteFunc(out.Clues, func(cmd fsmgame.Rejudge) bool { return o.Clue != "" && cmd.Clue != o.Clue })
+	out.Clues = slices.DeleteFunc(out.Clues, func(cmd fsmgame.Rejudge) bool {
+		return o.Clue != "" && cmd.Clue != o.Clue
+	})
 	return out
 }
 
@@ -173,7 +180,8 @@ func (s Source) preview(read engine.ReadFunc, plans []*teamPlan) error {
 				size += 1 + len(p.Clues[i].Right)
 			}
 			if len(p.Clues) > 0 {
-				teams, byTeam[p.Team] = append(teams, p.TeamRejudges), p
+				teams = append(teams, p.TeamRejudges)
+				byTeam[p.Team] = p
 			}
 		}
 		if len(teams) == 0 {
@@ -202,7 +210,8 @@ func (s Source) commit(ctx context.Context, plans []*teamPlan) error {
 	group.SetLimit(maxCommits)
 	for _, p := range plans {
 		predicted := p.changes
-		if p.changes = nil; len(predicted) == 0 {
+		p.changes = nil
+		if len(predicted) == 0 {
 			continue
 		}
 		group.Go(func() error {
@@ -225,7 +234,8 @@ func (s Source) commit(ctx context.Context, plans []*teamPlan) error {
 // it through a failover and still return its change.
 func (s Source) propose(ctx context.Context, team fsm.TeamID, cmd fsmgame.Rejudge) (*fsmgame.ClueChange, error) {
 	cmd.Envelope = partition.Envelope{
-		Hunt: s.Hunt.ID, Incarnation: s.Hunt.Incarnation, Version: s.Version, Team: team, Key: rand.Text(), Class: uint8(admission.Bulk), Act: s.Act,
+		Hunt: s.Hunt.ID, Incarnation: s.Hunt.Incarnation, Version: s.Version, Team: team, Key: rand.Text(),
+		Class: uint8(admission.Bulk), Act: s.Act,
 	}
 	res, err := s.Engine.Propose(ctx, fsmgame.Encode(&cmd))
 	if err != nil {
@@ -234,7 +244,8 @@ func (s Source) propose(ctx context.Context, team fsm.TeamID, cmd fsmgame.Rejudg
 	return fsmgame.Unmarshal[fsmgame.ClueChange](res.Body)
 }
 
-var errTeamChanged = fsm.Errorf(fsm.Unavailable, "a team kept changing while its guesses were judged; repeat the request")
+var errTeamChanged = fsm.Errorf(fsm.Unavailable,
+	"a team kept changing while its guesses were judged; repeat the request")
 
 // asTeamChanged recognizes the errors for a team that has played, or was reset or deleted, since the scan.
 func asTeamChanged(err error) error {

@@ -62,7 +62,8 @@ func (s Source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongA
 		if err != nil {
 			return nil, err
 		}
-		if after = b.until; after == "" {
+		after = b.until
+		if after == "" {
 			return c.top(MaxWrongAnswers), nil
 		}
 	}
@@ -96,13 +97,17 @@ func (c *counter) add(key groupKey, answer string) {
 		}
 		key.clue = fsm.ClueID(strings.Clone(string(key.clue)))
 		g = &group{WrongAnswer: WrongAnswer{Clue: key.clue, Answer: strings.Clone(answer)}}
-		c.groups[key], c.size = g, c.size+groupOverhead+len(answer)
+		c.groups[key] = g
+		c.size = c.size + groupOverhead + len(answer)
 	}
 	if len(answer) < len(g.Answer) || len(answer) == len(g.Answer) && answer > g.Answer {
-		c.size, g.Answer = c.size-len(g.Answer)+len(answer), strings.Clone(answer)
+		c.size = c.size - len(g.Answer) + len(answer)
+		g.Answer = strings.Clone(answer)
 	}
-	if g.Count++; g.lastTeam != c.team {
-		g.Teams, g.lastTeam = g.Teams+1, c.team
+	g.Count++
+	if g.lastTeam != c.team {
+		g.Teams = g.Teams + 1
+		g.lastTeam = c.team
 	}
 }
 

@@ -27,9 +27,10 @@ const (
 	idleInterval = 2 * time.Second // of polls after idleAfter without an event
 	idleAfter    = 10 * time.Minute
 	maxBackoff   = time.Minute
-	saveInterval = time.Second     // the least time between two saves of one webhook's progress
-	pageTime     = 5 * time.Second // after which the rest of a page is left to the next round, so that progress is saved
-	callTimeout  = 10 * time.Second
+	saveInterval = time.Second // the least time between two saves of one webhook's progress
+	// After pageTime, the rest of a page is left to the next round, so that progress is saved.
+	pageTime    = 5 * time.Second
+	callTimeout = 10 * time.Second
 )
 
 // Source reads the milestones that follow the cursors: one page for each intersection of a
@@ -92,11 +93,14 @@ func (d *Dispatcher) run(ctx context.Context, w *Webhook) {
 		}
 		more, failed := d.round(ctx, w, fsm.HuntRef{ID: hunt.ID, Incarnation: hunt.Incarnation})
 		// Cursors also advance over events of other types, which need not be saved.
-		if (w.Delivered != saved.Delivered || w.Failure != saved.Failure) && time.Since(savedAt) >= saveInterval && d.save(ctx, w) {
-			saved, savedAt = w.Progress, time.Now()
+		if (w.Delivered != saved.Delivered || w.Failure != saved.Failure) && time.Since(savedAt) >= saveInterval &&
+			d.save(ctx, w) {
+			saved = w.Progress
+			savedAt = time.Now()
 		}
 		wait := pollInterval
-		if backoff = min(max(2*backoff, time.Second), maxBackoff); !failed {
+		backoff = min(max(2*backoff, time.Second), maxBackoff)
+		if !failed {
 			backoff = 0
 		}
 		switch {
@@ -144,15 +148,18 @@ func (d *Dispatcher) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (m
 	err = g.Wait()
 	w.Cursors = nil
 	for i, r := range results {
-		w.Cursors, more = append(w.Cursors, game.RangeCursor{Slots: pages[i].Slots, After: r.after}), more || len(pages[i].List) > 0
-		if w.Delivered += r.delivered; r.delivered > 0 {
+		w.Cursors = append(w.Cursors, game.RangeCursor{Slots: pages[i].Slots, After: r.after})
+		more = more || len(pages[i].List) > 0
+		w.Delivered += r.delivered
+		if r.delivered > 0 {
 			w.DeliveredAt = d.Meta.Now()
 		}
 	}
 	slices.SortFunc(w.Cursors, func(a, b game.RangeCursor) int { return cmp.Compare(a.Slots.First, b.Slots.First) })
 	switch {
 	case err == nil:
-		w.Failure, w.FailingSince = "", 0
+		w.Failure = ""
+		w.FailingSince = 0
 	case w.Failure == "":
 		d.Log.Warn("failed to deliver a webhook; will retry", "hunt", hunt.ID, "webhook", w.ID, "err", err)
 		w.FailingSince = d.Meta.Now()
@@ -171,7 +178,8 @@ type result struct {
 }
 
 func (d *Dispatcher) deliver(ctx context.Context, w *Webhook, hunt fsm.HuntRef, page *game.Milestones) result {
-	r, deadline := result{after: w.Cursors.at(page.Slots.First)}, time.Now().Add(pageTime)
+	r := result{after: w.Cursors.at(page.Slots.First)}
+	deadline := time.Now().Add(pageTime)
 	for i := range page.List {
 		if _, ok := d.hunt(w); !ok || time.Now().After(deadline) {
 			return r

@@ -75,7 +75,8 @@ func parsePrefixes(list string) (prefixes []netip.Prefix) {
 func (s *Sender) checkAddress(a netip.Addr) error {
 	a = a.Unmap().WithZone("")
 	contains := func(p netip.Prefix) bool { return p.Contains(a) }
-	public := a.IsGlobalUnicast() && !a.IsPrivate() && (a.Is4() || globalIPv6.Contains(a)) && !slices.ContainsFunc(special, contains)
+	public := a.IsGlobalUnicast() && !a.IsPrivate() && (a.Is4() || globalIPv6.Contains(a)) &&
+		!slices.ContainsFunc(special, contains)
 	if public || slices.ContainsFunc(s.allowed, contains) {
 		return nil
 	}
@@ -104,7 +105,8 @@ func (s *Sender) CheckURL(raw string) error {
 
 // send makes one attempt. Its error holds neither the URL nor any part of the response but its status.
 func (s *Sender) send(ctx context.Context, w *Webhook, e event, now time.Time) error {
-	body, timestamp := e.body, strconv.FormatInt(now.Unix(), 10)
+	body := e.body
+	timestamp := strconv.FormatInt(now.Unix(), 10)
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.URL, bytes.NewReader(body))
 	if err != nil {
 		return errors.New("the URL is not valid")

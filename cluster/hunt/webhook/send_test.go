@@ -17,7 +17,9 @@ import (
 
 func TestCheckURL(t *testing.T) {
 	s := NewSender(parsePrefixes("10.1.0.0/16"))
-	for url := range strings.FieldsSeq("https://example.org/a?b http://8.8.8.8:81 https://[2606:4700::1]/ http://10.1.2.3") {
+	for url := range strings.FieldsSeq(
+		"https://example.org/a?b http://8.8.8.8:81 https://[2606:4700::1]/ http://10.1.2.3",
+	) {
 		if err := s.CheckURL(url); err != nil {
 			t.Errorf("%s: %v", url, err)
 		}
@@ -28,7 +30,9 @@ func TestCheckURL(t *testing.T) {
 			t.Errorf("%s: %v", host, err)
 		}
 	}
-	for _, url := range []string{"", "example.org", "ftp://example.org", "https:///a", "https://example.org/" + strings.Repeat("a", MaxURL)} {
+	for _, url := range []string{
+		"", "example.org", "ftp://example.org", "https:///a", "https://example.org/" + strings.Repeat("a", MaxURL),
+	} {
 		if s.CheckURL(url) == nil {
 			t.Errorf("%.40s was accepted", url)
 		}
@@ -52,7 +56,8 @@ func TestSendChecksTheResolvedAddressAndFollowsNoRedirect(t *testing.T) {
 		t.Errorf("error %v after %d requests", err, requests.Load())
 	}
 	server.Close()
-	if err := allowed.send(t.Context(), w, event{}, time.Now()); err == nil || strings.Contains(err.Error(), "private") {
+	err := allowed.send(t.Context(), w, event{}, time.Now())
+	if err == nil || strings.Contains(err.Error(), "private") {
 		t.Errorf("the error must not have the URL: %v", err)
 	}
 }
@@ -84,8 +89,13 @@ func TestErrorsDoNotQuoteTheReceiver(t *testing.T) {
 }
 
 func TestSplitPartitionsInheritTheCursor(t *testing.T) {
-	c := Cursors{{Slots: fsm.Range{Last: 99}, After: game.Cursor{At: 1}}, {Slots: fsm.Range{First: 100, Last: 199}, After: game.Cursor{At: 2}}}
-	for slots, want := range map[fsm.Range]fsm.Time{{Last: 49}: 1, {First: 50, Last: 99}: 1, {First: 100, Last: 199}: 2} {
+	c := Cursors{
+		{Slots: fsm.Range{Last: 99}, After: game.Cursor{At: 1}},
+		{Slots: fsm.Range{First: 100, Last: 199}, After: game.Cursor{At: 2}},
+	}
+	for slots, want := range map[fsm.Range]fsm.Time{
+		{Last: 49}: 1, {First: 50, Last: 99}: 1, {First: 100, Last: 199}: 2,
+	} {
 		if got := c.at(slots.First).At; got != want {
 			t.Errorf("%v continues from %d, want %d", slots, got, want)
 		}
@@ -94,7 +104,8 @@ func TestSplitPartitionsInheritTheCursor(t *testing.T) {
 
 func FuzzDecode(f *testing.F) {
 	c := atrest.New([32]byte{})
-	stored := (&Webhook{URL: "https://example.org", Types: Types, Key: []byte("key"), Created: 1}).Stored(c, controller.Hunt{Incarnation: 1})
+	stored := (&Webhook{URL: "https://example.org", Types: Types, Key: []byte("key"), Created: 1}).Stored(c,
+		controller.Hunt{Incarnation: 1})
 	config, _ := c.Open(configPurpose, stored.Config)
 	f.Add(config, stored.Progress)
 	f.Fuzz(func(t *testing.T, config, progress []byte) {

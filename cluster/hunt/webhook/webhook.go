@@ -149,8 +149,11 @@ func Decode(c *atrest.Cipher, stored controller.Webhook) (*Webhook, error) {
 	if err != nil {
 		return nil, fmt.Errorf("decrypt webhook %s: %w", stored.ID, err)
 	}
-	config, progress := wire.NewReader(plaintext), wire.NewReader(stored.Progress)
-	w := &Webhook{ID: stored.ID, URL: config.String(limit), Key: config.Bytes(limit), Created: fsm.Time(config.Varint())}
+	config := wire.NewReader(plaintext)
+	progress := wire.NewReader(stored.Progress)
+	w := &Webhook{
+		ID: stored.ID, URL: config.String(limit), Key: config.Bytes(limit), Created: fsm.Time(config.Varint()),
+	}
 	w.Creator = stored.Creator
 	for range config.Count(limit) {
 		w.Types = append(w.Types, config.String(limit))
@@ -185,7 +188,8 @@ func (w *Webhook) events(hunt fsm.HuntRef, m *game.Milestone) (events []event) {
 			data["clue"] = m.Clue
 		}
 		if t == Inbox {
-			data["kind"], data["item"] = m.Item, m.ItemID
+			data["kind"] = m.Item
+			data["item"] = m.ItemID
 		} else {
 			data["solved_at"] = m.SolvedAt
 		}

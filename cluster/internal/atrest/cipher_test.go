@@ -19,7 +19,8 @@ func TestNoncesDiffer(t *testing.T) {
 	a, b := New([32]byte{1}), New([32]byte{2})
 	seen := map[string]bool{}
 	for i, sealed := range [][]byte{
-		a.Seal("p", []byte("xy")), a.Seal("p", []byte("xz")), a.Seal("q", []byte("xy")), a.Seal("px", []byte("y")), b.Seal("p", []byte("xy")),
+		a.Seal("p", []byte("xy")), a.Seal("p", []byte("xz")), a.Seal("q", []byte("xy")), a.Seal("px", []byte("y")),
+		b.Seal("p", []byte("xy")),
 	} {
 		nonce := string(sealed[1:17])
 		if seen[nonce] {

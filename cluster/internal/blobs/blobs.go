@@ -68,7 +68,8 @@ func New(ctx context.Context, conf Config) (s *Service, err error) {
 	s.uploads.stored = map[blob.Hash]map[partition.BlobOwner]time.Time{}
 	s.durable, s.cache, err = conf.Dir.OpenBlobs(CacheSize, func(hash blob.Hash, cause error) {
 		s.corrupt.Add(1)
-		conf.Log.Error("a stored file is corrupt; it will be fetched again", "hash", hex.EncodeToString(hash[:]), "err", cause)
+		conf.Log.Error("a stored file is corrupt; it will be fetched again",
+			"hash", hex.EncodeToString(hash[:]), "err", cause)
 	})
 	if err != nil {
 		return nil, err
@@ -127,7 +128,8 @@ func (s *Service) open(ctx context.Context, hunt fsm.HuntID, b partition.Blob) (
 		return s.cache.Open(b.Hash, b.Size)
 	}
 	if ctx.Err() == nil {
-		s.conf.Log.Warn("cannot fetch a file for a download", "hunt", hunt, "hash", hex.EncodeToString(b.Hash[:]), "err", err)
+		s.conf.Log.Warn("cannot fetch a file for a download", "hunt", hunt,
+			"hash", hex.EncodeToString(b.Hash[:]), "err", err)
 	}
 	return nil, fsm.Errorf(fsm.Unavailable, "this node could not get a copy of the file; try again")
 }
@@ -154,7 +156,8 @@ func (s *Service) openLocal(hash blob.Hash, size int64) (*blob.Reader, error) {
 // likelyHolders returns all members, starting with this node and the partition's target replicas.
 // The others may be former replicas, or have the file in their cache.
 func (s *Service) likelyHolders(p fsm.PartitionID) []fsm.NodeID {
-	st, nodes := s.conf.Meta.State(), []fsm.NodeID{s.conf.Router.Self()}
+	st := s.conf.Meta.State()
+	nodes := []fsm.NodeID{s.conf.Router.Self()}
 	add := func(id fsm.NodeID) {
 		if !slices.Contains(nodes, id) {
 			nodes = append(nodes, id)

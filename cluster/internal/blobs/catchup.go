@@ -35,7 +35,9 @@ func (s *Service) lockConfiguration(ctx context.Context, p fsm.PartitionID) (rel
 // An upload reads the configuration under the same lock after its reference is committed. So either
 // the check here includes that reference, or the upload sees the new voters and copies its file to
 // them. A first check without the lock keeps a long catch-up from delaying uploads.
-func (s *Service) Guard(ctx context.Context, r *replica.Replica, holders, sources []fsm.NodeID, change func() error) error {
+func (s *Service) Guard(
+	ctx context.Context, r *replica.Replica, holders, sources []fsm.NodeID, change func() error,
+) error {
 	if err := s.awaitCatchUp(ctx, r, holders, sources); err != nil {
 		return err
 	}
@@ -66,7 +68,8 @@ func barrier(ctx context.Context, r *replica.Replica) error {
 
 // awaitCatchUp returns nil once each of the holders has the files that the leader r refers to.
 func (s *Service) awaitCatchUp(ctx context.Context, r *replica.Replica, holders, sources []fsm.NodeID) error {
-	req, needed := catchUpRequest{Index: r.Raft().Applied(), Sources: sources}, false
+	req := catchUpRequest{Index: r.Raft().Applied(), Sources: sources}
+	needed := false
 	for range replicated(r) {
 		needed = true
 		break
@@ -106,11 +109,15 @@ type catchUpRequest struct {
 	Sources []fsm.NodeID
 }
 
-var catchUpMethod = rpc.Method[catchUpRequest, struct{}]{ID: rpc.IDBlobCatchUp, Request: rpc.JSON[catchUpRequest](), Response: rpc.Empty}
+var catchUpMethod = rpc.Method[catchUpRequest, struct{}]{
+	ID: rpc.IDBlobCatchUp, Request: rpc.JSON[catchUpRequest](), Response: rpc.Empty,
+}
 
 // serveCatchUp ignores a file that none of the sources has. Waiting cannot bring it back, and
 // would keep the partition from ever being repaired.
-func (s *Service) serveCatchUp(ctx context.Context, _ fsm.NodeID, group uint32, req catchUpRequest) (none struct{}, _ error) {
+func (s *Service) serveCatchUp(
+	ctx context.Context, _ fsm.NodeID, group uint32, req catchUpRequest,
+) (none struct{}, _ error) {
 	r, err := s.conf.Replicas.ServingGroup(group)
 	if err == nil {
 		err = r.Raft().Wait(ctx, req.Index)

@@ -22,10 +22,11 @@ func (s *Service) Export(ctx context.Context, hunt fsm.HuntID, b partition.Blob)
 		return r, nil
 	}
 	// Waiting for a member that is down would make one lost file prevent all backups.
-	live := slices.DeleteFunc(s.likelyHolders(s.conf.Meta.State().PartitionOf(fsm.SlotOf(hunt, b.Owner))), func(id fsm.NodeID) bool {
-		m, _ := s.conf.Meta.State().Member(id)
-		return m.State != controller.Alive && id != s.conf.Router.Self()
-	})
+	live := slices.DeleteFunc(s.likelyHolders(s.conf.Meta.State().PartitionOf(fsm.SlotOf(hunt, b.Owner))),
+		func(id fsm.NodeID) bool {
+			m, _ := s.conf.Meta.State().Member(id)
+			return m.State != controller.Alive && id != s.conf.Router.Self()
+		})
 	sources, err := s.sources(b, live)
 	if err != nil {
 		return nil, fs.ErrNotExist

@@ -123,7 +123,8 @@ func (f *fetcher) join(
 	key := transferKey{to, b.Hash}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	switch t = f.transfers[key]; {
+	t = f.transfers[key]
+	switch {
 	case t != nil:
 		return t, false, nil
 	case f.ctx.Err() != nil:

@@ -62,10 +62,12 @@ func (s *Service) repair(ctx context.Context) {
 	var failure error
 	for _, r := range s.conf.Replicas.All() {
 		missing, err := s.fetchMissing(ctx, r, s.likelyHolders(r.ID()))
-		total, failure = total+missing, cmp.Or(failure, err)
+		total = total + missing
+		failure = cmp.Or(failure, err)
 	}
 	if before := s.missing.Swap(total); total > 0 && total != before && ctx.Err() == nil {
-		s.conf.Log.Warn("cannot fetch some files of this node's replicas; will retry", "files", total, "err", cmp.Or(failure, errLost))
+		s.conf.Log.Warn("cannot fetch some files of this node's replicas; will retry", "files", total,
+			"err", cmp.Or(failure, errLost))
 	}
 }
 
@@ -139,7 +141,8 @@ func (c *scrubber) scrub(ctx context.Context) {
 		if c.service.durable.Idle(c.queue[0].Hash) { // reading it would delay its deletion
 			continue
 		}
-		_ = c.service.durable.Verify(c.queue[0].Hash, c.queue[0].Size) // the store reports corruption, and repair acts on it
+		// The store reports corruption, and repair acts on it.
+		_ = c.service.durable.Verify(c.queue[0].Hash, c.queue[0].Size)
 		read += c.queue[0].Size
 	}
 }

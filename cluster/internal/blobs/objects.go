@@ -48,13 +48,17 @@ func (s *Service) objectKey(location string) (string, error) {
 	if key, ok := strings.CutPrefix(location, s.storeName()+"/"); ok {
 		return key, nil
 	}
-	s.conf.Log.Error("a file is in an object store that this node is not configured with", "location", location, "configured", s.storeName())
-	return "", fsm.Errorf(fsm.Unavailable, "the file is in an object store that this node's --media setting does not name")
+	s.conf.Log.Error("a file is in an object store that this node is not configured with", "location", location,
+		"configured", s.storeName())
+	return "", fsm.Errorf(fsm.Unavailable,
+		"the file is in an object store that this node's --media setting does not name")
 }
 
 // putObject copies a file from a node to the object store, and returns its location. If the
 // reference has a location already, it only replaces a missing object.
-func (s *Service) putObject(ctx context.Context, hunt fsm.HuntID, b partition.Blob, from fsm.NodeID) (location string, err error) {
+func (s *Service) putObject(
+	ctx context.Context, hunt fsm.HuntID, b partition.Blob, from fsm.NodeID,
+) (location string, err error) {
 	key := fmt.Sprintf("%s%x-%s", s.slotPrefix(int(fsm.SlotOf(hunt, b.Owner))), b.Hash, rand.Text())
 	if b.Location != "" {
 		if key, err = s.objectKey(b.Location); err != nil {
@@ -87,7 +91,10 @@ func (s *Service) checkObject(ctx context.Context, b partition.Blob) error {
 	if err == nil {
 		return nil
 	}
-	s.conf.Log.Error("cannot find the object that the partition's leader has stored; check that all nodes use the same endpoint", "location", b.Location, "err", err)
+	s.conf.Log.Error(
+		"cannot find the object that the partition's leader has stored; check that all nodes use the same endpoint",
+		"location", b.Location, "err", err,
+	)
 	return fsm.Errorf(fsm.OutcomeUnknown, "the file was stored, but this node cannot find it in the object store")
 }
 
@@ -112,8 +119,11 @@ func (c *objectCollector) collect(ctx context.Context) {
 	c.idleSince = idleSince
 }
 
-func (c *objectCollector) collectPartition(ctx context.Context, r *replica.Replica, idleSince map[string]time.Time) error {
-	s, began := c.service, time.Now()
+func (c *objectCollector) collectPartition(
+	ctx context.Context, r *replica.Replica, idleSince map[string]time.Time,
+) error {
+	s := c.service
+	began := time.Now()
 	if err := barrier(ctx, r); err != nil {
 		return err
 	}

@@ -38,7 +38,8 @@ func (s *Service) Purge(ctx context.Context, hunt fsm.HuntRef, removed []partiti
 		}
 		calls.Go(func() (failure error) {
 			for batch := range slices.Chunk(removed, purgeBatch) {
-				if _, err := purgeMethod.CallNode(ctx, s.conf.Router, m.ID, rpc.ControllerGroup, purgeRequest{hunt, batch}); err != nil {
+				_, err := purgeMethod.CallNode(ctx, s.conf.Router, m.ID, rpc.ControllerGroup, purgeRequest{hunt, batch})
+				if err != nil {
 					failure = fmt.Errorf("node %s: %w", m.ID, err)
 				}
 			}
@@ -73,7 +74,9 @@ type purgeRequest struct {
 	Removed []partition.Blob
 }
 
-var purgeMethod = rpc.Method[purgeRequest, struct{}]{ID: rpc.IDBlobPurge, Request: rpc.JSON[purgeRequest](), Response: rpc.Empty}
+var purgeMethod = rpc.Method[purgeRequest, struct{}]{
+	ID: rpc.IDBlobPurge, Request: rpc.JSON[purgeRequest](), Response: rpc.Empty,
+}
 
 // servePurge keeps a durable file that another owner refers to or is uploading. The request's own
 // references do not count, because this node's replicas may not have applied their removal yet.

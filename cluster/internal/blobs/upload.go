@@ -33,7 +33,10 @@ func (s *Service) Put(ctx context.Context, u engine.Upload) (partition.Blob, err
 	b, err := s.receive(u)
 	if store.IsDiskFull(err) {
 		s.conf.Log.Error("cannot accept an upload", "err", err)
-		err = &fsm.Error{Kind: fsm.Unavailable, After: time.Minute, Msg: "the server's disk is too full for uploads; tell the organizers"}
+		err = &fsm.Error{
+			Kind: fsm.Unavailable, After: time.Minute,
+			Msg: "the server's disk is too full for uploads; tell the organizers",
+		}
 	}
 	if err != nil {
 		return b, err
@@ -44,7 +47,8 @@ func (s *Service) Put(ctx context.Context, u engine.Upload) (partition.Blob, err
 	}
 	defer pinned.Close()
 	// A client that could cancel from here on could store copies that count against no quota.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(minCommitTime+time.Duration(b.Size/minCommitRate)*time.Second, maxCommitTime))
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx),
+		min(minCommitTime+time.Duration(b.Size/minCommitRate)*time.Second, maxCommitTime))
 	defer cancel()
 	defer context.AfterFunc(s.ctx, cancel)()
 	req := commitRequest{Hunt: u.Hunt, Blob: b, Quota: u.Quota, Store: s.storeName()}
@@ -90,7 +94,9 @@ type commitResponse struct {
 	Failure string
 }
 
-var commitMethod = rpc.Method[commitRequest, commitResponse]{ID: rpc.IDBlobCommit, Request: rpc.JSON[commitRequest](), Response: rpc.JSON[commitResponse]()}
+var commitMethod = rpc.Method[commitRequest, commitResponse]{
+	ID: rpc.IDBlobCommit, Request: rpc.JSON[commitRequest](), Response: rpc.JSON[commitResponse](),
+}
 
 // commit calls the leader. An attempt lasts as long as the transfer, so it has no timeout of its
 // own; the transport's keepalive ends one to a failed node.
@@ -100,7 +106,8 @@ func (s *Service) commit(ctx context.Context, req commitRequest) (partition.Blob
 		return req.Blob, err
 	}
 	slot := fsm.SlotOf(req.Hunt.ID, req.Blob.Owner)
-	router, group := s.conf.Router, rpc.GroupOf(st.PartitionOf(slot))
+	router := s.conf.Router
+	group := rpc.GroupOf(st.PartitionOf(slot))
 	var resp commitResponse
 	kind := fsm.Unavailable
 	observe := func(err error) error {
@@ -133,7 +140,9 @@ func (s *Service) commit(ctx context.Context, req commitRequest) (partition.Blob
 }
 
 // serveCommit makes a file durable and then commits its reference.
-func (s *Service) serveCommit(ctx context.Context, from fsm.NodeID, group uint32, req commitRequest) (resp commitResponse, _ error) {
+func (s *Service) serveCommit(
+	ctx context.Context, from fsm.NodeID, group uint32, req commitRequest,
+) (resp commitResponse, _ error) {
 	r, err := s.conf.Replicas.ServingGroup(group)
 	if err != nil {
 		return resp, err
@@ -143,16 +152,19 @@ func (s *Service) serveCommit(ctx context.Context, from fsm.NodeID, group uint32
 	}
 	b := req.Blob
 	fail := func(reason string, cause error) (commitResponse, error) {
-		s.conf.Log.Error("cannot store an upload", "partition", r.ID(), "from", from, "hash", hex.EncodeToString(b.Hash[:]), "err", cause)
+		s.conf.Log.Error("cannot store an upload", "partition", r.ID(), "from", from,
+			"hash", hex.EncodeToString(b.Hash[:]), "err", cause)
 		return commitResponse{Failure: reason}, nil
 	}
 	if req.Store != s.storeName() {
-		return fail("the nodes have different --media settings", fmt.Errorf("the receiving node stores files in %s, and this one in %s", req.Store, s.storeName()))
+		return fail("the nodes have different --media settings",
+			fmt.Errorf("the receiving node stores files in %s, and this one in %s", req.Store, s.storeName()))
 	}
 	exists := false
 	r.View(func(m *partition.Machine) {
 		if old, ok := m.Blob(req.Hunt, b.Owner, b.Hash); ok {
-			b, exists = old, true
+			b = old
+			exists = true
 			b.Expires = req.Blob.Expires
 		}
 		err = cmp.Or(m.CheckOwner(req.Hunt.ID, b.Owner), m.CheckBlob(req.Hunt, b, req.Quota))
@@ -185,7 +197,9 @@ func (s *Service) serveCommit(ctx context.Context, from fsm.NodeID, group uint32
 	return resp, nil
 }
 
-func addReference(ctx context.Context, r *replica.Replica, req commitRequest, b partition.Blob) (partition.Blob, error) {
+func addReference(
+	ctx context.Context, r *replica.Replica, req commitRequest, b partition.Blob,
+) (partition.Blob, error) {
 	cmd := partition.AddBlob(req.Hunt, b, req.Quota)
 	cmd.Act = req.Act
 	res, err := r.Execute(ctx, cmd)
@@ -224,7 +238,8 @@ func (c *replication) ensure(ctx context.Context, b partition.Blob) error {
 }
 
 func (c *replication) hasQuorum(conf raftgroup.Configuration) bool {
-	voters, holders := 0, 0
+	voters := 0
+	holders := 0
 	for _, server := range conf.Servers {
 		if server.Voter {
 			voters++
@@ -254,14 +269,20 @@ func (c *replication) replicate(ctx context.Context, conf raftgroup.Configuratio
 	results := make(chan result, len(conf.Servers))
 	for _, node := range req.Sources[1:] {
 		calls.Go(func() {
-			results <- result{node, callAnyNode(ctx, c.service.conf.Router, storeMethod, node, rpc.ControllerGroup, req)}
+			results <- result{
+				node, callAnyNode(ctx, c.service.conf.Router, storeMethod, node, rpc.ControllerGroup, req),
+			}
 		})
 	}
 	var failures error
 	for range conf.Servers {
-		if res := <-results; res.err != nil {
+		res := <-results
+		if res.err != nil {
 			failures = errors.Join(failures, fmt.Errorf("node %s: %w", res.node, res.err))
-		} else if c.holders[res.node] = true; c.hasQuorum(conf) {
+			continue
+		}
+		c.holders[res.node] = true
+		if c.hasQuorum(conf) {
 			return nil
 		}
 	}
@@ -269,7 +290,9 @@ func (c *replication) replicate(ctx context.Context, conf raftgroup.Configuratio
 }
 
 // callAnyNode calls a method on this node or another, limited only by ctx.
-func callAnyNode[Req any](ctx context.Context, router *rpc.Router, m rpc.Method[Req, struct{}], to fsm.NodeID, group uint32, req Req) (err error) {
+func callAnyNode[Req any](
+	ctx context.Context, router *rpc.Router, m rpc.Method[Req, struct{}], to fsm.NodeID, group uint32, req Req,
+) (err error) {
 	if to == router.Self() {
 		_, err = m.CallNode(ctx, router, to, group, req)
 	} else {
@@ -285,7 +308,9 @@ type storeRequest struct {
 	Sources []fsm.NodeID
 }
 
-var storeMethod = rpc.Method[storeRequest, struct{}]{ID: rpc.IDBlobStore, Request: rpc.JSON[storeRequest](), Response: rpc.Empty}
+var storeMethod = rpc.Method[storeRequest, struct{}]{
+	ID: rpc.IDBlobStore, Request: rpc.JSON[storeRequest](), Response: rpc.Empty,
+}
 
 // serveStore verifies an existing copy, which also keeps it from being collected before the
 // reference arrives.

@@ -129,7 +129,8 @@ func (e *Election) Step(v View) Decision {
 	for _, p := range voters {
 		if e.Status().candidate() && p.Vote == e.State.Vote {
 			// The responses of one poll are not simultaneous. A vote in two polls was held between them.
-			if e.supporters = append(e.supporters, p.Node); slices.Contains(previous, p.Node) {
+			e.supporters = append(e.supporters, p.Node)
+			if slices.Contains(previous, p.Node) {
 				confirmed++
 			}
 		}
@@ -153,26 +154,34 @@ func (e *Election) others(all []Peer) []Peer {
 // join votes for a member, so that this node elects no other even if the cluster becomes unreachable.
 func (e *Election) join(members []Peer) Decision {
 	first := members[0]
-	if !slices.ContainsFunc(members, func(m Peer) bool { return m.Node == e.State.Vote.Node && e.State.Vote.Round == 0 }) {
+	if !slices.ContainsFunc(members, func(m Peer) bool {
+		return m.Node == e.State.Vote.Node && e.State.Vote.Round == 0
+	}) {
 		e.State.Vote = Vote{Node: first.Node, Name: first.Name}
 	}
 	if i := slices.IndexFunc(members, func(m Peer) bool { return m.Cluster != first.Cluster }); i >= 0 {
-		return Decision{Reason: fmt.Sprintf("%s and %s belong to different clusters: list the nodes of only one in --join", first.Name, members[i].Name)}
+		return Decision{
+			Reason: fmt.Sprintf("%s and %s belong to different clusters: list the nodes of only one in --join",
+				first.Name, members[i].Name),
+		}
 	}
 	return Decision{Join: members}
 }
 
 // ambiguity describes two nodes that cannot be distinguished, or returns "".
 func (e *Election) ambiguity(peers []Peer) string {
-	ids, names := map[fsm.NodeID]string{e.Self.Node: e.Self.Name}, map[string]bool{e.Self.Name: true}
+	ids := map[fsm.NodeID]string{e.Self.Node: e.Self.Name}
+	names := map[string]bool{e.Self.Name: true}
 	for _, p := range peers {
 		if other, ok := ids[p.Node]; ok {
-			return fmt.Sprintf("%s and %s have copies of one data directory: stop one and give it a new directory", other, p.Name)
+			return fmt.Sprintf("%s and %s have copies of one data directory: stop one and give it a new directory",
+				other, p.Name)
 		}
 		if names[p.Name] {
 			return fmt.Sprintf("two nodes have the name %q: give each its own with --name", p.Name)
 		}
-		ids[p.Node], names[p.Name] = p.Name, true
+		ids[p.Node] = p.Name
+		names[p.Name] = true
 	}
 	return ""
 }
@@ -197,9 +206,11 @@ func (e *Election) reason(peers, voters, quorum int) string {
 	case vote.Node != "" && vote.Round == 0:
 		return fmt.Sprintf("waiting for a member of the cluster to respond; %s was one", vote.Name)
 	case 1+voters < quorum && voters < peers:
-		return fmt.Sprintf("waiting for peers: found %d of %d nodes, and %d with another --bootstrap-expect", 1+voters, quorum, peers-voters)
+		return fmt.Sprintf("waiting for peers: found %d of %d nodes, and %d with another --bootstrap-expect",
+			1+voters, quorum, peers-voters)
 	case 1+voters < quorum && quorum > e.Self.Expect:
-		return fmt.Sprintf("waiting for peers: found %d of %d nodes, a majority of the addresses in --join", 1+voters, quorum)
+		return fmt.Sprintf("waiting for peers: found %d of %d nodes, a majority of the addresses in --join",
+			1+voters, quorum)
 	case 1+voters < quorum:
 		return fmt.Sprintf("waiting for peers: found %d of %d nodes", 1+voters, quorum)
 	case vote.Node == e.Self.Node:

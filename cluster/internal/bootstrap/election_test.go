@@ -44,7 +44,11 @@ func newWorld(seed uint64, hosts, expect int, partial bool) *world {
 }
 
 func (w *world) wipe(h *host) {
-	*h = host{name: h.name, election: Election{Self: Status{Node: fsm.NodeID(fmt.Sprint(w.rng.Uint64())), Name: h.name, Address: h.name, Expect: w.expect}}}
+	*h = host{
+		name: h.name, election: Election{
+			Self: Status{Node: fsm.NodeID(fmt.Sprint(w.rng.Uint64())), Name: h.name, Address: h.name, Expect: w.expect},
+		},
+	}
 }
 
 func (h *host) crash() {

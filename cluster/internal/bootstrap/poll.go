@@ -42,7 +42,8 @@ func expand(addr string, ips []netip.Addr) []string {
 	_, port, _ := net.SplitHostPort(addr)
 	var v4, v6 []string
 	for _, ip := range ips {
-		if ip = ip.Unmap(); ip.Is4() {
+		ip = ip.Unmap()
+		if ip.Is4() {
 			v4 = append(v4, net.JoinHostPort(ip.String(), port))
 		} else {
 			v6 = append(v6, net.JoinHostPort(ip.String(), port))
@@ -62,7 +63,8 @@ func expand(addr string, ips []netip.Addr) []string {
 func (r Resolver) ResolveAll(ctx context.Context, addrs []string) (resolved []string, failed []error) {
 	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
-	results, errs := make([][]string, len(addrs)), make([]error, len(addrs))
+	results := make([][]string, len(addrs))
+	errs := make([]error, len(addrs))
 	var wg sync.WaitGroup
 	for i, addr := range addrs {
 		wg.Go(func() { results[i], errs[i] = r(ctx, addr) })
@@ -110,7 +112,8 @@ func (p *Poller) Poll(ctx context.Context) View {
 
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	statuses, errs := make([]Status, len(addrs)), make([]error, len(addrs))
+	statuses := make([]Status, len(addrs))
+	errs := make([]error, len(addrs))
 	var wg sync.WaitGroup
 	for i, addr := range addrs {
 		wg.Go(func() { statuses[i], errs[i] = p.Call(ctx, addr) })

@@ -57,7 +57,8 @@ func TestPollerRemembers(t *testing.T) {
 	} {
 		response, down = tt.response, tt.down
 		v := p.Poll(t.Context())
-		if !slices.EqualFunc(v.Peers, tt.want, func(p Peer, addr string) bool { return p.At == addr }) || len(v.Silent) != tt.silent {
+		if !slices.EqualFunc(v.Peers, tt.want, func(p Peer, addr string) bool { return p.At == addr }) ||
+			len(v.Silent) != tt.silent {
 			t.Errorf("%+v: got %+v", tt, v)
 		}
 	}

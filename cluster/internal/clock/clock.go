@@ -60,7 +60,8 @@ type Clock struct {
 // New returns a clock that reads wall. The phase shifts Tick; it is zero except in tests that
 // run several nodes in one process.
 func New(wall func() time.Time, phase time.Duration) *Clock {
-	now, reading := time.Now(), wall().Round(0)
+	now := time.Now()
+	reading := wall().Round(0)
 	return &Clock{
 		wall: wall, suspended: suspendedTime, phase: phase, created: now,
 		lastAt: now, last: reading, drift: reading.Sub(now.Round(0)), slept: suspendedTime(),
@@ -70,7 +71,8 @@ func New(wall func() time.Time, phase time.Duration) *Clock {
 // Now returns the filtered time. It must be called before normal drift accumulates to MaxSkew;
 // heartbeats ensure that.
 func (c *Clock) Now() time.Time {
-	now, wall := time.Now(), c.wall().Round(0)
+	now := time.Now()
+	wall := c.wall().Round(0)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	drift := wall.Sub(c.created.Round(0)) - now.Sub(c.created)
@@ -81,13 +83,16 @@ func (c *Clock) Now() time.Time {
 	ahead := wall.Sub(expected)
 	if ahead.Abs() > MaxSkew && !c.alone {
 		if (ahead - c.jump).Abs() > MaxSkew {
-			c.jump, c.jumpedAt = ahead, now
+			c.jump = ahead
+			c.jumpedAt = now
 		}
 		if now.Sub(c.jumpedAt) < jumpDelay {
 			return expected
 		}
 	}
-	c.lastAt, c.last, c.jump = now, wall, 0
+	c.lastAt = now
+	c.last = wall
+	c.jump = 0
 	return wall
 }
 
@@ -121,7 +126,8 @@ func (c *Clock) trackOffset(drift time.Duration) {
 	if c.offset == 0 || step.Abs() <= MaxSkew {
 		return
 	}
-	if c.offset += step; c.offset.Abs() <= MaxSkew {
+	c.offset += step
+	if c.offset.Abs() <= MaxSkew {
 		c.offset = 0
 	}
 }
@@ -142,12 +148,16 @@ func (c *Clock) Correct(offset time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	previous := c.offset
-	if c.offset = offset; c.compared {
+	c.offset = offset
+	if c.compared {
 		return
 	}
 	// Nothing depends on earlier readings, so step at once.
-	c.lastAt, c.last, c.jump = time.Now(), c.wall().Round(0).Add(-offset), 0
-	if c.repeated++; (offset - previous).Abs() > MaxSkew {
+	c.lastAt = time.Now()
+	c.last = c.wall().Round(0).Add(-offset)
+	c.jump = 0
+	c.repeated++
+	if (offset - previous).Abs() > MaxSkew {
 		c.repeated = 0
 	}
 	c.compared = offset == 0 || c.repeated >= confirmations

@@ -31,7 +31,8 @@ func TestJumpsAreDelayed(t *testing.T) {
 			time.Sleep(step.wait)
 			ahead = step.ahead
 			if got := offset(); got != step.want {
-				t.Errorf("%v later, with the wall clock %v ahead: offset %v, want %v", step.wait, step.ahead, got, step.want)
+				t.Errorf("%v later, with the wall clock %v ahead: offset %v, want %v",
+					step.wait, step.ahead, got, step.want)
 			}
 		}
 	})

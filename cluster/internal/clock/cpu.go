@@ -15,7 +15,8 @@ func (m *CPUMeter) Read() float64 {
 		return 0
 	}
 	last := *m
-	m.at, m.used = time.Now(), used
+	m.at = time.Now()
+	m.used = used
 	span := m.at.Sub(last.at)
 	if last.at.IsZero() || span <= 0 {
 		return 0

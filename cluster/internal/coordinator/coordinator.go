@@ -87,12 +87,14 @@ func New(conf Config) *Coordinator {
 		monitor: &monitor{self: conf.Router.Self(), meta: conf.Meta, log: conf.Log},
 		splits:  &splitter{split: conf.Split, done: conf.DidSplit, log: conf.Log},
 	}
-	heartbeat.SendMethod.Handle(conf.Router, func(_ context.Context, from fsm.NodeID, _ uint32, m *heartbeat.Message) (heartbeat.Response, error) {
-		if m.Node != from {
-			return heartbeat.Response{}, fsm.Errorf(fsm.Forbidden, "node %s cannot send a heartbeat for node %s", from, m.Node)
-		}
-		return c.Record(m)
-	})
+	heartbeat.SendMethod.Handle(conf.Router,
+		func(_ context.Context, from fsm.NodeID, _ uint32, m *heartbeat.Message) (heartbeat.Response, error) {
+			if m.Node != from {
+				return heartbeat.Response{}, fsm.Errorf(fsm.Forbidden, "node %s cannot send a heartbeat for node %s",
+					from, m.Node)
+			}
+			return c.Record(m)
+		})
 	heartbeat.TableMethod.Handle(conf.Router, c.serveTable)
 	return c
 }
@@ -160,7 +162,9 @@ func (c *Coordinator) Record(m *heartbeat.Message) (heartbeat.Response, error) {
 	now := time.Now()
 	c.received[m.Node] = arrival{m, now}
 	resp := c.monitor.record(m, now)
-	resp.Node, resp.Clock, resp.Lost = c.conf.Router.Self(), fsm.TimeOf(c.conf.Clock.Wall()), c.lost
+	resp.Node = c.conf.Router.Self()
+	resp.Clock = fsm.TimeOf(c.conf.Clock.Wall())
+	resp.Lost = c.lost
 	for id, a := range c.received {
 		if a.message.Full() && now.Sub(a.at) < heartbeat.MaxAge {
 			resp.Full = append(resp.Full, id)
@@ -188,10 +192,12 @@ func (c *Coordinator) serveTable(context.Context, fsm.NodeID, uint32, struct{}) 
 	if !m.Raft().Leads() {
 		return nil, m.NotLeader()
 	}
-	for waited := time.Duration(0); waited < limit && m.Raft().Leads() && !c.monitor.warmedUp(m.State(), time.Now()); waited += step {
+	for waited := time.Duration(0); waited < limit && m.Raft().Leads() &&
+		!c.monitor.warmedUp(m.State(), time.Now()); waited += step {
 		time.Sleep(step)
 	}
-	table, unfit := c.Heartbeats(), c.Unfit()
+	table := c.Heartbeats()
+	unfit := c.Unfit()
 	for id, h := range table {
 		h.State, _ = c.NodeState(id)
 		h.Unfit = unfit[id]
@@ -223,7 +229,9 @@ func (c *Coordinator) registerSnapshots() {
 	for _, h := range c.Heartbeats() {
 		for _, r := range h.Message.Replicas {
 			row, _ := st.Partition(r.Partition)
-			if s := r.Snapshot; s != nil && !row.Fenced(r.Replica) && s.Index > known[r.Partition] && s.Index > newest[r.Partition].Index {
+			s := r.Snapshot
+			if s != nil && !row.Fenced(r.Replica) && s.Index > known[r.Partition] &&
+				s.Index > newest[r.Partition].Index {
 				dated := *s // the message is shared
 				dated.Taken = h.Message.Clock
 				newest[r.Partition] = dated
@@ -231,7 +239,9 @@ func (c *Coordinator) registerSnapshots() {
 		}
 	}
 	if len(newest) > 0 {
-		sorted := slices.SortedFunc(maps.Values(newest), func(a, b controller.Snapshot) int { return cmp.Compare(a.Partition, b.Partition) })
+		sorted := slices.SortedFunc(maps.Values(newest), func(a, b controller.Snapshot) int {
+			return cmp.Compare(a.Partition, b.Partition)
+		})
 		_ = c.commit(&controller.RegisterSnapshots{Snapshots: sorted}) // retried at the next tick
 	}
 }

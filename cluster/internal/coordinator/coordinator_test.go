@@ -25,7 +25,8 @@ func TestPrune(t *testing.T) {
 
 // TestCommonLevel follows a rolling upgrade from feature level 1 to 2.
 func TestCommonLevel(t *testing.T) {
-	old, upgraded := controller.Member{State: controller.Alive, Level: 1}, controller.Member{State: controller.Alive, Level: 2}
+	old := controller.Member{State: controller.Alive, Level: 1}
+	upgraded := controller.Member{State: controller.Alive, Level: 2}
 	for _, tt := range []struct {
 		name            string
 		members         []controller.Member

@@ -73,7 +73,8 @@ func replicaHolders(st *controller.State, table heartbeat.Table) map[fsm.NodeID]
 			holds[id] = true
 		}
 	}
-	leaders, up := table.Leaders(), heartbeat.Up(st)
+	leaders := table.Leaders()
+	up := heartbeat.Up(st)
 	for _, row := range st.Partitions() {
 		if leader, ok := leaders[row.ID]; ok {
 			for _, m := range leader.Members {
@@ -109,7 +110,9 @@ func replicaHolders(st *controller.State, table heartbeat.Table) map[fsm.NodeID]
 // hasEntries reports whether a fresh heartbeat lists a nonempty replica of a partition.
 func hasEntries(table heartbeat.Table, p fsm.PartitionID) bool {
 	for _, h := range table {
-		if h.Fresh() && slices.ContainsFunc(h.Message.Replicas, func(r heartbeat.Replica) bool { return r.Partition == p && r.Last > 0 }) {
+		if h.Fresh() && slices.ContainsFunc(h.Message.Replicas, func(r heartbeat.Replica) bool {
+			return r.Partition == p && r.Last > 0
+		}) {
 			return true
 		}
 	}

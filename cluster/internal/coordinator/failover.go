@@ -27,7 +27,9 @@ func (c *Coordinator) monitorNodes(ctx context.Context) {
 		}
 		verdict, depose, unreachable := c.monitor.check(st, time.Now())
 		if unreachable {
-			c.conf.Leadership.Bar("other nodes respond to this node but cannot reach it: check the address and the firewall")
+			c.conf.Leadership.Bar(
+				"other nodes respond to this node but cannot reach it: check the address and the firewall",
+			)
 		}
 		for _, id := range depose {
 			c.depose(ctx, id)
@@ -104,7 +106,9 @@ func (c *Coordinator) checkLeader(ctx context.Context) {
 	// Wait even if the call failed at once. Several voters poll at about the same time, and they
 	// choose the same candidates only if none of them has started an election yet.
 	<-poll.Done()
-	agree, voters := heartbeat.CountVoters(conf, peers, func(p heartbeat.PeerStatus) bool { return p.Silence >= threshold })
+	agree, voters := heartbeat.CountVoters(conf, peers, func(p heartbeat.PeerStatus) bool {
+		return p.Silence >= threshold
+	})
 	if 2*agree <= voters || g.SinceLeaderContact() < threshold {
 		return
 	}

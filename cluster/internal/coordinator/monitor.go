@@ -67,7 +67,8 @@ func (m *monitor) check(st *controller.State, now time.Time) (v health.Verdict, 
 		m.observations = observations{
 			detector: health.New(health.Default(heartbeat.Interval(st), heartbeat.NodeTimeout(st)), now), since: now,
 			samples: map[fsm.NodeID]health.Sample{}, offsets: map[fsm.NodeID]time.Duration{},
-			deposed: map[fsm.NodeID]time.Time{}, lastResponse: map[fsm.NodeID]time.Time{}, lastHeartbeat: map[fsm.NodeID]time.Time{},
+			deposed: map[fsm.NodeID]time.Time{}, lastResponse: map[fsm.NodeID]time.Time{},
+			lastHeartbeat: map[fsm.NodeID]time.Time{},
 		}
 	}
 	var members []health.Member
@@ -77,8 +78,10 @@ func (m *monitor) check(st *controller.State, now time.Time) (v health.Verdict, 
 		}
 	}
 	m.updateResponses(st, now)
-	if v = m.detector.Check(members, now); m.selfUnreachable(st, v, now) {
-		m.pending, m.suspects = nil, map[fsm.NodeID]bool{m.self: true} // suspends placement, see undecided
+	v = m.detector.Check(members, now)
+	if m.selfUnreachable(st, v, now) {
+		m.pending = nil
+		m.suspects = map[fsm.NodeID]bool{m.self: true} // suspends placement, see undecided
 		return health.Verdict{}, nil, true
 	}
 	suspects := map[fsm.NodeID]bool{}
@@ -86,7 +89,9 @@ func (m *monitor) check(st *controller.State, now time.Time) (v health.Verdict, 
 		suspects[id] = true
 	}
 	for _, member := range members {
-		if id := member.ID; suspects[id] && !m.suspects[id] || (suspects[id] || member.Down) && now.Sub(m.deposed[id]) >= deposeInterval {
+		id := member.ID
+		if suspects[id] && !m.suspects[id] ||
+			(suspects[id] || member.Down) && now.Sub(m.deposed[id]) >= deposeInterval {
 			depose = append(depose, id)
 			m.deposed[id] = now
 		}
@@ -106,7 +111,8 @@ func (m *monitor) check(st *controller.State, now time.Time) (v health.Verdict, 
 func (m *monitor) logAdded(before map[fsm.NodeID]bool, nodes []fsm.NodeID, msg string) map[fsm.NodeID]bool {
 	set := map[fsm.NodeID]bool{}
 	for _, id := range nodes {
-		if set[id] = true; !before[id] {
+		set[id] = true
+		if !before[id] {
 			m.log.Warn(msg, "member", id, "sample", m.samples[id])
 		}
 	}
@@ -147,7 +153,9 @@ func (m *monitor) selfUnreachable(st *controller.State, v health.Verdict, now ti
 	if err != nil || len(v.Suspects) == 0 {
 		return false
 	}
-	peers, oneWay, successors := 0, 0, 0
+	peers := 0
+	oneWay := 0
+	successors := 0
 	for _, member := range st.Members() {
 		if member.State != controller.Alive || member.ID == m.self {
 			continue
@@ -155,7 +163,8 @@ func (m *monitor) selfUnreachable(st *controller.State, v health.Verdict, now ti
 		peers++
 		r := fsm.Replica{Node: member.ID, Incarnation: member.Incarnation}
 		at := g.Peer(r).LastResponse
-		if slices.Contains(v.Suspects, member.ID) && now.Sub(at) < recentResponse && at.Sub(m.lastHeartbeat[member.ID]) > 2*heartbeat.Interval(st) {
+		if slices.Contains(v.Suspects, member.ID) && now.Sub(at) < recentResponse &&
+			at.Sub(m.lastHeartbeat[member.ID]) > 2*heartbeat.Interval(st) {
 			oneWay++
 			if s, _ := conf.Has(r); s.Voter {
 				successors++
@@ -185,7 +194,8 @@ func (m *monitor) record(msg *heartbeat.Message, now time.Time) heartbeat.Respon
 		return heartbeat.Response{}
 	}
 	id := msg.Node
-	if now.Sub(m.lastHeartbeat[id]) > heartbeat.MaxAge-recentResponse { // after a gap, the node had no time to respond yet
+	if now.Sub(m.lastHeartbeat[id]) > heartbeat.MaxAge-recentResponse {
+		// After a gap, the node had no time to respond yet.
 		m.lastResponse[id] = now
 	}
 	m.lastHeartbeat[id] = now
@@ -203,7 +213,9 @@ func (m *monitor) record(msg *heartbeat.Message, now time.Time) heartbeat.Respon
 		Sync: msg.Sync, Stall: msg.Stall, CPU: msg.Load, ClockOff: ahead != 0, DiskPressure: int(msg.Space),
 	}
 	m.pending = append(m.pending, id)
-	return heartbeat.Response{Slow: m.slow[id], Compared: compared, Ahead: ahead, TooFew: !compared && tooFewClocks(m.meta.State())}
+	return heartbeat.Response{
+		Slow: m.slow[id], Compared: compared, Ahead: ahead, TooFew: !compared && tooFewClocks(m.meta.State()),
+	}
 }
 
 // tooFewClocks counts live members rather than heartbeats, because a node may still be starting.
@@ -225,7 +237,8 @@ func (o *observations) clockAhead(id fsm.NodeID) (ahead time.Duration, compared 
 	if len(all) < minClocks || !known {
 		return 0, false
 	}
-	if ahead = own - all[(len(all)-1)/2]; ahead.Abs() <= clock.MaxSkew {
+	ahead = own - all[(len(all)-1)/2]
+	if ahead.Abs() <= clock.MaxSkew {
 		ahead = 0
 	}
 	return ahead, true
@@ -253,9 +266,10 @@ func (m *monitor) warmedUp(st *controller.State, now time.Time) bool {
 	if m.detector == nil {
 		return false
 	}
-	return now.Sub(m.since) >= 2*heartbeat.Interval(st) || !slices.ContainsFunc(st.Members(), func(member controller.Member) bool {
-		return member.State == controller.Alive && m.lastHeartbeat[member.ID].IsZero()
-	})
+	return now.Sub(m.since) >= 2*heartbeat.Interval(st) ||
+		!slices.ContainsFunc(st.Members(), func(member controller.Member) bool {
+			return member.State == controller.Alive && m.lastHeartbeat[member.ID].IsZero()
+		})
 }
 
 // dead calls [health.Detector.Dead].

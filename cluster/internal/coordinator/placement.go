@@ -59,18 +59,24 @@ func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table,
 	n := len(rows)
 	v := placement.View{
 		Table: rows, Nodes: c.placementNodes(st, table, now),
-		Lost: make([]bool, n), Moving: make([]bool, n), Missing: make([][]fsm.NodeID, n), Rate: make([]float64, n), LongTermRate: make([]float64, n),
+		Lost: make([]bool, n), Moving: make([]bool, n), Missing: make([][]fsm.NodeID, n), Rate: make([]float64, n),
+		LongTermRate: make([]float64, n),
 	}
-	leaders, rates, up := table.Leaders(), partitionRates(table), heartbeat.Up(st)
+	leaders := table.Leaders()
+	rates := partitionRates(table)
+	up := heartbeat.Up(st)
 	splitting := heartbeat.Splitting(rows, leaders)
 	for i, row := range rows {
-		v.Rate[i], v.LongTermRate[i] = rates[row.ID].Recent, rates[row.ID].Steady
+		v.Rate[i] = rates[row.ID].Recent
+		v.LongTermRate[i] = rates[row.ID].Steady
 		leader, ok := leaders[row.ID]
 		switch {
 		case !row.Bootstrapped: // an unsafe recovery is recreating it
-			v.Lost[i], v.Moving[i] = true, true
+			v.Lost[i] = true
+			v.Moving[i] = true
 		case !ok: // only a leader can confirm that no change is in progress
-			v.Lost[i], v.Moving[i] = !table.HasQuorum(table.Voters(row), up), true
+			v.Lost[i] = !table.HasQuorum(table.Voters(row), up)
+			v.Moving[i] = true
 		default:
 			v.Moving[i] = !leader.Converged(row.Target) || splitting[row.ID]
 			for _, t := range row.Target {
@@ -79,7 +85,9 @@ func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table,
 				h := table[t.Replica.Node]
 				pending := h.Fresh() && !h.Runs(t.Replica) && h.Message.Damaged[row.ID].IsZero()
 				v.Moving[i] = v.Moving[i] || pending
-				if pending || !slices.ContainsFunc(leader.Members, func(m heartbeat.Member) bool { return m.Replica == t.Replica && (m.Voter || m.CaughtUp) }) {
+				if pending || !slices.ContainsFunc(leader.Members, func(m heartbeat.Member) bool {
+					return m.Replica == t.Replica && (m.Voter || m.CaughtUp)
+				}) {
 					v.Missing[i] = append(v.Missing[i], t.Replica.Node)
 				}
 			}
@@ -88,14 +96,17 @@ func (c *Coordinator) PlacementView(st *controller.State, table heartbeat.Table,
 	return v
 }
 
-func (c *Coordinator) placementNodes(st *controller.State, table heartbeat.Table, now time.Time) (nodes []placement.Node) {
+func (c *Coordinator) placementNodes(
+	st *controller.State, table heartbeat.Table, now time.Time,
+) (nodes []placement.Node) {
 	slow, busy := c.monitor.classes()
 	reassignAfter := time.Duration(st.Settings().ReassignAfter) * time.Microsecond
 	for _, m := range st.Members() {
 		if m.State == controller.Left {
 			continue
 		}
-		down, leaving := m.State == controller.Down, m.AdminState == controller.Leaving
+		down := m.State == controller.Down
+		leaving := m.AdminState == controller.Leaving
 		// Time before this process started does not count: the whole cluster may have been stopped.
 		downFor := min(c.conf.Clock.Now().Sub(m.Since.Std()), now.Sub(c.started))
 		nodes = append(nodes, placement.Node{
@@ -127,7 +138,9 @@ func partitionRates(table heartbeat.Table) map[fsm.PartitionID]heartbeat.Rate {
 		}
 		for _, r := range h.Message.Replicas {
 			rate := rates[r.Partition]
-			rates[r.Partition] = heartbeat.Rate{Recent: max(rate.Recent, r.Rate+r.Reads), Steady: max(rate.Steady, cmp.Or(r.Steady, r.Rate))}
+			rates[r.Partition] = heartbeat.Rate{
+				Recent: max(rate.Recent, r.Rate+r.Reads), Steady: max(rate.Steady, cmp.Or(r.Steady, r.Rate)),
+			}
 		}
 	}
 	return rates
@@ -165,7 +178,9 @@ func renewals(rows []controller.Partition, table heartbeat.Table) (changes []pla
 func runningMembers(leader heartbeat.Replica, table heartbeat.Table) (members []placement.Member) {
 	for _, m := range leader.Members {
 		if h := table[m.Replica.Node]; h.Fresh() && h.Runs(m.Replica) {
-			members = append(members, placement.Member{Replica: m.Replica, Voter: m.Voter, Alive: m.Alive, Match: m.Match, CaughtUp: m.CaughtUp})
+			members = append(members, placement.Member{
+				Replica: m.Replica, Voter: m.Voter, Alive: m.Alive, Match: m.Match, CaughtUp: m.CaughtUp,
+			})
 		}
 	}
 	return members
@@ -182,7 +197,8 @@ func (c *Coordinator) commitTargets(st *controller.State, table heartbeat.Table,
 			reuse.Changes = append(reuse.Changes, change.TargetChange)
 			reasons[change.Reason]++
 			row, _ := st.Partition(change.Partition)
-			for _, r := range placement.ReusableReplicas(row, change.TargetChange, runningMembers(leaders[change.Partition], table)) {
+			for _, r := range placement.ReusableReplicas(row, change.TargetChange,
+				runningMembers(leaders[change.Partition], table)) {
 				reuse.Keep = append(reuse.Keep, controller.ReusedReplica{Partition: change.Partition, Replica: r})
 			}
 		}
@@ -196,7 +212,8 @@ func (c *Coordinator) commitTargets(st *controller.State, table heartbeat.Table,
 			}
 			return
 		}
-		c.conf.Log.Info("changed the partition table", "partitions", len(batch), "reasons", reasons, "reused", len(reuse.Keep))
+		c.conf.Log.Info("changed the partition table", "partitions", len(batch), "reasons", reasons,
+			"reused", len(reuse.Keep))
 		for _, change := range batch {
 			c.conf.Reassigned(change.Reason)
 		}

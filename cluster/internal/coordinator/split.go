@@ -45,14 +45,18 @@ type splitter struct {
 // advance starts a round if one is due and none is running; rows must be the table that v
 // describes. It returns the partitions being split, and whether balancing should wait for more
 // splits, after which smaller replicas can be moved.
-func (s *splitter) advance(ctx context.Context, rows []controller.Partition, v placement.SplitView, now time.Time) (running []fsm.PartitionID, hold bool) {
+func (s *splitter) advance(
+	ctx context.Context, rows []controller.Partition, v placement.SplitView, now time.Time,
+) (running []fsm.PartitionID, hold bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if v.Nodes != s.nodes {
 		s.notBefore = now.Add(joinPause)
 	}
 	if v.Nodes != s.nodes || len(rows) != s.partitions {
-		s.nodes, s.partitions, s.grewAt = v.Nodes, len(rows), now
+		s.nodes = v.Nodes
+		s.partitions = len(rows)
+		s.grewAt = now
 	}
 	if len(s.running) == 0 && !now.Before(s.notBefore) {
 		due := placement.Splits(v)
@@ -71,10 +75,12 @@ func (s *splitter) run(ctx context.Context, row controller.Partition, split plac
 	err := s.split(attempt, row, split.At)
 	switch {
 	case err == nil:
-		s.log.Info("split a partition", "partition", row.ID, "at", split.At, "reason", split.Reason, "took", time.Since(began))
+		s.log.Info("split a partition", "partition", row.ID, "at", split.At, "reason", split.Reason,
+			"took", time.Since(began))
 		s.done(split.Reason)
 	case ctx.Err() == nil:
-		s.log.Warn("a split was not confirmed; replanning", "partition", row.ID, "at", split.At, "reason", split.Reason, "err", err)
+		s.log.Warn("a split was not confirmed; replanning", "partition", row.ID, "at", split.At,
+			"reason", split.Reason, "err", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

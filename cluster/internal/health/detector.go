@@ -76,7 +76,9 @@ func (d *Detector) node(id fsm.NodeID, now time.Time) *node {
 		if now.After(lastSeen) {
 			lastSeen = now
 		}
-		n = &node{lastSeen: lastSeen, upSince: d.start, slow: condition{lastBad: d.start}, busy: condition{lastBad: d.start}}
+		n = &node{
+			lastSeen: lastSeen, upSince: d.start, slow: condition{lastBad: d.start}, busy: condition{lastBad: d.start},
+		}
 		d.nodes[id] = n
 	}
 	return n
@@ -88,7 +90,8 @@ func (d *Detector) RecordHeartbeat(id fsm.NodeID, now time.Time) {
 	if !n.known || n.upSince.IsZero() || now.Sub(n.lastSeen) >= d.conf.SuspectAfter {
 		n.upSince = now
 	}
-	n.known, n.lastSeen = true, now
+	n.known = true
+	n.lastSeen = now
 }
 
 // Member is a node's status as recorded in the controller's log.
@@ -181,7 +184,8 @@ func (d *Detector) recordFailure(n *node, now time.Time) {
 		n.flaps = 0
 	}
 	n.flaps++
-	n.lastFailure, n.upSince = now, time.Time{}
+	n.lastFailure = now
+	n.upSince = time.Time{}
 }
 
 // recovered reports whether a down node has sent heartbeats for long enough.
@@ -191,7 +195,8 @@ func (d *Detector) recovered(n *node, now time.Time) bool {
 	}
 	need := d.conf.UpAfter
 	for range n.flaps - 1 {
-		if need = 2 * need; need >= d.conf.MaxUpAfter {
+		need = 2 * need
+		if need >= d.conf.MaxUpAfter {
 			need = d.conf.MaxUpAfter
 			break
 		}

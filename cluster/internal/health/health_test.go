@@ -23,7 +23,10 @@ type scenario struct {
 }
 
 func newScenario(nodes ...fsm.NodeID) *scenario {
-	return &scenario{d: New(Default(500*time.Millisecond, 5*time.Second), start), now: start, down: map[fsm.NodeID]bool{}, nodes: nodes}
+	return &scenario{
+		d: New(Default(500*time.Millisecond, 5*time.Second), start), now: start,
+		down: map[fsm.NodeID]bool{}, nodes: nodes,
+	}
 }
 
 // advance lets time pass while the senders send heartbeats, and applies each verdict as the log
@@ -210,7 +213,9 @@ func TestSlow(t *testing.T) {
 	if slow := s.classify(time.Minute, with(good)); len(slow) > 0 {
 		t.Errorf("%v are slow after a single spike", slow)
 	}
-	for episode, clearAfter := range []time.Duration{slowHysteresis.clearAfter, 2 * slowHysteresis.clearAfter, 4 * slowHysteresis.clearAfter} {
+	for episode, clearAfter := range []time.Duration{
+		slowHysteresis.clearAfter, 2 * slowHysteresis.clearAfter, 4 * slowHysteresis.clearAfter,
+	} {
 		s.classify(5*time.Second, with(disk))
 		if slow := s.classify(clearAfter-time.Second, with(good)); len(slow) != 1 {
 			t.Errorf("episode %d: cleared after less than %v", episode, clearAfter)
@@ -259,7 +264,7 @@ func TestBusy(t *testing.T) {
 func TestSlowWithLongStalls(t *testing.T) {
 	for _, stopped := range []time.Duration{600 * time.Millisecond, time.Second, 2 * time.Second, 3 * time.Second} {
 		s := newScenario("a", "b", "c")
-		within := time.Duration(0)
+		var within time.Duration
 		for ; within < 20*time.Second; within += 500 * time.Millisecond {
 			s.now = s.now.Add(500 * time.Millisecond)
 			fresh, stall := []fsm.NodeID{"a", "b"}, time.Duration(0)
@@ -269,7 +274,8 @@ func TestSlowWithLongStalls(t *testing.T) {
 					stall = stopped
 				}
 			}
-			if slow, _ := s.d.Classify(map[fsm.NodeID]Sample{"a": {}, "b": {}, "c": {Stall: stall}}, fresh, s.now); len(slow) > 0 {
+			slow, _ := s.d.Classify(map[fsm.NodeID]Sample{"a": {}, "b": {}, "c": {Stall: stall}}, fresh, s.now)
+			if len(slow) > 0 {
 				break
 			}
 		}

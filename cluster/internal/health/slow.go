@@ -54,16 +54,24 @@ type hysteresis struct {
 }
 
 var (
-	slowHysteresis = hysteresis{window: 9 * time.Second, count: 4, minSpan: 1500 * time.Millisecond, clearAfter: 15 * time.Second, maxClearAfter: 5 * time.Minute}
+	slowHysteresis = hysteresis{
+		window: 9 * time.Second, count: 4, minSpan: 1500 * time.Millisecond, clearAfter: 15 * time.Second,
+		maxClearAfter: 5 * time.Minute,
+	}
 	// busyHysteresis reacts slowly: the condition moves leaderships away, which itself makes the
 	// node less busy.
-	busyHysteresis = hysteresis{window: 30 * time.Second, count: 20, minSpan: 9 * time.Second, clearAfter: 5 * time.Minute, maxClearAfter: 2 * time.Hour}
+	busyHysteresis = hysteresis{
+		window: 30 * time.Second, count: 20, minSpan: 9 * time.Second, clearAfter: 5 * time.Minute,
+		maxClearAfter: 2 * time.Hour,
+	}
 )
 
 // Classify returns the nodes that are too slow to lead and those that are busy and should lead
 // less, sorted by id. samples holds every node's latest sample. Only those of the nodes in fresh
 // are evaluated; the rest contribute to the medians.
-func (d *Detector) Classify(samples map[fsm.NodeID]Sample, fresh []fsm.NodeID, now time.Time) (slow, busy []fsm.NodeID) {
+func (d *Detector) Classify(
+	samples map[fsm.NodeID]Sample, fresh []fsm.NodeID, now time.Time,
+) (slow, busy []fsm.NodeID) {
 	var syncs, stalls []time.Duration
 	var cpus []float64
 	leastPressure := math.MaxInt
@@ -81,7 +89,8 @@ func (d *Detector) Classify(samples map[fsm.NodeID]Sample, fresh []fsm.NodeID, n
 	stallLimit := max(badStall, badFactor*median(stalls))
 	cpuLimit := max(busyCPU, busyFactor*median(cpus))
 	for _, id := range fresh {
-		s, n := samples[id], d.node(id, now)
+		s := samples[id]
+		n := d.node(id, now)
 		bad := 0
 		if s.Sync >= syncLimit || s.ClockOff || s.DiskPressure > leastPressure {
 			bad = 1

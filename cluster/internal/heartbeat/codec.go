@@ -118,7 +118,8 @@ func (r *Replica) fields(c codec) {
 	})
 	list(c, &r.Voters, func(v *fsm.Replica, c codec) { c.replica(v) })
 	has := r.Snapshot != nil
-	if c.bool(&has); !has {
+	c.bool(&has)
+	if !has {
 		return
 	}
 	if r.Snapshot == nil {
@@ -159,7 +160,8 @@ func (c codec) float(v *float64) {
 		c.w.U64(math.Float64bits(*v))
 		return
 	}
-	if *v = math.Float64frombits(c.r.U64()); math.IsNaN(*v) || math.IsInf(*v, 0) {
+	*v = math.Float64frombits(c.r.U64())
+	if math.IsNaN(*v) || math.IsInf(*v, 0) {
 		c.r.Fail("a number is not finite") // views are sent as JSON, which cannot represent it
 	}
 }

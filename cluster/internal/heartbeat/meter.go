@@ -21,7 +21,8 @@ type loadMeter struct {
 // first half window, because the load of a starting node is not representative.
 func (m *loadMeter) add(cpu float64, now time.Time) float64 {
 	if m.started.IsZero() {
-		m.started, m.at = now, now
+		m.started = now
+		m.at = now
 		return 0
 	}
 	age := now.Sub(m.started)
@@ -91,7 +92,8 @@ const (
 // precede a step of either clock.
 func (f *clockFilter) add(from fsm.NodeID, s clockSample) {
 	if f.from != from {
-		f.from, f.samples = from, nil
+		f.from = from
+		f.samples = nil
 	}
 	f.samples = slices.DeleteFunc(f.samples, func(old clockSample) bool {
 		return s.at.Sub(old.at) > clockWindow || !s.consistent(old)

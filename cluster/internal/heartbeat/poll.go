@@ -20,7 +20,9 @@ type PeerStatus struct {
 
 // CountVoters returns how many of the controller's voters responded to a poll and
 // satisfy match, and how many voters there are.
-func CountVoters(conf raftgroup.Configuration, peers map[fsm.NodeID]PeerStatus, match func(PeerStatus) bool) (matching, voters int) {
+func CountVoters(
+	conf raftgroup.Configuration, peers map[fsm.NodeID]PeerStatus, match func(PeerStatus) bool,
+) (matching, voters int) {
 	for _, s := range conf.Servers {
 		if !s.Voter {
 			continue
@@ -33,7 +35,9 @@ func CountVoters(conf raftgroup.Configuration, peers map[fsm.NodeID]PeerStatus, 
 	return matching, voters
 }
 
-var pollMethod = rpc.Method[struct{}, PeerStatus]{ID: rpc.IDStatus, Request: rpc.Empty, Response: largeJSON[PeerStatus]()}
+var pollMethod = rpc.Method[struct{}, PeerStatus]{
+	ID: rpc.IDStatus, Request: rpc.Empty, Response: largeJSON[PeerStatus](),
+}
 
 // Poller collects the status of all members without involving the controller's leader.
 type Poller struct {
@@ -85,6 +89,7 @@ func (s *Sender) status() PeerStatus {
 	if last := s.last.Load(); last != nil {
 		out.Message = *last
 	}
-	out.Message.Node, out.Message.Replicas = s.conf.Router.Self(), s.conf.Source.Statuses()
+	out.Message.Node = s.conf.Router.Self()
+	out.Message.Replicas = s.conf.Source.Statuses()
 	return out
 }

@@ -65,7 +65,8 @@ func (m *RateMeter) Read(now time.Time) Rate {
 	defer m.mu.Unlock()
 	span := now.Sub(m.at)
 	if m.at.IsZero() || span <= 0 {
-		m.at, m.seen = now, m.events.Load()
+		m.at = now
+		m.seen = m.events.Load()
 		return m.rate
 	}
 	events := m.events.Load()
@@ -73,7 +74,8 @@ func (m *RateMeter) Read(now time.Time) Rate {
 	m.detectStep(now, events, current)
 	m.rate.Recent += min(1, float64(span)/float64(recentWindow)) * (current - m.rate.Recent)
 	m.rate.Steady += min(1, float64(span)/float64(steadyWindow)) * (current - m.rate.Steady)
-	m.at, m.seen = now, events
+	m.at = now
+	m.seen = events
 	return m.rate
 }
 
@@ -85,11 +87,14 @@ func (m *RateMeter) detectStep(now time.Time, events int64, current float64) {
 		return
 	}
 	if up := current > average; m.stepAt.IsZero() || up != m.stepUp { // a burst followed by silence is not a step
-		m.stepAt, m.stepSeen, m.stepUp = m.at, m.seen, up
+		m.stepAt = m.at
+		m.stepSeen = m.seen
+		m.stepUp = up
 	}
 	elapsed := now.Sub(m.stepAt).Seconds()
 	deviation := math.Abs(float64(events-m.stepSeen) - average*elapsed)
 	if elapsed >= stepAfter.Seconds() && deviation >= max(stepEvents, stepSigmas*math.Sqrt(average*elapsed)) {
-		m.rate.Recent, m.stepAt = float64(events-m.stepSeen)/elapsed, time.Time{}
+		m.rate.Recent = float64(events-m.stepSeen) / elapsed
+		m.stepAt = time.Time{}
 	}
 }

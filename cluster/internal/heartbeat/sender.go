@@ -95,7 +95,8 @@ func (s *Sender) Send(ctx context.Context) {
 	defer s.updateFull(m.Space)
 	ctx, cancel := context.WithTimeout(ctx, Interval(s.conf.Meta.State()))
 	defer cancel()
-	start, wall := time.Now(), s.conf.Clock.Wall()
+	start := time.Now()
+	wall := s.conf.Clock.Wall()
 	resp, err := SendMethod.CallLeader(ctx, s.conf.Router, rpc.ControllerGroup, m)
 	if err != nil {
 		s.failed.Add(1)
@@ -114,7 +115,8 @@ func (s *Sender) measure() *Message {
 	m.Space = dir.Space()
 	m.Stores = s.conf.Stores()
 	m.Warnings = s.conf.Warnings()
-	m.MinPartitions, m.MaxPartitions = s.conf.MinPartitions, s.conf.MaxPartitions
+	m.MinPartitions = s.conf.MinPartitions
+	m.MaxPartitions = s.conf.MaxPartitions
 	m.Offset, m.Against = s.ClockOffset()
 	m.Load = s.load.add(m.CPU, time.Now())
 	commits, commitTime := dir.Commits()
@@ -122,7 +124,8 @@ func (s *Sender) measure() *Message {
 		m.Sync = (commitTime - s.commitTime) / time.Duration(n)
 	}
 	m.Sync = max(m.Sync, dir.Committing())
-	s.commits, s.commitTime = commits, commitTime
+	s.commits = commits
+	s.commitTime = commitTime
 	s.conf.Source.Heartbeat(m)
 	return m
 }
@@ -134,7 +137,10 @@ func (s *Sender) HandleResponse(resp Response, start, wall time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if resp.Unreachable && !s.response.Unreachable {
-		s.conf.Log.Error("other nodes cannot reach this node, so its heartbeats are ignored: check the address and the firewall", "advertise", s.conf.Advertise)
+		s.conf.Log.Error(
+			"other nodes cannot reach this node, so its heartbeats are ignored: check the address and the firewall",
+			"advertise", s.conf.Advertise,
+		)
 	}
 	if resp.Slow {
 		s.conf.Bar("the controller reports that this node is slow, its clock is wrong or its disk is nearly full")
@@ -151,7 +157,8 @@ func (s *Sender) HandleResponse(resp Response, start, wall time.Time) {
 	case sample.at.Sub(s.lostAt) < PartitionTimeout(s.conf.Meta.State()): // a new leader has yet to detect them
 		resp.Lost = s.response.Lost
 	}
-	s.response, s.respondedAt = resp, sample.at
+	s.response = resp
+	s.respondedAt = sample.at
 	s.filter.add(resp.Node, sample)
 }
 

@@ -12,7 +12,8 @@ import (
 
 // SplitView returns the input of [placement.Splits]. No partition is Ready while Confirm fails.
 func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
-	healthy, staying := map[fsm.NodeID]bool{}, 0
+	healthy := map[fsm.NodeID]bool{}
+	staying := 0
 	for _, m := range st.Members() {
 		h := t[m.ID]
 		if m.State == controller.Left || m.AdminState == controller.Leaving {
@@ -23,11 +24,13 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 			v.Max = limit
 		}
 		if m.State == controller.Alive {
-			v.Nodes, v.Min = v.Nodes+1, max(v.Min, h.Message.MinPartitions)
+			v.Nodes = v.Nodes + 1
+			v.Min = max(v.Min, h.Message.MinPartitions)
 			healthy[m.ID] = h.Fresh() && !h.Message.Full()
 		}
 	}
-	rows, leaders := st.Partitions(), t.Leaders()
+	rows := st.Partitions()
+	leaders := t.Leaders()
 	splitting := Splitting(rows, leaders)
 	confirmed := t.Confirm(rows) == nil
 	for _, row := range rows {
@@ -51,7 +54,8 @@ func Splitting(rows []controller.Partition, leaders map[fsm.PartitionID]Replica)
 			splitting[row.ID] = true
 		}
 		if row.Splitting() {
-			splitting[row.ID], splitting[row.Seed.Parent] = true, true
+			splitting[row.ID] = true
+			splitting[row.Seed.Parent] = true
 		}
 	}
 	return splitting
@@ -64,10 +68,13 @@ func (t Table) AwaitsSeeding(row controller.Partition, up map[fsm.NodeID]bool) b
 	if !ok {
 		return false
 	}
-	voters, live := TargetVoters(row), 0
+	voters := TargetVoters(row)
+	live := 0
 	for _, v := range voters {
 		h := t[v.Node]
-		hasParent := slices.ContainsFunc(h.Message.Replicas, func(r Replica) bool { return r.Partition == parent && r.Last > 0 })
+		hasParent := slices.ContainsFunc(h.Message.Replicas, func(r Replica) bool {
+			return r.Partition == parent && r.Last > 0
+		})
 		pending := hasParent && !h.Runs(v) && h.Message.Damaged[row.ID].IsZero()
 		if up[v.Node] && (pending || h.canVote(v)) {
 			live++
@@ -83,7 +90,8 @@ func (t Table) parentOf(row controller.Partition) (fsm.PartitionID, bool) {
 		return row.Seed.Parent, true
 	}
 	for id, leader := range t.Leaders() {
-		first, r := row.Range.First, leader.Range
+		first := row.Range.First
+		r := leader.Range
 		if id != row.ID && first > r.First && (first <= r.Last || leader.Outgoing && first-1 == r.Last) {
 			return id, true
 		}
@@ -105,7 +113,8 @@ func (t Table) Confirm(rows []controller.Partition) error {
 		}
 	}
 	for id, h := range t {
-		if i := slices.IndexFunc(h.Message.Replicas, func(r Replica) bool { return int(r.Partition) >= len(rows) }); i >= 0 && h.Fresh() {
+		i := slices.IndexFunc(h.Message.Replicas, func(r Replica) bool { return int(r.Partition) >= len(rows) })
+		if i >= 0 && h.Fresh() {
 			return fmt.Errorf("node %s runs partition %d, which the table lacks", id, h.Message.Replicas[i].Partition)
 		}
 	}
@@ -129,7 +138,8 @@ type SlotSampler struct {
 
 // Add counts a command of a team.
 func (s *SlotSampler) Add(hunt fsm.HuntID, team fsm.TeamID) {
-	if s.skip--; s.skip > 0 {
+	s.skip--
+	if s.skip > 0 {
 		return
 	}
 	s.skip = 1 + rand.N(2*sampleEvery-1) // a fixed stride could match a pattern in the load

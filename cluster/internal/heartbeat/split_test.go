@@ -28,14 +28,16 @@ func TestSlotSampler(t *testing.T) {
 	if got := s.Median(fsm.Range{Last: min(a, b)}); got != 0 {
 		t.Errorf("with samples from before a split: %d", got)
 	}
-	if play("a"); s.Median(all) != 0 {
+	play("a")
+	if s.Median(all) != 0 {
 		t.Errorf("one team is divided at %d", s.Median(all))
 	}
 }
 
 func TestRateMeterDivide(t *testing.T) {
 	parent, child := &RateMeter{rate: Rate{Recent: 400, Steady: 40}}, &RateMeter{}
-	if parent.Divide(child, 0.25); parent.rate != (Rate{300, 30}) || child.rate != (Rate{100, 10}) {
+	parent.Divide(child, 0.25)
+	if parent.rate != (Rate{300, 30}) || child.rate != (Rate{100, 10}) {
 		t.Errorf("parent %v, child %v", parent.rate, child.rate)
 	}
 }
@@ -64,14 +66,18 @@ func TestSplitView(t *testing.T) {
 		"another range": {func(_ *Received, r *Replica) { r.Range.Last-- }, "false false"},
 		"outgoing":      {func(_ *Received, r *Replica) { r.Outgoing = true }, "false true"},
 		"no leader":     {func(_ *Received, r *Replica) { r.Leads = false }, "false false"},
-		"a lost row":    {func(h *Received, _ *Replica) { h.Message.Replicas = append(h.Message.Replicas, Replica{Partition: 2}) }, "false false"},
-		"behind":        {func(_ *Received, r *Replica) { r.Members[0].CaughtUp = false }, "false true"},
-		"moving":        {func(_ *Received, r *Replica) { r.Members[0].Voter = false }, "false true"},
+		"a lost row": {
+			func(h *Received, _ *Replica) { h.Message.Replicas = append(h.Message.Replicas, Replica{Partition: 2}) },
+			"false false",
+		},
+		"behind": {func(_ *Received, r *Replica) { r.Members[0].CaughtUp = false }, "false true"},
+		"moving": {func(_ *Received, r *Replica) { r.Members[0].Voter = false }, "false true"},
 	} {
 		h := Received{Message: Message{Node: "A"}}
 		for _, row := range m.State().Partitions() {
 			h.Message.Replicas = append(h.Message.Replicas, Replica{
-				Partition: row.ID, Leads: true, Range: row.Range, Members: []Member{{Replica: row.Target[0].Replica, Voter: true, CaughtUp: true}},
+				Partition: row.ID, Leads: true, Range: row.Range,
+				Members: []Member{{Replica: row.Target[0].Replica, Voter: true, CaughtUp: true}},
 			})
 		}
 		tt.change(&h, &h.Message.Replicas[0])

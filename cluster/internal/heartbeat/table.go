@@ -54,7 +54,8 @@ func (t Table) Voters(row controller.Partition) []fsm.Replica {
 	var newest Replica
 	for _, h := range t {
 		for _, r := range h.Message.Replicas {
-			if r.Partition == row.ID && !row.Fenced(r.Replica) && h.Fresh() && len(r.Voters) > 0 && r.Config >= newest.Config {
+			if r.Partition == row.ID && !row.Fenced(r.Replica) && h.Fresh() && len(r.Voters) > 0 &&
+				r.Config >= newest.Config {
 				newest = r
 			}
 		}

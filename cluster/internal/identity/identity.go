@@ -75,8 +75,11 @@ func Load(d *store.Dir) (*Identity, error) {
 
 // errLost explains the loss of a file without which a node cannot act as a member.
 func errLost(cause error) error {
-	return fmt.Errorf("%w: this node has lost its identity. In a cluster of three or more nodes its data is replicated: "+
-		"join again with a new data directory. Keep this one until all partitions are ok: it may be the only complete copy", cause)
+	return fmt.Errorf(
+		"%w: this node has lost its identity. In a cluster of three or more nodes its data is replicated: "+
+			"join again with a new data directory. Keep this one until all partitions are ok: it may be the only "+
+			"complete copy", cause,
+	)
 }
 
 // Save writes the identity atomically and durably.

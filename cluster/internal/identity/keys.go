@@ -87,7 +87,8 @@ func (k *Keys) Accepted() []*Generation {
 // that has not left. They must be sorted by id.
 func (k *Keys) Next(now fsm.Time, members []controller.Member, teamTokens bool) (controller.Generation, error) {
 	public := controller.Generation{Number: k.Public.Latest.Number + 1, Created: now, TeamTokens: teamTokens}
-	cluster, s := k.Latest.Authority.Cluster(), *k.Latest.Secrets
+	cluster := k.Latest.Authority.Cluster()
+	s := *k.Latest.Secrets
 	s.Ancestors = slices.Concat(s.Ancestors[max(0, len(s.Ancestors)+1-MaxMissed):], [][]byte{k.Latest.ancestorProof()})
 	if teamTokens {
 		s.TeamKey = randomKey()

@@ -70,7 +70,8 @@ func TestPhases(t *testing.T) {
 		}
 		k := must(Load(d)).Keys.Load()
 		if (k.Active().ClusterKey == old) != tt.usesOld || len(k.Accepted()) != tt.accepted {
-			t.Errorf("after %s: uses the old key %t, accepts %d", tt.public.Phase, k.Active().ClusterKey == old, len(k.Accepted()))
+			t.Errorf("after %s: uses the old key %t, accepts %d",
+				tt.public.Phase, k.Active().ClusterKey == old, len(k.Accepted()))
 		}
 	}
 }
@@ -98,9 +99,11 @@ func TestAdoptRejects(t *testing.T) {
 	forged := rotate(t, thief)
 	renumber := func(k controller.Keys) controller.Keys { k.Latest.Number = 9; return k }
 	for name, public := range map[string]controller.Keys{
-		"another history":              forged,
-		"a forged successor":           {Phase: controller.Switching, Latest: forged.Latest, Previous: &current.Latest},
-		"the retired one as previous":  {Phase: controller.Distributing, Latest: begin(id).Latest, Previous: &retired.Latest},
+		"another history":    forged,
+		"a forged successor": {Phase: controller.Switching, Latest: forged.Latest, Previous: &current.Latest},
+		"the retired one as previous": {
+			Phase: controller.Distributing, Latest: begin(id).Latest, Previous: &retired.Latest,
+		},
 		"the retired one, renumbered":  renumber(retired),
 		"the current one, renumbered":  renumber(current),
 		"a phase without its previous": {Phase: controller.Switching, Latest: begin(id).Latest},

@@ -110,7 +110,8 @@ func (b *AddressBook) Learn(address map[fsm.NodeID]string) error {
 	maps.Copy(next, b.list.Address)
 	for n, a := range address {
 		if b.allows(n) && next[n] != a {
-			next[n], b.dirty = a, true
+			next[n] = a
+			b.dirty = true
 		}
 	}
 	b.list.Address = next
@@ -126,7 +127,8 @@ func (b *AddressBook) Update(l MemberList, authoritative bool) (gone []fsm.NodeI
 	b.mu.Lock()
 	if authoritative || l.Version > b.list.Version {
 		before := slices.AppendSeq(slices.Clone(b.configured), maps.Keys(b.list.Address))
-		b.list, b.dirty = l, true
+		b.list = l
+		b.dirty = true
 		if authoritative {
 			b.configured = nil
 		}
@@ -141,7 +143,8 @@ func (b *AddressBook) save() error {
 	b.saving <- struct{}{}
 	defer func() { <-b.saving }()
 	b.mu.Lock()
-	list, dirty := b.list, b.dirty
+	list := b.list
+	dirty := b.dirty
 	b.dirty = false
 	b.mu.Unlock()
 	if !dirty {

@@ -80,7 +80,8 @@ func (id *Identity) openEnvelope(g *controller.Generation) (key [32]byte, err er
 	if i < 0 {
 		return key, errors.New("this node was not a member when they were created")
 	}
-	raw, err := hpke.Open(id.envelopeKey(), hpke.HKDFSHA256(), hpke.AES256GCM(), envelopeInfo(id.Cluster, id.Node, g.Number), g.Envelopes[i].Sealed)
+	raw, err := hpke.Open(id.envelopeKey(), hpke.HKDFSHA256(), hpke.AES256GCM(),
+		envelopeInfo(id.Cluster, id.Node, g.Number), g.Envelopes[i].Sealed)
 	if err != nil || len(raw) != len(key) {
 		return key, errors.New("this node's envelope cannot be decrypted")
 	}

@@ -38,7 +38,9 @@ func (s *Service) HandleJoin(ctx context.Context, remote string, pub *ecdsa.Publ
 
 // admit adds a node to the cluster, and returns the join response. proved means that the node has
 // proved the shared secret, and needs no token.
-func (s *Service) admit(ctx context.Context, remote string, pub *ecdsa.PublicKey, req *JoinRequest, proved bool) ([]byte, error) {
+func (s *Service) admit(
+	ctx context.Context, remote string, pub *ecdsa.PublicKey, req *JoinRequest, proved bool,
+) ([]byte, error) {
 	if !s.meta.State().Bootstrapped() {
 		return nil, fsm.Errorf(fsm.Unavailable, "member %s is starting: %s", s.id.Name, s.meta.DescribeOutage())
 	}
@@ -58,7 +60,9 @@ func (s *Service) admit(ctx context.Context, remote string, pub *ecdsa.PublicKey
 		s.conf.Log.Log(ctx, level, "rejected a join", "remote", remote, "err", err)
 		return nil, err
 	}
-	res, err := s.meta.Propose(ctx, audited(&controller.AdmitMember{Now: s.conf.Clock.Time(), Member: req.Member, Token: token.ID, Replaces: replaces}))
+	res, err := s.meta.Propose(ctx, audited(&controller.AdmitMember{
+		Now: s.conf.Clock.Time(), Member: req.Member, Token: token.ID, Replaces: replaces,
+	}))
 	if err != nil {
 		return nil, err
 	}
@@ -66,11 +70,15 @@ func (s *Service) admit(ctx context.Context, remote string, pub *ecdsa.PublicKey
 	if err := s.id.Keys.Adopt(s.meta.State().Keys()); err != nil {
 		return nil, err
 	}
-	resp := joinResponse{Cluster: s.id.Cluster, Incarnation: res.Incarnation, Keys: s.id.Keys.Load().Export(), Members: identity.MemberListOf(s.meta.State())}
+	resp := joinResponse{
+		Cluster: s.id.Cluster, Incarnation: res.Incarnation, Keys: s.id.Keys.Load().Export(),
+		Members: identity.MemberListOf(s.meta.State()),
+	}
 	s.UpdateMembers(s.meta.State()) // the new node connects next
 	s.conf.Log.Info("a node joined", "member", req.Member.ID, "name", req.Member.Name, "address", req.Member.Address)
 	if replaces != "" {
-		s.conf.Log.Warn("the new node replaces a member of the same name that is down", "member", req.Member.ID, "replaced", replaces)
+		s.conf.Log.Warn("the new node replaces a member of the same name that is down", "member", req.Member.ID,
+			"replaced", replaces)
 	}
 	return json.Marshal(resp)
 }
@@ -78,14 +86,18 @@ func (s *Service) admit(ctx context.Context, remote string, pub *ecdsa.PublicKey
 // authorizeJoin checks that the joiner owns the id it claims and that its token admits
 // it now. It must precede every action on the request, including dialing the joiner.
 // AdmitMember checks the token again, because joins may race for its last use.
-func (s *Service) authorizeJoin(ctx context.Context, pub *ecdsa.PublicKey, req *JoinRequest, proved bool) (controller.Token, error) {
+func (s *Service) authorizeJoin(
+	ctx context.Context, pub *ecdsa.PublicKey, req *JoinRequest, proved bool,
+) (controller.Token, error) {
 	if !identity.OwnsID(pub, req.Member.ID) {
-		return controller.Token{}, fsm.Errorf(fsm.Forbidden, "node id %.80q does not belong to the key of the joining node", req.Member.ID)
+		return controller.Token{}, fsm.Errorf(fsm.Forbidden,
+			"node id %.80q does not belong to the key of the joining node", req.Member.ID)
 	}
 	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout) // the joining node would time out without a reason
 	defer cancel()
 	if err := s.meta.ReadIndex(ctx); err != nil { // the last use may have been spent on another node
-		return controller.Token{}, fsm.Errorf(fsm.Unavailable, "member %s cannot admit nodes: %s", s.id.Name, s.meta.DescribeOutage())
+		return controller.Token{}, fsm.Errorf(fsm.Unavailable, "member %s cannot admit nodes: %s",
+			s.id.Name, s.meta.DescribeOutage())
 	}
 	if proved {
 		return controller.Token{}, nil
@@ -104,7 +116,8 @@ func (s *Service) authorizeJoin(ctx context.Context, pub *ecdsa.PublicKey, req *
 // reach it at its advertised address. It dials that address, so the request must be authorized.
 func (s *Service) CheckJoiner(ctx context.Context, remote string, req *JoinRequest) error {
 	if now := s.conf.Clock.Wall(); now.Sub(req.Clock.Std()).Abs() > maxJoinSkew {
-		return fsm.Errorf(fsm.Invalid, "the joining node's clock reads %s and this member's %s: synchronize them with NTP; they may differ by %v to join, and by %v in operation",
+		return fsm.Errorf(fsm.Invalid,
+			"the joining node's clock reads %s and this member's %s: synchronize them with NTP; they may differ by %v to join, and by %v in operation",
 			req.Clock, fsm.TimeOf(now), maxJoinSkew, clock.MaxSkew)
 	}
 	// A successful dial proves nothing if another member listens there. The address of a member
@@ -112,7 +125,8 @@ func (s *Service) CheckJoiner(ctx context.Context, remote string, req *JoinReque
 	for _, m := range s.meta.State().Members() {
 		taken := m.State != controller.Left && m.ID != req.Member.ID && m.Address == req.Member.Address
 		if taken && (m.ID == s.id.Node || s.router.Ping(ctx, m.ID) == nil) {
-			return fsm.Errorf(fsm.Invalid, "%q is the address of member %s (%s), which is running: use --advertise to give the joining node its own address, reachable by all members",
+			return fsm.Errorf(fsm.Invalid,
+				"%q is the address of member %s (%s), which is running: use --advertise to give the joining node its own address, reachable by all members",
 				m.Address, m.Name, m.ID)
 		}
 	}
@@ -120,11 +134,15 @@ func (s *Service) CheckJoiner(ctx context.Context, remote string, req *JoinReque
 	defer cancel()
 	conn, err := s.conf.Dial(ctx, req.Member.Address)
 	if err != nil {
-		return fsm.Errorf(fsm.Invalid, "the joining node cannot be reached at %q (%v): use --advertise to give it an address that all members can reach", req.Member.Address, err)
+		return fsm.Errorf(fsm.Invalid,
+			"the joining node cannot be reached at %q (%v): use --advertise to give it an address that all "+
+				"members can reach", req.Member.Address, err)
 	}
 	defer conn.Close()
 	if isLoopback(conn.RemoteAddr().String()) && isOtherHost(remote) {
-		return fsm.Errorf(fsm.Invalid, "%q is a loopback address: use --advertise to give the joining node an address that all members can reach", req.Member.Address)
+		return fsm.Errorf(fsm.Invalid,
+			"%q is a loopback address: use --advertise to give the joining node an address that all members can reach",
+			req.Member.Address)
 	}
 	return nil
 }

@@ -17,7 +17,9 @@ func (c *Config) newCluster() (*identity.Identity, error) {
 	if err != nil {
 		return nil, err
 	}
-	id.Name, id.Zone, id.Bootstrapping = c.Name, c.Zone, true
+	id.Name = c.Name
+	id.Zone = c.Zone
+	id.Bootstrapping = true
 	return id, id.Save(c.Dir)
 }
 
@@ -59,7 +61,9 @@ func (s *Service) Bootstrap(ctx context.Context, b Bootstrap) error {
 		return fmt.Errorf("bootstrap the partitions: %w", err)
 	}
 	restored := s.meta.State().Backups().Origin != controller.Origin{}
-	if err := b.Deliver(InitialTokens{Cluster: s.id.Cluster, AdminToken: adminText, JoinToken: joinText, Restored: restored}); err != nil {
+	if err := b.Deliver(InitialTokens{
+		Cluster: s.id.Cluster, AdminToken: adminText, JoinToken: joinText, Restored: restored,
+	}); err != nil {
 		return err
 	}
 	s.id.Bootstrapping = false
@@ -79,8 +83,13 @@ func (s *Service) bootstrapController(ctx context.Context, b Bootstrap, tokens [
 			if _, ok := s.meta.State().TokenByHash(t.Hash); ok { // a supplied one
 				continue
 			}
-			act := auth.NewAct(s.conf.Clock.Time(), audit.Actor{Role: audit.RoleNode, Node: s.id.Node}).Describe("token.create", "token/"+t.ID, t.Role)
-			if _, err := s.meta.Propose(ctx, &controller.Audited{Act: act, Command: &controller.CreateToken{Now: act.At, Token: t}}); err != nil {
+			act := auth.NewAct(s.conf.Clock.Time(), audit.Actor{Role: audit.RoleNode, Node: s.id.Node}).Describe(
+				"token.create", "token/"+t.ID, t.Role,
+			)
+			_, err := s.meta.Propose(ctx, &controller.Audited{
+				Act: act, Command: &controller.CreateToken{Now: act.At, Token: t},
+			})
+			if err != nil {
 				return err
 			}
 		}
@@ -100,7 +109,8 @@ func (s *Service) bootstrapPartitions(ctx context.Context, b Bootstrap) error {
 	var ids []fsm.PartitionID
 	for _, row := range s.meta.State().Partitions() {
 		if !row.Bootstrapped {
-			rows, ids = append(rows, row), append(ids, row.ID)
+			rows = append(rows, row)
+			ids = append(ids, row.ID)
 		}
 	}
 	if len(rows) == 0 {

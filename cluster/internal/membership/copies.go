@@ -26,7 +26,9 @@ var (
 	// addressMethod returns the address that a member has for the caller.
 	addressMethod = rpc.Method[struct{}, []byte]{ID: rpc.IDAddress, Request: rpc.Empty, Response: rpc.Bytes}
 	// processMethod exchanges the descriptions of two processes of one node.
-	processMethod = rpc.Method[process, process]{ID: rpc.IDProcess, Request: rpc.JSON[process](), Response: rpc.JSON[process]()}
+	processMethod = rpc.Method[process, process]{
+		ID: rpc.IDProcess, Request: rpc.JSON[process](), Response: rpc.JSON[process](),
+	}
 )
 
 // process describes one run of a node.
@@ -86,7 +88,9 @@ func (s *Service) AwaitCopy(ctx context.Context) error {
 // probeCopies calls this node at addrs and at its address in the member list, except for its own.
 func (s *Service) probeCopies(ctx context.Context, own process, addrs ...string) {
 	listed, _ := s.conf.Book.Resolve(s.id.Node)
-	addrs = slices.DeleteFunc(append(addrs, listed), func(addr string) bool { return addr == "" || addr == own.Address })
+	addrs = slices.DeleteFunc(append(addrs, listed), func(addr string) bool {
+		return addr == "" || addr == own.Address
+	})
 	slices.Sort(addrs)
 	var wg sync.WaitGroup
 	for _, addr := range slices.Compact(addrs) {
@@ -114,9 +118,11 @@ func (s *Service) compareProcesses(own, other process) {
 	case own.yieldsTo(other):
 		s.outrankedBy.Store(&other)
 	case other.Started == notStarted:
-		s.conf.Log.Error("a copy of this node's data directory was started; that process stops", "address", other.Address)
+		s.conf.Log.Error("a copy of this node's data directory was started; that process stops",
+			"address", other.Address)
 	default:
-		s.conf.Log.Error("a copy of this node's data directory has been running; that process stops", "address", other.Address)
+		s.conf.Log.Error("a copy of this node's data directory has been running; that process stops",
+			"address", other.Address)
 		s.reannounce.Store(true)
 	}
 }
@@ -126,8 +132,10 @@ func (s *Service) copyError() error {
 	if other == nil {
 		return nil
 	}
-	return permanent(fmt.Errorf("node %s is already running at %s, on a copy of this data directory: never start this directory again; "+
-		"to add a node, use a new directory and another name", s.id.Node, other.Address))
+	return permanent(fmt.Errorf(
+		"node %s is already running at %s, on a copy of this data directory: never start this directory again; "+
+			"to add a node, use a new directory and another name", s.id.Node, other.Address,
+	))
 }
 
 func (s *Service) serveAddress(_ context.Context, from fsm.NodeID, _ uint32, _ struct{}) ([]byte, error) {

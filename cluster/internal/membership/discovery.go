@@ -29,7 +29,9 @@ const (
 )
 
 // membersMethod takes the caller's address and returns the member list.
-var membersMethod = rpc.Method[[]byte, identity.MemberList]{ID: rpc.IDMembers, Request: rpc.Bytes, Response: rpc.JSON[identity.MemberList]()}
+var membersMethod = rpc.Method[[]byte, identity.MemberList]{
+	ID: rpc.IDMembers, Request: rpc.Bytes, Response: rpc.JSON[identity.MemberList](),
+}
 
 // Discover refreshes the member list whenever it may be stale, until ctx ends.
 func (s *Service) Discover(ctx context.Context) {
@@ -37,7 +39,8 @@ func (s *Service) Discover(ctx context.Context) {
 	for {
 		st := s.meta.State()
 		s.UpdateMembers(st) // Announce may be waiting for a leader that is not on the list yet
-		search := time.Since(last) >= searchInterval && slices.ContainsFunc(st.Members(), func(m controller.Member) bool { return m.State == controller.Down })
+		search := time.Since(last) >= searchInterval &&
+			slices.ContainsFunc(st.Members(), func(m controller.Member) bool { return m.State == controller.Down })
 		if s.sawUnlisted.Swap(false) || search || !s.upToDate() {
 			err := s.refresh(ctx)
 			s.refreshErr.Store(&err)
@@ -71,13 +74,16 @@ func (s *Service) upToDate() bool { return s.meta.Synced() && s.inContact() }
 // A peer may shut down on Forbidden or NotFound, so a stale list yields Unavailable.
 func (s *Service) RejectPeer(id fsm.NodeID) error {
 	if s.conf.Book.List().Left[id] {
-		return fsm.Errorf(fsm.Forbidden, "node %s has left the cluster or was removed: its data directory cannot be used again", id)
+		return fsm.Errorf(fsm.Forbidden,
+			"node %s has left the cluster or was removed: its data directory cannot be used again", id)
 	}
 	s.sawUnlisted.Store(true)
 	if s.upToDate() {
 		return fsm.Errorf(fsm.NotFound, "node %s is not in the member list of %s", id, s.id.Name)
 	}
-	return fsm.Errorf(fsm.Unavailable, "node %s is not in the member list of %s, which may be stale: if this persists, restart %[2]s with --join and the address of a current member", id, s.id.Name)
+	return fsm.Errorf(fsm.Unavailable,
+		"node %s is not in the member list of %s, which may be stale: if this persists, restart %[2]s with --join "+
+			"and the address of a current member", id, s.id.Name)
 }
 
 // refresh sends this node's address to all known members and to the nodes at the join
@@ -86,11 +92,13 @@ func (s *Service) refresh(ctx context.Context) error {
 	call, cancel := context.WithTimeout(ctx, identifyTimeout)
 	defer cancel()
 	peers := s.peers()
-	lists, errs := make([]identity.MemberList, len(peers)), make([]error, len(peers))
+	lists := make([]identity.MemberList, len(peers))
+	errs := make([]error, len(peers))
 	var wg sync.WaitGroup
 	for i, id := range peers {
 		wg.Go(func() {
-			if lists[i], errs[i] = membersMethod.Send(call, s.router, id, rpc.ControllerGroup, []byte(s.conf.Advertise)); errs[i] == nil {
+			lists[i], errs[i] = membersMethod.Send(call, s.router, id, rpc.ControllerGroup, []byte(s.conf.Advertise))
+			if errs[i] == nil {
 				s.setMembers(lists[i], false)
 			}
 		})
@@ -123,9 +131,11 @@ func (s *Service) ProbeAddresses(ctx context.Context, hints ...string) error {
 		id   fsm.NodeID
 		from string
 	}
-	book, listed := s.conf.Book, s.conf.joinAddresses(ctx)
+	book := s.conf.Book
+	listed := s.conf.joinAddresses(ctx)
 	addrs := slices.Concat(listed, hints)
-	moves, errs := make([]move, len(addrs)), make([]error, len(addrs))
+	moves := make([]move, len(addrs))
+	errs := make([]error, len(addrs))
 	var wg sync.WaitGroup
 	for i, addr := range addrs {
 		wg.Go(func() {
@@ -190,9 +200,12 @@ func (s *Service) refreshAt(ctx context.Context, id fsm.NodeID, addr string) err
 
 // serveMembers records the address of the authenticated caller. It returns the member list from
 // before that, in which the caller finds the address of a copy of itself.
-func (s *Service) serveMembers(_ context.Context, from fsm.NodeID, _ uint32, address []byte) (identity.MemberList, error) {
+func (s *Service) serveMembers(
+	_ context.Context, from fsm.NodeID, _ uint32, address []byte,
+) (identity.MemberList, error) {
 	if len(address) == 0 || len(address) > controller.MaxAddress {
-		return identity.MemberList{}, fsm.Errorf(fsm.Invalid, "a node's address must be 1 to %d bytes", controller.MaxAddress)
+		return identity.MemberList{}, fsm.Errorf(fsm.Invalid, "a node's address must be 1 to %d bytes",
+			controller.MaxAddress)
 	}
 	list := s.conf.Book.List()
 	if list.Address[from] != string(address) {

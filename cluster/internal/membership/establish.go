@@ -33,9 +33,14 @@ func Establish(ctx context.Context, c Config) (*identity.Identity, error) {
 		case len(c.Join) > 0:
 			return c.join(ctx, id)
 		case id != nil:
-			return nil, errors.New("this data directory has an unfinished join: start the node with --join and a join token or the secret, or give --data a new directory")
+			return nil, errors.New(
+				"this data directory has an unfinished join: start the node with --join and a join token or the secret, or give --data a new directory",
+			)
 		case c.JoinToken != "":
-			return nil, fmt.Errorf("%w, and a join token is set: name a member with --join, or unset the token to start a new cluster", err)
+			return nil, fmt.Errorf(
+				"%w, and a join token is set: name a member with --join, or unset the token to start a new cluster",
+				err,
+			)
 		}
 		return c.newCluster()
 	}
@@ -43,7 +48,8 @@ func Establish(ctx context.Context, c Config) (*identity.Identity, error) {
 		return nil, err
 	}
 	if c.ExpectCluster != "" && id.Cluster != c.ExpectCluster {
-		return nil, permanent(fmt.Errorf("this data directory belongs to cluster %s, but %s is expected", id.Cluster, c.ExpectCluster))
+		return nil, permanent(fmt.Errorf("this data directory belongs to cluster %s, but %s is expected",
+			id.Cluster, c.ExpectCluster))
 	}
 	if err := c.checkCluster(ctx, id); err != nil {
 		return nil, err
@@ -53,11 +59,13 @@ func Establish(ctx context.Context, c Config) (*identity.Identity, error) {
 
 // updateName persists a changed name or zone.
 func (c *Config) updateName(id *identity.Identity) error {
-	name, zone := cmp.Or(c.Name, id.Name, hostName()), cmp.Or(c.Zone, id.Zone) // a restore leaves no name
+	name := cmp.Or(c.Name, id.Name, hostName())
+	zone := cmp.Or(c.Zone, id.Zone) // a restore leaves no name
 	if id.Name == name && id.Zone == zone {
 		return nil
 	}
-	id.Name, id.Zone = name, zone
+	id.Name = name
+	id.Zone = zone
 	return id.Save(c.Dir)
 }
 

@@ -46,7 +46,9 @@ func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identit
 	if err != nil {
 		return nil, err
 	}
-	defer c.listen(id, func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) { return nil, errStarting })()
+	defer c.listen(id, func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) {
+		return nil, errStarting
+	})()
 	foreign := map[string]error{} // addresses of other clusters
 	progress := progress{conf: c}
 	for attempt := 0; ; attempt++ {
@@ -94,7 +96,8 @@ func (c *Config) savePending(id *identity.Identity) (*identity.Identity, error) 
 		}
 		id = &identity.Identity{Node: node, Key: key}
 	}
-	id.Name, id.Zone = c.Name, c.Zone
+	id.Name = c.Name
+	id.Zone = c.Zone
 	return id, id.Save(c.Dir)
 }
 
@@ -122,7 +125,8 @@ func (c *Config) completeJoin(id *identity.Identity, raw []byte) error {
 	if err != nil {
 		return err
 	}
-	id.Cluster, id.Incarnation = resp.Cluster, resp.Incarnation
+	id.Cluster = resp.Cluster
+	id.Incarnation = resp.Incarnation
 	if err := id.SetKeys(c.Dir, resp.Keys); err != nil {
 		return err
 	}

@@ -36,7 +36,8 @@ func (s *Service) AwaitRemoval(ctx context.Context, empty func() bool) bool {
 		if known && m.State == controller.Left {
 			return true
 		}
-		leaving, isolated := known && m.AdminState == controller.Leaving && empty(), !s.inContact()
+		leaving := known && m.AdminState == controller.Leaving && empty()
+		isolated := !s.inContact()
 		interval = removalInterval
 		if leaving {
 			interval = leavingInterval
@@ -52,7 +53,8 @@ func (s *Service) AwaitRemoval(ctx context.Context, empty func() bool) bool {
 			rejectedSince = time.Time{}
 		case rejectedSince.IsZero():
 			rejectedSince = time.Now()
-			s.conf.Log.Warn("the other members report that this node was removed; it will stop unless one accepts it", "after", RejectionTimeout)
+			s.conf.Log.Warn("the other members report that this node was removed; it will stop unless one accepts it",
+				"after", RejectionTimeout)
 		case time.Since(rejectedSince) >= RejectionTimeout:
 			return true
 		}

@@ -70,7 +70,8 @@ type Config struct {
 // member returns the controller's record of this node.
 func (c *Config) member(id *identity.Identity) controller.Member {
 	return controller.Member{
-		ID: id.Node, Name: id.Name, Zone: id.Zone, Address: c.Advertise, HTTP: c.HTTP, Version: c.Version, Level: controller.FeatureLevel,
+		ID: id.Node, Name: id.Name, Zone: id.Zone, Address: c.Advertise, HTTP: c.HTTP, Version: c.Version,
+		Level:     controller.FeatureLevel,
 		PublicKey: id.PublicKey(),
 	}
 }

@@ -73,7 +73,8 @@ func TestJoinLogRate(t *testing.T) {
 		_, err = Establish(ctx, Config{
 			Name: "n", Dir: openDir(t), JoinToken: token, Join: []string{"a:1", "b:1"},
 			Clock: clock.New(time.Now, 0), Log: slog.New(slog.NewTextHandler(&out, nil)),
-			Resolve: func(_ context.Context, addr string) ([]string, error) { return []string{addr}, nil }, Waiting: func(string) {},
+			Resolve: func(_ context.Context, addr string) ([]string, error) { return []string{addr}, nil },
+			Waiting: func(string) {},
 			Dial: func(context.Context, string) (net.Conn, error) {
 				attempts++
 				return nil, errors.New("connection refused")

@@ -33,7 +33,9 @@ func (p *progress) report(reason string, failures ...error) {
 	if age := time.Since(p.loggedAt); age < p.delay || reason == p.logged && age < progressInterval {
 		return
 	}
-	p.logged, p.loggedAt, p.delay = reason, time.Now(), min(2*p.delay+time.Second, progressInterval)
+	p.logged = reason
+	p.loggedAt = time.Now()
+	p.delay = min(2*p.delay+time.Second, progressInterval)
 	attrs := []any{"reason", reason}
 	if len(failures) > 0 {
 		attrs = append(attrs, "err", errors.Join(failures...))

@@ -18,10 +18,14 @@ var renewMethod = rpc.Method[struct{}, uint64]{ID: rpc.IDRenew, Request: rpc.Emp
 func (s *Service) Renew(ctx context.Context, cause error) (incarnation uint64, err error) {
 	_ = s.refresh(ctx) // the address book may be damaged too
 	if len(s.peers()) == 0 {
-		return 0, fmt.Errorf("%w; no other member is known to restore it from. Keep this directory, which may be the last copy. "+
-			"If this is the cluster's only node, restore a backup into a new directory; otherwise join again with a new one", cause)
+		return 0, fmt.Errorf(
+			"%w; no other member is known to restore it from. Keep this directory, which may be the last copy. "+
+				"If this is the cluster's only node, restore a backup into a new directory; otherwise join again "+
+				"with a new one", cause,
+		)
 	}
-	s.conf.Log.Error("this node's controller replica is unusable; requesting a new one from the other members", "err", cause)
+	s.conf.Log.Error("this node's controller replica is unusable; requesting a new one from the other members",
+		"err", cause)
 	if incarnation, err = s.requestRenewal(ctx); err != nil {
 		return 0, fmt.Errorf("%w; the other members could not assign a new replica: %w", cause, err)
 	}
@@ -34,7 +38,8 @@ func (s *Service) requestRenewal(ctx context.Context) (uint64, error) {
 		if len(peers) == 0 {
 			return 0, errors.New("no other member is left")
 		}
-		call, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout) // a member without a leader would block until ctx ends
+		// A member without a leader would block until ctx ends.
+		call, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
 		incarnation, err := renewMethod.Send(call, s.router, peers[attempt%len(peers)], rpc.ControllerGroup, struct{}{})
 		cancel()
 		if err == nil {

@@ -21,13 +21,17 @@ func (s *Service) predecessor(ctx context.Context, joiner controller.Member) (fs
 	}
 	m := members[i]
 	if m.ID == s.id.Node || s.router.Ping(ctx, m.ID) == nil {
-		return "", fsm.Errorf(fsm.Conflict, "the name %q is taken by node %s, which is running: choose another with --name, or stop that node to replace it", m.Name, m.ID)
+		return "", fsm.Errorf(fsm.Conflict,
+			"the name %q is taken by node %s, which is running: choose another with --name, or stop that node "+
+				"to replace it", m.Name, m.ID)
 	}
 	if m.State != controller.Down {
-		return "", fsm.Errorf(fsm.Unavailable, "the name %q is taken by node %s, which will be replaced once it is down", m.Name, m.ID)
+		return "", fsm.Errorf(fsm.Unavailable,
+			"the name %q is taken by node %s, which will be replaced once it is down", m.Name, m.ID)
 	}
 	if err := s.checkRemovable(ctx, m.ID); err != nil {
-		return "", fsm.Errorf(fsm.Unavailable, "node %s has the name %q and cannot be replaced yet: %v", m.ID, m.Name, err)
+		return "", fsm.Errorf(fsm.Unavailable, "node %s has the name %q and cannot be replaced yet: %v",
+			m.ID, m.Name, err)
 	}
 	return m.ID, nil
 }
@@ -38,11 +42,13 @@ func (s *Service) predecessor(ctx context.Context, joiner controller.Member) (fs
 func (s *Service) Incomplete() error {
 	st := s.meta.State()
 	members := st.Members() // including those that left
-	if restored := st.Backups().Origin != (controller.Origin{}); st.Bootstrapped() && !restored && len(members) < s.conf.BootstrapExpect {
+	restored := st.Backups().Origin != (controller.Origin{})
+	if st.Bootstrapped() && !restored && len(members) < s.conf.BootstrapExpect {
 		return fmt.Errorf("%d of %d expected nodes have joined", len(members), s.conf.BootstrapExpect)
 	}
 	for _, m := range members {
-		if m.State != controller.Left && m.AdminState == controller.Leaving && m.Name == controller.ReplacedName(s.id.Name, m.ID) {
+		if m.State != controller.Left && m.AdminState == controller.Leaving &&
+			m.Name == controller.ReplacedName(s.id.Name, m.ID) {
 			return fmt.Errorf("the replicas of node %s, which this one replaces, are being rebuilt", m.ID)
 		}
 	}

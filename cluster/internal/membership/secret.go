@@ -47,7 +47,9 @@ func (s *Service) HandleSecret(ctx context.Context, remote string, pub *ecdsa.Pu
 	case err != nil:
 		return nil, err
 	case req.Join == nil:
-		return json.Marshal(bootstrap.Status{Node: s.id.Node, Name: s.id.Name, Address: s.conf.Advertise, Cluster: s.id.Cluster})
+		return json.Marshal(bootstrap.Status{
+			Node: s.id.Node, Name: s.id.Name, Address: s.conf.Advertise, Cluster: s.id.Cluster,
+		})
 	}
 	return s.admit(ctx, remote, pub, req.Join, true)
 }
@@ -62,13 +64,16 @@ func (c *Config) listen(id *identity.Identity, handle transport.JoinHandler) (st
 	}
 	var loggedAt atomic.Int64 // in Unix nanoseconds
 	rejected := func(remote string, err error) {
-		if last, now := loggedAt.Load(), time.Now().UnixNano(); now-last >= int64(progressInterval) && loggedAt.CompareAndSwap(last, now) {
+		last := loggedAt.Load()
+		now := time.Now().UnixNano()
+		if now-last >= int64(progressInterval) && loggedAt.CompareAndSwap(last, now) {
 			c.Log.Warn("connection rejected", "remote", remote, "err", err)
 		}
 	}
 	var serving sync.WaitGroup
 	ctx, cancel := context.WithCancel(context.Background())
-	server, key := transport.SecretServer{Secret: c.Secret, Handle: handle}, id.Key
+	server := transport.SecretServer{Secret: c.Secret, Handle: handle}
+	key := id.Key
 	serving.Go(func() {
 		if err := server.Serve(ctx, c.Listener, key, rejected); err != nil {
 			c.Log.Error("the node port failed", "err", err)

@@ -67,7 +67,9 @@ type Group struct {
 
 // New returns an unopened group and registers its methods. Background work ends with ctx.
 func New(ctx context.Context, conf Config) *Group {
-	g := &Group{conf: conf, log: conf.Raft.Logger, ctx: ctx, changed: make(chan struct{}, 1), committed: make(chan struct{}, 1)}
+	g := &Group{
+		conf: conf, log: conf.Raft.Logger, ctx: ctx, changed: make(chan struct{}, 1), committed: make(chan struct{}, 1),
+	}
 	g.next.Store(new(make(chan struct{})))
 	g.machine = newMachine(func() {
 		signal(g.changed)
@@ -92,10 +94,15 @@ var errSuperseded = errors.New("the controller's history was superseded")
 
 // Open opens the replica. If its data is corrupt or superseded, Open calls renew to obtain a new
 // incarnation from the other members, and starts empty. The old incarnation never votes again.
-func (g *Group) Open(ctx context.Context, renew func(ctx context.Context, cause error) (incarnation uint64, err error)) error {
-	id, dir := g.conf.Identity, g.conf.Dir
+func (g *Group) Open(
+	ctx context.Context, renew func(ctx context.Context, cause error) (incarnation uint64, err error),
+) error {
+	id := g.conf.Identity
+	dir := g.conf.Dir
 	if id.Resuming > 0 {
-		return errors.New("the recovery of the controller from this node's copy was not completed: run \"cairn operator raft recover --accept-loss\" on this directory again")
+		return errors.New(
+			"the recovery of the controller from this node's copy was not completed: run \"cairn operator raft recover --accept-loss\" on this directory again",
+		)
 	}
 	if err := g.finishRenewal(); err != nil {
 		return err
@@ -105,7 +112,9 @@ func (g *Group) Open(ctx context.Context, renew func(ctx context.Context, cause 
 		if err != nil {
 			return err
 		}
-		id.Incarnation, id.Renewing, id.Renew = incarnation, true, 0
+		id.Incarnation = incarnation
+		id.Renewing = true
+		id.Renew = 0
 		if err := id.Save(dir); err != nil { // first, so that the old name is never used without its data
 			return err
 		}
@@ -132,8 +141,14 @@ func (g *Group) Open(ctx context.Context, renew func(ctx context.Context, cause 
 		return err
 	}
 	conf := g.conf.Raft
-	conf.ID, conf.Name, conf.Replica, conf.Machine = rpc.ControllerGroup, Name, id.Replica(), g.machine
-	conf.Logs, conf.Stable, conf.Snapshots, conf.OnSuperseded = log, log, snaps, g.Supersede
+	conf.ID = rpc.ControllerGroup
+	conf.Name = Name
+	conf.Replica = id.Replica()
+	conf.Machine = g.machine
+	conf.Logs = log
+	conf.Stable = log
+	conf.Snapshots = snaps
+	conf.OnSuperseded = g.Supersede
 	conf.Discarded = func() bool { return g.machine.deletedHunt }
 	conf.Purge = func() error { return errors.Join(snaps.Purge(), log.Purge()) }
 	conf.OnLeader = func(leads bool, term uint64) {
@@ -148,7 +163,8 @@ func (g *Group) Open(ctx context.Context, renew func(ctx context.Context, cause 
 
 // finishRenewal deletes the data of the previous incarnation. It is repeated after a crash.
 func (g *Group) finishRenewal() error {
-	id, dir := g.conf.Identity, g.conf.Dir
+	id := g.conf.Identity
+	dir := g.conf.Dir
 	if !id.Renewing {
 		return nil
 	}
@@ -236,7 +252,8 @@ func (g *Group) DescribeOutage() string {
 	if voters == 0 { // this node has just joined
 		return text
 	}
-	return fmt.Sprintf("%s: the quorum (%d of %d voters) is lost, or unreachable from this node", text, voters/2+1, voters)
+	return fmt.Sprintf("%s: the quorum (%d of %d voters) is lost, or unreachable from this node",
+		text, voters/2+1, voters)
 }
 
 // Supersede restarts the node because member by knows its controller replica under the later name
@@ -246,7 +263,8 @@ func (g *Group) Supersede(as fsm.Replica, by fsm.NodeID) {
 	g.restart.Do(func() {
 		g.log.Warn("the controller replica is superseded; restarting with an empty one", "replica", as, "called_by", by)
 		id := *g.conf.Identity
-		id.Renew, id.Survivor = as.Incarnation, by
+		id.Renew = as.Incarnation
+		id.Survivor = by
 		if err := id.Save(g.conf.Dir); err != nil {
 			g.conf.Raft.Fatal(err)
 			return

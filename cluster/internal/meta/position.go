@@ -77,7 +77,8 @@ func (g *Group) serveApplied(ctx context.Context, _ fsm.NodeID, _ uint32, p Posi
 		return none, err
 	}
 	if g.checkHistory(p) != nil {
-		return none, fsm.Errorf(fsm.Unavailable, "this node's controller replica has a different history than %s", p.Issuer)
+		return none, fsm.Errorf(fsm.Unavailable, "this node's controller replica has a different history than %s",
+			p.Issuer)
 	}
 	return none, nil
 }

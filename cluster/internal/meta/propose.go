@@ -27,7 +27,8 @@ func (g *Group) Propose(ctx context.Context, cmd controller.Command) (controller
 		err = g.checkHistory(at)
 	}
 	if err != nil {
-		err = fsm.Errorf(fsm.OutcomeUnknown, "the controller's leader changed before this node applied the change; try again")
+		err = fsm.Errorf(fsm.OutcomeUnknown,
+			"the controller's leader changed before this node applied the change; try again")
 	}
 	return res, err
 }
@@ -115,6 +116,7 @@ func (g *Group) servePropose(_ context.Context, from fsm.NodeID, _ uint32, entry
 // decodeCommitted decodes the response of servePropose.
 func decodeCommitted(body []byte) (Position, controller.Result, error) {
 	r := wire.NewReader(body)
-	at, res := readPosition(r), controller.ReadResult(r)
+	at := readPosition(r)
+	res := controller.ReadResult(r)
 	return at, res, rpc.FinishResponse(r)
 }

@@ -62,7 +62,10 @@ func (g *Group) ReadIndex(ctx context.Context) error {
 	b.mu.Lock()
 	if b.waiters >= maxWaiters {
 		b.mu.Unlock()
-		return &fsm.Error{Kind: fsm.Unavailable, After: time.Second, Msg: "too many requests are waiting for the controller, which is not responding; the request was not applied"}
+		return &fsm.Error{
+			Kind: fsm.Unavailable, After: time.Second,
+			Msg: "too many requests are waiting for the controller, which is not responding; the request was not applied",
+		}
 	}
 	b.waiters++
 	defer func() {
@@ -99,7 +102,8 @@ func (g *Group) runRequest(r *round) {
 	b.mu.Unlock()
 	sleep(ctx, wait)
 	b.mu.Lock()
-	b.next, b.sent = nil, time.Now()
+	b.next = nil
+	b.sent = time.Now()
 	b.mu.Unlock()
 	for attempt := 0; ; attempt++ {
 		var at Position
@@ -111,7 +115,8 @@ func (g *Group) runRequest(r *round) {
 		}
 		g.conf.Router.SetHint(rpc.ControllerGroup, "") // that node may lead a superseded history
 	}
-	if errors.Is(r.err, context.DeadlineExceeded) || errors.Is(r.err, context.Canceled) || errors.Is(r.err, errLeaderChanged) {
+	if errors.Is(r.err, context.DeadlineExceeded) || errors.Is(r.err, context.Canceled) ||
+		errors.Is(r.err, errLeaderChanged) {
 		r.err = errTimeout
 	}
 	close(r.done)
@@ -146,7 +151,8 @@ func (g *Group) runBarrier(r *round, wait time.Duration) {
 	b := &g.barriers
 	sleep(g.ctx, wait)
 	b.mu.Lock()
-	b.next, b.proposed = nil, time.Now()
+	b.next = nil
+	b.proposed = time.Now()
 	b.mu.Unlock()
 	r.index, _, r.err = g.raft.Propose(nil)
 	if r.err == nil {

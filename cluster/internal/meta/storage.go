@@ -53,13 +53,17 @@ func SaveCopy(dir *store.Dir, replica fsm.Replica) error {
 	if err != nil {
 		return err
 	}
-	own, old := NewMachine(), NewMachine()
-	have, err := raftgroup.Replay(raftgroup.Config{Name: Name, Replica: replica, Machine: own, Logs: log, Snapshots: snaps})
+	own := NewMachine()
+	old := NewMachine()
+	have, err := raftgroup.Replay(raftgroup.Config{
+		Name: Name, Replica: replica, Machine: own, Logs: log, Snapshots: snaps,
+	})
 	if err != nil {
 		return err
 	}
 	saved.Machine = old
-	if _, err := raftgroup.Replay(saved); err == nil && !Newer(own.State(), old.State()) || !own.State().Bootstrapped() {
+	if _, err := raftgroup.Replay(saved); err == nil && !Newer(own.State(), old.State()) ||
+		!own.State().Bootstrapped() {
 		return nil
 	}
 	if err := dir.DropSnapshots(SavedName); err != nil {

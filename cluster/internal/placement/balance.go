@@ -60,8 +60,11 @@ func (p *planner) balance() bool {
 func (p *planner) moveAlong(h *replicaHops, path []int, limit int) int {
 	var rows []int
 	for k := len(path) - 1; k > 0 && len(rows) < limit; k-- {
-		from, to := path[k-1], path[k]
-		i := p.best(h.rows(from, to), rows, to, p.longTerm, p.rate[from]-p.rate[to], func(i int) bool { return p.rows[i].leader == from })
+		from := path[k-1]
+		to := path[k]
+		i := p.best(h.rows(from, to), rows, to, p.longTerm, p.rate[from]-p.rate[to], func(i int) bool {
+			return p.rows[i].leader == from
+		})
 		if i < 0 {
 			return 0
 		}
@@ -79,15 +82,20 @@ func (p *planner) moveAlong(h *replicaHops, path []int, limit int) int {
 // that are not costly and then the one that best evens out the difference in rate, and breaks ties
 // deterministically.
 func (p *planner) best(rows, used []int, to int, rate []float64, difference float64, costly func(i int) bool) int {
-	best, bestCost, bestLeft := -1, false, 0.0
+	best := -1
+	bestCost := false
+	bestLeft := 0.0
 	for _, i := range rows {
 		if slices.Contains(used, i) {
 			continue
 		}
-		cost, left := costly(i), math.Abs(difference-2*rate[i])
+		cost := costly(i)
+		left := math.Abs(difference - 2*rate[i])
 		better := left < bestLeft || left == bestLeft && best >= 0 && scatter(i, to) < scatter(best, to)
 		if best < 0 || bestCost && !cost || bestCost == cost && better {
-			best, bestCost, bestLeft = i, cost, left
+			best = i
+			bestCost = cost
+			bestLeft = left
 		}
 	}
 	return best
@@ -104,11 +112,14 @@ type replicaHops struct {
 
 // replicaHops returns nil if fresh is set and this plan adds no replica.
 func (p *planner) replicaHops(fresh bool) *replicaHops {
-	h := &replicaHops{p: p, fresh: fresh, has: make([]bool, len(p.nodes)), unvisited: make([][]int, slices.Max(p.zone)+1)}
+	h := &replicaHops{
+		p: p, fresh: fresh, has: make([]bool, len(p.nodes)), unvisited: make([][]int, slices.Max(p.zone)+1),
+	}
 	some := false
 	for i := range p.rows {
 		for _, n := range p.rows[i].fresh {
-			h.has[n], some = true, true
+			h.has[n] = true
+			some = true
 		}
 	}
 	if fresh && !some {
@@ -127,7 +138,8 @@ func (h *replicaHops) movable(i, n int) bool {
 
 // fits reports whether row i keeps its zone coverage if its replica on node n moves to zone z.
 func (h *replicaHops) fits(i, n, z int) bool {
-	p, set := h.p, h.p.rows[i].set
+	p := h.p
+	set := h.p.rows[i].set
 	need := min(p.spanned(set, -1), len(set), p.zones)
 	others := p.spanned(set, n)
 	return others >= need || !slices.ContainsFunc(set, func(o int) bool { return o != n && p.zone[o] == z })
@@ -283,7 +295,9 @@ func (p *planner) trade(s *resource, a, b int, swap bool) trade {
 			back = s.rows[j]
 		}
 		if gain := tradeGain(s.rate[a], s.rate[b], s.rows[i], back); gain > best.gain {
-			best.give, best.take, best.gain = i, j, gain
+			best.give = i
+			best.take = j
+			best.gain = gain
 		}
 	}
 	for _, i := range give {
@@ -295,7 +309,9 @@ func (p *planner) trade(s *resource, a, b int, swap bool) trade {
 		r := s.rows[i]
 		low := max(r-2*half+MinGain, s.rate[b]-(s.rate[a]-r)/margin)
 		high := min(r-MinGain, r/margin)
-		k, _ := slices.BinarySearchFunc(take, min(max(r-half, low), high), func(j int, x float64) int { return cmp.Compare(s.rows[j], x) })
+		k, _ := slices.BinarySearchFunc(take, min(max(r-half, low), high), func(j int, x float64) int {
+			return cmp.Compare(s.rows[j], x)
+		})
 		for j := max(0, k-1); j < min(len(take), k+2); j++ {
 			try(i, take[j])
 		}

@@ -36,7 +36,8 @@ func TestPlanBusy(t *testing.T) {
 	_, leads := w.loads()
 	t.Logf("it leads %.2f of the mean, %.2f before", share(after), share(before))
 	if n := leads[w.nodes[0].ID]; n != 13 || share(after) > 0.85*share(before) {
-		t.Errorf("it leads %d of 64 partitions, and %.2f of the mean rate instead of %.2f", n, share(after), share(before))
+		t.Errorf("it leads %d of 64 partitions, and %.2f of the mean rate instead of %.2f",
+			n, share(after), share(before))
 	}
 	if more := Plan(w.view()); len(more) > 0 {
 		t.Errorf("the plan has not converged: %+v", more)

@@ -37,7 +37,9 @@ type hops interface {
 
 func newSearch(load []int, tie []float64, gives, takes []bool, h hops) *search {
 	n := len(load)
-	s := &search{load: load, tie: tie, gives: gives, takes: takes, depth: n, hops: h, done: make([]bool, n), via: make([]int, n)}
+	s := &search{
+		load: load, tie: tie, gives: gives, takes: takes, depth: n, hops: h, done: make([]bool, n), via: make([]int, n),
+	}
 	s.restart()
 	return s
 }
@@ -45,7 +47,8 @@ func newSearch(load []int, tie []float64, gives, takes []bool, h hops) *search {
 // restart discards the progress so far, after a move has created new edges.
 func (s *search) restart() {
 	clear(s.done)
-	s.top, s.next = math.MaxInt, len(s.load)
+	s.top = math.MaxInt
+	s.next = len(s.load)
 }
 
 // chain returns a shortest chain from a most loaded node, or nil if there is none. It may be
@@ -70,7 +73,8 @@ func (s *search) chain() []int {
 // lower advances to the next highest load. It reports whether any node's load is at least two
 // below that.
 func (s *search) lower() bool {
-	top, least := -1, math.MaxInt
+	top := -1
+	least := math.MaxInt
 	for n, load := range s.load {
 		if s.gives[n] && !s.done[n] && load < s.top {
 			top = max(top, load)
@@ -79,7 +83,8 @@ func (s *search) lower() bool {
 			least = min(least, load)
 		}
 	}
-	s.top, s.next = top, 0
+	s.top = top
+	s.next = 0
 	return top-2 >= least
 }
 
@@ -111,7 +116,8 @@ func (s *search) explore(from int) []int {
 		if best >= 0 {
 			return s.path(best)
 		}
-		if layer = next; len(layer) == 0 {
+		layer = next
+		if len(layer) == 0 {
 			for n, via := range s.via {
 				s.done[n] = s.done[n] || via >= 0
 			}

@@ -45,8 +45,11 @@ const MaxControllerVoters = 5
 // With fewer than three voters it grows to three at once, because Next promotes two replicas
 // together. With three or more, it always retains a majority of the current voters.
 func DesiredControllerMembers(members []ControllerNode, votes func(fsm.Replica) bool) []DesiredReplica {
-	present, eligible, stay := 0, 0, 0
-	rank, voter := make([]int, len(members)), make([]bool, len(members))
+	present := 0
+	eligible := 0
+	stay := 0
+	rank := make([]int, len(members))
+	voter := make([]bool, len(members))
 	for i, m := range members {
 		voter[i] = votes(m.Replica)
 		rank[i] = voterRank(m, voter[i])
@@ -163,7 +166,8 @@ func chooseVoters(members []ControllerNode, rank []int, number int) []int {
 			if rank[i] >= noVoter || slices.Contains(out, i) {
 				continue
 			}
-			if best < 0 || cmp.Or(max(rank[i], healthy)-max(rank[best], healthy), zones[m.Zone]-zones[members[best].Zone], rank[i]-rank[best], seniority(m, members[best])) < 0 {
+			if best < 0 || cmp.Or(max(rank[i], healthy)-max(rank[best], healthy),
+				zones[m.Zone]-zones[members[best].Zone], rank[i]-rank[best], seniority(m, members[best])) < 0 {
 				best = i
 			}
 		}

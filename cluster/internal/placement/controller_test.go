@@ -141,7 +141,8 @@ func TestDesiredControllerMembersConverges(t *testing.T) {
 				switch {
 				case w.Voter && !voters[w.Replica]:
 					added++
-					if i := slices.IndexFunc(members, func(m ControllerNode) bool { return m.Replica == w.Replica }); !members[i].Alive || members[i].Leaving {
+					i := slices.IndexFunc(members, func(m ControllerNode) bool { return m.Replica == w.Replica })
+					if !members[i].Alive || members[i].Leaving {
 						t.Fatalf("%+v is to become a voter", members[i])
 					}
 				case !w.Voter && voters[w.Replica]:
@@ -167,7 +168,8 @@ func TestDesiredControllerMembersConverges(t *testing.T) {
 			switch rapid.IntRange(0, 5).Draw(t, "event") {
 			case 0, 1:
 				members = append(members, ControllerNode{
-					Replica: rep(fmt.Sprint("n", k)), Joined: fsm.Time(k + 1), Alive: true, Zone: rapid.SampledFrom([]string{"", "x", "y"}).Draw(t, "zone"),
+					Replica: rep(fmt.Sprint("n", k)), Joined: fsm.Time(k + 1), Alive: true,
+					Zone: rapid.SampledFrom([]string{"", "x", "y"}).Draw(t, "zone"),
 				})
 			case 2:
 				members[i].Alive = !members[i].Alive
@@ -184,7 +186,8 @@ func TestDesiredControllerMembersConverges(t *testing.T) {
 		}
 		steps := 0
 		for step() {
-			if steps++; steps > 2*MaxControllerVoters {
+			steps++
+			if steps > 2*MaxControllerVoters {
 				t.Fatalf("no convergence: %+v, voters %v", members, voters)
 			}
 		}
@@ -221,7 +224,8 @@ func checkControllers(t *rapid.T, members []ControllerNode, voters map[fsm.Repli
 	case len(voters)%2 == 0 || len(voters) > number && fit > number/2:
 		t.Fatalf("%d voters of %d members: %+v", len(voters), stay, members)
 	case live >= number && (gone > 0 || len(voters) != number):
-		t.Fatalf("%d voters, %d of them dead or leaving, with %d living members: %+v %v", len(voters), gone, live, members, voters)
+		t.Fatalf("%d voters, %d of them dead or leaving, with %d living members: %+v %v",
+			len(voters), gone, live, members, voters)
 	case bad > 0 && fit >= len(voters):
 		t.Fatalf("%d bad voters with %d healthy members: %+v %v", bad, fit, members, voters)
 	}

@@ -138,12 +138,14 @@ func TestPlanDeath(t *testing.T) {
 		died := load[w.nodes[n].ID]
 		w.nodes[n].Dead = true
 		made := w.made
-		if w.round(t); w.made-made < died || w.made-made > died+MaxMoving {
+		w.round(t)
+		if w.made-made < died || w.made-made > died+MaxMoving {
 			t.Fatalf("%d replicas died, %d were made at once", died, w.made-made)
 		}
 		w.settle(t)
 		w.mustBeConverged(t)
-		if runs++; w.made-made > died {
+		runs++
+		if w.made-made > died {
 			uneven++
 		}
 		if w.made-made > died+len(w.nodes) {
@@ -183,7 +185,8 @@ func TestPlanChurn(t *testing.T) {
 			case 5:
 				n.Barred = !n.Barred
 			case 6:
-				if w.depart(); len(w.nodes) == 0 {
+				w.depart()
+				if len(w.nodes) == 0 {
 					w.join(1, zones[0])
 				}
 			}

@@ -57,7 +57,8 @@ func (p *planner) chooseLeader(i int) {
 		if stays && !p.votes(i, n) {
 			continue
 		}
-		if best < 0 || p.leaderRank(i, n) < p.leaderRank(i, best) || p.leaderRank(i, n) == p.leaderRank(i, best) && best != r.leader && p.leadsLess(n, best) {
+		if best < 0 || p.leaderRank(i, n) < p.leaderRank(i, best) ||
+			p.leaderRank(i, n) == p.leaderRank(i, best) && best != r.leader && p.leadsLess(n, best) {
 			best = n
 		}
 	}
@@ -109,7 +110,8 @@ func (p *planner) soleVoter(i int) int {
 		for _, bad := range []bool{
 			r.reason != "" && !p.alive[n], !p.votes(i, n), slices.Contains(r.fresh, n), p.unfit(n) > 0, n != r.leader,
 		} {
-			if rank *= 2; bad {
+			rank *= 2
+			if bad {
 				rank++
 			}
 		}

@@ -17,7 +17,10 @@ func TestLeftWithAVote(t *testing.T) {
 			votes[left] = true
 			g := Group{Self: nodes[0].Replica, ConfigIndex: 1, Committed: true}
 			for _, m := range append(nodes, ControllerNode{Replica: left, Alive: true}) {
-				g.Members = append(g.Members, Member{Replica: m.Replica, Voter: votes[m.Replica], Alive: m.Alive, Stable: m.Alive, CaughtUp: m.Alive, Match: 1})
+				g.Members = append(g.Members, Member{
+					Replica: m.Replica, Voter: votes[m.Replica], Alive: m.Alive, Stable: m.Alive,
+					CaughtUp: m.Alive, Match: 1,
+				})
 			}
 			if !hasQuorumWithout(g, left) {
 				continue
@@ -47,7 +50,9 @@ func controllersIn(code, n int) (nodes []ControllerNode, votes map[fsm.Replica]b
 		if i == 0 {
 			state = 0
 		}
-		m := ControllerNode{Replica: rep(string(rune('a' + i))), Joined: fsm.Time(i), Alive: state < 4, Unfit: state == 2 || state == 3}
+		m := ControllerNode{
+			Replica: rep(string(rune('a' + i))), Joined: fsm.Time(i), Alive: state < 4, Unfit: state == 2 || state == 3,
+		}
 		votes[m.Replica] = state%2 == 0
 		nodes = append(nodes, m)
 	}

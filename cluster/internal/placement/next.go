@@ -124,7 +124,8 @@ func (g Group) member(r fsm.Replica) (Member, bool) {
 // quorumWithout reports whether the live voters other than r are a majority of
 // the voters other than r.
 func (g Group) quorumWithout(r fsm.Replica) bool {
-	voters, live := 0, 0
+	voters := 0
+	live := 0
 	for _, m := range g.Members {
 		if m.Voter && m.Replica != r {
 			voters++
@@ -164,7 +165,8 @@ func removeDead(g Group) (Step, bool) {
 // awaitingReplacement reports whether the number of voters is odd, exactly one of them is dead and
 // no longer desired, and a desired voter has not caught up yet.
 func (g Group) awaitingReplacement() bool {
-	voters, dead := 0, 0
+	voters := 0
+	dead := 0
 	for _, m := range g.Members {
 		if m.Voter {
 			voters++
@@ -197,7 +199,9 @@ func yieldToSuccessor(g Group) (Step, bool) {
 	}
 	for _, m := range g.Members {
 		if w, _ := g.desired(m.Replica); w.Voter && m.Voter && m.Alive && m.CaughtUp && m.Replica != g.Self {
-			return Step{Transfer, m.Replica, "a new replica on the leader's node is waiting for the leader's removal"}, true
+			return Step{
+				Transfer, m.Replica, "a new replica on the leader's node is waiting for the leader's removal",
+			}, true
 		}
 	}
 	return Step{}, false
@@ -281,11 +285,13 @@ func (g Group) shrink(demoted, live bool) (Step, bool) {
 
 // transferAway transfers leadership away from a leader that is no longer a desired voter.
 func (g Group) transferAway() Step {
-	best, found := fsm.Replica{}, false
+	best := fsm.Replica{}
+	found := false
 	for _, m := range g.Members {
 		if w, _ := g.desired(m.Replica); w.Voter && m.Voter && m.Alive && m.CaughtUp && m.Replica != g.Self {
 			if !found || m.Replica.Node == g.Preferred {
-				best, found = m.Replica, true
+				best = m.Replica
+				found = true
 			}
 		}
 	}

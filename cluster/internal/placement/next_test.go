@@ -62,21 +62,66 @@ func TestNext(t *testing.T) {
 		{"the second of two is promoted", list{"a*", "b*", "c"}, list{"a*", "b*", "c*"}, "a", "promote c"},
 		{"a lagging second replica is not promoted", list{"a*", "b*", "c-"}, list{"a*", "b*", "c*"}, "a", "wait "},
 		{"replace a live replica: add", list{"a*", "b*", "c*"}, list{"a*", "b*", "d*"}, "a", "add_nonvoter d"},
-		{"replace a live replica: wait for catch-up", list{"a*", "b*", "c*", "d-"}, list{"a*", "b*", "d*"}, "a", "wait "},
+		{
+			"replace a live replica: wait for catch-up",
+			list{"a*", "b*", "c*", "d-"},
+			list{"a*", "b*", "d*"},
+			"a", "wait ",
+		},
 		{"replace a live replica: promote", list{"a*", "b*", "c*", "d"}, list{"a*", "b*", "d*"}, "a", "promote d"},
-		{"replace a live replica: promote one that keeps pace", list{"a*", "b*", "c*", "d-+"}, list{"a*", "b*", "d*"}, "a", "promote d"},
+		{
+			"replace a live replica: promote one that keeps pace",
+			list{"a*", "b*", "c*", "d-+"},
+			list{"a*", "b*", "d*"},
+			"a", "promote d",
+		},
 		{"replace a live replica: remove", list{"a*", "b*", "c*", "d*"}, list{"a*", "b*", "d*"}, "a", "remove c"},
 		{"replace a dead replica: add first", list{"a*", "b*", "c*!"}, list{"a*", "b*", "d*"}, "a", "add_nonvoter d"},
-		{"replace a dead replica: keep it during catch-up", list{"a*", "b*", "c*!", "d-"}, list{"a*", "b*", "d*"}, "a", "wait "},
-		{"two dead voters are removed first", list{"a*", "b*", "c*", "d*!", "e*!"}, list{"a*", "b*", "c*", "f*", "g*"}, "a", "remove d"},
-		{"replace a dead replica: remove before promoting", list{"a*", "b*", "c*!", "d"}, list{"a*", "b*", "d*"}, "a", "remove c"},
-		{"a dead voter is demoted before a promotion", list{"a*", "b*", "c*!", "d"}, list{"a*", "b*", "c", "d*"}, "a", "demote c"},
-		{"a dead voter is not demoted during catch-up", list{"a*", "b*", "c*!", "d-"}, list{"a*", "b*", "c", "d*"}, "a", "wait "},
+		{
+			"replace a dead replica: keep it during catch-up",
+			list{"a*", "b*", "c*!", "d-"},
+			list{"a*", "b*", "d*"},
+			"a", "wait ",
+		},
+		{
+			"two dead voters are removed first",
+			list{"a*", "b*", "c*", "d*!", "e*!"},
+			list{"a*", "b*", "c*", "f*", "g*"},
+			"a", "remove d",
+		},
+		{
+			"replace a dead replica: remove before promoting",
+			list{"a*", "b*", "c*!", "d"},
+			list{"a*", "b*", "d*"},
+			"a", "remove c",
+		},
+		{
+			"a dead voter is demoted before a promotion",
+			list{"a*", "b*", "c*!", "d"},
+			list{"a*", "b*", "c", "d*"},
+			"a", "demote c",
+		},
+		{
+			"a dead voter is not demoted during catch-up",
+			list{"a*", "b*", "c*!", "d-"},
+			list{"a*", "b*", "c", "d*"},
+			"a", "wait ",
+		},
 		{"no removal without a live majority", list{"a*", "b*!", "c*!"}, list{"a*", "b*", "d*"}, "a", "add_nonvoter d"},
 		{"a leader that is to be removed transfers", list{"a*", "b*", "c*"}, list{"b*", "c*"}, "c", "transfer c"},
 		{"the transfer target must be caught up", list{"a*", "b*", "c*-+"}, list{"b*", "c*"}, "c", "transfer b"},
-		{"a live voter stays while a desired one is dead", list{"a*", "b*", "c*", "d*!"}, list{"a*", "b*", "d*"}, "a", "wait "},
-		{"the desired voter need not be stable", list{"a*", "b*", "c*", "d*~"}, list{"a*", "b*", "d*"}, "a", "remove c"},
+		{
+			"a live voter stays while a desired one is dead",
+			list{"a*", "b*", "c*", "d*!"},
+			list{"a*", "b*", "d*"},
+			"a", "wait ",
+		},
+		{
+			"the desired voter need not be stable",
+			list{"a*", "b*", "c*", "d*~"},
+			list{"a*", "b*", "d*"},
+			"a", "remove c",
+		},
 		{"no transfer without a target", list{"a*", "b*-", "c*-"}, list{"b*", "c*"}, "c", "wait "},
 		{"preferred leader", list{"a*", "b*", "c*"}, list{"a*", "b*", "c*"}, "b", "transfer b"},
 		{"the preferred leader must be stable", list{"a*", "b*~", "c*"}, list{"a*", "b*", "c*"}, "b", "wait "},
@@ -128,14 +173,20 @@ func TestNextYieldsToSuccessor(t *testing.T) {
 // TestNextDemotesLeavingVoter checks that a leaving controller voter is demoted even while another
 // voter is dead, because it will stop soon.
 func TestNextDemotesLeavingVoter(t *testing.T) {
-	g := Group{Self: rep("a"), Members: members("a*", "b*", "c*!", "d*"), ConfigIndex: 5, Committed: true, Desired: wants("a*", "c*", "d*", "b")}
+	g := Group{
+		Self: rep("a"), Members: members("a*", "b*", "c*!", "d*"), ConfigIndex: 5, Committed: true,
+		Desired: wants("a*", "c*", "d*", "b"),
+	}
 	if s := Next(g); s.Action != Demote || s.Replica != rep("b") {
 		t.Errorf("got %v of %v, want the leaving voter demoted", s.Action, s.Replica)
 	}
 }
 
 func TestNextWaitsForTheLastChange(t *testing.T) {
-	g := Group{Self: rep("a"), Members: members("a*", "b*"), ConfigIndex: 11, Committed: true, Desired: wants("a*", "b*", "c*")}
+	g := Group{
+		Self: rep("a"), Members: members("a*", "b*"), ConfigIndex: 11, Committed: true,
+		Desired: wants("a*", "b*", "c*"),
+	}
 	if s := Next(g); s.Action != Wait {
 		t.Errorf("got %v while a live voter lacks the last change", s)
 	}
@@ -155,7 +206,9 @@ func TestNextConverges(t *testing.T) {
 		for range rapid.IntRange(0, 30).Draw(t, "steps") {
 			switch rapid.IntRange(0, 3).Draw(t, "event") {
 			case 0:
-				m.setDesired(rapid.Permutation(names).Draw(t, "desired")[:rapid.SampledFrom([]int{1, 3, 5}).Draw(t, "size")])
+				m.setDesired(
+					rapid.Permutation(names).Draw(t, "desired")[:rapid.SampledFrom([]int{1, 3, 5}).Draw(t, "size")],
+				)
 			case 1:
 				n := rapid.SampledFrom(names).Draw(t, "node")
 				m.dead[n] = !m.dead[n] && m.mayDie(n)
@@ -212,7 +265,9 @@ func (m *model) mayDie(name string) bool {
 func (m *model) step(t *rapid.T) {
 	g := Group{Self: rep(m.leader), Committed: true}
 	for n, votes := range m.voters {
-		g.Members = append(g.Members, Member{Replica: rep(n), Voter: votes, Alive: !m.dead[n], Stable: !m.dead[n], CaughtUp: !m.dead[n]})
+		g.Members = append(g.Members, Member{
+			Replica: rep(n), Voter: votes, Alive: !m.dead[n], Stable: !m.dead[n], CaughtUp: !m.dead[n],
+		})
 	}
 	for _, n := range m.desired {
 		g.Desired = append(g.Desired, DesiredReplica{rep(n), true})

@@ -70,8 +70,9 @@ const (
 	ReasonJoin    = "join"    // new nodes allow another replica or voter
 	ReasonZone    = "zone"    // two replicas share a zone unnecessarily
 	ReasonBalance = "balance" // a node has more replicas than others
-	ReasonLeader  = "leader"  // only the preferred leader changes: it is ineligible or leads more partitions than others
-	ReasonLoad    = "load"    // only the preferred leader changes: its load is higher than others'
+	// ReasonLeader changes only the preferred leader, which is ineligible or leads more partitions than others.
+	ReasonLeader = "leader"
+	ReasonLoad   = "load" // only the preferred leader changes: its load is higher than others'
 )
 
 // Limits and sizes.
@@ -196,8 +197,10 @@ func newPlanner(v View) *planner {
 	p := &planner{view: v, nodes: slices.Clone(v.Nodes)}
 	slices.SortFunc(p.nodes, func(a, b Node) int { return cmp.Compare(a.ID, b.ID) })
 	n := len(p.nodes)
-	p.count, p.rate = make([]int, n), make([]float64, n)
-	p.leads, p.leadRate = make([]int, n), make([]float64, n)
+	p.count = make([]int, n)
+	p.rate = make([]float64, n)
+	p.leads = make([]int, n)
+	p.leadRate = make([]float64, n)
 	p.readNodes()
 	p.readRows()
 	return p
@@ -205,9 +208,16 @@ func newPlanner(v View) *planner {
 
 func (p *planner) readNodes() {
 	n := len(p.nodes)
-	p.zone, p.alive, p.takes, p.busy = make([]int, n), make([]bool, n), make([]bool, n), make([]float64, n)
-	names, used := map[string]int{}, map[string]bool{}
-	stay, takers, cpu, known := 0, 0, 0.0, 0
+	p.zone = make([]int, n)
+	p.alive = make([]bool, n)
+	p.takes = make([]bool, n)
+	p.busy = make([]float64, n)
+	names := map[string]int{}
+	used := map[string]bool{}
+	stay := 0
+	takers := 0
+	cpu := 0.0
+	known := 0
 	named := slices.ContainsFunc(p.nodes, func(n Node) bool { return n.Zone != "" })
 	for i, node := range p.nodes {
 		zone := node.Zone
@@ -222,17 +232,20 @@ func (p *planner) readNodes() {
 			stay++
 		}
 		p.alive[i] = !node.Dead && !node.Leaving
-		if p.takes[i] = p.alive[i] && !node.Barred; p.takes[i] {
+		p.takes[i] = p.alive[i] && !node.Barred
+		if p.takes[i] {
 			takers++
 		}
 		if p.alive[i] {
 			used[zone] = true
 		}
 		if node.CPU > 0 && p.alive[i] {
-			cpu, known = cpu+node.CPU, known+1
+			cpu = cpu + node.CPU
+			known = known + 1
 		}
 	}
-	p.zones, p.want = len(used), min(Voters, stay)
+	p.zones = len(used)
+	p.want = min(Voters, stay)
 	if takers == 0 {
 		copy(p.takes, p.alive)
 	}
@@ -252,14 +265,17 @@ func (p *planner) readRows() {
 	for i, node := range p.nodes {
 		number[node.ID] = i
 	}
-	p.recent, p.longTerm = p.relative(p.view.Rate), p.relative(p.view.LongTermRate)
+	p.recent = p.relative(p.view.Rate)
+	p.longTerm = p.relative(p.view.LongTermRate)
 	buf := make([]int, 0, (Voters+2)*len(p.view.Table))
 	p.rows = make([]row, len(p.view.Table))
 	for i := range p.view.Table {
-		part, r := &p.view.Table[i], &p.rows[i]
+		part := &p.view.Table[i]
+		r := &p.rows[i]
 		r.leader = -1
 		r.fixed = part.Splitting() || i < len(p.view.Lost) && p.view.Lost[i]
-		if r.moving = !r.fixed && i < len(p.view.Moving) && p.view.Moving[i]; r.moving {
+		r.moving = !r.fixed && i < len(p.view.Moving) && p.view.Moving[i]
+		if r.moving {
 			p.waiting++
 		}
 		from := len(buf)
@@ -279,7 +295,8 @@ func (p *planner) readRows() {
 		r.set = slices.Clip(buf[from:])
 	}
 	p.moving = p.waiting
-	p.on, p.led = lists(p.count), lists(p.leads)
+	p.on = lists(p.count)
+	p.led = lists(p.leads)
 	for i := range p.rows {
 		r := &p.rows[i]
 		for _, n := range r.set {
@@ -319,9 +336,11 @@ func lists(count []int) [][]int {
 	for _, n := range count {
 		sum += n + more
 	}
-	buf, out := make([]int, sum), make([][]int, len(count))
+	buf := make([]int, sum)
+	out := make([][]int, len(count))
 	for i, n := range count {
-		out[i], buf = buf[:0:n+more], buf[n+more:]
+		out[i] = buf[: 0 : n+more]
+		buf = buf[n+more:]
 	}
 	return out
 }
@@ -330,7 +349,8 @@ func lists(count []int) [][]int {
 // lacks of QuietRate is distributed by slots, which predict the load to come.
 func (p *planner) relative(rate []float64) []float64 {
 	out := make([]float64, len(p.view.Table))
-	sum, slots := 0.0, 0
+	sum := 0.0
+	slots := 0
 	for i := range out {
 		slots += p.view.Table[i].Range.Width()
 		if i < len(rate) && rate[i] > 0 && rate[i] <= math.MaxFloat32 {
@@ -358,7 +378,8 @@ func (p *planner) add(i, n int) {
 // drop removes the replica of row i from node n.
 func (p *planner) drop(i, n int) {
 	r := &p.rows[i]
-	r.set, r.fresh = without(r.set, n), without(r.fresh, n)
+	r.set = without(r.set, n)
+	r.fresh = without(r.fresh, n)
 	p.count[n]--
 	p.rate[n] -= p.longTerm[i]
 	p.on[n] = without(p.on[n], i)
@@ -416,7 +437,8 @@ func (p *planner) votes(i, n int) bool {
 func (p *planner) changes() []Change {
 	var out []Change
 	for i := range p.rows {
-		r, part := &p.rows[i], &p.view.Table[i]
+		r := &p.rows[i]
+		part := &p.view.Table[i]
 		if r.fixed {
 			continue
 		}
@@ -425,7 +447,9 @@ func (p *planner) changes() []Change {
 			continue
 		}
 		c := Change{Reason: r.reason}
-		c.Partition, c.Epoch, c.Preferred = part.ID, part.Epoch, p.nodes[r.leader].ID
+		c.Partition = part.ID
+		c.Epoch = part.Epoch
+		c.Preferred = p.nodes[r.leader].ID
 		slices.Sort(r.set)
 		for _, n := range r.set {
 			c.Target = append(c.Target, controller.DesiredReplica{Node: p.nodes[n].ID, Voter: p.voter(i, n)})
@@ -452,7 +476,8 @@ func (p *planner) voter(i, n int) bool {
 
 // matchesTable reports whether row i has the same replicas and voters as in the table.
 func (p *planner) matchesTable(i int) bool {
-	r, target := &p.rows[i], p.view.Table[i].Target
+	r := &p.rows[i]
+	target := p.view.Table[i].Target
 	if len(r.set) != len(target) {
 		return false
 	}

@@ -49,7 +49,9 @@ func rowsOf(spec string) []controller.Partition {
 			if c < 'a' {
 				row.Preferred = id
 			}
-			row.Target = append(row.Target, controller.TargetReplica{Replica: fsm.Replica{Node: id, Incarnation: 1}, Voter: strings.HasPrefix(s[k+1:], "*")})
+			row.Target = append(row.Target, controller.TargetReplica{
+				Replica: fsm.Replica{Node: id, Incarnation: 1}, Voter: strings.HasPrefix(s[k+1:], "*"),
+			})
 		}
 		out = append(out, row)
 	}
@@ -66,7 +68,8 @@ func planned(changes []Change) string {
 			if w.Node == c.Preferred {
 				id = strings.ToUpper(id)
 			}
-			if s += id; w.Voter {
+			s += id
+			if w.Voter {
 				s += "*"
 			}
 		}
@@ -87,13 +90,25 @@ func TestPlanExamples(t *testing.T) {
 		{"no members", "", "A*", nil, nil, nil, ""},
 		{"a second node gets a non-voter", "a b", "A*", nil, nil, nil, "0:A*b join"},
 		{"two nodes keep one voter", "a b", "A*b", nil, nil, nil, ""},
-		{"a third makes three voters", "a b c", "A*b A*b A*b", nil, nil, nil, "0:a*b*C* join, 1:a*B*c* join, 2:A*b*c* join"},
+		{
+			"a third makes three voters", "a b c", "A*b A*b A*b", nil, nil, nil,
+			"0:a*b*C* join, 1:a*B*c* join, 2:A*b*c* join",
+		},
 		{"a moving row still grows to three", "a b c", "A*b", nil, yes, nil, "0:A*b*c* join"},
-		{"a fourth takes its share", "a b c d", "A*b*c* a*B*c* a*b*C* A*b*c*", nil, nil, nil, "0:A*b*d* balance, 1:B*c*d* balance, 3:a*c*D* balance"},
+		{
+			"a fourth takes its share", "a b c d", "A*b*c* a*B*c* a*b*C* A*b*c*", nil, nil, nil,
+			"0:A*b*d* balance, 1:B*c*d* balance, 3:a*c*D* balance",
+		},
 
-		{"dead replicas are replaced immediately", "a b c! d", "A*b*c* a*B*c* a*b*C*", nil, nil, nil, "0:A*b*d* repair, 1:a*B*d* repair, 2:a*b*D* repair"},
+		{
+			"dead replicas are replaced immediately", "a b c! d", "A*b*c* a*B*c* a*b*C*", nil, nil, nil,
+			"0:A*b*d* repair, 1:a*B*d* repair, 2:a*b*D* repair",
+		},
 		{"a moving row is repaired", "a b c! d", "A*b*c*", nil, yes, nil, "0:A*b*d* repair"},
-		{"a dead replica without a replacement stays but does not lead", "a b c!", "A*b*c* a*b*C*", nil, nil, nil, "1:a*B*c* repair"},
+		{
+			"a dead replica without a replacement stays but does not lead", "a b c!", "A*b*c* a*b*C*", nil, nil, nil,
+			"1:a*B*c* repair",
+		},
 		{"a lost row is not changed", "a! b c! d", "A*b*c*", yes, nil, nil, ""},
 		{"one of two replicas is dead", "a b! c", "A*b", nil, nil, nil, "0:A*c repair"},
 		{"one of two replicas is dead without a replacement", "a b!", "A*b", nil, nil, nil, ""},
@@ -123,15 +138,44 @@ func TestPlanExamples(t *testing.T) {
 		{"as far as there are zones", "a/x b/x c/y", "A*b*c*", nil, nil, nil, ""},
 		{"a repair preserves zone coverage", "a/x b/y c/z! d/x e/z", "A*b*c*", nil, nil, nil, "0:A*b*e* repair"},
 
-		{"a loaded leader swaps leaderships", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil, []float64{90, 90, 20, 20, 20, 20}, "0:a*B*c* load, 2:A*b*c* load"},
-		{"a moving row keeps its leader during a swap", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, yes[:1], []float64{90, 90, 20, 20, 20, 20}, "1:a*B*c* load, 2:A*b*c* load"},
-		{"loaded nodes swap replicas", "a b c d e f", "A*b*c* d*E*f* a*B*c* D*e*f* a*b*C* d*e*F*", nil, nil, []float64{90, 10, 90, 10, 90, 10}, "0:a*B*d* balance, 1:c*E*f* balance, 2:A*c*e* balance, 3:b*D*f* balance"},
-		{"no replica swap while a row is moving", "a b c d e f", "A*b*c* d*E*f* a*B*c* D*e*f* a*b*C* d*e*F*", nil, yes[:1], []float64{90, 10, 90, 10, 90, 10}, ""},
-		{"no swap for a small gain", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil, []float64{30, 30, 24, 24, 24, 24}, ""},
-		{"no swap in an idle cluster", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil, []float64{4, 4, 0, 0, 0, 0}, ""},
+		{
+			"a loaded leader swaps leaderships", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil,
+			[]float64{90, 90, 20, 20, 20, 20},
+			"0:a*B*c* load, 2:A*b*c* load",
+		},
+		{
+			"a moving row keeps its leader during a swap", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil,
+			yes[:1],
+			[]float64{90, 90, 20, 20, 20, 20},
+			"1:a*B*c* load, 2:A*b*c* load",
+		},
+		{
+			"loaded nodes swap replicas", "a b c d e f", "A*b*c* d*E*f* a*B*c* D*e*f* a*b*C* d*e*F*", nil, nil,
+			[]float64{90, 10, 90, 10, 90, 10},
+			"0:a*B*d* balance, 1:c*E*f* balance, 2:A*c*e* balance, 3:b*D*f* balance",
+		},
+		{
+			"no replica swap while a row is moving", "a b c d e f", "A*b*c* d*E*f* a*B*c* D*e*f* a*b*C* d*e*F*", nil,
+			yes[:1],
+			[]float64{90, 10, 90, 10, 90, 10},
+			"",
+		},
+		{
+			"no swap for a small gain", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil,
+			[]float64{30, 30, 24, 24, 24, 24},
+			"",
+		},
+		{
+			"no swap in an idle cluster", "a b c", "A*b*c* A*b*c* a*B*c* a*B*c* a*b*C* a*b*C*", nil, nil,
+			[]float64{4, 4, 0, 0, 0, 0},
+			"",
+		},
 	} {
 		t.Run(tt.why, func(t *testing.T) {
-			v := View{Nodes: nodesOf(tt.nodes), Table: rowsOf(tt.table), Lost: tt.lost, Moving: tt.moving, Rate: tt.rate, LongTermRate: tt.rate}
+			v := View{
+				Nodes: nodesOf(tt.nodes), Table: rowsOf(tt.table), Lost: tt.lost, Moving: tt.moving, Rate: tt.rate,
+				LongTermRate: tt.rate,
+			}
 			if got := planned(Plan(v)); got != tt.want {
 				t.Errorf("nodes %s, table %s:\n got %s\nwant %s", tt.nodes, tt.table, got, tt.want)
 			}
@@ -155,7 +199,9 @@ func TestPlanFull(t *testing.T) {
 		{"a pending replica on a node with space stays", "a b c d", "A*b*c*", "c", ""},
 	} {
 		t.Run(tt.why, func(t *testing.T) {
-			v := View{Nodes: nodesOf(tt.nodes), Table: rowsOf(tt.table), Missing: [][]fsm.NodeID{{fsm.NodeID(tt.missing)}}}
+			v := View{
+				Nodes: nodesOf(tt.nodes), Table: rowsOf(tt.table), Missing: [][]fsm.NodeID{{fsm.NodeID(tt.missing)}},
+			}
 			v.Moving = []bool{tt.missing != ""}
 			if got := planned(Plan(v)); got != tt.want {
 				t.Errorf("got %q, want %q", got, tt.want)

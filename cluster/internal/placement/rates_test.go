@@ -104,11 +104,13 @@ func TestPlanNoise(t *testing.T) {
 			t.Fatalf("%d rows changed after convergence", again)
 		}
 		w.mustBeConverged(t)
-		if runs, late, most = runs+1, late+again, max(most, changed); again > 0 {
+		runs, late, most = runs+1, late+again, max(most, changed)
+		if again > 0 {
 			changedLate++
 		}
 	})
-	t.Logf("%d runs: at most %d rows changed before convergence; %d rows in 100 later plans, in %d of the runs", runs, most, late, changedLate)
+	t.Logf("%d runs: at most %d rows changed before convergence; %d rows in 100 later plans, in %d of the runs",
+		runs, most, late, changedLate)
 }
 
 // drawBusy draws a converged cluster and its true rates.
@@ -196,8 +198,10 @@ func TestPlanRates(t *testing.T) {
 		w.rate = rate
 		made := w.settle(t)
 		after, afterLeads := w.measure(rate)
-		t.Logf("%d nodes, %d partitions, %s: the busiest node has %.2f of the mean instead of %.2f, %.2f instead of %.2f of leaderships; %d replicas moved",
-			tt.nodes, tt.partitions, tt.kind, peak(after), peak(before), peak(afterLeads), peak(beforeLeads), made)
+		t.Logf(
+			"%d nodes, %d partitions, %s: the busiest node has %.2f of the mean instead of %.2f, %.2f instead of %.2f of leaderships; %d replicas moved",
+			tt.nodes, tt.partitions, tt.kind, peak(after), peak(before), peak(afterLeads), peak(beforeLeads), made,
+		)
 		if peak(after) > tt.replicas || peak(afterLeads) > tt.leads {
 			t.Errorf("want at most %.2f and %.2f", tt.replicas, tt.leads)
 		}

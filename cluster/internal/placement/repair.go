@@ -73,7 +73,8 @@ func (p *planner) leave(i int) {
 	if p.moving >= MaxLeaving || !r.free() {
 		return
 	}
-	from, usable := -1, false
+	from := -1
+	usable := false
 	for _, n := range r.set {
 		if p.alive[n] {
 			usable = true
@@ -100,14 +101,16 @@ func (p *planner) leave(i int) {
 // -1 if there is no candidate.
 func (p *planner) pick(i, n int) int {
 	set := p.rows[i].set
-	best, bestOverlap := -1, 0
+	best := -1
+	bestOverlap := 0
 	for m := range p.nodes {
 		if !p.alive[m] || p.nodes[m].Full || slices.Contains(set, m) {
 			continue
 		}
 		overlap := p.zoneOverlap(set, n, m)
 		if best < 0 || overlap < bestOverlap || overlap == bestOverlap && p.betterTarget(i, m, best) {
-			best, bestOverlap = m, overlap
+			best = m
+			bestOverlap = overlap
 		}
 	}
 	return best
@@ -192,7 +195,8 @@ func (p *planner) spread() {
 // spare returns the usable node that a row needs least, or -1. It prefers the highest zoneOverlap,
 // which must reach minOverlap, then the most replicas, then a follower.
 func (p *planner) spare(r *row, minOverlap int) int {
-	best, bestOverlap := -1, 0
+	best := -1
+	bestOverlap := 0
 	for _, n := range r.set {
 		overlap := p.zoneOverlap(r.set, n, n)
 		if !p.alive[n] || overlap < minOverlap {
@@ -200,7 +204,8 @@ func (p *planner) spare(r *row, minOverlap int) int {
 		}
 		if best < 0 || overlap > bestOverlap || overlap == bestOverlap && (p.count[n] > p.count[best] ||
 			p.count[n] == p.count[best] && best == r.leader) {
-			best, bestOverlap = n, overlap
+			best = n
+			bestOverlap = overlap
 		}
 	}
 	return best

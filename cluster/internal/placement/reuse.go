@@ -16,7 +16,8 @@ func ReusableReplicas(row controller.Partition, c controller.TargetChange, membe
 		}
 		var newest fsm.Replica
 		for _, m := range members {
-			if m.Replica.Node == w.Node && m.Alive && !row.Fenced(m.Replica) && m.Replica.Incarnation > newest.Incarnation {
+			if m.Replica.Node == w.Node && m.Alive && !row.Fenced(m.Replica) &&
+				m.Replica.Incarnation > newest.Incarnation {
 				newest = m.Replica
 			}
 		}

@@ -22,7 +22,9 @@ type rows struct {
 }
 
 func newRows(nodes []fsm.NodeID) *rows {
-	m := &rows{members: map[fsm.Replica]bool{}, runs: map[fsm.NodeID]fsm.Replica{}, dead: map[fsm.NodeID]bool{}, next: 1}
+	m := &rows{
+		members: map[fsm.Replica]bool{}, runs: map[fsm.NodeID]fsm.Replica{}, dead: map[fsm.NodeID]bool{}, next: 1,
+	}
 	for _, n := range nodes {
 		r := m.fresh(n)
 		m.row.Target = append(m.row.Target, controller.TargetReplica{Replica: r, Voter: true})
@@ -135,7 +137,9 @@ func TestNextKeepsThree(t *testing.T) {
 			case 0: // only live nodes are added
 				var able []fsm.NodeID
 				for _, n := range rapid.Permutation(names).Draw(t, "desired") {
-					if !m.dead[n] || slices.ContainsFunc(m.row.Target, func(r controller.TargetReplica) bool { return r.Replica.Node == n }) {
+					if !m.dead[n] || slices.ContainsFunc(m.row.Target, func(r controller.TargetReplica) bool {
+						return r.Replica.Node == n
+					}) {
 						able = append(able, n)
 					}
 				}

@@ -55,14 +55,16 @@ func TestPlanLarge(t *testing.T) {
 			took := time.Since(began)
 			longest, total = max(longest, took), total+took
 			w.apply(changes)
-			if changed = len(changes) > 0; plans > 3*largePartitions {
+			changed = len(changes) > 0
+			if plans > 3*largePartitions {
 				t.Fatalf("%s: no convergence after %d plans", stage.name, plans)
 			}
 		}
 		w.mustBeConverged(t)
 		w.depart()
 		t.Logf("%s: %d plans in %v, the longest %v; %d replicas made, %d leaderships of fit nodes moved",
-			stage.name, plans, total.Round(time.Millisecond), longest.Round(time.Microsecond), w.made-made, w.transfers-handed)
+			stage.name, plans, total.Round(time.Millisecond), longest.Round(time.Microsecond), w.made-made,
+			w.transfers-handed)
 	}
 }
 

@@ -101,12 +101,14 @@ func (v SplitView) limit() int {
 //     there are enough, no range is wider than twice the fair share of Want partitions.
 //   - If nothing else is due, the hottest partition is cut at the median of its load; see hottest.
 func Splits(v SplitView) []Split {
-	pieces, reasons := make([]int, len(v.Partitions)), make([]string, len(v.Partitions))
+	pieces := make([]int, len(v.Partitions))
+	reasons := make([]string, len(v.Partitions))
 	total := len(pieces)
 	for i, p := range v.Partitions {
 		pieces[i] = 1
 		if total < v.limit() && p.divisible() && Oversized(p.Bytes, p.Teams) {
-			pieces[i], reasons[i] = 2, SplitSize
+			pieces[i] = 2
+			reasons[i] = SplitSize
 			total++
 		}
 	}
@@ -159,7 +161,8 @@ func (v SplitView) hottest() []Split {
 	}
 	var recent, longTerm float64
 	for _, p := range v.Partitions {
-		recent, longTerm = recent+p.Rate, longTerm+p.LongTermRate
+		recent = recent + p.Rate
+		longTerm = longTerm + p.LongTermRate
 	}
 	var best Shape
 	for _, p := range v.Partitions {
@@ -213,7 +216,8 @@ func Median(sample []fsm.Slot) (at fsm.Slot) {
 	best := 0
 	for i := 1; i < len(sample); i++ {
 		if side := min(i, len(sample)-i); sample[i-1] != sample[i] && side > best {
-			best, at = side, sample[i]-(sample[i]-sample[i-1])/2
+			best = side
+			at = sample[i] - (sample[i]-sample[i-1])/2
 		}
 	}
 	if float64(best) < minSide*float64(len(sample)) {

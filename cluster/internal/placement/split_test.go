@@ -36,7 +36,8 @@ func (k *keyspace) view() SplitView {
 				p.Rate, p.Teams = p.Rate+rate, p.Teams+1
 			}
 		}
-		if p.LongTermRate = p.Rate; p.Rate > 0 {
+		p.LongTermRate = p.Rate
+		if p.Rate > 0 {
 			const samples = 256
 			var sample []fsm.Slot
 			for j, n := 0, int(samples*even/p.Rate); j < n; j++ {
@@ -103,7 +104,8 @@ func TestSplitsByNodes(t *testing.T) {
 			k.settle(t, 1)
 		}
 		if len(k.ranges) != tt.partitions || k.widest() > tt.widest+0.002 {
-			t.Errorf("%v nodes: %d partitions, the widest %.3f times the mean; want %d and %.2f", tt.steps, len(k.ranges), k.widest(), tt.partitions, tt.widest)
+			t.Errorf("%v nodes: %d partitions, the widest %.3f times the mean; want %d and %.2f",
+				tt.steps, len(k.ranges), k.widest(), tt.partitions, tt.widest)
 		}
 	}
 }
@@ -115,7 +117,9 @@ func TestSplitsGrow(t *testing.T) {
 		k := newKeyspace(rapid.IntRange(1, 8).Draw(t, "partitions"), 1)
 		k.teams, k.rate = MaxTeams, rapid.Float64Range(0, 1e7).Draw(t, "rate")
 		for range rapid.IntRange(1, 8).Draw(t, "steps") {
-			k.nodes, k.min, k.max = rapid.IntRange(1, 40).Draw(t, "nodes"), rapid.IntRange(0, 20).Draw(t, "min"), rapid.IntRange(0, 60).Draw(t, "max")
+			k.nodes = rapid.IntRange(1, 40).Draw(t, "nodes")
+			k.min = rapid.IntRange(0, 20).Draw(t, "min")
+			k.max = rapid.IntRange(0, 60).Draw(t, "max")
 			want := k.min
 			if k.nodes >= 3 {
 				want = max(want, k.nodes)
@@ -136,7 +140,8 @@ func TestSplitsBySize(t *testing.T) {
 		t.Errorf("a million teams: %d partitions, reasons %v", len(k.ranges), got)
 	}
 	k.teams = 1 << 40
-	if k.settle(t, 1); len(k.ranges) != MaxPartitions {
+	k.settle(t, 1)
+	if len(k.ranges) != MaxPartitions {
 		t.Errorf("%d partitions, want the limit", len(k.ranges))
 	}
 	all := fsm.Range{Last: fsm.Slots - 1}
@@ -145,10 +150,14 @@ func TestSplitsBySize(t *testing.T) {
 		want []Split
 	}{
 		"at the bounds": {Shape{Range: all, Ready: true, Teams: MaxTeams, Bytes: MaxBytes, Median: 9}, nil},
-		"bytes":         {Shape{Range: all, Ready: true, Teams: 100, Bytes: MaxBytes + 1, Median: 9}, []Split{{0, 9, SplitSize}}},
-		"not ready":     {Shape{Range: all, Teams: 100, Bytes: MaxBytes + 1, Median: 9}, nil},
-		"one slot":      {Shape{Range: all, Ready: true, Teams: 100, Bytes: MaxBytes + 1}, nil},
-		"few slots":     {Shape{Range: fsm.Range{Last: minSlots - 1}, Ready: true, Teams: MaxTeams + 1, Median: 9}, nil},
+		"bytes": {
+			Shape{Range: all, Ready: true, Teams: 100, Bytes: MaxBytes + 1, Median: 9}, []Split{{0, 9, SplitSize}},
+		},
+		"not ready": {Shape{Range: all, Teams: 100, Bytes: MaxBytes + 1, Median: 9}, nil},
+		"one slot":  {Shape{Range: all, Ready: true, Teams: 100, Bytes: MaxBytes + 1}, nil},
+		"few slots": {
+			Shape{Range: fsm.Range{Last: minSlots - 1}, Ready: true, Teams: MaxTeams + 1, Median: 9}, nil,
+		},
 	} {
 		if got := Splits(SplitView{Nodes: 1, Partitions: []Shape{tt.p}}); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: got %v, want %v", name, got, tt.want)
@@ -165,7 +174,9 @@ func TestSplitsByLoad(t *testing.T) {
 		"two teams":                 {map[fsm.Slot]float64{100: 5000, 101: 5000}, 1},
 		"two quiet teams":           {map[fsm.Slot]float64{100: 400, 101: 400}, 0},
 		"two that are very unequal": {map[fsm.Slot]float64{100: 9000, 101: 1000}, 0},
-		"in all partitions":         {map[fsm.Slot]float64{1: 5000, 2: 5000, 30_001: 5000, 30_002: 5000, 60_001: 5000, 60_002: 5000}, 0},
+		"in all partitions": {
+			map[fsm.Slot]float64{1: 5000, 2: 5000, 30_001: 5000, 30_002: 5000, 60_001: 5000, 60_002: 5000}, 0,
+		},
 	} {
 		k := newKeyspace(3, 3)
 		k.teams, k.rate, k.hot = 1000, 100, tt.hot
@@ -197,7 +208,8 @@ func TestSplitsByLoadAreBounded(t *testing.T) {
 			for i := range fsm.Slot(rapid.IntRange(1, 16).Draw(t, "teams")) {
 				k.hot[first+i] = 10_000
 			}
-			if k.settle(t, 1); len(k.ranges) > 2*nodes {
+			k.settle(t, 1)
+			if len(k.ranges) > 2*nodes {
 				t.Fatalf("%d partitions on %d nodes", len(k.ranges), nodes)
 			}
 		}
@@ -237,7 +249,9 @@ func (w *world) grow(t failer, nodes int) {
 	parents := slices.Clone(w.table)
 	for i, r := range k.ranges {
 		if i >= len(parents) {
-			child := parents[slices.IndexFunc(parents, func(p controller.Partition) bool { return p.Range.Contains(r.First) })]
+			child := parents[slices.IndexFunc(parents, func(p controller.Partition) bool {
+				return p.Range.Contains(r.First)
+			})]
 			child.ID = fsm.PartitionID(i)
 			w.table, w.left = append(w.table, child), append(w.left, 0)
 		}
@@ -274,7 +288,8 @@ func TestPlanOnePerNode(t *testing.T) {
 			w.grow(t, nodes)
 			w.mustBeConverged(t)
 			replicas, leads := w.peaks()
-			if worst = max(worst, replicas); leads >= 2 || replicas > 1.6 {
+			worst = max(worst, replicas)
+			if leads >= 2 || replicas > 1.6 {
 				t.Fatalf("%d nodes: one leads %.2f and one holds %.2f times its share", nodes, leads, replicas)
 			}
 		}
@@ -312,7 +327,8 @@ func TestPlanWaitsForSplits(t *testing.T) {
 	if len(Plan(v)) == 0 {
 		t.Fatal("nothing moves to the new nodes")
 	}
-	if v.Hold = true; len(Plan(v)) != 0 {
+	v.Hold = true
+	if len(Plan(v)) != 0 {
 		t.Errorf("despite Hold: %v", Plan(v))
 	}
 	w.nodes[0].Dead = true

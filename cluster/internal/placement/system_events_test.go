@@ -32,12 +32,16 @@ func (w *system) required(id fsm.NodeID) bool {
 func (w *system) event(zones []string) {
 	members := w.present()
 	m := members[rapid.IntRange(0, len(members)-1).Draw(w.t, "node")]
-	what := rapid.SampledFrom([]string{"join", "join", "die", "die", "return", "return", "damage", "leave", "drain", "serve"}).Draw(w.t, "event")
+	what := rapid.SampledFrom([]string{
+		"join", "join", "die", "die", "return", "return", "damage", "leave", "drain", "serve",
+	}).Draw(w.t, "event")
 	setState := func(d controller.AdminState) { w.do(&controller.SetAdminState{Now: w.now, Node: m.ID, AdminState: d}) }
 	w.note("%s: %s", m.ID, what)
 	switch {
 	case what == "join" && len(members) < 9:
-		w.do(&controller.AddMember{Now: w.now, Token: "j", Member: w.member(rapid.SampledFrom(zones).Draw(w.t, "zone"))})
+		w.do(&controller.AddMember{
+			Now: w.now, Token: "j", Member: w.member(rapid.SampledFrom(zones).Draw(w.t, "zone")),
+		})
 	case what == "die" && !slices.ContainsFunc(w.groups, func(g *groupState) bool { return !w.majority(g, m.ID) }):
 		w.up[m.ID] = false
 	case what == "return":
@@ -102,7 +106,8 @@ func (w *system) mustBeReplicated() {
 	}
 	for i, g := range w.groups {
 		row, _ := w.m.State().Partition(fsm.PartitionID(i))
-		if !g.matches(row) || len(row.Target) != min(Voters, stay) || slices.ContainsFunc(w.leaderView(g), func(m Member) bool { return !m.CaughtUp }) {
+		if !g.matches(row) || len(row.Target) != min(Voters, stay) ||
+			slices.ContainsFunc(w.leaderView(g), func(m Member) bool { return !m.CaughtUp }) {
 			w.fail("partition %d is not fully replicated", i)
 		}
 	}

@@ -49,8 +49,9 @@ func newSystem(t *rapid.T, partitions, fill int) *system {
 		bootstrapped.Partitions = append(bootstrapped.Partitions, row.ID)
 		r := row.Target[0].Replica
 		w.groups = append(w.groups, &groupState{
-			members: map[fsm.Replica]bool{r: true}, runs: map[fsm.NodeID]fsm.Replica{first.ID: r}, filled: map[fsm.Replica]int{r: fill},
-			used: map[fsm.NodeID]uint64{first.ID: r.Incarnation}, damaged: map[fsm.NodeID]fsm.Replica{},
+			members: map[fsm.Replica]bool{r: true}, runs: map[fsm.NodeID]fsm.Replica{first.ID: r},
+			filled: map[fsm.Replica]int{r: fill},
+			used:   map[fsm.NodeID]uint64{first.ID: r.Incarnation}, damaged: map[fsm.NodeID]fsm.Replica{},
 		})
 	}
 	w.do(bootstrapped)
@@ -81,21 +82,26 @@ func (w *system) fail(format string, args ...any) {
 	w.t.Helper()
 	for i, g := range w.groups {
 		row, _ := w.m.State().Partition(fsm.PartitionID(i))
-		w.note("partition %d: want %v, preferred %s; have %v, leader %v", i, row.Target, row.Preferred, g.members, g.leader)
+		w.note("partition %d: want %v, preferred %s; have %v, leader %v",
+			i, row.Target, row.Preferred, g.members, g.leader)
 	}
 	w.t.Fatalf("%s\n%s", fmt.Sprintf(format, args...), strings.Join(w.trace, "\n"))
 }
 
 // present returns the members that have not left.
 func (w *system) present() []controller.Member {
-	return slices.DeleteFunc(w.m.State().Members(), func(m controller.Member) bool { return m.State == controller.Left })
+	return slices.DeleteFunc(w.m.State().Members(), func(m controller.Member) bool {
+		return m.State == controller.Left
+	})
 }
 
 // leaderView returns the leader's view of a group.
 func (w *system) leaderView(g *groupState) (out []Member) {
 	for r, votes := range g.members {
 		alive := w.up[r.Node] && g.runs[r.Node] == r
-		out = append(out, Member{Replica: r, Voter: votes, Alive: alive, Stable: alive, CaughtUp: alive && g.filled[r] >= w.fill})
+		out = append(out, Member{
+			Replica: r, Voter: votes, Alive: alive, Stable: alive, CaughtUp: alive && g.filled[r] >= w.fill,
+		})
 	}
 	slices.SortFunc(out, func(a, b Member) int { return int(a.Replica.Incarnation) - int(b.Replica.Incarnation) })
 	return out
@@ -134,7 +140,9 @@ func (w *system) reconcile(row controller.Partition, g *groupState) {
 		if steps > 20 {
 			w.fail("partition %d does not converge", row.ID)
 		}
-		v := Group{Self: g.leader, Members: w.leaderView(g), Committed: true, Preferred: row.Preferred, KeepLiveVoters: true}
+		v := Group{
+			Self: g.leader, Members: w.leaderView(g), Committed: true, Preferred: row.Preferred, KeepLiveVoters: true,
+		}
 		for _, t := range row.Target {
 			v.Desired = append(v.Desired, DesiredReplica{t.Replica, t.Voter})
 		}
@@ -205,8 +213,9 @@ func (w *system) view() (v View, renew []controller.TargetChange) {
 	for _, m := range w.present() {
 		down := m.State == controller.Down
 		v.Nodes = append(v.Nodes, Node{
-			ID: m.ID, Zone: m.Zone, Leaving: m.AdminState == controller.Leaving, Barred: down || m.AdminState == controller.Draining,
-			Dead: down && (m.AdminState == controller.Leaving || w.turns-w.downAt[m.ID] >= 3),
+			ID: m.ID, Zone: m.Zone, Leaving: m.AdminState == controller.Leaving,
+			Barred: down || m.AdminState == controller.Draining,
+			Dead:   down && (m.AdminState == controller.Leaving || w.turns-w.downAt[m.ID] >= 3),
 		})
 	}
 	for i, row := range v.Table {
@@ -260,7 +269,8 @@ func (w *system) place() bool {
 func (w *system) holds(id fsm.NodeID) bool {
 	for i, g := range w.groups {
 		row, _ := w.m.State().Partition(fsm.PartitionID(i))
-		if row.HasTarget(id) || w.up[id] && !g.runs[id].IsZero() || slices.ContainsFunc(w.leaderView(g), func(m Member) bool { return m.Replica.Node == id }) {
+		if row.HasTarget(id) || w.up[id] && !g.runs[id].IsZero() ||
+			slices.ContainsFunc(w.leaderView(g), func(m Member) bool { return m.Replica.Node == id }) {
 			return true
 		}
 	}

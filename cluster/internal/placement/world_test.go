@@ -72,7 +72,10 @@ func (w *world) depart() {
 }
 
 func (w *world) view() View {
-	v := View{Nodes: w.nodes, Table: w.table, Lost: make([]bool, len(w.table)), Moving: make([]bool, len(w.table)), Rate: w.rate, LongTermRate: w.rate}
+	v := View{
+		Nodes: w.nodes, Table: w.table, Lost: make([]bool, len(w.table)), Moving: make([]bool, len(w.table)),
+		Rate: w.rate, LongTermRate: w.rate,
+	}
 	dead := slices.ContainsFunc(w.nodes, func(n Node) bool { return n.Dead })
 	for i, row := range w.table {
 		v.Moving[i] = w.left[i] > 0
@@ -110,7 +113,9 @@ func (w *world) apply(changes []Change) (made int) {
 			if i < 0 {
 				w.next++
 				made++
-				row.Target = append(row.Target, controller.TargetReplica{Replica: fsm.Replica{Node: target.Node, Incarnation: w.next}, Voter: target.Voter})
+				row.Target = append(row.Target, controller.TargetReplica{
+					Replica: fsm.Replica{Node: target.Node, Incarnation: w.next}, Voter: target.Voter,
+				})
 				continue
 			}
 			row.Target = append(row.Target, controller.TargetReplica{Replica: old[i].Replica, Voter: target.Voter})
@@ -179,7 +184,8 @@ func (w *world) unsafe(v View, changes []Change) string {
 		}
 		bad := w.unsafeChange(v, c)
 		if bad != "" {
-			return fmt.Sprintf("%s of partition %d: %s\nfrom %+v\nto %+v\nnodes %+v", c.Reason, c.Partition, bad, v.Table[c.Partition], c, w.nodes)
+			return fmt.Sprintf("%s of partition %d: %s\nfrom %+v\nto %+v\nnodes %+v",
+				c.Reason, c.Partition, bad, v.Table[c.Partition], c, w.nodes)
 		}
 		if w.sameSet(v.Table[c.Partition], c) {
 			continue

@@ -54,7 +54,8 @@ func TestHeartbeatsAreAligned(t *testing.T) {
 		took := func(what string, want time.Duration, f func()) {
 			t.Helper()
 			start := time.Now()
-			if f(); time.Since(start) != want {
+			f()
+			if time.Since(start) != want {
 				t.Errorf("%s took %v, want %v", what, time.Since(start), want)
 			}
 		}

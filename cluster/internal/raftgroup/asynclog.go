@@ -99,7 +99,8 @@ func (a *asyncLog) next(written []*raft.Log, err error) []*raft.Log {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.written.Broadcast()
-	if a.pending = a.pending[len(written):]; len(a.pending) == 0 {
+	a.pending = a.pending[len(written):]
+	if len(a.pending) == 0 {
 		a.pending = nil
 	}
 	a.err = err

@@ -126,7 +126,9 @@ func TestAcknowledgesWhenDurable(t *testing.T) {
 			rpc := <-tr.rpcs
 			rpc.Respond(&raft.AppendEntriesResponse{Success: true}, nil)
 		}()
-		other := NewTransport(1, leader, &end{&world{nodes: map[fsm.NodeID]*Transport{"n0": tr, "n1": nil}}, "n1"}, errUnsent, 0)
+		other := NewTransport(1, leader, &end{
+			&world{nodes: map[fsm.NodeID]*Transport{"n0": tr, "n1": nil}}, "n1",
+		}, errUnsent, 0)
 		defer other.Close()
 		done := make(chan error, 1)
 		go func() {
@@ -173,7 +175,8 @@ func TestAsyncLog(t *testing.T) {
 			}
 			var l raft.Log
 			last, _ := a.LastIndex()
-			if err := a.GetLog(3, &l); err != nil || l.Index != 3 || last != 4 || !errors.Is(a.GetLog(5, &l), raft.ErrLogNotFound) {
+			if err := a.GetLog(3, &l); err != nil || l.Index != 3 || last != 4 ||
+				!errors.Is(a.GetLog(5, &l), raft.ErrLogNotFound) {
 				t.Errorf("%s: entry 3 is %+v (%v), the last one %d", name, l, err, last)
 			}
 			done := make(chan error, 1)
@@ -205,7 +208,9 @@ func (brokenLog) StoreLogs([]*raft.Log) error { return errors.New("disk full") }
 func TestAsyncLogFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var reported []string
-		a := newAsyncLog(brokenLog{raft.NewInmemStore()}, func() bool { return true }, func(err error) { reported = append(reported, err.Error()) })
+		a := newAsyncLog(brokenLog{raft.NewInmemStore()}, func() bool { return true }, func(err error) {
+			reported = append(reported, err.Error())
+		})
 		if err := a.StoreLog(&raft.Log{Index: 1}); err != nil {
 			t.Errorf("the asynchronous write returned %v", err)
 		}

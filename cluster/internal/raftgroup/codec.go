@@ -53,7 +53,7 @@ func appendLog(w *wire.Writer, l *raft.Log) {
 	w.U8(uint8(l.Type))
 	w.Bytes(l.Data)
 	w.Bytes(l.Extensions)
-	at := int64(0)
+	var at int64
 	if !l.AppendedAt.IsZero() {
 		at = l.AppendedAt.UnixNano()
 	}

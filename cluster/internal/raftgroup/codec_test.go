@@ -43,7 +43,8 @@ func TestAppendRoundTrip(t *testing.T) {
 		}
 		for i, l := range q.Entries {
 			g := got.Entries[i]
-			if g.Index != l.Index || g.Term != l.Term || g.Type != l.Type || !bytes.Equal(g.Data, l.Data) || !g.AppendedAt.Equal(l.AppendedAt) {
+			if g.Index != l.Index || g.Term != l.Term || g.Type != l.Type || !bytes.Equal(g.Data, l.Data) ||
+				!g.AppendedAt.Equal(l.AppendedAt) {
 				t.Fatalf("entry %d: %+v, want %+v", i, g, l)
 			}
 		}
@@ -55,10 +56,17 @@ func TestAppendRoundTrip(t *testing.T) {
 func TestLargestConfiguration(t *testing.T) {
 	var conf raft.Configuration
 	for i := range controller.MaxMembers {
-		name := fsm.Replica{Node: fsm.NodeID(fmt.Sprintf("01HZZZZZZZZZZZZZZZZZZZ%04d", i)), Incarnation: 1<<44 + uint64(i)}.String()
-		conf.Servers = append(conf.Servers, raft.Server{ID: raft.ServerID(name), Address: raft.ServerAddress(name), Suffrage: raft.Nonvoter})
+		name := fsm.Replica{
+			Node: fsm.NodeID(fmt.Sprintf("01HZZZZZZZZZZZZZZZZZZZ%04d", i)), Incarnation: 1<<44 + uint64(i),
+		}.String()
+		conf.Servers = append(conf.Servers, raft.Server{
+			ID: raft.ServerID(name), Address: raft.ServerAddress(name), Suffrage: raft.Nonvoter,
+		})
 	}
-	q := &raft.InstallSnapshotRequest{Term: 1, LastLogIndex: 2, LastLogTerm: 1, Configuration: raft.EncodeConfiguration(conf), ConfigurationIndex: 1, Size: 3}
+	q := &raft.InstallSnapshotRequest{
+		Term: 1, LastLogIndex: 2, LastLogTerm: 1, Configuration: raft.EncodeConfiguration(conf),
+		ConfigurationIndex: 1, Size: 3,
+	}
 	var w wire.Writer
 	envelope{"a.1", "b.2", 7}.append(&w)
 	appendSnapshotRequest(&w, q)
@@ -91,7 +99,8 @@ func TestLargestConfiguration(t *testing.T) {
 	if err := sink.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if list, err := snaps.List(); err != nil || len(list) != 1 || len(list[0].Configuration.Servers) != len(conf.Servers) {
+	if list, err := snaps.List(); err != nil || len(list) != 1 ||
+		len(list[0].Configuration.Servers) != len(conf.Servers) {
 		t.Errorf("%v, %v", list, err)
 	}
 }

@@ -93,14 +93,17 @@ func (g *Group) snapshotDue() bool {
 	if g.snapshotOutdated.Load() || g.conf.SnapshotDue != nil && g.conf.SnapshotDue() {
 		return true
 	}
-	size, index := int64(0), uint64(0)
+	var size int64
+	var index uint64
 	if last := g.LastSnapshot(); last != nil {
-		size, index = last.Size, last.Index
+		size = last.Size
+		index = last.Index
 	}
 	minimum := snapshotMinFactor * uint64(g.conf.Trailing)
 	entries := min(max(minimum, uint64(size)/snapshotBytesPerEntry), snapshotMaxFactor*minimum)
 	staggered := func(n uint64) uint64 { return stagger(n, g.conf.Replica.Incarnation) }
-	return uint64(g.fsm.bytes.Load()) > staggered(uint64(max(snapshotBytes, size/2))) || g.Applied()-min(index, g.Applied()) > staggered(entries)
+	return uint64(g.fsm.bytes.Load()) > staggered(uint64(max(snapshotBytes, size/2))) ||
+		g.Applied()-min(index, g.Applied()) > staggered(entries)
 }
 
 // stagger increases n by up to 50%, depending on the incarnation. Otherwise equally loaded

@@ -112,11 +112,14 @@ const (
 func (c Config) raft() *raft.Config {
 	rc := raft.DefaultConfig()
 	rc.LocalID = raft.ServerID(c.Replica.String())
-	rc.HeartbeatTimeout, rc.ElectionTimeout, rc.LeaderLeaseTimeout = c.Timing.Heartbeat, c.Timing.Election, c.Timing.Lease
+	rc.HeartbeatTimeout = c.Timing.Heartbeat
+	rc.ElectionTimeout = c.Timing.Election
+	rc.LeaderLeaseTimeout = c.Timing.Lease
 	rc.CommitTimeout = commitTimeout
 	rc.MaxAppendEntries = maxEntries
 	rc.TrailingLogs = uint64(c.Trailing)
-	rc.SnapshotThreshold, rc.SnapshotInterval = never, 24*time.Hour
+	rc.SnapshotThreshold = never
+	rc.SnapshotInterval = 24 * time.Hour
 	rc.ShutdownOnRemove = false // the node closes the replica once the removal is committed
 	rc.NoLegacyTelemetry = true
 	rc.Logger = newRaftLogger(c.Logger.With("group", c.Name))

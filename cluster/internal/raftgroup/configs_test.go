@@ -113,14 +113,20 @@ func TestConfigs(t *testing.T) {
 		{"initial", func(watchedLog) {}, 5, true},
 		{"appended", func(w watchedLog) { w.StoreLog(entry(9, "b")) }, 9, false},
 		{"applied", func(w watchedLog) { w.StoreLog(entry(9, "b")); w.configs.commit(9, conf("b"), 9) }, 9, true},
-		{"replaced by another entry", func(w watchedLog) { w.StoreLog(entry(9, "b")); w.StoreLog(&raft.Log{Index: 9}) }, 5, true},
+		{
+			"replaced by another entry",
+			func(w watchedLog) { w.StoreLog(entry(9, "b")); w.StoreLog(&raft.Log{Index: 9}) }, 5, true,
+		},
 		{"truncated", func(w watchedLog) { w.StoreLog(entry(9, "b")); w.DeleteRange(7, 9) }, 5, true},
 		{"second of two truncated", func(w watchedLog) {
 			w.StoreLogs([]*raft.Log{entry(9, "b"), entry(10, "c")})
 			w.DeleteRange(10, 10)
 		}, 9, false},
 		{"compacted before it", func(w watchedLog) { w.StoreLog(entry(9, "b")); w.DeleteRange(1, 8) }, 9, false},
-		{"covered by a snapshot", func(w watchedLog) { w.StoreLog(entry(9, "b")); w.configs.commit(7, conf("c"), 20) }, 7, true},
+		{
+			"covered by a snapshot",
+			func(w watchedLog) { w.StoreLog(entry(9, "b")); w.configs.commit(7, conf("c"), 20) }, 7, true,
+		},
 		{"read again", func(w watchedLog) { w.StoreLog(entry(5, "a")); w.GetLog(5, new(raft.Log)) }, 5, true},
 	} {
 		w := watchedLog{raft.NewInmemStore(), &configTracker{}}
@@ -151,7 +157,9 @@ func TestNewestNeverGoesBack(t *testing.T) {
 		})
 	}
 	for i := uint64(1); i <= 50_000; i++ {
-		c.observe(&raft.Log{Index: i, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{})})
+		c.observe(&raft.Log{
+			Index: i, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{}),
+		})
 		c.commit(i, raft.Configuration{}, i)
 	}
 	done.Store(true)

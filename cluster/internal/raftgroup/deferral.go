@@ -49,7 +49,9 @@ type sentAppend struct {
 
 // plan notes that an append to one of the two following voters is ready. It returns how long to
 // defer it, and a channel that ends the wait early.
-func (d *deferral) plan(q *raft.AppendEntriesRequest, to, other raft.ServerID, now time.Time) (time.Duration, <-chan struct{}) {
+func (d *deferral) plan(
+	q *raft.AppendEntriesRequest, to, other raft.ServerID, now time.Time,
+) (time.Duration, <-chan struct{}) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	last := &d.sent[0]
@@ -62,7 +64,9 @@ func (d *deferral) plan(q *raft.AppendEntriesRequest, to, other raft.ServerID, n
 		*last = sentAppend{to, now}
 		return 0, nil
 	}
-	d.bytes, d.from, d.full = 0, q.PrevLogEntry, make(chan struct{})
+	d.bytes = 0
+	d.from = q.PrevLogEntry
+	d.full = make(chan struct{})
 	return wait, d.full
 }
 
@@ -74,7 +78,9 @@ func (d *deferral) acknowledged(q *raft.AppendEntriesRequest, by raft.ServerID) 
 	if q.Term < d.term || q.Term == d.term && index <= d.index {
 		return
 	}
-	d.term, d.fastest, d.index = q.Term, by, index
+	d.term = q.Term
+	d.fastest = by
+	d.index = index
 	d.bytes += sizeOf(q.Entries)
 	if d.full != nil && (d.bytes >= maxDeferredBytes || index >= d.from+maxDeferredEntries) {
 		close(d.full)
@@ -126,7 +132,9 @@ func (d *deferral) await(to raft.ServerID, q *raft.AppendEntriesRequest) error {
 	}
 	d.resumed(to, g.trans.now())
 	r := g.opened.Load()
-	commit, last, entries := r.CommitIndex(), r.LastIndex(), q.Entries
+	commit := r.CommitIndex()
+	last := r.LastIndex()
+	entries := q.Entries
 	for next := q.PrevLogEntry + uint64(len(entries)) + 1; next <= last && len(entries) < maxEntries; next++ {
 		l := new(raft.Log)
 		if g.log.GetLog(next, l) != nil {
@@ -138,7 +146,8 @@ func (d *deferral) await(to raft.ServerID, q *raft.AppendEntriesRequest) error {
 	if r.CurrentTerm() != q.Term {
 		return errTermEnded
 	}
-	q.Entries, q.LeaderCommitIndex = entries, commit
+	q.Entries = entries
+	q.LeaderCommitIndex = commit
 	return nil
 }
 
@@ -155,6 +164,8 @@ func (d *deferral) otherFollower(follower raft.ServerID) (other raft.ServerID, o
 	if len(voters) != 3 {
 		return "", false
 	}
-	voters = slices.DeleteFunc(voters, func(id raft.ServerID) bool { return id == follower || string(id) == g.trans.name })
+	voters = slices.DeleteFunc(voters, func(id raft.ServerID) bool {
+		return id == follower || string(id) == g.trans.name
+	})
 	return voters[0], len(voters) == 1 && g.opened.Load() != nil
 }

@@ -93,7 +93,8 @@ func TestDeferredBacklogIsBounded(t *testing.T) {
 	for _, tt := range []struct{ size, most int }{{0, maxDeferredEntries}, {maxDeferredBytes / 4, 4}} {
 		withDeferral(t, maxDeferral/1000, func(t *testing.T, _ *world, all []*member) {
 			for range 300 {
-				if timedPropose(t, all[0], tt.size); lag(all) > uint64(tt.most)+2 {
+				timedPropose(t, all[0], tt.size)
+				if lag(all) > uint64(tt.most)+2 {
 					t.Fatalf("a follower lacks %d entries of %d bytes", lag(all), tt.size)
 				}
 			}

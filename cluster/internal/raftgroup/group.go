@@ -25,7 +25,8 @@ type Group struct {
 	fsm   *applier
 	log   *asyncLog
 
-	opened           atomic.Pointer[raft.Raft] // same as raft, for callbacks from the main loop, which starts before NewRaft returns
+	// opened is the same as raft, for callbacks from the main loop, which starts before NewRaft returns.
+	opened           atomic.Pointer[raft.Raft]
 	leading          atomic.Bool
 	leaderStartIndex atomic.Uint64 // last index when this replica became leader
 	wedged           atomic.Int64  // Unix nanoseconds since when a stuck transfer has blocked writes, or 0
@@ -70,14 +71,21 @@ func Open(c Config) (*Group, error) {
 	g.fsm.restored = g.snapshots.Store
 	g.fsm.discarded = c.Discarded
 	g.trans = NewTransport(c.ID, c.Replica, c.Link, c.Unsent, c.Timing.Heartbeat/beatsPerTimeout)
-	g.trans.snapshotSlots, g.trans.onSuperseded, g.trans.wall, g.trans.phase = c.SnapshotSlots, c.OnSuperseded, c.Now, c.Phase
+	g.trans.snapshotSlots = c.SnapshotSlots
+	g.trans.onSuperseded = c.OnSuperseded
+	g.trans.wall = c.Now
+	g.trans.phase = c.Phase
 	g.log = newAsyncLog(c.Logs, g.canWriteAsync, g.writeFailed)
-	g.fsm.logs, g.trans.waitDurable, g.trans.committedPrefix, g.trans.termOf = g.log, g.log.waitDurable, g.committedPrefix, g.log.termOf
+	g.fsm.logs = g.log
+	g.trans.waitDurable = g.log.waitDurable
+	g.trans.committedPrefix = g.committedPrefix
+	g.trans.termOf = g.log.termOf
 	g.trans.applied = g.Applied
 	if c.DeferAppends {
 		g.trans.deferral.group = g
 	}
-	r, err := raft.NewRaft(c.raft(), g.fsm, watchedLog{g.log, &g.fsm.configs}, &voteStore{StableStore: c.Stable}, g.snaps, g.trans)
+	r, err := raft.NewRaft(c.raft(), g.fsm, watchedLog{g.log, &g.fsm.configs}, &voteStore{StableStore: c.Stable},
+		g.snaps, g.trans)
 	if err != nil {
 		g.trans.Close()
 		if g.fsm.restoreErr != nil { // not wrapped: a transient read error must not be classified as corruption
@@ -224,10 +232,12 @@ func (g *Group) leadershipChanged(leads bool) {
 	g.wedged.Store(0)
 	if !leads {
 		if age, ok := g.sinceQuorumContact(); ok { // it had every committed entry at that time
-			g.trans.peers.recordAppend(g.Commit(), fsm.TimeOf(g.conf.Now().Add(-age)), g.trans.now().Add(-age), g.Applied())
+			g.trans.peers.recordAppend(g.Commit(), fsm.TimeOf(g.conf.Now().Add(-age)),
+				g.trans.now().Add(-age), g.Applied())
 		}
 	}
-	if at := g.trans.transferAt.Swap(nil); leads && g.conf.OnElected != nil && (at == nil || g.trans.now().Sub(*at) > transferTimeout) {
+	at := g.trans.transferAt.Swap(nil)
+	if leads && g.conf.OnElected != nil && (at == nil || g.trans.now().Sub(*at) > transferTimeout) {
 		g.conf.OnElected()
 	}
 	if g.conf.OnLeader != nil {
@@ -362,7 +372,8 @@ func (g *Group) sinceQuorumContact() (age time.Duration, ok bool) {
 	if err != nil || g.effectiveApplied() < g.leaderStartIndex.Load() {
 		return 0, false
 	}
-	now, sent := g.trans.now(), []time.Time{}
+	now := g.trans.now()
+	sent := []time.Time{}
 	for _, s := range conf.Servers {
 		switch {
 		case !s.Voter:

@@ -29,7 +29,8 @@ func TestReplicates(t *testing.T) {
 			}
 			return true
 		})
-		if _, _, err := all[1].group.Propose(number(1)); fsm.KindOf(err) != fsm.NotLeader || fsm.AsError(err).Leader != "n0" {
+		_, _, err := all[1].group.Propose(number(1))
+		if fsm.KindOf(err) != fsm.NotLeader || fsm.AsError(err).Leader != "n0" {
 			t.Errorf("a follower returned %q, want NotLeader naming n0", err)
 		}
 	})
@@ -43,7 +44,7 @@ func TestFailover(t *testing.T) {
 		all := w.three(t)
 		defer closeAll(t, all)
 		old := all[0]
-		acked := uint64(0)
+		var acked uint64
 		for range 50 {
 			if _, _, err := old.group.Propose(number(1)); err == nil {
 				acked++
@@ -341,7 +342,8 @@ func TestMatchAtOnce(t *testing.T) {
 			time.Sleep(commitTimeout / 2) // much longer than a round trip, and before the next idle append
 			for _, m := range all {
 				if r := m.group.Replica(); m != lead && lead.group.Peer(r).Match != lead.group.Last() {
-					t.Fatalf("round %d: the match index of %v is %d, want %d", round, r, lead.group.Peer(r).Match, lead.group.Last())
+					t.Fatalf("round %d: the match index of %v is %d, want %d",
+						round, r, lead.group.Peer(r).Match, lead.group.Last())
 				}
 			}
 		}
@@ -362,7 +364,8 @@ func TestIncarnations(t *testing.T) {
 			t.Errorf("incarnation 1 accepted a message for incarnation 2: %v", err)
 		}
 		forged := &end{w, "n2"}
-		_, err = forged.Call(context.Background(), "n1", uint8(KindTimeoutNow), 1, encodeTimeoutNow(tr, all[1].group.Replica()))
+		_, err = forged.Call(context.Background(), "n1", uint8(KindTimeoutNow), 1,
+			encodeTimeoutNow(tr, all[1].group.Replica()))
 		if fsm.KindOf(err) != fsm.Forbidden {
 			t.Errorf("n2 impersonated n0: %v", err)
 		}

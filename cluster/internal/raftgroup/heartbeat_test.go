@@ -90,7 +90,9 @@ func newDirected(t *testing.T, fast bool) *directed {
 		n.trans = NewTransport(1, fsm.Replica{Node: n.id, Incarnation: 1}, &end{d.w, n.id}, errUnsent, 0)
 		d.w.nodes[n.id] = n.trans
 		d.nodes = append(d.nodes, n)
-		conf.Servers = append(conf.Servers, raft.Server{ID: raft.ServerID(n.trans.LocalAddr()), Address: n.trans.LocalAddr()})
+		conf.Servers = append(conf.Servers, raft.Server{
+			ID: raft.ServerID(n.trans.LocalAddr()), Address: n.trans.LocalAddr(),
+		})
 	}
 	for _, n := range d.nodes {
 		c := raft.DefaultConfig()
@@ -172,7 +174,9 @@ func (d *directed) run() bool {
 		return false
 	}
 	d.w.isolate(d.keep.id, false)
-	if !d.wait(30*time.Second, func() bool { return d.keep.raft.State() == raft.Leader && d.apply(d.keep, "probe") == nil }) {
+	if !d.wait(30*time.Second, func() bool {
+		return d.keep.raft.State() == raft.Leader && d.apply(d.keep, "probe") == nil
+	}) {
 		return false
 	}
 	for i := range 20 {
@@ -199,7 +203,7 @@ func (d *directed) raftTail(i int) {
 
 // disagreement describes a difference between the logs or a lost entry, or returns "".
 func (d *directed) disagreement() string {
-	last := uint64(0)
+	var last uint64
 	for _, n := range d.nodes {
 		l, _ := n.logs.LastIndex()
 		last = max(last, l)

@@ -88,8 +88,12 @@ func appends(leader *Transport, prev, last, term uint64) (ok bool, err error) {
 }
 
 func entries(leader *Transport, prev, last, term uint64) *raft.AppendEntriesRequest {
-	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader.LocalAddr()), Addr: []byte(leader.LocalAddr())}
-	q := &raft.AppendEntriesRequest{RPCHeader: header, Term: term, PrevLogEntry: prev, PrevLogTerm: term, LeaderCommitIndex: last}
+	header := raft.RPCHeader{
+		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader.LocalAddr()), Addr: []byte(leader.LocalAddr()),
+	}
+	q := &raft.AppendEntriesRequest{
+		RPCHeader: header, Term: term, PrevLogEntry: prev, PrevLogTerm: term, LeaderCommitIndex: last,
+	}
 	for i := prev + 1; i <= last; i++ {
 		q.Entries = append(q.Entries, &raft.Log{Index: i, Term: term, Data: number(1)})
 	}
@@ -121,7 +125,8 @@ func older(end uint64) (*raft.InstallSnapshotRequest, []byte) {
 	content[8] = 10
 	return &raft.InstallSnapshotRequest{
 		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, SnapshotVersion: raft.SnapshotVersionMax,
-		Term: 3, LastLogIndex: end, LastLogTerm: 3, Configuration: raft.EncodeConfiguration(raft.Configuration{}), ConfigurationIndex: 1, Size: int64(len(content)),
+		Term: 3, LastLogIndex: end, LastLogTerm: 3, Configuration: raft.EncodeConfiguration(raft.Configuration{}),
+		ConfigurationIndex: 1, Size: int64(len(content)),
 	}, content
 }
 
@@ -133,7 +138,9 @@ func TestSentAgain(t *testing.T) {
 		m, leader := follower(t, newWorld(), 15, 20, 3, raft.SnapshotMeta{Index: 20, Term: 3})
 		defer m.group.Close()
 		defer leader.Close()
-		for _, a := range []struct{ prev, last, sum uint64 }{{0, 3, 0}, {10, 12, 0}, {10, 20, 0}, {10, 22, 2}, {10, 11, 2}, {21, 23, 3}} {
+		for _, a := range []struct{ prev, last, sum uint64 }{
+			{0, 3, 0}, {10, 12, 0}, {10, 20, 0}, {10, 22, 2}, {10, 11, 2}, {21, 23, 3},
+		} {
 			if ok, err := appends(leader, a.prev, a.last, 3); err != nil || !ok {
 				t.Fatalf("entries %d to %d: got %v, %v", a.prev+1, a.last, ok, err)
 			}
@@ -148,7 +155,8 @@ func TestSentAgain(t *testing.T) {
 			t.Fatalf("an older snapshot: got %+v, %v", p, err)
 		}
 		q.Term = 2
-		if err := leader.InstallSnapshot("", "n0.1", q, &p, bytes.NewReader(content)); err != nil || p.Success || p.Term != 3 {
+		if err := leader.InstallSnapshot("", "n0.1", q, &p, bytes.NewReader(content)); err != nil ||
+			p.Success || p.Term != 3 {
 			t.Fatalf("a snapshot from a deposed leader: got %+v, %v", p, err)
 		}
 		if ok, err := appends(leader, 12, 24, 3); err != nil || !ok {
@@ -194,9 +202,15 @@ func TestConfigurationBehindSnapshot(t *testing.T) {
 		m, leader := follower(t, newWorld(), 15, 20, 3, raft.SnapshotMeta{Index: 20, Term: 3})
 		defer m.group.Close()
 		defer leader.Close()
-		conf := raft.Configuration{Servers: []raft.Server{{ID: "n0.1", Address: "n0.1"}, {ID: "n1.1", Address: "n1.1"}, {ID: "n2.1", Address: "n2.1"}}}
+		conf := raft.Configuration{
+			Servers: []raft.Server{
+				{ID: "n0.1", Address: "n0.1"}, {ID: "n1.1", Address: "n1.1"}, {ID: "n2.1", Address: "n2.1"},
+			},
+		}
 		append40 := entries(leader, 20, 40, 3)
-		append40.Entries[14] = &raft.Log{Index: 35, Term: 3, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(conf)}
+		append40.Entries[14] = &raft.Log{
+			Index: 35, Term: 3, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(conf),
+		}
 		append40.LeaderCommitIndex = 20
 		release := m.disk.hold()
 		go sends(leader, append40)

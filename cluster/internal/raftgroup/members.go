@@ -95,18 +95,26 @@ const transferDrainAppends = 10
 // TransferTo transfers leadership to a voter that is caught up. Run one transfer at a time, and
 // only to a live peer, or the library can block; see Wedged.
 func (g *Group) TransferTo(r fsm.Replica) error {
-	term, name := g.Term(), r.String()
+	term := g.Term()
+	name := r.String()
 	// The library signals the peer's replication goroutine through a one-slot channel, which
 	// competes with the next append in a select. While the signal of a failed transfer is still
 	// there, a second transfer cannot send its own, and blocks forever if leadership is lost.
-	if peer := g.trans.peers.Peer(term, name); peer.SendingSnapshot || peer.TransferFailed && !peer.PendingSince.IsZero() && peer.AppendsSinceTransfer < transferDrainAppends {
-		return fmt.Errorf("replica %s is receiving a snapshot or has not recovered from a failed leadership transfer", name)
+	peer := g.trans.peers.Peer(term, name)
+	if peer.SendingSnapshot ||
+		peer.TransferFailed && !peer.PendingSince.IsZero() && peer.AppendsSinceTransfer < transferDrainAppends {
+		return fmt.Errorf(
+			"replica %s is receiving a snapshot or has not recovered from a failed leadership transfer", name,
+		)
 	}
 	g.trans.deferral.suspended.Store(true)
 	defer g.trans.deferral.suspended.Store(false)
 	err := g.await(g.raft.LeadershipTransferToServer(raft.ServerID(name), raft.ServerAddress(name)))
 	if err != nil {
-		g.trans.peers.update(term, name, func(p *Peer) { p.TransferFailed, p.AppendsSinceTransfer = true, 0 })
+		g.trans.peers.update(term, name, func(p *Peer) {
+			p.TransferFailed = true
+			p.AppendsSinceTransfer = 0
+		})
 	}
 	return err
 }
@@ -131,7 +139,8 @@ func (g *Group) Campaign(term uint64, leader fsm.Replica) bool {
 		return false
 	}
 	self, in := conf.Has(g.conf.Replica)
-	now, follows := g.Term(), g.Leader()
+	now := g.Term()
+	follows := g.Leader()
 	leaderless := now == term && follows == leader || now > term && follows.IsZero()
 	if !in || !self.Voter || leader == g.conf.Replica || g.raft.State() != raft.Follower || !leaderless {
 		return false

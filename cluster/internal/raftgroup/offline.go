@@ -68,7 +68,8 @@ func SaveSnapshot(c Config, have DiskState) error {
 // RewriteSnapshot saves the in-memory state of a stopped replica as a snapshot. It replaces a
 // snapshot file that may have been corrupted since it was read.
 func (g *Group) RewriteSnapshot() error {
-	at, last := g.Applied(), new(raft.Log)
+	at := g.Applied()
+	last := new(raft.Log)
 	if newest := g.LastSnapshot(); newest != nil && newest.Index == at {
 		last.Term = newest.Term
 	} else if err := g.log.GetLog(at, last); err != nil {
@@ -116,14 +117,17 @@ func SalvageExtent(damaged DamagedStore) (end DiskState, covered, contiguous uin
 		return DiskState{}, 0, 0, err
 	}
 	if len(list) > 0 {
-		end.Index, end.Term = list[0].Index, list[0].Term
+		end.Index = list[0].Index
+		end.Term = list[0].Term
 	}
-	covered, contiguous = end.Index, end.Index
+	covered = end.Index
+	contiguous = end.Index
 	_, last := damaged.Entries()
 	for i := end.Index + 1; i <= last; i++ {
 		var entry raft.Log
 		if damaged.GetLog(i, &entry) == nil {
-			end.Index, end.Term = i, entry.Term
+			end.Index = i
+			end.Term = entry.Term
 			covered++
 			if contiguous == i-1 {
 				contiguous = i
@@ -150,7 +154,8 @@ func Salvage(c Config, damaged DamagedStore, initial []byte) (have DiskState, mi
 	if err != nil {
 		return DiskState{}, 0, fmt.Errorf("salvage replica %s of %s: %w", c.Replica, c.Name, err)
 	}
-	have.Index, have.Term = newest.Index, newest.Term
+	have.Index = newest.Index
+	have.Term = newest.Term
 	_, last := damaged.Entries()
 	for i := have.Index + 1; i <= last; i++ {
 		var entry raft.Log
@@ -227,7 +232,8 @@ func replay(a *applier, logs raft.LogStore, have *DiskState) error {
 				return err
 			}
 		}
-		have.Index, have.Term = entry.Index, entry.Term
+		have.Index = entry.Index
+		have.Term = entry.Term
 	}
 	return nil
 }
@@ -248,7 +254,8 @@ func persist(c Config, have DiskState) error {
 		}
 		conf.Servers = append(conf.Servers, server)
 	}
-	sink, err := c.Snapshots.Create(raft.SnapshotVersionMax, have.Index, have.Term, conf, have.Configuration.Index, &Transport{}) // the transport only encodes names
+	sink, err := c.Snapshots.Create(raft.SnapshotVersionMax, have.Index, have.Term, conf, have.Configuration.Index,
+		&Transport{}) // the transport only encodes names
 	if err != nil {
 		return err
 	}

@@ -77,7 +77,8 @@ func testForceSingleVoter(t *testing.T, snapshot bool) {
 // TestForceSingleVoterEmpty checks that an empty replica is rejected.
 func TestForceSingleVoterEmpty(t *testing.T) {
 	m := newMember(0)
-	err := ForceSingleVoter(Config{Name: "g", Machine: m.sums, Logs: m.logs, Snapshots: m.snaps}, fsm.Replica{Node: "n0", Incarnation: 2})
+	err := ForceSingleVoter(Config{Name: "g", Machine: m.sums, Logs: m.logs, Snapshots: m.snaps},
+		fsm.Replica{Node: "n0", Incarnation: 2})
 	if err == nil {
 		t.Error("an empty replica was accepted")
 	}
@@ -87,7 +88,10 @@ func TestForceSingleVoterEmpty(t *testing.T) {
 // snapshot are ignored.
 func TestReplaySkipsDivergentEntries(t *testing.T) {
 	m := newMember(0)
-	conf := Config{Name: "g", Replica: fsm.Replica{Node: m.node, Incarnation: 1}, Machine: m.sums, Logs: m.logs, Snapshots: m.snaps}
+	conf := Config{
+		Name: "g", Replica: fsm.Replica{Node: m.node, Incarnation: 1}, Machine: m.sums, Logs: m.logs,
+		Snapshots: m.snaps,
+	}
 	m.sums.sum = 7
 	if err := SaveSnapshot(conf, DiskState{Index: 3, Term: 2}); err != nil {
 		t.Fatal(err)

@@ -108,7 +108,9 @@ func (p *Pacer) delay() time.Duration {
 	now := p.now()
 	p.rounds = slices.DeleteFunc(p.rounds, func(r *round) bool { return r.pending == 0 || !now.Before(r.detachAt) })
 	if len(p.rounds) >= p.limit {
-		return slices.MinFunc(p.rounds, func(a, b *round) int { return a.detachAt.Compare(b.detachAt) }).detachAt.Sub(now)
+		return slices.MinFunc(p.rounds, func(a, b *round) int {
+			return a.detachAt.Compare(b.detachAt)
+		}).detachAt.Sub(now)
 	}
 	return p.gap() - now.Sub(p.began)
 }
@@ -179,14 +181,19 @@ func (p *Pacer) observe(took time.Duration) {
 // It requires p.mu.
 func (p *Pacer) adjust(took time.Duration) {
 	if now := p.now(); now.Sub(p.window) > fastestFor {
-		p.before, p.fastest, p.window = p.fastest, took, now
+		p.before = p.fastest
+		p.fastest = took
+		p.window = now
 		if p.limit > 1 {
-			p.probing, p.resume, p.limit = probeFor, p.limit, 1
+			p.probing = probeFor
+			p.resume = p.limit
+			p.limit = 1
 		}
 	}
 	p.fastest = min(p.fastest, took)
 	if p.probing > 0 {
-		if p.probing--; p.probing == 0 {
+		p.probing--
+		if p.probing == 0 {
 			p.limit = p.resume
 		}
 		return
@@ -205,5 +212,6 @@ func (p *Pacer) adjust(took time.Duration) {
 	case p.slow > p.fast:
 		p.limit = max(p.limit-1, 1)
 	}
-	p.fast, p.slow = 0, 0
+	p.fast = 0
+	p.slow = 0
 }

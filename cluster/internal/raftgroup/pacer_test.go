@@ -148,12 +148,15 @@ func TestPacerGap(t *testing.T) {
 			go enter(time.Millisecond)
 		}
 		synctest.Wait()
-		if p.mu.Lock(); len(p.rounds) > 0 || len(p.queue) != 3 {
-			t.Errorf("%d rounds in flight and %d entries waiting in a gap, want none and 3", len(p.rounds), len(p.queue))
+		p.mu.Lock()
+		if len(p.rounds) > 0 || len(p.queue) != 3 {
+			t.Errorf("%d rounds in flight and %d entries waiting in a gap, want none and 3",
+				len(p.rounds), len(p.queue))
 		}
 		p.mu.Unlock()
 		time.Sleep(maxGap)
-		if p.mu.Lock(); len(p.queue) != 0 {
+		p.mu.Lock()
+		if len(p.queue) != 0 {
 			t.Errorf("%d entries wait after the gap", len(p.queue))
 		}
 		p.mu.Unlock()

@@ -60,7 +60,8 @@ func (p *Progress) beginSnapshot(replica string) (done func()) {
 	add := func(n int) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		if p.snapshots[replica] += n; p.snapshots[replica] == 0 {
+		p.snapshots[replica] += n
+		if p.snapshots[replica] == 0 {
 			delete(p.snapshots, replica)
 		}
 	}
@@ -79,7 +80,8 @@ func (p *Progress) recordResponse(term uint64, replica string, sent, now time.Ti
 		if now.Sub(peer.LastResponse) > contactGap {
 			peer.ResponsiveSince = now
 		}
-		peer.LastResponse, peer.LastRequest = now, sent
+		peer.LastResponse = now
+		peer.LastRequest = sent
 		apply(peer)
 	})
 }

@@ -16,7 +16,9 @@ func TestProgressOfTerm(t *testing.T) {
 		p.recordResponse(term, replica, start.Add(-time.Second), start, func(peer *Peer) { peer.Match = index })
 	}
 	matched(3, "a", 7)
-	if got := p.Peer(3, "a"); got != (Peer{Match: 7, LastResponse: start, LastRequest: start.Add(-time.Second), ResponsiveSince: start}) {
+	if got := p.Peer(3, "a"); got != (Peer{
+		Match: 7, LastResponse: start, LastRequest: start.Add(-time.Second), ResponsiveSince: start,
+	}) {
 		t.Errorf("in its term: %+v", got)
 	}
 	if got := p.Peer(4, "a"); got != (Peer{}) {
@@ -56,7 +58,8 @@ func TestProgressReset(t *testing.T) {
 		{4, 1, 6, 8, 8}, // a new term clears the reset
 	} {
 		if got := respond(c.term, c.sent, c.now, c.match); got != c.want {
-			t.Errorf("sent at %d and received at %d in term %d: match index %d, want %d", c.sent, c.now, c.term, got, c.want)
+			t.Errorf("sent at %d and received at %d in term %d: match index %d, want %d",
+				c.sent, c.now, c.term, got, c.want)
 		}
 	}
 }
@@ -71,7 +74,8 @@ func TestProgressContact(t *testing.T) {
 		{3 * contactGap, 2*contactGap + 1},
 	} {
 		p.recordResponse(1, "a", start, start.Add(c.at), func(*Peer) {})
-		if got := p.Peer(1, "a"); !got.LastResponse.Equal(start.Add(c.at)) || !got.ResponsiveSince.Equal(start.Add(c.since)) {
+		got := p.Peer(1, "a")
+		if !got.LastResponse.Equal(start.Add(c.at)) || !got.ResponsiveSince.Equal(start.Add(c.since)) {
 			t.Errorf("a response after %v: %+v, want responsive since %v", c.at, got, c.since)
 		}
 	}
@@ -95,7 +99,9 @@ func TestProgressBehind(t *testing.T) {
 func TestAgeAcrossClocks(t *testing.T) {
 	const skew = 250 * time.Millisecond
 	now := time.Unix(1000, 0)
-	for ahead, want := range map[time.Duration]bool{-time.Minute: true, 0: true, skew: true, skew + time.Millisecond: false, time.Minute: false} {
+	for ahead, want := range map[time.Duration]bool{
+		-time.Minute: true, 0: true, skew: true, skew + time.Millisecond: false, time.Minute: false,
+	} {
 		p := newProgress()
 		p.recordAppend(7, fsm.TimeOf(now.Add(ahead)), now, 0)
 		if age, ok := p.age(7, now, now, skew); ok != want || ok && age < -ahead {

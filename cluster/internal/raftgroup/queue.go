@@ -85,7 +85,8 @@ type Outcome struct {
 // fail appends n results with the same error.
 func (o *Outcome) fail(n int, err *fsm.Error) {
 	for range n {
-		o.Results, o.Err = append(o.Results, partition.Result{Err: err}), err
+		o.Results = append(o.Results, partition.Result{Err: err})
+		o.Err = err
 	}
 }
 
@@ -171,11 +172,15 @@ func (q *Queue) DoAt(ctx context.Context, c *partition.Command) (index uint64, r
 }
 
 var (
-	errClockUnverified = &fsm.Error{Kind: fsm.Unavailable, After: time.Second, Msg: "the leader has just started and its clock is not verified yet; the request was not applied"}
-	errExpired         = fsm.Errorf(fsm.Overloaded, "the request expired in the partition's queue and was not applied")
-	errFull            = fsm.Errorf(fsm.Overloaded, "the partition's queue is full; the request was not applied")
-	errNoResult        = fsm.Errorf(fsm.OutcomeUnknown, "no result before the deadline; retry with the same key")
-	errTooLarge        = fsm.Errorf(fsm.TooLarge, "the command does not fit into one log entry of %d bytes", partition.MaxEntry)
+	errClockUnverified = &fsm.Error{
+		Kind: fsm.Unavailable, After: time.Second,
+		Msg: "the leader has just started and its clock is not verified yet; the request was not applied",
+	}
+	errExpired  = fsm.Errorf(fsm.Overloaded, "the request expired in the partition's queue and was not applied")
+	errFull     = fsm.Errorf(fsm.Overloaded, "the partition's queue is full; the request was not applied")
+	errNoResult = fsm.Errorf(fsm.OutcomeUnknown, "no result before the deadline; retry with the same key")
+	errTooLarge = fsm.Errorf(fsm.TooLarge, "the command does not fit into one log entry of %d bytes",
+		partition.MaxEntry)
 )
 
 // Start queues all of the commands or, after an error of Do, none. The caller must not modify them
@@ -187,7 +192,10 @@ func (q *Queue) Start(ctx context.Context, commands []*partition.Command) (*Futu
 	if valid := q.group.conf.ClockValid; len(commands) > 0 && valid != nil && !valid() {
 		return nil, errClockUnverified
 	}
-	f := &Future{q: q, commands: commands, at: q.now(), clock: fsm.TimeOf(q.group.conf.Now()), ctx: ctx, done: make(chan struct{})}
+	f := &Future{
+		q: q, commands: commands, at: q.now(), clock: fsm.TimeOf(q.group.conf.Now()), ctx: ctx,
+		done: make(chan struct{}),
+	}
 	return f, q.enqueue(f)
 }
 
@@ -238,7 +246,9 @@ func (q *Queue) enqueue(f *Future) error {
 	full := q.depth+f.len() > MaxQueued || q.bytes+f.bytes > MaxQueuedBytes
 	closed := q.closed
 	if !full && !closed {
-		q.items, q.depth, q.bytes = append(q.items, f), q.depth+f.len(), q.bytes+f.bytes
+		q.items = append(q.items, f)
+		q.depth = q.depth + f.len()
+		q.bytes = q.bytes + f.bytes
 	}
 	first := len(q.items) == 1
 	q.mu.Unlock()
@@ -277,7 +287,8 @@ func (q *Queue) run() {
 		for q.Depth() > 0 {
 			release := q.pacer.Acquire()
 			done := false
-			if parts = q.take(&batch, parts[:0]); len(parts) > 0 {
+			parts = q.take(&batch, parts[:0])
+			if len(parts) > 0 {
 				done = q.commit(&batch, parts)
 			}
 			release(done)
@@ -321,7 +332,8 @@ func (q *Queue) take(b *partition.Batch, parts []part) []part {
 			parts = append(parts, part{f, 0})
 		} else if added := f.addTo(b); added > 0 {
 			q.advance(f, added)
-			if parts = append(parts, part{f, added}); f.taken < f.len() {
+			parts = append(parts, part{f, added})
+			if f.taken < f.len() {
 				break
 			}
 		} else if b.Len() > 0 {
@@ -352,8 +364,10 @@ func (f *Future) addTo(b *partition.Batch) (n int) {
 func (q *Queue) advance(f *Future, n int) {
 	// The size is not recomputed, because the commands of an expired request may have been reused.
 	share := f.bytes * n / (f.len() - f.taken)
-	f.taken, f.bytes = f.taken+n, f.bytes-share
-	q.depth, q.bytes = q.depth-n, q.bytes-share
+	f.taken = f.taken + n
+	f.bytes = f.bytes - share
+	q.depth = q.depth - n
+	q.bytes = q.bytes - share
 }
 
 // drop is advance for commands that will not be proposed.
@@ -397,7 +411,10 @@ func (q *Queue) commit(b *partition.Batch, parts []part) bool {
 			if p.out.Results != nil {
 				own = append(p.out.Results, own...)
 			}
-			p.out.Results, p.out.Index, p.out.Size, results = own, index, b.Len(), results[p.n:]
+			p.out.Results = own
+			p.out.Index = index
+			p.out.Size = b.Len()
+			results = results[p.n:]
 		}
 		p.settle()
 	}

@@ -98,8 +98,9 @@ func (s *queued) joined(t *testing.T) {
 	for i := range 2 {
 		m := newMember(i + 1)
 		conf := Config{
-			ID: 1, Name: "p", Replica: fsm.Replica{Node: m.node, Incarnation: 1}, Machine: &game{m: partition.New(fsmgame.NewHunt)},
-			Logs: m.logs, Stable: m.logs, Snapshots: m.snaps, Link: &end{s.w, m.node}, Unsent: errUnsent,
+			ID: 1, Name: "p", Replica: fsm.Replica{Node: m.node, Incarnation: 1},
+			Machine: &game{m: partition.New(fsmgame.NewHunt)},
+			Logs:    m.logs, Stable: m.logs, Snapshots: m.snaps, Link: &end{s.w, m.node}, Unsent: errUnsent,
 			Logger: discard, Fatal: func(err error) { t.Errorf("fatal: %v", err) },
 		}
 		var err error
@@ -205,7 +206,8 @@ func TestQueueIsBounded(t *testing.T) {
 		if got[fsm.OutcomeUnknown] > partition.MaxBatch || got[fsm.Overloaded]+got[fsm.OutcomeUnknown] != overfill {
 			t.Errorf("outcomes: %v", got)
 		}
-		if rejected["queue_full"] < partition.MaxBatch || rejected["deadline"] < MaxQueued/2 || rejected["queue_full"]+rejected["deadline"] != got[fsm.Overloaded] {
+		if rejected["queue_full"] < partition.MaxBatch || rejected["deadline"] < MaxQueued/2 ||
+			rejected["queue_full"]+rejected["deadline"] != got[fsm.Overloaded] {
 			t.Errorf("rejected or dropped: %v", rejected)
 		}
 	})
@@ -328,7 +330,9 @@ func TestSliceSpansEntries(t *testing.T) {
 			return c
 		}
 		half, before := partition.MaxEntry/2, s.g.count()
-		f, err := s.q.Start(t.Context(), []*partition.Command{sized(half), partition.Checkpoint(), sized(half), sized(2 * half), partition.Checkpoint()})
+		f, err := s.q.Start(t.Context(), []*partition.Command{
+			sized(half), partition.Checkpoint(), sized(half), sized(2 * half), partition.Checkpoint(),
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -342,7 +346,8 @@ func TestSliceSpansEntries(t *testing.T) {
 				got = append(got, "applied")
 			}
 		}
-		if want := "applied checkpoint applied large checkpoint"; strings.Join(got, " ") != want || s.g.count()-before != 3 {
+		want := "applied checkpoint applied large checkpoint"
+		if strings.Join(got, " ") != want || s.g.count()-before != 3 {
 			t.Errorf("got %v in %d entries, want %s in 3", got, s.g.count()-before, want)
 		}
 		if s.q.Depth() != 0 || s.q.bytes != 0 {
@@ -366,7 +371,8 @@ func TestSliceExpires(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if res := f.Wait().Results; len(res) != 2 || res[0].Err.Kind != fsm.OutcomeUnknown || res[1].Err.Kind != fsm.Overloaded {
+		res := f.Wait().Results
+		if len(res) != 2 || res[0].Err.Kind != fsm.OutcomeUnknown || res[1].Err.Kind != fsm.Overloaded {
 			t.Errorf("got %+v", res)
 		}
 		before := s.g.count()

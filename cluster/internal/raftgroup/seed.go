@@ -17,7 +17,9 @@ func Seed(snaps raft.SnapshotStore, state io.WriterTo, voters ...fsm.Replica) er
 	const index, term = 1, 1
 	var conf raft.Configuration
 	for _, v := range voters {
-		conf.Servers = append(conf.Servers, raft.Server{ID: raft.ServerID(v.String()), Address: raft.ServerAddress(v.String())})
+		conf.Servers = append(conf.Servers, raft.Server{
+			ID: raft.ServerID(v.String()), Address: raft.ServerAddress(v.String()),
+		})
 	}
 	sink, err := snaps.Create(raft.SnapshotVersionMax, index, term, conf, index, &Transport{})
 	if err != nil {

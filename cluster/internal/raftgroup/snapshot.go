@@ -27,7 +27,10 @@ import (
 const maxHeader = maxConfig + 1<<10
 
 // InstallSnapshot streams a snapshot to a follower and waits for the response.
-func (t *Transport) InstallSnapshot(_ raft.ServerID, to raft.ServerAddress, q *raft.InstallSnapshotRequest, p *raft.InstallSnapshotResponse, data io.Reader) error {
+func (t *Transport) InstallSnapshot(
+	_ raft.ServerID, to raft.ServerAddress, q *raft.InstallSnapshotRequest, p *raft.InstallSnapshotResponse,
+	data io.Reader,
+) error {
 	peer, err := fsm.ParseReplica(string(to))
 	if err != nil {
 		return err

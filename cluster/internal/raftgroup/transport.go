@@ -60,7 +60,7 @@ type Transport struct {
 	unsent          error // wrapped by Link's errors when nothing was sent
 	now             func() time.Time
 	wall            func() time.Time                    // timestamps envelopes
-	beat            time.Duration                       // interval to which heartbeats are aligned; 0 disables alignment
+	beat            time.Duration                       // heartbeats are aligned to this interval, unless it is 0
 	phase           time.Duration                       // of the node's beats
 	onSuperseded    func(as fsm.Replica, by fsm.NodeID) // see Config.OnSuperseded; may be nil
 	snapshotSlots   chan struct{}                       // see Config.SnapshotSlots; may be nil
@@ -70,7 +70,7 @@ type Transport struct {
 	applied         func() uint64               // see Group.Applied
 	termOf          func(index uint64) uint64   // see asyncLog.termOf
 	deferral        deferral
-	ownCommit       atomic.Pointer[committed] // a committed entry from the newest term in which this leader committed one
+	ownCommit       atomic.Pointer[committed] // from the newest term in which this leader committed an entry
 	transferAt      atomic.Pointer[time.Time] // when a leader last transferred its leadership to this replica
 	rpcs            chan raft.RPC
 	ctx             context.Context
@@ -91,9 +91,13 @@ var (
 func NewTransport(group uint32, local fsm.Replica, l Link, unsent error, beat time.Duration) *Transport {
 	ctx, stop := context.WithCancel(context.Background())
 	return &Transport{
-		group: group, local: local, name: local.String(), link: l, unsent: unsent, now: time.Now, wall: time.Now, beat: beat,
-		peers: newProgress(), waitDurable: func(uint64) error { return nil }, committedPrefix: func() (index, term uint64) { return 0, 0 },
-		termOf: func(uint64) uint64 { return 0 }, applied: func() uint64 { return 0 }, rpcs: make(chan raft.RPC), ctx: ctx, stop: stop,
+		group: group, local: local, name: local.String(), link: l, unsent: unsent, now: time.Now,
+		wall: time.Now, beat: beat,
+		peers: newProgress(), waitDurable: func(uint64) error { return nil },
+		committedPrefix: func() (index, term uint64) { return 0, 0 },
+		termOf:          func(uint64) uint64 { return 0 }, applied: func() uint64 { return 0 },
+		rpcs: make(chan raft.RPC),
+		ctx:  ctx, stop: stop,
 	}
 }
 
@@ -122,7 +126,9 @@ func (t *Transport) envelope(to raft.ServerAddress) envelope {
 }
 
 // call sends one message and returns the response's body and envelope.
-func (t *Transport) call(to raft.ServerAddress, kind Kind, timeout time.Duration, body []byte) (*wire.Reader, envelope, error) {
+func (t *Transport) call(
+	to raft.ServerAddress, kind Kind, timeout time.Duration, body []byte,
+) (*wire.Reader, envelope, error) {
 	peer, err := fsm.ParseReplica(string(to))
 	if err != nil {
 		return nil, envelope{}, err
@@ -140,7 +146,9 @@ func (t *Transport) call(to raft.ServerAddress, kind Kind, timeout time.Duration
 // AppendEntries sends one append. A heartbeat, which has no previous entry, fails immediately if
 // the peer is unreachable. Any other append is retried (see the package comment), also after
 // NotFound, which a starting node returns until it has opened its replicas.
-func (t *Transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, p *raft.AppendEntriesResponse) error {
+func (t *Transport) AppendEntries(
+	id raft.ServerID, to raft.ServerAddress, q *raft.AppendEntriesRequest, p *raft.AppendEntriesResponse,
+) error {
 	heartbeat := q.PrevLogEntry == 0 && len(q.Entries) == 0
 	if heartbeat {
 		t.awaitBeat(q.Term, string(to))
@@ -162,7 +170,8 @@ func (t *Transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *ra
 		t.peers.recordRequest(q.Term, string(to), start)
 	}
 	r, e, err := t.call(to, KindAppend, appendTimeout, w.B)
-	for err != nil && !heartbeat && (errors.Is(err, t.unsent) || fsm.KindOf(err) == fsm.NotFound) && t.now().Sub(start) < unreachableWait {
+	for err != nil && !heartbeat && (errors.Is(err, t.unsent) || fsm.KindOf(err) == fsm.NotFound) &&
+		t.now().Sub(start) < unreachableWait {
 		select {
 		case <-time.After(redialMin + rand.N(redialMax-redialMin)):
 		case <-t.ctx.Done():
@@ -207,7 +216,8 @@ func (t *Transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, q *ra
 // recordMatch notes a response to an append that was first sent at start. current is the result
 // of commitIsCurrent.
 func (p *Peer) recordMatch(q *raft.AppendEntriesRequest, success, current bool, start time.Time) {
-	p.PendingSince, p.AppendsSinceTransfer = time.Time{}, p.AppendsSinceTransfer+1
+	p.PendingSince = time.Time{}
+	p.AppendsSinceTransfer = p.AppendsSinceTransfer + 1
 	if success {
 		p.Match = q.PrevLogEntry + uint64(len(q.Entries))
 		if current && p.Match >= q.LeaderCommitIndex {
@@ -292,13 +302,16 @@ func (t *Transport) awaitBeat(term uint64, to string) {
 
 // RequestVote retries briefly after NotFound, because the voters of a new group open their replicas
 // at slightly different times, and the next election would be seconds later.
-func (t *Transport) RequestVote(_ raft.ServerID, to raft.ServerAddress, q *raft.RequestVoteRequest, p *raft.RequestVoteResponse) error {
+func (t *Transport) RequestVote(
+	_ raft.ServerID, to raft.ServerAddress, q *raft.RequestVoteRequest, p *raft.RequestVoteResponse,
+) error {
 	var w wire.Writer
 	t.envelope(to).append(&w)
 	appendVote(&w, q)
 	start := t.now()
 	r, e, err := t.call(to, KindVote, voteTimeout, w.B)
-	for ; fsm.KindOf(err) == fsm.NotFound && t.now().Sub(start) < voteRetryFor; r, e, err = t.call(to, KindVote, voteTimeout, w.B) {
+	for ; fsm.KindOf(err) == fsm.NotFound &&
+		t.now().Sub(start) < voteRetryFor; r, e, err = t.call(to, KindVote, voteTimeout, w.B) {
 		select {
 		case <-time.After(voteRetryMin + t.now().Sub(start)/8):
 		case <-t.ctx.Done():
@@ -312,7 +325,9 @@ func (t *Transport) RequestVote(_ raft.ServerID, to raft.ServerAddress, q *raft.
 	return r.Done()
 }
 
-func (t *Transport) RequestPreVote(_ raft.ServerID, to raft.ServerAddress, q *raft.RequestPreVoteRequest, p *raft.RequestPreVoteResponse) error {
+func (t *Transport) RequestPreVote(
+	_ raft.ServerID, to raft.ServerAddress, q *raft.RequestPreVoteRequest, p *raft.RequestPreVoteResponse,
+) error {
 	var w wire.Writer
 	t.envelope(to).append(&w)
 	appendPreVote(&w, q)
@@ -324,7 +339,9 @@ func (t *Transport) RequestPreVote(_ raft.ServerID, to raft.ServerAddress, q *ra
 	return r.Done()
 }
 
-func (t *Transport) TimeoutNow(_ raft.ServerID, to raft.ServerAddress, _ *raft.TimeoutNowRequest, p *raft.TimeoutNowResponse) error {
+func (t *Transport) TimeoutNow(
+	_ raft.ServerID, to raft.ServerAddress, _ *raft.TimeoutNowRequest, p *raft.TimeoutNowResponse,
+) error {
 	var w wire.Writer
 	t.envelope(to).append(&w)
 	r, e, err := t.call(to, KindTimeoutNow, transferTimeout, w.B)
@@ -384,7 +401,9 @@ func (t *Transport) Serve(ctx context.Context, from fsm.NodeID, kind Kind, body 
 
 // handleAppend passes AppendEntries to Raft and returns once the entries are durable.
 func (t *Transport) handleAppend(ctx context.Context, q *raft.AppendEntriesRequest, e envelope) (any, error) {
-	prev, committed, last := q.PrevLogEntry, q.LeaderCommitIndex, q.PrevLogEntry+uint64(len(q.Entries))
+	prev := q.PrevLogEntry
+	committed := q.LeaderCommitIndex
+	last := q.PrevLogEntry + uint64(len(q.Entries))
 	// Cap the commit index at the last new entry (Raft paper, figure 2). The library would also
 	// commit later local entries, which may be from another leader.
 	q.LeaderCommitIndex = min(committed, last)
@@ -397,7 +416,8 @@ func (t *Transport) handleAppend(ctx context.Context, q *raft.AppendEntriesReque
 		// The previous entry is committed here but may have been compacted, and Raft looks only in
 		// the log. Retry without the entries known to match.
 		q.Entries = q.Entries[min(prefix-prev, last-prev):]
-		q.PrevLogEntry, q.PrevLogTerm = 0, 0 // skips the consistency check
+		q.PrevLogEntry = 0
+		q.PrevLogTerm = 0 // skips the consistency check
 		if resp, err = t.consume(ctx, raft.RPC{Command: q}); err != nil {
 			return nil, err
 		}
@@ -428,7 +448,8 @@ func (t *Transport) validate(from fsm.NodeID, e envelope, decode error) error {
 		return fsm.Errorf(fsm.Forbidden, "node %s claims to be replica %q", from, e.from)
 	}
 	if e.to != t.name {
-		if r, err := fsm.ParseReplica(e.to); t.onSuperseded != nil && err == nil && r.Node == t.local.Node && r.Incarnation > t.local.Incarnation {
+		r, err := fsm.ParseReplica(e.to)
+		if t.onSuperseded != nil && err == nil && r.Node == t.local.Node && r.Incarnation > t.local.Incarnation {
 			t.onSuperseded(r, from)
 		}
 		return fsm.Errorf(fsm.NotFound, "replica %s not found; this node has %s", e.to, t.local)

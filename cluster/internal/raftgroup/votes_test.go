@@ -77,8 +77,10 @@ func (v *voter) start(begin ...func(*store.GroupLog, *store.Snapshots)) (stop fu
 		write(log, snaps)
 	}
 	v.Group, err = Open(Config{
-		ID: 1, Name: "g", Replica: voterSelf, Machine: &v.sums, Logs: log, Stable: cutVotes{log, v.disk.Cut, &v.armed}, Snapshots: snaps,
-		Link: &end{newWorld(), voterSelf.Node}, Unsent: errUnsent, Logger: discard, Fatal: func(err error) { v.t.Error(err) },
+		ID: 1, Name: "g", Replica: voterSelf, Machine: &v.sums, Logs: log, Stable: cutVotes{log, v.disk.Cut, &v.armed},
+		Snapshots: snaps,
+		Link:      &end{newWorld(), voterSelf.Node}, Unsent: errUnsent, Logger: discard,
+		Fatal: func(err error) { v.t.Error(err) },
 	})
 	v.must(err)
 	return func() { v.must(v.Close()); v.must(d.Close()) }
@@ -119,7 +121,9 @@ func TestCrashDuringVote(t *testing.T) {
 	old, leader := fsm.Replica{Node: "n2", Incarnation: 1}, fsm.Replica{Node: "n1", Incarnation: 1}
 	var conf raft.Configuration
 	for _, r := range []fsm.Replica{voterSelf, leader, old} {
-		conf.Servers = append(conf.Servers, raft.Server{ID: raft.ServerID(r.String()), Address: raft.ServerAddress(r.String())})
+		conf.Servers = append(conf.Servers, raft.Server{
+			ID: raft.ServerID(r.String()), Address: raft.ServerAddress(r.String()),
+		})
 	}
 
 	stop := v.start()
@@ -153,7 +157,9 @@ func TestTailBehindSnapshot(t *testing.T) {
 	leader := fsm.Replica{Node: "n1", Incarnation: 1}
 	var conf raft.Configuration
 	for _, r := range []fsm.Replica{voterSelf, leader, {Node: "n2", Incarnation: 1}} {
-		conf.Servers = append(conf.Servers, raft.Server{ID: raft.ServerID(r.String()), Address: raft.ServerAddress(r.String())})
+		conf.Servers = append(conf.Servers, raft.Server{
+			ID: raft.ServerID(r.String()), Address: raft.ServerAddress(r.String()),
+		})
 	}
 	const end = 37 // last index of the snapshot
 	defer v.start(func(log *store.GroupLog, snaps *store.Snapshots) {
@@ -175,7 +181,8 @@ func TestTailBehindSnapshot(t *testing.T) {
 			})
 		}))
 		var p raft.AppendEntriesResponse
-		if readAppendResponse(resp, readEnvelope(resp), &p); !p.Success {
+		readAppendResponse(resp, readEnvelope(resp), &p)
+		if !p.Success {
 			t.Fatalf("entry %d was rejected, which would cause an endless series of snapshots", at+1)
 		}
 	}

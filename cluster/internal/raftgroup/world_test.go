@@ -45,8 +45,9 @@ type world struct {
 
 func newWorld() *world {
 	return &world{
-		nodes: map[fsm.NodeID]*Transport{}, cut: map[[2]fsm.NodeID]bool{}, away: map[fsm.NodeID]bool{}, delay: time.Millisecond,
-		fast: map[fsm.NodeID]func(raft.RPC){},
+		nodes: map[fsm.NodeID]*Transport{}, cut: map[[2]fsm.NodeID]bool{}, away: map[fsm.NodeID]bool{},
+		delay: time.Millisecond,
+		fast:  map[fsm.NodeID]func(raft.RPC){},
 	}
 }
 
@@ -257,8 +258,10 @@ func (w *world) startAs(t *testing.T, m *member, name fsm.Replica) {
 	var err error
 	m.group, err = Open(Config{
 		ID: 1, Name: "g", Replica: name, Machine: m.sums,
-		Logs: m.disk, Stable: m.logs, Snapshots: m.snaps, Link: &end{w, m.node}, Unsent: errUnsent, SnapshotSlots: w.sends, DeferAppends: w.deferred,
-		Logger: discard, Fatal: func(err error) { t.Errorf("fatal: %v", err) }, OnElected: func() { m.elections.Add(1) },
+		Logs: m.disk, Stable: m.logs, Snapshots: m.snaps, Link: &end{w, m.node}, Unsent: errUnsent,
+		SnapshotSlots: w.sends, DeferAppends: w.deferred,
+		Logger: discard, Fatal: func(err error) { t.Errorf("fatal: %v", err) },
+		OnElected: func() { m.elections.Add(1) },
 	})
 	if err != nil {
 		t.Fatal(err)

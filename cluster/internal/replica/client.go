@@ -25,7 +25,9 @@ func NewClient(s *Set) *Client {
 }
 
 // Read evaluates a query on the partition that owns a slot. The error is never OutcomeUnknown.
-func (c *Client) Read(ctx context.Context, slot fsm.Slot, consistency engine.Consistency, query []byte) ([]byte, engine.Staleness, error) {
+func (c *Client) Read(
+	ctx context.Context, slot fsm.Slot, consistency engine.Consistency, query []byte,
+) ([]byte, engine.Staleness, error) {
 	req := queryRequest{slots: fsm.Range{First: slot, Last: slot}, body: query}
 	for group := rpc.GroupOf(c.Locate(slot).ID); ctx.Err() == nil; group = c.Relocate(ctx, slot, group) {
 		if resp, err := c.read(ctx, group, consistency, req); fsm.KindOf(err) != fsm.Moved {
@@ -40,7 +42,9 @@ func (c *Client) Read(ctx context.Context, slot fsm.Slot, consistency engine.Con
 //
 // Only its first query waits for a read barrier, so that a scan of a large partition does not take
 // one commit per step. The others see every write that was acknowledged before the first.
-func (c *Client) PartitionReader(ctx context.Context, row controller.Partition, consistency engine.Consistency) engine.ReadFunc {
+func (c *Client) PartitionReader(
+	ctx context.Context, row controller.Partition, consistency engine.Consistency,
+) engine.ReadFunc {
 	req := queryRequest{slots: row.Range, exact: true}
 	return func(query []byte) ([]byte, engine.Staleness, error) {
 		req.body = query
@@ -53,7 +57,9 @@ func (c *Client) PartitionReader(ctx context.Context, row controller.Partition, 
 }
 
 // read calls a partition's leader. A stale read first tries the local replica, then one other replica.
-func (c *Client) read(ctx context.Context, group uint32, consistency engine.Consistency, req queryRequest) (queryResponse, error) {
+func (c *Client) read(
+	ctx context.Context, group uint32, consistency engine.Consistency, req queryRequest,
+) (queryResponse, error) {
 	req.stale = consistency == engine.Stale
 	if consistency == engine.Stale {
 		if resp, err := c.set.serveQuery(ctx, c.router.Self(), group, req); err == nil {

@@ -89,7 +89,8 @@ func (l *Leadership) refusesConnections(node fsm.NodeID) bool {
 // campaignInTurn campaigns after a delay that depends on the replica's rank among the voters, to
 // avoid split votes.
 func (l *Leadership) campaignInTurn(g *raftgroup.Group, exited fsm.NodeID) {
-	leader, term := g.Leader(), g.Term()
+	leader := g.Leader()
+	term := g.Term()
 	conf, err := g.Configuration()
 	if err != nil || leader.Node != exited {
 		return
@@ -141,7 +142,8 @@ type Candidates map[uint32]heartbeat.Replica
 // Consider keeps r if it is a voter that follows the silent node and has the longest log so far.
 func (c Candidates) Consider(group uint32, r heartbeat.Replica, silent fsm.NodeID) {
 	if b, ok := c[group]; r.Voter && r.Leader.Node == silent &&
-		(!ok || cmp.Or(cmp.Compare(r.Term, b.Term), cmp.Compare(r.Last, b.Last), -cmp.Compare(r.Replica.Node, b.Replica.Node)) > 0) {
+		(!ok || cmp.Or(cmp.Compare(r.Term, b.Term), cmp.Compare(r.Last, b.Last),
+			-cmp.Compare(r.Replica.Node, b.Replica.Node)) > 0) {
 		c[group] = r
 	}
 }
@@ -168,7 +170,8 @@ func (l *Leadership) Nominate(ctx context.Context, silent fsm.NodeID, best Candi
 	var wg sync.WaitGroup
 	for group, r := range best {
 		wg.Go(func() {
-			if n := (nomination{r.Term, r.Leader}); r.Replica.Node == l.set.self {
+			n := (nomination{r.Term, r.Leader})
+			if r.Replica.Node == l.set.self {
 				_, _ = l.serveNominate(ctx, l.set.self, group, n)
 			} else {
 				_, _ = nominateMethod.Send(ctx, l.router, r.Replica.Node, group, n)
@@ -181,7 +184,9 @@ func (l *Leadership) Nominate(ctx context.Context, silent fsm.NodeID, best Candi
 	}
 }
 
-func (l *Leadership) serveNominate(_ context.Context, _ fsm.NodeID, group uint32, n nomination) (none struct{}, _ error) {
+func (l *Leadership) serveNominate(
+	_ context.Context, _ fsm.NodeID, group uint32, n nomination,
+) (none struct{}, _ error) {
 	g := l.set.Group(group)
 	switch {
 	case g == nil:

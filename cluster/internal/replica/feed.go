@@ -68,7 +68,8 @@ func (f *feed) add(changes []partition.Change) {
 func (f *feed) reset() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.end, f.ring = feedCursor{}, nil
+	f.end = feedCursor{}
+	f.ring = nil
 	f.notify()
 }
 
@@ -96,7 +97,8 @@ func (f *feed) read(slots fsm.Range, from feedCursor) (b feedBatch, changed <-ch
 		f.end = feedCursor{epoch: rand.Uint64() | 1}
 		f.ring = make([]partition.Change, max(int(slots.Last-slots.First)+1, minFeedSize))
 	}
-	b.slots, b.end = slots, f.end
+	b.slots = slots
+	b.end = f.end
 	size := uint64(len(f.ring))
 	switch {
 	case from.epoch != f.end.epoch || f.end.next-from.next > size:
@@ -206,10 +208,12 @@ func (c *Client) Subscribe(ctx context.Context, slots fsm.Range, handle func(eng
 			narrow(b.slots)
 		}
 		read := func(query []byte) ([]byte, engine.Staleness, error) {
-			resp, err := queryMethod.CallNode(ctx, c.router, from.node, from.group, queryRequest{stale: true, slots: slots, body: query})
+			resp, err := queryMethod.CallNode(ctx, c.router, from.node, from.group,
+				queryRequest{stale: true, slots: slots, body: query})
 			return resp.body, resp.age, err
 		}
-		if cursor = b.end; err != nil || b.gap || len(b.changes) > 0 {
+		cursor = b.end
+		if err != nil || b.gap || len(b.changes) > 0 {
 			if handle(engine.Changes{Slots: slots, List: b.changes, Gap: b.gap, Err: err, Read: read}) != nil {
 				cursor = feedCursor{}
 			}
@@ -233,7 +237,9 @@ type feedSource struct {
 
 // changes makes one request for the changes of the partition that begins at a slot. It bypasses the
 // circuit breaker, which would count the wait as latency.
-func (c *Client) changes(ctx context.Context, first fsm.Slot, cursor feedCursor) (b feedBatch, from feedSource, err error) {
+func (c *Client) changes(
+	ctx context.Context, first fsm.Slot, cursor feedCursor,
+) (b feedBatch, from feedSource, err error) {
 	ctx, cancel := context.WithTimeout(ctx, feedTimeout)
 	defer cancel()
 	check := func(err error) error {

@@ -27,7 +27,8 @@ func TestFeed(t *testing.T) {
 	add(minFeedSize)
 	<-changed
 	full, _ := f.read(slots, first.end)
-	if full.gap || len(full.changes) != minFeedSize || full.changes[0].Seq != 4 || full.changes[minFeedSize-1].Seq != seq {
+	if full.gap || len(full.changes) != minFeedSize || full.changes[0].Seq != 4 ||
+		full.changes[minFeedSize-1].Seq != seq {
 		t.Errorf("a full ring has gap %v and %d changes", full.gap, len(full.changes))
 	}
 	add(1)
@@ -63,7 +64,12 @@ func TestFeedOfLargePartition(t *testing.T) {
 
 func FuzzFeedBatch(f *testing.F) {
 	codec := changesMethod.Response
-	seed, _ := codec.Encode(feedBatch{fsm.Range{Last: 5}, feedCursor{7, 9}, false, []partition.Change{{Hunt: fsm.HuntRef{ID: "h", Incarnation: 2}, Team: "t", Seq: 3, Tags: 1}}})
+	seed, _ := codec.Encode(feedBatch{
+		fsm.Range{Last: 5},
+		feedCursor{7, 9},
+		false,
+		[]partition.Change{{Hunt: fsm.HuntRef{ID: "h", Incarnation: 2}, Team: "t", Seq: 3, Tags: 1}},
+	})
 	f.Add(seed)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		b, err := codec.Decode(data)

@@ -160,7 +160,8 @@ func (h *hasher) lookup(index uint64) (Hash, HashState, <-chan struct{}) {
 func (h *hasher) close() {
 	h.mu.Lock()
 	if !h.closed {
-		h.closed, h.waiting = true, nil
+		h.closed = true
+		h.waiting = nil
 		close(h.stop)
 		h.notify()
 	}

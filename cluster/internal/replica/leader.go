@@ -31,9 +31,10 @@ const (
 )
 
 var (
-	errResultDropped = fsm.Errorf(fsm.OutcomeUnknown, "the result did not fit into the leader's response; retry with the same key")
-	errHuntChanged   = fsm.Errorf(fsm.Unavailable, "the hunt is being changed; the request was not applied")
-	errWouldWait     = errors.New("the command needs a read barrier")
+	errResultDropped = fsm.Errorf(fsm.OutcomeUnknown,
+		"the result did not fit into the leader's response; retry with the same key")
+	errHuntChanged = fsm.Errorf(fsm.Unavailable, "the hunt is being changed; the request was not applied")
+	errWouldWait   = errors.New("the command needs a read barrier")
 )
 
 // withoutWaiting makes Hooks.Prepare fail instead of waiting for the controller or for a read barrier.
@@ -55,7 +56,8 @@ func (r *Replica) Execute(ctx context.Context, cmd *partition.Command) (partitio
 // maxLookup is 0, it limits each of the two waits for the controller.
 func (r *Replica) execute(ctx context.Context, ps []*proposal, maxLookup time.Duration) {
 	r.commit(ctx, ps, maxLookup)
-	if ps = staleOf(ps); len(ps) == 0 {
+	ps = staleOf(ps)
+	if len(ps) == 0 {
 		return
 	}
 	lookup, cancel := limit(ctx, maxLookup)
@@ -105,7 +107,9 @@ func (r *Replica) commit(ctx context.Context, ps []*proposal, maxLookup time.Dur
 	if len(slow) > 0 {
 		lookup, cancel := limit(ctx, maxLookup)
 		defer cancel()
-		second, _ := r.start(ctx, slow, engine.Preparation{Lookup: lookup, Barrier: sync.OnceValue(func() error { return r.queue.Read(ctx) })})
+		second, _ := r.start(ctx, slow, engine.Preparation{
+			Lookup: lookup, Barrier: sync.OnceValue(func() error { return r.queue.Read(ctx) }),
+		})
 		second.wait()
 	}
 	first.wait()
@@ -122,13 +126,16 @@ func (r *Replica) start(ctx context.Context, ps []*proposal, prep engine.Prepara
 	ready := make([]*partition.Command, 0, len(ps))
 	for _, p := range ps {
 		cmd, err := r.hooks.Prepare(cmp.Or(p.ctx, ctx), r, p.cmd, prep)
-		if p.res, p.err = (partition.Result{}), err; err == nil {
+		p.res = (partition.Result{})
+		p.err = err
+		if err == nil {
 			ready = append(ready, cmd)
 		} else {
 			failed = append(failed, p)
 		}
 	}
-	if q.proposals = ps; len(failed) > 0 {
+	q.proposals = ps
+	if len(failed) > 0 {
 		q.proposals = slices.DeleteFunc(slices.Clone(ps), func(p *proposal) bool { return p.err != nil })
 	}
 	if len(ready) == 0 {
@@ -148,7 +155,8 @@ func (q queued) wait() {
 	}
 	out := q.future.Wait()
 	for i, p := range q.proposals {
-		if p.setResult(out.Results[i]); p.ctx != nil && out.Index != 0 {
+		p.setResult(out.Results[i])
+		if p.ctx != nil && out.Index != 0 {
 			tracing.Committed(p.ctx, out.Index, out.Size)
 		}
 	}
@@ -179,8 +187,10 @@ func (s *Set) serveCommands(ctx context.Context, _ fsm.NodeID, group uint32, bod
 	}
 	w := wire.Writer{B: make([]byte, 0, min(size, transport.MaxBody))}
 	for _, p := range ps {
-		before, res := len(w.B), p.result()
-		if partition.AppendResult(&w, &res); len(w.B) > maxResultBytes {
+		before := len(w.B)
+		res := p.result()
+		partition.AppendResult(&w, &res)
+		if len(w.B) > maxResultBytes {
 			w.B = w.B[:before]
 			partition.AppendResult(&w, &partition.Result{Err: errResultDropped})
 		}

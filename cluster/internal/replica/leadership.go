@@ -98,7 +98,9 @@ const (
 
 var pingMethod = rpc.Method[struct{}, Fitness]{
 	ID: rpc.IDPing, Request: rpc.Empty,
-	Response: rpc.Wire(func(w *wire.Writer, f Fitness) { w.U8(uint8(f)) }, func(r *wire.Reader) Fitness { return Fitness(r.U8()) }),
+	Response: rpc.Wire(func(w *wire.Writer, f Fitness) { w.U8(uint8(f)) }, func(r *wire.Reader) Fitness {
+		return Fitness(r.U8())
+	}),
 }
 
 // Fitness asks another node for its fitness.
@@ -191,7 +193,8 @@ func (l *Leadership) pollFitness(nodes map[fsm.NodeID]bool) map[fsm.NodeID]Fitne
 // transfer moves a group to its fittest caught-up voter. It reports whether any voter is eligible,
 // now or after catching up. Only a draining node accepts an unfit successor.
 func (l *Leadership) transfer(g *raftgroup.Group, v placement.Group, fitness map[fsm.NodeID]Fitness) (eligible bool) {
-	best, found := placement.Member{}, false
+	best := placement.Member{}
+	found := false
 	for i := range v.Members {
 		m := v.Members[(i+int(g.ID()))%len(v.Members)] // spreads the groups over the nodes
 		f := fitness[m.Replica.Node]
@@ -200,7 +203,8 @@ func (l *Leadership) transfer(g *raftgroup.Group, v placement.Group, fitness map
 		}
 		eligible = true
 		if m.CaughtUp && (!found || f > fitness[best.Replica.Node]) {
-			best, found = m, true
+			best = m
+			found = true
 		}
 	}
 	if !found {

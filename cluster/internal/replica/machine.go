@@ -54,7 +54,8 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 			p.sample.Add(changes[i].Hunt.ID, changes[i].Team)
 		}
 	}
-	if err == nil && p.hashes != nil && slices.ContainsFunc(results, func(r partition.Result) bool { return r.Checkpoint }) {
+	if err == nil && p.hashes != nil &&
+		slices.ContainsFunc(results, func(r partition.Result) bool { return r.Checkpoint }) {
 		p.hashes.add(index, p.m.Freeze())
 	}
 	return results, err
@@ -88,7 +89,9 @@ func (p *Machine) describe(out *heartbeat.Replica) {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	size := p.m.Size()
-	out.Range, out.Bytes, out.Teams = p.m.Info().Range, size.Bytes, size.Teams
+	out.Range = p.m.Info().Range
+	out.Bytes = size.Bytes
+	out.Teams = size.Teams
 	_, out.Outgoing = p.m.Outgoing()
 	out.LogTime = p.m.LogTime()
 	if placement.Oversized(size.Bytes, size.Teams) {
@@ -121,7 +124,8 @@ func (p *Machine) Blobs() iter.Seq[partition.Blob] {
 // Restore replaces the state with a snapshot.
 func (p *Machine) Restore(r io.Reader) (err error) {
 	m := p.restored
-	if p.restored = nil; m == nil {
+	p.restored = nil
+	if m == nil {
 		if m, err = partition.Restore(p.game, r); err != nil {
 			return err
 		}

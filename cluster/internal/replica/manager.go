@@ -77,10 +77,13 @@ func (m *Manager) Sync(ctx context.Context, st *controller.State) {
 }
 
 // startMissing starts the desired replicas of either the Splitting partitions or all others.
-func (m *Manager) startMissing(ctx context.Context, st *controller.State, desired map[fsm.PartitionID]fsm.Replica, splitting bool) {
+func (m *Manager) startMissing(
+	ctx context.Context, st *controller.State, desired map[fsm.PartitionID]fsm.Replica, splitting bool,
+) {
 	for _, p := range slices.Sorted(maps.Keys(desired)) {
 		row, _ := st.Partition(p)
-		if row.Splitting() == splitting && ctx.Err() == nil && m.set.Get(p) == nil && m.set.Damaged()[p].IsZero() { // shutdown also empties the set
+		// Shutdown also empties the set.
+		if row.Splitting() == splitting && ctx.Err() == nil && m.set.Get(p) == nil && m.set.Damaged()[p].IsZero() {
 			m.start(row, desired[p])
 		}
 	}
@@ -95,7 +98,8 @@ func (m *Manager) retained(p fsm.PartitionID, row controller.Partition, name fsm
 // Repairing returns how many damaged replicas are being replaced, and which partitions have a damaged
 // replica that instead waits for disk space or for an operator.
 func (m *Manager) Repairing() (count int, retained map[fsm.PartitionID]bool) {
-	st, retained := m.set.conf.Meta.State(), map[fsm.PartitionID]bool{}
+	st := m.set.conf.Meta.State()
+	retained = map[fsm.PartitionID]bool{}
 	for p, name := range m.set.Damaged() {
 		if row, _ := st.Partition(p); m.retained(p, row, name) {
 			retained[p] = true
@@ -136,11 +140,16 @@ func (m *Manager) quarantineIfLast(ctx context.Context, p fsm.PartitionID) bool 
 		m.log.Error("cannot quarantine the snapshots of a damaged replica; will retry", "partition", p, "err", err)
 		return false
 	}
-	m.log.Warn("the partition of a damaged replica has no leader; any snapshots are kept in the data directory's quarantine/", "partition", p)
+	m.log.Warn(
+		"the partition of a damaged replica has no leader; any snapshots are kept in the data directory's quarantine/",
+		"partition", p,
+	)
 	return true
 }
 
-func (m *Manager) leaderConfig(ctx context.Context, p fsm.PartitionID, timeout time.Duration) (raftgroup.Configuration, error) {
+func (m *Manager) leaderConfig(
+	ctx context.Context, p fsm.PartitionID, timeout time.Duration,
+) (raftgroup.Configuration, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return configMethod.CallLeader(ctx, m.set.conf.Router, rpc.GroupOf(p), struct{}{})
@@ -163,17 +172,20 @@ func (m *Manager) start(row controller.Partition, name fsm.Replica) {
 func (m *Manager) adopt(row controller.Partition) {
 	began := time.Now()
 	if err := m.set.adopt(row); err != nil {
-		m.log.Error("cannot recover a partition; will retry", "partition", row.ID, "from", row.Adopt, "as", row.Adopter(), "err", err)
+		m.log.Error("cannot recover a partition; will retry", "partition", row.ID, "from", row.Adopt,
+			"as", row.Adopter(), "err", err)
 		return
 	}
-	m.log.Warn("partition recovered from this node's replica", "partition", row.ID, "from", row.Adopt, "as", row.Adopter(), "took", time.Since(began))
+	m.log.Warn("partition recovered from this node's replica", "partition", row.ID, "from", row.Adopt,
+		"as", row.Adopter(), "took", time.Since(began))
 }
 
 // recreate bootstraps an empty partition and records that in the controller. Every step is idempotent.
 func (m *Manager) recreate(ctx context.Context, row controller.Partition) {
 	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
 	defer cancel()
-	began, name := time.Now(), row.Bootstrapper()
+	began := time.Now()
+	name := row.Bootstrapper()
 	r, err := m.set.recreate(row.ID, name)
 	if err == nil {
 		err = r.group.Bootstrap()
@@ -229,7 +241,9 @@ func (m *Manager) dropIfExcluded(ctx context.Context, r *Replica, row controller
 // a fenced history is ignored.
 func (m *Manager) Excluded(ctx context.Context, row controller.Partition, name fsm.Replica) *raftgroup.Configuration {
 	conf, err := m.leaderConfig(ctx, row.ID, rpc.AttemptTimeout)
-	if err != nil || !conf.Committed || slices.ContainsFunc(conf.Servers, func(s raftgroup.Server) bool { return row.Fenced(s.Replica) }) {
+	if err != nil || !conf.Committed || slices.ContainsFunc(conf.Servers, func(s raftgroup.Server) bool {
+		return row.Fenced(s.Replica)
+	}) {
 		return nil
 	}
 	if _, member := conf.Has(name); member {

@@ -21,7 +21,9 @@ type proposal struct {
 }
 
 func (p *proposal) setResult(res partition.Result) {
-	if p.res, p.err = res, nil; res.Err != nil {
+	p.res = res
+	p.err = nil
+	if res.Err != nil {
 		p.err = res.Err
 	}
 }
@@ -38,7 +40,8 @@ func (p *proposal) result() partition.Result {
 
 func failAll(ps []*proposal, err error) {
 	for _, p := range ps {
-		p.res, p.err = partition.Result{}, err
+		p.res = partition.Result{}
+		p.err = err
 	}
 }
 
@@ -53,9 +56,11 @@ func (c *Client) Propose(ctx context.Context, id fsm.PartitionID, cmd *partition
 // A command for a team follows it to another partition. Result.Err is the state machine's rejection,
 // or an error of [rpc.Router.Route].
 func (c *Client) ProposeAll(ctx context.Context, id fsm.PartitionID, cmds []*partition.Command) []partition.Result {
-	all, pending := make([]proposal, len(cmds)), make([]*proposal, len(cmds))
+	all := make([]proposal, len(cmds))
+	pending := make([]*proposal, len(cmds))
 	for i, cmd := range cmds {
-		all[i], pending[i] = newProposal(cmd), &all[i]
+		all[i] = newProposal(cmd)
+		pending[i] = &all[i]
 	}
 	c.route(ctx, rpc.GroupOf(id), pending, 0)
 	results := make([]partition.Result, len(cmds))
@@ -72,7 +77,8 @@ func newProposal(cmd *partition.Command) proposal {
 // route retries the proposals until each has its outcome. It overwrites pending. moves is the number
 // of earlier rejections as Moved.
 func (c *Client) route(ctx context.Context, group uint32, pending []*proposal, moves int) {
-	attempted, moved := false, false
+	attempted := false
+	moved := false
 	call := rpc.Call{
 		Local: func(ctx context.Context) error {
 			r, err := c.set.ServingGroup(group)
@@ -125,19 +131,23 @@ func attemptError(ps []*proposal) (first error) {
 
 func timeOut(ps []*proposal) {
 	for _, p := range ps {
-		p.res, p.err = partition.Result{}, p.history.Timeout()
+		p.res = partition.Result{}
+		p.err = p.history.Timeout()
 	}
 }
 
 // reroute continues route after the group from has rejected some of the proposals as Moved.
 func (c *Client) reroute(ctx context.Context, from uint32, pending []*proposal, moves int) {
-	groups, waited := map[uint32][]*proposal{}, false
+	groups := map[uint32][]*proposal{}
+	waited := false
 	for _, p := range pending {
 		group := from
-		if slot := fsm.SlotOf(p.cmd.Hunt, p.cmd.Team); p.failedWith(fsm.Moved) && waited {
+		slot := fsm.SlotOf(p.cmd.Hunt, p.cmd.Team)
+		if p.failedWith(fsm.Moved) && waited {
 			group = rpc.GroupOf(c.Locate(slot).ID)
 		} else if p.failedWith(fsm.Moved) {
-			group, waited = c.Relocate(ctx, slot, from), true
+			group = c.Relocate(ctx, slot, from)
+			waited = true
 		}
 		groups[group] = append(groups[group], p)
 	}
@@ -164,7 +174,8 @@ func (c *Client) forward(ctx context.Context, to fsm.NodeID, group uint32, ps []
 		}
 		n := max(b.Len(), 1)
 		if b.Len() == 0 {
-			failAll(ps[:n], fsm.Errorf(fsm.TooLarge, "the command does not fit into one log entry of %d bytes", partition.MaxEntry))
+			failAll(ps[:n], fsm.Errorf(fsm.TooLarge, "the command does not fit into one log entry of %d bytes",
+				partition.MaxEntry))
 		} else if results, err := c.forwarder.Send(ctx, to, group, b.Bytes(), n); err != nil {
 			failAll(ps[:n], err)
 		} else {

@@ -51,7 +51,10 @@ var ErrNotCaughtUp = errors.New("a replica has not caught up")
 // NewReconciler returns a reconciler. The function unfit returns the nodes that should not lead; it
 // is called only while this node leads the controller.
 func NewReconciler(s *Set, l *Leadership, unfit func() map[fsm.NodeID]bool, guard Guard) *Reconciler {
-	return &Reconciler{set: s, meta: s.conf.Meta, leadership: l, unfit: unfit, guard: guard, transfers: transferLimiter{byGroup: map[uint32]transfer{}}}
+	return &Reconciler{
+		set: s, meta: s.conf.Meta, leadership: l, unfit: unfit, guard: guard,
+		transfers: transferLimiter{byGroup: map[uint32]transfer{}},
+	}
 }
 
 // Run reconciles every ReconcileInterval until ctx ends.
@@ -113,7 +116,8 @@ func (rc *Reconciler) reconcileController(ctx context.Context, st *controller.St
 		}
 		isVoter := func(r fsm.Replica) bool { s, ok := conf.Has(r); return ok && s.Voter }
 		nodes := controllerNodes(st, rc.unfit())
-		if !rc.step(ctx, g, placement.DesiredControllerMembers(nodes, isVoter), placement.ControllerPreferred(nodes, isVoter, g.Replica())) {
+		if !rc.step(ctx, g, placement.DesiredControllerMembers(nodes, isVoter),
+			placement.ControllerPreferred(nodes, isVoter, g.Replica())) {
 			return
 		}
 	}
@@ -127,7 +131,8 @@ func controllerNodes(st *controller.State, unfit map[fsm.NodeID]bool) []placemen
 		}
 		nodes = append(nodes, placement.ControllerNode{
 			Replica: fsm.Replica{Node: m.ID, Incarnation: m.Incarnation}, Zone: m.Zone, Joined: m.Joined,
-			Alive: m.State == controller.Alive, Unfit: unfit[m.ID], Draining: m.AdminState == controller.Draining, Leaving: m.AdminState == controller.Leaving,
+			Alive: m.State == controller.Alive, Unfit: unfit[m.ID], Draining: m.AdminState == controller.Draining,
+			Leaving: m.AdminState == controller.Leaving,
 		})
 	}
 	return nodes
@@ -135,7 +140,9 @@ func controllerNodes(st *controller.State, unfit map[fsm.NodeID]bool) []placemen
 
 // step plans and takes one step. It reports whether the configuration changed, in which case another
 // step may follow.
-func (rc *Reconciler) step(ctx context.Context, g *raftgroup.Group, desired []placement.DesiredReplica, preferred fsm.NodeID) bool {
+func (rc *Reconciler) step(
+	ctx context.Context, g *raftgroup.Group, desired []placement.DesiredReplica, preferred fsm.NodeID,
+) bool {
 	s, view, err := rc.plan(g, desired, preferred)
 	if err == nil && s.Action == placement.Transfer {
 		if rc.leadership.Fitness(ctx, s.Replica.Node, rpc.PingTimeout) < requiredFitness(g, desired) {
@@ -146,7 +153,8 @@ func (rc *Reconciler) step(ctx context.Context, g *raftgroup.Group, desired []pl
 		}
 		s, view, err = rc.plan(g, desired, preferred) // the group may have changed during the wait
 	}
-	if err == nil && s.Action == placement.Promote && rc.leadership.Fitness(ctx, s.Replica.Node, aliveWindow) == Absent {
+	if err == nil && s.Action == placement.Promote &&
+		rc.leadership.Fitness(ctx, s.Replica.Node, aliveWindow) == Absent {
 		return false // promoting a node that has just failed could cost the quorum
 	}
 	if err != nil || rc.leadership.Draining() || ctx.Err() != nil {
@@ -171,7 +179,8 @@ func (rc *Reconciler) step(ctx context.Context, g *raftgroup.Group, desired []pl
 		return false
 	}
 	if err != nil {
-		rc.set.log.Warn("reconciliation step failed; will plan again", "group", g.Name(), "step", s.Action, "replica", s.Replica, "err", err)
+		rc.set.log.Warn("reconciliation step failed; will plan again", "group", g.Name(), "step", s.Action,
+			"replica", s.Replica, "err", err)
 		return false
 	}
 	rc.set.log.Info("reconciled", "group", g.Name(), "step", s.Action, "replica", s.Replica, "reason", s.Reason)
@@ -180,7 +189,10 @@ func (rc *Reconciler) step(ctx context.Context, g *raftgroup.Group, desired []pl
 
 // changeVoters takes a step through the guard: a new voter must have all of the partition's data,
 // and so must the live voters that remain when a live one goes. Removing a dead member loses nothing.
-func (rc *Reconciler) changeVoters(ctx context.Context, g *raftgroup.Group, view placement.Group, s placement.Step, apply func(fsm.Replica, uint64) error) error {
+func (rc *Reconciler) changeVoters(
+	ctx context.Context, g *raftgroup.Group, view placement.Group, s placement.Step,
+	apply func(fsm.Replica, uint64) error,
+) error {
 	change := func() error { return apply(s.Replica, view.ConfigIndex) }
 	var live, remaining, holders []fsm.NodeID
 	for _, m := range view.Members {
@@ -217,12 +229,15 @@ func requiredFitness(g *raftgroup.Group, desired []placement.DesiredReplica) Fit
 	return Unfit
 }
 
-func (rc *Reconciler) plan(g *raftgroup.Group, desired []placement.DesiredReplica, preferred fsm.NodeID) (placement.Step, placement.Group, error) {
+func (rc *Reconciler) plan(
+	g *raftgroup.Group, desired []placement.DesiredReplica, preferred fsm.NodeID,
+) (placement.Step, placement.Group, error) {
 	view, err := Observe(g)
 	if err != nil {
 		return placement.Step{}, view, err
 	}
-	view.Desired, view.Preferred = desired, preferred
+	view.Desired = desired
+	view.Preferred = preferred
 	for i := range view.Members {
 		m := &view.Members[i]
 		member, _ := rc.meta.State().Member(m.Replica.Node)
@@ -238,10 +253,15 @@ func Observe(g *raftgroup.Group) (placement.Group, error) {
 	if err != nil {
 		return placement.Group{}, err
 	}
-	v := placement.Group{Self: g.Replica(), ConfigIndex: conf.Index, Committed: conf.Committed, KeepLiveVoters: g.ID() != rpc.ControllerGroup}
+	v := placement.Group{
+		Self: g.Replica(), ConfigIndex: conf.Index, Committed: conf.Committed,
+		KeepLiveVoters: g.ID() != rpc.ControllerGroup,
+	}
 	last := g.Last()
 	for _, s := range conf.Servers {
-		m := placement.Member{Replica: s.Replica, Voter: s.Voter, Alive: true, Stable: true, CaughtUp: true, Match: last}
+		m := placement.Member{
+			Replica: s.Replica, Voter: s.Voter, Alive: true, Stable: true, CaughtUp: true, Match: last,
+		}
 		if s.Replica != g.Replica() {
 			peer := g.Peer(s.Replica)
 			m.Match = peer.Match
@@ -286,7 +306,8 @@ func (t *transferLimiter) reserve(group uint32, to fsm.NodeID, now time.Time) (w
 	if prev.to != to || now.Sub(prev.at) > 2*maxTransferBackoff {
 		backoff = minTransferBackoff
 	}
-	t.last, t.byGroup[group] = at, transfer{to, at, backoff}
+	t.last = at
+	t.byGroup[group] = transfer{to, at, backoff}
 	return at.Sub(now), true
 }
 

@@ -24,7 +24,9 @@ const QuarantineRetry = time.Minute
 // adopt restarts the surviving replica as the only voter of a new history, see controller.Recover.
 // It resumes after a crash at any step.
 func (s *Set) adopt(row controller.Partition) error {
-	p, old, as := row.ID, row.Adopt, row.Adopter()
+	p := row.ID
+	old := row.Adopt
+	as := row.Adopter()
 	if err := s.stopAndSave(p, s.Get(p)); err != nil {
 		return err
 	}
@@ -54,7 +56,8 @@ func (s *Set) adopt(row controller.Partition) error {
 		return err
 	}
 	err = s.startHistory(row, raftgroup.Config{
-		Name: Name(p), Replica: old, Machine: NewMachine(s.hooks.NewHunt), Logs: log, Snapshots: snaps, Fatal: s.conf.Fatal,
+		Name: Name(p), Replica: old, Machine: NewMachine(s.hooks.NewHunt), Logs: log, Snapshots: snaps,
+		Fatal: s.conf.Fatal,
 	})
 	if err != nil {
 		return err
@@ -154,7 +157,8 @@ func (s *Set) stopAndSave(p fsm.PartitionID, r *Replica) error {
 		r.close()
 		s.unsaved[p] = r
 	}
-	if r = s.unsaved[p]; r == nil {
+	r = s.unsaved[p]
+	if r == nil {
 		return nil
 	}
 	snaps, err := s.conf.Dir.Snapshots(Name(p))
@@ -177,7 +181,9 @@ func (s *Set) compact(p fsm.PartitionID, name fsm.Replica) error {
 	if err != nil {
 		return err
 	}
-	conf := raftgroup.Config{Name: Name(p), Replica: name, Machine: NewMachine(s.hooks.NewHunt), Logs: log, Snapshots: snaps}
+	conf := raftgroup.Config{
+		Name: Name(p), Replica: name, Machine: NewMachine(s.hooks.NewHunt), Logs: log, Snapshots: snaps,
+	}
 	have, err := raftgroup.Replay(conf)
 	if err != nil || have.Index == 0 {
 		return err

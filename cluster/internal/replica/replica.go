@@ -101,13 +101,16 @@ func (r *Replica) Status() heartbeat.Replica {
 		Term: r.group.Term(), Applied: r.group.Applied(), Last: r.group.Last(), Leader: r.group.Leader(),
 	}
 	rate := r.machine.rate.Read(time.Now())
-	out.Rate, out.Steady, out.Reads = rate.Recent, rate.Steady, r.reads.Read(time.Now()).Recent
+	out.Rate = rate.Recent
+	out.Steady = rate.Steady
+	out.Reads = r.reads.Read(time.Now()).Recent
 	if out.Leader.IsZero() {
 		out.LastTerm = r.group.LastTerm()
 	}
 	if conf, err := r.group.Configuration(); err == nil {
 		self, _ := conf.Has(r.group.Replica())
-		out.Voter, out.Config = self.Voter, conf.Index
+		out.Voter = self.Voter
+		out.Config = conf.Index
 		for _, s := range conf.Servers {
 			if s.Voter && out.Leader.IsZero() {
 				out.Voters = append(out.Voters, s.Replica)
@@ -115,7 +118,9 @@ func (r *Replica) Status() heartbeat.Replica {
 		}
 	}
 	if s := r.group.LastSnapshot(); s != nil {
-		out.Snapshot = &controller.Snapshot{Partition: r.id, Replica: r.group.Replica(), Index: s.Index, Term: s.Term, Size: s.Size}
+		out.Snapshot = &controller.Snapshot{
+			Partition: r.id, Replica: r.group.Replica(), Index: s.Index, Term: s.Term, Size: s.Size,
+		}
 	}
 	if !out.Leads {
 		return out
@@ -126,7 +131,9 @@ func (r *Replica) Status() heartbeat.Replica {
 		return out
 	}
 	for _, m := range v.Members {
-		out.Members = append(out.Members, heartbeat.Member{Replica: m.Replica, Voter: m.Voter, Alive: m.Alive, Match: m.Match, CaughtUp: m.CaughtUp || m.KeepsPace})
+		out.Members = append(out.Members, heartbeat.Member{
+			Replica: m.Replica, Voter: m.Voter, Alive: m.Alive, Match: m.Match, CaughtUp: m.CaughtUp || m.KeepsPace,
+		})
 	}
 	return out
 }

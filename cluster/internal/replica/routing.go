@@ -14,7 +14,9 @@ import (
 
 var (
 	errMoved     = fsm.Errorf(fsm.Moved, "the partition's slots have changed; the request was not applied")
-	errSplitting = &fsm.Error{Kind: fsm.Unavailable, Msg: "the partition is being split; the request was not applied", After: time.Second}
+	errSplitting = &fsm.Error{
+		Kind: fsm.Unavailable, Msg: "the partition is being split; the request was not applied", After: time.Second,
+	}
 )
 
 // Locate returns the partition that owns a slot according to this node's table. The table must be
@@ -57,7 +59,9 @@ func (c *Client) Cover(ctx context.Context, f func(controller.Partition) error) 
 	return c.cover(ctx, st, fsm.Range{Last: fsm.Slots - 1}, f)
 }
 
-func (c *Client) cover(ctx context.Context, st *controller.State, slots fsm.Range, f func(controller.Partition) error) error {
+func (c *Client) cover(
+	ctx context.Context, st *controller.State, slots fsm.Range, f func(controller.Partition) error,
+) error {
 	rows := st.Covering(slots)
 	if rows[0].Range.First != slots.First || rows[len(rows)-1].Range.Last != slots.Last {
 		return errSplitting // ranges only shrink, unless the controller has been recovered
@@ -69,8 +73,11 @@ func (c *Client) cover(ctx context.Context, st *controller.State, slots fsm.Rang
 			if errs[i] = f(row); fsm.KindOf(errs[i]) != fsm.Moved {
 				return
 			}
-			next := c.awaitTable(ctx, func(st *controller.State) bool { return st.PartitionOf(row.Range.Last) != row.ID })
-			if errs[i] = errSplitting; ctx.Err() == nil {
+			next := c.awaitTable(ctx, func(st *controller.State) bool {
+				return st.PartitionOf(row.Range.Last) != row.ID
+			})
+			errs[i] = errSplitting
+			if ctx.Err() == nil {
 				errs[i] = c.cover(ctx, next, row.Range, f)
 			}
 		})

@@ -35,10 +35,12 @@ func (s *Set) quarantineAll(cause error) error {
 }
 
 func (s *Set) markDamaged(p fsm.PartitionID, name fsm.Replica, cause error) {
-	s.log.Error("replica data is damaged; it will be restored from other replicas, if there are any", "partition", p, "replica", name, "err", cause)
+	s.log.Error("replica data is damaged; it will be restored from other replicas, if there are any", "partition", p,
+		"replica", name, "err", cause)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.damaged[p], s.recovering[p] = name, true
+	s.damaged[p] = name
+	s.recovering[p] = true
 	delete(s.salvageable, p) // only scanDamaged adds entries
 }
 
@@ -62,7 +64,10 @@ func (s *Set) scanDamaged() error {
 		}
 		if last.Index > 0 {
 			s.mu.Lock()
-			s.salvageable[p] = heartbeat.Replica{Partition: p, Replica: name, Last: last.Index, LastTerm: last.Term, Applied: contiguous, Covered: covered}
+			s.salvageable[p] = heartbeat.Replica{
+				Partition: p, Replica: name, Last: last.Index, LastTerm: last.Term, Applied: contiguous,
+				Covered: covered,
+			}
 			s.mu.Unlock()
 		}
 	}
@@ -74,7 +79,9 @@ func (s *Set) scanDamaged() error {
 // snapshot if that was written.
 func (s *Set) salvage(row controller.Partition) error {
 	began := time.Now()
-	p, as, dir := row.ID, row.Adopter(), s.conf.Dir
+	p := row.ID
+	as := row.Adopter()
+	dir := s.conf.Dir
 	logs, err := dir.Logs()
 	if err == nil {
 		err = logs.Quarantine(rpc.GroupOf(p)) // needed if the corruption was found after startup
@@ -149,7 +156,9 @@ func (m *salvageMachine) Apply(_ uint64, entry []byte) (any, error) {
 
 // installAndRetry applies a command again under its hunt's current rules. It returns stale if the
 // hunt no longer exists.
-func (m *salvageMachine) installAndRetry(now fsm.Time, c *partition.Command, stale partition.Result) (partition.Result, error) {
+func (m *salvageMachine) installAndRetry(
+	now fsm.Time, c *partition.Command, stale partition.Result,
+) (partition.Result, error) {
 	rules := m.rules(fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation})
 	if rules == nil {
 		return stale, nil

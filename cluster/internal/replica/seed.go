@@ -58,13 +58,16 @@ func (m *Manager) seed(row controller.Partition, name fsm.Replica) bool {
 		share := (float64(row.Range.Last-row.Range.First) + 1) / (float64(row.Range.Last-parent.slots().First) + 1)
 		parent.machine.rate.Divide(&child.machine.rate, share)
 	}
-	m.log.Info("split: seeded a replica of the new partition", "partition", row.ID, "replica", name, "took", time.Since(began))
+	m.log.Info("split: seeded a replica of the new partition", "partition", row.ID, "replica", name,
+		"took", time.Since(began))
 	return true
 }
 
 // createSeeded is Create for a replica that begins with a state. live, if not nil, is a machine in
 // that state.
-func (s *Set) createSeeded(row controller.Partition, name fsm.Replica, state *partition.Frozen, live *partition.Machine) error {
+func (s *Set) createSeeded(
+	row controller.Partition, name fsm.Replica, state *partition.Frozen, live *partition.Machine,
+) error {
 	var voters []fsm.Replica
 	for _, t := range row.Target {
 		voters = append(voters, t.Replica)

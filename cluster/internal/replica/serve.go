@@ -18,13 +18,14 @@ import (
 func (s *Set) register() {
 	router := s.conf.Router
 	for kind := range raftgroup.KindEnd {
-		router.Handle(rpc.ID(kind), func(ctx context.Context, from fsm.NodeID, group uint32, body []byte) ([]byte, error) {
-			local := s.Group(group)
-			if local == nil {
-				return nil, fsm.Errorf(fsm.NotFound, "this node has no replica of group %d", group)
-			}
-			return local.Serve(ctx, from, kind, body)
-		})
+		router.Handle(rpc.ID(kind),
+			func(ctx context.Context, from fsm.NodeID, group uint32, body []byte) ([]byte, error) {
+				local := s.Group(group)
+				if local == nil {
+					return nil, fsm.Errorf(fsm.NotFound, "this node has no replica of group %d", group)
+				}
+				return local.Serve(ctx, from, kind, body)
+			})
 	}
 	router.Handle(rpc.IDCommands, s.serveCommands)
 	queryMethod.Handle(router, s.serveQuery)
@@ -44,11 +45,15 @@ func (s *Set) ServeStream(from fsm.NodeID, kind uint8, group uint32, c net.Conn)
 	}
 }
 
-var configMethod = rpc.Method[struct{}, raftgroup.Configuration]{ID: rpc.IDConfig, Request: rpc.Empty, Response: rpc.JSON[raftgroup.Configuration]()}
+var configMethod = rpc.Method[struct{}, raftgroup.Configuration]{
+	ID: rpc.IDConfig, Request: rpc.Empty, Response: rpc.JSON[raftgroup.Configuration](),
+}
 
 // serveConfig confirms leadership before it returns the configuration, because the caller may
 // delete data based on it.
-func (s *Set) serveConfig(ctx context.Context, _ fsm.NodeID, group uint32, _ struct{}) (conf raftgroup.Configuration, _ error) {
+func (s *Set) serveConfig(
+	ctx context.Context, _ fsm.NodeID, group uint32, _ struct{},
+) (conf raftgroup.Configuration, _ error) {
 	r, err := s.ServingGroup(group)
 	if err != nil {
 		return conf, err
@@ -103,13 +108,17 @@ var queryMethod = rpc.Method[queryRequest, queryResponse]{
 			w.Bytes(q.body)
 		},
 		func(r *wire.Reader) queryResponse {
-			return queryResponse{engine.Staleness(time.Duration(r.Varint()) * time.Microsecond), r.Uvarint(), r.Bytes(transport.MaxBody)}
+			return queryResponse{
+				engine.Staleness(time.Duration(r.Varint()) * time.Microsecond), r.Uvarint(), r.Bytes(transport.MaxBody),
+			}
 		},
 	),
 }
 
 // serveQuery evaluates a query: immediately if it may be stale, otherwise after a read barrier.
-func (s *Set) serveQuery(ctx context.Context, _ fsm.NodeID, group uint32, req queryRequest) (resp queryResponse, _ error) {
+func (s *Set) serveQuery(
+	ctx context.Context, _ fsm.NodeID, group uint32, req queryRequest,
+) (resp queryResponse, _ error) {
 	r, err := s.ServingGroup(group)
 	if err != nil {
 		return resp, err
@@ -127,7 +136,8 @@ func (s *Set) serveQuery(ctx context.Context, _ fsm.NodeID, group uint32, req qu
 		r.reads.Add(1)
 	}
 	r.View(func(m *partition.Machine) {
-		if err = errMoved; req.fits(m.Info().Range) {
+		err = errMoved
+		if req.fits(m.Info().Range) {
 			resp.body, err = r.hooks.Query(m, req.body)
 		}
 	})

@@ -88,9 +88,10 @@ func NewSet(ctx context.Context, conf Config) (*Set, error) {
 	}
 	s := &Set{
 		Limits: Limits{make(chan struct{}, maxSnapshotSends), make(chan struct{}, maxHashing)},
-		conf:   conf, ctx: ctx, self: conf.Identity.Node, log: conf.Logger, pacer: raftgroup.NewPacer(), incarnations: inc,
-		split:   make(chan struct{}, 1),
-		unsaved: map[fsm.PartitionID]*Replica{}, retryAt: map[fsm.PartitionID]time.Time{},
+		conf:   conf, ctx: ctx, self: conf.Identity.Node, log: conf.Logger, pacer: raftgroup.NewPacer(),
+		incarnations: inc,
+		split:        make(chan struct{}, 1),
+		unsaved:      map[fsm.PartitionID]*Replica{}, retryAt: map[fsm.PartitionID]time.Time{},
 		open: map[fsm.PartitionID]*Replica{}, damaged: map[fsm.PartitionID]fsm.Replica{},
 		salvageable: map[fsm.PartitionID]heartbeat.Replica{}, recovering: map[fsm.PartitionID]bool{},
 	}
@@ -186,7 +187,8 @@ func (s *Set) Statuses() (out []heartbeat.Replica) {
 
 // Heartbeat fills in the fields of a heartbeat that concern replicas, and resets the queues' wait times.
 func (s *Set) Heartbeat(m *heartbeat.Message) {
-	m.Damaged, m.Salvageable = s.Damaged(), s.Salvageable()
+	m.Damaged = s.Damaged()
+	m.Salvageable = s.Salvageable()
 	for _, r := range s.All() {
 		m.Queue += r.queue.Depth()
 		m.Wait = max(m.Wait, r.queue.TakeWait())

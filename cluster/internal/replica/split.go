@@ -109,9 +109,12 @@ func (r *Replica) checkSplit(st *controller.State, slots fsm.Range) error {
 	case row.Range != slots:
 		return fsm.Errorf(fsm.Conflict, "partition %d now has slots %d to %d", r.id, row.Range.First, row.Range.Last)
 	case row.Splitting():
-		return fsm.Errorf(fsm.Conflict, "partition %d has not finished the split that created it; retry in a few seconds", r.id)
-	case !view.Committed || len(view.Members) != len(row.Target) || slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return !inPlace(t) }):
-		return fsm.Errorf(fsm.Conflict, "partition %d has a replica that is moving, down or behind; retry once its state is ok", r.id)
+		return fsm.Errorf(fsm.Conflict,
+			"partition %d has not finished the split that created it; retry in a few seconds", r.id)
+	case !view.Committed || len(view.Members) != len(row.Target) ||
+		slices.ContainsFunc(row.Target, func(t controller.TargetReplica) bool { return !inPlace(t) }):
+		return fsm.Errorf(fsm.Conflict,
+			"partition %d has a replica that is moving, down or behind; retry once its state is ok", r.id)
 	}
 	return nil
 }
@@ -140,13 +143,16 @@ func (r *Replica) publishSplit(ctx context.Context) error {
 	if !ok || err != nil {
 		return err
 	}
-	cmd := &controller.PublishSplit{Seed: controller.Seed{Parent: r.id, Split: out.Split}, At: out.Slots.First, Leader: r.group.Replica().Node}
+	cmd := &controller.PublishSplit{
+		Seed: controller.Seed{Parent: r.id, Split: out.Split}, At: out.Slots.First, Leader: r.group.Replica().Node,
+	}
 	for _, v := range voters(conf) {
 		cmd.Voters = append(cmd.Voters, v.Node)
 	}
 	res, err := r.meta.Propose(ctx, cmd)
 	if res.Changed {
-		r.log.Info("split: published the new partition", "partition", r.id, "at", cmd.At, "child", r.meta.State().PartitionOf(cmd.At))
+		r.log.Info("split: published the new partition", "partition", r.id, "at", cmd.At,
+			"child", r.meta.State().PartitionOf(cmd.At))
 	}
 	return err
 }
@@ -196,7 +202,8 @@ func (s *Set) continueSplit(ctx context.Context, r *Replica) (unfinished bool) {
 // and need a snapshot.
 func (r *Replica) confirmSeeded(ctx context.Context) error {
 	view, err := Observe(r.group)
-	if err != nil || time.Since(r.opened) < aliveWindow && slices.ContainsFunc(view.Members, func(m placement.Member) bool { return m.Match == 0 }) {
+	if err != nil || time.Since(r.opened) < aliveWindow &&
+		slices.ContainsFunc(view.Members, func(m placement.Member) bool { return m.Match == 0 }) {
 		return err
 	}
 	if err := r.queue.Read(ctx); err != nil {
@@ -225,7 +232,9 @@ func (r *Replica) restoreRow(ctx context.Context) {
 	defer cancel()
 	conf, err := r.group.Configuration()
 	if err = cmp.Or(err, r.queue.Read(ctx)); err == nil {
-		_, err = r.meta.Propose(ctx, &controller.RestorePartition{Partition: r.id, First: r.slots().First, Voters: voters(conf), Leader: r.group.Replica().Node})
+		_, err = r.meta.Propose(ctx, &controller.RestorePartition{
+			Partition: r.id, First: r.slots().First, Voters: voters(conf), Leader: r.group.Replica().Node,
+		})
 	}
 	if err != nil {
 		r.log.Warn("a partition is missing from the table; will retry", "partition", r.id, "err", err)

@@ -202,12 +202,23 @@ func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snap
 		return err
 	}
 	m := NewMachine(s.hooks.NewHunt)
-	m.opened, m.hashes, m.restored, m.split = s.conf.Clock.Time(), newHasher(s.Limits.Hashes), up.restored, s.split
+	m.opened = s.conf.Clock.Time()
+	m.hashes = newHasher(s.Limits.Hashes)
+	m.restored = up.restored
+	m.split = s.split
 	conf := s.conf.Raft(Name(p))
-	conf.Campaign, conf.SnapshotDue = up.campaign, m.shrunk.Load
-	conf.ID, conf.Name, conf.Replica, conf.Machine = rpc.GroupOf(p), Name(p), name, m
-	conf.Logs, conf.Stable, conf.Snapshots = log, log, snaps
-	conf.SnapshotSlots, conf.ClockValid, conf.DeferAppends = s.Limits.SnapshotSends, s.conf.Clock.Settled, true
+	conf.Campaign = up.campaign
+	conf.SnapshotDue = m.shrunk.Load
+	conf.ID = rpc.GroupOf(p)
+	conf.Name = Name(p)
+	conf.Replica = name
+	conf.Machine = m
+	conf.Logs = log
+	conf.Stable = log
+	conf.Snapshots = snaps
+	conf.SnapshotSlots = s.Limits.SnapshotSends
+	conf.ClockValid = s.conf.Clock.Settled
+	conf.DeferAppends = true
 	conf.Discarded = m.discarded
 	conf.Purge = func() error {
 		log.RequestPurge()
@@ -218,7 +229,9 @@ func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snap
 		m.hashes.close()
 		return err
 	}
-	queue := raftgroup.NewQueue(group, s.pacer, raftgroup.QueueEvents{Committed: s.conf.Committed, Rejected: s.conf.Rejected})
+	queue := raftgroup.NewQueue(group, s.pacer, raftgroup.QueueEvents{
+		Committed: s.conf.Committed, Rejected: s.conf.Rejected,
+	})
 	r := &Replica{
 		id: p, group: group, queue: queue, machine: m, opened: time.Now(), reconfiguring: make(chan struct{}, 1),
 		log: s.log, meta: s.conf.Meta, hooks: s.hooks, tracer: s.conf.Tracer,

@@ -40,17 +40,22 @@ type Certificates struct {
 }
 
 // NewCertificates returns a node's Certificates. NewLink must be called next.
-func NewCertificates(id *identity.Identity, c *clock.Clock, isMember func(fsm.NodeID) bool, log *slog.Logger) *Certificates {
+func NewCertificates(
+	id *identity.Identity, c *clock.Clock, isMember func(fsm.NodeID) bool, log *slog.Logger,
+) *Certificates {
 	return &Certificates{id: id, clock: c, isMember: isMember, log: log}
 }
 
 // NewLink completes conf with the node's credentials, and returns a link whose credentials c renews.
 func (c *Certificates) NewLink(conf transport.Config) (_ *transport.Link, err error) {
-	c.issued, c.expires = time.Now(), expiry(c.clock.Now())
+	c.issued = time.Now()
+	c.expires = expiry(c.clock.Now())
 	if conf.Credentials, err = c.id.Credentials(c.expires); err != nil {
 		return nil, err
 	}
-	conf.OwnsID, conf.Exchanger, conf.Now = identity.OwnsID, c, c.clock.Now
+	conf.OwnsID = identity.OwnsID
+	conf.Exchanger = c
+	conf.Now = c.clock.Now
 	c.id.Keys.OnChange(func() {
 		public := c.id.Keys.Load().Public
 		c.log.Info("the cluster's keys changed", "generation", public.Latest.Number, "phase", public.Phase.String())
@@ -81,7 +86,8 @@ func (c *Certificates) issue(now time.Time) {
 		c.log.Error("cannot renew this node's certificate", "err", err)
 		return
 	}
-	c.issued, c.expires = time.Now(), expiry(now)
+	c.issued = time.Now()
+	c.expires = expiry(now)
 }
 
 // renew replaces a certificate that is old by a clock that reads now. The monotonic clock counts
@@ -139,8 +145,10 @@ func (c *Certificates) adopt(public controller.Keys, from fsm.NodeID) bool {
 	}
 	c.logged = time.Now()
 	if errors.Is(err, identity.ErrUnrelated) {
-		c.log.Error("another node has unrelated keys: remove whichever of the two \"cairn operator keys\" reports as unreachable, and join it again with a new data directory; keep the old one",
-			"from", from, "err", err)
+		c.log.Error(
+			"another node has unrelated keys: remove whichever of the two \"cairn operator keys\" reports as unreachable, and join it again with a new data directory; keep the old one",
+			"from", from, "err", err,
+		)
 	} else {
 		c.log.Error("cannot adopt the cluster's new keys; retrying", "from", from, "err", err)
 	}

@@ -63,7 +63,8 @@ func (s *Service) begin(ctx context.Context, act audit.Act, teamTokens bool) (b 
 	if err := s.meta.ReadIndex(ctx); err != nil {
 		return b, err
 	}
-	st, keyring := s.meta.State(), s.certs.id.Keys
+	st := s.meta.State()
+	keyring := s.certs.id.Keys
 	if err := keyring.Adopt(st.Keys()); err != nil {
 		return b, err
 	}
@@ -79,7 +80,9 @@ func (s *Service) begin(ctx context.Context, act audit.Act, teamTokens bool) (b 
 	if teamTokens {
 		detail += ", with team tokens"
 	}
-	cmd := &controller.Audited{Act: act.Describe("keys.rotate", "", detail), Command: &controller.BeginRotation{Next: next}}
+	cmd := &controller.Audited{
+		Act: act.Describe("keys.rotate", "", detail), Command: &controller.BeginRotation{Next: next},
+	}
 	if _, err := s.meta.Propose(ctx, cmd); err != nil {
 		return b, err
 	}
@@ -98,7 +101,8 @@ func (s *Service) Run(ctx context.Context) {
 	completed := s.certs.id.Keys.Load().Public
 	for ctx.Err() == nil {
 		s.certs.renew(s.certs.clock.Now())
-		st, interval := s.meta.State(), idleInterval
+		st := s.meta.State()
+		interval := idleInterval
 		if !s.step(ctx, st) {
 			interval = busyInterval
 		}

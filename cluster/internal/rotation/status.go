@@ -30,7 +30,9 @@ var reportMethod = rpc.Method[struct{}, Report]{ID: rpc.IDKeys, Request: rpc.Emp
 func (s *Service) serveReport(context.Context, fsm.NodeID, uint32, struct{}) (Report, error) {
 	s.certs.adopt(s.meta.State().Keys(), s.router.Self())
 	k := s.certs.id.Keys.Load()
-	return Report{k.Public.Latest.Number, k.Public.Phase, k.Latest.Authority.Fingerprint(), fsm.TimeOf(s.certs.Expires())}, nil
+	return Report{
+		k.Public.Latest.Number, k.Public.Phase, k.Latest.Authority.Fingerprint(), fsm.TimeOf(s.certs.Expires()),
+	}, nil
 }
 
 // Node is a member and its report.
@@ -87,7 +89,8 @@ func (s *Service) poll(ctx context.Context, keys controller.Keys, members []cont
 	for i, m := range members {
 		wg.Go(func() {
 			n := &nodes[i]
-			if n.Member = m; m.ID == s.router.Self() {
+			n.Member = m
+			if m.ID == s.router.Self() {
 				n.Report, n.Err = s.serveReport(ctx, m.ID, rpc.ControllerGroup, struct{}{})
 			} else {
 				n.Report, n.Err = reportMethod.Send(ctx, s.router, m.ID, rpc.ControllerGroup, struct{}{})

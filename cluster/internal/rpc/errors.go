@@ -12,7 +12,10 @@ import (
 )
 
 func errNoLeader() error {
-	return &fsm.Error{Kind: fsm.Unavailable, Msg: "no leader with a quorum was reached in time; the request was not applied", After: time.Second}
+	return &fsm.Error{
+		Kind: fsm.Unavailable, Msg: "no leader with a quorum was reached in time; the request was not applied",
+		After: time.Second,
+	}
 }
 
 // ReadError converts OutcomeUnknown to Unavailable, since a read has no effect.
@@ -37,14 +40,17 @@ func (h *History) Record(err error) (retry bool, final error) {
 	}
 	switch kind := fsm.KindOf(err); {
 	case kind == fsm.OutcomeUnknown && h.Once:
-		return false, fsm.Errorf(fsm.OutcomeUnknown, "the leader did not report the outcome; check whether the change was applied before repeating it")
+		return false, fsm.Errorf(fsm.OutcomeUnknown,
+			"the leader did not report the outcome; check whether the change was applied before repeating it")
 	case kind == fsm.OutcomeUnknown:
 		h.maybeApplied = true
 		return true, nil
-	case kind == fsm.NotLeader, kind == fsm.Unavailable, errors.Is(err, transport.ErrUnsent), h.maybeApplied && kind == fsm.Overloaded:
+	case kind == fsm.NotLeader, kind == fsm.Unavailable, errors.Is(err, transport.ErrUnsent),
+		h.maybeApplied && kind == fsm.Overloaded:
 		return true, nil
 	case h.maybeApplied && !conclusive(kind) && kind != fsm.Moved:
-		return false, fsm.Errorf(fsm.OutcomeUnknown, "an earlier attempt may have been applied; the last one was rejected: %v", err)
+		return false, fsm.Errorf(fsm.OutcomeUnknown,
+			"an earlier attempt may have been applied; the last one was rejected: %v", err)
 	}
 	return false, err
 }

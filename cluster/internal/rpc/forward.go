@@ -82,15 +82,21 @@ type request[R any] struct {
 
 // NewForwarder returns a forwarder whose calls end with ctx. It decodes results with read, and calls
 // rejected with an admission reason for each request that it drops.
-func NewForwarder[R any](ctx context.Context, r *Router, read func(*wire.Reader) R, rejected func(reason string)) *Forwarder[R] {
+func NewForwarder[R any](
+	ctx context.Context, r *Router, read func(*wire.Reader) R, rejected func(reason string),
+) *Forwarder[R] {
 	return &Forwarder[R]{ctx: ctx, router: r, read: read, rejected: rejected, queues: map[destination]*queue[R]{}}
 }
 
 // Send forwards a request of at most MaxBatch commands and returns their results. The error is
 // Overloaded if the queue is full, and otherwise that of the batch's call. If ctx ends first, it
 // wraps transport.ErrUnsent or ErrLost.
-func (f *Forwarder[R]) Send(ctx context.Context, to fsm.NodeID, group uint32, body []byte, commands int) (res []R, err error) {
-	req := &request[R]{body: body, commands: commands, span: tracing.RefOf(ctx), done: make(chan struct{}), arrived: time.Now()}
+func (f *Forwarder[R]) Send(
+	ctx context.Context, to fsm.NodeID, group uint32, body []byte, commands int,
+) (res []R, err error) {
+	req := &request[R]{
+		body: body, commands: commands, span: tracing.RefOf(ctx), done: make(chan struct{}), arrived: time.Now(),
+	}
 	req.deadline, _ = ctx.Deadline()
 	dst := destination{to, group}
 	f.mu.Lock()
@@ -102,9 +108,12 @@ func (f *Forwarder[R]) Send(ctx context.Context, to fsm.NodeID, group uint32, bo
 	if q.commands+commands > maxQueued {
 		f.mu.Unlock()
 		f.rejected(admission.ReasonQueueFull)
-		return res, admission.Reject("too many commands are queued for this partition's leader; the request was not applied")
+		return res, admission.Reject(
+			"too many commands are queued for this partition's leader; the request was not applied",
+		)
 	}
-	q.waiting, q.commands = append(q.waiting, req), q.commands+commands
+	q.waiting = append(q.waiting, req)
+	q.commands = q.commands + commands
 	start := q.calls < CallsPerQueue
 	if start {
 		q.calls++
@@ -167,15 +176,18 @@ func (f *Forwarder[R]) drain(dst destination, q *queue[R]) {
 // have a similar timeout, because the leader sees only the batch's deadline and would otherwise
 // commit commands whose callers have long returned.
 func (q *queue[R]) nextBatch() (batch []*request[R], size int) {
-	rest, commands := q.waiting[:0], 0
+	rest := q.waiting[:0]
+	commands := 0
 	batch = make([]*request[R], 0, min(len(q.waiting), MaxBatch))
 	for _, req := range q.waiting {
 		switch {
 		case req.abandoned:
 			q.commands -= req.commands
 		case len(batch) == 0,
-			commands+req.commands <= MaxBatch && size+len(req.body) <= maxBatchBytes && req.timeoutClass() == batch[0].timeoutClass():
-			size, commands = size+len(req.body), commands+req.commands
+			commands+req.commands <= MaxBatch && size+len(req.body) <= maxBatchBytes &&
+				req.timeoutClass() == batch[0].timeoutClass():
+			size = size + len(req.body)
+			commands = commands + req.commands
 			req.sent = true
 			batch = append(batch, req)
 		default:
@@ -239,12 +251,14 @@ func (f *Forwarder[R]) decodeResults(body []byte, batch []*request[R]) error {
 	for _, req := range batch {
 		commands += req.commands
 	}
-	r, results := wire.NewReader(body), make([]R, commands)
+	r := wire.NewReader(body)
+	results := make([]R, commands)
 	for i := range results {
 		results[i] = f.read(r)
 	}
 	for _, req := range batch {
-		req.res, results = results[:req.commands], results[req.commands:]
+		req.res = results[:req.commands]
+		results = results[req.commands:]
 	}
 	return FinishResponse(r)
 }

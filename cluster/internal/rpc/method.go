@@ -82,7 +82,9 @@ type Method[Req, Resp any] struct {
 // Handle registers the method's handler. For a call from this node, from is Router.Self and the
 // request and response are passed by value, without encoding. A handler of a method that is called
 // with CallLeader returns NotLeader unless this node leads the group.
-func (m Method[Req, Resp]) Handle(r *Router, h func(ctx context.Context, from fsm.NodeID, group uint32, req Req) (Resp, error)) {
+func (m Method[Req, Resp]) Handle(
+	r *Router, h func(ctx context.Context, from fsm.NodeID, group uint32, req Req) (Resp, error),
+) {
 	r.Handle(m.ID, func(ctx context.Context, from fsm.NodeID, group uint32, body []byte) ([]byte, error) {
 		req, err := m.Request.Decode(body)
 		if err != nil {
@@ -109,7 +111,9 @@ func (m Method[Req, Resp]) CallLeader(ctx context.Context, r *Router, group uint
 
 // CallNode calls the method once on one node: directly if that is this node, otherwise through the
 // circuit breaker and within AttemptTimeout.
-func (m Method[Req, Resp]) CallNode(ctx context.Context, r *Router, to fsm.NodeID, group uint32, req Req) (resp Resp, err error) {
+func (m Method[Req, Resp]) CallNode(
+	ctx context.Context, r *Router, to fsm.NodeID, group uint32, req Req,
+) (resp Resp, err error) {
 	c, err := m.call(r, group, req, &resp)
 	if err == nil {
 		err = r.try(ctx, group, to, c)
@@ -119,7 +123,9 @@ func (m Method[Req, Resp]) CallNode(ctx context.Context, r *Router, to fsm.NodeI
 
 // Send calls the method once over the transport, bypassing the circuit breaker. Only ctx limits
 // its duration.
-func (m Method[Req, Resp]) Send(ctx context.Context, r *Router, to fsm.NodeID, group uint32, req Req) (resp Resp, err error) {
+func (m Method[Req, Resp]) Send(
+	ctx context.Context, r *Router, to fsm.NodeID, group uint32, req Req,
+) (resp Resp, err error) {
 	body, err := m.Request.Encode(req)
 	if err == nil {
 		body, err = r.conf.Link.Call(ctx, to, uint8(m.ID), group, body)

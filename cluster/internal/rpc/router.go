@@ -126,7 +126,8 @@ func (r *Router) Route(ctx context.Context, group uint32, c Call) (err error) {
 			return err
 		}
 		from := group
-		if group = c.Relocate(ctx, from); ctx.Err() != nil || group == from && !Backoff(ctx, moves) {
+		group = c.Relocate(ctx, from)
+		if ctx.Err() != nil || group == from && !Backoff(ctx, moves) {
 			break
 		}
 	}

@@ -20,7 +20,8 @@ func newNetwork(t *testing.T, nodes ...fsm.NodeID) network {
 	net := network{}
 	for _, id := range nodes {
 		net[id] = NewRouter(t.Context(), Config{
-			Self: id, Link: testLink{net, id}, Locator: candidates(nodes), Member: func(fsm.NodeID) bool { return true },
+			Self: id, Link: testLink{net, id}, Locator: candidates(nodes),
+			Member: func(fsm.NodeID) bool { return true },
 			Logger: slog.New(slog.DiscardHandler), Forwarded: func(string) {}, Unresponsive: func() {},
 		})
 		t.Cleanup(net[id].Wait)
@@ -48,12 +49,16 @@ func TestSearchReachesLeader(t *testing.T) {
 		guesses []fsm.NodeID
 		hints   map[fsm.NodeID]fsm.NodeID
 	}{
-		"leader is not a candidate": {[]fsm.NodeID{"a", "b", "c"}, map[fsm.NodeID]fsm.NodeID{"a": "old", "b": "old", "c": "old"}},
-		"one node has a hint":       {[]fsm.NodeID{"a", "b", "c"}, map[fsm.NodeID]fsm.NodeID{"c": "old"}},
-		"cycle of one":              {[]fsm.NodeID{"a", "old"}, map[fsm.NodeID]fsm.NodeID{"a": "a"}},
-		"cycle of two":              {[]fsm.NodeID{"a", "b", "old"}, map[fsm.NodeID]fsm.NodeID{"a": "b", "b": "a"}},
-		"cycle of three":            {[]fsm.NodeID{"a", "b", "c", "old"}, map[fsm.NodeID]fsm.NodeID{"a": "b", "b": "c", "c": "a"}},
-		"no hints":                  {[]fsm.NodeID{"a", "b", "c", "old"}, nil},
+		"leader is not a candidate": {
+			[]fsm.NodeID{"a", "b", "c"}, map[fsm.NodeID]fsm.NodeID{"a": "old", "b": "old", "c": "old"},
+		},
+		"one node has a hint": {[]fsm.NodeID{"a", "b", "c"}, map[fsm.NodeID]fsm.NodeID{"c": "old"}},
+		"cycle of one":        {[]fsm.NodeID{"a", "old"}, map[fsm.NodeID]fsm.NodeID{"a": "a"}},
+		"cycle of two":        {[]fsm.NodeID{"a", "b", "old"}, map[fsm.NodeID]fsm.NodeID{"a": "b", "b": "a"}},
+		"cycle of three": {
+			[]fsm.NodeID{"a", "b", "c", "old"}, map[fsm.NodeID]fsm.NodeID{"a": "b", "b": "c", "c": "a"},
+		},
+		"no hints": {[]fsm.NodeID{"a", "b", "c", "old"}, nil},
 	} {
 		var s search
 		since, reached := 0, 0
@@ -88,7 +93,9 @@ func TestShortOutage(t *testing.T) {
 				}
 				return nil
 			}
-			err := r.Route(t.Context(), GroupOf(0), Call{Local: func(ctx context.Context) error { return try(ctx, "a") }, Remote: try})
+			err := r.Route(t.Context(), GroupOf(0), Call{
+				Local: func(ctx context.Context) error { return try(ctx, "a") }, Remote: try,
+			})
 			if took := time.Since(start); err != nil || took > 2*outage+MinBackoff { // in virtual time
 				t.Fatalf("after %v: %v", took, err)
 			}
@@ -110,11 +117,15 @@ func TestRetryAfterLostResponse(t *testing.T) {
 			{attempts: []error{transport.ErrLost, rejected(fsm.Overloaded), nil}},
 			{attempts: []error{transport.ErrLost, rejected(fsm.HuntPaused)}, want: rejected(fsm.HuntPaused)},
 			{attempts: []error{transport.ErrLost, rejected(fsm.Unauthenticated)}, want: rejected(fsm.OutcomeUnknown)},
-			{attempts: []error{rejected(fsm.Unavailable), transport.ErrLost}, once: true, want: rejected(fsm.OutcomeUnknown)},
+			{
+				attempts: []error{rejected(fsm.Unavailable), transport.ErrLost}, once: true,
+				want: rejected(fsm.OutcomeUnknown),
+			},
 		} {
 			n := 0
 			try := func() error {
-				if n++; n > len(tt.attempts) {
+				n++
+				if n > len(tt.attempts) {
 					return rejected(fsm.Conflict) // ends an unexpected retry
 				}
 				return tt.attempts[n-1]
@@ -124,7 +135,8 @@ func TestRetryAfterLostResponse(t *testing.T) {
 				Local:  func(context.Context) error { return try() },
 				Remote: func(context.Context, fsm.NodeID) error { return try() },
 			})
-			if (err == nil) != (tt.want == nil) || err != nil && fsm.KindOf(err) != fsm.KindOf(tt.want) || n != len(tt.attempts) {
+			if (err == nil) != (tt.want == nil) || err != nil && fsm.KindOf(err) != fsm.KindOf(tt.want) ||
+				n != len(tt.attempts) {
 				t.Errorf("%v: got %v after %d attempts, want %v", tt.attempts, err, n, tt.want)
 			}
 		}
@@ -139,7 +151,8 @@ func TestCallLeader(t *testing.T) {
 		var tried []fsm.NodeID
 		for id, r := range net {
 			double.Handle(r, func(_ context.Context, from fsm.NodeID, group uint32, n int) (int, error) {
-				if tried = append(tried, id); id != "c" || from != "a" || group != GroupOf(3) {
+				tried = append(tried, id)
+				if id != "c" || from != "a" || group != GroupOf(3) {
 					return 0, fsm.NotLeaderError("c")
 				}
 				return 2 * n, nil

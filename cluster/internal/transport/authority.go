@@ -117,7 +117,8 @@ func (a *Authority) Fingerprint() string { return fingerprint(a.cert) }
 // yield Invalid.
 func (a *Authority) Issue(pub crypto.PublicKey, cluster string, node fsm.NodeID, notAfter time.Time) ([]byte, error) {
 	if cluster != a.cluster {
-		return nil, fsm.Errorf(fsm.Invalid, "the CA of cluster %s cannot issue certificates for cluster %s", a.cluster, cluster)
+		return nil, fsm.Errorf(fsm.Invalid, "the CA of cluster %s cannot issue certificates for cluster %s",
+			a.cluster, cluster)
 	}
 	if !validName(string(node)) {
 		return nil, invalidName("node", string(node))
@@ -224,7 +225,9 @@ func nodeOf(cert *x509.Certificate, cluster string) (fsm.NodeID, error) {
 func onlyName(cert *x509.Certificate) (string, error) {
 	others := len(cert.DNSNames) + len(cert.IPAddresses) + len(cert.EmailAddresses)
 	if len(cert.URIs) != 1 || others != 0 {
-		return "", fsm.Errorf(fsm.Forbidden, "a cluster certificate must have exactly one URI name; this one has %d, and %d other names", len(cert.URIs), others)
+		return "", fsm.Errorf(fsm.Forbidden,
+			"a cluster certificate must have exactly one URI name; this one has %d, and %d other names",
+			len(cert.URIs), others)
 	}
 	return cert.URIs[0].String(), nil
 }

@@ -114,12 +114,18 @@ var forgeries = map[string]func(*x509.Certificate){
 	"a CA's name":            func(c *x509.Certificate) { c.URIs[0] = authorityURI(testCluster) },
 	"two names":              func(c *x509.Certificate) { c.URIs = append(c.URIs, nodeURI(testCluster, "b")) },
 	"an additional DNS name": func(c *x509.Certificate) { c.DNSNames = []string{"a.example"} },
-	"no name":                func(c *x509.Certificate) { c.URIs, c.DNSNames = nil, []string{"a"} },
-	"a query":                func(c *x509.Certificate) { c.URIs[0].RawQuery = "x=1" },
-	"a user":                 func(c *x509.Certificate) { c.URIs[0].User = url.User("u") },
-	"a deeper path":          func(c *x509.Certificate) { c.URIs[0].Path = "/node/a/b" },
-	"may sign":               func(c *x509.Certificate) { c.IsCA, c.KeyUsage = true, x509.KeyUsageCertSign },
-	"wrong key usage":        func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageCodeSigning} },
+	"no name": func(c *x509.Certificate) {
+		c.URIs = nil
+		c.DNSNames = []string{"a"}
+	},
+	"a query":       func(c *x509.Certificate) { c.URIs[0].RawQuery = "x=1" },
+	"a user":        func(c *x509.Certificate) { c.URIs[0].User = url.User("u") },
+	"a deeper path": func(c *x509.Certificate) { c.URIs[0].Path = "/node/a/b" },
+	"may sign": func(c *x509.Certificate) {
+		c.IsCA = true
+		c.KeyUsage = x509.KeyUsageCertSign
+	},
+	"wrong key usage": func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageCodeSigning} },
 }
 
 func TestCredentialsValidate(t *testing.T) {

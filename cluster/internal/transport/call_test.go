@@ -88,7 +88,10 @@ func TestRemoteErrors(t *testing.T) {
 		fail error
 		want fsm.Error
 	}{
-		{&fsm.Error{Kind: fsm.Cooldown, Msg: "wait", After: 3 * time.Second}, fsm.Error{Kind: fsm.Cooldown, Msg: "wait", After: 3 * time.Second}},
+		{
+			&fsm.Error{Kind: fsm.Cooldown, Msg: "wait", After: 3 * time.Second},
+			fsm.Error{Kind: fsm.Cooldown, Msg: "wait", After: 3 * time.Second},
+		},
 		{errors.New("disk on fire"), fsm.Error{Kind: fsm.Internal, Msg: "disk on fire"}},
 		{ErrUnsent, *ErrUnsent.(*fsm.Error)},
 		{ErrLost, *ErrLost.(*fsm.Error)},

@@ -72,7 +72,10 @@ func (c Credentials) identity() (*identity, error) {
 	} else if cluster != c.Cluster {
 		return nil, fsm.Errorf(fsm.Forbidden, "the CA belongs to cluster %s, not %s", cluster, c.Cluster)
 	}
-	id := &identity{cluster: c.Cluster, node: c.Node, roots: x509.NewCertPool(), leaf: leaf, ca: ca, key: key, now: time.Now, owns: ownsAny}
+	id := &identity{
+		cluster: c.Cluster, node: c.Node, roots: x509.NewCertPool(), leaf: leaf, ca: ca, key: key, now: time.Now,
+		owns: ownsAny,
+	}
 	id.roots.AddCert(ca)
 	if c.OtherCA != nil && !id.roots.AppendCertsFromPEM(c.OtherCA) {
 		return nil, fsm.Errorf(fsm.Invalid, "cannot parse the second CA certificate")
@@ -90,7 +93,9 @@ func (c Credentials) identity() (*identity, error) {
 // verify returns the node that a certificate identifies. The certificate must be signed directly
 // by an accepted CA. Its expiry is not checked.
 func (id *identity) verify(leaf *x509.Certificate, usage x509.ExtKeyUsage) (fsm.NodeID, error) {
-	_, err := leaf.Verify(x509.VerifyOptions{Roots: id.roots, KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: leaf.NotBefore})
+	_, err := leaf.Verify(x509.VerifyOptions{
+		Roots: id.roots, KeyUsages: []x509.ExtKeyUsage{usage}, CurrentTime: leaf.NotBefore,
+	})
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", errUntrusted, fsm.Errorf(fsm.Forbidden, "%v", err))
 	}
@@ -127,7 +132,8 @@ func (id *identity) verifyPeer(cs tls.ConnectionState, proto string, usage x509.
 		return node, err
 	}
 	if id.now().After(leaf.NotAfter) {
-		return "", fmt.Errorf("%w: %w", errUntrusted, fsm.Errorf(fsm.Forbidden, "it expired at %s by this node's clock", fsm.TimeOf(leaf.NotAfter)))
+		return "", fmt.Errorf("%w: %w",
+			errUntrusted, fsm.Errorf(fsm.Forbidden, "it expired at %s by this node's clock", fsm.TimeOf(leaf.NotAfter)))
 	}
 	return id.verify(leaf, usage)
 }
@@ -232,11 +238,13 @@ func joinTLS(caFingerprint string, own ...tls.Certificate) *tls.Config {
 	conf.Certificates = own
 	conf.InsecureSkipVerify = true // the CA is known by its fingerprint only; see VerifyConnection
 	conf.VerifyConnection = func(cs tls.ConnectionState) error {
-		foreign := fsm.Errorf(fsm.Forbidden, "the node does not belong to the cluster that the token is for, or the cluster's keys were rotated since: check the address, and create a new token")
+		foreign := fsm.Errorf(fsm.Forbidden,
+			"the node does not belong to the cluster that the token is for, or the cluster's keys were rotated since: check the address, and create a new token")
 		if cs.Version != tls.VersionTLS13 || cs.NegotiatedProtocol != protoJoin || len(cs.PeerCertificates) != 2 {
 			return foreign
 		}
-		leaf, ca := cs.PeerCertificates[0], cs.PeerCertificates[1]
+		leaf := cs.PeerCertificates[0]
+		ca := cs.PeerCertificates[1]
 		if fingerprint(ca) != caFingerprint {
 			return foreign
 		}

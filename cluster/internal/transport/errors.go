@@ -13,11 +13,16 @@ import (
 var (
 	// ErrUnsent means that no byte of the request was written. The node will never receive it, so
 	// it is safe to retry on any node.
-	ErrUnsent error = &fsm.Error{Kind: fsm.Unavailable, Msg: "the node cannot be reached and nothing was sent: try again"}
+	ErrUnsent error = &fsm.Error{
+		Kind: fsm.Unavailable, Msg: "the node cannot be reached and nothing was sent: try again",
+	}
 
 	// ErrLost means that the request may have been written and no response arrived. It may have
 	// been handled, or may still be.
-	ErrLost error = &fsm.Error{Kind: fsm.OutcomeUnknown, Msg: "the connection to the node was lost before it responded: the outcome is unknown, retry with the same key"}
+	ErrLost error = &fsm.Error{
+		Kind: fsm.OutcomeUnknown,
+		Msg:  "the connection to the node was lost before it responded: the outcome is unknown, retry with the same key",
+	}
 )
 
 // ErrNotMember means that the peer, itself a member, rejected this node as a non-member. A
@@ -30,10 +35,12 @@ var ErrUnlisted = errors.New("rejected by the peer")
 
 // Causes that appear in events and error chains.
 var (
-	errClosed                 = errors.New("transport: closed")
-	errNoAddress              = errors.New("transport: no address is known for the node")
-	errNotMember              = fsm.Errorf(fsm.Forbidden, "the node is not a member of the cluster: if it was removed, its data directory cannot be used again")
-	errTruncated              = fmt.Errorf("transport: the connection ended without a TLS close_notify: %w", io.ErrUnexpectedEOF)
+	errClosed    = errors.New("transport: closed")
+	errNoAddress = errors.New("transport: no address is known for the node")
+	errNotMember = fsm.Errorf(fsm.Forbidden,
+		"the node is not a member of the cluster: if it was removed, its data directory cannot be used again")
+	errTruncated = fmt.Errorf("transport: the connection ended without a TLS close_notify: %w",
+		io.ErrUnexpectedEOF)
 	errKeepalive              = errors.New("transport: keepalive timeout")
 	errSlowReader             = errors.New("transport: the peer is not reading")
 	errTooManyUnauthenticated = errors.New("transport: too many unauthenticated connections")

@@ -88,14 +88,16 @@ func parseHeader(b *[headerSize]byte, maxBody int) (header, error) {
 		deadline: binary.LittleEndian.Uint32(b[18:]),
 	}
 	if length < headerSize-lengthSize || int64(length) > int64(maxBody)+headerSize-lengthSize {
-		return header{}, fmt.Errorf("%w: length %d is outside %d to %d", errFrame, length, headerSize-lengthSize, maxBody+headerSize-lengthSize)
+		return header{}, fmt.Errorf("%w: length %d is outside %d to %d",
+			errFrame, length, headerSize-lengthSize, maxBody+headerSize-lengthSize)
 	}
 	h.size = int(length) - (headerSize - lengthSize)
 	if h.typ == 0 || h.typ >= typeEnd {
 		return header{}, fmt.Errorf("%w: unknown type %d", errFrame, h.typ)
 	}
 	s := shapes[h.typ]
-	if !s.id && h.id != 0 || !s.target && (h.kind != 0 || h.group != 0) || !s.deadline && h.deadline != 0 || !s.body && h.size != 0 {
+	if !s.id && h.id != 0 || !s.target && (h.kind != 0 || h.group != 0) || !s.deadline && h.deadline != 0 ||
+		!s.body && h.size != 0 {
 		return header{}, fmt.Errorf("%w: type %d has a nonzero unused field", errFrame, h.typ)
 	}
 	return h, nil

@@ -27,9 +27,18 @@ func TestFrameGolden(t *testing.T) {
 		body string
 		want string
 	}{
-		{"request", header{typ: typeRequest, id: 0x0102, kind: 3, group: 4, deadline: 5}, "hi", "14000000 01 0201000000000000 03 04000000 05000000 6869"},
+		{
+			"request",
+			header{typ: typeRequest, id: 0x0102, kind: 3, group: 4, deadline: 5},
+			"hi", "14000000 01 0201000000000000 03 04000000 05000000 6869",
+		},
 		{"response", header{typ: typeResponse, id: 7}, "", "12000000 02 0700000000000000 00 00000000 00000000"},
-		{"error", header{typ: typeError, id: 7}, string(rejection), "1b000000 03 0700000000000000 00 00000000 00000000 11 80a8d6b907 026e6f"},
+		{
+			"error",
+			header{typ: typeError, id: 7},
+			string(rejection),
+			"1b000000 03 0700000000000000 00 00000000 00000000 11 80a8d6b907 026e6f",
+		},
 		{"cancel", header{typ: typeCancel, id: 7}, "", "12000000 04 0700000000000000 00 00000000 00000000"},
 		{"ping", header{typ: typePing}, "", "12000000 05 0000000000000000 00 00000000 00000000"},
 		{"pong", header{typ: typePong}, "", "12000000 06 0000000000000000 00 00000000 00000000"},
@@ -161,7 +170,10 @@ func TestErrorRoundTrip(t *testing.T) {
 	}{
 		{errors.New("boom"), fsm.Error{Kind: fsm.Internal, Msg: "boom"}},
 		{context.DeadlineExceeded, fsm.Error{Kind: fsm.OutcomeUnknown, Msg: "context deadline exceeded"}},
-		{errors.New(strings.Repeat("x", 2*maxErrorMsg)), fsm.Error{Kind: fsm.Internal, Msg: strings.Repeat("x", maxErrorMsg)}},
+		{
+			errors.New(strings.Repeat("x", 2*maxErrorMsg)),
+			fsm.Error{Kind: fsm.Internal, Msg: strings.Repeat("x", maxErrorMsg)},
+		},
 	} {
 		if got, err := decodeError(encodeError(tt.err)); err != nil || *got != tt.want {
 			t.Errorf("%.40v: got %+v, %v", tt.err, got, err)

@@ -50,7 +50,9 @@ func (g *joinLimiter) acquire(now time.Time) *fsm.Error {
 	case g.busy >= maxJoins:
 		return &fsm.Error{Kind: fsm.Overloaded, Msg: "too many concurrent join requests: try again", After: time.Second}
 	case g.tokens < 1:
-		return &fsm.Error{Kind: fsm.RateLimited, Msg: "the rate limit for join requests is exceeded: try again", After: time.Second}
+		return &fsm.Error{
+			Kind: fsm.RateLimited, Msg: "the rate limit for join requests is exceeded: try again", After: time.Second,
+		}
 	}
 	g.tokens--
 	g.busy++
@@ -69,11 +71,13 @@ func (l *Link) serveJoin(tc *tls.Conn, remote string) {
 	body, err := l.handleJoin(tc, remote)
 	resp := header{typ: typeResponse}
 	if err == nil && len(body) > MaxJoinResponse {
-		err = fsm.Errorf(fsm.TooLarge, "a join response of %d bytes is over the limit of %d", len(body), MaxJoinResponse)
+		err = fsm.Errorf(fsm.TooLarge, "a join response of %d bytes is over the limit of %d",
+			len(body), MaxJoinResponse)
 	}
 	if err != nil {
 		l.conf.Events.Rejected(remote, fmt.Errorf("join: %w", err))
-		resp.typ, body = typeError, encodeError(err)
+		resp.typ = typeError
+		body = encodeError(err)
 	}
 	tc.Write(appendFrame(nil, resp, body)) // the client detects a failed write itself
 	tc.Close()
@@ -91,7 +95,8 @@ func (l *Link) handleJoin(tc *tls.Conn, remote string) ([]byte, error) {
 		pub, _ = certs[0].PublicKey.(*ecdsa.PublicKey)
 	}
 	if pub == nil || pub.Curve != elliptic.P256() {
-		return nil, fsm.Errorf(fsm.Unauthenticated, "a joining node must present a TLS client certificate for its ECDSA P-256 key")
+		return nil, fsm.Errorf(fsm.Unauthenticated,
+			"a joining node must present a TLS client certificate for its ECDSA P-256 key")
 	}
 	if rejection := l.joins.acquire(time.Now()); rejection != nil {
 		return nil, rejection
@@ -108,7 +113,8 @@ func (l *Link) handleJoin(tc *tls.Conn, remote string) ([]byte, error) {
 // node's private key (see [NewKey]); the handshake proves possession of it.
 func Join(ctx context.Context, dial Dialer, addr, fingerprint string, key, req []byte) ([]byte, error) {
 	if len(req) > MaxJoinRequest {
-		return nil, fsm.Errorf(fsm.TooLarge, "a join request of %d bytes is over the limit of %d", len(req), MaxJoinRequest)
+		return nil, fsm.Errorf(fsm.TooLarge, "a join request of %d bytes is over the limit of %d",
+			len(req), MaxJoinRequest)
 	}
 	cert, err := selfSigned(key)
 	if err != nil {

@@ -49,7 +49,9 @@ func TestJoin(t *testing.T) {
 			t.Errorf("%d bytes: got %.20q, %v", len(req), got, err)
 		}
 	}
-	for req, want := range map[string]fsm.Kind{"used": fsm.Unauthenticated, "huge": fsm.TooLarge, string(largest) + "x": fsm.TooLarge} {
+	for req, want := range map[string]fsm.Kind{
+		"used": fsm.Unauthenticated, "huge": fsm.TooLarge, string(largest) + "x": fsm.TooLarge,
+	} {
 		if _, err := joinTo(t, r, fp, []byte(req)); fsm.KindOf(err) != want || errors.Is(err, ErrLost) {
 			t.Errorf("%.20q: got %v, want %v", req, err, want)
 		}
@@ -135,10 +137,13 @@ func TestJoinAuthenticatesServer(t *testing.T) {
 	}
 	r := &rig{tb: t, ca: good.ca, net: newTCPNet()}
 	i := startImpostor(t, r, "b", server(forge(good.ca, key.Public(), func(*x509.Certificate) {}), b.Key, b.CA))
-	if _, err := Join(within(t, time.Second), r.net.dial, "b", good.ca.Fingerprint(), joinKey, []byte(token)); !errors.Is(err, ErrLost) {
+	_, err := Join(within(t, time.Second), r.net.dial, "b", good.ca.Fingerprint(), joinKey, []byte(token))
+	if !errors.Is(err, ErrLost) {
 		t.Errorf("positive control: got %v, want ErrLost", err)
 	}
-	eventually(t, "the genuine server has the token", func() bool { return bytes.Contains(i.received(), []byte(token)) })
+	eventually(t, "the genuine server has the token", func() bool {
+		return bytes.Contains(i.received(), []byte(token))
+	})
 }
 
 // TestJoinForeignIsForbidden checks that a node of another cluster yields a permanent error.
@@ -156,12 +161,14 @@ func TestJoinForeignIsForbidden(t *testing.T) {
 	if id, err := Identify(within(t, time.Second), r.net.dial, "b", testCluster, ownsAny); err != nil || id != "b" {
 		t.Errorf("a node of the same cluster: %q, %v", id, err)
 	}
-	for err = range rejected { // the last connection was a probe, which must be reported as io.EOF so that it is not logged
+	// the last connection was a probe, which must be reported as io.EOF so that it is not logged
+	for err = range rejected {
 		if errors.Is(err, io.EOF) {
 			break
 		}
 	}
-	if _, err := Join(within(t, time.Second), r.net.dial, "nowhere", r.ca.Fingerprint(), joinKey, nil); !errors.Is(err, ErrUnsent) || fsm.KindOf(err) != fsm.Unavailable {
+	if _, err := Join(within(t, time.Second), r.net.dial, "nowhere", r.ca.Fingerprint(), joinKey, nil); !errors.Is(err,
+		ErrUnsent) || fsm.KindOf(err) != fsm.Unavailable {
 		t.Errorf("no listener: got %v, want Unavailable and ErrUnsent", err)
 	}
 }
@@ -174,7 +181,8 @@ func TestJoinAtHTTP(t *testing.T) {
 	dial := func(ctx context.Context, addr string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "tcp", addr)
 	}
-	_, err := Join(within(t, 10*time.Second), dial, s.Listener.Addr().String(), newRig(t, newTCPNet()).ca.Fingerprint(), joinKey, nil)
+	_, err := Join(within(t, 10*time.Second), dial, s.Listener.Addr().String(),
+		newRig(t, newTCPNet()).ca.Fingerprint(), joinKey, nil)
 	if !errors.Is(err, ErrUnsent) || !strings.Contains(err.Error(), "--cluster") {
 		t.Errorf("got %v, want a hint about --cluster", err)
 	}

@@ -89,7 +89,8 @@ func (c Config) WithDefaults() Config {
 		c.Member = func(fsm.NodeID) bool { return true }
 	}
 	if c.OwnsID == nil {
-		c.OwnsID, c.Exchanger = ownsAny, nil
+		c.OwnsID = ownsAny
+		c.Exchanger = nil
 	}
 	if c.Now == nil {
 		c.Now = time.Now
@@ -107,7 +108,8 @@ func (c Config) WithDefaults() Config {
 	}
 	if c.Join == nil {
 		c.Join = func(context.Context, string, *ecdsa.PublicKey, []byte) ([]byte, error) {
-			return nil, fsm.Errorf(fsm.Unavailable, "this node does not accept join requests yet: try again, or use another address")
+			return nil, fsm.Errorf(fsm.Unavailable,
+				"this node does not accept join requests yet: try again, or use another address")
 		}
 	}
 	c.Events = c.Events.withDefaults()
@@ -201,7 +203,8 @@ func (l *Link) SetCredentials(c Credentials) error {
 	if err != nil {
 		return err
 	}
-	id.now, id.owns = l.conf.Now, l.conf.OwnsID
+	id.now = l.conf.Now
+	id.owns = l.conf.OwnsID
 	l.id.Store(id)
 	return nil
 }
@@ -282,7 +285,8 @@ func (l *Link) enter() bool {
 // maxCalls (Overloaded).
 func (l *Link) Call(ctx context.Context, node fsm.NodeID, kind uint8, group uint32, body []byte) ([]byte, error) {
 	if len(body) > MaxBody {
-		return nil, fsm.Errorf(fsm.TooLarge, "a request between nodes of %d bytes is over the limit of %d", len(body), MaxBody)
+		return nil, fsm.Errorf(fsm.TooLarge, "a request between nodes of %d bytes is over the limit of %d",
+			len(body), MaxBody)
 	}
 	p, err := l.peer(node)
 	if err != nil {

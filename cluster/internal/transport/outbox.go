@@ -91,7 +91,8 @@ func (o *outbox) putControl(h header, body []byte) (first bool, err error) {
 }
 
 func (o *outbox) queue(h header, body []byte) (at uint64, first bool) {
-	at, first = o.queued, !o.flushing
+	at = o.queued
+	first = !o.flushing
 	o.flushing = true
 	o.pending = appendFrame(o.pending, h, body)
 	o.queued += uint64(headerSize + len(body))
@@ -120,7 +121,8 @@ func (o *outbox) flush() error {
 			return nil
 		}
 		written = o.pending
-		o.pending, o.spare = o.spare, nil
+		o.pending = o.spare
+		o.spare = nil
 		o.taken = o.queued
 		o.wake()
 		o.mu.Unlock()
@@ -141,7 +143,8 @@ func (o *outbox) close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.closed = true
-	o.pending, o.spare = nil, nil
+	o.pending = nil
+	o.spare = nil
 	o.wake()
 }
 

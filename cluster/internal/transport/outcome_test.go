@@ -63,20 +63,29 @@ var outcomes = []outcome{
 		go func() { <-started; a.Close() }()
 		return ping(t, a, "b")
 	}},
-	{"the node stopped and the connection is known to be closed", ErrUnsent, func(t *testing.T, a, b *Link, _ <-chan struct{}) error {
-		connect(t, a)
-		b.Close()
-		eventually(t, "the connection is closed", func() bool { return a.peers["b"].live() == nil })
-		return ping(t, a, "b")
-	}},
-	{"the node stops while it handles the call", ErrLost, func(t *testing.T, a, b *Link, started <-chan struct{}) error {
-		go func() { <-started; b.Close() }()
-		return ping(t, a, "b")
-	}},
-	{"the connection is cut while it handles the call", ErrLost, func(t *testing.T, a, b *Link, started <-chan struct{}) error {
-		go func() { <-started; b.Drop("a") }()
-		return ping(t, a, "b")
-	}},
+	{
+		"the node stopped and the connection is known to be closed",
+		ErrUnsent, func(t *testing.T, a, b *Link, _ <-chan struct{}) error {
+			connect(t, a)
+			b.Close()
+			eventually(t, "the connection is closed", func() bool { return a.peers["b"].live() == nil })
+			return ping(t, a, "b")
+		},
+	},
+	{
+		"the node stops while it handles the call",
+		ErrLost, func(t *testing.T, a, b *Link, started <-chan struct{}) error {
+			go func() { <-started; b.Close() }()
+			return ping(t, a, "b")
+		},
+	},
+	{
+		"the connection is cut while it handles the call",
+		ErrLost, func(t *testing.T, a, b *Link, started <-chan struct{}) error {
+			go func() { <-started; b.Drop("a") }()
+			return ping(t, a, "b")
+		},
+	},
 	{"the deadline passes while it handles the call", ErrLost, func(t *testing.T, a, _ *Link, _ <-chan struct{}) error {
 		connect(t, a)
 		ctx, cancel := context.WithTimeout(context.Background(), 200*time.Millisecond)

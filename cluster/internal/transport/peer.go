@@ -55,7 +55,8 @@ func (p *peer) connect(ctx context.Context) (*callConn, error) {
 		if wait := time.Until(p.retry); wait > 0 {
 			cause := p.cause
 			p.mu.Unlock()
-			return nil, fmt.Errorf("transport: no connection to node %s, next attempt in %v: %w", p.node, wait.Round(time.Millisecond), cause)
+			return nil, fmt.Errorf("transport: no connection to node %s, next attempt in %v: %w",
+				p.node, wait.Round(time.Millisecond), cause)
 		}
 		if !p.link.enter() {
 			p.mu.Unlock()
@@ -93,7 +94,8 @@ func (p *peer) run(a *attempt) {
 	}
 	p.mu.Unlock()
 
-	a.conn, a.err = c, err
+	a.conn = c
+	a.err = err
 	close(a.done)
 	if err != nil {
 		p.link.conf.Events.DialFailed(p.node, err)

@@ -30,7 +30,8 @@ func Unseal(key [32]byte, sealed, aad []byte) ([]byte, error) {
 	}
 	plaintext, err := newGCM(key).Open(nil, nil, sealed[1:], aad)
 	if err != nil {
-		return nil, fsm.Errorf(fsm.Forbidden, "cannot decrypt the sealed value: it is corrupt or was sealed with another cluster's key")
+		return nil, fsm.Errorf(fsm.Forbidden,
+			"cannot decrypt the sealed value: it is corrupt or was sealed with another cluster's key")
 	}
 	return plaintext, nil
 }

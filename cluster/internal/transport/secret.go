@@ -35,7 +35,10 @@ const (
 )
 
 // ErrWrongSecret means that the peer did not prove the secret, or rejected this node's proof.
-var ErrWrongSecret error = &fsm.Error{Kind: fsm.Unauthenticated, Msg: "the two nodes do not have the same secret: check --secret-file or CAIRN_SECRET on both"}
+var ErrWrongSecret error = &fsm.Error{
+	Kind: fsm.Unauthenticated,
+	Msg:  "the two nodes do not have the same secret: check --secret-file or CAIRN_SECRET on both",
+}
 
 // SecretServer serves the secret protocol.
 type SecretServer struct {
@@ -134,7 +137,8 @@ func (s SecretServer) serveConn(ctx context.Context, tc *tls.Conn, remote string
 	resp := header{typ: typeResponse}
 	body, err := s.handle(ctx, tc, remote)
 	if err != nil {
-		resp.typ, body = typeError, encodeError(err)
+		resp.typ = typeError
+		body = encodeError(err)
 	}
 	tc.Write(appendFrame(nil, resp, body)) // the client detects a failed write itself
 	return nil
@@ -183,14 +187,17 @@ func readRequest(tc *tls.Conn, limit int) ([]byte, error) {
 
 // Serve serves the protocol for a node that has no Link yet, until ctx ends. It leaves l open. key
 // is the node's private key, and rejected is called for each client with a wrong secret.
-func (s SecretServer) Serve(ctx context.Context, l *SharedListener, key []byte, rejected func(remote string, err error)) error {
+func (s SecretServer) Serve(
+	ctx context.Context, l *SharedListener, key []byte, rejected func(remote string, err error),
+) error {
 	cert, err := selfSigned(key)
 	if err != nil {
 		return err
 	}
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	conf, conns := secretTLS(cert), newRegistry()
+	conf := secretTLS(cert)
+	conns := newRegistry()
 	defer conns.close()
 	for {
 		raw, err := l.accept(ctx)
@@ -209,7 +216,8 @@ func (s SecretServer) Serve(ctx context.Context, l *SharedListener, key []byte, 
 		wg.Go(func() {
 			defer conns.remove(t)
 			raw.SetDeadline(time.Now().Add(handshakeTimeout))
-			remote, tc := raw.RemoteAddr().String(), tls.Server(&strictEOFConn{Conn: raw}, conf)
+			remote := raw.RemoteAddr().String()
+			tc := tls.Server(&strictEOFConn{Conn: raw}, conf)
 			// Other failures are routine: members still dial the node that had this address.
 			if tc.Handshake() == nil && errors.Is(s.serveConn(ctx, tc, remote), ErrWrongSecret) {
 				rejected(remote, ErrWrongSecret)

@@ -29,10 +29,14 @@ func listenLoopback(t *testing.T) net.Listener {
 // serveSecret runs a server that echoes requests, and returns its address and its rejections.
 func serveSecret(t *testing.T, secret string) (addr string, rejected chan error) {
 	l, rejected := Share(listenLoopback(t)), make(chan error, 1)
-	server := SecretServer{Secret: secret, Handle: func(_ context.Context, _ string, _ *ecdsa.PublicKey, req []byte) ([]byte, error) { return req, nil }}
+	server := SecretServer{
+		Secret: secret,
+		Handle: func(_ context.Context, _ string, _ *ecdsa.PublicKey, req []byte) ([]byte, error) { return req, nil },
+	}
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		if err := server.Serve(t.Context(), l, newTestKey(), func(_ string, err error) { rejected <- err }); err != nil {
+		err := server.Serve(t.Context(), l, newTestKey(), func(_ string, err error) { rejected <- err })
+		if err != nil {
 			t.Error(err)
 		}
 	})
@@ -53,7 +57,8 @@ func callImpostor(t *testing.T, forge func(proof []byte) []byte) (sent []byte, e
 		rest, _ := io.ReadAll(tc)
 		sent = append(sent, rest...)
 	})
-	_, err = CallWithSecret(within(t, time.Minute), DialTCP, l.Addr().String(), testSecret, newTestKey(), []byte("request"))
+	_, err = CallWithSecret(within(t, time.Minute), DialTCP, l.Addr().String(), testSecret, newTestKey(),
+		[]byte("request"))
 	wg.Wait()
 	return sent, err
 }
@@ -81,7 +86,8 @@ func TestSecretCall(t *testing.T) {
 
 func TestSecretReflection(t *testing.T) {
 	sent, err := callImpostor(t, func(proof []byte) []byte { return proof })
-	if !errors.Is(err, ErrWrongSecret) || bytes.Contains(sent, []byte("request")) || bytes.Contains(sent, []byte(testSecret)) {
+	if !errors.Is(err, ErrWrongSecret) || bytes.Contains(sent, []byte("request")) ||
+		bytes.Contains(sent, []byte(testSecret)) {
 		t.Errorf("the client sent %q and got %v", sent, err)
 	}
 }

@@ -150,7 +150,10 @@ type request struct {
 }
 
 func newServerConn(l *Link, tc *tls.Conn, from fsm.NodeID) *serverConn {
-	s := &serverConn{link: l, tls: tc, from: from, out: outbox{conn: tc, sent: &l.sent}, work: make(chan request), serving: map[uint64]context.CancelFunc{}}
+	s := &serverConn{
+		link: l, tls: tc, from: from, out: outbox{conn: tc, sent: &l.sent}, work: make(chan request),
+		serving: map[uint64]context.CancelFunc{},
+	}
 	s.ctx, s.end = context.WithCancel(l.ctx)
 	return s
 }
@@ -228,7 +231,8 @@ func (s *serverConn) startWorker(req request) {
 		for ok := true; ok; s.idle.Add(-1) {
 			s.handle(req)
 			req = request{}
-			if ok = s.idle.Add(1) <= maxIdleWorkers; ok {
+			ok = s.idle.Add(1) <= maxIdleWorkers
+			if ok {
 				req, ok = <-s.work
 			}
 		}
@@ -251,10 +255,12 @@ func (s *serverConn) handle(req request) {
 	s.finish(req.header)
 	resp := header{typ: typeResponse, id: req.id}
 	if err == nil && len(out) > MaxBody {
-		err = fsm.Errorf(fsm.TooLarge, "a response between nodes of %d bytes is over the limit of %d", len(out), MaxBody)
+		err = fsm.Errorf(fsm.TooLarge, "a response between nodes of %d bytes is over the limit of %d",
+			len(out), MaxBody)
 	}
 	if err != nil {
-		resp.typ, out = typeError, encodeError(err)
+		resp.typ = typeError
+		out = encodeError(err)
 	}
 	// This blocks on a slow reader until the call's deadline. If the peer stops reading, a write
 	// times out and closes the connection, which cancels ctx.

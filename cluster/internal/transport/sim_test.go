@@ -33,7 +33,9 @@ func TestBlackhole(t *testing.T) {
 		n.blackhole.Store(true)
 		start := time.Now()
 		err := ping(t, a, "b")
-		if took := time.Since(start); !errors.Is(err, ErrLost) || took > (callerIdleTicks+1)*keepaliveTick || took < (callerIdleTicks-1)*keepaliveTick {
+		took := time.Since(start)
+		if !errors.Is(err, ErrLost) || took > (callerIdleTicks+1)*keepaliveTick ||
+			took < (callerIdleTicks-1)*keepaliveTick {
 			t.Errorf("after %v: %v, want ErrLost after about %v", took, err, callerIdleTicks*keepaliveTick)
 		}
 		if !errors.Is(cause, errKeepalive) {
@@ -114,7 +116,8 @@ func TestDeadlinePropagates(t *testing.T) {
 		a := r.start("a", nil)
 		ctx, cancel := context.WithTimeout(context.Background(), 1500*time.Millisecond)
 		defer cancel()
-		if _, err := a.Call(ctx, "b", 1, 1, nil); !errors.Is(err, ErrLost) || !errors.Is(err, context.DeadlineExceeded) {
+		_, err := a.Call(ctx, "b", 1, 1, nil)
+		if !errors.Is(err, ErrLost) || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v", err)
 		}
 		if got := <-took; got != 1500*time.Millisecond {
@@ -138,7 +141,8 @@ func TestBackoff(t *testing.T) {
 		})
 		for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(time.Millisecond) {
 			start := time.Now()
-			if err := ping(t, a, "b"); !errors.Is(err, ErrUnsent) || !errors.Is(err, errUnreachable) || time.Since(start) != 0 {
+			err := ping(t, a, "b")
+			if !errors.Is(err, ErrUnsent) || !errors.Is(err, errUnreachable) || time.Since(start) != 0 {
 				t.Fatalf("after %v: %v", time.Since(start), err)
 			}
 		}
@@ -355,11 +359,14 @@ func TestDialTimeout(t *testing.T) {
 		}()
 		t.Cleanup(func() { ln.Close() })
 		a := r.start("a", nil)
-		for limit, want := range map[time.Duration]time.Duration{time.Second: time.Second, time.Minute: handshakeTimeout} {
+		for limit, want := range map[time.Duration]time.Duration{
+			time.Second: time.Second, time.Minute: handshakeTimeout,
+		} {
 			time.Sleep(2 * handshakeTimeout) // let the previous attempt end
 			start := time.Now()
 			_, err := a.Call(within(t, limit), "b", 1, 1, nil)
-			if took := time.Since(start); !errors.Is(err, ErrUnsent) || !errors.Is(err, context.DeadlineExceeded) || took != want {
+			took := time.Since(start)
+			if !errors.Is(err, ErrUnsent) || !errors.Is(err, context.DeadlineExceeded) || took != want {
 				t.Errorf("limit %v: %v after %v, want ErrUnsent after %v", limit, err, took, want)
 			}
 		}

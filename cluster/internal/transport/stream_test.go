@@ -142,7 +142,8 @@ func TestPerPeerLimit(t *testing.T) {
 		streams = append(streams, must(a.Stream(within(t, 10*time.Second), "b", 1, 1)))
 	}
 	eventually(t, "all are open", func() bool { return open.Load() == maxPerPeer })
-	if _, err := a.Stream(within(t, 10*time.Second), "b", 1, 1); !errors.Is(err, ErrUnsent) || fsm.KindOf(err) != fsm.Overloaded {
+	if _, err := a.Stream(within(t, 10*time.Second), "b", 1, 1); !errors.Is(err, ErrUnsent) ||
+		fsm.KindOf(err) != fsm.Overloaded {
 		t.Errorf("one more: got %v, want ErrUnsent, Overloaded", err)
 	}
 	s := must(c.Stream(within(t, 10*time.Second), "b", 1, 1)) // another node

@@ -35,9 +35,11 @@ func ParseJoinToken(token string) (id, fingerprint string, err error) {
 	rest, ok := strings.CutPrefix(token, joinPrefix)
 	parts := strings.Split(rest, ".")
 	if !ok || len(parts) != 3 {
-		return "", "", fsm.Errorf(fsm.Invalid, "a join token has the form %s<id>.<fingerprint>.<secret>: check that it was copied completely", joinPrefix)
+		return "", "", fsm.Errorf(fsm.Invalid,
+			"a join token has the form %s<id>.<fingerprint>.<secret>: check that it was copied completely", joinPrefix)
 	}
-	id, fingerprint = parts[0], parts[1]
+	id = parts[0]
+	fingerprint = parts[1]
 	if !fsm.ValidID(id) || !isText(fingerprint, fingerprintBytes) || !isText(parts[2], secretBytes) {
 		return "", "", fsm.Errorf(fsm.Invalid, "the join token is malformed: check that it was copied completely")
 	}

@@ -289,7 +289,8 @@ func TestMember(t *testing.T) {
 		t.Error("the handler was not reached at all")
 	}
 	d := r.start("d", func(c *Config) { c.Member = func(n fsm.NodeID) bool { return n != "b" } })
-	if _, err := d.Call(within(t, 10*time.Second), "b", 1, 1, nil); !errors.Is(err, ErrUnsent) || fsm.KindOf(err) != fsm.Forbidden {
+	if _, err := d.Call(within(t, 10*time.Second), "b", 1, 1, nil); !errors.Is(err, ErrUnsent) ||
+		fsm.KindOf(err) != fsm.Forbidden {
 		t.Errorf("dialing a non-member: got %v", err)
 	}
 }

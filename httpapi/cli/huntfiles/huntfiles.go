@@ -130,7 +130,9 @@ func (s *Set) open(f *file) (content *io.SectionReader, mediaType string, _ io.C
 	info, err := fs.Stat(s.dir, f.path) // before Open, which would block on a named pipe
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, "", nil, errors.New("does not exist; a path is relative to the hunt file, and a web address starts with https://")
+		return nil, "", nil, errors.New(
+			"does not exist; a path is relative to the hunt file, and a web address starts with https://",
+		)
 	case err != nil:
 		return nil, "", nil, fmt.Errorf("cannot be read: %w", err)
 	case !info.Mode().IsRegular() || info.Size() == 0:
@@ -191,7 +193,8 @@ func (s *Set) Upload(ctx context.Context, c *client.Client, progress func(sent, 
 			return 0, fmt.Errorf("look up %s: %w", f.path, err)
 		}
 		if !exists {
-			missing, total = append(missing, f), total+f.size
+			missing = append(missing, f)
+			total = total + f.size
 		}
 	}
 	for i, f := range missing {

@@ -45,7 +45,8 @@ func withPrompt(markdown string) string {
 
 func TestMarkdown(t *testing.T) {
 	files := map[string]string{"a.svg": "<svg></svg>", "my file (1).pdf": "%PDF-", "d/ä.txt": "text", "50%.txt": "half"}
-	ids := strings.NewReplacer("SVG", "media:"+id("<svg></svg>"), "PDF", "media:"+id("%PDF-"), "TXT", "media:"+id("text"), "HALF", "media:"+id("half"))
+	ids := strings.NewReplacer("SVG", "media:"+id("<svg></svg>"), "PDF", "media:"+id("%PDF-"),
+		"TXT", "media:"+id("text"), "HALF", "media:"+id("half"))
 	for in, want := range map[string]string{
 		`![a](a.svg "title") [![](./a.svg)](d/ä.txt)`:       `![a](SVG "title") [![](SVG)](TXT)`,
 		"[x](<my file (1).pdf>) [y](my%20file%20(1).pdf#p)": "[x](PDF) [y](PDF#p)",
@@ -54,7 +55,8 @@ func TestMarkdown(t *testing.T) {
 		"[a](https://example.org/a.svg) [b](#top) [c](/h)":  "",
 		"[mail](mailto:a@example.org) [m](SVG)":             "",
 	} {
-		if in = ids.Replace(in); want == "" {
+		in = ids.Replace(in)
+		if want == "" {
 			want = in
 		}
 		doc, _, err := resolve(t, withPrompt(in), files)
@@ -70,7 +72,8 @@ func TestMarkdown(t *testing.T) {
 			t.Errorf("%q: got %v, want %q", in, err, want)
 		}
 	}
-	if doc, _, _ := resolve(t, withPrompt("![](https://example.org/a.png)"), nil); !strings.Contains(fmt.Sprint(doc.Warnings()), "another site") {
+	doc, _, _ := resolve(t, withPrompt("![](https://example.org/a.png)"), nil)
+	if !strings.Contains(fmt.Sprint(doc.Warnings()), "another site") {
 		t.Errorf("a remote image: %v", doc.Warnings())
 	}
 }
@@ -94,7 +97,9 @@ func TestUpload(t *testing.T) {
 			t.Fatalf("uploaded %d files, %v, want %d", n, err, want)
 		}
 	}
-	if file := doc.Clues[0].Files[0]; file != (document.File{Name: "p.jpg", Media: id(tagged)}) || !strings.Contains(doc.Description, id(plain.String())) {
+	file := doc.Clues[0].Files[0]
+	if file != (document.File{Name: "p.jpg", Media: id(tagged)}) ||
+		!strings.Contains(doc.Description, id(plain.String())) {
 		t.Errorf("only the image should lose its metadata: %+v, %s", file, doc.Description)
 	}
 	for ref := range doc.Media() {
@@ -138,7 +143,9 @@ func TestLocalPicturesAreCleaned(t *testing.T) {
 
 func TestTileID(t *testing.T) {
 	// The examples of the specification.
-	for want, tile := range map[uint64][3]uint64{0: {}, 1: {1, 0, 0}, 2: {1, 0, 1}, 3: {1, 1, 1}, 4: {1, 1, 0}, 5: {2, 0, 0}, 19078479: {12, 3423, 1763}} {
+	for want, tile := range map[uint64][3]uint64{
+		0: {}, 1: {1, 0, 0}, 2: {1, 0, 1}, 3: {1, 1, 1}, 4: {1, 1, 0}, 5: {2, 0, 0}, 19078479: {12, 3423, 1763},
+	} {
 		if got := tileID(uint8(tile[0]), tile[1], tile[2]); got != want {
 			t.Errorf("%v: got %d, want %d", tile, got, want)
 		}
@@ -158,7 +165,9 @@ func archiveOf(tile uint64, data string) string {
 	}
 	leaf := directory(1, uint64(len(data)))
 	root, h := directory(0, uint64(len(leaf))), []byte("PMTiles\x03")
-	for _, v := range []int{headerSize, len(root), 0, 0, headerSize + len(root), len(leaf), headerSize + len(root) + len(leaf), len(data)} {
+	for _, v := range []int{
+		headerSize, len(root), 0, 0, headerSize + len(root), len(leaf), headerSize + len(root) + len(leaf), len(data),
+	} {
 		h = binary.LittleEndian.AppendUint64(h, uint64(v))
 	}
 	h = append(h, make([]byte, headerSize-len(h))...)
@@ -171,11 +180,15 @@ func TestTilesAtEachStop(t *testing.T) {
 	  {id: berlin, answers: [x], location: {lat: 52.5163, lon: 13.3777, show: exact}},
 	  {id: potsdam, answers: [x], location: {lat: 52.4, lon: 13.06, show: exact}}]}`
 	good := archiveOf(tileID(14, 8800, 5373), "tile")
-	if _, set, err := resolve(t, yaml, map[string]string{"m": good}); err != nil || len(set.Warnings) != 1 || set.Warnings[0].Path != "clues[1].location" {
+	if _, set, err := resolve(t, yaml, map[string]string{"m": good}); err != nil || len(set.Warnings) != 1 ||
+		set.Warnings[0].Path != "clues[1].location" {
 		t.Errorf("got %v, %v, want a warning for the second clue", set.Warnings, err)
 	}
-	for content, want := range map[string]string{archiveOf(1, ""): "no tiles", good[:len(good)-1]: "truncated", "SQLite format 3": "header"} {
-		if _, _, err := resolve(t, yaml, map[string]string{"m": content}); err == nil || !strings.Contains(err.Error(), want) {
+	for content, want := range map[string]string{
+		archiveOf(1, ""): "no tiles", good[:len(good)-1]: "truncated", "SQLite format 3": "header",
+	} {
+		_, _, err := resolve(t, yaml, map[string]string{"m": content})
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -53,8 +53,11 @@ func (s *Set) checkTiles(file *io.SectionReader, doc *document.Document) error {
 		}
 		if !found {
 			s.Warnings = append(s.Warnings, document.Problem{
-				Path:   fmt.Sprintf("clues[%d].location", i),
-				Detail: fmt.Sprintf("the map has no tile here (%d/%d/%d); extract the archive again with bounds that include this place", a.zoom, x, y),
+				Path: fmt.Sprintf("clues[%d].location", i),
+				Detail: fmt.Sprintf(
+					"the map has no tile here (%d/%d/%d); extract the archive again with bounds that "+
+						"include this place", a.zoom, x, y,
+				),
 			})
 		}
 	}
@@ -68,7 +71,9 @@ func openArchive(file *io.SectionReader) (*archive, error) {
 	}
 	u64 := func(at int) uint64 { return binary.LittleEndian.Uint64(h[at:]) }
 	a := &archive{file: file, root: u64(8), rootLength: u64(16), leafBase: u64(40), compression: h[97], zoom: h[101]}
-	switch tiles, length := u64(56), u64(64); {
+	tiles := u64(56)
+	length := u64(64)
+	switch {
 	case a.compression != compressionNone && a.compression != compressionGzip:
 		return nil, errors.New("its directories must be compressed with gzip or not at all")
 	case length == 0:
@@ -81,7 +86,8 @@ func openArchive(file *io.SectionReader) (*archive, error) {
 
 // has reports whether the archive has a tile.
 func (a *archive) has(id uint64) (bool, error) {
-	offset, length := a.root, a.rootLength
+	offset := a.root
+	length := a.rootLength
 	for range maxDepth {
 		directory, err := a.directory(offset, length)
 		if err != nil {
@@ -91,7 +97,8 @@ func (a *archive) has(id uint64) (bool, error) {
 		if err != nil || !found || e.run > 0 {
 			return found && id-e.id < e.run, err
 		}
-		offset, length = a.leafBase+e.offset, e.length
+		offset = a.leafBase + e.offset
+		length = e.length
 	}
 	return false, errDirectory
 }
@@ -146,7 +153,8 @@ func lastEntryUpTo(directory []byte, id uint64) (last entry, found bool, err err
 		} else { // it follows the previous one
 			entries[i].offset = last.offset + last.length
 		}
-		last, found = entries[i], true
+		last = entries[i]
+		found = true
 	}
 	return last, found, err
 }
@@ -163,11 +171,13 @@ func tileID(zoom uint8, x, y uint64) uint64 {
 	n := uint64(1) << zoom
 	id := (n*n - 1) / 3
 	for side := n / 2; side > 0; side /= 2 {
-		right, below := x/side&1, y/side&1
+		right := x / side & 1
+		below := y / side & 1
 		id += side * side * (3*right ^ below)
 		if below == 0 {
 			if right == 1 {
-				x, y = n-1-x, n-1-y
+				x = n - 1 - x
+				y = n - 1 - y
 			}
 			x, y = y, x
 		}

@@ -23,9 +23,15 @@ const (
 func Batch(ctx context.Context, cfg Config) (*Result, error) {
 	window := cfg.Concurrency / max(cfg.Streams, 1)
 	if cfg.Streams < 1 || window < 1 || len(cfg.Teams) < cfg.Concurrency {
-		return nil, fmt.Errorf("%d lines on %d streams need as many teams; there are %d", cfg.Concurrency, cfg.Streams, len(cfg.Teams))
+		return nil, fmt.Errorf("%d lines on %d streams need as many teams; there are %d",
+			cfg.Concurrency, cfg.Streams, len(cfg.Teams))
 	}
-	hc := &http.Client{Transport: &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: cfg.Streams, WriteBufferSize: batchBuf, ReadBufferSize: batchBuf}}
+	hc := &http.Client{
+		Transport: &http.Transport{
+			DisableCompression: true, MaxIdleConnsPerHost: cfg.Streams, WriteBufferSize: batchBuf,
+			ReadBufferSize: batchBuf,
+		},
+	}
 	defer hc.CloseIdleConnections()
 	from := time.Now().Add(cfg.Warmup)
 	s := &stage{cfg: cfg, from: from, until: from.Add(cfg.For), all: newTally()}

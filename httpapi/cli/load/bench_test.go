@@ -29,9 +29,14 @@ func BenchmarkGenerator(b *testing.B) {
 		{"open-skew", 64, 10_000, 1.1},
 	} {
 		b.Run(bb.name, func(b *testing.B) {
-			cfg := Config{Addrs: []string{"http://" + echo(b)}, Hunt: "h", Clue: "c", Concurrency: bb.clients, Rate: bb.rate, Skew: bb.skew, Run: "1", For: time.Second / 2}
+			cfg := Config{
+				Addrs: []string{"http://" + echo(b)}, Hunt: "h", Clue: "c", Concurrency: bb.clients, Rate: bb.rate,
+				Skew: bb.skew, Run: "1", For: time.Second / 2,
+			}
 			for i := range 4096 {
-				cfg.Teams = append(cfg.Teams, play.Team{ID: fsm.TeamID(fmt.Sprintf("t%06d", i)), Token: "cairn_t_0123456789abcdefghijklmnopqrstuvwxyz"})
+				cfg.Teams = append(cfg.Teams, play.Team{
+					ID: fsm.TeamID(fmt.Sprintf("t%06d", i)), Token: "cairn_t_0123456789abcdefghijklmnopqrstuvwxyz",
+				})
 			}
 			var ops, allocs, size uint64
 			var cpu time.Duration
@@ -51,7 +56,10 @@ func BenchmarkGenerator(b *testing.B) {
 					b.Fatal(err)
 				}
 				runtime.ReadMemStats(&after)
-				ops, allocs, size, cpu = ops+uint64(r.Ops), allocs+after.Mallocs-before.Mallocs, size+after.TotalAlloc-before.TotalAlloc, cpu+now-used
+				ops = ops + uint64(r.Ops)
+				allocs = allocs + after.Mallocs - before.Mallocs
+				size = size + after.TotalAlloc - before.TotalAlloc
+				cpu = cpu + now - used
 			}
 			each := func(v float64, unit string) { b.ReportMetric(v/float64(ops), unit+"/request") }
 			each(float64(cpu.Nanoseconds()), "cpu-ns")
@@ -71,7 +79,8 @@ func echo(b *testing.B) string {
 	}
 	b.Cleanup(func() { ln.Close() })
 	body := `{"submission":"12","verdict":"incorrect"}`
-	response := fmt.Appendf(nil, "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", len(body), body)
+	response := fmt.Appendf(nil, "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
+		len(body), body)
 	go func() {
 		for {
 			c, err := ln.Accept()

@@ -53,7 +53,8 @@ func (c *conn) do(req []byte) (status int, body []byte, err error) {
 	if err := c.connect(); err != nil {
 		return 0, nil, err
 	}
-	c.used, c.asked = now, true
+	c.used = now
+	c.asked = true
 	status, body, err = c.exchange(req)
 	if err != nil {
 		c.close()
@@ -74,7 +75,10 @@ func (c *conn) connect() (err error) {
 		c.c = nil // avoid a typed nil
 		return fmt.Errorf("dial: %w", unwrap(err))
 	}
-	c.r, c.until, c.used, c.asked = bufio.NewReader(c.c), time.Time{}, time.Now(), false
+	c.r = bufio.NewReader(c.c)
+	c.until = time.Time{}
+	c.used = time.Now()
+	c.asked = false
 	return nil
 }
 
@@ -111,7 +115,8 @@ func (c *conn) exchange(req []byte) (status int, body []byte, err error) {
 	if status, err = parseStatus(line); err != nil {
 		return 0, nil, err
 	}
-	length, last := -1, false
+	length := -1
+	last := false
 	for {
 		line, err := c.r.ReadSlice('\n')
 		if err != nil {

@@ -80,7 +80,8 @@ func Single(ctx context.Context, cfg Config) (*Result, error) {
 		cfg.Hunts = []Hunt{{cfg.Hunt, cfg.Teams}}
 	}
 	p := Plan{
-		Addrs: cfg.Addrs, Hunts: cfg.Hunts, Clue: cfg.Clue, Clients: cfg.Concurrency, Skew: cfg.Skew, Polite: cfg.Polite, Repeat: cfg.Repeat, Run: cfg.Run,
+		Addrs: cfg.Addrs, Hunts: cfg.Hunts, Clue: cfg.Clue, Clients: cfg.Concurrency, Skew: cfg.Skew,
+		Polite: cfg.Polite, Repeat: cfg.Repeat, Run: cfg.Run,
 		DrainTimeout: drainTimeout,
 		Phases:       []Phase{{"measured", cfg.For, cfg.Rate, cfg.Concurrency}},
 	}
@@ -120,7 +121,9 @@ func Single(ctx context.Context, cfg Config) (*Result, error) {
 
 // metered runs f and measures the CPU time of pids over an interval that starts the given time
 // after began is closed. known is false if the measurement failed.
-func metered(ctx context.Context, pids []int, began <-chan struct{}, after, duration time.Duration, f func()) (cpu time.Duration, known bool) {
+func metered(
+	ctx context.Context, pids []int, began <-chan struct{}, after, duration time.Duration, f func(),
+) (cpu time.Duration, known bool) {
 	var wg sync.WaitGroup
 	if len(pids) > 0 {
 		wg.Go(func() {
@@ -137,7 +140,8 @@ func metered(ctx context.Context, pids []int, began <-chan struct{}, after, dura
 				return
 			}
 			after, err := CPU(pids)
-			cpu, known = after-before, err == nil
+			cpu = after - before
+			known = err == nil
 		})
 	}
 	f()

@@ -48,7 +48,9 @@ func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	team := fsm.TeamID(strings.Split(r.URL.Path, "/")[5])
 	body, _ := io.ReadAll(r.Body)
 	var in rest.NewSubmission
-	if err := json.Unmarshal(body, &in); err != nil || in.Clue != "c" || in.Answer == "" || r.Header.Get("Authorization") != "Bearer token-"+string(team) {
+	err := json.Unmarshal(body, &in)
+	if err != nil || in.Clue != "c" || in.Answer == "" ||
+		r.Header.Get("Authorization") != "Bearer token-"+string(team) {
 		n.fault("request %s %s %q %q", r.Method, r.URL, body, r.Header)
 	}
 	n.enter(team, r.Header.Get("Idempotency-Key"))
@@ -123,7 +125,10 @@ func newNode(t *testing.T) (*node, Config) {
 	n := &node{keys: map[string]bool{}, busy: map[fsm.TeamID]bool{}, status: http.StatusOK, asked: map[fsm.TeamID]int{}}
 	server := httptest.NewServer(n)
 	t.Cleanup(server.Close)
-	cfg := Config{Addrs: []string{server.URL}, Hunt: "h", Clue: "c", Token: "o", Run: "1", For: 300 * time.Millisecond, Warmup: 50 * time.Millisecond, PIDs: []int{os.Getpid()}}
+	cfg := Config{
+		Addrs: []string{server.URL}, Hunt: "h", Clue: "c", Token: "o", Run: "1", For: 300 * time.Millisecond,
+		Warmup: 50 * time.Millisecond, PIDs: []int{os.Getpid()},
+	}
 	for i := range 50 {
 		id := fsm.TeamID(fmt.Sprintf("t%d", i))
 		cfg.Teams = append(cfg.Teams, play.Team{ID: id, Token: "token-" + string(id)})
@@ -155,7 +160,8 @@ func TestClosedLoop(t *testing.T) {
 				t.Errorf("%d faults, first: %s", len(n.faults), n.faults[0])
 			}
 			if all := int64(len(n.keys)); r.Ops >= all || r.Latency.TotalCount() != r.Ops {
-				t.Errorf("counted %d (%d latencies) of %d: the warm-up must be left out", r.Ops, r.Latency.TotalCount(), all)
+				t.Errorf("counted %d (%d latencies) of %d: the warm-up must be left out",
+					r.Ops, r.Latency.TotalCount(), all)
 			} else if tt.name == "single" && r.Warmup.Accepted != all-r.Ops {
 				t.Errorf("%d of %d in the warm-up, %d after it", r.Warmup.Accepted, all, r.Ops)
 			}
@@ -226,7 +232,8 @@ func TestRejected(t *testing.T) {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	if r.Rejected < r.Ops-1 || r.Rejected > r.Ops+1 || r.Latency.TotalCount() != r.Ops {
-		t.Errorf("%d done, %d rejected, %d latencies; every second one was rejected", r.Ops, r.Rejected, r.Latency.TotalCount())
+		t.Errorf("%d done, %d rejected, %d latencies; every second one was rejected",
+			r.Ops, r.Rejected, r.Latency.TotalCount())
 	}
 }
 
@@ -298,7 +305,7 @@ func TestNodeGone(t *testing.T) {
 		if err != nil || r.Ops == 0 {
 			t.Fatalf("%+v, %v", r, err)
 		}
-		failed := int64(0)
+		var failed int64
 		for _, all := range []map[string]int64{r.Errors, r.Warmup.Errors} {
 			for _, n := range all {
 				failed += n
@@ -378,7 +385,8 @@ func TestTLS(t *testing.T) {
 	server := httptest.NewTLSServer(n)
 	defer server.Close()
 	trust := filepath.Join(t.TempDir(), "ca.pem")
-	if err := os.WriteFile(trust, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600); err != nil {
+	if err := os.WriteFile(trust, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}),
+		0o600); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("SSL_CERT_FILE", trust)
@@ -390,7 +398,8 @@ func TestTLS(t *testing.T) {
 
 func TestHostPort(t *testing.T) {
 	for addr, want := range map[string]string{
-		"http://a": "a:80", "https://a": "a:443", "http://a:8080": "a:8080", "https://[::1]": "[::1]:443", "http://[::1]:1": "[::1]:1",
+		"http://a": "a:80", "https://a": "a:443", "http://a:8080": "a:8080", "https://[::1]": "[::1]:443",
+		"http://[::1]:1": "[::1]:1",
 	} {
 		u, err := url.Parse(addr)
 		if got := hostPort(u); err != nil || got != want {

@@ -30,7 +30,8 @@ func teamRefs(p *Plan) []teamRef {
 	}
 	if p.Leader != nil {
 		slices.SortStableFunc(all, func(a, b teamRef) int {
-			return cmp.Compare(p.Leader(p.Hunts[a.hunt].ID, p.Hunts[a.hunt].Teams[a.team].ID), p.Leader(p.Hunts[b.hunt].ID, p.Hunts[b.hunt].Teams[b.team].ID))
+			return cmp.Compare(p.Leader(p.Hunts[a.hunt].ID, p.Hunts[a.hunt].Teams[a.team].ID),
+				p.Leader(p.Hunts[b.hunt].ID, p.Hunts[b.hunt].Teams[b.team].ID))
 		})
 	}
 	return all
@@ -48,7 +49,10 @@ type picker struct {
 }
 
 func newPicker(p *Plan, w int, mine []teamRef) *picker {
-	k := &picker{plan: p, mine: mine, rng: rand.New(rand.NewPCG(p.Seed, uint64(w))), parts: p.Mix.total(), teams: map[int]*rand.Zipf{}}
+	k := &picker{
+		plan: p, mine: mine, rng: rand.New(rand.NewPCG(p.Seed, uint64(w))), parts: p.Mix.total(),
+		teams: map[int]*rand.Zipf{},
+	}
 	if p.HuntSkew > 1 {
 		k.hunts = k.zipf(p.HuntSkew, len(p.Hunts))
 	}

@@ -51,7 +51,8 @@ func ParseMix(text string) (Mix, error) {
 		if seen[op] {
 			return Mix{}, fmt.Errorf("%s is named twice", name)
 		}
-		m[op], seen[op] = parts, true
+		m[op] = parts
+		seen[op] = true
 	}
 	if m.total() == 0 {
 		return Mix{}, errors.New("all weights are 0")
@@ -70,7 +71,8 @@ func (m Mix) total() int {
 // at maps i in [0, total) to a kind of request.
 func (m Mix) at(i int) Op {
 	for op, parts := range m {
-		if i -= parts; i < 0 {
+		i -= parts
+		if i < 0 {
 			return Op(op)
 		}
 	}
@@ -140,13 +142,15 @@ func Bursts(text string, rate float64, duration time.Duration) ([]Phase, error) 
 		return nil, err
 	}
 	if burst <= 0 || every <= burst || duration <= 0 || duration/every > maxSpans {
-		return nil, fmt.Errorf("%q: a burst must be shorter than its period, and there can be at most %d phases", text, maxSpans)
+		return nil, fmt.Errorf("%q: a burst must be shorter than its period, and there can be at most %d phases",
+			text, maxSpans)
 	}
 	var phases []Phase
 	for left := duration; left > 0; {
 		calm := min(every-burst, left)
 		phases = append(phases, Phase{Name: "calm", For: calm, Rate: rate})
-		if left -= calm; left > 0 {
+		left -= calm
+		if left > 0 {
 			phases = append(phases, Phase{Name: "burst", For: min(burst, left), Rate: times * rate})
 			left -= min(burst, left)
 		}
@@ -157,7 +161,7 @@ func Bursts(text string, rate float64, duration time.Duration) ([]Phase, error) 
 // CheckPhases returns an error if the phases exceed a limit.
 func CheckPhases(phases []Phase) error {
 	names := map[string]bool{}
-	all := time.Duration(0)
+	var all time.Duration
 	for _, p := range phases {
 		names[p.Name] = true
 		switch {
@@ -176,7 +180,8 @@ func CheckPhases(phases []Phase) error {
 		}
 	}
 	if len(phases) == 0 || len(phases) > maxSpans || len(names) > maxPhases {
-		return fmt.Errorf("%d phases with %d names; there must be 1 to %d, with at most %d names", len(phases), len(names), maxSpans, maxPhases)
+		return fmt.Errorf("%d phases with %d names; there must be 1 to %d, with at most %d names",
+			len(phases), len(names), maxSpans, maxPhases)
 	}
 	return nil
 }

@@ -37,7 +37,15 @@ func TestParsePhases(t *testing.T) {
 		want []Phase
 		err  string
 	}{
-		{"warm:10s@500, burst:5s@4000,calm:20s@0.5", []Phase{{"warm", 10 * time.Second, 500, 0}, {"burst", 5 * time.Second, 4000, 0}, {"calm", 20 * time.Second, 0.5, 0}}, ""},
+		{
+			"warm:10s@500, burst:5s@4000,calm:20s@0.5",
+			[]Phase{
+				{"warm", 10 * time.Second, 500, 0},
+				{"burst", 5 * time.Second, 4000, 0},
+				{"calm", 20 * time.Second, 0.5, 0},
+			},
+			"",
+		},
 		{"peak:1m@64c,rest:1s@0", []Phase{{"peak", time.Minute, 0, 64}, {"rest", time.Second, 0, 0}}, ""},
 		{"", nil, "is not NAME:TIME@RATE"},
 		{"warm:10s", nil, "is not NAME:TIME@RATE"},
@@ -55,7 +63,8 @@ func TestParsePhases(t *testing.T) {
 		{strings.Repeat("a:1s@1,", 1000) + "a:1s@1", nil, "1001 phases"},
 	} {
 		got, err := ParsePhases(tt.text)
-		if (err == nil) != (tt.err == "") || err != nil && !strings.Contains(err.Error(), tt.err) || err == nil && !reflect.DeepEqual(got, tt.want) {
+		if (err == nil) != (tt.err == "") || err != nil && !strings.Contains(err.Error(), tt.err) ||
+			err == nil && !reflect.DeepEqual(got, tt.want) {
 			t.Errorf("%.60q: %v, %v; want %v, %q", tt.text, got, err, tt.want, tt.err)
 		}
 	}
@@ -64,10 +73,13 @@ func TestParsePhases(t *testing.T) {
 func TestBursts(t *testing.T) {
 	calm, burst := Phase{"calm", 9 * time.Second, 100, 0}, Phase{"burst", time.Second, 500, 0}
 	got, err := Bursts("5x/1s/10s", 100, 25*time.Second)
-	if want := []Phase{calm, burst, calm, burst, {"calm", 5 * time.Second, 100, 0}}; err != nil || !reflect.DeepEqual(got, want) {
+	want := []Phase{calm, burst, calm, burst, {"calm", 5 * time.Second, 100, 0}}
+	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v, %v; want %v", got, err, want)
 	}
-	for _, text := range []string{"", "5x", "5/1s/10s", "5x/1/10s", "5x/10s/10s", "5x/0s/10s", "yx/1s/10s", "1e9x/1s/10s", "5x/1ns/2ns"} {
+	for _, text := range []string{
+		"", "5x", "5/1s/10s", "5x/1/10s", "5x/10s/10s", "5x/0s/10s", "yx/1s/10s", "1e9x/1s/10s", "5x/1ns/2ns",
+	} {
 		if got, err := Bursts(text, 100, 25*time.Second); err == nil {
 			t.Errorf("%q: %v", text, got)
 		}
@@ -83,7 +95,7 @@ func FuzzParsePhases(f *testing.F) {
 		if err != nil {
 			return
 		}
-		all := time.Duration(0)
+		var all time.Duration
 		for _, p := range phases {
 			if n := p.due(); n < 0 || n > int64(maxRate*maxFor.Seconds()) || n > 0 && p.at(n-1) > p.For {
 				t.Errorf("%+v: %d requests are due, the last at %v", p, n, p.at(n-1))

@@ -25,7 +25,7 @@ func newTally() *Tally { return &Tally{Errors: map[string]int64{}, Latency: newH
 
 // Failed returns the number of errors.
 func (t *Tally) Failed() int64 {
-	n := int64(0)
+	var n int64
 	for _, k := range t.Errors {
 		n += k
 	}
@@ -133,7 +133,7 @@ type point struct {
 }
 
 func newRecorder(phases []Phase) *recorder {
-	all := time.Duration(0)
+	var all time.Duration
 	r := &recorder{lag: newHistogram(), ends: make([]time.Duration, len(phases)), index: make([]int, len(phases))}
 	byName := map[string]int{}
 	for i, p := range phases {
@@ -145,11 +145,13 @@ func newRecorder(phases []Phase) *recorder {
 			r.phases = append(r.phases, PhaseResult{Name: p.Name})
 		}
 		r.phases[k].For += p.For
-		r.ends[i], r.index[i] = all, k
+		r.ends[i] = all
+		r.index[i] = k
 	}
 	r.step = step(all)
 	steps := int((all + r.step - 1) / r.step)
-	r.points, r.most = make([]point, steps), steps+maxTail
+	r.points = make([]point, steps)
+	r.most = steps + maxTail
 	return r
 }
 
@@ -201,7 +203,7 @@ func (r *recorder) series() []Point {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := make([]Point, len(r.points))
-	inFlight := int64(0)
+	var inFlight int64
 	for i := range r.points {
 		p := r.points[i].Point
 		p.At = time.Duration(i) * r.step

@@ -77,7 +77,8 @@ func (c *conn) request(p *Plan, op Op, hunt fsm.HuntID, team *play.Team, k key) 
 	switch {
 	case err != nil:
 		return err
-	case status == http.StatusTooManyRequests, status == http.StatusServiceUnavailable && bytes.Contains(response, overloaded):
+	case status == http.StatusTooManyRequests,
+		status == http.StatusServiceUnavailable && bytes.Contains(response, overloaded):
 		return parseRejection(response)
 	case status != http.StatusOK:
 		return fmt.Errorf("status %d", status)
@@ -88,7 +89,8 @@ func (c *conn) request(p *Plan, op Op, hunt fsm.HuntID, team *play.Team, k key) 
 }
 
 var errOther = [kinds]error{
-	Submit: errors.New("another verdict"), Clues: errors.New("no clues"), Board: errors.New("no board"), TeamState: errors.New("no team"),
+	Submit: errors.New("another verdict"), Clues: errors.New("no clues"), Board: errors.New("no board"),
+	TeamState: errors.New("no team"),
 }
 
 // submission formats a submission in c.req.

@@ -89,7 +89,8 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 		defer workers[w].close()
 	}
 	connect(ctx, workers)
-	if r.begin = time.Now(); p.OnStart != nil {
+	r.begin = time.Now()
+	if p.OnStart != nil {
 		p.OnStart()
 	}
 	var wg sync.WaitGroup
@@ -105,7 +106,10 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
-	return &Report{Begin: r.begin, Elapsed: time.Since(r.begin), Worked: rec.worked, Phases: rec.phases, Step: rec.step, Series: rec.series(), Lag: rec.lag}, ctx.Err()
+	return &Report{
+		Begin: r.begin, Elapsed: time.Since(r.begin), Worked: rec.worked, Phases: rec.phases, Step: rec.step,
+		Series: rec.series(), Lag: rec.lag,
+	}, ctx.Err()
 }
 
 // connecting is the number of clients that connect concurrently.
@@ -156,8 +160,9 @@ type worker struct {
 // number of workers.
 func (w *worker) work(ctx context.Context) error {
 	r := w.run
-	from, number := time.Duration(0), int64(0)
-	last := time.Duration(0)
+	var from time.Duration
+	var number int64
+	var last time.Duration
 	for _, p := range r.plan.Phases {
 		last += p.For
 	}
@@ -170,7 +175,8 @@ func (w *worker) work(ctx context.Context) error {
 			due := from + r.plan.when(p, j)
 			// Do not sleep for deferred requests, which saves CPU. The last one is an exception,
 			// or the run could end early.
-			deferred, idle := r.plan.Polite && due < w.retryAt, time.Since(r.begin) < due
+			deferred := r.plan.Polite && due < w.retryAt
+			idle := time.Since(r.begin) < due
 			if (!deferred || j+clients >= p.due()) && !w.pause(ctx, due) {
 				return nil
 			}

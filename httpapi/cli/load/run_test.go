@@ -26,8 +26,9 @@ const service = time.Millisecond
 
 // stub is a server whose behavior is known.
 type stub struct {
-	begin              time.Time
-	stallFrom, stallTo time.Duration                            // since begin; requests in this interval block until its end
+	begin time.Time
+	// since begin; requests in this interval block until its end
+	stallFrom, stallTo time.Duration
 	response           func(n int) (status int, problem string) // for the n-th request; nil means success
 	conns              chan net.Conn
 
@@ -151,7 +152,8 @@ func TestStall(t *testing.T) {
 	against(t, s, Plan{Phases: phases(t, "before:800ms@1000,stall:500ms@1000,after:1700ms@1000")}, func(r *Report) {
 		before, stall := r.Phases[0].All(), r.Phases[1].All()
 		if before.Accepted != 800 || before.Latency.Max() > 1100 || stall.Accepted != 500 {
-			t.Errorf("before: %d accepted, the slowest after %d us; in the stall: %d", before.Accepted, before.Latency.Max(), stall.Accepted)
+			t.Errorf("before: %d accepted, the slowest after %d us; in the stall: %d",
+				before.Accepted, before.Latency.Max(), stall.Accepted)
 		}
 		// A request scheduled u into the stall waits 500 ms - u, plus up to 10 ms while 50 clients
 		// drain the backlog of 500.
@@ -161,8 +163,10 @@ func TestStall(t *testing.T) {
 			}
 		}
 		// The following 1.7 s complete their own requests and the backlog.
-		if after := r.Phases[2].All(); stall.Completed > 1 || after.Accepted != 1700 || after.Completed < 2198 || after.Completed > 2200 {
-			t.Errorf("in the stall %d were accepted; after it %d, and %d of those due then", stall.Completed, after.Completed, after.Accepted)
+		after := r.Phases[2].All()
+		if stall.Completed > 1 || after.Accepted != 1700 || after.Completed < 2198 || after.Completed > 2200 {
+			t.Errorf("in the stall %d were accepted; after it %d, and %d of those due then",
+				stall.Completed, after.Completed, after.Accepted)
 		}
 		if got := r.Series[0].InFlight; got < 200 || got > 202 {
 			t.Errorf("%d in flight 200 ms after the stall's begin, want the 200 that were due", got)
@@ -179,7 +183,9 @@ func TestStall(t *testing.T) {
 // TestPhases checks each phase's rate or clients, and that phases with one name are merged.
 func TestPhases(t *testing.T) {
 	s := &stub{}
-	against(t, s, Plan{Phases: phases(t, "warm:2s@100,burst:1s@1000,calm:1s@50,rest:1s@0,peak:1s@10c,burst:1s@1000")}, func(r *Report) {
+	against(t, s, Plan{
+		Phases: phases(t, "warm:2s@100,burst:1s@1000,calm:1s@50,rest:1s@0,peak:1s@10c,burst:1s@1000"),
+	}, func(r *Report) {
 		want := []struct {
 			name     string
 			duration time.Duration
@@ -188,7 +194,8 @@ func TestPhases(t *testing.T) {
 		for i, w := range want {
 			p := r.Phases[i]
 			all := p.All()
-			if p.Name != w.name || p.For != w.duration*time.Second || all.Offered() != w.offered || all.Accepted != w.offered {
+			if p.Name != w.name || p.For != w.duration*time.Second || all.Offered() != w.offered ||
+				all.Accepted != w.offered {
 				t.Errorf("%s: %v, %d offered, %d accepted; want %+v", p.Name, p.For, all.Offered(), all.Accepted, w)
 			}
 		}
@@ -220,8 +227,10 @@ func TestMix(t *testing.T) {
 		against(t, s, Plan{Mix: mix, Seed: seed, Clients: 1, Phases: phases(t, "all:20s@500")}, func(r *Report) {
 			for op, parts := range mix {
 				tally := r.Phases[0].Ops[op]
-				if got := int(tally.Accepted); math.Abs(float64(got)/10_000-float64(parts)/100) > .01 || got != s.ops[Op(op).String()] {
-					t.Errorf("%v: %d accepted, %d arrived, of 10,000; want %d %%", Op(op), got, s.ops[Op(op).String()], parts)
+				got := int(tally.Accepted)
+				if math.Abs(float64(got)/10_000-float64(parts)/100) > .01 || got != s.ops[Op(op).String()] {
+					t.Errorf("%v: %d accepted, %d arrived, of 10,000; want %d %%",
+						Op(op), got, s.ops[Op(op).String()], parts)
 				}
 			}
 		})
@@ -287,11 +296,13 @@ func TestRejections(t *testing.T) {
 	}}
 	against(t, s, Plan{Phases: phases(t, "all:2s@1000")}, func(r *Report) {
 		all := r.Phases[0].All()
-		if all.Accepted != 1400 || all.Rejected != 400 || all.Errors["status 503"] != 200 || all.Failed() != 200 || s.n != 2000 {
+		if all.Accepted != 1400 || all.Rejected != 400 || all.Errors["status 503"] != 200 ||
+			all.Failed() != 200 || s.n != 2000 {
 			t.Errorf("%+v of %d requests", all, s.n)
 		}
 		if all.Latency.TotalCount() != 1400 || all.Latency.Max() > 1100 {
-			t.Errorf("%d latencies, up to %d us; want those of the accepted, 1 ms", all.Latency.TotalCount(), all.Latency.Max())
+			t.Errorf("%d latencies, up to %d us; want those of the accepted, 1 ms",
+				all.Latency.TotalCount(), all.Latency.Max())
 		}
 		if p := r.Series[1]; p.Offered != 1000 || p.Rejected != 200 || p.Errors != 100 {
 			t.Errorf("the second second: %+v", p)
@@ -332,7 +343,10 @@ func TestPercentiles(t *testing.T) {
 // TestStep checks that the length of a time series is bounded.
 func TestStep(t *testing.T) {
 	for _, tt := range []struct{ all, want time.Duration }{
-		{time.Millisecond, time.Second}, {time.Hour, time.Second}, {time.Hour + 1, 2 * time.Second}, {maxFor, 24 * time.Second},
+		{time.Millisecond, time.Second},
+		{time.Hour, time.Second},
+		{time.Hour + 1, 2 * time.Second},
+		{maxFor, 24 * time.Second},
 	} {
 		if got := step(tt.all); got != tt.want {
 			t.Errorf("%v has steps of %v, want %v", tt.all, got, tt.want)
@@ -343,7 +357,9 @@ func TestStep(t *testing.T) {
 // TestLateRejection checks that a late rejection does not extend the measured duration, while a
 // late verdict does.
 func TestLateRejection(t *testing.T) {
-	for status, want := range map[int]time.Duration{http.StatusServiceUnavailable: time.Second, http.StatusOK: 4 * time.Second} {
+	for status, want := range map[int]time.Duration{
+		http.StatusServiceUnavailable: time.Second, http.StatusOK: 4 * time.Second,
+	} {
 		s := &stub{response: func(n int) (int, string) {
 			if n < 99 {
 				return http.StatusOK, ""

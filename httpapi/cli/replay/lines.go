@@ -145,7 +145,9 @@ func (r *Reader) parse(text []byte) (Line, error) {
 	switch {
 	case line.Key == "":
 		return Line{}, r.errorf("no key: it is required, so that a retry does not count twice")
-	case len(line.Key) > partition.MaxKey || strings.ContainsFunc(line.Key, func(c rune) bool { return c < ' ' || c > '~' }):
+	case len(line.Key) > partition.MaxKey || strings.ContainsFunc(line.Key, func(c rune) bool {
+		return c < ' ' || c > '~'
+	}):
 		return Line{}, r.errorf("the key must have at most %d printable ASCII characters", partition.MaxKey)
 	case line.At != nil && *line.At <= 0:
 		return Line{}, r.errorf("at is before 1970")

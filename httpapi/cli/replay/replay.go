@@ -175,7 +175,8 @@ func workerOf(team fsm.TeamID, workers int) int {
 func (r *run) watch(ctx context.Context, done <-chan struct{}) error {
 	ticker := time.NewTicker(max(r.cfg.GiveUp/20, time.Millisecond))
 	defer ticker.Stop()
-	seen, since := int64(-1), time.Now()
+	seen := int64(-1)
+	since := time.Now()
 	for {
 		select {
 		case <-ctx.Done():
@@ -184,7 +185,8 @@ func (r *run) watch(ctx context.Context, done <-chan struct{}) error {
 			return nil
 		case now := <-ticker.C:
 			if p := r.progress.Load(); p != seen || r.waiting.Load() == 0 {
-				seen, since = p, now
+				seen = p
+				since = now
 			}
 			if now.Sub(since) > r.cfg.GiveUp {
 				return r.stalled()

@@ -52,7 +52,9 @@ func (c *cluster) locked(f func()) {
 var errBroken = fsm.Errorf(fsm.OutcomeUnknown, "the connection broke")
 
 // stream is a Send.
-func (c *cluster) stream(ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error) error {
+func (c *cluster) stream(
+	ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error,
+) error {
 	refused := false
 	c.locked(func() {
 		c.streams++
@@ -70,7 +72,8 @@ func (c *cluster) stream(ctx context.Context, address int, lines []rest.BatchLin
 	c.locked(func() {
 		for _, line := range lines {
 			mine[line.Team]++
-			if c.onWire[line.Team]++; c.onWire[line.Team] > 1 {
+			c.onWire[line.Team]++
+			if c.onWire[line.Team] > 1 {
 				c.tooMany = append(c.tooMany, line.Team)
 			}
 		}
@@ -119,7 +122,9 @@ func (c *cluster) judge(line rest.BatchLine) (res *rest.BatchResult, broken bool
 	case roll < 1:
 		return fail(fsm.OutcomeUnknown), false
 	}
-	return &rest.BatchResult{LineKey: line.Key, Submission: &rest.Submission{Key: line.Key, Verdict: "incorrect", Replayed: replayed}}, false
+	return &rest.BatchResult{
+		LineKey: line.Key, Submission: &rest.Submission{Key: line.Key, Verdict: "incorrect", Replayed: replayed},
+	}, false
 }
 
 // file makes n lines of some teams, a few of them much busier than the others,
@@ -265,7 +270,8 @@ func TestStalls(t *testing.T) {
 				c := newCluster(7, 0)
 				prepare(c)
 				start := time.Now()
-				sum, err := Run(t.Context(), reader(t, text), quiet(Config{Send: c.stream, Workers: 2, GiveUp: time.Minute}))
+				sum, err := Run(t.Context(), reader(t, text),
+					quiet(Config{Send: c.stream, Workers: 2, GiveUp: time.Minute}))
 				if !errors.Is(err, ErrStalled) || sum.Complete() || sum.Unanswered != 50 {
 					t.Errorf("%+v, %v; want ErrStalled and 50 unanswered", sum, err)
 				}
@@ -286,7 +292,9 @@ func TestUnresponsiveNode(t *testing.T) {
 		text, want := file(rand.New(rand.NewPCG(7, 0)), 50, 20)
 		dead, good := newCluster(7, 0), newCluster(7, 0)
 		dead.silent = true
-		stream := func(ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error) error {
+		stream := func(
+			ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error,
+		) error {
 			if address == 0 {
 				return dead.stream(ctx, address, lines, result)
 			}
@@ -310,7 +318,9 @@ func TestTruncated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		text, _ := file(rand.New(rand.NewPCG(7, 0)), 50, 20)
 		c := newCluster(7, 0)
-		half := func(ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error) error {
+		half := func(
+			ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error,
+		) error {
 			if err := c.stream(ctx, address, lines[:(len(lines)+1)/2], result); err != nil || address%2 == 0 {
 				return err
 			}
@@ -393,7 +403,8 @@ func TestRejectedLines(t *testing.T) {
 		cfg := quiet(Config{Send: stream, Workers: 1})
 		cfg.Bad = func(err *LineError) { bad = append(bad, err.Error()) }
 		sum, err := Run(t.Context(), reader(t, []byte(text)), cfg)
-		if err != nil || sum.Complete() || sum.Lines != 3 || sum.Errors != 2 || sum.Verdicts["correct"] != 1 || sum.Unanswered != 0 {
+		if err != nil || sum.Complete() || sum.Lines != 3 || sum.Errors != 2 || sum.Verdicts["correct"] != 1 ||
+			sum.Unanswered != 0 {
 			t.Errorf("%+v, %v", sum, err)
 		}
 		if len(bad) != 1 || !strings.HasPrefix(bad[0], "line 3: ") {
@@ -446,7 +457,11 @@ func TestPace(t *testing.T) {
 		{"real time", Pace{Speed: 1}, []time.Duration{0, 60e9, 60e9, 60e9, 120e9}},
 		{"a minute a second", Pace{Speed: 60}, []time.Duration{0, 1e9, 1e9, 1e9, 2e9}},
 		{"evenly", Pace{AtLeast: 10 * time.Second, Total: 5}, []time.Duration{0, 2e9, 4e9, 6e9, 8e9}},
-		{"the later of both", Pace{Speed: 60, AtLeast: 5 * time.Second, Total: 5}, []time.Duration{0, 1e9, 2e9, 3e9, 4e9}},
+		{
+			"the later of both",
+			Pace{Speed: 60, AtLeast: 5 * time.Second, Total: 5},
+			[]time.Duration{0, 1e9, 2e9, 3e9, 4e9},
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c := clock{Pace: tt.pace}
@@ -462,8 +477,11 @@ func TestPace(t *testing.T) {
 		start := time.Now()
 		pace := Pace{AtLeast: 10 * time.Minute, Total: 100}
 		// A gap longer than GiveUp between two lines is not a stall.
-		sum, err := Run(t.Context(), reader(t, text), quiet(Config{Send: newCluster(1, 0).stream, Workers: 2, Pace: pace, GiveUp: time.Second}))
-		if took := time.Since(start); err != nil || !sum.Complete() || took < 590*time.Second || took > 601*time.Second {
+		sum, err := Run(t.Context(), reader(t, text), quiet(Config{
+			Send: newCluster(1, 0).stream, Workers: 2, Pace: pace, GiveUp: time.Second,
+		}))
+		took := time.Since(start)
+		if err != nil || !sum.Complete() || took < 590*time.Second || took > 601*time.Second {
 			t.Errorf("%+v, %v after %v", sum, err, took)
 		}
 	})

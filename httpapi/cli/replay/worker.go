@@ -51,7 +51,8 @@ func (w *worker) loop(ctx context.Context) error {
 		for len(in) > 0 && w.queued < maxQueued {
 			w.enqueue(<-in)
 		}
-		if w.wakeUp(time.Now()); len(w.ready) > 0 {
+		w.wakeUp(time.Now())
+		if len(w.ready) > 0 {
 			if err := w.send(ctx); err != nil {
 				return err
 			}
@@ -154,7 +155,8 @@ func (w *worker) handle(t *team, res rest.BatchResult) error {
 // settle completes a team's first line and releases the next.
 func (w *worker) settle(t *team, res rest.BatchResult) {
 	line := t.lines[0]
-	t.lines, t.tries = t.lines[1:], 0
+	t.lines = t.lines[1:]
+	t.tries = 0
 	w.queued--
 	if len(t.lines) > 0 {
 		w.ready = append(w.ready, t)

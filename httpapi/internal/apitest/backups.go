@@ -33,6 +33,7 @@ func (c *Cluster) CreateBackup(ctx context.Context, req backup.Request, w io.Wri
 func (c *Cluster) ListBackups(ctx context.Context) (*rest.Backups, error) {
 	return &rest.Backups{Backups: []rest.Backup{{
 		ID: BackupID, Started: Start, Finished: Start + 1e6, Node: nodeID, Size: int64(len(BackupContent)),
-		SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(BackupContent))), Partitions: []rest.BackupPartition{{ID: 0, Index: 7, Term: 2}},
+		SHA256:     fmt.Sprintf("%x", sha256.Sum256([]byte(BackupContent))),
+		Partitions: []rest.BackupPartition{{ID: 0, Index: 7, Term: 2}},
 	}}}, c.Begin(ctx, "ListBackups")
 }

@@ -10,9 +10,11 @@ import (
 // KeyStatus implements httpapi.KeyRotator. It always reports the result of one rotation.
 func (c *Cluster) KeyStatus(ctx context.Context) (*rest.Keys, error) {
 	return &rest.Keys{
-		Generation: 2, Phase: rest.PhaseComplete, Created: Start, Fingerprint: "mzxw6ytboi2gk3dmn4qho33snrscc4tb", Exposed: []rest.ExposedNode{},
+		Generation: 2, Phase: rest.PhaseComplete, Created: Start, Fingerprint: "mzxw6ytboi2gk3dmn4qho33snrscc4tb",
+		Exposed: []rest.ExposedNode{},
 		Nodes: []rest.NodeKeys{{
-			ID: nodeID, Name: "n1", Joined: Start, Current: true, Generation: 2, Phase: rest.PhaseComplete, ExpiresAt: new(Start + 30*86400e6),
+			ID: nodeID, Name: "n1", Joined: Start, Current: true, Generation: 2, Phase: rest.PhaseComplete,
+			ExpiresAt: new(Start + 30*86400e6),
 		}},
 	}, c.Begin(ctx, "KeyStatus")
 }

@@ -47,7 +47,9 @@ func (c *Cluster) AuthenticateStale(ctx context.Context, token string) (*game.Pr
 }
 
 // CreateToken implements httpapi.Tokens.
-func (c *Cluster) CreateToken(ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32) (controller.Token, string, error) {
+func (c *Cluster) CreateToken(
+	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
+) (controller.Token, string, error) {
 	if err := c.Begin(ctx, "CreateToken"); err != nil {
 		return controller.Token{}, "", err
 	}
@@ -226,12 +228,16 @@ func (c *Cluster) Split(ctx context.Context, act audit.Act, p fsm.PartitionID, a
 		return nil, fsm.Errorf(fsm.Invalid, "slot 0 does not divide partition 0")
 	}
 	out := &rest.Split{Lower: parts.Partitions[0], Upper: parts.Partitions[0]}
-	out.Lower.Slots[1], out.Upper.Slots[0], out.Upper.ID = at-1, at, 1
+	out.Lower.Slots[1] = at - 1
+	out.Upper.Slots[0] = at
+	out.Upper.ID = 1
 	return out, c.Record(ctx, act, "partition.split")
 }
 
 // Recover implements httpapi.Operator: there is nothing to recover.
-func (c *Cluster) Recover(ctx context.Context, act audit.Act, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error) {
+func (c *Cluster) Recover(
+	ctx context.Context, act audit.Act, partitions []fsm.PartitionID, accept bool,
+) (*rest.Recoveries, error) {
 	if len(partitions) > 0 {
 		return nil, fsm.Errorf(fsm.Conflict, "partition %d has a leader; nothing needs to be given up", partitions[0])
 	}
@@ -260,7 +266,8 @@ func (c *Cluster) Checkpoint(ctx context.Context, partitions []fsm.PartitionID) 
 // Partitions implements httpapi.Operator.
 func (c *Cluster) Partitions(ctx context.Context, _ engine.Consistency) (*rest.Partitions, error) {
 	return &rest.Partitions{Partitions: []rest.Partition{{
-		ID: 0, Slots: [2]fsm.Slot{0, fsm.Slots - 1}, Epoch: 1, Leader: nodeID, Preferred: nodeID, State: "ok", Teams: 2, Bytes: 900,
+		ID: 0, Slots: [2]fsm.Slot{0, fsm.Slots - 1}, Epoch: 1, Leader: nodeID, Preferred: nodeID, State: "ok",
+		Teams: 2, Bytes: 900,
 		Replicas: []rest.ReplicaInfo{{Node: nodeID, Role: "voter", Applied: 7, CaughtUp: true}},
 		Target:   []fsm.NodeID{nodeID},
 	}}}, c.Begin(ctx, "Partitions")

@@ -92,7 +92,10 @@ func OpenACME(conf ACMEConfig, store *Store, cluster Cluster, disk Disk) (*ACME,
 		return nil, err
 	}
 	conf.Domains = slices.Compact(slices.Sorted(slices.Values(conf.Domains)))
-	a := &ACME{conf: conf, store: store, cluster: cluster, disk: disk, http: client, state: state{Directory: conf.Directory, Domains: conf.Domains}}
+	a := &ACME{
+		conf: conf, store: store, cluster: cluster, disk: disk, http: client,
+		state: state{Directory: conf.Directory, Domains: conf.Domains},
+	}
 	data, err := disk.ReadFile(stateFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		store.log.Warn("ignoring the stored TLS certificate", "err", err)
@@ -110,11 +113,15 @@ func (a *ACME) Run(ctx context.Context) {
 	var waitingSince, retryAt time.Time
 	retry := minRetry
 	for wait := time.Duration(0); sleep(ctx, wait); {
-		if wait = min(a.untilRenewal(), maxSleep); wait > 0 {
-			waitingSince, retryAt, retry = time.Time{}, time.Time{}, minRetry
+		wait = min(a.untilRenewal(), maxSleep)
+		if wait > 0 {
+			waitingSince = time.Time{}
+			retryAt = time.Time{}
+			retry = minRetry
 			continue
 		}
-		if wait = peerInterval; waitingSince.IsZero() {
+		wait = peerInterval
+		if waitingSince.IsZero() {
 			waitingSince = time.Now()
 		}
 		first := a.askPeers(ctx)
@@ -122,11 +129,14 @@ func (a *ACME) Run(ctx context.Context) {
 			continue
 		}
 		if err := a.renew(ctx); err != nil && ctx.Err() == nil {
-			a.store.fail("cannot obtain a TLS certificate; check that the names resolve to this cluster and that its port 80 is reachable",
-				"names", a.conf.Domains, "err", err, "retry_in", retry)
+			a.store.fail(
+				"cannot obtain a TLS certificate; check that the names resolve to this cluster and that its port 80 is reachable",
+				"names", a.conf.Domains, "err", err, "retry_in", retry,
+			)
 		}
 		// The delay also follows a success, so that a wrong clock cannot cause a flood of orders.
-		retryAt, retry = time.Now().Add(retry), min(4*retry, maxRetry)
+		retryAt = time.Now().Add(retry)
+		retry = min(4*retry, maxRetry)
 	}
 }
 

@@ -26,10 +26,12 @@ type Store struct {
 // NewStore returns an empty store and registers its metrics.
 func NewStore(reg prometheus.Registerer, log *slog.Logger) *Store {
 	s := &Store{log: log, failures: prometheus.NewCounter(prometheus.CounterOpts{
-		Name: "cairn_tls_certificate_failures_total", Help: "Failed attempts to reload or obtain the client port's certificate.",
+		Name: "cairn_tls_certificate_failures_total",
+		Help: "Failed attempts to reload or obtain the client port's certificate.",
 	})}
 	reg.MustRegister(s.failures, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "cairn_tls_certificate_expiry_timestamp_seconds", Help: "When the client port's certificate expires; 0 without one.",
+		Name: "cairn_tls_certificate_expiry_timestamp_seconds",
+		Help: "When the client port's certificate expires; 0 without one.",
 	}, func() float64 {
 		if c := s.current.Load(); c != nil {
 			return float64(c.Leaf.NotAfter.Unix())

@@ -70,7 +70,13 @@ func TestFiles(t *testing.T) {
 			{"a truncated intermediate", func() { write(certPath, slices.Concat(next, cert[:100])) }, time.Hour, 2},
 			{"a missing file", func() { os.Remove(certPath) }, time.Hour, 3},
 			{"a complete pair", func() { write(certPath, slices.Concat(next, cert)) }, 2 * time.Hour, 3},
-			{"a poll between two writes", func() { write(certPath, last); time.Sleep(pollInterval); write(keyPath, lastKey) }, 3 * time.Hour, 3},
+			{
+				"a poll between two writes", func() {
+					write(certPath, last)
+					time.Sleep(pollInterval)
+					write(keyPath, lastKey)
+				}, 3 * time.Hour, 3,
+			},
 		} {
 			step.change()
 			time.Sleep(10 * pollInterval)
@@ -144,11 +150,13 @@ func TestWhichMemberOrders(t *testing.T) {
 			var n fakeNode
 			n.peers.Store(tt.id, tt.peer)
 			go n.open(t, "localhost").Run(t.Context())
-			if time.Sleep(peerPatience - time.Second); tt.waits != (n.requests.Load() == 0) {
+			time.Sleep(peerPatience - time.Second)
+			if tt.waits != (n.requests.Load() == 0) {
 				t.Errorf("with %s: %d orders", name, n.requests.Load())
 			}
 			// Five failures are allowed at once, and then one every 12 minutes.
-			if time.Sleep(2*time.Hour - peerPatience); n.requests.Load() == 0 || n.requests.Load() > 5+10 {
+			time.Sleep(2*time.Hour - peerPatience)
+			if n.requests.Load() == 0 || n.requests.Load() > 5+10 {
 				t.Errorf("with %s: %d orders in two hours", name, n.requests.Load())
 			}
 		})
@@ -160,7 +168,9 @@ func TestAdoptingFromMembers(t *testing.T) {
 		var n fakeNode
 		offer := func() {
 			cert, key := certstest.New(t, 90*time.Hour)
-			n.peers.Store("z", state{Directory: LetsEncrypt, Domains: []string{"localhost"}, PEM: string(key) + string(cert)})
+			n.peers.Store("z", state{
+				Directory: LetsEncrypt, Domains: []string{"localhost"}, PEM: string(key) + string(cert),
+			})
 		}
 		offer()
 		a := n.open(t, "localhost")

@@ -53,7 +53,8 @@ func (f *Files) read() contents {
 }
 
 func (f *Files) load(c contents) error {
-	if f.handled = c; c.err != "" {
+	f.handled = c
+	if c.err != "" {
 		return fmt.Errorf("read the TLS certificate: %s", c.err)
 	}
 	cert, err := parse([]byte(c.cert), []byte(c.key))

@@ -273,7 +273,8 @@ func TestExport(t *testing.T) {
 	if err := os.Remove(gone); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := dashboards.Export(dir, false); !errors.Is(err, dashboards.ErrChanged) || !strings.Contains(err.Error(), changed) {
+	if _, err := dashboards.Export(dir, false); !errors.Is(err, dashboards.ErrChanged) ||
+		!strings.Contains(err.Error(), changed) {
 		t.Errorf("got %v, want ErrChanged with the path", err)
 	}
 	if _, err := os.Stat(gone); !errors.Is(err, os.ErrNotExist) {
@@ -288,7 +289,8 @@ func TestExport(t *testing.T) {
 		t.Errorf("directory has %v %v", left, err)
 	}
 	for _, f := range left {
-		if text, err := os.ReadFile(filepath.Join(dir, f.Name())); err != nil || string(text) != string(dashboards.Read(f.Name())) {
+		text, err := os.ReadFile(filepath.Join(dir, f.Name()))
+		if err != nil || string(text) != string(dashboards.Read(f.Name())) {
 			t.Errorf("%s differs from what is shipped: %v", f.Name(), err)
 		}
 	}

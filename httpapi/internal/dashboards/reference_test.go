@@ -24,8 +24,10 @@ func TestMetricsReference(t *testing.T) {
 	}
 	var r doctest.Reference
 	r.Paragraph("# Metrics and alerts")
-	r.Paragraph("A node serves these metrics at `/metrics`, with those of the Go runtime and the process. No label contains a hunt or a\n" +
-		"team. `cairn dashboards export` writes the alerts and a Grafana dashboard; see [Monitoring](../operations.md#monitoring).")
+	r.Paragraph(
+		"A node serves these metrics at `/metrics`, with those of the Go runtime and the process. No label contains a hunt or a\n" +
+			"team. `cairn dashboards export` writes the alerts and a Grafana dashboard; see [Monitoring](../operations.md#monitoring).",
+	)
 	r.Paragraph("## Metrics")
 	r.Table("metric", "type", "labels", "meaning")
 	for _, f := range families {
@@ -47,10 +49,13 @@ func TestMetricsReference(t *testing.T) {
 			continue
 		}
 		name, anchor := doctest.Spans(rule.Alert), doctest.Anchor(rule.Alert)
-		if slices.ContainsFunc(docs, func(d *doctest.Document) bool { return d.Path == "docs/runbooks.md" && d.Anchors[anchor] }) {
+		if slices.ContainsFunc(docs, func(d *doctest.Document) bool {
+			return d.Path == "docs/runbooks.md" && d.Anchors[anchor]
+		}) {
 			name = "[" + name + "](../runbooks.md#" + anchor + ")"
 		}
-		r.Row(name, rule.Labels["severity"], cmp.Or(rule.For, "0s"), templateAction.ReplaceAllString(rule.Annotations["summary"], "*$1*"))
+		r.Row(name, rule.Labels["severity"], cmp.Or(rule.For, "0s"),
+			templateAction.ReplaceAllString(rule.Annotations["summary"], "*$1*"))
 	}
 	r.Check(t, "metrics.md", *update)
 }

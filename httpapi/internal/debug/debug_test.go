@@ -45,7 +45,8 @@ func TestHandler(t *testing.T) {
 func TestLoopback(t *testing.T) {
 	for addr, want := range map[string]bool{
 		"127.0.0.1:6060": true, "127.8.8.8:1": true, "[::1]:6060": true, "localhost:6060": true, "localhost": true,
-		":6060": false, "0.0.0.0:6060": false, "[::]:6060": false, "10.0.0.1:6060": false, "localhost.example:6060": false, "": false,
+		":6060": false, "0.0.0.0:6060": false, "[::]:6060": false, "10.0.0.1:6060": false,
+		"localhost.example:6060": false, "": false,
 	} {
 		if debug.Loopback(addr) != want {
 			t.Errorf("Loopback(%q) is %v", addr, !want)

@@ -161,7 +161,9 @@ func (l *Log) takeDropped(r *reader) int {
 // With ?follow=true it then streams new lines of ?level=L (debug, info, warn or error) and above
 // until the client disconnects.
 func (l *Log) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	n, level, follow := 200, slog.LevelInfo, r.FormValue("follow") == "true"
+	n := 200
+	level := slog.LevelInfo
+	follow := r.FormValue("follow") == "true"
 	if s := r.FormValue("lines"); s != "" {
 		var err error
 		if n, err = strconv.Atoi(s); err != nil || n < 0 {
@@ -177,7 +179,8 @@ func (l *Log) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	recent, reading, ok := l.subscribe(n, level, follow)
 	if !ok {
-		http.Error(w, fmt.Sprintf("at most %d clients can follow the log at once", maxReaders), http.StatusTooManyRequests)
+		http.Error(w, fmt.Sprintf("at most %d clients can follow the log at once", maxReaders),
+			http.StatusTooManyRequests)
 		return
 	}
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")

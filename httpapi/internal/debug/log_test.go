@@ -96,7 +96,8 @@ func TestReaderDisconnects(t *testing.T) {
 			t.Fatalf("%s, details %t", resp.Status, log.Enabled(t.Context(), slog.LevelDebug))
 		}
 		resp.Body.Close()
-		for end := time.Now().Add(10 * time.Second); log.Enabled(t.Context(), slog.LevelDebug); time.Sleep(5 * time.Millisecond) {
+		for end := time.Now().Add(10 * time.Second); log.Enabled(t.Context(),
+			slog.LevelDebug); time.Sleep(5 * time.Millisecond) {
 			if time.Now().After(end) {
 				t.Fatal("debug records are still enabled after the follower left")
 			}

@@ -81,10 +81,14 @@ func Generate(api API) []byte {
 		Components: &huma.Components{
 			Schemas: g.schemas.registry, Responses: g.responses, Headers: responseHeaders,
 			SecuritySchemes: map[string]*huma.SecurityScheme{
-				"bearer": {Type: "http", Scheme: "bearer", Description: "An admin, organizer, judge, display or team token."},
-				"cookie": {Type: "apiKey", In: "cookie", Name: api.Cookie, Description: "A browser's session: " + api.Cookie +
-					", or cairn_team_HUNT for a team. With both, the team's is used where it suffices, unless the query has " +
-					"session=staff. Under HTTPS the names begin with __Host-. Requests must come from the same origin."},
+				"bearer": {
+					Type: "http", Scheme: "bearer", Description: "An admin, organizer, judge, display or team token.",
+				},
+				"cookie": {
+					Type: "apiKey", In: "cookie", Name: api.Cookie, Description: "A browser's session: " + api.Cookie +
+						", or cairn_team_HUNT for a team. With both, the team's is used where it suffices, unless the query has " +
+						"session=staff. Under HTTPS the names begin with __Host-. Requests must come from the same origin.",
+				},
 			},
 		},
 	}
@@ -154,18 +158,30 @@ func (g *generator) delivery() *huma.Operation {
 		OperationID: "receiveEvent", Tags: []string{"Events"}, Summary: "Receive a solve, a finish or an inbox item",
 		Description: "Sent to the URL of each of the hunt's webhooks, in the format of [Standard Webhooks](https://www.standardwebhooks.com).",
 		Security:    []map[string][]string{},
-		RequestBody: &huma.RequestBody{Required: true, Content: g.content([]Body{{"application/json", rest.WebhookEvent{}}}, nil)},
+		RequestBody: &huma.RequestBody{
+			Required: true, Content: g.content([]Body{{"application/json", rest.WebhookEvent{}}}, nil),
+		},
 		Responses: map[string]*huma.Response{
 			"2XX": {Description: "Confirms the event."},
-			"4XX": {Description: "Like every other response and a timeout, this has the event sent again, after at most a minute."},
+			"4XX": {
+				Description: "Like every other response and a timeout, this has the event sent again, after at most a minute.",
+			},
 		},
 	}
 	for _, h := range [][2]string{
-		{"webhook-id", "Identifies the event. It is the same in every attempt, so ignore a request whose id you have handled."},
+		{
+			"webhook-id",
+			"Identifies the event. It is the same in every attempt, so ignore a request whose id you have handled.",
+		},
 		{"webhook-timestamp", "When the attempt was made, in seconds since 1970."},
-		{"webhook-signature", "`v1,` and the HMAC-SHA256 of the id, the timestamp and the body, joined by dots, in base64."},
+		{
+			"webhook-signature",
+			"`v1,` and the HMAC-SHA256 of the id, the timestamp and the body, joined by dots, in base64.",
+		},
 	} {
-		op.Parameters = append(op.Parameters, &huma.Param{Name: h[0], In: "header", Required: true, Description: h[1], Schema: &huma.Schema{Type: "string"}})
+		op.Parameters = append(op.Parameters, &huma.Param{
+			Name: h[0], In: "header", Required: true, Description: h[1], Schema: &huma.Schema{Type: "string"},
+		})
 	}
 	return op
 }
@@ -195,10 +211,14 @@ func (g *generator) content(bodies []Body, example json.RawMessage) map[string]*
 func (g *generator) problem(errors []Error) *huma.Response {
 	var codes, lines []string
 	for _, e := range errors {
-		codes, lines = append(codes, e.Code), append(lines, "- `"+e.Code+"`: "+e.Help)
+		codes = append(codes, e.Code)
+		lines = append(lines, "- `"+e.Code+"`: "+e.Help)
 	}
-	first, name := errors[0], strings.Join(codes, ".")
-	example, _ := json.Marshal(rest.Problem{Type: "urn:cairn:problem:" + first.Code, Title: first.Title, Status: first.Status, Code: first.Code})
+	first := errors[0]
+	name := strings.Join(codes, ".")
+	example, _ := json.Marshal(rest.Problem{
+		Type: "urn:cairn:problem:" + first.Code, Title: first.Title, Status: first.Status, Code: first.Code,
+	})
 	g.responses[name] = &huma.Response{
 		Description: strings.Join(lines, "\n"), Headers: headerRefs(problemHeaders[first.Status]...),
 		Content: g.content([]Body{{"application/problem+json", rest.Problem{}}}, example),
@@ -220,13 +240,17 @@ func header(description string) *huma.Header {
 
 var (
 	responseHeaders = map[string]*huma.Header{
-		"Cairn-Backup-Id":  header("The backup's id in the catalog."),
-		"Cairn-Staleness":  header("With consistency=stale: a duration that bounds the age of the state that was read."),
-		"Content-Range":    header("In a 206 response: the bytes that the body holds, and the file's size."),
-		"ETag":             header("Identifies this version, for If-Match and If-None-Match."),
-		"Idempotency-Key":  header("The request's key, or the one that was generated for it. Send it with a retry."),
-		"Location":         header("In a 201 response: the path of what was created."),
-		"RateLimit":        header("What remains of the caller's rate limit, in the format of draft-ietf-httpapi-ratelimit-headers."),
+		"Cairn-Backup-Id": header("The backup's id in the catalog."),
+		"Cairn-Staleness": header(
+			"With consistency=stale: a duration that bounds the age of the state that was read.",
+		),
+		"Content-Range":   header("In a 206 response: the bytes that the body holds, and the file's size."),
+		"ETag":            header("Identifies this version, for If-Match and If-None-Match."),
+		"Idempotency-Key": header("The request's key, or the one that was generated for it. Send it with a retry."),
+		"Location":        header("In a 201 response: the path of what was created."),
+		"RateLimit": header(
+			"What remains of the caller's rate limit, in the format of draft-ietf-httpapi-ratelimit-headers.",
+		),
 		"RateLimit-Policy": header("The quota and the window of that limit."),
 		"Retry-After":      header("Seconds to wait before a retry."),
 		"Set-Cookie":       header("Stores or deletes the browser's session."),

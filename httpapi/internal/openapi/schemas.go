@@ -50,10 +50,12 @@ func (s *schemas) markRequest(value any) { s.requests[reflect.TypeOf(value)] = t
 
 // finish describes the collected schemas, and adds those of a hunt's document.
 func (s *schemas) finish() {
-	comments, all := readComments(rest.Source), s.registry.Map()
+	comments := readComments(rest.Source)
+	all := s.registry.Map()
 	for name, schema := range all {
 		t := s.registry.TypeFromRef(schemaPrefix + name)
-		schema.Description, schema.AdditionalProperties = comments.ofType(t), nil
+		schema.Description = comments.ofType(t)
+		schema.AdditionalProperties = nil
 		if s.requests[t] {
 			schema.AdditionalProperties = false
 		}
@@ -63,7 +65,8 @@ func (s *schemas) finish() {
 	var source struct {
 		Defs map[string]map[string]any `json:"$defs"`
 	}
-	if err := json.Unmarshal(bytes.ReplaceAll(document.Schema(), []byte("#/$defs/"), []byte(schemaPrefix)), &source); err != nil {
+	err := json.Unmarshal(bytes.ReplaceAll(document.Schema(), []byte("#/$defs/"), []byte(schemaPrefix)), &source)
+	if err != nil {
 		panic(err)
 	}
 	for name, keywords := range source.Defs {

@@ -36,7 +36,9 @@ func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location) (*Set
 		if t.JoinCode == "" { // it has expired
 			continue
 		}
-		set.Cards = append(set.Cards, Card{Team: string(t.ID), Name: t.Name, Details: details(t, zone), Code: t.JoinCode})
+		set.Cards = append(set.Cards, Card{
+			Team: string(t.ID), Name: t.Name, Details: details(t, zone), Code: t.JoinCode,
+		})
 	}
 	if h.Registration != "closed" {
 		set.Poster = &Poster{RegistrationCode: doc.RegistrationCode}

@@ -29,9 +29,12 @@ func sample(t *testing.T) *sheets.Set {
 		{"id":"pair","answers":[{"kind":"code","value":"Tür #1 & 50%"},{"kind":"code","value":"B"}]}]}`)}
 	start := fsm.TimeOf(time.Date(2026, 5, 1, 10, 30, 0, 0, time.UTC))
 	var teams []rest.Team
-	for i, name := range []string{"Owls", "灯台クラブ", "نجوم البحر", "<script>", strings.Repeat("Long name ", 20), "🧭 North", "Seventh"} {
+	for i, name := range []string{
+		"Owls", "灯台クラブ", "نجوم البحر", "<script>", strings.Repeat("Long name ", 20), "🧭 North", "Seventh",
+	} {
 		teams = append(teams, rest.Team{
-			ID: fsm.TeamID(fmt.Sprint("t", i)), Name: name, Division: "juniors", StartsAt: &start, JoinCode: fmt.Sprintf("ABCD-EFGH-000%d", i),
+			ID: fsm.TeamID(fmt.Sprint("t", i)), Name: name, Division: "juniors", StartsAt: &start,
+			JoinCode: fmt.Sprintf("ABCD-EFGH-000%d", i),
 		})
 	}
 	set, err := sheets.New(h, teams, app, time.UTC)
@@ -52,7 +55,10 @@ func render(t *testing.T, set *sheets.Set) string {
 
 func TestPage(t *testing.T) {
 	page := render(t, sample(t))
-	for _, want := range []string{"Spring &lt;Hunt&gt;", "7K2M-Q9XD", "47.20575, -8.50000", "(2 of 2)", "daffodil", "ABCD-EFGH-0006", "juniors · Starts May 1, 10:30 UTC"} {
+	for _, want := range []string{
+		"Spring &lt;Hunt&gt;", "7K2M-Q9XD", "47.20575, -8.50000", "(2 of 2)",
+		"daffodil", "ABCD-EFGH-0006", "juniors · Starts May 1, 10:30 UTC",
+	} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q", want)
 		}
@@ -84,7 +90,9 @@ func run(t *testing.T, program string, args ...string) string {
 
 func scan(t *testing.T, files ...string) []string {
 	t.Helper()
-	links := strings.Fields(run(t, "zbarimg", append([]string{"--quiet", "--nodbus", "--raw", "-Sdisable", "-Sqrcode.enable"}, files...)...))
+	links := strings.Fields(run(t, "zbarimg", append([]string{
+		"--quiet", "--nodbus", "--raw", "-Sdisable", "-Sqrcode.enable",
+	}, files...)...))
 	slices.Sort(links)
 	return links
 }
@@ -103,7 +111,10 @@ func TestPrintedCodes(t *testing.T) {
 			if err := os.WriteFile(html, []byte(page), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			args := []string{"--headless", "--disable-gpu", "--disable-background-networking", "--no-pdf-header-footer", "--user-data-dir=" + dir}
+			args := []string{
+				"--headless", "--disable-gpu", "--disable-background-networking", "--no-pdf-header-footer",
+				"--user-data-dir=" + dir,
+			}
 			if os.Geteuid() == 0 {
 				args = append(args, "--no-sandbox")
 			}

@@ -26,8 +26,10 @@ func encode(spans []trace.ReadOnlySpan) *otlp.TracesData {
 }
 
 func encodeSpan(s trace.ReadOnlySpan) *otlp.Span {
-	id, parent := s.SpanContext(), s.Parent()
-	trace, span := id.TraceID(), id.SpanID()
+	id := s.SpanContext()
+	parent := s.Parent()
+	trace := id.TraceID()
+	span := id.SpanID()
 	out := &otlp.Span{
 		TraceId: trace[:], SpanId: span[:], Name: s.Name(), Flags: uint32(id.TraceFlags()),
 		Kind:              otlp.Span_SpanKind(s.SpanKind()), // the enum values match

@@ -106,7 +106,9 @@ func newSender(conf Config, log *slog.Logger) (*sender, error) {
 	s := &sender{
 		url: u.String(), headers: http.Header{"Content-Type": {"application/x-protobuf"}}, log: log,
 		// A redirect could leak the headers to another host and drop the POST body.
-		client: http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }},
+		client: http.Client{
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		},
 	}
 	for _, pair := range strings.Split(conf.Headers, ",") {
 		if strings.TrimSpace(pair) == "" {

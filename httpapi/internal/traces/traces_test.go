@@ -56,11 +56,14 @@ func TestCollector(t *testing.T) {
 		t.Fatalf("%d spans", len(spans))
 	}
 	ask, request := spans[0], spans[1]
-	if request.Kind != otlp.Span_SPAN_KIND_SERVER || ask.Kind != otlp.Span_SPAN_KIND_INTERNAL || len(request.ParentSpanId) != 0 ||
-		!bytes.Equal(ask.ParentSpanId, request.SpanId) || !bytes.Equal(ask.TraceId, request.TraceId) || ask.StartTimeUnixNano < request.StartTimeUnixNano {
+	if request.Kind != otlp.Span_SPAN_KIND_SERVER || ask.Kind != otlp.Span_SPAN_KIND_INTERNAL ||
+		len(request.ParentSpanId) != 0 ||
+		!bytes.Equal(ask.ParentSpanId, request.SpanId) || !bytes.Equal(ask.TraceId, request.TraceId) ||
+		ask.StartTimeUnixNano < request.StartTimeUnixNano {
 		t.Errorf("request %v\nask %v", request, ask)
 	}
-	if ask.Status.Code != otlp.Status_STATUS_CODE_ERROR || ask.Status.Message != "lost" || ask.Events[0].Name != "committed" ||
+	if ask.Status.Code != otlp.Status_STATUS_CODE_ERROR || ask.Status.Message != "lost" ||
+		ask.Events[0].Name != "committed" ||
 		ask.Attributes[0].Value.GetIntValue() != 3 || ask.Attributes[1].Value.GetStringValue() != "n2" {
 		t.Errorf("ask %v", ask)
 	}
@@ -89,7 +92,9 @@ func TestCollectorRejects(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if text := log.String(); strings.Count(text, "\n") != 2 || !strings.Contains(text, "no more room") || !strings.Contains(text, "recovered") {
+	text := log.String()
+	if strings.Count(text, "\n") != 2 || !strings.Contains(text, "no more room") ||
+		!strings.Contains(text, "recovered") {
 		t.Errorf("logged %s", text)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -101,7 +106,9 @@ func TestCollectorRejects(t *testing.T) {
 
 // TestRedirect checks that a redirect is not followed and counts as a failure.
 func TestRedirect(t *testing.T) {
-	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the redirect was followed") }))
+	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		t.Error("the redirect was followed")
+	}))
 	defer other.Close()
 	collector := httptest.NewServer(http.RedirectHandler(other.URL, http.StatusFound))
 	defer collector.Close()
@@ -123,7 +130,8 @@ func TestConfig(t *testing.T) {
 		{Collector: "http://localhost", Headers: "secret"},
 		{Collector: "http://localhost", Headers: "secret=%zz"},
 	} {
-		if _, _, err := Start(c, "", "", nil); err == nil || c.Validate() == nil || strings.Contains(err.Error(), "secret") {
+		_, _, err := Start(c, "", "", nil)
+		if err == nil || c.Validate() == nil || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}

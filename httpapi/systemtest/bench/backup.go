@@ -23,7 +23,8 @@ type backupBench struct{ rejudge }
 
 func backupCommand(o *options) *cobra.Command {
 	p := &backupBench{rejudge{options: o}}
-	cmd := o.command("backup", "Measure backup and restore against the import of their submissions, and the effect on players",
+	cmd := o.command("backup",
+		"Measure backup and restore against the import of their submissions, and the effect on players",
 		`Imports submissions into three nodes and times "cairn backup create", which includes reading the
 file back. Then players offer a tenth of the cluster's capacity, in turns with and without backups that
 follow each other without a pause and are discarded. Finally it kills the cluster, and times "cairn backup
@@ -66,7 +67,8 @@ func (p *backupBench) run(ctx context.Context) (*table, error) {
 	if err != nil {
 		return t.table, err
 	}
-	players.Rate, players.Concurrency = playerShare*capacity, quietClients
+	players.Rate = playerShare * capacity
+	players.Concurrency = quietClients
 	err = t.comparePlayers(ctx, b, players, p.turns, "players during backups", func() error {
 		_, err := b.client.Backups().Create(ctx, rest.NewBackup{}, io.Discard)
 		return err
@@ -103,7 +105,8 @@ func (p *backupBench) restore(ctx context.Context, b *testbed, file string, hunt
 	c := &client.Client{Addrs: b.URLs()[:1], Token: b.AdminToken(), HTTP: b.client.HTTP, Timeout: time.Minute}
 	stats, err := c.Standings().Stats(ctx, hunt, client.Strong)
 	if err == nil && stats.Submissions["incorrect"] != p.submissions {
-		err = fmt.Errorf("the restored node has the submissions %v, expected %d incorrect ones", stats.Submissions, p.submissions)
+		err = fmt.Errorf("the restored node has the submissions %v, expected %d incorrect ones",
+			stats.Submissions, p.submissions)
 	}
 	return err
 }

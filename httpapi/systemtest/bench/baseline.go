@@ -38,7 +38,8 @@ func (b *testbed) startBaseline(ctx context.Context, args ...string) (local.Read
 // noopBaseline starts a server that only decodes requests, and returns conf directed at it.
 func (b *testbed) noopBaseline(ctx context.Context, conf load.Config) (load.Config, error) {
 	ready, pid, err := b.startBaseline(ctx)
-	conf.Addrs, conf.PIDs = []string{ready.HTTP}, []int{pid}
+	conf.Addrs = []string{ready.HTTP}
+	conf.PIDs = []int{pid}
 	return conf, err
 }
 
@@ -82,7 +83,8 @@ func baselineCommand() *cobra.Command {
 		Use: "baseline", Short: "Run a baseline server", Hidden: true, Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return serveBaseline(cmd.Context(), readyFile, withRaft) },
 	}
-	cmd.Flags().StringVar(&readyFile, "ready-file", "", "write the bound addresses to this `FILE`, and keep data next to it")
+	cmd.Flags().StringVar(&readyFile,
+		"ready-file", "", "write the bound addresses to this `FILE`, and keep data next to it")
 	cmd.Flags().BoolVar(&withRaft, "raft", false, "commit each request to a Raft group")
 	return cmd
 }
@@ -101,7 +103,8 @@ func serveBaseline(ctx context.Context, readyFile string, withRaft bool) error {
 			return err
 		}
 		defer peer.Close()
-		apply, ready.Cluster = peer.Apply, peer.Addr()
+		apply = peer.Apply
+		ready.Cluster = peer.Addr()
 		mux.HandleFunc(bootstrapPath, func(w http.ResponseWriter, r *http.Request) {
 			addrs, err := io.ReadAll(r.Body)
 			if err == nil {

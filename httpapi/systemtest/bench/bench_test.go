@@ -51,8 +51,14 @@ func TestP99Ratio(t *testing.T) {
 		a, b rounds
 		want string
 	}{
-		{"drift", turns(20, func(turn int) float64 { return 1.5 * drifting(turn) }), turns(20, drifting), "1.5 1.5 1.5"},
-		{"one pause", append(turns(19, steady), turns(1, func(int) float64 { return 40 })...), turns(20, steady), "10 1 10"},
+		{
+			"drift", turns(20, func(turn int) float64 { return 1.5 * drifting(turn) }), turns(20, drifting),
+			"1.5 1.5 1.5",
+		},
+		{
+			"one pause", append(turns(19, steady), turns(1, func(int) float64 { return 40 })...),
+			turns(20, steady), "10 1 10",
+		},
 		{"too few turns", turns(minTurns-1, steady), turns(minTurns-1, steady), "1 NaN NaN"},
 		{"empty baseline", turns(20, steady), make(rounds, 20), "NaN NaN NaN"},
 	} {

@@ -24,7 +24,8 @@ type disturbance struct {
 
 func newComparisonTable() *table {
 	return newTable(chart{x: "disturbance", panels: [][]string{{"p99_ms"}}},
-		"disturbance", "its_accepted/s", "requests", "p50_ms", "p99_ms", "max_ms", "p99/baseline", "ci90_low", "ci90_high", "not_accepted")
+		"disturbance", "its_accepted/s", "requests", "p50_ms", "p99_ms", "max_ms", "p99/baseline", "ci90_low",
+		"ci90_high", "not_accepted")
 }
 
 // compare measures the quiet load under each disturbance once per turn, and adds a row for each
@@ -35,7 +36,8 @@ func (b *testbed) compare(ctx context.Context, t *table, quiet load.Config, turn
 		return nil
 	}
 	samples := make([]rounds, len(all))
-	rates, lost := make([]float64, len(all)), make([]int64, len(all))
+	rates := make([]float64, len(all))
+	lost := make([]int64, len(all))
 	for turn := range turns {
 		progress("Turn %d of %d ...", turn+1, turns)
 		order := rand.Perm(len(all))
@@ -48,7 +50,8 @@ func (b *testbed) compare(ctx context.Context, t *table, quiet load.Config, turn
 				return fmt.Errorf("%s: %w", all[i].name, err)
 			}
 			n := r.Rejected + r.Deferred + failures(r)
-			samples[i], lost[i] = append(samples[i], latencies(r, n)), lost[i]+n
+			samples[i] = append(samples[i], latencies(r, n))
+			lost[i] = lost[i] + n
 			if its != nil {
 				rates[i] += its.PerSecond() / float64(turns)
 			}
@@ -56,19 +59,24 @@ func (b *testbed) compare(ctx context.Context, t *table, quiet load.Config, turn
 	}
 	var baseline rounds
 	for i, s := range samples {
-		ratio, low, high := math.NaN(), math.NaN(), math.NaN()
+		ratio := math.NaN()
+		low := math.NaN()
+		high := math.NaN()
 		if all[i].baseline {
 			baseline = s
 		} else {
 			ratio, low, high = p99Ratio(s, baseline)
 		}
-		t.add(all[i].name, rates[i], len(slices.Concat(s...)), s.percentile(50), s.percentile(99), s.percentile(100), ratio, low, high, lost[i])
+		t.add(all[i].name, rates[i], len(slices.Concat(s...)), s.percentile(50), s.percentile(99), s.percentile(100),
+			ratio, low, high, lost[i])
 	}
 	return nil
 }
 
 // disturb runs one round and returns the results of the quiet load and of the disturbance.
-func (b *testbed) disturb(ctx context.Context, quiet load.Config, d disturbance, turn int) (r, its *load.Result, err error) {
+func (b *testbed) disturb(
+	ctx context.Context, quiet load.Config, d disturbance, turn int,
+) (r, its *load.Result, err error) {
 	done := make(chan struct{})
 	var wg sync.WaitGroup
 	var itsErr error
@@ -120,11 +128,14 @@ func p99Ratio(a, b rounds) (ratio, low, high float64) {
 		return ratio, math.NaN(), math.NaN()
 	}
 	rng := rand.New(rand.NewPCG(1, 1))
-	ratios, sampleA, sampleB := make([]float64, resamples), make(rounds, len(a)), make(rounds, len(a))
+	ratios := make([]float64, resamples)
+	sampleA := make(rounds, len(a))
+	sampleB := make(rounds, len(a))
 	for i := range ratios {
 		for j := range a {
 			turn := rng.IntN(len(a))
-			sampleA[j], sampleB[j] = a[turn], b[turn]
+			sampleA[j] = a[turn]
+			sampleB[j] = b[turn]
 		}
 		ratios[i] = sampleA.percentile(99) / sampleB.percentile(99)
 	}

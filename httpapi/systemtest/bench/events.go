@@ -74,9 +74,14 @@ func (p *events) run(ctx context.Context) (_ *table, err error) {
 	if err != nil {
 		return nil, err
 	}
-	all, others := own.Teams, own
-	p.hunt, own.Teams, others.Teams = own.Hunt, all[:teams], all[teams:]
-	own.Hunts, others.Hunts, own.Concurrency = nil, nil, min(own.Concurrency, teams)
+	all := own.Teams
+	others := own
+	p.hunt = own.Hunt
+	own.Teams = all[:teams]
+	others.Teams = all[teams:]
+	own.Hunts = nil
+	others.Hunts = nil
+	own.Concurrency = min(own.Concurrency, teams)
 	others.Concurrency = own.Concurrency
 
 	p.unsolved = others.Teams[:len(others.Teams)/2]
@@ -97,14 +102,17 @@ func (p *events) run(ctx context.Context) (_ *table, err error) {
 	return eventTable(before, phases, after)
 }
 
-func (p *events) measureStreams(ctx context.Context, own, others load.Config, capacity float64) (phases []eventPhase, err error) {
+func (p *events) measureStreams(
+	ctx context.Context, own, others load.Config, capacity float64,
+) (phases []eventPhase, err error) {
 	progress("Opening %d streams ...", len(own.Teams)*p.phones)
 	w, err := watch(ctx, p.bed.URLs()[0], p.hunt, own.Teams, p.phones)
 	defer w.close()
 	if err != nil {
 		return nil, err
 	}
-	calm, paced := own, own
+	calm := own
+	paced := own
 	calm.Rate = calmRate
 	paced.Rate = capacity / 4
 	for _, step := range []struct {
@@ -121,19 +129,24 @@ func (p *events) measureStreams(ctx context.Context, own, others load.Config, ca
 }
 
 // measure runs a load and the solves. w is nil if no streams are open.
-func (p *events) measure(ctx context.Context, name string, conf load.Config, w *watchers) (phase eventPhase, err error) {
+func (p *events) measure(
+	ctx context.Context, name string, conf load.Config, w *watchers,
+) (phase eventPhase, err error) {
 	progress("Measuring: %s ...", name)
 	phase.name = name
 	peak := watchRSS(ctx, p.bed.PIDs()[:1])
-	stop, solved := make(chan struct{}), make(chan error)
+	stop := make(chan struct{})
+	solved := make(chan error)
 	var solves []fsm.Time
 	go func() { solved <- p.solve(ctx, stop, &solves) }()
 	phase.result, err = p.bed.run(ctx, conf)
 	close(stop)
-	err, phase.rss = errors.Join(err, <-solved), peak()
+	err = errors.Join(err, <-solved)
+	phase.rss = peak()
 	if err == nil && w != nil {
 		err = sleep(ctx, deliveryWait)
-		phase.streams, phase.delays = len(w.streams), w.collect(solves, p.phones)
+		phase.streams = len(w.streams)
+		phase.delays = w.collect(solves, p.phones)
 	}
 	return phase, err
 }
@@ -146,7 +159,9 @@ func (p *events) solve(ctx context.Context, stop <-chan struct{}, solves *[]fsm.
 			return nil
 		case <-tick:
 		}
-		s, err := p.bed.client.Submit(ctx, p.hunt, p.unsolved[0].ID, rest.NewSubmission{Clue: load.FirstClue, Answer: load.FirstAnswer}, "")
+		s, err := p.bed.client.Submit(ctx, p.hunt, p.unsolved[0].ID, rest.NewSubmission{
+			Clue: load.FirstClue, Answer: load.FirstAnswer,
+		}, "")
 		if err != nil {
 			return fmt.Errorf("solve: %w", err)
 		}
@@ -156,19 +171,24 @@ func (p *events) solve(ctx context.Context, stop <-chan struct{}, solves *[]fsm.
 }
 
 func eventTable(before eventPhase, phases []eventPhase, after eventPhase) (*table, error) {
-	t := newTable(chart{x: "streams", series: "load", panels: [][]string{{"accepted/s"}, {"team_p99_ms", "board_p99_ms"}}},
-		"load", "streams", "accepted/s", "vs_none", "cpu_ms/1000", "submit_p99_ms", "team_p99_ms", "board_p99_ms", "kB/stream", "lost", "errors")
+	t := newTable(chart{
+		x: "streams", series: "load", panels: [][]string{{"accepted/s"}, {"team_p99_ms", "board_p99_ms"}},
+	},
+		"load", "streams", "accepted/s", "vs_none", "cpu_ms/1000", "submit_p99_ms", "team_p99_ms", "board_p99_ms",
+		"kB/stream", "lost", "errors")
 	baseline := (before.result.PerSecond() + after.result.PerSecond()) / 2
 	var failed int64
 	for _, ph := range append(append([]eventPhase{before}, phases...), after) {
 		var team, board, memory any
 		if ph.streams > 0 {
-			team, board = percentileMS(ph.delays.team, 99), percentileMS(ph.delays.board, 99)
+			team = percentileMS(ph.delays.team, 99)
+			board = percentileMS(ph.delays.board, 99)
 			memory = (ph.rss - before.rss) * mib / 1e3 / float64(ph.streams)
 		}
 		errs := failures(ph.result)
 		failed += errs + ph.delays.lost
-		t.add(ph.name, ph.streams, ph.result.PerSecond(), ph.result.PerSecond()/baseline, ph.result.CPUPerThousand().Seconds()*1e3,
+		t.add(ph.name, ph.streams, ph.result.PerSecond(), ph.result.PerSecond()/baseline,
+			ph.result.CPUPerThousand().Seconds()*1e3,
 			percentileMS(ph.result.Latency, 99), team, board, memory, ph.delays.lost, errs)
 	}
 	if failed > 0 {

@@ -51,8 +51,10 @@ func (p *failure) run(ctx context.Context) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
-	quiet.Rate, quiet.Concurrency = p.rate, quietClients
-	t, none := newComparisonTable(), disturbance{name: "none", baseline: true}
+	quiet.Rate = p.rate
+	quiet.Concurrency = quietClients
+	t := newComparisonTable()
+	none := disturbance{name: "none", baseline: true}
 
 	victim, err := b.busiest(ctx)
 	if err != nil {

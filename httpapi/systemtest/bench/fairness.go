@@ -66,7 +66,8 @@ func (p *fairness) run(ctx context.Context) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
-	quiet.Rate, quiet.Concurrency = quietShare*capacity, quietClients
+	quiet.Rate = quietShare * capacity
+	quiet.Concurrency = quietClients
 
 	// The hot teams belong to a quiet hunt, but take no part in the quiet load.
 	first := &quiet.Hunts[0]
@@ -76,13 +77,20 @@ func (p *fairness) run(ctx context.Context) (*table, error) {
 		i := turn % len(busy.Teams)
 		return []load.Hunt{{ID: busy.ID, Teams: slices.Repeat(busy.Teams[i:i+1], hotTeamClients)}}
 	}
-	traffic := func(name string, baseline bool, rate float64, clients int, hunts func(turn int) []load.Hunt) disturbance {
-		conf, id := quiet, b.newID()
-		conf.Rate, conf.Concurrency = rate, clients
-		return disturbance{name, baseline, func(ctx context.Context, _ <-chan struct{}, turn int) (*load.Result, error) {
-			conf.Hunts, conf.Run = hunts(turn), fmt.Sprint(id, "-", turn)
-			return load.Single(ctx, conf)
-		}}
+	traffic := func(
+		name string, baseline bool, rate float64, clients int, hunts func(turn int) []load.Hunt,
+	) disturbance {
+		conf := quiet
+		id := b.newID()
+		conf.Rate = rate
+		conf.Concurrency = clients
+		return disturbance{
+			name, baseline, func(ctx context.Context, _ <-chan struct{}, turn int) (*load.Result, error) {
+				conf.Hunts = hunts(turn)
+				conf.Run = fmt.Sprint(id, "-", turn)
+				return load.Single(ctx, conf)
+			},
+		}
 	}
 	always := func(hunts ...load.Hunt) func(int) []load.Hunt { return func(int) []load.Hunt { return hunts } }
 
@@ -97,7 +105,8 @@ func (p *fairness) run(ctx context.Context) (*table, error) {
 	if err != nil {
 		return t, err
 	}
-	quiet.Warmup, quiet.For = 2*p.round, 3*p.round // the concurrency limit needs time to adapt
+	quiet.Warmup = 2 * p.round
+	quiet.For = 3 * p.round // the concurrency limit needs time to adapt
 	return t, b.compare(ctx, t, quiet, p.floodTurns,
 		traffic("spread flood", true, floodFactor*capacity, floodClients, always(spread.Hunts...)),
 		traffic("one-hunt flood", false, floodFactor*capacity, floodClients, always(hot.Hunts...)),

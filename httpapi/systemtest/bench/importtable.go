@@ -17,7 +17,10 @@ type importTable struct {
 }
 
 func newImportTable() *importTable {
-	return &importTable{table: newTable(chart{x: "operation", panels: [][]string{{"seconds"}}}, "operation", "seconds", "time/import", "players_p99_ms", "p99/baseline")}
+	return &importTable{
+		table: newTable(chart{x: "operation", panels: [][]string{{"seconds"}}},
+			"operation", "seconds", "time/import", "players_p99_ms", "p99/baseline"),
+	}
 }
 
 // time adds the duration of f.
@@ -36,7 +39,9 @@ func (t *importTable) time(name string, f func() error) error {
 }
 
 // comparePlayers adds the players' latency alone, and while f is repeated without a pause.
-func (t *importTable) comparePlayers(ctx context.Context, b *testbed, players load.Config, turns int, name string, f func() error) error {
+func (t *importTable) comparePlayers(
+	ctx context.Context, b *testbed, players load.Config, turns int, name string, f func() error,
+) error {
 	repeat := func(_ context.Context, done <-chan struct{}, _ int) (*load.Result, error) {
 		for {
 			select {
@@ -50,8 +55,10 @@ func (t *importTable) comparePlayers(ctx context.Context, b *testbed, players lo
 		}
 	}
 	c := newComparisonTable()
-	err := b.compare(ctx, c, players, turns, disturbance{name: "players alone", baseline: true}, disturbance{name: name, run: repeat})
-	p99, ratio := slices.Index(c.columns, "p99_ms"), slices.Index(c.columns, "p99/baseline")
+	err := b.compare(ctx, c, players, turns, disturbance{name: "players alone", baseline: true},
+		disturbance{name: name, run: repeat})
+	p99 := slices.Index(c.columns, "p99_ms")
+	ratio := slices.Index(c.columns, "p99/baseline")
 	for _, row := range c.rows {
 		t.add(row[0], nil, nil, row[p99], row[ratio])
 	}

@@ -40,8 +40,10 @@ send because of Retry-After. RSS is that of the largest node, and includes the s
 The defaults take about two minutes.`, p.run)
 	f := cmd.Flags()
 	f.IntVar(&p.nodes, "nodes", 3, "`N` nodes")
-	f.IntVar(&p.cores, "cores", halfOfCPUs, "`N` cores for the nodes and the rest for the generator; 0 shares all, -1 is half")
-	f.Float64SliceVar(&p.multiples, "times", []float64{0.5, 1, 3}, "offered loads, as multiples `X[,X...]` of the capacity")
+	f.IntVar(&p.cores, "cores", halfOfCPUs,
+		"`N` cores for the nodes and the rest for the generator; 0 shares all, -1 is half")
+	f.Float64SliceVar(&p.multiples, "times", []float64{0.5, 1, 3},
+		"offered loads, as multiples `X[,X...]` of the capacity")
 	f.DurationVar(&p.duration, "for", 15*time.Second, "duration of each offer")
 	f.IntVar(&p.rounds, "rounds", 1, "repeat all offers `N` times")
 	f.BoolVar(&p.impatient, "impatient", false, "make clients ignore Retry-After")
@@ -86,7 +88,9 @@ func (p *overload) run(ctx context.Context) (*table, error) {
 		return nil, err
 	}
 	capacity, err := b.capacity(ctx, conf, p.duration/2)
-	t := newTable(chart{x: "times", series: "round", panels: [][]string{{"goodput/capacity"}, {"p50_ms", "p99_ms"}, {"peak_rss_mib"}}},
+	t := newTable(chart{
+		x: "times", series: "round", panels: [][]string{{"goodput/capacity"}, {"p50_ms", "p99_ms"}, {"peak_rss_mib"}},
+	},
 		"round", "times", "capacity/s", "offered/s", "accepted/s", "goodput/capacity", "rejected/s", "deferred/s",
 		"p50_ms", "p99_ms", "generator_lag_p99_ms", "start_rss_mib", "peak_rss_mib", "errors")
 	for round := range p.rounds {
@@ -101,12 +105,17 @@ func (p *overload) run(ctx context.Context) (*table, error) {
 }
 
 // offer measures one offered load, adds its row to t, and returns the capacity afterward.
-func (p *overload) offer(ctx context.Context, b *testbed, conf load.Config, t *table, round int, times, before float64) (float64, error) {
+func (p *overload) offer(
+	ctx context.Context, b *testbed, conf load.Config, t *table, round int, times, before float64,
+) (float64, error) {
 	open := conf
-	open.Rate, open.Polite, open.Warmup = times*before, !p.impatient, p.duration/3
+	open.Rate = times * before
+	open.Polite = !p.impatient
+	open.Warmup = p.duration / 3
 	open.Concurrency = min(max(int(open.Rate*clientPeriod.Seconds()), capacityClients), maxClients)
 	progress("Offering %.0f submissions per second ...", open.Rate)
-	startRSS, stop := maxRSS(conf.PIDs), watchRSS(ctx, conf.PIDs)
+	startRSS := maxRSS(conf.PIDs)
+	stop := watchRSS(ctx, conf.PIDs)
 	r, err := b.run(ctx, open)
 	peakRSS := stop()
 	if err != nil {
@@ -116,8 +125,11 @@ func (p *overload) offer(ctx context.Context, b *testbed, conf load.Config, t *t
 	if err != nil {
 		return 0, err
 	}
-	capacity, seconds := (before+after)/2, r.Elapsed.Seconds()
-	t.add(round, times, capacity, open.Rate, r.PerSecond(), r.PerSecond()/capacity, float64(r.Rejected)/seconds, float64(r.Deferred)/seconds,
-		percentileMS(r.Latency, 50), percentileMS(r.Latency, 99), percentileMS(r.Lag, 99), startRSS, peakRSS, failures(r)+r.Warmup.Failed())
+	capacity := (before + after) / 2
+	seconds := r.Elapsed.Seconds()
+	t.add(round, times, capacity, open.Rate, r.PerSecond(), r.PerSecond()/capacity, float64(r.Rejected)/seconds,
+		float64(r.Deferred)/seconds,
+		percentileMS(r.Latency, 50), percentileMS(r.Latency, 99), percentileMS(r.Lag, 99), startRSS, peakRSS,
+		failures(r)+r.Warmup.Failed())
 	return after, nil
 }

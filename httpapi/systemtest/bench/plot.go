@@ -33,8 +33,10 @@ func (t *table) plot(path string) error {
 	var panels [][]*plot.Plot
 	for _, columns := range t.chart.panels {
 		p := plot.New()
-		p.Title.Text, p.X.Label.Text = strings.Join(columns, ", "), t.chart.x
-		p.Legend.Top, p.Legend.Left = true, true
+		p.Title.Text = strings.Join(columns, ", ")
+		p.X.Label.Text = t.chart.x
+		p.Legend.Top = true
+		p.Legend.Left = true
 		p.Add(plotter.NewGrid())
 		add := t.addLines
 		if _, text := t.records()[0][t.chart.x].(string); text {
@@ -43,7 +45,8 @@ func (t *table) plot(path string) error {
 		if err := add(p, columns); err != nil {
 			return fmt.Errorf("plot %v: %w", columns, err)
 		}
-		p.Y.Min, p.Y.Max = 0, 1.3*p.Y.Max // room for the legend
+		p.Y.Min = 0
+		p.Y.Max = 1.3 * p.Y.Max // room for the legend
 		panels = append(panels, []*plot.Plot{p})
 	}
 	canvas := vgsvg.New(panelWidth, panelHeight*vg.Length(len(panels)))
@@ -84,7 +87,8 @@ func (t *table) addBars(p *plot.Plot, columns []string) error {
 	var names []string
 	var values plotter.Values
 	for _, record := range t.records() {
-		names, values = append(names, fmt.Sprint(record[t.chart.x])), append(values, number(record[columns[0]]))
+		names = append(names, fmt.Sprint(record[t.chart.x]))
+		values = append(values, number(record[columns[0]]))
 	}
 	bars, err := plotter.NewBarChart(values, vg.Centimeter)
 	if err != nil {
@@ -131,7 +135,8 @@ func plotCommand(o *options) *cobra.Command {
 				slices.Concat([]string{"seconds"}, rates, []string{"p50_ms", "p99_ms"})...)
 			for _, p := range report.Series.Points {
 				step := report.Series.Step
-				t.add(p["at_seconds"], p["offered"]/step, p["accepted"]/step, p["rejected"]/step, p["p50_ms"], p["p99_ms"])
+				t.add(p["at_seconds"], p["offered"]/step, p["accepted"]/step, p["rejected"]/step,
+					p["p50_ms"], p["p99_ms"])
 			}
 			return t, nil
 		})

@@ -41,7 +41,9 @@ func openPeer(dir string) (*raftPeer, error) {
 	}
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(transport.LocalAddr())
-	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = electionTimeout, electionTimeout, electionTimeout
+	c.HeartbeatTimeout = electionTimeout
+	c.ElectionTimeout = electionTimeout
+	c.LeaderLeaseTimeout = electionTimeout
 	c.LogOutput = io.Discard
 	r, err := raft.NewRaft(c, &counter{}, log, log, raft.NewDiscardSnapshotStore(), transport)
 	if err != nil {

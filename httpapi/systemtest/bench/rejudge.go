@@ -64,10 +64,12 @@ func (p *rejudge) run(ctx context.Context) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
-	players.Rate, players.Concurrency = playerShare*capacity, quietClients
+	players.Rate = playerShare * capacity
+	players.Concurrency = quietClients
 
 	t := newImportTable()
-	guesses, hunt := b.client.Guesses(), players.Hunt
+	guesses := b.client.Guesses()
+	hunt := players.Hunt
 	if err := t.time("import", func() error { return p.importGuesses(ctx, b.client, players) }); err != nil {
 		return t.table, err
 	}
@@ -100,7 +102,10 @@ func (p *rejudge) importGuesses(ctx context.Context, c *client.Client, hunt load
 				if team%importStreams != stream {
 					continue
 				}
-				line := rest.BatchLine{Key: "import-" + strconv.Itoa(n), Team: hunt.Teams[team].ID, Clue: load.Clue, Answer: "Wrong answer " + strconv.Itoa(n)}
+				line := rest.BatchLine{
+					Key: "import-" + strconv.Itoa(n), Team: hunt.Teams[team].ID, Clue: load.Clue,
+					Answer: "Wrong answer " + strconv.Itoa(n),
+				}
 				if n < p.teams && team%missedEvery == 0 {
 					line.Answer = missedAnswer
 				}
@@ -124,7 +129,8 @@ func (p *rejudge) importGuesses(ctx context.Context, c *client.Client, hunt load
 // accept rejudges with the missed answer, and checks the number of changes.
 func (p *rejudge) accept(ctx context.Context, g client.Guesses, hunt fsm.HuntID, dryRun bool) error {
 	changes := 0
-	err := g.Rejudge(ctx, hunt, rest.NewRejudge{Clue: load.Clue, Accept: missedAnswer, DryRun: dryRun}, func(step *rest.Rejudge) { changes += len(step.Changes) })
+	err := g.Rejudge(ctx, hunt, rest.NewRejudge{Clue: load.Clue, Accept: missedAnswer, DryRun: dryRun},
+		func(step *rest.Rejudge) { changes += len(step.Changes) })
 	if want := (p.teams + missedEvery - 1) / missedEvery; err == nil && changes != want {
 		return fmt.Errorf("%d changes, expected %d", changes, want)
 	}

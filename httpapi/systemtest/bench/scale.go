@@ -48,7 +48,8 @@ Under the others each partition of a larger cluster gets less, and its log entri
 
 func (p *scale) run(ctx context.Context) (*table, error) {
 	t := newTable(chart{x: "nodes", series: "load", panels: [][]string{{"cpu_us"}, {"messages"}, {"p50_ms", "p99_ms"}}},
-		"nodes", "partitions", "idle_cpu_%/node", "idle_mib/node", "load", "accepted/s", "p50_ms", "p99_ms", "cpu_us", "vs_first",
+		"nodes", "partitions", "idle_cpu_%/node",
+		"idle_mib/node", "load", "accepted/s", "p50_ms", "p99_ms", "cpu_us", "vs_first",
 		"per_entry", "messages", "bytes", "fsyncs", "runqueue_ms", "max_rss_mib", "leader_changes", "not_accepted")
 	for _, nodes := range p.sizes {
 		if err := p.measure(ctx, t, nodes); err != nil {
@@ -70,7 +71,9 @@ func (p *scale) measure(ctx context.Context, t *table, nodes int) error {
 	if err != nil {
 		return err
 	}
-	conf.Rate, conf.Concurrency, conf.Warmup = p.rate, scaleClients, 0
+	conf.Rate = p.rate
+	conf.Concurrency = scaleClients
+	conf.Warmup = 0
 	// Nodes connect to each other on demand, so the idle cost is measured after a warm-up.
 	warmup := conf
 	warmup.For /= 2
@@ -105,10 +108,13 @@ func (p *scale) measure(ctx context.Context, t *table, nodes int) error {
 		}
 		p.first[l.name] = cmp.Or(p.first[l.name], cost(cpu))
 		n := float64(nodes)
-		t.add(nodes, int(gauges["cairn_partitions"]/n), 100*idle[cpu]/idle[elapsed]/n, gauges["process_resident_memory_bytes"]/mib/n,
-			l.name, r.PerSecond(), percentileMS(r.Latency, 50), percentileMS(r.Latency, 99), 1e6*cost(cpu), cost(cpu)/p.first[l.name],
+		t.add(nodes, int(gauges["cairn_partitions"]/n), 100*idle[cpu]/idle[elapsed]/n,
+			gauges["process_resident_memory_bytes"]/mib/n,
+			l.name, r.PerSecond(), percentileMS(r.Latency, 50), percentileMS(r.Latency, 99), 1e6*cost(cpu),
+			cost(cpu)/p.first[l.name],
 			busy["cairn_batch_size_sum"]/busy["cairn_batch_size_count"],
-			cost(messages), cost("cairn_peer_sent_bytes_total"), cost("cairn_log_fsync_duration_seconds_count"), 1e3*cost(runqueue),
+			cost(messages), cost("cairn_peer_sent_bytes_total"), cost("cairn_log_fsync_duration_seconds_count"),
+			1e3*cost(runqueue),
 			maxRSS(conf.PIDs), busy["cairn_raft_leader_changes_total"], r.Rejected+r.Deferred+failures(r))
 	}
 	return nil
@@ -139,6 +145,7 @@ func (b *testbed) usage(ctx context.Context, f func() error) (map[string]float64
 	for name := range delta {
 		delta[name] -= before[name]
 	}
-	delta[elapsed], delta[runqueue] = took.Seconds(), (waited - waitedBefore).Seconds()
+	delta[elapsed] = took.Seconds()
+	delta[runqueue] = (waited - waitedBefore).Seconds()
 	return delta, nil
 }

@@ -38,7 +38,8 @@ most 2 s. The defaults take about two minutes.`, p.run)
 	f := cmd.Flags()
 	f.IntVar(&p.teams, "teams", 100_000, "`N` teams in each hunt")
 	f.IntVar(&p.clues, "clues", 10, "`N` clues, which is the number of turns")
-	f.BoolVar(&p.allRows, "all-rows", false, "read a page of 200 rows, for which each node merges the rows of all teams, as it does for ranks")
+	f.BoolVar(&p.allRows, "all-rows", false,
+		"read a page of 200 rows, for which each node merges the rows of all teams, as it does for ranks")
 	return cmd
 }
 
@@ -77,14 +78,16 @@ func (p *scoring) run(ctx context.Context) (*table, error) {
 			}
 		}
 	}
-	t := newTable(chart{x: "hunt", panels: [][]string{{"cpu_us/solve"}}}, "hunt", "solves/s", "cpu_us/solve", "cpu/fixed", "age_p50_s", "age_max_s")
+	t := newTable(chart{x: "hunt", panels: [][]string{{"cpu_us/solve"}}},
+		"hunt", "solves/s", "cpu_us/solve", "cpu/fixed", "age_p50_s", "age_max_s")
 	for _, h := range hunts {
 		if len(h.ages) == 0 {
 			return nil, errors.New("the turns ended before a leaderboard showed them; use more --teams")
 		}
 		slices.Sort(h.ages)
 		solves := float64(p.teams * p.clues)
-		t.add(h.name, solves/h.elapsed.Seconds(), float64(h.cpu.Microseconds())/solves, float64(h.cpu)/float64(hunts[0].cpu),
+		t.add(h.name, solves/h.elapsed.Seconds(), float64(h.cpu.Microseconds())/solves,
+			float64(h.cpu)/float64(hunts[0].cpu),
 			h.ages[len(h.ages)/2], slices.Max(h.ages))
 	}
 	return t, nil
@@ -95,7 +98,8 @@ func (p *scoring) document(id fsm.HuntID, dynamic bool) []byte {
 	for i := range p.clues {
 		clue := map[string]any{"id": "c" + strconv.Itoa(i), "points": 500, "answers": []string{"flag"}}
 		if dynamic {
-			clue["scoring"], clue["first_solves"] = map[string]any{"minimum": 100, "decay": p.teams}, []int{30, 20, 10}
+			clue["scoring"] = map[string]any{"minimum": 100, "decay": p.teams}
+			clue["first_solves"] = []int{30, 20, 10}
 		}
 		clues = append(clues, clue)
 	}
@@ -109,7 +113,9 @@ func (p *scoring) turn(ctx context.Context, b *testbed, h *scoredHunt, clue int)
 	if err != nil {
 		return err
 	}
-	began, done, ages := time.Now(), make(chan struct{}), make([][]float64, len(b.URLs()))
+	began := time.Now()
+	done := make(chan struct{})
+	ages := make([][]float64, len(b.URLs()))
 	var readers errgroup.Group
 	for i, url := range b.URLs() {
 		readers.Go(func() (err error) {
@@ -122,13 +128,16 @@ func (p *scoring) turn(ctx context.Context, b *testbed, h *scoredHunt, clue int)
 	close(done)
 	err = errors.Join(err, readers.Wait())
 	after, cpuErr := load.CPU(b.PIDs())
-	h.cpu, h.ages = h.cpu+after-before, append(h.ages, slices.Concat(ages...)...)
+	h.cpu = h.cpu + after - before
+	h.ages = append(h.ages, slices.Concat(ages...)...)
 	return errors.Join(err, cpuErr)
 }
 
 // readBoard reads the leaderboard from one node until done is closed, and returns its ages. The
 // solves of the turn arrive continuously, so none is older than the turn.
-func (p *scoring) readBoard(ctx context.Context, url string, hunt fsm.HuntID, began time.Time, done <-chan struct{}) (ages []float64, err error) {
+func (p *scoring) readBoard(
+	ctx context.Context, url string, hunt fsm.HuntID, began time.Time, done <-chan struct{},
+) (ages []float64, err error) {
 	c, err := client.New([]string{url}, "")
 	if err != nil {
 		return nil, err
@@ -160,7 +169,9 @@ func solveAll(ctx context.Context, c *client.Client, hunt load.Hunt, clue fsm.Cl
 	for teams := range slices.Chunk(hunt.Teams, (len(hunt.Teams)+importStreams-1)/importStreams) {
 		lines := func(yield func(rest.BatchLine) bool) {
 			for _, team := range teams {
-				if !yield(rest.BatchLine{Key: string(clue) + "-" + string(team.ID), Team: team.ID, Clue: clue, Answer: "flag"}) {
+				if !yield(rest.BatchLine{
+					Key: string(clue) + "-" + string(team.ID), Team: team.ID, Clue: clue, Answer: "flag",
+				}) {
 					return
 				}
 			}

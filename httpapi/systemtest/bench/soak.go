@@ -43,10 +43,16 @@ func (p *soak) run(ctx context.Context) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
-	conf.Rate, conf.Concurrency, conf.Warmup, conf.Repeat = p.rate, quietClients, 0, p.repeat
-	t := newTable(chart{x: "seconds", panels: [][]string{{"rss_mib", "heap_mib"}, {"goroutines", "open_files"}, {"p99_ms"}}},
+	conf.Rate = p.rate
+	conf.Concurrency = quietClients
+	conf.Warmup = 0
+	conf.Repeat = p.repeat
+	t := newTable(chart{
+		x: "seconds", panels: [][]string{{"rss_mib", "heap_mib"}, {"goroutines", "open_files"}, {"p99_ms"}},
+	},
 		"seconds", "accepted/s", "p99_ms", "rss_mib", "heap_mib", "goroutines", "open_files", "rejected", "errors")
-	start, nodes := time.Now(), float64(p.nodes)
+	start := time.Now()
+	nodes := float64(p.nodes)
 	for i := range soakIntervals {
 		progress("Interval %d of %d ...", i+1, soakIntervals)
 		if i == 0 || !p.repeat {
@@ -60,8 +66,10 @@ func (p *soak) run(ctx context.Context) (*table, error) {
 		if err != nil {
 			return t, err
 		}
-		t.add(time.Since(start).Seconds(), r.PerSecond(), percentileMS(r.Latency, 99), m["process_resident_memory_bytes"]/nodes/mib,
-			m["go_memstats_heap_inuse_bytes"]/nodes/mib, m["go_goroutines"]/nodes, m["process_open_fds"]/nodes, r.Rejected, failures(r))
+		t.add(time.Since(start).Seconds(), r.PerSecond(), percentileMS(r.Latency, 99),
+			m["process_resident_memory_bytes"]/nodes/mib,
+			m["go_memstats_heap_inuse_bytes"]/nodes/mib, m["go_goroutines"]/nodes, m["process_open_fds"]/nodes,
+			r.Rejected, failures(r))
 	}
 	return t, nil
 }

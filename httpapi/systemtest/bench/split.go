@@ -71,7 +71,8 @@ func (p *split) measure(ctx context.Context, t *table, teams int, bytes int64) e
 	if err := b.fill(ctx, conf, bytes); err != nil {
 		return err
 	}
-	conf.Rate, conf.Concurrency = p.rate, min(splitClients, teams)
+	conf.Rate = p.rate
+	conf.Concurrency = min(splitClients, teams)
 	quiet, err := b.run(ctx, conf)
 	if err != nil {
 		return err
@@ -99,7 +100,10 @@ func (p *split) measure(ctx context.Context, t *table, teams int, bytes int64) e
 
 // fill submits batches until the first partition has at least the given size.
 func (b *testbed) fill(ctx context.Context, conf load.Config, bytes int64) error {
-	conf.Concurrency, conf.Streams, conf.Warmup, conf.For = min(batchLines, len(conf.Teams)), 1, 0, time.Second
+	conf.Concurrency = min(batchLines, len(conf.Teams))
+	conf.Streams = 1
+	conf.Warmup = 0
+	conf.For = time.Second
 	for ; ; conf.Teams = slices.Concat(conf.Teams[conf.Concurrency:], conf.Teams[:conf.Concurrency]) {
 		p, err := b.firstPartition(ctx)
 		if err != nil || p.Bytes >= bytes {

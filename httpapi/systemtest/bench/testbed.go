@@ -50,7 +50,9 @@ func (o *options) start(ctx context.Context, nodes int, cpus []int, extra ...str
 	if o.partitions > 0 {
 		flags = append(flags, "--partitions", strconv.Itoa(o.partitions))
 	}
-	cl, remove, err := local.StartTemp(ctx, "cairn-bench-", local.Config{Binary: binary, Nodes: nodes, CPUs: cpus, Flags: append(flags, extra...)})
+	cl, remove, err := local.StartTemp(ctx, "cairn-bench-", local.Config{
+		Binary: binary, Nodes: nodes, CPUs: cpus, Flags: append(flags, extra...),
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +112,8 @@ func (b *testbed) workload(ctx context.Context, hunts, teams int, d time.Duratio
 		}
 		conf.Hunts = append(conf.Hunts, hunt)
 	}
-	conf.Hunt, conf.Teams = conf.Hunts[0].ID, conf.Hunts[0].Teams
+	conf.Hunt = conf.Hunts[0].ID
+	conf.Teams = conf.Hunts[0].Teams
 	return conf, nil
 }
 
@@ -122,7 +125,10 @@ func (b *testbed) run(ctx context.Context, conf load.Config) (*load.Result, erro
 
 // capacity returns the submissions per second that capacityClients achieve in a closed loop.
 func (b *testbed) capacity(ctx context.Context, conf load.Config, d time.Duration) (float64, error) {
-	conf.Rate, conf.Concurrency, conf.Warmup, conf.For = 0, capacityClients, min(maxWarmup, d/5), d
+	conf.Rate = 0
+	conf.Concurrency = capacityClients
+	conf.Warmup = min(maxWarmup, d/5)
+	conf.For = d
 	r, err := b.run(ctx, conf)
 	if err != nil {
 		return 0, err

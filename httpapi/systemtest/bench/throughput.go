@@ -62,13 +62,15 @@ func (p *throughput) run(ctx context.Context) (*table, error) {
 	}
 
 	t := newTable(chart{x: "clients", series: "target", panels: [][]string{{"accepted/s"}, {"p99_ms"}}},
-		"target", "clients", "accepted/s", "vs_raft", "p50_ms", "p99_ms", "p99.9_ms", "cpu_ms/1000", "rejected", "errors")
+		"target", "clients", "accepted/s", "vs_raft", "p50_ms", "p99_ms", "p99.9_ms", "cpu_ms/1000",
+		"rejected", "errors")
 	var baseline float64
 	var failed int64
 	add := func(target string, clients int, r *load.Result) {
 		n := failures(r)
 		failed += n
-		t.add(target, clients, r.PerSecond(), r.PerSecond()/baseline, percentileMS(r.Latency, 50), percentileMS(r.Latency, 99),
+		t.add(target, clients, r.PerSecond(), r.PerSecond()/baseline, percentileMS(r.Latency, 50),
+			percentileMS(r.Latency, 99),
 			percentileMS(r.Latency, 99.9), r.CPUPerThousand().Seconds()*1e3, r.Rejected, n)
 	}
 	for _, clients := range p.clients {
@@ -89,12 +91,15 @@ func (p *throughput) run(ctx context.Context) (*table, error) {
 		}
 	}
 	progress("Measuring batches ...")
-	conf.Concurrency, conf.Streams, conf.Run = min(batchLines, p.teams), batchStreams*p.nodes, b.newID()
+	conf.Concurrency = min(batchLines, p.teams)
+	conf.Streams = batchStreams * p.nodes
+	conf.Run = b.newID()
 	r, err := load.Batch(ctx, conf)
 	if err != nil {
 		return t, fmt.Errorf("batch: %w", err)
 	}
-	if add("batch", conf.Concurrency, r); failed > 0 {
+	add("batch", conf.Concurrency, r)
+	if failed > 0 {
 		return t, fmt.Errorf("%d requests failed", failed)
 	}
 	return t, nil

@@ -138,7 +138,8 @@ func (w *watchers) collect(solves []fsm.Time, phones int) deliveries {
 				_ = d.board.RecordValue(int64(a.received - pending[0]))
 			}
 		}
-		s.solves, s.boards = nil, nil
+		s.solves = nil
+		s.boards = nil
 		s.mu.Unlock()
 	}
 	d.lost = int64(len(solves)*(phones+len(w.streams))) - d.team.TotalCount() - d.board.TotalCount()

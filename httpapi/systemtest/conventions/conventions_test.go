@@ -19,13 +19,15 @@ const module = "cairn"
 
 // topLevel lists the entries of the repository's root, besides dotfiles and ignored files.
 var topLevel = []string{
-	"go.mod", "go.sum", "main.go", "fsm", "cluster", "httpapi", "store", "testdata", "docs", "findings", "Makefile", "README.md", "LICENSE",
+	"go.mod", "go.sum", "main.go", "fsm", "cluster", "httpapi", "store", "testdata", "docs", "findings", "Makefile",
+	"README.md", "LICENSE",
 }
 
 // impure lists the imports that would make a state machine nondeterministic. The tables of unicode
 // and x/text change between releases.
 var impure = []string{
-	"os", "net", "syscall", "io/ioutil", "math/rand", "crypto/rand", "unicode", "golang.org/x/text", "testing", "log", "runtime",
+	"os", "net", "syscall", "io/ioutil", "math/rand", "crypto/rand", "unicode", "golang.org/x/text", "testing",
+	"log", "runtime",
 }
 
 // clock lists the functions of package time that depend on the clock.
@@ -106,7 +108,8 @@ func sleeps(s *source) (problems []string) {
 	polls := loops(s.file)
 	for _, pos := range timeCalls(s, []string{"Sleep"}) {
 		if !slices.ContainsFunc(polls, func(l ast.Node) bool { return l.Pos() <= pos && pos < l.End() }) {
-			problems = append(problems, s.at(pos, "time.Sleep in a test: poll a condition with a deadline, or use a synctest bubble"))
+			problems = append(problems,
+				s.at(pos, "time.Sleep in a test: poll a condition with a deadline, or use a synctest bubble"))
 		}
 	}
 	return problems
@@ -152,7 +155,8 @@ func timeCalls(s *source, names []string) (found []token.Pos) {
 // names reports generic package names and comments that defer work.
 func names(s *source) (problems []string) {
 	if slices.Contains(dumps, s.file.Name.Name) || slices.Contains(dumps, path.Base(path.Dir(s.name))) {
-		problems = append(problems, s.at(s.file.Package, "package %s has a generic name: name it after what it provides", s.file.Name.Name))
+		problems = append(problems,
+			s.at(s.file.Package, "package %s has a generic name: name it after what it provides", s.file.Name.Name))
 	}
 	for _, group := range s.file.Comments {
 		for _, c := range group.List {
@@ -197,7 +201,8 @@ func sources(t *testing.T) (out []*source) {
 			return err
 		}
 		name = filepath.ToSlash(name)
-		if d.IsDir() && name != "." && (strings.HasPrefix(d.Name(), ".") || d.Name() == "node_modules" || !strings.Contains(name, "/") && ignored(t, name)) {
+		if d.IsDir() && name != "." && (strings.HasPrefix(d.Name(), ".") || d.Name() == "node_modules" ||
+			!strings.Contains(name, "/") && ignored(t, name)) {
 			return fs.SkipDir
 		}
 		if d.IsDir() || path.Ext(name) != ".go" {

@@ -27,8 +27,10 @@ func TestAPIReference(t *testing.T) {
 	}
 	var r Reference
 	r.Paragraph("# Routes and errors")
-	r.Paragraph("[Writing an app](../api.md) explains how to use the API. Every node serves the parameters, bodies and examples at\n" +
-		"`/docs`, and as OpenAPI 3.1 at `/openapi.json`. An admin may do everything that an organizer may.")
+	r.Paragraph(
+		"[Writing an app](../api.md) explains how to use the API. Every node serves the parameters, bodies and examples at\n" +
+			"`/docs`, and as OpenAPI 3.1 at `/openapi.json`. An admin may do everything that an organizer may.",
+	)
 	for _, tag := range api.Tags {
 		r.Paragraph("## %s\n\n%s", tag.Name, tag.Description)
 		r.Table("route", "purpose", "access")
@@ -46,6 +48,7 @@ func TestAPIReference(t *testing.T) {
 	if !found {
 		t.Fatal("the OpenAPI document has no table of errors")
 	}
-	r.Paragraph("## Errors\n\nAn error is an RFC 9457 problem document with one of these codes.\n\n%s", strings.TrimSpace(table))
+	r.Paragraph("## Errors\n\nAn error is an RFC 9457 problem document with one of these codes.\n\n%s",
+		strings.TrimSpace(table))
 	r.Check(t, "api.md", *update)
 }

@@ -7,9 +7,10 @@ import (
 )
 
 func TestParse(t *testing.T) {
-	d := Parse("a.md", []byte("# The `--data` flag, again\n\n## Fix\n\n## Fix\n\nSee\n[b](b.md#c) and `two\nlines`.\n\n"+
-		"```sh\necho a\n```\n\n```text\na\n```\n\n```sh\n"+NotRun+"it needs root.\nreboot\n```\n\n"+
-		"```sh\necho b\n```\n\nIt may print:\n\n```text\nc\n```\n\n```js\n// app.mjs\n1\n```\n"))
+	d := Parse("a.md",
+		[]byte("# The `--data` flag, again\n\n## Fix\n\n## Fix\n\nSee\n[b](b.md#c) and `two\nlines`.\n\n"+
+			"```sh\necho a\n```\n\n```text\na\n```\n\n```sh\n"+NotRun+"it needs root.\nreboot\n```\n\n"+
+			"```sh\necho b\n```\n\nIt may print:\n\n```text\nc\n```\n\n```js\n// app.mjs\n1\n```\n"))
 	for _, tt := range []struct{ got, want any }{
 		{d.Anchors, map[string]bool{"the---data-flag-again": true, "fix": true, "fix-1": true}},
 		{d.Links, []Link{{8, "b.md#c"}}},
@@ -42,7 +43,9 @@ func TestCommands(t *testing.T) {
 
 func TestPrints(t *testing.T) {
 	const output = "RANK  TEAM   SCORE\n1     owls   20\n"
-	for expect, want := range map[string]bool{"1 owls 20": true, "1 ... 20": true, "1 owls 30": false, "RANK ... 20": false, "1 o.ls": false} {
+	for expect, want := range map[string]bool{
+		"1 owls 20": true, "1 ... 20": true, "1 owls 30": false, "RANK ... 20": false, "1 o.ls": false,
+	} {
 		if got := Prints(output, expect); got != want {
 			t.Errorf("Prints(%q) = %t", expect, got)
 		}

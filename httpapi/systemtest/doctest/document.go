@@ -77,7 +77,8 @@ func Load(t testing.TB) []*Document {
 }
 
 func skipped(dir string) bool {
-	return dir[0] == '.' || dir == "node_modules" || dir == "testdata" || dir == "test-results" || dir == "dist" || dir == "bin"
+	return dir[0] == '.' || dir == "node_modules" || dir == "testdata" || dir == "test-results" ||
+		dir == "dist" || dir == "bin"
 }
 
 // Parse parses one document as GitHub renders it.

@@ -67,7 +67,8 @@ func TestShellBlocks(t *testing.T) {
 		for _, b := range d.Blocks {
 			first, _, _ := strings.Cut(b.Text, "\n")
 			switch {
-			case slices.Contains([]string{"bash", "shell", "console"}, b.Language), b.Language == "" && Commands(b.Text, "cairn", nil) != nil:
+			case slices.Contains([]string{"bash", "shell", "console"}, b.Language),
+				b.Language == "" && Commands(b.Text, "cairn", nil) != nil:
 				t.Errorf("%s: give this block the language sh, so that the tests run it", d.At(b.Line))
 			case strings.HasPrefix(first, NotRun) && len(strings.Fields(first[len(NotRun):])) < 3:
 				t.Errorf("%s: say why the block cannot be run", d.At(b.Line))
@@ -95,8 +96,10 @@ func TestNames(t *testing.T) {
 			}
 			for _, name := range metricName.FindAllString(code.Text, -1) {
 				isPrefix := strings.HasSuffix(name, "_") && strings.Contains(metrics, "`"+name)
-				if !isPrefix && !strings.Contains(metrics, Spans(name)) && !strings.Contains(metrics, Spans(histogram.ReplaceAllString(name, ""))) {
-					t.Errorf("%s: %s is not in docs/reference/metrics.md; if it is new, run \"make docs\"", d.At(code.Line), name)
+				if !isPrefix && !strings.Contains(metrics, Spans(name)) &&
+					!strings.Contains(metrics, Spans(histogram.ReplaceAllString(name, ""))) {
+					t.Errorf("%s: %s is not in docs/reference/metrics.md; if it is new, run \"make docs\"",
+						d.At(code.Line), name)
 				}
 			}
 		}

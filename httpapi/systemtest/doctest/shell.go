@@ -41,7 +41,9 @@ func (d *Document) Steps() []Step {
 func Prints(output, expect string) bool {
 	normalize := func(s string) string { return strings.Join(strings.Fields(s), " ") }
 	pattern := regexp.MustCompile(strings.ReplaceAll(regexp.QuoteMeta(normalize(expect)), `\.\.\.`, ".*"))
-	return slices.ContainsFunc(strings.Split(output, "\n"), func(line string) bool { return pattern.MatchString(normalize(line)) })
+	return slices.ContainsFunc(strings.Split(output, "\n"), func(line string) bool {
+		return pattern.MatchString(normalize(line))
+	})
 }
 
 var fileComment = regexp.MustCompile(`^(?:#|//) ([\w-]+\.\w+)\n`)

@@ -41,7 +41,8 @@ func TestAcceptLoss(t *testing.T) {
 		}
 		return nil
 	})
-	t.Logf("after %v it could be recovered:\n%s", time.Since(began).Round(time.Second), c.cli("partitions", "recover").stdout)
+	t.Logf("after %v it could be recovered:\n%s",
+		time.Since(began).Round(time.Second), c.cli("partitions", "recover").stdout)
 	c.expectUnavailable(3)
 	recovering := time.Now()
 	c.mustCLI("partitions", "recover", "--accept-loss")
@@ -53,7 +54,9 @@ func TestAcceptLoss(t *testing.T) {
 		t.Errorf("%d submissions are stored, %d were sent: %v", stats.Submissions["correct"], 2*len(c.teams), err)
 	}
 	eventually(t, settleWithin, "three replicas each again", func() error {
-		if out := c.cli("status"); strings.Contains(out.stdout, "quorum_lost") || strings.Contains(out.stdout, "repairing") || strings.Contains(out.stdout, "degraded") {
+		out := c.cli("status")
+		if strings.Contains(out.stdout, "quorum_lost") || strings.Contains(out.stdout, "repairing") ||
+			strings.Contains(out.stdout, "degraded") {
 			return fmt.Errorf("%s", out.stdout)
 		}
 		return nil
@@ -74,11 +77,13 @@ func TestControllerLoss(t *testing.T) {
 	c.all("c1", "before")
 	eventually(t, settleWithin, "every follower has it", c.even)
 	data := c.Data(0)
-	if out := c.cli("operator", "raft", "recover", "--data", data); out.code == 0 || !strings.Contains(out.stderr, "use") {
+	if out := c.cli("operator", "raft", "recover", "--data", data); out.code == 0 ||
+		!strings.Contains(out.stderr, "use") {
 		t.Errorf("read while the node runs: exit %d %s", out.code, out.stderr)
 	}
 	c.Kill(0)
-	if out := c.cli("operator", "raft", "recover", "--data", data, "--accept-loss"); out.code != 4 || !strings.Contains(out.stderr, "can form a quorum") {
+	if out := c.cli("operator", "raft", "recover", "--data", data, "--accept-loss"); out.code != 4 ||
+		!strings.Contains(out.stderr, "can form a quorum") {
 		t.Errorf("recovery succeeded while four voters were reachable: exit %d %s", out.code, out.stderr)
 	}
 	c.lose(2)
@@ -108,7 +113,8 @@ func TestControllerLoss(t *testing.T) {
 	c.spread("three nodes are left", 2, 3)
 	t.Logf("fully replicated after %v", time.Since(began).Round(100*time.Millisecond))
 	for _, i := range []int{1, 4} {
-		if log, err := os.ReadFile(c.Log(i)); err != nil || !strings.Contains(string(log), "restarting with an empty one") {
+		log, err := os.ReadFile(c.Log(i))
+		if err != nil || !strings.Contains(string(log), "restarting with an empty one") {
 			t.Errorf("%s kept its copy of the controller: %v", c.Name(i), err)
 		}
 	}

@@ -44,18 +44,22 @@ func startACME(t *testing.T, nodes int, lifetime time.Duration) *authority {
 	for range nodes {
 		a.plain = append(a.plain, unusedAddr(t))
 	}
-	balancer := httptest.NewServer(&httputil.ReverseProxy{Transport: &http.Transport{DisableKeepAlives: true}, Rewrite: func(r *httputil.ProxyRequest) {
-		i := int(a.next.Add(1)) % nodes
-		for a.PID(i) == 0 {
-			i = (i + 1) % nodes
-		}
-		a.challenged[i].Add(1)
-		r.Out.URL.Scheme, r.Out.URL.Host = "http", a.plain[i]
-	}})
+	balancer := httptest.NewServer(&httputil.ReverseProxy{
+		Transport: &http.Transport{DisableKeepAlives: true}, Rewrite: func(r *httputil.ProxyRequest) {
+			i := int(a.next.Add(1)) % nodes
+			for a.PID(i) == 0 {
+				i = (i + 1) % nodes
+			}
+			a.challenged[i].Add(1)
+			r.Out.URL.Scheme, r.Out.URL.Host = "http", a.plain[i]
+		},
+	})
 	t.Cleanup(balancer.Close)
 
 	logger, store := log.New(io.Discard, "", 0), db.NewMemoryStore()
-	issuer := ca.New(logger, store, "", "ecdsa", 0, 1, map[string]ca.Profile{"default": {ValidityPeriod: uint64(lifetime.Seconds())}})
+	issuer := ca.New(logger, store, "", "ecdsa", 0, 1, map[string]ca.Profile{
+		"default": {ValidityPeriod: uint64(lifetime.Seconds())},
+	})
 	validator := va.New(logger, balancer.Listener.Addr().(*net.TCPAddr).Port, 0, true, "", store)
 	frontEnd := wfe.New(logger, store, validator, issuer, nil, true, false, 1, 1)
 	pebble, started := frontEnd.Handler(), make(chan struct{})
@@ -65,7 +69,8 @@ func startACME(t *testing.T, nodes int, lifetime time.Duration) *authority {
 		case <-r.Context().Done():
 			return
 		}
-		if pebble.ServeHTTP(w, r); strings.Contains(r.URL.Path, "certZ") && strings.Contains(w.Header().Get("Content-Type"), "pem") {
+		pebble.ServeHTTP(w, r)
+		if strings.Contains(r.URL.Path, "certZ") && strings.Contains(w.Header().Get("Content-Type"), "pem") {
 			a.mu.Lock()
 			defer a.mu.Unlock()
 			a.issued = append(a.issued, time.Now())
@@ -73,12 +78,18 @@ func startACME(t *testing.T, nodes int, lifetime time.Duration) *authority {
 	}))
 	t.Cleanup(directory.Close)
 
-	roots := writeTo(t, filepath.Join(t.TempDir(), "roots"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: directory.Certificate().Raw}))
+	roots := writeTo(t, filepath.Join(t.TempDir(), "roots"),
+		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: directory.Certificate().Raw}))
 	a.cluster = launchUnsettled(t, local.Config{
 		Nodes: nodes,
-		Flags: []string{"--acme-domain", "localhost", "--acme-email", "teacher@example.org", "--acme-directory", directory.URL + wfe.DirectoryPath, "--acme-ca-cert", roots},
+		Flags: []string{
+			"--acme-domain", "localhost", "--acme-email", "teacher@example.org", "--acme-directory",
+			directory.URL + wfe.DirectoryPath, "--acme-ca-cert", roots,
+		},
 		Place: func(i int) local.Place {
-			return local.Place{HTTP: unusedAddr(t), Cluster: "127.0.0.1:0", Env: []string{"CAIRN_REDIRECT_HTTP=" + a.plain[i]}}
+			return local.Place{
+				HTTP: unusedAddr(t), Cluster: "127.0.0.1:0", Env: []string{"CAIRN_REDIRECT_HTTP=" + a.plain[i]},
+			}
 		},
 	})
 	a.trust(issuer.GetRootCert(0).PEM())
@@ -105,10 +116,12 @@ func TestACME(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if resp.Body.Close(); resp.StatusCode != http.StatusOK || resp.Request.URL.String() != public+"/v1/hunts" {
+	resp.Body.Close()
+	if resp.StatusCode != http.StatusOK || resp.Request.URL.String() != public+"/v1/hunts" {
 		t.Errorf("plain HTTP leads to %s: %s", resp.Request.URL, resp.Status)
 	}
-	if text := a.logSince(0, 0); !strings.Contains(text, "Players open "+public+"/\n") || strings.Contains(text, "PRIVATE KEY") {
+	text := a.logSince(0, 0)
+	if !strings.Contains(text, "Players open "+public+"/\n") || strings.Contains(text, "PRIVATE KEY") {
 		t.Errorf("the node printed:\n%s", text)
 	}
 }

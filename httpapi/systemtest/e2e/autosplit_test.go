@@ -55,7 +55,8 @@ func TestSplitBySize(t *testing.T) {
 	for _, p := range parts {
 		teams += p.Teams
 	}
-	if len(parts) != 4 || parts[3].Slots[0] < fsm.Slots*74/100 || parts[3].Slots[0] > fsm.Slots*76/100 || teams != clustertest.SplitTeams+1 {
+	if len(parts) != 4 || parts[3].Slots[0] < fsm.Slots*74/100 || parts[3].Slots[0] > fsm.Slots*76/100 ||
+		teams != clustertest.SplitTeams+1 {
 		t.Errorf("%d teams in %+v", teams, parts)
 	}
 }
@@ -84,7 +85,8 @@ func TestSplitByLoad(t *testing.T) {
 			t.Fatalf("%v, %+v", err, r)
 		}
 	})
-	if parts := c.partitionTable(); len(parts) != 4 || parts[1].Slots[0] < hotSlots/4 || parts[1].Slots[0] > hotSlots*3/4 {
+	parts := c.partitionTable()
+	if len(parts) != 4 || parts[1].Slots[0] < hotSlots/4 || parts[1].Slots[0] > hotSlots*3/4 {
 		t.Errorf("want four partitions, of which the second begins near slot %d: %+v", hotSlots/2, parts)
 	}
 }

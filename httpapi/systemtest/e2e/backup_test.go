@@ -90,19 +90,22 @@ func TestBackupStartsAgain(t *testing.T) {
 	file := filepath.Join(dir, "cluster.backup")
 	res := c.cli("backup", "create", file, "--addr", proxy.URL, "-o", "json")
 	var entry rest.Backup
-	if err := json.Unmarshal([]byte(res.stdout), &entry); err != nil || res.code != 0 || !strings.Contains(res.stderr, "Starting again") {
+	if err := json.Unmarshal([]byte(res.stdout), &entry); err != nil || res.code != 0 ||
+		!strings.Contains(res.stderr, "Starting again") {
 		t.Fatalf("%v: %+v", err, res)
 	}
 	content, _ := os.ReadFile(file)
 	archive, err := clustertest.ReadArchive(content)
-	if err != nil || !slices.Equal(archive.Files, []string{large}) || entry.SHA256 != fmt.Sprintf("%x", sha256.Sum256(content)) {
+	if err != nil || !slices.Equal(archive.Files, []string{large}) ||
+		entry.SHA256 != fmt.Sprintf("%x", sha256.Sum256(content)) {
 		t.Fatalf("the archive of %+v: %v", entry, err)
 	}
 	files, _ := os.ReadDir(dir)
 	if info, _ := os.Stat(file); len(files) != 1 || info.Mode().Perm() != 0o600 {
 		t.Errorf("the directory has %v, and the file the mode %v", files, info.Mode())
 	}
-	if list := c.mustCLI("backup", "list"); !strings.Contains(list, entry.ID) || strings.Count(list, "downloaded") != 1 {
+	list := c.mustCLI("backup", "list")
+	if !strings.Contains(list, entry.ID) || strings.Count(list, "downloaded") != 1 {
 		t.Errorf("backup list:\n%s", list)
 	}
 	if text := c.mustCLI("status"); !strings.Contains(text, "last backup "+entry.Started.Std().Format(time.RFC3339)) {
@@ -122,8 +125,11 @@ func TestBackupsInS3(t *testing.T) {
 		bucket, err = s3.Open(t.Context(), s3.Config{URL: "s3://media/backups", Endpoint: endpoint})
 		return err
 	})
-	for to, want := range map[string]string{"s3://typo": "no such bucket", filepath.Join(os.DevNull, "backups"): "not a directory"} {
-		res := runCommand(t, []string{"AWS_ENDPOINT_URL=" + endpoint}, "serve", "--data", t.TempDir(), "--http=127.0.0.1:0", "--cluster=127.0.0.1:0", "--backup-to", to)
+	for to, want := range map[string]string{
+		"s3://typo": "no such bucket", filepath.Join(os.DevNull, "backups"): "not a directory",
+	} {
+		res := runCommand(t, []string{"AWS_ENDPOINT_URL=" + endpoint}, "serve", "--data", t.TempDir(),
+			"--http=127.0.0.1:0", "--cluster=127.0.0.1:0", "--backup-to", to)
 		if res.code != 1 || !strings.Contains(res.stderr, want) {
 			t.Errorf("--backup-to %s: %+v", to, res)
 		}
@@ -131,12 +137,14 @@ func TestBackupsInS3(t *testing.T) {
 	// The broken upload must leave no object, and retention must leave the other.
 	const foreign = "cairn-OTHER-20200101T000000Z-abcdef.backup"
 	broken := io.MultiReader(strings.NewReader("half"), iotest.ErrReader(errors.New("broken")))
-	if err := bucket.Upload(t.Context(), foreign, strings.NewReader("x")); err != nil || bucket.Upload(t.Context(), "broken", broken) == nil {
+	if err := bucket.Upload(t.Context(), foreign, strings.NewReader("x")); err != nil ||
+		bucket.Upload(t.Context(), "broken", broken) == nil {
 		t.Fatal("an upload: ", err)
 	}
 
 	identity, _ := age.GenerateX25519Identity()
-	c := start(t, 1, "--media=s3://media/files", "--media-endpoint", endpoint, "--backup-to=s3://media/backups", "--backup-endpoint", endpoint,
+	c := start(t, 1, "--media=s3://media/files", "--media-endpoint", endpoint,
+		"--backup-to=s3://media/backups", "--backup-endpoint", endpoint,
 		"--backup-every=3s", "--backup-keep=2", "--backup-recipient", identity.Recipient().String())
 	large := huntWithLargeFile(t, c)
 	var newest rest.Backup
@@ -147,8 +155,10 @@ func TestBackupsInS3(t *testing.T) {
 			return fmt.Errorf("the catalog is %+v: %v", catalog, err)
 		}
 		newest = catalog.Backups[0]
-		want, got := []string{catalog.Backups[1].Location, newest.Location, "s3://media/backups/" + foreign}, []string(nil)
-		for object := range admin.ListObjectsIter(t.Context(), "media", minio.ListObjectsOptions{Prefix: "backups/", Recursive: true}) {
+		want := []string{catalog.Backups[1].Location, newest.Location, "s3://media/backups/" + foreign}
+		var got []string
+		for object := range admin.ListObjectsIter(t.Context(),
+			"media", minio.ListObjectsOptions{Prefix: "backups/", Recursive: true}) {
 			got = append(got, "s3://media/"+object.Key)
 		}
 		if !slices.Equal(got, want) {
@@ -158,12 +168,15 @@ func TestBackupsInS3(t *testing.T) {
 		return bucket.Get(t.Context(), filepath.Base(newest.Location), &content)
 	})
 	archive, err := clustertest.ReadArchive(content.Bytes(), identity)
-	if err != nil || !slices.Equal(archive.Files, []string{large}) || !bytes.HasPrefix(content.Bytes(), []byte("age-encryption.org/")) ||
+	if err != nil || !slices.Equal(archive.Files, []string{large}) ||
+		!bytes.HasPrefix(content.Bytes(), []byte("age-encryption.org/")) ||
 		newest.SHA256 != fmt.Sprintf("%x", sha256.Sum256(content.Bytes())) {
 		t.Errorf("the archive of %+v: %v", newest, err)
 	}
 	_, _, metrics := c.get(0, "/metrics")
-	for _, want := range []string{"cairn_backup_interval_seconds 3\n", "cairn_backup_failures_total 0\n", "cairn_backup_size_bytes 4.19"} {
+	for _, want := range []string{
+		"cairn_backup_interval_seconds 3\n", "cairn_backup_failures_total 0\n", "cairn_backup_size_bytes 4.19",
+	} {
 		if !bytes.Contains(metrics, []byte(want)) {
 			t.Errorf("the metrics lack %q", want)
 		}

@@ -34,7 +34,10 @@ func smokeBadInput(t *testing.T, c *cluster) {
 		status                          int
 		code, substring                 string
 	}{
-		{"unknown field of a hunt", "POST", hunts, admin, string(quiz("new", 1).with("colour", "red").json()), 400, "invalid", "colour"},
+		{
+			"unknown field of a hunt", "POST", hunts, admin, string(quiz("new", 1).with("colour", "red").json()), 400,
+			"invalid", "colour",
+		},
 		{"unknown field of a team", "POST", teams, admin, `{"id":"new","name":"n","colour":"red"}`, 400, "invalid", "colour"},
 		{"unknown field of a submission", "POST", mine + "/submissions", tokens["t1"], `{"clue":"c1","answer":"right","points":1000}`, 400, "invalid", "points"},
 		{"unknown field of a token", "POST", "/v1/tokens", admin, `{"role":"admin","name":"x"}`, 400, "invalid", "name"},
@@ -45,11 +48,17 @@ func smokeBadInput(t *testing.T, c *cluster) {
 		{"two objects", "POST", teams, admin, `{"id":"new","name":"n"}{"id":"newer","name":"n"}`, 400, "invalid", "JSON"},
 		{"over-long name", "POST", teams, admin, fmt.Sprintf(`{"id":"new","name":%q}`, strings.Repeat("ä", 201)), 400, "invalid", "200"},
 		{"control character in a name", "POST", teams, admin, `{"id":"new","name":"a\u0007b"}`, 400, "invalid", "name"},
-		{"over-long title", "POST", hunts, admin, string(quiz("new", 1).with("title", strings.Repeat("x", 201)).json()), 400, "invalid", "title"},
+		{
+			"over-long title", "POST", hunts, admin,
+			string(quiz("new", 1).with("title", strings.Repeat("x", 201)).json()), 400, "invalid", "title",
+		},
 		{"over-long answer", "POST", mine + "/submissions", tokens["t1"], fmt.Sprintf(`{"clue":"c1","answer":%q}`, strings.Repeat("x", 1001)), 400, "invalid", "answer"},
 		{"2,001 clues", "POST", hunts, admin, string(quiz("new", 2001).json()), 400, "invalid", "2000"},
 		{"cycle in unlocks", "POST", hunts, admin, cycle("new"), 400, "invalid", "has a dependency cycle"},
-		{"cycle in a new version", "PUT", hunts + "/bad", admin, cycle("bad"), 400, "invalid", "has a dependency cycle"},
+		{
+			"cycle in a new version", "PUT", hunts + "/bad", admin, cycle("bad"), 400,
+			"invalid", "has a dependency cycle",
+		},
 		{"token of another team reads", "GET", theirs, tokens["t1"], "", 403, "forbidden", "token"},
 		{"token of another team submits", "POST", theirs + "/submissions", tokens["t1"], `{"clue":"c1","answer":"right"}`, 403, "forbidden", "token"},
 		{"team's token organizes", "GET", hunts + "/bad/stats", tokens["t1"], "", 403, "forbidden", "token"},
@@ -81,7 +90,8 @@ func wantProblem(t *testing.T, gotStatus int, h http.Header, body []byte, status
 	t.Helper()
 	var p rest.Problem
 	err := json.Unmarshal(body, &p)
-	if err != nil || gotStatus != status || h.Get("Content-Type") != "application/problem+json" || p.Status != status || p.Code != code {
+	if err != nil || gotStatus != status || h.Get("Content-Type") != "application/problem+json" || p.Status != status ||
+		p.Code != code {
 		t.Errorf("%d %s %.1000s (%v), want %d %s", gotStatus, h.Get("Content-Type"), body, err, status, code)
 	}
 	if !strings.Contains(p.Detail+show(p.Errors), substring) {
@@ -171,7 +181,8 @@ func sendPart(t *testing.T, c *cluster, path, rest string) *http.Response {
 	if err := conn.SetDeadline(time.Now().Add(electWithin)); err != nil {
 		t.Fatal(err)
 	}
-	_, err = fmt.Fprintf(conn, "POST %s HTTP/1.1\r\nHost: %s\r\nAuthorization: Bearer %s\r\n%s", path, host, c.AdminToken(), rest)
+	_, err = fmt.Fprintf(conn, "POST %s HTTP/1.1\r\nHost: %s\r\nAuthorization: Bearer %s\r\n%s",
+		path, host, c.AdminToken(), rest)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -201,7 +212,8 @@ func TestBadLines(t *testing.T) {
 			if i == bad {
 				out.WriteString("{\"key\":\"broken\n")
 			}
-			fmt.Fprintf(out, "{\"key\":\"k%d\",\"team\":\"t%d\",\"clue\":\"c1\",\"answer\":\"guess %d\"}\n", i, i%200+1, i)
+			fmt.Fprintf(out, "{\"key\":\"k%d\",\"team\":\"t%d\",\"clue\":\"c1\",\"answer\":\"guess %d\"}\n",
+				i, i%200+1, i)
 		}
 		w.CloseWithError(out.Flush())
 	}()
@@ -224,7 +236,8 @@ func cutOffStream(t *testing.T, c *cluster) {
 		fmt.Fprintf(&cut, "{\"key\":\"cut%d\",\"team\":\"t1\",\"clue\":\"c1\",\"answer\":\"cut %d\"}\n", i, i)
 	}
 	cut.WriteString(`{"key":"half","team":"t1","clue":"c1","ans`)
-	resp := sendPart(t, c, "/v1/hunts/lines/submissions:batch", fmt.Sprintf("Transfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n", cut.Len(), &cut))
+	resp := sendPart(t, c, "/v1/hunts/lines/submissions:batch",
+		fmt.Sprintf("Transfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n", cut.Len(), &cut))
 	defer resp.Body.Close()
 	answers, err := io.ReadAll(resp.Body)
 	lines := strings.Split(strings.TrimSpace(string(answers)), "\n")
@@ -238,7 +251,8 @@ func cutOffStream(t *testing.T, c *cluster) {
 // rejections.
 func streamed(t *testing.T, c *cluster, hunt fsm.HuntID, body io.Reader, lines, bad int) (rejected int) {
 	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, c.URLs()[0]+"/v1/hunts/"+string(hunt)+"/submissions:batch", body)
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost,
+		c.URLs()[0]+"/v1/hunts/"+string(hunt)+"/submissions:batch", body)
 	if err != nil {
 		t.Fatal(err)
 	}

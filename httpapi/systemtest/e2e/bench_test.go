@@ -15,7 +15,8 @@ import (
 func TestBenchmarks(t *testing.T) {
 	skipShort(t)
 	bench := filepath.Join(t.TempDir(), "bench")
-	if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", bench, "cairn/httpapi/systemtest/bench").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", bench,
+		"cairn/httpapi/systemtest/bench").CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, out)
 	}
 	for i, tt := range []struct {
@@ -36,7 +37,8 @@ func TestBenchmarks(t *testing.T) {
 				t.Skip("runs with CAIRN_LONG=1 (make sim)")
 			}
 			tmp, plot := t.TempDir(), filepath.Join(t.TempDir(), "plot.svg")
-			cmd := exec.CommandContext(t.Context(), bench, append(args, "--cairn", binary, "--partitions", "4", "--json", "--plot", plot)...)
+			cmd := exec.CommandContext(t.Context(), bench,
+				append(args, "--cairn", binary, "--partitions", "4", "--json", "--plot", plot)...)
 			var stderr bytes.Buffer
 			cmd.Env, cmd.Stderr = append(cleanEnv(), "TMPDIR="+tmp), &stderr
 			out, err := cmd.Output()

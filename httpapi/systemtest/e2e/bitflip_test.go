@@ -98,7 +98,9 @@ func newFlipped(t *testing.T, c *cluster, rng *rand.Rand) *flipped {
 		}
 	}
 	c.awaitSnapshots(partitions)
-	eventually(t, recoverWithin, "every node has a snapshot of the controller", func() error { return c.haveSnapshots("controller") })
+	eventually(t, recoverWithin, "every node has a snapshot of the controller", func() error {
+		return c.haveSnapshots("controller")
+	})
 	f.learn(still.id(), teams)
 	return f
 }
@@ -176,7 +178,8 @@ func (f *flipped) one(n int) string {
 	}
 	f.verifyStale(victim)
 	key := fmt.Sprintf("k%d", n)
-	err := f.ledger.submit(f.t.Context(), f.c.at(victim, f.c.AdminToken()), f.live[n%len(f.live)], rest.NewSubmission{Clue: "c1", Answer: key}, key)
+	err := f.ledger.submit(f.t.Context(), f.c.at(victim, f.c.AdminToken()), f.live[n%len(f.live)],
+		rest.NewSubmission{Clue: "c1", Answer: key}, key)
 	if err != nil {
 		f.t.Errorf("%s: a submission through the node: %v", what, err)
 	}
@@ -240,7 +243,8 @@ func (f *flipped) verify(node int, paths []string, how func(string) string, must
 	for _, path := range paths {
 		status, _, body := f.c.get(node, how(path), "Cairn-Timeout", shortTimeout.String())
 		if status == http.StatusOK && !bytes.Equal(body, f.expected[path]) {
-			f.t.Errorf("WRONG RESPONSE from %s to %s:\n%.2000s\nwant\n%.2000s", f.c.Name(node), how(path), body, f.expected[path])
+			f.t.Errorf("WRONG RESPONSE from %s to %s:\n%.2000s\nwant\n%.2000s",
+				f.c.Name(node), how(path), body, f.expected[path])
 		}
 		if must && status != http.StatusOK {
 			f.t.Errorf("%s responded to %s with %d %s", f.c.Name(node), how(path), status, body)

@@ -35,7 +35,10 @@ func identicalNodes(t *testing.T, n int) (nodes []*identicalNode) {
 	var peers []string
 	for i := range n {
 		peers = append(peers, freePort(t))
-		nodes = append(nodes, &identicalNode{t: t, name: fmt.Sprint("n", i), data: filepath.Join(t.TempDir(), "data"), http: freePort(t), peer: peers[i], secret: sharedSecret})
+		nodes = append(nodes, &identicalNode{
+			t: t, name: fmt.Sprint("n", i), data: filepath.Join(t.TempDir(), "data"), http: freePort(t), peer: peers[i],
+			secret: sharedSecret,
+		})
 	}
 	for _, node := range nodes {
 		node.join = strings.Join(peers, ",")
@@ -49,7 +52,8 @@ func (n *identicalNode) start() {
 		n.t.Fatal(err)
 	}
 	defer log.Close()
-	cmd := exec.CommandContext(n.t.Context(), binary, "serve", "--data", n.data, "--name", n.name, "--http", n.http, "--cluster", n.peer,
+	cmd := exec.CommandContext(n.t.Context(), binary, "serve", "--data", n.data, "--name", n.name, "--http", n.http,
+		"--cluster", n.peer,
 		"--node-timeout", "2s", "--bootstrap-expect", "3", "--join", n.join)
 	cmd.Env, cmd.Stderr = append(cleanEnv(), "CAIRN_SECRET="+n.secret, "CAIRN_INITIAL_ADMIN_TOKEN="+initialToken), log
 	if err := cmd.Start(); err != nil {
@@ -93,7 +97,10 @@ func (n *identicalNode) await(path string, status int, want string) {
 func (n *identicalNode) members() (ids map[string]fsm.NodeID) {
 	n.t.Helper()
 	n.await("/readyz", http.StatusOK, "")
-	cl := &client.Client{Addrs: []string{"http://" + n.http}, Token: initialToken, HTTP: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
+	cl := &client.Client{
+		Addrs: []string{"http://" + n.http}, Token: initialToken,
+		HTTP: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}},
+	}
 	eventually(n.t, settleWithin, "three voters", func() error {
 		list, err := cl.Admin().Nodes(n.t.Context())
 		if err != nil {
@@ -102,7 +109,8 @@ func (n *identicalNode) members() (ids map[string]fsm.NodeID) {
 		ids = map[string]fsm.NodeID{}
 		for _, m := range list.Nodes {
 			if m.State != "left" {
-				if ids[m.Name] = m.ID; m.State != "alive" || m.Controller == "non_voter" {
+				ids[m.Name] = m.ID
+				if m.State != "alive" || m.Controller == "non_voter" {
 					return fmt.Errorf("%+v", m)
 				}
 			}
@@ -145,7 +153,8 @@ func TestIdenticalNodes(t *testing.T) {
 	c.await("/readyz", http.StatusServiceUnavailable, "found 1 of 3 nodes; a peer has a different secret")
 	a.await("/livez", http.StatusOK, "")
 	c.cmd.Process.Signal(syscall.SIGTERM)
-	if <-c.exited; !c.cmd.ProcessState.Success() {
+	<-c.exited
+	if !c.cmd.ProcessState.Success() {
 		t.Errorf("a waiting node that is stopped: %v\n%s", c.cmd.ProcessState, c.log())
 	}
 	c.secret = sharedSecret
@@ -180,13 +189,16 @@ func TestIdenticalNodes(t *testing.T) {
 			return errors.New(c.log())
 		}
 	})
-	if code := c.cmd.ProcessState.ExitCode(); code != 78 || !strings.Contains(c.log(), "is already running at "+copied.peer) {
+	code := c.cmd.ProcessState.ExitCode()
+	if code != 78 || !strings.Contains(c.log(), "is already running at "+copied.peer) {
 		t.Errorf("the original exited with %d:\n%s", code, c.log())
 	}
 	copied.members()
 
 	for _, n := range nodes {
-		if log := n.log(); strings.Contains(log, "cairn_a_") || strings.Contains(log, "cairn_j_") || strings.Contains(log, sharedSecret) {
+		log := n.log()
+		if strings.Contains(log, "cairn_a_") || strings.Contains(log, "cairn_j_") ||
+			strings.Contains(log, sharedSecret) {
 			t.Errorf("the log of %s contains a secret:\n%s", n.name, log)
 		}
 	}

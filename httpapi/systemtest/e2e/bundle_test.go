@@ -30,12 +30,15 @@ func TestBundle(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.any(team.Token).Submit(t.Context(), "attic", "owls", rest.NewSubmission{Clue: "box", Answer: "quasar-guess", Player: "Player-Pelican"}, "key"); err != nil {
+	if _, err := c.any(team.Token).Submit(t.Context(), "attic", "owls", rest.NewSubmission{
+		Clue: "box", Answer: "quasar-guess", Player: "Player-Pelican",
+	}, "key"); err != nil {
 		t.Fatal(err)
 	}
 	c.Kill(2)
 	log := filepath.Join(t.TempDir(), "log")
-	if err := os.WriteFile(log, []byte("bootstrap output\nadmin token "+c.AdminToken()+"\njoin token "+c.JoinToken()+"\nend\n"), 0o600); err != nil {
+	if err := os.WriteFile(log, []byte("bootstrap output\nadmin token "+c.AdminToken()+"\njoin token "+c.JoinToken()+
+		"\nend\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	to := filepath.Join(t.TempDir(), "bundle.tar.gz")
@@ -91,7 +94,8 @@ func checkBundle(t *testing.T, pieces map[string][]byte, tokens ...string) {
 		}
 	}
 	if !slices.ContainsFunc(slices.Collect(maps.Keys(pieces)), func(name string) bool {
-		return strings.HasPrefix(name, "cairn-debug/nodes/n1-") && strings.HasSuffix(name, "/metrics.txt") && bytes.Contains(pieces[name], []byte("cairn_build_info"))
+		return strings.HasPrefix(name, "cairn-debug/nodes/n1-") && strings.HasSuffix(name, "/metrics.txt") &&
+			bytes.Contains(pieces[name], []byte("cairn_build_info"))
 	}) {
 		t.Error("there are no metrics of n1")
 	}

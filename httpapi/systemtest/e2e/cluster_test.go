@@ -224,7 +224,9 @@ func (c *cluster) get(i int, path string, headers ...string) (int, http.Header, 
 }
 
 // send sends a request to one node. headers are pairs of names and values.
-func (c *cluster) send(i int, method, path, token string, body io.Reader, headers ...string) (int, http.Header, []byte) {
+func (c *cluster) send(
+	i int, method, path, token string, body io.Reader, headers ...string,
+) (int, http.Header, []byte) {
 	c.t.Helper()
 	req, err := http.NewRequestWithContext(c.t.Context(), method, c.URLs()[i]+path, body)
 	if err != nil {

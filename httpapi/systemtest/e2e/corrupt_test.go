@@ -26,7 +26,8 @@ func TestCorruptSingleNode(t *testing.T) {
 	const each = 5
 	for i := range each {
 		for _, team := range teams {
-			if _, err := c.at(0, tokens[team]).Submit(t.Context(), doc.id(), team, answer(team, i), fmt.Sprint(i)); err != nil {
+			_, err := c.at(0, tokens[team]).Submit(t.Context(), doc.id(), team, answer(team, i), fmt.Sprint(i))
+			if err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -37,11 +37,15 @@ func TestRealCTF(t *testing.T) {
 	}
 	board := func(flags ...string) (lines []string) {
 		var b rest.Leaderboard
-		if err := json.Unmarshal([]byte(c.mustCLI(append([]string{"leaderboard", id, "--strong", "-o", "json"}, flags...)...)), &b); err != nil {
+		err := json.Unmarshal(
+			[]byte(c.mustCLI(append([]string{"leaderboard", id, "--strong", "-o", "json"}, flags...)...)), &b,
+		)
+		if err != nil {
 			t.Fatal(err)
 		}
 		for _, row := range b.Leaderboard {
-			if lines = append(lines, fmt.Sprintf("%d\t%s\t%d", row.Rank, row.Team, row.Score)); !b.Frozen {
+			lines = append(lines, fmt.Sprintf("%d\t%s\t%d", row.Rank, row.Team, row.Score))
+			if !b.Frozen {
 				checkTimeline(c, id, &row)
 			}
 		}
@@ -59,7 +63,8 @@ func TestRealCTF(t *testing.T) {
 	for _, clue := range stats.Clues {
 		values = append(values, fmt.Sprintf("%s\t%d\t%d", clue.ID, clue.Solved, clue.Value))
 	}
-	sameLines(t, "the values", slices.Sorted(slices.Values(values)), slices.Sorted(slices.Values(expectedLines(t, "expected_values.tsv", clues))))
+	sameLines(t, "the values", slices.Sorted(slices.Values(values)),
+		slices.Sorted(slices.Values(expectedLines(t, "expected_values.tsv", clues))))
 
 	doc := withBonuses(t)
 	if _, _, err := c.admin().PutHunt(t.Context(), id, "*", doc.JSON()); err != nil {
@@ -137,7 +142,8 @@ func recount(t *testing.T, doc *document.Document, before fsm.Time) (lines []str
 			if i < len(clue.FirstSolves) {
 				points += clue.FirstSolves[i]
 			}
-			if score[s.Team] += points; points > 0 {
+			score[s.Team] += points
+			if points > 0 {
 				last[s.Team] = max(last[s.Team], *s.At)
 			}
 		}

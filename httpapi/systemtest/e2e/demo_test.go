@@ -30,7 +30,9 @@ func TestDemo(t *testing.T) {
 	for range 2 {
 		d := runLocal(t, "demo", "--listen", "127.0.0.1:0", "--for", form(demoLasts, demoLastsLong).String())
 		both.Go(func() {
-			if err := d.finish(); err != nil || !strings.Contains(d.stdout.String(), "RANK") || !strings.Contains(d.stdout.String(), "counted once") {
+			err := d.finish()
+			if err != nil || !strings.Contains(d.stdout.String(), "RANK") ||
+				!strings.Contains(d.stdout.String(), "counted once") {
 				t.Errorf("the demo ended with %v and\n%s%s", err, d.stdout.String(), d.stderr.String())
 			}
 			if !strings.Contains(d.stderr.String(), "/admin#token=cairn_a_") {
@@ -99,7 +101,10 @@ func TestDemoPiped(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	d := &localRun{t: t, dir: t.TempDir(), cmd: exec.CommandContext(t.Context(), binary, "demo", "--listen", "127.0.0.1:0", "--for", "5m")}
+	d := &localRun{
+		t: t, dir: t.TempDir(),
+		cmd: exec.CommandContext(t.Context(), binary, "demo", "--listen", "127.0.0.1:0", "--for", "5m"),
+	}
 	d.cmd.Env = append(cleanEnv(), "TMPDIR="+d.dir)
 	d.cmd.Stdout, d.cmd.Stderr = w, w
 	err = d.cmd.Start()
@@ -164,7 +169,8 @@ func processesNaming(text string) (found []string) {
 	lines, _ := filepath.Glob("/proc/[0-9]*/cmdline")
 	for _, path := range lines {
 		if line, err := os.ReadFile(path); err == nil && bytes.Contains(line, []byte(text)) {
-			found = append(found, fmt.Sprintf("%s: %s", filepath.Base(filepath.Dir(path)), bytes.ReplaceAll(line, []byte{0}, []byte{' '})))
+			found = append(found, fmt.Sprintf("%s: %s",
+				filepath.Base(filepath.Dir(path)), bytes.ReplaceAll(line, []byte{0}, []byte{' '})))
 		}
 	}
 	return found

@@ -98,7 +98,8 @@ func (d *deployment) start(i int) {
 	}
 	for path, content := range d.specs[i].files {
 		path = d.roots[i] + path
-		err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(d.resolve(i, content)), 0o640))
+		err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o700),
+			os.WriteFile(path, []byte(d.resolve(i, content)), 0o640))
 	}
 	log, opened := os.OpenFile(d.roots[i]+"/log", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err := errors.Join(err, opened); err != nil {
@@ -194,12 +195,16 @@ func (d *deployment) healthy(i int) error {
 }
 
 func (d *deployment) replicated() error {
-	admin := (&client.Client{Addrs: []string{"http://" + d.addr(0, "8081")}, Token: deployToken, HTTP: d.http, Attempts: 1}).Admin()
+	admin := (&client.Client{
+		Addrs: []string{"http://" + d.addr(0, "8081")}, Token: deployToken, HTTP: d.http, Attempts: 1,
+	}).Admin()
 	nodes, err := admin.Nodes(d.t.Context())
 	if err != nil {
 		return err
 	}
-	if len(nodes.Nodes) != len(d.specs) || slices.ContainsFunc(nodes.Nodes, func(n rest.Node) bool { return n.State != "alive" || n.Controller == "non_voter" }) {
+	if len(nodes.Nodes) != len(d.specs) || slices.ContainsFunc(nodes.Nodes, func(n rest.Node) bool {
+		return n.State != "alive" || n.Controller == "non_voter"
+	}) {
 		return fmt.Errorf("nodes: %+v", nodes.Nodes)
 	}
 	partitions, err := admin.Partitions(d.t.Context())
@@ -207,7 +212,9 @@ func (d *deployment) replicated() error {
 		return err
 	}
 	for _, p := range partitions.Partitions {
-		voters := slices.DeleteFunc(p.Replicas, func(r rest.ReplicaInfo) bool { return r.Role != "voter" || !r.CaughtUp })
+		voters := slices.DeleteFunc(p.Replicas, func(r rest.ReplicaInfo) bool {
+			return r.Role != "voter" || !r.CaughtUp
+		})
 		if p.State != "ok" || len(voters) != len(d.specs) {
 			return fmt.Errorf("partition %d is %s, with %d voters", p.ID, p.State, len(voters))
 		}
@@ -220,7 +227,8 @@ func getOK(c *http.Client, url string) error {
 	if err != nil {
 		return err
 	}
-	if resp.Body.Close(); resp.StatusCode != http.StatusOK {
+	resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("GET %s: %s", url, resp.Status)
 	}
 	return nil
@@ -229,7 +237,9 @@ func getOK(c *http.Client, url string) error {
 // TestDeployments starts the nodes of the unit, the compose file and the StatefulSet, and restarts one.
 func TestDeployments(t *testing.T) {
 	skipShort(t)
-	for name, nodes := range map[string]func(*testing.T) []nodeSpec{"systemd": systemdNodes, "compose": composeNodes, "kubernetes": kubernetesNodes} {
+	for name, nodes := range map[string]func(*testing.T) []nodeSpec{
+		"systemd": systemdNodes, "compose": composeNodes, "kubernetes": kubernetesNodes,
+	} {
 		t.Run(name, func(t *testing.T) {
 			parallel(t)
 			d := deploy(t, nodes(t), "CAIRN_PARTITIONS=3")
@@ -262,7 +272,8 @@ func needProgram(t *testing.T, name string) string {
 			return path
 		}
 	}
-	fmt.Fprintf(os.Stderr, "\n*** %s: SKIPPED because %s is not installed. To install it: make deps\n\n", t.Name(), name)
+	fmt.Fprintf(os.Stderr, "\n*** %s: SKIPPED because %s is not installed. To install it: make deps\n\n",
+		t.Name(), name)
 	t.Skip(name + " is not installed")
 	return ""
 }
@@ -273,17 +284,20 @@ func TestUnitFile(t *testing.T) {
 	analyze := needProgram(t, "systemd-analyze")
 	text := strings.ReplaceAll(deployFile(t, "cairn.service"), "/usr/local/bin/cairn", binary)
 	unit := writeTo(t, filepath.Join(t.TempDir(), "cairn.service"), []byte(text))
-	if out, err := exec.Command(analyze, "verify", unit).CombinedOutput(); err != nil || strings.Contains(string(out), "cairn.service") {
+	if out, err := exec.Command(analyze, "verify", unit).CombinedOutput(); err != nil ||
+		strings.Contains(string(out), "cairn.service") {
 		t.Errorf("verify: %v\n%s", err, out)
 	}
-	if out, err := exec.Command(analyze, "security", "--offline=true", "--threshold=16", unit).CombinedOutput(); err != nil {
+	out, err := exec.Command(analyze, "security", "--offline=true", "--threshold=16", unit).CombinedOutput()
+	if err != nil {
 		t.Errorf("security: %v\n%s", err, out)
 	}
 }
 
 func TestComposeFile(t *testing.T) {
 	skipShort(t)
-	out, err := exec.Command(needProgram(t, "docker-compose"), "-f", "../../../docs/deploy/compose.yaml", "config", "--quiet").CombinedOutput()
+	out, err := exec.Command(needProgram(t, "docker-compose"), "-f", "../../../docs/deploy/compose.yaml", "config",
+		"--quiet").CombinedOutput()
 	if err != nil || len(out) > 0 {
 		t.Errorf("%v\n%s", err, out)
 	}

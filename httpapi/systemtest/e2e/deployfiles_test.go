@@ -113,7 +113,9 @@ func composeNodes(t *testing.T) (nodes []nodeSpec) {
 			continue
 		}
 		node := imageSpec(t)
-		node.hosts, node.args, node.files = append(service.Networks["default"].Aliases, name), service.Command, map[string]string{}
+		node.hosts = append(service.Networks["default"].Aliases, name)
+		node.args = service.Command
+		node.files = map[string]string{}
 		for key, value := range service.Environment {
 			node.env = append(node.env, key+"="+value)
 		}
@@ -188,7 +190,9 @@ func kubernetesNodes(t *testing.T) (nodes []nodeSpec) {
 	}
 	for i := range set.Spec.Replicas {
 		pod, service := fmt.Sprint(set.Metadata.Name, "-", i), set.Spec.ServiceName+".hunts.svc"
-		node := set.Spec.Template.Spec.Containers[0].spec(imageSpec(t).env, map[string]string{"metadata.name": pod, "metadata.namespace": "hunts"})
+		node := set.Spec.Template.Spec.Containers[0].spec(imageSpec(t).env, map[string]string{
+			"metadata.name": pod, "metadata.namespace": "hunts",
+		})
 		node.hosts = []string{pod + "." + service, service}
 		nodes = append(nodes, node)
 	}

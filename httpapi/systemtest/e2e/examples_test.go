@@ -26,7 +26,8 @@ func TestExamples(t *testing.T) {
 			{"hunt", "init", dir, "--example", example.Name()},
 			{"hunt", "validate", "-f", filepath.Join(dir, "hunt.yaml")},
 		} {
-			if out, err := exec.Command(binary, args...).CombinedOutput(); err != nil || strings.Contains(string(out), "warning") {
+			out, err := exec.Command(binary, args...).CombinedOutput()
+			if err != nil || strings.Contains(string(out), "warning") {
 				t.Errorf("cairn %s: %v\n%s", strings.Join(args, " "), err, out)
 			}
 		}
@@ -54,7 +55,8 @@ func TestDemoLinks(t *testing.T) {
 	request := func(method, url, body, pattern string) string {
 		t.Helper()
 		req, _ := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
-		if req.Close = true; token != "" {
+		req.Close = true
+		if token != "" {
 			req.Header.Set("Authorization", "Bearer "+token)
 		}
 		res, err := http.DefaultClient.Do(req)

@@ -56,7 +56,8 @@ func spread(d []time.Duration) string {
 	}
 	slices.Sort(d)
 	ms := func(d time.Duration) time.Duration { return d.Round(time.Millisecond) }
-	return fmt.Sprintf("%d times, p50 %v, p99 %v, max %v", len(d), ms(d[len(d)/2]), ms(d[(len(d)-1)*99/100]), ms(d[len(d)-1]))
+	return fmt.Sprintf("%d times, p50 %v, p99 %v, max %v",
+		len(d), ms(d[len(d)/2]), ms(d[(len(d)-1)*99/100]), ms(d[len(d)-1]))
 }
 
 // failover plays one team of each partition.
@@ -173,7 +174,8 @@ func (f *failover) round() (took []time.Duration, controller bool) {
 	}
 	close(stop)
 	playing.Wait()
-	f.c.t.Logf("%s led %d partitions, and the controller: %v; they accept again after %s", f.c.Name(victim), len(by[victim]), victim == controllerAt, spread(took))
+	f.c.t.Logf("%s led %d partitions, and the controller: %v; they accept again after %s",
+		f.c.Name(victim), len(by[victim]), victim == controllerAt, spread(took))
 	f.c.restart(victim)
 	f.c.settle()
 	return took, victim == controllerAt
@@ -181,7 +183,9 @@ func (f *failover) round() (took []time.Duration, controller bool) {
 
 // play submits continuously for a team through the surviving nodes, and reports when the first
 // submission after the kill was accepted.
-func (f *failover) play(ctx context.Context, team fsm.TeamID, urls []string, at chan time.Time, back chan<- time.Time, stop <-chan struct{}) {
+func (f *failover) play(
+	ctx context.Context, team fsm.TeamID, urls []string, at chan time.Time, back chan<- time.Time, stop <-chan struct{},
+) {
 	cl := &client.Client{Addrs: urls, Token: f.tokens[team], HTTP: f.c.http}
 	var kill time.Time
 	for n := 0; ; n++ {

@@ -95,7 +95,8 @@ func TestFullDisks(t *testing.T) {
 		}
 		return nil
 	})
-	if status, _, body := c.get(0, "/readyz"); status != http.StatusOK || !strings.Contains(string(body), "disk is full") {
+	status, _, body := c.get(0, "/readyz")
+	if status != http.StatusOK || !strings.Contains(string(body), "disk is full") {
 		t.Errorf("/readyz: %d %s", status, body)
 	}
 	if _, err := c.admin().Team(t.Context(), "kept", teams[0], true, client.Strong); err != nil {

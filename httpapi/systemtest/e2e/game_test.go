@@ -26,7 +26,9 @@ func quiz(id fsm.HuntID, n int) source {
 	for i := range clues {
 		clues[i] = map[string]any{"id": fmt.Sprintf("c%d", i+1), "points": 10, "answers": []string{right}}
 	}
-	return source{"id": id, "title": "A quiz", "public": true, "attempts": map[string]any{"cooldown": "none"}, "clues": clues}
+	return source{
+		"id": id, "title": "A quiz", "public": true, "attempts": map[string]any{"cooldown": "none"}, "clues": clues,
+	}
 }
 
 // with returns a copy that differs in one field.
@@ -85,13 +87,16 @@ type ledger struct {
 
 func newLedger(hunt fsm.HuntID) *ledger {
 	return &ledger{
-		hunt: hunt, acked: map[fsm.TeamID]map[string]rest.Submission{}, unknownOutcome: map[fsm.TeamID]map[string]rest.NewSubmission{},
+		hunt: hunt, acked: map[fsm.TeamID]map[string]rest.Submission{},
+		unknownOutcome: map[fsm.TeamID]map[string]rest.NewSubmission{},
 	}
 }
 
 // submit sends a submission and records it as acknowledged or unknown. A rejected submission is
 // not recorded.
-func (b *ledger) submit(ctx context.Context, cl *client.Client, team fsm.TeamID, in rest.NewSubmission, key string) error {
+func (b *ledger) submit(
+	ctx context.Context, cl *client.Client, team fsm.TeamID, in rest.NewSubmission, key string,
+) error {
 	s, err := cl.Submit(ctx, b.hunt, team, in, key)
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -117,7 +122,9 @@ func (b *ledger) resolve(t *testing.T, cl *client.Client) {
 	t.Helper()
 	for team, keys := range b.unknownOutcome {
 		for key, in := range maps.Clone(keys) {
-			eventually(t, electWithin, "a definite result of "+key, func() error { return b.submit(t.Context(), cl, team, in, key) })
+			eventually(t, electWithin, "a definite result of "+key, func() error {
+				return b.submit(t.Context(), cl, team, in, key)
+			})
 		}
 	}
 }

@@ -90,7 +90,8 @@ func generateDocument() source {
 		clues = append(clues, map[string]any{"id": generatedClue(i), "points": 1, "answers": []any{answer}})
 	}
 	return source{
-		"id": fsm.HuntID("generated"), "title": "A generated hunt", "public": true, "clues": clues, "attempts": map[string]any{"cooldown": "none"},
+		"id": fsm.HuntID("generated"), "title": "A generated hunt", "public": true, "clues": clues,
+		"attempts":  map[string]any{"cooldown": "none"},
 		"starts_at": generatedStart, "ends_at": generatedEnd, "after_end": "unranked",
 		"ranking": []string{"finish", "solves", "last_solve"}, "finish_clue": generatedClue(generatedClues - 1),
 	}
@@ -104,7 +105,9 @@ func generatePlay(rng *rand.Rand, team fsm.TeamID, n int) ([]rest.BatchLine, sta
 	pace := between(rng, 10*time.Minute, time.Hour)
 	submit := func(clue fsm.ClueID, answer string) {
 		now += fsm.Time(between(rng, time.Minute, pace).Microseconds())
-		lines = append(lines, rest.BatchLine{Key: fmt.Sprintf("%s-%d", team, len(lines)), Team: team, Clue: clue, Answer: answer, At: new(now)})
+		lines = append(lines, rest.BatchLine{
+			Key: fmt.Sprintf("%s-%d", team, len(lines)), Team: team, Clue: clue, Answer: answer, At: new(now),
+		})
 	}
 	for _, i := range rng.Perm(generatedClues)[:n] {
 		clue := generatedClue(i)
@@ -126,7 +129,8 @@ func generatePlay(rng *rand.Rand, team fsm.TeamID, n int) ([]rest.BatchLine, sta
 func expectedRanks(standings []standing) []byte {
 	const never = fsm.Time(math.MaxInt64)
 	slices.SortFunc(standings, func(a, b standing) int {
-		return cmp.Or(cmp.Compare(cmp.Or(a.finish, never), cmp.Or(b.finish, never)), cmp.Compare(b.solves, a.solves), cmp.Compare(a.last, b.last))
+		return cmp.Or(cmp.Compare(cmp.Or(a.finish, never), cmp.Or(b.finish, never)), cmp.Compare(b.solves, a.solves),
+			cmp.Compare(a.last, b.last))
 	})
 	out := []byte("rank\tteam\tsolves\tlast_solve\tfinish\n")
 	for i, s := range standings {

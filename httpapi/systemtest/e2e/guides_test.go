@@ -32,7 +32,8 @@ func TestGuides(t *testing.T) {
 	for _, d := range doctest.Load(t) {
 		if len(d.Steps()) > 0 {
 			ran = append(ran, d.Path)
-			t.Run(strings.ReplaceAll(strings.TrimPrefix(d.Path, "docs/"), "/", "-"), func(t *testing.T) { runGuide(t, d) })
+			t.Run(strings.ReplaceAll(strings.TrimPrefix(d.Path, "docs/"), "/", "-"),
+				func(t *testing.T) { runGuide(t, d) })
 		}
 	}
 	for _, guide := range []string{"docs/api.md", "docs/first-hunt.md", "docs/terminal.md", "docs/tour.md"} {
@@ -100,7 +101,8 @@ func inBackground(step string) string {
 		return step
 	}
 	addr := cmp.Or(httpFlag.FindStringSubmatch(command)[1], "127.0.0.1:8080")
-	return fmt.Sprintf("%s &\nuntil curl -fs -o /dev/null http://%s/readyz; do kill -0 $!; sleep 0.1; done\n", strings.TrimSpace(step), addr)
+	return fmt.Sprintf("%s &\nuntil curl -fs -o /dev/null http://%s/readyz; do kill -0 $!; sleep 0.1; done\n",
+		strings.TrimSpace(step), addr)
 }
 
 // portMap maps the loopback addresses of a document to free ones.

@@ -57,7 +57,8 @@ func (c *cluster) certificate(i int) (serial string, err error) {
 	if err != nil {
 		return "", err
 	}
-	if resp.Body.Close(); resp.ProtoMajor != 2 {
+	resp.Body.Close()
+	if resp.ProtoMajor != 2 {
 		return "", errors.New("the protocol is " + resp.Proto)
 	}
 	return resp.TLS.PeerCertificates[0].SerialNumber.String(), nil
@@ -122,12 +123,14 @@ func TestHTTPSWithFiles(t *testing.T) {
 	if r := c.cli("status", "--addr", addr); r.code != 5 || !strings.Contains(r.stderr, "--ca-cert") {
 		t.Errorf("an unknown issuer: %+v", r)
 	}
-	if r := c.cli("status", "--addr", strings.Replace(addr, "https", "http", 1)); r.code != 1 || !strings.Contains(r.stderr, "use "+addr) {
+	r := c.cli("status", "--addr", strings.Replace(addr, "https", "http", 1))
+	if r.code != 1 || !strings.Contains(r.stderr, "use "+addr) {
 		t.Errorf("plain HTTP: %+v", r)
 	}
 	online := []string{"--addr", addr, "--ca-cert", certPath}
 	c.mustCLI(append(online, "hunt", "create", "-f", writeTo(t, filepath.Join(dir, "hunt.json"), []byte(smallHunt)))...)
-	imported := c.mustCLI(append(online, "team", "import", "park", writeTo(t, filepath.Join(dir, "teams.csv"), []byte("team,name\na,A\nb,B\nc,C\nd,D\ne,E\nf,F\n")))...)
+	imported := c.mustCLI(append(online, "team", "import", "park",
+		writeTo(t, filepath.Join(dir, "teams.csv"), []byte("team,name\na,A\nb,B\nc,C\nd,D\ne,E\nf,F\n")))...)
 	for _, line := range strings.Split(strings.TrimSpace(imported), "\n")[1:] {
 		f := strings.Split(line, "\t")
 		if f[5] != addr+"/h/park/join#"+f[4] {
@@ -147,7 +150,8 @@ func TestHTTPSWithFiles(t *testing.T) {
 	}
 	defer resp.Body.Close()
 	var metrics bytes.Buffer
-	if metrics.ReadFrom(resp.Body); !strings.Contains(metrics.String(), "\ncairn_tls_certificate_expiry_timestamp_seconds 1.") || resp.TLS != nil {
+	metrics.ReadFrom(resp.Body)
+	if !strings.Contains(metrics.String(), "\ncairn_tls_certificate_expiry_timestamp_seconds 1.") || resp.TLS != nil {
 		t.Errorf("the metrics over plain HTTP lack the expiry: %s", resp.Status)
 	}
 }
@@ -170,7 +174,8 @@ func joinAndSolve(t *testing.T, addr string, roots []byte, team fsm.TeamID, code
 			t.Errorf("the leader is not reached directly: %v", err)
 		}
 	}
-	if s, err := cl.Submit(t.Context(), "park", team, rest.NewSubmission{Clue: "gate", Answer: "iron"}, ""); err != nil || s.Verdict != "correct" {
+	if s, err := cl.Submit(t.Context(), "park", team, rest.NewSubmission{Clue: "gate", Answer: "iron"},
+		""); err != nil || s.Verdict != "correct" {
 		t.Errorf("%+v, %v", s, err)
 	}
 }

@@ -28,11 +28,13 @@ func TestKeyFile(t *testing.T) {
 	rejects := func(command ...string) {
 		t.Helper()
 		for path, says := range map[string]string{
-			"": "name its key with --key-file", wrong: "not in the key file", file + ".absent": "read the key file", inside: "inside the data directory",
+			"": "name its key with --key-file", wrong: "not in the key file", file + ".absent": "read the key file",
+			inside: "inside the data directory",
 		} {
 			r := runCommand(t, nil, append(command, "--data", data, "--key-file", path)...)
 			if r.code == 0 || !strings.Contains(r.stderr, says) {
-				t.Errorf("cairn %v with the key file %q: exit %d, want an error with %q:\n%s", command, path, r.code, says, r.stderr)
+				t.Errorf("cairn %v with the key file %q: exit %d, want an error with %q:\n%s",
+					command, path, r.code, says, r.stderr)
 			}
 		}
 	}

@@ -48,21 +48,25 @@ func changeState(t *testing.T, c *cluster) {
 			state string
 			kind  fsm.Kind
 		}{{"paused", fsm.HuntPaused}, {"closed", fsm.HuntOver}, {"draft", fsm.HuntNotOpen}, {"open", fsm.Internal}} {
-			if _, err := c.at(by, c.AdminToken()).SetHuntState(t.Context(), doc.id(), rest.HuntState{State: change.state}); err != nil {
+			if _, err := c.at(by, c.AdminToken()).SetHuntState(t.Context(), doc.id(),
+				rest.HuntState{State: change.state}); err != nil {
 				t.Fatal(err)
 			}
 			c.everywhere(tokens[team], by, func(cl *client.Client, node string) {
-				s, err := cl.Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c1", Answer: "wrong " + node}, change.state+node)
+				s, err := cl.Submit(t.Context(), doc.id(), team,
+					rest.NewSubmission{Clue: "c1", Answer: "wrong " + node}, change.state+node)
 				if change.state == "open" && err == nil {
 					return
 				}
 				if change.state == "open" || fsm.KindOf(err) != change.kind {
-					t.Errorf("round %d: after %q through %s, %s answers %s (%v)", n, change.state, c.Name(by), node, show(s), err)
+					t.Errorf("round %d: after %q through %s, %s answers %s (%v)",
+						n, change.state, c.Name(by), node, show(s), err)
 				}
 			})
 			c.everywhere(tokens[team], by, func(cl *client.Client, node string) {
 				if h, _, err := cl.Hunt(t.Context(), doc.id()); err != nil || h.State != change.state {
-					t.Errorf("round %d: after %q through %s, %s shows %s (%v)", n, change.state, c.Name(by), node, show(h), err)
+					t.Errorf("round %d: after %q through %s, %s shows %s (%v)",
+						n, change.state, c.Name(by), node, show(h), err)
 				}
 			})
 		}
@@ -90,12 +94,14 @@ func changeDocument(t *testing.T, c *cluster) {
 		c.everywhere(tokens[team], by, func(cl *client.Client, node string) {
 			s, err := cl.Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c1", Answer: answer}, node)
 			if err != nil || s.HuntVersion != h.Version || s.Verdict != "correct" && s.Verdict != "already_solved" {
-				t.Errorf("round %d: after a PUT through %s, %s judges %s (%v), want version %d", n, c.Name(by), node, show(s), err, h.Version)
+				t.Errorf("round %d: after a PUT through %s, %s judges %s (%v), want version %d",
+					n, c.Name(by), node, show(s), err, h.Version)
 			}
 		})
 		c.everywhere(c.AdminToken(), by, func(cl *client.Client, node string) {
 			if _, seen, err := cl.Hunt(t.Context(), doc.id()); err != nil || seen != etag {
-				t.Errorf("round %d: after a PUT through %s, %s shows ETag %s (%v), want %s", n, c.Name(by), node, seen, err, etag)
+				t.Errorf("round %d: after a PUT through %s, %s shows ETag %s (%v), want %s",
+					n, c.Name(by), node, seen, err, etag)
 			}
 			_, _, err := cl.PutHunt(t.Context(), doc.id(), stale, doc.json())
 			wantKind(t, "PUT of a stale version through "+node, err, fsm.PreconditionFailed)
@@ -109,21 +115,26 @@ func disqualify(t *testing.T, c *cluster) {
 	doc := quiz("disqualify", 2)
 	teams, tokens := c.open(doc, rounds)
 	for _, team := range teams {
-		if _, err := c.admin().Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c1", Answer: right}, "solve"); err != nil {
+		_, err := c.admin().Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c1", Answer: right}, "solve")
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
 	for n, team := range teams {
 		by, status := n%c.Nodes(), "disqualified"
-		if _, err := c.at(by, c.AdminToken()).PatchTeam(t.Context(), doc.id(), team, rest.TeamPatch{Status: &status, Reason: "a test"}); err != nil {
+		if _, err := c.at(by, c.AdminToken()).PatchTeam(t.Context(), doc.id(), team,
+			rest.TeamPatch{Status: &status, Reason: "a test"}); err != nil {
 			t.Fatal(err)
 		}
 		c.everywhere(tokens[team], by, func(cl *client.Client, node string) {
 			_, err := cl.Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c2", Answer: right}, node)
 			wantKind(t, "a submission of a disqualified team through "+node, err, fsm.Forbidden)
-			b, err := cl.Standings().Leaderboard(t.Context(), doc.id(), client.Board{}, client.Page{Consistency: client.Strong})
-			if err != nil || len(b.Leaderboard) != rounds-n-1 || slices.ContainsFunc(b.Leaderboard, func(r rest.Row) bool { return r.Team == team }) {
-				t.Errorf("round %d: with %s disqualified through %s, the board of %s is %s (%v)", n, team, c.Name(by), node, show(b), err)
+			b, err := cl.Standings().Leaderboard(t.Context(), doc.id(), client.Board{},
+				client.Page{Consistency: client.Strong})
+			if err != nil || len(b.Leaderboard) != rounds-n-1 ||
+				slices.ContainsFunc(b.Leaderboard, func(r rest.Row) bool { return r.Team == team }) {
+				t.Errorf("round %d: with %s disqualified through %s, the board of %s is %s (%v)",
+					n, team, c.Name(by), node, show(b), err)
 			}
 		})
 	}
@@ -173,7 +184,8 @@ func revokeTokens(t *testing.T, c *cluster) {
 		}
 		c.everywhere(made.Secret, by, func(cl *client.Client, node string) {
 			_, err := cl.WhoAmI(t.Context())
-			wantKind(t, fmt.Sprintf("round %d: a token that was revoked through %s, to %s", n, c.Name(by), node), err, fsm.Unauthenticated)
+			wantKind(t, fmt.Sprintf("round %d: a token that was revoked through %s, to %s", n, c.Name(by), node), err,
+				fsm.Unauthenticated)
 		})
 	}
 }
@@ -185,13 +197,15 @@ func deleteHunts(t *testing.T, c *cluster) {
 		by := n % c.Nodes()
 		_, tokens := c.open(doc, 1)
 		cl := c.at(by, c.AdminToken())
-		if s, err := cl.Submit(t.Context(), doc.id(), "t1", rest.NewSubmission{Clue: "c1", Answer: right}, "once"); err != nil || s.Replayed || s.Submission != "1" {
+		if s, err := cl.Submit(t.Context(), doc.id(), "t1", rest.NewSubmission{Clue: "c1", Answer: right},
+			"once"); err != nil || s.Replayed || s.Submission != "1" {
 			t.Errorf("round %d: the first submission of this incarnation is %s (%v)", n, show(s), err)
 		}
 		if old != "" {
 			c.everywhere(old, by, func(cl *client.Client, node string) {
 				_, err := cl.Team(t.Context(), doc.id(), "t1", false, client.Default)
-				wantKind(t, "a token of the hunt's earlier incarnation, to "+node, err, fsm.Unauthenticated, fsm.Forbidden)
+				wantKind(t, "a token of the hunt's earlier incarnation, to "+node, err, fsm.Unauthenticated,
+					fsm.Forbidden)
 			})
 		}
 		if err := cl.DeleteHunt(t.Context(), doc.id()); err != nil {
@@ -199,11 +213,15 @@ func deleteHunts(t *testing.T, c *cluster) {
 		}
 		c.everywhere(c.AdminToken(), by, func(cl *client.Client, node string) {
 			_, err := cl.Submit(t.Context(), doc.id(), "t1", rest.NewSubmission{Clue: "c1", Answer: right}, "after")
-			wantKind(t, fmt.Sprintf("round %d: a submission to a hunt deleted through %s, to %s", n, c.Name(by), node), err, fsm.NotFound)
-			_, err = cl.Standings().Leaderboard(t.Context(), doc.id(), client.Board{}, client.Page{Consistency: client.Strong})
-			wantKind(t, fmt.Sprintf("round %d: the board of a hunt deleted through %s, of %s", n, c.Name(by), node), err, fsm.NotFound)
+			wantKind(t, fmt.Sprintf("round %d: a submission to a hunt deleted through %s, to %s", n, c.Name(by), node),
+				err, fsm.NotFound)
+			_, err = cl.Standings().Leaderboard(t.Context(), doc.id(), client.Board{},
+				client.Page{Consistency: client.Strong})
+			wantKind(t, fmt.Sprintf("round %d: the board of a hunt deleted through %s, of %s", n, c.Name(by), node),
+				err, fsm.NotFound)
 			_, _, err = cl.Hunt(t.Context(), doc.id())
-			wantKind(t, fmt.Sprintf("round %d: a hunt deleted through %s, of %s", n, c.Name(by), node), err, fsm.NotFound)
+			wantKind(t, fmt.Sprintf("round %d: a hunt deleted through %s, of %s", n, c.Name(by), node),
+				err, fsm.NotFound)
 		})
 		old = tokens["t1"]
 	}
@@ -244,7 +262,8 @@ func sameKeyAtOnce(t *testing.T, c *cluster) {
 		var all sync.WaitGroup
 		for n := range presses {
 			all.Go(func() {
-				s, err := c.at(n%c.Nodes(), tokens[team]).Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c1", Answer: right}, "key")
+				s, err := c.at(n%c.Nodes(), tokens[team]).Submit(t.Context(), doc.id(), team,
+					rest.NewSubmission{Clue: "c1", Answer: right}, "key")
 				mu.Lock()
 				defer mu.Unlock()
 				if err != nil {
@@ -278,7 +297,8 @@ func (c *cluster) move(i int) string {
 	c.Terminate(i)
 	ctx, cancel := context.WithTimeout(c.t.Context(), startWithin)
 	defer cancel()
-	ready, _, err := c.Helper(ctx, "moved", binary, "serve", "--data", c.Data(i), "--name", c.Name(i), "--http", "127.0.0.1:0", "--cluster", "127.0.0.1:0")
+	ready, _, err := c.Helper(ctx, "moved", binary, "serve", "--data", c.Data(i), "--name", c.Name(i),
+		"--http", "127.0.0.1:0", "--cluster", "127.0.0.1:0")
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -295,8 +315,11 @@ func TestAddressChange(t *testing.T) {
 	for _, node := range []string{c.URLs()[0], moved} {
 		eventually(t, settleWithin, "every team is served by "+node, func() error {
 			for _, team := range teams {
-				cl := &client.Client{Addrs: []string{node}, Token: tokens[team], HTTP: c.http, Attempts: 1, Timeout: shortTimeout}
-				if _, err := cl.Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c1", Answer: right}, "key"); err != nil {
+				cl := &client.Client{
+					Addrs: []string{node}, Token: tokens[team], HTTP: c.http, Attempts: 1, Timeout: shortTimeout,
+				}
+				_, err := cl.Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c1", Answer: right}, "key")
+				if err != nil {
 					return err
 				}
 			}
@@ -305,7 +328,9 @@ func TestAddressChange(t *testing.T) {
 	}
 	eventually(t, settleWithin, "the others know the node's new address", func() error {
 		nodes, err := c.at(0, c.AdminToken()).Admin().Nodes(t.Context())
-		if err == nil && !slices.ContainsFunc(nodes.Nodes, func(n rest.Node) bool { return "http://"+n.HTTP == moved && n.State == "alive" }) {
+		if err == nil && !slices.ContainsFunc(nodes.Nodes, func(n rest.Node) bool {
+			return "http://"+n.HTTP == moved && n.State == "alive"
+		}) {
 			err = fmt.Errorf("they know %s, and it is at %s", show(nodes), moved)
 		}
 		return err

@@ -99,15 +99,30 @@ func TestModel(t *testing.T) {
 		ops  []porcupine.Operation
 		want bool
 	}{
-		"in order":               {[]porcupine.Operation{op(1, 2, move{}, first), op(3, 4, move{}, second)}, true},
-		"at once":                {[]porcupine.Operation{op(1, 4, move{}, second), op(2, 3, move{}, first)}, true},
-		"one number twice":       {[]porcupine.Operation{op(1, 2, move{}, first), op(3, 4, move{}, first)}, false},
-		"backwards":              {[]porcupine.Operation{op(1, 2, move{}, second), op(3, 4, move{}, first)}, false},
-		"a read of the past":     {[]porcupine.Operation{op(1, 2, move{}, first), op(3, 4, move{read: true}, seen{})}, false},
-		"lost, and never seen":   {[]porcupine.Operation{op(1, 9, move{}, seen{unknown: true}), op(2, 3, move{read: true}, seen{})}, true},
-		"lost, and seen":         {[]porcupine.Operation{op(1, 9, move{}, seen{unknown: true}), op(2, 3, move{read: true}, one)}, true},
-		"lost, seen and unseen":  {[]porcupine.Operation{op(1, 9, move{}, seen{unknown: true}), op(2, 3, move{read: true}, one), op(4, 5, move{read: true}, seen{})}, false},
-		"solved and not noticed": {[]porcupine.Operation{op(1, 2, move{right: true}, seen{number: "1", verdict: "correct"}), op(3, 4, move{}, second)}, false},
+		"in order":         {[]porcupine.Operation{op(1, 2, move{}, first), op(3, 4, move{}, second)}, true},
+		"at once":          {[]porcupine.Operation{op(1, 4, move{}, second), op(2, 3, move{}, first)}, true},
+		"one number twice": {[]porcupine.Operation{op(1, 2, move{}, first), op(3, 4, move{}, first)}, false},
+		"backwards":        {[]porcupine.Operation{op(1, 2, move{}, second), op(3, 4, move{}, first)}, false},
+		"a read of the past": {
+			[]porcupine.Operation{op(1, 2, move{}, first), op(3, 4, move{read: true}, seen{})}, false,
+		},
+		"lost, and never seen": {
+			[]porcupine.Operation{op(1, 9, move{}, seen{unknown: true}), op(2, 3, move{read: true}, seen{})}, true,
+		},
+		"lost, and seen": {
+			[]porcupine.Operation{op(1, 9, move{}, seen{unknown: true}), op(2, 3, move{read: true}, one)}, true,
+		},
+		"lost, seen and unseen": {
+			[]porcupine.Operation{
+				op(1, 9, move{}, seen{unknown: true}), op(2, 3, move{read: true}, one),
+				op(4, 5, move{read: true}, seen{}),
+			}, false,
+		},
+		"solved and not noticed": {
+			[]porcupine.Operation{
+				op(1, 2, move{right: true}, seen{number: "1", verdict: "correct"}), op(3, 4, move{}, second),
+			}, false,
+		},
 	} {
 		if got := porcupine.CheckOperations(teamModel, c.ops); got != c.want {
 			t.Errorf("%s: linearizable %v, want %v", name, got, c.want)
@@ -197,7 +212,9 @@ func (r *recorder) play(ctx context.Context, player int, seed uint64) {
 		if !happened {
 			continue
 		}
-		op := porcupine.Operation{ClientId: player, Input: m, Call: call, Output: out, Return: int64(time.Since(r.begin))}
+		op := porcupine.Operation{
+			ClientId: player, Input: m, Call: call, Output: out, Return: int64(time.Since(r.begin)),
+		}
 		r.mu.Lock()
 		r.ops = append(r.ops, op)
 		r.mu.Unlock()

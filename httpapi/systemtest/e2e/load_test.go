@@ -39,7 +39,9 @@ func TestWrk(t *testing.T) {
 	hunt := quiz("wrk", 1)
 	teams, tokens := c.open(hunt, 64)
 	for _, id := range teams[:40] { // populate the leaderboard
-		if _, err := c.any(tokens[id]).Submit(t.Context(), hunt.id(), id, rest.NewSubmission{Clue: "c1", Answer: right}, ""); err != nil {
+		_, err := c.any(tokens[id]).Submit(t.Context(), hunt.id(), id,
+			rest.NewSubmission{Clue: "c1", Answer: right}, "")
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -61,7 +63,8 @@ func TestWrk(t *testing.T) {
 			of := fmt.Sprintf(`method="%s",route="%s"`, tt.method, tt.route)
 			good, all := c.served(0, `code="200",`+of), c.served(0, of)
 			result := wrk(t, c.URLs()[0], tt.wanted, tt.requests())
-			if result.Requests == 0 || result.Good != result.Requests || result.Status+result.Connect+result.Read+result.Write+result.Timeout > 0 {
+			if result.Requests == 0 || result.Good != result.Requests ||
+				result.Status+result.Connect+result.Read+result.Write+result.Timeout > 0 {
 				t.Fatalf("wrk received unexpected responses: %s", result.out)
 			}
 			// The node counts a request after it has responded.
@@ -72,7 +75,8 @@ func TestWrk(t *testing.T) {
 				return nil
 			})
 			if got := c.served(0, of) - all; got > result.Requests+wrkConns {
-				t.Errorf("the node counted %d requests, wrk made %d and had %d at most under way", got, result.Requests, wrkConns)
+				t.Errorf("the node counted %d requests, wrk made %d and had %d at most under way",
+					got, result.Requests, wrkConns)
 			}
 			if tt.method == "POST" {
 				c.counted(hunt.id(), result.Requests+40)
@@ -134,7 +138,8 @@ end
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), wrkWithin)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, "wrk", "-t1", "-c"+strconv.Itoa(wrkConns), "-d"+wrkDuration, "--timeout", "20s", "-s", script, url).CombinedOutput()
+	out, err := exec.CommandContext(ctx, "wrk", "-t1", "-c"+strconv.Itoa(wrkConns), "-d"+wrkDuration,
+		"--timeout", "20s", "-s", script, url).CombinedOutput()
 	if err != nil {
 		t.Fatalf("wrk: %v\n%s", err, out)
 	}
@@ -186,7 +191,8 @@ func (c *cluster) counted(hunt fsm.HuntID, want int) {
 func TestBenchLoad(t *testing.T) {
 	c := start(t, 3)
 	const submissions = `method="POST",route="/v1/hunts/{hunt}/teams/{team}/submissions"`
-	out := c.mustCLI("bench", "load", "--phases", "calm:2s@100,burst:1s@400,closed:1s@8c", "--mix", "submit=70,clues=10,board=10,team=10",
+	out := c.mustCLI("bench", "load", "--phases", "calm:2s@100,burst:1s@400,closed:1s@8c", "--mix",
+		"submit=70,clues=10,board=10,team=10",
 		"--hunts", "3", "--hunt-skew", "1.5", "--skew", "1.2", "--teams", "300", "-c", "64", "--direct", "-o", "json")
 	var report struct {
 		Phases []struct {
@@ -208,7 +214,8 @@ func TestBenchLoad(t *testing.T) {
 	all, submitted := 0, 0
 	for i, want := range []int{200, 400, -1} {
 		p := report.Phases[i]
-		if want >= 0 && p.Offered != want || p.Failed > 0 || p.Accepted+p.Rejected != p.Offered || want > 0 && len(p.Requests) != 4 {
+		if want >= 0 && p.Offered != want || p.Failed > 0 || p.Accepted+p.Rejected != p.Offered ||
+			want > 0 && len(p.Requests) != 4 {
 			t.Errorf("%+v; want %d offered", p, want)
 		}
 		all += p.Offered

@@ -48,7 +48,10 @@ func TestLostQuorumIsolation(t *testing.T) {
 	if raceEnabled {
 		t.Skipf("p99 ratios %.2f: not judged under the race detector", ratios)
 	}
-	t.Errorf("requests to unavailable partitions raise the p99 of the others %.2f times (median of %.2f), want at most %v", median(ratios), ratios, slowdown)
+	t.Errorf(
+		"requests to unavailable partitions raise the p99 of the others %.2f times (median of %.2f), want at most %v",
+		median(ratios), ratios, slowdown,
+	)
 }
 
 type lostGroups struct {
@@ -130,7 +133,8 @@ func (w *lostGroups) round(n int) float64 {
 	before := w.measure(fmt.Sprintf("b%d", n), true)
 	w.c.settle() // the load may have moved replicas
 	w.choose()
-	t.Logf("pausing %s and %s leaves %d teams without a quorum, and %d with one", w.c.Name(w.paused[0]), w.c.Name(w.paused[1]), len(w.lost), len(w.kept))
+	t.Logf("pausing %s and %s leaves %d teams without a quorum, and %d with one",
+		w.c.Name(w.paused[0]), w.c.Name(w.paused[1]), len(w.lost), len(w.kept))
 	for _, i := range w.paused {
 		w.c.pause(i)
 	}
@@ -143,7 +147,8 @@ func (w *lostGroups) round(n int) float64 {
 	w.c.settle()
 	w.checkResponds(append(slices.Clone(w.kept), w.lost...), fmt.Sprintf("r%d", n))
 	ratio := float64(asked) / float64(min(before, quiet))
-	t.Logf("p99 %v with all nodes, %v with two paused, %v with requests to unavailable partitions: %.2f", before, quiet, asked, ratio)
+	t.Logf("p99 %v with all nodes, %v with two paused, %v with requests to unavailable partitions: %.2f",
+		before, quiet, asked, ratio)
 	return ratio
 }
 
@@ -177,7 +182,8 @@ func (w *lostGroups) measure(name string, others bool) time.Duration {
 				}
 				mu.Lock()
 				defer mu.Unlock()
-				if took = append(took, d); err != nil {
+				took = append(took, d)
+				if err != nil {
 					t.Errorf("a partition with a quorum failed: %v", err)
 				}
 			})
@@ -198,11 +204,15 @@ func (w *lostGroups) measure(name string, others bool) time.Duration {
 }
 
 // runClient submits for each team in turn, through the running nodes, until ctx is done.
-func (w *lostGroups) runClient(ctx context.Context, clientID int, teams []fsm.TeamID, name string, result func(time.Duration, error)) {
+func (w *lostGroups) runClient(
+	ctx context.Context, clientID int, teams []fsm.TeamID, name string, result func(time.Duration, error),
+) {
 	node := w.alive[clientID%len(w.alive)]
 	for n := clientID; ctx.Err() == nil; n += askers {
 		team := teams[n%len(teams)]
-		cl := client.Client{Addrs: w.c.URLs()[node : node+1], Token: w.tokens[team], HTTP: w.c.http, Attempts: 1, Timeout: shortTimeout}
+		cl := client.Client{
+			Addrs: w.c.URLs()[node : node+1], Token: w.tokens[team], HTTP: w.c.http, Attempts: 1, Timeout: shortTimeout,
+		}
 		key := fmt.Sprintf("%s-%d-%d", name, clientID, n)
 		begin := time.Now()
 		_, err := cl.Submit(ctx, w.hunt, team, rest.NewSubmission{Clue: "c1", Answer: key}, key)

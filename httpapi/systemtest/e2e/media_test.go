@@ -35,7 +35,8 @@ func playWithFiles(t *testing.T, c *cluster) {
 	first := "--addr=" + c.at(0, "").Addrs[0]
 	c.mustCLI("hunt", "create", "-f", filepath.Join(dir, "hunt.yaml"), first)
 	c.mustCLI("team", "add", "files", "red")
-	if id := c.mustCLI("media", "upload", "files", filepath.Join(dir, "photo.png"), "--team", "red", first); strings.TrimSpace(id) != clustertest.MediaID(photo) {
+	id := c.mustCLI("media", "upload", "files", filepath.Join(dir, "photo.png"), "--team", "red", first)
+	if strings.TrimSpace(id) != clustertest.MediaID(photo) {
 		t.Fatalf("the photo has the id %q", id)
 	}
 	c.Kill(0)
@@ -45,7 +46,8 @@ func playWithFiles(t *testing.T, c *cluster) {
 	for i := 1; i < c.Nodes(); i++ {
 		for _, content := range [][]byte{large, photo} {
 			eventually(t, 2*electWithin, "download through "+c.Name(i), func() error {
-				return c.at(i, c.AdminToken()).Media().Download(t.Context(), "files", clustertest.MediaID(content), new(bytes.Buffer))
+				return c.at(i, c.AdminToken()).Media().Download(t.Context(), "files", clustertest.MediaID(content),
+					new(bytes.Buffer))
 			})
 		}
 	}
@@ -68,10 +70,15 @@ func startSeaweedFS(t *testing.T) (string, *minio.Client) {
 		t.Skip("SKIPPED: SeaweedFS (weed) is not installed; run make deps")
 	}
 	dir := t.TempDir()
-	args := []string{"server", "-dir=" + dir, "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3", "-s3.port.iceberg=0", "-master.volumeSizeLimitMB=64", "-master.raftHashicorp", "-master.electionTimeout=1s"}
+	args := []string{
+		"server", "-dir=" + dir, "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3", "-s3.port.iceberg=0",
+		"-master.volumeSizeLimitMB=64", "-master.raftHashicorp", "-master.electionTimeout=1s",
+	}
 	var address string
 	var reserved []net.Listener
-	for _, flag := range strings.Fields("master.port master.port.grpc volume.port volume.port.grpc filer.port filer.port.grpc s3.port.grpc s3.port") {
+	for _, flag := range strings.Fields(
+		"master.port master.port.grpc volume.port volume.port.grpc filer.port filer.port.grpc s3.port.grpc s3.port",
+	) {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
@@ -89,7 +96,8 @@ func startSeaweedFS(t *testing.T) (string, *minio.Client) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if cmd.Wait(); t.Failed() {
+		cmd.Wait()
+		if t.Failed() {
 			t.Logf("SeaweedFS:\n%s", output.Bytes()[max(output.Len()-4000, 0):])
 		}
 	})
@@ -97,7 +105,9 @@ func startSeaweedFS(t *testing.T) (string, *minio.Client) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 2*time.Minute, "create a bucket", func() error { return admin.MakeBucket(t.Context(), "media", minio.MakeBucketOptions{}) })
+	eventually(t, 2*time.Minute, "create a bucket", func() error {
+		return admin.MakeBucket(t.Context(), "media", minio.MakeBucketOptions{})
+	})
 	return "http://" + address, admin
 }
 
@@ -110,8 +120,11 @@ func TestFilesInS3(t *testing.T) {
 		bucket, err = s3.Open(t.Context(), s3.Config{URL: "s3://media/a/b/", Endpoint: endpoint})
 		return err
 	})
-	for _, tt := range []struct{ url, secret, want string }{{"s3://typo", s3Secret, "no such bucket"}, {"s3://media", "wrong", "signature"}} {
-		res := runCommand(t, []string{"AWS_SECRET_ACCESS_KEY=" + tt.secret}, "serve", "--data", t.TempDir(), "--http=127.0.0.1:0", "--cluster=127.0.0.1:0", "--media", tt.url, "--media-endpoint", endpoint)
+	for _, tt := range []struct{ url, secret, want string }{
+		{"s3://typo", s3Secret, "no such bucket"}, {"s3://media", "wrong", "signature"},
+	} {
+		res := runCommand(t, []string{"AWS_SECRET_ACCESS_KEY=" + tt.secret}, "serve", "--data", t.TempDir(),
+			"--http=127.0.0.1:0", "--cluster=127.0.0.1:0", "--media", tt.url, "--media-endpoint", endpoint)
 		if res.code != 1 || !strings.Contains(res.stderr, tt.want) {
 			t.Errorf("%+v: %+v", tt, res)
 		}
@@ -129,7 +142,8 @@ func TestFilesInS3(t *testing.T) {
 	cluster, _, _ := strings.Cut(keys[1], "/")
 	var listed []string
 	for key, err := range bucket.List(t.Context(), cluster+"/", keys[1][:len(cluster)+len("/0000/")]) {
-		if listed = append(listed, key); err != nil {
+		listed = append(listed, key)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -102,7 +102,9 @@ func TestPrometheus(t *testing.T) {
 	}
 	eventually(t, scrapedWithin, "it is counted at all", func() error { return p.is(`sum(cairn_submissions_total)`, fmt.Sprint(sum(sent))) })
 	eventually(t, scrapedWithin, "the rules record", func() error { return p.records(dir) })
-	eventually(t, scrapedWithin, "every partition is led", func() error { return p.is("max(cairn_partitions) - sum(cairn:partitions_led:sum)", "0") })
+	eventually(t, scrapedWithin, "every partition is led", func() error {
+		return p.is("max(cairn_partitions) - sum(cairn:partitions_led:sum)", "0")
+	})
 	p.checkResponds(dir)
 	eventually(t, scrapedWithin, "nothing alerts", func() error { return p.quiet() })
 

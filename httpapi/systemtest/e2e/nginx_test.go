@@ -42,7 +42,8 @@ const nginxPrefix = `server {
 func startNginx(t *testing.T, addr, upstream string) {
 	t.Helper()
 	program := needProgram(t, "nginx")
-	config := writeTo(t, filepath.Join(t.TempDir(), "nginx.conf"), fmt.Appendf(nil, nginxMain, fmt.Sprintf(nginxPrefix, addr, upstream)))
+	config := writeTo(t, filepath.Join(t.TempDir(), "nginx.conf"),
+		fmt.Appendf(nil, nginxMain, fmt.Sprintf(nginxPrefix, addr, upstream)))
 	cmd := exec.CommandContext(t.Context(), program, "-e", "stderr", "-p", filepath.Dir(config), "-c", config)
 	cmd.Stderr = t.Output()
 	if err := cmd.Start(); err != nil {
@@ -71,7 +72,8 @@ func (v *visitor) open(method, path, body string, status int) io.Reader {
 	if err != nil {
 		v.t.Fatal(err)
 	}
-	if v.t.Cleanup(func() { resp.Body.Close() }); resp.StatusCode != status {
+	v.t.Cleanup(func() { resp.Body.Close() })
+	if resp.StatusCode != status {
 		text, _ := io.ReadAll(resp.Body)
 		v.t.Fatalf("%s %s: %s, want %d: %s", method, path, resp.Status, status, text)
 	}
@@ -103,14 +105,17 @@ func TestNginxWithPathPrefix(t *testing.T) {
 				}
 				return err
 			})
-			c.mustCLI("hunt", "create", "--addr", public, "-f", writeTo(t, filepath.Join(t.TempDir(), "hunt.json"), []byte(smallHunt)))
+			c.mustCLI("hunt", "create", "--addr", public,
+				"-f", writeTo(t, filepath.Join(t.TempDir(), "hunt.json"), []byte(smallHunt)))
 			added := c.mustCLI("team", "add", "park", "red", "--addr", public)
 			_, code, found := strings.Cut(strings.TrimSpace(added), public+"/h/park/join#")
 			if !found {
 				t.Fatalf("no join link:\n%s", added)
 			}
 			jar, _ := cookiejar.New(nil)
-			playThroughProxy(t, &visitor{t, &http.Client{Transport: c.http.Transport, Jar: jar}, "http://" + addr}, code)
+			playThroughProxy(t, &visitor{
+				t, &http.Client{Transport: c.http.Transport, Jar: jar}, "http://" + addr,
+			}, code)
 		})
 	}
 }
@@ -135,7 +140,9 @@ func playThroughProxy(t *testing.T, v *visitor, code string) {
 	await(`"verdict":"correct"`)
 
 	var photo bytes.Buffer // larger than nginx's default limit of 1 MiB
-	if err := (&png.Encoder{CompressionLevel: png.NoCompression}).Encode(&photo, image.NewGray(image.Rect(0, 0, 1200, 1200))); err != nil {
+	err := (&png.Encoder{CompressionLevel: png.NoCompression}).Encode(&photo,
+		image.NewGray(image.Rect(0, 0, 1200, 1200)))
+	if err != nil {
 		t.Fatal(err)
 	}
 	id := regexp.MustCompile(`[0-9a-f]{64}`).FindString(v.read("POST", hunt+"/media", photo.String(), 201))
@@ -149,8 +156,10 @@ func playThroughProxy(t *testing.T, v *visitor, code string) {
 
 // loadPages loads pages and everything that they link to. nginx serves nothing outside the prefix.
 func loadPages(v *visitor) {
-	if resp, err := v.http.Head(v.origin + "/cairn/"); err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusNotImplemented {
-		fmt.Fprintf(os.Stderr, "\n*** %s: SKIPPED because the pages are not built. To build them: make build\n\n", v.t.Name())
+	resp, err := v.http.Head(v.origin + "/cairn/")
+	if err == nil && resp.Body.Close() == nil && resp.StatusCode == http.StatusNotImplemented {
+		fmt.Fprintf(os.Stderr, "\n*** %s: SKIPPED because the pages are not built. To build them: make build\n\n",
+			v.t.Name())
 		v.t.Skip("the pages are not built")
 	}
 	for _, path := range []string{"/cairn", "/cairn/h/park/join"} {

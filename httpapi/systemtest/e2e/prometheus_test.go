@@ -92,7 +92,8 @@ func (c *cluster) scrapeAt(program, config, addr string) *prom {
 	t := c.t
 	t.Helper()
 	var log bytes.Buffer // read once the process has ended
-	cmd := exec.Command(program, "--config.file="+config, "--storage.tsdb.path="+t.TempDir(), "--web.listen-address="+addr)
+	cmd := exec.Command(program, "--config.file="+config, "--storage.tsdb.path="+t.TempDir(),
+		"--web.listen-address="+addr)
 	cmd.Stdout, cmd.Stderr = &log, &log
 	// The kernel sends the parent-death signal when the creating thread exits, so this thread must
 	// outlive the process.

@@ -71,9 +71,12 @@ func (p *proxy) startCaddy(program string) {
 	config := substitute(t, deployFile(t, "Caddyfile"),
 		"cairn-1.internal:{args[0]} cairn-2.internal:{args[0]} cairn-3.internal:{args[0]}", "{args[:]}",
 		"import nodes 8080", upstreams("8080"), "import nodes 8081", upstreams("8081"),
-		"http://:8081", "http://:"+port(p.admin), "\n{\n", "\n{\n\tdefault_bind 127.0.0.1\n\thttp_port "+port(unusedAddr(t))+"\n")
+		"http://:8081", "http://:"+port(p.admin),
+		"\n{\n", "\n{\n\tdefault_bind 127.0.0.1\n\thttp_port "+port(unusedAddr(t))+"\n")
 	cmd := exec.Command(program, "run", "--config", writeTo(t, filepath.Join(p.dir, "Caddyfile"), []byte(config)))
-	cmd.Env = []string{"DOMAIN=localhost:" + port(p.public), "CADDY_ADMIN=" + unusedAddr(t), "HOME=" + p.dir, "XDG_DATA_HOME=" + p.dir}
+	cmd.Env = []string{
+		"DOMAIN=localhost:" + port(p.public), "CADDY_ADMIN=" + unusedAddr(t), "HOME=" + p.dir, "XDG_DATA_HOME=" + p.dir,
+	}
 	p.run(cmd)
 }
 
@@ -112,12 +115,15 @@ func (p *proxy) cli(args ...string) string {
 
 func TestProxies(t *testing.T) {
 	skipShort(t)
-	for name, start := range map[string]func(*proxy, string){"nginx": (*proxy).startNginx, "caddy": (*proxy).startCaddy} {
+	for name, start := range map[string]func(*proxy, string){
+		"nginx": (*proxy).startNginx, "caddy": (*proxy).startCaddy,
+	} {
 		t.Run(name, func(t *testing.T) {
 			program := needProgram(t, name)
 			parallel(t)
 			p := &proxy{dir: t.TempDir(), public: unusedAddr(t), admin: unusedAddr(t)}
-			p.deployment = deploy(t, systemdNodes(t), "CAIRN_PARTITIONS=3", "CAIRN_JOIN_CODE_RATE=1", "CAIRN_PROXY=127.0.0.1", "CAIRN_PUBLIC_URL="+p.url())
+			p.deployment = deploy(t, systemdNodes(t), "CAIRN_PARTITIONS=3", "CAIRN_JOIN_CODE_RATE=1",
+				"CAIRN_PROXY=127.0.0.1", "CAIRN_PUBLIC_URL="+p.url())
 			start(p, program)
 			p.cli("hunt", "create", "-f", writeTo(t, filepath.Join(p.dir, "hunt.json"), []byte(smallHunt)))
 			p.cli("team", "add", "park", "red")
@@ -139,7 +145,8 @@ func (p *proxy) checkAddresses() {
 		if err != nil {
 			p.t.Fatal(err)
 		}
-		if resp.Body.Close(); resp.ProtoMajor != 2 {
+		resp.Body.Close()
+		if resp.ProtoMajor != 2 {
 			p.t.Errorf("the protocol is %s", resp.Proto)
 		}
 		return resp.StatusCode
@@ -147,7 +154,8 @@ func (p *proxy) checkAddresses() {
 	attacker := p.from("127.0.0.2")
 	wrong := guess(attacker, 0)
 	for i, limited := 1, 0; limited < 2*len(p.specs); i++ { // each node counts for itself
-		if limited++; guess(attacker, i) != http.StatusTooManyRequests {
+		limited++
+		if guess(attacker, i) != http.StatusTooManyRequests {
 			limited = 0
 		}
 		if i == 100 {
@@ -172,7 +180,8 @@ func (p *proxy) checkUploads(size int) {
 		t.Fatal(err)
 	}
 	got := sha256.New()
-	if err := media.Download(t.Context(), "park", file.ID, got); err != nil || [32]byte(got.Sum(nil)) != sha256.Sum256(content) {
+	if err := media.Download(t.Context(), "park", file.ID, got); err != nil ||
+		[32]byte(got.Sum(nil)) != sha256.Sum256(content) {
 		t.Errorf("the download differs from the upload: %v", err)
 	}
 }
@@ -232,7 +241,8 @@ func (p *proxy) checkKilledNode() {
 		}
 	}
 	announce("after the failure")
-	got, err := p.client(deployToken, 0).Submit(ctx, "park", "red", rest.NewSubmission{Clue: "gate", Answer: "iron"}, "")
+	got, err := p.client(deployToken, 0).Submit(ctx,
+		"park", "red", rest.NewSubmission{Clue: "gate", Answer: "iron"}, "")
 	if err != nil || got.Verdict != "correct" {
 		t.Errorf("submit: %+v, %v", got, err)
 	}
@@ -245,7 +255,8 @@ func postReachesNode(c *http.Client, base string) error {
 		return err
 	}
 	defer resp.Body.Close()
-	if text, _ := io.ReadAll(resp.Body); resp.StatusCode != http.StatusUnauthorized {
+	text, _ := io.ReadAll(resp.Body)
+	if resp.StatusCode != http.StatusUnauthorized {
 		return fmt.Errorf("POST: %s: %s", resp.Status, text)
 	}
 	return nil

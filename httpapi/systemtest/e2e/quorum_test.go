@@ -41,8 +41,11 @@ func TestQuorum(t *testing.T) {
 		clue++
 		for n, team := range teams {
 			cl := c.at(nodes[n%len(nodes)], tokens[team])
-			in, key := rest.NewSubmission{Clue: fsm.ClueID(fmt.Sprintf("c%d", clue)), Answer: right}, fmt.Sprintf("k%d", clue)
-			eventually(t, electWithin, "a response for "+string(team), func() error { return b.submit(t.Context(), cl, team, in, key) })
+			in := rest.NewSubmission{Clue: fsm.ClueID(fmt.Sprintf("c%d", clue)), Answer: right}
+			key := fmt.Sprintf("k%d", clue)
+			eventually(t, electWithin, "a response for "+string(team), func() error {
+				return b.submit(t.Context(), cl, team, in, key)
+			})
 		}
 	}
 	everyTeam(0, 1, 2)
@@ -60,7 +63,8 @@ func TestQuorum(t *testing.T) {
 	})
 	c.Kill(2)
 	checkWithoutQuorum(t, c, b, teams, tokens, full)
-	if r := c.cli("status"); r.code != 5 || !strings.Contains(r.stdout, "1 of 3 alive") || !strings.Contains(r.stderr, "the quorum is lost") {
+	r := c.cli("status")
+	if r.code != 5 || !strings.Contains(r.stdout, "1 of 3 alive") || !strings.Contains(r.stderr, "the quorum is lost") {
 		t.Errorf("status without a quorum: exit %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
 
@@ -83,7 +87,9 @@ func boardPath(hunt fsm.HuntID, consistency string) string {
 // checkWithoutQuorum repeatedly sends requests to node 1, the only running node. It must
 // acknowledge nothing, serve no default read, and respond within the deadline. Stale reads must
 // still return the last leaderboard.
-func checkWithoutQuorum(t *testing.T, c *cluster, b *ledger, teams []fsm.TeamID, tokens map[fsm.TeamID]string, board []byte) {
+func checkWithoutQuorum(
+	t *testing.T, c *cluster, b *ledger, teams []fsm.TeamID, tokens map[fsm.TeamID]string, board []byte,
+) {
 	t.Helper()
 	since := time.Now()
 	for round := 0; time.Since(since) < outage; round++ {
@@ -93,7 +99,8 @@ func checkWithoutQuorum(t *testing.T, c *cluster, b *ledger, teams []fsm.TeamID,
 				cl := c.at(1, tokens[team])
 				cl.Timeout = shortTimeout
 				rejected(t, "a submission", func(ctx context.Context) error {
-					return b.submit(ctx, cl, team, rest.NewSubmission{Clue: "c40", Answer: right}, fmt.Sprintf("dark%d", round))
+					return b.submit(ctx, cl, team, rest.NewSubmission{Clue: "c40", Answer: right},
+						fmt.Sprintf("dark%d", round))
 				}, fsm.Unavailable, fsm.OutcomeUnknown)
 				rejected(t, "a team", func(ctx context.Context) error {
 					_, err := cl.Team(ctx, b.hunt, team, false, client.Default)
@@ -139,7 +146,8 @@ func rejected(t *testing.T, what string, request func(context.Context) error, ki
 func staleBoard(t *testing.T, c *cluster, hunt fsm.HuntID, want []byte, alone time.Duration) {
 	t.Helper()
 	begin := time.Now()
-	status, h, body := c.send(1, http.MethodGet, boardPath(hunt, "stale"), "", nil, "Cairn-Timeout", shortTimeout.String())
+	status, h, body := c.send(1, http.MethodGet, boardPath(hunt, "stale"), "", nil,
+		"Cairn-Timeout", shortTimeout.String())
 	if status != http.StatusOK || !bytes.Equal(body, want) {
 		t.Errorf("a stale board without a quorum: %d %s, want %s", status, body, want)
 		return
@@ -149,7 +157,8 @@ func staleBoard(t *testing.T, c *cluster, hunt fsm.HuntID, want []byte, alone ti
 	}
 	if age, err := time.ParseDuration(h.Get("Cairn-Staleness")); err != nil || age <= 0 {
 		t.Errorf("Cairn-Staleness: %q", h.Get("Cairn-Staleness"))
-	} else if alone > 4*time.Second && age < alone-time.Second { // a leader may not notice its isolation until its lease ends
+	} else if alone > 4*time.Second && age < alone-time.Second {
+		// A leader may not notice its isolation until its lease ends.
 		t.Errorf("isolated for %v, but the node reports a staleness of at most %v", alone, age)
 	}
 }
@@ -171,9 +180,12 @@ func TestPausedLeader(t *testing.T) {
 			return nil
 		})
 		c.pause(leader)
-		in, key := rest.NewSubmission{Clue: fsm.ClueID(fmt.Sprintf("c%d", round+1)), Answer: right}, fmt.Sprintf("k%d", round)
+		in := rest.NewSubmission{Clue: fsm.ClueID(fmt.Sprintf("c%d", round+1)), Answer: right}
+		key := fmt.Sprintf("k%d", round)
 		other := c.at((leader+1)%3, tokens[team])
-		eventually(t, electWithin, "a submission past a paused leader", func() error { return b.submit(t.Context(), other, team, in, key) })
+		eventually(t, electWithin, "a submission past a paused leader", func() error {
+			return b.submit(t.Context(), other, team, in, key)
+		})
 
 		paused := c.at(leader, tokens[team])
 		solves := func() error {

@@ -47,11 +47,14 @@ func (h *recordedHunt) path(suffix string) string { return "/v1/hunts/" + string
 func loadRealHunt(t *testing.T) *recordedHunt {
 	t.Helper()
 	if _, err := os.Stat(filepath.Join(realData, "hunt.json")); errors.Is(err, os.ErrNotExist) {
-		fmt.Fprintf(os.Stderr, "\n*** %s: THE REAL HUNT IS NOT TESTED: there is no data at %s.\n*** Replaying a generated hunt instead.\n\n", t.Name(), realData)
+		fmt.Fprintf(os.Stderr,
+			"\n*** %s: THE REAL HUNT IS NOT TESTED: there is no data at %s.\n*** Replaying a generated "+
+				"hunt instead.\n\n", t.Name(), realData)
 		return generateHunt(t)
 	}
 	h := readRecordedHunt(t, realData)
-	if h.teams != wholeTeams || h.correct != wholeCorrect || h.incorrect != wholeIncorrect || len(h.board) != wholeRanked {
+	if h.teams != wholeTeams || h.correct != wholeCorrect || h.incorrect != wholeIncorrect ||
+		len(h.board) != wholeRanked {
 		t.Fatalf("%s holds %d teams, %d correct and %d incorrect answers, %d ranks: this is not the whole data",
 			realData, h.teams, h.correct, h.incorrect, len(h.board))
 	}

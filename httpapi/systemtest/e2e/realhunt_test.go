@@ -62,9 +62,11 @@ func TestRealHunt(t *testing.T) {
 	took := time.Since(begin)
 	cancel()
 	nemesis.Wait()
-	t.Logf("%d submissions in %.1f s, %d kills, %d of them of the controller's leader, %d lines sent again", sum.Lines, took.Seconds(), kills, leaders, sum.Resent)
+	t.Logf("%d submissions in %.1f s, %d kills, %d of them of the controller's leader, %d lines sent again",
+		sum.Lines, took.Seconds(), kills, leaders, sum.Resent)
 	if kills < schedule.kills || leaders == 0 || took < schedule.duration {
-		t.Errorf("%d kills (%d of leaders) in %v: want %d, some of leaders, in at least %v", kills, leaders, took, schedule.kills, schedule.duration)
+		t.Errorf("%d kills (%d of leaders) in %v: want %d, some of leaders, in at least %v",
+			kills, leaders, took, schedule.kills, schedule.duration)
 	}
 	c.settle()
 	before := h.check(c)
@@ -139,7 +141,8 @@ func (c *cluster) replay(hunt fsm.HuntID, file string, flags ...string) replayed
 func (h *recordedHunt) replay(c *cluster, flags ...string) replayed {
 	c.t.Helper()
 	sum := c.replay(h.id, h.file("submissions.ndjson.gz"), flags...)
-	if sum.Lines != h.total() || sum.Errors+sum.Unanswered != 0 || sum.Verdicts["correct"] != h.correct || sum.Verdicts["incorrect"] != h.incorrect {
+	if sum.Lines != h.total() || sum.Errors+sum.Unanswered != 0 || sum.Verdicts["correct"] != h.correct ||
+		sum.Verdicts["incorrect"] != h.incorrect {
 		c.t.Errorf("replay says %+v, want %d lines, %d correct, %d incorrect", sum, h.total(), h.correct, h.incorrect)
 	}
 	return sum
@@ -207,7 +210,8 @@ func (h *recordedHunt) check(c *cluster) []byte {
 		}
 		status, _, body := c.get(i, h.path("/leaderboard?consistency=strong&page_size=1000"))
 		if status != 200 || board != nil && !bytes.Equal(body, board) {
-			c.t.Errorf("%s responded %d with a leaderboard that differs:\n%.2000s\nfrom the previous node's:\n%.2000s", c.Name(i), status, body, board)
+			c.t.Errorf("%s responded %d with a leaderboard that differs:\n%.2000s\nfrom the previous node's:\n%.2000s",
+				c.Name(i), status, body, board)
 		}
 		board = body
 	}
@@ -226,7 +230,8 @@ func (h *recordedHunt) checkStats(c *cluster, node int) {
 		for _, n := range s.Submissions {
 			counted += n
 		}
-		if s.Teams != h.teams || s.Submissions["correct"] != h.correct || s.Submissions["incorrect"] != h.incorrect || counted != h.total() {
+		if s.Teams != h.teams || s.Submissions["correct"] != h.correct || s.Submissions["incorrect"] != h.incorrect ||
+			counted != h.total() {
 			c.t.Errorf("%s counts %d teams and %v, want %d teams, %d correct, %d incorrect and nothing else",
 				c.Name(node), s.Teams, s.Submissions, h.teams, h.correct, h.incorrect)
 		}
@@ -254,7 +259,9 @@ func (h *recordedHunt) checkBoard(c *cluster, node int) {
 			c.t.Errorf("the board of %s in pages of %d: %s", c.Name(node), size, d)
 		}
 	}
-	if b, err := c.at(node, c.AdminToken()).Standings().WholeLeaderboard(c.t.Context(), h.id, client.Board{}, client.Strong); err != nil {
+	b, err := c.at(node, c.AdminToken()).Standings().WholeLeaderboard(c.t.Context(), h.id, client.Board{},
+		client.Strong)
+	if err != nil {
 		c.t.Errorf("the whole board of %s: %v", c.Name(node), err)
 	} else if d := diffBoard(b.Leaderboard, h.board); d != "" {
 		c.t.Errorf("the whole board of %s: %s", c.Name(node), d)
@@ -278,7 +285,9 @@ func (h *recordedHunt) checkHistories(c *cluster, node int) {
 }
 
 // checkHistory compares a team's history with its submissions.
-func checkHistory(ctx context.Context, cl *client.Client, hunt fsm.HuntID, team fsm.TeamID, sent []rest.BatchLine) error {
+func checkHistory(
+	ctx context.Context, cl *client.Client, hunt fsm.HuntID, team fsm.TeamID, sent []rest.BatchLine,
+) error {
 	got, err := history(ctx, cl, hunt, team, client.Default)
 	if err != nil {
 		return err
@@ -288,7 +297,8 @@ func checkHistory(ctx context.Context, cl *client.Client, hunt fsm.HuntID, team 
 	}
 	for i, want := range sent {
 		s := got[len(got)-1-i]
-		if s.Submission != fmt.Sprint(i+1) || s.Key != want.Key || s.Clue != want.Clue || s.Answer != want.Answer || want.At != nil && s.At != *want.At {
+		if s.Submission != fmt.Sprint(i+1) || s.Key != want.Key || s.Clue != want.Clue || s.Answer != want.Answer ||
+			want.At != nil && s.At != *want.At {
 			return fmt.Errorf("submission %d of team %s is %s, want %s", i+1, team, show(s), show(want))
 		}
 	}
@@ -296,7 +306,9 @@ func checkHistory(ctx context.Context, cl *client.Client, hunt fsm.HuntID, team 
 }
 
 // history reads all pages of a team's history, newest first.
-func history(ctx context.Context, cl *client.Client, hunt fsm.HuntID, team fsm.TeamID, cons client.Consistency) ([]rest.Submission, error) {
+func history(
+	ctx context.Context, cl *client.Client, hunt fsm.HuntID, team fsm.TeamID, cons client.Consistency,
+) ([]rest.Submission, error) {
 	var all []rest.Submission
 	page := client.Page{Size: 1000, Consistency: cons}
 	for {

@@ -141,7 +141,8 @@ func guesses(t *testing.T, teams []fsm.TeamID, from, to, length int) string {
 	for n := from; n < to; n++ {
 		answer := fmt.Sprintf("guess %d ", n)
 		b = append(rest.AppendBatchLine(b, &rest.BatchLine{
-			Key: fmt.Sprintf("k%d", n), Team: teams[n%len(teams)], Clue: "c1", Answer: answer + strings.Repeat("x", length-len(answer)),
+			Key: fmt.Sprintf("k%d", n), Team: teams[n%len(teams)], Clue: "c1",
+			Answer: answer + strings.Repeat("x", length-len(answer)),
 		}), '\n')
 	}
 	file := filepath.Join(t.TempDir(), "guesses.ndjson")

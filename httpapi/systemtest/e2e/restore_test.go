@@ -33,7 +33,8 @@ import (
 func startRestored(t *testing.T, nodes int, args []string, flags ...string) *cluster {
 	t.Helper()
 	dir := t.TempDir()
-	if r := runCommand(t, nil, append([]string{"backup", "restore", "--data", filepath.Join(dir, "n1")}, args...)...); r.code != 0 {
+	r := runCommand(t, nil, append([]string{"backup", "restore", "--data", filepath.Join(dir, "n1")}, args...)...)
+	if r.code != 0 {
 		t.Fatalf("restore: %+v", r)
 	}
 	return launchIn(t, dir, nodes, flags...)
@@ -152,17 +153,20 @@ func (e *event) check(c *cluster, before *ledger) {
 	for i, team := range e.teams {
 		cl := c.any(e.tokens[team])
 		for key, first := range before.acked[team] {
-			if again := noError(cl.Submit(ctx, liveHunt, team, rest.NewSubmission{Clue: "c1", Answer: key}, key))(t); !again.Replayed || !sameResult(first, *again) {
+			again := noError(cl.Submit(ctx, liveHunt, team, rest.NewSubmission{Clue: "c1", Answer: key}, key))(t)
+			if !again.Replayed || !sameResult(first, *again) {
 				t.Errorf("the retry of %s yields %s", show(first), show(again))
 			}
 		}
 		var photo bytes.Buffer
-		if err := cl.Media().Download(ctx, liveHunt, clustertest.MediaID(e.photos[i]), &photo); err != nil || !bytes.Equal(photo.Bytes(), e.photos[i]) {
+		err := cl.Media().Download(ctx, liveHunt, clustertest.MediaID(e.photos[i]), &photo)
+		if err != nil || !bytes.Equal(photo.Bytes(), e.photos[i]) {
 			t.Errorf("the photo of %s: %d bytes, %v", team, photo.Len(), err)
 		}
 	}
 	joined := noError(c.any("").Join(ctx, liveHunt, rest.Join{Code: e.joinCode}))(t)
-	if s := noError(c.any(joined.Token).Submit(ctx, liveHunt, "t1", rest.NewSubmission{Answer: e.printedCode}, "scan"))(t); s.Verdict != "correct" {
+	s := noError(c.any(joined.Token).Submit(ctx, liveHunt, "t1", rest.NewSubmission{Answer: e.printedCode}, "scan"))(t)
+	if s.Verdict != "correct" {
 		t.Errorf("the printed code yields %s", show(s))
 	}
 	noError(c.any(e.judge).Inbox(liveHunt).List(ctx, "", "", client.Page{}))(t)
@@ -274,21 +278,24 @@ func TestRestoreCommands(t *testing.T) {
 		for _, command := range []string{"inspect", "verify"} {
 			var s restore.Summary
 			err := json.Unmarshal([]byte(c.mustCLI("backup", command, path, "--identity", key, "-o", "json")), &s)
-			if want := []restore.Hunt{{ID: "quiz", State: "open", Teams: 3, Events: 3, Files: 1}}; err != nil || !slices.Equal(s.Hunts, want) || s.Encrypted != (flags != nil) {
+			want := []restore.Hunt{{ID: "quiz", State: "open", Teams: 3, Events: 3, Files: 1}}
+			if err != nil || !slices.Equal(s.Hunts, want) || s.Encrypted != (flags != nil) {
 				t.Errorf("%s: %+v, %v", command, s, err)
 			}
 		}
 		intact := noError(os.ReadFile(path))(t)
 		for i := range 200 {
 			damaged, at := slices.Clone(intact), rng.IntN(len(intact))
-			if damaged[at] ^= 1 << rng.IntN(8); i%2 == 0 {
+			damaged[at] ^= 1 << rng.IntN(8)
+			if i%2 == 0 {
 				damaged = damaged[:at]
 			}
 			if err := os.WriteFile(path+".damaged", damaged, 0o600); err != nil {
 				t.Fatal(err)
 			}
 			r := c.cli("backup", "restore", path+".damaged", "--identity", key, "--data", data)
-			if _, err := os.Stat(data); r.code != 1 || !strings.Contains(r.stderr, "corrupt") || !errors.Is(err, fs.ErrNotExist) {
+			_, err := os.Stat(data)
+			if r.code != 1 || !strings.Contains(r.stderr, "corrupt") || !errors.Is(err, fs.ErrNotExist) {
 				t.Fatalf("%d of %d bytes, changed at %d: %+v; the directory: %v", len(damaged), len(intact), at, r, err)
 			}
 		}
@@ -311,13 +318,15 @@ func TestRestoredWebhooks(t *testing.T) {
 	flags := []string{"--partitions", "1", "--webhook-allow", "127.0.0.0/8"}
 	c, receiver := start(t, 1, flags...), webhooktest.Start(t)
 	c.open(quiz("hooks", 1), 2)
-	receiver.Accept(t, noError(c.admin().Events().AddWebhook(t.Context(), "hooks", rest.NewWebhook{URL: receiver.URL}, "k"))(t).Secret)
+	receiver.Accept(t,
+		noError(c.admin().Events().AddWebhook(t.Context(), "hooks", rest.NewWebhook{URL: receiver.URL}, "k"))(t).Secret)
 	path := filepath.Join(t.TempDir(), "backup")
 	c.mustCLI("backup", "create", path)
 
 	for i, args := range [][]string{{path}, {path, "--keep-webhooks"}} {
 		cl := startRestored(t, 1, args, flags...).admin()
-		noError(cl.Submit(t.Context(), "hooks", fsm.TeamID(fmt.Sprint("t", i+1)), rest.NewSubmission{Clue: "c1", Answer: right}, "k"))(t)
+		noError(cl.Submit(t.Context(), "hooks", fsm.TeamID(fmt.Sprint("t", i+1)),
+			rest.NewSubmission{Clue: "c1", Answer: right}, "k"))(t)
 		if hooks := noError(cl.Events().Webhooks(t.Context(), "hooks"))(t); len(hooks.Webhooks) != i {
 			t.Errorf("%v: %s", args, show(hooks))
 		}

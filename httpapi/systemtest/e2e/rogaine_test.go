@@ -24,7 +24,8 @@ func TestRealRogaine(t *testing.T) {
 	const hunt, teams, punches, lateTeams = "rogaine-2020", 150, 4748, 31
 	expected, err := os.ReadFile(filepath.Join(rogaineData, "expected_ranks.tsv"))
 	if errors.Is(err, os.ErrNotExist) {
-		fmt.Fprintf(os.Stderr, "\n*** %s: THE REAL ROGAINE IS NOT TESTED: there is no data at %s.\n\n", t.Name(), rogaineData)
+		fmt.Fprintf(os.Stderr, "\n*** %s: THE REAL ROGAINE IS NOT TESTED: there is no data at %s.\n\n",
+			t.Name(), rogaineData)
 		t.Skip("no data")
 	}
 	want := strings.Split(strings.TrimSpace(string(expected)), "\n")[1:] // division, rank, team, score
@@ -45,7 +46,9 @@ func TestRealRogaine(t *testing.T) {
 	late := 0
 	for _, division := range slices.Compact(divisions) {
 		var board rest.Leaderboard
-		if err := json.Unmarshal([]byte(c.mustCLI("leaderboard", hunt, "--division", division, "--strong", "-o", "json")), &board); err != nil {
+		err := json.Unmarshal([]byte(c.mustCLI("leaderboard", hunt, "--division", division, "--strong", "-o", "json")),
+			&board)
+		if err != nil {
 			t.Fatal(err)
 		}
 		for _, row := range board.Leaderboard {

@@ -78,7 +78,8 @@ func TestRotationAfterTheft(t *testing.T) {
 		Keys   rest.Keys
 		Tokens []rest.Token
 	}
-	if err := json.Unmarshal([]byte(c.mustCLI("operator", "rotate-keys", "--team-tokens", "-o", "json")), &result); err != nil {
+	if err := json.Unmarshal([]byte(c.mustCLI("operator", "rotate-keys", "--team-tokens", "-o", "json")),
+		&result); err != nil {
 		t.Fatal(err)
 	}
 	for _, k := range result.Tokens {
@@ -92,7 +93,8 @@ func TestRotationAfterTheft(t *testing.T) {
 
 	c.restart(2) // with the revoked join token in its environment
 	for i := range 3 {
-		if r := c.cli(append(mint, "--addr", c.URLs()[i])...); r.code == 0 || !strings.Contains(r.stderr, "not signed with this cluster's key") {
+		r := c.cli(append(mint, "--addr", c.URLs()[i])...)
+		if r.code == 0 || !strings.Contains(r.stderr, "not signed with this cluster's key") {
 			t.Errorf("the stolen directory at node %d: %+v", i, r)
 		}
 		_, err := c.at(i, team.Token).Team(t.Context(), doc.id(), "red", false, client.Default)

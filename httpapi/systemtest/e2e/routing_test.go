@@ -35,7 +35,10 @@ func TestClientFollowsSplits(t *testing.T) {
 			reached := map[string]bool{}
 			for _, team := range teams {
 				guesses++
-				if _, err := direct.Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c1", Answer: fmt.Sprint("no", guesses)}, ""); err != nil {
+				_, err := direct.Submit(t.Context(), doc.id(), team, rest.NewSubmission{
+					Clue: "c1", Answer: fmt.Sprint("no", guesses),
+				}, "")
+				if err != nil {
 					t.Fatal(err)
 				}
 				if i := c.leader(doc.id(), team); i < 0 || sent.url != c.URLs()[i] {

@@ -36,7 +36,8 @@ type service struct {
 func newService(t *testing.T, settings string) *service {
 	skipShort(t)
 	s := &service{t: t, dir: t.TempDir(), http: freePort(t), admin: freePort(t), exited: make(chan error, 1)}
-	s.settings = fmt.Sprintf("data: data\nhttp: %s\nadmin: %s\ncluster: 127.0.0.1:0\npartitions: 1\n%s", s.http, s.admin, settings)
+	s.settings = fmt.Sprintf("data: data\nhttp: %s\nadmin: %s\ncluster: 127.0.0.1:0\npartitions: 1\n%s",
+		s.http, s.admin, settings)
 	s.configure("")
 	var err error
 	if s.socket, err = net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(s.dir, "notify")}); err != nil {
@@ -112,7 +113,8 @@ func (s *service) reload(settings, want string) {
 func (s *service) expect(addr, path, token string, status int, want string) {
 	s.t.Helper()
 	req, _ := http.NewRequest(http.MethodGet, "http://"+addr+path, nil)
-	if req.Close = true; token != "" {
+	req.Close = true
+	if token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
 	resp, err := http.DefaultClient.Do(req)
@@ -156,7 +158,8 @@ func TestService(t *testing.T) {
 	levels := map[string]int{}
 	for line := range strings.Lines(s.log()) {
 		var record struct{ Level, Msg string }
-		if err := json.Unmarshal([]byte(line), &record); err != nil || record.Msg == "" || strings.Contains(line, "cairn_a_") {
+		err := json.Unmarshal([]byte(line), &record)
+		if err != nil || record.Msg == "" || strings.Contains(line, "cairn_a_") {
 			t.Errorf("not a record, or has a token: %s", line)
 		}
 		levels[record.Level]++
@@ -187,10 +190,12 @@ func TestAdminPort(t *testing.T) {
 			t.Errorf("cairn ready: %+v", r)
 		}
 	}
-	if r := runCommand(t, nil, "status", "--addr", s.http, "--token", token); !strings.Contains(r.stderr, "Give that address with --addr") {
+	r := runCommand(t, nil, "status", "--addr", s.http, "--token", token)
+	if !strings.Contains(r.stderr, "Give that address with --addr") {
 		t.Errorf("cairn status on the client port: %+v", r)
 	}
-	bundle := runCommand(t, nil, "debug", "bundle", "--addr", "http://"+s.admin, "--token", token, "--to", filepath.Join(s.dir, "bundle"), "-o", "json")
+	bundle := runCommand(t, nil, "debug", "bundle", "--addr", "http://"+s.admin, "--token", token,
+		"--to", filepath.Join(s.dir, "bundle"), "-o", "json")
 	if _, collected, _ := strings.Cut(bundle.stdout, `"pieces"`); !strings.Contains(collected, "admin/1/metrics.txt") {
 		t.Errorf("the debug bundle has no metrics: %+v", bundle)
 	}
@@ -222,7 +227,8 @@ func TestHealthWhileStarting(t *testing.T) {
 	s := newService(t, fmt.Sprintf("join: %s\njoin-token: %s\n", freePort(t), c.JoinToken()))
 	s.start()
 	eventually(t, time.Minute, "the node reports why it is not ready", func() error {
-		if r := runCommand(t, nil, "ready", "--addr", "http://"+s.admin); r.code != 1 || !strings.Contains(r.stderr, "[-]started failed") {
+		r := runCommand(t, nil, "ready", "--addr", "http://"+s.admin)
+		if r.code != 1 || !strings.Contains(r.stderr, "[-]started failed") {
 			return fmt.Errorf("%+v", r)
 		}
 		return nil

@@ -51,7 +51,9 @@ func slowDisk(t *testing.T, leader bool) {
 	p.lap("before")
 	disk.DelaySyncs(slowSync)
 	began := time.Now()
-	eventually(t, settleWithin, "it is slow and leads nothing", func() error { return c.slowAndLeads(victim, true, false) })
+	eventually(t, settleWithin, "it is slow and leads nothing", func() error {
+		return c.slowAndLeads(victim, true, false)
+	})
 	t.Logf("with syncs of %v it leads nothing after %v", slowSync, time.Since(began).Round(100*time.Millisecond))
 	if c.controller(true) == victim {
 		t.Error("it leads the controller")
@@ -64,7 +66,9 @@ func slowDisk(t *testing.T, leader bool) {
 	}
 	disk.DelaySyncs(0)
 	well := time.Now()
-	eventually(t, settleWithin, "it recovers and leads again", func() error { return c.slowAndLeads(victim, false, true) })
+	eventually(t, settleWithin, "it recovers and leads again", func() error {
+		return c.slowAndLeads(victim, false, true)
+	})
 	t.Logf("it leads again %v after its disk recovered", time.Since(well).Round(100*time.Millisecond))
 	p.lap("until it led again")
 

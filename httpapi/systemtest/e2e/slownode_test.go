@@ -28,13 +28,17 @@ func TestSlowNode(t *testing.T) {
 			wait(ctx, 600*time.Millisecond)
 		}
 	})
-	eventually(t, settleWithin, "it is slow and leads nothing", func() error { return c.slowAndLeads(victim, true, false) })
+	eventually(t, settleWithin, "it is slow and leads nothing", func() error {
+		return c.slowAndLeads(victim, true, false)
+	})
 	t.Logf("stopped half of the time, it leads nothing after %v", time.Since(began).Round(100*time.Millisecond))
 	stop()
 	all.Wait()
 	c.resume(victim)
 	well := time.Now()
-	eventually(t, settleWithin, "it recovers and leads again", func() error { return c.slowAndLeads(victim, false, true) })
+	eventually(t, settleWithin, "it recovers and leads again", func() error {
+		return c.slowAndLeads(victim, false, true)
+	})
 	t.Logf("it leads again %v after it recovered", time.Since(well).Round(100*time.Millisecond))
 }
 

@@ -38,7 +38,8 @@ func smokeRetry(t *testing.T, c *cluster) {
 	for _, team := range teams {
 		for i := range c.Nodes() {
 			eventually(t, electWithin, "submit through "+c.Name(i), func() error {
-				return b.submit(t.Context(), c.at(i, tokens[team]), team, rest.NewSubmission{Clue: "c1", Answer: right}, "key")
+				return b.submit(t.Context(), c.at(i, tokens[team]), team,
+					rest.NewSubmission{Clue: "c1", Answer: right}, "key")
 			})
 		}
 	}
@@ -75,7 +76,8 @@ func smokeLeaderCrash(t *testing.T, c *cluster) {
 	submitAll := func(answer string) {
 		for _, team := range teams {
 			eventually(t, electWithin, "submit "+answer, func() error {
-				return b.submit(t.Context(), c.any(tokens[team]), team, rest.NewSubmission{Clue: "c1", Answer: answer}, answer)
+				return b.submit(t.Context(), c.any(tokens[team]), team,
+					rest.NewSubmission{Clue: "c1", Answer: answer}, answer)
 			})
 		}
 	}

@@ -48,7 +48,8 @@ func TestRestartWhileS3IsDown(t *testing.T) {
 	c.settle()
 	c.awaitStatus("s3://photos, failing", "s3://safe, failing", "The store for media fails", "The latest backup failed")
 
-	first := runCommand(t, nil, "serve", "--config", config, "--data", t.TempDir(), "--http=127.0.0.1:0", "--cluster=127.0.0.1:0")
+	first := runCommand(t, nil, "serve", "--config", config, "--data", t.TempDir(),
+		"--http=127.0.0.1:0", "--cluster=127.0.0.1:0")
 	if first.code != 1 || !strings.Contains(first.stderr, "is not usable") {
 		t.Errorf("a first start: %+v", first)
 	}

@@ -59,7 +59,9 @@ func (c *collector) tree(parent []byte) string {
 	defer c.mu.Unlock()
 	var list func(parent []byte, indent string) string
 	list = func(parent []byte, indent string) string {
-		children := slices.DeleteFunc(slices.Clone(c.spans), func(s span) bool { return !slices.Equal(s.ParentSpanId, parent) })
+		children := slices.DeleteFunc(slices.Clone(c.spans), func(s span) bool {
+			return !slices.Equal(s.ParentSpanId, parent)
+		})
 		slices.SortFunc(children, func(a, b span) int { return int(a.StartTimeUnixNano) - int(b.StartTimeUnixNano) })
 		var b strings.Builder
 		for _, s := range children {
@@ -81,7 +83,8 @@ func TestTraces(t *testing.T) {
 	var got collector
 	server := httptest.NewServer(&got)
 	t.Cleanup(server.Close)
-	c := start(t, 3, "--traces", server.URL, "--traces-share", "0", "--max-partitions", "1") // with several partitions, leaders would soon move
+	// with several partitions, leaders would soon move
+	c := start(t, 3, "--traces", server.URL, "--traces-share", "0", "--max-partitions", "1")
 	doc := []byte(`{"id":"attic","title":"Attic","clues":[{"id":"box","title":"Box","points":1,"answers":["a"]}]}`)
 	if _, _, err := c.admin().CreateHunt(t.Context(), doc); err != nil {
 		t.Fatal(err)

@@ -20,7 +20,8 @@ func TestWebhooksSurviveFailover(t *testing.T) {
 	c, receiver := start(t, 3, "--webhook-allow", "127.0.0.0/8"), webhooktest.Start(t)
 	teams, _ := c.open(quiz("hooks", clues), 20)
 	var hook rest.Webhook
-	if err := json.Unmarshal([]byte(c.mustCLI("webhook", "add", "hooks", receiver.URL, "-o", "json")), &hook); err != nil {
+	if err := json.Unmarshal([]byte(c.mustCLI("webhook", "add", "hooks", receiver.URL, "-o", "json")),
+		&hook); err != nil {
 		t.Fatal(err)
 	}
 	receiver.Accept(t, hook.Secret)
@@ -30,7 +31,8 @@ func TestWebhooksSurviveFailover(t *testing.T) {
 		want = append(want, fsm.ClueID(fmt.Sprint("c", i)))
 		for _, team := range teams {
 			eventually(t, 2*electWithin, "solve", func() error {
-				_, err := c.admin().Submit(t.Context(), "hooks", team, rest.NewSubmission{Clue: want[i-1], Answer: right}, fmt.Sprint("k", i))
+				_, err := c.admin().Submit(t.Context(), "hooks", team,
+					rest.NewSubmission{Clue: want[i-1], Answer: right}, fmt.Sprint("k", i))
 				return err
 			})
 		}
@@ -40,7 +42,9 @@ func TestWebhooksSurviveFailover(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			leader := cluster.Nodes[slices.IndexFunc(cluster.Nodes, func(n rest.Node) bool { return n.ID == cluster.ControllerLeader })]
+			leader := cluster.Nodes[slices.IndexFunc(cluster.Nodes, func(n rest.Node) bool {
+				return n.ID == cluster.ControllerLeader
+			})]
 			c.Kill(slices.IndexFunc(c.URLs(), func(url string) bool { return strings.HasSuffix(url, leader.HTTP) }))
 		}
 	}

@@ -55,8 +55,12 @@ func (r *remote) Disqualify(ctx context.Context, node int, hunt fsm.HuntID, on b
 	return err
 }
 
-func (r *remote) SubmitAs(ctx context.Context, node int, hunt fsm.HuntID, token, answer, key string) (clustertest.Result, error) {
-	s, err := r.at(node, token).Submit(ctx, hunt, clustertest.AdminTeam, rest.NewSubmission{Clue: clustertest.AdminClue, Answer: answer}, key)
+func (r *remote) SubmitAs(
+	ctx context.Context, node int, hunt fsm.HuntID, token, answer, key string,
+) (clustertest.Result, error) {
+	s, err := r.at(node, token).Submit(ctx, hunt, clustertest.AdminTeam, rest.NewSubmission{
+		Clue: clustertest.AdminClue, Answer: answer,
+	}, key)
 	if err != nil {
 		return clustertest.Result{}, err
 	}
@@ -85,7 +89,8 @@ func (r *remote) Starts(ctx context.Context, node int, hunt fsm.HuntID) (starts 
 }
 
 func (r *remote) CountTeams(ctx context.Context, node int, hunt fsm.HuntID) (int, error) {
-	b, err := r.organizer(node).Standings().Leaderboard(ctx, hunt, client.Board{}, client.Page{Consistency: client.Strong})
+	b, err := r.organizer(node).Standings().Leaderboard(ctx, hunt, client.Board{},
+		client.Page{Consistency: client.Strong})
 	if err != nil {
 		return 0, err
 	}
@@ -114,18 +119,20 @@ func (r *remote) ListTeams(ctx context.Context, node int, hunt fsm.HuntID, token
 func (r *remote) stream(ctx context.Context, node int, line rest.BatchLine) (out clustertest.Result, err error) {
 	var results []clustertest.Result
 	var rejected error
-	lost := r.organizer(node).SubmitBatch(ctx, clustertest.HuntID, slices.Values([]rest.BatchLine{line, line}), func(b rest.BatchResult) error {
-		if b.Error != nil {
-			rejected = worse(rejected, client.ProblemError(b.Error))
-			return nil
-		}
-		one, err := resultOf(b.Submission)
-		results = append(results, one)
-		return err
-	})
+	lost := r.organizer(node).SubmitBatch(ctx, clustertest.HuntID,
+		slices.Values([]rest.BatchLine{line, line}), func(b rest.BatchResult) error {
+			if b.Error != nil {
+				rejected = worse(rejected, client.ProblemError(b.Error))
+				return nil
+			}
+			one, err := resultOf(b.Submission)
+			results = append(results, one)
+			return err
+		})
 	switch {
 	case len(results) == 2 && (results[0].Number != results[1].Number || results[0].Verdict != results[1].Verdict):
-		return out, fsm.Errorf(fsm.Invalid, "one batch returned %+v and %+v for the same submission", results[0], results[1])
+		return out, fsm.Errorf(fsm.Invalid, "one batch returned %+v and %+v for the same submission",
+			results[0], results[1])
 	case len(results) > 0:
 		return results[0], nil
 	case lost != nil:

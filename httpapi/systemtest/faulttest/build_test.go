@@ -35,7 +35,10 @@ type programs struct {
 var builds programs
 
 // snapshots makes snapshots frequent enough that a run of a few minutes takes and installs some.
-var snapshots = clustertest.Change{File: "cluster/internal/raftgroup/config.go", Old: "const DefaultTrailing = 2048", New: "const DefaultTrailing = 64"}
+var snapshots = clustertest.Change{
+	File: "cluster/internal/raftgroup/config.go", Old: "const DefaultTrailing = 2048",
+	New: "const DefaultTrailing = 64",
+}
 
 // make builds the binaries that every run needs, in dir.
 func (p *programs) make(dir string) error {

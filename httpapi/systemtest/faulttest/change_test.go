@@ -12,16 +12,20 @@ import (
 )
 
 // Change implements clustertest.Cluster.
-func (r *remote) Change(ctx context.Context, node int, team fsm.TeamID, req clustertest.Request) (clustertest.Effect, error) {
+func (r *remote) Change(
+	ctx context.Context, node int, team fsm.TeamID, req clustertest.Request,
+) (clustertest.Effect, error) {
 	switch req.Type {
 	case clustertest.TakeHint:
-		hint, err := r.at(node, r.Tokens[team]).TakeHint(ctx, clustertest.HuntID, team, rest.NewHint{Clue: req.Clue, Hint: req.Detail}, req.Key)
+		hint, err := r.at(node, r.Tokens[team]).TakeHint(ctx, clustertest.HuntID, team,
+			rest.NewHint{Clue: req.Clue, Hint: req.Detail}, req.Key)
 		if err != nil {
 			return clustertest.Effect{}, err
 		}
 		return clustertest.Effect{Cost: hint.Cost, Score: hint.Score}, nil
 	case clustertest.Skip:
-		skip, err := r.at(node, r.Tokens[team]).Skip(ctx, clustertest.HuntID, team, rest.NewSkip{Clue: req.Clue}, req.Key)
+		skip, err := r.at(node, r.Tokens[team]).Skip(ctx, clustertest.HuntID, team,
+			rest.NewSkip{Clue: req.Clue}, req.Key)
 		if err != nil {
 			return clustertest.Effect{}, err
 		}
@@ -53,7 +57,8 @@ func (r *remote) Timeline(ctx context.Context, node int, team fsm.TeamID) (out [
 			id, _ := strconv.Atoi(e.Adjustment) // 0 for other types of event
 			if detail := cmp.Or(e.Verdict, e.Hint, e.Kind); detail != "" || e.Type == clustertest.Skip {
 				out = append(out, clustertest.Entry{
-					Type: e.Type, Detail: detail, Clue: e.Clue, Reason: e.Reason, ID: id, At: e.At, Points: e.Points, Score: e.Score,
+					Type: e.Type, Detail: detail, Clue: e.Clue, Reason: e.Reason, ID: id, At: e.At, Points: e.Points,
+					Score: e.Score,
 				})
 			}
 		}

@@ -56,7 +56,8 @@ func (r *rig) subscribe(p *plan, w clustertest.Workload) *streams {
 	s := &streams{r: r}
 	ctx, stop := context.WithCancel(r.ctx)
 	sending, stopNotices := context.WithCancel(r.ctx)
-	if s.stop, s.stopNotices = stop, stopNotices; r.mixed(p) {
+	s.stop, s.stopNotices = stop, stopNotices
+	if r.mixed(p) {
 		return s
 	}
 	for i := 0; i < w.Teams(); i += (w.Teams() + maxSubscribers - 1) / maxSubscribers {
@@ -71,7 +72,9 @@ func (r *rig) subscribe(p *plan, w clustertest.Workload) *streams {
 // anyNode returns a client of a random node, without retries.
 func (s *streams) anyNode(token string) *client.Client {
 	urls := s.r.clusterInfo.URLs
-	return &client.Client{Addrs: []string{urls[rand.IntN(len(urls))]}, Token: token, HTTP: s.r.http, Timeout: nodeTimeout, Attempts: 1}
+	return &client.Client{
+		Addrs: []string{urls[rand.IntN(len(urls))]}, Token: token, HTTP: s.r.http, Timeout: nodeTimeout, Attempts: 1,
+	}
 }
 
 // follow reconnects until ctx ends. An impatient subscriber tests resumption. The others keep
@@ -86,7 +89,8 @@ func (s *streams) follow(ctx context.Context, sub *subscriber, impatient bool) {
 		})
 		c := s.anyNode(s.r.clusterInfo.Tokens[sub.team])
 		c.Retrying = func(error) { cancel() }
-		_ = c.Events().Stream(connection, clustertest.HuntID, id, func(e client.ServerEvent) error { // every error leads to another node
+		// every error leads to another node
+		_ = c.Events().Stream(connection, clustertest.HuntID, id, func(e client.ServerEvent) error {
 			id = e.ID
 			sub.record(e)
 			s.r.count.add(e.Type+" events", 1)
@@ -129,7 +133,8 @@ func (s *streams) send(ctx context.Context, interval time.Duration) {
 		case 2:
 			in.Clue = "later"
 		}
-		if sent, err := s.anyNode(s.r.clusterInfo.Admin).Events().SendNotice(ctx, clustertest.HuntID, in, in.Text); err == nil {
+		sent, err := s.anyNode(s.r.clusterInfo.Admin).Events().SendNotice(ctx, clustertest.HuntID, in, in.Text)
+		if err == nil {
 			s.acked = append(s.acked, *sent)
 		}
 	}
@@ -138,7 +143,8 @@ func (s *streams) send(ctx context.Context, interval time.Duration) {
 // check compares what was delivered with the final state, and stops the subscribers.
 func (s *streams) check(within time.Duration) (findings []string) {
 	defer s.stop()
-	if s.sending.Wait(); len(s.subscribers) == 0 {
+	s.sending.Wait()
+	if len(s.subscribers) == 0 {
 		return nil
 	}
 	admin := s.r.admin(client.DefaultAttempts, s.r.wanted()...)
@@ -147,15 +153,21 @@ func (s *streams) check(within time.Duration) (findings []string) {
 	if err != nil {
 		return []string{"list the notices: " + err.Error()}
 	}
-	if n := len(s.acked); len(stored.Notices) < n || len(stored.Notices) > n+1 || n > 0 && !reflect.DeepEqual(stored.Notices[:n], s.acked) {
-		findings = append(findings, fmt.Sprintf("the notices are %v, but %v were acknowledged", stored.Notices, s.acked))
+	n := len(s.acked)
+	if len(stored.Notices) < n || len(stored.Notices) > n+1 ||
+		n > 0 && !reflect.DeepEqual(stored.Notices[:n], s.acked) {
+		findings = append(findings, fmt.Sprintf("the notices are %v, but %v were acknowledged",
+			stored.Notices, s.acked))
 	}
 	if len(s.acked) == 0 {
 		findings = append(findings, "no notice was acknowledged")
 	}
 	deadline := time.Now().Add(min(within, deliverWithin))
 	for _, sub := range s.subscribers {
-		if err := s.r.poll(max(time.Until(deadline), time.Second), func() error { return s.compare(admin, sub, stored.Notices) }); err != nil {
+		err := s.r.poll(max(time.Until(deadline), time.Second), func() error {
+			return s.compare(admin, sub, stored.Notices)
+		})
+		if err != nil {
 			findings = append(findings, fmt.Sprintf("team %s: %v", sub.team, err))
 		}
 	}

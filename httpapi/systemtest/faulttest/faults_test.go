@@ -265,7 +265,9 @@ func (r *rig) audit(p *plan, w clustertest.Workload, within time.Duration) {
 	ctx, cancel := context.WithTimeout(r.ctx, within)
 	defer cancel()
 	w.Timeout = auditTimeout
-	c := &remote{clusterInfo: r.clusterInfo, http: r.http, timeout: auditTimeout / 2, replicas: r.wanted(), old: r.mixed(p)}
+	c := &remote{
+		clusterInfo: r.clusterInfo, http: r.http, timeout: auditTimeout / 2, replicas: r.wanted(), old: r.mixed(p),
+	}
 	w.Audit(ctx, c, r.log, r.wanted())
 	played, _ := r.histories() // check reports an error
 	w.AuditMedia(ctx, c, r.log, r.wanted(), played)
@@ -279,7 +281,9 @@ func (r *rig) mixed(p *plan) bool { return r.has&p.needs&older != 0 }
 // minimums returns the counts that a run must reach.
 func (r *rig) minimums(p *plan, w clustertest.Workload) clustertest.Minimums {
 	seconds := int(w.Duration().Seconds())
-	f := clustertest.Minimums{Acked: 10 * seconds, Since: 5 * seconds, Under: seconds, Faults: max(1, seconds/30), Replayed: seconds / 4}
+	f := clustertest.Minimums{
+		Acked: 10 * seconds, Since: 5 * seconds, Under: seconds, Faults: max(1, seconds/30), Replayed: seconds / 4,
+	}
 	if p.noQuorum {
 		f.Acked, f.Since, f.Under = 2*seconds, seconds, 0
 	}
@@ -299,7 +303,8 @@ func (r *rig) finish(p *plan, row *row, report func(checker, format string, args
 	if r.counted(p.counter) == 0 {
 		report("minimums", "%s had no effect: the count of %q is zero", p.name, p.counter)
 	}
-	if (strings.HasSuffix(p.name, "-leader") || p.name == "kill-majority" || p.name == "kill-all") && r.meter.total() == 0 {
+	if (strings.HasSuffix(p.name, "-leader") || p.name == "kill-majority" || p.name == "kill-all") &&
+		r.meter.total() == 0 {
 		report("minimums", "%s caused no leader change", p.name)
 	}
 	if n := r.count.of("failed decommissions"); n > 0 && !p.mix {

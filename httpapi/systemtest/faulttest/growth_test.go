@@ -37,7 +37,8 @@ func TestGrowth(t *testing.T) {
 	}
 	w := clustertest.Workload{
 		Seed: seed(t), Clients: 16, PerTeam: 1, Rounds: 30, Round: 30 * time.Second, Pause: 250 * time.Millisecond,
-		Timeout: auditTimeout, Editors: 1, Edits: 2 * time.Second, TablePoll: 5 * time.Second, BoardPoll: time.Second / 2,
+		Timeout: auditTimeout, Editors: 1, Edits: 2 * time.Second, TablePoll: 5 * time.Second,
+		BoardPoll: time.Second / 2,
 	}
 	r := newSingleNode(t)
 	r.open(w)
@@ -91,7 +92,8 @@ func newSingleNode(t *testing.T) *rig {
 	ctx, cancel := context.WithTimeout(r.ctx, startWithin)
 	defer cancel()
 	var err error
-	if r.Cluster, err = local.Start(ctx, local.Config{Binary: builds.current, Dir: dir, Nodes: 1, Flags: noRateLimits}); err != nil {
+	r.Cluster, err = local.Start(ctx, local.Config{Binary: builds.current, Dir: dir, Nodes: 1, Flags: noRateLimits})
+	if err != nil {
 		t.Fatal(err)
 	}
 	r.clusterInfo = clusterInfo{Admin: r.AdminToken(), URLs: make([]string, grownNodes)}

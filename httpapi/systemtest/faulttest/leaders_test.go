@@ -29,7 +29,10 @@ func (t terms) add(node string, log []byte) (findings []string) {
 
 func TestTerms(t *testing.T) {
 	line := func(group string, leads bool, term int) string {
-		return fmt.Sprintf("time=2026-01-01T00:00:00Z level=INFO msg=\"leadership changed\" node=x group=%s leads=%v term=%d\n", group, leads, term)
+		return fmt.Sprintf(
+			"time=2026-01-01T00:00:00Z level=INFO msg=\"leadership changed\" node=x group=%s leads=%v term=%d\n",
+			group, leads, term,
+		)
 	}
 	led := terms{}
 	first := line("p0000", true, 2) + line("p0000", false, 0) + line("p0001", true, 3) + line("p0000", true, 4)
@@ -42,7 +45,8 @@ func TestTerms(t *testing.T) {
 	if got := led.add("b", []byte(second)); got != nil {
 		t.Errorf("another leader in other terms: %q", got)
 	}
-	if got, want := led.add("c", []byte(line("p0001", true, 3))), []string{"a and c both led p0001 in term 3"}; !slices.Equal(got, want) {
+	got, want := led.add("c", []byte(line("p0001", true, 3))), []string{"a and c both led p0001 in term 3"}
+	if !slices.Equal(got, want) {
 		t.Errorf("two leaders of one term: got %q, want %q", got, want)
 	}
 }

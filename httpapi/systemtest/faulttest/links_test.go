@@ -87,7 +87,8 @@ func TestFaultsAddUp(t *testing.T) {
 		both([]int{2}, []int{0}, netns.Link{Loss: 0.2, Delay: time.Second}),
 	}
 	for w, want := range map[route]netns.Link{
-		{0, 1}: {Drop: true}, {1, 0}: {}, {1, 2}: {Loss: 0.1, Delay: time.Second}, {2, 0}: {Loss: 0.2, Delay: time.Second},
+		{0, 1}: {Drop: true}, {1, 0}: {}, {1, 2}: {Loss: 0.1, Delay: time.Second},
+		{2, 0}: {Loss: 0.2, Delay: time.Second},
 		{0, 2}: {Drop: true, Loss: 0.2, Delay: 2 * time.Second}, {0, 0}: {},
 	} {
 		if got := combine(faults, w); got != want {

@@ -21,7 +21,8 @@ func clockJump(r *rig, rng *rand.Rand) (string, func(), error) {
 	if rng.IntN(2) == 0 {
 		by = -by
 	}
-	return fmt.Sprintf("clocks of %s jump by %v", r.name(list), by), r.moveClocks(list, func() time.Duration { return by }), nil
+	return fmt.Sprintf("clocks of %s jump by %v",
+		r.name(list), by), r.moveClocks(list, func() time.Duration { return by }), nil
 }
 
 // clockSkew offsets every clock by up to two seconds.
@@ -47,7 +48,8 @@ func (r *rig) moveClocks(list []int, by func() time.Duration) (reset func()) {
 
 // clockStrobe repeatedly steps clocks forward and back.
 func clockStrobe(r *rig, rng *rand.Rand) (string, func(), error) {
-	list, by := oneOf(anyNode, leading, controlling, minority)(r, rng), time.Duration(100+rng.IntN(10_000))*time.Millisecond
+	list := oneOf(anyNode, leading, controlling, minority)(r, rng)
+	by := time.Duration(100+rng.IntN(10_000)) * time.Millisecond
 	own := rand.New(rand.NewPCG(rng.Uint64(), 0))
 	heal := r.during(func(ctx context.Context) {
 		for ctx.Err() == nil {

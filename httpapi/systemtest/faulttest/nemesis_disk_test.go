@@ -27,7 +27,8 @@ var diskNemeses = []nemesis{
 
 // slowDisk delays fsync, up to far beyond the threshold for a slow node.
 func slowDisk(r *rig, rng *rand.Rand) (string, func(), error) {
-	list, delay := oneOf(anyNode, leading, controlling, minority)(r, rng), time.Duration(20+rng.IntN(800))*time.Millisecond
+	list := oneOf(anyNode, leading, controlling, minority)(r, rng)
+	delay := time.Duration(20+rng.IntN(800)) * time.Millisecond
 	for _, i := range list {
 		r.disks[i].fs.DelaySyncs(delay)
 	}

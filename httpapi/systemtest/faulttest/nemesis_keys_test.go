@@ -27,7 +27,8 @@ func rotateKeys(r *rig, rng *rand.Rand) (string, func(), error) {
 	own, through := rand.New(rand.NewPCG(rng.Uint64(), 0)), r.wanted()
 	stop := r.during(func(ctx context.Context) {
 		for n := 0; n < maxRotations && wait(ctx, between(own, 0, 500*time.Millisecond)); {
-			if _, err := r.admin(1, through[own.IntN(len(through))]).Admin().RotateKeys(ctx, rest.NewRotation{}); err == nil {
+			_, err := r.admin(1, through[own.IntN(len(through))]).Admin().RotateKeys(ctx, rest.NewRotation{})
+			if err == nil {
 				r.count.add("rotations", 1)
 				n++
 			}

@@ -71,7 +71,8 @@ func bridge(r *rig, rng *rand.Rand) (map[route]netns.Link, string) {
 	list := r.some(rng, len(r.nodes))
 	middle := len(list) / 2
 	return both(list[:middle], list[middle+1:], netns.Link{Drop: true}),
-		fmt.Sprintf("%s and %s see each other only through %s", r.name(list[:middle]), r.name(list[middle+1:]), r.name(list[middle:middle+1]))
+		fmt.Sprintf("%s and %s see each other only through %s",
+			r.name(list[:middle]), r.name(list[middle+1:]), r.name(list[middle:middle+1]))
 }
 
 // ring gives every node a different majority that it can reach.
@@ -116,7 +117,8 @@ func (r *rig) hosts() (list []int) {
 // lossy drops and duplicates packets on all links.
 func lossy(r *rig, rng *rand.Rand) (map[route]netns.Link, string) {
 	link := netns.Link{Loss: 0.05 + 0.25*rng.Float64(), Duplicate: 0.1 * rng.Float64()}
-	return every(r.hosts(), r.hosts(), link), fmt.Sprintf("drop %.0f %% of all packets, duplicate %.0f %%", link.Loss*100, link.Duplicate*100)
+	return every(r.hosts(), r.hosts(), link), fmt.Sprintf("drop %.0f %% of all packets, duplicate %.0f %%",
+		link.Loss*100, link.Duplicate*100)
 }
 
 // delayPackets delays packets between all nodes, or to and from some.

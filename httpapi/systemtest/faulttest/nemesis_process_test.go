@@ -103,7 +103,8 @@ func rollingRestart(r *rig, rng *rand.Rand) (string, func(), error) {
 				return
 			}
 			r.restart(i)
-			for until := time.Now().Add(10 * time.Second); awaitReady && time.Now().Before(until) && wait(ctx, pollEvery); {
+			for until := time.Now().Add(10 * time.Second); awaitReady && time.Now().Before(until) &&
+				wait(ctx, pollEvery); {
 				if _, err := r.admin(1, i).Ready(ctx); err == nil {
 					break
 				}

@@ -94,9 +94,12 @@ func (r *rig) auditRestores(ctx context.Context, w clustertest.Workload, ops []c
 	}
 }
 
-func (r *rig) auditRestore(ctx context.Context, w clustertest.Workload, backup clustertest.Op, ops []clustertest.Op) error {
+func (r *rig) auditRestore(
+	ctx context.Context, w clustertest.Workload, backup clustertest.Op, ops []clustertest.Op,
+) error {
 	dir := filepath.Join(r.dir, backup.Backup)
-	if out, err := exec.CommandContext(ctx, builds.current, "backup", "restore", dir+".backup", "--data", filepath.Join(dir, "n1")).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(ctx, builds.current, "backup", "restore", dir+".backup",
+		"--data", filepath.Join(dir, "n1")).CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: %s", err, out)
 	}
 	restored, err := local.Start(ctx, local.Config{Binary: builds.current, Dir: dir, Nodes: 1, Flags: noRateLimits})
@@ -104,7 +107,9 @@ func (r *rig) auditRestore(ctx context.Context, w clustertest.Workload, backup c
 		return err
 	}
 	defer restored.Stop()
-	c := &remote{clusterInfo: r.clusterInfo, http: &http.Client{Transport: &http.Transport{}}, timeout: auditTimeout / 2}
+	c := &remote{
+		clusterInfo: r.clusterInfo, http: &http.Client{Transport: &http.Transport{}}, timeout: auditTimeout / 2,
+	}
 	defer c.http.CloseIdleConnections()
 	c.URLs = restored.URLs()
 	w.AuditRestored(ctx, c, c, r.log, backup, ops)

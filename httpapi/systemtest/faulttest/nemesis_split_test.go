@@ -78,7 +78,9 @@ func (r *rig) interruptSplit(rng *rand.Rand, partitions int) (what string, heal 
 func newestLeader(r *rig, rng *rand.Rand) []int {
 	table := r.table(rng)
 	for _, p := range table {
-		i := slices.IndexFunc(r.clusterInfo.URLs, func(url string) bool { return url == p.Leader || url == "http://"+p.Leader })
+		i := slices.IndexFunc(r.clusterInfo.URLs, func(url string) bool {
+			return url == p.Leader || url == "http://"+p.Leader
+		})
 		if int(p.ID) == len(table)-1 && slices.Contains(r.wanted(), i) {
 			return []int{i}
 		}

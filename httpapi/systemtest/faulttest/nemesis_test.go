@@ -68,14 +68,17 @@ func (r *rig) name(list []int) string {
 
 // nemeses returns all nemeses in the order of "make jepsen". The last ones combine the others.
 func nemeses() []nemesis {
-	list := slices.Concat(processNemeses, networkNemeses, diskNemeses, clockNemeses, keyNemeses, memberNemeses, backupNemeses, restoreNemeses, splitNemeses)
+	list := slices.Concat(processNemeses, networkNemeses, diskNemeses, clockNemeses, keyNemeses, memberNemeses,
+		backupNemeses, restoreNemeses, splitNemeses)
 	return append(list,
 		anyOf("short", list, "kill-one", "kill-leader", "kill-controller", "pause-leader", "pause-one",
 			"halves", "isolate-leader", "block-outbound", "powercut-one", "split"),
 		anyOf("splits-and-faults", list, "split", "kill-leader", "pause-leader", "halves", "powercut-one", "churn"),
-		anyOf("partitions-and-crashes", list, "kill-one", "kill-leader", "kill-minority", "pause-leader", "pause-minority",
+		anyOf("partitions-and-crashes", list, "kill-one", "kill-leader", "kill-minority", "pause-leader",
+			"pause-minority",
 			"halves", "isolate", "isolate-leader", "block-outbound", "block-inbound", "bridge", "ring", "flap", "loss"),
-		anyOf("mixed-and-crashes", list, "mixed", "kill-one", "kill-leader", "kill-controller", "pause-leader", "halves", "isolate-leader"),
+		anyOf("mixed-and-crashes", list, "mixed", "kill-one", "kill-leader", "kill-controller", "pause-leader",
+			"halves", "isolate-leader"),
 		anyOf("all", list),
 	)
 }

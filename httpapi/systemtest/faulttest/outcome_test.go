@@ -80,7 +80,8 @@ func TestLeaderMeter(t *testing.T) {
 		value float64
 		want  int
 	}{{0, 5, 0}, {0, 7, 2}, {1, 3, 2}, {0, 7, 2}, {1, 1, 3}, {1, 4, 6}} {
-		if m.take(step.node, step.value); m.total() != step.want {
+		m.take(step.node, step.value)
+		if m.total() != step.want {
 			t.Errorf("after %+v: %d", step, m.total())
 		}
 	}

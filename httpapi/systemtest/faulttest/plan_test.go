@@ -117,7 +117,8 @@ func probe() {
 	case builds.old != "":
 		machine.has |= older
 	case askedForOld():
-		machine.without = append(machine.without, "NO MIXED VERSIONS: CAIRN_OLD_COMMIT names no commit, and this copy of the repository has no older one")
+		machine.without = append(machine.without,
+			"NO MIXED VERSIONS: CAIRN_OLD_COMMIT names no commit, and this copy of the repository has no older one")
 	}
 }
 
@@ -222,7 +223,9 @@ func TestNemesesHaveNames(t *testing.T) {
 	}
 	for _, tr := range trials {
 		_, known := nemesisNamed(tr.nemesis)
-		if !known || !slices.ContainsFunc(clustertest.Mutants, func(m clustertest.Mutant) bool { return m.Name == tr.mutant }) {
+		if !known || !slices.ContainsFunc(clustertest.Mutants, func(m clustertest.Mutant) bool {
+			return m.Name == tr.mutant
+		}) {
 			t.Errorf("unknown mutant or nemesis in %+v", tr)
 		}
 	}

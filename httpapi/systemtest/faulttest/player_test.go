@@ -47,7 +47,8 @@ const (
 func workloadOf(seed uint64, duration time.Duration) clustertest.Workload {
 	w := clustertest.Workload{
 		Seed: seed, Clients: clients, PerTeam: clientsOfTeam, Round: minRound, Rounds: 1,
-		Pause: movePause, Timeout: callTimeout, Editors: 2, Edits: 4 * time.Second, TablePoll: time.Second / 2, BoardPoll: time.Second / 4,
+		Pause: movePause, Timeout: callTimeout, Editors: 2, Edits: 4 * time.Second, TablePoll: time.Second / 2,
+		BoardPoll: time.Second / 4,
 	}
 	active := w.Teams()
 	w.Round = max(minRound, duration*time.Duration(active)/maxTeams)

@@ -58,11 +58,14 @@ func (r *remote) at(node int, token string) *client.Client {
 func (r *remote) Nodes() int { return len(r.URLs) }
 
 // Submit sends every fourth submission as an organizer's batch.
-func (r *remote) Submit(ctx context.Context, node int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (clustertest.Result, error) {
+func (r *remote) Submit(
+	ctx context.Context, node int, team fsm.TeamID, clue fsm.ClueID, answer, key string,
+) (clustertest.Result, error) {
 	if r.sent.Add(1)%4 == 0 && !r.old {
 		return r.stream(ctx, node, rest.BatchLine{Key: key, Team: team, Clue: clue, Answer: answer})
 	}
-	s, err := r.at(node, r.Tokens[team]).Submit(ctx, clustertest.HuntID, team, rest.NewSubmission{Clue: clue, Answer: answer}, key)
+	s, err := r.at(node, r.Tokens[team]).Submit(ctx, clustertest.HuntID, team,
+		rest.NewSubmission{Clue: clue, Answer: answer}, key)
 	if err != nil {
 		return clustertest.Result{}, err
 	}
@@ -138,13 +141,17 @@ func (r *remote) getStale(ctx context.Context, node int, token, path string, out
 func stateOf(t *rest.Team) clustertest.State {
 	out := clustertest.State{Score: t.Score, Solves: int(t.Solves)}
 	for _, c := range t.Clues {
-		out.Clues = append(out.Clues, clustertest.ClueState{ID: c.ID, Attempts: int(c.Attempts), Solved: c.State == "solved"})
+		out.Clues = append(out.Clues, clustertest.ClueState{
+			ID: c.ID, Attempts: int(c.Attempts), Solved: c.State == "solved",
+		})
 	}
 	return out
 }
 
 func (r *remote) Board(ctx context.Context, node int) ([]clustertest.Row, error) {
-	b, err := r.at(node, r.Admin).Standings().Leaderboard(ctx, clustertest.HuntID, client.Board{}, client.Page{Size: pageSize, Consistency: client.Strong})
+	b, err := r.at(node, r.Admin).Standings().Leaderboard(ctx, clustertest.HuntID, client.Board{}, client.Page{
+		Size: pageSize, Consistency: client.Strong,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -153,7 +160,8 @@ func (r *remote) Board(ctx context.Context, node int) ([]clustertest.Row, error)
 
 func rowsOf(b *rest.Leaderboard) ([]clustertest.Row, error) {
 	if b.NextPageToken != "" {
-		return nil, fsm.Errorf(fsm.Invalid, "the board has more than %d teams and cannot be read in one request", pageSize)
+		return nil, fsm.Errorf(fsm.Invalid, "the board has more than %d teams and cannot be read in one request",
+			pageSize)
 	}
 	rows := make([]clustertest.Row, len(b.Leaderboard))
 	for i, row := range b.Leaderboard {
@@ -219,7 +227,9 @@ func (r *remote) History(ctx context.Context, node int, team fsm.TeamID) ([]clus
 	return r.history(ctx, node, team, client.Default)
 }
 
-func (r *remote) history(ctx context.Context, node int, team fsm.TeamID, c client.Consistency) (out []clustertest.Result, err error) {
+func (r *remote) history(
+	ctx context.Context, node int, team fsm.TeamID, c client.Consistency,
+) (out []clustertest.Result, err error) {
 	for p := (client.Page{Size: pageSize, Consistency: c}); ; {
 		list, err := r.at(node, r.Admin).Submissions(ctx, clustertest.HuntID, team, p)
 		if err != nil {

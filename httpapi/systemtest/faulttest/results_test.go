@@ -69,7 +69,10 @@ func openResults(t *testing.T) *resultStore {
 	if err := sweep(root); err != nil {
 		t.Log(err)
 	}
-	b := &resultStore{root: root, path: filepath.Join(root, "results.ndjson"), resume: os.Getenv("NEMESIS") == "every" && os.Getenv("MUTANT") == "" && os.Getenv("SEED") == ""}
+	b := &resultStore{
+		root: root, path: filepath.Join(root, "results.ndjson"),
+		resume: os.Getenv("NEMESIS") == "every" && os.Getenv("MUTANT") == "" && os.Getenv("SEED") == "",
+	}
 	file, err := os.Open(b.path)
 	if os.IsNotExist(err) {
 		return b
@@ -99,7 +102,8 @@ func (b *resultStore) has(p *plan) bool {
 		return false
 	}
 	for _, r := range b.rows {
-		if r.Commit == commit() && r.Nemesis == p.name && r.Mutant == p.mutant && r.Race == racing() && r.Time == p.duration.String() && len(r.Findings) == 0 {
+		if r.Commit == commit() && r.Nemesis == p.name && r.Mutant == p.mutant && r.Race == racing() &&
+			r.Time == p.duration.String() && len(r.Findings) == 0 {
 			return true
 		}
 	}
@@ -145,14 +149,16 @@ func (b *resultStore) print(t *testing.T) {
 		fmt.Fprintf(kinds, "%s\t", kind)
 	}
 	fmt.Fprintln(kinds)
-	fmt.Fprintln(w, "nemesis\ttime\tfaults\toperations\tacknowledged\tunder faults\tper second before/under/between\tunknown\trejected\tnot applied\tleader changes\tdropped\thealed\tanomalies\t")
+	fmt.Fprintln(w,
+		"nemesis\ttime\tfaults\toperations\tacknowledged\tunder faults\tper second before/under/between\tunknown\trejected\tnot applied\tleader changes\tdropped\thealed\tanomalies\t")
 	for _, r := range b.rows {
 		if r.Commit != commit() {
 			continue
 		}
 		s := r.Summary
 		fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%d\t%d\t%.0f/%.0f/%.0f\t%d\t%d\t%d\t%d\t%d\t%s\t%s\t\n",
-			r.name(), r.Time, s.Faults, s.Ops, s.Acked, s.Under, s.BeforeRate, s.UnderRate, s.BetweenRate, s.Unknown, s.Rejected,
+			r.name(), r.Time, s.Faults, s.Ops, s.Acked, s.Under, s.BeforeRate, s.UnderRate, s.BetweenRate,
+			s.Unknown, s.Rejected,
 			s.NotApplied, r.Counts["leader changes"], r.Counts[dropped], r.Healed, anomalies(r.Anomalies))
 		fmt.Fprintf(kinds, "%s\t", r.name())
 		for _, kind := range clustertest.Workloads {

@@ -95,7 +95,10 @@ type member struct {
 // newRig starts a cluster that stops when the test ends.
 func newRig(t *testing.T, p *plan, dir string, log *clustertest.Log) *rig {
 	t.Helper()
-	r := &rig{t: t, dir: dir, log: log, has: available(p), clusterInfo: clusterInfo{Lives: filepath.Join(dir, "lives")}, newer: map[int]bool{}}
+	r := &rig{
+		t: t, dir: dir, log: log, has: available(p), clusterInfo: clusterInfo{Lives: filepath.Join(dir, "lives")},
+		newer: map[int]bool{},
+	}
 	r.ctx, r.stop = context.WithCancel(context.Background())
 	for _, d := range []string{r.clusterInfo.Lives, filepath.Join(dir, "nodes")} {
 		if err := os.MkdirAll(d, 0o700); err != nil {
@@ -151,7 +154,8 @@ func (r *rig) setUpNetwork(most int, p *plan) {
 	}
 	r.links.network, r.clusterInfo.URLs = r.network, r.clusterInfo.URLs[:most]
 	for i := range r.places {
-		r.places[i].Env = append(r.places[i].Env, clockVariable+"="+r.clockFile(i), clustertest.MutantVariable+"="+p.mutant, "CAIRN_SECRET="+secret)
+		r.places[i].Env = append(r.places[i].Env, clockVariable+"="+r.clockFile(i),
+			clustertest.MutantVariable+"="+p.mutant, "CAIRN_SECRET="+secret)
 		if i > 0 { // they join by the secret, which outlasts a rotation
 			r.places[i].Env = append(r.places[i].Env, "CAIRN_BOOTSTRAP_EXPECT=3")
 		}
@@ -196,7 +200,9 @@ func (r *rig) setUpRelays(most int, seed uint64) {
 
 // useDialer routes this process's requests through dial.
 func (r *rig) useDialer(dial func(ctx context.Context, network, address string) (net.Conn, error)) {
-	r.http = &http.Client{Transport: &http.Transport{DialContext: dial, MaxIdleConnsPerHost: 16, IdleConnTimeout: 5 * time.Second}}
+	r.http = &http.Client{
+		Transport: &http.Transport{DialContext: dial, MaxIdleConnsPerHost: 16, IdleConnTimeout: 5 * time.Second},
+	}
 }
 
 // freePort returns a loopback address that is currently unused.

@@ -46,11 +46,16 @@ func (c Config) Validate() error {
 func (c Config) parse() (bucket, prefix string, endpoint *url.URL, err error) {
 	rest, ok := strings.CutPrefix(c.URL, "s3://")
 	bucket, prefix, _ = strings.Cut(strings.TrimRight(rest, "/"), "/")
-	if !ok || len(c.URL) > maxURL || s3utils.CheckValidBucketNameStrict(bucket) != nil || prefix != "" && (!fs.ValidPath(prefix) || strings.ContainsAny(prefix, "?#")) {
-		return "", "", nil, errors.New("the store must be s3://BUCKET or s3://BUCKET/PREFIX, without credentials or parameters")
+	if !ok || len(c.URL) > maxURL || s3utils.CheckValidBucketNameStrict(bucket) != nil ||
+		prefix != "" && (!fs.ValidPath(prefix) || strings.ContainsAny(prefix, "?#")) {
+		return "", "", nil, errors.New(
+			"the store must be s3://BUCKET or s3://BUCKET/PREFIX, without credentials or parameters",
+		)
 	}
-	endpoint, err = url.Parse(cmp.Or(c.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com"))
-	if err != nil || endpoint.Scheme != "http" && endpoint.Scheme != "https" || endpoint.Host == "" || endpoint.User != nil || strings.Trim(endpoint.Path, "/") != "" {
+	endpoint, err = url.Parse(cmp.Or(c.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"),
+		"https://s3.amazonaws.com"))
+	if err != nil || endpoint.Scheme != "http" && endpoint.Scheme != "https" || endpoint.Host == "" ||
+		endpoint.User != nil || strings.Trim(endpoint.Path, "/") != "" {
 		return "", "", nil, errors.New("the endpoint must be http://HOST[:PORT] or https://HOST[:PORT]")
 	}
 	return bucket, prefix, endpoint, nil
@@ -84,8 +89,11 @@ func New(c Config) (*Store, error) {
 		return nil, err
 	}
 	client, err := minio.New(endpoint.Host, &minio.Options{
-		Creds:  credentials.NewChainCredentials([]credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}, &credentials.IAM{}}),
-		Secure: endpoint.Scheme == "https", Region: cmp.Or(c.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
+		Creds: credentials.NewChainCredentials([]credentials.Provider{
+			&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}, &credentials.IAM{},
+		}),
+		Secure:     endpoint.Scheme == "https",
+		Region:     cmp.Or(c.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
 		MaxRetries: 3,
 	})
 	if err != nil {
@@ -138,7 +146,8 @@ func (s *Store) probe(ctx context.Context) error {
 	err := s.Get(ctx, key, &content)
 	listed := false
 	for _, listErr := range s.List(ctx, key, "") {
-		listed, err = true, cmp.Or(err, listErr)
+		listed = true
+		err = cmp.Or(err, listErr)
 	}
 	if err == nil && (!listed || content.String() != key) {
 		err = errors.New("an object that was just written is missing or differs")
@@ -154,7 +163,9 @@ func (s *Store) URL() string { return "s3://" + path.Join(s.bucket, s.prefix) }
 
 // Put stores an object. It holds at most one part of 16 MiB in memory.
 func (s *Store) Put(ctx context.Context, key string, content io.Reader, size int64) error {
-	_, err := s.client.PutObject(ctx, s.bucket, s.prefix+key, content, size, minio.PutObjectOptions{ContentType: "application/octet-stream", NumThreads: 1})
+	_, err := s.client.PutObject(ctx, s.bucket, s.prefix+key, content, size, minio.PutObjectOptions{
+		ContentType: "application/octet-stream", NumThreads: 1,
+	})
 	return err
 }
 

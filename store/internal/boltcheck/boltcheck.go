@@ -288,9 +288,11 @@ func (c *checker) freelist(id uint64) error {
 	if p.flags() != freelistFlag {
 		return found("page %d has type %#x, want the free list", id, p.flags())
 	}
-	start, n := pageHeader, uint64(p.count())
+	start := pageHeader
+	n := uint64(p.count())
 	if n == 0xffff {
-		start, n = pageHeader+8, p.u64(pageHeader)
+		start = pageHeader + 8
+		n = p.u64(pageHeader)
 	}
 	if n > uint64(len(p.b)-start)/8 {
 		return found("the free list has %d pages in %d bytes", n, len(p.b))

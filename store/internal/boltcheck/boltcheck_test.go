@@ -106,10 +106,23 @@ func TestFindings(t *testing.T) {
 		{"a stale meta page", func(b []byte) { copy(page(b, 1-newer)[16:80], page(b, newer)[16:80]) }, "wrong place"},
 		{"a page's number", func(b []byte) { page(b, freelist)[0]++ }, "has ID"},
 		{"the free list's kind", func(b []byte) { page(b, freelist)[8] = leafFlag }, "want the free list"},
-		{"the free list's length", func(b []byte) { le.PutUint16(page(b, freelist)[10:], 60_000) }, "the free list has 60000 pages"},
-		{"a page is not free", func(b []byte) { le.PutUint16(page(b, freelist)[10:], le.Uint16(page(b, freelist)[10:])-1) }, "neither free nor in use"},
-		{"a page is free twice", func(b []byte) { copy(page(b, freelist)[24:32], page(b, freelist)[16:24]) }, "free and in use"},
-		{"a free page is out of bounds", func(b []byte) { le.PutUint64(page(b, freelist)[16:], 1<<60) }, "out of bounds"},
+		{
+			"the free list's length", func(b []byte) { le.PutUint16(page(b, freelist)[10:], 60_000) },
+			"the free list has 60000 pages",
+		},
+		{
+			"a page is not free", func(b []byte) {
+				le.PutUint16(page(b, freelist)[10:], le.Uint16(page(b, freelist)[10:])-1)
+			}, "neither free nor in use",
+		},
+		{
+			"a page is free twice", func(b []byte) { copy(page(b, freelist)[24:32], page(b, freelist)[16:24]) },
+			"free and in use",
+		},
+		{
+			"a free page is out of bounds", func(b []byte) { le.PutUint64(page(b, freelist)[16:], 1<<60) },
+			"out of bounds",
+		},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -96,7 +96,8 @@ func (j *Journal) Prepare() error {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.preparing, j.spare = false, err == nil
+	j.preparing = false
+	j.spare = err == nil
 	return err
 }
 
@@ -219,7 +220,8 @@ func readPages(f File, b []byte, gaps *[]gap) (n int, err error) {
 	last := int64(-1)
 	for bad := 0; n < len(b); {
 		page := b[n:min(n+pageSize, len(b))]
-		some, err := 0, error(syscall.EIO)
+		some := 0
+		err := error(syscall.EIO)
 		if bad < maxUnreadable {
 			some, err = f.ReadAt(page, int64(n))
 			if osfs.IsIOError(err) {
@@ -228,7 +230,8 @@ func readPages(f File, b []byte, gaps *[]gap) (n int, err error) {
 		}
 		if osfs.IsIOError(err) {
 			copy(page, bytes.Repeat([]byte{0xff}, len(page)))
-			some, err = len(page), nil
+			some = len(page)
+			err = nil
 			bad++
 		}
 		n += some

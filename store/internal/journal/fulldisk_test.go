@@ -40,7 +40,9 @@ func (f smallFile) WriteAt(b []byte, at int64) (int, error) {
 // TestPrepareLeavesNothing checks that a failed Prepare frees the space it used.
 func TestPrepareLeavesNothing(t *testing.T) {
 	dir, left := t.TempDir(), DefaultSize+10<<20
-	j, err := Open(dir, nil, Options{FS: small{left: &left}, Save: func([]Segment) error { return nil }}, func(*Batch) {})
+	j, err := Open(dir, nil, Options{
+		FS: small{left: &left}, Save: func([]Segment) error { return nil },
+	}, func(*Batch) {})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,6 +54,9 @@ func TestPrepareLeavesNothing(t *testing.T) {
 		t.Fatal("there was room")
 	}
 	if info, err := os.Stat(filepath.Join(dir, spareFile+temporary)); err == nil {
-		t.Errorf("the disk had 10 MiB left; half a spare file has taken %d MiB of them, and nothing removes it before the next start", info.Size()>>20)
+		t.Errorf(
+			"the disk had 10 MiB left; half a spare file has taken %d MiB of them, and nothing removes it before "+
+				"the next start", info.Size()>>20,
+		)
 	}
 }

@@ -191,7 +191,10 @@ func (j *Journal) Roll(first []byte, room int, drop []uint32) error {
 	j.mu.Lock()
 	j.files[next.Number] = f
 	j.mu.Unlock()
-	j.newest, j.current, j.end, j.batch = f, next, 0, 0
+	j.newest = f
+	j.current = next
+	j.end = 0
+	j.batch = 0
 	if _, err := j.Append(first); err != nil {
 		return err
 	}
@@ -246,7 +249,8 @@ func (j *Journal) file(segment uint32) File {
 }
 
 func read(f File, segment, addr uint32, n int) ([]byte, error) {
-	first, last := int(addr)/Content, (int(addr)+n-1)/Content
+	first := int(addr) / Content
+	last := (int(addr) + n - 1) / Content
 	b := make([]byte, (last-first+1)*SectorSize)
 	switch _, err := f.ReadAt(b, int64(first)*SectorSize); {
 	case errors.Is(err, io.EOF):

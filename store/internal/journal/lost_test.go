@@ -17,7 +17,9 @@ func TestStrays(t *testing.T) {
 	j, _ := d.open(t)
 	must(t, j.Roll([]byte("first"), 0, nil))
 	must(t, j.Close())
-	for _, name := range []string{"00000002.log", "00000099.log", "spare", "spare.tmp", "segments.tmp", "segments", "notes"} {
+	for _, name := range []string{
+		"00000002.log", "00000099.log", "spare", "spare.tmp", "segments.tmp", "segments", "notes",
+	} {
 		must(t, os.WriteFile(filepath.Join(d.dir, name), content(100, 1), 0o600))
 	}
 	j, got := d.open(t)
@@ -74,7 +76,9 @@ func TestCrashWithinRoll(t *testing.T) {
 
 			j, got := d.open(t)
 			want := []visited{
-				{1, address(0), true, true, "one"}, {2, address(0), true, true, "two"}, {2, address(1), false, true, "more"},
+				{1, address(0), true, true, "one"},
+				{2, address(0), true, true, "two"},
+				{2, address(1), false, true, "more"},
 			}
 			if !slices.Equal(got, want) {
 				t.Fatalf("visited %+v", got)

@@ -57,7 +57,8 @@ func scan(segment uint32, b []byte, visit func(*Batch)) {
 	if len(s.sectors) == 0 {
 		visit(&Batch{Segment: segment})
 	}
-	at, next := 0, uint32(1)
+	at := 0
+	next := uint32(1)
 	for at < len(s.sectors) {
 		head := s.sectors[at]
 		if head.kind == written && head.part == 0 && head.batch >= next {
@@ -70,7 +71,8 @@ func scan(segment uint32, b []byte, visit func(*Batch)) {
 				return
 			case n > 0:
 				visit(&Batch{Segment: segment, Addr: address(at), First: at == 0, Data: s.data, Holes: s.holes})
-				at, next = at+n, head.batch+1
+				at = at + n
+				next = head.batch + 1
 				continue
 			}
 		}
@@ -94,7 +96,8 @@ func (s *scanner) collect(at int) (n int, torn bool) {
 		return 0, false
 	}
 	n = sectors(length)
-	s.data, s.holes = s.data[:0], nil
+	s.data = s.data[:0]
+	s.holes = nil
 	for part := range n {
 		from := (at+part)*SectorSize + sectorHeader
 		to := from + Content

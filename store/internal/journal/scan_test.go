@@ -64,7 +64,9 @@ func drawImage(t *rapid.T, sectors int) *image {
 }
 
 func drawData(t *rapid.T) []byte {
-	n := rapid.OneOf(rapid.IntRange(0, 600), rapid.SampledFrom([]int{0, Content - lengthSize, Content, 2*Content - lengthSize, 3000})).Draw(t, "bytes")
+	n := rapid.OneOf(rapid.IntRange(0, 600), rapid.SampledFrom([]int{
+		0, Content - lengthSize, Content, 2*Content - lengthSize, 3000,
+	})).Draw(t, "bytes")
 	return content(n, rapid.IntRange(0, 250).Draw(t, "content"))
 }
 
@@ -106,7 +108,8 @@ func TestTornWrite(t *testing.T) {
 		}
 		got := scanned(im.segment, im.bytes)
 		if got.lost > 0 || len(got.holed) > 0 {
-			t.Fatalf("a torn write was reported as corruption: %d losses, %d batches with holes", got.lost, len(got.holed))
+			t.Fatalf("a torn write was reported as corruption: %d losses, %d batches with holes",
+				got.lost, len(got.holed))
 		}
 		if got.first != 1 || len(got.order) != len(im.batches) {
 			t.Fatalf("%d batches, %d of them the first, want %d", len(got.order), got.first, len(im.batches))
@@ -133,7 +136,8 @@ func TestWholeUnacknowledged(t *testing.T) {
 		if !im.write(content(rapid.IntRange(0, 3000).Draw(t, "bytes"), 9), all) {
 			t.Skip("it does not fit")
 		}
-		if got := scanned(im.segment, im.bytes); len(got.whole) != n+1 || got.whole[address(at)] == nil || got.lost > 0 {
+		got := scanned(im.segment, im.bytes)
+		if len(got.whole) != n+1 || got.whole[address(at)] == nil || got.lost > 0 {
 			t.Fatalf("%d batches of %d were found", len(got.whole), n+1)
 		}
 	})
@@ -198,7 +202,8 @@ func wantCorruption(t *rapid.T, im *image, hit int) {
 		addr := address(im.starts[i])
 		if i != hit {
 			if whole, ok := got.whole[addr]; !ok || !bytes.Equal(whole, want) {
-				t.Fatalf("batch %d of %d is not what was written, and batch %d was corrupt", i+1, len(im.batches), hit+1)
+				t.Fatalf("batch %d of %d is not what was written, and batch %d was corrupt",
+					i+1, len(im.batches), hit+1)
 			}
 			continue
 		}
@@ -240,10 +245,11 @@ func TestMissingFirstBatch(t *testing.T) {
 		older.write(content(700, i), nil)
 	}
 	for name, b := range map[string][]byte{
-		"empty":             {},
-		"zeros":             make([]byte, 40*SectorSize),
-		"an older segment":  older.bytes,
-		"its first is torn": append(bytes.Clone(appendBatch(nil, 2, 1, 0, content(700, 1))[:SectorSize]), older.bytes[SectorSize:]...),
+		"empty":            {},
+		"zeros":            make([]byte, 40*SectorSize),
+		"an older segment": older.bytes,
+		"its first is torn": append(bytes.Clone(appendBatch(nil, 2, 1, 0, content(700, 1))[:SectorSize]),
+			older.bytes[SectorSize:]...),
 	} {
 		if got := scanned(2, b); got.lost+len(got.holed) == 0 || len(got.whole) > 0 {
 			t.Errorf("%s: %d batches, no corruption", name, len(got.whole))

@@ -69,15 +69,17 @@ func TestClassify(t *testing.T) {
 		at      int
 		want    sector
 	}{
-		"the first":               {sectors, segment, at, sector{kind: written, batch: batch}},
-		"the second":              {second, segment, at + 1, sector{kind: written, batch: batch, part: 1}},
-		"at another position":     {second, segment, at, sector{kind: corrupt}},
-		"of an older segment":     {second, segment + 1, at + 1, sector{kind: unwritten}},
-		"of a newer segment":      {second, segment - 1, at + 1, sector{kind: corrupt}},
-		"zeros":                   {zeros[:], segment, at, sector{kind: unwritten}},
-		"zeros but for one bit":   {append(make([]byte, SectorSize-1), 1), segment, at, sector{kind: corrupt}},
-		"a flipped bit":           {flipped, segment, at + 1, sector{kind: corrupt}},
-		"half old and half zeros": {append(bytes.Clone(sectors[:SectorSize/2]), zeros[:SectorSize/2]...), segment, at, sector{kind: corrupt}},
+		"the first":             {sectors, segment, at, sector{kind: written, batch: batch}},
+		"the second":            {second, segment, at + 1, sector{kind: written, batch: batch, part: 1}},
+		"at another position":   {second, segment, at, sector{kind: corrupt}},
+		"of an older segment":   {second, segment + 1, at + 1, sector{kind: unwritten}},
+		"of a newer segment":    {second, segment - 1, at + 1, sector{kind: corrupt}},
+		"zeros":                 {zeros[:], segment, at, sector{kind: unwritten}},
+		"zeros but for one bit": {append(make([]byte, SectorSize-1), 1), segment, at, sector{kind: corrupt}},
+		"a flipped bit":         {flipped, segment, at + 1, sector{kind: corrupt}},
+		"half old and half zeros": {
+			append(bytes.Clone(sectors[:SectorSize/2]), zeros[:SectorSize/2]...), segment, at, sector{kind: corrupt},
+		},
 	} {
 		if got := classify(test.b, test.segment, test.at); got != test.want {
 			t.Errorf("%s: %+v, want %+v", name, got, test.want)

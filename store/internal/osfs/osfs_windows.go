@@ -12,10 +12,15 @@ import (
 )
 
 var (
-	diskFull     = []syscall.Errno{windows.ERROR_DISK_FULL, windows.ERROR_HANDLE_DISK_FULL, windows.ERROR_DISK_QUOTA_EXCEEDED}
-	deviceErrors = []syscall.Errno{windows.ERROR_CRC, windows.ERROR_READ_FAULT, windows.ERROR_IO_DEVICE, windows.ERROR_DEVICE_HARDWARE_ERROR, windows.ERROR_FILE_CORRUPT}
-	inUse        = []syscall.Errno{windows.ERROR_SHARING_VIOLATION, windows.ERROR_ACCESS_DENIED}
-	unsupported  = []syscall.Errno{windows.ERROR_INVALID_FUNCTION, windows.ERROR_NOT_SUPPORTED}
+	diskFull = []syscall.Errno{
+		windows.ERROR_DISK_FULL, windows.ERROR_HANDLE_DISK_FULL, windows.ERROR_DISK_QUOTA_EXCEEDED,
+	}
+	deviceErrors = []syscall.Errno{
+		windows.ERROR_CRC, windows.ERROR_READ_FAULT, windows.ERROR_IO_DEVICE, windows.ERROR_DEVICE_HARDWARE_ERROR,
+		windows.ERROR_FILE_CORRUPT,
+	}
+	inUse       = []syscall.Errno{windows.ERROR_SHARING_VIOLATION, windows.ERROR_ACCESS_DENIED}
+	unsupported = []syscall.Errno{windows.ERROR_INVALID_FUNCTION, windows.ERROR_NOT_SUPPORTED}
 )
 
 // retryFor is how long an operation is retried while a file is in use. Virus scanners and the
@@ -83,7 +88,8 @@ func SyncDir(name string) error {
 	// A flush needs FILE_WRITE_DATA or FILE_APPEND_DATA. The latter is the right to create a
 	// subdirectory, which users have even in the root of the system drive.
 	const share = windows.FILE_SHARE_READ | windows.FILE_SHARE_WRITE | windows.FILE_SHARE_DELETE
-	h, err := windows.CreateFile(path, windows.FILE_APPEND_DATA, share, nil, windows.OPEN_EXISTING, windows.FILE_FLAG_BACKUP_SEMANTICS, 0)
+	h, err := windows.CreateFile(path, windows.FILE_APPEND_DATA, share, nil, windows.OPEN_EXISTING,
+		windows.FILE_FLAG_BACKUP_SEMANTICS, 0)
 	if err != nil {
 		return &fs.PathError{Op: "open", Path: name, Err: err}
 	}
@@ -101,7 +107,8 @@ func MakePrivate(dir string) error {
 	if err != nil {
 		return err
 	}
-	descriptor, err := windows.SecurityDescriptorFromString("D:P(A;OICI;FA;;;" + user.User.Sid.String() + ")(A;OICI;FA;;;SY)(A;OICI;FA;;;BA)")
+	descriptor, err := windows.SecurityDescriptorFromString("D:P(A;OICI;FA;;;" + user.User.Sid.String() +
+		")(A;OICI;FA;;;SY)(A;OICI;FA;;;BA)")
 	if err != nil {
 		return err
 	}
@@ -110,7 +117,8 @@ func MakePrivate(dir string) error {
 		return err
 	}
 	const what = windows.DACL_SECURITY_INFORMATION | windows.PROTECTED_DACL_SECURITY_INFORMATION
-	if err := windows.SetNamedSecurityInfo(dir, windows.SE_FILE_OBJECT, what, nil, nil, list, nil); err != nil && !isAny(err, unsupported) {
+	if err := windows.SetNamedSecurityInfo(dir, windows.SE_FILE_OBJECT, what, nil, nil, list, nil); err != nil &&
+		!isAny(err, unsupported) {
 		return &fs.PathError{Op: "set permissions of", Path: dir, Err: err}
 	}
 	return nil

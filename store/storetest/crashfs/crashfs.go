@@ -90,7 +90,8 @@ func (f *FS) Slow(by time.Duration) {
 func (f *FS) Lag(by time.Duration, until time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.lag, f.lagUntil = by, until
+	f.lag = by
+	f.lagUntil = until
 }
 
 // Cut simulates a power loss. It unblocks calls delayed by a slow disk, so that the process stops
@@ -116,7 +117,8 @@ func (f *FS) Restore(tear bool, rng *rand.Rand) (unsynced int, err error) {
 		if n.after {
 			continue
 		}
-		if unsynced++; n.file == nil {
+		unsynced++
+		if n.file == nil {
 			names++
 		}
 	}
@@ -125,7 +127,8 @@ func (f *FS) Restore(tear bool, rng *rand.Rand) (unsynced int, err error) {
 		lost = rng.IntN(names + 1)
 	}
 	for i := len(f.records) - 1; i >= 0; i-- {
-		n, keep := f.records[i], func() bool { return false }
+		n := f.records[i]
+		keep := func() bool { return false }
 		switch {
 		case n.after:
 		case n.file == nil:
@@ -139,9 +142,11 @@ func (f *FS) Restore(tear bool, rng *rand.Rand) (unsynced int, err error) {
 		err = errors.Join(err, n.undo(keep))
 	}
 	if f.cut {
-		f.cut, f.off = false, make(chan struct{})
+		f.cut = false
+		f.off = make(chan struct{})
 	}
-	f.records, f.nodes = nil, map[string]*node{}
+	f.records = nil
+	f.nodes = map[string]*node{}
 	return unsynced, errors.Join(err, empty(f.trash))
 }
 
@@ -181,7 +186,9 @@ func (f *FS) forget(durable func(*undoRecord) bool) {
 // record adds an undo record. The caller holds mu.
 func (f *FS) record(file, dir *node, undo func(keep func() bool) error) {
 	f.seq++
-	f.records = append(f.records, &undoRecord{seq: f.seq, at: time.Now(), after: f.cut, file: file, dir: dir, undo: undo})
+	f.records = append(f.records, &undoRecord{
+		seq: f.seq, at: time.Now(), after: f.cut, file: file, dir: dir, undo: undo,
+	})
 }
 
 // node returns the node at a path. The caller holds mu.
@@ -228,7 +235,8 @@ func (f *FS) discard(path string) (restore func() error, err error) {
 	if err := f.move(path, bin); err != nil {
 		return nil, err
 	}
-	dir, name := f.parent(path), filepath.Base(path)
+	dir := f.parent(path)
+	name := filepath.Base(path)
 	return func() error { return f.move(bin, filepath.Join(dir.path, name)) }, nil
 }
 
@@ -236,7 +244,8 @@ func (f *FS) discard(path string) (restore func() error, err error) {
 func (f *FS) Rename(from, to string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	from, to = filepath.Clean(from), filepath.Clean(to)
+	from = filepath.Clean(from)
+	to = filepath.Clean(to)
 	if _, err := os.Lstat(from); err != nil {
 		return err
 	}
@@ -249,7 +258,8 @@ func (f *FS) Rename(from, to string) error {
 	if err := f.move(from, to); err != nil {
 		return errors.Join(err, restore())
 	}
-	source, target := f.parent(from), f.parent(to)
+	source := f.parent(from)
+	target := f.parent(to)
 	f.record(nil, target, func(func() bool) error {
 		err := f.move(filepath.Join(target.path, filepath.Base(to)), filepath.Join(source.path, filepath.Base(from)))
 		return errors.Join(err, restore())
@@ -296,7 +306,8 @@ func (f *FS) Mkdir(name string, perm fs.FileMode) error {
 
 // made records the creation of name. The caller holds mu.
 func (f *FS) made(name string) {
-	dir, base := f.parent(name), filepath.Base(name)
+	dir := f.parent(name)
+	base := filepath.Base(name)
 	f.record(nil, dir, func(func() bool) error { return os.RemoveAll(filepath.Join(dir.path, base)) })
 }
 
@@ -329,7 +340,10 @@ func (f *FS) OpenFile(name string, flag int, perm fs.FileMode) (journal.File, er
 		delete(f.nodes, name) // an earlier file of this name is unrelated
 		f.made(name)
 	}
-	file := &file{fs: f, f: o, node: f.node(name), through: through != 0, log: strings.HasPrefix(filepath.Base(filepath.Dir(name)), "logs")}
+	file := &file{
+		fs: f, f: o, node: f.node(name), through: through != 0,
+		log: strings.HasPrefix(filepath.Base(filepath.Dir(name)), "logs"),
+	}
 	if truncate {
 		err = file.truncate(0)
 	}

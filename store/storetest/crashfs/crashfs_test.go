@@ -193,7 +193,7 @@ func TestStore(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			f, path := machine(t)
 			rng := rand.New(rand.NewPCG(seed, 0))
-			acked := uint64(0)
+			var acked uint64
 			for life := 0; life < 12; life++ {
 				last := work(t, f, path, rng, acked)
 				unsynced, err := f.Restore(rng.IntN(2) == 0, rng)

@@ -87,7 +87,8 @@ func (o *file) remember(at int64, n int) error {
 	if _, err := o.f.ReadAt(old, at); err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
-	size, node := info.Size(), o.node
+	size := info.Size()
+	node := o.node
 	o.fs.record(node, nil, func(keep func() bool) error { return revert(node.path, at, n, old, size, keep) })
 	return nil
 }
@@ -134,7 +135,8 @@ func (o *file) truncate(size int64) error {
 	if err != nil || info.Size() == size {
 		return err
 	}
-	old, node := []byte(nil), o.node
+	var old []byte
+	node := o.node
 	if size < info.Size() {
 		old = make([]byte, info.Size()-size)
 		if _, err := o.f.ReadAt(old, size); err != nil {

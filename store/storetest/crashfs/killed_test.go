@@ -30,7 +30,9 @@ func TestKilledBeforeDirSync(t *testing.T) {
 	f, path := machine(t)
 	disk := &killer{FS: f}
 	open := func() (*store.Dir, *store.GroupLog, *store.Snapshots) {
-		d, err := store.Open(path, store.Options{FS: disk, Segment: 16 << 10, OnFatal: func(err error) { t.Error(err) }})
+		d, err := store.Open(path, store.Options{
+			FS: disk, Segment: 16 << 10, OnFatal: func(err error) { t.Error(err) },
+		})
 		must(t, err)
 		l, err := d.Logs()
 		must(t, err)

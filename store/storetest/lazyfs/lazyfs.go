@@ -86,14 +86,16 @@ func (l *FS) Crash(tear bool) (dropped, kept int, err error) {
 	l.mu.Lock()
 	for _, f := range l.files {
 		d, k, ferr := f.crash(tear, l.rng)
-		dropped, kept = dropped+d, kept+k
+		dropped = dropped + d
+		kept = kept + k
 		if err == nil {
 			err = ferr
 		}
 	}
 	l.files = map[uint64]*file{}
 	l.mu.Unlock()
-	if uerr := l.Unmount(); err == nil {
+	uerr := l.Unmount()
+	if err == nil {
 		err = uerr
 	}
 	return dropped, kept, err
@@ -148,7 +150,8 @@ func (f *file) sync() error {
 			return err
 		}
 	}
-	f.dirty, f.resized = map[int]bool{}, false
+	f.dirty = map[int]bool{}
+	f.resized = false
 	return nil
 }
 
@@ -254,7 +257,9 @@ func (n *node) OpendirHandle(ctx context.Context, flags uint32) (fs.FileHandle, 
 	return &directory{h.(listing), n.fs}, flags, 0
 }
 
-func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out *fuse.EntryOut) (*fs.Inode, fs.FileHandle, uint32, syscall.Errno) {
+func (n *node) Create(
+	ctx context.Context, name string, flags, mode uint32, out *fuse.EntryOut,
+) (*fs.Inode, fs.FileHandle, uint32, syscall.Errno) {
 	inode, h, _, errno := n.LoopbackNode.Create(ctx, name, flags, mode, out)
 	if errno != 0 {
 		return nil, nil, 0, errno
@@ -274,7 +279,9 @@ func (n *node) Unlink(ctx context.Context, name string) syscall.Errno {
 	return n.LoopbackNode.Unlink(ctx, name)
 }
 
-func (n *node) Rename(ctx context.Context, name string, parent fs.InodeEmbedder, newName string, flags uint32) syscall.Errno {
+func (n *node) Rename(
+	ctx context.Context, name string, parent fs.InodeEmbedder, newName string, flags uint32,
+) syscall.Errno {
 	to := filepath.Join(n.RootData.Path, parent.EmbeddedInode().Path(n.Root()), newName)
 	n.fs.forget(to)
 	return n.LoopbackNode.Rename(ctx, name, parent, newName, flags)
@@ -363,7 +370,8 @@ func (h *handle) Fsync(context.Context, uint32) syscall.Errno {
 	h.f.mu.Lock()
 	defer h.f.mu.Unlock()
 	if errno != 0 {
-		h.f.dirty, h.f.resized = map[int]bool{}, false
+		h.f.dirty = map[int]bool{}
+		h.f.resized = false
 		return errno
 	}
 	return fs.ToErrno(h.f.sync())

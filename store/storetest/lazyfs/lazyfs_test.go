@@ -33,7 +33,8 @@ func TestTruncateAndGrow(t *testing.T) {
 	if err := f.sync(); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := os.ReadFile(path); err != nil || !bytes.Equal(got, append([]byte("old.o"), make([]byte, len(old)-5)...)) {
+	if got, err := os.ReadFile(path); err != nil ||
+		!bytes.Equal(got, append([]byte("old.o"), make([]byte, len(old)-5)...)) {
 		t.Errorf("after the sync the disk has %q... of %d bytes (%v)", got[:16], len(got), err)
 	}
 }

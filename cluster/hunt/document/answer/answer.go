@@ -47,15 +47,22 @@ var kinds [Staff + 1]kind
 
 func init() {
 	kinds = [...]kind{
-		Text:        {"text", []string{"value", "normalize"}, typed, checkText, warnText, newTextMatcher},
-		Regex:       {"regex", []string{"value", "ignore_case"}, typed, checkRegex, warnRegex, newRegexMatcher},
-		Number:      {"number", []string{"value", "tolerance"}, typed, checkNumber, warnNumber, newNumberMatcher},
-		Choice:      {"choice", []string{"value"}, typed, checkChoice, warnChoice, newChoiceMatcher},
-		Geo:         {"geo", []string{"lat", "lon", "radius_m", "polygon", "max_accuracy_m"}, checkIn, checkGeo, warnGeo, newGeoMatcher},
-		Coordinates: {"coordinates", []string{"lat", "lon", "radius_m"}, typed, checkCircle, nil, newCoordinatesMatcher},
-		Code:        {"code", []string{"value"}, typed, checkCode, warnCode, newCodeMatcher},
-		Photo:       {"photo", []string{"review"}, upload, checkPhoto, nil, newPhotoMatcher},
-		Staff:       {"staff", nil, nothing, checkStaff, nil, nil},
+		Text:   {"text", []string{"value", "normalize"}, typed, checkText, warnText, newTextMatcher},
+		Regex:  {"regex", []string{"value", "ignore_case"}, typed, checkRegex, warnRegex, newRegexMatcher},
+		Number: {"number", []string{"value", "tolerance"}, typed, checkNumber, warnNumber, newNumberMatcher},
+		Choice: {"choice", []string{"value"}, typed, checkChoice, warnChoice, newChoiceMatcher},
+		Geo: {
+			"geo",
+			[]string{"lat", "lon", "radius_m", "polygon", "max_accuracy_m"},
+			checkIn, checkGeo, warnGeo,
+			newGeoMatcher,
+		},
+		Coordinates: {
+			"coordinates", []string{"lat", "lon", "radius_m"}, typed, checkCircle, nil, newCoordinatesMatcher,
+		},
+		Code:  {"code", []string{"value"}, typed, checkCode, warnCode, newCodeMatcher},
+		Photo: {"photo", []string{"review"}, upload, checkPhoto, nil, newPhotoMatcher},
+		Staff: {"staff", nil, nothing, checkStaff, nil, nil},
 	}
 }
 

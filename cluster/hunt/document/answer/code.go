@@ -69,7 +69,9 @@ func ReadCode(hunt, guess string) (code string, digest uint64, err error) {
 			code = link[2]
 		}
 	} else if foreignCode.MatchString(code) {
-		return "", 0, errors.New("this is not a station's code; scan the code on a station sheet, or type the characters below it")
+		return "", 0, errors.New(
+			"this is not a station's code; scan the code on a station sheet, or type the characters below it",
+		)
 	}
 	return code, digestf("code %s", CodeKey(code)), nil
 }

@@ -78,7 +78,8 @@ func foldMarksAndDigits(s string) string {
 		case isToneMark(prev) && !isToneMark(c):
 			// A Thai or Lao tone and vowel look the same in either order of typing,
 			// and Unicode normalization does not reorder most of them.
-			out[len(out)-1], c = c, prev
+			out[len(out)-1] = c
+			c = prev
 		}
 		out = append(out, c)
 	}

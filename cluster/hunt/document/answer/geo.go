@@ -49,7 +49,8 @@ func CheckAccuracy(accuracyM, limit float64) error {
 	if accuracyM <= limit {
 		return nil
 	}
-	return fmt.Errorf("the position is accurate to %.0f m, but %g m are needed; %w", math.Ceil(accuracyM), limit, errPoorFix)
+	return fmt.Errorf("the position is accurate to %.0f m, but %g m are needed; %w",
+		math.Ceil(accuracyM), limit, errPoorFix)
 }
 
 func checkCircle(a *Answer, _ *Clue, report Report) {
@@ -80,10 +81,13 @@ func checkGeo(a *Answer, _ *Clue, report Report) {
 
 func warnGeo(a *Answer, _ *Clue, report Report) {
 	if a.Radius() < TypicalAccuracyM {
-		report("radius_m", "is %g, but phones are often %d m off; a team at the right spot may be told that it is wrong", a.RadiusM, TypicalAccuracyM)
+		report("radius_m",
+			"is %g, but phones are often %d m off; a team at the right spot may be told that it is wrong",
+			a.RadiusM, TypicalAccuracyM)
 	}
 	if a.MaxAccuracyM != 0 && a.MaxAccuracyM < TypicalAccuracyM {
-		report("max_accuracy_m", "is %g, but many phones never report better than %d m", a.MaxAccuracyM, TypicalAccuracyM)
+		report("max_accuracy_m", "is %g, but many phones never report better than %d m",
+			a.MaxAccuracyM, TypicalAccuracyM)
 	}
 }
 

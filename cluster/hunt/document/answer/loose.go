@@ -28,7 +28,9 @@ func appendLoose(dst []byte, text []rune, list bool) []byte {
 		for end < len(text) && isGap(text[end]) {
 			end++
 		}
-		before, gap, after := text[:i], text[i:end], text[end:]
+		before := text[:i]
+		gap := text[i:end]
+		after := text[end:]
 		switch next := first(after); {
 		case unicode.IsDigit(last(before)) && unicode.IsDigit(next):
 			dst = appendSeparator(dst, gap, after, list)
@@ -97,7 +99,8 @@ func isGap(c rune) bool {
 
 // appendSeparator appends the punctuation of a gap between two digits: 3.5, 10:05, 3-2.
 func appendSeparator(dst []byte, gap, after []rune, list bool) []byte {
-	if slices.ContainsFunc(gap, isSpace) && (list || isSpace(gap[0]) && isSpace(last(gap)) && startsWithFraction(after)) {
+	if slices.ContainsFunc(gap, isSpace) &&
+		(list || isSpace(gap[0]) && isSpace(last(gap)) && startsWithFraction(after)) {
 		dst = append(dst, ' ')
 	}
 	for i, c := range gap {

@@ -132,7 +132,8 @@ func (c *Clue) entry(rank int) *Answer {
 func (m *Matcher) Match(g Guess) Result {
 	var r Result
 	var problem error
-	best, parsed := none, false
+	best := none
+	parsed := false
 	for _, k := range m.kinds {
 		if k.takes != g.form() {
 			continue
@@ -140,7 +141,8 @@ func (m *Matcher) Match(g Guess) Result {
 		rank, digest, err := k.match(g)
 		switch {
 		case err == nil && k.accepts && !parsed:
-			r.Digest, parsed = digest, true
+			r.Digest = digest
+			parsed = true
 		case err != nil && k.accepts && problem == nil:
 			problem = err
 		}
@@ -149,19 +151,26 @@ func (m *Matcher) Match(g Guess) Result {
 	switch {
 	case best < len(m.clue.Answers):
 		a := &m.clue.Answers[best]
-		if r.Match, r.Reply, r.Index = game.Correct, a.Reply, best; a.Kind == Photo && !a.ReviewAfter {
+		r.Match = game.Correct
+		r.Reply = a.Reply
+		r.Index = best
+		if a.Kind == Photo && !a.ReviewAfter {
 			r.Match = game.Pending
 		}
 	case best != none:
-		r.Match, r.Reply = game.Nudged, m.clue.entry(best).Reply
+		r.Match = game.Nudged
+		r.Reply = m.clue.entry(best).Reply
 	case parsed:
 		r.Match = game.Wrong
 	case errors.Is(problem, errPoorFix):
-		r.Match, r.Reply = game.PoorFix, problem.Error()
+		r.Match = game.PoorFix
+		r.Reply = problem.Error()
 	case problem != nil:
-		r.Match, r.Reply = game.Malformed, problem.Error()
+		r.Match = game.Malformed
+		r.Reply = problem.Error()
 	default:
-		r.Match, r.Reply = game.Malformed, m.usage()
+		r.Match = game.Malformed
+		r.Reply = m.usage()
 	}
 	return r
 }
@@ -169,7 +178,10 @@ func (m *Matcher) Match(g Guess) Result {
 // usage describes the guesses that the clue takes.
 func (m *Matcher) usage() string {
 	var forms []string
-	for f, text := range [...]string{typed: "an answer", checkIn: "a check-in (a position without an answer)", upload: "a photo (the media id of an upload)"} {
+	for f, text := range [...]string{
+		typed: "an answer", checkIn: "a check-in (a position without an answer)",
+		upload: "a photo (the media id of an upload)",
+	} {
 		if slices.ContainsFunc(m.kinds, func(k kindMatcher) bool { return k.accepts && k.takes == form(f) }) {
 			forms = append(forms, text)
 		}
@@ -187,7 +199,8 @@ type entries[T any] struct {
 }
 
 func (e *entries[T]) append(rank int, value T) {
-	e.ranks, e.values = append(e.ranks, rank), append(e.values, value)
+	e.ranks = append(e.ranks, rank)
+	e.values = append(e.values, value)
 }
 
 // first returns the lowest rank whose value matches, or none.

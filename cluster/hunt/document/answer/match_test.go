@@ -28,8 +28,13 @@ var typedClues = map[string]struct {
 		game.Wrong:   "AB|abc1|xc1|c1\nc1|e",
 	}},
 	"number": {Clue{
-		Answers: []Answer{{Kind: Number, Value: "0.7", Tolerance: "0.1"}, {Kind: Number, Value: "-1234567"}, {Kind: Number, Value: "1250"}, {Kind: Number, Value: "3.142"}},
-		Nudges:  []Answer{{Kind: Number, Value: "1", Tolerance: "1"}, {Value: "seven tenths"}},
+		Answers: []Answer{
+			{Kind: Number, Value: "0.7", Tolerance: "0.1"},
+			{Kind: Number, Value: "-1234567"},
+			{Kind: Number, Value: "1250"},
+			{Kind: Number, Value: "3.142"},
+		},
+		Nudges: []Answer{{Kind: Number, Value: "1", Tolerance: "1"}, {Value: "seven tenths"}},
 	}, map[game.Match]string{
 		game.Correct: ".6|0.60|0,6|0.8|+8e-1|٠٫٧|０.７|−1,234,567|-1.234.567|-1 234 567,0|-1’234’567|1,250|3,142|1250.",
 		game.Nudged:  "0.80000000000000000001|0.59999999999999999999|1.250|Seven tenths",
@@ -37,24 +42,35 @@ var typedClues = map[string]struct {
 		// 10² is neither 102 nor 100.
 		game.Malformed: "twelve|NaN|Inf|0x10|1/2|1e9999|0.7 m|1,2,3|12 50|10²|.|-",
 	}},
-	"single choice": {Clue{Choices: []string{"a", "b"}, Answers: []Answer{{Kind: Choice, Value: "b"}}}, map[game.Match]string{
+	"single choice": {Clue{
+		Choices: []string{"a", "b"}, Answers: []Answer{{Kind: Choice, Value: "b"}},
+	}, map[game.Match]string{
 		game.Correct: "b| B", game.Wrong: "a", game.Malformed: "c|a,b|b,",
 	}},
-	"multiple choice": {Clue{Choices: []string{"a", "b", "c"}, Answers: []Answer{{Kind: Choice, Value: "c,a", Multiple: true}}}, map[game.Match]string{
+	"multiple choice": {Clue{
+		Choices: []string{"a", "b", "c"}, Answers: []Answer{{Kind: Choice, Value: "c,a", Multiple: true}},
+	}, map[game.Match]string{
 		game.Correct: "a,c|c, a|a,c,a", game.Wrong: "a|a,b,c", game.Malformed: "a,d",
 	}},
 	"coordinates": {Clue{Answers: []Answer{{Kind: Coordinates, Center: zug, RadiusM: 47}}}, map[game.Match]string{
-		game.Correct: "N 47° 12.345 E 008° 30.000|47.206, 8.5005|6G42+72", game.Wrong: "8.5, 47.20575|47.206, 8.50051", game.Malformed: "Zug|47.2",
+		game.Correct: "N 47° 12.345 E 008° 30.000|47.206, 8.5005|6G42+72", game.Wrong: "8.5, 47.20575|47.206, 8.50051",
+		game.Malformed: "Zug|47.2",
 	}},
 	"code": {Clue{Hunt: "h", Answers: []Answer{{Kind: Code, Value: "10AB-CDEF"}, {Kind: Code}}}, map[game.Match]string{
-		game.Correct:   "10AB-CDEF|loab cdef|IOABCDEF|https://example.org/x/h/h/c#10AB-CDEF|http://10.0.0.1:8080/h/h/c#10AB%20CDEF",
-		game.Wrong:     "10AB-CDEG|-|https://example.org/h/h/c#OTHER",
-		game.Malformed: "https://example.org/h/other/c#10AB-CDEF|https://example.org/h/h/join#10AB-CDEF|WIFI:S:cafe;;|www.example.org",
+		game.Correct: "10AB-CDEF|loab cdef|IOABCDEF|https://example.org/x/h/h/c#10AB-CDEF|" +
+			"http://10.0.0.1:8080/h/h/c#10AB%20CDEF",
+		game.Wrong: "10AB-CDEG|-|https://example.org/h/h/c#OTHER",
+		game.Malformed: "https://example.org/h/other/c#10AB-CDEF|https://example.org/h/h/join#10AB-CDEF|" +
+			"WIFI:S:cafe;;|www.example.org",
 	}},
-	"number or text": {Clue{Answers: []Answer{{Value: "twelve", Normalize: Letters}, {Kind: Number, Value: "12"}}}, map[game.Match]string{
+	"number or text": {Clue{
+		Answers: []Answer{{Value: "twelve", Normalize: Letters}, {Kind: Number, Value: "12"}},
+	}, map[game.Match]string{
 		game.Correct: "12.0|Twelve!", game.Wrong: "13|thirteen",
 	}},
-	"no typed kind": {Clue{Answers: []Answer{{Kind: Geo, Center: zug}, {Kind: Photo}, {Kind: Staff}}}, map[game.Match]string{
+	"no typed kind": {Clue{
+		Answers: []Answer{{Kind: Geo, Center: zug}, {Kind: Photo}, {Kind: Staff}},
+	}, map[game.Match]string{
 		game.Malformed: "47.20575, 8.5",
 	}},
 }
@@ -87,7 +103,8 @@ func TestDuplicatesCompareParsedValues(t *testing.T) {
 		m, same := NewMatcher(&clue), strings.Split(tt.same, "|")
 		want := m.Match(Guess{Text: same[0]}).Digest
 		for _, text := range append(same, tt.other) {
-			if got := m.Match(Guess{Text: text}); got.Match != game.Wrong || (got.Digest == want) != (text != tt.other) {
+			got := m.Match(Guess{Text: text})
+			if got.Match != game.Wrong || (got.Digest == want) != (text != tt.other) {
 				t.Errorf("%s: %q is %+v, and the digest of %q is %d", tt.clue, text, got, same[0], want)
 			}
 		}
@@ -97,7 +114,8 @@ func TestDuplicatesCompareParsedValues(t *testing.T) {
 // TestToleranceIsExact checks both edges and their neighbors for decimals that floats cannot represent.
 func TestToleranceIsExact(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		value, tolerance := rapid.Int64Range(-1e18, 1e18).Draw(t, "value"), rapid.Int64Range(0, 1e9).Draw(t, "tolerance")
+		value := rapid.Int64Range(-1e18, 1e18).Draw(t, "value")
+		tolerance := rapid.Int64Range(0, 1e9).Draw(t, "tolerance")
 		exponent := rapid.IntRange(-30, 30).Draw(t, "exponent")
 		decimal := func(n int64) string { return fmt.Sprintf("%de%d", n, exponent) }
 		m := NewMatcher(&Clue{Answers: []Answer{{Kind: Number, Value: decimal(value), Tolerance: decimal(tolerance)}}})
@@ -113,10 +131,19 @@ func TestToleranceIsExact(t *testing.T) {
 
 func TestCheckInsAndPhotos(t *testing.T) {
 	m := NewMatcher(&Clue{
-		Answers: []Answer{{Kind: Geo, Center: &geo.Point{}, RadiusM: 100}, {Kind: Code, Value: "GATE"}, {Kind: Geo, Center: zug, MaxAccuracyM: 30}, {Kind: Photo}},
-		Nudges:  []Answer{{Kind: Geo, Center: zug, RadiusM: 50}},
+		Answers: []Answer{
+			{Kind: Geo, Center: &geo.Point{}, RadiusM: 100},
+			{Kind: Code, Value: "GATE"},
+			{Kind: Geo, Center: zug, MaxAccuracyM: 30},
+			{Kind: Photo},
+		},
+		Nudges: []Answer{{Kind: Geo, Center: zug, RadiusM: 50}},
 	})
-	with := func(g Guess, text, media string) Guess { g.Text, g.Media = text, media; return g }
+	with := func(g Guess, text, media string) Guess {
+		g.Text = text
+		g.Media = media
+		return g
+	}
 	for _, tt := range []struct {
 		guess Guess
 		want  game.Match
@@ -155,7 +182,8 @@ func FuzzMatch(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, m := range matchers {
-			if r := m.Match(Guess{Text: strings.ToValidUTF8(text, "")}); len(r.Reply) > game.MaxReply || !utf8.ValidString(r.Reply) {
+			r := m.Match(Guess{Text: strings.ToValidUTF8(text, "")})
+			if len(r.Reply) > game.MaxReply || !utf8.ValidString(r.Reply) {
 				t.Fatalf("the reply to %q is %q", text, r.Reply)
 			}
 		}

@@ -110,7 +110,8 @@ const blackFlag = '\U0001F3F4'
 func isTag(c rune) bool { return '\U000E0020' <= c && c <= '\U000E007F' }
 
 func isInvisible(c rune) bool {
-	return c >= utf8.RuneSelf && unicode.In(c, unicode.Cf, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point)
+	return c >= utf8.RuneSelf &&
+		unicode.In(c, unicode.Cf, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point)
 }
 
 // isSpace includes the empty Braille cell, which Unicode classifies as a symbol.

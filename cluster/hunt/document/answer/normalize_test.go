@@ -89,7 +89,9 @@ func TestEveryCharacter(t *testing.T) {
 
 // anyText generates strings rich in edge cases.
 func anyText() *rapid.Generator[string] {
-	awkward := rapid.SampledFrom([]rune("aZ0 \t\n!-.,/²ºйเ\u0e49\u0e34ßẞİıςΣσé\u0301\u0308\u0345ﬁﬃＡ１½Ⅷ등\u1103\u1173日ﾊﾞטָّ٣हि🙂Ꭰꭰ\u200d\ufe0f\u00ad\u034f\U00011133"))
+	awkward := rapid.SampledFrom([]rune(
+		"aZ0 \t\n!-.,/²ºйเ\u0e49\u0e34ßẞİıςΣσé\u0301\u0308\u0345ﬁﬃＡ１½Ⅷ등\u1103\u1173日ﾊﾞטָّ٣हि🙂Ꭰꭰ\u200d\ufe0f\u00ad\u034f\U00011133",
+	))
 	return rapid.StringOfN(rapid.OneOf(awkward, rapid.Rune()), 0, 60, -1)
 }
 

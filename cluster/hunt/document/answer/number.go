@@ -75,7 +75,8 @@ type interval struct{ low, high *big.Rat }
 func newNumberMatcher(*Clue) matcher { return &numberMatcher{} }
 
 func (m *numberMatcher) add(rank int, a *Answer) {
-	value, tolerance := parseDecimal(a.Value), parseDecimal(cmp.Or(a.Tolerance, "0"))
+	value := parseDecimal(a.Value)
+	tolerance := parseDecimal(cmp.Or(a.Tolerance, "0"))
 	m.append(rank, interval{new(big.Rat).Sub(value, tolerance), new(big.Rat).Add(value, tolerance)})
 }
 

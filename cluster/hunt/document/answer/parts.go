@@ -16,16 +16,20 @@ type Part struct {
 // change of the order or of a setting; KeepParts makes it survive a change of the value.
 func Parts(answers []Answer) []Part {
 	var parts []Part
-	named, taken := map[string]int{}, map[uint32]bool{0: true}
+	named := map[string]int{}
+	taken := map[uint32]bool{0: true}
 	for i := range answers {
 		a := &answers[i]
 		n, exists := named[a.Part]
 		if !exists || a.Part == "" {
-			n, named[a.Part], parts = len(parts), len(parts), append(parts, Part{})
+			n = len(parts)
+			named[a.Part] = len(parts)
+			parts = append(parts, Part{})
 		}
 		parts[n].Answers = append(parts[n].Answers, i)
 		if parts[n].ID == 0 && !taken[a.PartID] {
-			parts[n].ID, taken[a.PartID] = a.PartID, true
+			parts[n].ID = a.PartID
+			taken[a.PartID] = true
 		}
 	}
 	for n := range parts {
@@ -36,7 +40,8 @@ func Parts(answers []Answer) []Part {
 		for taken[id] {
 			id++
 		}
-		parts[n].ID, taken[id] = id, true
+		parts[n].ID = id
+		taken[id] = true
 	}
 	return parts
 }
@@ -51,7 +56,8 @@ func (a *Answer) fingerprint() uint32 {
 // value. The remaining parts are paired in order if their kinds agree, so a corrected value keeps
 // its part. A PartID is set only where it is needed.
 func KeepParts(answers, earlier []Answer) {
-	parts, old := Parts(answers), Parts(earlier)
+	parts := Parts(answers)
+	old := Parts(earlier)
 	kept := make([]uint32, len(parts))
 	pair := func(same func(a, b *Answer) bool) {
 		for n, p := range parts {
@@ -78,7 +84,8 @@ func KeepParts(answers, earlier []Answer) {
 	}
 	for _, p := range Parts(answers) { // also pins a new part whose default ID is taken
 		first := &answers[p.Answers[0]]
-		if first.PartID = p.ID; p.ID == first.fingerprint() {
+		first.PartID = p.ID
+		if p.ID == first.fingerprint() {
 			first.PartID = 0
 		}
 	}

@@ -52,7 +52,8 @@ func (a *Answer) RegexClasses() int {
 
 func checkRegex(a *Answer, c *Clue, report Report) {
 	checkText(a, c, report)
-	for _, pattern := range []string{a.Value, a.pattern()} { // "a)|(b" is valid only when wrapped, and `\Qa` only when not
+	// "a)|(b" is valid only when wrapped, and `\Qa` only when not.
+	for _, pattern := range []string{a.Value, a.pattern()} {
 		_, err := syntax.Parse(pattern, syntax.Perl)
 		if e, ok := errors.AsType[*syntax.Error](err); ok {
 			report("value", "is not a regular expression in RE2 syntax: %v in %s", e.Code, quote(e.Expr))
@@ -89,5 +90,7 @@ func (m *regexMatcher) add(rank int, a *Answer) { m.append(rank, regexp.MustComp
 
 func (m *regexMatcher) match(g Guess) (int, uint64, error) {
 	text := Trim.Apply(g.Text)
-	return m.first(func(re *regexp.Regexp) bool { return re.MatchString(text) }), digestOf(m.digestBy.appendKey(nil, text)), nil
+	return m.first(func(re *regexp.Regexp) bool {
+		return re.MatchString(text)
+	}), digestOf(m.digestBy.appendKey(nil, text)), nil
 }

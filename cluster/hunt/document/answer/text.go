@@ -68,7 +68,8 @@ func (m *textMatcher) index(n Normalization, key string, rank int) {
 func (m *textMatcher) match(g Guess) (int, uint64, error) {
 	var buf [256]byte // most guesses are matched without an allocation
 	key := m.digestBy.appendKey(buf[:0], g.Text)
-	best, digest := none, digestOf(key)
+	best := none
+	digest := digestOf(key)
 	for n, table := range m.ranks {
 		if table == nil {
 			continue
@@ -105,7 +106,8 @@ func warnText(a *Answer, c *Clue, report Report) {
 	case a.Normalize == Loose && mathPunct.MatchString(a.Value) && !isFormula([]rune(a.Value)):
 		report("", "%s also accepts %s; use normalize: case if the difference matters", quote(a.Value), quote(form))
 	case (a.Normalize == Letters || a.Normalize == Alnum) && form != Loose.Apply(a.Value):
-		report("", "%s also accepts %s under normalize: %v; use loose if the difference matters", quote(a.Value), quote(form), a.Normalize)
+		report("", "%s also accepts %s under normalize: %v; use loose if the difference matters",
+			quote(a.Value), quote(form), a.Normalize)
 	}
 }
 

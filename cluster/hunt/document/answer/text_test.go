@@ -45,7 +45,9 @@ func TestDuplicates(t *testing.T) {
 		answers := rapid.SliceOfN(anyAnswer, 1, 5).Draw(t, "answers")
 		order := []Normalization{Letters, Alnum, Loose, Case, Trim, Exact}
 		n := order[slices.IndexFunc(order, func(n Normalization) bool {
-			return slices.ContainsFunc(answers, func(a Answer) bool { return a.Normalize.strictness() <= n.strictness() }) &&
+			return slices.ContainsFunc(answers, func(a Answer) bool {
+				return a.Normalize.strictness() <= n.strictness()
+			}) &&
 				!slices.ContainsFunc(answers, func(a Answer) bool { return loses(n, a) })
 		})]
 		m := NewMatcher(&Clue{Answers: answers, Nudges: rapid.SliceOfN(anyAnswer, 0, 2).Draw(t, "nudges")})

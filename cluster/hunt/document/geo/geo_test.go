@@ -69,7 +69,8 @@ func TestDistanceAgainstGeodSolve(t *testing.T) {
 			if want > upTo {
 				continue
 			}
-			if worst[upTo] = max(worst[upTo], diff); diff > bound {
+			worst[upTo] = max(worst[upTo], diff)
+			if diff > bound {
 				t.Errorf("%v: off by %g m of %g", pairs[i], diff, want)
 			}
 		}
@@ -102,7 +103,13 @@ func TestPolygon(t *testing.T) {
 			t.Errorf("%v in %v: got %v (%v)", tt.p, tt.poly, !tt.want, err)
 		}
 	}
-	for _, bad := range []Polygon{{}, {{{0, 0}, {1, 1}}}, {{{0, 0}, {1, 1}, {2, 2}}}, {{{80, 0}, {80, 120}, {80, -120}}}, {{{0, 0}, {1, 0}, {math.NaN(), 1}}}} {
+	for _, bad := range []Polygon{
+		{},
+		{{{0, 0}, {1, 1}}},
+		{{{0, 0}, {1, 1}, {2, 2}}},
+		{{{80, 0}, {80, 120}, {80, -120}}},
+		{{{0, 0}, {1, 0}, {math.NaN(), 1}}},
+	} {
 		if bad.Validate() == nil {
 			t.Errorf("%v is valid", bad)
 		}
@@ -115,14 +122,17 @@ func TestTriangles(t *testing.T) {
 		return Point{float64(rapid.IntRange(-3, 3).Draw(t, "lat")), float64(rapid.IntRange(-3, 3).Draw(t, "lon"))}
 	})
 	rapid.Check(t, func(t *rapid.T) {
-		c, shift := rapid.SliceOfN(point, 3, 3).Draw(t, "corners"), rapid.SampledFrom([]float64{0, 179, 180}).Draw(t, "shift")
+		c := rapid.SliceOfN(point, 3, 3).Draw(t, "corners")
+		shift := rapid.SampledFrom([]float64{0, 179, 180}).Draw(t, "shift")
 		move := func(p Point) Point { return Point{p.Lat, wrap(p.Lon + shift)} }
 		poly := Polygon{{move(c[0]), move(c[1]), move(c[2])}}
 		if poly.Validate() != nil {
 			t.Skip("no area")
 		}
 		for _, p := range rapid.SliceOfN(point, 20, 20).Draw(t, "points") {
-			u, v, w := cross(c[0].from(p), c[1].from(p)), cross(c[1].from(p), c[2].from(p)), cross(c[2].from(p), c[0].from(p))
+			u := cross(c[0].from(p), c[1].from(p))
+			v := cross(c[1].from(p), c[2].from(p))
+			w := cross(c[2].from(p), c[0].from(p))
 			if want := min(u, v, w) >= 0 || max(u, v, w) <= 0; poly.Contains(move(p)) != want {
 				t.Fatalf("%v in %v: want %v", move(p), poly, want)
 			}
@@ -160,12 +170,14 @@ var typed = map[string]Point{
 func TestParse(t *testing.T) {
 	near := &Point{47.2, 8.5}
 	for text, want := range typed {
-		if got, err := Parse(text, near); err != nil || math.Abs(got.Lat-want.Lat) > 1e-6 || math.Abs(got.Lon-want.Lon) > 1e-6 {
+		got, err := Parse(text, near)
+		if err != nil || math.Abs(got.Lat-want.Lat) > 1e-6 || math.Abs(got.Lon-want.Lon) > 1e-6 {
 			t.Errorf("%s: got %v (%v), want %v", text, got, err, want)
 		}
 	}
 	for _, text := range []string{
-		"", "the old mill", "47.5", "47.5, 8.25, 3", "47,5,8", "91, 8", "47, 181", "NaN, NaN", "Inf, 0", "1e1, 2", "47 12 8",
+		"", "the old mill", "47.5", "47.5, 8.25, 3", "47,5,8", "91, 8", "47, 181", "NaN, NaN", "Inf, 0",
+		"1e1, 2", "47 12 8",
 		`69°34'60.0"N 19°E`, "47° 60, 8", "47.5° 12, 8", "N47 N8", "N47, 8", "S-47 E8", "N47S E8",
 		"geo:0,0?q=47.5,8.25", "geo:47,8;crs=moon", "8FVC9G8F+6", "8FVC0000+22", "8F+6X", "XFVC9G8F+6X", "9G8F+",
 	} {

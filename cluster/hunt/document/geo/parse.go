@@ -102,7 +102,9 @@ func split(text string) (left, right string) {
 		return text[:i], text[i+1:]
 	}
 	i := 0
-	letters, signs, numbers := hemisphere.FindAllStringIndex(text, 3), degrees.FindAllStringIndex(text, 3), signedNumber.FindAllStringIndex(text, 7)
+	letters := hemisphere.FindAllStringIndex(text, 3)
+	signs := degrees.FindAllStringIndex(text, 3)
+	numbers := signedNumber.FindAllStringIndex(text, 7)
 	switch {
 	case len(letters) == 2 && letters[0][0] == 0:
 		i = letters[1][0]
@@ -122,7 +124,10 @@ func parseCoordinate(text string) (value float64, axis string, err error) {
 	if m == nil {
 		return 0, "", errFormat
 	}
-	side, deg, minutes, seconds := m[1]+m[5], m[2], m[3], m[4]
+	side := m[1] + m[5]
+	deg := m[2]
+	minutes := m[3]
+	seconds := m[4]
 	switch {
 	case len(side) > 1, minutes != "" && strings.Contains(deg, "."), seconds != "" && strings.Contains(minutes, "."):
 		return 0, "", errFormat

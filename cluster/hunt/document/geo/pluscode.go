@@ -9,27 +9,33 @@ import (
 
 // Plus Codes are specified by Open Location Code, https://github.com/google/open-location-code.
 const (
-	plusDigits    = "23456789CFGHJMPQRVWX"
-	plusPrefix    = 8  // digits before the plus sign of a full code
-	plusPaired    = 10 // digits that alternate between latitude and longitude; later ones select a cell of a 4 by 5 grid
+	plusDigits = "23456789CFGHJMPQRVWX"
+	plusPrefix = 8 // digits before the plus sign of a full code
+	// plusPaired digits alternate between latitude and longitude; later ones select a cell of a 4 by 5 grid.
+	plusPaired    = 10
 	plusPrecision = 15 // digits that are significant
 )
 
 // plusCode captures the digits before and after the plus sign. The name of a place may follow.
 var plusCode = regexp.MustCompile(`^([` + plusDigits + `]{2,8}0*)\+([` + plusDigits + `]*)(?:[ ,].*)?$`)
 
-var errPlusCode = errors.New("a Plus Code has 4, 6 or 8 characters before the plus sign and at least 2 after it, as in 8FVC9G8F+6X")
+var errPlusCode = errors.New(
+	"a Plus Code has 4, 6 or 8 characters before the plus sign and at least 2 after it, as in 8FVC9G8F+6X",
+)
 
 // decodePlusCode returns the center of a code's cell. A short code lacks its first digits, and
 // denotes the cell closest to near. At most 4 may be missing, which leaves one cell per degree.
 func decodePlusCode(before, after string, near *Point) (Point, error) {
-	digits, missing := strings.TrimRight(before, "0"), plusPrefix-len(before)
+	digits := strings.TrimRight(before, "0")
+	missing := plusPrefix - len(before)
 	padded := digits != before
-	if len(digits)%2 != 0 || missing != 0 && (padded || after == "" || missing != 2 && missing != 4) || len(after) == 1 || padded && after != "" {
+	if len(digits)%2 != 0 || missing != 0 && (padded || after == "" || missing != 2 && missing != 4) ||
+		len(after) == 1 || padded && after != "" {
 		return Point{}, errPlusCode
 	}
 	digits = strings.Repeat(plusDigits[:1], missing) + digits + after
-	p, cell := Point{Lat: -90, Lon: -180}, Point{Lat: 400, Lon: 400}
+	p := Point{Lat: -90, Lon: -180}
+	cell := Point{Lat: 400, Lon: 400}
 	for i, c := range digits[:min(len(digits), plusPrecision)] {
 		switch n := strings.IndexRune(plusDigits, c); {
 		case i >= plusPaired:

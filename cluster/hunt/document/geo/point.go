@@ -55,14 +55,16 @@ func (p Point) Move(distance, bearing float64) Point {
 	sinArc, cosArc := math.Sincos(distance / meanRadius)
 	sinBearing, cosBearing := math.Sincos(bearing * degree)
 	up := sinLat*cosArc + cosLat*sinArc*cosBearing
-	out, east := cosLat*cosArc-sinLat*sinArc*cosBearing, sinArc*sinBearing
+	out := cosLat*cosArc - sinLat*sinArc*cosBearing
+	east := sinArc * sinBearing
 	return Point{Lat: math.Atan2(up, math.Hypot(out, east)) / degree, Lon: wrap(p.Lon + math.Atan2(east, out)/degree)}
 }
 
 // Round rounds both coordinates to the given number of decimal places.
 func (p Point) Round(places int) Point {
 	scale := math.Pow10(places)
-	return Point{Lat: math.Round(p.Lat*scale)/scale + 0, Lon: math.Round(p.Lon*scale)/scale + 0} // adding 0 turns -0 into 0
+	// Adding 0 turns -0 into 0.
+	return Point{Lat: math.Round(p.Lat*scale)/scale + 0, Lon: math.Round(p.Lon*scale)/scale + 0}
 }
 
 // wrap reduces a longitude, or a difference of two, to the range from -180 to 180.

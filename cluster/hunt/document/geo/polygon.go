@@ -25,8 +25,11 @@ func (poly Polygon) Validate() error {
 		}
 		var west, east, area float64
 		for i := range ring {
-			a, b := ring[i].from(ring[0]), ring[(i+1)%len(ring)].from(ring[0])
-			west, east, area = min(west, a.Lon), max(east, a.Lon), area+math.Abs(cross(a, b))
+			a := ring[i].from(ring[0])
+			b := ring[(i+1)%len(ring)].from(ring[0])
+			west = min(west, a.Lon)
+			east = max(east, a.Lon)
+			area = area + math.Abs(cross(a, b))
 		}
 		if east-west >= 180 {
 			return errors.New("spans 180 degrees of longitude or more, or surrounds a pole")
@@ -56,8 +59,10 @@ func (poly Polygon) Contains(p Point) bool {
 func locate(ring []Point, p Point) (inside, onEdge bool) {
 	p = p.from(ring[0])
 	for i := range ring {
-		a, b := ring[i].from(ring[0]), ring[(i+1)%len(ring)].from(ring[0])
-		a, b = Point{a.Lat - p.Lat, a.Lon - p.Lon}, Point{b.Lat - p.Lat, b.Lon - p.Lon}
+		a := ring[i].from(ring[0])
+		b := ring[(i+1)%len(ring)].from(ring[0])
+		a = Point{a.Lat - p.Lat, a.Lon - p.Lon}
+		b = Point{b.Lat - p.Lat, b.Lon - p.Lon}
 		side := cross(a, b)
 		if side == 0 && a.Lat*b.Lat <= 0 && a.Lon*b.Lon <= 0 {
 			return false, true

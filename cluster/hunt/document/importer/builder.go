@@ -64,7 +64,8 @@ func newBuilder(ctx context.Context, tree fs.FS, o Options) *builder {
 func (b *builder) newClue(n *node, key, title, fallback string) *clue {
 	c := &clue{key: key, item: cmp.Or(oneLine(title), oneLine(key), fallback), notes: &b.notes}
 	c.ID = fsm.ClueID(b.clueIDs.unique(slug(cmp.Or(key, c.item), "clue"), ""))
-	c.Title, n.item = b.title(c.item, title), c.item
+	c.Title = b.title(c.item, title)
+	n.item = c.item
 	return c
 }
 
@@ -92,7 +93,9 @@ func (b *builder) newRound(title string) *document.Round {
 		b.notes.add(title, "its clues are in no round, because a hunt has at most %d rounds", document.MaxRounds)
 		return &document.Round{}
 	}
-	b.doc.Rounds = append(b.doc.Rounds, document.Round{ID: b.roundIDs.unique(slug(title, "round"), ""), Title: b.title(title, title)})
+	b.doc.Rounds = append(b.doc.Rounds, document.Round{
+		ID: b.roundIDs.unique(slug(title, "round"), ""), Title: b.title(title, title),
+	})
 	return &b.doc.Rounds[len(b.doc.Rounds)-1]
 }
 
@@ -142,7 +145,8 @@ func (b *builder) finish(format string, err error) (*Result, error) {
 		return nil, invalid("a course can be selected only in IOF course data, but the format is %s", format)
 	}
 	if len(b.clues) == 0 {
-		detail, list := "", b.notes.list()
+		detail := ""
+		list := b.notes.list()
 		for _, n := range list[:min(len(list), 3)] {
 			detail += " (" + clip(n.String(), 200) + ")"
 		}
@@ -159,14 +163,18 @@ func (b *builder) finish(format string, err error) (*Result, error) {
 	if _, err := doc.Rules(game.Open); err != nil {
 		return nil, err
 	}
-	return &Result{Format: format, Document: doc, Files: b.usedFiles(doc), Notes: b.notes.list(), Courses: b.courses}, nil
+	return &Result{
+		Format: format, Document: doc, Files: b.usedFiles(doc), Notes: b.notes.list(), Courses: b.courses,
+	}, nil
 }
 
 // resolveRequirements turns the requirements of each clue into its unlock condition.
 func (b *builder) resolveRequirements() {
-	byKey, byTitle := map[string]fsm.ClueID{}, map[string]fsm.ClueID{}
+	byKey := map[string]fsm.ClueID{}
+	byTitle := map[string]fsm.ClueID{}
 	for _, c := range b.clues {
-		byKey[c.key], byTitle[c.item] = cmp.Or(byKey[c.key], c.ID), cmp.Or(byTitle[c.item], c.ID)
+		byKey[c.key] = cmp.Or(byKey[c.key], c.ID)
+		byTitle[c.item] = cmp.Or(byTitle[c.item], c.ID)
 	}
 	for _, c := range b.clues {
 		var all []document.Condition
@@ -179,7 +187,8 @@ func (b *builder) resolveRequirements() {
 			case id == "":
 				c.note("the requirement %s was left out, because no clue has that name", quote(name))
 			case !listed[id]:
-				listed[id], all = true, append(all, document.Condition{Op: game.Solved, Clue: id})
+				listed[id] = true
+				all = append(all, document.Condition{Op: game.Solved, Clue: id})
 			}
 		}
 		c.Unlock = allOf(all)
@@ -199,7 +208,8 @@ func allOf(conditions []document.Condition) document.Condition {
 // maxSlug leaves room in an id for a hash and a counter.
 const maxSlug = fsm.MaxID - 16
 
-var latin = strings.NewReplacer("ß", "ss", "æ", "ae", "œ", "oe", "ø", "o", "ł", "l", "đ", "d", "ð", "d", "þ", "th", "ı", "i", "'", "", "’", "")
+var latin = strings.NewReplacer("ß", "ss", "æ", "ae", "œ", "oe", "ø", "o", "ł", "l", "đ", "d", "ð", "d", "þ", "th", "ı",
+	"i", "'", "", "’", "")
 
 // slug derives an id from a text. If letters are lost, a hash of the text keeps it distinct from
 // others. kind is the prefix of an id that is only a hash.

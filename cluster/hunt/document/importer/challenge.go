@@ -29,7 +29,8 @@ func (b *builder) challenge(c *clue, n, dynamic *node) {
 	}
 	if state := n.str("state"); state != "" && state != "visible" {
 		b.doc.State = "draft"
-		c.note("is %s in the source, but teams will see it; the hunt is a draft so that you can remove it first", clip(state, 20))
+		c.note("is %s in the source, but teams will see it; the hunt is a draft so that you can remove it first",
+			clip(state, 20))
 	}
 	if at := c.time("scheduled_at", n.str("scheduled_at")); at != 0 {
 		c.Unlock = document.Condition{Op: game.AtTime, At: at}
@@ -65,7 +66,8 @@ func (c *clue) value(n, dynamic *node) {
 	field := func(name string) string {
 		return cmp.Or(dynamic.str("dynamic_"+name), dynamic.str(name), n.str(name))
 	}
-	kind, function := cmp.Or(n.str("type"), "standard"), cmp.Or(dynamic.str("dynamic_function"), dynamic.str("function"), n.str("function"))
+	kind := cmp.Or(n.str("type"), "standard")
+	function := cmp.Or(dynamic.str("dynamic_function"), dynamic.str("function"), n.str("function"))
 	if kind != "standard" && kind != "dynamic" {
 		c.note("the challenge type %s was imported as a clue with flags; what its plug-in adds is missing", quote(kind))
 	}
@@ -73,21 +75,25 @@ func (c *clue) value(n, dynamic *node) {
 		function = ""
 	}
 	if function == "static" || kind == "standard" && function == "" || field("decay") == "" {
-		if c.Points = c.integer("value", cmp.Or(n.str("value"), field("initial"))); kind == "dynamic" {
+		c.Points = c.integer("value", cmp.Or(n.str("value"), field("initial")))
+		if kind == "dynamic" {
 			c.note("is dynamic but has no decay, so its points are fixed")
 		}
 		return
 	}
 	// In an export, value is what the challenge was worth after its last solve.
 	c.Points = c.integer("initial", cmp.Or(field("initial"), n.str("value")))
-	scoring := &document.Scoring{Minimum: c.integer("minimum", field("minimum")), Decay: c.integer("decay", field("decay"))}
+	scoring := &document.Scoring{
+		Minimum: c.integer("minimum", field("minimum")), Decay: c.integer("decay", field("decay")),
+	}
 	switch function {
 	case "", "logarithmic":
 		scoring.Decay = max(scoring.Decay, 1)
 	case "linear":
 		scoring.Linear = true
 	default:
-		c.note("the decay function %s is unknown, so its points are fixed; scoring.values can list any curve", quote(function))
+		c.note("the decay function %s is unknown, so its points are fixed; scoring.values can list any curve",
+			quote(function))
 		return
 	}
 	if scoring.Decay != 0 && scoring.Minimum != c.Points {
@@ -108,7 +114,8 @@ func (b *builder) flag(c *clue, n *node) {
 			a.Normalize = answer.Case
 		}
 	case "regex":
-		if a = (answer.Answer{Kind: answer.Regex, Value: a.Value, IgnoreCase: ignoreCase}); !b.translateRegex(c, &a) {
+		a = (answer.Answer{Kind: answer.Regex, Value: a.Value, IgnoreCase: ignoreCase})
+		if !b.translateRegex(c, &a) {
 			return
 		}
 	default:

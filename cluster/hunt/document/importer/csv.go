@@ -51,10 +51,12 @@ func (b *builder) csv(text string) error {
 func newCSVReader(text string, delimiter rune) *csv.Reader {
 	open := func() *csv.Reader {
 		in := csv.NewReader(strings.NewReader(text))
-		in.Comma, in.FieldsPerRecord = delimiter, -1
+		in.Comma = delimiter
+		in.FieldsPerRecord = -1
 		return in
 	}
-	in, bare := open(), false
+	in := open()
+	bare := false
 	for {
 		_, err := in.Read()
 		if parse, ok := err.(*csv.ParseError); ok && parse.Err == csv.ErrBareQuote {
@@ -72,12 +74,16 @@ func findHeader(text string) (delimiter rune, row int) {
 	best := 0
 	for _, d := range ",;\t|" {
 		in := csv.NewReader(strings.NewReader(text[:min(len(text), 64<<10)]))
-		in.Comma, in.FieldsPerRecord, in.LazyQuotes = d, -1, true
+		in.Comma = d
+		in.FieldsPerRecord = -1
+		in.LazyQuotes = true
 		for i := range headerRows {
 			cells, _ := in.Read() // the caller reports errors
 			known := len(slices.DeleteFunc(cells, func(s string) bool { return columnOf(s) == "" }))
 			if known > best && (known > 1 || i == 0) { // one known word further down is likely a coincidence
-				best, delimiter, row = known, d, i
+				best = known
+				delimiter = d
+				row = i
 			}
 			if known > 1 {
 				break
@@ -101,7 +107,8 @@ func (b *builder) csvRow(header, cells []string, item string) error {
 			cell.text = cells[i]
 		}
 	}
-	r, p := newRecord(row.children), place{}
+	r := newRecord(row.children)
+	p := place{}
 	c := b.newClue(row, r.one("id"), r.title(), item)
 	b.applyRecord(c, &p, r)
 	b.addPlace(c, p)

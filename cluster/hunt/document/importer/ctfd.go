@@ -50,7 +50,8 @@ func (b ctfdReader) read(root string, names []string) error {
 			if row.item != "" {
 				b.notes.unread(&node{children: []*node{{name: table, read: true, children: row.children}}}, row.item)
 			} else if location := row.str("location"); b.attached[location] == "" {
-				b.notes.add(cmp.Or(location[strings.LastIndex(location, "/")+1:], table+" "+row.str("id")), "not imported, because it belongs to no challenge")
+				b.notes.add(cmp.Or(location[strings.LastIndex(location, "/")+1:], table+" "+row.str("id")),
+					"not imported, because it belongs to no challenge")
 			}
 		}
 	}
@@ -84,10 +85,13 @@ func (b ctfdReader) ctfdConfig(rows []*node) {
 			return 0
 		}
 		config.get(key)
-		b.notes.add("settings", "the schedule was imported; to run the event again, change starts_at, ends_at and freeze_at")
+		b.notes.add("settings",
+			"the schedule was imported; to run the event again, change starts_at, ends_at and freeze_at")
 		return fsm.TimeOf(time.Unix(int64(seconds), 0))
 	}
-	b.doc.StartsAt, b.doc.EndsAt, b.doc.FreezeAt = at("start"), at("end"), at("freeze")
+	b.doc.StartsAt = at("start")
+	b.doc.EndsAt = at("end")
+	b.doc.FreezeAt = at("freeze")
 	b.notes.unread(config, "")
 }
 
@@ -109,8 +113,12 @@ func (b ctfdReader) ctfdChallenges(tables map[string][]*node) {
 			return found
 		}
 	}
-	dynamic, flags, hints := rows("dynamic_challenge", "id"), rows("flags", "challenge_id"), rows("hints", "challenge_id")
-	tags, files, solutions := rows("tags", "challenge_id"), rows("files", "challenge_id"), rows("solutions", "challenge_id")
+	dynamic := rows("dynamic_challenge", "id")
+	flags := rows("flags", "challenge_id")
+	hints := rows("hints", "challenge_id")
+	tags := rows("tags", "challenge_id")
+	files := rows("files", "challenge_id")
+	solutions := rows("solutions", "challenge_id")
 	for _, n := range inDisplayOrder(tables["challenges"]) {
 		c := b.newClue(n, "", n.str("name"), "challenge "+n.str("id"))
 		c.key = n.str("id")

@@ -87,7 +87,8 @@ func (b *builder) readFile(name string) ([]byte, error) {
 
 // resolve returns the name in the source of a relative path, or an invalid name for an absolute one.
 func (a *attachments) resolve(file string) string {
-	if file = strings.ReplaceAll(file, `\`, "/"); path.IsAbs(file) {
+	file = strings.ReplaceAll(file, `\`, "/")
+	if path.IsAbs(file) {
 		return file
 	}
 	return path.Join(a.dir, file)
@@ -111,7 +112,8 @@ func (a *attachments) attach(owner fsm.ClueID, file string, use document.Use) (s
 	case a.attached[name] != "":
 		return a.attached[name], nil
 	case size > MaxFile || a.bytes+size > MaxFileBytes || len(a.files) == MaxFiles:
-		return "", fmt.Errorf("exceeds the limits of %d MiB per file, and %d files with %d GiB per hunt", MaxFile>>20, MaxFiles, MaxFileBytes>>30)
+		return "", fmt.Errorf("exceeds the limits of %d MiB per file, and %d files with %d GiB per hunt",
+			MaxFile>>20, MaxFiles, MaxFileBytes>>30)
 	}
 	a.bytes += size // a rejected file counts too, because it has been read
 	if err := secrets.CheckFile(a.source, name); err != nil {
@@ -160,7 +162,8 @@ var remotePicture = regexp.MustCompile(`(?i)(?:!\[[^\]\n]*\]\(<?|<img\s[^>]*src=
 // a leading slash, which makes it plain text for players, and keeps the document valid.
 func (b *builder) linkFiles(item string, owner fsm.ClueID, markdown string) string {
 	if remotePicture.MatchString(markdown) {
-		b.notes.add(item, "pictures from other sites appear as links; download them and add them to the hunt to show them")
+		b.notes.add(item,
+			"pictures from other sites appear as links; download them and add them to the hunt to show them")
 	}
 	if b.ctx.Err() != nil {
 		return ""
@@ -211,7 +214,10 @@ func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
 		path string
 		use  document.Use
 	}
-	files, resolved, listed, left := map[string]File{}, map[reference]string{}, map[string]bool{}, limit
+	files := map[string]File{}
+	resolved := map[reference]string{}
+	listed := map[string]bool{}
+	left := limit
 	for _, f := range r.Files {
 		files[f.Path] = f
 	}
@@ -223,8 +229,10 @@ func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
 		} else if !known {
 			return "", fmt.Errorf("the file %s is not part of the source", quote(name))
 		}
-		if left -= f.Size; left < 0 {
-			failure = fsm.Errorf(fsm.TooLarge, "the attachments exceed %d MiB; use cairn hunt import, which has no such limit", limit>>20)
+		left -= f.Size
+		if left < 0 {
+			failure = fsm.Errorf(fsm.TooLarge,
+				"the attachments exceed %d MiB; use cairn hunt import, which has no such limit", limit>>20)
 			return "", failure
 		}
 		data, err := f.load(use)
@@ -233,8 +241,10 @@ func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
 		}
 		sum := sha256.Sum256(data)
 		id := hex.EncodeToString(sum[:])
-		if resolved[reference{name, use}] = id; !listed[id] {
-			listed[id], uploads = true, append(uploads, Upload{name, id, data})
+		resolved[reference{name, use}] = id
+		if !listed[id] {
+			listed[id] = true
+			uploads = append(uploads, Upload{name, id, data})
 		}
 		return id, nil
 	})

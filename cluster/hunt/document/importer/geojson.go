@@ -26,7 +26,8 @@ func (b *builder) geoJSON(text string) error {
 	features := []*node{root}
 	switch kind := root.str("type"); {
 	case kind == "FeatureCollection":
-		b.doc.Title, features = root.str("name"), root.get("features").values()
+		b.doc.Title = root.str("name")
+		features = root.get("features").values()
 	case root.list && len(root.children) > 0 && root.children[0].str("type") == "Feature":
 		features = root.values()
 	case root.peek("clues") != nil:
@@ -44,7 +45,8 @@ func (b *builder) geoJSON(text string) error {
 func (b *builder) feature(n *node, fallback string) {
 	n.ignore("bbox")
 	properties := cmp.Or(n.get("properties"), &node{})
-	r, key := newRecord(properties.children), n.str("id")
+	r := newRecord(properties.children)
+	key := n.str("id")
 	if key == "" {
 		key = r.one("id")
 	}
@@ -62,7 +64,8 @@ func (b *builder) feature(n *node, fallback string) {
 	meta := map[string]any{}
 	for _, f := range properties.children {
 		if !f.read && !f.empty() && meta[f.name] == nil {
-			f.ignored, meta[f.name] = true, f.json()
+			f.ignored = true
+			meta[f.name] = f.json()
 			c.note("the property %s is kept in meta, which teams can read; remove it if it is secret", quote(f.name))
 		}
 	}

@@ -18,7 +18,8 @@ func (b gpxReader) read(root *node) {
 
 	// Planners list a route's points as waypoints too, and only those have descriptions.
 	identity := func(n *node) [3]string { return [3]string{n.str("name"), n.str("lat"), n.str("lon")} }
-	routed, waypoints := map[[3]string]bool{}, map[[3]string]*node{}
+	routed := map[[3]string]bool{}
+	waypoints := map[[3]string]*node{}
 	for _, route := range root.all("rte") {
 		for _, point := range route.all("rtept") {
 			routed[identity(point)] = true
@@ -34,7 +35,8 @@ func (b gpxReader) read(root *node) {
 	for i, route := range root.all("rte") {
 		route.item = cmp.Or(route.str("name"), fmt.Sprintf("Route %d", i+1))
 		round := b.newRound(route.item)
-		round.Open, round.Description = 1, b.linkFiles(route.item, "", b.markdown(route.item, route.str("desc")))
+		round.Open = 1
+		round.Description = b.linkFiles(route.item, "", b.markdown(route.item, route.str("desc")))
 		for j, point := range route.all("rtept") {
 			if listed := waypoints[identity(point)]; listed != nil {
 				delete(waypoints, identity(point))
@@ -46,7 +48,8 @@ func (b gpxReader) read(root *node) {
 	}
 	for i, track := range root.all("trk") {
 		track.ignored = true
-		b.notes.add(cmp.Or(track.str("name"), fmt.Sprintf("track %d", i+1)), "tracks were not imported; only waypoints and routes become clues")
+		b.notes.add(cmp.Or(track.str("name"), fmt.Sprintf("track %d", i+1)),
+			"tracks were not imported; only waypoints and routes become clues")
 	}
 }
 
@@ -71,7 +74,8 @@ func (b gpxReader) waypoint(n *node, round, fallback string) {
 	}
 	var p place
 	p.addPoint(c, n.str("lat"), n.str("lon"))
-	if proximity := n.peek("extensions").peek("WaypointExtension").peek("Proximity"); proximity != nil { // Garmin's alarm radius
+	// Garmin's alarm radius.
+	if proximity := n.peek("extensions").peek("WaypointExtension").peek("Proximity"); proximity != nil {
 		p.radiusM, _ = number(n.str("extensions", "WaypointExtension", "Proximity"))
 	}
 	b.addPlace(c, p)
@@ -88,7 +92,9 @@ func (b gpxReader) geocache(c *clue, cache *node) {
 	}
 	cache.get("encoded_hints").ignore("html")
 	c.hint(b.markdown(c.item, cache.str("encoded_hints")), 0) // plain text, despite its name
-	for _, tag := range [][2]string{{"", "type"}, {"", "container"}, {"difficulty ", "difficulty"}, {"terrain ", "terrain"}} {
+	for _, tag := range [][2]string{
+		{"", "type"}, {"", "container"}, {"difficulty ", "difficulty"}, {"terrain ", "terrain"},
+	} {
 		if value := oneLine(cache.str(tag[1])); value != "" {
 			c.Tags = append(c.Tags, tag[0]+value)
 		}

@@ -90,7 +90,8 @@ func ReadTree(ctx context.Context, tree fs.FS, o Options) (*Result, error) {
 func listFiles(tree fs.FS) (names []string, _ error) {
 	entries := 0
 	err := fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
-		switch entries++; {
+		entries++
+		switch {
 		case err != nil:
 			return invalid("the source cannot be read: %v", err)
 		case entries > MaxEntries:
@@ -110,22 +111,28 @@ var extensions = []string{".kml", ".gpx", ".geojson", ".csv", ".tsv", ".xml", ".
 
 // tree detects the format of a tree and converts it.
 func (b *builder) tree(names []string) (format string, _ error) {
-	if challenges := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !isChallengeFile(name) }); len(challenges) > 0 {
+	challenges := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !isChallengeFile(name) })
+	if len(challenges) > 0 {
 		return "ctfcli", b.ctfcli(challenges)
 	}
-	if i := slices.IndexFunc(names, func(name string) bool { return strings.HasSuffix("/"+name, "/db/challenges.json") }); i >= 0 {
+	i := slices.IndexFunc(names, func(name string) bool { return strings.HasSuffix("/"+name, "/db/challenges.json") })
+	if i >= 0 {
 		return "ctfd", ctfdReader{b}.read(path.Dir(path.Dir(names[i])), names)
 	}
 	if slices.Contains(names, "xl/workbook.xml") || slices.Contains(names, "content.xml") {
 		return "", invalid("the file is a spreadsheet or another office document; save it as CSV, and import that")
 	}
-	rank := func(name string) uint { return uint(slices.Index(extensions, strings.ToLower(path.Ext(name)))) } // -1 is last
+	// An unknown extension has the index -1, and ranks last.
+	rank := func(name string) uint { return uint(slices.Index(extensions, strings.ToLower(path.Ext(name)))) }
 	var main string
 	if len(names) > 0 { // the shortest name is a KMZ's doc.kml, or a pocket query's file of caches
-		main = slices.MinFunc(names, func(x, y string) int { return cmp.Or(cmp.Compare(rank(x), rank(y)), len(x)-len(y)) })
+		main = slices.MinFunc(names, func(x, y string) int {
+			return cmp.Or(cmp.Compare(rank(x), rank(y)), len(x)-len(y))
+		})
 	}
 	if rank(main) >= uint(len(extensions)) {
-		return "", invalid("found no challenge.yml, no CTFd export, and no file that ends in %s", strings.Join(extensions, ", "))
+		return "", invalid("found no challenge.yml, no CTFd export, and no file that ends in %s",
+			strings.Join(extensions, ", "))
 	}
 	b.main = main
 	data, err := b.readFile(main)
@@ -164,7 +171,8 @@ func (b *builder) file(data []byte, dir string) (format string, _ error) {
 
 var errHunt = invalid("the file is a hunt already, and needs no import")
 
-const supported = "the formats are GPX, KML, KMZ, GeoJSON, IOF XML 3.0 course data, CSV, ctfcli challenges and CTFd exports"
+const supported = "the formats are GPX, KML, KMZ, GeoJSON, IOF XML 3.0 course data, CSV, ctfcli challenges " +
+	"and CTFd exports"
 
 func (b *builder) xmlFile(text string) (format string, _ error) {
 	root, err := b.decodeXML(text)

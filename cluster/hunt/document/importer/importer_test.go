@@ -34,7 +34,9 @@ func example(t testing.TB, name string) ([]txtar.File, *txtar.Archive) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return slices.DeleteFunc(slices.Clone(a.Files), func(f txtar.File) bool { return strings.HasPrefix(f.Name, "want ") }), a
+	return slices.DeleteFunc(slices.Clone(a.Files), func(f txtar.File) bool {
+		return strings.HasPrefix(f.Name, "want ")
+	}), a
 }
 
 func exampleNames(t testing.TB) []string {
@@ -125,7 +127,9 @@ func TestExamples(t *testing.T) {
 				t.Fatal(err)
 			}
 			got := txtar.Format(&txtar.Archive{Comment: archive.Comment, Files: append(files,
-				txtar.File{Name: "want hunt.yaml", Data: r.Document.YAML()}, txtar.File{Name: "want report", Data: []byte(report(r))})})
+				txtar.File{Name: "want hunt.yaml", Data: r.Document.YAML()}, txtar.File{
+					Name: "want report", Data: []byte(report(r)),
+				})})
 			if *update {
 				if err := os.WriteFile(examples+name+".txtar", got, 0o644); err != nil {
 					t.Fatal(err)
@@ -160,8 +164,9 @@ func TestTreeIsConfined(t *testing.T) {
 		os.MkdirAll(filepath.Join(tree, "b"), 0o755),
 		os.WriteFile(filepath.Join(dir, "secret.md"), []byte("name: SECRET\nflags: [x]"), 0o644),
 		os.WriteFile(filepath.Join(tree, "inside"), []byte("inside"), 0o644),
-		os.WriteFile(filepath.Join(tree, "challenge.yml"), []byte("name: a\nflags: [x]\ndescription: '[x](out.md)'\nsolution: out.md\n"+
-			"files: [../secret.md, out.md, up/secret.md, "+filepath.Join(dir, "secret.md")+", b, in]"), 0o644),
+		os.WriteFile(filepath.Join(tree, "challenge.yml"),
+			[]byte("name: a\nflags: [x]\ndescription: '[x](out.md)'\nsolution: out.md\n"+
+				"files: [../secret.md, out.md, up/secret.md, "+filepath.Join(dir, "secret.md")+", b, in]"), 0o644),
 		os.Symlink("../secret.md", filepath.Join(tree, "out.md")),
 		os.Symlink("../../secret.md", filepath.Join(tree, "b", "challenge.yml")),
 		os.Symlink("..", filepath.Join(tree, "up")),
@@ -196,7 +201,9 @@ func TestTreeIsConfined(t *testing.T) {
 
 // TestNoStrayLinks checks that a hunt never refers to a file that the import did not attach.
 func TestNoStrayLinks(t *testing.T) {
-	for _, prompt := range []string{"[a](x.txt)", "[a](b(c(d)))", "[a](<b\\>c>)", "> [a](\n> x.txt)", "[a]\n\n[a]: x.txt"} {
+	for _, prompt := range []string{
+		"[a](x.txt)", "[a](b(c(d)))", "[a](<b\\>c>)", "> [a](\n> x.txt)", "[a]\n\n[a]: x.txt",
+	} {
 		r := mustRead(t, "answer,prompt\nx,\""+prompt+"\"")
 		if uploads, err := r.Load(0); err != nil || len(uploads) > 0 || len(r.Notes) == 0 {
 			t.Errorf("%q became %q: %v\n%s", prompt, r.Document.Clues[0].Prompt, err, report(r))
@@ -245,8 +252,10 @@ func TestSelectCourse(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := r.Document
-	if len(d.Clues) != 4 || d.FinishClue != "finish" || !d.Clock.TeamStart || d.Clue("32").Points != 20 || d.Clue("finish").Unlock.Clue != "start" ||
-		!slices.Equal(d.Ranking, []string{"points", "elapsed"}) || !slices.Equal(r.Courses, []string{"Score", "Mixed", "Free"}) {
+	if len(d.Clues) != 4 || d.FinishClue != "finish" || !d.Clock.TeamStart || d.Clue("32").Points != 20 ||
+		d.Clue("finish").Unlock.Clue != "start" ||
+		!slices.Equal(d.Ranking, []string{"points", "elapsed"}) ||
+		!slices.Equal(r.Courses, []string{"Score", "Mixed", "Free"}) {
 		t.Errorf("got the courses %q and\n%s", r.Courses, d.YAML())
 	}
 	if _, err := read(files[0].Data, Options{Course: "Long"}); err == nil || !strings.Contains(err.Error(), `"Score"; "Mixed"; "Free"`) {
@@ -257,13 +266,16 @@ func TestSelectCourse(t *testing.T) {
 // TestEncodings checks that a table and a map read the same however they were saved.
 func TestEncodings(t *testing.T) {
 	const table = "Title,Answer\nCafé,\"5\"\" nail\"\n"
-	utf16, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(strings.ReplaceAll(table, ",", "\t"))
+	utf16, _ := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(
+		strings.ReplaceAll(table, ",", "\t"),
+	)
 	legacy, _ := charmap.Windows1252.NewEncoder().String(table)
 	const kml = `<kml><Placemark><name>Café</name><ExtendedData><Data name="answer"><value>5" nail</value></Data></ExtendedData></Placemark></kml>`
 	declared, _ := charmap.Macintosh.NewEncoder().String(`<?xml version="1.0" encoding="macintosh"?>` + kml)
 	for _, text := range []string{
 		table, "\ufeff" + table, utf16, legacy, declared, "\ufeff" + kml,
-		strings.ReplaceAll(table, "\n", "\r\n"), strings.ReplaceAll(table, "\n", "\r"), "sep=;\n" + strings.ReplaceAll(table, ",", ";"),
+		strings.ReplaceAll(table, "\n", "\r\n"), strings.ReplaceAll(table, "\n", "\r"),
+		"sep=;\n" + strings.ReplaceAll(table, ",", ";"),
 		" TITLE |answer_1\nCafé|5\" nail",
 		string(zipOf(t, txtar.File{Name: "caf\x82.csv", Data: []byte(table)})),
 	} {
@@ -304,10 +316,15 @@ func TestRejected(t *testing.T) {
 		{strings.Repeat("<a>", MaxDepth+2), fsm.TooLarge, "nested"},
 		{strings.Repeat("[", MaxDepth+2) + strings.Repeat("]", MaxDepth+2), fsm.TooLarge, "nested"},
 		{"name: a\nflags: &a [*a]", fsm.TooLarge, "nested"},
-		{string(zipOf(t, txtar.File{Name: "challenge.yml", Data: []byte("name: a\n" + strings.Repeat("#\n", 1<<20))})), fsm.Invalid, "exceeds 2 MiB"},
+		{
+			string(zipOf(t, txtar.File{
+				Name: "challenge.yml", Data: []byte("name: a\n" + strings.Repeat("#\n", 1<<20)),
+			})), fsm.Invalid, "exceeds 2 MiB",
+		},
 		{laughs, fsm.TooLarge, "values"},
 	} {
-		if _, err := read([]byte(tt.text), Options{}); err == nil || fsm.KindOf(err) != tt.kind || !strings.Contains(err.Error(), tt.want) {
+		_, err := read([]byte(tt.text), Options{})
+		if err == nil || fsm.KindOf(err) != tt.kind || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%.40q: got %v, want %v with %q", tt.text, err, tt.kind, tt.want)
 		}
 	}
@@ -315,7 +332,8 @@ func TestRejected(t *testing.T) {
 
 // TestLimitsAreReported checks that what exceeds the limits of a hunt is named, and that repeated notes are merged.
 func TestLimitsAreReported(t *testing.T) {
-	text := "title,answer,prompt,extra\n" + strings.Repeat("é", 300) + ",x," + strings.Repeat("é", document.MaxText) + "\n"
+	text := "title,answer,prompt,extra\n" + strings.Repeat("é", 300) + ",x," +
+		strings.Repeat("é", document.MaxText) + "\n"
 	for i := range document.MaxClues {
 		text += fmt.Sprintf("c%d,x,,y\n", i)
 	}
@@ -323,7 +341,10 @@ func TestLimitsAreReported(t *testing.T) {
 	if len(r.Notes) != 4 || len(r.Notes[3].Items) != document.MaxClues {
 		t.Fatalf("got\n%s", report(r))
 	}
-	for _, want := range []string{"title was shortened", "text was cut off", "c1999: not imported, because a hunt has at most", "c9 and 1990 more: not imported: extra"} {
+	for _, want := range []string{
+		"title was shortened", "text was cut off", "c1999: not imported, because a hunt has at most",
+		"c9 and 1990 more: not imported: extra",
+	} {
 		if !strings.Contains(report(r), want) {
 			t.Errorf("no note has %q:\n%s", want, report(r))
 		}
@@ -338,7 +359,10 @@ func TestStableIDs(t *testing.T) {
 		}
 		return byTitle
 	}
-	titles := []string{"Задача 1", "Вопрос 1", "東京", "大阪", "🎲", "1", strings.Repeat("long ", 30) + "a", strings.Repeat("long ", 30) + "b"}
+	titles := []string{
+		"Задача 1", "Вопрос 1", "東京", "大阪", "🎲", "1", strings.Repeat("long ", 30) + "a",
+		strings.Repeat("long ", 30) + "b",
+	}
 	forward := ids(titles...)
 	slices.Reverse(titles)
 	if backward := ids(titles...); !reflect.DeepEqual(forward, backward) {

@@ -31,7 +31,8 @@ type iofReader struct{ *builder }
 // read converts the CourseData of the IOF Data Standard 3.0. One course becomes a timed hunt. A hunt
 // cannot assign courses to teams, so several become rounds that are all open.
 func (b iofReader) read(root *node) error {
-	if version := cmp.Or(root.str("iofVersion"), root.str("IOFVersion", "version")); version != "" && !strings.HasPrefix(version, "3") {
+	version := cmp.Or(root.str("iofVersion"), root.str("IOFVersion", "version"))
+	if version != "" && !strings.HasPrefix(version, "3") {
 		return invalid("the course data has version %s; export it as IOF XML 3.0", quote(version))
 	}
 	root.ignore("createTime")
@@ -47,7 +48,9 @@ func (b iofReader) read(root *node) error {
 		}
 	}
 	if len(courses) > 1 {
-		b.notes.add("", "each of the %d courses is a round that all teams can play; for a timed race, import one course by its name", len(courses))
+		b.notes.add("",
+			"each of the %d courses is a round that all teams can play; for a timed race, import one "+
+				"course by its name", len(courses))
 	}
 	for _, c := range courses {
 		b.course(c, len(courses) == 1, strings.Contains(root.str("creator"), "Purple Pen"))
@@ -69,7 +72,8 @@ func iofCourses(root *node) (courses []course, controls []*node) {
 	for _, race := range root.all("RaceCourseData") {
 		byCode := map[string]*node{}
 		for _, n := range race.all("Control") {
-			byCode[n.str("Id")], controls = n, append(controls, n)
+			byCode[n.str("Id")] = n
+			controls = append(controls, n)
 		}
 		for _, n := range race.all("Course") {
 			n.item = cmp.Or(n.str("Name"), fmt.Sprintf("Course %d", len(courses)+1))
@@ -83,13 +87,15 @@ func (b iofReader) selectCourse(courses []course) ([]course, error) {
 	var names []string
 	selected := slices.IndexFunc(courses, func(c course) bool { return strings.EqualFold(c.item, b.options.Course) })
 	for i, c := range courses {
-		if names = append(names, quote(c.item)); i != selected {
+		names = append(names, quote(c.item))
+		if i != selected {
 			c.ignored = true
 			b.notes.add(c.item, "not imported, because another course was selected")
 		}
 	}
 	if selected < 0 {
-		return nil, invalid("there is no course %s; the courses are: %s", quote(b.options.Course), enumerate(names[:min(len(names), 50)], len(names)))
+		return nil, invalid("there is no course %s; the courses are: %s",
+			quote(b.options.Course), enumerate(names[:min(len(names), 50)], len(names)))
 	}
 	b.doc.Title = strings.TrimPrefix(b.doc.Title+": "+courses[selected].item, ": ")
 	return courses[selected : selected+1], nil
@@ -99,7 +105,9 @@ func (b iofReader) selectCourse(courses []course) ([]course, error) {
 func (b iofReader) visits(c course, purplePen bool) (visits []visit, score bool) {
 	all := c.all("CourseControl")
 	// Purple Pen never writes randomOrder. It marks a score course by omitting its length.
-	score = purplePen && c.peek("Length") == nil || slices.ContainsFunc(all, func(n *node) bool { return n.peek("Score") != nil })
+	score = purplePen && c.peek("Length") == nil || slices.ContainsFunc(all, func(n *node) bool {
+		return n.peek("Score") != nil
+	})
 	for _, n := range all {
 		if b.ctx.Err() != nil {
 			return nil, false
@@ -141,7 +149,8 @@ func (b iofReader) course(c course, only, purplePen bool) {
 		key := v.codes[0]
 		title := "Control " + strings.Join(v.codes, " or ")
 		if v.kind != "Control" {
-			key, title = strings.ToLower(v.kind), v.kind
+			key = strings.ToLower(v.kind)
+			title = v.kind
 		}
 		if !only {
 			key = round.ID + "-" + key
@@ -186,13 +195,16 @@ func (b iofReader) addControl(c *clue, controls []*node) {
 	}
 	if len(p.points) == 0 {
 		c.Answers = []answer.Answer{{Kind: answer.Code}}
-		c.note("has no geographic position, so it is solved by a code; print the station sheets, or georeference the map")
+		c.note(
+			"has no geographic position, so it is solved by a code; print the station sheets, or georeference the map",
+		)
 	}
 	b.addPlace(c, p)
 }
 
 func (b iofReader) timeRace(finish *clue, score bool) {
-	b.doc.FinishClue, b.doc.Clock = finish.ID, game.ClockRule{Enabled: true, TeamStart: true}
+	b.doc.FinishClue = finish.ID
+	b.doc.Clock = game.ClockRule{Enabled: true, TeamStart: true}
 	b.doc.Ranking = []string{"elapsed", "solves"}
 	if score {
 		b.doc.Ranking = []string{"points", "elapsed"}

@@ -15,16 +15,19 @@ type kmlReader struct{ *builder }
 // read converts the content of a kml, Document or Folder element. Placemarks become clues, and
 // folders rounds. A map with one layer has no folder.
 func (b kmlReader) read(container *node, round string) {
-	for _, n := range container.all("Document", "Folder", "Placemark", "NetworkLink", "GroundOverlay", "Style", "StyleMap", "Schema") {
+	for _, n := range container.all("Document", "Folder", "Placemark", "NetworkLink", "GroundOverlay", "Style",
+		"StyleMap", "Schema") {
 		switch n.name {
 		case "Placemark":
 			b.placemark(n, round)
 		case "NetworkLink":
 			n.ignored = true
-			b.notes.add(n.str("name"), "a link to another map was not followed; export the map with its data, and not as a network link")
+			b.notes.add(n.str("name"),
+				"a link to another map was not followed; export the map with its data, and not as a network link")
 		case "GroundOverlay":
 			n.ignored = true
-			b.notes.add(n.str("name"), "an image overlay was not imported; to use it as the background, set map.image and map.bounds")
+			b.notes.add(n.str("name"),
+				"an image overlay was not imported; to use it as the background, set map.image and map.bounds")
 		case "Style", "StyleMap":
 			n.ignored = true
 			b.notes.add("", "icons, colors and other styles were not imported")
@@ -40,11 +43,13 @@ func (b kmlReader) kmlFolder(n *node, round string) {
 	n.ignore("id", "open")
 	switch name := n.str("name"); {
 	case n.name == "Document" && b.doc.Title+b.doc.Description == "" && len(b.clues) == 0:
-		b.doc.Title, b.doc.Description = name, b.linkFiles("", "", b.markdown("", n.str("description")))
+		b.doc.Title = name
+		b.doc.Description = b.linkFiles("", "", b.markdown("", n.str("description")))
 	case name != "":
 		n.item = name
 		r := b.newRound(name)
-		round, r.Description = r.ID, b.linkFiles(name, "", b.markdown(name, n.str("description")))
+		round = r.ID
+		r.Description = b.linkFiles(name, "", b.markdown(name, n.str("description")))
 	}
 	b.read(n, round)
 }
@@ -89,7 +94,9 @@ func extendedData(placemark *node) []*node {
 			fields = append(fields, &node{name: n.str("name"), text: n.raw("value")})
 		case "SchemaData":
 			for _, field := range n.all("SimpleData", "SimpleArrayData") {
-				fields = append(fields, &node{name: field.str("name"), text: field.text, children: field.children[min(1, len(field.children)):]})
+				fields = append(fields, &node{
+					name: field.str("name"), text: field.text, children: field.children[min(1, len(field.children)):],
+				})
 			}
 		default:
 			fields = append(fields, n)
@@ -105,7 +112,8 @@ const mediaLinks = "gx_media_links"
 // withoutData cuts off the lines "name: value" that Google My Maps appends to a description for a
 // placemark's data, because they would show the answer in the prompt.
 func withoutData(description string, data []*node) string {
-	lines, end := "<br>"+description, len(description)+len("<br>")
+	lines := "<br>" + description
+	end := len(description) + len("<br>")
 	for _, f := range data[:min(len(data), 50)] {
 		if at := strings.Index(lines, "<br>"+f.name+": "); at >= 0 {
 			end = min(end, at)
@@ -118,7 +126,8 @@ func withoutData(description string, data []*node) string {
 
 // addKML adds the geometries in a Placemark or a MultiGeometry.
 func (p *place) addKML(c *clue, parent *node) {
-	for _, n := range parent.all("Point", "Polygon", "MultiGeometry", "LineString", "LinearRing", "Track", "MultiTrack") {
+	for _, n := range parent.all("Point", "Polygon", "MultiGeometry", "LineString", "LinearRing", "Track",
+		"MultiTrack") {
 		n.ignore("id", "extrude", "tessellate", "altitudeMode")
 		switch n.name {
 		case "Point":
@@ -137,7 +146,8 @@ func (p *place) addKML(c *clue, parent *node) {
 		case "MultiGeometry":
 			p.addKML(c, n)
 		default:
-			n.ignored, p.lines = true, true
+			n.ignored = true
+			p.lines = true
 		}
 	}
 }

@@ -13,12 +13,14 @@ import (
 
 // paragraphs joins the texts that are not blank, leaving out repetitions.
 func paragraphs(texts ...string) string {
-	if len(texts[0]) > document.MaxText { // it will be cut off; appending to it again and again would take quadratic time
+	if len(texts[0]) > document.MaxText {
+		// It will be cut off; appending to it again and again would take quadratic time.
 		return texts[0]
 	}
 	var kept []string
 	for _, text := range texts {
-		if text = strings.TrimRight(text, " \t\r\n"); text != "" && !slices.Contains(kept, text) {
+		text = strings.TrimRight(text, " \t\r\n")
+		if text != "" && !slices.Contains(kept, text) {
 			kept = append(kept, text)
 		}
 	}
@@ -65,7 +67,8 @@ func (b *builder) markdown(item, s string) string {
 
 // htmlBreaks is what the start or the end of an element becomes.
 var htmlBreaks = map[string]string{
-	"p": "\n\n", "div": "\n\n", "center": "\n\n", "blockquote": "\n\n", "hr": "\n\n", "table": "\n\n", "ul": "\n\n", "ol": "\n\n", "dl": "\n\n",
+	"p": "\n\n", "div": "\n\n", "center": "\n\n", "blockquote": "\n\n", "hr": "\n\n", "table": "\n\n", "ul": "\n\n",
+	"ol": "\n\n", "dl": "\n\n",
 	"h1": "\n\n", "h2": "\n\n", "h3": "\n\n", "h4": "\n\n", "h5": "\n\n", "h6": "\n\n",
 }
 
@@ -77,7 +80,8 @@ var htmlStarts = map[string]string{"br": "\n", "li": "\n- ", "tr": "\n", "dt": "
 func (b *builder) fromHTML(item, s string) string {
 	var out strings.Builder
 	var href string // of the open link
-	hidden, preformatted := false, false
+	hidden := false
+	preformatted := false
 	for z := html.NewTokenizer(strings.NewReader(s)); z.Next() != html.ErrorToken; {
 		t := z.Token()
 		end := t.Type == html.EndTagToken
@@ -89,7 +93,9 @@ func (b *builder) fromHTML(item, s string) string {
 			out.WriteString(escape(spaces.ReplaceAllString(t.Data, " ")))
 		case t.Type == html.CommentToken:
 			b.notes.add(item, "HTML comments were left out")
-		case slices.Contains([]string{"script", "style", "iframe", "object", "embed", "video", "audio", "svg", "form"}, t.Data):
+		case slices.Contains([]string{
+			"script", "style", "iframe", "object", "embed", "video", "audio", "svg", "form",
+		}, t.Data):
 			hidden = t.Type == html.StartTagToken && (t.Data == "script" || t.Data == "style")
 			b.notes.add(item, "the HTML element %s was left out", t.Data)
 		case slices.Contains([]string{"b", "strong", "i", "em", "u", "s", "sub", "sup", "code"}, t.Data):
@@ -100,7 +106,8 @@ func (b *builder) fromHTML(item, s string) string {
 			if href != "" {
 				out.WriteString(markdownLink("", href)[1:])
 			}
-			if href = attribute(t, "href"); href != "" {
+			href = attribute(t, "href")
+			if href != "" {
 				out.WriteByte('[')
 			}
 		case t.Data == "pre":

@@ -33,7 +33,8 @@ type node struct {
 func (n *node) all(names ...string) (found []*node) {
 	for i := 0; n != nil && i < len(n.children); i++ {
 		if c := n.children[i]; slices.Contains(names, c.name) {
-			c.read, found = true, append(found, c)
+			c.read = true
+			found = append(found, c)
 		}
 	}
 	return found
@@ -52,7 +53,8 @@ func (n *node) peek(name string) *node {
 // get follows a path of names.
 func (n *node) get(path ...string) *node {
 	for _, name := range path {
-		if n = n.peek(name); n != nil {
+		n = n.peek(name)
+		if n != nil {
 			n.read = true
 		}
 	}
@@ -61,7 +63,8 @@ func (n *node) get(path ...string) *node {
 
 // raw returns the text at a path.
 func (n *node) raw(path ...string) string {
-	if n = n.get(path...); n == nil {
+	n = n.get(path...)
+	if n == nil {
 		return ""
 	}
 	return n.text
@@ -89,7 +92,8 @@ func (n *node) ignore(names ...string) {
 }
 
 func (n *node) empty() bool {
-	return n == nil || strings.TrimSpace(n.text) == "" && !slices.ContainsFunc(n.children, func(c *node) bool { return !c.empty() })
+	return n == nil ||
+		strings.TrimSpace(n.text) == "" && !slices.ContainsFunc(n.children, func(c *node) bool { return !c.empty() })
 }
 
 // json returns the value for encoding/json.
@@ -125,7 +129,8 @@ func (b *budget) read(r io.Reader) ([]byte, error) {
 }
 
 func (b *budget) spend(bytes int) error {
-	if b.bytes += bytes; b.bytes > MaxText {
+	b.bytes += bytes
+	if b.bytes > MaxText {
 		return fsm.Errorf(fsm.TooLarge, "the source has more than %d MiB of text", MaxText>>20)
 	}
 	return nil
@@ -133,9 +138,11 @@ func (b *budget) spend(bytes int) error {
 
 // add appends a new node to parent.
 func (b *budget) add(parent *node, name string, depth int) (*node, error) {
-	switch b.nodes++; {
+	b.nodes++
+	switch {
 	case b.nodes > MaxNodes:
-		return nil, fsm.Errorf(fsm.TooLarge, "the source has more than %d values; remove its tracks, or split it", MaxNodes)
+		return nil, fsm.Errorf(fsm.TooLarge, "the source has more than %d values; remove its tracks, or split it",
+			MaxNodes)
 	case depth > MaxDepth:
 		return nil, fsm.Errorf(fsm.TooLarge, "the source is nested more than %d levels deep", MaxDepth)
 	}
@@ -147,7 +154,8 @@ func (b *budget) add(parent *node, name string, depth int) (*node, error) {
 func (b *budget) decodeJSON(text string) (*node, error) {
 	if err := json.Unmarshal([]byte(text), new(json.RawMessage)); err != nil {
 		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
-			return nil, invalid("the JSON is malformed in line %d: %v", 1+strings.Count(text[:syntax.Offset], "\n"), err)
+			return nil, invalid("the JSON is malformed in line %d: %v",
+				1+strings.Count(text[:syntax.Offset], "\n"), err)
 		}
 		return nil, invalid("the JSON is malformed: %v", err)
 	}
@@ -171,7 +179,8 @@ func (b *budget) jsonValue(dec *json.Decoder, parent *node, name string, depth i
 		n.text = v
 	case json.Number, bool:
 		text, _ := json.Marshal(v)
-		n.text, n.literal = string(text), true
+		n.text = string(text)
+		n.literal = true
 	case json.Delim:
 		for n.list = v == '['; dec.More(); {
 			var key json.Token = ""
@@ -214,14 +223,16 @@ func (b *budget) yamlValue(from *yaml.Node, parent *node, name string, depth int
 	if err != nil || from.Tag == "!!null" {
 		return err
 	}
-	n.text, n.list = from.Value, from.Kind == yaml.SequenceNode
+	n.text = from.Value
+	n.list = from.Kind == yaml.SequenceNode
 	if err := b.spend(len(n.text)); err != nil { // an alias repeats it
 		return err
 	}
 	for i := 0; i < len(from.Content); i++ {
 		key := ""
 		if !n.list {
-			key, i = from.Content[i].Value, i+1
+			key = from.Content[i].Value
+			i = i + 1
 		}
 		if err := b.yamlValue(from.Content[i], n, key, depth+1); err != nil {
 			return err
@@ -237,7 +248,8 @@ func (b *budget) yamlValue(from *yaml.Node, parent *node, name string, depth int
 // The others are kept after it, so that they are reported.
 func mergeKeys(fields []*node) (merged []*node) {
 	var inherited []*node
-	last, seen := map[string]*node{}, map[string]bool{}
+	last := map[string]*node{}
+	seen := map[string]bool{}
 	for _, f := range fields {
 		last[f.name] = f
 	}
@@ -251,12 +263,14 @@ func mergeKeys(fields []*node) (merged []*node) {
 			f.name += " (repeated)"
 			fallthrough
 		default:
-			merged, seen[f.name] = append(merged, f), true
+			merged = append(merged, f)
+			seen[f.name] = true
 		}
 	}
 	for _, f := range inherited {
 		if !seen[f.name] {
-			merged, seen[f.name] = append(merged, f), true
+			merged = append(merged, f)
+			seen[f.name] = true
 		}
 	}
 	return merged

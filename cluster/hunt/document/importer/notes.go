@@ -53,7 +53,8 @@ func (g *group) note(detail string) Note {
 	if g.count == 1 && g.last == "" {
 		return n
 	}
-	if n.Item = enumerate(g.items[:min(len(g.items), shownItems)], g.count); g.count > shownItems {
+	n.Item = enumerate(g.items[:min(len(g.items), shownItems)], g.count)
+	if g.count > shownItems {
 		n.Items = g.items
 	}
 	return n
@@ -71,11 +72,14 @@ func (ns *notes) record(item string, s subject) {
 		return
 	case g == nil:
 		g = &group{subject: s}
-		ns.index[s], ns.groups = g, append(ns.groups, g)
+		ns.index[s] = g
+		ns.groups = append(ns.groups, g)
 	case g.last == item:
 		return
 	}
-	if g.count, g.last = g.count+1, item; g.count <= maxItems {
+	g.count = g.count + 1
+	g.last = item
+	if g.count <= maxItems {
 		g.items = append(g.items, cmp.Or(oneLine(clip(item, 100)), "the source itself"))
 	}
 }
@@ -85,7 +89,8 @@ func (ns *notes) unread(n *node, item string) { ns.walk(n, item, "") }
 
 func (ns *notes) walk(n *node, item, path string) {
 	if n.item != "" {
-		item, path = n.item, ""
+		item = n.item
+		path = ""
 	}
 	for _, c := range n.children {
 		switch field := strings.Trim(path+"/"+clip(c.name, 60), "/"); {
@@ -120,7 +125,10 @@ func (ns *notes) list() (list []Note) {
 		}
 	}
 	if ns.omitted > 0 {
-		list = append(list, Note{Detail: fmt.Sprintf("%d more notes are not listed; import a smaller part of the source to see them", ns.omitted)})
+		list = append(list, Note{
+			Detail: fmt.Sprintf("%d more notes are not listed; import a smaller part of the source to see them",
+				ns.omitted),
+		})
 	}
 	return list
 }
@@ -136,14 +144,18 @@ func enumerate(first []string, total int) string {
 
 // oneLine replaces each run of white space and control characters with a space.
 func oneLine(s string) string {
-	return strings.Join(strings.FieldsFunc(strings.ToValidUTF8(s, "�"), func(c rune) bool { return unicode.IsSpace(c) || unicode.IsControl(c) }), " ")
+	return strings.Join(strings.FieldsFunc(strings.ToValidUTF8(s, "�"), func(c rune) bool {
+		return unicode.IsSpace(c) || unicode.IsControl(c)
+	}), " ")
 }
 
 // clip shortens s to at most the given number of characters.
 func clip(s string, most int) string {
-	n, cut := 0, 0
+	n := 0
+	cut := 0
 	for i := range s {
-		if n++; n == most {
+		n++
+		if n == most {
 			cut = i
 		} else if n > most {
 			return s[:cut] + "…"

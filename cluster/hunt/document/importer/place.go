@@ -28,7 +28,8 @@ func (c *clue) position(lat, lon string) (p geo.Point, ok bool) {
 	switch {
 	case lat == "" && lon == "":
 	case !latOK || !lonOK || !p.Valid():
-		c.note("the position %s was left out, because it is not a latitude and a longitude in degrees (WGS84)", quote(lat+", "+lon))
+		c.note("the position %s was left out, because it is not a latitude and a longitude in degrees (WGS84)",
+			quote(lat+", "+lon))
 	default:
 		return p.Round(coordinatePlaces), true
 	}
@@ -92,11 +93,14 @@ func (b *builder) addPlace(c *clue, p place) {
 
 // pointIn returns the center of a polygon's bounding box if that is inside, and else a corner.
 func pointIn(poly geo.Polygon) *geo.Point {
-	low, high := poly[0][0], poly[0][0]
+	low := poly[0][0]
+	high := poly[0][0]
 	for _, p := range poly[0] {
-		low, high = geo.Point{Lat: min(low.Lat, p.Lat), Lon: min(low.Lon, p.Lon)}, geo.Point{Lat: max(high.Lat, p.Lat), Lon: max(high.Lon, p.Lon)}
+		low = geo.Point{Lat: min(low.Lat, p.Lat), Lon: min(low.Lon, p.Lon)}
+		high = geo.Point{Lat: max(high.Lat, p.Lat), Lon: max(high.Lon, p.Lon)}
 	}
-	if center := (geo.Point{Lat: (low.Lat + high.Lat) / 2, Lon: (low.Lon + high.Lon) / 2}).Round(coordinatePlaces); poly.Contains(center) {
+	center := (geo.Point{Lat: (low.Lat + high.Lat) / 2, Lon: (low.Lon + high.Lon) / 2}).Round(coordinatePlaces)
+	if poly.Contains(center) {
 		return &center
 	}
 	return &poly[0][0]

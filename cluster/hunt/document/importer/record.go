@@ -83,8 +83,11 @@ func (r record) each(meaning, separators string) (values []string) {
 	for _, f := range r[meaning] {
 		f.read = true
 		for _, v := range f.values() {
-			for part := range strings.FieldsFuncSeq(v.text, func(c rune) bool { return strings.ContainsRune(separators, c) }) {
-				if part = strings.TrimSpace(part); part != "" {
+			for part := range strings.FieldsFuncSeq(v.text, func(c rune) bool {
+				return strings.ContainsRune(separators, c)
+			}) {
+				part = strings.TrimSpace(part)
+				if part != "" {
 					values = append(values, part)
 				}
 			}
@@ -96,7 +99,8 @@ func (r record) each(meaning, separators string) (values []string) {
 // title returns the record's title.
 func (r record) title() string {
 	if len(r["title"]) == 0 && len(r["prompt"]) > 0 {
-		r["title"], r["clue"] = r["clue"], nil
+		r["title"] = r["clue"]
+		r["clue"] = nil
 	}
 	return r.one("title")
 }
@@ -116,20 +120,23 @@ func (b *builder) applyRecord(c *clue, p *place, r record) {
 		b.download(c, file)
 	}
 	if len(r["answer"]) == 0 {
-		r["answer"], r["solution"] = r["solution"], nil
+		r["answer"] = r["solution"]
+		r["solution"] = nil
 	}
 	c.Solution = b.linkFiles(c.item, c.ID, r.one("solution"))
 	c.Round = cmp.Or(b.round(r.one("round")), c.Round)
 	c.Points = c.integer("points", r.one("points"))
 	c.Attempts.Limit = int(c.integer("attempts", r.one("attempts")))
-	c.Tags, c.requires = r.each("tags", ",|\n"), r.each("requires", "|\n")
+	c.Tags = r.each("tags", ",|\n")
+	c.requires = r.each("requires", "|\n")
 	for i, hint := range r["hint"] { // the nth cost is that of the nth hint, and the last that of the rest
 		hint.read = true
 		for _, text := range hint.values() {
 			var cost int64
 			if costs := r["hintcost"]; len(costs) > 0 {
 				n := costs[min(i, len(costs)-1)]
-				n.read, cost = true, c.integer("the hint's cost", n.str())
+				n.read = true
+				cost = c.integer("the hint's cost", n.str())
 			}
 			c.hint(text.str(), cost)
 		}
@@ -157,7 +164,9 @@ func (c *clue) recordAnswers(r record) {
 		if kind == answer.Number {
 			value = strings.Replace(value, ",", ".", 1)
 		}
-		c.Answers = append(c.Answers, answer.Answer{Kind: kind, Value: value, Normalize: answer.Loose.DefaultFor(value)})
+		c.Answers = append(c.Answers, answer.Answer{
+			Kind: kind, Value: value, Normalize: answer.Loose.DefaultFor(value),
+		})
 	}
 	if code := r.one("code"); code != "" || kind == answer.Code && len(c.Answers) == 0 {
 		c.Answers = append(c.Answers, answer.Answer{Kind: answer.Code, Value: code})
@@ -176,7 +185,8 @@ func (c *clue) recordPlace(p *place, r record) {
 	if len(p.points)+len(p.polygons) > 0 {
 		return
 	}
-	lat, lon := r.one("lat"), r.one("lon")
+	lat := r.one("lat")
+	lon := r.one("lon")
 	text := strings.TrimSpace(lat + " " + lon)
 	if text == "" {
 		text = r.one("position")

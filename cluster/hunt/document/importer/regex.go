@@ -50,8 +50,10 @@ func fromPython(pattern string) (_ string, asciiOnly []string, _ error) {
 		case escapes[token] != "":
 			token = escapes[token]
 		case token == "[":
-			if class = 0; strings.HasPrefix(pattern, "^") {
-				token, pattern = "[^", pattern[1:]
+			class = 0
+			if strings.HasPrefix(pattern, "^") {
+				token = "[^"
+				pattern = pattern[1:]
 			}
 			out.WriteString(token)
 			continue
@@ -71,7 +73,8 @@ func fromPython(pattern string) (_ string, asciiOnly []string, _ error) {
 		case strings.Contains("pPQEC", token[1:]):
 			return "", nil, errors.New("Python rejects its " + token)
 		}
-		if out.WriteString(token); class >= 0 {
+		out.WriteString(token)
+		if class >= 0 {
 			class++
 		}
 	}
@@ -91,7 +94,8 @@ func (b *builder) translateRegex(c *clue, a *answer.Answer) bool {
 		re, err = syntax.Parse(translated, syntax.Perl)
 	}
 	if err != nil {
-		c.note("the regex flag %s was left out, because it has no equivalent in RE2: %s", quote(source), clip(strings.TrimPrefix(err.Error(), "error parsing regexp: "), 100))
+		c.note("the regex flag %s was left out, because it has no equivalent in RE2: %s",
+			quote(source), clip(strings.TrimPrefix(err.Error(), "error parsing regexp: "), 100))
 		return false
 	}
 	if len(asciiOnly) > 0 {
@@ -99,7 +103,8 @@ func (b *builder) translateRegex(c *clue, a *answer.Answer) bool {
 	}
 	a.Value = translated
 	size := a.RegexSize()
-	if b.regexSize += size; size == 0 || size > document.MaxClueRegex {
+	b.regexSize += size
+	if size == 0 || size > document.MaxClueRegex {
 		return true // it is reported as invalid later
 	}
 	// CTFd accepts a guess only if the first match is all of it, so cat|cats rejects "cats".
@@ -107,7 +112,8 @@ func (b *builder) translateRegex(c *clue, a *answer.Answer) bool {
 	whole, wholeErr := regexp.Compile(`\A(?:` + translated + `)\z`)
 	for _, guess := range samples(re) {
 		if err == nil && wholeErr == nil && whole.MatchString(guess) && first.FindString(guess) != guess {
-			c.note("the regex flag %s now accepts %s, which CTFd rejected because it stops at the first match", quote(source), quote(guess))
+			c.note("the regex flag %s now accepts %s, which CTFd rejected because it stops at the first match",
+				quote(source), quote(guess))
 			break
 		}
 	}

@@ -24,12 +24,15 @@ func (b *builder) validDocument() (*document.Document, error) {
 	for _, c := range b.clues {
 		b.fit(c)
 		sizes[c.Round]++
-		round, unlock := c.Round, c.Unlock
-		c.Round, c.Unlock = "", document.Condition{}
+		round := c.Round
+		unlock := c.Unlock
+		c.Round = ""
+		c.Unlock = document.Condition{}
 		if _, err := b.repair(emptyDocument(b.doc.Normalize), []*clue{c}); err != nil {
 			return nil, err
 		}
-		c.Round, c.Unlock = round, unlock
+		c.Round = round
+		c.Unlock = unlock
 	}
 	b.doc.Rounds = slices.DeleteFunc(b.doc.Rounds, func(r document.Round) bool {
 		if sizes[r.ID] == 0 {
@@ -41,9 +44,12 @@ func (b *builder) validDocument() (*document.Document, error) {
 	for i := range b.doc.Rounds {
 		r := &b.doc.Rounds[i]
 		r.Description = b.text(r.Title, r.Description)
-		if routes += r.Open; r.Open > 0 && (routes > game.MaxRoutes || sizes[r.ID] > game.MaxStops) {
+		routes += r.Open
+		if r.Open > 0 && (routes > game.MaxRoutes || sizes[r.ID] > game.MaxStops) {
 			r.Open = 0
-			b.notes.add(r.Title, "its clues can be solved in any order, because a hunt has at most %d routes of %d clues", game.MaxRoutes, game.MaxStops)
+			b.notes.add(r.Title,
+				"its clues can be solved in any order, because a hunt has at most %d routes of %d clues",
+				game.MaxRoutes, game.MaxStops)
 		}
 	}
 	return b.repair(b.doc, b.clues)
@@ -58,9 +64,13 @@ func emptyDocument(normalize answer.Normalization) *document.Document {
 
 // fit shortens a clue's texts and lists to their limits.
 func (b *builder) fit(c *clue) {
-	c.Answers, c.Hints = first(c, "answers", c.Answers, document.MaxAnswers), first(c, "hints", c.Hints, document.MaxHints)
-	c.Files, c.Tags = first(c, "files", c.Files, document.MaxFiles), first(c, "tags", c.Tags, document.MaxTags)
-	c.Prompt, c.Solution = b.text(c.item, c.Prompt), b.text(c.item, c.Solution)
+	c.Answers = first(c, "answers", c.Answers, document.MaxAnswers)
+	c.Hints = first(c, "hints", c.Hints,
+		document.MaxHints)
+	c.Files = first(c, "files", c.Files, document.MaxFiles)
+	c.Tags = first(c, "tags", c.Tags, document.MaxTags)
+	c.Prompt = b.text(c.item, c.Prompt)
+	c.Solution = b.text(c.item, c.Solution)
 	for i := range c.Hints {
 		c.Hints[i].Text = b.text(c.item, c.Hints[i].Text)
 	}
@@ -115,7 +125,8 @@ func (b *builder) repair(doc *document.Document, clues []*clue) (*document.Docum
 		doc.Clues = doc.Clues[:0]
 		for _, c := range clues {
 			if len(c.Answers) == 0 {
-				c.Answers, c.Require = []answer.Answer{{Kind: answer.Staff}}, 0
+				c.Answers = []answer.Answer{{Kind: answer.Staff}}
+				c.Require = 0
 				c.note("has no usable answer or position, so only staff can award it; give it an answer")
 			}
 			doc.Clues = append(doc.Clues, c.Clue)

@@ -28,14 +28,17 @@ func (b *builder) decodeText(data []byte) string {
 		}
 	}
 	switch {
-	case bytes.HasPrefix(data, []byte("\xff\xfe")), bytes.HasPrefix(data, []byte("\xfe\xff")), bytes.HasPrefix(data, []byte("<\x00")):
+	case bytes.HasPrefix(data, []byte("\xff\xfe")), bytes.HasPrefix(data, []byte("\xfe\xff")),
+		bytes.HasPrefix(data, []byte("<\x00")):
 		from = unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
 	case from != unicode.UTF8BOM || utf8.Valid(data):
 	case bytes.ContainsFunc(data, func(c rune) bool { return c >= utf8.RuneSelf && c != utf8.RuneError }):
-		b.notes.add("", "the text is not valid UTF-8, so some characters were replaced with �; check them, or save the file as UTF-8")
+		b.notes.add("",
+			"the text is not valid UTF-8, so some characters were replaced with �; check them, or save the file as UTF-8")
 	default:
 		from = charmap.Windows1252
-		b.notes.add("", "the text is not UTF-8, and was read as Windows-1252; if letters look wrong, save the file as UTF-8")
+		b.notes.add("",
+			"the text is not UTF-8, and was read as Windows-1252; if letters look wrong, save the file as UTF-8")
 	}
 	text, _ := from.NewDecoder().Bytes(data) // these decoders replace what they cannot read
 	return string(text)
@@ -81,11 +84,14 @@ func (b *builder) repairXML(text string) string {
 func (b *builder) decodeXML(text string) (*node, error) {
 	text = b.repairXML(text)
 	dec := xml.NewDecoder(strings.NewReader(text))
-	dec.Strict, dec.Entity = false, xml.HTMLEntity
+	dec.Strict = false
+	dec.Entity = xml.HTMLEntity
 	dec.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // see decodeText
 	var top node
-	if err := b.xmlContent(dec, text, &top, 0); errors.As(err, new(*xml.SyntaxError)) || err == io.EOF && len(top.children) != 1 {
-		return nil, invalid("the XML is malformed: %v", strings.Replace(err.Error(), "EOF", "end of file, or not exactly one root element", 1))
+	err := b.xmlContent(dec, text, &top, 0)
+	if errors.As(err, new(*xml.SyntaxError)) || err == io.EOF && len(top.children) != 1 {
+		return nil, invalid("the XML is malformed: %v",
+			strings.Replace(err.Error(), "EOF", "end of file, or not exactly one root element", 1))
 	} else if err != io.EOF {
 		return nil, asInvalid(err)
 	}
@@ -114,8 +120,10 @@ func (b *builder) xmlContent(dec *xml.Decoder, source string, n *node, depth int
 			}
 		case xml.EndElement:
 			n.text = string(text)
-			if (n.name == "description" || n.name == "desc") && len(n.children) > attributes { // HTML that was not escaped
-				n.text, n.children = source[start:end], nil
+			if (n.name == "description" || n.name == "desc") && len(n.children) > attributes {
+				// HTML that was not escaped.
+				n.text = source[start:end]
+				n.children = nil
 			}
 			return nil
 		}

@@ -57,15 +57,19 @@ func Open(r io.ReaderAt, size int64, limits Limits) (fs.FS, error) {
 	directory := &meter{r, int64(limits.Files)*bytesPerEntry + 1<<20}
 	z, err := zip.NewReader(directory, size)
 	if directory.left < 0 {
-		return nil, fsm.Errorf(fsm.TooLarge, "the archive's directory is too large; at most %d entries are allowed", limits.Files)
+		return nil, fsm.Errorf(fsm.TooLarge, "the archive's directory is too large; at most %d entries are allowed",
+			limits.Files)
 	}
-	if directory.left = unmetered; err != nil && !errors.Is(err, zip.ErrInsecurePath) {
+	directory.left = unmetered
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		return nil, fsm.Errorf(fsm.Invalid, "the file is not a zip archive, or it is incomplete: %v", err)
 	}
 	if len(z.File) > limits.Files {
-		return nil, fsm.Errorf(fsm.TooLarge, "the archive has %d entries; at most %d are allowed", len(z.File), limits.Files)
+		return nil, fsm.Errorf(fsm.TooLarge, "the archive has %d entries; at most %d are allowed",
+			len(z.File), limits.Files)
 	}
-	seen, total := map[string]bool{}, int64(0)
+	seen := map[string]bool{}
+	var total int64
 	for _, f := range z.File {
 		if !utf8.ValidString(f.Name) { // the format's original encoding (APPNOTE, appendix D)
 			f.Name, _ = charmap.CodePage437.NewDecoder().String(f.Name)
@@ -78,7 +82,8 @@ func Open(r io.ReaderAt, size int64, limits Limits) (fs.FS, error) {
 			return nil, fsm.Errorf(fsm.Invalid, "the archive contains %q twice", name)
 		}
 		seen[name] = true
-		if total += int64(f.UncompressedSize64); total > limits.Bytes {
+		total += int64(f.UncompressedSize64)
+		if total > limits.Bytes {
 			return nil, fsm.Errorf(fsm.TooLarge, "the archive's files exceed %d MiB in total", limits.Bytes>>20)
 		}
 	}
@@ -96,7 +101,8 @@ const unmetered = math.MaxInt64
 
 func (m *meter) ReadAt(p []byte, offset int64) (int, error) {
 	if m.left != unmetered {
-		if m.left -= int64(len(p)); m.left < 0 {
+		m.left -= int64(len(p))
+		if m.left < 0 {
 			return 0, io.ErrUnexpectedEOF
 		}
 	}
@@ -113,7 +119,8 @@ func check(f *zip.File, name string, limits Limits) error {
 	case strings.Count(name, "/") >= limits.Depth:
 		return fsm.Errorf(fsm.TooLarge, "the path %q has more than %d elements", name, limits.Depth)
 	case !f.Mode().IsRegular() && !f.Mode().IsDir():
-		return fsm.Errorf(fsm.Invalid, "%q is a link or a device; an archive may contain only files and directories", name)
+		return fsm.Errorf(fsm.Invalid,
+			"%q is a link or a device; an archive may contain only files and directories", name)
 	case f.Flags&flagEncrypted != 0:
 		return fsm.Errorf(fsm.Invalid, "%q is encrypted; create the archive without a password", name)
 	case f.UncompressedSize64 > uint64(limits.FileBytes):

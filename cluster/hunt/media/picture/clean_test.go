@@ -24,7 +24,8 @@ func huntSamples() map[string][2]string {
 	png := func(chunks string) string { return all[PNG][1][:33] + chunks + all[PNG][1][33:] }
 	frames := pngChunk("acTL", "count") + pngChunk("fcTL", "delay") + pngChunk("fdAT", "pixels")
 	all["animated PNG"] = [2]string{png(frames + pngChunk("iTXt", secret)), png(frames)}
-	const rotation = "MM\x00\x2a\x00\x00\x00\x08\x00\x01\x01\x12\x00\x03\x00\x00\x00\x01\x00\x06\x00\x00\x00\x00\x00\x00"
+	const rotation = "MM\x00\x2a\x00\x00\x00\x08\x00\x01" +
+		"\x01\x12\x00\x03\x00\x00\x00\x01\x00\x06\x00\x00\x00\x00\x00\x00"
 	all["rotated PNG"] = [2]string{png(pngChunk("eXIf", rotation+secret)), png(pngChunk("eXIf", rotation))}
 
 	webp := func(chunk string) string {

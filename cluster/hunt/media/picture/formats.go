@@ -63,7 +63,8 @@ func (c *copier) nextMarker(inScan bool) byte {
 		for err == nil && marker == 0xff { // fill bytes
 			marker, err = c.r.ReadByte()
 		}
-		if c.fail(err); marker != 0 && (marker < markerRST0 || marker > markerRST7) {
+		c.fail(err)
+		if marker != 0 && (marker < markerRST0 || marker > markerRST7) {
 			return marker
 		}
 		if inScan {
@@ -77,8 +78,10 @@ func (c *copier) nextMarker(inScan bool) byte {
 func (c *copier) filterSegment(marker byte, body []byte) []byte {
 	has := func(prefix string) bool { return bytes.HasPrefix(body, []byte(prefix)) }
 	switch {
-	case markerSOF0 <= marker && marker <= markerSOF15 && marker != markerDHT && marker != markerJPG && marker != markerDAC:
-		if c.require(len(body) >= 5); c.err == nil {
+	case markerSOF0 <= marker && marker <= markerSOF15 && marker != markerDHT && marker != markerJPG &&
+		marker != markerDAC:
+		c.require(len(body) >= 5)
+		if c.err == nil {
 			c.size(uint32(binary.BigEndian.Uint16(body[3:])), uint32(binary.BigEndian.Uint16(body[1:])))
 		}
 		return body
@@ -114,7 +117,8 @@ func orientationOnly(tiff []byte) []byte {
 		entry := directory[2+i*entrySize:]
 		if value := order.Uint16(entry[8:]); order.Uint16(entry) == tagOrientation && 2 <= value && value <= 8 {
 			// A header, and a directory of one entry: the tag, type SHORT, count 1 and the value.
-			return append([]byte(exifPrefix+"MM\x00\x2a\x00\x00\x00\x08\x00\x01"+"\x01\x12\x00\x03\x00\x00\x00\x01\x00"), byte(value), 0, 0, 0, 0, 0, 0)
+			return append([]byte(exifPrefix+"MM\x00\x2a\x00\x00\x00\x08\x00\x01"+
+				"\x01\x12\x00\x03\x00\x00\x00\x01\x00"), byte(value), 0, 0, 0, 0, 0, 0)
 		}
 	}
 	return nil
@@ -173,7 +177,8 @@ func (c *copier) webp() {
 	left := int64(binary.LittleEndian.Uint32(start[4:])) - 4
 	for c.err == nil && left > 0 {
 		header := c.read(8)
-		name, size := string(header[:4]), int64(binary.LittleEndian.Uint32(header[4:]))
+		name := string(header[:4])
+		size := int64(binary.LittleEndian.Uint32(header[4:]))
 		size += size & 1 // padding
 		left -= 8 + size
 		c.require(left >= 0)

@@ -43,8 +43,11 @@ func samples() map[string][2]string {
 	png.Encode(&p, noise())
 	const (
 		// A little-endian directory with orientation 6 and a pointer to GPS data.
-		exif     = exifPrefix + "II\x2a\x00\x08\x00\x00\x00\x02\x00" + "\x12\x01\x03\x00\x01\x00\x00\x00\x06\x00\x00\x00" + "\x25\x88\x04\x00\x01\x00\x00\x00\x26\x00\x00\x00" + "\x00\x00\x00\x00" + secret
-		rotation = exifPrefix + "MM\x00\x2a\x00\x00\x00\x08\x00\x01" + "\x01\x12\x00\x03\x00\x00\x00\x01\x00\x06\x00\x00" + "\x00\x00\x00\x00"
+		exif = exifPrefix + "II\x2a\x00\x08\x00\x00\x00\x02\x00" +
+			"\x12\x01\x03\x00\x01\x00\x00\x00\x06\x00\x00\x00" + "\x25\x88\x04\x00\x01\x00\x00\x00\x26\x00\x00\x00" +
+			"\x00\x00\x00\x00" + secret
+		rotation = exifPrefix + "MM\x00\x2a\x00\x00\x00\x08\x00\x01" +
+			"\x01\x12\x00\x03\x00\x00\x00\x01\x00\x06\x00\x00" + "\x00\x00\x00\x00"
 	)
 	icc, scan := segment(markerAPP2, "ICC_PROFILE\x00x"), j.String()[2:j.Len()-2]
 	pixels := riffChunk("VP8L", "\x2f\x00\x00\x00\x00\x07\x10\x11\x11\x88\x88\xfe\x07")
@@ -53,11 +56,18 @@ func samples() map[string][2]string {
 	}
 	return map[string][2]string{
 		JPEG: {
-			"\xff\xd8" + segment(markerAPP1, exif) + segment(markerAPP1, "http://ns.adobe.com/xap/1.0/\x00"+secret) + icc + scan + segment(0xfe, secret) + "\xff\xff\xd9" + secret,
+			"\xff\xd8" + segment(markerAPP1, exif) + segment(markerAPP1, "http://ns.adobe.com/xap/1.0/\x00"+secret) +
+				icc + scan + segment(0xfe, secret) + "\xff\xff\xd9" + secret,
 			"\xff\xd8" + segment(markerAPP1, rotation) + icc + scan + "\xff\xd9",
 		},
-		PNG:  {p.String()[:33] + pngChunk("eXIf", secret) + pngChunk("tEXt", secret) + p.String()[33:] + secret, p.String()},
-		WebP: {webp("\x1c", riffChunk("EXIF", secret)) + secret, webp("\x10", riffChunk("JUNK", strings.Repeat("\x00", len(secret))))},
+		PNG: {
+			p.String()[:33] + pngChunk("eXIf", secret) + pngChunk("tEXt", secret) + p.String()[33:] + secret,
+			p.String(),
+		},
+		WebP: {
+			webp("\x1c", riffChunk("EXIF", secret)) + secret,
+			webp("\x10", riffChunk("JUNK", strings.Repeat("\x00", len(secret)))),
+		},
 	}
 }
 

@@ -37,16 +37,22 @@ func Start(t *testing.T) *Receiver {
 		}
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if w.WriteHeader(r.status); r.status != http.StatusOK {
+		w.WriteHeader(r.status)
+		if r.status != http.StatusOK {
 			return
 		}
 		if err := r.verifier.Verify(body, req.Header); err != nil {
 			t.Errorf("%v: %s", err, body)
 		}
 		id := req.Header.Get("Webhook-Id")
-		if first, repeated := r.bodies[id]; !repeated {
-			r.bodies[id], r.order = string(body), append(r.order, string(body))
-		} else if r.repeats++; first != string(body) {
+		first, repeated := r.bodies[id]
+		if !repeated {
+			r.bodies[id] = string(body)
+			r.order = append(r.order, string(body))
+			return
+		}
+		r.repeats++
+		if first != string(body) {
 			t.Errorf("%s was %s, and is now %s", id, first, body)
 		}
 	}))
@@ -63,7 +69,8 @@ func (r *Receiver) Accept(t *testing.T, secret string) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.verifier, r.status = verifier, http.StatusOK
+	r.verifier = verifier
+	r.status = http.StatusOK
 }
 
 // Await returns the bodies of all distinct events once there are at least n, and the number of
@@ -72,7 +79,8 @@ func (r *Receiver) Await(t *testing.T, n int) (bodies []string, repeats int) {
 	t.Helper()
 	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
 		r.mu.Lock()
-		bodies, repeats = slices.Clone(r.order), r.repeats
+		bodies = slices.Clone(r.order)
+		repeats = r.repeats
 		r.mu.Unlock()
 		if len(bodies) >= n {
 			return bodies, repeats

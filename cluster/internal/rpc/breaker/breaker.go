@@ -178,7 +178,8 @@ func (s *Set) end(n *node, f *activeCall, started time.Time, out outcome) {
 		s.markSuspect(n)
 	case responded:
 		n.latency = n.decayedLatency(now)
-		n.lastResponse, n.silentSince = now, now
+		n.lastResponse = now
+		n.silentSince = now
 		n.latency += time.Duration(latencyWeight * float64(now.Sub(started)-n.latency))
 	}
 }
@@ -244,7 +245,8 @@ func (s *Set) probe(n *node) {
 	defer cancel()
 	responses := make(chan time.Duration, 1)
 	for interval := minProbeInterval; ; interval = min(2*interval, maxProbeInterval) {
-		sent, probeFailed := time.Now(), make(chan struct{})
+		sent := time.Now()
+		probeFailed := make(chan struct{})
 		s.tasks.Go(func() {
 			if !s.probeOnce(ctx, n, responses) {
 				close(probeFailed)
@@ -384,7 +386,8 @@ func (s *Set) Count() int {
 func (s *Set) Less(a, b fsm.NodeID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	x, y := s.load(a), s.load(b)
+	x := s.load(a)
+	y := s.load(b)
 	if x.state != y.state {
 		return x.state < y.state
 	}

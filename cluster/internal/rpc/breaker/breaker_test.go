@@ -188,7 +188,10 @@ func TestRejections(t *testing.T) {
 				t.Error(err)
 			}
 		}
-		p.set(func(p *peer) { p.rejects, p.stuck = false, true })
+		p.set(func(p *peer) {
+			p.rejects = false
+			p.stuck = true
+		})
 		ctx, cancel := context.WithTimeout(t.Context(), SuspectAfter/2)
 		defer cancel()
 		if err := s.Do(ctx, "n", limit, p.call); !errors.Is(err, context.DeadlineExceeded) {
@@ -204,7 +207,8 @@ func TestRejections(t *testing.T) {
 // TestFailure checks that one failed call triggers a probe and does not block other calls.
 func TestFailure(t *testing.T) {
 	with(t, func(t *testing.T, s *Set, p *peer) {
-		if err := s.Do(t.Context(), "n", limit, func(context.Context) error { return errGone }); !errors.Is(err, errGone) {
+		if err := s.Do(t.Context(), "n", limit,
+			func(context.Context) error { return errGone }); !errors.Is(err, errGone) {
 			t.Error(err)
 		}
 		if err := s.Do(t.Context(), "n", limit, p.call); err != nil {
@@ -239,7 +243,10 @@ func TestBusy(t *testing.T) {
 		var calls sync.WaitGroup
 		for range 100 {
 			calls.Go(func() {
-				err := s.Do(t.Context(), "n", limit, func(context.Context) error { time.Sleep(SuspectAfter / 2); return nil })
+				err := s.Do(t.Context(), "n", limit, func(context.Context) error {
+					time.Sleep(SuspectAfter / 2)
+					return nil
+				})
 				if err != nil {
 					t.Error(err)
 				}

@@ -121,7 +121,9 @@ func (c *Cluster) newNode() (int, error) {
 	defer c.mu.Unlock()
 	i := len(c.nodes)
 	name := "n" + strconv.Itoa(i+1)
-	n := &node{name: name, dir: filepath.Join(c.cfg.Dir, name), initial: i == 0, binary: c.cfg.Binary, spawner: c.spawner}
+	n := &node{
+		name: name, dir: filepath.Join(c.cfg.Dir, name), initial: i == 0, binary: c.cfg.Binary, spawner: c.spawner,
+	}
 	n.place = Place{HTTP: "127.0.0.1:0", Cluster: "127.0.0.1:0"}
 	if c.cfg.Place != nil {
 		n.place = c.cfg.Place(i)
@@ -252,7 +254,8 @@ func (c *Cluster) Settled(ctx context.Context) error {
 	defer cl.HTTP.CloseIdleConnections()
 	why := ""
 	for {
-		if why = c.unsettled(ctx, cl); why == "" {
+		why = c.unsettled(ctx, cl)
+		if why == "" {
 			return nil
 		}
 		select {
@@ -288,7 +291,8 @@ func (c *Cluster) unsettled(ctx context.Context, cl *client.Client) string {
 	}
 	for _, p := range parts.Partitions {
 		if voters := caughtUp(p); p.State != "ok" || voters != want {
-			return fmt.Sprintf("partition %d is %s, has leader %q and %d of %d voters", p.ID, p.State, p.Leader, voters, want)
+			return fmt.Sprintf("partition %d is %s, has leader %q and %d of %d voters",
+				p.ID, p.State, p.Leader, voters, want)
 		}
 	}
 	return c.uneven(parts.Partitions)
@@ -303,9 +307,11 @@ func (c *Cluster) uneven(parts []rest.Partition) string {
 			count[n]++
 		}
 	}
-	most, least := 0, len(parts)
+	most := 0
+	least := len(parts)
 	for _, n := range count {
-		most, least = max(most, n), min(least, n)
+		most = max(most, n)
+		least = min(least, n)
 	}
 	if c.Nodes() >= 3 && (most-least > 1 || len(count) < min(c.Nodes(), 3*len(parts))) {
 		return fmt.Sprintf("the nodes are assigned %d to %d replicas", least, most)

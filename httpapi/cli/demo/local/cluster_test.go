@@ -61,7 +61,9 @@ func fakeNode(args []string) int {
 	if os.Getenv("CAIRN_DATA") != "" || args[0] == "join" && os.Getenv("CAIRN_JOIN_TOKEN") != "join-token" {
 		return 1
 	}
-	if err := WriteReady(flag("--ready-file"), Ready{HTTP: "http://" + http.Addr().String(), Cluster: cluster.Addr().String()}); err != nil {
+	if err := WriteReady(flag("--ready-file"), Ready{
+		HTTP: "http://" + http.Addr().String(), Cluster: cluster.Addr().String(),
+	}); err != nil {
 		return 1
 	}
 	<-ctx.Done()
@@ -94,12 +96,14 @@ func TestCluster(t *testing.T) {
 		}
 	}()
 	urls, pids := c.URLs(), c.PIDs()
-	if len(urls) != 3 || len(pids) != 3 || slices.Contains(urls, "") || c.AdminToken() != "admin-token" || c.JoinToken() != "join-token" {
+	if len(urls) != 3 || len(pids) != 3 || slices.Contains(urls, "") || c.AdminToken() != "admin-token" ||
+		c.JoinToken() != "join-token" {
 		t.Fatalf("urls %v, pids %v, tokens %q %q", urls, pids, c.AdminToken(), c.JoinToken())
 	}
 	joined, _ := os.ReadFile(c.Log(2))
 	// Command lines are visible to all users, so they must not contain a token.
-	if want := "join " + c.joinAddr + " --data " + c.Data(2); !strings.HasPrefix(string(joined), want) || strings.Contains(string(joined), c.JoinToken()) {
+	want := "join " + c.joinAddr + " --data " + c.Data(2)
+	if !strings.HasPrefix(string(joined), want) || strings.Contains(string(joined), c.JoinToken()) {
 		t.Errorf("node 3 was started with %q, want %q", joined, want)
 	}
 
@@ -138,7 +142,8 @@ func TestCluster(t *testing.T) {
 // TestFailedStart checks that a failed start reports the cause and leaves no process running.
 func TestFailedStart(t *testing.T) {
 	_, err := start(t, "--fail", "yes")
-	if err == nil || !strings.Contains(err.Error(), "exit status 3") || !strings.Contains(err.Error(), "the disk is on fire") {
+	if err == nil || !strings.Contains(err.Error(), "exit status 3") ||
+		!strings.Contains(err.Error(), "the disk is on fire") {
 		t.Errorf("got %v, want the exit status and the log", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

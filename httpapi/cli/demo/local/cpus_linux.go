@@ -42,7 +42,8 @@ func Pin(pid int, cpus []int) error {
 			if err := pinThread(id, cpus); err != nil && err != unix.ESRCH { //nolint:errorlint // it is a bare errno
 				return fmt.Errorf("run on CPUs %v: %w", cpus, err)
 			}
-			pinned[id], news = true, true
+			pinned[id] = true
+			news = true
 		}
 	}
 	return nil

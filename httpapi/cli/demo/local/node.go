@@ -137,7 +137,8 @@ func (c *Cluster) PID(i int) int {
 // args returns a node's command line. A restarted node keeps its ports, which peers and clients
 // know.
 func (c *Cluster) args(n *node, readyFile string) []string {
-	http, cluster := n.place.HTTP, n.place.Cluster
+	http := n.place.HTTP
+	cluster := n.place.Cluster
 	if n.ready.HTTP != "" {
 		_, http, _ = strings.Cut(n.ready.HTTP, "://")
 		cluster = n.ready.Cluster
@@ -148,7 +149,8 @@ func (c *Cluster) args(n *node, readyFile string) []string {
 	} else if n.proc == nil {
 		args = append(args, "--admin-token-file", c.adminTokenFile(), "--join-token-file", c.joinTokenFile())
 	}
-	args = append(args, "--data", n.dir, "--name", n.name, "--http", http, "--cluster", cluster, "--ready-file", readyFile)
+	args = append(args, "--data", n.dir, "--name", n.name, "--http", http, "--cluster", cluster,
+		"--ready-file", readyFile)
 	return append(args, c.cfg.Flags...)
 }
 

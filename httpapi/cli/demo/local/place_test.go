@@ -21,7 +21,9 @@ func TestPlaces(t *testing.T) {
 		{HTTP: free(t), Cluster: free(t), Enter: func() error { entered.Add(1); return nil }},
 		{HTTP: free(t), Cluster: free(t)},
 	}
-	c, err := Start(t.Context(), Config{Binary: self, Dir: t.TempDir(), Nodes: 2, Place: func(i int) Place { return places[i] }})
+	c, err := Start(t.Context(), Config{
+		Binary: self, Dir: t.TempDir(), Nodes: 2, Place: func(i int) Place { return places[i] },
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +70,9 @@ func TestPlaces(t *testing.T) {
 func TestNoPlace(t *testing.T) {
 	place := Place{HTTP: "127.0.0.1:0", Cluster: "127.0.0.1:0", Enter: func() error { return os.ErrPermission }}
 	self, _ := os.Executable()
-	_, err := Start(t.Context(), Config{Binary: self, Dir: t.TempDir(), Nodes: 1, Place: func(int) Place { return place }})
+	_, err := Start(t.Context(), Config{
+		Binary: self, Dir: t.TempDir(), Nodes: 1, Place: func(int) Place { return place },
+	})
 	if err == nil || !strings.Contains(err.Error(), "prepare the environment of n1") {
 		t.Errorf("got %v", err)
 	}

@@ -60,7 +60,8 @@ func (s *spawner) start(binary string, args, env []string, log string) (*process
 	}
 	defer out.Close()
 	cmd := exec.Command(binary, args...)
-	cmd.Stdout, cmd.Stderr = out, out
+	cmd.Stdout = out
+	cmd.Stderr = out
 	cmd.Env = append(cleanEnv(os.Environ()), env...)
 	cmd.SysProcAttr = attributes()
 

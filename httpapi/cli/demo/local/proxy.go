@@ -26,7 +26,8 @@ func (c *Cluster) Proxy() http.Handler {
 		Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true, DisableCompression: true},
 		ErrorLog:  log.New(io.Discard, "", 0), // killed nodes are expected, and clients retry after a 502
 		Rewrite: func(r *httputil.ProxyRequest) {
-			r.Out.URL.Scheme, r.Out.URL.Host = "http", "cluster"
+			r.Out.URL.Scheme = "http"
+			r.Out.URL.Host = "cluster"
 			r.SetXForwarded()
 		},
 	}

@@ -21,10 +21,13 @@ var (
 	}
 	nouns = [...]string{
 		"Albatrosses", "Barnacles", "Cartographers", "Dolphins", "Eels", "Foghorns", "Gulls", "Herons", "Islanders",
-		"Keepers", "Lanterns", "Mermaids", "Navigators", "Otters", "Puffins", "Riddlers", "Sextants", "Turtles", "Urchins", "Whales",
+		"Keepers", "Lanterns", "Mermaids", "Navigators", "Otters", "Puffins", "Riddlers", "Sextants", "Turtles",
+		"Urchins", "Whales",
 	}
 	// nonASCII are team names in various scripts.
-	nonASCII = [...]string{"Φάρος", "Маяк", "灯台クラブ", "등대지기", "Les Étoiles d’Été", "نجوم البحر", "Leuchtturmwärter", "🧭 North by Northwest"}
+	nonASCII = [...]string{
+		"Φάρος", "Маяк", "灯台クラブ", "등대지기", "Les Étoiles d’Été", "نجوم البحر", "Leuchtturmwärter", "🧭 North by Northwest",
+	}
 )
 
 // NewTeams generates n teams from a seed. Names repeat once all have been used.

@@ -231,7 +231,8 @@ func (p *player) answers(clue fsm.ClueID) (typed []answer.Answer) {
 // answer chooses an answer, which is usually correct. Only texts are ever wrong, and the last
 // attempt never is.
 func (p *player) answer(clue rest.Clue) string {
-	def, typed := p.cfg.Hunt.Clue(clue.ID), p.answers(clue.ID)
+	def := p.cfg.Hunt.Clue(clue.ID)
+	typed := p.answers(clue.ID)
 	chosen := typed[p.rng.IntN(len(typed))]
 	right := chosen.Value
 	if chosen.Kind != answer.Text || clue.AttemptsLeft != nil && *clue.AttemptsLeft <= 1 {

@@ -56,7 +56,8 @@ func (j *judge) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		json.NewEncoder(w).Encode(list)
 		return
 	}
-	if j.busy++; j.busy%7 == 0 {
+	j.busy++
+	if j.busy%7 == 0 {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		fmt.Fprint(w, `{"code":"overloaded","status":503,"retry_after_ms":1}`)
 		return
@@ -74,7 +75,9 @@ func (j *judge) submit(w http.ResponseWriter, r *http.Request, team string) {
 	if !known || j.forgets {
 		j.count[team]++
 		s = rest.Submission{Submission: fmt.Sprint(j.count[team]), Key: key, Verdict: "incorrect"}
-		if slices.ContainsFunc(j.doc.Clue(in.Clue).Answers, func(a answer.Answer) bool { return a.Value == in.Answer }) {
+		if slices.ContainsFunc(j.doc.Clue(in.Clue).Answers, func(a answer.Answer) bool {
+			return a.Value == in.Answer
+		}) {
 			s.Verdict = "correct"
 			j.solved[team+"/"+string(in.Clue)] = true
 		}
@@ -147,7 +150,8 @@ func TestPlay(t *testing.T) {
 		}
 	}
 	if twice == 0 || len(results) == len(j.solved) {
-		t.Errorf("%d of %d submissions were sent twice, %d solve something: too well behaved", twice, len(results), len(j.solved))
+		t.Errorf("%d of %d submissions were sent twice, %d solve something: too well behaved",
+			twice, len(results), len(j.solved))
 	}
 }
 

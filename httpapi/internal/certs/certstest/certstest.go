@@ -19,12 +19,16 @@ func New(t testing.TB, lifetime time.Duration) (cert, key []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	template := &x509.Certificate{DNSNames: []string{"localhost"}, NotBefore: time.Now(), NotAfter: time.Now().Add(lifetime)}
+	template := &x509.Certificate{
+		DNSNames: []string{"localhost"}, NotBefore: time.Now(), NotAfter: time.Now().Add(lifetime),
+	}
 	if cert, err = x509.CreateCertificate(rand.Reader, template, template, private.Public(), private); err != nil {
 		t.Fatal(err)
 	}
 	if key, err = x509.MarshalPKCS8PrivateKey(private); err != nil {
 		t.Fatal(err)
 	}
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), pem.EncodeToMemory(
+		&pem.Block{Type: "PRIVATE KEY", Bytes: key},
+	)
 }

@@ -100,8 +100,10 @@ func (w *Network) Total() (sum Counts) {
 	for from := range w.hosts {
 		for to := range w.hosts {
 			c := w.Counts(from, to)
-			sum.Passed, sum.Dropped = sum.Passed+c.Passed, sum.Dropped+c.Dropped
-			sum.Delayed, sum.Doubled = sum.Delayed+c.Delayed, sum.Doubled+c.Doubled
+			sum.Passed = sum.Passed + c.Passed
+			sum.Dropped = sum.Dropped + c.Dropped
+			sum.Delayed = sum.Delayed + c.Delayed
+			sum.Doubled = sum.Doubled + c.Doubled
 		}
 	}
 	return sum

@@ -64,7 +64,9 @@ func (w *Network) Set(from, to int, l netns.Link) { w.pair(from, to).link.Store(
 func (w *Network) Total() (sum netns.Counts) {
 	for i := range w.pairs {
 		p := &w.pairs[i]
-		sum.Passed, sum.Dropped, sum.Delayed = sum.Passed+p.passed.Load(), sum.Dropped+p.dropped.Load(), sum.Delayed+p.delayed.Load()
+		sum.Passed = sum.Passed + p.passed.Load()
+		sum.Dropped = sum.Dropped + p.dropped.Load()
+		sum.Delayed = sum.Delayed + p.delayed.Load()
 	}
 	return sum
 }
@@ -129,7 +131,8 @@ func (w *Network) relay(client *net.TCPConn, to int, target string) {
 	if err != nil || from < 0 || from >= w.hosts {
 		return
 	}
-	there, back := w.pair(from, to), w.pair(to, from)
+	there := w.pair(from, to)
+	back := w.pair(to, from)
 	if !w.awaitOpen(there) || !w.awaitOpen(back) {
 		return
 	}
@@ -241,7 +244,8 @@ func read(p *pair, from *net.TCPConn, rng *rand.Rand, line chan<- piece, gone <-
 
 // due returns the delivery time of a piece sent now, which is never before last.
 func (p *pair) due(rng *rand.Rand, last time.Time) time.Time {
-	l, due := p.link.Load(), time.Now()
+	l := p.link.Load()
+	due := time.Now()
 	if l.Delay > 0 {
 		p.delayed.Add(1)
 		due = due.Add(l.Delay)

@@ -51,7 +51,8 @@ func socketOf(from, to netip.AddrPort) (string, error) {
 		return "", err
 	}
 	const local, remote, inode = 1, 2, 9
-	a, b := kernelAddress(from), kernelAddress(to)
+	a := kernelAddress(from)
+	b := kernelAddress(to)
 	for line := range strings.Lines(string(table)) {
 		if f := strings.Fields(line); len(f) > inode && f[local] == a && f[remote] == b && f[inode] != "0" {
 			return "socket:[" + f[inode] + "]", nil
