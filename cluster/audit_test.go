@@ -11,26 +11,26 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 )
 
 // noAct is for changes whose audit records a test does not need.
 var noAct audit.Act
 
 // asAdmin opens an admin's session on this node.
-func (n *Node) asAdmin(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID) (*game.Session, error) {
-	return n.game().Authorize(ctx, game.Request{
-		Who: &game.Principal{Role: game.RoleAdmin, Token: "k"}, Access: game.AccessAdmin, Hunt: hunt, Team: team,
+func (n *Node) asAdmin(ctx context.Context, huntID fsm.HuntID, team fsm.TeamID) (*hunt.Session, error) {
+	return n.game().Authorize(ctx, hunt.Request{
+		Who: &hunt.Principal{Role: hunt.RoleAdmin, Token: "k"}, Access: hunt.AccessAdmin, Hunt: huntID, Team: team,
 	})
 }
 
 // staff runs f in an admin's session on the i-th live node.
-func (s *sim) staff(i int, hunt fsm.HuntID, team fsm.TeamID, f func(context.Context, *game.Session) error) {
+func (s *sim) staff(i int, hunt fsm.HuntID, team fsm.TeamID, f func(context.Context, *hunt.Session) error) {
 	s.t.Helper()
 	s.do("an admin's request", func(ctx context.Context) error {
 		session, err := s.live(i).asAdmin(ctx, hunt, team)
@@ -43,7 +43,7 @@ func (s *sim) staff(i int, hunt fsm.HuntID, team fsm.TeamID, f func(context.Cont
 
 func (s *sim) auditLog(i int, c engine.Consistency) (records []audit.Record) {
 	s.t.Helper()
-	s.staff(i, "", "", func(ctx context.Context, session *game.Session) error {
+	s.staff(i, "", "", func(ctx context.Context, session *hunt.Session) error {
 		page, err := session.Audit(ctx, audit.Query{Limit: audit.MaxPage}, c)
 		records = page.Records
 		return err
@@ -56,7 +56,7 @@ func (s *sim) wantActs(want map[string]int) []audit.Record {
 	s.t.Helper()
 	records, got := s.auditLog(0, engine.Default), map[string]int{}
 	for _, r := range records {
-		if _, checked := want[r.Action]; checked || r.Actor.Role == game.RoleAdmin {
+		if _, checked := want[r.Action]; checked || r.Actor.Role == hunt.RoleAdmin {
 			got[r.Action]++
 		}
 	}
@@ -71,8 +71,8 @@ func (s *sim) wantActs(want map[string]int) []audit.Record {
 	return records
 }
 
-func addPoint(ctx context.Context, session *game.Session, key string) error {
-	_, err := session.Teams().Adjust(ctx, key, fsmgame.Adjust{Kind: fsmgame.AdjustPoints, Value: 1, Reason: "r"})
+func addPoint(ctx context.Context, session *hunt.Session, key string) error {
+	_, err := session.Teams().Adjust(ctx, key, game.Adjust{Kind: game.AdjustPoints, Value: 1, Reason: "r"})
 	return err
 }
 
@@ -103,24 +103,24 @@ func TestAuditSurvivesCrashes(t *testing.T) {
 			s.start(round)
 			s.settle()
 			for i := range teams {
-				s.staff(i, "h", team(i), func(ctx context.Context, session *game.Session) error {
+				s.staff(i, "h", team(i), func(ctx context.Context, session *hunt.Session) error {
 					return addPoint(ctx, session, fmt.Sprint(round))
 				})
 			}
 		}
-		s.staff(0, "h", "", func(ctx context.Context, session *game.Session) error {
+		s.staff(0, "h", "", func(ctx context.Context, session *hunt.Session) error {
 			im, err := session.Play().Import(ctx)
 			for i := 0; err == nil && i < teams; i++ {
-				line := &game.ImportedSubmission{
-					Key: "line", Team: team(i), Guess: game.Guess{Clue: "a", Answer: "yes"},
+				line := &hunt.ImportedSubmission{
+					Key: "line", Team: team(i), Guess: hunt.Guess{Clue: "a", Answer: "yes"},
 				}
-				im.Submit(ctx, []*game.ImportedSubmission{line})
+				im.Submit(ctx, []*hunt.ImportedSubmission{line})
 				err = line.Err
 			}
 			return err
 		})
 		s.photos(1, 1)
-		s.staff(1, "h", "", func(ctx context.Context, session *game.Session) error {
+		s.staff(1, "h", "", func(ctx context.Context, session *hunt.Session) error {
 			return session.Hunts().DeleteHunt(ctx)
 		})
 		want := map[string]int{
@@ -189,7 +189,7 @@ func TestAuditOfOperatorCommands(t *testing.T) {
 			func(ctx context.Context, act audit.Act) error { return n.admin.Drain(ctx, act, last, false) },
 			func(ctx context.Context, act audit.Act) error { return n.admin.Leave(ctx, act, last) },
 		} {
-			s.staff(0, "", "", func(ctx context.Context, session *game.Session) error {
+			s.staff(0, "", "", func(ctx context.Context, session *hunt.Session) error {
 				return command(ctx, session.Act())
 			})
 		}
@@ -214,7 +214,7 @@ func TestAuditOfARecovery(t *testing.T) {
 		defer s.close()
 		s.whole(3)
 		_, _, plan := s.losePlanned()
-		s.staff(0, "", "", func(ctx context.Context, session *game.Session) error {
+		s.staff(0, "", "", func(ctx context.Context, session *hunt.Session) error {
 			return s.live(0).admin.Recover(ctx, session.Act(), plan)
 		})
 		s.wantActs(map[string]int{"partition.recover": 1})

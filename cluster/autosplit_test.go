@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"cairn/cluster/admin"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/internal/placement"
 	"cairn/fsm"
 )
@@ -171,7 +171,7 @@ func TestManualSplit(t *testing.T) {
 		defer s.close()
 		s.create(20)
 		split := func(node int, p fsm.PartitionID, at fsm.Slot) (lower, upper admin.PartitionView, err error) {
-			s.staff(node, "", "", func(ctx context.Context, session *game.Session) error {
+			s.staff(node, "", "", func(ctx context.Context, session *hunt.Session) error {
 				lower, upper, err = s.live(node).admin.Split(ctx, session.Act(), p, at)
 				return nil
 			})

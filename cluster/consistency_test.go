@@ -14,7 +14,7 @@ import (
 	"cairn/cluster/admin"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -182,7 +182,7 @@ func (s *sim) tamper(i int, p fsm.PartitionID, h HuntRef, id fsm.TeamID) {
 	s.t.Helper()
 	m := s.nodes[i].node.replicas.Get(p).Machine()
 	var b partition.Batch
-	b.Add(0, fsmgame.Encode(&fsmgame.PatchTeam{
+	b.Add(0, game.Encode(&game.PatchTeam{
 		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id}, Name: new("Cheats"),
 	}))
 	if res, err := m.Apply(0, b.Bytes()); err != nil || res.([]partition.Result)[0].Err != nil {

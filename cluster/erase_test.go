@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"cairn/cluster/clustertest"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -47,7 +47,7 @@ func (s *sim) snapshotAll() {
 func (s *sim) eraseAll() {
 	s.do("erase", func(ctx context.Context) error {
 		m, err := s.live(1).media(ctx, "h")
-		e := game.Erasure{Photos: true, Positions: true}
+		e := hunt.Erasure{Photos: true, Positions: true}
 		if err == nil {
 			err = m.Hunts().Erase(ctx, &e)
 		}
@@ -67,7 +67,7 @@ func TestErasureReachesTheDisks(t *testing.T) {
 		photos := s.photos(40, 0, 3)
 		s.readable(photos)
 		s.usePositions()
-		position := fsmgame.Position{Valid: true, Lat: 47_123_456_789, Lon: 8_987_654_321}
+		position := game.Position{Valid: true, Lat: 47_123_456_789, Lon: 8_987_654_321}
 		s.do("submit", func(ctx context.Context) error {
 			_, err := s.live(0).Submit(ctx, Submission{
 				Hunt: h, Team: team(0), Clue: "a", Answer: "no", Key: "k", Position: position,
@@ -81,7 +81,7 @@ func TestErasureReachesTheDisks(t *testing.T) {
 				return err
 			}
 			envelope := partition.Envelope{Hunt: other.ID, Incarnation: other.Incarnation, Team: team(0), Key: "create"}
-			if _, _, err := s.live(0).CreateTeam(ctx, &fsmgame.CreateTeam{Envelope: envelope, Name: "T"}); err != nil {
+			if _, _, err := s.live(0).CreateTeam(ctx, &game.CreateTeam{Envelope: envelope, Name: "T"}); err != nil {
 				return err
 			}
 			return s.live(0).uploadPhoto(ctx, "other", team(0), photos[1])
@@ -149,7 +149,7 @@ func TestTeamIsDeletedDuringItsUpload(t *testing.T) {
 			s.do("delete the team", func(ctx context.Context) error { return organizer.Teams().Delete(ctx, "k") })
 		})
 		photo := clustertest.Photo(rand.New(rand.NewPCG(1, 1)), 2)
-		upload := game.Upload{Team: team(0), Size: -1, Body: io.MultiReader(deletion, bytes.NewReader(photo))}
+		upload := hunt.Upload{Team: team(0), Size: -1, Body: io.MultiReader(deletion, bytes.NewReader(photo))}
 		if _, err := organizer.Media().Upload(t.Context(), upload); !isKind(err, fsm.NotFound) {
 			t.Errorf("the upload returned %v", err)
 		}

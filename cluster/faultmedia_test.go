@@ -6,22 +6,22 @@ import (
 	"io"
 
 	"cairn/cluster/clustertest"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 )
 
 // media returns an admin's operations on the files of a hunt.
-func (n *Node) media(ctx context.Context, hunt fsm.HuntID) (game.Media, error) {
-	s, err := n.game().Authorize(ctx, game.Request{
-		Who: &game.Principal{Role: game.RoleAdmin}, Access: game.AccessMember, Hunt: hunt,
+func (n *Node) media(ctx context.Context, huntID fsm.HuntID) (hunt.Media, error) {
+	s, err := n.game().Authorize(ctx, hunt.Request{
+		Who: &hunt.Principal{Role: hunt.RoleAdmin}, Access: hunt.AccessMember, Hunt: huntID,
 	})
-	return game.Media{Session: s}, err
+	return hunt.Media{Session: s}, err
 }
 
-func (n *Node) uploadPhoto(ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, photo []byte) error {
-	m, err := n.media(ctx, hunt)
+func (n *Node) uploadPhoto(ctx context.Context, huntID fsm.HuntID, team fsm.TeamID, photo []byte) error {
+	m, err := n.media(ctx, huntID)
 	if err == nil {
-		_, err = m.Upload(ctx, game.Upload{Team: team, Size: -1, Body: bytes.NewReader(photo)})
+		_, err = m.Upload(ctx, hunt.Upload{Team: team, Size: -1, Body: bytes.NewReader(photo)})
 	}
 	return err
 }

@@ -16,11 +16,11 @@ import (
 	"time"
 
 	"cairn/cluster/clustertest"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/archive"
 	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -56,7 +56,7 @@ func TestRepairsUnderFaults(t *testing.T) {
 		for r.step = 1; r.step <= repairSteps && !t.Failed(); r.step++ {
 			r.randomStep()
 		}
-		r.erase(game.Erasure{Photos: true, Positions: true})
+		r.erase(hunt.Erasure{Photos: true, Positions: true})
 		r.resend()
 		r.copyHunt()
 		stop()
@@ -86,13 +86,13 @@ type repairRun struct {
 
 type repairRequest struct {
 	what string
-	as   game.Request
-	call func(context.Context, *game.Session) error
+	as   hunt.Request
+	call func(context.Context, *hunt.Session) error
 }
 
-func asOrganizer(hunt fsm.HuntID, team fsm.TeamID) game.Request {
-	who := &game.Principal{Role: game.RoleOrganizer, Token: "boss"}
-	return game.Request{Who: who, Access: game.AccessOrganize, Hunt: hunt, Team: team, Fresh: true}
+func asOrganizer(huntID fsm.HuntID, team fsm.TeamID) hunt.Request {
+	who := &hunt.Principal{Role: hunt.RoleOrganizer, Token: "boss"}
+	return hunt.Request{Who: who, Access: hunt.AccessOrganize, Hunt: huntID, Team: team, Fresh: true}
 }
 
 // send retries a request on random nodes until its result is definite. Half of the attempts time out early.
@@ -123,7 +123,7 @@ func isKind(err error, kinds ...fsm.Kind) bool {
 	return err != nil && slices.Contains(kinds, fsm.KindOf(err))
 }
 
-func (r *repairRun) must(what string, as game.Request, call func(context.Context, *game.Session) error) {
+func (r *repairRun) must(what string, as hunt.Request, call func(context.Context, *hunt.Session) error) {
 	r.w.t.Helper()
 	if err := r.send(repairRequest{what, as, call}); err != nil {
 		r.w.t.Fatalf("step %d: %s %s: %v (%v)", r.step, what, as.Team, err, fsm.KindOf(err))
@@ -132,11 +132,11 @@ func (r *repairRun) must(what string, as game.Request, call func(context.Context
 
 // keyed is must for a request that resend may repeat.
 func (r *repairRun) keyed(
-	what string, as game.Request, call func(ctx context.Context, s *game.Session, key string) error,
+	what string, as hunt.Request, call func(ctx context.Context, s *hunt.Session, key string) error,
 ) {
 	r.w.t.Helper()
 	key := fmt.Sprint(what, r.step)
-	q := repairRequest{key, as, func(ctx context.Context, s *game.Session) error { return call(ctx, s, key) }}
+	q := repairRequest{key, as, func(ctx context.Context, s *hunt.Session) error { return call(ctx, s, key) }}
 	r.must(q.what, q.as, q.call)
 	r.sent = append(r.sent, q)
 }
@@ -157,26 +157,26 @@ func (r *repairRun) randomStep() {
 	switch t, n := m.teams[id], r.rng.IntN(40); {
 	case r.step == repairSteps*3/4:
 		m.frozenAt = r.step
-		r.must("freeze", asOrganizer("h", ""), func(ctx context.Context, s *game.Session) error {
+		r.must("freeze", asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session) error {
 			return onlyErr(s.Hunts().Freeze(ctx, nil))
 		})
 	case t == nil:
 		r.register(id)
 	case n < 2:
 		m.teams[id] = &repairTeam{as: t.as}
-		r.keyed("reset", asOrganizer("h", id), func(ctx context.Context, s *game.Session, key string) error {
+		r.keyed("reset", asOrganizer("h", id), func(ctx context.Context, s *hunt.Session, key string) error {
 			return onlyErr(s.Teams().Reset(ctx, key))
 		})
 	case n < 4:
 		delete(m.teams, id)
-		r.keyed("delete", asOrganizer("h", id), func(ctx context.Context, s *game.Session, key string) error {
+		r.keyed("delete", asOrganizer("h", id), func(ctx context.Context, s *hunt.Session, key string) error {
 			return s.Teams().Delete(ctx, key)
 		})
 	case n < 6:
-		r.erase(game.Erasure{Positions: true, Nicknames: true})
+		r.erase(hunt.Erasure{Positions: true, Nicknames: true})
 	case n < 7:
 		m.points += 10
-		r.edit("edit", func(ctx context.Context, s *game.Session) error {
+		r.edit("edit", func(ctx context.Context, s *hunt.Session) error {
 			return onlyErr(s.Hunts().PutHunt(ctx, s.Version(), m.document()))
 		})
 	case n < 9:
@@ -186,7 +186,7 @@ func (r *repairRun) randomStep() {
 	case n < 15 && m.solvedAt(t, "photo") == 0:
 		r.photo(t)
 	case n < 32 && m.solvedAt(t, clue) == 0:
-		r.submit(t, game.Guess{Clue: clue, Answer: word, Player: "Ann"})
+		r.submit(t, hunt.Guess{Clue: clue, Answer: word, Player: "Ann"})
 	default:
 		r.resend()
 	}
@@ -198,22 +198,22 @@ func (r *repairRun) randomStep() {
 func onlyErr[T any](_ T, err error) error { return err }
 
 func (r *repairRun) register(id fsm.TeamID) {
-	var who game.Principal
-	r.keyed("register", asOrganizer("h", ""), func(ctx context.Context, s *game.Session, key string) error {
-		t, err := s.Teams().Register(ctx, game.Registration{NewTeam: game.NewTeam{ID: id, Name: string(id)}, Key: key})
+	var who hunt.Principal
+	r.keyed("register", asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session, key string) error {
+		t, err := s.Teams().Register(ctx, hunt.Registration{NewTeam: hunt.NewTeam{ID: id, Name: string(id)}, Key: key})
 		if err == nil && who.Role == "" {
-			who = game.Principal{Role: game.RoleTeam, Hunt: s.Ref(), Team: id, Generation: t.Generation}
+			who = hunt.Principal{Role: hunt.RoleTeam, Hunt: s.Ref(), Team: id, Generation: t.Generation}
 		}
 		return err
 	})
-	r.model.teams[id] = &repairTeam{as: game.Request{Who: &who, Access: game.AccessTeam, Hunt: "h", Team: id}}
+	r.model.teams[id] = &repairTeam{as: hunt.Request{Who: &who, Access: hunt.AccessTeam, Hunt: "h", Team: id}}
 }
 
-func (r *repairRun) submit(t *repairTeam, g game.Guess) {
+func (r *repairRun) submit(t *repairTeam, g hunt.Guess) {
 	t.guesses = append(t.guesses, repairGuess{g.Clue, g.Answer, r.step})
 	as := t.as
-	as.Access = game.AccessPlay
-	r.keyed("submit", as, func(ctx context.Context, s *game.Session, key string) error {
+	as.Access = hunt.AccessPlay
+	r.keyed("submit", as, func(ctx context.Context, s *hunt.Session, key string) error {
 		return onlyErr(s.Play().Submit(ctx, key, g))
 	})
 }
@@ -221,25 +221,25 @@ func (r *repairRun) submit(t *repairTeam, g game.Guess) {
 // photo submits a photo, which a judge accepts.
 func (r *repairRun) photo(t *repairTeam) {
 	content, item := clustertest.Photo(r.rng, 2), ""
-	r.must("upload", t.as, func(ctx context.Context, s *game.Session) error {
-		return onlyErr(s.Media().Upload(ctx, game.Upload{Team: t.as.Team, Size: -1, Body: bytes.NewReader(content)}))
+	r.must("upload", t.as, func(ctx context.Context, s *hunt.Session) error {
+		return onlyErr(s.Media().Upload(ctx, hunt.Upload{Team: t.as.Team, Size: -1, Body: bytes.NewReader(content)}))
 	})
-	r.submit(t, game.Guess{Clue: "photo", Media: clustertest.MediaID(content)})
-	r.must("list the inbox", asOrganizer("h", ""), func(ctx context.Context, s *game.Session) error {
-		items, _, err := s.Inbox().List(ctx, fsmgame.InboxQuery{Limit: repairSteps}, Default)
+	r.submit(t, hunt.Guess{Clue: "photo", Media: clustertest.MediaID(content)})
+	r.must("list the inbox", asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session) error {
+		items, _, err := s.Inbox().List(ctx, game.InboxQuery{Limit: repairSteps}, Default)
 		if len(items) > 0 {
 			item = items[len(items)-1].ID()
 		}
 		return err
 	})
 	r.claim(item)
-	r.decide(item, fsmgame.Decide{Action: fsmgame.ActionAccept, Bonus: photoBonus})
+	r.decide(item, game.Decide{Action: game.ActionAccept, Bonus: photoBonus})
 }
 
 // question asks a question, which a judge claims and may answer.
 func (r *repairRun) question(t *repairTeam) {
 	var item string
-	r.keyed("ask", t.as, func(ctx context.Context, s *game.Session, key string) error {
+	r.keyed("ask", t.as, func(ctx context.Context, s *hunt.Session, key string) error {
 		asked, _, err := s.Inbox().Ask(ctx, key, "", "Where?", "")
 		if err == nil {
 			item = asked.ID()
@@ -250,25 +250,25 @@ func (r *repairRun) question(t *repairTeam) {
 	if r.rng.IntN(2) == 0 {
 		t.open++
 	} else {
-		r.decide(item, fsmgame.Decide{Action: fsmgame.ActionAnswer, Text: "North."})
+		r.decide(item, game.Decide{Action: game.ActionAnswer, Text: "North."})
 	}
 }
 
 func (r *repairRun) claim(item string) {
-	r.must("claim", asOrganizer("h", ""), func(ctx context.Context, s *game.Session) error {
-		return onlyErr(s.Inbox().Claim(ctx, item, fsmgame.Claim{}))
+	r.must("claim", asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session) error {
+		return onlyErr(s.Inbox().Claim(ctx, item, game.Claim{}))
 	})
 }
 
-func (r *repairRun) decide(item string, d fsmgame.Decide) {
-	r.keyed("decide", asOrganizer("h", ""), func(ctx context.Context, s *game.Session, key string) error {
+func (r *repairRun) decide(item string, d game.Decide) {
+	r.keyed("decide", asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session, key string) error {
 		return onlyErr(s.Inbox().Decide(ctx, key, item, d))
 	})
 }
 
 // edit is must for a request that changes the document, and can conflict with its own earlier attempt.
-func (r *repairRun) edit(what string, call func(context.Context, *game.Session) error) {
-	r.must(what, asOrganizer("h", ""), func(ctx context.Context, s *game.Session) error {
+func (r *repairRun) edit(what string, call func(context.Context, *hunt.Session) error) {
+	r.must(what, asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session) error {
 		err := call(ctx, s)
 		if isKind(err, fsm.Conflict, fsm.PreconditionFailed) {
 			return fsm.Errorf(fsm.Unavailable, "%v", err)
@@ -281,8 +281,8 @@ func (r *repairRun) accept(clue fsm.ClueID, word string) {
 	if !slices.Contains(r.model.answers[clue], word) {
 		r.model.answers[clue] = append(r.model.answers[clue], word)
 	}
-	r.edit("rejudge", func(ctx context.Context, s *game.Session) error {
-		for q := (game.Rejudge{Options: guesses.Options{Clue: clue}, Accept: word}); ; {
+	r.edit("rejudge", func(ctx context.Context, s *hunt.Session) error {
+		for q := (hunt.Rejudge{Options: guesses.Options{Clue: clue}, Accept: word}); ; {
 			step, err := s.Guesses().Rejudge(ctx, q)
 			if err != nil || step.Done {
 				return err
@@ -292,8 +292,8 @@ func (r *repairRun) accept(clue fsm.ClueID, word string) {
 	})
 }
 
-func (r *repairRun) erase(e game.Erasure) {
-	r.must("erase", asOrganizer("h", ""), func(ctx context.Context, s *game.Session) error {
+func (r *repairRun) erase(e hunt.Erasure) {
+	r.must("erase", asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session) error {
 		return s.Hunts().Erase(ctx, &e)
 	})
 }
@@ -301,7 +301,7 @@ func (r *repairRun) erase(e game.Erasure) {
 // copyHunt exports the hunt with its results, and imports it as "copy".
 func (r *repairRun) copyHunt() {
 	var zip bytes.Buffer
-	r.must("export", asOrganizer("h", ""), func(ctx context.Context, s *game.Session) error {
+	r.must("export", asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session) error {
 		zip.Reset()
 		return s.Archives().Export(ctx, &zip, true)
 	})
@@ -313,8 +313,8 @@ func (r *repairRun) copyHunt() {
 		r.w.t.Errorf("the archive has erased photos: %v", a.Photos)
 	}
 	creator := asOrganizer("", "")
-	creator.Access = game.AccessCreate
-	r.must("import", creator, func(ctx context.Context, s *game.Session) error {
+	creator.Access = hunt.AccessCreate
+	r.must("import", creator, func(ctx context.Context, s *hunt.Session) error {
 		if _, err := s.Archives().CreateHunt(ctx, a, "copy"); err != nil {
 			return err
 		}
@@ -323,14 +323,14 @@ func (r *repairRun) copyHunt() {
 }
 
 // compare checks a hunt against the model, and the running replicas against their invariants.
-func (r *repairRun) compare(hunt fsm.HuntID) {
+func (r *repairRun) compare(huntID fsm.HuntID) {
 	var got repairState
-	r.must("read", asOrganizer(hunt, ""), func(ctx context.Context, s *game.Session) (err error) {
+	r.must("read", asOrganizer(huntID, ""), func(ctx context.Context, s *hunt.Session) (err error) {
 		got, err = readRepairState(ctx, s)
 		return err
 	})
 	if want := r.model.state(); fmt.Sprint(got) != fmt.Sprint(want) {
-		r.w.t.Errorf("step %d: hunt %s is %+v, want %+v", r.step, hunt, got, want)
+		r.w.t.Errorf("step %d: hunt %s is %+v, want %+v", r.step, huntID, got, want)
 	}
 	for i := range r.w.Nodes() {
 		if l := r.w.alive(i); l != nil {
@@ -345,9 +345,9 @@ func (r *repairRun) compare(hunt fsm.HuntID) {
 	}
 }
 
-func readRepairState(ctx context.Context, s *game.Session) (state repairState, err error) {
+func readRepairState(ctx context.Context, s *hunt.Session) (state repairState, err error) {
 	state = newRepairState()
-	if _, state.open, err = s.Inbox().List(ctx, fsmgame.InboxQuery{Limit: 1}, Default); err != nil {
+	if _, state.open, err = s.Inbox().List(ctx, game.InboxQuery{Limit: 1}, Default); err != nil {
 		return state, err
 	}
 	teams, err := s.Teams().List(ctx, "", repairTeams, Default)
@@ -355,7 +355,7 @@ func readRepairState(ctx context.Context, s *game.Session) (state repairState, e
 		return state, err
 	}
 	for i := range teams {
-		f := guesses.Filter{FeedQuery: fsmgame.FeedQuery{Team: teams[i].ID}}
+		f := guesses.Filter{FeedQuery: game.FeedQuery{Team: teams[i].ID}}
 		page, err := s.Guesses().Feed(ctx, f, repairSteps, Default)
 		state.guesses[teams[i].ID] = len(page.Rows)
 		if err != nil {

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 )
 
@@ -31,7 +31,7 @@ type repairModel struct {
 }
 
 type repairTeam struct {
-	as      game.Request // with the team's token
+	as      hunt.Request // with the team's token
 	guesses []repairGuess
 	open    int // questions
 }

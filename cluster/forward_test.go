@@ -12,7 +12,7 @@ import (
 
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -41,19 +41,19 @@ func TestLargeResults(t *testing.T) {
 			all.Wait()
 		}
 		each(func(id fsm.TeamID) error {
-			_, _, err := here.CreateTeam(t.Context(), &fsmgame.CreateTeam{
+			_, _, err := here.CreateTeam(t.Context(), &game.CreateTeam{
 				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id, Key: "c"}, Name: "T",
 			})
 			return err
 		})
 		each(func(id fsm.TeamID) error {
-			_, err := here.PatchTeam(t.Context(), &fsmgame.PatchTeam{
+			_, err := here.PatchTeam(t.Context(), &game.PatchTeam{
 				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id}, Meta: &meta,
 			})
 			return err
 		})
 		each(func(id fsm.TeamID) error {
-			got, err := far.RotateToken(t.Context(), &fsmgame.RotateToken{
+			got, err := far.RotateToken(t.Context(), &game.RotateToken{
 				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: id, Key: "r"},
 			})
 			if err == nil && got.Generation != 2 {
@@ -74,10 +74,10 @@ func TestExpiredCommandIsNotForwarded(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		lead := s.leads(rpc.GroupOf(0))
 		from, other := s.nodes[(lead+1)%3], s.nodes[(lead+2)%3]
-		set := func(n *Node, status fsmgame.TeamStatus, timeout time.Duration) error {
+		set := func(n *Node, status game.TeamStatus, timeout time.Duration) error {
 			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			defer cancel()
-			_, err := n.PatchTeam(ctx, &fsmgame.PatchTeam{
+			_, err := n.PatchTeam(ctx, &game.PatchTeam{
 				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}, Status: &status,
 			})
 			return err
@@ -92,17 +92,17 @@ func TestExpiredCommandIsNotForwarded(t *testing.T) {
 			})
 			synctest.Wait()
 		}
-		if err := set(from.node, fsmgame.Disqualified, 100*time.Millisecond); fsm.KindOf(err) != fsm.Unavailable {
+		if err := set(from.node, game.Disqualified, 100*time.Millisecond); fsm.KindOf(err) != fsm.Unavailable {
 			t.Errorf("a command that was never sent returned %v", err)
 		}
-		if err := set(other.node, fsmgame.Hidden, time.Second); err != nil {
+		if err := set(other.node, game.Hidden, time.Second); err != nil {
 			t.Error(err)
 		}
 		s.net.repair()
 		all.Wait()
 		time.Sleep(time.Second)
 		got, _, err := other.node.Team(t.Context(), h, team(0), Default)
-		if err != nil || got.Status != fsmgame.Hidden {
+		if err != nil || got.Status != game.Hidden {
 			t.Errorf("the team that was hidden last is %+v, %v", got, err)
 		}
 	})
@@ -124,11 +124,11 @@ func TestLookupDoesNotDelayBatch(t *testing.T) {
 			t.Fatal(err)
 		}
 		results, took := forwardBatch(t, s.nodes[lead].node,
-			fsmgame.Encode(&fsmgame.CreateTeam{
+			game.Encode(&game.CreateTeam{
 				Envelope: partition.Envelope{Hunt: "new", Incarnation: made.Incarnation, Team: team(0), Key: "k"},
 				Name:     "T",
 			}),
-			fsmgame.Encode(&fsmgame.Submit{
+			game.Encode(&game.Submit{
 				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Key: "k"},
 				Clue:     "a", Answer: "yes",
 			}))
@@ -153,7 +153,7 @@ func TestStaleRetryDoesNotDelayBatch(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, _, err = s.nodes[0].node.CreateTeam(t.Context(), &fsmgame.CreateTeam{
+		_, _, err = s.nodes[0].node.CreateTeam(t.Context(), &game.CreateTeam{
 			Envelope: partition.Envelope{Hunt: "changed", Incarnation: changed.Incarnation, Team: team(0), Key: "k"},
 			Name:     "T",
 		})
@@ -174,13 +174,13 @@ func TestStaleRetryDoesNotDelayBatch(t *testing.T) {
 		}
 		s.until("it leads", r.Raft().Leads)
 		results, took := forwardBatch(t, next.node,
-			fsmgame.Encode(&fsmgame.Submit{
+			game.Encode(&game.Submit{
 				Envelope: partition.Envelope{
 					Hunt: "changed", Incarnation: changed.Incarnation, Team: team(0), Key: "k",
 				},
 				Clue: "a", Answer: "yes",
 			}),
-			fsmgame.Encode(&fsmgame.Submit{
+			game.Encode(&game.Submit{
 				Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0), Key: "k"},
 				Clue:     "a", Answer: "yes",
 			}))

@@ -9,10 +9,10 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 )
 
 // The tests of this package use the game as their workload. This file pairs
@@ -22,33 +22,33 @@ type (
 	Consistency   = engine.Consistency
 	Staleness     = engine.Staleness
 	HuntRef       = fsm.HuntRef
-	HuntInfo      = game.Hunt
-	TeamPrincipal = game.Principal
-	Submission    = game.Submission
-	BoardQuery    = game.BoardQuery
-	BoardPage     = game.BoardPage
+	HuntInfo      = hunt.Hunt
+	TeamPrincipal = hunt.Principal
+	Submission    = hunt.Submission
+	BoardQuery    = hunt.BoardQuery
+	BoardPage     = hunt.BoardPage
 )
 
 const (
 	Default = engine.Default
 	Strong  = engine.Strong
 	Stale   = engine.Stale
-	maxPage = game.MaxPage
+	maxPage = hunt.MaxPage
 )
 
 // gameHooks keeps the service reachable from its node.
 type gameHooks struct {
 	engine.Hooks
-	service *game.Service
+	service *hunt.Service
 }
 
 // attachGame is a Config.Attach.
 func attachGame(e engine.Engine) engine.Hooks {
-	s := game.New(e, game.Config{})
+	s := hunt.New(e, hunt.Config{})
 	return gameHooks{s.Hooks(), s}
 }
 
-func (n *Node) game() *game.Service { return n.hooks.(gameHooks).service }
+func (n *Node) game() *hunt.Service { return n.hooks.(gameHooks).service }
 
 // upload stores a small document in the catalog, deflated at the given level, and returns its hash.
 func upload(t *testing.T, n *Node, document []byte, level int) [32]byte {
@@ -70,39 +70,39 @@ func (n *Node) CheckTeam(ctx context.Context, p *TeamPrincipal, c Consistency) e
 	return n.game().Store.CheckGeneration(ctx, p.Hunt, p.Team, p.Generation, c)
 }
 
-func (n *Node) Submit(ctx context.Context, in Submission) (*fsmgame.Submission, error) {
+func (n *Node) Submit(ctx context.Context, in Submission) (*game.Submission, error) {
 	return n.game().Store.Submit(ctx, in)
 }
 
-func (n *Node) CreateTeam(ctx context.Context, cmd *fsmgame.CreateTeam) (team *fsmgame.Team, created bool, err error) {
+func (n *Node) CreateTeam(ctx context.Context, cmd *game.CreateTeam) (team *game.Team, created bool, err error) {
 	return n.game().Store.CreateTeam(ctx, admission.Player, cmd)
 }
 
-func (n *Node) PatchTeam(ctx context.Context, cmd *fsmgame.PatchTeam) (*fsmgame.Team, error) {
+func (n *Node) PatchTeam(ctx context.Context, cmd *game.PatchTeam) (*game.Team, error) {
 	return n.game().Store.PatchTeam(ctx, cmd)
 }
 
-func (n *Node) RotateToken(ctx context.Context, cmd *fsmgame.RotateToken) (*fsmgame.Team, error) {
+func (n *Node) RotateToken(ctx context.Context, cmd *game.RotateToken) (*game.Team, error) {
 	return n.game().Store.RotateToken(ctx, cmd)
 }
 
-func (n *Node) Team(ctx context.Context, h HuntRef, team fsm.TeamID, c Consistency) (*fsmgame.Team, Staleness, error) {
+func (n *Node) Team(ctx context.Context, h HuntRef, team fsm.TeamID, c Consistency) (*game.Team, Staleness, error) {
 	return n.game().Store.Team(ctx, h, team, c)
 }
 
 func (n *Node) Submissions(
 	ctx context.Context, h HuntRef, team fsm.TeamID, below uint32, limit int, c Consistency,
-) ([]fsmgame.Submission, Staleness, error) {
+) ([]game.Submission, Staleness, error) {
 	return n.game().Store.Submissions(ctx, h, team, below, limit, c)
 }
 
-func (n *Node) Rank(ctx context.Context, h HuntRef, place fsmgame.Place, c Consistency) (int, Staleness, error) {
+func (n *Node) Rank(ctx context.Context, h HuntRef, place game.Place, c Consistency) (int, Staleness, error) {
 	return n.game().Store.Rank(ctx, h, place, c)
 }
 
 func (n *Node) Teams(
 	ctx context.Context, h HuntRef, after fsm.TeamID, limit int, c Consistency,
-) ([]fsmgame.Team, Staleness, error) {
+) ([]game.Team, Staleness, error) {
 	return n.game().Store.Teams(ctx, h, after, limit, c)
 }
 
@@ -110,7 +110,7 @@ func (n *Node) Board(ctx context.Context, h HuntRef, q BoardQuery) (*BoardPage, 
 	return n.game().Store.Board(ctx, h, q)
 }
 
-func (n *Node) Stats(ctx context.Context, ref HuntRef, c Consistency) (*fsmgame.Stats, Staleness, error) {
+func (n *Node) Stats(ctx context.Context, ref HuntRef, c Consistency) (*game.Stats, Staleness, error) {
 	return n.game().Store.Stats(ctx, ref, c)
 }
 

@@ -19,10 +19,10 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm/controller"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/store"
 )
 
@@ -103,8 +103,8 @@ func (s *sim) storeSecrets() needles {
 		secrets.addText(h.Document.Clue("b").Answers[0].Value)
 		plain, compressed := sha256.Sum256(h.JSON), sha256.Sum256(deflated(h.JSON))
 		secrets["hash of the document"] = [][]byte{plain[:], compressed[:]}
-		session, err := s.live(0).game().Authorize(ctx, game.Request{
-			Who: &game.Principal{Role: game.RoleAdmin}, Access: game.AccessOrganize, Hunt: "h",
+		session, err := s.live(0).game().Authorize(ctx, hunt.Request{
+			Who: &hunt.Principal{Role: hunt.RoleAdmin}, Access: hunt.AccessOrganize, Hunt: "h",
 		})
 		if err != nil {
 			return err
@@ -114,8 +114,8 @@ func (s *sim) storeSecrets() needles {
 			return err
 		}
 		secrets.addKey("webhook key", hook.Key)
-		red, err := session.Teams().Register(ctx, game.Registration{
-			NewTeam: game.NewTeam{ID: "red", Name: "Name-Wombat"}, Key: "k",
+		red, err := session.Teams().Register(ctx, hunt.Registration{
+			NewTeam: hunt.NewTeam{ID: "red", Name: "Name-Wombat"}, Key: "k",
 		})
 		if err != nil {
 			return err
@@ -209,7 +209,7 @@ func TestStolenDisk(t *testing.T) {
 		steal(2)
 		s.start(2)
 		sub, err := s.submit(2, HuntRef{ID: "h", Incarnation: 1}, "red", "a", "answer-pangolin", "solve")
-		if err != nil || sub.Verdict != fsmgame.VerdictCorrect {
+		if err != nil || sub.Verdict != game.VerdictCorrect {
 			t.Errorf("after the restarts: %+v, %v", sub, err)
 		}
 	})

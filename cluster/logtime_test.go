@@ -11,12 +11,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/internal/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -60,7 +60,7 @@ func (s *clockSim) newHunt(id string, endsIn time.Duration) HuntRef {
 	}
 	for i := range clockSimTeams {
 		to := partition.Envelope{Hunt: info.ID, Incarnation: info.Incarnation, Team: team(i), Key: "create"}
-		if _, _, err := s.live(0).CreateTeam(s.t.Context(), &fsmgame.CreateTeam{Envelope: to, Name: "T"}); err != nil {
+		if _, _, err := s.live(0).CreateTeam(s.t.Context(), &game.CreateTeam{Envelope: to, Name: "T"}); err != nil {
 			s.t.Fatal(err)
 		}
 	}
@@ -87,9 +87,9 @@ func (s *clockSim) requireRightTime(h HuntRef) {
 	}
 }
 
-func (s *clockSim) organize(h HuntRef) game.Hunts {
+func (s *clockSim) organize(h HuntRef) hunt.Hunts {
 	s.t.Helper()
-	req := game.Request{Who: &game.Principal{Role: game.RoleAdmin}, Access: game.AccessOrganize, Hunt: h.ID}
+	req := hunt.Request{Who: &hunt.Principal{Role: hunt.RoleAdmin}, Access: hunt.AccessOrganize, Hunt: h.ID}
 	session, err := s.live(0).game().Authorize(s.t.Context(), req)
 	if err != nil {
 		s.t.Fatal(err)
@@ -97,7 +97,7 @@ func (s *clockSim) organize(h HuntRef) game.Hunts {
 	return session.Hunts()
 }
 
-func (s *clockSim) repair(h HuntRef) game.HuntTime {
+func (s *clockSim) repair(h HuntRef) hunt.HuntTime {
 	s.t.Helper()
 	got, err := s.organize(h).RepairTime(s.t.Context())
 	if err != nil || got.Ahead() {
@@ -112,7 +112,7 @@ func (s *clockSim) standings(h HuntRef) (rows []string) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	slices.SortStableFunc(teams, func(a, b fsmgame.Team) int { return slices.Compare(a.Rank[:], b.Rank[:]) })
+	slices.SortStableFunc(teams, func(a, b game.Team) int { return slices.Compare(a.Rank[:], b.Rank[:]) })
 	for i, each := range teams {
 		tied := i > 0 && each.Rank == teams[i-1].Rank
 		rows = append(rows, fmt.Sprint(each.ID, " ", each.Score, " ", tied))
@@ -232,8 +232,8 @@ func TestReadUnderWrongClock(t *testing.T) {
 		h := s.newHunt("h", 2*time.Hour)
 		s.ahead.Store(int64(3 * time.Hour))
 		time.Sleep(time.Minute)
-		tick := &fsmgame.Tick{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}}
-		if _, err := s.live(0).engine.Propose(s.t.Context(), fsmgame.Encode(tick)); err != nil {
+		tick := &game.Tick{Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}}
+		if _, err := s.live(0).engine.Propose(s.t.Context(), game.Encode(tick)); err != nil {
 			s.t.Fatal(err)
 		}
 		if _, err := s.submit(0, h, team(1), "a", "yes", "late"); fsm.KindOf(err) != fsm.HuntOver {

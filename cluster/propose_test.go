@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -20,7 +20,7 @@ import (
 func createTeams(h HuntRef, prefix string, n int) (cmds []*partition.Command) {
 	for i := range n {
 		id := fmt.Sprint(prefix, i)
-		cmd := fsmgame.Encode(&fsmgame.CreateTeam{
+		cmd := game.Encode(&game.CreateTeam{
 			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: fsm.TeamID(id), Key: "k"},
 			Name:     id,
 		})
@@ -38,7 +38,7 @@ func checkCreated(t *testing.T, cmds []*partition.Command, results []partition.R
 			t.Errorf("%s: %v", cmds[i].Team, res.Err)
 			return
 		}
-		if got, err := fsmgame.Unmarshal[fsmgame.Team](res.Body); err != nil || got.Name != string(cmds[i].Team) {
+		if got, err := game.Unmarshal[game.Team](res.Body); err != nil || got.Name != string(cmds[i].Team) {
 			t.Errorf("%s has the result %+v, %v", cmds[i].Team, got, err)
 			return
 		}
@@ -104,9 +104,9 @@ func TestSliceAfterLostResponse(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		lead := s.leads(rpc.GroupOf(0))
 		from := s.nodes[(lead+1)%3]
-		cmds := append(createTeams(h, "a", 1), fsmgame.Encode(&fsmgame.PatchTeam{
+		cmds := append(createTeams(h, "a", 1), game.Encode(&game.PatchTeam{
 			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)},
-			Status:   new(fsmgame.Hidden),
+			Status:   new(game.Hidden),
 		}))
 		s.net.hold(s.nodes[lead].name, from.name, true)
 		var repair sync.WaitGroup
@@ -167,8 +167,8 @@ func TestLargeCommandsWait(t *testing.T) {
 			cmds := createTeams(h, fmt.Sprint("t", i, "-"), rpc.MaxBatch)
 			checkCreated(t, cmds, leader.ProposeAll(t.Context(), cmds))
 			for j, create := range cmds {
-				cmds[j] = fsmgame.Encode(&fsmgame.Submit{
-					Envelope: create.Envelope, Clue: "free", Answer: strings.Repeat("𝑥", fsmgame.MaxAnswer/4),
+				cmds[j] = game.Encode(&game.Submit{
+					Envelope: create.Envelope, Clue: "free", Answer: strings.Repeat("𝑥", game.MaxAnswer/4),
 				})
 				cmds[j].Class = uint8(admission.Bulk)
 			}

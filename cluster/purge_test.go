@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/game"
-	fsmgame "cairn/fsm/game"
+	"cairn/cluster/hunt"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -23,13 +23,13 @@ func (s *sim) storePersonalData(h HuntRef) map[string][]byte {
 	photos := s.photos(40, 0)
 	s.readable(photos)
 	s.usePositions()
-	position := fsmgame.Position{Valid: true, Lat: 47_123_456_000, Lon: 8_987_654_000}
+	position := game.Position{Valid: true, Lat: 47_123_456_000, Lon: 8_987_654_000}
 	for _, key := range []string{"a", "b"} { // a sector's header may interrupt one copy
 		s.do("submit", func(ctx context.Context) error {
 			guess := Submission{Hunt: h, Team: team(0), Clue: "a", Answer: "no", Key: key, Position: position}
 			return onlyErr(s.live(0).Submit(ctx, guess))
 		})
-		s.staff(0, h.ID, team(0), func(ctx context.Context, session *game.Session) error {
+		s.staff(0, h.ID, team(0), func(ctx context.Context, session *hunt.Session) error {
 			_, _, err := session.Inbox().Ask(ctx, key, "", "Question-Okapi", "Nickname-Tapir")
 			return err
 		})
@@ -65,7 +65,7 @@ func (s *sim) requireGone(data map[string][]byte) {
 }
 
 func (s *sim) deleteFirstTeam(h HuntRef) {
-	s.staff(0, h.ID, team(0), func(ctx context.Context, session *game.Session) error {
+	s.staff(0, h.ID, team(0), func(ctx context.Context, session *hunt.Session) error {
 		return session.Teams().Delete(ctx, "delete")
 	})
 }
@@ -76,17 +76,17 @@ func TestErasedDataLeavesIdleDisks(t *testing.T) {
 		"erasure by a node that crashes before it deletes the photos": func(s *sim, h HuntRef, _ map[string][]byte) {
 			s.do("erase", func(ctx context.Context) error {
 				envelope := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}
-				erase := &fsmgame.Erase{
+				erase := &game.Erase{
 					Envelope: envelope, Photos: true, Positions: true, Nicknames: true, Questions: true,
 				}
-				return onlyErr(s.live(0).engine.Propose(ctx, fsmgame.Encode(erase)))
+				return onlyErr(s.live(0).engine.Propose(ctx, game.Encode(erase)))
 			})
 		},
 		"deletion of the team": func(s *sim, h HuntRef, _ map[string][]byte) { s.deleteFirstTeam(h) },
 		"deletion of the hunt": func(s *sim, h HuntRef, data map[string][]byte) {
 			data["notice"] = []byte("Notice-Dugong")
-			s.staff(0, h.ID, "", func(ctx context.Context, session *game.Session) error {
-				_, _, err := session.Events().SendNotice(ctx, "k", game.Notice{Text: "Notice-Dugong"})
+			s.staff(0, h.ID, "", func(ctx context.Context, session *hunt.Session) error {
+				_, _, err := session.Events().SendNotice(ctx, "k", hunt.Notice{Text: "Notice-Dugong"})
 				return err
 			})
 			if len(s.filesWith("controller", data["notice"])) == 0 {

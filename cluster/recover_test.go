@@ -19,7 +19,7 @@ import (
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/store"
 )
@@ -154,7 +154,7 @@ func (s *sim) checkQuarantined(h HuntRef, teams int, gone []int, lost []fsm.Part
 		if !slices.Contains(lost, p) {
 			continue
 		}
-		had, err := fsmgame.Query(keptState(s.t, s.nodes[gone[i%2]].data, p)).Team(h.ID, h.Incarnation, team(i))
+		had, err := game.Query(keptState(s.t, s.nodes[gone[i%2]].data, p)).Team(h.ID, h.Incarnation, team(i))
 		if err != nil || had.Submitted == 0 {
 			s.t.Errorf("the quarantined state of team %d is %+v, %v", i, had, err)
 		}
@@ -178,7 +178,7 @@ func keptState(t *testing.T, data string, p fsm.PartitionID) *partition.Machine 
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := replica.NewMachine(fsmgame.NewHunt)
+	m := replica.NewMachine(game.NewHunt)
 	if _, err := raftgroup.Replay(raftgroup.Config{Name: replica.Name(p), Machine: m, Snapshots: snaps}); err != nil {
 		t.Fatal(err)
 	}

@@ -10,10 +10,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 )
 
 const rejudgedTeams = 300
@@ -40,18 +40,18 @@ func (s *sim) importGuesses(h HuntRef) {
 	all.Wait()
 }
 
-func organizerOf(ctx context.Context, n *Node) (game.Guesses, error) {
-	session, err := n.game().Authorize(ctx, game.Request{
-		Who: &game.Principal{Role: game.RoleAdmin}, Access: game.AccessOrganize, Hunt: "h", Fresh: true,
+func organizerOf(ctx context.Context, n *Node) (hunt.Guesses, error) {
+	session, err := n.game().Authorize(ctx, hunt.Request{
+		Who: &hunt.Principal{Role: hunt.RoleAdmin}, Access: hunt.AccessOrganize, Hunt: "h", Fresh: true,
 	})
 	return session.Guesses(), err
 }
 
 // acceptMaybe runs a rejudge through a node, and returns its changes.
-func acceptMaybe(ctx context.Context, n *Node) (changes []fsmgame.ClueChange, err error) {
+func acceptMaybe(ctx context.Context, n *Node) (changes []game.ClueChange, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	for r := (game.Rejudge{Options: guesses.Options{Clue: "free"}, Accept: "maybe"}); ; {
+	for r := (hunt.Rejudge{Options: guesses.Options{Clue: "free"}, Accept: "maybe"}); ; {
 		organizer, err := organizerOf(ctx, n)
 		if err != nil {
 			return changes, err
@@ -72,7 +72,7 @@ func acceptMaybe(ctx context.Context, n *Node) (changes []fsmgame.ClueChange, er
 type rejudgeOutcome struct {
 	rows    any
 	records []int // of each team's journal
-	stats   []fsmgame.ClueStats
+	stats   []game.ClueStats
 }
 
 func (s *sim) rejudgeOutcome(node int, h HuntRef) (o rejudgeOutcome) {
@@ -103,7 +103,7 @@ func (s *sim) rejudgeOutcome(node int, h HuntRef) (o rejudgeOutcome) {
 // also runs the rejudge, another one starts it again.
 func TestRejudgeSurvivesFailover(t *testing.T) {
 	var want rejudgeOutcome
-	var wantChanges []fsmgame.ClueChange
+	var wantChanges []game.ClueChange
 	for _, fault := range []string{"none", "leader", "leader that runs it"} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSim(t, 3)
@@ -118,7 +118,7 @@ func TestRejudgeSurvivesFailover(t *testing.T) {
 			for _, sn := range s.nodes {
 				s.net.slow(sn.name, 5*time.Millisecond)
 			}
-			var changes []fsmgame.ClueChange
+			var changes []game.ClueChange
 			var err error
 			var running sync.WaitGroup
 			ctx, cancel := context.WithCancel(t.Context())
@@ -186,8 +186,8 @@ func TestFeedAcrossPartitions(t *testing.T) {
 		h := s.create(rejudgedTeams)
 		s.importGuesses(h)
 		for answer, want := range map[string]int{"": 3 * rejudgedTeams, "NEVER": rejudgedTeams / 3} {
-			var got []fsmgame.FeedPosition
-			f := guesses.Filter{FeedQuery: fsmgame.FeedQuery{Clue: "free"}, Answer: answer}
+			var got []game.FeedPosition
+			f := guesses.Filter{FeedQuery: game.FeedQuery{Clue: "free"}, Answer: answer}
 			for i := 0; i == 0 || f.Before != nil; i++ {
 				s.do("read a page", func(ctx context.Context) error {
 					organizer, err := organizerOf(ctx, s.live(i))
@@ -205,7 +205,7 @@ func TestFeedAcrossPartitions(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			newestFirst := slices.IsSortedFunc(got, func(a, b fsmgame.FeedPosition) int { return b.Compare(a) })
+			newestFirst := slices.IsSortedFunc(got, func(a, b game.FeedPosition) int { return b.Compare(a) })
 			if n := len(got); n != want || !newestFirst || len(slices.Compact(got)) != want {
 				t.Errorf("answer %q: %d submissions, want %d different ones; in order: %v",
 					answer, n, want, newestFirst)

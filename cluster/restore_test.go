@@ -14,17 +14,17 @@ import (
 
 	"cairn/cluster/backup"
 	"cairn/cluster/clustertest"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/restore"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/store"
 	format "cairn/store/backup"
 )
 
 func restoreArchive(t *testing.T, archive []byte, path string) (*restore.Result, error) {
-	return restore.Restore(t.Context(), restore.Source{Archive: bytes.NewReader(archive), Game: fsmgame.NewHunt},
+	return restore.Restore(t.Context(), restore.Source{Archive: bytes.NewReader(archive), Game: game.NewHunt},
 		restore.Target{
 			Path: path, Now: time.Now(), Store: store.Options{Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf},
 		})
@@ -60,11 +60,11 @@ func (s *sim) restored(archive []byte, n int) *sim {
 }
 
 // teams returns an admin's operations on a team of the hunt h.
-func (n *Node) teams(ctx context.Context, id fsm.TeamID) (game.Teams, error) {
-	s, err := n.game().Authorize(ctx, game.Request{
-		Who: &game.Principal{Role: game.RoleAdmin}, Access: game.AccessOrganize, Hunt: "h", Team: id,
+func (n *Node) teams(ctx context.Context, id fsm.TeamID) (hunt.Teams, error) {
+	s, err := n.game().Authorize(ctx, hunt.Request{
+		Who: &hunt.Principal{Role: hunt.RoleAdmin}, Access: hunt.AccessOrganize, Hunt: "h", Team: id,
 	})
-	return game.Teams{Session: s}, err
+	return hunt.Teams{Session: s}, err
 }
 
 // issueTokens registers the team "late" and rotates the token of t0, and returns both tokens.
@@ -78,7 +78,7 @@ func (s *sim) issueTokens(key string) (tokens []string) {
 		if err != nil {
 			return err
 		}
-		late, err := teams.Register(ctx, game.Registration{NewTeam: game.NewTeam{ID: "late", Name: "Late"}, Key: key})
+		late, err := teams.Register(ctx, hunt.Registration{NewTeam: hunt.NewTeam{ID: "late", Name: "Late"}, Key: key})
 		if err == nil {
 			tokens = []string{rotated.Token, late.Token}
 		}
@@ -101,8 +101,8 @@ func (s *sim) checkTeamToken(token string) error {
 // stream was reset.
 func (s *sim) position(h HuntRef, from string) (position string, reset bool) {
 	s.do("open a stream", func(ctx context.Context) error {
-		who := &game.Principal{Role: game.RoleTeam, Hunt: h, Team: team(1), Generation: 1}
-		session, err := s.live(0).game().Authorize(ctx, game.Request{Who: who, Access: game.AccessRead, Hunt: h.ID})
+		who := &hunt.Principal{Role: hunt.RoleTeam, Hunt: h, Team: team(1), Generation: 1}
+		session, err := s.live(0).game().Authorize(ctx, hunt.Request{Who: who, Access: hunt.AccessRead, Hunt: h.ID})
 		if err != nil {
 			return err
 		}

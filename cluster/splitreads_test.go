@@ -15,11 +15,11 @@ import (
 	"testing/synctest"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
@@ -58,10 +58,10 @@ func (s *sim) populate(teams int) {
 		all.Go(func() {
 			for i := first; i < teams; i += workers {
 				envelope := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Key: "create"}
-				code := fsmgame.NewJoinCode(h.ID, team(i), rand.Uint64())
+				code := game.NewJoinCode(h.ID, team(i), rand.Uint64())
 				sealed := s.live(0).auth.Cipher().Seal("join code", binary.BigEndian.AppendUint64(nil, uint64(code)))
-				_, _, err := s.live(0).CreateTeam(s.t.Context(), &fsmgame.CreateTeam{
-					Envelope: envelope, Name: "T", JoinCode: fsmgame.SealedCode(sealed),
+				_, _, err := s.live(0).CreateTeam(s.t.Context(), &game.CreateTeam{
+					Envelope: envelope, Name: "T", JoinCode: game.SealedCode(sealed),
 				})
 				if err == nil {
 					_, err = s.submit(0, h.Ref(), team(i), "a", []string{"yes", "maybe", "no"}[i%3], "k")
@@ -81,15 +81,15 @@ func (s *sim) populate(teams int) {
 }
 
 // readsOfAllPartitions are the operations that merge the results of all partitions.
-var readsOfAllPartitions = map[string]func(context.Context, *game.Session) (any, error){
-	"whole leaderboard": func(ctx context.Context, s *game.Session) (any, error) {
+var readsOfAllPartitions = map[string]func(context.Context, *hunt.Session) (any, error){
+	"whole leaderboard": func(ctx context.Context, s *hunt.Session) (any, error) {
 		return leaderboardRows(s.Standings().Leaderboard(ctx, BoardQuery{Unlisted: true, Consistency: Strong}))
 	},
-	"leaderboard page": func(ctx context.Context, s *game.Session) (any, error) {
+	"leaderboard page": func(ctx context.Context, s *hunt.Session) (any, error) {
 		return leaderboardRows(s.Standings().Leaderboard(ctx, BoardQuery{Limit: 800, Consistency: Strong}))
 	},
-	"progress": func(ctx context.Context, s *game.Session) (any, error) {
-		p, err := s.Standings().Progress(ctx, fsmgame.ProgressFilter{NotBack: true}, game.MaxProgressTeams, Strong)
+	"progress": func(ctx context.Context, s *hunt.Session) (any, error) {
+		p, err := s.Standings().Progress(ctx, game.ProgressFilter{NotBack: true}, hunt.MaxProgressTeams, Strong)
 		if err != nil {
 			return nil, err
 		}
@@ -99,15 +99,15 @@ var readsOfAllPartitions = map[string]func(context.Context, *game.Session) (any,
 		}
 		return out, nil
 	},
-	"feed": func(ctx context.Context, s *game.Session) (any, error) {
+	"feed": func(ctx context.Context, s *hunt.Session) (any, error) {
 		return s.Guesses().Feed(ctx, guesses.Filter{Answer: "maybe"}, 1000, Strong)
 	},
-	"wrong answers": func(ctx context.Context, s *game.Session) (any, error) {
+	"wrong answers": func(ctx context.Context, s *hunt.Session) (any, error) {
 		return s.Guesses().WrongAnswers(ctx, "", true)
 	},
-	"rejudge": func(ctx context.Context, s *game.Session) (any, error) {
-		var changes []fsmgame.ClueChange
-		for r := (game.Rejudge{Options: guesses.Options{Clue: "a", DryRun: true}, Accept: "maybe"}); ; {
+	"rejudge": func(ctx context.Context, s *hunt.Session) (any, error) {
+		var changes []game.ClueChange
+		for r := (hunt.Rejudge{Options: guesses.Options{Clue: "a", DryRun: true}, Accept: "maybe"}); ; {
 			step, err := s.Guesses().Rejudge(ctx, r)
 			if err != nil {
 				return nil, err
@@ -119,11 +119,11 @@ var readsOfAllPartitions = map[string]func(context.Context, *game.Session) (any,
 			r.From, r.Version = step.Next, s.Version()
 		}
 	},
-	"inbox": func(ctx context.Context, s *game.Session) (any, error) {
-		items, open, err := s.Inbox().List(ctx, fsmgame.InboxQuery{Limit: 1000}, Strong)
+	"inbox": func(ctx context.Context, s *hunt.Session) (any, error) {
+		items, open, err := s.Inbox().List(ctx, game.InboxQuery{Limit: 1000}, Strong)
 		return []any{items, open}, err
 	},
-	"export": func(ctx context.Context, s *game.Session) (any, error) {
+	"export": func(ctx context.Context, s *hunt.Session) (any, error) {
 		var out bytes.Buffer
 		if err := s.Archives().Export(ctx, &out, true); err != nil {
 			return nil, err
@@ -134,12 +134,12 @@ var readsOfAllPartitions = map[string]func(context.Context, *game.Session) (any,
 		}
 		return fs.ReadFile(files, "events.ndjson")
 	},
-	"audit log": func(ctx context.Context, s *game.Session) (any, error) {
+	"audit log": func(ctx context.Context, s *hunt.Session) (any, error) {
 		return s.Audit(ctx, audit.Query{Action: "team", Limit: 1000}, Strong)
 	},
 }
 
-func leaderboardRows(page *game.LeaderboardPage, err error) (any, error) {
+func leaderboardRows(page *hunt.LeaderboardPage, err error) (any, error) {
 	if err != nil {
 		return nil, err
 	}

@@ -22,7 +22,7 @@ import (
 
 	"cairn/cluster/clustertest"
 	"cairn/cluster/engine"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/store"
@@ -165,7 +165,7 @@ func TestWebhookFollowsSplits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimTuned(t, 3, 1, func(_ *simNode, c *Config) {
 			c.Attach = func(e engine.Engine) engine.Hooks {
-				service := game.New(e, game.Config{
+				service := hunt.New(e, hunt.Config{
 					WebhookNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
 				})
 				return gameHooks{service.Hooks(), service}
@@ -215,14 +215,14 @@ func TestUploadDuringSplit(t *testing.T) {
 		s := newSimTuned(t, 3, 1, gate.tune)
 		defer s.close()
 		s.create(8)
-		photo, session := randomPhoto(), game.Media{}
+		photo, session := randomPhoto(), hunt.Media{}
 		s.do("authorize", func(ctx context.Context) (err error) {
 			session, err = s.live(1).media(ctx, "h")
 			return err
 		})
 		content := &interruptedReader{bytes.NewReader(photo), func() { time.AfterFunc(time.Second, gate.begin(s)) }}
 		s.do("upload", func(ctx context.Context) error {
-			_, err := session.Upload(ctx, game.Upload{Team: teamIn(true), Size: -1, Body: content})
+			_, err := session.Upload(ctx, hunt.Upload{Team: teamIn(true), Size: -1, Body: content})
 			return err
 		})
 		s.readable([][]byte{photo})

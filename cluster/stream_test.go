@@ -9,37 +9,37 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 )
 
 // recorder is a game.Sink that keeps a team's entries.
 type recorder struct {
 	mu      sync.Mutex
-	entries []fsmgame.Entry
+	entries []game.Entry
 	resets  int
 	err     error // that ended the stream
 }
 
 func (r *recorder) update(f func()) { r.mu.Lock(); defer r.mu.Unlock(); f() }
 
-func (r *recorder) Team(e *fsmgame.Entry) {
+func (r *recorder) Team(e *game.Entry) {
 	r.update(func() { r.entries = append(r.entries, *e) })
 }
-func (r *recorder) Reset()                              { r.update(func() { r.resets++ }) }
-func (*recorder) Hunt(uint64, string, bool)             {}
-func (*recorder) Inbox(fsm.TeamID)                      {}
-func (*recorder) Submission(fsm.TeamID, *fsmgame.Entry) {}
-func (*recorder) Notice(*game.Notice)                   {}
-func (*recorder) Leaderboard(*game.LeaderboardPage)     {}
-func (*recorder) Flush()                                {}
+func (r *recorder) Reset()                           { r.update(func() { r.resets++ }) }
+func (*recorder) Hunt(uint64, string, bool)          {}
+func (*recorder) Inbox(fsm.TeamID)                   {}
+func (*recorder) Submission(fsm.TeamID, *game.Entry) {}
+func (*recorder) Notice(*hunt.Notice)                {}
+func (*recorder) Leaderboard(*hunt.LeaderboardPage)  {}
+func (*recorder) Flush()                             {}
 
 // record follows a team's whole timeline on one node, without reconnecting, until ctx ends.
 func record(ctx context.Context, t *testing.T, n *Node, h HuntRef, team fsm.TeamID) *recorder {
 	t.Helper()
-	who := &game.Principal{Role: game.RoleTeam, Hunt: h, Team: team, Generation: 1}
-	session, err := n.game().Authorize(ctx, game.Request{Who: who, Access: game.AccessRead, Hunt: h.ID})
+	who := &hunt.Principal{Role: hunt.RoleTeam, Hunt: h, Team: team, Generation: 1}
+	session, err := n.game().Authorize(ctx, hunt.Request{Who: who, Access: hunt.AccessRead, Hunt: h.ID})
 	if err != nil {
 		t.Fatal(err)
 	}

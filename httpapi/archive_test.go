@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/game/gametest"
+	"cairn/cluster/hunt/hunttest"
 	"cairn/fsm"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
@@ -29,7 +29,7 @@ func newServerFrom(t testing.TB, start fsm.Time) *server {
 }
 
 // nextDay is later than the events of a server with the default clock.
-var nextDay = gametest.Start + fsm.Time((24 * time.Hour).Microseconds())
+var nextDay = hunttest.Start + fsm.Time((24 * time.Hour).Microseconds())
 
 // mazeArchive returns an archive of maze with the results of one team, gray.
 func mazeArchive(t testing.TB) string {

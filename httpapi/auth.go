@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 )
 
@@ -48,7 +48,7 @@ func (a *api) authorize(c *call) error {
 		return a.authorizeCookies(c, tokens)
 	}
 	if c.r.Header.Get("Authorization") != "" {
-		return a.openSession(c, game.ErrNoToken)
+		return a.openSession(c, hunt.ErrNoToken)
 	}
 	return a.openSession(c, nil)
 }
@@ -96,7 +96,7 @@ func (a *api) openSession(c *call, authErr error) (err error) {
 		return err
 	}
 	c.team = fsm.TeamID(c.param("team"))
-	c.session, err = a.game.Authorize(c.ctx, game.Request{
+	c.session, err = a.game.Authorize(c.ctx, hunt.Request{
 		Who: c.principal, Access: c.route.access, Hunt: fsm.HuntID(c.param("hunt")), Team: c.team,
 		Fresh: c.route.fresh, BigScreen: c.route.bigScreen, Consistency: c.consistency(),
 	})
@@ -108,7 +108,7 @@ func (a *api) authenticate(c *call, token string) (err error) {
 	c.token = token
 	c.verifier = a
 	switch {
-	case game.IsTeamToken(token):
+	case hunt.IsTeamToken(token):
 		c.principal, err = a.game.AuthenticateTeam(c.ctx, token)
 	case c.route.localView && c.consistency() == Stale:
 		c.principal, err = a.Cluster.AuthenticateStale(c.ctx, token)
@@ -138,7 +138,7 @@ func (c *call) reauthenticate() error {
 	if c.principal == nil {
 		return nil
 	}
-	if _, upload := c.route.in.(fileBody); c.principal.Role == game.RoleTeam && !upload {
+	if _, upload := c.route.in.(fileBody); c.principal.Role == hunt.RoleTeam && !upload {
 		// The partition checks the token's generation when it applies the command. A key
 		// rotation takes about a second, so a faster request is spared a second check of the signature.
 		if time.Since(c.began) < time.Second {
@@ -154,13 +154,13 @@ func (c *call) reauthenticate() error {
 
 // verify returns the principal of any token. Unlike authenticate, it also checks that a team's
 // token has not been revoked.
-func (a *api) verify(ctx context.Context, token string, cons Consistency) (*game.Principal, error) {
-	if !game.IsTeamToken(token) {
+func (a *api) verify(ctx context.Context, token string, cons Consistency) (*hunt.Principal, error) {
+	if !hunt.IsTeamToken(token) {
 		return a.Cluster.Authenticate(ctx, token)
 	}
 	who, err := a.game.AuthenticateTeam(ctx, token)
 	if err == nil {
-		_, err = a.game.Authorize(ctx, game.Request{Who: who, Access: anyToken, Consistency: cons})
+		_, err = a.game.Authorize(ctx, hunt.Request{Who: who, Access: anyToken, Consistency: cons})
 	}
 	return who, err
 }

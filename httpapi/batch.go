@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -31,28 +31,28 @@ func (a *api) batchSubmissions(c *call) error {
 type submissionLines struct {
 	metrics *metrics
 	call    *call
-	im      *game.Import
+	im      *hunt.Import
 }
 
 // maxEchoedKey is how many bytes of an invalid line's key are echoed in its result.
 const maxEchoedKey = 256
 
-func (submissionLines) parse(_ int, text []byte, err error) (*game.ImportedSubmission, fsm.TeamID) {
+func (submissionLines) parse(_ int, text []byte, err error) (*hunt.ImportedSubmission, fsm.TeamID) {
 	if err != nil {
-		return &game.ImportedSubmission{Err: err}, ""
+		return &hunt.ImportedSubmission{Err: err}, ""
 	}
 	in, err := decodeBatchLine(text)
-	l := &game.ImportedSubmission{Key: in.Key, Team: in.Team, At: in.At, Guess: game.Guess{
-		Clue: in.Clue, Answer: in.Answer, Position: (*game.Position)(in.Position), Media: in.Media,
+	l := &hunt.ImportedSubmission{Key: in.Key, Team: in.Team, At: in.At, Guess: hunt.Guess{
+		Clue: in.Clue, Answer: in.Answer, Position: (*hunt.Position)(in.Position), Media: in.Media,
 	}}
 	if err := cmp.Or(err, checkKey("key", in.Key), l.Validate()); err != nil {
 		// Release the line's text, which may be long, while its result waits in the window.
-		*l = game.ImportedSubmission{Key: strings.Clone(in.Key[:min(len(in.Key), maxEchoedKey)]), Err: err}
+		*l = hunt.ImportedSubmission{Key: strings.Clone(in.Key[:min(len(in.Key), maxEchoedKey)]), Err: err}
 	}
 	return l, l.Team
 }
 
-func (h submissionLines) run(ctx context.Context, lines []*game.ImportedSubmission) int {
+func (h submissionLines) run(ctx context.Context, lines []*hunt.ImportedSubmission) int {
 	begin := time.Now()
 	done := h.im.Submit(ctx, lines)
 	took := time.Since(begin)
@@ -62,9 +62,9 @@ func (h submissionLines) run(ctx context.Context, lines []*game.ImportedSubmissi
 	return done
 }
 
-func (h submissionLines) fail(lines []*game.ImportedSubmission, err error) { h.im.Fail(lines, err) }
+func (h submissionLines) fail(lines []*hunt.ImportedSubmission, err error) { h.im.Fail(lines, err) }
 
-func (h submissionLines) append(b []byte, l *game.ImportedSubmission) []byte {
+func (h submissionLines) append(b []byte, l *hunt.ImportedSubmission) []byte {
 	if l.Err != nil {
 		return appendJSON(b, rest.BatchError{Key: l.Key, Error: *h.call.problem(l.Err)})
 	}
@@ -88,22 +88,22 @@ func (a *api) batchTeams(c *call) error {
 // teamLines is the lineHandler of teams:batch.
 type teamLines struct {
 	call *call
-	im   *game.Import
+	im   *hunt.Import
 	key  string // of the request
 }
 
-func (h teamLines) parse(number int, text []byte, err error) (*game.ImportedTeam, fsm.TeamID) {
-	var l *game.ImportedTeam
+func (h teamLines) parse(number int, text []byte, err error) (*hunt.ImportedTeam, fsm.TeamID) {
+	var l *hunt.ImportedTeam
 	if err == nil {
 		l, err = h.prepare(number, text)
 	}
 	if err != nil {
-		return &game.ImportedTeam{Err: err}, ""
+		return &hunt.ImportedTeam{Err: err}, ""
 	}
 	return l, l.ID()
 }
 
-func (h teamLines) prepare(number int, text []byte) (*game.ImportedTeam, error) {
+func (h teamLines) prepare(number int, text []byte) (*hunt.ImportedTeam, error) {
 	in, err := decodeTeamLine(text)
 	if err != nil {
 		return nil, err
@@ -116,18 +116,18 @@ func (h teamLines) prepare(number int, text []byte) (*game.ImportedTeam, error) 
 	return h.im.PrepareTeam(context.WithoutCancel(h.call.ctx), team, h.key+"#"+strconv.Itoa(number))
 }
 
-func (h teamLines) run(ctx context.Context, lines []*game.ImportedTeam) int {
+func (h teamLines) run(ctx context.Context, lines []*hunt.ImportedTeam) int {
 	h.im.CreateTeams(ctx, lines)
 	return len(lines)
 }
 
-func (teamLines) fail(lines []*game.ImportedTeam, err error) {
+func (teamLines) fail(lines []*hunt.ImportedTeam, err error) {
 	for _, l := range lines {
 		l.Err = err
 	}
 }
 
-func (h teamLines) append(b []byte, l *game.ImportedTeam) []byte {
+func (h teamLines) append(b []byte, l *hunt.ImportedTeam) []byte {
 	if l.Err != nil {
 		return appendJSON(b, rest.TeamLine{Error: h.call.problem(l.Err)})
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
@@ -18,7 +18,7 @@ func TestBatchKeepsOrder(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	down := true
-	s.cluster.Before = func(_ context.Context, in *fsmgame.Submit) error {
+	s.cluster.Before = func(_ context.Context, in *game.Submit) error {
 		if down && in.Key == "k1" {
 			down = false
 			return fsm.Errorf(fsm.Unavailable, "an election")

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	fsmwire "cairn/fsm/wire"
 	"cairn/httpapi"
@@ -25,8 +25,8 @@ type inner = httpapi.Cluster
 func (s *server) skipReplication() {
 	s.cluster.Intercept = func(cmd *partition.Command) *partition.Result {
 		var w fsmwire.Writer
-		fsmgame.Write(&w, &fsmgame.Submission{
-			Number: 1, Key: cmd.Key, Verdict: fsmgame.VerdictIncorrect, Clue: "gate",
+		game.Write(&w, &game.Submission{
+			Number: 1, Key: cmd.Key, Verdict: game.VerdictIncorrect, Clue: "gate",
 			At:      fsm.Time(1_700_000_000_000_000),
 			Version: 3, Attempts: 1, Limit: 5, Ranked: true,
 		})

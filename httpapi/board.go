@@ -11,7 +11,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 )
 
 // Results of a lookup in the leaderboard cache, the label of their metric.
@@ -21,12 +21,12 @@ const (
 )
 
 // boardQuery parses the query parameters of a leaderboard request, except for the page token.
-func boardQuery(q url.Values) (query game.BoardQuery, token string, err error) {
+func boardQuery(q url.Values) (query hunt.BoardQuery, token string, err error) {
 	p, cons, err := pagedReadOf(q)
 	if err != nil {
 		return query, "", err
 	}
-	query = game.BoardQuery{Division: q.Get("division"), Limit: p.size, Consistency: cons}
+	query = hunt.BoardQuery{Division: q.Get("division"), Limit: p.size, Consistency: cons}
 	query.Unlisted = q.Get("include") == "all"
 	if !query.Unlisted && q.Get("include") != "" {
 		return query, "", invalid("include", "must be all, or left out")
@@ -40,7 +40,7 @@ func boardQuery(q url.Values) (query game.BoardQuery, token string, err error) {
 	default:
 		query.Limit = 0
 	}
-	err = game.CleanDivision(&query.Division)
+	err = hunt.CleanDivision(&query.Division)
 	return query, p.token, err
 }
 
@@ -69,9 +69,9 @@ func (a *api) getLeaderboard(c *call) error {
 		return err
 	}
 	switch page.Cache {
-	case game.CacheHit:
+	case hunt.CacheHit:
 		a.metrics.boards.WithLabelValues(boardHit).Inc()
-	case game.CacheMiss:
+	case hunt.CacheMiss:
 		a.metrics.boards.WithLabelValues(boardMiss).Inc()
 	}
 	c.setStaleness(query.Consistency)
@@ -81,7 +81,7 @@ func (a *api) getLeaderboard(c *call) error {
 	return c.writePage(encodedBoardOf(page.Board).page(page, list))
 }
 
-func encodedBoardOf(b *game.Leaderboard) *encodedBoard {
+func encodedBoardOf(b *hunt.Leaderboard) *encodedBoard {
 	return b.Rendering(func() any { return encodeBoard(b) }).(*encodedBoard)
 }
 
@@ -107,10 +107,10 @@ type pageKey struct {
 // rowPrefix begins the JSON of a rest.Row.
 const rowPrefix = `{"rank":`
 
-func encodeBoard(b *game.Leaderboard) *encodedBoard {
+func encodeBoard(b *hunt.Leaderboard) *encodedBoard {
 	return &encodedBoard{
 		pages: map[pageKey]*boardPage{},
-		rows: convert(b.Rows(), func(r *game.RankedRow) []byte {
+		rows: convert(b.Rows(), func(r *hunt.RankedRow) []byte {
 			return appendJSON(nil, restRow(r.Row, 0))[len(rowPrefix+"0"):]
 		}),
 	}
@@ -121,7 +121,7 @@ func encodeBoard(b *game.Leaderboard) *encodedBoard {
 const maxPageBytes = 1 << 20
 
 // page returns the response body for a page of this board.
-func (b *encodedBoard) page(page *game.LeaderboardPage, list listing) *boardPage {
+func (b *encodedBoard) page(page *hunt.LeaderboardPage, list listing) *boardPage {
 	key := pageKey{list: list, start: page.Start, rows: len(page.Rows)}
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -129,7 +129,7 @@ func (b *encodedBoard) page(page *game.LeaderboardPage, list listing) *boardPage
 		return p
 	}
 	p := newBoardPage(b.encode(page, list))
-	if page.Cache != game.CacheBypassed && len(p.plain) >= minGzip && (b.size < maxPageBytes || page.Whole) {
+	if page.Cache != hunt.CacheBypassed && len(p.plain) >= minGzip && (b.size < maxPageBytes || page.Whole) {
 		p.gzipped = sync.OnceValue(func() []byte { return gzipped(p.plain) })
 		b.pages[key] = p
 		b.size = b.size + len(p.plain)
@@ -138,7 +138,7 @@ func (b *encodedBoard) page(page *game.LeaderboardPage, list listing) *boardPage
 }
 
 // encode returns the JSON of a rest.Leaderboard.
-func (b *encodedBoard) encode(page *game.LeaderboardPage, list listing) []byte {
+func (b *encodedBoard) encode(page *hunt.LeaderboardPage, list listing) []byte {
 	size := 128 + maxCursor
 	for _, row := range page.Rows {
 		size += len(rowPrefix) + 8 + len(b.rows[row.Index])

@@ -3,7 +3,7 @@ package httpapi
 import (
 	"net/http"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/httpapi/rest"
 )
 
@@ -55,6 +55,6 @@ func putBudget(c *call) error {
 	return c.write(http.StatusOK, restBudget(b))
 }
 
-func restBudget(b *game.Budget) rest.Budget {
+func restBudget(b *hunt.Budget) rest.Budget {
 	return rest.Budget{Bytes: b.Bytes, UsedBytes: b.Used, Percent: b.Percent, Low: b.Low()}
 }

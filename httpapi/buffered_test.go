@@ -9,7 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 )
@@ -82,7 +82,7 @@ func TestBatchMemory(t *testing.T) {
 		s := newServer(t)
 		s.withMaze(t)
 		release := make(chan struct{})
-		s.cluster.Before = func(context.Context, *fsmgame.Submit) error { <-release; return nil }
+		s.cluster.Before = func(context.Context, *game.Submit) error { <-release; return nil }
 		large := batchLine("k", "red", "gate", "x") + strings.Repeat("\n", 1<<20)
 		status := func(body string) int {
 			w := httptest.NewRecorder()

@@ -16,7 +16,7 @@ import (
 	"github.com/go-chi/chi/v5"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 )
 
@@ -44,8 +44,8 @@ type call struct {
 
 	token     string          // from the Authorization header or a cookie
 	cookie    bool            // the token came from a cookie
-	principal *game.Principal // nil: no token was sent
-	session   *game.Session   // nil on open routes
+	principal *hunt.Principal // nil: no token was sent
+	session   *hunt.Session   // nil on open routes
 	team      fsm.TeamID      // from the path
 	verifier  *api            // that verified the token; see reauthenticate
 }
@@ -108,7 +108,7 @@ const (
 	maxDrained  = 256 << 10              // bytes of another body
 	// maxDrainedUpload applies to an authorized upload. A phone that loses the response would take
 	// the rejection of its photo for a network failure, and send it again.
-	maxDrainedUpload = 2 * game.MaxPhoto
+	maxDrainedUpload = 2 * hunt.MaxPhoto
 )
 
 // fail responds with err. If the response has already begun, it aborts the connection so

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
@@ -45,15 +45,15 @@ func parseTimeLimit(text string) (time.Duration, error) {
 		return 0, nil
 	}
 	d, err := time.ParseDuration(text)
-	if err != nil || d < time.Second || d > fsmgame.MaxDuration {
+	if err != nil || d < time.Second || d > game.MaxDuration {
 		return 0, invalid("time_limit", fmt.Sprintf("must be a duration with a unit, as in 90m or 2h, from 1s to %.0fh",
-			fsmgame.MaxDuration.Hours()))
+			game.MaxDuration.Hours()))
 	}
 	return d, nil
 }
 
 // patchClock copies the team's own start and limit from a request.
-func patchClock(patch *fsmgame.PatchTeam, in *rest.TeamPatch) error {
+func patchClock(patch *game.PatchTeam, in *rest.TeamPatch) error {
 	if in.StartsAt != nil {
 		at := new(fsm.Time)
 		if *in.StartsAt != "" && (at.UnmarshalText([]byte(*in.StartsAt)) != nil || *at <= 0) {
@@ -72,7 +72,7 @@ func patchClock(patch *fsmgame.PatchTeam, in *rest.TeamPatch) error {
 }
 
 // restClock returns nil for a hunt without a clock.
-func restClock(r *fsmgame.ClockRule) *rest.Clock {
+func restClock(r *game.ClockRule) *rest.Clock {
 	if !r.Enabled {
 		return nil
 	}
@@ -87,7 +87,7 @@ func restClock(r *fsmgame.ClockRule) *rest.Clock {
 }
 
 // restTeamClock returns nil for a team in a list.
-func restTeamClock(t *fsmgame.Team) *rest.TeamClock {
+func restTeamClock(t *game.Team) *rest.TeamClock {
 	k := t.Clock
 	if k == nil {
 		return nil

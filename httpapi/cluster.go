@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -17,7 +17,7 @@ import (
 // act describes it, and records it in the audit log together with its change.
 type Cluster interface {
 	// Game returns the game service.
-	Game() *game.Service
+	Game() *hunt.Service
 	Tokens
 	KeyRotator
 	Operator
@@ -39,10 +39,10 @@ const (
 type Tokens interface {
 	// Authenticate resolves a token or session. It returns Unauthenticated if that is
 	// unknown or has expired.
-	Authenticate(ctx context.Context, token string) (*game.Principal, error)
+	Authenticate(ctx context.Context, token string) (*hunt.Principal, error)
 	// AuthenticateStale is Authenticate, but may accept an admin token whose revocation this
 	// node has missed. Its result authorizes local views of the cluster and nothing else.
-	AuthenticateStale(ctx context.Context, token string) (*game.Principal, error)
+	AuthenticateStale(ctx context.Context, token string) (*hunt.Principal, error)
 	CreateToken(
 		ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
 	) (controller.Token, string, error)

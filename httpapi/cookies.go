@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 )
 
@@ -28,11 +28,11 @@ const (
 )
 
 // cookieOf returns the name of the cookie that signs a principal in.
-func cookieOf(who *game.Principal) string {
+func cookieOf(who *hunt.Principal) string {
 	switch who.Role {
-	case game.RoleTeam:
+	case hunt.RoleTeam:
 		return teamCookiePrefix + string(who.Hunt.ID)
-	case game.RoleDisplay:
+	case hunt.RoleDisplay:
 		return displayCookiePrefix + string(who.Hunt.ID)
 	}
 	return staffCookie
@@ -140,7 +140,7 @@ func (j cookieJar) secrets() (secrets []string) {
 		names = []string{teamCookiePrefix + hunt, staffCookie}
 	}
 	for _, name := range names {
-		if secret := j.get(name); game.IsTeamToken(secret) || auth.IsSession(secret) {
+		if secret := j.get(name); hunt.IsTeamToken(secret) || auth.IsSession(secret) {
 			secrets = append(secrets, secret)
 		}
 	}

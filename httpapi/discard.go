@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -96,10 +96,10 @@ func eraseHunt(c *call) error {
 	return c.write(http.StatusOK, out)
 }
 
-func erasureOf(in *rest.NewErasure) game.Erasure {
+func erasureOf(in *rest.NewErasure) hunt.Erasure {
 	all := in.Teams != nil && in.Photos == nil && in.Positions == nil && in.Nicknames == nil && in.Questions == nil
 	chosen := func(kind *bool) bool { return all || kind != nil && *kind }
-	return game.Erasure{
+	return hunt.Erasure{
 		Photos: chosen(in.Photos), Positions: chosen(in.Positions),
 		Nicknames: chosen(in.Nicknames), Questions: chosen(in.Questions), Only: in.Teams,
 	}

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"sync"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -126,7 +126,7 @@ func postTrial(c *call) error {
 	if err != nil {
 		return err
 	}
-	trial, err := game.Try(doc, game.Guess{Clue: in.Clue, Answer: in.Answer, Position: (*game.Position)(in.Position)})
+	trial, err := hunt.Try(doc, hunt.Guess{Clue: in.Clue, Answer: in.Answer, Position: (*hunt.Position)(in.Position)})
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 )
 
@@ -29,7 +29,7 @@ const (
 // should no longer serve them.
 type eventStreams struct {
 	cfg    Config
-	game   *game.Service
+	game   *hunt.Service
 	closed *prometheus.CounterVec
 
 	mu          sync.Mutex
@@ -37,7 +37,7 @@ type eventStreams struct {
 	stopMonitor context.CancelFunc
 }
 
-func newEventStreams(cfg Config, service *game.Service) *eventStreams {
+func newEventStreams(cfg Config, service *hunt.Service) *eventStreams {
 	s := &eventStreams{cfg: cfg, game: service}
 	s.closed = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "cairn_event_streams_closed_total", Help: "Event streams that ended, by reason.",

@@ -10,9 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
@@ -105,7 +105,7 @@ func (a *api) getEvents(c *call) error {
 	request := c.id
 	switch token := c.token; {
 	case c.principal == nil:
-	case c.principal.Role == game.RoleTeam: // the stream itself ends when the team's token is revoked
+	case c.principal.Role == hunt.RoleTeam: // the stream itself ends when the team's token is revoked
 		w.signed = func(ctx context.Context) error { return a.game.CheckTeamSignature(ctx, token) }
 	default:
 		w.allowed = a.stillValid(token)
@@ -130,7 +130,7 @@ var (
 // eventWriter implements game.Sink.
 type eventWriter struct {
 	conn    eventConn
-	stream  *game.Stream
+	stream  *hunt.Stream
 	allowed func(context.Context) error // checks an organizer's token; nil for other callers
 	signed  func(context.Context) error // checks a team's token, without blocking; nil for other callers
 	pending *bytes.Buffer               // nil if there is nothing to flush, so that an idle stream holds none
@@ -218,8 +218,8 @@ func (w *eventWriter) send(kind string, data any) {
 }
 
 func (w *eventWriter) Reset()                { w.send(rest.EventReset, struct{}{}) }
-func (w *eventWriter) Team(e *fsmgame.Entry) { w.send(rest.EventTeam, restEvent(e)) }
-func (w *eventWriter) Notice(n *game.Notice) { w.send(rest.EventNotice, restNotice(n)) }
+func (w *eventWriter) Team(e *game.Entry)    { w.send(rest.EventTeam, restEvent(e)) }
+func (w *eventWriter) Notice(n *hunt.Notice) { w.send(rest.EventNotice, restNotice(n)) }
 
 func (w *eventWriter) Inbox(team fsm.TeamID) { w.send(rest.EventInbox, rest.InboxEvent{Team: team}) }
 
@@ -227,12 +227,12 @@ func (w *eventWriter) Hunt(version uint64, state string, frozen bool) {
 	w.send(rest.EventHunt, rest.HuntEvent{Version: version, State: state, Frozen: frozen})
 }
 
-func (w *eventWriter) Submission(team fsm.TeamID, e *fsmgame.Entry) {
+func (w *eventWriter) Submission(team fsm.TeamID, e *game.Entry) {
 	w.send(rest.EventSubmission, rest.SubmissionEvent{Team: team, Event: restEvent(e)})
 }
 
 // Leaderboard writes bytes that all streams share. They have no id, so the client keeps the last one.
-func (w *eventWriter) Leaderboard(page *game.LeaderboardPage) {
+func (w *eventWriter) Leaderboard(page *hunt.LeaderboardPage) {
 	b := encodedBoardOf(page.Board)
 	b.eventOnce.Do(func() { // the body ends with a line break
 		b.event = fmt.Appendf(nil, "event: %s\ndata: %s\n", rest.EventLeaderboard, b.encode(page, listing{}))

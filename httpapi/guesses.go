@@ -3,13 +3,13 @@ package httpapi
 import (
 	"encoding/json"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/document"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
-func restPosition(p fsmgame.Position) *rest.Position { return (*rest.Position)(game.PositionOf(p)) }
+func restPosition(p game.Position) *rest.Position { return (*rest.Position)(hunt.PositionOf(p)) }
 
 // restParts returns nil for a clue that any answer solves.
 func restParts(found, needed uint32) *rest.Parts {
@@ -20,7 +20,7 @@ func restParts(found, needed uint32) *rest.Parts {
 }
 
 // describeGuesses adds what guesses a clue takes, and those that it has accepted.
-func describeGuesses(out *rest.Clue, c *game.ClueView) {
+func describeGuesses(out *rest.Clue, c *hunt.ClueView) {
 	if c.Pending {
 		out.State = clueState(&c.Clue, "pending")
 	}
@@ -34,7 +34,7 @@ func describeGuesses(out *rest.Clue, c *game.ClueView) {
 	out.Parts = restParts(c.Found, c.Needed)
 	out.Tags = c.Tags
 	out.Meta = json.RawMessage(c.Meta)
-	out.Accepted = convert(c.Accepted, func(g *fsmgame.Guess) rest.Guess {
+	out.Accepted = convert(c.Accepted, func(g *game.Guess) rest.Guess {
 		return rest.Guess{Answer: g.Answer, Position: restPosition(g.Position), Media: g.Media, Player: g.Player}
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
@@ -74,7 +74,7 @@ func postAdjustment(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	kind, ok := fsmgame.ParseAdjustmentKind(in.Kind)
+	kind, ok := game.ParseAdjustmentKind(in.Kind)
 	if !ok {
 		return invalid("kind", "must be points, time, attempts, cooldown_reset, unlock, solve or unsolve")
 	}
@@ -82,7 +82,7 @@ func postAdjustment(c *call) error {
 	if err != nil {
 		return err
 	}
-	a, err := c.session.Teams().Adjust(c.ctx, key, fsmgame.Adjust{
+	a, err := c.session.Teams().Adjust(c.ctx, key, game.Adjust{
 		Kind: kind, Clue: in.Clue, Value: value, Reason: in.Reason,
 	})
 	if err != nil {
@@ -96,11 +96,11 @@ func postAdjustment(c *call) error {
 }
 
 // parseValue decodes an adjustment's value. A time is returned in nanoseconds.
-func parseValue(kind fsmgame.AdjustmentKind, raw json.RawMessage) (value int64, err error) {
+func parseValue(kind game.AdjustmentKind, raw json.RawMessage) (value int64, err error) {
 	if raw == nil {
 		return 0, nil
 	}
-	if kind != fsmgame.AdjustTime {
+	if kind != game.AdjustTime {
 		if json.Unmarshal(raw, &value) != nil {
 			return 0, invalid("value", "must be an integer")
 		}
@@ -120,13 +120,13 @@ func restValue(kind string, value int64) json.RawMessage {
 	switch {
 	case value == 0:
 		return nil
-	case kind == fsmgame.AdjustTime.String():
+	case kind == game.AdjustTime.String():
 		return rest.DurationValue(time.Duration(value))
 	}
 	return rest.IntValue(value)
 }
 
-func restAdjustment(a *fsmgame.Adjustment) rest.Adjustment {
+func restAdjustment(a *game.Adjustment) rest.Adjustment {
 	kind := a.Kind.String()
 	return rest.Adjustment{
 		ID: strconv.FormatUint(uint64(a.ID), 10), Kind: kind, Clue: a.Clue, Value: restValue(kind, a.Value),
@@ -173,7 +173,7 @@ func getTimeline(c *call) error {
 	return c.writeRead(cons, &out)
 }
 
-func restEvent(e *fsmgame.Entry) rest.Event {
+func restEvent(e *game.Entry) rest.Event {
 	out := rest.Event{
 		Seq: e.Seq, At: e.At, Type: e.Type, Clue: e.Clue, Player: e.Player,
 		Points: e.Points, Penalty: optionalDuration(e.Penalty), Score: e.Score,

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"sync"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/httpapi/rest"
 )
 
@@ -18,11 +18,11 @@ func getHistory(c *call) error {
 	division := q.Get("division")
 	if v := q.Get("top"); v != "" {
 		var err error
-		if top, err = strconv.Atoi(v); err != nil || top < 1 || top > game.MaxHistoryTeams {
-			return invalid("top", fmt.Sprintf("must be 1 to %d", game.MaxHistoryTeams))
+		if top, err = strconv.Atoi(v); err != nil || top < 1 || top > hunt.MaxHistoryTeams {
+			return invalid("top", fmt.Sprintf("must be 1 to %d", hunt.MaxHistoryTeams))
 		}
 	}
-	if err := game.CleanDivision(&division); err != nil {
+	if err := hunt.CleanDivision(&division); err != nil {
 		return err
 	}
 	h, err := c.session.Standings().History(c.ctx, division)
@@ -34,7 +34,7 @@ func getHistory(c *call) error {
 }
 
 // historyPages returns, for each number of teams, a function that encodes the response once.
-func historyPages(h *game.History) []func() *boardPage {
+func historyPages(h *hunt.History) []func() *boardPage {
 	pages := make([]func() *boardPage, len(h.Teams)+1)
 	for n := range pages {
 		pages[n] = sync.OnceValue(func() *boardPage {
@@ -51,9 +51,9 @@ func historyPages(h *game.History) []func() *boardPage {
 	return pages
 }
 
-func restTeamHistory(t *game.TeamHistory) rest.TeamHistory {
+func restTeamHistory(t *hunt.TeamHistory) rest.TeamHistory {
 	return rest.TeamHistory{
-		Team: t.Team, Name: t.Name, Points: convert(t.Points, func(p *game.ScorePoint) rest.ScorePoint {
+		Team: t.Team, Name: t.Name, Points: convert(t.Points, func(p *hunt.ScorePoint) rest.ScorePoint {
 			return rest.ScorePoint{At: p.At, Score: p.Score}
 		}),
 	}

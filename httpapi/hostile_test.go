@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -84,7 +84,7 @@ type revoking struct {
 	now atomic.Bool
 }
 
-func (f *revoking) Authenticate(ctx context.Context, token string) (*game.Principal, error) {
+func (f *revoking) Authenticate(ctx context.Context, token string) (*hunt.Principal, error) {
 	if f.now.Load() {
 		return nil, fsm.Errorf(fsm.Unauthenticated, "revoked")
 	}

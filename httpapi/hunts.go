@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -49,7 +49,7 @@ func (c *call) withDocument(use func([]byte) error) error {
 
 // writeHunt responds with a hunt. The response varies with the token, because
 // organizers see more.
-func (a *api) writeHunt(c *call, status int, v *game.HuntView) error {
+func (a *api) writeHunt(c *call, status int, v *hunt.HuntView) error {
 	if v.Stable {
 		c.w.Header().Set("ETag", eTag(v.Version, v.Incarnation))
 	}
@@ -63,7 +63,7 @@ func (a *api) writeHunt(c *call, status int, v *game.HuntView) error {
 
 // encodeHunt encodes large documents for readers one at a time, because encoding
 // takes several times a document's size in memory.
-func (a *api) encodeHunt(c *call, v *game.HuntView) ([]byte, error) {
+func (a *api) encodeHunt(c *call, v *hunt.HuntView) ([]byte, error) {
 	if len(v.Document) >= smallBody && c.r.Method == http.MethodGet {
 		lease, err := c.pools.encoding.Acquire(c.ctx, admission.Claim{Holder: c.holder})
 		if err != nil {

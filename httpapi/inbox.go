@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"net/http"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/wire"
 	"cairn/httpapi/rest"
 )
@@ -18,8 +18,8 @@ func requestRoutes() []route {
 			id: "askQuestion", method: "POST", path: requests, access: ownTeam, summary: "Send a question to the staff",
 			doc: fmt.Sprintf(
 				"A team can ask in every state of the hunt. It can have %d unanswered questions, and %d in all. "+
-					"The reply arrives as a `team` event of type `question_answered`.", fsmgame.MaxOpenQuestions,
-				fsmgame.MaxQuestions,
+					"The reply arrives as a `team` event of type `question_answered`.", game.MaxOpenQuestions,
+				game.MaxQuestions,
 			),
 			errors:  []fsm.Kind{fsm.ClueLocked, fsm.HuntNotOpen, fsm.Conflict, fsm.AttemptsExhausted},
 			headers: keyed, in: rest.NewRequest{}, maxBody: maxMessageBody, out: rest.Request{}, status: ok201,
@@ -66,7 +66,7 @@ func inboxRoutes() []route {
 			summary: "Reserve an open item, or renew the reservation",
 			doc: fmt.Sprintf(
 				"For %.0f minutes, only this token can decide the item, unless an organizer takes it over.",
-				fsmgame.ClaimTTL.Minutes(),
+				game.ClaimTTL.Minutes(),
 			),
 			errors: []fsm.Kind{fsm.Conflict, fsm.TooLarge},
 			in:     rest.NewClaim{}, optionalBody: true, out: rest.InboxItem{}, status: ok200, handle: postClaim(false),
@@ -140,7 +140,7 @@ func getRequests(c *call) error {
 	return c.writeRead(cons, rest.Requests{Requests: convert(items, restRequest)})
 }
 
-func restRequest(v *fsmgame.Item) rest.Request {
+func restRequest(v *game.Item) rest.Request {
 	return rest.Request{
 		ID: v.ID(), State: v.State.String(), Clue: v.Clue, Text: v.Text, Player: v.Player, At: v.At,
 		Reply: v.Reply, RepliedAt: optionalTime(v.DecidedAt),
@@ -161,7 +161,7 @@ func getInbox(c *call) error {
 	if r, err := l.position(p.token); err != nil {
 		return err
 	} else if r != nil {
-		q.After = new(fsmgame.Read[fsmgame.ItemKey](r))
+		q.After = new(game.Read[game.ItemKey](r))
 		if r.Done() != nil {
 			return errCursor
 		}
@@ -174,18 +174,18 @@ func getInbox(c *call) error {
 	out := rest.Inbox{Inbox: convert(items[:min(len(items), p.size)], restItem), Open: open}
 	if len(items) > p.size {
 		var w wire.Writer
-		fsmgame.Write(&w, &items[p.size-1].Key)
+		game.Write(&w, &items[p.size-1].Key)
 		out.NextPageToken = l.token(w.B)
 	}
 	return c.writeRead(cons, out)
 }
 
-func inboxQueryOf(state, kind string) (q fsmgame.InboxQuery, err error) {
+func inboxQueryOf(state, kind string) (q game.InboxQuery, err error) {
 	q.Closed = state == "closed"
 	if !q.Closed && state != "" && state != "open" {
 		return q, invalid("state", "must be open or closed")
 	}
-	for _, k := range []fsmgame.ItemKind{fsmgame.KindQuestion, fsmgame.KindPhoto} {
+	for _, k := range []game.ItemKind{game.KindQuestion, game.KindPhoto} {
 		if kind == k.String() {
 			q.Kind = &k
 		}
@@ -196,7 +196,7 @@ func inboxQueryOf(state, kind string) (q fsmgame.InboxQuery, err error) {
 	return q, nil
 }
 
-func restItem(v *game.Item) rest.InboxItem {
+func restItem(v *hunt.Item) rest.InboxItem {
 	out := rest.InboxItem{
 		ID: v.ID(), Kind: v.Key.Kind.String(), State: v.State.String(), Team: v.Key.Team, TeamName: v.TeamName,
 		Clue: v.Clue, At: v.At, Player: v.Player, Text: v.Text, Media: v.Media,
@@ -206,7 +206,7 @@ func restItem(v *game.Item) rest.InboxItem {
 	}
 	if v.Counted {
 		out.Review = "after"
-	} else if v.Key.Kind == fsmgame.KindPhoto {
+	} else if v.Key.Kind == game.KindPhoto {
 		out.Review = "before"
 	}
 	if v.ClaimedUntil != 0 {
@@ -248,7 +248,7 @@ func postClaim(release bool) func(*call) error {
 		if err := c.decodeOptionalBody(&in); err != nil {
 			return err
 		}
-		item, err := c.session.Inbox().Claim(c.ctx, c.param("item"), fsmgame.Claim{
+		item, err := c.session.Inbox().Claim(c.ctx, c.param("item"), game.Claim{
 			Release: release, TakeOver: in.TakeOver,
 		})
 		if err != nil {
@@ -263,7 +263,7 @@ func postAnswer(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	return decide(c, fsmgame.Decide{Action: fsmgame.ActionAnswer, Text: in.Text})
+	return decide(c, game.Decide{Action: game.ActionAnswer, Text: in.Text})
 }
 
 func postAccept(c *call) error {
@@ -271,7 +271,7 @@ func postAccept(c *call) error {
 	if err := c.decodeOptionalBody(&in); err != nil {
 		return err
 	}
-	return decide(c, fsmgame.Decide{Action: fsmgame.ActionAccept, Text: in.Text, Bonus: in.Bonus})
+	return decide(c, game.Decide{Action: game.ActionAccept, Text: in.Text, Bonus: in.Bonus})
 }
 
 func postReject(c *call) error {
@@ -279,12 +279,12 @@ func postReject(c *call) error {
 	if err := c.decodeOptionalBody(&in); err != nil {
 		return err
 	}
-	return decide(c, fsmgame.Decide{Action: fsmgame.ActionReject, Text: in.Reason})
+	return decide(c, game.Decide{Action: game.ActionReject, Text: in.Reason})
 }
 
-func postReopen(c *call) error { return decide(c, fsmgame.Decide{Action: fsmgame.ActionReopen}) }
+func postReopen(c *call) error { return decide(c, game.Decide{Action: game.ActionReopen}) }
 
-func decide(c *call, cmd fsmgame.Decide) error {
+func decide(c *call, cmd game.Decide) error {
 	key, err := c.idempotencyKey()
 	if err != nil {
 		return err

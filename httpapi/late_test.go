@@ -6,7 +6,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	fsmwire "cairn/fsm/wire"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -55,10 +55,10 @@ func TestReadsByTheNewVersion(t *testing.T) {
 		if reads <= 0 {
 			return resp
 		}
-		team := fsmgame.Read[fsmgame.Team](fsmwire.NewReader(resp))
+		team := game.Read[game.Team](fsmwire.NewReader(resp))
 		team.Version, team.Score = 0, 77
 		var w fsmwire.Writer
-		fsmgame.Write(&w, &team)
+		game.Write(&w, &team)
 		return w.B
 	}
 	for _, tt := range []struct {

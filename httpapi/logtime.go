@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/httpapi/rest"
 )
 
@@ -42,7 +42,7 @@ func postTimeRepair(c *call) error {
 	return c.write(http.StatusOK, presentHuntTime(t))
 }
 
-func presentHuntTime(t game.HuntTime) rest.HuntTime {
+func presentHuntTime(t hunt.HuntTime) rest.HuntTime {
 	return rest.HuntTime{
 		Now: t.Now, LogTime: t.Log, Ahead: t.Ahead(), MovedBackSeconds: int64(t.MovedBack / time.Second),
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -66,13 +66,13 @@ func postMedia(c *call) error {
 		return err
 	}
 	pool := c.pools.files
-	if c.principal.Role == game.RoleTeam {
+	if c.principal.Role == hunt.RoleTeam {
 		pool = c.pools.photos
 	}
 	if err := c.acquire(pool); err != nil {
 		return err
 	}
-	b, err := c.session.Media().Upload(c.ctx, game.Upload{
+	b, err := c.session.Media().Upload(c.ctx, hunt.Upload{
 		Picture: isPicture,
 		Team:    fsm.TeamID(c.r.URL.Query().Get("team")), Size: c.r.ContentLength,
 		Body: &uploadBody{call: c, pace: newPace(c)},
@@ -101,7 +101,7 @@ func getMedia(c *call) error {
 }
 
 // serveFile responds with a file, observing ranges and conditions.
-func (c *call) serveFile(id string, f *game.File) error {
+func (c *call) serveFile(id string, f *hunt.File) error {
 	etag := `"` + id + `"`
 	var content io.ReadSeeker = io.NewSectionReader(nil, 0, f.Size) // enough for a response without a body
 	cached := notModified(c.r.Header.Get("If-None-Match"), etag)
@@ -131,7 +131,7 @@ func (c *call) serveFile(id string, f *game.File) error {
 }
 
 // openFile takes a lease for the download and opens the file.
-func (c *call) openFile(f *game.File) (io.ReadSeekCloser, error) {
+func (c *call) openFile(f *hunt.File) (io.ReadSeekCloser, error) {
 	if err := c.acquire(c.pools.downloads); err != nil {
 		return nil, err
 	}
@@ -149,7 +149,7 @@ const mediaPolicy = "sandbox allow-same-origin allow-downloads; default-src 'non
 // setContentHeaders declares only types that cannot contain script as inline. An SVG picture is an
 // attachment, which still displays in an img element, where script never runs. A PDF is one too,
 // because not every browser's viewer works in a sandbox.
-func setContentHeaders(h http.Header, f *game.File) {
+func setContentHeaders(h http.Header, f *hunt.File) {
 	mediaType := f.Type
 	disposition := "attachment"
 	base, _, _ := strings.Cut(mediaType, ";")

@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
@@ -207,9 +207,9 @@ func TestBadPhotos(t *testing.T) {
 		{strings.NewReader("\x00\x00\x00\x18ftypheic\x00\x00\x00\x00"), "invalid", "HEIC"},
 		{strings.NewReader(photo(1)[:50]), "invalid", "incomplete"},
 		{strings.NewReader("\xff\xd8\xff<script>"), "invalid", "damaged"},
-		{strings.NewReader(photo(1) + strings.Repeat("x", game.MaxPhoto)), "too_large", "10 MiB"},
+		{strings.NewReader(photo(1) + strings.Repeat("x", hunt.MaxPhoto)), "too_large", "10 MiB"},
 		// of unknown length
-		{io.MultiReader(strings.NewReader(photo(1) + strings.Repeat("x", game.MaxPhoto))), "too_large", "10 MiB"},
+		{io.MultiReader(strings.NewReader(photo(1) + strings.Repeat("x", hunt.MaxPhoto))), "too_large", "10 MiB"},
 		{
 			io.MultiReader(strings.NewReader(photo(1)), iotest.ErrReader(io.ErrUnexpectedEOF)),
 			"unavailable", "interrupted",
@@ -237,7 +237,7 @@ func TestRejectedPhotoIsRead(t *testing.T) {
 	for token, status := range map[string]int{
 		red: http.StatusRequestEntityTooLarge, "nonsense": http.StatusUnauthorized,
 	} {
-		body := bytes.NewReader(make([]byte, game.MaxPhoto+1))
+		body := bytes.NewReader(make([]byte, hunt.MaxPhoto+1))
 		r, w := httptest.NewRequest("POST", "/v1/hunts/g/media", body), deadlineRecorder{httptest.NewRecorder()}
 		r.Header.Set("Authorization", "Bearer "+token)
 		s.ServeHTTP(w, r)
@@ -310,7 +310,7 @@ func TestSelfRegisteredTeamHasASmallQuota(t *testing.T) {
 // TestPhotoQuotaOfAHunt fills a quota of four photos, of which self-registered teams may use half.
 func TestPhotoQuotaOfAHunt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := apitest.NewWith(game.Config{PhotoQuota: int64(4 * len(photo(1)))})
+		c := apitest.NewWith(hunt.Config{PhotoQuota: int64(4 * len(photo(1)))})
 		s := &server{httpapi.New(httpapi.Config{Cluster: c}), c}
 		for _, id := range []string{"g", "other"} {
 			s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id":"`+id+`","registration":"open","clues":[{"id":"a","answers":[{"kind":"photo"}]}]}`)

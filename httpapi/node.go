@@ -11,7 +11,7 @@ import (
 	"cairn/cluster"
 	clusteradmin "cairn/cluster/admin"
 	"cairn/cluster/auth"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -21,21 +21,21 @@ import (
 // Node adapts a cluster.Node and its game service to Cluster.
 type Node struct {
 	*cluster.Node
-	Service *game.Service
+	Service *hunt.Service
 }
 
 var _ Cluster = Node{}
 
 // Game implements Cluster.
-func (n Node) Game() *game.Service { return n.Service }
+func (n Node) Game() *hunt.Service { return n.Service }
 
 // Authenticate implements Tokens.
-func (n Node) Authenticate(ctx context.Context, token string) (*game.Principal, error) {
+func (n Node) Authenticate(ctx context.Context, token string) (*hunt.Principal, error) {
 	return gamePrincipal(n.Auth().Authenticate(ctx, token))
 }
 
 // AuthenticateStale implements Tokens.
-func (n Node) AuthenticateStale(ctx context.Context, token string) (*game.Principal, error) {
+func (n Node) AuthenticateStale(ctx context.Context, token string) (*hunt.Principal, error) {
 	return gamePrincipal(n.Auth().AuthenticateStale(ctx, token))
 }
 
@@ -73,11 +73,11 @@ func (n Node) RevokeSession(ctx context.Context, secret string) error {
 	return n.Auth().RevokeSession(ctx, secret)
 }
 
-func gamePrincipal(p *auth.Principal, err error) (*game.Principal, error) {
+func gamePrincipal(p *auth.Principal, err error) (*hunt.Principal, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &game.Principal{
+	return &hunt.Principal{
 		Role: p.Role, Hunt: p.Hunt, Expires: p.Expires, Token: p.Token, Name: p.Name, Node: p.Node, KeyHash: p.KeyHash,
 	}, nil
 }

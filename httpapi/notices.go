@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"strconv"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/httpapi/rest"
 )
 
@@ -20,7 +20,7 @@ func postNotice(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	n, created, err := c.session.Events().SendNotice(c.ctx, key, game.Notice{
+	n, created, err := c.session.Events().SendNotice(c.ctx, key, hunt.Notice{
 		Text: in.Text, Clue: in.Clue, Teams: in.Teams,
 	})
 	if err != nil {
@@ -40,6 +40,6 @@ func getNotices(c *call) error {
 	return c.write(http.StatusOK, rest.Notices{Notices: convert(list, restNotice)})
 }
 
-func restNotice(n *game.Notice) rest.Notice {
+func restNotice(n *hunt.Notice) rest.Notice {
 	return rest.Notice{ID: strconv.Itoa(n.ID), At: n.At, Text: n.Text, Clue: n.Clue, Teams: n.Teams}
 }

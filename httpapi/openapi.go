@@ -8,7 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/httpapi/internal/openapi"
 	"cairn/httpapi/rest"
@@ -71,13 +71,13 @@ var (
 		"top": {
 			Description: "Number of teams.",
 			Schema: &huma.Schema{
-				Type: "integer", Minimum: number(1), Maximum: number(game.MaxHistoryTeams), Default: defaultTop,
+				Type: "integer", Minimum: number(1), Maximum: number(hunt.MaxHistoryTeams), Default: defaultTop,
 			},
 		},
 		"limit": {
 			Description: "Maximum number of teams.",
 			Schema: &huma.Schema{
-				Type: "integer", Minimum: number(1), Maximum: number(game.MaxProgressTeams), Default: DefaultPage,
+				Type: "integer", Minimum: number(1), Maximum: number(hunt.MaxProgressTeams), Default: DefaultPage,
 			},
 		},
 		"not_back": {

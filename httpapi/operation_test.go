@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 )
@@ -63,7 +63,7 @@ func TestTooManyRequests(t *testing.T) {
 	})
 	s.withMaze(t)
 	inside, release := make(chan struct{}), make(chan struct{})
-	s.cluster.Before = func(context.Context, *fsmgame.Submit) error {
+	s.cluster.Before = func(context.Context, *game.Submit) error {
 		inside <- struct{}{}
 		<-release
 		return nil
@@ -158,7 +158,7 @@ func TestLongRequest(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	const limit = 50 * time.Millisecond
-	s.cluster.Before = func(ctx context.Context, _ *fsmgame.Submit) error {
+	s.cluster.Before = func(ctx context.Context, _ *game.Submit) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -191,11 +191,11 @@ func (a clusterAPI) postToken(c *call) error {
 func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
 	delegated := controller.Delegated(in.Role)
 	switch {
-	case in.Role != game.RoleAdmin && in.Role != game.RoleOrganizer && in.Role != roleJoin && !delegated:
+	case in.Role != hunt.RoleAdmin && in.Role != hunt.RoleOrganizer && in.Role != roleJoin && !delegated:
 		return 0, invalid("role", "must be admin, organizer, judge, display or join")
 	case in.Hunt == "" && delegated:
 		return 0, invalid("hunt", "is required for a "+in.Role)
-	case in.Hunt != "" && in.Role != game.RoleOrganizer && !delegated:
+	case in.Hunt != "" && in.Role != hunt.RoleOrganizer && !delegated:
 		return 0, invalid("hunt", "is for organizers, judges and displays only")
 	case in.Hunt != "" && !fsm.ValidID(string(in.Hunt)):
 		return 0, invalid("hunt", "must be the id of a hunt")
@@ -265,9 +265,9 @@ func countDependents(tokens []controller.Token, webhooks map[string]int) map[str
 			counts[t.Creator] = &rest.Dependents{}
 		}
 		switch t.Role {
-		case game.RoleJudge:
+		case hunt.RoleJudge:
 			counts[t.Creator].Judges++
-		case game.RoleDisplay:
+		case hunt.RoleDisplay:
 			counts[t.Creator].Displays++
 		}
 	}

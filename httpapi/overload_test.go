@@ -10,7 +10,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/httpapi/internal/apitest"
 )
 
@@ -35,7 +35,7 @@ func TestEarlyFailuresAreCounted(t *testing.T) {
 		t.Errorf("without a controller: %d", got)
 	}
 	s.cluster.Fault = nil
-	s.cluster.Before = func(context.Context, *fsmgame.Submit) error { panic("a mistake") }
+	s.cluster.Before = func(context.Context, *game.Submit) error { panic("a mistake") }
 	if got := submission(apitest.Organizer); got != 500 {
 		t.Errorf("a panic: %d", got)
 	}
@@ -52,7 +52,7 @@ func TestClientDisconnect(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	ctx, leave := context.WithCancel(t.Context())
-	s.cluster.Before = func(ctx context.Context, _ *fsmgame.Submit) error {
+	s.cluster.Before = func(ctx context.Context, _ *game.Submit) error {
 		leave()
 		<-ctx.Done()
 		return fsm.Errorf(fsm.Unavailable, "no leader could be reached in time; nothing was done")
@@ -153,7 +153,7 @@ func TestBatchLinesAreBulk(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
 	var bulk, not atomic.Int64
-	s.cluster.Before = func(_ context.Context, in *fsmgame.Submit) error {
+	s.cluster.Before = func(_ context.Context, in *game.Submit) error {
 		if admission.Class(in.Class) == admission.Bulk {
 			bulk.Add(1)
 		} else {

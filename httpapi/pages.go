@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/httpapi/web"
 )
@@ -74,32 +74,32 @@ func (p pages) getManifest(c *call) error {
 // the hunt is hidden or missing, the cluster is unavailable, or the lookup exceeds the address's
 // rate limit, it returns the id alone, and the page loads the rest through the API.
 func (p pages) hunt(c *call) (web.Hunt, error) {
-	hunt := web.Hunt{ID: c.param("hunt")}
-	if !fsm.ValidID(hunt.ID) {
-		return hunt, fsm.Errorf(fsm.NotFound, "%.64q is not the id of a hunt; check the link", hunt.ID)
+	h := web.Hunt{ID: c.param("hunt")}
+	if !fsm.ValidID(h.ID) {
+		return h, fsm.Errorf(fsm.NotFound, "%.64q is not the id of a hunt; check the link", h.ID)
 	}
 	var cancel context.CancelFunc
 	c.ctx, cancel = context.WithTimeout(c.ctx, pageLookupTimeout)
 	defer cancel()
 
 	if p.api.limits.Load().count(c, nil) != nil {
-		return hunt, nil
+		return h, nil
 	}
-	var principals []*game.Principal
+	var principals []*hunt.Principal
 	for _, token := range p.api.cookies(c).secrets() {
 		if p.api.authenticateCookie(c, token) == nil {
 			principals = append(principals, c.principal)
 		}
 	}
 	for _, who := range append(principals, nil) {
-		req := game.Request{Who: who, Access: preview, Hunt: fsm.HuntID(hunt.ID), BigScreen: true}
+		req := hunt.Request{Who: who, Access: preview, Hunt: fsm.HuntID(h.ID), BigScreen: true}
 		if session, err := p.api.game.Authorize(c.ctx, req); err == nil {
-			hunt.Title = session.Hunts().Hunt().Title
-			hunt.Tiles = session.Hunts().Tiles()
+			h.Title = session.Hunts().Hunt().Title
+			h.Tiles = session.Hunts().Tiles()
 			if !session.Hunts().Hunt().Preview { // otherwise another cookie may show more
 				break
 			}
 		}
 	}
-	return hunt, nil
+	return h, nil
 }

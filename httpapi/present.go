@@ -7,33 +7,33 @@ import (
 	"strconv"
 	"time"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
 // This file converts between the service's types and those of package rest.
 
 var (
-	kindWords   = [...]string{fsmgame.Normal: "normal", fsmgame.Test: "test"}
-	statusWords = [...]string{fsmgame.Active: "active", fsmgame.Hidden: "hidden", fsmgame.Disqualified: "disqualified"}
+	kindWords   = [...]string{game.Normal: "normal", game.Test: "test"}
+	statusWords = [...]string{game.Active: "active", game.Hidden: "hidden", game.Disqualified: "disqualified"}
 )
 
-func teamKind(word string) (fsmgame.TeamKind, error) {
+func teamKind(word string) (game.TeamKind, error) {
 	for k, w := range kindWords {
 		if w == word {
-			return fsmgame.TeamKind(k), nil
+			return game.TeamKind(k), nil
 		}
 	}
 	return 0, invalid("kind", "must be normal or test")
 }
 
-func teamStatus(word string) (fsmgame.TeamStatus, error) {
+func teamStatus(word string) (game.TeamStatus, error) {
 	for s, w := range statusWords {
 		if w == word {
-			return fsmgame.TeamStatus(s), nil
+			return game.TeamStatus(s), nil
 		}
 	}
 	return 0, invalid("status", "must be active, hidden or disqualified")
@@ -65,7 +65,7 @@ func attemptsLeft(limit, spent uint32) *uint32 {
 }
 
 // restTeam does not set Rank and Clues.
-func restTeam(t *fsmgame.Team) rest.Team {
+func restTeam(t *game.Team) rest.Team {
 	out := rest.Team{
 		ID: t.ID, Name: t.Name, Kind: kindWords[t.Kind], Status: statusWords[t.Status], Division: t.Division,
 		JoinCode: t.JoinCode.String(),
@@ -79,7 +79,7 @@ func restTeam(t *fsmgame.Team) rest.Team {
 	return out
 }
 
-func restTeamClue(c *fsmgame.Clue) rest.TeamClue {
+func restTeamClue(c *game.Clue) rest.TeamClue {
 	out := rest.TeamClue{
 		ID: c.ID, State: clueState(c, "unlocked"), Attempts: c.Attempts,
 		AttemptsLeft: attemptsLeft(c.Limit, c.Attempts),
@@ -96,7 +96,7 @@ func restTeamClue(c *fsmgame.Clue) rest.TeamClue {
 	return out
 }
 
-func restClue(c *game.ClueView) rest.Clue {
+func restClue(c *hunt.ClueView) rest.Clue {
 	out := rest.Clue{
 		State: clueState(&c.Clue, "open"),
 		ID:    c.ID, Round: c.Round, Title: c.Title, Prompt: c.Prompt, Points: c.Points, Solution: c.Solution,
@@ -110,7 +110,7 @@ func restClue(c *game.ClueView) rest.Clue {
 	return out
 }
 
-func restHint(h *game.HintView) rest.Hint {
+func restHint(h *hunt.HintView) rest.Hint {
 	return rest.Hint{
 		ID: h.ID, Cost: h.Cost, Penalty: optionalDuration(h.Penalty), AvailableAt: optionalTime(h.AvailableAt),
 		Taken: h.Taken, Text: h.Text,
@@ -119,13 +119,13 @@ func restHint(h *game.HintView) rest.Hint {
 
 func restFile(f *document.File) rest.File { return rest.File(*f) }
 
-func restRound(r *game.Round) rest.Round { return rest.Round{ID: r.ID, Title: r.Title} }
+func restRound(r *hunt.Round) rest.Round { return rest.Round{ID: r.ID, Title: r.Title} }
 
 func restProblem(p *document.Problem) rest.FieldError {
 	return rest.FieldError{Path: p.Path, Detail: p.Detail}
 }
 
-func (a *api) restHunt(v *game.HuntView) rest.Hunt {
+func (a *api) restHunt(v *hunt.HuntView) rest.Hunt {
 	out := rest.Hunt{
 		ID: v.ID, Title: v.Title, Description: v.Description, State: v.State, Version: v.Version, Public: v.Public,
 		StartsAt: optionalTime(v.StartsAt), EndsAt: optionalTime(v.EndsAt), Ranking: v.Ranking,
@@ -141,10 +141,10 @@ func (a *api) restHunt(v *game.HuntView) rest.Hunt {
 	return out
 }
 
-func restStats(s *game.Stats) rest.Stats {
+func restStats(s *hunt.Stats) rest.Stats {
 	out := rest.Stats{Teams: s.Teams, Submissions: map[string]int{}, Clues: make([]rest.ClueStats, len(s.Clues))}
 	for v, n := range s.Submissions {
-		out.Submissions[fsmgame.Verdict(v).String()] = n
+		out.Submissions[game.Verdict(v).String()] = n
 	}
 	for i, clue := range s.Clues {
 		out.Clues[i] = rest.ClueStats{
@@ -167,7 +167,7 @@ func convert[From, To any](list []From, f func(*From) To) []To {
 }
 
 // restSubmission does not set the guess and the player, which only the history shows.
-func restSubmission(s *fsmgame.Submission) rest.Submission {
+func restSubmission(s *game.Submission) rest.Submission {
 	unlocked := s.Unlocked
 	if unlocked == nil {
 		unlocked = []fsm.ClueID{}
@@ -183,7 +183,7 @@ func restSubmission(s *fsmgame.Submission) rest.Submission {
 	}
 }
 
-func restRow(r *fsmgame.Row, rank int) rest.Row {
+func restRow(r *game.Row, rank int) rest.Row {
 	return rest.Row{
 		Rank: rank, Team: r.Team, Name: r.Name, Score: r.Score, Solves: r.Solves,
 		FinishedAt: optionalTime(r.FinishedAt), LastSolve: optionalTime(r.LastSolve),

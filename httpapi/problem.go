@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -127,7 +127,7 @@ func fieldErrors(err error) []rest.FieldError {
 	if e, ok := errors.AsType[*invalidError](err); ok {
 		return e.fields
 	}
-	if e, ok := errors.AsType[*game.FieldError](err); ok {
+	if e, ok := errors.AsType[*hunt.FieldError](err); ok {
 		return []rest.FieldError{{Path: e.Path, Detail: e.Detail}}
 	}
 	e, ok := errors.AsType[*document.Error](err)

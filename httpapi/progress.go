@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"cairn/cluster/game"
-	fsmgame "cairn/fsm/game"
+	"cairn/cluster/hunt"
+	"cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
@@ -19,7 +19,7 @@ func progressRoutes() []route {
 			"The response counts all teams and lists the first ones. It has no further pages, because the order changes "+
 				"with every solve; use the filters to see other teams. It lists fewer than `limit` teams if teams times clues would exceed %d. "+
 				"Every request scans all teams, so a client should wait some seconds between requests in a large hunt.",
-			game.MaxProgressCells,
+			hunt.MaxProgressCells,
 		),
 		query: []string{"division", "not_back", "limit", "consistency"}, out: rest.Progress{}, status: ok200,
 		handle: getProgress,
@@ -29,14 +29,14 @@ func progressRoutes() []route {
 func getProgress(c *call) error {
 	q := c.r.URL.Query()
 	limit, err := strconv.Atoi(cmp.Or(q.Get("limit"), strconv.Itoa(DefaultPage)))
-	if err != nil || limit < 1 || limit > game.MaxProgressTeams {
-		return invalid("limit", fmt.Sprintf("must be 1 to %d", game.MaxProgressTeams))
+	if err != nil || limit < 1 || limit > hunt.MaxProgressTeams {
+		return invalid("limit", fmt.Sprintf("must be 1 to %d", hunt.MaxProgressTeams))
 	}
-	f := fsmgame.ProgressFilter{Division: q.Get("division")}
+	f := game.ProgressFilter{Division: q.Get("division")}
 	if f.NotBack, err = boolParam(q, "not_back"); err != nil {
 		return err
 	}
-	if err := game.CleanDivision(&f.Division); err != nil {
+	if err := hunt.CleanDivision(&f.Division); err != nil {
 		return err
 	}
 	cons, err := consistencyOf(q)
@@ -52,12 +52,12 @@ func getProgress(c *call) error {
 	})
 }
 
-func restProgressTotals(t *fsmgame.ProgressTotals) rest.ProgressTotals {
+func restProgressTotals(t *game.ProgressTotals) rest.ProgressTotals {
 	n := &t.Clocks
 	out := rest.ProgressTotals{
-		Waiting: n[fsmgame.ClockWaiting] + n[fsmgame.ClockReady],
-		Playing: n[fsmgame.ClockRunning] + n[fsmgame.ClockPaused],
-		Late:    n[fsmgame.ClockLate], Finished: n[fsmgame.ClockFinished], Over: n[fsmgame.ClockOver],
+		Waiting: n[game.ClockWaiting] + n[game.ClockReady],
+		Playing: n[game.ClockRunning] + n[game.ClockPaused],
+		Late:    n[game.ClockLate], Finished: n[game.ClockFinished], Over: n[game.ClockOver],
 		NotBack: t.NotBack,
 	}
 	for _, count := range n {
@@ -66,7 +66,7 @@ func restProgressTotals(t *fsmgame.ProgressTotals) rest.ProgressTotals {
 	return out
 }
 
-func restTeamProgress(p *game.TeamProgress) rest.TeamProgress {
+func restTeamProgress(p *hunt.TeamProgress) rest.TeamProgress {
 	t := restTeam(&p.Team)
 	return rest.TeamProgress{
 		Team: t.ID, Name: t.Name, Division: t.Division, Kind: t.Kind, Status: t.Status, Clock: *restTeamClock(&p.Team),
@@ -75,7 +75,7 @@ func restTeamProgress(p *game.TeamProgress) rest.TeamProgress {
 	}
 }
 
-func restClueProgress(c *fsmgame.ClueProgress) rest.ClueProgress {
+func restClueProgress(c *game.ClueProgress) rest.ClueProgress {
 	return rest.ClueProgress{
 		Clue: c.ID, State: c.State.String(), UnlockedAt: c.UnlockedAt, DoneAt: optionalTime(c.DoneAt),
 		OpenFor: wholeSeconds(c.OpenFor), Attempts: c.Attempts, Exhausted: c.Exhausted, Hints: c.Hints,
@@ -90,7 +90,7 @@ func wholeSeconds(d time.Duration) string {
 	return d.Truncate(time.Second).String()
 }
 
-func restCheckIn(c *game.CheckIn) *rest.CheckIn {
+func restCheckIn(c *hunt.CheckIn) *rest.CheckIn {
 	if c == nil {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 )
 
@@ -96,7 +96,7 @@ func (l *rateLimits) count(c *call, authErr error) error {
 		return nil // the principal is unknown
 	case authErr != nil || c.principal == nil:
 		return l.take(c, l.address, c.holder.Address)
-	case c.principal.Role != game.RoleTeam:
+	case c.principal.Role != hunt.RoleTeam:
 		return l.take(c, l.staff, c.principal.Token) // a token's sessions share its quota
 	case l.address != nil && c.route.access == register:
 		// Otherwise each new team would bring a new quota for registering more teams.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 )
 
@@ -38,7 +38,7 @@ func TestRateUnknownSender(t *testing.T) {
 	}
 	team := &call{
 		r: httptest.NewRequest("POST", "/v1/hunts/h/teams", nil), w: &response{ResponseWriter: httptest.NewRecorder()},
-		principal: &game.Principal{Role: game.RoleTeam}, route: &route{access: register},
+		principal: &hunt.Principal{Role: hunt.RoleTeam}, route: &route{access: register},
 	}
 	if err := l.count(team, nil); fsm.KindOf(err) != fsm.RateLimited {
 		t.Errorf("a team registers another: %v", err)

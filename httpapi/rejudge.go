@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/wire"
 	"cairn/httpapi/rest"
 )
@@ -59,7 +59,7 @@ func postRejudge(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	r := game.Rejudge{Options: guesses.Options{Clue: in.Clue, DryRun: in.DryRun, Revoke: in.Revoke}, Accept: in.Accept}
+	r := hunt.Rejudge{Options: guesses.Options{Clue: in.Clue, DryRun: in.DryRun, Revoke: in.Revoke}, Accept: in.Accept}
 	l := listing{route: c.route.path, hunt: c.session.Ref(), filter: fmt.Sprint(r.Options, r.Accept)}
 	if err := readRejudgeToken(l, in.PageToken, &r); err != nil {
 		return err
@@ -88,7 +88,7 @@ func rejudgeToken(l listing, version uint64, next guesses.Cursor) string {
 	return l.token(w.B)
 }
 
-func readRejudgeToken(l listing, token string, into *game.Rejudge) error {
+func readRejudgeToken(l listing, token string, into *hunt.Rejudge) error {
 	r, err := l.position(token)
 	if err != nil || r == nil {
 		return err
@@ -101,7 +101,7 @@ func readRejudgeToken(l listing, token string, into *game.Rejudge) error {
 	return nil
 }
 
-func restRejudgeChange(c *fsmgame.ClueChange) rest.RejudgeChange {
+func restRejudgeChange(c *game.ClueChange) rest.RejudgeChange {
 	return rest.RejudgeChange{
 		Team: c.Team, Name: c.Name, Clue: c.Clue, Before: c.Before.String(), After: c.After.String(),
 		At: optionalTime(c.At), Answer: c.Answer, Points: c.Points,
@@ -125,7 +125,7 @@ func getHuntSubmissions(c *call) error {
 	if r, err := l.position(p.token); err != nil {
 		return err
 	} else if r != nil {
-		f.Before = new(fsmgame.Read[fsmgame.FeedPosition](r))
+		f.Before = new(game.Read[game.FeedPosition](r))
 		if r.Done() != nil {
 			return errCursor
 		}
@@ -134,14 +134,14 @@ func getHuntSubmissions(c *call) error {
 	if err != nil {
 		return err
 	}
-	out := rest.HuntSubmissions{Submissions: convert(page.Rows, func(row *fsmgame.FeedRow) rest.HuntSubmission {
+	out := rest.HuntSubmissions{Submissions: convert(page.Rows, func(row *game.FeedRow) rest.HuntSubmission {
 		return rest.HuntSubmission{
 			Submission: restRecorded(&row.Submission), Team: row.Position.Team, TeamName: row.TeamName,
 		}
 	})}
 	if page.Next != nil {
 		var w wire.Writer
-		fsmgame.Write(&w, page.Next)
+		game.Write(&w, page.Next)
 		out.NextPageToken = l.token(w.B)
 	}
 	return c.writeRead(cons, &out)
@@ -153,7 +153,7 @@ func feedFilterOf(q url.Values) (f guesses.Filter, err error) {
 	f.Answer = q.Get("answer")
 	if name := q.Get("verdict"); name != "" {
 		var names []string
-		for v := range fsmgame.Verdict(fsmgame.Verdicts) {
+		for v := range game.Verdict(game.Verdicts) {
 			names = append(names, v.String())
 			if v.String() == name {
 				f.Verdict = &v

@@ -3,29 +3,29 @@ package httpapi
 import (
 	"net/http"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/httpapi/internal/openapi"
 	"cairn/httpapi/rest"
 )
 
 // access says who may use a route; see game.Access.
-type access = game.Access
+type access = hunt.Access
 
 const (
-	open       = game.AccessOpen // the token is not even read
-	anyToken   = game.AccessToken
-	listHunts  = game.AccessList
-	readHunt   = game.AccessRead
-	preview    = game.AccessPreview
-	register   = game.AccessRegister
-	ownTeam    = game.AccessTeam
-	submit     = game.AccessPlay
-	organize   = game.AccessOrganize
-	createHunt = game.AccessCreate
-	admin      = game.AccessAdmin
-	member     = game.AccessMember
-	judge      = game.AccessJudge
+	open       = hunt.AccessOpen // the token is not even read
+	anyToken   = hunt.AccessToken
+	listHunts  = hunt.AccessList
+	readHunt   = hunt.AccessRead
+	preview    = hunt.AccessPreview
+	register   = hunt.AccessRegister
+	ownTeam    = hunt.AccessTeam
+	submit     = hunt.AccessPlay
+	organize   = hunt.AccessOrganize
+	createHunt = hunt.AccessCreate
+	admin      = hunt.AccessAdmin
+	member     = hunt.AccessMember
+	judge      = hunt.AccessJudge
 )
 
 // route is one operation of the API.
@@ -78,8 +78,8 @@ func routes(a *api) []route {
 	table = append(table, freezeRoutes(a)...)
 	table = append(table, budgetRoutes()...)
 	table = append(table, logTimeRoutes()...)
-	table = append(table, judgeRoutes(delegatedAPI{a, game.RoleJudge})...)
-	table = append(table, displayRoutes(delegatedAPI{a, game.RoleDisplay})...)
+	table = append(table, judgeRoutes(delegatedAPI{a, hunt.RoleJudge})...)
+	table = append(table, displayRoutes(delegatedAPI{a, hunt.RoleDisplay})...)
 	table = append(table, requestRoutes()...)
 	table = append(table, inboxRoutes()...)
 	table = append(table, progressRoutes()...)

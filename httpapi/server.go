@@ -17,7 +17,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/web"
@@ -156,7 +156,7 @@ func (c Config) Validate() error {
 type api struct {
 	Config
 	metrics *metrics
-	game    *game.Service
+	game    *hunt.Service
 	limits  atomic.Pointer[rateLimits]
 	events  *eventStreams
 	site    *site

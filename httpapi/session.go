@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -62,12 +62,12 @@ func (a *api) postJoin(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	code, err := game.ParseJoinCode(in.Code)
+	code, err := hunt.ParseJoinCode(in.Code)
 	if err != nil {
 		return err
 	}
-	hunt := fsm.HuntID(c.param("hunt"))
-	if c.session, err = a.game.Authorize(c.ctx, game.Request{Access: open, Hunt: hunt}); err != nil {
+	huntID := fsm.HuntID(c.param("hunt"))
+	if c.session, err = a.game.Authorize(c.ctx, hunt.Request{Access: open, Hunt: huntID}); err != nil {
 		return err
 	}
 	joined, err := c.session.Teams().Join(c.ctx, code, in.Player)
@@ -79,7 +79,7 @@ func (a *api) postJoin(c *call) error {
 	if !in.DryRun {
 		out.Token = joined.Token
 		if crossOrigin == nil {
-			a.cookies(c).set(teamCookiePrefix+string(hunt), joined.Token)
+			a.cookies(c).set(teamCookiePrefix+string(huntID), joined.Token)
 		}
 	}
 	return c.write(http.StatusOK, out)
@@ -113,7 +113,7 @@ func (a *api) postSession(c *call) error {
 	if err != nil {
 		return err
 	}
-	if who.Role != game.RoleTeam {
+	if who.Role != hunt.RoleTeam {
 		secret, err = a.replaceSession(c, who)
 		if err != nil {
 			return err
@@ -124,7 +124,7 @@ func (a *api) postSession(c *call) error {
 }
 
 // replaceSession revokes the session whose cookie is about to be overwritten, and returns a new one.
-func (a *api) replaceSession(c *call, who *game.Principal) (secret string, err error) {
+func (a *api) replaceSession(c *call, who *hunt.Principal) (secret string, err error) {
 	if who.Token == "" {
 		return "", fsm.Errorf(fsm.Forbidden, "this token cannot sign a browser in; use it to create an admin token")
 	}
@@ -160,7 +160,7 @@ func (a *api) deleteSession(c *call) error {
 	return nil
 }
 
-func (c *call) writeWhoAmI(p *game.Principal) error {
+func (c *call) writeWhoAmI(p *hunt.Principal) error {
 	return c.write(http.StatusOK, rest.WhoAmI{
 		Role: p.Role, Hunt: p.Hunt.ID, Team: p.Team, Player: p.Player, Name: p.Name,
 		ExpiresAt: optionalTime(p.Expires), TokenID: p.Token, Proof: c.linkProof(),

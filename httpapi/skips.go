@@ -3,9 +3,9 @@ package httpapi
 import (
 	"net/http"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
@@ -40,7 +40,7 @@ func postSkip(c *call) error {
 	})
 }
 
-func restSkipOffer(s *fsmgame.SkipOffer) *rest.SkipOffer {
+func restSkipOffer(s *game.SkipOffer) *rest.SkipOffer {
 	if s == nil {
 		return nil
 	}
@@ -48,7 +48,7 @@ func restSkipOffer(s *fsmgame.SkipOffer) *rest.SkipOffer {
 }
 
 // clueState returns solved, skipped or closed, or else the given word.
-func clueState(c *fsmgame.Clue, otherwise string) string {
+func clueState(c *game.Clue, otherwise string) string {
 	switch {
 	case c.SolvedAt != 0:
 		return "solved"
@@ -60,7 +60,7 @@ func clueState(c *fsmgame.Clue, otherwise string) string {
 	return otherwise
 }
 
-func restRoundProgress(r *game.RoundProgress) rest.Round {
+func restRoundProgress(r *hunt.RoundProgress) rest.Round {
 	return rest.Round{
 		ID: r.ID, Title: r.Title, Description: r.Description, Total: r.Total, Solved: &r.Solved, Needed: r.Needed,
 	}

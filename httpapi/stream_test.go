@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -225,7 +225,7 @@ func TestBatchWindow(t *testing.T) {
 func TestBatchDeadline(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
-	s.cluster.Before = func(ctx context.Context, in *fsmgame.Submit) error {
+	s.cluster.Before = func(ctx context.Context, in *game.Submit) error {
 		if in.Answer == "slow" {
 			<-ctx.Done()
 			return fsm.Errorf(fsm.OutcomeUnknown, "not confirmed in time")
@@ -254,7 +254,7 @@ func TestBatchTime(t *testing.T) {
 		s := newServer(t)
 		s.withMaze(t)
 		const limit, lines = 16 * time.Second, 100
-		s.cluster.Before = func(ctx context.Context, _ *fsmgame.Submit) error {
+		s.cluster.Before = func(ctx context.Context, _ *game.Submit) error {
 			end, _ := ctx.Deadline()
 			if left := time.Until(end); left != limit {
 				t.Errorf("a line that begins now has %v, want %v", left, limit)
@@ -322,7 +322,7 @@ func TestBatchClientGone(t *testing.T) {
 	s.withMaze(t)
 	var judged atomic.Int64
 	started, ended := make(chan struct{}), make(chan struct{})
-	s.cluster.Before = func(ctx context.Context, _ *fsmgame.Submit) error {
+	s.cluster.Before = func(ctx context.Context, _ *game.Submit) error {
 		if judged.Add(1) == 1 {
 			close(started)
 		}
@@ -476,7 +476,7 @@ var errGone = errors.New("disk /dev/sda1 is on fire")
 func TestBatchInternalErrorStaysInside(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
-	s.cluster.Before = func(context.Context, *fsmgame.Submit) error { return errGone }
+	s.cluster.Before = func(context.Context, *game.Submit) error { return errGone }
 	got := results(t, listen(t, s), strings.NewReader(batchLine("1", "red", "gate", "x")))
 	if len(got) != 1 || got[0].Error == nil || got[0].Error.Code != "internal" ||
 		strings.Contains(got[0].Error.Detail, "sda1") {

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/game"
-	fsmgame "cairn/fsm/game"
+	"cairn/cluster/hunt"
+	"cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
@@ -28,11 +28,11 @@ func (a *api) postSubmission(c *call) error {
 		return err
 	}
 	begin := time.Now() // excludes the upload of the body
-	s, err := c.session.Play().Submit(c.ctx, key, game.Guess{
-		Clue: in.Clue, Answer: in.Answer, Position: (*game.Position)(in.Position), Media: in.Media, Player: in.Player,
+	s, err := c.session.Play().Submit(c.ctx, key, hunt.Guess{
+		Clue: in.Clue, Answer: in.Answer, Position: (*hunt.Position)(in.Position), Media: in.Media, Player: in.Player,
 		ClaimedAt: in.ClaimedAt, NoFinish: in.NoFinish,
 	})
-	if _, malformed := errors.AsType[*game.FieldError](err); !malformed {
+	if _, malformed := errors.AsType[*hunt.FieldError](err); !malformed {
 		a.metrics.submitted(c, s, err, time.Since(begin))
 		c.counted = true
 	}
@@ -68,7 +68,7 @@ func (a *api) getSubmissions(c *call) error {
 }
 
 // restRecorded is restSubmission plus what the team sent.
-func restRecorded(row *fsmgame.Submission) rest.Submission {
+func restRecorded(row *game.Submission) rest.Submission {
 	s := restSubmission(row)
 	s.Answer = row.Answer
 	s.Player = row.Player

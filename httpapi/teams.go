@@ -4,9 +4,9 @@ import (
 	"maps"
 	"net/http"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/httpapi/rest"
 )
 
@@ -24,7 +24,7 @@ func (a *api) postTeam(c *call) error {
 		return err
 	}
 	header := c.w.Header().Clone()
-	out, err := c.session.Teams().Register(c.ctx, game.Registration{
+	out, err := c.session.Teams().Register(c.ctx, hunt.Registration{
 		NewTeam: team, Code: in.RegistrationCode, Key: key, Replayable: c.r.Header.Get(keyHeader) != "",
 		Address: c.holder.Address,
 		Charge:  func() (func(), error) { return a.limits.Load().register(c) },
@@ -44,8 +44,8 @@ func (a *api) postTeam(c *call) error {
 	return c.write(status, rest.TeamCreated{Team: restTeam(out.Team), Token: out.Token})
 }
 
-func newTeam(in *rest.NewTeam) (team game.NewTeam, err error) {
-	team = game.NewTeam{ID: in.ID, Name: in.Name, Division: in.Division, Position: in.Position}
+func newTeam(in *rest.NewTeam) (team hunt.NewTeam, err error) {
+	team = hunt.NewTeam{ID: in.ID, Name: in.Name, Division: in.Division, Position: in.Position}
 	if in.StartsAt != nil {
 		team.StartsAt = *in.StartsAt
 		if team.StartsAt <= 0 {
@@ -138,8 +138,8 @@ func (a *api) patchTeam(c *call) error {
 	return c.write(http.StatusOK, restTeam(t))
 }
 
-func teamPatch(in *rest.TeamPatch) (fsmgame.PatchTeam, error) {
-	patch := fsmgame.PatchTeam{Name: in.Name, Division: in.Division, Reason: in.Reason}
+func teamPatch(in *rest.TeamPatch) (game.PatchTeam, error) {
+	patch := game.PatchTeam{Name: in.Name, Division: in.Division, Reason: in.Reason}
 	if in.Kind != nil {
 		kind, err := teamKind(*in.Kind)
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/webhook"
 	"cairn/cluster/hunt/webhook/webhooktest"
 	"cairn/fsm"
@@ -20,7 +20,7 @@ import (
 
 // newWebhookServer returns a server whose webhooks may reach loopback.
 func newWebhookServer() *server {
-	c := apitest.NewWith(game.Config{WebhookNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})
+	c := apitest.NewWith(hunt.Config{WebhookNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})
 	return &server{httpapi.New(httpapi.Config{Cluster: c}), c}
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/engine"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -115,7 +115,7 @@ type realNode struct {
 	admin string
 }
 
-func (n realNode) Authenticate(ctx context.Context, token string) (*game.Principal, error) {
+func (n realNode) Authenticate(ctx context.Context, token string) (*hunt.Principal, error) {
 	if token == apitest.Admin || token == apitest.Organizer || token == apitest.OfMaze {
 		token = n.admin
 	}
@@ -139,7 +139,7 @@ func newRealServer(t *testing.T) *server {
 		Dir: dir, Listener: peers, Advertise: peers.Addr().String(), HTTP: "127.0.0.1:1", Name: "n1", Partitions: 1,
 		Fatal: func(err error) { t.Error(err) },
 		Attach: func(e engine.Engine) engine.Hooks {
-			n.Service = game.New(e, game.Config{})
+			n.Service = hunt.New(e, hunt.Config{})
 			return n.Service.Hooks()
 		},
 	}, func(tokens cluster.InitialTokens) error { n.admin = tokens.AdminToken; return nil })

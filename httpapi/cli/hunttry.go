@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/httpapi/rest"
 )
 
@@ -32,8 +32,8 @@ after "--". A code without a value matches nothing, because the server generates
 			if err != nil {
 				return err
 			}
-			trial, err := game.Try(doc, game.Guess{
-				Clue: in.Clue, Answer: in.Answer, Position: (*game.Position)(in.Position),
+			trial, err := hunt.Try(doc, hunt.Guess{
+				Clue: in.Clue, Answer: in.Answer, Position: (*hunt.Position)(in.Position),
 			})
 			if err != nil {
 				return err

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -24,7 +24,7 @@ func TestReplayStop(t *testing.T) {
 	stopping, stop := context.WithCancel(t.Context())
 	defer stop()
 	var judged atomic.Int64
-	c.Before = func(ctx context.Context, _ *fsmgame.Submit) error {
+	c.Before = func(ctx context.Context, _ *game.Submit) error {
 		if judged.Add(1) == 20 {
 			stop() // SIGTERM: http.Server.Shutdown ends Config.Stopping
 		}

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/httpapi"
 	"cairn/httpapi/client"
 	"cairn/httpapi/internal/apitest"
@@ -101,7 +101,7 @@ func TestBatchRequests(t *testing.T) {
 func TestBatchOrderAcrossRequests(t *testing.T) {
 	fake, c := withRed(t)
 	var judged atomic.Int64
-	fake.Before = func(_ context.Context, in *fsmgame.Submit) error {
+	fake.Before = func(_ context.Context, in *game.Submit) error {
 		if in.Key == "0" {
 			return fsm.Errorf(fsm.Unavailable, "an election")
 		}
@@ -157,7 +157,7 @@ func TestBatchNodeDies(t *testing.T) {
 	ts := httptest.NewServer(httpapi.New(httpapi.Config{Cluster: fake}))
 	defer ts.Close()
 	dying := dial(t, ts.URL)
-	fake.Before = func(_ context.Context, in *fsmgame.Submit) error {
+	fake.Before = func(_ context.Context, in *game.Submit) error {
 		if in.Key == "10" {
 			ts.CloseClientConnections()
 		}
@@ -182,7 +182,7 @@ func TestBatchUnreachable(t *testing.T) {
 func TestBatchLineRejected(t *testing.T) {
 	ctx := context.Background()
 	fake, c := withRed(t)
-	fake.Before = func(context.Context, *fsmgame.Submit) error {
+	fake.Before = func(context.Context, *game.Submit) error {
 		return &fsm.Error{Kind: fsm.Overloaded, Msg: "full", After: 20 * time.Millisecond}
 	}
 	defer func() { fake.Before = nil }()

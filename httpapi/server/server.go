@@ -24,7 +24,7 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/engine"
-	"cairn/cluster/game"
+	"cairn/cluster/hunt"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/traces"
 	"cairn/store"
@@ -107,9 +107,9 @@ func (p *process) serve(parent context.Context, conf Config) error {
 	nodeConf.Tracer = tracer
 	nodeConf.Left = func() { fail(context.Canceled) } // a clean shutdown
 	nodeConf.Restart = func() { fail(errRestart) }
-	var service *game.Service
+	var service *hunt.Service
 	nodeConf.Attach = func(e engine.Engine) engine.Hooks {
-		service = game.New(e, game.Config{
+		service = hunt.New(e, hunt.Config{
 			Logger: log, Rejected: nodeConf.Events.Rejected, PhotoQuota: int64(conf.PhotoQuota) << 30,
 			WebhookNetworks: conf.WebhookNetworks,
 		})

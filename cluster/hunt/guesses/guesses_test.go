@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -33,26 +33,26 @@ func TestCounterIsBounded(t *testing.T) {
 func FuzzEvaluate(f *testing.F) {
 	hunt := fsm.HuntRef{ID: "h", Incarnation: 1}
 	red := partition.Envelope{Hunt: "h", Incarnation: 1, Version: 1, Team: "red", Key: "k"}
-	rules := fsmgame.Rules{Ranking: []fsmgame.Criterion{fsmgame.ByPoints}, Clues: []fsmgame.ClueRule{{ID: "a"}}}
+	rules := game.Rules{Ranking: []game.Criterion{game.ByPoints}, Clues: []game.ClueRule{{ID: "a"}}}
 	var b partition.Batch
 	b.Add(1, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 1))
 	b.Add(1, partition.InstallHunt("h", 1, 1, rules.Encode()))
-	b.Add(1, fsmgame.Encode(&fsmgame.CreateTeam{Envelope: red}))
-	b.Add(1, fsmgame.Encode(&fsmgame.Submit{Envelope: red, Clue: "a", Answer: "x"}))
-	m := partition.New(fsmgame.NewHunt)
+	b.Add(1, game.Encode(&game.CreateTeam{Envelope: red}))
+	b.Add(1, game.Encode(&game.Submit{Envelope: red, Clue: "a", Answer: "x"}))
+	m := partition.New(game.NewHunt)
 	if results, err := m.Apply(b.Bytes()); err != nil || results[3].Err != nil {
 		f.Fatal(results, err)
 	}
 	s := Source{Version: 1, NewQuery: func() *wire.Writer { return new(wire.Writer) }}
 	f.Add(s.spanQuery("", 1, 1))
-	f.Add(s.scanQuery(&fsmgame.Scan{Team: "red", After: 1}))
+	f.Add(s.scanQuery(&game.Scan{Team: "red", After: 1}))
 	f.Add(s.feedQuery(&Filter{
-		FeedQuery: fsmgame.FeedQuery{Verdict: new(fsmgame.VerdictIncorrect), Before: &fsmgame.FeedPosition{At: 2}},
+		FeedQuery: game.FeedQuery{Verdict: new(game.VerdictIncorrect), Before: &game.FeedPosition{At: 2}},
 	}, 1))
-	f.Add(s.previewQuery([]fsmgame.TeamRejudges{{Team: "red", Clues: []fsmgame.Rejudge{
-		{Clue: "a", Mark: fsmgame.Mark{Seq: 2, At: 1}, Right: []fsmgame.RightGuess{{Seq: 2}}},
+	f.Add(s.previewQuery([]game.TeamRejudges{{Team: "red", Clues: []game.Rejudge{
+		{Clue: "a", Mark: game.Mark{Seq: 2, At: 1}, Right: []game.RightGuess{{Seq: 2}}},
 	}}}))
 	f.Fuzz(func(_ *testing.T, query []byte) {
-		_ = Evaluate(fsmgame.Query(m), hunt, wire.NewReader(query), new(wire.Writer))
+		_ = Evaluate(game.Query(m), hunt, wire.NewReader(query), new(wire.Writer))
 	})
 }

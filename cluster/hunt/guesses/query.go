@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/wire"
 )
 
@@ -19,7 +19,7 @@ const (
 )
 
 // Evaluate runs a query of this package on a partition. Malformed arguments are recorded in r.
-func Evaluate(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+func Evaluate(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
 	switch kind := r.U8(); kind {
 	case querySpan:
 		return evalSpan(m, h, r, w)
@@ -49,34 +49,34 @@ func (s Source) spanQuery(after fsm.TeamID, teams, records int) []byte {
 	return w.B
 }
 
-func evalSpan(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+func evalSpan(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
 	until, total := m.Span(h, fsm.TeamID(r.String(fsm.MaxID)), r.Int(batchTeams), r.Int(batchRecords))
 	w.String(string(until))
 	w.Uvarint(uint64(total))
 	return nil
 }
 
-func (s Source) scanQuery(scan *fsmgame.Scan) []byte {
+func (s Source) scanQuery(scan *game.Scan) []byte {
 	w := s.query(queryScan)
 	w.Uvarint(s.Version)
-	fsmgame.Write(w, scan)
+	game.Write(w, scan)
 	return w.B
 }
 
-func evalScan(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+func evalScan(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
 	version := r.Uvarint()
-	scan := fsmgame.Read[fsmgame.Scan](r)
-	if scan.Purpose != fsmgame.ScanWrong { // which does not depend on the partition's rules
+	scan := game.Read[game.Scan](r)
+	if scan.Purpose != game.ScanWrong { // which does not depend on the partition's rules
 		if err := checkVersion(m, h, version); err != nil {
 			return err
 		}
 	}
-	fsmgame.Write(w, new(m.Guesses(h, scan)))
+	game.Write(w, new(m.Guesses(h, scan)))
 	return nil
 }
 
 // checkVersion fails if the partition has the hunt in another version.
-func checkVersion(m fsmgame.Reader, h fsm.HuntRef, version uint64) error {
+func checkVersion(m game.Reader, h fsm.HuntRef, version uint64) error {
 	switch in, ok := m.Machine().Installed(h.ID); {
 	case !ok || in.Incarnation != h.Incarnation || in.Version == version:
 		return nil
@@ -89,35 +89,35 @@ func checkVersion(m fsmgame.Reader, h fsm.HuntRef, version uint64) error {
 	}
 }
 
-func (s Source) previewQuery(teams []fsmgame.TeamRejudges) []byte {
+func (s Source) previewQuery(teams []game.TeamRejudges) []byte {
 	w := s.query(queryPreview)
 	w.Uvarint(s.Version)
-	fsmgame.WriteList(w, teams)
+	game.WriteList(w, teams)
 	return w.B
 }
 
-func evalPreview(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+func evalPreview(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
 	version := r.Uvarint()
-	teams := fsmgame.ReadList[fsmgame.TeamRejudges](r)
+	teams := game.ReadList[game.TeamRejudges](r)
 	if err := checkVersion(m, h, version); err != nil {
 		return err
 	}
 	changes, err := m.PreviewRejudges(h, teams)
-	fsmgame.WriteList(w, changes)
+	game.WriteList(w, changes)
 	return err
 }
 
 func (s Source) feedQuery(f *Filter, limit int) []byte {
 	w := s.query(queryFeed)
-	fsmgame.Write(w, &f.FeedQuery)
+	game.Write(w, &f.FeedQuery)
 	w.String(strings.ToLower(f.Answer))
 	w.Uvarint(uint64(limit))
 	return w.B
 }
 
-func evalFeed(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	query := fsmgame.Read[fsmgame.FeedQuery](r)
-	text := r.String(2 * fsmgame.MaxAnswer)
+func evalFeed(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	query := game.Read[game.FeedQuery](r)
+	text := r.String(2 * game.MaxAnswer)
 	limit := r.Int(math.MaxInt32)
 	if r.Err() != nil {
 		return nil
@@ -125,6 +125,6 @@ func evalFeed(m fsmgame.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) e
 	page, err := m.Feed(h, query, limit, func(answer string) bool {
 		return text == "" || strings.Contains(strings.ToLower(answer), text)
 	})
-	fsmgame.Write(w, &page)
+	game.Write(w, &page)
 	return err
 }

@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -36,7 +36,7 @@ var ErrEdited = fsm.Errorf(fsm.Conflict, "the hunt was edited or changed its sta
 type Options struct {
 	Clue   fsm.ClueID // empty for all clues
 	DryRun bool
-	Revoke bool // see fsmgame.Rejudge
+	Revoke bool // see game.Rejudge
 }
 
 // Cursor is the position of a rejudge. The zero Cursor precedes the first team.
@@ -47,7 +47,7 @@ type Cursor struct {
 
 // Step is the result of one call of Rejudge.
 type Step struct {
-	Changes []fsmgame.ClueChange // ordered by team
+	Changes []game.ClueChange // ordered by team
 	Next    Cursor
 	Done    bool
 	Total   int // teams of the hunt
@@ -73,7 +73,7 @@ func (s Source) Rejudge(ctx context.Context, o Options, from Cursor) (*Step, err
 	if err != nil && len(step.Changes) == 0 {
 		return nil, err
 	}
-	slices.SortStableFunc(step.Changes, func(a, b fsmgame.ClueChange) int { return cmp.Compare(a.Team, b.Team) })
+	slices.SortStableFunc(step.Changes, func(a, b game.ClueChange) int { return cmp.Compare(a.Team, b.Team) })
 	return step, nil
 }
 
@@ -108,18 +108,18 @@ func (s Source) judgeBatch(ctx context.Context, o Options, b batch, step *Step) 
 
 // teamPlan holds the outcomes of a team's guesses and the changes that follow from them.
 type teamPlan struct {
-	fsmgame.TeamRejudges
-	changes []fsmgame.ClueChange
+	game.TeamRejudges
+	changes []game.ClueChange
 }
 
 // plan returns a plan for each team of a batch, ordered by team.
 func (s Source) plan(ctx context.Context, o Options, b batch) ([]*teamPlan, error) {
-	scan := fsmgame.Scan{Purpose: fsmgame.ScanGains, Clue: o.Clue}
+	scan := game.Scan{Purpose: game.ScanGains, Clue: o.Clue}
 	if o.Revoke {
-		scan.Purpose = fsmgame.ScanAll
+		scan.Purpose = game.ScanAll
 	}
 	parts, err := scanBatch(ctx, s, b,
-		scan, func(read engine.ReadFunc, teams []fsmgame.TeamGuesses) ([]*teamPlan, error) {
+		scan, func(read engine.ReadFunc, teams []game.TeamGuesses) ([]*teamPlan, error) {
 			plans := make([]*teamPlan, len(teams))
 			for i := range teams {
 				plans[i] = &teamPlan{TeamRejudges: s.judge(&teams[i], o)}
@@ -132,11 +132,11 @@ func (s Source) plan(ctx context.Context, o Options, b batch) ([]*teamPlan, erro
 }
 
 // judge matches a team's guesses. It returns a command for each clue that may change.
-func (s Source) judge(t *fsmgame.TeamGuesses, o Options) fsmgame.TeamRejudges {
-	out := fsmgame.TeamRejudges{Team: t.Team}
-	command := func(clue fsm.ClueID) *fsmgame.Rejudge {
+func (s Source) judge(t *game.TeamGuesses, o Options) game.TeamRejudges {
+	out := game.TeamRejudges{Team: t.Team}
+	command := func(clue fsm.ClueID) *game.Rejudge {
 		if out.Of(clue) == nil {
-			out.Clues = append(out.Clues, fsmgame.Rejudge{Clue: clue, Revoke: o.Revoke, Mark: t.Mark})
+			out.Clues = append(out.Clues, game.Rejudge{Clue: clue, Revoke: o.Revoke, Mark: t.Mark})
 		}
 		return out.Of(clue)
 	}
@@ -144,10 +144,10 @@ func (s Source) judge(t *fsmgame.TeamGuesses, o Options) fsmgame.TeamRejudges {
 		g := &t.Guesses[i]
 		outcome := s.match(g)
 		var rightFor fsm.ClueID
-		if outcome.Match == fsmgame.Correct {
+		if outcome.Match == game.Correct {
 			rightFor = cmp.Or(g.Clue, outcome.Target)
 			cmd := command(rightFor)
-			cmd.Right = append(cmd.Right, fsmgame.RightGuess{Seq: g.Seq, Part: outcome.Part})
+			cmd.Right = append(cmd.Right, game.RightGuess{Seq: g.Seq, Part: outcome.Part})
 		}
 		for _, clue := range g.AcceptedFor {
 			if o.Revoke && clue != rightFor && decidable(g, outcome.Match) {
@@ -156,7 +156,7 @@ func (s Source) judge(t *fsmgame.TeamGuesses, o Options) fsmgame.TeamRejudges {
 			}
 		}
 	}
-	out.Clues = slices.DeleteFunc(out.Clues, func(cmd fsmgame.Rejudge) bool {
+	out.Clues = slices.DeleteFunc(out.Clues, func(cmd game.Rejudge) bool {
 		return o.Clue != "" && cmd.Clue != o.Clue
 	})
 	return out
@@ -165,14 +165,14 @@ func (s Source) judge(t *fsmgame.TeamGuesses, o Options) fsmgame.TeamRejudges {
 // decidable reports whether a guess that does not match is known to be wrong. It is not if the
 // current version would have asked the team for a position, or for a more accurate one, or if its
 // position has been erased.
-func decidable(g *fsmgame.RecordedGuess, m fsmgame.Match) bool {
-	return m != fsmgame.PoorFix && (g.Position.Valid || m != fsmgame.NotThere && g.Answer != "")
+func decidable(g *game.RecordedGuess, m game.Match) bool {
+	return m != game.PoorFix && (g.Position.Valid || m != game.NotThere && g.Answer != "")
 }
 
 // preview sets the changes of the plans of one partition.
 func (s Source) preview(read engine.ReadFunc, plans []*teamPlan) error {
 	for len(plans) > 0 {
-		var teams []fsmgame.TeamRejudges
+		var teams []game.TeamRejudges
 		byTeam := map[fsm.TeamID]*teamPlan{}
 		for size := 0; len(plans) > 0 && size < maxPreview; plans = plans[1:] {
 			p := plans[0]
@@ -192,7 +192,7 @@ func (s Source) preview(read engine.ReadFunc, plans []*teamPlan) error {
 			return asTeamChanged(err)
 		}
 		r := wire.NewReader(resp)
-		for _, c := range fsmgame.ReadList[fsmgame.ClueChange](r) {
+		for _, c := range game.ReadList[game.ClueChange](r) {
 			if p := byTeam[c.Team]; p != nil && p.Of(c.Clue) != nil {
 				p.changes = append(p.changes, c)
 			}
@@ -232,16 +232,16 @@ func (s Source) commit(ctx context.Context, plans []*teamPlan) error {
 
 // propose commits a command. The command is idempotent; its key only lets the engine retry
 // it through a failover and still return its change.
-func (s Source) propose(ctx context.Context, team fsm.TeamID, cmd fsmgame.Rejudge) (*fsmgame.ClueChange, error) {
+func (s Source) propose(ctx context.Context, team fsm.TeamID, cmd game.Rejudge) (*game.ClueChange, error) {
 	cmd.Envelope = partition.Envelope{
 		Hunt: s.Hunt.ID, Incarnation: s.Hunt.Incarnation, Version: s.Version, Team: team, Key: rand.Text(),
 		Class: uint8(admission.Bulk), Act: s.Act,
 	}
-	res, err := s.Engine.Propose(ctx, fsmgame.Encode(&cmd))
+	res, err := s.Engine.Propose(ctx, game.Encode(&cmd))
 	if err != nil {
 		return nil, err
 	}
-	return fsmgame.Unmarshal[fsmgame.ClueChange](res.Body)
+	return game.Unmarshal[game.ClueChange](res.Body)
 }
 
 var errTeamChanged = fsm.Errorf(fsm.Unavailable,

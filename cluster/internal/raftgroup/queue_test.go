@@ -11,19 +11,19 @@ import (
 	"time"
 
 	"cairn/fsm"
-	fsmgame "cairn/fsm/game"
+	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
 
-// game adapts a partition's state machine to a group.
-type game struct {
+// gameMachine adapts a partition's state machine to a group.
+type gameMachine struct {
 	mu          sync.Mutex
 	m           *partition.Machine
 	entries     int
 	checkpoints map[uint64]int // by index
 }
 
-func (g *game) Apply(index uint64, entry []byte) (any, error) {
+func (g *gameMachine) Apply(index uint64, entry []byte) (any, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.entries++
@@ -36,15 +36,15 @@ func (g *game) Apply(index uint64, entry []byte) (any, error) {
 	return results, err
 }
 
-func (g *game) Freeze() io.WriterTo       { return g.m.Freeze() }
-func (g *game) Restore(r io.Reader) error { return errors.New("not in this test") }
-func (g *game) count() int                { g.mu.Lock(); defer g.mu.Unlock(); return g.entries }
+func (g *gameMachine) Freeze() io.WriterTo       { return g.m.Freeze() }
+func (g *gameMachine) Restore(r io.Reader) error { return errors.New("not in this test") }
+func (g *gameMachine) count() int                { g.mu.Lock(); defer g.mu.Unlock(); return g.entries }
 
 // queued is a group whose leader has a queue.
 type queued struct {
 	w   *world
 	all []*member
-	g   *game
+	g   *gameMachine
 	q   *Queue
 	ev  struct {
 		sync.Mutex
@@ -56,7 +56,7 @@ type queued struct {
 
 func newQueued(t *testing.T, p *Pacer) *queued {
 	t.Helper()
-	s := &queued{w: newWorld(), g: &game{m: partition.New(fsmgame.NewHunt), checkpoints: map[uint64]int{}}}
+	s := &queued{w: newWorld(), g: &gameMachine{m: partition.New(game.NewHunt), checkpoints: map[uint64]int{}}}
 	lead := newMember(0)
 	conf := Config{
 		ID: 1, Name: "p", Replica: fsm.Replica{Node: lead.node, Incarnation: 1}, Machine: s.g,
@@ -99,7 +99,7 @@ func (s *queued) joined(t *testing.T) {
 		m := newMember(i + 1)
 		conf := Config{
 			ID: 1, Name: "p", Replica: fsm.Replica{Node: m.node, Incarnation: 1},
-			Machine: &game{m: partition.New(fsmgame.NewHunt)},
+			Machine: &gameMachine{m: partition.New(game.NewHunt)},
 			Logs:    m.logs, Stable: m.logs, Snapshots: m.snaps, Link: &end{s.w, m.node}, Unsent: errUnsent,
 			Logger: discard, Fatal: func(err error) { t.Errorf("fatal: %v", err) },
 		}
@@ -118,7 +118,7 @@ func (s *queued) joined(t *testing.T) {
 }
 
 func submit(key string) *partition.Command {
-	return fsmgame.Encode(&fsmgame.Submit{
+	return game.Encode(&game.Submit{
 		Envelope: partition.Envelope{Hunt: "h", Incarnation: 1, Version: 1, Team: "t", Key: key},
 		Clue:     "c", Answer: "x",
 	})

@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/game"
-	"cairn/cluster/game/gametest"
+	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/hunttest"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 )
@@ -17,18 +17,18 @@ import (
 // Cluster implements httpapi.Cluster. The engine's Fault and Calls also cover the
 // stubs, by method name.
 type Cluster struct {
-	*gametest.Engine
+	*hunttest.Engine
 	// Failing is the detail of a failed readiness check. Empty means ready.
 	Failing string
 
-	game     *game.Service
+	game     *hunt.Service
 	mu       sync.Mutex
 	tokens   map[string]controller.Token // by secret
 	sessions map[string]session          // by secret
 }
 
 // Start is the time at which the default clock starts.
-var Start = gametest.Start
+var Start = hunttest.Start
 
 // The tokens that every Cluster starts with: an admin, an organizer of all
 // hunts, and an organizer of the hunt "maze".
@@ -39,17 +39,17 @@ const (
 )
 
 // New returns a cluster without hunts.
-func New() *Cluster { return NewWith(game.Config{}) }
+func New() *Cluster { return NewWith(hunt.Config{}) }
 
 // NewWith is New with a configuration of the game service.
-func NewWith(conf game.Config) *Cluster {
+func NewWith(conf hunt.Config) *Cluster {
 	c := &Cluster{sessions: map[string]session{}, tokens: map[string]controller.Token{
 		Admin:     {ID: "tk-admin", Role: "admin", Created: Start},
 		Organizer: {ID: "tk-org", Role: "organizer", Created: Start},
 		OfMaze:    {ID: "tk-maze", Role: "organizer", Hunt: "maze", Created: Start},
 	}}
-	c.Engine = gametest.NewEngine(func(e engine.Engine) engine.Hooks {
-		c.game = game.New(e, conf)
+	c.Engine = hunttest.NewEngine(func(e engine.Engine) engine.Hooks {
+		c.game = hunt.New(e, conf)
 		return c.game.Hooks()
 	})
 	for _, t := range c.tokens {
@@ -59,7 +59,7 @@ func NewWith(conf game.Config) *Cluster {
 }
 
 // Game implements httpapi.Cluster.
-func (c *Cluster) Game() *game.Service { return c.game }
+func (c *Cluster) Game() *hunt.Service { return c.game }
 
 // Serving implements httpapi.Cluster. It fails if Fault does.
 func (c *Cluster) Serving() error { return c.Begin(context.Background(), "Serving") }

@@ -10,7 +10,7 @@ import (
 var layers = []string{"", "httpapi", "cluster", "store"}
 
 // gamePackages hold everything about hunts. The engine is the rest of fsm, store and cluster.
-var gamePackages = []string{"fsm/game", "cluster/game", "cluster/hunt"}
+var gamePackages = []string{"fsm/game", "cluster/hunt"}
 
 // engineInterface is the part of cluster that the game may import.
 var engineInterface = []string{"cluster/engine", "cluster/admission", "cluster/internal/atrest"}

@@ -1,0 +1,211 @@
+package hunt
+
+import (
+	"context"
+	"math"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/engine"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/wire"
+)
+
+const (
+	// maxTails bounds the teams in one query, and so how long it delays Apply.
+	maxTails = 1024
+	// maxTailReads bounds the concurrent queries for one batch of changes.
+	maxTailReads = 16
+)
+
+// tailRequest asks for count entries of a team's timeline that follow position after.
+type tailRequest struct {
+	team         fsm.TeamID
+	after, count uint32
+}
+
+// dispatch passes one partition's changes to the streams that they concern. It
+// makes one query per hunt, however many teams and streams there are.
+func (h *hub) dispatch(c engine.Changes) error {
+	var requests map[*watchedHunt][]tailRequest
+	h.mu.Lock()
+	if c.Gap || c.Err != nil {
+		requests = h.planResync(c)
+	} else {
+		requests = h.planChanges(c)
+	}
+	h.mu.Unlock()
+	var reads errgroup.Group
+	reads.SetLimit(maxTailReads)
+	for w, list := range requests {
+		for len(list) > 0 {
+			part := list[:min(len(list), maxTails)]
+			list = list[len(part):]
+			reads.Go(func() error { return h.deliver(w, part, c) })
+		}
+	}
+	return reads.Wait()
+}
+
+// planChanges returns the ranges of the timelines that streams need. It requires h.mu.
+func (h *hub) planChanges(c engine.Changes) map[*watchedHunt][]tailRequest {
+	type key struct {
+		hunt *watchedHunt
+		team fsm.TeamID
+	}
+	requests := map[*watchedHunt][]tailRequest{}
+	index := map[key]int{}
+	for _, change := range c.List {
+		w := h.hunts[change.Hunt]
+		if w == nil {
+			continue
+		}
+		if change.Tags&game.TagInbox != 0 {
+			for s := range w.judges {
+				s.mailbox.addInbox(change.Team)
+			}
+			if change.Tags == game.TagInbox { // a claim, which is in no timeline
+				continue
+			}
+		}
+		team := w.teams[change.Team]
+		if change.Tags&game.TagProgress != 0 {
+			h.boardChanged(w)
+			if team != nil {
+				team.clues.invalidate()
+			}
+		}
+		if change.Tags&game.TagRewritten != 0 {
+			for s := range w.judges {
+				s.mailbox.omit()
+			}
+			if team != nil { // a request for no entries, from which its streams learn what they lack
+				requests[w] = append(requests[w], tailRequest{team: change.Team})
+			}
+			delete(index, key{w, change.Team})
+			continue
+		}
+		if team == nil && (len(w.staff) == 0 || change.Tags&game.TagSubmission == 0) {
+			continue
+		}
+		i, ok := index[key{w, change.Team}]
+		if !ok {
+			i = len(requests[w])
+			index[key{w, change.Team}] = i
+			requests[w] = append(requests[w], tailRequest{team: change.Team, after: change.Seq - 1})
+		}
+		requests[w][i].count = change.Seq - requests[w][i].after
+	}
+	return requests
+}
+
+// planResync handles a gap or an error, after which anything in the partition may
+// have changed. It asks for the length of each watched timeline, so that only the
+// streams that are behind read theirs. It requires h.mu.
+func (h *hub) planResync(c engine.Changes) map[*watchedHunt][]tailRequest {
+	requests := map[*watchedHunt][]tailRequest{}
+	for _, w := range h.hunts {
+		for id, team := range w.teams {
+			switch {
+			case !c.Slots.Contains(fsm.SlotOf(w.ref.ID, id)):
+			case c.Gap:
+				team.clues.invalidate()
+				requests[w] = append(requests[w], tailRequest{team: id})
+			default:
+				for s := range team.streams {
+					s.mailbox.fail(c.Err)
+				}
+			}
+		}
+		if c.Gap {
+			h.boardChanged(w)
+			for s := range w.judges {
+				s.mailbox.omit()
+			}
+		}
+	}
+	return requests
+}
+
+// deliver reads the tails and leaves them in the streams' mailboxes.
+func (h *hub) deliver(w *watchedHunt, requests []tailRequest, c engine.Changes) error {
+	tails, live, err := h.readTails(w, requests, c.Read)
+	if fsm.KindOf(err) == fsm.NotFound && err != nil { // the hunt was deleted, which its streams learn from the catalog
+		return nil
+	} else if err != nil {
+		return err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for i := range tails {
+		tail := &tails[i]
+		id := requests[i].team
+		if team := w.teams[id]; team != nil {
+			for s := range team.streams {
+				s.mailbox.addTail(tail, c.Gap)
+			}
+		}
+		for s := range w.staff {
+			s.mailbox.addSubmissions(id, live[i].Entries)
+		}
+	}
+	return nil
+}
+
+// readTails returns the tails at the values that teams see, and at those that organizers see.
+func (h *hub) readTails(
+	w *watchedHunt, requests []tailRequest, read engine.ReadFunc,
+) (public, live []game.Tail, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), fetchTimeout)
+	defer cancel()
+	hunt, err := h.service.Store.load(ctx, w.ref)
+	if err != nil {
+		return nil, nil, err
+	}
+	readAt := func(cutoff fsm.Time) ([]game.Tail, error) {
+		store := h.service.Store
+		if hunt.summary.Dynamic {
+			v, err := h.service.values.shared(ctx, hunt, cutoff, engine.Default)
+			if err != nil {
+				return nil, err
+			}
+			store = store.under(v.valuation)
+		}
+		tails, _, err := fetch(read, store.withValuation(tailsQuery(w.ref, requests)), game.ReadList[game.Tail])
+		if err == nil && len(tails) != len(requests) {
+			err = wire.ErrMalformed
+		}
+		return tails, err
+	}
+	cutoff := hunt.freeze().at(h.service.meta.Now()).cutoff
+	if public, err = readAt(cutoff); err != nil || cutoff == 0 || !hunt.summary.Dynamic {
+		return public, public, err
+	}
+	live, err = readAt(0)
+	return public, live, err
+}
+
+func tailsQuery(h fsm.HuntRef, requests []tailRequest) []byte {
+	w := newQuery(queryTails, h)
+	w.Uvarint(uint64(len(requests)))
+	for _, r := range requests {
+		w.String(string(r.team))
+		w.Uvarint(uint64(r.after))
+		w.Uvarint(uint64(r.count))
+	}
+	return w.B
+}
+
+func evalTails(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) (err error) {
+	tails := make([]game.Tail, r.Count(maxTails))
+	for i := range tails {
+		tail, failed := m.Tail(h.ID, h.Incarnation, readTeamID(r), uint32(r.Int(math.MaxUint32)), r.Int(math.MaxUint32))
+		tails[i] = tail
+		if failed != nil {
+			err = failed
+		}
+	}
+	game.WriteList(w, tails)
+	return err
+}

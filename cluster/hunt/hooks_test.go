@@ -1,0 +1,99 @@
+package hunt
+
+import (
+	"strings"
+	"testing"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/hunttest"
+	"cairn/fsm/game"
+	"cairn/fsm/partition"
+)
+
+// withTeam returns a service with testHunt and one team, and that team's submission of "yes".
+func withTeam(t testing.TB) (*Service, *hunttest.Engine, Submission) {
+	s, e := newTestService()
+	h, _, err := s.Store.CreateHunt(t.Context(), []byte(testHunt))
+	if err != nil {
+		t.Fatal(err)
+	}
+	team := &game.CreateTeam{
+		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: "red", Key: "k"}, Name: "Red",
+	}
+	if _, _, err := s.Store.CreateTeam(t.Context(), admission.Player, team); err != nil {
+		t.Fatal(err)
+	}
+	return s, e, Submission{Hunt: h.Ref(), Team: "red", Key: "k", Clue: "a", Answer: "yes"}
+}
+
+// TestMatchedAgain checks that the leader discards a match against another version than its own.
+func TestMatchedAgain(t *testing.T) {
+	s, e, in := withTeam(t)
+	e.Intercept = func(cmd *partition.Command) *partition.Result {
+		if cmd.Version != 1 {
+			t.Errorf("the receiving node matched against version %d", cmd.Version)
+		}
+		_, err := s.Store.PutHunt(t.Context(), "h", 1, []byte(strings.Replace(testHunt, "yes", "no", 1)))
+		if err != nil {
+			t.Error(err)
+		}
+		return nil
+	}
+	got, err := s.Store.Submit(t.Context(), in)
+	if err != nil || got.Version != 2 || got.Verdict != game.VerdictIncorrect {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
+
+// TestMatchedByLeader checks that a node that has not compiled the hunt leaves the match to the leader.
+func TestMatchedByLeader(t *testing.T) {
+	s, e, in := withTeam(t)
+	s.Store.cache = newHuntCache(s.Store.cipher)
+	e.Intercept = func(cmd *partition.Command) *partition.Result {
+		if cmd.Version != 0 {
+			t.Errorf("the receiving node matched against version %d", cmd.Version)
+		}
+		return nil
+	}
+	if got, err := s.Store.Submit(t.Context(), in); err != nil || got.Verdict != game.VerdictCorrect {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
+
+// preparer returns a function that prepares a submission, and reports whether that left it unchanged.
+func preparer(t testing.TB, matched bool) func() bool {
+	s, e, in := withTeam(t)
+	submit := in.command()
+	if matched {
+		s.Store.cached(in.Hunt).match(&submit)
+	}
+	ctx, cmd, r := t.Context(), game.Encode(&submit), e.Replicas()[0]
+	return func() bool {
+		ready, err := s.hooks.Prepare(ctx, r, cmd, engine.Preparation{Lookup: ctx})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return ready == cmd
+	}
+}
+
+// TestPrepareMatched checks that the leader neither decodes nor copies a matched submission.
+func TestPrepareMatched(t *testing.T) {
+	prepare := preparer(t, true)
+	if n := testing.AllocsPerRun(100, func() { prepare() }); n > 2 || !prepare() {
+		t.Errorf("%v allocations; unchanged: %v", n, prepare())
+	}
+}
+
+func BenchmarkPrepare(b *testing.B) {
+	for _, name := range []string{"matched", "unmatched"} {
+		b.Run(name, func(b *testing.B) {
+			prepare := preparer(b, name == "matched")
+			b.ReportAllocs()
+			for b.Loop() {
+				prepare()
+			}
+		})
+	}
+}

@@ -1,0 +1,55 @@
+package hunttest
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"io"
+
+	"cairn/cluster/engine"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// Blobs implements engine.Engine. Calls and Fault name its operations "PutBlob", "OpenBlob"
+// and "PurgeBlobs".
+func (e *Engine) Blobs() engine.Blobs { return blobs{e} }
+
+type blobs struct{ e *Engine }
+
+func (s blobs) Put(ctx context.Context, u engine.Upload) (partition.Blob, error) {
+	var content bytes.Buffer
+	if err := u.Write(&content); err != nil {
+		return partition.Blob{}, err
+	}
+	b := partition.Blob{Hash: sha256.Sum256(content.Bytes()), Owner: u.Owner, Size: int64(content.Len()), Type: u.Type}
+	if err := s.e.Begin(ctx, "PutBlob"); err != nil {
+		return b, err
+	}
+	s.e.blobs.Store(b.Hash, content.Bytes())
+	if u.Expires != nil {
+		b.Expires = u.Expires()
+	}
+	cmd := partition.AddBlob(u.Hunt, b, u.Quota)
+	if u.Act != nil {
+		cmd.Act = u.Act(b)
+	}
+	_, err := s.e.lead(ctx, cmd)
+	return b, err
+}
+
+func (s blobs) Open(ctx context.Context, _ fsm.HuntID, b partition.Blob) (io.ReadSeekCloser, error) {
+	if err := s.e.Begin(ctx, "OpenBlob"); err != nil {
+		return nil, err
+	}
+	content, _ := s.e.blobs.Load(b.Hash)
+	return struct {
+		io.ReadSeeker
+		io.Closer
+	}{bytes.NewReader(content.([]byte)), io.NopCloser(nil)}, nil
+}
+
+// Purge keeps the content, which other references may share.
+func (s blobs) Purge(ctx context.Context, _ fsm.HuntRef, _ []partition.Blob) error {
+	return s.e.Begin(ctx, "PurgeBlobs")
+}

@@ -1,0 +1,363 @@
+// Package hunttest provides an in-memory engine for tests of the game service and
+// of its adapters. It runs the real controller and partition state machines, with
+// one partition, and applies commands synchronously. There are no logs, peers,
+// elections or timeouts; tests inject those effects through Engine's fields.
+package hunttest
+
+import (
+	"cmp"
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"reflect"
+	"sync"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/internal/atrest"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/game"
+	"cairn/fsm/partition"
+)
+
+// Start is the time at which the default clock starts.
+var Start = fsm.TimeOf(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC))
+
+// staleness is what every stale read reports.
+const staleness = engine.Staleness(120 * time.Millisecond)
+
+// Engine implements engine.Engine. Its exported fields may be set while no
+// request is running.
+//
+// Calls and Fault identify an operation as "Read", "Scatter" or "ReadIndex", or by
+// the type name of a game or controller command, such as "Submit" or "PutHunt".
+type Engine struct {
+	// Clock timestamps each partition command. The default advances by one
+	// millisecond per command, so that tests are deterministic.
+	Clock func() fsm.Time
+	// Fault runs before each operation. It may block, and its error fails the operation.
+	Fault func(op string) error
+	// Before is like Fault for submissions, and receives the command.
+	Before func(ctx context.Context, cmd *game.Submit) error
+	// OnProposeAll observes each call of ProposeAll, and may block.
+	OnProposeAll func(cmds []*partition.Command)
+	// Intercept may return the result of a Propose, which then is not applied.
+	Intercept func(cmd *partition.Command) *partition.Result
+	// OnRead observes each successful Read and may replace its response.
+	OnRead func(c engine.Consistency, resp []byte) []byte
+	// Secret is the key of the keyring.
+	Secret string
+
+	hooks      engine.Hooks
+	controller *controller.Machine
+	blobs      sync.Map // content by hash
+
+	mu        sync.Mutex
+	partition *partition.Machine
+	now       fsm.Time
+	lagging   *controller.State // see Lag
+	calls     map[string]int
+
+	subscribers map[*subscriber]bool
+	changed     chan struct{} // see await
+}
+
+// NewEngine returns an engine without hunts. It calls attach as a node would.
+func NewEngine(attach func(engine.Engine) engine.Hooks) *Engine {
+	e := &Engine{controller: controller.New(), now: Start, calls: map[string]int{}, subscribers: map[*subscriber]bool{}}
+	e.Clock = func() fsm.Time { return e.now + 1000 }
+	_, err := e.applyController(&controller.Bootstrap{
+		Cluster: "test", Now: Start, Member: controller.Member{ID: "n1", Name: "n1", Address: "n1:7400"},
+		Partitions: 1, Settings: controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
+	})
+	if err != nil {
+		panic(err)
+	}
+	e.hooks = attach(e)
+	e.partition = partition.New(e.hooks.NewHunt)
+	e.apply(partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 1))
+	return e
+}
+
+// SetSecret changes Secret while requests may be running.
+func (e *Engine) SetSecret(secret string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.Secret = secret
+}
+
+// Calls returns how often an operation has been attempted.
+func (e *Engine) Calls(op string) int {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.calls[op]
+}
+
+// Begin counts an operation and applies Fault to it.
+func (e *Engine) Begin(ctx context.Context, op string) error {
+	e.mu.Lock()
+	e.calls[op]++
+	e.mu.Unlock()
+	if e.Fault != nil {
+		if err := e.Fault(op); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// Tick sets Now to Clock without a command, so the partition's log time falls behind.
+func (e *Engine) Tick() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.now = e.Clock()
+}
+
+// SetBack is Tick for a Clock that has moved backward.
+func (e *Engine) SetBack() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.now = e.Clock()
+}
+
+// Now returns the time of the last partition command or Tick.
+func (e *Engine) Now() fsm.Time {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.now
+}
+
+// Lag makes Metadata.State return an earlier state until the next ReadIndex or controller command.
+func (e *Engine) Lag(st *controller.State) {
+	e.update(func() { e.lagging = st })
+}
+
+// state requires e.mu.
+func (e *Engine) state() *controller.State { return cmp.Or(e.lagging, e.controller.State()) }
+
+func typeName(cmd any) string { return reflect.TypeOf(cmd).Elem().Name() }
+
+// Propose implements engine.Engine.
+func (e *Engine) Propose(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
+	if e.Intercept != nil {
+		if res := e.Intercept(cmd); res != nil {
+			return *res, errorOf(res)
+		}
+	}
+	if cmd.Kind == partition.KindRemoveBlob {
+		return e.lead(ctx, cmd)
+	}
+	decoded, err := game.Decode(cmd)
+	if err == nil {
+		err = e.Begin(ctx, typeName(decoded))
+	}
+	if err != nil {
+		return partition.Result{}, err
+	}
+	if s, ok := decoded.(*game.Submit); ok && e.Before != nil {
+		if err := e.Before(ctx, s); err != nil {
+			return partition.Result{}, err
+		}
+	}
+	return e.lead(ctx, cmd)
+}
+
+// ProposeAll implements engine.Engine.
+func (e *Engine) ProposeAll(ctx context.Context, cmds []*partition.Command) []partition.Result {
+	if e.OnProposeAll != nil {
+		e.OnProposeAll(cmds)
+	}
+	results := make([]partition.Result, len(cmds))
+	for i, cmd := range cmds {
+		var err error
+		if results[i], err = e.Propose(ctx, cmd); err != nil {
+			results[i].Err = fsm.AsError(err)
+		}
+	}
+	return results
+}
+
+// Broadcast implements engine.Engine.
+func (e *Engine) Broadcast(ctx context.Context, cmd *partition.Command) error {
+	_, err := e.lead(ctx, cmd)
+	return err
+}
+
+// lead does what a partition's leader does with a command.
+func (e *Engine) lead(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
+	for {
+		ready, err := e.hooks.Prepare(ctx, replica{e}, cmd, engine.Preparation{
+			Lookup: ctx, Barrier: func() error { return nil },
+		})
+		if err != nil {
+			return partition.Result{}, err
+		}
+		if res := e.apply(ready); res.Err == nil || res.Err.Kind != fsm.Stale {
+			return res, errorOf(&res)
+		}
+		if err := e.Metadata().ReadIndex(ctx); err != nil {
+			return partition.Result{}, err
+		}
+	}
+}
+
+// errorOf keeps a nil *fsm.Error from becoming a non-nil error.
+func errorOf(res *partition.Result) error {
+	if res.Err == nil {
+		return nil
+	}
+	return res.Err
+}
+
+func (e *Engine) apply(cmd *partition.Command) partition.Result {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.now = max(e.now, e.Clock())
+	var b partition.Batch
+	if !b.Add(e.now, cmd) {
+		return partition.Result{Err: fsm.Errorf(fsm.TooLarge, "the command is too large")}
+	}
+	results, err := e.partition.Apply(b.Bytes())
+	if err != nil {
+		panic(err)
+	}
+	for s := range e.subscribers {
+		s.pending.List = append(s.pending.List, e.partition.Changes()...)
+	}
+	e.notify()
+	return results[0]
+}
+
+func (e *Engine) applyController(cmd controller.Command) (controller.Result, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	defer e.notify()
+	e.lagging = nil
+	res, err := e.controller.Apply(controller.Encode(cmd))
+	if err == nil && res.Err != nil {
+		err = res.Err
+	}
+	return res, err
+}
+
+// Read implements engine.Engine.
+func (e *Engine) Read(
+	ctx context.Context, _ engine.Key, c engine.Consistency, query []byte,
+) ([]byte, engine.Staleness, error) {
+	if err := e.Begin(ctx, "Read"); err != nil {
+		return nil, 0, err
+	}
+	resp, age, err := e.read(c, query)
+	if err == nil && e.OnRead != nil {
+		resp = e.OnRead(c, resp)
+	}
+	return resp, age, err
+}
+
+// Scatter implements engine.Engine. It always behaves as if the partition split before the first
+// query of each, and again before the second, so that every test detects a partial result.
+func (e *Engine) Scatter(
+	ctx context.Context, _ fsm.HuntID, c engine.Consistency, each func(engine.ReadFunc) error,
+) error {
+	if err := e.Begin(ctx, "Scatter"); err != nil {
+		return err
+	}
+	for splitAt := 0; ; splitAt++ {
+		queries := 0
+		err := each(func(query []byte) ([]byte, engine.Staleness, error) {
+			queries++
+			if queries > splitAt && splitAt < 2 {
+				return nil, 0, fsm.Errorf(fsm.Moved, "the partition has split")
+			}
+			return e.read(c, query)
+		})
+		if fsm.KindOf(err) != fsm.Moved {
+			return err
+		}
+	}
+}
+
+func (e *Engine) read(c engine.Consistency, query []byte) (resp []byte, age engine.Staleness, err error) {
+	if c == engine.Stale {
+		age = staleness
+	}
+	replica{e}.View(func(m *partition.Machine) { resp, err = e.hooks.Query(m, query) })
+	return resp, age, err
+}
+
+// Replicas, Metadata and Keyring implement engine.Engine.
+func (e *Engine) Replicas() []engine.Replica { return []engine.Replica{replica{e}} }
+func (e *Engine) Metadata() engine.Metadata  { return metadata{e} }
+func (e *Engine) Keyring() engine.Keyring    { return keyring{e} }
+
+type replica struct{ e *Engine }
+
+func (replica) ID() fsm.PartitionID { return 0 }
+func (replica) Leads() bool         { return true }
+
+func (r replica) View(f func(*partition.Machine)) {
+	r.e.mu.Lock()
+	defer r.e.mu.Unlock()
+	f(r.e.partition)
+}
+
+func (r replica) Propose(_ context.Context, cmd *partition.Command) (partition.Result, error) {
+	return r.e.apply(cmd), nil
+}
+
+type metadata struct{ e *Engine }
+
+func (metadata) AwaitStartup(context.Context) {}
+func (metadata) Leads() bool                  { return true }
+func (m metadata) Now() fsm.Time              { return m.e.Now() }
+
+func (m metadata) State() *controller.State {
+	m.e.mu.Lock()
+	defer m.e.mu.Unlock()
+	return m.e.state()
+}
+
+func (m metadata) ReadIndex(ctx context.Context) error {
+	err := m.e.Begin(ctx, "ReadIndex")
+	if err == nil {
+		m.e.Lag(nil)
+	}
+	return err
+}
+
+func (m metadata) Propose(ctx context.Context, cmd controller.Command) (controller.Result, error) {
+	if err := m.e.Begin(ctx, typeName(controller.Unwrap(cmd))); err != nil {
+		return controller.Result{}, err
+	}
+	return m.e.applyController(cmd)
+}
+
+type keyring struct{ e *Engine }
+
+const macSize = 16
+
+func (k keyring) mac(message []byte) []byte {
+	k.e.mu.Lock()
+	defer k.e.mu.Unlock()
+	h := hmac.New(sha256.New, []byte(k.e.Secret))
+	h.Write(message)
+	return h.Sum(nil)[:macSize]
+}
+
+func (k keyring) Cipher() *atrest.Cipher { return atrest.New(sha256.Sum256([]byte(k.e.Secret))) }
+
+func (k keyring) KeyedHash(_ context.Context, message []byte) ([]byte, error) {
+	return k.mac(message), nil
+}
+
+func (k keyring) Sign(_ context.Context, payload []byte) ([]byte, error) {
+	return append(k.mac(payload), payload...), nil
+}
+
+func (k keyring) Verify(_ context.Context, signed []byte) ([]byte, error) {
+	if len(signed) < macSize || !hmac.Equal(signed[:macSize], k.mac(signed[macSize:])) {
+		return nil, fsm.Errorf(fsm.Unauthenticated, "invalid signature")
+	}
+	return signed[macSize:], nil
+}

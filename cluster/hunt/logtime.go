@@ -1,0 +1,209 @@
+package hunt
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/oklog/ulid/v2"
+
+	"cairn/cluster/engine"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+	"cairn/fsm/game"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// surveyMargin is how far after the start of a repair a time still counts as right, because play
+// continues in the partitions that are not ahead.
+const surveyMargin = fsm.Time(2 * time.Second / time.Microsecond)
+
+// HuntTime compares a hunt's log time with the cluster's clock.
+type HuntTime struct {
+	Now fsm.Time
+	Log fsm.Time // the latest of any partition; 0 if none has the hunt
+	// MovedBack is how far a repair has moved Log.
+	MovedBack time.Duration
+}
+
+// Ahead reports whether the hunt's time stands still because a clock was, or is, wrong.
+func (t HuntTime) Ahead() bool { return t.Log-t.Now > fsm.MaxLead }
+
+// Time returns the hunt's log time. It needs AccessOrganize.
+func (s Hunts) Time(ctx context.Context) (HuntTime, error) {
+	if err := s.require(AccessOrganize); err != nil {
+		return HuntTime{}, err
+	}
+	return timeRepair{catalog: s.store.Catalog, hunt: s.ref}.read(ctx)
+}
+
+// RepairTime moves a hunt that is ahead back to the present, with its events; see fsm.Rewind. If the
+// hunt is not ahead, it only waits for an interrupted repair. It needs AccessOrganize.
+func (s Hunts) RepairTime(ctx context.Context) (HuntTime, error) {
+	if err := s.require(AccessOrganize); err != nil {
+		return HuntTime{}, err
+	}
+	repair := timeRepair{catalog: s.store.Catalog, hunt: s.ref, act: s.Act(), moveEvents: true}
+	for attempt := 0; ; attempt++ {
+		t, err := repair.run(ctx)
+		if err == nil || fsm.KindOf(err) != fsm.PreconditionFailed {
+			return t, err
+		}
+		if !backoff(ctx, attempt) {
+			return HuntTime{}, fsm.Errorf(fsm.Unavailable, "the hunt keeps changing; try again")
+		}
+	}
+}
+
+// timeRepair plans and commits a rewind.
+type timeRepair struct {
+	catalog    *Catalog
+	hunt       fsm.HuntRef
+	act        audit.Act
+	moveEvents bool // otherwise a hunt that has recorded a future time is left as it is
+}
+
+func (r timeRepair) read(ctx context.Context) (HuntTime, error) {
+	query := newQuery(queryLogTime, r.hunt)
+	times, _, err := fetchAll(ctx, r.catalog.engine, r.hunt, engine.Default, query.B, (*wire.Reader).Varint)
+	t := HuntTime{Now: r.catalog.meta.Now()}
+	for _, at := range times {
+		t.Log = max(t.Log, fsm.Time(at))
+	}
+	return t, err
+}
+
+// run returns PreconditionFailed if the hunt is changed concurrently.
+func (r timeRepair) run(ctx context.Context) (HuntTime, error) {
+	// A version carries only the last rewind, so every partition must have applied the previous one.
+	h, err := r.publish(ctx)
+	if err != nil {
+		return HuntTime{}, err
+	}
+	t, err := r.read(ctx)
+	if err != nil || !t.Ahead() {
+		return t, err
+	}
+	moves, err := r.plan(ctx, h, t.Now)
+	if err != nil || len(moves) == 0 {
+		return t, err
+	}
+	last := moves[len(moves)-1]
+	_, err = r.catalog.meta.Propose(ctx, &controller.Audited{
+		Act:     r.act.Describe("hunt.repair_time", "", fmt.Sprintf("from %v to %v", last.From, last.To)),
+		Command: &controller.RewindHunt{Hunt: r.hunt, IfVersion: h.Version, Moves: moves},
+	})
+	if err != nil {
+		return HuntTime{}, err
+	}
+	if _, err := r.publish(ctx); err != nil {
+		return HuntTime{}, err
+	}
+	t, err = r.read(ctx)
+	t.MovedBack = last.From.Std().Sub(last.To.Std())
+	return t, err
+}
+
+// publish returns the hunt's current version once all partitions have installed it.
+func (r timeRepair) publish(ctx context.Context) (*Hunt, error) {
+	if err := r.catalog.meta.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	h, err := r.catalog.load(ctx, r.hunt)
+	if err != nil {
+		return nil, err
+	}
+	return r.catalog.publish(ctx, h)
+}
+
+// plan returns the moves for the times in the catalog and in all partitions, or none.
+func (r timeRepair) plan(ctx context.Context, h *Hunt, now fsm.Time) ([]fsm.Move, error) {
+	horizon := now + surveyMargin
+	query := newQuery(queryTimeSurvey, r.hunt)
+	query.Varint(int64(horizon))
+	parts, _, err := fetchAll(ctx, r.catalog.engine, r.hunt, engine.Default, query.B, game.Read[game.TimeSurvey])
+	if err != nil {
+		return nil, err
+	}
+	var all game.TimeSurvey
+	all.AddScheduled(h.freeze().from, horizon)
+	for _, at := range controller.Timestamps(r.catalog.meta.State(), h.Hunt) {
+		all.AddRecorded(at, horizon)
+	}
+	for _, part := range parts {
+		all.Floor = max(all.Floor, part.Floor)
+		all.Future = append(all.Future, part.Future...)
+	}
+	if len(all.Future) > 0 && !r.moveEvents {
+		return nil, nil
+	}
+	for _, part := range parts {
+		if part.Log > horizon {
+			all.Future = append(all.Future, part.Log)
+		}
+	}
+	if len(all.Future) == 0 { // a concurrent repair has completed
+		return nil, nil
+	}
+	return fsm.PlanMoves(all.Future, all.Floor, now), nil
+}
+
+func evalLogTime(m game.Reader, h fsm.HuntRef, _ *wire.Reader, w *wire.Writer) error {
+	var at fsm.Time
+	if m.Machine().Hunt(h.ID, h.Incarnation) != nil {
+		at = m.Machine().HuntTime(h.ID)
+	}
+	w.Varint(int64(at))
+	return nil
+}
+
+func evalTimeSurvey(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	survey := m.SurveyTimes(h, fsm.Time(r.Varint()))
+	game.Write(w, &survey)
+	return nil
+}
+
+// repairUnrecordedTimes repairs the hunts of the led partitions that only a read or a rejected request
+// has put ahead. Events are moved only on request, because the clock may be wrong now instead.
+func (k *hooks) repairUnrecordedTimes(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, maintainTimeout)
+	defer cancel()
+	surveyed := map[fsm.HuntRef]bool{}
+	for _, r := range k.catalog.engine.Replicas() {
+		if !r.Leads() {
+			continue
+		}
+		var ahead []fsm.HuntRef
+		now := k.catalog.meta.Now()
+		r.View(func(m *partition.Machine) { ahead = m.HuntsAhead(now) })
+		for _, h := range ahead {
+			surveyed[h] = surveyed[h] || k.surveyed[h] || k.repairUnrecordedTime(ctx, r, h)
+		}
+	}
+	k.surveyed = surveyed
+}
+
+// repairUnrecordedTime reports whether the hunt has events in the future, and so was left as it is.
+func (k *hooks) repairUnrecordedTime(ctx context.Context, r engine.Replica, h fsm.HuntRef) bool {
+	now := k.catalog.meta.Now()
+	var local game.TimeSurvey
+	r.View(func(m *partition.Machine) { local = game.Query(m).SurveyTimes(h, now+surveyMargin) })
+	if len(local.Future) > 0 {
+		return true
+	}
+	act := audit.Act{
+		Key: audit.Key{At: now, ID: ulid.Make().String()}, Actor: audit.Actor{Role: audit.RoleNode}, Hunt: h,
+	}
+	t, err := timeRepair{catalog: k.catalog, hunt: h, act: act}.run(ctx)
+	if err != nil {
+		k.log.Warn("failed to repair a hunt's time; will retry", "hunt", h.ID, "err", err)
+		return false
+	}
+	if t.MovedBack > 0 {
+		k.log.Warn("repaired the time of a hunt that a wrong clock had put ahead; no event was affected",
+			"hunt", h.ID, "moved_back", t.MovedBack.Round(time.Second))
+	}
+	return t.Ahead()
+}

@@ -1,0 +1,188 @@
+package hunt
+
+import (
+	"context"
+	"slices"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/geo"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/wire"
+)
+
+// Limits of a Progress report. It lists fewer teams than were requested if teams times
+// clues would exceed MaxProgressCells.
+const (
+	MaxProgressTeams = 500
+	MaxProgressCells = 40_000
+)
+
+// scanStep bounds the teams that one query of a scan evaluates.
+const scanStep = 2048
+
+// Progress reports the teams that most need attention, and counts all of them.
+type Progress struct {
+	At     fsm.Time // at which clocks and unlocks were evaluated
+	Totals game.ProgressTotals
+	Teams  []TeamProgress
+	More   bool // teams that match the filter were left out
+}
+
+// TeamProgress is a team's row in a Progress report.
+type TeamProgress struct {
+	game.TeamProgress
+	CheckIn *CheckIn // nil if there is none
+}
+
+// CheckIn is the latest evidence of a team's location: a guess with a position, or the solve
+// of a station, which is a clue with a location or a code.
+type CheckIn struct {
+	At       fsm.Time
+	Clue     fsm.ClueID
+	Position game.Position // of the team's device; not valid for a station
+	Station  *geo.Point    // nil for a position, and for a station without a location
+}
+
+// Progress returns at most limit teams, the longest stuck first. It needs AccessOrganize.
+//
+// The partitions are read twice: a scan in bounded steps finds the first teams, and only their
+// rows are then built. A team that advances in between keeps its place until the next report.
+func (s Standings) Progress(
+	ctx context.Context, f game.ProgressFilter, limit int, c engine.Consistency,
+) (*Progress, error) {
+	if err := s.require(AccessOrganize); err != nil {
+		return nil, err
+	}
+	if err := s.load(ctx); err != nil {
+		return nil, err
+	}
+	doc := s.hunt.Document
+	limit = min(limit, MaxProgressTeams, MaxProgressCells/max(len(doc.Clues), 1))
+	out := &Progress{At: s.service.meta.Now()}
+	keys, age, err := s.store.scanProgress(ctx, s.ref, f, limit+1, c, out)
+	if err != nil {
+		return nil, err
+	}
+	out.More = len(keys) > limit
+	keys = keys[:min(len(keys), limit)]
+	rows, rowsAge, err := s.store.progressRows(ctx, s.ref, keys, out.At, c)
+	if err != nil {
+		return nil, err
+	}
+	s.observe(max(age, rowsAge))
+	for _, key := range keys {
+		if row := rows[key.Team]; row != nil { // or it was deleted after the scan
+			out.Teams = append(out.Teams, TeamProgress{*row, lastCheckIn(doc, row)})
+		}
+	}
+	return out, nil
+}
+
+// scanProgress returns the first limit keys of all partitions, and sets p.Totals.
+func (s *Store) scanProgress(
+	ctx context.Context, h fsm.HuntRef, f game.ProgressFilter, limit int, c engine.Consistency, p *Progress,
+) (keys []game.ProgressKey, oldest engine.Staleness, err error) {
+	parts, oldest, err := engine.Gather(ctx, s.engine, h.ID,
+		c, func(read engine.ReadFunc) (part game.ProgressScan, _ error) {
+			for {
+				step, _, err := fetch(read, progressScanQuery(h, p.At, f, part.Next, limit),
+					game.Read[game.ProgressScan])
+				part.Keys = firstKeys(append(part.Keys, step.Keys...), limit)
+				part.Next = step.Next
+				part.Totals.Add(step.Totals)
+				if err != nil || part.Next == "" {
+					return part, err
+				}
+			}
+		})
+	for _, part := range parts {
+		keys = append(keys, part.Keys...)
+		p.Totals.Add(part.Totals)
+	}
+	return firstKeys(keys, limit), oldest, err
+}
+
+func firstKeys(keys []game.ProgressKey, limit int) []game.ProgressKey {
+	slices.SortFunc(keys, game.ProgressKey.Compare)
+	return keys[:min(len(keys), limit)]
+}
+
+func (s *Store) progressRows(
+	ctx context.Context, h fsm.HuntRef, keys []game.ProgressKey, now fsm.Time, c engine.Consistency,
+) (rows map[fsm.TeamID]*game.TeamProgress, oldest engine.Staleness, err error) {
+	if len(keys) == 0 {
+		return nil, 0, nil
+	}
+	lists, oldest, err := fetchAll(ctx, s.engine, h, c, progressQuery(h, now, keys),
+		game.ReadList[game.TeamProgress])
+	rows = map[fsm.TeamID]*game.TeamProgress{}
+	for _, list := range lists {
+		for i := range list {
+			rows[list[i].Team.ID] = &list[i]
+		}
+	}
+	return rows, oldest, err
+}
+
+func lastCheckIn(d *document.Document, row *game.TeamProgress) (last *CheckIn) {
+	if row.Position.Valid {
+		last = &CheckIn{At: row.PositionAt, Clue: row.PositionClue, Position: row.Position}
+	}
+	for _, c := range row.Clues {
+		if !c.Guessed || last != nil && c.DoneAt <= last.At {
+			continue
+		}
+		switch clue := d.Clue(c.ID); {
+		case clue == nil: // the partition has another version
+		case clue.Location != nil:
+			last = &CheckIn{At: c.DoneAt, Clue: c.ID, Station: clue.Location.Point}
+		case slices.ContainsFunc(clue.Answers, isCode):
+			last = &CheckIn{At: c.DoneAt, Clue: c.ID}
+		}
+	}
+	return last
+}
+
+func isCode(a answer.Answer) bool { return a.Kind == answer.Code }
+
+func progressScanQuery(h fsm.HuntRef, now fsm.Time, f game.ProgressFilter, after fsm.TeamID, limit int) []byte {
+	w := newQuery(queryProgressScan, h)
+	w.Varint(int64(now))
+	w.String(f.Division)
+	w.Bool(f.NotBack)
+	w.String(string(after))
+	w.Uvarint(uint64(limit))
+	return w.B
+}
+
+func evalProgressScan(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	m = m.At(fsm.Time(r.Varint()))
+	f := game.ProgressFilter{Division: r.String(fsm.MaxID), NotBack: r.Bool()}
+	step := m.ScanProgress(h.ID, h.Incarnation, f, readTeamID(r), scanStep)
+	step.Keys = firstKeys(step.Keys, r.Int(MaxPage))
+	game.Write(w, &step)
+	return nil
+}
+
+func progressQuery(h fsm.HuntRef, now fsm.Time, keys []game.ProgressKey) []byte {
+	w := newQuery(queryProgress, h)
+	w.Varint(int64(now))
+	w.Uvarint(uint64(len(keys)))
+	for _, key := range keys {
+		w.String(string(key.Team))
+	}
+	return w.B
+}
+
+func evalProgress(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
+	m = m.At(fsm.Time(r.Varint()))
+	ids := make([]fsm.TeamID, r.Count(MaxProgressTeams))
+	for i := range ids {
+		ids[i] = readTeamID(r)
+	}
+	game.WriteList(w, m.Progress(h.ID, h.Incarnation, ids))
+	return nil
+}

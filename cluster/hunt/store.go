@@ -1,0 +1,227 @@
+package hunt
+
+import (
+	"context"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/game"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// Store is a typed client of the engine: it encodes commands and queries, and merges
+// the partitions' responses. It neither authorizes nor hides anything, so adapters
+// use a Session instead.
+type Store struct {
+	*Catalog
+	valuation *game.Valuation // of its reads of scores; see Session.valued
+}
+
+// Submission is an answer to be judged.
+type Submission struct {
+	Hunt       fsm.HuntRef
+	Team       fsm.TeamID
+	Generation uint32 // of the team's token; 0 for an organizer
+	Clue       fsm.ClueID
+	Answer     string
+	Key        string // idempotency key
+	Player     string
+	At         fsm.Time // set by imports; 0 means now
+	Import     bool     // exempt from cooldowns
+	Class      admission.Class
+
+	Position  game.Position
+	Media     string
+	ClaimedAt fsm.Time
+	NoFinish  bool
+
+	Act *audit.Act // nil for a player
+}
+
+// Submit judges and records an answer. It is recorded once per key, however
+// often and through whichever node it is retried.
+func (s *Store) Submit(ctx context.Context, in Submission) (*game.Submission, error) {
+	if in.Media != "" {
+		if err := s.checkPicture(ctx, &in); err != nil {
+			return nil, err
+		}
+	}
+	cmd := in.command()
+	s.cached(in.Hunt).match(&cmd)
+	result, _, err := propose[game.Submission](ctx, s.engine, in.Class, &cmd)
+	return result, err
+}
+
+func (in *Submission) command() game.Submit {
+	return game.Submit{
+		Envelope: partition.Envelope{
+			Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation,
+			Key: in.Key, Act: in.Act,
+		},
+		Clue: in.Clue, Answer: in.Answer, Player: in.Player, At: in.At, Import: in.Import,
+		Position: in.Position, Media: in.Media, ClaimedAt: in.ClaimedAt, NoFinish: in.NoFinish,
+	}
+}
+
+// CreateTeam creates a team. A retry with the same key returns that team, with created false.
+func (s *Store) CreateTeam(
+	ctx context.Context, class admission.Class, cmd *game.CreateTeam,
+) (team *game.Team, created bool, err error) {
+	team, replayed, err := s.proposeTeam(ctx, class, cmd)
+	return team, err == nil && !replayed, err
+}
+
+// PatchTeam changes a team.
+func (s *Store) PatchTeam(ctx context.Context, cmd *game.PatchTeam) (*game.Team, error) {
+	team, _, err := s.proposeTeam(ctx, admission.Operator, cmd)
+	return team, err
+}
+
+// RotateToken revokes a team's tokens by advancing its generation. The command
+// needs a key, so that a retry after a lost response does not rotate again.
+func (s *Store) RotateToken(ctx context.Context, cmd *game.RotateToken) (*game.Team, error) {
+	team, _, err := s.proposeTeam(ctx, admission.Operator, cmd)
+	return team, err
+}
+
+// proposeTeam commits a command whose result is its team.
+func (s *Store) proposeTeam(
+	ctx context.Context, class admission.Class, cmd game.Command,
+) (team *game.Team, replayed bool, err error) {
+	team, replayed, err = propose[game.Team](ctx, s.engine, class, cmd)
+	s.decryptJoinCode(team)
+	return team, replayed, err
+}
+
+// propose commits a command and decodes its result.
+func propose[T any, P game.Pointer[T]](
+	ctx context.Context, e engine.Engine, class admission.Class, cmd game.Command,
+) (result *T, replayed bool, err error) {
+	res, err := e.Propose(ctx, encode(class, cmd))
+	if err == nil {
+		result, err = decodeResult[T, P](&res)
+	}
+	return result, err == nil && res.Replayed, err
+}
+
+// encode returns a command as the engine takes it. It describes the command's act if the caller has not.
+func encode(class admission.Class, cmd game.Command) *partition.Command {
+	encoded := game.Encode(cmd)
+	encoded.Class = uint8(class)
+	if act := encoded.Act; act != nil && act.Action == "" {
+		encoded.Act = new(describe(*act, cmd))
+	}
+	return encoded
+}
+
+// decodeResult returns the value or the error of a command's result.
+func decodeResult[T any, P game.Pointer[T]](res *partition.Result) (*T, error) {
+	if res.Err != nil {
+		return nil, res.Err
+	}
+	result, err := game.Unmarshal[T, P](res.Body)
+	if err != nil {
+		return nil, fsm.Errorf(fsm.OutcomeUnknown, "cannot decode the leader's response: %v", err)
+	}
+	return result, nil
+}
+
+// Team returns a team with its clues.
+func (s *Store) Team(
+	ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency,
+) (*game.Team, engine.Staleness, error) {
+	t, age, err := fetch(s.teamReader(ctx, h, team, c), s.withValuation(teamQuery(h, team, s.meta.Now())),
+		game.Read[game.Team])
+	s.decryptJoinCode(&t)
+	return &t, age, err
+}
+
+// maxTokenStaleness is the age up to which a replica's state may validate a team
+// token for a stale read. It equals the lease of stored tokens.
+const maxTokenStaleness = 5 * time.Second
+
+// CheckGeneration returns Unauthenticated if a team's token of the given
+// generation has been revoked.
+func (s *Store) CheckGeneration(
+	ctx context.Context, h fsm.HuntRef, team fsm.TeamID, generation uint32, c engine.Consistency,
+) error {
+	query := generationQuery(h, team, generation)
+	if c == engine.Stale {
+		_, age, err := s.teamReader(ctx, h, team, c)(query)
+		if err == nil && time.Duration(age) < maxTokenStaleness || fsm.KindOf(err) == fsm.Overloaded {
+			return err
+		}
+	}
+	_, _, err := s.teamReader(ctx, h, team, engine.Default)(query)
+	return err
+}
+
+// Submissions returns up to limit of a team's submissions, newest first, with
+// numbers less than below. A below of 0 starts at the newest.
+func (s *Store) Submissions(
+	ctx context.Context, h fsm.HuntRef, team fsm.TeamID, below uint32, limit int, c engine.Consistency,
+) ([]game.Submission, engine.Staleness, error) {
+	return paginate(limit, func(last *game.Submission, limit int) ([]game.Submission, engine.Staleness, error) {
+		if last != nil {
+			below = last.Number
+		}
+		return fetch(s.teamReader(ctx, h, team, c), submissionsQuery(h, team, below, limit),
+			game.ReadList[game.Submission])
+	})
+}
+
+// teamReader returns a function that queries a team's partition.
+func (s *Store) teamReader(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency) engine.ReadFunc {
+	return func(query []byte) ([]byte, engine.Staleness, error) {
+		resp, age, err := s.engine.Read(ctx, engine.Key{Hunt: h.ID, Team: team}, c, query)
+		if fsm.KindOf(err) == fsm.NotFound {
+			// Hunts are installed lazily, so the partition may report the hunt as
+			// missing although the caller has found it in the catalog.
+			err = fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", h.ID, team)
+		}
+		return resp, age, err
+	}
+}
+
+// fetch runs a query and decodes its response.
+func fetch[T any](
+	read engine.ReadFunc, query []byte, decode func(*wire.Reader) T,
+) (value T, age engine.Staleness, err error) {
+	resp, age, err := read(query)
+	if err != nil {
+		return value, 0, err
+	}
+	r := wire.NewReader(resp)
+	value = decode(r)
+	return value, age, r.Done()
+}
+
+// paginate collects up to limit rows. next returns the rows after last, which is
+// nil at first. The page size is halved whenever a response is too large.
+func paginate[T any](
+	limit int, next func(last *T, limit int) ([]T, engine.Staleness, error),
+) (all []T, oldest engine.Staleness, err error) {
+	var last *T
+	for step := min(limit, MaxPage); len(all) < limit; {
+		n := min(step, limit-len(all))
+		rows, age, err := next(last, n)
+		if fsm.KindOf(err) == fsm.TooLarge && n > 1 {
+			step = n / 2
+			continue
+		}
+		if err != nil {
+			return nil, 0, err
+		}
+		all = append(all, rows...)
+		oldest = max(oldest, age)
+		if len(rows) < n {
+			break
+		}
+		last = &rows[n-1]
+	}
+	return all, oldest, nil
+}

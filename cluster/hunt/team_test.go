@@ -1,0 +1,72 @@
+package hunt
+
+import (
+	"strings"
+	"testing"
+
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/game"
+)
+
+// TestBegun checks that pausing or closing a hunt before its start keeps its clues hidden.
+func TestBegun(t *testing.T) {
+	const created, start, now = 10, 100, 200
+	for _, c := range []struct {
+		name            string
+		state           string
+		starts, changed fsm.Time
+		kind            game.TeamKind
+		want            bool
+	}{
+		{"open", "open", start, created, game.Normal, true},
+		{"open, and starts later", "open", now + 1, created, game.Normal, false},
+		{"a draft", "draft", start, created, game.Test, false},
+		{"paused before the start", "paused", start, start - 5, game.Normal, false},
+		{"closed before the start", "closed", start, start - 5, game.Normal, false},
+		{"paused while it was played", "paused", start, start + 5, game.Normal, true},
+		{"closed at the end", "closed", start, start + 5, game.Normal, true},
+		{"created paused, without a start", "paused", 0, created, game.Normal, false},
+		{"paused later, without a start", "paused", 0, created + 5, game.Normal, true},
+		{"test teams play before", "paused", start, start - 5, game.Test, true},
+		{"postponed, although it was played", "paused", start, start - 5, game.Normal, true},
+	} {
+		h := &Hunt{
+			Hunt:     controller.Hunt{State: c.state, Created: created, Transitioned: c.changed},
+			Document: &document.Document{StartsAt: c.starts},
+		}
+		team := &game.Team{Kind: c.kind, Clues: make([]game.Clue, 2)}
+		if strings.Contains(c.name, "played") {
+			team.Clues[1].Attempts = 1
+		}
+		if got := begun(h, team, now); got != c.want {
+			t.Errorf("%s: %t", c.name, got)
+		}
+	}
+}
+
+// TestBegunAtOwnStart checks that a team's own start replaces the hunt's.
+func TestBegunAtOwnStart(t *testing.T) {
+	const now = 200
+	for _, c := range []struct {
+		name               string
+		state              string
+		hunt, own, changed fsm.Time // the hunt's start, the team's, and the last change of the state
+		clock              game.ClockState
+		want               bool
+	}{
+		{"has not started its clock", "open", 100, 0, 0, game.ClockReady, false},
+		{"starts later", "open", 100, now + 1, 0, game.ClockWaiting, false},
+		{"starts before the others", "open", 300, 150, 0, game.ClockRunning, true},
+		{"started at a leader whose clock is ahead", "open", 100, now + 1, 0, game.ClockRunning, true},
+		{"closed before its start", "closed", 100, now + 1, 150, game.ClockOver, false},
+		{"paused before its start", "paused", 100, 180, 150, game.ClockPaused, false},
+	} {
+		doc := &document.Document{StartsAt: c.hunt, Clock: game.ClockRule{Enabled: true, TeamStart: true}}
+		h := &Hunt{Hunt: controller.Hunt{State: c.state, Transitioned: c.changed}, Document: doc}
+		if got := begun(h, &game.Team{StartsAt: c.own, Clock: &game.Clock{State: c.clock}}, now); got != c.want {
+			t.Errorf("%s: %t", c.name, got)
+		}
+	}
+}

@@ -1,0 +1,109 @@
+package hunt
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"strings"
+
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/wire"
+)
+
+// A team's token is teamTokenPrefix followed by the base64url encoding of this
+// payload, signed with the cluster's keyring:
+//
+//	uvarint  hunt incarnation
+//	uvarint  generation
+//	string   team
+//	string   player; absent unless a player joined with a name
+//
+// Any node verifies it locally. Only the generation is checked by the team's partition.
+const teamTokenPrefix = "cairn_t_"
+
+var errInvalidTeamToken = fsm.Errorf(fsm.Unauthenticated,
+	"the team token is not valid; ask the organizer for a new one")
+
+// restoredAt returns when this cluster was restored from a backup, in Unix seconds, or 0.
+func (s *Service) restoredAt() int64 { return int64(s.meta.State().Backups().Origin.Restored) / 1e6 }
+
+// minGeneration returns the lowest generation for a new token. It grows with the time of a restore
+// faster than organizers rotate a team's token, and stays below 2^31 until the year 2242.
+func (s *Service) minGeneration() uint32 { return uint32(s.restoredAt() / 4) }
+
+// IsTeamToken reports whether a token is one for AuthenticateTeam.
+func IsTeamToken(token string) bool { return strings.HasPrefix(token, teamTokenPrefix) }
+
+// TeamToken returns the token of a team's generation. It is deterministic.
+func (s *Service) TeamToken(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, generation uint32) (string, error) {
+	return s.signToken(ctx, &Principal{Hunt: h, Team: team, Generation: generation})
+}
+
+func (s *Service) signToken(ctx context.Context, p *Principal) (string, error) {
+	var w wire.Writer
+	w.Uvarint(uint64(p.Hunt.Incarnation))
+	w.Uvarint(uint64(p.Generation))
+	w.String(string(p.Team))
+	if p.Player != "" {
+		w.String(p.Player)
+	}
+	signed, err := s.keys.Sign(ctx, w.B)
+	if err != nil {
+		return "", fmt.Errorf("sign the token of team %s: %w", p.Team, err)
+	}
+	return teamTokenPrefix + base64.RawURLEncoding.EncodeToString(signed), nil
+}
+
+// verifyToken returns the payload of a team's token.
+func (s *Service) verifyToken(ctx context.Context, token string) ([]byte, error) {
+	signed, err := base64.RawURLEncoding.Strict().DecodeString(strings.TrimPrefix(token, teamTokenPrefix))
+	if err != nil {
+		return nil, errInvalidTeamToken
+	}
+	payload, err := s.keys.Verify(ctx, signed)
+	if err != nil && fsm.KindOf(err) == fsm.Unauthenticated {
+		return nil, errInvalidTeamToken
+	}
+	return payload, err
+}
+
+// CheckTeamSignature returns Unauthenticated once a rotation has retired the key of a team's token.
+func (s *Service) CheckTeamSignature(ctx context.Context, token string) error {
+	_, err := s.verifyToken(ctx, token)
+	return err
+}
+
+// AuthenticateTeam verifies a team's token. It returns Unauthenticated if the token
+// is forged or its hunt has been deleted. It does not check the generation.
+func (s *Service) AuthenticateTeam(ctx context.Context, token string) (*Principal, error) {
+	payload, err := s.verifyToken(ctx, token)
+	if err != nil {
+		return nil, err
+	}
+	r := wire.NewReader(payload)
+	incarnation := fsm.Incarnation(r.Uvarint())
+	generation := uint32(r.Int(1 << 31))
+	team := readTeamID(r)
+	var player string
+	if len(r.B) > 0 {
+		player = r.String(game.MaxName)
+	}
+	if r.Done() != nil {
+		return nil, errInvalidTeamToken
+	}
+	for synced := false; ; synced = true {
+		if h, ok := s.meta.State().HuntByIncarnation(incarnation); ok {
+			return &Principal{
+				Role: RoleTeam, Hunt: fsm.HuntRef{ID: h.ID, Incarnation: incarnation}, Team: team,
+				Generation: generation, Player: player,
+			}, nil
+		}
+		if synced {
+			return nil, fsm.Errorf(fsm.Unauthenticated, "the token's hunt does not exist any more")
+		}
+		if err := s.meta.ReadIndex(ctx); err != nil {
+			return nil, err
+		}
+	}
+}
