@@ -173,7 +173,7 @@ func (c *Client) Submit(
 	}
 	_, err = c.do(ctx, call{
 		method: http.MethodPost, path: path("hunts", string(hunt), "teams", string(team), "submissions"),
-		key: orNewKey(key), leader: c.leader(ctx, hunt, team), body: in, safe: true, out: &out,
+		key: orNewKey(key), body: in, safe: true, out: &out,
 	})
 	return out, err
 }

@@ -67,14 +67,9 @@ type Client struct {
 	// Attempts is the maximum number of attempts per request; 0 means DefaultAttempts. An
 	// unreachable node does not count while others remain untried.
 	Attempts int
-	// Direct sends each submission to the leader of its team's partition, according to GET
-	// /v1/routing, which saves one hop. Retries go to Addrs. Leave it off if the nodes are not
-	// directly reachable, for example behind a load balancer.
-	Direct bool
 	// Retrying, if set, is called with the error before each retry.
 	Retrying func(error)
 
-	routes    routes
 	preferred atomic.Uint32 // index into Addrs of the node to try first
 }
 
@@ -143,4 +138,14 @@ func (c *Client) timeoutOf(k *call) time.Duration {
 		return c.Timeout
 	}
 	return min(DefaultTimeout+time.Duration(len(k.raw)/minUploadRate)*time.Second, maxTimeout)
+}
+
+// Base returns the base URL for a node's advertised HTTP address, with the scheme of Addrs[0]. It
+// returns "" for an empty address.
+func (c *Client) Base(address string) string {
+	if address == "" {
+		return ""
+	}
+	scheme, _, _ := strings.Cut(c.Addrs[0], "://")
+	return scheme + "://" + address
 }

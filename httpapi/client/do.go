@@ -32,7 +32,6 @@ type call struct {
 	body    any               // encoded as JSON, or
 	raw     []byte            // sent unchanged
 	file    *io.SectionReader // sent unchanged, as a transfer
-	leader  string            // base URL to try first, if set
 	safe    bool              // idempotent, so it can be retried after an unknown outcome
 	out     any               // pointer to decode the response into; nil discards it
 
@@ -94,12 +93,7 @@ func (c *Client) do(ctx context.Context, k call) (reply, error) {
 	}
 	for n := 1; ; n++ {
 		at := c.preferred.Load()
-		addr := c.addr(at)
-		direct := n == 1 && k.leader != ""
-		if direct {
-			addr = k.leader
-		}
-		r, err := c.once(ctx, addr, k)
+		r, err := c.once(ctx, c.addr(at), k)
 		lost = lost || fsm.KindOf(err) == fsm.OutcomeUnknown
 		if retryable(err, false) && !errors.Is(err, ErrUnreachable) {
 			nodeErr = err
@@ -110,11 +104,7 @@ func (c *Client) do(ctx context.Context, k call) (reply, error) {
 		if err == nil || n >= attempts || ctx.Err() != nil || !retryable(err, k.safe) {
 			return r, end(err)
 		}
-		if direct {
-			c.routes.invalidate()
-		} else {
-			c.preferred.CompareAndSwap(at, at+1)
-		}
+		c.preferred.CompareAndSwap(at, at+1)
 		if c.Retrying != nil {
 			c.Retrying(err)
 		}

@@ -168,12 +168,7 @@ func joinAndSolve(t *testing.T, addr string, roots []byte, team fsm.TeamID, code
 	if err != nil || joined.Team.ID != team {
 		t.Fatalf("joining %s: %+v, %v", team, joined, err)
 	}
-	cl.Token, cl.Direct = joined.Token, true
-	cl.Retrying = func(err error) {
-		if errors.Is(err, client.ErrUnreachable) {
-			t.Errorf("the leader is not reached directly: %v", err)
-		}
-	}
+	cl.Token = joined.Token
 	if s, err := cl.Submit(t.Context(), "park", team, rest.NewSubmission{Clue: "gate", Answer: "iron"},
 		""); err != nil || s.Verdict != "correct" {
 		t.Errorf("%+v, %v", s, err)
