@@ -100,7 +100,7 @@ sim: ## run the long form of every test, verbosely
 	CAIRN_LONG=1 $(GO) test -v -count 1 -timeout 90m -p 1 $(PROCESSES)
 
 seeds: ## simulate random faults in virtual time (TIME=10m NEMESIS=power,clock QUIET=1)
-	TIME=$(or $(TIME),10m) $(GO) test ./cluster -count 1 -run TestFaultSeeds -v -timeout 0
+	TIME=$(or $(TIME),10m) $(GO) test ./cluster/clustertest/simulation -count 1 -run TestFaultSeeds -v -timeout 0
 
 jepsen: ## inject each fault into real processes and check the histories (TIME=5m NEMESIS=halves SEED=7 RACE=1 MUTANT=every)
 	NEMESIS="$(or $(NEMESIS),every)" SEED="$(SEED)" TIME="$(or $(TIME),5m)" \

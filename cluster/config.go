@@ -159,18 +159,18 @@ func (c Config) Validate() error {
 	return cmp.Or(c.ValidateBootstrap(), c.Timing.Validate())
 }
 
-// minSecret is the minimum length of Config.Secret, in bytes. A host that impersonates a peer
+// MinSecret is the minimum length of Config.Secret, in bytes. A host that impersonates a peer
 // receives a proof against which it can test guesses.
-const minSecret = 32
+const MinSecret = 32
 
 // ValidateBootstrap checks the fields with which identical nodes form a cluster. Its errors name
 // flags, and quote no secret.
 func (c Config) ValidateBootstrap() error {
 	switch expect := c.BootstrapExpect; {
-	case c.Secret != "" && len(c.Secret) < minSecret:
+	case c.Secret != "" && len(c.Secret) < MinSecret:
 		return fmt.Errorf(
 			"the shared secret must have at least %d random characters; generate one with: openssl rand -hex 32",
-			minSecret,
+			MinSecret,
 		)
 	case expect != 0 && (expect < bootstrap.MinExpect || expect > bootstrap.MaxExpect):
 		return fmt.Errorf(

@@ -253,3 +253,38 @@ func (n *Node) stop() {
 		n.leadership.Wait()
 	}
 }
+
+// Internals are the parts of a node that simulations inspect and disturb.
+type Internals struct {
+	Config      Config
+	Identity    *identity.Identity
+	Clock       *clock.Clock
+	Link        *transport.Link
+	Book        *identity.AddressBook
+	Router      *rpc.Router
+	Scheduler   *admission.Scheduler
+	Meta        *meta.Group
+	Replicas    *replica.Set
+	Client      *replica.Client
+	Manager     *replica.Manager
+	Leadership  *replica.Leadership
+	Engine      engine.Engine
+	Hooks       engine.Hooks
+	Membership  *membership.Service
+	Heartbeats  *heartbeat.Sender
+	Coordinator *coordinator.Coordinator
+
+	Cancel func() // interrupts the background work, without waiting for it
+	Stop   func() // stops the node as a crash does, without transferring leadership
+}
+
+// Internals is for tests only.
+func (n *Node) Internals() Internals {
+	return Internals{
+		Config: n.conf, Identity: n.id, Clock: n.clock, Link: n.link, Book: n.book, Router: n.router,
+		Scheduler: n.scheduler,
+		Meta:      n.meta, Replicas: n.replicas, Client: n.client, Manager: n.manager, Leadership: n.leadership,
+		Engine: n.engine, Hooks: n.hooks, Membership: n.membership, Heartbeats: n.heartbeats,
+		Coordinator: n.coordinator, Cancel: n.cancel, Stop: n.stop,
+	}
+}

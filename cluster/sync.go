@@ -10,12 +10,14 @@ import (
 )
 
 const (
-	syncInterval     = time.Second
-	maintainInterval = 2 * time.Second
+	// SyncInterval is the longest time between two checks of the controller's state.
+	SyncInterval = time.Second
+	// MaintainInterval is the period of engine.Hooks.Maintain.
+	MaintainInterval = 2 * time.Second
 )
 
 // followController completes the startup, and then applies the controller's state to the member list
-// and the replicas, after every change and every syncInterval.
+// and the replicas, after every change and every SyncInterval.
 func (n *Node) followController(ctx context.Context) {
 	if !n.catchUp(ctx) {
 		return
@@ -27,7 +29,7 @@ func (n *Node) followController(ctx context.Context) {
 			return
 		case <-n.meta.Changed():
 		case <-n.replicas.Split():
-		case <-n.clock.Tick(syncInterval):
+		case <-n.clock.Tick(SyncInterval):
 		}
 		n.meta.RestartIfStuck()
 		st := n.meta.State()
@@ -108,7 +110,7 @@ func (n *Node) maintain(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-n.clock.Tick(maintainInterval):
+		case <-n.clock.Tick(MaintainInterval):
 			n.hooks.Maintain(ctx)
 			if n.clock.Settled() {
 				n.logTimes.update(n.replicas.All(), n.clock.Time(), n.log)

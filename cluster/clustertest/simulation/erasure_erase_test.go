@@ -1,0 +1,162 @@
+package simulation
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"io"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cairn/cluster"
+	"cairn/cluster/clustertest"
+	"cairn/cluster/hunt"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/partition"
+)
+
+// filesWith returns the files of all nodes that contain the bytes, and whose paths contain dir.
+func (s *sim) filesWith(dir string, content []byte) (paths []string) {
+	for _, sn := range s.nodes {
+		_ = filepath.WalkDir(sn.data, func(path string, _ fs.DirEntry, _ error) error {
+			if strings.Contains(strings.TrimPrefix(path, sn.data), dir) {
+				if data, _ := os.ReadFile(path); bytes.Contains(data, content) {
+					paths = append(paths, path)
+				}
+			}
+			return nil
+		})
+	}
+	return paths
+}
+
+func (s *sim) snapshotAll() {
+	for _, sn := range s.nodes {
+		for _, r := range sn.node.Replicas.All() {
+			s.until("a snapshot is taken", func() bool { return r.Raft().Snapshot() == nil })
+		}
+	}
+}
+
+func (s *sim) eraseAll() {
+	s.do("erase", func(ctx context.Context) error {
+		m, err := s.live(1).media(ctx, "h")
+		e := hunt.Erasure{Photos: true, Positions: true}
+		if err == nil {
+			err = m.Hunts().Erase(ctx, &e)
+		}
+		if err == nil && (!e.Done || e.Delayed) {
+			s.t.Errorf("the erasure is %+v", e)
+		}
+		return err
+	})
+}
+
+// TestErasureReachesTheDisks has a fourth node, which holds the photo only in its cache.
+func TestErasureReachesTheDisks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 4, 1)
+		defer s.close()
+		h := s.create(1)
+		photos := s.photos(40, 0, 3)
+		s.readable(photos)
+		s.usePositions()
+		position := game.Position{Valid: true, Lat: 47_123_456_789, Lon: 8_987_654_321}
+		s.do("submit", func(ctx context.Context) error {
+			_, err := s.live(0).Submit(ctx, Submission{
+				Hunt: h, Team: team(0), Clue: "a", Answer: "no", Key: "k", Position: position,
+			})
+			return err
+		})
+		// Another hunt shares the second photo.
+		s.do("share", func(ctx context.Context) error {
+			other, _, err := s.live(0).CreateHunt(ctx, []byte(`{"id":"other","clues":[{"id":"a","answers":["yes"]}]}`))
+			if err != nil {
+				return err
+			}
+			envelope := partition.Envelope{Hunt: other.ID, Incarnation: other.Incarnation, Team: team(0), Key: "create"}
+			if _, _, err := s.live(0).CreateTeam(ctx, &game.CreateTeam{Envelope: envelope, Name: "T"}); err != nil {
+				return err
+			}
+			return s.live(0).uploadPhoto(ctx, "other", team(0), photos[1])
+		})
+		latitude, pixels := binary.AppendVarint(nil, position.Lat), photos[0][1000:1100]
+		s.snapshotAll()
+		if len(s.filesWith("snapshots", latitude)) == 0 || len(s.filesWith("", pixels)) < 4 {
+			t.Fatal("the data is not found even before the erasure")
+		}
+		s.eraseAll()
+		if paths := s.filesWith("", pixels); len(paths) > 0 {
+			t.Errorf("the photo is still in %v", paths)
+		}
+		s.do("download the shared photo", func(ctx context.Context) error {
+			_, err := s.live(2).download(ctx, "other", clustertest.MediaID(photos[1]))
+			return err
+		})
+		for range 2 { // the previous snapshot is kept for salvage
+			s.do("commit an entry", func(context.Context) error {
+				_, err := s.submit(0, h, team(0), "free", "no", "later")
+				return err
+			})
+			time.Sleep(5 * time.Second) // virtual time, in which the followers apply it
+			s.snapshotAll()
+		}
+		if paths := s.filesWith("snapshots", latitude); len(paths) > 0 {
+			t.Errorf("the position is still in %v", paths)
+		}
+	})
+}
+
+func TestErasureReachesTheObjectStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		objects := &bucket{}
+		s := newSimTuned(t, 2, 2, func(_ *simNode, c *cluster.Config) { c.Objects = objects })
+		defer s.close()
+		s.create(1)
+		photos := s.photos(40, 0)
+		s.readable(photos)
+		s.eraseAll()
+		if keys, paths := objects.keys(), s.filesWith("", photos[0][1000:1100]); len(keys)+len(paths) > 0 {
+			t.Errorf("the photo is still in the bucket as %v, and in the caches as %v", keys, paths)
+		}
+	})
+}
+
+// readHook is an empty reader that calls a function.
+type readHook func()
+
+func (f readHook) Read([]byte) (int, error) {
+	f()
+	return 0, io.EOF
+}
+
+func TestTeamIsDeletedDuringItsUpload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 1, 1)
+		defer s.close()
+		s.create(1)
+		organizer, err := s.live(0).game().Authorize(t.Context(), asOrganizer("h", team(0)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		deletion := readHook(func() {
+			s.do("delete the team", func(ctx context.Context) error { return organizer.Teams().Delete(ctx, "k") })
+		})
+		photo := clustertest.Photo(rand.New(rand.NewPCG(1, 1)), 2)
+		upload := hunt.Upload{Team: team(0), Size: -1, Body: io.MultiReader(deletion, bytes.NewReader(photo))}
+		if _, err := organizer.Media().Upload(t.Context(), upload); !isKind(err, fsm.NotFound) {
+			t.Errorf("the upload returned %v", err)
+		}
+		s.eraseAll()
+		if _, err := s.live(0).download(t.Context(), "h", clustertest.MediaID(photo)); !isKind(err, fsm.NotFound) {
+			t.Errorf("the download after an erasure returned %v", err)
+		}
+	})
+}

@@ -1,0 +1,77 @@
+package simulation
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cairn/fsm/game"
+)
+
+// usePositions gives clue a of a new simHunt a check-in, so that the positions of its guesses are stored.
+func (s *sim) usePositions() {
+	s.do("add a check-in", func(ctx context.Context) error {
+		doc := strings.Replace(simHunt, `"yes"`, `"yes",{"kind":"geo","lat":47,"lon":8}`, 1)
+		return onlyErr(s.live(0).PutHunt(ctx, "h", 1, []byte(doc)))
+	})
+}
+
+func (s *sim) expiries() (x game.Expiries) {
+	s.do("read the expiries", func(ctx context.Context) error {
+		session, err := s.live(0).teams(ctx, "")
+		if err == nil {
+			x, err = session.Hunts().Expiries(ctx)
+		}
+		return err
+	})
+	return x
+}
+
+func (s *sim) wantExpired(want int) {
+	s.t.Helper()
+	if x := s.expiries(); x.Expired != want {
+		s.t.Errorf("the expiries are %+v, want %d expired teams", x, want)
+	}
+}
+
+// TestRetentionSurvivesFaults sleeps in virtual time.
+func TestRetentionSurvivesFaults(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const teams = 8
+		s := newSimOf(t, 3, 1)
+		defer s.close()
+		s.create(teams)
+		pixels := s.photos(40, 0)[0][1000:1100]
+		s.do("close the hunt", func(ctx context.Context) error {
+			doc := strings.Replace(simHunt, "{", `{"privacy":{"retain":"1m"},`, 1)
+			if _, err := s.live(0).PutHunt(ctx, "h", 1, []byte(doc)); err != nil {
+				return err
+			}
+			return onlyErr(s.live(0).SetHuntState(ctx, "h", "closed", ""))
+		})
+		archive := s.takeArchive()
+		s.split(0)
+		s.wantExpired(0)
+		for i := range s.nodes {
+			s.crash(i)
+			s.start(i)
+			s.settle()
+		}
+		time.Sleep(70 * time.Second)
+		if paths := s.filesWith("", pixels); len(paths) > 0 {
+			t.Errorf("the photo is still in %v", paths)
+		}
+		s.wantExpired(teams)
+
+		restoredAt := time.Now()
+		r := s.restored(archive, 1)
+		defer r.stopNodes()
+		if x := r.expiries(); x.First.Std().Sub(restoredAt).Round(time.Second) != time.Minute {
+			t.Errorf("after a restore at %v, the expiries are %+v", restoredAt, x)
+		}
+		time.Sleep(70 * time.Second)
+		r.wantExpired(teams)
+	})
+}

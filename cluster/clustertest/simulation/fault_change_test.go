@@ -1,0 +1,74 @@
+package simulation
+
+import (
+	"context"
+
+	"cairn/cluster/clustertest"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/partition"
+)
+
+// Change implements clustertest.Cluster.
+func (w *faultWorld) Change(
+	ctx context.Context, i int, team fsm.TeamID, r clustertest.Request,
+) (out clustertest.Effect, err error) {
+	e := partition.Envelope{Hunt: w.hunt.ID, Incarnation: w.hunt.Incarnation, Team: team, Key: r.Key}
+	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
+		switch r.Type {
+		case clustertest.TakeHint:
+			hint, err := n.game().Store.TakeHint(ctx, &game.TakeHint{Envelope: e, Clue: r.Clue, Hint: r.Detail})
+			if err == nil {
+				out = clustertest.Effect{Cost: hint.Cost, Score: hint.Score}
+			}
+			return err
+		case clustertest.Skip:
+			skip, err := n.game().Store.Skip(ctx, &game.SkipClue{Envelope: e, Clue: r.Clue})
+			if err == nil {
+				out = clustertest.Effect{Cost: skip.Cost, Score: skip.Score}
+			}
+			return err
+		case clustertest.Undo:
+			_, err := n.game().Store.Undo(ctx, &game.Undo{Envelope: e, ID: uint32(r.ID)})
+			return err
+		}
+		kind, _ := game.ParseAdjustmentKind(r.Detail)
+		a, err := n.game().Store.Adjust(ctx, &game.Adjust{
+			Envelope: e, Kind: kind, Clue: r.Clue, Value: r.Value, Reason: r.Key,
+		})
+		if err == nil {
+			out = clustertest.Effect{ID: int(a.ID), Score: a.Score}
+		}
+		return err
+	})
+	return out, err
+}
+
+// Timeline implements clustertest.Cluster.
+func (w *faultWorld) Timeline(ctx context.Context, i int, team fsm.TeamID) (out []clustertest.Entry, err error) {
+	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
+		entries, _, err := n.game().Store.Timeline(ctx, w.hunt, team, 0, partition.MaxRecords, Default)
+		for _, e := range entries {
+			entry := clustertest.Entry{
+				Type: e.Type, Detail: e.Detail, Clue: e.Clue, ID: int(e.Adjustment), At: e.At, Points: e.Points,
+				Score: e.Score,
+			}
+			if e.Type == clustertest.Adjust {
+				entry.Reason = e.Text
+			}
+			if e.Detail != "" || e.Type == clustertest.Skip { // not a registration or a profile change
+				out = append(out, entry)
+			}
+		}
+		return err
+	})
+	return out, err
+}
+
+// result converts a submission for the history.
+func result(s *game.Submission) clustertest.Result {
+	return clustertest.Result{
+		Number: int(s.Number), Key: s.Key, Clue: s.Clue, Verdict: s.Verdict.String(), At: s.At, Version: s.Version,
+		Points: s.Points, Score: s.Score, Solves: int(s.Solves), Attempts: int(s.Attempts), Replayed: s.Replayed,
+	}
+}

@@ -1,0 +1,170 @@
+package simulation
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"strings"
+	"testing"
+	"time"
+
+	"cairn/cluster/clustertest"
+	"cairn/cluster/internal/clock"
+)
+
+// seedRow is the result of one seed, and one line of the results file.
+type seedRow struct {
+	Seed      uint64              `json:"seed"`
+	Nemesis   string              `json:"nemesis"`
+	Quiet     bool                `json:"quiet"`
+	Failed    bool                `json:"failed"`
+	Virtual   time.Duration       `json:"virtual"`
+	Elections int64               `json:"elections"`
+	Snapshots int64               `json:"snapshots"`
+	Caught    int                 `json:"caught"` // submissions in flight at a crash
+	Summary   clustertest.Summary `json:"summary"`
+}
+
+// seedResults holds the rows of this run and of all earlier runs with the same CAIRN_FAULTS_DIR.
+type seedResults struct {
+	path string // the results file; empty if there is none
+	rows []seedRow
+}
+
+func openSeedResults(t *testing.T) *seedResults {
+	t.Helper()
+	dir := os.Getenv("CAIRN_FAULTS_DIR")
+	if dir == "" {
+		return &seedResults{}
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	b := &seedResults{path: filepath.Join(dir, "seeds.ndjson")}
+	file, err := os.Open(b.path)
+	if os.IsNotExist(err) {
+		return b
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	s := bufio.NewScanner(file)
+	for s.Scan() {
+		var r seedRow
+		if json.Unmarshal(s.Bytes(), &r) == nil { // skip a truncated row
+			b.rows = append(b.rows, r)
+		}
+	}
+	if err := s.Err(); err != nil {
+		t.Fatal(err)
+	}
+	return b
+}
+
+// add records a row immediately, because a long run may be interrupted.
+func (b *seedResults) add(t *testing.T, r seedRow) {
+	t.Helper()
+	b.rows = append(b.rows, r)
+	if b.path == "" {
+		return
+	}
+	line, err := json.Marshal(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, err := os.OpenFile(b.path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	// a single write, since concurrent runs may share the file
+	if _, err := file.Write(append(line, '\n')); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// seedSum is the total over the seeds of one nemesis.
+type seedSum struct {
+	seeds, failed int
+	seedRow
+}
+
+func (s *seedSum) add(r *seedRow) {
+	s.seeds++
+	if r.Failed {
+		s.failed++
+	}
+	s.Virtual += r.Virtual
+	s.Elections += r.Elections
+	s.Snapshots += r.Snapshots
+	s.Caught += r.Caught
+	s.Summary.Ops += r.Summary.Ops
+	s.Summary.Acked += r.Summary.Acked
+	s.Summary.Under += r.Summary.Under
+	s.Summary.Unknown += r.Summary.Unknown
+	s.Summary.NotApplied += r.Summary.NotApplied
+	s.Summary.Replayed += r.Summary.Replayed
+	s.Summary.Faults += r.Summary.Faults
+	s.Summary.AdminTasks += r.Summary.AdminTasks
+}
+
+// table formats the totals by nemesis, with quiet runs listed separately, and the overall total.
+func (b *seedResults) table() string {
+	sums := map[string]*seedSum{}
+	for i := range b.rows {
+		r := &b.rows[i]
+		name := r.Nemesis
+		if r.Quiet {
+			name = "quiet: " + name
+		}
+		for _, name := range []string{name, "~ all"} {
+			if sums[name] == nil {
+				sums[name] = &seedSum{}
+			}
+			sums[name].add(r)
+		}
+	}
+	var out strings.Builder
+	fmt.Fprintf(&out, "%-28s %6s %9s %9s %9s %9s %8s %9s %8s %9s %9s %8s %7s %6s\n",
+		"nemesis", "seeds", "virtual h", "ops",
+		"acked", "under", "unknown", "unapplied", "tasks", "elections", "snapshots", "faults", "caught", "failed")
+	for _, name := range sortedKeys(sums) {
+		s := sums[name]
+		fmt.Fprintf(&out, "%-28s %6d %9.2f %9d %9d %9d %8d %9d %8d %9d %9d %8d %7d %6d\n",
+			name, s.seeds, s.Virtual.Hours(), s.Summary.Ops,
+			s.Summary.Acked, s.Summary.Under, s.Summary.Unknown, s.Summary.NotApplied, s.Summary.AdminTasks,
+			s.Elections, s.Snapshots, s.Summary.Faults, s.Caught, s.failed)
+	}
+	return out.String()
+}
+
+// endlessCPU is the CPU time after which a seed counts as livelocked. A normal one takes seconds.
+const endlessCPU = 5 * time.Minute
+
+// mustEnd panics with all goroutine stacks if a seed livelocks at one instant of virtual time,
+// where no deadline can fire. The nodes' data is kept.
+func mustEnd(seed uint64) (ended func()) {
+	done, tick := make(chan struct{}), time.NewTicker(5*time.Second)
+	go func() {
+		defer tick.Stop()
+		var used time.Duration
+		var meter clock.CPUMeter
+		for last := time.Now(); used < endlessCPU; {
+			select {
+			case <-done:
+				return
+			case <-tick.C: // the tick's own time is outdated if the process was paused
+				now := time.Now()
+				used += time.Duration(meter.Read() * float64(now.Sub(last)))
+				last = now
+			}
+		}
+		debug.SetTraceback("all")
+		panic(fmt.Sprintf("CAIRN_SEED=%d does not end", seed))
+	}()
+	return func() { close(done) }
+}

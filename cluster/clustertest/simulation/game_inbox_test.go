@@ -1,0 +1,74 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cairn/cluster/hunt"
+	"cairn/fsm"
+	"cairn/fsm/game"
+)
+
+// TestInboxSurvivesLeaderChanges merges the items of several partitions, and checks that their
+// order and a judge's claims outlast the crash of each node.
+func TestInboxSurvivesLeaderChanges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSimOf(t, 3, 4)
+		defer s.close()
+		const teams = 8
+		ctx, h := t.Context(), s.create(teams)
+		inbox := func(node int, role, name string, team fsm.TeamID) hunt.Inbox {
+			who := &hunt.Principal{Role: role, Hunt: h, Token: name, Name: name}
+			session, err := s.live(node).game().Authorize(ctx, hunt.Request{
+				Who: who, Access: hunt.AccessJudge, Hunt: h.ID, Team: team,
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return session.Inbox()
+		}
+		var want []string
+		for i := teams - 1; i >= 0; i-- {
+			time.Sleep(time.Second)
+			item, _, err := inbox(0, hunt.RoleOrganizer, "boss", team(i)).Ask(ctx, "k", "", "Where?", "")
+			if err != nil {
+				t.Fatal(err)
+			}
+			want = append(want, item.ID())
+			if _, err := inbox(1, hunt.RoleJudge, "ada", "").Claim(ctx, item.ID(), game.Claim{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for victim := range 3 {
+			s.crash(victim)
+			via, answer := (victim+1)%3, game.Decide{Action: game.ActionAnswer, Text: "North."}
+			var got []string
+			for q := (game.InboxQuery{Limit: 3}); len(got) < len(want); {
+				items, open, err := inbox(via, hunt.RoleJudge, "bob", "").List(ctx, q, Default)
+				if err != nil || open != len(want) || len(items) == 0 {
+					t.Fatalf("%d items, %d open, %v", len(items), open, err)
+				}
+				for _, item := range items {
+					got, q.After = append(got, item.ID()), &item.Key
+					_, err := inbox(via, hunt.RoleJudge, "bob", "").Decide(ctx, "k", item.ID(), answer)
+					if fsm.KindOf(err) != fsm.Conflict {
+						t.Fatalf("deciding another judge's item: %v", err)
+					}
+				}
+			}
+			if !slices.Equal(got, want) {
+				t.Fatalf("the inbox is %v, want %v", got, want)
+			}
+			_, err := inbox(via, hunt.RoleJudge, "ada", "").Decide(ctx, fmt.Sprint(victim), want[0], answer)
+			if err != nil {
+				t.Fatal(err)
+			}
+			want = want[1:]
+			s.start(victim)
+			s.settle()
+		}
+	})
+}

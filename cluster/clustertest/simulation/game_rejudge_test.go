@@ -1,0 +1,215 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/guesses"
+	"cairn/fsm"
+	"cairn/fsm/game"
+)
+
+const rejudgedTeams = 300
+
+// importGuesses gives each team three guesses at fixed times, many of them equal. Most teams
+// send "maybe", and half of them solve the clue afterwards.
+func (s *sim) importGuesses(h HuntRef) {
+	var all sync.WaitGroup
+	for i := range rejudgedTeams {
+		all.Go(func() {
+			for n, answer := range []string{
+				"no", []string{"maybe", "Maybe!", "never"}[i%3], []string{"yes", "maybe"}[i%2],
+			} {
+				in := Submission{
+					Hunt: h, Team: team(i), Clue: "free", Answer: answer, Key: fmt.Sprint(n),
+					At: fsm.Time(1 + 10*n + i%25),
+				}
+				if _, err := s.live(i).Submit(s.t.Context(), in); err != nil {
+					s.t.Error(err)
+				}
+			}
+		})
+	}
+	all.Wait()
+}
+
+func organizerOf(ctx context.Context, n *Node) (hunt.Guesses, error) {
+	session, err := n.game().Authorize(ctx, hunt.Request{
+		Who: &hunt.Principal{Role: hunt.RoleAdmin}, Access: hunt.AccessOrganize, Hunt: "h", Fresh: true,
+	})
+	return session.Guesses(), err
+}
+
+// acceptMaybe runs a rejudge through a node, and returns its changes.
+func acceptMaybe(ctx context.Context, n *Node) (changes []game.ClueChange, err error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	for r := (hunt.Rejudge{Options: guesses.Options{Clue: "free"}, Accept: "maybe"}); ; {
+		organizer, err := organizerOf(ctx, n)
+		if err != nil {
+			return changes, err
+		}
+		step, err := organizer.Rejudge(ctx, r)
+		if err != nil {
+			return changes, err
+		}
+		changes = append(changes, step.Changes...)
+		if step.Done {
+			return changes, nil
+		}
+		r.From, r.Version = step.Next, organizer.Version()
+	}
+}
+
+// rejudgeOutcome is what a rejudge must produce on every node, whatever fails on the way.
+type rejudgeOutcome struct {
+	rows    any
+	records []int // of each team's journal
+	stats   []game.ClueStats
+}
+
+func (s *sim) rejudgeOutcome(node int, h HuntRef) (o rejudgeOutcome) {
+	n := s.nodes[node].node
+	s.do("read the outcome", func(ctx context.Context) error {
+		board, _, err := n.Board(ctx, h, BoardQuery{Limit: rejudgedTeams, Consistency: Stale})
+		if err != nil {
+			return err
+		}
+		stats, _, err := n.Stats(ctx, h, Stale)
+		if err != nil {
+			return err
+		}
+		o.rows, o.stats = board.Rows, stats.Clues
+		for i := range rejudgedTeams {
+			entries, _, err := n.game().Store.Timeline(ctx, h, team(i), 0, 10, Stale)
+			o.records = append(o.records, len(entries))
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return o
+}
+
+// TestRejudgeSurvivesFailover crashes a leader while a rejudge commits its changes. If that node
+// also runs the rejudge, another one starts it again.
+func TestRejudgeSurvivesFailover(t *testing.T) {
+	var want rejudgeOutcome
+	var wantChanges []game.ClueChange
+	for _, fault := range []string{"none", "leader", "leader that runs it"} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSim(t, 3)
+			defer s.close()
+			h := s.create(rejudgedTeams)
+			s.importGuesses(h)
+			victim, _ := s.leading(0)
+			through, survivor := (victim+1)%3, s.nodes[(victim+2)%3].node
+			if fault == "leader that runs it" {
+				through = victim
+			}
+			for _, sn := range s.nodes {
+				s.net.slow(sn.name, 5*time.Millisecond)
+			}
+			var changes []game.ClueChange
+			var err error
+			var running sync.WaitGroup
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			n := s.nodes[through].node
+			running.Go(func() { changes, err = acceptMaybe(ctx, n) })
+			if fault != "none" {
+				s.awaitPartialRejudge(survivor, h)
+				s.crash(victim)
+				if through == victim {
+					cancel()
+				}
+			}
+			running.Wait()
+			if through == victim {
+				changes, err = acceptMaybe(t.Context(), survivor)
+				if len(changes) == 0 || len(changes) >= len(wantChanges) {
+					t.Errorf("the second run made %d of %d changes", len(changes), len(wantChanges))
+				}
+			} else if fault == "none" {
+				wantChanges = changes
+			} else if !slices.Equal(changes, wantChanges) {
+				t.Errorf("%d changes were reported, and %d without a fault", len(changes), len(wantChanges))
+			}
+			if err != nil {
+				t.Fatalf("%s: %v", fault, err)
+			}
+			if fault != "none" {
+				s.start(victim)
+			}
+			s.settle()
+			s.agreed(0)
+			if fault == "none" {
+				want = s.rejudgeOutcome(0, h)
+			}
+			for i := range s.nodes {
+				if got := s.rejudgeOutcome(i, h); !reflect.DeepEqual(got, want) {
+					t.Errorf("%s: node %d has\n%+v, want\n%+v", fault, i, got, want)
+				}
+			}
+		})
+	}
+	if len(wantChanges) != rejudgedTeams*5/6 {
+		t.Errorf("%d changes, want %d", len(wantChanges), rejudgedTeams*5/6)
+	}
+}
+
+// awaitPartialRejudge returns as soon as a node has applied a rejudge's first new solve.
+func (s *sim) awaitPartialRejudge(n *Node, h HuntRef) {
+	for range 10_000 {
+		if stats, _, err := n.Stats(s.t.Context(), h, Stale); err == nil && stats.Clues[2].Solved > rejudgedTeams/2 {
+			return
+		}
+		time.Sleep(time.Millisecond)
+	}
+	s.t.Fatal("the rejudge changed nothing")
+}
+
+// TestFeedAcrossPartitions reads the feed through changing nodes while teams play. Every earlier
+// submission must appear once, in order.
+func TestFeedAcrossPartitions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		defer s.close()
+		h := s.create(rejudgedTeams)
+		s.importGuesses(h)
+		for answer, want := range map[string]int{"": 3 * rejudgedTeams, "NEVER": rejudgedTeams / 3} {
+			var got []game.FeedPosition
+			f := guesses.Filter{FeedQuery: game.FeedQuery{Clue: "free"}, Answer: answer}
+			for i := 0; i == 0 || f.Before != nil; i++ {
+				s.do("read a page", func(ctx context.Context) error {
+					organizer, err := organizerOf(ctx, s.live(i))
+					if err != nil {
+						return err
+					}
+					page, err := organizer.Feed(ctx, f, 37, Default)
+					for _, row := range page.Rows {
+						got = append(got, row.Position)
+					}
+					f.Before = page.Next
+					return err
+				})
+				if _, err := s.submit(i, h, team(i), "a", "yes", "later"); err != nil {
+					t.Fatal(err)
+				}
+			}
+			newestFirst := slices.IsSortedFunc(got, func(a, b game.FeedPosition) int { return b.Compare(a) })
+			if n := len(got); n != want || !newestFirst || len(slices.Compact(got)) != want {
+				t.Errorf("answer %q: %d submissions, want %d different ones; in order: %v",
+					answer, n, want, newestFirst)
+			}
+		}
+	})
+}

@@ -1,0 +1,223 @@
+package simulation
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+	"cairn/fsm/game"
+)
+
+// noAct is for changes whose audit records a test does not need.
+var noAct audit.Act
+
+// asAdmin opens an admin's session on this node.
+func (n *Node) asAdmin(ctx context.Context, huntID fsm.HuntID, team fsm.TeamID) (*hunt.Session, error) {
+	return n.game().Authorize(ctx, hunt.Request{
+		Who: &hunt.Principal{Role: hunt.RoleAdmin, Token: "k"}, Access: hunt.AccessAdmin, Hunt: huntID, Team: team,
+	})
+}
+
+// staff runs f in an admin's session on the i-th live node.
+func (s *sim) staff(i int, hunt fsm.HuntID, team fsm.TeamID, f func(context.Context, *hunt.Session) error) {
+	s.t.Helper()
+	s.do("an admin's request", func(ctx context.Context) error {
+		session, err := s.live(i).asAdmin(ctx, hunt, team)
+		if err != nil {
+			return err
+		}
+		return f(ctx, session)
+	})
+}
+
+func (s *sim) auditLog(i int, c engine.Consistency) (records []audit.Record) {
+	s.t.Helper()
+	s.staff(i, "", "", func(ctx context.Context, session *hunt.Session) error {
+		page, err := session.Audit(ctx, audit.Query{Limit: audit.MaxPage}, c)
+		records = page.Records
+		return err
+	})
+	return records
+}
+
+// wantActs checks that every running node lists the same records, and how many there are of each action.
+func (s *sim) wantActs(want map[string]int) []audit.Record {
+	s.t.Helper()
+	records, got := s.auditLog(0, engine.Default), map[string]int{}
+	for _, r := range records {
+		if _, checked := want[r.Action]; checked || r.Actor.Role == hunt.RoleAdmin {
+			got[r.Action]++
+		}
+	}
+	if !maps.Equal(got, want) {
+		s.t.Errorf("the actions are %v, want %v", got, want)
+	}
+	for i := range s.nodes {
+		s.until("a node's own replicas have the same records", func() bool {
+			return slices.Equal(s.auditLog(i, engine.Stale), records)
+		})
+	}
+	return records
+}
+
+func addPoint(ctx context.Context, session *hunt.Session, key string) error {
+	_, err := session.Teams().Adjust(ctx, key, game.Adjust{Kind: game.AdjustPoints, Value: 1, Reason: "r"})
+	return err
+}
+
+// TestAuditSurvivesCrashes retries adjustments through other nodes while each node crashes in turn,
+// deletes the hunt, and restarts all nodes from their snapshots.
+func TestAuditSurvivesCrashes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const teams = 12
+		s := newSim(t, 3)
+		defer s.close()
+		s.create(teams)
+		for round := range s.nodes {
+			var attempts sync.WaitGroup
+			for i := range teams {
+				n := s.live(round + 1)
+				attempts.Go(func() {
+					ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+					defer cancel()
+					time.Sleep(time.Duration(i) * time.Millisecond)
+					if session, err := n.asAdmin(ctx, "h", team(i)); err == nil {
+						_ = addPoint(ctx, session, fmt.Sprint(round)) // the outcome may be unknown
+					}
+				})
+			}
+			time.Sleep(teams / 2 * time.Millisecond)
+			s.crash(round)
+			attempts.Wait()
+			s.start(round)
+			s.settle()
+			for i := range teams {
+				s.staff(i, "h", team(i), func(ctx context.Context, session *hunt.Session) error {
+					return addPoint(ctx, session, fmt.Sprint(round))
+				})
+			}
+		}
+		s.staff(0, "h", "", func(ctx context.Context, session *hunt.Session) error {
+			im, err := session.Play().Import(ctx)
+			for i := 0; err == nil && i < teams; i++ {
+				line := &hunt.ImportedSubmission{
+					Key: "line", Team: team(i), Guess: hunt.Guess{Clue: "a", Answer: "yes"},
+				}
+				im.Submit(ctx, []*hunt.ImportedSubmission{line})
+				err = line.Err
+			}
+			return err
+		})
+		s.photos(1, 1)
+		s.staff(1, "h", "", func(ctx context.Context, session *hunt.Session) error {
+			return session.Hunts().DeleteHunt(ctx)
+		})
+		want := map[string]int{
+			"node.join": 2, "team.adjust": 3 * teams, "import.submissions": 1, "media.upload": 1, "hunt.delete": 1,
+		}
+		before := s.wantActs(want)
+		if i := slices.IndexFunc(before, func(r audit.Record) bool { return r.Count != 1 }); i < 0 ||
+			before[i].Count != teams {
+			t.Errorf("no record counts the lines of the import in all partitions: %v", before)
+		}
+		s.snapshotAll()
+		for _, sn := range s.nodes {
+			s.until("the controller takes a snapshot", func() bool { return sn.node.Meta.Raft().Snapshot() == nil })
+		}
+		for i := range s.nodes {
+			s.crash(i)
+		}
+		for i := range s.nodes {
+			s.start(i)
+		}
+		s.settle()
+		if after := s.wantActs(want); !slices.Equal(after, before) {
+			t.Errorf("before the restart: %v; after it: %v", before, after)
+		}
+	})
+}
+
+// TestAuditAfterALostResponse has the router repeat an entry that only carries a record.
+func TestAuditAfterALostResponse(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 3)
+		defer s.close()
+		s.lostThen(rpc.ControllerGroup, func(ctx context.Context, n *Node) error {
+			session, err := n.asAdmin(ctx, "", "")
+			if err == nil {
+				_, err = n.Meta.Propose(ctx, &controller.Audited{Act: session.Act().Describe("hunt.export", "", "")})
+			}
+			return err
+		}, func(context.Context, *Node) error { time.Sleep(2 * rpc.AttemptTimeout); return nil })
+		if records := s.wantActs(map[string]int{"hunt.export": 1}); records[0].Count != 1 {
+			t.Errorf("%+v", records[0])
+		}
+	})
+}
+
+func TestAuditOfOperatorCommands(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 4)
+		defer s.close()
+		s.whole(3)
+		n, last := s.live(0), s.nodes[3].node.ID()
+		row, _ := n.Meta.State().Partition(0)
+		follower := row.Target[slices.IndexFunc(row.Target, func(r controller.TargetReplica) bool {
+			return r.Replica.Node != row.Preferred
+		})].Replica.Node
+		var token controller.Token
+		for _, command := range []func(context.Context, audit.Act) error{
+			func(ctx context.Context, act audit.Act) error { return n.Admin().Transfer(ctx, act, 0, follower) },
+			func(ctx context.Context, act audit.Act) (err error) {
+				token, _, err = n.Auth().CreateToken(ctx, act, "organizer", "", 0, 0)
+				return err
+			},
+			func(ctx context.Context, act audit.Act) error { return n.Auth().RevokeToken(ctx, act, token.ID) },
+			func(ctx context.Context, act audit.Act) error { return n.Admin().Drain(ctx, act, last, true) },
+			// no change
+			func(ctx context.Context, act audit.Act) error { return n.Admin().Drain(ctx, act, last, true) },
+			func(ctx context.Context, act audit.Act) error { return n.Admin().Drain(ctx, act, last, false) },
+			func(ctx context.Context, act audit.Act) error { return n.Admin().Leave(ctx, act, last) },
+		} {
+			s.staff(0, "", "", func(ctx context.Context, session *hunt.Session) error {
+				return command(ctx, session.Act())
+			})
+		}
+		var got []string
+		for _, r := range slices.Backward(s.auditLog(1, engine.Default)[:6]) {
+			got = append(got, r.Action+" "+r.Target)
+		}
+		node := " node/" + string(last)
+		want := []string{
+			"partition.transfer partition/0", "token.create token/" + token.ID, "token.revoke token/" + token.ID,
+			"node.drain" + node, "node.undrain" + node, "node.leave" + node,
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
+func TestAuditOfARecovery(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t, 5)
+		defer s.close()
+		s.whole(3)
+		_, _, plan := s.losePlanned()
+		s.staff(0, "", "", func(ctx context.Context, session *hunt.Session) error {
+			return s.live(0).Admin().Recover(ctx, session.Act(), plan)
+		})
+		s.wantActs(map[string]int{"partition.recover": 1})
+	})
+}

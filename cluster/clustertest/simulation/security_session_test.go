@@ -1,0 +1,76 @@
+package simulation
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"cairn/cluster/auth"
+	"cairn/cluster/clustertest"
+	"cairn/cluster/internal/transport"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// signIn returns the id of a new token, and a session of it.
+func (s *scenario) signIn(ctx context.Context, t *testing.T) (id, secret string) {
+	t.Helper()
+	id, _, err := s.CreateToken(ctx, 0, clustertest.HuntID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	secret, err = s.nodes[0].node.Auth().CreateSession(ctx, id, [32]byte{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return id, secret
+}
+
+func TestSignedOutEverywhere(t *testing.T) {
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, secret := s.signIn(ctx, t)
+		for _, n := range s.nodes {
+			if _, err := n.node.Auth().Authenticate(ctx, secret); err != nil {
+				t.Fatalf("%s: %v", n.name, err)
+			}
+		}
+		lead, late := s.lagLeader()
+		if err := s.nodes[lead].node.Auth().RevokeSession(ctx, secret); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := s.nodes[late].node.Auth().Authenticate(ctx, secret); err == nil {
+			t.Error("a lagging node accepted a revoked session")
+		}
+	})
+}
+
+func TestSessionLastsWhileUsed(t *testing.T) {
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		id, secret := s.signIn(ctx, t)
+		hash := transport.HashToken(secret)
+		n := s.nodes[1].node
+		for _, tt := range []struct {
+			age            time.Duration
+			valid, renewed bool
+		}{
+			{time.Hour, true, false},
+			{auth.SessionLifetime - time.Hour, true, true},
+			{-auth.SessionLifetime, true, true},
+			{auth.SessionLifetime + time.Hour, false, false},
+		} {
+			then := fsm.TimeOf(time.Now().Add(-tt.age))
+			if _, err := n.Meta.Propose(ctx, &controller.RenewSession{Now: then, Token: id, Hash: hash}); err != nil {
+				t.Fatal(err)
+			}
+			_, err := n.Auth().Authenticate(ctx, secret)
+			session, _ := n.Meta.State().Session(id, hash)
+			if (err == nil) != tt.valid || (session.Renewed != then) != tt.renewed {
+				t.Errorf("%+v: error %v, renewed at %s", tt, err, session.Renewed)
+			}
+		}
+	})
+}

@@ -1,0 +1,235 @@
+package simulation
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"reflect"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"cairn/cluster"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/guesses"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/game"
+	"cairn/fsm/partition"
+)
+
+// splittingHooks places a split between two queries of partition 0.
+type splittingHooks struct {
+	engine.Hooks
+	countdown *atomic.Int64 // of queries; the one that reaches 0 causes the split
+	split     func()
+	rejecting *atomic.Pointer[fsm.Range] // the slots with which the partition serves no more queries
+}
+
+func (h splittingHooks) Query(m *partition.Machine, query []byte) ([]byte, error) {
+	if info := m.Info(); info.Partition == 0 {
+		if h.countdown.Add(-1) == 0 {
+			h.rejecting.Store(&info.Range)
+			go h.split()
+		}
+		if slots := h.rejecting.Load(); slots != nil && *slots == info.Range {
+			return nil, fsm.Errorf(fsm.Unavailable, "waiting for the split")
+		}
+	}
+	return h.Hooks.Query(m, query)
+}
+
+// populate creates a hunt with dynamic values, whose teams have wrong guesses, solves and questions.
+func (s *sim) populate(teams int) {
+	s.do("create the hunt", func(ctx context.Context) error {
+		_, _, err := s.live(0).CreateHunt(ctx, []byte(`{"id":"h","attempts":{"cooldown":"none"},"finish_clue":"z","clues":[{"id":"z","answers":["end"]},
+			{"id":"a","scoring":{"values":[500,400,300]},"first_solves":[30,20],"answers":["yes"]}]}`))
+		return err
+	})
+	h, _ := s.live(0).Hunt(s.t.Context(), "h")
+	const workers = 32
+	var all sync.WaitGroup
+	for first := range workers {
+		all.Go(func() {
+			for i := first; i < teams; i += workers {
+				envelope := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Key: "create"}
+				code := game.NewJoinCode(h.ID, team(i), rand.Uint64())
+				sealed := s.live(0).Auth().Cipher().Seal("join code", binary.BigEndian.AppendUint64(nil, uint64(code)))
+				_, _, err := s.live(0).CreateTeam(s.t.Context(), &game.CreateTeam{
+					Envelope: envelope, Name: "T", JoinCode: game.SealedCode(sealed),
+				})
+				if err == nil {
+					_, err = s.submit(0, h.Ref(), team(i), "a", []string{"yes", "maybe", "no"}[i%3], "k")
+				}
+				session, _ := s.live(0).teams(s.t.Context(), team(i))
+				if err == nil && i%10 == 0 {
+					_, _, err = session.Inbox().Ask(s.t.Context(), "ask", "", "Where?", "")
+				}
+				if err != nil {
+					s.t.Error(err)
+					return
+				}
+			}
+		})
+	}
+	all.Wait()
+}
+
+// readsOfAllPartitions are the operations that merge the results of all partitions.
+var readsOfAllPartitions = map[string]func(context.Context, *hunt.Session) (any, error){
+	"whole leaderboard": func(ctx context.Context, s *hunt.Session) (any, error) {
+		return leaderboardRows(s.Standings().Leaderboard(ctx, BoardQuery{Unlisted: true, Consistency: Strong}))
+	},
+	"leaderboard page": func(ctx context.Context, s *hunt.Session) (any, error) {
+		return leaderboardRows(s.Standings().Leaderboard(ctx, BoardQuery{Limit: 800, Consistency: Strong}))
+	},
+	"progress": func(ctx context.Context, s *hunt.Session) (any, error) {
+		p, err := s.Standings().Progress(ctx, game.ProgressFilter{NotBack: true}, hunt.MaxProgressTeams, Strong)
+		if err != nil {
+			return nil, err
+		}
+		out := []any{p.Totals}
+		for _, row := range p.Teams {
+			out = append(out, row.Team.ID)
+		}
+		return out, nil
+	},
+	"feed": func(ctx context.Context, s *hunt.Session) (any, error) {
+		return s.Guesses().Feed(ctx, guesses.Filter{Answer: "maybe"}, 1000, Strong)
+	},
+	"wrong answers": func(ctx context.Context, s *hunt.Session) (any, error) {
+		return s.Guesses().WrongAnswers(ctx, "", true)
+	},
+	"rejudge": func(ctx context.Context, s *hunt.Session) (any, error) {
+		var changes []game.ClueChange
+		for r := (hunt.Rejudge{Options: guesses.Options{Clue: "a", DryRun: true}, Accept: "maybe"}); ; {
+			step, err := s.Guesses().Rejudge(ctx, r)
+			if err != nil {
+				return nil, err
+			}
+			changes = append(changes, step.Changes...)
+			if step.Done {
+				return []any{changes, step.Next.Teams, step.Total}, nil
+			}
+			r.From, r.Version = step.Next, s.Version()
+		}
+	},
+	"inbox": func(ctx context.Context, s *hunt.Session) (any, error) {
+		items, open, err := s.Inbox().List(ctx, game.InboxQuery{Limit: 1000}, Strong)
+		return []any{items, open}, err
+	},
+	"export": func(ctx context.Context, s *hunt.Session) (any, error) {
+		var out bytes.Buffer
+		if err := s.Archives().Export(ctx, &out, true); err != nil {
+			return nil, err
+		}
+		files, err := zip.NewReader(bytes.NewReader(out.Bytes()), int64(out.Len()))
+		if err != nil {
+			return nil, err
+		}
+		return fs.ReadFile(files, "events.ndjson")
+	},
+	"audit log": func(ctx context.Context, s *hunt.Session) (any, error) {
+		return s.Audit(ctx, audit.Query{Action: "team", Limit: 1000}, Strong)
+	},
+}
+
+func leaderboardRows(page *hunt.LeaderboardPage, err error) (any, error) {
+	if err != nil {
+		return nil, err
+	}
+	return page.Rows, nil
+}
+
+// TestReadsDuringSplit splits the partition before each of the first queries of every operation, and
+// requires the result that the operation had before any split.
+func TestReadsDuringSplit(t *testing.T) {
+	const teams = 2600 // partition 0 keeps enough of them for two steps of every scan
+	synctest.Test(t, func(t *testing.T) {
+		var s *sim
+		hooks := splittingHooks{countdown: new(atomic.Int64), rejecting: new(atomic.Pointer[fsm.Range]), split: func() {
+			row, _ := s.live(0).Meta.State().Partition(0)
+			if err := s.live(0).Client.Split(t.Context(), row, row.Range.Last-400); err != nil {
+				t.Error(err)
+			}
+		}}
+		s = newSimTuned(t, 1, 1, func(_ *simNode, c *cluster.Config) {
+			c.Attach = func(e engine.Engine) engine.Hooks {
+				attached := attachGame(e).(gameHooks)
+				hooks.Hooks = attached.Hooks
+				return gameHooks{hooks, attached.service}
+			}
+		})
+		defer s.close()
+		s.populate(teams)
+		run := func(name string) (result any) {
+			s.do(name, func(ctx context.Context) error {
+				organizer, err := organizerOf(ctx, s.live(0))
+				if err == nil {
+					result, err = readsOfAllPartitions[name](ctx, organizer.Session)
+				}
+				return err
+			})
+			return result
+		}
+		want := map[string]any{}
+		for name := range readsOfAllPartitions {
+			if want[name] = run(name); len(fmt.Sprint(want[name])) < 30 {
+				t.Fatalf("%s is empty: %v", name, want[name])
+			}
+		}
+		for name := range readsOfAllPartitions {
+			for query := range 4 {
+				hooks.countdown.Store(int64(query + 1))
+				if got := run(name); !reflect.DeepEqual(got, want[name]) {
+					t.Errorf("%s with a split before query %d:\n%.300s\nwant\n%.300s",
+						name, query, fmt.Sprint(got), fmt.Sprint(want[name]))
+				}
+				if hooks.countdown.Swap(0) > 0 { // the operation has no more queries
+					break
+				}
+				s.splitsFinished()
+			}
+		}
+		if n := len(s.live(0).Meta.State().Partitions()); n < 20 {
+			t.Errorf("only %d splits occurred", n-1)
+		}
+		s.do("find all teams by their join codes", func(ctx context.Context) error {
+			h, _ := s.live(0).Hunt(ctx, "h")
+			all, _, err := s.live(0).Teams(ctx, h.Ref(), "", teams+1, Default)
+			for i := 0; err == nil && i < teams; i++ {
+				var id fsm.TeamID
+				if id, err = s.live(0).game().Store.TeamByJoinCode(ctx, h.Ref(), all[i].JoinCode); id != all[i].ID {
+					t.Errorf("the code of %s finds %q", all[i].ID, id)
+				}
+			}
+			return err
+		})
+	})
+}
+
+// TestScanNeedsOneBarrier counts the log entries of a scan in three steps.
+func TestScanNeedsOneBarrier(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const teams = 2*maxPage + 1
+		s := newSimOf(t, 1, 1)
+		defer s.close()
+		s.populate(teams)
+		s.do("scan", func(ctx context.Context) error {
+			h, _ := s.live(0).Hunt(ctx, "h")
+			log := s.live(0).Replicas.Get(0).Raft()
+			before := log.Last()
+			page, _, err := s.live(0).Board(ctx, h.Ref(), BoardQuery{Unlisted: true, Consistency: Strong})
+			if entries := log.Last() - before; err == nil && (entries != 1 || len(page.Rows) != teams) {
+				t.Errorf("%d rows took %d entries, want %d and 1", len(page.Rows), entries, teams)
+			}
+			return err
+		})
+	})
+}
