@@ -17,14 +17,6 @@ in_process() { grep -vxF "$(printf '%s\n' "${processes[@]}")"; }
 # Prints the directories that declare a test whose name matches the pattern.
 declaring() { grep -rlE --exclude-dir=node_modules --include='*_test.go' "^func ($1)\(" . | sed 's|/[^/]*$||' | sort -u; }
 
-# go test shows skipped tests only with -v, so the reasons are printed at the end of each tier.
-report_skipped() {
-	.ci/deps.sh check
-	[ -d ../shared/data/gph2022 ] || echo "SKIPPED: THE REAL HUNT IS NOT TESTED, because ../shared/data/gph2022 is absent."
-	[ -d ../shared/data/rogaine2020 ] || echo "SKIPPED: THE REAL ROGAINE IS NOT TESTED, because ../shared/data/rogaine2020 is absent."
-	[ -d ../shared/data/fallctf2025 ] || echo "SKIPPED: THE REAL CTF IS NOT TESTED, because ../shared/data/fallctf2025 is absent."
-}
-
 fast() {
 	local status=0
 	"$go" vet ./...
@@ -65,7 +57,8 @@ full() {
 
 case "${1:-}" in
 fast | full)
-	trap report_skipped EXIT
+	# go test shows skipped tests only with -v, so the reasons are printed at the end.
+	trap '.ci/deps.sh check' EXIT
 	"$1"
 	;;
 *)

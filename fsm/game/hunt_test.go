@@ -18,10 +18,7 @@ import (
 // TestRealHunt imports a real hunt into one machine, and compares the verdicts and ranks with the
 // published results.
 func TestRealHunt(t *testing.T) {
-	const dir = "../../../shared/data/gph2022"
-	if _, err := os.Stat(dir); err != nil {
-		t.Skipf("SKIPPED: the data of the real hunt is missing: %v", err)
-	}
+	const dir = "../../testdata/events/gph2022"
 	var doc struct {
 		ID     fsm.HuntID `json:"id"`
 		Starts fsm.Time   `json:"starts_at"`

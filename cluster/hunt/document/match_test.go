@@ -97,14 +97,8 @@ func TestDigest(t *testing.T) {
 
 // TestVerdicts matches a table of guesses against answers with the default normalization.
 func TestVerdicts(t *testing.T) {
-	t.Run("own", func(t *testing.T) { checkVerdicts(t, hunts+"answers.tsv") })
-	t.Run("shared", func(t *testing.T) {
-		const path = "../../../../shared/cases/answers.tsv"
-		if _, err := os.Stat(path); err != nil {
-			t.Skipf("SKIPPED: the shared table of answers is not there: %v", err)
-		}
-		checkVerdicts(t, path)
-	})
+	checkVerdicts(t, hunts+"answers.tsv")
+	checkVerdicts(t, "../../../testdata/events/answers.tsv")
 }
 
 func checkVerdicts(t *testing.T, path string) {

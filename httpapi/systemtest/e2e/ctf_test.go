@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"compress/gzip"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -18,17 +17,13 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// ctfData is the directory of a real CTF with dynamic values, which is not part of the repository.
-const ctfData = "../../../../shared/data/fallctf2025"
+// ctfData is the directory of a real CTF with dynamic values.
+const ctfData = "../../../testdata/events/fallctf2025"
 
 // TestRealCTF replays a CTF. Values, scores and ranks must equal those that CTFd published. Then it
 // adds bonuses and a freeze at half time, and compares the public view with a recount.
 func TestRealCTF(t *testing.T) {
 	const id, teams, clues, solves = "fallctf-2025", 131, 74, 3745
-	if _, err := os.Stat(ctfData); errors.Is(err, os.ErrNotExist) {
-		fmt.Fprintf(os.Stderr, "\n*** %s: THE REAL CTF IS NOT TESTED: there is no data at %s.\n\n", t.Name(), ctfData)
-		t.Skip("no data")
-	}
 	c := start(t, 3)
 	c.mustCLI("hunt", "create", "-f", filepath.Join(ctfData, "hunt.json"))
 	c.mustCLI("team", "import", id, filepath.Join(ctfData, "teams.tsv"))

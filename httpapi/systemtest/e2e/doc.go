@@ -9,6 +9,5 @@
 //   - Faults are derived from a printed seed, which CAIRN_SEED=N sets.
 //   - CAIRN_LONG=1 selects the long forms; see form.
 //   - Tests that do not measure performance run in parallel; see parallel.
-//   - The real hunt is read from ../shared/data, next to the repository.
 //   - Waits poll a condition with a generous deadline, so a busy machine only slows them.
 package e2e

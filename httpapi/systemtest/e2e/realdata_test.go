@@ -16,8 +16,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// realData is the directory of the real hunt, which is not part of the repository.
-const realData = "../../../../shared/data/gph2022"
+// realData is the directory of the real hunt.
+const realData = "../../../testdata/events/gph2022"
 
 // Totals of the real hunt, from its published statistics.
 const (
@@ -42,16 +42,9 @@ func (h *recordedHunt) total() int                { return h.correct + h.incorre
 func (h *recordedHunt) file(name string) string   { return filepath.Join(h.dir, name) }
 func (h *recordedHunt) path(suffix string) string { return "/v1/hunts/" + string(h.id) + suffix }
 
-// loadRealHunt reads the real hunt. If its data is absent, it prints a warning and returns the
-// generated hunt instead.
+// loadRealHunt reads the real hunt.
 func loadRealHunt(t *testing.T) *recordedHunt {
 	t.Helper()
-	if _, err := os.Stat(filepath.Join(realData, "hunt.json")); errors.Is(err, os.ErrNotExist) {
-		fmt.Fprintf(os.Stderr,
-			"\n*** %s: THE REAL HUNT IS NOT TESTED: there is no data at %s.\n*** Replaying a generated "+
-				"hunt instead.\n\n", t.Name(), realData)
-		return generateHunt(t)
-	}
 	h := readRecordedHunt(t, realData)
 	if h.teams != wholeTeams || h.correct != wholeCorrect || h.incorrect != wholeIncorrect ||
 		len(h.board) != wholeRanked {

@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,19 +14,14 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// rogaineData is the directory of a real score event, which is not part of the repository.
-const rogaineData = "../../../../shared/data/rogaine2020"
+// rogaineData is the directory of a real score event.
+const rogaineData = "../../../testdata/events/rogaine2020"
 
 // TestRealRogaine replays an event with staggered starts, several time limits and a late penalty through the
 // command line. Scores and places by division must equal those of the event's timing program.
 func TestRealRogaine(t *testing.T) {
 	const hunt, teams, punches, lateTeams = "rogaine-2020", 150, 4748, 31
 	expected, err := os.ReadFile(filepath.Join(rogaineData, "expected_ranks.tsv"))
-	if errors.Is(err, os.ErrNotExist) {
-		fmt.Fprintf(os.Stderr, "\n*** %s: THE REAL ROGAINE IS NOT TESTED: there is no data at %s.\n\n",
-			t.Name(), rogaineData)
-		t.Skip("no data")
-	}
 	want := strings.Split(strings.TrimSpace(string(expected)), "\n")[1:] // division, rank, team, score
 	if err != nil || len(want) != teams {
 		t.Fatalf("%d expected ranks, %v: this is not the whole data", len(want), err)
