@@ -15,20 +15,3 @@ func TestMACPool(t *testing.T) {
 		}
 	}
 }
-
-func BenchmarkMAC(b *testing.B) {
-	key, message := [32]byte{1}, []byte("the payload of a token")
-	b.Run("new", func(b *testing.B) {
-		b.ReportAllocs()
-		for b.Loop() {
-			mac(key, message)
-		}
-	})
-	b.Run("pooled", func(b *testing.B) {
-		var pool macPool
-		b.ReportAllocs()
-		for b.Loop() {
-			pool.sum(key, message)
-		}
-	})
-}

@@ -85,15 +85,3 @@ func TestPrepareMatched(t *testing.T) {
 		t.Errorf("%v allocations; unchanged: %v", n, prepare())
 	}
 }
-
-func BenchmarkPrepare(b *testing.B) {
-	for _, name := range []string{"matched", "unmatched"} {
-		b.Run(name, func(b *testing.B) {
-			prepare := preparer(b, name == "matched")
-			b.ReportAllocs()
-			for b.Loop() {
-				prepare()
-			}
-		})
-	}
-}

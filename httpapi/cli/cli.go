@@ -182,7 +182,7 @@ func commands(a *app) []*cobra.Command {
 		huntCommand(a), mediaCommand(a), teamCommand(a), cluesCommand(a), hintCommand(a), skipCommand(a),
 		submitCommand(a), replayCommand(a), leaderboardCommand(a), noticeCommand(a), inboxCommand(a), webhookCommand(a),
 		eventsCommand(a),
-		benchCommand(a), dashboardsCommand(a), debugCommand(a), versionCommand(a),
+		dashboardsCommand(a), debugCommand(a), versionCommand(a),
 	}
 }
 

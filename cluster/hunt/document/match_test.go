@@ -186,21 +186,3 @@ func TestMatchAllocates(t *testing.T) {
 		t.Errorf("%v allocations to match an ASCII answer", n)
 	}
 }
-
-func BenchmarkMatch(b *testing.B) {
-	m := NewMatcher(mustParse(b, riddles))
-	for _, bb := range []struct{ name, clue, answer string }{
-		{"wrong", "number", "a wrong answer"},
-		{"right", "number", "19-84"},
-		{"three_normalizations", "mixed", "a wrong answer"},
-		{"unicode", "number", "Ὀδυσσεύς Straße"},
-		{"longest", "number", strings.Repeat("x", MaxAnswerChars)},
-	} {
-		b.Run(bb.name, func(b *testing.B) {
-			b.ReportAllocs()
-			for b.Loop() {
-				matchText(m, fsm.ClueID(bb.clue), bb.answer)
-			}
-		})
-	}
-}

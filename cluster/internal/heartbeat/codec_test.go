@@ -84,13 +84,3 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
-
-func BenchmarkCodec(b *testing.B) {
-	m := fullMessage()
-	b.ReportAllocs()
-	for b.Loop() {
-		if _, err := Decode(m.Encode()); err != nil {
-			b.Fatal(err)
-		}
-	}
-}

@@ -19,8 +19,8 @@ import (
 
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/local"
-	"cairn/httpapi/cli/load"
 	"cairn/httpapi/rest"
+	"cairn/httpapi/systemtest/bench/load"
 )
 
 // bootstrapPath receives the addresses of the other peers of the Raft baseline.

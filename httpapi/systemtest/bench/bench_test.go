@@ -2,7 +2,9 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io"
 	"math"
 	"os"
 	"path/filepath"
@@ -13,7 +15,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"cairn/httpapi/cli/load"
+	"cairn/httpapi/systemtest/bench/load"
 )
 
 func TestPercentileOfRounds(t *testing.T) {
@@ -90,11 +92,11 @@ func TestSplitCPUs(t *testing.T) {
 func TestPlotLoadReport(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "load.svg")
 	var out bytes.Buffer
-	root := newRoot()
-	root.SetArgs([]string{"plot", "--plot", path})
-	root.SetIn(strings.NewReader(`{"series":{"step_seconds":2,"points":[{"offered":900,"p99_ms":3},{"at_seconds":2,"rejected":7}]}}`))
-	root.SetOut(&out)
-	if err := root.Execute(); err != nil {
+	series := seriesTable(&load.Report{Step: 2 * time.Second, Series: []load.Point{
+		{Offered: 900, P99: 3 * time.Millisecond},
+		{At: 2 * time.Second, Rejected: 7},
+	}})
+	if err := errors.Join(series.writeText(&out), series.plot(path)); err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(out.String(), " 450 ") || !strings.Contains(out.String(), " 3.50 ") {
@@ -102,5 +104,28 @@ func TestPlotLoadReport(t *testing.T) {
 	}
 	if svg, err := os.ReadFile(path); err != nil || !bytes.Contains(svg, []byte("p99_ms")) {
 		t.Errorf("the plot has no p99_ms (error: %v)", err)
+	}
+}
+
+// TestLoadFlags checks that the load command validates its flags before it starts anything.
+func TestLoadFlags(t *testing.T) {
+	for args, want := range map[string]string{
+		"--mix hint=1":                   `--mix: "hint" is not one of submit, clues, board, team`,
+		"--phases warm:10s":              `is not NAME:TIME@RATE or NAME:TIME@CLIENTSc`,
+		"--phases warm:10s@500 --rate 3": `cannot be combined with --rate or --burst`,
+		"--burst 5x/1s/10s":              `--burst requires --rate`,
+		"--rate 10 --burst 5x/1s":        `is not of the form 5x/1s/10s`,
+		"--phases peak:1s@5000c":         `--teams must be between 5000 (the number of clients)`,
+		"--hunts 5000":                   `--hunts must be 1 to 1000`,
+		"--skew 0.9":                     `must be above 1`,
+		"--for 0s":                       `is not between`,
+		"--nodes 99":                     `--nodes must be 1 to`,
+	} {
+		root := newRoot()
+		root.SetArgs(strings.Fields("load " + args))
+		root.SetErr(io.Discard)
+		if err := root.Execute(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", args, err, want)
+		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"sync"
 
-	"cairn/httpapi/cli/load"
+	"cairn/httpapi/systemtest/bench/load"
 )
 
 // A disturbance runs alongside the load of the quiet clients, whose latency is measured.

@@ -10,8 +10,8 @@ import (
 
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/play"
-	"cairn/httpapi/cli/load"
 	"cairn/httpapi/rest"
+	"cairn/httpapi/systemtest/bench/load"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/httpapi/cli/load"
+	"cairn/httpapi/systemtest/bench/load"
 )
 
 const (

@@ -1,7 +1,7 @@
-// Command bench runs Cairn's research benchmarks. It is not part of the product.
+// Command bench runs Cairn's benchmarks. It is not part of the product.
 //
 // Each benchmark starts a cluster of child processes from the cairn binary (--cairn), measures it
-// with the load generator of "cairn bench load", and prints a table. The generator shares the
+// with the generator of package load, and prints a table. The generator shares the
 // machine with the nodes, and the speed of a shared machine varies from minute to minute, so every
 // comparison is between measurements that alternate within one run.
 package main
@@ -36,7 +36,7 @@ type options struct {
 
 func newRoot() *cobra.Command {
 	var o options
-	root := &cobra.Command{Use: "bench", Short: "Research benchmarks of Cairn", SilenceUsage: true}
+	root := &cobra.Command{Use: "bench", Short: "Benchmarks of Cairn", SilenceUsage: true}
 	root.CompletionOptions.DisableDefaultCmd = true
 	f := root.PersistentFlags()
 	f.StringVar(&o.cairn, "cairn", "./cairn", "`PATH` of the cairn binary")
@@ -45,8 +45,7 @@ func newRoot() *cobra.Command {
 	f.StringVar(&o.plot, "plot", "", "also draw the results into this SVG `FILE`")
 	root.AddCommand(
 		throughputCommand(&o), overloadCommand(&o), fairnessCommand(&o), scaleCommand(&o), splitCommand(&o),
-		eventsCommand(&o), rejudgeCommand(&o), backupCommand(&o), scoringCommand(&o),
-		failureCommand(&o), soakCommand(&o), plotCommand(&o), baselineCommand(),
+		eventsCommand(&o), failureCommand(&o), soakCommand(&o), loadCommand(&o), baselineCommand(),
 	)
 	return root
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/httpapi/cli/demo/local"
-	"cairn/httpapi/cli/load"
+	"cairn/httpapi/systemtest/bench/load"
 )
 
 const (

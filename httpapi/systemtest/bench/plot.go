@@ -2,15 +2,11 @@ package main
 
 import (
 	"bytes"
-	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/plotter"
 	"gonum.org/v1/plot/plotutil"
@@ -111,34 +107,4 @@ func number(cell any) float64 {
 		return float64(v)
 	}
 	return 0
-}
-
-func plotCommand(o *options) *cobra.Command {
-	var cmd *cobra.Command
-	cmd = o.command("plot", `Print and plot the time series of "cairn bench load"`,
-		`Reads the output of "cairn bench load -o json" from stdin. Use it with --plot.`,
-		func(context.Context) (*table, error) {
-			var report struct {
-				Series struct {
-					Step   float64 `json:"step_seconds"`
-					Points []map[string]float64
-				}
-			}
-			if err := json.NewDecoder(cmd.InOrStdin()).Decode(&report); err != nil {
-				return nil, fmt.Errorf("read the report: %w", err)
-			}
-			if len(report.Series.Points) == 0 {
-				return nil, errors.New("the report has no time series")
-			}
-			rates := []string{"offered/s", "accepted/s", "rejected/s"}
-			t := newTable(chart{x: "seconds", panels: [][]string{rates, {"p50_ms", "p99_ms"}}},
-				slices.Concat([]string{"seconds"}, rates, []string{"p50_ms", "p99_ms"})...)
-			for _, p := range report.Series.Points {
-				step := report.Series.Step
-				t.add(p["at_seconds"], p["offered"]/step, p["accepted"]/step, p["rejected"]/step,
-					p["p50_ms"], p["p99_ms"])
-			}
-			return t, nil
-		})
-	return cmd
 }

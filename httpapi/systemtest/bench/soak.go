@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/httpapi/cli/load"
+	"cairn/httpapi/systemtest/bench/load"
 )
 
 // soakIntervals is the number of rows of a soak test.

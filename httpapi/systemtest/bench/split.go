@@ -11,8 +11,8 @@ import (
 
 	"cairn/cluster/clustertest"
 	"cairn/fsm"
-	"cairn/httpapi/cli/load"
 	"cairn/httpapi/rest"
+	"cairn/httpapi/systemtest/bench/load"
 )
 
 // splitClients is enough for the open loop to keep its rate during a pause of a second.

@@ -14,8 +14,8 @@ import (
 
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/local"
-	"cairn/httpapi/cli/load"
 	"cairn/httpapi/client"
+	"cairn/httpapi/systemtest/bench/load"
 )
 
 const (

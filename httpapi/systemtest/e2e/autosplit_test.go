@@ -11,8 +11,8 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/cli/demo/play"
-	"cairn/httpapi/cli/load"
 	"cairn/httpapi/rest"
+	"cairn/httpapi/systemtest/bench/load"
 )
 
 func (c *cluster) partitionTable() []rest.Partition {

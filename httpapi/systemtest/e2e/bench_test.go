@@ -10,15 +10,11 @@ import (
 	"testing"
 )
 
-// TestBenchmarks runs the research benchmarks as briefly as possible, and checks that each
+// TestBenchmarks runs the benchmarks as briefly as possible, and checks that each
 // reports and plots all of its rows. Only the long form runs all of them.
 func TestBenchmarks(t *testing.T) {
 	skipShort(t)
-	bench := filepath.Join(t.TempDir(), "bench")
-	if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", bench,
-		"cairn/httpapi/systemtest/bench").CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
-	}
+	bench := buildBench(t)
 	for i, tt := range []struct {
 		args string
 		rows int
@@ -30,6 +26,7 @@ func TestBenchmarks(t *testing.T) {
 		{"split --teams 100 --mib 1 --for 2s", 2},
 		{"failure --nodes 3 --for 2s", 4},
 		{"soak --for 2s --repeat", 20},
+		{"load --nodes 1 --for 1s -c 8 --teams 32", 2},
 	} {
 		args := strings.Fields(tt.args)
 		t.Run(args[0], func(t *testing.T) {
@@ -57,5 +54,53 @@ func TestBenchmarks(t *testing.T) {
 				t.Errorf("temporary files were not removed: %v", left)
 			}
 		})
+	}
+}
+
+func buildBench(t *testing.T) string {
+	t.Helper()
+	bench := filepath.Join(t.TempDir(), "bench")
+	if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", bench,
+		"cairn/httpapi/systemtest/bench").CombinedOutput(); err != nil {
+		t.Fatalf("build: %v\n%s", err, out)
+	}
+	return bench
+}
+
+// TestBenchLoad checks that "bench load" offers a running cluster what its phases specify, and that
+// the nodes received every submission.
+func TestBenchLoad(t *testing.T) {
+	c := start(t, 3)
+	cmd := exec.CommandContext(t.Context(), buildBench(t), "load", "--addr", strings.Join(c.URLs(), ","),
+		"--phases", "calm:2s@100,burst:1s@400,closed:1s@8c", "--mix", "submit=70,clues=10,board=10,team=10",
+		"--hunts", "3", "--hunt-skew", "1.5", "--skew", "1.2", "--teams", "300", "-c", "64", "--direct", "--json")
+	cmd.Env = append(cleanEnv(), "CAIRN_TOKEN="+c.AdminToken())
+	cmd.Stderr = t.Output()
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var rows []struct {
+		Phase, Request              string
+		Offered, Accepted, Rejected int
+		P50                         float64 `json:"p50_ms"`
+	}
+	if err := json.Unmarshal(out, &rows); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	offered := map[string]int{} // by phase, and by kind of request
+	for _, r := range rows {
+		if r.Accepted+r.Rejected != r.Offered || r.Accepted > 0 && r.P50 <= 0 {
+			t.Errorf("inconsistent row: %+v", r)
+		}
+		offered[r.Phase] += r.Offered
+		offered[r.Request] += r.Offered
+	}
+	seen := 0
+	for i := range c.Nodes() {
+		seen += c.served(i, `method="POST",route="/v1/hunts/{hunt}/teams/{team}/submissions"`)
+	}
+	if len(offered) != 3+4 || offered["calm"] != 200 || offered["burst"] != 400 || offered["submit"] != seen {
+		t.Errorf("offered %v, and the nodes saw %d submissions", offered, seen)
 	}
 }

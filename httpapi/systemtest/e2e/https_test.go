@@ -156,7 +156,7 @@ func TestHTTPSWithFiles(t *testing.T) {
 	}
 }
 
-// joinAndSolve submits to the team's leader, whose advertised address is not in its certificate.
+// joinAndSolve submits through a node's advertised address, which is not in its certificate.
 func joinAndSolve(t *testing.T, addr string, roots []byte, team fsm.TeamID, code string) {
 	t.Helper()
 	cl, err := client.New([]string{addr}, "")
@@ -169,6 +169,13 @@ func joinAndSolve(t *testing.T, addr string, roots []byte, team fsm.TeamID, code
 		t.Fatalf("joining %s: %+v, %v", team, joined, err)
 	}
 	cl.Token = joined.Token
+	routing, err := cl.Routing(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if leader := routing.Leader("park", team); leader != "" {
+		cl.Addrs = []string{cl.Base(leader)}
+	}
 	if s, err := cl.Submit(t.Context(), "park", team, rest.NewSubmission{Clue: "gate", Answer: "iron"},
 		""); err != nil || s.Verdict != "correct" {
 		t.Errorf("%+v, %v", s, err)

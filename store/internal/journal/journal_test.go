@@ -334,24 +334,3 @@ func TestLimits(t *testing.T) {
 	}
 	must(t, j.Close())
 }
-
-// BenchmarkAppend measures durable appends.
-func BenchmarkAppend(b *testing.B) {
-	for _, size := range []int{1 << 10, 16 << 10} {
-		b.Run(fmt.Sprintf("%dKiB", size>>10), func(b *testing.B) {
-			d := &disk{dir: b.TempDir(), size: DefaultSize}
-			j, _ := d.open(b)
-			must(b, j.Roll(nil, size, nil))
-			data := content(size, 0)
-			b.SetBytes(int64(size))
-			for b.Loop() {
-				if !j.Fits(size) {
-					must(b, j.Roll(nil, size, []uint32{j.Newest().Number}))
-				}
-				_, err := j.Append(data)
-				must(b, err)
-			}
-			must(b, j.Close())
-		})
-	}
-}
