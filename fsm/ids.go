@@ -69,6 +69,6 @@ func ParseReplica(s string) (Replica, error) {
 
 // HuntRef identifies one incarnation of a hunt.
 type HuntRef struct {
-	ID          HuntID
-	Incarnation Incarnation
+	ID          HuntID      `cbor:"1,keyasint,omitempty"`
+	Incarnation Incarnation `cbor:"2,keyasint,omitempty"`
 }

@@ -14,7 +14,10 @@ const MaxPauses = 500
 
 // Pause is the interval [From, Until) in which a hunt's clocks stand still. Until is Never
 // while the pause lasts.
-type Pause struct{ From, Until Time }
+type Pause struct {
+	From  Time `cbor:"1,keyasint,omitempty"`
+	Until Time `cbor:"2,keyasint,omitempty"`
+}
 
 // Pauses lists a hunt's pauses in order. It is immutable: methods return a modified copy.
 type Pauses []Pause

@@ -21,12 +21,15 @@ const (
 // piecewise linear function that never decreases. The catalog and all partitions apply the same
 // one, so it never reverses the order of two events. It is immutable, and its zero value moves nothing.
 type Rewind struct {
-	Number uint64 // counts the rewinds of a hunt, from 1
-	Moves  []Move // in ascending order
+	Number uint64 `cbor:"1,keyasint,omitempty"` // counts the rewinds of a hunt, from 1
+	Moves  []Move `cbor:"2,keyasint,omitempty"` // in ascending order
 }
 
 // Move is a point of a Rewind.
-type Move struct{ From, To Time }
+type Move struct {
+	From Time `cbor:"1,keyasint,omitempty"`
+	To   Time `cbor:"2,keyasint,omitempty"`
+}
 
 // Valid reports whether r has at most MaxMoves, in order, and whether they move no time forward
 // and lengthen no interval.

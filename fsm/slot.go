@@ -30,7 +30,10 @@ func SlotOf(hunt HuntID, team TeamID) Slot {
 }
 
 // Range is an inclusive range of slots.
-type Range struct{ First, Last Slot }
+type Range struct {
+	First Slot `cbor:"1,keyasint,omitempty"`
+	Last  Slot `cbor:"2,keyasint,omitempty"`
+}
 
 // Contains reports whether s lies in r.
 func (r Range) Contains(s Slot) bool { return r.First <= s && s <= r.Last }

@@ -36,7 +36,7 @@ func backupRoutes(b Backups) []route {
 		},
 		{
 			id: "listBackups", method: "GET", path: "/v1/cluster/backups", access: admin, summary: "List backups",
-			out: rest.Backups{}, status: ok200, handle: func(c *call) error { return view(c, b.ListBackups) },
+			out: rest.Backups{}, status: ok200, handle: func(c *call) error { return writeView(c, b.ListBackups) },
 		},
 	}
 }

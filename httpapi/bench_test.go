@@ -11,6 +11,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	fsmwire "cairn/fsm/wire"
 	"cairn/httpapi"
@@ -25,8 +26,8 @@ type inner = httpapi.Cluster
 func (s *server) skipReplication() {
 	s.cluster.Intercept = func(cmd *partition.Command) *partition.Result {
 		var w fsmwire.Writer
-		game.Write(&w, &game.Submission{
-			Number: 1, Key: cmd.Key, Verdict: game.VerdictIncorrect, Clue: "gate",
+		game.Write(&w, &view.Submission{
+			Number: 1, Key: cmd.Key, Verdict: view.VerdictIncorrect, Clue: "gate",
 			At:      fsm.Time(1_700_000_000_000_000),
 			Version: 3, Attempts: 1, Limit: 5, Ranked: true,
 		})

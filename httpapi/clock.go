@@ -7,6 +7,8 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
 )
 
@@ -45,9 +47,9 @@ func parseTimeLimit(text string) (time.Duration, error) {
 		return 0, nil
 	}
 	d, err := time.ParseDuration(text)
-	if err != nil || d < time.Second || d > game.MaxDuration {
+	if err != nil || d < time.Second || d > rules.MaxDuration {
 		return 0, invalid("time_limit", fmt.Sprintf("must be a duration with a unit, as in 90m or 2h, from 1s to %.0fh",
-			game.MaxDuration.Hours()))
+			rules.MaxDuration.Hours()))
 	}
 	return d, nil
 }
@@ -72,7 +74,7 @@ func patchClock(patch *game.PatchTeam, in *rest.TeamPatch) error {
 }
 
 // restClock returns nil for a hunt without a clock.
-func restClock(r *game.ClockRule) *rest.Clock {
+func restClock(r *rules.Clock) *rest.Clock {
 	if !r.Enabled {
 		return nil
 	}
@@ -87,7 +89,7 @@ func restClock(r *game.ClockRule) *rest.Clock {
 }
 
 // restTeamClock returns nil for a team in a list.
-func restTeamClock(t *game.Team) *rest.TeamClock {
+func restTeamClock(t *view.Team) *rest.TeamClock {
 	k := t.Clock
 	if k == nil {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
@@ -131,7 +131,7 @@ func (l listing) numberPosition(token string) (uint32, error) {
 }
 
 // placeToken and placePosition are for leaderboards.
-func (l listing) placeToken(p game.Place) string {
+func (l listing) placeToken(p view.Place) string {
 	var w wire.Writer
 	for _, k := range p.Key {
 		w.Varint(k)
@@ -140,12 +140,12 @@ func (l listing) placeToken(p game.Place) string {
 	return l.token(w.B)
 }
 
-func (l listing) placePosition(token string) (*game.Place, error) {
+func (l listing) placePosition(token string) (*view.Place, error) {
 	r, err := l.position(token)
 	if err != nil || r == nil {
 		return nil, err
 	}
-	var p game.Place
+	var p view.Place
 	for i := range p.Key {
 		p.Key[i] = r.Varint()
 	}

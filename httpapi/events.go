@@ -12,7 +12,7 @@ import (
 
 	"cairn/cluster/hunt"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
 )
 
@@ -218,7 +218,7 @@ func (w *eventWriter) send(kind string, data any) {
 }
 
 func (w *eventWriter) Reset()                { w.send(rest.EventReset, struct{}{}) }
-func (w *eventWriter) Team(e *game.Entry)    { w.send(rest.EventTeam, restEvent(e)) }
+func (w *eventWriter) Team(e *view.Entry)    { w.send(rest.EventTeam, restEvent(e)) }
 func (w *eventWriter) Notice(n *hunt.Notice) { w.send(rest.EventNotice, restNotice(n)) }
 
 func (w *eventWriter) Inbox(team fsm.TeamID) { w.send(rest.EventInbox, rest.InboxEvent{Team: team}) }
@@ -227,7 +227,7 @@ func (w *eventWriter) Hunt(version uint64, state string, frozen bool) {
 	w.send(rest.EventHunt, rest.HuntEvent{Version: version, State: state, Frozen: frozen})
 }
 
-func (w *eventWriter) Submission(team fsm.TeamID, e *game.Entry) {
+func (w *eventWriter) Submission(team fsm.TeamID, e *view.Entry) {
 	w.send(rest.EventSubmission, rest.SubmissionEvent{Team: team, Event: restEvent(e)})
 }
 

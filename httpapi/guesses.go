@@ -5,11 +5,11 @@ import (
 
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/document"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
 )
 
-func restPosition(p game.Position) *rest.Position { return (*rest.Position)(hunt.PositionOf(p)) }
+func restPosition(p view.Position) *rest.Position { return (*rest.Position)(hunt.PositionOf(p)) }
 
 // restParts returns nil for a clue that any answer solves.
 func restParts(found, needed uint32) *rest.Parts {
@@ -34,7 +34,7 @@ func describeGuesses(out *rest.Clue, c *hunt.ClueView) {
 	out.Parts = restParts(c.Found, c.Needed)
 	out.Tags = c.Tags
 	out.Meta = json.RawMessage(c.Meta)
-	out.Accepted = convert(c.Accepted, func(g *game.Guess) rest.Guess {
+	out.Accepted = convert(c.Accepted, func(g *view.Guess) rest.Guess {
 		return rest.Guess{Answer: g.Answer, Position: restPosition(g.Position), Media: g.Media, Player: g.Player}
 	})
 }

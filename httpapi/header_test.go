@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/httpapi/rest"
 )
@@ -76,7 +76,7 @@ func TestETag(t *testing.T) {
 func TestCursorRoundTrip(t *testing.T) {
 	l := listing{route: "/r", hunt: fsm.HuntRef{ID: "maze", Incarnation: 3}, filter: "f"}
 	rapid.Check(t, func(t *rapid.T) {
-		place := game.Place{Team: fsm.TeamID(rapid.StringMatching(`[a-z0-9][a-z0-9._-]{0,63}`).Draw(t, "team"))}
+		place := view.Place{Team: fsm.TeamID(rapid.StringMatching(`[a-z0-9][a-z0-9._-]{0,63}`).Draw(t, "team"))}
 		for i := range place.Key {
 			place.Key[i] = rapid.Int64().Draw(t, "key")
 		}
@@ -102,7 +102,7 @@ func TestCursorRoundTrip(t *testing.T) {
 // changes.
 func TestCursorIsBound(t *testing.T) {
 	own := listing{route: "/r", hunt: fsm.HuntRef{ID: "maze", Incarnation: 3}, filter: "f"}
-	token := own.placeToken(game.Place{Key: game.RankKey{-5, 7}, Team: "red"})
+	token := own.placeToken(view.Place{Key: view.RankKey{-5, 7}, Team: "red"})
 	for _, other := range []listing{
 		{route: "/s", hunt: own.hunt, filter: "f"},
 		{route: "/r", hunt: fsm.HuntRef{ID: "maze", Incarnation: 4}, filter: "f"},
@@ -125,7 +125,7 @@ func TestCursorIsBound(t *testing.T) {
 
 func FuzzCursor(f *testing.F) {
 	l := listing{route: "/r"}
-	f.Add(l.placeToken(game.Place{Team: "red"}))
+	f.Add(l.placeToken(view.Place{Team: "red"}))
 	f.Add(l.numberToken(7))
 	f.Add("AQ")
 	f.Fuzz(func(t *testing.T, token string) {

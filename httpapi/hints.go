@@ -8,6 +8,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
 )
 
@@ -74,7 +75,7 @@ func postAdjustment(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	kind, ok := game.ParseAdjustmentKind(in.Kind)
+	kind, ok := view.ParseAdjustmentKind(in.Kind)
 	if !ok {
 		return invalid("kind", "must be points, time, attempts, cooldown_reset, unlock, solve or unsolve")
 	}
@@ -96,11 +97,11 @@ func postAdjustment(c *call) error {
 }
 
 // parseValue decodes an adjustment's value. A time is returned in nanoseconds.
-func parseValue(kind game.AdjustmentKind, raw json.RawMessage) (value int64, err error) {
+func parseValue(kind view.AdjustmentKind, raw json.RawMessage) (value int64, err error) {
 	if raw == nil {
 		return 0, nil
 	}
-	if kind != game.AdjustTime {
+	if kind != view.AdjustTime {
 		if json.Unmarshal(raw, &value) != nil {
 			return 0, invalid("value", "must be an integer")
 		}
@@ -120,13 +121,13 @@ func restValue(kind string, value int64) json.RawMessage {
 	switch {
 	case value == 0:
 		return nil
-	case kind == game.AdjustTime.String():
+	case kind == view.AdjustTime.String():
 		return rest.DurationValue(time.Duration(value))
 	}
 	return rest.IntValue(value)
 }
 
-func restAdjustment(a *game.Adjustment) rest.Adjustment {
+func restAdjustment(a *view.Adjustment) rest.Adjustment {
 	kind := a.Kind.String()
 	return rest.Adjustment{
 		ID: strconv.FormatUint(uint64(a.ID), 10), Kind: kind, Clue: a.Clue, Value: restValue(kind, a.Value),
@@ -173,7 +174,7 @@ func getTimeline(c *call) error {
 	return c.writeRead(cons, &out)
 }
 
-func restEvent(e *game.Entry) rest.Event {
+func restEvent(e *view.Entry) rest.Event {
 	out := rest.Event{
 		Seq: e.Seq, At: e.At, Type: e.Type, Clue: e.Clue, Player: e.Player,
 		Points: e.Points, Penalty: optionalDuration(e.Penalty), Score: e.Score,

@@ -7,6 +7,8 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 	"cairn/httpapi/rest"
 )
@@ -18,8 +20,8 @@ func requestRoutes() []route {
 			id: "askQuestion", method: "POST", path: requests, access: ownTeam, summary: "Send a question to the staff",
 			doc: fmt.Sprintf(
 				"A team can ask in every state of the hunt. It can have %d unanswered questions, and %d in all. "+
-					"The reply arrives as a `team` event of type `question_answered`.", game.MaxOpenQuestions,
-				game.MaxQuestions,
+					"The reply arrives as a `team` event of type `question_answered`.", rules.MaxOpenQuestions,
+				rules.MaxQuestions,
 			),
 			errors:  []fsm.Kind{fsm.ClueLocked, fsm.HuntNotOpen, fsm.Conflict, fsm.AttemptsExhausted},
 			headers: keyed, in: rest.NewRequest{}, maxBody: maxMessageBody, out: rest.Request{}, status: ok201,
@@ -66,7 +68,7 @@ func inboxRoutes() []route {
 			summary: "Reserve an open item, or renew the reservation",
 			doc: fmt.Sprintf(
 				"For %.0f minutes, only this token can decide the item, unless an organizer takes it over.",
-				game.ClaimTTL.Minutes(),
+				rules.ClaimTTL.Minutes(),
 			),
 			errors: []fsm.Kind{fsm.Conflict, fsm.TooLarge},
 			in:     rest.NewClaim{}, optionalBody: true, out: rest.InboxItem{}, status: ok200, handle: postClaim(false),
@@ -140,7 +142,7 @@ func getRequests(c *call) error {
 	return c.writeRead(cons, rest.Requests{Requests: convert(items, restRequest)})
 }
 
-func restRequest(v *game.Item) rest.Request {
+func restRequest(v *view.Item) rest.Request {
 	return rest.Request{
 		ID: v.ID(), State: v.State.String(), Clue: v.Clue, Text: v.Text, Player: v.Player, At: v.At,
 		Reply: v.Reply, RepliedAt: optionalTime(v.DecidedAt),
@@ -161,8 +163,7 @@ func getInbox(c *call) error {
 	if r, err := l.position(p.token); err != nil {
 		return err
 	} else if r != nil {
-		q.After = new(game.Read[game.ItemKey](r))
-		if r.Done() != nil {
+		if wire.UnmarshalStrict(r.B, &q.After) != nil {
 			return errCursor
 		}
 	}
@@ -173,19 +174,17 @@ func getInbox(c *call) error {
 	}
 	out := rest.Inbox{Inbox: convert(items[:min(len(items), p.size)], restItem), Open: open}
 	if len(items) > p.size {
-		var w wire.Writer
-		game.Write(&w, &items[p.size-1].Key)
-		out.NextPageToken = l.token(w.B)
+		out.NextPageToken = l.token(wire.Marshal(&items[p.size-1].Key))
 	}
 	return c.writeRead(cons, out)
 }
 
-func inboxQueryOf(state, kind string) (q game.InboxQuery, err error) {
+func inboxQueryOf(state, kind string) (q view.ListInbox, err error) {
 	q.Closed = state == "closed"
 	if !q.Closed && state != "" && state != "open" {
 		return q, invalid("state", "must be open or closed")
 	}
-	for _, k := range []game.ItemKind{game.KindQuestion, game.KindPhoto} {
+	for _, k := range []view.ItemKind{view.KindQuestion, view.KindPhoto} {
 		if kind == k.String() {
 			q.Kind = &k
 		}
@@ -206,7 +205,7 @@ func restItem(v *hunt.Item) rest.InboxItem {
 	}
 	if v.Counted {
 		out.Review = "after"
-	} else if v.Key.Kind == game.KindPhoto {
+	} else if v.Key.Kind == view.KindPhoto {
 		out.Review = "before"
 	}
 	if v.ClaimedUntil != 0 {

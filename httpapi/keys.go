@@ -22,7 +22,7 @@ func keyRoutes(k KeyRotator) []route {
 		{
 			id: "getKeys", method: "GET", path: "/v1/cluster/keys", access: admin,
 			summary: "Get the generation of the keys and the expiry of each node's certificate",
-			out:     rest.Keys{}, status: ok200, handle: func(c *call) error { return view(c, k.KeyStatus) },
+			out:     rest.Keys{}, status: ok200, handle: func(c *call) error { return writeView(c, k.KeyStatus) },
 		},
 		{
 			id: "rotateKeys", method: "POST", path: "/v1/cluster/keys/rotate", access: admin,

@@ -7,6 +7,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	fsmwire "cairn/fsm/wire"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -55,7 +56,7 @@ func TestReadsByTheNewVersion(t *testing.T) {
 		if reads <= 0 {
 			return resp
 		}
-		team := game.Read[game.Team](fsmwire.NewReader(resp))
+		team := game.Read[view.Team](fsmwire.NewReader(resp))
 		team.Version, team.Score = 0, 77
 		var w fsmwire.Writer
 		game.Write(&w, &team)

@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // Values of the outcome label of a submission.
@@ -34,7 +34,7 @@ var durations = []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5,
 // from the start, except those of failure status codes, of which there would be hundreds.
 type metrics struct {
 	requests    *prometheus.HistogramVec
-	verdicts    [game.Verdicts]prometheus.Counter
+	verdicts    [view.Verdicts]prometheus.Counter
 	submissions map[string]prometheus.Observer // by outcome
 	boards      *prometheus.CounterVec
 }
@@ -57,7 +57,7 @@ func newMetrics(reg prometheus.Registerer, table []route) *metrics {
 		Help: "Time from reading a submission to its result, on the node that received it.", Buckets: durations,
 	}, []string{"outcome"})
 	for v := range m.verdicts {
-		m.verdicts[v] = verdicts.WithLabelValues(game.Verdict(v).String())
+		m.verdicts[v] = verdicts.WithLabelValues(view.Verdict(v).String())
 	}
 	for _, o := range outcomes {
 		m.submissions[o] = latency.WithLabelValues(o)
@@ -102,7 +102,7 @@ func (m *metrics) requestObserver(rt *route) func(status int, took time.Duration
 const minClientTimeout = time.Second
 
 // submitted records the outcome and duration of a submission, unless its client canceled it.
-func (m *metrics) submitted(c *call, s *game.Submission, err error, took time.Duration) {
+func (m *metrics) submitted(c *call, s *view.Submission, err error, took time.Duration) {
 	outcome := outcomeRecorded
 	switch {
 	case err != nil:

@@ -29,8 +29,8 @@ func (a clusterAPI) getWhoAmI(c *call) error {
 	return c.writeWhoAmI(c.principal)
 }
 
-// view responds with the result of a method of Operator.
-func view[T any](c *call, get func(context.Context) (*T, error)) error {
+// writeView responds with the result of a method of Operator.
+func writeView[T any](c *call, get func(context.Context) (*T, error)) error {
 	v, err := get(c.ctx)
 	if err != nil {
 		return err
@@ -38,8 +38,8 @@ func view[T any](c *call, get func(context.Context) (*T, error)) error {
 	return c.write(http.StatusOK, v)
 }
 
-func (a clusterAPI) getRouting(c *call) error   { return view(c, a.Cluster.Routing) }
-func (a clusterAPI) getSnapshots(c *call) error { return view(c, a.Cluster.Snapshots) }
+func (a clusterAPI) getRouting(c *call) error   { return writeView(c, a.Cluster.Routing) }
+func (a clusterAPI) getSnapshots(c *call) error { return writeView(c, a.Cluster.Snapshots) }
 
 func (a clusterAPI) getCluster(c *call) error {
 	cl, err := a.Cluster.Cluster(c.ctx, c.consistency())

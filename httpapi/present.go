@@ -10,30 +10,30 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
 )
 
 // This file converts between the service's types and those of package rest.
 
 var (
-	kindWords   = [...]string{game.Normal: "normal", game.Test: "test"}
-	statusWords = [...]string{game.Active: "active", game.Hidden: "hidden", game.Disqualified: "disqualified"}
+	kindWords   = [...]string{view.Normal: "normal", view.Test: "test"}
+	statusWords = [...]string{view.Active: "active", view.Hidden: "hidden", view.Disqualified: "disqualified"}
 )
 
-func teamKind(word string) (game.TeamKind, error) {
+func teamKind(word string) (view.TeamKind, error) {
 	for k, w := range kindWords {
 		if w == word {
-			return game.TeamKind(k), nil
+			return view.TeamKind(k), nil
 		}
 	}
 	return 0, invalid("kind", "must be normal or test")
 }
 
-func teamStatus(word string) (game.TeamStatus, error) {
+func teamStatus(word string) (view.TeamStatus, error) {
 	for s, w := range statusWords {
 		if w == word {
-			return game.TeamStatus(s), nil
+			return view.TeamStatus(s), nil
 		}
 	}
 	return 0, invalid("status", "must be active, hidden or disqualified")
@@ -65,7 +65,7 @@ func attemptsLeft(limit, spent uint32) *uint32 {
 }
 
 // restTeam does not set Rank and Clues.
-func restTeam(t *game.Team) rest.Team {
+func restTeam(t *view.Team) rest.Team {
 	out := rest.Team{
 		ID: t.ID, Name: t.Name, Kind: kindWords[t.Kind], Status: statusWords[t.Status], Division: t.Division,
 		JoinCode: t.JoinCode.String(),
@@ -79,7 +79,7 @@ func restTeam(t *game.Team) rest.Team {
 	return out
 }
 
-func restTeamClue(c *game.Clue) rest.TeamClue {
+func restTeamClue(c *view.Clue) rest.TeamClue {
 	out := rest.TeamClue{
 		ID: c.ID, State: clueState(c, "unlocked"), Attempts: c.Attempts,
 		AttemptsLeft: attemptsLeft(c.Limit, c.Attempts),
@@ -144,7 +144,7 @@ func (a *api) restHunt(v *hunt.HuntView) rest.Hunt {
 func restStats(s *hunt.Stats) rest.Stats {
 	out := rest.Stats{Teams: s.Teams, Submissions: map[string]int{}, Clues: make([]rest.ClueStats, len(s.Clues))}
 	for v, n := range s.Submissions {
-		out.Submissions[game.Verdict(v).String()] = n
+		out.Submissions[view.Verdict(v).String()] = n
 	}
 	for i, clue := range s.Clues {
 		out.Clues[i] = rest.ClueStats{
@@ -167,7 +167,7 @@ func convert[From, To any](list []From, f func(*From) To) []To {
 }
 
 // restSubmission does not set the guess and the player, which only the history shows.
-func restSubmission(s *game.Submission) rest.Submission {
+func restSubmission(s *view.Submission) rest.Submission {
 	unlocked := s.Unlocked
 	if unlocked == nil {
 		unlocked = []fsm.ClueID{}
@@ -183,7 +183,7 @@ func restSubmission(s *game.Submission) rest.Submission {
 	}
 }
 
-func restRow(r *game.Row, rank int) rest.Row {
+func restRow(r *view.Row, rank int) rest.Row {
 	return rest.Row{
 		Rank: rank, Team: r.Team, Name: r.Name, Score: r.Score, Solves: r.Solves,
 		FinishedAt: optionalTime(r.FinishedAt), LastSolve: optionalTime(r.LastSolve),

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
 )
 
@@ -32,7 +32,7 @@ func getProgress(c *call) error {
 	if err != nil || limit < 1 || limit > hunt.MaxProgressTeams {
 		return invalid("limit", fmt.Sprintf("must be 1 to %d", hunt.MaxProgressTeams))
 	}
-	f := game.ProgressFilter{Division: q.Get("division")}
+	f := view.ProgressFilter{Division: q.Get("division")}
 	if f.NotBack, err = boolParam(q, "not_back"); err != nil {
 		return err
 	}
@@ -52,12 +52,12 @@ func getProgress(c *call) error {
 	})
 }
 
-func restProgressTotals(t *game.ProgressTotals) rest.ProgressTotals {
+func restProgressTotals(t *view.ProgressTotals) rest.ProgressTotals {
 	n := &t.Clocks
 	out := rest.ProgressTotals{
-		Waiting: n[game.ClockWaiting] + n[game.ClockReady],
-		Playing: n[game.ClockRunning] + n[game.ClockPaused],
-		Late:    n[game.ClockLate], Finished: n[game.ClockFinished], Over: n[game.ClockOver],
+		Waiting: n[view.ClockWaiting] + n[view.ClockReady],
+		Playing: n[view.ClockRunning] + n[view.ClockPaused],
+		Late:    n[view.ClockLate], Finished: n[view.ClockFinished], Over: n[view.ClockOver],
 		NotBack: t.NotBack,
 	}
 	for _, count := range n {
@@ -75,7 +75,7 @@ func restTeamProgress(p *hunt.TeamProgress) rest.TeamProgress {
 	}
 }
 
-func restClueProgress(c *game.ClueProgress) rest.ClueProgress {
+func restClueProgress(c *view.ClueProgress) rest.ClueProgress {
 	return rest.ClueProgress{
 		Clue: c.ID, State: c.State.String(), UnlockedAt: c.UnlockedAt, DoneAt: optionalTime(c.DoneAt),
 		OpenFor: wholeSeconds(c.OpenFor), Attempts: c.Attempts, Exhausted: c.Exhausted, Hints: c.Hints,

@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 	"cairn/httpapi/rest"
 )
@@ -101,7 +101,7 @@ func readRejudgeToken(l listing, token string, into *hunt.Rejudge) error {
 	return nil
 }
 
-func restRejudgeChange(c *game.ClueChange) rest.RejudgeChange {
+func restRejudgeChange(c *view.ClueChange) rest.RejudgeChange {
 	return rest.RejudgeChange{
 		Team: c.Team, Name: c.Name, Clue: c.Clue, Before: c.Before.String(), After: c.After.String(),
 		At: optionalTime(c.At), Answer: c.Answer, Points: c.Points,
@@ -125,8 +125,7 @@ func getHuntSubmissions(c *call) error {
 	if r, err := l.position(p.token); err != nil {
 		return err
 	} else if r != nil {
-		f.Before = new(game.Read[game.FeedPosition](r))
-		if r.Done() != nil {
+		if wire.UnmarshalStrict(r.B, &f.Before) != nil {
 			return errCursor
 		}
 	}
@@ -134,15 +133,13 @@ func getHuntSubmissions(c *call) error {
 	if err != nil {
 		return err
 	}
-	out := rest.HuntSubmissions{Submissions: convert(page.Rows, func(row *game.FeedRow) rest.HuntSubmission {
+	out := rest.HuntSubmissions{Submissions: convert(page.Rows, func(row *view.FeedRow) rest.HuntSubmission {
 		return rest.HuntSubmission{
 			Submission: restRecorded(&row.Submission), Team: row.Position.Team, TeamName: row.TeamName,
 		}
 	})}
 	if page.Next != nil {
-		var w wire.Writer
-		game.Write(&w, page.Next)
-		out.NextPageToken = l.token(w.B)
+		out.NextPageToken = l.token(wire.Marshal(page.Next))
 	}
 	return c.writeRead(cons, &out)
 }
@@ -153,7 +150,7 @@ func feedFilterOf(q url.Values) (f guesses.Filter, err error) {
 	f.Answer = q.Get("answer")
 	if name := q.Get("verdict"); name != "" {
 		var names []string
-		for v := range game.Verdict(game.Verdicts) {
+		for v := range view.Verdict(view.Verdicts) {
 			names = append(names, v.String())
 			if v.String() == name {
 				f.Verdict = &v

@@ -5,7 +5,7 @@ import (
 
 	"cairn/cluster/hunt"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
 )
 
@@ -40,7 +40,7 @@ func postSkip(c *call) error {
 	})
 }
 
-func restSkipOffer(s *game.SkipOffer) *rest.SkipOffer {
+func restSkipOffer(s *view.SkipOffer) *rest.SkipOffer {
 	if s == nil {
 		return nil
 	}
@@ -48,7 +48,7 @@ func restSkipOffer(s *game.SkipOffer) *rest.SkipOffer {
 }
 
 // clueState returns solved, skipped or closed, or else the given word.
-func clueState(c *game.Clue, otherwise string) string {
+func clueState(c *view.Clue, otherwise string) string {
 	switch {
 	case c.SolvedAt != 0:
 		return "solved"

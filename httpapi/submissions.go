@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
 )
 
@@ -68,7 +68,7 @@ func (a *api) getSubmissions(c *call) error {
 }
 
 // restRecorded is restSubmission plus what the team sent.
-func restRecorded(row *game.Submission) rest.Submission {
+func restRecorded(row *view.Submission) rest.Submission {
 	s := restSubmission(row)
 	s.Answer = row.Answer
 	s.Player = row.Player

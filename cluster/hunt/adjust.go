@@ -8,11 +8,12 @@ import (
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // Adjust applies an organizer's correction to the request's team, once per
 // idempotency key. The session supplies the envelope. It needs AccessOrganize.
-func (s Teams) Adjust(ctx context.Context, key string, cmd game.Adjust) (*game.Adjustment, error) {
+func (s Teams) Adjust(ctx context.Context, key string, cmd game.Adjust) (*view.Adjustment, error) {
 	if err := s.requireTeam(AccessOrganize); err != nil {
 		return nil, err
 	}
@@ -32,7 +33,7 @@ func (s Teams) Adjust(ctx context.Context, key string, cmd game.Adjust) (*game.A
 
 // Undo reverses an adjustment of the request's team. Repeating it has no effect.
 // The reason is optional. It needs AccessOrganize.
-func (s Teams) Undo(ctx context.Context, key string, id uint32, reason string) (*game.Adjustment, error) {
+func (s Teams) Undo(ctx context.Context, key string, id uint32, reason string) (*view.Adjustment, error) {
 	if err := cmp.Or(s.requireTeam(AccessOrganize), checkReason(reason)); err != nil {
 		return nil, err
 	}
@@ -40,7 +41,7 @@ func (s Teams) Undo(ctx context.Context, key string, id uint32, reason string) (
 }
 
 // Timeline returns a page of the team's events; see Store.Timeline. It needs AccessTeam.
-func (s Teams) Timeline(ctx context.Context, after uint32, limit int, c engine.Consistency) ([]game.Entry, error) {
+func (s Teams) Timeline(ctx context.Context, after uint32, limit int, c engine.Consistency) ([]view.Entry, error) {
 	if err := s.requireTeam(AccessTeam); err != nil {
 		return nil, err
 	}
@@ -54,14 +55,14 @@ func (s Teams) Timeline(ctx context.Context, after uint32, limit int, c engine.C
 }
 
 // Adjust records an adjustment.
-func (s *Store) Adjust(ctx context.Context, cmd *game.Adjust) (*game.Adjustment, error) {
-	res, _, err := propose[game.Adjustment](ctx, s.engine, admission.Operator, cmd)
+func (s *Store) Adjust(ctx context.Context, cmd *game.Adjust) (*view.Adjustment, error) {
+	res, _, err := propose[view.Adjustment](ctx, s.engine, admission.Operator, cmd)
 	return res, err
 }
 
 // Undo reverses an adjustment.
-func (s *Store) Undo(ctx context.Context, cmd *game.Undo) (*game.Adjustment, error) {
-	res, _, err := propose[game.Adjustment](ctx, s.engine, admission.Operator, cmd)
+func (s *Store) Undo(ctx context.Context, cmd *game.Undo) (*view.Adjustment, error) {
+	res, _, err := propose[view.Adjustment](ctx, s.engine, admission.Operator, cmd)
 	return res, err
 }
 
@@ -69,12 +70,12 @@ func (s *Store) Undo(ctx context.Context, cmd *game.Undo) (*game.Adjustment, err
 // than after, oldest first. It returns fewer only at the end.
 func (s *Store) Timeline(
 	ctx context.Context, h fsm.HuntRef, team fsm.TeamID, after uint32, limit int, c engine.Consistency,
-) ([]game.Entry, engine.Staleness, error) {
-	return paginate(limit, func(last *game.Entry, limit int) ([]game.Entry, engine.Staleness, error) {
+) ([]view.Entry, engine.Staleness, error) {
+	return paginate(limit, func(last *view.Entry, limit int) ([]view.Entry, engine.Staleness, error) {
 		if last != nil {
 			after = last.Seq
 		}
 		return fetch(s.teamReader(ctx, h, team, c), s.withValuation(timelineQuery(h, team, after, limit)),
-			game.ReadList[game.Entry])
+			game.ReadList[view.Entry])
 	})
 }

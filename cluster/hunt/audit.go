@@ -14,6 +14,7 @@ import (
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
@@ -151,7 +152,7 @@ func describePatch(p *game.PatchTeam) string {
 func describeAdjustment(a *game.Adjust) string {
 	change := a.Kind.String()
 	switch {
-	case a.Kind == game.AdjustTime:
+	case a.Kind == view.AdjustTime:
 		change += " " + time.Duration(a.Value).String()
 	case a.Value != 0:
 		change += fmt.Sprintf(" %+d", a.Value)

@@ -10,13 +10,14 @@ import (
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
 // BoardQuery selects a page of a leaderboard.
 type BoardQuery struct {
 	Division    string      // empty for all teams
-	After       *game.Place // nil to start at the top
+	After       *view.Place // nil to start at the top
 	Limit       int         // 0 for all rows, in which case After must be nil
 	Unlisted    bool        // include the competing teams without a solve or a score
 	Version     uint64      // the oldest hunt version whose ranking is acceptable
@@ -25,7 +26,7 @@ type BoardQuery struct {
 
 // BoardPage is a page of a leaderboard with exact ranks.
 type BoardPage struct {
-	Rows    []game.Row
+	Rows    []view.Row
 	Ranks   []int // parallel to Rows
 	AsOf    fsm.Time
 	More    bool   // more rows follow
@@ -48,7 +49,7 @@ func fetchAll[T any](
 // Rank returns the rank of a leaderboard position: one plus the number of teams
 // that are strictly better.
 func (s *Store) Rank(
-	ctx context.Context, h fsm.HuntRef, place game.Place, c engine.Consistency,
+	ctx context.Context, h fsm.HuntRef, place view.Place, c engine.Consistency,
 ) (int, engine.Staleness, error) {
 	counts, age, err := fetchAll(ctx, s.engine, h, c, s.withValuation(betterQuery(h, place)), func(r *wire.Reader) int {
 		return r.Int(1 << 31)
@@ -63,21 +64,21 @@ func (s *Store) Rank(
 // List returns up to limit teams with ids greater than after, in order of id.
 func (s *Store) Teams(
 	ctx context.Context, h fsm.HuntRef, after fsm.TeamID, limit int, c engine.Consistency,
-) ([]game.Team, engine.Staleness, error) {
+) ([]view.Team, engine.Staleness, error) {
 	return s.searchTeams(ctx, h, "", after, limit, c)
 }
 
 func (s *Store) searchTeams(
 	ctx context.Context, h fsm.HuntRef, search string, after fsm.TeamID, limit int, c engine.Consistency,
-) ([]game.Team, engine.Staleness, error) {
-	return paginate(limit, func(last *game.Team, limit int) ([]game.Team, engine.Staleness, error) {
+) ([]view.Team, engine.Staleness, error) {
+	return paginate(limit, func(last *view.Team, limit int) ([]view.Team, engine.Staleness, error) {
 		if last != nil {
 			after = last.ID
 		}
 		lists, age, err := fetchAll(ctx, s.engine, h, c, s.withValuation(teamsQuery(h, search, after, limit)),
-			game.ReadList[game.Team])
+			game.ReadList[view.Team])
 		teams := slices.Concat(lists...)
-		slices.SortFunc(teams, func(a, b game.Team) int { return cmp.Compare(a.ID, b.ID) })
+		slices.SortFunc(teams, func(a, b view.Team) int { return cmp.Compare(a.ID, b.ID) })
 		teams = teams[:min(limit, len(teams))]
 		for i := range teams {
 			s.decryptJoinCode(&teams[i])
@@ -113,7 +114,7 @@ func (s *Store) Board(ctx context.Context, h fsm.HuntRef, q BoardQuery) (*BoardP
 
 // oneVersion reports whether all nonempty pages have the same hunt version, and
 // that version is at least oldest.
-func oneVersion(pages []game.Page, oldest uint64) bool {
+func oneVersion(pages []view.Page, oldest uint64) bool {
 	var version uint64
 	for _, p := range pages {
 		if p.Total == 0 {
@@ -128,21 +129,21 @@ func oneVersion(pages []game.Page, oldest uint64) bool {
 }
 
 // readPages reads each partition's page, with one extra row to detect a next page.
-func (s *Store) readPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]game.Page, engine.Staleness, error) {
+func (s *Store) readPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]view.Page, engine.Staleness, error) {
 	pages, age, err := fetchAll(ctx, s.engine, h, q.Consistency, s.withValuation(boardQuery(h, q, q.Limit+1)),
-		game.ReadList[game.Page])
+		game.ReadList[view.Page])
 	return slices.Concat(pages...), age, err
 }
 
 // scanPages reads every listed team. It scans by team id, because a team that
 // scores between two reads could move past a cursor by rank and be missed.
-func (s *Store) scanPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]game.Page, engine.Staleness, error) {
+func (s *Store) scanPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]view.Page, engine.Staleness, error) {
 	pages, age, err := engine.Gather(ctx, s.engine, h.ID,
-		q.Consistency, func(read engine.ReadFunc) (pages []game.Page, _ error) {
+		q.Consistency, func(read engine.ReadFunc) (pages []view.Page, _ error) {
 			for after := fsm.TeamID(""); ; {
 				scan, _, err := fetch(read, s.withValuation(scanQuery(h, q, after)), readScan)
 				if q.Division != "" {
-					scan.Rows = slices.DeleteFunc(scan.Rows, func(r game.Row) bool {
+					scan.Rows = slices.DeleteFunc(scan.Rows, func(r view.Row) bool {
 						return r.Division != q.Division
 					})
 				}
@@ -157,7 +158,7 @@ func (s *Store) scanPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]g
 }
 
 // merge combines the partitions' pages for one cursor.
-func merge(pages []game.Page, after *game.Place, limit int) *BoardPage {
+func merge(pages []view.Page, after *view.Place, limit int) *BoardPage {
 	out := &BoardPage{}
 	before := 0
 	better := 0
@@ -169,8 +170,8 @@ func merge(pages []game.Page, after *game.Place, limit int) *BoardPage {
 		better += p.Better
 		out.Divisions = append(out.Divisions, p.Divisions...)
 	}
-	out.Divisions = game.FirstDivisions(out.Divisions)
-	slices.SortFunc(out.Rows, func(a, b game.Row) int { return a.Compare(b.Place) })
+	out.Divisions = view.FirstDivisions(out.Divisions)
+	slices.SortFunc(out.Rows, func(a, b view.Row) int { return a.Compare(b.Place) })
 	out.More = len(out.Rows) > limit
 	if out.More {
 		out.Rows = out.Rows[:limit]
@@ -192,8 +193,8 @@ func merge(pages []game.Page, after *game.Place, limit int) *BoardPage {
 // followed by removed clues in order of id.
 func (s *Store) Stats(
 	ctx context.Context, ref fsm.HuntRef, c engine.Consistency,
-) (*game.Stats, engine.Staleness, error) {
-	parts, age, err := fetchAll(ctx, s.engine, ref, c, statsQuery(ref), game.Read[game.Stats])
+) (*view.Stats, engine.Staleness, error) {
+	parts, age, err := fetchAll(ctx, s.engine, ref, c, statsQuery(ref), game.Read[view.Stats])
 	if err != nil {
 		return nil, 0, err
 	}
@@ -201,8 +202,8 @@ func (s *Store) Stats(
 	if err != nil {
 		return nil, 0, err
 	}
-	var total game.Stats
-	clues := map[fsm.ClueID]game.ClueStats{}
+	var total view.Stats
+	clues := map[fsm.ClueID]view.ClueStats{}
 	for _, part := range parts {
 		total.Registered += part.Registered
 		total.Teams += part.Teams
@@ -228,7 +229,7 @@ func (s *Store) Stats(
 
 // addClue sums two partitions' counters for a clue and keeps the earlier first
 // solve. Ties go to the lower team id.
-func addClue(a, b game.ClueStats) game.ClueStats {
+func addClue(a, b view.ClueStats) view.ClueStats {
 	b.Solved += a.Solved
 	b.Ranked += a.Ranked
 	b.Attempts += a.Attempts

@@ -8,36 +8,36 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // TestMergeIsExact pages through a partitioned leaderboard with many ties, and
 // compares rows and ranks with those of the sorted whole.
 func TestMergeIsExact(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		parts := make([][]game.Row, rapid.IntRange(1, 6).Draw(t, "partitions"))
-		var all []game.Row
+		parts := make([][]view.Row, rapid.IntRange(1, 6).Draw(t, "partitions"))
+		var all []view.Row
 		for i := range rapid.IntRange(0, 40).Draw(t, "teams") {
-			row := game.Row{Place: game.Place{
-				Key: game.RankKey{rapid.Int64Range(0, 3).Draw(t, "key")}, Team: fsm.TeamID(fmt.Sprintf("t%02d", i)),
+			row := view.Row{Place: view.Place{
+				Key: view.RankKey{rapid.Int64Range(0, 3).Draw(t, "key")}, Team: fsm.TeamID(fmt.Sprintf("t%02d", i)),
 			}}
 			p := rapid.IntRange(0, len(parts)-1).Draw(t, "partition")
 			parts[p] = append(parts[p], row)
 			all = append(all, row)
 		}
-		order := func(a, b game.Row) int { return a.Compare(b.Place) }
+		order := func(a, b view.Row) int { return a.Compare(b.Place) }
 		slices.SortFunc(all, order)
 		limit := rapid.IntRange(1, 10).Draw(t, "limit")
-		var after *game.Place
+		var after *view.Place
 		for seen := 0; ; {
-			var pages []game.Page
+			var pages []view.Page
 			for _, rows := range parts {
 				slices.SortFunc(rows, order)
 				pages = append(pages, pageOf(rows, after, limit+1))
 			}
 			got := merge(pages, after, limit)
 			for i, row := range got.Rows {
-				rank := 1 + slices.IndexFunc(all, func(r game.Row) bool { return r.Key == row.Key })
+				rank := 1 + slices.IndexFunc(all, func(r view.Row) bool { return r.Key == row.Key })
 				if row != all[seen+i] || got.Ranks[i] != rank {
 					t.Fatalf("position %d: %v at rank %d, want %v at %d",
 						seen+i, row.Place, got.Ranks[i], all[seen+i].Place, rank)
@@ -56,7 +56,7 @@ func TestMergeIsExact(t *testing.T) {
 }
 
 // pageOf is a naive model of one partition's response.
-func pageOf(rows []game.Row, after *game.Place, limit int) (p game.Page) {
+func pageOf(rows []view.Row, after *view.Place, limit int) (p view.Page) {
 	for _, row := range rows {
 		if after != nil && row.Key.Less(after.Key) {
 			p.Better++
@@ -71,7 +71,7 @@ func pageOf(rows []game.Row, after *game.Place, limit int) (p game.Page) {
 }
 
 func TestMixedVersionsAreNotMerged(t *testing.T) {
-	if oneVersion([]game.Page{{Total: 1, Version: 1}, {Total: 1, Version: 2}}, 1) {
+	if oneVersion([]view.Page{{Total: 1, Version: 1}, {Total: 1, Version: 2}}, 1) {
 		t.Error("pages of two versions were accepted")
 	}
 }

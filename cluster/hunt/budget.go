@@ -10,6 +10,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -116,7 +117,7 @@ func (c *Catalog) checkDocumentBudget(doc *document.Document, stored []byte) err
 	if c.creator() == "" {
 		return nil
 	}
-	rules, err := doc.Rules(game.Open)
+	rules, err := doc.Rules(rules.Open)
 	if err != nil {
 		return err
 	}
@@ -126,9 +127,9 @@ func (c *Catalog) checkDocumentBudget(doc *document.Document, stored []byte) err
 		entry.Budget = controller.DefaultBudget
 	}
 	ref := fsm.HuntRef{ID: doc.ID, Incarnation: entry.Incarnation}
-	each := rules.Memory()
+	each := game.RulesMemory(rules)
 	if replicas := c.engine.Replicas(); len(replicas) > 0 {
-		replicas[0].View(func(m *partition.Machine) { each = rules.MemoryIn(m, ref) })
+		replicas[0].View(func(m *partition.Machine) { each = game.RulesMemoryIn(rules, m, ref) })
 	}
 	if need := int64(len(stored)) + each*int64(len(st.Partitions())); need > entry.Budget/2 {
 		return fsm.Errorf(fsm.BudgetExceeded,

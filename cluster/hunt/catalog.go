@@ -13,6 +13,7 @@ import (
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 )
 
@@ -168,7 +169,7 @@ func (c *Catalog) prepare(ctx context.Context, doc *document.Document) (stored [
 // replicas only, because all partitions install the same versions after first use.
 func (c *Catalog) checkInstallable(doc *document.Document) error {
 	entry, _ := c.meta.State().Hunt(doc.ID)
-	rules, err := doc.Rules(game.Open)
+	rules, err := doc.Rules(rules.Open)
 	if err != nil {
 		return err
 	}

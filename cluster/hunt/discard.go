@@ -15,6 +15,7 @@ import (
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -25,7 +26,7 @@ func (s Teams) Delete(ctx context.Context, key string) error {
 }
 
 // Reset deletes the team's play and photos, once per key, and returns the team. It needs AccessOrganize.
-func (s Teams) Reset(ctx context.Context, key string) (*game.Team, error) {
+func (s Teams) Reset(ctx context.Context, key string) (*view.Team, error) {
 	if err := s.discard(ctx, &game.ResetTeam{Envelope: s.envelope(key)}); err != nil {
 		return nil, err
 	}
@@ -36,7 +37,7 @@ func (s Teams) discard(ctx context.Context, cmd game.Command) error {
 	if err := s.requireTeam(AccessOrganize); err != nil {
 		return err
 	}
-	result, _, err := propose[game.Rewritten](ctx, s.store.engine, admission.Operator, cmd)
+	result, _, err := propose[view.Rewritten](ctx, s.store.engine, admission.Operator, cmd)
 	if fsm.KindOf(err) == fsm.Conflict { // ErrRetired: this very request was applied earlier
 		return nil
 	} else if err != nil {
@@ -158,7 +159,7 @@ func (s Hunts) nextToErase(ctx context.Context, e *Erasure) (ids []fsm.TeamID, _
 
 // rewriteAll commits commands for different teams. It returns the sum of their results even after an
 // error, because the caller must purge the files.
-func (s *Store) rewriteAll(ctx context.Context, cmds []game.Command) (total game.Rewritten, _ error) {
+func (s *Store) rewriteAll(ctx context.Context, cmds []game.Command) (total view.Rewritten, _ error) {
 	var (
 		mu      sync.Mutex
 		workers errgroup.Group
@@ -166,7 +167,7 @@ func (s *Store) rewriteAll(ctx context.Context, cmds []game.Command) (total game
 	workers.SetLimit(bulkWorkers)
 	for _, cmd := range cmds {
 		workers.Go(func() error {
-			result, _, err := propose[game.Rewritten](ctx, s.engine, admission.Bulk, cmd)
+			result, _, err := propose[view.Rewritten](ctx, s.engine, admission.Bulk, cmd)
 			if err != nil {
 				return ignoreNotFound(err)
 			}

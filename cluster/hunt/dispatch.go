@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
@@ -156,14 +157,14 @@ func (h *hub) deliver(w *watchedHunt, requests []tailRequest, c engine.Changes) 
 // readTails returns the tails at the values that teams see, and at those that organizers see.
 func (h *hub) readTails(
 	w *watchedHunt, requests []tailRequest, read engine.ReadFunc,
-) (public, live []game.Tail, err error) {
+) (public, live []view.Tail, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), fetchTimeout)
 	defer cancel()
 	hunt, err := h.service.Store.load(ctx, w.ref)
 	if err != nil {
 		return nil, nil, err
 	}
-	readAt := func(cutoff fsm.Time) ([]game.Tail, error) {
+	readAt := func(cutoff fsm.Time) ([]view.Tail, error) {
 		store := h.service.Store
 		if hunt.summary.Dynamic {
 			v, err := h.service.values.shared(ctx, hunt, cutoff, engine.Default)
@@ -172,7 +173,7 @@ func (h *hub) readTails(
 			}
 			store = store.under(v.valuation)
 		}
-		tails, _, err := fetch(read, store.withValuation(tailsQuery(w.ref, requests)), game.ReadList[game.Tail])
+		tails, _, err := fetch(read, store.withValuation(tailsQuery(w.ref, requests)), game.ReadList[view.Tail])
 		if err == nil && len(tails) != len(requests) {
 			err = wire.ErrMalformed
 		}
@@ -198,7 +199,7 @@ func tailsQuery(h fsm.HuntRef, requests []tailRequest) []byte {
 }
 
 func evalTails(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) (err error) {
-	tails := make([]game.Tail, r.Count(maxTails))
+	tails := make([]view.Tail, r.Count(maxTails))
 	for i := range tails {
 		tail, failed := m.Tail(h.ID, h.Incarnation, readTeamID(r), uint32(r.Int(math.MaxUint32)), r.Int(math.MaxUint32))
 		tails[i] = tail

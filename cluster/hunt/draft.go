@@ -6,6 +6,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // Trial is the outcome of a guess that is not recorded.
@@ -46,14 +47,14 @@ func (s Hunts) Preview(draft *document.Draft, id fsm.ClueID) (*ClueView, error) 
 	}
 	limit, parts := doc.Allowance(clue)
 	now := s.service.meta.Now()
-	progress := game.Clue{ID: id, Limit: limit, Needed: parts, UnlockedAt: now, ClosesAt: clue.ClosesAt}
+	progress := view.Clue{ID: id, Limit: limit, Needed: parts, UnlockedAt: now, ClosesAt: clue.ClosesAt}
 	for _, h := range clue.Hints {
-		progress.Hints = append(progress.Hints, game.Hint{
+		progress.Hints = append(progress.Hints, view.Hint{
 			ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, AvailableAt: now + fsm.Time(h.After.Microseconds()),
 		})
 	}
 	if s := clue.Skip; s != nil {
-		progress.Skip = &game.SkipOffer{
+		progress.Skip = &view.SkipOffer{
 			Cost: s.Cost, Penalty: s.Penalty, AvailableAt: now + fsm.Time(s.After.Microseconds()),
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -115,7 +116,7 @@ const exportStep = 256
 // exportTeams writes the events of all teams, in the order of their ids, and returns their photos.
 func (s Archives) exportTeams(ctx context.Context, w *archive.Writer) (photos []partition.Blob, _ error) {
 	for after := fsm.TeamID(""); ; {
-		var teams []game.Team
+		var teams []view.Team
 		if err := step(ctx, func(ctx context.Context) (err error) {
 			teams, _, err = s.store.Teams(ctx, s.ref, after, exportStep, engine.Default)
 			return err

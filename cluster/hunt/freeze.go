@@ -7,7 +7,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // freezeLead is how long before a freeze its cutoff applies. Until the freeze that changes no
@@ -26,7 +26,7 @@ func freezeOf(entry *controller.Hunt, doc *summary) freeze {
 	}
 	state, _ := document.ParseState(entry.State)
 	switch {
-	case f.from == 0 || doc.revealAtEnd && state == game.Closed:
+	case f.from == 0 || doc.revealAtEnd && state == rules.Closed:
 		return freeze{}
 	case doc.revealAtEnd && doc.EndsAt != 0:
 		f.until = doc.EndsAt

@@ -7,7 +7,8 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
@@ -82,7 +83,7 @@ func (s Guesses) accept(ctx context.Context, r Rejudge) (*document.Matcher, erro
 // may have been removed from the hunt.
 func (s Guesses) Feed(
 	ctx context.Context, f guesses.Filter, limit int, c engine.Consistency,
-) (page game.FeedPage, err error) {
+) (page view.FeedPage, err error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return page, err
 	}
@@ -91,7 +92,7 @@ func (s Guesses) Feed(
 		return page, checkClue(f.Clue)
 	case f.Team != "" && !fsm.ValidID(string(f.Team)):
 		return page, invalid("team", "must be the id of a team")
-	case len(f.Answer) > game.MaxAnswer/2:
+	case len(f.Answer) > rules.MaxAnswer/2:
 		return page, invalid("answer", "is too long; search for a part of it")
 	}
 	page, age, err := s.source(nil).Feed(ctx, f, limit, c)

@@ -9,11 +9,12 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // HintView is a hint as a team may see it.
 type HintView struct {
-	game.Hint
+	view.Hint
 	Text string // empty until the team has taken the hint
 }
 
@@ -29,7 +30,7 @@ func hintText(clue *document.Clue, id string) string {
 	return ""
 }
 
-func hintViews(clue *document.Clue, hints []game.Hint) []HintView {
+func hintViews(clue *document.Clue, hints []view.Hint) []HintView {
 	views := make([]HintView, len(hints))
 	for i, h := range hints {
 		views[i].Hint = h
@@ -42,7 +43,7 @@ func hintViews(clue *document.Clue, hints []game.Hint) []HintView {
 
 // TakenHint is the result of taking a hint.
 type TakenHint struct {
-	*game.HintResult
+	*view.HintResult
 	Text string // empty only if an edit has removed the hint since it was taken
 }
 
@@ -97,7 +98,7 @@ func (s *Session) requireBegun(ctx context.Context) error {
 }
 
 // TakeHint records that a team took a hint.
-func (s *Store) TakeHint(ctx context.Context, cmd *game.TakeHint) (*game.HintResult, error) {
-	res, _, err := propose[game.HintResult](ctx, s.engine, admission.Player, cmd)
+func (s *Store) TakeHint(ctx context.Context, cmd *game.TakeHint) (*view.HintResult, error) {
+	res, _, err := propose[view.HintResult](ctx, s.engine, admission.Player, cmd)
 	return res, err
 }

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
@@ -34,7 +35,7 @@ type TeamHistory struct {
 }
 
 // ScorePoint is a team's score from a point in time on.
-type ScorePoint = game.ScorePoint
+type ScorePoint = view.ScorePoint
 
 type historyKey struct {
 	incarnation fsm.Incarnation

@@ -8,6 +8,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/hunttest"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -41,7 +42,7 @@ func TestMatchedAgain(t *testing.T) {
 		return nil
 	}
 	got, err := s.Store.Submit(t.Context(), in)
-	if err != nil || got.Version != 2 || got.Verdict != game.VerdictIncorrect {
+	if err != nil || got.Version != 2 || got.Verdict != view.VerdictIncorrect {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }
@@ -56,7 +57,7 @@ func TestMatchedByLeader(t *testing.T) {
 		}
 		return nil
 	}
-	if got, err := s.Store.Submit(t.Context(), in); err != nil || got.Verdict != game.VerdictCorrect {
+	if got, err := s.Store.Submit(t.Context(), in); err != nil || got.Verdict != view.VerdictCorrect {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }

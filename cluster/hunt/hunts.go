@@ -16,6 +16,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -53,7 +54,7 @@ func (h *Hunt) matchOnLeader(s *game.Submit) {
 	h.matcher.Match(s)
 	s.Version = h.Version
 	if h.ignoresPosition(s) {
-		s.Position = game.Position{}
+		s.Position = view.Position{}
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -63,7 +64,7 @@ type ImportedSubmission struct {
 	Guess
 
 	// Submit sets one of these.
-	Result *game.Submission
+	Result *view.Submission
 	Err    error
 }
 
@@ -93,7 +94,7 @@ func (im *Import) Submit(ctx context.Context, lines []*ImportedSubmission) (done
 	results := im.service.Store.engine.ProposeAll(ctx, cmds)
 	for _, l := range lines {
 		if l.Err == nil {
-			l.Result, l.Err = decodeResult[game.Submission](&results[0])
+			l.Result, l.Err = decodeResult[view.Submission](&results[0])
 			results = results[1:]
 		}
 		if l.Err != nil && fsm.KindOf(l.Err) == fsm.NotFound {
@@ -211,7 +212,7 @@ func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
 	reads.SetLimit(maxImportReads)
 	for i, res := range store.engine.ProposeAll(ctx, cmds) {
 		t := teams[i]
-		created, err := decodeResult[game.Team](&res)
+		created, err := decodeResult[view.Team](&res)
 		switch {
 		case err != nil:
 			t.Err = err

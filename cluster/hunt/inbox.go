@@ -14,11 +14,13 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
 // MaxMessage is the number of characters in a question, or in the text of a decision.
-const MaxMessage = game.MaxMessage / utf8.UTFMax
+const MaxMessage = rules.MaxMessage / utf8.UTFMax
 
 // Inbox sends, lists and decides questions and photos.
 type Inbox struct{ *Session }
@@ -27,7 +29,7 @@ type Inbox struct{ *Session }
 func (s *Session) Inbox() Inbox { return Inbox{s} }
 
 // selectItem authorizes a judge, and makes the item's team that of the request.
-func (s Inbox) selectItem(id string) (ref game.ItemRef, err error) {
+func (s Inbox) selectItem(id string) (ref view.ItemRef, err error) {
 	if err := s.require(AccessJudge); err != nil {
 		return ref, err
 	}
@@ -61,7 +63,7 @@ func cleanMessage(path string, text *string, required bool) error {
 // name are optional. It needs AccessTeam.
 func (s Inbox) Ask(
 	ctx context.Context, key string, clue fsm.ClueID, text, player string,
-) (item *game.Item, replayed bool, err error) {
+) (item *view.Item, replayed bool, err error) {
 	err = cmp.Or(s.requireTeam(AccessTeam), cleanMessage("text", &text, true), s.resolvePlayer(&player))
 	if err == nil && clue != "" { // the response must not reveal the clues of a hunt that has not begun
 		err = cmp.Or(checkClue(clue), s.requireBegun(ctx))
@@ -69,20 +71,20 @@ func (s Inbox) Ask(
 	if err != nil {
 		return nil, false, err
 	}
-	return propose[game.Item](ctx, s.store.engine, admission.Player, &game.Ask{
+	return propose[view.Item](ctx, s.store.engine, admission.Player, &game.Ask{
 		Envelope: s.envelope(key), Clue: clue, Text: text, Player: player,
 	})
 }
 
 // Questions returns the questions of the request's team, oldest first. It needs AccessTeam. The
 // caller must not show their Judge to the team.
-func (s Inbox) Questions(ctx context.Context, c engine.Consistency) ([]game.Item, error) {
+func (s Inbox) Questions(ctx context.Context, c engine.Consistency) ([]view.Item, error) {
 	if err := s.requireTeam(AccessTeam); err != nil {
 		return nil, err
 	}
 	w := newQuery(queryQuestions, s.ref)
 	w.String(string(s.req.Team))
-	items, age, err := fetch(s.store.teamReader(ctx, s.ref, s.req.Team, c), w.B, game.ReadList[game.Item])
+	items, age, err := fetch(s.store.teamReader(ctx, s.ref, s.req.Team, c), w.B, game.ReadList[view.Item])
 	s.observe(age)
 	return items, err
 }
@@ -95,24 +97,24 @@ func evalQuestions(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer)
 
 // Item is an inbox item as a judge sees it.
 type Item struct {
-	game.Item
+	view.Item
 	Mine       bool           // the caller holds the claim, or made the decision
 	Definition *document.Clue // nil if the item has no clue, or the clue has been removed
 }
 
-func (s Inbox) view(item *game.Item) *Item {
+func (s Inbox) view(item *view.Item) *Item {
 	return &Item{Item: *item, Mine: item.Judge.Token == s.req.Who.Token, Definition: s.hunt.Document.Clue(item.Clue)}
 }
 
 // List returns a page of all teams' items, and the number of open ones. It needs AccessJudge.
 func (s Inbox) List(
-	ctx context.Context, q game.InboxQuery, c engine.Consistency,
+	ctx context.Context, q view.ListInbox, c engine.Consistency,
 ) (items []Item, open int, err error) {
 	if err := s.require(AccessJudge); err != nil {
 		return nil, 0, err
 	}
 	merged, age, err := paginate(q.Limit,
-		func(last *game.Item, limit int) ([]game.Item, engine.Staleness, error) {
+		func(last *view.Item, limit int) ([]view.Item, engine.Staleness, error) {
 			q.Limit = limit
 			if last != nil {
 				q.After = &last.Key
@@ -120,14 +122,14 @@ func (s Inbox) List(
 			w := newQuery(queryInbox, s.ref)
 			w.Varint(int64(s.service.meta.Now()))
 			game.Write(w, &q)
-			pages, age, err := fetchAll(ctx, s.store.engine, s.ref, c, w.B, game.Read[game.InboxPage])
-			var all []game.Item
+			pages, age, err := fetchAll(ctx, s.store.engine, s.ref, c, w.B, game.Read[view.InboxPage])
+			var all []view.Item
 			open = 0
 			for _, p := range pages {
 				all = append(all, p.Items...)
 				open = open + p.Open
 			}
-			slices.SortFunc(all, func(a, b game.Item) int { return a.Key.Compare(b.Key) })
+			slices.SortFunc(all, func(a, b view.Item) int { return a.Key.Compare(b.Key) })
 			return all[:min(len(all), limit)], age, err
 		})
 	s.observe(age)
@@ -139,7 +141,7 @@ func (s Inbox) List(
 
 func evalInbox(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
 	m = m.At(fsm.Time(r.Varint()))
-	q := game.Read[game.InboxQuery](r)
+	q := game.Read[view.ListInbox](r)
 	if r.Err() == nil {
 		game.Write(w, new(m.Inbox(h, q)))
 	}
@@ -149,7 +151,7 @@ func evalInbox(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) err
 // ItemDetail is an item with the part of its team's history that helps to decide it.
 type ItemDetail struct {
 	*Item
-	Guesses []game.Entry // see game.ItemDetail
+	Guesses []view.Entry // see game.ItemDetail
 	Hints   []string     // the texts of the clue's hints that the team has taken
 }
 
@@ -164,7 +166,7 @@ func (s Inbox) Item(ctx context.Context, id string) (*ItemDetail, error) {
 	w.String(string(s.req.Team))
 	game.Write(w, &ref)
 	v, _, err := fetch(s.store.teamReader(ctx, s.ref, s.req.Team, engine.Default), w.B,
-		game.Read[game.ItemDetail])
+		game.Read[view.ItemDetail])
 	if fsm.KindOf(err) == fsm.NotFound {
 		return nil, fsm.Errorf(fsm.NotFound, "there is no inbox item %s", id)
 	} else if err != nil {
@@ -178,7 +180,7 @@ func (s Inbox) Item(ctx context.Context, id string) (*ItemDetail, error) {
 }
 
 func evalItem(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	v, err := m.At(fsm.Time(r.Varint())).Item(h, readTeamID(r), game.Read[game.ItemRef](r))
+	v, err := m.At(fsm.Time(r.Varint())).Item(h, readTeamID(r), game.Read[view.ItemRef](r))
 	if err == nil {
 		game.Write(w, v)
 	}
@@ -212,10 +214,10 @@ func (s Inbox) File(ctx context.Context, id, media string) (*File, error) {
 }
 
 // judge identifies the caller in claims and decisions.
-func (s Inbox) judge() game.Judge {
+func (s Inbox) judge() view.Judge {
 	who := s.req.Who
 	role := strings.ToUpper(who.Role[:1]) + who.Role[1:]
-	return game.Judge{Token: who.Token, Name: cmp.Or(who.Name, role), Organizer: s.organizes()}
+	return view.Judge{Token: who.Token, Name: cmp.Or(who.Name, role), Organizer: s.organizes()}
 }
 
 // Claim claims or releases an item; see game.Claim. The session supplies the envelope, the item
@@ -244,8 +246,8 @@ func (s Inbox) Decide(ctx context.Context, key, id string, cmd game.Decide) (ite
 	if err := cleanMessage(path, &cmd.Text, cmd.Action == game.ActionAnswer); err != nil {
 		return nil, err
 	}
-	if cmd.Bonus < 0 || cmd.Bonus > game.MaxPoints {
-		return nil, invalid("bonus", fmt.Sprintf("must be from 0 to %d", game.MaxPoints))
+	if cmd.Bonus < 0 || cmd.Bonus > rules.MaxPoints {
+		return nil, invalid("bonus", fmt.Sprintf("must be from 0 to %d", rules.MaxPoints))
 	}
 	cmd.Envelope = s.envelope(key)
 	cmd.Judge = s.judge()
@@ -253,7 +255,7 @@ func (s Inbox) Decide(ctx context.Context, key, id string, cmd game.Decide) (ite
 }
 
 func (s Inbox) execute(ctx context.Context, cmd game.Command) (*Item, error) {
-	item, _, err := propose[game.Item](ctx, s.store.engine, admission.Operator, cmd)
+	item, _, err := propose[view.Item](ctx, s.store.engine, admission.Operator, cmd)
 	if err != nil {
 		return nil, err
 	}

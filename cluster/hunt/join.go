@@ -8,6 +8,8 @@ import (
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -18,7 +20,7 @@ var errJoinCode = fsm.Errorf(fsm.NotFound,
 
 // newJoinCode returns the code that a command issues, encrypted. The secret bits are
 // a keyed hash of the command's identity, so clients cannot predict them.
-func (s *Service) newJoinCode(ctx context.Context, command string, e partition.Envelope) (game.SealedCode, error) {
+func (s *Service) newJoinCode(ctx context.Context, command string, e partition.Envelope) (joincode.Sealed, error) {
 	var w wire.Writer
 	w.String("join code")
 	w.String(command)
@@ -29,30 +31,30 @@ func (s *Service) newJoinCode(ctx context.Context, command string, e partition.E
 	if err != nil {
 		return "", err
 	}
-	return s.Store.encryptJoinCode(game.NewJoinCode(e.Hunt, e.Team, binary.BigEndian.Uint64(sum))), nil
+	return s.Store.encryptJoinCode(joincode.New(e.Hunt, e.Team, binary.BigEndian.Uint64(sum))), nil
 }
 
 const joinCodePurpose = "join code"
 
 // encryptJoinCode returns the form in which partitions store a code.
-func (s *Store) encryptJoinCode(code game.JoinCode) game.SealedCode {
-	return game.SealedCode(s.cipher.Seal(joinCodePurpose, binary.BigEndian.AppendUint64(nil, uint64(code))))
+func (s *Store) encryptJoinCode(code joincode.Code) joincode.Sealed {
+	return joincode.Sealed(s.cipher.Seal(joinCodePurpose, binary.BigEndian.AppendUint64(nil, uint64(code))))
 }
 
 // decryptJoinCode must be applied to every team that a partition returns. A code that cannot be
 // decrypted admits no player either, so the team is shown without one.
-func (s *Store) decryptJoinCode(t *game.Team) {
+func (s *Store) decryptJoinCode(t *view.Team) {
 	if t == nil {
 		return
 	}
 	if code, err := s.cipher.Open(joinCodePurpose, []byte(t.SealedCode)); err == nil {
-		t.JoinCode = game.JoinCode(binary.BigEndian.Uint64(code))
+		t.JoinCode = joincode.Code(binary.BigEndian.Uint64(code))
 	}
 }
 
 // ParseJoinCode reads a code as a player typed it. The error is Invalid.
-func ParseJoinCode(text string) (game.JoinCode, error) {
-	code, ok := game.ParseJoinCode(text)
+func ParseJoinCode(text string) (joincode.Code, error) {
+	code, ok := joincode.Parse(text)
 	if !ok {
 		return 0, invalid("code", "must be a team's join code: 12 letters and digits, such as 7KQ2-M9XD-40TB")
 	}
@@ -65,7 +67,7 @@ func ParseJoinCode(text string) (game.JoinCode, error) {
 //
 // A missing hunt causes the same reads and the same error as a wrong code, so
 // neither the response nor its latency reveals a private hunt.
-func (s Teams) Join(ctx context.Context, code game.JoinCode, player string) (*TeamWithToken, error) {
+func (s Teams) Join(ctx context.Context, code joincode.Code, player string) (*TeamWithToken, error) {
 	if err := cleanPlayer(&player); err != nil {
 		return nil, err
 	}
@@ -113,7 +115,7 @@ func (s *Session) resolvePlayer(name *string) error {
 
 // ReplaceJoinCode gives the team a new join code, once per idempotency key. Players
 // who have joined stay signed in. It needs AccessOrganize.
-func (s Teams) ReplaceJoinCode(ctx context.Context, key string) (t *game.Team, err error) {
+func (s Teams) ReplaceJoinCode(ctx context.Context, key string) (t *view.Team, err error) {
 	if err := s.requireTeam(AccessOrganize); err != nil {
 		return nil, err
 	}
@@ -126,7 +128,7 @@ func (s Teams) ReplaceJoinCode(ctx context.Context, key string) (t *game.Team, e
 }
 
 // TeamByJoinCode returns the id of the team that has a code, or NotFound. It reads one partition.
-func (s *Store) TeamByJoinCode(ctx context.Context, h fsm.HuntRef, code game.JoinCode) (fsm.TeamID, error) {
+func (s *Store) TeamByJoinCode(ctx context.Context, h fsm.HuntRef, code joincode.Code) (fsm.TeamID, error) {
 	w := newQuery(queryJoinCode, h)
 	w.Uvarint(uint64(code.Slot()))
 	w.String(string(s.encryptJoinCode(code)))
@@ -138,7 +140,7 @@ func (s *Store) TeamByJoinCode(ctx context.Context, h fsm.HuntRef, code game.Joi
 
 func evalJoinCode(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
 	slot := fsm.Slot(r.Uvarint())
-	id, err := m.TeamByJoinCode(h, slot, game.SealedCode(r.String(game.MaxSealedCode)))
+	id, err := m.TeamByJoinCode(h, slot, joincode.Sealed(r.String(joincode.MaxSealed)))
 	w.String(string(id))
 	return err
 }

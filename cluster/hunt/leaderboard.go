@@ -11,7 +11,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // topRows is the length of the cached head of a leaderboard. A page that lies
@@ -35,7 +35,7 @@ type Leaderboard struct {
 	Frozen     bool
 	Divisions  []string
 	version    uint64 // see BoardPage
-	valuation  *game.Valuation
+	valuation  *view.Valuation
 	visibility visibility
 	index      func() map[fsm.TeamID]int // of each team in Rows; built on first use
 	rows       map[string][]RankedRow    // by division; "" has all
@@ -59,7 +59,7 @@ func (r *rendered) Rendering(build func() any) any {
 
 // RankedRow is a row with its rank in a division, or overall.
 type RankedRow struct {
-	*game.Row
+	*view.Row
 	Rank  int
 	Index int // in Leaderboard.Rows
 }
@@ -261,7 +261,7 @@ func (s *Service) leaderboard(ctx context.Context, h *Hunt, visible visibility, 
 // within its division. A rank is 0 if the team is not listed or has no division.
 // The overall rank is exact for organizers. Otherwise a rank is the team's among the
 // other teams of the cached leaderboard.
-func (s Standings) Rank(ctx context.Context, t *game.Team, c engine.Consistency) (overall, division int, err error) {
+func (s Standings) Rank(ctx context.Context, t *view.Team, c engine.Consistency) (overall, division int, err error) {
 	if !t.Listed {
 		return 0, 0, nil
 	}
@@ -278,14 +278,14 @@ func (s Standings) Rank(ctx context.Context, t *game.Team, c engine.Consistency)
 	if s.organizes() {
 		var age engine.Staleness
 		overall, age, err = s.store.under(s.values.valuation).Rank(ctx, s.ref,
-			game.Place{Key: t.Rank, Team: t.ID}, c)
+			view.Place{Key: t.Rank, Team: t.ID}, c)
 		s.observe(age)
 	}
 	return overall, division, err
 }
 
 // rank returns the rank of t among the other teams of a division.
-func (b *Leaderboard) rank(division string, t *game.Team) int {
+func (b *Leaderboard) rank(division string, t *view.Team) int {
 	key := t.Rank
 	ahead := 0
 	if i, listed := b.index()[t.ID]; listed {

@@ -12,6 +12,7 @@ import (
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -123,11 +124,11 @@ func (r timeRepair) plan(ctx context.Context, h *Hunt, now fsm.Time) ([]fsm.Move
 	horizon := now + surveyMargin
 	query := newQuery(queryTimeSurvey, r.hunt)
 	query.Varint(int64(horizon))
-	parts, _, err := fetchAll(ctx, r.catalog.engine, r.hunt, engine.Default, query.B, game.Read[game.TimeSurvey])
+	parts, _, err := fetchAll(ctx, r.catalog.engine, r.hunt, engine.Default, query.B, game.Read[view.TimeSurvey])
 	if err != nil {
 		return nil, err
 	}
-	var all game.TimeSurvey
+	var all view.TimeSurvey
 	all.AddScheduled(h.freeze().from, horizon)
 	for _, at := range controller.Timestamps(r.catalog.meta.State(), h.Hunt) {
 		all.AddRecorded(at, horizon)
@@ -188,7 +189,7 @@ func (k *hooks) repairUnrecordedTimes(ctx context.Context) {
 // repairUnrecordedTime reports whether the hunt has events in the future, and so was left as it is.
 func (k *hooks) repairUnrecordedTime(ctx context.Context, r engine.Replica, h fsm.HuntRef) bool {
 	now := k.catalog.meta.Now()
-	var local game.TimeSurvey
+	var local view.TimeSurvey
 	r.View(func(m *partition.Machine) { local = game.Query(m).SurveyTimes(h, now+surveyMargin) })
 	if len(local.Future) > 0 {
 		return true

@@ -4,7 +4,7 @@ import (
 	"sync"
 
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // Limits of the entries that wait for one stream. Beyond them, a team's stream
@@ -36,7 +36,7 @@ type delivery struct {
 
 type teamEntry struct {
 	team  fsm.TeamID // set for organizers
-	entry *game.Entry
+	entry *view.Entry
 }
 
 func (m *mailbox) wake() {
@@ -69,7 +69,7 @@ var errRevoked = fsm.Errorf(fsm.Unauthenticated, "the team's token was revoked; 
 
 // addTail accepts a tail of the stream's own team. Unless it is exact, it may be
 // older than the stream's token.
-func (m *mailbox) addTail(t *game.Tail, exact bool) {
+func (m *mailbox) addTail(t *view.Tail, exact bool) {
 	m.update(func(d *delivery) {
 		if t.Generation > m.generation {
 			d.err = errRevoked
@@ -89,7 +89,7 @@ func (m *mailbox) addTail(t *game.Tail, exact bool) {
 	})
 }
 
-func (m *mailbox) addSubmissions(team fsm.TeamID, entries []game.Entry) {
+func (m *mailbox) addSubmissions(team fsm.TeamID, entries []view.Entry) {
 	m.update(func(d *delivery) {
 		for i := range entries {
 			switch {

@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
@@ -151,7 +151,7 @@ func (s Events) Notices(ctx context.Context) ([]Notice, error) {
 	}
 	stored := s.service.meta.State().Notices(s.ref.Incarnation)
 	var list []Notice
-	var team *game.Team
+	var team *view.Team
 	for i := range stored {
 		n, err := decodeNotice(stored, i)
 		if err != nil {
@@ -163,7 +163,7 @@ func (s Events) Notices(ctx context.Context) ([]Notice, error) {
 				return nil, err
 			}
 		}
-		if addressed && (!locked || slices.ContainsFunc(team.Clues, func(c game.Clue) bool {
+		if addressed && (!locked || slices.ContainsFunc(team.Clues, func(c view.Clue) bool {
 			return c.ID == n.Clue
 		})) {
 			list = append(list, *s.redact(n))
@@ -181,7 +181,7 @@ func (s Events) player() fsm.TeamID {
 }
 
 // ownTeam reads the team of a player, with the clues that it may see.
-func (s Events) ownTeam(ctx context.Context) (*game.Team, error) {
+func (s Events) ownTeam(ctx context.Context) (*view.Team, error) {
 	own := *s.Session
 	own.req.Team = s.player()
 	return own.Teams().Team(ctx, engine.Default)

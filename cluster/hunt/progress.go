@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/hunt/document/geo"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
@@ -26,14 +27,14 @@ const scanStep = 2048
 // Progress reports the teams that most need attention, and counts all of them.
 type Progress struct {
 	At     fsm.Time // at which clocks and unlocks were evaluated
-	Totals game.ProgressTotals
+	Totals view.ProgressTotals
 	Teams  []TeamProgress
 	More   bool // teams that match the filter were left out
 }
 
 // TeamProgress is a team's row in a Progress report.
 type TeamProgress struct {
-	game.TeamProgress
+	view.TeamProgress
 	CheckIn *CheckIn // nil if there is none
 }
 
@@ -42,7 +43,7 @@ type TeamProgress struct {
 type CheckIn struct {
 	At       fsm.Time
 	Clue     fsm.ClueID
-	Position game.Position // of the team's device; not valid for a station
+	Position view.Position // of the team's device; not valid for a station
 	Station  *geo.Point    // nil for a position, and for a station without a location
 }
 
@@ -51,7 +52,7 @@ type CheckIn struct {
 // The partitions are read twice: a scan in bounded steps finds the first teams, and only their
 // rows are then built. A team that advances in between keeps its place until the next report.
 func (s Standings) Progress(
-	ctx context.Context, f game.ProgressFilter, limit int, c engine.Consistency,
+	ctx context.Context, f view.ProgressFilter, limit int, c engine.Consistency,
 ) (*Progress, error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
@@ -83,13 +84,13 @@ func (s Standings) Progress(
 
 // scanProgress returns the first limit keys of all partitions, and sets p.Totals.
 func (s *Store) scanProgress(
-	ctx context.Context, h fsm.HuntRef, f game.ProgressFilter, limit int, c engine.Consistency, p *Progress,
-) (keys []game.ProgressKey, oldest engine.Staleness, err error) {
+	ctx context.Context, h fsm.HuntRef, f view.ProgressFilter, limit int, c engine.Consistency, p *Progress,
+) (keys []view.ProgressKey, oldest engine.Staleness, err error) {
 	parts, oldest, err := engine.Gather(ctx, s.engine, h.ID,
-		c, func(read engine.ReadFunc) (part game.ProgressScan, _ error) {
+		c, func(read engine.ReadFunc) (part view.ProgressScan, _ error) {
 			for {
 				step, _, err := fetch(read, progressScanQuery(h, p.At, f, part.Next, limit),
-					game.Read[game.ProgressScan])
+					game.Read[view.ProgressScan])
 				part.Keys = firstKeys(append(part.Keys, step.Keys...), limit)
 				part.Next = step.Next
 				part.Totals.Add(step.Totals)
@@ -105,20 +106,20 @@ func (s *Store) scanProgress(
 	return firstKeys(keys, limit), oldest, err
 }
 
-func firstKeys(keys []game.ProgressKey, limit int) []game.ProgressKey {
-	slices.SortFunc(keys, game.ProgressKey.Compare)
+func firstKeys(keys []view.ProgressKey, limit int) []view.ProgressKey {
+	slices.SortFunc(keys, view.ProgressKey.Compare)
 	return keys[:min(len(keys), limit)]
 }
 
 func (s *Store) progressRows(
-	ctx context.Context, h fsm.HuntRef, keys []game.ProgressKey, now fsm.Time, c engine.Consistency,
-) (rows map[fsm.TeamID]*game.TeamProgress, oldest engine.Staleness, err error) {
+	ctx context.Context, h fsm.HuntRef, keys []view.ProgressKey, now fsm.Time, c engine.Consistency,
+) (rows map[fsm.TeamID]*view.TeamProgress, oldest engine.Staleness, err error) {
 	if len(keys) == 0 {
 		return nil, 0, nil
 	}
 	lists, oldest, err := fetchAll(ctx, s.engine, h, c, progressQuery(h, now, keys),
-		game.ReadList[game.TeamProgress])
-	rows = map[fsm.TeamID]*game.TeamProgress{}
+		game.ReadList[view.TeamProgress])
+	rows = map[fsm.TeamID]*view.TeamProgress{}
 	for _, list := range lists {
 		for i := range list {
 			rows[list[i].Team.ID] = &list[i]
@@ -127,7 +128,7 @@ func (s *Store) progressRows(
 	return rows, oldest, err
 }
 
-func lastCheckIn(d *document.Document, row *game.TeamProgress) (last *CheckIn) {
+func lastCheckIn(d *document.Document, row *view.TeamProgress) (last *CheckIn) {
 	if row.Position.Valid {
 		last = &CheckIn{At: row.PositionAt, Clue: row.PositionClue, Position: row.Position}
 	}
@@ -148,7 +149,7 @@ func lastCheckIn(d *document.Document, row *game.TeamProgress) (last *CheckIn) {
 
 func isCode(a answer.Answer) bool { return a.Kind == answer.Code }
 
-func progressScanQuery(h fsm.HuntRef, now fsm.Time, f game.ProgressFilter, after fsm.TeamID, limit int) []byte {
+func progressScanQuery(h fsm.HuntRef, now fsm.Time, f view.ProgressFilter, after fsm.TeamID, limit int) []byte {
 	w := newQuery(queryProgressScan, h)
 	w.Varint(int64(now))
 	w.String(f.Division)
@@ -160,14 +161,14 @@ func progressScanQuery(h fsm.HuntRef, now fsm.Time, f game.ProgressFilter, after
 
 func evalProgressScan(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
 	m = m.At(fsm.Time(r.Varint()))
-	f := game.ProgressFilter{Division: r.String(fsm.MaxID), NotBack: r.Bool()}
+	f := view.ProgressFilter{Division: r.String(fsm.MaxID), NotBack: r.Bool()}
 	step := m.ScanProgress(h.ID, h.Incarnation, f, readTeamID(r), scanStep)
 	step.Keys = firstKeys(step.Keys, r.Int(MaxPage))
 	game.Write(w, &step)
 	return nil
 }
 
-func progressQuery(h fsm.HuntRef, now fsm.Time, keys []game.ProgressKey) []byte {
+func progressQuery(h fsm.HuntRef, now fsm.Time, keys []view.ProgressKey) []byte {
 	w := newQuery(queryProgress, h)
 	w.Varint(int64(now))
 	w.Uvarint(uint64(len(keys)))

@@ -4,6 +4,7 @@ import (
 	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -112,7 +113,7 @@ func (*hooks) Query(m *partition.Machine, query []byte) ([]byte, error) {
 	kind := queryKind(r.U8())
 	reader := game.Query(m)
 	if kind == queryValued {
-		reader = reader.Under(new(game.Read[game.Valuation](r)))
+		reader = reader.Under(new(game.Read[view.Valuation](r)))
 		kind = queryKind(r.U8())
 	}
 	h := fsm.HuntRef{ID: fsm.HuntID(r.String(fsm.MaxID)), Incarnation: fsm.Incarnation(r.Uvarint())}
@@ -203,11 +204,11 @@ func evalBoard(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) err
 	division := r.String(fsm.MaxID)
 	limit := r.Int(MaxPage)
 	unlisted := r.Bool()
-	var after *game.Place
+	var after *view.Place
 	if r.Bool() {
-		after = new(game.Read[game.Place](r))
+		after = new(game.Read[view.Place](r))
 	}
-	pages := []game.Page{m.Board(h.ID, h.Incarnation, division, after, limit)}
+	pages := []view.Page{m.Board(h.ID, h.Incarnation, division, after, limit)}
 	if unlisted {
 		pages = append(pages, m.Unlisted(h.ID, h.Incarnation, division, after, limit))
 	}
@@ -217,7 +218,7 @@ func evalBoard(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) err
 
 // scan is a partition's response to a scanQuery; see game.Reader.Scan.
 type scan struct {
-	game.Page
+	view.Page
 	next fsm.TeamID
 }
 
@@ -235,16 +236,16 @@ func evalScan(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) erro
 	return nil
 }
 
-func readScan(r *wire.Reader) scan { return scan{game.Read[game.Page](r), readTeamID(r)} }
+func readScan(r *wire.Reader) scan { return scan{game.Read[view.Page](r), readTeamID(r)} }
 
-func betterQuery(h fsm.HuntRef, place game.Place) []byte {
+func betterQuery(h fsm.HuntRef, place view.Place) []byte {
 	w := newQuery(queryBetter, h)
 	game.Write(w, &place)
 	return w.B
 }
 
 func evalBetter(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	w.Uvarint(uint64(m.Better(h.ID, h.Incarnation, game.Read[game.Place](r))))
+	w.Uvarint(uint64(m.Better(h.ID, h.Incarnation, game.Read[view.Place](r))))
 	return nil
 }
 

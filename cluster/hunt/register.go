@@ -14,6 +14,8 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -48,7 +50,7 @@ var errRegistrationCode = fsm.Errorf(fsm.Forbidden, "registration_code is missin
 type NewTeam struct {
 	ID       fsm.TeamID // generated if empty
 	Name     string
-	Kind     game.TeamKind
+	Kind     view.TeamKind
 	Division string // optional
 
 	// StartsAt and TimeLimit override the hunt's clock unless they are zero.
@@ -73,7 +75,7 @@ type Registration struct {
 
 // TeamWithToken is a team and its token.
 type TeamWithToken struct {
-	*game.Team
+	*view.Team
 	Token string
 	New   bool // this call created the team
 }
@@ -98,7 +100,7 @@ func (s Teams) Register(ctx context.Context, r Registration) (*TeamWithToken, er
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can choose a team's id; leave it out")
 	case r.Position != 0:
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's position")
-	case r.Kind != game.Normal:
+	case r.Kind != view.Normal:
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can register a test team")
 	case r.StartsAt != 0 || r.TimeLimit != 0:
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's starts_at or time_limit")
@@ -189,7 +191,7 @@ func (s *Service) createTeam(
 	return s.withToken(ctx, h, t, created)
 }
 
-func (s *Service) withToken(ctx context.Context, h fsm.HuntRef, t *game.Team, created bool) (*TeamWithToken, error) {
+func (s *Service) withToken(ctx context.Context, h fsm.HuntRef, t *view.Team, created bool) (*TeamWithToken, error) {
 	token, err := s.TeamToken(ctx, h, t.ID, t.Generation)
 	if err != nil {
 		return nil, err
@@ -276,7 +278,7 @@ func (r *selfRegistration) checkCode() error {
 
 // admit creates the team unless the hunt is closed or full.
 func (r *selfRegistration) admit(ctx context.Context) (out *TeamWithToken, err error) {
-	if state, _ := document.ParseState(r.hunt.State); state == game.Closed {
+	if state, _ := document.ParseState(r.hunt.State); state == rules.Closed {
 		return r.replay(ctx, game.ErrRegistrationOver)
 	}
 	count, err := r.service.teamCount(ctx, r.ref)

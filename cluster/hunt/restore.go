@@ -17,6 +17,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // Restored counts what ImportResults has read.
@@ -128,7 +129,7 @@ func (s Archives) importBatch(ctx context.Context, b *archive.Batch, nonce strin
 		if cmd.JoinCode, err = s.service.newJoinCode(ctx, "import "+nonce, cmd.Envelope); err != nil {
 			return err
 		}
-		result, _, err := propose[game.Rewritten](ctx, s.store.engine, admission.Bulk, cmd)
+		result, _, err := propose[view.Rewritten](ctx, s.store.engine, admission.Bulk, cmd)
 		if err == nil {
 			added = result.Records
 		}

@@ -13,6 +13,8 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -36,13 +38,13 @@ func privacyOf(d *document.Document) Privacy {
 }
 
 // Expiries returns when the personal data of the hunt's teams expires. It needs AccessOrganize.
-func (s Hunts) Expiries(ctx context.Context) (total game.Expiries, _ error) {
+func (s Hunts) Expiries(ctx context.Context) (total view.Expiries, _ error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return total, err
 	}
 	w := newQuery(queryExpiries, s.ref)
 	w.Varint(int64(s.service.meta.State().Backups().Origin.Restored))
-	parts, _, err := fetchAll(ctx, s.store.engine, s.ref, engine.Default, w.B, game.Read[game.Expiries])
+	parts, _, err := fetchAll(ctx, s.store.engine, s.ref, engine.Default, w.B, game.Read[view.Expiries])
 	for _, part := range parts {
 		total.Add(part)
 	}
@@ -62,8 +64,8 @@ func (h *Hunt) codesLapsed(now fsm.Time) bool {
 		return false
 	}
 	over := h.Transitioned
-	if state, _ := document.ParseState(h.State); state != game.Closed {
-		if state == game.Draft || doc.EndsAt == 0 || doc.UnrankedAfterEnd {
+	if state, _ := document.ParseState(h.State); state != rules.Closed {
+		if state == rules.Draft || doc.EndsAt == 0 || doc.UnrankedAfterEnd {
 			return false
 		}
 		over = max(over, doc.EndsAt)

@@ -7,11 +7,12 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // Start starts the team's clock unless it has started, and returns the team as
 // Teams.Team does. The player's name is optional. It needs AccessTeam.
-func (s Play) Start(ctx context.Context, key, player string) (*game.Team, error) {
+func (s Play) Start(ctx context.Context, key, player string) (*view.Team, error) {
 	if err := cmp.Or(s.resolvePlayer(&player), s.requireTeam(AccessTeam)); err != nil {
 		return nil, err
 	}
@@ -30,7 +31,7 @@ func (s Play) Start(ctx context.Context, key, player string) (*game.Team, error)
 }
 
 // Start records the start of a team's clock.
-func (s *Store) Start(ctx context.Context, cmd *game.Start) (*game.Team, error) {
+func (s *Store) Start(ctx context.Context, cmd *game.Start) (*view.Team, error) {
 	t, _, err := s.proposeTeam(ctx, admission.Player, cmd)
 	return t, err
 }

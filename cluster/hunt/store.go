@@ -9,6 +9,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -18,7 +19,7 @@ import (
 // use a Session instead.
 type Store struct {
 	*Catalog
-	valuation *game.Valuation // of its reads of scores; see Session.valued
+	valuation *view.Valuation // of its reads of scores; see Session.valued
 }
 
 // Submission is an answer to be judged.
@@ -34,7 +35,7 @@ type Submission struct {
 	Import     bool     // exempt from cooldowns
 	Class      admission.Class
 
-	Position  game.Position
+	Position  view.Position
 	Media     string
 	ClaimedAt fsm.Time
 	NoFinish  bool
@@ -44,7 +45,7 @@ type Submission struct {
 
 // Submit judges and records an answer. It is recorded once per key, however
 // often and through whichever node it is retried.
-func (s *Store) Submit(ctx context.Context, in Submission) (*game.Submission, error) {
+func (s *Store) Submit(ctx context.Context, in Submission) (*view.Submission, error) {
 	if in.Media != "" {
 		if err := s.checkPicture(ctx, &in); err != nil {
 			return nil, err
@@ -52,7 +53,7 @@ func (s *Store) Submit(ctx context.Context, in Submission) (*game.Submission, er
 	}
 	cmd := in.command()
 	s.cached(in.Hunt).match(&cmd)
-	result, _, err := propose[game.Submission](ctx, s.engine, in.Class, &cmd)
+	result, _, err := propose[view.Submission](ctx, s.engine, in.Class, &cmd)
 	return result, err
 }
 
@@ -70,20 +71,20 @@ func (in *Submission) command() game.Submit {
 // CreateTeam creates a team. A retry with the same key returns that team, with created false.
 func (s *Store) CreateTeam(
 	ctx context.Context, class admission.Class, cmd *game.CreateTeam,
-) (team *game.Team, created bool, err error) {
+) (team *view.Team, created bool, err error) {
 	team, replayed, err := s.proposeTeam(ctx, class, cmd)
 	return team, err == nil && !replayed, err
 }
 
 // PatchTeam changes a team.
-func (s *Store) PatchTeam(ctx context.Context, cmd *game.PatchTeam) (*game.Team, error) {
+func (s *Store) PatchTeam(ctx context.Context, cmd *game.PatchTeam) (*view.Team, error) {
 	team, _, err := s.proposeTeam(ctx, admission.Operator, cmd)
 	return team, err
 }
 
 // RotateToken revokes a team's tokens by advancing its generation. The command
 // needs a key, so that a retry after a lost response does not rotate again.
-func (s *Store) RotateToken(ctx context.Context, cmd *game.RotateToken) (*game.Team, error) {
+func (s *Store) RotateToken(ctx context.Context, cmd *game.RotateToken) (*view.Team, error) {
 	team, _, err := s.proposeTeam(ctx, admission.Operator, cmd)
 	return team, err
 }
@@ -91,19 +92,19 @@ func (s *Store) RotateToken(ctx context.Context, cmd *game.RotateToken) (*game.T
 // proposeTeam commits a command whose result is its team.
 func (s *Store) proposeTeam(
 	ctx context.Context, class admission.Class, cmd game.Command,
-) (team *game.Team, replayed bool, err error) {
-	team, replayed, err = propose[game.Team](ctx, s.engine, class, cmd)
+) (team *view.Team, replayed bool, err error) {
+	team, replayed, err = propose[view.Team](ctx, s.engine, class, cmd)
 	s.decryptJoinCode(team)
 	return team, replayed, err
 }
 
 // propose commits a command and decodes its result.
-func propose[T any, P game.Pointer[T]](
+func propose[T any](
 	ctx context.Context, e engine.Engine, class admission.Class, cmd game.Command,
 ) (result *T, replayed bool, err error) {
 	res, err := e.Propose(ctx, encode(class, cmd))
 	if err == nil {
-		result, err = decodeResult[T, P](&res)
+		result, err = decodeResult[T](&res)
 	}
 	return result, err == nil && res.Replayed, err
 }
@@ -119,11 +120,11 @@ func encode(class admission.Class, cmd game.Command) *partition.Command {
 }
 
 // decodeResult returns the value or the error of a command's result.
-func decodeResult[T any, P game.Pointer[T]](res *partition.Result) (*T, error) {
+func decodeResult[T any](res *partition.Result) (*T, error) {
 	if res.Err != nil {
 		return nil, res.Err
 	}
-	result, err := game.Unmarshal[T, P](res.Body)
+	result, err := game.DecodeResult[T](res.Body)
 	if err != nil {
 		return nil, fsm.Errorf(fsm.OutcomeUnknown, "cannot decode the leader's response: %v", err)
 	}
@@ -133,9 +134,9 @@ func decodeResult[T any, P game.Pointer[T]](res *partition.Result) (*T, error) {
 // Team returns a team with its clues.
 func (s *Store) Team(
 	ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency,
-) (*game.Team, engine.Staleness, error) {
+) (*view.Team, engine.Staleness, error) {
 	t, age, err := fetch(s.teamReader(ctx, h, team, c), s.withValuation(teamQuery(h, team, s.meta.Now())),
-		game.Read[game.Team])
+		game.Read[view.Team])
 	s.decryptJoinCode(&t)
 	return &t, age, err
 }
@@ -164,13 +165,13 @@ func (s *Store) CheckGeneration(
 // numbers less than below. A below of 0 starts at the newest.
 func (s *Store) Submissions(
 	ctx context.Context, h fsm.HuntRef, team fsm.TeamID, below uint32, limit int, c engine.Consistency,
-) ([]game.Submission, engine.Staleness, error) {
-	return paginate(limit, func(last *game.Submission, limit int) ([]game.Submission, engine.Staleness, error) {
+) ([]view.Submission, engine.Staleness, error) {
+	return paginate(limit, func(last *view.Submission, limit int) ([]view.Submission, engine.Staleness, error) {
 		if last != nil {
 			below = last.Number
 		}
 		return fetch(s.teamReader(ctx, h, team, c), submissionsQuery(h, team, below, limit),
-			game.ReadList[game.Submission])
+			game.ReadList[view.Submission])
 	})
 }
 

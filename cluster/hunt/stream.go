@@ -13,6 +13,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 const (
@@ -30,9 +31,9 @@ type Sink interface {
 	// Hunt reports the hunt's version, at the start, after a change, and when a freeze begins or ends.
 	Hunt(version uint64, state string, frozen bool)
 	// Team reports the next entry in the timeline of the caller's team.
-	Team(*game.Entry)
+	Team(*view.Entry)
 	// Submission reports any team's submission to an organizer.
-	Submission(fsm.TeamID, *game.Entry)
+	Submission(fsm.TeamID, *view.Entry)
 	// Inbox reports to a judge or organizer that a team's inbox items may have changed.
 	Inbox(fsm.TeamID)
 	// Notice reports a notice once, when the caller first may see it.
@@ -151,7 +152,7 @@ func (s *Stream) start(ctx context.Context, position string, subscribed <-chan s
 }
 
 // readTail reads the next entries of the team's timeline, linearizably.
-func (s *Stream) readTail(ctx context.Context, count uint32) (*game.Tail, error) {
+func (s *Stream) readTail(ctx context.Context, count uint32) (*view.Tail, error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	ref := s.session.ref
@@ -161,7 +162,7 @@ func (s *Stream) readTail(ctx context.Context, count uint32) (*game.Tail, error)
 		return nil, err
 	}
 	query := store.withValuation(tailsQuery(ref, []tailRequest{{team, s.seq, count}}))
-	tails, _, err := fetch(store.teamReader(ctx, ref, team, engine.Default), query, game.ReadList[game.Tail])
+	tails, _, err := fetch(store.teamReader(ctx, ref, team, engine.Default), query, game.ReadList[view.Tail])
 	switch {
 	case err != nil:
 		return nil, err
@@ -246,7 +247,7 @@ func (s *Stream) pollHunt(sink Sink) (err error) {
 // pollTeam sends the pushed entries that continue the timeline, and reads the
 // journal only if some are missing.
 func (s *Stream) pollTeam(ctx context.Context, d *delivery, sink Sink) error {
-	send := func(e *game.Entry) {
+	send := func(e *view.Entry) {
 		if e.Seq == s.seq+1 {
 			s.seq++
 			sink.Team(e)

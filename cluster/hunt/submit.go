@@ -7,7 +7,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // Guess is what a player sends: an Answer, the Media id of a photo, or a Position
@@ -33,22 +33,22 @@ type Position struct {
 const maxAccuracyM = 40_075_000
 
 // PositionOf converts a stored position. It returns nil if there is none.
-func PositionOf(p game.Position) *Position {
+func PositionOf(p view.Position) *Position {
 	if !p.Valid {
 		return nil
 	}
 	return &Position{
-		Lat: float64(p.Lat) / game.Degree, Lon: float64(p.Lon) / game.Degree,
+		Lat: float64(p.Lat) / view.Degree, Lon: float64(p.Lon) / view.Degree,
 		AccuracyM: float64(p.Accuracy) / 1000,
 	}
 }
 
-func (p *Position) stored() game.Position {
+func (p *Position) stored() view.Position {
 	if p == nil {
-		return game.Position{}
+		return view.Position{}
 	}
-	return game.Position{
-		Valid: true, Lat: int64(math.Round(p.Lat * game.Degree)), Lon: int64(math.Round(p.Lon * game.Degree)),
+	return view.Position{
+		Valid: true, Lat: int64(math.Round(p.Lat * view.Degree)), Lon: int64(math.Round(p.Lon * view.Degree)),
 		Accuracy: uint64(math.Round(p.AccuracyM * 1000)),
 	}.Rounded()
 }
@@ -107,7 +107,7 @@ func (g *Guess) submission(ref fsm.HuntRef, team fsm.TeamID, key string) Submiss
 }
 
 // Submit judges and records the team's guess, once per idempotency key. It needs AccessPlay.
-func (s Play) Submit(ctx context.Context, key string, g Guess) (*game.Submission, error) {
+func (s Play) Submit(ctx context.Context, key string, g Guess) (*view.Submission, error) {
 	if err := cmp.Or(g.check(), s.resolvePlayer(&g.Player), s.requireTeam(AccessPlay)); err != nil {
 		return nil, err
 	}

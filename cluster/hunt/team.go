@@ -10,6 +10,8 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -24,7 +26,7 @@ const (
 // Team returns the request's team as the caller may see it: without clues if the
 // hunt has not begun for it or it is disqualified, and with Meta and Route for
 // organizers only. A cooldown that has ended is omitted. It needs AccessTeam.
-func (s Teams) Team(ctx context.Context, c engine.Consistency) (*game.Team, error) {
+func (s Teams) Team(ctx context.Context, c engine.Consistency) (*view.Team, error) {
 	if err := s.requireTeam(AccessTeam); err != nil {
 		return nil, err
 	}
@@ -55,7 +57,7 @@ func (s Teams) Team(ctx context.Context, c engine.Consistency) (*game.Team, erro
 	now := s.service.meta.Now()
 	if !begun(s.hunt, t, now) || s.barred(t) {
 		t.Clues = nil
-		if state, _ := document.ParseState(s.hunt.State); state != game.Open || s.barred(t) {
+		if state, _ := document.ParseState(s.hunt.State); state != rules.Open || s.barred(t) {
 			t.NextChange = 0
 		}
 	}
@@ -72,7 +74,7 @@ func (s Teams) Team(ctx context.Context, c engine.Consistency) (*game.Team, erro
 }
 
 // readInstalled reads the team, preferably under the session's version of the hunt or a later one.
-func (s *Session) readInstalled(ctx context.Context, c engine.Consistency) (*game.Team, error) {
+func (s *Session) readInstalled(ctx context.Context, c engine.Consistency) (*view.Team, error) {
 	store, err := s.valued(ctx, c)
 	if err != nil {
 		return nil, err
@@ -93,30 +95,30 @@ func (s *Session) readInstalled(ctx context.Context, c engine.Consistency) (*gam
 }
 
 // barred reports whether the caller is the team itself, and it is disqualified.
-func (s *Session) barred(t *game.Team) bool {
-	return t.Status == game.Disqualified && !s.organizes()
+func (s *Session) barred(t *view.Team) bool {
+	return t.Status == view.Disqualified && !s.organizes()
 }
 
 // begun reports whether clues may be shown to a team. Test teams play before the
 // hunt's start, but not in a draft.
-func begun(h *Hunt, t *game.Team, now fsm.Time) bool {
+func begun(h *Hunt, t *view.Team, now fsm.Time) bool {
 	switch {
 	case t.StartsAt == 0 && h.Document.Clock.TeamStart:
 		return false
 	case now < t.StartsAt: // the team may just have started, at a leader whose clock is ahead
-		return t.Clock.State == game.ClockRunning
+		return t.Clock.State == view.ClockRunning
 	}
 	state, _ := document.ParseState(h.State)
-	if t.Kind == game.Test {
-		return state != game.Draft
+	if t.Kind == view.Test {
+		return state != rules.Draft
 	}
-	played := slices.ContainsFunc(t.Clues, func(c game.Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
+	played := slices.ContainsFunc(t.Clues, func(c view.Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
 	return started(&h.Hunt, cmp.Or(t.StartsAt, h.Document.StartsAt), now, played)
 }
 
 // ClueView is an unlocked clue: the team's progress and the text that it may see.
 type ClueView struct {
-	game.Clue
+	view.Clue
 	Round       string
 	Title       string
 	Prompt      string
@@ -134,7 +136,7 @@ type ClueView struct {
 	Meta        string // JSON; empty if the clue has none
 }
 
-func clueView(doc *document.Document, c *document.Clue, progress game.Clue) ClueView {
+func clueView(doc *document.Document, c *document.Clue, progress view.Clue) ClueView {
 	v := ClueView{Clue: progress, Round: c.Round, Title: c.DisplayTitle(), Prompt: c.Prompt, Points: c.Points}
 	v.Value = c.Points
 	v.FirstSolves = c.FirstSolves
@@ -171,7 +173,7 @@ func (s Play) Clues(ctx context.Context, c engine.Consistency) (*ClueList, error
 	}
 	// The team's partition must have applied the closing too, or an answer could still count.
 	state, _ := document.ParseState(s.hunt.State)
-	closed := state == game.Closed && t.Version >= s.hunt.Version
+	closed := state == rules.Closed && t.Version >= s.hunt.Version
 	var clues []ClueView
 	for _, progress := range t.Clues {
 		d := s.hunt.Document.Clue(progress.ID)
@@ -192,14 +194,14 @@ func (s Play) Clues(ctx context.Context, c engine.Consistency) (*ClueList, error
 const MaxSearch = 256
 
 // List returns up to limit teams with ids greater than after. It needs AccessOrganize.
-func (s Teams) List(ctx context.Context, after fsm.TeamID, limit int, c engine.Consistency) ([]game.Team, error) {
+func (s Teams) List(ctx context.Context, after fsm.TeamID, limit int, c engine.Consistency) ([]view.Team, error) {
 	return s.Search(ctx, "", after, limit, c)
 }
 
 // Search is List for the teams whose id, name or division contains text, ignoring case.
 func (s Teams) Search(
 	ctx context.Context, text string, after fsm.TeamID, limit int, c engine.Consistency,
-) ([]game.Team, error) {
+) ([]view.Team, error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}
@@ -217,7 +219,7 @@ func (s Teams) Search(
 
 // PatchTeam changes the fields of the request's team that are set in patch. The
 // session supplies the hunt and team. It needs AccessOrganize.
-func (s Teams) PatchTeam(ctx context.Context, patch game.PatchTeam) (*game.Team, error) {
+func (s Teams) PatchTeam(ctx context.Context, patch game.PatchTeam) (*view.Team, error) {
 	if err := cmp.Or(cleanPatch(&patch), s.requireTeam(AccessOrganize)); err != nil {
 		return nil, err
 	}
@@ -281,7 +283,7 @@ func (s *Session) envelope(key string) partition.Envelope {
 // Submissions returns a page of the team's history; see Store.Submissions. It needs AccessTeam.
 func (s Play) Submissions(
 	ctx context.Context, below uint32, limit int, c engine.Consistency,
-) ([]game.Submission, error) {
+) ([]view.Submission, error) {
 	if err := s.requireTeam(AccessTeam); err != nil {
 		return nil, err
 	}
@@ -291,7 +293,7 @@ func (s Play) Submissions(
 }
 
 // Find returns a team other than the request's. It needs AccessOrganize.
-func (s Teams) Find(ctx context.Context, id fsm.TeamID) (*game.Team, error) {
+func (s Teams) Find(ctx context.Context, id fsm.TeamID) (*view.Team, error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}

@@ -7,7 +7,8 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 )
 
 // TestBegun checks that pausing or closing a hunt before its start keeps its clues hidden.
@@ -17,26 +18,26 @@ func TestBegun(t *testing.T) {
 		name            string
 		state           string
 		starts, changed fsm.Time
-		kind            game.TeamKind
+		kind            view.TeamKind
 		want            bool
 	}{
-		{"open", "open", start, created, game.Normal, true},
-		{"open, and starts later", "open", now + 1, created, game.Normal, false},
-		{"a draft", "draft", start, created, game.Test, false},
-		{"paused before the start", "paused", start, start - 5, game.Normal, false},
-		{"closed before the start", "closed", start, start - 5, game.Normal, false},
-		{"paused while it was played", "paused", start, start + 5, game.Normal, true},
-		{"closed at the end", "closed", start, start + 5, game.Normal, true},
-		{"created paused, without a start", "paused", 0, created, game.Normal, false},
-		{"paused later, without a start", "paused", 0, created + 5, game.Normal, true},
-		{"test teams play before", "paused", start, start - 5, game.Test, true},
-		{"postponed, although it was played", "paused", start, start - 5, game.Normal, true},
+		{"open", "open", start, created, view.Normal, true},
+		{"open, and starts later", "open", now + 1, created, view.Normal, false},
+		{"a draft", "draft", start, created, view.Test, false},
+		{"paused before the start", "paused", start, start - 5, view.Normal, false},
+		{"closed before the start", "closed", start, start - 5, view.Normal, false},
+		{"paused while it was played", "paused", start, start + 5, view.Normal, true},
+		{"closed at the end", "closed", start, start + 5, view.Normal, true},
+		{"created paused, without a start", "paused", 0, created, view.Normal, false},
+		{"paused later, without a start", "paused", 0, created + 5, view.Normal, true},
+		{"test teams play before", "paused", start, start - 5, view.Test, true},
+		{"postponed, although it was played", "paused", start, start - 5, view.Normal, true},
 	} {
 		h := &Hunt{
 			Hunt:     controller.Hunt{State: c.state, Created: created, Transitioned: c.changed},
 			Document: &document.Document{StartsAt: c.starts},
 		}
-		team := &game.Team{Kind: c.kind, Clues: make([]game.Clue, 2)}
+		team := &view.Team{Kind: c.kind, Clues: make([]view.Clue, 2)}
 		if strings.Contains(c.name, "played") {
 			team.Clues[1].Attempts = 1
 		}
@@ -53,19 +54,19 @@ func TestBegunAtOwnStart(t *testing.T) {
 		name               string
 		state              string
 		hunt, own, changed fsm.Time // the hunt's start, the team's, and the last change of the state
-		clock              game.ClockState
+		clock              view.ClockState
 		want               bool
 	}{
-		{"has not started its clock", "open", 100, 0, 0, game.ClockReady, false},
-		{"starts later", "open", 100, now + 1, 0, game.ClockWaiting, false},
-		{"starts before the others", "open", 300, 150, 0, game.ClockRunning, true},
-		{"started at a leader whose clock is ahead", "open", 100, now + 1, 0, game.ClockRunning, true},
-		{"closed before its start", "closed", 100, now + 1, 150, game.ClockOver, false},
-		{"paused before its start", "paused", 100, 180, 150, game.ClockPaused, false},
+		{"has not started its clock", "open", 100, 0, 0, view.ClockReady, false},
+		{"starts later", "open", 100, now + 1, 0, view.ClockWaiting, false},
+		{"starts before the others", "open", 300, 150, 0, view.ClockRunning, true},
+		{"started at a leader whose clock is ahead", "open", 100, now + 1, 0, view.ClockRunning, true},
+		{"closed before its start", "closed", 100, now + 1, 150, view.ClockOver, false},
+		{"paused before its start", "paused", 100, 180, 150, view.ClockPaused, false},
 	} {
-		doc := &document.Document{StartsAt: c.hunt, Clock: game.ClockRule{Enabled: true, TeamStart: true}}
+		doc := &document.Document{StartsAt: c.hunt, Clock: rules.Clock{Enabled: true, TeamStart: true}}
 		h := &Hunt{Hunt: controller.Hunt{State: c.state, Transitioned: c.changed}, Document: doc}
-		if got := begun(h, &game.Team{StartsAt: c.own, Clock: &game.Clock{State: c.clock}}, now); got != c.want {
+		if got := begun(h, &view.Team{StartsAt: c.own, Clock: &view.Clock{State: c.clock}}, now); got != c.want {
 			t.Errorf("%s: %t", c.name, got)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/wire"
 )
 
@@ -87,7 +87,7 @@ func (s *Service) AuthenticateTeam(ctx context.Context, token string) (*Principa
 	team := readTeamID(r)
 	var player string
 	if len(r.B) > 0 {
-		player = r.String(game.MaxName)
+		player = r.String(rules.MaxName)
 	}
 	if r.Done() != nil {
 		return nil, errInvalidTeamToken

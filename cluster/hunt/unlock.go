@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // tickTimeout bounds the time that a read waits for a partition's log time to advance.
@@ -23,7 +24,7 @@ const tickTimeout = time.Second
 // finds locked, because the leader's clock may be behind. So the log time is advanced and
 // the team is read again. If that fails, t is still valid, and its NextChange, which has
 // passed, makes the client ask again.
-func (s *Session) applyDueChanges(ctx context.Context, t *game.Team) *game.Team {
+func (s *Session) applyDueChanges(ctx context.Context, t *view.Team) *view.Team {
 	if t.NextChange == 0 || t.NextChange > s.service.meta.Now() {
 		return t
 	}
@@ -72,7 +73,7 @@ func (s Hunts) warnKeptUnlocks(ctx context.Context, before, after *Hunt) documen
 
 // Skip gives up an unlocked clue, and charges the team for it once. Before the clue can be
 // skipped the error is SkipNotAvailable. The player's name is optional. It needs AccessTeam.
-func (s Play) Skip(ctx context.Context, key string, clue fsm.ClueID, player string) (*game.SkipResult, error) {
+func (s Play) Skip(ctx context.Context, key string, clue fsm.ClueID, player string) (*view.SkipResult, error) {
 	if err := cmp.Or(checkClue(clue), s.resolvePlayer(&player), s.requireTeam(AccessTeam)); err != nil {
 		return nil, err
 	}
@@ -80,8 +81,8 @@ func (s Play) Skip(ctx context.Context, key string, clue fsm.ClueID, player stri
 }
 
 // Skip records that a team skipped a clue.
-func (s *Store) Skip(ctx context.Context, cmd *game.SkipClue) (*game.SkipResult, error) {
-	res, _, err := propose[game.SkipResult](ctx, s.engine, admission.Player, cmd)
+func (s *Store) Skip(ctx context.Context, cmd *game.SkipClue) (*view.SkipResult, error) {
+	res, _, err := propose[view.SkipResult](ctx, s.engine, admission.Player, cmd)
 	return res, err
 }
 

@@ -7,7 +7,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // FieldError is an Invalid error that names the offending field of a request.
@@ -75,8 +75,8 @@ func compactMeta(meta *string) error {
 	if err := json.Compact(&b, []byte(*meta)); err != nil || b.Len() == 0 || b.Bytes()[0] != '{' {
 		return invalid("meta", "must be a JSON object")
 	}
-	if b.Len() > game.MaxMeta {
-		return invalid("meta", fmt.Sprintf("has %d bytes; at most %d are allowed", b.Len(), game.MaxMeta))
+	if b.Len() > rules.MaxMeta {
+		return invalid("meta", fmt.Sprintf("has %d bytes; at most %d are allowed", b.Len(), rules.MaxMeta))
 	}
 	*meta = b.String()
 	return nil

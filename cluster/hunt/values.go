@@ -9,6 +9,8 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
@@ -28,26 +30,26 @@ const (
 // values holds the solves of a hunt's clues in all partitions, and what they make each clue worth.
 // It is immutable.
 type values struct {
-	solves    map[fsm.ClueID]game.ClueSolves
-	valuation *game.Valuation  // nil if each partition can compute its scores alone
+	solves    map[fsm.ClueID]view.ClueSolves
+	valuation *view.Valuation  // nil if each partition can compute its scores alone
 	version   uint64           // of the hunt
 	began     time.Time        // when the reads began
 	age       engine.Staleness // of the reads
 }
 
 // newValues applies a version of the hunt to the solves before a cutoff.
-func newValues(h *Hunt, cutoff fsm.Time, solves map[fsm.ClueID]game.ClueSolves) *values {
+func newValues(h *Hunt, cutoff fsm.Time, solves map[fsm.ClueID]view.ClueSolves) *values {
 	v := &values{solves: solves, version: h.Version}
 	if !h.summary.Dynamic && cutoff == 0 {
 		return v
 	}
-	v.valuation = &game.Valuation{Cutoff: cutoff}
+	v.valuation = &view.Valuation{Cutoff: cutoff}
 	for i := range h.Document.Clues {
 		if c := &h.Document.Clues[i]; c.Dynamic() {
 			s := solves[c.ID]
-			value := game.ClueValue{ID: c.ID, Value: c.Value(s.Count)}
+			value := view.ClueValue{ID: c.ID, Value: c.Value(s.Count)}
 			for j, first := range s.First[:min(len(s.First), len(c.FirstSolves))] {
-				value.Bonuses = append(value.Bonuses, game.Bonus{Team: first.Team, Points: c.FirstSolves[j]})
+				value.Bonuses = append(value.Bonuses, view.Bonus{Team: first.Team, Points: c.FirstSolves[j]})
 			}
 			v.valuation.Clues = append(v.valuation.Clues, value)
 		}
@@ -56,13 +58,13 @@ func newValues(h *Hunt, cutoff fsm.Time, solves map[fsm.ClueID]game.ClueSolves) 
 }
 
 // apply sets a clue's count and value in a team's view of it, and the team's bonus.
-func (v *values) apply(view *ClueView, c *document.Clue, team fsm.TeamID) {
+func (v *values) apply(shown *ClueView, c *document.Clue, team fsm.TeamID) {
 	s := v.solves[c.ID]
-	view.Solved = s.Count
-	view.Value = c.Value(s.Count)
-	i := slices.IndexFunc(s.First, func(f game.FirstSolve) bool { return f.Team == team })
-	if 0 <= i && i < len(c.FirstSolves) && view.Ranked {
-		view.Bonus = c.FirstSolves[i]
+	shown.Solved = s.Count
+	shown.Value = c.Value(s.Count)
+	i := slices.IndexFunc(s.First, func(f view.FirstSolve) bool { return f.Team == team })
+	if 0 <= i && i < len(c.FirstSolves) && shown.Ranked {
+		shown.Bonus = c.FirstSolves[i]
 	}
 }
 
@@ -105,17 +107,17 @@ func newValueCache(store *Store, conf Config) *valueCache {
 func (c *valueCache) read(ctx context.Context, h *Hunt, cutoff fsm.Time, cons engine.Consistency) (*values, error) {
 	began := time.Now()
 	parts, age, err := fetchAll(ctx, c.store.engine, h.Ref(), cons, solvesQuery(h.Ref(), cutoff),
-		game.ReadList[game.ClueSolves])
+		game.ReadList[view.ClueSolves])
 	if err != nil {
 		return nil, err
 	}
-	solves := map[fsm.ClueID]game.ClueSolves{}
+	solves := map[fsm.ClueID]view.ClueSolves{}
 	for _, part := range slices.Concat(parts...) {
 		s := solves[part.ID]
 		s.Count = s.Count + part.Count
 		s.First = append(s.First, part.First...)
-		slices.SortFunc(s.First, game.FirstSolve.Compare)
-		s.First = s.First[:min(len(s.First), game.MaxBonuses)]
+		slices.SortFunc(s.First, view.FirstSolve.Compare)
+		s.First = s.First[:min(len(s.First), rules.MaxBonuses)]
 		solves[part.ID] = s
 	}
 	v := newValues(h, cutoff, solves)
@@ -131,7 +133,7 @@ func (c *valueCache) read(ctx context.Context, h *Hunt, cutoff fsm.Time, cons en
 // valuation returns a valuation from new counts, which it reads only if scores depend on them.
 func (c *valueCache) valuation(
 	ctx context.Context, h *Hunt, cutoff fsm.Time, cons engine.Consistency,
-) (*game.Valuation, error) {
+) (*view.Valuation, error) {
 	if !h.summary.Dynamic {
 		return newValues(h, cutoff, nil).valuation, nil
 	}
@@ -224,7 +226,7 @@ func (s *Session) valued(ctx context.Context, c engine.Consistency) (*Store, err
 
 // revalue applies dynamic values to the score in a command's result. The command has taken
 // effect, so if that fails the score remains provisional.
-func (s *Session) revalue(ctx context.Context, t *game.Team) {
+func (s *Session) revalue(ctx context.Context, t *view.Team) {
 	if t.Solves == 0 || s.load(ctx) != nil || !s.hunt.summary.Dynamic {
 		return
 	}
@@ -237,7 +239,7 @@ func (s *Session) revalue(ctx context.Context, t *game.Team) {
 }
 
 // under returns a store whose queries for scores carry a valuation, which may be nil.
-func (s *Store) under(v *game.Valuation) *Store { return &Store{s.Catalog, v} }
+func (s *Store) under(v *view.Valuation) *Store { return &Store{s.Catalog, v} }
 
 // withValuation prefixes a query with the store's valuation, if it has one.
 func (s *Store) withValuation(query []byte) []byte {

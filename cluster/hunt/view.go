@@ -9,7 +9,8 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 )
 
 // Limits of the cache of summaries, and of a page of hunts. A page ends early
@@ -30,7 +31,7 @@ type Summary struct {
 	Ranking      []string
 	Rounds       []Round
 	Registration string // closed, open, or code: open with a registration code
-	Clock        game.ClockRule
+	Clock        rules.Clock
 	Privacy      Privacy
 	Dynamic      bool // a clue has a dynamic value or bonuses
 }
@@ -120,7 +121,7 @@ func isPublic(entry *controller.Hunt, sum *summary) bool {
 
 func isDraft(entry *controller.Hunt) bool {
 	state, _ := document.ParseState(entry.State)
-	return state == game.Draft
+	return state == rules.Draft
 }
 
 func (h *Hunt) public() bool { return isPublic(&h.Hunt, h.summary) }
@@ -164,8 +165,8 @@ func (s Hunts) fullView(h *Hunt) *HuntView {
 // its start time begins when it is opened, unless the team in question has played.
 func started(h *controller.Hunt, startsAt, now fsm.Time, played bool) bool {
 	state, _ := document.ParseState(h.State)
-	return state != game.Draft && startsAt <= now &&
-		(state == game.Open || played || h.Transitioned > max(startsAt, h.Created))
+	return state != rules.Draft && startsAt <= now &&
+		(state == rules.Open || played || h.Transitioned > max(startsAt, h.Created))
 }
 
 // Hunt returns the session's hunt. It needs AccessPreview.
@@ -321,7 +322,7 @@ func (s Hunts) DeleteHunt(ctx context.Context) error {
 
 // Stats are a hunt's counters, with the current value of each clue that it still has.
 type Stats struct {
-	*game.Stats
+	*view.Stats
 	Values map[fsm.ClueID]int64
 }
 

@@ -15,6 +15,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -120,11 +121,11 @@ func (s *Service) WebhooksByCreator() map[string]int {
 
 // milestones is the webhook.Source. It reads any replica, so that polling an idle hunt adds
 // nothing to the logs.
-func (s *Store) milestones(ctx context.Context, h fsm.HuntRef, after webhook.Cursors) ([]game.Milestones, error) {
+func (s *Store) milestones(ctx context.Context, h fsm.HuntRef, after webhook.Cursors) ([]view.Milestones, error) {
 	query := newQuery(queryMilestones, h)
 	after.Write(query)
-	read := func(c engine.Consistency) ([]game.Milestones, error) {
-		pages, _, err := fetchAll(ctx, s.engine, h, c, query.B, game.ReadList[game.Milestones])
+	read := func(c engine.Consistency) ([]view.Milestones, error) {
+		pages, _, err := fetchAll(ctx, s.engine, h, c, query.B, game.ReadList[view.Milestones])
 		return slices.Concat(pages...), err
 	}
 	pages, err := read(engine.Stale)

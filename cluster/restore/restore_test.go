@@ -27,6 +27,7 @@ import (
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 	"cairn/store"
 	"cairn/store/backup"
@@ -93,7 +94,7 @@ func sampleController(t testing.TB) *controller.State {
 func sample(t testing.TB, play ...func(*partition.Machine)) (sections []section) {
 	doc, err := document.Parse([]byte(`{"id":"h","clues":[{"id":"a","answers":["yes"]}]}`))
 	must(t, err)
-	rules, err := doc.Rules(game.Open)
+	rules, err := doc.Rules(rules.Open)
 	must(t, err)
 	st := sampleController(t)
 	file := partition.Blob{Hash: sha256.Sum256(photo), Owner: "red", Size: int64(len(photo)), Location: "s3://old/key"}

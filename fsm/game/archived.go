@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -32,7 +34,7 @@ var archivedEvents = []archivedEvent{
 	archived("token_rotated", new(RotateToken), func(*tokenRotated, *fields) {}),
 	archived("join_code_replaced", new(ReplaceJoinCode), func(*joinCodeReplaced, *fields) {}),
 	archived("reset", new(ResetTeam), func(e *reset, f *fields) { f.time("opened_at", &e.opened) }),
-	archived("started", new(Start), func(e *started, f *fields) { f.label("player", &e.player, MaxName) }),
+	archived("started", new(Start), func(e *started, f *fields) { f.label("player", &e.player, rules.MaxName) }),
 	archived("submitted", new(Submit), (*submitted).fields),
 	archived("hint_taken", new(TakeHint), (*hintTaken).fields),
 	archived("skipped", new(SkipClue), (*skipped).fields),
@@ -57,16 +59,16 @@ func archivedEventOf(e event) *archivedEvent {
 }
 
 var (
-	teamKindNames       = names[TeamKind]{"normal", "test"}
-	teamStatusNames     = names[TeamStatus]{"active", "hidden", "disqualified"}
-	outcomeNames        = namesOf(ItemObsolete)
-	completionNames     = namesOf(CompletionSolved + 1)
-	verdictNames        = namesOf(verdictEnd)
-	adjustmentKindNames = namesOf(AdjustmentKind(len(adjustmentKinds)))
+	teamKindNames       = names[view.TeamKind]{"normal", "test"}
+	teamStatusNames     = names[view.TeamStatus]{"active", "hidden", "disqualified"}
+	outcomeNames        = namesOf(view.ItemObsolete)
+	completionNames     = namesOf(view.CompletionSolved + 1)
+	verdictNames        = namesOf(view.Verdict(view.Verdicts))
+	adjustmentKindNames = namesOf(view.AdjustmentKind(len(adjustmentKinds)))
 )
 
 func (e *registered) fields(f *fields) {
-	f.label("name", &e.name, MaxName)
+	f.label("name", &e.name, rules.MaxName)
 	teamKindNames.field(f, "kind", &e.kind)
 	f.label("division", &e.division, fsm.MaxID)
 	f.count("position", &e.position)
@@ -77,25 +79,25 @@ func (e *registered) fields(f *fields) {
 }
 
 func (e *patched) fields(f *fields) {
-	changedText[Label](f, "name", &e.name, MaxName)
+	changedText[Label](f, "name", &e.name, rules.MaxName)
 	changed(f, "kind", &e.kind, teamKindNames.name, teamKindNames.parse)
 	changed(f, "status", &e.status, teamStatusNames.name, teamStatusNames.parse)
 	changedText[Label](f, "division", &e.division, fsm.MaxID)
-	changedText[Meta](f, "meta", &e.meta, MaxMeta)
+	changedText[Meta](f, "meta", &e.meta, rules.MaxMeta)
 	changedRange(f, "starts_at", &e.startsAt, maxTime)
-	changedRange(f, "time_limit", &e.timeLimit, MaxDuration)
+	changedRange(f, "time_limit", &e.timeLimit, rules.MaxDuration)
 }
 
 func (e *submitted) fields(f *fields) {
 	f.count("number", &e.number)
 	f.optionalClue("clue", &e.clue)
 	verdictNames.field(f, "verdict", &e.verdict)
-	bounded(f, "answer", &e.answer, MaxAnswer)
+	bounded(f, "answer", &e.answer, rules.MaxAnswer)
 	f.visit("position", &e.position)
-	f.require("position", e.position.inRange())
-	bounded(f, "media", (*MediaID)(&e.media), MaxMediaID)
-	f.label("player", &e.player, MaxName)
-	bounded(f, "reply", &e.reply, MaxReply)
+	f.require("position", e.position.InRange())
+	bounded(f, "media", (*MediaID)(&e.media), rules.MaxMediaID)
+	f.label("player", &e.player, rules.MaxName)
+	bounded(f, "reply", &e.reply, rules.MaxReply)
 	f.time("claimed_at", &e.claimedAt)
 	f.visit("ranked", &e.ranked)
 	f.visit("practice", &e.practice)
@@ -125,7 +127,7 @@ func (e *hintTaken) fields(f *fields) {
 	bounded(f, "hint", &e.hint, fsm.MaxID)
 	f.points("cost", &e.cost)
 	f.duration("penalty", &e.penalty)
-	f.label("player", &e.player, MaxName)
+	f.label("player", &e.player, rules.MaxName)
 }
 
 func (e *skipped) fields(f *fields) {
@@ -133,7 +135,7 @@ func (e *skipped) fields(f *fields) {
 	f.points("cost", &e.cost)
 	f.duration("penalty", &e.penalty)
 	f.clues("unlocked", &e.unlocked)
-	f.label("player", &e.player, MaxName)
+	f.label("player", &e.player, rules.MaxName)
 }
 
 func (e *adjusted) fields(f *fields) {
@@ -147,36 +149,36 @@ func (e *adjusted) fields(f *fields) {
 	if !e.hasClue {
 		e.clue = 0
 	}
-	if e.kind == AdjustTime {
+	if e.kind == view.AdjustTime {
 		f.visit("value", (*time.Duration)(&e.value))
 	} else {
 		f.visit("value", &e.value)
 	}
-	f.require("value", e.kind.check(e.hasClue, e.value) == nil)
-	bounded(f, "reason", &e.reason, MaxReason)
+	f.require("value", checkAdjustment(e.kind, e.hasClue, e.value) == nil)
+	bounded(f, "reason", &e.reason, rules.MaxReason)
 }
 
 func (e *undone) fields(f *fields) {
 	f.count("id", &e.id)
-	ranged(f, "points", &e.refund, -MaxPoints, MaxPoints)
-	bounded(f, "reason", &e.reason, MaxReason)
+	ranged(f, "points", &e.refund, -rules.MaxPoints, rules.MaxPoints)
+	bounded(f, "reason", &e.reason, rules.MaxReason)
 }
 
 func (e *asked) fields(f *fields) {
 	f.count("item", &e.seq)
 	f.optionalClue("clue", &e.clue)
-	bounded(f, "text", &e.text, MaxMessage)
-	f.label("player", &e.player, MaxName)
+	bounded(f, "text", &e.text, rules.MaxMessage)
+	f.label("player", &e.player, rules.MaxName)
 }
 
 func (e *decided) fields(f *fields) {
 	f.count("item", &e.item)
 	outcomeNames.field(f, "outcome", &e.outcome)
-	f.label("judge", &e.judge.Name, MaxName)
+	f.label("judge", &e.judge.Name, rules.MaxName)
 	f.visit("organizer", &e.judge.Organizer)
-	bounded(f, "text", &e.text, MaxMessage)
+	bounded(f, "text", &e.text, rules.MaxMessage)
 	f.visit("erased", &e.erased)
-	ranged(f, "bonus", &e.bonus, -MaxPoints, MaxPoints)
+	ranged(f, "bonus", &e.bonus, -rules.MaxPoints, rules.MaxPoints)
 }
 
 func (e *rejudged) fields(f *fields) {
@@ -198,7 +200,7 @@ func (e *rejudged) fields(f *fields) {
 	elements(f, "refunds", &e.charges,
 		func(r refund) refundedCharge { return refundedCharge{r.charge, r.reversed} },
 		func(r refundedCharge) refund { return refund{r.Charge, r.Reversed} })
-	ranged(f, "points", &e.refund, -MaxPoints*partition.MaxRecords, MaxPoints*partition.MaxRecords)
+	ranged(f, "points", &e.refund, -rules.MaxPoints*partition.MaxRecords, rules.MaxPoints*partition.MaxRecords)
 }
 
 func (e *solved) fields(f *fields) {

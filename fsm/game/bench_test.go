@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 )
 
 // BenchmarkApply applies batches of new submissions, three wrong ones for each
@@ -54,9 +56,9 @@ func entriesOf(size, teams, rounds int) [][]byte {
 // BenchmarkFullHistory retries the last key of a team at the submission limit, which is the
 // longest scan.
 func BenchmarkFullHistory(b *testing.B) {
-	m := populated(b, 1, MaxSubmissions)
+	m := populated(b, 1, rules.MaxSubmissions)
 	var entry batch
-	entry.Add(epoch, benchSubmit(0, MaxSubmissions-1))
+	entry.Add(epoch, benchSubmit(0, rules.MaxSubmissions-1))
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := m.Apply(entry.Bytes()); err != nil {
@@ -150,8 +152,8 @@ func BenchmarkScanProgress(b *testing.B) {
 	m := populated(b, 2_048, 40)
 	b.ReportAllocs()
 	for b.Loop() {
-		for after := m.ScanProgress("h", 1, ProgressFilter{}, "", 2_048).Next; after != ""; {
-			after = m.ScanProgress("h", 1, ProgressFilter{}, after, 2_048).Next
+		for after := m.ScanProgress("h", 1, view.ProgressFilter{}, "", 2_048).Next; after != ""; {
+			after = m.ScanProgress("h", 1, view.ProgressFilter{}, after, 2_048).Next
 		}
 	}
 }
@@ -165,7 +167,8 @@ func BenchmarkInbox(b *testing.B) {
 				applyOne(b, m, &Ask{Envelope: to(benchTeam(i), "k"), Text: "Where do we go from here?"})
 			}
 			for b.Loop() {
-				if page := m.Inbox(fsm.HuntRef{ID: "h", Incarnation: 1}, InboxQuery{Limit: 100}); page.Open != teams {
+				page := m.Inbox(fsm.HuntRef{ID: "h", Incarnation: 1}, view.ListInbox{Limit: 100})
+				if page.Open != teams {
 					b.Fatalf("%d items are open", page.Open)
 				}
 			}

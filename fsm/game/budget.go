@@ -2,6 +2,7 @@ package game
 
 import (
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 )
 
@@ -107,39 +108,39 @@ func sumTeamsMemory(h *hunt) (sum int64) {
 }
 
 // estimateRules returns the bytes that a partition is charged for rules, and for what earlier versions have left.
-func estimateRules(rules *Rules, past *huntState) int64 {
+func estimateRules(compiled *rules.Hunt, past *huntState) int64 {
 	n := 0
-	for i := range rules.Clues {
-		clue := &rules.Clues[i]
+	for i := range compiled.Clues {
+		clue := &compiled.Clues[i]
 		n += clueMemory + 8*len(clue.Parts.IDs) + bonusMemory*int(clue.Bonuses)
 		for _, hint := range clue.Hints {
 			n += hintMemory + len(hint.ID)
 		}
-		clue.Unlock.visit(func(*Cond) { n += 2 * condMemory }) // its gate has a copy
+		clue.Unlock.Visit(func(*rules.Cond) { n += 2 * condMemory }) // its gate has a copy
 	}
-	for _, id := range past.dict {
+	for _, id := range past.Dict {
 		n += clueIDMemory + 2*len(id)
 	}
-	for i := range past.revisions {
-		rev := &past.revisions[i]
-		n += gateMemory*len(rev.gates) + 8*len(rev.scoring.points)
-		for j := range rev.gates {
-			rev.gates[j].cond.visit(func(*Cond) { n += condMemory })
+	for i := range past.Revisions {
+		rev := &past.Revisions[i]
+		n += gateMemory*len(rev.Gates) + 8*len(rev.Scoring.Points)
+		for j := range rev.Gates {
+			rev.Gates[j].Cond.Visit(func(*rules.Cond) { n += condMemory })
 		}
-		for _, r := range rev.routes {
-			n += stopMemory * len(r.stops)
+		for _, r := range rev.Routes {
+			n += stopMemory * len(r.Stops)
 		}
 	}
 	return int64(max(0, n-freeRulesMemory))
 }
 
-// Memory returns the bytes that each partition is charged for r as the first version of a hunt.
-func (r *Rules) Memory() int64 { return estimateRules(r, new(huntState)) }
+// RulesMemory returns the bytes that each partition is charged for r as the first version of a hunt.
+func RulesMemory(r *rules.Hunt) int64 { return estimateRules(r, new(huntState)) }
 
-// MemoryIn is like Memory for the next version of a hunt in m.
-func (r *Rules) MemoryIn(m *partition.Machine, ref fsm.HuntRef) int64 {
+// RulesMemoryIn is like Memory for the next version of a hunt in m.
+func RulesMemoryIn(r *rules.Hunt, m *partition.Machine, ref fsm.HuntRef) int64 {
 	if h := Query(m).hunt(ref.ID, ref.Incarnation); h != nil {
 		return estimateRules(r, &h.durable)
 	}
-	return r.Memory()
+	return RulesMemory(r)
 }

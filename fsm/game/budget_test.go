@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -23,7 +26,7 @@ func setBudget(t *testing.T, m *machine, budget int64) {
 // guessUntilRejected sends long wrong answers under version 2.
 func guessUntilRejected(t *testing.T, m *machine, id fsm.TeamID) *fsm.Error {
 	for i := 0; ; i++ {
-		cmd := &Submit{Envelope: to(id, fmt.Sprint(i)), Clue: "clue-0", Answer: strings.Repeat("x", MaxAnswer)}
+		cmd := &Submit{Envelope: to(id, fmt.Sprint(i)), Clue: "clue-0", Answer: strings.Repeat("x", rules.MaxAnswer)}
 		cmd.Version = 2
 		cmd.Generation = 1
 		if err := applyOne(t, m, cmd).Err; err != nil {
@@ -122,7 +125,7 @@ func TestSplitsCreateNoBudget(t *testing.T) {
 	const budget = 1 << 20
 	fill := func(m *machine, slots fsm.Range) partition.Usage {
 		for i := 0; ; i++ {
-			cmd := &CreateTeam{Envelope: to(benchTeam(i), "k"), Name: strings.Repeat("x", MaxName)}
+			cmd := &CreateTeam{Envelope: to(benchTeam(i), "k"), Name: strings.Repeat("x", rules.MaxName)}
 			if slots.Contains(fsm.SlotOf("h", cmd.Team)) && applyOne(t, m, cmd).Err != nil {
 				return m.Usage(budgetHunt)
 			}
@@ -158,7 +161,7 @@ func TestAccountedMemory(t *testing.T) {
 				id := benchTeam(i)
 				return &CreateTeam{
 					Envelope: to(id, strings.Repeat("k", 25)), Name: "A team",
-					JoinCode: SealedCode(fmt.Sprintf("%025d", uint64(i))),
+					JoinCode: joincode.Sealed(fmt.Sprintf("%025d", uint64(i))),
 				}
 			}
 			return tt.op(i%teams, i/teams-1)
@@ -195,7 +198,9 @@ func memoryWorkloads() map[string]memoryWorkload {
 		"skips":     {9, func(i, n int) operation { return &SkipClue{Envelope: key(i, n), Clue: clue(n)} }},
 		"questions": {5, func(i, n int) operation { return &Ask{Envelope: key(i, n), Text: "?"} }},
 		"adjustments": {200, func(i, n int) operation {
-			return &Adjust{Envelope: key(i, n), Kind: AdjustSolve + AdjustmentKind(n%2), Clue: "clue-0", Reason: "r"}
+			return &Adjust{
+				Envelope: key(i, n), Kind: view.AdjustSolve + view.AdjustmentKind(n%2), Clue: "clue-0", Reason: "r",
+			}
 		}},
 		"files": {20, func(i, n int) operation {
 			b := partition.Blob{

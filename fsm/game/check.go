@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -68,7 +69,7 @@ func (b *boards) verify(rebuilt *boards, divisions []string) error {
 	return nil
 }
 
-func (b *boards) rows(division string) []Place {
+func (b *boards) rows(division string) []view.Place {
 	if of := b.of(division); of != nil {
 		return of.Items()
 	}

@@ -6,42 +6,9 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 )
-
-// ClockRule holds the rules of the teams' clocks. Durations are unpaused time.
-type ClockRule struct {
-	Enabled   bool          // the hunt has a clock, so solving the finish clue ends a team's play
-	TeamStart bool          // a team without an assigned start starts its own clock
-	Limit     time.Duration // from a team's start; 0 means unlimited
-	Grace     time.Duration // after a deadline, for answers that claim to precede it
-
-	// If LatePer is not 0, a team plays on past its limit, and each LatePer or part
-	// of one costs LatePoints.
-	LatePoints int64
-	LatePer    time.Duration
-}
-
-// MaxGrace limits ClockRule.Grace, which is the extra time that a false claim can gain.
-const MaxGrace = time.Hour
-
-func (r *ClockRule) code(c *codec) {
-	boolean(c, &r.Enabled)
-	boolean(c, &r.TeamStart)
-	signed(c, &r.Limit)
-	signed(c, &r.Grace)
-	signed(c, &r.LatePoints)
-	signed(c, &r.LatePer)
-}
-
-func (r *ClockRule) valid() bool {
-	return min(r.Limit, r.Grace, r.LatePer) >= 0 && max(r.Limit, r.LatePer) <= MaxDuration && r.Grace <= MaxGrace &&
-		r.LatePoints >= 0 && r.LatePoints <= MaxPoints && (r.LatePer == 0 || r.LatePer >= time.Second)
-}
-
-func codePause(c *codec, p *fsm.Pause) {
-	signed(c, &p.From)
-	signed(c, &p.Until)
-}
 
 // after returns when d of unpaused time has passed since from. It returns never if
 // from is never, or while a pause stops the timer; see estimate.
@@ -66,7 +33,7 @@ func (h *ruleset) startUnder(t *team, starts fsm.Time, teamStart bool) fsm.Time 
 		return t.startsAt
 	case teamStart:
 		return never
-	case starts != 0 && t.kind != Test:
+	case starts != 0 && t.kind != view.Test:
 		return starts
 	}
 	return t.admitted(h)
@@ -74,7 +41,7 @@ func (h *ruleset) startUnder(t *team, starts fsm.Time, teamStart bool) fsm.Time 
 
 // admitted returns when t was registered or last reset, or when the hunt left draft if that is later.
 func (t *team) admitted(h *ruleset) fsm.Time {
-	return max(t.created, t.resetAt, cmp.Or(t.opened, h.durable.opened))
+	return max(t.created, t.resetAt, cmp.Or(t.opened, h.durable.Opened))
 }
 
 // firstPlay returns when t could first play. It is later than start for a team that
@@ -91,7 +58,7 @@ func duration(us fsm.Time) time.Duration {
 // notBefore returns the time before which t may not play, or 0. Unlike start it does
 // not depend on when the team was registered, so that an import may predate that.
 func (h *ruleset) notBefore(t *team) fsm.Time {
-	if t.startsAt != 0 || t.kind == Test {
+	if t.startsAt != 0 || t.kind == view.Test {
 		return t.startsAt
 	}
 	return h.rules.Starts
@@ -101,7 +68,7 @@ func (h *ruleset) notBefore(t *team) fsm.Time {
 // hunt's limit does not apply to a test team without a start of its own, whose time
 // would otherwise run out some hours after its registration.
 func (h *ruleset) timeLimit(t *team) time.Duration {
-	if t.timeLimit != 0 || t.kind == Test && t.startsAt == 0 {
+	if t.timeLimit != 0 || t.kind == view.Test && t.startsAt == 0 {
 		return t.timeLimit
 	}
 	return h.rules.Clock.Limit
@@ -140,50 +107,14 @@ func (h *ruleset) elapsed(t *team) fsm.Time {
 	return h.rules.Pauses.Between(start, finish.solvedAt) + t.penalty
 }
 
-// ClockState is the state of a team's play.
-type ClockState uint8
-
-const (
-	ClockWaiting ClockState = iota // before its start
-	ClockReady                     // it may start its clock
-	ClockRunning
-	ClockPaused
-	ClockLate // it plays on past its limit
-	ClockFinished
-	ClockOver
-)
-
-// String returns the state's name in the API.
-func (s ClockState) String() string {
-	return [...]string{"waiting", "ready", "running", "paused", "late", "finished", "over"}[s]
-}
-
-// Clock is a team's clock at one instant.
-type Clock struct {
-	State     ClockState
-	Start     fsm.Time      // zero if it is not known yet
-	Deadline  fsm.Time      // the earlier of the team's limit and the hunt's end; zero if there is none
-	Remaining time.Duration // until Deadline; set only while paused
-	Finished  bool          // the team has solved the finish clue, ranked or not
-}
-
-func (k *Clock) code(c *codec) {
-	unsigned(c, &k.State)
-	c.require(k.State <= ClockOver, "unknown clock state")
-	signed(c, &k.Start)
-	signed(c, &k.Deadline)
-	signed(c, &k.Remaining)
-	boolean(c, &k.Finished)
-}
-
-func (h *ruleset) clock(t *team, now fsm.Time) *Clock {
+func (h *ruleset) clock(t *team, now fsm.Time) *view.Clock {
 	r := h.rules
-	k := &Clock{State: h.clockState(t, now), Finished: h.finish(t).solved}
+	k := &view.Clock{State: h.clockState(t, now), Finished: h.finish(t).solved}
 	deadline := never
-	if r.Ends != 0 && !(r.Unranked && r.ended(now)) {
+	if r.Ends != 0 && !(r.Unranked && r.Ended(now)) {
 		deadline = r.Ends
 	}
-	if start := h.start(t); start != never && (k.State != ClockWaiting || h.notBefore(t) != 0) {
+	if start := h.start(t); start != never && (k.State != view.ClockWaiting || h.notBefore(t) != 0) {
 		k.Start = start
 		if limit := h.timeLimit(t); limit != 0 {
 			deadline = min(deadline, h.estimate(start, limit, now))
@@ -191,38 +122,38 @@ func (h *ruleset) clock(t *team, now fsm.Time) *Clock {
 	}
 	if deadline != never {
 		k.Deadline = deadline
-		if k.State == ClockPaused {
+		if k.State == view.ClockPaused {
 			k.Remaining = duration(max(deadline-now, 0))
 		}
 	}
 	return k
 }
 
-func (h *ruleset) clockState(t *team, now fsm.Time) ClockState {
+func (h *ruleset) clockState(t *team, now fsm.Time) view.ClockState {
 	started := h.start(t) != never
 	expired := now >= h.limitAt(t)
 	switch r := h.rules; {
-	case r.State == Draft:
-		return ClockWaiting
+	case r.State == rules.Draft:
+		return view.ClockWaiting
 	case h.finishedPlay(t):
-		return ClockFinished
-	case r.over(now) || expired && r.Clock.LatePer == 0:
-		return ClockOver
-	case now < h.notBefore(t) || !started && r.State == Paused:
-		return ClockWaiting
+		return view.ClockFinished
+	case r.Over(now) || expired && r.Clock.LatePer == 0:
+		return view.ClockOver
+	case now < h.notBefore(t) || !started && r.State == rules.Paused:
+		return view.ClockWaiting
 	case !started:
-		return ClockReady
-	case r.State == Paused:
-		return ClockPaused
+		return view.ClockReady
+	case r.State == rules.Paused:
+		return view.ClockPaused
 	case expired:
-		return ClockLate
+		return view.ClockLate
 	}
-	return ClockRunning
+	return view.ClockRunning
 }
 
 // viewAt is view plus the team's clock.
-func (h *ruleset) viewAt(t *team, now fsm.Time) *Team {
-	view := h.view(t)
-	view.Clock = h.clock(t, now)
-	return view
+func (h *ruleset) viewAt(t *team, now fsm.Time) *view.Team {
+	shown := h.view(t)
+	shown.Clock = h.clock(t, now)
+	return shown
 }

@@ -4,21 +4,26 @@ import (
 	"strconv"
 	"testing"
 
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
 // TestPenaltySumDoesNotOverflow adds more time than a Duration holds. The team must stay last.
 func TestPenaltySumDoesNotOverflow(t *testing.T) {
-	m, rules := populated(t, 2, 0), tenClues()
-	rules.Finish, rules.Ranking = "clue-0", []Criterion{ByElapsed}
-	applyOne(t, m, partition.InstallHunt("h", 1, 2, rules.Encode()))
+	m, compiled := populated(t, 2, 0), tenClues()
+	compiled.Finish, compiled.Ranking = "clue-0", []rules.Criterion{rules.ByElapsed}
+	applyOne(t, m, partition.InstallHunt("h", 1, 2, compiled.Encode()))
 	for i := range 2 {
-		applyOne(t, m, &Adjust{Envelope: to(benchTeam(i), "finish"), Kind: AdjustSolve, Clue: "clue-0", Reason: "r"})
+		applyOne(t, m, &Adjust{
+			Envelope: to(benchTeam(i), "finish"), Kind: view.AdjustSolve, Clue: "clue-0", Reason: "r",
+		})
 	}
 	var b batch
 	for n := range 4_000 { // 328 years
 		b.Add(epoch, &Adjust{
-			Envelope: to(benchTeam(0), strconv.Itoa(n)), Kind: AdjustTime, Value: int64(MaxDuration), Reason: "r",
+			Envelope: to(benchTeam(0), strconv.Itoa(n)), Kind: view.AdjustTime,
+			Value: int64(rules.MaxDuration), Reason: "r",
 		})
 		if n%500 == 499 {
 			apply(t, m, &b)
@@ -27,8 +32,8 @@ func TestPenaltySumDoesNotOverflow(t *testing.T) {
 	}
 	rows := m.Board("h", 1, "", nil, 2).Rows
 	last := rows[1]
-	if last.Team != benchTeam(0) || last.Key[0] != 4_000*MaxDuration.Microseconds() ||
-		last.Elapsed < 3_500*MaxDuration {
+	if last.Team != benchTeam(0) || last.Key[0] != 4_000*rules.MaxDuration.Microseconds() ||
+		last.Elapsed < 3_500*rules.MaxDuration {
 		t.Errorf("the board is %+v", rows)
 	}
 }

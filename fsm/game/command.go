@@ -1,18 +1,17 @@
 package game
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"reflect"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 // Command is an operation on one team. Every command embeds a partition.Envelope.
 type Command interface {
-	Value // encodes the fields other than the envelope
 	Header() *partition.Envelope
 
 	// validate checks the fields without regard to the state.
@@ -24,7 +23,7 @@ type Command interface {
 	// produced by the same request.
 	matches(h *hunt, rec *record) bool
 	// result builds the response once rec is folded, and again for each retry.
-	result(h *hunt, t *team, rec *record) Value
+	result(h *hunt, t *team, rec *record) any
 }
 
 // unjournaled is a command that changes the hunt's State instead of a team's journal.
@@ -135,7 +134,7 @@ func Decode(c *partition.Command) (Command, error) {
 // Execute implements partition.Hunt.
 func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (partition.Result, error) {
 	t, _ := tx.Derived().(*team)
-	return h.handle(c, t, func(cmd Command) (Value, *fsm.Error) {
+	return h.handle(c, t, func(cmd Command) (any, *fsm.Error) {
 		err := h.checkRetired(t, cmd)
 		if err != nil {
 			return nil, err
@@ -192,7 +191,7 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *team, rec *record, now f
 // Replay implements partition.Hunt.
 func (h *hunt) Replay(c *partition.Command, stored partition.Record) (partition.Result, error) {
 	t, _ := h.teams.Get(c.Team)
-	return h.handle(c, t, func(cmd Command) (Value, *fsm.Error) {
+	return h.handle(c, t, func(cmd Command) (any, *fsm.Error) {
 		rec := mustDecode(stored)
 		if !cmd.matches(h, rec) {
 			return nil, fsm.Errorf(fsm.KeyReused,
@@ -204,15 +203,18 @@ func (h *hunt) Replay(c *partition.Command, stored partition.Record) (partition.
 }
 
 // handle decodes and authorizes a command for t, which is nil if the team does not exist, and
-// encodes the result of run. A malformed body is rejected, not fatal: the layout of a kind never
-// changes, so every release rejects it too.
-func (h *hunt) handle(c *partition.Command, t *team, run func(Command) (Value, *fsm.Error)) (partition.Result, error) {
+// encodes the result of run. An unknown kind or field is fatal, because a later release may accept
+// it. A body that is malformed in another way is rejected, as it is by every release.
+func (h *hunt) handle(c *partition.Command, t *team, run func(Command) (any, *fsm.Error)) (partition.Result, error) {
 	spec, fatal := specOf(c.Kind)
 	if fatal != nil {
 		return partition.Result{}, fatal
 	}
 	defer func() { h.scratch = scratch{} }()
 	cmd, malformed := h.scratch.decodeCommand(c)
+	if errors.Is(malformed, wire.ErrUnknownField) {
+		return partition.Result{}, malformed
+	}
 	if malformed != nil {
 		return partition.Result{Err: fsm.Errorf(fsm.Invalid, "malformed command")}, nil //nolint:nilerr // see above
 	}
@@ -223,7 +225,7 @@ func (h *hunt) handle(c *partition.Command, t *team, run func(Command) (Value, *
 	if err != nil {
 		return partition.Result{Err: err}, nil
 	}
-	return partition.Result{Body: bytes.Clone(h.scratch.encode(v))}, nil
+	return partition.Result{Body: h.scratch.encodeResult(v)}, nil
 }
 
 // authorize validates cmd and its token.

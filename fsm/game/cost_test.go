@@ -10,6 +10,9 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -28,11 +31,12 @@ type workload struct {
 
 const workloadClues = 100
 
-func workloadRules() *Rules {
-	r := &Rules{Ranking: []Criterion{ByPoints, ByLastSolve}}
-	cooldown := Cooldown{After: 10, Base: 5 * time.Second, Max: 5 * time.Minute, FactorPercent: 200} // the default
+func workloadRules() *rules.Hunt {
+	r := &rules.Hunt{Ranking: []rules.Criterion{rules.ByPoints, rules.ByLastSolve}}
+	// the default
+	cooldown := rules.Cooldown{After: 10, Base: 5 * time.Second, Max: 5 * time.Minute, FactorPercent: 200}
 	for i := range workloadClues {
-		r.Clues = append(r.Clues, ClueRule{ID: fsm.ClueID(fmt.Sprint("c", i)), Points: 10, Cooldown: cooldown})
+		r.Clues = append(r.Clues, rules.Clue{ID: fsm.ClueID(fmt.Sprint("c", i)), Points: 10, Cooldown: cooldown})
 	}
 	return r
 }
@@ -47,7 +51,7 @@ func newWorkload(t testing.TB, teams int) (*workload, *machine) {
 		id := fsm.TeamID(fmt.Sprint("t", i))
 		return &CreateTeam{
 			Envelope: to(id, "import:"+string(id)), Name: fmt.Sprint("Team ", i),
-			JoinCode: SealedCode(fmt.Sprintf("%025d", w.rand.Uint64())),
+			JoinCode: joincode.Sealed(fmt.Sprintf("%025d", w.rand.Uint64())),
 		}
 	}))
 	return w, m
@@ -156,15 +160,21 @@ func BenchmarkLargePartition(b *testing.B) {
 	}{
 		{"freeze", func() { m.Freeze() }},
 		{"contents", func() { m.Contents() }},
-		{"valued board", func() { m.Under(&Valuation{}).Board("h", 1, "", nil, 100) }},
-		{"valued rank", func() { m.Under(&Valuation{}).Better("h", 1, Place{}) }},
+		{"valued board", func() { m.Under(&view.Valuation{}).Board("h", 1, "", nil, 100) }},
+		{"valued rank", func() { m.Under(&view.Valuation{}).Better("h", 1, view.Place{}) }},
 		{"solves before a cutoff", func() { m.Solves("h", 1, w.now) }},
 		{"no milestones", func() {
-			m.Milestones("h", 1, []RangeCursor{{fsm.Range{Last: fsm.Slots - 1}, Cursor{At: w.now - 1000}}}, 100)
+			m.Milestones("h", 1, []view.RangeCursor{
+				{Slots: fsm.Range{Last: fsm.Slots - 1}, After: view.Cursor{At: w.now - 1000}},
+			}, 100)
 		}},
 		{
 			"first milestones",
-			func() { m.Milestones("h", 1, []RangeCursor{{fsm.Range{Last: fsm.Slots - 1}, Cursor{}}}, 100) },
+			func() {
+				m.Milestones("h", 1, []view.RangeCursor{
+					{Slots: fsm.Range{Last: fsm.Slots - 1}, After: view.Cursor{}},
+				}, 100)
+			},
 		},
 		{"search", func() { m.SearchTeams("h", 1, "absent", "", 100) }},
 		{
@@ -172,19 +182,20 @@ func BenchmarkLargePartition(b *testing.B) {
 			func() { version++; applyOne(b, m, partition.InstallHunt("h", 1, version, workloadRules().Encode())) },
 		},
 		{"install new points", func() {
-			rules := workloadRules()
+			compiled := workloadRules()
 			version++
-			rules.Clues[0].Points = int64(version)
-			applyOne(b, m, partition.InstallHunt("h", 1, version, rules.Encode()))
+			compiled.Clues[0].Points = int64(version)
+			applyOne(b, m, partition.InstallHunt("h", 1, version, compiled.Encode()))
 		}},
 		{"install a new ranking", func() {
-			rules := workloadRules()
+			compiled := workloadRules()
 			version++
-			rules.Ranking[0] = Criterion(version % 2)
-			applyOne(b, m, partition.InstallHunt("h", 1, version, rules.Encode()))
+			compiled.Ranking[0] = rules.Criterion(version % 2)
+			applyOne(b, m, partition.InstallHunt("h", 1, version, compiled.Encode()))
 		}},
 		{"feed", func() {
-			_, _ = m.Feed(fsm.HuntRef{ID: "h", Incarnation: 1}, FeedQuery{}, 100, func(string) bool { return true })
+			_, _ = m.Feed(fsm.HuntRef{ID: "h", Incarnation: 1}, view.FeedFilter{}, 100,
+				func(string) bool { return true })
 		}},
 		{"restore", func() {
 			if _, err := restore(bytes.NewReader(image)); err != nil {

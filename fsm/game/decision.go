@@ -6,12 +6,11 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
-
-// MaxDecisions limits the decisions and reversals of one item. It is odd, so that the last one
-// is a decision.
-const MaxDecisions = 21
 
 // Action is what a judge does with an item.
 type Action uint8
@@ -31,20 +30,12 @@ const (
 // counted already revokes it, and the solve that depended on it. A judge can reopen only its own
 // decisions, and an organizer all.
 type Decide struct {
-	partition.Envelope
-	Item   ItemRef
-	Action Action
-	Judge  Judge
-	Text   string // shown to the team; required for ActionAnswer
-	Bonus  int64  // points, for ActionAccept
-}
-
-func (cmd *Decide) code(c *codec) {
-	cmd.Item.code(c)
-	unsigned(c, &cmd.Action)
-	cmd.Judge.code(c)
-	text(c, &cmd.Text)
-	signed(c, &cmd.Bonus)
+	partition.Envelope `cbor:"-"`
+	Item               view.ItemRef `cbor:"1,keyasint,omitempty"`
+	Action             Action       `cbor:"2,keyasint,omitempty"`
+	Judge              view.Judge   `cbor:"3,keyasint,omitempty"`
+	Text               string       `cbor:"4,keyasint,omitempty"` // shown to the team; required for ActionAnswer
+	Bonus              int64        `cbor:"5,keyasint,omitempty"` // points, for ActionAccept
 }
 
 func (cmd *Decide) validate() *fsm.Error {
@@ -53,29 +44,29 @@ func (cmd *Decide) validate() *fsm.Error {
 		return fsm.Errorf(fsm.Invalid, "unknown action %d", cmd.Action)
 	case cmd.Action == ActionAnswer && blank(cmd.Text):
 		return fsm.Errorf(fsm.Invalid, "an answer requires a text")
-	case cmd.Bonus < 0 || cmd.Bonus > MaxPoints || cmd.Bonus != 0 && cmd.Action != ActionAccept:
-		return fsm.Errorf(fsm.Invalid, "only an accepted photo can have a bonus, of 0 to %d points", MaxPoints)
+	case cmd.Bonus < 0 || cmd.Bonus > rules.MaxPoints || cmd.Bonus != 0 && cmd.Action != ActionAccept:
+		return fsm.Errorf(fsm.Invalid, "only an accepted photo can have a bonus, of 0 to %d points", rules.MaxPoints)
 	}
-	if err := cmd.Judge.validate(); err != nil {
+	if err := validateJudge(&cmd.Judge); err != nil {
 		return err
 	}
-	return checkLengths(field{"text", cmd.Text, MaxMessage})
+	return checkLengths(field{"text", cmd.Text, rules.MaxMessage})
 }
 
 // outcome returns the state in which the action leaves an item of the given kind.
-func (a Action) outcome(kind ItemKind) (ItemState, *fsm.Error) {
+func (a Action) outcome(kind view.ItemKind) (view.ItemState, *fsm.Error) {
 	switch {
 	case a == ActionReopen:
-		return ItemOpen, nil
-	case a == ActionAnswer && kind == KindQuestion:
-		return ItemAnswered, nil
-	case a == ActionReject && kind == KindQuestion:
-		return ItemDismissed, nil
-	case a == ActionAccept && kind == KindPhoto:
-		return ItemAccepted, nil
+		return view.ItemOpen, nil
+	case a == ActionAnswer && kind == view.KindQuestion:
+		return view.ItemAnswered, nil
+	case a == ActionReject && kind == view.KindQuestion:
+		return view.ItemDismissed, nil
+	case a == ActionAccept && kind == view.KindPhoto:
+		return view.ItemAccepted, nil
 	case a == ActionReject:
-		return ItemRejected, nil
-	case kind == KindPhoto:
+		return view.ItemRejected, nil
+	case kind == view.KindPhoto:
 		return 0, fsm.Errorf(fsm.Invalid, "this item is a photo; accept or reject it")
 	}
 	return 0, fsm.Errorf(fsm.Invalid, "this item is a question; answer it, or reject it to close it without an answer")
@@ -97,7 +88,7 @@ func (cmd *Decide) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		}
 	}
 	e := &decided{item: it.seq, outcome: outcome, judge: cmd.Judge, text: cmd.Text, bonus: cmd.Bonus}
-	if outcome == ItemOpen {
+	if outcome == view.ItemOpen {
 		err = cmd.checkReopen(h, t, it, e)
 	} else {
 		err = h.checkAvailable(t, it, cmd.Judge, false, now)
@@ -105,7 +96,7 @@ func (cmd *Decide) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	if err != nil {
 		return record{}, err
 	}
-	if it.kind == KindQuestion {
+	if it.kind == view.KindQuestion {
 		return newRecord(now, e), nil
 	}
 	return newRecord(now, append([]event{e}, h.photoEffects(t, it, outcome, now)...)...), nil
@@ -126,7 +117,7 @@ func (h *hunt) maxJudgeBonus(it *item) int64 {
 // checkReopen returns an error unless the item's decision can be reversed, and sets e to refund
 // its bonus.
 func (cmd *Decide) checkReopen(h *hunt, t *team, it *item, e *decided) *fsm.Error {
-	if it.outcome == ItemOpen {
+	if it.outcome == view.ItemOpen {
 		return fsm.Errorf(fsm.Conflict, "this %s has no decision to reverse", it.kind)
 	}
 	was := find[*decided](t.record(it.decision))
@@ -134,24 +125,24 @@ func (cmd *Decide) checkReopen(h *hunt, t *team, it *item, e *decided) *fsm.Erro
 	switch p := t.progress(it.clue); {
 	case was.judge.Token != cmd.Judge.Token && !cmd.Judge.Organizer:
 		return fsm.Errorf(fsm.Forbidden, "only %s or an organizer can reverse this decision", was.judge.Name)
-	case it.decisions >= MaxDecisions:
+	case it.decisions >= rules.MaxDecisions:
 		return fsm.Errorf(fsm.TooLarge, "this %s has been reopened too often; use an adjustment", it.kind)
-	case it.outcome == ItemRejected && p.solved && !(it.counted && h.partsOf(it.clue).Needed > 0):
+	case it.outcome == view.ItemRejected && p.solved && !(it.counted && h.partsOf(it.clue).Needed > 0):
 		return fsm.Errorf(fsm.Conflict, "the team has solved clue %s since this photo was rejected", h.clueID(it.clue))
-	case it.outcome == ItemRejected && p.pending != 0:
+	case it.outcome == view.ItemRejected && p.pending != 0:
 		return fsm.Errorf(fsm.Conflict, "the team has sent another photo since this one was rejected; decide that one")
 	}
 	return nil
 }
 
 // photoEffects returns the change of the solve, if any, that follows from a photo's new outcome.
-func (h *hunt) photoEffects(t *team, it *item, outcome ItemState, now fsm.Time) []event {
+func (h *hunt) photoEffects(t *team, it *item, outcome view.ItemState, now fsm.Time) []event {
 	before := t.progress(it.clue)
 	after := t.withOutcome(before, it, outcome)
 	var solver uint32
 	if it.counted {
-		solver = h.partsOf(it.clue).solvedBy(after)
-	} else if outcome == ItemAccepted { // the decision solves the whole clue
+		solver = completingGuess(h.partsOf(it.clue), after)
+	} else if outcome == view.ItemAccepted { // the decision solves the whole clue
 		solver = it.seq
 	} else if before.solvedAt != it.at { // a rejudge has found an earlier guess that solves it
 		return nil
@@ -166,14 +157,15 @@ func (h *hunt) photoEffects(t *team, it *item, outcome ItemState, now fsm.Time) 
 }
 
 // withOutcome returns the progress of a photo's clue once the photo has the given outcome.
-func (t *team) withOutcome(p progress, it *item, outcome ItemState) progress {
-	counts := outcome == ItemAccepted || outcome == ItemOpen && it.counted
+func (t *team) withOutcome(p progress, it *item, outcome view.ItemState) progress {
+	counts := outcome == view.ItemAccepted || outcome == view.ItemOpen && it.counted
 	accepted := p.accepted.list()
 	i, listed := slices.BinarySearchFunc(accepted, it.seq, func(a acceptance, seq uint32) int {
 		return int(a.seq) - int(seq)
 	})
 	switch {
-	case counts && !listed && !(it.counted && it.outcome == ItemAccepted): // not if an adjustment has revoked it since
+	case counts && !listed && !(it.counted && it.outcome == view.ItemAccepted):
+		// not if an adjustment has revoked it since
 		p.accepted = acceptancesOf(slices.Insert(slices.Clone(accepted), i, acceptance{
 			seq: it.seq, part: find[*submitted](t.record(it.seq)).part,
 		}))
@@ -182,7 +174,7 @@ func (t *team) withOutcome(p progress, it *item, outcome ItemState) progress {
 	}
 	switch {
 	case it.counted:
-	case outcome == ItemOpen:
+	case outcome == view.ItemOpen:
 		p.pending = max(p.pending, it.seq)
 	default:
 		p.pending = 0
@@ -191,15 +183,15 @@ func (t *team) withOutcome(p progress, it *item, outcome ItemState) progress {
 }
 
 // partsOf returns the parts of a clue, which are none if the clue has been removed.
-func (h *hunt) partsOf(clue uint32) PartsRule {
+func (h *hunt) partsOf(clue uint32) rules.Parts {
 	if i, ok := h.index[h.clueID(clue)]; ok {
 		return h.rules.Clues[i].Parts
 	}
-	return PartsRule{}
+	return rules.Parts{}
 }
 
-// solvedBy returns the journal position of the accepted guess that completes the clue, or 0.
-func (r PartsRule) solvedBy(p progress) uint32 {
+// completingGuess returns the journal position of the accepted guess that completes the clue, or 0.
+func completingGuess(r rules.Parts, p progress) uint32 {
 	var found []uint32
 	for _, a := range p.accepted.list() {
 		if slices.Contains(r.IDs, a.part) && !slices.Contains(found, a.part) {
@@ -214,9 +206,9 @@ func (r PartsRule) solvedBy(p progress) uint32 {
 
 func (cmd *Decide) matches(_ *hunt, rec *record) bool {
 	e := find[*decided](rec)
-	question, _ := cmd.Action.outcome(KindQuestion)
-	photo, _ := cmd.Action.outcome(KindPhoto)
-	sameAction := (cmd.Action == ActionReopen) == (e.outcome == ItemOpen) &&
+	question, _ := cmd.Action.outcome(view.KindQuestion)
+	photo, _ := cmd.Action.outcome(view.KindPhoto)
+	sameAction := (cmd.Action == ActionReopen) == (e.outcome == view.ItemOpen) &&
 		(e.outcome == question || e.outcome == photo)
 	sameText := e.erased || e.text == cmd.Text
 	return sameAction && e.item == cmd.Item.Seq && e.judge.Token == cmd.Judge.Token && sameText &&
@@ -224,28 +216,28 @@ func (cmd *Decide) matches(_ *hunt, rec *record) bool {
 }
 
 // result is the item as it is now, so a retry may find the decision reversed.
-func (cmd *Decide) result(h *hunt, t *team, rec *record) Value {
+func (cmd *Decide) result(h *hunt, t *team, rec *record) any {
 	return h.viewItem(t, t.item(cmd.Item.Seq), rec.at)
 }
 
 // decided is the event of a decision or of its reversal. A change of the clue's solve follows it.
 type decided struct {
 	item    uint32
-	outcome ItemState // ItemOpen for a reversal
-	judge   Judge
+	outcome view.ItemState // ItemOpen for a reversal
+	judge   view.Judge
 	text    string
 	bonus   int64 // negative if a reversal takes it back
 	erased  bool  // Erase has removed the text
 }
 
-func (e *decided) code(c *codec) {
-	unsigned(c, &e.item)
-	unsigned(c, &e.outcome)
-	c.require(e.outcome < ItemObsolete, "unknown outcome")
-	e.judge.code(c)
-	text(c, &e.text)
-	signed(c, &e.bonus)
-	boolean(c, &e.erased)
+func (e *decided) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.item)
+	wire.Unsigned(c, &e.outcome)
+	c.Require(e.outcome < view.ItemObsolete, "unknown outcome")
+	codeJudge(c, &e.judge)
+	wire.String(c, &e.text)
+	wire.Signed(c, &e.bonus)
+	wire.Bool(c, &e.erased)
 }
 
 func (e *decided) points() int64 { return e.bonus }
@@ -253,13 +245,14 @@ func (e *decided) points() int64 { return e.bonus }
 func (e *decided) fold(h *hunt, t *team, at fsm.Time) error {
 	it := t.item(e.item)
 	switch {
-	case it == nil || it.decisions >= MaxDecisions || (it.outcome == ItemOpen) == (e.outcome == ItemOpen):
+	case it == nil || it.decisions >= rules.MaxDecisions ||
+		(it.outcome == view.ItemOpen) == (e.outcome == view.ItemOpen):
 		return errors.New("the decision matches no open item, or the reversal no decided one")
-	case e.outcome != ItemOpen && (it.kind == KindPhoto) != (e.outcome >= ItemAccepted),
-		e.bonus != 0 && it.kind != KindPhoto:
+	case e.outcome != view.ItemOpen && (it.kind == view.KindPhoto) != (e.outcome >= view.ItemAccepted),
+		e.bonus != 0 && it.kind != view.KindPhoto:
 		return errors.New("the decision is not one for this kind of item")
 	}
-	if it.kind == KindPhoto {
+	if it.kind == view.KindPhoto {
 		h.setProgress(t, t.withOutcome(t.progress(it.clue), it, e.outcome))
 	}
 	if e.bonus != 0 {
@@ -269,7 +262,7 @@ func (e *decided) fold(h *hunt, t *team, at fsm.Time) error {
 	it.decision = uint32(t.journal.Len())
 	it.decidedAt = at
 	it.decisions++
-	if e.outcome == ItemOpen {
+	if e.outcome == view.ItemOpen {
 		it.decision = 0
 		it.decidedAt = 0
 	}
@@ -284,14 +277,14 @@ func (t *team) earnedAt(photo uint32) fsm.Time {
 }
 
 // describe omits the judge, whom only the staff see.
-func (e *decided) describe(h *hunt, t *team, entry *Entry) {
+func (e *decided) describe(h *hunt, t *team, entry *view.Entry) {
 	it := t.item(e.item)
 	entry.Item = t.itemID(e.item)
 	entry.Clue = h.clueID(it.clue)
 	entry.Text = e.text
 	entry.Value = e.bonus
 	entry.Type = it.kind.String() + "_" + e.outcome.String()
-	if e.outcome == ItemOpen {
+	if e.outcome == view.ItemOpen {
 		entry.Type = it.kind.String() + "_reopened"
 	}
 	if photo := find[*submitted](t.record(it.seq)); photo != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 )
 
 // These functions format the scripts' output. Times are relative to epoch.
@@ -39,7 +40,7 @@ func describe(r *outcome) string {
 	return "ok\n"
 }
 
-func describeSubmission(s *Submission) string {
+func describeSubmission(s *view.Submission) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "#%d %s %s %s points=%d score=%d solves=%d attempts=%d", s.Number, since(s.At), s.Clue, s.Verdict,
 		s.Points, s.Score, s.Solves, s.Attempts)
@@ -55,7 +56,7 @@ func describeSubmission(s *Submission) string {
 	return b.String()
 }
 
-func describeTeam(t *Team) string {
+func describeTeam(t *view.Team) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "%s score=%d solves=%d submitted=%d generation=%d",
 		t.ID, t.Score, t.Solves, t.Submitted, t.Generation)
@@ -64,9 +65,9 @@ func describeTeam(t *Team) string {
 	option(b, t.Name != "", " name=%s", t.Name)
 	option(b, t.Division != "", " div=%s", t.Division)
 	option(b, t.Meta != "", " meta=%s", t.Meta)
-	option(b, t.Kind == Test, " test")
-	option(b, t.Status == Hidden, " hidden")
-	option(b, t.Status == Disqualified, " disqualified")
+	option(b, t.Kind == view.Test, " test")
+	option(b, t.Status == view.Hidden, " hidden")
+	option(b, t.Status == view.Disqualified, " disqualified")
 	option(b, t.FinishedAt != 0, " finished=%s", since(t.FinishedAt))
 	option(b, t.LastSolve != 0, " last=%s", since(t.LastSolve))
 	option(b, t.Listed, " key=%s", describeKey(t.Rank))
@@ -96,7 +97,7 @@ func describeTeam(t *Team) string {
 	return b.String()
 }
 
-func describeHint(r *HintResult) string {
+func describeHint(r *view.HintResult) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "%s hint %s of %s cost=%d score=%d", since(r.At), r.Hint, r.Clue, r.Cost, r.Score)
 	option(b, r.Penalty != 0, " penalty=%v", r.Penalty)
@@ -104,7 +105,7 @@ func describeHint(r *HintResult) string {
 	return b.String() + "\n"
 }
 
-func describeSkip(r *SkipResult) string {
+func describeSkip(r *view.SkipResult) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "skip %s cost=%d score=%d", r.Clue, r.Cost, r.Score)
 	option(b, r.Penalty != 0, " penalty=%v", r.Penalty)
@@ -113,7 +114,7 @@ func describeSkip(r *SkipResult) string {
 	return b.String() + "\n"
 }
 
-func describeAdjustment(a *Adjustment) string {
+func describeAdjustment(a *view.Adjustment) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "%s adjustment %d %v points=%d score=%d", since(a.At), a.ID, a.Kind, a.Points, a.Score)
 	option(b, a.Undone, " undone")
@@ -150,7 +151,7 @@ func option(b *strings.Builder, when bool, format string, args ...any) {
 	}
 }
 
-func describeKey(k RankKey) string {
+func describeKey(k view.RankKey) string {
 	var words []string
 	for i, v := range k {
 		switch {
@@ -224,7 +225,7 @@ func (s *script) query(w words, inc fsm.Incarnation, team fsm.TeamID) string {
 // board prints pages of limit rows, one after another, with the ranks that a
 // merge over partitions would give.
 func (s *script) board(b *strings.Builder, w words, inc fsm.Incarnation, limit int) {
-	var after *Place
+	var after *view.Place
 	for {
 		p := s.m.Board(s.hunt, inc, w.opt["div"], after, limit)
 		fmt.Fprintf(b, "total=%d before=%d better=%d", p.Total, p.Before, p.Better)
@@ -248,10 +249,10 @@ func (s *script) board(b *strings.Builder, w words, inc fsm.Incarnation, limit i
 	}
 }
 
-func describeStats(b *strings.Builder, st Stats) {
+func describeStats(b *strings.Builder, st view.Stats) {
 	fmt.Fprintf(b, "teams=%d", st.Teams)
 	for v, n := range st.Submissions {
-		option(b, n > 0 || Verdict(v) < VerdictPartial, " %s=%d", Verdict(v), n)
+		option(b, n > 0 || view.Verdict(v) < view.VerdictPartial, " %s=%d", view.Verdict(v), n)
 	}
 	b.WriteByte('\n')
 	for _, c := range st.Clues {

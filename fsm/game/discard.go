@@ -7,6 +7,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"cairn/fsm"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -24,7 +26,7 @@ type request uint64
 
 // newRequest includes the join code of a registration. The key of an imported team depends only on
 // its id, so the code tells a later import, which must create the team again, from a retry.
-func newRequest(kind partition.Kind, key string, code SealedCode) request {
+func newRequest(kind partition.Kind, key string, code joincode.Sealed) request {
 	var w wire.Writer
 	w.String(key)
 	w.String(string(code))
@@ -34,7 +36,7 @@ func newRequest(kind partition.Kind, key string, code SealedCode) request {
 func (r request) kind() partition.Kind { return partition.Kind(r & 0xff) }
 
 func recordedRequest(stored partition.Record, rec *record) request {
-	var code SealedCode
+	var code joincode.Sealed
 	if e, ok := rec.events[0].(*registered); ok {
 		code = e.joinCode
 	}
@@ -47,9 +49,9 @@ type lineage struct {
 	retired []request // oldest first
 }
 
-func (l *lineage) code(c *codec) {
-	unsigned(c, &l.epoch)
-	list(c, &l.retired, maxRetired, func(c *codec, r *request) { fixed64(c, (*uint64)(r)) })
+func (l *lineage) code(c *wire.Codec) {
+	wire.Unsigned(c, &l.epoch)
+	wire.List(c, &l.retired, maxRetired, func(c *wire.Codec, r *request) { wire.Fixed64(c, (*uint64)(r)) })
 }
 
 // next returns the lineage after one more deletion or reset, which retires the given requests.
@@ -70,7 +72,7 @@ func (h *hunt) checkRetired(t *team, cmd Command) *fsm.Error {
 	if len(retired) == 0 || e.Key == "" {
 		return nil
 	}
-	var code SealedCode
+	var code joincode.Sealed
 	if create, ok := cmd.(*CreateTeam); ok {
 		code = create.JoinCode
 	}
@@ -102,11 +104,9 @@ func (h *hunt) Deleted(id fsm.TeamID) bool {
 // Rewritten. A later team with the same id continues the generations of the tokens, and rejects the
 // retries of the registration and of the organizers' requests.
 type DeleteTeam struct {
-	partition.Envelope
-	rewriting
+	partition.Envelope `cbor:"-"`
+	rewriting          `cbor:"-"`
 }
-
-func (*DeleteTeam) code(*codec) {}
 
 func (*DeleteTeam) validate() *fsm.Error { return nil }
 
@@ -139,8 +139,8 @@ type deleted struct {
 	lineage
 }
 
-func (e *deleted) code(c *codec) {
-	unsigned(c, &e.generation)
+func (e *deleted) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.generation)
 	e.lineage.code(c)
 }
 
@@ -150,16 +150,14 @@ func (*deleted) fold(*hunt, *team, fsm.Time) error {
 	return errors.New("a tombstone must be the only event of its journal")
 }
 
-func (*deleted) describe(*hunt, *team, *Entry) {}
+func (*deleted) describe(*hunt, *team, *view.Entry) {}
 
 // ResetTeam discards a team's play and photos; its result is a Rewritten. The records of its
 // profile, tokens and join codes remain, and its timers start again as after a registration.
 type ResetTeam struct {
-	partition.Envelope
-	rewriting
+	partition.Envelope `cbor:"-"`
+	rewriting          `cbor:"-"`
 }
-
-func (*ResetTeam) code(*codec) {}
 
 func (*ResetTeam) validate() *fsm.Error { return nil }
 
@@ -197,9 +195,9 @@ type reset struct {
 	opened fsm.Time // see team
 }
 
-func (e *reset) code(c *codec) {
+func (e *reset) code(c *wire.Codec) {
 	e.lineage.code(c)
-	signed(c, &e.opened)
+	wire.Signed(c, &e.opened)
 }
 
 func (*reset) points() int64 { return 0 }
@@ -211,4 +209,4 @@ func (e *reset) fold(_ *hunt, t *team, at fsm.Time) error {
 	return nil
 }
 
-func (*reset) describe(_ *hunt, _ *team, entry *Entry) { entry.Type = "reset" }
+func (*reset) describe(_ *hunt, _ *team, entry *view.Entry) { entry.Type = "reset" }

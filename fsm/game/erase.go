@@ -5,30 +5,34 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 // Erase removes kinds of personal data from a team's journal; its result is a Rewritten.
 // Verdicts and scores do not change, and repeating it has no effect.
 type Erase struct {
-	partition.Envelope
-	rewriting
-	Photos    bool         // with the references to the files, and the judges' comments
-	Positions bool         // with the distances
-	Nicknames bool         // of the players
-	Questions bool         // with the staff's replies
-	Typed     []fsm.ClueID // with Positions: the clues whose typed answers are positions
+	partition.Envelope `cbor:"-"`
+	rewriting          `cbor:"-"`
+	// Photos: with the references to the files, and the judges' comments.
+	Photos    bool `cbor:"1,keyasint,omitempty"`
+	Positions bool `cbor:"2,keyasint,omitempty"` // with the distances
+	Nicknames bool `cbor:"3,keyasint,omitempty"` // of the players
+	Questions bool `cbor:"4,keyasint,omitempty"` // with the staff's replies
+	// Typed: with Positions: the clues whose typed answers are positions.
+	Typed []fsm.ClueID `cbor:"5,keyasint,omitempty"`
 }
 
-func (cmd *Erase) code(c *codec) {
-	boolean(c, &cmd.Photos)
-	boolean(c, &cmd.Positions)
-	boolean(c, &cmd.Nicknames)
-	boolean(c, &cmd.Questions)
-	list(c, &cmd.Typed, MaxClues, text)
-}
+func (cmd *Erase) validate() *fsm.Error { return checkClueCount(len(cmd.Typed)) }
 
-func (*Erase) validate() *fsm.Error { return nil }
+func checkClueCount(n int) *fsm.Error {
+	if n > rules.MaxClues {
+		return fsm.Errorf(fsm.Invalid, "%d clues exceed the limit of %d", n, rules.MaxClues)
+	}
+	return nil
+}
 
 func (cmd *Erase) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	w, err := cmd.rewriteJournal(h, t)
@@ -82,7 +86,7 @@ func (cmd *Erase) eraseEvent(h *hunt, t *team, e event) {
 		}
 	case *decided:
 		kind := t.item(e.item).kind
-		if e.text != "" && (kind == KindQuestion && cmd.Questions || kind == KindPhoto && cmd.Photos) {
+		if e.text != "" && (kind == view.KindQuestion && cmd.Questions || kind == view.KindPhoto && cmd.Photos) {
 			e.text = ""
 			e.erased = true
 		}
@@ -108,7 +112,7 @@ func (cmd *Erase) eraseGuess(e *submitted, typed bool) {
 		e.photoErased = true
 	}
 	if cmd.Positions {
-		e.position = Position{}
+		e.position = view.Position{}
 		e.distance = 0
 		if typed {
 			e.answer = ""
@@ -126,10 +130,10 @@ func (cmd *Erase) eraseGuess(e *submitted, typed bool) {
 // erased is the event of an Erase. A client that sees it must discard its copies of earlier entries.
 type erased struct{}
 
-func (*erased) code(*codec) {}
+func (*erased) code(*wire.Codec) {}
 
 func (*erased) points() int64 { return 0 }
 
 func (*erased) fold(*hunt, *team, fsm.Time) error { return nil }
 
-func (*erased) describe(_ *hunt, _ *team, entry *Entry) { entry.Type = "erased" }
+func (*erased) describe(_ *hunt, _ *team, entry *view.Entry) { entry.Type = "erased" }

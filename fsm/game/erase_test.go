@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"cairn/fsm/game/view"
 )
 
 // TestEveryTextIsErasedOrKept makes the author of a new text field decide whether it is personal data.
@@ -12,7 +14,7 @@ func TestEveryTextIsErasedOrKept(t *testing.T) {
 	kept := strings.Fields(`registered.name registered.division patched.name patched.division patched.meta
 		submitted.reply hintTaken.hint adjusted.reason undone.reason decided.Token decided.Name`)
 	h := populated(t, 1, 1).hunt("h", 1)
-	all := Erase{Photos: true, Positions: true, Nicknames: true, Questions: true, Typed: h.durable.dict}
+	all := Erase{Photos: true, Positions: true, Nicknames: true, Questions: true, Typed: h.durable.Dict}
 	var check func(event, field string, v reflect.Value)
 	check = func(event, field string, v reflect.Value) {
 		v = reflect.Indirect(v)
@@ -34,8 +36,10 @@ func TestEveryTextIsErasedOrKept(t *testing.T) {
 }
 
 func TestPositionRounded(t *testing.T) {
-	for in, want := range map[int64]int64{499: 0, 500: 1000, 1499: 1000, 1999: 2000, 90 * Degree: 90 * Degree} {
-		if got := (Position{Lat: in, Lon: -in}).Rounded(); got.Lat != want || got.Lon != -want {
+	for in, want := range map[int64]int64{
+		499: 0, 500: 1000, 1499: 1000, 1999: 2000, 90 * view.Degree: 90 * view.Degree,
+	} {
+		if got := (view.Position{Lat: in, Lon: -in}).Rounded(); got.Lat != want || got.Lon != -want {
 			t.Errorf("%d is rounded to %+v, want %d", in, got, want)
 		}
 	}

@@ -4,20 +4,22 @@ import (
 	"errors"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 // event is a fact about one team. Events name clues by their number in the
 // hunt's dictionary, and their meaning does not depend on the installed rules.
 type event interface {
-	Value
+	compact
 	// points returns the change of the team's score under the rules of that time.
 	points() int64
 	// fold updates the team's state, except for its totals and leaderboard row.
 	// It returns an error if the event contradicts the preceding ones.
 	fold(h *hunt, t *team, at fsm.Time) error
 	// describe adds the event to its record's entry in the timeline.
-	describe(h *hunt, t *team, entry *Entry)
+	describe(h *hunt, t *team, entry *view.Entry)
 }
 
 // events is the registry of event types. A row's index is the type's tag in
@@ -58,31 +60,52 @@ type record struct {
 
 func newRecord(at fsm.Time, events ...event) record { return record{at: at, events: events} }
 
-func (rec *record) codeHeader(c *codec) {
-	signed(c, &rec.at)
-	signed(c, &rec.score)
+func (rec *record) codeHeader(c *wire.Codec) {
+	wire.Signed(c, &rec.at)
+	wire.Signed(c, &rec.score)
 }
 
-func (rec *record) code(c *codec) {
-	rec.codeHeader(c)
-	list(c, &rec.events, anyLength, codeEvent)
-	c.require(len(rec.events) > 0, "record without events")
-}
-
-func codeEvent(c *codec, e *event) {
-	var tag uint8
-	if c.w != nil {
-		tag = eventIndex.of(*e)
-	}
-	unsigned(c, &tag)
-	if int(tag) >= len(events) {
-		c.require(false, "unknown event type")
+// code codes the header, followed by each event with a tag: twice the number of its kind, plus 1 if
+// another event follows. All but the last are in frames, so that each can have added fields.
+func (rec *record) code(c *wire.Codec) {
+	if c.Decoding() {
+		rec.decode(c, nil)
 		return
 	}
-	if c.r != nil {
-		*e = c.events.newEvent(tag)
+	rec.codeHeader(c)
+	for i, e := range rec.events {
+		tag := eventIndex.of(e) << 1
+		if i < len(rec.events)-1 {
+			tag |= moreEvents
+		}
+		wire.Unsigned(c, &tag)
+		codeEvent(c, tag, e)
 	}
-	(*e).code(c)
+}
+
+const moreEvents = 1
+
+// decode takes the memory of the events from s, which may be nil.
+func (rec *record) decode(c *wire.Codec, s *foldScratch) {
+	rec.codeHeader(c)
+	for tag := uint8(moreEvents); tag&moreEvents != 0; {
+		wire.Unsigned(c, &tag)
+		if int(tag>>1) >= len(events) {
+			c.Unknown("kind of event", tag>>1)
+			return
+		}
+		e := s.newEvent(tag >> 1)
+		codeEvent(c, tag, e)
+		rec.events = append(rec.events, e)
+	}
+}
+
+func codeEvent(c *wire.Codec, tag uint8, e event) {
+	if tag&moreEvents != 0 {
+		c.Frame(func() { e.code(c) })
+	} else {
+		e.code(c)
+	}
 }
 
 func (rec *record) points() (sum int64) {

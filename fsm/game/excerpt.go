@@ -7,49 +7,34 @@ import (
 	"strings"
 
 	"cairn/fsm"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 )
 
 // Excerpt is a range of a team's journal, in a form that does not depend on its hunt or cluster.
 // It has no join codes, and its events name clues by their position in Clues.
 type Excerpt struct {
-	Offset  uint32 // the number of records that precede it
-	Clues   []ExcerptClue
-	Records []ExcerptRecord
+	Offset  uint32          `cbor:"1,keyasint,omitempty"` // the number of records that precede it
+	Clues   []ExcerptClue   `cbor:"2,keyasint,omitempty"`
+	Records []ExcerptRecord `cbor:"3,keyasint,omitempty"`
 
-	numbers map[fsm.ClueID]uint32 // the inverse of Clues; built by number
+	numbers map[fsm.ClueID]uint32 `cbor:"-"` // the inverse of Clues; built by number
 }
 
 // ExcerptClue is a clue that the events of an Excerpt name.
 type ExcerptClue struct {
-	ID      fsm.ClueID
-	Removed bool  // from the hunt
-	Points  int64 // what a solve of a removed clue is still worth
+	ID      fsm.ClueID `cbor:"1,keyasint,omitempty"`
+	Removed bool       `cbor:"2,keyasint,omitempty"` // from the hunt
+	Points  int64      `cbor:"3,keyasint,omitempty"` // what a solve of a removed clue is still worth
 }
 
 // ExcerptRecord holds the events of one command.
 type ExcerptRecord struct {
-	Key    string
-	At     fsm.Time
-	Score  int64 // as the response reported it
-	Events []Event
-}
-
-func (x *Excerpt) code(c *codec) {
-	unsigned(c, &x.Offset)
-	list(c, &x.Clues, MaxClueIDs, func(c *codec, clue *ExcerptClue) {
-		text(c, &clue.ID)
-		boolean(c, &clue.Removed)
-		signed(c, &clue.Points)
-	})
-	values(c, &x.Records, partition.MaxRecords)
-}
-
-func (r *ExcerptRecord) code(c *codec) {
-	text(c, &r.Key)
-	signed(c, &r.At)
-	signed(c, &r.Score)
-	list(c, &r.Events, MaxRecordEvents, func(c *codec, e *Event) { codeEvent(c, &e.event) })
+	Key    string   `cbor:"1,keyasint,omitempty"`
+	At     fsm.Time `cbor:"2,keyasint,omitempty"`
+	Score  int64    `cbor:"3,keyasint,omitempty"` // as the response reported it
+	Events []Event  `cbor:"4,keyasint,omitempty"`
 }
 
 // Size returns the bytes that r takes in a command.
@@ -84,17 +69,10 @@ func (x *Excerpt) clueID(n uint32) fsm.ClueID {
 
 // Export is a page of a team's journal.
 type Export struct {
-	Excerpt
-	Len   uint32           // of the whole journal
-	Epoch uint32           // pages of different epochs do not belong together
-	Files []partition.Blob // the team's photos; in the first page only
-}
-
-func (x *Export) code(c *codec) {
-	x.Excerpt.code(c)
-	unsigned(c, &x.Len)
-	unsigned(c, &x.Epoch)
-	list(c, &x.Files, anyLength, codeBlob)
+	Excerpt `cbor:"1,keyasint,omitempty"`
+	Len     uint32           `cbor:"2,keyasint,omitempty"` // of the whole journal
+	Epoch   uint32           `cbor:"3,keyasint,omitempty"` // pages of different epochs do not belong together
+	Files   []partition.Blob `cbor:"4,keyasint,omitempty"` // the team's photos; in the first page only
 }
 
 // exportBytes is the size of the records after which a page of an export ends.
@@ -127,7 +105,7 @@ func (q Reader) Export(ref fsm.HuntRef, id fsm.TeamID, offset uint32) (*Export, 
 		clue := &x.Clues[i]
 		if _, present := h.index[clue.ID]; !present {
 			clue.Removed = true
-			clue.Points = h.durable.kept[h.number[clue.ID]]
+			clue.Points = h.durable.Kept[h.number[clue.ID]]
 		}
 	}
 	return x, nil
@@ -137,14 +115,14 @@ func (h *hunt) dictionaryID(n uint32) fsm.ClueID {
 	if h.checkClues(n) != nil {
 		return ""
 	}
-	return h.durable.dict[n]
+	return h.durable.Dict[n]
 }
 
 // detach clears the fields of an event that belong to this hunt; attach is its counterpart. A hunt
 // without a start begins when it is opened, so that time travels with the teams.
 func (h *hunt) detach(t *team, e event) {
 	var opened fsm.Time
-	if h.rules.State != Draft || t.lastEvent != 0 {
+	if h.rules.State != rules.Draft || t.lastEvent != 0 {
 		opened = t.admitted(&h.ruleset)
 	}
 	switch e := e.(type) {
@@ -187,27 +165,25 @@ func (h *hunt) attach(t *team, e event, cmd *ImportTeam, now fsm.Time) {
 // The records are untrusted. They are Invalid unless their fields are in range, commands could have
 // produced them (see checkImported), and a scratch copy of the hunt can fold the whole journal.
 type ImportTeam struct {
-	partition.Envelope
-	rewriting
-	Excerpt
-	JoinCode SealedCode // for the records that issue one
-}
-
-func (cmd *ImportTeam) code(c *codec) {
-	cmd.Excerpt.code(c)
-	text(c, &cmd.JoinCode)
+	partition.Envelope `cbor:"-"`
+	rewriting          `cbor:"-"`
+	Excerpt            `cbor:"1,keyasint,omitempty"`
+	JoinCode           joincode.Sealed `cbor:"2,keyasint,omitempty"` // for the records that issue one
 }
 
 func (cmd *ImportTeam) validate() *fsm.Error {
 	if !fsm.ValidID(string(cmd.Team)) {
 		return fsm.Errorf(fsm.Invalid, "%.64q is not a valid team id", cmd.Team)
 	}
+	if len(cmd.Clues) > rules.MaxClueIDs || len(cmd.Records) > partition.MaxRecords {
+		return fsm.Errorf(fsm.Invalid, "the import has too many clues or events")
+	}
 	for _, clue := range cmd.Clues {
-		if !fsm.ValidID(string(clue.ID)) || clue.Points < 0 || clue.Points > MaxPoints {
+		if !fsm.ValidID(string(clue.ID)) || clue.Points < 0 || clue.Points > rules.MaxPoints {
 			return fsm.Errorf(fsm.Invalid, "the id or the points of clue %.64q are not valid", clue.ID)
 		}
 	}
-	return cmd.JoinCode.validate()
+	return cmd.JoinCode.Validate()
 }
 
 func (cmd *ImportTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
@@ -300,26 +276,26 @@ func withClues(h *ruleset, clues []ExcerptClue) (*ruleset, *fsm.Error) {
 	if len(missing) == 0 {
 		return nil, nil
 	}
-	if len(h.durable.dict)+len(missing) > MaxClueIDs/2 {
-		return nil, fsm.Errorf(fsm.TooLarge, "the events name more than %d clues", MaxClueIDs/2)
+	if len(h.durable.Dict)+len(missing) > rules.MaxClueIDs/2 {
+		return nil, fsm.Errorf(fsm.TooLarge, "the events name more than %d clues", rules.MaxClueIDs/2)
 	}
 	next := *h
-	next.durable.dict = slices.Clone(h.durable.dict)
-	next.durable.kept = slices.Clone(h.durable.kept)
+	next.durable.Dict = slices.Clone(h.durable.Dict)
+	next.durable.Kept = slices.Clone(h.durable.Kept)
 	next.number = map[fsm.ClueID]uint32{}
-	for n, id := range h.durable.dict {
+	for n, id := range h.durable.Dict {
 		next.number[id] = uint32(n)
 	}
 	for _, clue := range missing {
 		if _, repeated := next.number[clue.ID]; !repeated {
 			id := fsm.ClueID(strings.Clone(string(clue.ID)))
-			next.number[id] = uint32(len(next.durable.dict))
-			next.durable.dict = append(next.durable.dict, id)
-			next.durable.kept = append(next.durable.kept, clue.Points)
+			next.number[id] = uint32(len(next.durable.Dict))
+			next.durable.Dict = append(next.durable.Dict, id)
+			next.durable.Kept = append(next.durable.Kept, clue.Points)
 		}
 	}
 	next.indexRules()
 	next.rulesMemory = estimateRules(next.rules, &next.durable)
-	next.gates = indexGates(next.durable.revisions, next.compileGates(), len(next.durable.dict))
+	next.gates = indexGates(next.durable.Revisions, next.compileGates(), len(next.durable.Dict))
 	return &next, nil
 }

@@ -7,6 +7,7 @@ import (
 	"unsafe"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -149,7 +150,7 @@ func FuzzImport(f *testing.F) {
 		f.Add(marshal(&cmd.Excerpt), uint64(i))
 	}
 	f.Fuzz(func(t *testing.T, excerpt []byte, seed uint64) {
-		if x, err := Unmarshal[Excerpt](excerpt); err == nil {
+		if x, err := DecodeResult[Excerpt](excerpt); err == nil {
 			if seed%2 == 1 && len(x.Records) > 0 {
 				amplify(x, seeded(seed))
 			}
@@ -168,7 +169,7 @@ func TestImportOfMutatedEvents(t *testing.T) {
 		}
 		for _, cmd := range exportAll(t, h.machine, h.ref, partition.MaxRecords) {
 			for round := range uint64(15) {
-				x, _ := Unmarshal[Excerpt](marshal(&cmd.Excerpt))
+				x, _ := DecodeResult[Excerpt](marshal(&cmd.Excerpt))
 				mutate(x, pick)
 				if importAndUse(t, h, x, round) {
 					accepted++
@@ -272,9 +273,9 @@ func readEverything(m *machine, ref fsm.HuntRef, id fsm.TeamID) {
 	_, _ = m.Submissions(ref.ID, ref.Incarnation, id, 0, 1_000)
 	_, _ = m.Scores(ref.ID, ref.Incarnation, id, 10)
 	_, _ = m.Export(ref, id, 0)
-	m.Milestones(ref.ID, ref.Incarnation, []RangeCursor{{Slots: fsm.Range{Last: fsm.Slots - 1}}}, 1_000)
-	m.Guesses(ref, Scan{})
+	m.Milestones(ref.ID, ref.Incarnation, []view.RangeCursor{{Slots: fsm.Range{Last: fsm.Slots - 1}}}, 1_000)
+	m.Guesses(ref, view.ScanGuesses{})
 	for seq := range uint32(200) {
-		_, _ = m.Item(ref, id, ItemRef{Seq: seq})
+		_, _ = m.Item(ref, id, view.ItemRef{Seq: seq})
 	}
 }

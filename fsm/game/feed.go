@@ -1,10 +1,10 @@
 package game
 
 import (
-	"cmp"
 	"sort"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 )
 
 // The feed lists the submissions of all teams, newest first. Each team's submissions are in the
@@ -14,75 +14,11 @@ import (
 // maxFeedRecords bounds the submissions that one query examines.
 const maxFeedRecords = 2048
 
-// FeedPosition is the position of a submission in the feed. It is the same in every partition table.
-type FeedPosition struct {
-	At   fsm.Time
-	Team fsm.TeamID
-	Seq  uint32 // in the team's journal, from 1
-}
-
-func (p *FeedPosition) code(c *codec) {
-	signed(c, &p.At)
-	text(c, &p.Team)
-	unsigned(c, &p.Seq)
-}
-
-// Compare is negative if p is older than other, which means later in the feed.
-func (p FeedPosition) Compare(other FeedPosition) int {
-	if p.At != other.At {
-		return cmp.Compare(p.At, other.At)
-	}
-	return cmp.Or(cmp.Compare(p.Team, other.Team), cmp.Compare(p.Seq, other.Seq))
-}
-
-// FeedQuery selects submissions. Zero fields select all.
-type FeedQuery struct {
-	Clue    fsm.ClueID
-	Team    fsm.TeamID
-	Verdict *Verdict
-	Since   fsm.Time      // inclusive
-	Before  *FeedPosition // exclusive
-}
-
-func (f *FeedQuery) code(c *codec) {
-	text(c, &f.Clue)
-	text(c, &f.Team)
-	optional(c, &f.Verdict, func(c *codec, v *Verdict) { v.code(c) })
-	signed(c, &f.Since)
-	optional(c, &f.Before, func(c *codec, p *FeedPosition) { p.code(c) })
-}
-
-// FeedRow is a submission in the feed.
-type FeedRow struct {
-	Position   FeedPosition
-	TeamName   string
-	Submission Submission
-}
-
-func (r *FeedRow) code(c *codec) {
-	r.Position.code(c)
-	text(c, &r.TeamName)
-	r.Submission.code(c)
-}
-
-// FeedPage is a range of the feed.
-type FeedPage struct {
-	Rows []FeedRow
-	// Next is the oldest position that was examined, or nil if there are no more submissions.
-	// Rows has every selected submission down to it.
-	Next *FeedPosition
-}
-
-func (p *FeedPage) code(c *codec) {
-	values(c, &p.Rows, maxFeedRecords)
-	optional(c, &p.Next, func(c *codec, p *FeedPosition) { p.code(c) })
-}
-
 // Feed returns at most limit of the submissions that f selects and whose answers satisfy keep. It
 // returns fewer if their texts are long, or if it has examined maxFeedRecords.
 func (q Reader) Feed(
-	ref fsm.HuntRef, f FeedQuery, limit int, keep func(answer string) bool,
-) (page FeedPage, err error) {
+	ref fsm.HuntRef, f view.FeedFilter, limit int, keep func(answer string) bool,
+) (page view.FeedPage, err error) {
 	h := q.hunt(ref.ID, ref.Incarnation)
 	var heads feedHeads
 	if f.Team != "" {
@@ -98,7 +34,7 @@ func (q Reader) Feed(
 		heads.sink(i)
 	}
 	var d guessDecoder
-	var last FeedPosition
+	var last view.FeedPosition
 	for examined, size := 0, 0; ; examined++ {
 		head, ok := heads.next(&f)
 		if !ok {
@@ -114,7 +50,7 @@ func (q Reader) Feed(
 			keep(e.answer) {
 			stored := head.t.journal.At(int(head.Seq - 1))
 			s := h.submission(string(stored.Key), mustDecode(stored))
-			page.Rows = append(page.Rows, FeedRow{last, head.t.name, s})
+			page.Rows = append(page.Rows, view.FeedRow{Position: last, TeamName: head.t.name, Submission: s})
 			size = size + len(s.Answer) + len(s.Player) + len(s.Reply)
 		}
 	}
@@ -123,7 +59,7 @@ func (q Reader) Feed(
 // feedHead is the newest submission of a team that a query has yet to examine. While Seq is
 // WholeTeam, At is only an upper bound: reading a journal is deferred until the team's turn.
 type feedHead struct {
-	FeedPosition
+	view.FeedPosition
 	t *team
 }
 
@@ -131,19 +67,19 @@ type feedHead struct {
 type feedHeads []feedHead
 
 // add appends a team, unless it cannot have a selected submission.
-func (hs *feedHeads) add(t *team, f *FeedQuery) {
+func (hs *feedHeads) add(t *team, f *view.FeedFilter) {
 	if t.submissions() > 0 && t.lastEvent >= f.Since && (f.Verdict == nil || t.verdicts[*f.Verdict] > 0) {
-		*hs = append(*hs, feedHead{FeedPosition{t.lastEvent, t.id, WholeTeam}, t})
+		*hs = append(*hs, feedHead{view.FeedPosition{At: t.lastEvent, Team: t.id, Seq: view.WholeTeam}, t})
 	}
 }
 
 // next removes and returns the newest submission.
-func (hs *feedHeads) next(f *FeedQuery) (feedHead, bool) {
+func (hs *feedHeads) next(f *view.FeedFilter) (feedHead, bool) {
 	for len(*hs) > 0 {
 		head := (*hs)[0]
 		t := head.t
 		below := head.Seq - 1
-		if head.Seq == WholeTeam {
+		if head.Seq == view.WholeTeam {
 			below = t.recordsBefore(f.Before)
 		}
 		if seq := t.lastSubmission(below); seq != 0 && t.recordTime(seq) >= f.Since {
@@ -154,7 +90,7 @@ func (hs *feedHeads) next(f *FeedQuery) (feedHead, bool) {
 			*hs = (*hs)[:len(*hs)-1]
 		}
 		hs.sink(0)
-		if head.Seq != WholeTeam {
+		if head.Seq != view.WholeTeam {
 			return head, true
 		}
 	}
@@ -187,12 +123,12 @@ func (t *team) lastSubmission(seq uint32) uint32 {
 
 // recordsBefore returns the length of the longest prefix of the journal whose submissions are all
 // older than p. Only submissions are compared, because other records may be out of order.
-func (t *team) recordsBefore(p *FeedPosition) uint32 {
+func (t *team) recordsBefore(p *view.FeedPosition) uint32 {
 	if p == nil || t.lastEvent < p.At {
 		return uint32(t.journal.Len())
 	}
 	return uint32(sort.Search(t.journal.Len(), func(i int) bool {
 		seq := t.lastSubmission(uint32(i + 1))
-		return seq != 0 && FeedPosition{t.recordTime(seq), t.id, seq}.Compare(*p) >= 0
+		return seq != 0 && view.FeedPosition{At: t.recordTime(seq), Team: t.id, Seq: seq}.Compare(*p) >= 0
 	}))
 }

@@ -6,11 +6,27 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 )
 
 // Event is an event of an Excerpt. Its type and fields have the names of the archive format.
-type Event struct{ event event }
+type Event struct {
+	event event `cbor:"-"`
+}
+
+// MarshalBinary returns the compact encoding of a record that has only this event.
+func (e Event) MarshalBinary() ([]byte, error) { return marshal(new(newRecord(0, e.event))), nil }
+
+// UnmarshalBinary is the inverse of MarshalBinary.
+func (e *Event) UnmarshalBinary(data []byte) error {
+	var rec record
+	if err := unmarshal(data, &rec); err != nil {
+		return err
+	}
+	e.event = rec.events[0]
+	return nil
+}
 
 // NewEvent returns an event whose fields are zero, or false if there is no such type.
 func NewEvent(typ string) (Event, bool) {
@@ -123,9 +139,9 @@ func (f *fields) micros(name string, v *fsm.Time) {
 	ranged(f, name, (*int64)(v), 0, int64(maxTime))
 }
 
-func (f *fields) duration(name string, v *time.Duration) { ranged(f, name, v, 0, MaxDuration) }
+func (f *fields) duration(name string, v *time.Duration) { ranged(f, name, v, 0, rules.MaxDuration) }
 
-func (f *fields) points(name string, v *int64) { ranged(f, name, v, 0, MaxPoints) }
+func (f *fields) points(name string, v *int64) { ranged(f, name, v, 0, rules.MaxPoints) }
 
 func (f *fields) count(name string, v *uint32) { ranged(f, name, v, 0, math.MaxUint32) }
 
@@ -232,9 +248,9 @@ func (f *fields) clues(name string, numbers *[]uint32) {
 		ids = append(ids, f.clueID(n))
 	}
 	f.visit(name, &ids)
-	f.require(name, len(ids) <= MaxClues)
+	f.require(name, len(ids) <= rules.MaxClues)
 	*numbers = nil
-	for _, id := range ids[:min(len(ids), MaxClues)] {
+	for _, id := range ids[:min(len(ids), rules.MaxClues)] {
 		f.require(name, fsm.ValidID(string(id)))
 		*numbers = append(*numbers, f.number(id))
 	}

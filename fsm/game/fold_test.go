@@ -8,7 +8,10 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 // forger commits the body of each command as a record and does not fold it,
@@ -39,22 +42,22 @@ func TestFoldRejectsContradictions(t *testing.T) {
 		{"", wrong(func(*record, *submitted) {})},
 		{"event's time", wrong(func(r *record, _ *submitted) { r.at-- })},
 		{"event's time", wrong(func(r *record, _ *submitted) { r.at++ })},
-		{"without events", wrong(func(r *record, _ *submitted) { r.events = nil })},
+		{"malformed", wrong(func(r *record, _ *submitted) { r.events = nil })},
 		{"add up to 5, 1", wrong(func(_ *record, e *submitted) { e.number++ })},
 		{"add up to 5, 1", wrong(func(_ *record, e *submitted) { e.attempts++ })},
 		{"unknown clue", wrong(func(_ *record, e *submitted) { e.clue++ })},
-		{"unknown verdict", wrong(func(_ *record, e *submitted) { e.verdict = verdictEnd })},
+		{"unknown verdict", wrong(func(_ *record, e *submitted) { e.verdict = view.Verdict(view.Verdicts) })},
 		{"already solved", only(10, &solved{clue: 0})},
 		{"unranked solve has points", only(15, &solved{clue: 1, award: 5})},
 		{"unknown clue", only(10, &solved{clue: 1, unlocked: []uint32{10}})},
 		{"matches no solve", only(10, &unsolved{clue: 1})},
 		{"already taken", record{at: epoch, score: 10, events: []event{&hintTaken{hint: "h"}, &hintTaken{hint: "h"}}}},
 		{"unknown clue", only(10, &hintTaken{clue: 10})},
-		{"not consecutive", only(10, &adjusted{id: 2, change: change{kind: AdjustCooldownReset}})},
-		{"invalid adjustment", only(10, &adjusted{id: 1, change: change{kind: AdjustUnlock}})},
+		{"not consecutive", only(10, &adjusted{id: 2, change: change{kind: view.AdjustCooldownReset}})},
+		{"invalid adjustment", only(10, &adjusted{id: 1, change: change{kind: view.AdjustUnlock}})},
 		{"matches no adjustment", only(10, &undone{id: 1})},
 		{"must register", only(10, &registered{})},
-		{"unknown team kind", only(10, &patched{kind: new(Test + 1)})},
+		{"unknown team kind", only(10, &patched{kind: new(view.Test + 1)})},
 		{"do not increase", only(10, &tokenRotated{generation: 1})},
 	} {
 		m, err := partition.Restore(func(state []byte) (partition.Hunt, error) {
@@ -74,7 +77,8 @@ func TestFoldRejectsContradictions(t *testing.T) {
 			t.Errorf("got %v, want %q", err, tc.want)
 		}
 	}
-	if _, err := NewHunt(marshal(&huntState{dict: []fsm.ClueID{"a", "a"}})); err == nil {
+	duplicate := marshal(&huntState{Dict: []fsm.ClueID{"a", "a"}, Kept: []int64{0, 0}})
+	if _, err := NewHunt(marshal(storedState{Durable: duplicate})); err == nil {
 		t.Error("a dictionary with a duplicate was accepted")
 	}
 }
@@ -97,7 +101,15 @@ func TestLaterRelease(t *testing.T) {
 	unknown := &partition.Command{
 		Kind: partition.FirstGameKind + partition.Kind(len(commands)), Envelope: to(benchTeam(0), "x"),
 	}
-	for _, c := range []*partition.Command{unknown, partition.InstallHunt("h", 1, 2, []byte{rulesVersion + 1})} {
+	addedField := Encode(benchSubmit(0, 1))
+	addedField.Body = append(addedField.Body, 100, 1)
+	taggedField := Encode(&Start{Envelope: to(benchTeam(0), "x")})
+	taggedField.Body = wire.Marshal(map[int]int{100: 1})
+	operator := tenClues()
+	operator.Clues[0].Unlock.Op = 100
+	for _, c := range []*partition.Command{
+		unknown, addedField, taggedField, partition.InstallHunt("h", 1, 2, operator.Encode()),
+	} {
 		var b batch
 		b.Add(epoch, c)
 		if results, err := populated(t, 1, 1).Apply(b.Bytes()); err == nil {
@@ -108,7 +120,7 @@ func TestLaterRelease(t *testing.T) {
 		t.Error("an unknown kind was decoded")
 	}
 	malformed := Encode(benchSubmit(0, 1))
-	malformed.Body = append(malformed.Body, 0)
+	malformed.Body = malformed.Body[:3]
 	if r := applyOne(t, populated(t, 1, 1), malformed); r.Err == nil || r.Err.Kind != fsm.Invalid {
 		t.Errorf("malformed body: %+v", r)
 	}
@@ -145,7 +157,7 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	}),
 	arbitrary(func(*PatchTeam) {}),
 	arbitrary(func(c *RotateToken) { c.JoinCode = "" }),
-	arbitrary(func(c *ReplaceJoinCode) { c.JoinCode = c.JoinCode[:min(len(c.JoinCode), MaxSealedCode)] }),
+	arbitrary(func(c *ReplaceJoinCode) { c.JoinCode = c.JoinCode[:min(len(c.JoinCode), joincode.MaxSealed)] }),
 	arbitrary(func(c *Submit) { c.Clue = "clue-1" }),
 	arbitrary(func(c *TakeHint) {
 		c.Clue = "clue-1"
@@ -153,7 +165,7 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	}),
 	arbitrary(func(c *Adjust) {
 		c.Clue = "clue-1"
-		c.Kind = c.Kind % (AdjustUnsolve + 1)
+		c.Kind = c.Kind % (view.AdjustUnsolve + 1)
 	}),
 	arbitrary(func(c *SkipClue) { c.Clue = "clue-1" }),
 	arbitrary(func(*Tick) {}),
@@ -169,13 +181,13 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 		}}
 	}),
 	arbitrary(func(c *Ask) { c.Clue = "" }),
-	arbitrary(func(c *Claim) { c.Item = ItemRef{Seq: c.Item.Seq % 8} }),
+	arbitrary(func(c *Claim) { c.Item = view.ItemRef{Seq: c.Item.Seq % 8} }),
 	arbitrary(func(c *Decide) {
-		c.Item, c.Action, c.Bonus = ItemRef{Seq: c.Item.Seq % 8}, c.Action%(ActionReopen+1), 0
+		c.Item, c.Action, c.Bonus = view.ItemRef{Seq: c.Item.Seq % 8}, c.Action%(ActionReopen+1), 0
 	}),
 	arbitrary(func(c *Rejudge) {
 		c.Clue = "clue-1"
-		c.Mark = Mark{1, epoch}
+		c.Mark = view.Mark{Seq: 1, At: epoch}
 	}),
 }
 
@@ -246,8 +258,8 @@ func TestDigestHashCollision(t *testing.T) {
 	m := populated(t, 1, 0)
 	for n, step := range []struct {
 		digest uint64
-		want   Verdict
-	}{{1 << 32, VerdictIncorrect}, {1, VerdictIncorrect}, {1 << 32, VerdictDuplicate}} {
+		want   view.Verdict
+	}{{1 << 32, view.VerdictIncorrect}, {1, view.VerdictIncorrect}, {1 << 32, view.VerdictDuplicate}} {
 		c := benchSubmit(0, n)
 		c.Digest = step.digest
 		if r := applyOne(t, m, c); r.Err != nil || r.Submission.Verdict != step.want {

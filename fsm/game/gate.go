@@ -7,59 +7,46 @@ import (
 	"strings"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/wire"
 )
 
 // Limits of the replaced gates that a hunt retains. Beyond either, the oldest
 // revisions are dropped, and a clue that a team had only through them is locked again.
 const (
 	maxRevisions     = 1_000
-	maxRevisionBytes = 1 << 20 // the newest revision is retained whatever its size
+	maxRevisionBytes = 2 << 20 // the newest revision is retained whatever its size
 )
 
 // gate is what one version of the rules requires before a clue is unlocked. It names
 // clues by number, so it remains meaningful under later versions.
 type gate struct {
-	clue  uint16
-	cond  Cond
-	round string // of the route that the clue is on; empty if there is none
+	Clue  uint16     `cbor:"1,keyasint,omitempty"`
+	Cond  rules.Cond `cbor:"2,keyasint,omitempty"`
+	Round string     `cbor:"3,keyasint,omitempty"` // of the route that the clue is on; empty if there is none
 	// pauses is the number of the hunt's pauses that cond's delays exclude. A pause
 	// reaches a partition shortly after it began, and must not take back what was
 	// unlocked in between.
-	pauses uint16
+	Pauses uint16 `cbor:"4,keyasint,omitempty"`
 }
 
 // revision is a set of gates, with everything else of their version that they depend on.
 // The current revision has a gate for each clue. A past one has only the gates that the
 // next version changed.
 type revision struct {
-	until     fsm.Time // the log time at which it was replaced, or never
-	starts    fsm.Time // Rules.Starts
-	teamStart bool     // ClockRule.TeamStart
-	gates     []gate
-	routes    []route
-	scoring   scoring // zero in a past revision without a MinScore condition
-}
-
-func (rev *revision) code(c *codec) {
-	signed(c, &rev.until)
-	signed(c, &rev.starts)
-	boolean(c, &rev.teamStart)
-	conds := -MaxClues // the gates of added clues are not part of any rules
-	list(c, &rev.gates, 2*MaxClues, func(c *codec, g *gate) {
-		unsigned(c, &g.clue)
-		g.cond.code(c, MaxDepth, &conds)
-		text(c, &g.round)
-		unsigned(c, &g.pauses)
-	})
-	values(c, &rev.routes, MaxRoutes)
-	rev.scoring.code(c)
+	Until     fsm.Time `cbor:"1,keyasint,omitempty"` // the log time at which it was replaced, or never
+	Starts    fsm.Time `cbor:"2,keyasint,omitempty"` // Rules.Starts
+	TeamStart bool     `cbor:"3,keyasint,omitempty"` // ClockRule.TeamStart
+	Gates     []gate   `cbor:"4,keyasint,omitempty"`
+	Routes    []route  `cbor:"5,keyasint,omitempty"`
+	Scoring   scoring  `cbor:"6,keyasint,omitempty"` // zero in a past revision without a MinScore condition
 }
 
 // route returns the route of a round, or nil.
 func (rev *revision) route(round string) *route {
-	for i := range rev.routes {
-		if rev.routes[i].Round == round {
-			return &rev.routes[i]
+	for i := range rev.Routes {
+		if rev.Routes[i].Round == round {
+			return &rev.Routes[i]
 		}
 	}
 	return nil
@@ -67,20 +54,21 @@ func (rev *revision) route(round string) *route {
 
 // check validates a revision from a snapshot, whose dictionary has the given size.
 func (rev *revision) check(clues int) error {
-	v := condValidator{clues: clues, total: -MaxClues, anchors: map[uint16]bool{}}
-	for i := range rev.gates {
-		g := &rev.gates[i]
-		if err := v.validate(&g.cond, MaxDepth); err != nil {
+	v := rules.NewCondValidator(clues, rules.MaxConds+rules.MaxClues) // added clues have gates too
+	for i := range rev.Gates {
+		g := &rev.Gates[i]
+		if err := v.Validate(&g.Cond, rules.MaxDepth); err != nil {
 			return err
 		}
-		if int(g.clue) >= clues || g.round != "" && rev.route(g.round) == nil {
-			return fmt.Errorf("the past gate of clue number %d is invalid", g.clue)
+		if int(g.Clue) >= clues || g.Round != "" && rev.route(g.Round) == nil {
+			return fmt.Errorf("the past gate of clue number %d is invalid", g.Clue)
 		}
 	}
-	for _, r := range rev.routes {
-		if !r.valid() || len(r.stops) == 0 || slices.ContainsFunc(r.stops, func(s stop) bool {
-			return int(s.clue) >= clues
-		}) {
+	for _, r := range rev.Routes {
+		if !r.Valid() || len(r.Stops) == 0 || len(r.Stops) > rules.MaxStops ||
+			slices.ContainsFunc(r.Stops, func(s stop) bool {
+				return int(s.Clue) >= clues
+			}) {
 			return fmt.Errorf("the past route of round %.64q is invalid", r.Round)
 		}
 	}
@@ -90,30 +78,30 @@ func (rev *revision) check(clues int) error {
 // compileGates returns the revision of the installed rules.
 func (h *ruleset) compileGates() *revision {
 	r := h.rules
-	rev := &revision{until: never, starts: r.Starts, teamStart: r.Clock.TeamStart, gates: make([]gate, len(r.Clues))}
-	rev.scoring = h.scoring
+	rev := &revision{Until: never, Starts: r.Starts, TeamStart: r.Clock.TeamStart, Gates: make([]gate, len(r.Clues))}
+	rev.Scoring = h.scoring
 	for _, rule := range r.Routes {
-		if route := h.compileRoute(rule); len(route.stops) > 0 {
-			rev.routes = append(rev.routes, route)
+		if route := h.compileRoute(rule); len(route.Stops) > 0 {
+			rev.Routes = append(rev.Routes, route)
 		}
 	}
 	for i := range r.Clues {
-		g := gate{clue: uint16(h.numbers[i]), cond: h.numbered(r.Clues[i].Unlock)}
+		g := gate{Clue: uint16(h.numbers[i]), Cond: h.numbered(r.Clues[i].Unlock)}
 		if route := rev.route(r.Clues[i].Round); route != nil {
-			g.round = route.Round
+			g.Round = route.Round
 		}
-		g.cond.visit(func(c *Cond) {
+		g.Cond.Visit(func(c *rules.Cond) {
 			if c.Op.HasDelay() {
-				g.pauses = uint16(len(r.Pauses))
+				g.Pauses = uint16(len(r.Pauses))
 			}
 		})
-		rev.gates[i] = g
+		rev.Gates[i] = g
 	}
 	return rev
 }
 
 // numbered returns a copy of cond that names clues by number.
-func (h *ruleset) numbered(cond Cond) Cond {
+func (h *ruleset) numbered(cond rules.Cond) rules.Cond {
 	if cond.Op.NamesClue() {
 		cond.Clue = uint16(h.numbers[cond.Clue])
 	}
@@ -124,57 +112,57 @@ func (h *ruleset) numbered(cond Cond) Cond {
 	return cond
 }
 
-func (h *ruleset) compileRoute(rule RouteRule) route {
+func (h *ruleset) compileRoute(rule rules.Route) route {
 	rule.Round = strings.Clone(rule.Round) // a past revision must not retain the decoded rules
-	r := route{RouteRule: rule}
+	r := route{Route: rule}
 	var finish []stop
 	for i := range h.rules.Clues {
 		c := &h.rules.Clues[i]
 		n := uint16(h.numbers[i])
 		if c.Round == rule.Round && c.ID == h.rules.Finish {
 			finish = []stop{{n, c.Closes}}
-			r.finish = true
+			r.Finish = true
 		} else if c.Round == rule.Round {
-			r.stops = append(r.stops, stop{n, c.Closes})
+			r.Stops = append(r.Stops, stop{n, c.Closes})
 		}
 	}
-	r.stops = append(r.stops, finish...)
+	r.Stops = append(r.Stops, finish...)
 	return r
 }
 
 // replacedBy returns the part of rev that next changes at the given time. A clue that
 // next adds gets a gate that never opens, so it is not unlocked before that time.
 func (rev *revision) replacedBy(next *revision, now fsm.Time) revision {
-	past := revision{until: now, starts: rev.starts, teamStart: rev.teamStart}
-	rescheduled := rev.starts != next.starts || rev.teamStart != next.teamStart
-	rescored := !reflect.DeepEqual(rev.scoring, next.scoring)
+	past := revision{Until: now, Starts: rev.Starts, TeamStart: rev.TeamStart}
+	rescheduled := rev.Starts != next.Starts || rev.TeamStart != next.TeamStart
+	rescored := !reflect.DeepEqual(rev.Scoring, next.Scoring)
 	rerouted := map[string]bool{}
-	for i := range rev.routes {
-		r := &rev.routes[i]
+	for i := range rev.Routes {
+		r := &rev.Routes[i]
 		rerouted[r.Round] = !reflect.DeepEqual(r, next.route(r.Round))
 	}
-	unmatched := make(map[uint16]*gate, len(next.gates))
-	for i := range next.gates {
-		unmatched[next.gates[i].clue] = &next.gates[i]
+	unmatched := make(map[uint16]*gate, len(next.Gates))
+	for i := range next.Gates {
+		unmatched[next.Gates[i].Clue] = &next.Gates[i]
 	}
-	for i := range rev.gates {
-		g := &rev.gates[i]
+	for i := range rev.Gates {
+		g := &rev.Gates[i]
 		var usesScore bool
-		g.cond.visit(func(c *Cond) { usesScore = usesScore || c.Op == MinScore })
-		if rescheduled || rerouted[g.round] || usesScore && rescored || !reflect.DeepEqual(g, unmatched[g.clue]) {
-			past.gates = append(past.gates, *g)
+		g.Cond.Visit(func(c *rules.Cond) { usesScore = usesScore || c.Op == rules.MinScore })
+		if rescheduled || rerouted[g.Round] || usesScore && rescored || !reflect.DeepEqual(g, unmatched[g.Clue]) {
+			past.Gates = append(past.Gates, *g)
 			if usesScore {
-				past.scoring = rev.scoring
+				past.Scoring = rev.Scoring
 			}
-			if g.round != "" && past.route(g.round) == nil {
-				past.routes = append(past.routes, *rev.route(g.round))
+			if g.Round != "" && past.route(g.Round) == nil {
+				past.Routes = append(past.Routes, *rev.route(g.Round))
 			}
 		}
-		delete(unmatched, g.clue)
+		delete(unmatched, g.Clue)
 	}
-	for _, g := range next.gates {
-		if unmatched[g.clue] != nil {
-			past.gates = append(past.gates, gate{clue: g.clue, cond: Cond{Op: Any}})
+	for _, g := range next.Gates {
+		if unmatched[g.Clue] != nil {
+			past.Gates = append(past.Gates, gate{Clue: g.Clue, Cond: rules.Cond{Op: rules.Any}})
 		}
 	}
 	return past
@@ -183,34 +171,34 @@ func (rev *revision) replacedBy(next *revision, now fsm.Time) revision {
 // installGates makes the installed rules the current revision, and retains the gates
 // that they replace. previous is nil for a new or restored hunt. The cost does not
 // depend on the number of teams.
-func (h *hunt) installGates(previous *Rules, now fsm.Time) {
+func (h *hunt) installGates(previous *rules.Hunt, now fsm.Time) {
 	current := h.compileGates()
-	past := h.durable.revisions
+	past := h.durable.Revisions
 	switch {
 	case previous == nil:
-	case previous.State == Draft || h.teams.Len() == 0: // no team has seen a clue
+	case previous.State == rules.Draft || h.teams.Len() == 0: // no team has seen a clue
 		past = nil
 	default:
-		if replaced := h.gates.current.replacedBy(current, now); len(replaced.gates) > 0 {
+		if replaced := h.gates.current.replacedBy(current, now); len(replaced.Gates) > 0 {
 			past = newestRevisions(append(slices.Clip(past), replaced))
 		}
 	}
 	if previous != nil && h.rules.Starts > now { // the hunt was postponed, so no past gate has opened
 		past = slices.Clone(past)
 		for i := range past {
-			past[i].starts = h.rules.Starts
-			past[i].scoring.starts = h.rules.Starts
+			past[i].Starts = h.rules.Starts
+			past[i].Scoring.Starts = h.rules.Starts
 		}
 	}
-	h.durable.revisions = past
-	h.gates = indexGates(past, current, len(h.durable.dict))
+	h.durable.Revisions = past
+	h.gates = indexGates(past, current, len(h.durable.Dict))
 }
 
 // newestRevisions returns the longest suffix that is within the limits.
 func newestRevisions(all []revision) []revision {
-	size := len(marshal(&all[len(all)-1]))
+	size := len(wire.Marshal(&all[len(all)-1]))
 	for i := len(all) - 2; i >= 0; i-- {
-		size += len(marshal(&all[i]))
+		size += len(wire.Marshal(&all[i]))
 		if size > maxRevisionBytes || len(all)-i > maxRevisions {
 			return slices.Clone(all[i+1:])
 		}
@@ -244,15 +232,15 @@ func indexGates(past []revision, current *revision, clues int) gateIndex {
 	x.add(current)
 	slices.Sort(x.anchors)
 	x.anchors = slices.Compact(x.anchors)
-	for i := range current.gates {
+	for i := range current.Gates {
 		appendOnce := func(list *[]uint16) {
 			if n := len(*list); n == 0 || (*list)[n-1] != uint16(i) {
 				*list = append(*list, uint16(i))
 			}
 		}
-		for _, g := range x.history[current.gates[i].clue] {
-			g.cond.visit(func(c *Cond) {
-				if g.route != nil || c.Op == MinScore || c.Op == MinSolves || c.Op == SinceUnlock {
+		for _, g := range x.history[current.Gates[i].Clue] {
+			g.Cond.Visit(func(c *rules.Cond) {
+				if g.route != nil || c.Op == rules.MinScore || c.Op == rules.MinSolves || c.Op == rules.SinceUnlock {
 					appendOnce(&x.watchers)
 				} else if c.Op.NamesClue() {
 					appendOnce(&x.dependents[c.Clue])
@@ -264,11 +252,11 @@ func indexGates(past []revision, current *revision, clues int) gateIndex {
 }
 
 func (x *gateIndex) add(rev *revision) {
-	for i := range rev.gates {
-		g := &rev.gates[i]
-		x.history[g.clue] = append(x.history[g.clue], gateRef{g, rev, rev.route(g.round)})
-		g.cond.visit(func(c *Cond) {
-			if c.Op == SinceUnlock {
+	for i := range rev.Gates {
+		g := &rev.Gates[i]
+		x.history[g.Clue] = append(x.history[g.Clue], gateRef{g, rev, rev.route(g.Round)})
+		g.Cond.Visit(func(c *rules.Cond) {
+			if c.Op == rules.SinceUnlock {
 				x.anchors = append(x.anchors, c.Clue)
 			}
 		})

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -21,7 +23,7 @@ type generator struct {
 	now       fsm.Time
 	states    map[fsm.HuntID]*generatedHunt
 	init      bool
-	lastRules *Rules
+	lastRules *rules.Hunt
 	last      []*Submit // some submissions to repeat
 	pauses    fsm.Pauses
 }
@@ -172,7 +174,7 @@ func (g *generator) hintOrAdjustment(e partition.Envelope) Command {
 	case 1:
 		return &Undo{Envelope: e, ID: uint32(g.pick(1 + g.pick(24)))}
 	}
-	c := &Adjust{Envelope: e, Kind: AdjustmentKind(g.pick(len(adjustmentKinds))), Reason: "because"}
+	c := &Adjust{Envelope: e, Kind: view.AdjustmentKind(g.pick(len(adjustmentKinds))), Reason: "because"}
 	kind := adjustmentKinds[c.Kind]
 	if kind.needClue || g.one(2) {
 		c.Clue = g.clue()
@@ -180,7 +182,7 @@ func (g *generator) hintOrAdjustment(e partition.Envelope) Command {
 	if kind.max > 0 {
 		c.Value = int64(1 + g.pick(5))
 	}
-	if c.Kind == AdjustTime {
+	if c.Kind == view.AdjustTime {
 		c.Value *= int64(time.Second)
 	}
 	if kind.min < 0 && g.one(2) {
@@ -199,7 +201,7 @@ func (g *generator) create(hunt fsm.HuntID, inc fsm.Incarnation) *CreateTeam {
 	c.JoinCode = g.joinCode(c.Envelope)
 	c.Position = uint32(g.pick(9))
 	if g.one(8) {
-		c.Kind = Test
+		c.Kind = view.Test
 	}
 	if g.one(4) {
 		c.StartsAt, c.TimeLimit = g.now+micros(g.seconds(10)), g.seconds(100)
@@ -216,9 +218,9 @@ func (g *generator) patch(hunt fsm.HuntID, inc fsm.Incarnation) *PatchTeam {
 	case 0:
 		c.Name = new("renamed " + strconv.Itoa(g.pick(5)))
 	case 1:
-		c.Kind = new(TeamKind(g.pick(2)))
+		c.Kind = new(view.TeamKind(g.pick(2)))
 	case 2:
-		c.Status = new(TeamStatus(g.pick(2) * (1 + g.pick(4)/3)))
+		c.Status = new(view.TeamStatus(g.pick(2) * (1 + g.pick(4)/3)))
 	case 3:
 		c.Division = new([...]string{"", "north", "south"}[g.pick(3)])
 	case 4:
@@ -228,10 +230,10 @@ func (g *generator) patch(hunt fsm.HuntID, inc fsm.Incarnation) *PatchTeam {
 }
 
 // rules returns a random selection of clues in random order. Their conditions may form cycles.
-func (g *generator) rules() *Rules {
-	r := &Rules{Unranked: g.one(2), Registration: g.one(2), Retain: time.Second}
+func (g *generator) rules() *rules.Hunt {
+	r := &rules.Hunt{Unranked: g.one(2), Registration: g.one(2), Retain: time.Second}
 	if g.one(8) {
-		r.State = State(g.pick(4))
+		r.State = rules.State(g.pick(4))
 	}
 	if g.one(3) {
 		r.Starts = g.now - fsm.Time(g.pick(20)-2)*1_000_000
@@ -239,19 +241,21 @@ func (g *generator) rules() *Rules {
 	if g.one(3) {
 		r.Ends = g.now + fsm.Time(g.pick(200))*1_000_000
 	}
-	for _, c := range g.shuffled(int(criterionEnd))[:1+g.pick(MaxCriteria)] {
-		r.Ranking = append(r.Ranking, Criterion(c))
+	for _, c := range g.shuffled(rules.MaxCriteria)[:1+g.pick(rules.MaxCriteria)] {
+		r.Ranking = append(r.Ranking, rules.Criterion(c))
 	}
 	if g.one(2) {
 		r.Finish = g.clue()
 	}
 	if g.one(2) {
-		r.CodeCooldown = Cooldown{After: 1, Base: g.seconds(100) + time.Second, Max: time.Hour, FactorPercent: 200}
+		r.CodeCooldown = rules.Cooldown{
+			After: 1, Base: g.seconds(100) + time.Second, Max: time.Hour, FactorPercent: 200,
+		}
 	}
 	g.addClock(r)
 	clues := g.shuffled(generatedClues)[:generatedClues-g.pick(3)*g.pick(4)]
 	for _, n := range clues {
-		c := ClueRule{ID: fsm.ClueID("clue-" + strconv.Itoa(n)), Points: int64(g.pick(4) * 5), Parts: g.parts()}
+		c := rules.Clue{ID: fsm.ClueID("clue-" + strconv.Itoa(n)), Points: int64(g.pick(4) * 5), Parts: g.parts()}
 		c.MaxDecay, c.Bonuses = c.Points/5*int64(g.pick(2)), uint32(g.pick(4))
 		if g.one(3) {
 			c.Limit = uint32(1 + g.pick(4))
@@ -260,13 +264,13 @@ func (g *generator) rules() *Rules {
 			c.Unlock = g.cond(len(clues), 2)
 		}
 		if g.one(2) {
-			c.Cooldown = Cooldown{
+			c.Cooldown = rules.Cooldown{
 				After: uint32(1 + g.pick(2)), Base: g.seconds(20) + time.Second, Max: g.seconds(200) + time.Second,
 				FactorPercent: uint32(100 + 50*g.pick(3)),
 			}
 		}
 		for i := range g.pick(3) {
-			c.Hints = append(c.Hints, HintRule{
+			c.Hints = append(c.Hints, rules.Hint{
 				ID: strconv.Itoa(i), Cost: int64(g.pick(8)), Penalty: g.seconds(3), After: 100 * g.seconds(4),
 			})
 		}
@@ -285,21 +289,21 @@ func (g *generator) shuffled(n int) []int {
 	return out
 }
 
-func (g *generator) cond(clues, depth int) Cond {
+func (g *generator) cond(clues, depth int) rules.Cond {
 	if g.one(2) {
 		return g.threshold(clues)
 	}
-	op := CondOp(g.pick(int(AtLeast) + 1))
-	if op == Solved || op != Always && depth == 0 {
-		return Cond{Op: Solved, Clue: uint16(g.pick(clues))}
+	op := rules.CondOp(g.pick(int(rules.AtLeast) + 1))
+	if op == rules.Solved || op != rules.Always && depth == 0 {
+		return rules.Cond{Op: rules.Solved, Clue: uint16(g.pick(clues))}
 	}
-	c := Cond{Op: op}
-	if op != Always {
+	c := rules.Cond{Op: op}
+	if op != rules.Always {
 		for range g.pick(4) {
 			c.Of = append(c.Of, g.cond(clues, depth-1))
 		}
 	}
-	if op == AtLeast {
+	if op == rules.AtLeast {
 		c.K = g.pick(len(c.Of) + 1)
 	}
 	return c

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -51,40 +53,45 @@ func golden(t *testing.T, version int, name string, now []byte) []byte {
 	return b
 }
 
-func goldenRules() *Rules {
-	return &Rules{
-		State: Open, Starts: epoch, Ends: epoch + 3_600_000_000, Unranked: true, Registration: true,
-		Ranking: []Criterion{ByFinish, BySolves, ByPoints, ByLastSolve}, Finish: "gate",
-		Clock: ClockRule{
+func goldenRules() *rules.Hunt {
+	return &rules.Hunt{
+		State: rules.Open, Starts: epoch, Ends: epoch + 3_600_000_000, Unranked: true, Registration: true,
+		Ranking: []rules.Criterion{rules.ByFinish, rules.BySolves, rules.ByPoints, rules.ByLastSolve}, Finish: "gate",
+		Clock: rules.Clock{
 			Enabled: true, TeamStart: true, Limit: time.Hour, Grace: time.Minute, LatePoints: 2, LatePer: time.Second,
 		},
 		Pauses: fsm.Pauses{{From: epoch - 2, Until: epoch - 1}},
-		Routes: []RouteRule{{Round: "two", Open: 2, Spread: true}},
-		Clues: []ClueRule{
+		Routes: []rules.Route{{Round: "two", Open: 2, Spread: true}},
+		Clues: []rules.Clue{
 			{
 				ID: "start", Round: "one", Points: 10, Limit: 3,
-				Hints: []HintRule{{"h1", 3, time.Minute, time.Microsecond}},
+				Hints: []rules.Hint{{ID: "h1", Cost: 3, Penalty: time.Minute, After: time.Microsecond}},
 			},
 			{
 				ID: "gate", Points: 1_000_000,
-				Cooldown: Cooldown{1, time.Second, time.Minute, 150}, Unlock: Cond{Op: All, Of: []Cond{
-					{Op: Solved, Clue: 0},
-					{Op: Any, Of: []Cond{{Op: Solved, Clue: 0}, {Op: Always}}},
-					{Op: AtLeast, K: 1, Of: []Cond{{Op: Solved, Clue: 1}, {Op: Solved, Clue: 0}}},
+				Cooldown: rules.Cooldown{After: 1, Base: time.Second, Max: time.Minute, FactorPercent: 150},
+				Unlock: rules.Cond{Op: rules.All, Of: []rules.Cond{
+					{Op: rules.Solved, Clue: 0},
+					{Op: rules.Any, Of: []rules.Cond{{Op: rules.Solved, Clue: 0}, {Op: rules.Always}}},
+					{
+						Op: rules.AtLeast, K: 1,
+						Of: []rules.Cond{{Op: rules.Solved, Clue: 1}, {Op: rules.Solved, Clue: 0}},
+					},
 				}},
 			},
 			{
 				ID: "well", Round: "two", Closes: epoch + 60_000_000,
-				Skip: &SkipRule{time.Microsecond, 2, time.Minute}, Unlock: Cond{Op: Any, Of: []Cond{
-					{Op: SinceStart, Delay: time.Second},
-					{Op: SinceSolve, Clue: 1, Delay: time.Minute},
-					{Op: SinceUnlock, Clue: 1, Delay: time.Hour},
-					{Op: AtTime, At: epoch + 9_000_000},
-					{Op: MinScore, K: 20},
-					{Op: MinSolves, K: 2},
+				Skip: &rules.Skip{After: time.Microsecond, Cost: 2, Penalty: time.Minute},
+				Unlock: rules.Cond{Op: rules.Any, Of: []rules.Cond{
+					{Op: rules.SinceStart, Delay: time.Second},
+					{Op: rules.SinceSolve, Clue: 1, Delay: time.Minute},
+					{Op: rules.SinceUnlock, Clue: 1, Delay: time.Hour},
+					{Op: rules.AtTime, At: epoch + 9_000_000},
+					{Op: rules.MinScore, K: 20},
+					{Op: rules.MinSolves, K: 2},
 				}},
 			},
-			{ID: "mill", Round: "two", Unlock: Cond{Op: Solved, Clue: 2}},
+			{ID: "mill", Round: "two", Unlock: rules.Cond{Op: rules.Solved, Clue: 2}},
 		},
 	}
 }
@@ -119,7 +126,7 @@ func goldenCommands(rules []byte) []timedOperation {
 		{epoch, partition.InstallHunt("h", 300, 2, rules)},
 		{
 			epoch, &CreateTeam{
-				Envelope: red("make"), Public: true, Name: "Röd", Kind: Normal, Division: "north", Position: 3,
+				Envelope: red("make"), Public: true, Name: "Röd", Kind: view.Normal, Division: "north", Position: 3,
 				TimeLimit: time.Second,
 			},
 		},
@@ -134,24 +141,31 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, &wrong},
 		{
 			later, &Rejudge{
-				Envelope: rejudge, Clue: "start", Mark: Mark{8, later}, Right: []RightGuess{{5, 1}}, Revoke: true,
+				Envelope: rejudge, Clue: "start", Mark: view.Mark{Seq: 8, At: later},
+				Right: []RightGuess{{5, 1}}, Revoke: true,
 				Wrong: []uint32{8},
 			},
 		},
-		{later, &Adjust{Envelope: red("k1"), Kind: AdjustUnsolve, Clue: "start", Reason: "shared"}},
-		{later, &Adjust{Envelope: red("k2"), Kind: AdjustPoints, Value: -2, Reason: "late"}},
+		{later, &Adjust{Envelope: red("k1"), Kind: view.AdjustUnsolve, Clue: "start", Reason: "shared"}},
+		{later, &Adjust{Envelope: red("k2"), Kind: view.AdjustPoints, Value: -2, Reason: "late"}},
 		{later, &Undo{Envelope: red("k1"), ID: 1, Reason: "a mistake"}},
 		{later, &PatchTeam{
-			Envelope: red("patch"), Name: new("Red"), Kind: new(Test), Status: new(Hidden),
+			Envelope: red("patch"), Name: new("Red"), Kind: new(view.Test), Status: new(view.Hidden),
 			Division: new("south"), Meta: new(`{"a":1}`), Reason: "because", StartsAt: new(epoch), TimeLimit: new(time.Second / 2),
 		}},
-		{later, &PatchTeam{Envelope: red(""), Kind: new(Normal), Status: new(Active)}},
+		{later, &PatchTeam{Envelope: red(""), Kind: new(view.Normal), Status: new(view.Active)}},
 		{later, &Ask{Envelope: red("k1"), Clue: "start", Text: "Which door?", Player: "ann"}},
-		{later, &Claim{Envelope: red("k1"), Item: ItemRef{Seq: 16}, Judge: Judge{"t1", "Ada", true}, TakeOver: true}},
+		{
+			later, &Claim{
+				Envelope: red("k1"), Item: view.ItemRef{Seq: 16},
+				Judge: view.Judge{Token: "t1", Name: "Ada", Organizer: true}, TakeOver: true,
+			},
+		},
 		{
 			later, &Decide{
-				Envelope: red("k1"), Item: ItemRef{Seq: 16}, Action: ActionAnswer, Judge: Judge{"t1", "Ada", true},
-				Text: "The red one.",
+				Envelope: red("k1"), Item: view.ItemRef{Seq: 16}, Action: ActionAnswer,
+				Judge: view.Judge{Token: "t1", Name: "Ada", Organizer: true},
+				Text:  "The red one.",
 			},
 		},
 		{later, &ImportTeam{Envelope: other("blue", ""), JoinCode: "sealed 3", Excerpt: Excerpt{
@@ -188,7 +202,7 @@ func goldenMachine(t testing.TB) *machine {
 }
 
 // goldenValues has one of each type of result and query response.
-func goldenValues(t testing.TB, m *machine) []Value {
+func goldenValues(t testing.TB, m *machine) []any {
 	t.Helper()
 	team, err := m.Team("h", 300, "red")
 	if err != nil {
@@ -203,27 +217,53 @@ func goldenValues(t testing.TB, m *machine) []Value {
 		t.Fatal(err)
 	}
 	ref := fsm.HuntRef{ID: "h", Incarnation: 300}
-	inbox := m.Inbox(ref, InboxQuery{Closed: true, Limit: 1})
-	item, err := m.Item(ref, "red", ItemRef{Seq: inbox.Items[0].Key.Seq})
+	inbox := m.Inbox(ref, view.ListInbox{Closed: true, Limit: 1})
+	item, err := m.Item(ref, "red", view.ItemRef{Seq: inbox.Items[0].Key.Seq})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return []Value{
-		&inbox, item, &InboxQuery{true, new(KindPhoto), &item.Key, 5},
-		&timeline[0], &HintResult{"start", "h1", 3, time.Minute, -3, epoch, true},
-		&Adjustment{1, AdjustTime, "start", 5, "late", epoch, -1, 2, true, true},
-		&SkipResult{"well", 2, time.Minute, -5, []fsm.ClueID{"mill"}, true},
-		&GuessPage{
-			[]TeamGuesses{
-				{"red", []RecordedGuess{{5, "start", "almost", Position{}, []fsm.ClueID{"start"}}}, Mark{8, epoch}},
-			}, true,
+	return []any{
+		&inbox, item, &view.ListInbox{Closed: true, Kind: new(view.KindPhoto), After: &item.Key, Limit: 5},
+		&timeline[0], &view.HintResult{
+			Clue: "start", Hint: "h1", Cost: 3, Penalty: time.Minute, Score: -3, At: epoch, Replayed: true,
 		},
-		&FeedPage{[]FeedRow{{FeedPosition{epoch, "red", 5}, "Red", list[0]}}, &FeedPosition{epoch, "red", 4}},
-		&ClueChange{true, "red", "Red", "start", CompletionPartial, CompletionSolved, epoch, "almost", 10},
+		&view.Adjustment{
+			ID: 1, Kind: view.AdjustTime, Clue: "start", Value: 5, Reason: "late", At: epoch, Points: -1, Score: 2,
+			Undone: true, Replayed: true,
+		},
+		&view.SkipResult{
+			Clue: "well", Cost: 2, Penalty: time.Minute, Score: -5, Unlocked: []fsm.ClueID{"mill"}, Replayed: true,
+		},
+		&view.GuessPage{
+			Teams: []view.TeamGuesses{
+				{
+					Team: "red",
+					Guesses: []view.RecordedGuess{
+						{
+							Seq: 5, Clue: "start", Answer: "almost", Position: view.Position{},
+							AcceptedFor: []fsm.ClueID{"start"},
+						},
+					}, Mark: view.Mark{Seq: 8, At: epoch},
+				},
+			}, More: true,
+		},
+		&view.FeedPage{
+			Rows: []view.FeedRow{
+				{Position: view.FeedPosition{At: epoch, Team: "red", Seq: 5}, TeamName: "Red", Submission: list[0]},
+			}, Next: &view.FeedPosition{At: epoch, Team: "red", Seq: 4},
+		},
+		&view.ClueChange{
+			Changed: true, Team: "red", Name: "Red", Clue: "start", Before: view.CompletionPartial,
+			After: view.CompletionSolved, At: epoch, Answer: "almost", Points: 10,
+		},
 		team, &list[0], new(m.Board("h", 300, "", nil, 10)), new(m.Stats("h", 300)),
-		&Place{RankKey{-1, 2, 3, 4}, "red"},
-		&Valuation{epoch, []ClueValue{{"start", 7, []Bonus{{"red", 3}}}}},
-		&ClueSolves{"start", 2, []FirstSolve{{epoch, "red"}}}, &ScorePoint{epoch, -4},
+		&view.Place{Key: view.RankKey{-1, 2, 3, 4}, Team: "red"},
+		&view.Valuation{
+			Cutoff: epoch,
+			Clues:  []view.ClueValue{{ID: "start", Value: 7, Bonuses: []view.Bonus{{Team: "red", Points: 3}}}},
+		},
+		&view.ClueSolves{ID: "start", Count: 2, First: []view.FirstSolve{{At: epoch, Team: "red"}}},
+		&view.ScorePoint{At: epoch, Score: -4},
 	}
 }
 
@@ -232,11 +272,11 @@ func goldenValues(t testing.TB, m *machine) []Value {
 func TestGolden(t *testing.T) {
 	for version := firstGoldenVersion; version <= goldenVersion; version++ {
 		// Deflate's output depends on the Go release, so use the file's bytes.
-		rules := golden(t, version, "rules", goldenRules().Encode())
-		if got, err := DecodeRules(rules); err != nil || !reflect.DeepEqual(got, goldenRules()) {
+		compiled := golden(t, version, "rules", goldenRules().Encode())
+		if got, err := rules.Decode(compiled); err != nil || !reflect.DeepEqual(got, goldenRules()) {
 			t.Errorf("v%d: rules are %+v, %v", version, got, err)
 		}
-		b, m := goldenBatch(rules), newMachine()
+		b, m := goldenBatch(compiled), newMachine()
 		var w wire.Writer
 		for _, res := range apply(t, m, b) {
 			partition.AppendResult(&w, &res)
@@ -256,7 +296,7 @@ func TestGolden(t *testing.T) {
 		for _, c := range cmds {
 			got = append(got, timedOperation{c.Now, decode(&c.Command)})
 		}
-		if err != nil || !reflect.DeepEqual(got, goldenCommands(rules)) {
+		if err != nil || !reflect.DeepEqual(got, goldenCommands(compiled)) {
 			t.Errorf("v%d: commands are %+v, %v", version, got, err)
 		}
 		image := golden(t, version, "snapshot", snapshot(t, m.Freeze()))

@@ -1,57 +1,28 @@
 package game
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
 )
 
-// Limits of guesses and of clues that need several answers.
-const (
-	MaxMediaID = 64  // bytes
-	MaxParts   = 100 // of one clue
-
-	// Degree is the number of units of a Position in one degree.
-	Degree = 1_000_000_000
-)
-
-// Position is a point on WGS84 as a player's device reported it. The state
-// machine stores positions and never computes with them.
-type Position struct {
-	Valid    bool   // false: there is no position, and the other fields are zero
-	Lat, Lon int64  // in units of 1/Degree
-	Accuracy uint64 // millimeters
-}
-
-func (p *Position) code(c *codec) {
-	boolean(c, &p.Valid)
+func codePosition(c *wire.Codec, p *view.Position) {
+	wire.Bool(c, &p.Valid)
 	if p.Valid {
-		signed(c, &p.Lat)
-		signed(c, &p.Lon)
-		unsigned(c, &p.Accuracy)
-		c.require(p.inRange(), "position out of range")
+		wire.Signed(c, &p.Lat)
+		wire.Signed(c, &p.Lon)
+		wire.Unsigned(c, &p.Accuracy)
+		c.Require(p.InRange(), "position out of range")
 	}
-}
-
-// Rounded returns p to six decimals of a degree, or about 11 cm, which is all that is stored.
-func (p Position) Rounded() Position {
-	const step = Degree / 1_000_000
-	round := func(n int64) int64 { return (n + n%step) / step * step } // half away from zero
-	p.Lat = round(p.Lat)
-	p.Lon = round(p.Lon)
-	return p
-}
-
-func (p *Position) inRange() bool {
-	return p.Lat >= -90*Degree && p.Lat <= 90*Degree && p.Lon >= -180*Degree && p.Lon <= 180*Degree
 }
 
 // details holds the fields of a submitted event that a text answer to a clue
 // with one part does not use. They take one byte if all are zero.
 type details struct {
-	position Position
+	position view.Position
 	media    string
 	distance uint64 // see Submit.Distance
 	part     uint32 // the part that the guess matched, or 0
@@ -65,55 +36,26 @@ type details struct {
 
 func (d *details) isPhoto() bool { return d.media != "" || d.photoErased }
 
-func (d *details) code(c *codec) {
+func (d *details) code(c *wire.Codec) {
 	present := *d != details{}
-	boolean(c, &present)
+	wire.Bool(c, &present)
 	if !present {
 		return
 	}
-	d.position.code(c)
-	text(c, &d.media)
-	unsigned(c, &d.distance)
-	unsigned(c, &d.part)
-	unsigned(c, &d.found)
-	unsigned(c, &d.needed)
-	boolean(c, &d.implicit)
-	boolean(c, &d.erased)
-	boolean(c, &d.photoErased)
-	c.require(*d != details{}, "empty details")
+	codePosition(c, &d.position)
+	wire.String(c, &d.media)
+	wire.Unsigned(c, &d.distance)
+	wire.Unsigned(c, &d.part)
+	wire.Unsigned(c, &d.found)
+	wire.Unsigned(c, &d.needed)
+	wire.Bool(c, &d.implicit)
+	wire.Bool(c, &d.erased)
+	wire.Bool(c, &d.photoErased)
+	c.Require(*d != details{}, "empty details")
 }
 
-// PartsRule describes a clue that needs several answers. The zero value is a clue
-// that any answer solves.
-type PartsRule struct {
-	// IDs identify the parts. They are nonzero, and stay the same when an organizer
-	// edits or reorders the answers. A found part that is no longer listed does not count.
-	IDs    []uint32
-	Needed uint32 // 2 to len(IDs)
-}
-
-func (r *PartsRule) code(c *codec) {
-	list(c, &r.IDs, MaxParts, unsigned)
-	unsigned(c, &r.Needed)
-}
-
-func (r *PartsRule) validate() error {
-	if r.Needed == 0 && len(r.IDs) == 0 {
-		return nil
-	}
-	if r.Needed < 2 || int(r.Needed) > len(r.IDs) || len(r.IDs) > MaxParts {
-		return fmt.Errorf("%d of %d parts are needed", r.Needed, len(r.IDs))
-	}
-	for i, id := range r.IDs {
-		if id == 0 || slices.Contains(r.IDs[:i], id) {
-			return errors.New("a part's id is zero or repeated")
-		}
-	}
-	return nil
-}
-
-// found returns how many of the listed parts the team has found.
-func (r *PartsRule) found(p progress) (n uint32) {
+// partsFound returns how many of the listed parts the team has found.
+func partsFound(r *rules.Parts, p progress) (n uint32) {
 	for _, id := range r.IDs {
 		if p.hasPart(id) {
 			n++
@@ -128,7 +70,7 @@ func (p progress) hasPart(id uint32) bool {
 
 // noClue is the clue number of a code that belongs to no unlocked clue. Such codes
 // are counted in team.codeStrikes.
-const noClue = MaxClueIDs
+const noClue = rules.MaxClueIDs
 
 // resolve returns the clue that the submission is for, or "" for a code that
 // belongs to no unlocked clue.
@@ -166,11 +108,11 @@ func (cmd *Submit) decideUnknownCode(h *hunt, t *team, e *submitted) *fsm.Error 
 	}
 	cooldown := &h.rules.CodeCooldown
 	e.clue = noClue
-	e.verdict = VerdictIncorrect
-	e.position = Position{} // the leader has kept it only if the Target uses it
-	if repeated, _ := cmd.repeats(h, t, noClue); cooldown.enabled() && !cmd.imported() && !repeated {
+	e.verdict = view.VerdictIncorrect
+	e.position = view.Position{} // the leader has kept it only if the Target uses it
+	if repeated, _ := cmd.repeats(h, t, noClue); cooldown.Enabled() && !cmd.imported() && !repeated {
 		e.strike = true
-		e.wait = cooldown.wait(t.codeStrikes + 1)
+		e.wait = cooldown.Wait(t.codeStrikes + 1)
 	}
 	return nil
 }
@@ -181,8 +123,8 @@ func (cmd *Submit) checkCodeCooldown(h *hunt, t *team, now fsm.Time) *fsm.Error 
 	if cmd.Clue != "" || cmd.imported() {
 		return nil
 	}
-	rule := ClueRule{Cooldown: h.rules.CodeCooldown}
-	if next := rule.nextAttempt(t, t.progress(noClue), h.rules.Pauses); now < next {
+	rule := rules.Clue{Cooldown: h.rules.CodeCooldown}
+	if next := nextAttempt(&rule, t, t.progress(noClue), h.rules.Pauses); now < next {
 		return waitUntil(fsm.Cooldown, "too many unknown codes; no code is accepted", next, now)
 	}
 	return nil
@@ -190,13 +132,13 @@ func (cmd *Submit) checkCodeCooldown(h *hunt, t *team, now fsm.Time) *fsm.Error 
 
 // accept returns the verdict of a guess that matched an answer of an unsolved clue.
 // e.found counts the parts that were found before it.
-func (cmd *Submit) accept(h *hunt, t *team, rule *ClueRule, p progress, e *submitted) Verdict {
+func (cmd *Submit) accept(h *hunt, t *team, rule *rules.Clue, p progress, e *submitted) view.Verdict {
 	// Without this check, a revoked photo could be sent again.
 	if cmd.Media != "" && t.sentPhoto(&h.scratch.guesses, p.clue, cmd.Digest) {
-		return VerdictDuplicate
+		return view.VerdictDuplicate
 	}
 	if cmd.Match == Pending {
-		return VerdictPending
+		return view.VerdictPending
 	}
 	e.reply = cmd.Reply
 	if slices.Contains(rule.Parts.IDs, cmd.Part) {
@@ -208,49 +150,34 @@ func (cmd *Submit) accept(h *hunt, t *team, rule *ClueRule, p progress, e *submi
 	}
 	switch {
 	case e.found >= e.needed: // even for a known part, if an edit has lowered the need
-		return VerdictCorrect
+		return view.VerdictCorrect
 	case isNew:
-		return VerdictPartial
+		return view.VerdictPartial
 	}
-	return VerdictDuplicate
+	return view.VerdictDuplicate
 }
 
 // sentPhoto reports whether the photo has been accepted or queued for review before.
 func (t *team) sentPhoto(d *guessDecoder, clue uint32, digest uint64) bool {
 	for e := range t.sameAnswers(d, clue, digest) {
-		if e.verdict == VerdictCorrect || e.verdict == VerdictPartial || e.verdict == VerdictPending {
+		if e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial || e.verdict == view.VerdictPending {
 			return true
 		}
 	}
 	return false
 }
 
-// Guess is a submission that solved a clue or a part of it. Its texts are abbreviated.
-type Guess struct {
-	Answer   string
-	Position Position
-	Media    string
-	Player   string
-}
-
-func (g *Guess) code(c *codec) {
-	text(c, &g.Answer)
-	g.Position.code(c)
-	text(c, &g.Media)
-	text(c, &g.Player)
-}
-
 // maxAcceptedText is the number of bytes of an accepted answer that a clue's view shows.
 const maxAcceptedText = 256
 
 // viewGuesses adds the team's parts, accepted guesses and pending photo to v.
-func (t *team) viewGuesses(v *Clue, rule *ClueRule, p progress) {
+func (t *team) viewGuesses(v *view.Clue, rule *rules.Clue, p progress) {
 	v.Pending = p.pending != 0 && !p.solved
-	v.Found = rule.Parts.found(p)
+	v.Found = partsFound(&rule.Parts, p)
 	v.Needed = rule.Parts.Needed
 	show := func(seq uint32) {
 		e := find[*submitted](mustDecode(t.journal.At(int(seq - 1))))
-		v.Accepted = append(v.Accepted, Guess{
+		v.Accepted = append(v.Accepted, view.Guess{
 			Answer: abbreviateTo(e.answer, maxAcceptedText), Position: e.position, Media: e.media,
 			Player: abbreviate(e.player),
 		})

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -55,13 +57,13 @@ func (b *batch) Add(now fsm.Time, op operation) bool { return b.Batch.Add(now, e
 // outcome is a decoded partition.Result.
 type outcome struct {
 	Err        *fsm.Error
-	Submission *Submission
-	Team       *Team
-	Hint       *HintResult
-	Skip       *SkipResult
-	Adjustment *Adjustment
-	Item       *Item
-	Change     *ClueChange
+	Submission *view.Submission
+	Team       *view.Team
+	Hint       *view.HintResult
+	Skip       *view.SkipResult
+	Adjustment *view.Adjustment
+	Item       *view.Item
+	Change     *view.ClueChange
 	Created    bool
 	Checkpoint bool
 }
@@ -82,22 +84,22 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 		}
 		switch op := decode(&cmds[i].Command); op.(type) {
 		case *Submit:
-			o.Submission, err = Unmarshal[Submission](res.Body)
+			o.Submission, err = DecodeResult[view.Submission](res.Body)
 		case *TakeHint:
-			o.Hint, err = Unmarshal[HintResult](res.Body)
+			o.Hint, err = DecodeResult[view.HintResult](res.Body)
 		case *SkipClue:
-			o.Skip, err = Unmarshal[SkipResult](res.Body)
+			o.Skip, err = DecodeResult[view.SkipResult](res.Body)
 		case *Ask, *Claim, *Decide:
-			o.Item, err = Unmarshal[Item](res.Body)
+			o.Item, err = DecodeResult[view.Item](res.Body)
 		case *Rejudge:
-			o.Change, err = Unmarshal[ClueChange](res.Body)
+			o.Change, err = DecodeResult[view.ClueChange](res.Body)
 		case *Tick, *DeleteTeam, *ResetTeam, *Erase, *Expire, *ImportTeam:
 		case *Adjust, *Undo:
-			o.Adjustment, err = Unmarshal[Adjustment](res.Body)
+			o.Adjustment, err = DecodeResult[view.Adjustment](res.Body)
 		default:
 			_, creates := op.(*CreateTeam)
 			o.Created = creates && !res.Replayed
-			o.Team, err = Unmarshal[Team](res.Body)
+			o.Team, err = DecodeResult[view.Team](res.Body)
 		}
 		if err != nil {
 			return nil, err
@@ -194,12 +196,12 @@ func populated(t testing.TB, teams, submissions int) *machine {
 	return m
 }
 
-func tenClues() *Rules {
-	r := &Rules{Ranking: []Criterion{ByPoints, ByLastSolve}}
+func tenClues() *rules.Hunt {
+	r := &rules.Hunt{Ranking: []rules.Criterion{rules.ByPoints, rules.ByLastSolve}}
 	for i := range 10 {
-		r.Clues = append(r.Clues, ClueRule{
-			ID: fsm.ClueID(fmt.Sprintf("clue-%d", i)), Points: 10, Skip: &SkipRule{Cost: 1},
-			Hints: []HintRule{{ID: "h", Cost: 1}},
+		r.Clues = append(r.Clues, rules.Clue{
+			ID: fsm.ClueID(fmt.Sprintf("clue-%d", i)), Points: 10, Skip: &rules.Skip{Cost: 1},
+			Hints: []rules.Hint{{ID: "h", Cost: 1}},
 		})
 	}
 	return r

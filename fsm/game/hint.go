@@ -3,57 +3,15 @@ package game
 import (
 	"cmp"
 	"errors"
-	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
-
-// Limits of hints.
-const (
-	MaxHints      = 100    // of one clue
-	MaxHintsTaken = 10_000 // by one team
-)
-
-// HintRule holds the rules of one hint. Its text is only in the hunt's document.
-type HintRule struct {
-	ID      string
-	Cost    int64         // points
-	Penalty time.Duration // added to the team's elapsed time
-	After   time.Duration // from the team's unlock of the clue until the hint is available
-}
-
-func (r *HintRule) code(c *codec) {
-	text(c, &r.ID)
-	signed(c, &r.Cost)
-	signed(c, &r.Penalty)
-	signed(c, &r.After)
-}
-
-func validateHints(hints []HintRule) error {
-	if len(hints) > MaxHints {
-		return fmt.Errorf("more than %d hints", MaxHints)
-	}
-	for i, r := range hints {
-		switch {
-		case !fsm.ValidID(r.ID) || findHint(hints[:i], r.ID) != nil:
-			return fmt.Errorf("the id of hint %d is invalid or repeated", i+1)
-		case r.Cost < 0 || r.Cost > MaxPoints || min(r.Penalty, r.After) < 0 || max(r.Penalty, r.After) > MaxDuration:
-			return fmt.Errorf("hint %s: cost, penalty or after is out of range", r.ID)
-		}
-	}
-	return nil
-}
-
-func findHint(hints []HintRule, id string) *HintRule {
-	if i := slices.IndexFunc(hints, func(r HintRule) bool { return r.ID == id }); i >= 0 {
-		return &hints[i]
-	}
-	return nil
-}
 
 // TakeHint reveals a hint of an unlocked clue; its result is a HintResult. A team
 // pays for a hint once, and its score may become negative. Before the hint is
@@ -64,19 +22,15 @@ func findHint(hints []HintRule, id string) *HintRule {
 // Hints also cost nothing while solves would earn nothing: for test teams, and in
 // unranked play after the end.
 type TakeHint struct {
-	partition.Envelope
-	Clue   fsm.ClueID
-	Hint   string
-	Player string
+	partition.Envelope `cbor:"-"`
+	Clue               fsm.ClueID `cbor:"1,keyasint,omitempty"`
+	Hint               string     `cbor:"2,keyasint,omitempty"`
+	Player             string     `cbor:"3,keyasint,omitempty"`
 }
 
-func (cmd *TakeHint) code(c *codec) {
-	text(c, &cmd.Clue)
-	text(c, &cmd.Hint)
-	text(c, &cmd.Player)
+func (cmd *TakeHint) validate() *fsm.Error {
+	return checkLengths(field{"player", cmd.Player, rules.MaxName})
 }
-
-func (cmd *TakeHint) validate() *fsm.Error { return checkLengths(field{"player", cmd.Player, MaxName}) }
 
 func (cmd *TakeHint) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	over := h.checkPlay(t, now, now)
@@ -87,17 +41,17 @@ func (cmd *TakeHint) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error)
 	if err != nil {
 		return record{}, err
 	}
-	rule := findHint(h.rules.Clues[i].Hints, cmd.Hint)
+	rule := rules.FindHint(h.rules.Clues[i].Hints, cmd.Hint)
 	p := t.progress(h.numbers[i])
 	switch {
 	case rule == nil:
 		return record{}, fsm.Errorf(fsm.NotFound, "clue %s has no hint %.64q", cmd.Clue, cmd.Hint)
 	case t.hasHint(p.clue, rule.ID):
 		return newRecord(now), nil
-	case over != nil && !p.solved && !h.rules.over(now): // other teams are still playing
+	case over != nil && !p.solved && !h.rules.Over(now): // other teams are still playing
 		return record{}, over
-	case len(t.hints) >= MaxHintsTaken:
-		return record{}, fsm.Errorf(fsm.AttemptsExhausted, "a team can take at most %d hints", MaxHintsTaken)
+	case len(t.hints) >= rules.MaxHintsTaken:
+		return record{}, fsm.Errorf(fsm.AttemptsExhausted, "a team can take at most %d hints", rules.MaxHintsTaken)
 	}
 	if err := t.checkQuota(cmd.Generation); err != nil {
 		return record{}, err
@@ -119,35 +73,13 @@ func (cmd *TakeHint) matches(h *hunt, rec *record) bool {
 	return h.clueID(e.clue) == cmd.Clue && e.hint == cmd.Hint
 }
 
-func (cmd *TakeHint) result(_ *hunt, _ *team, rec *record) Value {
-	r := &HintResult{Clue: cmd.Clue, Hint: cmd.Hint, Score: rec.score, At: rec.at, Replayed: rec.replayed}
+func (cmd *TakeHint) result(_ *hunt, _ *team, rec *record) any {
+	r := &view.HintResult{Clue: cmd.Clue, Hint: cmd.Hint, Score: rec.score, At: rec.at, Replayed: rec.replayed}
 	if e := find[*hintTaken](rec); e != nil {
 		r.Cost = e.cost
 		r.Penalty = e.penalty
 	}
 	return r
-}
-
-// HintResult is the result of TakeHint. Cost and Penalty are what this request
-// was charged, so they are zero if the team already had the hint.
-type HintResult struct {
-	Clue     fsm.ClueID
-	Hint     string
-	Cost     int64
-	Penalty  time.Duration
-	Score    int64 // of the team afterwards
-	At       fsm.Time
-	Replayed bool // this is the response to a retry
-}
-
-func (r *HintResult) code(c *codec) {
-	text(c, &r.Clue)
-	text(c, &r.Hint)
-	signed(c, &r.Cost)
-	signed(c, &r.Penalty)
-	signed(c, &r.Score)
-	signed(c, &r.At)
-	boolean(c, &r.Replayed)
 }
 
 type hintTaken struct {
@@ -158,12 +90,12 @@ type hintTaken struct {
 	player  string
 }
 
-func (e *hintTaken) code(c *codec) {
-	unsigned(c, &e.clue)
-	text(c, &e.hint)
-	signed(c, &e.cost)
-	signed(c, &e.penalty)
-	text(c, &e.player)
+func (e *hintTaken) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.clue)
+	wire.String(c, &e.hint)
+	wire.Signed(c, &e.cost)
+	wire.Signed(c, &e.penalty)
+	wire.String(c, &e.player)
 }
 
 func (e *hintTaken) points() int64 { return -e.cost }
@@ -184,7 +116,7 @@ func (e *hintTaken) fold(h *hunt, t *team, at fsm.Time) error {
 	return nil
 }
 
-func (e *hintTaken) describe(h *hunt, _ *team, entry *Entry) {
+func (e *hintTaken) describe(h *hunt, _ *team, entry *view.Entry) {
 	entry.Type = "hint"
 	entry.Detail = e.hint
 	entry.Clue = h.clueID(e.clue)
@@ -202,31 +134,14 @@ func (t *team) hasHint(clue uint32, id string) bool {
 	return taken
 }
 
-// Hint is a team's view of one hint of an unlocked clue.
-type Hint struct {
-	ID          string
-	Cost        int64 // the current price, not what the team may have paid
-	Penalty     time.Duration
-	AvailableAt fsm.Time
-	Taken       bool
-}
-
-func (v *Hint) code(c *codec) {
-	text(c, &v.ID)
-	signed(c, &v.Cost)
-	signed(c, &v.Penalty)
-	signed(c, &v.AvailableAt)
-	boolean(c, &v.Taken)
-}
-
 // offerHint returns the terms of a hint at the given time.
-func (h *ruleset) offerHint(clue *ClueRule, p progress, rule *HintRule, unlockedAt, now fsm.Time) Hint {
+func (h *ruleset) offerHint(clue *rules.Clue, p progress, rule *rules.Hint, unlockedAt, now fsm.Time) view.Hint {
 	r := h.rules
-	if p.solved || p.skipped || now >= h.lastAnswer(clue) || r.State == Closed {
-		return Hint{ID: rule.ID, AvailableAt: min(unlockedAt, now)}
+	if p.solved || p.skipped || now >= h.lastAnswer(clue) || r.State == rules.Closed {
+		return view.Hint{ID: rule.ID, AvailableAt: min(unlockedAt, now)}
 	}
-	offer := Hint{ID: rule.ID, AvailableAt: h.estimate(unlockedAt, rule.After, now)}
-	if !r.ended(now) {
+	offer := view.Hint{ID: rule.ID, AvailableAt: h.estimate(unlockedAt, rule.After, now)}
+	if !r.Ended(now) {
 		offer.Cost = rule.Cost
 		offer.Penalty = rule.Penalty
 		return offer

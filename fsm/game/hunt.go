@@ -3,17 +3,15 @@ package game
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/tidwall/btree"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
-
-// MaxClueIDs limits the distinct clue ids in all versions of one incarnation.
-const MaxClueIDs = 1 << 16
 
 // hunt is the state of one incarnation of a hunt in one partition.
 //
@@ -53,7 +51,7 @@ type hunt struct {
 type ruleset struct {
 	durable huntState
 	version uint64
-	rules   *Rules
+	rules   *rules.Hunt
 	number  map[fsm.ClueID]uint32 // inverse of the dictionary
 	numbers []uint32              // numbers[i] is the number of rules.Clues[i]
 	index   map[fsm.ClueID]int    // position in rules.Clues
@@ -69,43 +67,34 @@ type huntState struct {
 	// dict numbers every clue id that any version has used. Events store these
 	// numbers, so a version can reorder, remove and restore clues without
 	// changing any team.
-	dict []fsm.ClueID
+	Dict []fsm.ClueID `cbor:"1,keyasint,omitempty"`
 	// kept holds, by clue number, what a solve is worth once a version has removed the clue.
-	kept []int64
+	Kept []int64 `cbor:"2,keyasint,omitempty"`
 	// opened is the log time at which the hunt last stopped being a draft.
-	opened fsm.Time
+	Opened fsm.Time `cbor:"3,keyasint,omitempty"`
 	// closed is the log time at which the hunt was closed, or 0 if it is in another state.
-	closed fsm.Time
+	Closed fsm.Time `cbor:"4,keyasint,omitempty"`
 	// revisions are the gates that later versions replaced, oldest first. What a team
 	// unlocked through them stays unlocked.
-	revisions []revision
-}
-
-func (s *huntState) code(c *codec) {
-	list(c, &s.dict, MaxClueIDs, text)
-	list(c, &s.kept, MaxClueIDs, signed)
-	c.require(len(s.kept) == len(s.dict), "the points do not match the dictionary")
-	signed(c, &s.opened)
-	signed(c, &s.closed)
-	values(c, &s.revisions, maxRevisions)
+	Revisions []revision `cbor:"5,keyasint,omitempty"`
 }
 
 // NewHunt is the partition.Game that implements these rules.
 func NewHunt(state []byte) (partition.Hunt, error) {
 	h := emptyHunt()
 	if state != nil {
-		if err := unmarshal(state, stateOf{h}); err != nil {
+		if err := h.decodeState(state); err != nil {
 			return nil, err
 		}
 	}
-	for n, id := range h.durable.dict {
+	for n, id := range h.durable.Dict {
 		if _, known := h.number[id]; known {
 			return nil, fmt.Errorf("clue %.64q has two numbers", id)
 		}
 		h.number[id] = uint32(n)
 	}
-	for i := range h.durable.revisions {
-		if err := h.durable.revisions[i].check(len(h.durable.dict)); err != nil {
+	for i := range h.durable.Revisions {
+		if err := h.durable.Revisions[i].check(len(h.durable.Dict)); err != nil {
 			return nil, err
 		}
 	}
@@ -121,73 +110,83 @@ func emptyHunt() *hunt {
 }
 
 // State implements partition.Hunt.
-func (h *hunt) State() []byte {
-	if len(h.claims) == 0 {
-		return h.encoded
-	}
-	return slices.Concat(h.encoded, marshal(&h.claims))
+func (h *hunt) State() []byte { return wire.Marshal(storedState{h.encoded, h.claims}) }
+
+// storedState is the part of a snapshot that is neither rules nor a journal.
+type storedState struct {
+	Durable []byte `cbor:"1,keyasint,omitempty"` // a huntState, which is encoded only when it changes
+	Claims  claims `cbor:"2,keyasint,omitempty"`
 }
 
-// stateOf decodes the result of State.
-type stateOf struct{ *hunt }
-
-func (s stateOf) code(c *codec) {
-	s.durable.code(c)
-	if len(c.r.B) > 0 {
-		s.claims.code(c)
+func (h *hunt) decodeState(data []byte) error {
+	var stored storedState
+	if err := wire.UnmarshalStrict(data, &stored); err != nil {
+		return err
 	}
+	h.claims = stored.Claims
+	s := &h.durable
+	if err := wire.UnmarshalStrict(stored.Durable, s); err != nil {
+		return err
+	}
+	switch {
+	case len(s.Kept) != len(s.Dict):
+		return errors.New("the points do not match the dictionary")
+	case len(s.Dict) > rules.MaxClueIDs || len(s.Revisions) > maxRevisions || len(h.claims) > rules.MaxClaims:
+		return errors.New("the hunt has too many clues, revisions or claims")
+	}
+	return nil
 }
 
 // Install implements partition.Hunt. Malformed rules are Invalid, and rules that
 // would overflow the dictionary are TooLarge.
 func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error, error) {
-	rules, err := DecodeRules(encoded)
-	if errors.Is(err, errRulesVersion) {
+	compiled, err := rules.Decode(encoded)
+	if errors.Is(err, wire.ErrUnknownField) {
 		return nil, err
 	}
 	if err != nil {
 		return fsm.Errorf(fsm.Invalid, "invalid rules: %v", err), nil
 	}
-	added, rejected := h.newClues(rules)
+	added, rejected := h.newClues(compiled)
 	if rejected != nil {
 		return rejected, nil
 	}
 	for _, id := range added {
 		id = fsm.ClueID(strings.Clone(string(id)))
-		h.number[id] = uint32(len(h.durable.dict))
-		h.durable.dict = append(h.durable.dict, id)
-		h.durable.kept = append(h.durable.kept, 0)
+		h.number[id] = uint32(len(h.durable.Dict))
+		h.durable.Dict = append(h.durable.Dict, id)
+		h.durable.Kept = append(h.durable.Kept, 0)
 	}
 	before := h.ruleset
-	if h.rules != nil && h.rules.State == Draft && rules.State != Draft {
-		h.durable.opened = now
+	if h.rules != nil && h.rules.State == rules.Draft && compiled.State != rules.Draft {
+		h.durable.Opened = now
 	}
-	if rules.State != Closed {
-		h.durable.closed = 0
-	} else if h.durable.closed == 0 {
-		h.durable.closed = now
+	if compiled.State != rules.Closed {
+		h.durable.Closed = 0
+	} else if h.durable.Closed == 0 {
+		h.durable.Closed = now
 	}
 	h.version = version
-	h.rules = rules
+	h.rules = compiled
 	h.indexRules()
 	h.installGates(before.rules, now)
-	h.encoded = marshal(&h.durable)
-	h.rulesMemory = estimateRules(rules, &h.durable)
+	h.encoded = wire.Marshal(&h.durable)
+	h.rulesMemory = estimateRules(compiled, &h.durable)
 	h.rescoreFrom(&before)
 	return nil, nil
 }
 
 // newClues returns the ids that are not in the dictionary, or TooLarge if they
 // would not fit.
-func (h *ruleset) newClues(rules *Rules) (ids []fsm.ClueID, err *fsm.Error) {
-	for i := range rules.Clues {
-		if _, known := h.number[rules.Clues[i].ID]; !known {
-			ids = append(ids, rules.Clues[i].ID)
+func (h *ruleset) newClues(compiled *rules.Hunt) (ids []fsm.ClueID, err *fsm.Error) {
+	for i := range compiled.Clues {
+		if _, known := h.number[compiled.Clues[i].ID]; !known {
+			ids = append(ids, compiled.Clues[i].ID)
 		}
 	}
-	if len(h.durable.dict)+len(ids) > MaxClueIDs {
+	if len(h.durable.Dict)+len(ids) > rules.MaxClueIDs {
 		return nil, fsm.Errorf(fsm.TooLarge, "the hunt's versions use more than %d clue ids; "+
-			"reuse earlier ids, or delete the hunt and create it again", MaxClueIDs)
+			"reuse earlier ids, or delete the hunt and create it again", rules.MaxClueIDs)
 	}
 	return ids, nil
 }
@@ -199,13 +198,13 @@ func (h *ruleset) indexRules() {
 	for i := range clues {
 		h.index[clues[i].ID] = i
 		h.numbers[i] = h.number[clues[i].ID]
-		h.durable.kept[h.numbers[i]] = clues[i].Points - clues[i].MaxDecay
+		h.durable.Kept[h.numbers[i]] = clues[i].Points - clues[i].MaxDecay
 	}
 	h.finishClue = noClue
 	if i, exists := h.index[h.rules.Finish]; exists {
 		h.finishClue = h.numbers[i]
 	}
-	h.scoring = newScoring(h.rules, h.numbers, h.durable.kept)
+	h.scoring = newScoring(h.rules, h.numbers, h.durable.Kept)
 }
 
 // clueID returns the id of a clue number that checkClues has accepted, or "" for noClue.
@@ -213,12 +212,12 @@ func (h *ruleset) clueID(n uint32) fsm.ClueID {
 	if n == noClue {
 		return ""
 	}
-	return h.durable.dict[n]
+	return h.durable.Dict[n]
 }
 
 func (h *ruleset) checkClues(numbers ...uint32) error {
 	for _, n := range numbers {
-		if int64(n) >= int64(len(h.durable.dict)) {
+		if int64(n) >= int64(len(h.durable.Dict)) {
 			return fmt.Errorf("unknown clue number %d", n)
 		}
 	}

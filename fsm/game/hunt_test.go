@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -30,16 +32,16 @@ func TestRealHunt(t *testing.T) {
 		} `json:"clues"`
 	}
 	readJSON(t, filepath.Join(dir, "hunt.json"), &doc)
-	rules := &Rules{
+	compiled := &rules.Hunt{
 		Starts: doc.Starts, Ends: doc.Ends, Unranked: true, Finish: doc.Finish,
-		Ranking: []Criterion{ByFinish, BySolves, ByLastSolve},
+		Ranking: []rules.Criterion{rules.ByFinish, rules.BySolves, rules.ByLastSolve},
 	}
 	for _, c := range doc.Clues {
-		rules.Clues = append(rules.Clues, ClueRule{ID: c.ID, Points: c.Points})
+		compiled.Clues = append(compiled.Clues, rules.Clue{ID: c.ID, Points: c.Points})
 	}
 	m := newMachine()
 	applyOne(t, m, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
-	applyOne(t, m, partition.InstallHunt(doc.ID, 1, 1, rules.Encode()))
+	applyOne(t, m, partition.InstallHunt(doc.ID, 1, 1, compiled.Encode()))
 	for _, row := range readTSV(t, filepath.Join(dir, "teams.tsv")) {
 		applyOne(t, m, &CreateTeam{
 			Envelope: partition.Envelope{Hunt: doc.ID, Incarnation: 1, Team: fsm.TeamID(row[0]), Key: "import"},
@@ -49,7 +51,9 @@ func TestRealHunt(t *testing.T) {
 	replayHunt(t, m, doc.ID, filepath.Join(dir, "submissions.ndjson.gz"))
 
 	st := m.Stats(doc.ID, 1)
-	if st.Teams != 919 || st.Submissions != [Verdicts]int{VerdictCorrect: 9_963, VerdictIncorrect: 31_686} {
+	if st.Teams != 919 || st.Submissions != [view.Verdicts]int{
+		view.VerdictCorrect: 9_963, view.VerdictIncorrect: 31_686,
+	} {
 		t.Errorf("%d teams, submissions %v", st.Teams, st.Submissions)
 	}
 	page := m.Board(doc.ID, 1, "", nil, 1_000)

@@ -1,6 +1,10 @@
 package game
 
-import "cairn/fsm"
+import (
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+)
 
 // checkImported returns an error unless a command could have appended rec to t's journal under some
 // version of the rules. It repeats what the decide methods guarantee and Fold relies on: the limits of
@@ -31,12 +35,12 @@ func checkImported(t *team, rec *record) *fsm.Error {
 	case *rejudged:
 		return e.checkImported(t, c)
 	case *hintTaken:
-		if len(t.hints) >= MaxHintsTaken {
-			return tooMany(MaxHintsTaken, "hints")
+		if len(t.hints) >= rules.MaxHintsTaken {
+			return tooMany(rules.MaxHintsTaken, "hints")
 		}
 	case *asked:
-		if all, _ := t.countQuestions(); all >= MaxQuestions {
-			return tooMany(MaxQuestions, "questions")
+		if all, _ := t.countQuestions(); all >= rules.MaxQuestions {
+			return tooMany(rules.MaxQuestions, "questions")
 		}
 	case *reset:
 		if t.resetAt != 0 || t.lastEvent != 0 || len(t.items) > 0 {
@@ -67,7 +71,7 @@ func consequencesOf(t *team, rec *record) (consequences, *fsm.Error) {
 	if c.solve == nil || c.solve.adjustment == 0 || find[*adjusted](rec) != nil {
 		return c, nil
 	}
-	if a := t.adjustment(c.solve.adjustment); a == nil || a.kind != AdjustSolve || a.clue != c.solve.clue {
+	if a := t.adjustment(c.solve.adjustment); a == nil || a.kind != view.AdjustSolve || a.clue != c.solve.clue {
 		return c, impossible("the solve names an adjustment that did not grant it")
 	}
 	return c, nil
@@ -91,26 +95,26 @@ func (c consequences) requireClue(clue uint32) *fsm.Error {
 func (e *submitted) checkImported(t *team, c consequences) *fsm.Error {
 	const renumbering = 1 << 20 // the same events can take more bytes in another hunt
 	switch {
-	case t.submissions() >= MaxSubmissions:
-		return tooMany(MaxSubmissions, "submissions")
-	case t.size() >= MaxHistory+renumbering:
-		return tooMany(MaxHistory>>20, "MiB of submissions")
-	case t.progress(e.clue).solved != (e.verdict == VerdictAlreadySolved):
+	case t.submissions() >= rules.MaxSubmissions:
+		return tooMany(rules.MaxSubmissions, "submissions")
+	case t.size() >= rules.MaxHistory+renumbering:
+		return tooMany(rules.MaxHistory>>20, "MiB of submissions")
+	case t.progress(e.clue).solved != (e.verdict == view.VerdictAlreadySolved):
 		return impossible("the verdict contradicts the earlier solves")
 	case c.solve != nil && (c.solve.adjustment != 0 || c.solve.age != 0):
 		return impossible("the solve of a correct answer has no adjustment or age")
 	}
-	return c.require(e.clue, false, e.verdict == VerdictCorrect)
+	return c.require(e.clue, false, e.verdict == view.VerdictCorrect)
 }
 
 func (e *adjusted) checkImported(t *team, c consequences) *fsm.Error {
 	switch {
-	case len(t.adjustments) >= MaxAdjustments:
-		return tooMany(MaxAdjustments, "adjustments")
+	case len(t.adjustments) >= rules.MaxAdjustments:
+		return tooMany(rules.MaxAdjustments, "adjustments")
 	case c.solve != nil && c.solve.adjustment != e.id:
 		return impossible("the solve names another adjustment")
 	}
-	return c.require(e.clue, e.kind == AdjustUnsolve && t.progress(e.clue).solved, e.kind == AdjustSolve)
+	return c.require(e.clue, e.kind == view.AdjustUnsolve && t.progress(e.clue).solved, e.kind == view.AdjustSolve)
 }
 
 func (e *undone) checkImported(t *team, c consequences) *fsm.Error {
@@ -119,10 +123,10 @@ func (e *undone) checkImported(t *team, c consequences) *fsm.Error {
 		return impossible("the undo matches no adjustment in effect")
 	}
 	p := t.progress(a.clue)
-	if a.kind == AdjustSolve && p.solvedBy != e.id || a.kind == AdjustUnsolve && p.solved {
+	if a.kind == view.AdjustSolve && p.solvedBy != e.id || a.kind == view.AdjustUnsolve && p.solved {
 		return impossible("the adjustment has been superseded, so it cannot be undone")
 	}
-	return c.require(a.clue, a.kind == AdjustSolve, a.kind == AdjustUnsolve && a.before[0].solved)
+	return c.require(a.clue, a.kind == view.AdjustSolve, a.kind == view.AdjustUnsolve && a.before[0].solved)
 }
 
 func (e *decided) checkImported(t *team, c consequences) *fsm.Error {
@@ -130,13 +134,13 @@ func (e *decided) checkImported(t *team, c consequences) *fsm.Error {
 	switch {
 	case it == nil:
 		return impossible("the decision matches no item")
-	case it.kind == KindQuestion:
+	case it.kind == view.KindQuestion:
 		return c.require(noClue, false, false)
-	case e.outcome == ItemOpen && it.outcome != ItemOpen:
+	case e.outcome == view.ItemOpen && it.outcome != view.ItemOpen:
 		if e.bonus != -find[*decided](t.record(it.decision)).bonus {
 			return impossible("a reversal must take back the bonus of the decision")
 		}
-	case e.bonus < 0 || e.bonus > 0 && e.outcome != ItemAccepted:
+	case e.bonus < 0 || e.bonus > 0 && e.outcome != view.ItemAccepted:
 		return impossible("only an accepted photo has a bonus")
 	}
 	return c.requireClue(it.clue)
@@ -159,8 +163,8 @@ func (e *rejudged) checkImported(t *team, c consequences) *fsm.Error {
 			return impossible("a rejudge cannot accept a photo")
 		}
 	}
-	if answers > MaxParts {
-		return tooMany(MaxParts, "accepted answers to a clue")
+	if answers > rules.MaxParts {
+		return tooMany(rules.MaxParts, "accepted answers to a clue")
 	}
 	for i, r := range e.charges {
 		known := int64(r.charge) < int64(len(t.charges)) && t.charges[r.charge].clue == e.clue
@@ -168,5 +172,5 @@ func (e *rejudged) checkImported(t *team, c consequences) *fsm.Error {
 			return impossible("the refunds must be charges for the clue, in ascending order and without repetitions")
 		}
 	}
-	return c.require(e.clue, p.solved, e.after == CompletionSolved)
+	return c.require(e.clue, p.solved, e.after == view.CompletionSolved)
 }

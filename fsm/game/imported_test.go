@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -63,7 +65,7 @@ func (x *forged) importAs(t *testing.T, m *machine, id fsm.TeamID) *fsm.Error {
 }
 
 func TestImportRejectsImpossibleEvents(t *testing.T) {
-	grant := change{kind: AdjustSolve, hasClue: true}
+	grant := change{kind: view.AdjustSolve, hasClue: true}
 	for _, tt := range []struct {
 		want   string
 		events []event
@@ -73,22 +75,22 @@ func TestImportRejectsImpossibleEvents(t *testing.T) {
 		{"cannot accept a photo", []event{&rejudged{accepted: []acceptance{{seq: 3}}}}},
 		{"the refunds", []event{&rejudged{charges: []refund{{}, {reversed: true}}}}},
 		{"the refunds", []event{&rejudged{clue: 1, charges: []refund{{}}}}},
-		{"did not grant", []event{&rejudged{after: CompletionSolved}, &solved{adjustment: 1}}},
-		{"do not match", []event{&submitted{number: 3, verdict: VerdictCorrect}}},
+		{"did not grant", []event{&rejudged{after: view.CompletionSolved}, &solved{adjustment: 1}}},
+		{"do not match", []event{&submitted{number: 3, verdict: view.VerdictCorrect}}},
 		{"do not match", []event{&patched{}, &solved{}}},
 		{"do not match", []event{&adjusted{id: 2, change: grant}}},
 		{"do not match", []event{&undone{id: 1}, &solved{}}},
-		{"contradicts", []event{&submitted{number: 3, verdict: VerdictAlreadySolved}}},
-		{"different clues", []event{&decided{item: 3, outcome: ItemAccepted}, &solved{clue: 1}}},
-		{"revoke one solve", []event{&decided{item: 3, outcome: ItemAccepted}, &solved{}, &unsolved{}}},
-		{"has a bonus", []event{&decided{item: 3, outcome: ItemRejected, bonus: 1}}},
+		{"contradicts", []event{&submitted{number: 3, verdict: view.VerdictAlreadySolved}}},
+		{"different clues", []event{&decided{item: 3, outcome: view.ItemAccepted}, &solved{clue: 1}}},
+		{"revoke one solve", []event{&decided{item: 3, outcome: view.ItemAccepted}, &solved{}, &unsolved{}}},
+		{"has a bonus", []event{&decided{item: 3, outcome: view.ItemRejected, bonus: 1}}},
 		{"cannot follow play", []event{&reset{}}},
 	} {
 		x := newForged()
-		x.guess(submitted{verdict: VerdictNudge})
-		x.guess(submitted{verdict: VerdictPending, details: details{media: "photo"}})
+		x.guess(submitted{verdict: view.VerdictNudge})
+		x.guess(submitted{verdict: view.VerdictPending, details: details{media: "photo"}})
 		x.add(&hintTaken{hint: "h", cost: 1})
-		x.add(&adjusted{id: 1, change: change{kind: AdjustCooldownReset}})
+		x.add(&adjusted{id: 1, change: change{kind: view.AdjustCooldownReset}})
 		x.add(tt.events...)
 		if err := x.importAs(t, populated(t, 0, 0), "a"); err == nil || !strings.Contains(err.Msg, tt.want) {
 			t.Errorf("%T: got %v, want %q", tt.events[0], err, tt.want)
@@ -98,12 +100,12 @@ func TestImportRejectsImpossibleEvents(t *testing.T) {
 
 func TestImportHasTheLimitsOfPlay(t *testing.T) {
 	for want, add := range map[string]func(x *forged, i uint32){
-		"submissions": func(x *forged, _ uint32) { x.guess(submitted{verdict: VerdictNudge}) },
+		"submissions": func(x *forged, _ uint32) { x.guess(submitted{verdict: view.VerdictNudge}) },
 		"hints":       func(x *forged, i uint32) { x.add(&hintTaken{hint: fmt.Sprint(i)}) },
 		"questions":   func(x *forged, i uint32) { x.add(&asked{seq: i + 2}) },
 		"adjustments": func(x *forged, i uint32) { x.add(&adjusted{id: i + 1, change: change{value: 1}}) },
 		"corrections": func(x *forged, i uint32) {
-			x.add(&adjusted{id: i + 1, change: change{kind: AdjustUnlock, hasClue: true}})
+			x.add(&adjusted{id: i + 1, change: change{kind: view.AdjustUnlock, hasClue: true}})
 			x.add(&undone{id: i + 1})
 		},
 	} {
@@ -120,12 +122,12 @@ func TestImportHasTheLimitsOfPlay(t *testing.T) {
 // TestManyAcceptedGuessesAreCheap uses a history that edits of a clue's parts can also produce.
 func TestManyAcceptedGuessesAreCheap(t *testing.T) {
 	m := populated(t, 0, 0)
-	rules := tenClues()
-	rules.Clues[0].Parts = PartsRule{IDs: []uint32{1, 2}, Needed: 2}
-	applyOne(t, m, partition.InstallHunt("h", 1, 2, rules.Encode()))
+	compiled := tenClues()
+	compiled.Clues[0].Parts = rules.Parts{IDs: []uint32{1, 2}, Needed: 2}
+	applyOne(t, m, partition.InstallHunt("h", 1, 2, compiled.Encode()))
 	x := newForged()
 	for i := range uint32(500) {
-		x.guess(submitted{verdict: VerdictPartial, details: details{media: "photo", part: i + 2}})
+		x.guess(submitted{verdict: view.VerdictPartial, details: details{media: "photo", part: i + 2}})
 	}
 	if err := x.importAs(t, m, "a"); err != nil {
 		t.Fatal(err)
@@ -134,7 +136,8 @@ func TestManyAcceptedGuessesAreCheap(t *testing.T) {
 	within(t, budget, "the queries", func() { readEverything(m, fsm.HuntRef{ID: "h", Incarnation: 1}, "a") })
 	within(t, budget, "a decision", func() {
 		cmd := &Decide{
-			Envelope: to("a", "k"), Item: ItemRef{Seq: 2}, Action: ActionReject, Judge: Judge{Token: "j", Name: "J"},
+			Envelope: to("a", "k"), Item: view.ItemRef{Seq: 2}, Action: ActionReject,
+			Judge: view.Judge{Token: "j", Name: "J"},
 		}
 		if err := applyOne(t, m, cmd).Err; err != nil {
 			t.Fatal(err)
@@ -146,10 +149,10 @@ func TestManyAcceptedGuessesAreCheap(t *testing.T) {
 func TestFoldingAJournalScansNoOtherTeam(t *testing.T) {
 	m := populated(t, 500, 0)
 	x := newForged()
-	x.guess(submitted{verdict: VerdictCorrect}, &solved{})
+	x.guess(submitted{verdict: view.VerdictCorrect}, &solved{})
 	for range 1_000 {
-		x.add(&patched{status: new(Hidden)})
-		x.add(&patched{status: new(Active)})
+		x.add(&patched{status: new(view.Hidden)})
+		x.add(&patched{status: new(view.Active)})
 	}
 	within(t, stepBudget(&x.Excerpt), "an import and a restore", func() {
 		if err := x.importAs(t, m, "z"); err != nil {

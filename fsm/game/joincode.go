@@ -6,84 +6,11 @@ import (
 	"github.com/tidwall/btree"
 
 	"cairn/fsm"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
-
-// JoinCode lets a player join a team. It has 60 bits: the team's slot, which
-// locates its partition, followed by 44 secret bits. Zero means no code.
-type JoinCode uint64
-
-const (
-	joinCodeLength = 12 // characters of 5 bits
-	joinSecretBits = 44
-
-	// joinAlphabet is Crockford's Base32 (https://www.crockford.com/base32.html).
-	joinAlphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
-)
-
-// NewJoinCode returns a team's code with the low 44 bits of secret.
-func NewJoinCode(hunt fsm.HuntID, team fsm.TeamID, secret uint64) JoinCode {
-	return JoinCode(uint64(fsm.SlotOf(hunt, team))<<joinSecretBits | secret&(1<<joinSecretBits-1))
-}
-
-// ParseJoinCode is the inverse of String. It ignores case, spaces and hyphens, and
-// reads O as 0, and I and L as 1.
-func ParseJoinCode(s string) (code JoinCode, ok bool) {
-	n := 0
-	for _, r := range s {
-		if 'a' <= r && r <= 'z' {
-			r -= 'a' - 'A'
-		}
-		switch r {
-		// Phones replace hyphens with dashes.
-		case ' ', '\t', '\r', '\n', '\u00a0', '-', '\u2010', '\u2011', '\u2013', '\u2014':
-			continue
-		case 'O':
-			r = '0'
-		case 'I', 'L':
-			r = '1'
-		}
-		digit := strings.IndexRune(joinAlphabet, r)
-		n++
-		if digit < 0 || n > joinCodeLength {
-			return 0, false
-		}
-		code = code<<5 | JoinCode(digit)
-	}
-	return code, n == joinCodeLength
-}
-
-// String returns the code in three groups, such as 7KQ2-M9XD-40TB, or "" for zero.
-func (c JoinCode) String() string {
-	if c == 0 {
-		return ""
-	}
-	out := make([]byte, 0, joinCodeLength+2)
-	for i := range joinCodeLength {
-		if i > 0 && i%4 == 0 {
-			out = append(out, '-')
-		}
-		out = append(out, joinAlphabet[c>>(5*(joinCodeLength-1-i))&31])
-	}
-	return string(out)
-}
-
-// Slot returns the slot of the code's team.
-func (c JoinCode) Slot() fsm.Slot { return fsm.Slot(c >> joinSecretBits) }
-
-// SealedCode is a JoinCode that the caller has encrypted deterministically, so that the state holds no
-// usable code. It is empty if there is no code.
-type SealedCode string
-
-// MaxSealedCode is the maximum length of a SealedCode in bytes.
-const MaxSealedCode = 64
-
-func (c SealedCode) validate() *fsm.Error {
-	if len(c) > MaxSealedCode {
-		return fsm.Errorf(fsm.Invalid, "the encrypted join code exceeds %d bytes", MaxSealedCode)
-	}
-	return nil
-}
 
 // newJoinIndex returns an index of teams by join code. The id is part of the key, so that the index
 // does not depend on the order of folding if codes collide.
@@ -92,9 +19,9 @@ func newJoinIndex() *btree.BTreeG[*team] {
 	return btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})
 }
 
-func (h *hunt) setJoinCode(t *team, code SealedCode) {
+func (h *hunt) setJoinCode(t *team, code joincode.Sealed) {
 	h.joinCodes.Delete(t)
-	t.joinCode = SealedCode(strings.Clone(string(code)))
+	t.joinCode = joincode.Sealed(strings.Clone(string(code)))
 	if code != "" {
 		h.joinCodes.Set(t)
 	}
@@ -102,16 +29,16 @@ func (h *hunt) setJoinCode(t *team, code SealedCode) {
 
 // issued returns the view of t in the result of a command that issued code. A
 // retry of that command does not reveal a later code.
-func (h *ruleset) issued(t *team, code SealedCode, at fsm.Time) *Team {
-	view := h.viewAt(t, at)
-	if view.SealedCode != code {
-		view.SealedCode = ""
+func (h *ruleset) issued(t *team, code joincode.Sealed, at fsm.Time) *view.Team {
+	shown := h.viewAt(t, at)
+	if shown.SealedCode != code {
+		shown.SealedCode = ""
 	}
-	return view
+	return shown
 }
 
 // TeamByJoinCode returns the team whose current code is code, or NotFound. slot is that of the JoinCode.
-func (q Reader) TeamByJoinCode(hunt fsm.HuntRef, slot fsm.Slot, code SealedCode) (id fsm.TeamID, err error) {
+func (q Reader) TeamByJoinCode(hunt fsm.HuntRef, slot fsm.Slot, code joincode.Sealed) (id fsm.TeamID, err error) {
 	if err := q.m.CheckSlot(slot); err != nil {
 		return "", err
 	}
@@ -132,13 +59,11 @@ func (q Reader) TeamByJoinCode(hunt fsm.HuntRef, slot fsm.Slot, code SealedCode)
 // ReplaceJoinCode replaces a team's join code and leaves its tokens valid; its
 // result is a Team.
 type ReplaceJoinCode struct {
-	partition.Envelope
-	JoinCode SealedCode
+	partition.Envelope `cbor:"-"`
+	JoinCode           joincode.Sealed `cbor:"1,keyasint,omitempty"`
 }
 
-func (cmd *ReplaceJoinCode) code(c *codec) { text(c, &cmd.JoinCode) }
-
-func (cmd *ReplaceJoinCode) validate() *fsm.Error { return cmd.JoinCode.validate() }
+func (cmd *ReplaceJoinCode) validate() *fsm.Error { return cmd.JoinCode.Validate() }
 
 func (cmd *ReplaceJoinCode) decide(_ *hunt, _ *team, now fsm.Time) (record, *fsm.Error) {
 	return newRecord(now, &joinCodeReplaced{cmd.JoinCode}), nil
@@ -146,13 +71,13 @@ func (cmd *ReplaceJoinCode) decide(_ *hunt, _ *team, now fsm.Time) (record, *fsm
 
 func (*ReplaceJoinCode) matches(*hunt, *record) bool { return true }
 
-func (*ReplaceJoinCode) result(h *hunt, t *team, rec *record) Value {
+func (*ReplaceJoinCode) result(h *hunt, t *team, rec *record) any {
 	return h.issued(t, find[*joinCodeReplaced](rec).joinCode, rec.at)
 }
 
-type joinCodeReplaced struct{ joinCode SealedCode }
+type joinCodeReplaced struct{ joinCode joincode.Sealed }
 
-func (e *joinCodeReplaced) code(c *codec) { text(c, &e.joinCode) }
+func (e *joinCodeReplaced) code(c *wire.Codec) { wire.String(c, &e.joinCode) }
 
 func (*joinCodeReplaced) points() int64 { return 0 }
 
@@ -161,4 +86,6 @@ func (e *joinCodeReplaced) fold(h *hunt, t *team, _ fsm.Time) error {
 	return nil
 }
 
-func (*joinCodeReplaced) describe(_ *hunt, _ *team, entry *Entry) { entry.Type = "join_code_replaced" }
+func (*joinCodeReplaced) describe(_ *hunt, _ *team, entry *view.Entry) {
+	entry.Type = "join_code_replaced"
+}

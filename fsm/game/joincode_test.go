@@ -6,24 +6,26 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
 func TestParseJoinCode(t *testing.T) {
 	const want = "01AB-CDEF-XYZ1"
 	for _, typed := range []string{want, "01abcdefxyz1", " 01AB CDEF\tXYZ1\n", "olab–cdef—xyzI"} {
-		if code, ok := ParseJoinCode(typed); !ok || code.String() != want {
+		if code, ok := joincode.Parse(typed); !ok || code.String() != want {
 			t.Errorf("%q is %s, %v", typed, code, ok)
 		}
 	}
 	for _, typed := range []string{
 		"", "01AB-CDEF-XYZ", "01AB-CDEF-XYZ12", "01AB-CDEF-XYZU", "01AB-CDEF-XYZé", "01AB_CDEF_XYZ1",
 	} {
-		if code, ok := ParseJoinCode(typed); ok {
+		if code, ok := joincode.Parse(typed); ok {
 			t.Errorf("%q is accepted as %s", typed, code)
 		}
 	}
-	code := NewJoinCode("h", "red", ^uint64(0))
+	code := joincode.New("h", "red", ^uint64(0))
 	if code.Slot() != fsm.SlotOf("h", "red") || !strings.HasSuffix(code.String(), "-ZZZZ-ZZZZ") {
 		t.Errorf("%s has slot %d", code, code.Slot())
 	}
@@ -32,8 +34,8 @@ func TestParseJoinCode(t *testing.T) {
 func FuzzParseJoinCode(f *testing.F) {
 	f.Add("01ab cdef-xyzl")
 	f.Fuzz(func(t *testing.T, typed string) {
-		if code, ok := ParseJoinCode(typed); ok && code != 0 {
-			if again, ok := ParseJoinCode(code.String()); !ok || again != code {
+		if code, ok := joincode.Parse(typed); ok && code != 0 {
+			if again, ok := joincode.Parse(code.String()); !ok || again != code {
 				t.Errorf("%q is %s, which reads as %s", typed, code, again)
 			}
 		}
@@ -49,21 +51,21 @@ func (g *generator) rotation(e partition.Envelope) Command {
 	return &RotateToken{Envelope: e, JoinCode: code}
 }
 
-func (g *generator) joinCode(e partition.Envelope) SealedCode {
-	return SealedCode(NewJoinCode(e.Hunt, e.Team, uint64(g.pick(4))).String())
+func (g *generator) joinCode(e partition.Envelope) joincode.Sealed {
+	return joincode.Sealed(joincode.New(e.Hunt, e.Team, uint64(g.pick(4))).String())
 }
 
 // issued is the model's view of a team for a command that issued code when it was first applied.
-func (h *modelHunt) issued(t *modelTeam, command string, code SealedCode, now fsm.Time) Team {
+func (h *modelHunt) issued(t *modelTeam, command string, code joincode.Sealed, now fsm.Time) view.Team {
 	t.keyTimes[command] = cmp.Or(t.keyTimes[command], now)
 	if _, retry := t.codes[command]; !retry {
 		t.codes[command], t.SealedCode = code, code
 	}
-	view := h.viewAt(t, t.keyTimes[command])
+	shown := h.viewAt(t, t.keyTimes[command])
 	if t.codes[command] != t.SealedCode {
-		view.SealedCode = ""
+		shown.SealedCode = ""
 	}
-	return view
+	return shown
 }
 
 func (h *modelHunt) replaceJoinCode(now fsm.Time, c *ReplaceJoinCode) outcome {
@@ -72,7 +74,7 @@ func (h *modelHunt) replaceJoinCode(now fsm.Time, c *ReplaceJoinCode) outcome {
 		return rejected(fsm.NotFound)
 	}
 	if _, retry := t.codes["replace "+c.Key]; !retry {
-		t.record(Entry{At: now, Type: "join_code_replaced"})
+		t.record(view.Entry{At: now, Type: "join_code_replaced"})
 	}
 	return outcome{Team: new(h.issued(t, "replace "+c.Key, c.JoinCode, now))}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 )
 
 // ledger replays a team's events under the installed rules and a valuation. Its last score
@@ -91,7 +92,7 @@ func (l *ledger) seek(n uint32) {
 }
 
 // post applies the next record, and sets its effect in its entry.
-func (l *ledger) post(rec *record, entry *Entry) {
+func (l *ledger) post(rec *record, entry *view.Entry) {
 	score := l.score - l.late
 	late := l.late
 	for _, e := range rec.events {
@@ -108,20 +109,9 @@ func (l *ledger) post(rec *record, entry *Entry) {
 	}
 }
 
-// ScorePoint is a team's score from a point in time on.
-type ScorePoint struct {
-	At    fsm.Time
-	Score int64
-}
-
-func (p *ScorePoint) code(c *codec) {
-	signed(c, &p.At)
-	signed(c, &p.Score)
-}
-
 // Scores returns the changes of a team's score on the leaderboard, oldest first. If there are
 // more than limit, which is at least 2, it returns an even sample with the first and the last.
-func (q Reader) Scores(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, limit int) ([]ScorePoint, error) {
+func (q Reader) Scores(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, limit int) ([]view.ScorePoint, error) {
 	h, t, err := q.lookup(hunt, inc, id, 0)
 	if err != nil {
 		return nil, err
@@ -131,7 +121,7 @@ func (q Reader) Scores(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, limi
 		l.cutoff = q.valuation.Cutoff
 		l.t = l.valuer.public(t)
 	}
-	var points []ScorePoint
+	var points []view.ScorePoint
 	var last int64
 	steps := t.steps()
 	stride := 1
@@ -146,14 +136,14 @@ func (q Reader) Scores(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, limi
 			continue
 		}
 		if score := l.settle(); score != last {
-			points = append(points, ScorePoint{s.effective, score})
+			points = append(points, view.ScorePoint{At: s.effective, Score: score})
 			last = score
 		}
 	}
 	if len(points) <= limit {
 		return points, nil
 	}
-	sample := make([]ScorePoint, max(limit, 2))
+	sample := make([]view.ScorePoint, max(limit, 2))
 	for i := range sample {
 		sample[i] = points[i*(len(points)-1)/(len(sample)-1)]
 	}

@@ -1,14 +1,14 @@
 package game
 
 import (
-	"bytes"
-	"compress/flate"
 	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -26,9 +26,9 @@ func TestFieldLimits(t *testing.T) {
 		{func(c *Submit) { c.Key = long(partition.MaxKey + 1) }, fsm.Invalid},
 		{func(c *Submit) { c.Match = matchEnd }, fsm.Invalid},
 		{func(c *Submit) { c.At = -1 }, fsm.Invalid},
-		{func(c *Submit) { c.Answer = long(MaxAnswer + 1) }, fsm.TooLarge},
-		{func(c *Submit) { c.Reply = long(MaxReply + 1) }, fsm.TooLarge},
-		{func(c *Submit) { c.Player = long(MaxName + 1) }, fsm.TooLarge},
+		{func(c *Submit) { c.Answer = long(rules.MaxAnswer + 1) }, fsm.TooLarge},
+		{func(c *Submit) { c.Reply = long(rules.MaxReply + 1) }, fsm.TooLarge},
+		{func(c *Submit) { c.Player = long(rules.MaxName + 1) }, fsm.TooLarge},
 		{func(c *Submit) { c.Clue = fsm.ClueID(long(9_000)) }, fsm.ClueLocked},
 		{func(c *Submit) { c.Team = fsm.TeamID(long(9_000)) }, fsm.Moved},
 		{func(c *Submit) { c.Hunt = fsm.HuntID(long(9_000)) }, fsm.Moved},
@@ -40,29 +40,29 @@ func TestFieldLimits(t *testing.T) {
 		}
 	}
 	c := benchSubmit(0, 0)
-	c.Key, c.Answer, c.Player = long(partition.MaxKey), long(MaxAnswer), long(MaxName)
+	c.Key, c.Answer, c.Player = long(partition.MaxKey), long(rules.MaxAnswer), long(rules.MaxName)
 	if r := applyOne(t, m, c); r.Err != nil || r.Submission.Number != 1 {
 		t.Errorf("at every limit: %+v", r)
 	}
 	for i, c := range []operation{
-		&CreateTeam{Envelope: to("new", "k"), Name: long(MaxName + 1)},
-		&CreateTeam{Envelope: to("new", "k"), Division: long(MaxName + 1)},
-		&PatchTeam{Envelope: to(benchTeam(0), ""), Name: new(long(MaxName + 1))},
-		&PatchTeam{Envelope: to(benchTeam(0), ""), Division: new(long(MaxName + 1))},
-		&PatchTeam{Envelope: to(benchTeam(0), ""), Meta: new(long(MaxMeta + 1))},
+		&CreateTeam{Envelope: to("new", "k"), Name: long(rules.MaxName + 1)},
+		&CreateTeam{Envelope: to("new", "k"), Division: long(rules.MaxName + 1)},
+		&PatchTeam{Envelope: to(benchTeam(0), ""), Name: new(long(rules.MaxName + 1))},
+		&PatchTeam{Envelope: to(benchTeam(0), ""), Division: new(long(rules.MaxName + 1))},
+		&PatchTeam{Envelope: to(benchTeam(0), ""), Meta: new(long(rules.MaxMeta + 1))},
 	} {
 		if r := applyOne(t, m, c); r.Err == nil || r.Err.Kind != fsm.TooLarge {
 			t.Errorf("long text %d: %+v", i, r)
 		}
 	}
 	for i, c := range []operation{
-		&CreateTeam{Envelope: to("new", "k"), Kind: Test + 1},
+		&CreateTeam{Envelope: to("new", "k"), Kind: view.Test + 1},
 		&CreateTeam{
 			Envelope: partition.Envelope{Hunt: "h", Incarnation: 1, Team: "new", Key: long(partition.MaxKey + 1)},
 		},
-		&PatchTeam{Envelope: to(benchTeam(0), ""), Kind: new(Test + 1)},
-		&PatchTeam{Envelope: to(benchTeam(0), ""), Status: new(Disqualified + 1)},
-		partition.InstallHunt("h", 1, 2, []byte{rulesVersion, 0xff}),
+		&PatchTeam{Envelope: to(benchTeam(0), ""), Kind: new(view.Test + 1)},
+		&PatchTeam{Envelope: to(benchTeam(0), ""), Status: new(view.Disqualified + 1)},
+		partition.InstallHunt("h", 1, 2, []byte{0xff}),
 	} {
 		if r := applyOne(t, m, c); r.Err == nil || r.Err.Kind != fsm.Invalid {
 			t.Errorf("bad value %d: %+v", i, r)
@@ -75,27 +75,27 @@ func TestFieldLimits(t *testing.T) {
 
 // TestFullHistory checks that a team at either storage limit cannot submit, but can still retry.
 func TestFullHistory(t *testing.T) {
-	m := populated(t, 1, MaxSubmissions)
-	r := applyOne(t, m, benchSubmit(0, MaxSubmissions))
+	m := populated(t, 1, rules.MaxSubmissions)
+	r := applyOne(t, m, benchSubmit(0, rules.MaxSubmissions))
 	if r.Err == nil || r.Err.Kind != fsm.AttemptsExhausted || !strings.Contains(r.Err.Msg, "10000") {
-		t.Errorf("submission %d: %+v", MaxSubmissions+1, r)
+		t.Errorf("submission %d: %+v", rules.MaxSubmissions+1, r)
 	}
-	if r := applyOne(t, m, benchSubmit(0, MaxSubmissions-1)); r.Err != nil || !r.Submission.Replayed {
+	if r := applyOne(t, m, benchSubmit(0, rules.MaxSubmissions-1)); r.Err != nil || !r.Submission.Replayed {
 		t.Errorf("replay of the last: %+v", r)
 	}
 
 	m = populated(t, 1, 0)
-	for n := range MaxSubmissions {
+	for n := range rules.MaxSubmissions {
 		c := benchSubmit(0, n)
-		c.Answer = strings.Repeat(fmt.Sprint(n%10), MaxAnswer)
+		c.Answer = strings.Repeat(fmt.Sprint(n%10), rules.MaxAnswer)
 		if r = applyOne(t, m, c); r.Err != nil {
 			break
 		}
 	}
 	g := m.hunt("h", 1)
 	team, _ := g.teams.Get(benchTeam(0))
-	if r.Err == nil || r.Err.Kind != fsm.AttemptsExhausted || team.size() > MaxHistory+2*MaxAnswer ||
-		team.size() < MaxHistory {
+	if r.Err == nil || r.Err.Kind != fsm.AttemptsExhausted || team.size() > rules.MaxHistory+2*rules.MaxAnswer ||
+		team.size() < rules.MaxHistory {
 		t.Errorf("a history of %d bytes: %+v", team.size(), r)
 	}
 	restored(t, m)
@@ -106,19 +106,20 @@ func TestFullHistory(t *testing.T) {
 func TestDictionaryLimit(t *testing.T) {
 	m := populated(t, 1, 0)
 	for version := uint64(2); ; version++ {
-		r := &Rules{}
-		for i := range MaxClues {
-			r.Clues = append(r.Clues, ClueRule{ID: fsm.ClueID(fmt.Sprintf("v%d-%d", version, i))})
+		r := &rules.Hunt{}
+		for i := range rules.MaxClues {
+			r.Clues = append(r.Clues, rules.Clue{ID: fsm.ClueID(fmt.Sprintf("v%d-%d", version, i))})
 		}
 		res := applyOne(t, m, partition.InstallHunt("h", 1, version, r.Encode()))
 		if res.Err == nil {
-			if version*MaxClues > MaxClueIDs+2*MaxClues {
+			if version*rules.MaxClues > rules.MaxClueIDs+2*rules.MaxClues {
 				t.Fatalf("version %d was installed", version)
 			}
 			continue
 		}
 		is, _ := m.Installed("h")
-		if res.Err.Kind != fsm.TooLarge || is.Version != version-1 || len(m.hunt("h", 1).durable.dict) > MaxClueIDs {
+		if res.Err.Kind != fsm.TooLarge || is.Version != version-1 ||
+			len(m.hunt("h", 1).durable.Dict) > rules.MaxClueIDs {
 			t.Errorf("%+v with version %d installed", res, is.Version)
 		}
 		if err := m.Check(); err != nil {
@@ -129,38 +130,38 @@ func TestDictionaryLimit(t *testing.T) {
 }
 
 func TestValidateRules(t *testing.T) {
-	deep := Cond{Op: Always}
-	for range MaxDepth {
-		deep = Cond{Op: All, Of: []Cond{deep}}
+	deep := rules.Cond{Op: rules.Always}
+	for range rules.MaxDepth {
+		deep = rules.Cond{Op: rules.All, Of: []rules.Cond{deep}}
 	}
-	wide := Cond{Op: Any, Of: make([]Cond, MaxConds)}
-	for name, change := range map[string]func(*Rules){
-		"state":          func(r *Rules) { r.State = Closed + 1 },
-		"too many clues": func(r *Rules) { r.Clues = make([]ClueRule, MaxClues+1) },
-		"criterion":      func(r *Rules) { r.Ranking = []Criterion{criterionEnd} },
-		"ranked twice":   func(r *Rules) { r.Ranking = []Criterion{ByPoints, ByPoints} },
-		"finish":         func(r *Rules) { r.Finish = "No" },
-		"clue id":        func(r *Rules) { r.Clues[1].ID = "" },
-		"clue twice":     func(r *Rules) { r.Clues[1].ID = r.Clues[0].ID },
-		"round":          func(r *Rules) { r.Clues[1].Round = "Å" },
-		"points":         func(r *Rules) { r.Clues[1].Points = MaxPoints + 1 },
-		"negative":       func(r *Rules) { r.Clues[1].Points = -1 },
-		"operator":       func(r *Rules) { r.Clues[1].Unlock.Op = AtLeast + 1 },
-		"no such clue":   func(r *Rules) { r.Clues[1].Unlock = Cond{Op: Solved, Clue: 10} },
-		"k over n":       func(r *Rules) { r.Clues[1].Unlock = Cond{Op: AtLeast, K: 1} },
-		"negative k":     func(r *Rules) { r.Clues[1].Unlock = Cond{Op: AtLeast, K: -1} },
-		"hint twice":     func(r *Rules) { r.Clues[1].Hints = []HintRule{{ID: "h"}, {ID: "h"}} },
-		"hint cost":      func(r *Rules) { r.Clues[1].Hints[0].Cost = -1 },
-		"cooldown":       func(r *Rules) { r.Clues[1].Cooldown.After = 1 },
-		"too deep":       func(r *Rules) { r.Clues[1].Unlock = deep },
-		"too many conds": func(r *Rules) { r.Clues[1].Unlock = wide },
+	wide := rules.Cond{Op: rules.Any, Of: make([]rules.Cond, rules.MaxConds)}
+	for name, change := range map[string]func(*rules.Hunt){
+		"state":          func(r *rules.Hunt) { r.State = rules.Closed + 1 },
+		"too many clues": func(r *rules.Hunt) { r.Clues = make([]rules.Clue, rules.MaxClues+1) },
+		"criterion":      func(r *rules.Hunt) { r.Ranking = []rules.Criterion{rules.Criterion(rules.MaxCriteria)} },
+		"ranked twice":   func(r *rules.Hunt) { r.Ranking = []rules.Criterion{rules.ByPoints, rules.ByPoints} },
+		"finish":         func(r *rules.Hunt) { r.Finish = "No" },
+		"clue id":        func(r *rules.Hunt) { r.Clues[1].ID = "" },
+		"clue twice":     func(r *rules.Hunt) { r.Clues[1].ID = r.Clues[0].ID },
+		"round":          func(r *rules.Hunt) { r.Clues[1].Round = "Å" },
+		"points":         func(r *rules.Hunt) { r.Clues[1].Points = rules.MaxPoints + 1 },
+		"negative":       func(r *rules.Hunt) { r.Clues[1].Points = -1 },
+		"operator":       func(r *rules.Hunt) { r.Clues[1].Unlock.Op = rules.AtLeast + 1 },
+		"no such clue":   func(r *rules.Hunt) { r.Clues[1].Unlock = rules.Cond{Op: rules.Solved, Clue: 10} },
+		"k over n":       func(r *rules.Hunt) { r.Clues[1].Unlock = rules.Cond{Op: rules.AtLeast, K: 1} },
+		"negative k":     func(r *rules.Hunt) { r.Clues[1].Unlock = rules.Cond{Op: rules.AtLeast, K: -1} },
+		"hint twice":     func(r *rules.Hunt) { r.Clues[1].Hints = []rules.Hint{{ID: "h"}, {ID: "h"}} },
+		"hint cost":      func(r *rules.Hunt) { r.Clues[1].Hints[0].Cost = -1 },
+		"cooldown":       func(r *rules.Hunt) { r.Clues[1].Cooldown.After = 1 },
+		"too deep":       func(r *rules.Hunt) { r.Clues[1].Unlock = deep },
+		"too many conds": func(r *rules.Hunt) { r.Clues[1].Unlock = wide },
 	} {
 		r := tenClues()
 		change(r)
 		if err := r.Validate(); fsm.KindOf(err) != fsm.Invalid {
 			t.Errorf("%s: %v", name, err)
 		}
-		if _, err := DecodeRules(r.Encode()); !errors.Is(err, wire.ErrMalformed) {
+		if _, err := rules.Decode(r.Encode()); !errors.Is(err, wire.ErrMalformed) {
 			t.Errorf("%s: decoded with %v", name, err)
 		}
 	}
@@ -169,55 +170,31 @@ func TestValidateRules(t *testing.T) {
 	}
 }
 
-// TestRulesBomb checks that rules are rejected if they inflate beyond the limit or have trailing
-// bytes.
-func TestRulesBomb(t *testing.T) {
-	bomb := bytes.NewBuffer([]byte{rulesVersion})
-	z, err := flate.NewWriter(bomb, flate.BestCompression)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := z.Write(make([]byte, maxInflatedRules+1)); err != nil {
-		t.Fatal(err)
-	}
-	if err := z.Close(); err != nil {
-		t.Fatal(err)
-	}
-	for name, encoded := range map[string][]byte{
-		"bomb": bomb.Bytes(), "tail": append(tenClues().Encode(), 0),
-		"too long": append([]byte{rulesVersion}, make([]byte, partition.MaxRules)...),
-	} {
-		if _, err := DecodeRules(encoded); !errors.Is(err, wire.ErrMalformed) {
-			t.Errorf("%s: %v", name, err)
-		}
-	}
-}
-
 // TestOpenQuota fills the storage of a self-registered team with records of each
 // kind. Other teams are unaffected, and a new token lifts the quota.
 func TestOpenQuota(t *testing.T) {
-	long := strings.Repeat("x", MaxAnswer)
+	long := strings.Repeat("x", rules.MaxAnswer)
 	for name, fill := range map[string]func(*Submit){
 		"long wrong answers":  func(c *Submit) { c.Answer = long },
 		"short wrong answers": func(c *Submit) { c.Answer = "x" },
 		"nudges": func(c *Submit) {
 			c.Match = Nudged
 			c.Answer = long
-			c.Reply = long[:MaxReply]
+			c.Reply = long[:rules.MaxReply]
 		},
 		"duplicates": func(c *Submit) {
 			c.Digest = 1
-			c.Player = long[:MaxName]
+			c.Player = long[:rules.MaxName]
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := populated(t, 0, 0)
 			hunt := benchSubmit(0, 0)
 			g := m.hunt(hunt.Hunt, hunt.Incarnation)
-			rules := tenClues()
-			rules.Registration = true
-			rules.Clues[0].Limit = 100_000
-			applyOne(t, m, partition.InstallHunt(hunt.Hunt, hunt.Incarnation, 2, rules.Encode()))
+			compiled := tenClues()
+			compiled.Registration = true
+			compiled.Clues[0].Limit = 100_000
+			applyOne(t, m, partition.InstallHunt(hunt.Hunt, hunt.Incarnation, 2, compiled.Encode()))
 			n := 0
 			submit := func(team fsm.TeamID, generation uint32, edit func(*Submit)) *fsm.Error {
 				n++
@@ -226,7 +203,7 @@ func TestOpenQuota(t *testing.T) {
 						Hunt: hunt.Hunt, Incarnation: hunt.Incarnation, Version: 2, Team: team, Generation: generation,
 						Key: fmt.Sprint(n),
 					},
-					Clue: rules.Clues[0].ID, Digest: uint64(n),
+					Clue: compiled.Clues[0].ID, Digest: uint64(n),
 				}
 				edit(c)
 				return applyOne(t, m, c).Err
@@ -237,11 +214,11 @@ func TestOpenQuota(t *testing.T) {
 					Public:   true, Name: "n",
 				})
 			}
-			for n < MaxSubmissions && submit("greedy", 1, fill) == nil {
+			for n < rules.MaxSubmissions && submit("greedy", 1, fill) == nil {
 			}
 			greedy, _ := g.teams.Get("greedy")
-			if got := greedy.stored; got < OpenQuota/2 || got > OpenQuota+MaxAnswer+MaxReply {
-				t.Errorf("the team stored %d bytes; the quota is %d", got, OpenQuota)
+			if got := greedy.stored; got < rules.OpenQuota/2 || got > rules.OpenQuota+rules.MaxAnswer+rules.MaxReply {
+				t.Errorf("the team stored %d bytes; the quota is %d", got, rules.OpenQuota)
 			}
 			// A rejection must not reveal the verdict.
 			if err := submit("greedy", 1, func(c *Submit) { c.Match = Correct }); err == nil ||

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -85,8 +86,8 @@ func TestModelLongHistories(t *testing.T) {
 	}
 	want := []string{"hint", "hint_not_available", "cooldown", "conflict"}
 	want = append(want, "in grace", "late points", "clock ready", "clock paused", "clock late", "clock finished")
-	for _, kind := range adjustmentKinds {
-		want = append(want, kind.name+" undone=false", kind.name+" undone=true")
+	for kind := range view.AdjustmentKinds {
+		want = append(want, kind.String()+" undone=false", kind.String()+" undone=true")
 	}
 	for _, name := range want {
 		if outcomes[name] < 10 {
@@ -115,7 +116,7 @@ func compareQueries(t rapid.TB, m *machine, naive *model) {
 			t.Fatalf("stats %+v, want %+v", got, want)
 		}
 		compareInbox(t, m, fsm.HuntRef{ID: id, Incarnation: h.inc}, h)
-		var teams []Team
+		var teams []view.Team
 		for _, team := range h.sorted() {
 			teams = append(teams, h.view(team))
 			compareTeam(t, m, id, h, team)
@@ -153,7 +154,7 @@ func compareTeam(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, team *mode
 func compareBoard(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, division string) {
 	want := h.board(division)
 	for limit := 1; limit <= 3; limit++ {
-		var after *Place
+		var after *view.Place
 		for at := 0; ; {
 			got := m.Board(id, h.inc, division, after, limit)
 			rows := want.Rows[at:min(at+limit, len(want.Rows))]
@@ -178,7 +179,7 @@ func compareBoard(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, division 
 		return
 	}
 	for i, row := range want.Rows {
-		then := Place{want.Rows[(i+1)%len(want.Rows)].Key, row.Team} // an earlier position of the team
+		then := view.Place{Key: want.Rows[(i+1)%len(want.Rows)].Key, Team: row.Team} // an earlier position of the team
 		better := 0
 		for _, r := range want.Rows {
 			if r.Key.Less(then.Key) && r.Team != row.Team {
@@ -237,7 +238,7 @@ func TestSameBytes(t *testing.T) {
 		}
 	}
 	t.Logf("%d commands: %v", commands, outcomes)
-	for v := range verdictEnd {
+	for v := range view.Verdict(view.Verdicts) {
 		if outcomes[v.String()] < commands/400 {
 			t.Errorf("the history has only %d verdicts %v", outcomes[v.String()], v)
 		}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 )
 
 // The model of hints, cooldowns and adjustments. An undo only marks its
@@ -29,7 +31,7 @@ type modelStrike struct {
 }
 
 type modelAdjustment struct {
-	Adjustment
+	view.Adjustment
 	revoked *modelSolve
 }
 
@@ -40,7 +42,7 @@ type modelRequest struct {
 }
 
 // inEffect returns the adjustments of one kind that were not undone.
-func (t *modelTeam) inEffect(kind AdjustmentKind, clue fsm.ClueID) (out []*modelAdjustment) {
+func (t *modelTeam) inEffect(kind view.AdjustmentKind, clue fsm.ClueID) (out []*modelAdjustment) {
 	for _, a := range t.adjustments {
 		if !a.Undone && a.Kind == kind && (clue == "" || a.Clue == clue) {
 			out = append(out, a)
@@ -49,7 +51,7 @@ func (t *modelTeam) inEffect(kind AdjustmentKind, clue fsm.ClueID) (out []*model
 	return out
 }
 
-func (t *modelTeam) sum(kind AdjustmentKind, clue fsm.ClueID) (sum int64) {
+func (t *modelTeam) sum(kind view.AdjustmentKind, clue fsm.ClueID) (sum int64) {
 	for _, a := range t.inEffect(kind, clue) {
 		sum += a.Value
 	}
@@ -60,14 +62,14 @@ func (t *modelTeam) score() int64 { return t.now().score() }
 
 func (t *modelTeam) penalty() time.Duration { return t.now().penalty() }
 
-func (t *modelTeam) limit(rule *ClueRule) uint32 {
+func (t *modelTeam) limit(rule *rules.Clue) uint32 {
 	if rule.Limit == 0 {
 		return 0
 	}
-	return rule.Limit + uint32(t.sum(AdjustAttempts, rule.ID))
+	return rule.Limit + uint32(t.sum(view.AdjustAttempts, rule.ID))
 }
 
-func (t *modelTeam) nextAttempt(rule *ClueRule, pauses fsm.Pauses) fsm.Time {
+func (t *modelTeam) nextAttempt(rule *rules.Clue, pauses fsm.Pauses) fsm.Time {
 	n, last, d := uint32(0), fsm.Time(0), rule.Cooldown
 	for _, s := range t.strikes {
 		if s.clue == rule.ID {
@@ -88,7 +90,7 @@ func (t *modelTeam) nextAttempt(rule *ClueRule, pauses fsm.Pauses) fsm.Time {
 }
 
 // record appends to the timeline, and returns the change of the score.
-func (t *modelTeam) record(e Entry) (points int64) {
+func (t *modelTeam) record(e view.Entry) (points int64) {
 	if n := len(t.accounts); n > 0 {
 		points = t.score() - t.valued(t.accounts[n-1], t.hunt.current()).score()
 		if before := t.accounts[n-1]; len(before.solved) > len(t.solved) || before.points != t.account().points {
@@ -96,26 +98,26 @@ func (t *modelTeam) record(e Entry) (points int64) {
 		}
 	}
 	e.Seq = uint32(len(t.timeline) + 1)
-	t.practiced[e.Seq] = t.Kind == Test
+	t.practiced[e.Seq] = t.Kind == view.Test
 	t.timeline, t.accounts = append(t.timeline, e), append(t.accounts, t.account())
 	return points
 }
 
 // playedAfter reports whether the team has an event of play later than at.
 func (t *modelTeam) playedAfter(at fsm.Time) bool {
-	return slices.ContainsFunc(t.timeline, func(e Entry) bool {
+	return slices.ContainsFunc(t.timeline, func(e view.Entry) bool {
 		return (e.Detail != "" || e.Item != "" && e.Type != "question" || e.Type == "started" ||
 			e.Type == "skip") && at < e.At
 	})
 }
 
 func (h *modelHunt) over(now fsm.Time) bool {
-	return h.rules.State == Closed || h.rules.Ends != 0 && now >= h.rules.Ends && !h.rules.Unranked
+	return h.rules.State == rules.Closed || h.rules.Ends != 0 && now >= h.rules.Ends && !h.rules.Unranked
 }
 
-func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) Clue {
+func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) view.Clue {
 	rule := &h.rules.Clues[i]
-	c := Clue{
+	c := view.Clue{
 		ID: rule.ID, Attempts: t.attempts(rule.ID), Limit: t.limit(rule),
 		UnlockedAt: h.unlockedAt(t, i), NextAttemptAt: t.nextAttempt(rule, h.resumed(now)),
 	}
@@ -125,19 +127,19 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) Clue {
 	t.viewGuesses(&c, rule)
 	useless := h.viewSkip(t, rule, &c, now)
 	for _, r := range rule.Hints {
-		hint := Hint{
+		hint := view.Hint{
 			ID: r.ID, Cost: r.Cost, Penalty: r.Penalty, AvailableAt: timer(h.resumed(now), c.UnlockedAt, r.After),
 		}
 		if useless || h.over(now) {
-			hint = Hint{ID: r.ID, AvailableAt: min(now, c.UnlockedAt)}
+			hint = view.Hint{ID: r.ID, AvailableAt: min(now, c.UnlockedAt)}
 		}
-		if ends := h.rules.Ends; ends != 0 && now >= ends && !useless && h.rules.State != Closed {
+		if ends := h.rules.Ends; ends != 0 && now >= ends && !useless && h.rules.State != rules.Closed {
 			hint.Cost, hint.Penalty = 0, 0
 			if graceEnd := timer(h.resumed(now), ends, h.rules.Clock.Grace); now < graceEnd {
 				hint.AvailableAt = max(hint.AvailableAt, graceEnd)
 			}
 		}
-		hint.Taken = slices.ContainsFunc(t.hints, func(taken HintResult) bool {
+		hint.Taken = slices.ContainsFunc(t.hints, func(taken view.HintResult) bool {
 			return taken.Clue == rule.ID && taken.Hint == r.ID
 		})
 		c.Hints = append(c.Hints, hint)
@@ -188,13 +190,13 @@ func (h *modelHunt) once(c Command, do func(*modelTeam) outcome) outcome {
 
 func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 	r := h.rules
-	i := slices.IndexFunc(r.Clues, func(rule ClueRule) bool { return rule.ID == c.Clue })
+	i := slices.IndexFunc(r.Clues, func(rule rules.Clue) bool { return rule.ID == c.Clue })
 	switch {
-	case t.Status == Disqualified:
+	case t.Status == view.Disqualified:
 		return rejected(fsm.Forbidden)
-	case r.State == Paused:
+	case r.State == rules.Paused:
 		return rejected(fsm.HuntPaused)
-	case r.State == Draft, r.State == Open && h.clockRejection(t, 0, now) == fsm.HuntNotOpen:
+	case r.State == rules.Draft, r.State == rules.Open && h.clockRejection(t, 0, now) == fsm.HuntNotOpen:
 		return rejected(fsm.HuntNotOpen)
 	case h.start(t) == never || now < t.StartsAt:
 		return rejected(fsm.HuntOver)
@@ -204,8 +206,8 @@ func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 		return rejected(fsm.ClueLocked)
 	}
 	hints := h.clue(t, i, now).Hints
-	j := slices.IndexFunc(hints, func(hint Hint) bool { return hint.ID == c.Hint })
-	result := HintResult{Clue: c.Clue, Hint: c.Hint, At: now}
+	j := slices.IndexFunc(hints, func(hint view.Hint) bool { return hint.ID == c.Hint })
+	result := view.HintResult{Clue: c.Clue, Hint: c.Hint, At: now}
 	switch {
 	case j < 0:
 		return rejected(fsm.NotFound)
@@ -215,38 +217,38 @@ func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 	case now < hints[j].AvailableAt:
 		return rejected(fsm.HintNotAvailable)
 	default:
-		if t.Kind == Normal && (r.Ends == 0 || now < r.Ends) {
+		if t.Kind == view.Normal && (r.Ends == 0 || now < r.Ends) {
 			result.Cost, result.Penalty = hints[j].Cost, hints[j].Penalty
 		}
 		t.hints = append(t.hints, result)
-		t.record(Entry{At: now, Type: "hint", Detail: c.Hint, Clue: c.Clue})
+		t.record(view.Entry{At: now, Type: "hint", Detail: c.Hint, Clue: c.Clue})
 	}
 	result.Score = h.score(t)
 	return outcome{Hint: &result}
 }
 
 func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
-	i := slices.IndexFunc(h.rules.Clues, func(rule ClueRule) bool { return rule.ID == c.Clue })
-	a := &modelAdjustment{Adjustment: Adjustment{
+	i := slices.IndexFunc(h.rules.Clues, func(rule rules.Clue) bool { return rule.ID == c.Clue })
+	a := &modelAdjustment{Adjustment: view.Adjustment{
 		ID: uint32(len(t.adjustments) + 1), Kind: c.Kind, Clue: c.Clue, Value: c.Value, Reason: c.Reason, At: now,
 	}}
 	switch solve := t.solve(c.Clue); {
-	case c.Clue != "" && i < 0 && (c.Kind != AdjustUnsolve || !slices.Contains(h.seen, c.Clue)):
+	case c.Clue != "" && i < 0 && (c.Kind != view.AdjustUnsolve || !slices.Contains(h.seen, c.Clue)):
 		return rejected(fsm.NotFound)
-	case c.Kind == AdjustAttempts && h.rules.Clues[i].Limit == 0:
+	case c.Kind == view.AdjustAttempts && h.rules.Clues[i].Limit == 0:
 		return rejected(fsm.Conflict)
-	case c.Kind == AdjustSolve && solve != nil,
-		c.Kind == AdjustUnsolve && solve == nil && len(t.guessesOf(c.Clue)) == 0:
+	case c.Kind == view.AdjustSolve && solve != nil,
+		c.Kind == view.AdjustUnsolve && solve == nil && len(t.guessesOf(c.Clue)) == 0:
 		return rejected(fsm.Conflict)
-	case c.Kind == AdjustSolve:
-		t.solved[c.Clue] = &modelSolve{At: now, practice: t.Kind == Test, by: a.ID}
-	case c.Kind == AdjustUnsolve:
+	case c.Kind == view.AdjustSolve:
+		t.solved[c.Clue] = &modelSolve{At: now, practice: t.Kind == view.Test, by: a.ID}
+	case c.Kind == view.AdjustUnsolve:
 		a.revoked = t.solved[c.Clue]
 		for _, g := range t.guessesOf(c.Clue) {
 			g.revokedBy = a
 		}
 		delete(t.solved, c.Clue)
-	case c.Kind == AdjustCooldownReset:
+	case c.Kind == view.AdjustCooldownReset:
 		for j, s := range t.strikes {
 			if (c.Clue == "" || s.clue == c.Clue) && (s.resetBy == nil || s.resetBy.Undone) {
 				t.strikes[j].resetBy = a
@@ -264,11 +266,11 @@ func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {
 	a := t.adjustments[c.ID-1]
 	switch solve := t.solve(a.Clue); {
 	case a.Undone:
-	case a.Kind == AdjustSolve && (solve == nil || solve.by != a.ID), a.Kind == AdjustUnsolve && solve != nil:
+	case a.Kind == view.AdjustSolve && (solve == nil || solve.by != a.ID), a.Kind == view.AdjustUnsolve && solve != nil:
 		return rejected(fsm.Conflict)
-	case a.Kind == AdjustSolve:
+	case a.Kind == view.AdjustSolve:
 		delete(t.solved, a.Clue)
-	case a.Kind == AdjustUnsolve && a.revoked != nil:
+	case a.Kind == view.AdjustUnsolve && a.revoked != nil:
 		t.solved[a.Clue] = a.revoked
 	}
 	first := !a.Undone
@@ -278,10 +280,10 @@ func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {
 	return h.adjusted(t, "undo", result, first)
 }
 
-func (h *modelHunt) adjusted(t *modelTeam, entryType string, a Adjustment, recorded bool) outcome {
+func (h *modelHunt) adjusted(t *modelTeam, entryType string, a view.Adjustment, recorded bool) outcome {
 	a.Score = h.score(t)
 	if recorded {
-		a.Points = t.record(Entry{
+		a.Points = t.record(view.Entry{
 			At: a.At, Type: entryType, Detail: a.Kind.String(), Clue: a.Clue, Text: a.Reason, Adjustment: a.ID,
 			Value: a.Value,
 		})

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -51,7 +53,7 @@ func (h *modelHunt) resumed(now fsm.Time) fsm.Pauses {
 
 // scheduled returns the start that the team or the hunt sets, or 0.
 func (h *modelHunt) scheduled(t *modelTeam) fsm.Time {
-	if t.Kind == Test {
+	if t.Kind == view.Test {
 		return t.StartsAt
 	}
 	return cmp.Or(t.StartsAt, h.rules.Starts)
@@ -66,7 +68,7 @@ func (h *modelHunt) start(t *modelTeam) fsm.Time {
 
 func (h *modelHunt) limitAt(t *modelTeam, pauses fsm.Pauses) fsm.Time {
 	limit := t.TimeLimit
-	if t.Kind == Normal || t.StartsAt != 0 {
+	if t.Kind == view.Normal || t.StartsAt != 0 {
 		limit = cmp.Or(limit, h.rules.Clock.Limit)
 	}
 	if limit == 0 {
@@ -76,7 +78,7 @@ func (h *modelHunt) limitAt(t *modelTeam, pauses fsm.Pauses) fsm.Time {
 }
 
 func (h *modelHunt) finish(solved map[fsm.ClueID]*modelSolve) *modelSolve {
-	if !slices.ContainsFunc(h.rules.Clues, func(r ClueRule) bool { return r.ID == h.rules.Finish }) {
+	if !slices.ContainsFunc(h.rules.Clues, func(r rules.Clue) bool { return r.ID == h.rules.Finish }) {
 		return nil
 	}
 	return solved[h.rules.Finish]
@@ -168,35 +170,35 @@ func (h *modelHunt) elapsed(t *modelTeam) (time.Duration, int64) {
 	return elapsed, elapsed.Microseconds()
 }
 
-func (h *modelHunt) viewAt(t *modelTeam, now fsm.Time) Team {
+func (h *modelHunt) viewAt(t *modelTeam, now fsm.Time) view.Team {
 	r, start, expired := h.rules, h.start(t), now >= h.limitAt(t, h.rules.Pauses)
-	k := &Clock{State: ClockRunning, Finished: h.finish(t.solved) != nil}
+	k := &view.Clock{State: view.ClockRunning, Finished: h.finish(t.solved) != nil}
 	switch {
-	case r.State == Draft:
-		k.State = ClockWaiting
+	case r.State == rules.Draft:
+		k.State = view.ClockWaiting
 	case h.finished(t):
-		k.State = ClockFinished
+		k.State = view.ClockFinished
 	case h.over(now), expired && r.Clock.LatePer == 0:
-		k.State = ClockOver
-	case now < h.scheduled(t), start == never && r.State == Paused:
-		k.State = ClockWaiting
+		k.State = view.ClockOver
+	case now < h.scheduled(t), start == never && r.State == rules.Paused:
+		k.State = view.ClockWaiting
 	case start == never:
-		k.State = ClockReady
-	case r.State == Paused:
-		k.State = ClockPaused
+		k.State = view.ClockReady
+	case r.State == rules.Paused:
+		k.State = view.ClockPaused
 	case expired:
-		k.State = ClockLate
+		k.State = view.ClockLate
 	}
 	if !r.Unranked || now < r.Ends {
 		k.Deadline = r.Ends
 	}
-	if start != never && (r.State != Draft || h.scheduled(t) != 0) {
+	if start != never && (r.State != rules.Draft || h.scheduled(t) != 0) {
 		k.Start = start
 		if limit := h.limitAt(t, h.resumed(now)); limit < cmp.Or(k.Deadline, never) {
 			k.Deadline = limit
 		}
 	}
-	if k.State == ClockPaused && k.Deadline > now {
+	if k.State == view.ClockPaused && k.Deadline > now {
 		k.Remaining = time.Duration(k.Deadline-now) * time.Microsecond
 	}
 	v := h.view(t)
@@ -213,29 +215,29 @@ func (h *modelHunt) startClock(now fsm.Time, c *Start) outcome {
 		return rejected(fsm.Unauthenticated)
 	case t.keyTimes["start "+c.Key] != 0:
 		now = t.keyTimes["start "+c.Key]
-	case r.State != Draft && h.start(t) <= now:
-	case t.Status == Disqualified:
+	case r.State != rules.Draft && h.start(t) <= now:
+	case t.Status == view.Disqualified:
 		return rejected(fsm.Forbidden)
-	case r.State == Paused:
+	case r.State == rules.Paused:
 		return rejected(fsm.HuntPaused)
-	case r.State == Draft, r.State == Open && now < h.scheduled(t):
+	case r.State == rules.Draft, r.State == rules.Open && now < h.scheduled(t):
 		return rejected(fsm.HuntNotOpen)
 	case h.over(now):
 		return rejected(fsm.HuntOver)
 	default:
 		t.StartsAt, t.keyTimes["start "+c.Key] = now, now
-		t.record(Entry{At: now, Type: "started", Player: c.Player})
+		t.record(view.Entry{At: now, Type: "started", Player: c.Player})
 	}
 	return outcome{Team: new(h.viewAt(t, now))}
 }
 
 // addClock gives some rules a clock, and all of them the pauses so far.
-func (g *generator) addClock(r *Rules) {
+func (g *generator) addClock(r *rules.Hunt) {
 	if g.one(3) { // a pause that this partition did not install
 		g.pauses = g.pauses.Begin(g.now - micros(g.seconds(30)))
 	}
 	g.pauses = g.pauses.End(g.now)
-	if r.State == Paused {
+	if r.State == rules.Paused {
 		g.pauses = g.pauses.Begin(g.now)
 	}
 	g.pauses = g.pauses[max(len(g.pauses)-8, 0):]
@@ -243,7 +245,7 @@ func (g *generator) addClock(r *Rules) {
 	if !g.one(3) {
 		return
 	}
-	r.Clock = ClockRule{Enabled: true, TeamStart: g.one(3), Limit: g.seconds(200), Grace: g.seconds(100)}
+	r.Clock = rules.Clock{Enabled: true, TeamStart: g.one(3), Limit: g.seconds(200), Grace: g.seconds(100)}
 	if !g.one(3) {
 		r.Clock.LatePoints, r.Clock.LatePer = int64(g.pick(3)), g.seconds(60)+time.Second
 	}

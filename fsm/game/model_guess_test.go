@@ -4,13 +4,15 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 )
 
 // The model of parts, photos and codes without a clue.
 
 // modelGuess is a submission that was accepted or queued for review.
 type modelGuess struct {
-	Guess
+	view.Guess
 	clue      fsm.ClueID
 	part      uint32
 	pending   bool
@@ -26,7 +28,7 @@ func (t *modelTeam) guessesOf(clue fsm.ClueID) []*modelGuess {
 	})
 }
 
-func (t *modelTeam) foundParts(rule *ClueRule) (parts []uint32) {
+func (t *modelTeam) foundParts(rule *rules.Clue) (parts []uint32) {
 	for _, g := range t.guessesOf(rule.ID) {
 		if slices.Contains(rule.Parts.IDs, g.part) && !slices.Contains(parts, g.part) {
 			parts = append(parts, g.part)
@@ -36,20 +38,21 @@ func (t *modelTeam) foundParts(rule *ClueRule) (parts []uint32) {
 }
 
 // accept returns the verdict of a matching guess for an unsolved clue.
-func (t *modelTeam) accept(c *Submit, rule *ClueRule) (verdict Verdict, reply string) {
+func (t *modelTeam) accept(c *Submit, rule *rules.Clue) (verdict view.Verdict, reply string) {
 	for i, s := range t.subs {
 		if c.Media != "" && s.Clue == rule.ID && t.sent[i].Digest == c.Digest &&
-			slices.Contains([]Verdict{VerdictCorrect, VerdictPartial, VerdictPending}, s.Verdict) {
-			return VerdictDuplicate, ""
+			slices.Contains([]view.Verdict{view.VerdictCorrect, view.VerdictPartial, view.VerdictPending}, s.Verdict) {
+			return view.VerdictDuplicate, ""
 		}
 	}
 	g := &modelGuess{
-		Guess: Guess{c.Answer, c.Position, c.Media, c.Player}, clue: rule.ID, pending: c.Match == Pending,
-		seq: uint32(len(t.timeline) + 1),
+		Guess: view.Guess{Answer: c.Answer, Position: c.Position, Media: c.Media, Player: c.Player}, clue: rule.ID,
+		pending: c.Match == Pending,
+		seq:     uint32(len(t.timeline) + 1),
 	}
 	if g.pending {
 		t.guesses = append(t.guesses, g)
-		return VerdictPending, ""
+		return view.VerdictPending, ""
 	}
 	found := t.foundParts(rule)
 	if slices.Contains(rule.Parts.IDs, c.Part) {
@@ -59,18 +62,18 @@ func (t *modelTeam) accept(c *Submit, rule *ClueRule) (verdict Verdict, reply st
 	if isNew {
 		found = append(found, g.part)
 	}
-	verdict = VerdictCorrect
+	verdict = view.VerdictCorrect
 	if len(found) < int(rule.Parts.Needed) {
-		verdict = VerdictPartial
+		verdict = view.VerdictPartial
 		if !isNew {
-			return VerdictDuplicate, c.Reply
+			return view.VerdictDuplicate, c.Reply
 		}
 	}
 	t.guesses = append(t.guesses, g)
 	return verdict, c.Reply
 }
 
-func (t *modelTeam) viewGuesses(c *Clue, rule *ClueRule) {
+func (t *modelTeam) viewGuesses(c *view.Clue, rule *rules.Clue) {
 	c.Found, c.Needed = uint32(len(t.foundParts(rule))), rule.Parts.Needed
 	solve := t.solve(rule.ID)
 	var photo *modelGuess
@@ -99,13 +102,13 @@ func (h *modelHunt) clueOf(t *modelTeam, c *Submit) int {
 }
 
 // codeRule is a clue without an id, whose strikes are the team's unknown codes.
-func (h *modelHunt) codeRule() *ClueRule { return &ClueRule{Cooldown: h.rules.CodeCooldown} }
+func (h *modelHunt) codeRule() *rules.Clue { return &rules.Clue{Cooldown: h.rules.CodeCooldown} }
 
-func (h *modelHunt) newSubmission(t *modelTeam, c *Submit, at fsm.Time) Submission {
-	return Submission{
+func (h *modelHunt) newSubmission(t *modelTeam, c *Submit, at fsm.Time) view.Submission {
+	return view.Submission{
 		Number: uint32(len(t.subs) + 1), Key: c.Key, At: at, Version: h.version,
 		Answer: c.Answer, Position: c.Position, Media: c.Media, Player: c.Player,
-		Ranked: t.Kind == Normal && h.meets(h.rules.Ends, h.claim(t, c, at), at), ClaimedAt: h.claim(t, c, at),
+		Ranked: t.Kind == view.Normal && h.meets(h.rules.Ends, h.claim(t, c, at), at), ClaimedAt: h.claim(t, c, at),
 	}
 }
 
@@ -114,7 +117,7 @@ func (h *modelHunt) unknownCode(t *modelTeam, c *Submit, at fsm.Time) outcome {
 		return rejected(fsm.Invalid)
 	}
 	s := h.newSubmission(t, c, at)
-	s.Position = Position{}
+	s.Position = view.Position{}
 	isNew := true
 	for i, earlier := range t.subs {
 		isNew = isNew && (earlier.Clue != "" || t.sent[i].Digest != c.Digest)
@@ -123,7 +126,7 @@ func (h *modelHunt) unknownCode(t *modelTeam, c *Submit, at fsm.Time) outcome {
 		t.strikes = append(t.strikes, modelStrike{at: at})
 		s.NextAttemptAt = t.nextAttempt(h.codeRule(), nil)
 	}
-	t.record(Entry{
+	t.record(view.Entry{
 		At: at, Type: "submission", Detail: "incorrect", Text: c.Answer, Player: c.Player, Media: c.Media,
 		ClaimedAt: s.ClaimedAt,
 	})
@@ -145,7 +148,7 @@ func (g *generator) vary(c *Submit) {
 		c.Media, c.Answer, c.Digest = "photo-"+c.Answer, "", uint64(100+c.Answer[0])
 		c.Match = [...]Match{Correct, Pending, Pending}[g.pick(3)]
 	case 3:
-		c.Position = Position{Valid: true, Lat: int64(g.pick(2)), Lon: -Degree, Accuracy: 5000}
+		c.Position = view.Position{Valid: true, Lat: int64(g.pick(2)), Lon: -view.Degree, Accuracy: 5000}
 		c.Distance = uint64(g.pick(3))
 		if g.one(3) {
 			c.Match = Malformed + Match(g.pick(3))
@@ -153,7 +156,7 @@ func (g *generator) vary(c *Submit) {
 	}
 }
 
-func (g *generator) parts() (r PartsRule) {
+func (g *generator) parts() (r rules.Parts) {
 	if g.one(2) {
 		for _, id := range g.shuffled(4)[:2+g.pick(2)] {
 			r.IDs = append(r.IDs, uint32(id+1))

@@ -10,30 +10,32 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
 // The model of the inbox. It has no index: a list is a scan of all teams.
 
 type modelItem struct {
-	Item      // without the fields that view derives
+	view.Item // without the fields that view derives
 	guess     modelGuess
 	decisions int
 }
 
 // addPhoto adds an item if the last entry of the timeline, s, is a photo that was accepted or queued.
-func (t *modelTeam) addPhoto(s *Submission) {
+func (t *modelTeam) addPhoto(s *view.Submission) {
 	seq := uint32(len(t.timeline))
 	if n := len(t.guesses); n > 0 && t.guesses[n-1].seq == seq {
 		g := t.guesses[n-1]
-		g.solve = modelSolve{At: s.At, practice: t.Kind == Test, claimed: s.ClaimedAt}
+		g.solve = modelSolve{At: s.At, practice: t.Kind == view.Test, claimed: s.ClaimedAt}
 		if s.Media != "" {
-			item := Item{
-				Key: ItemKey{Kind: KindPhoto, Team: t.ID, Seq: seq}, Clue: s.Clue, At: s.At, Player: s.Player,
+			item := view.Item{
+				Key: view.ItemKey{Kind: view.KindPhoto, Team: t.ID, Seq: seq}, Clue: s.Clue, At: s.At, Player: s.Player,
 				Media: s.Media, Counted: !g.pending,
 			}
 			t.items = append(t.items, &modelItem{Item: item, guess: *g})
-			t.timeline[seq-1].Item = ItemRef{Seq: seq}.ID(t.ID)
+			t.timeline[seq-1].Item = view.ItemRef{Seq: seq}.ID(t.ID)
 		}
 	}
 }
@@ -54,19 +56,19 @@ func (t *modelTeam) counts(it *modelItem) bool {
 	})
 }
 
-func (t *modelTeam) viewItem(it *modelItem, now fsm.Time) Item {
+func (t *modelTeam) viewItem(it *modelItem, now fsm.Time) view.Item {
 	v := it.Item
 	v.TeamName, v.Key.Time = t.Name, v.At
-	waits := v.Key.Kind == KindQuestion || v.Counted && t.counts(it) ||
+	waits := v.Key.Kind == view.KindQuestion || v.Counted && t.counts(it) ||
 		!v.Counted && t.pending(v.Clue) == v.Key.Seq && t.solved[v.Clue] == nil
-	if v.State == ItemOpen && (!waits || t.Status == Disqualified) {
-		v.State = ItemObsolete
+	if v.State == view.ItemOpen && (!waits || t.Status == view.Disqualified) {
+		v.State = view.ItemObsolete
 	}
-	if v.State != ItemOpen {
+	if v.State != view.ItemOpen {
 		v.Key.Closed, v.Key.Time = true, -max(v.At, v.DecidedAt)
 	}
-	if v.DecidedAt == 0 && (v.State != ItemOpen || v.ClaimedUntil <= now) {
-		v.Judge, v.ClaimedUntil = Judge{}, 0
+	if v.DecidedAt == 0 && (v.State != view.ItemOpen || v.ClaimedUntil <= now) {
+		v.Judge, v.ClaimedUntil = view.Judge{}, 0
 	}
 	return v
 }
@@ -104,7 +106,7 @@ func (h *modelHunt) inboxCommand(now fsm.Time, c Command) outcome {
 		return rejected(kind)
 	}
 	if !retry && !claims {
-		t.requests[key] = modelRequest{request, outcome{Item: &Item{Key: it.Key, At: now}}}
+		t.requests[key] = modelRequest{request, outcome{Item: &view.Item{Key: it.Key, At: now}}}
 	}
 	return outcome{Item: new(t.viewItem(it, now))}
 }
@@ -117,24 +119,24 @@ func (t *modelTeam) item(seq uint32) *modelItem {
 }
 
 func (h *modelHunt) ask(t *modelTeam, now fsm.Time, c *Ask) (*modelItem, fsm.Kind) {
-	i := slices.IndexFunc(h.rules.Clues, func(rule ClueRule) bool { return rule.ID == c.Clue })
+	i := slices.IndexFunc(h.rules.Clues, func(rule rules.Clue) bool { return rule.ID == c.Clue })
 	open := slices.DeleteFunc(slices.Clone(t.items), func(it *modelItem) bool {
-		return it.Key.Kind != KindQuestion || it.State != ItemOpen
+		return it.Key.Kind != view.KindQuestion || it.State != view.ItemOpen
 	})
 	switch {
-	case t.Status == Disqualified:
+	case t.Status == view.Disqualified:
 		return nil, fsm.Forbidden
 	case c.Clue != "" && i < 0 && c.Generation == 0:
 		return nil, fsm.NotFound
 	case c.Clue != "" && (i < 0 || !h.open(t, i)):
 		return nil, fsm.ClueLocked
-	case len(open) >= MaxOpenQuestions:
+	case len(open) >= rules.MaxOpenQuestions:
 		return nil, fsm.Conflict
 	}
 	seq := uint32(len(t.timeline) + 1)
-	t.record(Entry{At: now, Type: "question", Item: ItemRef{Seq: seq}.ID(t.ID), Clue: c.Clue, Text: c.Text})
+	t.record(view.Entry{At: now, Type: "question", Item: view.ItemRef{Seq: seq}.ID(t.ID), Clue: c.Clue, Text: c.Text})
 	t.items = append(t.items, &modelItem{
-		Item: Item{Key: ItemKey{Team: t.ID, Seq: seq}, Clue: c.Clue, At: now, Text: c.Text},
+		Item: view.Item{Key: view.ItemKey{Team: t.ID, Seq: seq}, Clue: c.Clue, At: now, Text: c.Text},
 	})
 	return t.items[len(t.items)-1], 0
 }
@@ -145,7 +147,7 @@ func (h *modelHunt) claimItem(t *modelTeam, now fsm.Time, c *Claim) (*modelItem,
 		return nil, fsm.NotFound
 	}
 	v := t.viewItem(it, now)
-	available := v.State == ItemOpen && (v.ClaimedUntil == 0 || v.Judge.Token == c.Judge.Token || c.TakeOver)
+	available := v.State == view.ItemOpen && (v.ClaimedUntil == 0 || v.Judge.Token == c.Judge.Token || c.TakeOver)
 	switch {
 	case !available && !c.Release:
 		return nil, fsm.Conflict
@@ -154,13 +156,13 @@ func (h *modelHunt) claimItem(t *modelTeam, now fsm.Time, c *Claim) (*modelItem,
 	}
 	for _, t := range h.teams { // every change drops the claims on obsolete items
 		for _, other := range t.items {
-			if other == it || t.viewItem(other, now).State == ItemObsolete {
-				other.Judge, other.ClaimedUntil = Judge{}, 0
+			if other == it || t.viewItem(other, now).State == view.ItemObsolete {
+				other.Judge, other.ClaimedUntil = view.Judge{}, 0
 			}
 		}
 	}
 	if !c.Release {
-		it.Judge, it.ClaimedUntil = c.Judge, now+micros(ClaimTTL)
+		it.Judge, it.ClaimedUntil = c.Judge, now+micros(rules.ClaimTTL)
 	}
 	return it, 0
 }
@@ -170,47 +172,47 @@ func (h *modelHunt) decide(t *modelTeam, now fsm.Time, c *Decide) (*modelItem, f
 	if it == nil {
 		return nil, fsm.NotFound
 	}
-	v, photo, reopens := t.viewItem(it, now), it.Key.Kind == KindPhoto, c.Action == ActionReopen
-	rule := &ClueRule{ID: it.Clue}
-	i := slices.IndexFunc(h.rules.Clues, func(rule ClueRule) bool { return rule.ID == it.Clue })
+	v, photo, reopens := t.viewItem(it, now), it.Key.Kind == view.KindPhoto, c.Action == ActionReopen
+	rule := &rules.Clue{ID: it.Clue}
+	i := slices.IndexFunc(h.rules.Clues, func(rule rules.Clue) bool { return rule.ID == it.Clue })
 	if i >= 0 && it.Counted {
 		rule = &h.rules.Clues[i]
 	}
 	switch {
 	case c.Action == ActionAnswer && photo, c.Action == ActionAccept && !photo:
 		return nil, fsm.Invalid
-	case !reopens && (v.State != ItemOpen || v.ClaimedUntil != 0 && v.Judge.Token != c.Judge.Token),
+	case !reopens && (v.State != view.ItemOpen || v.ClaimedUntil != 0 && v.Judge.Token != c.Judge.Token),
 		reopens && v.DecidedAt == 0:
 		return nil, fsm.Conflict
 	case reopens && v.Judge.Token != c.Judge.Token && !c.Judge.Organizer:
 		return nil, fsm.Forbidden
-	case reopens && it.decisions >= MaxDecisions:
+	case reopens && it.decisions >= rules.MaxDecisions:
 		return nil, fsm.TooLarge
-	case reopens && v.State == ItemRejected &&
+	case reopens && v.State == view.ItemRejected &&
 		(t.pending(it.Clue) != 0 || t.solved[it.Clue] != nil && rule.Parts.Needed == 0):
 		return nil, fsm.Conflict
 	}
 	it.decisions++
-	it.State = map[Action]ItemState{
-		ActionAnswer: ItemAnswered, ActionAccept: ItemAccepted, ActionReject: ItemDismissed,
+	it.State = map[Action]view.ItemState{
+		ActionAnswer: view.ItemAnswered, ActionAccept: view.ItemAccepted, ActionReject: view.ItemDismissed,
 	}[c.Action]
 	if photo && c.Action == ActionReject {
-		it.State = ItemRejected
+		it.State = view.ItemRejected
 	}
 	it.Judge, it.ClaimedUntil, it.DecidedAt, it.Reply, it.Bonus = c.Judge, 0, now, c.Text, c.Bonus
-	entry := Entry{
+	entry := view.Entry{
 		At: now, Type: fmt.Sprint(it.Key.Kind, "_", it.State), Item: c.Item.ID(t.ID), Clue: it.Clue, Text: c.Text,
 		Media: it.Media,
 	}
 	entry.Value = c.Bonus
 	if reopens {
-		it.Judge, it.DecidedAt, it.Reply = Judge{}, 0, ""
+		it.Judge, it.DecidedAt, it.Reply = view.Judge{}, 0, ""
 		entry.Type, entry.Value = fmt.Sprint(it.Key.Kind, "_reopened"), -v.Bonus
 	}
 	if entry.Value != 0 {
-		t.bonuses = append(t.bonuses, HintResult{At: cmp.Or(it.guess.solve.claimed, it.At), Cost: -entry.Value})
+		t.bonuses = append(t.bonuses, view.HintResult{At: cmp.Or(it.guess.solve.claimed, it.At), Cost: -entry.Value})
 	}
-	if photo && !(it.Counted && (it.State == ItemAccepted || v.State == ItemAccepted)) {
+	if photo && !(it.Counted && (it.State == view.ItemAccepted || v.State == view.ItemAccepted)) {
 		t.review(it, rule)
 	}
 	t.record(entry)
@@ -218,14 +220,15 @@ func (h *modelHunt) decide(t *modelTeam, now fsm.Time, c *Decide) (*modelItem, f
 }
 
 // review makes the team's guesses and solve agree with the state of a photo.
-func (t *modelTeam) review(it *modelItem, rule *ClueRule) {
+func (t *modelTeam) review(it *modelItem, rule *rules.Clue) {
 	counted, inEffect := t.counts(it), t.guessesOf(it.Clue)
 	t.guesses = slices.DeleteFunc(t.guesses, func(g *modelGuess) bool {
-		return slices.Contains(inEffect, g) && (g.seq == it.Key.Seq || g.pending && !it.Counted && it.State != ItemOpen)
+		return slices.Contains(inEffect, g) &&
+			(g.seq == it.Key.Seq || g.pending && !it.Counted && it.State != view.ItemOpen)
 	})
-	if it.State != ItemRejected {
+	if it.State != view.ItemRejected {
 		g := it.guess
-		g.pending = !it.Counted && it.State == ItemOpen
+		g.pending = !it.Counted && it.State == view.ItemOpen
 		t.guesses = append(t.guesses, &g)
 		slices.SortStableFunc(t.guesses, func(a, b *modelGuess) int { return cmp.Compare(a.seq, b.seq) })
 	}
@@ -249,10 +252,10 @@ func (t *modelTeam) review(it *modelItem, rule *ClueRule) {
 
 // compareInbox reads each list in pages of two items.
 func compareInbox(t rapid.TB, m *machine, ref fsm.HuntRef, h *modelHunt) {
-	for _, q := range []InboxQuery{
-		{}, {Closed: true}, {Kind: new(KindPhoto)}, {Closed: true, Kind: new(KindQuestion)},
+	for _, q := range []view.ListInbox{
+		{}, {Closed: true}, {Kind: new(view.KindPhoto)}, {Closed: true, Kind: new(view.KindQuestion)},
 	} {
-		var want, got []Item
+		var want, got []view.Item
 		open := 0
 		for _, team := range h.teams {
 			for _, it := range team.items {
@@ -260,7 +263,7 @@ func compareInbox(t rapid.TB, m *machine, ref fsm.HuntRef, h *modelHunt) {
 				if q.Kind != nil && *q.Kind != v.Key.Kind {
 					continue
 				}
-				if v.State == ItemOpen {
+				if v.State == view.ItemOpen {
 					open++
 				}
 				if v.Key.Closed == q.Closed {
@@ -268,7 +271,7 @@ func compareInbox(t rapid.TB, m *machine, ref fsm.HuntRef, h *modelHunt) {
 				}
 			}
 		}
-		slices.SortFunc(want, func(a, b Item) int { return a.Key.Compare(b.Key) })
+		slices.SortFunc(want, func(a, b view.Item) int { return a.Key.Compare(b.Key) })
 		for q.Limit = 2; ; q.After = &got[len(got)-1].Key {
 			page := m.Inbox(ref, q)
 			got = append(got, page.Items...)
@@ -290,15 +293,15 @@ func (g *generator) inboxCommand(e partition.Envelope, item uint32) Command {
 		e.Generation = uint32(g.pick(3))
 	}
 	n := g.pick(3)
-	judge := Judge{Token: strconv.Itoa(n), Name: "judge " + strconv.Itoa(n), Organizer: n == 0}
+	judge := view.Judge{Token: strconv.Itoa(n), Name: "judge " + strconv.Itoa(n), Organizer: n == 0}
 	switch g.pick(6) {
 	case 0:
 		return &Ask{Envelope: e, Text: "why", Clue: [...]fsm.ClueID{"", g.clue()}[g.pick(2)]}
 	case 1:
-		return &Claim{Envelope: e, Item: ItemRef{Seq: item}, Judge: judge, Release: g.one(3), TakeOver: g.one(4)}
+		return &Claim{Envelope: e, Item: view.ItemRef{Seq: item}, Judge: judge, Release: g.one(3), TakeOver: g.one(4)}
 	}
 	c := &Decide{
-		Envelope: e, Item: ItemRef{Seq: item}, Judge: judge,
+		Envelope: e, Item: view.ItemRef{Seq: item}, Judge: judge,
 		Action: Action(min(g.pick(5), int(ActionReopen))), Text: "well",
 	}
 	if c.Action == ActionAccept {

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -15,7 +17,7 @@ import (
 // guesses again in order.
 
 type modelRejudges struct {
-	rejudges  map[string]*ClueChange // by key
+	rejudges  map[string]*view.ClueChange // by key
 	refunds   map[fsm.ClueID]modelRefund
 	practiced map[uint32]bool // the timeline's positions at which the team was a test team
 }
@@ -27,19 +29,19 @@ type modelRefund struct {
 }
 
 func newModelRejudges() modelRejudges {
-	return modelRejudges{map[string]*ClueChange{}, map[fsm.ClueID]modelRefund{}, map[uint32]bool{}}
+	return modelRejudges{map[string]*view.ClueChange{}, map[fsm.ClueID]modelRefund{}, map[uint32]bool{}}
 }
 
 // rejudge returns a command whose scan is almost always outdated; see modelTeam.scan.
 func (g *generator) rejudge(e partition.Envelope, version uint64) *Rejudge {
 	e.Version = version
-	return &Rejudge{Envelope: e, Clue: g.clue(), Mark: Mark{Seq: 1, At: g.now}, Revoke: g.one(2)}
+	return &Rejudge{Envelope: e, Clue: g.clue(), Mark: view.Mark{Seq: 1, At: g.now}, Revoke: g.one(2)}
 }
 
 // scan gives c a current Mark, and random outcomes for the team's guesses.
 func (t *modelTeam) scan(g *generator, c *Rejudge) {
 	n := len(t.timeline) - g.pick(2)*g.pick(min(len(t.timeline), 6))
-	c.Mark = Mark{uint32(n), t.timeline[n-1].At}
+	c.Mark = view.Mark{Seq: uint32(n), At: t.timeline[n-1].At}
 	for _, e := range t.timeline[:n] {
 		switch {
 		case e.Type != "submission" || e.Media != "" || e.Clue != c.Clue && t.sent[t.submissionAt(e.Seq)].Clue != "":
@@ -53,7 +55,7 @@ func (t *modelTeam) scan(g *generator, c *Rejudge) {
 
 // submissionAt returns the index in t.subs of the submission at a position of the timeline.
 func (t *modelTeam) submissionAt(seq uint32) int {
-	return len(slices.DeleteFunc(slices.Clone(t.timeline[:seq]), func(e Entry) bool {
+	return len(slices.DeleteFunc(slices.Clone(t.timeline[:seq]), func(e view.Entry) bool {
 		return e.Type != "submission"
 	})) - 1
 }
@@ -71,7 +73,7 @@ func (h *modelHunt) counting(t *modelTeam, c *Rejudge, clue int) map[uint32]uint
 	}
 	for _, g := range c.Right {
 		s := t.subs[t.submissionAt(g.Seq)]
-		unsolvedLater := slices.ContainsFunc(t.timeline[g.Seq:], func(e Entry) bool {
+		unsolvedLater := slices.ContainsFunc(t.timeline[g.Seq:], func(e view.Entry) bool {
 			return e.Type == "adjustment" && e.Detail == "unsolve" && e.Clue == c.Clue &&
 				!t.adjustments[e.Adjustment-1].Undone
 		})
@@ -85,7 +87,7 @@ func (h *modelHunt) counting(t *modelTeam, c *Rejudge, clue int) map[uint32]uint
 }
 
 // playAgain returns the guesses that would have been accepted, and the solve that they lead to.
-func (t *modelTeam) playAgain(rule *ClueRule, parts map[uint32]uint32) (guesses []*modelGuess, solve *modelSolve) {
+func (t *modelTeam) playAgain(rule *rules.Clue, parts map[uint32]uint32) (guesses []*modelGuess, solve *modelSolve) {
 	missing := slices.Clone(rule.Parts.IDs)
 	for _, seq := range slices.Sorted(maps.Keys(parts)) {
 		part, i := parts[seq], t.submissionAt(seq)
@@ -97,7 +99,8 @@ func (t *modelTeam) playAgain(rule *ClueRule, parts map[uint32]uint32) (guesses 
 		s := t.subs[i]
 		solve = &modelSolve{At: s.At, practice: t.practiced[seq], claimed: s.ClaimedAt}
 		guesses = append(guesses, &modelGuess{
-			Guess: Guess{s.Answer, s.Position, s.Media, s.Player}, clue: rule.ID, part: part, seq: seq, solve: *solve,
+			Guess: view.Guess{Answer: s.Answer, Position: s.Position, Media: s.Media, Player: s.Player}, clue: rule.ID,
+			part: part, seq: seq, solve: *solve,
 		})
 		if whole || len(guesses) == int(rule.Parts.Needed) {
 			return guesses, solve
@@ -108,18 +111,18 @@ func (t *modelTeam) playAgain(rule *ClueRule, parts map[uint32]uint32) (guesses 
 
 // grant returns the solve that staff granted and have not revoked since, or nil.
 func (t *modelTeam) grant(clue fsm.ClueID) *modelSolve {
-	grants, revocations := t.inEffect(AdjustSolve, clue), t.inEffect(AdjustUnsolve, clue)
+	grants, revocations := t.inEffect(view.AdjustSolve, clue), t.inEffect(view.AdjustUnsolve, clue)
 	if len(grants) == 0 || len(revocations) > 0 && revocations[len(revocations)-1].ID > grants[len(grants)-1].ID {
 		return nil
 	}
-	return &modelSolve{At: grants[len(grants)-1].At, practice: t.Kind == Test, by: grants[len(grants)-1].ID}
+	return &modelSolve{At: grants[len(grants)-1].At, practice: t.Kind == view.Test, by: grants[len(grants)-1].ID}
 }
 
-func (t *modelTeam) completion(rule *ClueRule) Completion {
+func (t *modelTeam) completion(rule *rules.Clue) view.Completion {
 	if t.solved[rule.ID] != nil {
-		return CompletionSolved
+		return view.CompletionSolved
 	}
-	return Completion(min(len(t.foundParts(rule)), 1))
+	return view.Completion(min(len(t.foundParts(rule)), 1))
 }
 
 func (h *modelHunt) rejudge(now fsm.Time, c *Rejudge) outcome {
@@ -132,7 +135,7 @@ func (h *modelHunt) rejudge(now fsm.Time, c *Rejudge) outcome {
 		again.Name = t.Name
 		return outcome{Change: &again}
 	}
-	i := slices.IndexFunc(h.rules.Clues, func(rule ClueRule) bool { return rule.ID == c.Clue })
+	i := slices.IndexFunc(h.rules.Clues, func(rule rules.Clue) bool { return rule.ID == c.Clue })
 	switch {
 	case c.Version != 0 && c.Version != h.version:
 		return rejected(fsm.Stale)
@@ -158,8 +161,8 @@ func (h *modelHunt) rejudge(now fsm.Time, c *Rejudge) outcome {
 		protected && solve.by == 0 && old.Ranked && !t.valuedSolve(c.Clue, *solve, h.current()).Ranked,
 		old == nil && solve == nil &&
 			slices.Equal(slices.Sorted(slices.Values(parts)), slices.Sorted(slices.Values(t.foundParts(rule)))):
-		return outcome{Change: &ClueChange{}}
-	case c.Revoke && slices.ContainsFunc(t.timeline[c.Mark.Seq:], func(e Entry) bool {
+		return outcome{Change: &view.ClueChange{}}
+	case c.Revoke && slices.ContainsFunc(t.timeline[c.Mark.Seq:], func(e view.Entry) bool {
 		return e.Clue == c.Clue && (e.Detail == "already_solved" || e.Detail == "duplicate")
 	}):
 		return rejected(fsm.PreconditionFailed)
@@ -168,9 +171,9 @@ func (h *modelHunt) rejudge(now fsm.Time, c *Rejudge) outcome {
 }
 
 func (t *modelTeam) recordRejudge(
-	now fsm.Time, key string, rule *ClueRule, guesses []*modelGuess, solve *modelSolve,
+	now fsm.Time, key string, rule *rules.Clue, guesses []*modelGuess, solve *modelSolve,
 ) outcome {
-	change := &ClueChange{Changed: true, Team: t.ID, Name: t.Name, Clue: rule.ID, Before: t.completion(rule)}
+	change := &view.ClueChange{Changed: true, Team: t.ID, Name: t.Name, Clue: rule.ID, Before: t.completion(rule)}
 	replaced := t.guessesOf(rule.ID)
 	t.guesses = slices.DeleteFunc(t.guesses, func(g *modelGuess) bool {
 		return !g.pending && g.Media == "" && slices.Contains(replaced, g)
@@ -178,7 +181,7 @@ func (t *modelTeam) recordRejudge(
 	t.guesses = append(t.guesses,
 		slices.DeleteFunc(slices.Clone(guesses), func(g *modelGuess) bool { return g.Media != "" })...)
 	slices.SortStableFunc(t.guesses, func(a, b *modelGuess) int { return int(a.seq) - int(b.seq) })
-	entry := Entry{At: now, Type: "rejudged", Clue: rule.ID, Before: change.Before.String()}
+	entry := view.Entry{At: now, Type: "rejudged", Clue: rule.ID, Before: change.Before.String()}
 	if n := len(guesses); n > 0 && (solve == nil || solve.by == 0) {
 		entry.Text, entry.GuessedAt = guesses[n-1].Answer, t.timeline[guesses[n-1].seq-1].At
 	}
@@ -196,9 +199,9 @@ func (t *modelTeam) recordRejudge(
 }
 
 // refunded reports whether the latest rejudge of a clue placed its solve before a hint or skip.
-func (t *modelTeam) refunded(c HintResult) bool {
+func (t *modelTeam) refunded(c view.HintResult) bool {
 	refund := t.refunds[c.Clue]
-	return c.At > refund.solvedAt && slices.ContainsFunc(t.timeline[:refund.entries], func(e Entry) bool {
+	return c.At > refund.solvedAt && slices.ContainsFunc(t.timeline[:refund.entries], func(e view.Entry) bool {
 		return e.Clue == c.Clue && (e.Type == "skip" && c.Hint == "" || e.Type == "hint" && e.Detail == c.Hint)
 	})
 }

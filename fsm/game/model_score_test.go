@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 )
 
 // The model of scores. It values every solve again whenever it is asked.
@@ -13,31 +15,31 @@ import (
 // modelAccount is what a team's score depends on, apart from the rules.
 type modelAccount struct {
 	solved  map[fsm.ClueID]*modelSolve
-	charges []HintResult // of hints and skips
-	points  int64        // adjusted
+	charges []view.HintResult // of hints and skips
+	points  int64             // adjusted
 	time    time.Duration
 }
 
 func (t *modelTeam) account() modelAccount {
 	a := modelAccount{
-		maps.Clone(t.solved), slices.Concat(t.hints, t.bonuses), t.sum(AdjustPoints, ""),
-		time.Duration(t.sum(AdjustTime, "")),
+		maps.Clone(t.solved), slices.Concat(t.hints, t.bonuses), t.sum(view.AdjustPoints, ""),
+		time.Duration(t.sum(view.AdjustTime, "")),
 	}
 	for clue, skip := range t.skips {
-		a.charges = append(a.charges, HintResult{Clue: clue, At: skip.at, Cost: skip.Cost, Penalty: skip.Penalty})
+		a.charges = append(a.charges, view.HintResult{Clue: clue, At: skip.at, Cost: skip.Cost, Penalty: skip.Penalty})
 	}
 	a.charges = slices.DeleteFunc(a.charges, t.refunded)
 	return a
 }
 
 // within reports whether an event of t lies within the schedule of r.
-func (t *modelTeam) within(r *Rules, claimed, at fsm.Time) bool {
+func (t *modelTeam) within(r *rules.Hunt, claimed, at fsm.Time) bool {
 	started := at >= r.Starts || t.StartsAt != 0 && at >= t.StartsAt
 	return started && (&modelHunt{rules: r}).meets(r.Ends, claimed, at)
 }
 
 func (t *modelTeam) valuedSolve(id fsm.ClueID, s modelSolve, v modelVersion) *modelSolve {
-	if s.Ranked = !s.practice && (s.by != 0 || t.within(v.Rules, s.claimed, s.At)); s.Ranked {
+	if s.Ranked = !s.practice && (s.by != 0 || t.within(v.Hunt, s.claimed, s.At)); s.Ranked {
 		s.Points = v.points[id]
 	}
 	return &s
@@ -50,8 +52,8 @@ func (t *modelTeam) valued(a modelAccount, v modelVersion) modelAccount {
 		solved[id] = t.valuedSolve(id, *s, v)
 	}
 	a.solved = solved
-	a.charges = slices.DeleteFunc(slices.Clone(a.charges), func(c HintResult) bool {
-		return !t.within(v.Rules, 0, c.At)
+	a.charges = slices.DeleteFunc(slices.Clone(a.charges), func(c view.HintResult) bool {
+		return !t.within(v.Hunt, 0, c.At)
 	})
 	return a
 }
@@ -93,7 +95,7 @@ func (a modelAccount) changedAt() (at fsm.Time) {
 }
 
 // pointsAfter returns the points of every clue that has existed, once rules are installed.
-func (h *modelHunt) pointsAfter(rules *Rules) map[fsm.ClueID]int64 {
+func (h *modelHunt) pointsAfter(compiled *rules.Hunt) map[fsm.ClueID]int64 {
 	points := map[fsm.ClueID]int64{}
 	if h.rules != nil {
 		maps.Copy(points, h.current().points)
@@ -101,14 +103,14 @@ func (h *modelHunt) pointsAfter(rules *Rules) map[fsm.ClueID]int64 {
 			points[c.ID] = c.Points - c.MaxDecay
 		}
 	}
-	for _, c := range rules.Clues {
+	for _, c := range compiled.Clues {
 		points[c.ID] = c.Points
 	}
 	return points
 }
 
 // timeline values the team's entries under the installed rules.
-func (h *modelHunt) timeline(t *modelTeam) []Entry {
+func (h *modelHunt) timeline(t *modelTeam) []view.Entry {
 	entries := slices.Clone(t.timeline)
 	var score, late int64
 	var penalty time.Duration
@@ -121,11 +123,11 @@ func (h *modelHunt) timeline(t *modelTeam) []Entry {
 	return entries
 }
 
-func (h *modelHunt) stats() Stats {
+func (h *modelHunt) stats() view.Stats {
 	competing := slices.DeleteFunc(h.sorted(), func(t *modelTeam) bool {
-		return t.Kind != Normal || t.Status != Active
+		return t.Kind != view.Normal || t.Status != view.Active
 	})
-	s := Stats{Registered: len(h.teams), Teams: len(competing)}
+	s := view.Stats{Registered: len(h.teams), Teams: len(competing)}
 	var ids []fsm.ClueID
 	for _, c := range h.rules.Clues {
 		ids = append(ids, c.ID)
@@ -136,7 +138,7 @@ func (h *modelHunt) stats() Stats {
 		}
 	}
 	for _, id := range ids {
-		c := ClueStats{ID: id}
+		c := view.ClueStats{ID: id}
 		for _, t := range competing {
 			c.Attempts += int(t.attempts(id))
 			if solve := t.solve(id); solve != nil {
@@ -149,7 +151,7 @@ func (h *modelHunt) stats() Stats {
 				}
 			}
 		}
-		present := slices.ContainsFunc(h.rules.Clues, func(r ClueRule) bool { return r.ID == id })
+		present := slices.ContainsFunc(h.rules.Clues, func(r rules.Clue) bool { return r.ID == id })
 		if present || c.Solved > 0 || c.Attempts > 0 {
 			s.Clues = append(s.Clues, c)
 		}

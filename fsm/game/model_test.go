@@ -7,6 +7,9 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -22,7 +25,7 @@ type model struct {
 type modelHunt struct {
 	deleted, inc fsm.Incarnation // inc 0: nothing installed
 	version      uint64
-	rules        *Rules
+	rules        *rules.Hunt
 	opened       fsm.Time
 	seen         []fsm.ClueID
 	now          *fsm.Time // the log time
@@ -31,27 +34,27 @@ type modelHunt struct {
 }
 
 type modelTeam struct {
-	Team
+	view.Team
 	hunt        *modelHunt
 	position    uint32
 	correctedAt fsm.Time
 	skips       map[fsm.ClueID]*modelSkip
 	unlocks     modelUnlocks
 	createKey   string
-	rotations   map[string]uint32     // the generation that each key issued
-	codes       map[string]SealedCode // by the command that issued them
-	subs        []Submission
+	rotations   map[string]uint32          // the generation that each key issued
+	codes       map[string]joincode.Sealed // by the command that issued them
+	subs        []view.Submission
 	sent        []*Submit // the commands of subs
 	guesses     []*modelGuess
 	items       []*modelItem
-	bonuses     []HintResult // of photos, as negative costs
+	bonuses     []view.HintResult // of photos, as negative costs
 	solved      map[fsm.ClueID]*modelSolve
 	strikes     []modelStrike
-	hints       []HintResult
+	hints       []view.HintResult
 	modelRejudges
 	adjustments []*modelAdjustment
 	requests    map[string]modelRequest
-	timeline    []Entry             // without their effects
+	timeline    []view.Entry        // without their effects
 	accounts    []modelAccount      // after each entry
 	keyTimes    map[string]fsm.Time // of the commands whose result is a Team
 }
@@ -138,7 +141,7 @@ func (w *model) install(c *partition.Command) outcome {
 	if c.Incarnation == h.inc && c.Version == h.version {
 		return outcome{}
 	}
-	rules, err := DecodeRules(c.Body)
+	compiled, err := rules.Decode(c.Body)
 	if err != nil {
 		return rejected(fsm.Invalid)
 	}
@@ -146,12 +149,12 @@ func (w *model) install(c *partition.Command) outcome {
 		*h = modelHunt{deleted: h.deleted, inc: c.Incarnation, now: new(fsm.Time), teams: map[fsm.TeamID]*modelTeam{}}
 	}
 	w.advance(h)
-	if h.rules != nil && h.rules.State == Draft && rules.State != Draft {
+	if h.rules != nil && h.rules.State == rules.Draft && compiled.State != rules.Draft {
 		h.opened = w.now
 	}
-	h.addVersion(rules, w.now)
-	h.version, h.rules = c.Version, rules
-	for _, clue := range rules.Clues {
+	h.addVersion(compiled, w.now)
+	h.version, h.rules = c.Version, compiled
+	for _, clue := range compiled.Clues {
 		if !slices.Contains(h.seen, clue.ID) {
 			h.seen = append(h.seen, clue.ID)
 		}
@@ -199,29 +202,29 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 		if t.createKey != c.Key {
 			return rejected(fsm.Conflict)
 		}
-		view := h.issued(t, "create", c.JoinCode, now)
-		view.Generation = 1
-		return outcome{Team: &view}
+		shown := h.issued(t, "create", c.JoinCode, now)
+		shown.Generation = 1
+		return outcome{Team: &shown}
 	}
 	if c.Public && !h.rules.Registration {
 		return rejected(fsm.Forbidden)
 	}
-	if r := h.rules; c.Public && (r.State == Closed || r.Ends != 0 && now >= r.Ends && !r.Unranked) {
+	if r := h.rules; c.Public && (r.State == rules.Closed || r.Ends != 0 && now >= r.Ends && !r.Unranked) {
 		return rejected(fsm.HuntOver)
 	}
 	h.teams[c.Team] = &modelTeam{
-		Team: Team{
+		Team: view.Team{
 			ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1,
 			StartsAt: c.StartsAt, TimeLimit: c.TimeLimit,
 		},
 		hunt: h, position: c.Position, skips: map[fsm.ClueID]*modelSkip{},
 		createKey: c.Key, rotations: map[string]uint32{}, keyTimes: map[string]fsm.Time{},
-		codes:  map[string]SealedCode{},
+		codes:  map[string]joincode.Sealed{},
 		solved: map[fsm.ClueID]*modelSolve{}, requests: map[string]modelRequest{}, modelRejudges: newModelRejudges(),
 	}
-	h.teams[c.Team].record(Entry{At: now, Type: "registered"})
-	view := h.issued(h.teams[c.Team], "create", c.JoinCode, now)
-	return outcome{Team: &view, Created: true}
+	h.teams[c.Team].record(view.Entry{At: now, Type: "registered"})
+	shown := h.issued(h.teams[c.Team], "create", c.JoinCode, now)
+	return outcome{Team: &shown, Created: true}
 }
 
 func (h *modelHunt) patch(now fsm.Time, c *PatchTeam) outcome {
@@ -248,9 +251,9 @@ func (h *modelHunt) patch(now fsm.Time, c *PatchTeam) outcome {
 	if c.StartsAt != nil {
 		t.correctedAt = now
 	}
-	t.record(Entry{At: now, Type: "updated"})
-	view := h.viewAt(t, now)
-	return outcome{Team: &view}
+	t.record(view.Entry{At: now, Type: "updated"})
+	shown := h.viewAt(t, now)
+	return outcome{Team: &shown}
 }
 
 func (h *modelHunt) rotate(now fsm.Time, c *RotateToken) outcome {
@@ -260,17 +263,17 @@ func (h *modelHunt) rotate(now fsm.Time, c *RotateToken) outcome {
 	}
 	if c.Key == "" || t.rotations[c.Key] == 0 {
 		t.Generation++
-		t.record(Entry{At: now, Type: "token_rotated"})
+		t.record(view.Entry{At: now, Type: "token_rotated"})
 		t.rotations[c.Key] = t.Generation
 	}
-	view := h.issued(t, fmt.Sprint("rotate ", t.rotations[c.Key]), c.JoinCode, now)
-	view.Generation = t.rotations[c.Key]
-	return outcome{Team: &view}
+	shown := h.issued(t, fmt.Sprint("rotate ", t.rotations[c.Key]), c.JoinCode, now)
+	shown.Generation = t.rotations[c.Key]
+	return outcome{Team: &shown}
 }
 
 func (h *modelHunt) submit(now fsm.Time, c *Submit) outcome {
 	t := h.teams[c.Team]
-	known := t != nil && slices.ContainsFunc(t.subs, func(s Submission) bool { return s.Key == c.Key })
+	known := t != nil && slices.ContainsFunc(t.subs, func(s view.Submission) bool { return s.Key == c.Key })
 	if !known && c.Version != 0 && c.Version != h.version {
 		return rejected(fsm.Stale)
 	}
@@ -307,7 +310,7 @@ func (h *modelHunt) submit(now fsm.Time, c *Submit) outcome {
 // rejection returns the kind of the first rule that a new submission breaks, or Internal if it
 // breaks none.
 func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue int) fsm.Kind {
-	r, target := h.rules, &ClueRule{ID: "none"}
+	r, target := h.rules, &rules.Clue{ID: "none"}
 	if clue >= 0 {
 		target = &r.Clues[clue]
 	}
@@ -318,14 +321,14 @@ func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue in
 		kind   fsm.Kind
 	}{
 		{c.Version != h.version, fsm.Stale},
-		{t.Status == Disqualified, fsm.Forbidden},
-		{r.State == Draft, fsm.HuntNotOpen},
-		{r.State == Paused, fsm.HuntPaused},
-		{r.State == Closed, fsm.HuntOver},
+		{t.Status == view.Disqualified, fsm.Forbidden},
+		{r.State == rules.Draft, fsm.HuntNotOpen},
+		{r.State == rules.Paused, fsm.HuntPaused},
+		{r.State == rules.Closed, fsm.HuntOver},
 		{at > now, fsm.Invalid},
 		{t.playedAfter(at), fsm.Invalid},
 		{byClock != fsm.Internal, byClock},
-		{len(t.subs) >= MaxSubmissions, fsm.AttemptsExhausted},
+		{len(t.subs) >= rules.MaxSubmissions, fsm.AttemptsExhausted},
 		{c.Clue == "" && !exempt(c) && now < t.nextAttempt(h.codeRule(), r.Pauses), fsm.Cooldown},
 		{c.Clue != "" && clue < 0 && c.Generation == 0, fsm.NotFound},
 		{c.Clue != "" && (clue < 0 || !h.open(t, clue)), fsm.ClueLocked},
@@ -345,7 +348,7 @@ func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue in
 
 func exempt(c *Submit) bool { return c.Generation == 0 && (c.Import || c.At != 0) }
 
-func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *ClueRule) outcome {
+func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Clue) outcome {
 	var before []bool
 	for i := range h.rules.Clues {
 		before = append(before, h.open(t, i))
@@ -354,30 +357,30 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *ClueRule
 	s.Clue, s.Limit = rule.ID, t.limit(rule)
 	switch {
 	case t.solve(s.Clue) != nil:
-		s.Verdict = VerdictAlreadySolved
+		s.Verdict = view.VerdictAlreadySolved
 	case c.Match == Nudged:
-		s.Verdict, s.Reply = VerdictNudge, c.Reply
+		s.Verdict, s.Reply = view.VerdictNudge, c.Reply
 	case c.Match == Correct || c.Match == Pending:
-		if s.Verdict, s.Reply = t.accept(c, rule); s.Verdict != VerdictCorrect {
+		if s.Verdict, s.Reply = t.accept(c, rule); s.Verdict != view.VerdictCorrect {
 			break
 		}
-		t.solved[s.Clue] = &modelSolve{At: at, practice: t.Kind == Test, claimed: s.ClaimedAt}
+		t.solved[s.Clue] = &modelSolve{At: at, practice: t.Kind == view.Test, claimed: s.ClaimedAt}
 		s.Points = t.solve(s.Clue).Points
 	default:
 		sent := false
 		s.Distance = c.Distance
 		for i, earlier := range t.subs {
-			if earlier.Verdict == VerdictIncorrect && earlier.Clue == s.Clue && t.sent[i].Digest == c.Digest {
-				s.Verdict = VerdictDuplicate
+			if earlier.Verdict == view.VerdictIncorrect && earlier.Clue == s.Clue && t.sent[i].Digest == c.Digest {
+				s.Verdict = view.VerdictDuplicate
 			}
 			sent = sent || earlier.Clue == s.Clue && earlier.Answer == c.Answer && t.sent[i].Digest == c.Digest
 		}
-		if rule.Cooldown.After > 0 && !exempt(c) && (s.Verdict == VerdictIncorrect || !sent) {
+		if rule.Cooldown.After > 0 && !exempt(c) && (s.Verdict == view.VerdictIncorrect || !sent) {
 			t.strikes = append(t.strikes, modelStrike{clue: s.Clue, at: at})
 			s.NextAttemptAt = t.nextAttempt(rule, nil)
 		}
 	}
-	t.record(Entry{
+	t.record(view.Entry{
 		At: at, Type: "submission", Detail: s.Verdict.String(), Clue: s.Clue, Text: c.Answer, Player: c.Player,
 		Media: c.Media, ClaimedAt: s.ClaimedAt,
 	})
@@ -405,7 +408,7 @@ func (t *modelTeam) solve(clue fsm.ClueID) *modelSolve {
 
 func (t *modelTeam) attempts(clue fsm.ClueID) (n uint32) {
 	for _, s := range t.subs {
-		if s.Clue == clue && s.Verdict == VerdictIncorrect {
+		if s.Clue == clue && s.Verdict == view.VerdictIncorrect {
 			n++
 		}
 	}
@@ -421,7 +424,7 @@ func (t *modelTeam) solves() (n uint32) {
 	return n
 }
 
-func (h *modelHunt) view(t *modelTeam) Team {
+func (h *modelHunt) view(t *modelTeam) view.Team {
 	v := t.Team
 	v.Score, v.Solves, v.Submitted, v.Version = h.score(t), t.solves(), uint32(len(t.subs)), h.version
 	var lastScore fsm.Time
@@ -434,19 +437,19 @@ func (h *modelHunt) view(t *modelTeam) Team {
 		}
 		if s.Ranked {
 			v.LastSolve = max(v.LastSolve, s.At)
-			present := slices.ContainsFunc(h.rules.Clues, func(r ClueRule) bool { return r.ID == clue })
+			present := slices.ContainsFunc(h.rules.Clues, func(r rules.Clue) bool { return r.ID == clue })
 			if present && clue == h.rules.Finish {
 				v.FinishedAt = s.At
 			}
 		}
 	}
-	if v.Kind == Normal && v.Status == Active {
+	if v.Kind == view.Normal && v.Status == view.Active {
 		v.Listed = v.Solves > 0 || v.Score != 0
 		for i, by := range h.rules.Ranking {
-			v.Rank[i] = map[Criterion]int64{
-				ByPoints: -v.Score, BySolves: -int64(v.Solves), ByFinish: orLast(v.FinishedAt),
-				ByLastSolve: orLast(v.LastSolve),
-				ByLastScore: orLast(lastScore), ByElapsed: elapsedKey,
+			v.Rank[i] = map[rules.Criterion]int64{
+				rules.ByPoints: -v.Score, rules.BySolves: -int64(v.Solves), rules.ByFinish: orLast(v.FinishedAt),
+				rules.ByLastSolve: orLast(v.LastSolve),
+				rules.ByLastScore: orLast(lastScore), rules.ByElapsed: elapsedKey,
 			}[by]
 		}
 	}
@@ -470,21 +473,22 @@ func (h *modelHunt) sorted() []*modelTeam {
 }
 
 // board is the whole board of a division.
-func (h *modelHunt) board(division string) Page {
-	p := Page{Version: h.version}
+func (h *modelHunt) board(division string) view.Page {
+	p := view.Page{Version: h.version}
 	for _, t := range h.teams {
 		p.AsOf = max(p.AsOf, h.view(t).ChangedAt)
 	}
 	for _, t := range h.sorted() {
 		v := h.view(t)
 		if v.Listed && (division == "" || division == v.Division) {
-			p.Rows = append(p.Rows, Row{
-				Place: Place{v.Rank, v.ID}, Name: v.Name, Division: v.Division, Score: v.Score, Solves: v.Solves,
+			p.Rows = append(p.Rows, view.Row{
+				Place: view.Place{Key: v.Rank, Team: v.ID}, Name: v.Name, Division: v.Division, Score: v.Score,
+				Solves:     v.Solves,
 				FinishedAt: v.FinishedAt, LastSolve: v.LastSolve, Elapsed: v.Elapsed,
 			})
 		}
 	}
-	slices.SortStableFunc(p.Rows, func(a, b Row) int {
+	slices.SortStableFunc(p.Rows, func(a, b view.Row) int {
 		return slices.Compare(a.Key[:], b.Key[:])
 	})
 	p.Total = len(p.Rows)

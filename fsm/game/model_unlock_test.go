@@ -11,6 +11,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -19,7 +21,7 @@ import (
 
 // modelVersion is a version of the rules and the interval in which it applied.
 type modelVersion struct {
-	*Rules
+	*rules.Hunt
 	from, until fsm.Time
 	points      map[fsm.ClueID]int64 // of removed clues too
 }
@@ -33,20 +35,20 @@ type modelUnlocks struct {
 }
 
 // addVersion must be called before rules replace h.rules.
-func (h *modelHunt) addVersion(rules *Rules, now fsm.Time) {
-	points := h.pointsAfter(rules)
-	if len(h.teams) == 0 || h.rules.State == Draft {
-		h.versions = []modelVersion{{rules, 0, never, points}}
+func (h *modelHunt) addVersion(compiled *rules.Hunt, now fsm.Time) {
+	points := h.pointsAfter(compiled)
+	if len(h.teams) == 0 || h.rules.State == rules.Draft {
+		h.versions = []modelVersion{{compiled, 0, never, points}}
 		return
 	}
 	h.versions[len(h.versions)-1].until = now
 	for i, v := range h.versions {
-		postponed := *v.Rules
-		if rules.Starts > now {
-			postponed.Starts, h.versions[i].Rules = rules.Starts, &postponed
+		postponed := *v.Hunt
+		if compiled.Starts > now {
+			postponed.Starts, h.versions[i].Hunt = compiled.Starts, &postponed
 		}
 	}
-	h.versions = append(h.versions, modelVersion{rules, now, never, points})
+	h.versions = append(h.versions, modelVersion{compiled, now, never, points})
 }
 
 func (h *modelHunt) open(t *modelTeam, clue int) bool { return h.unlockedAt(t, clue) <= *h.now }
@@ -57,7 +59,7 @@ func (h *modelHunt) unlockedAt(t *modelTeam, clue int) fsm.Time {
 		*u = modelUnlocks{map[fsm.ClueID]fsm.Time{}, len(t.timeline), h.version}
 		for _, id := range h.seen {
 			u.at[id] = t.done(id)
-			for _, a := range t.inEffect(AdjustUnlock, id) {
+			for _, a := range t.inEffect(view.AdjustUnlock, id) {
 				u.at[id] = min(u.at[id], a.At)
 			}
 			u.at[id] = max(u.at[id], firstPlay)
@@ -76,13 +78,13 @@ func (h *modelHunt) relax(t *modelTeam) (changed bool) {
 		for i := range v.Clues {
 			id := v.Clues[i].ID
 			last := min(v.until, t.unlocks.at[id]-1, *h.now+horizon)
-			first := max(v.from, t.Created, h.opened, (&modelHunt{rules: v.Rules, opened: h.opened}).start(t))
+			first := max(v.from, t.Created, h.opened, (&modelHunt{rules: v.Hunt, opened: h.opened}).start(t))
 			if first > last {
 				continue
 			}
-			order := h.routeOrder(t, v.Rules, v.Clues[i].Round)
+			order := h.routeOrder(t, v.Hunt, v.Clues[i].Round)
 			open := func(at fsm.Time) bool {
-				return h.holds(t, v, v.Clues[i].Unlock, at) && t.released(v.Rules, order, i, at)
+				return h.holds(t, v, v.Clues[i].Unlock, at) && t.released(v.Hunt, order, i, at)
 			}
 			if !open(last) {
 				continue
@@ -108,7 +110,7 @@ func (t *modelTeam) done(clue fsm.ClueID) fsm.Time {
 	return at
 }
 
-func (h *modelHunt) holds(t *modelTeam, r modelVersion, c Cond, at fsm.Time) bool {
+func (h *modelHunt) holds(t *modelTeam, r modelVersion, c rules.Cond, at fsm.Time) bool {
 	n, pauses := 0, h.rules.Pauses[:min(len(r.Pauses), len(h.rules.Pauses))]
 	for _, of := range c.Of {
 		if h.holds(t, r, of, at) {
@@ -119,25 +121,25 @@ func (h *modelHunt) holds(t *modelTeam, r modelVersion, c Cond, at fsm.Time) boo
 		return from <= at && unpaused(pauses, at)-unpaused(pauses, from) >= micros(c.Delay)
 	}
 	switch id := r.Clues[c.Clue].ID; c.Op {
-	case Solved:
+	case rules.Solved:
 		return t.done(id) <= at
-	case All:
+	case rules.All:
 		return n == len(c.Of)
-	case Any:
+	case rules.Any:
 		return n > 0
-	case AtLeast:
+	case rules.AtLeast:
 		return n >= c.K
-	case SinceStart:
-		return waited((&modelHunt{rules: r.Rules, opened: h.opened}).start(t))
-	case SinceSolve:
+	case rules.SinceStart:
+		return waited((&modelHunt{rules: r.Hunt, opened: h.opened}).start(t))
+	case rules.SinceSolve:
 		return waited(t.done(id))
-	case SinceUnlock:
+	case rules.SinceUnlock:
 		return waited(t.unlocks.at[id])
-	case AtTime:
+	case rules.AtTime:
 		return c.At <= at
-	case MinScore:
+	case rules.MinScore:
 		return t.highScore(r, at) >= int64(c.K)
-	case MinSolves:
+	case rules.MinSolves:
 		return len(slices.DeleteFunc(slices.Clone(h.seen), func(id fsm.ClueID) bool { return t.done(id) > at })) >= c.K
 	}
 	return true
@@ -150,7 +152,7 @@ func (t *modelTeam) highScore(v modelVersion, until fsm.Time) (high int64) {
 	for _, s := range account.solved {
 		changes = append(changes, scoreAt{s.At, s.Points})
 	}
-	for _, a := range t.inEffect(AdjustPoints, "") {
+	for _, a := range t.inEffect(view.AdjustPoints, "") {
 		changes = append(changes, scoreAt{a.At, a.Value})
 	}
 	for _, c := range account.charges {
@@ -168,15 +170,15 @@ func (t *modelTeam) highScore(v modelVersion, until fsm.Time) (high int64) {
 	return high
 }
 
-func routeOf(r *Rules, round string) RouteRule {
-	if i := slices.IndexFunc(r.Routes, func(route RouteRule) bool { return route.Round == round }); i >= 0 {
+func routeOf(r *rules.Hunt, round string) rules.Route {
+	if i := slices.IndexFunc(r.Routes, func(route rules.Route) bool { return route.Round == round }); i >= 0 {
 		return r.Routes[i]
 	}
-	return RouteRule{}
+	return rules.Route{}
 }
 
 // roundOf returns the indexes of a round's clues, with the finish clue separately.
-func roundOf(r *Rules, round string) (stations, finish []int) {
+func roundOf(r *rules.Hunt, round string) (stations, finish []int) {
 	for i, c := range r.Clues {
 		if c.Round == round && c.ID == r.Finish {
 			finish = []int{i}
@@ -188,7 +190,7 @@ func roundOf(r *Rules, round string) (stations, finish []int) {
 }
 
 // routeOrder returns the indexes of a round's clues in the team's order, or nil if it is no route.
-func (h *modelHunt) routeOrder(t *modelTeam, r *Rules, round string) []int {
+func (h *modelHunt) routeOrder(t *modelTeam, r *rules.Hunt, round string) []int {
 	route := routeOf(r, round)
 	if route.Open == 0 {
 		return nil
@@ -200,8 +202,8 @@ func (h *modelHunt) routeOrder(t *modelTeam, r *Rules, round string) []int {
 	row := cmp.Or(t.position, uint32(xxhash.Sum64String(string(t.ID)))+1) - 1
 	var design []fsm.ClueID
 	for _, v := range h.versions {
-		first, last := roundOf(v.Rules, round)
-		if v.until >= t.Created && routeOf(v.Rules, round).Spread && len(first)+len(last) > 0 {
+		first, last := roundOf(v.Hunt, round)
+		if v.until >= t.Created && routeOf(v.Hunt, round).Spread && len(first)+len(last) > 0 {
 			for _, i := range williams(len(first), row) {
 				design = append(design, v.Clues[first[i]].ID)
 			}
@@ -220,7 +222,7 @@ func (h *modelHunt) routeOrder(t *modelTeam, r *Rules, round string) []int {
 }
 
 // released counts the pending clues before clue i of a route.
-func (t *modelTeam) released(r *Rules, order []int, i int, at fsm.Time) bool {
+func (t *modelTeam) released(r *rules.Hunt, order []int, i int, at fsm.Time) bool {
 	pending := 0
 	for _, j := range order[:max(slices.Index(order, i), 0)] {
 		if c := &r.Clues[j]; t.done(c.ID) > at && (c.Closes == 0 || at < c.Closes) {
@@ -231,50 +233,53 @@ func (t *modelTeam) released(r *Rules, order []int, i int, at fsm.Time) bool {
 }
 
 // listClues sets the Clues, Route and NextChange of a view.
-func (h *modelHunt) listClues(t *modelTeam, view *Team) {
+func (h *modelHunt) listClues(t *modelTeam, shown *view.Team) {
 	changes, taken := []fsm.Time{never}, map[string]int{}
 	for i, rule := range h.rules.Clues {
 		if order := h.routeOrder(t, h.rules, rule.Round); order != nil {
 			i, taken[rule.Round] = order[taken[rule.Round]], taken[rule.Round]+1
-			view.Route = append(view.Route, h.rules.Clues[i].ID)
+			shown.Route = append(shown.Route, h.rules.Clues[i].ID)
 		}
 		changes = append(changes, h.unlockedAt(t, i))
 		if !h.open(t, i) {
 			continue
 		}
 		c := h.clue(t, i, *h.now)
-		view.Clues = append(view.Clues, c)
+		shown.Clues = append(shown.Clues, c)
 		if c.ClosesAt != 0 && t.done(c.ID) == never {
 			changes = append(changes, c.ClosesAt, timer(h.rules.Pauses, c.ClosesAt, h.rules.Clock.Grace))
 		}
 	}
 	if next := slices.Min(slices.DeleteFunc(changes, func(at fsm.Time) bool { return at <= *h.now })); next != never {
-		view.NextChange = next
+		shown.NextChange = next
 	}
 }
 
 // viewSkip adds closing and skipping to a clue's view. It reports whether no answer can count.
-func (h *modelHunt) viewSkip(t *modelTeam, rule *ClueRule, c *Clue, now fsm.Time) (useless bool) {
+func (h *modelHunt) viewSkip(t *modelTeam, rule *rules.Clue, c *view.Clue, now fsm.Time) (useless bool) {
 	c.ClosesAt, c.Closed, c.Skipped = rule.Closes, !h.meets(rule.Closes, 0, now), t.skips[rule.ID] != nil
 	if s := rule.Skip; s != nil && !c.Closed && t.done(rule.ID) == never {
-		c.Skip = &SkipOffer{Cost: s.Cost, Penalty: s.Penalty, AvailableAt: timer(h.resumed(now), c.UnlockedAt, s.After)}
+		c.Skip = &view.SkipOffer{
+			Cost: s.Cost, Penalty: s.Penalty, AvailableAt: timer(h.resumed(now), c.UnlockedAt, s.After),
+		}
 	}
 	return t.done(rule.ID) != never || !h.meets(rule.Closes, 1, now)
 }
 
 type modelSkip struct {
-	SkipResult
+	view.SkipResult
 	at fsm.Time
 }
 
 func (h *modelHunt) skip(t *modelTeam, now fsm.Time, c *SkipClue) outcome {
 	r := h.rules
-	i := slices.IndexFunc(r.Clues, func(rule ClueRule) bool { return rule.ID == c.Clue })
-	byState := map[State]fsm.Kind{
-		Open: h.clockRejection(t, 0, now), Draft: fsm.HuntNotOpen, Paused: fsm.HuntPaused, Closed: fsm.HuntOver,
+	i := slices.IndexFunc(r.Clues, func(rule rules.Clue) bool { return rule.ID == c.Clue })
+	byState := map[rules.State]fsm.Kind{
+		rules.Open: h.clockRejection(t, 0, now), rules.Draft: fsm.HuntNotOpen, rules.Paused: fsm.HuntPaused,
+		rules.Closed: fsm.HuntOver,
 	}[r.State]
 	switch {
-	case t.Status == Disqualified:
+	case t.Status == view.Disqualified:
 		return rejected(fsm.Forbidden)
 	case byState != fsm.Internal:
 		return rejected(byState)
@@ -283,7 +288,7 @@ func (h *modelHunt) skip(t *modelTeam, now fsm.Time, c *SkipClue) outcome {
 	case i < 0 || !h.open(t, i):
 		return rejected(fsm.ClueLocked)
 	}
-	clue, result := h.clue(t, i, now), SkipResult{Clue: c.Clue}
+	clue, result := h.clue(t, i, now), view.SkipResult{Clue: c.Clue}
 	switch {
 	case t.done(c.Clue) != never:
 	case clue.Closed:
@@ -297,11 +302,11 @@ func (h *modelHunt) skip(t *modelTeam, now fsm.Time, c *SkipClue) outcome {
 				locked = append(locked, j)
 			}
 		}
-		if t.Kind == Normal && h.meets(r.Ends, 0, now) {
+		if t.Kind == view.Normal && h.meets(r.Ends, 0, now) {
 			result.Cost, result.Penalty = clue.Skip.Cost, clue.Skip.Penalty
 		}
 		t.skips[c.Clue] = &modelSkip{result, now}
-		t.record(Entry{At: now, Type: "skip", Clue: c.Clue})
+		t.record(view.Entry{At: now, Type: "skip", Clue: c.Clue})
 		for _, j := range locked {
 			if h.open(t, j) {
 				result.Unlocked = append(result.Unlocked, r.Clues[j].ID)
@@ -357,17 +362,17 @@ func TestModelUnlocks(t *testing.T) {
 }
 
 // threshold returns a condition on time, on the score or on the number of solves.
-func (g *generator) threshold(clues int) Cond {
-	c := Cond{Op: SinceStart + CondOp(g.pick(int(condEnd-SinceStart)))}
+func (g *generator) threshold(clues int) rules.Cond {
+	c := rules.Cond{Op: rules.SinceStart + rules.CondOp(g.pick(int(rules.MinSolves+1-rules.SinceStart)))}
 	if c.Op.NamesClue() {
 		c.Clue = uint16(g.pick(clues))
 	}
 	switch {
 	case c.Op.HasDelay():
 		c.Delay = g.seconds(60) + time.Second
-	case c.Op == AtTime:
+	case c.Op == rules.AtTime:
 		c.At = g.now + micros(g.seconds(100))
-	case c.Op == MinScore:
+	case c.Op == rules.MinScore:
 		c.K = 1 + g.pick(25)
 	default:
 		c.K = 1 + g.pick(4)
@@ -377,7 +382,7 @@ func (g *generator) threshold(clues int) Cond {
 
 // addRoutes adds rounds, routes, closing times and skips. Half of the time it then takes the
 // clues of the previous rules instead, with a small edit, so that most gates stay the same.
-func (g *generator) addRoutes(r *Rules) {
+func (g *generator) addRoutes(r *rules.Hunt) {
 	for i := range r.Clues {
 		c := &r.Clues[i]
 		c.Round = [...]string{"", "", "east", "east", "west"}[g.pick(5)]
@@ -385,12 +390,12 @@ func (g *generator) addRoutes(r *Rules) {
 			c.Closes = g.now + micros(g.seconds(150))
 		}
 		if c.Round == "east" || g.one(4) {
-			c.Skip = &SkipRule{After: 20 * g.seconds(2), Cost: int64(g.pick(8)), Penalty: g.seconds(3)}
+			c.Skip = &rules.Skip{After: 20 * g.seconds(2), Cost: int64(g.pick(8)), Penalty: g.seconds(3)}
 		}
 	}
 	for _, round := range []string{"east", "west"} {
 		if !g.one(3) {
-			r.Routes = append(r.Routes, RouteRule{Round: round, Open: 1 + g.pick(3)/2, Spread: g.one(2)})
+			r.Routes = append(r.Routes, rules.Route{Round: round, Open: 1 + g.pick(3)/2, Spread: g.one(2)})
 		}
 	}
 	if last := g.lastRules; last != nil && g.one(2) {

@@ -6,49 +6,41 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
-
-// MaxMeta limits the bytes of a team's metadata.
-const MaxMeta = 4 << 10
 
 // PatchTeam changes the fields that are not nil; its result is a Team.
 type PatchTeam struct {
-	partition.Envelope
-	Name     *string
-	Kind     *TeamKind
-	Status   *TeamStatus
-	Division *string
-	Meta     *string // a JSON object; not interpreted here
-	Reason   string  // kept only in the Raft log
+	partition.Envelope `cbor:"-"`
+	Name               *string          `cbor:"1,keyasint,omitempty"`
+	Kind               *view.TeamKind   `cbor:"2,keyasint,omitempty"`
+	Status             *view.TeamStatus `cbor:"3,keyasint,omitempty"`
+	Division           *string          `cbor:"4,keyasint,omitempty"`
+	Meta               *string          `cbor:"5,keyasint,omitempty"` // a JSON object; not interpreted here
+	Reason             string           `cbor:"6,keyasint,omitempty"` // kept only in the Raft log
 
-	StartsAt  *fsm.Time      // 0 removes the team's own start, so it may start its clock again
-	TimeLimit *time.Duration // 0 removes its own limit
-}
-
-func (cmd *PatchTeam) code(c *codec) {
-	optional(c, &cmd.Name, text)
-	optional(c, &cmd.Kind, unsigned)
-	optional(c, &cmd.Status, unsigned)
-	optional(c, &cmd.Division, text)
-	optional(c, &cmd.Meta, text)
-	text(c, &cmd.Reason)
-	optional(c, &cmd.StartsAt, signed)
-	optional(c, &cmd.TimeLimit, signed)
+	// StartsAt: 0 removes the team's own start, so it may start its clock again.
+	StartsAt  *fsm.Time      `cbor:"7,keyasint,omitempty"`
+	TimeLimit *time.Duration `cbor:"8,keyasint,omitempty"` // 0 removes its own limit
 }
 
 func (cmd *PatchTeam) validate() *fsm.Error {
 	switch {
-	case deref(cmd.Kind) > Test:
+	case deref(cmd.Kind) > view.Test:
 		return fsm.Errorf(fsm.Invalid, "unknown team kind %d", *cmd.Kind)
-	case deref(cmd.Status) > Disqualified:
+	case deref(cmd.Status) > view.Disqualified:
 		return fsm.Errorf(fsm.Invalid, "unknown team status %d", *cmd.Status)
 	}
 	if err := checkOwnClock(deref(cmd.StartsAt), deref(cmd.TimeLimit)); err != nil {
 		return err
 	}
-	return checkLengths(field{"name", deref(cmd.Name), MaxName}, field{"division", deref(cmd.Division), MaxName},
-		field{"meta", deref(cmd.Meta), MaxMeta})
+	return checkLengths(field{"name", deref(cmd.Name), rules.MaxName}, field{
+		"division", deref(cmd.Division), rules.MaxName,
+	},
+		field{"meta", deref(cmd.Meta), rules.MaxMeta})
 }
 
 func (cmd *PatchTeam) event() *patched {
@@ -66,28 +58,28 @@ func (cmd *PatchTeam) matches(_ *hunt, rec *record) bool {
 	return bytes.Equal(marshal(cmd.event()), marshal(rec.events[0]))
 }
 
-func (*PatchTeam) result(h *hunt, t *team, rec *record) Value { return h.viewAt(t, rec.at) }
+func (*PatchTeam) result(h *hunt, t *team, rec *record) any { return h.viewAt(t, rec.at) }
 
 type patched struct {
 	name      *string
-	kind      *TeamKind
-	status    *TeamStatus
+	kind      *view.TeamKind
+	status    *view.TeamStatus
 	division  *string
 	meta      *string
 	startsAt  *fsm.Time
 	timeLimit *time.Duration
 }
 
-func (e *patched) code(c *codec) {
-	optional(c, &e.name, text)
-	optional(c, &e.kind, unsigned)
-	optional(c, &e.status, unsigned)
-	c.require(deref(e.kind) <= Test && deref(e.status) <= Disqualified, "unknown team kind or status")
-	optional(c, &e.division, text)
-	optional(c, &e.meta, text)
-	optional(c, &e.startsAt, signed)
-	optional(c, &e.timeLimit, signed)
-	c.require(checkOwnClock(deref(e.startsAt), deref(e.timeLimit)) == nil, "invalid start or time limit")
+func (e *patched) code(c *wire.Codec) {
+	wire.Optional(c, &e.name, wire.String)
+	wire.Optional(c, &e.kind, wire.Unsigned)
+	wire.Optional(c, &e.status, wire.Unsigned)
+	c.Require(deref(e.kind) <= view.Test && deref(e.status) <= view.Disqualified, "unknown team kind or status")
+	wire.Optional(c, &e.division, wire.String)
+	wire.Optional(c, &e.meta, wire.String)
+	wire.Optional(c, &e.startsAt, wire.Signed)
+	wire.Optional(c, &e.timeLimit, wire.Signed)
+	c.Require(checkOwnClock(deref(e.startsAt), deref(e.timeLimit)) == nil, "invalid start or time limit")
 }
 
 func (*patched) points() int64 { return 0 }
@@ -121,7 +113,7 @@ func (e *patched) fold(h *hunt, t *team, at fsm.Time) error {
 	return nil
 }
 
-func (*patched) describe(_ *hunt, _ *team, entry *Entry) { entry.Type = "updated" }
+func (*patched) describe(_ *hunt, _ *team, entry *view.Entry) { entry.Type = "updated" }
 
 func setString(field, value *string) {
 	if value != nil {

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 )
 
 // TestProgressTable compares the table with a map, with values on both sides of what a row holds.
@@ -20,12 +21,12 @@ func TestProgressTable(t *testing.T) {
 		model := map[uint32]progress{}
 		for range rapid.IntRange(1, 20).Draw(t, "updates") {
 			p := progress{
-				clue:     rapid.SampledFrom([]uint32{0, 1, 2, MaxClueIDs - 1}).Draw(t, "clue"),
+				clue:     rapid.SampledFrom([]uint32{0, 1, 2, rules.MaxClueIDs - 1}).Draw(t, "clue"),
 				attempts: count.Draw(t, "attempts"),
 				strikes:  count.Draw(t, "strikes"), lastStrike: seq.Draw(t, "last strike"),
 				solved: rapid.Bool().Draw(t, "solved"), ranked: rapid.Bool().Draw(t, "ranked"),
 				solvedAt: fsm.Time(rapid.Int64().Draw(t, "at")),
-				award:    rapid.Int64Range(0, 2*MaxPoints).Draw(t, "award"),
+				award:    rapid.Int64Range(0, 2*rules.MaxPoints).Draw(t, "award"),
 				accepted: acceptancesOf(rapid.SliceOfN(guess, 0, 2).Draw(t, "accepted")),
 			}
 			p.skipped = rapid.IntRange(0, 3).Draw(t, "skipped") == 3

@@ -5,7 +5,6 @@ import (
 	"go/parser"
 	"go/token"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -24,20 +23,16 @@ func TestPure(t *testing.T) {
 		"time":    {"Duration": true, "Hour": true, "Second": true, "Millisecond": true, "Microsecond": true},
 		"reflect": {"DeepEqual": true, "Type": true, "TypeOf": true},
 	}
-	paths, err := filepath.Glob("*.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	engine, err := filepath.Glob("../partition/*.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	log, err := filepath.Glob("../audit/*.go")
-	if err != nil {
-		t.Fatal(err)
+	var paths []string
+	for _, dir := range []string{".", "*", "internal/*", "../partition", "../audit"} {
+		found, err := filepath.Glob(dir + "/*.go")
+		if err != nil {
+			t.Fatal(err)
+		}
+		paths = append(paths, found...)
 	}
 	files := 0
-	for _, path := range slices.Concat(paths, engine, log) {
+	for _, path := range paths {
 		if strings.HasSuffix(path, "_test.go") {
 			continue
 		}
@@ -48,7 +43,7 @@ func TestPure(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, imp := range f.Imports {
-			if p := strings.Trim(imp.Path.Value, `"`); !allowed[p] {
+			if p := strings.Trim(imp.Path.Value, `"`); !allowed[p] && !strings.HasPrefix(p, "cairn/fsm/game/") {
 				t.Errorf("%s: import of %s", fset.Position(imp.Pos()), p)
 			}
 		}

@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -17,7 +19,7 @@ import (
 type Reader struct {
 	m         *partition.Machine
 	now       fsm.Time
-	valuation *Valuation
+	valuation *view.Valuation
 }
 
 // Query returns a Reader of m, which must have been created with NewHunt.
@@ -54,33 +56,35 @@ func (q Reader) lookup(id fsm.HuntID, inc fsm.Incarnation, team fsm.TeamID, gene
 
 // Team returns a team with the clues that it has unlocked by the log time; see Tick.
 // The caller must hide the clues of a draft.
-func (q Reader) Team(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID) (*Team, error) {
+func (q Reader) Team(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID) (*view.Team, error) {
 	h, t, err := q.lookup(hunt, inc, id, 0)
 	if err != nil {
 		return nil, err
 	}
-	view := h.viewAt(t, q.time(hunt))
-	q.valuer(h).revise(view, t)
-	(&unlocks{h: &h.ruleset, t: t}).listClues(view, q.m.HuntTime(hunt), q.time(hunt))
-	return view, nil
+	shown := h.viewAt(t, q.time(hunt))
+	q.valuer(h).revise(shown, t)
+	(&unlocks{h: &h.ruleset, t: t}).listClues(shown, q.m.HuntTime(hunt), q.time(hunt))
+	return shown, nil
 }
 
 // Teams returns at most limit teams whose ids are greater than after, ordered by
 // id and without their clues.
-func (q Reader) Teams(hunt fsm.HuntID, inc fsm.Incarnation, after fsm.TeamID, limit int) []Team {
+func (q Reader) Teams(hunt fsm.HuntID, inc fsm.Incarnation, after fsm.TeamID, limit int) []view.Team {
 	return q.SearchTeams(hunt, inc, "", after, limit)
 }
 
 // SearchTeams is Teams for the teams whose id, name or division contains text, ignoring case.
 // It may visit every team of the hunt.
-func (q Reader) SearchTeams(hunt fsm.HuntID, inc fsm.Incarnation, text string, after fsm.TeamID, limit int) []Team {
+func (q Reader) SearchTeams(
+	hunt fsm.HuntID, inc fsm.Incarnation, text string, after fsm.TeamID, limit int,
+) []view.Team {
 	text = strings.ToLower(text)
 	matches := func(field string) bool { return text == "" || strings.Contains(strings.ToLower(field), text) }
 	h := q.hunt(hunt, inc)
 	if h == nil || limit <= 0 {
 		return nil
 	}
-	var out []Team
+	var out []view.Team
 	v := q.valuer(h)
 	h.teams.Ascend(after, func(id fsm.TeamID, t *team) bool {
 		if id != after && (matches(string(id)) || matches(t.name) || matches(t.division)) {
@@ -101,12 +105,12 @@ const maxPageText = 64 << 10
 // are more unless the last number is 1.
 func (q Reader) Submissions(
 	hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, below uint32, limit int,
-) ([]Submission, error) {
+) ([]view.Submission, error) {
 	h, t, err := q.lookup(hunt, inc, id, 0)
 	if err != nil {
 		return nil, err
 	}
-	var out []Submission
+	var out []view.Submission
 	number := uint32(t.submissions())
 	size := 0
 	for i := t.journal.Len() - 1; i >= 0 && len(out) < limit && size <= maxPageText; i-- {
@@ -126,20 +130,22 @@ func (q Reader) Submissions(
 
 // Board returns at most limit rows that follow after (nil for the top) on a
 // division's leaderboard ("" for the overall one).
-func (q Reader) Board(hunt fsm.HuntID, inc fsm.Incarnation, division string, after *Place, limit int) Page {
+func (q Reader) Board(hunt fsm.HuntID, inc fsm.Incarnation, division string, after *view.Place, limit int) view.Page {
 	return q.page(q.hunt(hunt, inc), false, division, after, limit)
 }
 
 // Unlisted is Board for the competing teams that are not listed. Merging both
 // gives a leaderboard of all competing teams.
-func (q Reader) Unlisted(hunt fsm.HuntID, inc fsm.Incarnation, division string, after *Place, limit int) Page {
+func (q Reader) Unlisted(
+	hunt fsm.HuntID, inc fsm.Incarnation, division string, after *view.Place, limit int,
+) view.Page {
 	return q.page(q.hunt(hunt, inc), true, division, after, limit)
 }
 
-func (q Reader) page(h *hunt, unlisted bool, division string, after *Place, limit int) Page {
+func (q Reader) page(h *hunt, unlisted bool, division string, after *view.Place, limit int) view.Page {
 	switch {
 	case h == nil:
-		return Page{}
+		return view.Page{}
 	case q.valuation != nil:
 		return q.valuer(h).page(unlisted, division, after, limit)
 	case unlisted:
@@ -150,7 +156,7 @@ func (q Reader) page(h *hunt, unlisted bool, division string, after *Place, limi
 
 // Better counts the listed teams whose key is strictly better than p's. It
 // excludes p's own team, whose key may have improved since p was read.
-func (q Reader) Better(hunt fsm.HuntID, inc fsm.Incarnation, p Place) int {
+func (q Reader) Better(hunt fsm.HuntID, inc fsm.Incarnation, p view.Place) int {
 	h := q.hunt(hunt, inc)
 	if h == nil {
 		return 0
@@ -168,18 +174,18 @@ func (q Reader) Better(hunt fsm.HuntID, inc fsm.Incarnation, p Place) int {
 }
 
 // Stats returns a hunt's statistics.
-func (q Reader) Stats(hunt fsm.HuntID, inc fsm.Incarnation) Stats {
+func (q Reader) Stats(hunt fsm.HuntID, inc fsm.Incarnation) view.Stats {
 	if h := q.hunt(hunt, inc); h != nil {
 		return h.stats()
 	}
-	return Stats{}
+	return view.Stats{}
 }
 
 // Fits returns TooLarge if installing rules as the hunt's next version would
 // exceed MaxClueIDs.
-func (q Reader) Fits(hunt fsm.HuntID, inc fsm.Incarnation, rules *Rules) error {
+func (q Reader) Fits(hunt fsm.HuntID, inc fsm.Incarnation, compiled *rules.Hunt) error {
 	if h := q.hunt(hunt, inc); h != nil {
-		if _, err := h.newClues(rules); err != nil {
+		if _, err := h.newClues(compiled); err != nil {
 			return err
 		}
 	}

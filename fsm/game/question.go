@@ -5,30 +5,20 @@ import (
 	"strings"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-)
-
-// Limits of one team's questions.
-const (
-	MaxQuestions     = 100
-	MaxOpenQuestions = 5
-	MaxMessage       = 4_000 // bytes of a question, or of the text of a decision
+	"cairn/fsm/wire"
 )
 
 // Ask sends a question to the staff; its result is the Item. It is accepted in every state of
 // the hunt, because a team may need help before the start and during a pause. The command fails
 // with Conflict if MaxOpenQuestions are unanswered, and with AttemptsExhausted after MaxQuestions.
 type Ask struct {
-	partition.Envelope
-	Clue   fsm.ClueID // optional; the team must have unlocked it
-	Text   string
-	Player string
-}
-
-func (cmd *Ask) code(c *codec) {
-	text(c, &cmd.Clue)
-	text(c, &cmd.Text)
-	text(c, &cmd.Player)
+	partition.Envelope `cbor:"-"`
+	Clue               fsm.ClueID `cbor:"1,keyasint,omitempty"` // optional; the team must have unlocked it
+	Text               string     `cbor:"2,keyasint,omitempty"`
+	Player             string     `cbor:"3,keyasint,omitempty"`
 }
 
 func blank(s string) bool { return strings.Trim(s, " \t\r\n") == "" }
@@ -37,11 +27,11 @@ func (cmd *Ask) validate() *fsm.Error {
 	if blank(cmd.Text) {
 		return fsm.Errorf(fsm.Invalid, "a question requires a text")
 	}
-	return checkLengths(field{"text", cmd.Text, MaxMessage}, field{"player", cmd.Player, MaxName})
+	return checkLengths(field{"text", cmd.Text, rules.MaxMessage}, field{"player", cmd.Player, rules.MaxName})
 }
 
 func (cmd *Ask) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	if t.status == Disqualified {
+	if t.status == view.Disqualified {
 		return record{}, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; contact the organizers", t.id)
 	}
 	e := &asked{clue: noClue, text: cmd.Text, player: cmd.Player, seq: uint32(t.journal.Len() + 1)}
@@ -53,9 +43,9 @@ func (cmd *Ask) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		e.clue = h.numbers[i]
 	}
 	switch all, open := t.countQuestions(); {
-	case all >= MaxQuestions:
-		return record{}, fsm.Errorf(fsm.AttemptsExhausted, "a team can ask at most %d questions", MaxQuestions)
-	case open >= MaxOpenQuestions:
+	case all >= rules.MaxQuestions:
+		return record{}, fsm.Errorf(fsm.AttemptsExhausted, "a team can ask at most %d questions", rules.MaxQuestions)
+	case open >= rules.MaxOpenQuestions:
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has %d unanswered questions; wait for an answer", open)
 	}
 	return newRecord(now, e), t.checkQuota(cmd.Generation)
@@ -63,9 +53,9 @@ func (cmd *Ask) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 
 func (t *team) countQuestions() (all, open int) {
 	for i := range t.items {
-		if it := &t.items[i]; it.kind == KindQuestion {
+		if it := &t.items[i]; it.kind == view.KindQuestion {
 			all++
-			if it.outcome == ItemOpen {
+			if it.outcome == view.ItemOpen {
 				open++
 			}
 		}
@@ -79,7 +69,7 @@ func (cmd *Ask) matches(h *hunt, rec *record) bool {
 }
 
 // result is the question as it is now, so a retry may find it answered.
-func (cmd *Ask) result(h *hunt, t *team, rec *record) Value {
+func (cmd *Ask) result(h *hunt, t *team, rec *record) any {
 	return h.viewItem(t, t.item(find[*asked](rec).seq), rec.at)
 }
 
@@ -91,11 +81,11 @@ type asked struct {
 	player string
 }
 
-func (e *asked) code(c *codec) {
-	unsigned(c, &e.seq)
-	unsigned(c, &e.clue)
-	text(c, &e.text)
-	text(c, &e.player)
+func (e *asked) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.seq)
+	wire.Unsigned(c, &e.clue)
+	wire.String(c, &e.text)
+	wire.String(c, &e.player)
 }
 
 func (*asked) points() int64 { return 0 }
@@ -104,14 +94,14 @@ func (e *asked) fold(h *hunt, t *team, at fsm.Time) error {
 	if int(e.seq) != t.journal.Len() || t.item(e.seq) != nil {
 		return errors.New("the question's number is not its position in the journal")
 	}
-	t.items = append(t.items, item{seq: e.seq, clue: e.clue, at: at, kind: KindQuestion})
+	t.items = append(t.items, item{seq: e.seq, clue: e.clue, at: at, kind: view.KindQuestion})
 	if e.clue == noClue {
 		return nil
 	}
 	return h.checkClues(e.clue)
 }
 
-func (e *asked) describe(h *hunt, t *team, entry *Entry) {
+func (e *asked) describe(h *hunt, t *team, entry *view.Entry) {
 	entry.Type = "question"
 	entry.Item = t.itemID(e.seq)
 	entry.Clue = h.clueID(e.clue)

@@ -2,20 +2,9 @@ package game
 
 import (
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-)
-
-// Limits on what a team's players can store. They leave room in the journal for
-// changes by organizers.
-const (
-	MaxSubmissions = 10_000  // submissions of one team
-	MaxHistory     = 8 << 20 // bytes
-
-	// A self-registered team may store OpenQuota bytes, plus SolveQuota for each
-	// ranked solve; a typical submission takes 100. Together with the hunt's
-	// max_teams, this bounds the memory that anonymous clients can consume.
-	OpenQuota  = 48 << 10
-	SolveQuota = 8 << 10
 )
 
 // What the quota charges for indexes and derived state.
@@ -32,9 +21,9 @@ func (t *team) size() int { return int(t.stored) + bytesPerClue*t.clues.len() }
 // so an organizer lifts it by issuing a new token.
 func (t *team) quota(generation uint32) int {
 	if t.restricted(generation) {
-		return min(OpenQuota+SolveQuota*int(t.solves), MaxHistory)
+		return min(rules.OpenQuota+rules.SolveQuota*int(t.solves), rules.MaxHistory)
 	}
-	return MaxHistory
+	return rules.MaxHistory
 }
 
 func (t *team) restricted(generation uint32) bool { return t.public && generation == t.firstGeneration }
@@ -46,7 +35,7 @@ func (q Reader) CheckUploader(h fsm.HuntRef, id fsm.TeamID, generation uint32) (
 	if err != nil {
 		return false, err
 	}
-	if t.status == Disqualified && generation != 0 {
+	if t.status == view.Disqualified && generation != 0 {
 		return false, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", id)
 	}
 	return t.restricted(generation), nil
@@ -56,9 +45,9 @@ func (q Reader) CheckUploader(h fsm.HuntRef, id fsm.TeamID, generation uint32) (
 // answers would reveal the verdict for free.
 func (t *team) checkQuota(generation uint32) *fsm.Error {
 	switch {
-	case t.size() >= MaxHistory:
+	case t.size() >= rules.MaxHistory:
 		return fsm.Errorf(fsm.AttemptsExhausted, "the team's submissions have reached the limit of %d MiB",
-			MaxHistory>>20)
+			rules.MaxHistory>>20)
 	case t.size() >= t.quota(generation):
 		return fsm.Errorf(fsm.AttemptsExhausted,
 			"the team has used the storage of a self-registered team; ask an organizer for a new token")
@@ -74,7 +63,7 @@ func (q Reader) NearQuota(e *partition.Envelope) bool {
 }
 
 func (t *team) nearQuota(generation uint32) bool {
-	return t.submissions() >= MaxSubmissions/4*3 || t.size() >= t.quota(generation)/4*3
+	return t.submissions() >= rules.MaxSubmissions/4*3 || t.size() >= t.quota(generation)/4*3
 }
 
 // CheckRepeat returns AttemptsExhausted if a team that has used three quarters of

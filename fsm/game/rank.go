@@ -1,56 +1,25 @@
 package game
 
 import (
-	"slices"
-
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 )
 
-// Criterion is one element of a hunt's ranking. For those that are times, earlier
-// is better, and teams without such a time come last.
-type Criterion uint8
-
-const (
-	ByPoints Criterion = iota
-	BySolves
-	ByFinish
-	ByLastSolve
-	ByLastScore // the team's last own event that raised its score
-	ByElapsed   // of teams that have finished; see hunt.elapsed
-
-	criterionEnd
-)
-
-// MaxCriteria limits the length of a ranking.
-const MaxCriteria = len(RankKey{})
-
-// RankKey orders teams lexicographically; smaller is better, and equal keys share
-// a rank. Unused elements are zero.
-type RankKey [criterionEnd]int64
-
-// Less reports whether k ranks strictly before o.
-func (k RankKey) Less(o RankKey) bool { return slices.Compare(k[:], o[:]) < 0 }
-
-func (k *RankKey) code(c *codec) {
-	for i := range k {
-		signed(c, &k[i])
-	}
-}
-
-func (h *ruleset) rankKey(t *team) (key RankKey) {
+func (h *ruleset) rankKey(t *team) (key view.RankKey) {
 	for i, by := range h.rules.Ranking {
 		switch by {
-		case ByPoints:
+		case rules.ByPoints:
 			key[i] = -h.score(t)
-		case BySolves:
+		case rules.BySolves:
 			key[i] = -int64(t.solves)
-		case ByFinish:
+		case rules.ByFinish:
 			key[i] = orNever(h.finishedAt(t))
-		case ByLastSolve:
+		case rules.ByLastSolve:
 			key[i] = orNever(t.lastSolve, t.solves > 0)
-		case ByLastScore:
+		case rules.ByLastScore:
 			key[i] = orNever(t.lastScore, t.lastScore != 0)
-		case ByElapsed:
+		case rules.ByElapsed:
 			key[i] = orNever(h.elapsed(t), h.finish(t).ranked)
 		}
 	}

@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
-
-// MaxName limits the bytes of a team's name, its division and a player's name.
-const MaxName = 800
 
 // ErrRegistrationOver rejects a self-registration in a hunt that is closed or has ended.
 var ErrRegistrationOver = fsm.Errorf(fsm.HuntOver, "the hunt is over and accepts no more teams")
@@ -19,45 +20,34 @@ var ErrRegistrationOver = fsm.Errorf(fsm.HuntOver, "the hunt is over and accepts
 // CreateTeam registers a team; its result is a Team. If the team exists and was
 // created with another key, the command is a Conflict.
 type CreateTeam struct {
-	partition.Envelope
-	Public   bool // self-registration: requires open registration and a hunt that is not over
-	Name     string
-	Kind     TeamKind
-	Division string
+	partition.Envelope `cbor:"-"`
+	// Public: self-registration: requires open registration and a hunt that is not over.
+	Public   bool          `cbor:"1,keyasint,omitempty"`
+	Name     string        `cbor:"2,keyasint,omitempty"`
+	Kind     view.TeamKind `cbor:"3,keyasint,omitempty"`
+	Division string        `cbor:"4,keyasint,omitempty"`
 	// Position, from 1, selects the team's order on spread routes; consecutive positions
 	// are balanced. If it is 0, a hash of the team's id is used.
-	Position uint32
-	JoinCode SealedCode
+	Position uint32          `cbor:"5,keyasint,omitempty"`
+	JoinCode joincode.Sealed `cbor:"6,keyasint,omitempty"`
 
-	StartsAt  fsm.Time      // overrides the hunt's clock unless it is 0
-	TimeLimit time.Duration // likewise
+	StartsAt  fsm.Time      `cbor:"7,keyasint,omitempty"` // overrides the hunt's clock unless it is 0
+	TimeLimit time.Duration `cbor:"8,keyasint,omitempty"` // likewise
 
 	// MinGeneration is the lowest generation that the team's token may have. A restored cluster
 	// sets it, so that no token that the old cluster issued after the backup becomes valid.
-	MinGeneration uint32
-}
-
-func (cmd *CreateTeam) code(c *codec) {
-	boolean(c, &cmd.Public)
-	text(c, &cmd.Name)
-	unsigned(c, &cmd.Kind)
-	text(c, &cmd.Division)
-	unsigned(c, &cmd.Position)
-	text(c, &cmd.JoinCode)
-	signed(c, &cmd.StartsAt)
-	signed(c, &cmd.TimeLimit)
-	unsigned(c, &cmd.MinGeneration)
+	MinGeneration uint32 `cbor:"9,keyasint,omitempty"`
 }
 
 func (cmd *CreateTeam) validate() *fsm.Error {
 	switch {
 	case !fsm.ValidID(string(cmd.Team)):
 		return fsm.Errorf(fsm.Invalid, "%.64q is not a valid team id", cmd.Team)
-	case cmd.Kind > Test:
+	case cmd.Kind > view.Test:
 		return fsm.Errorf(fsm.Invalid, "unknown team kind %d", cmd.Kind)
 	}
-	return cmp.Or(cmd.JoinCode.validate(), checkOwnClock(cmd.StartsAt, cmd.TimeLimit),
-		checkLengths(field{"name", cmd.Name, MaxName}, field{"division", cmd.Division, MaxName}))
+	return cmp.Or(cmd.JoinCode.Validate(), checkOwnClock(cmd.StartsAt, cmd.TimeLimit),
+		checkLengths(field{"name", cmd.Name, rules.MaxName}, field{"division", cmd.Division, rules.MaxName}))
 }
 
 func (cmd *CreateTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
@@ -66,7 +56,7 @@ func (cmd *CreateTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Erro
 		return record{}, fsm.Errorf(fsm.Conflict, "team %s already exists; choose another id", cmd.Team)
 	case cmd.Public && !h.rules.Registration:
 		return record{}, fsm.Errorf(fsm.Forbidden, "registration is closed; ask the organizers for a team")
-	case cmd.Public && h.rules.over(now):
+	case cmd.Public && h.rules.Over(now):
 		return record{}, ErrRegistrationOver
 	}
 	predecessor, recreated := h.deleted.Get(cmd.Team)
@@ -87,7 +77,7 @@ func (*CreateTeam) matches(*hunt, *record) bool { return true }
 
 // result reports the first generation even to a retry after a rotation: the key
 // of the registration must not yield a valid token once that one is revoked.
-func (*CreateTeam) result(h *hunt, t *team, rec *record) Value {
+func (*CreateTeam) result(h *hunt, t *team, rec *record) any {
 	view := h.issued(t, find[*registered](rec).joinCode, rec.at)
 	view.Generation = t.firstGeneration
 	return view
@@ -96,10 +86,10 @@ func (*CreateTeam) result(h *hunt, t *team, rec *record) Value {
 type registered struct {
 	public    bool
 	name      string
-	kind      TeamKind
+	kind      view.TeamKind
 	division  string
 	position  uint32
-	joinCode  SealedCode
+	joinCode  joincode.Sealed
 	startsAt  fsm.Time
 	timeLimit time.Duration
 
@@ -108,20 +98,20 @@ type registered struct {
 	imported    fsm.Time // when an ImportTeam created the team, or 0
 }
 
-func (e *registered) code(c *codec) {
-	boolean(c, &e.public)
-	text(c, &e.name)
-	unsigned(c, &e.kind)
-	c.require(e.kind <= Test, "unknown team kind")
-	text(c, &e.division)
-	unsigned(c, &e.position)
-	text(c, &e.joinCode)
-	signed(c, &e.startsAt)
-	signed(c, &e.timeLimit)
-	c.require(checkOwnClock(e.startsAt, e.timeLimit) == nil, "invalid start or time limit")
-	optional(c, &e.predecessor, func(c *codec, gone *deleted) { gone.code(c) })
-	signed(c, &e.opened)
-	signed(c, &e.imported)
+func (e *registered) code(c *wire.Codec) {
+	wire.Bool(c, &e.public)
+	wire.String(c, &e.name)
+	wire.Unsigned(c, &e.kind)
+	c.Require(e.kind <= view.Test, "unknown team kind")
+	wire.String(c, &e.division)
+	wire.Unsigned(c, &e.position)
+	wire.String(c, &e.joinCode)
+	wire.Signed(c, &e.startsAt)
+	wire.Signed(c, &e.timeLimit)
+	c.Require(checkOwnClock(e.startsAt, e.timeLimit) == nil, "invalid start or time limit")
+	wire.Optional(c, &e.predecessor, func(c *wire.Codec, gone *deleted) { gone.code(c) })
+	wire.Signed(c, &e.opened)
+	wire.Signed(c, &e.imported)
 }
 
 func (*registered) points() int64 { return 0 }
@@ -150,23 +140,18 @@ func (e *registered) fold(h *hunt, t *team, at fsm.Time) error {
 	return nil
 }
 
-func (*registered) describe(_ *hunt, _ *team, entry *Entry) { entry.Type = "registered" }
+func (*registered) describe(_ *hunt, _ *team, entry *view.Entry) { entry.Type = "registered" }
 
 // RotateToken revokes a team's tokens by raising its generation, and replaces
 // its join code; its result is a Team.
 // A retry reports the generation that the first attempt issued.
 type RotateToken struct {
-	partition.Envelope
-	JoinCode      SealedCode
-	MinGeneration uint32 // see CreateTeam
+	partition.Envelope `cbor:"-"`
+	JoinCode           joincode.Sealed `cbor:"1,keyasint,omitempty"`
+	MinGeneration      uint32          `cbor:"2,keyasint,omitempty"` // see CreateTeam
 }
 
-func (cmd *RotateToken) code(c *codec) {
-	text(c, &cmd.JoinCode)
-	unsigned(c, &cmd.MinGeneration)
-}
-
-func (cmd *RotateToken) validate() *fsm.Error { return cmd.JoinCode.validate() }
+func (cmd *RotateToken) validate() *fsm.Error { return cmd.JoinCode.Validate() }
 
 func (cmd *RotateToken) decide(_ *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	return newRecord(now, &tokenRotated{
@@ -176,7 +161,7 @@ func (cmd *RotateToken) decide(_ *hunt, t *team, now fsm.Time) (record, *fsm.Err
 
 func (*RotateToken) matches(*hunt, *record) bool { return true }
 
-func (*RotateToken) result(h *hunt, t *team, rec *record) Value {
+func (*RotateToken) result(h *hunt, t *team, rec *record) any {
 	e := find[*tokenRotated](rec)
 	view := h.issued(t, e.joinCode, rec.at)
 	view.Generation = e.generation
@@ -185,14 +170,14 @@ func (*RotateToken) result(h *hunt, t *team, rec *record) Value {
 
 type tokenRotated struct {
 	generation uint32
-	joinCode   SealedCode
+	joinCode   joincode.Sealed
 	expired    bool // by an Expire, which issues no token and no code
 }
 
-func (e *tokenRotated) code(c *codec) {
-	boolean(c, &e.expired)
-	unsigned(c, &e.generation)
-	text(c, &e.joinCode)
+func (e *tokenRotated) code(c *wire.Codec) {
+	wire.Bool(c, &e.expired)
+	wire.Unsigned(c, &e.generation)
+	wire.String(c, &e.joinCode)
 }
 
 func (*tokenRotated) points() int64 { return 0 }
@@ -206,7 +191,7 @@ func (e *tokenRotated) fold(h *hunt, t *team, _ fsm.Time) error {
 	return nil
 }
 
-func (e *tokenRotated) describe(_ *hunt, _ *team, entry *Entry) {
+func (e *tokenRotated) describe(_ *hunt, _ *team, entry *view.Entry) {
 	entry.Type = "token_rotated"
 	if e.expired {
 		entry.Type = "expired"

@@ -5,7 +5,10 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 // Rejudge applies new outcomes of a team's recorded guesses to one clue; its result is a
@@ -21,32 +24,21 @@ import (
 //
 // The command fails with PreconditionFailed if the scan is outdated.
 type Rejudge struct {
-	partition.Envelope
-	Clue  fsm.ClueID
-	Mark  Mark         // of the scan
-	Right []RightGuess // in ascending order
+	partition.Envelope `cbor:"-"`
+	Clue               fsm.ClueID   `cbor:"1,keyasint,omitempty"`
+	Mark               view.Mark    `cbor:"2,keyasint,omitempty"` // of the scan
+	Right              []RightGuess `cbor:"3,keyasint,omitempty"` // in ascending order
 
 	// With Revoke, the accepted guesses in Wrong no longer count, and a solve moves later or is
 	// removed unless the others support it. Solves that staff granted, photos and erased guesses remain.
-	Revoke bool
-	Wrong  []uint32 // positions in the journal, in ascending order
+	Revoke bool     `cbor:"4,keyasint,omitempty"`
+	Wrong  []uint32 `cbor:"5,keyasint,omitempty"` // positions in the journal, in ascending order
 }
 
 // RightGuess is a recorded guess that matches an answer.
 type RightGuess struct {
-	Seq  uint32 // position in the journal, from 1
-	Part uint32 // see Submit.Part
-}
-
-func (cmd *Rejudge) code(c *codec) {
-	text(c, &cmd.Clue)
-	cmd.Mark.code(c)
-	list(c, &cmd.Right, anyLength, func(c *codec, g *RightGuess) {
-		unsigned(c, &g.Seq)
-		unsigned(c, &g.Part)
-	})
-	boolean(c, &cmd.Revoke)
-	list(c, &cmd.Wrong, anyLength, unsigned)
+	Seq  uint32 `cbor:"1,keyasint,omitempty"` // position in the journal, from 1
+	Part uint32 `cbor:"2,keyasint,omitempty"` // see Submit.Part
 }
 
 func (cmd *Rejudge) validate() *fsm.Error {
@@ -84,7 +76,7 @@ func (cmd *Rejudge) matches(h *hunt, rec *record) bool {
 	return h.clueID(find[*rejudged](rec).clue) == cmd.Clue
 }
 
-func (cmd *Rejudge) result(h *hunt, t *team, rec *record) Value { return clueChange(h, t, rec) }
+func (cmd *Rejudge) result(h *hunt, t *team, rec *record) any { return clueChange(h, t, rec) }
 
 // review evaluates a Rejudge for one team.
 type review struct {
@@ -92,7 +84,7 @@ type review struct {
 	h    *hunt
 	t    *team
 	i    int // of the clue in the rules
-	rule *ClueRule
+	rule *rules.Clue
 	was  progress
 }
 
@@ -119,12 +111,12 @@ func (cmd *Rejudge) review(h *hunt, t *team) (*review, *fsm.Error) {
 
 // guessedSince reports whether the team has sent a guess after the scan that may have been right
 // without being accepted. Revoking a solve or a part would overlook it.
-func (r *review) guessedSince(m Mark) bool {
+func (r *review) guessedSince(m view.Mark) bool {
 	var d guessDecoder
 	for seq := m.Seq + 1; int(seq) <= r.t.journal.Len(); seq++ {
 		if r.t.isSubmission(seq) {
 			e, _ := d.decode(r.t, seq)
-			if e.clue == r.was.clue && (e.verdict == VerdictAlreadySolved || e.verdict == VerdictDuplicate) {
+			if e.clue == r.was.clue && (e.verdict == view.VerdictAlreadySolved || e.verdict == view.VerdictDuplicate) {
 				return true
 			}
 		}
@@ -138,10 +130,10 @@ func (r *review) staffDecisions() (unsolvedAt, grant uint32) {
 	for i, a := range r.t.adjustments {
 		switch {
 		case a.undone || a.clue != r.was.clue:
-		case a.kind == AdjustUnsolve:
+		case a.kind == view.AdjustUnsolve:
 			unsolvedAt = a.seq
 			grant = 0
-		case a.kind == AdjustSolve:
+		case a.kind == view.AdjustSolve:
 			grant = uint32(i + 1)
 		}
 	}
@@ -230,7 +222,8 @@ func (a acceptance) compare(b acceptance) int { return cmp.Compare(a.seq, b.seq)
 func (r *review) events(now fsm.Time) []event {
 	accepted, complete := r.accepted()
 	e := &rejudged{
-		clue: r.was.clue, before: r.rule.completion(r.was), after: CompletionSolved, accepted: r.withPhotos(accepted),
+		clue: r.was.clue, before: completion(r.rule, r.was), after: view.CompletionSolved,
+		accepted: r.withPhotos(accepted),
 	}
 	solvedAt := never
 	var solvedBy uint32
@@ -251,7 +244,7 @@ func (r *review) events(now fsm.Time) []event {
 		return nil
 	case solvedBy != 0:
 		effects = append(r.revocation(), r.h.solve(r.t, solved{
-			clue: e.clue, practice: r.t.kind == Test, adjustment: solvedBy, age: now - solvedAt,
+			clue: e.clue, practice: r.t.kind == view.Test, adjustment: solvedBy, age: now - solvedAt,
 		}, now, now))
 	case complete:
 		effects = solveAtGuess(r.h, r.t, e.clue, e.guess, now)
@@ -265,7 +258,7 @@ func (r *review) events(now fsm.Time) []event {
 		}) {
 			return nil
 		}
-		e.after = r.rule.completion(after)
+		e.after = completion(r.rule, after)
 		effects = r.revocation()
 		if len(accepted) > 0 {
 			e.guess = accepted[len(accepted)-1].seq
@@ -292,29 +285,17 @@ func (r *review) refund(e *rejudged, solvedAt fsm.Time) {
 	e.refund, _ = e.refunded(&r.h.scoring, r.t, never)
 }
 
-// Completion is how far a team has come with a clue. Values are stored: append only.
-type Completion uint8
-
-const (
-	CompletionNone    Completion = iota
-	CompletionPartial            // the team has some of the parts that the clue needs
-	CompletionSolved
-)
-
-// String returns the state's name in the API.
-func (s Completion) String() string { return [...]string{"unsolved", "partial", "solved"}[s] }
-
-func (s *Completion) code(c *codec) {
-	unsigned(c, s)
-	c.require(*s <= CompletionSolved, "unknown state of a clue")
+func codeCompletion(c *wire.Codec, s *view.Completion) {
+	wire.Unsigned(c, s)
+	c.Require(*s <= view.CompletionSolved, "unknown state of a clue")
 }
 
-func (r *ClueRule) completion(p progress) Completion {
+func completion(r *rules.Clue, p progress) view.Completion {
 	switch {
 	case p.solved:
-		return CompletionSolved
-	case r.Parts.found(p) > 0:
-		return CompletionPartial
+		return view.CompletionSolved
+	case partsFound(&r.Parts, p) > 0:
+		return view.CompletionPartial
 	}
-	return CompletionNone
+	return view.CompletionNone
 }

@@ -6,13 +6,16 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
 )
 
 // rejudged is the event that replaces the accepted guesses of a clue. A change of the solve is
 // recorded in the unsolved and solved events that follow it.
 type rejudged struct {
 	clue          uint32
-	before, after Completion
+	before, after view.Completion
 	accepted      []acceptance
 	guess         uint32 // journal position, from 1, of the guess that solves the clue or finds its latest part; or 0
 	charges       []refund
@@ -25,20 +28,20 @@ type refund struct {
 	reversed bool   // the charge applies again
 }
 
-func (e *rejudged) code(c *codec) {
-	unsigned(c, &e.clue)
-	e.before.code(c)
-	e.after.code(c)
-	list(c, &e.accepted, anyLength, func(c *codec, a *acceptance) {
-		unsigned(c, &a.seq)
-		unsigned(c, &a.part)
+func (e *rejudged) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.clue)
+	codeCompletion(c, &e.before)
+	codeCompletion(c, &e.after)
+	wire.List(c, &e.accepted, anyLength, func(c *wire.Codec, a *acceptance) {
+		wire.Unsigned(c, &a.seq)
+		wire.Unsigned(c, &a.part)
 	})
-	unsigned(c, &e.guess)
-	list(c, &e.charges, anyLength, func(c *codec, r *refund) {
-		unsigned(c, &r.charge)
-		boolean(c, &r.reversed)
+	wire.Unsigned(c, &e.guess)
+	wire.List(c, &e.charges, anyLength, func(c *wire.Codec, r *refund) {
+		wire.Unsigned(c, &r.charge)
+		wire.Bool(c, &r.reversed)
 	})
-	signed(c, &e.refund)
+	wire.Signed(c, &e.refund)
 }
 
 func (e *rejudged) points() int64 { return e.refund }
@@ -87,7 +90,7 @@ func (e *rejudged) fold(h *hunt, t *team, at fsm.Time) error {
 	return nil
 }
 
-func (e *rejudged) describe(h *hunt, t *team, entry *Entry) {
+func (e *rejudged) describe(h *hunt, t *team, entry *view.Entry) {
 	entry.Type = "rejudged"
 	entry.Clue = h.clueID(e.clue)
 	entry.Before = e.before.String()
@@ -106,36 +109,12 @@ func (e *rejudged) decisiveGuess(t *team) (string, fsm.Time) {
 	return abbreviate(guess.answer), at
 }
 
-// ClueChange is the effect of a Rejudge.
-type ClueChange struct {
-	Changed       bool // otherwise the other fields are zero
-	Team          fsm.TeamID
-	Name          string
-	Clue          fsm.ClueID
-	Before, After Completion
-	At            fsm.Time // of the solve, or else of the latest part; zero if there is neither
-	Answer        string   // of the guess at that time, abbreviated
-	Points        int64    // change of the score, without dynamic values, bonuses and the late penalty
-}
-
-func (v *ClueChange) code(c *codec) {
-	boolean(c, &v.Changed)
-	text(c, &v.Team)
-	text(c, &v.Name)
-	text(c, &v.Clue)
-	v.Before.code(c)
-	v.After.code(c)
-	signed(c, &v.At)
-	text(c, &v.Answer)
-	signed(c, &v.Points)
-}
-
-func clueChange(h *hunt, t *team, rec *record) *ClueChange {
+func clueChange(h *hunt, t *team, rec *record) *view.ClueChange {
 	e := find[*rejudged](rec)
 	if e == nil {
-		return &ClueChange{}
+		return &view.ClueChange{}
 	}
-	v := &ClueChange{
+	v := &view.ClueChange{
 		Changed: true, Team: t.id, Name: t.name, Clue: h.clueID(e.clue), Before: e.before, After: e.after,
 		Points: rec.points(),
 	}
@@ -148,13 +127,8 @@ func clueChange(h *hunt, t *team, rec *record) *ClueChange {
 
 // TeamRejudges are the commands of one team, at most one per clue and without their envelopes.
 type TeamRejudges struct {
-	Team  fsm.TeamID
-	Clues []Rejudge
-}
-
-func (t *TeamRejudges) code(c *codec) {
-	text(c, &t.Team)
-	values(c, &t.Clues, MaxClues)
+	Team  fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	Clues []Rejudge  `cbor:"2,keyasint,omitempty"`
 }
 
 // Of returns the command of a clue, or nil.
@@ -167,7 +141,7 @@ func (t *TeamRejudges) Of(clue fsm.ClueID) *Rejudge {
 
 // PreviewRejudges returns the changes that the commands would make. Sending the command of each
 // change, in this order, makes them, and leaves none that would have an effect.
-func (q Reader) PreviewRejudges(ref fsm.HuntRef, teams []TeamRejudges) (changes []ClueChange, err error) {
+func (q Reader) PreviewRejudges(ref fsm.HuntRef, teams []TeamRejudges) (changes []view.ClueChange, err error) {
 	for _, each := range teams {
 		h, t, err := q.lookup(ref.ID, ref.Incarnation, each.Team, 0)
 		if err != nil {
@@ -185,7 +159,7 @@ func (q Reader) PreviewRejudges(ref fsm.HuntRef, teams []TeamRejudges) (changes 
 // previewTeam applies the commands to copies of t. A solve can unlock a clue early enough for a
 // code that was sent without a clue, so the commands with such codes come last, and are evaluated
 // again after each change.
-func previewTeam(h *hunt, t *team, cmds []Rejudge, now fsm.Time) (changes []ClueChange, _ *fsm.Error) {
+func previewTeam(h *hunt, t *team, cmds []Rejudge, now fsm.Time) (changes []view.ClueChange, _ *fsm.Error) {
 	var independent, dependent []*Rejudge
 	for i := range cmds {
 		if err := cmds[i].validate(); err != nil {
@@ -201,7 +175,7 @@ func previewTeam(h *hunt, t *team, cmds []Rejudge, now fsm.Time) (changes []Clue
 	work := 0
 	for i := 0; i < len(order); i++ {
 		work += 100 + 10*len(order[i].Right) + (len(t.adjustments)+len(t.charges))/4
-		if work > maxWork || len(changes) > 2*MaxClues {
+		if work > maxWork || len(changes) > 2*rules.MaxClues {
 			return nil, fsm.Errorf(fsm.TooLarge,
 				"the rejudge changes too much of team %s; rejudge one clue at a time", t.id)
 		}

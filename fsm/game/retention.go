@@ -4,11 +4,10 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
-
-// MaxRetain is the longest Rules.Retain.
-const MaxRetain = 3650 * 24 * time.Hour
 
 // retention is what the expiry of a team's personal data depends on.
 type retention struct {
@@ -52,7 +51,7 @@ func (r *retention) update(rec *record) {
 
 // end returns when the hunt has ended or will end, or 0 if that is not known.
 func (h *ruleset) end() fsm.Time {
-	if closed := h.durable.closed; closed != 0 && (h.rules.Ends == 0 || closed < h.rules.Ends) {
+	if closed := h.durable.Closed; closed != 0 && (h.rules.Ends == 0 || closed < h.rules.Ends) {
 		return closed
 	}
 	return h.rules.Ends
@@ -64,7 +63,7 @@ func (h *ruleset) expiresAt(t *team, restored fsm.Time) fsm.Time {
 	if h.rules.Retain == 0 || t.retention.expired {
 		return fsm.Never
 	}
-	if !t.retention.played && (h.end() == 0 || h.rules.State == Draft) {
+	if !t.retention.played && (h.end() == 0 || h.rules.State == rules.Draft) {
 		return fsm.Never
 	}
 	// Questions are accepted after the end, where they would let any holder of a card postpone the expiry.
@@ -80,24 +79,17 @@ func (h *ruleset) expiresAt(t *team, restored fsm.Time) fsm.Time {
 // and join code; its result is a Rewritten. It has no effect on any other team, so it may race with
 // play, with edits and with itself.
 type Expire struct {
-	partition.Envelope
-	rewriting
+	partition.Envelope `cbor:"-"`
+	rewriting          `cbor:"-"`
 	// Now is a time that has certainly passed. The log time is not used, because a wrong clock
 	// advances it at once.
-	Now           fsm.Time
-	Restored      fsm.Time     // when the cluster was restored from a backup, or 0
-	Typed         []fsm.ClueID // see Erase
-	MinGeneration uint32       // see CreateTeam
+	Now           fsm.Time     `cbor:"1,keyasint,omitempty"`
+	Restored      fsm.Time     `cbor:"2,keyasint,omitempty"` // when the cluster was restored from a backup, or 0
+	Typed         []fsm.ClueID `cbor:"3,keyasint,omitempty"` // see Erase
+	MinGeneration uint32       `cbor:"4,keyasint,omitempty"` // see CreateTeam
 }
 
-func (cmd *Expire) code(c *codec) {
-	signed(c, &cmd.Now)
-	signed(c, &cmd.Restored)
-	list(c, &cmd.Typed, MaxClues, text)
-	unsigned(c, &cmd.MinGeneration)
-}
-
-func (*Expire) validate() *fsm.Error { return nil }
+func (cmd *Expire) validate() *fsm.Error { return checkClueCount(len(cmd.Typed)) }
 
 func (cmd *Expire) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	if at := h.expiresAt(t, cmd.Restored); at == fsm.Never || cmd.Now < at {
@@ -114,32 +106,8 @@ func (cmd *Expire) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	return rec, nil
 }
 
-// Expiries summarizes when the personal data of a hunt's teams expires.
-type Expiries struct {
-	Scheduled   int      // teams that have a date
-	Expired     int      // teams that have expired
-	First, Last fsm.Time // of the dates; zero if there is none
-}
-
-func (x *Expiries) code(c *codec) {
-	signed(c, &x.Scheduled)
-	signed(c, &x.Expired)
-	signed(c, &x.First)
-	signed(c, &x.Last)
-}
-
-// Add merges the summary of other teams into x.
-func (x *Expiries) Add(other Expiries) {
-	if x.Scheduled == 0 || other.Scheduled > 0 && other.First < x.First {
-		x.First = other.First
-	}
-	x.Last = max(x.Last, other.Last)
-	x.Scheduled += other.Scheduled
-	x.Expired += other.Expired
-}
-
 // Expiries visits all teams of a hunt. See Expire for restored.
-func (q Reader) Expiries(ref fsm.HuntRef, restored fsm.Time) (x Expiries) {
+func (q Reader) Expiries(ref fsm.HuntRef, restored fsm.Time) (x view.Expiries) {
 	h := q.hunt(ref.ID, ref.Incarnation)
 	if h == nil {
 		return x
@@ -148,7 +116,7 @@ func (q Reader) Expiries(ref fsm.HuntRef, restored fsm.Time) (x Expiries) {
 		if t.retention.expired {
 			x.Expired++
 		} else if at := h.expiresAt(t, restored); at != fsm.Never {
-			x.Add(Expiries{Scheduled: 1, First: at, Last: at})
+			x.Add(view.Expiries{Scheduled: 1, First: at, Last: at})
 		}
 		return true
 	})

@@ -4,7 +4,10 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 // timedEvent is an event that holds a log time besides that of its record. Times that a client or
@@ -46,67 +49,30 @@ func (*hunt) RetimeRecord(stored partition.Record, move func(fsm.Time) fsm.Time)
 // RetimeState implements partition.Hunt.
 func (h *hunt) RetimeState(move func(fsm.Time) fsm.Time) []byte {
 	durable := h.durable
-	durable.opened = move(durable.opened)
-	durable.closed = move(durable.closed)
-	durable.revisions = slices.Clone(durable.revisions)
-	for i := range durable.revisions {
-		durable.revisions[i].until = move(durable.revisions[i].until)
+	durable.Opened = move(durable.Opened)
+	durable.Closed = move(durable.Closed)
+	durable.Revisions = slices.Clone(durable.Revisions)
+	for i := range durable.Revisions {
+		durable.Revisions[i].Until = move(durable.Revisions[i].Until)
 	}
-	moved := hunt{encoded: marshal(&durable), claims: slices.Clone(h.claims)}
+	moved := hunt{encoded: wire.Marshal(&durable), claims: slices.Clone(h.claims)}
 	for i := range moved.claims {
 		c := &moved.claims[i]
-		c.expires = move(c.expires-micros(ClaimTTL)) + micros(ClaimTTL)
+		c.Expires = move(c.Expires-micros(rules.ClaimTTL)) + micros(rules.ClaimTTL)
 	}
 	return moved.State()
 }
 
-func codeRewind(c *codec, r *fsm.Rewind) {
-	unsigned(c, &r.Number)
-	list(c, &r.Moves, fsm.MaxMoves, func(c *codec, m *fsm.Move) {
-		signed(c, &m.From)
-		signed(c, &m.To)
-	})
-}
-
-// TimeSurvey holds what fsm.PlanMoves needs to know of a hunt in one partition.
-type TimeSurvey struct {
-	Floor  fsm.Time   // no recorded time, start or end lies between it and the horizon
-	Future []fsm.Time // the fsm.Breakpoints of the recorded times after the horizon
-	Log    fsm.Time   // the hunt's log time
-}
-
-func (s *TimeSurvey) code(c *codec) {
-	signed(c, &s.Floor)
-	list(c, &s.Future, fsm.MaxMoves, signed)
-	signed(c, &s.Log)
-}
-
-// AddRecorded accounts for a time that a rewind moves if it is after the horizon.
-func (s *TimeSurvey) AddRecorded(t, horizon fsm.Time) {
-	if t > horizon && t != never {
-		s.Future = append(s.Future, t)
-	}
-	s.AddScheduled(t, horizon)
-}
-
-// AddScheduled accounts for a time that a rewind never moves. If it has passed, no event may be
-// moved before it, because that could change whether the event counts.
-func (s *TimeSurvey) AddScheduled(t, horizon fsm.Time) {
-	if t <= horizon {
-		s.Floor = max(s.Floor, t)
-	}
-}
-
 // SurveyTimes divides a hunt's times at a horizon. It decodes all of the hunt's records.
-func (q Reader) SurveyTimes(ref fsm.HuntRef, horizon fsm.Time) TimeSurvey {
+func (q Reader) SurveyTimes(ref fsm.HuntRef, horizon fsm.Time) view.TimeSurvey {
 	h := q.hunt(ref.ID, ref.Incarnation)
 	if h == nil {
-		return TimeSurvey{}
+		return view.TimeSurvey{}
 	}
-	s := TimeSurvey{Log: q.m.HuntTime(ref.ID)}
+	s := view.TimeSurvey{Log: q.m.HuntTime(ref.ID)}
 	q.m.VisitTimes(ref, func(t fsm.Time) { s.AddRecorded(t, horizon) })
 	s.Future = fsm.Breakpoints(s.Future)
-	for _, t := range []fsm.Time{h.scoring.starts, h.scoring.ends, h.scoring.graceEnds} {
+	for _, t := range []fsm.Time{h.scoring.Starts, h.scoring.Ends, h.scoring.GraceEnds} {
 		s.AddScheduled(t, horizon)
 	}
 	for t := range h.allTeams() {

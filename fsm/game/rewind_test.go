@@ -7,13 +7,15 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
 // rewind repairs a hunt as the service does. It returns the command that it applied to all halves.
 func (hs halves) rewind(t *testing.T, ref fsm.HuntRef, now fsm.Time) *partition.Command {
 	t.Helper()
-	var all TimeSurvey
+	var all view.TimeSurvey
 	for _, m := range hs {
 		s := m.SurveyTimes(ref, now)
 		for _, at := range append(s.Future, s.Floor, s.Log) {
@@ -43,18 +45,18 @@ func withoutSchedule(op operation) operation {
 	case *PatchTeam:
 		c.StartsAt = nil
 	case *partition.Command:
-		rules, err := DecodeRules(c.Body)
+		compiled, err := rules.Decode(c.Body)
 		if c.Kind != partition.KindInstallHunt || err != nil {
 			break
 		}
-		rules.Starts = 0
-		rules.Ends = 0
-		rules.Pauses = nil
-		for i := range rules.Clues {
-			rules.Clues[i].Closes = 0
-			rules.Clues[i].Unlock.visit(func(c *Cond) { c.At = min(c.At, 1) })
+		compiled.Starts = 0
+		compiled.Ends = 0
+		compiled.Pauses = nil
+		for i := range compiled.Clues {
+			compiled.Clues[i].Closes = 0
+			compiled.Clues[i].Unlock.Visit(func(c *rules.Cond) { c.At = min(c.At, 1) })
 		}
-		c.Body = rules.Encode()
+		c.Body = compiled.Encode()
 	}
 	return op
 }
@@ -153,7 +155,7 @@ func TestRewindKeepsResults(t *testing.T) {
 func TestMilestonesAcrossRewind(t *testing.T) {
 	m := populated(t, 3, 0)
 	lagging := restored(t, m)
-	cursor := RangeCursor{Slots: m.Info().Range}
+	cursor := view.RangeCursor{Slots: m.Info().Range}
 	var got []fsm.TeamID
 	solve := func(m *machine, team int, now fsm.Time) {
 		right := benchSubmit(team, 3)
@@ -162,7 +164,7 @@ func TestMilestonesAcrossRewind(t *testing.T) {
 		applyAt(t, m, now+1, &Tick{Envelope: to(benchTeam(team), "")})
 	}
 	read := func(m *machine) {
-		page := m.Milestones("h", 1, []RangeCursor{cursor}, 10)[0]
+		page := m.Milestones("h", 1, []view.RangeCursor{cursor}, 10)[0]
 		cursor.After = page.Next
 		for _, each := range page.List {
 			got = append(got, each.Team)

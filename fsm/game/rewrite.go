@@ -4,7 +4,9 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 // rewrite is the effect of a command that replaces its team's journal instead of appending to it.
@@ -37,11 +39,11 @@ func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record
 			return err
 		}
 		// The positions that identify the team's items will be used again.
-		h.claims = slices.DeleteFunc(h.claims, func(held claim) bool { return held.team == c.Team })
+		h.claims = slices.DeleteFunc(h.claims, func(held claim) bool { return held.Team == c.Team })
 	}
 	if w.rules != nil {
 		h.ruleset = *w.rules
-		h.encoded = marshal(&h.durable)
+		h.encoded = wire.Marshal(&h.durable)
 		h.rescore()
 	}
 	if w.journal.Len() > 0 {
@@ -81,35 +83,14 @@ func (h *hunt) Forget(id fsm.TeamID) {
 	}
 }
 
-// Rewritten is the result of a command that replaces a journal.
-type Rewritten struct {
-	Records int // that were erased or imported
-	// Files are the references to photos that were removed. The caller should purge their content.
-	// The response to a retry has none.
-	Files []partition.Blob
-}
-
-func (r *Rewritten) code(c *codec) {
-	signed(c, &r.Records)
-	list(c, &r.Files, anyLength, codeBlob)
-}
-
-func codeBlob(c *codec, b *partition.Blob) {
-	if c.w != nil {
-		b.Append(c.w)
-	} else {
-		*b = partition.ReadBlob(c.r)
-	}
-}
-
 // rewriting implements the methods that are the same in all commands whose result is a Rewritten.
 type rewriting struct{}
 
 func (rewriting) matches(*hunt, *record) bool { return true }
 
-func (rewriting) result(_ *hunt, _ *team, rec *record) Value {
+func (rewriting) result(_ *hunt, _ *team, rec *record) any {
 	if rec.rewrite == nil {
-		return &Rewritten{}
+		return &view.Rewritten{}
 	}
-	return &Rewritten{Records: rec.rewrite.changed, Files: rec.rewrite.removed}
+	return &view.Rewritten{Records: rec.rewrite.changed, Files: rec.rewrite.removed}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -76,8 +77,10 @@ func (h *history) staffCommand(t *team, version uint64) Command {
 		return h.gen.inboxCommand(e, t.items[n-1-h.gen.pick(min(n, 3))].seq)
 	}
 	last := uint32(t.journal.Len())
-	cmd := &Rejudge{Envelope: e, Clue: h.gen.clue(), Mark: Mark{last, t.recordTime(last)}, Revoke: h.gen.one(2)}
-	for _, scanned := range h.Guesses(h.ref, Scan{Clue: cmd.Clue, Team: t.id, Until: t.id}).Teams {
+	cmd := &Rejudge{
+		Envelope: e, Clue: h.gen.clue(), Mark: view.Mark{Seq: last, At: t.recordTime(last)}, Revoke: h.gen.one(2),
+	}
+	for _, scanned := range h.Guesses(h.ref, view.ScanGuesses{Clue: cmd.Clue, Team: t.id, Until: t.id}).Teams {
 		for _, g := range scanned.Guesses {
 			if h.gen.one(3) {
 				cmd.Right = append(cmd.Right, RightGuess{Seq: g.Seq})
@@ -100,10 +103,10 @@ func (h *history) play(t testing.TB, commands int) *history {
 
 // results is what an erasure or an import must preserve.
 type results struct {
-	Listed, Unlisted []Row
+	Listed, Unlisted []view.Row
 	AsOf             fsm.Time
-	Clues            map[fsm.ClueID]ClueStats
-	Submissions      [Verdicts]int
+	Clues            map[fsm.ClueID]view.ClueStats
+	Submissions      [view.Verdicts]int
 	Scores           map[fsm.TeamID][]int64 // after each entry of the timeline
 }
 
@@ -111,7 +114,7 @@ func resultsOf(m *machine, ref fsm.HuntRef) results {
 	board, stats := m.Board(ref.ID, ref.Incarnation, "", nil, 100), m.Stats(ref.ID, ref.Incarnation)
 	r := results{
 		Listed: board.Rows, Unlisted: m.Unlisted(ref.ID, ref.Incarnation, "", nil, 100).Rows, AsOf: board.AsOf,
-		Submissions: stats.Submissions, Clues: map[fsm.ClueID]ClueStats{}, Scores: map[fsm.TeamID][]int64{},
+		Submissions: stats.Submissions, Clues: map[fsm.ClueID]view.ClueStats{}, Scores: map[fsm.TeamID][]int64{},
 	}
 	for _, clue := range stats.Clues {
 		r.Clues[clue.ID] = clue
@@ -182,9 +185,9 @@ func TestRewrites(t *testing.T) {
 }
 
 // teamOf returns the view of a team, which is zero if it does not exist.
-func teamOf(h *history, id fsm.TeamID) Team {
-	view, _ := h.Team(h.ref.ID, h.ref.Incarnation, id)
-	return deref(view)
+func teamOf(h *history, id fsm.TeamID) view.Team {
+	shown, _ := h.Team(h.ref.ID, h.ref.Incarnation, id)
+	return deref(shown)
 }
 
 func checkErased(t *testing.T, h *history, cmd *Erase, before results) {
@@ -206,16 +209,16 @@ func checkErased(t *testing.T, h *history, cmd *Erase, before results) {
 	}
 }
 
-func checkReset(t *testing.T, h *history, old Team, before results) {
+func checkReset(t *testing.T, h *history, old view.Team, before results) {
 	t.Helper()
 	got := teamOf(h, old.ID)
-	identity := func(v Team) Team {
-		return Team{
+	identity := func(v view.Team) view.Team {
+		return view.Team{
 			ID: v.ID, Name: v.Name, Kind: v.Kind, Status: v.Status, Division: v.Division, Meta: v.Meta,
 			SealedCode: v.SealedCode, Created: v.Created, Generation: v.Generation, TimeLimit: v.TimeLimit,
 		}
 	}
-	played := slices.ContainsFunc(got.Clues, func(c Clue) bool {
+	played := slices.ContainsFunc(got.Clues, func(c view.Clue) bool {
 		return c.Attempts > 0 || c.SolvedAt != 0 || c.Skipped || c.Pending
 	})
 	if !reflect.DeepEqual(identity(got), identity(old)) || played || got.Listed || got.Submitted != 0 ||
@@ -225,7 +228,7 @@ func checkReset(t *testing.T, h *history, old Team, before results) {
 	checkOthersUnchanged(t, h, old.ID, before)
 }
 
-func checkDeleted(t *testing.T, h *history, old Team, before results) {
+func checkDeleted(t *testing.T, h *history, old view.Team, before results) {
 	t.Helper()
 	_, byCode := h.TeamByJoinCode(h.ref, fsm.SlotOf(h.ref.ID, old.ID), old.SealedCode)
 	byToken := h.CheckGeneration(h.ref.ID, h.ref.Incarnation, old.ID, old.Generation)
@@ -238,7 +241,7 @@ func checkDeleted(t *testing.T, h *history, old Team, before results) {
 
 func checkOthersUnchanged(t *testing.T, h *history, id fsm.TeamID, before results) {
 	t.Helper()
-	others := slices.DeleteFunc(before.Listed, func(r Row) bool { return r.Team == id })
+	others := slices.DeleteFunc(before.Listed, func(r view.Row) bool { return r.Team == id })
 	if got := resultsOf(h.machine, h.ref).Listed; !slices.Equal(got, others) {
 		t.Fatalf("the leaderboard is %+v, want %+v", got, others)
 	}

@@ -8,89 +8,42 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 )
-
-// Limits of routes.
-const (
-	MaxRoutes = 100 // in a hunt
-	MaxStops  = 500 // clues on one route
-)
-
-// RouteRule makes a team play the clues of a round a few at a time. The route releases
-// a clue once fewer than Open of the clues before it are pending: not solved, skipped
-// or closed. The finish clue is last, and is released once no other is pending.
-type RouteRule struct {
-	Round  string
-	Open   int
-	Spread bool // each team has an order of its own; otherwise that of the rules
-}
-
-func (r *RouteRule) code(c *codec) {
-	text(c, &r.Round)
-	signed(c, &r.Open)
-	boolean(c, &r.Spread)
-}
-
-func (r *RouteRule) valid() bool { return fsm.ValidID(r.Round) && r.Open >= 1 && r.Open <= MaxStops }
-
-// validRoutes reports whether the routes are within their limits and have distinct rounds.
-func (r *Rules) validRoutes() bool {
-	size := map[string]int{}
-	for i := range r.Clues {
-		size[r.Clues[i].Round]++
-	}
-	seen := map[string]bool{}
-	for _, route := range r.Routes {
-		if !route.valid() || seen[route.Round] || size[route.Round] > MaxStops {
-			return false
-		}
-		seen[route.Round] = true
-	}
-	return len(r.Routes) <= MaxRoutes
-}
 
 // route is a RouteRule with the clues of its round.
 type route struct {
-	RouteRule
-	stops  []stop // in the order of the rules, except for the finish clue
-	finish bool   // the last stop is the finish clue
+	rules.Route `cbor:"1,keyasint,omitempty"`
+	Stops       []stop `cbor:"2,keyasint,omitempty"` // in the order of the rules, except for the finish clue
+	Finish      bool   `cbor:"3,keyasint,omitempty"` // the last stop is the finish clue
 }
 
 type stop struct {
-	clue   uint16   // number
-	closes fsm.Time // zero if the clue never closes
-}
-
-func (r *route) code(c *codec) {
-	r.RouteRule.code(c)
-	list(c, &r.stops, MaxStops, func(c *codec, s *stop) {
-		unsigned(c, &s.clue)
-		signed(c, &s.closes)
-	})
-	boolean(c, &r.finish)
+	Clue   uint16   `cbor:"1,keyasint,omitempty"` // number
+	Closes fsm.Time `cbor:"2,keyasint,omitempty"` // zero if the clue never closes
 }
 
 // stations returns the stops other than the finish clue.
 func (r *route) stations() []stop {
-	if r.finish {
-		return r.stops[:len(r.stops)-1]
+	if r.Finish {
+		return r.Stops[:len(r.Stops)-1]
 	}
-	return r.stops
+	return r.Stops
 }
 
 // releaseTimes returns when the route releases each clue to t, by clue number.
 func (r *route) releaseTimes(h *ruleset, t *team) map[uint16]fsm.Time {
-	times := make(map[uint16]fsm.Time, len(r.stops))
-	passed := make([]fsm.Time, 0, len(r.stops)) // when the earlier stops ceased to be pending, sorted
+	times := make(map[uint16]fsm.Time, len(r.Stops))
+	passed := make([]fsm.Time, 0, len(r.Stops)) // when the earlier stops ceased to be pending, sorted
 	for i, s := range r.order(h, t) {
 		open := r.Open
-		if r.finish && i == len(r.stops)-1 {
+		if r.Finish && i == len(r.Stops)-1 {
 			open = 1
 		}
 		if i >= open {
-			times[s.clue] = passed[i-open]
+			times[s.Clue] = passed[i-open]
 		}
-		at := min(t.progress(uint32(s.clue)).doneAt(), cmp.Or(s.closes, never))
+		at := min(t.progress(uint32(s.Clue)).doneAt(), cmp.Or(s.Closes, never))
 		j, _ := slices.BinarySearch(passed, at)
 		passed = slices.Insert(passed, j, at)
 	}
@@ -104,33 +57,33 @@ func (r *route) releaseTimes(h *ruleset, t *team) map[uint16]fsm.Time {
 // addition or removal, so an edit never changes the relative order of two stations.
 func (r *route) order(h *ruleset, t *team) []stop {
 	if !r.Spread {
-		return r.stops
+		return r.Stops
 	}
 	row := t.designRow()
 	original := r.atRegistration(h, t).stations()
 	// The upper half of a key is 2i+1 for step i of the design, and 2i for the gap before it.
-	keys := make(map[uint16]uint64, len(r.stops))
+	keys := make(map[uint16]uint64, len(r.Stops))
 	for step, i := range williams(len(original), row) {
-		keys[original[i].clue] = uint64(2*step+1) << 32
+		keys[original[i].Clue] = uint64(2*step+1) << 32
 	}
 	for _, s := range r.stations() {
-		if _, ok := keys[s.clue]; !ok {
+		if _, ok := keys[s.Clue]; !ok {
 			// Clue numbers differ between partitions, but ids do not.
-			hash := xxhash.Sum64(fmt.Appendf(nil, "%s %d", h.clueID(uint32(s.clue)), row))
-			keys[s.clue] = hash%uint64(len(original)+1)*2<<32 | hash>>32
+			hash := xxhash.Sum64(fmt.Appendf(nil, "%s %d", h.clueID(uint32(s.Clue)), row))
+			keys[s.Clue] = hash%uint64(len(original)+1)*2<<32 | hash>>32
 		}
 	}
-	order := slices.Clone(r.stops)
+	order := slices.Clone(r.Stops)
 	slices.SortFunc(order[:len(r.stations())], func(a, b stop) int {
-		return cmp.Or(cmp.Compare(keys[a.clue], keys[b.clue]), cmp.Compare(a.clue, b.clue))
+		return cmp.Or(cmp.Compare(keys[a.Clue], keys[b.Clue]), cmp.Compare(a.Clue, b.Clue))
 	})
 	return order
 }
 
 // atRegistration returns the first spread version of r that applied to t.
 func (r *route) atRegistration(h *ruleset, t *team) *route {
-	for i := range h.durable.revisions {
-		if rev := &h.durable.revisions[i]; rev.until >= max(t.created, t.resetAt) {
+	for i := range h.durable.Revisions {
+		if rev := &h.durable.Revisions[i]; rev.Until >= max(t.created, t.resetAt) {
 			if past := rev.route(r.Round); past != nil && past.Spread {
 				return past
 			}

@@ -11,39 +11,41 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
 // route reads a script's options for closing, skipping and routes.
-func (s *script) route(r *Rules, c *ClueRule, w words) {
+func (s *script) route(r *rules.Hunt, c *rules.Clue, w words) {
 	if v, ok := w.opt["closes"]; ok {
 		c.Closes = epoch + s.span(v)
 	}
 	if f := strings.Split(w.opt["skip"], "/"); len(f) == 3 {
-		c.Skip = &SkipRule{s.duration(f[0]), int64(s.number(f[1])), s.duration(f[2])}
+		c.Skip = &rules.Skip{After: s.duration(f[0]), Cost: int64(s.number(f[1])), Penalty: s.duration(f[2])}
 	}
 	f := strings.Split(w.opt["route"], "/")
 	c.Round = f[0]
 	if len(f) == 3 {
-		r.Routes = append(r.Routes, RouteRule{Round: f[0], Spread: f[1] == "spread", Open: int(s.number(f[2]))})
+		r.Routes = append(r.Routes, rules.Route{Round: f[0], Spread: f[1] == "spread", Open: int(s.number(f[2]))})
 	}
 }
 
 // threshold reads after:DELAY, since:DELAY:ID, since_unlock:DELAY:ID, at:TIME, score:N or solves:N.
-func (s *script) threshold(f []string, number map[string]uint16) Cond {
+func (s *script) threshold(f []string, number map[string]uint16) rules.Cond {
 	switch f[0] {
 	case "after":
-		return Cond{Op: SinceStart, Delay: s.duration(f[1])}
+		return rules.Cond{Op: rules.SinceStart, Delay: s.duration(f[1])}
 	case "since":
-		return Cond{Op: SinceSolve, Delay: s.duration(f[1]), Clue: number[f[2]]}
+		return rules.Cond{Op: rules.SinceSolve, Delay: s.duration(f[1]), Clue: number[f[2]]}
 	case "since_unlock":
-		return Cond{Op: SinceUnlock, Delay: s.duration(f[1]), Clue: number[f[2]]}
+		return rules.Cond{Op: rules.SinceUnlock, Delay: s.duration(f[1]), Clue: number[f[2]]}
 	case "at":
-		return Cond{Op: AtTime, At: epoch + s.span(f[1])}
+		return rules.Cond{Op: rules.AtTime, At: epoch + s.span(f[1])}
 	case "score":
-		return Cond{Op: MinScore, K: int(s.number(f[1]))}
+		return rules.Cond{Op: rules.MinScore, K: int(s.number(f[1]))}
 	}
-	return Cond{Op: MinSolves, K: int(s.number(f[1]))}
+	return rules.Cond{Op: rules.MinSolves, K: int(s.number(f[1]))}
 }
 
 // sharing returns the most teams that have the same station at the same step, and the same leg.
@@ -80,13 +82,13 @@ func TestWilliamsIsBalanced(t *testing.T) {
 	}
 }
 
-func spreadRules(stations ...int) *Rules {
-	r := &Rules{
-		Finish: "finish", Routes: []RouteRule{{Round: "r", Open: 1, Spread: true}},
-		Clues: []ClueRule{{ID: "finish", Round: "r"}},
+func spreadRules(stations ...int) *rules.Hunt {
+	r := &rules.Hunt{
+		Finish: "finish", Routes: []rules.Route{{Round: "r", Open: 1, Spread: true}},
+		Clues: []rules.Clue{{ID: "finish", Round: "r"}},
 	}
 	for _, n := range stations {
-		r.Clues = append(r.Clues, ClueRule{ID: fsm.ClueID(fmt.Sprintf("station-%d", n)), Round: "r"})
+		r.Clues = append(r.Clues, rules.Clue{ID: fsm.ClueID(fmt.Sprintf("station-%d", n)), Round: "r"})
 	}
 	return r
 }
@@ -180,23 +182,23 @@ func TestUnlocksAreKept(t *testing.T) {
 	checked := 0
 	for seed := range uint64(20) {
 		gen, m := newGenerator(seeded(seed), 1, 3, 400, 1_000), newMachine()
-		shown := map[fsm.TeamID][]Clue{}
+		shown := map[fsm.TeamID][]view.Clue{}
 		for range 600 {
 			now, op := gen.next()
 			if c, ok := op.(*partition.Command); ok && c.Kind == partition.KindInstallHunt {
-				rules, _ := DecodeRules(c.Body)
-				rules.State = Open
-				rules.Starts = min(rules.Starts, m.LogTime())
-				rules.Clock.TeamStart = false
-				rules.Pauses = nil
-				c.Body = rules.Encode()
+				compiled, _ := rules.Decode(c.Body)
+				compiled.State = rules.Open
+				compiled.Starts = min(compiled.Starts, m.LogTime())
+				compiled.Clock.TeamStart = false
+				compiled.Pauses = nil
+				c.Body = compiled.Encode()
 			}
 			got, e := applyAt(t, m, now, op), op.Header()
 			switch c := op.(type) {
 			case *Undo, *PatchTeam:
 				delete(shown, e.Team)
 			case *Adjust:
-				if c.Kind == AdjustUnsolve {
+				if c.Kind == view.AdjustUnsolve {
 					delete(shown, e.Team)
 				}
 			case *Submit:
@@ -220,7 +222,7 @@ func TestUnlocksAreKept(t *testing.T) {
 						t.Fatalf("seed %d: %T locked %s for %s", seed, op, c.ID, id)
 					}
 				}
-				shown[id] = append(shown[id], slices.DeleteFunc(team.Clues, func(c Clue) bool {
+				shown[id] = append(shown[id], slices.DeleteFunc(team.Clues, func(c view.Clue) bool {
 					return lists(shown[id], c.ID)
 				})...)
 			}
@@ -231,8 +233,8 @@ func TestUnlocksAreKept(t *testing.T) {
 	}
 }
 
-func lists(clues []Clue, id fsm.ClueID) bool {
-	return slices.ContainsFunc(clues, func(c Clue) bool { return c.ID == id })
+func lists(clues []view.Clue, id fsm.ClueID) bool {
+	return slices.ContainsFunc(clues, func(c view.Clue) bool { return c.ID == id })
 }
 
 func hasClue(m *machine, e *partition.Envelope, id fsm.ClueID) bool {
@@ -243,15 +245,15 @@ func hasClue(m *machine, e *partition.Envelope, id fsm.ClueID) bool {
 // TestRevisionsAreBounded edits a hunt more often, and more widely, than it retains.
 func TestRevisionsAreBounded(t *testing.T) {
 	for _, c := range []struct{ edits, conds int }{{maxRevisions + 5, 1}, {12, 20_000}} {
-		m, rules := populated(t, 1, 0), tenClues()
+		m, compiled := populated(t, 1, 0), tenClues()
 		for n := range c.edits {
-			rules.Clues[0].Unlock = Cond{
-				Op: Any, Of: slices.Repeat([]Cond{{Op: AtTime, At: 2*epoch + fsm.Time(n)}}, c.conds),
+			compiled.Clues[0].Unlock = rules.Cond{
+				Op: rules.Any, Of: slices.Repeat([]rules.Cond{{Op: rules.AtTime, At: 2*epoch + fsm.Time(n)}}, c.conds),
 			}
-			applyAt(t, m, epoch+fsm.Time(n), partition.InstallHunt("h", 1, uint64(n+2), rules.Encode()))
+			applyAt(t, m, epoch+fsm.Time(n), partition.InstallHunt("h", 1, uint64(n+2), compiled.Encode()))
 		}
 		h := restored(t, m).hunt("h", 1)
-		n := len(h.durable.revisions)
+		n := len(h.durable.Revisions)
 		if n == 0 || n >= c.edits || n > maxRevisions || len(h.State()) > maxRevisionBytes+1_000 {
 			t.Errorf("%+v: %d revisions in %d bytes", c, n, len(h.State()))
 		}
@@ -263,20 +265,20 @@ func BenchmarkUnlock(b *testing.B) {
 	chain := spreadRules(upTo(20)...)
 	chain.Routes = nil
 	for i := 1; i < len(chain.Clues); i++ {
-		chain.Clues[i].Unlock = Cond{Op: SinceUnlock, Clue: uint16(i - 1), Delay: time.Minute}
+		chain.Clues[i].Unlock = rules.Cond{Op: rules.SinceUnlock, Clue: uint16(i - 1), Delay: time.Minute}
 	}
-	for name, rules := range map[string]*Rules{
+	for name, compiled := range map[string]*rules.Hunt{
 		"plain": tenClues(), "spread": spreadRules(upTo(20)...), "since_unlock": chain,
 	} {
 		b.Run(name, func(b *testing.B) {
 			m := populated(b, 0, 0)
-			applyOne(b, m, partition.InstallHunt("h", 1, 2, rules.Encode()))
+			applyOne(b, m, partition.InstallHunt("h", 1, 2, compiled.Encode()))
 			applyOne(b, m, &CreateTeam{Envelope: to("red", "k")})
 			h := m.hunt("h", 1)
 			team, _ := h.teams.Get("red")
 			b.ReportAllocs()
 			for b.Loop() {
-				h.unlockedAt(team, len(rules.Clues)-1)
+				h.unlockedAt(team, len(compiled.Clues)-1)
 			}
 		})
 	}

@@ -4,24 +4,11 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 )
 
-// State is the organizer's switch for a hunt.
-type State uint8
-
-const (
-	Open State = iota // the schedule decides
-	Draft
-	Paused
-	Closed
-)
-
-func (r *Rules) ended(at fsm.Time) bool { return r.Ends != 0 && at >= r.Ends }
-
-// over reports whether the hunt accepts no more play.
-func (r *Rules) over(at fsm.Time) bool { return r.State == Closed || r.ended(at) && !r.Unranked }
-
-func (r *Rules) errEnded() *fsm.Error {
+func errEnded(r *rules.Hunt) *fsm.Error {
 	return fsm.Errorf(fsm.HuntOver, "the hunt ended at %v", r.Ends)
 }
 
@@ -30,7 +17,7 @@ func (h *ruleset) ranked(t *team, at fsm.Time) bool { return h.rankedByClaim(t, 
 
 // rankedByClaim is ranked for an answer, given the result of acceptClaim.
 func (h *ruleset) rankedByClaim(t *team, claimed, at fsm.Time) bool {
-	return t.kind == Normal && !h.missed(h.rules.Ends, claimed, at)
+	return t.kind == view.Normal && !h.missed(h.rules.Ends, claimed, at)
 }
 
 // checkPlay returns the reason why t may not play at the given time, which is now
@@ -45,13 +32,13 @@ func (h *ruleset) checkPlay(t *team, at, now fsm.Time) *fsm.Error {
 // checkOpen is the part of checkPlay that also applies to starting the team's clock.
 func (h *ruleset) checkOpen(t *team, at, now fsm.Time) *fsm.Error {
 	switch r := h.rules; {
-	case t.status == Disqualified:
+	case t.status == view.Disqualified:
 		return fsm.Errorf(fsm.Forbidden, "team %s is disqualified; contact the organizers", t.id)
-	case r.State == Draft:
+	case r.State == rules.Draft:
 		return fsm.Errorf(fsm.HuntNotOpen, "the hunt is not open yet")
-	case r.State == Paused:
+	case r.State == rules.Paused:
 		return fsm.Errorf(fsm.HuntPaused, "the hunt is paused; try again when it resumes")
-	case r.State == Closed:
+	case r.State == rules.Closed:
 		return fsm.Errorf(fsm.HuntOver, "the hunt is closed")
 	case at > now:
 		return fsm.Errorf(fsm.Invalid, "at is in the future: %v; the current time is %v", at, now)
@@ -69,7 +56,7 @@ func (h *ruleset) checkOpen(t *team, at, now fsm.Time) *fsm.Error {
 func (h *ruleset) checkClock(t *team, claimed, at fsm.Time) *fsm.Error {
 	switch r := h.rules; {
 	case !r.Unranked && h.missed(r.Ends, claimed, at):
-		return r.errEnded()
+		return errEnded(r)
 	case h.start(t) == never:
 		return fsm.Errorf(fsm.HuntNotOpen, "the team has not started; start its clock first")
 	case h.finishedPlay(t):

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 )
 
 // A score is derived. A team's journal records when it solved each clue, what it paid for
@@ -13,27 +14,22 @@ import (
 
 // scoring is the part of one version of the rules that values a team's events.
 type scoring struct {
-	starts, ends fsm.Time // zero means unbounded
-	graceEnds    fsm.Time // an answer that claims to precede ends counts if it arrives before this
-	points       []int64  // by clue number; a removed clue keeps its last ones
-}
-
-func (s *scoring) code(c *codec) {
-	signed(c, &s.starts)
-	signed(c, &s.ends)
-	signed(c, &s.graceEnds)
-	list(c, &s.points, MaxClueIDs, signed)
+	Starts fsm.Time `cbor:"1,keyasint,omitempty"` // zero means unbounded
+	Ends   fsm.Time `cbor:"2,keyasint,omitempty"` // likewise
+	// GraceEnds: an answer that claims to precede ends counts if it arrives before this.
+	GraceEnds fsm.Time `cbor:"3,keyasint,omitempty"`
+	Points    []int64  `cbor:"4,keyasint,omitempty"` // by clue number; a removed clue keeps its last ones
 }
 
 // newScoring returns the scoring of rules, whose clues have the given numbers. kept holds the
 // points of each clue number in case the rules do not have it.
-func newScoring(r *Rules, numbers []uint32, kept []int64) scoring {
-	s := scoring{starts: r.Starts, ends: r.Ends, graceEnds: r.Ends, points: slices.Clone(kept)}
+func newScoring(r *rules.Hunt, numbers []uint32, kept []int64) scoring {
+	s := scoring{Starts: r.Starts, Ends: r.Ends, GraceEnds: r.Ends, Points: slices.Clone(kept)}
 	if r.Ends != 0 && r.Clock.Grace != 0 {
-		s.graceEnds = r.Pauses.Add(r.Ends, r.Clock.Grace)
+		s.GraceEnds = r.Pauses.Add(r.Ends, r.Clock.Grace)
 	}
 	for i, n := range numbers {
-		s.points[n] = r.Clues[i].Points
+		s.Points[n] = r.Clues[i].Points
 	}
 	return s
 }
@@ -42,10 +38,10 @@ func newScoring(r *Rules, numbers []uint32, kept []int64) scoring {
 // start overrides the hunt's only if it is earlier, so that letting a team start again
 // does not void its solves.
 func (s *scoring) during(t *team, claimed, at fsm.Time) bool {
-	if at < min(s.starts, cmp.Or(t.startsAt, never)) {
+	if at < min(s.Starts, cmp.Or(t.startsAt, never)) {
 		return false
 	}
-	return s.ends == 0 || at < s.ends || claimed != 0 && claimed < s.ends && at < s.graceEnds
+	return s.Ends == 0 || at < s.Ends || claimed != 0 && claimed < s.Ends && at < s.GraceEnds
 }
 
 // value returns whether a solve is ranked, and its points. One that an organizer granted is
@@ -54,10 +50,10 @@ func (s *scoring) value(t *team, p *progress) (ranked bool, award int64) {
 	if !p.solved || p.practice || p.solvedBy == 0 && !s.during(t, p.claimedAt, p.solvedAt) {
 		return false, 0
 	}
-	if int(p.clue) >= len(s.points) { // a past scoring does not know the clues that were added later
+	if int(p.clue) >= len(s.Points) { // a past scoring does not know the clues that were added later
 		return true, 0
 	}
-	return true, s.points[p.clue]
+	return true, s.Points[p.clue]
 }
 
 // charge is the price that a team paid for a hint or a skip. The bonus of a photo is a negative one.

@@ -1,6 +1,9 @@
 package game
 
 import (
+	"bytes"
+
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -9,7 +12,7 @@ import (
 // command, events and result are not allocated. They are valid until the command has been applied,
 // and nothing may retain a pointer to them.
 type scratch struct {
-	coder  coder
+	codec  wire.Codec
 	buffer [256]byte // holds most records and results
 
 	usage   partition.Usage // before the command
@@ -17,12 +20,12 @@ type scratch struct {
 	record  record
 	decided submitted
 	guesses guessDecoder
-	result  Submission
+	result  view.Submission
 }
 
 // foldScratch is the temporary memory of one call of Fold, under the same terms.
 type foldScratch struct {
-	coder     coder
+	codec     wire.Codec
 	record    record
 	events    [2]event
 	submitted submitted
@@ -37,24 +40,35 @@ func (s *scratch) decodeCommand(c *partition.Command) (Command, error) {
 		return Decode(c)
 	}
 	s.command.Envelope = c.Envelope
-	s.command.code(s.coder.decoder(c.Body))
-	return &s.command, s.coder.reader.Done()
+	s.codec.StartDecoding(c.Body)
+	s.command.code(&s.codec)
+	return &s.command, s.codec.Done()
 }
 
 // encode is like marshal, but the result is valid only until the next call.
-func (s *scratch) encode(v Value) []byte {
-	s.coder = coder{writer: wire.Writer{B: s.buffer[:0]}}
-	s.coder.w = &s.coder.writer
-	v.code(&s.coder.codec)
-	return s.coder.writer.B
+func (s *scratch) encode(rec *record) []byte {
+	s.codec.StartEncoding(s.buffer[:0])
+	rec.code(&s.codec)
+	return s.codec.Encoded()
+}
+
+// encodeResult is the inverse of DecodeResult.
+func (s *scratch) encodeResult(v any) []byte {
+	submission, ok := v.(*view.Submission)
+	if !ok {
+		return wire.Marshal(v)
+	}
+	s.codec.StartEncoding(s.buffer[:0])
+	codeSubmission(&s.codec, submission)
+	return bytes.Clone(s.codec.Encoded())
 }
 
 // decode decodes a record. It may be called once.
 func (s *foldScratch) decode(data []byte) (*record, error) {
-	s.coder = coder{codec: codec{r: &s.coder.reader, events: s}, reader: wire.Reader{B: data}}
+	s.codec.StartDecoding(data)
 	s.record.events = s.events[:0]
-	s.record.code(&s.coder.codec)
-	return &s.record, s.coder.reader.Done()
+	s.record.decode(&s.codec, s)
+	return &s.record, s.codec.Done()
 }
 
 var tagSubmitted, tagSolved = eventIndex.of(new(submitted)), eventIndex.of(new(solved))
@@ -62,9 +76,9 @@ var tagSubmitted, tagSolved = eventIndex.of(new(submitted)), eventIndex.of(new(s
 // newEvent returns a zero event to decode into. s may be nil.
 func (s *foldScratch) newEvent(tag uint8) event {
 	switch {
-	case s != nil && tag == tagSubmitted && len(s.record.events) == 1:
+	case s != nil && tag == tagSubmitted && len(s.record.events) == 0:
 		return &s.submitted
-	case s != nil && tag == tagSolved && len(s.record.events) == 2:
+	case s != nil && tag == tagSolved && len(s.record.events) == 1:
 		return &s.solved
 	}
 	return events[tag]()

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 )
 
 // instant reads a time relative to epoch. The empty string is the zero Time.
@@ -17,8 +18,8 @@ func (s *script) instant(v string) fsm.Time {
 }
 
 // clockRule reads "clock=hunt|team [limit=D] [grace=D] [late=POINTS/PER]".
-func (s *script) clockRule(w words) ClockRule {
-	r := ClockRule{
+func (s *script) clockRule(w words) rules.Clock {
+	r := rules.Clock{
 		Enabled: w.opt["clock"] != "", TeamStart: w.opt["clock"] == "team",
 		Limit: s.duration(cmp.Or(w.opt["limit"], "0")), Grace: s.duration(cmp.Or(w.opt["grace"], "0")),
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -25,8 +26,8 @@ func (s *script) inboxCommand(w words, inc fsm.Incarnation) Command {
 		return &Ask{Envelope: e, Clue: fsm.ClueID(w.opt["clue"]), Text: w.opt["text"]}
 	}
 	name := cmp.Or(w.opt["by"], "ada")
-	item := ItemRef{Seq: uint32(s.number(w.get(2)))}
-	judge := Judge{Token: "token-" + name, Name: name, Organizer: name == "boss"}
+	item := view.ItemRef{Seq: uint32(s.number(w.get(2)))}
+	judge := view.Judge{Token: "token-" + name, Name: name, Organizer: name == "boss"}
 	action, decides := map[string]Action{
 		"answer": ActionAnswer, "accept": ActionAccept, "reject": ActionReject, "reopen": ActionReopen,
 	}[w.at[0]]
@@ -44,7 +45,7 @@ func (s *script) inboxCommand(w words, inc fsm.Incarnation) Command {
 // inbox reads "inbox [closed]", and prints all pages of limit items.
 func (s *script) inbox(w words, inc fsm.Incarnation, limit int) string {
 	b := &strings.Builder{}
-	for q := (InboxQuery{Closed: w.get(1) == "closed", Limit: limit}); ; {
+	for q := (view.ListInbox{Closed: w.get(1) == "closed", Limit: limit}); ; {
 		page := s.m.At(s.now).Inbox(fsm.HuntRef{ID: s.hunt, Incarnation: inc}, q)
 		fmt.Fprintf(b, "open=%d\n", page.Open)
 		for i := range page.Items {
@@ -57,7 +58,7 @@ func (s *script) inbox(w words, inc fsm.Incarnation, limit int) string {
 	}
 }
 
-func describeItem(v *Item) string {
+func describeItem(v *view.Item) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "%s.%d %s %v %s%s %v", v.Key.Team, v.Key.Seq, since(v.At), v.Key.Kind, v.Text, v.Media, v.State)
 	option(b, v.Counted, " counted")

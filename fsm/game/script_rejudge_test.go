@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -13,11 +14,11 @@ import (
 // the answers of each clue to rejudge. As the service does, it scans, previews and commits.
 func (s *script) rejudge(w words, inc fsm.Incarnation, version uint64) string {
 	ref, team := fsm.HuntRef{ID: s.hunt, Incarnation: inc}, fsm.TeamID(w.get(1))
-	scanned := s.m.Guesses(ref, Scan{Team: team, Until: team}).Teams[0]
+	scanned := s.m.Guesses(ref, view.ScanGuesses{Team: team, Until: team}).Teams[0]
 	if v, ok := w.opt["through"]; ok {
 		entries, _ := s.m.Timeline(s.hunt, inc, team, uint32(s.number(v))-1, 1)
-		scanned.Mark = Mark{entries[0].Seq, entries[0].At}
-		scanned.Guesses = slices.DeleteFunc(scanned.Guesses, func(g RecordedGuess) bool {
+		scanned.Mark = view.Mark{Seq: entries[0].Seq, At: entries[0].At}
+		scanned.Guesses = slices.DeleteFunc(scanned.Guesses, func(g view.RecordedGuess) bool {
 			return g.Seq > scanned.Mark.Seq
 		})
 	}
@@ -51,7 +52,7 @@ func (s *script) rejudge(w words, inc fsm.Incarnation, version uint64) string {
 	return out.String()
 }
 
-func (s *script) matchAgain(cmd *Rejudge, guesses []RecordedGuess, answers string) {
+func (s *script) matchAgain(cmd *Rejudge, guesses []view.RecordedGuess, answers string) {
 	parts := map[string]uint32{}
 	for entry := range strings.SplitSeq(answers, ",") {
 		answer, part, _ := strings.Cut(entry, "/")
@@ -68,7 +69,7 @@ func (s *script) matchAgain(cmd *Rejudge, guesses []RecordedGuess, answers strin
 	}
 }
 
-func describeChange(c *ClueChange) string {
+func describeChange(c *view.ClueChange) string {
 	if !c.Changed {
 		return "no change\n"
 	}

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -155,7 +157,7 @@ func (s *script) run(w words, below []string) string {
 			c.Key = k
 		}
 		if w.opt["kind"] == "test" {
-			c.Kind = Test
+			c.Kind = view.Test
 		}
 		c.StartsAt, c.TimeLimit = s.instant(w.opt["starts"]), s.duration(cmp.Or(w.opt["limit"], "0"))
 		c.Position = uint32(s.number("0" + w.opt["position"]))
@@ -240,7 +242,7 @@ func (s *script) hintOrAdjustment(w words, inc fsm.Incarnation) Command {
 	case "undo":
 		return &Undo{Envelope: e, ID: uint32(s.number(w.get(2)))}
 	}
-	kind, ok := ParseAdjustmentKind(w.get(2))
+	kind, ok := view.ParseAdjustmentKind(w.get(2))
 	value, err := strconv.ParseInt(cmp.Or(w.opt["value"], "0"), 10, 64)
 	if err != nil {
 		value = int64(s.duration(w.opt["value"]))
@@ -279,9 +281,11 @@ func (s *script) patch(w words, inc fsm.Incarnation) *PatchTeam {
 		case "meta":
 			c.Meta = &v
 		case "kind":
-			c.Kind = new(map[string]TeamKind{"normal": Normal, "test": Test}[v])
+			c.Kind = new(map[string]view.TeamKind{"normal": view.Normal, "test": view.Test}[v])
 		case "status":
-			c.Status = new(map[string]TeamStatus{"active": Active, "hidden": Hidden, "disqualified": Disqualified}[v])
+			c.Status = new(map[string]view.TeamStatus{
+				"active": view.Active, "hidden": view.Hidden, "disqualified": view.Disqualified,
+			}[v])
 		}
 	}
 	return c
@@ -315,11 +319,13 @@ func (s *script) duration(v string) time.Duration {
 //		[unlock=COND] [parts=NEEDED/ID,…]
 //	  [closes=TIME] [skip=AFTER/COST/PENALTY] [route=ROUND/ORDER/OPEN]
 //	COND = ID, all(COND,…), any(COND,…), Nof(COND,…) or a threshold
-func (s *script) rules(w words, below []string) *Rules {
-	r := &Rules{Finish: fsm.ClueID(w.opt["finish"]), Unranked: w.opt["after_end"] == "unranked"}
+func (s *script) rules(w words, below []string) *rules.Hunt {
+	r := &rules.Hunt{Finish: fsm.ClueID(w.opt["finish"]), Unranked: w.opt["after_end"] == "unranked"}
 	r.CodeCooldown = s.cooldown(w.opt["codes"])
 	r.Registration = w.opt["registration"] == "open"
-	r.State = map[string]State{"": Open, "draft": Draft, "paused": Paused, "closed": Closed}[w.opt["state"]]
+	r.State = map[string]rules.State{
+		"": rules.Open, "draft": rules.Draft, "paused": rules.Paused, "closed": rules.Closed,
+	}[w.opt["state"]]
 	for name, at := range map[string]*fsm.Time{"starts": &r.Starts, "ends": &r.Ends} {
 		if v, ok := w.opt[name]; ok {
 			*at = epoch + s.span(v)
@@ -331,10 +337,11 @@ func (s *script) rules(w words, below []string) *Rules {
 		ranking = "points,last_solve"
 	}
 	for c := range strings.SplitSeq(ranking, ",") {
-		r.Ranking = append(r.Ranking, map[string]Criterion{
-			"points": ByPoints, "solves": BySolves, "finish": ByFinish, "last_solve": ByLastSolve,
-			"last_score": ByLastScore,
-			"elapsed":    ByElapsed,
+		r.Ranking = append(r.Ranking, map[string]rules.Criterion{
+			"points": rules.ByPoints, "solves": rules.BySolves, "finish": rules.ByFinish,
+			"last_solve": rules.ByLastSolve,
+			"last_score": rules.ByLastScore,
+			"elapsed":    rules.ByElapsed,
 		}[c])
 	}
 	number := map[string]uint16{}
@@ -343,7 +350,7 @@ func (s *script) rules(w words, below []string) *Rules {
 	}
 	for _, line := range below {
 		w := args(line)
-		c := ClueRule{ID: fsm.ClueID(w.at[0]), Points: int64(s.number(w.at[1]))}
+		c := rules.Clue{ID: fsm.ClueID(w.at[0]), Points: int64(s.number(w.at[1]))}
 		if v, ok := w.opt["limit"]; ok {
 			c.Limit = uint32(s.number(v))
 		}
@@ -356,7 +363,9 @@ func (s *script) rules(w words, below []string) *Rules {
 		}
 		for hint := range strings.SplitSeq(w.opt["hints"], ",") {
 			if f := strings.Split(hint, "/"); len(f) == 4 {
-				c.Hints = append(c.Hints, HintRule{f[0], int64(s.number(f[1])), s.duration(f[2]), s.duration(f[3])})
+				c.Hints = append(c.Hints, rules.Hint{
+					ID: f[0], Cost: int64(s.number(f[1])), Penalty: s.duration(f[2]), After: s.duration(f[3]),
+				})
 			}
 		}
 		s.route(r, &c, w)
@@ -371,14 +380,17 @@ func (s *script) rules(w words, below []string) *Rules {
 	return r
 }
 
-func (s *script) cooldown(text string) (d Cooldown) {
+func (s *script) cooldown(text string) (d rules.Cooldown) {
 	if f := strings.Split(text, "/"); len(f) == 4 {
-		d = Cooldown{uint32(s.number(f[0])), s.duration(f[1]), s.duration(f[3]), uint32(s.number(f[2]))}
+		d = rules.Cooldown{
+			After: uint32(s.number(f[0])), Base: s.duration(f[1]), Max: s.duration(f[3]),
+			FactorPercent: uint32(s.number(f[2])),
+		}
 	}
 	return d
 }
 
-func (s *script) cond(text string, number map[string]uint16) (Cond, string) {
+func (s *script) cond(text string, number map[string]uint16) (rules.Cond, string) {
 	end := strings.IndexAny(text, "(,)")
 	if end < 0 || text[end] != '(' {
 		if end < 0 {
@@ -391,22 +403,22 @@ func (s *script) cond(text string, number map[string]uint16) (Cond, string) {
 		if !ok {
 			s.t.Fatalf("unknown clue in condition %q", text)
 		}
-		return Cond{Op: Solved, Clue: n}, text[end:]
+		return rules.Cond{Op: rules.Solved, Clue: n}, text[end:]
 	}
-	var c Cond
+	var c rules.Cond
 	switch op := text[:end]; op {
 	case "all":
-		c.Op = All
+		c.Op = rules.All
 	case "any":
-		c.Op = Any
+		c.Op = rules.Any
 	default:
-		c.Op, c.K = AtLeast, int(s.number(strings.TrimSuffix(op, "of")))
+		c.Op, c.K = rules.AtLeast, int(s.number(strings.TrimSuffix(op, "of")))
 	}
 	for rest := text[end:]; ; {
 		if strings.HasPrefix(rest, ")") {
 			return c, rest[1:]
 		}
-		var of Cond
+		var of rules.Cond
 		of, rest = s.cond(rest[1:], number)
 		c.Of = append(c.Of, of)
 	}

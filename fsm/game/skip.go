@@ -6,25 +6,11 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
-
-// SkipRule holds the terms on which a team may give up a clue.
-type SkipRule struct {
-	After   time.Duration // from the team's unlock of the clue until it may skip
-	Cost    int64         // points
-	Penalty time.Duration // added to the team's elapsed time
-}
-
-func (r *SkipRule) code(c *codec) {
-	signed(c, &r.After)
-	signed(c, &r.Cost)
-	signed(c, &r.Penalty)
-}
-
-func (r *SkipRule) valid() bool {
-	return r.Cost >= 0 && r.Cost <= MaxPoints && min(r.After, r.Penalty) >= 0 && max(r.After, r.Penalty) <= MaxDuration
-}
 
 // SkipClue gives up an unlocked clue; its result is a SkipResult. The clue earns no points
 // and accepts no more answers, but counts as solved for unlock conditions and routes.
@@ -34,17 +20,14 @@ func (r *SkipRule) valid() bool {
 // The command fails with SkipNotAvailable if the clue has no SkipRule or it is too early,
 // and with ClueClosed if the clue has closed.
 type SkipClue struct {
-	partition.Envelope
-	Clue   fsm.ClueID
-	Player string
+	partition.Envelope `cbor:"-"`
+	Clue               fsm.ClueID `cbor:"1,keyasint,omitempty"`
+	Player             string     `cbor:"2,keyasint,omitempty"`
 }
 
-func (cmd *SkipClue) code(c *codec) {
-	text(c, &cmd.Clue)
-	text(c, &cmd.Player)
+func (cmd *SkipClue) validate() *fsm.Error {
+	return checkLengths(field{"player", cmd.Player, rules.MaxName})
 }
-
-func (cmd *SkipClue) validate() *fsm.Error { return checkLengths(field{"player", cmd.Player, MaxName}) }
 
 func (cmd *SkipClue) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	if err := h.checkPlay(t, now, now); err != nil {
@@ -82,8 +65,8 @@ func (cmd *SkipClue) matches(h *hunt, rec *record) bool {
 	return h.clueID(find[*skipped](rec).clue) == cmd.Clue
 }
 
-func (cmd *SkipClue) result(h *hunt, _ *team, rec *record) Value {
-	r := &SkipResult{Clue: cmd.Clue, Score: rec.score, Replayed: rec.replayed}
+func (cmd *SkipClue) result(h *hunt, _ *team, rec *record) any {
+	r := &view.SkipResult{Clue: cmd.Clue, Score: rec.score, Replayed: rec.replayed}
 	if e := find[*skipped](rec); e != nil {
 		r.Cost = e.cost
 		r.Penalty = e.penalty
@@ -94,26 +77,6 @@ func (cmd *SkipClue) result(h *hunt, _ *team, rec *record) Value {
 	return r
 }
 
-// SkipResult is the result of SkipClue. Cost, Penalty and Unlocked are the effects of
-// this request, so they are zero if the clue was already solved or skipped.
-type SkipResult struct {
-	Clue     fsm.ClueID
-	Cost     int64
-	Penalty  time.Duration
-	Score    int64        // of the team afterwards
-	Unlocked []fsm.ClueID // in the hunt's order
-	Replayed bool         // this is the response to a retry
-}
-
-func (r *SkipResult) code(c *codec) {
-	text(c, &r.Clue)
-	signed(c, &r.Cost)
-	signed(c, &r.Penalty)
-	signed(c, &r.Score)
-	list(c, &r.Unlocked, MaxClues, text)
-	boolean(c, &r.Replayed)
-}
-
 type skipped struct {
 	clue     uint32
 	cost     int64
@@ -122,12 +85,12 @@ type skipped struct {
 	player   string
 }
 
-func (e *skipped) code(c *codec) {
-	unsigned(c, &e.clue)
-	signed(c, &e.cost)
-	signed(c, &e.penalty)
-	list(c, &e.unlocked, MaxClues, unsigned)
-	text(c, &e.player)
+func (e *skipped) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.clue)
+	wire.Signed(c, &e.cost)
+	wire.Signed(c, &e.penalty)
+	wire.List(c, &e.unlocked, rules.MaxClues, wire.Unsigned)
+	wire.String(c, &e.player)
 }
 
 func (e *skipped) points() int64 { return -e.cost }
@@ -147,7 +110,7 @@ func (e *skipped) fold(h *hunt, t *team, at fsm.Time) error {
 	return nil
 }
 
-func (e *skipped) describe(h *hunt, _ *team, entry *Entry) {
+func (e *skipped) describe(h *hunt, _ *team, entry *view.Entry) {
 	entry.Type = "skip"
 	entry.Clue = h.clueID(e.clue)
 	entry.Player = abbreviate(e.player)
@@ -161,27 +124,14 @@ func (t *team) charge(clue uint32, at fsm.Time, cost int64, penalty time.Duratio
 	}
 }
 
-// SkipOffer is a team's view of the terms of skipping a clue.
-type SkipOffer struct {
-	Cost        int64
-	Penalty     time.Duration
-	AvailableAt fsm.Time
-}
-
-func (v *SkipOffer) code(c *codec) {
-	signed(c, &v.Cost)
-	signed(c, &v.Penalty)
-	signed(c, &v.AvailableAt)
-}
-
 // lastAnswer returns the end of the grace period that follows a clue's closing, or never.
-func (h *ruleset) lastAnswer(r *ClueRule) fsm.Time {
+func (h *ruleset) lastAnswer(r *rules.Clue) fsm.Time {
 	return h.after(cmp.Or(r.Closes, never), h.rules.Clock.Grace)
 }
 
 // checkClueOpen returns ClueClosed if an unsolved clue is skipped or has closed. claimed is
 // the result of acceptClaim.
-func (h *ruleset) checkClueOpen(r *ClueRule, p progress, claimed, at fsm.Time) *fsm.Error {
+func (h *ruleset) checkClueOpen(r *rules.Clue, p progress, claimed, at fsm.Time) *fsm.Error {
 	switch {
 	case p.solved:
 	case p.skipped:

@@ -5,6 +5,9 @@ import (
 	"errors"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
 )
 
 // solved is the event that marks a clue as solved. It follows the event that caused it.
@@ -56,17 +59,17 @@ func (e *solved) apply(s *scoring, t *team, p progress, at fsm.Time) progress {
 	return p
 }
 
-func (e *solved) code(c *codec) {
-	unsigned(c, &e.clue)
-	signed(c, &e.award)
-	b := c.bitmap()
-	b.flag(&e.ranked)
-	b.flag(&e.practice)
-	sparse(&b, &e.adjustment, unsigned)
-	sparse(&b, &e.age, signed)
-	sparse(&b, &e.claimedAt, signed)
-	b.end()
-	list(c, &e.unlocked, MaxClues, unsigned)
+func (e *solved) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.clue)
+	wire.Signed(c, &e.award)
+	b := c.Bitmap()
+	b.Flag(&e.ranked)
+	b.Flag(&e.practice)
+	wire.Sparse(&b, &e.adjustment, wire.Unsigned)
+	wire.Sparse(&b, &e.age, wire.Signed)
+	wire.Sparse(&b, &e.claimedAt, wire.Signed)
+	b.End()
+	wire.List(c, &e.unlocked, rules.MaxClues, wire.Unsigned)
 }
 
 func (e *solved) points() int64 { return e.award }
@@ -86,7 +89,7 @@ func (e *solved) fold(h *hunt, t *team, at fsm.Time) error {
 	return nil
 }
 
-func (*solved) describe(*hunt, *team, *Entry) {}
+func (*solved) describe(*hunt, *team, *view.Entry) {}
 
 // unsolved compensates for a solved event. Clues that depended on the solve are
 // locked again, unless the team has solved or skipped them.
@@ -95,9 +98,9 @@ type unsolved struct {
 	award int64 // of the solve at that time; for the response
 }
 
-func (e *unsolved) code(c *codec) {
-	unsigned(c, &e.clue)
-	signed(c, &e.award)
+func (e *unsolved) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.clue)
+	wire.Signed(c, &e.award)
 }
 
 func (e *unsolved) points() int64 { return -e.award }
@@ -122,4 +125,4 @@ func (e *unsolved) fold(h *hunt, t *team, at fsm.Time) error {
 	return nil
 }
 
-func (*unsolved) describe(*hunt, *team, *Entry) {}
+func (*unsolved) describe(*hunt, *team, *view.Entry) {}

@@ -7,6 +7,7 @@ import (
 	"github.com/tidwall/btree"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -20,8 +21,8 @@ func (h *hunt) Split(moves func(fsm.TeamID) bool) partition.Hunt {
 	h.boards, child.boards = h.boards.split(moves)
 	h.unlisted, child.unlisted = h.unlisted.split(moves)
 	h.inbox, child.inbox = h.inbox.split(moves)
-	child.claims = slices.DeleteFunc(slices.Clone(h.claims), func(c claim) bool { return !moves(c.team) })
-	h.claims = slices.DeleteFunc(h.claims, func(c claim) bool { return moves(c.team) })
+	child.claims = slices.DeleteFunc(slices.Clone(h.claims), func(c claim) bool { return !moves(c.Team) })
+	h.claims = slices.DeleteFunc(h.claims, func(c claim) bool { return moves(c.Team) })
 	child.teamsMemory = sumTeamsMemory(child)
 	h.teamsMemory -= child.teamsMemory
 	h.recount()
@@ -67,7 +68,7 @@ func splitTree[T any](
 }
 
 func (b *boards) split(moves func(fsm.TeamID) bool) (kept, moved boards) {
-	team := func(p Place) fsm.TeamID { return p.Team }
+	team := func(p view.Place) fsm.TeamID { return p.Team }
 	kept.unlisted = b.unlisted
 	moved.unlisted = b.unlisted
 	kept.all, moved.all = splitTree(b.all, newBoard, team, moves)
@@ -87,7 +88,7 @@ func (b *boards) split(moves func(fsm.TeamID) bool) (kept, moved boards) {
 func (x *inbox) split(moves func(fsm.TeamID) bool) (kept, moved inbox) {
 	kept = newInbox()
 	moved = newInbox()
-	x.keys.Scan(func(key ItemKey) bool {
+	x.keys.Scan(func(key view.ItemKey) bool {
 		half := &kept
 		if moves(key.Team) {
 			half = &moved
@@ -103,7 +104,7 @@ func (x *inbox) split(moves func(fsm.TeamID) bool) (kept, moved inbox) {
 
 // withoutTeams returns a hunt with the same rules, which shares nothing that Install modifies.
 func (h *hunt) withoutTeams() *hunt {
-	state, err := NewHunt(slices.Clone(h.encoded))
+	state, err := NewHunt(h.State())
 	if err != nil {
 		panic(fmt.Sprintf("game: the hunt's state does not decode: %v", err))
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -123,13 +124,13 @@ func (hs halves) tick(m *machine, c *partition.Command) operation {
 // merged is what a service could learn from all partitions.
 type merged struct {
 	Teams      map[fsm.TeamID][]any
-	Boards     map[string][]Row
+	Boards     map[string][]view.Row
 	AsOf       fsm.Time
 	Registered int
 	Competing  int
-	Verdicts   [Verdicts]int
-	Clues      map[fsm.ClueID]ClueStats
-	Items      map[ItemKey]Item
+	Verdicts   [view.Verdicts]int
+	Clues      map[fsm.ClueID]view.ClueStats
+	Items      map[view.ItemKey]view.Item
 	OpenItems  int
 	Size       partition.Size
 	Usage      partition.BlobUsage
@@ -137,8 +138,8 @@ type merged struct {
 
 func (hs halves) merge(ref fsm.HuntRef, teams int) merged {
 	all := merged{
-		Teams: map[fsm.TeamID][]any{}, Boards: map[string][]Row{}, Clues: map[fsm.ClueID]ClueStats{},
-		Items: map[ItemKey]Item{},
+		Teams: map[fsm.TeamID][]any{}, Boards: map[string][]view.Row{}, Clues: map[fsm.ClueID]view.ClueStats{},
+		Items: map[view.ItemKey]view.Item{},
 	}
 	for _, m := range hs {
 		for i := range teams {
@@ -147,17 +148,17 @@ func (hs halves) merge(ref fsm.HuntRef, teams int) merged {
 			}
 		}
 		for _, division := range []string{"", "north", "south"} {
-			for name, page := range map[string]Page{
+			for name, page := range map[string]view.Page{
 				"listed " + division:   m.Board(ref.ID, ref.Incarnation, division, nil, teams),
 				"unlisted " + division: m.Unlisted(ref.ID, ref.Incarnation, division, nil, teams),
 			} {
 				all.Boards[name], all.AsOf = append(all.Boards[name], page.Rows...), max(all.AsOf, page.AsOf)
-				slices.SortFunc(all.Boards[name], func(a, b Row) int { return a.Compare(b.Place) })
+				slices.SortFunc(all.Boards[name], func(a, b view.Row) int { return a.Compare(b.Place) })
 			}
 		}
 		all.addStats(m.Stats(ref.ID, ref.Incarnation))
 		for _, closed := range []bool{false, true} {
-			page := m.Inbox(ref, InboxQuery{Closed: closed, Limit: MaxInboxPage})
+			page := m.Inbox(ref, view.ListInbox{Closed: closed, Limit: MaxInboxPage})
 			all.OpenItems += page.Open
 			for _, item := range page.Items {
 				all.Items[item.Key] = item
@@ -177,7 +178,7 @@ func (m *machine) teamQueries(ref fsm.HuntRef, id fsm.TeamID) []any {
 	return []any{deref(team), err, tail, byCode, m.BlobsOwnedBy(ref, id)}
 }
 
-func (all *merged) addStats(s Stats) {
+func (all *merged) addStats(s view.Stats) {
 	all.Registered, all.Competing = all.Registered+s.Registered, all.Competing+s.Teams
 	for v, n := range s.Submissions {
 		all.Verdicts[v] += n
@@ -185,7 +186,9 @@ func (all *merged) addStats(s Stats) {
 	for _, c := range s.Clues {
 		sum := all.Clues[c.ID]
 		if sum.FirstTeam == "" || c.FirstTeam != "" &&
-			(FirstSolve{c.FirstSolve, c.FirstTeam}).Compare(FirstSolve{sum.FirstSolve, sum.FirstTeam}) < 0 {
+			(view.FirstSolve{At: c.FirstSolve, Team: c.FirstTeam}).Compare(view.FirstSolve{
+				At: sum.FirstSolve, Team: sum.FirstTeam,
+			}) < 0 {
 			sum.FirstSolve, sum.FirstTeam = c.FirstSolve, c.FirstTeam
 		}
 		sum.Solved, sum.Ranked, sum.Attempts = sum.Solved+c.Solved, sum.Ranked+c.Ranked, sum.Attempts+c.Attempts
@@ -253,7 +256,7 @@ func countMoved(moved map[string]int, child *machine, ref fsm.HuntRef) {
 	}
 	for what, n := range map[string]int{
 		"teams": h.teams.Len(), "tombstones": h.deleted.Len(), "claims": len(h.claims), "items": h.inbox.keys.Len(),
-		"join codes": h.joinCodes.Len(), "divisions": h.boards.divisions.Len(), "past gates": len(h.durable.revisions),
+		"join codes": h.joinCodes.Len(), "divisions": h.boards.divisions.Len(), "past gates": len(h.durable.Revisions),
 		"blobs": int(child.TeamBlobUsage(ref).Files),
 	} {
 		moved[what] += n

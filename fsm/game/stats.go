@@ -1,53 +1,16 @@
 package game
 
 import (
-	"cmp"
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 )
-
-// Stats are a hunt's counts in one partition. Except for Registered, they exclude
-// test, hidden and disqualified teams.
-type Stats struct {
-	Registered  int
-	Teams       int
-	Submissions [Verdicts]int
-	Clues       []ClueStats // in the hunt's order, followed by removed clues that have counts
-}
-
-func (s *Stats) code(c *codec) {
-	signed(c, &s.Registered)
-	signed(c, &s.Teams)
-	for i := range s.Submissions {
-		signed(c, &s.Submissions[i])
-	}
-	values(c, &s.Clues, MaxClueIDs)
-}
-
-// ClueStats are the counts of one clue.
-type ClueStats struct {
-	ID         fsm.ClueID
-	Solved     int // unranked solves too
-	Ranked     int
-	Attempts   int
-	FirstSolve fsm.Time   // of the earliest ranked solve
-	FirstTeam  fsm.TeamID // empty if there is none; the smaller id wins a tie
-}
-
-func (s *ClueStats) code(c *codec) {
-	text(c, &s.ID)
-	signed(c, &s.Solved)
-	signed(c, &s.Ranked)
-	signed(c, &s.Attempts)
-	signed(c, &s.FirstSolve)
-	text(c, &s.FirstTeam)
-}
 
 // tally holds the statistics of the competing teams.
 type tally struct {
 	teams    int
-	verdicts [Verdicts]int
+	verdicts [view.Verdicts]int
 	clues    []clueTally // by clue number
 	newest   fsm.Time    // the latest totals.changedAt of any team
 }
@@ -60,7 +23,7 @@ type clueTally struct {
 }
 
 func newTally(h *ruleset) tally {
-	clues := make([]clueTally, len(h.durable.dict))
+	clues := make([]clueTally, len(h.durable.Dict))
 	for n := range clues {
 		clues[n].first.limit = 1
 	}
@@ -70,45 +33,27 @@ func newTally(h *ruleset) tally {
 	return tally{clues: clues}
 }
 
-// FirstSolve is one of the earliest ranked solves of a clue.
-type FirstSolve struct {
-	At   fsm.Time
-	Team fsm.TeamID
-}
-
-// Compare orders solves by time, then by team id.
-func (f FirstSolve) Compare(o FirstSolve) int {
-	if f.At != o.At {
-		return cmp.Compare(f.At, o.At)
-	}
-	return cmp.Compare(f.Team, o.Team)
-}
-
-func (f *FirstSolve) code(c *codec) {
-	signed(c, &f.At)
-	text(c, &f.Team)
-}
-
 // firstSolves holds the earliest solves that it was offered, in order.
 type firstSolves struct {
-	solves []FirstSolve
+	solves []view.FirstSolve
 	limit  int
 }
 
-func (f *firstSolves) offer(s FirstSolve) {
+func (f *firstSolves) offer(s view.FirstSolve) {
 	if len(f.solves) == f.limit && s.Compare(f.solves[f.limit-1]) >= 0 {
 		return
 	}
-	if i, known := slices.BinarySearchFunc(f.solves, s, FirstSolve.Compare); !known {
+	if i, known := slices.BinarySearchFunc(f.solves, s, view.FirstSolve.Compare); !known {
 		f.solves = slices.Insert(f.solves[:min(len(f.solves), f.limit-1)], i, s)
 	}
 }
 
 // remove reports whether f held the solve.
-func (f *firstSolves) remove(s FirstSolve) bool {
-	i, known := slices.BinarySearchFunc(f.solves, s, FirstSolve.Compare)
+func (f *firstSolves) remove(s view.FirstSolve) bool {
+	i, known := slices.BinarySearchFunc(f.solves, s, view.FirstSolve.Compare)
 	if known {
-		f.solves = append([]FirstSolve(nil), slices.Delete(f.solves, i, i+1)...) // nil if empty, as after a restore
+		// nil if empty, as after a restore
+		f.solves = append([]view.FirstSolve(nil), slices.Delete(f.solves, i, i+1)...)
 	}
 	return known
 }
@@ -166,9 +111,9 @@ func (c *clueTally) add(id fsm.TeamID, p *progressRow, attempts uint32, sign int
 	}
 	c.ranked += sign
 	if sign < 0 {
-		return c.first.remove(FirstSolve{p.solvedAt, id})
+		return c.first.remove(view.FirstSolve{At: p.solvedAt, Team: id})
 	}
-	c.first.offer(FirstSolve{p.solvedAt, id})
+	c.first.offer(view.FirstSolve{At: p.solvedAt, Team: id})
 	return false
 }
 
@@ -187,18 +132,18 @@ func (h *hunt) findFirstSolves(clues ...uint32) {
 		end, _ := t.clues.search(clues[len(clues)-1] + 1)
 		for _, row := range t.clues.rows[first:end] {
 			if _, wanted := slices.BinarySearch(clues, uint32(row.clue)); wanted && row.ranked {
-				h.tally.clues[row.clue].first.offer(FirstSolve{row.solvedAt, t.id})
+				h.tally.clues[row.clue].first.offer(view.FirstSolve{At: row.solvedAt, Team: t.id})
 			}
 		}
 	}
 }
 
-func (h *hunt) stats() Stats {
-	s := Stats{Registered: h.teams.Len(), Teams: h.tally.teams, Submissions: h.tally.verdicts}
+func (h *hunt) stats() view.Stats {
+	s := view.Stats{Registered: h.teams.Len(), Teams: h.tally.teams, Submissions: h.tally.verdicts}
 	for _, n := range h.numbers {
 		s.Clues = append(s.Clues, h.clueStats(n))
 	}
-	for n, id := range h.durable.dict {
+	for n, id := range h.durable.Dict {
 		if _, present := h.index[id]; !present {
 			if c := h.clueStats(uint32(n)); c.Solved > 0 || c.Attempts > 0 {
 				s.Clues = append(s.Clues, c)
@@ -208,9 +153,9 @@ func (h *hunt) stats() Stats {
 	return s
 }
 
-func (h *hunt) clueStats(n uint32) ClueStats {
+func (h *hunt) clueStats(n uint32) view.ClueStats {
 	c := &h.tally.clues[n]
-	s := ClueStats{ID: h.clueID(n), Solved: c.solved, Ranked: c.ranked, Attempts: c.attempts}
+	s := view.ClueStats{ID: h.clueID(n), Solved: c.solved, Ranked: c.ranked, Attempts: c.attempts}
 	if first := c.first.solves; len(first) > 0 {
 		s.FirstSolve = first[0].At
 		s.FirstTeam = first[0].Team

@@ -6,13 +6,10 @@ import (
 	"iter"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-)
-
-// Size limits in bytes.
-const (
-	MaxAnswer = 4_000 // of a raw answer
-	MaxReply  = 2_000 // of the reply to a correct answer or a nudge
+	"cairn/fsm/wire"
 )
 
 // Match is the outcome of comparing an answer with the hunt.
@@ -31,31 +28,9 @@ const (
 	matchEnd
 )
 
-// Verdict classifies a recorded submission. Values are stored: append only.
-type Verdict uint8
-
-const (
-	VerdictIncorrect Verdict = iota // the only verdict that spends an attempt
-	VerdictCorrect
-	VerdictNudge
-	VerdictDuplicate // equivalent to an earlier incorrect answer, found part or photo
-	VerdictAlreadySolved
-	VerdictPartial // found a part of a clue that needs more
-	VerdictPending // a photo awaits a judge
-	verdictEnd
-)
-
-// Verdicts is the number of verdicts.
-const Verdicts = int(verdictEnd)
-
-// String returns the verdict's name in the API.
-func (v Verdict) String() string {
-	return [...]string{"incorrect", "correct", "nudge", "duplicate", "already_solved", "partial", "pending"}[v]
-}
-
-func (v *Verdict) code(c *codec) {
-	unsigned(c, v)
-	c.require(*v < verdictEnd, "unknown verdict")
+func codeVerdict(c *wire.Codec, v *view.Verdict) {
+	wire.Unsigned(c, v)
+	c.Require(*v < view.Verdict(view.Verdicts), "unknown verdict")
 }
 
 // Submit records a guess; its result is a Submission. Matching sets Match, Digest,
@@ -74,7 +49,7 @@ type Submit struct {
 	At     fsm.Time // event time of an import; 0 for the log time
 	Import bool     // exempts an organizer's submission from cooldowns
 
-	Position  Position
+	Position  view.Position
 	Media     string   // the id of a photo
 	ClaimedAt fsm.Time // when the client says that the guess was made; 0 if it does not
 	NoFinish  bool     // reject the guess with WouldFinish if it would end the team's play
@@ -84,30 +59,30 @@ type Submit struct {
 	Distance uint64     // millimeters from a missed position to the clue's pin; 0 if undisclosed
 }
 
-func (cmd *Submit) code(c *codec) {
-	text(c, &cmd.Clue)
-	unsigned(c, &cmd.Match)
-	fixed64(c, &cmd.Digest)
-	text(c, &cmd.Answer)
-	text(c, &cmd.Reply)
-	text(c, &cmd.Player)
-	signed(c, &cmd.At)
-	boolean(c, &cmd.Import)
-	cmd.Position.code(c)
-	text(c, &cmd.Media)
-	signed(c, &cmd.ClaimedAt)
-	boolean(c, &cmd.NoFinish)
-	text(c, &cmd.Target)
-	unsigned(c, &cmd.Part)
-	unsigned(c, &cmd.Distance)
+func (cmd *Submit) code(c *wire.Codec) {
+	wire.String(c, &cmd.Clue)
+	wire.Unsigned(c, &cmd.Match)
+	wire.Fixed64(c, &cmd.Digest)
+	wire.String(c, &cmd.Answer)
+	wire.String(c, &cmd.Reply)
+	wire.String(c, &cmd.Player)
+	wire.Signed(c, &cmd.At)
+	wire.Bool(c, &cmd.Import)
+	codePosition(c, &cmd.Position)
+	wire.String(c, &cmd.Media)
+	wire.Signed(c, &cmd.ClaimedAt)
+	wire.Bool(c, &cmd.NoFinish)
+	wire.String(c, &cmd.Target)
+	wire.Unsigned(c, &cmd.Part)
+	wire.Unsigned(c, &cmd.Distance)
 }
 
 func (cmd *Submit) validate() *fsm.Error {
 	if cmd.Match >= matchEnd {
 		return fsm.Errorf(fsm.Invalid, "unknown match %d", cmd.Match)
 	}
-	return checkLengths(field{"answer", cmd.Answer, MaxAnswer}, field{"reply", cmd.Reply, MaxReply},
-		field{"player", cmd.Player, MaxName}, field{"media", cmd.Media, MaxMediaID})
+	return checkLengths(field{"answer", cmd.Answer, rules.MaxAnswer}, field{"reply", cmd.Reply, rules.MaxReply},
+		field{"player", cmd.Player, rules.MaxName}, field{"media", cmd.Media, rules.MaxMediaID})
 }
 
 func (cmd *Submit) time(now fsm.Time) fsm.Time { return cmp.Or(cmd.At, now) }
@@ -125,7 +100,7 @@ func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	*e = submitted{
 		number: uint32(t.submissions() + 1), ranked: h.rankedByClaim(t, claimed, at), version: h.version,
 		digest:   cmd.Digest,
-		practice: t.kind == Test, solves: t.solves, answer: cmd.Answer, player: cmd.Player, claimedAt: claimed,
+		practice: t.kind == view.Test, solves: t.solves, answer: cmd.Answer, player: cmd.Player, claimedAt: claimed,
 		details: details{position: cmd.Position, media: cmd.Media, implicit: cmd.Clue == ""},
 	}
 	if clue == "" {
@@ -141,14 +116,14 @@ func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		return record{}, err
 	}
 	// The error does not depend on the Match, which it would otherwise reveal.
-	if err := rule.checkAttempt(t, p, h.rules.Pauses, cmd.imported(), now); err != nil {
+	if err := checkAttempt(rule, t, p, h.rules.Pauses, cmd.imported(), now); err != nil {
 		return record{}, err
 	}
 	if err := cmd.rejection(); err != nil && !p.solved {
 		return record{}, err
 	}
 	cmd.judge(h, t, rule, p, e)
-	if e.verdict == VerdictCorrect {
+	if e.verdict == view.VerdictCorrect {
 		if cmd.NoFinish && h.rules.Clock.Enabled && clue == h.rules.Finish {
 			return record{}, fsm.Errorf(fsm.WouldFinish,
 				"this code ends the team's play; to finish, send it without no_finish")
@@ -161,34 +136,34 @@ func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 }
 
 // judge sets the verdict of e and its effect on the clue.
-func (cmd *Submit) judge(h *hunt, t *team, rule *ClueRule, p progress, e *submitted) {
-	counts := rule.Cooldown.enabled() && !cmd.imported()
+func (cmd *Submit) judge(h *hunt, t *team, rule *rules.Clue, p progress, e *submitted) {
+	counts := rule.Cooldown.Enabled() && !cmd.imported()
 	e.clue = p.clue
 	e.attempts = p.attempts
-	e.limit = rule.limit(p)
-	e.found = rule.Parts.found(p)
+	e.limit = attemptLimit(rule, p)
+	e.found = partsFound(&rule.Parts, p)
 	e.needed = rule.Parts.Needed
 	switch {
 	case p.solved:
-		e.verdict = VerdictAlreadySolved
+		e.verdict = view.VerdictAlreadySolved
 	case cmd.Match == Nudged:
-		e.verdict = VerdictNudge
+		e.verdict = view.VerdictNudge
 		e.reply = cmd.Reply
 	case cmd.Match == Correct || cmd.Match == Pending:
 		e.verdict = cmd.accept(h, t, rule, p, e)
 	default:
 		if incorrect, verbatim := cmd.repeats(h, t, p.clue); incorrect {
-			e.verdict = VerdictDuplicate
+			e.verdict = view.VerdictDuplicate
 			e.strike = counts && !verbatim
 		} else {
-			e.verdict = VerdictIncorrect
+			e.verdict = view.VerdictIncorrect
 			e.strike = counts
 			e.attempts = e.attempts + 1
 		}
 		e.distance = cmd.Distance
 	}
 	if e.strike {
-		e.wait = rule.Cooldown.wait(p.strikes + 1)
+		e.wait = rule.Cooldown.Wait(p.strikes + 1)
 	}
 }
 
@@ -201,8 +176,8 @@ func (cmd *Submit) admit(h *hunt, t *team, clue fsm.ClueID, claimed, at, now fsm
 	if err := h.checkAnswerTime(t, clue, claimed, at, now); err != nil {
 		return err
 	}
-	if t.submissions() >= MaxSubmissions {
-		return fsm.Errorf(fsm.AttemptsExhausted, "a team can make at most %d submissions", MaxSubmissions)
+	if t.submissions() >= rules.MaxSubmissions {
+		return fsm.Errorf(fsm.AttemptsExhausted, "a team can make at most %d submissions", rules.MaxSubmissions)
 	}
 	if err := t.checkQuota(cmd.Generation); err != nil {
 		return err
@@ -218,7 +193,7 @@ func (cmd *Submit) matches(h *hunt, rec *record) bool {
 	return sameClue && (e.erased || e.answer == cmd.Answer && samePosition && e.media == cmd.Media)
 }
 
-func (cmd *Submit) result(h *hunt, _ *team, rec *record) Value {
+func (cmd *Submit) result(h *hunt, _ *team, rec *record) any {
 	h.scratch.result = h.submission(cmd.Key, rec)
 	return &h.scratch.result
 }
@@ -227,7 +202,7 @@ func (cmd *Submit) result(h *hunt, _ *team, rec *record) Value {
 // solved. It includes the counters of the response, which a retry must repeat.
 type submitted struct {
 	number    uint32
-	verdict   Verdict
+	verdict   view.Verdict
 	ranked    bool   // under the rules of that time
 	practice  bool   // by a test team
 	clue      uint32 // or noClue
@@ -245,32 +220,32 @@ type submitted struct {
 	details
 }
 
-func (e *submitted) code(c *codec) {
-	unsigned(c, &e.number)
-	e.verdict.code(c)
-	unsigned(c, &e.clue)
-	unsigned(c, &e.version)
-	fixed64(c, &e.digest)
-	unsigned(c, &e.solves)
-	unsigned(c, &e.attempts)
-	text(c, &e.answer)
-	b := c.bitmap()
-	b.flag(&e.ranked)
-	b.flag(&e.practice)
-	b.flag(&e.strike)
-	sparse(&b, &e.limit, unsigned)
-	sparse(&b, &e.wait, signed)
-	sparse(&b, &e.reply, text)
-	sparse(&b, &e.player, text)
-	sparse(&b, &e.claimedAt, signed)
-	b.end()
+func (e *submitted) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.number)
+	codeVerdict(c, &e.verdict)
+	wire.Unsigned(c, &e.clue)
+	wire.Unsigned(c, &e.version)
+	wire.Fixed64(c, &e.digest)
+	wire.Unsigned(c, &e.solves)
+	wire.Unsigned(c, &e.attempts)
+	wire.String(c, &e.answer)
+	b := c.Bitmap()
+	b.Flag(&e.ranked)
+	b.Flag(&e.practice)
+	b.Flag(&e.strike)
+	wire.Sparse(&b, &e.limit, wire.Unsigned)
+	wire.Sparse(&b, &e.wait, wire.Signed)
+	wire.Sparse(&b, &e.reply, wire.String)
+	wire.Sparse(&b, &e.player, wire.String)
+	wire.Sparse(&b, &e.claimedAt, wire.Signed)
+	b.End()
 	e.details.code(c)
 }
 
 func (*submitted) points() int64 { return 0 }
 
 func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
-	if e.clue != noClue || e.verdict != VerdictIncorrect {
+	if e.clue != noClue || e.verdict != view.VerdictIncorrect {
 		if err := h.checkClues(e.clue); err != nil {
 			return err
 		}
@@ -282,11 +257,11 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 	seq := uint32(t.journal.Len())
 	changed := true
 	switch {
-	case e.verdict == VerdictIncorrect && e.clue != noClue:
+	case e.verdict == view.VerdictIncorrect && e.clue != noClue:
 		p.attempts++
-	case e.verdict == VerdictCorrect || e.verdict == VerdictPartial:
+	case e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial:
 		p.accepted = p.accepted.with(acceptance{seq: seq, part: e.part})
-	case e.verdict == VerdictPending:
+	case e.verdict == view.VerdictPending:
 		p.pending = seq
 	default:
 		changed = e.strike
@@ -303,7 +278,7 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 	}
 	if e.needsReview() {
 		t.items = append(t.items, item{
-			seq: seq, clue: e.clue, at: at, kind: KindPhoto, counted: e.verdict != VerdictPending,
+			seq: seq, clue: e.clue, at: at, kind: view.KindPhoto, counted: e.verdict != view.VerdictPending,
 		})
 	}
 	t.verdicts[e.verdict]++
@@ -318,7 +293,7 @@ func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
 	return nil
 }
 
-func (e *submitted) describe(h *hunt, t *team, entry *Entry) {
+func (e *submitted) describe(h *hunt, t *team, entry *view.Entry) {
 	if e.needsReview() {
 		entry.Item = t.itemID(entry.Seq)
 	}
@@ -358,7 +333,7 @@ func (t *team) sameAnswers(d *guessDecoder, clue uint32, digest uint64) iter.Seq
 // it has sent the very same text.
 func (cmd *Submit) repeats(h *hunt, t *team, clue uint32) (incorrect, verbatim bool) {
 	for e := range t.sameAnswers(&h.scratch.guesses, clue, cmd.Digest) {
-		incorrect = incorrect || e.verdict == VerdictIncorrect
+		incorrect = incorrect || e.verdict == view.VerdictIncorrect
 		verbatim = verbatim || e.answer == cmd.Answer
 		if incorrect && verbatim {
 			break
@@ -367,65 +342,36 @@ func (cmd *Submit) repeats(h *hunt, t *team, clue uint32) (incorrect, verbatim b
 	return incorrect, verbatim
 }
 
-// Submission is a recorded answer.
-type Submission struct {
-	Number   uint32 // position among the team's submissions, from 1
-	Key      string
-	Verdict  Verdict
-	Clue     fsm.ClueID // empty for a code that belongs to no unlocked clue
-	At       fsm.Time
-	Version  uint64 // of the rules that it was judged by
-	Points   int64  // awarded by this submission
-	Score    int64  // of the team afterwards
-	Solves   uint32 // ranked solves of the team afterwards
-	Attempts uint32 // spent on the clue afterwards
-	Limit    uint32 // of Attempts; 0 means unlimited
-	Reply    string
-	Unlocked []fsm.ClueID // by this submission, in the hunt's order
-	Ranked   bool
-	Replayed bool // this is the response to a retry
-	Answer   string
-	Player   string
-
-	NextAttemptAt fsm.Time // end of the cooldown that it started; zero if it started none
-	ClaimedAt     fsm.Time // set if it arrived after a deadline and met it by this claim
-
-	Position      Position
-	Media         string
-	Distance      uint64 // see Submit.Distance
-	Found, Needed uint32 // parts of the clue afterwards; zero if it has none
+func codeSubmission(c *wire.Codec, s *view.Submission) {
+	wire.Unsigned(c, &s.Number)
+	wire.String(c, &s.Key)
+	codeVerdict(c, &s.Verdict)
+	wire.String(c, &s.Clue)
+	wire.Signed(c, &s.At)
+	wire.Unsigned(c, &s.Version)
+	wire.Signed(c, &s.Points)
+	wire.Signed(c, &s.Score)
+	wire.Unsigned(c, &s.Solves)
+	wire.Unsigned(c, &s.Attempts)
+	wire.Unsigned(c, &s.Limit)
+	wire.String(c, &s.Reply)
+	wire.List(c, &s.Unlocked, rules.MaxClues, wire.String)
+	wire.Bool(c, &s.Ranked)
+	wire.Bool(c, &s.Replayed)
+	wire.String(c, &s.Answer)
+	wire.String(c, &s.Player)
+	wire.Signed(c, &s.NextAttemptAt)
+	wire.Signed(c, &s.ClaimedAt)
+	codePosition(c, &s.Position)
+	wire.String(c, &s.Media)
+	wire.Unsigned(c, &s.Distance)
+	wire.Unsigned(c, &s.Found)
+	wire.Unsigned(c, &s.Needed)
 }
 
-func (s *Submission) code(c *codec) {
-	unsigned(c, &s.Number)
-	text(c, &s.Key)
-	s.Verdict.code(c)
-	text(c, &s.Clue)
-	signed(c, &s.At)
-	unsigned(c, &s.Version)
-	signed(c, &s.Points)
-	signed(c, &s.Score)
-	unsigned(c, &s.Solves)
-	unsigned(c, &s.Attempts)
-	unsigned(c, &s.Limit)
-	text(c, &s.Reply)
-	list(c, &s.Unlocked, MaxClues, text)
-	boolean(c, &s.Ranked)
-	boolean(c, &s.Replayed)
-	text(c, &s.Answer)
-	text(c, &s.Player)
-	signed(c, &s.NextAttemptAt)
-	signed(c, &s.ClaimedAt)
-	s.Position.code(c)
-	text(c, &s.Media)
-	unsigned(c, &s.Distance)
-	unsigned(c, &s.Found)
-	unsigned(c, &s.Needed)
-}
-
-func (h *ruleset) submission(key string, rec *record) Submission {
+func (h *ruleset) submission(key string, rec *record) view.Submission {
 	e := find[*submitted](rec)
-	s := Submission{
+	s := view.Submission{
 		Number: e.number, Key: key, Verdict: e.verdict, Clue: h.clueID(e.clue), At: rec.at, Version: e.version,
 		Points: rec.points(), Score: rec.score, Solves: e.solves, Attempts: e.attempts, Limit: e.limit,
 		Reply: e.reply, Ranked: e.ranked, Replayed: rec.replayed, Answer: e.answer, Player: e.player,

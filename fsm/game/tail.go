@@ -2,6 +2,7 @@ package game
 
 import (
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -28,35 +29,20 @@ func (rec *record) tags() (tags partition.Tags) {
 	return tags
 }
 
-// Tail is a range of a team's timeline, with what a subscriber needs to continue.
-type Tail struct {
-	Generation uint32 // of the valid token; 0 if the team has never existed
-	Epoch      uint32 // counts the deletions and resets of the team; each starts a new timeline
-	Len        uint32 // of the whole timeline
-	Entries    []Entry
-}
-
-func (t *Tail) code(c *codec) {
-	unsigned(c, &t.Generation)
-	unsigned(c, &t.Epoch)
-	unsigned(c, &t.Len)
-	values(c, &t.Entries, anyLength)
-}
-
 // Tail returns at most limit entries that follow position after.
-func (q Reader) Tail(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, after uint32, limit int) (Tail, error) {
+func (q Reader) Tail(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, after uint32, limit int) (view.Tail, error) {
 	_, t, err := q.lookup(hunt, inc, id, 0)
 	if fsm.KindOf(err) == fsm.NotFound {
 		if h := q.hunt(hunt, inc); h != nil {
 			if gone, ok := h.deleted.Get(id); ok {
-				return Tail{Generation: gone.generation + 1, Epoch: gone.epoch}, nil
+				return view.Tail{Generation: gone.generation + 1, Epoch: gone.epoch}, nil
 			}
 		}
-		return Tail{}, nil
+		return view.Tail{}, nil
 	}
 	if err != nil {
-		return Tail{}, err
+		return view.Tail{}, err
 	}
 	entries, err := q.Timeline(hunt, inc, id, after, limit)
-	return Tail{Generation: t.generation, Epoch: t.epoch, Len: uint32(t.journal.Len()), Entries: entries}, err
+	return view.Tail{Generation: t.generation, Epoch: t.epoch, Len: uint32(t.journal.Len()), Entries: entries}, err
 }

@@ -5,7 +5,10 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 // Undo reverses an adjustment with a compensating event; its result is an
@@ -16,35 +19,32 @@ import (
 // original solve with its time. What the team did in the meantime,
 // such as solving a clue that was unlocked for it, is not reversed.
 type Undo struct {
-	partition.Envelope
-	ID     uint32
-	Reason string // optional; shown to the team
+	partition.Envelope `cbor:"-"`
+	ID                 uint32 `cbor:"1,keyasint,omitempty"`
+	Reason             string `cbor:"2,keyasint,omitempty"` // optional; shown to the team
 }
 
-func (cmd *Undo) code(c *codec) {
-	unsigned(c, &cmd.ID)
-	text(c, &cmd.Reason)
+func (cmd *Undo) validate() *fsm.Error {
+	return checkLengths(field{"reason", cmd.Reason, rules.MaxReason})
 }
-
-func (cmd *Undo) validate() *fsm.Error { return checkLengths(field{"reason", cmd.Reason, MaxReason}) }
 
 func (cmd *Undo) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	a := t.adjustment(cmd.ID)
 	if a == nil {
 		return record{}, fsm.Errorf(fsm.NotFound, "team %s has no adjustment %d", t.id, cmd.ID)
 	}
-	e := &undone{id: cmd.ID, refund: -a.valueIf(AdjustPoints), reason: cmd.Reason}
+	e := &undone{id: cmd.ID, refund: -a.valueIf(view.AdjustPoints), reason: cmd.Reason}
 	switch p := t.progress(a.clue); {
 	case a.undone:
 		return newRecord(now), nil
-	case a.kind == AdjustSolve && p.solvedBy != cmd.ID:
+	case a.kind == view.AdjustSolve && p.solvedBy != cmd.ID:
 		return record{}, fsm.Errorf(fsm.Conflict,
 			"a later adjustment or rejudge has already replaced this solve of clue %s", a.clueID(h))
-	case a.kind == AdjustSolve:
+	case a.kind == view.AdjustSolve:
 		return newRecord(now, e, &unsolved{clue: p.clue, award: p.award}), nil
-	case a.kind == AdjustUnsolve && p.solved:
+	case a.kind == view.AdjustUnsolve && p.solved:
 		return record{}, fsm.Errorf(fsm.Conflict, "clue %s has been solved again since this adjustment", a.clueID(h))
-	case a.kind == AdjustUnsolve && a.before[0].solved:
+	case a.kind == view.AdjustUnsolve && a.before[0].solved:
 		was := a.before[0]
 		restored := solved{
 			clue: was.clue, practice: was.practice, adjustment: was.solvedBy, age: now - was.solvedAt,
@@ -60,7 +60,7 @@ func (cmd *Undo) matches(_ *hunt, rec *record) bool {
 	return e.id == cmd.ID && e.reason == cmd.Reason
 }
 
-func (cmd *Undo) result(h *hunt, t *team, rec *record) Value {
+func (cmd *Undo) result(h *hunt, t *team, rec *record) any {
 	view := t.adjustment(cmd.ID).view(h, cmd.ID, cmd.Reason, rec)
 	view.Undone = true
 	return view
@@ -81,46 +81,46 @@ type undone struct {
 	reason string
 }
 
-func (e *undone) code(c *codec) {
-	unsigned(c, &e.id)
-	signed(c, &e.refund)
-	text(c, &e.reason)
+func (e *undone) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.id)
+	wire.Signed(c, &e.refund)
+	wire.String(c, &e.reason)
 }
 
 func (e *undone) points() int64 { return e.refund }
 
 func (e *undone) fold(h *hunt, t *team, at fsm.Time) error {
 	a := t.adjustment(e.id)
-	if a == nil || a.undone || e.refund != -a.valueIf(AdjustPoints) {
+	if a == nil || a.undone || e.refund != -a.valueIf(view.AdjustPoints) {
 		return errors.New("the undo matches no adjustment in effect")
 	}
 	a.undone = true
 	switch p := t.progress(a.clue); a.kind {
-	case AdjustSolve:
-	case AdjustPoints:
+	case view.AdjustSolve:
+	case view.AdjustPoints:
 		t.adjustedPoints = t.adjustedPoints - a.value
 		t.correctedAt = at
-	case AdjustUnsolve:
+	case view.AdjustUnsolve:
 		p.restoreGuesses(a.before[0])
 		t.addWork(p.accepted.len())
 		h.setProgress(t, p)
-	case AdjustTime:
+	case view.AdjustTime:
 		t.adjustedTime -= micros(time.Duration(a.value))
-	case AdjustAttempts:
+	case view.AdjustAttempts:
 		p.granted -= a.value
 		h.setProgress(t, p)
-	case AdjustCooldownReset:
+	case view.AdjustCooldownReset:
 		for _, was := range a.before {
 			p := t.progress(was.clue)
 			p.strikes += was.strikes
 			h.setProgress(t, p)
 		}
-	case AdjustUnlock:
+	case view.AdjustUnlock:
 		t.addWork(len(t.adjustments) / 4)
 		p.forced = false
 		p.forcedAt = 0
 		for _, other := range t.adjustments {
-			if other.kind == AdjustUnlock && other.clue == a.clue && !other.undone && !p.forced {
+			if other.kind == view.AdjustUnlock && other.clue == a.clue && !other.undone && !p.forced {
 				p.forced = true
 				p.forcedAt = other.at
 			}
@@ -131,7 +131,7 @@ func (e *undone) fold(h *hunt, t *team, at fsm.Time) error {
 	return t.advance(at)
 }
 
-func (e *undone) describe(h *hunt, t *team, entry *Entry) {
+func (e *undone) describe(h *hunt, t *team, entry *view.Entry) {
 	a := t.adjustment(e.id)
 	entry.Type = "undo"
 	entry.Detail = a.kind.String()
@@ -139,5 +139,5 @@ func (e *undone) describe(h *hunt, t *team, entry *Entry) {
 	entry.Text = e.reason
 	entry.Adjustment = e.id
 	entry.Value = a.value
-	entry.Penalty = -time.Duration(a.valueIf(AdjustTime))
+	entry.Penalty = -time.Duration(a.valueIf(view.AdjustTime))
 }

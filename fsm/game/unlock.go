@@ -6,6 +6,8 @@ import (
 	"sort"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -43,18 +45,18 @@ func (u *unlocks) earliest(clue uint16) fsm.Time {
 	at = max(at, u.h.firstPlay(u.t))
 	var from fsm.Time
 	for _, g := range u.h.gates.history[clue] {
-		if opens := max(u.opens(g), from); opens <= g.revision.until {
+		if opens := max(u.opens(g), from); opens <= g.revision.Until {
 			return min(at, opens)
 		}
-		from = g.revision.until
+		from = g.revision.Until
 	}
 	return at
 }
 
 // opens returns when a gate would open if it had always applied.
 func (u *unlocks) opens(g gateRef) fsm.Time {
-	at := max(u.holds(&g.cond, g), u.start(g), u.t.admitted(u.h))
-	if g.route == nil || at == never || at > g.revision.until {
+	at := max(u.holds(&g.Cond, g), u.start(g), u.t.admitted(u.h))
+	if g.route == nil || at == never || at > g.revision.Until {
 		return at
 	}
 	if u.released == nil {
@@ -63,34 +65,34 @@ func (u *unlocks) opens(g gateRef) fsm.Time {
 	if u.released[g.route] == nil {
 		u.released[g.route] = g.route.releaseTimes(u.h, u.t)
 	}
-	return max(at, u.released[g.route][g.clue])
+	return max(at, u.released[g.route][g.Clue])
 }
 
 func (u *unlocks) start(g gateRef) fsm.Time {
-	return u.h.startUnder(u.t, g.revision.starts, g.revision.teamStart)
+	return u.h.startUnder(u.t, g.revision.Starts, g.revision.TeamStart)
 }
 
 // holds returns the time from which a condition of gate g holds, or never.
-func (u *unlocks) holds(cond *Cond, g gateRef) fsm.Time {
+func (u *unlocks) holds(cond *rules.Cond, g gateRef) fsm.Time {
 	pauses := u.h.rules.Pauses
-	pauses = pauses[:min(int(g.pauses), len(pauses))]
+	pauses = pauses[:min(int(g.Pauses), len(pauses))]
 	switch cond.Op {
-	case Solved:
+	case rules.Solved:
 		return u.t.progress(uint32(cond.Clue)).doneAt()
-	case SinceStart:
+	case rules.SinceStart:
 		return pauses.Add(u.start(g), cond.Delay)
-	case SinceSolve:
+	case rules.SinceSolve:
 		return pauses.Add(u.t.progress(uint32(cond.Clue)).doneAt(), cond.Delay)
-	case SinceUnlock:
+	case rules.SinceUnlock:
 		return pauses.Add(u.anchor(cond.Clue), cond.Delay)
-	case AtTime:
+	case rules.AtTime:
 		return cond.At
-	case MinScore:
-		return u.scored(&g.revision.scoring, int64(cond.K))
-	case MinSolves:
+	case rules.MinScore:
+		return u.scored(&g.revision.Scoring, int64(cond.K))
+	case rules.MinSolves:
 		return u.solvedCount(cond.K)
 	}
-	k := cond.required()
+	k := cond.Required()
 	if k == 0 {
 		return 0
 	}
@@ -178,7 +180,7 @@ func (s *scoring) changes(t *team) []scoreAt {
 		}
 	}
 	for _, a := range t.adjustments {
-		if a.kind == AdjustPoints && !a.undone {
+		if a.kind == view.AdjustPoints && !a.undone {
 			changes = append(changes, scoreAt{a.at, a.value})
 		}
 	}
@@ -256,7 +258,7 @@ func (h *ruleset) playable(t *team, id fsm.ClueID, generation uint32, now fsm.Ti
 
 // listClues sets the Clues, Route and NextChange of a team's view. The log time decides
 // which clues are unlocked, and now how they are shown.
-func (u *unlocks) listClues(view *Team, logTime, now fsm.Time) {
+func (u *unlocks) listClues(shown *view.Team, logTime, now fsm.Time) {
 	h := u.h
 	next := never
 	expect := func(at fsm.Time) {
@@ -265,16 +267,16 @@ func (u *unlocks) listClues(view *Team, logTime, now fsm.Time) {
 		}
 	}
 	orders := map[string][]stop{} // what remains of each route
-	for i := range h.gates.current.routes {
-		r := &h.gates.current.routes[i]
+	for i := range h.gates.current.Routes {
+		r := &h.gates.current.Routes[i]
 		orders[r.Round] = r.order(h, u.t)
 	}
-	for i, g := range h.gates.current.gates {
-		if order := orders[g.round]; len(order) > 0 { // a route's clues fill its positions in the team's order
-			id := h.clueID(uint32(order[0].clue))
+	for i, g := range h.gates.current.Gates {
+		if order := orders[g.Round]; len(order) > 0 { // a route's clues fill its positions in the team's order
+			id := h.clueID(uint32(order[0].Clue))
 			i = h.index[id]
-			orders[g.round] = order[1:]
-			view.Route = append(view.Route, id)
+			orders[g.Round] = order[1:]
+			shown.Route = append(shown.Route, id)
 		}
 		at := u.at(i)
 		expect(at)
@@ -282,14 +284,14 @@ func (u *unlocks) listClues(view *Team, logTime, now fsm.Time) {
 			continue
 		}
 		clue := h.viewClue(u.t, i, at, now)
-		view.Clues = append(view.Clues, clue)
+		shown.Clues = append(shown.Clues, clue)
 		if clue.ClosesAt != 0 && clue.SolvedAt == 0 && !clue.Skipped {
 			expect(clue.ClosesAt)
 			expect(h.lastAnswer(&h.rules.Clues[i]))
 		}
 	}
 	if next != never {
-		view.NextChange = next
+		shown.NextChange = next
 	}
 }
 
@@ -297,10 +299,8 @@ func (u *unlocks) listClues(view *Team, logTime, now fsm.Time) {
 // result is empty. Queries evaluate unlocks at the log time, which no later command can
 // precede, so a reader sends a Tick when Team.NextChange is due.
 type Tick struct {
-	partition.Envelope
+	partition.Envelope `cbor:"-"`
 }
-
-func (*Tick) code(*codec) {}
 
 func (*Tick) validate() *fsm.Error { return nil }
 
@@ -308,4 +308,4 @@ func (*Tick) decide(_ *hunt, _ *team, now fsm.Time) (record, *fsm.Error) { retur
 
 func (*Tick) matches(*hunt, *record) bool { return true }
 
-func (cmd *Tick) result(*hunt, *team, *record) Value { return cmd }
+func (cmd *Tick) result(*hunt, *team, *record) any { return cmd }

@@ -48,7 +48,7 @@ func (h *hunt) checkSolvable(t *team, i int, now fsm.Time) *fsm.Error {
 	if err := h.checkClueOpen(rule, p, claimed, now); err != nil {
 		return err
 	}
-	return rule.checkAttempt(t, p, h.rules.Pauses, true, now)
+	return checkAttempt(rule, t, p, h.rules.Pauses, true, now)
 }
 
 // namedUpload returns the upload that a submission names, or the zero Blob. The node that received

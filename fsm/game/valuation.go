@@ -5,50 +5,12 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 )
-
-// Valuation holds what a partition cannot derive from its own teams: the values of dynamic
-// clues and the winners of bonuses, which depend on the solves in all partitions, and the
-// freeze. It is an argument of queries and is never stored, so Apply does no work for it.
-type Valuation struct {
-	// Cutoff, unless it is 0, hides from leaderboards, ranks and counts what teams did at or
-	// after that time. Adjustments count whenever they were made.
-	Cutoff fsm.Time
-	Clues  []ClueValue // any other clue is worth its points
-}
-
-func (v *Valuation) code(c *codec) {
-	signed(c, &v.Cutoff)
-	values(c, &v.Clues, MaxClues)
-}
-
-// ClueValue is what a ranked solve of a clue is worth.
-type ClueValue struct {
-	ID      fsm.ClueID
-	Value   int64
-	Bonuses []Bonus // in addition to Value
-}
-
-func (v *ClueValue) code(c *codec) {
-	text(c, &v.ID)
-	signed(c, &v.Value)
-	values(c, &v.Bonuses, MaxBonuses)
-}
-
-// Bonus is the reward of one of a clue's first solves.
-type Bonus struct {
-	Team   fsm.TeamID
-	Points int64
-}
-
-func (b *Bonus) code(c *codec) {
-	text(c, &b.Team)
-	signed(c, &b.Points)
-}
 
 // Under returns a Reader whose scores, ranks and counts follow v, which may be nil. With a
 // valuation, a leaderboard or a rank takes time linear in the partition's solves.
-func (q Reader) Under(v *Valuation) Reader { return Reader{q.m, q.now, v} }
+func (q Reader) Under(v *view.Valuation) Reader { return Reader{q.m, q.now, v} }
 
 // valuer applies a Valuation to the teams of a hunt, for one query. A nil valuer applies none.
 type valuer struct {
@@ -64,7 +26,7 @@ func (q Reader) valuer(h *hunt) *valuer {
 		return nil
 	}
 	v := &valuer{
-		h: h, cutoff: cmp.Or(q.valuation.Cutoff, never), values: slices.Clone(h.scoring.points),
+		h: h, cutoff: cmp.Or(q.valuation.Cutoff, never), values: slices.Clone(h.scoring.Points),
 		bonuses: map[fsm.TeamID]map[uint32]int64{},
 	}
 	for _, c := range q.valuation.Clues {
@@ -128,16 +90,16 @@ func (v *valuer) public(t *team) *team { return v.value(t, v.cutoff) }
 
 // revise changes the view of t to the valuation. The team's own totals include its events
 // after the cutoff, but its position is the one on the leaderboard.
-func (v *valuer) revise(view *Team, t *team) {
+func (v *valuer) revise(shown *view.Team, t *team) {
 	if v == nil {
 		return
 	}
 	own := v.value(t, never)
-	view.Score = v.h.score(own)
-	view.LatePoints = own.score - view.Score
+	shown.Score = v.h.score(own)
+	shown.LatePoints = own.score - shown.Score
 	s := v.h.standing(v.public(t))
-	view.Listed = s.listed
-	view.Rank = s.place.Key
+	shown.Listed = s.listed
+	shown.Rank = s.place.Key
 }
 
 // visible returns the public form and the standing of a team. The standing is zero for a team
@@ -154,11 +116,11 @@ func (v *valuer) visible(t *team) (*team, standing) {
 }
 
 // page is hunt.page without an index: it scans the teams and keeps the best rows.
-func (v *valuer) page(unlisted bool, division string, after *Place, limit int) Page {
+func (v *valuer) page(unlisted bool, division string, after *view.Place, limit int) view.Page {
 	var page pageBuilder
-	var worst *Place // a row that is not before it cannot be among the first limit
+	var worst *view.Place // a row that is not before it cannot be among the first limit
 	keepBest := func() {
-		slices.SortFunc(page.Rows, func(a, b Row) int { return a.Compare(b.Place) })
+		slices.SortFunc(page.Rows, func(a, b view.Row) int { return a.Compare(b.Place) })
 		page.Rows = page.Rows[:min(limit, len(page.Rows))]
 	}
 	for t := range v.h.allTeams() {
@@ -187,7 +149,7 @@ func (v *valuer) page(unlisted bool, division string, after *Place, limit int) P
 }
 
 // better is Reader.Better under the valuation.
-func (v *valuer) better(p Place) (n int) {
+func (v *valuer) better(p view.Place) (n int) {
 	for t := range v.h.allTeams() {
 		if _, s := v.visible(t); s.listed && t.id != p.Team && s.place.Key.Less(p.Key) {
 			n++
@@ -196,22 +158,9 @@ func (v *valuer) better(p Place) (n int) {
 	return n
 }
 
-// ClueSolves are the ranked solves of one clue by competing teams.
-type ClueSolves struct {
-	ID    fsm.ClueID
-	Count int
-	First []FirstSolve // those that may earn a bonus, in order
-}
-
-func (s *ClueSolves) code(c *codec) {
-	text(c, &s.ID)
-	signed(c, &s.Count)
-	values(c, &s.First, MaxBonuses)
-}
-
 // Solves returns the partition's share of what a Valuation is computed from, for the clues that
 // have solves. It takes time linear in the clues or, with a cutoff other than 0, in the solves.
-func (q Reader) Solves(hunt fsm.HuntID, inc fsm.Incarnation, cutoff fsm.Time) (out []ClueSolves) {
+func (q Reader) Solves(hunt fsm.HuntID, inc fsm.Incarnation, cutoff fsm.Time) (out []view.ClueSolves) {
 	h := q.hunt(hunt, inc)
 	if h == nil {
 		return nil
@@ -232,7 +181,9 @@ func (q Reader) Solves(hunt fsm.HuntID, inc fsm.Incarnation, cutoff fsm.Time) (o
 		rule := &h.rules.Clues[i]
 		if c.ranked > 0 {
 			first := c.first.solves[:min(len(c.first.solves), int(rule.Bonuses))]
-			out = append(out, ClueSolves{rule.ID, c.ranked, append([]FirstSolve(nil), first...)})
+			out = append(out, view.ClueSolves{
+				ID: rule.ID, Count: c.ranked, First: append([]view.FirstSolve(nil), first...),
+			})
 		}
 	}
 	return out

@@ -8,11 +8,12 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 )
 
 // under returns a model of the hunt as a valuation shows it. It rewrites the past instead of
 // filtering it: the teams lose their hidden events, and each has rules with its own points.
-func (h *modelHunt) under(v *Valuation, t *modelTeam) (*modelHunt, *modelTeam) {
+func (h *modelHunt) under(v *view.Valuation, t *modelTeam) (*modelHunt, *modelTeam) {
 	cutoff, version := cmp.Or(v.Cutoff, never), h.current()
 	version.points = maps.Clone(version.points)
 	for _, c := range v.Clues {
@@ -28,8 +29,8 @@ func (h *modelHunt) under(v *Valuation, t *modelTeam) (*modelHunt, *modelTeam) {
 	team.solved, team.skips = maps.Clone(t.solved), maps.Clone(t.skips)
 	maps.DeleteFunc(team.solved, func(_ fsm.ClueID, s *modelSolve) bool { return s.by == 0 && s.At >= cutoff })
 	maps.DeleteFunc(team.skips, func(_ fsm.ClueID, s *modelSkip) bool { return s.at >= cutoff })
-	team.hints = slices.DeleteFunc(slices.Clone(t.hints), func(r HintResult) bool { return r.At >= cutoff })
-	if t.StartsAt >= cutoff && slices.ContainsFunc(t.timeline, func(e Entry) bool {
+	team.hints = slices.DeleteFunc(slices.Clone(t.hints), func(r view.HintResult) bool { return r.At >= cutoff })
+	if t.StartsAt >= cutoff && slices.ContainsFunc(t.timeline, func(e view.Entry) bool {
 		return e.Type == "started" && e.At == t.StartsAt
 	}) {
 		team.StartsAt = 0
@@ -37,14 +38,16 @@ func (h *modelHunt) under(v *Valuation, t *modelTeam) (*modelHunt, *modelTeam) {
 	return &hunt, &team
 }
 
-func (g *generator) valuation(h *modelHunt) *Valuation {
-	v := new(Valuation)
+func (g *generator) valuation(h *modelHunt) *view.Valuation {
+	v := new(view.Valuation)
 	if !g.one(3) {
 		v.Cutoff = g.now - micros(g.seconds(200))
 	}
 	for _, c := range h.rules.Clues {
 		if g.one(2) {
-			v.Clues = append(v.Clues, ClueValue{c.ID, int64(g.pick(3)), []Bonus{{g.team(), int64(g.pick(3))}}})
+			v.Clues = append(v.Clues, view.ClueValue{
+				ID: c.ID, Value: int64(g.pick(3)), Bonuses: []view.Bonus{{Team: g.team(), Points: int64(g.pick(3))}},
+			})
 		}
 	}
 	return v
@@ -71,45 +74,47 @@ func TestModelValuations(t *testing.T) {
 	}
 }
 
-func compareValued(t *testing.T, q Reader, id fsm.HuntID, h *modelHunt, v *Valuation) (rows int) {
-	var listed, all []Row
+func compareValued(t *testing.T, q Reader, id fsm.HuntID, h *modelHunt, v *view.Valuation) (rows int) {
+	var listed, all []view.Row
 	for _, team := range h.sorted() {
-		ownHunt, own := h.under(&Valuation{Clues: v.Clues}, team)
+		ownHunt, own := h.under(&view.Valuation{Clues: v.Clues}, team)
 		publicHunt, public := h.under(v, team)
 		want := publicHunt.view(public)
 		got, _ := q.Team(id, h.inc, team.ID)
 		timeline, _ := q.Timeline(id, h.inc, team.ID, 0, len(team.timeline))
 		scores, _ := q.Scores(id, h.inc, team.ID, 3)
-		if last := append([]ScorePoint{{}}, scores...)[len(scores)]; got.Score != ownHunt.score(own) ||
+		if last := append([]view.ScorePoint{{}}, scores...)[len(scores)]; got.Score != ownHunt.score(own) ||
 			got.Listed != want.Listed ||
 			want.Listed && got.Rank != want.Rank || last.Score != want.Score ||
 			!slices.Equal(timeline, ownHunt.timeline(own)) {
 			t.Fatalf("under %+v: team %+v with scores %v and timeline %+v, want %+v", v, got, scores, timeline, want)
 		}
-		row := Row{
-			Place{want.Rank, want.ID},
-			want.Name, want.Division, want.Score, want.Solves, want.FinishedAt,
-			want.LastSolve, want.Elapsed,
+		row := view.Row{
+			Place: view.Place{Key: want.Rank, Team: want.ID},
+			Name:  want.Name, Division: want.Division, Score: want.Score, Solves: want.Solves,
+			FinishedAt: want.FinishedAt,
+			LastSolve:  want.LastSolve, Elapsed: want.Elapsed,
 		}
 		if want.Listed {
 			listed = append(listed, row)
 		}
-		if want.Listed || want.Kind == Normal && want.Status == Active && want.Created < cmp.Or(v.Cutoff, never) {
+		if want.Listed ||
+			want.Kind == view.Normal && want.Status == view.Active && want.Created < cmp.Or(v.Cutoff, never) {
 			all = append(all, row)
 		}
 	}
 	if got, next := q.Scan(id, h.inc, true, "", len(h.teams)+1); !slices.Equal(got.Rows, all) || next != "" {
 		t.Fatalf("under %+v: the scan has %+v, want %+v", v, got.Rows, all)
 	}
-	slices.SortFunc(listed, func(a, b Row) int { return a.Compare(b.Place) })
-	var after *Place
+	slices.SortFunc(listed, func(a, b view.Row) int { return a.Compare(b.Place) })
+	var after *view.Place
 	for i, row := range listed {
 		got := q.Board(id, h.inc, "", after, 2)
 		if got.Total != len(listed) || got.Before != i || !slices.Equal(got.Rows, listed[i:min(i+2, len(listed))]) {
 			t.Fatalf("under %+v: after %v the page is %+v, want %+v", v, after, got, listed[i:])
 		}
 		after = &row.Place
-		better := slices.IndexFunc(listed, func(r Row) bool { return r.Key == row.Key })
+		better := slices.IndexFunc(listed, func(r view.Row) bool { return r.Key == row.Key })
 		if n := q.Better(id, h.inc, row.Place); n != better || q.Board(id, h.inc, "", after, 0).Better != better {
 			t.Fatalf("under %+v: %d teams are better than %v, want %d", v, n, row.Place, better)
 		}
@@ -118,20 +123,21 @@ func compareValued(t *testing.T, q Reader, id fsm.HuntID, h *modelHunt, v *Valua
 }
 
 func compareSolves(t *testing.T, q Reader, id fsm.HuntID, h *modelHunt, cutoff fsm.Time) {
-	var want []ClueSolves
+	var want []view.ClueSolves
 	for _, c := range h.rules.Clues {
-		var solves []FirstSolve
+		var solves []view.FirstSolve
 		for _, team := range h.sorted() {
 			s := team.solve(c.ID)
-			if s != nil && s.Ranked && team.Kind == Normal && team.Status == Active &&
+			if s != nil && s.Ranked && team.Kind == view.Normal && team.Status == view.Active &&
 				(s.by != 0 || s.At < cmp.Or(cutoff, never)) {
-				solves = append(solves, FirstSolve{s.At, team.ID})
+				solves = append(solves, view.FirstSolve{At: s.At, Team: team.ID})
 			}
 		}
-		slices.SortStableFunc(solves, func(a, b FirstSolve) int { return cmp.Compare(a.At, b.At) })
+		slices.SortStableFunc(solves, func(a, b view.FirstSolve) int { return cmp.Compare(a.At, b.At) })
 		if len(solves) > 0 {
-			want = append(want, ClueSolves{
-				c.ID, len(solves), append([]FirstSolve(nil), solves[:min(len(solves), int(c.Bonuses))]...),
+			want = append(want, view.ClueSolves{
+				ID: c.ID, Count: len(solves),
+				First: append([]view.FirstSolve(nil), solves[:min(len(solves), int(c.Bonuses))]...),
 			})
 		}
 	}

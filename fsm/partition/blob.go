@@ -25,19 +25,22 @@ const (
 // Blob is a reference to a file whose content is stored outside the log. Like a journal, it
 // belongs to the slot of its hunt and owner, and is deleted with the hunt.
 type Blob struct {
-	Hash  [sha256.Size]byte // of the content
-	Owner fsm.TeamID        // empty if the hunt itself owns the file
-	Size  int64
-	Type  string // chosen by the application
+	Hash  [sha256.Size]byte `cbor:"1,keyasint,omitzero"`  // of the content
+	Owner fsm.TeamID        `cbor:"2,keyasint,omitempty"` // empty if the hunt itself owns the file
+	Size  int64             `cbor:"3,keyasint,omitempty"`
+	Type  string            `cbor:"4,keyasint,omitempty"` // chosen by the application
 	// Location names the content in an object store. If it is empty, the partition's replicas hold it.
-	Location string
+	Location string `cbor:"5,keyasint,omitempty"`
 	// Expires is zero for a permanent reference. A temporary one is removed after this time, unless
 	// the game keeps it; see Tx.KeepBlob.
-	Expires fsm.Time
+	Expires fsm.Time `cbor:"6,keyasint,omitempty"`
 }
 
 // BlobUsage is an amount of storage.
-type BlobUsage struct{ Files, Bytes int64 }
+type BlobUsage struct {
+	Files int64 `cbor:"1,keyasint,omitempty"`
+	Bytes int64 `cbor:"2,keyasint,omitempty"`
+}
 
 // AddBlob returns the command that adds a reference, whose content must already be durable. It
 // is TooLarge if the owner's usage would exceed quota. If the owner has a reference with this

@@ -14,7 +14,7 @@ const (
 	MaxEntry   = 256 << 10 // bytes of one log entry
 	MaxBatch   = 4096      // commands in one log entry
 	MaxRules   = 255 << 10 // bytes of a hunt's encoded rules, so that they fit in an entry
-	MaxState   = 8 << 20   // bytes of Hunt.State
+	MaxState   = 16 << 20  // bytes of Hunt.State
 	MaxKey     = 64        // bytes of an idempotency key
 	MaxTeams   = 1 << 20   // teams of one hunt in one partition
 	MaxJournal = 16 << 20  // bytes of one team's journal

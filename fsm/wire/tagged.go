@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"reflect"
@@ -79,9 +80,16 @@ func Unmarshal(data []byte, v any) error { return decode(lenientDecoder, data, v
 // because a replica that ignored one would diverge from the others.
 func UnmarshalStrict(data []byte, v any) error { return decode(strictDecoder, data, v) }
 
+// ErrUnknownField is the ErrMalformed of data that a later release may be able to read.
+var ErrUnknownField = fmt.Errorf("%w: unknown to this release", ErrMalformed)
+
 func decode(mode cbor.DecMode, data []byte, v any) error {
-	if err := mode.Unmarshal(data, v); err != nil {
-		return fmt.Errorf("%w: %T: %v", ErrMalformed, v, err)
+	err := mode.Unmarshal(data, v)
+	if _, unknown := errors.AsType[*cbor.UnknownFieldError](err); unknown {
+		return fmt.Errorf("%w: %T: %v", ErrUnknownField, v, err)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %T: %w", ErrMalformed, v, err)
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -113,7 +114,7 @@ func (s *clockSim) standings(h HuntRef) (rows []string) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	slices.SortStableFunc(teams, func(a, b game.Team) int { return slices.Compare(a.Rank[:], b.Rank[:]) })
+	slices.SortStableFunc(teams, func(a, b view.Team) int { return slices.Compare(a.Rank[:], b.Rank[:]) })
 	for i, each := range teams {
 		tied := i > 0 && each.Rank == teams[i-1].Rank
 		rows = append(rows, fmt.Sprint(each.ID, " ", each.Score, " ", tied))

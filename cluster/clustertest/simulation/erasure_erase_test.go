@@ -19,6 +19,7 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -68,7 +69,7 @@ func TestErasureReachesTheDisks(t *testing.T) {
 		photos := s.photos(40, 0, 3)
 		s.readable(photos)
 		s.usePositions()
-		position := game.Position{Valid: true, Lat: 47_123_456_789, Lon: 8_987_654_321}
+		position := view.Position{Valid: true, Lat: 47_123_456_789, Lon: 8_987_654_321}
 		s.do("submit", func(ctx context.Context) error {
 			_, err := s.live(0).Submit(ctx, Submission{
 				Hunt: h, Team: team(0), Clue: "a", Answer: "no", Key: "k", Position: position,

@@ -11,6 +11,7 @@ import (
 
 	"cairn/cluster/hunt"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -23,7 +24,7 @@ func (s *sim) storePersonalData(h HuntRef) map[string][]byte {
 	photos := s.photos(40, 0)
 	s.readable(photos)
 	s.usePositions()
-	position := game.Position{Valid: true, Lat: 47_123_456_000, Lon: 8_987_654_000}
+	position := view.Position{Valid: true, Lat: 47_123_456_000, Lon: 8_987_654_000}
 	for _, key := range []string{"a", "b"} { // a sector's header may interrupt one copy
 		s.do("submit", func(ctx context.Context) error {
 			guess := Submission{Hunt: h, Team: team(0), Clue: "a", Answer: "no", Key: key, Position: position}

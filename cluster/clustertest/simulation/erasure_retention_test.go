@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // usePositions gives clue a of a new simHunt a check-in, so that the positions of its guesses are stored.
@@ -18,7 +18,7 @@ func (s *sim) usePositions() {
 	})
 }
 
-func (s *sim) expiries() (x game.Expiries) {
+func (s *sim) expiries() (x view.Expiries) {
 	s.do("read the expiries", func(ctx context.Context) error {
 		session, err := s.live(0).teams(ctx, "")
 		if err == nil {

@@ -8,6 +8,7 @@ import (
 	"cairn/cluster/clustertest"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -47,7 +48,7 @@ func (w *faultWorld) SwitchHunt(ctx context.Context, i int, id fsm.HuntID, state
 
 // tokenOf runs a call that returns a team, and returns that team's token.
 func (w *faultWorld) tokenOf(
-	ctx context.Context, i int, id fsm.HuntID, call func(context.Context, *Node, HuntRef) (*game.Team, error),
+	ctx context.Context, i int, id fsm.HuntID, call func(context.Context, *Node, HuntRef) (*view.Team, error),
 ) (token string, err error) {
 	err = w.withHunt(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
 		t, err := call(ctx, n, h)
@@ -60,7 +61,7 @@ func (w *faultWorld) tokenOf(
 }
 
 func (w *faultWorld) RegisterTeam(ctx context.Context, i int, id fsm.HuntID, key string) (token string, err error) {
-	return w.tokenOf(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) (*game.Team, error) {
+	return w.tokenOf(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) (*view.Team, error) {
 		t, _, err := n.CreateTeam(ctx, &game.CreateTeam{
 			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: clustertest.AdminTeam, Key: key},
 			Name:     "T",
@@ -70,7 +71,7 @@ func (w *faultWorld) RegisterTeam(ctx context.Context, i int, id fsm.HuntID, key
 }
 
 func (w *faultWorld) RotateToken(ctx context.Context, i int, id fsm.HuntID, key string) (token string, err error) {
-	return w.tokenOf(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) (*game.Team, error) {
+	return w.tokenOf(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) (*view.Team, error) {
 		return n.RotateToken(ctx, &game.RotateToken{
 			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: clustertest.AdminTeam, Key: key},
 		})
@@ -78,9 +79,9 @@ func (w *faultWorld) RotateToken(ctx context.Context, i int, id fsm.HuntID, key 
 }
 
 func (w *faultWorld) Disqualify(ctx context.Context, i int, id fsm.HuntID, on bool) error {
-	status := game.Active
+	status := view.Active
 	if on {
-		status = game.Disqualified
+		status = view.Disqualified
 	}
 	return w.withHunt(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
 		_, err := n.PatchTeam(ctx, &game.PatchTeam{

@@ -6,6 +6,7 @@ import (
 	"cairn/cluster/clustertest"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -32,7 +33,7 @@ func (w *faultWorld) Change(
 			_, err := n.game().Store.Undo(ctx, &game.Undo{Envelope: e, ID: uint32(r.ID)})
 			return err
 		}
-		kind, _ := game.ParseAdjustmentKind(r.Detail)
+		kind, _ := view.ParseAdjustmentKind(r.Detail)
 		a, err := n.game().Store.Adjust(ctx, &game.Adjust{
 			Envelope: e, Kind: kind, Clue: r.Clue, Value: r.Value, Reason: r.Key,
 		})
@@ -66,7 +67,7 @@ func (w *faultWorld) Timeline(ctx context.Context, i int, team fsm.TeamID) (out 
 }
 
 // result converts a submission for the history.
-func result(s *game.Submission) clustertest.Result {
+func result(s *view.Submission) clustertest.Result {
 	return clustertest.Result{
 		Number: int(s.Number), Key: s.Key, Clue: s.Clue, Verdict: s.Verdict.String(), At: s.At, Version: s.Version,
 		Points: s.Points, Score: s.Score, Solves: int(s.Solves), Attempts: int(s.Attempts), Replayed: s.Replayed,

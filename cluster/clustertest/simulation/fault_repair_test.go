@@ -22,6 +22,7 @@ import (
 	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -227,7 +228,7 @@ func (r *repairRun) photo(t *repairTeam) {
 	})
 	r.submit(t, hunt.Guess{Clue: "photo", Media: clustertest.MediaID(content)})
 	r.must("list the inbox", asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session) error {
-		items, _, err := s.Inbox().List(ctx, game.InboxQuery{Limit: repairSteps}, Default)
+		items, _, err := s.Inbox().List(ctx, view.ListInbox{Limit: repairSteps}, Default)
 		if len(items) > 0 {
 			item = items[len(items)-1].ID()
 		}
@@ -348,7 +349,7 @@ func (r *repairRun) compare(huntID fsm.HuntID) {
 
 func readRepairState(ctx context.Context, s *hunt.Session) (state repairState, err error) {
 	state = newRepairState()
-	if _, state.open, err = s.Inbox().List(ctx, game.InboxQuery{Limit: 1}, Default); err != nil {
+	if _, state.open, err = s.Inbox().List(ctx, view.ListInbox{Limit: 1}, Default); err != nil {
 		return state, err
 	}
 	teams, err := s.Teams().List(ctx, "", repairTeams, Default)
@@ -356,7 +357,7 @@ func readRepairState(ctx context.Context, s *hunt.Session) (state repairState, e
 		return state, err
 	}
 	for i := range teams {
-		f := guesses.Filter{FeedQuery: game.FeedQuery{Team: teams[i].ID}}
+		f := guesses.Filter{FeedFilter: view.FeedFilter{Team: teams[i].ID}}
 		page, err := s.Guesses().Feed(ctx, f, repairSteps, Default)
 		state.guesses[teams[i].ID] = len(page.Rows)
 		if err != nil {

@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -63,7 +64,7 @@ func TestRankExcludesOwnTeam(t *testing.T) {
 			t.Fatal(err)
 		}
 		solve("b")
-		if rank, _, err := n.Rank(t.Context(), h, game.Place{Key: first.Rank, Team: first.ID}, Default); err != nil ||
+		if rank, _, err := n.Rank(t.Context(), h, view.Place{Key: first.Rank, Team: first.ID}, Default); err != nil ||
 			rank != 1 {
 			t.Errorf("the only team on the board has rank %d, %v", rank, err)
 		}
@@ -115,7 +116,7 @@ func TestWholeBoardDuringPlay(t *testing.T) {
 			for _, row := range board.Rows {
 				seen[row.Team], counted = true, counted+int64(row.Solves)
 			}
-			sorted := slices.IsSortedFunc(board.Rows, func(a, b game.Row) int {
+			sorted := slices.IsSortedFunc(board.Rows, func(a, b view.Row) int {
 				if a.Place.Less(b.Place) {
 					return -1
 				}

@@ -15,7 +15,8 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -190,12 +191,12 @@ func TestTooManyClueIDs(t *testing.T) {
 		h, n := s.create(1), s.nodes[0].node
 		// Install the earlier versions directly, which is faster than through the catalog.
 		version := uint64(1)
-		for ; version*game.MaxClues < game.MaxClueIDs; version++ {
-			rules := &game.Rules{Clues: []game.ClueRule{{ID: "a"}}}
-			for i := range game.MaxClues - 1 {
-				rules.Clues = append(rules.Clues, game.ClueRule{ID: fsm.ClueID(fmt.Sprintf("v%d-%d", version, i))})
+		for ; version*rules.MaxClues < rules.MaxClueIDs; version++ {
+			compiled := &rules.Hunt{Clues: []rules.Clue{{ID: "a"}}}
+			for i := range rules.MaxClues - 1 {
+				compiled.Clues = append(compiled.Clues, rules.Clue{ID: fsm.ClueID(fmt.Sprintf("v%d-%d", version, i))})
 			}
-			c := partition.InstallHunt(h.ID, h.Incarnation, version+1, rules.Encode())
+			c := partition.InstallHunt(h.ID, h.Incarnation, version+1, compiled.Encode())
 			if res, err := n.Replicas.Get(0).Queue().Do(t.Context(), c); err != nil || res.Err != nil {
 				t.Fatal(err, res.Err)
 			}
@@ -211,7 +212,7 @@ func TestTooManyClueIDs(t *testing.T) {
 		if _, err := n.PutHunt(t.Context(), h.ID, version, []byte(doc.String()+"]}")); fsm.KindOf(err) != fsm.TooLarge {
 			t.Fatal(err)
 		}
-		if got, err := s.submit(0, h, team(0), "a", "yes", "k"); err != nil || got.Verdict != game.VerdictCorrect {
+		if got, err := s.submit(0, h, team(0), "a", "yes", "k"); err != nil || got.Verdict != view.VerdictCorrect {
 			t.Errorf("afterwards an answer is %+v, %v", got, err)
 		}
 	})

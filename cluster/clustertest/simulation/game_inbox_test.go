@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // TestInboxSurvivesLeaderChanges merges the items of several partitions, and checks that their
@@ -46,7 +47,7 @@ func TestInboxSurvivesLeaderChanges(t *testing.T) {
 			s.crash(victim)
 			via, answer := (victim+1)%3, game.Decide{Action: game.ActionAnswer, Text: "North."}
 			var got []string
-			for q := (game.InboxQuery{Limit: 3}); len(got) < len(want); {
+			for q := (view.ListInbox{Limit: 3}); len(got) < len(want); {
 				items, open, err := inbox(via, hunt.RoleJudge, "bob", "").List(ctx, q, Default)
 				if err != nil || open != len(want) || len(items) == 0 {
 					t.Fatalf("%d items, %d open, %v", len(items), open, err)

@@ -13,7 +13,7 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 const rejudgedTeams = 300
@@ -48,7 +48,7 @@ func organizerOf(ctx context.Context, n *Node) (hunt.Guesses, error) {
 }
 
 // acceptMaybe runs a rejudge through a node, and returns its changes.
-func acceptMaybe(ctx context.Context, n *Node) (changes []game.ClueChange, err error) {
+func acceptMaybe(ctx context.Context, n *Node) (changes []view.ClueChange, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for r := (hunt.Rejudge{Options: guesses.Options{Clue: "free"}, Accept: "maybe"}); ; {
@@ -72,7 +72,7 @@ func acceptMaybe(ctx context.Context, n *Node) (changes []game.ClueChange, err e
 type rejudgeOutcome struct {
 	rows    any
 	records []int // of each team's journal
-	stats   []game.ClueStats
+	stats   []view.ClueStats
 }
 
 func (s *sim) rejudgeOutcome(node int, h HuntRef) (o rejudgeOutcome) {
@@ -103,7 +103,7 @@ func (s *sim) rejudgeOutcome(node int, h HuntRef) (o rejudgeOutcome) {
 // also runs the rejudge, another one starts it again.
 func TestRejudgeSurvivesFailover(t *testing.T) {
 	var want rejudgeOutcome
-	var wantChanges []game.ClueChange
+	var wantChanges []view.ClueChange
 	for _, fault := range []string{"none", "leader", "leader that runs it"} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSim(t, 3)
@@ -118,7 +118,7 @@ func TestRejudgeSurvivesFailover(t *testing.T) {
 			for _, sn := range s.nodes {
 				s.net.slow(sn.name, 5*time.Millisecond)
 			}
-			var changes []game.ClueChange
+			var changes []view.ClueChange
 			var err error
 			var running sync.WaitGroup
 			ctx, cancel := context.WithCancel(t.Context())
@@ -186,8 +186,8 @@ func TestFeedAcrossPartitions(t *testing.T) {
 		h := s.create(rejudgedTeams)
 		s.importGuesses(h)
 		for answer, want := range map[string]int{"": 3 * rejudgedTeams, "NEVER": rejudgedTeams / 3} {
-			var got []game.FeedPosition
-			f := guesses.Filter{FeedQuery: game.FeedQuery{Clue: "free"}, Answer: answer}
+			var got []view.FeedPosition
+			f := guesses.Filter{FeedFilter: view.FeedFilter{Clue: "free"}, Answer: answer}
 			for i := 0; i == 0 || f.Before != nil; i++ {
 				s.do("read a page", func(ctx context.Context) error {
 					organizer, err := organizerOf(ctx, s.live(i))
@@ -205,7 +205,7 @@ func TestFeedAcrossPartitions(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			newestFirst := slices.IsSortedFunc(got, func(a, b game.FeedPosition) int { return b.Compare(a) })
+			newestFirst := slices.IsSortedFunc(got, func(a, b view.FeedPosition) int { return b.Compare(a) })
 			if n := len(got); n != want || !newestFirst || len(slices.Compact(got)) != want {
 				t.Errorf("answer %q: %d submissions, want %d different ones; in order: %v",
 					answer, n, want, newestFirst)

@@ -11,26 +11,26 @@ import (
 
 	"cairn/cluster/hunt"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // recorder is a game.Sink that keeps a team's entries.
 type recorder struct {
 	mu      sync.Mutex
-	entries []game.Entry
+	entries []view.Entry
 	resets  int
 	err     error // that ended the stream
 }
 
 func (r *recorder) update(f func()) { r.mu.Lock(); defer r.mu.Unlock(); f() }
 
-func (r *recorder) Team(e *game.Entry) {
+func (r *recorder) Team(e *view.Entry) {
 	r.update(func() { r.entries = append(r.entries, *e) })
 }
 func (r *recorder) Reset()                           { r.update(func() { r.resets++ }) }
 func (*recorder) Hunt(uint64, string, bool)          {}
 func (*recorder) Inbox(fsm.TeamID)                   {}
-func (*recorder) Submission(fsm.TeamID, *game.Entry) {}
+func (*recorder) Submission(fsm.TeamID, *view.Entry) {}
 func (*recorder) Notice(*hunt.Notice)                {}
 func (*recorder) Leaderboard(*hunt.LeaderboardPage)  {}
 func (*recorder) Flush()                             {}

@@ -13,6 +13,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // The tests of this package use the game as their workload. This file pairs
@@ -70,39 +71,39 @@ func (n *Node) CheckTeam(ctx context.Context, p *TeamPrincipal, c Consistency) e
 	return n.game().Store.CheckGeneration(ctx, p.Hunt, p.Team, p.Generation, c)
 }
 
-func (n *Node) Submit(ctx context.Context, in Submission) (*game.Submission, error) {
+func (n *Node) Submit(ctx context.Context, in Submission) (*view.Submission, error) {
 	return n.game().Store.Submit(ctx, in)
 }
 
-func (n *Node) CreateTeam(ctx context.Context, cmd *game.CreateTeam) (team *game.Team, created bool, err error) {
+func (n *Node) CreateTeam(ctx context.Context, cmd *game.CreateTeam) (team *view.Team, created bool, err error) {
 	return n.game().Store.CreateTeam(ctx, admission.Player, cmd)
 }
 
-func (n *Node) PatchTeam(ctx context.Context, cmd *game.PatchTeam) (*game.Team, error) {
+func (n *Node) PatchTeam(ctx context.Context, cmd *game.PatchTeam) (*view.Team, error) {
 	return n.game().Store.PatchTeam(ctx, cmd)
 }
 
-func (n *Node) RotateToken(ctx context.Context, cmd *game.RotateToken) (*game.Team, error) {
+func (n *Node) RotateToken(ctx context.Context, cmd *game.RotateToken) (*view.Team, error) {
 	return n.game().Store.RotateToken(ctx, cmd)
 }
 
-func (n *Node) Team(ctx context.Context, h HuntRef, team fsm.TeamID, c Consistency) (*game.Team, Staleness, error) {
+func (n *Node) Team(ctx context.Context, h HuntRef, team fsm.TeamID, c Consistency) (*view.Team, Staleness, error) {
 	return n.game().Store.Team(ctx, h, team, c)
 }
 
 func (n *Node) Submissions(
 	ctx context.Context, h HuntRef, team fsm.TeamID, below uint32, limit int, c Consistency,
-) ([]game.Submission, Staleness, error) {
+) ([]view.Submission, Staleness, error) {
 	return n.game().Store.Submissions(ctx, h, team, below, limit, c)
 }
 
-func (n *Node) Rank(ctx context.Context, h HuntRef, place game.Place, c Consistency) (int, Staleness, error) {
+func (n *Node) Rank(ctx context.Context, h HuntRef, place view.Place, c Consistency) (int, Staleness, error) {
 	return n.game().Store.Rank(ctx, h, place, c)
 }
 
 func (n *Node) Teams(
 	ctx context.Context, h HuntRef, after fsm.TeamID, limit int, c Consistency,
-) ([]game.Team, Staleness, error) {
+) ([]view.Team, Staleness, error) {
 	return n.game().Store.Teams(ctx, h, after, limit, c)
 }
 
@@ -110,7 +111,7 @@ func (n *Node) Board(ctx context.Context, h HuntRef, q BoardQuery) (*BoardPage, 
 	return n.game().Store.Board(ctx, h, q)
 }
 
-func (n *Node) Stats(ctx context.Context, ref HuntRef, c Consistency) (*game.Stats, Staleness, error) {
+func (n *Node) Stats(ctx context.Context, ref HuntRef, c Consistency) (*view.Stats, Staleness, error) {
 	return n.game().Store.Stats(ctx, ref, c)
 }
 

@@ -19,6 +19,7 @@ import (
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/store"
 )
@@ -271,7 +272,7 @@ func (s *sim) create(teams int) HuntRef {
 func team(i int) fsm.TeamID { return fsm.TeamID(fmt.Sprintf("t%d", i)) }
 
 // submit sends one answer through node i.
-func (s *sim) submit(i int, h HuntRef, t fsm.TeamID, clue, answer, key string) (*game.Submission, error) {
+func (s *sim) submit(i int, h HuntRef, t fsm.TeamID, clue, answer, key string) (*view.Submission, error) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
 	defer cancel()
 	return s.live(i).Submit(ctx, Submission{Hunt: h, Team: t, Clue: fsm.ClueID(clue), Answer: answer, Key: key})

@@ -19,6 +19,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -300,7 +301,7 @@ func TestChangesAreInForce(t *testing.T) {
 		}
 		for i := range 6 {
 			sub, err := s.submit(i, h, team(i), "a", "no", "k")
-			if err != nil || sub.Verdict != game.VerdictCorrect {
+			if err != nil || sub.Verdict != view.VerdictCorrect {
 				t.Errorf("under the new document: %+v, %v", sub, err)
 			}
 		}

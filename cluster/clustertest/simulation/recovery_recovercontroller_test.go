@@ -14,7 +14,7 @@ import (
 	"cairn/cluster/internal/identity"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // offline calls f with the data directory of a stopped node.
@@ -161,14 +161,14 @@ func TestRecoverStaleController(t *testing.T) {
 		s.remembered(h, 12)
 		for i := range 12 {
 			sub, err := s.submit(i, h, team(i), "b", "yes", "after")
-			if err != nil || sub.Verdict != game.VerdictCorrect {
+			if err != nil || sub.Verdict != view.VerdictCorrect {
 				t.Fatalf("under the recovered version of the hunt: %+v, %v", sub, err)
 			}
 		}
 		s.put(1, strings.ReplaceAll(simHunt, `"yes"`, `"no"`))
 		for i := range 12 {
 			sub, err := s.submit(i, h, team(i), "free", "no", "new")
-			if err != nil || sub.Verdict != game.VerdictCorrect {
+			if err != nil || sub.Verdict != view.VerdictCorrect {
 				t.Fatalf("under a new document: %+v, %v", sub, err)
 			}
 		}

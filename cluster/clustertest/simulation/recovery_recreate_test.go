@@ -11,6 +11,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -179,7 +180,7 @@ func (s *sim) playAgain(in map[fsm.PartitionID]bool, h HuntRef, teams int) {
 			return err
 		})
 		sub, err := s.submit(i, h, team(i), "a", "yes", "again")
-		if err != nil || sub.Replayed || sub.Verdict != game.VerdictCorrect {
+		if err != nil || sub.Replayed || sub.Verdict != view.VerdictCorrect {
 			s.t.Errorf("team %d plays again: %+v, %v", i, sub, err)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -74,7 +75,7 @@ func TestExpiredCommandIsNotForwarded(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		lead := s.leads(rpc.GroupOf(0))
 		from, other := s.nodes[(lead+1)%3], s.nodes[(lead+2)%3]
-		set := func(n *Node, status game.TeamStatus, timeout time.Duration) error {
+		set := func(n *Node, status view.TeamStatus, timeout time.Duration) error {
 			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			defer cancel()
 			_, err := n.PatchTeam(ctx, &game.PatchTeam{
@@ -92,17 +93,17 @@ func TestExpiredCommandIsNotForwarded(t *testing.T) {
 			})
 			synctest.Wait()
 		}
-		if err := set(from.node, game.Disqualified, 100*time.Millisecond); fsm.KindOf(err) != fsm.Unavailable {
+		if err := set(from.node, view.Disqualified, 100*time.Millisecond); fsm.KindOf(err) != fsm.Unavailable {
 			t.Errorf("a command that was never sent returned %v", err)
 		}
-		if err := set(other.node, game.Hidden, time.Second); err != nil {
+		if err := set(other.node, view.Hidden, time.Second); err != nil {
 			t.Error(err)
 		}
 		s.net.repair()
 		all.Wait()
 		time.Sleep(time.Second)
 		got, _, err := other.node.Team(t.Context(), h, team(0), Default)
-		if err != nil || got.Status != game.Hidden {
+		if err != nil || got.Status != view.Hidden {
 			t.Errorf("the team that was hidden last is %+v, %v", got, err)
 		}
 	})

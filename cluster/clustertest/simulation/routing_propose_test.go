@@ -13,6 +13,8 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -38,7 +40,7 @@ func checkCreated(t *testing.T, cmds []*partition.Command, results []partition.R
 			t.Errorf("%s: %v", cmds[i].Team, res.Err)
 			return
 		}
-		if got, err := game.Unmarshal[game.Team](res.Body); err != nil || got.Name != string(cmds[i].Team) {
+		if got, err := game.DecodeResult[view.Team](res.Body); err != nil || got.Name != string(cmds[i].Team) {
 			t.Errorf("%s has the result %+v, %v", cmds[i].Team, got, err)
 			return
 		}
@@ -106,7 +108,7 @@ func TestSliceAfterLostResponse(t *testing.T) {
 		from := s.nodes[(lead+1)%3]
 		cmds := append(createTeams(h, "a", 1), game.Encode(&game.PatchTeam{
 			Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)},
-			Status:   new(game.Hidden),
+			Status:   new(view.Hidden),
 		}))
 		s.net.hold(s.nodes[lead].name, from.name, true)
 		var repair sync.WaitGroup
@@ -168,7 +170,7 @@ func TestLargeCommandsWait(t *testing.T) {
 			checkCreated(t, cmds, leader.ProposeAll(t.Context(), cmds))
 			for j, create := range cmds {
 				cmds[j] = game.Encode(&game.Submit{
-					Envelope: create.Envelope, Clue: "free", Answer: strings.Repeat("𝑥", game.MaxAnswer/4),
+					Envelope: create.Envelope, Clue: "free", Answer: strings.Repeat("𝑥", rules.MaxAnswer/4),
 				})
 				cmds[j].Class = uint8(admission.Bulk)
 			}

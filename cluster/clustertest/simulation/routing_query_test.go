@@ -17,6 +17,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -39,7 +40,7 @@ func TestStaleWithoutQuorum(t *testing.T) {
 			if _, age, err := n.Team(ctx, h, team(i), Stale); err != nil || time.Duration(age) < alone {
 				t.Errorf("%s: at most %v old, %v", team(i), time.Duration(age), err)
 			}
-			rank, age, err := n.Rank(ctx, h, game.Place{Team: team(i)}, Stale)
+			rank, age, err := n.Rank(ctx, h, view.Place{Team: team(i)}, Stale)
 			if err != nil || rank != 1 || time.Duration(age) < alone {
 				t.Errorf("%s: rank %d, at most %v old, %v", team(i), rank, time.Duration(age), err)
 			}

@@ -10,6 +10,8 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -20,13 +22,13 @@ func TestStuckKey(t *testing.T) {
 		s := newSimOf(t, 1, 1)
 		defer s.close()
 		n, h := s.live(0), s.create(1)
-		submit := func(clue fsm.ClueID, answer, key string) (*game.Submission, error) {
+		submit := func(clue fsm.ClueID, answer, key string) (*view.Submission, error) {
 			return n.Submit(t.Context(), Submission{Hunt: h, Team: team(0), Clue: clue, Answer: answer, Key: key})
 		}
 		var all sync.WaitGroup
 		for page := range 100 {
 			all.Go(func() {
-				for i := range game.MaxSubmissions/100 + 1 {
+				for i := range rules.MaxSubmissions/100 + 1 {
 					_, err := submit("a", "no", fmt.Sprintf("%d-%d", page, i))
 					if err != nil && fsm.KindOf(err) != fsm.AttemptsExhausted {
 						t.Error(err)
@@ -47,7 +49,7 @@ func TestStuckKey(t *testing.T) {
 		if _, err := n.SetHuntState(t.Context(), h.ID, "open", ""); err != nil {
 			t.Fatal(err)
 		}
-		if right, err := submit("a", "yes", "right"); err != nil || right.Verdict != game.VerdictCorrect {
+		if right, err := submit("a", "yes", "right"); err != nil || right.Verdict != view.VerdictCorrect {
 			t.Errorf("the right answer: %+v, %v", right, err)
 		}
 	})
@@ -70,7 +72,7 @@ func TestRepeatsDelayNoOtherTeam(t *testing.T) {
 			})
 		}
 		var all sync.WaitGroup
-		for i := range game.MaxSubmissions / 4 * 3 {
+		for i := range rules.MaxSubmissions / 4 * 3 {
 			all.Go(func() {
 				if _, err := n.Client.Propose(t.Context(), 0, answer(team(0), "no", fmt.Sprint(i))); err != nil {
 					t.Error(err)

@@ -14,6 +14,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -62,7 +63,7 @@ func TestRetryDoesNotOverwrite(t *testing.T) {
 				return err
 			}
 		}
-		status := func(to game.TeamStatus) func(context.Context, *Node) error {
+		status := func(to view.TeamStatus) func(context.Context, *Node) error {
 			return func(ctx context.Context, n *Node) error {
 				_, err := n.PatchTeam(ctx, &game.PatchTeam{
 					Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(0)}, Status: &to,
@@ -70,9 +71,9 @@ func TestRetryDoesNotOverwrite(t *testing.T) {
 				return err
 			}
 		}
-		s.lostThen(rpc.GroupOf(0), status(game.Active), status(game.Disqualified))
+		s.lostThen(rpc.GroupOf(0), status(view.Active), status(view.Disqualified))
 		if got, _, err := s.nodes[0].node.Team(t.Context(), h, team(0), Default); err != nil ||
-			got.Status != game.Disqualified {
+			got.Status != view.Disqualified {
 			t.Errorf("the team that was disqualified last is %+v, %v", got, err)
 		}
 		s.lostThen(rpc.ControllerGroup, set("draft"), set("paused"))

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // TestClusterPlays bootstraps three nodes and submits through each of them.
@@ -25,7 +25,7 @@ func TestClusterPlays(t *testing.T) {
 				t.Errorf("a locked clue: %v", err)
 			}
 			sub, err := s.submit(i+1, h, team(i), "a", "Yes!", "k1")
-			if err != nil || sub.Verdict != game.VerdictCorrect || sub.Score != 5 || len(sub.Unlocked) != 1 {
+			if err != nil || sub.Verdict != view.VerdictCorrect || sub.Score != 5 || len(sub.Unlocked) != 1 {
 				t.Fatalf("the answer to a: %+v, %v", sub, err)
 			}
 			again, err := s.submit(i+2, h, team(i), "a", "Yes!", "k1")
@@ -41,7 +41,7 @@ func TestClusterPlays(t *testing.T) {
 				t.Fatalf("board: %+v, %v", board, err)
 			}
 			stats, _, err := s.live(i).Stats(ctx, h, Default)
-			if err != nil || stats.Teams != 9 || stats.Submissions[game.VerdictCorrect] != 9 ||
+			if err != nil || stats.Teams != 9 || stats.Submissions[view.VerdictCorrect] != 9 ||
 				stats.Clues[0].Solved != 9 {
 				t.Fatalf("stats: %+v, %v", stats, err)
 			}

@@ -17,6 +17,7 @@ import (
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // noAct is for changes whose audit records a test does not need.
@@ -72,7 +73,7 @@ func (s *sim) wantActs(want map[string]int) []audit.Record {
 }
 
 func addPoint(ctx context.Context, session *hunt.Session, key string) error {
-	_, err := session.Teams().Adjust(ctx, key, game.Adjust{Kind: game.AdjustPoints, Value: 1, Reason: "r"})
+	_, err := session.Teams().Adjust(ctx, key, game.Adjust{Kind: view.AdjustPoints, Value: 1, Reason: "r"})
 	return err
 }
 

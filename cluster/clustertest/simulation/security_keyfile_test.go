@@ -22,7 +22,7 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm/controller"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/store"
 )
 
@@ -209,7 +209,7 @@ func TestStolenDisk(t *testing.T) {
 		steal(2)
 		s.start(2)
 		sub, err := s.submit(2, HuntRef{ID: "h", Incarnation: 1}, "red", "a", "answer-pangolin", "solve")
-		if err != nil || sub.Verdict != game.VerdictCorrect {
+		if err != nil || sub.Verdict != view.VerdictCorrect {
 			t.Errorf("after the restarts: %+v, %v", sub, err)
 		}
 	})

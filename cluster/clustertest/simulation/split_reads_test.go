@@ -21,6 +21,8 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -59,10 +61,10 @@ func (s *sim) populate(teams int) {
 		all.Go(func() {
 			for i := first; i < teams; i += workers {
 				envelope := partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: team(i), Key: "create"}
-				code := game.NewJoinCode(h.ID, team(i), rand.Uint64())
+				code := joincode.New(h.ID, team(i), rand.Uint64())
 				sealed := s.live(0).Auth().Cipher().Seal("join code", binary.BigEndian.AppendUint64(nil, uint64(code)))
 				_, _, err := s.live(0).CreateTeam(s.t.Context(), &game.CreateTeam{
-					Envelope: envelope, Name: "T", JoinCode: game.SealedCode(sealed),
+					Envelope: envelope, Name: "T", JoinCode: joincode.Sealed(sealed),
 				})
 				if err == nil {
 					_, err = s.submit(0, h.Ref(), team(i), "a", []string{"yes", "maybe", "no"}[i%3], "k")
@@ -90,7 +92,7 @@ var readsOfAllPartitions = map[string]func(context.Context, *hunt.Session) (any,
 		return leaderboardRows(s.Standings().Leaderboard(ctx, BoardQuery{Limit: 800, Consistency: Strong}))
 	},
 	"progress": func(ctx context.Context, s *hunt.Session) (any, error) {
-		p, err := s.Standings().Progress(ctx, game.ProgressFilter{NotBack: true}, hunt.MaxProgressTeams, Strong)
+		p, err := s.Standings().Progress(ctx, view.ProgressFilter{NotBack: true}, hunt.MaxProgressTeams, Strong)
 		if err != nil {
 			return nil, err
 		}
@@ -107,7 +109,7 @@ var readsOfAllPartitions = map[string]func(context.Context, *hunt.Session) (any,
 		return s.Guesses().WrongAnswers(ctx, "", true)
 	},
 	"rejudge": func(ctx context.Context, s *hunt.Session) (any, error) {
-		var changes []game.ClueChange
+		var changes []view.ClueChange
 		for r := (hunt.Rejudge{Options: guesses.Options{Clue: "a", DryRun: true}, Accept: "maybe"}); ; {
 			step, err := s.Guesses().Rejudge(ctx, r)
 			if err != nil {
@@ -121,7 +123,7 @@ var readsOfAllPartitions = map[string]func(context.Context, *hunt.Session) (any,
 		}
 	},
 	"inbox": func(ctx context.Context, s *hunt.Session) (any, error) {
-		items, open, err := s.Inbox().List(ctx, game.InboxQuery{Limit: 1000}, Strong)
+		items, open, err := s.Inbox().List(ctx, view.ListInbox{Limit: 1000}, Strong)
 		return []any{items, open}, err
 	},
 	"export": func(ctx context.Context, s *hunt.Session) (any, error) {

@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/internal/placement"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 )
 
@@ -21,7 +22,7 @@ func TestSizeSplitHalvesChosenIDs(t *testing.T) {
 		defer s.close()
 		h := s.create(1)
 		n := s.live(0)
-		meta := strings.Repeat("x", game.MaxMeta)
+		meta := strings.Repeat("x", rules.MaxMeta)
 		for i, created := 0, 0; created < teams; i++ {
 			e := partition.Envelope{
 				Hunt: h.ID, Incarnation: h.Incarnation, Team: fsm.TeamID(fmt.Sprint("x", i)), Key: "k",
@@ -31,7 +32,7 @@ func TestSizeSplitHalvesChosenIDs(t *testing.T) {
 			}
 			created++
 			cmds := []*partition.Command{game.Encode(&game.CreateTeam{Envelope: e})}
-			for j := range placement.MaxBytes/teams/game.MaxMeta + 1 {
+			for j := range placement.MaxBytes/teams/rules.MaxMeta + 1 {
 				e.Key = fmt.Sprint(j)
 				cmds = append(cmds, game.Encode(&game.PatchTeam{Envelope: e, Meta: &meta}))
 			}

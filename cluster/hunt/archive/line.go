@@ -16,6 +16,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // line is a line of events.ndjson: the record of one request. The names of the events' types and
@@ -134,9 +135,9 @@ func jsonValue(v reflect.Value) any {
 		return value.String()
 	case game.Digest: // not a number, because many programs read those as floating point
 		return fmt.Sprintf("%016x", uint64(value))
-	case game.Position:
+	case view.Position:
 		return position{
-			float64(value.Lat) / game.Degree, float64(value.Lon) / game.Degree, float64(value.Accuracy) / 1000,
+			float64(value.Lat) / view.Degree, float64(value.Lon) / view.Degree, float64(value.Accuracy) / 1000,
 		}
 	case game.Meta:
 		return json.RawMessage(cmp.Or(value, "{}"))
@@ -159,7 +160,7 @@ func parseValue(text json.RawMessage, v reflect.Value) error {
 		return parseString(text, (*string)(to), checkLabel)
 	case *game.MediaID:
 		return parseString(text, (*string)(to), checkMediaID)
-	case *game.Position:
+	case *view.Position:
 		return parsePosition(text, to)
 	case *game.Meta:
 		var compact bytes.Buffer
@@ -198,7 +199,7 @@ func checkMediaID(s string) (string, error) {
 	return s, nil
 }
 
-func parsePosition(text json.RawMessage, to *game.Position) error {
+func parsePosition(text json.RawMessage, to *view.Position) error {
 	var p position
 	if err := decodeStrict(text, &p); err != nil {
 		return err
@@ -206,8 +207,8 @@ func parsePosition(text json.RawMessage, to *game.Position) error {
 	if math.Abs(p.Lat) > 90 || math.Abs(p.Lon) > 180 || p.AccuracyM < 0 || p.AccuracyM*1000 >= math.MaxInt64 {
 		return errors.New("is out of range")
 	}
-	*to = game.Position{
-		Valid: true, Lat: int64(math.Round(p.Lat * game.Degree)), Lon: int64(math.Round(p.Lon * game.Degree)),
+	*to = view.Position{
+		Valid: true, Lat: int64(math.Round(p.Lat * view.Degree)), Lon: int64(math.Round(p.Lon * view.Degree)),
 		Accuracy: uint64(math.Round(p.AccuracyM * 1000)),
 	}.Rounded()
 	return nil

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"cairn/cluster/hunt/document/answer"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // TeamLimit is the number of teams, of any kind and status, at which
@@ -77,11 +77,11 @@ func (d *Document) InitialRounds() []Round {
 	unlocked := map[string]bool{} // has an entry for each round with a clue
 	for i := range d.Clues {
 		c := &d.Clues[i]
-		unlocked[c.Round] = unlocked[c.Round] || c.Unlock.Op == game.Always
+		unlocked[c.Round] = unlocked[c.Round] || c.Unlock.Op == rules.Always
 	}
 	var rounds []Round
 	for _, r := range d.Rounds {
-		if open, hasClues := unlocked[r.ID]; r.Unlock.Op == game.Always && (open || !hasClues) {
+		if open, hasClues := unlocked[r.ID]; r.Unlock.Op == rules.Always && (open || !hasClues) {
 			rounds = append(rounds, r)
 		}
 	}

@@ -10,12 +10,13 @@ import (
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // Limits of a clue's answers. The size of a regular expression is the number of instructions of
 // its program: about one per character, with repetitions such as x{100} expanded.
 const (
-	MaxParts     = game.MaxParts
+	MaxParts     = rules.MaxParts
 	MaxChoices   = 100
 	MaxClueRegex = 5_000   // size of a clue's regular expressions; bounds the time to match a guess
 	MaxHuntRegex = 200_000 // size of a hunt's regular expressions; bounds their memory
@@ -56,9 +57,9 @@ func (c *Clue) parts() (parts []answer.Part, needed int) {
 	return parts, needed
 }
 
-func (c *Clue) partsRule() game.PartsRule {
+func (c *Clue) partsRule() rules.Parts {
 	parts, needed := c.parts()
-	rule := game.PartsRule{Needed: uint32(needed)}
+	rule := rules.Parts{Needed: uint32(needed)}
 	for _, p := range parts {
 		rule.IDs = append(rule.IDs, p.ID)
 	}
@@ -292,9 +293,9 @@ func (v *validator) answer(path string, a *answer.Answer, c *answer.Clue) {
 	} else {
 		a.Check(c, v.problems.reporter(path))
 	}
-	if len(a.Reply) > game.MaxReply || !utf8.ValidString(a.Reply) {
+	if len(a.Reply) > rules.MaxReply || !utf8.ValidString(a.Reply) {
 		v.problem(under(path, "reply"), "has %d bytes; at most %d bytes of UTF-8 are allowed",
-			len(a.Reply), game.MaxReply)
+			len(a.Reply), rules.MaxReply)
 	}
 	v.name(under(path, "part"), a.Part)
 	if a.Kind == answer.Code && a.Value != "" && !v.accepted {

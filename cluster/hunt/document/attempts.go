@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // Attempts restricts wrong answers. A clue inherits each zero field from the hunt's Attempts.
@@ -38,15 +38,15 @@ func (c Cooldown) over(base Cooldown) Cooldown {
 }
 
 // compile returns the effective settings of a clue, given the hunt's.
-func (a Attempts) compile(hunt Attempts) (limit uint32, cooldown game.Cooldown) {
+func (a Attempts) compile(hunt Attempts) (limit uint32, cooldown rules.Cooldown) {
 	if !a.NoLimit {
 		limit = uint32(cmp.Or(a.Limit, hunt.Limit))
 	}
 	if a.NoCooldown || hunt.NoCooldown && a.Cooldown == (Cooldown{}) {
-		return limit, game.Cooldown{}
+		return limit, rules.Cooldown{}
 	}
 	c := a.Cooldown.over(hunt.Cooldown.over(DefaultCooldown))
-	return limit, game.Cooldown{
+	return limit, rules.Cooldown{
 		After: uint32(c.After), Base: c.Base, Max: c.Max, FactorPercent: uint32(c.FactorPercent),
 	}
 }
@@ -72,7 +72,7 @@ func (r *reader) cooldown(to *Cooldown) field {
 			return
 		}
 		r.object(n, path, map[string]field{
-			"after":  r.positive(&to.After, game.MaxCooldownAfter, "write cooldown: none for no cooldown"),
+			"after":  r.positive(&to.After, rules.MaxCooldownAfter, "write cooldown: none for no cooldown"),
 			"base":   r.duration(&to.Base, time.Millisecond),
 			"factor": r.factor(&to.FactorPercent),
 			"max":    r.duration(&to.Max, time.Millisecond),
@@ -107,7 +107,7 @@ func (r *reader) factor(to *int) field {
 	return func(n *node, path string) {
 		m := factorSyntax.FindStringSubmatch(n.text)
 		if n.kind != numberNode || m == nil {
-			r.problem(n, path, "must be a number from 1 to %d with at most two decimals", game.MaxCooldownFactor/100)
+			r.problem(n, path, "must be a number from 1 to %d with at most two decimals", rules.MaxCooldownFactor/100)
 			return
 		}
 		*to, _ = strconv.Atoi(m[1] + (m[2] + "00")[:2])
@@ -132,11 +132,11 @@ func (v *validator) attempts(path string, a *Attempts) {
 	v.amount(under(path, "limit"), int64(a.Limit), MaxAttempts)
 	c := &a.Cooldown
 	path = under(path, "cooldown")
-	v.amount(under(path, "after"), int64(c.After), game.MaxCooldownAfter)
+	v.amount(under(path, "after"), int64(c.After), rules.MaxCooldownAfter)
 	v.duration(under(path, "base"), c.Base)
 	v.duration(under(path, "max"), c.Max)
-	if c.FactorPercent != 0 && c.FactorPercent < 100 || c.FactorPercent > game.MaxCooldownFactor {
-		v.problem(under(path, "factor"), "must be from 1 to %d", game.MaxCooldownFactor/100)
+	if c.FactorPercent != 0 && c.FactorPercent < 100 || c.FactorPercent > rules.MaxCooldownFactor {
+		v.problem(under(path, "factor"), "must be from 1 to %d", rules.MaxCooldownFactor/100)
 	}
 	if c.Max != 0 && c.Max < c.Base {
 		v.problem(under(path, "max"), "must not be shorter than base")
@@ -144,9 +144,9 @@ func (v *validator) attempts(path string, a *Attempts) {
 }
 
 func (v *validator) duration(path string, d time.Duration) {
-	if d < 0 || d > game.MaxDuration || d%time.Millisecond != 0 {
+	if d < 0 || d > rules.MaxDuration || d%time.Millisecond != 0 {
 		v.problem(path, "is %v; it must be a whole number of milliseconds, at most %s",
-			d, formatDuration(game.MaxDuration))
+			d, formatDuration(rules.MaxDuration))
 	}
 }
 

@@ -8,21 +8,21 @@ import (
 	"testing"
 	"time"
 
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // compileClue compiles a hunt with one clue, after a round trip through its canonical form.
-func compileClue(t *testing.T, huntFields, clueFields string) (game.ClueRule, error) {
+func compileClue(t *testing.T, huntFields, clueFields string) (rules.Clue, error) {
 	t.Helper()
 	doc, err := ParseYAML(fmt.Appendf(nil, "id: h\nclues: [{id: c, answers: [x], %s}]\n%s\n", clueFields, huntFields))
 	if err != nil {
-		return game.ClueRule{}, err
+		return rules.Clue{}, err
 	}
 	again, err := Parse(doc.JSON())
 	if err != nil || !bytes.Equal(again.JSON(), doc.JSON()) {
 		t.Fatalf("%s is not canonical: %v", doc.JSON(), err)
 	}
-	rules, err := again.Rules(game.Open)
+	rules, err := again.Rules(rules.Open)
 	if err == nil {
 		err = rules.Validate()
 	}
@@ -33,20 +33,20 @@ func compileClue(t *testing.T, huntFields, clueFields string) (game.ClueRule, er
 }
 
 func TestAttemptsInheritance(t *testing.T) {
-	cooldown := func(after uint32, base time.Duration, percent uint32, most time.Duration) game.Cooldown {
-		return game.Cooldown{After: after, Base: base, FactorPercent: percent, Max: most}
+	cooldown := func(after uint32, base time.Duration, percent uint32, most time.Duration) rules.Cooldown {
+		return rules.Cooldown{After: after, Base: base, FactorPercent: percent, Max: most}
 	}
 	standard := cooldown(10, 5*time.Second, 200, 5*time.Minute)
 	for _, tc := range []struct {
 		hunt, clue string
 		limit      uint32
-		cooldown   game.Cooldown
+		cooldown   rules.Cooldown
 	}{
 		{"{}", "{}", 0, standard},
 		{"{limit: 3}", "{}", 3, standard},
-		{"{limit: 3}", "{limit: 5, cooldown: none}", 5, game.Cooldown{}},
+		{"{limit: 3}", "{limit: 5, cooldown: none}", 5, rules.Cooldown{}},
 		{"{limit: 3}", "{limit: none}", 0, standard},
-		{"{cooldown: none}", "{limit: 5}", 5, game.Cooldown{}},
+		{"{cooldown: none}", "{limit: 5}", 5, rules.Cooldown{}},
 		{"{cooldown: none}", "{cooldown: {after: 2}}", 0, cooldown(2, 5*time.Second, 200, 5*time.Minute)},
 		{
 			"{cooldown: {after: 2, max: 1h}}", "{cooldown: {base: 1m30s, factor: 1.5}}", 0,
@@ -64,7 +64,7 @@ func TestAttemptsInheritance(t *testing.T) {
 func TestHintRules(t *testing.T) {
 	rule, err := compileClue(t,
 		"", "hints: [{id: a, text: t, cost: 2, penalty: 10m, after: 2h}, {id: b, text: t, after: 0}]")
-	want := []game.HintRule{{ID: "a", Cost: 2, Penalty: 10 * time.Minute, After: 2 * time.Hour}, {ID: "b"}}
+	want := []rules.Hint{{ID: "a", Cost: 2, Penalty: 10 * time.Minute, After: 2 * time.Hour}, {ID: "b"}}
 	if err != nil || !slices.Equal(rule.Hints, want) {
 		t.Errorf("%+v, %v", rule.Hints, err)
 	}

@@ -6,13 +6,13 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/document/answer"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // MaxTimeLimit bounds the time limit of a hunt or a team.
-const MaxTimeLimit = game.MaxDuration
+const MaxTimeLimit = rules.MaxDuration
 
-func (r *reader) clock(to *game.ClockRule) field {
+func (r *reader) clock(to *rules.Clock) field {
 	return func(n *node, path string) {
 		to.Enabled = true
 		r.object(n, path, map[string]field{
@@ -32,11 +32,11 @@ func (r *reader) clock(to *game.ClockRule) field {
 	}
 }
 
-func (v *validator) clock(c *game.ClockRule) {
+func (v *validator) clock(c *rules.Clock) {
 	v.duration("clock.limit", c.Limit)
-	if c.Grace > game.MaxGrace {
+	if c.Grace > rules.MaxGrace {
 		v.problem("clock.grace", "must be at most %s: a team can use all of it as extra time",
-			formatDuration(game.MaxGrace))
+			formatDuration(rules.MaxGrace))
 	} else {
 		v.duration("clock.grace", c.Grace)
 	}
@@ -46,7 +46,7 @@ func (v *validator) clock(c *game.ClockRule) {
 
 func (d *Document) warnClock(w *Problems) {
 	c := &d.Clock
-	if c.Limit != 0 && !c.TeamStart && d.StartsAt == 0 && d.State == states[game.Open] {
+	if c.Limit != 0 && !c.TeamStart && d.StartsAt == 0 && d.State == states[rules.Open] {
 		w.add(0,
 			"clock.limit", "counts from the moment that each team is added; set starts_at, start: team or state: draft")
 	}
@@ -71,7 +71,7 @@ func (d *Document) warnClock(w *Problems) {
 	}
 }
 
-func (w *writer) clock(c *game.ClockRule) {
+func (w *writer) clock(c *rules.Clock) {
 	if !c.Enabled {
 		return
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 func withFields(fields string) []byte {
@@ -14,7 +14,7 @@ func withFields(fields string) []byte {
 }
 
 func TestClockIsStoredAndCompiled(t *testing.T) {
-	for clock, want := range map[string]game.ClockRule{
+	for clock, want := range map[string]rules.Clock{
 		`{}`: {Enabled: true},
 		`{"late_penalty":{"points":0,"per":"1m"}}`: {Enabled: true, LatePer: time.Minute},
 		`{"start":"team","limit":"90m","grace":"5m","late_penalty":{"points":2,"per":"30s"}}`: {
@@ -29,7 +29,7 @@ func TestClockIsStoredAndCompiled(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", clock, err)
 		}
-		if rules, err := d.Rules(game.Open); err != nil || rules.Clock != want || rules.Validate() != nil {
+		if rules, err := d.Rules(rules.Open); err != nil || rules.Clock != want || rules.Validate() != nil {
 			t.Errorf("%s: %+v, %v", clock, rules, err)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // Limits of a document. Exceeding MaxDocument or MaxRules is TooLarge. Exceeding any other is
@@ -19,16 +19,16 @@ const (
 	MaxClues          = 2_000
 	MaxTeams          = 1_000_000 // largest max_teams
 	MaxRounds         = 500
-	MaxAnswers        = 1_000         // answers per clue, and nudges per clue
-	MaxHints          = game.MaxHints // per clue
-	MaxText           = 64 << 10      // bytes of a description, prompt, solution or hint
-	MaxNameChars      = 200           // characters of a name or title
-	MaxAnswerChars    = 1_000         // characters of an answer
-	MaxPoints         = 1_000_000     // a clue's points, and a hint's cost
-	MaxAttempts       = 1_000_000     // attempt limit of a clue
-	MaxConditionDepth = 16            // depth of nested conditions
-	MaxConditions     = 250_000       // conditions of all clues, with rounds expanded
-	MaxRules          = 240 << 10     // bytes of encoded rules, which must fit in one log entry
+	MaxAnswers        = 1_000          // answers per clue, and nudges per clue
+	MaxHints          = rules.MaxHints // per clue
+	MaxText           = 64 << 10       // bytes of a description, prompt, solution or hint
+	MaxNameChars      = 200            // characters of a name or title
+	MaxAnswerChars    = 1_000          // characters of an answer
+	MaxPoints         = 1_000_000      // a clue's points, and a hint's cost
+	MaxAttempts       = 1_000_000      // attempt limit of a clue
+	MaxConditionDepth = 16             // depth of nested conditions
+	MaxConditions     = 250_000        // conditions of all clues, with rounds expanded
+	MaxRules          = 240 << 10      // bytes of encoded rules, which must fit in one log entry
 )
 
 // DefaultMaxTeams is the max_teams of a hunt that sets none.
@@ -52,7 +52,7 @@ type Document struct {
 	Ranking          []string // any of points, solves, finish, last_solve, last_score, elapsed; most significant first
 	FinishClue       fsm.ClueID
 	Map              *Map // nil: none
-	Clock            game.ClockRule
+	Clock            rules.Clock
 	Privacy          Privacy
 	Rounds           []Round
 	Clues            []Clue
@@ -94,8 +94,8 @@ type Clue struct {
 	Hints    []Hint
 	Files    []File
 	Attempts Attempts
-	ClosesAt fsm.Time       // zero: never
-	Skip     *game.SkipRule // nil: the clue cannot be skipped
+	ClosesAt fsm.Time    // zero: never
+	Skip     *rules.Skip // nil: the clue cannot be skipped
 
 	Scoring     *Scoring // nil: the clue is always worth Points
 	FirstSolves []int64  // bonuses of the first teams to solve it
@@ -119,7 +119,7 @@ type Hint struct {
 // Condition determines when a clue or round unlocks for a team. The zero Condition always holds.
 // The operators are those of the compiled form, except that AtLeast may use Round instead of Of.
 type Condition struct {
-	Op    game.CondOp
+	Op    rules.CondOp
 	Clue  fsm.ClueID    // Solved, SinceSolve, SinceUnlock
 	K     int           // AtLeast, MinScore, MinSolves: the required number, at least 1
 	Delay time.Duration // SinceStart, SinceSolve, SinceUnlock
@@ -138,10 +138,10 @@ var defaultRanking = []string{"points", "last_score"}
 var criteria = [...]string{"points", "solves", "finish", "last_solve", "last_score", "elapsed"}
 
 // ParseState returns the state with the given API name, and whether there is one.
-func ParseState(word string) (s game.State, ok bool) {
+func ParseState(word string) (s rules.State, ok bool) {
 	for i, w := range states {
 		if w == word {
-			return game.State(i), true
+			return rules.State(i), true
 		}
 	}
 	return 0, false
@@ -149,7 +149,7 @@ func ParseState(word string) (s game.State, ok bool) {
 
 // newDocument returns a document with all defaults.
 func newDocument() *Document {
-	return &Document{State: states[game.Open], Ranking: defaultRanking}
+	return &Document{State: states[rules.Open], Ranking: defaultRanking}
 }
 
 // Clue returns the clue with the given ID, or nil.

@@ -5,14 +5,14 @@ import (
 	"slices"
 
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // RestrictedSince returns the clues of both versions that d may unlock later than before did:
 // those with a new or changed condition, and those on a new or narrower route. It does not
 // compare the meaning of conditions, so one that was only relaxed is included.
 func (d *Document) RestrictedSince(before *Document) (ids []fsm.ClueID) {
-	changed := func(was, is Condition) bool { return is.Op != game.Always && !reflect.DeepEqual(was, is) }
+	changed := func(was, is Condition) bool { return is.Op != rules.Always && !reflect.DeepEqual(was, is) }
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		old := before.Clue(d.Clues[i].ID)

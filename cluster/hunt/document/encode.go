@@ -7,7 +7,7 @@ import (
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // JSON returns the document's canonical form: fields in the order of Document, no white space, and
@@ -28,7 +28,7 @@ func (d *Document) JSON() []byte {
 		}
 		w.text("registration_code", d.RegistrationCode, "")
 		w.number("max_teams", int64(d.MaxTeams))
-		w.text("state", d.State, states[game.Open])
+		w.text("state", d.State, states[rules.Open])
 		w.time("starts_at", d.StartsAt)
 		w.time("ends_at", d.EndsAt)
 		if d.UnrankedAfterEnd {
@@ -111,34 +111,34 @@ func (w *writer) hint(h *Hint) {
 }
 
 func (w *writer) unlock(c *Condition) {
-	if c.Op != game.Always {
+	if c.Op != rules.Always {
 		w.name("unlock")
 		w.condition(c)
 	}
 }
 
 func (w *writer) condition(c *Condition) {
-	if c.Op == game.Solved {
+	if c.Op == rules.Solved {
 		w.quote(string(c.Clue))
 		return
 	}
 	w.object(func() {
 		switch c.Op {
-		case game.All:
+		case rules.All:
 			elements(w, "all", c.Of, w.condition)
-		case game.Any:
+		case rules.Any:
 			elements(w, "any", c.Of, w.condition)
-		case game.SinceStart:
+		case rules.SinceStart:
 			w.duration("after", c.Delay)
-		case game.SinceSolve:
+		case rules.SinceSolve:
 			w.duration("after", c.Delay)
 			w.text("since", string(c.Clue), "")
-		case game.SinceUnlock:
+		case rules.SinceUnlock:
 			w.duration("after", c.Delay)
 			w.text("since_unlock", string(c.Clue), "")
-		case game.AtTime:
+		case rules.AtTime:
 			w.time("at", c.At)
-		case game.MinScore:
+		case rules.MinScore:
 			w.number("score", int64(c.K))
 		default:
 			w.number("at_least", int64(c.K))

@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // seeds adds every hunt in testdata that has the given extension.
@@ -62,7 +63,7 @@ func checkParsed(t *testing.T, data []byte, parse func([]byte) (*Document, error
 		t.Fatalf("the canonical form changes from\n%s to\n%s", canonical, again.JSON())
 	}
 	checkYAML(t, d)
-	rules, err := d.Rules(game.Open)
+	rules, err := d.Rules(rules.Open)
 	if err != nil {
 		t.Fatal(err)
 	}

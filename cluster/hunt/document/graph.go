@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // unlockGraph computes the earliest time at which a team can unlock each clue, by solving every
@@ -33,7 +33,7 @@ type unlockGraph struct {
 type gate struct {
 	need   int
 	inputs []int
-	op     game.CondOp   // for MinScore and MinSolves, need counts points or clues, and there are no inputs
+	op     rules.CondOp  // for MinScore and MinSolves, need counts points or clues, and there are no inputs
 	delay  time.Duration // after the inputs are open
 	date   fsm.Time      // before which the gate does not open
 	route  string        // the round whose route the gate represents
@@ -96,25 +96,25 @@ func (g *unlockGraph) require(i, input int) {
 func (g *unlockGraph) addCondition(c *Condition) int {
 	clue, known := g.index[c.Clue]
 	switch {
-	case c.Op == game.Always, c.Op.NamesClue() && !known:
+	case c.Op == rules.Always, c.Op.NamesClue() && !known:
 		return alwaysOpen
-	case c.Op == game.Solved:
+	case c.Op == rules.Solved:
 		return clue
 	case c.Op.NamesClue():
 		return g.add(gate{need: 1, inputs: []int{clue}, delay: c.Delay})
-	case c.Op == game.MinScore:
+	case c.Op == rules.MinScore:
 		g.scores = append(g.scores, len(g.gates))
 		return g.add(gate{op: c.Op, need: c.K})
-	case c.Op == game.MinSolves:
+	case c.Op == rules.MinSolves:
 		g.solves = append(g.solves, len(g.gates))
 		return g.add(gate{op: c.Op, need: min(c.K, len(g.doc.Clues)-1)}) // a larger k is reported separately
 	case c.Round != "":
 		return g.add(gate{need: min(c.K, len(g.inside[c.Round])), inputs: g.inside[c.Round]})
 	}
 	made := gate{need: len(c.Of), delay: c.Delay, date: c.At}
-	if c.Op == game.Any {
+	if c.Op == rules.Any {
 		made.need = min(1, made.need)
-	} else if c.Op == game.AtLeast {
+	} else if c.Op == rules.AtLeast {
 		made.need = min(c.K, made.need)
 	}
 	for i := range c.Of {
@@ -190,7 +190,7 @@ func (g *unlockGraph) solve(s scenario) *reach {
 	missing := make([]int, len(g.gates))
 	for i, gate := range g.gates {
 		missing[i] = gate.need
-		if gate.need <= 0 && gate.op == game.Always {
+		if gate.need <= 0 && gate.op == rules.Always {
 			schedule(i, s.start)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"cairn/cluster/hunt/document/geo"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // Matcher matches guesses against the answers of one version of a hunt. It is immutable and safe
@@ -132,7 +133,7 @@ func (c *clueMatcher) match(s *game.Submit) {
 	if p := s.Position; p.Valid {
 		g.Located = true
 		g.AccuracyM = float64(p.Accuracy) / 1000
-		g.Position = geo.Point{Lat: float64(p.Lat) / game.Degree, Lon: float64(p.Lon) / game.Degree}
+		g.Position = geo.Point{Lat: float64(p.Lat) / view.Degree, Lon: float64(p.Lon) / view.Degree}
 	}
 	if s.Match, s.Reply = c.checkPresence(g); s.Match != game.Wrong {
 		return

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files in testdata/hunts")
@@ -109,7 +109,7 @@ func TestSample(t *testing.T) {
 	if a, b := d.JSON(), fromJSON.JSON(); !bytes.Equal(a, b) {
 		t.Errorf("the syntaxes disagree:\n%s\n%s", a, b)
 	}
-	if _, err := d.Rules(game.Open); err != nil {
+	if _, err := d.Rules(rules.Open); err != nil {
 		t.Error(err)
 	}
 }
@@ -172,7 +172,7 @@ func TestLimits(t *testing.T) {
 		{"prompt", func(n int) string { return clue(`"prompt":"` + strings.Repeat("x", n) + `"`) }, MaxText, "clues[0].prompt"},
 		{"title", func(n int) string { return clue(`"title":"` + strings.Repeat("é", n) + `"`) }, MaxNameChars, "clues[0].title"},
 		{"answer", func(n int) string { return clue(`"nudges":["` + strings.Repeat("é", n) + `"]`) }, MaxAnswerChars, "clues[0].nudges[0].value"},
-		{"reply", func(n int) string { return clue(`"nudges":[{"value":"y","reply":"` + strings.Repeat("x", n) + `"}]`) }, game.MaxReply, "clues[0].nudges[0].reply"},
+		{"reply", func(n int) string { return clue(`"nudges":[{"value":"y","reply":"` + strings.Repeat("x", n) + `"}]`) }, rules.MaxReply, "clues[0].nudges[0].reply"},
 		{"points", func(n int) string { return clue(fmt.Sprintf(`"points":%d`, n)) }, MaxPoints, "clues[0].points"},
 		{"cost", func(n int) string { return clue(fmt.Sprintf(`"hints":[{"id":"1","text":"t","cost":%d}]`, n)) }, MaxPoints, "clues[0].hints[0].cost"},
 		{"attempts", func(n int) string { return clue(fmt.Sprintf(`"attempts":{"limit":%d}`, n)) }, MaxAttempts, "clues[0].attempts.limit"},
@@ -299,10 +299,10 @@ func TestCheckText(t *testing.T) {
 			t.Errorf("CheckName(%.20q) = %v", tt.text, err)
 		}
 	}
-	if n := len(strings.Repeat("𝄞", MaxNameChars)); n > game.MaxName {
+	if n := len(strings.Repeat("𝄞", MaxNameChars)); n > rules.MaxName {
 		t.Errorf("a name of %d bytes does not fit the partition's limit", n)
 	}
-	if n := len(strings.Repeat("𝄞", MaxAnswerChars)); n > game.MaxAnswer {
+	if n := len(strings.Repeat("𝄞", MaxAnswerChars)); n > rules.MaxAnswer {
 		t.Errorf("an answer of %d bytes does not fit the partition's limit", n)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // rankingWithoutPoints applies to a document with neither a ranking nor points, where the default
@@ -50,6 +50,6 @@ func (d *Document) checkStorable() error {
 	if err := d.requireUploaded(); err != nil {
 		return err
 	}
-	_, err := d.Rules(game.Open)
+	_, err := d.Rules(rules.Open)
 	return err
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt/document/answer"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 const day = 24 * time.Hour
@@ -35,8 +35,8 @@ func (r *reader) retain(to *Privacy) field {
 			return
 		}
 		to.Retain = parseRetain(n.text)
-		if to.Retain < time.Second || to.Retain > game.MaxRetain {
-			r.problem(n, path, "must be forever, or a duration from 1s to %dd, as in 90d or 48h", game.MaxRetain/day)
+		if to.Retain < time.Second || to.Retain > rules.MaxRetain {
+			r.problem(n, path, "must be forever, or a duration from 1s to %dd, as in 90d or 48h", rules.MaxRetain/day)
 		}
 	}
 }

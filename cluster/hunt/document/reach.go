@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // blocker is what keeps a clue locked: another clue, or a gate of MinScore or MinSolves.
@@ -52,10 +52,10 @@ func (d *Document) validateReach(p *Problems) {
 		gate := g.gates[b.gate]
 		switch {
 		case !locked || inCycle[i]:
-		case gate.op == game.MinScore:
+		case gate.op == rules.MinScore:
 			p.add(0, path, "can never be unlocked: it needs a score of %d, but the reachable clues give %d",
 				gate.need, r.score)
-		case gate.op == game.MinSolves:
+		case gate.op == rules.MinSolves:
 			p.add(0, path, "can never be unlocked: it needs %d solves, but only %d clues are reachable",
 				gate.need, r.solves)
 		default:

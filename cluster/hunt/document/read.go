@@ -10,7 +10,7 @@ import (
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // reader decodes a tree into a document. It checks field names and types only. Validate checks the
@@ -89,7 +89,7 @@ func (r *reader) round(to *Round, n *node, path string) {
 		"description": text(r, &to.Description),
 		"unlock":      r.unlock(&to.Unlock),
 		"order":       r.choice(&to.Spread, "fixed", "spread"),
-		"open":        r.positive(&to.Open, game.MaxStops, "leave out open and order to open all clues at once"),
+		"open":        r.positive(&to.Open, rules.MaxStops, "leave out open and order to open all clues at once"),
 	})
 	if n.child("order") != nil && n.child("open") == nil {
 		to.Open = 1
@@ -143,18 +143,19 @@ func (r *reader) unlock(to *Condition) field {
 
 func (r *reader) condition(to *Condition, n *node, path string) {
 	if n.kind == textNode {
-		*to = Condition{Op: game.Solved, Clue: fsm.ClueID(n.text)}
+		*to = Condition{Op: rules.Solved, Clue: fsm.ClueID(n.text)}
 		return
 	}
 	if n.kind != objectNode {
 		r.problem(n, path, "is %v; it must be a clue's id or a condition", n.kind)
 		return
 	}
-	ops := map[string]game.CondOp{
-		"solved": game.Solved, "all": game.All, "any": game.Any,
-		"at_least of": game.AtLeast, "at_least round": game.AtLeast, "at_least": game.MinSolves, "score": game.MinScore,
-		"after": game.SinceStart, "after since": game.SinceSolve, "after since_unlock": game.SinceUnlock,
-		"at": game.AtTime,
+	ops := map[string]rules.CondOp{
+		"solved": rules.Solved, "all": rules.All, "any": rules.Any,
+		"at_least of": rules.AtLeast, "at_least round": rules.AtLeast, "at_least": rules.MinSolves,
+		"score": rules.MinScore,
+		"after": rules.SinceStart, "after since": rules.SinceSolve, "after since_unlock": rules.SinceUnlock,
+		"at": rules.AtTime,
 	}
 	op, ok := ops[strings.Join(slices.Sorted(slices.Values(n.keys)), " ")]
 	if !ok {

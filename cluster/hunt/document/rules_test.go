@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
-	"cairn/fsm/game"
-
-	"pgregory.net/rapid"
+	"cairn/fsm/game/rules"
 )
 
 func TestRules(t *testing.T) {
@@ -23,20 +23,20 @@ func TestRules(t *testing.T) {
 			{"id":"b","round":"two","answers":["x"],"attempts":{"limit":3}},
 			{"id":"c","round":"two","answers":["x"],"unlock":{"any":["b","a"]}},
 			{"id":"d","answers":["x"],"unlock":"c"}]}`)
-	got, err := d.Rules(game.Paused)
+	got, err := d.Rules(rules.Paused)
 	if err != nil {
 		t.Fatal(err)
 	}
-	solved := func(i uint16) game.Cond { return game.Cond{Op: game.Solved, Clue: i} }
-	two := game.Cond{Op: game.AtLeast, K: 1, Of: []game.Cond{solved(0)}}
-	want := &game.Rules{
-		State: game.Paused, Starts: 1e6, Ends: 2e6, Unranked: true, Registration: true,
-		Ranking: []game.Criterion{game.ByFinish, game.BySolves}, Finish: "b",
-		Clues: []game.ClueRule{
+	solved := func(i uint16) rules.Cond { return rules.Cond{Op: rules.Solved, Clue: i} }
+	two := rules.Cond{Op: rules.AtLeast, K: 1, Of: []rules.Cond{solved(0)}}
+	want := &rules.Hunt{
+		State: rules.Paused, Starts: 1e6, Ends: 2e6, Unranked: true, Registration: true,
+		Ranking: []rules.Criterion{rules.ByFinish, rules.BySolves}, Finish: "b",
+		Clues: []rules.Clue{
 			{ID: "a", Round: "one", Points: 5},
 			{ID: "b", Round: "two", Limit: 3, Unlock: two},
-			{ID: "c", Round: "two", Unlock: game.Cond{Op: game.All, Of: []game.Cond{
-				two, {Op: game.Any, Of: []game.Cond{solved(1), solved(0)}},
+			{ID: "c", Round: "two", Unlock: rules.Cond{Op: rules.All, Of: []rules.Cond{
+				two, {Op: rules.Any, Of: []rules.Cond{solved(1), solved(0)}},
 			}}},
 			{ID: "d", Unlock: solved(2)},
 		},
@@ -54,7 +54,7 @@ func TestCompiledAgainstModel(t *testing.T) {
 		if again, err := Parse(d.JSON()); err != nil || !bytes.Equal(again.JSON(), d.JSON()) {
 			t.Fatalf("%s\ndoes not survive: %v", d.JSON(), err)
 		}
-		rules, err := d.Rules(game.Open)
+		rules, err := d.Rules(rules.Open)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -70,7 +70,7 @@ func TestCompiledAgainstModel(t *testing.T) {
 	})
 }
 
-func compiledHolds(r *game.Rules, c game.Cond, solved map[fsm.ClueID]bool) bool {
+func compiledHolds(r *rules.Hunt, c rules.Cond, solved map[fsm.ClueID]bool) bool {
 	n := 0
 	for _, of := range c.Of {
 		if compiledHolds(r, of, solved) {
@@ -78,13 +78,13 @@ func compiledHolds(r *game.Rules, c game.Cond, solved map[fsm.ClueID]bool) bool 
 		}
 	}
 	switch c.Op {
-	case game.Solved:
+	case rules.Solved:
 		return solved[r.Clues[c.Clue].ID]
-	case game.All:
+	case rules.All:
 		return n == len(c.Of)
-	case game.Any:
+	case rules.Any:
 		return n > 0
-	case game.AtLeast:
+	case rules.AtLeast:
 		return n >= c.K
 	}
 	return true
@@ -99,9 +99,9 @@ func TestRulesTooLarge(t *testing.T) {
 	for i := range MaxClues {
 		clue := Clue{ID: clueID(i), Answers: []answer.Answer{{Value: "x"}}}
 		if i >= 200 {
-			clue.Unlock.Op = game.Any
+			clue.Unlock.Op = rules.Any
 			for _, j := range random.Perm(i)[:110] {
-				clue.Unlock.Of = append(clue.Unlock.Of, Condition{Op: game.Solved, Clue: clueID(j)})
+				clue.Unlock.Of = append(clue.Unlock.Of, Condition{Op: rules.Solved, Clue: clueID(j)})
 			}
 		}
 		d.Clues = append(d.Clues, clue)
@@ -109,7 +109,7 @@ func TestRulesTooLarge(t *testing.T) {
 	if problems := d.Validate(); len(problems) > 0 {
 		t.Fatal(problems[0])
 	}
-	if _, err := d.Rules(game.Open); fsm.KindOf(err) != fsm.TooLarge || !strings.Contains(err.Error(), "simpler") {
+	if _, err := d.Rules(rules.Open); fsm.KindOf(err) != fsm.TooLarge || !strings.Contains(err.Error(), "simpler") {
 		t.Errorf("got %v, want TooLarge with advice", err)
 	}
 }
@@ -122,7 +122,7 @@ func TestLargestUsualHunt(t *testing.T) {
 	for r := range 40 {
 		round := Round{ID: fmt.Sprintf("r%d", r)}
 		if r > 0 {
-			round.Unlock = Condition{Op: game.AtLeast, K: 40, Round: d.Rounds[r-1].ID}
+			round.Unlock = Condition{Op: rules.AtLeast, K: 40, Round: d.Rounds[r-1].ID}
 		}
 		d.Rounds = append(d.Rounds, round)
 		for i := range 50 {
@@ -134,7 +134,7 @@ func TestLargestUsualHunt(t *testing.T) {
 	if problems := d.Validate(); len(problems) > 0 {
 		t.Fatal(problems[0])
 	}
-	rules, err := d.Rules(game.Open)
+	rules, err := d.Rules(rules.Open)
 	if err != nil {
 		t.Fatal(err)
 	}

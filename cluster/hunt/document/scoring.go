@@ -5,14 +5,14 @@ import (
 	"slices"
 	"strconv"
 
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // Limits of dynamic values and bonuses.
 const (
-	MaxScoringValues = 10_000          // in the list of one clue
-	MaxFirstSolves   = game.MaxBonuses // of one clue
-	MaxBonuses       = 10_000          // of all clues; they are part of every query for a leaderboard
+	MaxScoringValues = 10_000           // in the list of one clue
+	MaxFirstSolves   = rules.MaxBonuses // of one clue
+	MaxBonuses       = 10_000           // of all clues; they are part of every query for a leaderboard
 )
 
 // Scoring makes a clue's value depend on how many teams have solved it. It has either Values or

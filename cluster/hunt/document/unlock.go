@@ -3,13 +3,13 @@ package document
 import (
 	"slices"
 
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // skip reads the terms of a skip. An empty object makes it free and available at once.
-func (r *reader) skip(to **game.SkipRule) field {
+func (r *reader) skip(to **rules.Skip) field {
 	return func(n *node, path string) {
-		s := new(game.SkipRule)
+		s := new(rules.Skip)
 		*to = s
 		r.object(n, path, map[string]field{
 			"after": r.duration(&s.After, 0), "cost": integer(r, &s.Cost), "penalty": r.duration(&s.Penalty, 0),
@@ -17,7 +17,7 @@ func (r *reader) skip(to **game.SkipRule) field {
 	}
 }
 
-func (w *writer) skip(s *game.SkipRule) {
+func (w *writer) skip(s *rules.Skip) {
 	if s == nil {
 		return
 	}
@@ -47,20 +47,20 @@ func (v *validator) threshold(path string, c *Condition) {
 		v.duration(under(path, "after"), c.Delay)
 	}
 	switch c.Op {
-	case game.SinceSolve:
+	case rules.SinceSolve:
 		v.known(under(path, "since"), c.Clue)
-	case game.SinceUnlock:
+	case rules.SinceUnlock:
 		v.known(under(path, "since_unlock"), c.Clue)
-		if !v.anchors[c.Clue] && len(v.anchors) == game.MaxAnchors {
+		if !v.anchors[c.Clue] && len(v.anchors) == rules.MaxAnchors {
 			v.problem(under(path, "since_unlock"),
-				"can name at most %d different clues in a hunt; use after alone where you can", game.MaxAnchors)
+				"can name at most %d different clues in a hunt; use after alone where you can", rules.MaxAnchors)
 		}
 		v.anchors[c.Clue] = true
-	case game.MinScore:
-		if c.K < 1 || c.K > game.MaxScore {
-			v.problem(under(path, "score"), "must be from 1 to %d", game.MaxScore)
+	case rules.MinScore:
+		if c.K < 1 || c.K > rules.MaxScore {
+			v.problem(under(path, "score"), "must be from 1 to %d", rules.MaxScore)
 		}
-	case game.MinSolves:
+	case rules.MinSolves:
 		v.atLeast(path, c.K, len(v.doc.Clues)-1, "the other clues are")
 	}
 }
@@ -74,12 +74,13 @@ func (v *validator) routes() bool {
 			continue
 		}
 		routes++
-		if routes == game.MaxRoutes+1 {
-			v.problem("rounds", "has more than %d rounds with order or open", game.MaxRoutes)
+		if routes == rules.MaxRoutes+1 {
+			v.problem("rounds", "has more than %d rounds with order or open", rules.MaxRoutes)
 		}
-		v.amount(under(at("rounds", i), "open"), int64(r.Open), game.MaxStops)
-		if n := v.rounds[r.ID]; n > game.MaxStops {
-			v.problem(at("rounds", i), "has %d clues; a round with order or open can have at most %d", n, game.MaxStops)
+		v.amount(under(at("rounds", i), "open"), int64(r.Open), rules.MaxStops)
+		if n := v.rounds[r.ID]; n > rules.MaxStops {
+			v.problem(at("rounds", i), "has %d clues; a round with order or open can have at most %d",
+				n, rules.MaxStops)
 		}
 	}
 	return len(v.problems) == problems && problems < maxProblems

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
-	"cairn/fsm/game"
-
-	"pgregory.net/rapid"
+	"cairn/fsm/game/rules"
 )
 
 // drawDocument generates a document of up to ten clues in rounds of three, with all forms of
@@ -49,24 +49,24 @@ func drawCondition(t *rapid.T, to, n, depth int) Condition {
 	}
 	form := rapid.IntRange(0, 4).Draw(t, "form")
 	if depth > 2 || form == 0 {
-		return Condition{Op: game.Solved, Clue: clueID(rapid.IntRange(0, to-1).Draw(t, "clue"))}
+		return Condition{Op: rules.Solved, Clue: clueID(rapid.IntRange(0, to-1).Draw(t, "clue"))}
 	}
 	if form == 4 && to == n { // the rounds are full only where any clue may be named
 		r := rapid.IntRange(0, (n-1)/3).Draw(t, "round")
 		return Condition{
-			Op: game.AtLeast, Round: fmt.Sprintf("r%d", r), K: rapid.IntRange(1, min(3, n-3*r)).Draw(t, "k"),
+			Op: rules.AtLeast, Round: fmt.Sprintf("r%d", r), K: rapid.IntRange(1, min(3, n-3*r)).Draw(t, "k"),
 		}
 	}
-	c := Condition{Op: []game.CondOp{game.All, game.Any, game.AtLeast}[form%3]}
+	c := Condition{Op: []rules.CondOp{rules.All, rules.Any, rules.AtLeast}[form%3]}
 	named := map[fsm.ClueID]bool{}
 	for range rapid.IntRange(1, 4).Draw(t, "elements") {
 		of := drawCondition(t, to, n, depth+1)
-		if of.Op != game.Solved || !named[of.Clue] {
+		if of.Op != rules.Solved || !named[of.Clue] {
 			c.Of = append(c.Of, of)
 			named[of.Clue] = true
 		}
 	}
-	if c.Op == game.AtLeast {
+	if c.Op == rules.AtLeast {
 		c.K = rapid.IntRange(1, len(c.Of)).Draw(t, "k")
 	}
 	return c
@@ -88,13 +88,13 @@ func holds(d *Document, c Condition, solved map[fsm.ClueID]bool) bool {
 		}
 	}
 	switch c.Op {
-	case game.Solved:
+	case rules.Solved:
 		return solved[c.Clue]
-	case game.All:
+	case rules.All:
 		return n == len(c.Of)
-	case game.Any:
+	case rules.Any:
 		return n > 0
-	case game.AtLeast:
+	case rules.AtLeast:
 		return n >= c.K
 	}
 	return true
@@ -158,7 +158,7 @@ func TestLongChain(t *testing.T) {
 	for i := range MaxClues {
 		d.Clues = append(d.Clues, Clue{
 			ID: clueID(i), Answers: []answer.Answer{{Value: "x"}},
-			Unlock: Condition{Op: game.Solved, Clue: clueID((i + 1) % MaxClues)},
+			Unlock: Condition{Op: rules.Solved, Clue: clueID((i + 1) % MaxClues)},
 		})
 	}
 	want := "clues[0].unlock: has a dependency cycle: c0 needs c1 needs c2 needs c3 needs c4 needs c5 needs c6 " +

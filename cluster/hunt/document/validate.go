@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // Validate returns the document's semantic problems without modifying it. A document returned by
@@ -104,7 +104,7 @@ func (v *validator) top() {
 	if len(d.Ranking) == 0 {
 		v.problem("ranking", "is empty; leave it out for %s", strings.Join(defaultRanking, ", "))
 	}
-	v.counted("ranking", len(d.Ranking), game.MaxCriteria)
+	v.counted("ranking", len(d.Ranking), rules.MaxCriteria)
 	for i, word := range d.Ranking[:min(len(d.Ranking), len(criteria)+1)] {
 		switch {
 		case !slices.Contains(criteria[:], word):
@@ -163,15 +163,15 @@ func (v *validator) condition(path string, c *Condition, depth int) {
 	case depth > MaxConditionDepth:
 		v.problem(path, "is nested too deeply; at most %d levels are allowed", MaxConditionDepth)
 		return
-	case c.Op == game.Always:
+	case c.Op == rules.Always:
 		if depth > 1 {
 			v.problem(path, "is empty")
 		}
 		return
-	case c.Op == game.Solved:
+	case c.Op == rules.Solved:
 		v.known(path, c.Clue)
 		return
-	case c.Op > game.AtLeast:
+	case c.Op > rules.AtLeast:
 		v.threshold(path, c)
 		return
 	case c.Round != "":
@@ -185,9 +185,9 @@ func (v *validator) condition(path string, c *Condition, depth int) {
 	}
 	word := "of"
 	switch c.Op {
-	case game.All:
+	case rules.All:
 		word = "all"
-	case game.Any:
+	case rules.Any:
 		word = "any"
 	default:
 		v.atLeast(path, c.K, len(c.Of), "there are")
@@ -200,7 +200,7 @@ func (v *validator) condition(path string, c *Condition, depth int) {
 		path := at(under(path, word), i)
 		v.condition(path, &c.Of[i], depth+1)
 		clue := c.Of[i].Clue
-		if c.Of[i].Op != game.Solved {
+		if c.Of[i].Op != rules.Solved {
 			continue
 		} else if named[clue] {
 			v.problem(path, "clue %s is listed twice", clue)

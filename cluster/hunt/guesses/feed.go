@@ -6,6 +6,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 // maxFeedRounds bounds the queries to each partition for one page of the feed.
@@ -13,7 +14,7 @@ const maxFeedRounds = 32
 
 // Filter selects submissions.
 type Filter struct {
-	game.FeedQuery
+	view.FeedFilter
 	Answer string // a part of the answer, in any case; empty selects all
 }
 
@@ -21,11 +22,11 @@ type Filter struct {
 // page whose Next is set may have fewer, or none, if the filter selects few.
 func (s Source) Feed(
 	ctx context.Context, f Filter, limit int, c engine.Consistency,
-) (page game.FeedPage, oldest engine.Staleness, err error) {
+) (page view.FeedPage, oldest engine.Staleness, err error) {
 	for range maxFeedRounds {
 		pages, age, err := s.readFeed(ctx, &f, limit-len(page.Rows), c)
 		if err != nil {
-			return game.FeedPage{}, 0, err
+			return view.FeedPage{}, 0, err
 		}
 		merged := merge(pages, limit-len(page.Rows))
 		page.Rows = append(page.Rows, merged.Rows...)
@@ -42,7 +43,7 @@ func (s Source) Feed(
 // maxFeedText is the bytes of players' text at which a page of the feed is not extended.
 const maxFeedText = 256 << 10
 
-func textSize(rows []game.FeedRow) (n int) {
+func textSize(rows []view.FeedRow) (n int) {
 	for i := range rows {
 		s := &rows[i].Submission
 		n += len(s.Answer) + len(s.Player) + len(s.Reply)
@@ -53,25 +54,25 @@ func textSize(rows []game.FeedRow) (n int) {
 // readFeed returns a page of each partition that may have selected submissions.
 func (s Source) readFeed(
 	ctx context.Context, f *Filter, limit int, c engine.Consistency,
-) ([]*game.FeedPage, engine.Staleness, error) {
+) ([]*view.FeedPage, engine.Staleness, error) {
 	query := s.feedQuery(f, limit)
 	if f.Team == "" {
-		return engine.Gather(ctx, s.Engine, s.Hunt.ID, c, func(read engine.ReadFunc) (*game.FeedPage, error) {
-			return fetch[game.FeedPage](read, query)
+		return engine.Gather(ctx, s.Engine, s.Hunt.ID, c, func(read engine.ReadFunc) (*view.FeedPage, error) {
+			return fetch[view.FeedPage](read, query)
 		})
 	}
 	resp, age, err := s.Engine.Read(ctx, engine.Key{Hunt: s.Hunt.ID, Team: f.Team}, c, query)
 	if err != nil {
 		return nil, 0, err
 	}
-	page, err := game.Unmarshal[game.FeedPage](resp)
-	return []*game.FeedPage{page}, age, err
+	page, err := game.DecodeResult[view.FeedPage](resp)
+	return []*view.FeedPage{page}, age, err
 }
 
 // merge returns at most limit rows of the partitions' pages. It stops at the newest of their Next
 // positions, because that partition may have unexamined rows that precede the others' older ones.
-func merge(pages []*game.FeedPage, limit int) (merged game.FeedPage) {
-	var rows []*game.FeedRow
+func merge(pages []*view.FeedPage, limit int) (merged view.FeedPage) {
+	var rows []*view.FeedRow
 	for _, p := range pages {
 		for i := range p.Rows {
 			rows = append(rows, &p.Rows[i])
@@ -80,7 +81,7 @@ func merge(pages []*game.FeedPage, limit int) (merged game.FeedPage) {
 			merged.Next = p.Next
 		}
 	}
-	slices.SortFunc(rows, func(a, b *game.FeedRow) int { return b.Position.Compare(a.Position) })
+	slices.SortFunc(rows, func(a, b *view.FeedRow) int { return b.Position.Compare(a.Position) })
 	for i, row := range rows {
 		if merged.Next != nil && row.Position.Compare(*merged.Next) < 0 {
 			break

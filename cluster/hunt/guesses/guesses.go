@@ -17,6 +17,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
@@ -75,11 +76,11 @@ func (s Source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) 
 // scanBatch reads a batch, and returns what each makes of the teams of every partition. If a query
 // of each finds that the partition has split, the teams are read again; see engine.Gather.
 func scanBatch[T any](
-	ctx context.Context, s Source, b batch, scan game.Scan,
-	each func(engine.ReadFunc, []game.TeamGuesses) (T, error),
+	ctx context.Context, s Source, b batch, scan view.ScanGuesses,
+	each func(engine.ReadFunc, []view.TeamGuesses) (T, error),
 ) ([]T, error) {
 	scan.Team = b.after
-	scan.After = game.WholeTeam
+	scan.After = view.WholeTeam
 	scan.Until = b.until
 	permits := make(chan struct{}, maxScans)
 	results, _, err := engine.Gather(ctx, s.Engine, s.Hunt.ID,
@@ -96,9 +97,9 @@ func scanBatch[T any](
 }
 
 // readTeams returns all pages of a scan of one partition, with one element per team.
-func (s Source) readTeams(read engine.ReadFunc, scan game.Scan) (teams []game.TeamGuesses, err error) {
+func (s Source) readTeams(read engine.ReadFunc, scan view.ScanGuesses) (teams []view.TeamGuesses, err error) {
 	for {
-		page, err := fetch[game.GuessPage](read, s.scanQuery(&scan))
+		page, err := fetch[view.GuessPage](read, s.scanQuery(&scan))
 		if err != nil {
 			return nil, err
 		}
@@ -119,16 +120,16 @@ func (s Source) readTeams(read engine.ReadFunc, scan game.Scan) (teams []game.Te
 }
 
 // fetch runs a query and decodes its response.
-func fetch[T any, P game.Pointer[T]](read engine.ReadFunc, query []byte) (*T, error) {
+func fetch[T any](read engine.ReadFunc, query []byte) (*T, error) {
 	resp, _, err := read(query)
 	if err != nil {
 		return nil, err
 	}
-	return game.Unmarshal[T, P](resp)
+	return game.DecodeResult[T](resp)
 }
 
 // match returns the outcome of a recorded guess under the source's version.
-func (s Source) match(g *game.RecordedGuess) game.Submit {
+func (s Source) match(g *view.RecordedGuess) game.Submit {
 	outcome := game.Submit{Clue: g.Clue, Answer: g.Answer, Position: g.Position}
 	s.Matcher.Match(&outcome)
 	return outcome

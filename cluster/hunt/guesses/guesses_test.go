@@ -6,6 +6,8 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -33,7 +35,7 @@ func TestCounterIsBounded(t *testing.T) {
 func FuzzEvaluate(f *testing.F) {
 	hunt := fsm.HuntRef{ID: "h", Incarnation: 1}
 	red := partition.Envelope{Hunt: "h", Incarnation: 1, Version: 1, Team: "red", Key: "k"}
-	rules := game.Rules{Ranking: []game.Criterion{game.ByPoints}, Clues: []game.ClueRule{{ID: "a"}}}
+	rules := rules.Hunt{Ranking: []rules.Criterion{rules.ByPoints}, Clues: []rules.Clue{{ID: "a"}}}
 	var b partition.Batch
 	b.Add(1, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 1))
 	b.Add(1, partition.InstallHunt("h", 1, 1, rules.Encode()))
@@ -45,12 +47,12 @@ func FuzzEvaluate(f *testing.F) {
 	}
 	s := Source{Version: 1, NewQuery: func() *wire.Writer { return new(wire.Writer) }}
 	f.Add(s.spanQuery("", 1, 1))
-	f.Add(s.scanQuery(&game.Scan{Team: "red", After: 1}))
+	f.Add(s.scanQuery(&view.ScanGuesses{Team: "red", After: 1}))
 	f.Add(s.feedQuery(&Filter{
-		FeedQuery: game.FeedQuery{Verdict: new(game.VerdictIncorrect), Before: &game.FeedPosition{At: 2}},
+		FeedFilter: view.FeedFilter{Verdict: new(view.VerdictIncorrect), Before: &view.FeedPosition{At: 2}},
 	}, 1))
 	f.Add(s.previewQuery([]game.TeamRejudges{{Team: "red", Clues: []game.Rejudge{
-		{Clue: "a", Mark: game.Mark{Seq: 2, At: 1}, Right: []game.RightGuess{{Seq: 2}}},
+		{Clue: "a", Mark: view.Mark{Seq: 2, At: 1}, Right: []game.RightGuess{{Seq: 2}}},
 	}}}))
 	f.Fuzz(func(_ *testing.T, query []byte) {
 		_ = Evaluate(game.Query(m), hunt, wire.NewReader(query), new(wire.Writer))

@@ -7,6 +7,8 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
@@ -56,7 +58,7 @@ func evalSpan(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) erro
 	return nil
 }
 
-func (s Source) scanQuery(scan *game.Scan) []byte {
+func (s Source) scanQuery(scan *view.ScanGuesses) []byte {
 	w := s.query(queryScan)
 	w.Uvarint(s.Version)
 	game.Write(w, scan)
@@ -65,8 +67,8 @@ func (s Source) scanQuery(scan *game.Scan) []byte {
 
 func evalScan(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
 	version := r.Uvarint()
-	scan := game.Read[game.Scan](r)
-	if scan.Purpose != game.ScanWrong { // which does not depend on the partition's rules
+	scan := game.Read[view.ScanGuesses](r)
+	if scan.Purpose != view.ScanWrong { // which does not depend on the partition's rules
 		if err := checkVersion(m, h, version); err != nil {
 			return err
 		}
@@ -109,15 +111,15 @@ func evalPreview(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) e
 
 func (s Source) feedQuery(f *Filter, limit int) []byte {
 	w := s.query(queryFeed)
-	game.Write(w, &f.FeedQuery)
+	game.Write(w, &f.FeedFilter)
 	w.String(strings.ToLower(f.Answer))
 	w.Uvarint(uint64(limit))
 	return w.B
 }
 
 func evalFeed(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	query := game.Read[game.FeedQuery](r)
-	text := r.String(2 * game.MaxAnswer)
+	query := game.Read[view.FeedFilter](r)
+	text := r.String(2 * rules.MaxAnswer)
 	limit := r.Int(math.MaxInt32)
 	if r.Err() != nil {
 		return nil

@@ -13,6 +13,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
@@ -47,7 +48,7 @@ type Cursor struct {
 
 // Step is the result of one call of Rejudge.
 type Step struct {
-	Changes []game.ClueChange // ordered by team
+	Changes []view.ClueChange // ordered by team
 	Next    Cursor
 	Done    bool
 	Total   int // teams of the hunt
@@ -73,7 +74,7 @@ func (s Source) Rejudge(ctx context.Context, o Options, from Cursor) (*Step, err
 	if err != nil && len(step.Changes) == 0 {
 		return nil, err
 	}
-	slices.SortStableFunc(step.Changes, func(a, b game.ClueChange) int { return cmp.Compare(a.Team, b.Team) })
+	slices.SortStableFunc(step.Changes, func(a, b view.ClueChange) int { return cmp.Compare(a.Team, b.Team) })
 	return step, nil
 }
 
@@ -109,17 +110,17 @@ func (s Source) judgeBatch(ctx context.Context, o Options, b batch, step *Step) 
 // teamPlan holds the outcomes of a team's guesses and the changes that follow from them.
 type teamPlan struct {
 	game.TeamRejudges
-	changes []game.ClueChange
+	changes []view.ClueChange
 }
 
 // plan returns a plan for each team of a batch, ordered by team.
 func (s Source) plan(ctx context.Context, o Options, b batch) ([]*teamPlan, error) {
-	scan := game.Scan{Purpose: game.ScanGains, Clue: o.Clue}
+	scan := view.ScanGuesses{Purpose: view.ScanGains, Clue: o.Clue}
 	if o.Revoke {
-		scan.Purpose = game.ScanAll
+		scan.Purpose = view.ScanAll
 	}
 	parts, err := scanBatch(ctx, s, b,
-		scan, func(read engine.ReadFunc, teams []game.TeamGuesses) ([]*teamPlan, error) {
+		scan, func(read engine.ReadFunc, teams []view.TeamGuesses) ([]*teamPlan, error) {
 			plans := make([]*teamPlan, len(teams))
 			for i := range teams {
 				plans[i] = &teamPlan{TeamRejudges: s.judge(&teams[i], o)}
@@ -132,7 +133,7 @@ func (s Source) plan(ctx context.Context, o Options, b batch) ([]*teamPlan, erro
 }
 
 // judge matches a team's guesses. It returns a command for each clue that may change.
-func (s Source) judge(t *game.TeamGuesses, o Options) game.TeamRejudges {
+func (s Source) judge(t *view.TeamGuesses, o Options) game.TeamRejudges {
 	out := game.TeamRejudges{Team: t.Team}
 	command := func(clue fsm.ClueID) *game.Rejudge {
 		if out.Of(clue) == nil {
@@ -165,7 +166,7 @@ func (s Source) judge(t *game.TeamGuesses, o Options) game.TeamRejudges {
 // decidable reports whether a guess that does not match is known to be wrong. It is not if the
 // current version would have asked the team for a position, or for a more accurate one, or if its
 // position has been erased.
-func decidable(g *game.RecordedGuess, m game.Match) bool {
+func decidable(g *view.RecordedGuess, m game.Match) bool {
 	return m != game.PoorFix && (g.Position.Valid || m != game.NotThere && g.Answer != "")
 }
 
@@ -192,7 +193,7 @@ func (s Source) preview(read engine.ReadFunc, plans []*teamPlan) error {
 			return asTeamChanged(err)
 		}
 		r := wire.NewReader(resp)
-		for _, c := range game.ReadList[game.ClueChange](r) {
+		for _, c := range game.ReadList[view.ClueChange](r) {
 			if p := byTeam[c.Team]; p != nil && p.Of(c.Clue) != nil {
 				p.changes = append(p.changes, c)
 			}
@@ -232,7 +233,7 @@ func (s Source) commit(ctx context.Context, plans []*teamPlan) error {
 
 // propose commits a command. The command is idempotent; its key only lets the engine retry
 // it through a failover and still return its change.
-func (s Source) propose(ctx context.Context, team fsm.TeamID, cmd game.Rejudge) (*game.ClueChange, error) {
+func (s Source) propose(ctx context.Context, team fsm.TeamID, cmd game.Rejudge) (*view.ClueChange, error) {
 	cmd.Envelope = partition.Envelope{
 		Hunt: s.Hunt.ID, Incarnation: s.Hunt.Incarnation, Version: s.Version, Team: team, Key: rand.Text(),
 		Class: uint8(admission.Bulk), Act: s.Act,
@@ -241,7 +242,7 @@ func (s Source) propose(ctx context.Context, team fsm.TeamID, cmd game.Rejudge) 
 	if err != nil {
 		return nil, err
 	}
-	return game.Unmarshal[game.ClueChange](res.Body)
+	return game.DecodeResult[view.ClueChange](res.Body)
 }
 
 var errTeamChanged = fsm.Errorf(fsm.Unavailable,

@@ -10,7 +10,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 const (
@@ -41,7 +41,7 @@ func (s Source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongA
 	c := counter{groups: map[groupKey]*group{}, limit: maxGroupBytes}
 	var mu sync.Mutex
 	// count makes no query, so a split cannot repeat it for a team.
-	count := func(_ engine.ReadFunc, teams []game.TeamGuesses) (none struct{}, _ error) {
+	count := func(_ engine.ReadFunc, teams []view.TeamGuesses) (none struct{}, _ error) {
 		mu.Lock()
 		defer mu.Unlock()
 		for _, t := range teams {
@@ -57,7 +57,7 @@ func (s Source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongA
 	for after := fsm.TeamID(""); ; {
 		b, err := s.nextBatch(ctx, after)
 		if err == nil {
-			_, err = scanBatch(ctx, s, b, game.Scan{Purpose: game.ScanWrong, Clue: clue}, count)
+			_, err = scanBatch(ctx, s, b, view.ScanGuesses{Purpose: view.ScanWrong, Clue: clue}, count)
 		}
 		if err != nil {
 			return nil, err

@@ -15,7 +15,7 @@ import (
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 const (
@@ -35,7 +35,7 @@ const (
 
 // Source reads the milestones that follow the cursors: one page for each intersection of a
 // cursor's range with a partition's.
-type Source func(ctx context.Context, hunt fsm.HuntRef, after Cursors) ([]game.Milestones, error)
+type Source func(ctx context.Context, hunt fsm.HuntRef, after Cursors) ([]view.Milestones, error)
 
 // Dispatcher delivers all webhooks while this node leads the controller.
 type Dispatcher struct {
@@ -148,14 +148,14 @@ func (d *Dispatcher) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (m
 	err = g.Wait()
 	w.Cursors = nil
 	for i, r := range results {
-		w.Cursors = append(w.Cursors, game.RangeCursor{Slots: pages[i].Slots, After: r.after})
+		w.Cursors = append(w.Cursors, view.RangeCursor{Slots: pages[i].Slots, After: r.after})
 		more = more || len(pages[i].List) > 0
 		w.Delivered += r.delivered
 		if r.delivered > 0 {
 			w.DeliveredAt = d.Meta.Now()
 		}
 	}
-	slices.SortFunc(w.Cursors, func(a, b game.RangeCursor) int { return cmp.Compare(a.Slots.First, b.Slots.First) })
+	slices.SortFunc(w.Cursors, func(a, b view.RangeCursor) int { return cmp.Compare(a.Slots.First, b.Slots.First) })
 	switch {
 	case err == nil:
 		w.Failure = ""
@@ -172,12 +172,12 @@ func (d *Dispatcher) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (m
 
 // result is the outcome of delivering a page.
 type result struct {
-	after     game.Cursor
+	after     view.Cursor
 	delivered uint64
 	err       error
 }
 
-func (d *Dispatcher) deliver(ctx context.Context, w *Webhook, hunt fsm.HuntRef, page *game.Milestones) result {
+func (d *Dispatcher) deliver(ctx context.Context, w *Webhook, hunt fsm.HuntRef, page *view.Milestones) result {
 	r := result{after: w.Cursors.at(page.Slots.First)}
 	deadline := time.Now().Add(pageTime)
 	for i := range page.List {

@@ -12,7 +12,7 @@ import (
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 )
 
 func TestCheckURL(t *testing.T) {
@@ -90,8 +90,8 @@ func TestErrorsDoNotQuoteTheReceiver(t *testing.T) {
 
 func TestSplitPartitionsInheritTheCursor(t *testing.T) {
 	c := Cursors{
-		{Slots: fsm.Range{Last: 99}, After: game.Cursor{At: 1}},
-		{Slots: fsm.Range{First: 100, Last: 199}, After: game.Cursor{At: 2}},
+		{Slots: fsm.Range{Last: 99}, After: view.Cursor{At: 1}},
+		{Slots: fsm.Range{First: 100, Last: 199}, After: view.Cursor{At: 2}},
 	}
 	for slots, want := range map[fsm.Range]fsm.Time{
 		{Last: 49}: 1, {First: 50, Last: 99}: 1, {First: 100, Last: 199}: 2,

@@ -24,6 +24,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
@@ -67,16 +68,16 @@ type Progress struct {
 // Cursors holds the positions that deliveries have reached, for disjoint ranges that cover all slots.
 // A range that spans several partitions is divided by the next read, and each part continues from
 // its position.
-type Cursors []game.RangeCursor
+type Cursors []view.RangeCursor
 
 // at returns the position of a slot.
-func (c Cursors) at(slot fsm.Slot) game.Cursor {
+func (c Cursors) at(slot fsm.Slot) view.Cursor {
 	for _, r := range c {
 		if r.Slots.Contains(slot) {
 			return r.After
 		}
 	}
-	return game.Cursor{}
+	return view.Cursor{}
 }
 
 // Write encodes the cursors as a count, then the first slot, the last slot and the cursor of each.
@@ -93,7 +94,7 @@ func (c Cursors) Write(w *wire.Writer) {
 func ReadCursors(r *wire.Reader) (c Cursors) {
 	for range r.Count(fsm.Slots) {
 		slots := fsm.Range{First: fsm.Slot(r.Int(fsm.Slots - 1)), Last: fsm.Slot(r.Int(fsm.Slots - 1))}
-		c = append(c, game.RangeCursor{Slots: slots, After: game.Read[game.Cursor](r)})
+		c = append(c, view.RangeCursor{Slots: slots, After: game.Read[view.Cursor](r)})
 	}
 	return c
 }
@@ -113,9 +114,9 @@ func (w *Webhook) Stored(c *atrest.Cipher, hunt controller.Hunt) controller.Webh
 		config.String(t)
 	}
 	var progress Progress
-	start := game.Cursor{At: w.Created, Rewind: hunt.Rewind.Number}
+	start := view.Cursor{At: w.Created, Rewind: hunt.Rewind.Number}
 	for _, slots := range fsm.SplitSlots(maxParallel) { // even one partition is delivered concurrently
-		progress.Cursors = append(progress.Cursors, game.RangeCursor{Slots: slots, After: start})
+		progress.Cursors = append(progress.Cursors, view.RangeCursor{Slots: slots, After: start})
 	}
 	return controller.Webhook{
 		ID: w.ID, Hunt: hunt.Incarnation, Creator: w.Creator,
@@ -177,7 +178,7 @@ type event struct {
 }
 
 // events returns the events of a milestone that w subscribes to.
-func (w *Webhook) events(hunt fsm.HuntRef, m *game.Milestone) (events []event) {
+func (w *Webhook) events(hunt fsm.HuntRef, m *view.Milestone) (events []event) {
 	happened := map[string]bool{Solved: m.SolvedAt != 0, Finished: m.Finish, Inbox: m.Item != ""}
 	for _, t := range Types {
 		if !happened[t] || !slices.Contains(w.Types, t) {

@@ -5,13 +5,14 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 )
 
 // TestSalvageInstallsMissingRules checks that commands are applied under the current rules when the
 // entry that installed their hunt is lost.
 func TestSalvageInstallsMissingRules(t *testing.T) {
-	rules := &game.Rules{Clues: []game.ClueRule{{ID: "a"}}}
+	rules := &rules.Hunt{Clues: []rules.Clue{{ID: "a"}}}
 	for name, test := range map[string]struct {
 		rules    []byte
 		rejected int

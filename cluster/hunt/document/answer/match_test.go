@@ -10,6 +10,7 @@ import (
 
 	"cairn/cluster/hunt/document/geo"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 var zug = &geo.Point{Lat: 47.20575, Lon: 8.5}
@@ -183,7 +184,7 @@ func FuzzMatch(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, m := range matchers {
 			r := m.Match(Guess{Text: strings.ToValidUTF8(text, "")})
-			if len(r.Reply) > game.MaxReply || !utf8.ValidString(r.Reply) {
+			if len(r.Reply) > rules.MaxReply || !utf8.ValidString(r.Reply) {
 				t.Fatalf("the reply to %q is %q", text, r.Reply)
 			}
 		}

@@ -18,7 +18,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // builder assembles a document, and records what is lost on the way.
@@ -160,7 +160,7 @@ func (b *builder) finish(format string, err error) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := doc.Rules(game.Open); err != nil {
+	if _, err := doc.Rules(rules.Open); err != nil {
 		return nil, err
 	}
 	return &Result{
@@ -178,7 +178,7 @@ func (b *builder) resolveRequirements() {
 	}
 	for _, c := range b.clues {
 		var all []document.Condition
-		if c.Unlock.Op != game.Always {
+		if c.Unlock.Op != rules.Always {
 			all = append(all, c.Unlock)
 		}
 		listed := map[fsm.ClueID]bool{}
@@ -188,7 +188,7 @@ func (b *builder) resolveRequirements() {
 				c.note("the requirement %s was left out, because no clue has that name", quote(name))
 			case !listed[id]:
 				listed[id] = true
-				all = append(all, document.Condition{Op: game.Solved, Clue: id})
+				all = append(all, document.Condition{Op: rules.Solved, Clue: id})
 			}
 		}
 		c.Unlock = allOf(all)
@@ -202,7 +202,7 @@ func allOf(conditions []document.Condition) document.Condition {
 	case 1:
 		return conditions[0]
 	}
-	return document.Condition{Op: game.All, Of: conditions}
+	return document.Condition{Op: rules.All, Of: conditions}
 }
 
 // maxSlug leaves room in an id for a hash and a counter.

@@ -9,7 +9,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // challenge converts the fields that ctfcli's files share with the rows of CTFd's table of
@@ -33,7 +33,7 @@ func (b *builder) challenge(c *clue, n, dynamic *node) {
 			clip(state, 20))
 	}
 	if at := c.time("scheduled_at", n.str("scheduled_at")); at != 0 {
-		c.Unlock = document.Condition{Op: game.AtTime, At: at}
+		c.Unlock = document.Condition{Op: rules.AtTime, At: at}
 	}
 }
 

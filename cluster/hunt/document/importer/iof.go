@@ -8,7 +8,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // course is a Course element with the controls of its race.
@@ -169,7 +169,7 @@ func (b iofReader) course(c course, only, purplePen bool) {
 		if round.Open == 0 {
 			made.Unlock = allOf(before)
 		}
-		run = append(run, document.Condition{Op: game.Solved, Clue: made.ID})
+		run = append(run, document.Condition{Op: rules.Solved, Clue: made.ID})
 		var controls []*node
 		for _, code := range v.codes {
 			controls = append(controls, c.controls[code])
@@ -204,7 +204,7 @@ func (b iofReader) addControl(c *clue, controls []*node) {
 
 func (b iofReader) timeRace(finish *clue, score bool) {
 	b.doc.FinishClue = finish.ID
-	b.doc.Clock = game.ClockRule{Enabled: true, TeamStart: true}
+	b.doc.Clock = rules.Clock{Enabled: true, TeamStart: true}
 	b.doc.Ranking = []string{"elapsed", "solves"}
 	if score {
 		b.doc.Ranking = []string{"points", "elapsed"}

@@ -10,7 +10,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
-	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
 )
 
 // maxRepairs bounds the passes over a document. One pass repairs up to 100 problems.
@@ -45,11 +45,11 @@ func (b *builder) validDocument() (*document.Document, error) {
 		r := &b.doc.Rounds[i]
 		r.Description = b.text(r.Title, r.Description)
 		routes += r.Open
-		if r.Open > 0 && (routes > game.MaxRoutes || sizes[r.ID] > game.MaxStops) {
+		if r.Open > 0 && (routes > rules.MaxRoutes || sizes[r.ID] > rules.MaxStops) {
 			r.Open = 0
 			b.notes.add(r.Title,
 				"its clues can be solved in any order, because a hunt has at most %d routes of %d clues",
-				game.MaxRoutes, game.MaxStops)
+				rules.MaxRoutes, rules.MaxStops)
 		}
 	}
 	return b.repair(b.doc, b.clues)

@@ -1,4 +1,4 @@
-package game
+package rules
 
 import (
 	"errors"
@@ -35,25 +35,25 @@ const (
 	condEnd
 )
 
-// Cond is an unlock condition. The zero value always holds. A condition that holds
-// continues to hold, whatever the team does and however much time passes.
-type Cond struct {
-	Op    CondOp
-	Clue  uint16 // an index into Rules.Clues; in a gate, a clue number
-	K     int
-	Delay time.Duration
-	At    fsm.Time
-	Of    []Cond
-}
-
 // NamesClue reports whether the operator uses Cond.Clue.
 func (op CondOp) NamesClue() bool { return op == Solved || op == SinceSolve || op == SinceUnlock }
 
 // HasDelay reports whether the operator uses Cond.Delay.
 func (op CondOp) HasDelay() bool { return op == SinceStart || op == SinceSolve || op == SinceUnlock }
 
-// required returns how many of Of must hold.
-func (cond *Cond) required() int {
+// Cond is an unlock condition. The zero value always holds. A condition that holds
+// continues to hold, whatever the team does and however much time passes.
+type Cond struct {
+	Op    CondOp        `cbor:"1,keyasint,omitempty"`
+	Clue  uint16        `cbor:"2,keyasint,omitempty"` // an index into Rules.Clues; in a gate, a clue number
+	K     int           `cbor:"3,keyasint,omitempty"`
+	Delay time.Duration `cbor:"4,keyasint,omitempty"`
+	At    fsm.Time      `cbor:"5,keyasint,omitempty"`
+	Of    []Cond        `cbor:"6,keyasint,omitempty"`
+}
+
+// Required returns how many of Of must hold.
+func (cond *Cond) Required() int {
 	switch cond.Op {
 	case All:
 		return len(cond.Of)
@@ -65,44 +65,28 @@ func (cond *Cond) required() int {
 	return 0
 }
 
-// visit calls f for cond and every condition nested in it.
-func (cond *Cond) visit(f func(*Cond)) {
+// Visit calls f for cond and every condition nested in it.
+func (cond *Cond) Visit(f func(*Cond)) {
 	f(cond)
 	for i := range cond.Of {
-		cond.Of[i].visit(f)
+		cond.Of[i].Visit(f)
 	}
 }
 
-// code enforces the limits while decoding; total counts the hunt's conditions.
-func (cond *Cond) code(c *codec, depth int, total *int) {
-	*total++
-	c.require(depth > 0 && *total <= MaxConds, "too many or too deeply nested conditions")
-	unsigned(c, &cond.Op)
-	if cond.Op.NamesClue() {
-		unsigned(c, &cond.Clue)
-	}
-	if cond.Op.HasDelay() {
-		signed(c, &cond.Delay)
-	}
-	switch cond.Op {
-	case AtTime:
-		signed(c, &cond.At)
-	case AtLeast, MinScore, MinSolves:
-		signed(c, &cond.K)
-	}
-	if cond.Op == All || cond.Op == Any || cond.Op == AtLeast {
-		list(c, &cond.Of, MaxConds-*total, func(c *codec, of *Cond) { of.code(c, depth-1, total) })
-	}
+// CondValidator checks the conditions of one version of the rules.
+type CondValidator struct {
+	clues        int
+	total, limit int
+	anchors      map[uint16]bool
 }
 
-// condValidator checks the conditions of one version of the rules.
-type condValidator struct {
-	clues   int // in the rules
-	total   int
-	anchors map[uint16]bool
+// NewCondValidator returns a validator of at most limit conditions over the given number of clues.
+func NewCondValidator(clues, limit int) *CondValidator {
+	return &CondValidator{clues: clues, limit: limit, anchors: map[uint16]bool{}}
 }
 
-func (v *condValidator) validate(cond *Cond, depth int) error {
+// Validate checks a condition that may have depth levels.
+func (v *CondValidator) Validate(cond *Cond, depth int) error {
 	v.total++
 	if cond.Op == SinceUnlock {
 		v.anchors[cond.Clue] = true
@@ -110,7 +94,7 @@ func (v *condValidator) validate(cond *Cond, depth int) error {
 	switch {
 	case depth == 0:
 		return fmt.Errorf("unlock conditions nested deeper than %d", MaxDepth)
-	case v.total > MaxConds:
+	case v.total > v.limit:
 		return fmt.Errorf("the hunt has more than %d unlock conditions", MaxConds)
 	case len(v.anchors) > MaxAnchors:
 		return fmt.Errorf("since_unlock names more than %d clues", MaxAnchors)
@@ -125,7 +109,7 @@ func (v *condValidator) validate(cond *Cond, depth int) error {
 		return errors.New("the delay, score or count of an unlock condition is out of range")
 	}
 	for i := range cond.Of {
-		if err := v.validate(&cond.Of[i], depth-1); err != nil {
+		if err := v.Validate(&cond.Of[i], depth-1); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,25 @@
+package rules
+
+import "time"
+
+// Clock holds the rules of the teams' clocks. Durations are unpaused time.
+type Clock struct {
+	// Enabled: the hunt has a clock, so solving the finish clue ends a team's play.
+	Enabled   bool          `cbor:"1,keyasint,omitempty"`
+	TeamStart bool          `cbor:"2,keyasint,omitempty"` // a team without an assigned start starts its own clock
+	Limit     time.Duration `cbor:"3,keyasint,omitempty"` // from a team's start; 0 means unlimited
+	Grace     time.Duration `cbor:"4,keyasint,omitempty"` // after a deadline, for answers that claim to precede it
+
+	// If LatePer is not 0, a team plays on past its limit, and each LatePer or part
+	// of one costs LatePoints.
+	LatePoints int64         `cbor:"5,keyasint,omitempty"`
+	LatePer    time.Duration `cbor:"6,keyasint,omitempty"`
+}
+
+func (r *Clock) valid() bool {
+	return min(r.Limit, r.Grace, r.LatePer) >= 0 && max(r.Limit, r.LatePer) <= MaxDuration && r.Grace <= MaxGrace &&
+		r.LatePoints >= 0 && r.LatePoints <= MaxPoints && (r.LatePer == 0 || r.LatePer >= time.Second)
+}
+
+// MaxGrace limits ClockRule.Grace, which is the extra time that a false claim can gain.
+const MaxGrace = time.Hour

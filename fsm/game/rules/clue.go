@@ -1,0 +1,184 @@
+package rules
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"cairn/fsm"
+)
+
+// Clue holds the rules of one clue.
+type Clue struct {
+	ID       fsm.ClueID `cbor:"1,keyasint,omitempty"`
+	Round    string     `cbor:"2,keyasint,omitempty"` // empty if the clue is in no round
+	Points   int64      `cbor:"3,keyasint,omitempty"`
+	Limit    uint32     `cbor:"4,keyasint,omitempty"` // of incorrect answers; 0 means unlimited
+	Unlock   Cond       `cbor:"5,keyasint,omitempty"` // includes the round's condition
+	Cooldown Cooldown   `cbor:"6,keyasint,omitempty"`
+	Hints    []Hint     `cbor:"7,keyasint,omitempty"`
+	Parts    Parts      `cbor:"8,keyasint,omitempty"`
+	Closes   fsm.Time   `cbor:"9,keyasint,omitempty"`  // zero if the clue never closes
+	Skip     *Skip      `cbor:"10,keyasint,omitempty"` // nil if the clue cannot be skipped
+
+	// Dynamic values and bonuses are applied on reading; see Valuation.
+	// MaxDecay: Points minus the lowest value, which solves keep if the clue is removed.
+	MaxDecay int64  `cbor:"11,keyasint,omitempty"`
+	Bonuses  uint32 `cbor:"12,keyasint,omitempty"` // the number of first solves that earn one
+}
+
+func (c *Clue) validate(conds *CondValidator) error {
+	switch {
+	case c.Round != "" && !fsm.ValidID(c.Round):
+		return fmt.Errorf("round is not a valid id")
+	case c.Skip != nil && !c.Skip.valid():
+		return fmt.Errorf("the cost, penalty or after of the skip is out of range")
+	case c.Points < 0 || c.Points > MaxPoints:
+		return fmt.Errorf("points are outside 0..%d", MaxPoints)
+	case c.MaxDecay < 0 || c.MaxDecay > c.Points || c.Bonuses > MaxBonuses:
+		return fmt.Errorf("the decay or the number of bonuses is out of range")
+	}
+	if err := conds.Validate(&c.Unlock, MaxDepth); err != nil {
+		return err
+	}
+	if err := c.Cooldown.validate(); err != nil {
+		return err
+	}
+	if err := validateHints(c.Hints); err != nil {
+		return err
+	}
+	return c.Parts.validate()
+}
+
+// Limits of hints.
+const (
+	MaxHints      = 100    // of one clue
+	MaxHintsTaken = 10_000 // by one team
+)
+
+// Hint holds the rules of one hint. Its text is only in the hunt's document.
+type Hint struct {
+	ID      string        `cbor:"1,keyasint,omitempty"`
+	Cost    int64         `cbor:"2,keyasint,omitempty"` // points
+	Penalty time.Duration `cbor:"3,keyasint,omitempty"` // added to the team's elapsed time
+	// After: from the team's unlock of the clue until the hint is available.
+	After time.Duration `cbor:"4,keyasint,omitempty"`
+}
+
+func validateHints(hints []Hint) error {
+	if len(hints) > MaxHints {
+		return fmt.Errorf("more than %d hints", MaxHints)
+	}
+	for i, r := range hints {
+		switch {
+		case !fsm.ValidID(r.ID) || FindHint(hints[:i], r.ID) != nil:
+			return fmt.Errorf("the id of hint %d is invalid or repeated", i+1)
+		case r.Cost < 0 || r.Cost > MaxPoints || min(r.Penalty, r.After) < 0 || max(r.Penalty, r.After) > MaxDuration:
+			return fmt.Errorf("hint %s: cost, penalty or after is out of range", r.ID)
+		}
+	}
+	return nil
+}
+
+func FindHint(hints []Hint, id string) *Hint {
+	if i := slices.IndexFunc(hints, func(r Hint) bool { return r.ID == id }); i >= 0 {
+		return &hints[i]
+	}
+	return nil
+}
+
+// Skip holds the terms on which a team may give up a clue.
+type Skip struct {
+	After   time.Duration `cbor:"1,keyasint,omitempty"` // from the team's unlock of the clue until it may skip
+	Cost    int64         `cbor:"2,keyasint,omitempty"` // points
+	Penalty time.Duration `cbor:"3,keyasint,omitempty"` // added to the team's elapsed time
+}
+
+func (r *Skip) valid() bool {
+	return r.Cost >= 0 && r.Cost <= MaxPoints && min(r.After, r.Penalty) >= 0 && max(r.After, r.Penalty) <= MaxDuration
+}
+
+// Parts describes a clue that needs several answers. The zero value is a clue
+// that any answer solves.
+type Parts struct {
+	// IDs identify the parts. They are nonzero, and stay the same when an organizer
+	// edits or reorders the answers. A found part that is no longer listed does not count.
+	IDs    []uint32 `cbor:"1,keyasint,omitempty"`
+	Needed uint32   `cbor:"2,keyasint,omitempty"` // 2 to len(IDs)
+}
+
+func (r *Parts) validate() error {
+	if r.Needed == 0 && len(r.IDs) == 0 {
+		return nil
+	}
+	if r.Needed < 2 || int(r.Needed) > len(r.IDs) || len(r.IDs) > MaxParts {
+		return fmt.Errorf("%d of %d parts are needed", r.Needed, len(r.IDs))
+	}
+	for i, id := range r.IDs {
+		if id == 0 || slices.Contains(r.IDs[:i], id) {
+			return errors.New("a part's id is zero or repeated")
+		}
+	}
+	return nil
+}
+
+// Limits of a Cooldown.
+const (
+	MaxCooldownAfter  = 1_000
+	MaxCooldownFactor = 100 * 100 // in percent
+)
+
+// Cooldown makes a team wait after wrong answers to a clue. After strike n, for
+// n >= After, the wait is Base * factor^(n-After), at most Max. The zero Cooldown
+// imposes no wait.
+//
+// A strike is an incorrect answer, or a duplicate whose raw text is new: a stricter
+// answer of the clue could tell it from the original, so it is another guess.
+// Imports, and answers to a clue without a cooldown, are not strikes.
+type Cooldown struct {
+	After         uint32        `cbor:"1,keyasint,omitempty"`
+	Base          time.Duration `cbor:"2,keyasint,omitempty"`
+	Max           time.Duration `cbor:"3,keyasint,omitempty"`
+	FactorPercent uint32        `cbor:"4,keyasint,omitempty"` // 200 doubles the wait
+}
+
+func (d *Cooldown) Enabled() bool { return d.After > 0 }
+
+func (d *Cooldown) validate() error {
+	if *d != (Cooldown{}) && (d.After < 1 || d.After > MaxCooldownAfter || min(d.Base, d.Max) < time.Millisecond ||
+		max(d.Base, d.Max) > MaxDuration || d.FactorPercent < 100 || d.FactorPercent > MaxCooldownFactor) {
+		return errors.New("the cooldown is out of range")
+	}
+	return nil
+}
+
+// Wait returns the microseconds to wait after the given number of strikes.
+func (d *Cooldown) Wait(strikes uint32) fsm.Time {
+	if !d.Enabled() || strikes < d.After {
+		return 0
+	}
+	wait := fsm.Time(d.Base.Microseconds())
+	limit := fsm.Time(d.Max.Microseconds())
+	for n := d.After; n < strikes && wait < limit && d.FactorPercent > 100; n++ {
+		wait = wait * fsm.Time(d.FactorPercent) / 100
+	}
+	return min(wait, limit)
+}
+
+// Limits of routes.
+const (
+	MaxRoutes = 100 // in a hunt
+	MaxStops  = 500 // clues on one route
+)
+
+// Route makes a team play the clues of a round a few at a time. The route releases
+// a clue once fewer than Open of the clues before it are pending: not solved, skipped
+// or closed. The finish clue is last, and is released once no other is pending.
+type Route struct {
+	Round  string `cbor:"1,keyasint,omitempty"`
+	Open   int    `cbor:"2,keyasint,omitempty"`
+	Spread bool   `cbor:"3,keyasint,omitempty"` // each team has an order of its own; otherwise that of the rules
+}
+
+func (r *Route) Valid() bool { return fsm.ValidID(r.Round) && r.Open >= 1 && r.Open <= MaxStops }

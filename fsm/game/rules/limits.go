@@ -1,0 +1,77 @@
+package rules
+
+import "time"
+
+// Limits of a hunt's rules.
+const (
+	MaxClues  = 2_000
+	MaxPoints = 1_000_000 // of one clue
+
+	MaxBonuses = 100 // of one clue
+
+	// MaxDuration limits a wait or a time penalty.
+	MaxDuration = 30 * 24 * time.Hour
+)
+
+// MaxClueIDs limits the distinct clue ids in all versions of one incarnation.
+const MaxClueIDs = 1 << 16
+
+// MaxRetain is the longest Rules.Retain.
+const MaxRetain = 3650 * 24 * time.Hour
+
+// MaxName limits the bytes of a team's name, its division and a player's name.
+const MaxName = 800
+
+// MaxMeta limits the bytes of a team's metadata.
+const MaxMeta = 4 << 10
+
+// Size limits in bytes.
+const (
+	MaxAnswer = 4_000 // of a raw answer
+	MaxReply  = 2_000 // of the reply to a correct answer or a nudge
+)
+
+// Limits of guesses and of clues that need several answers.
+const (
+	MaxMediaID = 64  // bytes
+	MaxParts   = 100 // of one clue
+
+)
+
+// Limits on what a team's players can store. They leave room in the journal for
+// changes by organizers.
+const (
+	MaxSubmissions = 10_000  // submissions of one team
+	MaxHistory     = 8 << 20 // bytes
+
+	// A self-registered team may store OpenQuota bytes, plus SolveQuota for each
+	// ranked solve; a typical submission takes 100. Together with the hunt's
+	// max_teams, this bounds the memory that anonymous clients can consume.
+	OpenQuota  = 48 << 10
+	SolveQuota = 8 << 10
+)
+
+// Limits of adjustments.
+const (
+	MaxAdjustments = 10_000 // of one team
+	MaxReason      = 1_000  // bytes
+)
+
+// Limits of one team's questions.
+const (
+	MaxQuestions     = 100
+	MaxOpenQuestions = 5
+	MaxMessage       = 4_000 // bytes of a question, or of the text of a decision
+)
+
+// MaxDecisions limits the decisions and reversals of one item. It is odd, so that the last one
+// is a decision.
+const MaxDecisions = 21
+
+const (
+	// ClaimTTL is how long a claim lasts unless it is renewed.
+	ClaimTTL = 120 * time.Second
+	// MaxClaims limits the claims of one hunt in one partition, and MaxJudgeClaims those of one judge.
+	MaxClaims      = 1_024
+	MaxJudgeClaims = 64
+)

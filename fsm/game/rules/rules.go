@@ -1,0 +1,128 @@
+// Package rules holds the part of a hunt's document that partitions need, and the limits of the game.
+// Nothing here depends on a team; package game applies the rules to teams.
+package rules
+
+import (
+	"slices"
+	"time"
+
+	"cairn/fsm"
+)
+
+// Hunt is the part of a hunt's document that partitions need. It contains no
+// prompts and no answers.
+type Hunt struct {
+	State  State    `cbor:"1,keyasint,omitempty"`
+	Starts fsm.Time `cbor:"2,keyasint,omitempty"` // zero means unbounded
+	Ends   fsm.Time `cbor:"3,keyasint,omitempty"` // likewise
+	// Unranked: after Ends, submissions are recorded without points instead of being rejected.
+	Unranked     bool        `cbor:"4,keyasint,omitempty"`
+	Registration bool        `cbor:"5,keyasint,omitempty"` // teams may register themselves
+	Ranking      []Criterion `cbor:"6,keyasint,omitempty"`
+	Finish       fsm.ClueID  `cbor:"7,keyasint,omitempty"` // empty if the hunt has no finish clue
+	Clock        Clock       `cbor:"8,keyasint,omitempty"`
+	// Pauses: from the catalog, so they are the same in every partition.
+	Pauses       fsm.Pauses    `cbor:"9,keyasint,omitempty"`
+	Rewind       fsm.Rewind    `cbor:"10,keyasint,omitempty"` // likewise
+	Retain       time.Duration `cbor:"11,keyasint,omitempty"` // how long personal data is kept; 0 means forever
+	Routes       []Route       `cbor:"12,keyasint,omitempty"`
+	Clues        []Clue        `cbor:"13,keyasint,omitempty"`
+	CodeCooldown Cooldown      `cbor:"14,keyasint,omitempty"` // of codes that belong to no unlocked clue
+	// Budget: bytes that all partitions together may use; 0 means unlimited.
+	Budget int64 `cbor:"15,keyasint,omitempty"`
+}
+
+// validRoutes reports whether the routes are within their limits and have distinct rounds.
+func (r *Hunt) validRoutes() bool {
+	size := map[string]int{}
+	for i := range r.Clues {
+		size[r.Clues[i].Round]++
+	}
+	seen := map[string]bool{}
+	for _, route := range r.Routes {
+		if !route.Valid() || seen[route.Round] || size[route.Round] > MaxStops {
+			return false
+		}
+		seen[route.Round] = true
+	}
+	return len(r.Routes) <= MaxRoutes
+}
+
+// Validate returns an Invalid error if the rules exceed a limit or are
+// inconsistent. It does not detect cycles among unlock conditions.
+func (r *Hunt) Validate() error {
+	switch {
+	case r.State > Closed:
+		return fsm.Errorf(fsm.Invalid, "unknown state %d", r.State)
+	case len(r.Clues) > MaxClues:
+		return fsm.Errorf(fsm.Invalid, "%d clues exceed the limit of %d", len(r.Clues), MaxClues)
+	case len(r.Ranking) > MaxCriteria:
+		return fsm.Errorf(fsm.Invalid, "%d ranking criteria exceed the limit of %d", len(r.Ranking), MaxCriteria)
+	case r.Finish != "" && !fsm.ValidID(string(r.Finish)):
+		return fsm.Errorf(fsm.Invalid, "finish_clue is not a valid id")
+	case r.Retain < 0 || r.Retain > MaxRetain:
+		return fsm.Errorf(fsm.Invalid, "the retention period is out of range")
+	case !r.validRoutes():
+		return fsm.Errorf(fsm.Invalid, "a route is repeated or out of range")
+	case !r.Clock.valid() || !r.Pauses.Valid():
+		return fsm.Errorf(fsm.Invalid, "the clock or the pauses are out of range")
+	case !r.Rewind.Valid():
+		return fsm.Errorf(fsm.Invalid, "the rewind is out of range")
+	case r.CodeCooldown.validate() != nil:
+		return fsm.Errorf(fsm.Invalid, "the cooldown of unknown codes is out of range")
+	}
+	for i, c := range r.Ranking {
+		if c >= criterionEnd || slices.Contains(r.Ranking[:i], c) {
+			return fsm.Errorf(fsm.Invalid, "ranking criterion %d is unknown or repeated", i+1)
+		}
+	}
+	seen := make(map[fsm.ClueID]bool, len(r.Clues))
+	conds := NewCondValidator(len(r.Clues), MaxConds)
+	for i := range r.Clues {
+		c := &r.Clues[i]
+		switch {
+		case !fsm.ValidID(string(c.ID)):
+			return fsm.Errorf(fsm.Invalid, "clue %d has no valid id", i+1)
+		case seen[c.ID]:
+			return fsm.Errorf(fsm.Invalid, "duplicate clue %s", c.ID)
+		}
+		seen[c.ID] = true
+		if err := c.validate(conds); err != nil {
+			return fsm.Errorf(fsm.Invalid, "clue %s: %s", c.ID, err)
+		}
+	}
+	return nil
+}
+
+func (r *Hunt) Ended(at fsm.Time) bool { return r.Ends != 0 && at >= r.Ends }
+
+// Over reports whether the hunt accepts no more play.
+func (r *Hunt) Over(at fsm.Time) bool { return r.State == Closed || r.Ended(at) && !r.Unranked }
+
+// State is the organizer's switch for a hunt.
+type State uint8
+
+const (
+	Open State = iota // the schedule decides
+	Draft
+	Paused
+	Closed
+)
+
+// Criterion is one element of a hunt's ranking. For those that are times, earlier
+// is better, and teams without such a time come last.
+type Criterion uint8
+
+const (
+	ByPoints Criterion = iota
+	BySolves
+	ByFinish
+	ByLastSolve
+	ByLastScore // the team's last own event that raised its score
+	ByElapsed   // of teams that have finished; see hunt.elapsed
+
+	criterionEnd
+)
+
+// MaxCriteria limits the length of a ranking.
+const MaxCriteria = int(criterionEnd)

@@ -1,0 +1,147 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// RankKey orders teams lexicographically; smaller is better, and equal keys share
+// a rank. Unused elements are zero.
+type RankKey [rules.MaxCriteria]int64
+
+// Less reports whether k ranks strictly before o.
+func (k RankKey) Less(o RankKey) bool { return slices.Compare(k[:], o[:]) < 0 }
+
+// Place is a position on a leaderboard. Rows are ordered by key, then by team id.
+type Place struct {
+	Key  RankKey    `cbor:"1,keyasint,omitzero"`
+	Team fsm.TeamID `cbor:"2,keyasint,omitempty"`
+}
+
+// Less reports whether p is listed before o.
+func (p Place) Less(o Place) bool {
+	for i := range p.Key {
+		if p.Key[i] != o.Key[i] {
+			return p.Key[i] < o.Key[i]
+		}
+	}
+	return p.Team < o.Team
+}
+
+// Compare is Less as a three-way comparison.
+func (p Place) Compare(o Place) int {
+	if p.Key != o.Key {
+		return slices.Compare(p.Key[:], o.Key[:])
+	}
+	return cmp.Compare(p.Team, o.Team)
+}
+
+// Row is one team on a leaderboard.
+type Row struct {
+	Place      `cbor:"1,keyasint,omitzero"`
+	Name       string        `cbor:"2,keyasint,omitempty"`
+	Division   string        `cbor:"3,keyasint,omitempty"`
+	Score      int64         `cbor:"4,keyasint,omitempty"`
+	Solves     uint32        `cbor:"5,keyasint,omitempty"`
+	FinishedAt fsm.Time      `cbor:"6,keyasint,omitempty"`
+	LastSolve  fsm.Time      `cbor:"7,keyasint,omitempty"`
+	Elapsed    time.Duration `cbor:"8,keyasint,omitempty"` // valid if FinishedAt is set
+}
+
+// Page is one partition's share of a leaderboard page.
+//
+// To merge the pages that all partitions returned for one cursor, sort their rows
+// by Place and keep the first limit. Row i is then at position sum(Before)+i, and
+// its rank is one more than the position of the first row with the same key. Rows
+// with the cursor's key have rank sum(Better)+1.
+type Page struct {
+	Rows   []Row `cbor:"1,keyasint,omitempty"`
+	Before int   `cbor:"2,keyasint,omitempty"` // rows at or before the cursor
+	Better int   `cbor:"3,keyasint,omitempty"` // rows whose key is strictly better than the cursor's
+	Total  int   `cbor:"4,keyasint,omitempty"` // all rows
+	// AsOf: of the partition's latest ranked solve, charge or correction; zero if there is none.
+	AsOf fsm.Time `cbor:"5,keyasint,omitempty"`
+	// Version: of the rules that define the keys; zero if the hunt is not installed.
+	Version uint64 `cbor:"6,keyasint,omitempty"`
+	// Divisions are those of the partition's competing teams, listed or not: the
+	// first MaxDivisions in sorted order.
+	Divisions []string `cbor:"7,keyasint,omitempty"`
+}
+
+// MaxDivisions limits the names in Page.Divisions.
+const MaxDivisions = 100
+
+// FirstDivisions sorts names, and returns the first MaxDivisions distinct ones.
+func FirstDivisions(names []string) []string {
+	slices.Sort(names)
+	names = slices.Compact(names)
+	return names[:min(len(names), MaxDivisions)]
+}
+
+// Valuation holds what a partition cannot derive from its own teams: the values of dynamic
+// clues and the winners of bonuses, which depend on the solves in all partitions, and the
+// freeze. It is an argument of queries and is never stored, so Apply does no work for it.
+type Valuation struct {
+	// Cutoff, unless it is 0, hides from leaderboards, ranks and counts what teams did at or
+	// after that time. Adjustments count whenever they were made.
+	Cutoff fsm.Time    `cbor:"1,keyasint,omitempty"`
+	Clues  []ClueValue `cbor:"2,keyasint,omitempty"` // any other clue is worth its points
+}
+
+// ClueValue is what a ranked solve of a clue is worth.
+type ClueValue struct {
+	ID      fsm.ClueID `cbor:"1,keyasint,omitempty"`
+	Value   int64      `cbor:"2,keyasint,omitempty"`
+	Bonuses []Bonus    `cbor:"3,keyasint,omitempty"` // in addition to Value
+}
+
+// Bonus is the reward of one of a clue's first solves.
+type Bonus struct {
+	Team   fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	Points int64      `cbor:"2,keyasint,omitempty"`
+}
+
+// ClueSolves are the ranked solves of one clue by competing teams.
+type ClueSolves struct {
+	ID    fsm.ClueID   `cbor:"1,keyasint,omitempty"`
+	Count int          `cbor:"2,keyasint,omitempty"`
+	First []FirstSolve `cbor:"3,keyasint,omitempty"` // those that may earn a bonus, in order
+}
+
+// FirstSolve is one of the earliest ranked solves of a clue.
+type FirstSolve struct {
+	At   fsm.Time   `cbor:"1,keyasint,omitempty"`
+	Team fsm.TeamID `cbor:"2,keyasint,omitempty"`
+}
+
+// Compare orders solves by time, then by team id.
+func (f FirstSolve) Compare(o FirstSolve) int {
+	if f.At != o.At {
+		return cmp.Compare(f.At, o.At)
+	}
+	return cmp.Compare(f.Team, o.Team)
+}
+
+// Stats are a hunt's counts in one partition. Except for Registered, they exclude
+// test, hidden and disqualified teams.
+type Stats struct {
+	Registered  int           `cbor:"1,keyasint,omitempty"`
+	Teams       int           `cbor:"2,keyasint,omitempty"`
+	Submissions [Verdicts]int `cbor:"3,keyasint,omitzero"`
+	// Clues: in the hunt's order, followed by removed clues that have counts.
+	Clues []ClueStats `cbor:"4,keyasint,omitempty"`
+}
+
+// ClueStats are the counts of one clue.
+type ClueStats struct {
+	ID         fsm.ClueID `cbor:"1,keyasint,omitempty"`
+	Solved     int        `cbor:"2,keyasint,omitempty"` // unranked solves too
+	Ranked     int        `cbor:"3,keyasint,omitempty"`
+	Attempts   int        `cbor:"4,keyasint,omitempty"`
+	FirstSolve fsm.Time   `cbor:"5,keyasint,omitempty"` // of the earliest ranked solve
+	FirstTeam  fsm.TeamID `cbor:"6,keyasint,omitempty"` // empty if there is none; the smaller id wins a tie
+}

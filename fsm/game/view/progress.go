@@ -1,0 +1,92 @@
+package view
+
+import (
+	"cmp"
+	"time"
+
+	"cairn/fsm"
+)
+
+// ProgressFilter selects the teams of a progress report.
+type ProgressFilter struct {
+	Division string `cbor:"1,keyasint,omitempty"` // empty for all
+	// NotBack keeps only the teams that have started and have not solved the finish clue,
+	// and orders them by their deadline.
+	NotBack bool `cbor:"2,keyasint,omitempty"`
+}
+
+// ProgressKey is a team's position in a progress report. It is comparable across partitions.
+type ProgressKey struct {
+	Order int64      `cbor:"1,keyasint,omitempty"` // smaller is first
+	Team  fsm.TeamID `cbor:"2,keyasint,omitempty"`
+}
+
+// Compare orders keys as a report lists them.
+func (k ProgressKey) Compare(other ProgressKey) int {
+	return cmp.Or(cmp.Compare(k.Order, other.Order), cmp.Compare(k.Team, other.Team))
+}
+
+// ProgressTotals counts the teams of a division, whether or not a report lists them.
+type ProgressTotals struct {
+	Clocks  [ClockStates]int `cbor:"1,keyasint,omitzero"`
+	NotBack int              `cbor:"2,keyasint,omitempty"`
+}
+
+// Add adds other's counts.
+func (p *ProgressTotals) Add(other ProgressTotals) {
+	for state, n := range other.Clocks {
+		p.Clocks[state] += n
+	}
+	p.NotBack += other.NotBack
+}
+
+// ProgressScan is the result of one step of a scan over a partition's teams.
+type ProgressScan struct {
+	Keys   []ProgressKey  `cbor:"1,keyasint,omitempty"` // of the teams that match, by id
+	Totals ProgressTotals `cbor:"2,keyasint,omitzero"`
+	Next   fsm.TeamID     `cbor:"3,keyasint,omitempty"` // the last team that was scanned; empty at the end
+}
+
+// TeamProgress is one row of a progress report.
+type TeamProgress struct {
+	Team    Team           `cbor:"1,keyasint,omitzero"` // with its Clock, and without Clues and Meta
+	Stuck   time.Duration  `cbor:"2,keyasint,omitempty"`
+	NotBack bool           `cbor:"3,keyasint,omitempty"`
+	Clues   []ClueProgress `cbor:"4,keyasint,omitempty"` // the unlocked clues, in the hunt's order
+
+	// The latest submission that had a position. All are zero if there is none.
+	Position     Position   `cbor:"5,keyasint,omitempty"`
+	PositionAt   fsm.Time   `cbor:"6,keyasint,omitempty"`
+	PositionClue fsm.ClueID `cbor:"7,keyasint,omitempty"`
+}
+
+// ClueProgress is one cell of a progress report.
+type ClueProgress struct {
+	ID         fsm.ClueID `cbor:"1,keyasint,omitempty"`
+	State      ClueState  `cbor:"2,keyasint,omitempty"`
+	UnlockedAt fsm.Time   `cbor:"3,keyasint,omitempty"`
+	// DoneAt: of the solve, or else of the skip; zero if there is neither.
+	DoneAt  fsm.Time `cbor:"4,keyasint,omitempty"`
+	Guessed bool     `cbor:"5,keyasint,omitempty"` // the team's own guess solved it
+	// OpenFor: unpaused; 0 unless the clue is open and the team is playing.
+	OpenFor   time.Duration `cbor:"6,keyasint,omitempty"`
+	Attempts  uint32        `cbor:"7,keyasint,omitempty"` // incorrect answers
+	Exhausted bool          `cbor:"8,keyasint,omitempty"` // it is open, and no attempt is left
+	Hints     uint32        `cbor:"9,keyasint,omitempty"` // taken
+}
+
+// ClueState is a team's state of an unlocked clue.
+type ClueState uint8
+
+const (
+	ClueOpen    ClueState = iota
+	CluePending           // a photo awaits a judge
+	ClueSolved
+	ClueSkipped
+	ClueClosed
+)
+
+// String returns the state's name in the API.
+func (s ClueState) String() string {
+	return nameOf(s, "open", "pending", "solved", "skipped", "closed")
+}

@@ -1,0 +1,87 @@
+package view
+
+import (
+	"math"
+
+	"cairn/fsm"
+)
+
+// ScanGuesses is a request for a page of guesses.
+type ScanGuesses struct {
+	Purpose ScanPurpose `cbor:"1,keyasint,omitempty"`
+	// Clue: if set, only this clue's guesses and the codes that were sent without a clue.
+	Clue  fsm.ClueID `cbor:"2,keyasint,omitempty"`
+	Team  fsm.TeamID `cbor:"3,keyasint,omitempty"` // the first team
+	After uint32     `cbor:"4,keyasint,omitempty"` // records of that team to skip; see WholeTeam
+	Until fsm.TeamID `cbor:"5,keyasint,omitempty"` // the last team; empty for all
+}
+
+// ScanPurpose selects the guesses of a scan. Photos are never included: staff judge them.
+type ScanPurpose uint8
+
+const (
+	ScanAll   ScanPurpose = iota
+	ScanGains             // omits the guesses that were made after their clue was solved
+	ScanWrong             // only typed guesses that named a clue and were not accepted
+)
+
+// WholeTeam as Scan.After starts with the team that follows Scan.Team.
+const WholeTeam = math.MaxUint32
+
+// GuessPage is the response to a Scan.
+type GuessPage struct {
+	Teams []TeamGuesses `cbor:"1,keyasint,omitempty"` // including those without guesses
+	More  bool          `cbor:"2,keyasint,omitempty"` // the scan continues after the Mark of the last team
+}
+
+// TeamGuesses are consecutive guesses of a team, oldest first.
+type TeamGuesses struct {
+	Team    fsm.TeamID      `cbor:"1,keyasint,omitempty"`
+	Guesses []RecordedGuess `cbor:"2,keyasint,omitempty"`
+	Mark    Mark            `cbor:"3,keyasint,omitempty"`
+}
+
+// Mark identifies the last record of a journal that a scan has read. Its time tells it from the
+// record at the same position of a team that has been reset since.
+type Mark struct {
+	Seq uint32   `cbor:"1,keyasint,omitempty"` // from 1
+	At  fsm.Time `cbor:"2,keyasint,omitempty"`
+}
+
+// RecordedGuess is the input of matching a submission again.
+type RecordedGuess struct {
+	Seq      uint32     `cbor:"1,keyasint,omitempty"` // position in the journal, from 1
+	Clue     fsm.ClueID `cbor:"2,keyasint,omitempty"` // empty for a code that was sent without a clue
+	Answer   string     `cbor:"3,keyasint,omitempty"`
+	Position Position   `cbor:"4,keyasint,omitempty"`
+	// AcceptedFor lists the clues that it solves, or is a part of. Removed clues are left out:
+	// their solves remain as they are.
+	AcceptedFor []fsm.ClueID `cbor:"5,keyasint,omitempty"`
+}
+
+// ClueChange is the effect of a Rejudge.
+type ClueChange struct {
+	Changed bool       `cbor:"1,keyasint,omitempty"` // otherwise the other fields are zero
+	Team    fsm.TeamID `cbor:"2,keyasint,omitempty"`
+	Name    string     `cbor:"3,keyasint,omitempty"`
+	Clue    fsm.ClueID `cbor:"4,keyasint,omitempty"`
+	Before  Completion `cbor:"5,keyasint,omitempty"`
+	After   Completion `cbor:"6,keyasint,omitempty"`
+	// At: of the solve, or else of the latest part; zero if there is neither.
+	At     fsm.Time `cbor:"7,keyasint,omitempty"`
+	Answer string   `cbor:"8,keyasint,omitempty"` // of the guess at that time, abbreviated
+	// Points: change of the score, without dynamic values, bonuses and the late penalty.
+	Points int64 `cbor:"9,keyasint,omitempty"`
+}
+
+// Completion is how far a team has come with a clue. Values are stored: append only.
+type Completion uint8
+
+const (
+	CompletionNone    Completion = iota
+	CompletionPartial            // the team has some of the parts that the clue needs
+	CompletionSolved
+)
+
+// String returns the state's name in the API.
+func (s Completion) String() string { return nameOf(s, "unsolved", "partial", "solved") }

@@ -1,0 +1,55 @@
+package view
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// Rewritten is the result of a command that replaces a journal.
+type Rewritten struct {
+	Records int `cbor:"1,keyasint,omitempty"` // that were erased or imported
+	// Files are the references to photos that were removed. The caller should purge their content.
+	// The response to a retry has none.
+	Files []partition.Blob `cbor:"2,keyasint,omitempty"`
+}
+
+// Expiries summarizes when the personal data of a hunt's teams expires.
+type Expiries struct {
+	Scheduled int      `cbor:"1,keyasint,omitempty"` // teams that have a date
+	Expired   int      `cbor:"2,keyasint,omitempty"` // teams that have expired
+	First     fsm.Time `cbor:"3,keyasint,omitempty"` // of the dates; zero if there is none
+	Last      fsm.Time `cbor:"4,keyasint,omitempty"` // likewise
+}
+
+// Add merges the summary of other teams into x.
+func (x *Expiries) Add(other Expiries) {
+	if x.Scheduled == 0 || other.Scheduled > 0 && other.First < x.First {
+		x.First = other.First
+	}
+	x.Last = max(x.Last, other.Last)
+	x.Scheduled += other.Scheduled
+	x.Expired += other.Expired
+}
+
+// TimeSurvey holds what fsm.PlanMoves needs to know of a hunt in one partition.
+type TimeSurvey struct {
+	Floor  fsm.Time   `cbor:"1,keyasint,omitempty"` // no recorded time, start or end lies between it and the horizon
+	Future []fsm.Time `cbor:"2,keyasint,omitempty"` // the fsm.Breakpoints of the recorded times after the horizon
+	Log    fsm.Time   `cbor:"3,keyasint,omitempty"` // the hunt's log time
+}
+
+// AddRecorded accounts for a time that a rewind moves if it is after the horizon.
+func (s *TimeSurvey) AddRecorded(t, horizon fsm.Time) {
+	if t > horizon && t != fsm.Never {
+		s.Future = append(s.Future, t)
+	}
+	s.AddScheduled(t, horizon)
+}
+
+// AddScheduled accounts for a time that a rewind never moves. If it has passed, no event may be
+// moved before it, because that could change whether the event counts.
+func (s *TimeSurvey) AddScheduled(t, horizon fsm.Time) {
+	if t <= horizon {
+		s.Floor = max(s.Floor, t)
+	}
+}

@@ -1,0 +1,181 @@
+package view
+
+import (
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game/joincode"
+)
+
+// Team is the current state of a team.
+type Team struct {
+	ID       fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	Name     string     `cbor:"2,keyasint,omitempty"`
+	Kind     TeamKind   `cbor:"3,keyasint,omitempty"`
+	Status   TeamStatus `cbor:"4,keyasint,omitempty"`
+	Division string     `cbor:"5,keyasint,omitempty"`
+	Meta     string     `cbor:"6,keyasint,omitempty"` // a JSON object, or empty
+	// SealedCode: in a result, empty if the code that the command issued has been replaced.
+	SealedCode joincode.Sealed `cbor:"7,keyasint,omitempty"`
+	// JoinCode: not encoded; the holder of the key sets it from SealedCode.
+	JoinCode joincode.Code `cbor:"-"`
+	Created  fsm.Time      `cbor:"8,keyasint,omitempty"`
+	// Generation: of the valid token; in a result, of the token that the command issued.
+	Generation uint32        `cbor:"9,keyasint,omitempty"`
+	Score      int64         `cbor:"10,keyasint,omitempty"` // after the late penalty
+	Penalty    time.Duration `cbor:"11,keyasint,omitempty"` // sum of the time penalties
+	Solves     uint32        `cbor:"12,keyasint,omitempty"` // ranked ones
+	FinishedAt fsm.Time      `cbor:"13,keyasint,omitempty"` // zero if the team has not finished
+	LastSolve  fsm.Time      `cbor:"14,keyasint,omitempty"` // zero if it has no ranked solve
+	// ChangedAt: of the latest ranked solve, charge or correction; zero if there was none.
+	ChangedAt fsm.Time `cbor:"15,keyasint,omitempty"`
+	Submitted uint32   `cbor:"16,keyasint,omitempty"` // number of submissions
+	Listed    bool     `cbor:"17,keyasint,omitempty"` // it is on the leaderboard
+	Rank      RankKey  `cbor:"18,keyasint,omitzero"`  // set if the team competes; comparable across partitions
+	Version   uint64   `cbor:"19,keyasint,omitempty"` // of the rules in the team's partition
+
+	StartsAt   fsm.Time      `cbor:"20,keyasint,omitempty"` // its own start, assigned or taken; zero if it has none
+	TimeLimit  time.Duration `cbor:"21,keyasint,omitempty"` // its own limit; zero if it has none
+	Elapsed    time.Duration `cbor:"22,keyasint,omitempty"` // set once it has solved the finish clue
+	LatePoints int64         `cbor:"23,keyasint,omitempty"` // deducted from Score
+	Clock      *Clock        `cbor:"24,keyasint,omitempty"` // nil in lists
+
+	// Only Reader.Team sets these, as of the partition's log time.
+	Clues []Clue `cbor:"25,keyasint,omitempty"` // the unlocked clues in the team's order
+	// Route: the clues of all routes in the team's order, locked ones too.
+	Route []fsm.ClueID `cbor:"26,keyasint,omitempty"`
+	// NextChange: when a clue unlocks or closes if there is no event until then; zero if none does.
+	NextChange fsm.Time `cbor:"27,keyasint,omitempty"`
+}
+
+// TeamKind distinguishes test teams, which may play before the start and are
+// never ranked.
+type TeamKind uint8
+
+const (
+	Normal TeamKind = iota
+	Test
+)
+
+// Name returns the name of a valid kind.
+func (k TeamKind) Name() string { return nameOf(k, "normal", "test") }
+
+// TeamStatus controls visibility: only active teams are on leaderboards, and a
+// disqualified team cannot play.
+type TeamStatus uint8
+
+const (
+	Active TeamStatus = iota
+	Hidden
+	Disqualified
+)
+
+// Name returns the name of a valid status.
+func (s TeamStatus) Name() string { return nameOf(s, "active", "hidden", "disqualified") }
+
+// Clock is a team's clock at one instant.
+type Clock struct {
+	State ClockState `cbor:"1,keyasint,omitempty"`
+	Start fsm.Time   `cbor:"2,keyasint,omitempty"` // zero if it is not known yet
+	// Deadline: the earlier of the team's limit and the hunt's end; zero if there is none.
+	Deadline  fsm.Time      `cbor:"3,keyasint,omitempty"`
+	Remaining time.Duration `cbor:"4,keyasint,omitempty"` // until Deadline; set only while paused
+	Finished  bool          `cbor:"5,keyasint,omitempty"` // the team has solved the finish clue, ranked or not
+}
+
+// Playing reports whether the team's time is running, or would be without a pause.
+func (k *Clock) Playing() bool {
+	return k.State == ClockRunning || k.State == ClockPaused || k.State == ClockLate
+}
+
+// ClockState is the state of a team's play.
+type ClockState uint8
+
+const (
+	ClockWaiting ClockState = iota // before its start
+	ClockReady                     // it may start its clock
+	ClockRunning
+	ClockPaused
+	ClockLate // it plays on past its limit
+	ClockFinished
+	ClockOver
+)
+
+// String returns the state's name in the API.
+func (s ClockState) String() string {
+	return nameOf(s, "waiting", "ready", "running", "paused", "late", "finished", "over")
+}
+
+// ClockStates is the number of clock states.
+const ClockStates = int(ClockOver) + 1
+
+// Clue is a team's state of an unlocked clue.
+type Clue struct {
+	ID       fsm.ClueID `cbor:"1,keyasint,omitempty"`
+	Attempts uint32     `cbor:"2,keyasint,omitempty"` // incorrect answers
+	Limit    uint32     `cbor:"3,keyasint,omitempty"` // of Attempts; 0 means unlimited
+	SolvedAt fsm.Time   `cbor:"4,keyasint,omitempty"` // zero if unsolved
+	Ranked   bool       `cbor:"5,keyasint,omitempty"` // the solve counts
+
+	UnlockedAt fsm.Time `cbor:"6,keyasint,omitempty"`
+	// NextAttemptAt: end of the last cooldown, which may have passed; zero if there is none.
+	NextAttemptAt fsm.Time `cbor:"7,keyasint,omitempty"`
+	Hints         []Hint   `cbor:"8,keyasint,omitempty"`
+
+	Pending  bool    `cbor:"9,keyasint,omitempty"`  // a photo awaits a judge
+	Found    uint32  `cbor:"10,keyasint,omitempty"` // parts; zero if the clue has none
+	Needed   uint32  `cbor:"11,keyasint,omitempty"` // likewise
+	Accepted []Guess `cbor:"12,keyasint,omitempty"`
+
+	ClosesAt fsm.Time   `cbor:"13,keyasint,omitempty"` // zero if the clue never closes
+	Closed   bool       `cbor:"14,keyasint,omitempty"` // ClosesAt has passed
+	Skipped  bool       `cbor:"15,keyasint,omitempty"`
+	Skip     *SkipOffer `cbor:"16,keyasint,omitempty"` // nil unless the clue is open and can be skipped
+}
+
+// Guess is a submission that solved a clue or a part of it. Its texts are abbreviated.
+type Guess struct {
+	Answer   string   `cbor:"1,keyasint,omitempty"`
+	Position Position `cbor:"2,keyasint,omitempty"`
+	Media    string   `cbor:"3,keyasint,omitempty"`
+	Player   string   `cbor:"4,keyasint,omitempty"`
+}
+
+// Hint is a team's view of one hint of an unlocked clue.
+type Hint struct {
+	ID          string        `cbor:"1,keyasint,omitempty"`
+	Cost        int64         `cbor:"2,keyasint,omitempty"` // the current price, not what the team may have paid
+	Penalty     time.Duration `cbor:"3,keyasint,omitempty"`
+	AvailableAt fsm.Time      `cbor:"4,keyasint,omitempty"`
+	Taken       bool          `cbor:"5,keyasint,omitempty"`
+}
+
+// SkipOffer is a team's view of the terms of skipping a clue.
+type SkipOffer struct {
+	Cost        int64         `cbor:"1,keyasint,omitempty"`
+	Penalty     time.Duration `cbor:"2,keyasint,omitempty"`
+	AvailableAt fsm.Time      `cbor:"3,keyasint,omitempty"`
+}
+
+// HintResult is the result of TakeHint. Cost and Penalty are what this request
+// was charged, so they are zero if the team already had the hint.
+type HintResult struct {
+	Clue     fsm.ClueID    `cbor:"1,keyasint,omitempty"`
+	Hint     string        `cbor:"2,keyasint,omitempty"`
+	Cost     int64         `cbor:"3,keyasint,omitempty"`
+	Penalty  time.Duration `cbor:"4,keyasint,omitempty"`
+	Score    int64         `cbor:"5,keyasint,omitempty"` // of the team afterwards
+	At       fsm.Time      `cbor:"6,keyasint,omitempty"`
+	Replayed bool          `cbor:"7,keyasint,omitempty"` // this is the response to a retry
+}
+
+// SkipResult is the result of SkipClue. Cost, Penalty and Unlocked are the effects of
+// this request, so they are zero if the clue was already solved or skipped.
+type SkipResult struct {
+	Clue     fsm.ClueID    `cbor:"1,keyasint,omitempty"`
+	Cost     int64         `cbor:"2,keyasint,omitempty"`
+	Penalty  time.Duration `cbor:"3,keyasint,omitempty"`
+	Score    int64         `cbor:"4,keyasint,omitempty"` // of the team afterwards
+	Unlocked []fsm.ClueID  `cbor:"5,keyasint,omitempty"` // in the hunt's order
+	Replayed bool          `cbor:"6,keyasint,omitempty"` // this is the response to a retry
+}

@@ -1,0 +1,98 @@
+package view
+
+import (
+	"time"
+
+	"cairn/fsm"
+)
+
+// Entry is one record of a team's journal, as the team may see it.
+type Entry struct {
+	Seq uint32   `cbor:"1,keyasint,omitempty"` // position in the timeline, from 1
+	At  fsm.Time `cbor:"2,keyasint,omitempty"`
+	// Type is registered, updated, started, token_rotated, join_code_replaced, reset, erased, expired, submission,
+	// hint, skip, adjustment, undo or rejudged.
+	Type       string     `cbor:"3,keyasint,omitempty"`
+	Detail     string     `cbor:"4,keyasint,omitempty"` // the verdict, the hint's id or the adjustment's kind
+	Clue       fsm.ClueID `cbor:"5,keyasint,omitempty"`
+	Text       string     `cbor:"6,keyasint,omitempty"`  // the abbreviated answer, or the organizer's reason
+	Player     string     `cbor:"7,keyasint,omitempty"`  // abbreviated
+	Media      string     `cbor:"8,keyasint,omitempty"`  // the id of a submitted photo
+	Adjustment uint32     `cbor:"9,keyasint,omitempty"`  // id of the adjustment that was made or undone
+	Value      int64      `cbor:"10,keyasint,omitempty"` // of that adjustment
+	Points     int64      `cbor:"11,keyasint,omitempty"` // change of the score
+	Score      int64      `cbor:"12,keyasint,omitempty"` // afterwards
+	// Penalty is the change of the team's time penalty.
+	Penalty time.Duration `cbor:"13,keyasint,omitempty"`
+	// LatePoints is the change of the late penalty, which Points includes.
+	LatePoints int64    `cbor:"14,keyasint,omitempty"`
+	ClaimedAt  fsm.Time `cbor:"15,keyasint,omitempty"` // see Submission
+	// Item is the id of the inbox item that a question or a submission created, or that a decision
+	// concerns. The Type of a decision is question_answered, question_dismissed, question_reopened,
+	// photo_accepted, photo_rejected or photo_reopened, and its Value is the bonus.
+	Item string `cbor:"16,keyasint,omitempty"`
+
+	// Of a rejudge, whose Detail is the clue's new state and whose Text is the decisive guess.
+	Before    string   `cbor:"17,keyasint,omitempty"`
+	GuessedAt fsm.Time `cbor:"18,keyasint,omitempty"`
+}
+
+// Tail is a range of a team's timeline, with what a subscriber needs to continue.
+type Tail struct {
+	Generation uint32 `cbor:"1,keyasint,omitempty"` // of the valid token; 0 if the team has never existed
+	// Epoch: counts the deletions and resets of the team; each starts a new timeline.
+	Epoch   uint32  `cbor:"2,keyasint,omitempty"`
+	Len     uint32  `cbor:"3,keyasint,omitempty"` // of the whole timeline
+	Entries []Entry `cbor:"4,keyasint,omitempty"`
+}
+
+// ScorePoint is a team's score from a point in time on.
+type ScorePoint struct {
+	At    fsm.Time `cbor:"1,keyasint,omitempty"`
+	Score int64    `cbor:"2,keyasint,omitempty"`
+}
+
+// Adjustment is the result of Adjust and Undo. Reason, At, Points and Score are
+// those of the request, so for Undo they describe the reversal.
+type Adjustment struct {
+	ID       uint32         `cbor:"1,keyasint,omitempty"` // unique within the team, from 1
+	Kind     AdjustmentKind `cbor:"2,keyasint,omitempty"`
+	Clue     fsm.ClueID     `cbor:"3,keyasint,omitempty"`
+	Value    int64          `cbor:"4,keyasint,omitempty"`
+	Reason   string         `cbor:"5,keyasint,omitempty"`
+	At       fsm.Time       `cbor:"6,keyasint,omitempty"`
+	Points   int64          `cbor:"7,keyasint,omitempty"`  // change of the score
+	Score    int64          `cbor:"8,keyasint,omitempty"`  // of the team afterwards
+	Undone   bool           `cbor:"9,keyasint,omitempty"`  // this is the result of Undo
+	Replayed bool           `cbor:"10,keyasint,omitempty"` // this is the response to a retry
+}
+
+// AdjustmentKind is the type of an organizer's correction. Values are stored:
+// append only.
+type AdjustmentKind uint8
+
+const (
+	AdjustPoints        AdjustmentKind = iota // adds Value points, which may be negative
+	AdjustTime                                // adds the duration Value, which may be negative, to the time penalty
+	AdjustAttempts                            // raises the clue's attempt limit by Value
+	AdjustCooldownReset                       // clears the strikes of the clue, or of all clues
+	AdjustUnlock                              // unlocks the clue regardless of its condition
+	AdjustSolve                               // solves the clue now; Conflict if it is solved
+	AdjustUnsolve                             // revokes the solve, parts and pending photo; Conflict without any
+	AdjustmentKinds                           // the number of kinds
+)
+
+// String returns the kind's name in the API.
+func (k AdjustmentKind) String() string {
+	return nameOf(k, "points", "time", "attempts", "cooldown_reset", "unlock", "solve", "unsolve")
+}
+
+// ParseAdjustmentKind is the inverse of String.
+func ParseAdjustmentKind(name string) (AdjustmentKind, bool) {
+	for k := range AdjustmentKinds {
+		if k.String() == name {
+			return k, true
+		}
+	}
+	return 0, false
+}
