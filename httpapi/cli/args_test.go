@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/rest"
 )
 
@@ -44,14 +45,14 @@ func TestDashArgument(t *testing.T) {
 		}
 	}
 	for line, want := range map[string]int{
-		"submit maze gate -h":                   exitOK,
-		"submit maze gate --verbose --team red": exitUsage,
-		"submit maze gate -ojson --team red":    exitUsage,
-		"submit maze gate x -v --team red":      exitUsage,
-		"submit maze gate -v x --team red":      exitUsage,
-		"submit maze gate -1 -2 --team red":     exitUsage,
-		"submit maze -1 gate --team red":        exitUsage,
-		"submit maze gate -40 --team":           exitUsage,
+		"submit maze gate -h":                   command.ExitOK,
+		"submit maze gate --verbose --team red": command.ExitUsage,
+		"submit maze gate -ojson --team red":    command.ExitUsage,
+		"submit maze gate x -v --team red":      command.ExitUsage,
+		"submit maze gate -v x --team red":      command.ExitUsage,
+		"submit maze gate -1 -2 --team red":     command.ExitUsage,
+		"submit maze -1 gate --team red":        command.ExitUsage,
+		"submit maze gate -40 --team":           command.ExitUsage,
 	} {
 		if code, _, errs := runCairn(t, addr, strings.Fields(line)...); code != want || len(history()) != answers {
 			t.Fatalf("cairn %s: exit %d, want %d and no submission\n%s", line, code, want, errs)

@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"strings"
 
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/server"
 )
 
@@ -41,10 +42,10 @@ func (c ServeConfig) outputTokens(heading, admin, join, web, peers string) error
 		admin, join,
 	)
 	console := "Open this link in a browser to run a hunt. It signs you in as the admin, so keep it secret:\n\n  " +
-		signInLink(c.PlayerURL(web), admin)
+		command.SignInLink(c.PlayerURL(web), admin)
 	if c.AdminTokenFile != "" || c.JoinTokenFile != "" || c.LogFormat == server.LogJSON || c.InitialAdminToken != "" {
 		var err error
-		if admin, err = storeToken(c.AdminTokenFile, admin, "admin --data "+shellQuote(c.Data)); err != nil {
+		if admin, err = storeToken(c.AdminTokenFile, admin, "admin --data "+term.ShellQuote(c.Data)); err != nil {
 			return err
 		}
 		if join, err = storeToken(c.JoinTokenFile, join, "join"); err != nil {
@@ -56,7 +57,7 @@ func (c ServeConfig) outputTokens(heading, admin, join, web, peers string) error
 			admin = "YOUR_ADMIN_TOKEN"
 		}
 		console = "Open the console in a browser to run a hunt, and sign in with the admin token:\n\n  " +
-			c.PlayerURL(web) + consolePath
+			c.PlayerURL(web) + command.ConsolePath
 	}
 	addNode := fmt.Sprintf("CAIRN_JOIN_TOKEN=%s cairn join %s --data DIR", join, peers)
 	if c.Secret != "" {
@@ -77,26 +78,18 @@ To use the command line or add nodes, from another shell or machine:
 `, heading, tokens, console, c.AdminURL(web), admin, addNode))
 }
 
-const consolePath = "/admin"
-
-// signInLink returns the link that signs a browser in to the console. The token is in the
-// fragment, which browsers do not send.
-func signInLink(site, token string) string { return site + consolePath + "#token=" + token }
-
 // storeToken writes a token to path and returns a shell expression that reads it. Without
 // a path the token is discarded, and the expression creates one with the given --role.
 func storeToken(path, token, role string) (string, error) {
 	if path == "" {
 		return `"$(cairn token create --role ` + role + ` -o json | jq -r .token)"`, nil
 	}
-	read := `"$(cat ` + shellQuote(path) + `)"`
+	read := `"$(cat ` + term.ShellQuote(path) + `)"`
 	if token == "" { // the file has one already
 		return read, nil
 	}
 	return read, writeToken(path, token)
 }
-
-func shellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
 func writeToken(path, token string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

@@ -11,12 +11,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/systemtest/doctest"
 )
 
 // commandTree returns a new tree, including the commands that cobra adds when it runs.
 func commandTree() *cobra.Command {
-	root := (&app{Config: New(Config{Getenv: func(string) string { return "" }}).cfg}).root()
+	root := New(Config{}).root(&command.App{Version: "test"})
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	root.InitDefaultVersionFlag()
@@ -64,7 +65,7 @@ func parseDocumented(words []string, partial bool) error {
 		return nil
 	}
 	root := commandTree()
-	cmd, args, err := root.Find(protectLastArgument(root, args))
+	cmd, args, err := root.Find(command.ProtectLastArgument(root, args))
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,8 @@ package cli
 import (
 	"regexp"
 	"testing"
+
+	"cairn/httpapi/cli/internal/command"
 )
 
 func TestNoticeAndEventCommands(t *testing.T) {
@@ -15,16 +17,16 @@ func TestNoticeAndEventCommands(t *testing.T) {
 		code int
 		want string
 	}{
-		{[]string{"notice", "send", "maze", "Lunch\nat noon", "--key", "k"}, exitOK, `\n1 .* Lunch at noon\n$`},
-		{[]string{"notice", "send", "maze", "Lunch\nat noon", "--key", "k", "-o", "json"}, exitOK, `"id": "1"`},
-		{[]string{"notice", "send", "maze", "Hurry", "--team", "red", "--team", "blue"}, exitOK, `\n2 .* blue,red +Hurry\n$`},
-		{[]string{"notice", "send", "maze", "Secret", "--team", ""}, exitUsage, `must not be empty`},
-		{[]string{"notice", "list", "maze"}, exitOK, `^ID .*\n1 .*\n2 .*\n$`},
-		{[]string{"events", "maze", "--count", "1"}, exitOK, `^hunt +\{"version":1,"state":"open"\}\n$`},
-		{[]string{"events", "maze", "--after", "0", "--type", "notice", "--count", "2", "-o", "json"}, exitOK, `^\{"event":"notice","id":"1.0.1","data":\{"id":"1".*\n.*"Hurry".*\n$`},
-		{[]string{"events", "maze", "--type", "solve"}, exitUsage, `not one of`},
-		{[]string{"leaderboard", "maze", "--all"}, exitOK, `\n +1 +blue .*\n +2 +red +Red +-5 `},
-		{[]string{"leaderboard", "maze", "--history"}, exitOK, `^TEAM .*\nred +Red .* -5\n$`},
+		{[]string{"notice", "send", "maze", "Lunch\nat noon", "--key", "k"}, command.ExitOK, `\n1 .* Lunch at noon\n$`},
+		{[]string{"notice", "send", "maze", "Lunch\nat noon", "--key", "k", "-o", "json"}, command.ExitOK, `"id": "1"`},
+		{[]string{"notice", "send", "maze", "Hurry", "--team", "red", "--team", "blue"}, command.ExitOK, `\n2 .* blue,red +Hurry\n$`},
+		{[]string{"notice", "send", "maze", "Secret", "--team", ""}, command.ExitUsage, `must not be empty`},
+		{[]string{"notice", "list", "maze"}, command.ExitOK, `^ID .*\n1 .*\n2 .*\n$`},
+		{[]string{"events", "maze", "--count", "1"}, command.ExitOK, `^hunt +\{"version":1,"state":"open"\}\n$`},
+		{[]string{"events", "maze", "--after", "0", "--type", "notice", "--count", "2", "-o", "json"}, command.ExitOK, `^\{"event":"notice","id":"1.0.1","data":\{"id":"1".*\n.*"Hurry".*\n$`},
+		{[]string{"events", "maze", "--type", "solve"}, command.ExitUsage, `not one of`},
+		{[]string{"leaderboard", "maze", "--all"}, command.ExitOK, `\n +1 +blue .*\n +2 +red +Red +-5 `},
+		{[]string{"leaderboard", "maze", "--history"}, command.ExitOK, `^TEAM .*\nred +Red .* -5\n$`},
 	} {
 		code, out, errs := runCairn(t, node, tt.args...)
 		if code != tt.code || !regexp.MustCompile(tt.want).MatchString(out+errs) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/server"
 )
 
@@ -53,7 +54,7 @@ travel unencrypted. For HTTPS, restart with one of these:
 
 // playerNotice says where organizers and players find the node, and what is missing for phones.
 func playerNotice(address string) string {
-	notice := fmt.Sprintf("\nOrganizers open %s%s\nPlayers open %[1]s/\n", address, consolePath)
+	notice := fmt.Sprintf("\nOrganizers open %s%s\nPlayers open %[1]s/\n", address, command.ConsolePath)
 	u, err := url.Parse(address)
 	if err != nil {
 		return notice

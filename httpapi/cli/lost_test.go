@@ -2,10 +2,12 @@ package cli
 
 import (
 	"context"
+	"encoding/csv"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -15,6 +17,8 @@ import (
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/httpapi"
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/organizer"
 	"cairn/httpapi/internal/apitest"
 )
 
@@ -97,7 +101,7 @@ func TestTeamAddUnknown(t *testing.T) {
 	cut.Store(true)
 	code, _, errs := runCairn(t, node.URL, "team", "add", "maze", "red")
 	key := regexp.MustCompile(`its key is (\w+)`).FindStringSubmatch(errs)
-	if code != exitUnknown || key == nil {
+	if code != command.ExitUnknown || key == nil {
 		t.Fatalf("exit %d, and no key in %s", code, errs)
 	}
 	cut.Store(false)
@@ -120,7 +124,7 @@ func TestImportLostPartition(t *testing.T) {
 	h := httpapi.New(httpapi.Config{Cluster: c})
 	var streams atomic.Int64
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasSuffix(r.URL.Path, "teams:batch") && streams.Add(1) == importTries+1 {
+		if strings.HasSuffix(r.URL.Path, "teams:batch") && streams.Add(1) == organizer.ImportTries+1 {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}
@@ -133,5 +137,30 @@ func TestImportLostPartition(t *testing.T) {
 	_, out, errs := runCairn(t, node.URL, "team", "import", "maze", written(t, "t.tsv", "team\tname\nlost\tA\nb\tB\n"))
 	if !strings.Contains(out, "b\tB\tcairn_t_") {
 		t.Errorf("team b was not registered\n%s%s", out, errs)
+	}
+}
+
+// TestImportRoundTrip: an import warns of what it changes or ignores, prints no cell that a
+// spreadsheet would evaluate, and reads its own output as the same teams.
+func TestImportRoundTrip(t *testing.T) {
+	addr := nodeWithHunt(t)
+	code, out, errs := runCairn(t, addr, "team", "import", "maze", written(t, "teams.csv",
+		"Team,Name,Email,Division\na,=CMD(),x,@home\nb,\" +1\"\nc,\"x,=1;\"\"y\"\"\"\nd,'=x\ne,\u202ereversed\n"))
+	if code != 0 || !strings.Contains(errs, "line 6: warning: team e: direction controls") || !strings.Contains(errs, `("Email") is ignored`) {
+		t.Fatalf("exit %d\n%s", code, errs)
+	}
+	r := csv.NewReader(strings.NewReader(out))
+	r.Comma = '\t'
+	rows, err := r.ReadAll()
+	var got []string
+	for _, row := range rows {
+		got = append(got, row[1]+"|"+row[4])
+	}
+	if want := []string{"name|division", "'=CMD()|'@home", "' +1|", `x,=1;"y"|`, "''=x|", "reversed|"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("printed %q, %v; want %q", got, err, want)
+	}
+	code, again, errs := runCairn(t, addr, "team", "import", "maze", written(t, "tokens.tsv", out))
+	if code != 0 || again != strings.ReplaceAll(out, "\tcreated", "\texists") || strings.Contains(errs, "team") {
+		t.Errorf("importing the output: exit %d\n%s%s", code, again, errs)
 	}
 }

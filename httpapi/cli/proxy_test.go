@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bytes"
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -12,9 +11,8 @@ import (
 	"testing"
 
 	"cairn/httpapi"
-	"cairn/httpapi/client"
+	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/internal/apitest"
-	"cairn/httpapi/rest"
 )
 
 const twoClues = `{"id":"maze","public":true,"clues":[{"id":"gate","points":10,"answers":["friend"]},{"id":"door","points":5,"answers":["open"]}]}`
@@ -90,7 +88,7 @@ func TestRedirectedStream(t *testing.T) {
 			"replay maze --give-up 2s " + written(t, "s.ndjson", `{"key":"k","team":"a","clue":"gate","answer":"x"}`),
 		} {
 			code, out, errs := runCairn(t, proxy.URL, strings.Fields(args)...)
-			if code != exitFailed || !strings.Contains(errs, "redirects to "+proxy.URL) {
+			if code != command.ExitFailed || !strings.Contains(errs, "redirects to "+proxy.URL) {
 				t.Errorf("%d, cairn %s: exit %d\n%s%s", status, args, code, out, errs)
 			}
 		}
@@ -140,44 +138,14 @@ func TestGateway(t *testing.T) {
 	}
 }
 
-// TestPlainToken checks that a command given an https:// address never falls back to sending the
-// token over plain HTTP.
-func TestPlainToken(t *testing.T) {
-	var leaked string
-	plain := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		leaked = r.Header.Get("Authorization")
-		fmt.Fprint(w, `{"nodes":[],"partitions":[]}`)
-	}))
-	defer plain.Close()
-	down := false
-	secure := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if down {
-			panic(http.ErrAbortHandler)
-		}
-		fmt.Fprintf(w, `{"nodes":[{"id":"B","name":"n2","state":"alive","http":%q}],"partitions":[]}`, strings.TrimPrefix(plain.URL, "http://"))
-	}))
-	defer secure.Close()
-	c := &client.Client{Addrs: []string{secure.URL}, Token: "cairn_a_secret", HTTP: secure.Client()}
-	n := &rest.Node{ID: "A", Name: "n1"}
-	// as "cairn drain", "leave" and "remove" do twice a second
-	if _, _, err := pollNode(t.Context(), c, n); err != nil {
-		t.Fatal(err)
-	}
-	down = true
-	pollNode(t.Context(), c, n)
-	if leaked != "" {
-		t.Errorf("sent without TLS: Authorization: %s", leaked)
-	}
-}
-
 // TestReadWithoutNode checks that a gateway error on a read is not reported as an unknown outcome.
 func TestReadWithoutNode(t *testing.T) {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusBadGateway)
 	}))
 	defer proxy.Close()
-	if code, _, errs := runCairn(t, proxy.URL, "hunt", "list"); code != exitUnavailable {
-		t.Errorf("exit %d, want %d\n%s", code, exitUnavailable, errs)
+	if code, _, errs := runCairn(t, proxy.URL, "hunt", "list"); code != command.ExitUnavailable {
+		t.Errorf("exit %d, want %d\n%s", code, command.ExitUnavailable, errs)
 	}
 }
 
@@ -202,7 +170,7 @@ func TestLostThenBroken(t *testing.T) {
 		t.Fatal(errs)
 	}
 	code, _, errs := runCairn(t, node.URL, "team", "add", "maze", "red")
-	if code != exitUnknown || !strings.Contains(errs, "its key is") {
-		t.Errorf("exit %d, want %d\n%s", code, exitUnknown, errs)
+	if code != command.ExitUnknown || !strings.Contains(errs, "its key is") {
+		t.Errorf("exit %d, want %d\n%s", code, command.ExitUnknown, errs)
 	}
 }

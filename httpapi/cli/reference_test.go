@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"cairn/fsm"
+	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/systemtest/doctest"
 )
 
@@ -39,7 +40,7 @@ func TestCommandReference(t *testing.T) {
 		r.Paragraph("## %s", strings.TrimSuffix(g.Title, ":"))
 		r.Table("command", "description and flags")
 		for _, cmd := range root.Commands() {
-			_, isNode := cmd.Annotations[ownSettings]
+			_, isNode := cmd.Annotations[command.OwnSettings]
 			switch {
 			case cmd.GroupID != g.ID:
 			case isNode:
@@ -61,8 +62,8 @@ func flagTable(r *doctest.Reference, cmd *cobra.Command, sets ...*pflag.FlagSet)
 		set.VisitAll(func(f *pflag.Flag) {
 			syntax, usage := describeFlag(f)
 			variable := ""
-			if isSetting(cmd, f) || f.Name == "config" {
-				variable = doctest.Spans(envName(settingOf(f)))
+			if command.IsSetting(cmd, f) || f.Name == "config" {
+				variable = doctest.Spans(command.EnvName(command.SettingOf(f)))
 			}
 			if !f.Hidden {
 				r.Row(syntax, variable, usage)
@@ -85,8 +86,8 @@ func commandRows(r *doctest.Reference, cmd *cobra.Command, listed []string) {
 			set.VisitAll(func(f *pflag.Flag) {
 				syntax, usage := describeFlag(f)
 				if !f.Hidden && !slices.Contains(listed, syntax) && cmd.Root().PersistentFlags().Lookup(f.Name) == nil {
-					if isSetting(cmd, f) {
-						usage += " (" + doctest.Spans(envName(settingOf(f))) + ")"
+					if command.IsSetting(cmd, f) {
+						usage += " (" + doctest.Spans(command.EnvName(command.SettingOf(f))) + ")"
 					}
 					lines = append(lines, syntax+": "+usage)
 				}
@@ -121,14 +122,14 @@ func describeFlag(f *pflag.Flag) (syntax, usage string) {
 func exitTable(t *testing.T, r *doctest.Reference) {
 	r.Table("code", "meaning", "[errors](api.md#errors) that cause it")
 	server, _ := filepath.Glob("../server/*.go") // the pattern is valid
-	for _, name := range append([]string{"exit.go"}, server...) {
+	for _, name := range append([]string{"internal/command/exit.go"}, server...) {
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for n := range ast.Preorder(file) {
 			spec, ok := n.(*ast.ValueSpec)
-			if !ok || !strings.HasPrefix(spec.Names[0].Name, "exit") || len(spec.Values) == 0 {
+			if !ok || !strings.HasPrefix(strings.ToLower(spec.Names[0].Name), "exit") || len(spec.Values) == 0 {
 				continue
 			}
 			code, ok := spec.Values[0].(*ast.BasicLit)
@@ -139,8 +140,8 @@ func exitTable(t *testing.T, r *doctest.Reference) {
 				t.Errorf("%s: %s needs a comment at the end of its line", name, spec.Names[0])
 			}
 			var kinds []string
-			for kind, exit := range exitByKind {
-				if exit != exitOK && strconv.Itoa(exit) == code.Value {
+			for kind, exit := range command.ExitByKind {
+				if exit != command.ExitOK && strconv.Itoa(exit) == code.Value {
 					kinds = append(kinds, fsm.Kind(kind).String())
 				}
 			}

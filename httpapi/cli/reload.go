@@ -4,15 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	"golang.org/x/term"
 
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/server"
 )
 
@@ -51,17 +50,17 @@ func (c *CLI) Reload() bool {
 }
 
 // runNode runs the node of cmd, with reloads enabled.
-func runNode(a *app, cmd *cobra.Command, cfg ServeConfig) error {
+func (c *CLI) runNode(a *command.App, cmd *cobra.Command, cfg ServeConfig) error {
 	ctx, cancel := context.WithCancel(cmd.Context())
 	defer cancel()
 	reloads := make(chan server.Config)
 	cfg.Reload = reloads
-	hadTerminal := onTerminal(a.Stderr)
+	hadTerminal := term.IsTerminal(a.Stderr)
 	reload := func() bool {
-		if hadTerminal && !onTerminal(a.Stderr) {
+		if hadTerminal && !term.IsTerminal(a.Stderr) {
 			return false
 		}
-		next, ignored, err := readAgain(a, cmd, cfg)
+		next, ignored, err := c.readAgain(a, cmd, cfg)
 		if err != nil {
 			slog.Error("keeping the previous settings", "err", err)
 			return true
@@ -76,8 +75,8 @@ func runNode(a *app, cmd *cobra.Command, cfg ServeConfig) error {
 		}
 		return true
 	}
-	a.reload.Store(&reload)
-	err := a.Serve(ctx, cfg)
+	c.reload.Store(&reload)
+	err := c.cfg.Serve(ctx, cfg)
 	if err != nil && cfg.LogFormat == server.LogJSON {
 		cfg.logger().Error("the node failed", "err", err)
 		return loggedError{err}
@@ -90,22 +89,19 @@ type loggedError struct{ error }
 
 func (e loggedError) Unwrap() error { return e.error }
 
-func onTerminal(w io.Writer) bool {
-	f, ok := w.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
-}
-
 // readAgain parses the command line and the settings of the running command anew. It returns cfg with
 // the reloadable settings replaced, and the names of the other settings that differ.
-func readAgain(a *app, running *cobra.Command, cfg ServeConfig) (next ServeConfig, ignored []string, err error) {
-	cmd, args, err := (&app{Config: a.Config}).root().Find(a.args)
+func (c *CLI) readAgain(
+	a *command.App, running *cobra.Command, cfg ServeConfig,
+) (next ServeConfig, ignored []string, err error) {
+	cmd, args, err := c.root(&command.App{}).Find(a.Args)
 	if err != nil {
 		return cfg, nil, err
 	}
 	if err := cmd.ParseFlags(args); err != nil {
 		return cfg, nil, err
 	}
-	if err := applySettings(cmd, a.Getenv); err != nil {
+	if err := command.ApplySettings(cmd, a.Getenv); err != nil {
 		return cfg, nil, err
 	}
 	var reloadable pflag.FlagSet
@@ -115,7 +111,7 @@ func readAgain(a *app, running *cobra.Command, cfg ServeConfig) (next ServeConfi
 		if reloadable.Lookup(f.Name) != nil {
 			err = errors.Join(err, reloadable.Set(f.Name, value))
 		} else if value != running.Flag(f.Name).Value.String() {
-			ignored = append(ignored, settingOf(f))
+			ignored = append(ignored, command.SettingOf(f))
 		}
 	})
 	return cfg, ignored, errors.Join(err, cfg.validateRates())

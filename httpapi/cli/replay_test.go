@@ -21,6 +21,7 @@ import (
 	"go.uber.org/goleak"
 
 	"cairn/fsm"
+	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/rest"
 )
 
@@ -208,7 +209,7 @@ func TestInterruptedInput(t *testing.T) {
 		}()
 		select {
 		case code := <-done:
-			if code != exitFailed || strings.HasPrefix(args, "replay") &&
+			if code != command.ExitFailed || strings.HasPrefix(args, "replay") &&
 				(!json.Valid(stdout.Bytes()) || !strings.Contains(stderr.String(), "interrupted")) {
 				t.Errorf("cairn %s: exit %d\n%s%s", args, code, &stdout, &stderr)
 			}

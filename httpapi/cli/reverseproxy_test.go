@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"cairn/httpapi"
+	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/client"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
@@ -39,7 +40,7 @@ func nodeWithHunt(t *testing.T) string {
 func mustRun(t *testing.T, addr string, args ...string) string {
 	t.Helper()
 	code, out, errs := runCairn(t, addr, args...)
-	if code != exitOK {
+	if code != command.ExitOK {
 		t.Fatalf("cairn %s: exit %d\n%.2000s%.2000s", strings.Join(args, " "), code, out, errs)
 	}
 	return out

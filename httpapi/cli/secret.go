@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/server"
 )
 
@@ -44,12 +45,12 @@ func (c *ServeConfig) readSecrets(getenv func(string) string) (err error) {
 // readSecret returns the contents of the file of the flag --NAME-file, or else the variable for
 // NAME, without surrounding white space.
 func readSecret(name, path string, getenv func(string) string) (string, error) {
-	value := strings.TrimSpace(getenv(envName(name)))
+	value := strings.TrimSpace(getenv(command.EnvName(name)))
 	switch {
 	case path == "":
 		return value, nil
 	case value != "":
-		return "", fmt.Errorf("give either --%s-file or %s, not both", name, envName(name))
+		return "", fmt.Errorf("give either --%s-file or %s, not both", name, command.EnvName(name))
 	}
 	f, err := os.Open(path)
 	if err != nil {

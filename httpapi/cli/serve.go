@@ -8,11 +8,13 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"cairn/httpapi/cli/demo/local"
+	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/internal/debug"
 	"cairn/httpapi/server"
 )
@@ -161,13 +163,13 @@ func (c ServeConfig) Ready(httpAddr, clusterAddr, debugAddr string) error {
 	return local.WriteReady(c.ReadyFile, r)
 }
 
-func serveCommand(a *app) *cobra.Command {
+func (c *CLI) serveCommand(a *command.App) *cobra.Command {
 	var cfg ServeConfig
 	cmd := &cobra.Command{
-		Annotations: map[string]string{ownSettings: ""},
+		Annotations: map[string]string{command.OwnSettings: ""},
 		Use:         "serve --data DIR",
 		Short:       "Run a node, bootstrapping a cluster if its directory is empty",
-		GroupID:     groupNode,
+		GroupID:     command.GroupNode,
 		Long: `Run a node until it is stopped. With an empty data directory, it bootstraps a cluster of
 one node and prints the admin token and a join token (reusable, valid for 24 hours) once
 on stderr. With --admin-token-file or --join-token-file it prints neither. With an
@@ -185,7 +187,7 @@ from --config.`,
   cairn serve --data /var/lib/cairn --bootstrap-expect 3 --join cairn.example.com:7400 --secret-file /etc/cairn/secret
   CAIRN_JOIN_TOKEN=cairn_j_... cairn serve --data ./n2 --join cairn-1.example.com:7400`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return runServe(a, cmd, cfg) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return c.runServe(a, cmd, cfg) },
 	}
 	nodeFlags(cmd.Flags(), &cfg)
 	cmd.Flags().StringSliceVar(&cfg.Join, "join", nil,
@@ -193,13 +195,13 @@ from --config.`,
 	return cmd
 }
 
-func joinCommand(a *app) *cobra.Command {
+func (c *CLI) joinCommand(a *command.App) *cobra.Command {
 	var cfg ServeConfig
 	cmd := &cobra.Command{
-		Annotations: map[string]string{ownSettings: ""},
+		Annotations: map[string]string{command.OwnSettings: ""},
 		Use:         "join ADDR[,ADDR…] --token T --data DIR",
 		Short:       "Run a node that joins an existing cluster",
-		GroupID:     groupNode,
+		GroupID:     command.GroupNode,
 		Long: `Run a node that joins the cluster of the member whose --cluster address is ADDR. Joining
 is retried with backoff. If the data directory already belongs to that cluster, the node
 simply starts. A directory of another cluster is rejected.`,
@@ -208,7 +210,7 @@ simply starts. A directory of another cluster is rejected.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cfg.Join = strings.Split(args[0], ",")
-			return runServe(a, cmd, cfg)
+			return c.runServe(a, cmd, cfg)
 		},
 	}
 	nodeFlags(cmd.Flags(), &cfg)
@@ -218,7 +220,7 @@ simply starts. A directory of another cluster is rejected.`,
 // nodeFlags declares the flags that serve and join share.
 func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 	f.StringVar(&cfg.Data, "data", "", "data `DIR`; created if it does not exist")
-	keyFileFlag(f, &cfg.KeyFile)
+	command.KeyFileFlag(f, &cfg.KeyFile)
 	f.StringVar(&cfg.HTTP, "http", ":8080", "listen `HOST:PORT` for clients")
 	tlsFlags(f, &cfg.TLS)
 	f.StringVar(&cfg.Cluster, "cluster", ":7400", "listen `HOST:PORT` for other nodes")
@@ -237,7 +239,7 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 		"zone", "", "the node's `ZONE`; replicas are spread across zones (default: the previous zone)")
 	f.StringVar(&cfg.JoinToken,
 		"token", "", "join `TOKEN` (prefer the variable, which \"ps\" does not show, or join-token in --config)")
-	f.SetAnnotation("token", settingName, []string{"join-token"})
+	f.SetAnnotation("token", command.SettingName, []string{"join-token"})
 	secretFlags(f, cfg)
 	f.StringVar(&cfg.ExpectCluster,
 		"expect-cluster", "", "fail unless the data directory belongs to the cluster with this `ID`")
@@ -308,14 +310,14 @@ func (p *prefixes) Set(list string) error {
 
 // runServe validates the flags and runs the node. Cluster settings that were not set explicitly are
 // passed as zero, so that a restart with default flags logs no warning.
-func runServe(a *app, cmd *cobra.Command, cfg ServeConfig) error {
+func (c *CLI) runServe(a *command.App, cmd *cobra.Command, cfg ServeConfig) error {
 	cfg.JoinToken = strings.TrimSpace(cfg.JoinToken) // a token from a file ends with a newline
 	cfg.applyACMEDefaults(cmd.Flags())
 	if err := cmp.Or(cfg.Validate(), cfg.readSecrets(a.Getenv)); err != nil {
-		return &usageError{err}
+		return command.Usagef("%w", err)
 	}
 	if len(cfg.Join) == 0 && cfg.JoinToken != "" && server.Empty(cfg.Data) {
-		return usagef(
+		return command.Usagef(
 			"a join token is set and the data directory is empty: name a member with --join, or unset --token and CAIRN_JOIN_TOKEN to start a new cluster",
 		)
 	}
@@ -323,16 +325,39 @@ func runServe(a *app, cmd *cobra.Command, cfg ServeConfig) error {
 	if !f.Changed("node-timeout") {
 		cfg.NodeTimeout = 0
 	} else if cfg.NodeTimeout == 0 {
-		return usagef("--node-timeout must be at least %v, or short pauses mark nodes as down", minNodeTimeout)
+		return command.Usagef("--node-timeout must be at least %v, or short pauses mark nodes as down", minNodeTimeout)
 	}
 	if !f.Changed("reassign-after") {
 		cfg.ReassignAfter = 0
 	} else if cfg.ReassignAfter < minReassignAfter {
-		return usagef("--reassign-after must be at least %v, or every restart moves the node's replicas",
+		return command.Usagef("--reassign-after must be at least %v, or every restart moves the node's replicas",
 			minReassignAfter)
 	}
 	cfg.Version = a.Version
 	cfg.Stderr = a.Stderr
 	cfg.Templates = a.Examples
-	return runNode(a, cmd, cfg)
+	return c.runNode(a, cmd, cfg)
 }
+
+// Defaults of scheduled backups.
+const (
+	DefaultBackupEvery = time.Hour
+	DefaultBackupKeep  = 24
+)
+
+// backupFlags declares the flags of serve for scheduled backups.
+func backupFlags(f *pflag.FlagSet, b *server.Backups) {
+	f.StringVar(&b.To, "backup-to", "",
+		"take scheduled backups to `DIR` on the controller's leader, or to s3://BUCKET[/PREFIX]; set it on every node")
+	f.DurationVar(&b.Every, "backup-every", DefaultBackupEvery, "time between scheduled backups")
+	f.IntVar(&b.Keep, "backup-keep", DefaultBackupKeep, "keep the newest `N` scheduled backups")
+	f.StringSliceVar(&b.Recipients, "backup-recipient", nil,
+		"encrypt scheduled backups to the age public `KEY[,KEY...]`")
+	f.StringVar(&b.Endpoint,
+		"backup-endpoint", "", "`URL` of the S3 server for backups (default: AWS_ENDPOINT_URL, or Amazon S3)")
+	f.StringVar(&b.Region,
+		"backup-region", "", "`REGION` of the bucket for backups (default: AWS_REGION, or ask the server)")
+}
+
+// notGraphic reports whether r is invisible.
+func notGraphic(r rune) bool { return !unicode.IsGraphic(r) || unicode.IsSpace(r) }

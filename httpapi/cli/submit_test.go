@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cairn/httpapi"
+	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/internal/apitest"
 )
 
@@ -35,13 +36,13 @@ func TestSubmitKinds(t *testing.T) {
 		{"hunt create -f " + file, 0, ``},
 		{"hunt update -f " + file, 0, `^Hunt trail is now version \d, open.\n$`}, // no difference, despite the generated values
 		{"team add trail red", 0, ``},
-		{"submit trail pier --team red", exitUsage, `3 arg`},
-		{"submit trail pier --position north --team red", exitUsage, `--position: write the latitude`},
+		{"submit trail pier --team red", command.ExitUsage, `3 arg`},
+		{"submit trail pier --position north --team red", command.ExitUsage, `--position: write the latitude`},
 		{"submit trail pier --position -16.8,-179.9995 --team red", 0, `^incorrect: 107 m away\n`},
-		{"submit trail pier --position -16.8,179.9995 --accuracy 80 --team red", exitRejected, `accurate to 80 m`},
+		{"submit trail pier --position -16.8,179.9995 --accuracy 80 --team red", command.ExitRejected, `accurate to 80 m`},
 		{"submit trail pier --position -16.8,179.9995 --team red", 0, `^correct`},
 		{"submit trail --code maple --team red", 0, `^not the code of an unlocked clue: incorrect\n`},
-		{"submit trail --code acorn --team red", exitRejected, `send your position`},
+		{"submit trail --code acorn --team red", command.ExitRejected, `send your position`},
 		{"submit trail --code acorn --position -16.801,179.999 --team red", 0, `^oak: correct`},
 		{"submit trail flag white --team red", 0, `^partial: 1 of 2 parts\n`},
 		{"clues trail --team red", 0, `flag .* 1 of 2 parts`},

@@ -6,21 +6,23 @@ import (
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
+
+	"cairn/httpapi/cli/internal/command"
 )
 
-func versionCommand(a *app) *cobra.Command {
+func versionCommand(a *command.App) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
 		Short:   "Print the version",
-		GroupID: groupTools,
+		GroupID: command.GroupTools,
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			v := struct {
 				Version string `json:"version"`
 				Go      string `json:"go"`
 			}{a.Version, runtime.Version()}
-			if a.output == "json" {
-				return a.json(v)
+			if a.WantsJSON() {
+				return a.PrintJSON(v)
 			}
 			_, err := fmt.Fprint(a.Stdout, versionLine(a.Version))
 			return err

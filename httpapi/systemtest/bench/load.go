@@ -284,7 +284,8 @@ func phaseTable(r *load.Report) *table {
 func seriesTable(r *load.Report) *table {
 	t := newTable(
 		chart{x: "seconds", panels: [][]string{{"offered/s", "accepted/s", "rejected/s"}, {"p50_ms", "p99_ms"}}},
-		"seconds", "offered/s", "accepted/s", "rejected/s", "deferred/s", "errors/s", "in_flight", "p50_ms", "p99_ms")
+		"seconds", "offered/s", "accepted/s", "rejected/s", "deferred/s", "errors/s", "in_flight", "p50_ms", "p99_ms",
+	)
 	rate := func(n int64) float64 { return float64(n) / r.Step.Seconds() }
 	for _, p := range r.Series {
 		t.add(p.At.Seconds(), rate(p.Offered), rate(p.Accepted), rate(p.Rejected), rate(p.Deferred), rate(p.Errors),

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	"cairn/httpapi/cli/replay"
+	"cairn/httpapi/internal/replay"
 	"cairn/httpapi/rest"
 )
 

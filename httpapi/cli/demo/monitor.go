@@ -1,0 +1,212 @@
+package demo
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"cairn/fsm"
+	"cairn/httpapi/cli/demo/local"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+// Latencies are recorded in microseconds, up to a minute, with three significant digits.
+const (
+	maxLatency    = int64(time.Minute / time.Microsecond)
+	latencyDigits = 3
+)
+
+func newHistogram() *hdrhistogram.Histogram {
+	return hdrhistogram.New(1, maxLatency, latencyDigits)
+}
+
+func record(h *hdrhistogram.Histogram, took time.Duration) {
+	h.RecordValue(min(max(took.Microseconds(), 1), maxLatency)) // in range, so it cannot fail
+}
+
+// maxViolations limits the violations that the demo reports.
+const maxViolations = 10
+
+// observeEvery is the polling interval for the leaderboard and the partitions.
+const observeEvery = time.Second
+
+// demoMonitor collects the statistics of a running demo.
+type demoMonitor struct {
+	cluster  *local.Cluster
+	client   *client.Client
+	hunt     fsm.HuntID
+	messages chan string // messages to print above the status line
+
+	mu      sync.Mutex
+	latency *hdrhistogram.Histogram
+	counted counts
+	leaders string
+	top     string
+}
+
+func newDemoMonitor(cl *local.Cluster, c *client.Client, hunt fsm.HuntID) *demoMonitor {
+	return &demoMonitor{
+		cluster: cl, client: c, hunt: hunt, messages: make(chan string, 16),
+		latency: newHistogram(), counted: counts{verdicts: map[string]int{}, keys: map[string]string{}},
+	}
+}
+
+// submitted records a definite result. Retries are detected by key and not by s.Replayed, which is
+// also set on the first result if an earlier response was lost.
+func (g *demoMonitor) submitted(took time.Duration, s *rest.Submission) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	record(g.latency, took)
+	if g.counted.keys[s.Key] != "" {
+		g.counted.retried++
+	} else {
+		g.counted.keys[s.Key] = s.Verdict
+		g.counted.verdicts[s.Verdict]++
+	}
+}
+
+func (g *demoMonitor) wrong(team fsm.TeamID, err error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if len(g.counted.wrong) < maxViolations {
+		g.counted.wrong = append(g.counted.wrong, fmt.Sprintf("%s: %v", team, err))
+	}
+}
+
+func (g *demoMonitor) counts() *counts {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return &g.counted
+}
+
+// line returns the status line.
+func (g *demoMonitor) line(elapsed, duration time.Duration) string {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return fmt.Sprintf("%s left  %s  p50 %s  p99 %s  leads %s  top %s",
+		max(duration-elapsed, 0).Round(time.Second), term.Count(g.counted.total(), "answer"),
+		micros(g.latency.ValueAtQuantile(50)), micros(g.latency.ValueAtQuantile(99)), g.leaders, g.top)
+}
+
+// micros formats a latency with two or three significant digits.
+func micros(us int64) string {
+	switch d := time.Duration(us) * time.Microsecond; {
+	case us == 0:
+		return "-"
+	case d < 10*time.Millisecond:
+		return fmt.Sprintf("%.2f ms", float64(us)/1e3)
+	case d < time.Second:
+		return fmt.Sprintf("%.0f ms", float64(us)/1e3)
+	default:
+		return fmt.Sprintf("%.1f s", float64(us)/1e6)
+	}
+}
+
+// observe polls the cluster and the leaderboard until ctx is done. After a failed poll it keeps
+// the previous values.
+func (g *demoMonitor) observe(ctx context.Context) {
+	ticker := time.NewTicker(observeEvery)
+	defer ticker.Stop()
+	for {
+		leaders := g.countLeaders(ctx)
+		top := g.topThree(ctx)
+		g.mu.Lock()
+		if leaders != "" {
+			g.leaders = leaders
+		}
+		if top != "" {
+			g.top = top
+		}
+		g.mu.Unlock()
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		}
+	}
+}
+
+func (g *demoMonitor) countLeaders(ctx context.Context) string {
+	nodes, err := g.client.Admin().Nodes(ctx)
+	if err != nil {
+		return ""
+	}
+	parts, err := g.client.Admin().Partitions(ctx)
+	if err != nil {
+		return ""
+	}
+	led := map[fsm.NodeID]int{}
+	for _, p := range parts.Partitions {
+		led[p.Leader]++
+	}
+	var out []string
+	for _, n := range nodes.Nodes {
+		text := fmt.Sprintf("%s:%d", n.Name, led[n.ID])
+		if n.State != "alive" {
+			text += "(" + n.State + ")"
+		}
+		out = append(out, text)
+	}
+	return strings.Join(out, " ")
+}
+
+func (g *demoMonitor) topThree(ctx context.Context) string {
+	board, err := g.client.Standings().Leaderboard(ctx, g.hunt, client.Board{}, client.Page{Size: 3})
+	if err != nil {
+		return ""
+	}
+	var out []string
+	for _, r := range board.Leaderboard {
+		out = append(out, fmt.Sprintf("%s %s", term.Printable(r.Name), term.Thousands(int(r.Score))))
+	}
+	return strings.Join(out, ", ")
+}
+
+// killNodes repeatedly kills and restarts a random node until ctx is done.
+func (g *demoMonitor) killNodes(ctx context.Context, rng *rand.Rand) {
+	for wait(ctx, killEvery/2+time.Duration(rng.Int64N(int64(killEvery)))) {
+		i := rng.IntN(g.cluster.Nodes())
+		g.cluster.Kill(i)
+		g.mu.Lock()
+		g.counted.kills++
+		g.mu.Unlock()
+		g.notify("killed " + g.cluster.Name(i))
+		if !wait(ctx, downFor) {
+			return
+		}
+		if err := g.cluster.Restart(ctx, i); err != nil {
+			if ctx.Err() == nil {
+				g.wrong("", err)
+			}
+			return
+		}
+		g.notify("restarted " + g.cluster.Name(i))
+	}
+}
+
+// notify queues a message for display, or drops it if the queue is full.
+func (g *demoMonitor) notify(text string) {
+	select {
+	case g.messages <- text:
+	default:
+	}
+}
+
+// wait reports false if ctx ends first.
+func wait(ctx context.Context, d time.Duration) bool {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-t.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -1,0 +1,110 @@
+package demo
+
+import (
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+	"time"
+
+	"cairn/fsm"
+	"cairn/httpapi/cli/demo/local"
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/internal/sheets"
+)
+
+// sheetsPath is where the demo shows its station sheets, to be scanned from the screen.
+const sheetsPath = "/demo/stations"
+
+// demoSite is the one address at which browsers reach the demo's cluster.
+type demoSite struct {
+	listener net.Listener
+	local    string // base URL on this machine; browsers treat localhost as a secure context
+	public   string // base URL for phones; equal to local if there is none
+}
+
+// listenDemo opens the site. If addr has no host, phones on the local network can reach it.
+func listenDemo(addr, public string) (*demoSite, error) {
+	host, port, err := net.SplitHostPort(addr)
+	if err != nil {
+		return nil, command.Usagef("--listen must be HOST:PORT or :PORT")
+	}
+	phones := host
+	if host == "" {
+		// Without a private address, the machine may be on the internet.
+		phones = privateAddress()
+		if phones == "" {
+			host = "127.0.0.1"
+		}
+	}
+	l, err := net.Listen("tcp", net.JoinHostPort(host, port))
+	if err != nil {
+		return nil, fmt.Errorf("--listen: %w", err)
+	}
+	bound := l.Addr().(*net.TCPAddr)
+	site := &demoSite{listener: l, local: "http://" + bound.String(), public: strings.TrimRight(public, "/")}
+	if bound.IP.IsUnspecified() {
+		site.local = fmt.Sprintf("http://localhost:%d", bound.Port)
+		phones = privateAddress()
+	}
+	switch {
+	case public != "":
+	case phones != "":
+		site.public = "http://" + net.JoinHostPort(phones, fmt.Sprint(bound.Port))
+	default:
+		site.public = site.local
+	}
+	return site, nil
+}
+
+// privateAddress returns this machine's address on the default route if it is private (RFC 1918), or "".
+func privateAddress() string {
+	conn, err := net.Dial("udp4", "192.0.2.1:9") // selects a route; nothing is sent
+	if err != nil {
+		return ""
+	}
+	defer conn.Close()
+	if addr, err := netip.ParseAddrPort(conn.LocalAddr().String()); err == nil && addr.Addr().IsPrivate() {
+		return addr.Addr().String()
+	}
+	return ""
+}
+
+// serve forwards requests to the cluster until stop is called.
+func (s *demoSite) serve(cl *local.Cluster, stations *sheets.Set) (stop func()) {
+	mux := http.NewServeMux()
+	mux.Handle("/", cl.Proxy())
+	mux.HandleFunc("GET "+sheetsPath, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/html; charset=utf-8")
+		stations.Write(w) // fails only if the client is gone
+	})
+	server := &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second}
+	go server.Serve(s.listener)
+	return func() { server.Close() }
+}
+
+// invite prints the links that join the team with the given code, and the console's link.
+func (s *demoSite) invite(a *command.App, hunt fsm.HuntID, code, adminToken string) error {
+	out := term.NewScreen(a.Stderr, a.Getenv)
+	path := "/h/" + string(hunt)
+	link := sheets.JoinLink(s.public+path, code)
+	qr, err := sheets.NewQR(link)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(a.Stderr, "%s\n  %s  %s\n",
+		qr.Text(out.Color), out.Bold("Play here     "), sheets.JoinLink(s.local+path, code))
+	if s.public != s.local {
+		fmt.Fprintf(a.Stderr, "  %s  %s (the QR code)\n", out.Bold("On a phone    "), link)
+	}
+	fmt.Fprintf(a.Stderr, "  %s  %s\n", out.Bold("Console       "), command.SignInLink(s.local, adminToken))
+	fmt.Fprintf(a.Stderr, "  %s  %s/board\n", out.Bold("Big screen    "), s.local+path)
+	fmt.Fprintf(a.Stderr, "  %s  %s (scan or type their codes)\n\n", out.Bold("Station sheets"), s.local+sheetsPath)
+	if s.public != s.local && strings.HasPrefix(s.public, "http://") {
+		fmt.Fprint(a.Stderr,
+			"The phone must be on the same network. Without HTTPS, scan stations with its camera app.\n\n")
+	}
+	return nil
+}

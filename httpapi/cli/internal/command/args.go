@@ -1,0 +1,76 @@
+package command
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// FreeLastArgument annotates a command whose last argument is free text, such as an answer or
+// a file name, and so may begin with a dash. Other arguments are ids, which cannot.
+const FreeLastArgument = "free-last-argument"
+
+// ProtectLastArgument moves a free last argument that begins with a dash behind "--", where
+// pflag does not take it for a flag. It changes only a command line that would otherwise lack
+// that argument, and never takes a flag of the command or a word like "--name" for it: a
+// mistyped flag must not cost a team an attempt.
+func ProtectLastArgument(root *cobra.Command, args []string) []string {
+	cmd, _, err := root.Find(args)
+	if err != nil || slices.Contains(args, "--") {
+		return args
+	}
+	if _, free := cmd.Annotations[FreeLastArgument]; !free {
+		return args
+	}
+	cmd.InitDefaultHelpFlag()
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	flags.AddFlagSet(cmd.LocalFlags())
+	flags.AddFlagSet(cmd.InheritedFlags())
+
+	last := -1
+	var words []string // of the command's path, and its arguments
+	for i := 0; i < len(args); i++ {
+		arg := args[i]
+		switch flag, isFlag := lookupFlag(flags, arg); {
+		case flag != nil && flag.NoOptDefVal == "" && !strings.Contains(arg, "="):
+			i++
+			if i == len(args) {
+				return args // its value is missing
+			}
+		case isFlag:
+		case arg == "-" || !strings.HasPrefix(arg, "-"):
+			words = append(words, arg)
+			if last >= 0 {
+				return args
+			}
+		case last < 0:
+			last = i
+		}
+	}
+	depth := strings.Count(cmd.CommandPath(), " ")
+	if last < 0 || len(words) < depth || cmd.ValidateArgs(append(words[depth:], args[last])) != nil {
+		return args
+	}
+	return slices.Concat(args[:last], args[last+1:], []string{"--", args[last]})
+}
+
+// lookupFlag reports whether arg is a shorthand of flags or has the form of a long flag, with or
+// without "=VALUE". The flag is nil if it is unknown or arg has its value attached.
+func lookupFlag(flags *pflag.FlagSet, arg string) (flag *pflag.Flag, isFlag bool) {
+	name, _, _ := strings.Cut(arg, "=")
+	if long, ok := strings.CutPrefix(name, "--"); ok {
+		first, _ := utf8.DecodeRuneInString(long)
+		return flags.Lookup(long), unicode.IsLetter(first)
+	}
+	if arg == "-ojson" || arg == "-otable" { // any other word that begins with -o is an argument
+		return nil, true
+	}
+	if len(name) == 2 && name[0] == '-' {
+		flag = flags.ShorthandLookup(name[1:])
+	}
+	return flag, flag != nil
+}

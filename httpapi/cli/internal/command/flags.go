@@ -1,0 +1,32 @@
+package command
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// KeyFileFlag declares --key-file, for a command that reads or writes a data directory. It is a
+// setting of every such command, so that they can share the node's environment and --config file.
+func KeyFileFlag(f *pflag.FlagSet, path *string) {
+	f.StringVar(path, "key-file", "",
+		"`FILE` with the key that encrypts the data directory's secrets; keep it outside that directory")
+	f.SetAnnotation("key-file", SettingName, []string{"key-file"})
+}
+
+func WatchFlag(cmd *cobra.Command, watch *bool) {
+	cmd.Flags().BoolVarP(watch, "watch", "w", false, "refresh every second until Ctrl-C")
+}
+
+// ParseSince returns the zero time for an empty text.
+func ParseSince(text string) (time.Time, error) {
+	if d, err := time.ParseDuration(text); err == nil && d > 0 {
+		return time.Now().Add(-d), nil
+	}
+	t, err := time.Parse(time.RFC3339Nano, text)
+	if err != nil && text != "" {
+		return t, Usagef("--since must be a time like 2026-05-01T12:00:00Z, or a duration like 15m")
+	}
+	return t, nil
+}

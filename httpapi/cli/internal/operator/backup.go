@@ -1,0 +1,226 @@
+package operator
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"cairn/fsm"
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+	"cairn/store"
+	"cairn/store/backup"
+)
+
+// backupAttempts is how often "backup create" begins a backup.
+const backupAttempts = 5
+
+func backupCommand(a *command.App) *cobra.Command {
+	return command.Group("backup", "Take, check and restore backups of the cluster", command.GroupCluster,
+		a.Online(backupCreate(a)), a.Online(backupList(a)), backupInspect(a), backupVerify(a), backupRestore(a))
+}
+
+func backupCreate(a *command.App) *cobra.Command {
+	var in rest.NewBackup
+	cmd := &cobra.Command{
+		Use:   "create FILE",
+		Short: "Take a backup of the running cluster",
+		Long: `Write one archive with all hunts, teams, tokens and uploaded files. It has everything that
+was acknowledged before the command began. Players are not interrupted.
+
+The archive holds the answers and the keys that sign tokens, so it is a secret unless it
+is encrypted with --recipient. FILE gets mode 0600. If it exists it must be a backup, and
+is replaced only by a complete archive that has been read back. An interrupted backup
+starts again by itself, unless FILE is - for standard output.
+
+If the cluster has lost uploaded files, the archive is written without them, and the
+exit code is 1.`,
+		Example: `  cairn backup create spring.backup
+  cairn backup create spring.backup.age --recipient "$(age-keygen -y key.txt)"`,
+		Args: cobra.ExactArgs(1),
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
+			if _, err := backup.ParseRecipients(in.Recipients); err != nil {
+				return command.Usagef("--recipient: %v", err)
+			}
+			entry, err := createBackup(ctx, a, c, in, args[0])
+			if err == nil && args[0] != "-" {
+				err = a.Print(entry, func(p *term.Page) {
+					p.Printf("Wrote backup %s to %s: %s, with %s.\n",
+						entry.ID, args[0], term.ByteSize(entry.Size), term.Count(entry.Files, "file"))
+				})
+			}
+			if err == nil && entry.LostFiles > 0 {
+				err = errors.New(lostFilesText(entry))
+			}
+			return err
+		}),
+	}
+	cmd.Flags().StringSliceVar(&in.Recipients, "recipient", nil, "encrypt to the age public `KEY`; may be repeated")
+	return cmd
+}
+
+func lostFilesText(b *rest.Backup) string {
+	return fmt.Sprintf(
+		"backup %s can be restored, but lacks %s of which the cluster has no copy.\nThe log of the controller's leader names them.",
+		b.ID, term.Count(b.LostFiles, "uploaded file"),
+	)
+}
+
+func createBackup(
+	ctx context.Context, a *command.App, c *client.Client, in rest.NewBackup, path string,
+) (entry *rest.Backup, err error) {
+	line := a.StatusLine()
+	defer line.Clear()
+	progress := func(verb string, w io.Writer) io.Writer {
+		return &command.CountingWriter{
+			Writer:   w,
+			Progress: func(n int64) { line.Update(func(int) string { return verb + ": " + term.ByteSize(n) }) },
+		}
+	}
+	if path == "-" {
+		if term.NewScreen(a.Stdout, a.Getenv).TTY {
+			return nil, command.Usagef("standard output is a terminal: redirect it, or name a file")
+		}
+		return c.Backups().Create(ctx, in, progress("Backing up", a.Stdout))
+	}
+	if err := checkBackupPath(path); err != nil {
+		return nil, err
+	}
+	for attempt := 1; ; attempt++ {
+		err = command.ReplaceFileWith(path, func(f *os.File) (err error) {
+			if entry, err = c.Backups().Create(ctx, in, progress("Backing up", f)); err != nil {
+				return err
+			}
+			return checkBackup(
+				io.TeeReader(io.NewSectionReader(f, 0, entry.Size+1), progress("Verifying", io.Discard)), entry,
+			)
+		})
+		if err == nil {
+			return entry, store.OS{}.SyncDir(filepath.Dir(path))
+		}
+		if !errors.Is(err, client.ErrBackupInterrupted) || attempt == backupAttempts || ctx.Err() != nil {
+			return nil, err
+		}
+		line.Printf("Starting again: %v", err)
+	}
+}
+
+// checkBackupPath checks that a backup may be written to path. It may replace only an empty file or
+// another backup, because the age key is usually in the same directory and has a similar name.
+func checkBackupPath(path string) error {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil:
+		if _, err := os.Stat(filepath.Dir(path)); errors.Is(err, fs.ErrNotExist) {
+			return command.Usagef("the directory %s does not exist", filepath.Dir(path))
+		}
+		return nil // any other error recurs when the file is created
+	case !info.Mode().IsRegular():
+		return command.Usagef("%s is not a regular file: name a file, or - for standard output", path)
+	case info.Size() == 0:
+		return nil
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if !backup.HasSignature(f) {
+		return command.Usagef("%s exists and is not a backup: use another name", path)
+	}
+	return nil
+}
+
+// checkBackup compares an archive with its catalog entry, and unless it is encrypted, reads all
+// of its sections.
+func checkBackup(file io.Reader, entry *rest.Backup) error {
+	sum := sha256.New()
+	r, err := backup.NewReader(io.TeeReader(file, sum))
+	for err == nil {
+		_, err = r.Next()
+	}
+	if errors.Is(err, io.EOF) || entry.Encrypted && errors.Is(err, backup.ErrEncrypted) {
+		_, err = io.Copy(sum, file)
+	}
+	if err == nil && hex.EncodeToString(sum.Sum(nil)) != entry.SHA256 {
+		err = errors.New("its checksum differs from that in the catalog")
+	}
+	if err != nil {
+		return fmt.Errorf("read the backup back: %w", err)
+	}
+	return nil
+}
+
+func backupList(a *command.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "list",
+		Short: "List the cluster's backups",
+		Long: `List the last 100 backups, the newest first, and the last failure. The list is a record
+of what was written: retention may have deleted an archive since. A path is on the node
+that is named beside it. -o json adds each archive's SHA-256.`,
+		Example: "  cairn backup list",
+		Args:    cobra.NoArgs,
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
+			catalog, err := c.Backups().List(ctx)
+			if err != nil {
+				return err
+			}
+			nodes, err := c.Admin().Nodes(ctx)
+			if err != nil {
+				return err
+			}
+			name := names(nodes.Nodes)
+			return a.Print(catalog, func(p *term.Page) {
+				t := term.NewTable("=ID", ">SIZE", ">TOOK", ">FILES", ">LOST", "ENCRYPTED", "NODE", "=LOCATION")
+				for _, b := range catalog.Backups {
+					took := b.Finished.Std().Sub(b.Started.Std()).Round(100 * time.Millisecond)
+					encrypted := "no"
+					if b.Encrypted {
+						encrypted = "yes"
+					}
+					t.Add(b.ID, term.ByteSize(b.Size), took.String(), strconv.Itoa(b.Files), strconv.Itoa(b.LostFiles),
+						encrypted, nameOf(name, b.Node), backupLocation(&b))
+				}
+				p.Table(t)
+				if f := catalog.LastFailure; f != nil {
+					p.Printf("\n%s failed; the last at %s on %s: %s\n",
+						term.Count(int(catalog.Failures), "backup"), f.At.Std().Format(time.RFC3339),
+						nameOf(name, f.Node),
+						term.Printable(f.Cause))
+				}
+			})
+		}),
+	}
+}
+
+func backupLocation(b *rest.Backup) string {
+	if b.Location == "" {
+		return "downloaded"
+	}
+	return b.Location
+}
+
+// lastBackupText describes the last backup for "cairn status".
+func lastBackupText(b *rest.Backup, now fsm.Time) string {
+	if b == nil {
+		return "none"
+	}
+	text := fmt.Sprintf("%s, %s, %s",
+		timeWithAge(b.Started, now), term.ByteSize(b.Size), term.Printable(backupLocation(b)))
+	if b.LostFiles > 0 {
+		text += ", WITHOUT " + term.Count(b.LostFiles, "lost file")
+	}
+	return text
+}

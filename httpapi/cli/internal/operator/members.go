@@ -1,0 +1,300 @@
+package operator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"cairn/fsm"
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+const (
+	// leaveTimeout is the default timeout of leave and remove.
+	leaveTimeout = 5 * time.Minute
+	// drainTimeout is the default timeout of drain.
+	drainTimeout = time.Minute
+	// memberPollInterval is how often these commands poll.
+	memberPollInterval = 500 * time.Millisecond
+	// exitTimeout is how long leave waits for the node's process to exit. The node learns of its
+	// removal from the other nodes, so stopping them earlier would leave it running.
+	exitTimeout = 10 * time.Second
+)
+
+func leaveCommand(a *command.App) *cobra.Command {
+	var node string
+	var timeout time.Duration
+	cmd := &cobra.Command{
+		Use:     "leave",
+		Short:   "Decommission a node",
+		GroupID: command.GroupCluster,
+		Long: `Decommission a node: transfer its leaderships, move its replicas, and remove it from the
+cluster. Its process then exits with code 0. Without --node, the node at --addr leaves.
+The request is rejected if a partition would lose its quorum.
+
+Ctrl-C stops only the waiting; "cairn undrain" cancels the decommission. The data
+directory of a node that has left cannot be reused: rejoin with a new one.`,
+		Example: "  cairn leave --addr http://10.0.0.4:8080\n  cairn leave --node n4",
+		Args:    cobra.NoArgs,
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
+			if node == "" && len(c.Addrs) > 1 {
+				return command.Usagef("several addresses are set: select the node with --node, or give one --addr")
+			}
+			name := node
+			if name == "" {
+				name = "self"
+			}
+			n, err := c.Admin().Leave(ctx, name)
+			if err != nil {
+				return err
+			}
+			return awaitGone(ctx, a, c, n, timeout, serves)
+		}),
+	}
+	cmd.Flags().StringVar(&node, "node", "", "`NODE` to decommission: a name, an ID, or an ID prefix")
+	cmd.Flags().DurationVar(&timeout, "timeout", leaveTimeout, "how long to wait")
+	return a.Online(cmd)
+}
+
+func removeCommand(a *command.App) *cobra.Command {
+	var node string
+	var force bool
+	var timeout time.Duration
+	cmd := &cobra.Command{
+		Use:     "remove",
+		Short:   "Remove a dead node from the cluster",
+		GroupID: command.GroupCluster,
+		Long: `Remove a dead node from the cluster. Its replicas are rebuilt immediately on other
+nodes, if there are enough. If fewer than three nodes would remain, first join a new one
+under a different name, because a cluster of two has only one voter. The request is
+rejected if the node is alive (use "cairn leave") or a partition has no quorum without
+it. Its data directory cannot be reused.`,
+		Example: "  cairn remove --node n4 --force",
+		Args:    cobra.NoArgs,
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
+			if !force {
+				return command.Usagef(
+					"removal is permanent and only for dead nodes; confirm with --force. For a live node use \"cairn leave\"",
+				)
+			}
+			n, err := c.Admin().Remove(ctx, node)
+			if err != nil {
+				return err
+			}
+			return awaitGone(ctx, a, c, n, timeout, func(string) bool { return false })
+		}),
+	}
+	needNode(cmd, &node)
+	cmd.Flags().BoolVar(&force, "force", false, "confirm that the node is permanently lost")
+	cmd.Flags().DurationVar(&timeout, "timeout", leaveTimeout, "how long to wait")
+	return a.Online(cmd)
+}
+
+// needNode declares the required flag --node.
+func needNode(cmd *cobra.Command, node *string) {
+	cmd.Flags().StringVar(node, "node", "", "`NODE`: a name, an ID, or an ID prefix")
+	cmd.MarkFlagRequired("node") // cannot fail: the flag was just declared
+}
+
+func drainCommand(a *command.App) *cobra.Command {
+	var node string
+	var timeout time.Duration
+	cmd := &cobra.Command{
+		Use:     "drain",
+		Short:   "Transfer all leaderships away from a node",
+		GroupID: command.GroupCluster,
+		Long: `Transfer all leaderships away from a node, and prevent it from leading until "cairn
+undrain". The node keeps its replicas as followers.`,
+		Example: "  cairn drain --node n2",
+		Args:    cobra.NoArgs,
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
+			n, err := c.Admin().Drain(ctx, node)
+			if err != nil {
+				return err
+			}
+			return await(ctx, a, c, n, timeout, nil, func(h nodeProgress) (string, bool, error) {
+				return fmt.Sprintf("%s leads %s",
+					n.Name, counted(h.leads, "partition")), h.leads == 0, h.still(n.Name, "draining")
+			}, "drained")
+		}),
+	}
+	needNode(cmd, &node)
+	cmd.Flags().DurationVar(&timeout, "timeout", drainTimeout, "how long to wait")
+	return a.Online(cmd)
+}
+
+func undrainCommand(a *command.App) *cobra.Command {
+	var node string
+	cmd := &cobra.Command{
+		Use:     "undrain",
+		Short:   "Cancel a node's drain or decommission",
+		GroupID: command.GroupCluster,
+		Example: "  cairn undrain --node n2",
+		Args:    cobra.NoArgs,
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
+			n, err := c.Admin().Undrain(ctx, node)
+			if err != nil {
+				return err
+			}
+			return a.Print(n, func(p *term.Page) { p.Table(nodeTable([]rest.Node{*n})) })
+		}),
+	}
+	needNode(cmd, &node)
+	return a.Online(cmd)
+}
+
+// nodeProgress is a node's state and what it still hosts.
+type nodeProgress struct {
+	state, adminState string
+	replicas, leads   int
+}
+
+// still returns an error if the node's admin state was changed by another request.
+func (h nodeProgress) still(name, adminState string) error {
+	if h.adminState == adminState || h.state == "left" {
+		return nil
+	}
+	return fsm.Errorf(fsm.Conflict, "node %s is no longer %s: another request changed its state", name, adminState)
+}
+
+// serves reports whether a node responds at addr.
+func serves(addr string) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), memberPollInterval)
+	defer cancel()
+	_, err := (&client.Client{Addrs: []string{"http://" + addr}, Attempts: 1}).Live(ctx)
+	return err == nil
+}
+
+// awaitGone waits until a node has left, and then up to exitTimeout until it stops serving.
+func awaitGone(
+	ctx context.Context, a *command.App, c *client.Client, n *rest.Node, timeout time.Duration,
+	serves func(addr string) bool,
+) error {
+	var left time.Time
+	empty := false
+	ended := func() error { // called while no node is reachable
+		if !empty || serves(n.HTTP) {
+			return nil
+		}
+		return fsm.Errorf(fsm.OutcomeUnknown,
+			"%s had no replicas and its process has exited, so it has probably left, but no other node is "+
+				"reachable to confirm it: check with another --addr", n.Name)
+	}
+	return await(ctx, a, c, n, timeout, ended, func(h nodeProgress) (string, bool, error) {
+		empty = h.adminState == "leaving" && h.replicas+h.leads == 0
+		if h.state == "left" {
+			if left.IsZero() {
+				left = time.Now()
+			}
+			return n.Name + " has left; waiting for its process to exit", time.Since(left) >= exitTimeout ||
+				!serves(n.HTTP), nil
+		}
+		return fmt.Sprintf("%s has %s left and leads %s",
+			n.Name, counted(h.replicas, "replica"), counted(h.leads, "partition")), false, h.still(n.Name, "leaving")
+	}, "left the cluster")
+}
+
+// await polls and shows progress until done reports true. While no node is reachable it calls
+// onUnreachable, if that is set, and stops on its error.
+func await(
+	ctx context.Context, a *command.App, c *client.Client, n *rest.Node, timeout time.Duration,
+	onUnreachable func() error,
+	done func(nodeProgress) (string, bool, error), end string,
+) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	status := a.StatusLine()
+	last := ""
+	for {
+		h, node, err := pollNode(ctx, c, n)
+		switch {
+		case err == nil:
+			line, ok, off := done(h)
+			if off != nil {
+				return off
+			}
+			if ok {
+				status.Finish(func(int) string { return fmt.Sprintf("Node %s %s.", n.Name, end) })
+				return a.Print(node, func(p *term.Page) { p.Table(nodeTable([]rest.Node{*node})) })
+			}
+			last = line
+			status.Update(func(int) string { return line })
+		case onUnreachable != nil && errors.Is(err, client.ErrUnreachable):
+			if err := onUnreachable(); err != nil {
+				return err
+			}
+		case ctx.Err() == nil && fsm.KindOf(err) != fsm.Unavailable && fsm.KindOf(err) != fsm.OutcomeUnknown &&
+			!errors.Is(err, client.ErrUnreachable):
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return fsm.Errorf(fsm.OutcomeUnknown,
+				"%s; the operation continues in the background: follow it with \"cairn nodes --watch\"",
+				term.OrDash(last))
+		case <-time.After(memberPollInterval):
+		}
+	}
+}
+
+// pollNode fetches a node's progress. It also adds the other nodes' addresses to c, because the
+// responding node may be the one that is leaving.
+func pollNode(ctx context.Context, c *client.Client, n *rest.Node) (nodeProgress, *rest.Node, error) {
+	nodes, err := c.Admin().Nodes(ctx)
+	if err != nil {
+		return nodeProgress{}, nil, err
+	}
+	parts, err := c.Admin().Partitions(ctx)
+	if err != nil {
+		return nodeProgress{}, nil, err
+	}
+	h := nodeProgress{state: "left"}
+	found := n // a node that is no longer listed has left
+	known := map[string]bool{}
+	for _, addr := range c.Addrs {
+		known[strings.TrimSuffix(addr, "/")] = true
+	}
+	for i := range nodes.Nodes {
+		m := &nodes.Nodes[i]
+		if m.ID == n.ID {
+			h.state = m.State
+			h.adminState = m.Duty
+			found = m
+		} else if url := c.Base(m.HTTP); m.State == "alive" && !known[url] {
+			c.Addrs = append(c.Addrs, url)
+		}
+	}
+	for _, p := range parts.Partitions {
+		if p.Leader == n.ID {
+			h.leads++
+		}
+		for _, r := range p.Replicas {
+			if r.Node == n.ID {
+				h.replicas++
+			}
+		}
+	}
+	if found.Load != nil {
+		found.Load.Leading = h.leads
+		found.Load.Replicas = h.replicas // more recent than its last heartbeat
+	}
+	return h, found, nil
+}
+
+func counted(n int, what string) string {
+	switch n {
+	case 0:
+		return "no " + what
+	case 1:
+		return "1 " + what
+	}
+	return strconv.Itoa(n) + " " + what + "s"
+}

@@ -1,0 +1,255 @@
+package operator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"cairn/cluster/restore"
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/huntfiles"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/server"
+	"cairn/store/backup"
+)
+
+// maxMissingShown is the number of missing files that a warning names.
+const maxMissingShown = 10
+
+// backupInput reads the archive of an offline command, and shows the progress.
+type backupInput struct {
+	app        *command.App
+	identities []string
+
+	line  *term.StatusLine
+	verb  string
+	began time.Time
+}
+
+func newBackupInput(a *command.App, cmd *cobra.Command) *backupInput {
+	in := &backupInput{app: a}
+	cmd.Flags().StringArrayVar(&in.identities, "identity", nil,
+		"decrypt with the age private key in `FILE`; may be repeated")
+	return in
+}
+
+// begin starts the progress of a pass over the archive.
+func (in *backupInput) begin(verb string) {
+	in.verb = verb
+	in.began = time.Now()
+}
+
+func (in *backupInput) progress(offset, size int64) {
+	in.line.Update(func(columns int) string {
+		label := in.verb + ", in KiB: "
+		return label + term.Bar(max(columns-len(label), 0), int(offset>>10), int(size>>10), time.Since(in.began))
+	})
+}
+
+// read passes the archive at path, or standard input for "-", to use. It can seek only in a regular file.
+func (in *backupInput) read(path, verb string, use func(restore.Source) error) error {
+	in.line = in.app.StatusLine()
+	defer in.line.Clear()
+	in.begin(verb)
+	counter := &command.CountingWriter{Writer: io.Discard, Progress: func(n int64) { in.progress(n, 0) }}
+	archive := io.TeeReader(in.app.Stdin, counter)
+	if strings.HasPrefix(path, "s3://") {
+		return command.Usagef("%s is not a local file: download it first, for example with \"aws s3 cp\"", path)
+	}
+	if path != "-" {
+		f, err := os.Open(path)
+		if err != nil {
+			return command.Usagef("%w", err)
+		}
+		defer f.Close()
+		archive = io.TeeReader(f, counter)
+		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+			archive = io.NewSectionReader(huntfiles.Observed{
+				File: f, Progress: func(n int64) { in.progress(n, info.Size()) },
+			}, 0, info.Size())
+		}
+	}
+	source, err := server.BackupSource(archive, in.identities)
+	if err != nil {
+		return command.Usagef("--identity: %v", err)
+	}
+	if err = use(source); errors.Is(err, backup.ErrEncrypted) {
+		return fmt.Errorf("%w: name the file with the recipient's private key in --identity", err)
+	}
+	return err
+}
+
+// backupReport completes a command that reads an archive and prints its summary.
+func backupReport(
+	a *command.App, cmd *cobra.Command, verb string,
+	read func(context.Context, restore.Source) (*restore.Summary, error),
+	text func(*term.Page, *restore.Summary),
+) *cobra.Command {
+	in := newBackupInput(a, cmd)
+	cmd.Args = cobra.ExactArgs(1)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		var s *restore.Summary
+		if err := in.read(args[0], verb, func(source restore.Source) (err error) {
+			s, err = read(cmd.Context(), source)
+			return err
+		}); err != nil {
+			return err
+		}
+		warnMissingFiles(a, s)
+		return a.Print(s, func(p *term.Page) { text(p, s) })
+	}
+	return cmd
+}
+
+func backupInspect(a *command.App) *cobra.Command {
+	return backupReport(a, &cobra.Command{
+		Use:   "inspect FILE",
+		Short: "Show what a backup holds",
+		Long: `Show where and when a backup was taken, and its hunts. It needs no cluster. It does not
+read the uploaded files; "cairn backup verify" does. FILE may be - for standard input.`,
+		Example: "  cairn backup inspect spring.backup",
+	}, "Reading", restore.Inspect, backupText)
+}
+
+func backupText(p *term.Page, s *restore.Summary) {
+	encrypted := "no"
+	if s.Encrypted {
+		encrypted = "yes"
+	}
+	p.Printf("backup      %s\ncluster     %s\nstarted     %s\nversion     %s\nencrypted   %s\n",
+		s.ID, s.Cluster, backupTime(s), s.Version, encrypted)
+	p.Printf("partitions  %d\ntokens      %d\nwebhooks    %d\nfiles       %s (%s)\n",
+		s.Partitions, s.Tokens, s.Webhooks, term.Thousands(s.Files), term.ByteSize(s.FileBytes))
+	if len(s.Hunts) == 0 {
+		p.Printf("\nIt has no hunts.\n")
+		return
+	}
+	t := term.NewTable("HUNT", "STATE", ">TEAMS", ">EVENTS", ">FILES")
+	for _, h := range s.Hunts {
+		t.Add(string(h.ID), h.State, term.Thousands(h.Teams), term.Thousands(h.Events), term.Thousands(h.Files))
+	}
+	p.Printf("\n")
+	p.Table(t)
+}
+
+func backupVerify(a *command.App) *cobra.Command {
+	return backupReport(a, &cobra.Command{
+		Use:   "verify FILE",
+		Short: "Check that a backup can be restored",
+		Long: `Read a whole backup, and check that every checksum matches, that every state loads in this
+build, that no partition is missing, and that every uploaded file is present. It needs no
+cluster and writes nothing. FILE may be - for standard input.
+
+Files that were deleted during the backup, or that the cluster had lost, cause a warning.`,
+		Example: "  cairn backup verify spring.backup\n  cairn backup verify spring.backup.age --identity key.txt",
+	}, "Verifying", restore.Verify, func(p *term.Page, s *restore.Summary) {
+		p.Printf("The backup can be restored: %s, as of %s.\n", backupContents(s), backupTime(s))
+	})
+}
+
+func backupTime(s *restore.Summary) string { return s.Started.UTC().Format(time.RFC3339) }
+
+func backupContents(s *restore.Summary) string {
+	teams := 0
+	for _, h := range s.Hunts {
+		teams += h.Teams
+	}
+	return fmt.Sprintf("%s, %s and %s",
+		term.Count(len(s.Hunts), "hunt"), term.Count(teams, "team"), term.Count(s.Files-len(s.MissingFiles), "file"))
+}
+
+func warnMissingFiles(a *command.App, s *restore.Summary) {
+	if len(s.MissingFiles) == 0 {
+		return
+	}
+	fmt.Fprintf(a.Stderr,
+		"Warning: the backup lacks %s, deleted while it was taken or lost before. Uploading a file again repairs it.\n",
+		term.Count(len(s.MissingFiles), "uploaded file"))
+	for _, hash := range s.MissingFiles[:min(len(s.MissingFiles), maxMissingShown)] {
+		fmt.Fprintln(a.Stderr, "  "+hash)
+	}
+	if len(s.MissingFiles) > maxMissingShown {
+		fmt.Fprintln(a.Stderr, "  -o json lists all of them.")
+	}
+}
+
+func backupRestore(a *command.App) *cobra.Command {
+	var data server.DataDir
+	var target restore.Target
+	cmd := &cobra.Command{
+		Use:   "restore FILE --data DIR",
+		Short: "Prepare the first node of a new cluster from a backup",
+		Long: `Verify a backup, and write it to an empty data directory. Do this for one node only. Start
+that node with "cairn serve", and let the others join it with empty directories.
+
+The result is a new cluster, with a new id and CA, that cannot connect to the old one.
+Admin, organizer, judge and team tokens, join codes, printed codes and idempotency keys
+still work. Join tokens do not; the first start delivers a new one.
+
+Webhooks are deleted, so that a rehearsal sends nothing to their receivers. To replace the
+old cluster, add --keep-webhooks.
+
+Nothing is written unless the whole backup is valid. If the command is interrupted, no node
+starts on the directory until it has been run again.`,
+		Example: `  cairn backup restore spring.backup --data /var/lib/cairn --keep-webhooks
+  cairn backup restore spring.backup.age --identity key.txt --data ./rehearsal`,
+		Args: cobra.ExactArgs(1),
+	}
+	in := newBackupInput(a, cmd)
+	cmd.Flags().StringVar(&data.Path, "data", "", "the new node's `DIR`, which must be empty or missing")
+	command.KeyFileFlag(cmd.Flags(), &data.KeyFile)
+	cmd.Flags().BoolVar(&target.KeepWebhooks, "keep-webhooks", false, "continue to deliver the old cluster's webhooks")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if data.Path == "" {
+			return command.Usagef("--data DIR is required: the new node's data directory")
+		}
+		target.Verified = func() { in.begin("Restoring") }
+		var r *restore.Result
+		if err := in.read(args[0], "Verifying", func(source restore.Source) (err error) {
+			if _, ok := source.Archive.(io.Seeker); !ok {
+				return command.Usagef(
+					"the backup must be a regular file, because it is verified before it is restored: save it first",
+				)
+			}
+			r, err = server.Restore(cmd.Context(), source, data, target, a.Stderr)
+			return err
+		}); err != nil {
+			return err
+		}
+		warnMissingFiles(a, r.Backup)
+		return a.Print(r, func(p *term.Page) { restoreText(p, r, data) })
+	}
+	return cmd
+}
+
+func restoreText(p *term.Page, r *restore.Result, data server.DataDir) {
+	p.Printf("Restored %s, as of %s, into the new cluster %s.\n",
+		backupContents(r.Backup), backupTime(r.Backup), r.Cluster)
+	if len(r.Backup.Hunts) == 0 {
+		p.Printf(
+			"Warning: this backup of cluster %s has no hunts. Nodes that restart with empty directories form a new "+
+				"cluster\nand back it up, so look for a backup of an earlier cluster.\n", r.Backup.Cluster,
+		)
+	}
+	switch n := r.Backup.Webhooks; {
+	case n > 0 && r.WebhooksKept:
+		p.Printf("Kept %s. Deliveries continue when the node starts.\n", term.Count(n, "webhook"))
+	case n > 0:
+		p.Printf("Deleted %s. To keep webhooks, restore into a new directory with --keep-webhooks.\n",
+			term.Count(n, "webhook"))
+	}
+	flags := "--data " + term.ShellQuote(data.Path)
+	if data.KeyFile != "" {
+		flags += " --key-file " + term.ShellQuote(data.KeyFile)
+	}
+	p.Printf(
+		"\nStart this node, adding its usual flags or --config:\n\n  cairn serve %s\n\nOnce it runs, let the other "+
+			"nodes join it with new directories.\n", flags,
+	)
+}

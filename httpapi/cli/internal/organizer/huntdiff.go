@@ -1,0 +1,84 @@
+package organizer
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// maxDifferences limits the differences that are listed individually.
+const maxDifferences = 12
+
+// differences lists the changes between two stored hunt documents: changed fields, and added,
+// removed or changed clues and rounds. It reveals when an outdated file reverts another edit.
+func differences(old, now []byte) (out []string) {
+	var a, b map[string]json.RawMessage
+	if json.Unmarshal(old, &a) != nil || json.Unmarshal(now, &b) != nil {
+		return nil // the list is best effort
+	}
+	delete(a, "state") // an update does not change the state
+	delete(b, "state")
+	for _, field := range fieldsThatDiffer(a, b) {
+		if field != "clues" && field != "rounds" {
+			out = append(out, field)
+			continue
+		}
+		before := len(out)
+		was := byID(a[field])
+		is := byID(b[field])
+		what := strings.TrimSuffix(field, "s")
+		for _, id := range slices.Sorted(maps.Keys(joined(was, is))) {
+			switch {
+			case was[id] == nil:
+				out = append(out, "new "+what+" "+id)
+			case is[id] == nil:
+				out = append(out, what+" "+id+" removed")
+			default:
+				if fields := fieldsThatDiffer(was[id], is[id]); len(fields) > 0 {
+					out = append(out, fmt.Sprintf("%s %s (%s)", what, id, strings.Join(fields, ", ")))
+				}
+			}
+		}
+		if len(out) == before {
+			out = append(out, "order of "+field)
+		}
+	}
+	if more := len(out) - maxDifferences; more > 0 {
+		out = append(out[:maxDifferences:maxDifferences], fmt.Sprintf("and %d more", more))
+	}
+	return out
+}
+
+func fieldsThatDiffer(a, b map[string]json.RawMessage) (out []string) {
+	for _, k := range slices.Sorted(maps.Keys(joined(a, b))) {
+		if !bytes.Equal(a[k], b[k]) {
+			out = append(out, k)
+		}
+	}
+	return out
+}
+
+func joined[V any](a, b map[string]V) map[string]V {
+	all := maps.Clone(a)
+	if all == nil {
+		all = map[string]V{}
+	}
+	maps.Copy(all, b)
+	return all
+}
+
+// byID indexes a list of clues or rounds.
+func byID(list json.RawMessage) map[string]map[string]json.RawMessage {
+	var all []map[string]json.RawMessage
+	if json.Unmarshal(list, &all) != nil {
+		return nil
+	}
+	out := map[string]map[string]json.RawMessage{}
+	for _, one := range all {
+		out[strings.Trim(string(one["id"]), `"`)] = one
+	}
+	return out
+}

@@ -1,0 +1,204 @@
+package organizer
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"cairn/cluster/hunt/document/importer"
+	"cairn/fsm"
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/rest"
+)
+
+// importFlags are the flags of "hunt import".
+type importFlags struct {
+	course, dir   string
+	dryRun, force bool
+}
+
+func huntImport(a *command.App) *cobra.Command {
+	var flags importFlags
+	cmd := &cobra.Command{
+		Use:   "import PATH",
+		Short: "Convert a map, a course, a spreadsheet or a CTF to a hunt file",
+		Long: `Convert a file or a directory to a hunt file, without a server. The format is detected from
+the content: GPX, KML or KMZ, GeoJSON, IOF XML 3.0 course data, CSV, a tree of ctfcli
+challenge.yml files, or a CTFd export. A directory may be given as a zip archive, and - is
+standard input.
+
+The hunt file goes to stdout, and everything that could not be carried over is listed on
+stderr. A note names up to 10 items, and all of them with -o json. Attachments and pictures
+are copied to files/ under --dir, where the hunt file must be saved too. They are taken
+only from inside the given directory or archive.`,
+		Example: "  cairn hunt import stations.kmz > hunt.yaml\n  cairn hunt import courses.xml --course Long > hunt.yaml\n" +
+			"  cairn hunt import challenges/ --dir ctf > ctf/hunt.yaml",
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return withImport(cmd.Context(), a, args[0], flags.course, func(r *importer.Result) error {
+				return writeImport(a, r, flags)
+			})
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&flags.course, "course", "", "import only the course with this `NAME` from IOF course data")
+	f.StringVar(&flags.dir, "dir", ".", "the `DIRECTORY` of the hunt file, to which attachments are copied")
+	f.BoolVar(&flags.dryRun, "dry-run", false, "print the hunt file and the notes, but copy no attachments")
+	f.BoolVar(&flags.force, "force", false, "replace attachments that exist with other content")
+	return cmd
+}
+
+// withImport imports a source, and calls use while the source is open.
+func withImport(ctx context.Context, a *command.App, source, course string, use func(*importer.Result) error) error {
+	o := importer.Options{Course: course}
+	done := func(r *importer.Result, err error) error {
+		if err != nil {
+			return err
+		}
+		return use(r)
+	}
+	if source == "-" {
+		data, err := a.ReadFile(source, importer.MaxFile)
+		if err != nil {
+			return err
+		}
+		return done(importer.Read(ctx, bytes.NewReader(data), int64(len(data)), o))
+	}
+	f, err := os.Open(source)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	if o.Name, err = filepath.Abs(source); err != nil {
+		return err
+	}
+	if !info.IsDir() {
+		return done(importer.Read(ctx, f, info.Size(), o))
+	}
+	root, err := os.OpenRoot(source)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	return done(importer.ReadTree(ctx, root.FS(), o))
+}
+
+func writeImport(a *command.App, r *importer.Result, flags importFlags) error {
+	body := struct {
+		Format   string            `json:"format"`
+		Document json.RawMessage   `json:"document"`
+		Files    []string          `json:"files"`
+		Notes    []rest.ImportNote `json:"notes"`
+	}{r.Format, r.Document.JSON(), []string{}, []rest.ImportNote{}}
+	for _, n := range r.Notes {
+		body.Notes = append(body.Notes, rest.ImportNote(n))
+		fmt.Fprintf(a.Stderr, "note: %s\n", term.Printable(n.String()))
+	}
+	for _, f := range r.Files {
+		body.Files = append(body.Files, f.Path)
+	}
+	summary := fmt.Sprintf("Imported %s from %s, with %s.",
+		term.Count(len(r.Document.Clues), "clue"), r.Format, term.Count(len(r.Notes), "note"))
+	files := term.Count(len(r.Files), "file")
+	to := filepath.Join(flags.dir, "files")
+	switch {
+	case len(r.Files) == 0:
+	case flags.dryRun:
+		summary += fmt.Sprintf(" Without --dry-run, %s would be copied to %s.", files, to)
+	default:
+		if err := copyFiles(r.Files, flags.dir, flags.force); err != nil {
+			return err
+		}
+		summary += fmt.Sprintf(" Copied %s to %s.", files, to)
+	}
+	fmt.Fprintln(a.Stderr, summary)
+	if a.WantsJSON() {
+		return a.PrintJSON(body)
+	}
+	_, err := a.Stdout.Write(r.Document.YAML())
+	return err
+}
+
+// copyFiles copies attachments into dir, and never through a link that leaves it. Unless force is
+// set, it writes nothing if a file exists with other content.
+func copyFiles(files []importer.File, dir string, force bool) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	var changed []importer.File
+	for _, f := range files {
+		have, err := digest(root.Open(f.Path))
+		if errors.Is(err, fs.ErrNotExist) {
+			changed = append(changed, f)
+			continue
+		}
+		want, sourceErr := digest(f.Open())
+		err = errors.Join(err, sourceErr)
+		switch {
+		case err != nil:
+			return fmt.Errorf("compare %s: %w", f.Path, err)
+		case have != want && !force:
+			return fsm.Errorf(fsm.Conflict, "%s exists with other content; use another --dir, or --force to replace it",
+				filepath.Join(dir, f.Path))
+		case have != want:
+			changed = append(changed, f)
+		}
+	}
+	for _, f := range changed {
+		if err := copyFile(root, f); err != nil {
+			return fmt.Errorf("copy %s: %w", f.Path, err)
+		}
+	}
+	return nil
+}
+
+func copyFile(root *os.Root, f importer.File) error {
+	in, err := f.Open()
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	if err := root.MkdirAll(path.Dir(f.Path), 0o755); err != nil {
+		return err
+	}
+	out, err := root.Create(f.Path)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, in)
+	if err = errors.Join(err, out.Close()); err != nil {
+		return errors.Join(err, root.Remove(f.Path)) // a part of the file would be uploaded as the whole
+	}
+	return nil
+}
+
+// digest returns the SHA-256 of a file that was just opened, and closes it.
+func digest(f io.ReadCloser, err error) (string, error) {
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	sum := sha256.New()
+	_, err = io.Copy(sum, f)
+	return string(sum.Sum(nil)), err
+}

@@ -1,0 +1,133 @@
+package organizer
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"cairn/fsm"
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+func leaderboardCommand(a *command.App) *cobra.Command {
+	var limit int
+	var format string
+	var watch, strong, history bool
+	var which client.Board
+	cmd := &cobra.Command{
+		Use:     "leaderboard HUNT",
+		Aliases: []string{"board"},
+		Short:   "Show a hunt's leaderboard",
+		GroupID: command.GroupHunt,
+		Example: `  cairn leaderboard lighthouse --limit 10 --watch
+  cairn leaderboard lighthouse --limit 0 -o json > final.json
+  cairn leaderboard lighthouse --format csv > final.csv`,
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteHunt,
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
+			if limit < 0 {
+				return command.Usagef("--limit must not be negative")
+			}
+			if history && (strong || which.All || which.Public) {
+				return command.Usagef("--history cannot be combined with --strong, --all or --public")
+			}
+			cons := client.Default
+			if strong {
+				cons = client.Strong
+			}
+			switch {
+			case format == "":
+			case format != "csv" && format != "ctftime":
+				return command.Usagef("--format must be csv or ctftime")
+			case history || watch:
+				return command.Usagef("--format cannot be combined with --history or --watch")
+			default:
+				return c.Standings().WriteLeaderboard(ctx, fsm.HuntID(args[0]), which, cons, format, a.Stdout)
+			}
+			return a.Show(ctx, watch, func(ctx context.Context) (command.View, error) {
+				if history {
+					return readHistory(ctx, c, fsm.HuntID(args[0]), which.Division, limit)
+				}
+				board, more, err := ReadBoard(ctx, c, fsm.HuntID(args[0]), which, limit, cons)
+				if err != nil {
+					return command.View{}, err
+				}
+				return command.View{Body: board, Text: func(p *term.Page) { boardText(p, board, more) }}, nil
+			})
+		}),
+	}
+	f := cmd.Flags()
+	f.IntVarP(&limit, "limit", "n", 100, "at most `N` rows; 0: all")
+	f.BoolVar(&which.All, "all", false, "also show the teams without a solve or a score")
+	f.BoolVar(&history, "history", false, "show each change of the score of the first teams, at most 20")
+	f.BoolVar(&which.Public, "public", false, "during a freeze, show what everyone but organizers sees")
+	f.StringVar(&which.Division, "division", "", "only this `DIVISION`")
+	f.BoolVar(&strong, "strong", false,
+		"include every acknowledged submission, bypassing the 1 s cache; requires a token")
+	f.StringVar(&format, "format", "", "print all rows in this `FORMAT`: csv or ctftime")
+	command.WatchFlag(cmd, &watch)
+	return a.Online(cmd)
+}
+
+// ReadBoard returns the first limit rows (0: all) in one request, because pages
+// of a changing leaderboard can miss teams. more reports whether rows were left out.
+func ReadBoard(
+	ctx context.Context, c *client.Client, hunt fsm.HuntID, which client.Board, limit int, cons client.Consistency,
+) (b *rest.Leaderboard, more bool, err error) {
+	if 0 < limit && limit <= command.MaxPage {
+		b, err = c.Standings().Leaderboard(ctx, hunt, which, client.Page{Size: limit, Consistency: cons})
+		return b, err == nil && b.NextPageToken != "", err
+	}
+	b, err = c.Standings().WholeLeaderboard(ctx, hunt, which, cons)
+	more = err == nil && limit > 0 && len(b.Leaderboard) > limit
+	if more {
+		b.Leaderboard = b.Leaderboard[:limit]
+	}
+	return b, more, err
+}
+
+func boardText(p *term.Page, b *rest.Leaderboard, more bool) {
+	p.Table(BoardTable(b.Leaderboard))
+	if more {
+		p.Printf("\nMore teams follow, perhaps with the same rank: --limit 0 shows all.\n")
+	}
+	switch {
+	case b.Frozen:
+		p.Printf("\nfrozen; as of %s\n", term.Time(b.AsOf))
+	case b.AsOf != nil:
+		p.Printf("\nas of %s\n", term.Time(b.AsOf))
+	}
+}
+
+func BoardTable(rows []rest.Row) *term.Table {
+	t := term.NewTable(">RANK", "TEAM", "NAME", "DIVISION", ">SCORE", ">SOLVES", ">ELAPSED", "@LAST SOLVE", "@FINISHED")
+	for _, r := range rows {
+		t.Add(strconv.Itoa(r.Rank), string(r.Team), r.Name, term.OrDash(r.Division), term.Thousands(int(r.Score)),
+			strconv.FormatUint(uint64(r.Solves), 10),
+			term.Stopwatch(r.Elapsed), term.Time(r.LastSolve), term.Time(r.FinishedAt))
+	}
+	return t.WithoutEmpty("DIVISION", "ELAPSED")
+}
+
+// maxHistory is the largest number of teams in a score history.
+const maxHistory = 20
+
+func readHistory(
+	ctx context.Context, c *client.Client, hunt fsm.HuntID, division string, limit int,
+) (command.View, error) {
+	h, err := c.Standings().History(ctx, hunt, division, min(cmp.Or(limit, maxHistory), maxHistory))
+	return command.View{Body: h, Text: func(p *term.Page) {
+		t := term.NewTable("TEAM", "NAME", "@AT", ">SCORE")
+		for _, team := range h.History {
+			for _, point := range team.Points {
+				t.Add(string(team.Team), team.Name, term.Time(&point.At), term.Thousands(int(point.Score)))
+			}
+		}
+		p.Table(t)
+	}}, err
+}

@@ -1,0 +1,17 @@
+// Package organizer implements the commands that build, run and play a hunt.
+package organizer
+
+import (
+	"github.com/spf13/cobra"
+
+	"cairn/httpapi/cli/internal/command"
+)
+
+// Commands returns the top-level commands.
+func Commands(a *command.App) []*cobra.Command {
+	return []*cobra.Command{
+		huntCommand(a), mediaCommand(a), teamCommand(a), replayCommand(a), leaderboardCommand(a),
+		noticeCommand(a), inboxCommand(a), webhookCommand(a), eventsCommand(a),
+		cluesCommand(a), submitCommand(a), hintCommand(a), skipCommand(a),
+	}
+}

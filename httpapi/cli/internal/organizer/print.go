@@ -1,0 +1,190 @@
+package organizer
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"cairn/fsm"
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/client"
+	"cairn/httpapi/internal/sheets"
+	"cairn/httpapi/rest"
+)
+
+type printFlags struct {
+	file, url    string
+	only         string
+	clues, teams []string
+}
+
+func huntPrint(a *command.App) *cobra.Command {
+	var flags printFlags
+	cmd := &cobra.Command{
+		Use:   "print HUNT",
+		Short: "Write station sheets and team cards as a page to print",
+		Long: `Write a page to open in a browser and print, or save as a PDF. It fits A4 and US Letter.
+
+The page has a checklist and a sheet for each "code" answer, a poster if teams register
+themselves, and a card for each team. Each shows a QR code and the same code in letters.
+Codes do not change when the hunt is edited. Keep the file secret.
+
+The QR codes lead to --url, or else to the node's --public-url, or else to --addr.`,
+		Example: `  cairn hunt print spring
+  cairn hunt print spring --only cards --team red -f red.html`,
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: a.CompleteHunt,
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
+			if !slices.Contains([]string{"", "stations", "cards"}, flags.only) {
+				return command.Usagef("--only must be stations or cards")
+			}
+			if ext := filepath.Ext(flags.file); strings.EqualFold(ext, ".pdf") {
+				return command.Usagef("the output is HTML; write %s.html and save it as a PDF from a browser",
+					strings.TrimSuffix(flags.file, ext))
+			}
+			set, err := readSheets(ctx, c, fsm.HuntID(args[0]), flags.url)
+			if err != nil {
+				return err
+			}
+			if err := flags.filter(set); err != nil {
+				return err
+			}
+			if warning := sheets.LinkWarning(set.URL); warning != "" {
+				fmt.Fprintf(a.Stderr,
+					"Warning: the codes lead to %s, %s. Pass --url, or start the node with --public-url.\n",
+					set.URL, warning)
+			}
+			return writeSheets(a, set, cmp.Or(flags.file, flags.defaultFile(args[0])))
+		}),
+	}
+	f := cmd.Flags()
+	f.StringVarP(&flags.file, "file", "f", "",
+		"write to `FILE`; - for standard output (default: HUNT-sheets.html, or HUNT-selection.html for a part)")
+	f.StringVar(&flags.url, "url", "", "base `URL` at which players reach the cluster")
+	f.StringVar(&flags.only, "only", "", "print only this `KIND`: stations or cards")
+	f.StringSliceVar(&flags.clues, "clue", nil, "print only the stations of `CLUE[,CLUE...]`")
+	f.StringSliceVar(&flags.teams, "team", nil, "print only the cards of `TEAM[,TEAM...]`")
+	return cmd
+}
+
+// readSheets reads a hunt and its teams. base overrides the cluster's public URL.
+func readSheets(ctx context.Context, c *client.Client, id fsm.HuntID, base string) (*sheets.Set, error) {
+	teams, err := allTeams(ctx, c, id) // first, because it rejects a token that is not an organizer's
+	if err != nil {
+		return nil, err
+	}
+	h, _, err := c.Hunt(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	link := h.URL
+	if base != "" || link == "" {
+		base = cmp.Or(base, c.Addrs[0])
+		u, err := url.Parse(base)
+		if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.User != nil ||
+			u.RawQuery != "" || u.Fragment != "" {
+			return nil, command.Usagef("--url must look like https://hunt.example.org")
+		}
+		path := "/h/" + string(id)
+		link = strings.TrimSuffix(strings.TrimRight(base, "/"), path) + path
+	}
+	return sheets.New(h, teams.Teams, link, time.Local)
+}
+
+func allTeams(ctx context.Context, c *client.Client, id fsm.HuntID) (*rest.Teams, error) {
+	return searchTeams(ctx, c, id, "")
+}
+
+func searchTeams(ctx context.Context, c *client.Client, id fsm.HuntID, search string) (*rest.Teams, error) {
+	all := &rest.Teams{Teams: []rest.Team{}}
+	return all, command.Pages(func(token string) (string, error) {
+		page, err := c.Teams(ctx, id, client.Page{Size: command.MaxPage, Token: token, Search: search})
+		if err != nil {
+			return "", err
+		}
+		all.Teams = append(all.Teams, page.Teams...)
+		return page.NextPageToken, nil
+	})
+}
+
+// defaultFile keeps a reprint of one card from replacing the complete set.
+func (f *printFlags) defaultFile(hunt string) string {
+	if f.only != "" || f.clues != nil || f.teams != nil {
+		return hunt + "-selection.html"
+	}
+	return hunt + "-sheets.html"
+}
+
+// filter removes what was not asked for. Naming clues or teams implies --only.
+func (f *printFlags) filter(set *sheets.Set) (err error) {
+	set.Stations, err = selectByID(set.Stations, f.clues, "no clue %q with a code",
+		func(s sheets.Station) string { return s.Clue })
+	if err != nil {
+		return err
+	}
+	set.Cards, err = selectByID(set.Cards, f.teams, "no team %q", func(c sheets.Card) string { return c.Team })
+	if err != nil {
+		return err
+	}
+	if f.only == "cards" || f.teams != nil && f.clues == nil {
+		set.Stations = nil
+	}
+	if f.only == "stations" || f.clues != nil && f.teams == nil {
+		set.Cards = nil
+	}
+	if f.only == "stations" || f.clues != nil || f.teams != nil {
+		set.Poster = nil
+	}
+	if len(set.Stations)+len(set.Cards) == 0 && set.Poster == nil {
+		return fsm.Errorf(fsm.NotFound, `there is nothing to print; add teams with "cairn team add", or answers of kind "code"`)
+	}
+	return nil
+}
+
+// selectByID returns the items with the given ids, or all items if ids is empty.
+func selectByID[T any](items []T, ids []string, missing string, idOf func(T) string) ([]T, error) {
+	for _, id := range ids {
+		if !slices.ContainsFunc(items, func(item T) bool { return idOf(item) == id }) {
+			return nil, fsm.Errorf(fsm.NotFound, "the hunt has "+missing, id)
+		}
+	}
+	return slices.DeleteFunc(items, func(item T) bool { return len(ids) > 0 && !slices.Contains(ids, idOf(item)) }), nil
+}
+
+func writeSheets(a *command.App, set *sheets.Set, file string) error {
+	if file == "-" {
+		return set.Write(a.Stdout)
+	}
+	var html bytes.Buffer
+	if err := set.Write(&html); err != nil {
+		return err
+	}
+	if err := os.WriteFile(file, html.Bytes(), 0o600); err != nil {
+		return err
+	}
+	result := struct {
+		File     string `json:"file"`
+		URL      string `json:"url"`
+		Stations int    `json:"stations"`
+		Cards    int    `json:"cards"`
+		Poster   bool   `json:"poster"`
+	}{file, set.URL, len(set.Stations), len(set.Cards), set.Poster != nil}
+	return a.Print(result, func(p *term.Page) {
+		poster := ""
+		if result.Poster {
+			poster = "a poster, "
+		}
+		p.Printf("Wrote %s%s and %s to %s. Open it in a browser and print it.\n",
+			poster, term.Count(result.Stations, "station sheet"), term.Count(result.Cards, "team card"), file)
+	})
+}

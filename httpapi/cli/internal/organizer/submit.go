@@ -1,0 +1,159 @@
+package organizer
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"cairn/cluster/hunt/document/geo"
+	"cairn/fsm"
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+// guessFlags are the flags that make up a guess, together with the arguments.
+type guessFlags struct {
+	code, position, media, player string
+	accuracy                      float64
+}
+
+// checkArgs requires an answer unless a flag replaces it.
+func (g *guessFlags) checkArgs(cmd *cobra.Command, args []string) error {
+	switch {
+	case g.code != "":
+		return cobra.ExactArgs(1)(cmd, args)
+	case g.media != "", g.position != "" && len(args) < 3:
+		return cobra.ExactArgs(2)(cmd, args)
+	}
+	return cobra.ExactArgs(3)(cmd, args)
+}
+
+func (g *guessFlags) submission(args []string) (rest.NewSubmission, error) {
+	in := rest.NewSubmission{Answer: g.code, Media: g.media, Player: g.player}
+	if len(args) > 1 {
+		in.Clue = fsm.ClueID(args[1])
+	}
+	if len(args) > 2 {
+		in.Answer = args[2]
+	}
+	if g.position == "" {
+		return in, nil
+	}
+	p, err := geo.Parse(g.position, nil)
+	if err != nil {
+		return in, command.Usagef("--position: %v", err)
+	}
+	if !(g.accuracy >= 0) || math.IsInf(g.accuracy, 1) {
+		return in, command.Usagef("--accuracy must be a number of meters, at least 0")
+	}
+	in.Position = &rest.Position{Lat: p.Lat, Lon: p.Lon, AccuracyM: g.accuracy}
+	return in, nil
+}
+
+func submitCommand(a *command.App) *cobra.Command {
+	var teamFlag, key string
+	var guess guessFlags
+	cmd := &cobra.Command{
+		Use:     "submit HUNT CLUE ANSWER",
+		Short:   "Submit one answer",
+		GroupID: command.GroupHunt,
+		Long: `Submit one answer and print the verdict. The exit code is 0 for any verdict. A team
+token identifies the team; organizers select one with --team. If the outcome is unknown,
+repeat the command with the same --key: the answer counts once.
+
+An answer may begin with a dash. If it looks like a flag (-h, -o, --word), put it last,
+after "--". For a multiple-choice clue it is the ids of the choices, comma-separated.
+
+Leave out ANSWER to check in with --position, or to send a photo with --media. Beside an
+answer, --position only shows that the team is at the clue's place. A station's code
+identifies its clue, so --code replaces both CLUE and ANSWER.`,
+		Example: `  CAIRN_TOKEN=cairn_t_... cairn submit lighthouse bottle "my shadow"
+  cairn submit lighthouse flags keel --team red --key r-17
+  cairn submit winter thermometer -40 --team red
+  cairn submit lakeside pier --position 47.20575,8.5 --team red
+  cairn submit lakeside --code 7KQ4-M9XD --team red`,
+		Annotations:       map[string]string{command.FreeLastArgument: ""},
+		Args:              guess.checkArgs,
+		ValidArgsFunction: a.CompleteHunt,
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
+			in, err := guess.submission(args)
+			if err != nil {
+				return err
+			}
+			team, err := playingTeam(ctx, c, teamFlag)
+			if err != nil {
+				return err
+			}
+			s, err := c.Submit(ctx, fsm.HuntID(args[0]), team, in, key)
+			if err != nil {
+				return err
+			}
+			return a.Print(s, func(p *term.Page) { submissionText(p, s, in.Clue == "") })
+		}),
+	}
+	f := cmd.Flags()
+	f.StringVar(&teamFlag, "team", "", "the `TEAM` that submits (organizers)")
+	f.StringVar(&key, "key", "", "idempotency `KEY`, at most 64 characters (default: a new one)")
+	f.StringVar(&guess.player, "player", "", "`NAME` of the player, kept in the history")
+	f.StringVar(&guess.code, "code", "", "a station's `CODE` or link")
+	f.StringVar(&guess.position, "position", "", "where the team is, as `LAT,LON`")
+	f.Float64Var(&guess.accuracy, "accuracy", 5, "accuracy of --position in `METERS`")
+	f.StringVar(&guess.media, "media", "", "the `ID` of a photo, from \"cairn media upload\"")
+	return a.Online(cmd)
+}
+
+// guessText describes a guess in a few words.
+func guessText(answer, media string, at *rest.Position) string {
+	switch {
+	case media != "":
+		return "photo " + media
+	case answer == "" && at != nil:
+		return "at " + geo.Point{Lat: at.Lat, Lon: at.Lon}.Round(6).String()
+	}
+	return cmp.Or(answer, "check-in")
+}
+
+func submissionText(p *term.Page, s *rest.Submission, showClue bool) {
+	if showClue {
+		p.Printf("%s: ", cmp.Or(string(s.Clue), "not the code of an unlocked clue"))
+	}
+	p.Printf("%s", strings.ReplaceAll(s.Verdict, "_", " "))
+	if s.Replayed {
+		p.Printf(" (counted before, at %s)", term.Time(&s.At))
+	}
+	if s.Verdict == "correct" {
+		p.Printf(": %s", term.Count(int(s.Points), "point"))
+		if !s.Ranked {
+			p.Printf(", not ranked")
+		}
+	}
+	if s.Parts != nil && s.Parts.Found < s.Parts.Needed {
+		p.Printf(": %d of %d parts", s.Parts.Found, s.Parts.Needed)
+	}
+	if s.DistanceM > 0 {
+		p.Printf(": %s m away", term.Thousands(int(math.Round(s.DistanceM))))
+	}
+	p.Printf("%s\n", claimText(s.ClaimedAt))
+	if s.Reply != "" {
+		p.Printf("%s\n", s.Reply)
+	}
+	p.Printf("score %s, %s\n", term.Thousands(int(s.Score)), term.Count(int(s.Solves), "solve"))
+	if s.AttemptsLeft != nil && s.Verdict == "incorrect" {
+		p.Printf("%s left\n", term.Count(int(*s.AttemptsLeft), "attempt"))
+	}
+	if s.NextAttemptAt != nil {
+		p.Printf("next attempt at %s\n", term.Time(s.NextAttemptAt))
+	}
+	if len(s.Unlocked) > 0 {
+		ids := make([]string, 0, len(s.Unlocked))
+		for _, id := range s.Unlocked {
+			ids = append(ids, string(id))
+		}
+		p.Printf("unlocked %s\n", strings.Join(ids, ", "))
+	}
+}

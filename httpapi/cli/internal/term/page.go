@@ -1,0 +1,68 @@
+package term
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+)
+
+// Page buffers text output.
+type Page struct {
+	bytes.Buffer
+	screen *Screen
+}
+
+// NewPage returns an empty page whose tables fit s.
+func NewPage(s *Screen) *Page { return &Page{screen: s} }
+
+func (p *Page) Printf(format string, args ...any) {
+	p.WriteString(Printable(fmt.Sprintf(format, args...)))
+}
+
+func (p *Page) Table(t *Table) {
+	columns, _ := p.screen.size()
+	t.Write(&p.Buffer, columns, p.screen.Bold) // a Buffer's Write cannot fail
+}
+
+// Redraw overwrites the given number of lines with the new output, and returns its line count.
+func (s *Screen) Redraw(render func(*Page), lines int) (int, error) {
+	p := NewPage(s)
+	render(p)
+	text := p.String()
+	if !s.TTY {
+		_, err := fmt.Fprintln(s.Out, text)
+		return 0, err
+	}
+	columns, rows := s.size()
+	text = fit(text, columns, rows)
+	up := "\r"
+	if lines > 0 {
+		up = fmt.Sprintf("\x1b[%dA\r", lines)
+	}
+	_, err := fmt.Fprint(s.Out, up+"\x1b[J"+text)
+	return strings.Count(text, "\n"), err
+}
+
+// fit truncates text to the terminal's size; 0 means no limit. Redrawing requires that the text
+// neither scrolls nor wraps.
+func fit(text string, columns, rows int) string {
+	lines := strings.SplitAfter(text, "\n")
+	if rows > 1 && len(lines) > rows {
+		lines = lines[:rows-1]
+	}
+	for i, line := range lines {
+		line, end := strings.CutSuffix(line, "\n")
+		plain, bold := strings.CutPrefix(line, boldOn)
+		if columns == 0 || Width(strings.TrimSuffix(plain, boldOff)) <= columns {
+			continue
+		}
+		lines[i] = cut(strings.TrimSuffix(plain, boldOff), columns)
+		if bold {
+			lines[i] = boldOn + lines[i] + boldOff
+		}
+		if end {
+			lines[i] += "\n"
+		}
+	}
+	return strings.Join(lines, "")
+}

@@ -1,8 +1,0 @@
-//go:build unix
-
-package cli
-
-import "os"
-
-// enableEscapes reports whether the terminal f interprets ANSI escape sequences.
-func enableEscapes(*os.File) bool { return true }
