@@ -8,7 +8,11 @@ cd "$(dirname "$0")/.."
 go="${GO:-go}"
 
 processes=(./httpapi/systemtest/e2e ./httpapi/systemtest/faulttest)
-slow_tests=$(awk '/^Test/ { print $1 }' .ci/slow-tests)
+slow_files=$(awk '/^\.\// { print $1 }' .ci/slow-tests)
+slow_tests=$(
+	awk '/^Test/ { print $1 }' .ci/slow-tests
+	sed -n 's/^func \(Test[A-Za-z0-9_]*\)(.*/\1/p' $slow_files
+)
 slow=$(paste -sd '|' <<<"$slow_tests")
 
 # Filters the process packages out of a list of directories.
@@ -26,7 +30,7 @@ fast() {
 	"$go" test -vet=off -count 1 -short "${processes[@]}" || status=1
 	echo
 	echo "NOT RUN in the fast tier; \"make test-full\" runs them:"
-	sed -n 's/^Test/  &/p' .ci/slow-tests
+	echo "  the $(wc -l <<<"$slow_tests") tests that .ci/slow-tests names"
 	echo "  ${processes[*]}: all process and fault tests except TestSmoke"
 	echo "  httpapi/web/e2e: the browser tests"
 	return $status
@@ -43,7 +47,7 @@ browser() {
 
 full() {
 	local status=0 name
-	for name in $slow_tests; do
+	for name in $(awk '/^Test/ { print $1 }' .ci/slow-tests); do
 		declaring "$name" >/dev/null || echo "WARNING: .ci/slow-tests lists $name, which does not exist"
 	done
 	# Process tests leave the CPUs idle about half of the time. The slow tests are CPU-bound or
