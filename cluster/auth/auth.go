@@ -62,8 +62,7 @@ type Service struct {
 	clock *clock.Clock
 	log   *slog.Logger
 
-	teamMAC, hashMAC macPool  // for the team key and the hash key
-	renewing         sync.Map // the hashes of the sessions that are being renewed
+	renewing sync.Map // the hashes of the sessions that are being renewed
 }
 
 // New returns a Service.

@@ -7,10 +7,8 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"hash"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"cairn/cluster/internal/atrest"
@@ -49,28 +47,6 @@ func mac(key [32]byte, message []byte) []byte {
 	return m.Sum(nil)[:macBytes]
 }
 
-// macPool computes the same sums as mac for a key that seldom changes. It reuses the hash of the
-// padded key, which is half of the work for a short message. The zero value is ready to use.
-type macPool struct{ states sync.Pool }
-
-type macState struct {
-	key  [32]byte
-	hash hash.Hash
-	sum  [sha256.Size]byte
-}
-
-func (p *macPool) sum(key [32]byte, message []byte) [macBytes]byte {
-	s, _ := p.states.Get().(*macState)
-	if s == nil || s.key != key {
-		s = &macState{key: key}
-		s.hash = hmac.New(sha256.New, s.key[:])
-	}
-	defer p.states.Put(s)
-	s.hash.Reset()
-	s.hash.Write(message)
-	return [macBytes]byte(s.hash.Sum(s.sum[:0]))
-}
-
 // splitMAC separates a message from the MAC at its end.
 func splitMAC(signed []byte) (message, sum []byte, ok bool) {
 	if len(signed) < macBytes {
@@ -82,16 +58,15 @@ func splitMAC(signed []byte) (message, sum []byte, ok bool) {
 // Sign returns the payload and 16 bytes of its HMAC-SHA-256 under the key for team tokens. It is
 // deterministic until a rotation replaces that key. No key id is needed: at most two keys are valid.
 func (s *Service) Sign(_ context.Context, payload []byte) ([]byte, error) {
-	sum := s.teamMAC.sum(s.id.Keys.Load().Active().Secrets.TeamKey, payload)
-	return slices.Concat(payload, sum[:]), nil
+	sum := mac(s.id.Keys.Load().Active().Secrets.TeamKey, payload)
+	return slices.Concat(payload, sum), nil
 }
 
 // Verify returns the payload of a result of Sign on any member, or Unauthenticated.
 func (s *Service) Verify(_ context.Context, signed []byte) ([]byte, error) {
 	payload, sum, ok := splitMAC(signed)
 	signs := func(g *identity.Generation) bool {
-		want := s.teamMAC.sum(g.Secrets.TeamKey, payload)
-		return hmac.Equal(sum, want[:])
+		return hmac.Equal(sum, mac(g.Secrets.TeamKey, payload))
 	}
 	if !ok || !slices.ContainsFunc(s.id.Keys.Load().Accepted(), signs) {
 		return nil, errSignature
@@ -106,8 +81,7 @@ func (s *Service) KeyedHash(ctx context.Context, message []byte) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	sum := s.hashMAC.sum(keys.HashKey, message)
-	return sum[:], nil
+	return mac(keys.HashKey, message), nil
 }
 
 // DeriveKey returns 16 secret bytes for a purpose. All members return the same value, until a

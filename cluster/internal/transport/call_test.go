@@ -45,7 +45,7 @@ func TestCallRoundTrip(t *testing.T) {
 	}{
 		{0, 0, 0, 0},
 		{255, 1<<32 - 1, 1, time.Hour},
-		{1, 2, maxPooled + 1, 5 * time.Second},
+		{1, 2, 64<<10 + 1, 5 * time.Second},
 		{1, 2, MaxBody, 5 * time.Second},
 		{1, 2, 100, 0}, // a reused buffer must not leak the previous body
 	} {

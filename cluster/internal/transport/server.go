@@ -19,8 +19,6 @@ const (
 	// maxServed limits the request bytes in handlers per connection. Beyond it, or beyond
 	// maxCalls, requests are rejected with Overloaded. A single request is always admitted.
 	maxServed = 64 << 20
-	// maxPooled is the largest request buffer that is reused.
-	maxPooled = 64 << 10
 	// maxIdleWorkers is the number of goroutines per connection that wait for another request. A
 	// new goroutine has to grow its stack several times, which costs as much as a small request.
 	maxIdleWorkers = 4
@@ -144,7 +142,7 @@ type serverConn struct {
 // request is a request being served. Its body is pooled.
 type request struct {
 	header
-	body   *[]byte
+	body   []byte
 	ctx    context.Context
 	cancel context.CancelFunc
 }
@@ -204,14 +202,14 @@ func (s *serverConn) receive(r io.Reader, h header) error {
 
 // request reads a request and starts its handler.
 func (s *serverConn) request(r io.Reader, h header) error {
-	req := request{header: h, body: getBody(h.size)}
-	if err := readFull(r, *req.body); err != nil {
+	body, err := readBody(r, h)
+	if err != nil {
 		return err
 	}
+	req := request{header: h, body: body}
 	req.ctx, req.cancel = s.context(h.deadline)
 	if err := s.begin(h, req.cancel); err != nil {
 		req.cancel()
-		putBody(req.body)
 		if rejection, ok := err.(*fsm.Error); ok {
 			return s.control(header{typ: typeError, id: h.id}, encodeError(rejection))
 		}
@@ -250,8 +248,7 @@ func (s *serverConn) context(deadline uint32) (context.Context, context.CancelFu
 
 // handle runs the handler and sends the response.
 func (s *serverConn) handle(req request) {
-	out, err := s.link.conf.Handle(req.ctx, s.from, req.kind, req.group, *req.body)
-	putBody(req.body)
+	out, err := s.link.conf.Handle(req.ctx, s.from, req.kind, req.group, req.body)
 	s.finish(req.header)
 	resp := header{typ: typeResponse, id: req.id}
 	if err == nil && len(out) > MaxBody {
@@ -317,23 +314,5 @@ func (s *serverConn) control(h header, body []byte) error {
 func (s *serverConn) flush() {
 	if s.out.flush() != nil {
 		s.fail()
-	}
-}
-
-// bodies pools the buffers of small requests.
-var bodies = sync.Pool{New: func() any { return new([]byte) }}
-
-func getBody(size int) *[]byte {
-	b := bodies.Get().(*[]byte)
-	if cap(*b) < size {
-		*b = make([]byte, size)
-	}
-	*b = (*b)[:size]
-	return b
-}
-
-func putBody(b *[]byte) {
-	if cap(*b) <= maxPooled {
-		bodies.Put(b)
 	}
 }
