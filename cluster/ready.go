@@ -48,7 +48,7 @@ func (n *Node) Ready() []Check {
 		n.disk.check(n.conf.Dir),
 		check("address", !n.heartbeats.LastResponse().Unreachable,
 			"other nodes cannot reach this one at "+n.conf.Advertise),
-		c.calls, n.checkClock(), n.logTimes.check(), c.duty, c.stopping,
+		c.calls, n.checkClock(), n.logTimes.check(), c.adminState, c.stopping,
 	}
 }
 
@@ -57,7 +57,7 @@ func (n *Node) Ready() []Check {
 // node from routing requests, such as a lagging replica.
 func (n *Node) Serving() error {
 	c := n.servingChecks()
-	for _, check := range []Check{c.stopping, c.duty, c.controller, c.calls} {
+	for _, check := range []Check{c.stopping, c.adminState, c.controller, c.calls} {
 		if !check.OK {
 			return errors.New(check.Detail)
 		}
@@ -67,8 +67,8 @@ func (n *Node) Serving() error {
 
 // servingChecks are the checks that Ready and Serving share.
 type servingChecks struct {
-	controller, calls, duty, stopping Check
-	controllerDown                    bool
+	controller, calls, adminState, stopping Check
+	controllerDown                          bool
 }
 
 func (n *Node) servingChecks() servingChecks {
@@ -79,7 +79,7 @@ func (n *Node) servingChecks() servingChecks {
 		controller: check("controller", hasLeader || controllerDown, n.meta.DescribeOutage()),
 		calls: check("calls", !hasLeader || n.heartbeats.SinceResponse() < heartbeat.PartitionTimeout(n.meta.State()),
 			"this node receives from the controller's leader but cannot call it: check whether its outgoing connections are blocked"),
-		duty:           check("duty", self.AdminState == controller.Serving, "the node is "+self.AdminState.String()),
+		adminState:     check("admin_state", self.AdminState == controller.Serving, "the node is "+self.AdminState.String()),
 		stopping:       check("stopping", !n.leadership.Draining(), "the node is stopping"),
 		controllerDown: controllerDown,
 	}

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/heartbeat"
 )
 
@@ -67,10 +68,8 @@ func (m *storeMonitor) run(ctx context.Context, log *slog.Logger) {
 		} else if err == nil && wasFailing {
 			log.Info("an external store works again", "use", result.Use)
 		}
-		select {
-		case <-ctx.Done():
+		if !delay.Sleep(ctx, wait) {
 			return
-		case <-time.After(wait):
 		}
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"cairn/cluster/internal/rpc"
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm/controller"
 )
@@ -58,7 +58,7 @@ func (n *Node) catchUp(ctx context.Context) bool {
 		return false
 	}
 	for attempt := 0; n.meta.ReadIndex(ctx) != nil; attempt++ {
-		if !rpc.Backoff(ctx, attempt) {
+		if !delay.Backoff(ctx, attempt) {
 			return false
 		}
 	}

@@ -79,9 +79,9 @@ type Operator interface {
 	// them: each continues from a surviving replica, or is recreated empty. Unless accept is set,
 	// it only returns the plan.
 	Recover(ctx context.Context, act audit.Act, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error)
-	// Checkpoint compares the replicas of the named partitions, or of all, at one index of each
+	// CheckConsistency compares the replicas of the named partitions, or of all, at one index of each
 	// partition's log.
-	Checkpoint(ctx context.Context, partitions []fsm.PartitionID) (*rest.Checkpoints, error)
+	CheckConsistency(ctx context.Context, partitions []fsm.PartitionID) (*rest.ConsistencyCheck, error)
 	// Serving returns an error if clients should move their event streams to another node.
 	Serving() error
 	// Live and Ready return all checks.

@@ -30,7 +30,7 @@ const examplePhoto = "\x89PNG\r\n\x1a\n\x00\x00\x00\rIHDR\x00\x00\x00\x01\x00\x0
 // the hunt's path, and T that of team red. $NAME is the id in the response to the line that ends
 // with "> NAME". The first exchange of each operation is its example, unless its line begins with -.
 const exampleScript = `
-POST /cluster/checkpoint {"partitions": [0]}
+POST /cluster/consistency-checks {"partitions": [0]}
 POST /imports?name=stations.csv title,lat,lon,points\nThe Tower,47.3717,8.5423,30
 GET /templates
 POST /hunts:validate {"id": "old-town", "clues": [{"id": "gate", "answers": ["iron"], "unlock": "bridge"}]}

@@ -15,8 +15,8 @@ func DecodeBatchLine(line []byte) error {
 	return err
 }
 
-// RestCheckpoint exposes restCheckpoint to external tests.
-var RestCheckpoint = restCheckpoint
+// RestPartitionConsistency exposes restPartitionConsistency to external tests.
+var RestPartitionConsistency = restPartitionConsistency
 
 // Idle is how many connections are idle.
 func (c *Conns) Idle() (n int) {

@@ -155,7 +155,7 @@ func restNode(m clusteradmin.NodeView) rest.Node {
 		State: m.Status, Controller: m.Controller, Version: m.Version,
 	}
 	if m.AdminState != controller.Serving {
-		out.Duty = m.AdminState.String()
+		out.AdminState = m.AdminState.String()
 	}
 	out.Slow = m.Slow
 	if m.HasHeartbeat {
@@ -254,12 +254,12 @@ func (n Node) Recover(
 	for _, r := range plan {
 		rec := rest.Recovery{
 			Partition: r.Partition, Survivor: r.Survivor.Node, RecreateOn: r.RecreateOn, Last: r.Last,
-			Damaged: r.Damaged, GivenUp: []fsm.NodeID{},
+			Damaged: r.Damaged, Fenced: []fsm.NodeID{},
 		}
 		for _, g := range r.Fenced {
-			rec.GivenUp = append(rec.GivenUp, g.Node)
+			rec.Fenced = append(rec.Fenced, g.Node)
 		}
-		slices.Sort(rec.GivenUp)
+		slices.Sort(rec.Fenced)
 		out.Recoveries = append(out.Recoveries, rec)
 	}
 	if !accept {
@@ -289,21 +289,21 @@ func withoutEmpty(plan []clusteradmin.Recovery) ([]clusteradmin.Recovery, error)
 	return rest, nil
 }
 
-// Checkpoint implements Operator.
-func (n Node) Checkpoint(ctx context.Context, partitions []fsm.PartitionID) (*rest.Checkpoints, error) {
+// CheckConsistency implements Operator.
+func (n Node) CheckConsistency(ctx context.Context, partitions []fsm.PartitionID) (*rest.ConsistencyCheck, error) {
 	all, err := n.Admin().CheckConsistency(ctx, partitions)
 	if err != nil {
 		return nil, err
 	}
-	out := &rest.Checkpoints{Partitions: []rest.Checkpoint{}}
+	out := &rest.ConsistencyCheck{Partitions: []rest.PartitionConsistency{}}
 	for i := range all {
-		out.Partitions = append(out.Partitions, restCheckpoint(&all[i]))
+		out.Partitions = append(out.Partitions, restPartitionConsistency(&all[i]))
 	}
 	return out, nil
 }
 
-func restCheckpoint(c *clusteradmin.Comparison) rest.Checkpoint {
-	out := rest.Checkpoint{ID: c.Partition, Index: c.Index, Agree: c.Agree(), Replicas: []rest.ReplicaHash{}}
+func restPartitionConsistency(c *clusteradmin.Comparison) rest.PartitionConsistency {
+	out := rest.PartitionConsistency{ID: c.Partition, Index: c.Index, Agree: c.Agree(), Replicas: []rest.ReplicaHash{}}
 	if c.Err != nil {
 		out.Detail = c.Err.Error()
 	}

@@ -53,7 +53,7 @@ func NewNodeMetrics(reg *prometheus.Registry, version string) *NodeMetrics {
 	splits := counter("cairn_partition_splits_total", "Splits of partitions that this node started.", "reason")
 	unresponsive := counter("cairn_node_unresponsive_total",
 		"Calls to other members that failed to connect or timed out.").WithLabelValues()
-	diverged := counter("cairn_checkpoint_divergence_total",
+	diverged := counter("cairn_replica_divergence_total",
 		"Consistency checks run by this node that found replicas with different states.").WithLabelValues()
 	waits := histogram("cairn_queue_wait_seconds", "Queueing time of the oldest request in each committed log entry.",
 		durations).WithLabelValues()

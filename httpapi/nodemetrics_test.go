@@ -38,7 +38,7 @@ var atStart = map[string]bool{
 	"cairn_queue_depth partition=0,1":                                                   false,
 	"cairn_queue_wait_seconds":                                                          true,
 	"cairn_batch_size":                                                                  true,
-	"cairn_checkpoint_divergence_total":                                                 true,
+	"cairn_replica_divergence_total":                                                    true,
 	"cairn_node_unresponsive_total":                                                     true,
 	"cairn_partition_splits_total reason=nodes,minimum,size,load,manual":                true,
 	"cairn_reassignments_total reason=repair,leave,join,zone,balance,leader,load":       true,

@@ -160,12 +160,12 @@ func (a clusterAPI) postRecover(c *call) error {
 	return c.write(http.StatusOK, out)
 }
 
-func (a clusterAPI) postCheckpoint(c *call) error {
-	var in rest.NewCheckpoint
+func (a clusterAPI) postConsistencyCheck(c *call) error {
+	var in rest.NewConsistencyCheck
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	out, err := a.Cluster.Checkpoint(c.ctx, in.Partitions)
+	out, err := a.Cluster.CheckConsistency(c.ctx, in.Partitions)
 	if err != nil {
 		return err
 	}

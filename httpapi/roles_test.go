@@ -143,7 +143,7 @@ POST   /v1/cluster/partitions/9/transfer                a    f     f    f    f  
 POST   /v1/cluster/partitions/0/split                   a    f     f    f    f        f    f      y     f
 POST   /v1/cluster/partitions/9/split                   a    f     f    f    f        f    f      n     f
 POST   /v1/cluster/recover                              a    f     f    f    f        f    f      y     f
-POST   /v1/cluster/checkpoint                           a    f     f    f    f        f    f      y     f
+POST   /v1/cluster/consistency-checks                   a    f     f    f    f        f    f      y     f
 GET    /v1/cluster/keys                                 a    f     f    f    f        f    f      y     f
 POST   /v1/cluster/keys/rotate                          a    f     f    f    f        f    f      y     f
 GET    /v1/cluster/partitions                           a    f     f    f    f        f    f      y     f
@@ -200,7 +200,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/cluster/partitions/9/transfer":    `{"to":"n1"}`,
 	"POST /v1/hunts/maze/rejudge":               `{"dry_run":true}`,
 	"POST /v1/cluster/recover":                  `{}`,
-	"POST /v1/cluster/checkpoint":               `{}`,
+	"POST /v1/cluster/consistency-checks":       `{}`,
 	"POST /v1/hunts/maze/teams":                 `{"name":"New"}`,
 	"POST /v1/hunts/lake/teams":                 `{"name":"New"}`,
 	"PATCH /v1/hunts/maze/teams/red":            `{"name":"New"}`,

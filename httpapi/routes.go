@@ -310,11 +310,11 @@ func clusterRoutes(a clusterAPI) []route {
 			in:      rest.Recover{}, out: rest.Recoveries{}, status: ok200, handle: a.postRecover,
 		},
 		{
-			id: "checkConsistency", method: "POST", path: "/v1/cluster/checkpoint", access: admin,
+			id: "checkConsistency", method: "POST", path: "/v1/cluster/consistency-checks", access: admin,
 			summary: "Check the consistency of partitions' replicas",
 			doc:     "Each replica hashes its state at the same log index.",
 			errors:  []fsm.Kind{fsm.NotFound, fsm.Conflict},
-			in:      rest.NewCheckpoint{}, out: rest.Checkpoints{}, status: ok200, handle: a.postCheckpoint,
+			in:      rest.NewConsistencyCheck{}, out: rest.ConsistencyCheck{}, status: ok200, handle: a.postConsistencyCheck,
 		},
 		{
 			id: "listPartitions", method: "GET", path: "/v1/cluster/partitions", access: admin,

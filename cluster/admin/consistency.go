@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
@@ -217,7 +218,7 @@ func (s *Service) fetchHash(ctx context.Context, p fsm.PartitionID, req hashRequ
 			out.Missing = "it did not apply and hash the entry in time"
 			failingSince = time.Time{}
 		}
-		if !failingSince.IsZero() && time.Since(failingSince) >= unresponsiveTimeout || !rpc.Backoff(ctx, attempt) {
+		if !failingSince.IsZero() && time.Since(failingSince) >= unresponsiveTimeout || !delay.Backoff(ctx, attempt) {
 			return out
 		}
 	}

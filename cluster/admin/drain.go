@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/placement"
 	"cairn/cluster/internal/rpc"
@@ -155,7 +156,7 @@ func (s *Service) decommission(
 		if err = v.CheckQuorumsWithout(id); err == nil {
 			return s.setAdminState(ctx, act, action, id, controller.Leaving)
 		}
-		if time.Now().After(deadline) || !rpc.Backoff(ctx, 10) {
+		if time.Now().After(deadline) || !delay.Backoff(ctx, 10) {
 			return err
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/heartbeat"
-	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -274,7 +274,7 @@ func (s *Service) Recover(ctx context.Context, act audit.Act, plan []Recovery) e
 		}) {
 			return nil
 		}
-		if !rpc.Backoff(ctx, 4+attempt) {
+		if !delay.Backoff(ctx, 4+attempt) {
 			return fsm.Errorf(fsm.OutcomeUnknown,
 				"the recovery is committed, but not every partition has a leader yet: check the partitions' state")
 		}

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/placement"
 	"cairn/cluster/internal/replica"
-	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -56,7 +56,7 @@ func (s *Service) awaitView(ctx context.Context, done func(*View) bool) (*View, 
 	patience, cancel := context.WithTimeout(ctx, splitPatience)
 	defer cancel()
 	for attempt := 4; ; attempt++ {
-		if v, err := s.View(ctx); err != nil || done(v) || !rpc.Backoff(patience, attempt) {
+		if v, err := s.View(ctx); err != nil || done(v) || !delay.Backoff(patience, attempt) {
 			return v, err
 		}
 	}

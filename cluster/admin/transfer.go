@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"cairn/cluster/internal/rpc"
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -25,7 +25,7 @@ func (s *Service) Transfer(ctx context.Context, act audit.Act, p fsm.PartitionID
 			return err
 		}
 		// Rebalancing in progress, for example after an undrain, may override the choice at once.
-		if overridden, err := s.awaitLeader(ctx, p, to); !overridden || !rpc.Backoff(ctx, attempt) {
+		if overridden, err := s.awaitLeader(ctx, p, to); !overridden || !delay.Backoff(ctx, attempt) {
 			return err
 		}
 	}
@@ -69,7 +69,7 @@ func (s *Service) setPreferred(ctx context.Context, act audit.Act, p fsm.Partiti
 		}
 		_, err := s.meta.Propose(ctx, &controller.Audited{Act: act, Command: &controller.SetTargets{Changes: changes}})
 		// Conflict means that the row has changed.
-		if err == nil || fsm.KindOf(err) != fsm.Conflict || !rpc.Backoff(ctx, attempt) {
+		if err == nil || fsm.KindOf(err) != fsm.Conflict || !delay.Backoff(ctx, attempt) {
 			return err
 		}
 	}
@@ -118,7 +118,7 @@ func (s *Service) awaitLeader(ctx context.Context, p fsm.PartitionID, to fsm.Nod
 			return true, fsm.Errorf(fsm.Conflict,
 				"rebalancing changed the preferred leader of partition %d from node %s to %s", p, to, row.Preferred)
 		}
-		if !rpc.Backoff(ctx, 4+attempt) {
+		if !delay.Backoff(ctx, 4+attempt) {
 			return false, fsm.Errorf(fsm.OutcomeUnknown,
 				"node %s is now the preferred leader of partition %d, but does not lead yet: it takes over once it "+
 					"has caught up and is stable", to, p)

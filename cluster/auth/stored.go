@@ -11,8 +11,8 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/meta"
-	"cairn/cluster/internal/rpc"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -193,7 +193,7 @@ func (s *Service) awaitMembers(ctx context.Context, at meta.Position) {
 		}
 		wg.Go(func() {
 			for attempt := 0; ; attempt++ {
-				if s.meta.WaitAppliedOn(ctx, m.ID, at) == nil || !rpc.Backoff(ctx, attempt) {
+				if s.meta.WaitAppliedOn(ctx, m.ID, at) == nil || !delay.Backoff(ctx, attempt) {
 					return
 				}
 			}

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -135,7 +136,7 @@ func retry(ctx context.Context, f func() error) error {
 	for attempt := 0; ; attempt++ {
 		err := f()
 		if err == nil || fsm.KindOf(err) != fsm.Unavailable || time.Now().After(deadline) ||
-			!rpc.Backoff(ctx, attempt) {
+			!delay.Backoff(ctx, attempt) {
 			return err
 		}
 	}

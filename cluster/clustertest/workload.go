@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 )
 
@@ -368,9 +369,7 @@ func (c *client) callUntilOK(ctx context.Context, op Op, do func(context.Context
 			c.log.Add(op)
 			return
 		}
-		select {
-		case <-time.After(100 * time.Millisecond):
-		case <-ctx.Done():
+		if !delay.Sleep(ctx, 100*time.Millisecond) {
 			op.Return = c.log.Now()
 			op.Outcome = Unknown
 			op.Text = op.Text + err.Error()

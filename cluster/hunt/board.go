@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -105,7 +106,7 @@ func (s *Store) Board(ctx context.Context, h fsm.HuntRef, q BoardQuery) (*BoardP
 		if q.Consistency == engine.Stale || oneVersion(pages, q.Version) {
 			return merge(pages, q.After, limit), age, nil
 		}
-		if !backoff(ctx, attempt) {
+		if !delay.Backoff(ctx, attempt) {
 			return nil, 0, fsm.Errorf(fsm.Unavailable,
 				"an edit of the hunt has not reached all partitions yet; try again")
 		}

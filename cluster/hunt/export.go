@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/archive"
 	"cairn/fsm"
@@ -34,7 +35,7 @@ func step(ctx context.Context, request func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	for attempt := 0; ; attempt++ {
-		if err := request(ctx); !unconfirmed(err) || !backoff(ctx, attempt) {
+		if err := request(ctx); !unconfirmed(err) || !delay.Backoff(ctx, attempt) {
 			return err
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -128,7 +129,7 @@ func (s Hunts) setFreeze(ctx context.Context, choose func(current freeze) (fsm.T
 			Hunt: s.ref, IfVersion: h.Version, Freeze: set,
 		})
 		if err != nil && fsm.KindOf(err) == fsm.PreconditionFailed {
-			if backoff(ctx, attempt) {
+			if delay.Backoff(ctx, attempt) {
 				continue
 			}
 			err = fsm.Errorf(fsm.Unavailable, "the hunt keeps changing; try again")

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/fsm"
 )
@@ -239,7 +240,7 @@ func (h *hub) followBoard(ctx context.Context, w *watchedHunt) {
 				if next != fsm.Never {
 					due = time.After(next.Std().Sub(h.service.meta.Now().Std()))
 				}
-			} else if !sleep(ctx, recentAge) {
+			} else if !delay.Sleep(ctx, recentAge) {
 				return
 			}
 		}
@@ -311,7 +312,7 @@ func (h *hub) wake(ctx context.Context, w *watchedHunt, all bool) {
 	h.mu.Unlock()
 	next := time.Now()
 	for batch := range slices.Chunk(streams, fanOutBatch) {
-		if !sleep(ctx, time.Until(next)) {
+		if !delay.Sleep(ctx, time.Until(next)) {
 			return
 		}
 		for _, s := range batch {

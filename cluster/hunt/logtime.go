@@ -7,6 +7,7 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -52,7 +53,7 @@ func (s Hunts) RepairTime(ctx context.Context) (HuntTime, error) {
 		if err == nil || fsm.KindOf(err) != fsm.PreconditionFailed {
 			return t, err
 		}
-		if !backoff(ctx, attempt) {
+		if !delay.Backoff(ctx, attempt) {
 			return HuntTime{}, fsm.Errorf(fsm.Unavailable, "the hunt keeps changing; try again")
 		}
 	}

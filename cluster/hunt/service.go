@@ -29,12 +29,9 @@
 package hunt
 
 import (
-	"context"
 	"log/slog"
-	"math/rand/v2"
 	"net/netip"
 	"sync/atomic"
-	"time"
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
@@ -120,20 +117,3 @@ func New(e engine.Engine, conf Config) *Service {
 
 // Hooks returns the hooks that the engine must be given.
 func (s *Service) Hooks() engine.Hooks { return s.hooks }
-
-// backoff sleeps for a jittered, exponentially growing time of at most about
-// 250 ms. It returns false if ctx ends first.
-func backoff(ctx context.Context, attempt int) bool {
-	const base, limit = 10 * time.Millisecond, 250 * time.Millisecond
-	return sleep(ctx, base/2+rand.N(min(base<<min(attempt, 10), limit)))
-}
-
-// sleep returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}

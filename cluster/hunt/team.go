@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
@@ -82,9 +83,7 @@ func (s *Session) readInstalled(ctx context.Context, c engine.Consistency) (*vie
 	t, age, err := store.Team(ctx, s.ref, s.req.Team, c)
 	s.observe(age)
 	for n := 0; err == nil && n < installRetries && c != engine.Stale && t.Version < s.hunt.Version; n++ {
-		select {
-		case <-time.After(installBackoff << n):
-		case <-ctx.Done():
+		if !delay.Sleep(ctx, installBackoff<<n) {
 			return t, nil
 		}
 		if newer, _, err := store.Team(ctx, s.ref, s.req.Team, c); err == nil {

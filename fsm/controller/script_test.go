@@ -261,8 +261,8 @@ func (s *script) command(l line) Command {
 	case "member":
 		return s.states(l)
 	case "admin-state":
-		duties := map[string]AdminState{"serving": Serving, "draining": Draining, "leaving": Leaving, "idle": 9}
-		return &SetAdminState{Now: s.now, Node: node, AdminState: duties[l.word(1)]}
+		states := map[string]AdminState{"serving": Serving, "draining": Draining, "leaving": Leaving, "idle": 9}
+		return &SetAdminState{Now: s.now, Node: node, AdminState: states[l.word(1)]}
 	case "recover":
 		return s.recovery(l)
 	case "recreate": // PARTITION@EPOCH NODE, and so on

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
@@ -18,6 +17,7 @@ import (
 	"time"
 	"unicode"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -153,22 +153,14 @@ func (c *Client) backoff(ctx context.Context, n int, err error) bool {
 	if errors.Is(err, ErrUnreachable) && n < len(c.Addrs) {
 		return ctx.Err() == nil
 	}
-	d := min(minBackoff<<min(n-1, 16), maxBackoff)
-	d = d/2 + rand.N(d/2)
+	d := delay.Exponential(minBackoff, maxBackoff, n-1)
 	if e, ok := errors.AsType[*fsm.Error](err); ok && e.After > 0 {
 		d += e.After
 	}
 	if end, ok := ctx.Deadline(); ok && time.Until(end) < d {
 		return false
 	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return delay.Sleep(ctx, d)
 }
 
 // once sends k to one node.

@@ -98,7 +98,7 @@ type Node struct {
 	HTTP       string     `json:"http"`                                                      // where clients reach it
 	Zone       string     `json:"zone,omitempty"`                                            // its failure domain
 	State      string     `json:"state" enum:"alive,suspect,down,unreachable,draining,left"` // its health, by its heartbeats
-	Duty       string     `json:"duty,omitempty" enum:"draining,leaving"`                    // the admin state; absent if it is serving
+	AdminState string     `json:"adminState,omitempty" enum:"draining,leaving"`              // the admin state; absent if it is serving
 	Slow       bool       `json:"slow,omitempty"`                                            // barred from leading because of its disk, CPU or clock
 	Controller string     `json:"controller" enum:"leader,voter,non_voter"`                  // its role in the controller group
 	Version    string     `json:"version"`                                                   // its program version
@@ -192,21 +192,21 @@ type Recovery struct {
 	RecreateOn fsm.NodeID      `json:"founder,omitempty"`  // set instead of Survivor: all teams and submissions are lost
 	Last       uint64          `json:"last"`               // index of the survivor's newest log entry
 	Damaged    bool            `json:"damaged,omitempty"`  // the survivor's data is corrupt, so entries before Last may be missing
-	GivenUp    []fsm.NodeID    `json:"given_up"`           // the nodes whose replicas are fenced
+	Fenced     []fsm.NodeID    `json:"fenced"`             // the nodes whose replicas are fenced
 }
 
-// NewCheckpoint is a request for a consistency check.
-type NewCheckpoint struct {
+// NewConsistencyCheck is a request for a consistency check.
+type NewConsistencyCheck struct {
 	Partitions []fsm.PartitionID `json:"partitions,omitempty"` // their numbers; the default is all
 }
 
-// Checkpoints is the result of a consistency check, by partition id.
-type Checkpoints struct {
-	Partitions []Checkpoint `json:"partitions"` // in order of number
+// ConsistencyCheck is the result of a consistency check, by partition id.
+type ConsistencyCheck struct {
+	Partitions []PartitionConsistency `json:"partitions"` // in order of number
 }
 
-// Checkpoint compares the states of a partition's replicas at one log index.
-type Checkpoint struct {
+// PartitionConsistency compares the states of a partition's replicas at one log index.
+type PartitionConsistency struct {
 	ID       fsm.PartitionID `json:"id"`               // the partition's number
 	Index    uint64          `json:"index,omitempty"`  // the log index of the comparison; absent if nothing was compared
 	Agree    bool            `json:"agree"`            // there are hashes, and all are equal
@@ -214,7 +214,7 @@ type Checkpoint struct {
 	Replicas []ReplicaHash   `json:"replicas"`         // in order of node
 }
 
-// ReplicaHash is one replica's state in a checkpoint.
+// ReplicaHash is one replica's state in a consistency check.
 type ReplicaHash struct {
 	Node    fsm.NodeID `json:"node"`              // the node's id
 	Hash    string     `json:"hash,omitempty"`    // SHA-256 in hex; absent if the replica reported none

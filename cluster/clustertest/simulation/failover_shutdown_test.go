@@ -10,10 +10,10 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/admin"
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/replica"
-	"cairn/cluster/internal/rpc"
 )
 
 // TestBeginShutdown checks that a stopping node leads nothing and still routes requests.
@@ -135,7 +135,7 @@ func TestLeaveToSlowNode(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		go func() {
-			for rpc.Backoff(ctx, 0) {
+			for delay.Backoff(ctx, 0) {
 				slow.Leadership.Bar("test")
 			}
 		}()

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/rpc"
 )
 
@@ -15,7 +16,7 @@ import (
 // equally soon whether or not the node leads the controller.
 func TestFrozenNode(t *testing.T) {
 	// 1.5 s of silence, one tick of the monitor, and up to three backoffs of the router.
-	const limit = 1750*time.Millisecond + 3*(rpc.MaxBackoff+rpc.MinBackoff)
+	const limit = 1750*time.Millisecond + 3*(delay.MaxBackoff+delay.MinBackoff)
 	for _, tt := range []struct {
 		name       string
 		nodes      int

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"cairn/cluster/clustertest"
-	"cairn/cluster/internal/rpc"
+	"cairn/cluster/delay"
 	"cairn/fsm/partition"
 )
 
@@ -20,7 +20,7 @@ const hashTries = 100
 func (w *faultWorld) Hashes(ctx context.Context, _ int) (out []clustertest.Hash, err error) {
 	for try := range hashTries {
 		out = w.hashes()
-		if same(out) || !rpc.Backoff(ctx, try) {
+		if same(out) || !delay.Backoff(ctx, try) {
 			break
 		}
 	}

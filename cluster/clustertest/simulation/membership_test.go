@@ -196,7 +196,7 @@ func TestDrain(t *testing.T) {
 			t.Errorf("a drained node leads %d partitions", m.Leading)
 		}
 		for _, c := range s.nodes[1].node.Ready() {
-			if c.OK != (c.Name != "duty") {
+			if c.OK != (c.Name != "admin_state") {
 				t.Errorf("check %s: %v", c.Name, c)
 			}
 		}

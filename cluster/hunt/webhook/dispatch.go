@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
@@ -111,10 +112,7 @@ func (d *Dispatcher) run(ctx context.Context, w *Webhook) {
 		case d.Meta.Now().Std().Sub(max(w.Created, w.DeliveredAt).Std()) > idleAfter:
 			wait = idleInterval
 		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
-		}
+		delay.Sleep(ctx, wait)
 	}
 }
 

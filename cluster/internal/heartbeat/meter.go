@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/clock"
 	"cairn/fsm"
 )
@@ -47,10 +48,8 @@ func (m *stallMeter) run(ctx context.Context) {
 	for {
 		wait := clock.Next(stallInterval, 0)
 		due := time.Now().Add(wait)
-		select {
-		case <-ctx.Done():
+		if !delay.Sleep(ctx, wait) {
 			return
-		case <-time.After(wait):
 		}
 		late := time.Since(due)
 		m.mu.Lock()

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/rpc"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
@@ -42,7 +43,7 @@ func (s *Service) Announce(ctx context.Context) (ok bool, err error) {
 		if attempt > 0 { // the first attempt usually precedes the bootstrap or the first election
 			s.conf.Log.Warn("failed to announce this node's addresses; retrying", "err", err)
 		}
-		if !rpc.Backoff(ctx, 4+attempt) {
+		if !delay.Backoff(ctx, 4+attempt) {
 			return false, nil
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/identity"
-	"cairn/cluster/internal/rpc"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -80,7 +80,7 @@ func (c *Config) join(ctx context.Context, pending *identity.Identity) (*identit
 			return nil, err
 		}
 		progress.report("waiting to " + err.Error())
-		if !rpc.Backoff(ctx, 4+attempt) {
+		if !delay.Backoff(ctx, 4+attempt) {
 			return nil, errors.Join(append(slices.Collect(maps.Values(foreign)), err)...)
 		}
 	}

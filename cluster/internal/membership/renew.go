@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -52,7 +53,7 @@ func (s *Service) requestRenewal(ctx context.Context) (uint64, error) {
 			return 0, err
 		}
 		s.conf.Log.Warn("failed to obtain a new controller replica; retrying", "err", err)
-		if !rpc.Backoff(ctx, 6+attempt) {
+		if !delay.Backoff(ctx, 6+attempt) {
 			return 0, errors.Join(ctx.Err(), err)
 		}
 		_ = s.refresh(ctx) // the members may have moved, or been replaced

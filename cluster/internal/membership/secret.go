@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/bootstrap"
 	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/transport"
@@ -146,9 +147,7 @@ func (n *newcomer) run(ctx context.Context, resumed bool) (*identity.Identity, e
 		if ctx.Err() == nil {
 			n.progress.report(d.Reason, view.Silent...)
 		}
-		select {
-		case <-time.After(pollInterval/2 + rand.N(pollInterval)):
-		case <-ctx.Done():
+		if !delay.Sleep(ctx, pollInterval/2+rand.N(pollInterval)) {
 			return nil, fmt.Errorf("%s: %w", n.progress.reason, ctx.Err())
 		}
 	}

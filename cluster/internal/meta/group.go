@@ -285,11 +285,3 @@ func (g *Group) RestartIfStuck() {
 		g.conf.Restart()
 	})
 }
-
-// sleep waits for d, or until ctx ends.
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-}

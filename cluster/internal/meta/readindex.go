@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 )
@@ -100,7 +101,7 @@ func (g *Group) runRequest(r *round) {
 	b.mu.Lock()
 	wait := time.Until(b.sent.Add(roundInterval))
 	b.mu.Unlock()
-	sleep(ctx, wait)
+	delay.Sleep(ctx, wait)
 	b.mu.Lock()
 	b.next = nil
 	b.sent = time.Now()
@@ -110,7 +111,7 @@ func (g *Group) runRequest(r *round) {
 		if at, r.err = readIndexMethod.CallLeader(ctx, g.conf.Router, rpc.ControllerGroup, struct{}{}); r.err == nil {
 			r.err = g.WaitApplied(ctx, at)
 		}
-		if !errors.Is(r.err, errLeaderChanged) || !rpc.Backoff(ctx, attempt) {
+		if !errors.Is(r.err, errLeaderChanged) || !delay.Backoff(ctx, attempt) {
 			break
 		}
 		g.conf.Router.SetHint(rpc.ControllerGroup, "") // that node may lead a superseded history
@@ -149,7 +150,7 @@ func (g *Group) Barrier() (uint64, error) {
 
 func (g *Group) runBarrier(r *round, wait time.Duration) {
 	b := &g.barriers
-	sleep(g.ctx, wait)
+	delay.Sleep(g.ctx, wait)
 	b.mu.Lock()
 	b.next = nil
 	b.proposed = time.Now()

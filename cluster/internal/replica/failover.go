@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/rpc"
@@ -79,7 +80,7 @@ func (l *Leadership) refusesConnections(node fsm.NodeID) bool {
 		if transport.IsRefused(err) {
 			return true
 		}
-		if err == nil || !sleep(l.ctx, probeInterval) {
+		if err == nil || !delay.Sleep(l.ctx, probeInterval) {
 			return false
 		}
 	}
@@ -95,15 +96,15 @@ func (l *Leadership) campaignInTurn(g *raftgroup.Group, exited fsm.NodeID) {
 	if err != nil || leader.Node != exited {
 		return
 	}
-	if self, _ := conf.Has(g.Replica()); !self.Voter || !sleep(l.ctx, campaignDelay) {
+	if self, _ := conf.Has(g.Replica()); !self.Voter || !delay.Sleep(l.ctx, campaignDelay) {
 		return
 	}
 	start := time.Now()
-	if turn := time.Duration(rank(g, conf, leader)) * campaignGap; !sleep(l.ctx, turn-time.Since(start)) {
+	if turn := time.Duration(rank(g, conf, leader)) * campaignGap; !delay.Sleep(l.ctx, turn-time.Since(start)) {
 		return
 	}
 	// If another voter is campaigning, doing so now would depose it just after it has won.
-	if g.Term() != term && !sleep(l.ctx, campaignGap) {
+	if g.Term() != term && !delay.Sleep(l.ctx, campaignGap) {
 		return
 	}
 	if g.Campaign(term, leader) {

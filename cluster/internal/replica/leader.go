@@ -11,6 +11,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/rpc"
@@ -68,7 +69,7 @@ func (r *Replica) execute(ctx context.Context, ps []*proposal, maxLookup time.Du
 			failAll(ps, err)
 			return
 		}
-		if !rpc.Backoff(lookup, attempt) {
+		if !delay.Backoff(lookup, attempt) {
 			failAll(ps, errHuntChanged)
 			return
 		}

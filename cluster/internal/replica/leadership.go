@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/placement"
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/rpc"
@@ -132,7 +133,7 @@ func (l *Leadership) transferAll() {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		for attempt := 0; l.transferRound() && rpc.Backoff(ctx, attempt); attempt++ {
+		for attempt := 0; l.transferRound() && delay.Backoff(ctx, attempt); attempt++ {
 		}
 	}()
 	select {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -154,7 +155,7 @@ func (c *Client) reroute(ctx context.Context, from uint32, pending []*proposal, 
 	var wg sync.WaitGroup
 	for group, ps := range groups {
 		wg.Go(func() {
-			if ctx.Err() != nil || group == from && !rpc.Backoff(ctx, moves) {
+			if ctx.Err() != nil || group == from && !delay.Backoff(ctx, moves) {
 				timeOut(ps)
 				return
 			}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/placement"
 	"cairn/cluster/internal/raftgroup"
@@ -148,7 +149,7 @@ func (rc *Reconciler) step(
 		if rc.leadership.Fitness(ctx, s.Replica.Node, rpc.PingTimeout) < requiredFitness(g, desired) {
 			return false
 		}
-		if wait, ok := rc.transfers.reserve(g.ID(), s.Replica.Node, time.Now()); !ok || !sleep(ctx, wait) {
+		if wait, ok := rc.transfers.reserve(g.ID(), s.Replica.Node, time.Now()); !ok || !delay.Sleep(ctx, wait) {
 			return false
 		}
 		s, view, err = rc.plan(g, desired, preferred) // the group may have changed during the wait
@@ -309,14 +310,4 @@ func (t *transferLimiter) reserve(group uint32, to fsm.NodeID, now time.Time) (w
 	t.last = at
 	t.byGroup[group] = transfer{to, at, backoff}
 	return at.Sub(now), true
-}
-
-// sleep waits for d. It returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

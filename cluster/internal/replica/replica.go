@@ -7,11 +7,11 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/heartbeat"
 	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/raftgroup"
-	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -79,7 +79,7 @@ func (r *Replica) Initialize(ctx context.Context, row controller.Partition) erro
 		if err == nil {
 			return res.Err
 		}
-		if !rpc.Backoff(ctx, attempt) {
+		if !delay.Backoff(ctx, attempt) {
 			return err
 		}
 	}

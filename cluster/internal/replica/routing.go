@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -34,10 +35,10 @@ func (c *Client) Relocate(ctx context.Context, slot fsm.Slot, from uint32) uint3
 	return rpc.GroupOf(st.PartitionOf(slot))
 }
 
-// awaitTable returns the controller's state once it satisfies changed, or after rpc.MaxBackoff. The
+// awaitTable returns the controller's state once it satisfies changed, or after delay.MaxBackoff. The
 // wait is bounded because after an unsafe recovery it is the partition that must catch up.
 func (c *Client) awaitTable(ctx context.Context, changed func(*controller.State) bool) *controller.State {
-	ctx, cancel := context.WithTimeout(ctx, rpc.MaxBackoff)
+	ctx, cancel := context.WithTimeout(ctx, delay.MaxBackoff)
 	defer cancel()
 	for {
 		st := c.set.conf.Meta.State()

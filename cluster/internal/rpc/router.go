@@ -14,13 +14,13 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/rpc/breaker"
 	"cairn/cluster/internal/transport"
 	"cairn/cluster/tracing"
@@ -39,9 +39,6 @@ func PartitionOf(group uint32) fsm.PartitionID { return fsm.PartitionID(group - 
 const (
 	// AttemptTimeout limits one attempt on another node.
 	AttemptTimeout = 3 * time.Second
-	// MinBackoff and MaxBackoff bound the random part of Backoff.
-	MinBackoff = 10 * time.Millisecond
-	MaxBackoff = 250 * time.Millisecond
 )
 
 // Locator supplies the router's guesses. Its results may be stale. It must not block.
@@ -127,7 +124,7 @@ func (r *Router) Route(ctx context.Context, group uint32, c Call) (err error) {
 		}
 		from := group
 		group = c.Relocate(ctx, from)
-		if ctx.Err() != nil || group == from && !Backoff(ctx, moves) {
+		if ctx.Err() != nil || group == from && !delay.Backoff(ctx, moves) {
 			break
 		}
 	}
@@ -256,30 +253,14 @@ func (s *search) pause(ctx context.Context) bool {
 	if s.hint != "" && s.hops < maxHops {
 		return ctx.Err() == nil
 	}
-	d := jitter(max(MinBackoff, s.waited))
+	d := delay.Jitter(s.waited)
 	s.waited += d
-	return sleep(ctx, d)
+	return delay.Sleep(ctx, d)
 }
 
 // redirect records the hint of a node that returned NotLeader.
 func (s *search) redirect(from, hint fsm.NodeID) {
 	if hint != from {
 		s.hint = hint
-	}
-}
-
-// Backoff sleeps for an exponentially growing, jittered time. It returns false if ctx ends first.
-func Backoff(ctx context.Context, attempt int) bool {
-	return sleep(ctx, jitter(MinBackoff<<min(attempt, 10)))
-}
-
-func jitter(limit time.Duration) time.Duration { return MinBackoff/2 + rand.N(min(limit, MaxBackoff)) }
-
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 )
@@ -96,7 +97,7 @@ func TestShortOutage(t *testing.T) {
 			err := r.Route(t.Context(), GroupOf(0), Call{
 				Local: func(ctx context.Context) error { return try(ctx, "a") }, Remote: try,
 			})
-			if took := time.Since(start); err != nil || took > 2*outage+MinBackoff { // in virtual time
+			if took := time.Since(start); err != nil || took > 2*outage+delay.MinBackoff { // in virtual time
 				t.Fatalf("after %v: %v", took, err)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 )
 
@@ -228,10 +229,7 @@ func (l *Link) Serve() error {
 			return err
 		default:
 			l.conf.Events.AcceptFailed(err)
-			select {
-			case <-time.After(acceptRetry):
-			case <-l.ctx.Done():
-			}
+			delay.Sleep(l.ctx, acceptRetry)
 		}
 	}
 }

@@ -4,11 +4,11 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"sync"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 )
 
@@ -123,19 +123,8 @@ func (p *peer) broken(c *callConn, cause error) {
 // failed starts a backoff. The caller holds mu.
 func (p *peer) failed(cause error) {
 	p.cause = cause
-	p.retry = time.Now().Add(backoff(p.failures, rand.Float64()))
+	p.retry = time.Now().Add(delay.Exponential(backoffMin, backoffMax, p.failures))
 	p.failures++
-}
-
-// backoff returns the delay after n earlier consecutive failures. It doubles from backoffMin to
-// backoffMax. Its second half is scaled by jitter, in [0, 1), so that nodes that lost the same
-// peer do not redial in step.
-func backoff(n int, jitter float64) time.Duration {
-	pause := backoffMax
-	if n < 10 { // avoids overflow; larger shifts exceed backoffMax anyway
-		pause = min(backoffMin<<n, backoffMax)
-	}
-	return pause/2 + time.Duration(jitter*float64(pause/2))
 }
 
 // open dials a node and waits for its ready frame. No request is sent before that, so a rejection

@@ -10,6 +10,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/cli/internal/term"
@@ -171,14 +172,14 @@ func (g *demoMonitor) topThree(ctx context.Context) string {
 
 // killNodes repeatedly kills and restarts a random node until ctx is done.
 func (g *demoMonitor) killNodes(ctx context.Context, rng *rand.Rand) {
-	for wait(ctx, killEvery/2+time.Duration(rng.Int64N(int64(killEvery)))) {
+	for delay.Sleep(ctx, killEvery/2+time.Duration(rng.Int64N(int64(killEvery)))) {
 		i := rng.IntN(g.cluster.Nodes())
 		g.cluster.Kill(i)
 		g.mu.Lock()
 		g.counted.kills++
 		g.mu.Unlock()
 		g.notify("killed " + g.cluster.Name(i))
-		if !wait(ctx, downFor) {
+		if !delay.Sleep(ctx, downFor) {
 			return
 		}
 		if err := g.cluster.Restart(ctx, i); err != nil {
@@ -196,17 +197,5 @@ func (g *demoMonitor) notify(text string) {
 	select {
 	case g.messages <- text:
 	default:
-	}
-}
-
-// wait reports false if ctx ends first.
-func wait(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -178,7 +178,7 @@ func (c *Cluster) node(ctx context.Context, act audit.Act, action, method, node 
 		return nil, err
 	}
 	if n := cl.Nodes[0]; node == n.Name || node == string(n.ID) {
-		n.Duty = map[string]string{"Drain": "draining", "Leave": "leaving", "Remove": "leaving"}[method]
+		n.AdminState = map[string]string{"Drain": "draining", "Leave": "leaving", "Remove": "leaving"}[method]
 		return &n, c.Record(ctx, act, action)
 	}
 	return nil, fsm.Errorf(fsm.NotFound, "there is no node %q", node)
@@ -249,8 +249,8 @@ func (c *Cluster) Recover(
 	return &rest.Recoveries{Done: accept, Recoveries: []rest.Recovery{}}, c.Begin(ctx, "Recover")
 }
 
-// Checkpoint implements httpapi.Operator: the only replica agrees with itself.
-func (c *Cluster) Checkpoint(ctx context.Context, partitions []fsm.PartitionID) (*rest.Checkpoints, error) {
+// CheckConsistency implements httpapi.Operator: the only replica agrees with itself.
+func (c *Cluster) CheckConsistency(ctx context.Context, partitions []fsm.PartitionID) (*rest.ConsistencyCheck, error) {
 	for _, p := range partitions {
 		if p != 0 {
 			return nil, fsm.Errorf(fsm.NotFound, "there is no partition %d", p)
@@ -258,9 +258,9 @@ func (c *Cluster) Checkpoint(ctx context.Context, partitions []fsm.PartitionID) 
 	}
 	var hash [32]byte
 	c.Replicas()[0].View(func(m *partition.Machine) { hash = m.Hash() })
-	return &rest.Checkpoints{Partitions: []rest.Checkpoint{{
+	return &rest.ConsistencyCheck{Partitions: []rest.PartitionConsistency{{
 		ID: 0, Index: 7, Agree: true, Replicas: []rest.ReplicaHash{{Node: nodeID, Hash: hex.EncodeToString(hash[:])}},
-	}}}, c.Begin(ctx, "Checkpoint")
+	}}}, c.Begin(ctx, "CheckConsistency")
 }
 
 // Partitions implements httpapi.Operator.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 )
 
@@ -112,7 +113,7 @@ func (a *ACME) Run(ctx context.Context) {
 	defer a.http.CloseIdleConnections()
 	var waitingSince, retryAt time.Time
 	retry := minRetry
-	for wait := time.Duration(0); sleep(ctx, wait); {
+	for wait := time.Duration(0); delay.Sleep(ctx, wait); {
 		wait = min(a.untilRenewal(), maxSleep)
 		if wait > 0 {
 			waitingSince = time.Time{}

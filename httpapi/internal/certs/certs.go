@@ -5,7 +5,6 @@ package certs
 
 import (
 	"bytes"
-	"context"
 	"crypto/tls"
 	"encoding/pem"
 	"errors"
@@ -75,14 +74,4 @@ func parse(chain, key []byte) (*tls.Certificate, error) {
 	}
 	c, err := tls.X509KeyPair(chain, key)
 	return &c, err
-}
-
-// sleep returns false if ctx ends within d.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

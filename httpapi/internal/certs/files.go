@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"cairn/cluster/delay"
 )
 
 // pollInterval is how often the files are read. Polling, unlike inotify, also notices a
@@ -32,7 +34,7 @@ func OpenFiles(store *Store, cert, key string) (*Files, error) {
 // two polls, because a renewal writes them one after the other. If they are invalid, it logs
 // that once and the previous certificate stays in use.
 func (f *Files) Run(ctx context.Context) {
-	for previous := f.handled; sleep(ctx, pollInterval); {
+	for previous := f.handled; delay.Sleep(ctx, pollInterval); {
 		now := f.read()
 		if now == previous && now != f.handled {
 			if err := f.load(now); err != nil {

@@ -373,8 +373,8 @@ tests:
       - {series: 'up{job="cairn",instance="a"}', values: 1x360}
       - {series: 'up{job="cairn",instance="b"}', values: 1x360}
       # One node finds a divergence in the tenth minute. The others ran no check.
-      - {series: 'cairn_checkpoint_divergence_total{job="cairn",instance="a"}', values: 0x40 1x320}
-      - {series: 'cairn_checkpoint_divergence_total{job="cairn",instance="b"}', values: 0x360}
+      - {series: 'cairn_replica_divergence_total{job="cairn",instance="a"}', values: 0x40 1x320}
+      - {series: 'cairn_replica_divergence_total{job="cairn",instance="b"}', values: 0x360}
     promql_expr_test:
       - {expr: *firing, eval_time: 10m}
       - expr: *firing

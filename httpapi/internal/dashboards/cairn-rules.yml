@@ -179,13 +179,13 @@ groups:
             The replica is not catching up, and adds no fault tolerance until it does. Find its node with "cairn
             partitions", and check that node's log, disk and other processes.
       - alert: CairnReplicasDiverged
-        expr: sum by (job) (increase(cairn_checkpoint_divergence_total[1h])) > 0
+        expr: sum by (job) (increase(cairn_replica_divergence_total[1h])) > 0
         labels: {severity: critical}
         annotations:
           summary: "Replicas of a partition of {{ $labels.job }} have different states"
           description: >-
             A consistency check found a divergence in the last hour. Responses now depend on which replica leads, and a
-            snapshot can spread the wrong state. "cairn operator checkpoint" names the node that differs and the next steps:
+            snapshot can spread the wrong state. "cairn operator check-consistency" names the node that differs and the next steps:
             usually, move its leaderships away, copy its data directory, and rebuild its replica. This alert expires after
             an hour, so run the command again to confirm the repair.
       - alert: CairnTableOutdated

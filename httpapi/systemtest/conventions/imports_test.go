@@ -13,7 +13,7 @@ var layers = []string{"", "httpapi", "cluster", "store"}
 var gamePackages = []string{"fsm/game", "cluster/hunt"}
 
 // engineInterface is the part of cluster that the game may import.
-var engineInterface = []string{"cluster/engine", "cluster/admission", "cluster/internal/atrest"}
+var engineInterface = []string{"cluster/engine", "cluster/admission", "cluster/delay", "cluster/internal/atrest"}
 
 // imports reports violations of the three import rules. The compiler enforces the rest, through
 // the directories named internal.

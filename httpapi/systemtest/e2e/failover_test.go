@@ -44,7 +44,7 @@ func TestFailover(t *testing.T) {
 	t.Logf("when the node also led the controller: %s", spread(controllers))
 	f.ledger.audit(t, c.admin(), client.Default)
 	c.settle()
-	if r := c.cli("operator", "checkpoint"); r.code != 0 || !strings.Contains(r.stderr, "all replicas agree") {
+	if r := c.cli("operator", "check-consistency"); r.code != 0 || !strings.Contains(r.stderr, "all replicas agree") {
 		t.Errorf("after the kills the replicas' states are compared: exit %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
 }

@@ -249,11 +249,11 @@ func (r *remote) history(
 	}
 }
 
-// Hashes returns all replicas' state hashes at a checkpoint. With the older binary it hashes each
+// Hashes returns all replicas' state hashes at a consistency check. With the older binary it hashes each
 // partition's teams as read stale through each node, which uses its own replica if it has one.
 // Lagging replicas get time to catch up.
 func (r *remote) Hashes(ctx context.Context, node int) ([]clustertest.Hash, error) {
-	read := r.checkpoint
+	read := r.checkConsistency
 	if r.old {
 		read = r.hashes
 	}
@@ -269,7 +269,7 @@ func (r *remote) Hashes(ctx context.Context, node int) ([]clustertest.Hash, erro
 	}
 }
 
-// differ reports whether two replicas returned different hashes. At a checkpoint this is final;
+// differ reports whether two replicas returned different hashes. At a consistency check this is final;
 // retrying could hide it.
 func differ(hashes []clustertest.Hash) bool {
 	sums := map[int]string{}
@@ -283,9 +283,9 @@ func differ(hashes []clustertest.Hash) bool {
 	return false
 }
 
-// checkpoint runs one consistency check and reports whether all replicas agree.
-func (r *remote) checkpoint(ctx context.Context, node int) (out []clustertest.Hash, same bool, err error) {
-	list, err := r.at(node, r.Admin).Admin().Checkpoint(ctx, nil)
+// checkConsistency runs one consistency check and reports whether all replicas agree.
+func (r *remote) checkConsistency(ctx context.Context, node int) (out []clustertest.Hash, same bool, err error) {
+	list, err := r.at(node, r.Admin).Admin().CheckConsistency(ctx, nil)
 	if err != nil {
 		return nil, false, err
 	}

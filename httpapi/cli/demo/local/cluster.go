@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -258,10 +259,8 @@ func (c *Cluster) Settled(ctx context.Context) error {
 		if why == "" {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !delay.Sleep(ctx, 5*pollEvery) {
 			return fmt.Errorf("the cluster did not settle: %s: %w", why, ctx.Err())
-		case <-time.After(5 * pollEvery):
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
@@ -111,7 +112,7 @@ func (p *player) play(ctx context.Context) {
 	p.start(ctx)
 	for think := min(p.think, firstThink); ; think = p.think {
 		// Pauses are exponentially distributed.
-		if !sleep(ctx, time.Duration(p.rng.ExpFloat64()*float64(think))) {
+		if !delay.Sleep(ctx, time.Duration(p.rng.ExpFloat64()*float64(think))) {
 			return
 		}
 		open, err := p.open(ctx)
@@ -135,7 +136,7 @@ func (p *player) start(ctx context.Context) {
 		if err != nil {
 			p.fail(err)
 		}
-		if !undecided(err) || !sleep(ctx, minThink) {
+		if !undecided(err) || !delay.Sleep(ctx, minThink) {
 			return
 		}
 	}
@@ -193,7 +194,7 @@ func (p *player) submit(ctx context.Context, clue fsm.ClueID, text, key string) 
 		case ctx.Err() != nil:
 			return nil
 		case undecided(err):
-			if !sleep(ctx, p.think) {
+			if !delay.Sleep(ctx, p.think) {
 				return nil
 			}
 		case fsm.KindOf(err) == fsm.Cooldown: // try again in a later turn
@@ -253,17 +254,5 @@ func (p *player) answer(clue rest.Clue) string {
 func (p *player) fail(err error) {
 	if !undecided(err) && !errors.Is(err, context.Canceled) {
 		p.cfg.Wrong(p.team.ID, err)
-	}
-}
-
-// sleep reports false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -162,13 +163,11 @@ func awaitRotation(
 		case ctx.Err() == nil && fsm.KindOf(err) != fsm.Unavailable && !errors.Is(err, client.ErrUnreachable):
 			return nil, err
 		}
-		select {
-		case <-ctx.Done():
+		if !delay.Sleep(ctx, rotationPollInterval) {
 			return nil, fsm.Errorf(fsm.OutcomeUnknown,
 				"%s. The rotation continues in the background: follow it with \"cairn operator keys --watch\". "+
 					"The log of a node that it waits for has the reason; if you stop that node, the rotation "+
 					"completes without it", last)
-		case <-time.After(rotationPollInterval):
 		}
 	}
 }

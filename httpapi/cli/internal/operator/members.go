@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -235,12 +236,10 @@ func await(
 			!errors.Is(err, client.ErrUnreachable):
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !delay.Sleep(ctx, memberPollInterval) {
 			return fsm.Errorf(fsm.OutcomeUnknown,
 				"%s; the operation continues in the background: follow it with \"cairn nodes --watch\"",
 				term.OrDash(last))
-		case <-time.After(memberPollInterval):
 		}
 	}
 }
@@ -266,7 +265,7 @@ func pollNode(ctx context.Context, c *client.Client, n *rest.Node) (nodeProgress
 		m := &nodes.Nodes[i]
 		if m.ID == n.ID {
 			h.state = m.State
-			h.adminState = m.Duty
+			h.adminState = m.AdminState
 			found = m
 		} else if url := c.Base(m.HTTP); m.State == "alive" && !known[url] {
 			c.Addrs = append(c.Addrs, url)

@@ -105,7 +105,7 @@ func recoveryTable(all []rest.Recovery, name map[fsm.NodeID]string) *term.Table 
 	t := term.NewTable(">PARTITION", "SURVIVOR", ">LAST ENTRY", "ABANDONED")
 	for _, r := range all {
 		var gone []string
-		for _, g := range r.GivenUp {
+		for _, g := range r.Fenced {
 			gone = append(gone, nameOf(name, g))
 		}
 		from := nameOf(name, r.Survivor)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -190,10 +191,7 @@ func importTeams(ctx context.Context, a *command.App, c *client.Client, hunt fsm
 				return err
 			}
 			progress.Printf("%v; resuming at team %d of %d", err, done+1, len(teams))
-			select {
-			case <-time.After(importPause):
-			case <-ctx.Done():
-			}
+			delay.Sleep(ctx, importPause)
 		}
 	}
 	progress.Finish(draw)

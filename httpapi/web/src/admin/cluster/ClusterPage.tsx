@@ -186,11 +186,11 @@ function Advice({ view, error, lost, size }: { view: View; error?: Problem; lost
 }
 
 function Nodes({ nodes, name }: { nodes: Node[]; name: (id: string) => string }) {
-  async function toggle({ id, duty }: Node) {
+  async function toggle({ id, admin_state }: Node) {
     const post = (verb: 'drain' | 'undrain') =>
       api.POST(`/v1/cluster/nodes/{node}/${verb}`, { params: { path: { node: id } } });
-    if (!(await attempt(() => post(duty ? 'undrain' : 'drain')))) return;
-    if (duty) toast(text.undrained(name(id)));
+    if (!(await attempt(() => post(admin_state ? 'undrain' : 'drain')))) return;
+    if (admin_state) toast(text.undrained(name(id)));
     else toast(text.drained(name(id)), { undo: () => post('undrain') });
   }
   // The last heartbeat of a failed node is not its load.
@@ -242,11 +242,11 @@ function Nodes({ nodes, name }: { nodes: Node[]; name: (id: string) => string })
       header: text.columns.actions,
       kind: 'actions',
       cell: (node) => {
-        const label = node.duty ? text.undrain : text.drain;
+        const label = node.admin_state ? text.undrain : text.drain;
         return (
-          (node.duty || (isUp(node) && nodes.length > 1)) && (
+          (node.admin_state || (isUp(node) && nodes.length > 1)) && (
             <Button
-              icon={node.duty ? Play : Pause}
+              icon={node.admin_state ? Play : Pause}
               aria-label={`${label} ${name(node.id)}`}
               onClick={() => toggle(node)}
             >

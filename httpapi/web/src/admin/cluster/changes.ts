@@ -18,8 +18,8 @@ export interface Change {
 }
 
 /** A node's state as one word. The API reports an admin state beside a failure, which takes precedence here. */
-export function stateOf({ state, duty }: Node): Node['state'] | 'leaving' {
-  return state === 'alive' || state === 'draining' ? (duty ?? state) : state;
+export function stateOf({ state, admin_state }: Node): Node['state'] | 'leaving' {
+  return state === 'alive' || state === 'draining' ? (admin_state ?? state) : state;
 }
 
 export const isUp = (node: Node) => node.state === 'alive' || node.state === 'draining';

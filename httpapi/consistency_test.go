@@ -14,21 +14,21 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestCheckpoint checks that the response has the replicas' hashes, and that they change with the
+// TestConsistencyCheck checks that the response has the replicas' hashes, and that they change with the
 // state.
-func TestCheckpoint(t *testing.T) {
+func TestConsistencyCheck(t *testing.T) {
 	s := newServer(t)
-	ask := func(body string) rest.Checkpoint {
+	ask := func(body string) rest.PartitionConsistency {
 		t.Helper()
-		var out rest.Checkpoints
-		s.must(t, &out, "POST", "/v1/cluster/checkpoint", apitest.Admin, body)
+		var out rest.ConsistencyCheck
+		s.must(t, &out, "POST", "/v1/cluster/consistency-checks", apitest.Admin, body)
 		if len(out.Partitions) != 1 || !out.Partitions[0].Agree || len(out.Partitions[0].Replicas) != 1 {
 			t.Fatalf("%+v", out)
 		}
 		return out.Partitions[0]
 	}
 	// Compare before a hunt exists, because compressed rules differ between Go releases.
-	golden(t, "checkpoint", s.must(t, nil, "POST", "/v1/cluster/checkpoint", apitest.Admin, `{}`).body)
+	golden(t, "consistency", s.must(t, nil, "POST", "/v1/cluster/consistency-checks", apitest.Admin, `{}`).body)
 	before := ask(`{}`)
 	if again := ask(`{"partitions":[0]}`); again.Replicas[0] != before.Replicas[0] || len(before.Replicas[0].Hash) != 64 {
 		t.Errorf("%+v, then %+v", before, again)
@@ -38,23 +38,23 @@ func TestCheckpoint(t *testing.T) {
 		t.Errorf("a hunt and two teams left the hash as it was: %+v", after)
 	}
 	for body, want := range map[string]int{`{"partitions":[9]}`: 404, `{"partitions":["x"]}`: 400, `{"partition":1}`: 400, "": 400} {
-		if a := s.do(t, "POST", "/v1/cluster/checkpoint", apitest.Admin, body); a.status != want {
+		if a := s.do(t, "POST", "/v1/cluster/consistency-checks", apitest.Admin, body); a.status != want {
 			t.Errorf("%s: %d %s", body, a.status, a.body)
 		}
 	}
 	s.cluster.Fault = func(method string) error {
-		if method == "Checkpoint" {
+		if method == "CheckConsistency" {
 			return fsm.Errorf(fsm.Conflict, "the cluster's feature level is 1")
 		}
 		return nil
 	}
-	if a := s.do(t, "POST", "/v1/cluster/checkpoint", apitest.Admin, `{}`); a.status != http.StatusConflict || a.code(t) != "conflict" || !strings.Contains(a.body, "feature level") {
+	if a := s.do(t, "POST", "/v1/cluster/consistency-checks", apitest.Admin, `{}`); a.status != http.StatusConflict || a.code(t) != "conflict" || !strings.Contains(a.body, "feature level") {
 		t.Errorf("below the level: %d %s", a.status, a.body)
 	}
 }
 
-// TestRestCheckpoint checks the conversion of a consistency check to its REST form.
-func TestRestCheckpoint(t *testing.T) {
+// TestRestPartitionConsistency checks the conversion of a consistency check to its REST form.
+func TestRestPartitionConsistency(t *testing.T) {
 	for _, tt := range []struct {
 		in   clusteradmin.Comparison
 		want string
@@ -76,7 +76,7 @@ func TestRestCheckpoint(t *testing.T) {
 		},
 		{clusteradmin.Comparison{Partition: 3, Err: errors.New("no leader")}, `{"id":3,"agree":false,"detail":"no leader","replicas":[]}`},
 	} {
-		got, err := json.Marshal(httpapi.RestCheckpoint(&tt.in))
+		got, err := json.Marshal(httpapi.RestPartitionConsistency(&tt.in))
 		if err != nil || string(got) != tt.want {
 			t.Errorf("got  %s, %v\nwant %s", got, err, tt.want)
 		}

@@ -22,11 +22,11 @@ import (
 // replicas one at a time.
 const checkTimeout = 30 * time.Second
 
-// checkpointCommand runs a consistency check of the replicas.
-func checkpointCommand(a *command.App) *cobra.Command {
+// consistencyCommand runs a consistency check of the replicas.
+func consistencyCommand(a *command.App) *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
-		Use:   "checkpoint [PARTITION...]",
+		Use:   "check-consistency [PARTITION...]",
 		Short: "Check that the replicas of each partition are consistent",
 		Long: `Check the consistency of the given partitions, or of all. Each partition's leader
 appends a marker to its log, every replica hashes its state at that entry, and the
@@ -35,14 +35,14 @@ is reported as missing, which says nothing about its state.
 
 The exit code is 0 if all responding replicas agree, 1 if some differ, and 5 if a
 partition could not be checked.`,
-		Example: "  cairn operator checkpoint\n  cairn operator checkpoint 3 7 -o json",
+		Example: "  cairn operator check-consistency\n  cairn operator check-consistency 3 7 -o json",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			ids, err := partitionIDs(args)
 			if err != nil {
 				return err
 			}
 			c.Timeout = timeout
-			out, err := c.Admin().Checkpoint(ctx, ids)
+			out, err := c.Admin().CheckConsistency(ctx, ids)
 			if err != nil {
 				return err
 			}
@@ -51,13 +51,13 @@ partition could not be checked.`,
 				return err
 			}
 			name := names(nodes.Nodes)
-			if err := a.Print(out, func(p *term.Page) { p.Table(checkpointTable(out.Partitions, name)) }); err != nil {
+			if err := a.Print(out, func(p *term.Page) { p.Table(consistencyTable(out.Partitions, name)) }); err != nil {
 				return err
 			}
-			if err := checkpointVerdict(out.Partitions, name); err != nil {
+			if err := consistencyVerdict(out.Partitions, name); err != nil {
 				return err
 			}
-			fmt.Fprintln(a.Stderr, checkpointSummary(out.Partitions))
+			fmt.Fprintln(a.Stderr, consistencySummary(out.Partitions))
 			return nil
 		}),
 	}
@@ -68,7 +68,7 @@ partition could not be checked.`,
 // shownHash is the number of hash characters in the table.
 const shownHash = 12
 
-func checkpointTable(all []rest.Checkpoint, name map[fsm.NodeID]string) *term.Table {
+func consistencyTable(all []rest.PartitionConsistency, name map[fsm.NodeID]string) *term.Table {
 	t := term.NewTable(">PARTITION", ">ENTRY", "NODE", "HASH", "STATE")
 	for _, p := range all {
 		id := strconv.Itoa(int(p.ID))
@@ -90,8 +90,8 @@ func checkpointTable(all []rest.Checkpoint, name map[fsm.NodeID]string) *term.Ta
 	return t
 }
 
-// checkpointSummary summarizes a check that found no difference.
-func checkpointSummary(all []rest.Checkpoint) string {
+// consistencySummary summarizes a check that found no difference.
+func consistencySummary(all []rest.PartitionConsistency) string {
 	missing := 0
 	for _, p := range all {
 		for _, r := range p.Replicas {
@@ -109,8 +109,8 @@ func checkpointSummary(all []rest.Checkpoint) string {
 	)
 }
 
-// checkpointVerdict returns an error if replicas differ or a partition could not be checked.
-func checkpointVerdict(all []rest.Checkpoint, name map[fsm.NodeID]string) error {
+// consistencyVerdict returns an error if replicas differ or a partition could not be checked.
+func consistencyVerdict(all []rest.PartitionConsistency, name map[fsm.NodeID]string) error {
 	var differ, not []string
 	var one, unclear bool
 	for _, p := range all {
@@ -148,7 +148,7 @@ func checkpointVerdict(all []rest.Checkpoint, name map[fsm.NodeID]string) error 
 
 // divergent returns the nodes whose state differs, and whether the others form an agreeing
 // majority.
-func divergent(p rest.Checkpoint, name map[fsm.NodeID]string) (nodes []string, agree bool) {
+func divergent(p rest.PartitionConsistency, name map[fsm.NodeID]string) (nodes []string, agree bool) {
 	for _, r := range p.Replicas {
 		if r.Differs {
 			nodes = append(nodes, nameOf(name, r.Node))
@@ -159,7 +159,7 @@ func divergent(p rest.Checkpoint, name map[fsm.NodeID]string) (nodes []string, a
 	return nodes, agree
 }
 
-func whyNot(p rest.Checkpoint) string {
+func whyNot(p rest.PartitionConsistency) string {
 	if p.Detail != "" {
 		return p.Detail
 	}
