@@ -79,7 +79,8 @@ func (n *Node) servingChecks() servingChecks {
 		controller: check("controller", hasLeader || controllerDown, n.meta.DescribeOutage()),
 		calls: check("calls", !hasLeader || n.heartbeats.SinceResponse() < heartbeat.PartitionTimeout(n.meta.State()),
 			"this node receives from the controller's leader but cannot call it: check whether its outgoing connections are blocked"),
-		adminState:     check("admin_state", self.AdminState == controller.Serving, "the node is "+self.AdminState.String()),
+		adminState: check("admin_state", self.AdminState == controller.Serving,
+			"the node is "+self.AdminState.String()),
 		stopping:       check("stopping", !n.leadership.Draining(), "the node is stopping"),
 		controllerDown: controllerDown,
 	}

@@ -110,7 +110,7 @@ func TestSplitSlotsCoversOnce(t *testing.T) {
 
 func TestKindCodes(t *testing.T) {
 	seen := map[string]Kind{}
-	for k := range Kind(Kinds) {
+	for _, k := range Kinds() {
 		code := k.String()
 		if other, twice := seen[code]; twice || code == "" {
 			t.Errorf("kinds %d and %d have the code %q", k, other, code)
@@ -120,7 +120,7 @@ func TestKindCodes(t *testing.T) {
 			t.Errorf("KindByCode(%q) = %d, want %d", code, back, k)
 		}
 	}
-	if Kind(Kinds).String() != "internal" || KindByCode("no such code") != Internal {
+	if Kind(255).String() != "internal" || KindByCode("no such code") != Internal {
 		t.Error("an unknown kind must map to internal")
 	}
 	// The numeric values are sent between nodes; pin both ends and the middle.
@@ -145,7 +145,7 @@ func TestKindOf(t *testing.T) {
 		{fmt.Errorf("submit: %w", context.DeadlineExceeded), OutcomeUnknown},
 		{context.Canceled, OutcomeUnknown},
 		{errors.New("x"), Internal},
-		{Errorf(kindEnd, "from a newer node"), Internal}, // tables indexed by kind have no entry for it
+		{Errorf(255, "from a newer node"), Internal},
 		{nil, Internal},
 	} {
 		if got := KindOf(tc.err); got != tc.want {

@@ -141,7 +141,7 @@ func FuzzCursor(f *testing.F) {
 
 // TestUnknownKindHasAResponse checks an error kind that only a later release knows.
 func TestUnknownKindHasAResponse(t *testing.T) {
-	if p := problem(fsm.Errorf(fsm.Kind(fsm.Kinds), "from a newer node")); p.Status != 500 || p.Code != "internal" {
+	if p := problem(fsm.Errorf(fsm.Kind(255), "from a newer node")); p.Status != 500 || p.Code != "internal" {
 		t.Errorf("%+v", p)
 	}
 }
@@ -149,8 +149,7 @@ func TestUnknownKindHasAResponse(t *testing.T) {
 // TestEveryKindHasAResponse checks the status, title and Retry-After of every error kind, and that
 // internal details do not leak.
 func TestEveryKindHasAResponse(t *testing.T) {
-	for k := range fsm.Kinds {
-		kind := fsm.Kind(k)
+	for _, kind := range fsm.Kinds() {
 		p := problem(fsm.Errorf(kind, "the detail"))
 		if p.Status < 400 || p.Title == "" || p.Detail == "" {
 			t.Errorf("%s: %+v", kind, p)

@@ -131,12 +131,12 @@ func (m *metrics) failedEarly(c *call, err error) {
 }
 
 func outcomeOf(err error) string {
-	switch fsm.KindOf(err) {
+	switch fsm.KindOf(err).Public() {
 	case fsm.Internal:
 		return outcomeInternal
 	case fsm.OutcomeUnknown:
 		return outcomeUnknown
-	case fsm.Unavailable, fsm.Overloaded, fsm.Stale, fsm.NotLeader, fsm.Moved:
+	case fsm.Unavailable, fsm.Overloaded:
 		return outcomeUnavailable
 	}
 	return outcomeRefused

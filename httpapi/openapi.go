@@ -192,7 +192,7 @@ func openAPI(table []route, version, prefix string) []byte {
 			doc.Operations = append(doc.Operations, table[i].operation())
 		}
 	}
-	for kind := range fsm.Kind(fsm.Kinds) {
+	for _, kind := range fsm.Kinds() {
 		if !kind.Redirects() { // see problem
 			doc.Errors = append(doc.Errors, describeError(kind))
 		}
@@ -311,42 +311,8 @@ func (rt *route) errorKinds() []fsm.Kind {
 }
 
 func describeError(kind fsm.Kind) openapi.Error {
-	return openapi.Error{
-		Code: kind.String(), Status: kinds[kind].status, Title: kinds[kind].title, Help: errorHelp[kind],
-	}
-}
-
-// errorHelp says what each error means and what a client should do.
-var errorHelp = [fsm.Kinds]string{
-	fsm.Internal:             "A fault of the node. Its log has the details under the response's X-Request-Id.",
-	fsm.Invalid:              "The request can never succeed as written. `errors` names the fields.",
-	fsm.Unauthenticated:      "The token is missing, expired or revoked. Sign in again.",
-	fsm.Forbidden:            "The token's role or hunt does not allow this.",
-	fsm.ClueLocked:           "The team has not unlocked the clue, or there is no such clue.",
-	fsm.NotFound:             "It does not exist, or the caller may not know that it does.",
-	fsm.Conflict:             "The current state does not allow this. `detail` says why.",
-	fsm.HuntNotOpen:          "The hunt is a draft, or it or the team has not started.",
-	fsm.HuntPaused:           "An organizer has paused the hunt. Send the request again after it resumes.",
-	fsm.HuntOver:             "The hunt, or the team's play, has ended.",
-	fsm.AttemptsExhausted:    "The team has used its attempts at the clue, or its quota of stored moves.",
-	fsm.PreconditionFailed:   "The hunt has changed since it was read. Read it again, and reapply the edit.",
-	fsm.PreconditionRequired: "Send the hunt's ETag as If-Match.",
-	fsm.TooLarge:             "A limit on size or number is exceeded. `detail` names it.",
-	fsm.KeyReused:            "The Idempotency-Key belongs to a different request. Use a new key for each action.",
-	fsm.HintNotAvailable:     "The hint cannot be taken before `available_at`.",
-	fsm.PoorFix:              "The position is less accurate than the clue allows. No attempt was spent.",
-	fsm.NotThere:             "The clue takes guesses only near its location. No attempt was spent.",
-	fsm.SkipNotAvailable:     "The clue cannot be skipped, or not before `available_at`.",
-	fsm.ClueClosed:           "The clue has closed, or the team has skipped it.",
-	fsm.WouldFinish:          "The code would end the team's play. Ask the player, then send it without `no_finish`.",
-	fsm.BudgetExceeded: "The hunt has no room for this. Send it again once an admin has raised the " +
-		"storage budget.",
-	fsm.Cooldown:    "The team has guessed wrong too often. Wait until `next_attempt_at`.",
-	fsm.RateLimited: "The token or address has sent too many requests. Wait for Retry-After.",
-	fsm.Overloaded:  "The node shed the request without applying it. Wait for Retry-After.",
-	fsm.Unavailable: "There is no leader or no quorum, and the request was not applied. Wait for Retry-After.",
-	fsm.OutcomeUnknown: "The request timed out and may have been applied. Send it again with the same " +
-		"Idempotency-Key.",
+	info := kind.Info()
+	return openapi.Error{Code: info.Code, Status: info.Status, Title: info.Title, Help: info.Help}
 }
 
 // accessText describes who may use a route.

@@ -17,45 +17,6 @@ import (
 // defaultRetry is the retry delay of a retryable error that has none.
 const defaultRetry = time.Second
 
-// kinds maps each error kind to HTTP. If retry is set, the response always has a Retry-After
-// header. Stale and NotLeader are internal to the cluster and are reported as Unavailable.
-var kinds = [fsm.Kinds]struct {
-	status int
-	title  string
-	retry  bool
-}{
-	fsm.Internal:             {http.StatusInternalServerError, "Internal error", false},
-	fsm.Invalid:              {http.StatusBadRequest, "The request is not valid", false},
-	fsm.Unauthenticated:      {http.StatusUnauthorized, "Authentication required", false},
-	fsm.Forbidden:            {http.StatusForbidden, "The token does not allow this", false},
-	fsm.ClueLocked:           {http.StatusForbidden, "The clue is locked", false},
-	fsm.NotFound:             {http.StatusNotFound, "Not found", false},
-	fsm.Conflict:             {http.StatusConflict, "Conflict with the current state", false},
-	fsm.HuntNotOpen:          {http.StatusConflict, "The hunt is not open", false},
-	fsm.HuntPaused:           {http.StatusConflict, "The hunt is paused", false},
-	fsm.HuntOver:             {http.StatusConflict, "The hunt is over", false},
-	fsm.AttemptsExhausted:    {http.StatusConflict, "No attempts left", false},
-	fsm.PreconditionFailed:   {http.StatusPreconditionFailed, "Precondition failed", false},
-	fsm.PreconditionRequired: {http.StatusPreconditionRequired, "If-Match required", false},
-	fsm.TooLarge:             {http.StatusRequestEntityTooLarge, "Too large", false},
-	fsm.KeyReused:            {http.StatusUnprocessableEntity, "The idempotency key belongs to another request", false},
-	fsm.HintNotAvailable:     {http.StatusConflict, "The hint is not available yet", false},
-	fsm.PoorFix:              {http.StatusConflict, "The position is not accurate enough", false},
-	fsm.NotThere:             {http.StatusConflict, "Too far from the clue's location", false},
-	fsm.SkipNotAvailable:     {http.StatusConflict, "The clue cannot be skipped now", false},
-	fsm.ClueClosed:           {http.StatusConflict, "The clue is closed", false},
-	fsm.WouldFinish:          {http.StatusConflict, "The code would end the team's play", false},
-	fsm.BudgetExceeded:       {http.StatusConflict, "The hunt's storage budget is used up", false},
-	fsm.Cooldown:             {http.StatusTooManyRequests, "Wait before the next attempt", true},
-	fsm.RateLimited:          {http.StatusTooManyRequests, "Too many requests", true},
-	fsm.Overloaded:           {http.StatusServiceUnavailable, "Overloaded; the request was not applied", true},
-	fsm.Unavailable:          {http.StatusServiceUnavailable, "Unavailable; the request was not applied", true},
-	fsm.OutcomeUnknown:       {http.StatusGatewayTimeout, "Outcome unknown; retry with the same key", false},
-	fsm.Stale:                {http.StatusServiceUnavailable, "Unavailable; the request was not applied", true},
-	fsm.NotLeader:            {http.StatusServiceUnavailable, "Unavailable; the request was not applied", true},
-	fsm.Moved:                {http.StatusServiceUnavailable, "Unavailable; the request was not applied", true},
-}
-
 // invalidError lists the invalid fields of a request.
 type invalidError struct{ fields []rest.FieldError }
 
@@ -101,24 +62,23 @@ func problem(err error) *rest.Problem {
 	default: // a context error
 		detail = "the request timed out and may have been applied; retry with the same Idempotency-Key"
 	}
-	k := kinds[kind]
-	if k.retry && after <= 0 {
+	k := kind.Info()
+	if after <= 0 && (k.Status == http.StatusTooManyRequests || k.Status == http.StatusServiceUnavailable) {
 		after = defaultRetry
 	}
 	p := &rest.Problem{
 		Type:         "urn:cairn:problem:" + kind.String(),
-		Title:        k.title,
-		Status:       k.status,
+		Title:        k.Title,
+		Status:       k.Status,
 		Code:         kind.String(),
 		Detail:       detail,
 		Errors:       fieldErrors(err),
 		RetryAfterMS: int64((after + time.Millisecond - 1) / time.Millisecond),
 	}
-	switch kind {
-	case fsm.HintNotAvailable, fsm.SkipNotAvailable:
-		p.AvailableAt = optionalTime(at)
-	case fsm.Cooldown:
+	if kind == fsm.Cooldown {
 		p.NextAttemptAt = optionalTime(at)
+	} else {
+		p.AvailableAt = optionalTime(at)
 	}
 	return p
 }
@@ -156,11 +116,8 @@ func (c *call) writeError(err error) {
 		err = fsm.Errorf(fsm.Unavailable, "the read timed out; retry")
 	}
 	p := c.problem(err)
-	switch fsm.KindOf(err) {
-	case fsm.Overloaded, fsm.RateLimited, fsm.Unavailable, fsm.NotLeader, fsm.Stale, fsm.Moved:
-		if c.r.Header.Get(keyHeader) != "" { // the key was not looked up
-			p.Detail += "; retry with the same Idempotency-Key, because an earlier attempt may have been applied"
-		}
+	if fsm.KindOf(err).Public().Info().Transient && c.r.Header.Get(keyHeader) != "" { // the key was not looked up
+		p.Detail += "; retry with the same Idempotency-Key, because an earlier attempt may have been applied"
 	}
 	writeProblem(c.w, p)
 }

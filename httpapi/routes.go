@@ -314,7 +314,8 @@ func clusterRoutes(a clusterAPI) []route {
 			summary: "Check the consistency of partitions' replicas",
 			doc:     "Each replica hashes its state at the same log index.",
 			errors:  []fsm.Kind{fsm.NotFound, fsm.Conflict},
-			in:      rest.NewConsistencyCheck{}, out: rest.ConsistencyCheck{}, status: ok200, handle: a.postConsistencyCheck,
+			in:      rest.NewConsistencyCheck{}, out: rest.ConsistencyCheck{}, status: ok200,
+			handle: a.postConsistencyCheck,
 		},
 		{
 			id: "listPartitions", method: "GET", path: "/v1/cluster/partitions", access: admin,

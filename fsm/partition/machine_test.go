@@ -237,7 +237,7 @@ func TestUndecodableEntry(t *testing.T) {
 // other results in the same response.
 func TestResultOfLaterRelease(t *testing.T) {
 	var w wire.Writer
-	AppendResult(&w, &Result{Err: &fsm.Error{Kind: fsm.Kind(fsm.Kinds), At: 7}})
+	AppendResult(&w, &Result{Err: &fsm.Error{Kind: fsm.Kind(255), At: 7}})
 	AppendResult(&w, &Result{Replayed: true})
 	r := wire.NewReader(w.B)
 	first, second := ReadResult(r), ReadResult(r)

@@ -140,9 +140,9 @@ func exitTable(t *testing.T, r *doctest.Reference) {
 				t.Errorf("%s: %s needs a comment at the end of its line", name, spec.Names[0])
 			}
 			var kinds []string
-			for kind, exit := range command.ExitByKind {
-				if exit != command.ExitOK && strconv.Itoa(exit) == code.Value {
-					kinds = append(kinds, fsm.Kind(kind).String())
+			for _, kind := range fsm.Kinds() {
+				if !kind.Redirects() && strconv.Itoa(command.ExitByKind(kind)) == code.Value {
+					kinds = append(kinds, kind.String())
 				}
 			}
 			r.Row(code.Value, strings.TrimSpace(spec.Comment.Text()), doctest.Spans(kinds...))

@@ -91,7 +91,9 @@ func (a Admin) Recover(
 
 // CheckConsistency runs a consistency check across the replicas of the given partitions, or of all; see
 // [rest.PartitionConsistency]. It waits for unresponsive replicas up to the client's Timeout.
-func (a Admin) CheckConsistency(ctx context.Context, partitions []fsm.PartitionID) (out *rest.ConsistencyCheck, err error) {
+func (a Admin) CheckConsistency(
+	ctx context.Context, partitions []fsm.PartitionID,
+) (out *rest.ConsistencyCheck, err error) {
 	_, err = a.client.do(ctx, call{
 		method: http.MethodPost, path: path("cluster", "consistency-checks"),
 		body: rest.NewConsistencyCheck{Partitions: partitions}, out: &out, safe: true,

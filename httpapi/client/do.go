@@ -137,13 +137,8 @@ func (c *Client) addr(i uint32) string { return c.Addrs[int(i)%len(c.Addrs)] }
 // retryable reports whether a request that failed with err may be retried. safe means that the
 // request is idempotent.
 func retryable(err error, safe bool) bool {
-	switch fsm.KindOf(err) {
-	case fsm.Unavailable, fsm.Overloaded, fsm.RateLimited:
-		return true
-	case fsm.OutcomeUnknown:
-		return safe
-	}
-	return false
+	kind := fsm.KindOf(err)
+	return kind.Info().Transient || safe && kind == fsm.OutcomeUnknown
 }
 
 // backoff waits before attempt n+1. There is no delay if the last node was unreachable and others

@@ -164,8 +164,7 @@ func encodeError(err error) []byte {
 	return w.B
 }
 
-// decodeError reads what encodeError wrote. A kind that this code does not
-// know comes from a newer node and becomes Internal, with its message.
+// decodeError reads what encodeError wrote.
 func decodeError(b []byte) (*fsm.Error, error) {
 	r := wire.NewReader(b)
 	kind := r.Uvarint()
@@ -176,7 +175,7 @@ func decodeError(b []byte) (*fsm.Error, error) {
 	if err := r.Done(); err != nil {
 		return nil, err
 	}
-	if kind < uint64(fsm.Kinds) {
+	if kind <= math.MaxUint8 {
 		e.Kind = fsm.Kind(kind)
 	}
 	return e, nil

@@ -152,7 +152,7 @@ func checkError(t *testing.T, body []byte) {
 func TestErrorRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := &fsm.Error{
-			Kind:  fsm.Kind(rapid.IntRange(0, fsm.Kinds-1).Draw(t, "kind")),
+			Kind:  fsm.Kind(rapid.IntRange(0, 255).Draw(t, "kind")),
 			Msg:   rapid.StringN(-1, -1, maxErrorMsg).Draw(t, "msg"),
 			After: time.Duration(rapid.Int64().Draw(t, "after")),
 		}
@@ -179,8 +179,8 @@ func TestErrorRoundTrip(t *testing.T) {
 			t.Errorf("%.40v: got %+v, %v", tt.err, got, err)
 		}
 	}
-	newer := encodeError(&fsm.Error{Kind: fsm.Kind(fsm.Kinds), Msg: "from the future"})
-	if got, err := decodeError(newer); err != nil || got.Kind != fsm.Internal || got.Msg != "from the future" {
+	newer := encodeError(&fsm.Error{Kind: fsm.Kind(255), Msg: "from the future"})
+	if got, err := decodeError(newer); err != nil || got.Kind != 255 || fsm.KindOf(got) != fsm.Internal {
 		t.Errorf("a newer kind: got %+v, %v", got, err)
 	}
 }

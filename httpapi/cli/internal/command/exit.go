@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/http"
 
 	"cairn/fsm"
 	"cairn/httpapi/server"
@@ -20,35 +21,20 @@ const (
 	ExitUnknown     = 6 // may have been applied; retry with the same key
 )
 
-// ExitByKind maps error kinds to exit codes. A kind without an entry exits 1.
-var ExitByKind = [fsm.Kinds]int{
-	fsm.Internal:             ExitFailed,
-	fsm.Invalid:              ExitFailed,
-	fsm.Unauthenticated:      ExitRejected,
-	fsm.Forbidden:            ExitRejected,
-	fsm.ClueLocked:           ExitRejected,
-	fsm.NotFound:             ExitNotFound,
-	fsm.Conflict:             ExitRejected,
-	fsm.HuntNotOpen:          ExitRejected,
-	fsm.HuntPaused:           ExitRejected,
-	fsm.HuntOver:             ExitRejected,
-	fsm.AttemptsExhausted:    ExitRejected,
-	fsm.PreconditionFailed:   ExitRejected,
-	fsm.PreconditionRequired: ExitRejected,
-	fsm.TooLarge:             ExitFailed,
-	fsm.KeyReused:            ExitFailed,
-	fsm.Cooldown:             ExitRejected,
-	fsm.SkipNotAvailable:     ExitRejected,
-	fsm.ClueClosed:           ExitRejected,
-	fsm.WouldFinish:          ExitRejected,
-	fsm.BudgetExceeded:       ExitRejected,
-	fsm.HintNotAvailable:     ExitRejected,
-	fsm.PoorFix:              ExitRejected,
-	fsm.NotThere:             ExitRejected,
-	fsm.RateLimited:          ExitRejected,
-	fsm.Overloaded:           ExitUnavailable,
-	fsm.Unavailable:          ExitUnavailable,
-	fsm.OutcomeUnknown:       ExitUnknown,
+// ExitByKind returns the exit code for a kind of error.
+func ExitByKind(kind fsm.Kind) int {
+	switch kind.Info().Status {
+	case http.StatusNotFound:
+		return ExitNotFound
+	case http.StatusUnauthorized, http.StatusForbidden, http.StatusConflict, http.StatusPreconditionFailed,
+		http.StatusPreconditionRequired, http.StatusTooManyRequests:
+		return ExitRejected
+	case http.StatusServiceUnavailable:
+		return ExitUnavailable
+	case http.StatusGatewayTimeout:
+		return ExitUnknown
+	}
+	return ExitFailed
 }
 
 // usageError is an invalid command line.
@@ -69,5 +55,5 @@ func ExitCode(err error) int {
 	if _, ok := errors.AsType[*usageError](err); ok {
 		return ExitUsage
 	}
-	return cmp.Or(server.ExitCode(err), ExitByKind[fsm.KindOf(err)], ExitFailed)
+	return cmp.Or(server.ExitCode(err), ExitByKind(fsm.KindOf(err)))
 }

@@ -25,8 +25,7 @@ func TestExitCodes(t *testing.T) {
 		fsm.OutcomeUnknown: 6,
 		fsm.Stale:          1, fsm.NotLeader: 1, fsm.Moved: 1, // never leave the cluster
 	}
-	for k := range fsm.Kinds {
-		kind := fsm.Kind(k)
+	for _, kind := range fsm.Kinds() {
 		code, ok := want[kind]
 		if !ok {
 			t.Errorf("no exit code is known for kind %v", kind)
