@@ -7,6 +7,7 @@ import (
 	"cairn/cluster/delay"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm/controller"
+	"cairn/store"
 )
 
 const (
@@ -41,6 +42,10 @@ func (n *Node) followController(ctx context.Context) {
 			checked = true
 		}
 		n.clock.SetAlone(hasOneMember(st))
+		// Finalizing stamps the directories of the members at that time. This covers a new node.
+		if err := n.conf.Dir.RaiseStamp(uint32(st.Level()), n.conf.Version); err != nil && !store.IsDiskFull(err) {
+			n.conf.Fatal(err)
+		}
 		n.membership.UpdateMembers(st)
 		n.manager.Sync(ctx, st)
 	}

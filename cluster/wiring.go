@@ -191,30 +191,36 @@ const rejectionLogInterval = time.Second
 // transportEvents logs the transport's events and reports closed connections to disconnected.
 func transportEvents(log *slog.Logger, disconnected func(fsm.NodeID)) transport.EventListener {
 	var loggedAt, suppressed atomic.Int64 // loggedAt is in Unix nanoseconds
+	rejected := func(remote string, err error) {
+		level := slog.LevelWarn
+		if errors.Is(err, io.EOF) { // a port scan or a TCP health check
+			level = slog.LevelDebug
+		}
+		if !log.Enabled(context.Background(), level) {
+			return
+		}
+		last := loggedAt.Load()
+		now := time.Now().UnixNano()
+		if now-last < int64(rejectionLogInterval) || !loggedAt.CompareAndSwap(last, now) {
+			suppressed.Add(1)
+			return
+		}
+		log.Log(context.Background(), level, "connection rejected", "remote", remote, "err", err,
+			"suppressed", suppressed.Swap(0))
+	}
 	return transport.EventListener{
-		DialFailed: func(node fsm.NodeID, err error) { log.Debug("member is unreachable", "member", node, "err", err) },
+		DialFailed: func(node fsm.NodeID, err error) {
+			log.Debug("member is unreachable", "member", node, "err", err)
+			if errors.Is(err, transport.ErrWireVersion) {
+				rejected(string(node), err)
+			}
+		},
 		Disconnected: func(node fsm.NodeID, err error) {
 			log.Info("connection to a member closed", "member", node, "err", err)
 			disconnected(node)
 		},
 		InboundClosed: disconnected,
-		Rejected: func(remote string, err error) {
-			level := slog.LevelWarn
-			if errors.Is(err, io.EOF) { // a port scan or a TCP health check
-				level = slog.LevelDebug
-			}
-			if !log.Enabled(context.Background(), level) {
-				return
-			}
-			last := loggedAt.Load()
-			now := time.Now().UnixNano()
-			if now-last < int64(rejectionLogInterval) || !loggedAt.CompareAndSwap(last, now) {
-				suppressed.Add(1)
-				return
-			}
-			log.Log(context.Background(), level, "connection rejected", "remote", remote, "err", err,
-				"suppressed", suppressed.Swap(0))
-		},
-		AcceptFailed: func(err error) { log.Error("cannot accept connections on the node port", "err", err) },
+		Rejected:      rejected,
+		AcceptFailed:  func(err error) { log.Error("cannot accept connections on the node port", "err", err) },
 	}
 }

@@ -18,9 +18,6 @@ import (
 	"cairn/store/internal/osfs"
 )
 
-// Format is the version of the directory layout and file formats. Open rejects any other.
-const Format = 2
-
 const (
 	lockFile      = "LOCK"
 	versionFile   = "VERSION"
@@ -40,6 +37,8 @@ type Options struct {
 	// Restore opens a directory that CheckRestorable accepts, and discards what an earlier restore
 	// has left. Until FinishRestore, any Open without this option returns ErrIncomplete.
 	Restore bool
+	// Level is the highest feature level that the caller can read. The default is 1.
+	Level uint32
 	// Keys encrypt the small files; see ReadKeyFile. Unless Existing is set, Open rewrites those
 	// that are in the clear or encrypted with another key than the first.
 	Keys Keys
@@ -76,6 +75,7 @@ type Metrics struct {
 }
 
 func (o Options) withDefaults() Options {
+	o.Level = max(o.Level, 1)
 	if o.FS == nil {
 		o.FS = OS{}
 	}
@@ -104,6 +104,7 @@ type Dir struct {
 	disk  disk
 	lock  osfs.Lock
 	watch *watchdog
+	stamp atomic.Pointer[Stamp]
 	dead  atomic.Bool   // OnFatal was called
 	ended chan struct{} // closed when OnFatal returns or ends its goroutine (tests only)
 	end   sync.Once     // closes ended
@@ -125,18 +126,22 @@ type Dir struct {
 
 // Open opens the data directory at path. Unless Options.Existing is set, it initializes a missing
 // or empty directory with mode 0700. It returns ErrLocked if another process has the directory
-// open, ErrForeign if it holds other data or another format, and ErrCorrupt if VERSION is corrupt.
-// It returns ErrKey, and writes nothing, if the directory is encrypted with none of Options.Keys.
+// open, ErrForeign if it holds other data, and ErrCorrupt if VERSION is corrupt.
+// It writes nothing and returns ErrIncompatible if the directory is too old or too new, and ErrKey if
+// it is encrypted with none of Options.Keys.
 func Open(path string, o Options) (*Dir, error) {
 	if o.Existing {
 		if _, err := os.Stat(filepath.Join(path, versionFile)); err != nil {
 			return nil, fmt.Errorf("%w: %s contains no node data: %w", ErrForeign, path, err)
 		}
 	}
+	o = o.withDefaults()
+	if _, err := checkStamp(path, o.Level); errors.Is(err, ErrIncompatible) && !o.Restore {
+		return nil, err
+	}
 	if _, err := o.Keys.outdated(path); errors.Is(err, ErrKey) && !o.Restore {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
-	o = o.withDefaults()
 	on := disk{o.FS}
 	if err := on.MkdirAll(path, 0o700); err != nil {
 		return nil, fmt.Errorf("create the data directory: %w", err)
@@ -146,12 +151,17 @@ func Open(path string, o Options) (*Dir, error) {
 		return nil, err
 	}
 	if err = on.prepareRestore(path, o.Restore); err == nil {
-		err = on.prepare(path)
+		err = on.prepare(path, o.Level)
+	}
+	var stamp Stamp
+	if err == nil {
+		stamp, err = checkStamp(path, o.Level)
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open the data directory %s: %w", path, err), lock.Close())
 	}
 	d := &Dir{path: path, opts: o, disk: on, lock: lock, snapshots: map[string]*Snapshots{}, ended: make(chan struct{})}
+	d.stamp.Store(&stamp)
 	d.ballast.path = filepath.Join(path, ballastFile)
 	if o.Ballast > 0 {
 		d.disk = disk{ballastFS{o.FS, &d.ballast}}
@@ -183,22 +193,19 @@ func lockDir(path string) (osfs.Lock, error) {
 
 // prepare initializes an empty directory, or checks the format of an existing one and removes
 // temporary files left by a crash.
-func (d disk) prepare(path string) error {
-	version, err := readSealed(filepath.Join(path, versionFile))
+func (d disk) prepare(path string, level uint32) error {
+	_, err := checkStamp(path, level)
 	if errors.Is(err, fs.ErrNotExist) {
 		return d.initialize(path)
 	}
 	if errors.Is(err, ErrCorrupt) {
 		return fmt.Errorf(
-			"%w. The file only records layout version %d: if the rest of the directory is intact, restore "+
+			"%w. The file only records versions: if the rest of the directory is intact, restore "+
 				"the file from another node's directory; otherwise keep the directory and join the cluster again "+
-				"with a new one", err, Format,
+				"with a new one", err,
 		)
 	}
 	if err != nil {
-		return err
-	}
-	if err := checkFormat(string(version)); err != nil {
 		return err
 	}
 	for _, sub := range subdirectories {
@@ -246,24 +253,10 @@ func (d disk) initialize(path string) error {
 			return err
 		}
 	}
-	if err := d.writeSealed(filepath.Join(path, versionFile), []byte(strconv.Itoa(Format)+"\n")); err != nil {
+	if err := d.writeSealed(filepath.Join(path, versionFile), Stamp{Format: Format}.encode()); err != nil {
 		return err
 	}
 	return d.SyncDir(filepath.Dir(filepath.Clean(path)))
-}
-
-func checkFormat(version string) error {
-	n, err := strconv.Atoi(strings.TrimSpace(version))
-	switch {
-	case err != nil || n < 1:
-		return corruptf(versionFile, "it contains %q", version)
-	case n > Format:
-		return fmt.Errorf("%w: it has format %d, but this build supports %d; run the newer version that wrote it",
-			ErrForeign, n, Format)
-	case n < Format:
-		return fmt.Errorf("%w: it has the pre-release format %d; this build supports %d", ErrForeign, n, Format)
-	}
-	return nil
 }
 
 // Empty reports whether Open would initialize a new data directory at path.

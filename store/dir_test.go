@@ -60,10 +60,18 @@ func TestOpenRejects(t *testing.T) {
 		}, ErrForeign, "files/"},
 		{"a later format", func(t *testing.T, path string) {
 			must(t, disk{OS{}}.writeSealed(filepath.Join(path, versionFile), fmt.Appendln(nil, Format+1)))
-		}, ErrForeign, "newer version"},
+		}, ErrIncompatible, "too new"},
+		{"a later feature level", func(t *testing.T, path string) {
+			d, err := Open(path, Options{Level: 2})
+			must(t, err)
+			must(t, d.RaiseStamp(2, "v2.0"))
+			must(t, d.RaiseStamp(1, "v2.1"))
+			must(t, d.Close())
+			must(t, os.WriteFile(filepath.Join(path, "left"+tempSuffix), nil, 0o600))
+		}, ErrIncompatible, `level 2, and this build supports level 1; use the version that wrote it ("v2.1")`},
 		{"an earlier format", func(t *testing.T, path string) {
 			must(t, disk{OS{}}.writeSealed(filepath.Join(path, versionFile), fmt.Appendln(nil, Format-1)))
-		}, ErrForeign, "pre-release format"},
+		}, ErrIncompatible, "too old"},
 		{"a non-numeric version", func(t *testing.T, path string) {
 			must(t, disk{OS{}}.writeSealed(filepath.Join(path, versionFile), []byte("one\n")))
 		}, ErrCorrupt, "one"},

@@ -5,7 +5,7 @@
 // Open creates or locks a data directory:
 //
 //	LOCK                 held with flock while the directory is open
-//	VERSION              the format version
+//	VERSION              the format, the feature level and the version; see Stamp
 //	RESTORING            exists while a restore from a backup is incomplete
 //	ballast, reserve     space that is released when the disk is full
 //	files/NAME           small files: identity, certificates, keys, addresses

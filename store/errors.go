@@ -14,7 +14,7 @@ var ErrCorrupt = errors.New("corrupt")
 // ErrLocked reports that another process has the data directory open.
 var ErrLocked = errors.New("the data directory is in use")
 
-// ErrForeign reports that a directory holds unrelated files or an unsupported format.
+// ErrForeign reports that a directory holds unrelated files.
 var ErrForeign = errors.New("not a usable data directory")
 
 // corruptf returns an ErrCorrupt for what, which names a file or a part of one.

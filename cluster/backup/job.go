@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 
+	"cairn/fsm"
 	"cairn/fsm/controller"
 	format "cairn/store/backup"
 )
@@ -27,6 +28,7 @@ func (j *job) write(ctx context.Context, w io.Writer, keys []string) error {
 	st := j.conf.Meta.State()
 	manifest := format.Manifest{
 		ID: j.entry.ID, Cluster: st.Cluster(), Version: j.conf.Version, Started: j.entry.Started.Std(),
+		Level: uint32(st.Level()),
 	}
 	if j.archive, err = format.NewWriter(w, manifest, recipients...); err != nil {
 		return err
@@ -36,6 +38,9 @@ func (j *job) write(ctx context.Context, w io.Writer, keys []string) error {
 	}
 	if err := j.addController(ctx); err != nil {
 		return err
+	}
+	if j.conf.Meta.State().Level() != st.Level() { // the manifest would understate the level
+		return fsm.Errorf(fsm.Unavailable, "an upgrade was finalized during the backup; try again")
 	}
 	if err := j.addFiles(ctx); err != nil {
 		return err

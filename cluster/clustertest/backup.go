@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"regexp"
 	"slices"
 
@@ -20,7 +21,7 @@ type Archive struct {
 
 // ReadArchive reads a whole backup, and so verifies its checksums.
 func ReadArchive(archive []byte, identities ...backup.Identity) (*Archive, error) {
-	r, err := backup.NewReader(bytes.NewReader(archive), identities...)
+	r, err := backup.NewReader(bytes.NewReader(archive), math.MaxUint32, identities...)
 	if err != nil {
 		return nil, err
 	}

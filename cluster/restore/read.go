@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/internal/identity"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/feature"
 	"cairn/fsm/partition"
 	"cairn/store/backup"
 	"cairn/store/blob"
@@ -128,7 +129,7 @@ func read(ctx context.Context, s Source, d depth) (*contents, error) {
 }
 
 func (s Source) open(ctx context.Context) (*backup.Reader, error) {
-	return backup.NewReader(contextReader{ctx, s.Archive}, s.Identities...)
+	return backup.NewReader(contextReader{ctx, s.Archive}, uint32(feature.Latest), s.Identities...)
 }
 
 // contextReader fails once its context has ended.

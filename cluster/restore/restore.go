@@ -128,6 +128,9 @@ func (c *contents) write(ctx context.Context, dir *store.Dir, t Target) (cluster
 	self, _ := st.Member(id.Node)
 	id.Incarnation = self.Incarnation
 	id.Bootstrapping = true // the first start delivers a join token
+	if err := dir.RaiseStamp(uint32(st.Level()), c.manifest.Version); err != nil {
+		return "", err
+	}
 	if err := writeController(dir, id.Replica(), st); err != nil {
 		return "", fmt.Errorf("write the controller's state: %w", err)
 	}

@@ -26,6 +26,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
@@ -160,7 +161,7 @@ func target(path string) Target {
 // requireRestored checks that a directory holds all of the sample, and returns the controller's state.
 func requireRestored(t *testing.T, path string) *controller.State {
 	t.Helper()
-	dir, err := store.Open(path, store.Options{Existing: true, Segment: 64 << 10})
+	dir, err := store.Open(path, store.Options{Level: uint32(feature.Latest), Existing: true, Segment: 64 << 10})
 	must(t, err)
 	defer dir.Close()
 	id, err := identity.Load(dir)
@@ -364,7 +365,7 @@ func TestPowerLossAtEveryStep(t *testing.T) {
 
 		finished := false
 		if !store.Empty(to.Path) {
-			dir, err := store.Open(to.Path, store.Options{})
+			dir, err := store.Open(to.Path, store.Options{Level: uint32(feature.Latest)})
 			if finished = err == nil; finished {
 				must(t, dir.Close())
 			} else if errors.Is(err, store.ErrIncomplete) {

@@ -1,6 +1,9 @@
 package server
 
-import "cairn/store"
+import (
+	"cairn/fsm/feature"
+	"cairn/store"
+)
 
 // DataDir names a data directory for a command that reads it without running a node.
 type DataDir struct {
@@ -14,5 +17,6 @@ func (d DataDir) Open(o store.Options) (_ *store.Dir, err error) {
 	if o.Keys, err = store.ReadKeyFile(d.KeyFile, d.Path); err != nil {
 		return nil, err
 	}
+	o.Level = uint32(feature.Latest)
 	return store.Open(d.Path, o)
 }

@@ -22,7 +22,7 @@ const (
 
 // ExitCode returns the exit code for an error of Run, or 0 if the error has none of its own.
 func ExitCode(err error) int {
-	if cluster.IsPermanent(err) || errors.Is(err, store.ErrIncomplete) {
+	if cluster.IsPermanent(err) || errors.Is(err, store.ErrIncomplete) || errors.Is(err, store.ErrIncompatible) {
 		return exitPermanent
 	}
 	return 0

@@ -25,6 +25,7 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
+	"cairn/fsm/feature"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/traces"
 	"cairn/store"
@@ -153,7 +154,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 func (p *process) openDir(conf Config, metrics store.Metrics) (*store.Dir, error) {
 	return store.Open(conf.Data, store.Options{
 		Keys: conf.keys, Logger: p.log.Logger, OnFatal: p.log.fatal, Metrics: metrics,
-		SnapshotsOf: cluster.SnapshotsOf, Ballast: store.DefaultBallast,
+		SnapshotsOf: cluster.SnapshotsOf, Ballast: store.DefaultBallast, Level: uint32(feature.Latest),
 	})
 }
 

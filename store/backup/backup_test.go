@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"flag"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -16,6 +17,8 @@ import (
 	"testing"
 	"testing/iotest"
 	"time"
+
+	"cairn/store"
 
 	"filippo.io/age"
 )
@@ -82,7 +85,7 @@ func encode(t testing.TB, parts []part, recipients ...Recipient) []byte {
 
 // decode returns the complete sections.
 func decode(source io.Reader, identities ...Identity) (parts []part, err error) {
-	r, err := NewReader(source, identities...)
+	r, err := NewReader(source, 1, identities...)
 	for err == nil {
 		var p part
 		if p.Section, err = r.Next(); err == io.EOF {
@@ -125,7 +128,7 @@ func TestRoundTrip(t *testing.T) {
 			if err != nil || !reflect.DeepEqual(got, parts[1:]) {
 				t.Fatalf("size %d: read %d sections, %v", size, len(got), err)
 			}
-			r, err := NewReader(bytes.NewReader(archive), with...)
+			r, err := NewReader(bytes.NewReader(archive), 1, with...)
 			must(t, err)
 			if r.Manifest != manifest || r.Encrypted != (to != nil) ||
 				bytes.Contains(archive, []byte("secrets")) == r.Encrypted {
@@ -255,4 +258,26 @@ func FuzzReader(f *testing.F) {
 			t.Errorf("the sections changed when written again: %v", err)
 		}
 	})
+}
+
+func TestIncompatible(t *testing.T) {
+	for _, tt := range []struct {
+		format, level int
+		want          string
+	}{
+		{Format - 1, 0, "too old"},
+		{Format + 1, 1, "too new"},
+		{Format, 2, "finalized at feature level 2"},
+	} {
+		var b bytes.Buffer
+		w := &Writer{out: bufio.NewWriter(&b)}
+		w.write(fmt.Appendf(nil, "%s%d\n", magicPrefix, tt.format))
+		w.frame(frameManifest, fmt.Appendf(nil, `{"version":"v7","feature_level":%d}`, tt.level))
+		w.out.Flush()
+		_, err := NewReader(&b, 1)
+		named := strings.Contains(fmt.Sprint(err), tt.want) && strings.Contains(fmt.Sprint(err), "v7")
+		if !errors.Is(err, store.ErrIncompatible) || errors.Is(err, ErrCorrupt) || !named {
+			t.Errorf("%+v: got %v", tt, err)
+		}
+	}
 }

@@ -1,7 +1,7 @@
 // Package backup is the format of a backup archive. It treats the states in an archive as opaque.
 //
 // An archive is written and read as a stream, in constant memory. It is the magic string
-// "cairn backup 1\n" followed by frames:
+// "cairn backup 2\n" followed by frames:
 //
 //	type uint8, length uint32, payload, checksum uint32
 //
@@ -40,7 +40,10 @@ import (
 
 const (
 	magicPrefix = "cairn backup "
-	magic       = magicPrefix + "1\n"
+	// Format is the digit in the magic string. Every format keeps the frame of the manifest, so that
+	// any build can name the version that it needs.
+	Format = 2
+	magic  = magicPrefix + string('0'+Format) + "\n"
 
 	frameHeader = 5
 	maxPayload  = 256 << 10
@@ -74,10 +77,11 @@ var (
 
 // Manifest says where an archive comes from.
 type Manifest struct {
-	ID      string    `json:"id"`      // in the cluster's catalog of backups
-	Cluster string    `json:"cluster"` // the cluster's id
-	Version string    `json:"version"` // of the build that wrote the archive
-	Started time.Time `json:"started"` // the archive holds everything acknowledged before this
+	ID      string    `json:"id"`            // in the cluster's catalog of backups
+	Cluster string    `json:"cluster"`       // the cluster's id
+	Version string    `json:"version"`       // of the build that wrote the archive
+	Level   uint32    `json:"feature_level"` // of the cluster
+	Started time.Time `json:"started"`       // the archive holds everything acknowledged before this
 }
 
 // Kind says what a section holds. Values are persisted: append only.

@@ -10,6 +10,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"cairn/store"
 )
 
 // Reader reads an archive, section by section. It returns no byte that has not passed its checksum,
@@ -46,8 +48,8 @@ func (s *sourceReader) Read(p []byte) (int, error) {
 
 // NewReader reads the manifest of a plain or encrypted archive. Like all methods, it returns
 // ErrCorrupt for an invalid archive, and the source's error if that fails. It returns ErrEncrypted
-// if no identity fits.
-func NewReader(source io.Reader, identities ...Identity) (*Reader, error) {
+// if no identity fits, and store.ErrIncompatible for another format or a feature level above level.
+func NewReader(source io.Reader, level uint32, identities ...Identity) (*Reader, error) {
 	r := &Reader{
 		source: &sourceReader{r: source}, buf: make([]byte, frameHeader+maxPayload+crc32.Size), sectionErr: io.EOF,
 	}
@@ -59,12 +61,10 @@ func NewReader(source io.Reader, identities ...Identity) (*Reader, error) {
 	if err := r.read(start); err != nil {
 		return nil, err
 	}
-	switch {
-	case !strings.HasPrefix(string(start), magicPrefix):
+	if !strings.HasPrefix(string(start), magicPrefix) {
 		return nil, r.fail(errors.New("the file does not start like a Cairn backup"))
-	case string(start) != magic:
-		return nil, r.fail(fmt.Errorf("its format is %q, which this build cannot read: try a newer one", start))
 	}
+	format := int(start[len(magicPrefix)] - '0')
 	r.crc = crc32.Checksum(start, castagnoli)
 	_, payload, err := r.frame(frameManifest)
 	if err != nil {
@@ -72,6 +72,11 @@ func NewReader(source io.Reader, identities ...Identity) (*Reader, error) {
 	}
 	if err := json.Unmarshal(payload, &r.Manifest); err != nil {
 		return nil, r.fail(fmt.Errorf("decode the manifest: %w", err))
+	}
+	// The manifest's checksum covers the magic string, so corruption is not mistaken for another format.
+	stamp := store.Stamp{Format: format, Level: r.Manifest.Level, Version: r.Manifest.Version}
+	if err := stamp.Check("the backup", Format, level); err != nil {
+		return nil, err
 	}
 	return r, nil
 }

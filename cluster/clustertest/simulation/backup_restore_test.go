@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -239,7 +240,7 @@ func splice(t *testing.T, earlier, later []byte) []byte {
 	var out bytes.Buffer
 	var w *format.Writer
 	for i, archive := range [][]byte{earlier, later} {
-		r, err := format.NewReader(bytes.NewReader(archive))
+		r, err := format.NewReader(bytes.NewReader(archive), math.MaxUint32)
 		if err == nil && w == nil {
 			w, err = format.NewWriter(&out, r.Manifest)
 		}

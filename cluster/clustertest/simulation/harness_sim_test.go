@@ -18,6 +18,7 @@ import (
 	"cairn/cluster/internal/membership"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -162,9 +163,12 @@ func (s *sim) open(i int, sn *simNode) (*Node, *store.Dir, error) {
 
 func (s *sim) openDir(sn *simNode) (*store.Dir, error) {
 	if s.stored != nil {
-		return store.Open(sn.data, s.stored(sn))
+		o := s.stored(sn)
+		o.Level = uint32(feature.Latest)
+		return store.Open(sn.data, o)
 	}
 	return store.Open(sn.data, store.Options{
+		Level:   uint32(feature.Latest),
 		OnFatal: func(err error) { s.t.Errorf("%s: disk: %v", sn.name, err) },
 		NoSync:  true, // these tests do not cut the power
 		Segment: 1 << 20, SnapshotsOf: replica.SnapshotsOf,

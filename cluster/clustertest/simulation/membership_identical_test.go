@@ -23,6 +23,7 @@ import (
 	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/membership"
 	"cairn/cluster/internal/replica"
+	"cairn/fsm/feature"
 	"cairn/store"
 	"cairn/store/storetest/crashfs"
 )
@@ -88,7 +89,8 @@ func (f *fleet) launch(which ...int) {
 			}
 		}
 		p.dir, p.err = store.Open(sn.data, store.Options{
-			FS: sn.disk, Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf, OnFatal: fatal,
+			Level: uint32(feature.Latest),
+			FS:    sn.disk, Segment: 64 << 10, SnapshotsOf: replica.SnapshotsOf, OnFatal: fatal,
 		})
 		if p.err != nil {
 			f.t.Fatal(p.err)

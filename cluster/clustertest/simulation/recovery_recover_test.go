@@ -19,6 +19,7 @@ import (
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
 	"cairn/store"
@@ -165,7 +166,7 @@ func (s *sim) checkQuarantined(h HuntRef, teams int, gone []int, lost []fsm.Part
 func keptState(t *testing.T, data string, p fsm.PartitionID) *partition.Machine {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "data")
-	dir, err := store.Open(path, store.Options{NoSync: true})
+	dir, err := store.Open(path, store.Options{Level: uint32(feature.Latest), NoSync: true})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,19 +6,17 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"cairn/fsm"
 )
 
-// ALPN protocol names. The number is the protocol version, so TLS rejects a peer that does not
-// support it.
+// The protocols of the node port. Their ALPN names include the wire version.
 const (
-	protoNode = "cairn/1"
-	protoJoin = "cairn-join/1"
-	protoKeys = "cairn-keys/1"
+	protoNode = "cairn"
+	protoJoin = "cairn-join"
+	protoKeys = "cairn-keys"
 )
 
 // Credentials authenticate a node as a member of its cluster.
@@ -123,7 +121,7 @@ func owner(leaf *x509.Certificate, cluster string, owns Ownership) (fsm.NodeID, 
 // usage. Both directions authenticate their peer here. Removed nodes are excluded by Config.Member.
 func (id *identity) verifyPeer(cs tls.ConnectionState, proto string, usage x509.ExtKeyUsage) (fsm.NodeID, error) {
 	// crypto/tls accepts a handshake without ALPN.
-	if cs.Version != tls.VersionTLS13 || cs.NegotiatedProtocol != proto || len(cs.PeerCertificates) == 0 {
+	if cs.Version != tls.VersionTLS13 || protocolOf(cs) != proto || len(cs.PeerCertificates) == 0 {
 		return "", fsm.Errorf(fsm.Forbidden, "the peer must use %s over TLS 1.3 with a certificate", proto)
 	}
 	leaf := cs.PeerCertificates[0]
@@ -144,7 +142,7 @@ func (id *identity) verifyPeer(cs tls.ConnectionState, proto string, usage x509.
 func baseTLS(proto string) *tls.Config {
 	return &tls.Config{
 		MinVersion:                  tls.VersionTLS13,
-		NextProtos:                  []string{proto},
+		NextProtos:                  wireVersions.names(proto),
 		SessionTicketsDisabled:      true,
 		DynamicRecordSizingDisabled: true, // small initial records help only incremental rendering
 	}
@@ -191,9 +189,9 @@ func (id *identity) mutualTLS(proto string) *tls.Config {
 	return conf
 }
 
-// serverTLS returns the listener's configuration. A client that offers only the join protocol may
+// serverTLS returns the listener's configuration for a protocol. A client of the join protocol may
 // present any certificate or none. All other clients need a certificate of this cluster.
-func (id *identity) serverTLS() *tls.Config {
+func (id *identity) serverTLS(proto string) *tls.Config {
 	join := baseTLS(protoJoin)
 	// Send the CA certificate too: the joining node knows only its fingerprint.
 	join.Certificates = []tls.Certificate{{Certificate: [][]byte{id.leaf.Raw, id.ca.Raw}, PrivateKey: id.key}}
@@ -201,21 +199,15 @@ func (id *identity) serverTLS() *tls.Config {
 	// possession of the certificate's key in this session (RFC 8446, 4.4.3).
 	join.ClientAuth = tls.RequestClientCert
 
-	return &tls.Config{
-		MinVersion: tls.VersionTLS13,
-		GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-			if slices.Equal(hello.SupportedProtos, []string{protoJoin}) {
-				return join, nil
-			}
-			if slices.Equal(hello.SupportedProtos, []string{protoSecret}) {
-				return secretTLS(join.Certificates[0]), nil
-			}
-			if slices.Equal(hello.SupportedProtos, []string{protoKeys}) {
-				return id.mutualTLS(protoKeys), nil
-			}
-			return id.mutualTLS(protoNode), nil
-		},
+	switch proto {
+	case protoJoin:
+		return join
+	case protoSecret:
+		return secretTLS(join.Certificates[0])
+	case protoKeys:
+		return id.mutualTLS(protoKeys)
 	}
+	return id.mutualTLS(protoNode)
 }
 
 // selfSigned wraps a joining node's key (PKCS #8 DER) in a certificate. The
@@ -240,7 +232,7 @@ func joinTLS(caFingerprint string, own ...tls.Certificate) *tls.Config {
 	conf.VerifyConnection = func(cs tls.ConnectionState) error {
 		foreign := fsm.Errorf(fsm.Forbidden,
 			"the node does not belong to the cluster that the token is for, or the cluster's keys were rotated since: check the address, and create a new token")
-		if cs.Version != tls.VersionTLS13 || cs.NegotiatedProtocol != protoJoin || len(cs.PeerCertificates) != 2 {
+		if cs.Version != tls.VersionTLS13 || protocolOf(cs) != protoJoin || len(cs.PeerCertificates) != 2 {
 			return foreign
 		}
 		leaf := cs.PeerCertificates[0]

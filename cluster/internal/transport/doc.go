@@ -2,9 +2,9 @@
 //
 //	Authority ── Issue ──> Credentials
 //	                            │
-//	Call, Stream ──> Link ── TLS 1.3, mutual, "cairn/1" ──> Link ──> Handler, StreamHandler
-//	Join ──────────────── TLS 1.3, "cairn-join/1" ────────> Link ──> JoinHandler
-//	Exchanger ─────────── TLS 1.3, "cairn-keys/1" ────────> Link ──> Exchanger
+//	Call, Stream ──> Link ── TLS 1.3, mutual, "cairn/N" ──> Link ──> Handler, StreamHandler
+//	Join ──────────────── TLS 1.3, "cairn-join/N" ────────> Link ──> JoinHandler
+//	Exchanger ─────────── TLS 1.3, "cairn-keys/N" ────────> Link ──> Exchanger
 //
 // A cluster has one [Authority], or two during a rotation. A node's certificate names the cluster and
 // the node. A [Link] accepts a peer that has a certificate of its cluster and passes

@@ -167,8 +167,8 @@ func dialTLS(ctx context.Context, dial Dialer, addr string, conf *tls.Config) (*
 		return nil, unsent(fmt.Errorf("dial %s: %w", addr, err))
 	}
 	defer context.AfterFunc(ctx, func() { raw.Close() })()
-	tc := tls.Client(raw, conf)
-	if err := tc.Handshake(); err != nil {
+	tc, err := connectTLS(raw, conf)
+	if err != nil {
 		raw.Close()
 		if _, plain := errors.AsType[tls.RecordHeaderError](err); plain {
 			err = errors.New("this is not a cluster port: use the node's --cluster address, not its --http address")

@@ -117,7 +117,7 @@ func TestJoinAuthenticatesServer(t *testing.T) {
 	}
 	bad["TLS 1.2"].MinVersion, bad["TLS 1.2"].MaxVersion = tls.VersionTLS12, tls.VersionTLS12
 	bad["no ALPN"].NextProtos = nil
-	bad["the node protocol"].NextProtos = []string{protoNode}
+	bad["the node protocol"].NextProtos = wireVersions.names(protoNode)
 	for name, change := range forgeries {
 		bad[name] = server(forge(good.ca, key.Public(), change), b.Key, b.CA)
 	}

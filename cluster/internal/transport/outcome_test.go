@@ -151,7 +151,7 @@ func TestOutcomes(t *testing.T) {
 // TestHandshakeIsUnsent checks that any failure before the ready frame yields ErrUnsent.
 func TestHandshakeIsUnsent(t *testing.T) {
 	r := newRig(t, newTCPNet())
-	conf := must(r.creds("b").identity()).serverTLS()
+	conf := must(r.creds("b").identity()).serverTLS(protoNode)
 	for name, serve := range map[string]func(net.Conn){
 		"at once":             func(net.Conn) {},
 		"after the handshake": func(c net.Conn) { must(serverHandshake(c, conf)) },

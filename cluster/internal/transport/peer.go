@@ -171,8 +171,7 @@ func (l *Link) clientHandshake(ctx context.Context, raw net.Conn, node fsm.NodeI
 		return nil, errNotMember
 	}
 	stop := context.AfterFunc(ctx, func() { raw.Close() })
-	tc := tls.Client(&strictEOFConn{Conn: raw}, l.id.Load().clientTLS(protoNode, node))
-	err := tc.Handshake()
+	tc, err := connectTLS(&strictEOFConn{Conn: raw}, l.id.Load().clientTLS(protoNode, node))
 	if err == nil {
 		err = awaitReady(tc)
 	}

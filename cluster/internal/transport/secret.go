@@ -28,7 +28,7 @@ import (
 // other session, including the second one of a relay. The role keeps it from being reflected. The
 // client goes first, so that connecting to a node yields nothing to test guesses against.
 const (
-	protoSecret   = "cairn-secret/1"
+	protoSecret   = "cairn-secret"
 	exporterLabel = "EXPORTER-cairn-secret-1"
 	roleClient    = "client"
 	roleServer    = "server"
@@ -59,7 +59,7 @@ func secretTLS(cert tls.Certificate) *tls.Config {
 // proof returns the proof that one side of a session gives.
 func proof(tc *tls.Conn, secret, role string) ([]byte, error) {
 	cs := tc.ConnectionState()
-	if cs.NegotiatedProtocol != protoSecret { // crypto/tls accepts a handshake without ALPN
+	if protocolOf(cs) != protoSecret { // crypto/tls accepts a handshake without ALPN
 		return nil, fmt.Errorf("the peer does not speak %s", protoSecret)
 	}
 	binding, err := cs.ExportKeyingMaterial(exporterLabel, nil, sha256.Size)
@@ -186,7 +186,7 @@ func readRequest(tc *tls.Conn, limit int) ([]byte, error) {
 }
 
 // Serve serves the protocol for a node that has no Link yet, until ctx ends. It leaves l open. key
-// is the node's private key, and rejected is called for each client with a wrong secret.
+// is the node's private key, and rejected is called for each client with a wrong secret or wire version.
 func (s SecretServer) Serve(
 	ctx context.Context, l *SharedListener, key []byte, rejected func(remote string, err error),
 ) error {
@@ -196,7 +196,6 @@ func (s SecretServer) Serve(
 	}
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	conf := secretTLS(cert)
 	conns := newRegistry()
 	defer conns.close()
 	for {
@@ -217,10 +216,13 @@ func (s SecretServer) Serve(
 			defer conns.remove(t)
 			raw.SetDeadline(time.Now().Add(handshakeTimeout))
 			remote := raw.RemoteAddr().String()
-			tc := tls.Server(&strictEOFConn{Conn: raw}, conf)
+			tc, err := acceptTLS(raw, func(string) *tls.Config { return secretTLS(cert) })
+			if err == nil {
+				err = s.serveConn(ctx, tc, remote)
+			}
 			// Other failures are routine: members still dial the node that had this address.
-			if tc.Handshake() == nil && errors.Is(s.serveConn(ctx, tc, remote), ErrWrongSecret) {
-				rejected(remote, ErrWrongSecret)
+			if errors.Is(err, ErrWrongSecret) || errors.Is(err, ErrWireVersion) {
+				rejected(remote, err)
 			}
 		})
 	}

@@ -36,8 +36,8 @@ func (l *Link) accept(raw net.Conn) {
 	defer l.conns.remove(t)
 	raw.SetDeadline(time.Now().Add(handshakeTimeout))
 	id := l.id.Load()
-	tc := tls.Server(&strictEOFConn{Conn: raw}, id.serverTLS())
-	if err := tc.Handshake(); err != nil {
+	tc, err := acceptTLS(raw, id.serverTLS)
+	if err != nil {
 		if cluster, ok := expectedCluster(tc.ConnectionState()); ok && cluster != id.cluster {
 			l.conf.Events.ForeignCaller(remote, cluster)
 			return
@@ -46,11 +46,11 @@ func (l *Link) accept(raw net.Conn) {
 		return
 	}
 	cs := tc.ConnectionState()
-	if cs.NegotiatedProtocol == protoJoin {
+	if protocolOf(cs) == protoJoin {
 		l.serveJoin(tc, remote)
 		return
 	}
-	if cs.NegotiatedProtocol == protoSecret {
+	if protocolOf(cs) == protoSecret {
 		if err := l.conf.Secret.serveConn(l.ctx, tc, remote); err != nil {
 			l.conf.Events.Rejected(remote, err)
 		}
@@ -60,7 +60,7 @@ func (l *Link) accept(raw net.Conn) {
 	from, err := nodeOf(cs.PeerCertificates[0], id.cluster)
 	switch {
 	case err != nil:
-	case cs.NegotiatedProtocol == protoNode:
+	case protocolOf(cs) == protoNode:
 		err = l.admit(t, tc, from, id)
 	case l.conf.Exchanger != nil:
 		if err = l.serveExchange(tc, from); err == nil {

@@ -182,7 +182,7 @@ func TestCrashLoop(t *testing.T) {
 // rawServer listens as node, authenticates each connection, sends ready and calls serve.
 func rawServer(t *testing.T, r *rig, node fsm.NodeID, serve func(*tls.Conn)) {
 	ln := r.net.listen(node)
-	conf := must(r.creds(node).identity()).serverTLS()
+	conf := must(r.creds(node).identity()).serverTLS(protoNode)
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for {

@@ -142,7 +142,9 @@ func TestJoinProtocolReachesNoHandler(t *testing.T) {
 		}
 		c.HandleStream = func(fsm.NodeID, uint8, uint32, net.Conn) { reached.Store(true) }
 	})
-	for _, both := range [][]string{{protoJoin}, {protoJoin, protoNode}, {protoNode, protoJoin}} {
+	join := wireVersions.names(protoJoin)[0]
+	node := wireVersions.names(protoNode)[0]
+	for _, both := range [][]string{{join}, {join, node}, {node, join}} {
 		for _, typ := range []frameType{typeRequest, typeStream, typePing} {
 			conf := caller(nil, nil)
 			conf.NextProtos = both
@@ -234,7 +236,7 @@ func TestDialerRejects(t *testing.T) {
 	}
 	bad["TLS 1.2"].MinVersion, bad["TLS 1.2"].MaxVersion = tls.VersionTLS12, tls.VersionTLS12
 	bad["no ALPN"].NextProtos = nil
-	bad["join ALPN"].NextProtos = []string{protoJoin}
+	bad["join ALPN"].NextProtos = wireVersions.names(protoJoin)
 	for name, change := range forgeries {
 		bad[name] = asB(forge(good.ca, key.Public(), func(c *x509.Certificate) {
 			c.URIs[0] = nodeURI(testCluster, "b")

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -147,7 +148,7 @@ func checkBackupPath(path string) error {
 // of its sections.
 func checkBackup(file io.Reader, entry *rest.Backup) error {
 	sum := sha256.New()
-	r, err := backup.NewReader(io.TeeReader(file, sum))
+	r, err := backup.NewReader(io.TeeReader(file, sum), math.MaxUint32) // only the framing is read
 	for err == nil {
 		_, err = r.Next()
 	}

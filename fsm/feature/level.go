@@ -1,0 +1,36 @@
+// Package feature lists the feature levels, and finds the level that a value needs.
+//
+// A replica stops at a field, a command or an event that it does not know. Whatever is stored
+// therefore declares the level that introduced it, and is used only once the cluster has reached that
+// level. docs/compatibility.md has the rules.
+package feature
+
+import "fmt"
+
+// Level is a feature level. The first is 1.
+type Level uint32
+
+// levels says what each level adds. A level is closed once testdata/compat has fixtures of it.
+var levels = [...]string{
+	1: "the first release",
+}
+
+// Latest is the highest level that this build supports.
+const Latest = Level(len(levels) - 1)
+
+// Adds describes what l adds to the level before it.
+func (l Level) Adds() string {
+	if l > Latest {
+		return "features of a later release"
+	}
+	return levels[l]
+}
+
+// CheckSupported returns an error if l is beyond this build. A replica must then stop.
+func (l Level) CheckSupported() error {
+	if l > Latest {
+		return fmt.Errorf("the cluster is at feature level %d, but this build supports only %d: upgrade this node",
+			l, Latest)
+	}
+	return nil
+}

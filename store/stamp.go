@@ -1,0 +1,86 @@
+package store
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"strings"
+)
+
+// Format is the version of the directory layout and file formats. Lower ones were never released.
+const Format = 3
+
+// ErrIncompatible reports data that is intact, but too old or too new for this build.
+var ErrIncompatible = errors.New("incompatible version")
+
+// Stamp says which builds can read a data directory or a backup.
+type Stamp struct {
+	Format  int
+	Level   uint32 // the highest feature level that the content may use
+	Version string // of the last build that wrote it; empty if unknown
+}
+
+// Check returns ErrIncompatible, with advice, unless a build that reads the given format and feature
+// level can read the data. what names the data.
+func (s Stamp) Check(what string, format int, level uint32) error {
+	writer := "the version that wrote it"
+	if s.Version != "" {
+		writer += fmt.Sprintf(" (%.64q)", s.Version)
+	}
+	switch {
+	case s.Format < format:
+		return fmt.Errorf("%w: %s is too old: it has the pre-release format %d, and this build reads format %d; "+
+			"export its hunts with %s, and import them", ErrIncompatible, what, s.Format, format, writer)
+	case s.Format > format:
+		return fmt.Errorf("%w: %s is too new: it has format %d, and this build reads format %d; use %s or a later one",
+			ErrIncompatible, what, s.Format, format, writer)
+	case s.Level > level:
+		return fmt.Errorf("%w: %s is too new: it was finalized at feature level %d, and this build supports level %d; "+
+			"use %s or a later one, or restore a backup from before the upgrade",
+			ErrIncompatible, what, s.Level, level, writer)
+	}
+	return nil
+}
+
+// encode returns the content of the file VERSION: one line per field. Later formats may append lines.
+func (s Stamp) encode() []byte { return fmt.Appendf(nil, "%d\n%d\n%s\n", s.Format, s.Level, s.Version) }
+
+// checkStamp reads the stamp of the data directory at path, and checks it against the supported level.
+func checkStamp(path string, supported uint32) (s Stamp, err error) {
+	text, err := readSealed(filepath.Join(path, versionFile))
+	if err != nil {
+		return s, err
+	}
+	var lines [3]string
+	copy(lines[:], strings.Split(string(text), "\n"))
+	format, formatErr := strconv.Atoi(lines[0])
+	level, levelErr := strconv.ParseUint(lines[1], 10, 32)
+	if formatErr != nil || format == Format && levelErr != nil {
+		return s, corruptf(versionFile, "it contains %q", text)
+	}
+	s = Stamp{Format: format, Level: uint32(level), Version: lines[2]}
+	return s, s.Check("the data directory "+path, Format, supported)
+}
+
+// Stamp returns the directory's stamp.
+func (d *Dir) Stamp() Stamp { return *d.stamp.Load() }
+
+// RaiseStamp durably records the running version, and that the directory may hold data of a feature
+// level. From then on, Open fails in a build below that level. It never lowers the level.
+func (d *Dir) RaiseStamp(level uint32, version string) error {
+	if old := d.Stamp(); old.Level >= level && old.Version == version {
+		return nil
+	}
+	d.filesMu.Lock()
+	defer d.filesMu.Unlock()
+	defer d.watch.end(d.watch.begin(opFileWrite))
+	stamp := d.Stamp()
+	stamp.Level = max(stamp.Level, level)
+	stamp.Version = version
+	if err := d.writeCritical(filepath.Join(d.path, versionFile), stamp.encode()); err != nil {
+		return fmt.Errorf("write %s: %w", versionFile, err)
+	}
+	d.stamp.Store(&stamp)
+	return nil
+}
