@@ -1,13 +1,14 @@
 import '../ui/base.css';
 import { createRoot } from 'preact/compat/client';
+import { prefix } from '../data/page';
 import { applyLanguage } from '../i18n';
+import { startRouter } from '../ui/router';
 import { startSession } from './data/session';
 import { App } from './frame/App';
 import { applyTheme } from './frame/theme';
-import { startRouter } from './router';
 
 applyLanguage();
 applyTheme();
 startSession();
-startRouter();
+startRouter(`${prefix}/admin`);
 createRoot(document.getElementById('root')!).render(<App />);

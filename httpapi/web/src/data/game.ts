@@ -2,7 +2,7 @@
 
 import { api, ApiError, asApiError, baseUrl, body, newKey, reachable, SESSION_ERRORS } from './api';
 import { openChannel, sleep } from './browser';
-import type { Game, Guess, OutboxState } from './model';
+import type { Guess, OutboxState } from './model';
 import { Cell } from './observable';
 import { keepOffline, mediaOf } from './offline';
 import { Outbox } from './outbox';
@@ -15,7 +15,8 @@ import { backoff } from './task';
 /** How often an action that the player waits for is tried before its error is shown. */
 const ACTION_ATTEMPTS = 3;
 
-export class PlayerGame implements Game {
+/** The player's view of one hunt. Operations that need the server reject with an ApiError. */
+export class Game {
   readonly state;
   readonly connection;
   readonly outbox = new Cell<OutboxState>({ entries: [], durable: true });
@@ -57,8 +58,10 @@ export class PlayerGame implements Game {
     void this.reload();
   }
 
+  /** Returns the team that a join code belongs to, without joining. */
   previewJoin = (code: string) => this.postJoin({ code, dry_run: true });
 
+  /** Joins a team, and resolves once its state is loaded. The error is no_cookie if the browser blocks cookies. */
   join = async (code: string, player: string) => {
     await this.postJoin({ code, player: player || undefined });
     this.store.setPlayer(player);
@@ -73,7 +76,8 @@ export class PlayerGame implements Game {
     void this.current?.outbox.flush();
   };
 
-  register: Game['register'] = async (team, player) => {
+  /** Creates a team in a hunt with open registration, and joins it. */
+  register = async (team: { name: string; division?: string; registration_code?: string }, player: string) => {
     const key = this.registrations.get(JSON.stringify(team)) ?? newKey();
     this.registrations.set(JSON.stringify(team), key);
     const params = { path: { hunt: this.hunt }, header: { 'Idempotency-Key': key } };
@@ -81,6 +85,7 @@ export class PlayerGame implements Game {
     await this.join(created.team.join_code ?? '', player);
   };
 
+  /** Ends the session and forgets the team's data. Queued guesses are kept, and sent if the same team joins again. */
   leave = async () => {
     await api.DELETE('/v1/session', { params: { query: { hunt: this.hunt } } });
     await this.current?.outbox.forget(() => true);
@@ -90,6 +95,7 @@ export class PlayerGame implements Game {
 
   setPlayer = (player: string) => this.store.setPlayer(player);
 
+  /** Stores a guess and returns its key. The outcome appears in the outbox under that key. It works offline. */
   submit = async (guess: Guess) => {
     if (!this.current) throw new Error('no team has joined');
     const { clues, player } = this.state.get();
@@ -97,9 +103,13 @@ export class PlayerGame implements Game {
     return this.current.outbox.add(guess, player, dependent);
   };
 
+  /** Removes a guess from the outbox. A queued one may have reached the server already. */
   discard = async (key: string) => this.current?.outbox.discard(key);
 
+  /** Queues a code that was rejected with would_finish again, after all other guesses and with its original time. */
   confirmFinish = async (key: string) => this.current?.outbox.confirmFinish(key);
+
+  // Commands resolve once the state includes their effect. They are not queued, because their price may change.
 
   start = async () => {
     await this.act((params, player) =>
@@ -117,6 +127,7 @@ export class PlayerGame implements Game {
       body(api.POST('/v1/hunts/{hunt}/teams/{team}/skips', { params, body: { clue, player } })),
     );
 
+  /** Sends a question to the organizers. Trying the same one again after an error cannot send it twice. */
   ask = async (text: string, clue?: string) => {
     const question = JSON.stringify([text, clue]);
     if (this.unsent?.question !== question) this.unsent = { question, key: newKey() };
@@ -128,11 +139,16 @@ export class PlayerGame implements Game {
     this.unsent = undefined;
   };
 
+  /** Reconnects, reloads the state and sends queued guesses now. It never rejects. */
   refresh = async () => {
     if (this.connection.get() !== 'live') this.stream.restart();
     await Promise.all([this.reload(), this.current?.outbox.flush({ cooldowns: true })]);
   };
 
+  /**
+   * Call it before showing map tiles. It returns whether the page's Content-Security-Policy allows those of the hunt.
+   * If not, as after joining a private hunt, it reloads the page once at the same URL.
+   */
   allowTiles = () => {
     const { entries, durable } = this.outbox.get();
     const mayReload = !!reachable.get() && (durable || entries.every((entry) => entry.status !== 'queued'));

@@ -2,13 +2,14 @@
 
 import { createContext, use } from 'preact/compat';
 import { api, body } from './api';
-import { PlayerGame } from './game';
+import { Game } from './game';
 import { pageLifetime, pageStream, useObservable, useQuery } from './live';
-import type { Game, GameState, Live, OutboxState, Team } from './model';
+import type { GameState, Live, OutboxState, Team } from './model';
 import { huntId } from './page';
 
 export { ApiError, asApiError } from './api';
 export { useConnection, useHistory, useLeaderboard, useNow } from './live';
+export type { Game };
 export type * from './model';
 export { huntId, huntPath, mediaUrl, prefix, shareUrl } from './page';
 export { serverClock } from './time';
@@ -20,7 +21,7 @@ export const PreviewGame = createContext<Game | undefined>(undefined);
 
 /** Returns the page's Game. The first call starts it. */
 export function useGame(): Game {
-  return use(PreviewGame) ?? (game ??= new PlayerGame(huntId, pageStream(), pageLifetime));
+  return use(PreviewGame) ?? (game ??= new Game(huntId, pageStream(), pageLifetime));
 }
 
 export function useGameState(): GameState {

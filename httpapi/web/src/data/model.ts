@@ -1,6 +1,5 @@
 /** The types that screens use: the API's bodies, and the state of the data layer. */
 
-import type { Observable } from './observable';
 import type { components } from './schema';
 
 export type Schemas = components['schemas'];
@@ -10,7 +9,6 @@ export type Round = Schemas['Round'];
 export type Team = Schemas['Team'];
 export type Clue = Schemas['Clue'];
 export type Hint = Schemas['Hint'];
-export type TakenHint = Schemas['TakenHint'];
 export type Position = Schemas['Position'];
 export type Submission = Schemas['Submission'];
 export type TeamEvent = Schemas['Event'];
@@ -19,7 +17,6 @@ export type Row = Schemas['Row'];
 export type Problem = Schemas['Problem'];
 export type Notice = Schemas['Notice'];
 export type History = Schemas['History'];
-export type Skipped = Schemas['Skip'];
 
 /** live: the event stream is open. polling: only plain requests succeed. offline: the server is unreachable. */
 export type Connection = 'connecting' | 'live' | 'polling' | 'offline';
@@ -78,46 +75,6 @@ export interface OutboxState {
   entries: Entry[];
   /** False if the browser provides no storage, so that a reload would lose queued guesses. */
   durable: boolean;
-}
-
-/** The player's view of one hunt. Operations that need the server reject with an ApiError. */
-export interface Game {
-  readonly state: Observable<GameState>;
-  readonly outbox: Observable<OutboxState>;
-  readonly connection: Observable<Connection>;
-
-  /** Returns the team that a join code belongs to, without joining. */
-  previewJoin(code: string): Promise<Schemas['Joined']>;
-  /** Joins a team, and resolves once its state is loaded. The error is no_cookie if the browser blocks cookies. */
-  join(code: string, player: string): Promise<void>;
-  /** Creates a team in a hunt with open registration, and joins it. */
-  register(team: { name: string; division?: string; registration_code?: string }, player: string): Promise<void>;
-  /** Ends the session and forgets the team's data. Queued guesses are kept, and sent if the same team joins again. */
-  leave(): Promise<void>;
-  setPlayer(player: string): void;
-
-  /** Stores a guess and returns its key. The outcome appears in the outbox under that key. It works offline. */
-  submit(guess: Guess): Promise<string>;
-  /** Removes a guess from the outbox. A queued one may have reached the server already. */
-  discard(key: string): Promise<void>;
-  /** Queues a code that was rejected with would_finish again, after all other guesses and with its original time. */
-  confirmFinish(key: string): Promise<void>;
-
-  /** These resolve once the state includes their effect. They are not queued, because their price may change. */
-  start(): Promise<void>;
-  takeHint(clue: string, hint: string): Promise<TakenHint>;
-  skip(clue: string): Promise<Skipped>;
-  /** Sends a question to the organizers. Trying the same one again after an error cannot send it twice. */
-  ask(text: string, clue?: string): Promise<void>;
-
-  /** Reconnects, reloads the state and sends queued guesses now. It never rejects. */
-  refresh(): Promise<void>;
-
-  /**
-   * Call it before showing map tiles. It returns whether the page's Content-Security-Policy allows those of the hunt.
-   * If not, as after joining a private hunt, it reloads the page once at the same URL.
-   */
-  allowTiles(): boolean;
 }
 
 /** A value that is refetched while it is shown. After an error it keeps the last data. */

@@ -1,12 +1,13 @@
 import { lazy } from 'preact/compat';
 import { mediaUrl, useGameState } from '../data';
 import { MediaUrl } from '../ui/Markdown';
+import { usePath } from '../ui/router';
 import { ClueList } from './clues/ClueList';
 import { ClueScreen } from './clues/ClueScreen';
 import { Boundary } from './frame/Boundary';
 import { Frame } from './frame/Frame';
 import { Connecting, Join } from './join/Join';
-import { openedCodes, usePath } from './router';
+import { openedCodes } from './openedLinks';
 import { Lobby } from './screens/Lobby';
 import { Messages } from './screens/Messages';
 import { Results } from './screens/Results';

@@ -1,11 +1,15 @@
 import '../ui/base.css';
 import { createRoot } from 'preact/compat/client';
+import { huntPath } from '../data';
 import { applyLanguage } from '../i18n';
+import { startRouter } from '../ui/router';
 import { App } from './App';
-import { startRouter } from './router';
+import { takeLinkCode } from './openedLinks';
 import { applyTheme } from './theme';
 
 applyLanguage();
 applyTheme();
-startRouter();
+takeLinkCode();
+addEventListener('popstate', takeLinkCode);
+startRouter(huntPath());
 createRoot(document.getElementById('root')!).render(<App />);

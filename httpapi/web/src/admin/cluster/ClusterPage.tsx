@@ -5,9 +5,10 @@ import { format } from '../../i18n';
 import { text } from '../../i18n/admin/cluster';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
+import { navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, errorMessage, useQuery, type Problem } from '../data';
-import { navigate, useRoute } from '../router';
+import { useRoute } from '../route';
 import { attempt, Loaded, Page, Panel, Stat, Stats, Table, toast, type Column } from '../ui';
 import {
   changesBetween,

@@ -2,7 +2,7 @@
 
 import { ArrowDown, ArrowLeft, ArrowUp, Copy, Trash2 } from 'lucide-preact';
 import { useId, useState } from 'preact/compat';
-import { b } from '../../i18n/admin/editor';
+import { catalog } from '../../i18n/admin/editor';
 import { IconButton } from '../../ui/Button';
 import { Menu, toast } from '../ui';
 import { ClueForm } from './forms/ClueForm';
@@ -43,15 +43,21 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
     return <Form hunt={hunt} at={at} idField={<IdField key={id} at={at.at('id')} taken={taken} onRename={rename} />} />;
   }
   return (
-    <section key={`${list} ${firstId}`} className="build-inspector" aria-labelledby={heading}>
-      <header className="build-toolbar row">
-        <IconButton className="build-narrow" variant="quiet" icon={ArrowLeft} label={b.outline.back} onClick={onBack} />
+    <section key={`${list} ${firstId}`} className="editor-inspector" aria-labelledby={heading}>
+      <header className="editor-toolbar row">
+        <IconButton
+          className="editor-narrow"
+          variant="quiet"
+          icon={ArrowLeft}
+          label={catalog.outline.back}
+          onClick={onBack}
+        />
         <h2 id={heading} className="grow">
-          <bdi>{item ? items.titleOf(item) : b.settings.title}</bdi>
+          <bdi>{item ? items.titleOf(item) : catalog.settings.title}</bdi>
         </h2>
         {list && item && <ItemMenu {...props} list={list} item={item} />}
       </header>
-      <div className="build-form">{form()}</div>
+      <div className="editor-form">{form()}</div>
     </section>
   );
 }
@@ -62,7 +68,7 @@ function ItemMenu({ editor, document, select, list, item }: ViewProps & { list: 
   const [before, after] = [-1, 1].map((step) => siblings[siblings.indexOf(item) + step]);
   const moveTo = (other: JsonObject) => editor.edit((latest) => items.move(latest, list, id, items.idOf(other)));
   function duplicate() {
-    const copy = items.copyOf(item, items.newId(list === 'clues' ? 'clue' : 'round'), b.outline.copy(title));
+    const copy = items.copyOf(item, items.newId(list === 'clues' ? 'clue' : 'round'), catalog.outline.copy(title));
     editor.edit((latest) => items.insert(latest, list, copy, id));
     select({ list, id: items.idOf(copy) });
   }
@@ -70,16 +76,16 @@ function ItemMenu({ editor, document, select, list, item }: ViewProps & { list: 
     editor.edit((latest) => items.remove(latest, list, id));
     const neighbor = after ?? before;
     select(neighbor && { list, id: items.idOf(neighbor) }, { stay: true });
-    toast(b.outline.deleted(title));
+    toast(catalog.outline.deleted(title));
   }
   return (
     <Menu
-      label={b.outline.actions[list]}
+      label={catalog.outline.actions[list]}
       items={[
-        { label: b.outline.duplicate, icon: Copy, onSelect: duplicate },
-        before && { label: b.outline.up, icon: ArrowUp, onSelect: () => moveTo(before) },
-        after && { label: b.outline.down, icon: ArrowDown, onSelect: () => moveTo(after) },
-        { label: b.outline.delete, icon: Trash2, danger: true, onSelect: remove },
+        { label: catalog.outline.duplicate, icon: Copy, onSelect: duplicate },
+        before && { label: catalog.outline.up, icon: ArrowUp, onSelect: () => moveTo(before) },
+        after && { label: catalog.outline.down, icon: ArrowDown, onSelect: () => moveTo(after) },
+        { label: catalog.outline.delete, icon: Trash2, danger: true, onSelect: remove },
       ]}
     />
   );
@@ -101,9 +107,9 @@ function IdField({
   return (
     <Frame
       at={at}
-      label={b.form.id}
-      hint={b.form.idHelp}
-      error={clash ? b.form.idTaken : undefined}
+      label={catalog.form.id}
+      hint={catalog.form.idHelp}
+      error={clash ? catalog.form.idTaken : undefined}
       control={(common) => (
         <input
           className="input grow mono"

@@ -2,16 +2,16 @@ import { FileUp, Flag, Footprints, ListChecks, MapPinned, Puzzle, Timer, type Lu
 import { useRef, useState, type DragEvent } from 'preact/compat';
 import { asApiError } from '../../data/api';
 import type { Schemas } from '../../data/model';
-import { b } from '../../i18n/admin/editor';
+import { catalog } from '../../i18n/admin/editor';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
+import { navigate } from '../../ui/router';
 import { api, body, defaultMap, useAction, useQuery } from '../data';
 import { LONG_TIMEOUT, withTimeout } from '../data/api';
 import { UserError } from '../data/errors';
-import { navigate } from '../router';
 import { Checkbox, FormDialog, Loaded, Page, Select } from '../ui';
-import './build.css';
+import './editor.css';
 import { UploadProgress } from './forms/media';
 import { sentence } from './forms/problems';
 import { asObject, asText, type JsonObject } from './json';
@@ -20,7 +20,7 @@ import { validate } from './server';
 import { forgetDraft } from './storage';
 import { isExport, postFile, uploadMedia } from './upload';
 
-const words = b.create;
+const words = catalog.create;
 
 /** What a hunt is created from: a document with its files, or an exported archive. */
 interface Source {
@@ -42,14 +42,14 @@ export default function NewPage() {
   return (
     <Page title={words.title} back={{ to: '', label: words.back }}>
       <h2>{words.scratch}</h2>
-      <div className="build-sources">
+      <div className="editor-sources">
         <SourceCard icon={MapPinned} {...words.outdoors} onClick={blank({ map: defaultMap })} />
         <SourceCard icon={ListChecks} {...words.indoors} onClick={blank({})} />
       </div>
       <h2>{words.templates}</h2>
       <Loaded query={templates}>
         {({ templates }) => (
-          <div className="build-sources">
+          <div className="editor-sources">
             {templates.map(({ name, files, ...template }) => {
               const document = template.document as JsonObject;
               const { title, help } = words.examples[name as keyof typeof words.examples] ?? {
@@ -87,7 +87,7 @@ function SourceCard({
   onClick: () => void;
 }) {
   return (
-    <button type="button" className="card build-source" onClick={onClick}>
+    <button type="button" className="card editor-source" onClick={onClick}>
       <span className="stone tone-accent">
         <Icon />
       </span>
@@ -147,7 +147,7 @@ function DropZone({ onRead }: { onRead: (source: Source) => void }) {
     if (event.type === 'drop') read(event.dataTransfer?.files[0]);
   }
   return (
-    <div className="build-drop" data-over={over} onDragOver={onDrag} onDragLeave={onDrag} onDrop={onDrag}>
+    <div className="editor-drop" data-over={over} onDragOver={onDrag} onDragLeave={onDrag} onDrop={onDrag}>
       <p>
         <strong>{words.drop}</strong>
       </p>
@@ -232,7 +232,7 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
         />
       )}
       <Alert>{reimport.error}</Alert>
-      {!archive && <Field required label={b.form.title} value={title} onChange={setTitle} />}
+      {!archive && <Field required label={catalog.form.title} value={title} onChange={setTitle} />}
       <Field
         verbatim
         required={!archive}
@@ -244,7 +244,7 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
       {archive && <Checkbox label={words.results} hint={words.resultsHelp} value={results} onChange={setResults} />}
       {notes.length > 0 && (
         <Callout tone="warn" title={words.notes}>
-          <ul className="build-import-notes" tabIndex={0}>
+          <ul className="editor-import-notes" tabIndex={0}>
             {notes.map(({ item, detail }, i) => (
               <li key={i}>
                 {item ? (

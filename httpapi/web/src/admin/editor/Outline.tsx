@@ -1,6 +1,6 @@
 import { Layers, Plus, Settings2 } from 'lucide-preact';
 import { memo, useEffect, useRef, useState, type DragEvent } from 'preact/compat';
-import { b } from '../../i18n/admin/editor';
+import { catalog } from '../../i18n/admin/editor';
 import { Button } from '../../ui/Button';
 import { SearchBox } from '../ui';
 import type { Editor } from './editor';
@@ -31,9 +31,9 @@ export function Outline({ editor, document, check, problems, selection, round, s
     select({ list, id: idOf(item) }, { path: `${list}[${itemsOf(document, list).length}].title` });
   }
   const addClue = () =>
-    add('clues', { id: newId('clue'), round, title: b.outline.newClue(count + 1), points: 10, answers: [''] });
+    add('clues', { id: newId('clue'), round, title: catalog.outline.newClue(count + 1), points: 10, answers: [''] });
   const addRound = () =>
-    add('rounds', { id: newId('round'), title: b.outline.newRound(itemsOf(document, 'rounds').length + 1) });
+    add('rounds', { id: newId('round'), title: catalog.outline.newRound(itemsOf(document, 'rounds').length + 1) });
 
   function row(list: List, item: JsonObject, number?: number) {
     const [id, selected] = [idOf(item), selection?.list === list && selection.id === idOf(item)];
@@ -49,37 +49,37 @@ export function Outline({ editor, document, check, problems, selection, round, s
   }
   let number = 0;
   return (
-    <nav className="build-outline" aria-label={b.outline.label}>
+    <nav className="editor-outline" aria-label={catalog.outline.label}>
       <button
         type="button"
-        className="build-row"
+        className="editor-row"
         aria-current={selection?.list === 'settings'}
         onClick={() => select({ list: 'settings', id: '' })}
       >
         <Settings2 />
-        <strong className="grow">{b.settings.title}</strong>
+        <strong className="grow">{catalog.settings.title}</strong>
         <Mark tone={tones.get('settings ')} />
       </button>
       {(count >= SEARCH_FROM || query) && (
         <div>
-          <SearchBox label={b.outline.search} value={query} onChange={setQuery} />
+          <SearchBox label={catalog.outline.search} value={query} onChange={setQuery} />
         </div>
       )}
-      <div className="build-rows">
+      <div className="editor-rows">
         {groups(document).map(({ round, clues }) => (
-          <div key={round ? idOf(round) : ''} className="build-group">
+          <div key={round ? idOf(round) : ''} className="editor-group">
             {round && row('rounds', round)}
             {clues.map((clue) => ++number > 0 && matches(clue) && row('clues', clue, number))}
           </div>
         ))}
-        {count === 0 && <p className="muted small">{b.outline.empty}</p>}
+        {count === 0 && <p className="muted small">{catalog.outline.empty}</p>}
       </div>
-      <div className="build-outline-actions">
-        <Button icon={Plus} aria-label={b.outline.addClue} onClick={addClue}>
-          {b.outline.clue}
+      <div className="editor-outline-actions">
+        <Button icon={Plus} aria-label={catalog.outline.addClue} onClick={addClue}>
+          {catalog.outline.clue}
         </Button>
-        <Button icon={Plus} aria-label={b.outline.addRound} onClick={addRound}>
-          {b.outline.round}
+        <Button icon={Plus} aria-label={catalog.outline.addRound} onClick={addRound}>
+          {catalog.outline.round}
         </Button>
       </div>
     </nav>
@@ -87,7 +87,7 @@ export function Outline({ editor, document, check, problems, selection, round, s
 }
 
 function Mark({ tone }: { tone?: Problem['tone'] }) {
-  return tone ? <ProblemIcon tone={tone} label={b.problems.tones[tone]} /> : null;
+  return tone ? <ProblemIcon tone={tone} label={catalog.problems.tones[tone]} /> : null;
 }
 
 interface RowProps {
@@ -123,7 +123,7 @@ const Row = memo(function Row({ editor, list, id, title, number, points, tone, s
     <button
       ref={ref}
       type="button"
-      className={`build-row ${list}`}
+      className={`editor-row ${list}`}
       aria-current={selected}
       data-over={over}
       draggable={list === 'clues'}
@@ -133,7 +133,7 @@ const Row = memo(function Row({ editor, list, id, title, number, points, tone, s
       onDragLeave={() => setOver(false)}
       onDrop={onDrop}
     >
-      {list === 'rounds' ? <Layers /> : <span className="build-number">{number}</span>}
+      {list === 'rounds' ? <Layers /> : <span className="editor-number">{number}</span>}
       <bdi className="grow">{title}</bdi>
       {tone ? <Mark tone={tone} /> : points && <span className="muted small numeric">{points}</span>}
     </button>

@@ -2,11 +2,12 @@
 
 import { Maximize2, Minimize2 } from 'lucide-preact';
 import { lazy, Suspense, useCallback, useEffect, useRef, useState, useSyncExternalStore } from 'preact/compat';
-import { b } from '../../i18n/admin/editor';
+import { catalog } from '../../i18n/admin/editor';
 import { IconButton } from '../../ui/Button';
 import { Loading } from '../../ui/Empty';
+import { navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
-import { navigate, useRoute } from '../router';
+import { useRoute } from '../route';
 import type { Editor, EditorState } from './editor';
 import { focusPath, type Problem } from './forms/problems';
 import { Inspector } from './Inspector';
@@ -115,39 +116,39 @@ export function Workspace({ navigation, ...state }: Props) {
   const locked = unparsed !== undefined;
   const tabs = (
     <Segmented
-      label={b.views.label}
-      options={offered.map((value) => ({ value, label: b.views[value] }))}
+      label={catalog.views.label}
+      options={offered.map((value) => ({ value, label: catalog.views[value] }))}
       value={view}
       onChange={show}
     />
   );
   return (
-    <div ref={root} className="build-workspace" data-expanded={expanded}>
+    <div ref={root} className="editor-workspace" data-expanded={expanded}>
       {!wide && tabs}
       {editing && (wide || !selection) && (
-        <div className="build-pane" inert={locked}>
+        <div className="editor-pane" inert={locked}>
           <Outline {...props} />
         </div>
       )}
       {editing && selection && (
-        <div className="build-pane" inert={locked}>
+        <div className="editor-pane" inert={locked}>
           <Inspector {...props} onBack={() => select(undefined)} />
         </div>
       )}
       {Shown && (
-        <div className="build-pane build-viewer">
+        <div className="editor-pane editor-viewer">
           {wide && (
-            <div className="build-toolbar row">
+            <div className="editor-toolbar row">
               <div className="grow">{tabs}</div>
               <IconButton
                 variant="quiet"
                 icon={expanded ? Minimize2 : Maximize2}
-                label={expanded ? b.views.shrink : b.views.expand}
+                label={expanded ? catalog.views.shrink : catalog.views.expand}
                 onClick={() => setExpanded(!expanded)}
               />
             </div>
           )}
-          <div className="build-view" inert={locked && view !== 'yaml'}>
+          <div className="editor-view" inert={locked && view !== 'yaml'}>
             <Suspense fallback={<Loading />}>
               <Shown {...props} />
             </Suspense>

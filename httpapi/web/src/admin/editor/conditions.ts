@@ -1,7 +1,7 @@
 /** Unlock conditions, by kind and in words. */
 
 import { format } from '../../i18n';
-import { b } from '../../i18n/admin/editor';
+import { catalog } from '../../i18n/admin/editor';
 import { parseDuration } from '../../i18n/format';
 import { asList, asNumber, asObject, asText, isObject, type JsonObject, type Value } from './json';
 import { idOf, itemsOf, titleOf, type List } from './items';
@@ -35,7 +35,7 @@ export function titles(document: JsonObject): (list: List, id: Value) => string 
 
 export function describe(condition: Value, title: ReturnType<typeof titles>, nested = false): string {
   const { solved, all, any, of, round, at_least, score, since, since_unlock, after, at } = asObject(condition);
-  const words = b.unlock.words;
+  const words = catalog.unlock.words;
   const count = asNumber(at_least) ?? 0;
   const delay = () => format.duration(parseDuration(asText(after)));
   const parts = (list: Value) => asList(list).map((part) => describe(part, title, true));

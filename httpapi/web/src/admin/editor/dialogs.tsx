@@ -1,5 +1,5 @@
 import { useState } from 'preact/compat';
-import { b } from '../../i18n/admin/editor';
+import { catalog } from '../../i18n/admin/editor';
 import { Dialog } from '../../ui/Dialog';
 import { FormDialog } from '../ui';
 import { describe, titles } from './conditions';
@@ -11,7 +11,7 @@ import { subjectOf, titleOf, type List } from './items';
 const isList = (field?: string): field is List => field === 'clues' || field === 'rounds';
 
 /** Names a field of the document. One that the catalog lacks has its name in the hunt file. */
-const fieldName = (field: string) => (b.fields as Record<string, string | undefined>)[field] ?? field;
+const fieldName = (field: string) => (catalog.fields as Record<string, string | undefined>)[field] ?? field;
 
 interface ProblemsProps {
   document: JsonObject;
@@ -25,16 +25,20 @@ export function ProblemsDialog({ document, problems, onSelect, onClose }: Proble
   function where(path: string): string {
     const { list, id } = subjectOf(document, path);
     const field = path.split(/[.[]/)[list === 'settings' ? 0 : 2];
-    return [list === 'settings' ? b.settings.title : title(list, id), ...(field ? [fieldName(field)] : [])].join(' › ');
+    return [list === 'settings' ? catalog.settings.title : title(list, id), ...(field ? [fieldName(field)] : [])].join(
+      ' › ',
+    );
   }
   return (
-    <Dialog title={b.problems.title} onClose={onClose}>
-      <p className="muted">{problems[0]?.tone === 'bad' ? b.problems.errorsHelp : b.problems.warningsHelp}</p>
+    <Dialog title={catalog.problems.title} onClose={onClose}>
+      <p className="muted">
+        {problems[0]?.tone === 'bad' ? catalog.problems.errorsHelp : catalog.problems.warningsHelp}
+      </p>
       <ul className="plain divided">
         {problems.map((problem, i) => (
           <li key={i}>
-            <button type="button" className="build-problem-link" onClick={() => (onClose(), onSelect(problem))}>
-              <ProblemIcon tone={problem.tone} label={b.problems.tones[problem.tone]} />
+            <button type="button" className="editor-problem-link" onClick={() => (onClose(), onSelect(problem))}>
+              <ProblemIcon tone={problem.tone} label={catalog.problems.tones[problem.tone]} />
               <span>
                 <strong>{where(problem.path)}</strong>
                 <br />
@@ -70,33 +74,33 @@ export function ConflictsDialog({ mine, theirs, conflicts, onResolve, onClose }:
   const title = { mine: titles(mine), theirs: titles(theirs) };
 
   function where([first, id, ...rest]: string[]): string {
-    if (!isList(first)) return [b.settings.title, ...[first!, id ?? [], rest].flat().map(fieldName)].join(' › ');
-    if (id === undefined) return b.conflicts.order[first];
+    if (!isList(first)) return [catalog.settings.title, ...[first!, id ?? [], rest].flat().map(fieldName)].join(' › ');
+    if (id === undefined) return catalog.conflicts.order[first];
     const name = title.mine(first, id) === id ? title.theirs(first, id) : title.mine(first, id);
     return [name, ...rest.map(fieldName)].join(' › ');
   }
   function show(conflict: Conflict, side: Side): string {
     const { path, [side]: value } = conflict;
     const [first] = path;
-    if (value === undefined) return b.conflicts.deleted;
+    if (value === undefined) return catalog.conflicts.deleted;
     if (isList(first) && path.length === 1) return (value as string[]).map((id) => title[side](first, id)).join(', ');
-    if (isList(first) && path.length === 2) return b.conflicts.changed(titleOf(value as JsonObject));
+    if (isList(first) && path.length === 2) return catalog.conflicts.changed(titleOf(value as JsonObject));
     return path.at(-1) === 'unlock' ? describe(value, title[side]) : outlineOf(value);
   }
   return (
     <FormDialog
       wide
-      title={b.conflicts.title}
-      action={b.conflicts.save}
+      title={catalog.conflicts.title}
+      action={catalog.conflicts.save}
       disabled={conflicts.some(({ path }) => !choices[path.join()])}
       onSubmit={() => onResolve((path) => choices[path.join()] ?? 'theirs')}
       onClose={onClose}
     >
-      <p className="muted">{b.conflicts.help}</p>
+      <p className="muted">{catalog.conflicts.help}</p>
       {conflicts.map((conflict) => {
         const key = conflict.path.join();
         return (
-          <fieldset key={key} className="build-conflict">
+          <fieldset key={key} className="editor-conflict">
             <legend>{where(conflict.path)}</legend>
             {(['mine', 'theirs'] as const).map((side) => (
               <label key={side}>
@@ -107,7 +111,7 @@ export function ConflictsDialog({ mine, theirs, conflicts, onResolve, onClose }:
                   onChange={() => setChoices({ ...choices, [key]: side })}
                 />
                 <span className="grow">
-                  <span className="eyebrow muted">{b.conflicts.sides[side]}</span>
+                  <span className="eyebrow muted">{catalog.conflicts.sides[side]}</span>
                   <bdi>{show(conflict, side)}</bdi>
                 </span>
               </label>

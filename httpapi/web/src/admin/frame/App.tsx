@@ -6,13 +6,14 @@ import { text } from '../../i18n/admin/frame';
 import { Button } from '../../ui/Button';
 import { Empty, Loading } from '../../ui/Empty';
 import { MediaUrl } from '../../ui/MediaUrl';
+import { Link, Redirect } from '../../ui/router';
+import { Toasts } from '../../ui/Toasts';
 import { mediaUrl, useStaff, type Hunt, type Live } from '../data';
 import { CurrentHunt, useHuntSource } from '../data/hunt';
 import { session, type Staff } from '../data/session';
 import { TimeWarning } from '../repair/TimeWarning';
-import { Link, Redirect, useRoute, type Route } from '../router';
+import { useRoute, type Route } from '../route';
 import { Loaded } from '../ui';
-import { Toasts } from '../ui/Toasts';
 import { Frame } from './Frame';
 import { sectionsOf, type Section } from './sections';
 import { ReplaceSession, SignInAgain, SignInPage } from './SignIn';
@@ -22,7 +23,7 @@ const pages: Record<Section | 'new' | 'team', ComponentType> = {
   new: lazy(() => import('../editor/NewPage')),
   cluster: lazy(() => import('../cluster/ClusterPage')),
   audit: lazy(() => import('../audit/AuditPage')),
-  build: lazy(() => import('../editor/BuildPage')),
+  build: lazy(() => import('../editor/EditorPage')),
   teams: lazy(() => import('../teams/TeamsPage')),
   team: lazy(() => import('../teams/TeamPage')),
   live: lazy(() => import('../live/LivePage')),
@@ -37,7 +38,7 @@ export function App() {
   return (
     <>
       <Console />
-      <Toasts />
+      <Toasts className="snackbars" role="status" />
       <ReplaceSession />
       {state === 'expired' && <SignInAgain />}
     </>

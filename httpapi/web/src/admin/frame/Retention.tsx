@@ -4,8 +4,8 @@ import { format } from '../../i18n';
 import { text } from '../../i18n/admin/frame';
 import { parseDuration } from '../../i18n/format';
 import { Chip } from '../../ui/Callout';
+import { Link } from '../../ui/router';
 import { api, body, useQuery, type Hunt } from '../data';
-import { Link } from '../router';
 
 /** How long before an erasure the console warns of it, in milliseconds. */
 const WARNING_PERIOD = 14 * 86_400_000;

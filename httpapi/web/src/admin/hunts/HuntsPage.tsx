@@ -8,11 +8,11 @@ import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Mark } from '../../ui/Mark';
+import { Link, navigate } from '../../ui/router';
 import { api, useNow, useQuery, useStaff, type Hunt } from '../data';
 import { readHunts } from '../data/hunt';
 import { RetentionChip } from '../frame/Retention';
 import { icons, sectionsOf } from '../frame/sections';
-import { Link, navigate } from '../router';
 import { AddressWarning, ConfirmAction, Loaded, Menu, Page, PhaseChip, SearchBox, toast } from '../ui';
 import './hunts.css';
 

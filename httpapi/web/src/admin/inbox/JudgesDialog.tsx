@@ -1,6 +1,6 @@
 import { text } from '../../i18n/admin/inbox';
+import { href } from '../../ui/router';
 import { api, body, useHunt } from '../data';
-import { href } from '../router';
 import { AccessDialog } from '../ui/AccessDialog';
 
 export function JudgesDialog({ onClose }: { onClose: () => void }) {

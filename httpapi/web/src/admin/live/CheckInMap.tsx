@@ -1,22 +1,17 @@
 import L from 'leaflet';
-import 'leaflet/dist/leaflet.css';
-import { Maximize, Minus, Plus } from 'lucide-preact';
-import { useEffect, useRef, useState } from 'preact/compat';
-import { t as common, format } from '../../i18n';
+import { useEffect, useState } from 'preact/compat';
+import { format } from '../../i18n';
 import { live } from '../../i18n/admin/live';
-import { backgroundLayer, MAX_ZOOM } from '../../player/map/background';
-import { Marker } from '../../player/map/layers';
-import { IconButton } from '../../ui/Button';
+import { MapCanvas, MapControls, showBounds } from '../../map/canvas';
+import { BackgroundLayer, Marker } from '../../map/layers';
+import { Link } from '../../ui/router';
 import { allowTiles, defaultMap, mediaUrl, useHunt, useNow } from '../data';
-import { Link } from '../router';
 import type { TeamProgress } from './cells';
 import './checkins.css';
 import { useClues } from './clues';
 
 const t = live.map;
 
-/** The closest view that is chosen automatically: a few hundred meters across. */
-const FIT_ZOOM = 17;
 /** Teams that are closer than this on the screen, in pixels, share a marker. */
 const GROUP_DISTANCE = 56;
 /** A team that is farther from every station than this, in meters, is left out of the initial view. */
@@ -54,7 +49,6 @@ export function CheckInMap({ teams, focus }: { teams: TeamProgress[]; focus?: { 
   const [hunt, now] = [useHunt(), useNow(10_000)];
   const stations = useClues().clues.filter(({ location }) => location);
   const placed = teams.filter(hasPlace);
-  const container = useRef<HTMLDivElement>(null);
   const [map, setMap] = useState<L.Map>();
   const [, setZoom] = useState(0);
   const [selectedTeam, select] = useState<string>();
@@ -66,44 +60,15 @@ export function CheckInMap({ teams, focus }: { teams: TeamProgress[]; focus?: { 
     const course = places.map(toLatLng);
     const isNear = (at: L.LatLng) => course.length === 0 || course.some((station) => station.distanceTo(at) < NEAR_M);
     const shown = placed.map(({ check_in }) => toLatLng(check_in)).filter((at) => everything || isNear(at));
-    const bounds = L.latLngBounds([...course, ...shown]);
-    map.fitBounds(bounds, {
-      animate: false,
-      maxZoom: FIT_ZOOM,
-      paddingTopLeft: [56, 96],
-      paddingBottomRight: [56, 48],
-    });
+    showBounds(map, L.latLngBounds([...course, ...shown]), { top: 96, side: 56, bottom: 48 });
   }
 
-  useEffect(() => {
-    const options = { zoomControl: false, attributionControl: false, maxZoom: MAX_ZOOM, zoomSnap: 0.25 };
-    const map = L.map(container.current!, options);
+  function setUp(map: L.Map) {
     fit(map, false);
-    L.control.scale({ imperial: false }).addTo(map);
     map.on('zoomend', () => setZoom(map.getZoom()));
     map.on('click', ({ originalEvent }) => (originalEvent.target as Element).closest('button') || select(undefined));
-    const resize = new ResizeObserver(() => map.invalidateSize());
-    resize.observe(map.getContainer());
     setMap(map);
-    return () => {
-      resize.disconnect();
-      map.remove();
-    };
-  }, []);
-
-  // Without its background the map still shows distances, so a failure is not reported.
-  useEffect(() => {
-    if (!map || !allowTiles(background.tiles, true)) return undefined;
-    let removed = false;
-    const loading = backgroundLayer(background, (id) => mediaUrl(hunt.id, id)).then(
-      (layer) => (removed ? undefined : layer?.addTo(map)),
-      () => undefined,
-    );
-    return () => {
-      removed = true;
-      void loading.then((layer) => layer?.remove());
-    };
-  }, [map, JSON.stringify(background)]);
+  }
 
   // The focused team may be missing from a report that is cut off.
   if (focus && hasPlace(focus.team) && !placed.some(({ team }) => team === focus.team.team)) placed.push(focus.team);
@@ -117,8 +82,8 @@ export function CheckInMap({ teams, focus }: { teams: TeamProgress[]; focus?: { 
   const groups = map ? groupsOf(map, placed) : [];
   const selected = groups.find((group) => group.some(({ team }) => team === selectedTeam));
   return (
-    <div className="checkins">
-      <div ref={container} className="checkins-canvas" role="group" aria-label={t.title} />
+    <div className="map checkins">
+      <MapCanvas label={t.title} onCreate={setUp} />
       {map && (
         <>
           {stations.map(({ id, title, location }) => (
@@ -149,12 +114,14 @@ export function CheckInMap({ teams, focus }: { teams: TeamProgress[]; focus?: { 
               </Marker>
             );
           })}
-          <div className="checkins-controls row">
-            <IconButton icon={Maximize} label={t.fit} onClick={() => fit(map, true)} />
-            <IconButton icon={Plus} label={common.picture.zoomIn} onClick={() => map.zoomIn()} />
-            <IconButton icon={Minus} label={common.picture.zoomOut} onClick={() => map.zoomOut()} />
-          </div>
-          {background.attribution && <p className="checkins-attribution">{background.attribution}</p>}
+          <MapControls map={map} fitLabel={t.fit} onFit={() => fit(map, true)} />
+          {/* Without its background the map still shows distances, so a failure is not reported. */}
+          <BackgroundLayer
+            map={map}
+            source={background}
+            allowed={allowTiles(background.tiles, true)}
+            urlOf={(id) => mediaUrl(hunt.id, id)}
+          />
           <div aria-live="polite">{selected && <Selection teams={selected} now={now} />}</div>
         </>
       )}

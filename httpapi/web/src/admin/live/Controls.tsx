@@ -5,8 +5,8 @@ import { format } from '../../i18n';
 import { live } from '../../i18n/admin/live';
 import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
+import { Link } from '../../ui/router';
 import { useHunt, useNow, type Hunt, type Schemas } from '../data';
-import { Link } from '../router';
 import { attempt, toast } from '../ui';
 import { EndDialog, ExtendDialog, FreezeDialog, PauseDialog, setState, StartDialog } from './schedule';
 

@@ -3,7 +3,7 @@ import { memo, useState, type KeyboardEvent } from 'preact/compat';
 import { format } from '../../i18n';
 import { live } from '../../i18n/admin/live';
 import { parseDuration } from '../../i18n/format';
-import { Link } from '../router';
+import { Link } from '../../ui/router';
 import { cellsOf, heatOf, type Cell, type CellState, type TeamProgress } from './cells';
 import './grid.css';
 

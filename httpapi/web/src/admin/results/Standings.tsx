@@ -6,9 +6,9 @@ import { results } from '../../i18n/admin/results';
 import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/Empty';
+import { Link } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, useHunt, useQuery } from '../data';
-import { Link } from '../router';
 import { Loaded, Panel, Select, Table, type Column } from '../ui';
 import { Place } from './Place';
 

@@ -13,7 +13,11 @@ export interface Preset {
   clue?: string;
 }
 
-const kinds: Kind[] = ['points', 'time', 'solve', 'unsolve', 'unlock', 'attempts', 'cooldown_reset'];
+const kinds = Object.keys(text.adjust.kinds) as Kind[];
+
+// The catalog determines the form: a kind with a unit takes an amount, and one with directions takes no clue.
+const hasAmount = (kind: Kind): kind is keyof typeof text.adjust.units => kind in text.adjust.units;
+const isSigned = (kind: Kind): kind is keyof typeof text.adjust.plus => kind in text.adjust.plus;
 
 /** Reports whether a kind of adjustment has an effect on a clue. A locked clue has no state. */
 export function applies(kind: Kind, clue?: Schemas['TeamClue'], hasParts = false): boolean {
@@ -45,7 +49,7 @@ export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { pres
   const [amount, setAmount] = useState('');
   const [reason, setReason] = useState('');
 
-  const signed = kind === 'points' || kind === 'time';
+  const signed = isSigned(kind);
   const needsClue = !signed && kind !== 'cooldown_reset';
   const states = new Map(team.clues?.map((state) => [state.id, state]));
   const clues = (hunt.document?.clues ?? [])
@@ -54,7 +58,7 @@ export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { pres
 
   async function submit(key: string) {
     const n = Number(amount) * (signed ? Number(sign) : 1);
-    const value = kind === 'time' ? `${Math.round(n * 60)}s` : signed || kind === 'attempts' ? n : undefined;
+    const value = kind === 'time' ? `${Math.round(n * 60)}s` : hasAmount(kind) ? n : undefined;
     const params = { path: { hunt: hunt.id, team: team.id }, header: { 'Idempotency-Key': key } };
     const adjustment = { kind, clue: clue || undefined, value, reason };
     const { id } = await body(api.POST('/v1/hunts/{hunt}/teams/{team}/adjustments', { params, body: adjustment }));
@@ -100,7 +104,7 @@ export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { pres
           onChange={(to) => setTarget({ kind, clue: to })}
         />
       )}
-      {(signed || kind === 'attempts') && (
+      {hasAmount(kind) && (
         <Field
           label={text.adjust.units[kind]}
           type="number"

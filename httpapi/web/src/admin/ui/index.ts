@@ -8,4 +8,4 @@ export { Checkbox, CopyButton, SearchBox, Select, TextArea } from './inputs';
 export { Loaded, Page, Panel, PhaseChip, Stat, Stats } from './layout';
 export { Menu } from './Menu';
 export { Table, type Column } from './Table';
-export { attempt, toast } from './Toasts';
+export { attempt, toast } from './toast';

@@ -6,9 +6,9 @@ import { text } from '../../i18n/admin/frame';
 import { Button } from '../../ui/Button';
 import { Chip, type Tone } from '../../ui/Callout';
 import { Empty, Loading } from '../../ui/Empty';
+import { Link } from '../../ui/router';
 import { errorMessage, refresh, useNow, type Hunt, type Live } from '../data';
 import { CurrentHunt } from '../data/hunt';
-import { Link } from '../router';
 
 interface PageProps {
   title: string;

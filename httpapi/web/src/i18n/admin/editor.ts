@@ -6,7 +6,7 @@ const or = new Intl.ListFormat('en', { type: 'disjunction' });
 const clues = (n: number) => plural(n, { one: '# clue', other: '# clues' });
 
 /** The messages of the New and Build pages. In a list of options, the empty key stands for an absent field. */
-export const b = {
+export const catalog = {
   title: 'Build',
   units: { minutes: 'min', seconds: 's', meters: 'm', points: 'pts' },
 

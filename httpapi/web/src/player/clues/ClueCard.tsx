@@ -18,9 +18,9 @@ import {
 import type { Clue, Position } from '../../data';
 import { format, t } from '../../i18n';
 import { Chip, type Tone } from '../../ui/Callout';
+import { Link, usePath } from '../../ui/router';
 import { useEntries } from '../guess/entries';
 import { declinedBy } from '../guess/reviews';
-import { Link, usePath } from '../router';
 import { useTeamValue } from '../storage';
 import { usePlay } from '../usePlay';
 import './clues.css';

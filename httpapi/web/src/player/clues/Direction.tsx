@@ -4,10 +4,10 @@ import type { Clue, Position } from '../../data';
 import { format, t } from '../../i18n';
 import { IconButton } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
+import { Link } from '../../ui/router';
 import { COARSE_ACCURACY_M } from '../device/locator';
 import { locator, usePosition } from '../device/position';
 import { bearing, compassPoint, distance } from '../geometry';
-import { Link } from '../router';
 import type { Place } from './summary';
 
 /** The distance and the bearing to a place. The arrow is drawn with north at the top, like the map. */

@@ -5,7 +5,7 @@ import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
 import { Boundary } from '../frame/Boundary';
 import { parseLink } from '../links';
-import { useLinkBases } from '../router';
+import { useLinkBases } from '../openedLinks';
 
 const Viewfinder = lazy(() => import('./Viewfinder'));
 

@@ -2,7 +2,7 @@ import { Flag, Hourglass, Pause, RotateCcw, Snowflake } from 'lucide-preact';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
-import { Link, usePath } from '../router';
+import { Link, usePath } from '../../ui/router';
 import { usePlay } from '../usePlay';
 
 /** States of the hunt or the team that matter on every screen. */

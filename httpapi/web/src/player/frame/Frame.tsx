@@ -2,16 +2,16 @@ import { useRef, type ReactNode } from 'preact/compat';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Mark } from '../../ui/Mark';
+import { usePath } from '../../ui/router';
 import { FinishQuestion } from '../guess/Finish';
-import { usePath } from '../router';
 
 import { Banners } from './Banners';
 import { Boundary } from './Boundary';
 import { ConnectionButton } from './ConnectionButton';
 import './frame.css';
+import { News } from './News';
 import { Score, TimeLeft } from './Status';
 import { Tabs } from './Tabs';
-import { Toasts } from './Toasts';
 
 /** What surrounds every screen of a team: the status bar, the tabs, and news. */
 export function Frame({ children }: { children: ReactNode }) {
@@ -32,7 +32,7 @@ export function Frame({ children }: { children: ReactNode }) {
       <main ref={main} className="screen" tabIndex={-1}>
         <Banners />
         <Boundary key={section}>{children}</Boundary>
-        <Toasts />
+        <News />
         <FinishQuestion />
       </main>
     </>

@@ -1,7 +1,7 @@
 import { Compass, Flag, Map, Megaphone, Tent, Trophy, Users, type LucideIcon } from 'lucide-preact';
 import { format, t } from '../../i18n';
+import { Link, usePath } from '../../ui/router';
 import { placeOf } from '../clues/summary';
-import { Link, usePath } from '../router';
 import { useUnread } from '../screens/Messages';
 import { usePlay } from '../usePlay';
 

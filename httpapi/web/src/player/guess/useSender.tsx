@@ -6,7 +6,7 @@ import { Alert } from '../../ui/Callout';
 import { locator, usePosition } from '../device/position';
 import { useAction, UserError } from '../errors';
 import { parseTyped } from '../links';
-import { useLinkBases } from '../router';
+import { useLinkBases } from '../openedLinks';
 import { usePlay } from '../usePlay';
 import { useScanOrigins } from './entries';
 import { FinishDialog } from './Finish';

@@ -6,9 +6,10 @@ import { Callout } from '../../ui/Callout';
 import { Loading } from '../../ui/Empty';
 import { Mark } from '../../ui/Mark';
 import { Markdown } from '../../ui/Markdown';
+import { navigate, usePath } from '../../ui/router';
 import { useAction } from '../errors';
 import { Title } from '../frame/Title';
-import { navigate, openedCodes, usePath } from '../router';
+import { openedCodes } from '../openedLinks';
 import { useCell } from '../storage';
 import { CodeForm, ConfirmForm, RegisterForm, type Invitation } from './forms';
 import './join.css';
@@ -24,7 +25,7 @@ export function Join() {
 
   /** Goes on to the station that is waiting, or to the screen of a deep link. */
   function leave() {
-    if (path === 'join') navigate(stationCode ? 'c' : '', { replace: true });
+    if (path === 'join') navigate(stationCode ? 'c' : '', { replace: true, scroll: true });
     setLinkCode('');
     setStep('code');
   }

@@ -10,7 +10,7 @@ import { Segmented } from '../../ui/Segmented';
 import { ScanButton } from '../device/ScanButton';
 import { useAction, UserError } from '../errors';
 import { parseTyped } from '../links';
-import { useLinkBases } from '../router';
+import { useLinkBases } from '../openedLinks';
 import { PrivacyNotice } from './PrivacyNotice';
 
 /** A join code and the team that it belongs to. */

@@ -1,15 +1,15 @@
 import L from 'leaflet';
-import 'leaflet/dist/leaflet.css';
-import { LocateFixed, Maximize, Minus, Navigation2, Plus } from 'lucide-preact';
-import { Fragment, useEffect, useRef, useState } from 'preact/compat';
-import type { Clue, Position } from '../../data';
+import { LocateFixed, Navigation2 } from 'lucide-preact';
+import { Fragment, useEffect, useMemo, useState } from 'preact/compat';
+import { mediaUrl, useConnection, useGame, type Clue, type Position } from '../../data';
 import { t } from '../../i18n';
-import { IconButton } from '../../ui/Button';
+import { boundsOf, type Background } from '../../map/background';
+import { MapCanvas, MapControls, showBounds } from '../../map/canvas';
+import { BackgroundLayer, Circle, Marker } from '../../map/layers';
+import { Button, IconButton } from '../../ui/Button';
 import { ClueCards, clueStyle } from '../clues/ClueCard';
 import { isOpen, type Place } from '../clues/summary';
 import { locator } from '../device/position';
-import { boundsOf, MAX_ZOOM, type Background } from './background';
-import { BackgroundLayer, Circle, Marker } from './layers';
 
 export interface Pin {
   clue: Clue;
@@ -26,37 +26,21 @@ interface Props {
 
 /** With more open pins than this, their titles would cover each other. */
 const MAX_LABELS = 10;
-/** The closest view that is chosen automatically: a few hundred meters across. */
-const FIT_ZOOM = 17;
 /** A player who is farther from the places than this, in meters, is left out of the initial view. */
 const NEAR_M = 3000;
 
 export function MapView({ pins, background, position, focus }: Props) {
-  const container = useRef<HTMLDivElement>(null);
   const [map, setMap] = useState<L.Map>();
   const [selectedId, select] = useState(focus);
   const [centering, setCentering] = useState(false);
   const selected = pins.find(({ clue }) => clue.id === selectedId);
   const labeled = pins.filter(({ clue }) => isOpen(clue)).length <= MAX_LABELS;
 
-  useEffect(() => {
-    const map = L.map(container.current!, {
-      zoomControl: false,
-      attributionControl: false,
-      maxZoom: MAX_ZOOM,
-      zoomSnap: 0.25,
-    });
+  function setUp(map: L.Map) {
     fit(map, selected ? [selected] : pins, background, position);
-    L.control.scale({ imperial: false }).addTo(map);
     map.on('click', ({ originalEvent }) => (originalEvent.target as Element).closest('.pin') || select(undefined));
-    const resize = new ResizeObserver(() => map.invalidateSize());
-    resize.observe(map.getContainer());
     setMap(map);
-    return () => {
-      resize.disconnect();
-      map.remove();
-    };
-  }, []);
+  }
 
   useEffect(() => {
     if (!map || !centering || !position) return;
@@ -71,10 +55,10 @@ export function MapView({ pins, background, position, focus }: Props) {
 
   return (
     <div className="map">
-      <div ref={container} className="map-canvas" role="group" aria-label={t.map.title} />
+      <MapCanvas label={t.map.title} onCreate={setUp} />
       {map && (
         <>
-          {background && <BackgroundLayer key={JSON.stringify(background)} map={map} source={background} />}
+          {background && <HuntBackground key={JSON.stringify(background)} map={map} source={background} />}
           {pins.map(({ clue, place }) => (
             <Fragment key={clue.id}>
               {isOpen(clue) && place.radius > 0 && (
@@ -102,18 +86,50 @@ export function MapView({ pins, background, position, focus }: Props) {
           <span className="map-north" aria-hidden="true">
             <Navigation2 /> {t.map.north}
           </span>
-          <div className="map-controls row">
+          <MapControls map={map} onFit={() => fit(map, pins, background, position)}>
             <IconButton icon={LocateFixed} label={t.map.locate} onClick={locate} />
-            <IconButton icon={Maximize} label={t.map.fit} onClick={() => fit(map, pins, background, position)} />
-            <IconButton icon={Plus} label={t.picture.zoomIn} onClick={() => map.zoomIn()} />
-            <IconButton icon={Minus} label={t.picture.zoomOut} onClick={() => map.zoomOut()} />
-          </div>
+          </MapControls>
           <div className="map-selection" aria-live="polite">
             {selected && <ClueCards clues={[selected.clue]} position={position} />}
           </div>
         </>
       )}
     </div>
+  );
+}
+
+/**
+ * The hunt's tiles or picture. After a failure it loads again on a tap, or when the connection returns. Another source
+ * needs another key.
+ */
+function HuntBackground({ map, source }: { map: L.Map; source: Background }) {
+  const game = useGame();
+  const online = useConnection() !== 'offline';
+  const [loadFailed, setLoadFailed] = useState(false);
+  const [attempt, setAttempt] = useState(0);
+  const allowed = useMemo(() => !source.tiles || game.allowTiles(), [game, attempt]);
+  const failed = loadFailed || !allowed;
+  function retry() {
+    setLoadFailed(false);
+    setAttempt(attempt + 1);
+  }
+  useEffect(() => void (online && failed && retry()), [online]);
+
+  return (
+    <>
+      <BackgroundLayer
+        key={attempt}
+        {...{ map, source, allowed }}
+        urlOf={mediaUrl}
+        onError={() => setLoadFailed(true)}
+      />
+      {failed && (
+        <div className="map-error row small" role="status">
+          <span className="grow">{t.map.noBackground}</span>
+          <Button onClick={retry}>{t.common.retry}</Button>
+        </div>
+      )}
+    </>
   );
 }
 
@@ -144,8 +160,6 @@ function fit(map: L.Map, pins: Pin[], background?: Background, position?: Positi
   const player = position && around(position.lat, position.lon);
   if (places && player && places.getCenter().distanceTo(player.getCenter()) < NEAR_M) places.extend(player);
   const bounds = places ?? player;
-  // The padding leaves room for the controls, and for the pins and their labels.
-  const padding: L.FitBoundsOptions = { paddingTopLeft: [44, 116], paddingBottomRight: [44, 40] };
-  if (bounds) map.fitBounds(bounds, { animate: false, maxZoom: FIT_ZOOM, ...padding });
+  if (bounds) showBounds(map, bounds, { top: 116, side: 44, bottom: 40 });
   else map.fitWorld();
 }

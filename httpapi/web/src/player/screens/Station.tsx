@@ -3,11 +3,12 @@ import { useEffect } from 'preact/compat';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
+import { navigate } from '../../ui/router';
 import { Title } from '../frame/Title';
 import { useEntries } from '../guess/entries';
 import { useSender } from '../guess/useSender';
 import { Verdict } from '../guess/Verdict';
-import { navigate, openedCodes } from '../router';
+import { openedCodes } from '../openedLinks';
 import { useCell } from '../storage';
 import { usePlay } from '../usePlay';
 import './screens.css';
@@ -18,12 +19,12 @@ export function Station() {
   const [code, setCode] = useCell(openedCodes.station);
   const sender = useSender();
   const entry = useEntries().find(({ key }) => key === sender.lastKey);
-  useEffect(() => void (code || sender.lastKey || sender.busy || navigate('', { replace: true })));
+  useEffect(() => void (code || sender.lastKey || sender.busy || navigate('', { replace: true, scroll: true })));
 
   /** A code that could not be sent yet is kept, and offered in the list of clues. */
   function leave() {
     if (phase === 'playing') setCode('');
-    navigate('', { replace: true });
+    navigate('', { replace: true, scroll: true });
   }
   return (
     <div className="page station">

@@ -6,13 +6,13 @@ import { Button } from '../../ui/Button';
 import { Alert, Callout, Chip } from '../../ui/Callout';
 import { Confirm, Dialog } from '../../ui/Dialog';
 import { Markdown } from '../../ui/Markdown';
+import { navigate } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { useAction } from '../errors';
 import { Boundary } from '../frame/Boundary';
 import { Title } from '../frame/Title';
 import { NicknameField } from '../join/forms';
 import { PrivacyButton } from '../join/PrivacyNotice';
-import { navigate } from '../router';
 import { forgetTeamValues, useCell } from '../storage';
 import { theme, themes } from '../theme';
 import { usePlay } from '../usePlay';
@@ -118,7 +118,7 @@ function SignOut() {
     action.run(async () => {
       await game.leave();
       forgetTeamValues();
-      navigate('', { replace: true });
+      navigate('', { replace: true, scroll: true });
     });
   return (
     <>

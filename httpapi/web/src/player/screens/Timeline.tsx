@@ -14,7 +14,7 @@ export function Timeline() {
   );
   const items = timeline.flatMap((event) => {
     const title = titleOf(event.clue);
-    const text = declined.has(event) ? t.timeline.declined(title) : describeEvent(event, title);
+    const text = declined.has(event) ? t.timeline.events.photo_rejected(title) : describeEvent(event, title);
     const bonus = (event.bonus ?? 0) > 0 ? t.timeline.bonus(t.common.points(event.bonus!)) : undefined;
     const note = event.reason ?? event.text ?? bonus ?? event.player;
     return text ? [<Item key={event.seq} {...event} text={text} note={note} />] : [];

@@ -7,28 +7,14 @@ import { t } from '../../i18n';
  */
 export function describeEvent(event: TeamEvent, clue: string): string | undefined {
   const words = t.timeline;
+  const sentence = words.events[event.type as keyof typeof words.events];
+  if (sentence) return sentence(clue);
   switch (event.type) {
-    case 'started':
-      return words.started;
-    case 'reset':
-      return words.reset;
-    case 'hint':
-      return words.hint(clue);
-    case 'skip':
-      return words.skip(clue);
     case 'rejudged':
       if (event.after === event.before)
         return event.after === 'solved' ? words.rejudged.moved(clue) : words.rejudged.parts(clue);
       if (event.after === 'solved') return words.rejudged.solved(clue);
       return event.before === 'solved' ? words.rejudged.revoked(clue) : words.rejudged.parts(clue);
-    case 'undo':
-      return words.undo;
-    case 'photo_accepted':
-      return words.accepted(clue);
-    case 'photo_rejected':
-      return words.declined(clue);
-    case 'photo_reopened':
-      return words.reopened(clue);
     case 'adjustment':
       return words.adjustments[event.kind as keyof typeof words.adjustments]?.(clue) ?? words.corrected;
     case 'submission':

@@ -2,7 +2,7 @@
 
 import { Plus, X } from 'lucide-preact';
 import type { ReactNode } from 'preact/compat';
-import { b } from '../../../i18n/admin/editor';
+import { catalog } from '../../../i18n/admin/editor';
 import { Button, IconButton } from '../../../ui/Button';
 import { Checkbox } from '../../ui';
 import { asList, asObject, asText, equal, isObject, type Cursor, type JsonObject, type Value } from '../json';
@@ -41,17 +41,19 @@ export function Answers({ clue }: { clue: Cursor }) {
     (value) => withChoices(asObject(value)),
   );
   const [answers, require] = [tidied.at('answers'), clue.at('require')];
-  const counts = answers.items.slice(2).map((_, i): [string, string] => [String(i + 2), b.answers.require.some(i + 2)]);
+  const counts = answers.items
+    .slice(2)
+    .map((_, i): [string, string] => [String(i + 2), catalog.answers.require.some(i + 2)]);
   return (
     <>
-      <Items at={answers} name={b.answers.name} add={{ label: b.answers.add, item: () => '' }}>
+      <Items at={answers} name={catalog.answers.name} add={{ label: catalog.answers.add, item: () => '' }}>
         {(answer) => <Answer clue={clue} list="answers" answer={expanded(answer)} />}
       </Items>
       {(answers.items.length > 1 || require.value !== undefined) && (
         <SelectField
           at={require.view(asText, (value) => Number(value) || value)}
-          label={b.answers.require.label}
-          options={[['', b.answers.require.any], ...counts, ['all', b.answers.require.all]]}
+          label={catalog.answers.require.label}
+          options={[['', catalog.answers.require.any], ...counts, ['all', catalog.answers.require.all]]}
         />
       )}
     </>
@@ -61,8 +63,12 @@ export function Answers({ clue }: { clue: Cursor }) {
 export function Nudges({ clue }: { clue: Cursor }) {
   return (
     <>
-      <p className="muted small">{b.nudges.help}</p>
-      <Items at={clue.at('nudges').optional} name={b.nudges.name} add={{ label: b.nudges.add, item: () => '' }}>
+      <p className="muted small">{catalog.nudges.help}</p>
+      <Items
+        at={clue.at('nudges').optional}
+        name={catalog.nudges.name}
+        add={{ label: catalog.nudges.add, item: () => '' }}
+      >
         {(nudge) => <Answer clue={clue} list="nudges" answer={expanded(nudge)} />}
       </Items>
     </>
@@ -77,26 +83,26 @@ interface Props {
 function Answer({ clue, list, answer }: Props & { list: 'answers' | 'nudges' }) {
   const kind = kindOf(answer.value);
   const { Form, Options } = forms[kind] ?? {};
-  const kinds = Object.entries(b.answers.kinds).filter(([kind]) => list === 'answers' || forms[kind]?.nudge);
+  const kinds = Object.entries(catalog.answers.kinds).filter(([kind]) => list === 'answers' || forms[kind]?.nudge);
   const index = answer.path.at(-1) as number;
-  const reply = <TextField at={answer.at('reply')} label={b.answers.reply[list]} />;
+  const reply = <TextField at={answer.at('reply')} label={catalog.answers.reply[list]} />;
   const kindField = answer.at('kind').with(kind, (to) => {
     clue.update((value) => withKind(asObject(value), list, index, asText(to)));
   });
   return (
     <>
-      <SelectField bare at={kindField} label={b.answers.kind} options={kinds} />
+      <SelectField bare at={kindField} label={catalog.answers.kind} options={kinds} />
       {Form && <Form clue={clue} answer={answer} />}
       {list === 'nudges' && reply}
       <GroupProblems at={answer} />
       {(Options || list === 'answers') && kind !== 'staff' && (
-        <details className="build-more">
-          <summary>{b.form.more}</summary>
+        <details className="editor-more">
+          <summary>{catalog.form.more}</summary>
           <div className="stack form">
             {Options && <Options clue={clue} answer={answer} />}
             {list === 'answers' && reply}
             {list === 'answers' && clue.at('require').value !== undefined && (
-              <TextField at={answer.at('part')} label={b.answers.part} hint={b.answers.partHelp} />
+              <TextField at={answer.at('part')} label={catalog.answers.part} hint={catalog.answers.partHelp} />
             )}
           </div>
         </details>
@@ -110,12 +116,12 @@ type Fields = (props: Props) => ReactNode;
 const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } | undefined> = {
   text: {
     nudge: true,
-    Form: ({ answer }) => <TextField verbatim at={answer.at('value')} label={b.answers.text} />,
+    Form: ({ answer }) => <TextField verbatim at={answer.at('value')} label={catalog.answers.text} />,
     Options: ({ answer }) => (
       <SelectField
         at={answer.at('normalize')}
-        label={b.matching.label}
-        options={{ '': b.matching.inherit, ...b.matching.modes }}
+        label={catalog.matching.label}
+        options={{ '': catalog.matching.inherit, ...catalog.matching.modes }}
       />
     ),
   },
@@ -124,8 +130,8 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
     // As text, so that no digit is lost.
     Form: ({ answer }) => (
       <Columns>
-        <TextField verbatim at={answer.at('value')} label={b.answers.number} />
-        <TextField verbatim at={answer.at('tolerance')} label={b.answers.tolerance} placeholder="0" />
+        <TextField verbatim at={answer.at('value')} label={catalog.answers.number} />
+        <TextField verbatim at={answer.at('tolerance')} label={catalog.answers.tolerance} placeholder="0" />
       </Columns>
     ),
   },
@@ -136,14 +142,14 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
     Options: ({ answer }) => (
       <>
         <Checkbox
-          label={b.answers.polygon}
+          label={catalog.answers.polygon}
           value={!!answer.at('polygon').value}
           onChange={(polygon) => answer.update((value) => reshaped(asObject(value), polygon))}
         />
         <NumberField
           at={answer.at('max_accuracy_m')}
-          label={b.answers.accuracy}
-          unit={b.units.meters}
+          label={catalog.answers.accuracy}
+          unit={catalog.units.meters}
           placeholder="50"
         />
       </>
@@ -153,22 +159,34 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
   code: {
     nudge: true,
     Form: ({ answer }) => (
-      <TextField verbatim at={answer.at('value')} label={b.answers.code} placeholder={b.answers.generated} />
+      <TextField
+        verbatim
+        at={answer.at('value')}
+        label={catalog.answers.code}
+        placeholder={catalog.answers.generated}
+      />
     ),
   },
   photo: {
-    Form: ({ answer }) => <SelectField at={answer.at('review')} label={b.answers.review} options={b.answers.reviews} />,
+    Form: ({ answer }) => (
+      <SelectField at={answer.at('review')} label={catalog.answers.review} options={catalog.answers.reviews} />
+    ),
   },
   regex: {
     nudge: true,
     Form: ({ answer }) => (
       <>
-        <TextField verbatim at={answer.at('value')} label={b.answers.pattern} hint={b.answers.patternHelp} />
-        <Toggle at={answer.at('ignore_case')} label={b.answers.ignoreCase} on={true} />
+        <TextField
+          verbatim
+          at={answer.at('value')}
+          label={catalog.answers.pattern}
+          hint={catalog.answers.patternHelp}
+        />
+        <Toggle at={answer.at('ignore_case')} label={catalog.answers.ignoreCase} on={true} />
       </>
     ),
   },
-  staff: { Form: () => <p className="muted small">{b.answers.staffHelp}</p> },
+  staff: { Form: () => <p className="muted small">{catalog.answers.staffHelp}</p> },
 };
 
 /** A check-in at the clue's pin has no coordinates of its own in the form: it moves with the pin. */
@@ -181,8 +199,8 @@ function Circle({ clue, answer }: Props) {
       {!pinned && <PointField path={answer.path} point={point} onChange={move} />}
       <NumberField
         at={answer.at('radius_m')}
-        label={pinned ? b.answers.radiusAtPin : b.answers.radius}
-        unit={b.units.meters}
+        label={pinned ? catalog.answers.radiusAtPin : catalog.answers.radius}
+        unit={catalog.units.meters}
         placeholder={String(places.DEFAULT_RADIUS_M)}
       />
     </>
@@ -208,8 +226,8 @@ function Corners({ answer }: Props) {
       return corners.every((corner) => !!corner) ? places.withCorners(polygon.value, corners) : null;
     },
   };
-  const { corners: label, cornersHelp: hint } = b.answers;
-  return <TextArea at={polygon} codec={codec} label={label} hint={hint} unreadable={b.place.unreadable} />;
+  const { corners: label, cornersHelp: hint } = catalog.answers;
+  return <TextArea at={polygon} codec={codec} label={label} hint={hint} unreadable={catalog.place.unreadable} />;
 }
 
 /** The clue's choices, with those of this answer marked. */
@@ -224,30 +242,39 @@ function Choices({ clue, answer }: Props) {
   }
   return (
     <>
-      <p className="muted small">{b.answers.choicesHelp}</p>
+      <p className="muted small">{catalog.answers.choicesHelp}</p>
       {choices.items.map((choice, i) => {
-        const [id, name] = [choice.at('id').text, b.answers.choice(i + 1)];
+        const [id, name] = [choice.at('id').text, catalog.answers.choice(i + 1)];
         return (
-          <div key={i} className="build-choice">
+          <div key={i} className="editor-choice">
             <input
               type={(multiple ? 'checkbox' : 'radio') as 'radio'}
               name={value.path.join()}
-              aria-label={b.answers.marked(name)}
+              aria-label={catalog.answers.marked(name)}
               checked={selected.includes(id)}
               onChange={() => value.set(multiple ? toggled(id) : id)}
             />
             <TextField bare at={choice.at('text')} label={name} placeholder={name}>
-              <IconButton variant="quiet" icon={X} label={b.form.remove(name)} onClick={() => remove(choice, id)} />
+              <IconButton
+                variant="quiet"
+                icon={X}
+                label={catalog.form.remove(name)}
+                onClick={() => remove(choice, id)}
+              />
             </TextField>
           </div>
         );
       })}
       <GroupProblems at={value} />
       <GroupProblems at={choices} />
-      <Button className="build-add" icon={Plus} onClick={() => choices.append({ id: newId('choice') })}>
-        {b.answers.addChoice}
+      <Button className="editor-add" icon={Plus} onClick={() => choices.append({ id: newId('choice') })}>
+        {catalog.answers.addChoice}
       </Button>
-      <Checkbox label={b.answers.multiple} value={multiple} onChange={(on) => value.set(on ? selected : selected[0])} />
+      <Checkbox
+        label={catalog.answers.multiple}
+        value={multiple}
+        onChange={(on) => value.set(on ? selected : selected[0])}
+      />
     </>
   );
 }

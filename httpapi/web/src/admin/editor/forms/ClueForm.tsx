@@ -1,7 +1,7 @@
 import { Paperclip } from 'lucide-preact';
 import type { ReactNode } from 'preact/compat';
 import { format, t } from '../../../i18n';
-import { b } from '../../../i18n/admin/editor';
+import { catalog } from '../../../i18n/admin/editor';
 import { Button } from '../../../ui/Button';
 import { asNumber, asObject, isObject, type Cursor, type JsonObject, type Value } from '../json';
 import { itemsOf, newId } from '../items';
@@ -29,68 +29,68 @@ export function ClueForm({ hunt, at: clue, idField }: ItemFormProps) {
   const hasRounds = itemsOf(document, 'rounds').length > 0 || clue.at('round').value !== undefined;
   return (
     <>
-      <div className="stack form build-basics">
+      <div className="stack form editor-basics">
         <GroupProblems at={clue} />
-        <f.TextField at={clue.at('title')} label={b.form.title} />
-        <MarkdownField at={clue.at('prompt')} label={b.clue.prompt} placeholder={b.clue.promptExample} />
+        <f.TextField at={clue.at('title')} label={catalog.form.title} />
+        <MarkdownField at={clue.at('prompt')} label={catalog.clue.prompt} placeholder={catalog.clue.promptExample} />
         <f.Columns>
-          <f.NumberField at={clue.at('points')} label={b.clue.points} placeholder="0" />
+          <f.NumberField at={clue.at('points')} label={catalog.clue.points} placeholder="0" />
           {hasRounds && (
             <f.SelectField
               at={clue.at('round')}
-              label={b.clue.round}
-              options={[['', b.clue.noRound], ...optionsOf(document, 'rounds')]}
+              label={catalog.clue.round}
+              options={[['', catalog.clue.noRound], ...optionsOf(document, 'rounds')]}
             />
           )}
         </f.Columns>
       </div>
-      <f.Section open title={b.answers.title} of={of('answers', 'choices', 'require')} summary={count('answers')}>
+      <f.Section open title={catalog.answers.title} of={of('answers', 'choices', 'require')} summary={count('answers')}>
         <Answers clue={clue} />
       </f.Section>
-      <f.Section title={b.trial.title} of={[]}>
+      <f.Section title={catalog.trial.title} of={[]}>
         <TryBox document={document} clue={asObject(clue.value)} />
       </f.Section>
       <Place clue={clue} />
-      <f.Section title={b.hints.title} of={of('hints')} summary={count('hints')}>
+      <f.Section title={catalog.hints.title} of={of('hints')} summary={count('hints')}>
         <f.Items
           at={clue.at('hints').optional}
-          name={b.hints.name}
-          add={{ label: b.hints.add, item: () => ({ id: newId('hint') }) }}
+          name={catalog.hints.name}
+          add={{ label: catalog.hints.add, item: () => ({ id: newId('hint') }) }}
         >
           {(hint) => (
             <>
-              <MarkdownField at={hint.at('text')} label={b.hints.text} />
+              <MarkdownField at={hint.at('text')} label={catalog.hints.text} />
               <Price at={hint} />
             </>
           )}
         </f.Items>
       </f.Section>
-      <f.Section title={b.nudges.title} of={of('nudges')} summary={count('nudges')}>
+      <f.Section title={catalog.nudges.title} of={of('nudges')} summary={count('nudges')}>
         <Nudges clue={clue} />
       </f.Section>
       <Unlock
         document={document}
         at={clue.at('unlock')}
-        always={clue.at('round').value ? b.unlock.withRound : b.unlock.always}
+        always={clue.at('round').value ? catalog.unlock.withRound : catalog.unlock.always}
       />
       <Scoring clue={clue} />
       <Attempts at={clue.at('attempts')} inherited={hunt.at('attempts')} />
       <f.Section
-        title={b.skip.title}
+        title={catalog.skip.title}
         of={of('skip', 'closes_at')}
-        summary={clue.at('skip').value ? b.skip.allowed : ''}
+        summary={clue.at('skip').value ? catalog.skip.allowed : ''}
       >
-        <f.Toggle at={clue.at('skip')} label={b.skip.allow} on={{}} />
+        <f.Toggle at={clue.at('skip')} label={catalog.skip.allow} on={{}} />
         <GroupProblems at={clue.at('skip')} />
         {clue.at('skip').value && <Price at={clue.at('skip')} />}
-        <f.TimeField at={clue.at('closes_at')} label={b.skip.closes} />
+        <f.TimeField at={clue.at('closes_at')} label={catalog.skip.closes} />
       </f.Section>
-      <f.Section title={b.uploads.files} of={of('files')} summary={count('files')}>
+      <f.Section title={catalog.uploads.files} of={of('files')} summary={count('files')}>
         <Files at={clue.at('files').optional} />
       </f.Section>
-      <f.Section title={b.clue.more} of={of('solution', 'tags', 'id', 'meta')}>
-        <MarkdownField at={clue.at('solution')} label={b.clue.solution} hint={b.clue.solutionHelp} />
-        <f.ListField at={clue.at('tags')} label={b.clue.tags} hint={b.clue.tagsHelp} />
+      <f.Section title={catalog.clue.more} of={of('solution', 'tags', 'id', 'meta')}>
+        <MarkdownField at={clue.at('solution')} label={catalog.clue.solution} hint={catalog.clue.solutionHelp} />
+        <f.ListField at={clue.at('tags')} label={catalog.clue.tags} hint={catalog.clue.tagsHelp} />
         {idField}
         <GroupProblems at={clue.at('meta')} />
       </f.Section>
@@ -102,9 +102,9 @@ export function ClueForm({ hunt, at: clue, idField }: ItemFormProps) {
 function Price({ at }: { at: Cursor }) {
   return (
     <f.Columns>
-      <f.NumberField at={at.at('cost')} label={b.hints.cost} unit={b.units.points} placeholder="0" />
-      <f.DurationField at={at.at('penalty')} label={b.hints.penalty} placeholder="0" />
-      <f.DurationField at={at.at('after')} label={b.hints.after} placeholder="0" />
+      <f.NumberField at={at.at('cost')} label={catalog.hints.cost} unit={catalog.units.points} placeholder="0" />
+      <f.DurationField at={at.at('penalty')} label={catalog.hints.penalty} placeholder="0" />
+      <f.DurationField at={at.at('after')} label={catalog.hints.after} placeholder="0" />
     </f.Columns>
   );
 }
@@ -120,7 +120,7 @@ function Place({ clue }: { clue: Cursor }) {
     location.update((old) => ({ ...asObject(old), show: to, radius_m: undefined, center: undefined }));
   const place = (clue: JsonObject) => ({ ...clue, location: clue.location ?? {} });
   return (
-    <f.Section title={b.place.title} of={[location]} summary={formatPoint(point) || b.place.none}>
+    <f.Section title={catalog.place.title} of={[location]} summary={formatPoint(point) || catalog.place.none}>
       <PointField
         path={location.path}
         point={point}
@@ -130,23 +130,23 @@ function Place({ clue }: { clue: Cursor }) {
       <GroupProblems at={location.at('center')} />
       {location.value !== undefined && (
         <>
-          <f.SelectField at={show.with(show.value, setShow)} label={b.place.show} options={b.place.shows} />
+          <f.SelectField at={show.with(show.value, setShow)} label={catalog.place.show} options={catalog.place.shows} />
           {show.value === 'area' && (
             <f.NumberField
               at={radius.with(radius.value, setRadius)}
-              label={b.place.area}
-              unit={b.units.meters}
+              label={catalog.place.area}
+              unit={catalog.units.meters}
               placeholder={String(DEFAULT_AREA_M)}
             />
           )}
           <f.NumberField
             at={location.at('required_within_m')}
-            label={b.place.presence}
-            unit={b.units.meters}
-            placeholder={b.place.anywhere}
+            label={catalog.place.presence}
+            unit={catalog.units.meters}
+            placeholder={catalog.place.anywhere}
           />
-          <Button className="build-add" onClick={() => location.set(undefined)}>
-            {b.place.remove}
+          <Button className="editor-add" onClick={() => location.set(undefined)}>
+            {catalog.place.remove}
           </Button>
         </>
       )}
@@ -162,14 +162,19 @@ function Scoring({ clue }: { clue: Cursor }) {
     const { minimum = Math.ceil(points / 5), decay = 10 } = asObject(scoring.value);
     scoring.set(to === 'values' ? { values: [points] } : to && { curve: to, minimum, decay });
   }
-  const summary = b.scoring.kinds[kind as keyof typeof b.scoring.kinds];
+  const summary = catalog.scoring.kinds[kind as keyof typeof catalog.scoring.kinds];
   return (
     <f.Section
-      title={b.scoring.title}
+      title={catalog.scoring.title}
       of={[scoring, clue.at('first_solves')]}
       summary={kind ? summary : t.common.points(points)}
     >
-      <f.SelectField exact at={scoring.with(kind, setKind)} label={b.scoring.value} options={b.scoring.kinds} />
+      <f.SelectField
+        exact
+        at={scoring.with(kind, setKind)}
+        label={catalog.scoring.value}
+        options={catalog.scoring.kinds}
+      />
       {kind === 'values' && (
         <f.ListField
           numbers
@@ -177,21 +182,24 @@ function Scoring({ clue }: { clue: Cursor }) {
             (v) => v,
             (v) => v ?? [],
           )}
-          label={b.scoring.values}
-          hint={b.scoring.valuesHelp}
+          label={catalog.scoring.values}
+          hint={catalog.scoring.valuesHelp}
         />
       )}
       {kind && kind !== 'values' && (
         <f.Columns>
-          <f.NumberField at={scoring.at('minimum')} label={b.scoring.minimum} unit={b.units.points} />
-          <f.NumberField at={scoring.at('decay')} label={kind === 'linear' ? b.scoring.step : b.scoring.decay} />
+          <f.NumberField at={scoring.at('minimum')} label={catalog.scoring.minimum} unit={catalog.units.points} />
+          <f.NumberField
+            at={scoring.at('decay')}
+            label={kind === 'linear' ? catalog.scoring.step : catalog.scoring.decay}
+          />
         </f.Columns>
       )}
       <f.ListField
         numbers
         at={clue.at('first_solves')}
-        label={b.scoring.bonuses}
-        placeholder={b.scoring.bonusesExample}
+        label={catalog.scoring.bonuses}
+        placeholder={catalog.scoring.bonusesExample}
       />
     </f.Section>
   );
@@ -200,19 +208,19 @@ function Scoring({ clue }: { clue: Cursor }) {
 function Files({ at }: { at: Cursor }) {
   return (
     <>
-      <f.Items at={at} name={b.uploads.file}>
+      <f.Items at={at} name={catalog.uploads.file}>
         {(file) => (
           <>
-            <f.TextField bare at={isObject(file.value) ? file.at('name') : file} label={b.uploads.name} />
+            <f.TextField bare at={isObject(file.value) ? file.at('name') : file} label={catalog.uploads.name} />
             {isObject(file.value) && <GroupProblems at={file} />}
           </>
         )}
       </f.Items>
-      <p className="small muted">{b.uploads.filesHelp}</p>
+      <p className="small muted">{catalog.uploads.filesHelp}</p>
       <UploadButton
         multiple
         icon={Paperclip}
-        label={b.uploads.addFile}
+        label={catalog.uploads.addFile}
         onUploaded={(media, { name }) => at.append({ name, media })}
       />
     </>

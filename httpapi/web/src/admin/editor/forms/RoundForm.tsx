@@ -1,4 +1,4 @@
-import { b } from '../../../i18n/admin/editor';
+import { catalog } from '../../../i18n/admin/editor';
 import { Button } from '../../../ui/Button';
 import { asObject, type Value } from '../json';
 import { itemsOf, mapItems } from '../items';
@@ -25,20 +25,24 @@ export function RoundForm({ hunt, at: round, idField }: ItemFormProps) {
     );
   return (
     <>
-      <div className="stack form build-basics">
+      <div className="stack form editor-basics">
         <GroupProblems at={round} />
-        <TextField at={round.at('title')} label={b.form.title} />
-        <MarkdownField at={round.at('description')} label={b.form.description} />
-        <SelectField at={round.at('order').with(order, setOrder)} label={b.round.order} options={b.round.orders} />
-        {order && <NumberField at={open.at('open')} label={b.round.open} placeholder="1" />}
+        <TextField at={round.at('title')} label={catalog.form.title} />
+        <MarkdownField at={round.at('description')} label={catalog.form.description} />
+        <SelectField
+          at={round.at('order').with(order, setOrder)}
+          label={catalog.round.order}
+          options={catalog.round.orders}
+        />
+        {order && <NumberField at={open.at('open')} label={catalog.round.open} placeholder="1" />}
         {loose > 0 && (
-          <Button className="build-add" onClick={adopt}>
-            {b.round.adopt(loose)}
+          <Button className="editor-add" onClick={adopt}>
+            {catalog.round.adopt(loose)}
           </Button>
         )}
       </div>
-      <Unlock document={document} at={round.at('unlock')} always={b.unlock.always} />
-      <Section title={b.form.more} of={[round.at('id')]}>
+      <Unlock document={document} at={round.at('unlock')} always={catalog.unlock.always} />
+      <Section title={catalog.form.more} of={[round.at('id')]}>
         {idField}
       </Section>
     </>

@@ -1,7 +1,7 @@
 import { Upload } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../../i18n';
-import { b } from '../../../i18n/admin/editor';
+import { catalog } from '../../../i18n/admin/editor';
 import { parseDuration } from '../../../i18n/format';
 import { defaultMap } from '../../data';
 import { asList, asObject, type Cursor, type Value } from '../json';
@@ -11,7 +11,7 @@ import { MarkdownField, UploadButton } from './media';
 import { GroupProblems } from './problems';
 import { optionsOf } from './Unlock';
 
-const words = b.settings;
+const words = catalog.settings;
 
 export function SettingsForm({ hunt }: { hunt: Cursor }) {
   const of = (...fields: string[]) => fields.map((field) => hunt.at(field));
@@ -19,11 +19,15 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
   const registration = hunt.at('registration');
   return (
     <>
-      <div className="stack form build-basics">
+      <div className="stack form editor-basics">
         <GroupProblems at={hunt} />
         <GroupProblems at={hunt.at('id')} />
-        <f.TextField at={hunt.at('title')} label={b.form.title} />
-        <MarkdownField at={hunt.at('description')} label={b.form.description} placeholder={words.descriptionExample} />
+        <f.TextField at={hunt.at('title')} label={catalog.form.title} />
+        <MarkdownField
+          at={hunt.at('description')}
+          label={catalog.form.description}
+          placeholder={words.descriptionExample}
+        />
       </div>
       <f.Section
         title={words.schedule}
@@ -50,7 +54,7 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
               at={hunt.at('registration_code')}
               label={words.code}
               hint={words.codeHint}
-              placeholder={b.form.none}
+              placeholder={catalog.form.none}
             />
             <f.NumberField at={hunt.at('max_teams')} label={words.maxTeams} placeholder="500" />
           </f.Columns>
@@ -60,14 +64,14 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
       <Ranking at={hunt.at('ranking').optional} />
       <Background at={hunt.at('map')} />
       <Attempts at={hunt.at('attempts')} />
-      <f.Section title={b.matching.title} of={of('normalize')}>
+      <f.Section title={catalog.matching.title} of={of('normalize')}>
         <f.SelectField
           at={hunt.at('normalize').view(
             (value) => value ?? 'loose',
             (value) => (value === 'loose' ? undefined : value),
           )}
-          label={b.matching.label}
-          options={b.matching.modes}
+          label={catalog.matching.label}
+          options={catalog.matching.modes}
         />
       </f.Section>
     </>
@@ -100,7 +104,7 @@ function Clock({ hunt }: { hunt: Cursor }) {
       <f.SelectField
         at={finish}
         label={words.finish}
-        options={[['', b.form.none], ...optionsOf(asObject(hunt.value), 'clues')]}
+        options={[['', catalog.form.none], ...optionsOf(asObject(hunt.value), 'clues')]}
       />
       <f.Toggle at={clock} label={words.timed} on={{ start: 'team' }} />
       <GroupProblems at={clock} />
@@ -116,7 +120,7 @@ function Clock({ hunt }: { hunt: Cursor }) {
           <GroupProblems at={late} />
           {late.value !== undefined && (
             <f.Columns>
-              <f.NumberField at={late.at('points')} label={words.latePoints} unit={b.units.points} />
+              <f.NumberField at={late.at('points')} label={words.latePoints} unit={catalog.units.points} />
               <f.DurationField at={late.at('per')} label={words.latePer} />
             </f.Columns>
           )}
@@ -131,7 +135,7 @@ function Ranking({ at }: { at: Cursor }) {
   const names: Record<string, string> = words.criteria;
   const chosen = at.items.map(({ text }) => text);
   const unused = Object.keys(names).filter((key) => !chosen.includes(key));
-  const summary = chosen.map((key) => names[key] ?? key).join(' · ') || b.form.default;
+  const summary = chosen.map((key) => names[key] ?? key).join(' · ') || catalog.form.default;
   return (
     <f.Section title={words.ranking} of={[at]} summary={summary}>
       <p className="muted small">{words.rankingHelp}</p>

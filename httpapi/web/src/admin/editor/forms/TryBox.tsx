@@ -2,7 +2,7 @@ import { useRef, useState } from 'preact/compat';
 import { asApiError } from '../../../data/api';
 import type { Schemas } from '../../../data/model';
 import { format } from '../../../i18n';
-import { b } from '../../../i18n/admin/editor';
+import { catalog } from '../../../i18n/admin/editor';
 import { Button } from '../../../ui/Button';
 import { Callout } from '../../../ui/Callout';
 import { Field } from '../../../ui/Field';
@@ -35,7 +35,7 @@ export function TryBox({ document, clue }: { document: JsonObject; clue: JsonObj
     const guess = { document: { ...document, clues: [clue] }, clue: idOf(clue), answer: answer || undefined, position };
     const outcome = await body(api.POST('/v1/hunts:try', { body: guess as Schemas['NewTrial'] })).then(
       (trial) => ({ trial }),
-      (cause) => ({ error: asApiError(cause).code === 'invalid' ? b.trial.invalid : errorMessage(cause) }),
+      (cause) => ({ error: asApiError(cause).code === 'invalid' ? catalog.trial.invalid : errorMessage(cause) }),
     );
     if (request === latest.current) setResult({ clue, ...outcome });
   }
@@ -43,24 +43,24 @@ export function TryBox({ document, clue }: { document: JsonObject; clue: JsonObj
   const { trial, error } = result?.clue === clue ? result : {};
   return (
     <Form onSubmit={submit}>
-      {located && <PointField path={['trial']} label={b.trial.position} point={point} onChange={setPoint} />}
+      {located && <PointField path={['trial']} label={catalog.trial.position} point={point} onChange={setPoint} />}
       <Field
         verbatim
-        label={b.trial.guess}
-        hint={located ? b.trial.checkInHelp : undefined}
+        label={catalog.trial.guess}
+        hint={located ? catalog.trial.checkInHelp : undefined}
         value={answer}
         onChange={setAnswer}
       >
-        <Button type="submit">{b.trial.submit}</Button>
+        <Button type="submit">{catalog.trial.submit}</Button>
       </Field>
       <div role="status">
         {error && <Callout tone="bad">{error}</Callout>}
         {trial && (
           <Callout
             tone={tones[trial.verdict as keyof typeof tones] ?? 'neutral'}
-            title={b.trial.verdicts[trial.verdict]}
+            title={catalog.trial.verdicts[trial.verdict]}
           >
-            {trial.distance_m !== undefined && b.trial.distance(format.distance(trial.distance_m))}
+            {trial.distance_m !== undefined && catalog.trial.distance(format.distance(trial.distance_m))}
             {trial.reply && <Markdown text={trial.reply} />}
           </Callout>
         )}

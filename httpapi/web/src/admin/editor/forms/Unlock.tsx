@@ -1,4 +1,4 @@
-import { b } from '../../../i18n/admin/editor';
+import { catalog } from '../../../i18n/admin/editor';
 import { describe, kindOf, titles, type Kind } from '../conditions';
 import { asList, asObject, isObject, type Cursor, type Json, type JsonObject, type Value } from '../json';
 import { idOf, itemsOf, titleOf, type List } from '../items';
@@ -17,7 +17,7 @@ interface Props {
 export function Unlock({ document, at, always }: Props & { always: string }) {
   const words = describe(at.value, titles(document));
   return (
-    <Section title={b.unlock.title} of={[at]} summary={words || always}>
+    <Section title={catalog.unlock.title} of={[at]} summary={words || always}>
       <Condition document={document} at={at} always={always} />
     </Section>
   );
@@ -55,10 +55,10 @@ function Condition({ document, at, always }: Props & { always?: string }) {
       (value) => value ?? '',
     );
   const clue = (cursor: Cursor) => (
-    <SelectField at={cursor} label={b.unlock.clue} options={optionsOf(document, 'clues')} />
+    <SelectField at={cursor} label={catalog.unlock.clue} options={optionsOf(document, 'clues')} />
   );
-  const count = <NumberField at={field('at_least')} label={b.unlock.count} />;
-  const delay = <DurationField at={field('after')} label={b.unlock.delay} />;
+  const count = <NumberField at={field('at_least')} label={catalog.unlock.count} />;
+  const delay = <DurationField at={field('after')} label={catalog.unlock.delay} />;
   // The problems of a bare clue are shown at the field that names it.
   const kindField = (kind === 'solved' ? at.at('kind') : at).with(kind, (to) =>
     at.set(converted({ document, at }, to as Kind)),
@@ -69,23 +69,23 @@ function Condition({ document, at, always }: Props & { always?: string }) {
         exact
         bare={!always}
         at={kindField}
-        label={always ? b.unlock.when : b.unlock.kind}
-        options={{ ...(always && { '': always }), ...b.unlock.kinds }}
+        label={always ? catalog.unlock.when : catalog.unlock.kind}
+        options={{ ...(always && { '': always }), ...catalog.unlock.kinds }}
       />
       {kind === 'solved' && clue(at.with(isObject(at.value) ? at.value.solved : at.value, at.set))}
       {(kind === 'of' || kind === 'at_least') && count}
       {(kind === 'all' || kind === 'any' || kind === 'of') && (
-        <Items at={at.at(kind)} name={b.unlock.name} add={{ label: b.unlock.add, item: () => '' }}>
+        <Items at={at.at(kind)} name={catalog.unlock.name} add={{ label: catalog.unlock.add, item: () => '' }}>
           {(part) => <Condition document={document} at={part} />}
         </Items>
       )}
       {kind === 'round' && (
         <Columns>
           {count}
-          <SelectField at={field('round')} label={b.clue.round} options={optionsOf(document, 'rounds')} />
+          <SelectField at={field('round')} label={catalog.clue.round} options={optionsOf(document, 'rounds')} />
         </Columns>
       )}
-      {kind === 'score' && <NumberField at={field('score')} label={b.clue.points} />}
+      {kind === 'score' && <NumberField at={field('score')} label={catalog.clue.points} />}
       {kind === 'after' && delay}
       {(kind === 'since' || kind === 'since_unlock') && (
         <Columns>
@@ -93,7 +93,7 @@ function Condition({ document, at, always }: Props & { always?: string }) {
           {clue(field(kind))}
         </Columns>
       )}
-      {kind === 'at' && <TimeField at={field('at')} label={b.unlock.time} />}
+      {kind === 'at' && <TimeField at={field('at')} label={catalog.unlock.time} />}
     </>
   );
 }

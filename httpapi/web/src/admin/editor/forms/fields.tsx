@@ -2,7 +2,7 @@
 
 import { ChevronRight, Plus, X } from 'lucide-preact';
 import { useEffect, useId, useState, type ComponentProps, type ReactNode } from 'preact/compat';
-import { b } from '../../../i18n/admin/editor';
+import { catalog } from '../../../i18n/admin/editor';
 import { parseDuration } from '../../../i18n/format';
 import { Button, IconButton } from '../../../ui/Button';
 import { Checkbox } from '../../ui';
@@ -37,7 +37,7 @@ export function Frame({ at, label, hint, bare, control, exact, error, children }
   const problems = [...useProblems([at], exact), ...(error ? [{ path, detail: error, tone: 'bad' as const }] : [])];
   const invalid = problems.some(({ tone }) => tone === 'bad');
   return (
-    <div className="field build-field">
+    <div className="field editor-field">
       <label htmlFor={id} className={bare ? 'visually-hidden' : undefined}>
         {label}
       </label>
@@ -45,7 +45,7 @@ export function Frame({ at, label, hint, bare, control, exact, error, children }
         {control({ id, 'data-path': path, 'aria-invalid': invalid, 'aria-describedby': `${id}-notes` })}
         {children}
       </div>
-      <div id={`${id}-notes`} className="build-notes">
+      <div id={`${id}-notes`} className="editor-notes">
         <Messages problems={problems} />
         {hint && <p className="muted small">{hint}</p>}
       </div>
@@ -131,7 +131,7 @@ export function DurationField({ seconds, ...props }: FieldProps & { seconds?: bo
       return typeof number === 'number' ? `${number}${suffix}` : number;
     },
   };
-  return <NumberField codec={codec} unit={seconds ? b.units.seconds : b.units.minutes} {...props} />;
+  return <NumberField codec={codec} unit={seconds ? catalog.units.seconds : catalog.units.minutes} {...props} />;
 }
 
 const localTime: Codec = {
@@ -179,7 +179,9 @@ export type Options = Record<string, string> | [string, string][];
 export function SelectField({ options, exact, ...frame }: FieldProps & { options: Options; exact?: boolean }) {
   const { text, set } = frame.at;
   const known = Array.isArray(options) ? options : Object.entries(options);
-  const all = known.some(([value]) => value === text) ? known : [[text, text || b.form.choose] as const, ...known];
+  const all = known.some(([value]) => value === text)
+    ? known
+    : [[text, text || catalog.form.choose] as const, ...known];
   return (
     <Frame
       {...frame}
@@ -210,7 +212,7 @@ export function Toggle({ at, label, on, off }: { at: Cursor; label: string; on?:
 
 /** Fields side by side, where they fit. */
 export function Columns({ children }: { children: ReactNode }) {
-  return <div className="build-columns">{children}</div>;
+  return <div className="editor-columns">{children}</div>;
 }
 
 interface SectionProps {
@@ -229,12 +231,12 @@ export function Section({ title, of, summary, open: initially = false, children 
   const [open, setOpen] = useState(initially || !!tone);
   useEffect(() => void (tone && setOpen(true)), [tone]);
   return (
-    <details className="build-section" open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
+    <details className="editor-section" open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>
         <ChevronRight className="directional" />
         <strong>{title}</strong>
         <span className="grow muted small">{!open && summary}</span>
-        {tone && <ProblemIcon tone={tone} label={b.problems.tones[tone]} />}
+        {tone && <ProblemIcon tone={tone} label={catalog.problems.tones[tone]} />}
       </summary>
       <div className="stack form">{children}</div>
     </details>
@@ -254,14 +256,19 @@ export function Items({ at, name, add, children }: ItemsProps) {
   return (
     <>
       {at.items.map((item, i) => (
-        <div key={i} className="build-item" role="group" aria-label={name(i + 1)}>
+        <div key={i} className="editor-item" role="group" aria-label={name(i + 1)}>
           <div className="stack form grow">{children(item)}</div>
-          <IconButton variant="quiet" icon={X} label={b.form.remove(name(i + 1))} onClick={() => item.set(undefined)} />
+          <IconButton
+            variant="quiet"
+            icon={X}
+            label={catalog.form.remove(name(i + 1))}
+            onClick={() => item.set(undefined)}
+          />
         </div>
       ))}
       <GroupProblems at={at} />
       {add && (
-        <Button className="build-add" icon={Plus} onClick={() => at.append(add.item())}>
+        <Button className="editor-add" icon={Plus} onClick={() => at.append(add.item())}>
           {add.label}
         </Button>
       )}

@@ -2,7 +2,7 @@
 
 import { ImagePlus, type LucideIcon } from 'lucide-preact';
 import { useRef, useState } from 'preact/compat';
-import { b } from '../../../i18n/admin/editor';
+import { catalog } from '../../../i18n/admin/editor';
 import { shrinkPhoto } from '../../../player/device/photo';
 import { Button } from '../../../ui/Button';
 import { Alert } from '../../../ui/Callout';
@@ -40,7 +40,7 @@ export function UploadButton({ icon, label, picture, multiple, quiet, prepare, o
   return (
     <div className="stack tight">
       <Button
-        className="build-add"
+        className="editor-add"
         variant={quiet ? 'quiet' : 'secondary'}
         icon={icon}
         busy={action.busy}
@@ -68,8 +68,8 @@ export function UploadButton({ icon, label, picture, multiple, quiet, prepare, o
 
 export function UploadProgress({ name, fraction }: { name: string; fraction: number }) {
   return (
-    <label className="build-upload small muted">
-      {b.uploads.sending(name)}
+    <label className="editor-upload small muted">
+      {catalog.uploads.sending(name)}
       <progress value={fraction} />
     </label>
   );
@@ -86,12 +86,12 @@ export function MarkdownField(props: FieldProps) {
   const append = (media: string) =>
     props.at.update((text) => `${asText(text).trimEnd()}\n\n![](media:${media})\n`.trimStart());
   return (
-    <div className="build-markdown">
+    <div className="editor-markdown">
       <TextArea {...props} />
       <UploadButton
         quiet
         icon={ImagePlus}
-        label={b.uploads.picture}
+        label={catalog.uploads.picture}
         picture
         prepare={preparePicture}
         onUploaded={append}

@@ -1,5 +1,5 @@
 import { LocateFixed } from 'lucide-preact';
-import { b } from '../../../i18n/admin/editor';
+import { catalog } from '../../../i18n/admin/editor';
 import { locator } from '../../../player/device/position';
 import { useAction } from '../../../player/errors';
 import { IconButton } from '../../../ui/Button';
@@ -33,7 +33,7 @@ interface Props {
 }
 
 /** Coordinates that are typed, pasted or measured. */
-export function PointField({ path, point, onChange, label = b.place.coordinates }: Props) {
+export function PointField({ path, point, onChange, label = catalog.place.coordinates }: Props) {
   const { busy, error, locate } = useLocate();
   const at = new Cursor(point && { ...point }, [...path, 'lat'], (change, source) =>
     onChange(pointOf(change(undefined))!, source),
@@ -45,10 +45,10 @@ export function PointField({ path, point, onChange, label = b.place.coordinates 
         at={at}
         label={label}
         codec={coordinates}
-        placeholder={b.place.example}
-        unreadable={b.place.unreadable}
+        placeholder={catalog.place.example}
+        unreadable={catalog.place.unreadable}
       >
-        <IconButton icon={LocateFixed} label={b.place.useMine} busy={busy} onClick={() => locate(onChange)} />
+        <IconButton icon={LocateFixed} label={catalog.place.useMine} busy={busy} onClick={() => locate(onChange)} />
       </TextField>
       <Alert>{error}</Alert>
     </>

@@ -34,12 +34,12 @@ export function sentence(detail: string): string {
 
 export function ProblemIcon({ tone, label }: { tone: Problem['tone']; label?: string }) {
   const Icon = tone === 'bad' ? CircleAlert : TriangleAlert;
-  return <Icon className={`build-problem-icon tone-${tone}`} role={label ? 'img' : undefined} aria-label={label} />;
+  return <Icon className={`editor-problem-icon tone-${tone}`} role={label ? 'img' : undefined} aria-label={label} />;
 }
 
 export function Messages({ problems }: { problems: Problem[] }) {
   return problems.map(({ detail, tone }, i) => (
-    <p key={i} className={`build-problem tone-${tone}`}>
+    <p key={i} className={`editor-problem tone-${tone}`}>
       <ProblemIcon tone={tone} /> {sentence(detail)}
     </p>
   ));

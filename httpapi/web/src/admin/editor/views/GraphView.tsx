@@ -2,7 +2,7 @@ import { graphlib, layout } from '@dagrejs/dagre';
 import { Layers, Minus, Plus, Workflow } from 'lucide-preact';
 import { memo, useLayoutEffect, useMemo, useRef, useState } from 'preact/compat';
 import { t } from '../../../i18n';
-import { b } from '../../../i18n/admin/editor';
+import { catalog } from '../../../i18n/admin/editor';
 import { IconButton } from '../../../ui/Button';
 import { Empty } from '../../../ui/Empty';
 import { describe, titles } from '../conditions';
@@ -82,21 +82,21 @@ export default function GraphView({ document, check, problems, selection, select
 
   if (nodes.length === 0) {
     return (
-      <Empty icon={Workflow} title={b.graph.empty}>
-        {b.graph.emptyHelp}
+      <Empty icon={Workflow} title={catalog.graph.empty}>
+        {catalog.graph.emptyHelp}
       </Empty>
     );
   }
   const faults = problems.filter(({ path, tone }) => tone === 'bad' && /^\w+\[\d+\]\.(unlock|order)/.test(path));
   const scale = zoom * Math.min(1, Math.max(MIN_FIT, room && arranged ? room.width / arranged.width : 1));
   return (
-    <div className="build-graph-view">
-      <div className="build-toolbar row">
-        <p className="grow muted small">{b.graph.legend}</p>
+    <div className="editor-graph-view">
+      <div className="editor-toolbar row">
+        <p className="grow muted small">{catalog.graph.legend}</p>
         <IconButton icon={Plus} label={t.picture.zoomIn} onClick={() => setZoom(zoom * ZOOM_STEP)} />
         <IconButton icon={Minus} label={t.picture.zoomOut} onClick={() => setZoom(zoom / ZOOM_STEP)} />
       </div>
-      <div ref={canvas} className="build-graph">
+      <div ref={canvas} className="editor-graph">
         {arranged && (
           <Drawing
             {...{ nodes, edges, arranged, scale, checked, select }}
@@ -105,9 +105,9 @@ export default function GraphView({ document, check, problems, selection, select
         )}
       </div>
       {(faults.length > 0 || independent.length > 0) && (
-        <div className="build-notes-bar" role="group" aria-label={b.graph.notes} tabIndex={0}>
+        <div className="editor-notes-bar" role="group" aria-label={catalog.graph.notes} tabIndex={0}>
           <Messages problems={faults} />
-          {independent.length > 0 && <p className="muted small">{b.graph.independent(independent.length)}</p>}
+          {independent.length > 0 && <p className="muted small">{catalog.graph.independent(independent.length)}</p>}
         </div>
       )}
     </div>
@@ -138,12 +138,12 @@ const Drawing = memo(function Drawing({ nodes, edges, arranged, scale, checked, 
   }, [selected, size.width]);
   return (
     <div ref={root} style={{ width: `${width * scale}px`, height: `${height * scale}px` }}>
-      <div className="build-graph-plane" style={{ width: `${width}px`, height: `${height}px`, scale: String(scale) }}>
+      <div className="editor-graph-plane" style={{ width: `${width}px`, height: `${height}px`, scale: String(scale) }}>
         <svg width={width} height={height} aria-hidden="true">
           {['plain', 'fault'].map((name) => (
             <marker
               key={name}
-              id={`build-arrow-${name}`}
+              id={`editor-arrow-${name}`}
               className={name}
               viewBox="0 0 8 8"
               refX="7"
@@ -158,11 +158,11 @@ const Drawing = memo(function Drawing({ nodes, edges, arranged, scale, checked, 
           {edges.map((edge) => (
             <path
               key={`${edge.from}>${edge.to}`}
-              className="build-edge"
+              className="editor-edge"
               data-optional={edge.optional}
               data-fault={edge.fault}
               d={arranged.path(edge)}
-              marker-end={`url(#build-arrow-${edge.fault ? 'fault' : 'plain'})`}
+              marker-end={`url(#editor-arrow-${edge.fault ? 'fault' : 'plain'})`}
             />
           ))}
         </svg>
@@ -174,7 +174,7 @@ const Drawing = memo(function Drawing({ nodes, edges, arranged, scale, checked, 
             <button
               key={key}
               type="button"
-              className={`build-node ${list}`}
+              className={`editor-node ${list}`}
               style={{ left: `${x}px`, top: `${y}px`, width: `${size.width}px`, height: `${size.height}px` }}
               title={condition}
               data-fault={fault}
@@ -186,7 +186,7 @@ const Drawing = memo(function Drawing({ nodes, edges, arranged, scale, checked, 
                 <strong>
                   {fault ? <ProblemIcon tone="bad" /> : list === 'rounds' && <Layers />} {item ? titleOf(item) : id}
                 </strong>
-                <small>{fault ? b.graph.faults[fault] : condition}</small>
+                <small>{fault ? catalog.graph.faults[fault] : condition}</small>
               </span>
             </button>
           );

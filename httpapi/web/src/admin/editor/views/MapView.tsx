@@ -1,12 +1,12 @@
 import L from 'leaflet';
-import 'leaflet/dist/leaflet.css';
-import { Crosshair, LocateFixed, MapPin, MapPinPlus, Maximize, Minus, Move, Pencil, Plus, Search } from 'lucide-preact';
-import { use, useCallback, useEffect, useRef, useState } from 'preact/compat';
+import { Crosshair, LocateFixed, MapPin, MapPinPlus, Move, Pencil, Search } from 'lucide-preact';
+import { use, useCallback, useEffect, useState } from 'preact/compat';
 import { t } from '../../../i18n';
-import { b } from '../../../i18n/admin/editor';
-import { backgroundLayer, boundsOf, MAX_ZOOM, type Background } from '../../../player/map/background';
-import '../../../player/map/map.css';
-import { Button, IconButton } from '../../../ui/Button';
+import { catalog } from '../../../i18n/admin/editor';
+import { boundsOf, type Background } from '../../../map/background';
+import { MapCanvas, MapControls, PLACE_ZOOM, showBounds } from '../../../map/canvas';
+import { BackgroundLayer } from '../../../map/layers';
+import { Button } from '../../../ui/Button';
 import { Alert } from '../../../ui/Callout';
 import { Field } from '../../../ui/Field';
 import { Form } from '../../../ui/Form';
@@ -20,8 +20,6 @@ import * as places from '../places';
 import type { ViewProps } from '../Workspace';
 import { Station, toPoint } from './layers';
 
-/** The zoom at which a place is shown: a few hundred meters across. */
-const PLACE_ZOOM = 17;
 /** Below this zoom a tap is too coarse for a station, and zooms in instead. */
 const MIN_TAP_ZOOM = 13;
 /** With more pins than this, their titles would cover each other. */
@@ -52,76 +50,26 @@ function backgroundOf(document: JsonObject): Background {
 
 function fit(map: L.Map, document: JsonObject) {
   const bounds = extentOf(document) ?? boundsOf(backgroundOf(document));
-  if (bounds)
-    map.fitBounds(bounds, {
-      animate: false,
-      maxZoom: PLACE_ZOOM,
-      paddingTopLeft: [50, 110],
-      paddingBottomRight: [50, 60],
-    });
+  if (bounds) showBounds(map, bounds, { top: 110, side: 50, bottom: 60 });
   else map.setView([25, 0], 1);
 }
 
-/** Creates the map. `close` is whether a tap is precise enough for a station. */
-function useMap(hunt: string, document: JsonObject) {
-  const container = useRef<HTMLDivElement>(null);
-  const [map, setMap] = useState<L.Map>();
-  const [close, setClose] = useState(true);
-  useEffect(() => {
-    // A double tap would add stations while it zooms.
-    const options = { zoomControl: false, attributionControl: false, doubleClickZoom: false, zoomSnap: 0.25 };
-    const map = L.map(container.current!, { ...options, maxZoom: MAX_ZOOM });
-    const last = views.get(hunt);
-    map.on('moveend', () => {
-      views.set(hunt, { center: map.getCenter(), zoom: map.getZoom() });
-      setClose(map.getZoom() >= MIN_TAP_ZOOM);
-    });
-    if (last) map.setView(last.center, last.zoom);
-    else fit(map, document);
-    L.control.scale({ imperial: false }).addTo(map);
-    const resize = new ResizeObserver(() => map.invalidateSize());
-    resize.observe(map.getContainer());
-    setMap(map);
-    return () => {
-      resize.disconnect();
-      map.remove();
-    };
-  }, []);
-  return { container, map, close };
-}
-
-/** Shows the draft's background, and returns why it is missing. */
-function useBackground(map: L.Map | undefined, background: Background, saved: boolean): string | undefined {
-  const mediaUrl = use(MediaUrl);
-  const [failed, setFailed] = useState(false);
-  // The policy of the page can only name the tile server of the saved hunt.
-  const allowed = allowTiles(background.tiles, saved);
-  useEffect(() => {
-    setFailed(false);
-    if (!map || !allowed) return undefined;
-    let removed = false;
-    const fail = () => setFailed(true);
-    const events = { error: fail, tileerror: fail, tileload: () => setFailed(false) };
-    const loading = backgroundLayer(background, mediaUrl).then(
-      (layer) => (removed ? undefined : layer?.on(events).addTo(map)),
-      fail,
-    );
-    return () => {
-      removed = true;
-      void loading.then((layer) => layer?.remove());
-    };
-  }, [map, allowed, JSON.stringify(background)]);
-  return !allowed ? b.map.saveForTiles : failed ? b.map.noBackground : undefined;
-}
-
 export default function MapView({ hunt, editor, document, saved, clue: selected, round, select }: ViewProps) {
-  const { container, map, close } = useMap(hunt, document);
-  const background = backgroundOf(document);
-  const failed = useBackground(map, background, saved);
+  const [map, setMap] = useState<L.Map>();
+  /** Whether a tap is precise enough for a station. */
+  const [close, setClose] = useState(true);
   const [kind, setKind] = useState<StationKind>('visit');
   const [placing, setPlacing] = useState<string>();
   const [searching, setSearching] = useState(false);
   const here = useLocate();
+
+  const mediaUrl = use(MediaUrl);
+  const background = backgroundOf(document);
+  // The policy of the page can only name the tile server of the saved hunt.
+  const allowed = allowTiles(background.tiles, saved);
+  const [failed, setFailed] = useState(false);
+  useEffect(() => setFailed(false), [allowed, JSON.stringify(background)]);
+  const backgroundProblem = !allowed ? catalog.map.saveForTiles : failed ? catalog.map.noBackground : undefined;
 
   const clues = groups(document).flatMap((group) => group.clues);
   const placed = clues.filter((clue) => placesOf(clue).length > 0).length;
@@ -135,12 +83,24 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
     [editor],
   );
 
+  function setUp(map: L.Map) {
+    map.doubleClickZoom.disable(); // a double tap would add stations while it zooms
+    const last = views.get(hunt);
+    map.on('moveend', () => {
+      views.set(hunt, { center: map.getCenter(), zoom: map.getZoom() });
+      setClose(map.getZoom() >= MIN_TAP_ZOOM);
+    });
+    if (last) map.setView(last.center, last.zoom);
+    else fit(map, document);
+    setMap(map);
+  }
+
   /** Adds a station, or places the selected clue. */
   function drop(point: places.Point) {
     setPlacing(undefined);
     if (target) return onChange(idOf(target), (clue) => places.placeClue(clue, point));
     const id = newId('station');
-    const station = { id, round, title: b.map.station(clues.length + 1), points: 10, location: { ...point } };
+    const station = { id, round, title: catalog.map.station(clues.length + 1), points: 10, location: { ...point } };
     editor.edit((latest) => insert(latest, 'clues', { ...station, answers: places.stationKinds[kind](point) }));
     onSelect(id);
   }
@@ -171,28 +131,32 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
   }, [map, selected?.id, pin?.lat, pin?.lon]);
 
   const bare = !background.tiles && !background.image && !background.pmtiles;
-  const options = Object.entries(b.map.kinds).map(([value, label]) => ({ value: value as StationKind, label }));
+  const options = Object.entries(catalog.map.kinds).map(([value, label]) => ({ value: value as StationKind, label }));
   return (
-    <div className="build-map-view">
-      <div className="build-toolbar row">
-        <div className="grow build-map-kind">
-          <Select compact label={b.map.kind} options={options} value={kind} onChange={setKind} />
+    <div className="editor-map-view">
+      <div className="editor-toolbar row">
+        <div className="grow editor-map-kind">
+          <Select compact label={catalog.map.kind} options={options} value={kind} onChange={setKind} />
         </div>
         <Button icon={MapPinPlus} busy={here.busy} onClick={() => here.locate((point) => (show(point), drop(point)))}>
-          {b.map.addHere}
+          {catalog.map.addHere}
         </Button>
         <Menu
-          label={b.map.more}
+          label={catalog.map.more}
           items={[
-            { label: b.map.find, icon: Search, onSelect: () => setSearching(true) },
-            close && { label: b.map.addAtCenter, icon: Crosshair, onSelect: () => drop(toPoint(map!.getCenter())) },
-            close && placed > 0 && { label: b.map.moveAll, icon: Move, onSelect: moveAll },
+            { label: catalog.map.find, icon: Search, onSelect: () => setSearching(true) },
+            close && {
+              label: catalog.map.addAtCenter,
+              icon: Crosshair,
+              onSelect: () => drop(toPoint(map!.getCenter())),
+            },
+            close && placed > 0 && { label: catalog.map.moveAll, icon: Move, onSelect: moveAll },
           ]}
         />
       </div>
       <Alert>{here.error}</Alert>
-      <div className="map build-map" data-adding={close}>
-        <div ref={container} className="map-canvas" role="group" aria-label={b.map.title} />
+      <div className="map editor-map" data-adding={close}>
+        <MapCanvas label={catalog.map.title} onCreate={setUp} />
         {map &&
           clues.map((clue, i) => (
             <Station
@@ -203,36 +167,44 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
               labeled={placed <= MAX_LABELS}
             />
           ))}
-        <div className="map-controls row">
-          <IconButton icon={Maximize} label={t.map.fit} onClick={() => fit(map!, document)} />
-          <IconButton icon={Plus} label={t.picture.zoomIn} onClick={() => map!.zoomIn()} />
-          <IconButton icon={Minus} label={t.picture.zoomOut} onClick={() => map!.zoomOut()} />
-        </div>
-        {background.attribution && <p className="map-attribution">{background.attribution}</p>}
+        {map && <MapControls map={map} onFit={() => fit(map, document)} />}
+        {map && (
+          <BackgroundLayer
+            map={map}
+            source={background}
+            allowed={allowed}
+            urlOf={mediaUrl}
+            onError={() => setFailed(true)}
+            onTileLoad={() => setFailed(false)}
+          />
+        )}
         {(searching || (!close && placed === 0 && (map?.getZoom() ?? 0) < 2)) && (
           <FindPlace onFound={show} onClose={searching ? () => setSearching(false) : undefined} />
         )}
       </div>
-      <div className="build-map-status row wrap small" role="status">
+      <div className="editor-map-status row wrap small" role="status">
         <span className="grow muted">
-          {failed ?? (!close ? b.map.zoomIn : target ? b.map.tapToPlace(titleOf(target)) : b.map.tap)}
+          {backgroundProblem ??
+            (!close ? catalog.map.zoomIn : target ? catalog.map.tapToPlace(titleOf(target)) : catalog.map.tap)}
         </span>
         {bare && (
-          <Button onClick={() => editor.edit((latest) => ({ ...latest, map: defaultMap }))}>{b.map.useStreets}</Button>
+          <Button onClick={() => editor.edit((latest) => ({ ...latest, map: defaultMap }))}>
+            {catalog.map.useStreets}
+          </Button>
         )}
         {selected && !unplaced && (
           <Button
-            className="build-narrow"
+            className="editor-narrow"
             icon={Pencil}
-            aria-label={b.map.editLabel(titleOf(selected))}
+            aria-label={catalog.map.editLabel(titleOf(selected))}
             onClick={() => select({ list: 'clues', id: idOf(selected) })}
           >
-            {b.map.edit}
+            {catalog.map.edit}
           </Button>
         )}
         {unplaced && close && (
           <Button icon={MapPin} onClick={() => setPlacing(target ? undefined : idOf(unplaced))}>
-            {target ? t.common.cancel : b.map.place}
+            {target ? t.common.cancel : catalog.map.place}
           </Button>
         )}
       </div>
@@ -251,16 +223,16 @@ function FindPlace({ onFound, onClose }: { onFound: (point: places.Point) => voi
     if (point) onFound(point);
   }
   return (
-    <div className="card build-find">
+    <div className="card editor-find">
       <Form onSubmit={go}>
-        <h2>{b.map.where}</h2>
+        <h2>{catalog.map.where}</h2>
         <Button variant="primary" icon={LocateFixed} busy={busy} onClick={() => locate(onFound)}>
-          {b.place.useMine}
+          {catalog.place.useMine}
         </Button>
-        <Field verbatim label={b.map.goTo} placeholder={b.place.example} value={text} onChange={setText}>
-          <Button type="submit">{b.map.go}</Button>
+        <Field verbatim label={catalog.map.goTo} placeholder={catalog.place.example} value={text} onChange={setText}>
+          <Button type="submit">{catalog.map.go}</Button>
         </Field>
-        <Alert>{unreadable ? b.place.unreadable : error}</Alert>
+        <Alert>{unreadable ? catalog.place.unreadable : error}</Alert>
         {onClose && <Button onClick={onClose}>{t.common.cancel}</Button>}
       </Form>
     </div>

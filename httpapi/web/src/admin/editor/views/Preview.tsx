@@ -4,7 +4,7 @@ import { Smartphone } from 'lucide-preact';
 import { useEffect, useMemo, useState } from 'preact/compat';
 import { PreviewGame, type Clue, type Game, type GameState, type Schemas } from '../../../data';
 import { Cell } from '../../../data/observable';
-import { b } from '../../../i18n/admin/editor';
+import { catalog } from '../../../i18n/admin/editor';
 import { ClueBody } from '../../../player/clues/ClueScreen';
 import { Alert } from '../../../ui/Callout';
 import { Empty } from '../../../ui/Empty';
@@ -39,16 +39,16 @@ function useTeamView(document: JsonObject, clue: JsonObject) {
 export default function Preview({ document, clue }: ViewProps) {
   if (!clue && !document.description) {
     return (
-      <Empty icon={Smartphone} title={b.preview.empty}>
-        {b.preview.emptyHelp}
+      <Empty icon={Smartphone} title={catalog.preview.empty}>
+        {catalog.preview.emptyHelp}
       </Empty>
     );
   }
   return (
-    <div className="build-preview">
-      <div className="build-phone">
-        <p className="build-phone-bar brand">{titleOf(document)}</p>
-        <div className="build-phone-screen" role="group" aria-label={b.preview.label} tabIndex={0}>
+    <div className="editor-preview">
+      <div className="editor-phone">
+        <p className="editor-phone-bar brand">{titleOf(document)}</p>
+        <div className="editor-phone-screen" role="group" aria-label={catalog.preview.label} tabIndex={0}>
           {clue ? <PreviewClue document={document} clue={clue} /> : <Markdown text={asText(document.description)} />}
         </div>
       </div>

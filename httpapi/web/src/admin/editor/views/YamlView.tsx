@@ -1,6 +1,6 @@
 import { Download } from 'lucide-preact';
 import { useRef } from 'preact/compat';
-import { b } from '../../../i18n/admin/editor';
+import { catalog } from '../../../i18n/admin/editor';
 import { IconButton } from '../../../ui/Button';
 import { saveFile } from '../../data';
 import { ProblemIcon } from '../forms/problems';
@@ -23,17 +23,17 @@ export default function YamlView({ hunt, editor, document, unparsed, check, prob
       ?.scrollIntoView({ block: 'center', inline: 'start' });
   }
   return (
-    <div className="build-yaml-view">
-      <div className="build-toolbar row">
-        <p className="grow muted small">{b.yaml.help}</p>
+    <div className="editor-yaml-view">
+      <div className="editor-toolbar row">
+        <p className="grow muted small">{catalog.yaml.help}</p>
         <IconButton
           icon={Download}
-          label={b.yaml.download}
+          label={catalog.yaml.download}
           onClick={() => saveFile(`${hunt}.yaml`, new Blob([text]))}
         />
       </div>
-      <div className="build-yaml" dir="ltr">
-        <div className="build-yaml-sheet">
+      <div className="editor-yaml" dir="ltr">
+        <div className="editor-yaml-sheet">
           <pre aria-hidden="true">{lines.map((_, i) => i + 1).join('\n')}</pre>
           {problems.map(
             ({ line, tone }, i) =>
@@ -41,7 +41,7 @@ export default function YamlView({ hunt, editor, document, unparsed, check, prob
           )}
           <textarea
             ref={area}
-            aria-label={b.yaml.label}
+            aria-label={catalog.yaml.label}
             aria-invalid={problems[0]?.tone === 'bad'}
             wrap="off"
             rows={lines.length + 1}
@@ -56,13 +56,13 @@ export default function YamlView({ hunt, editor, document, unparsed, check, prob
         </div>
       </div>
       {problems.length > 0 && (
-        <ul className="plain build-notes-bar" aria-label={b.problems.title}>
+        <ul className="plain editor-notes-bar" aria-label={catalog.problems.title}>
           {problems.map(({ line = 1, path, detail, tone }, i) => (
             <li key={i}>
-              <button type="button" className="build-problem-link" onClick={() => goTo(line)}>
+              <button type="button" className="editor-problem-link" onClick={() => goTo(line)}>
                 <ProblemIcon tone={tone} />
                 <span>
-                  <strong>{b.yaml.line(line)}</strong> {path && `${path}: `}
+                  <strong>{catalog.yaml.line(line)}</strong> {path && `${path}: `}
                   {detail}
                 </span>
               </button>

@@ -1,8 +1,9 @@
 /** The layers of the editor's map. */
 
 import L from 'leaflet';
-import { createPortal, memo, useEffect, useRef, useState, type KeyboardEvent, type ReactNode } from 'preact/compat';
-import { b } from '../../../i18n/admin/editor';
+import { memo, useEffect, type KeyboardEvent } from 'preact/compat';
+import { catalog } from '../../../i18n/admin/editor';
+import { Marker } from '../../../map/layers';
 import { asObject, getIn, setIn, type JsonObject } from '../json';
 import { idOf, titleOf } from '../items';
 import * as places from '../places';
@@ -12,38 +13,6 @@ const toLatLng = ({ lat, lon }: places.Point) => L.latLng(lat, lon);
 export function toPoint(position: L.LatLng): places.Point {
   const { lat, lng } = position.wrap();
   return places.rounded({ lat, lon: lng });
-}
-
-interface HandleProps {
-  map: L.Map;
-  point: places.Point;
-  raised?: boolean;
-  /** Called during a drag, with a name that is the same for all of that drag. */
-  onMove: (to: places.Point, drag: string) => void;
-  children: ReactNode;
-}
-
-let drags = 0;
-
-/** A marker that can be dragged. */
-function Handle({ map, point, raised, onMove, children }: HandleProps) {
-  const [html] = useState(() => document.createElement('div'));
-  const [marker] = useState(() => {
-    const icon = L.divIcon({ html, className: '', iconSize: [0, 0] });
-    return L.marker(toLatLng(point), { icon, draggable: true, autoPan: true, keyboard: false });
-  });
-  const [dragging, setDragging] = useState(false);
-  const move = useRef(onMove);
-  move.current = onMove;
-  useEffect(() => {
-    marker.on('dragstart', () => (drags++, setDragging(true))).on('dragend', () => setDragging(false));
-    marker.on('drag', () => move.current(toPoint(marker.getLatLng()), `drag ${drags}`)).addTo(map);
-    return () => void marker.off().remove();
-  }, [map, marker]);
-  useEffect(() => {
-    if (!dragging) marker.setLatLng(toLatLng(point)).setZIndexOffset(raised ? 1000 : 0);
-  }, [marker, point.lat, point.lon, raised, dragging]);
-  return createPortal(children, html);
 }
 
 /** The arrow keys move a focused pin by this many pixels. */
@@ -75,7 +44,7 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
   const [points, circles, polygons] = [places.pointsOf(clue), places.circlesOf(clue), places.polygonsOf(clue)];
   const pin = places.pinOf(clue);
   useEffect(() => {
-    const style = (kind: string) => ({ className: `build-shape ${kind}`, interactive: false });
+    const style = (kind: string) => ({ className: `editor-shape ${kind}`, interactive: false });
     const shapes = L.layerGroup([
       ...circles.map((circle) => L.circle(toLatLng(circle), { radius: circle.radius, ...style(circle.kind) })),
       ...polygons.map(({ corners }) => L.polygon(corners.map(toLatLng), style('answer'))),
@@ -85,10 +54,11 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
   if (!pin) return null;
 
   /** Moves a point of the latest version of the clue. A clue that has only a polygon is moved as a whole. */
-  const movePoint = (i: number) => (to: places.Point, source: string) =>
+  const movePoint = (i: number) => (position: L.LatLng, source: string) =>
     onChange(
       id,
       (latest) => {
+        const to = toPoint(position);
         const from = places.pointsOf(latest)[i];
         if (from) return places.movePoint(latest, from, to);
         return places.mapPoints(latest, places.translation(places.pinOf(latest) ?? to, to));
@@ -100,50 +70,54 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
     if (!step) return;
     event.preventDefault();
     event.stopPropagation();
-    movePoint(0)(toPoint(map.unproject(map.project(toLatLng(pin!)).add(step))), `keys ${id}`);
+    movePoint(0)(map.unproject(map.project(toLatLng(pin!)).add(step)), `keys ${id}`);
   }
   return (
     <>
-      <Handle map={map} point={pin} raised={selected} onMove={movePoint(0)}>
+      <Marker map={map} lat={pin.lat} lon={pin.lon} layer={Number(selected)} onDrag={movePoint(0)}>
         <button
           type="button"
           className="pin"
-          aria-label={b.map.pin(titleOf(clue))}
+          aria-label={catalog.map.pin(titleOf(clue))}
           aria-pressed={selected}
           onClick={() => onSelect(id)}
           onKeyDown={onKeyDown}
         >
           <span className="pin-head">
-            <span className="build-pin-number">{number}</span>
+            <span className="editor-pin-number">{number}</span>
           </span>
           {(labeled || selected) && <span className="pin-label">{titleOf(clue)}</span>}
         </button>
-      </Handle>
+      </Marker>
       {selected &&
         points.slice(1).map((point, i) => (
-          <Handle key={i} map={map} point={point} raised onMove={movePoint(i + 1)}>
-            <span className="build-handle point" title={b.map.point} />
-          </Handle>
+          <Marker key={i} map={map} lat={point.lat} lon={point.lon} layer={1} onDrag={movePoint(i + 1)}>
+            <span className="editor-handle point" title={catalog.map.point} />
+          </Marker>
         ))}
       {selected &&
         circles.map((circle) => {
           const center = toLatLng(circle);
           const east = { lat: circle.lat, lon: center.toBounds(2 * circle.radius).getEast() };
-          const resize = (to: places.Point, source: string) => {
-            const radius = Math.max(1, Math.round(center.distanceTo(toLatLng(to))));
+          const resize = (position: L.LatLng, source: string) => {
+            const radius = Math.max(1, Math.round(center.distanceTo(toLatLng(toPoint(position)))));
             onChange(id, (latest) => places.withRadius(latest, circle, radius), source);
           };
           return (
-            <Handle key={circle.path.join()} map={map} point={east} raised onMove={resize}>
-              <span className="build-handle" title={b.map.radius} data-label={b.map.meters(circle.radius)} />
-            </Handle>
+            <Marker key={circle.path.join()} map={map} lat={east.lat} lon={east.lon} layer={1} onDrag={resize}>
+              <span
+                className="editor-handle"
+                title={catalog.map.radius}
+                data-label={catalog.map.meters(circle.radius)}
+              />
+            </Marker>
           );
         })}
       {selected &&
         polygons.flatMap(({ corners, path }) =>
           (corners.length > MAX_HANDLES ? [] : corners).map((corner, i) => {
-            const reshape = (to: places.Point, source: string) => {
-              const changed = corners.map((old, j) => (j === i ? to : old));
+            const reshape = (position: L.LatLng, source: string) => {
+              const changed = corners.map((old, j) => (j === i ? toPoint(position) : old));
               onChange(
                 id,
                 (latest) => asObject(setIn(latest, path, places.withCorners(getIn(latest, path), changed))),
@@ -151,9 +125,9 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
               );
             };
             return (
-              <Handle key={`${path} ${i}`} map={map} point={corner} raised onMove={reshape}>
-                <span className="build-handle" title={b.map.corner} />
-              </Handle>
+              <Marker key={`${path} ${i}`} map={map} lat={corner.lat} lon={corner.lon} layer={1} onDrag={reshape}>
+                <span className="editor-handle" title={catalog.map.corner} />
+              </Marker>
             );
           }),
         )}

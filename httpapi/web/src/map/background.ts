@@ -1,5 +1,5 @@
 import L from 'leaflet';
-import { mediaUrl, type Hunt } from '../../data';
+import type { Hunt } from '../data/model';
 
 export type Background = NonNullable<Hunt['map']>;
 
@@ -13,10 +13,7 @@ export function boundsOf({ bounds = [] }: Background = {}): L.LatLngBounds | und
 }
 
 /** Returns the layer of a hunt's background, if it has one. It rejects if a PMTiles archive cannot be read. */
-export async function backgroundLayer(
-  map: Background,
-  urlOf: (id: string) => string = mediaUrl,
-): Promise<L.Layer | undefined> {
+export async function backgroundLayer(map: Background, urlOf: (id: string) => string): Promise<L.Layer | undefined> {
   const bounds = boundsOf(map);
   if (map.image && bounds) return L.imageOverlay(urlOf(map.image), bounds, { pane: 'tilePane' });
   // OpenStreetMap's servers reject requests without a referrer.

@@ -1,9 +1,10 @@
 import { CameraOff, Megaphone, MessageCircleQuestion, Send, Sparkles, type LucideIcon } from 'lucide-preact';
-import { useEffect, useRef, useState } from 'preact/compat';
+import { useEffect, useRef } from 'preact/compat';
 import { format, t } from '../../i18n';
+import { Link, usePath } from '../../ui/router';
+import { clearToasts, showToast, Toasts } from '../../ui/Toasts';
 import { describeGuess, useEntries, verdictStyle } from '../guess/entries';
 import { declinedBy } from '../guess/reviews';
-import { Link, usePath } from '../router';
 import { useClueTitle, usePlay } from '../usePlay';
 
 const VISIBLE_MS = 6000;
@@ -16,13 +17,23 @@ interface Toast {
 }
 
 /** Announces what happens outside the current screen: solves, messages, and verdicts on guesses that were delayed. */
-export function Toasts() {
+export function News() {
   const { timeline, notices, clues } = usePlay();
   const entries = useEntries();
   const path = usePath();
   const titleOf = useClueTitle();
-  const [toast, setToast] = useState<Toast>();
-  const show = (next: Toast) => next.to !== path && setToast(next);
+  function show({ icon: Icon, text, to, points }: Toast) {
+    if (to === path) return;
+    clearToasts();
+    showToast(
+      <Link to={to} className="toast">
+        <Icon />
+        <span className="grow">{text}</span>
+        {!!points && <strong>{format.signed(points)}</strong>}
+      </Link>,
+      VISIBLE_MS,
+    );
+  }
 
   useRemoved(
     entries.filter((entry) => entry.status === 'queued' && entry.problem).map((entry) => entry.key),
@@ -55,23 +66,9 @@ export function Toasts() {
   });
   useAdded(notices.length, () => show({ icon: Megaphone, text: t.toast.notice, to: 'messages' }));
 
-  useEffect(() => {
-    const timer = setTimeout(() => setToast(undefined), VISIBLE_MS);
-    return () => clearTimeout(timer);
-  }, [toast]);
-  useEffect(() => setToast(undefined), [path]);
+  useEffect(() => clearToasts, [path]);
 
-  return (
-    <div className="toasts" aria-live="polite">
-      {toast && (
-        <Link key={toast.text} to={toast.to} className="toast">
-          <toast.icon />
-          <span className="grow">{toast.text}</span>
-          {!!toast.points && <strong>{format.signed(toast.points)}</strong>}
-        </Link>
-      )}
-    </div>
-  );
+  return <Toasts className="toasts" />;
 }
 
 /** Calls onAdded with each index that a list has gained since the previous render. */

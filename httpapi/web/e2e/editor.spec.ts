@@ -62,7 +62,7 @@ test('a teacher builds five stations on the map, outdoors on a phone', async ({ 
   await field(page, 'Guess').fill('OAK!');
   await button(page, 'Try').click();
   await expect(page.getByText('Correct', { exact: true })).toBeVisible();
-  await phone.audit('build-phone-form');
+  await phone.audit('editor-phone-form');
   await view(page, 'Preview');
   await expect(page.getByRole('group', { name: 'What teams see' })).toContainText('Which tree is this?');
   await save(page);
@@ -107,7 +107,7 @@ test('a template comes with its files, and is edited on the map and as YAML', as
   await button(page, 'Add files').click();
   await (await chooser).setFiles({ name: 'tides.txt', mimeType: 'text/plain', buffer: Buffer.from('High at noon') });
   await expect(field(page, 'File name')).toHaveValue('tides.txt');
-  await desktop.audit('build-map');
+  await desktop.audit('editor-map');
 
   const pictureChooser = page.waitForEvent('filechooser');
   const uploaded = page.waitForResponse(/\/media\?picture=true/);
@@ -136,7 +136,7 @@ test('a template comes with its files, and is edited on the map and as YAML', as
   await expect(button(page, 'The end of the pier In a cycle')).toBeVisible();
   await expect(button(page, 'ghost Does not exist')).toBeVisible();
   await expect(button(page, 'The fountain Never unlocks')).toBeVisible();
-  await desktop.audit('build-graph');
+  await desktop.audit('editor-graph');
   await button(page, 'Undo').click();
 
   await view(page, 'YAML');
@@ -235,7 +235,7 @@ test('two editors never overwrite each other', async ({ cluster, organizer }) =>
   expect((await stored(cluster, 'shared')).clues[0]).toMatchObject({ title: 'Ann’s gate', points: 30 });
   await bea.getByRole('radio', { name: 'Theirs Ann’s gate' }).check();
   await bea.getByRole('radio', { name: 'Yours 40' }).check();
-  await second.audit('build-conflict');
+  await second.audit('editor-conflict');
   await button(bea, 'Merge and save').click();
   await expect(button(bea, 'Saved')).toBeVisible();
   expect((await stored(cluster, 'shared')).clues).toEqual([

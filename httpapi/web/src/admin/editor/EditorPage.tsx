@@ -3,14 +3,14 @@ import { useEffect, useMemo, useRef, useState, type ReactNode } from 'preact/com
 import { asApiError } from '../../data/api';
 import { useObservable } from '../../data/live';
 import type { Live } from '../../data/model';
-import { b } from '../../i18n/admin/editor';
+import { catalog } from '../../i18n/admin/editor';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { api, body, downloadUrl, updates, useAction, useHunt } from '../data';
 import { session } from '../data/session';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
 import { Loaded, Menu, Page, toast } from '../ui';
-import './build.css';
+import './editor.css';
 import { ConflictsDialog, ProblemsDialog } from './dialogs';
 import { Editor, isDirty, type SaveResult } from './editor';
 import { AllProblems, problemsOf, sentence, type Problem } from './forms/problems';
@@ -19,7 +19,7 @@ import { serverOf } from './server';
 import { draftStorage } from './storage';
 import { useNavigation, Workspace } from './Workspace';
 
-export default function BuildPage() {
+export default function EditorPage() {
   const { id, version } = useHunt();
   const [opened, setOpened] = useState<Live<Editor>>({});
   useEffect(() => {
@@ -33,7 +33,7 @@ export default function BuildPage() {
     return updates.subscribe(({ type }) => type === 'reset' && void open());
   }, [opened.data]);
   useEffect(() => void opened.data?.refresh(), [opened.data, version]);
-  return <Loaded query={opened}>{(editor) => <Build hunt={id} editor={editor} />}</Loaded>;
+  return <Loaded query={opened}>{(editor) => <HuntEditor hunt={id} editor={editor} />}</Loaded>;
 }
 
 /** Returns those of the clues that teams have guessed at. If that is unknown, it returns all. */
@@ -45,7 +45,7 @@ async function guessed(hunt: string, clues: string[]): Promise<string[]> {
   return clues.filter((id) => played(id) ?? true);
 }
 
-function Build({ hunt, editor }: { hunt: string; editor: Editor }) {
+function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
   const state = useObservable(editor.state);
   const { document, check, unparsed } = state;
   const dirty = isDirty(state);
@@ -63,8 +63,8 @@ function Build({ hunt, editor }: { hunt: string; editor: Editor }) {
       const result = await editor.save();
       if (result.outcome === 'conflict') return setConflict(result);
       if (result.outcome === 'invalid') return setListing(true);
-      if (result.merged) toast(b.save.merged);
-      else if (!result.before.clues && result.after.clues) toast(b.save.next);
+      if (result.merged) toast(catalog.save.merged);
+      else if (!result.before.clues && result.after.clues) toast(catalog.save.next);
       // Some warnings depend on what teams have played, so only a save returns them.
       const warnings = result.warnings.filter(({ detail }) => !known.some((warning) => warning.detail === detail));
       const changed = await guessed(hunt, rematched(result.before, result.after));
@@ -81,7 +81,7 @@ function Build({ hunt, editor }: { hunt: string; editor: Editor }) {
     else navigation.select(subjectOf(check?.document ?? document, path), { path });
   }
   function print() {
-    if (dirty) toast(b.save.beforePrinting, { tone: 'bad' });
+    if (dirty) toast(catalog.save.beforePrinting, { tone: 'bad' });
     else open(downloadUrl(`/v1/hunts/${hunt}/sheets/stations`), '_blank', 'noopener');
   }
 
@@ -91,30 +91,30 @@ function Build({ hunt, editor }: { hunt: string; editor: Editor }) {
     <>
       {problems.length > 0 && (
         <Button
-          className={`build-count tone-${errors ? 'bad' : 'warn'}`}
+          className={`editor-count tone-${errors ? 'bad' : 'warn'}`}
           icon={errors ? CircleAlert : TriangleAlert}
           onClick={() => setListing(true)}
         >
-          {errors ? b.problems.errors(errors) : b.problems.warnings(problems.length)}
+          {errors ? catalog.problems.errors(errors) : catalog.problems.warnings(problems.length)}
         </Button>
       )}
       <IconButton
         icon={Undo2}
-        label={b.save.undo}
+        label={catalog.save.undo}
         disabled={state.undo.length === 0 || unparsed !== undefined}
         onClick={() => editor.undo()}
       />
-      <Button className="build-wide" icon={Printer} onClick={print}>
-        {b.save.print}
+      <Button className="editor-wide" icon={Printer} onClick={print}>
+        {catalog.save.print}
       </Button>
       <Menu
-        label={b.save.more}
+        label={catalog.save.more}
         items={[
           state.redo.length > 0 &&
-            unparsed === undefined && { label: b.save.redo, icon: Redo2, onSelect: () => editor.redo() },
-          { label: b.save.print, icon: Printer, onSelect: print },
+            unparsed === undefined && { label: catalog.save.redo, icon: Redo2, onSelect: () => editor.redo() },
+          { label: catalog.save.print, icon: Printer, onSelect: print },
           dirty && {
-            label: b.save.discard,
+            label: catalog.save.discard,
             icon: RotateCcw,
             danger: true,
             onSelect: () => (editor.discard(), void editor.refresh()),
@@ -122,39 +122,39 @@ function Build({ hunt, editor }: { hunt: string; editor: Editor }) {
         ]}
       />
       <Button
-        className="build-save"
+        className="editor-save"
         variant="primary"
         icon={dirty ? undefined : Check}
         busy={saving.busy}
         disabled={!dirty}
         onClick={save}
       >
-        {dirty ? b.save.save : b.save.saved}
+        {dirty ? catalog.save.save : catalog.save.saved}
       </Button>
     </>
   );
   return (
-    <div className="build-page">
-      <Page wide title={b.title} actions={actions}>
-        <Alert>{saving.error && b.save.failed(saving.error)}</Alert>
-        <div className="build-banners" role="status">
-          {state.volatile && <Callout tone="warn">{b.save.volatile}</Callout>}
-          {state.behind && <Callout tone="info">{b.save.behind}</Callout>}
+    <div className="editor-page">
+      <Page wide title={catalog.title} actions={actions}>
+        <Alert>{saving.error && catalog.save.failed(saving.error)}</Alert>
+        <div className="editor-banners" role="status">
+          {state.volatile && <Callout tone="warn">{catalog.save.volatile}</Callout>}
+          {state.behind && <Callout tone="info">{catalog.save.behind}</Callout>}
           {broken && (
-            <Banner text={b.yaml.broken}>
-              <Button onClick={() => editor.editYaml(undefined)}>{b.yaml.discard}</Button>
+            <Banner text={catalog.yaml.broken}>
+              <Button onClick={() => editor.editYaml(undefined)}>{catalog.yaml.discard}</Button>
             </Banner>
           )}
           {afterSave.warnings.length > 0 && (
             <Banner text={afterSave.warnings.map(sentence).join('. ')}>
-              <Button onClick={() => setAfterSave({ ...afterSave, warnings: [] })}>{b.save.dismiss}</Button>
+              <Button onClick={() => setAfterSave({ ...afterSave, warnings: [] })}>{catalog.save.dismiss}</Button>
             </Banner>
           )}
           {afterSave.rejudge.length > 0 && (
-            <Banner text={b.save.rejudge(afterSave.rejudge.length)}>
-              <Button onClick={() => setRejudging(true)}>{b.save.previewRejudge}</Button>
+            <Banner text={catalog.save.rejudge(afterSave.rejudge.length)}>
+              <Button onClick={() => setRejudging(true)}>{catalog.save.previewRejudge}</Button>
               <Button variant="quiet" onClick={() => setAfterSave({ ...afterSave, rejudge: [] })}>
-                {b.save.dismiss}
+                {catalog.save.dismiss}
               </Button>
             </Banner>
           )}
@@ -194,7 +194,7 @@ function Banner({ text, children }: { text: string; children: ReactNode }) {
   return (
     <Callout tone="warn">
       <div className="row wrap">
-        <p className="build-banner-text">{text}</p>
+        <p className="editor-banner-text">{text}</p>
         {children}
       </div>
     </Callout>
@@ -212,10 +212,10 @@ function useLeaveWarning(editor: Editor, dirty: boolean) {
     return () => done.abort();
   }, [editor, dirty]);
   useEffect(() => {
-    if (dirty) toast(b.save.restored);
+    if (dirty) toast(catalog.save.restored);
     return () => {
       // Signing out discards the draft.
-      if (isDirty(editor.state.get()) && session.get().staff) toast(b.save.left, { tone: 'bad' });
+      if (isDirty(editor.state.get()) && session.get().staff) toast(catalog.save.left, { tone: 'bad' });
     };
   }, [editor]);
 }
