@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -136,8 +137,9 @@ func exitTable(t *testing.T, r *doctest.Reference) {
 			if !ok {
 				continue
 			}
-			if spec.Comment == nil {
-				t.Errorf("%s: %s needs a comment at the end of its line", name, spec.Names[0])
+			meaning := strings.TrimPrefix(cmp.Or(spec.Comment, spec.Doc).Text(), spec.Names[0].Name+":")
+			if meaning == "" {
+				t.Errorf("%s: %s needs a comment", name, spec.Names[0])
 			}
 			var kinds []string
 			for _, kind := range fsm.Kinds() {
@@ -145,7 +147,7 @@ func exitTable(t *testing.T, r *doctest.Reference) {
 					kinds = append(kinds, kind.String())
 				}
 			}
-			r.Row(code.Value, strings.TrimSpace(spec.Comment.Text()), doctest.Spans(kinds...))
+			r.Row(code.Value, strings.Join(strings.Fields(meaning), " "), doctest.Spans(kinds...))
 		}
 	}
 }

@@ -15,8 +15,8 @@ import (
 // Exit codes of a node.
 const (
 	exitFatal = 70 // a node had an unrecoverable error, such as a failed fsync (EX_SOFTWARE)
-	// exitPermanent (EX_CONFIG) means that a node must not be restarted: a copy of it is running, its directory is
-	// another cluster's or partly restored, or the cluster rejects it.
+	// exitPermanent: a node must not be restarted: a copy of it is running, its directory is another
+	// cluster's or partly restored, or the cluster rejects it (EX_CONFIG)
 	exitPermanent = 78
 )
 

@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -25,8 +26,20 @@ import (
 	"github.com/yuin/goldmark/text"
 )
 
-// Root is the repository's root, relative to a package directly below httpapi.
-const Root = "../../.."
+// Root is the repository's directory, relative to that of the running test.
+var Root = findRoot()
+
+func findRoot() string {
+	const maxDepth = 8
+	dir := "."
+	for range maxDepth {
+		if _, err := os.Stat(path.Join(dir, "go.mod")); err == nil {
+			return dir
+		}
+		dir = path.Join(dir, "..")
+	}
+	panic("doctest: the test runs outside the module")
+}
 
 // Document is a parsed Markdown file.
 type Document struct {
