@@ -137,10 +137,10 @@ func TestBadRequests(t *testing.T) {
 		{"POST", "/v1/hunts/maze/teams/red/submissions", `{"clue":"gate","answer":"x","player":"` + long + `"}`, "invalid", "player", 400, nil},
 		{"POST", "/v1/hunts/maze/teams/red/submissions", `{"clue":"gate","answer":"x"}`, "invalid", "uncompressed", 400, []string{"Content-Encoding", "gzip"}},
 		{
-			"POST", "/v1/hunts/maze/teams/red/submissions", strings.Repeat(" ", httpapi.MaxBody+1),
+			"POST", "/v1/hunts/maze/teams/red/submissions", strings.Repeat(" ", rest.MaxBody+1),
 			"too_large", "", 413, nil,
 		},
-		{"POST", "/v1/hunts", strings.Repeat(" ", httpapi.MaxHuntBody+1), "too_large", "", 413, nil},
+		{"POST", "/v1/hunts", strings.Repeat(" ", rest.MaxHuntBody+1), "too_large", "", 413, nil},
 		{"POST", "/v1/hunts", "", "invalid", "", 400, nil},
 		{"PATCH", "/v1/hunts/maze/teams/red", `{"meta":[1]}`, "invalid", "meta", 400, nil},
 		{"PATCH", "/v1/hunts/maze/teams/red", `{"meta":{"x":"` + strings.Repeat("x", 5000) + `"}}`, "invalid", "meta", 400, nil},

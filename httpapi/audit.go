@@ -10,14 +10,9 @@ import (
 )
 
 func auditRoutes() []route {
-	return []route{{
-		id: "listAuditRecords", method: "GET", path: "/v1/audit", access: createHunt,
-		summary: "List administrative acts, newest first",
-		doc: "An admin sees all acts, and an organizer those on the hunts of its token. Requests that were rejected or changed " +
-			"nothing have no record, except for splits. The list needs every partition; without a quorum, use `consistency=stale`.",
-		query: append([]string{"hunt audit", "action", "target", "actor", "since audit"}, pagedRead...),
-		out:   rest.AuditLog{}, status: ok200, handle: getAudit,
-	}}
+	return []route{
+		{Operation: rest.ListAuditRecords.Operation, handle: getAudit},
+	}
 }
 
 func getAudit(c *call) error {
@@ -39,7 +34,7 @@ func getAudit(c *call) error {
 		return err
 	}
 	l := listing{
-		route: c.route.path, hunt: q.Hunt, filter: fmt.Sprintf("%q %q %q %d", q.Action, q.Target, q.Actor, q.Since),
+		route: c.route.Path, hunt: q.Hunt, filter: fmt.Sprintf("%q %q %q %d", q.Action, q.Target, q.Actor, q.Since),
 	}
 	if r, err := l.position(p.token); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/auth"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
+	"cairn/httpapi/rest"
 )
 
 var (
@@ -29,11 +30,11 @@ func (c *call) bearerToken() string {
 // session. The errors are, in order of precedence: RateLimited, Unauthenticated
 // for an invalid bearer token, and those of game.Service.Authorize.
 func (a *api) authorize(c *call) error {
-	if c.route.access == open {
+	if c.route.Access == rest.AccessOpen {
 		if c.route.page {
 			return a.limits.Load().countPage(c)
 		}
-		if c.route.exempt {
+		if c.route.Exempt {
 			return nil
 		}
 		return a.limits.Load().count(c, nil)
@@ -97,8 +98,8 @@ func (a *api) openSession(c *call, authErr error) (err error) {
 	}
 	c.team = fsm.TeamID(c.param("team"))
 	c.session, err = a.game.Authorize(c.ctx, hunt.Request{
-		Who: c.principal, Access: c.route.access, Hunt: fsm.HuntID(c.param("hunt")), Team: c.team,
-		Fresh: c.route.fresh, BigScreen: c.route.bigScreen, Consistency: c.consistency(),
+		Who: c.principal, Access: accessRules[c.route.Access], Hunt: fsm.HuntID(c.param("hunt")), Team: c.team,
+		Fresh: c.route.Fresh, BigScreen: c.route.BigScreen, Consistency: c.consistency(),
 	})
 	return err
 }
@@ -110,7 +111,7 @@ func (a *api) authenticate(c *call, token string) (err error) {
 	switch {
 	case hunt.IsTeamToken(token):
 		c.principal, err = a.game.AuthenticateTeam(c.ctx, token)
-	case c.route.localView && c.consistency() == Stale:
+	case c.route.LocalView && c.consistency() == Stale:
 		c.principal, err = a.Cluster.AuthenticateStale(c.ctx, token)
 	default:
 		c.principal, err = a.Cluster.Authenticate(c.ctx, token)
@@ -126,7 +127,7 @@ func (a *api) authenticateCookie(c *call, secret string) error {
 	if !auth.IsSession(secret) {
 		return nil
 	}
-	if !c.route.cookieOnly && a.site.foreign(c.r) {
+	if !c.route.CookieOnly && a.site.foreign(c.r) {
 		return errCrossOrigin
 	}
 	return c.checkSessionKey()
@@ -138,7 +139,7 @@ func (c *call) reauthenticate() error {
 	if c.principal == nil {
 		return nil
 	}
-	if _, upload := c.route.in.(fileBody); c.principal.Role == hunt.RoleTeam && !upload {
+	if c.principal.Role == hunt.RoleTeam && !c.route.TakesFile() {
 		// The partition checks the token's generation when it applies the command. A key
 		// rotation takes about a second, so a faster request is spared a second check of the signature.
 		if time.Since(c.began) < time.Second {
@@ -160,7 +161,7 @@ func (a *api) verify(ctx context.Context, token string, cons Consistency) (*hunt
 	}
 	who, err := a.game.AuthenticateTeam(ctx, token)
 	if err == nil {
-		_, err = a.game.Authorize(ctx, hunt.Request{Who: who, Access: anyToken, Consistency: cons})
+		_, err = a.game.Authorize(ctx, hunt.Request{Who: who, Access: accessRules[rest.AccessToken], Consistency: cons})
 	}
 	return who, err
 }

@@ -22,22 +22,8 @@ type Backups interface {
 
 func backupRoutes(b Backups) []route {
 	return []route{
-		{
-			id: "createBackup", method: "POST", path: "/v1/cluster/backups", access: admin,
-			summary: "Take a backup and download it",
-			doc: "The archive has everything that was acknowledged before the request, including the keys that sign tokens, so it is " +
-				"a secret unless it is encrypted. A failure after the first byte aborts the response. The download is complete if " +
-				"`listBackups` has the id from the header `" + rest.BackupIDHeader +
-				"` with the same SHA-256. While another backup is " +
-				"in progress, the request waits for 20 s and is then rejected as overloaded. Read at least 128 KiB per second.",
-			in: rest.NewBackup{}, optionalBody: true, plain: backupMedia, status: ok200,
-			handle:       func(c *call) error { return createBackup(c, b) },
-			grantsAccess: true,
-		},
-		{
-			id: "listBackups", method: "GET", path: "/v1/cluster/backups", access: admin, summary: "List backups",
-			out: rest.Backups{}, status: ok200, handle: func(c *call) error { return writeView(c, b.ListBackups) },
-		},
+		{Operation: rest.CreateBackup.Operation, handle: func(c *call) error { return createBackup(c, b) }},
+		{Operation: rest.ListBackups.Operation, handle: func(c *call) error { return writeView(c, b.ListBackups) }},
 	}
 }
 

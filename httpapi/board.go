@@ -60,7 +60,7 @@ func (a *api) getLeaderboard(c *call) error {
 	if err != nil {
 		return err
 	}
-	list := listing{route: c.route.path, hunt: c.session.Ref(), filter: ranking + " " + query.Division}
+	list := listing{route: c.route.Path, hunt: c.session.Ref(), filter: ranking + " " + query.Division}
 	if query.After, err = list.placePosition(token); err != nil {
 		return err
 	}

@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 
 	"cairn/fsm/game"
-	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/rest"
 )
 
 // postBatch serves a batch of the given Content-Length (-1: chunked) with one more header, if named.
@@ -54,7 +54,7 @@ func TestBatchBuffered(t *testing.T) {
 // TestBatchLimit: a forwarded batch beyond MaxBatch is rejected whole; a direct one is streamed.
 func TestBatchLimit(t *testing.T) {
 	line := batchLine("k", "red", "gate", "x")
-	full := line + strings.Repeat(strings.Repeat(" ", 1023)+"\n", httpapi.MaxBatch/1024)[len(line):]
+	full := line + strings.Repeat(strings.Repeat(" ", 1023)+"\n", rest.MaxBatch/1024)[len(line):]
 	for _, tt := range []struct {
 		body           string
 		length         int

@@ -118,7 +118,7 @@ func (c *call) fail(err error) {
 	case c.w.status != 0:
 		c.log().Debug("response aborted", "error", err)
 		panic(http.ErrAbortHandler)
-	case c.route.stream:
+	case c.route.Batch:
 		c.rejectStream(err)
 		return
 	case c.w.unread && c.r.Header.Get("Expect") == "":
@@ -143,7 +143,7 @@ func (c *call) rejectStream(err error) {
 func (c *call) drain() {
 	rc := http.NewResponseController(c.w)
 	left := int64(maxDrained)
-	if _, upload := c.route.in.(fileBody); upload && c.session != nil {
+	if c.route.TakesFile() && c.session != nil {
 		left = maxDrainedUpload
 	}
 	for end := c.began.Add(readTimeout); ; {
@@ -187,10 +187,10 @@ func (c *call) timeout() (time.Duration, error) {
 	if err != nil || d <= 0 || d > MaxTimeout {
 		return 0, invalid("Cairn-Timeout", "must be a duration like 3s, more than 0 and at most "+MaxTimeout.String())
 	}
-	if c.route.exempt || c.route.page {
+	if c.route.Exempt || c.route.page {
 		return min(d, DefaultTimeout), nil
 	}
-	if d > DefaultTimeout && !c.route.stream {
+	if d > DefaultTimeout && !c.route.Batch {
 		end := time.Now().Add(d + readTimeout)
 		rc := http.NewResponseController(c.w)
 		err := errors.Join(rc.SetReadDeadline(end), rc.SetWriteDeadline(end))

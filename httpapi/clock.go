@@ -13,12 +13,9 @@ import (
 )
 
 func clockRoutes() []route {
-	return []route{{
-		id: "startClock", method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/start", access: ownTeam,
-		summary: "Start a team's clock; repeating it has no effect",
-		errors:  []fsm.Kind{fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.Conflict, fsm.KeyReused},
-		headers: keyed, in: rest.NewStart{}, optionalBody: true, out: rest.Team{}, status: ok200, handle: postStart,
-	}}
+	return []route{
+		{Operation: rest.StartClock.Operation, handle: postStart},
+	}
 }
 
 func postStart(c *call) error {

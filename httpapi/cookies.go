@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/auth"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
+	"cairn/httpapi/rest"
 )
 
 // A browser has one cookie for the console, and in each hunt one for its team and one for the big
@@ -128,13 +129,13 @@ func (j cookieJar) secrets() (secrets []string) {
 	q := c.r.URL.Query()
 	var names []string
 	switch hunt := c.param("hunt"); {
-	case q.Get("session") == "staff" || c.route.access == register:
+	case q.Get("session") == "staff" || c.route.Access == rest.AccessRegister:
 		names = []string{staffCookie}
-	case c.route.access == anyToken:
+	case c.route.Access == rest.AccessToken:
 		names = j.selected(q.Get("hunt"))
 	case hunt == "":
 		names = []string{teamCookiePrefix + q.Get("hunt"), staffCookie}
-	case c.route.bigScreen:
+	case c.route.BigScreen:
 		names = []string{teamCookiePrefix + hunt, displayCookiePrefix + hunt, staffCookie}
 	default:
 		names = []string{teamCookiePrefix + hunt, staffCookie}
@@ -151,17 +152,16 @@ func (j cookieJar) secrets() (secrets []string) {
 // therefore binds its session to a random key in its storage, which no other origin can read, and sends
 // the key in a header. Its download links, which cannot have a header, carry a digest of the key.
 const (
-	sessionKeyHeader = "Cairn-Session-Key"
-	linkProofParam   = "proof"
-	minSessionKey    = 22 // characters, enough for 128 bits
+	linkProofParam = "proof"
+	minSessionKey  = 22 // characters, enough for 128 bits
 )
 
 var errNoSessionKey = fsm.Errorf(fsm.Forbidden,
-	"a cookie alone cannot create credentials; send a bearer token, or sign in with a "+sessionKeyHeader)
+	"a cookie alone cannot create credentials; send a bearer token, or sign in with a "+rest.SessionKeyHeader)
 
 // keyHash returns the SHA-256 of the request's session key, or zero if it has none.
 func (c *call) keyHash() [32]byte {
-	key := c.r.Header.Get(sessionKeyHeader)
+	key := c.r.Header.Get(rest.SessionKeyHeader)
 	if key == "" {
 		return [32]byte{}
 	}
@@ -181,13 +181,13 @@ func proofOf(keyHash [32]byte) string { return hex.EncodeToString(keyHash[:16]) 
 // checkSessionKey returns an error unless the request proves as much of its session's key as its route needs.
 func (c *call) checkSessionKey() error {
 	if c.principal.KeyHash == [32]byte{} {
-		if c.route.grantsAccess {
+		if c.route.GrantsAccess {
 			return errNoSessionKey
 		}
 		return nil
 	}
 	proof := c.linkProof()
-	if proof == "" && c.route.cookieOnly {
+	if proof == "" && c.route.CookieOnly {
 		return nil
 	}
 	if proof == "" && c.isRead() {

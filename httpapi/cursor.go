@@ -10,6 +10,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
+	"cairn/httpapi/rest"
 )
 
 // page holds the pagination parameters of a request.
@@ -20,11 +21,11 @@ type page struct {
 
 // pageOf reads page_size and page_token.
 func pageOf(q url.Values) (page, error) {
-	p := page{size: DefaultPage, token: q.Get("page_token")}
+	p := page{size: rest.DefaultPage, token: q.Get("page_token")}
 	if s := q.Get("page_size"); s != "" {
 		n, err := strconv.Atoi(s)
-		if err != nil || n < 1 || n > MaxPage {
-			return page{}, invalid("page_size", "must be a number from 1 to "+strconv.Itoa(MaxPage))
+		if err != nil || n < 1 || n > rest.MaxPage {
+			return page{}, invalid("page_size", "must be a number from 1 to "+strconv.Itoa(rest.MaxPage))
 		}
 		p.size = n
 	}

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -32,7 +31,7 @@ const maxPooledBody = 64 << 10
 // withBody reads the whole body, up to the route's limit, and passes it to use, which
 // must not keep it.
 func (c *call) withBody(use func([]byte) error) error {
-	limit := cmp.Or(c.route.maxBody, MaxShortBody)
+	limit := c.route.MaxBody
 	buf := bodies.Get().(*bytes.Buffer)
 	defer func() {
 		if buf.Cap() <= maxPooledBody {
@@ -47,7 +46,7 @@ func (c *call) withBody(use func([]byte) error) error {
 		return tooLarge(limit)
 	}
 	// A longer Cairn-Timeout does not extend the time to send a small body.
-	if c.budget > DefaultTimeout && limit <= MaxBody {
+	if c.budget > DefaultTimeout && limit <= rest.MaxBody {
 		rc := http.NewResponseController(c.w)
 		_ = rc.SetReadDeadline(c.began.Add(readTimeout)) // on error, the server's timeout applies
 		defer func() { _ = rc.SetReadDeadline(c.began.Add(c.budget + readTimeout)) }()
@@ -73,7 +72,7 @@ func bodyError(err error, limit int64) error {
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return tooLarge(limit)
 	}
-	if errors.Is(err, os.ErrDeadlineExceeded) && limit <= MaxBody {
+	if errors.Is(err, os.ErrDeadlineExceeded) && limit <= rest.MaxBody {
 		// Likely a poor mobile connection, so a retry may succeed.
 		return &fsm.Error{
 			Kind: fsm.Unavailable, Msg: "the body did not arrive in time; the request was not applied, retry it",

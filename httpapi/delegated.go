@@ -19,60 +19,18 @@ type delegatedAPI struct {
 }
 
 func judgeRoutes(a delegatedAPI) []route {
-	const judges = "/v1/hunts/{hunt}/judges"
 	return []route{
-		{
-			method: "POST", path: judges, access: organize, id: "createJudge",
-			summary: "Create a token for a judge of the hunt",
-			doc: fmt.Sprintf(
-				"A judge can use the hunt's inbox, and otherwise sees only what a spectator sees. The link `/admin#token=TOKEN` "+
-					"signs a browser in. A hunt can have %d judges, whose tokens end with it and with the token "+
-					"that created them.", controller.MaxDelegated,
-			),
-			errors: []fsm.Kind{fsm.TooLarge},
-			in:     rest.NewHuntToken{}, out: rest.TokenCreated{}, status: []int{http.StatusCreated}, fresh: true,
-			handle:       a.postToken,
-			grantsAccess: true,
-		},
-		{
-			method: "GET", path: judges, access: organize, id: "listJudges",
-			summary: "List the hunt's judges, oldest first",
-			doc:     "The list has no secrets, and includes expired tokens.",
-			out:     rest.Judges{}, status: ok200, handle: a.getJudges,
-		},
-		{
-			method: "DELETE", path: judges + "/{judge}", access: organize, id: "revokeJudge",
-			summary: "Revoke a judge's token",
-			doc:     "No node accepts the token once this returns. The judge's decisions remain in effect.",
-			errors:  []fsm.Kind{fsm.NotFound}, status: deleted, handle: a.deleteToken,
-		},
+		{Operation: rest.CreateJudge.Operation, handle: a.postToken},
+		{Operation: rest.ListJudges.Operation, handle: a.getJudges},
+		{Operation: rest.RevokeJudge.Operation, handle: a.deleteToken},
 	}
 }
 
 func displayRoutes(a delegatedAPI) []route {
-	const displays = "/v1/hunts/{hunt}/displays"
 	return []route{
-		{
-			id: "createDisplay", method: "POST", path: displays, access: organize,
-			summary: "Create a token that shows the hunt's big screen",
-			doc: fmt.Sprintf("It reads the hunt's summary, leaderboard and score history as a spectator does, "+
-				"even if the hunt is private, and nothing else. The link `/h/HUNT/board#token=TOKEN` signs a "+
-				"screen in. A hunt can have %d, which end with it and with the token that created them.",
-				controller.MaxDelegated),
-			errors: []fsm.Kind{fsm.TooLarge},
-			in:     rest.NewHuntToken{}, out: rest.TokenCreated{}, status: []int{http.StatusCreated},
-			fresh: true, grantsAccess: true, handle: a.postToken,
-		},
-		{
-			id: "listDisplays", method: "GET", path: displays, access: organize,
-			summary: "List the hunt's display tokens, oldest first",
-			out:     rest.Displays{}, status: ok200, handle: a.getDisplays,
-		},
-		{
-			id: "revokeDisplay", method: "DELETE", path: displays + "/{display}", access: organize,
-			summary: "Revoke a display token",
-			errors:  []fsm.Kind{fsm.NotFound}, status: deleted, handle: a.deleteToken,
-		},
+		{Operation: rest.CreateDisplay.Operation, handle: a.postToken},
+		{Operation: rest.ListDisplays.Operation, handle: a.getDisplays},
+		{Operation: rest.RevokeDisplay.Operation, handle: a.deleteToken},
 	}
 }
 

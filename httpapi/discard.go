@@ -11,36 +11,10 @@ import (
 
 func discardRoutes() []route {
 	return []route{
-		{
-			id: "deleteTeam", method: "DELETE", path: "/v1/hunts/{hunt}/teams/{team}", access: organize,
-			summary: "Delete a team",
-			doc: "Its events and photos are deleted, and its tokens and join code are revoked. The id may be used again, for a team that " +
-				"shares nothing with this one. A retry with the same `Idempotency-Key` does not delete that new team.",
-			headers: keyed, status: deleted, handle: deleteTeam,
-		},
-		{
-			id: "resetTeam", method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/reset", access: organize,
-			summary: "Clear a team's play",
-			doc: "Its guesses, solves, hints, skips, adjustments, questions and photos are deleted, and so is a start that it took itself. " +
-				"It keeps its profile, token and join code. A retry of a request that preceded the reset is a conflict.",
-			headers: keyed, out: rest.Team{}, status: ok200, handle: resetTeam,
-		},
-		{
-			id: "eraseHunt", method: "POST", path: "/v1/hunts/{hunt}/erase", access: organize,
-			summary: "Erase the teams' personal data",
-			doc: "It is gone from the API at once, and from the data directories of running nodes within 10 minutes. " +
-				"Team names and scores stay, and teams stay signed in. A timeline from which something was erased " +
-				"gets the event `erased`, on which an app must discard its copy. " +
-				"One request works for at most half of its timeout; repeat it with `page_token` until `done` is true.",
-			errors: []fsm.Kind{fsm.Invalid}, in: rest.NewErasure{}, out: rest.Erasure{}, status: ok200, fresh: true,
-			handle: eraseHunt,
-		},
-		{
-			id: "getRetention", method: "GET", path: "/v1/hunts/{hunt}/retention", access: organize,
-			summary: "Get the dates on which personal data expires",
-			doc:     "They follow from `privacy.retain` in the hunt's document.",
-			out:     rest.Retention{}, status: ok200, handle: getRetention,
-		},
+		{Operation: rest.DeleteTeam.Operation, handle: deleteTeam},
+		{Operation: rest.ResetTeam.Operation, handle: resetTeam},
+		{Operation: rest.EraseHunt.Operation, handle: eraseHunt},
+		{Operation: rest.GetRetention.Operation, handle: getRetention},
 	}
 }
 
@@ -76,7 +50,7 @@ func eraseHunt(c *call) error {
 		return err
 	}
 	e := erasureOf(&in)
-	list := listing{route: c.route.path, hunt: c.session.Ref(), filter: e.Kinds()}
+	list := listing{route: c.route.Path, hunt: c.session.Ref(), filter: e.Kinds()}
 	after, err := list.idPosition(in.PageToken)
 	if err != nil {
 		return err

@@ -9,7 +9,6 @@ import (
 
 	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/document"
-	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
 
@@ -17,41 +16,16 @@ import (
 func draftRoutes(templates fs.FS) []route {
 	load := sync.OnceValues(func() (rest.Templates, error) { return loadTemplates(templates) })
 	return []route{
-		{
-			method: "POST", path: "/v1/hunts:validate", access: createHunt, id: "validateHunt",
-			summary: "Check a hunt's document without storing it",
-			doc: "An invalid document is not an error of this request: the response lists its problems. " +
-				"The response also has the document as JSON and as YAML, so the operation converts between the two.",
-			in: huntDocument{}, maxBody: MaxHuntBody, out: rest.Validation{}, status: ok200, handle: postValidate,
-		},
-		{
-			method: "POST", path: "/v1/hunts:try", access: createHunt, id: "tryGuess",
-			summary: "Judge a guess against a document without recording it",
-			doc: "The guess is matched like a submission, but unlock conditions, the schedule and cooldowns are ignored. " +
-				"A code without a `value` matches nothing, because it is generated when the hunt is stored.",
-			errors: []fsm.Kind{fsm.NotFound}, in: rest.NewTrial{}, maxBody: MaxHuntBody, out: rest.Trial{},
-			status: ok200, handle: postTrial,
-		},
-		{
-			method: "POST", path: "/v1/hunts:preview", access: createHunt, id: "previewClue",
-			summary: "Get a clue of a document as a team would see it",
-			doc:     "The response is the clue of a team that has just unlocked it.",
-			errors:  []fsm.Kind{fsm.NotFound}, in: rest.NewPreview{}, maxBody: MaxHuntBody, out: rest.Clue{},
-			status: ok200, handle: postPreview,
-		},
-		{
-			method: "GET", path: "/v1/templates", access: createHunt, id: "listTemplates",
-			summary: "List the templates of new hunts",
-			doc:     "To use one, give its document an id of your own, create the hunt, and upload each of the files.",
-			out:     rest.Templates{}, status: ok200,
-			handle: func(c *call) error {
-				out, err := load()
-				if err != nil {
-					return err
-				}
-				return c.write(http.StatusOK, out)
-			},
-		},
+		{Operation: rest.ValidateHunt.Operation, handle: postValidate},
+		{Operation: rest.TryGuess.Operation, handle: postTrial},
+		{Operation: rest.PreviewClue.Operation, handle: postPreview},
+		{Operation: rest.ListTemplates.Operation, handle: func(c *call) error {
+			out, err := load()
+			if err != nil {
+				return err
+			}
+			return c.write(http.StatusOK, out)
+		}},
 	}
 }
 

@@ -26,53 +26,11 @@ const (
 )
 
 func eventRoutes(a *api) []route {
-	const hunt = "/v1/hunts/{hunt}"
 	return []route{
-		{
-			id: "streamEvents", method: "GET", path: hunt + "/events", access: readHunt,
-			summary: "Stream server-sent events",
-			doc: `A comment is sent at once and every 15 s.
-
-| event | data | sent to |
-|---|---|---|
-| hunt | HuntEvent | everyone |
-| leaderboard | Leaderboard, with the top ten rows | everyone |
-| notice | Notice | its recipients |
-| reset | an empty object: events were omitted, so read everything again | everyone |
-| team | Event, for each entry of the timeline | the team |
-| submission | SubmissionEvent | organizers |
-| inbox | InboxEvent | judges and organizers |`,
-			query: []string{"last_event_id", "view"}, headers: []string{"Last-Event-ID"}, plain: "text/event-stream",
-			status: ok200, handle: withView(a.getEvents),
-			events: []any{
-				rest.HuntEvent{},
-				rest.Leaderboard{},
-				rest.Notice{},
-				rest.Event{},
-				rest.SubmissionEvent{},
-				rest.InboxEvent{},
-			},
-			bigScreen: true,
-		},
-		{
-			id: "sendNotice", method: "POST", path: hunt + "/notices", access: organize,
-			summary: "Send a notice to all teams, to some, or to those that have a clue",
-			errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused},
-			headers: keyed, in: rest.NewNotice{}, maxBody: maxNoticeBody, out: rest.Notice{}, status: ok201,
-			fresh: true, handle: postNotice,
-		},
-		{
-			id: "listNotices", method: "GET", path: hunt + "/notices", access: readHunt,
-			summary: "List the notices that the caller may see, oldest first",
-			out:     rest.Notices{}, status: ok200, fresh: true, handle: getNotices,
-		},
-		{
-			id: "getLeaderboardHistory", method: "GET", path: hunt + "/leaderboard/history", access: readHunt,
-			summary: "Get the leading teams' scores over time",
-			query:   []string{"top", "division", "view"}, headers: []string{"If-None-Match"},
-			out: rest.History{}, status: []int{http.StatusOK, http.StatusNotModified}, handle: withView(getHistory),
-			bigScreen: true,
-		},
+		{Operation: rest.StreamEvents.Operation, handle: withView(a.getEvents)},
+		{Operation: rest.SendNotice.Operation, handle: postNotice},
+		{Operation: rest.ListNotices.Operation, handle: getNotices},
+		{Operation: rest.GetLeaderboardHistory.Operation, handle: withView(getHistory)},
 	}
 }
 

@@ -8,19 +8,8 @@ import (
 
 func freezeRoutes(a *api) []route {
 	return []route{
-		{
-			id: "freezeHunt", method: "POST", path: "/v1/hunts/{hunt}/freeze", access: organize,
-			summary: "Freeze the leaderboard",
-			doc: "Everyone but organizers then gets leaderboards, counts and values computed from the events before that time. " +
-				"It overrides the document's freeze_at until that is edited. Without a time, it has no effect on a hunt that is frozen.",
-			in: rest.Freeze{}, out: rest.Hunt{}, status: ok200, handle: a.postFreeze,
-		},
-		{
-			id: "revealHunt", method: "POST", path: "/v1/hunts/{hunt}/reveal", access: organize,
-			summary: "End the freeze",
-			doc:     "It also cancels a freeze that has not begun. Repeating it has no effect.",
-			out:     rest.Hunt{}, status: ok200, handle: a.postReveal,
-		},
+		{Operation: rest.FreezeHunt.Operation, handle: a.postFreeze},
+		{Operation: rest.RevealHunt.Operation, handle: a.postReveal},
 	}
 }
 

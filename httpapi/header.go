@@ -8,23 +8,22 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
+	"cairn/httpapi/rest"
 	"cairn/httpapi/web"
 )
-
-const keyHeader = "Idempotency-Key"
 
 // idempotencyKey returns the request's key, generating one if it is absent, and echoes it in the
 // response. A generated key is unguessable, because replaying a registration's key returns the
 // team's token.
 func (c *call) idempotencyKey() (string, error) {
-	key, err := parseKey(c.r.Header.Get(keyHeader))
+	key, err := parseKey(c.r.Header.Get(rest.KeyHeader))
 	if err != nil {
 		return "", err
 	}
 	if key == "" {
 		key = rand.Text()
 	}
-	c.w.Header()[keyHeader] = []string{key}
+	c.w.Header()[rest.KeyHeader] = []string{key}
 	return key, nil
 }
 

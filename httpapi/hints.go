@@ -13,37 +13,11 @@ import (
 )
 
 func hintRoutes() []route {
-	const team = "/v1/hunts/{hunt}/teams/{team}"
 	return []route{
-		{
-			id: "takeHint", method: "POST", path: team + "/hints", access: ownTeam,
-			summary: "Take a hint; the team is charged once",
-			errors: []fsm.Kind{
-				fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.HintNotAvailable,
-				fsm.AttemptsExhausted, fsm.KeyReused,
-			},
-			headers: keyed, in: rest.NewHint{}, out: rest.TakenHint{}, status: ok200, handle: postHint,
-		},
-		{
-			id: "adjustTeam", method: "POST", path: team + "/adjustments", access: organize,
-			summary: "Adjust a team's score, time, attempts or clues",
-			doc:     "It is accepted in every state of the hunt, and the team sees it in its timeline.",
-			errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused},
-			headers: keyed, in: rest.NewAdjustment{}, out: rest.Adjustment{}, status: ok201, handle: postAdjustment,
-		},
-		{
-			id: "undoAdjustment", method: "DELETE", path: team + "/adjustments/{adjustment}", access: organize,
-			summary: "Undo an adjustment",
-			doc:     "The adjustment stays in the timeline, followed by its undo.",
-			errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused},
-			query:   []string{"reason"}, headers: keyed, out: rest.Adjustment{}, status: ok200,
-			handle: deleteAdjustment,
-		},
-		{
-			id: "getTimeline", method: "GET", path: team + "/timeline", access: ownTeam,
-			summary: "List a team's events and their effects, oldest first",
-			query:   pagedRead, out: rest.Timeline{}, status: ok200, handle: getTimeline,
-		},
+		{Operation: rest.TakeHint.Operation, handle: postHint},
+		{Operation: rest.AdjustTeam.Operation, handle: postAdjustment},
+		{Operation: rest.UndoAdjustment.Operation, handle: deleteAdjustment},
+		{Operation: rest.GetTimeline.Operation, handle: getTimeline},
 	}
 }
 
@@ -158,7 +132,7 @@ func getTimeline(c *call) error {
 	if err != nil {
 		return err
 	}
-	l := listing{route: c.route.path, hunt: c.session.Ref(), filter: string(c.team)}
+	l := listing{route: c.route.Path, hunt: c.session.Ref(), filter: string(c.team)}
 	after, err := l.numberPosition(p.token)
 	if err != nil {
 		return err

@@ -13,10 +13,6 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// huntDocument represents a hunt's document in the route table. Package hunt
-// parses it, more strictly than a Go type could express.
-type huntDocument struct{}
-
 // hasYAML reports whether a hunt's body is YAML, and rejects one that is too large for that.
 // Without a YAML media type, a body is JSON if it begins with a brace.
 func (c *call) hasYAML(body []byte) (bool, error) {
@@ -83,7 +79,7 @@ func (a *api) postHunt(c *call) error {
 		status := http.StatusOK
 		if created {
 			status = http.StatusCreated
-			c.w.Header().Set("Location", a.site.prefix+"/v1/hunts/"+string(v.ID))
+			c.w.Header().Set("Location", a.site.prefix+rest.GetHunt.URL(rest.HuntPath{Hunt: v.ID}))
 		}
 		return a.writeHunt(c, status, v)
 	})
@@ -120,7 +116,7 @@ func (a *api) getHunts(c *call) error {
 	if err != nil {
 		return err
 	}
-	l := listing{route: c.route.path}
+	l := listing{route: c.route.Path}
 	from, err := l.idPosition(p.token)
 	if err != nil {
 		return err

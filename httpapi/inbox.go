@@ -5,109 +5,30 @@ import (
 	"net/http"
 
 	"cairn/cluster/hunt"
-	"cairn/fsm"
 	"cairn/fsm/game"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 	"cairn/httpapi/rest"
 )
 
 func requestRoutes() []route {
-	const requests = "/v1/hunts/{hunt}/teams/{team}/requests"
 	return []route{
-		{
-			id: "askQuestion", method: "POST", path: requests, access: ownTeam, summary: "Send a question to the staff",
-			doc: fmt.Sprintf(
-				"A team can ask in every state of the hunt. It can have %d unanswered questions, and %d in all. "+
-					"The reply arrives as a `team` event of type `question_answered`.", rules.MaxOpenQuestions,
-				rules.MaxQuestions,
-			),
-			errors:  []fsm.Kind{fsm.ClueLocked, fsm.HuntNotOpen, fsm.Conflict, fsm.AttemptsExhausted},
-			headers: keyed, in: rest.NewRequest{}, maxBody: maxMessageBody, out: rest.Request{}, status: ok201,
-			handle: postRequest,
-		},
-		{
-			id: "listQuestions", method: "GET", path: requests, access: ownTeam,
-			summary: "List a team's questions with their replies, oldest first",
-			query:   read, out: rest.Requests{}, status: ok200, handle: getRequests,
-		},
+		{Operation: rest.AskQuestion.Operation, handle: postRequest},
+		{Operation: rest.ListQuestions.Operation, handle: getRequests},
 	}
 }
 
-// maxMessageBody fits the longest message with every character escaped.
-const maxMessageBody = 16 << 10
-
 func inboxRoutes() []route {
-	const inbox, item = "/v1/hunts/{hunt}/inbox", "/v1/hunts/{hunt}/inbox/{item}"
-	const once = " The item need not be claimed. If it is closed, or another judge has claimed it, the error " +
-		"is `conflict`."
-	conflict := []fsm.Kind{fsm.Conflict}
 	return []route{
-		{
-			id: "listInbox", method: "GET", path: inbox, access: judge,
-			summary: "List the questions and photos of all teams",
-			doc:     "Open items are listed oldest first, and closed ones by their decision, latest first. The server-sent event `inbox` reports changes.",
-			query:   append([]string{"state inbox", "kind inbox"}, pagedRead...), out: rest.Inbox{}, status: ok200,
-			handle: getInbox,
-		},
-		{
-			id: "getInboxItem", method: "GET", path: item, access: judge,
-			summary: "Get an item with its clue's text and the team's recent guesses",
-			out:     rest.InboxDetail{}, status: ok200, handle: getInboxItem,
-		},
-		{
-			id: "downloadInboxMedia", method: "GET", path: item + "/media/{media}", access: judge,
-			summary: "Download an item's photo, or a file that its reference links to",
-			headers: []string{"Range", "If-None-Match"}, plain: "application/octet-stream",
-			status: []int{http.StatusOK, http.StatusPartialContent, http.StatusNotModified}, handle: getInboxMedia,
-			cookieOnly: true,
-		},
-		{
-			id: "claimInboxItem", method: "POST", path: item + "/claim", access: judge,
-			summary: "Reserve an open item, or renew the reservation",
-			doc: fmt.Sprintf(
-				"For %.0f minutes, only this token can decide the item, unless an organizer takes it over.",
-				rules.ClaimTTL.Minutes(),
-			),
-			errors: []fsm.Kind{fsm.Conflict, fsm.TooLarge},
-			in:     rest.NewClaim{}, optionalBody: true, out: rest.InboxItem{}, status: ok200, handle: postClaim(false),
-		},
-		{
-			id: "releaseInboxItem", method: "POST", path: item + "/release", access: judge,
-			summary: "End the claim on an item",
-			doc:     "It has no effect on another judge's claim, unless an organizer sets `take_over`.",
-			in:      rest.NewClaim{}, optionalBody: true, out: rest.InboxItem{}, status: ok200, handle: postClaim(true),
-		},
-		{
-			id: "answerQuestion", method: "POST", path: item + "/answer", access: judge, summary: "Answer a question",
-			doc: "The team sees the text, but not the judge's name." + once, errors: conflict,
-			headers: keyed, in: rest.NewReply{}, maxBody: maxMessageBody, out: rest.InboxItem{}, status: ok200,
-			handle: postAnswer,
-		},
-		{
-			id: "acceptPhoto", method: "POST", path: item + "/accept", access: judge, summary: "Accept a photo",
-			doc: "The clue is solved at the time at which the photo was sent, so the wait for a judge costs the " +
-				"team nothing." + once, errors: conflict,
-			headers: keyed, in: rest.NewAcceptance{}, optionalBody: true, maxBody: maxMessageBody,
-			out: rest.InboxItem{}, status: ok200, handle: postAccept,
-		},
-		{
-			id: "rejectInboxItem", method: "POST", path: item + "/reject", access: judge,
-			summary: "Reject a photo, or close a question without an answer",
-			doc: "The team sees the reason, and can send another photo. A photo that counted already loses its solve." +
-				once, errors: conflict,
-			headers: keyed, in: rest.NewRejection{}, optionalBody: true, maxBody: maxMessageBody, out: rest.InboxItem{},
-			status: ok200, handle: postReject,
-		},
-		{
-			id: "reopenInboxItem", method: "POST", path: item + "/reopen", access: judge,
-			summary: "Reverse the decision on an item",
-			doc: "The item is open again, and the decision's effects on the score are reversed. A judge can reverse its own decisions, " +
-				"and an organizer all. A rejection cannot be reversed while the team has another photo waiting, or once it has solved the clue.",
-			errors:  []fsm.Kind{fsm.Conflict, fsm.TooLarge},
-			headers: keyed, out: rest.InboxItem{}, status: ok200, handle: postReopen,
-		},
+		{Operation: rest.ListInbox.Operation, handle: getInbox},
+		{Operation: rest.GetInboxItem.Operation, handle: getInboxItem},
+		{Operation: rest.DownloadInboxMedia.Operation, handle: getInboxMedia},
+		{Operation: rest.ClaimInboxItem.Operation, handle: postClaim(false)},
+		{Operation: rest.ReleaseInboxItem.Operation, handle: postClaim(true)},
+		{Operation: rest.AnswerQuestion.Operation, handle: postAnswer},
+		{Operation: rest.AcceptPhoto.Operation, handle: postAccept},
+		{Operation: rest.RejectInboxItem.Operation, handle: postReject},
+		{Operation: rest.ReopenInboxItem.Operation, handle: postReopen},
 	}
 }
 
@@ -159,7 +80,7 @@ func getInbox(c *call) error {
 	if err != nil {
 		return err
 	}
-	l := listing{route: c.route.path, hunt: c.session.Ref(), filter: fmt.Sprint(q.Closed, params.Get("kind"))}
+	l := listing{route: c.route.Path, hunt: c.session.Ref(), filter: fmt.Sprint(q.Closed, params.Get("kind"))}
 	if r, err := l.position(p.token); err != nil {
 		return err
 	} else if r != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 
-	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/httpapi/rest"
@@ -19,20 +18,8 @@ type KeyRotator interface {
 
 func keyRoutes(k KeyRotator) []route {
 	return []route{
-		{
-			id: "getKeys", method: "GET", path: "/v1/cluster/keys", access: admin,
-			summary: "Get the generation of the keys and the expiry of each node's certificate",
-			out:     rest.Keys{}, status: ok200, handle: func(c *call) error { return writeView(c, k.KeyStatus) },
-		},
-		{
-			id: "rotateKeys", method: "POST", path: "/v1/cluster/keys/rotate", access: admin,
-			summary: "Rotate the CA and the cluster key",
-			doc: "This revokes all join tokens and returns at once; the rotation has ended when `getKeys` reports the phase `complete`. " +
-				"It is rejected during another rotation, and while a node is being removed.",
-			errors: []fsm.Kind{fsm.Conflict},
-			in:     rest.NewRotation{}, optionalBody: true, out: rest.Rotation{}, status: ok200,
-			handle: func(c *call) error { return rotateKeys(c, k) },
-		},
+		{Operation: rest.GetKeys.Operation, handle: func(c *call) error { return writeView(c, k.KeyStatus) }},
+		{Operation: rest.RotateKeys.Operation, handle: func(c *call) error { return rotateKeys(c, k) }},
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 // log returns a logger with the request's id, route and trace id.
 func (c *call) log() *slog.Logger {
-	l := c.logger.With("request", c.id, "method", c.r.Method, "route", c.route.path)
+	l := c.logger.With("request", c.id, "method", c.r.Method, "route", c.route.Path)
 	if id := cmp.Or(c.trace, traceID(c.r)); id != "" {
 		l = l.With("trace", id)
 	}
@@ -45,7 +45,7 @@ type slowLog struct {
 }
 
 func (s *slowLog) observe(c *call, took time.Duration) {
-	if took < slowRequest || c.route.stream {
+	if took < slowRequest || c.route.Batch {
 		return
 	}
 	last := s.last.Load()

@@ -10,19 +10,8 @@ import (
 
 func logTimeRoutes() []route {
 	return []route{
-		{
-			id: "getHuntTime", method: "GET", path: "/v1/hunts/{hunt}/time", access: organize,
-			summary: "Compare a hunt's time with the clock",
-			doc:     "A hunt's time does not follow the server's clock backward, so it stays ahead after a wrong clock.",
-			out:     rest.HuntTime{}, status: ok200, handle: getHuntTime,
-		},
-		{
-			id: "repairHuntTime", method: "POST", path: "/v1/hunts/{hunt}/time/repair", access: organize,
-			summary: "Repair a hunt's time",
-			doc: "Moves a hunt that is ahead back to the present, with all events that are dated in the future. " +
-				"They keep their order. Check the server's clock first: this cannot be undone. Repeating it has no effect.",
-			out: rest.HuntTime{}, status: ok200, handle: postTimeRepair,
-		},
+		{Operation: rest.GetHuntTime.Operation, handle: getHuntTime},
+		{Operation: rest.RepairHuntTime.Operation, handle: postTimeRepair},
 	}
 }
 

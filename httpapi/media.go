@@ -27,36 +27,11 @@ const (
 	openTimeout = MaxTimeout
 )
 
-// fileBody is the type of a request body that is a file.
-type fileBody struct{}
-
 func mediaRoutes() []route {
 	return []route{
-		{
-			id: "uploadMedia", method: "POST", path: "/v1/hunts/{hunt}/media", access: member,
-			summary: "Upload a file of the hunt, or a team's photo; repeating it has no effect",
-			doc: "The body is the file. Photos are JPEG, PNG or WebP, and are stored without their metadata. " +
-				"A team needs an open photo clue, and its upload is deleted unless a guess names it within 15 minutes.",
-			errors: []fsm.Kind{
-				fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted,
-			},
-			query: []string{"team of a photo", "picture"}, in: fileBody{}, out: rest.Media{},
-			status: []int{http.StatusCreated}, handle: postMedia,
-		},
-		{
-			id: "downloadMedia", method: "GET", path: "/v1/hunts/{hunt}/media/{media}", access: readHunt,
-			summary: "Download a file that is visible to the caller",
-			doc:     "A file of a locked clue and another team's photo are not found.",
-			headers: []string{"Range", "If-None-Match"}, plain: "application/octet-stream",
-			status: []int{http.StatusOK, http.StatusPartialContent, http.StatusNotModified}, handle: getMedia,
-			cookieOnly: true,
-		},
-		{
-			id: "deleteMedia", method: "DELETE", path: "/v1/hunts/{hunt}/media/{media}", access: organize,
-			summary: "Delete a photo, or a file that the hunt does not refer to",
-			errors:  []fsm.Kind{fsm.Conflict},
-			status:  deleted, fresh: true, handle: deleteMedia,
-		},
+		{Operation: rest.UploadMedia.Operation, handle: postMedia},
+		{Operation: rest.DownloadMedia.Operation, handle: getMedia},
+		{Operation: rest.DeleteMedia.Operation, handle: deleteMedia},
 	}
 }
 

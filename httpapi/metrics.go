@@ -9,6 +9,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/view"
+	"cairn/httpapi/rest"
 )
 
 // Values of the outcome label of a submission.
@@ -66,8 +67,8 @@ func newMetrics(reg prometheus.Registerer, table []route) *metrics {
 		m.boards.WithLabelValues(r)
 	}
 	for _, rt := range table {
-		for _, code := range rt.status {
-			m.requests.WithLabelValues(rt.method, rt.path, strconv.Itoa(code))
+		for _, code := range rt.Statuses {
+			m.requests.WithLabelValues(rt.Method, rt.Path, strconv.Itoa(code))
 		}
 	}
 	reg.MustRegister(m.requests, verdicts, latency, m.boards)
@@ -80,18 +81,18 @@ const statusClientClosed = 499
 // requestObserver returns the function that records the requests of a route. Status 0 means that
 // the client disconnected before the response.
 func (m *metrics) requestObserver(rt *route) func(status int, took time.Duration) {
-	method := rt.method
+	method := rt.Method
 	if method == "" {
 		method = "other"
 	}
-	usual := m.requests.WithLabelValues(method, rt.path, strconv.Itoa(http.StatusOK))
+	usual := m.requests.WithLabelValues(method, rt.Path, strconv.Itoa(http.StatusOK))
 	return func(status int, took time.Duration) {
 		o := usual
 		if status != http.StatusOK {
 			if status == 0 {
 				status = statusClientClosed
 			}
-			o = m.requests.WithLabelValues(method, rt.path, strconv.Itoa(status))
+			o = m.requests.WithLabelValues(method, rt.Path, strconv.Itoa(status))
 		}
 		o.Observe(took.Seconds())
 	}
@@ -110,7 +111,7 @@ func (m *metrics) submitted(c *call, s *view.Submission, err error, took time.Du
 		if outcome != outcomeInternal && c.r.Context().Err() != nil && took < minClientTimeout {
 			return
 		}
-	case c.route.stream:
+	case c.route.Batch:
 		outcome = outcomeImported
 	case s.Replayed:
 		outcome = outcomeReplayed
@@ -125,7 +126,7 @@ func (m *metrics) submitted(c *call, s *view.Submission, err error, took time.Du
 // cluster, because of overload or because its token could not be checked. Client errors are not
 // recorded.
 func (m *metrics) failedEarly(c *call, err error) {
-	if o := outcomeOf(err); c.route.access == submit && !c.counted && o != outcomeRefused {
+	if o := outcomeOf(err); c.route.Access == rest.AccessPlay && !c.counted && o != outcomeRefused {
 		m.submitted(c, nil, err, time.Since(c.began))
 	}
 }

@@ -8,9 +8,6 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// maxNoticeBody fits the longest notice with every character escaped.
-const maxNoticeBody = 64 << 10
-
 func postNotice(c *call) error {
 	key, err := c.idempotencyKey()
 	if err != nil {

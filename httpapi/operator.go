@@ -230,7 +230,7 @@ func (a clusterAPI) getTokens(c *call) error {
 	if err != nil {
 		return err
 	}
-	l := listing{route: c.route.path}
+	l := listing{route: c.route.Path}
 	from, err := l.idPosition(p.token)
 	if err != nil {
 		return err

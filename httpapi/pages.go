@@ -2,10 +2,12 @@ package httpapi
 
 import (
 	"context"
+	"net/http"
 	"time"
 
 	"cairn/cluster/hunt"
 	"cairn/fsm"
+	"cairn/httpapi/rest"
 	"cairn/httpapi/web"
 )
 
@@ -16,8 +18,11 @@ func pageRoutes(a *api) []route {
 	p := pages{a, web.New(a.Pages, a.site.prefix)}
 	get := func(path string, handle func(*call) error) route {
 		return route{
-			method: "GET", path: path, access: open, status: ok200, hidden: true, page: true, handle: handle,
-			cookieOnly: true, bigScreen: true,
+			Operation: &rest.Operation{
+				Method: "GET", Path: path, Access: rest.AccessOpen, Statuses: []int{http.StatusOK},
+				CookieOnly: true, BigScreen: true,
+			},
+			page: true, handle: handle,
 		}
 	}
 	return []route{
@@ -92,7 +97,7 @@ func (p pages) hunt(c *call) (web.Hunt, error) {
 		}
 	}
 	for _, who := range append(principals, nil) {
-		req := hunt.Request{Who: who, Access: preview, Hunt: fsm.HuntID(h.ID), BigScreen: true}
+		req := hunt.Request{Who: who, Access: accessRules[rest.AccessPreview], Hunt: fsm.HuntID(h.ID), BigScreen: true}
 		if session, err := p.api.game.Authorize(c.ctx, req); err == nil {
 			h.Title = session.Hunts().Hunt().Title
 			h.Tiles = session.Hunts().Tiles()

@@ -47,7 +47,7 @@ func (p *pipeline) serve(rt *route, h handlers) routeHandler {
 	return func(w http.ResponseWriter, r *http.Request, match *chi.Context) {
 		c := &call{
 			sent: response{
-				ResponseWriter: w, unread: r.ContentLength != 0 && !rt.stream, http1: r.ProtoMajor == 1,
+				ResponseWriter: w, unread: r.ContentLength != 0 && !rt.Batch, http1: r.ProtoMajor == 1,
 			}, r: r,
 			route: rt, match: match, id: requestID(r), began: time.Now(), logger: p.logger,
 			pools: p.pools, leases: new(leases),
@@ -81,7 +81,7 @@ func (p *pipeline) serve(rt *route, h handlers) routeHandler {
 
 // run sets the deadline, and authorizes, admits and handles the request.
 func (p *pipeline) run(c *call, h handlers) (err error) {
-	if c.route.stream {
+	if c.route.Batch {
 		// Without this, net/http would not send a response, even an error, until it had read
 		// the body, which the client keeps open.
 		err := http.NewResponseController(c.w).EnableFullDuplex()
@@ -120,7 +120,7 @@ func (p *pipeline) run(c *call, h handlers) (err error) {
 
 // admit authorizes the request and takes its leases.
 func (p *pipeline) admit(c *call, h handlers) error {
-	if c.route.exempt {
+	if c.route.Exempt {
 		return h.authorize(c)
 	}
 	if err := p.authorize(c, h); err != nil {

@@ -13,7 +13,7 @@ const (
 	// maxAuthorizing bounds the requests whose token is being checked.
 	maxAuthorizing = admission.MaxLimit + admission.MaxQueued
 	// maxBatches bounds the buffered batches larger than bufferedShare. Each holds up to
-	// MaxBatch bytes.
+	// rest.MaxBatch bytes.
 	maxBatches = 8
 	// A transfer of media holds an open file and about 100 KiB, for as long as the client needs.
 	maxPhotoUploads = 1024
@@ -170,10 +170,10 @@ func (c *call) admit() error {
 	}
 	c.leases.request = lease
 	c.leases.pin(connOf(c.r))
-	if _, document := c.route.in.(huntDocument); document {
+	if c.route.TakesDocument() {
 		return c.acquire(c.pools.documents)
 	}
-	if c.route.stream {
+	if c.route.Batch {
 		return c.acquire(c.pools.streams)
 	}
 	return nil

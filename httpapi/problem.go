@@ -111,12 +111,12 @@ func (c *call) problem(err error) *rest.Problem {
 
 // writeError writes the response for err.
 func (c *call) writeError(err error) {
-	if c.route.method == http.MethodGet && fsm.KindOf(err) == fsm.OutcomeUnknown {
+	if c.route.Method == http.MethodGet && fsm.KindOf(err) == fsm.OutcomeUnknown {
 		// A read has no outcome that could be unknown.
 		err = fsm.Errorf(fsm.Unavailable, "the read timed out; retry")
 	}
 	p := c.problem(err)
-	if fsm.KindOf(err).Public().Info().Transient && c.r.Header.Get(keyHeader) != "" { // the key was not looked up
+	if fsm.KindOf(err).Public().Info().Transient && c.r.Header.Get(rest.KeyHeader) != "" { // the key was not looked up
 		p.Detail += "; retry with the same Idempotency-Key, because an earlier attempt may have been applied"
 	}
 	writeProblem(c.w, p)

@@ -12,23 +12,14 @@ import (
 )
 
 func progressRoutes() []route {
-	return []route{{
-		method: "GET", path: "/v1/hunts/{hunt}/progress", access: organize,
-		id: "getProgress", summary: "Get each team's state of each clue, the longest stuck first",
-		doc: fmt.Sprintf(
-			"The response counts all teams and lists the first ones. It has no further pages, because the order changes "+
-				"with every solve; use the filters to see other teams. It lists fewer than `limit` teams if teams times clues would exceed %d. "+
-				"Every request scans all teams, so a client should wait some seconds between requests in a large hunt.",
-			hunt.MaxProgressCells,
-		),
-		query: []string{"division", "not_back", "limit", "consistency"}, out: rest.Progress{}, status: ok200,
-		handle: getProgress,
-	}}
+	return []route{
+		{Operation: rest.GetProgress.Operation, handle: getProgress},
+	}
 }
 
 func getProgress(c *call) error {
 	q := c.r.URL.Query()
-	limit, err := strconv.Atoi(cmp.Or(q.Get("limit"), strconv.Itoa(DefaultPage)))
+	limit, err := strconv.Atoi(cmp.Or(q.Get("limit"), strconv.Itoa(rest.DefaultPage)))
 	if err != nil || limit < 1 || limit > hunt.MaxProgressTeams {
 		return invalid("limit", fmt.Sprintf("must be 1 to %d", hunt.MaxProgressTeams))
 	}

@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
+	"cairn/httpapi/rest"
 )
 
 // Limits are the rate limits of one node; other nodes count separately. A request beyond
@@ -98,7 +99,7 @@ func (l *rateLimits) count(c *call, authErr error) error {
 		return l.take(c, l.address, c.holder.Address)
 	case c.principal.Role != hunt.RoleTeam:
 		return l.take(c, l.staff, c.principal.Token) // a token's sessions share its quota
-	case l.address != nil && c.route.access == register:
+	case l.address != nil && c.route.Access == rest.AccessRegister:
 		// Otherwise each new team would bring a new quota for registering more teams.
 		return l.take(c, l.address, c.holder.Address)
 	}

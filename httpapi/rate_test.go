@@ -10,6 +10,7 @@ import (
 
 	"cairn/cluster/hunt"
 	"cairn/fsm"
+	"cairn/httpapi/rest"
 )
 
 // TestRateUnknownSender checks that no quota is charged while tokens cannot be verified.
@@ -38,7 +39,7 @@ func TestRateUnknownSender(t *testing.T) {
 	}
 	team := &call{
 		r: httptest.NewRequest("POST", "/v1/hunts/h/teams", nil), w: &response{ResponseWriter: httptest.NewRecorder()},
-		principal: &hunt.Principal{Role: hunt.RoleTeam}, route: &route{access: register},
+		principal: &hunt.Principal{Role: hunt.RoleTeam}, route: &route{Operation: rest.CreateTeam.Operation},
 	}
 	if err := l.count(team, nil); fsm.KindOf(err) != fsm.RateLimited {
 		t.Errorf("a team registers another: %v", err)

@@ -18,36 +18,9 @@ import (
 
 func rejudgeRoutes() []route {
 	return []route{
-		{
-			method: "POST", path: "/v1/hunts/{hunt}/rejudge", access: organize, id: "rejudgeHunt",
-			summary: "Judge recorded guesses again, by the current version",
-			doc: "A team gets a solve at the time of its first guess that is now right. One request does a bounded amount of work: " +
-				"repeat it with `page_token` until `done` is true. Any request may be repeated, on any node, and a repetition lists " +
-				"only the changes that were still missing. If the hunt is edited between two steps, the next one fails with " +
-				"`conflict`; start again without the token.\n\n" +
-				"To undo a rejudge, restore the earlier answers and rejudge with `revoke`.",
-			errors: []fsm.Kind{fsm.Conflict},
-			in:     rest.NewRejudge{}, maxBody: MaxBody, out: rest.Rejudge{}, status: ok200, fresh: true,
-			handle: postRejudge,
-		},
-		{
-			method: "GET", path: "/v1/hunts/{hunt}/submissions", access: organize, id: "listHuntSubmissions",
-			summary: "List the submissions of all teams, newest first",
-			doc: "Filters are combined. Following `next_page_token` returns every submission that existed at the first request " +
-				"exactly once. To poll, set `since` a few seconds before the newest submission seen, because partitions commit " +
-				"independently.",
-			query: append([]string{"clue", "team", "verdict", "answer", "since"}, pagedRead...),
-			out:   rest.HuntSubmissions{}, status: ok200, handle: getHuntSubmissions,
-		},
-		{
-			method: "GET", path: "/v1/hunts/{hunt}/wrong_answers", access: organize, id: "listWrongAnswers",
-			summary: "List the most common wrong answers",
-			doc: "Typed guesses are grouped as the clue's current answers normalize them. Those that the current version accepts " +
-				"or nudges are left out. Unless `consistency` is `strong`, a node reuses its counts for a second, " +
-				"or in a large hunt for twenty times as long as counting took.",
-			query: []string{"clue", "page_size", "consistency"}, out: rest.WrongAnswers{}, status: ok200, fresh: true,
-			handle: getWrongAnswers,
-		},
+		{Operation: rest.RejudgeHunt.Operation, handle: postRejudge},
+		{Operation: rest.ListHuntSubmissions.Operation, handle: getHuntSubmissions},
+		{Operation: rest.ListWrongAnswers.Operation, handle: getWrongAnswers},
 	}
 }
 
@@ -60,7 +33,7 @@ func postRejudge(c *call) error {
 		return err
 	}
 	r := hunt.Rejudge{Options: guesses.Options{Clue: in.Clue, DryRun: in.DryRun, Revoke: in.Revoke}, Accept: in.Accept}
-	l := listing{route: c.route.path, hunt: c.session.Ref(), filter: fmt.Sprint(r.Options, r.Accept)}
+	l := listing{route: c.route.Path, hunt: c.session.Ref(), filter: fmt.Sprint(r.Options, r.Accept)}
 	if err := readRejudgeToken(l, in.PageToken, &r); err != nil {
 		return err
 	}
@@ -119,7 +92,7 @@ func getHuntSubmissions(c *call) error {
 		return err
 	}
 	l := listing{
-		route: c.route.path, hunt: c.session.Ref(),
+		route: c.route.Path, hunt: c.session.Ref(),
 		filter: fmt.Sprintf("%q %q %q %q %d", f.Clue, f.Team, q.Get("verdict"), f.Answer, f.Since),
 	}
 	if r, err := l.position(p.token); err != nil {

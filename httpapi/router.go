@@ -8,6 +8,7 @@ import (
 	"github.com/go-chi/chi/v5"
 
 	"cairn/fsm"
+	"cairn/httpapi/rest"
 )
 
 // routeHandler serves a request whose path parameters are in match.
@@ -29,10 +30,10 @@ func newRouter(p *pipeline, h handlers, table []route) *router {
 	r.matches.New = func() any { return chi.NewRouteContext() }
 	for i := range table {
 		rt := &table[i]
-		r.paths.Method(rt.method, rt.path, http.NotFoundHandler()) // never called
-		r.handlers[routeKey{rt.method, rt.path}] = p.serve(rt, h)
+		r.paths.Method(rt.Method, rt.Path, http.NotFoundHandler()) // never called
+		r.handlers[routeKey{rt.Method, rt.Path}] = p.serve(rt, h)
 	}
-	r.noRoute = p.serve(&route{path: "other", access: open, handle: r.reject}, h)
+	r.noRoute = p.serve(&route{Operation: &rest.Operation{Path: "other", Access: rest.AccessOpen}, handle: r.reject}, h)
 	return r
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/rest"
 )
 
 // TestTableIsTheAPI: the router, the OpenAPI document and the table name the same
@@ -19,24 +20,17 @@ func TestTableIsTheAPI(t *testing.T) {
 	table := routes(&api{Config: Config{}.WithDefaults(), site: &site{}})
 	var want, routed, documented []string
 	for _, rt := range table {
-		want = append(want, rt.method+" "+rt.path)
+		want = append(want, rt.Method+" "+rt.Path)
 		switch {
-		case rt.handle == nil || len(rt.status) == 0:
-			t.Errorf("%s %s has no handler or no status", rt.method, rt.path)
-		case rt.summary == "" && !rt.hidden:
-			t.Errorf("%s %s has no summary", rt.method, rt.path)
-		case int(rt.access) >= len(accessText) || accessText[rt.access] == "":
-			t.Errorf("%s %s: its access is not described", rt.method, rt.path)
+		case rt.handle == nil || len(rt.Statuses) == 0:
+			t.Errorf("%s %s has no handler or no status", rt.Method, rt.Path)
+		case rt.Summary == "" && !rt.page:
+			t.Errorf("%s %s has no summary", rt.Method, rt.Path)
 		}
-		for _, q := range rt.query {
-			if queryParams[q].Schema == nil {
-				t.Errorf("%s %s: parameter %s is not described", rt.method, rt.path, q)
-			}
-		}
-		for _, h := range rt.headers {
-			if headerParams[h].Schema == nil {
-				t.Errorf("%s %s: header %s is not described", rt.method, rt.path, h)
-			}
+	}
+	for _, op := range rest.Operations() {
+		if !slices.ContainsFunc(table, func(rt route) bool { return rt.Operation == op }) {
+			t.Errorf("endpoint %s has no handler", op.ID)
 		}
 	}
 	h := New(Config{Cluster: apitest.New(), Registry: prometheus.NewRegistry()})
@@ -70,8 +64,8 @@ func TestTableIsTheAPI(t *testing.T) {
 		}
 	}
 	for _, rt := range table {
-		if rt.hidden {
-			documented = append(documented, rt.method+" "+rt.path)
+		if rt.page {
+			documented = append(documented, rt.Method+" "+rt.Path)
 		}
 	}
 	for name, got := range map[string][]string{"the router": routed, "the document": documented} {

@@ -25,14 +25,7 @@ import (
 
 // Limits of the API, each with the error for exceeding it.
 const (
-	MaxBody      = 16 << 10 // bytes of a submission or team patch, enough for every character escaped: TooLarge
-	MaxShortBody = 8 << 10  // bytes of any other JSON body: TooLarge
-	MaxHuntBody  = 16 << 20 // bytes of a hunt document: TooLarge
-	MaxLine      = 64 << 10 // bytes of a stream's line: TooLarge for that line
-	MaxBatch     = 16 << 20 // bytes of a buffered batch: see stream.receive
-	MaxHeader    = 16 << 10 // bytes of request headers: status 431 from net/http
-	DefaultPage  = 100      // rows of a page, if the request names no size
-	MaxPage      = 1000     // rows of a page: Invalid
+	MaxHeader = 16 << 10 // bytes of request headers: status 431 from net/http
 
 	DefaultTimeout = 10 * time.Second // of a request, or of a stream's line
 	MaxTimeout     = 60 * time.Second // the largest Cairn-Timeout: Invalid
@@ -71,7 +64,7 @@ type Config struct {
 	MaxStreams int
 	// MaxEventStreams bounds the open event streams. It must be below MaxRequests. Default 12,288.
 	MaxEventStreams int
-	// MaxUploads bounds the hunt documents being uploaded, each of which may take MaxHuntBody
+	// MaxUploads bounds the hunt documents being uploaded, each of which may take rest.MaxHuntBody
 	// bytes. Another upload waits for up to a second and then fails with Overloaded. Default 8.
 	MaxUploads int
 	// Window is how many lines of a stream may be awaiting their results. As many more are read
@@ -225,12 +218,13 @@ func New(cfg Config) *Handler {
 // withoutAdmin returns a table without /metrics, whose routes for admins reject every request.
 func withoutAdmin(table []route) (public []route) {
 	for _, rt := range table {
-		if rt.access == admin {
+		if rt.Access == rest.AccessAdmin {
 			rt = route{
-				method: rt.method, path: rt.path, access: open, handle: func(*call) error { return errAdminElsewhere },
+				Operation: &rest.Operation{Method: rt.Method, Path: rt.Path, Access: rest.AccessOpen},
+				handle:    func(*call) error { return errAdminElsewhere },
 			}
 		}
-		if rt.path != "/metrics" {
+		if rt.Path != rest.GetMetrics.Path {
 			public = append(public, rt)
 		}
 	}

@@ -22,33 +22,10 @@ func newSignInPolicy() *ratePolicy {
 
 func sessionRoutes(a *api) []route {
 	return []route{
-		{
-			id: "joinTeam", method: "POST", path: "/v1/hunts/{hunt}/join", access: open,
-			summary: "Join a team with its join code, and sign the browser in",
-			doc:     "Failed attempts are rate limited.",
-			errors:  []fsm.Kind{fsm.Forbidden, fsm.HuntOver},
-			in:      rest.Join{}, out: rest.Joined{}, status: ok200, handle: a.postJoin,
-		},
-		{
-			id: "replaceJoinCode", method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/join_code", access: organize,
-			summary: "Replace a team's join code; its players stay signed in",
-			errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused},
-			headers: keyed, out: rest.Team{}, status: ok200, handle: a.postJoinCode,
-		},
-		{
-			id: "signIn", method: "POST", path: "/v1/session", access: open, summary: "Sign a browser in with a token",
-			doc: "A team's token is stored in an HttpOnly cookie. Any other is exchanged for a session, which is " +
-				"no bearer token, and ends with sign-out, with its token, or after 30 days without use.",
-			errors:  []fsm.Kind{fsm.Unauthenticated, fsm.Forbidden},
-			headers: []string{sessionKeyHeader}, in: rest.NewSession{}, out: rest.WhoAmI{},
-			status: ok200, handle: a.postSession,
-		},
-		{
-			id: "signOut", method: "DELETE", path: "/v1/session", access: open,
-			summary: "Sign a browser out and revoke its session; the token stays valid",
-			errors:  []fsm.Kind{fsm.Forbidden},
-			query:   []string{"hunt"}, status: deleted, handle: a.deleteSession,
-		},
+		{Operation: rest.JoinTeam.Operation, handle: a.postJoin},
+		{Operation: rest.ReplaceJoinCode.Operation, handle: a.postJoinCode},
+		{Operation: rest.SignIn.Operation, handle: a.postSession},
+		{Operation: rest.SignOut.Operation, handle: a.deleteSession},
 	}
 }
 
@@ -67,7 +44,8 @@ func (a *api) postJoin(c *call) error {
 		return err
 	}
 	huntID := fsm.HuntID(c.param("hunt"))
-	if c.session, err = a.game.Authorize(c.ctx, hunt.Request{Access: open, Hunt: huntID}); err != nil {
+	c.session, err = a.game.Authorize(c.ctx, hunt.Request{Access: accessRules[rest.AccessOpen], Hunt: huntID})
+	if err != nil {
 		return err
 	}
 	joined, err := c.session.Teams().Join(c.ctx, code, in.Player)
@@ -128,8 +106,8 @@ func (a *api) replaceSession(c *call, who *hunt.Principal) (secret string, err e
 	if who.Token == "" {
 		return "", fsm.Errorf(fsm.Forbidden, "this token cannot sign a browser in; use it to create an admin token")
 	}
-	if key := c.r.Header.Get(sessionKeyHeader); key != "" && len(key) < minSessionKey {
-		return "", invalid(sessionKeyHeader, fmt.Sprintf("must have at least %d random characters", minSessionKey))
+	if key := c.r.Header.Get(rest.SessionKeyHeader); key != "" && len(key) < minSessionKey {
+		return "", invalid(rest.SessionKeyHeader, fmt.Sprintf("must have at least %d random characters", minSessionKey))
 	}
 	if err := a.limits.Load().take(c, a.signIns, who.Token); err != nil {
 		return "", err

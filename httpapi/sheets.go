@@ -15,25 +15,10 @@ import (
 // maxCards bounds the cards of one response: 50 printed pages. A card takes about 4 KiB.
 const maxCards = 300
 
-const sheetsDoc = "The page fits A4 and US Letter, and contains secret codes. Its QR codes lead to the " +
-	"node's public URL, " +
-	"or else to the address of this request."
-
 func sheetRoutes(a *api) []route {
 	return []route{
-		{
-			id: "printStations", method: "GET", path: "/v1/hunts/{hunt}/sheets/stations", access: organize,
-			summary: "Get a page to print, with a checklist and a sheet for each station code", doc: sheetsDoc,
-			query: []string{"clue"}, status: ok200, plain: "text/html", fresh: true, handle: a.getStationSheets,
-		},
-		{
-			id: "printCards", method: "GET", path: "/v1/hunts/{hunt}/sheets/cards", access: organize,
-			summary: "Get a page to print, with a card for each team",
-			doc: sheetsDoc + " It has at most 300 cards, and a link to the next ones. " +
-				"If teams register themselves, the first page without a filter also has a poster.",
-			query: []string{"team", "search", "time_zone", "page_token"}, status: ok200, plain: "text/html",
-			fresh: true, handle: a.getCards,
-		},
+		{Operation: rest.PrintStations.Operation, handle: a.getStationSheets},
+		{Operation: rest.PrintCards.Operation, handle: a.getCards},
 	}
 }
 
@@ -84,7 +69,7 @@ func cardTeams(c *call) (teams []rest.Team, next string, err error) {
 		}
 		return []rest.Team{restTeam(team)}, "", nil
 	}
-	l := listing{route: c.route.path, hunt: c.session.Ref()}
+	l := listing{route: c.route.Path, hunt: c.session.Ref()}
 	from, err := l.idPosition(q.Get("page_token"))
 	if err != nil {
 		return nil, "", err

@@ -13,6 +13,7 @@ import (
 	"github.com/rs/cors"
 
 	"cairn/fsm"
+	"cairn/httpapi/rest"
 )
 
 // Site describes how browsers reach the node. The zero value is a node at the root of
@@ -124,7 +125,7 @@ func (s *site) wrap(h http.Handler) http.Handler {
 		AllowedHeaders: []string{
 			"Authorization", "Cache-Control", "Cairn-Timeout", "Content-Type", "Idempotency-Key", "If-Match",
 			"If-None-Match",
-			"If-Range", "Last-Event-ID", "Range", "Traceparent", "Tracestate", "X-Request-Id", sessionKeyHeader,
+			"If-Range", "Last-Event-ID", "Range", "Traceparent", "Tracestate", "X-Request-Id", rest.SessionKeyHeader,
 		},
 		ExposedHeaders: []string{
 			"Accept-Ranges", "Cairn-Staleness", "Content-Range", "Date", "ETag", "Idempotency-Key", "Location",

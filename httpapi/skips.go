@@ -10,15 +10,9 @@ import (
 )
 
 func skipRoutes() []route {
-	return []route{{
-		id: "skipClue", method: "POST", path: "/v1/hunts/{hunt}/teams/{team}/skips", access: ownTeam,
-		summary: "Give up a clue and unlock what its solve would; the team is charged once",
-		errors: []fsm.Kind{
-			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.SkipNotAvailable,
-			fsm.AttemptsExhausted, fsm.KeyReused,
-		},
-		headers: keyed, in: rest.NewSkip{}, out: rest.Skip{}, status: ok200, handle: postSkip,
-	}}
+	return []route{
+		{Operation: rest.SkipClue.Operation, handle: postSkip},
+	}
 }
 
 func postSkip(c *call) error {

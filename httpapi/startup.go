@@ -24,9 +24,9 @@ func (s *Startup) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Cache-Control", "no-store")
 	switch r.URL.Path {
-	case "/livez":
+	case rest.CheckLiveness.Path:
 		_ = writeChecks(w, r, nil) // fails only if the client has gone
-	case "/readyz":
+	case rest.CheckReadiness.Path:
 		_ = writeChecks(w, r, []rest.Check{{Name: "started", Detail: reason}})
 	default:
 		writeProblem(w, problem(&fsm.Error{

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/httpapi/rest"
 )
 
 const (
@@ -90,16 +91,16 @@ func serveStream[T any](a *api, c *call, h lineHandler[T]) error {
 //
 // Over HTTP/1.1 most reverse proxies stop forwarding a request once its response begins, and
 // some still report success. So a body is buffered before the response begins if a proxy
-// forwarded it, or if it has a Content-Length of at most MaxBatch: nginx adds no header by
+// forwarded it, or if it has a Content-Length of at most rest.MaxBatch: nginx adds no header by
 // default, but sends a length. Any other body is streamed.
 //
-// The errors are TooLarge, for a forwarded body beyond MaxBatch, and Overloaded; no line was
+// The errors are TooLarge, for a forwarded body beyond rest.MaxBatch, and Overloaded; no line was
 // run. A read error is returned by the body, after the bytes that did arrive.
 func (s *stream) receive(c *call) (body io.Reader, err error) {
 	if streamed(c.r) {
 		return c.r.Body, nil
 	}
-	if c.r.ContentLength > MaxBatch {
+	if c.r.ContentLength > rest.MaxBatch {
 		return nil, errBatchTooLarge
 	}
 	var buf bytes.Buffer
@@ -109,7 +110,7 @@ func (s *stream) receive(c *call) (body io.Reader, err error) {
 		if err := c.hold(s.ctx, c.pools.batches, 1); err != nil {
 			return nil, err
 		}
-		if _, err = io.CopyN(&buf, in, MaxBatch-bufferedShare); err == nil {
+		if _, err = io.CopyN(&buf, in, rest.MaxBatch-bufferedShare); err == nil {
 			return nil, errBatchTooLarge
 		}
 	}
@@ -122,13 +123,13 @@ func (s *stream) receive(c *call) (body io.Reader, err error) {
 
 var errBatchTooLarge = fsm.Errorf(fsm.TooLarge,
 	"a batch through a proxy can have at most %d bytes; no line was applied: split it, or use \"cairn replay\" or "+
-		"\"cairn team import\"", MaxBatch)
+		"\"cairn team import\"", rest.MaxBatch)
 
 // streamed reports whether results are sent while the body is still being read. The headers need
 // not be trusted: a client that forges one only has its own request buffered.
 func streamed(r *http.Request) bool {
 	forwarded := r.Header["X-Forwarded-For"] != nil || r.Header["Forwarded"] != nil || r.Header["Via"] != nil
-	return !forwarded && (r.ContentLength < 0 || r.ContentLength > MaxBatch)
+	return !forwarded && (r.ContentLength < 0 || r.ContentLength > rest.MaxBatch)
 }
 
 // failedReader returns its error from every Read.
@@ -162,7 +163,7 @@ func (s *stream) authorize(ctx context.Context) error {
 // scan calls line for each line of the body that is not blank, with its text or an error. It calls
 // idle whenever it may have to wait for the client.
 func (s *stream) scan(body io.Reader, line func(number int, text []byte, err error), idle func()) {
-	r := bufio.NewReaderSize(&deadlineReader{s, body, time.Now()}, MaxLine+2) // including CRLF
+	r := bufio.NewReaderSize(&deadlineReader{s, body, time.Now()}, rest.MaxLine+2) // including CRLF
 	for n := 1; !s.revoked.Load(); n++ {
 		if !s.received.Load() && !hasLine(r) {
 			idle()
@@ -178,8 +179,8 @@ func (s *stream) scan(body io.Reader, line func(number int, text []byte, err err
 		}
 		text = bytes.TrimSpace(text)
 		switch {
-		case tooLong || len(text) > MaxLine:
-			line(n, nil, fsm.Errorf(fsm.TooLarge, "line %d is longer than %d bytes", n, MaxLine))
+		case tooLong || len(text) > rest.MaxLine:
+			line(n, nil, fsm.Errorf(fsm.TooLarge, "line %d is longer than %d bytes", n, rest.MaxLine))
 		case len(text) > 0:
 			line(n, text, nil)
 		}

@@ -98,9 +98,9 @@ func TestBatchLines(t *testing.T) {
 		{"bad time", `{"key":"k","team":"red","clue":"door","answer":"a","at":"noon"}` + "\n", "invalid", "k", "at: must be a time"},
 		{"future", `{"key":"k","team":"red","clue":"door","answer":"a","at":"2999-01-01T00:00:00Z"}` + "\n", "invalid", "k", "future"},
 		{"no time", `{"key":"k","team":"red","clue":"door","answer":"a","at":"1970-01-01T00:00:00Z"}` + "\n", "invalid", "k", "at: must be after"},
-		{"longest line", `{"key":"k","team":"red","clue":"door","answer":"` + strings.Repeat("a", httpapi.MaxLine-50) + "\"}\n", "invalid", "k", "answer"},
-		{"too long", strings.Repeat("x", httpapi.MaxLine+1) + "\n", "too_large", "", "line 2"},
-		{"far too long", strings.Repeat("x", 10*httpapi.MaxLine) + "\n", "too_large", "", "line 2"},
+		{"longest line", `{"key":"k","team":"red","clue":"door","answer":"` + strings.Repeat("a", rest.MaxLine-50) + "\"}\n", "invalid", "k", "answer"},
+		{"too long", strings.Repeat("x", rest.MaxLine+1) + "\n", "too_large", "", "line 2"},
+		{"far too long", strings.Repeat("x", 10*rest.MaxLine) + "\n", "too_large", "", "line 2"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got := results(t, url, strings.NewReader(batchLine("a"+tt.name[:3], "blue", "door", "x")+tt.line+

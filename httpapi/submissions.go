@@ -51,7 +51,7 @@ func (a *api) getSubmissions(c *call) error {
 	if err != nil {
 		return err
 	}
-	l := listing{route: c.route.path, hunt: c.session.Ref(), filter: string(c.team)}
+	l := listing{route: c.route.Path, hunt: c.session.Ref(), filter: string(c.team)}
 	below, err := l.numberPosition(p.token)
 	if err != nil {
 		return err

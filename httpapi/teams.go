@@ -25,7 +25,7 @@ func (a *api) postTeam(c *call) error {
 	}
 	header := c.w.Header().Clone()
 	out, err := c.session.Teams().Register(c.ctx, hunt.Registration{
-		NewTeam: team, Code: in.RegistrationCode, Key: key, Replayable: c.r.Header.Get(keyHeader) != "",
+		NewTeam: team, Code: in.RegistrationCode, Key: key, Replayable: c.r.Header.Get(rest.KeyHeader) != "",
 		Address: c.holder.Address,
 		Charge:  func() (func(), error) { return a.limits.Load().register(c) },
 	})
@@ -39,7 +39,8 @@ func (a *api) postTeam(c *call) error {
 	status := http.StatusOK
 	if out.New {
 		status = http.StatusCreated
-		c.w.Header().Set("Location", a.site.prefix+"/v1/hunts/"+string(c.session.Ref().ID)+"/teams/"+string(out.ID))
+		c.w.Header().Set("Location",
+			a.site.prefix+rest.GetTeam.URL(rest.TeamParams{Hunt: c.session.Ref().ID, Team: out.ID}))
 	}
 	return c.write(status, rest.TeamCreated{Team: restTeam(out.Team), Token: out.Token})
 }
@@ -63,7 +64,7 @@ func (a *api) getTeams(c *call) error {
 	if err != nil {
 		return err
 	}
-	l := listing{route: c.route.path, hunt: c.session.Ref()}
+	l := listing{route: c.route.Path, hunt: c.session.Ref()}
 	from, err := l.idPosition(p.token)
 	if err != nil {
 		return err

@@ -54,27 +54,27 @@ func newRequestTracer(provider trace.TracerProvider) *requestTracer {
 // follow OpenTelemetry's conventions for HTTP servers. The lines of a stream get no spans,
 // because there may be millions.
 func (t *requestTracer) start(c *call) (end func()) {
-	if t.provider == nil || c.route.exempt {
+	if t.provider == nil || c.route.Exempt {
 		return func() {}
 	}
 	parent := traceparent(c.r.Header)
 	if parent.IsSampled() && !t.clientSampled.Allow() {
 		parent = parent.WithTraceFlags(0)
 	}
-	method := cmp.Or(c.route.method, "other") // the client's method could be any string
+	method := cmp.Or(c.route.Method, "other") // the client's method could be any string
 	ctx := trace.ContextWithRemoteSpanContext(c.r.Context(), parent)
-	ctx, span := t.provider.Tracer(tracing.Scope).Start(ctx, method+" "+c.route.path,
+	ctx, span := t.provider.Tracer(tracing.Scope).Start(ctx, method+" "+c.route.Path,
 		trace.WithSpanKind(trace.SpanKindServer))
 	if span.IsRecording() {
 		c.trace = span.SpanContext().TraceID().String()
-		if !c.route.stream {
+		if !c.route.Batch {
 			c.r = c.r.WithContext(ctx)
 		}
 	}
 	return func() {
 		if span.IsRecording() {
 			span.SetAttributes(
-				attribute.String("http.request.method", method), attribute.String("http.route", c.route.path),
+				attribute.String("http.request.method", method), attribute.String("http.route", c.route.Path),
 				attribute.Int("http.response.status_code", c.w.status), attribute.String("cairn.request", c.id),
 			)
 			if c.w.status >= http.StatusInternalServerError {

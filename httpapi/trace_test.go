@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"cairn/httpapi/rest"
 )
 
 const goodTrace = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
@@ -61,7 +63,10 @@ func TestSlowRequests(t *testing.T) {
 		logger := slog.New(slog.NewTextHandler(&out, nil))
 		r := httptest.NewRequest("GET", "/v1/hunts", nil)
 		r.Header.Set("Traceparent", goodTrace)
-		c := &call{w: &response{status: 200}, r: r, route: &route{path: "/v1/hunts"}, id: "abc-1", logger: logger}
+		c := &call{
+			w: &response{status: 200}, r: r, route: &route{Operation: rest.ListHunts.Operation}, id: "abc-1",
+			logger: logger,
+		}
 		var s slowLog
 		s.observe(c, slowRequest-1)
 		for range 5 {
@@ -70,7 +75,7 @@ func TestSlowRequests(t *testing.T) {
 		time.Sleep(slowEvery)
 		s.observe(c, slowRequest)
 		time.Sleep(slowEvery) // so that the rate limit does not hide the next line
-		s.observe(&call{w: c.w, r: r, route: &route{stream: true}}, time.Hour)
+		s.observe(&call{w: c.w, r: r, route: &route{Operation: rest.ImportTeams.Operation}}, time.Hour)
 		lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 		if len(lines) != 2 {
 			t.Fatalf("%d lines:\n%s", len(lines), &out)

@@ -4,33 +4,14 @@ import (
 	"net/http"
 
 	"cairn/cluster/hunt/webhook"
-	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
 
 func webhookRoutes() []route {
-	const path = "/v1/hunts/{hunt}/webhooks"
 	return []route{
-		{
-			id: "createWebhook", method: "POST", path: path, access: organize,
-			summary: "Send solves, finishes and inbox items to a URL",
-			doc: "The response has the secret with which the receiver verifies signatures. Webhooks ignore the freeze. " +
-				"A webhook ends when the token that created it is revoked or expires.",
-			errors:  []fsm.Kind{fsm.KeyReused},
-			headers: keyed, in: rest.NewWebhook{}, out: rest.Webhook{}, status: ok201, fresh: true, handle: postWebhook,
-			grantsAccess: true,
-		},
-		{
-			id: "listWebhooks", method: "GET", path: path, access: organize,
-			summary: "List webhooks with the state of their deliveries",
-			out:     rest.Webhooks{}, status: ok200, fresh: true, handle: getWebhooks,
-		},
-		{
-			id: "deleteWebhook", method: "DELETE", path: path + "/{webhook}", access: organize,
-			summary: "Delete a webhook",
-			doc:     "Events that have not been delivered are not sent.",
-			status:  deleted, fresh: true, handle: deleteWebhook,
-		},
+		{Operation: rest.CreateWebhook.Operation, handle: postWebhook},
+		{Operation: rest.ListWebhooks.Operation, handle: getWebhooks},
+		{Operation: rest.DeleteWebhook.Operation, handle: deleteWebhook},
 	}
 }
 

@@ -275,7 +275,7 @@ func checkEvents(t *testing.T, proxy string) {
 	c.Attempts = 1
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	err = c.Events().Stream(ctx, "maze", "", func(e client.ServerEvent) error {
+	err = c.StreamEvents(ctx, "maze", "", func(e client.ServerEvent) error {
 		switch e.Type {
 		case rest.EventHunt:
 			mustRun(t, proxy, "notice", "send", "maze", "Lunch")

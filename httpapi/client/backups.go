@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"hash"
 	"io"
-	"net/http"
 	"time"
 
 	"cairn/fsm"
@@ -22,39 +21,27 @@ const backupIdle = 3 * time.Minute
 // may succeed, but must start with an empty destination.
 var ErrBackupInterrupted error = fsm.Errorf(fsm.Unavailable, "the backup was interrupted")
 
-// Backups takes and lists backups. It needs an admin token.
-type Backups struct{ client *Client }
-
-// Backups returns the client's operations on backups.
-func (c *Client) Backups() Backups { return Backups{c} }
-
-// List returns the catalog of backups.
-func (b Backups) List(ctx context.Context) (out *rest.Backups, err error) {
-	_, err = b.client.do(ctx, call{method: http.MethodGet, path: path("cluster", "backups"), safe: true, out: &out})
-	return out, err
-}
-
-// Create takes a backup, writes it to w, and checks it against the catalog, because a proxy may hide
+// CreateBackup takes a backup, writes it to w, and checks it against the catalog, because a proxy may hide
 // an aborted response. It retries only until the first byte has been written.
-func (b Backups) Create(ctx context.Context, in rest.NewBackup, w io.Writer) (*rest.Backup, error) {
+func (c *Client) CreateBackup(ctx context.Context, in rest.NewBackup, w io.Writer) (*rest.Backup, error) {
 	transfer, cancel := context.WithCancel(ctx)
 	defer cancel()
 	sum := &idleHash{sha256.New(), time.AfterFunc(backupIdle, cancel)}
 	defer sum.timer.Stop()
 	body := &download{w: io.MultiWriter(w, sum), generated: true}
-	r, err := b.client.do(transfer, call{
-		method: http.MethodPost, path: path("cluster", "backups"), body: in, safe: true, download: body,
-	})
+	k := newCall(rest.CreateBackup, nil, in)
+	k.download = body
+	r, err := c.do(transfer, k)
 	switch {
 	case body.err != nil:
 		return nil, body.err
 	case err != nil && transfer.Err() != nil && ctx.Err() == nil:
-		b.client.preferred.Add(1)
+		c.preferred.Add(1)
 		return nil, fmt.Errorf("%w: nothing arrived for %v", ErrBackupInterrupted, backupIdle)
 	case err != nil && (body.received == 0 || ctx.Err() != nil):
 		return nil, err
 	}
-	catalog, listErr := b.List(ctx)
+	catalog, listErr := Call(ctx, c, rest.ListBackups, nil, nil)
 	if listErr != nil {
 		return nil, fmt.Errorf("%w: cannot read the catalog: %w", ErrBackupInterrupted, listErr)
 	}

@@ -55,7 +55,7 @@ func (c *Client) SubmitBatch(
 					"the answer or the key of %q is not UTF-8; the lines without a result were not sent", l.Key)
 			}
 		}
-		err := postBatch(ctx, c, path("hunts", string(hunt))+"/submissions:batch",
+		err := postBatch(ctx, c, rest.ImportSubmissions.URL(rest.HuntPath{Hunt: hunt}),
 			b, func(sent rest.BatchLine, r rest.BatchResult) error {
 				if r.Error != nil && sent.At != nil && retryable(ProblemError(r.Error), true) {
 					pending = ProblemError(r.Error)
@@ -78,7 +78,7 @@ func (c *Client) CreateTeams(
 		return append(b, line...)
 	}
 	for b := range batches(teams, encode) {
-		err := postBatch(ctx, c, path("hunts", string(hunt))+"/teams:batch",
+		err := postBatch(ctx, c, rest.ImportTeams.URL(rest.HuntPath{Hunt: hunt}),
 			b, func(sent rest.NewTeam, l rest.TeamLine) error {
 				if l.Team != nil && sent.ID != "" && l.Team.ID != sent.ID {
 					return fmt.Errorf("client: the result for team %s is that of team %s", sent.ID, l.Team.ID)

@@ -42,10 +42,11 @@ func withRed(t *testing.T) (*apitest.Cluster, *client.Client) {
 	ctx := context.Background()
 	fake, addr := node(t)
 	c := dial(t, addr)
-	if _, _, err := c.CreateHunt(ctx, []byte(maze)); err != nil {
+	if _, err := client.Call(ctx, c, rest.CreateHunt, nil, []byte(maze)); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := c.CreateTeam(ctx, "maze", rest.NewTeam{ID: "red", Name: "Red"}, ""); err != nil {
+	if _, err := client.Call(ctx, c, rest.CreateTeam, rest.HuntPath{Hunt: "maze"},
+		rest.NewTeam{ID: "red", Name: "Red"}); err != nil {
 		t.Fatal(err)
 	}
 	return fake, dial(t, deadAddress(t), addr)

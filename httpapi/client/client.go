@@ -1,7 +1,21 @@
 // Package client is the Go client of Cairn's REST API.
 //
 // A Client has the addresses of several nodes and fails over between them; any node can serve any
-// request. There is one method per route, using the types of package rest.
+// request. Package rest declares each endpoint with its types, and [Call] sends a request to one:
+//
+//	c, err := client.New([]string{"https://hunt.example.org"}, token)
+//	...
+//	red := rest.TeamPath{Hunt: "old-town", Team: "red"}
+//	result, err := client.Call(ctx, c, rest.SubmitGuess, red, rest.NewSubmission{Clue: "gate", Answer: "lion"})
+//
+// A wrong guess is a result with its verdict, and not an error.
+//
+// # Lists, files and streams
+//
+// [Pages] iterates over a list. To upload a file, pass an *io.SectionReader to Call. [Download] saves a
+// generated file, and [Client.DownloadMedia] and [Client.CreateBackup] also verify theirs.
+// [Client.StreamEvents] follows a hunt across failures of nodes. [Client.SubmitBatch] and
+// [Client.CreateTeams] import any number of lines.
 //
 // # Errors
 //
@@ -14,7 +28,8 @@
 //
 // A request that was not applied is retried on the next node. A request with an unknown outcome is
 // retried only if it is idempotent, such as a read or a write with an idempotency key. Retries use
-// exponential backoff with jitter, and honor Retry-After and the context.
+// exponential backoff with jitter, and honor Retry-After and the context. Call generates the key; see
+// [WithKey].
 package client
 
 import (

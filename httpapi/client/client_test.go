@@ -76,8 +76,9 @@ func TestEveryMethod(t *testing.T) {
 	playSubmissions(t, c)
 	playOperator(t, c)
 	ctx := context.Background()
-	check(t, "DeleteHunt", true, c.DeleteHunt(ctx, "maze"))
-	_, _, err := c.Hunt(ctx, "maze")
+	_, err := client.Call(ctx, c, rest.DeleteHunt, rest.HuntPath{Hunt: "maze"}, nil)
+	check(t, "DeleteHunt", true, err)
+	_, err = client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: "maze"}, nil)
 	check(t, "Hunt that is gone", fsm.KindOf(err) == fsm.NotFound && strings.Contains(err.Error(), "maze"), nil)
 }
 
@@ -90,25 +91,32 @@ func check(t *testing.T, what string, ok bool, err error) {
 
 func playHunts(t *testing.T, c *client.Client) {
 	ctx := context.Background()
-	h, created, err := c.CreateHunt(ctx, []byte(maze))
+	var created bool
+	h, err := client.Call(ctx, c, rest.CreateHunt, nil, []byte(maze), client.SaveCreated(&created))
 	check(t, "CreateHunt", err == nil && created && h.ID == "maze", err)
-	_, created, err = c.CreateHunt(ctx, []byte(maze))
+	_, err = client.Call(ctx, c, rest.CreateHunt, nil, []byte(maze), client.SaveCreated(&created))
 	check(t, "CreateHunt again", !created, err)
-	h, etag, err := c.Hunt(ctx, "maze")
+	var etag string
+	h, err = client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: "maze"}, nil, client.SaveETag(&etag))
 	check(t, "Hunt", err == nil && h.Version == 1 && etag != "", err)
-	h, newTag, err := c.PutHunt(ctx, "maze", etag, []byte(strings.Replace(maze, `"points": 10`, `"points": 11`, 1)))
+	var newTag string
+	h, err = client.Call(ctx, c, rest.ReplaceHunt, rest.HuntPath{Hunt: "maze"},
+		[]byte(strings.Replace(maze, `"points": 10`, `"points": 11`, 1)), client.IfMatch(etag), client.SaveETag(&newTag))
 	check(t, "PutHunt", err == nil && h.Version == 2 && newTag != etag, err)
-	_, _, err = c.PutHunt(ctx, "maze", etag, []byte(maze))
+	_, err = client.Call(ctx, c, rest.ReplaceHunt, rest.HuntPath{Hunt: "maze"},
+		[]byte(maze), client.IfMatch(etag))
 	check(t, "PutHunt of a stale version", fsm.KindOf(err) == fsm.PreconditionFailed, nil)
-	h, err = c.SetHuntState(ctx, "maze", rest.HuntState{State: "open"})
+	h, err = client.Call(ctx, c, rest.SetHuntState, rest.HuntPath{Hunt: "maze"}, rest.HuntState{State: "open"})
 	check(t, "SetHuntState", err == nil && h.State == "open", err)
-	hunts, err := c.Hunts(ctx, client.Page{})
+	hunts, err := client.Call(ctx, c, rest.ListHunts, rest.Page{}, nil)
 	check(t, "Hunts", err == nil && len(hunts.Hunts) == 1, err)
 }
 
 func playTeams(t *testing.T, c *client.Client) {
 	ctx := context.Background()
-	team, created, err := c.CreateTeam(ctx, "maze", rest.NewTeam{ID: "red", Name: "Red"}, "")
+	var created bool
+	team, err := client.Call(ctx, c, rest.CreateTeam, rest.HuntPath{Hunt: "maze"},
+		rest.NewTeam{ID: "red", Name: "Red"}, client.SaveCreated(&created))
 	check(t, "CreateTeam", err == nil && created && team.Token != "", err)
 	var imported []rest.TeamLine
 	err = c.CreateTeams(ctx, "maze", values(rest.NewTeam{ID: "blue", Name: "Blue"}, rest.NewTeam{ID: "RED", Name: "?"}),
@@ -117,59 +125,72 @@ func playTeams(t *testing.T, c *client.Client) {
 			return nil
 		})
 	check(t, "CreateTeams", len(imported) == 2 && imported[0].Status == "created" && imported[1].Error != nil, err)
-	teams, err := c.Teams(ctx, "maze", client.Page{Size: 1})
+	teams, err := client.Call(ctx, c, rest.ListTeams, rest.TeamsParams{Hunt: "maze", PageSize: 1}, nil)
 	check(t, "Teams", err == nil && len(teams.Teams) == 1 && teams.NextPageToken != "", err)
-	teams, err = c.Teams(ctx, "maze", client.Page{Size: 1, Token: teams.NextPageToken})
+	teams, err = client.Call(ctx, c, rest.ListTeams,
+		rest.TeamsParams{Hunt: "maze", PageSize: 1, PageToken: teams.NextPageToken}, nil)
 	check(t, "Teams, page 2", err == nil && teams.Teams[0].ID == "red" && teams.NextPageToken == "", err)
 	name := "Crimson"
-	patched, err := c.PatchTeam(ctx, "maze", "red", rest.TeamPatch{Name: &name})
+	patched, err := client.Call(ctx, c, rest.UpdateTeam, rest.TeamPath{Hunt: "maze", Team: "red"},
+		rest.TeamPatch{Name: &name})
 	check(t, "PatchTeam", err == nil && patched.Name == name, err)
-	rotated, err := c.RotateToken(ctx, "maze", "red", "r1")
+	rotated, err := client.Call(ctx, c, rest.RotateTeamToken, rest.TeamPath{Hunt: "maze", Team: "red"},
+		nil, client.WithKey("r1"))
 	check(t, "RotateToken", err == nil && rotated.Token != team.Token, err)
 }
 
 func playSubmissions(t *testing.T, c *client.Client) {
 	ctx := context.Background()
-	s, err := c.Submit(ctx, "maze", "red", rest.NewSubmission{Clue: "gate", Answer: "friend"}, "")
+	s, err := client.Call(ctx, c, rest.SubmitGuess, rest.TeamPath{Hunt: "maze", Team: "red"},
+		rest.NewSubmission{Clue: "gate", Answer: "friend"})
 	check(t, "Submit", err == nil && s.Verdict == "correct" && s.Points == 11 && s.Key != "", err)
-	_, err = c.Submit(ctx, "maze", "red", rest.NewSubmission{Clue: "gate", Answer: "caf\xe9"}, "")
+	_, err = client.Call(ctx, c, rest.SubmitGuess, rest.TeamPath{Hunt: "maze", Team: "red"},
+		rest.NewSubmission{Clue: "gate", Answer: "caf\xe9"})
 	check(t, "Submit of no text", fsm.KindOf(err) == fsm.Invalid, nil)
-	again, err := c.Submit(ctx, "maze", "red", rest.NewSubmission{Clue: "gate", Answer: "friend"}, s.Key)
+	again, err := client.Call(ctx, c, rest.SubmitGuess, rest.TeamPath{Hunt: "maze", Team: "red"},
+		rest.NewSubmission{Clue: "gate", Answer: "friend"}, client.WithKey(s.Key))
 	check(t, "Submit again", err == nil && again.Replayed && again.Submission == s.Submission, err)
-	history, err := c.Submissions(ctx, "maze", "red", client.Page{})
+	history, err := client.Call(ctx, c, rest.ListTeamSubmissions, rest.TeamPage{Hunt: "maze", Team: "red"}, nil)
 	check(t, "Submissions", err == nil && len(history.Submissions) == 1, err)
-	one, err := c.Team(ctx, "maze", "red", true, client.Default)
+	one, err := client.Call(ctx, c, rest.GetTeam, rest.TeamParams{Hunt: "maze", Team: "red", Rank: true}, nil)
 	check(t, "Team", err == nil && one.Rank == 1 && len(one.Clues) == 2, err)
-	clues, err := c.Clues(ctx, "maze", "red", client.Stale)
+	clues, err := client.Call(ctx, c, rest.ListClues,
+		rest.CluesParams{Hunt: "maze", Team: "red", Consistency: rest.Stale}, nil)
 	check(t, "Clues", err == nil && len(clues.Clues) == 2, err)
-	board, err := c.Standings().Leaderboard(ctx, "maze", client.Board{}, client.Page{Consistency: client.Strong})
+	board, err := client.Call(ctx, c, rest.GetLeaderboard,
+		rest.LeaderboardParams{Hunt: "maze", Consistency: rest.Strong}, nil)
 	check(t, "Leaderboard", err == nil && len(board.Leaderboard) == 1 && board.AsOf != nil, err)
-	board, err = c.Standings().Leaderboard(ctx, "maze", client.Board{Division: "juniors"}, client.Page{})
+	board, err = client.Call(ctx, c, rest.GetLeaderboard,
+		rest.LeaderboardParams{Hunt: "maze", Division: "juniors"}, nil)
 	check(t, "Leaderboard of a division", err == nil && len(board.Leaderboard) == 0, err)
-	stats, err := c.Standings().Stats(ctx, "maze", client.Strong)
+	stats, err := client.Call(ctx, c, rest.GetStats,
+		rest.HuntRead{Hunt: "maze", Consistency: rest.Strong}, nil)
 	check(t, "Stats", err == nil && stats.Submissions["correct"] == 1, err)
 }
 
 func playOperator(t *testing.T, c *client.Client) {
 	ctx := context.Background()
-	who, err := c.WhoAmI(ctx)
+	who, err := client.Call(ctx, c, rest.GetWhoAmI, rest.SessionParams{}, nil)
 	check(t, "WhoAmI", err == nil && who.Role == "admin", err)
-	routing, err := c.Routing(ctx)
+	routing, err := client.Call(ctx, c, rest.GetRouting, nil, nil)
 	check(t, "Routing", err == nil && len(routing.Partitions) == 1, err)
-	cl, err := c.Admin().Cluster(ctx)
+	cl, err := client.Call(ctx, c, rest.GetCluster, rest.Read{}, nil)
 	check(t, "Cluster", err == nil && cl.Hunts == 1, err)
-	nodes, err := c.Admin().Nodes(ctx)
+	nodes, err := client.Call(ctx, c, rest.ListNodes, rest.Read{}, nil)
 	check(t, "Nodes", err == nil && len(nodes.Nodes) == 1, err)
-	parts, err := c.Admin().Partitions(ctx)
+	parts, err := client.Call(ctx, c, rest.ListPartitions, rest.Read{}, nil)
 	check(t, "Partitions", err == nil && len(parts.Partitions) == 1, err)
-	snaps, err := c.Admin().Snapshots(ctx)
+	snaps, err := client.Call(ctx, c, rest.ListSnapshots, nil, nil)
 	check(t, "Snapshots", err == nil && len(snaps.Snapshots) == 1, err)
-	tok, err := c.Admin().CreateToken(ctx, rest.NewToken{Role: "join"})
+	tok, err := client.Call(ctx, c, rest.CreateToken, nil, rest.NewToken{Role: "join"})
 	check(t, "CreateToken", err == nil && tok.Secret != "" && tok.ExpiresAt != nil, err)
-	toks, err := c.Admin().Tokens(ctx, client.Page{})
+	toks, err := client.Call(ctx, c, rest.ListTokens, rest.Page{}, nil)
 	check(t, "Tokens", err == nil && len(toks.Tokens) == 4, err)
-	check(t, "RevokeToken", true, c.Admin().RevokeToken(ctx, tok.ID))
-	check(t, "RevokeToken again", fsm.KindOf(c.Admin().RevokeToken(ctx, tok.ID)) == fsm.NotFound, nil)
+	_, err = client.Call(ctx, c, rest.RevokeToken, rest.TokenPath{ID: tok.ID}, nil)
+	check(t, "RevokeToken", true, err)
+	_, err = client.Call(ctx, c, rest.RevokeToken,
+		rest.TokenPath{ID: tok.ID}, nil)
+	check(t, "RevokeToken again", fsm.KindOf(err) == fsm.NotFound, nil)
 	text, err := c.Ready(ctx)
 	check(t, "Ready", strings.Contains(text, "[+]disk ok"), err)
 	_, err = c.Live(ctx)
@@ -209,13 +230,18 @@ func scripted(t *testing.T, steps ...int) (addr string, requests *atomic.Int64) 
 
 // TestRetries checks which requests are retried, how often, and the resulting error.
 func TestRetries(t *testing.T) {
-	read := func(c *client.Client) error { _, err := c.WhoAmI(context.Background()); return err }
+	read := func(c *client.Client) error {
+		_, err := client.Call(context.Background(), c, rest.GetWhoAmI,
+			rest.SessionParams{}, nil)
+		return err
+	}
 	keyed := func(c *client.Client) error {
-		_, err := c.Submit(context.Background(), "h", "t", rest.NewSubmission{}, "k")
+		_, err := client.Call(context.Background(), c, rest.SubmitGuess, rest.TeamPath{Hunt: "h", Team: "t"},
+			rest.NewSubmission{}, client.WithKey("k"))
 		return err
 	}
 	bare := func(c *client.Client) error {
-		_, err := c.Admin().CreateToken(context.Background(), rest.NewToken{})
+		_, err := client.Call(context.Background(), c, rest.CreateToken, nil, rest.NewToken{})
 		return err
 	}
 	for _, tt := range []struct {
@@ -264,7 +290,7 @@ func TestNextNode(t *testing.T) {
 	c := dial(t, deadAddress(t), addr)
 	begin := time.Now()
 	for range 3 {
-		if _, err := c.WhoAmI(context.Background()); err != nil {
+		if _, err := client.Call(context.Background(), c, rest.GetWhoAmI, rest.SessionParams{}, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -273,7 +299,7 @@ func TestNextNode(t *testing.T) {
 	}
 	alone := dial(t, deadAddress(t))
 	alone.Attempts = 1
-	_, err := alone.Admin().CreateToken(context.Background(), rest.NewToken{})
+	_, err := client.Call(context.Background(), alone, rest.CreateToken, nil, rest.NewToken{})
 	if !errors.Is(err, client.ErrUnreachable) || fsm.KindOf(err) != fsm.Unavailable {
 		t.Errorf("got %v", err)
 	}
@@ -285,7 +311,8 @@ func TestManyDead(t *testing.T) {
 	addr, _ := scripted(t, 200)
 	down := deadAddress(t)
 	addrs := slices.Repeat([]string{down}, client.DefaultAttempts+1)
-	if _, err := dial(t, append(addrs, addr)...).WhoAmI(context.Background()); err != nil {
+	if _, err := client.Call(context.Background(), dial(t, append(addrs, addr)...), rest.GetWhoAmI,
+		rest.SessionParams{}, nil); err != nil {
 		t.Error(err)
 	}
 }
@@ -307,7 +334,8 @@ func TestHonorsRetryAfterAndContext(t *testing.T) {
 		}
 		fmt.Fprint(w, `{}`)
 	}))
-	if _, err := dial(t, addr).WhoAmI(context.Background()); err != nil {
+	if _, err := client.Call(context.Background(), dial(t, addr), rest.GetWhoAmI, rest.SessionParams{},
+		nil); err != nil {
 		t.Fatal(err)
 	}
 	if d := times[1].Sub(times[0]); d < 300*time.Millisecond {
@@ -318,7 +346,7 @@ func TestHonorsRetryAfterAndContext(t *testing.T) {
 	defer cancel()
 	c := dial(t, addr)
 	c.Attempts = 1000
-	if _, err := c.WhoAmI(ctx); err == nil {
+	if _, err := client.Call(ctx, c, rest.GetWhoAmI, rest.SessionParams{}, nil); err == nil {
 		t.Error("a node that is down answered")
 	}
 	if requests.Load() > 3 {
@@ -345,7 +373,7 @@ func TestFinalError(t *testing.T) {
 	cl := dial(t, addr, deadAddress(t))
 	cl.Attempts = 4
 	c.Fault = func(string) error { return fsm.Errorf(fsm.Unavailable, "no quorum") }
-	if _, err := cl.Admin().Nodes(t.Context()); fsm.KindOf(err) != fsm.Unavailable ||
+	if _, err := client.Call(t.Context(), cl, rest.ListNodes, rest.Read{}, nil); fsm.KindOf(err) != fsm.Unavailable ||
 		!strings.Contains(err.Error(), "no quorum") {
 		t.Errorf("got %v", err)
 	}
@@ -357,7 +385,8 @@ func TestFinalError(t *testing.T) {
 		}
 		return fsm.Errorf(fsm.Unavailable, "no quorum")
 	}
-	_, _, err := cl.CreateTeam(t.Context(), "maze", rest.NewTeam{ID: "red", Name: "R"}, "my-key")
+	_, err := client.Call(t.Context(), cl, rest.CreateTeam, rest.HuntPath{Hunt: "maze"},
+		rest.NewTeam{ID: "red", Name: "R"}, client.WithKey("my-key"))
 	if fsm.KindOf(err) != fsm.OutcomeUnknown || !strings.Contains(err.Error(), "my-key") {
 		t.Errorf("got %v", err)
 	}
@@ -374,7 +403,7 @@ func TestNoDowngrade(t *testing.T) {
 	defer secure.Close()
 	c := dial(t, secure.URL)
 	c.HTTP.Transport = secure.Client().Transport
-	_, err := c.WhoAmI(t.Context())
+	_, err := client.Call(t.Context(), c, rest.GetWhoAmI, rest.SessionParams{}, nil)
 	if leaked.Load() != nil || fsm.KindOf(err) != fsm.Invalid || !strings.Contains(err.Error(), "redirects to "+plain) {
 		t.Errorf("sent in the clear: %v; %v", leaked.Load(), err)
 	}
@@ -411,7 +440,7 @@ func (u uplink) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestLargeHunt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &client.Client{Addrs: []string{"http://one"}, HTTP: &http.Client{Transport: uplink{125_000}}}
-		if _, _, err := c.CreateHunt(t.Context(), make([]byte, 3_000_000)); err != nil {
+		if _, err := client.Call(t.Context(), c, rest.CreateHunt, nil, make([]byte, 3_000_000)); err != nil {
 			t.Error(err)
 		}
 	})

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	secret "crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,39 +15,17 @@ import (
 	"strings"
 	"time"
 	"unicode"
+	"unicode/utf8"
 
 	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
 
-// call describes a request independently of the node it is sent to.
-type call struct {
-	method  string
-	path    string // escaped
-	query   url.Values
-	key     string // Idempotency-Key
-	ifMatch string
-	body    any               // encoded as JSON, or
-	raw     []byte            // sent unchanged
-	file    *io.SectionReader // sent unchanged, as a transfer
-	safe    bool              // idempotent, so it can be retried after an unknown outcome
-	out     any               // pointer to decode the response into; nil discards it
-
-	download *download // receives a successful response in place of out
-}
-
 // reply holds the status and headers of a response.
 type reply struct {
 	status int
 	header http.Header
-}
-
-func orNewKey(key string) string {
-	if key == "" {
-		return secret.Text() // unguessable, because replaying the key can return a team's token
-	}
-	return key
 }
 
 // replaced reports whether encoding/json replaced invalid UTF-8 in raw. It writes the escape
@@ -69,6 +46,9 @@ func replaced(raw []byte) bool {
 
 // do sends k, retrying until it gets a definite response or cannot retry.
 func (c *Client) do(ctx context.Context, k call) (reply, error) {
+	if guess, ok := k.body.(rest.NewSubmission); ok && !utf8.ValidString(guess.Answer) {
+		return reply{}, fsm.Errorf(fsm.Invalid, "the answer is not UTF-8; nothing was sent")
+	}
 	if k.body != nil {
 		raw, err := json.Marshal(k.body)
 		if err != nil {
@@ -239,11 +219,7 @@ func (c *Client) request(ctx context.Context, addr string, k call, body io.Reade
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GotConn: func(httptrace.GotConnInfo) { sent.got = true },
 	})
-	u := addr + k.path
-	if len(k.query) > 0 {
-		u += "?" + k.query.Encode()
-	}
-	req, err := http.NewRequestWithContext(ctx, k.method, u, body)
+	req, err := http.NewRequestWithContext(ctx, k.method, addr+k.path, body)
 	if err != nil {
 		return nil, nil, fmt.Errorf("client: %w", err)
 	}
@@ -320,29 +296,4 @@ func ProblemError(p *rest.Problem) *fsm.Error {
 		e.At = *at
 	}
 	return e
-}
-
-func (c *Client) checks(ctx context.Context, path string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout()+grace)
-	defer cancel()
-	addr := c.addr(c.preferred.Load())
-	req, sent, err := c.request(ctx, addr, call{
-		method: http.MethodGet, path: path, query: url.Values{"verbose": {""}},
-	}, nil)
-	if err != nil {
-		return "", err
-	}
-	resp, err := c.http().Do(req)
-	if err != nil {
-		return "", sent.classify(addr, http.MethodGet, err)
-	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, maxBody))
-	if err != nil {
-		return "", sent.classify(addr, http.MethodGet, err)
-	}
-	if resp.StatusCode != http.StatusOK {
-		return string(text), fsm.Errorf(fsm.Unavailable, "%s: %s is failing", addr, path)
-	}
-	return string(text), nil
 }

@@ -9,8 +9,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -35,51 +33,56 @@ type ServerEvent struct {
 	Data json.RawMessage `json:"data"`
 }
 
-// Stream passes a hunt's events to handle, starting after the event with the given id, or at the
-// present if it is empty. When a stream ends, Events resumes it on the next node, so that each
+// StreamEvents passes a hunt's events to handle, starting after the event with the given id, or at the
+// present if it is empty. When a stream ends, it resumes on the next node, so that each
 // team event and notice is handled once. It returns when ctx ends, when handle fails, when the
 // cluster rejects the request, or after Attempts consecutive connections without an event.
-func (e Events) Stream(ctx context.Context, hunt fsm.HuntID, after string, handle func(ServerEvent) error) error {
+func (c *Client) StreamEvents(
+	ctx context.Context, hunt fsm.HuntID, after string, handle func(ServerEvent) error,
+) error {
 	for failures := 1; ; failures++ {
 		var stopped error
-		at := e.client.preferred.Load()
-		err := e.streamEvents(ctx, e.client.addr(at), hunt, after, func(e ServerEvent) bool {
+		at := c.preferred.Load()
+		err := c.streamEvents(ctx, c.addr(at), hunt, after, func(e ServerEvent) bool {
 			after = e.ID
 			failures = 0
 			stopped = handle(e)
 			return stopped == nil
 		})
-		attempts := max(cmp.Or(e.client.Attempts, DefaultAttempts), len(e.client.Addrs))
-		if stopped != nil || ctx.Err() != nil || failures >= attempts || !retryable(err, true) {
-			return cmp.Or(stopped, ctx.Err(), err)
+		attempts := max(cmp.Or(c.Attempts, DefaultAttempts), len(c.Addrs))
+		if stopped != nil {
+			return stopped
 		}
-		e.client.preferred.CompareAndSwap(at, at+1)
-		if e.client.Retrying != nil {
-			e.client.Retrying(err)
+		if ctx.Err() != nil {
+			return ctx.Err()
 		}
-		if !e.client.backoff(ctx, max(failures, 1), err) {
+		if failures >= attempts || !retryable(err, true) {
+			return err
+		}
+		c.preferred.CompareAndSwap(at, at+1)
+		if c.Retrying != nil {
+			c.Retrying(err)
+		}
+		if !c.backoff(ctx, max(failures, 1), err) {
 			return cmp.Or(ctx.Err(), err)
 		}
 	}
 }
 
 // streamEvents reads one connection to its end, which is always an error.
-func (e Events) streamEvents(
+func (c *Client) streamEvents(
 	ctx context.Context, addr string, hunt fsm.HuntID, after string, yield func(ServerEvent) bool,
 ) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	watchdog := time.AfterFunc(e.client.timeout()+grace, cancel)
+	watchdog := time.AfterFunc(c.timeout()+grace, cancel)
 	defer watchdog.Stop()
-	k := call{method: http.MethodGet, path: path("hunts", string(hunt), "events")}
-	if after != "" {
-		k.query = url.Values{"last_event_id": {after}}
-	}
-	req, sent, err := e.client.request(ctx, addr, k, nil)
+	k := newCall(rest.StreamEvents, rest.EventsParams{Hunt: hunt, LastEventID: after}, nil)
+	req, sent, err := c.request(ctx, addr, k, nil)
 	if err != nil {
 		return err
 	}
-	resp, err := e.client.http().Do(req)
+	resp, err := c.http().Do(req)
 	if err != nil {
 		return sent.classify(addr, k.method, err)
 	}
@@ -135,31 +138,4 @@ func readEvents(r io.Reader, id string, yield func(ServerEvent) bool) error {
 		}
 	}
 	return cmp.Or(lines.Err(), errStreamEnded)
-}
-
-// SendNotice sends a notice. If the idempotency key is empty, one is generated.
-func (e Events) SendNotice(
-	ctx context.Context, hunt fsm.HuntID, in rest.NewNotice, key string,
-) (out *rest.Notice, err error) {
-	_, err = e.client.do(ctx, call{
-		method: http.MethodPost, path: path("hunts", string(hunt), "notices"), key: orNewKey(key), body: in,
-		safe: true, out: &out,
-	})
-	return out, err
-}
-
-// Notices lists the notices that the token may see, oldest first.
-func (e Events) Notices(ctx context.Context, hunt fsm.HuntID) (out *rest.Notices, err error) {
-	return out, e.client.get(ctx, path("hunts", string(hunt), "notices"), nil, &out)
-}
-
-// History returns the scores over time of the top teams, limited to division unless it is empty.
-func (s Standings) History(
-	ctx context.Context, hunt fsm.HuntID, division string, top int,
-) (out *rest.History, err error) {
-	q := url.Values{"top": {strconv.Itoa(top)}}
-	if division != "" {
-		q.Set("division", division)
-	}
-	return out, s.client.get(ctx, path("hunts", string(hunt), "leaderboard", "history"), q, &out)
 }

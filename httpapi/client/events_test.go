@@ -36,7 +36,7 @@ func TestEventsFailOver(t *testing.T) {
 	}
 	c, _ := New([]string{node("a"), node("b")}, "")
 	defer c.HTTP.CloseIdleConnections()
-	err := c.Events().Stream(t.Context(), "h", "", func(e ServerEvent) error {
+	err := c.StreamEvents(t.Context(), "h", "", func(e ServerEvent) error {
 		got = append(got, fmt.Sprintf("%s %s %s", e.Type, e.ID, e.Data))
 		return nil
 	})

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"time"
 
 	"cairn/fsm"
@@ -25,52 +24,27 @@ func transferTimeout(size int64) time.Duration {
 	return minTransferTime + time.Duration(size/minTransferRate)*time.Second
 }
 
-func mediaPath(hunt fsm.HuntID, id string) string { return path("hunts", string(hunt), "media", id) }
-
-// Upload stores a file of a hunt. With a team's token, or if team is set, the file is a photo of
-// that team. A retry reads the content again.
-func (m Media) Upload(
-	ctx context.Context, hunt fsm.HuntID, team fsm.TeamID, content io.ReaderAt, size int64,
-) (*rest.Media, error) {
-	var out rest.Media
-	k := call{
-		method: http.MethodPost, path: path("hunts", string(hunt), "media"),
-		file: io.NewSectionReader(content, 0, size), safe: true, out: &out,
-	}
-	if team != "" {
-		k.query = url.Values{"team": {string(team)}}
-	}
-	if _, err := m.client.do(ctx, k); err != nil {
-		return nil, err
-	}
-	return &out, nil
-}
-
-// Has reports whether a hunt has a file that is visible to the token.
-func (m Media) Has(ctx context.Context, hunt fsm.HuntID, id string) (bool, error) {
-	r, err := m.client.do(ctx, call{method: http.MethodHead, path: mediaPath(hunt, id), safe: true})
+// HasMedia reports whether a hunt has a file that is visible to the token.
+func (c *Client) HasMedia(ctx context.Context, hunt fsm.HuntID, id string) (bool, error) {
+	k := newCall(rest.DownloadMedia, rest.MediaPath{Hunt: hunt, Media: id}, nil)
+	k.method = http.MethodHead
+	r, err := c.do(ctx, k)
 	if r.status == http.StatusNotFound {
 		return false, nil
 	}
 	return err == nil, err
 }
 
-// Download writes a file to w and verifies it against its id. After a lost connection it resumes
+// DownloadMedia writes a file to w and verifies it against its id. After a lost connection it resumes
 // where it stopped. After an error, w may have received part of the file, or wrong bytes.
-func (m Media) Download(ctx context.Context, hunt fsm.HuntID, id string, w io.Writer) error {
+func (c *Client) DownloadMedia(ctx context.Context, hunt fsm.HuntID, id string, w io.Writer) error {
 	sum := sha256.New()
-	_, err := m.client.do(ctx, call{
-		method: http.MethodGet, path: mediaPath(hunt, id), safe: true, download: &download{w: io.MultiWriter(w, sum)},
-	})
+	k := newCall(rest.DownloadMedia, rest.MediaPath{Hunt: hunt, Media: id}, nil)
+	k.download = &download{w: io.MultiWriter(w, sum)}
+	_, err := c.do(ctx, k)
 	if got := hex.EncodeToString(sum.Sum(nil)); err == nil && got != id {
 		return fmt.Errorf("client: the downloaded file has the SHA-256 %s, not %s", got, id)
 	}
-	return err
-}
-
-// Delete deletes a photo, or a file that the hunt does not refer to.
-func (m Media) Delete(ctx context.Context, hunt fsm.HuntID, id string) error {
-	_, err := m.client.do(ctx, call{method: http.MethodDelete, path: mediaPath(hunt, id)})
 	return err
 }
 
@@ -132,18 +106,4 @@ func (k *call) setTransferHeaders(req *http.Request) {
 	if k.download != nil && k.download.received > 0 {
 		req.Header.Set("Range", fmt.Sprintf("bytes=%d-", k.download.received))
 	}
-}
-
-// Import converts a file of another format, or a zip archive, to a hunt. It stores nothing. name is
-// the file's name, and course selects one course of IOF course data; both may be empty.
-func (m Media) Import(ctx context.Context, name, course string, content io.ReaderAt, size int64) (*rest.Import, error) {
-	var out rest.Import
-	k := call{
-		method: http.MethodPost, path: path("imports"), query: url.Values{"name": {name}, "course": {course}},
-		file: io.NewSectionReader(content, 0, size), safe: true, out: &out,
-	}
-	if _, err := m.client.do(ctx, k); err != nil {
-		return nil, err
-	}
-	return &out, nil
 }

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"net/http"
 	"sync"
 	"time"
 
+	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
 
@@ -74,21 +76,58 @@ func (c *Client) Status(ctx context.Context) (*Status, error) {
 func (c *Client) statusOf(ctx context.Context, addr string) (*Status, error) {
 	retry, cancel := context.WithTimeout(ctx, statusRetry)
 	defer cancel()
-	get := func(route string, out any) error {
+	get := func(k call, out any) error {
+		k.out = out
 		for n := 1; ; n++ {
-			_, err := c.once(ctx, addr, call{
-				method: http.MethodGet, path: route, query: Page{Consistency: Stale}.query(), out: out,
-			})
+			_, err := c.once(ctx, addr, k)
 			if err == nil || !retryable(err, true) || !c.backoff(retry, n, err) {
 				return err
 			}
 		}
 	}
 	s := &Status{Cluster: &rest.Cluster{}, Partitions: &rest.Partitions{}}
+	stale := rest.Read{Consistency: rest.Stale}
 	partitions := make(chan error, 1)
-	go func() { partitions <- get(path("cluster", "partitions"), s.Partitions) }()
-	if err := cmp.Or(get(path("cluster"), s.Cluster), <-partitions); err != nil {
-		return nil, err
+	go func() { partitions <- get(newCall(rest.ListPartitions, stale, nil), s.Partitions) }()
+	clusterErr := get(newCall(rest.GetCluster, stale, nil), s.Cluster)
+	partitionsErr := <-partitions
+	if clusterErr != nil {
+		return nil, clusterErr
+	}
+	if partitionsErr != nil {
+		return nil, partitionsErr
 	}
 	return s, nil
+}
+
+// Live returns the /livez checks of the preferred node as text, with an Unavailable error if one
+// fails.
+func (c *Client) Live(ctx context.Context) (string, error) { return c.checks(ctx, rest.CheckLiveness) }
+
+// Ready is Live for /readyz.
+func (c *Client) Ready(ctx context.Context) (string, error) {
+	return c.checks(ctx, rest.CheckReadiness)
+}
+
+func (c *Client) checks(ctx context.Context, e rest.Endpoint[rest.CheckParams, rest.None, rest.Raw]) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout()+grace)
+	defer cancel()
+	addr := c.addr(c.preferred.Load())
+	req, sent, err := c.request(ctx, addr, newCall(e, rest.CheckParams{Verbose: "true"}, nil), nil)
+	if err != nil {
+		return "", err
+	}
+	resp, err := c.http().Do(req)
+	if err != nil {
+		return "", sent.classify(addr, http.MethodGet, err)
+	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(resp.Body, maxBody))
+	if err != nil {
+		return "", sent.classify(addr, http.MethodGet, err)
+	}
+	if resp.StatusCode != http.StatusOK {
+		return string(text), fsm.Errorf(fsm.Unavailable, "%s: %s is failing", addr, e.Path)
+	}
+	return string(text), nil
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
@@ -25,11 +26,13 @@ func TestTextsThatCannotBeSent(t *testing.T) {
 	ctx := t.Context()
 	for name, send := range map[string]func() error{
 		"a key with the end of a line": func() error {
-			_, err := c.Submit(ctx, "h", "t", rest.NewSubmission{Clue: "c", Answer: "a"}, "k\r")
+			_, err := client.Call(ctx, c, rest.SubmitGuess, rest.TeamPath{Hunt: "h", Team: "t"},
+				rest.NewSubmission{Clue: "c", Answer: "a"}, client.WithKey("k\r"))
 			return err
 		},
 		"a name in Latin-1": func() error {
-			_, _, err := c.CreateTeam(ctx, "h", rest.NewTeam{Name: "Caf\xe9"}, "")
+			_, err := client.Call(ctx, c, rest.CreateTeam, rest.HuntPath{Hunt: "h"},
+				rest.NewTeam{Name: "Caf\xe9"})
 			return err
 		},
 		"an answer in Latin-1, in a batch": func() error {
@@ -45,7 +48,8 @@ func TestTextsThatCannotBeSent(t *testing.T) {
 	}
 	asked.Store(0)
 	for _, name := range []string{"Caf\ufffd", `a \ufffd`, `\\ufffd`} {
-		if _, _, err := c.CreateTeam(ctx, "h", rest.NewTeam{Name: name}, ""); err != nil {
+		_, err := client.Call(ctx, c, rest.CreateTeam, rest.HuntPath{Hunt: "h"}, rest.NewTeam{Name: name})
+		if err != nil {
 			t.Errorf("%q: %v", name, err)
 		}
 	}

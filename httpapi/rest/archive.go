@@ -1,6 +1,69 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"io"
+
+	"cairn/fsm"
+)
+
+// Endpoints for archives and erasure.
+var (
+	ExportHunt = declare[ExportParams, None, Raw](Operation{
+		ID: "exportHunt", Method: "GET", Path: huntPath + "/export", Access: AccessOrganize,
+		Summary: "Download a hunt as an archive",
+		Doc: "The zip archive has the hunt file, with its answers, and the files that it refers to. With " +
+			"`results=true` it also has the teams, their events and photos, and the pauses, but no tokens or " +
+			"join codes. Teams are read one after another, so pause or close the hunt to get the results of one " +
+			"instant.",
+		Media: "application/zip", Fresh: true,
+	})
+	ImportArchive = declare[ImportArchiveParams, *io.SectionReader, ArchiveImport](Operation{
+		ID: "importArchive", Method: "POST", Path: "/v1/archives", Access: AccessCreate,
+		Summary: "Create a hunt from an archive",
+		Doc: "The body is an archive from `exportHunt`. With `results=true`, its results are imported too, as by " +
+			"`importResults`. Repeating the request completes an interrupted one, and otherwise has no effect.",
+		Errors:   []fsm.Kind{fsm.Conflict, fsm.TooLarge, fsm.BudgetExceeded},
+		Statuses: createdOnce, Idempotent: true,
+	})
+	ImportResults = declare[HuntPath, *io.SectionReader, ArchiveImport](Operation{
+		ID: "importResults", Method: "POST", Path: huntPath + "/results", Access: AccessOrganize,
+		Summary: "Import the results of an archive",
+		Doc: "The body is an archive from `exportHunt` with `results=true`. Its teams are created with their " +
+			"recorded events, which are not judged again, and with new tokens and join codes. A hunt without " +
+			"teams also takes the archive's state, pauses and freeze. Repeating the request completes an " +
+			"interrupted one. It is a conflict if a team exists with other events.",
+		Errors:     []fsm.Kind{fsm.Conflict, fsm.TooLarge, fsm.BudgetExceeded},
+		Idempotent: true, Fresh: true,
+	})
+	EraseHunt = declare[HuntPath, NewErasure, Erasure](Operation{
+		ID: "eraseHunt", Method: "POST", Path: huntPath + "/erase", Access: AccessOrganize,
+		Summary: "Erase the teams' personal data",
+		Doc: "It is gone from the API at once, and from the data directories of running nodes within 10 minutes. " +
+			"Team names and scores stay, and teams stay signed in. A timeline from which something was erased " +
+			"gets the event `erased`, on which an app must discard its copy. One request works for at most half " +
+			"of its timeout; repeat it with `page_token` until `done` is true.",
+		Errors:     []fsm.Kind{fsm.Invalid},
+		Idempotent: true, Fresh: true,
+	})
+	GetRetention = declare[HuntPath, None, Retention](Operation{
+		ID: "getRetention", Method: "GET", Path: huntPath + "/retention", Access: AccessOrganize,
+		Summary: "Get the dates on which personal data expires",
+		Doc:     "They follow from `privacy.retain` in the hunt's document.",
+	})
+)
+
+// ExportParams are the parameters of ExportHunt.
+type ExportParams struct {
+	Hunt    fsm.HuntID `path:"hunt"`
+	Results bool       `query:"results"`
+}
+
+// ImportArchiveParams are the parameters of ImportArchive.
+type ImportArchiveParams struct {
+	Results bool `query:"results"`
+	// The id of the new hunt, instead of the one in the archive.
+	ID fsm.HuntID `query:"id"`
+}
 
 // NewErasure says what to erase. At least one kind must be true, except that Teams without any kind erases every kind.
 type NewErasure struct {

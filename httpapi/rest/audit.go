@@ -1,6 +1,38 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"time"
+
+	"cairn/fsm"
+)
+
+// Endpoints for the audit log.
+var (
+	ListAuditRecords = declare[AuditParams, None, AuditLog](Operation{
+		ID: "listAuditRecords", Method: "GET", Path: "/v1/audit", Access: AccessCreate,
+		Summary: "List administrative acts, newest first",
+		Doc: "An admin sees all acts, and an organizer those on the hunts of its token. Requests that were " +
+			"rejected or changed nothing have no record, except for splits. The list needs every partition; " +
+			"without a quorum, use `consistency=stale`.",
+	})
+)
+
+// AuditParams are the parameters of ListAuditRecords.
+type AuditParams struct {
+	// Only acts on hunts that have or had this id.
+	Hunt fsm.HuntID `query:"hunt"`
+	// Only this action, such as team.adjust, or all actions of one noun, such as team.
+	Action string `query:"action"`
+	// Only acts on this target, such as team/red.
+	Target string `query:"target"`
+	// Only acts of this role, or of the token or node with this id.
+	Actor string `query:"actor"`
+	// Only acts at or after this time.
+	Since       time.Time   `query:"since"`
+	PageSize    int         `query:"page_size"`
+	PageToken   string      `query:"page_token"`
+	Consistency Consistency `query:"consistency"`
+}
 
 // AuditLog is a page of administrative acts.
 type AuditLog struct {

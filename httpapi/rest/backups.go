@@ -2,6 +2,24 @@ package rest
 
 import "cairn/fsm"
 
+// Endpoints for backups.
+var (
+	CreateBackup = declare[None, NewBackup, Raw](Operation{
+		ID: "createBackup", Method: "POST", Path: "/v1/cluster/backups", Access: AccessAdmin,
+		Summary: "Take a backup and download it",
+		Doc: "The archive has everything that was acknowledged before the request, including the keys that sign " +
+			"tokens, so it is a secret unless it is encrypted. A failure after the first byte aborts the " +
+			"response. The download is complete if `listBackups` has the id from the header `Cairn-Backup-Id` " +
+			"with the same SHA-256. While another backup is in progress, the request waits for 20 s and is then " +
+			"rejected as overloaded. Read at least 128 KiB per second.",
+		Idempotent: true, Media: "application/octet-stream", OptionalBody: true, GrantsAccess: true,
+	})
+	ListBackups = declare[None, None, Backups](Operation{
+		ID: "listBackups", Method: "GET", Path: "/v1/cluster/backups", Access: AccessAdmin,
+		Summary: "List backups",
+	})
+)
+
 // BackupIDHeader is the response header that has the id of the backup in the body.
 const BackupIDHeader = "Cairn-Backup-Id"
 

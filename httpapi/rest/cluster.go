@@ -6,6 +6,101 @@ import (
 	"cairn/fsm"
 )
 
+// Endpoints for operating the cluster.
+var (
+	GetRouting = declare[None, None, Routing](Operation{
+		ID: "getRouting", Method: "GET", Path: "/v1/routing", Access: AccessToken,
+		Summary: "Get the leader of each partition",
+		Doc:     "Any node serves any request. Sending a team's requests to the leader of its partition saves one hop.",
+	})
+	GetCluster = declare[Read, None, Cluster](Operation{
+		ID: "getCluster", Method: "GET", Path: "/v1/cluster", Access: AccessAdmin,
+		Summary:   "Get the cluster's status",
+		LocalView: true,
+	})
+	ListNodes = declare[Read, None, Nodes](Operation{
+		ID: "listNodes", Method: "GET", Path: "/v1/cluster/nodes", Access: AccessAdmin,
+		Summary:   "List nodes",
+		LocalView: true,
+	})
+	DrainNode = declare[NodePath, None, Node](Operation{
+		ID: "drainNode", Method: "POST", Path: "/v1/cluster/nodes/{node}/drain", Access: AccessAdmin,
+		Summary: "Drain a node of its leaderships",
+		Doc:     "The node keeps its replicas.",
+		Errors:  []fsm.Kind{fsm.Conflict},
+	})
+	UndrainNode = declare[NodePath, None, Node](Operation{
+		ID: "undrainNode", Method: "POST", Path: "/v1/cluster/nodes/{node}/undrain", Access: AccessAdmin,
+		Summary: "Cancel a drain or a decommission",
+		Errors:  []fsm.Kind{fsm.Conflict},
+	})
+	DecommissionNode = declare[NodePath, None, Node](Operation{
+		ID: "decommissionNode", Method: "POST", Path: "/v1/cluster/nodes/{node}/leave", Access: AccessAdmin,
+		Summary: "Decommission a node",
+		Doc:     "This returns at once. The node's state becomes left when its replicas have moved.",
+		Errors:  []fsm.Kind{fsm.Conflict},
+	})
+	RemoveNode = declare[RemoveNodeParams, None, Node](Operation{
+		ID: "removeNode", Method: "DELETE", Path: "/v1/cluster/nodes/{node}", Access: AccessAdmin,
+		Summary: "Remove a dead node",
+		Errors:  []fsm.Kind{fsm.Conflict},
+	})
+	TransferLeadership = declare[PartitionPath, NewLeader, Partition](Operation{
+		ID: "transferLeadership", Method: "POST", Path: "/v1/cluster/partitions/{partition}/transfer",
+		Access:     AccessAdmin,
+		Summary:    "Transfer a partition's leadership",
+		Errors:     []fsm.Kind{fsm.Conflict},
+		Idempotent: true,
+	})
+	SplitPartition = declare[PartitionPath, NewSplit, Split](Operation{
+		ID: "splitPartition", Method: "POST", Path: "/v1/cluster/partitions/{partition}/split", Access: AccessAdmin,
+		Summary: "Split a partition",
+		Doc: "Partitions also split automatically, and never merge. The request is safe to repeat: if the " +
+			"partition already ends just below `at`, nothing changes.",
+		Errors:     []fsm.Kind{fsm.Conflict},
+		Idempotent: true,
+	})
+	RecoverPartitions = declare[None, Recover, Recoveries](Operation{
+		ID: "recoverPartitions", Method: "POST", Path: "/v1/cluster/recover", Access: AccessAdmin,
+		Summary: "Recover partitions that lost their quorum, accepting data loss",
+		Doc:     "Without accept_loss, the response is the plan and nothing changes.",
+		Errors:  []fsm.Kind{fsm.NotFound, fsm.Conflict},
+	})
+	CheckConsistency = declare[None, NewConsistencyCheck, ConsistencyCheck](Operation{
+		ID: "checkConsistency", Method: "POST", Path: "/v1/cluster/consistency-checks", Access: AccessAdmin,
+		Summary:    "Check the consistency of partitions' replicas",
+		Doc:        "Each replica hashes its state at the same log index.",
+		Errors:     []fsm.Kind{fsm.NotFound, fsm.Conflict},
+		Idempotent: true,
+	})
+	ListPartitions = declare[Read, None, Partitions](Operation{
+		ID: "listPartitions", Method: "GET", Path: "/v1/cluster/partitions", Access: AccessAdmin,
+		Summary:   "List partitions with their actual and desired replicas",
+		LocalView: true,
+	})
+	ListSnapshots = declare[None, None, Snapshots](Operation{
+		ID: "listSnapshots", Method: "GET", Path: "/v1/cluster/snapshots", Access: AccessAdmin,
+		Summary: "List snapshots",
+	})
+)
+
+// NodePath names a node.
+type NodePath struct {
+	Node string `path:"node"`
+}
+
+// RemoveNodeParams are the parameters of RemoveNode.
+type RemoveNodeParams struct {
+	Node string `path:"node"`
+	// Must be true. Data that only this node has is lost.
+	Force bool `query:"force" required:"true"`
+}
+
+// PartitionPath names a partition.
+type PartitionPath struct {
+	Partition fsm.PartitionID `path:"partition"` // Number of a partition.
+}
+
 // Routing lists the partitions' leaders, for clients that contact them directly.
 type Routing struct {
 	Version      uint64           `json:"version"`       // the version of the partition table

@@ -6,6 +6,37 @@ import (
 	"cairn/fsm"
 )
 
+// Endpoints for editors, which store nothing.
+var (
+	ValidateHunt = declare[None, Document, Validation](Operation{
+		ID: "validateHunt", Method: "POST", Path: "/v1/hunts:validate", Access: AccessCreate,
+		Summary: "Check a hunt's document without storing it",
+		Doc: "An invalid document is not an error of this request: the response lists its problems. The response " +
+			"also has the document as JSON and as YAML, so the operation converts between the two.",
+		Idempotent: true, MaxBody: MaxHuntBody,
+	})
+	TryGuess = declare[None, NewTrial, Trial](Operation{
+		ID: "tryGuess", Method: "POST", Path: "/v1/hunts:try", Access: AccessCreate,
+		Summary: "Judge a guess against a document without recording it",
+		Doc: "The guess is matched like a submission, but unlock conditions, the schedule and cooldowns are " +
+			"ignored. A code without a `value` matches nothing, because it is generated when the hunt is stored.",
+		Errors:     []fsm.Kind{fsm.NotFound},
+		Idempotent: true, MaxBody: MaxHuntBody,
+	})
+	PreviewClue = declare[None, NewPreview, Clue](Operation{
+		ID: "previewClue", Method: "POST", Path: "/v1/hunts:preview", Access: AccessCreate,
+		Summary:    "Get a clue of a document as a team would see it",
+		Doc:        "The response is the clue of a team that has just unlocked it.",
+		Errors:     []fsm.Kind{fsm.NotFound},
+		Idempotent: true, MaxBody: MaxHuntBody,
+	})
+	ListTemplates = declare[None, None, Templates](Operation{
+		ID: "listTemplates", Method: "GET", Path: "/v1/templates", Access: AccessCreate,
+		Summary: "List the templates of new hunts",
+		Doc:     "To use one, give its document an id of your own, create the hunt, and upload each of the files.",
+	})
+)
+
 // Validation is the result of checking a hunt's document without storing it.
 type Validation struct {
 	// Document is the hunt as JSON: in canonical form if it is valid, and otherwise as it was

@@ -2,6 +2,47 @@ package rest
 
 import "cairn/fsm"
 
+// Endpoints for events and notices.
+var (
+	StreamEvents = declare[EventsParams, None, Raw](Operation{
+		ID: "streamEvents", Method: "GET", Path: huntPath + "/events", Access: AccessRead,
+		Summary: "Stream server-sent events",
+		Doc: `A comment is sent at once and every 15 s.
+
+| event | data | sent to |
+|---|---|---|
+| hunt | HuntEvent | everyone |
+| leaderboard | Leaderboard, with the top ten rows | everyone |
+| notice | Notice | its recipients |
+| reset | an empty object: events were omitted, so read everything again | everyone |
+| team | Event, for each entry of the timeline | the team |
+| submission | SubmissionEvent | organizers |
+| inbox | InboxEvent | judges and organizers |`,
+		Headers: []string{"Last-Event-ID"}, Media: "text/event-stream",
+		Variants:  []any{HuntEvent{}, Leaderboard{}, Notice{}, Event{}, SubmissionEvent{}, InboxEvent{}},
+		BigScreen: true,
+	})
+	SendNotice = declare[HuntPath, NewNotice, Notice](Operation{
+		ID: "sendNotice", Method: "POST", Path: huntPath + "/notices", Access: AccessOrganize,
+		Summary:  "Send a notice to all teams, to some, or to those that have a clue",
+		Errors:   []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
+		Statuses: createdOnce, Keyed: true, MaxBody: maxNoticeBody, Fresh: true,
+	})
+	ListNotices = declare[HuntPath, None, Notices](Operation{
+		ID: "listNotices", Method: "GET", Path: huntPath + "/notices", Access: AccessRead,
+		Summary: "List the notices that the caller may see, oldest first",
+		Fresh:   true,
+	})
+)
+
+// EventsParams are the parameters of StreamEvents.
+type EventsParams struct {
+	Hunt fsm.HuntID `path:"hunt"`
+	// Used if the header Last-Event-ID is absent.
+	LastEventID string `query:"last_event_id"`
+	View        string `query:"view"`
+}
+
 // The types of server-sent events, each with the type of its data.
 const (
 	EventHunt        = "hunt"        // HuntEvent

@@ -8,6 +8,46 @@ import (
 	"cairn/fsm"
 )
 
+// Endpoints for hints, adjustments and timelines.
+var (
+	TakeHint = declare[TeamPath, NewHint, TakenHint](Operation{
+		ID: "takeHint", Method: "POST", Path: teamPath + "/hints", Access: AccessTeam,
+		Summary: "Take a hint; the team is charged once",
+		Errors: []fsm.Kind{
+			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.HintNotAvailable,
+			fsm.AttemptsExhausted, fsm.KeyReused, fsm.BudgetExceeded,
+		},
+		Keyed: true,
+	})
+	AdjustTeam = declare[TeamPath, NewAdjustment, Adjustment](Operation{
+		ID: "adjustTeam", Method: "POST", Path: teamPath + "/adjustments", Access: AccessOrganize,
+		Summary:  "Adjust a team's score, time, attempts or clues",
+		Doc:      "It is accepted in every state of the hunt, and the team sees it in its timeline.",
+		Errors:   []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
+		Statuses: createdOnce, Keyed: true,
+	})
+	UndoAdjustment = declare[UndoAdjustmentParams, None, Adjustment](Operation{
+		ID: "undoAdjustment", Method: "DELETE", Path: teamPath + "/adjustments/{adjustment}", Access: AccessOrganize,
+		Summary: "Undo an adjustment",
+		Doc:     "The adjustment stays in the timeline, followed by its undo.",
+		Errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
+		Keyed:   true,
+	})
+	GetTimeline = declare[TeamPage, None, Timeline](Operation{
+		ID: "getTimeline", Method: "GET", Path: teamPath + "/timeline", Access: AccessTeam,
+		Summary: "List a team's events and their effects, oldest first",
+	})
+)
+
+// UndoAdjustmentParams are the parameters of UndoAdjustment.
+type UndoAdjustmentParams struct {
+	Hunt       fsm.HuntID `path:"hunt"`
+	Team       fsm.TeamID `path:"team"`
+	Adjustment string     `path:"adjustment"` // Id of an adjustment.
+	// The reason, which the team sees in its timeline.
+	Reason string `query:"reason"`
+}
+
 // NewHint is a request to take a hint.
 type NewHint struct {
 	Clue   fsm.ClueID `json:"clue"`             // the clue's id

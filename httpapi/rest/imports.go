@@ -1,6 +1,34 @@
 package rest
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"io"
+
+	"cairn/fsm"
+)
+
+// Endpoints for other formats.
+var (
+	ImportHunt = declare[ImportHuntParams, *io.SectionReader, Import](Operation{
+		ID: "importHunt", Method: "POST", Path: "/v1/imports", Access: AccessCreate,
+		Summary: "Convert a file of another format to a hunt",
+		Doc: "The body is a GPX, KML, KMZ, GeoJSON, IOF XML 3.0 or CSV file, a zip archive of ctfcli " +
+			"`challenge.yml` files, or a CTFd export, of at most 64 MiB, with at most 64 MiB of attachments. A " +
+			"zip archive may also hold one of the other formats with its pictures. Nothing is stored: check the " +
+			"notes, create the hunt from `document`, and upload `files`.",
+		Errors:     []fsm.Kind{fsm.Invalid, fsm.TooLarge},
+		Idempotent: true,
+	})
+)
+
+// ImportHuntParams are the parameters of ImportHunt.
+type ImportHuntParams struct {
+	// Name of the file, from which the hunt gets its id if the content has no title. The format is detected
+	// from the content.
+	Name string `query:"name"`
+	// Import only the course with this name from IOF course data.
+	Course string `query:"course"`
+}
 
 // Import is a hunt that was converted from another format. Nothing has been stored.
 type Import struct {

@@ -2,6 +2,115 @@ package rest
 
 import "cairn/fsm"
 
+// Endpoints for questions and the inbox.
+var (
+	AskQuestion = declare[TeamPath, NewRequest, Request](Operation{
+		ID: "askQuestion", Method: "POST", Path: teamPath + "/requests", Access: AccessTeam,
+		Summary: "Send a question to the staff",
+		Doc: "A team can ask in every state of the hunt. It can have 5 unanswered questions, and 100 in all. The " +
+			"reply arrives as a `team` event of type `question_answered`.",
+		Errors: []fsm.Kind{
+			fsm.ClueLocked, fsm.HuntNotOpen, fsm.Conflict, fsm.AttemptsExhausted, fsm.BudgetExceeded,
+		},
+		Statuses: createdOnce, Keyed: true, MaxBody: MaxBody,
+	})
+	ListQuestions = declare[TeamRead, None, Requests](Operation{
+		ID: "listQuestions", Method: "GET", Path: teamPath + "/requests", Access: AccessTeam,
+		Summary: "List a team's questions with their replies, oldest first",
+	})
+	ListInbox = declare[InboxParams, None, Inbox](Operation{
+		ID: "listInbox", Method: "GET", Path: huntPath + "/inbox", Access: AccessJudge,
+		Summary: "List the questions and photos of all teams",
+		Doc: "Open items are listed oldest first, and closed ones by their decision, latest first. The " +
+			"server-sent event `inbox` reports changes.",
+	})
+	GetInboxItem = declare[ItemPath, None, InboxDetail](Operation{
+		ID: "getInboxItem", Method: "GET", Path: itemPath, Access: AccessJudge,
+		Summary: "Get an item with its clue's text and the team's recent guesses",
+	})
+	DownloadInboxMedia = declare[ItemMediaPath, None, Raw](Operation{
+		ID: "downloadInboxMedia", Method: "GET", Path: itemPath + "/media/{media}", Access: AccessJudge,
+		Summary:  "Download an item's photo, or a file that its reference links to",
+		Statuses: ranged, Headers: []string{"Range", "If-None-Match"}, Media: "application/octet-stream",
+		CookieOnly: true,
+	})
+	ClaimInboxItem = declare[ItemPath, NewClaim, InboxItem](Operation{
+		ID: "claimInboxItem", Method: "POST", Path: itemPath + "/claim", Access: AccessJudge,
+		Summary:    "Reserve an open item, or renew the reservation",
+		Doc:        "For 2 minutes, only this token can decide the item, unless an organizer takes it over.",
+		Errors:     []fsm.Kind{fsm.Conflict, fsm.TooLarge},
+		Idempotent: true, OptionalBody: true,
+	})
+	ReleaseInboxItem = declare[ItemPath, NewClaim, InboxItem](Operation{
+		ID: "releaseInboxItem", Method: "POST", Path: itemPath + "/release", Access: AccessJudge,
+		Summary:    "End the claim on an item",
+		Doc:        "It has no effect on another judge's claim, unless an organizer sets `take_over`.",
+		Idempotent: true, OptionalBody: true,
+	})
+	AnswerQuestion = declare[ItemPath, NewReply, InboxItem](Operation{
+		ID: "answerQuestion", Method: "POST", Path: itemPath + "/answer", Access: AccessJudge,
+		Summary: "Answer a question",
+		Doc: "The team sees the text, but not the judge's name." +
+			decisionDoc,
+		Errors: []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
+		Keyed:  true, MaxBody: MaxBody,
+	})
+	AcceptPhoto = declare[ItemPath, NewAcceptance, InboxItem](Operation{
+		ID: "acceptPhoto", Method: "POST", Path: itemPath + "/accept", Access: AccessJudge,
+		Summary: "Accept a photo",
+		Doc: "The clue is solved at the time at which the photo was sent, so the wait for a judge costs the team " +
+			"nothing." +
+			decisionDoc,
+		Errors: []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
+		Keyed:  true, MaxBody: MaxBody, OptionalBody: true,
+	})
+	RejectInboxItem = declare[ItemPath, NewRejection, InboxItem](Operation{
+		ID: "rejectInboxItem", Method: "POST", Path: itemPath + "/reject", Access: AccessJudge,
+		Summary: "Reject a photo, or close a question without an answer",
+		Doc: "The team sees the reason, and can send another photo. A photo that counted already loses its solve." +
+			decisionDoc,
+		Errors: []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
+		Keyed:  true, MaxBody: MaxBody, OptionalBody: true,
+	})
+	ReopenInboxItem = declare[ItemPath, None, InboxItem](Operation{
+		ID: "reopenInboxItem", Method: "POST", Path: itemPath + "/reopen", Access: AccessJudge,
+		Summary: "Reverse the decision on an item",
+		Doc: "The item is open again, and the decision's effects on the score are reversed. A judge can reverse " +
+			"its own decisions, and an organizer all. A rejection cannot be reversed while the team has another " +
+			"photo waiting, or once it has solved the clue.",
+		Errors: []fsm.Kind{fsm.Conflict, fsm.TooLarge, fsm.BudgetExceeded},
+		Keyed:  true,
+	})
+)
+
+const decisionDoc = "The item need not be claimed. If it is closed, or another judge has claimed it, the error is " +
+	"`conflict`."
+
+// InboxParams are the parameters of ListInbox.
+type InboxParams struct {
+	Hunt fsm.HuntID `path:"hunt"`
+	// open: the items that await a decision. closed: all others.
+	State string `query:"state" enum:"open,closed" default:"open"`
+	// Only items of this kind.
+	Kind        string      `query:"kind" enum:"question,photo"`
+	PageSize    int         `query:"page_size"`
+	PageToken   string      `query:"page_token"`
+	Consistency Consistency `query:"consistency"`
+}
+
+// ItemPath names an inbox item.
+type ItemPath struct {
+	Hunt fsm.HuntID `path:"hunt"`
+	Item string     `path:"item"`
+}
+
+// ItemMediaPath names a file.
+type ItemMediaPath struct {
+	Hunt  fsm.HuntID `path:"hunt"`
+	Item  string     `path:"item"`
+	Media string     `path:"media"`
+}
+
 // NewRequest is a team's question to the staff.
 type NewRequest struct {
 	Clue   fsm.ClueID `json:"clue,omitempty"`   // the unlocked clue that the question is about, if any

@@ -2,6 +2,22 @@ package rest
 
 import "cairn/fsm"
 
+// Endpoints for the cluster's keys.
+var (
+	GetKeys = declare[None, None, Keys](Operation{
+		ID: "getKeys", Method: "GET", Path: "/v1/cluster/keys", Access: AccessAdmin,
+		Summary: "Get the generation of the keys and the expiry of each node's certificate",
+	})
+	RotateKeys = declare[None, NewRotation, Rotation](Operation{
+		ID: "rotateKeys", Method: "POST", Path: "/v1/cluster/keys/rotate", Access: AccessAdmin,
+		Summary: "Rotate the CA and the cluster key",
+		Doc: "This revokes all join tokens and returns at once; the rotation has ended when `getKeys` reports the " +
+			"phase `complete`. It is rejected during another rotation, and while a node is being removed.",
+		Errors:       []fsm.Kind{fsm.Conflict},
+		OptionalBody: true,
+	})
+)
+
 // Keys describes the cluster's CA and cluster key. It holds no secret.
 type Keys struct {
 	Generation  uint64        `json:"generation"`  // 1 at bootstrap; each rotation adds 1

@@ -1,5 +1,55 @@
 package rest
 
+import (
+	"io"
+
+	"cairn/fsm"
+)
+
+// Endpoints for media.
+var (
+	UploadMedia = declare[UploadMediaParams, *io.SectionReader, Media](Operation{
+		ID: "uploadMedia", Method: "POST", Path: huntPath + "/media", Access: AccessMember,
+		Summary: "Upload a file of the hunt, or a team's photo; repeating it has no effect",
+		Doc: "The body is the file. Photos are JPEG, PNG or WebP, and are stored without their metadata. A team " +
+			"needs an open photo clue, and its upload is deleted unless a guess names it within 15 minutes.",
+		Errors: []fsm.Kind{
+			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted,
+			fsm.BudgetExceeded,
+		},
+		Statuses: created, Idempotent: true,
+	})
+	DownloadMedia = declare[MediaPath, None, Raw](Operation{
+		ID: "downloadMedia", Method: "GET", Path: huntPath + "/media/{media}", Access: AccessRead,
+		Summary:  "Download a file that is visible to the caller",
+		Doc:      "A file of a locked clue and another team's photo are not found.",
+		Statuses: ranged, Headers: []string{"Range", "If-None-Match"}, Media: "application/octet-stream",
+		CookieOnly: true,
+	})
+	DeleteMedia = declare[MediaPath, None, None](Operation{
+		ID: "deleteMedia", Method: "DELETE", Path: huntPath + "/media/{media}", Access: AccessOrganize,
+		Summary: "Delete a photo, or a file that the hunt does not refer to",
+		Errors:  []fsm.Kind{fsm.Conflict},
+		Fresh:   true,
+	})
+)
+
+// UploadMediaParams are the parameters of UploadMedia.
+type UploadMediaParams struct {
+	Hunt fsm.HuntID `path:"hunt"`
+	// The team whose photo this is. It defaults to the team of the token. An organizer omits it for a file of
+	// the hunt.
+	Team fsm.TeamID `query:"team"`
+	// Whether a file of the hunt is shown as a picture. It then loses its metadata, such as its position.
+	Picture bool `query:"picture"`
+}
+
+// MediaPath names a file.
+type MediaPath struct {
+	Hunt  fsm.HuntID `path:"hunt"`
+	Media string     `path:"media"`
+}
+
 // Media describes an uploaded file.
 type Media struct {
 	ID   string `json:"id"`   // the SHA-256 of the stored bytes, in hex

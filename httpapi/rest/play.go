@@ -1,6 +1,194 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"encoding/json"
+
+	"cairn/fsm"
+)
+
+// Endpoints for play.
+var (
+	ImportSubmissions = declare[HuntPath, BatchLine, BatchResult](Operation{
+		ID: "importSubmissions", Method: "POST", Path: huntPath + "/submissions:batch", Access: AccessOrganize,
+		Summary: "Import submissions",
+		Doc: "Each line has one result line, in the same order. A line waits for the result of its team's " +
+			"previous line. Cooldowns do not apply. Behind a proxy, send finite requests and match results by " +
+			"key.",
+		Idempotent: true, Batch: true,
+	})
+	ListClues = declare[CluesParams, None, Clues](Operation{
+		ID: "listClues", Method: "GET", Path: teamPath + "/clues", Access: AccessTeam,
+		Summary: "List a team's unlocked clues",
+		Doc:     "Locked clues are absent.",
+	})
+	SubmitGuess = declare[TeamPath, NewSubmission, Submission](Operation{
+		ID: "submitGuess", Method: "POST", Path: teamPath + "/submissions", Access: AccessPlay,
+		Summary: "Submit an answer, a code, a check-in or a photo",
+		Doc: "A wrong guess is a 200 response with its verdict. Every verdict is recorded, and a retry with the " +
+			"same key gets the same response from any node. Errors are not recorded.",
+		Errors: []fsm.Kind{
+			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted,
+			fsm.Cooldown, fsm.PoorFix, fsm.NotThere, fsm.WouldFinish, fsm.KeyReused, fsm.BudgetExceeded,
+		},
+		Keyed: true, MaxBody: MaxBody,
+	})
+	ListTeamSubmissions = declare[TeamPage, None, Submissions](Operation{
+		ID: "listTeamSubmissions", Method: "GET", Path: teamPath + "/submissions", Access: AccessTeam,
+		Summary: "List a team's submissions, newest first",
+	})
+	StartClock = declare[TeamPath, NewStart, Team](Operation{
+		ID: "startClock", Method: "POST", Path: teamPath + "/start", Access: AccessTeam,
+		Summary: "Start a team's clock; repeating it has no effect",
+		Errors: []fsm.Kind{
+			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded,
+		},
+		Keyed: true, OptionalBody: true,
+	})
+	SkipClue = declare[TeamPath, NewSkip, Skip](Operation{
+		ID: "skipClue", Method: "POST", Path: teamPath + "/skips", Access: AccessTeam,
+		Summary: "Give up a clue and unlock what its solve would; the team is charged once",
+		Errors: []fsm.Kind{
+			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.SkipNotAvailable,
+			fsm.AttemptsExhausted, fsm.KeyReused, fsm.BudgetExceeded,
+		},
+		Keyed: true,
+	})
+)
+
+// CluesParams are the parameters of ListClues.
+type CluesParams struct {
+	Hunt        fsm.HuntID  `path:"hunt"`
+	Team        fsm.TeamID  `path:"team"`
+	View        string      `query:"view"`
+	Consistency Consistency `query:"consistency"`
+}
+
+// Clue is an unlocked clue as a team sees it.
+type Clue struct {
+	ID            fsm.ClueID `json:"id"`                        // unique in the hunt
+	Round         string     `json:"round,omitempty"`           // the id of its round
+	Title         string     `json:"title"`                     // the clue's title, or else its id
+	Prompt        string     `json:"prompt,omitempty"`          // Markdown
+	Solution      string     `json:"solution,omitempty"`        // Markdown; present once the hunt is closed
+	Points        int64      `json:"points"`                    // the clue's initial value
+	Value         int64      `json:"value"`                     // what it is worth now, to every team that has solved it
+	Solved        int        `json:"solved"`                    // the number of competing teams with a ranked solve; at most 2 s old, or as of the freeze
+	Bonus         int64      `json:"bonus,omitempty"`           // what this team has earned on top of value, as one of the first to solve it
+	FirstSolves   []int64    `json:"first_solves,omitempty"`    // the bonuses of the first, second and further teams to solve it
+	Attempts      uint32     `json:"attempts"`                  // incorrect answers so far
+	AttemptsLeft  *uint32    `json:"attempts_left,omitempty"`   // absent if attempts are unlimited
+	SolvedAt      *fsm.Time  `json:"solved_at,omitempty"`       // absent until the team has solved it
+	NextAttemptAt *fsm.Time  `json:"next_attempt_at,omitempty"` // the end of a running cooldown
+	Hints         []Hint     `json:"hints"`                     // taken or not
+
+	State string `json:"state" enum:"open,pending,solved,skipped,closed"` // pending means that a photo awaits a judge
+	// Kinds lists the kinds of guess that the clue takes. A regex answer appears as text.
+	Kinds        []string        `json:"kinds" enum:"text,number,choice,geo,coordinates,code,photo,staff"`
+	Choices      []Choice        `json:"choices,omitempty"`        // the options of a multiple-choice clue
+	Multiple     bool            `json:"multiple,omitempty"`       // several choices may be selected
+	Location     *Location       `json:"location,omitempty"`       // absent if the clue has no place
+	MaxAccuracyM float64         `json:"max_accuracy_m,omitempty"` // a position that is less accurate, in meters, gets poor_fix
+	Parts        *Parts          `json:"parts,omitempty"`          // present if the clue needs several answers
+	Files        []File          `json:"files,omitempty"`          // downloads
+	Tags         []string        `json:"tags,omitempty"`           // labels, such as a category
+	Meta         json.RawMessage `json:"meta,omitempty"`           // any JSON, for the organizer's own apps
+	Finish       bool            `json:"finish,omitempty"`         // solving it ends the team's play
+	UnlockedAt   *fsm.Time       `json:"unlocked_at,omitempty"`    // when the team got the clue
+	ClosesAt     *fsm.Time       `json:"closes_at,omitempty"`      // from then on, guesses get clue_closed
+	Skip         *SkipOffer      `json:"skip,omitempty"`           // present while the clue can be given up
+	Accepted     []Guess         `json:"accepted,omitempty"`       // the team's guesses that solved the clue or a part of it
+}
+
+// Hint is a hint of an unlocked clue. Cost and Penalty, a duration, are its current
+// price. Text is present once it is taken.
+type Hint struct {
+	ID          string    `json:"id"`                     // unique in the clue
+	Cost        int64     `json:"cost"`                   // its current price in points
+	Penalty     string    `json:"penalty,omitempty"`      // its current price in time, as a duration
+	AvailableAt *fsm.Time `json:"available_at,omitempty"` // it cannot be taken earlier
+	Taken       bool      `json:"taken"`                  // the team has it
+	Text        string    `json:"text,omitempty"`         // Markdown; present once it is taken
+}
+
+// Clues lists a team's unlocked clues, and the rounds that they belong to.
+type Clues struct {
+	Clues  []Clue  `json:"clues"`  // in the team's order
+	Rounds []Round `json:"rounds"` // those that the clues belong to
+
+	// NextChangeAt is the earliest time at which the list changes without an event, such as a timed unlock.
+	NextChangeAt *fsm.Time `json:"next_change_at,omitempty"`
+}
+
+// NewSubmission is a guess: an Answer, a Media id, or a Position alone, which is a check-in.
+// Beside an answer or a photo, Position only shows that the player is at the clue's location.
+type NewSubmission struct {
+	Clue   fsm.ClueID `json:"clue,omitempty"`   // may be absent if Answer is a code
+	Answer string     `json:"answer,omitempty"` // text, a number, coordinates, a code, or comma-separated ids of choices; at most 1,000 characters
+	Player string     `json:"player,omitempty"` // who sent it; the default is the name given when joining
+
+	Position  *Position `json:"position,omitempty"`   // where the phone is
+	Media     string    `json:"media,omitempty"`      // the id of an uploaded photo
+	ClaimedAt *fsm.Time `json:"claimed_at,omitempty"` // when a guess that was queued offline was made
+
+	// NoFinish is for a code without a clue. If the code would end the team's play, it is rejected
+	// with would_finish and not recorded, so that the client can ask the player first.
+	NoFinish bool `json:"no_finish,omitempty"`
+}
+
+// Submission is the result of a submission. Answer, Player, Position and Media
+// appear in the history only. Clue is absent for a code that belongs to no unlocked clue.
+type Submission struct {
+	Submission    string       `json:"submission"`                                                                      // its number among the team's submissions, from 1, in decimal
+	Key           string       `json:"key"`                                                                             // its idempotency key
+	Verdict       string       `json:"verdict" enum:"correct,incorrect,nudge,duplicate,already_solved,partial,pending"` // only incorrect spends an attempt; partial found one of several parts, and pending awaits a judge
+	Clue          fsm.ClueID   `json:"clue,omitempty"`                                                                  // absent for a code that belongs to no unlocked clue
+	At            fsm.Time     `json:"at"`                                                                              // when it was recorded, or the time given by an import
+	HuntVersion   uint64       `json:"hunt_version"`                                                                    // the version that judged it
+	Points        int64        `json:"points"`                                                                          // earned by this submission
+	Score         int64        `json:"score"`                                                                           // the team's score afterwards
+	Solves        uint32       `json:"solves"`                                                                          // the team's ranked solves afterwards
+	Attempts      uint32       `json:"attempts"`                                                                        // the team's incorrect answers to the clue afterwards
+	AttemptsLeft  *uint32      `json:"attempts_left,omitempty"`                                                         // absent if attempts are unlimited
+	NextAttemptAt *fsm.Time    `json:"next_attempt_at,omitempty"`                                                       // the end of the cooldown that it started
+	Reply         string       `json:"reply,omitempty"`                                                                 // the organizer's text for the answer or nudge that matched
+	Unlocked      []fsm.ClueID `json:"unlocked"`                                                                        // the clues that it unlocked
+	Ranked        bool         `json:"ranked"`                                                                          // false after the end, and for a test team
+	Replayed      bool         `json:"replayed"`                                                                        // this is the stored response to an earlier request with the same key
+	Answer        string       `json:"answer,omitempty"`                                                                // in lists: the text as sent
+	Player        string       `json:"player,omitempty"`                                                                // in lists: who sent it
+	ClaimedAt     *fsm.Time    `json:"claimed_at,omitempty"`                                                            // present if the guess was on time only by its claim
+
+	DistanceM float64   `json:"distance_m,omitempty"` // meters from a missed check-in to the clue's pin, if that is shown exactly
+	Parts     *Parts    `json:"parts,omitempty"`      // present if the clue needs several answers
+	Position  *Position `json:"position,omitempty"`   // in lists: the position as sent
+	Media     string    `json:"media,omitempty"`      // in lists: the id of the photo
+}
+
+// Submissions is a page of a team's history, newest first.
+type Submissions struct {
+	Submissions   []Submission `json:"submissions"`               // newest first
+	NextPageToken string       `json:"next_page_token,omitempty"` // pass it as page_token for the next page; absent on the last
+}
+
+// BatchLine is one line of submissions:batch.
+type BatchLine struct {
+	Key    string     `json:"key"`              // the line's idempotency key
+	Team   fsm.TeamID `json:"team"`             // the team's id
+	Clue   fsm.ClueID `json:"clue,omitempty"`   // may be absent if Answer is a code
+	Answer string     `json:"answer,omitempty"` // as in a single submission
+	At     *fsm.Time  `json:"at,omitempty"`     // the time to record: in the past, and not before the team's last event
+
+	Position *Position `json:"position,omitempty"` // where the phone was
+	Media    string    `json:"media,omitempty"`    // the id of an uploaded photo
+}
+
+// BatchResult is one result line of submissions:batch: a Submission, or an error with the line's
+// key.
+type BatchResult struct {
+	*Submission
+	LineKey string   `json:"-"`
+	Error   *Problem `json:"-"`
+}
 
 // Clock is a hunt's time limit for each team. Durations have Go syntax.
 type Clock struct {
@@ -90,4 +278,21 @@ type Guess struct {
 	Position *Position `json:"position,omitempty"` // the position as sent
 	Media    string    `json:"media,omitempty"`    // the id of the photo
 	Player   string    `json:"player,omitempty"`   // who sent it
+}
+
+// NewSkip is a request to give up a clue.
+type NewSkip struct {
+	Clue   fsm.ClueID `json:"clue"`             // the clue's id
+	Player string     `json:"player,omitempty"` // who asked; the default is the name given when joining
+}
+
+// Skip is the response to NewSkip. Cost, Penalty and Unlocked are the effects of this
+// request: none if the team had already solved or skipped the clue.
+type Skip struct {
+	Clue     fsm.ClueID   `json:"clue"`              // the clue's id
+	Cost     int64        `json:"cost"`              // points charged for this request
+	Penalty  string       `json:"penalty,omitempty"` // time charged for this request, as a duration
+	Score    int64        `json:"score"`             // the team's score afterwards
+	Unlocked []fsm.ClueID `json:"unlocked"`          // the clues that it unlocked
+	Replayed bool         `json:"replayed"`          // this is the stored response to an earlier request with the same key
 }

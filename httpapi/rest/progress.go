@@ -2,6 +2,29 @@ package rest
 
 import "cairn/fsm"
 
+// Endpoints for progress.
+var (
+	GetProgress = declare[ProgressParams, None, Progress](Operation{
+		ID: "getProgress", Method: "GET", Path: huntPath + "/progress", Access: AccessOrganize,
+		Summary: "Get each team's state of each clue, the longest stuck first",
+		Doc: "The response counts all teams and lists the first ones. It has no further pages, because the order " +
+			"changes with every solve; use the filters to see other teams. It lists fewer than `limit` teams if " +
+			"teams times clues would exceed 40000. Every request scans all teams, so a client should wait some " +
+			"seconds between requests in a large hunt.",
+	})
+)
+
+// ProgressParams are the parameters of GetProgress.
+type ProgressParams struct {
+	Hunt     fsm.HuntID `path:"hunt"`
+	Division string     `query:"division"`
+	// true: only teams that have started and have not solved the finish clue.
+	NotBack bool `query:"not_back"`
+	// Maximum number of teams.
+	Limit       int         `query:"limit" max:"500" default:"100"`
+	Consistency Consistency `query:"consistency"`
+}
+
 // Progress lists the teams that most need attention, and counts all teams.
 type Progress struct {
 	At       fsm.Time       `json:"at"`       // the time at which clocks, unlocks and durations were evaluated

@@ -1,6 +1,65 @@
 package rest
 
-import "cairn/fsm"
+import (
+	"time"
+
+	"cairn/fsm"
+)
+
+// Endpoints for all teams' guesses.
+var (
+	RejudgeHunt = declare[HuntPath, NewRejudge, Rejudge](Operation{
+		ID: "rejudgeHunt", Method: "POST", Path: huntPath + "/rejudge", Access: AccessOrganize,
+		Summary: "Judge recorded guesses again, by the current version",
+		Doc: "A team gets a solve at the time of its first guess that is now right. One request does a bounded " +
+			"amount of work: repeat it with `page_token` until `done` is true. Any request may be repeated, on " +
+			"any node, and a repetition lists only the changes that were still missing. If the hunt is edited " +
+			"between two steps, the next one fails with `conflict`; start again without the token.\n\nTo undo a " +
+			"rejudge, restore the earlier answers and rejudge with `revoke`.",
+		Errors:     []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
+		Idempotent: true, MaxBody: MaxBody, Fresh: true,
+	})
+	ListHuntSubmissions = declare[HuntSubmissionsParams, None, HuntSubmissions](Operation{
+		ID: "listHuntSubmissions", Method: "GET", Path: huntPath + "/submissions", Access: AccessOrganize,
+		Summary: "List the submissions of all teams, newest first",
+		Doc: "Filters are combined. Following `next_page_token` returns every submission that existed at the " +
+			"first request exactly once. To poll, set `since` a few seconds before the newest submission seen, " +
+			"because partitions commit independently.",
+	})
+	ListWrongAnswers = declare[WrongAnswersParams, None, WrongAnswers](Operation{
+		ID: "listWrongAnswers", Method: "GET", Path: huntPath + "/wrong_answers", Access: AccessOrganize,
+		Summary: "List the most common wrong answers",
+		Doc: "Typed guesses are grouped as the clue's current answers normalize them. Those that the current " +
+			"version accepts or nudges are left out. Unless `consistency` is `strong`, a node reuses its counts " +
+			"for a second, or in a large hunt for twenty times as long as counting took.",
+		Fresh: true,
+	})
+)
+
+// HuntSubmissionsParams are the parameters of ListHuntSubmissions.
+type HuntSubmissionsParams struct {
+	Hunt fsm.HuntID `path:"hunt"`
+	Clue fsm.ClueID `query:"clue"`
+	// Only rows of this team.
+	Team fsm.TeamID `query:"team"`
+	// Only submissions with this verdict.
+	Verdict string `query:"verdict" enum:"correct,incorrect,nudge,duplicate,already_solved,partial,pending"`
+	// Only submissions whose answer contains this text, ignoring case.
+	Answer string `query:"answer"`
+	// Only submissions at or after this time.
+	Since       time.Time   `query:"since"`
+	PageSize    int         `query:"page_size"`
+	PageToken   string      `query:"page_token"`
+	Consistency Consistency `query:"consistency"`
+}
+
+// WrongAnswersParams are the parameters of ListWrongAnswers.
+type WrongAnswersParams struct {
+	Hunt        fsm.HuntID  `path:"hunt"`
+	Clue        fsm.ClueID  `query:"clue"`
+	PageSize    int         `query:"page_size"`
+	Consistency Consistency `query:"consistency"`
+}
 
 // NewRejudge is a request to judge recorded guesses again, by the hunt's current version.
 type NewRejudge struct {

@@ -1,5 +1,63 @@
 package rest
 
+import "cairn/fsm"
+
+// Endpoints for sessions.
+var (
+	GetWhoAmI = declare[SessionParams, None, WhoAmI](Operation{
+		ID: "whoAmI", Method: "GET", Path: "/v1/whoami", Access: AccessToken,
+		Summary:   "Get the principal of the token",
+		BigScreen: true, CookieOnly: true,
+	})
+	JoinTeam = declare[HuntPath, Join, Joined](Operation{
+		ID: "joinTeam", Method: "POST", Path: huntPath + "/join", Access: AccessOpen,
+		Summary:    "Join a team with its join code, and sign the browser in",
+		Doc:        "Failed attempts are rate limited.",
+		Errors:     []fsm.Kind{fsm.Forbidden, fsm.HuntOver},
+		Idempotent: true,
+	})
+	ReplaceJoinCode = declare[TeamPath, None, Team](Operation{
+		ID: "replaceJoinCode", Method: "POST", Path: teamPath + "/join_code", Access: AccessOrganize,
+		Summary: "Replace a team's join code; its players stay signed in",
+		Errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
+		Keyed:   true,
+	})
+	SignIn = declare[None, NewSession, WhoAmI](Operation{
+		ID: "signIn", Method: "POST", Path: "/v1/session", Access: AccessOpen,
+		Summary: "Sign a browser in with a token",
+		Doc: "A team's token is stored in an HttpOnly cookie. Any other is exchanged for a session, which is no " +
+			"bearer token, and ends with sign-out, with its token, or after 30 days without use.",
+		Errors:  []fsm.Kind{fsm.Unauthenticated, fsm.Forbidden},
+		Headers: []string{SessionKeyHeader},
+	})
+	SignOut = declare[SessionParams, None, None](Operation{
+		ID: "signOut", Method: "DELETE", Path: "/v1/session", Access: AccessOpen,
+		Summary: "Sign a browser out and revoke its session; the token stays valid",
+		Errors:  []fsm.Kind{fsm.Forbidden},
+	})
+)
+
+// SessionParams are the parameters of GetWhoAmI and SignOut.
+type SessionParams struct {
+	// Selects the cookie of the browser's team in this hunt, instead of the organizer's cookie.
+	Hunt fsm.HuntID `query:"hunt"`
+}
+
+// WhoAmI describes the token of the request.
+type WhoAmI struct {
+	Role      string     `json:"role" enum:"admin,organizer,judge,display,team"` // what the token may do
+	Hunt      fsm.HuntID `json:"hunt,omitempty"`                                 // absent if the token is for all hunts
+	Team      fsm.TeamID `json:"team,omitempty"`                                 // the id of a team token's team
+	Player    string     `json:"player,omitempty"`                               // the name given when joining
+	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"`                           // absent if the token does not expire
+
+	Name    string `json:"name,omitempty"`     // the name of a judge or display
+	TokenID string `json:"token_id,omitempty"` // the id under which the token is listed; absent for a team
+	// Proof is derived from the request's Cairn-Session-Key. As the query parameter proof, it replaces
+	// that header in a link to a download. It grants nothing without the session's cookie.
+	Proof string `json:"proof,omitempty"`
+}
+
 // Join is a request to join a team.
 type Join struct {
 	Code string `json:"code"` // the team's join code; case, spaces and hyphens are ignored

@@ -2,6 +2,35 @@ package rest
 
 import "cairn/fsm"
 
+// Endpoints for webhooks.
+var (
+	CreateWebhook = declare[HuntPath, NewWebhook, Webhook](Operation{
+		ID: "createWebhook", Method: "POST", Path: huntPath + "/webhooks", Access: AccessOrganize,
+		Summary: "Send solves, finishes and inbox items to a URL",
+		Doc: "The response has the secret with which the receiver verifies signatures. Webhooks ignore the " +
+			"freeze. A webhook ends when the token that created it is revoked or expires.",
+		Errors:   []fsm.Kind{fsm.KeyReused},
+		Statuses: createdOnce, Keyed: true, Fresh: true, GrantsAccess: true,
+	})
+	ListWebhooks = declare[HuntPath, None, Webhooks](Operation{
+		ID: "listWebhooks", Method: "GET", Path: huntPath + "/webhooks", Access: AccessOrganize,
+		Summary: "List webhooks with the state of their deliveries",
+		Fresh:   true,
+	})
+	DeleteWebhook = declare[WebhookPath, None, None](Operation{
+		ID: "deleteWebhook", Method: "DELETE", Path: huntPath + "/webhooks/{webhook}", Access: AccessOrganize,
+		Summary: "Delete a webhook",
+		Doc:     "Events that have not been delivered are not sent.",
+		Fresh:   true,
+	})
+)
+
+// WebhookPath names a webhook.
+type WebhookPath struct {
+	Hunt    fsm.HuntID `path:"hunt"`
+	Webhook string     `path:"webhook"` // Id of a webhook.
+}
+
 // NewWebhook is a request to send a hunt's events to a URL.
 type NewWebhook struct {
 	URL    string   `json:"url"`                                                             // http or https, at a public address unless the operator allows others

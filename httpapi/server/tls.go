@@ -18,6 +18,7 @@ import (
 	"cairn/httpapi"
 	"cairn/httpapi/internal/certs"
 	"cairn/httpapi/internal/debug"
+	"cairn/httpapi/rest"
 )
 
 // TLS configures HTTPS on the client port. The zero value serves plain HTTP.
@@ -88,7 +89,7 @@ func plainHandler(site httpapi.Site, addr net.Addr, api http.Handler) *http.Serv
 	plain := http.NewServeMux()
 	plain.Handle("/", httpapi.RedirectToHTTPS(site, port))
 	// Monitoring reaches a node by an address that its certificate lacks.
-	for _, path := range []string{"/livez", "/readyz", "/metrics"} {
+	for _, path := range []string{rest.CheckLiveness.Path, rest.CheckReadiness.Path, rest.GetMetrics.Path} {
 		plain.Handle("GET "+path, api)
 	}
 	return plain

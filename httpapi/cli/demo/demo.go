@@ -206,7 +206,7 @@ func createDemoHunt(
 	if err != nil {
 		return nil, nil, err
 	}
-	h, _, err := c.CreateHunt(ctx, doc.JSON())
+	h, err := client.Call(ctx, c, rest.CreateHunt, nil, doc.JSON())
 	if err != nil {
 		return nil, nil, err
 	}
@@ -261,7 +261,8 @@ func showProgress(ctx context.Context, a *command.App, g *demoMonitor, duration 
 func finishDemo(ctx context.Context, a *command.App, g *demoMonitor, teams []play.Team) error {
 	ctx, cancel := context.WithTimeout(ctx, cleanupTimeout)
 	defer cancel()
-	board, _, err := organizer.ReadBoard(ctx, g.client, g.hunt, client.Board{}, boardRows, client.Strong)
+	board, _, err := organizer.ReadBoard(ctx, g.client,
+		rest.LeaderboardParams{Hunt: g.hunt, Consistency: rest.Strong}, boardRows)
 	if err != nil {
 		return fmt.Errorf("the final board: %w", err)
 	}
@@ -285,7 +286,8 @@ func readSubmissions(
 ) (all []rest.Submission, err error) {
 	for _, team := range teams {
 		err := command.Pages(func(token string) (string, error) {
-			page, err := c.Submissions(ctx, id, team.ID, client.Page{Size: command.MaxPage, Token: token})
+			page, err := client.Call(ctx, c, rest.ListTeamSubmissions,
+				rest.TeamPage{Hunt: id, Team: team.ID, PageSize: command.MaxPage, PageToken: token}, nil)
 			if err != nil {
 				return "", err
 			}

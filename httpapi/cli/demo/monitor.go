@@ -135,11 +135,11 @@ func (g *demoMonitor) observe(ctx context.Context) {
 }
 
 func (g *demoMonitor) countLeaders(ctx context.Context) string {
-	nodes, err := g.client.Admin().Nodes(ctx)
+	nodes, err := client.Call(ctx, g.client, rest.ListNodes, rest.Read{}, nil)
 	if err != nil {
 		return ""
 	}
-	parts, err := g.client.Admin().Partitions(ctx)
+	parts, err := client.Call(ctx, g.client, rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		return ""
 	}
@@ -159,7 +159,8 @@ func (g *demoMonitor) countLeaders(ctx context.Context) string {
 }
 
 func (g *demoMonitor) topThree(ctx context.Context) string {
-	board, err := g.client.Standings().Leaderboard(ctx, g.hunt, client.Board{}, client.Page{Size: 3})
+	board, err := client.Call(ctx, g.client, rest.GetLeaderboard,
+		rest.LeaderboardParams{Hunt: g.hunt, PageSize: 3}, nil)
 	if err != nil {
 		return ""
 	}

@@ -5,6 +5,8 @@ import (
 	"net"
 	"net/http"
 	"net/http/pprof"
+
+	"cairn/httpapi/rest"
 )
 
 // Handler serves pprof at /debug/pprof/, the log at /debug/log and metrics at /metrics. It must be
@@ -18,7 +20,7 @@ func Handler(log *Log, metrics http.Handler) http.Handler {
 	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
 	mux.Handle("GET /debug/log", log)
-	mux.Handle("GET /metrics", metrics)
+	mux.Handle("GET "+rest.GetMetrics.Path, metrics)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !Loopback(r.Host) {
 			http.Error(w, "The debug port is available only to localhost.", http.StatusForbidden)

@@ -1,5 +1,5 @@
 // Package openapi generates an OpenAPI 3.1 document (https://spec.openapis.org/oas/v3.1.0) from
-// the route table. Schemas come from the types of package rest, and their descriptions from its
+// the endpoints of package rest. Schemas come from their types, and descriptions from their
 // comments, so each fact is written once.
 package openapi
 
@@ -15,6 +15,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
 
@@ -23,46 +24,19 @@ type API struct {
 	Version    string
 	Prefix     string // the path below which the API is served, or ""
 	Cookie     string // the name of the staff's cookie
-	Operations []Operation
-	Errors     []Error // all of them
+	Operations []*rest.Operation
 }
 
-// Operation is one method of one path.
-type Operation struct {
-	ID, Method, Path     string
-	Summary, Description string
-	Params               []*huma.Param
-
-	Anonymous, Authenticated bool // the callers that it distinguishes; neither if it reads no token
-
-	Request      []Body // alternatives
-	OptionalBody bool
-	Statuses     []int // of responses other than problems
-	Response     []Body
-	Headers      []string // of those responses; keys of responseHeaders
-	Errors       []Error
-}
-
-// Body is the content of a request or a response.
-type Body struct {
+// body is the content of a request or a response.
+type body struct {
 	Media string
 	// Value has the type of the body, or of each line or event of a stream. It is a type of
-	// package rest, Document, or OneOf. If it is nil, the body is opaque.
+	// package rest, or oneOf. If it is nil, the body is opaque.
 	Value any
 }
 
-// Document is the Value of a hunt's document.
-type Document struct{}
-
-// OneOf is the Value of a body that has one of several types.
-type OneOf []any
-
-// Error is an error code.
-type Error struct {
-	Code        string
-	Status      int
-	Title, Help string
-}
+// oneOf is the Value of a body that has one of several types.
+type oneOf []any
 
 //go:embed introduction.md
 var introduction string
@@ -71,10 +45,11 @@ var introduction string
 // is part of the program.
 func Generate(api API) []byte {
 	g := &generator{schemas: newSchemas(), responses: map[string]*huma.Response{}, examples: readExamples()}
+	g.comments = readComments(rest.Source)
 	doc := &huma.OpenAPI{
 		OpenAPI: "3.1.0",
 		Info: &huma.Info{
-			Title: "Cairn", Version: api.Version, Description: introduction + errorTable(api.Errors),
+			Title: "Cairn", Version: api.Version, Description: introduction + errorTable(),
 			License: &huma.License{Name: "Apache 2.0", Identifier: "Apache-2.0"},
 		},
 		Servers: []*huma.Server{{URL: cmp.Or(api.Prefix, "/"), Description: "This node."}},
@@ -92,16 +67,16 @@ func Generate(api API) []byte {
 			},
 		},
 	}
-	for i := range api.Operations {
-		doc.AddOperation(g.operation(&api.Operations[i]))
+	for _, op := range api.Operations {
+		doc.AddOperation(g.operation(op))
 	}
 	doc.Webhooks = map[string]*huma.PathItem{"event": {Post: g.delivery()}}
 	for _, t := range tags {
-		if slices.ContainsFunc(api.Operations, func(op Operation) bool { return tagOf(op.Path) == t.name }) {
+		if slices.ContainsFunc(api.Operations, func(op *rest.Operation) bool { return tagOf(op.Path) == t.name }) {
 			doc.Tags = append(doc.Tags, &huma.Tag{Name: t.name, Description: t.description})
 		}
 	}
-	g.schemas.finish()
+	g.schemas.finish(g.comments)
 	out, err := json.MarshalIndent(doc, "", " ")
 	if err != nil {
 		panic(err)
@@ -112,38 +87,37 @@ func Generate(api API) []byte {
 type generator struct {
 	schemas   *schemas
 	responses map[string]*huma.Response // problems, by their codes
+	comments  comments
 	examples  map[string]Example
 }
 
-func (g *generator) operation(op *Operation) *huma.Operation {
+func (g *generator) operation(op *rest.Operation) *huma.Operation {
+	access, security := describeAccess(op)
 	out := &huma.Operation{
-		OperationID: op.ID, Method: op.Method, Path: op.Path, Summary: op.Summary, Description: op.Description,
-		Tags: []string{tagOf(op.Path)}, Parameters: op.Params, Responses: map[string]*huma.Response{},
-		Security: []map[string][]string{},
-	}
-	if op.Anonymous {
-		out.Security = append(out.Security, map[string][]string{})
-	}
-	if op.Authenticated {
-		out.Security = append(out.Security, map[string][]string{"bearer": {}}, map[string][]string{"cookie": {}})
+		OperationID: op.ID, Method: op.Method, Path: op.Path, Summary: op.Summary,
+		Description: strings.TrimSpace(op.Doc + "\n\n**Access:** " + access),
+		Tags:        []string{tagOf(op.Path)}, Parameters: g.params(op), Responses: map[string]*huma.Response{},
+		Security: security,
 	}
 	example := g.examples[op.ID]
-	if len(op.Request) > 0 {
-		g.schemas.markRequest(op.Request[0].Value)
-		out.RequestBody = &huma.RequestBody{Required: !op.OptionalBody, Content: g.content(op.Request, example.Request)}
+	if op.In != nil {
+		bodies := requestBodies(op)
+		g.schemas.markRequest(bodies[0].Value)
+		out.RequestBody = &huma.RequestBody{Required: !op.OptionalBody, Content: g.content(bodies, example.Request)}
 	}
 	for _, status := range op.Statuses {
-		r := &huma.Response{Description: http.StatusText(status), Headers: headerRefs(op.Headers...)}
+		r := &huma.Response{Description: http.StatusText(status), Headers: headerRefs(successHeaders(op)...)}
 		if status == http.StatusOK && slices.Contains(op.Statuses, http.StatusCreated) {
 			r.Description = "An earlier request has created it."
 		}
 		if status != http.StatusNotModified && status != http.StatusNoContent {
-			r.Content = g.content(op.Response, example.Response)
+			r.Content = g.content(responseBodies(op), example.Response)
 		}
 		out.Responses[strconv.Itoa(status)] = r
 	}
-	byStatus := map[int][]Error{}
-	for _, e := range op.Errors {
+	byStatus := map[int][]fsm.KindInfo{}
+	for _, kind := range errorKinds(op) {
+		e := kind.Info()
 		byStatus[e.Status] = append(byStatus[e.Status], e)
 	}
 	for status, errors := range byStatus {
@@ -159,7 +133,7 @@ func (g *generator) delivery() *huma.Operation {
 		Description: "Sent to the URL of each of the hunt's webhooks, in the format of [Standard Webhooks](https://www.standardwebhooks.com).",
 		Security:    []map[string][]string{},
 		RequestBody: &huma.RequestBody{
-			Required: true, Content: g.content([]Body{{"application/json", rest.WebhookEvent{}}}, nil),
+			Required: true, Content: g.content([]body{{"application/json", rest.WebhookEvent{}}}, nil),
 		},
 		Responses: map[string]*huma.Response{
 			"2XX": {Description: "Confirms the event."},
@@ -187,7 +161,7 @@ func (g *generator) delivery() *huma.Operation {
 }
 
 // content describes alternative bodies. The example belongs to the first.
-func (g *generator) content(bodies []Body, example json.RawMessage) map[string]*huma.MediaType {
+func (g *generator) content(bodies []body, example json.RawMessage) map[string]*huma.MediaType {
 	content := map[string]*huma.MediaType{}
 	for i, b := range bodies {
 		schema := &huma.Schema{Type: "string"}
@@ -208,7 +182,7 @@ func (g *generator) content(bodies []Body, example json.RawMessage) map[string]*
 }
 
 // problem returns a reference to the response for errors of one status.
-func (g *generator) problem(errors []Error) *huma.Response {
+func (g *generator) problem(errors []fsm.KindInfo) *huma.Response {
 	var codes, lines []string
 	for _, e := range errors {
 		codes = append(codes, e.Code)
@@ -221,12 +195,19 @@ func (g *generator) problem(errors []Error) *huma.Response {
 	})
 	g.responses[name] = &huma.Response{
 		Description: strings.Join(lines, "\n"), Headers: headerRefs(problemHeaders[first.Status]...),
-		Content: g.content([]Body{{"application/problem+json", rest.Problem{}}}, example),
+		Content: g.content([]body{{"application/problem+json", rest.Problem{}}}, example),
 	}
 	return &huma.Response{Ref: "#/components/responses/" + name}
 }
 
-func errorTable(errors []Error) string {
+func errorTable() string {
+	var errors []fsm.KindInfo
+	for _, kind := range fsm.Kinds() {
+		if !kind.Redirects() { // those are reported as Unavailable
+			errors = append(errors, kind.Info())
+		}
+	}
+	slices.SortStableFunc(errors, func(a, b fsm.KindInfo) int { return a.Status - b.Status })
 	table := "\n<details><summary>All error codes</summary>\n\n| code | status | meaning |\n|---|---|---|\n"
 	for _, e := range errors {
 		table += "| `" + e.Code + "` | " + strconv.Itoa(e.Status) + " | " + e.Help + " |\n"

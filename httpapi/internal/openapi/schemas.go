@@ -28,14 +28,14 @@ func newSchemas() *schemas {
 	return &schemas{registry, map[reflect.Type]bool{}}
 }
 
-// of returns the schema of a Body's Value, which is not nil.
+// of returns the schema of a body's Value, which is not nil.
 func (s *schemas) of(value any) *huma.Schema {
 	switch value := value.(type) {
-	case Document:
+	case rest.Document:
 		return &huma.Schema{Ref: schemaPrefix + "HuntDocument"}
 	case rest.BatchResult:
-		return s.of(OneOf{rest.Submission{}, rest.BatchError{}})
-	case OneOf:
+		return s.of(oneOf{rest.Submission{}, rest.BatchError{}})
+	case oneOf:
 		union := &huma.Schema{}
 		for _, alternative := range value {
 			union.AnyOf = append(union.AnyOf, s.of(alternative))
@@ -49,8 +49,7 @@ func (s *schemas) of(value any) *huma.Schema {
 func (s *schemas) markRequest(value any) { s.requests[reflect.TypeOf(value)] = true }
 
 // finish describes the collected schemas, and adds those of a hunt's document.
-func (s *schemas) finish() {
-	comments := readComments(rest.Source)
+func (s *schemas) finish(comments comments) {
 	all := s.registry.Map()
 	for name, schema := range all {
 		t := s.registry.TypeFromRef(schemaPrefix + name)

@@ -10,6 +10,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/play"
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/systemtest/bench/load"
 )
@@ -159,9 +160,10 @@ func (p *events) solve(ctx context.Context, stop <-chan struct{}, solves *[]fsm.
 			return nil
 		case <-tick:
 		}
-		s, err := p.bed.client.Submit(ctx, p.hunt, p.unsolved[0].ID, rest.NewSubmission{
-			Clue: load.FirstClue, Answer: load.FirstAnswer,
-		}, "")
+		s, err := client.Call(ctx, p.bed.client, rest.SubmitGuess,
+			rest.TeamPath{Hunt: p.hunt, Team: p.unsolved[0].ID}, rest.NewSubmission{
+				Clue: load.FirstClue, Answer: load.FirstAnswer,
+			})
 		if err != nil {
 			return fmt.Errorf("solve: %w", err)
 		}

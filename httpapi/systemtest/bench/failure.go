@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 	"cairn/httpapi/systemtest/bench/load"
 )
 
@@ -80,7 +82,7 @@ func (p *failure) run(ctx context.Context) (*table, error) {
 
 // busiest returns the node that leads the most partitions.
 func (b *testbed) busiest(ctx context.Context) (int, error) {
-	list, err := b.client.Admin().Nodes(ctx)
+	list, err := client.Call(ctx, b.client, rest.ListNodes, rest.Read{}, nil)
 	if err != nil {
 		return 0, err
 	}

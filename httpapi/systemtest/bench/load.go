@@ -18,6 +18,7 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 	"cairn/httpapi/systemtest/bench/load"
 )
 
@@ -243,7 +244,8 @@ func (f *loadFlags) measure(ctx context.Context, c *client.Client, plan load.Pla
 }
 
 func deleteHunt(ctx context.Context, c *client.Client, id fsm.HuntID) {
-	if err := c.DeleteHunt(ctx, id); err != nil && fsm.KindOf(err) != fsm.NotFound {
+	_, err := client.Call(ctx, c, rest.DeleteHunt, rest.HuntPath{Hunt: id}, nil)
+	if err != nil && fsm.KindOf(err) != fsm.NotFound {
 		progress("Hunt %s was not deleted: %v", id, err)
 	}
 }

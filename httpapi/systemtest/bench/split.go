@@ -11,6 +11,7 @@ import (
 
 	"cairn/cluster/clustertest"
 	"cairn/fsm"
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/systemtest/bench/load"
 )
@@ -85,7 +86,8 @@ func (p *split) measure(ctx context.Context, t *table, teams int, bytes int64) e
 	go func() {
 		err := sleep(ctx, conf.Warmup+conf.For/6)
 		if err == nil {
-			_, err = b.client.Admin().Split(ctx, 0, fsm.Slots/2)
+			_, err = client.Call(ctx, b.client, rest.SplitPartition, rest.PartitionPath{Partition: 0},
+				rest.NewSplit{At: fsm.Slots / 2})
 		}
 		done <- err
 	}()
@@ -117,7 +119,7 @@ func (b *testbed) fill(ctx context.Context, conf load.Config, bytes int64) error
 }
 
 func (b *testbed) firstPartition(ctx context.Context) (rest.Partition, error) {
-	list, err := b.client.Admin().Partitions(ctx)
+	list, err := client.Call(ctx, b.client, rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		return rest.Partition{}, err
 	}

@@ -15,6 +15,7 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 	"cairn/httpapi/systemtest/bench/load"
 )
 
@@ -76,7 +77,7 @@ func (b *testbed) settle(ctx context.Context) error {
 	}
 	const stablePolls = 10
 	for stable := 0; stable < stablePolls; stable++ {
-		list, err := b.client.Admin().Partitions(ctx)
+		list, err := client.Call(ctx, b.client, rest.ListPartitions, rest.Read{}, nil)
 		if err != nil {
 			return err
 		}

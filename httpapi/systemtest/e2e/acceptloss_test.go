@@ -49,7 +49,8 @@ func TestAcceptLoss(t *testing.T) {
 	t.Logf("recovered in %v", time.Since(recovering).Round(10*time.Millisecond))
 	c.all("c2", "during")
 	c.all("c1", "before")
-	stats, err := c.admin().Standings().Stats(t.Context(), c.hunt, client.Strong)
+	stats, err := client.Call(t.Context(), c.admin(), rest.GetStats,
+		rest.HuntRead{Hunt: c.hunt, Consistency: rest.Strong}, nil)
 	if err != nil || stats.Submissions["correct"] != 2*len(c.teams) {
 		t.Errorf("%d submissions are stored, %d were sent: %v", stats.Submissions["correct"], 2*len(c.teams), err)
 	}
@@ -118,7 +119,8 @@ func TestControllerLoss(t *testing.T) {
 			t.Errorf("%s kept its copy of the controller: %v", c.Name(i), err)
 		}
 	}
-	stats, err := c.admin().Standings().Stats(t.Context(), c.hunt, client.Strong)
+	stats, err := client.Call(t.Context(), c.admin(), rest.GetStats,
+		rest.HuntRead{Hunt: c.hunt, Consistency: rest.Strong}, nil)
 	if err != nil || stats.Submissions["correct"] != 2*len(c.teams) {
 		t.Errorf("%d submissions are stored, %d were sent: %v", stats.Submissions["correct"], 2*len(c.teams), err)
 	}
@@ -127,7 +129,8 @@ func TestControllerLoss(t *testing.T) {
 func (c *lossy) submit(team fsm.TeamID, clue fsm.ClueID, key string) error {
 	cl := c.any(c.tokens[team])
 	cl.Timeout = 2 * time.Second
-	_, err := cl.Submit(c.t.Context(), c.hunt, team, rest.NewSubmission{Clue: clue, Answer: right}, key)
+	_, err := client.Call(c.t.Context(), cl, rest.SubmitGuess, rest.TeamPath{Hunt: c.hunt, Team: team},
+		rest.NewSubmission{Clue: clue, Answer: right}, client.WithKey(key))
 	return err
 }
 
@@ -143,7 +146,7 @@ func (c *lossy) all(clue fsm.ClueID, key string) {
 
 // even returns an error unless all replicas have applied the same entries.
 func (c *lossy) even() error {
-	parts, err := c.admin().Admin().Partitions(c.t.Context())
+	parts, err := client.Call(c.t.Context(), c.admin(), rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		return err
 	}

@@ -11,13 +11,14 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/cli/demo/play"
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/systemtest/bench/load"
 )
 
 func (c *cluster) partitionTable() []rest.Partition {
 	c.t.Helper()
-	list, err := c.admin().Admin().Partitions(c.t.Context())
+	list, err := client.Call(c.t.Context(), c.admin(), rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"cairn/cluster/clustertest"
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 	"cairn/store/blob/s3"
 )
@@ -150,7 +151,7 @@ func TestBackupsInS3(t *testing.T) {
 	var newest rest.Backup
 	var content bytes.Buffer
 	eventually(t, 2*time.Minute, "retention leaves the last two backups", func() error {
-		catalog, err := c.admin().Backups().List(t.Context())
+		catalog, err := client.Call(t.Context(), c.admin(), rest.ListBackups, nil, nil)
 		if err != nil || len(catalog.Backups) < 3 || catalog.Backups[0].Files == 0 {
 			return fmt.Errorf("the catalog is %+v: %v", catalog, err)
 		}

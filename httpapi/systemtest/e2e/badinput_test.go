@@ -102,18 +102,20 @@ func wantProblem(t *testing.T, gotStatus int, h http.Header, body []byte, status
 // checkNoEffect checks that the rejected requests changed nothing.
 func checkNoEffect(t *testing.T, c *cluster, doc source) {
 	t.Helper()
-	if _, _, err := c.admin().Hunt(t.Context(), "new"); fsm.KindOf(err) != fsm.NotFound {
+	if _, err := client.Call(t.Context(), c.admin(), rest.GetHunt, rest.HuntPath{Hunt: "new"},
+		nil); fsm.KindOf(err) != fsm.NotFound {
 		t.Errorf("the rejected hunt: %v", err)
 	}
-	h, _, err := c.admin().Hunt(t.Context(), doc.id())
+	h, err := client.Call(t.Context(), c.admin(), rest.GetHunt, rest.HuntPath{Hunt: doc.id()}, nil)
 	if err != nil || h.Version != 1 {
 		t.Errorf("the hunt is %s (%v), want version 1", show(h), err)
 	}
-	s, err := c.admin().Standings().Stats(t.Context(), doc.id(), client.Strong)
+	s, err := client.Call(t.Context(), c.admin(), rest.GetStats,
+		rest.HuntRead{Hunt: doc.id(), Consistency: rest.Strong}, nil)
 	if err != nil || s.Teams != 2 || s.Submissions["correct"]+s.Submissions["incorrect"] != 0 {
 		t.Errorf("the hunt has %s (%v), want 2 teams and no submissions", show(s), err)
 	}
-	tokens, err := c.admin().Admin().Tokens(t.Context(), client.Page{})
+	tokens, err := client.Call(t.Context(), c.admin(), rest.ListTokens, rest.Page{}, nil)
 	if err != nil || len(tokens.Tokens) != 3 { // two from bootstrap, and the expired one
 		t.Errorf("the cluster has the tokens %s (%v), want 3", show(tokens), err)
 	}
@@ -131,7 +133,8 @@ func forged(token string) string {
 // expiredToken creates a short-lived token and uses it until it expires.
 func expiredToken(t *testing.T, c *cluster) {
 	const ttl = 2 * time.Second
-	made, err := c.admin().Admin().CreateToken(t.Context(), rest.NewToken{Role: "organizer", TTL: ttl.String()})
+	made, err := client.Call(t.Context(), c.admin(), rest.CreateToken, nil,
+		rest.NewToken{Role: "organizer", TTL: ttl.String()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -308,7 +311,8 @@ func TestRequestAfterStream(t *testing.T) {
 		if err := cl.SubmitBatch(t.Context(), doc.id(), line, func(rest.BatchResult) error { return nil }); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := cl.Team(t.Context(), doc.id(), "t1", false, client.Default); err != nil {
+		if _, err := client.Call(t.Context(), cl, rest.GetTeam,
+			rest.TeamParams{Hunt: doc.id(), Team: "t1"}, nil); err != nil {
 			t.Log(err)
 			failed++
 		}

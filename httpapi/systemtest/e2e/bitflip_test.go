@@ -61,7 +61,7 @@ func TestBitFlips(t *testing.T) {
 	}
 	t.Logf("%d flips: %v", n, outcomes)
 	for i := range c.Nodes() {
-		f.ledger.audit(t, c.at(i, c.AdminToken()), client.Default)
+		f.ledger.audit(t, c.at(i, c.AdminToken()), rest.Default)
 	}
 }
 
@@ -84,7 +84,9 @@ func newFlipped(t *testing.T, c *cluster, rng *rand.Rand) *flipped {
 	for n, team := range teams {
 		for k := range n % 5 {
 			in := rest.NewSubmission{Clue: fsm.ClueID(fmt.Sprintf("c%d", k+2)), Answer: right}
-			if _, err := c.admin().Submit(t.Context(), still.id(), team, in, fmt.Sprintf("solve%d", k)); err != nil {
+			if _, err := client.Call(t.Context(), c.admin(), rest.SubmitGuess,
+				rest.TeamPath{Hunt: still.id(), Team: team}, in,
+				client.WithKey(fmt.Sprintf("solve%d", k))); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -93,7 +95,7 @@ func newFlipped(t *testing.T, c *cluster, rng *rand.Rand) *flipped {
 	n := partitions * flipGuesses
 	c.guess(still.id(), guesses(t, teams, 0, n, flipAnswer), n, false)
 	for n := range ballast {
-		if _, _, err := c.admin().CreateHunt(t.Context(), heavy(n, rng).json()); err != nil {
+		if _, err := client.Call(t.Context(), c.admin(), rest.CreateHunt, nil, heavy(n, rng).json()); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 const (
@@ -102,7 +103,7 @@ func (n *identicalNode) members() (ids map[string]fsm.NodeID) {
 		HTTP: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}},
 	}
 	eventually(n.t, settleWithin, "three voters", func() error {
-		list, err := cl.Admin().Nodes(n.t.Context())
+		list, err := client.Call(n.t.Context(), cl, rest.ListNodes, rest.Read{}, nil)
 		if err != nil {
 			return err
 		}
@@ -118,7 +119,7 @@ func (n *identicalNode) members() (ids map[string]fsm.NodeID) {
 		if len(ids) != 3 {
 			return fmt.Errorf("members: %v", ids)
 		}
-		table, err := cl.Admin().Partitions(n.t.Context())
+		table, err := client.Call(n.t.Context(), cl, rest.ListPartitions, rest.Read{}, nil)
 		if err != nil {
 			return err
 		}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
@@ -23,16 +24,18 @@ func TestBundle(t *testing.T) {
 	parallel(t)
 	c := start(t, 3, "--debug", "127.0.0.1:0", "--partitions", "4")
 	doc := []byte(`{"id":"attic","title":"Attic","clues":[{"id":"box","title":"Box","points":1,"answers":["xylophone-answer"]}]}`)
-	if _, _, err := c.admin().CreateHunt(t.Context(), doc); err != nil {
+	if _, err := client.Call(t.Context(), c.admin(), rest.CreateHunt, nil, doc); err != nil {
 		t.Fatal(err)
 	}
-	team, _, err := c.admin().CreateTeam(t.Context(), "attic", rest.NewTeam{ID: "owls", Name: "Nightowls-of-Name"}, "k")
+	team, err := client.Call(t.Context(), c.admin(), rest.CreateTeam, rest.HuntPath{Hunt: "attic"},
+		rest.NewTeam{ID: "owls", Name: "Nightowls-of-Name"}, client.WithKey("k"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.any(team.Token).Submit(t.Context(), "attic", "owls", rest.NewSubmission{
-		Clue: "box", Answer: "quasar-guess", Player: "Player-Pelican",
-	}, "key"); err != nil {
+	if _, err := client.Call(t.Context(), c.any(team.Token), rest.SubmitGuess,
+		rest.TeamPath{Hunt: "attic", Team: "owls"}, rest.NewSubmission{
+			Clue: "box", Answer: "quasar-guess", Player: "Player-Pelican",
+		}, client.WithKey("key")); err != nil {
 		t.Fatal(err)
 	}
 	c.Kill(2)

@@ -21,6 +21,7 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 const (
@@ -127,7 +128,7 @@ func (c *cluster) settled() error {
 	}
 	ctx, cancel := context.WithTimeout(c.t.Context(), time.Second)
 	defer cancel()
-	nodes, err := c.admin().Admin().Nodes(ctx)
+	nodes, err := client.Call(ctx, c.admin(), rest.ListNodes, rest.Read{}, nil)
 	if err != nil {
 		return err
 	}
@@ -330,7 +331,7 @@ func wantKind(t *testing.T, what string, err error, kinds ...fsm.Kind) {
 // leader returns the node that leads a team's partition, -1 if none does.
 func (c *cluster) leader(hunt fsm.HuntID, team fsm.TeamID) int {
 	c.t.Helper()
-	routing, err := c.admin().Routing(c.t.Context())
+	routing, err := client.Call(c.t.Context(), c.admin(), rest.GetRouting, nil, nil)
 	if err != nil {
 		c.t.Fatal(err)
 	}

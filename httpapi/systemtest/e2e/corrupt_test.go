@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
@@ -26,7 +27,8 @@ func TestCorruptSingleNode(t *testing.T) {
 	const each = 5
 	for i := range each {
 		for _, team := range teams {
-			_, err := c.at(0, tokens[team]).Submit(t.Context(), doc.id(), team, answer(team, i), fmt.Sprint(i))
+			_, err := client.Call(t.Context(), c.at(0, tokens[team]), rest.SubmitGuess,
+				rest.TeamPath{Hunt: doc.id(), Team: team}, answer(team, i), client.WithKey(fmt.Sprint(i)))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -55,7 +57,8 @@ func TestCorruptSingleNode(t *testing.T) {
 	gone := 0
 	for i := range each {
 		for _, team := range teams {
-			s, err := c.at(0, tokens[team]).Submit(t.Context(), doc.id(), team, answer(team, i), fmt.Sprint(i))
+			s, err := client.Call(t.Context(), c.at(0, tokens[team]), rest.SubmitGuess,
+				rest.TeamPath{Hunt: doc.id(), Team: team}, answer(team, i), client.WithKey(fmt.Sprint(i)))
 			switch {
 			case err != nil:
 				t.Errorf("answer %d of %s: %v", i, team, err)

@@ -50,7 +50,8 @@ func TestRealCTF(t *testing.T) {
 	sameLines(t, "the whole leaderboard", board("--limit", "0"), published)
 	sameLines(t, "the first page", board("--limit", "5"), published[:5])
 
-	stats, err := c.admin().Standings().Stats(t.Context(), id, client.Strong)
+	stats, err := client.Call(t.Context(), c.admin(), rest.GetStats,
+		rest.HuntRead{Hunt: id, Consistency: rest.Strong}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +63,8 @@ func TestRealCTF(t *testing.T) {
 		slices.Sorted(slices.Values(expectedLines(t, "expected_values.tsv", clues))))
 
 	doc := withBonuses(t)
-	if _, _, err := c.admin().PutHunt(t.Context(), id, "*", doc.JSON()); err != nil {
+	if _, err := client.Call(t.Context(), c.admin(), rest.ReplaceHunt, rest.HuntPath{Hunt: id},
+		doc.JSON(), client.IfMatch("*")); err != nil {
 		t.Fatal(err)
 	}
 	half := (doc.StartsAt + doc.EndsAt) / 2

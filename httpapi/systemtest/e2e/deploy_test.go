@@ -195,10 +195,10 @@ func (d *deployment) healthy(i int) error {
 }
 
 func (d *deployment) replicated() error {
-	admin := (&client.Client{
+	admin := &client.Client{
 		Addrs: []string{"http://" + d.addr(0, "8081")}, Token: deployToken, HTTP: d.http, Attempts: 1,
-	}).Admin()
-	nodes, err := admin.Nodes(d.t.Context())
+	}
+	nodes, err := client.Call(d.t.Context(), admin, rest.ListNodes, rest.Read{}, nil)
 	if err != nil {
 		return err
 	}
@@ -207,7 +207,7 @@ func (d *deployment) replicated() error {
 	}) {
 		return fmt.Errorf("nodes: %+v", nodes.Nodes)
 	}
-	partitions, err := admin.Partitions(d.t.Context())
+	partitions, err := client.Call(d.t.Context(), admin, rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		return err
 	}

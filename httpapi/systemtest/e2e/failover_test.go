@@ -42,7 +42,7 @@ func TestFailover(t *testing.T) {
 	}
 	t.Logf("until a partition accepts again: %s", spread(others))
 	t.Logf("when the node also led the controller: %s", spread(controllers))
-	f.ledger.audit(t, c.admin(), client.Default)
+	f.ledger.audit(t, c.admin(), rest.Default)
 	c.settle()
 	if r := c.cli("operator", "check-consistency"); r.code != 0 || !strings.Contains(r.stderr, "all replicas agree") {
 		t.Errorf("after the kills the replicas' states are compared: exit %d\n%s%s", r.code, r.stdout, r.stderr)
@@ -72,7 +72,7 @@ type failover struct {
 
 func (f *failover) choose(teams []fsm.TeamID) {
 	f.c.t.Helper()
-	routing, err := f.c.admin().Routing(f.c.t.Context())
+	routing, err := client.Call(f.c.t.Context(), f.c.admin(), rest.GetRouting, nil, nil)
 	if err != nil {
 		f.c.t.Fatal(err)
 	}
@@ -92,11 +92,11 @@ func (f *failover) choose(teams []fsm.TeamID) {
 func (f *failover) led() (by [][]int, controller int) {
 	f.c.t.Helper()
 	cl, ctx := f.c.admin(), f.c.t.Context()
-	nodes, err := cl.Admin().Nodes(ctx)
+	nodes, err := client.Call(ctx, cl, rest.ListNodes, rest.Read{}, nil)
 	if err != nil {
 		f.c.t.Fatal(err)
 	}
-	parts, err := cl.Admin().Partitions(ctx)
+	parts, err := client.Call(ctx, cl, rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		f.c.t.Fatal(err)
 	}

@@ -66,7 +66,8 @@ func TestFullDisks(t *testing.T) {
 	guess := func() error {
 		guesses++
 		key := fmt.Sprint(guesses)
-		_, err := once.Submit(t.Context(), "kept", teams[0], rest.NewSubmission{Clue: "c1", Answer: key}, key)
+		_, err := client.Call(t.Context(), once, rest.SubmitGuess, rest.TeamPath{Hunt: "kept", Team: teams[0]},
+			rest.NewSubmission{Clue: "c1", Answer: key}, client.WithKey(key))
 		return err
 	}
 
@@ -89,7 +90,7 @@ func TestFullDisks(t *testing.T) {
 	c.settle()
 	c.awaitStatus("Teams in 3 of 3 partitions cannot play")
 	eventually(t, settleWithin, "guesses and hunts are rejected", func() error {
-		_, _, err := once.CreateHunt(t.Context(), quiz("new", 1).json())
+		_, err := client.Call(t.Context(), once, rest.CreateHunt, nil, quiz("new", 1).json())
 		if err = errors.Join(err, guess()); strings.Count(fmt.Sprint(err), "disk is full") != 2 {
 			return fmt.Errorf("got %v", err)
 		}
@@ -99,13 +100,15 @@ func TestFullDisks(t *testing.T) {
 	if status != http.StatusOK || !strings.Contains(string(body), "disk is full") {
 		t.Errorf("/readyz: %d %s", status, body)
 	}
-	if _, err := c.admin().Team(t.Context(), "kept", teams[0], true, client.Strong); err != nil {
+	if _, err := client.Call(t.Context(), c.admin(), rest.GetTeam,
+		rest.TeamParams{Hunt: "kept", Team: teams[0], Rank: true, Consistency: rest.Strong}, nil); err != nil {
 		t.Errorf("read a team: %v", err)
 	}
-	if err := c.admin().Data().DeleteTeam(t.Context(), "kept", teams[1], "delete"); err != nil {
+	if _, err := client.Call(t.Context(), c.admin(), rest.DeleteTeam, rest.TeamPath{Hunt: "kept", Team: teams[1]},
+		nil, client.WithKey("delete")); err != nil {
 		t.Errorf("delete a team: %v", err)
 	}
-	if err := c.admin().DeleteHunt(t.Context(), "old"); err != nil {
+	if _, err := client.Call(t.Context(), c.admin(), rest.DeleteHunt, rest.HuntPath{Hunt: "old"}, nil); err != nil {
 		t.Errorf("delete a hunt: %v", err)
 	}
 
@@ -116,7 +119,7 @@ func TestFullDisks(t *testing.T) {
 }
 
 func (c *cluster) leadsNothing(i int) error {
-	status, err := c.admin().Admin().Cluster(c.t.Context())
+	status, err := client.Call(c.t.Context(), c.admin(), rest.GetCluster, rest.Read{}, nil)
 	if err != nil {
 		return err
 	}

@@ -53,7 +53,7 @@ func (d source) id() fsm.HuntID { return d["id"].(fsm.HuntID) }
 func (c *cluster) open(doc source, n int) ([]fsm.TeamID, map[fsm.TeamID]string) {
 	c.t.Helper()
 	cl, ctx := c.admin(), c.t.Context()
-	if _, _, err := cl.CreateHunt(ctx, doc.json()); err != nil {
+	if _, err := client.Call(ctx, cl, rest.CreateHunt, nil, doc.json()); err != nil {
 		c.t.Fatal(err)
 	}
 	ids := make([]fsm.TeamID, n)
@@ -97,7 +97,8 @@ func newLedger(hunt fsm.HuntID) *ledger {
 func (b *ledger) submit(
 	ctx context.Context, cl *client.Client, team fsm.TeamID, in rest.NewSubmission, key string,
 ) error {
-	s, err := cl.Submit(ctx, b.hunt, team, in, key)
+	s, err := client.Call(ctx, cl, rest.SubmitGuess, rest.TeamPath{Hunt: b.hunt, Team: team},
+		in, client.WithKey(key))
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch {
@@ -131,7 +132,7 @@ func (b *ledger) resolve(t *testing.T, cl *client.Client) {
 
 // audit checks that every team's history contains each acknowledged submission exactly once, with
 // the same result, and otherwise only submissions with an unknown outcome.
-func (b *ledger) audit(t *testing.T, cl *client.Client, cons client.Consistency) {
+func (b *ledger) audit(t *testing.T, cl *client.Client, cons rest.Consistency) {
 	t.Helper()
 	b.mu.Lock()
 	defer b.mu.Unlock()

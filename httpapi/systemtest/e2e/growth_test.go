@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 // TestGrowth grows a cluster from one node to fifteen and shrinks it to three, under load. No
@@ -44,7 +45,7 @@ func TestGrowth(t *testing.T) {
 		t.Errorf("%d of %d submissions failed, the first: %v", n, p.done.Load(), *p.first.Load())
 	}
 	t.Logf("%d submissions were acknowledged", p.done.Load())
-	p.ledger.audit(t, c.admin(), client.Default)
+	p.ledger.audit(t, c.admin(), rest.Default)
 }
 
 // TestThirtyAtOnce joins thirty nodes concurrently.
@@ -57,7 +58,7 @@ func TestThirtyAtOnce(t *testing.T) {
 	c.addNodes(30)
 	t.Logf("thirty nodes joined within %v", time.Since(began).Round(100*time.Millisecond))
 	c.spread("thirty at once")
-	nodes, err := c.admin().Admin().Nodes(t.Context())
+	nodes, err := client.Call(t.Context(), c.admin(), rest.ListNodes, rest.Read{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -164,20 +164,21 @@ func joinAndSolve(t *testing.T, addr string, roots []byte, team fsm.TeamID, code
 		t.Fatal(err)
 	}
 	defer cl.HTTP.CloseIdleConnections()
-	joined, err := cl.Join(t.Context(), "park", rest.Join{Code: code})
+	joined, err := client.Call(t.Context(), cl, rest.JoinTeam, rest.HuntPath{Hunt: "park"},
+		rest.Join{Code: code})
 	if err != nil || joined.Team.ID != team {
 		t.Fatalf("joining %s: %+v, %v", team, joined, err)
 	}
 	cl.Token = joined.Token
-	routing, err := cl.Routing(t.Context())
+	routing, err := client.Call(t.Context(), cl, rest.GetRouting, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if leader := routing.Leader("park", team); leader != "" {
 		cl.Addrs = []string{cl.Base(leader)}
 	}
-	if s, err := cl.Submit(t.Context(), "park", team, rest.NewSubmission{Clue: "gate", Answer: "iron"},
-		""); err != nil || s.Verdict != "correct" {
+	if s, err := client.Call(t.Context(), cl, rest.SubmitGuess, rest.TeamPath{Hunt: "park", Team: team},
+		rest.NewSubmission{Clue: "gate", Answer: "iron"}); err != nil || s.Verdict != "correct" {
 		t.Errorf("%+v, %v", s, err)
 	}
 }

@@ -48,13 +48,14 @@ func changeState(t *testing.T, c *cluster) {
 			state string
 			kind  fsm.Kind
 		}{{"paused", fsm.HuntPaused}, {"closed", fsm.HuntOver}, {"draft", fsm.HuntNotOpen}, {"open", fsm.Internal}} {
-			if _, err := c.at(by, c.AdminToken()).SetHuntState(t.Context(), doc.id(),
-				rest.HuntState{State: change.state}); err != nil {
+			if _, err := client.Call(t.Context(), c.at(by, c.AdminToken()), rest.SetHuntState,
+				rest.HuntPath{Hunt: doc.id()}, rest.HuntState{State: change.state}); err != nil {
 				t.Fatal(err)
 			}
 			c.everywhere(tokens[team], by, func(cl *client.Client, node string) {
-				s, err := cl.Submit(t.Context(), doc.id(), team,
-					rest.NewSubmission{Clue: "c1", Answer: "wrong " + node}, change.state+node)
+				s, err := client.Call(t.Context(), cl, rest.SubmitGuess,
+					rest.TeamPath{Hunt: doc.id(), Team: team},
+					rest.NewSubmission{Clue: "c1", Answer: "wrong " + node}, client.WithKey(change.state+node))
 				if change.state == "open" && err == nil {
 					return
 				}
@@ -64,7 +65,8 @@ func changeState(t *testing.T, c *cluster) {
 				}
 			})
 			c.everywhere(tokens[team], by, func(cl *client.Client, node string) {
-				if h, _, err := cl.Hunt(t.Context(), doc.id()); err != nil || h.State != change.state {
+				if h, err := client.Call(t.Context(), cl, rest.GetHunt,
+					rest.HuntPath{Hunt: doc.id()}, nil); err != nil || h.State != change.state {
 					t.Errorf("round %d: after %q through %s, %s shows %s (%v)",
 						n, change.state, c.Name(by), node, show(h), err)
 				}
@@ -76,7 +78,9 @@ func changeState(t *testing.T, c *cluster) {
 func changeDocument(t *testing.T, c *cluster) {
 	doc := quiz("document", 1)
 	teams, tokens := c.open(doc, rounds)
-	_, stale, err := c.admin().Hunt(t.Context(), doc.id())
+	var stale string
+	_, err := client.Call(t.Context(), c.admin(), rest.GetHunt, rest.HuntPath{Hunt: doc.id()},
+		nil, client.SaveETag(&stale))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,26 +90,34 @@ func changeDocument(t *testing.T, c *cluster) {
 		next := quiz(doc.id(), 1)
 		next["clues"].([]map[string]any)[0]["answers"] = []string{answer}
 		put := c.at(by, c.AdminToken())
-		h, tag, err := put.PutHunt(t.Context(), doc.id(), etag, next.json())
+		var tag string
+		h, err := client.Call(t.Context(), put, rest.ReplaceHunt, rest.HuntPath{Hunt: doc.id()},
+			next.json(), client.IfMatch(etag), client.SaveETag(&tag))
 		if err != nil || h.Version != uint64(n+2) || tag == etag {
 			t.Fatalf("round %d: PUT answers %s, ETag %s (%v)", n, show(h), tag, err)
 		}
 		etag = tag
 		c.everywhere(tokens[team], by, func(cl *client.Client, node string) {
-			s, err := cl.Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c1", Answer: answer}, node)
+			s, err := client.Call(t.Context(), cl, rest.SubmitGuess,
+				rest.TeamPath{Hunt: doc.id(), Team: team},
+				rest.NewSubmission{Clue: "c1", Answer: answer}, client.WithKey(node))
 			if err != nil || s.HuntVersion != h.Version || s.Verdict != "correct" && s.Verdict != "already_solved" {
 				t.Errorf("round %d: after a PUT through %s, %s judges %s (%v), want version %d",
 					n, c.Name(by), node, show(s), err, h.Version)
 			}
 		})
 		c.everywhere(c.AdminToken(), by, func(cl *client.Client, node string) {
-			if _, seen, err := cl.Hunt(t.Context(), doc.id()); err != nil || seen != etag {
+			var seen string
+			if _, err := client.Call(t.Context(), cl, rest.GetHunt, rest.HuntPath{Hunt: doc.id()},
+				nil, client.SaveETag(&seen)); err != nil || seen != etag {
 				t.Errorf("round %d: after a PUT through %s, %s shows ETag %s (%v), want %s",
 					n, c.Name(by), node, seen, err, etag)
 			}
-			_, _, err := cl.PutHunt(t.Context(), doc.id(), stale, doc.json())
+			_, err := client.Call(t.Context(), cl, rest.ReplaceHunt, rest.HuntPath{Hunt: doc.id()},
+				doc.json(), client.IfMatch(stale))
 			wantKind(t, "PUT of a stale version through "+node, err, fsm.PreconditionFailed)
-			_, _, err = cl.PutHunt(t.Context(), doc.id(), "", doc.json())
+			_, err = client.Call(t.Context(), cl, rest.ReplaceHunt, rest.HuntPath{Hunt: doc.id()},
+				doc.json(), client.IfMatch(""))
 			wantKind(t, "PUT without If-Match through "+node, err, fsm.PreconditionRequired)
 		})
 	}
@@ -115,22 +127,26 @@ func disqualify(t *testing.T, c *cluster) {
 	doc := quiz("disqualify", 2)
 	teams, tokens := c.open(doc, rounds)
 	for _, team := range teams {
-		_, err := c.admin().Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c1", Answer: right}, "solve")
+		_, err := client.Call(t.Context(), c.admin(), rest.SubmitGuess,
+			rest.TeamPath{Hunt: doc.id(), Team: team},
+			rest.NewSubmission{Clue: "c1", Answer: right}, client.WithKey("solve"))
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
 	for n, team := range teams {
 		by, status := n%c.Nodes(), "disqualified"
-		if _, err := c.at(by, c.AdminToken()).PatchTeam(t.Context(), doc.id(), team,
-			rest.TeamPatch{Status: &status, Reason: "a test"}); err != nil {
+		if _, err := client.Call(t.Context(), c.at(by, c.AdminToken()), rest.UpdateTeam,
+			rest.TeamPath{Hunt: doc.id(), Team: team}, rest.TeamPatch{Status: &status, Reason: "a test"}); err != nil {
 			t.Fatal(err)
 		}
 		c.everywhere(tokens[team], by, func(cl *client.Client, node string) {
-			_, err := cl.Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c2", Answer: right}, node)
+			_, err := client.Call(t.Context(), cl, rest.SubmitGuess,
+				rest.TeamPath{Hunt: doc.id(), Team: team},
+				rest.NewSubmission{Clue: "c2", Answer: right}, client.WithKey(node))
 			wantKind(t, "a submission of a disqualified team through "+node, err, fsm.Forbidden)
-			b, err := cl.Standings().Leaderboard(t.Context(), doc.id(), client.Board{},
-				client.Page{Consistency: client.Strong})
+			b, err := client.Call(t.Context(), cl, rest.GetLeaderboard,
+				rest.LeaderboardParams{Hunt: doc.id(), Consistency: rest.Strong}, nil)
 			if err != nil || len(b.Leaderboard) != rounds-n-1 ||
 				slices.ContainsFunc(b.Leaderboard, func(r rest.Row) bool { return r.Team == team }) {
 				t.Errorf("round %d: with %s disqualified through %s, the board of %s is %s (%v)",
@@ -145,22 +161,27 @@ func rotateTokens(t *testing.T, c *cluster) {
 	teams, tokens := c.open(doc, rounds)
 	for n, team := range teams {
 		by := n % c.Nodes()
-		made, err := c.at(by, c.AdminToken()).RotateToken(t.Context(), doc.id(), team, fmt.Sprint(n))
+		made, err := client.Call(t.Context(), c.at(by, c.AdminToken()), rest.RotateTeamToken,
+			rest.TeamPath{Hunt: doc.id(), Team: team}, nil, client.WithKey(fmt.Sprint(n)))
 		if err != nil || made.Token == tokens[team] {
 			t.Fatalf("a new token: %s (%v)", show(made), err)
 		}
 		c.everywhere(tokens[team], by, func(cl *client.Client, node string) {
-			_, err := cl.Team(t.Context(), doc.id(), team, false, client.Default)
+			_, err := client.Call(t.Context(), cl, rest.GetTeam,
+				rest.TeamParams{Hunt: doc.id(), Team: team}, nil)
 			wantKind(t, "a revoked token reads through "+node, err, fsm.Unauthenticated)
-			_, err = cl.Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c1", Answer: right}, node)
+			_, err = client.Call(t.Context(), cl, rest.SubmitGuess, rest.TeamPath{Hunt: doc.id(), Team: team},
+				rest.NewSubmission{Clue: "c1", Answer: right}, client.WithKey(node))
 			wantKind(t, "a revoked token submits through "+node, err, fsm.Unauthenticated)
 		})
 		c.everywhere(made.Token, by, func(cl *client.Client, node string) {
-			if _, err := cl.Team(t.Context(), doc.id(), team, false, client.Default); err != nil {
+			if _, err := client.Call(t.Context(), cl, rest.GetTeam,
+				rest.TeamParams{Hunt: doc.id(), Team: team}, nil); err != nil {
 				t.Errorf("the new token reads through %s: %v", node, err)
 			}
 		})
-		again, err := c.at((by+1)%c.Nodes(), c.AdminToken()).RotateToken(t.Context(), doc.id(), team, fmt.Sprint(n))
+		again, err := client.Call(t.Context(), c.at((by+1)%c.Nodes(), c.AdminToken()), rest.RotateTeamToken,
+			rest.TeamPath{Hunt: doc.id(), Team: team}, nil, client.WithKey(fmt.Sprint(n)))
 		if err != nil || again.Token != made.Token {
 			t.Errorf("the same rotation again, through another node: %v, or another token", err)
 		}
@@ -170,20 +191,23 @@ func rotateTokens(t *testing.T, c *cluster) {
 func revokeTokens(t *testing.T, c *cluster) {
 	for n := range rounds {
 		by := n % c.Nodes()
-		made, err := c.at(by, c.AdminToken()).Admin().CreateToken(t.Context(), rest.NewToken{Role: "organizer"})
+		made, err := client.Call(t.Context(), c.at(by, c.AdminToken()), rest.CreateToken, nil,
+			rest.NewToken{Role: "organizer"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		c.everywhere(made.Secret, by, func(cl *client.Client, node string) {
-			if who, err := cl.WhoAmI(t.Context()); err != nil || who.Role != "organizer" {
+			who, err := client.Call(t.Context(), cl, rest.GetWhoAmI, rest.SessionParams{}, nil)
+			if err != nil || who.Role != "organizer" {
 				t.Errorf("round %d: a new token is %s (%v) to %s", n, show(who), err, node)
 			}
 		})
-		if err := c.at(by, c.AdminToken()).Admin().RevokeToken(t.Context(), made.ID); err != nil {
+		if _, err := client.Call(t.Context(), c.at(by, c.AdminToken()), rest.RevokeToken,
+			rest.TokenPath{ID: made.ID}, nil); err != nil {
 			t.Fatal(err)
 		}
 		c.everywhere(made.Secret, by, func(cl *client.Client, node string) {
-			_, err := cl.WhoAmI(t.Context())
+			_, err := client.Call(t.Context(), cl, rest.GetWhoAmI, rest.SessionParams{}, nil)
 			wantKind(t, fmt.Sprintf("round %d: a token that was revoked through %s, to %s", n, c.Name(by), node), err,
 				fsm.Unauthenticated)
 		})
@@ -197,29 +221,33 @@ func deleteHunts(t *testing.T, c *cluster) {
 		by := n % c.Nodes()
 		_, tokens := c.open(doc, 1)
 		cl := c.at(by, c.AdminToken())
-		if s, err := cl.Submit(t.Context(), doc.id(), "t1", rest.NewSubmission{Clue: "c1", Answer: right},
-			"once"); err != nil || s.Replayed || s.Submission != "1" {
+		if s, err := client.Call(t.Context(), cl, rest.SubmitGuess, rest.TeamPath{Hunt: doc.id(), Team: "t1"},
+			rest.NewSubmission{Clue: "c1", Answer: right}, client.WithKey("once")); err != nil || s.Replayed ||
+			s.Submission != "1" {
 			t.Errorf("round %d: the first submission of this incarnation is %s (%v)", n, show(s), err)
 		}
 		if old != "" {
 			c.everywhere(old, by, func(cl *client.Client, node string) {
-				_, err := cl.Team(t.Context(), doc.id(), "t1", false, client.Default)
+				_, err := client.Call(t.Context(), cl, rest.GetTeam,
+					rest.TeamParams{Hunt: doc.id(), Team: "t1"}, nil)
 				wantKind(t, "a token of the hunt's earlier incarnation, to "+node, err, fsm.Unauthenticated,
 					fsm.Forbidden)
 			})
 		}
-		if err := cl.DeleteHunt(t.Context(), doc.id()); err != nil {
+		if _, err := client.Call(t.Context(), cl, rest.DeleteHunt, rest.HuntPath{Hunt: doc.id()}, nil); err != nil {
 			t.Fatal(err)
 		}
 		c.everywhere(c.AdminToken(), by, func(cl *client.Client, node string) {
-			_, err := cl.Submit(t.Context(), doc.id(), "t1", rest.NewSubmission{Clue: "c1", Answer: right}, "after")
+			_, err := client.Call(t.Context(), cl, rest.SubmitGuess,
+				rest.TeamPath{Hunt: doc.id(), Team: "t1"},
+				rest.NewSubmission{Clue: "c1", Answer: right}, client.WithKey("after"))
 			wantKind(t, fmt.Sprintf("round %d: a submission to a hunt deleted through %s, to %s", n, c.Name(by), node),
 				err, fsm.NotFound)
-			_, err = cl.Standings().Leaderboard(t.Context(), doc.id(), client.Board{},
-				client.Page{Consistency: client.Strong})
+			_, err = client.Call(t.Context(), cl, rest.GetLeaderboard,
+				rest.LeaderboardParams{Hunt: doc.id(), Consistency: rest.Strong}, nil)
 			wantKind(t, fmt.Sprintf("round %d: the board of a hunt deleted through %s, of %s", n, c.Name(by), node),
 				err, fsm.NotFound)
-			_, _, err = cl.Hunt(t.Context(), doc.id())
+			_, err = client.Call(t.Context(), cl, rest.GetHunt, rest.HuntPath{Hunt: doc.id()}, nil)
 			wantKind(t, fmt.Sprintf("round %d: a hunt deleted through %s, of %s", n, c.Name(by), node),
 				err, fsm.NotFound)
 		})
@@ -234,16 +262,19 @@ func retryElsewhere(t *testing.T, c *cluster) {
 	for n, team := range teams {
 		by := n % c.Nodes()
 		in := rest.NewSubmission{Clue: "c1", Answer: right}
-		first, err := c.at(by, tokens[team]).Submit(t.Context(), doc.id(), team, in, "key")
+		first, err := client.Call(t.Context(), c.at(by, tokens[team]), rest.SubmitGuess,
+			rest.TeamPath{Hunt: doc.id(), Team: team}, in, client.WithKey("key"))
 		if err != nil || first.Replayed {
 			t.Fatalf("%s (%v)", show(first), err)
 		}
 		c.everywhere(tokens[team], by, func(cl *client.Client, node string) {
-			again, err := cl.Submit(t.Context(), doc.id(), team, in, "key")
+			again, err := client.Call(t.Context(), cl, rest.SubmitGuess,
+				rest.TeamPath{Hunt: doc.id(), Team: team}, in, client.WithKey("key"))
 			if err != nil || !again.Replayed || !sameResult(*first, *again) {
 				t.Errorf("a retry through %s is answered %s (%v), and was %s", node, show(again), err, show(first))
 			}
-			_, err = cl.Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c1", Answer: "another"}, "key")
+			_, err = client.Call(t.Context(), cl, rest.SubmitGuess, rest.TeamPath{Hunt: doc.id(), Team: team},
+				rest.NewSubmission{Clue: "c1", Answer: "another"}, client.WithKey("key"))
 			wantKind(t, "the key for another answer through "+node, err, fsm.KeyReused)
 		})
 	}
@@ -262,8 +293,9 @@ func sameKeyAtOnce(t *testing.T, c *cluster) {
 		var all sync.WaitGroup
 		for n := range presses {
 			all.Go(func() {
-				s, err := c.at(n%c.Nodes(), tokens[team]).Submit(t.Context(), doc.id(), team,
-					rest.NewSubmission{Clue: "c1", Answer: right}, "key")
+				s, err := client.Call(t.Context(), c.at(n%c.Nodes(), tokens[team]), rest.SubmitGuess,
+					rest.TeamPath{Hunt: doc.id(), Team: team},
+					rest.NewSubmission{Clue: "c1", Answer: right}, client.WithKey("key"))
 				mu.Lock()
 				defer mu.Unlock()
 				if err != nil {
@@ -318,7 +350,9 @@ func TestAddressChange(t *testing.T) {
 				cl := &client.Client{
 					Addrs: []string{node}, Token: tokens[team], HTTP: c.http, Attempts: 1, Timeout: shortTimeout,
 				}
-				_, err := cl.Submit(t.Context(), doc.id(), team, rest.NewSubmission{Clue: "c1", Answer: right}, "key")
+				_, err := client.Call(t.Context(), cl, rest.SubmitGuess,
+					rest.TeamPath{Hunt: doc.id(), Team: team},
+					rest.NewSubmission{Clue: "c1", Answer: right}, client.WithKey("key"))
 				if err != nil {
 					return err
 				}
@@ -327,7 +361,7 @@ func TestAddressChange(t *testing.T) {
 		})
 	}
 	eventually(t, settleWithin, "the others know the node's new address", func() error {
-		nodes, err := c.at(0, c.AdminToken()).Admin().Nodes(t.Context())
+		nodes, err := client.Call(t.Context(), c.at(0, c.AdminToken()), rest.ListNodes, rest.Read{}, nil)
 		if err == nil && !slices.ContainsFunc(nodes.Nodes, func(n rest.Node) bool {
 			return "http://"+n.HTTP == moved && n.State == "alive"
 		}) {

@@ -225,7 +225,7 @@ func (r *recorder) play(ctx context.Context, player int, seed uint64) {
 func (r *recorder) act(cl *client.Client, m move, key string) (out seen, happened bool) {
 	ctx := r.c.t.Context()
 	if m.read {
-		team, err := cl.Team(ctx, r.hunt, r.team, false, client.Default)
+		team, err := client.Call(ctx, cl, rest.GetTeam, rest.TeamParams{Hunt: r.hunt, Team: r.team}, nil)
 		if err != nil {
 			return out, false
 		}
@@ -239,7 +239,8 @@ func (r *recorder) act(cl *client.Client, m move, key string) (out seen, happene
 	if m.right {
 		in.Answer = right
 	}
-	s, err := cl.Submit(ctx, r.hunt, r.team, in, key)
+	s, err := client.Call(ctx, cl, rest.SubmitGuess, rest.TeamPath{Hunt: r.hunt, Team: r.team},
+		in, client.WithKey(key))
 	switch {
 	case fsm.KindOf(err) == fsm.OutcomeUnknown && err != nil:
 		return seen{unknown: true}, true

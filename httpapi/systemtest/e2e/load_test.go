@@ -39,8 +39,8 @@ func TestWrk(t *testing.T) {
 	hunt := quiz("wrk", 1)
 	teams, tokens := c.open(hunt, 64)
 	for _, id := range teams[:40] { // populate the leaderboard
-		_, err := c.any(tokens[id]).Submit(t.Context(), hunt.id(), id,
-			rest.NewSubmission{Clue: "c1", Answer: right}, "")
+		_, err := client.Call(t.Context(), c.any(tokens[id]), rest.SubmitGuess,
+			rest.TeamPath{Hunt: hunt.id(), Team: id}, rest.NewSubmission{Clue: "c1", Answer: right})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -173,7 +173,8 @@ func (c *cluster) served(i int, labels string) int {
 // when wrk stopped.
 func (c *cluster) counted(hunt fsm.HuntID, want int) {
 	c.t.Helper()
-	stats, err := c.admin().Standings().Stats(c.t.Context(), hunt, client.Strong)
+	stats, err := client.Call(c.t.Context(), c.admin(), rest.GetStats,
+		rest.HuntRead{Hunt: hunt, Consistency: rest.Strong}, nil)
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -99,11 +99,11 @@ func (w *lostGroups) choose() {
 func (w *lostGroups) voters() func(fsm.TeamID) []int {
 	t, cl := w.c.t, w.c.admin()
 	t.Helper()
-	nodes, err := cl.Admin().Nodes(t.Context())
+	nodes, err := client.Call(t.Context(), cl, rest.ListNodes, rest.Read{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	parts, err := cl.Admin().Partitions(t.Context())
+	parts, err := client.Call(t.Context(), cl, rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +159,9 @@ func (w *lostGroups) checkResponds(teams []fsm.TeamID, key string) {
 		cl := w.c.at(w.alive[0], w.tokens[team])
 		cl.Timeout = shortTimeout
 		eventually(w.c.t, electWithin, "a response for "+string(team), func() error {
-			_, err := cl.Submit(w.c.t.Context(), w.hunt, team, rest.NewSubmission{Clue: "c1", Answer: key}, key)
+			_, err := client.Call(w.c.t.Context(), cl, rest.SubmitGuess,
+				rest.TeamPath{Hunt: w.hunt, Team: team},
+				rest.NewSubmission{Clue: "c1", Answer: key}, client.WithKey(key))
 			return err
 		})
 	}
@@ -215,7 +217,8 @@ func (w *lostGroups) runClient(
 		}
 		key := fmt.Sprintf("%s-%d-%d", name, clientID, n)
 		begin := time.Now()
-		_, err := cl.Submit(ctx, w.hunt, team, rest.NewSubmission{Clue: "c1", Answer: key}, key)
+		_, err := client.Call(ctx, &cl, rest.SubmitGuess, rest.TeamPath{Hunt: w.hunt, Team: team},
+			rest.NewSubmission{Clue: "c1", Answer: key}, client.WithKey(key))
 		result(time.Since(begin), err)
 	}
 }

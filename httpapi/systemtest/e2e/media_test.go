@@ -46,7 +46,7 @@ func playWithFiles(t *testing.T, c *cluster) {
 	for i := 1; i < c.Nodes(); i++ {
 		for _, content := range [][]byte{large, photo} {
 			eventually(t, 2*electWithin, "download through "+c.Name(i), func() error {
-				return c.at(i, c.AdminToken()).Media().Download(t.Context(), "files", clustertest.MediaID(content),
+				return c.at(i, c.AdminToken()).DownloadMedia(t.Context(), "files", clustertest.MediaID(content),
 					new(bytes.Buffer))
 			})
 		}

@@ -46,7 +46,7 @@ func TestMembership(t *testing.T) {
 		t.Errorf("%d of %d submissions failed, the first: %s", n, p.done.Load(), *p.first.Load())
 	}
 	t.Logf("%d submissions were acknowledged", p.done.Load())
-	p.ledger.audit(t, c.admin(), client.Default)
+	p.ledger.audit(t, c.admin(), rest.Default)
 }
 
 // workload submits continuously in the background.
@@ -175,11 +175,11 @@ func (c *cluster) spread(after string, gone ...int) {
 func (c *cluster) spreadOut(gone []int) error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Second)
 	defer cancel()
-	nodes, err := c.admin().Admin().Nodes(ctx)
+	nodes, err := client.Call(ctx, c.admin(), rest.ListNodes, rest.Read{}, nil)
 	if err != nil {
 		return err
 	}
-	parts, err := c.admin().Admin().Partitions(ctx)
+	parts, err := client.Call(ctx, c.admin(), rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
@@ -90,7 +91,8 @@ func TestPrometheus(t *testing.T) {
 	// The panel of leader changes needs one after the first scrape; the initial balancing may be over by then.
 	for _, node := range []string{c.Name(0), c.Name(1)} {
 		eventually(t, electWithin, "a leadership transfer", func() error {
-			_, err := c.admin().Admin().Transfer(t.Context(), 0, node)
+			_, err := client.Call(t.Context(), c.admin(), rest.TransferLeadership,
+				rest.PartitionPath{Partition: 0}, rest.NewLeader{To: node})
 			return err
 		})
 	}
@@ -142,7 +144,8 @@ func (c *cluster) playForPrometheus() map[string]int {
 			cl := c.at((n+k)%c.Nodes(), tokens[team])
 			in := rest.NewSubmission{Clue: fsm.ClueID(fmt.Sprintf("c%d", 1+n%3)), Answer: answer}
 			eventually(c.t, electWithin, "a verdict", func() error {
-				s, err := cl.Submit(c.t.Context(), doc.id(), team, in, fmt.Sprintf("k%d", k))
+				s, err := client.Call(c.t.Context(), cl, rest.SubmitGuess,
+					rest.TeamPath{Hunt: doc.id(), Team: team}, in, client.WithKey(fmt.Sprintf("k%d", k)))
 				if err == nil {
 					verdicts[s.Verdict]++
 				}

@@ -63,5 +63,5 @@ func TestOverload(t *testing.T) {
 		t.Errorf("%d submissions were accepted and %d rejected, want some of each", accepted.Load(), rejected.Load())
 	}
 	b.resolve(t, c.admin())
-	b.audit(t, c.admin(), client.Strong)
+	b.audit(t, c.admin(), rest.Strong)
 }

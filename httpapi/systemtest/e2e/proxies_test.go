@@ -171,16 +171,18 @@ func (p *proxy) checkUploads(size int) {
 	t, content := p.t, make([]byte, size)
 	rand.NewChaCha8([32]byte{}).Read(content)
 	copy(content, "%PDF-1.7\n")
-	_, err := p.client("", 1).Media().Upload(t.Context(), "park", "", bytes.NewReader(content), int64(size))
+	_, err := client.Call(t.Context(), p.client("", 1), rest.UploadMedia, rest.UploadMediaParams{Hunt: "park"},
+		io.NewSectionReader(bytes.NewReader(content), 0, int64(size)))
 	wantKind(t, "an upload without a token", err, fsm.Unauthenticated, fsm.NotFound)
 
-	media := p.client(deployToken, 1).Media()
-	file, err := media.Upload(t.Context(), "park", "", bytes.NewReader(content), int64(size))
+	cl := p.client(deployToken, 1)
+	file, err := client.Call(t.Context(), cl, rest.UploadMedia, rest.UploadMediaParams{Hunt: "park"},
+		io.NewSectionReader(bytes.NewReader(content), 0, int64(size)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	got := sha256.New()
-	if err := media.Download(t.Context(), "park", file.ID, got); err != nil ||
+	if err := cl.DownloadMedia(t.Context(), "park", file.ID, got); err != nil ||
 		[32]byte(got.Sum(nil)) != sha256.Sum256(content) {
 		t.Errorf("the download differs from the upload: %v", err)
 	}
@@ -209,7 +211,7 @@ func (p *proxy) checkKilledNode() {
 		streams[i] = make(chan string, 100)
 		c := p.client(deployToken, 100)
 		c.Retrying = func(error) { resumed <- struct{}{} }
-		go c.Events().Stream(ctx, "park", client.FromStart, func(e client.ServerEvent) error {
+		go c.StreamEvents(ctx, "park", client.FromStart, func(e client.ServerEvent) error {
 			if e.Type == rest.EventNotice || e.Type == rest.EventHunt {
 				streams[i] <- e.Type + string(e.Data)
 			}
@@ -241,8 +243,8 @@ func (p *proxy) checkKilledNode() {
 		}
 	}
 	announce("after the failure")
-	got, err := p.client(deployToken, 0).Submit(ctx,
-		"park", "red", rest.NewSubmission{Clue: "gate", Answer: "iron"}, "")
+	got, err := client.Call(ctx, p.client(deployToken, 0), rest.SubmitGuess,
+		rest.TeamPath{Hunt: "park", Team: "red"}, rest.NewSubmission{Clue: "gate", Answer: "iron"})
 	if err != nil || got.Verdict != "correct" {
 		t.Errorf("submit: %+v, %v", got, err)
 	}

@@ -51,7 +51,7 @@ func TestQuorum(t *testing.T) {
 	everyTeam(0, 1, 2)
 	c.Terminate(0)
 	everyTeam(1, 2)
-	b.audit(t, c.any(c.AdminToken()), client.Default)
+	b.audit(t, c.any(c.AdminToken()), rest.Default)
 
 	board := boardPath(doc.id(), "strong")
 	_, _, full := c.get(1, board)
@@ -71,12 +71,12 @@ func TestQuorum(t *testing.T) {
 	c.restart(2)
 	b.resolve(t, c.at(1, c.AdminToken()))
 	everyTeam(1, 2)
-	b.audit(t, c.at(1, c.AdminToken()), client.Default)
-	b.audit(t, c.at(2, c.AdminToken()), client.Default)
+	b.audit(t, c.at(1, c.AdminToken()), rest.Default)
+	b.audit(t, c.at(2, c.AdminToken()), rest.Default)
 	c.restart(0)
 	c.settle()
 	for i := range c.Nodes() {
-		b.audit(t, c.at(i, c.AdminToken()), client.Default)
+		b.audit(t, c.at(i, c.AdminToken()), rest.Default)
 	}
 }
 
@@ -103,7 +103,8 @@ func checkWithoutQuorum(
 						fmt.Sprintf("dark%d", round))
 				}, fsm.Unavailable, fsm.OutcomeUnknown)
 				rejected(t, "a team", func(ctx context.Context) error {
-					_, err := cl.Team(ctx, b.hunt, team, false, client.Default)
+					_, err := client.Call(ctx, cl, rest.GetTeam,
+						rest.TeamParams{Hunt: b.hunt, Team: team}, nil)
 					return err
 				}, fsm.Unavailable)
 			})
@@ -119,15 +120,17 @@ func checkBoardsWithoutQuorum(t *testing.T, c *cluster, hunt fsm.HuntID) {
 	admin := c.at(1, c.AdminToken())
 	admin.Timeout = shortTimeout
 	rejected(t, "a strong board", func(ctx context.Context) error {
-		_, err := admin.Standings().Leaderboard(ctx, hunt, client.Board{}, client.Page{Consistency: client.Strong})
+		_, err := client.Call(ctx, admin, rest.GetLeaderboard,
+			rest.LeaderboardParams{Hunt: hunt, Consistency: rest.Strong}, nil)
 		return err
 	}, fsm.Unavailable)
 	rejected(t, "counts", func(ctx context.Context) error {
-		_, err := admin.Standings().Stats(ctx, hunt, client.Default)
+		_, err := client.Call(ctx, admin, rest.GetStats, rest.HuntRead{Hunt: hunt}, nil)
 		return err
 	}, fsm.Unavailable)
 	rejected(t, "a change of state", func(ctx context.Context) error {
-		_, err := admin.SetHuntState(ctx, hunt, rest.HuntState{State: "open"})
+		_, err := client.Call(ctx, admin, rest.SetHuntState, rest.HuntPath{Hunt: hunt},
+			rest.HuntState{State: "open"})
 		return err
 	}, fsm.Unavailable, fsm.OutcomeUnknown)
 }
@@ -189,7 +192,8 @@ func TestPausedLeader(t *testing.T) {
 
 		paused := c.at(leader, tokens[team])
 		solves := func() error {
-			got, err := paused.Team(t.Context(), doc.id(), team, false, client.Default)
+			got, err := client.Call(t.Context(), paused, rest.GetTeam,
+				rest.TeamParams{Hunt: doc.id(), Team: team}, nil)
 			if err == nil && int(got.Solves) != round+1 {
 				t.Errorf("%s answers %d solves, want %d", c.Name(leader), got.Solves, round+1)
 			}
@@ -203,6 +207,6 @@ func TestPausedLeader(t *testing.T) {
 		c.settle()
 	}
 	for i := range c.Nodes() {
-		b.audit(t, c.at(i, c.AdminToken()), client.Default)
+		b.audit(t, c.at(i, c.AdminToken()), rest.Default)
 	}
 }

@@ -181,7 +181,7 @@ func between(rng *rand.Rand, least, most time.Duration) time.Duration {
 
 // controllerLeader is the node that leads the controller's group.
 func (c *cluster) controllerLeader(ctx context.Context) (int, error) {
-	cl, err := c.admin().Admin().Cluster(ctx)
+	cl, err := client.Call(ctx, c.admin(), rest.GetCluster, rest.Read{}, nil)
 	if err != nil {
 		return 0, err
 	}
@@ -220,8 +220,9 @@ func (h *recordedHunt) check(c *cluster) []byte {
 
 func (h *recordedHunt) checkStats(c *cluster, node int) {
 	c.t.Helper()
-	for _, cons := range []client.Consistency{client.Default, client.Strong} {
-		s, err := c.at(node, c.AdminToken()).Standings().Stats(c.t.Context(), h.id, cons)
+	for _, cons := range []rest.Consistency{rest.Default, rest.Strong} {
+		s, err := client.Call(c.t.Context(), c.at(node, c.AdminToken()), rest.GetStats,
+			rest.HuntRead{Hunt: h.id, Consistency: cons}, nil)
 		if err != nil {
 			c.t.Errorf("stats of %s: %v", c.Name(node), err)
 			continue
@@ -243,15 +244,15 @@ func (h *recordedHunt) checkBoard(c *cluster, node int) {
 	c.t.Helper()
 	for _, size := range []int{oddPage, 1000} {
 		var rows []rest.Row
-		page := client.Page{Size: size, Consistency: client.Strong}
+		page := rest.LeaderboardParams{Hunt: h.id, PageSize: size, Consistency: rest.Strong}
 		for {
-			b, err := c.at(node, c.AdminToken()).Standings().Leaderboard(c.t.Context(), h.id, client.Board{}, page)
+			b, err := client.Call(c.t.Context(), c.at(node, c.AdminToken()), rest.GetLeaderboard, page, nil)
 			if err != nil {
 				c.t.Errorf("board of %s: %v", c.Name(node), err)
 				return
 			}
 			rows = append(rows, b.Leaderboard...)
-			if page.Token = b.NextPageToken; page.Token == "" {
+			if page.PageToken = b.NextPageToken; page.PageToken == "" {
 				break
 			}
 		}
@@ -259,8 +260,8 @@ func (h *recordedHunt) checkBoard(c *cluster, node int) {
 			c.t.Errorf("the board of %s in pages of %d: %s", c.Name(node), size, d)
 		}
 	}
-	b, err := c.at(node, c.AdminToken()).Standings().WholeLeaderboard(c.t.Context(), h.id, client.Board{},
-		client.Strong)
+	b, err := client.Call(c.t.Context(), c.at(node, c.AdminToken()), rest.GetLeaderboard,
+		rest.LeaderboardParams{Hunt: h.id, Consistency: rest.Strong, Paginate: new(false)}, nil)
 	if err != nil {
 		c.t.Errorf("the whole board of %s: %v", c.Name(node), err)
 	} else if d := diffBoard(b.Leaderboard, h.board); d != "" {
@@ -288,7 +289,7 @@ func (h *recordedHunt) checkHistories(c *cluster, node int) {
 func checkHistory(
 	ctx context.Context, cl *client.Client, hunt fsm.HuntID, team fsm.TeamID, sent []rest.BatchLine,
 ) error {
-	got, err := history(ctx, cl, hunt, team, client.Default)
+	got, err := history(ctx, cl, hunt, team, rest.Default)
 	if err != nil {
 		return err
 	}
@@ -307,17 +308,17 @@ func checkHistory(
 
 // history reads all pages of a team's history, newest first.
 func history(
-	ctx context.Context, cl *client.Client, hunt fsm.HuntID, team fsm.TeamID, cons client.Consistency,
+	ctx context.Context, cl *client.Client, hunt fsm.HuntID, team fsm.TeamID, cons rest.Consistency,
 ) ([]rest.Submission, error) {
 	var all []rest.Submission
-	page := client.Page{Size: 1000, Consistency: cons}
+	page := rest.TeamPage{Hunt: hunt, Team: team, PageSize: 1000, Consistency: cons}
 	for {
-		p, err := cl.Submissions(ctx, hunt, team, page)
+		p, err := client.Call(ctx, cl, rest.ListTeamSubmissions, page, nil)
 		if err != nil {
 			return nil, fmt.Errorf("history of team %s: %w", team, err)
 		}
 		all = append(all, p.Submissions...)
-		if page.Token = p.NextPageToken; page.Token == "" {
+		if page.PageToken = p.NextPageToken; page.PageToken == "" {
 			return all, nil
 		}
 	}

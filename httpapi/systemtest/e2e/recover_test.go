@@ -169,7 +169,7 @@ func (c *cluster) guess(hunt fsm.HuntID, file string, n int, known bool) {
 func (c *cluster) awaitSnapshots(partitions int) {
 	c.t.Helper()
 	eventually(c.t, recoverWithin, "snapshots of all partitions", func() error {
-		list, err := c.admin().Admin().Snapshots(c.t.Context())
+		list, err := client.Call(c.t.Context(), c.admin(), rest.ListSnapshots, nil, nil)
 		if err == nil && len(list.Snapshots) != partitions {
 			err = fmt.Errorf("the register has %s", show(list.Snapshots))
 		}
@@ -195,7 +195,8 @@ func (c *cluster) haveSnapshots(group string) error {
 func (c *cluster) wantCounts(hunt fsm.HuntID, incorrect int) {
 	c.t.Helper()
 	for i := range c.Nodes() {
-		s, err := c.at(i, c.AdminToken()).Standings().Stats(c.t.Context(), hunt, client.Strong)
+		s, err := client.Call(c.t.Context(), c.at(i, c.AdminToken()), rest.GetStats,
+			rest.HuntRead{Hunt: hunt, Consistency: rest.Strong}, nil)
 		if err != nil || s.Submissions["incorrect"] != incorrect {
 			c.t.Errorf("%s counts %s (%v), want %d incorrect", c.Name(i), show(s), err, incorrect)
 		}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -90,16 +91,23 @@ func newEvent(c *cluster) *event {
 		{"id": "station", "answers": []map[string]any{{"kind": "code"}}},
 		{"id": "picture", "answers": []map[string]any{{"kind": "photo"}}},
 	}), 12)
-	e.organizer = noError(cl.Admin().CreateToken(ctx, rest.NewToken{Role: "organizer", Hunt: liveHunt}))(t).Secret
-	e.judge = noError(cl.Inbox(liveHunt).CreateJudge(ctx, rest.NewHuntToken{Name: "Ada"}))(t).Secret
-	e.joinCode = noError(cl.Team(ctx, liveHunt, "t1", false, client.Default))(t).JoinCode
-	hunt, _, err := cl.Hunt(ctx, liveHunt)
+	e.organizer = noError(client.Call(ctx, cl, rest.CreateToken, nil,
+		rest.NewToken{Role: "organizer", Hunt: liveHunt}))(t).Secret
+	e.judge = noError(client.Call(ctx, cl, rest.CreateJudge, rest.HuntPath{Hunt: liveHunt},
+		rest.NewHuntToken{Name: "Ada"}))(t).Secret
+	e.joinCode = noError(client.Call(ctx, cl, rest.GetTeam, rest.TeamParams{Hunt: liveHunt, Team: "t1"}, nil))(
+		t,
+	).JoinCode
+	hunt, err := client.Call(ctx, cl, rest.GetHunt, rest.HuntPath{Hunt: liveHunt}, nil)
 	e.printedCode = regexp.MustCompile(`[0-9A-Z]{4}-[0-9A-Z]{4}`).FindString(string(noError(hunt, err)(t).Document))
-	noError(cl.Events().SendNotice(ctx, liveHunt, rest.NewNotice{Text: "Lunch"}, "notice"))(t)
+	noError(client.Call(ctx, cl, rest.SendNotice, rest.HuntPath{Hunt: liveHunt},
+		rest.NewNotice{Text: "Lunch"}, client.WithKey("notice")))(t)
 	rng := random(t)
 	for _, team := range e.teams { // large enough that a backup blocks until its reader continues
 		photo := clustertest.Photo(rng, 2000)
-		noError(c.any(e.tokens[team]).Media().Upload(ctx, liveHunt, "", bytes.NewReader(photo), int64(len(photo))))(t)
+		noError(client.Call(ctx, c.any(e.tokens[team]), rest.UploadMedia,
+			rest.UploadMediaParams{Hunt: liveHunt},
+			io.NewSectionReader(bytes.NewReader(photo), 0, int64(len(photo)))))(t)
 		e.photos = append(e.photos, photo)
 	}
 	return e
@@ -148,33 +156,39 @@ func (b *ledger) allowLater(final *ledger) {
 func (e *event) check(c *cluster, before *ledger) {
 	t, ctx, admin := c.t, c.t.Context(), c.any(e.admin)
 	for i := range c.Nodes() {
-		before.audit(t, c.at(i, e.organizer), client.Default)
+		before.audit(t, c.at(i, e.organizer), rest.Default)
 	}
 	for i, team := range e.teams {
 		cl := c.any(e.tokens[team])
 		for key, first := range before.acked[team] {
-			again := noError(cl.Submit(ctx, liveHunt, team, rest.NewSubmission{Clue: "c1", Answer: key}, key))(t)
+			again := noError(client.Call(ctx, cl, rest.SubmitGuess, rest.TeamPath{Hunt: liveHunt, Team: team},
+				rest.NewSubmission{Clue: "c1", Answer: key}, client.WithKey(key)))(t)
 			if !again.Replayed || !sameResult(first, *again) {
 				t.Errorf("the retry of %s yields %s", show(first), show(again))
 			}
 		}
 		var photo bytes.Buffer
-		err := cl.Media().Download(ctx, liveHunt, clustertest.MediaID(e.photos[i]), &photo)
+		err := cl.DownloadMedia(ctx, liveHunt, clustertest.MediaID(e.photos[i]), &photo)
 		if err != nil || !bytes.Equal(photo.Bytes(), e.photos[i]) {
 			t.Errorf("the photo of %s: %d bytes, %v", team, photo.Len(), err)
 		}
 	}
-	joined := noError(c.any("").Join(ctx, liveHunt, rest.Join{Code: e.joinCode}))(t)
-	s := noError(c.any(joined.Token).Submit(ctx, liveHunt, "t1", rest.NewSubmission{Answer: e.printedCode}, "scan"))(t)
+	joined := noError(client.Call(ctx, c.any(""), rest.JoinTeam, rest.HuntPath{Hunt: liveHunt},
+		rest.Join{Code: e.joinCode}))(t)
+	s := noError(client.Call(ctx, c.any(joined.Token), rest.SubmitGuess,
+		rest.TeamPath{Hunt: liveHunt, Team: "t1"},
+		rest.NewSubmission{Answer: e.printedCode}, client.WithKey("scan")))(t)
 	if s.Verdict != "correct" {
 		t.Errorf("the printed code yields %s", show(s))
 	}
-	noError(c.any(e.judge).Inbox(liveHunt).List(ctx, "", "", client.Page{}))(t)
-	noError(admin.Events().SendNotice(ctx, liveHunt, rest.NewNotice{Text: "Lunch"}, "notice"))(t)
-	if notices := noError(admin.Events().Notices(ctx, liveHunt))(t); len(notices.Notices) != 1 {
+	noError(client.Call(ctx, c.any(e.judge), rest.ListInbox, rest.InboxParams{Hunt: liveHunt}, nil))(t)
+	noError(client.Call(ctx, admin, rest.SendNotice, rest.HuntPath{Hunt: liveHunt},
+		rest.NewNotice{Text: "Lunch"}, client.WithKey("notice")))(t)
+	notices := noError(client.Call(ctx, admin, rest.ListNotices, rest.HuntPath{Hunt: liveHunt}, nil))(t)
+	if len(notices.Notices) != 1 {
 		t.Errorf("the notices are %s", show(notices))
 	}
-	if nodes := noError(admin.Admin().Nodes(ctx))(t); len(nodes.Nodes) != c.Nodes() {
+	if nodes := noError(client.Call(ctx, admin, rest.ListNodes, rest.Read{}, nil))(t); len(nodes.Nodes) != c.Nodes() {
 		t.Errorf("the members are %s", show(nodes))
 	}
 }
@@ -215,7 +229,7 @@ func TestRestoreAfterTotalLoss(t *testing.T) {
 	eventually(t, settleWithin, "a backup", func() error {
 		archive.buffer.Reset()
 		before = e.ledger.acknowledged()
-		_, err := c.admin().Backups().Create(t.Context(), rest.NewBackup{Recipients: []string{recipient}}, archive)
+		_, err := c.admin().CreateBackup(t.Context(), rest.NewBackup{Recipients: []string{recipient}}, archive)
 		t.Logf("backup after %d submissions: %v", acked.Load(), err)
 		return err
 	})
@@ -233,7 +247,8 @@ func TestRestoreAfterTotalLoss(t *testing.T) {
 			if nodes > 1 { // the others must have received everything
 				r.Kill(0)
 				eventually(t, 2*electWithin, "a read without the first node", func() error {
-					_, err := r.admin().Standings().Stats(t.Context(), liveHunt, client.Strong)
+					_, err := client.Call(t.Context(), r.admin(), rest.GetStats,
+						rest.HuntRead{Hunt: liveHunt, Consistency: rest.Strong}, nil)
 					return err
 				})
 				r.restart(0)
@@ -269,7 +284,8 @@ func TestRestoreCommands(t *testing.T) {
 	c := start(t, 1, "--partitions", "2")
 	c.open(quiz("quiz", 1), 3)
 	photo := clustertest.Photo(random(t), 2)
-	noError(c.admin().Media().Upload(t.Context(), "quiz", "", bytes.NewReader(photo), int64(len(photo))))(t)
+	noError(client.Call(t.Context(), c.admin(), rest.UploadMedia, rest.UploadMediaParams{Hunt: "quiz"},
+		io.NewSectionReader(bytes.NewReader(photo), 0, int64(len(photo)))))(t)
 	key, recipient := ageKey(t)
 	dir, rng := t.TempDir(), random(t)
 	path, data := filepath.Join(dir, "backup"), filepath.Join(dir, "data")
@@ -319,15 +335,18 @@ func TestRestoredWebhooks(t *testing.T) {
 	c, receiver := start(t, 1, flags...), webhooktest.Start(t)
 	c.open(quiz("hooks", 1), 2)
 	receiver.Accept(t,
-		noError(c.admin().Events().AddWebhook(t.Context(), "hooks", rest.NewWebhook{URL: receiver.URL}, "k"))(t).Secret)
+		noError(client.Call(t.Context(), c.admin(), rest.CreateWebhook, rest.HuntPath{Hunt: "hooks"},
+			rest.NewWebhook{URL: receiver.URL}, client.WithKey("k")))(t).Secret)
 	path := filepath.Join(t.TempDir(), "backup")
 	c.mustCLI("backup", "create", path)
 
 	for i, args := range [][]string{{path}, {path, "--keep-webhooks"}} {
 		cl := startRestored(t, 1, args, flags...).admin()
-		noError(cl.Submit(t.Context(), "hooks", fsm.TeamID(fmt.Sprint("t", i+1)),
-			rest.NewSubmission{Clue: "c1", Answer: right}, "k"))(t)
-		if hooks := noError(cl.Events().Webhooks(t.Context(), "hooks"))(t); len(hooks.Webhooks) != i {
+		noError(client.Call(t.Context(), cl, rest.SubmitGuess,
+			rest.TeamPath{Hunt: "hooks", Team: fsm.TeamID(fmt.Sprint("t", i+1))},
+			rest.NewSubmission{Clue: "c1", Answer: right}, client.WithKey("k")))(t)
+		if hooks := noError(client.Call(t.Context(), cl, rest.ListWebhooks,
+			rest.HuntPath{Hunt: "hooks"}, nil))(t); len(hooks.Webhooks) != i {
 			t.Errorf("%v: %s", args, show(hooks))
 		}
 	}

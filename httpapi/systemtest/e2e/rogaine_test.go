@@ -65,7 +65,8 @@ func TestRealRogaine(t *testing.T) {
 // checkTimeline checks that a team's timeline adds up to its score, and returns its late penalty.
 func checkTimeline(c *cluster, hunt fsm.HuntID, row *rest.Row) (late int64) {
 	c.t.Helper()
-	timeline, err := c.admin().Timeline(c.t.Context(), hunt, row.Team, client.Page{Size: 1000})
+	timeline, err := client.Call(c.t.Context(), c.admin(), rest.GetTimeline,
+		rest.TeamPage{Hunt: hunt, Team: row.Team, PageSize: 1000}, nil)
 	if err != nil {
 		c.t.Fatal(err)
 	}

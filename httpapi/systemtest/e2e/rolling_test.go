@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 // TestRollingRestart restarts each node in turn behind a load balancer that polls readiness and
@@ -29,7 +30,7 @@ func TestRollingRestart(t *testing.T) {
 		t.Errorf("only %d submissions were made", p.done.Load())
 	}
 	p.lap("behind a load balancer")
-	p.ledger.audit(t, c.admin(), client.Default)
+	p.ledger.audit(t, c.admin(), rest.Default)
 }
 
 // balancer tracks which nodes are ready.

@@ -36,7 +36,7 @@ func TestRotationUnderLoad(t *testing.T) {
 		t.Errorf("only %d submissions were made", p.done.Load())
 	}
 	p.lap("during rotations")
-	p.ledger.audit(t, c.admin(), client.Default)
+	p.ledger.audit(t, c.admin(), rest.Default)
 }
 
 // TestRotationAfterTheft follows the procedure for a stolen data directory, while another member is
@@ -48,7 +48,8 @@ func TestRotationAfterTheft(t *testing.T) {
 	}
 	doc := quiz("theft", 1)
 	c.open(doc, 1)
-	team, _, err := c.admin().CreateTeam(t.Context(), doc.id(), rest.NewTeam{ID: "red", Name: "Red"}, "red")
+	team, err := client.Call(t.Context(), c.admin(), rest.CreateTeam, rest.HuntPath{Hunt: doc.id()},
+		rest.NewTeam{ID: "red", Name: "Red"}, client.WithKey("red"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +69,8 @@ func TestRotationAfterTheft(t *testing.T) {
 	if err := json.Unmarshal([]byte(c.mustCLI(mint...)), &minted); err != nil {
 		t.Fatal(err)
 	}
-	derived, err := c.any(minted.Secret).Admin().CreateToken(t.Context(), rest.NewToken{Role: "organizer"})
+	derived, err := client.Call(t.Context(), c.any(minted.Secret), rest.CreateToken, nil,
+		rest.NewToken{Role: "organizer"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,13 +99,16 @@ func TestRotationAfterTheft(t *testing.T) {
 		if r.code == 0 || !strings.Contains(r.stderr, "not signed with this cluster's key") {
 			t.Errorf("the stolen directory at node %d: %+v", i, r)
 		}
-		_, err := c.at(i, team.Token).Team(t.Context(), doc.id(), "red", false, client.Default)
+		_, err := client.Call(t.Context(), c.at(i, team.Token), rest.GetTeam,
+			rest.TeamParams{Hunt: doc.id(), Team: "red"}, nil)
 		wantKind(t, "the old team token", err, fsm.Unauthenticated)
 	}
 	c.mustCLI("token", "create", "--role", "admin", "--data", c.Data(2))
-	joined, err := c.any("").Join(t.Context(), doc.id(), rest.Join{Code: team.Team.JoinCode})
+	joined, err := client.Call(t.Context(), c.any(""), rest.JoinTeam, rest.HuntPath{Hunt: doc.id()},
+		rest.Join{Code: team.Team.JoinCode})
 	if err == nil {
-		_, err = c.any(joined.Token).Team(t.Context(), doc.id(), "red", false, client.Default)
+		_, err = client.Call(t.Context(), c.any(joined.Token), rest.GetTeam,
+			rest.TeamParams{Hunt: doc.id(), Team: "red"}, nil)
 	}
 	if err != nil {
 		t.Errorf("signing in again with the join code: %v", err)

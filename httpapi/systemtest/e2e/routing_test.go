@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 // TestRoutingFollowsSplits reads the routing table before and after splits that leave the
@@ -17,7 +19,7 @@ func TestRoutingFollowsSplits(t *testing.T) {
 	teams, _ := c.open(doc, 24)
 	namesLeaders := func(leaders int) func() error {
 		return func() error {
-			table, err := c.admin().Routing(t.Context())
+			table, err := client.Call(t.Context(), c.admin(), rest.GetRouting, nil, nil)
 			if err != nil {
 				return err
 			}
@@ -38,13 +40,14 @@ func TestRoutingFollowsSplits(t *testing.T) {
 	eventually(t, time.Minute, "the table names the leader", namesLeaders(1))
 	for _, at := range []fsm.Slot{2 * fsm.Slots / 3, fsm.Slots / 3} {
 		eventually(t, time.Minute, "partition 0 splits", func() error {
-			_, err := c.admin().Admin().Split(t.Context(), 0, at)
+			_, err := client.Call(t.Context(), c.admin(), rest.SplitPartition,
+				rest.PartitionPath{Partition: 0}, rest.NewSplit{At: at})
 			return err
 		})
 	}
 	eventually(t, time.Minute, "the table names the new leaders", namesLeaders(3))
 
-	list, err := c.admin().Admin().Partitions(t.Context())
+	list, err := client.Call(t.Context(), c.admin(), rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 	"cairn/store/storetest/lazyfs"
 )
 
@@ -76,7 +76,7 @@ func slowDisk(t *testing.T, leader bool) {
 	if n := p.failed.Load(); n > 0 {
 		t.Errorf("%d of %d submissions failed, the first: %v", n, p.done.Load(), *p.first.Load())
 	}
-	p.ledger.audit(t, c.admin(), client.Default)
+	p.ledger.audit(t, c.admin(), rest.Default)
 }
 
 // diskOf moves a node's data to a file system whose syncs can be made slow.

@@ -6,6 +6,9 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 // TestSlowNode pauses a node half of the time, so that it sends heartbeats but serves poorly. It
@@ -45,7 +48,7 @@ func TestSlowNode(t *testing.T) {
 // controller returns the controller's leader or, if leads is false, another node.
 func (c *cluster) controller(leads bool) int {
 	c.t.Helper()
-	nodes, err := c.admin().Admin().Nodes(c.t.Context())
+	nodes, err := client.Call(c.t.Context(), c.admin(), rest.ListNodes, rest.Read{}, nil)
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -64,11 +67,11 @@ func (c *cluster) controller(leads bool) int {
 func (c *cluster) slowAndLeads(i int, slow, leads bool) error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Second)
 	defer cancel()
-	nodes, err := c.admin().Admin().Nodes(ctx)
+	nodes, err := client.Call(ctx, c.admin(), rest.ListNodes, rest.Read{}, nil)
 	if err != nil {
 		return err
 	}
-	parts, err := c.admin().Admin().Partitions(ctx)
+	parts, err := client.Call(ctx, c.admin(), rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
@@ -43,7 +42,7 @@ func smokeRetry(t *testing.T, c *cluster) {
 			})
 		}
 	}
-	b.audit(t, c.admin(), client.Strong)
+	b.audit(t, c.admin(), rest.Strong)
 }
 
 func smokeCLI(t *testing.T, c *cluster) {
@@ -87,5 +86,5 @@ func smokeLeaderCrash(t *testing.T, c *cluster) {
 	submitAll(right)
 	c.restart(victim)
 	c.settle()
-	b.audit(t, c.admin(), client.Strong)
+	b.audit(t, c.admin(), rest.Strong)
 }

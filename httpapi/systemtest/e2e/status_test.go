@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
@@ -65,7 +66,8 @@ func TestOnlyPartitionCorrupt(t *testing.T) {
 			c := start(t, 1, exactly(1)...)
 			teams, _ := c.open(quiz("alone", 1), 1)
 			guess := rest.NewSubmission{Clue: "c1", Answer: "needle"}
-			if _, err := c.admin().Submit(t.Context(), "alone", teams[0], guess, "k"); err != nil {
+			if _, err := client.Call(t.Context(), c.admin(), rest.SubmitGuess,
+				rest.TeamPath{Hunt: "alone", Team: teams[0]}, guess, client.WithKey("k")); err != nil {
 				t.Fatal(err)
 			}
 			c.Kill(0)

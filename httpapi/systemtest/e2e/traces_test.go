@@ -15,6 +15,7 @@ import (
 	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
@@ -86,10 +87,11 @@ func TestTraces(t *testing.T) {
 	// with several partitions, leaders would soon move
 	c := start(t, 3, "--traces", server.URL, "--traces-share", "0", "--max-partitions", "1")
 	doc := []byte(`{"id":"attic","title":"Attic","clues":[{"id":"box","title":"Box","points":1,"answers":["a"]}]}`)
-	if _, _, err := c.admin().CreateHunt(t.Context(), doc); err != nil {
+	if _, err := client.Call(t.Context(), c.admin(), rest.CreateHunt, nil, doc); err != nil {
 		t.Fatal(err)
 	}
-	team, _, err := c.admin().CreateTeam(t.Context(), "attic", rest.NewTeam{ID: "owls", Name: "Owls"}, "k")
+	team, err := client.Call(t.Context(), c.admin(), rest.CreateTeam, rest.HuntPath{Hunt: "attic"},
+		rest.NewTeam{ID: "owls", Name: "Owls"}, client.WithKey("k"))
 	if err != nil {
 		t.Fatal(err)
 	}

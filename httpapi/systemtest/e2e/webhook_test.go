@@ -9,6 +9,7 @@ import (
 
 	"cairn/cluster/hunt/webhook/webhooktest"
 	"cairn/fsm"
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
@@ -31,14 +32,15 @@ func TestWebhooksSurviveFailover(t *testing.T) {
 		want = append(want, fsm.ClueID(fmt.Sprint("c", i)))
 		for _, team := range teams {
 			eventually(t, 2*electWithin, "solve", func() error {
-				_, err := c.admin().Submit(t.Context(), "hooks", team,
-					rest.NewSubmission{Clue: want[i-1], Answer: right}, fmt.Sprint("k", i))
+				_, err := client.Call(t.Context(), c.admin(), rest.SubmitGuess,
+					rest.TeamPath{Hunt: "hooks", Team: team},
+					rest.NewSubmission{Clue: want[i-1], Answer: right}, client.WithKey(fmt.Sprint("k", i)))
 				return err
 			})
 		}
 		if i == clues/2 {
 			receiver.Await(t, len(teams))
-			cluster, err := c.admin().Admin().Cluster(t.Context())
+			cluster, err := client.Call(t.Context(), c.admin(), rest.GetCluster, rest.Read{}, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -17,21 +17,24 @@ var _ clustertest.Admin = (*remote)(nil)
 func (r *remote) organizer(node int) *client.Client { return r.at(node, r.Admin) }
 
 func (r *remote) CreateHunt(ctx context.Context, node int, document []byte) error {
-	_, _, err := r.organizer(node).CreateHunt(ctx, document)
+	_, err := client.Call(ctx, r.organizer(node), rest.CreateHunt, nil, document)
 	return err
 }
 
 func (r *remote) DeleteHunt(ctx context.Context, node int, hunt fsm.HuntID) error {
-	return r.organizer(node).DeleteHunt(ctx, hunt)
+	_, err := client.Call(ctx, r.organizer(node), rest.DeleteHunt, rest.HuntPath{Hunt: hunt}, nil)
+	return err
 }
 
 func (r *remote) SwitchHunt(ctx context.Context, node int, hunt fsm.HuntID, state string) error {
-	_, err := r.organizer(node).SetHuntState(ctx, hunt, rest.HuntState{State: state, Reason: "the weather"})
+	_, err := client.Call(ctx, r.organizer(node), rest.SetHuntState, rest.HuntPath{Hunt: hunt},
+		rest.HuntState{State: state, Reason: "the weather"})
 	return err
 }
 
 func (r *remote) RegisterTeam(ctx context.Context, node int, hunt fsm.HuntID, key string) (token string, err error) {
-	t, _, err := r.organizer(node).CreateTeam(ctx, hunt, rest.NewTeam{ID: clustertest.AdminTeam, Name: "The crew"}, key)
+	t, err := client.Call(ctx, r.organizer(node), rest.CreateTeam, rest.HuntPath{Hunt: hunt},
+		rest.NewTeam{ID: clustertest.AdminTeam, Name: "The crew"}, client.WithKey(key))
 	if err != nil {
 		return "", err
 	}
@@ -39,7 +42,8 @@ func (r *remote) RegisterTeam(ctx context.Context, node int, hunt fsm.HuntID, ke
 }
 
 func (r *remote) RotateToken(ctx context.Context, node int, hunt fsm.HuntID, key string) (token string, err error) {
-	t, err := r.organizer(node).RotateToken(ctx, hunt, clustertest.AdminTeam, key)
+	t, err := client.Call(ctx, r.organizer(node), rest.RotateTeamToken,
+		rest.TeamPath{Hunt: hunt, Team: clustertest.AdminTeam}, nil, client.WithKey(key))
 	if err != nil {
 		return "", err
 	}
@@ -51,16 +55,18 @@ func (r *remote) Disqualify(ctx context.Context, node int, hunt fsm.HuntID, on b
 	if on {
 		status = "disqualified"
 	}
-	_, err := r.organizer(node).PatchTeam(ctx, hunt, clustertest.AdminTeam, rest.TeamPatch{Status: &status})
+	_, err := client.Call(ctx, r.organizer(node), rest.UpdateTeam,
+		rest.TeamPath{Hunt: hunt, Team: clustertest.AdminTeam}, rest.TeamPatch{Status: &status})
 	return err
 }
 
 func (r *remote) SubmitAs(
 	ctx context.Context, node int, hunt fsm.HuntID, token, answer, key string,
 ) (clustertest.Result, error) {
-	s, err := r.at(node, token).Submit(ctx, hunt, clustertest.AdminTeam, rest.NewSubmission{
-		Clue: clustertest.AdminClue, Answer: answer,
-	}, key)
+	s, err := client.Call(ctx, r.at(node, token), rest.SubmitGuess,
+		rest.TeamPath{Hunt: hunt, Team: clustertest.AdminTeam}, rest.NewSubmission{
+			Clue: clustertest.AdminClue, Answer: answer,
+		}, client.WithKey(key))
 	if err != nil {
 		return clustertest.Result{}, err
 	}
@@ -68,7 +74,8 @@ func (r *remote) SubmitAs(
 }
 
 func (r *remote) StartAs(ctx context.Context, node int, hunt fsm.HuntID, token, key string) (fsm.Time, error) {
-	t, err := r.at(node, token).Start(ctx, hunt, clustertest.AdminTeam, rest.NewStart{}, key)
+	t, err := client.Call(ctx, r.at(node, token), rest.StartClock,
+		rest.TeamPath{Hunt: hunt, Team: clustertest.AdminTeam}, rest.NewStart{}, client.WithKey(key))
 	if err != nil || t.StartsAt == nil { // the check reports a start of 0
 		return 0, err
 	}
@@ -76,7 +83,8 @@ func (r *remote) StartAs(ctx context.Context, node int, hunt fsm.HuntID, token, 
 }
 
 func (r *remote) Starts(ctx context.Context, node int, hunt fsm.HuntID) (starts []fsm.Time, err error) {
-	timeline, err := r.organizer(node).Timeline(ctx, hunt, clustertest.AdminTeam, client.Page{Size: pageSize})
+	timeline, err := client.Call(ctx, r.organizer(node), rest.GetTimeline,
+		rest.TeamPage{Hunt: hunt, Team: clustertest.AdminTeam, PageSize: pageSize}, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -89,8 +97,8 @@ func (r *remote) Starts(ctx context.Context, node int, hunt fsm.HuntID) (starts 
 }
 
 func (r *remote) CountTeams(ctx context.Context, node int, hunt fsm.HuntID) (int, error) {
-	b, err := r.organizer(node).Standings().Leaderboard(ctx, hunt, client.Board{},
-		client.Page{Consistency: client.Strong})
+	b, err := client.Call(ctx, r.organizer(node), rest.GetLeaderboard,
+		rest.LeaderboardParams{Hunt: hunt, Consistency: rest.Strong}, nil)
 	if err != nil {
 		return 0, err
 	}
@@ -98,7 +106,8 @@ func (r *remote) CountTeams(ctx context.Context, node int, hunt fsm.HuntID) (int
 }
 
 func (r *remote) CreateToken(ctx context.Context, node int, hunt fsm.HuntID) (id, token string, err error) {
-	t, err := r.organizer(node).Admin().CreateToken(ctx, rest.NewToken{Role: "organizer", Hunt: hunt})
+	t, err := client.Call(ctx, r.organizer(node), rest.CreateToken, nil,
+		rest.NewToken{Role: "organizer", Hunt: hunt})
 	if err != nil {
 		return "", "", err
 	}
@@ -106,11 +115,12 @@ func (r *remote) CreateToken(ctx context.Context, node int, hunt fsm.HuntID) (id
 }
 
 func (r *remote) RevokeToken(ctx context.Context, node int, id string) error {
-	return r.organizer(node).Admin().RevokeToken(ctx, id)
+	_, err := client.Call(ctx, r.organizer(node), rest.RevokeToken, rest.TokenPath{ID: id}, nil)
+	return err
 }
 
 func (r *remote) ListTeams(ctx context.Context, node int, hunt fsm.HuntID, token string) error {
-	_, err := r.at(node, token).Teams(ctx, hunt, client.Page{})
+	_, err := client.Call(ctx, r.at(node, token), rest.ListTeams, rest.TeamsParams{Hunt: hunt}, nil)
 	return err
 }
 

@@ -17,28 +17,33 @@ func (r *remote) Change(
 ) (clustertest.Effect, error) {
 	switch req.Type {
 	case clustertest.TakeHint:
-		hint, err := r.at(node, r.Tokens[team]).TakeHint(ctx, clustertest.HuntID, team,
-			rest.NewHint{Clue: req.Clue, Hint: req.Detail}, req.Key)
+		hint, err := client.Call(ctx, r.at(node, r.Tokens[team]), rest.TakeHint,
+			rest.TeamPath{Hunt: clustertest.HuntID, Team: team},
+			rest.NewHint{Clue: req.Clue, Hint: req.Detail}, client.WithKey(req.Key))
 		if err != nil {
 			return clustertest.Effect{}, err
 		}
 		return clustertest.Effect{Cost: hint.Cost, Score: hint.Score}, nil
 	case clustertest.Skip:
-		skip, err := r.at(node, r.Tokens[team]).Skip(ctx, clustertest.HuntID, team,
-			rest.NewSkip{Clue: req.Clue}, req.Key)
+		skip, err := client.Call(ctx, r.at(node, r.Tokens[team]), rest.SkipClue,
+			rest.TeamPath{Hunt: clustertest.HuntID, Team: team},
+			rest.NewSkip{Clue: req.Clue}, client.WithKey(req.Key))
 		if err != nil {
 			return clustertest.Effect{}, err
 		}
 		return clustertest.Effect{Cost: skip.Cost, Score: skip.Score}, nil
 	case clustertest.Undo:
-		_, err := r.at(node, r.Admin).UndoAdjustment(ctx, clustertest.HuntID, team, strconv.Itoa(req.ID), "", req.Key)
+		_, err := client.Call(ctx, r.at(node, r.Admin), rest.UndoAdjustment,
+			rest.UndoAdjustmentParams{Hunt: clustertest.HuntID, Team: team, Adjustment: strconv.Itoa(req.ID)},
+			nil, client.WithKey(req.Key))
 		return clustertest.Effect{}, err
 	}
 	in := rest.NewAdjustment{Kind: req.Detail, Clue: req.Clue, Reason: req.Key}
 	if req.Value != 0 {
 		in.Value = rest.IntValue(req.Value)
 	}
-	a, err := r.at(node, r.Admin).Adjust(ctx, clustertest.HuntID, team, in, req.Key)
+	a, err := client.Call(ctx, r.at(node, r.Admin), rest.AdjustTeam,
+		rest.TeamPath{Hunt: clustertest.HuntID, Team: team}, in, client.WithKey(req.Key))
 	if err != nil {
 		return clustertest.Effect{}, err
 	}
@@ -48,8 +53,8 @@ func (r *remote) Change(
 
 // Timeline implements clustertest.Cluster.
 func (r *remote) Timeline(ctx context.Context, node int, team fsm.TeamID) (out []clustertest.Entry, err error) {
-	for p := (client.Page{Size: pageSize}); ; {
-		page, err := r.at(node, r.Admin).Timeline(ctx, clustertest.HuntID, team, p)
+	for p := (rest.TeamPage{Hunt: clustertest.HuntID, Team: team, PageSize: pageSize}); ; {
+		page, err := client.Call(ctx, r.at(node, r.Admin), rest.GetTimeline, p, nil)
 		if err != nil {
 			return nil, err
 		}
@@ -62,7 +67,7 @@ func (r *remote) Timeline(ctx context.Context, node int, team fsm.TeamID) (out [
 				})
 			}
 		}
-		if p.Token = page.NextPageToken; p.Token == "" {
+		if p.PageToken = page.NextPageToken; p.PageToken == "" {
 			return out, nil
 		}
 	}

@@ -90,7 +90,7 @@ func (s *streams) follow(ctx context.Context, sub *subscriber, impatient bool) {
 		c := s.anyNode(s.r.clusterInfo.Tokens[sub.team])
 		c.Retrying = func(error) { cancel() }
 		// every error leads to another node
-		_ = c.Events().Stream(connection, clustertest.HuntID, id, func(e client.ServerEvent) error {
+		_ = c.StreamEvents(connection, clustertest.HuntID, id, func(e client.ServerEvent) error {
 			id = e.ID
 			sub.record(e)
 			s.r.count.add(e.Type+" events", 1)
@@ -133,7 +133,8 @@ func (s *streams) send(ctx context.Context, interval time.Duration) {
 		case 2:
 			in.Clue = "later"
 		}
-		sent, err := s.anyNode(s.r.clusterInfo.Admin).Events().SendNotice(ctx, clustertest.HuntID, in, in.Text)
+		sent, err := client.Call(ctx, s.anyNode(s.r.clusterInfo.Admin), rest.SendNotice,
+			rest.HuntPath{Hunt: clustertest.HuntID}, in, client.WithKey(in.Text))
 		if err == nil {
 			s.acked = append(s.acked, *sent)
 		}
@@ -149,7 +150,7 @@ func (s *streams) check(within time.Duration) (findings []string) {
 	}
 	admin := s.r.admin(client.DefaultAttempts, s.r.wanted()...)
 	admin.Timeout = auditTimeout
-	stored, err := admin.Events().Notices(s.r.ctx, clustertest.HuntID)
+	stored, err := client.Call(s.r.ctx, admin, rest.ListNotices, rest.HuntPath{Hunt: clustertest.HuntID}, nil)
 	if err != nil {
 		return []string{"list the notices: " + err.Error()}
 	}
@@ -176,16 +177,17 @@ func (s *streams) check(within time.Duration) (findings []string) {
 
 func (s *streams) compare(admin *client.Client, sub *subscriber, stored []rest.Notice) error {
 	var timeline []rest.Event
-	for page := (client.Page{Size: pageSize}); ; {
-		part, err := admin.Timeline(s.r.ctx, clustertest.HuntID, sub.team, page)
+	for page := (rest.TeamPage{Hunt: clustertest.HuntID, Team: sub.team, PageSize: pageSize}); ; {
+		part, err := client.Call(s.r.ctx, admin, rest.GetTimeline, page, nil)
 		if err != nil {
 			return err
 		}
-		if timeline, page.Token = append(timeline, part.Events...), part.NextPageToken; page.Token == "" {
+		if timeline, page.PageToken = append(timeline, part.Events...), part.NextPageToken; page.PageToken == "" {
 			break
 		}
 	}
-	clues, err := admin.Clues(s.r.ctx, clustertest.HuntID, sub.team, client.Default)
+	clues, err := client.Call(s.r.ctx, admin, rest.ListClues,
+		rest.CluesParams{Hunt: clustertest.HuntID, Team: sub.team}, nil)
 	if err != nil {
 		return err
 	}

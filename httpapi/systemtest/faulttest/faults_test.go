@@ -182,10 +182,12 @@ func (r *rig) requireKilled(row *row) {
 func (r *rig) open(w clustertest.Workload) {
 	r.t.Helper()
 	cl, ctx := r.admin(50, r.wanted()...), r.ctx
-	if _, _, err := cl.CreateHunt(ctx, clustertest.Document(0)); err != nil {
+	if _, err := client.Call(ctx, cl, rest.CreateHunt, nil, clustertest.Document(0)); err != nil {
 		r.t.Fatal(err)
 	}
-	_, etag, err := cl.Hunt(ctx, clustertest.HuntID)
+	var etag string
+	_, err := client.Call(ctx, cl, rest.GetHunt, rest.HuntPath{Hunt: clustertest.HuntID},
+		nil, client.SaveETag(&etag))
 	if err != nil {
 		r.t.Fatal(err)
 	}

@@ -13,6 +13,8 @@ import (
 
 	"cairn/cluster/clustertest"
 	"cairn/httpapi/cli/demo/local"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 const (
@@ -115,7 +117,7 @@ func (r *rig) growTo(size int, c *growing) {
 	}
 	r.eventually(growWithin, fmt.Sprintf("%d nodes have as many partitions", size), func() error {
 		wait(r.ctx, time.Second)
-		table, err := r.admin(1, 0).Routing(r.ctx)
+		table, err := client.Call(r.ctx, r.admin(1, 0), rest.GetRouting, nil, nil)
 		if err != nil {
 			return err
 		}

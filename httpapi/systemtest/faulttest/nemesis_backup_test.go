@@ -26,7 +26,7 @@ func backUp(r *rig, rng *rand.Rand) (string, func(), error) {
 		for ctx.Err() == nil {
 			node := through[own.IntN(len(through))]
 			err := clustertest.RecordBackup(r.log, node, func(w io.Writer) error {
-				_, err := r.admin(1, node).Backups().Create(ctx, rest.NewBackup{}, w)
+				_, err := r.admin(1, node).CreateBackup(ctx, rest.NewBackup{}, w)
 				return err
 			})
 			if err == nil {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
@@ -27,7 +28,8 @@ func rotateKeys(r *rig, rng *rand.Rand) (string, func(), error) {
 	own, through := rand.New(rand.NewPCG(rng.Uint64(), 0)), r.wanted()
 	stop := r.during(func(ctx context.Context) {
 		for n := 0; n < maxRotations && wait(ctx, between(own, 0, 500*time.Millisecond)); {
-			_, err := r.admin(1, through[own.IntN(len(through))]).Admin().RotateKeys(ctx, rest.NewRotation{})
+			_, err := client.Call(ctx, r.admin(1, through[own.IntN(len(through))]), rest.RotateKeys, nil,
+				rest.NewRotation{})
 			if err == nil {
 				r.count.add("rotations", 1)
 				n++
@@ -42,7 +44,8 @@ func rotateKeys(r *rig, rng *rand.Rand) (string, func(), error) {
 // renewJoinToken replaces the join token, which a rotation may have revoked. Without one, the next
 // join fails.
 func (r *rig) renewJoinToken() {
-	if token, err := r.admin(10, r.wanted()...).Admin().CreateToken(r.ctx, rest.NewToken{Role: "join"}); err == nil {
+	if token, err := client.Call(r.ctx, r.admin(10, r.wanted()...), rest.CreateToken, nil,
+		rest.NewToken{Role: "join"}); err == nil {
 		r.SetJoinToken(token.Secret)
 	}
 }
@@ -52,7 +55,7 @@ func (r *rig) awaitKeys() error {
 	c := r.admin(1, r.wanted()...)
 	c.Timeout = 5 * time.Second // a member that does not respond delays the status
 	return r.poll(keysWithin, func() error {
-		keys, err := c.Admin().Keys(r.ctx)
+		keys, err := client.Call(r.ctx, c, rest.GetKeys, nil, nil)
 		if err != nil {
 			return err
 		}

@@ -11,6 +11,9 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 var memberNemeses = []nemesis{
@@ -30,11 +33,13 @@ const (
 func drain(r *rig, rng *rand.Rand) (string, func(), error) {
 	victim := leading(r, rng)[0]
 	name := r.Name(victim)
-	if _, err := r.admin(20, r.wanted()...).Admin().Drain(r.ctx, name); err == nil {
+	if _, err := client.Call(r.ctx, r.admin(20, r.wanted()...), rest.DrainNode, rest.NodePath{Node: name},
+		nil); err == nil {
 		r.count.add("drained", 1)
 	}
 	return "drain " + name, func() {
-		if _, err := r.admin(50, r.wanted()...).Admin().Undrain(r.ctx, name); err != nil {
+		if _, err := client.Call(r.ctx, r.admin(50, r.wanted()...), rest.UndrainNode,
+			rest.NodePath{Node: name}, nil); err != nil {
 			r.logf("undrain %s: %v", name, err)
 		}
 	}, nil
@@ -107,7 +112,8 @@ func (r *rig) leave(rng *rand.Rand, target int) {
 	m, name, begin := r.nodes[target], r.Name(target), time.Now()
 	m.expect(false)
 	err := r.poll(leaveWithin, func() error {
-		_, err := r.admin(1, r.randomNode(rng)).Admin().Leave(r.ctx, name)
+		_, err := client.Call(r.ctx, r.admin(1, r.randomNode(rng)), rest.DecommissionNode,
+			rest.NodePath{Node: name}, nil)
 		return err
 	})
 	if err != nil {

@@ -61,7 +61,7 @@ func (r *rig) backUpUntil(ctx context.Context, injected <-chan struct{}) {
 	for ctx.Err() == nil {
 		var archive bytes.Buffer
 		op := clustertest.Op{Call: r.log.Now()}
-		entry, err := cl.Backups().Create(ctx, rest.NewBackup{}, &archive)
+		entry, err := cl.CreateBackup(ctx, rest.NewBackup{}, &archive)
 		if err != nil {
 			r.count.add("failed backups", 1)
 			cl.Addrs = append(cl.Addrs[1:], cl.Addrs[0])

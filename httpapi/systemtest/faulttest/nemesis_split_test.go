@@ -36,7 +36,8 @@ func split(r *rig, rng *rand.Rand) (string, func(), error) {
 	cl := r.admin(20, r.some(rng, len(r.nodes))...)
 	cl.Timeout = splitWithin
 	stop := r.during(func(ctx context.Context) {
-		if _, err := cl.Admin().Split(ctx, p.ID, p.Slots[0]+(p.Slots[1]-p.Slots[0])/2+1); err != nil {
+		if _, err := client.Call(ctx, cl, rest.SplitPartition, rest.PartitionPath{Partition: p.ID},
+			rest.NewSplit{At: p.Slots[0] + (p.Slots[1]-p.Slots[0])/2 + 1}); err != nil {
 			r.logf("split partition %d: %v", p.ID, err)
 		}
 	})
@@ -91,7 +92,7 @@ func newestLeader(r *rig, rng *rand.Rand) []int {
 // table returns the partitions according to any node, or nil.
 func (r *rig) table(rng *rand.Rand) (rows []rest.RoutePartition) {
 	r.queryAny(rng, func(ctx context.Context, cl *client.Client) error {
-		table, err := cl.Routing(ctx)
+		table, err := client.Call(ctx, cl, rest.GetRouting, nil, nil)
 		if err == nil {
 			rows = table.Partitions
 		}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 // measureEvery is how often the nodes' counters are read.
@@ -130,7 +131,7 @@ func (r *rig) queryAny(rng *rand.Rand, query func(ctx context.Context, cl *clien
 func (r *rig) leader(rng *rand.Rand) int {
 	leads := map[string]int{}
 	r.queryAny(rng, func(ctx context.Context, cl *client.Client) error {
-		table, err := cl.Routing(ctx)
+		table, err := client.Call(ctx, cl, rest.GetRouting, nil, nil)
 		if err != nil {
 			return err
 		}
@@ -155,7 +156,7 @@ func (r *rig) leader(rng *rand.Rand) int {
 func (r *rig) controller(rng *rand.Rand) int {
 	found := -1
 	r.queryAny(rng, func(ctx context.Context, cl *client.Client) error {
-		cluster, err := cl.Admin().Cluster(ctx)
+		cluster, err := client.Call(ctx, cl, rest.GetCluster, rest.Read{}, nil)
 		if err != nil {
 			return err
 		}

@@ -64,8 +64,9 @@ func (r *remote) Submit(
 	if r.sent.Add(1)%4 == 0 && !r.old {
 		return r.stream(ctx, node, rest.BatchLine{Key: key, Team: team, Clue: clue, Answer: answer})
 	}
-	s, err := r.at(node, r.Tokens[team]).Submit(ctx, clustertest.HuntID, team,
-		rest.NewSubmission{Clue: clue, Answer: answer}, key)
+	s, err := client.Call(ctx, r.at(node, r.Tokens[team]), rest.SubmitGuess,
+		rest.TeamPath{Hunt: clustertest.HuntID, Team: team},
+		rest.NewSubmission{Clue: clue, Answer: answer}, client.WithKey(key))
 	if err != nil {
 		return clustertest.Result{}, err
 	}
@@ -86,7 +87,8 @@ func resultOf(s *rest.Submission) (clustertest.Result, error) {
 }
 
 func (r *remote) Team(ctx context.Context, node int, team fsm.TeamID) (clustertest.State, error) {
-	t, err := r.at(node, r.Tokens[team]).Team(ctx, clustertest.HuntID, team, false, client.Default)
+	t, err := client.Call(ctx, r.at(node, r.Tokens[team]), rest.GetTeam,
+		rest.TeamParams{Hunt: clustertest.HuntID, Team: team}, nil)
 	if err != nil {
 		return clustertest.State{}, err
 	}
@@ -149,9 +151,9 @@ func stateOf(t *rest.Team) clustertest.State {
 }
 
 func (r *remote) Board(ctx context.Context, node int) ([]clustertest.Row, error) {
-	b, err := r.at(node, r.Admin).Standings().Leaderboard(ctx, clustertest.HuntID, client.Board{}, client.Page{
-		Size: pageSize, Consistency: client.Strong,
-	})
+	b, err := client.Call(ctx, r.at(node, r.Admin), rest.GetLeaderboard,
+		rest.LeaderboardParams{Hunt: clustertest.HuntID, PageSize: pageSize, Consistency: rest.Strong},
+		nil)
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +176,8 @@ func rowsOf(b *rest.Leaderboard) ([]clustertest.Row, error) {
 }
 
 func (r *remote) Hunt(ctx context.Context, node int) (version uint64, number int, err error) {
-	h, _, err := r.at(node, r.Admin).Hunt(ctx, clustertest.HuntID)
+	h, err := client.Call(ctx, r.at(node, r.Admin), rest.GetHunt,
+		rest.HuntPath{Hunt: clustertest.HuntID}, nil)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -183,7 +186,8 @@ func (r *remote) Hunt(ctx context.Context, node int) (version uint64, number int
 
 func (r *remote) Edit(ctx context.Context, node, number int, onto uint64) (version uint64, err error) {
 	etag := fmt.Sprintf(`"v%d-%d"`, onto, r.clusterInfo.Hunt)
-	h, _, err := r.at(node, r.Admin).PutHunt(ctx, clustertest.HuntID, etag, clustertest.Document(number))
+	h, err := client.Call(ctx, r.at(node, r.Admin), rest.ReplaceHunt, rest.HuntPath{Hunt: clustertest.HuntID},
+		clustertest.Document(number), client.IfMatch(etag))
 	if err != nil {
 		return 0, err
 	}
@@ -194,7 +198,7 @@ func (r *remote) Edit(ctx context.Context, node, number int, onto uint64) (versi
 // before each start, changes during the call.
 func (r *remote) Table(ctx context.Context, node int) (clustertest.Table, error) {
 	before := r.life(node)
-	t, err := r.at(node, r.Admin).Routing(ctx)
+	t, err := client.Call(ctx, r.at(node, r.Admin), rest.GetRouting, nil, nil)
 	if err != nil {
 		return clustertest.Table{}, err
 	}
@@ -224,14 +228,14 @@ func (r *remote) life(node int) int {
 func lifeFile(dir string, node int) string { return filepath.Join(dir, strconv.Itoa(node)) }
 
 func (r *remote) History(ctx context.Context, node int, team fsm.TeamID) ([]clustertest.Result, error) {
-	return r.history(ctx, node, team, client.Default)
+	return r.history(ctx, node, team, rest.Default)
 }
 
 func (r *remote) history(
-	ctx context.Context, node int, team fsm.TeamID, c client.Consistency,
+	ctx context.Context, node int, team fsm.TeamID, c rest.Consistency,
 ) (out []clustertest.Result, err error) {
-	for p := (client.Page{Size: pageSize, Consistency: c}); ; {
-		list, err := r.at(node, r.Admin).Submissions(ctx, clustertest.HuntID, team, p)
+	for p := (rest.TeamPage{Hunt: clustertest.HuntID, Team: team, PageSize: pageSize, Consistency: c}); ; {
+		list, err := client.Call(ctx, r.at(node, r.Admin), rest.ListTeamSubmissions, p, nil)
 		if err != nil {
 			return nil, err
 		}
@@ -242,7 +246,7 @@ func (r *remote) history(
 			}
 			out = append(out, result)
 		}
-		if p.Token = list.NextPageToken; p.Token == "" {
+		if p.PageToken = list.NextPageToken; p.PageToken == "" {
 			slices.Reverse(out)
 			return out, nil
 		}
@@ -285,7 +289,8 @@ func differ(hashes []clustertest.Hash) bool {
 
 // checkConsistency runs one consistency check and reports whether all replicas agree.
 func (r *remote) checkConsistency(ctx context.Context, node int) (out []clustertest.Hash, same bool, err error) {
-	list, err := r.at(node, r.Admin).Admin().CheckConsistency(ctx, nil)
+	list, err := client.Call(ctx, r.at(node, r.Admin), rest.CheckConsistency, nil,
+		rest.NewConsistencyCheck{Partitions: nil})
 	if err != nil {
 		return nil, false, err
 	}
@@ -304,7 +309,7 @@ func (r *remote) checkConsistency(ctx context.Context, node int) (out []clustert
 
 // hashes hashes stale reads through every node and reports whether all agree.
 func (r *remote) hashes(ctx context.Context, node int) (out []clustertest.Hash, same bool, err error) {
-	table, err := r.at(node, r.Admin).Routing(ctx)
+	table, err := client.Call(ctx, r.at(node, r.Admin), rest.GetRouting, nil, nil)
 	if err != nil {
 		return nil, false, err
 	}
@@ -335,7 +340,7 @@ func (r *remote) sums(ctx context.Context, node int, table *rest.Routing) (map[f
 		if err != nil {
 			return nil, err
 		}
-		history, err := r.history(ctx, node, team, client.Stale)
+		history, err := r.history(ctx, node, team, rest.Stale)
 		if err != nil {
 			return nil, err
 		}

@@ -21,6 +21,7 @@ import (
 	"cairn/cluster/clustertest"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 	"cairn/httpapi/systemtest/faulttest/netns"
 	"cairn/httpapi/systemtest/faulttest/relay"
 )
@@ -369,7 +370,7 @@ func (r *rig) healthy() error {
 			return fmt.Errorf("%s: %w: %s", r.Name(i), err, checks)
 		}
 	}
-	parts, err := r.admin(1, want...).Admin().Partitions(ctx)
+	parts, err := client.Call(ctx, r.admin(1, want...), rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		return err
 	}

@@ -267,7 +267,7 @@ func (c *Cluster) Settled(ctx context.Context) error {
 
 // unsettled returns the reason why the cluster has not settled, or "".
 func (c *Cluster) unsettled(ctx context.Context, cl *client.Client) string {
-	nodes, err := cl.Admin().Nodes(ctx)
+	nodes, err := client.Call(ctx, cl, rest.ListNodes, rest.Read{}, nil)
 	if err != nil {
 		return err.Error()
 	}
@@ -280,7 +280,7 @@ func (c *Cluster) unsettled(ctx context.Context, cl *client.Client) string {
 	if alive != c.Nodes() {
 		return fmt.Sprintf("%d of %d nodes are alive", alive, c.Nodes())
 	}
-	parts, err := cl.Admin().Partitions(ctx)
+	parts, err := client.Call(ctx, cl, rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		return err.Error()
 	}

@@ -132,7 +132,8 @@ func (p *player) play(ctx context.Context) {
 // start starts the team's clock, if it has its own.
 func (p *player) start(ctx context.Context) {
 	for p.cfg.Hunt.Clock.TeamStart {
-		_, err := p.client.Start(ctx, p.cfg.Hunt.ID, p.team.ID, rest.NewStart{}, "start")
+		_, err := client.Call(ctx, p.client, rest.StartClock,
+			rest.TeamPath{Hunt: p.cfg.Hunt.ID, Team: p.team.ID}, rest.NewStart{}, client.WithKey("start"))
 		if err != nil {
 			p.fail(err)
 		}
@@ -144,7 +145,8 @@ func (p *player) start(ctx context.Context) {
 
 // open lists the unlocked clues that the team can still solve. The finish comes last.
 func (p *player) open(ctx context.Context) ([]rest.Clue, error) {
-	list, err := p.client.Clues(ctx, p.cfg.Hunt.ID, p.team.ID, client.Default)
+	list, err := client.Call(ctx, p.client, rest.ListClues,
+		rest.CluesParams{Hunt: p.cfg.Hunt.ID, Team: p.team.ID}, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -185,7 +187,9 @@ func (p *player) guess(ctx context.Context, clue rest.Clue) {
 func (p *player) submit(ctx context.Context, clue fsm.ClueID, text, key string) *rest.Submission {
 	start := time.Now()
 	for {
-		s, err := p.client.Submit(ctx, p.cfg.Hunt.ID, p.team.ID, rest.NewSubmission{Clue: clue, Answer: text}, key)
+		s, err := client.Call(ctx, p.client, rest.SubmitGuess,
+			rest.TeamPath{Hunt: p.cfg.Hunt.ID, Team: p.team.ID},
+			rest.NewSubmission{Clue: clue, Answer: text}, client.WithKey(key))
 		if err == nil {
 			p.cfg.Submitted(time.Since(start), s)
 			return s

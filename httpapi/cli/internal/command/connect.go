@@ -148,7 +148,7 @@ const MaxPage = 1000
 func AllHunts(ctx context.Context, c *client.Client) (*rest.Hunts, error) {
 	all := &rest.Hunts{Hunts: []rest.Hunt{}}
 	return all, Pages(func(token string) (string, error) {
-		page, err := c.Hunts(ctx, client.Page{Size: MaxPage, Token: token})
+		page, err := client.Call(ctx, c, rest.ListHunts, rest.Page{PageSize: MaxPage, PageToken: token}, nil)
 		if err != nil {
 			return "", err
 		}

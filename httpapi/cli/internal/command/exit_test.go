@@ -8,6 +8,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 // TestExitCodes pins the exit code of every error kind.
@@ -57,7 +58,7 @@ func TestUnreachable(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Attempts = 1
-	err = c.DeleteHunt(t.Context(), "h")
+	_, err = client.Call(t.Context(), c, rest.DeleteHunt, rest.HuntPath{Hunt: "h"}, nil)
 	if code := ExitCode(err); code != ExitUnavailable {
 		t.Errorf("%v exits %d, want %d", err, code, ExitUnavailable)
 	}

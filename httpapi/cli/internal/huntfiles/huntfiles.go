@@ -19,6 +19,7 @@ import (
 	"cairn/cluster/hunt/media/picture"
 	"cairn/fsm"
 	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 // Set is the files of one hunt.
@@ -188,7 +189,7 @@ func (s *Set) Upload(ctx context.Context, c *client.Client, progress func(sent, 
 	var missing []file
 	var sent, total int64
 	for _, f := range s.files {
-		exists, err := c.Media().Has(ctx, s.hunt, f.id)
+		exists, err := c.HasMedia(ctx, s.hunt, f.id)
 		if err != nil {
 			return 0, fmt.Errorf("look up %s: %w", f.path, err)
 		}
@@ -218,7 +219,8 @@ func (s *Set) upload(ctx context.Context, c *client.Client, f *file, progress fu
 		return fmt.Errorf("the file %w", err)
 	}
 	defer closer.Close()
-	m, err := c.Media().Upload(ctx, s.hunt, "", Observed{content, progress}, content.Size())
+	m, err := client.Call(ctx, c, rest.UploadMedia, rest.UploadMediaParams{Hunt: s.hunt},
+		io.NewSectionReader(Observed{content, progress}, 0, content.Size()))
 	if err == nil && m.ID != f.id {
 		err = errors.New("the file changed while it was being read; repeat the command")
 	}

@@ -20,6 +20,7 @@ import (
 	"cairn/httpapi"
 	"cairn/httpapi/client"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/rest"
 	"cairn/store"
 )
 
@@ -89,7 +90,7 @@ func TestUpload(t *testing.T) {
 	server := httptest.NewServer(httpapi.New(httpapi.Config{Cluster: apitest.New()}))
 	defer server.Close()
 	c := &client.Client{Addrs: []string{server.URL}, Token: apitest.Organizer, HTTP: server.Client()}
-	if _, _, err := c.CreateHunt(t.Context(), doc.JSON()); err != nil {
+	if _, err := client.Call(t.Context(), c, rest.CreateHunt, nil, doc.JSON()); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []int{2, 0} {
@@ -103,7 +104,7 @@ func TestUpload(t *testing.T) {
 		t.Errorf("only the image should lose its metadata: %+v, %s", file, doc.Description)
 	}
 	for ref := range doc.Media() {
-		if err := c.Media().Download(t.Context(), "h", ref.ID, io.Discard); err != nil {
+		if err := c.DownloadMedia(t.Context(), "h", ref.ID, io.Discard); err != nil {
 			t.Errorf("%s: %v", ref.Path, err)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 func auditCommand(a *command.App) *cobra.Command {
-	var filter client.AuditFilter
+	var filter rest.AuditParams
 	var since string
 	var limit int
 	var stale bool
@@ -66,18 +66,20 @@ record, with the number of its changes.`,
 
 // readAudit reads up to limit records, or all if it is 0, and reports whether there are more.
 func readAudit(
-	ctx context.Context, c *client.Client, filter client.AuditFilter, limit int, stale bool,
+	ctx context.Context, c *client.Client, filter rest.AuditParams, limit int, stale bool,
 ) (all *rest.AuditLog, more bool, err error) {
 	all = &rest.AuditLog{Records: []rest.AuditRecord{}}
 	err = command.Pages(func(token string) (string, error) {
-		p := client.Page{Size: command.MaxPage, Token: token}
+		p := filter
+		p.PageSize = command.MaxPage
+		p.PageToken = token
 		if limit > 0 {
-			p.Size = min(p.Size, limit-len(all.Records))
+			p.PageSize = min(p.PageSize, limit-len(all.Records))
 		}
 		if stale {
-			p.Consistency = client.Stale
+			p.Consistency = rest.Stale
 		}
-		page, err := c.Admin().Audit(ctx, filter, p)
+		page, err := client.Call(ctx, c, rest.ListAuditRecords, p, nil)
 		if err != nil {
 			return "", err
 		}

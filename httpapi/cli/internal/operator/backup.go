@@ -94,14 +94,14 @@ func createBackup(
 		if term.NewScreen(a.Stdout, a.Getenv).TTY {
 			return nil, command.Usagef("standard output is a terminal: redirect it, or name a file")
 		}
-		return c.Backups().Create(ctx, in, progress("Backing up", a.Stdout))
+		return c.CreateBackup(ctx, in, progress("Backing up", a.Stdout))
 	}
 	if err := checkBackupPath(path); err != nil {
 		return nil, err
 	}
 	for attempt := 1; ; attempt++ {
 		err = command.ReplaceFileWith(path, func(f *os.File) (err error) {
-			if entry, err = c.Backups().Create(ctx, in, progress("Backing up", f)); err != nil {
+			if entry, err = c.CreateBackup(ctx, in, progress("Backing up", f)); err != nil {
 				return err
 			}
 			return checkBackup(
@@ -174,11 +174,11 @@ that is named beside it. -o json adds each archive's SHA-256.`,
 		Example: "  cairn backup list",
 		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
-			catalog, err := c.Backups().List(ctx)
+			catalog, err := client.Call(ctx, c, rest.ListBackups, nil, nil)
 			if err != nil {
 				return err
 			}
-			nodes, err := c.Admin().Nodes(ctx)
+			nodes, err := client.Call(ctx, c, rest.ListNodes, rest.Read{}, nil)
 			if err != nil {
 				return err
 			}

@@ -166,7 +166,10 @@ func (b *bundle) cluster(ctx context.Context, c *client.Client) error {
 		{"cluster.json", func(context.Context) (any, error) { return status.Cluster, statusErr }},
 		{"nodes.json", func(context.Context) (any, error) { return nodes, statusErr }},
 		{"partitions.json", func(context.Context) (any, error) { return status.Partitions, statusErr }},
-		{"snapshots.json", func(ctx context.Context) (any, error) { return c.Admin().Snapshots(ctx) }},
+		{"snapshots.json", func(ctx context.Context) (any, error) {
+			return client.Call(ctx, c, rest.ListSnapshots,
+				nil, nil)
+		}},
 	} {
 		if err := b.add(ctx, entry.name, func(ctx context.Context) ([]byte, error) {
 			v, err := entry.get(ctx)
@@ -203,7 +206,9 @@ func (b *bundle) nodes(ctx context.Context, c *client.Client, nodes *rest.Nodes)
 	}
 	var pages []page
 	for _, dir := range slices.Sorted(maps.Keys(bases)) {
-		for _, p := range []string{"/metrics", "/readyz?verbose", "/livez?verbose"} {
+		for _, p := range []string{
+			rest.GetMetrics.Path, rest.CheckReadiness.Path + "?verbose", rest.CheckLiveness.Path + "?verbose",
+		} {
 			name := dir + strings.TrimSuffix(p, "?verbose") + ".txt"
 			pages = append(pages, page{
 				name, prefetch(ctx, func(ctx context.Context) ([]byte, error) {
@@ -227,7 +232,7 @@ func (b *bundle) nodes(ctx context.Context, c *client.Client, nodes *rest.Nodes)
 	for i, addr := range c.Addrs {
 		name := fmt.Sprintf("admin/%d/metrics.txt", i+1)
 		err := b.add(ctx, name, func(ctx context.Context) ([]byte, error) {
-			return getAsAdmin(ctx, c, addr+"/metrics")
+			return getAsAdmin(ctx, c, addr+rest.GetMetrics.Path)
 		})
 		if err != nil {
 			return err
@@ -261,7 +266,7 @@ func (b *bundle) profiles(ctx context.Context, hc *http.Client, ports []string) 
 	for i, port := range ports {
 		base := strings.TrimSuffix(port, "/")
 		for _, p := range []struct{ name, path string }{
-			{"metrics.txt", "/metrics"},
+			{"metrics.txt", rest.GetMetrics.Path},
 			{"log.txt", "/debug/log?lines=2048"},
 			{"goroutines.txt", "/debug/pprof/goroutine?debug=2"},
 			{"heap.pprof", "/debug/pprof/heap"},

@@ -42,11 +42,12 @@ partition could not be checked.`,
 				return err
 			}
 			c.Timeout = timeout
-			out, err := c.Admin().CheckConsistency(ctx, ids)
+			out, err := client.Call(ctx, c, rest.CheckConsistency, nil,
+				rest.NewConsistencyCheck{Partitions: ids})
 			if err != nil {
 				return err
 			}
-			nodes, err := c.Admin().Nodes(ctx)
+			nodes, err := client.Call(ctx, c, rest.ListNodes, rest.Read{}, nil)
 			if err != nil {
 				return err
 			}

@@ -36,7 +36,7 @@ expiry of each node's certificate, and the removed nodes that still have the key
 		Args: cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			return a.Show(ctx, watch, func(ctx context.Context) (command.View, error) {
-				keys, err := c.Admin().Keys(ctx)
+				keys, err := client.Call(ctx, c, rest.GetKeys, nil, nil)
 				return command.View{Body: keys, Text: func(p *term.Page) { printKeys(p, keys) }}, err
 			})
 		}),
@@ -119,7 +119,7 @@ obtains the keys when it returns. Ctrl-C stops only the waiting.`,
 		Example: "  cairn operator rotate-keys\n  cairn remove --node n4 --force && cairn operator rotate-keys --team-tokens",
 		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
-			begun, err := c.Admin().RotateKeys(ctx, in)
+			begun, err := client.Call(ctx, c, rest.RotateKeys, nil, in)
 			if err != nil {
 				return fmt.Errorf(
 					"%w\n\"cairn operator keys\" shows the current generation and any rotation in progress", err,
@@ -152,7 +152,7 @@ func awaitRotation(
 	status := a.StatusLine()
 	last := "The rotation has started"
 	for {
-		switch keys, err := c.Admin().Keys(ctx); {
+		switch keys, err := client.Call(ctx, c, rest.GetKeys, nil, nil); {
 		case err == nil && keys.Generation >= generation && keys.Phase == rest.PhaseComplete &&
 			len(lagging(keys, false)) == 0:
 			status.Finish(func(int) string { return "The keys are rotated." })

@@ -53,7 +53,7 @@ directory of a node that has left cannot be reused: rejoin with a new one.`,
 			if name == "" {
 				name = "self"
 			}
-			n, err := c.Admin().Leave(ctx, name)
+			n, err := client.Call(ctx, c, rest.DecommissionNode, rest.NodePath{Node: name}, nil)
 			if err != nil {
 				return err
 			}
@@ -86,7 +86,8 @@ it. Its data directory cannot be reused.`,
 					"removal is permanent and only for dead nodes; confirm with --force. For a live node use \"cairn leave\"",
 				)
 			}
-			n, err := c.Admin().Remove(ctx, node)
+			n, err := client.Call(ctx, c, rest.RemoveNode,
+				rest.RemoveNodeParams{Node: node, Force: true}, nil)
 			if err != nil {
 				return err
 			}
@@ -117,7 +118,7 @@ undrain". The node keeps its replicas as followers.`,
 		Example: "  cairn drain --node n2",
 		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
-			n, err := c.Admin().Drain(ctx, node)
+			n, err := client.Call(ctx, c, rest.DrainNode, rest.NodePath{Node: node}, nil)
 			if err != nil {
 				return err
 			}
@@ -141,7 +142,7 @@ func undrainCommand(a *command.App) *cobra.Command {
 		Example: "  cairn undrain --node n2",
 		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
-			n, err := c.Admin().Undrain(ctx, node)
+			n, err := client.Call(ctx, c, rest.UndrainNode, rest.NodePath{Node: node}, nil)
 			if err != nil {
 				return err
 			}
@@ -247,11 +248,11 @@ func await(
 // pollNode fetches a node's progress. It also adds the other nodes' addresses to c, because the
 // responding node may be the one that is leaving.
 func pollNode(ctx context.Context, c *client.Client, n *rest.Node) (nodeProgress, *rest.Node, error) {
-	nodes, err := c.Admin().Nodes(ctx)
+	nodes, err := client.Call(ctx, c, rest.ListNodes, rest.Read{}, nil)
 	if err != nil {
 		return nodeProgress{}, nil, err
 	}
-	parts, err := c.Admin().Partitions(ctx)
+	parts, err := client.Call(ctx, c, rest.ListPartitions, rest.Read{}, nil)
 	if err != nil {
 		return nodeProgress{}, nil, err
 	}

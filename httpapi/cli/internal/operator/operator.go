@@ -141,11 +141,12 @@ later.`,
 			if err != nil {
 				return err
 			}
-			p, err := c.Admin().Transfer(ctx, ids[0], args[1])
+			p, err := client.Call(ctx, c, rest.TransferLeadership, rest.PartitionPath{Partition: ids[0]},
+				rest.NewLeader{To: args[1]})
 			if err != nil {
 				return err
 			}
-			nodes, err := c.Admin().Nodes(ctx)
+			nodes, err := client.Call(ctx, c, rest.ListNodes, rest.Read{}, nil)
 			if err != nil {
 				return err
 			}

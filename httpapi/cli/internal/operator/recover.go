@@ -47,11 +47,12 @@ Without --accept-loss, the command only shows what it would do.`,
 			if err != nil {
 				return err
 			}
-			out, err := c.Admin().Recover(ctx, ids, accept)
+			out, err := client.Call(ctx, c, rest.RecoverPartitions, nil,
+				rest.Recover{Partitions: ids, AcceptLoss: accept})
 			if err != nil {
 				return err
 			}
-			nodes, err := c.Admin().Nodes(ctx)
+			nodes, err := client.Call(ctx, c, rest.ListNodes, rest.Read{}, nil)
 			if err != nil {
 				return err
 			}

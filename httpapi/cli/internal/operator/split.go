@@ -44,7 +44,8 @@ halves the partition again.`,
 				slot = fsm.Slot((int(p.Slots[0]) + int(p.Slots[1]) + 1) / 2)
 			}
 		}
-		split, err := c.Admin().Split(ctx, id, slot)
+		split, err := client.Call(ctx, c, rest.SplitPartition, rest.PartitionPath{Partition: id},
+			rest.NewSplit{At: slot})
 		if fsm.KindOf(err) == fsm.OutcomeUnknown {
 			return fmt.Errorf("%w.\nTo retry without splitting twice, run: cairn partitions split %d --at %d",
 				err, id, slot)

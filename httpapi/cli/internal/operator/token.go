@@ -87,12 +87,14 @@ func tokenCreate(a *command.App) *cobra.Command {
 // createToken creates a judge or display token through its hunt, which needs no admin.
 func createToken(ctx context.Context, c *client.Client, in rest.NewToken, name string) (*rest.TokenCreated, error) {
 	if in.Role == "judge" {
-		return c.Inbox(in.Hunt).CreateJudge(ctx, rest.NewHuntToken{Name: cmp.Or(name, "Judge"), TTL: in.TTL})
+		return client.Call(ctx, c, rest.CreateJudge, rest.HuntPath{Hunt: in.Hunt},
+			rest.NewHuntToken{Name: cmp.Or(name, "Judge"), TTL: in.TTL})
 	}
 	if in.Role == "display" {
-		return c.Displays(in.Hunt).Create(ctx, rest.NewHuntToken{Name: cmp.Or(name, "Display"), TTL: in.TTL})
+		return client.Call(ctx, c, rest.CreateDisplay, rest.HuntPath{Hunt: in.Hunt},
+			rest.NewHuntToken{Name: cmp.Or(name, "Display"), TTL: in.TTL})
 	}
-	return c.Admin().CreateToken(ctx, in)
+	return client.Call(ctx, c, rest.CreateToken, nil, in)
 }
 
 // tokenScope selects the tokens of one hunt that its organizers manage. The zero value selects all tokens.
@@ -113,18 +115,23 @@ func tokenRevoke(a *command.App) *cobra.Command {
 		Short: "Revoke a token, with the judges, displays and webhooks that it created",
 		Args:  cobra.ExactArgs(1),
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			revoke := c.Admin().RevokeToken
+			var err error
 			switch {
 			case scope.judgesOf != "":
-				revoke = c.Inbox(fsm.HuntID(scope.judgesOf)).RevokeJudge
+				judge := rest.JudgePath{Hunt: fsm.HuntID(scope.judgesOf), Judge: args[0]}
+				_, err = client.Call(ctx, c, rest.RevokeJudge, judge, nil)
 			case scope.displaysOf != "":
-				revoke = c.Displays(fsm.HuntID(scope.displaysOf)).Revoke
-			case !yes:
-				if err := checkNoDependents(ctx, c, args[0]); err != nil {
-					return err
+				display := rest.DisplayPath{Hunt: fsm.HuntID(scope.displaysOf), Display: args[0]}
+				_, err = client.Call(ctx, c, rest.RevokeDisplay, display, nil)
+			default:
+				if !yes {
+					if err := checkNoDependents(ctx, c, args[0]); err != nil {
+						return err
+					}
 				}
+				_, err = client.Call(ctx, c, rest.RevokeToken, rest.TokenPath{ID: args[0]}, nil)
 			}
-			if err := revoke(ctx, args[0]); err != nil {
+			if err != nil {
 				return err
 			}
 			fmt.Fprintf(a.Stderr, "Revoked token %s.\n", args[0])
@@ -178,14 +185,15 @@ func tokenList(a *command.App) *cobra.Command {
 // listTokens returns the tokens of a scope, and the response that holds them.
 func listTokens(ctx context.Context, c *client.Client, scope tokenScope) (tokens []rest.Token, body any, err error) {
 	if scope.displaysOf != "" {
-		list, err := c.Displays(fsm.HuntID(scope.displaysOf)).List(ctx)
+		list, err := client.Call(ctx, c, rest.ListDisplays,
+			rest.HuntPath{Hunt: fsm.HuntID(scope.displaysOf)}, nil)
 		if err != nil {
 			return nil, nil, err
 		}
 		return list.Displays, list, nil
 	}
 	if scope.judgesOf != "" {
-		list, err := c.Inbox(fsm.HuntID(scope.judgesOf)).Judges(ctx)
+		list, err := client.Call(ctx, c, rest.ListJudges, rest.HuntPath{Hunt: fsm.HuntID(scope.judgesOf)}, nil)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -193,7 +201,8 @@ func listTokens(ctx context.Context, c *client.Client, scope tokenScope) (tokens
 	}
 	tokens = []rest.Token{}
 	err = command.Pages(func(token string) (string, error) {
-		page, err := c.Admin().Tokens(ctx, client.Page{Size: command.MaxPage, Token: token})
+		page, err := client.Call(ctx, c, rest.ListTokens,
+			rest.Page{PageSize: command.MaxPage, PageToken: token}, nil)
 		if err != nil {
 			return "", err
 		}

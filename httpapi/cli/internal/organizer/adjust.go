@@ -47,7 +47,8 @@ undo" reverses it. KIND is one of:
 					return err
 				}
 			}
-			adj, err := c.Adjust(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), in, key)
+			adj, err := client.Call(ctx, c, rest.AdjustTeam,
+				rest.TeamPath{Hunt: fsm.HuntID(args[0]), Team: fsm.TeamID(args[1])}, in, client.WithKey(key))
 			if err != nil {
 				return err
 			}
@@ -101,7 +102,11 @@ adjustment and its reversal stay in the timeline. Repeating the command has no e
 		Args:              cobra.ExactArgs(3),
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			adj, err := c.UndoAdjustment(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), args[2], reason, "")
+			adj, err := client.Call(ctx, c, rest.UndoAdjustment,
+				rest.UndoAdjustmentParams{
+					Hunt: fsm.HuntID(args[0]), Team: fsm.TeamID(args[1]), Adjustment: args[2], Reason: reason,
+				},
+				nil)
 			if err != nil {
 				return err
 			}
@@ -128,8 +133,9 @@ identifies the team.`,
 			}
 			all := &rest.Timeline{Events: []rest.Event{}}
 			err = command.Pages(func(token string) (string, error) {
-				page, err := c.Timeline(ctx, fsm.HuntID(args[0]), team,
-					client.Page{Size: command.MaxPage, Token: token})
+				page, err := client.Call(ctx, c, rest.GetTimeline,
+					rest.TeamPage{Hunt: fsm.HuntID(args[0]), Team: team, PageSize: command.MaxPage, PageToken: token},
+					nil)
 				if err != nil {
 					return "", err
 				}

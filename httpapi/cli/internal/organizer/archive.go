@@ -43,7 +43,8 @@ Without -f, the archive goes to standard output, or to HUNT.zip if that is a ter
 			export := func(w io.Writer) error {
 				defer line.Clear()
 				out.Writer = w
-				return c.Data().Export(ctx, fsm.HuntID(args[0]), results, out)
+				return client.Download(ctx, c, rest.ExportHunt,
+					rest.ExportParams{Hunt: fsm.HuntID(args[0]), Results: results}, out)
 			}
 			if file == "-" || file == "" && !term.NewScreen(a.Stdout, a.Getenv).TTY {
 				return export(a.Stdout)
@@ -127,7 +128,7 @@ func sendArchive(
 
 func createFromArchive(ctx context.Context, a *command.App, c *client.Client, path string, id fsm.HuntID) error {
 	send := func(archive *io.SectionReader) (*rest.ArchiveImport, error) {
-		return c.Data().ImportArchive(ctx, archive, id, false)
+		return client.Call(ctx, c, rest.ImportArchive, rest.ImportArchiveParams{ID: id}, archive)
 	}
 	return sendArchive(a, path, send, func(p *term.Page, r *rest.ArchiveImport) {
 		if r.Created {
@@ -152,7 +153,7 @@ func replayArchive(ctx context.Context, a *command.App, hunt fsm.HuntID, path st
 	}
 	defer c.HTTP.CloseIdleConnections()
 	send := func(archive *io.SectionReader) (*rest.ArchiveImport, error) {
-		return c.Data().ImportResults(ctx, hunt, archive)
+		return client.Call(ctx, c, rest.ImportResults, rest.HuntPath{Hunt: hunt}, archive)
 	}
 	return sendArchive(a, path, send, func(p *term.Page, r *rest.ArchiveImport) {
 		p.Printf("Imported %s with %s (%s replayed) and %s.\n",

@@ -49,12 +49,12 @@ are rejected at 90%, and all play stops at 95%. Deleting, resetting and erasing 
 func getOrSetBudget(ctx context.Context, c *client.Client, args []string) (*rest.Budget, error) {
 	hunt := fsm.HuntID(args[0])
 	if len(args) == 1 {
-		return c.Admin().Budget(ctx, hunt)
+		return client.Call(ctx, c, rest.GetBudget, rest.HuntRead{Hunt: hunt}, nil)
 	}
 	for unit, bytes := range map[string]int64{"mib": 1 << 20, "gib": 1 << 30} {
 		number, found := strings.CutSuffix(strings.ToLower(args[1]), unit)
 		if n, err := strconv.ParseInt(strings.TrimSpace(number), 10, 32); found && err == nil {
-			return c.Admin().SetBudget(ctx, hunt, n*bytes)
+			return client.Call(ctx, c, rest.SetBudget, rest.HuntPath{Hunt: hunt}, rest.NewBudget{Bytes: n * bytes})
 		}
 	}
 	return nil, command.Usagef("SIZE must be a whole number of MiB or GiB, as in 512MiB")

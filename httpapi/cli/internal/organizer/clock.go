@@ -33,7 +33,8 @@ start with "cairn team update HUNT TEAM --starts-at ''".`,
 			if err != nil {
 				return err
 			}
-			t, err := c.Start(ctx, fsm.HuntID(args[0]), team, in, "")
+			t, err := client.Call(ctx, c, rest.StartClock,
+				rest.TeamPath{Hunt: fsm.HuntID(args[0]), Team: team}, in)
 			if err != nil {
 				return err
 			}
@@ -49,7 +50,7 @@ func teamArgument(ctx context.Context, c *client.Client, args []string) (fsm.Tea
 	if len(args) > 1 {
 		return fsm.TeamID(args[1]), nil
 	}
-	who, err := c.WhoAmI(ctx)
+	who, err := client.Call(ctx, c, rest.GetWhoAmI, rest.SessionParams{}, nil)
 	if err != nil {
 		return "", err
 	}

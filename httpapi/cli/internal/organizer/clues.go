@@ -21,7 +21,7 @@ func playingTeam(ctx context.Context, c *client.Client, flag string) (fsm.TeamID
 	if flag != "" {
 		return fsm.TeamID(flag), nil
 	}
-	who, err := c.WhoAmI(ctx)
+	who, err := client.Call(ctx, c, rest.GetWhoAmI, rest.SessionParams{}, nil)
 	if err != nil {
 		return "", err
 	}
@@ -49,7 +49,8 @@ identifies the team; organizers select one with --team.`,
 			if err != nil {
 				return err
 			}
-			list, err := c.Clues(ctx, fsm.HuntID(args[0]), team, client.Default)
+			list, err := client.Call(ctx, c, rest.ListClues,
+				rest.CluesParams{Hunt: fsm.HuntID(args[0]), Team: team}, nil)
 			if err != nil {
 				return err
 			}
@@ -188,9 +189,10 @@ CLUE" lists a clue's hints with their prices and the times when they become avai
 			if err != nil {
 				return err
 			}
-			h, err := c.TakeHint(ctx, fsm.HuntID(args[0]), team, rest.NewHint{
-				Clue: fsm.ClueID(args[1]), Hint: args[2], Player: player,
-			}, key)
+			h, err := client.Call(ctx, c, rest.TakeHint,
+				rest.TeamPath{Hunt: fsm.HuntID(args[0]), Team: team}, rest.NewHint{
+					Clue: fsm.ClueID(args[1]), Hint: args[2], Player: player,
+				}, client.WithKey(key))
 			if err != nil {
 				return err
 			}

@@ -29,7 +29,9 @@ be used again. To keep a team but take it off the leaderboard, use "cairn team u
 				return command.Usagef("this permanently deletes team %s with its events and photos; confirm with --yes",
 					args[1])
 			}
-			if err := c.Data().DeleteTeam(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), key); err != nil {
+			if _, err := client.Call(ctx, c, rest.DeleteTeam,
+				rest.TeamPath{Hunt: fsm.HuntID(args[0]), Team: fsm.TeamID(args[1])}, nil,
+				client.WithKey(key)); err != nil {
 				return err
 			}
 			fmt.Fprintf(a.Stderr, "Deleted team %s.\n", args[1])
@@ -57,7 +59,8 @@ start that it took itself. The team keeps its profile, token and join code.`,
 				return command.Usagef("this permanently deletes the play and the photos of team %s; confirm with --yes",
 					args[1])
 			}
-			t, err := c.Data().ResetTeam(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), key)
+			t, err := client.Call(ctx, c, rest.ResetTeam,
+				rest.TeamPath{Hunt: fsm.HuntID(args[0]), Team: fsm.TeamID(args[1])}, nil, client.WithKey(key))
 			if err != nil {
 				return err
 			}
@@ -101,7 +104,7 @@ Close the hunt first: what teams send after the erasure is kept.`,
 				in.Teams = append(in.Teams, fsm.TeamID(team))
 			}
 			line := a.StatusLine()
-			e, err := c.Data().Erase(ctx, fsm.HuntID(args[0]), in, func(e *rest.Erasure) {
+			e, err := c.Erase(ctx, fsm.HuntID(args[0]), in, func(e *rest.Erasure) {
 				line.Update(func(int) string { return "Erased " + term.Count(e.Teams, "team") })
 			})
 			line.Clear()
@@ -136,7 +139,7 @@ has no date if the hunt keeps everything, or if it has not played and the hunt h
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			r, err := c.Data().Retention(ctx, fsm.HuntID(args[0]))
+			r, err := client.Call(ctx, c, rest.GetRetention, rest.HuntPath{Hunt: fsm.HuntID(args[0])}, nil)
 			if err != nil {
 				return err
 			}

@@ -49,7 +49,7 @@ command continues on another. A reset event reports that events were omitted.`,
 			}
 			printed := 0
 			done := errors.New("done")
-			err := c.Events().Stream(ctx, fsm.HuntID(args[0]), after, func(e client.ServerEvent) error {
+			err := c.StreamEvents(ctx, fsm.HuntID(args[0]), after, func(e client.ServerEvent) error {
 				c.Attempts = eventAttempts // a wrong address still fails quickly
 				if len(types) > 0 && !slices.Contains(types, e.Type) {
 					return nil
@@ -116,7 +116,8 @@ the notice can then download the file, which keeps its metadata, such as a photo
 				in.Teams = append(in.Teams, fsm.TeamID(team))
 			}
 			return a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-				n, err := c.Events().SendNotice(ctx, fsm.HuntID(args[0]), in, key)
+				n, err := client.Call(ctx, c, rest.SendNotice, rest.HuntPath{Hunt: fsm.HuntID(args[0])},
+					in, client.WithKey(key))
 				if err != nil {
 					return err
 				}
@@ -138,7 +139,7 @@ func noticeList(a *command.App) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			list, err := c.Events().Notices(ctx, fsm.HuntID(args[0]))
+			list, err := client.Call(ctx, c, rest.ListNotices, rest.HuntPath{Hunt: fsm.HuntID(args[0])}, nil)
 			if err != nil {
 				return err
 			}

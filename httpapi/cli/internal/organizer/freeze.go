@@ -37,7 +37,7 @@ The command overrides freeze_at in the hunt's document until you change that fie
 					)
 				}
 			}
-			h, err := c.Standings().Freeze(ctx, fsm.HuntID(args[0]), in)
+			h, err := client.Call(ctx, c, rest.FreezeHunt, rest.HuntPath{Hunt: fsm.HuntID(args[0])}, in)
 			return emitFreeze(a, h, err)
 		}),
 	}
@@ -52,7 +52,7 @@ func huntReveal(a *command.App) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			h, err := c.Standings().Reveal(ctx, fsm.HuntID(args[0]))
+			h, err := client.Call(ctx, c, rest.RevealHunt, rest.HuntPath{Hunt: fsm.HuntID(args[0])}, nil)
 			return emitFreeze(a, h, err)
 		}),
 	}

@@ -61,7 +61,9 @@ FILE may also be an archive from "hunt export". "cairn replay" then imports its 
 			if err != nil {
 				return err
 			}
-			h, created, err := c.CreateHunt(ctx, doc.JSON())
+			var created bool
+			h, err := client.Call(ctx, c, rest.CreateHunt, nil,
+				doc.JSON(), client.SaveCreated(&created))
 			if err != nil {
 				return err
 			}
@@ -118,14 +120,16 @@ a solve counts if it lies within the new schedule, at the clue's new value. But:
 			}
 			var before *rest.Hunt
 			if etag == "" {
-				if before, etag, err = c.Hunt(ctx, doc.ID); err != nil {
+				if before, err = client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: doc.ID},
+					nil, client.SaveETag(&etag)); err != nil {
 					return err
 				}
 			}
 			if err := uploadFiles(ctx, a, c, files); err != nil { // first, so that no team sees a link before its file
 				return err
 			}
-			h, _, err := c.PutHunt(ctx, doc.ID, etag, doc.JSON())
+			h, err := client.Call(ctx, c, rest.ReplaceHunt, rest.HuntPath{Hunt: doc.ID},
+				doc.JSON(), client.IfMatch(etag))
 			if err != nil {
 				return err
 			}
@@ -170,7 +174,7 @@ func warnEdit(a *command.App, h *rest.Hunt, doc *document.Document) {
 // warnRemovedClues warns about solved clues that are no longer in the hunt, so that an accidental
 // change of an ID can be reverted in time.
 func warnRemovedClues(ctx context.Context, a *command.App, c *client.Client, doc *document.Document) {
-	stats, err := c.Standings().Stats(ctx, doc.ID, client.Default)
+	stats, err := client.Call(ctx, c, rest.GetStats, rest.HuntRead{Hunt: doc.ID}, nil)
 	if err != nil {
 		return // the update succeeded; the warning is best effort
 	}
@@ -214,14 +218,16 @@ func huntShow(a *command.App) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			h, etag, err := c.Hunt(ctx, fsm.HuntID(args[0]))
+			var etag string
+			h, err := client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: fsm.HuntID(args[0])},
+				nil, client.SaveETag(&etag))
 			if err != nil {
 				return err
 			}
 			if a.WantsJSON() {
 				return a.PrintJSON(h)
 			}
-			stats, err := c.Standings().Stats(ctx, h.ID, client.Default)
+			stats, err := client.Call(ctx, c, rest.GetStats, rest.HuntRead{Hunt: h.ID}, nil)
 			if k := fsm.KindOf(err); err != nil && k != fsm.Unauthenticated && k != fsm.Forbidden {
 				return err
 			}
@@ -285,7 +291,8 @@ func huntState(a *command.App, verb, state, short string) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			h, err := c.SetHuntState(ctx, fsm.HuntID(args[0]), rest.HuntState{State: state, Reason: reason})
+			h, err := client.Call(ctx, c, rest.SetHuntState, rest.HuntPath{Hunt: fsm.HuntID(args[0])},
+				rest.HuntState{State: state, Reason: reason})
 			if err != nil {
 				return err
 			}
@@ -337,7 +344,8 @@ an archive of "hunt export".`,
 						"confirm with --yes", args[0],
 				)
 			}
-			if err := c.DeleteHunt(ctx, fsm.HuntID(args[0])); err != nil {
+			_, err := client.Call(ctx, c, rest.DeleteHunt, rest.HuntPath{Hunt: fsm.HuntID(args[0])}, nil)
+			if err != nil {
 				return err
 			}
 			fmt.Fprintf(a.Stderr, "Deleted hunt %s.\n", args[0])

@@ -20,10 +20,12 @@ func inboxCommand(a *command.App) *cobra.Command {
 }
 
 // allItems returns all pages of a list of the inbox.
-func allItems(ctx context.Context, inbox client.Inbox, state, kind string) (*rest.Inbox, error) {
+func allItems(ctx context.Context, c *client.Client, hunt fsm.HuntID, state, kind string) (*rest.Inbox, error) {
 	all := &rest.Inbox{Inbox: []rest.InboxItem{}}
 	return all, command.Pages(func(token string) (string, error) {
-		page, err := inbox.List(ctx, state, kind, client.Page{Size: command.MaxPage, Token: token})
+		page, err := client.Call(ctx, c, rest.ListInbox,
+			rest.InboxParams{Hunt: hunt, State: state, Kind: kind, PageSize: command.MaxPage, PageToken: token},
+			nil)
 		if err != nil {
 			return "", err
 		}
@@ -44,7 +46,7 @@ closed, latest first. "cairn media photos --pending --save DIR" downloads the ph
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			all, err := allItems(ctx, c.Inbox(fsm.HuntID(args[0])), state, kind)
+			all, err := allItems(ctx, c, fsm.HuntID(args[0]), state, kind)
 			if err != nil {
 				return err
 			}
@@ -86,7 +88,8 @@ func inboxShow(a *command.App) *cobra.Command {
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			item, err := c.Inbox(fsm.HuntID(args[0])).Item(ctx, args[1])
+			item, err := client.Call(ctx, c, rest.GetInboxItem,
+				rest.ItemPath{Hunt: fsm.HuntID(args[0]), Item: args[1]}, nil)
 			if err != nil {
 				return err
 			}
@@ -114,22 +117,22 @@ func inboxShow(a *command.App) *cobra.Command {
 }
 
 // decisionCommand completes a command whose arguments begin with HUNT ITEM.
-func decisionCommand(
+func decisionCommand[In any](
 	a *command.App, cmd *cobra.Command,
-	decide func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error),
+	e rest.Endpoint[rest.ItemPath, In, rest.InboxItem], body func(args []string) In,
 ) *cobra.Command {
 	var key string
 	var takeOver bool
 	cmd.Args = cobra.ExactArgs(strings.Count(cmd.Use, " "))
 	cmd.ValidArgsFunction = a.CompleteHunt
 	cmd.RunE = a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-		inbox := c.Inbox(fsm.HuntID(args[0]))
+		path := rest.ItemPath{Hunt: fsm.HuntID(args[0]), Item: args[1]}
 		if takeOver {
-			if _, err := inbox.Release(ctx, args[1], rest.NewClaim{TakeOver: true}); err != nil {
+			if _, err := client.Call(ctx, c, rest.ReleaseInboxItem, path, rest.NewClaim{TakeOver: true}); err != nil {
 				return err
 			}
 		}
-		item, err := decide(ctx, inbox, args, key)
+		item, err := client.Call(ctx, c, e, path, body(args), client.WithKey(key))
 		if err != nil {
 			return err
 		}
@@ -147,10 +150,9 @@ func inboxAnswer(a *command.App) *cobra.Command {
 		Use: "answer HUNT ITEM TEXT", Short: "Answer a question",
 		Example: `  cairn inbox answer lighthouse red.12 "Look behind the anchor."`,
 	}
-	return decisionCommand(a,
-		cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
-			return inbox.Answer(ctx, args[1], rest.NewReply{Text: args[2]}, key)
-		})
+	return decisionCommand(a, cmd, rest.AnswerQuestion, func(args []string) rest.NewReply {
+		return rest.NewReply{Text: args[2]}
+	})
 }
 
 func inboxAccept(a *command.App) *cobra.Command {
@@ -161,10 +163,7 @@ func inboxAccept(a *command.App) *cobra.Command {
 	}
 	cmd.Flags().Int64Var(&in.Bonus, "bonus", 0, "`POINTS` in addition to the clue's")
 	cmd.Flags().StringVar(&in.Text, "text", "", "a comment, which the team sees")
-	return decisionCommand(a,
-		cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
-			return inbox.Accept(ctx, args[1], in, key)
-		})
+	return decisionCommand(a, cmd, rest.AcceptPhoto, func([]string) rest.NewAcceptance { return in })
 }
 
 func inboxReject(a *command.App) *cobra.Command {
@@ -174,18 +173,12 @@ func inboxReject(a *command.App) *cobra.Command {
 		Example: `  cairn inbox reject lighthouse red.14 --reason "The lighthouse is not in the picture."`,
 	}
 	cmd.Flags().StringVar(&in.Reason, "reason", "", "the `REASON`, which the team sees")
-	return decisionCommand(a,
-		cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
-			return inbox.Reject(ctx, args[1], in, key)
-		})
+	return decisionCommand(a, cmd, rest.RejectInboxItem, func([]string) rest.NewRejection { return in })
 }
 
 func inboxReopen(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{Use: "reopen HUNT ITEM", Short: "Reverse a decision and its effect on the score"}
-	return decisionCommand(a,
-		cmd, func(ctx context.Context, inbox client.Inbox, args []string, key string) (*rest.InboxItem, error) {
-			return inbox.Reopen(ctx, args[1], key)
-		})
+	return decisionCommand(a, cmd, rest.ReopenInboxItem, func([]string) rest.None { return nil })
 }
 
 func inboxAsk(a *command.App) *cobra.Command {
@@ -202,8 +195,9 @@ func inboxAsk(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			q, err := c.Inbox(fsm.HuntID(args[0])).Ask(ctx, team,
-				rest.NewRequest{Clue: fsm.ClueID(clue), Text: args[1]}, key)
+			q, err := client.Call(ctx, c, rest.AskQuestion,
+				rest.TeamPath{Hunt: fsm.HuntID(args[0]), Team: team},
+				rest.NewRequest{Clue: fsm.ClueID(clue), Text: args[1]}, client.WithKey(key))
 			if err != nil {
 				return err
 			}

@@ -17,8 +17,8 @@ import (
 func leaderboardCommand(a *command.App) *cobra.Command {
 	var limit int
 	var format string
-	var watch, strong, history bool
-	var which client.Board
+	var watch, strong, history, all, public bool
+	var which rest.LeaderboardParams
 	cmd := &cobra.Command{
 		Use:     "leaderboard HUNT",
 		Aliases: []string{"board"},
@@ -33,12 +33,18 @@ func leaderboardCommand(a *command.App) *cobra.Command {
 			if limit < 0 {
 				return command.Usagef("--limit must not be negative")
 			}
-			if history && (strong || which.All || which.Public) {
+			if history && (strong || all || public) {
 				return command.Usagef("--history cannot be combined with --strong, --all or --public")
 			}
-			cons := client.Default
+			which.Hunt = fsm.HuntID(args[0])
+			if all {
+				which.Include = "all"
+			}
+			if public {
+				which.View = "public"
+			}
 			if strong {
-				cons = client.Strong
+				which.Consistency = rest.Strong
 			}
 			switch {
 			case format == "":
@@ -47,13 +53,14 @@ func leaderboardCommand(a *command.App) *cobra.Command {
 			case history || watch:
 				return command.Usagef("--format cannot be combined with --history or --watch")
 			default:
-				return c.Standings().WriteLeaderboard(ctx, fsm.HuntID(args[0]), which, cons, format, a.Stdout)
+				which.Format = format
+				return client.Download(ctx, c, rest.GetLeaderboard, which, a.Stdout)
 			}
 			return a.Show(ctx, watch, func(ctx context.Context) (command.View, error) {
 				if history {
 					return readHistory(ctx, c, fsm.HuntID(args[0]), which.Division, limit)
 				}
-				board, more, err := ReadBoard(ctx, c, fsm.HuntID(args[0]), which, limit, cons)
+				board, more, err := ReadBoard(ctx, c, which, limit)
 				if err != nil {
 					return command.View{}, err
 				}
@@ -63,9 +70,9 @@ func leaderboardCommand(a *command.App) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.IntVarP(&limit, "limit", "n", 100, "at most `N` rows; 0: all")
-	f.BoolVar(&which.All, "all", false, "also show the teams without a solve or a score")
+	f.BoolVar(&all, "all", false, "also show the teams without a solve or a score")
 	f.BoolVar(&history, "history", false, "show each change of the score of the first teams, at most 20")
-	f.BoolVar(&which.Public, "public", false, "during a freeze, show what everyone but organizers sees")
+	f.BoolVar(&public, "public", false, "during a freeze, show what everyone but organizers sees")
 	f.StringVar(&which.Division, "division", "", "only this `DIVISION`")
 	f.BoolVar(&strong, "strong", false,
 		"include every acknowledged submission, bypassing the 1 s cache; requires a token")
@@ -77,13 +84,15 @@ func leaderboardCommand(a *command.App) *cobra.Command {
 // ReadBoard returns the first limit rows (0: all) in one request, because pages
 // of a changing leaderboard can miss teams. more reports whether rows were left out.
 func ReadBoard(
-	ctx context.Context, c *client.Client, hunt fsm.HuntID, which client.Board, limit int, cons client.Consistency,
+	ctx context.Context, c *client.Client, which rest.LeaderboardParams, limit int,
 ) (b *rest.Leaderboard, more bool, err error) {
 	if 0 < limit && limit <= command.MaxPage {
-		b, err = c.Standings().Leaderboard(ctx, hunt, which, client.Page{Size: limit, Consistency: cons})
+		which.PageSize = limit
+		b, err = client.Call(ctx, c, rest.GetLeaderboard, which, nil)
 		return b, err == nil && b.NextPageToken != "", err
 	}
-	b, err = c.Standings().WholeLeaderboard(ctx, hunt, which, cons)
+	which.Paginate = new(false)
+	b, err = client.Call(ctx, c, rest.GetLeaderboard, which, nil)
 	more = err == nil && limit > 0 && len(b.Leaderboard) > limit
 	if more {
 		b.Leaderboard = b.Leaderboard[:limit]
@@ -120,7 +129,9 @@ const maxHistory = 20
 func readHistory(
 	ctx context.Context, c *client.Client, hunt fsm.HuntID, division string, limit int,
 ) (command.View, error) {
-	h, err := c.Standings().History(ctx, hunt, division, min(cmp.Or(limit, maxHistory), maxHistory))
+	h, err := client.Call(ctx, c, rest.GetLeaderboardHistory,
+		rest.HistoryParams{Hunt: hunt, Division: division, Top: min(cmp.Or(limit, maxHistory), maxHistory)},
+		nil)
 	return command.View{Body: h, Text: func(p *term.Page) {
 		t := term.NewTable("TEAM", "NAME", "@AT", ">SCORE")
 		for _, team := range h.History {

@@ -29,11 +29,11 @@ Without --yes, the command only compares the hunt's time with the server's clock
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			request := c.Data().Time
+			request := rest.GetHuntTime
 			if yes {
-				request = c.Data().RepairTime
+				request = rest.RepairHuntTime
 			}
-			t, err := request(ctx, fsm.HuntID(args[0]))
+			t, err := client.Call(ctx, c, request, rest.HuntPath{Hunt: fsm.HuntID(args[0])}, nil)
 			if err != nil {
 				return err
 			}

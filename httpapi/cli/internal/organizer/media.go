@@ -19,6 +19,7 @@ import (
 	"cairn/httpapi/cli/internal/huntfiles"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 )
 
 func mediaCommand(a *command.App) *cobra.Command {
@@ -66,7 +67,9 @@ backups, hunt files, and files with a token or a key are rejected.`,
 			}
 			progress, done := uploadProgress(a)
 			content := huntfiles.Observed{File: file, Progress: func(offset int64) { progress(offset, file.Size()) }}
-			m, err := c.Media().Upload(ctx, fsm.HuntID(args[0]), fsm.TeamID(team), content, file.Size())
+			m, err := client.Call(ctx, c, rest.UploadMedia,
+				rest.UploadMediaParams{Hunt: fsm.HuntID(args[0]), Team: fsm.TeamID(team)},
+				io.NewSectionReader(content, 0, file.Size()))
 			done()
 			if err != nil {
 				return err
@@ -88,13 +91,13 @@ func mediaGet(a *command.App) *cobra.Command {
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			if file == "-" {
-				return c.Media().Download(ctx, fsm.HuntID(args[0]), args[1], a.Stdout)
+				return c.DownloadMedia(ctx, fsm.HuntID(args[0]), args[1], a.Stdout)
 			}
 			f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
 			if err != nil {
 				return err
 			}
-			if err = errors.Join(c.Media().Download(ctx, fsm.HuntID(args[0]), args[1], f), f.Close()); err != nil {
+			if err = errors.Join(c.DownloadMedia(ctx, fsm.HuntID(args[0]), args[1], f), f.Close()); err != nil {
 				os.Remove(file)
 			}
 			return err
@@ -112,7 +115,9 @@ func mediaDelete(a *command.App) *cobra.Command {
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			return c.Media().Delete(ctx, fsm.HuntID(args[0]), args[1])
+			_, err := client.Call(ctx, c, rest.DeleteMedia,
+				rest.MediaPath{Hunt: fsm.HuntID(args[0]), Media: args[1]}, nil)
+			return err
 		}),
 	}
 }

@@ -44,7 +44,7 @@ accept" and "cairn inbox reject" decide one by its ITEM.`,
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			hunt := fsm.HuntID(args[0])
-			photos, err := listPhotos(ctx, c.Inbox(hunt), pending)
+			photos, err := listPhotos(ctx, c, hunt, pending)
 			if err != nil {
 				return err
 			}
@@ -64,14 +64,14 @@ accept" and "cairn inbox reject" decide one by its ITEM.`,
 }
 
 // listPhotos returns the photos in the inbox by team, oldest first.
-func listPhotos(ctx context.Context, inbox client.Inbox, onlyPending bool) ([]photo, error) {
+func listPhotos(ctx context.Context, c *client.Client, hunt fsm.HuntID, onlyPending bool) ([]photo, error) {
 	states := []string{"open", "closed"}
 	if onlyPending {
 		states = states[:1]
 	}
 	byItem := map[string]photo{} // one that is decided meanwhile is in both lists
 	for _, state := range states {
-		list, err := allItems(ctx, inbox, state, "photo")
+		list, err := allItems(ctx, c, hunt, state, "photo")
 		if err != nil {
 			return nil, err
 		}
@@ -102,7 +102,7 @@ func savePhotos(
 	defer root.Close()
 	for i, p := range photos {
 		var content bytes.Buffer
-		if err := c.Media().Download(ctx, hunt, p.ID, &content); fsm.KindOf(err) == fsm.NotFound {
+		if err := c.DownloadMedia(ctx, hunt, p.ID, &content); fsm.KindOf(err) == fsm.NotFound {
 			fmt.Fprintf(a.Stderr, "Warning: a photo of team %s for clue %s has been deleted.\n", p.Team, p.Clue)
 			continue
 		} else if err != nil {

@@ -83,7 +83,7 @@ func readSheets(ctx context.Context, c *client.Client, id fsm.HuntID, base strin
 	if err != nil {
 		return nil, err
 	}
-	h, _, err := c.Hunt(ctx, id)
+	h, err := client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: id}, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,8 @@ func allTeams(ctx context.Context, c *client.Client, id fsm.HuntID) (*rest.Teams
 func searchTeams(ctx context.Context, c *client.Client, id fsm.HuntID, search string) (*rest.Teams, error) {
 	all := &rest.Teams{Teams: []rest.Team{}}
 	return all, command.Pages(func(token string) (string, error) {
-		page, err := c.Teams(ctx, id, client.Page{Size: command.MaxPage, Token: token, Search: search})
+		page, err := client.Call(ctx, c, rest.ListTeams,
+			rest.TeamsParams{Hunt: id, PageSize: command.MaxPage, PageToken: token, Search: search}, nil)
 		if err != nil {
 			return "", err
 		}

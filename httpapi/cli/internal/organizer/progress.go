@@ -19,7 +19,7 @@ import (
 const maxOpenClues = 3
 
 func huntProgress(a *command.App) *cobra.Command {
-	var query client.ProgressQuery
+	var query rest.ProgressParams
 	var watch bool
 	cmd := &cobra.Command{
 		Use:   "progress HUNT",
@@ -36,7 +36,8 @@ clue, the earliest deadline first. The JSON output has each team's state of each
 				return command.Usagef("--limit must be positive")
 			}
 			return a.Show(ctx, watch, func(ctx context.Context) (command.View, error) {
-				report, err := c.Standings().Progress(ctx, fsm.HuntID(args[0]), query)
+				query.Hunt = fsm.HuntID(args[0])
+				report, err := client.Call(ctx, c, rest.GetProgress, query, nil)
 				return command.View{Body: report, Text: func(p *term.Page) { progressText(p, report) }}, err
 			})
 		}),

@@ -34,7 +34,7 @@ To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 			all := &rest.Rejudge{Changes: []rest.RejudgeChange{}}
 			began := time.Now()
 			status := a.StatusLine()
-			err := c.Guesses().Rejudge(ctx, fsm.HuntID(args[0]), in, func(step *rest.Rejudge) {
+			err := c.Rejudge(ctx, fsm.HuntID(args[0]), in, func(step *rest.Rejudge) {
 				step.Changes = append(all.Changes, step.Changes...)
 				all = step
 				status.Update(func(columns int) string {
@@ -88,7 +88,7 @@ func rejudgeText(before, after string) string {
 }
 
 func huntSubmissions(a *command.App) *cobra.Command {
-	var filter client.SubmissionFilter
+	var filter rest.HuntSubmissionsParams
 	var since string
 	var limit int
 	cmd := &cobra.Command{
@@ -109,8 +109,10 @@ func huntSubmissions(a *command.App) *cobra.Command {
 				if limit > 0 {
 					size = min(size, limit-len(all.Submissions))
 				}
-				page, err := c.Guesses().Submissions(ctx, fsm.HuntID(args[0]), filter,
-					client.Page{Size: size, Token: token})
+				filter.Hunt = fsm.HuntID(args[0])
+				filter.PageSize = size
+				filter.PageToken = token
+				page, err := client.Call(ctx, c, rest.ListHuntSubmissions, filter, nil)
 				if err != nil {
 					return "", err
 				}
@@ -160,9 +162,11 @@ apart are one row. If one should count, accept it with "cairn hunt rejudge --acc
 			if limit < 1 || limit > command.MaxPage {
 				return command.Usagef("--limit must be from 1 to %d", command.MaxPage)
 			}
-			list, err := c.Guesses().WrongAnswers(ctx, fsm.HuntID(args[0]), fsm.ClueID(clue), client.Page{
-				Size: limit, Consistency: client.Strong,
-			})
+			list, err := client.Call(ctx, c, rest.ListWrongAnswers,
+				rest.WrongAnswersParams{
+					Hunt: fsm.HuntID(args[0]), Clue: fsm.ClueID(clue), PageSize: limit, Consistency: rest.Strong,
+				},
+				nil)
 			if err != nil {
 				return err
 			}

@@ -30,9 +30,10 @@ HUNT CLUE" shows the price, and the time from which the clue can be skipped.`,
 			if err != nil {
 				return err
 			}
-			s, err := c.Skip(ctx, fsm.HuntID(args[0]), team, rest.NewSkip{
-				Clue: fsm.ClueID(args[1]), Player: player,
-			}, key)
+			s, err := client.Call(ctx, c, rest.SkipClue,
+				rest.TeamPath{Hunt: fsm.HuntID(args[0]), Team: team}, rest.NewSkip{
+					Clue: fsm.ClueID(args[1]), Player: player,
+				}, client.WithKey(key))
 			if err != nil {
 				return err
 			}

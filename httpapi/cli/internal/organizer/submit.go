@@ -89,7 +89,8 @@ identifies its clue, so --code replaces both CLUE and ANSWER.`,
 			if err != nil {
 				return err
 			}
-			s, err := c.Submit(ctx, fsm.HuntID(args[0]), team, in, key)
+			s, err := client.Call(ctx, c, rest.SubmitGuess,
+				rest.TeamPath{Hunt: fsm.HuntID(args[0]), Team: team}, in, client.WithKey(key))
 			if err != nil {
 				return err
 			}

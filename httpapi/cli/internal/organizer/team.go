@@ -44,7 +44,9 @@ func teamAdd(a *command.App) *cobra.Command {
 			if err := setOwnClock(&in, startsAt, limit); err != nil {
 				return command.Usagef("%v", err)
 			}
-			made, created, err := c.CreateTeam(ctx, fsm.HuntID(args[0]), in, key)
+			var created bool
+			made, err := client.Call(ctx, c, rest.CreateTeam,
+				rest.HuntPath{Hunt: fsm.HuntID(args[0])}, in, client.WithKey(key), client.SaveCreated(&created))
 			if err != nil {
 				return err
 			}
@@ -261,7 +263,8 @@ func teamShow(a *command.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			t, err := c.Team(ctx, fsm.HuntID(args[0]), team, true, client.Default)
+			t, err := client.Call(ctx, c, rest.GetTeam,
+				rest.TeamParams{Hunt: fsm.HuntID(args[0]), Team: team, Rank: true}, nil)
 			if err != nil {
 				return err
 			}

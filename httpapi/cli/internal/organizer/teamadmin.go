@@ -86,7 +86,8 @@ A new start or time limit also changes the team's elapsed time and late penalty.
 			)
 		}
 		in.Reason = reason
-		team, err := c.PatchTeam(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), in)
+		team, err := client.Call(ctx, c, rest.UpdateTeam,
+			rest.TeamPath{Hunt: fsm.HuntID(args[0]), Team: fsm.TeamID(args[1])}, in)
 		if err != nil {
 			return err
 		}
@@ -102,7 +103,8 @@ func teamToken(a *command.App) *cobra.Command {
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			made, err := c.RotateToken(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), "")
+			made, err := client.Call(ctx, c, rest.RotateTeamToken,
+				rest.TeamPath{Hunt: fsm.HuntID(args[0]), Team: fsm.TeamID(args[1])}, nil)
 			if err != nil {
 				return err
 			}
@@ -136,8 +138,11 @@ attempts left, or while the hunt was paused or over.`,
 				if limit > 0 {
 					size = min(size, limit-len(all.Submissions))
 				}
-				page, err := c.Submissions(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]),
-					client.Page{Size: size, Token: token})
+				page, err := client.Call(ctx, c, rest.ListTeamSubmissions,
+					rest.TeamPage{
+						Hunt: fsm.HuntID(args[0]), Team: fsm.TeamID(args[1]), PageSize: size, PageToken: token,
+					},
+					nil)
 				if err != nil {
 					return "", err
 				}

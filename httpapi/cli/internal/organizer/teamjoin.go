@@ -19,7 +19,7 @@ import (
 // that request fails: the command has succeeded, and the code suffices to join.
 func joinLinks(ctx context.Context, c *client.Client, hunt string) func(code string) string {
 	base := sync.OnceValue(func() string {
-		h, _, err := c.Hunt(ctx, fsm.HuntID(hunt))
+		h, err := client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: fsm.HuntID(hunt)}, nil)
 		if err != nil {
 			return ""
 		}
@@ -49,7 +49,8 @@ joined stay signed in. To sign them out as well, use "cairn team token".`,
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			t, err := c.ReplaceJoinCode(ctx, fsm.HuntID(args[0]), fsm.TeamID(args[1]), "")
+			t, err := client.Call(ctx, c, rest.ReplaceJoinCode,
+				rest.TeamPath{Hunt: fsm.HuntID(args[0]), Team: fsm.TeamID(args[1])}, nil)
 			if err != nil {
 				return err
 			}

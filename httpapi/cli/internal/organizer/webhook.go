@@ -34,8 +34,8 @@ with a 2xx status, always with the same webhook-id.`,
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			w, err := c.Events().AddWebhook(ctx, fsm.HuntID(args[0]),
-				rest.NewWebhook{URL: args[1], Events: events}, key)
+			w, err := client.Call(ctx, c, rest.CreateWebhook, rest.HuntPath{Hunt: fsm.HuntID(args[0])},
+				rest.NewWebhook{URL: args[1], Events: events}, client.WithKey(key))
 			if err != nil {
 				return err
 			}
@@ -57,7 +57,8 @@ func webhookList(a *command.App) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			list, err := c.Events().Webhooks(ctx, fsm.HuntID(args[0]))
+			list, err := client.Call(ctx, c, rest.ListWebhooks,
+				rest.HuntPath{Hunt: fsm.HuntID(args[0])}, nil)
 			if err != nil {
 				return err
 			}
@@ -78,7 +79,8 @@ func webhookDelete(a *command.App) *cobra.Command {
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			if err := c.Events().DeleteWebhook(ctx, fsm.HuntID(args[0]), args[1]); err != nil {
+			if _, err := client.Call(ctx, c, rest.DeleteWebhook,
+				rest.WebhookPath{Hunt: fsm.HuntID(args[0]), Webhook: args[1]}, nil); err != nil {
 				return err
 			}
 			fmt.Fprintf(a.Stderr, "deleted webhook %s\n", args[1])

@@ -24,7 +24,7 @@ const budget = 1 << 40
 // Leaders returns a function that maps a team to the base URL of its partition's leader. It uses
 // the routing table at the time of the call.
 func Leaders(ctx context.Context, c *client.Client) (func(fsm.HuntID, fsm.TeamID) string, error) {
-	r, err := c.Routing(ctx)
+	r, err := client.Call(ctx, c, rest.GetRouting, nil, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -47,11 +47,11 @@ func CreateHunt(ctx context.Context, c *client.Client, id fsm.HuntID, teams int)
 	if err != nil {
 		return Hunt{}, err
 	}
-	if _, _, err := c.CreateHunt(ctx, doc); err != nil {
+	if _, err := client.Call(ctx, c, rest.CreateHunt, nil, doc); err != nil {
 		return Hunt{}, fmt.Errorf("create the benchmark's hunt: %w", err)
 	}
 	// An organizer's load has the default budget, and an older server has none.
-	_, err = c.Admin().SetBudget(ctx, id, budget)
+	_, err = client.Call(ctx, c, rest.SetBudget, rest.HuntPath{Hunt: id}, rest.NewBudget{Bytes: budget})
 	if kind := fsm.KindOf(err); err != nil && kind != fsm.Forbidden && kind != fsm.NotFound {
 		return Hunt{}, fmt.Errorf("raise the budget of the benchmark's hunt: %w", err)
 	}

@@ -1,0 +1,124 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"io"
+	"iter"
+	"net/http"
+	"reflect"
+
+	"cairn/httpapi/rest"
+)
+
+// Call sends a request to an endpoint and returns the response's body, which is nil for [rest.None]. Pass
+// nil for parameters or a body of that type.
+func Call[Params, In, Out any](
+	ctx context.Context, c *Client, e rest.Endpoint[Params, In, Out], params Params, in In, options ...Option,
+) (*Out, error) {
+	k := newCall(e, params, in)
+	var out *Out
+	if e.Out != nil {
+		out = new(Out)
+		k.out = out
+	}
+	for _, apply := range options {
+		apply(&k)
+	}
+	r, err := c.do(ctx, k)
+	if err != nil {
+		return nil, err
+	}
+	if k.etag != nil {
+		*k.etag = r.header.Get("ETag")
+	}
+	if k.created != nil {
+		*k.created = r.status == http.StatusCreated
+	}
+	return out, nil
+}
+
+// Pages returns the pages of a list, from the one that params selects to the last, or to the first error.
+// A page may be empty although more follow. An endpoint without page tokens has one page.
+func Pages[Params, Out any](
+	ctx context.Context, c *Client, e rest.Endpoint[Params, rest.None, Out], params Params,
+) iter.Seq2[*Out, error] {
+	return func(yield func(*Out, error) bool) {
+		next := params
+		for {
+			page, err := Call(ctx, c, e, next, nil)
+			if !yield(page, err) || page == nil {
+				return
+			}
+			token := reflect.ValueOf(page).Elem().FieldByName("NextPageToken")
+			if !token.IsValid() || token.IsZero() {
+				return
+			}
+			reflect.ValueOf(&next).Elem().FieldByName("PageToken").Set(token)
+		}
+	}
+}
+
+// Download writes the body of a response to w, such as an archive or a leaderboard in CSV. It retries only
+// until the first byte has been written. After an error, w may have received a part of the body.
+func Download[Params, Out any](
+	ctx context.Context, c *Client, e rest.Endpoint[Params, rest.None, Out], params Params, w io.Writer,
+) error {
+	k := newCall(e, params, nil)
+	k.download = &download{w: w, generated: true}
+	_, err := c.do(ctx, k)
+	return err
+}
+
+// Option changes one call.
+type Option func(*call)
+
+// WithKey replaces the generated idempotency key, unless key is empty. With a stored key, a program can
+// repeat a request after it has restarted.
+func WithKey(key string) Option { return func(k *call) { k.key = cmp.Or(key, k.key) } }
+
+// IfMatch makes the call fail with PreconditionFailed unless etag is current.
+func IfMatch(etag string) Option { return func(k *call) { k.ifMatch = etag } }
+
+// SaveETag stores the ETag of a successful response, for IfMatch.
+func SaveETag(etag *string) Option { return func(k *call) { k.etag = etag } }
+
+// SaveCreated stores whether a successful call created its object, rather than an earlier request.
+func SaveCreated(created *bool) Option { return func(k *call) { k.created = created } }
+
+// call describes a request independently of the node it is sent to.
+type call struct {
+	method  string
+	path    string // escaped, with the query
+	key     string // Idempotency-Key
+	ifMatch string
+	safe    bool // idempotent, so it can be retried after an unknown outcome
+
+	body any               // encoded as JSON, or
+	raw  []byte            // sent unchanged, or
+	file *io.SectionReader // sent unchanged, as a transfer
+
+	// These receive a successful response, unless they are nil.
+	out      any
+	download *download
+	etag     *string
+	created  *bool
+}
+
+func newCall[Params, In, Out any](e rest.Endpoint[Params, In, Out], params Params, in In) call {
+	k := call{method: e.Method, path: e.URL(params), safe: e.Idempotent}
+	if e.Keyed {
+		k.key = rand.Text() // unguessable, because replaying the key can return a team's token
+	}
+	switch in := any(in).(type) {
+	case rest.None:
+	case rest.Document:
+		k.raw = in
+	case *io.SectionReader:
+		k.file = in
+	default:
+		k.body = in
+	}
+	return k
+}

@@ -1,0 +1,221 @@
+package openapi
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/http"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"cairn/fsm"
+	"cairn/httpapi/rest"
+)
+
+// sharedParams describes the parameters whose fields have no comment.
+var sharedParams = map[string]string{
+	"page_size":  "Maximum number of rows.",
+	"page_token": "The previous page's next_page_token. Omit it for the first page.",
+	"consistency": "strong: includes everything acknowledged before; needs a token. stale: any replica's state; " +
+		"Cairn-Staleness says how old at most. For views of the cluster, stale falls back to the node's own " +
+		"view, marked by local, if the controller does not respond.",
+	"view":     "public: during a freeze, give an organizer the frozen scores that everyone else gets.",
+	"division": "Only teams of this division, ranked among themselves.",
+	"clue":     "Only rows of this clue.",
+	"search":   "Only teams whose id, name or division contains this text, ignoring case.",
+	"results":  "Whether to include the teams, their events and photos, and the pauses.",
+	"hunt":     "Id of a hunt.",
+	"team":     "Id of a team.",
+	"node":     "A node's id, a prefix of its id, or its name.",
+	"media":    "Id of an uploaded file: the SHA-256 of its content, in hex.",
+	"item":     "Id of an inbox item.",
+}
+
+var requestHeaders = map[string]string{
+	"Idempotency-Key": "Up to 64 printable ASCII characters, quoted or bare. A request with the key of an " +
+		"earlier one is a " +
+		"retry, and gets the same response. A self-registration needs a key of at least 22 characters, and " +
+		"its retry returns the token for 10 minutes. Only the latest token rotation can be retried. If the " +
+		"key is absent, one is generated and returned.",
+	"Last-Event-ID": "Id of the last event received, from any node. The stream continues with the team " +
+		"events and notices " +
+		"after it, or sends reset. 0 starts at the beginning. Without it, the stream starts at the present.",
+	rest.SessionKeyHeader: "At least 22 random characters. The session then works only with this header, or in a " +
+		"GET with the " +
+		"response's `proof` as a query parameter. Only such a session can create credentials.",
+	"If-Match":      "ETag of the version that was changed.",
+	"If-None-Match": "ETag of a cached version. The response is 304 if it is current.",
+	"Range":         "One range of bytes, such as bytes=0-16383.",
+	"Cairn-Timeout": "Request timeout, such as 3s: 10s by default, at most 60s. In a batch it applies to each line.",
+}
+
+var pathExamples = map[string]any{"hunt": "old-town", "team": "red"} // those of the recorded examples
+
+// accessText describes who may use a route.
+var accessText = [...]string{
+	rest.AccessOpen:  "Public.",
+	rest.AccessToken: "Any token.",
+	rest.AccessList:  "Public: public hunts, and those of the token.",
+	rest.AccessPreview: "Public if the hunt is public; else its teams and organizers. With open registration, " +
+		"others get its title.",
+	rest.AccessRead:     "Public if the hunt is public; else its teams and organizers.",
+	rest.AccessRegister: "Organizers; anyone if the hunt's registration is open.",
+	rest.AccessTeam:     "The team itself, and organizers.",
+	rest.AccessPlay:     "The team itself, and organizers.",
+	rest.AccessOrganize: "Organizers.",
+	rest.AccessCreate:   "Organizers.",
+	rest.AccessAdmin:    "Admins.",
+	rest.AccessMember:   "The hunt's teams and organizers.",
+	rest.AccessJudge:    "The hunt's judges and organizers.",
+}
+
+// describeAccess returns who may use an operation, in words and as security requirements.
+func describeAccess(op *rest.Operation) (string, []map[string][]string) {
+	optional := []map[string][]string{{}, {"bearer": {}}, {"cookie": {}}}
+	if op == rest.GetMetrics.Operation { // its handler authorizes
+		return "Admins, the node's own machine, and anyone on the port of `--admin`.", optional
+	}
+	switch op.Access {
+	case rest.AccessOpen:
+		return accessText[op.Access], optional[:0]
+	case rest.AccessList, rest.AccessRead, rest.AccessPreview, rest.AccessRegister:
+		return accessText[op.Access], optional
+	}
+	return accessText[op.Access], optional[1:]
+}
+
+func (g *generator) params(op *rest.Operation) (params []*huma.Param) {
+	for _, p := range op.Params {
+		out := &huma.Param{
+			Name: p.Name, In: "query", Required: p.Required, Schema: paramSchema(p),
+			Description: cmp.Or(g.comments[p.Struct.Name()+"."+p.Field.Name], sharedParams[p.Name]),
+		}
+		if p.InPath {
+			out.In = "path"
+			out.Example = pathExamples[p.Name]
+		}
+		params = append(params, out)
+	}
+	headers := slices.Clone(op.Headers)
+	if op.Keyed {
+		headers = append(headers, rest.KeyHeader)
+	}
+	if op.Access != rest.AccessOpen {
+		headers = append(headers, "Cairn-Timeout")
+	}
+	for _, name := range headers {
+		params = append(params, &huma.Param{
+			Name: name, In: "header", Required: name == "If-Match", Description: requestHeaders[name],
+			Schema: &huma.Schema{Type: "string"},
+		})
+	}
+	for _, p := range params {
+		if p.Description == "" {
+			panic("openapi: parameter " + p.Name + " of " + op.ID + " is not described")
+		}
+	}
+	return params
+}
+
+func paramSchema(p rest.Param) *huma.Schema {
+	s := &huma.Schema{Type: "string"}
+	switch reflect.Zero(p.Field.Type).Interface().(type) {
+	case bool, *bool:
+		s.Type = "boolean"
+	case int:
+		s.Type = "integer"
+		s.Minimum = new(1.0)
+		s.Maximum = new(float64(p.Max))
+	case time.Time:
+		s.Format = "date-time"
+	}
+	for _, value := range p.Enum {
+		s.Enum = append(s.Enum, value)
+	}
+	if p.Default != "" {
+		s.Default = p.Default
+		if s.Type != "string" {
+			s.Default = json.RawMessage(p.Default)
+		}
+	}
+	return s
+}
+
+// jsonBody returns a body of type t, or of lines of that type.
+func jsonBody(op *rest.Operation, t reflect.Type) body {
+	if op.Batch {
+		return body{"application/x-ndjson", reflect.Zero(t).Interface()}
+	}
+	return body{"application/json", reflect.Zero(t).Interface()}
+}
+
+// requestBodies returns the alternatives of an operation that has a body.
+func requestBodies(op *rest.Operation) []body {
+	switch {
+	case op.TakesFile():
+		return []body{{Media: "application/octet-stream"}}
+	case op.TakesDocument():
+		return []body{jsonBody(op, op.In), {"application/yaml", rest.Document{}}}
+	}
+	return []body{jsonBody(op, op.In)}
+}
+
+func responseBodies(op *rest.Operation) (bodies []body) {
+	if op.Out != nil {
+		b := jsonBody(op, op.Out)
+		if op.Variants != nil {
+			b.Value = append(oneOf{b.Value}, op.Variants...)
+		}
+		bodies = append(bodies, b)
+	} else if op.Variants != nil {
+		return []body{{op.Media, oneOf(op.Variants)}}
+	}
+	if op.Media != "" {
+		bodies = append(bodies, body{Media: op.Media})
+	}
+	return bodies
+}
+
+// successHeaders returns the headers of a successful response.
+func successHeaders(op *rest.Operation) (names []string) {
+	creates := op.Access == rest.AccessRegister || op.Access == rest.AccessCreate
+	for name, present := range map[string]bool{
+		"ETag":            op.Out == reflect.TypeFor[rest.Hunt]() || slices.Contains(op.Headers, "If-None-Match"),
+		"Idempotency-Key": op.Keyed,
+		"Content-Range":   slices.Contains(op.Headers, "Range"),
+		"Cairn-Staleness": slices.ContainsFunc(op.Params, func(p rest.Param) bool { return p.Name == "consistency" }),
+		"Location":        creates && op.Statuses[0] == http.StatusCreated,
+		"Set-Cookie":      op.Access == rest.AccessOpen && op.Method != http.MethodGet,
+		"Cairn-Backup-Id": op == rest.CreateBackup.Operation,
+	} {
+		if present {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// errorKinds returns the operation's own errors, and those that any request of its shape can get.
+func errorKinds(op *rest.Operation) []fsm.Kind {
+	all := slices.Clone(op.Errors)
+	if !op.Exempt {
+		all = append(all, fsm.Invalid, fsm.RateLimited, fsm.Overloaded, fsm.Unavailable, fsm.Internal)
+	}
+	if op.Access != rest.AccessOpen {
+		all = append(all, fsm.Unauthenticated, fsm.Forbidden)
+	}
+	if strings.Contains(op.Path, "{") {
+		all = append(all, fsm.NotFound)
+	}
+	if op.Method != http.MethodGet {
+		all = append(all, fsm.TooLarge, fsm.OutcomeUnknown)
+	}
+	if strings.Contains(op.Path, "{team}/") && op.Keyed { // a key from before a reset
+		all = append(all, fsm.Conflict)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}

@@ -1,0 +1,164 @@
+package rest
+
+import (
+	"io"
+	"net/http"
+	"reflect"
+	"slices"
+	"strings"
+
+	"cairn/fsm"
+)
+
+// Endpoint is an operation with its types: Params holds the path and query parameters (see [Param]), In is
+// the request's body, and Out the response's. The server, the Go client, the CLI and the OpenAPI document
+// all use these values.
+//
+// A body is a struct that is sent as JSON, or [None]. In may also be [Document], or *io.SectionReader for
+// a file. Out may also be [Raw].
+type Endpoint[Params, In, Out any] struct{ *Operation }
+
+// None stands for absent parameters or an absent body. Its value is nil.
+type None *struct{}
+
+// Document is a hunt's document, in JSON or YAML.
+type Document []byte
+
+// Raw stands for a response of the type Operation.Media.
+type Raw struct{}
+
+// Operation is one method of one path. It must not be modified.
+type Operation struct {
+	ID      string // in the OpenAPI document, such as createHunt
+	Method  string
+	Path    string // with parameters in braces
+	Access  Access
+	Summary string // one line
+	Doc     string // Markdown: what the summary and the bodies' fields do not say
+
+	// Errors are those of the operation's own rules. Those that any request can get are implied.
+	Errors []fsm.Kind
+	// Statuses are those of success, the usual one first. The default is 200, or 204 without a body.
+	Statuses []int
+
+	// Keyed means that a request has an Idempotency-Key, and is applied once however often it is sent.
+	Keyed bool
+	// Idempotent means that a request may be repeated after an unknown outcome. GET and Keyed imply it.
+	// Leave it unset if a late repetition could undo another change, or create a second object.
+	Idempotent bool
+
+	Headers      []string // of the request, other than Idempotency-Key and Cairn-Timeout
+	MaxBody      int64    // bytes of a request in JSON or YAML; the default is MaxShortBody
+	OptionalBody bool     // the request may have no body
+	Batch        bool     // both bodies are NDJSON, and In and Out describe a line
+	Media        string   // the media type of a response that is not Out as JSON
+	Variants     []any    // values of the response's other types, or of the data of its server-sent events
+
+	Fresh        bool // the node first catches up with the hunt's latest version
+	LocalView    bool // with consistency=stale, it is served without a quorum
+	Exempt       bool // it is not subject to rate limits or to the limit on requests
+	BigScreen    bool // a display token may use it
+	CookieOnly   bool // a session's cookie suffices without its key, as an img element requires
+	GrantsAccess bool // its result outlasts a session, so a session without a key may not use it
+
+	// These follow from the endpoint's types. In and Out are nil for None and Raw.
+	Params  []Param
+	In, Out reflect.Type
+}
+
+// TakesFile reports whether the request's body is a file.
+func (op *Operation) TakesFile() bool { return op.In == reflect.TypeFor[*io.SectionReader]() }
+
+// TakesDocument reports whether the request's body is a hunt's document.
+func (op *Operation) TakesDocument() bool { return op.In == reflect.TypeFor[Document]() }
+
+// Access says who may use an operation. An admin may use all.
+type Access uint8
+
+// The values of Access. The zero value is the most restrictive.
+const (
+	AccessAdmin    Access = iota // admins only
+	AccessOpen                   // everyone; the token is not read
+	AccessToken                  // any valid token
+	AccessList                   // everyone; the result depends on the token
+	AccessRead                   // everyone if the hunt is public, and otherwise its teams and staff
+	AccessPreview                // AccessRead, and everyone if registration is open
+	AccessRegister               // organizers, and everyone if registration is open
+	AccessTeam                   // the team itself and the hunt's organizers
+	AccessPlay                   // AccessTeam for a guess, whose partition checks that the token is current
+	AccessMember                 // the hunt's teams and organizers
+	AccessJudge                  // the hunt's judges and organizers
+	AccessOrganize               // the hunt's organizers
+	AccessCreate                 // any organizer
+)
+
+// Limits of requests, in bytes. The error beyond them is TooLarge.
+const (
+	MaxBody      = 16 << 10 // a submission, message or team patch, enough for every character escaped
+	MaxShortBody = 8 << 10  // most other JSON bodies
+	MaxHuntBody  = 16 << 20 // a hunt's document
+	MaxLine      = 64 << 10 // a line of a batch; only that line fails
+	MaxBatch     = 16 << 20 // a batch
+
+	maxNoticeBody = 64 << 10 // fits the longest notice with every character escaped
+)
+
+// Names of request headers.
+const (
+	KeyHeader        = "Idempotency-Key"
+	SessionKeyHeader = "Cairn-Session-Key"
+)
+
+const (
+	huntPath = "/v1/hunts/{hunt}"
+	teamPath = huntPath + "/teams/{team}"
+	itemPath = huntPath + "/inbox/{item}"
+)
+
+// Values of Operation.Statuses.
+var (
+	created     = []int{http.StatusCreated}
+	createdOnce = []int{http.StatusCreated, http.StatusOK} // 200 if an earlier request has created it
+	cacheable   = []int{http.StatusOK, http.StatusNotModified}
+	ranged      = []int{http.StatusOK, http.StatusPartialContent, http.StatusNotModified}
+	checked     = []int{http.StatusOK, http.StatusServiceUnavailable}
+)
+
+var operations []*Operation
+
+// Operations returns the operations of all endpoints.
+func Operations() []*Operation { return slices.Clone(operations) }
+
+// declare completes an operation and adds it to Operations. It panics if Params does not fit the path.
+func declare[Params, In, Out any](op Operation) Endpoint[Params, In, Out] {
+	op.Params = paramsOf(reflect.TypeFor[Params]())
+	op.In = bodyType[In]()
+	op.Out = bodyType[Out]()
+	if op.Keyed || op.Method == http.MethodGet {
+		op.Idempotent = true
+	}
+	if op.MaxBody == 0 {
+		op.MaxBody = MaxShortBody
+	}
+	if op.Statuses == nil {
+		op.Statuses = []int{http.StatusOK}
+		if op.Out == nil && op.Media == "" {
+			op.Statuses = []int{http.StatusNoContent}
+		}
+	}
+	e := Endpoint[Params, In, Out]{&op}
+	var zero Params
+	if strings.Contains(e.URL(zero), "{") {
+		panic("rest: a parameter of the path of " + op.ID + " has no field")
+	}
+	operations = append(operations, &op)
+	return e
+}
+
+func bodyType[T any]() reflect.Type {
+	t := reflect.TypeFor[T]()
+	if t == reflect.TypeFor[None]() || t == reflect.TypeFor[Raw]() {
+		return nil
+	}
+	return t
+}

@@ -1,0 +1,151 @@
+package rest
+
+import (
+	"encoding/json"
+
+	"cairn/fsm"
+)
+
+// Endpoints for hunts.
+var (
+	CreateHunt = declare[None, Document, Hunt](Operation{
+		ID: "createHunt", Method: "POST", Path: "/v1/hunts", Access: AccessCreate,
+		Summary: "Create a hunt; repeating it with the same document has no effect",
+		Doc: "The body is JSON or YAML. Another document under an existing id is a conflict. Upload files " +
+			"afterwards, under the ids that the document names.",
+		Errors:   []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
+		Statuses: createdOnce, Idempotent: true, MaxBody: MaxHuntBody,
+	})
+	ListHunts = declare[Page, None, Hunts](Operation{
+		ID: "listHunts", Method: "GET", Path: "/v1/hunts", Access: AccessList,
+		Summary: "List the hunts visible to the token",
+	})
+	GetHunt = declare[HuntPath, None, Hunt](Operation{
+		ID: "getHunt", Method: "GET", Path: huntPath, Access: AccessPreview,
+		Summary:  "Get a hunt; organizers also get its document",
+		Doc:      "The ETag identifies the version, for If-Match of an edit.",
+		Statuses: cacheable, Headers: []string{"If-None-Match"}, Fresh: true, BigScreen: true,
+	})
+	ReplaceHunt = declare[HuntPath, Document, Hunt](Operation{
+		ID: "replaceHunt", Method: "PUT", Path: huntPath, Access: AccessOrganize,
+		Summary: "Replace a hunt's document",
+		Doc:     "The body is JSON or YAML. Once this has returned, no guess is judged by an older version.",
+		Errors:  []fsm.Kind{fsm.Conflict, fsm.PreconditionFailed, fsm.PreconditionRequired, fsm.BudgetExceeded},
+		Headers: []string{"If-Match"}, MaxBody: MaxHuntBody, Fresh: true,
+	})
+	SetHuntState = declare[HuntPath, HuntState, Hunt](Operation{
+		ID: "setHuntState", Method: "POST", Path: huntPath + "/state", Access: AccessOrganize,
+		Summary: "Set a hunt's state to draft, open, paused or closed",
+		Doc:     "Repeating it has no effect.",
+		Errors:  []fsm.Kind{fsm.Conflict},
+		Fresh:   true,
+	})
+	DeleteHunt = declare[HuntPath, None, None](Operation{
+		ID: "deleteHunt", Method: "DELETE", Path: huntPath, Access: AccessOrganize,
+		Summary: "Delete a hunt and its teams",
+		Doc:     "The id can be used again, and the new hunt shares nothing with the old one.",
+		Fresh:   true,
+	})
+	GetBudget = declare[HuntRead, None, Budget](Operation{
+		ID: "getBudget", Method: "GET", Path: huntPath + "/budget", Access: AccessOrganize,
+		Summary: "Get the storage budget and its use",
+		Doc:     "A new hunt has 64 MiB. Deleting, resetting and erasing work even if the budget is used up.",
+		Fresh:   true,
+	})
+	SetBudget = declare[HuntPath, NewBudget, Budget](Operation{
+		ID: "setBudget", Method: "PUT", Path: huntPath + "/budget", Access: AccessAdmin,
+		Summary: "Set the storage budget",
+		Doc: "A change increments the hunt's version. A budget below the present use stops play, and deletes " +
+			"nothing.",
+	})
+	GetHuntTime = declare[HuntPath, None, HuntTime](Operation{
+		ID: "getHuntTime", Method: "GET", Path: huntPath + "/time", Access: AccessOrganize,
+		Summary: "Compare a hunt's time with the clock",
+		Doc:     "A hunt's time does not follow the server's clock backward, so it stays ahead after a wrong clock.",
+	})
+	RepairHuntTime = declare[HuntPath, None, HuntTime](Operation{
+		ID: "repairHuntTime", Method: "POST", Path: huntPath + "/time/repair", Access: AccessOrganize,
+		Summary: "Repair a hunt's time",
+		Doc: "Moves a hunt that is ahead back to the present, with all events that are dated in the future. They " +
+			"keep their order. Check the server's clock first: this cannot be undone. Repeating it has no effect.",
+		Idempotent: true,
+	})
+)
+
+// Hunt is a hunt's public view. Rounds are those that every team has from the start,
+// and none before it. Organizers get all rounds, and Document.
+type Hunt struct {
+	ID          fsm.HuntID      `json:"id"`                                       // chosen by the organizer
+	Title       string          `json:"title"`                                    // the hunt's title, or else its id
+	Description string          `json:"description,omitempty"`                    // Markdown
+	State       string          `json:"state"`                                    // set by organizers; while it is open, the schedule decides whether teams can play
+	Reason      string          `json:"reason,omitempty"`                         // for organizers: why the state was last changed
+	Version     uint64          `json:"version"`                                  // increases with every edit and change of state
+	Public      bool            `json:"public"`                                   // anyone may read this view and the leaderboard; false for a draft
+	StartsAt    *fsm.Time       `json:"starts_at,omitempty"`                      // absent if the hunt has no scheduled start
+	EndsAt      *fsm.Time       `json:"ends_at,omitempty"`                        // absent if the hunt has no scheduled end
+	FreezeAt    *fsm.Time       `json:"freeze_at,omitempty"`                      // when the leaderboard is or was frozen; absent if no freeze is set, or an organizer has ended it
+	Frozen      bool            `json:"frozen"`                                   // only organizers see the effect of play since freeze_at
+	Dynamic     bool            `json:"dynamic,omitempty"`                        // a clue has a dynamic value or bonuses, so a score can change when another team solves it
+	Ranking     []string        `json:"ranking"`                                  // the criteria that order the leaderboard, most significant first
+	Rounds      []Round         `json:"rounds"`                                   // the rounds that the caller may know of
+	Document    json.RawMessage `json:"document,omitempty" schema:"HuntDocument"` // for organizers: the whole hunt, with answers and generated codes
+	Warnings    []FieldError    `json:"warnings,omitzero"`                        // after a create or an update: at most 100 things that the author may not expect
+
+	URL          string     `json:"url,omitempty"`                        // the address of the player app; present if the node has a public URL
+	Registration string     `json:"registration" enum:"closed,open,code"` // whether teams may register themselves; code means with a registration code
+	Privacy      Privacy    `json:"privacy,omitzero"`                     // what to tell a player before joining
+	Preview      bool       `json:"preview,omitempty"`                    // the hunt is private, and this view has only what its registration form needs
+	FinishClue   fsm.ClueID `json:"finish_clue,omitempty"`                // for organizers: the clue whose solve is the finish
+	Clock        *Clock     `json:"clock,omitempty"`                      // absent if teams have no clocks
+	Map          *Map       `json:"map,omitempty"`                        // for teams and organizers
+}
+
+// Round is a round's public view.
+type Round struct {
+	ID    string `json:"id"`    // unique in the hunt
+	Title string `json:"title"` // the round's title, or else its id
+
+	Description string `json:"description,omitempty"` // in a clue list: Markdown
+	Total       int    `json:"total,omitempty"`       // in a clue list: the round's number of clues, locked ones too
+	Solved      *int   `json:"solved,omitempty"`      // in a clue list: how many of them the team has solved or skipped
+	Needed      int    `json:"needed,omitempty"`      // in a clue list: the next value of Solved that an at_least condition asks for, or the last
+}
+
+// Hunts is a page of hunts.
+type Hunts struct {
+	Hunts         []Hunt `json:"hunts"`                     // in order of id
+	NextPageToken string `json:"next_page_token,omitempty"` // pass it as page_token for the next page; absent on the last
+}
+
+// HuntState is a request to change a hunt's state.
+type HuntState struct {
+	State  string `json:"state" enum:"draft,open,paused,closed"` // draft hides all clues, paused stops all clocks, and closed shows the solutions
+	Reason string `json:"reason,omitempty"`                      // a note that only organizers see
+}
+
+// Budget is a hunt's storage budget: the memory that one copy of its document, notices and teams may take.
+// The content of uploaded files has quotas of its own.
+type Budget struct {
+	Bytes     int64 `json:"bytes"`      // the budget
+	UsedBytes int64 `json:"used_bytes"` // an estimate that includes indexes
+	// Percent, from 0 to 100, is how much of its share the fullest partition uses. The largest teams
+	// stop playing at 75, new teams are rejected at 90, and all play stops at 95.
+	Percent int  `json:"percent"`
+	Low     bool `json:"low"` // percent is at least 50, so an admin should raise the budget
+}
+
+// NewBudget is a request to set a hunt's storage budget.
+type NewBudget struct {
+	Bytes int64 `json:"bytes"` // from 1 MiB to 1 TiB
+}
+
+// HuntTime compares a hunt's time with the server's clock.
+type HuntTime struct {
+	Now     fsm.Time `json:"now"`                // the server's clock
+	LogTime fsm.Time `json:"log_time,omitempty"` // the latest time given to a request of the hunt; absent before the first
+	// Ahead is true if log_time is more than a minute after now. The hunt's timers then stand still.
+	Ahead bool `json:"ahead"`
+	// MovedBackSeconds is how far this request has moved log_time back. It is absent if nothing was repaired.
+	MovedBackSeconds int64 `json:"moved_back_seconds,omitempty"`
+}

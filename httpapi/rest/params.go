@@ -1,0 +1,153 @@
+package rest
+
+import (
+	"fmt"
+	"net/url"
+	"reflect"
+	"strconv"
+	"strings"
+	"time"
+
+	"cairn/fsm"
+)
+
+// Param describes a field of an endpoint's Params. The field has the tag path or query with the
+// parameter's name, and may have the tags enum, max, default and required. A query parameter is a
+// string, bool, *bool, int or time.Time, and is absent if it is zero. The field's comment is its
+// description in the OpenAPI document; the parameters that many endpoints share need none.
+type Param struct {
+	Name     string
+	InPath   bool
+	Required bool
+	Enum     []string
+	Max      int    // of an int, whose minimum is 1
+	Default  string // what the server assumes if it is absent
+
+	Struct reflect.Type
+	Field  reflect.StructField
+}
+
+// Sizes of a page, in rows.
+const (
+	DefaultPage = 100
+	MaxPage     = 1000
+)
+
+// Consistency is the guarantee that a read asks for.
+type Consistency string
+
+const (
+	// Default reads are linearizable, except that leaderboards may be up to 1 s old.
+	Default Consistency = ""
+	// Strong leaderboards and statistics include every previously acknowledged write.
+	Strong Consistency = "strong"
+	// Stale reads may be served by any replica.
+	Stale Consistency = "stale"
+)
+
+// HuntPath names a hunt.
+type HuntPath struct {
+	Hunt fsm.HuntID `path:"hunt"`
+}
+
+// TeamPath names a team.
+type TeamPath struct {
+	Hunt fsm.HuntID `path:"hunt"`
+	Team fsm.TeamID `path:"team"`
+}
+
+// Read selects the consistency of a read of the cluster.
+type Read struct {
+	Consistency Consistency `query:"consistency"`
+}
+
+// HuntRead names a hunt to read from.
+type HuntRead struct {
+	Hunt        fsm.HuntID  `path:"hunt"`
+	Consistency Consistency `query:"consistency"`
+}
+
+// TeamRead names a team to read from.
+type TeamRead struct {
+	Hunt        fsm.HuntID  `path:"hunt"`
+	Team        fsm.TeamID  `path:"team"`
+	Consistency Consistency `query:"consistency"`
+}
+
+// Page selects a page of a list. PageToken is the previous page's NextPageToken, or empty for the first.
+type Page struct {
+	PageSize  int    `query:"page_size"`
+	PageToken string `query:"page_token"`
+}
+
+// TeamPage selects a page of one of a team's lists.
+type TeamPage struct {
+	Hunt        fsm.HuntID  `path:"hunt"`
+	Team        fsm.TeamID  `path:"team"`
+	PageSize    int         `query:"page_size"`
+	PageToken   string      `query:"page_token"`
+	Consistency Consistency `query:"consistency"`
+}
+
+func paramsOf(t reflect.Type) (params []Param) {
+	if t == reflect.TypeFor[None]() {
+		return nil
+	}
+	for f := range t.Fields() {
+		p := Param{
+			Name: f.Tag.Get("query"), Required: f.Tag.Get("required") == "true", Default: f.Tag.Get("default"),
+			Struct: t, Field: f,
+		}
+		if name, ok := f.Tag.Lookup("path"); ok {
+			p.Name = name
+			p.InPath = true
+			p.Required = true
+		}
+		if enum, ok := f.Tag.Lookup("enum"); ok {
+			p.Enum = strings.Split(enum, ",")
+		}
+		p.Max, _ = strconv.Atoi(f.Tag.Get("max")) // 0 without the tag
+		switch p.Name {
+		case "page_size":
+			p.Max = MaxPage
+			p.Default = strconv.Itoa(DefaultPage)
+		case "consistency":
+			p.Enum = []string{string(Strong), string(Stale)}
+		case "view":
+			p.Enum = []string{"public"}
+		}
+		params = append(params, p)
+	}
+	return params
+}
+
+// URL returns the escaped path and query of a request.
+func (e Endpoint[Params, In, Out]) URL(params Params) string { return e.url(reflect.ValueOf(params)) }
+
+func (op *Operation) url(params reflect.Value) string {
+	path := op.Path
+	query := url.Values{}
+	for i, p := range op.Params {
+		field := params.Field(i)
+		if p.InPath {
+			path = strings.Replace(path, "{"+p.Name+"}", url.PathEscape(formatParam(field)), 1)
+		} else if !field.IsZero() {
+			query.Set(p.Name, formatParam(field))
+		}
+	}
+	if len(query) == 0 {
+		return path
+	}
+	return path + "?" + query.Encode()
+}
+
+func formatParam(field reflect.Value) string {
+	if field.CanUint() { // without the type's String method
+		return strconv.FormatUint(field.Uint(), 10)
+	}
+	value := reflect.Indirect(field).Interface()
+	if t, ok := value.(time.Time); ok {
+		return t.UTC().Format(time.RFC3339Nano)
+	}
+	return fmt.Sprint(value)
+}

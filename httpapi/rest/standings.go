@@ -1,0 +1,112 @@
+package rest
+
+import "cairn/fsm"
+
+// Endpoints for standings.
+var (
+	GetLeaderboard = declare[LeaderboardParams, None, Leaderboard](Operation{
+		ID: "getLeaderboard", Method: "GET", Path: huntPath + "/leaderboard", Access: AccessRead,
+		Summary:  "Get the leaderboard",
+		Doc:      "By default it is cached for a second, and lists the competing teams that have a solve or a score.",
+		Statuses: cacheable, Headers: []string{"If-None-Match"}, Media: "text/csv",
+		Variants: []any{CTFtimeFeed{}}, BigScreen: true,
+	})
+	GetStats = declare[HuntRead, None, Stats](Operation{
+		ID: "getStats", Method: "GET", Path: huntPath + "/stats", Access: AccessOrganize,
+		Summary: "Get counts of teams, verdicts and solves",
+	})
+	GetLeaderboardHistory = declare[HistoryParams, None, History](Operation{
+		ID: "getLeaderboardHistory", Method: "GET", Path: huntPath + "/leaderboard/history", Access: AccessRead,
+		Summary:  "Get the leading teams' scores over time",
+		Statuses: cacheable, Headers: []string{"If-None-Match"}, BigScreen: true,
+	})
+	FreezeHunt = declare[HuntPath, Freeze, Hunt](Operation{
+		ID: "freezeHunt", Method: "POST", Path: huntPath + "/freeze", Access: AccessOrganize,
+		Summary: "Freeze the leaderboard",
+		Doc: "Everyone but organizers then gets leaderboards, counts and values computed from the events before " +
+			"that time. It overrides the document's freeze_at until that is edited. Without a time, it has no " +
+			"effect on a hunt that is frozen.",
+	})
+	RevealHunt = declare[HuntPath, None, Hunt](Operation{
+		ID: "revealHunt", Method: "POST", Path: huntPath + "/reveal", Access: AccessOrganize,
+		Summary: "End the freeze",
+		Doc:     "It also cancels a freeze that has not begun. Repeating it has no effect.",
+	})
+)
+
+// LeaderboardParams are the parameters of GetLeaderboard.
+type LeaderboardParams struct {
+	Hunt     fsm.HuntID `path:"hunt"`
+	Division string     `query:"division"`
+	// all: also rank the competing teams that have neither a solve nor a score.
+	Include string `query:"include" enum:"all"`
+	View    string `query:"view"`
+	// false: return the whole leaderboard in one response, with every team exactly once. Pages are read at
+	// different times, and can miss a team that moves up in between.
+	Paginate *bool `query:"paginate" default:"true"`
+	// csv: all rows, with a header line. ctftime: all rows, as the standings feed of CTFtime.
+	Format      string      `query:"format" enum:"json,csv,ctftime"`
+	PageSize    int         `query:"page_size"`
+	PageToken   string      `query:"page_token"`
+	Consistency Consistency `query:"consistency"`
+}
+
+// HistoryParams are the parameters of GetLeaderboardHistory.
+type HistoryParams struct {
+	Hunt fsm.HuntID `path:"hunt"`
+	// Number of teams.
+	Top      int    `query:"top" max:"20" default:"10"`
+	Division string `query:"division"`
+	View     string `query:"view"`
+}
+
+// Stats are the counts of a hunt's competing teams: test, hidden and disqualified
+// teams are left out.
+type Stats struct {
+	Teams       int            `json:"teams"`       // the number of competing teams
+	Submissions map[string]int `json:"submissions"` // counts by verdict
+	Clues       []ClueStats    `json:"clues"`       // in the hunt's order, followed by removed clues
+}
+
+// ClueStats are the counts of one clue.
+type ClueStats struct {
+	ID         fsm.ClueID  `json:"id"`                    // the clue's id
+	Value      int64       `json:"value"`                 // what it is worth now; 0 if it has been removed from the hunt
+	Solved     int         `json:"solved"`                // the number of competing teams with a ranked solve
+	Attempts   int         `json:"attempts"`              // incorrect answers of all teams
+	FirstSolve *FirstSolve `json:"first_solve,omitempty"` // absent until there is a ranked solve
+}
+
+// FirstSolve is the earliest ranked solve of a clue.
+type FirstSolve struct {
+	Team fsm.TeamID `json:"team"` // the team's id; the smaller one wins a tie
+	At   fsm.Time   `json:"at"`   // the time of the solve
+}
+
+// Leaderboard is a page of a hunt's leaderboard.
+type Leaderboard struct {
+	AsOf          *fsm.Time `json:"as_of,omitempty"`           // the time of the newest event counted
+	Frozen        bool      `json:"frozen"`                    // play after the hunt's freeze_at is left out
+	Divisions     []string  `json:"divisions,omitempty"`       // those of all competing teams, sorted
+	Leaderboard   []Row     `json:"leaderboard"`               // by rank, then by team id
+	NextPageToken string    `json:"next_page_token,omitempty"` // pass it as page_token for the next page; absent on the last
+}
+
+// Row is one team on a leaderboard.
+type Row struct {
+	Rank       int        `json:"rank"`                    // from 1; tied teams share a rank, as in 1, 1, 3
+	Team       fsm.TeamID `json:"team"`                    // the team's id
+	Name       string     `json:"name"`                    // the team's name
+	Score      int64      `json:"score"`                   // points, after all costs, adjustments and penalties
+	Solves     uint32     `json:"solves"`                  // the number of ranked solves
+	FinishedAt *fsm.Time  `json:"finished_at,omitempty"`   // when it solved the finish clue
+	LastSolve  *fsm.Time  `json:"last_solve_at,omitempty"` // the time of its latest ranked solve
+
+	Division string `json:"division,omitempty"` // absent if the team has none
+	Elapsed  string `json:"elapsed,omitempty"`  // a duration; present once the team has finished
+}
+
+// Freeze is the body of a request to freeze a hunt's leaderboard.
+type Freeze struct {
+	At *fsm.Time `json:"at,omitempty"` // when the freeze begins, which may be in the past or the future; now by default
+}

@@ -1,0 +1,168 @@
+package rest
+
+import (
+	"encoding/json"
+
+	"cairn/fsm"
+)
+
+// Endpoints for teams.
+var (
+	CreateTeam = declare[HuntPath, NewTeam, TeamCreated](Operation{
+		ID: "createTeam", Method: "POST", Path: huntPath + "/teams", Access: AccessRegister,
+		Summary:  "Register a team",
+		Doc:      "The response has the team's token and join code.",
+		Errors:   []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.HuntOver, fsm.HuntNotOpen, fsm.BudgetExceeded},
+		Statuses: createdOnce, Keyed: true,
+	})
+	ImportTeams = declare[HuntPath, NewTeam, TeamLine](Operation{
+		ID: "importTeams", Method: "POST", Path: huntPath + "/teams:batch", Access: AccessOrganize,
+		Summary: "Import teams",
+		Doc:     "Each line has one result line, in the same order.",
+		Keyed:   true, Batch: true, Fresh: true,
+	})
+	ListTeams = declare[TeamsParams, None, Teams](Operation{
+		ID: "listTeams", Method: "GET", Path: huntPath + "/teams", Access: AccessOrganize,
+		Summary: "List teams by id",
+	})
+	GetTeam = declare[TeamParams, None, Team](Operation{
+		ID: "getTeam", Method: "GET", Path: teamPath, Access: AccessTeam,
+		Summary: "Get a team and its progress",
+	})
+	UpdateTeam = declare[TeamPath, TeamPatch, Team](Operation{
+		ID: "updateTeam", Method: "PATCH", Path: teamPath, Access: AccessOrganize,
+		Summary: "Change a team",
+		Doc:     "Fields that are absent keep their values.",
+		Errors:  []fsm.Kind{fsm.BudgetExceeded},
+		MaxBody: MaxBody,
+	})
+	RotateTeamToken = declare[TeamPath, None, TeamCreated](Operation{
+		ID: "rotateTeamToken", Method: "POST", Path: teamPath + "/token", Access: AccessOrganize,
+		Summary: "Rotate a team's token and join code, revoking the old ones",
+		Doc:     "All of the team's players are signed out.",
+		Errors:  []fsm.Kind{fsm.Conflict, fsm.KeyReused, fsm.BudgetExceeded},
+		Keyed:   true,
+	})
+	DeleteTeam = declare[TeamPath, None, None](Operation{
+		ID: "deleteTeam", Method: "DELETE", Path: teamPath, Access: AccessOrganize,
+		Summary: "Delete a team",
+		Doc: "Its events and photos are deleted, and its tokens and join code are revoked. The id may be used " +
+			"again, for a team that shares nothing with this one. A retry with the same `Idempotency-Key` does " +
+			"not delete that new team.",
+		Keyed: true,
+	})
+	ResetTeam = declare[TeamPath, None, Team](Operation{
+		ID: "resetTeam", Method: "POST", Path: teamPath + "/reset", Access: AccessOrganize,
+		Summary: "Clear a team's play",
+		Doc: "Its guesses, solves, hints, skips, adjustments, questions and photos are deleted, and so is a start " +
+			"that it took itself. It keeps its profile, token and join code. A retry of a request that preceded " +
+			"the reset is a conflict.",
+		Keyed: true,
+	})
+)
+
+// TeamsParams are the parameters of ListTeams.
+type TeamsParams struct {
+	Hunt        fsm.HuntID  `path:"hunt"`
+	Search      string      `query:"search"`
+	PageSize    int         `query:"page_size"`
+	PageToken   string      `query:"page_token"`
+	Consistency Consistency `query:"consistency"`
+}
+
+// TeamParams are the parameters of GetTeam.
+type TeamParams struct {
+	Hunt fsm.HuntID `path:"hunt"`
+	Team fsm.TeamID `path:"team"`
+	// Whether to add the team's rank and division_rank.
+	Rank        bool        `query:"rank"`
+	View        string      `query:"view"`
+	Consistency Consistency `query:"consistency"`
+}
+
+// NewTeam registers a team.
+type NewTeam struct {
+	ID       fsm.TeamID `json:"id,omitempty"`                      // generated if absent; only organizers may set it
+	Name     string     `json:"name"`                              // at most 200 characters; it need not be unique
+	Kind     string     `json:"kind,omitempty" enum:"normal,test"` // a test team may play before the start and is never ranked; default normal
+	Division string     `json:"division,omitempty"`                // teams of a division also have a leaderboard of their own
+	// Position, from 1, selects the team's order in rounds with order: spread. Only organizers
+	// may set it. The default is the line number in a batch, and otherwise a hash of the id.
+	Position         uint32 `json:"position,omitempty"`
+	RegistrationCode string `json:"registration_code,omitempty"` // required of a team that registers itself, if the hunt has one
+
+	StartsAt  *fsm.Time `json:"starts_at,omitempty"`  // replaces the hunt's start for this team; only organizers may set it
+	TimeLimit string    `json:"time_limit,omitempty"` // a duration that replaces the hunt's limit; only organizers may set it
+}
+
+// TeamCreated is the response to NewTeam and to a token rotation. Token and the join code are
+// absent when a self-registration is replayed after more than 10 minutes.
+type TeamCreated struct {
+	Team  Team   `json:"team"`            // with its join code
+	Token string `json:"token,omitempty"` // the team's bearer token
+}
+
+// TeamLine is one result line of teams:batch. Results are in the order of the request.
+type TeamLine struct {
+	Team   *Team    `json:"team,omitempty"`                         // absent after an error
+	Token  string   `json:"token,omitempty"`                        // the team's bearer token
+	Status string   `json:"status,omitempty" enum:"created,exists"` // whether this request or an earlier one created the team
+	Error  *Problem `json:"error,omitempty"`                        // why the line failed
+}
+
+// Team is a team. Clues is set only in the response for a single team, and Meta only for
+// organizers.
+type Team struct {
+	ID         fsm.TeamID      `json:"id"`                      // unique in the hunt
+	Name       string          `json:"name"`                    // shown on the leaderboard
+	Kind       string          `json:"kind"`                    // normal, or test for a team that is never ranked
+	Status     string          `json:"status"`                  // active, hidden or disqualified; only active teams are ranked
+	Division   string          `json:"division,omitempty"`      // absent if the team has none
+	Meta       json.RawMessage `json:"meta,omitempty"`          // for organizers: a JSON object of their own
+	Created    fsm.Time        `json:"created_at"`              // when the team registered
+	Score      int64           `json:"score"`                   // points, after all costs, adjustments and penalties
+	Solves     uint32          `json:"solves"`                  // the number of ranked solves
+	FinishedAt *fsm.Time       `json:"finished_at,omitempty"`   // when it solved the finish clue
+	LastSolve  *fsm.Time       `json:"last_solve_at,omitempty"` // the time of its latest ranked solve
+	Penalty    string          `json:"penalty,omitempty"`       // the total time penalty, as a duration
+	Rank       int             `json:"rank,omitempty"`          // from 1; present with ?rank=true if the team is on the leaderboard
+	Clues      []TeamClue      `json:"clues,omitzero"`          // its unlocked clues; absent in lists
+	Route      []fsm.ClueID    `json:"route,omitempty"`         // for organizers: the clues of all routes, in the team's order
+
+	DivisionRank int `json:"division_rank,omitempty"` // its rank in its division; present with Rank
+
+	JoinCode  string     `json:"join_code,omitempty"`  // for the team and organizers: signs a player in
+	StartsAt  *fsm.Time  `json:"starts_at,omitempty"`  // the team's own start, assigned or taken
+	TimeLimit string     `json:"time_limit,omitempty"` // the team's own limit, as a duration
+	Clock     *TeamClock `json:"clock,omitempty"`      // absent in lists
+}
+
+// TeamClue is a team's state of one unlocked clue.
+type TeamClue struct {
+	ID            fsm.ClueID `json:"id"`                                                  // the clue's id
+	State         string     `json:"state" enum:"unlocked,pending,solved,skipped,closed"` // pending means that a photo awaits a judge
+	Attempts      uint32     `json:"attempts"`                                            // incorrect answers so far
+	AttemptsLeft  *uint32    `json:"attempts_left,omitempty"`                             // absent if attempts are unlimited
+	SolvedAt      *fsm.Time  `json:"solved_at,omitempty"`                                 // absent until the team has solved it
+	HintsTaken    []string   `json:"hints_taken"`                                         // the ids of the hints that the team has
+	NextAttemptAt *fsm.Time  `json:"next_attempt_at,omitempty"`                           // the end of a running cooldown
+}
+
+// Teams is a page of teams.
+type Teams struct {
+	Teams         []Team `json:"teams"`                     // in order of id
+	NextPageToken string `json:"next_page_token,omitempty"` // pass it as page_token for the next page; absent on the last
+}
+
+// TeamPatch changes the fields that are present.
+type TeamPatch struct {
+	Name     *string          `json:"name,omitempty"`                                     // at most 200 characters
+	Kind     *string          `json:"kind,omitempty" enum:"normal,test"`                  // a test team is never ranked
+	Status   *string          `json:"status,omitempty" enum:"active,hidden,disqualified"` // a hidden team plays unranked, and a disqualified one cannot play
+	Division *string          `json:"division,omitempty"`                                 // an empty string removes it
+	Meta     *json.RawMessage `json:"meta,omitempty"`                                     // a JSON object that only organizers see
+	Reason   string           `json:"reason,omitempty"`                                   // shown in the team's timeline
+
+	StartsAt  *string `json:"starts_at,omitempty"`  // the team's own start, in RFC 3339; an empty string removes it
+	TimeLimit *string `json:"time_limit,omitempty"` // the team's own limit, as a duration; an empty string removes it
+}
