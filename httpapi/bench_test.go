@@ -13,7 +13,6 @@ import (
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-	fsmwire "cairn/fsm/wire"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 )
@@ -25,13 +24,12 @@ type inner = httpapi.Cluster
 // nothing, which leaves the cost of the API and the service.
 func (s *server) skipReplication() {
 	s.cluster.Intercept = func(cmd *partition.Command) *partition.Result {
-		var w fsmwire.Writer
-		game.Write(&w, &view.Submission{
+		body := game.EncodeResult(&view.Submission{
 			Number: 1, Key: cmd.Key, Verdict: view.VerdictIncorrect, Clue: "gate",
 			At:      fsm.Time(1_700_000_000_000_000),
 			Version: 3, Attempts: 1, Limit: 5, Ranked: true,
 		})
-		return &partition.Result{Body: w.B}
+		return &partition.Result{Body: body}
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/fsm"
-	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	fsmwire "cairn/fsm/wire"
 	"cairn/httpapi"
@@ -56,11 +55,12 @@ func TestReadsByTheNewVersion(t *testing.T) {
 		if reads <= 0 {
 			return resp
 		}
-		team := game.Read[view.Team](fsmwire.NewReader(resp))
+		var team view.Team
+		if err := fsmwire.Unmarshal(resp, &team); err != nil {
+			t.Error(err)
+		}
 		team.Version, team.Score = 0, 77
-		var w fsmwire.Writer
-		game.Write(&w, &team)
-		return w.B
+		return fsmwire.Marshal(team)
 	}
 	for _, tt := range []struct {
 		reads, fail int

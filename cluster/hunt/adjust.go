@@ -6,6 +6,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -75,7 +76,6 @@ func (s *Store) Timeline(
 		if last != nil {
 			after = last.Seq
 		}
-		return fetch(s.teamReader(ctx, h, team, c), s.withValuation(timelineQuery(h, team, after, limit)),
-			game.ReadList[view.Entry])
+		return query.Team(ctx, s.engine, s.scope(h), team, c, view.ListTimeline{Team: team, After: after, Limit: limit})
 	})
 }

@@ -10,12 +10,12 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
-	"cairn/fsm/wire"
 )
 
 // Act starts the audit record of something that the caller is about to do, which the service that
@@ -240,17 +240,10 @@ func (s *Session) Audit(ctx context.Context, q audit.Query, c engine.Consistency
 			return page, err
 		}
 	}
-	w := newQuery(queryAudit, fsm.HuntRef{})
-	q.Append(w)
-	pages, age, err := fetchAll(ctx, s.store.engine, who.Hunt, c, w.B, audit.ReadPage)
+	pages, age, err := query.All(ctx, s.store.engine, view.Scope{Hunt: who.Hunt}, c, view.ListAudit{Query: q})
 	if err != nil {
 		return page, err
 	}
 	s.observe(age)
 	return audit.Merge(append(pages, controller.Audit(meta.State(), &q)), q.Limit), nil
-}
-
-func evalAudit(m game.Reader, _ fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	m.Machine().Audit(audit.ReadQuery(r)).Append(w)
-	return nil
 }

@@ -9,10 +9,9 @@ import (
 
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
-	"cairn/fsm/game"
 	"cairn/fsm/game/view"
-	"cairn/fsm/wire"
 )
 
 // BoardQuery selects a page of a leaderboard.
@@ -36,25 +35,12 @@ type BoardPage struct {
 	Divisions []string // of all competing teams; see game.FirstDivisions
 }
 
-// fetchAll runs one query on every partition; see engine.Gather.
-func fetchAll[T any](
-	ctx context.Context, e engine.Engine, h fsm.HuntRef, c engine.Consistency, query []byte,
-	decode func(*wire.Reader) T,
-) ([]T, engine.Staleness, error) {
-	return engine.Gather(ctx, e, h.ID, c, func(read engine.ReadFunc) (T, error) {
-		value, _, err := fetch(read, query, decode)
-		return value, err
-	})
-}
-
 // Rank returns the rank of a leaderboard position: one plus the number of teams
 // that are strictly better.
 func (s *Store) Rank(
 	ctx context.Context, h fsm.HuntRef, place view.Place, c engine.Consistency,
 ) (int, engine.Staleness, error) {
-	counts, age, err := fetchAll(ctx, s.engine, h, c, s.withValuation(betterQuery(h, place)), func(r *wire.Reader) int {
-		return r.Int(1 << 31)
-	})
+	counts, age, err := query.All(ctx, s.engine, s.scope(h), c, view.CountBetter{Place: place})
 	rank := 1
 	for _, n := range counts {
 		rank += n
@@ -76,8 +62,8 @@ func (s *Store) searchTeams(
 		if last != nil {
 			after = last.ID
 		}
-		lists, age, err := fetchAll(ctx, s.engine, h, c, s.withValuation(teamsQuery(h, search, after, limit)),
-			game.ReadList[view.Team])
+		lists, age, err := query.All(ctx, s.engine, s.scope(h), c,
+			view.ListTeams{Search: search, After: after, Limit: limit})
 		teams := slices.Concat(lists...)
 		slices.SortFunc(teams, func(a, b view.Team) int { return cmp.Compare(a.ID, b.ID) })
 		teams = teams[:min(limit, len(teams))]
@@ -131,8 +117,8 @@ func oneVersion(pages []view.Page, oldest uint64) bool {
 
 // readPages reads each partition's page, with one extra row to detect a next page.
 func (s *Store) readPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]view.Page, engine.Staleness, error) {
-	pages, age, err := fetchAll(ctx, s.engine, h, q.Consistency, s.withValuation(boardQuery(h, q, q.Limit+1)),
-		game.ReadList[view.Page])
+	pages, age, err := query.All(ctx, s.engine, s.scope(h), q.Consistency,
+		view.GetBoard{Division: q.Division, After: q.After, Limit: q.Limit + 1, Unlisted: q.Unlisted})
 	return slices.Concat(pages...), age, err
 }
 
@@ -142,14 +128,15 @@ func (s *Store) scanPages(ctx context.Context, h fsm.HuntRef, q BoardQuery) ([]v
 	pages, age, err := engine.Gather(ctx, s.engine, h.ID,
 		q.Consistency, func(read engine.ReadFunc) (pages []view.Page, _ error) {
 			for after := fsm.TeamID(""); ; {
-				scan, _, err := fetch(read, s.withValuation(scanQuery(h, q, after)), readScan)
+				scan, _, err := query.Read(read, s.scope(h),
+					view.ScanBoard{Unlisted: q.Unlisted, After: after, Limit: view.MaxPage})
 				if q.Division != "" {
 					scan.Rows = slices.DeleteFunc(scan.Rows, func(r view.Row) bool {
 						return r.Division != q.Division
 					})
 				}
 				pages = append(pages, scan.Page)
-				after = scan.next
+				after = scan.Next
 				if err != nil || after == "" {
 					return pages, err
 				}
@@ -195,7 +182,7 @@ func merge(pages []view.Page, after *view.Place, limit int) *BoardPage {
 func (s *Store) Stats(
 	ctx context.Context, ref fsm.HuntRef, c engine.Consistency,
 ) (*view.Stats, engine.Staleness, error) {
-	parts, age, err := fetchAll(ctx, s.engine, ref, c, statsQuery(ref), game.Read[view.Stats])
+	parts, age, err := query.All(ctx, s.engine, view.Scope{Hunt: ref}, c, view.GetStats{})
 	if err != nil {
 		return nil, 0, err
 	}

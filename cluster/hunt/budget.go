@@ -7,12 +7,13 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 const (
@@ -41,7 +42,7 @@ func (s Hunts) Budget(ctx context.Context, c engine.Consistency) (*Budget, error
 	if err := s.require(AccessOrganize); err != nil {
 		return nil, err
 	}
-	parts, age, err := fetchAll(ctx, s.store.engine, s.ref, c, newQuery(queryUsage, s.ref).B, readUsage)
+	parts, age, err := query.All(ctx, s.store.engine, view.Scope{Hunt: s.ref}, c, view.GetUsage{})
 	if err != nil {
 		return nil, err
 	}
@@ -55,17 +56,6 @@ func (s Hunts) Budget(ctx context.Context, c engine.Consistency) (*Budget, error
 		b.Percent = max(b.Percent, min(u.Percent(), 100))
 	}
 	return b, nil
-}
-
-func evalUsage(m game.Reader, h fsm.HuntRef, _ *wire.Reader, w *wire.Writer) error {
-	u := m.Machine().Usage(h)
-	w.Varint(u.Used)
-	w.Varint(u.Share)
-	return nil
-}
-
-func readUsage(r *wire.Reader) partition.Usage {
-	return partition.Usage{Used: r.Varint(), Share: r.Varint()}
 }
 
 // SetBudget sets the hunt's budget, and returns once every partition enforces it. It needs AccessAdmin.

@@ -174,7 +174,9 @@ func (c *Catalog) checkInstallable(doc *document.Document) error {
 		return err
 	}
 	for _, r := range c.engine.Replicas() {
-		r.View(func(m *partition.Machine) { err = game.Query(m).Fits(doc.ID, entry.Incarnation, rules) })
+		r.View(func(m *partition.Machine) {
+			err = game.NewReader(m, fsm.HuntRef{ID: doc.ID, Incarnation: entry.Incarnation}).Fits(rules)
+		})
 		if err != nil {
 			return err
 		}

@@ -2,34 +2,24 @@ package hunt
 
 import (
 	"context"
-	"math"
 
 	"golang.org/x/sync/errgroup"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
 
-const (
-	// maxTails bounds the teams in one query, and so how long it delays Apply.
-	maxTails = 1024
-	// maxTailReads bounds the concurrent queries for one batch of changes.
-	maxTailReads = 16
-)
-
-// tailRequest asks for count entries of a team's timeline that follow position after.
-type tailRequest struct {
-	team         fsm.TeamID
-	after, count uint32
-}
+// maxTailReads bounds the concurrent queries for one batch of changes.
+const maxTailReads = 16
 
 // dispatch passes one partition's changes to the streams that they concern. It
 // makes one query per hunt, however many teams and streams there are.
 func (h *hub) dispatch(c engine.Changes) error {
-	var requests map[*watchedHunt][]tailRequest
+	var requests map[*watchedHunt][]view.ListTimeline
 	h.mu.Lock()
 	if c.Gap || c.Err != nil {
 		requests = h.planResync(c)
@@ -41,7 +31,7 @@ func (h *hub) dispatch(c engine.Changes) error {
 	reads.SetLimit(maxTailReads)
 	for w, list := range requests {
 		for len(list) > 0 {
-			part := list[:min(len(list), maxTails)]
+			part := list[:min(len(list), view.MaxTails)]
 			list = list[len(part):]
 			reads.Go(func() error { return h.deliver(w, part, c) })
 		}
@@ -50,12 +40,12 @@ func (h *hub) dispatch(c engine.Changes) error {
 }
 
 // planChanges returns the ranges of the timelines that streams need. It requires h.mu.
-func (h *hub) planChanges(c engine.Changes) map[*watchedHunt][]tailRequest {
+func (h *hub) planChanges(c engine.Changes) map[*watchedHunt][]view.ListTimeline {
 	type key struct {
 		hunt *watchedHunt
 		team fsm.TeamID
 	}
-	requests := map[*watchedHunt][]tailRequest{}
+	requests := map[*watchedHunt][]view.ListTimeline{}
 	index := map[key]int{}
 	for _, change := range c.List {
 		w := h.hunts[change.Hunt]
@@ -82,7 +72,7 @@ func (h *hub) planChanges(c engine.Changes) map[*watchedHunt][]tailRequest {
 				s.mailbox.omit()
 			}
 			if team != nil { // a request for no entries, from which its streams learn what they lack
-				requests[w] = append(requests[w], tailRequest{team: change.Team})
+				requests[w] = append(requests[w], view.ListTimeline{Team: change.Team})
 			}
 			delete(index, key{w, change.Team})
 			continue
@@ -94,9 +84,9 @@ func (h *hub) planChanges(c engine.Changes) map[*watchedHunt][]tailRequest {
 		if !ok {
 			i = len(requests[w])
 			index[key{w, change.Team}] = i
-			requests[w] = append(requests[w], tailRequest{team: change.Team, after: change.Seq - 1})
+			requests[w] = append(requests[w], view.ListTimeline{Team: change.Team, After: change.Seq - 1})
 		}
-		requests[w][i].count = change.Seq - requests[w][i].after
+		requests[w][i].Limit = int(change.Seq - requests[w][i].After)
 	}
 	return requests
 }
@@ -104,15 +94,15 @@ func (h *hub) planChanges(c engine.Changes) map[*watchedHunt][]tailRequest {
 // planResync handles a gap or an error, after which anything in the partition may
 // have changed. It asks for the length of each watched timeline, so that only the
 // streams that are behind read theirs. It requires h.mu.
-func (h *hub) planResync(c engine.Changes) map[*watchedHunt][]tailRequest {
-	requests := map[*watchedHunt][]tailRequest{}
+func (h *hub) planResync(c engine.Changes) map[*watchedHunt][]view.ListTimeline {
+	requests := map[*watchedHunt][]view.ListTimeline{}
 	for _, w := range h.hunts {
 		for id, team := range w.teams {
 			switch {
 			case !c.Slots.Contains(fsm.SlotOf(w.ref.ID, id)):
 			case c.Gap:
 				team.clues.invalidate()
-				requests[w] = append(requests[w], tailRequest{team: id})
+				requests[w] = append(requests[w], view.ListTimeline{Team: id})
 			default:
 				for s := range team.streams {
 					s.mailbox.fail(c.Err)
@@ -130,7 +120,7 @@ func (h *hub) planResync(c engine.Changes) map[*watchedHunt][]tailRequest {
 }
 
 // deliver reads the tails and leaves them in the streams' mailboxes.
-func (h *hub) deliver(w *watchedHunt, requests []tailRequest, c engine.Changes) error {
+func (h *hub) deliver(w *watchedHunt, requests []view.ListTimeline, c engine.Changes) error {
 	tails, live, err := h.readTails(w, requests, c.Read)
 	if fsm.KindOf(err) == fsm.NotFound && err != nil { // the hunt was deleted, which its streams learn from the catalog
 		return nil
@@ -141,7 +131,7 @@ func (h *hub) deliver(w *watchedHunt, requests []tailRequest, c engine.Changes) 
 	defer h.mu.Unlock()
 	for i := range tails {
 		tail := &tails[i]
-		id := requests[i].team
+		id := requests[i].Team
 		if team := w.teams[id]; team != nil {
 			for s := range team.streams {
 				s.mailbox.addTail(tail, c.Gap)
@@ -156,7 +146,7 @@ func (h *hub) deliver(w *watchedHunt, requests []tailRequest, c engine.Changes) 
 
 // readTails returns the tails at the values that teams see, and at those that organizers see.
 func (h *hub) readTails(
-	w *watchedHunt, requests []tailRequest, read engine.ReadFunc,
+	w *watchedHunt, requests []view.ListTimeline, read engine.ReadFunc,
 ) (public, live []view.Tail, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), fetchTimeout)
 	defer cancel()
@@ -173,7 +163,7 @@ func (h *hub) readTails(
 			}
 			store = store.under(v.valuation)
 		}
-		tails, _, err := fetch(read, store.withValuation(tailsQuery(w.ref, requests)), game.ReadList[view.Tail])
+		tails, _, err := query.Read(read, store.scope(w.ref), view.ListTails{Ranges: requests})
 		if err == nil && len(tails) != len(requests) {
 			err = wire.ErrMalformed
 		}
@@ -185,28 +175,4 @@ func (h *hub) readTails(
 	}
 	live, err = readAt(0)
 	return public, live, err
-}
-
-func tailsQuery(h fsm.HuntRef, requests []tailRequest) []byte {
-	w := newQuery(queryTails, h)
-	w.Uvarint(uint64(len(requests)))
-	for _, r := range requests {
-		w.String(string(r.team))
-		w.Uvarint(uint64(r.after))
-		w.Uvarint(uint64(r.count))
-	}
-	return w.B
-}
-
-func evalTails(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) (err error) {
-	tails := make([]view.Tail, r.Count(maxTails))
-	for i := range tails {
-		tail, failed := m.Tail(h.ID, h.Incarnation, readTeamID(r), uint32(r.Int(math.MaxUint32)), r.Int(math.MaxUint32))
-		tails[i] = tail
-		if failed != nil {
-			err = failed
-		}
-	}
-	game.WriteList(w, tails)
-	return err
 }

@@ -10,11 +10,11 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 // audience is who may download a file that a hunt's document refers to.
@@ -234,15 +234,7 @@ const maxOwners = 100
 
 // findBlobs returns references to a file from all partitions.
 func (s *Store) findBlobs(ctx context.Context, h fsm.HuntRef, hash MediaHash) ([]partition.Blob, error) {
-	w := newQuery(queryBlobOwners, h)
-	w.Bytes(hash[:])
-	parts, _, err := fetchAll(ctx, s.engine, h, engine.Default, w.B, readBlobs)
+	parts, _, err := query.All(ctx, s.engine, view.Scope{Hunt: h}, engine.Default,
+		view.FindBlobs{Hash: hash, Limit: maxOwners})
 	return slices.Concat(parts...), err
-}
-
-func evalBlobOwners(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	for _, b := range m.Machine().BlobsWithHash(h, partition.ReadHash(r), maxOwners) {
-		b.Append(w)
-	}
-	return nil
 }

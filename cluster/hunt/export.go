@@ -12,12 +12,12 @@ import (
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/archive"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 // Archives exports hunts and imports them again. Its operations take as long as their data requires:
@@ -169,23 +169,13 @@ func (s Archives) exportTeam(
 }
 
 func (s Archives) readExport(ctx context.Context, team fsm.TeamID, offset uint32) (page *game.Export, _ error) {
-	w := newQuery(queryExport, s.ref)
-	w.String(string(team))
-	w.U32(offset)
 	err := step(ctx, func(ctx context.Context) error {
-		read, _, err := fetch(s.store.teamReader(ctx, s.ref, team, engine.Default), w.B, game.Read[game.Export])
+		read, _, err := query.Team(ctx, s.store.engine, view.Scope{Hunt: s.ref}, team, engine.Default,
+			game.ExportTeam{Team: team, Offset: offset})
 		if err == nil {
-			page = &read
+			page = read
 		}
 		return err
 	})
 	return page, err
-}
-
-func evalExport(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	page, err := m.Export(h, readTeamID(r), r.U32())
-	if err == nil {
-		game.Write(w, page)
-	}
-	return err
 }

@@ -7,9 +7,9 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
+	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
-	"cairn/fsm/wire"
 )
 
 // Guesses rejudges, lists and counts the guesses of all teams. Its operations need AccessOrganize.
@@ -36,7 +36,7 @@ func (s Guesses) Rejudge(ctx context.Context, r Rejudge) (*guesses.Step, error) 
 		return nil, err
 	}
 	if r.Version != 0 && r.Version != s.hunt.Version {
-		return nil, guesses.ErrEdited
+		return nil, game.ErrEdited
 	}
 	matcher, err := s.accept(ctx, r)
 	if err != nil {
@@ -127,6 +127,5 @@ func (s Guesses) source(matcher *document.Matcher) guesses.Source {
 	ref := s.ref
 	return guesses.Source{
 		Engine: s.store.engine, Hunt: ref, Version: s.hunt.Version, Matcher: matcher,
-		NewQuery: func() *wire.Writer { return newQuery(queryGuesses, ref) },
 	}
 }

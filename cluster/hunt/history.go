@@ -7,10 +7,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
-	"cairn/fsm/game"
 	"cairn/fsm/game/view"
-	"cairn/fsm/wire"
 )
 
 // Limits of a History.
@@ -77,18 +76,10 @@ func (s Standings) History(ctx context.Context, division string) (*History, erro
 
 // scores returns the changes of a team's score.
 func (s *Store) scores(ctx context.Context, h fsm.HuntRef, team fsm.TeamID) ([]ScorePoint, error) {
-	w := newQuery(queryScores, h)
-	w.String(string(team))
-	points, _, err := fetch(s.teamReader(ctx, h, team, engine.Default), s.withValuation(w.B),
-		game.ReadList[ScorePoint])
+	points, _, err := query.Team(ctx, s.engine, s.scope(h), team, engine.Default,
+		view.ListScores{Team: team, Limit: MaxHistoryPoints})
 	if err != nil && fsm.KindOf(err) != fsm.NotFound { // the team may have been deleted since the leaderboard was read
 		return nil, fmt.Errorf("read the scores of team %s: %w", team, err)
 	}
 	return points, nil
-}
-
-func evalScores(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	points, err := m.Scores(h.ID, h.Incarnation, readTeamID(r), MaxHistoryPoints)
-	game.WriteList(w, points)
-	return err
 }

@@ -10,7 +10,6 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/guesses"
 	"cairn/cluster/hunt/webhook"
 	"cairn/fsm"
 	"cairn/fsm/controller"
@@ -64,11 +63,11 @@ func (k *hooks) Prepare(
 	}
 	decoded, err := game.Decode(cmd)
 	if err != nil {
-		return nil, fsm.Errorf(fsm.Invalid,
+		return nil, fsm.Errorf(fsm.Unavailable,
 			"cannot decode the command; this node may be older than its caller: %v", err)
 	}
 	if _, ok := decoded.(*game.Rejudge); ok && cmd.Version < h.Version { // it would be Stale forever
-		return nil, guesses.ErrEdited
+		return nil, game.ErrEdited
 	}
 	s, ok := decoded.(*game.Submit)
 	if !ok {
@@ -88,7 +87,7 @@ func isPrepared(r engine.Replica, h *Hunt, cmd *partition.Command) (ok bool) {
 		return false
 	}
 	r.View(func(m *partition.Machine) {
-		ok = versionIn(m, &h.Hunt) == h.Version && !game.Query(m).NearQuota(&cmd.Envelope)
+		ok = versionIn(m, &h.Hunt) == h.Version && !game.NewReader(m, h.Ref()).NearQuota(&cmd.Envelope)
 	})
 	return ok
 }
@@ -114,7 +113,9 @@ func (k *hooks) prepareInstall(ctx context.Context, ref fsm.HuntRef, version uin
 // lag behind an earlier attempt with this key, so a rejection is confirmed
 // after a read barrier.
 func rejectRepeat(r engine.Replica, c *game.Submit, barrier func() error) (err error) {
-	check := func(m *partition.Machine) { err = game.Query(m).CheckRepeat(c) }
+	check := func(m *partition.Machine) {
+		err = game.NewReader(m, fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}).CheckRepeat(c)
+	}
 	r.View(check)
 	if err == nil {
 		return nil
@@ -248,4 +249,9 @@ func (k *hooks) removeTombstone(ctx context.Context, h controller.Hunt) {
 
 func deleteCommand(h controller.Hunt) *partition.Command {
 	return partition.DeleteHunt(h.ID, h.Incarnation)
+}
+
+// Query implements engine.Hooks.
+func (*hooks) Query(m *partition.Machine, query []byte) ([]byte, error) {
+	return game.Evaluate(m, query)
 }

@@ -12,11 +12,11 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
-	"cairn/fsm/wire"
 )
 
 // MaxMessage is the number of characters in a question, or in the text of a decision.
@@ -82,17 +82,10 @@ func (s Inbox) Questions(ctx context.Context, c engine.Consistency) ([]view.Item
 	if err := s.requireTeam(AccessTeam); err != nil {
 		return nil, err
 	}
-	w := newQuery(queryQuestions, s.ref)
-	w.String(string(s.req.Team))
-	items, age, err := fetch(s.store.teamReader(ctx, s.ref, s.req.Team, c), w.B, game.ReadList[view.Item])
+	items, age, err := query.Team(ctx, s.store.engine, view.Scope{Hunt: s.ref}, s.req.Team, c,
+		view.ListQuestions{Team: s.req.Team})
 	s.observe(age)
 	return items, err
-}
-
-func evalQuestions(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	items, err := m.Questions(h, readTeamID(r))
-	game.WriteList(w, items)
-	return err
 }
 
 // Item is an inbox item as a judge sees it.
@@ -119,10 +112,7 @@ func (s Inbox) List(
 			if last != nil {
 				q.After = &last.Key
 			}
-			w := newQuery(queryInbox, s.ref)
-			w.Varint(int64(s.service.meta.Now()))
-			game.Write(w, &q)
-			pages, age, err := fetchAll(ctx, s.store.engine, s.ref, c, w.B, game.Read[view.InboxPage])
+			pages, age, err := query.All(ctx, s.store.engine, view.Scope{Hunt: s.ref, Now: s.service.meta.Now()}, c, q)
 			var all []view.Item
 			open = 0
 			for _, p := range pages {
@@ -139,15 +129,6 @@ func (s Inbox) List(
 	return items, open, err
 }
 
-func evalInbox(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	m = m.At(fsm.Time(r.Varint()))
-	q := game.Read[view.ListInbox](r)
-	if r.Err() == nil {
-		game.Write(w, new(m.Inbox(h, q)))
-	}
-	return nil
-}
-
 // ItemDetail is an item with the part of its team's history that helps to decide it.
 type ItemDetail struct {
 	*Item
@@ -161,12 +142,8 @@ func (s Inbox) Item(ctx context.Context, id string) (*ItemDetail, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := newQuery(queryItem, s.ref)
-	w.Varint(int64(s.service.meta.Now()))
-	w.String(string(s.req.Team))
-	game.Write(w, &ref)
-	v, _, err := fetch(s.store.teamReader(ctx, s.ref, s.req.Team, engine.Default), w.B,
-		game.Read[view.ItemDetail])
+	v, _, err := query.Team(ctx, s.store.engine, view.Scope{Hunt: s.ref, Now: s.service.meta.Now()}, s.req.Team,
+		engine.Default, view.GetItem{Team: s.req.Team, Item: ref})
 	if fsm.KindOf(err) == fsm.NotFound {
 		return nil, fsm.Errorf(fsm.NotFound, "there is no inbox item %s", id)
 	} else if err != nil {
@@ -177,14 +154,6 @@ func (s Inbox) Item(ctx context.Context, id string) (*ItemDetail, error) {
 		detail.Hints = append(detail.Hints, hintText(detail.Definition, hint))
 	}
 	return detail, nil
-}
-
-func evalItem(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	v, err := m.At(fsm.Time(r.Varint())).Item(h, readTeamID(r), game.Read[view.ItemRef](r))
-	if err == nil {
-		game.Write(w, v)
-	}
-	return err
 }
 
 // File returns an item's photo, or a file that its prompt, solution or taken hints link to. Any

@@ -6,6 +6,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/joincode"
@@ -129,18 +130,7 @@ func (s Teams) ReplaceJoinCode(ctx context.Context, key string) (t *view.Team, e
 
 // TeamByJoinCode returns the id of the team that has a code, or NotFound. It reads one partition.
 func (s *Store) TeamByJoinCode(ctx context.Context, h fsm.HuntRef, code joincode.Code) (fsm.TeamID, error) {
-	w := newQuery(queryJoinCode, h)
-	w.Uvarint(uint64(code.Slot()))
-	w.String(string(s.encryptJoinCode(code)))
-	id, _, err := fetch(func(query []byte) ([]byte, engine.Staleness, error) {
-		return s.engine.Read(ctx, engine.Key{Hunt: h.ID, Slot: new(code.Slot())}, engine.Default, query)
-	}, w.B, readTeamID)
+	id, _, err := query.Read(query.Owner(ctx, s.engine, engine.Key{Hunt: h.ID, Slot: new(code.Slot())}, engine.Default),
+		view.Scope{Hunt: h}, view.FindJoinCode{Slot: code.Slot(), Code: s.encryptJoinCode(code)})
 	return id, err
-}
-
-func evalJoinCode(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	slot := fsm.Slot(r.Uvarint())
-	id, err := m.TeamByJoinCode(h, slot, joincode.Sealed(r.String(joincode.MaxSealed)))
-	w.String(string(id))
-	return err
 }

@@ -9,13 +9,13 @@ import (
 
 	"cairn/cluster/delay"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 // surveyMargin is how far after the start of a repair a time still counts as right, because play
@@ -68,11 +68,10 @@ type timeRepair struct {
 }
 
 func (r timeRepair) read(ctx context.Context) (HuntTime, error) {
-	query := newQuery(queryLogTime, r.hunt)
-	times, _, err := fetchAll(ctx, r.catalog.engine, r.hunt, engine.Default, query.B, (*wire.Reader).Varint)
+	times, _, err := query.All(ctx, r.catalog.engine, view.Scope{Hunt: r.hunt}, engine.Default, view.GetLogTime{})
 	t := HuntTime{Now: r.catalog.meta.Now()}
 	for _, at := range times {
-		t.Log = max(t.Log, fsm.Time(at))
+		t.Log = max(t.Log, at)
 	}
 	return t, err
 }
@@ -123,9 +122,8 @@ func (r timeRepair) publish(ctx context.Context) (*Hunt, error) {
 // plan returns the moves for the times in the catalog and in all partitions, or none.
 func (r timeRepair) plan(ctx context.Context, h *Hunt, now fsm.Time) ([]fsm.Move, error) {
 	horizon := now + surveyMargin
-	query := newQuery(queryTimeSurvey, r.hunt)
-	query.Varint(int64(horizon))
-	parts, _, err := fetchAll(ctx, r.catalog.engine, r.hunt, engine.Default, query.B, game.Read[view.TimeSurvey])
+	parts, _, err := query.All(ctx, r.catalog.engine, view.Scope{Hunt: r.hunt}, engine.Default,
+		view.SurveyTimes{Horizon: horizon})
 	if err != nil {
 		return nil, err
 	}
@@ -152,21 +150,6 @@ func (r timeRepair) plan(ctx context.Context, h *Hunt, now fsm.Time) ([]fsm.Move
 	return fsm.PlanMoves(all.Future, all.Floor, now), nil
 }
 
-func evalLogTime(m game.Reader, h fsm.HuntRef, _ *wire.Reader, w *wire.Writer) error {
-	var at fsm.Time
-	if m.Machine().Hunt(h.ID, h.Incarnation) != nil {
-		at = m.Machine().HuntTime(h.ID)
-	}
-	w.Varint(int64(at))
-	return nil
-}
-
-func evalTimeSurvey(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	survey := m.SurveyTimes(h, fsm.Time(r.Varint()))
-	game.Write(w, &survey)
-	return nil
-}
-
 // repairUnrecordedTimes repairs the hunts of the led partitions that only a read or a rejected request
 // has put ahead. Events are moved only on request, because the clock may be wrong now instead.
 func (k *hooks) repairUnrecordedTimes(ctx context.Context) {
@@ -191,7 +174,9 @@ func (k *hooks) repairUnrecordedTimes(ctx context.Context) {
 func (k *hooks) repairUnrecordedTime(ctx context.Context, r engine.Replica, h fsm.HuntRef) bool {
 	now := k.catalog.meta.Now()
 	var local view.TimeSurvey
-	r.View(func(m *partition.Machine) { local = game.Query(m).SurveyTimes(h, now+surveyMargin) })
+	r.View(func(m *partition.Machine) {
+		local, _ = game.NewReader(m, h).SurveyTimes(view.SurveyTimes{Horizon: now + surveyMargin})
+	})
 	if len(local.Future) > 0 {
 		return true
 	}

@@ -6,10 +6,10 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 // MediaHash is the SHA-256 of an uploaded file. Its hex form is the file's id.
@@ -31,11 +31,8 @@ func (s *Store) checkPicture(ctx context.Context, in *Submission) error {
 		if found, err := s.blobs(ctx, in.Hunt, in.Team, hash); len(found) > 0 || err != nil {
 			return err
 		}
-		w := newQuery(querySubmitted, in.Hunt)
-		w.String(string(in.Team))
-		w.U32(in.Generation)
-		w.String(in.Key)
-		retry, _, err := fetch(s.teamReader(ctx, in.Hunt, in.Team, engine.Default), w.B, (*wire.Reader).Bool)
+		retry, _, err := query.Team(ctx, s.engine, view.Scope{Hunt: in.Hunt}, in.Team, engine.Default,
+			view.WasSubmitted{Team: in.Team, Generation: in.Generation, Key: in.Key})
 		if retry || err != nil {
 			return err
 		}
@@ -43,37 +40,9 @@ func (s *Store) checkPicture(ctx context.Context, in *Submission) error {
 	return invalid("media", "is not the id of a picture that this team has uploaded; upload the picture first")
 }
 
-func evalSubmitted(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	e := partition.Envelope{
-		Hunt: h.ID, Incarnation: h.Incarnation, Team: readTeamID(r), Generation: r.U32(), Key: r.String(len(r.B)),
-	}
-	retry, err := m.IsRetry(&game.Submit{Envelope: e})
-	w.Bool(retry)
-	return err
-}
-
 // blobs returns an owner's reference to a file, or an empty list.
 func (s *Store) blobs(ctx context.Context, h fsm.HuntRef, owner fsm.TeamID, hash MediaHash) ([]partition.Blob, error) {
-	w := newQuery(queryBlob, h)
-	w.String(string(owner))
-	w.Bytes(hash[:])
-	list, _, err := fetch(s.teamReader(ctx, h, owner, engine.Default), w.B, readBlobs)
+	list, _, err := query.Team(ctx, s.engine, view.Scope{Hunt: h}, owner, engine.Default,
+		view.GetBlob{Owner: owner, Hash: hash})
 	return list, err
-}
-
-func evalBlob(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	owner := readTeamID(r)
-	hash := partition.ReadHash(r)
-	if b, ok := m.Machine().Blob(h, owner, hash); ok {
-		b.Append(w)
-	}
-	return m.Machine().CheckOwner(h.ID, owner)
-}
-
-// readBlobs reads references to the end of a response.
-func readBlobs(r *wire.Reader) (list []partition.Blob) {
-	for len(r.B) > 0 && r.Err() == nil {
-		list = append(list, partition.ReadBlob(r))
-	}
-	return list
 }

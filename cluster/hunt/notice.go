@@ -55,7 +55,7 @@ func decodeNotice(stored []controller.Notice, i int) (*Notice, error) {
 	r := wire.NewReader(stored[i].Body)
 	n := &Notice{ID: i + 1, At: stored[i].At, Text: r.String(MaxNoticeText), Clue: fsm.ClueID(r.String(fsm.MaxID))}
 	for range r.Count(MaxNoticeTeams) {
-		n.Teams = append(n.Teams, readTeamID(r))
+		n.Teams = append(n.Teams, fsm.TeamID(r.String(fsm.MaxID)))
 	}
 	if err := r.Done(); err != nil {
 		return nil, fmt.Errorf("decode notice %d: %w", n.ID, err)

@@ -7,11 +7,11 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 // UploadLifetime is how long a team's upload is kept unless a guess names it.
@@ -32,21 +32,13 @@ func (u *photoUsage) add(b partition.Blob) {
 // photoUsage reads any replica, so that a partition without a leader does not block the uploads of
 // the others.
 func (s *Store) photoUsage(ctx context.Context, h fsm.HuntRef) (*photoUsage, error) {
-	type part struct{ all, temporary int64 }
-	read := func(r *wire.Reader) part { return part{r.Varint(), r.Varint()} }
-	parts, _, err := fetchAll(ctx, s.engine, h, engine.Stale, newQuery(queryPhotoUsage, h).B, read)
+	parts, _, err := query.All(ctx, s.engine, view.Scope{Hunt: h}, engine.Stale, view.GetPhotoUsage{})
 	total := new(photoUsage)
 	for _, p := range parts {
-		total.kept.Add(p.all - p.temporary)
-		total.temporary.Add(p.temporary)
+		total.kept.Add(p.Kept)
+		total.temporary.Add(p.Temporary)
 	}
 	return total, err
-}
-
-func evalPhotoUsage(m game.Reader, h fsm.HuntRef, _ *wire.Reader, w *wire.Writer) error {
-	w.Varint(m.Machine().TeamBlobUsage(h).Bytes)
-	w.Varint(m.Machine().TemporaryBlobBytes(h))
-	return nil
 }
 
 // photoExpiry returns the partition.Blob.Expires of a photo that has just been received. An
@@ -81,28 +73,15 @@ func (s Media) requirePhotoClue(ctx context.Context) error {
 }
 
 func (s Media) checkPhotoClues(ctx context.Context) error {
-	w := newQuery(queryOpenClue, s.ref)
-	w.Varint(int64(s.service.meta.Now()))
-	w.String(string(s.req.Team))
-	w.U32(s.generation())
+	check := view.CheckAnyClueOpen{Team: s.req.Team, Generation: s.generation()}
 	for i := range s.hunt.Document.Clues {
 		if c := &s.hunt.Document.Clues[i]; (&answer.Clue{Answers: c.Answers}).Has(answer.Photo) {
-			w.String(string(c.ID))
+			check.Clues = append(check.Clues, c.ID)
 		}
 	}
-	_, _, err := s.store.teamReader(ctx, s.ref, s.req.Team, engine.Default)(w.B)
+	_, _, err := query.Team(ctx, s.store.engine, view.Scope{Hunt: s.ref, Now: s.service.meta.Now()}, s.req.Team,
+		engine.Default, check)
 	return err
-}
-
-func evalOpenClue(m game.Reader, h fsm.HuntRef, r *wire.Reader, _ *wire.Writer) error {
-	now := fsm.Time(r.Varint())
-	team := readTeamID(r)
-	generation := r.U32()
-	var clues []fsm.ClueID
-	for len(r.B) > 0 && r.Err() == nil {
-		clues = append(clues, fsm.ClueID(r.String(fsm.MaxID)))
-	}
-	return m.At(now).CheckAnyClueOpen(h, team, generation, clues)
 }
 
 // expireUploads removes the uploads of a partition that no guess has named in time. Their content is

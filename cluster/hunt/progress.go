@@ -8,10 +8,9 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
-	"cairn/fsm/game"
 	"cairn/fsm/game/view"
-	"cairn/fsm/wire"
 )
 
 // Limits of a Progress report. It lists fewer teams than were requested if teams times
@@ -89,9 +88,9 @@ func (s *Store) scanProgress(
 	parts, oldest, err := engine.Gather(ctx, s.engine, h.ID,
 		c, func(read engine.ReadFunc) (part view.ProgressScan, _ error) {
 			for {
-				step, _, err := fetch(read, progressScanQuery(h, p.At, f, part.Next, limit),
-					game.Read[view.ProgressScan])
-				part.Keys = firstKeys(append(part.Keys, step.Keys...), limit)
+				step, _, err := query.Read(read, view.Scope{Hunt: h, Now: p.At},
+					view.ScanProgress{Filter: f, After: part.Next, Teams: scanStep, Limit: limit})
+				part.Keys = view.FirstKeys(append(part.Keys, step.Keys...), limit)
 				part.Next = step.Next
 				part.Totals.Add(step.Totals)
 				if err != nil || part.Next == "" {
@@ -103,12 +102,7 @@ func (s *Store) scanProgress(
 		keys = append(keys, part.Keys...)
 		p.Totals.Add(part.Totals)
 	}
-	return firstKeys(keys, limit), oldest, err
-}
-
-func firstKeys(keys []view.ProgressKey, limit int) []view.ProgressKey {
-	slices.SortFunc(keys, view.ProgressKey.Compare)
-	return keys[:min(len(keys), limit)]
+	return view.FirstKeys(keys, limit), oldest, err
 }
 
 func (s *Store) progressRows(
@@ -117,8 +111,11 @@ func (s *Store) progressRows(
 	if len(keys) == 0 {
 		return nil, 0, nil
 	}
-	lists, oldest, err := fetchAll(ctx, s.engine, h, c, progressQuery(h, now, keys),
-		game.ReadList[view.TeamProgress])
+	var q view.ListProgress
+	for _, key := range keys {
+		q.Teams = append(q.Teams, key.Team)
+	}
+	lists, oldest, err := query.All(ctx, s.engine, view.Scope{Hunt: h, Now: now}, c, q)
 	rows = map[fsm.TeamID]*view.TeamProgress{}
 	for _, list := range lists {
 		for i := range list {
@@ -148,42 +145,3 @@ func lastCheckIn(d *document.Document, row *view.TeamProgress) (last *CheckIn) {
 }
 
 func isCode(a answer.Answer) bool { return a.Kind == answer.Code }
-
-func progressScanQuery(h fsm.HuntRef, now fsm.Time, f view.ProgressFilter, after fsm.TeamID, limit int) []byte {
-	w := newQuery(queryProgressScan, h)
-	w.Varint(int64(now))
-	w.String(f.Division)
-	w.Bool(f.NotBack)
-	w.String(string(after))
-	w.Uvarint(uint64(limit))
-	return w.B
-}
-
-func evalProgressScan(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	m = m.At(fsm.Time(r.Varint()))
-	f := view.ProgressFilter{Division: r.String(fsm.MaxID), NotBack: r.Bool()}
-	step := m.ScanProgress(h.ID, h.Incarnation, f, readTeamID(r), scanStep)
-	step.Keys = firstKeys(step.Keys, r.Int(MaxPage))
-	game.Write(w, &step)
-	return nil
-}
-
-func progressQuery(h fsm.HuntRef, now fsm.Time, keys []view.ProgressKey) []byte {
-	w := newQuery(queryProgress, h)
-	w.Varint(int64(now))
-	w.Uvarint(uint64(len(keys)))
-	for _, key := range keys {
-		w.String(string(key.Team))
-	}
-	return w.B
-}
-
-func evalProgress(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	m = m.At(fsm.Time(r.Varint()))
-	ids := make([]fsm.TeamID, r.Count(MaxProgressTeams))
-	for i := range ids {
-		ids[i] = readTeamID(r)
-	}
-	game.WriteList(w, m.Progress(h.ID, h.Incarnation, ids))
-	return nil
-}

@@ -10,13 +10,13 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 // Privacy is what a player is told before joining a hunt.
@@ -42,18 +42,12 @@ func (s Hunts) Expiries(ctx context.Context) (total view.Expiries, _ error) {
 	if err := s.require(AccessOrganize); err != nil {
 		return total, err
 	}
-	w := newQuery(queryExpiries, s.ref)
-	w.Varint(int64(s.service.meta.State().Backups().Origin.Restored))
-	parts, _, err := fetchAll(ctx, s.store.engine, s.ref, engine.Default, w.B, game.Read[view.Expiries])
+	parts, _, err := query.All(ctx, s.store.engine, view.Scope{Hunt: s.ref}, engine.Default,
+		view.GetExpiries{Restored: s.service.meta.State().Backups().Origin.Restored})
 	for _, part := range parts {
 		total.Add(part)
 	}
 	return total, err
-}
-
-func evalExpiries(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	game.Write(w, new(m.Expiries(h, fsm.Time(r.Varint()))))
-	return nil
 }
 
 // codesLapsed reports whether a hunt without a retention period has been over for so long that its
@@ -109,7 +103,7 @@ func (x *expirer) maintain(ctx context.Context) {
 		for _, entry := range hunts {
 			scope := expiryScope{r.ID(), fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation}}
 			var period time.Duration
-			r.View(func(m *partition.Machine) { period = min(game.Query(m).Retain(scope.hunt), maxConfirmation) })
+			r.View(func(m *partition.Machine) { period = min(game.NewReader(m, scope.hunt).Retain(), maxConfirmation) })
 			if period == 0 {
 				continue
 			}
@@ -133,7 +127,7 @@ func (x *expirer) maintain(ctx context.Context) {
 func (s *Service) expire(ctx context.Context, r engine.Replica, ref fsm.HuntRef, now fsm.Time) (more bool, _ error) {
 	restored := s.meta.State().Backups().Origin.Restored
 	var due []fsm.TeamID
-	r.View(func(m *partition.Machine) { due = game.Query(m).DueTeams(ref, now, restored, eraseStep) })
+	r.View(func(m *partition.Machine) { due = game.NewReader(m, ref).DueTeams(now, restored, eraseStep) })
 	if len(due) == 0 {
 		return false, nil
 	}

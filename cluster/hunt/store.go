@@ -6,12 +6,12 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 // Store is a typed client of the engine: it encodes commands and queries, and merges
@@ -135,10 +135,14 @@ func decodeResult[T any](res *partition.Result) (*T, error) {
 func (s *Store) Team(
 	ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency,
 ) (*view.Team, engine.Staleness, error) {
-	t, age, err := fetch(s.teamReader(ctx, h, team, c), s.withValuation(teamQuery(h, team, s.meta.Now())),
-		game.Read[view.Team])
-	s.decryptJoinCode(&t)
-	return &t, age, err
+	scope := s.scope(h)
+	scope.Now = s.meta.Now()
+	t, age, err := query.Team(ctx, s.engine, scope, team, c, view.GetTeam{Team: team})
+	if err != nil {
+		return nil, 0, err
+	}
+	s.decryptJoinCode(t)
+	return t, age, err
 }
 
 // maxTokenStaleness is the age up to which a replica's state may validate a team
@@ -150,14 +154,14 @@ const maxTokenStaleness = 5 * time.Second
 func (s *Store) CheckGeneration(
 	ctx context.Context, h fsm.HuntRef, team fsm.TeamID, generation uint32, c engine.Consistency,
 ) error {
-	query := generationQuery(h, team, generation)
+	check := view.CheckToken{Team: team, Generation: generation}
 	if c == engine.Stale {
-		_, age, err := s.teamReader(ctx, h, team, c)(query)
+		_, age, err := query.Team(ctx, s.engine, view.Scope{Hunt: h}, team, c, check)
 		if err == nil && time.Duration(age) < maxTokenStaleness || fsm.KindOf(err) == fsm.Overloaded {
 			return err
 		}
 	}
-	_, _, err := s.teamReader(ctx, h, team, engine.Default)(query)
+	_, _, err := query.Team(ctx, s.engine, view.Scope{Hunt: h}, team, engine.Default, check)
 	return err
 }
 
@@ -170,35 +174,9 @@ func (s *Store) Submissions(
 		if last != nil {
 			below = last.Number
 		}
-		return fetch(s.teamReader(ctx, h, team, c), submissionsQuery(h, team, below, limit),
-			game.ReadList[view.Submission])
+		return query.Team(ctx, s.engine, view.Scope{Hunt: h}, team, c,
+			view.ListSubmissions{Team: team, Below: below, Limit: limit})
 	})
-}
-
-// teamReader returns a function that queries a team's partition.
-func (s *Store) teamReader(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, c engine.Consistency) engine.ReadFunc {
-	return func(query []byte) ([]byte, engine.Staleness, error) {
-		resp, age, err := s.engine.Read(ctx, engine.Key{Hunt: h.ID, Team: team}, c, query)
-		if fsm.KindOf(err) == fsm.NotFound {
-			// Hunts are installed lazily, so the partition may report the hunt as
-			// missing although the caller has found it in the catalog.
-			err = fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", h.ID, team)
-		}
-		return resp, age, err
-	}
-}
-
-// fetch runs a query and decodes its response.
-func fetch[T any](
-	read engine.ReadFunc, query []byte, decode func(*wire.Reader) T,
-) (value T, age engine.Staleness, err error) {
-	resp, age, err := read(query)
-	if err != nil {
-		return value, 0, err
-	}
-	r := wire.NewReader(resp)
-	value = decode(r)
-	return value, age, r.Done()
 }
 
 // paginate collects up to limit rows. next returns the rows after last, which is
@@ -207,7 +185,7 @@ func paginate[T any](
 	limit int, next func(last *T, limit int) ([]T, engine.Staleness, error),
 ) (all []T, oldest engine.Staleness, err error) {
 	var last *T
-	for step := min(limit, MaxPage); len(all) < limit; {
+	for step := min(limit, view.MaxPage); len(all) < limit; {
 		n := min(step, limit-len(all))
 		rows, age, err := next(last, n)
 		if fsm.KindOf(err) == fsm.TooLarge && n > 1 {

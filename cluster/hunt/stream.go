@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 )
 
@@ -161,8 +161,8 @@ func (s *Stream) readTail(ctx context.Context, count uint32) (*view.Tail, error)
 	if err != nil {
 		return nil, err
 	}
-	query := store.withValuation(tailsQuery(ref, []tailRequest{{team, s.seq, count}}))
-	tails, _, err := fetch(store.teamReader(ctx, ref, team, engine.Default), query, game.ReadList[view.Tail])
+	tails, _, err := query.Team(ctx, store.engine, store.scope(ref), team, engine.Default,
+		view.ListTails{Ranges: []view.ListTimeline{{Team: team, After: s.seq, Limit: int(count)}}})
 	switch {
 	case err != nil:
 		return nil, err

@@ -84,7 +84,7 @@ func (s *Service) AuthenticateTeam(ctx context.Context, token string) (*Principa
 	r := wire.NewReader(payload)
 	incarnation := fsm.Incarnation(r.Uvarint())
 	generation := uint32(r.Int(1 << 31))
-	team := readTeamID(r)
+	team := fsm.TeamID(r.String(fsm.MaxID))
 	var player string
 	if len(r.B) > 0 {
 		player = r.String(rules.MaxName)

@@ -13,11 +13,11 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/audit"
-	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 // Size limits of one upload, in bytes. Exceeding one, or a quota, is TooLarge.
@@ -178,10 +178,8 @@ func (s Media) uploadPhoto(ctx context.Context, u Upload) (b partition.Blob, err
 // quota can be exceeded by the uploads in progress, by temporary ones that guesses name later, and by
 // what other nodes admit in recentAge.
 func (s Media) admitPhoto(ctx context.Context) (quota partition.BlobUsage, used *photoUsage, err error) {
-	w := newQuery(queryUploader, s.ref)
-	w.String(string(s.req.Team))
-	w.U32(s.generation())
-	restricted, _, err := fetch(s.store.teamReader(ctx, s.ref, s.req.Team, engine.Default), w.B, (*wire.Reader).Bool)
+	restricted, _, err := query.Team(ctx, s.store.engine, view.Scope{Hunt: s.ref}, s.req.Team, engine.Default,
+		view.CheckUploader{Team: s.req.Team, Generation: s.generation()})
 	if err != nil {
 		return quota, nil, err
 	}
@@ -202,12 +200,6 @@ func (s Media) admitPhoto(ctx context.Context) (quota partition.BlobUsage, used 
 		return quota, nil, fsm.Errorf(fsm.TooLarge, "the hunt has no space left for photos; tell the organizers")
 	}
 	return quota, f.value, nil
-}
-
-func evalUploader(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	restricted, err := m.CheckUploader(h, readTeamID(r), r.U32())
-	w.Bool(restricted)
-	return err
 }
 
 // sniff returns an upload's media type, and its body, which fails with tooLarge beyond limit bytes.

@@ -7,11 +7,10 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
-	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
-	"cairn/fsm/wire"
 )
 
 // A team's read waits this long for new counts. Then it uses the last known ones, because a
@@ -106,8 +105,8 @@ func newValueCache(store *Store, conf Config) *valueCache {
 // read merges the solves of all partitions. It bypasses the cache, and updates it.
 func (c *valueCache) read(ctx context.Context, h *Hunt, cutoff fsm.Time, cons engine.Consistency) (*values, error) {
 	began := time.Now()
-	parts, age, err := fetchAll(ctx, c.store.engine, h.Ref(), cons, solvesQuery(h.Ref(), cutoff),
-		game.ReadList[view.ClueSolves])
+	parts, age, err := query.All(ctx, c.store.engine, view.Scope{Hunt: h.Ref()}, cons,
+		view.ListSolves{Cutoff: cutoff})
 	if err != nil {
 		return nil, err
 	}
@@ -241,24 +240,5 @@ func (s *Session) revalue(ctx context.Context, t *view.Team) {
 // under returns a store whose queries for scores carry a valuation, which may be nil.
 func (s *Store) under(v *view.Valuation) *Store { return &Store{s.Catalog, v} }
 
-// withValuation prefixes a query with the store's valuation, if it has one.
-func (s *Store) withValuation(query []byte) []byte {
-	if s.valuation == nil {
-		return query
-	}
-	w := &wire.Writer{}
-	w.U8(uint8(queryValued))
-	game.Write(w, s.valuation)
-	return append(w.B, query...)
-}
-
-func solvesQuery(h fsm.HuntRef, cutoff fsm.Time) []byte {
-	w := newQuery(querySolves, h)
-	w.Varint(int64(cutoff))
-	return w.B
-}
-
-func evalSolves(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	game.WriteList(w, m.Solves(h.ID, h.Incarnation, fsm.Time(r.Varint())))
-	return nil
-}
+// scope returns the scope of a query whose result has scores.
+func (s *Store) scope(h fsm.HuntRef) view.Scope { return view.Scope{Hunt: h, Valuation: s.valuation} }

@@ -11,13 +11,13 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/webhook"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 // Webhooks manages a hunt's webhooks. Its operations need AccessOrganize and a fresh session.
@@ -122,10 +122,9 @@ func (s *Service) WebhooksByCreator() map[string]int {
 // milestones is the webhook.Source. It reads any replica, so that polling an idle hunt adds
 // nothing to the logs.
 func (s *Store) milestones(ctx context.Context, h fsm.HuntRef, after webhook.Cursors) ([]view.Milestones, error) {
-	query := newQuery(queryMilestones, h)
-	after.Write(query)
 	read := func(c engine.Consistency) ([]view.Milestones, error) {
-		pages, _, err := fetchAll(ctx, s.engine, h, c, query.B, game.ReadList[view.Milestones])
+		pages, _, err := query.All(ctx, s.engine, view.Scope{Hunt: h}, c,
+			view.ListMilestones{Cursors: after, Limit: webhook.PageSize})
 		return slices.Concat(pages...), err
 	}
 	pages, err := read(engine.Stale)
@@ -144,9 +143,4 @@ func (s *Store) milestones(ctx context.Context, h fsm.HuntRef, after webhook.Cur
 		return read(engine.Default)
 	}
 	return pages, nil
-}
-
-func evalMilestones(m game.Reader, h fsm.HuntRef, r *wire.Reader, w *wire.Writer) error {
-	game.WriteList(w, m.Milestones(h.ID, h.Incarnation, webhook.ReadCursors(r), webhook.PageSize))
-	return nil
 }

@@ -34,16 +34,17 @@ const (
 
 // Actor is the origin of an act.
 type Actor struct {
-	Role  string
-	Token string     // id of a stored token
-	Name  string     // of that token, if it has one
-	Node  fsm.NodeID // without a stored token: the node that acted, or whose key signed the token
+	Role  string `cbor:"1,keyasint,omitempty"`
+	Token string `cbor:"2,keyasint,omitempty"` // id of a stored token
+	Name  string `cbor:"3,keyasint,omitempty"` // of that token, if it has one
+	// Node: without a stored token: the node that acted, or whose key signed the token.
+	Node fsm.NodeID `cbor:"4,keyasint,omitempty"`
 }
 
 // Key identifies an act and orders all acts by time.
 type Key struct {
-	At fsm.Time // when a node accepted the request
-	ID string   // unique; it also orders the acts that one node accepts at the same time
+	At fsm.Time `cbor:"1,keyasint,omitempty"` // when a node accepted the request
+	ID string   `cbor:"2,keyasint,omitempty"` // unique; it also orders the acts that one node accepts at the same time
 }
 
 // Compare returns -1 if k is older than o, and 0 if they are equal.
@@ -54,12 +55,13 @@ func (k Key) Compare(o Key) int { return cmp.Or(cmp.Compare(k.At, o.At), cmp.Com
 //
 // An act without an ID is not recorded.
 type Act struct {
-	Key
-	Actor  Actor
-	Action string      // NOUN.VERB, such as hunt.create
-	Hunt   fsm.HuntRef // zero for an act on the cluster
-	Target string      // KIND/ID, such as team/red; empty if it is the hunt, the cluster or many teams
-	Detail string
+	Key    `cbor:"1,keyasint,omitempty"`
+	Actor  Actor       `cbor:"2,keyasint,omitempty"`
+	Action string      `cbor:"3,keyasint,omitempty"` // NOUN.VERB, such as hunt.create
+	Hunt   fsm.HuntRef `cbor:"4,keyasint,omitempty"` // zero for an act on the cluster
+	// Target: KIND/ID, such as team/red; empty if it is the hunt, the cluster or many teams.
+	Target string `cbor:"5,keyasint,omitempty"`
+	Detail string `cbor:"6,keyasint,omitempty"`
 }
 
 // Describe returns a copy of a with the given action, target and detail.
@@ -129,11 +131,11 @@ func truncate(s *string, limit int) {
 
 // Record is an act that was applied.
 type Record struct {
-	Act
+	Act `cbor:"1,keyasint,omitempty"`
 	// Count is the number of commands that carried the act and changed something. It exceeds 1
 	// only for bulk work, such as an import.
-	Count uint64
-	Last  fsm.Time // when the last of them was applied; at least At
+	Count uint64   `cbor:"2,keyasint,omitempty"`
+	Last  fsm.Time `cbor:"3,keyasint,omitempty"` // when the last of them was applied; at least At
 }
 
 func (rec *Record) append(w *wire.Writer) {

@@ -173,8 +173,6 @@ func FuzzDecode(f *testing.F) {
 	l.Add(act(1, "admin", "a", 0), 2)
 	l.Add(act(2, "judge", "j", 1), 2)
 	var query, page wire.Writer
-	(&Query{Hunt: fsm.HuntRef{ID: "h"}, Before: Key{1, "a"}, Limit: 5}).Append(&query)
-	list(&l, Query{}).Append(&page)
 	for _, seed := range [][]byte{encode(&l), query.B, page.B} {
 		f.Add(seed)
 	}
@@ -182,8 +180,6 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		for _, read := range []func(*wire.Reader) value{
 			func(r *wire.Reader) value { return new(ReadLog(r)) },
-			func(r *wire.Reader) value { return ReadQuery(r) },
-			func(r *wire.Reader) value { return ReadPage(r) },
 		} {
 			var w wire.Writer
 			r := wire.NewReader(b)

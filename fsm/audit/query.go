@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"cairn/fsm"
-	"cairn/fsm/wire"
 )
 
 // MaxPage is the largest Query.Limit.
@@ -14,14 +13,14 @@ const MaxPage = 1001
 
 // Query selects records. A field that is zero selects all.
 type Query struct {
-	Hunt      fsm.HuntRef // incarnation 0 selects all hunts that have had the id
-	HuntsOnly bool        // excludes acts on the cluster
-	Action    string      // an action, or its noun
-	Target    string
-	Actor     string   // a role, or the id of a token or node
-	Since     fsm.Time // selects acts from this time on
-	Before    Key      // selects older acts
-	Limit     int      // 1 to MaxPage
+	Hunt      fsm.HuntRef `cbor:"1,keyasint,omitempty"` // incarnation 0 selects all hunts that have had the id
+	HuntsOnly bool        `cbor:"2,keyasint,omitempty"` // excludes acts on the cluster
+	Action    string      `cbor:"3,keyasint,omitempty"` // an action, or its noun
+	Target    string      `cbor:"4,keyasint,omitempty"`
+	Actor     string      `cbor:"5,keyasint,omitempty"` // a role, or the id of a token or node
+	Since     fsm.Time    `cbor:"6,keyasint,omitempty"` // selects acts from this time on
+	Before    Key         `cbor:"7,keyasint,omitempty"` // selects older acts
+	Limit     int         `cbor:"8,keyasint,omitempty"` // 1 to MaxPage
 }
 
 func (q *Query) covers(h fsm.HuntRef) bool {
@@ -38,10 +37,10 @@ func (q *Query) matches(rec *Record) bool {
 
 // Page is the result of a Query.
 type Page struct {
-	Records []Record // newest first
+	Records []Record `cbor:"1,keyasint,omitempty"` // newest first
 	// Dropped is the time of the latest dropped record that may have concerned the query's hunts,
 	// if it is not before Query.Since, and otherwise 0. All later records are present.
-	Dropped fsm.Time
+	Dropped fsm.Time `cbor:"2,keyasint,omitempty"`
 }
 
 // List returns the newest records that q selects. It may scan the whole log.
@@ -94,44 +93,4 @@ func Merge(pages []Page, limit int) (out Page) {
 		}
 	}
 	return out
-}
-
-// Append encodes q for another node. The encoding is never stored.
-func (q *Query) Append(w *wire.Writer) {
-	w.String(string(q.Hunt.ID))
-	w.Uvarint(uint64(q.Hunt.Incarnation))
-	w.Bool(q.HuntsOnly)
-	w.String(q.Action)
-	w.String(q.Target)
-	w.String(q.Actor)
-	w.Varint(int64(q.Since))
-	w.Varint(int64(q.Before.At))
-	w.String(q.Before.ID)
-	w.Uvarint(uint64(q.Limit))
-}
-
-// ReadQuery decodes what Query.Append wrote.
-func ReadQuery(r *wire.Reader) *Query {
-	return &Query{
-		Hunt: readHunt(r), HuntsOnly: r.Bool(), Action: text(r), Target: text(r), Actor: text(r),
-		Since: fsm.Time(r.Varint()), Before: Key{fsm.Time(r.Varint()), text(r)}, Limit: r.Int(MaxPage),
-	}
-}
-
-// Append encodes p for another node. The encoding is never stored.
-func (p Page) Append(w *wire.Writer) {
-	w.Varint(int64(p.Dropped))
-	w.Uvarint(uint64(len(p.Records)))
-	for i := range p.Records {
-		p.Records[i].append(w)
-	}
-}
-
-// ReadPage decodes what Page.Append wrote.
-func ReadPage(r *wire.Reader) Page {
-	p := Page{Dropped: fsm.Time(r.Varint())}
-	for range r.Count(MaxPage) {
-		p.Records = append(p.Records, readRecord(r))
-	}
-	return p
 }

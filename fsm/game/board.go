@@ -159,23 +159,19 @@ func (b *pageBuilder) finish(h *hunt) view.Page {
 	return b.Page
 }
 
-// Scan returns the rows of the limit teams whose ids follow after, in the order of their ids, and
-// the id to continue from, which is empty at the end. With unlisted set, every competing team has
-// a row. Total counts these rows, and AsOf and Divisions may cover only these teams.
-func (q Reader) Scan(
-	hunt fsm.HuntID, inc fsm.Incarnation, unlisted bool, after fsm.TeamID, limit int,
-) (_ view.Page, next fsm.TeamID) {
-	h := q.hunt(hunt, inc)
+func (r Reader) ScanBoard(q view.ScanBoard) (view.BoardScan, error) {
+	h := r.hunt
 	if h == nil {
-		return view.Page{}, ""
+		return view.BoardScan{}, nil
 	}
 	var page pageBuilder
-	v := q.valuer(h)
+	var next fsm.TeamID
+	v := r.valuer()
 	if v == nil {
 		page.AsOf = h.tally.newest
 	}
-	h.teams.Ascend(after, func(id fsm.TeamID, t *team) bool {
-		if id == after {
+	h.teams.Ascend(q.After, func(id fsm.TeamID, t *team) bool {
+		if id == q.After {
 			return true
 		}
 		var s standing
@@ -185,15 +181,15 @@ func (q Reader) Scan(
 			t, s = v.visible(t)
 		}
 		page.observe(t, s)
-		if s.listed || s.competes && unlisted {
+		if s.listed || s.competes && q.Unlisted {
 			page.Rows = append(page.Rows, newRow(&h.ruleset, t, s.place))
 			page.Total = page.Total + 1
 		}
-		limit--
-		if limit <= 0 {
+		q.Limit--
+		if q.Limit <= 0 {
 			next = id
 		}
 		return next == ""
 	})
-	return page.finish(h), next
+	return view.BoardScan{Page: page.finish(h), Next: next}, nil
 }

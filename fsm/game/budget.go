@@ -139,7 +139,7 @@ func RulesMemory(r *rules.Hunt) int64 { return estimateRules(r, new(huntState)) 
 
 // RulesMemoryIn is like Memory for the next version of a hunt in m.
 func RulesMemoryIn(r *rules.Hunt, m *partition.Machine, ref fsm.HuntRef) int64 {
-	if h := Query(m).hunt(ref.ID, ref.Incarnation); h != nil {
+	if h := NewReader(m, ref).hunt; h != nil {
 		return estimateRules(r, &h.durable)
 	}
 	return RulesMemory(r)

@@ -141,7 +141,7 @@ func TestSplitsCreateNoBudget(t *testing.T) {
 		m = restored(t, m)
 		_, child := m.Child(id, 1)
 		applyOne(t, m, partition.FinishSplit(id))
-		u := fill(&machine{child, Query(child)}, child.Info().Range)
+		u := fill(&machine{child, reader{m: child}}, child.Info().Range)
 		used += u.Used
 		shares += u.Share
 	}

@@ -13,23 +13,6 @@ type compact interface{ code(*wire.Codec) }
 // anyLength is the limit of a field that only the enclosing message bounds.
 const anyLength = math.MaxInt32
 
-// Write appends the encoding of v to w.
-func Write(w *wire.Writer, v any) { w.Bytes(wire.Marshal(v)) }
-
-// Read decodes what Write wrote. An error is recorded in r.
-func Read[T any](r *wire.Reader) (v T) {
-	if err := wire.Unmarshal(r.Bytes(anyLength), &v); err != nil {
-		r.Fail("%v", err)
-	}
-	return v
-}
-
-// WriteList appends the encoding of a list to w.
-func WriteList[T any](w *wire.Writer, vs []T) { Write(w, vs) }
-
-// ReadList decodes what WriteList wrote. An error is recorded in r.
-func ReadList[T any](r *wire.Reader) []T { return append([]T(nil), Read[[]T](r)...) }
-
 // marshal encodes a command, a record or an event.
 func marshal(v any) []byte {
 	fields, ok := v.(compact)
@@ -66,3 +49,6 @@ func DecodeResult[T any](body []byte) (*T, error) {
 	codeSubmission(&c, s)
 	return v, c.Err()
 }
+
+// EncodeResult is the inverse of DecodeResult.
+func EncodeResult[T any](v *T) []byte { return new(scratch).encodeResult(v) }

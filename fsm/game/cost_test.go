@@ -194,8 +194,7 @@ func BenchmarkLargePartition(b *testing.B) {
 			applyOne(b, m, partition.InstallHunt("h", 1, version, compiled.Encode()))
 		}},
 		{"feed", func() {
-			_, _ = m.Feed(fsm.HuntRef{ID: "h", Incarnation: 1}, view.FeedFilter{}, 100,
-				func(string) bool { return true })
+			_, _ = m.Feed(fsm.HuntRef{ID: "h", Incarnation: 1}, view.FeedFilter{}, 100)
 		}},
 		{"restore", func() {
 			if _, err := restore(bytes.NewReader(image)); err != nil {

@@ -82,16 +82,13 @@ func (h *hunt) checkRetired(t *team, cmd Command) *fsm.Error {
 	return nil
 }
 
-// IsRetry reports whether cmd's team has recorded its key, or has discarded that record. It
-// fails like cmd if the team does not exist or the token has been revoked.
-func (q Reader) IsRetry(cmd Command) (bool, error) {
-	e := cmd.Header()
-	h, t, err := q.lookup(e.Hunt, e.Incarnation, e.Team, e.Generation)
+func (r Reader) WasSubmitted(q view.WasSubmitted) (bool, error) {
+	_, t, err := r.lookup(q.Team, q.Generation)
 	if err != nil {
 		return false, err
 	}
-	_, recorded := t.journal.Find(kindOf(cmd), e.Key)
-	return recorded || h.checkRetired(t, cmd) != nil, nil
+	_, recorded := t.journal.Find(kindSubmit, q.Key)
+	return recorded || slices.Contains(t.retired, newRequest(kindSubmit, q.Key, "")), nil
 }
 
 // Deleted implements partition.Hunt.

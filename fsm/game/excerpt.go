@@ -9,6 +9,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -78,18 +79,27 @@ type Export struct {
 // exportBytes is the size of the records after which a page of an export ends.
 const exportBytes = 128 << 10
 
-// Export returns the page of a team's journal that follows offset records.
-func (q Reader) Export(ref fsm.HuntRef, id fsm.TeamID, offset uint32) (*Export, error) {
-	h, t, err := q.lookup(ref.ID, ref.Incarnation, id, 0)
+// ExportTeam is the query for the page of a team's journal that follows Offset records.
+type ExportTeam struct {
+	Team   fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	Offset uint32     `cbor:"2,keyasint,omitempty"`
+}
+
+func (ExportTeam) Number() view.Number[*Export] { return 34 }
+
+func (r Reader) ExportTeam(q ExportTeam) (*Export, error) {
+	h, t, err := r.lookup(q.Team, 0)
 	if err != nil {
 		return nil, err
 	}
-	x := &Export{Excerpt: Excerpt{Offset: offset}, Len: uint32(t.journal.Len()), Epoch: t.epoch}
-	if offset == 0 {
-		x.Files = slices.DeleteFunc(q.m.BlobsOwnedBy(ref, id), func(b partition.Blob) bool { return b.Expires != 0 })
+	x := &Export{Excerpt: Excerpt{Offset: q.Offset}, Len: uint32(t.journal.Len()), Epoch: t.epoch}
+	if q.Offset == 0 {
+		x.Files = slices.DeleteFunc(r.m.BlobsOwnedBy(r.scope.Hunt, q.Team), func(b partition.Blob) bool {
+			return b.Expires != 0
+		})
 	}
 	renumber := fields{clueID: h.dictionaryID, number: x.number}
-	for i, size := int(offset), 0; i < t.journal.Len() && size < exportBytes; i++ {
+	for i, size := int(q.Offset), 0; i < t.journal.Len() && size < exportBytes; i++ {
 		stored := t.journal.At(i)
 		rec := mustDecode(stored)
 		out := ExcerptRecord{Key: string(stored.Key), At: rec.at, Score: rec.score}

@@ -2,6 +2,7 @@ package game
 
 import (
 	"sort"
+	"strings"
 
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -14,40 +15,38 @@ import (
 // maxFeedRecords bounds the submissions that one query examines.
 const maxFeedRecords = 2048
 
-// Feed returns at most limit of the submissions that f selects and whose answers satisfy keep. It
-// returns fewer if their texts are long, or if it has examined maxFeedRecords.
-func (q Reader) Feed(
-	ref fsm.HuntRef, f view.FeedFilter, limit int, keep func(answer string) bool,
-) (page view.FeedPage, err error) {
-	h := q.hunt(ref.ID, ref.Incarnation)
+func (r Reader) ListFeed(q view.ListFeed) (page view.FeedPage, err error) {
+	h := r.hunt
 	var heads feedHeads
-	if f.Team != "" {
-		_, t, err := q.lookup(ref.ID, ref.Incarnation, f.Team, 0)
+	if q.Filter.Team != "" {
+		_, t, err := r.lookup(q.Filter.Team, 0)
 		if err != nil {
 			return page, err
 		}
-		heads.add(t, &f)
+		heads.add(t, &q.Filter)
 	} else if h != nil {
-		h.teams.Scan(func(_ fsm.TeamID, t *team) bool { heads.add(t, &f); return true })
+		h.teams.Scan(func(_ fsm.TeamID, t *team) bool { heads.add(t, &q.Filter); return true })
 	}
 	for i := len(heads)/2 - 1; i >= 0; i-- {
 		heads.sink(i)
 	}
 	var d guessDecoder
 	var last view.FeedPosition
+	text := strings.ToLower(q.Answer)
 	for examined, size := 0, 0; ; examined++ {
-		head, ok := heads.next(&f)
+		head, ok := heads.next(&q.Filter)
 		if !ok {
 			return page, nil
 		}
-		if examined > 0 && (len(page.Rows) >= limit || size > maxPageText || examined == maxFeedRecords) {
+		if examined > 0 && (len(page.Rows) >= q.Limit || size > maxPageText || examined == maxFeedRecords) {
 			page.Next = &last
 			return page, nil
 		}
 		last = head.FeedPosition
 		e, _ := d.decode(head.t, head.Seq)
-		if (f.Clue == "" || f.Clue == h.clueID(e.clue)) && (f.Verdict == nil || *f.Verdict == e.verdict) &&
-			keep(e.answer) {
+		if (q.Filter.Clue == "" || q.Filter.Clue == h.clueID(e.clue)) &&
+			(q.Filter.Verdict == nil || *q.Filter.Verdict == e.verdict) &&
+			(text == "" || strings.Contains(strings.ToLower(e.answer), text)) {
 			stored := head.t.journal.At(int(head.Seq - 1))
 			s := h.submission(string(stored.Key), mustDecode(stored))
 			page.Rows = append(page.Rows, view.FeedRow{Position: last, TeamName: head.t.name, Submission: s})

@@ -282,7 +282,7 @@ func TestGolden(t *testing.T) {
 			partition.AppendResult(&w, &res)
 		}
 		for _, v := range goldenValues(t, m) {
-			Write(&w, v)
+			w.Bytes(wire.Marshal(v))
 		}
 		for name, now := range map[string][]byte{
 			"entry": b.Bytes(), "snapshot": snapshot(t, m.Freeze()), "answers": w.B,

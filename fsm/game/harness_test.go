@@ -15,17 +15,17 @@ import (
 // machine is a partition that runs the game, with its queries.
 type machine struct {
 	*partition.Machine
-	Reader
+	reader
 }
 
 func newMachine() *machine {
 	m := partition.New(NewHunt)
-	return &machine{m, Query(m)}
+	return &machine{m, reader{m: m}}
 }
 
 func restore(r io.Reader) (*machine, error) {
 	m, err := partition.Restore(NewHunt, r)
-	return &machine{m, Query(m)}, err
+	return &machine{m, reader{m: m}}, err
 }
 
 // operation is a Command or one of the partition's own commands.

@@ -33,28 +33,24 @@ func (h *hunt) viewItem(t *team, it *item, now fsm.Time) *view.Item {
 	return v
 }
 
-// MaxInboxPage is the largest InboxQuery.Limit.
-const MaxInboxPage = 1001
-
-// Inbox returns a page of the partition's items. It is shorter than the limit only at the end.
-func (q Reader) Inbox(ref fsm.HuntRef, query view.ListInbox) (page view.InboxPage) {
-	h := q.hunt(ref.ID, ref.Incarnation)
+func (r Reader) ListInbox(q view.ListInbox) (page view.InboxPage, _ error) {
+	h := r.hunt
 	if h == nil {
-		return page
+		return page, nil
 	}
 	var keys []view.ItemKey
 	for kind := range view.ItemKinds {
-		if query.Kind == nil || *query.Kind == kind {
+		if q.Kind == nil || *q.Kind == kind {
 			page.Open += h.inbox.open[kind]
-			keys = append(keys, h.inbox.scan(kind, query)...)
+			keys = append(keys, h.inbox.scan(kind, q)...)
 		}
 	}
 	slices.SortFunc(keys, view.ItemKey.Compare)
-	for _, key := range keys[:min(len(keys), query.Limit)] {
+	for _, key := range keys[:min(len(keys), q.Limit)] {
 		t, _ := h.teams.Get(key.Team)
-		page.Items = append(page.Items, *h.viewItem(t, t.item(key.Seq), q.time(ref.ID)))
+		page.Items = append(page.Items, *h.viewItem(t, t.item(key.Seq), r.now()))
 	}
-	return page
+	return page, nil
 }
 
 // scan returns the keys of one kind that the query selects.
@@ -77,15 +73,14 @@ func (x *inbox) scan(kind view.ItemKind, query view.ListInbox) (keys []view.Item
 	return keys
 }
 
-// Questions returns a team's questions, oldest first.
-func (q Reader) Questions(ref fsm.HuntRef, id fsm.TeamID) (questions []view.Item, err error) {
-	h, t, err := q.lookup(ref.ID, ref.Incarnation, id, 0)
+func (r Reader) ListQuestions(q view.ListQuestions) (questions []view.Item, err error) {
+	h, t, err := r.lookup(q.Team, 0)
 	if err != nil {
 		return nil, err
 	}
 	for i := range t.items {
 		if it := &t.items[i]; it.kind == view.KindQuestion {
-			questions = append(questions, *h.viewItem(t, it, q.time(ref.ID)))
+			questions = append(questions, *h.viewItem(t, it, r.now()))
 		}
 	}
 	return questions, nil
@@ -97,17 +92,16 @@ const (
 	maxGuessesRead   = 1_000 // journal positions that are searched
 )
 
-// Item returns one of a team's items.
-func (q Reader) Item(ref fsm.HuntRef, id fsm.TeamID, r view.ItemRef) (*view.ItemDetail, error) {
-	h, t, err := q.lookup(ref.ID, ref.Incarnation, id, 0)
+func (r Reader) GetItem(q view.GetItem) (*view.ItemDetail, error) {
+	h, t, err := r.lookup(q.Team, 0)
 	if err != nil {
 		return nil, err
 	}
-	it, missing := t.findItem(r)
+	it, missing := t.findItem(q.Item)
 	if missing != nil {
 		return nil, missing
 	}
-	v := &view.ItemDetail{Item: *h.viewItem(t, it, q.time(ref.ID)), Guesses: h.recentGuesses(t, it)}
+	v := &view.ItemDetail{Item: *h.viewItem(t, it, r.now()), Guesses: h.recentGuesses(t, it)}
 	if i, ok := h.index[v.Clue]; ok {
 		for _, hint := range h.rules.Clues[i].Hints {
 			if t.hasHint(it.clue, hint.ID) {

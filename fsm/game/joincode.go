@@ -37,14 +37,13 @@ func (h *ruleset) issued(t *team, code joincode.Sealed, at fsm.Time) *view.Team 
 	return shown
 }
 
-// TeamByJoinCode returns the team whose current code is code, or NotFound. slot is that of the JoinCode.
-func (q Reader) TeamByJoinCode(hunt fsm.HuntRef, slot fsm.Slot, code joincode.Sealed) (id fsm.TeamID, err error) {
-	if err := q.m.CheckSlot(slot); err != nil {
+func (r Reader) FindJoinCode(q view.FindJoinCode) (id fsm.TeamID, err error) {
+	if err := r.m.CheckSlot(q.Slot); err != nil {
 		return "", err
 	}
-	if h := q.hunt(hunt.ID, hunt.Incarnation); h != nil {
-		h.joinCodes.Ascend(&team{joinCode: code}, func(t *team) bool {
-			if t.joinCode == code {
+	if h := r.hunt; h != nil {
+		h.joinCodes.Ascend(&team{joinCode: q.Code}, func(t *team) bool {
+			if t.joinCode == q.Code {
 				id = t.id
 			}
 			return false

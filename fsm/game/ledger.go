@@ -109,16 +109,14 @@ func (l *ledger) post(rec *record, entry *view.Entry) {
 	}
 }
 
-// Scores returns the changes of a team's score on the leaderboard, oldest first. If there are
-// more than limit, which is at least 2, it returns an even sample with the first and the last.
-func (q Reader) Scores(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, limit int) ([]view.ScorePoint, error) {
-	h, t, err := q.lookup(hunt, inc, id, 0)
+func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
+	h, t, err := r.lookup(q.Team, 0)
 	if err != nil {
 		return nil, err
 	}
-	l := newLedger(h, t, q.valuer(h))
+	l := newLedger(h, t, r.valuer())
 	if l.valuer != nil {
-		l.cutoff = q.valuation.Cutoff
+		l.cutoff = r.scope.Valuation.Cutoff
 		l.t = l.valuer.public(t)
 	}
 	var points []view.ScorePoint
@@ -140,10 +138,10 @@ func (q Reader) Scores(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, limi
 			last = score
 		}
 	}
-	if len(points) <= limit {
+	if len(points) <= q.Limit {
 		return points, nil
 	}
-	sample := make([]view.ScorePoint, max(limit, 2))
+	sample := make([]view.ScorePoint, max(q.Limit, 2))
 	for i := range sample {
 		sample[i] = points[i*(len(points)-1)/(len(sample)-1)]
 	}

@@ -34,44 +34,39 @@ func (t *team) indexMilestone(rec *record) {
 	}
 }
 
-// Milestones returns a page of at most limit milestones for each cursor's slots in this partition.
-// The cursors' ranges must be disjoint. Following Next yields each milestone once, on any replica
-// and across splits, except that imported ones may be dated before the cursor.
-func (q Reader) Milestones(
-	id fsm.HuntID, inc fsm.Incarnation, cursors []view.RangeCursor, limit int,
-) (pages []view.Milestones) {
-	owned := q.m.Info().Range
-	now := q.m.HuntTime(id)
-	for _, c := range cursors {
+func (r Reader) ListMilestones(q view.ListMilestones) (pages []view.Milestones, _ error) {
+	owned := r.m.Info().Range
+	now := r.logTime()
+	for _, c := range q.Cursors {
 		first := max(c.Slots.First, owned.First)
 		last := min(c.Slots.Last, owned.Last)
 		if first <= last {
 			pages = append(pages, view.Milestones{Slots: fsm.Range{First: first, Last: last}, Next: c.After})
 		}
 	}
-	h := q.hunt(id, inc)
-	if h == nil || len(pages) == 0 || limit <= 0 {
-		return pages
+	h := r.hunt
+	if h == nil || len(pages) == 0 || q.Limit <= 0 {
+		return pages, nil
 	}
 	rewind := h.rules.Rewind
 	for i := range pages {
 		if pages[i].Next.Rewind > rewind.Number { // this replica has yet to apply it
-			return pages
+			return pages, nil
 		}
 		pages[i].Next = rewindCursor(pages[i].Next, rewind)
 	}
-	for i, found := range h.findMilestones(id, pages, now, limit) {
+	for i, found := range h.findMilestones(r.scope.Hunt.ID, pages, now, q.Limit) {
 		page := &pages[i]
-		for _, k := range firstCursors(found, limit) {
+		for _, k := range firstCursors(found, q.Limit) {
 			page.List = append(page.List, h.describeMilestone(k))
 		}
-		if len(page.List) == limit {
-			page.Next = page.List[limit-1].Cursor
+		if len(page.List) == q.Limit {
+			page.Next = page.List[q.Limit-1].Cursor
 		} else if now > page.Next.At {
 			page.Next = view.Cursor{At: now, Rewind: rewind.Number}
 		}
 	}
-	return pages
+	return pages, nil
 }
 
 // findMilestones returns for each page a superset of the first limit milestones between its Next

@@ -28,17 +28,15 @@ func (t *team) quota(generation uint32) int {
 
 func (t *team) restricted(generation uint32) bool { return t.public && generation == t.firstGeneration }
 
-// CheckUploader returns an error unless a token of the given generation may upload photos for a
-// team, and whether the small quota of a self-registered team applies to it.
-func (q Reader) CheckUploader(h fsm.HuntRef, id fsm.TeamID, generation uint32) (restricted bool, err error) {
-	_, t, err := q.lookup(h.ID, h.Incarnation, id, generation)
+func (r Reader) CheckUploader(q view.CheckUploader) (restricted bool, err error) {
+	_, t, err := r.lookup(q.Team, q.Generation)
 	if err != nil {
 		return false, err
 	}
-	if t.status == view.Disqualified && generation != 0 {
-		return false, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", id)
+	if t.status == view.Disqualified && q.Generation != 0 {
+		return false, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", q.Team)
 	}
-	return t.restricted(generation), nil
+	return t.restricted(q.Generation), nil
 }
 
 // checkQuota must be called before an answer is judged: rejecting only wrong
@@ -57,8 +55,8 @@ func (t *team) checkQuota(generation uint32) *fsm.Error {
 
 // NearQuota reports whether a command's team has used three quarters of its storage. If it has not,
 // CheckRepeat returns nil.
-func (q Reader) NearQuota(e *partition.Envelope) bool {
-	_, t, err := q.lookup(e.Hunt, e.Incarnation, e.Team, e.Generation)
+func (r Reader) NearQuota(e *partition.Envelope) bool {
+	_, t, err := r.lookup(e.Team, e.Generation)
 	return err == nil && t.nearQuota(e.Generation)
 }
 
@@ -70,12 +68,12 @@ func (t *team) nearQuota(generation uint32) bool {
 // its storage repeats an answer or answers a solved clue. This reserves the rest
 // for new answers when a faulty client resends under new keys. It returns nil for
 // a known key, and for a submission that Apply would reject anyway.
-func (q Reader) CheckRepeat(c *Submit) error {
-	h, t, err := q.lookup(c.Hunt, c.Incarnation, c.Team, c.Generation)
+func (r Reader) CheckRepeat(c *Submit) error {
+	h, t, err := r.lookup(c.Team, c.Generation)
 	if err != nil || !t.nearQuota(c.Generation) {
 		return nil //nolint:nilerr // Apply reports it
 	}
-	now := q.m.HuntTime(c.Hunt)
+	now := r.logTime()
 	n, exists := h.number[c.Clue]
 	_, retry := t.journal.Find(kindOf(c), c.Key)
 	if !exists || retry || c.Version != h.version ||

@@ -139,15 +139,25 @@ func (t *TeamRejudges) Of(clue fsm.ClueID) *Rejudge {
 	return nil
 }
 
-// PreviewRejudges returns the changes that the commands would make. Sending the command of each
+// PreviewRejudges is the query for the changes that commands would make. Sending the command of each
 // change, in this order, makes them, and leaves none that would have an effect.
-func (q Reader) PreviewRejudges(ref fsm.HuntRef, teams []TeamRejudges) (changes []view.ClueChange, err error) {
-	for _, each := range teams {
-		h, t, err := q.lookup(ref.ID, ref.Incarnation, each.Team, 0)
+type PreviewRejudges struct {
+	Version uint64         `cbor:"1,keyasint,omitempty"` // of the hunt that the guesses were matched against
+	Teams   []TeamRejudges `cbor:"2,keyasint,omitempty"`
+}
+
+func (PreviewRejudges) Number() view.Number[[]view.ClueChange] { return 35 }
+
+func (r Reader) PreviewRejudges(q PreviewRejudges) (changes []view.ClueChange, err error) {
+	if err := r.checkVersion(q.Version); err != nil {
+		return nil, err
+	}
+	for _, each := range q.Teams {
+		h, t, err := r.lookup(each.Team, 0)
 		if err != nil {
 			return nil, err
 		}
-		list, rejected := previewTeam(h, t, each.Clues, q.m.HuntTime(ref.ID))
+		list, rejected := previewTeam(h, t, each.Clues, r.logTime())
 		if rejected != nil {
 			return nil, rejected
 		}

@@ -13,23 +13,19 @@ import (
 // evaluates, and so how long it delays Apply.
 const maxScanCells = 1 << 16
 
-// ScanProgress evaluates at most limit teams whose ids are greater than after, and fewer if
-// the hunt has many clues.
-func (q Reader) ScanProgress(
-	hunt fsm.HuntID, inc fsm.Incarnation, f view.ProgressFilter, after fsm.TeamID, limit int,
-) (s view.ProgressScan) {
-	h := q.hunt(hunt, inc)
+func (r Reader) ScanProgress(q view.ScanProgress) (s view.ProgressScan, _ error) {
+	h := r.hunt
 	if h == nil {
-		return s
+		return s, nil
 	}
-	now := q.time(hunt)
-	left := min(limit, maxScanCells/max(len(h.numbers), 1))
-	h.teams.Ascend(after, func(id fsm.TeamID, t *team) bool {
-		if id == after {
+	now := r.now()
+	left := min(q.Teams, maxScanCells/max(len(h.numbers), 1))
+	h.teams.Ascend(q.After, func(id fsm.TeamID, t *team) bool {
+		if id == q.After {
 			return true
 		}
-		if f.Division == "" || t.division == f.Division {
-			scanTeam(&s, &unlocks{h: &h.ruleset, t: t}, f.NotBack, now)
+		if q.Filter.Division == "" || t.division == q.Filter.Division {
+			scanTeam(&s, &unlocks{h: &h.ruleset, t: t}, q.Filter.NotBack, now)
 		}
 		left--
 		if left <= 0 {
@@ -37,7 +33,8 @@ func (q Reader) ScanProgress(
 		}
 		return left > 0
 	})
-	return s
+	s.Keys = view.FirstKeys(s.Keys, q.Limit)
+	return s, nil
 }
 
 func scanTeam(s *view.ProgressScan, u *unlocks, onlyNotBack bool, now fsm.Time) {
@@ -97,15 +94,13 @@ func (u *unlocks) stuck(k *view.Clock, now fsm.Time) time.Duration {
 	return duration(u.h.rules.Pauses.Between(max(since, advanced), now))
 }
 
-// Progress returns the rows of those of the given teams that this partition has. Unlike
-// Team it evaluates unlocks at the Reader's time, because nothing is played from a report.
-func (q Reader) Progress(hunt fsm.HuntID, inc fsm.Incarnation, ids []fsm.TeamID) (rows []view.TeamProgress) {
-	for _, id := range ids {
-		if h, t, err := q.lookup(hunt, inc, id, 0); err == nil {
-			rows = append(rows, (&unlocks{h: &h.ruleset, t: t}).report(q.time(hunt)))
+func (r Reader) ListProgress(q view.ListProgress) (rows []view.TeamProgress, _ error) {
+	for _, id := range q.Teams {
+		if h, t, err := r.lookup(id, 0); err == nil {
+			rows = append(rows, (&unlocks{h: &h.ruleset, t: t}).report(r.now()))
 		}
 	}
-	return rows
+	return rows, nil
 }
 
 func (u *unlocks) report(now fsm.Time) view.TeamProgress {

@@ -106,34 +106,33 @@ func (cmd *Expire) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	return rec, nil
 }
 
-// Expiries visits all teams of a hunt. See Expire for restored.
-func (q Reader) Expiries(ref fsm.HuntRef, restored fsm.Time) (x view.Expiries) {
-	h := q.hunt(ref.ID, ref.Incarnation)
+func (r Reader) GetExpiries(q view.GetExpiries) (x view.Expiries, _ error) {
+	h := r.hunt
 	if h == nil {
-		return x
+		return x, nil
 	}
 	h.teams.Scan(func(_ fsm.TeamID, t *team) bool {
 		if t.retention.expired {
 			x.Expired++
-		} else if at := h.expiresAt(t, restored); at != fsm.Never {
+		} else if at := h.expiresAt(t, q.Restored); at != fsm.Never {
 			x.Add(view.Expiries{Scheduled: 1, First: at, Last: at})
 		}
 		return true
 	})
-	return x
+	return x, nil
 }
 
 // Retain returns that field of a hunt's rules, or 0 if they are not installed.
-func (q Reader) Retain(ref fsm.HuntRef) time.Duration {
-	if h := q.hunt(ref.ID, ref.Incarnation); h != nil {
+func (r Reader) Retain() time.Duration {
+	if h := r.hunt; h != nil {
 		return h.rules.Retain
 	}
 	return 0
 }
 
 // DueTeams returns up to limit teams on which an Expire with these times would have an effect.
-func (q Reader) DueTeams(ref fsm.HuntRef, now, restored fsm.Time, limit int) (due []fsm.TeamID) {
-	h := q.hunt(ref.ID, ref.Incarnation)
+func (r Reader) DueTeams(now, restored fsm.Time, limit int) (due []fsm.TeamID) {
+	h := r.hunt
 	if h == nil {
 		return nil
 	}

@@ -63,20 +63,19 @@ func (h *hunt) RetimeState(move func(fsm.Time) fsm.Time) []byte {
 	return moved.State()
 }
 
-// SurveyTimes divides a hunt's times at a horizon. It decodes all of the hunt's records.
-func (q Reader) SurveyTimes(ref fsm.HuntRef, horizon fsm.Time) view.TimeSurvey {
-	h := q.hunt(ref.ID, ref.Incarnation)
+func (r Reader) SurveyTimes(q view.SurveyTimes) (view.TimeSurvey, error) {
+	h := r.hunt
 	if h == nil {
-		return view.TimeSurvey{}
+		return view.TimeSurvey{}, nil
 	}
-	s := view.TimeSurvey{Log: q.m.HuntTime(ref.ID)}
-	q.m.VisitTimes(ref, func(t fsm.Time) { s.AddRecorded(t, horizon) })
+	s := view.TimeSurvey{Log: r.logTime()}
+	r.m.VisitTimes(r.scope.Hunt, func(t fsm.Time) { s.AddRecorded(t, q.Horizon) })
 	s.Future = fsm.Breakpoints(s.Future)
 	for _, t := range []fsm.Time{h.scoring.Starts, h.scoring.Ends, h.scoring.GraceEnds} {
-		s.AddScheduled(t, horizon)
+		s.AddScheduled(t, q.Horizon)
 	}
 	for t := range h.allTeams() {
-		s.AddScheduled(t.startsAt, horizon)
+		s.AddScheduled(t.startsAt, q.Horizon)
 	}
-	return s
+	return s, nil
 }

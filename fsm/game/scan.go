@@ -2,6 +2,7 @@ package game
 
 import (
 	"slices"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -18,47 +19,50 @@ const (
 	maxScanText    = 256 << 10 // bytes
 )
 
-// Span returns the team at which a scan that starts after the given one reaches either limit,
-// or "" if it reaches the end first. It also returns the number of all teams.
-func (q Reader) Span(ref fsm.HuntRef, after fsm.TeamID, teams, records int) (until fsm.TeamID, total int) {
-	h := q.hunt(ref.ID, ref.Incarnation)
+func (r Reader) GetSpan(q view.GetSpan) (view.Span, error) {
+	h := r.hunt
 	if h == nil {
-		return "", 0
+		return view.Span{}, nil
 	}
-	last := after
-	h.teams.Ascend(after, func(id fsm.TeamID, t *team) bool {
+	var until fsm.TeamID
+	last := q.After
+	h.teams.Ascend(q.After, func(id fsm.TeamID, t *team) bool {
 		switch {
-		case id == after:
-		case last != after && (teams <= 0 || records <= 0):
+		case id == q.After:
+		case last != q.After && (q.Teams <= 0 || q.Records <= 0):
 			until = last
 		default:
 			last = id
-			teams = teams - 1
-			records = records - t.journal.Len()
+			q.Teams = q.Teams - 1
+			q.Records = q.Records - t.journal.Len()
 		}
 		return until == ""
 	})
-	return until, h.teams.Len()
+	return view.Span{Until: until, Total: h.teams.Len()}, nil
 }
 
-// Guesses returns a page of a scan.
-func (q Reader) Guesses(ref fsm.HuntRef, s view.ScanGuesses) (page view.GuessPage) {
-	h := q.hunt(ref.ID, ref.Incarnation)
+func (r Reader) ScanGuesses(q view.ScanGuesses) (page view.GuessPage, _ error) {
+	if q.Purpose != view.ScanWrong { // which does not depend on the partition's rules
+		if err := r.checkVersion(q.Version); err != nil {
+			return page, err
+		}
+	}
+	h := r.hunt
 	if h == nil {
-		return page
+		return page, nil
 	}
 	var d guessDecoder
 	all := make([]view.RecordedGuess, 0, maxScanRecords) // shared by the teams
 	records := 0
 	size := 0
 	full := func() bool { return records >= maxScanRecords || size >= maxScanText }
-	h.teams.Ascend(s.Team, func(id fsm.TeamID, t *team) bool {
+	h.teams.Ascend(q.Team, func(id fsm.TeamID, t *team) bool {
 		var seq uint32
 		first := len(all)
-		if id == s.Team {
-			seq = s.After
+		if id == q.Team {
+			seq = q.After
 		}
-		if s.Until != "" && id > s.Until {
+		if q.Until != "" && id > q.Until {
 			return false
 		}
 		if seq >= uint32(t.journal.Len()) {
@@ -67,7 +71,7 @@ func (q Reader) Guesses(ref fsm.HuntRef, s view.ScanGuesses) (page view.GuessPag
 		for ; seq < uint32(t.journal.Len()) && !full(); records++ {
 			seq++
 			if t.isSubmission(seq) {
-				if g, ok := chooseGuess(&s, h, t, seq, &d); ok {
+				if g, ok := chooseGuess(&q, h, t, seq, &d); ok {
 					all = append(all, g)
 					size = size + len(g.Answer)
 				}
@@ -79,7 +83,7 @@ func (q Reader) Guesses(ref fsm.HuntRef, s view.ScanGuesses) (page view.GuessPag
 		page.More = full()
 		return !page.More
 	})
-	return page
+	return page, nil
 }
 
 // chooseGuess returns the submission at a position of the journal if the scan includes it.
@@ -143,4 +147,22 @@ func (d *guessDecoder) decode(t *team, seq uint32) (*submitted, fsm.Time) {
 	wire.Unsigned(&d.codec, &tag)
 	codeEvent(&d.codec, tag, &d.event)
 	return &d.event, rec.at
+}
+
+// ErrEdited ends a rejudge whose hunt has another version than at its first step.
+var ErrEdited = fsm.Errorf(fsm.Conflict, "the hunt was edited or changed its state during the rejudge; "+
+	"the changes so far remain: start again, without page_token, to judge all teams by the new version")
+
+// checkVersion fails if the partition has the hunt in another version.
+func (r Reader) checkVersion(version uint64) error {
+	switch {
+	case r.hunt == nil || r.hunt.version == version:
+		return nil
+	case r.hunt.version > version:
+		return ErrEdited
+	}
+	return &fsm.Error{
+		Kind: fsm.Unavailable, After: time.Second,
+		Msg: "a partition has not installed the hunt's current version yet; try again",
+	}
 }

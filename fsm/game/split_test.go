@@ -39,7 +39,7 @@ func (m *machine) split(t fataler, at fsm.Slot, restore bool) *machine {
 	if _, err := m.Apply(b.Bytes()); err != nil {
 		t.Fatalf("finishing the split: %v", err)
 	}
-	return &machine{child, Query(child)}
+	return &machine{child, reader{m: child}}
 }
 
 type fataler interface{ Fatalf(string, ...any) }
@@ -158,7 +158,7 @@ func (hs halves) merge(ref fsm.HuntRef, teams int) merged {
 		}
 		all.addStats(m.Stats(ref.ID, ref.Incarnation))
 		for _, closed := range []bool{false, true} {
-			page := m.Inbox(ref, view.ListInbox{Closed: closed, Limit: MaxInboxPage})
+			page := m.Inbox(ref, view.ListInbox{Closed: closed, Limit: view.MaxPage})
 			all.OpenItems += page.Open
 			for _, item := range page.Items {
 				all.Items[item.Key] = item

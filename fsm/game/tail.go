@@ -29,12 +29,22 @@ func (rec *record) tags() (tags partition.Tags) {
 	return tags
 }
 
-// Tail returns at most limit entries that follow position after.
-func (q Reader) Tail(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, after uint32, limit int) (view.Tail, error) {
-	_, t, err := q.lookup(hunt, inc, id, 0)
+func (r Reader) ListTails(q view.ListTails) (tails []view.Tail, _ error) {
+	for _, entries := range q.Ranges {
+		tail, err := r.tail(entries)
+		if err != nil {
+			return nil, err
+		}
+		tails = append(tails, tail)
+	}
+	return tails, nil
+}
+
+func (r Reader) tail(q view.ListTimeline) (view.Tail, error) {
+	_, t, err := r.lookup(q.Team, 0)
 	if fsm.KindOf(err) == fsm.NotFound {
-		if h := q.hunt(hunt, inc); h != nil {
-			if gone, ok := h.deleted.Get(id); ok {
+		if h := r.hunt; h != nil {
+			if gone, ok := h.deleted.Get(q.Team); ok {
 				return view.Tail{Generation: gone.generation + 1, Epoch: gone.epoch}, nil
 			}
 		}
@@ -43,6 +53,6 @@ func (q Reader) Tail(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, after 
 	if err != nil {
 		return view.Tail{}, err
 	}
-	entries, err := q.Timeline(hunt, inc, id, after, limit)
+	entries, err := r.ListTimeline(q)
 	return view.Tail{Generation: t.generation, Epoch: t.epoch, Len: uint32(t.journal.Len()), Entries: entries}, err
 }

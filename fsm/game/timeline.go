@@ -1,23 +1,16 @@
 package game
 
-import (
-	"cairn/fsm"
-	"cairn/fsm/game/view"
-)
+import "cairn/fsm/game/view"
 
-// Timeline returns the entries that follow position after, in the order in which
-// they were recorded. It returns fewer than limit only at the end.
-func (q Reader) Timeline(
-	hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, after uint32, limit int,
-) ([]view.Entry, error) {
-	h, t, err := q.lookup(hunt, inc, id, 0)
+func (r Reader) ListTimeline(q view.ListTimeline) ([]view.Entry, error) {
+	h, t, err := r.lookup(q.Team, 0)
 	if err != nil {
 		return nil, err
 	}
 	var out []view.Entry
-	l := newLedger(h, t, q.valuer(h))
-	l.seek(after)
-	for i := after; i < uint32(t.journal.Len()) && len(out) < limit; i++ {
+	l := newLedger(h, t, r.valuer())
+	l.seek(q.After)
+	for i := q.After; i < uint32(t.journal.Len()) && len(out) < q.Limit; i++ {
 		rec := mustDecode(t.journal.At(int(i)))
 		entry := view.Entry{Seq: i + 1, At: rec.at}
 		for _, e := range rec.events {

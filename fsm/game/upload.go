@@ -5,33 +5,31 @@ import (
 	"encoding/hex"
 
 	"cairn/fsm"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
-// CheckAnyClueOpen returns nil if the team could now submit a photo for one of the clues that it has
-// not solved. It ignores cooldowns, and assumes that a guess within a grace period was made in time.
-// The error is that of such a submission. Locked clues give the same one as an empty list.
-func (q Reader) CheckAnyClueOpen(ref fsm.HuntRef, id fsm.TeamID, generation uint32, clues []fsm.ClueID) error {
-	h, t, err := q.lookup(ref.ID, ref.Incarnation, id, generation)
+func (r Reader) CheckAnyClueOpen(q view.CheckAnyClueOpen) (none struct{}, _ error) {
+	h, t, err := r.lookup(q.Team, q.Generation)
 	if err != nil {
-		return err
+		return none, err
 	}
-	now := q.time(ref.ID)
+	now := r.now()
 	if err := h.checkOpen(t, now, now); err != nil {
-		return err
+		return none, err
 	}
 	rejection := fsm.Errorf(fsm.ClueLocked, "the team has no unlocked clue that asks for a photo")
-	for _, clue := range clues {
-		i, locked := h.playable(t, clue, generation, now)
+	for _, clue := range q.Clues {
+		i, locked := h.playable(t, clue, q.Generation, now)
 		if locked != nil {
 			continue
 		}
 		rejection = h.checkSolvable(t, i, now)
 		if rejection == nil {
-			return nil
+			return none, nil
 		}
 	}
-	return rejection
+	return none, rejection
 }
 
 func (h *hunt) checkSolvable(t *team, i int, now fsm.Time) *fsm.Error {
@@ -64,4 +62,20 @@ func namedUpload(tx *partition.Tx, cmd Command) (partition.Blob, *fsm.Error) {
 		}
 	}
 	return partition.Blob{}, fsm.Errorf(fsm.Invalid, "the photo has expired or was deleted; upload it again")
+}
+
+func (r Reader) GetBlob(q view.GetBlob) (found []partition.Blob, _ error) {
+	if b, ok := r.m.Blob(r.scope.Hunt, q.Owner, q.Hash); ok {
+		found = append(found, b)
+	}
+	return found, r.m.CheckOwner(r.scope.Hunt.ID, q.Owner)
+}
+
+func (r Reader) FindBlobs(q view.FindBlobs) ([]partition.Blob, error) {
+	return r.m.BlobsWithHash(r.scope.Hunt, q.Hash, q.Limit), nil
+}
+
+func (r Reader) GetPhotoUsage(view.GetPhotoUsage) (view.PhotoUsage, error) {
+	temporary := r.m.TemporaryBlobBytes(r.scope.Hunt)
+	return view.PhotoUsage{Kept: r.m.TeamBlobUsage(r.scope.Hunt).Bytes - temporary, Temporary: temporary}, nil
 }

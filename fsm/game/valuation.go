@@ -8,10 +8,6 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// Under returns a Reader whose scores, ranks and counts follow v, which may be nil. With a
-// valuation, a leaderboard or a rank takes time linear in the partition's solves.
-func (q Reader) Under(v *view.Valuation) Reader { return Reader{q.m, q.now, v} }
-
 // valuer applies a Valuation to the teams of a hunt, for one query. A nil valuer applies none.
 type valuer struct {
 	h       *hunt
@@ -21,15 +17,16 @@ type valuer struct {
 	scratch team
 }
 
-func (q Reader) valuer(h *hunt) *valuer {
-	if q.valuation == nil {
+func (r Reader) valuer() *valuer {
+	h := r.hunt
+	if r.scope.Valuation == nil {
 		return nil
 	}
 	v := &valuer{
-		h: h, cutoff: cmp.Or(q.valuation.Cutoff, never), values: slices.Clone(h.scoring.Points),
+		h: h, cutoff: cmp.Or(r.scope.Valuation.Cutoff, never), values: slices.Clone(h.scoring.Points),
 		bonuses: map[fsm.TeamID]map[uint32]int64{},
 	}
-	for _, c := range q.valuation.Clues {
+	for _, c := range r.scope.Valuation.Clues {
 		n, known := h.number[c.ID]
 		if !known { // the valuation is of a later version
 			continue
@@ -158,19 +155,17 @@ func (v *valuer) better(p view.Place) (n int) {
 	return n
 }
 
-// Solves returns the partition's share of what a Valuation is computed from, for the clues that
-// have solves. It takes time linear in the clues or, with a cutoff other than 0, in the solves.
-func (q Reader) Solves(hunt fsm.HuntID, inc fsm.Incarnation, cutoff fsm.Time) (out []view.ClueSolves) {
-	h := q.hunt(hunt, inc)
+func (r Reader) ListSolves(q view.ListSolves) (out []view.ClueSolves, _ error) {
+	h := r.hunt
 	if h == nil {
-		return nil
+		return nil, nil
 	}
 	clues := h.tally.clues
-	if cutoff != 0 {
+	if q.Cutoff != 0 {
 		clues = newTally(&h.ruleset).clues
 		for t := range h.allTeams() {
 			for i := range t.clues.rows {
-				if row := &t.clues.rows[i]; row.counts(cutoff) && t.competes() {
+				if row := &t.clues.rows[i]; row.counts(q.Cutoff) && t.competes() {
 					clues[row.clue].add(t.id, row, 0, 1)
 				}
 			}
@@ -186,5 +181,5 @@ func (q Reader) Solves(hunt fsm.HuntID, inc fsm.Incarnation, cutoff fsm.Time) (o
 			})
 		}
 	}
-	return out
+	return out, nil
 }

@@ -65,7 +65,7 @@ func TestModelValuations(t *testing.T) {
 			if id := gen.hunts[0]; n%25 == 0 && naive.hunts[id] != nil && naive.hunts[id].inc != 0 {
 				v := gen.valuation(naive.hunts[id])
 				rows += compareValued(t, m.Under(v), id, naive.hunts[id], v)
-				compareSolves(t, m.Reader, id, naive.hunts[id], v.Cutoff)
+				compareSolves(t, m.reader, id, naive.hunts[id], v.Cutoff)
 			}
 		}
 	}
@@ -74,7 +74,7 @@ func TestModelValuations(t *testing.T) {
 	}
 }
 
-func compareValued(t *testing.T, q Reader, id fsm.HuntID, h *modelHunt, v *view.Valuation) (rows int) {
+func compareValued(t *testing.T, q reader, id fsm.HuntID, h *modelHunt, v *view.Valuation) (rows int) {
 	var listed, all []view.Row
 	for _, team := range h.sorted() {
 		ownHunt, own := h.under(&view.Valuation{Clues: v.Clues}, team)
@@ -122,7 +122,7 @@ func compareValued(t *testing.T, q Reader, id fsm.HuntID, h *modelHunt, v *view.
 	return len(listed)
 }
 
-func compareSolves(t *testing.T, q Reader, id fsm.HuntID, h *modelHunt, cutoff fsm.Time) {
+func compareSolves(t *testing.T, q reader, id fsm.HuntID, h *modelHunt, cutoff fsm.Time) {
 	var want []view.ClueSolves
 	for _, c := range h.rules.Clues {
 		var solves []view.FirstSolve

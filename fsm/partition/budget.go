@@ -18,8 +18,8 @@ const (
 
 // Usage is a hunt's memory in one partition, in bytes.
 type Usage struct {
-	Used  int64
-	Share int64 // of the hunt's budget; 0 if it has none
+	Used  int64 `cbor:"1,keyasint,omitempty"`
+	Share int64 `cbor:"2,keyasint,omitempty"` // of the hunt's budget; 0 if it has none
 }
 
 // Percent returns how much of the share is used. It can exceed 100.

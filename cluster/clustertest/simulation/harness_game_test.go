@@ -34,7 +34,7 @@ const (
 	Default = engine.Default
 	Strong  = engine.Strong
 	Stale   = engine.Stale
-	maxPage = hunt.MaxPage
+	maxPage = view.MaxPage
 )
 
 // gameHooks keeps the service reachable from its node.

@@ -21,6 +21,7 @@ import (
 	"cairn/fsm/controller"
 	"cairn/fsm/feature"
 	"cairn/fsm/game"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/store"
 )
@@ -155,7 +156,7 @@ func (s *sim) checkQuarantined(h HuntRef, teams int, gone []int, lost []fsm.Part
 		if !slices.Contains(lost, p) {
 			continue
 		}
-		had, err := game.Query(keptState(s.t, s.nodes[gone[i%2]].data, p)).Team(h.ID, h.Incarnation, team(i))
+		had, err := game.NewReader(keptState(s.t, s.nodes[gone[i%2]].data, p), h).GetTeam(view.GetTeam{Team: team(i)})
 		if err != nil || had.Submitted == 0 {
 			s.t.Errorf("the quarantined state of team %d is %+v, %v", i, had, err)
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"cairn/cluster/engine"
-	"cairn/fsm/game"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm/game/view"
 )
 
@@ -54,24 +54,18 @@ func textSize(rows []view.FeedRow) (n int) {
 // readFeed returns a page of each partition that may have selected submissions.
 func (s Source) readFeed(
 	ctx context.Context, f *Filter, limit int, c engine.Consistency,
-) ([]*view.FeedPage, engine.Staleness, error) {
-	query := s.feedQuery(f, limit)
+) ([]view.FeedPage, engine.Staleness, error) {
+	q := view.ListFeed{Filter: f.FeedFilter, Answer: f.Answer, Limit: limit}
 	if f.Team == "" {
-		return engine.Gather(ctx, s.Engine, s.Hunt.ID, c, func(read engine.ReadFunc) (*view.FeedPage, error) {
-			return fetch[view.FeedPage](read, query)
-		})
+		return query.All(ctx, s.Engine, s.scope(), c, q)
 	}
-	resp, age, err := s.Engine.Read(ctx, engine.Key{Hunt: s.Hunt.ID, Team: f.Team}, c, query)
-	if err != nil {
-		return nil, 0, err
-	}
-	page, err := game.DecodeResult[view.FeedPage](resp)
-	return []*view.FeedPage{page}, age, err
+	page, age, err := query.Read(query.Owner(ctx, s.Engine, engine.Key{Hunt: s.Hunt.ID, Team: f.Team}, c), s.scope(), q)
+	return []view.FeedPage{page}, age, err
 }
 
 // merge returns at most limit rows of the partitions' pages. It stops at the newest of their Next
 // positions, because that partition may have unexamined rows that precede the others' older ones.
-func merge(pages []*view.FeedPage, limit int) (merged view.FeedPage) {
+func merge(pages []view.FeedPage, limit int) (merged view.FeedPage) {
 	var rows []*view.FeedRow
 	for _, p := range pages {
 		for i := range p.Rows {

@@ -14,11 +14,11 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
-	"cairn/fsm/wire"
 )
 
 // Source is one version of a hunt, and the means to query its partitions.
@@ -28,8 +28,6 @@ type Source struct {
 	Version uint64
 	Matcher *document.Matcher
 	Act     *audit.Act // that the changes of a rejudge are recorded as
-	// NewQuery starts a query that a partition passes to Evaluate.
-	NewQuery func() *wire.Writer
 }
 
 // Limits of a batch, over all partitions.
@@ -53,21 +51,14 @@ type batch struct {
 // its share of the limits, and always includes a team if one follows.
 func (s Source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) {
 	partitions := max(len(s.Engine.Metadata().State().Partitions()), 1)
-	query := s.spanQuery(after, batchTeams/partitions, min(batchRecords/partitions, partitionRecords))
-	spans, _, err := engine.Gather(ctx, s.Engine, s.Hunt.ID, engine.Default, func(read engine.ReadFunc) (batch, error) {
-		resp, _, err := read(query)
-		if err != nil {
-			return batch{}, err
-		}
-		r := wire.NewReader(resp)
-		span := batch{until: fsm.TeamID(r.String(fsm.MaxID)), total: int(r.Uvarint())}
-		return span, r.Done()
+	spans, _, err := query.All(ctx, s.Engine, s.scope(), engine.Default, view.GetSpan{
+		After: after, Teams: batchTeams / partitions, Records: min(batchRecords/partitions, partitionRecords),
 	})
 	b := batch{after: after}
 	for _, span := range spans {
-		b.total += span.total
-		if span.until != "" && (b.until == "" || span.until < b.until) {
-			b.until = span.until
+		b.total += span.Total
+		if span.Until != "" && (b.until == "" || span.Until < b.until) {
+			b.until = span.Until
 		}
 	}
 	return b, err
@@ -82,6 +73,7 @@ func scanBatch[T any](
 	scan.Team = b.after
 	scan.After = view.WholeTeam
 	scan.Until = b.until
+	scan.Version = s.Version
 	permits := make(chan struct{}, maxScans)
 	results, _, err := engine.Gather(ctx, s.Engine, s.Hunt.ID,
 		engine.Default, func(read engine.ReadFunc) (result T, _ error) {
@@ -99,7 +91,7 @@ func scanBatch[T any](
 // readTeams returns all pages of a scan of one partition, with one element per team.
 func (s Source) readTeams(read engine.ReadFunc, scan view.ScanGuesses) (teams []view.TeamGuesses, err error) {
 	for {
-		page, err := fetch[view.GuessPage](read, s.scanQuery(&scan))
+		page, _, err := query.Read(read, s.scope(), scan)
 		if err != nil {
 			return nil, err
 		}
@@ -119,14 +111,7 @@ func (s Source) readTeams(read engine.ReadFunc, scan view.ScanGuesses) (teams []
 	}
 }
 
-// fetch runs a query and decodes its response.
-func fetch[T any](read engine.ReadFunc, query []byte) (*T, error) {
-	resp, _, err := read(query)
-	if err != nil {
-		return nil, err
-	}
-	return game.DecodeResult[T](resp)
-}
+func (s Source) scope() view.Scope { return view.Scope{Hunt: s.Hunt} }
 
 // match returns the outcome of a recorded guess under the source's version.
 func (s Source) match(g *view.RecordedGuess) game.Submit {

@@ -3,13 +3,6 @@ package guesses
 import (
 	"fmt"
 	"testing"
-
-	"cairn/fsm"
-	"cairn/fsm/game"
-	"cairn/fsm/game/rules"
-	"cairn/fsm/game/view"
-	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 func TestCounterIsBounded(t *testing.T) {
@@ -29,32 +22,4 @@ func TestCounterIsBounded(t *testing.T) {
 	if !top.Approximate || got.Answer != "common" || got.Teams < teams/20-1 || got.Teams > teams/20 {
 		t.Errorf("got %+v, want about %d teams", top, teams/20)
 	}
-}
-
-// FuzzEvaluate checks that no query makes a partition panic.
-func FuzzEvaluate(f *testing.F) {
-	hunt := fsm.HuntRef{ID: "h", Incarnation: 1}
-	red := partition.Envelope{Hunt: "h", Incarnation: 1, Version: 1, Team: "red", Key: "k"}
-	rules := rules.Hunt{Ranking: []rules.Criterion{rules.ByPoints}, Clues: []rules.Clue{{ID: "a"}}}
-	var b partition.Batch
-	b.Add(1, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 1))
-	b.Add(1, partition.InstallHunt("h", 1, 1, rules.Encode()))
-	b.Add(1, game.Encode(&game.CreateTeam{Envelope: red}))
-	b.Add(1, game.Encode(&game.Submit{Envelope: red, Clue: "a", Answer: "x"}))
-	m := partition.New(game.NewHunt)
-	if results, err := m.Apply(b.Bytes()); err != nil || results[3].Err != nil {
-		f.Fatal(results, err)
-	}
-	s := Source{Version: 1, NewQuery: func() *wire.Writer { return new(wire.Writer) }}
-	f.Add(s.spanQuery("", 1, 1))
-	f.Add(s.scanQuery(&view.ScanGuesses{Team: "red", After: 1}))
-	f.Add(s.feedQuery(&Filter{
-		FeedFilter: view.FeedFilter{Verdict: new(view.VerdictIncorrect), Before: &view.FeedPosition{At: 2}},
-	}, 1))
-	f.Add(s.previewQuery([]game.TeamRejudges{{Team: "red", Clues: []game.Rejudge{
-		{Clue: "a", Mark: view.Mark{Seq: 2, At: 1}, Right: []game.RightGuess{{Seq: 2}}},
-	}}}))
-	f.Fuzz(func(_ *testing.T, query []byte) {
-		_ = Evaluate(game.Query(m), hunt, wire.NewReader(query), new(wire.Writer))
-	})
 }

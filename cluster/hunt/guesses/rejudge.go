@@ -11,11 +11,11 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 const (
@@ -28,10 +28,6 @@ const (
 	// maxAttempts bounds how often a step is repeated because a team changed after it was read.
 	maxAttempts = 3
 )
-
-// ErrEdited ends a rejudge whose hunt has another version than at its first step.
-var ErrEdited = fsm.Errorf(fsm.Conflict, "the hunt was edited or changed its state during the rejudge; "+
-	"the changes so far remain: start again, without page_token, to judge all teams by the new version")
 
 // Options select what a rejudge does.
 type Options struct {
@@ -188,18 +184,14 @@ func (s Source) preview(read engine.ReadFunc, plans []*teamPlan) error {
 		if len(teams) == 0 {
 			break
 		}
-		resp, _, err := read(s.previewQuery(teams))
+		changes, _, err := query.Read(read, s.scope(), game.PreviewRejudges{Version: s.Version, Teams: teams})
 		if err != nil {
 			return asTeamChanged(err)
 		}
-		r := wire.NewReader(resp)
-		for _, c := range game.ReadList[view.ClueChange](r) {
+		for _, c := range changes {
 			if p := byTeam[c.Team]; p != nil && p.Of(c.Clue) != nil {
 				p.changes = append(p.changes, c)
 			}
-		}
-		if err := r.Done(); err != nil {
-			return err
 		}
 	}
 	return nil

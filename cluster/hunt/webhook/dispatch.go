@@ -17,6 +17,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
 )
 
 const (
@@ -119,7 +120,7 @@ func (d *Dispatcher) run(ctx context.Context, w *Webhook) {
 func (d *Dispatcher) save(ctx context.Context, w *Webhook) bool {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	_, err := d.Meta.Propose(ctx, &controller.SetWebhookProgress{ID: w.ID, Progress: w.encode()})
+	_, err := d.Meta.Propose(ctx, &controller.SetWebhookProgress{ID: w.ID, Progress: wire.Marshal(w.Progress)})
 	return err == nil
 }
 

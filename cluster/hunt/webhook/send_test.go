@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"bytes"
 	"errors"
 	"net/http"
 	"net/http/httptest"
@@ -13,6 +14,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
 )
 
 func TestCheckURL(t *testing.T) {
@@ -110,8 +112,12 @@ func FuzzDecode(f *testing.F) {
 	f.Add(config, stored.Progress)
 	f.Fuzz(func(t *testing.T, config, progress []byte) {
 		stored.Config, stored.Progress = c.Seal(configPurpose, config), progress
-		if w, err := Decode(c, stored); err == nil && string(w.encode()) != string(progress) {
-			t.Errorf("progress %x encodes as %x", progress, w.encode())
+		if w, err := Decode(c, stored); err == nil {
+			stored.Progress = wire.Marshal(w.Progress)
+			again, err := Decode(c, stored)
+			if err != nil || !bytes.Equal(wire.Marshal(again.Progress), stored.Progress) {
+				t.Errorf("progress %x changes when it is encoded again: %v", progress, err)
+			}
 		}
 	})
 }

@@ -23,7 +23,6 @@ import (
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
@@ -57,12 +56,12 @@ func (w *Webhook) Secret() string { return "whsec_" + base64.StdEncoding.EncodeT
 
 // Progress is the state of a webhook's deliveries.
 type Progress struct {
-	Delivered    uint64   // confirmed requests, including repeated ones
-	DeliveredAt  fsm.Time // of the latest
-	Failure      string   // why the latest attempt failed; empty if it did not
-	FailingSince fsm.Time
+	Delivered    uint64   `cbor:"1,keyasint,omitempty"` // confirmed requests, including repeated ones
+	DeliveredAt  fsm.Time `cbor:"2,keyasint,omitempty"` // of the latest
+	Failure      string   `cbor:"3,keyasint,omitempty"` // why the latest attempt failed; empty if it did not
+	FailingSince fsm.Time `cbor:"4,keyasint,omitempty"`
 
-	Cursors Cursors
+	Cursors Cursors `cbor:"5,keyasint,omitempty"`
 }
 
 // Cursors holds the positions that deliveries have reached, for disjoint ranges that cover all slots.
@@ -80,39 +79,21 @@ func (c Cursors) at(slot fsm.Slot) view.Cursor {
 	return view.Cursor{}
 }
 
-// Write encodes the cursors as a count, then the first slot, the last slot and the cursor of each.
-func (c Cursors) Write(w *wire.Writer) {
-	w.Uvarint(uint64(len(c)))
-	for i := range c {
-		w.Uvarint(uint64(c[i].Slots.First))
-		w.Uvarint(uint64(c[i].Slots.Last))
-		game.Write(w, &c[i].After)
-	}
-}
-
-// ReadCursors is the inverse of Cursors.Write.
-func ReadCursors(r *wire.Reader) (c Cursors) {
-	for range r.Count(fsm.Slots) {
-		slots := fsm.Range{First: fsm.Slot(r.Int(fsm.Slots - 1)), Last: fsm.Slot(r.Int(fsm.Slots - 1))}
-		c = append(c, view.RangeCursor{Slots: slots, After: game.Read[view.Cursor](r)})
-	}
-	return c
-}
-
 // configPurpose separates the encryption of webhooks from that of other values.
 const configPurpose = "webhook"
+
+// storedConfig is the encrypted part of a stored webhook.
+type storedConfig struct {
+	URL     string   `cbor:"1,keyasint,omitempty"`
+	Key     []byte   `cbor:"2,keyasint,omitempty"`
+	Created fsm.Time `cbor:"3,keyasint,omitempty"`
+	Types   []string `cbor:"4,keyasint,omitempty"`
+}
 
 // Stored returns a new webhook in the controller's form, with its URL and key encrypted. It will
 // deliver the events after w.Created.
 func (w *Webhook) Stored(c *atrest.Cipher, hunt controller.Hunt) controller.Webhook {
-	var config wire.Writer
-	config.String(w.URL)
-	config.Bytes(w.Key)
-	config.Varint(int64(w.Created))
-	config.Uvarint(uint64(len(w.Types)))
-	for _, t := range w.Types {
-		config.String(t)
-	}
+	config := wire.Marshal(storedConfig{URL: w.URL, Key: w.Key, Created: w.Created, Types: w.Types})
 	var progress Progress
 	start := view.Cursor{At: w.Created, Rewind: hunt.Rewind.Number}
 	for _, slots := range fsm.SplitSlots(maxParallel) { // even one partition is delivered concurrently
@@ -120,7 +101,7 @@ func (w *Webhook) Stored(c *atrest.Cipher, hunt controller.Hunt) controller.Webh
 	}
 	return controller.Webhook{
 		ID: w.ID, Hunt: hunt.Incarnation, Creator: w.Creator,
-		Config: c.Seal(configPurpose, config.B), Progress: progress.encode(),
+		Config: c.Seal(configPurpose, config), Progress: wire.Marshal(progress),
 	}
 }
 
@@ -133,40 +114,22 @@ func (w *Webhook) startBy(now fsm.Time) {
 	}
 }
 
-func (p *Progress) encode() []byte {
-	var w wire.Writer
-	w.Uvarint(p.Delivered)
-	w.Varint(int64(p.DeliveredAt))
-	w.String(p.Failure)
-	w.Varint(int64(p.FailingSince))
-	p.Cursors.Write(&w)
-	return w.B
-}
-
 // Decode is the inverse of Stored.
 func Decode(c *atrest.Cipher, stored controller.Webhook) (*Webhook, error) {
-	const limit = controller.MaxWebhookConfig
 	plaintext, err := c.Open(configPurpose, stored.Config)
 	if err != nil {
 		return nil, fmt.Errorf("decrypt webhook %s: %w", stored.ID, err)
 	}
-	config := wire.NewReader(plaintext)
-	progress := wire.NewReader(stored.Progress)
+	var config storedConfig
+	if err := wire.UnmarshalStrict(plaintext, &config); err != nil {
+		return nil, fmt.Errorf("decode webhook %s: %w", stored.ID, err)
+	}
 	w := &Webhook{
-		ID: stored.ID, URL: config.String(limit), Key: config.Bytes(limit), Created: fsm.Time(config.Varint()),
+		ID: stored.ID, Creator: stored.Creator,
+		URL: config.URL, Key: config.Key, Created: config.Created, Types: config.Types,
 	}
-	w.Creator = stored.Creator
-	for range config.Count(limit) {
-		w.Types = append(w.Types, config.String(limit))
-	}
-	w.Progress = Progress{
-		Delivered: progress.Uvarint(), DeliveredAt: fsm.Time(progress.Varint()),
-		Failure: progress.String(limit), FailingSince: fsm.Time(progress.Varint()), Cursors: ReadCursors(progress),
-	}
-	for _, r := range []*wire.Reader{config, progress} {
-		if err := r.Done(); err != nil {
-			return nil, fmt.Errorf("decode webhook %s: %w", stored.ID, err)
-		}
+	if err := wire.UnmarshalStrict(stored.Progress, &w.Progress); err != nil {
+		return nil, fmt.Errorf("decode the progress of webhook %s: %w", stored.ID, err)
 	}
 	return w, nil
 }

@@ -145,3 +145,52 @@ type ClueStats struct {
 	FirstSolve fsm.Time   `cbor:"5,keyasint,omitempty"` // of the earliest ranked solve
 	FirstTeam  fsm.TeamID `cbor:"6,keyasint,omitempty"` // empty if there is none; the smaller id wins a tie
 }
+
+// BoardScan is one step of a scan over a partition's teams.
+type BoardScan struct {
+	Page `cbor:"1,keyasint,omitempty"` // Total counts its rows; AsOf and Divisions may cover only its teams
+	Next fsm.TeamID                    `cbor:"2,keyasint,omitempty"` // where to continue; empty at the end
+}
+
+// GetBoard returns a page of the listed teams and, with Unlisted, a second one of the other competing
+// teams.
+type GetBoard struct {
+	Division string `cbor:"1,keyasint,omitempty"` // empty for the overall leaderboard
+	After    *Place `cbor:"2,keyasint,omitempty"` // nil for the top
+	Limit    int    `cbor:"3,keyasint,omitempty"`
+	Unlisted bool   `cbor:"4,keyasint,omitempty"`
+}
+
+func (GetBoard) Number() Number[[]Page] { return 11 }
+func (q GetBoard) InRange() bool        { return validLimit(q.Limit) }
+
+// ScanBoard returns the rows of the Limit teams whose ids follow After, in the order of their ids.
+type ScanBoard struct {
+	Unlisted bool       `cbor:"1,keyasint,omitempty"` // every competing team has a row
+	After    fsm.TeamID `cbor:"2,keyasint,omitempty"`
+	Limit    int        `cbor:"3,keyasint,omitempty"`
+}
+
+func (ScanBoard) Number() Number[BoardScan] { return 12 }
+func (q ScanBoard) InRange() bool           { return validLimit(q.Limit) }
+
+// CountBetter counts the listed teams whose key is strictly better than that of Place. It excludes the
+// place's own team, whose key may have improved since it was read.
+type CountBetter struct {
+	Place Place `cbor:"1,keyasint,omitzero"`
+}
+
+func (CountBetter) Number() Number[int] { return 13 }
+
+// ListSolves returns the partition's share of what a Valuation is computed from, for the clues that have
+// solves. It takes time linear in the clues or, with a Cutoff other than 0, in the solves.
+type ListSolves struct {
+	Cutoff fsm.Time `cbor:"1,keyasint,omitempty"`
+}
+
+func (ListSolves) Number() Number[[]ClueSolves] { return 14 }
+
+// GetStats returns a hunt's statistics.
+type GetStats struct{}
+
+func (GetStats) Number() Number[Stats] { return 15 }

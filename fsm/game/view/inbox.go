@@ -118,8 +118,26 @@ type ListInbox struct {
 	Limit  int       `cbor:"4,keyasint,omitempty"`
 }
 
+func (ListInbox) Number() Number[InboxPage] { return 16 }
+func (q ListInbox) InRange() bool           { return validLimit(q.Limit) }
+
 // InboxPage is the response to an InboxQuery.
 type InboxPage struct {
 	Items []Item `cbor:"1,keyasint,omitempty"`
 	Open  int    `cbor:"2,keyasint,omitempty"` // the number of open items of the selected kinds
 }
+
+// ListQuestions returns a team's questions, oldest first.
+type ListQuestions struct {
+	Team fsm.TeamID `cbor:"1,keyasint,omitempty"`
+}
+
+func (ListQuestions) Number() Number[[]Item] { return 17 }
+
+// GetItem returns one of a team's items.
+type GetItem struct {
+	Team fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	Item ItemRef    `cbor:"2,keyasint,omitempty"`
+}
+
+func (GetItem) Number() Number[*ItemDetail] { return 18 }

@@ -50,3 +50,14 @@ type Milestones struct {
 	// the partition's first page names a team.
 	Waiting fsm.TeamID `cbor:"4,keyasint,omitempty"`
 }
+
+// ListMilestones returns a page for each cursor's slots in the partition. The cursors' ranges must be
+// disjoint. Following Next yields each milestone once, on any replica and across splits, except that
+// imported ones may be dated before the cursor.
+type ListMilestones struct {
+	Cursors []RangeCursor `cbor:"1,keyasint,omitempty"`
+	Limit   int           `cbor:"2,keyasint,omitempty"`
+}
+
+func (ListMilestones) Number() Number[[]Milestones] { return 23 }
+func (q ListMilestones) InRange() bool              { return validLimit(q.Limit) }

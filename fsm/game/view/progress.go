@@ -2,6 +2,7 @@ package view
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"cairn/fsm"
@@ -42,7 +43,7 @@ func (p *ProgressTotals) Add(other ProgressTotals) {
 
 // ProgressScan is the result of one step of a scan over a partition's teams.
 type ProgressScan struct {
-	Keys   []ProgressKey  `cbor:"1,keyasint,omitempty"` // of the teams that match, by id
+	Keys   []ProgressKey  `cbor:"1,keyasint,omitempty"` // of the teams that match: the first Limit, in order
 	Totals ProgressTotals `cbor:"2,keyasint,omitzero"`
 	Next   fsm.TeamID     `cbor:"3,keyasint,omitempty"` // the last team that was scanned; empty at the end
 }
@@ -90,3 +91,29 @@ const (
 func (s ClueState) String() string {
 	return nameOf(s, "open", "pending", "solved", "skipped", "closed")
 }
+
+// FirstKeys sorts keys, and returns at most limit.
+func FirstKeys(keys []ProgressKey, limit int) []ProgressKey {
+	slices.SortFunc(keys, ProgressKey.Compare)
+	return keys[:min(len(keys), limit)]
+}
+
+// ScanProgress evaluates the teams whose ids follow After.
+type ScanProgress struct {
+	Filter ProgressFilter `cbor:"1,keyasint,omitempty"`
+	After  fsm.TeamID     `cbor:"2,keyasint,omitempty"`
+	Teams  int            `cbor:"3,keyasint,omitempty"` // to evaluate; fewer if the hunt has many clues
+	Limit  int            `cbor:"4,keyasint,omitempty"` // of the keys
+}
+
+func (ScanProgress) Number() Number[ProgressScan] { return 19 }
+func (q ScanProgress) InRange() bool              { return validLimit(q.Limit) }
+
+// ListProgress returns the rows of those of the teams that the partition has. Unlike GetTeam it
+// evaluates unlocks at Scope.Now, because nothing is played from a report.
+type ListProgress struct {
+	Teams []fsm.TeamID `cbor:"1,keyasint,omitempty"`
+}
+
+func (ListProgress) Number() Number[[]TeamProgress] { return 20 }
+func (q ListProgress) InRange() bool                { return validLimit(len(q.Teams)) }

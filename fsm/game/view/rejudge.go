@@ -10,11 +10,15 @@ import (
 type ScanGuesses struct {
 	Purpose ScanPurpose `cbor:"1,keyasint,omitempty"`
 	// Clue: if set, only this clue's guesses and the codes that were sent without a clue.
-	Clue  fsm.ClueID `cbor:"2,keyasint,omitempty"`
-	Team  fsm.TeamID `cbor:"3,keyasint,omitempty"` // the first team
-	After uint32     `cbor:"4,keyasint,omitempty"` // records of that team to skip; see WholeTeam
-	Until fsm.TeamID `cbor:"5,keyasint,omitempty"` // the last team; empty for all
+	Clue    fsm.ClueID `cbor:"2,keyasint,omitempty"`
+	Team    fsm.TeamID `cbor:"3,keyasint,omitempty"` // the first team
+	After   uint32     `cbor:"4,keyasint,omitempty"` // records of that team to skip; see WholeTeam
+	Until   fsm.TeamID `cbor:"5,keyasint,omitempty"` // the last team; empty for all
+	Version uint64     `cbor:"6,keyasint,omitempty"` // of the hunt; the partition must have it, except for ScanWrong
 }
+
+func (ScanGuesses) Number() Number[GuessPage] { return 22 }
+func (q ScanGuesses) InRange() bool           { return q.Purpose <= ScanWrong }
 
 // ScanPurpose selects the guesses of a scan. Photos are never included: staff judge them.
 type ScanPurpose uint8
@@ -85,3 +89,18 @@ const (
 
 // String returns the state's name in the API.
 func (s Completion) String() string { return nameOf(s, "unsolved", "partial", "solved") }
+
+// Span is the result of GetSpan.
+type Span struct {
+	Until fsm.TeamID `cbor:"1,keyasint,omitempty"` // empty if the scan reaches the end first
+	Total int        `cbor:"2,keyasint,omitempty"` // all teams of the partition
+}
+
+// GetSpan finds where a scan that starts after a team has read a number of teams or records.
+type GetSpan struct {
+	After   fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	Teams   int        `cbor:"2,keyasint,omitempty"`
+	Records int        `cbor:"3,keyasint,omitempty"`
+}
+
+func (GetSpan) Number() Number[Span] { return 21 }

@@ -2,6 +2,7 @@ package view
 
 import (
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/partition"
 )
 
@@ -53,3 +54,35 @@ func (s *TimeSurvey) AddScheduled(t, horizon fsm.Time) {
 		s.Floor = max(s.Floor, t)
 	}
 }
+
+// GetUsage returns the use of the partition's share of the hunt's budget.
+type GetUsage struct{}
+
+func (GetUsage) Number() Number[partition.Usage] { return 29 }
+
+// GetExpiries visits all teams of a hunt.
+type GetExpiries struct {
+	Restored fsm.Time `cbor:"1,keyasint,omitempty"` // when the cluster was restored from a backup, or 0
+}
+
+func (GetExpiries) Number() Number[Expiries] { return 30 }
+
+// GetLogTime returns the hunt's log time, or 0 if it is not installed.
+type GetLogTime struct{}
+
+func (GetLogTime) Number() Number[fsm.Time] { return 31 }
+
+// SurveyTimes divides a hunt's times at a horizon. It decodes all of the hunt's records.
+type SurveyTimes struct {
+	Horizon fsm.Time `cbor:"1,keyasint,omitempty"`
+}
+
+func (SurveyTimes) Number() Number[TimeSurvey] { return 32 }
+
+// ListAudit returns a page of the partition's audit log. Its Scope needs no hunt.
+type ListAudit struct {
+	Query audit.Query `cbor:"1,keyasint,omitempty"`
+}
+
+func (ListAudit) Number() Number[audit.Page] { return 33 }
+func (q ListAudit) InRange() bool            { return validLimit(q.Query.Limit) }

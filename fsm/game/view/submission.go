@@ -122,3 +122,35 @@ type FeedPage struct {
 	// Rows has every selected submission down to it.
 	Next *FeedPosition `cbor:"2,keyasint,omitempty"`
 }
+
+// ListSubmissions returns a team's submissions with numbers less than Below, newest first. It returns
+// fewer than Limit if their texts are long; there are more unless the last number is 1.
+type ListSubmissions struct {
+	Team  fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	Below uint32     `cbor:"2,keyasint,omitempty"` // 0 starts at the newest
+	Limit int        `cbor:"3,keyasint,omitempty"`
+}
+
+func (ListSubmissions) Number() Number[[]Submission] { return 5 }
+func (q ListSubmissions) InRange() bool              { return validLimit(q.Limit) }
+
+// ListFeed returns the submissions of all teams, newest first. It returns fewer than Limit if their
+// texts are long, or if it has examined many.
+type ListFeed struct {
+	Filter FeedFilter `cbor:"1,keyasint,omitempty"`
+	Answer string     `cbor:"2,keyasint,omitempty"` // a part of the answer, in any case; empty selects all
+	Limit  int        `cbor:"3,keyasint,omitempty"`
+}
+
+func (ListFeed) Number() Number[FeedPage] { return 6 }
+func (q ListFeed) InRange() bool          { return q.Filter.Verdict == nil || *q.Filter.Verdict < verdictEnd }
+
+// WasSubmitted reports whether a team has recorded a submission with a key, or has discarded that
+// record. It fails if the team does not exist or the token was revoked.
+type WasSubmitted struct {
+	Team       fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	Generation uint32     `cbor:"2,keyasint,omitempty"` // of the team's token; 0 for an organizer
+	Key        string     `cbor:"3,keyasint,omitempty"`
+}
+
+func (WasSubmitted) Number() Number[bool] { return 7 }

@@ -179,3 +179,39 @@ type SkipResult struct {
 	Unlocked []fsm.ClueID  `cbor:"5,keyasint,omitempty"` // in the hunt's order
 	Replayed bool          `cbor:"6,keyasint,omitempty"` // this is the response to a retry
 }
+
+// GetTeam returns a team with the clues that it has unlocked by the log time. The caller must hide the
+// clues of a draft.
+type GetTeam struct {
+	Team fsm.TeamID `cbor:"1,keyasint,omitempty"`
+}
+
+func (GetTeam) Number() Number[*Team] { return 1 }
+
+// CheckToken fails with Unauthenticated if a team's token was revoked. For generation 0 it only checks
+// that the team exists.
+type CheckToken struct {
+	Team       fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	Generation uint32     `cbor:"2,keyasint,omitempty"` // of the team's token; 0 for an organizer
+}
+
+func (CheckToken) Number() Number[struct{}] { return 2 }
+
+// ListTeams returns the teams whose ids follow After, in that order and without their clues. A search
+// may visit every team.
+type ListTeams struct {
+	Search string     `cbor:"1,keyasint,omitempty"` // a part of the id, name or division, in any case
+	After  fsm.TeamID `cbor:"2,keyasint,omitempty"`
+	Limit  int        `cbor:"3,keyasint,omitempty"`
+}
+
+func (ListTeams) Number() Number[[]Team] { return 3 }
+func (q ListTeams) InRange() bool        { return validLimit(q.Limit) }
+
+// FindJoinCode returns the team whose current code is Code, or NotFound.
+type FindJoinCode struct {
+	Slot fsm.Slot        `cbor:"1,keyasint,omitempty"` // of the unsealed code
+	Code joincode.Sealed `cbor:"2,keyasint,omitempty"`
+}
+
+func (FindJoinCode) Number() Number[fsm.TeamID] { return 4 }

@@ -96,3 +96,32 @@ func ParseAdjustmentKind(name string) (AdjustmentKind, bool) {
 	}
 	return 0, false
 }
+
+// ListTimeline returns the entries that follow position After, in the order in which they were recorded.
+// It returns fewer than Limit only at the end.
+type ListTimeline struct {
+	Team  fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	After uint32     `cbor:"2,keyasint,omitempty"`
+	Limit int        `cbor:"3,keyasint,omitempty"`
+}
+
+func (ListTimeline) Number() Number[[]Entry] { return 8 }
+func (q ListTimeline) InRange() bool         { return validLimit(q.Limit) }
+
+// ListTails returns one Tail for each range.
+type ListTails struct {
+	Ranges []ListTimeline `cbor:"1,keyasint,omitempty"` // at most MaxTails, each with any Limit
+}
+
+func (ListTails) Number() Number[[]Tail] { return 9 }
+func (q ListTails) InRange() bool        { return len(q.Ranges) <= MaxTails }
+
+// ListScores returns the changes of a team's score on the leaderboard, oldest first. If there are more
+// than Limit, which is at least 2, it returns an even sample with the first and the last.
+type ListScores struct {
+	Team  fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	Limit int        `cbor:"2,keyasint,omitempty"`
+}
+
+func (ListScores) Number() Number[[]ScorePoint] { return 10 }
+func (q ListScores) InRange() bool              { return validLimit(q.Limit) }

@@ -1,0 +1,56 @@
+package view
+
+import (
+	"crypto/sha256"
+
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// PhotoUsage is the size of a hunt's photos in one partition, in bytes.
+type PhotoUsage struct {
+	Kept      int64 `cbor:"1,keyasint,omitempty"`
+	Temporary int64 `cbor:"2,keyasint,omitempty"` // of uploads that no guess has named yet
+}
+
+// GetBlob returns an owner's reference to a file, or an empty list.
+type GetBlob struct {
+	Owner fsm.TeamID        `cbor:"1,keyasint,omitempty"` // empty for the hunt
+	Hash  [sha256.Size]byte `cbor:"2,keyasint,omitzero"`
+}
+
+func (GetBlob) Number() Number[[]partition.Blob] { return 24 }
+
+// FindBlobs returns the references of any owners to a file.
+type FindBlobs struct {
+	Hash  [sha256.Size]byte `cbor:"1,keyasint,omitzero"`
+	Limit int               `cbor:"2,keyasint,omitempty"`
+}
+
+func (FindBlobs) Number() Number[[]partition.Blob] { return 25 }
+func (q FindBlobs) InRange() bool                  { return validLimit(q.Limit) }
+
+// CheckUploader fails unless a token may upload photos for a team. It reports whether the small quota of
+// a self-registered team applies.
+type CheckUploader struct {
+	Team       fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	Generation uint32     `cbor:"2,keyasint,omitempty"` // of the team's token; 0 for an organizer
+}
+
+func (CheckUploader) Number() Number[bool] { return 26 }
+
+// CheckAnyClueOpen succeeds if the team could now submit a photo for one of the clues that it has not
+// solved. It ignores cooldowns, and assumes that a guess within a grace period was made in time. The
+// error is that of such a submission. Locked clues give the same one as an empty list.
+type CheckAnyClueOpen struct {
+	Team       fsm.TeamID   `cbor:"1,keyasint,omitempty"`
+	Generation uint32       `cbor:"2,keyasint,omitempty"` // of the team's token; 0 for an organizer
+	Clues      []fsm.ClueID `cbor:"3,keyasint,omitempty"`
+}
+
+func (CheckAnyClueOpen) Number() Number[struct{}] { return 27 }
+
+// GetPhotoUsage returns the size of the teams' photos.
+type GetPhotoUsage struct{}
+
+func (GetPhotoUsage) Number() Number[PhotoUsage] { return 28 }
