@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"cairn/fsm"
-	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
@@ -26,12 +25,12 @@ func TestTextsThatCannotBeSent(t *testing.T) {
 	ctx := t.Context()
 	for name, send := range map[string]func() error{
 		"a key with the end of a line": func() error {
-			_, err := client.Call(ctx, c, rest.SubmitGuess, rest.TeamPath{Hunt: "h", Team: "t"},
-				rest.NewSubmission{Clue: "c", Answer: "a"}, client.WithKey("k\r"))
+			_, err := Call(ctx, c, rest.SubmitGuess, rest.TeamPath{Hunt: "h", Team: "t"},
+				rest.NewSubmission{Clue: "c", Answer: "a"}, WithKey("k\r"))
 			return err
 		},
 		"a name in Latin-1": func() error {
-			_, err := client.Call(ctx, c, rest.CreateTeam, rest.HuntPath{Hunt: "h"},
+			_, err := Call(ctx, c, rest.CreateTeam, rest.HuntPath{Hunt: "h"},
 				rest.NewTeam{Name: "Caf\xe9"})
 			return err
 		},
@@ -48,7 +47,7 @@ func TestTextsThatCannotBeSent(t *testing.T) {
 	}
 	asked.Store(0)
 	for _, name := range []string{"Caf\ufffd", `a \ufffd`, `\\ufffd`} {
-		_, err := client.Call(ctx, c, rest.CreateTeam, rest.HuntPath{Hunt: "h"}, rest.NewTeam{Name: name})
+		_, err := Call(ctx, c, rest.CreateTeam, rest.HuntPath{Hunt: "h"}, rest.NewTeam{Name: name})
 		if err != nil {
 			t.Errorf("%q: %v", name, err)
 		}
