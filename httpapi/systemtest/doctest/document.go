@@ -38,7 +38,7 @@ func findRoot() string {
 		}
 		dir = path.Join(dir, "..")
 	}
-	panic("doctest: the test runs outside the module")
+	return "." // a subprocess of a test, which reads no documents
 }
 
 // Document is a parsed Markdown file.
