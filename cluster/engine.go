@@ -22,12 +22,15 @@ type nodeEngine struct {
 	metadata  *metadata
 	keyring   engine.Keyring
 	blobs     engine.Blobs
-	addsData  func(*partition.Command) bool // see engine.Hooks
+	hooks     engine.Hooks
 }
 
 func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res partition.Result, err error) {
 	p, err := e.partitionOf(ctx, fsm.SlotOf(cmd.Hunt, cmd.Team))
 	if err != nil {
+		return res, err
+	}
+	if err := replica.SetLevel(ctx, e.metadata.Group, e.hooks, cmd); err != nil {
 		return res, err
 	}
 	if err := e.checkSpace(p, cmd); err != nil {
@@ -43,6 +46,9 @@ func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res p
 }
 
 func (e *nodeEngine) Broadcast(ctx context.Context, cmd *partition.Command) error {
+	if err := replica.SetLevel(ctx, e.metadata.Group, e.hooks, cmd); err != nil {
+		return err
+	}
 	return e.client.Broadcast(ctx, cmd)
 }
 
@@ -117,12 +123,15 @@ func (e *nodeEngine) partitionOf(ctx context.Context, slot fsm.Slot) (fsm.Partit
 // metadata implements engine.Metadata.
 type metadata struct {
 	*meta.Group
+	version   string
 	clock     *clock.Clock
 	opened    time.Time // when Open returned
 	fullNodes func() []fsm.NodeID
 }
 
-func (m *metadata) Leads() bool   { return m.Raft().Leads() }
+func (m *metadata) Leads() bool     { return m.Raft().Leads() }
+func (m *metadata) Version() string { return m.version }
+
 func (m *metadata) Now() fsm.Time { return m.clock.Time() }
 
 func (m *metadata) AwaitStartup(ctx context.Context) {

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"cairn/cluster/admission"
+	"cairn/cluster/internal/replica"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
@@ -22,6 +23,10 @@ func (e *nodeEngine) ProposeAll(ctx context.Context, cmds []*partition.Command) 
 	indexes := map[fsm.PartitionID][]int{}
 	for i, cmd := range cmds {
 		p := st.PartitionOf(fsm.SlotOf(cmd.Hunt, cmd.Team))
+		if err := replica.SetLevel(ctx, e.metadata.Group, e.hooks, cmd); err != nil {
+			results[i].Err = fsm.AsError(err)
+			continue
+		}
 		if err := e.checkSpace(p, cmd); err != nil {
 			results[i].Err = err
 			continue

@@ -26,7 +26,7 @@ var errOutOfSpace = &fsm.Error{
 // checkSpace rejects a command that would add data to a partition that is out of space.
 func (e *nodeEngine) checkSpace(p fsm.PartitionID, cmd *partition.Command) *fsm.Error {
 	full := e.metadata.fullNodes()
-	if len(full) == 0 || !e.addsData(cmd) {
+	if len(full) == 0 || !e.hooks.AddsData(cmd) {
 		return nil
 	}
 	st := e.metadata.State()

@@ -46,11 +46,11 @@ func (n *Node) build() error {
 	})
 	n.engine = &nodeEngine{
 		scheduler: n.scheduler, client: n.client, replicas: n.replicas,
-		metadata: &metadata{Group: n.meta, clock: n.clock, fullNodes: n.heartbeats.FullNodes},
+		metadata: &metadata{Group: n.meta, version: n.conf.Version, clock: n.clock, fullNodes: n.heartbeats.FullNodes},
 		keyring:  n.auth, blobs: n.blobs,
 	}
 	n.hooks = n.conf.Attach(n.engine)
-	n.engine.addsData = n.hooks.AddsData
+	n.engine.hooks = n.hooks
 	return nil
 }
 

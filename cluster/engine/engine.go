@@ -134,6 +134,11 @@ type Metadata interface {
 	// Propose commits a command and returns once State includes it. A rejection
 	// by the state machine is returned as the error.
 	Propose(ctx context.Context, cmd controller.Command) (controller.Result, error)
+	// CheckLevel returns Conflict if v needs a higher feature level than the cluster's; see feature.Check.
+	// Every proposal is checked, so this is only for a value that a command holds as bytes.
+	CheckLevel(ctx context.Context, v any) error
+	// Version identifies this node's build.
+	Version() string
 	// Leads reports whether this node leads the controller group.
 	Leads() bool
 	// Now returns the cluster's time, which corrects for this node's clock skew.
@@ -161,6 +166,8 @@ type Hooks interface {
 	// result as Stale, the engine refreshes its metadata and calls Prepare again.
 	// The first call gets a Preparation that cannot wait, and is repeated if it fails.
 	Prepare(ctx context.Context, r Replica, cmd *partition.Command, p Preparation) (*partition.Command, error)
+	// Contents decodes the body of a command for feature.Check. It is called only while an upgrade is pending.
+	Contents(cmd *partition.Command) (any, error)
 	// AddsData reports whether a command is rejected while its partition is out of disk space.
 	AddsData(cmd *partition.Command) bool
 	// Query evaluates a query. It must not block or retain the machine.

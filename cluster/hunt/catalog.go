@@ -161,6 +161,14 @@ func (c *Catalog) prepare(ctx context.Context, doc *document.Document) (stored [
 	if err != nil {
 		return nil, salt, err
 	}
+	compiled, err := doc.Rules(rules.Open)
+	if err != nil {
+		return nil, salt, err
+	}
+	// Older nodes parse and compile the stored document themselves.
+	if err := c.meta.CheckLevel(ctx, []any{doc, compiled}); err != nil {
+		return nil, salt, err
+	}
 	return stored, salt, c.checkDocumentBudget(doc, stored)
 }
 

@@ -15,6 +15,7 @@ import (
 	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -65,7 +66,11 @@ func (s Archives) Export(ctx context.Context, out io.Writer, results bool) error
 	if err != nil {
 		return err
 	}
-	w, err := archive.NewWriter(out, s.service.meta.Now(), s.hunt.Document, schedule)
+	meta := s.service.meta
+	origin := archive.Origin{
+		ExportedAt: meta.Now(), WrittenBy: meta.Version(), Level: feature.Level(meta.State().Level()),
+	}
+	w, err := archive.NewWriter(out, origin, s.hunt.Document, schedule)
 	if err != nil {
 		return err
 	}

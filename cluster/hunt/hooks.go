@@ -35,6 +35,8 @@ type hooks struct {
 func (*hooks) NewHunt(state []byte) (partition.Hunt, error) { return game.NewHunt(state) }
 
 // AddsData implements engine.Hooks.
+func (*hooks) Contents(cmd *partition.Command) (any, error) { return game.Contents(cmd) }
+
 func (*hooks) AddsData(cmd *partition.Command) bool { return game.AddsData(cmd.Kind) }
 
 var kindSubmit = game.Encode(&game.Submit{}).Kind

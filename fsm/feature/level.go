@@ -8,7 +8,7 @@ package feature
 import "fmt"
 
 // Level is a feature level. The first is 1.
-type Level uint32
+type Level uint8
 
 // levels says what each level adds. A level is closed once testdata/compat has fixtures of it.
 var levels = [...]string{

@@ -144,6 +144,7 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 			return nil, err
 		}
 		h.scratch.usage = tx.Usage()
+		h.scratch.level = tx.Level()
 		rec := &h.scratch.record
 		if *rec, err = cmd.decide(h, t, now); err != nil {
 			return nil, err
@@ -185,6 +186,7 @@ func (h *hunt) commit(tx *partition.Tx, cmd Command, t *team, rec *record, now f
 	if len(rec.events) == 0 {
 		return nil
 	}
+	rec.checkLevel(h.level())
 	return tx.Append(h.scratch.encode(rec), tags)
 }
 

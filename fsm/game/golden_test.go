@@ -294,6 +294,7 @@ func TestGolden(t *testing.T) {
 		cmds, err := partition.Decode(golden(t, version, "entry", b.Bytes()))
 		var got []timedOperation
 		for _, c := range cmds {
+			c.Command.Level = 0 // set by batch
 			got = append(got, timedOperation{c.Now, decode(&c.Command)})
 		}
 		if err != nil || !reflect.DeepEqual(got, goldenCommands(compiled)) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -52,7 +53,11 @@ func decode(c *partition.Command) operation {
 // batch is a partition.Batch of operations.
 type batch struct{ partition.Batch }
 
-func (b *batch) Add(now fsm.Time, op operation) bool { return b.Batch.Add(now, encode(op)) }
+func (b *batch) Add(now fsm.Time, op operation) bool {
+	cmd := *encode(op)
+	cmd.Level = feature.Latest
+	return b.Batch.Add(now, &cmd)
+}
 
 // outcome is a decoded partition.Result.
 type outcome struct {

@@ -17,6 +17,7 @@ func TestPure(t *testing.T) {
 		"errors": true, "fmt": true, "io": true, "math": true, "reflect": true, "slices": true, "sort": true,
 		"strings": true, "time": true, "cmp": true, "iter": true, "encoding/hex": true,
 		"cairn/fsm": true, "cairn/fsm/wire": true, "cairn/fsm/partition": true, "cairn/fsm/audit": true,
+		"cairn/fsm/feature":        true,
 		"github.com/tidwall/btree": true, "github.com/cespare/xxhash/v2": true,
 	}
 	onlyOf := map[string]map[string]bool{

@@ -3,6 +3,7 @@ package game
 import (
 	"bytes"
 
+	"cairn/fsm/feature"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -16,6 +17,7 @@ type scratch struct {
 	buffer [256]byte // holds most records and results
 
 	usage   partition.Usage // before the command
+	level   feature.Level
 	command Submit
 	record  record
 	decided submitted

@@ -10,8 +10,8 @@ import (
 	"cairn/fsm/wire"
 )
 
-// entryVersion is the first byte of an entry.
-const entryVersion = 1
+// firstLevel is the lowest feature level of an entry.
+const firstLevel = 1
 
 // Timed is a command with the leader's timestamp.
 type Timed struct {
@@ -22,7 +22,8 @@ type Timed struct {
 // Batch builds a log entry. The zero value is an empty entry, which serves as a
 // read barrier.
 //
-//	entry = version u8, then repeatedly: delta uvarint, command
+//	entry = level u8, then repeatedly: delta uvarint, command
+//	level = the highest Envelope.Level of the commands
 //	delta = microseconds since the previous command, or since 1970
 //
 // The entry decodes whatever the fields of its commands hold. Limits are checked
@@ -42,7 +43,7 @@ func (b *Batch) Add(now fsm.Time, c *Command) bool {
 		return false
 	}
 	if b.n == 0 {
-		b.w.B = append(b.w.B[:0], entryVersion)
+		b.w.B = append(b.w.B[:0], firstLevel)
 	}
 	before := len(b.w.B)
 	now = max(now, b.now)
@@ -54,6 +55,7 @@ func (b *Batch) Add(now fsm.Time, c *Command) bool {
 	}
 	b.n = b.n + 1
 	b.now = now
+	b.w.B[0] = max(b.w.B[0], uint8(c.Level))
 	b.act = cmp.Or(c.Act, b.act)
 	return true
 }
@@ -67,7 +69,7 @@ func (b *Batch) Len() int { return b.n }
 // Bytes returns the entry. It remains valid after Reset, but not after Add.
 func (b *Batch) Bytes() []byte {
 	if b.n == 0 {
-		return []byte{entryVersion}
+		return []byte{firstLevel}
 	}
 	return b.w.B
 }
@@ -82,6 +84,9 @@ func Decode(entry []byte) ([]Timed, error) { return decode(entry, nil) }
 // decode is Decode into the capacity of out, which is empty.
 func decode(entry []byte, out []Timed) ([]Timed, error) {
 	r := newReader(entry)
+	if err := r.level.CheckSupported(); err != nil {
+		return nil, err
+	}
 	if len(entry) > MaxEntry {
 		r.Fail("entry of %d bytes exceeds the limit of %d", len(entry), MaxEntry)
 	}

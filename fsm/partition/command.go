@@ -6,6 +6,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/feature"
 	"cairn/fsm/wire"
 )
 
@@ -56,6 +57,9 @@ type Envelope struct {
 	Generation  uint32 // of the team's token; 0 for an organizer
 	Key         string // idempotency key, scoped by team and kind; empty disables deduplication
 	Class       uint8  // an admission.Class; it never affects the result
+	// Level is the feature level that the proposing node knows; the engine sets it. The partition rises
+	// to it before it applies the command.
+	Level feature.Level
 	// Act is added to the audit log if a game or blob command changes something. It is nil for players.
 	Act *audit.Act
 }
@@ -141,14 +145,16 @@ const anyLength = math.MaxInt32
 // input, which saves an allocation per field.
 type reader struct {
 	wire.Reader
-	text string
-	act  *audit.Act // the last one read, which later commands may share
+	text  string
+	level feature.Level
+	act   *audit.Act // the last one read, which later commands may share
 }
 
 func newReader(b []byte) *reader {
 	r := &reader{Reader: wire.Reader{B: b}, text: string(b)}
-	if v := r.U8(); v != entryVersion {
-		r.Fail("unknown version %d", v)
+	r.level = feature.Level(r.U8())
+	if r.level < firstLevel {
+		r.Fail("the entry has no feature level")
 	}
 	return r
 }
@@ -179,6 +185,7 @@ func (r *reader) command() Command {
 	c.Generation = uint32(generation)
 	c.Key = r.str()
 	c.Class = r.U8()
+	c.Level = r.level
 	c.Body = readBody(&r.Reader)
 	return c
 }

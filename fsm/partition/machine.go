@@ -11,6 +11,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/feature"
 	"cairn/fsm/wire"
 )
 
@@ -28,6 +29,7 @@ import (
 type Machine struct {
 	game  Game
 	info  Info
+	level feature.Level // the highest of all entries since Init; 0 before it
 	hunts *btree.Map[fsm.HuntID, *hunt]
 	audit audit.Log // outlives hunts and teams
 
@@ -123,6 +125,9 @@ func (m *Machine) Apply(entry []byte) ([]Result, error) {
 func (m *Machine) Discarded() bool { return m.discarded }
 
 func (m *Machine) apply(c *Command) (res Result, fatal error) {
+	if m.info.Initialized {
+		m.level = max(m.level, c.Level)
+	}
 	switch {
 	case c.Kind == KindInit:
 		res.Err = m.init(c)
@@ -168,6 +173,7 @@ func (m *Machine) init(c *Command) *fsm.Error {
 	}
 	info.Initialized = true
 	m.info = info
+	m.level = c.Level
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/feature"
 	"cairn/fsm/wire"
 )
 
@@ -219,9 +220,9 @@ func TestUndecodableEntry(t *testing.T) {
 	unknown.Add(1, &Command{Kind: KindExpireBlobs + 1})
 	huge.Add(1, InstallHunt("h", 1, 2, make([]byte, MaxEntry-20)))
 	more.Add(0, InstallHunt("h", 1, 2, []byte("more than twenty bytes")))
-	overflow := []byte{entryVersion, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1}
+	overflow := []byte{firstLevel, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1}
 	for name, entry := range map[string][]byte{
-		"empty": nil, "later version": {entryVersion + 1}, "unknown kind": unknown.Bytes(),
+		"empty": nil, "later version": {byte(feature.Latest + 1)}, "unknown kind": unknown.Bytes(),
 		"truncated": more.Bytes()[:4],
 		"too large": append(huge.Bytes(), more.Bytes()[1:]...), "time overflow": append(overflow, more.Bytes()[2:]...),
 	} {
@@ -261,7 +262,7 @@ func TestRestoreRejects(t *testing.T) {
 	}{
 		{"another partition", func(f *Frozen, _ *frozenHunt) { f.info.Range = fsm.Range{First: 1, Last: 1} }},
 		{"slot range", func(f *Frozen, _ *frozenHunt) { f.info.Range = fsm.Range{First: 2, Last: 1} }},
-		{"slot range", func(f *Frozen, _ *frozenHunt) { f.info.Initialized = false }},
+		{"slot range", func(f *Frozen, _ *frozenHunt) { f.level = 0 }},
 		{"out of order", func(f *Frozen, _ *frozenHunt) { slices.Reverse(f.hunts) }},
 		{"out of order", func(_ *Frozen, h *frozenHunt) { h.teams = append(h.teams, h.teams[0]) }},
 		{"no records", func(_ *Frozen, h *frozenHunt) { h.teams = append(h.teams, frozenTeam{id: "z"}) }},
@@ -358,5 +359,31 @@ func TestDeletedHuntsAreBounded(t *testing.T) {
 	}
 	if do(t, m, InstallHunt("h", 1, 2, []byte("rules"))).Err == nil {
 		t.Error("a delayed installation revived an old hunt that was deleted recently")
+	}
+}
+
+// TestLevel checks that the level survives a snapshot, and that a replica stops at one beyond its build.
+func TestLevel(t *testing.T) {
+	m := populated(t, 1)
+	cmd := Checkpoint()
+	cmd.Level = feature.Latest
+	do(t, m, cmd)
+	do(t, m, Checkpoint()) // from a node that lags
+	f := m.Freeze()
+	restored, err := Restore(newEcho, bytes.NewReader(snapshot(t, f)))
+	if err != nil || restored.level != feature.Latest {
+		t.Fatalf("the level was lost: %v", err)
+	}
+	f.level++
+	_, restoreErr := Restore(newEcho, bytes.NewReader(snapshot(t, f)))
+	cmd.Level++
+	var b Batch
+	b.Add(0, Checkpoint())
+	b.Add(0, cmd)
+	_, applyErr := m.Apply(b.Bytes())
+	for _, err := range []error{restoreErr, applyErr} {
+		if err == nil || errors.Is(err, wire.ErrMalformed) || !strings.Contains(err.Error(), "upgrade this node") {
+			t.Errorf("got %v", err)
+		}
 	}
 }

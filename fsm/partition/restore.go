@@ -11,6 +11,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/feature"
 	"cairn/fsm/wire"
 )
 
@@ -121,7 +122,11 @@ func (s *snapshotReader) header() (hunts uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	initialized := r.Bool()
+	s.m.level = feature.Level(r.U8())
+	if err := s.m.level.CheckSupported(); err != nil {
+		return 0, err
+	}
+	initialized := s.m.level > 0
 	info := readInfo(r)
 	info.Initialized = initialized
 	s.m.info = info

@@ -13,13 +13,14 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/feature"
 	"cairn/fsm/wire"
 )
 
 // A snapshot is snapshotMagic followed by frames, each prefixed with its length
 // as a u32:
 //
-//	header  initialized bool, partition, first slot, last slot, epoch uvarint,
+//	header  feature level u8 (0 before Init), partition, first slot, last slot, epoch uvarint,
 //	        hunts uvarint, splitting bool
 //	hunt    id string, deleted, incarnation uvarint; if incarnation is 0: deletion uvarint; else:
 //	        log time varint, version uvarint, rules, state bytes, teams, blobs uvarint, share offset varint
@@ -45,6 +46,7 @@ const (
 // concurrent use, also while the machine applies entries.
 type Frozen struct {
 	info  Info
+	level feature.Level
 	hunts []frozenHunt
 	audit audit.Log
 
@@ -83,7 +85,7 @@ func (m *Machine) Freeze() *Frozen {
 
 // view is like Freeze, but modifies nothing and is valid only until the next Apply.
 func (m *Machine) view() *Frozen {
-	f := &Frozen{info: m.info, audit: m.audit, hunts: make([]frozenHunt, 0, m.hunts.Len())}
+	f := &Frozen{info: m.info, level: m.level, audit: m.audit, hunts: make([]frozenHunt, 0, m.hunts.Len())}
 	if m.outgoing != nil {
 		f.split = m.outgoing.split
 		f.outgoing = m.outgoing.frozen
@@ -180,7 +182,7 @@ func (s *snapshotWriter) frame(tail []byte) {
 }
 
 func (s *snapshotWriter) state(f *Frozen) {
-	s.w.Bool(f.info.Initialized)
+	s.w.U8(uint8(f.level))
 	f.info.append(&s.w)
 	s.w.Uvarint(uint64(len(f.hunts)))
 	s.w.Bool(f.outgoing != nil)

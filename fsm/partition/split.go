@@ -73,6 +73,7 @@ func (m *Machine) split(c *Command) *fsm.Error {
 	}
 	child := New(m.game)
 	child.info = m.info
+	child.level = m.level
 	child.info.Range.First = at
 	m.info.Range.Last = at - 1
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 )
 
 // Tx changes the durable state of one command's team. A change takes effect at once, so the game
@@ -16,6 +17,9 @@ type Tx struct {
 
 	changed bool
 }
+
+// Level returns the partition's feature level, which is the same on every replica at this command.
+func (tx *Tx) Level() feature.Level { return tx.m.level }
 
 // Derived returns that field of the team's journal, which is nil for an unknown team.
 func (tx *Tx) Derived() any { return tx.journal.Derived }

@@ -13,6 +13,7 @@ package archive
 import (
 	"cairn/cluster/hunt/document/zipfs"
 	"cairn/fsm"
+	"cairn/fsm/feature"
 )
 
 const (
@@ -39,10 +40,17 @@ var limits = zipfs.Limits{Files: 200_000, Depth: 4, FileBytes: MaxSize, Bytes: M
 
 // manifest is the content of manifest.json.
 type manifest struct {
-	Format     string   `json:"format"`
-	Version    int      `json:"version"`
-	ExportedAt fsm.Time `json:"exported_at"`
-	Results    *results `json:"results,omitempty"`
+	Format  string `json:"format"`
+	Version int    `json:"version"`
+	Origin
+	Results *results `json:"results,omitempty"`
+}
+
+// Origin says when and by which build an archive was written.
+type Origin struct {
+	ExportedAt fsm.Time      `json:"exported_at"`
+	WrittenBy  string        `json:"written_by"`    // the build's version
+	Level      feature.Level `json:"feature_level"` // of the cluster
 }
 
 type results struct {

@@ -15,6 +15,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/zipfs"
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/game"
 )
 
@@ -125,9 +126,12 @@ func (a *Archive) readManifest() error {
 	var m manifest
 	malformed := json.Unmarshal(text, &m)
 	switch {
-	case m.Format == format && m.Version > version:
-		return invalid("the archive has version %d of the format, and this release reads version %d; upgrade it",
-			m.Version, version)
+	case m.Format == format && (m.Version > version || m.Level > feature.Latest):
+		return invalid(
+			"the archive is too new: it has version %d of the format and feature level %d, and this release "+
+				"reads version %d and level %d; upgrade it to the release that wrote the archive (%.64q)",
+			m.Version, m.Level, version, feature.Latest, m.WrittenBy,
+		)
 	case malformed != nil:
 		return invalid("%s: %v", manifestName, malformed)
 	case m.Format != format || m.Version < 1:

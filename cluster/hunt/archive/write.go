@@ -24,8 +24,8 @@ type Writer struct {
 }
 
 // NewWriter begins the archive of a hunt. If schedule is not nil, it is one with results.
-func NewWriter(out io.Writer, now fsm.Time, doc *document.Document, schedule *Schedule) (*Writer, error) {
-	w := &Writer{zip: zip.NewWriter(out), manifest: manifest{Format: format, Version: version, ExportedAt: now}}
+func NewWriter(out io.Writer, origin Origin, doc *document.Document, schedule *Schedule) (*Writer, error) {
+	w := &Writer{zip: zip.NewWriter(out), manifest: manifest{Format: format, Version: version, Origin: origin}}
 	name := yamlName
 	text := doc.YAML()
 	if len(text) > document.MaxRemoteYAML {

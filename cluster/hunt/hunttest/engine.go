@@ -17,6 +17,7 @@ import (
 	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
 )
@@ -214,6 +215,7 @@ func (e *Engine) apply(cmd *partition.Command) partition.Result {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.now = max(e.now, e.Clock())
+	cmd.Level = feature.Latest
 	var b partition.Batch
 	if !b.Add(e.now, cmd) {
 		return partition.Result{Err: fsm.Errorf(fsm.TooLarge, "the command is too large")}
@@ -308,9 +310,11 @@ func (r replica) Propose(_ context.Context, cmd *partition.Command) (partition.R
 
 type metadata struct{ e *Engine }
 
-func (metadata) AwaitStartup(context.Context) {}
-func (metadata) Leads() bool                  { return true }
-func (m metadata) Now() fsm.Time              { return m.e.Now() }
+func (metadata) AwaitStartup(context.Context)          {}
+func (metadata) Leads() bool                           { return true }
+func (metadata) CheckLevel(context.Context, any) error { return nil }
+func (metadata) Version() string                       { return "test" }
+func (m metadata) Now() fsm.Time                       { return m.e.Now() }
 
 func (m metadata) State() *controller.State {
 	m.e.mu.Lock()

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/feature"
 	"cairn/fsm/wire"
 )
 
@@ -33,8 +34,22 @@ func (g *Group) Propose(ctx context.Context, cmd controller.Command) (controller
 	return res, err
 }
 
+// CheckLevel is feature.Check at the cluster's level. It rejects nothing on the basis of a stale state.
+func (g *Group) CheckLevel(ctx context.Context, v any) error {
+	if feature.Check(v, max(feature.Level(g.State().Level()), 1)) == nil {
+		return nil
+	}
+	if err := g.ReadIndex(ctx); err != nil {
+		return err
+	}
+	return feature.Check(v, feature.Level(g.State().Level()))
+}
+
 // Commit is Propose without the wait, for a node that the leader may not be able to reach yet.
 func (g *Group) Commit(ctx context.Context, cmd controller.Command) (at Position, res controller.Result, err error) {
+	if err := g.CheckLevel(ctx, cmd); err != nil {
+		return at, res, err
+	}
 	entry := controller.Encode(cmd)
 	once := false
 	switch controller.Unwrap(cmd).(type) {
@@ -78,6 +93,11 @@ func (g *Group) ProposeTo(ctx context.Context, member fsm.NodeID, cmd controller
 // ProposeLocal commits a command if this node leads, and returns its index. A rejection by the
 // state machine is reported in the result.
 func (g *Group) ProposeLocal(cmd controller.Command) (uint64, controller.Result, error) {
+	if st := g.State(); st.Bootstrapped() {
+		if err := feature.Check(cmd, feature.Level(st.Level())); err != nil {
+			return 0, controller.Result{}, err
+		}
+	}
 	return g.proposeEntry(controller.Encode(cmd))
 }
 

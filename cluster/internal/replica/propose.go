@@ -6,8 +6,11 @@ import (
 	"sync"
 
 	"cairn/cluster/delay"
+	"cairn/cluster/engine"
+	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/partition"
 )
 
@@ -44,6 +47,22 @@ func failAll(ps []*proposal, err error) {
 		p.res = partition.Result{}
 		p.err = err
 	}
+}
+
+// SetLevel sets cmd.Level to the cluster's feature level, or returns Conflict if the command needs a higher
+// one. The node that creates a command must call it, because the leader may be too old to decode the command.
+func SetLevel(ctx context.Context, m *meta.Group, hooks engine.Hooks, cmd *partition.Command) error {
+	if feature.Level(m.State().Level()) < feature.Latest {
+		contents, err := hooks.Contents(cmd)
+		if err != nil {
+			return err
+		}
+		if err := m.CheckLevel(ctx, contents); err != nil {
+			return err
+		}
+	}
+	cmd.Level = feature.Level(m.State().Level())
+	return nil
 }
 
 // Propose is ProposeAll for one command. It returns Result.Err as the error.

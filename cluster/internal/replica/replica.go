@@ -56,7 +56,11 @@ func (r *Replica) View(f func(*partition.Machine)) { r.machine.View(f) }
 
 // Propose commits a command as it is. A rejection by the state machine is in the result.
 func (r *Replica) Propose(ctx context.Context, cmd *partition.Command) (partition.Result, error) {
-	return r.queue.Do(ctx, cmd)
+	own := *cmd // the caller may propose it to other replicas
+	if err := SetLevel(ctx, r.meta, r.hooks, &own); err != nil {
+		return partition.Result{}, err
+	}
+	return r.queue.Do(ctx, &own)
 }
 
 func (r *Replica) notLeader() error { return fsm.NotLeaderError(r.group.Leader().Node) }

@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/feature"
 	"cairn/fsm/partition"
 	"cairn/store"
 )
@@ -94,7 +95,9 @@ func (s *Set) salvage(row controller.Partition) error {
 		return err
 	}
 	defer data.Close()
-	m := &salvageMachine{Machine: NewMachine(s.hooks.NewHunt), rules: s.hooks.Rules}
+	m := &salvageMachine{
+		Machine: NewMachine(s.hooks.NewHunt), rules: s.hooks.Rules, level: feature.Level(s.conf.Meta.State().Level()),
+	}
 	conf := raftgroup.Config{Name: Name(p), Replica: row.Adopt, Machine: m}
 	have, missing, err := raftgroup.Salvage(conf, data, initEntry(row))
 	if err == nil && have.Index == 0 {
@@ -131,7 +134,8 @@ func (s *Set) salvage(row controller.Partition) error {
 type salvageMachine struct {
 	*Machine
 	rules    func(fsm.HuntRef) []byte
-	rejected int // commands that were stale nevertheless
+	level    feature.Level // of the cluster, which the rules may need
+	rejected int           // commands that were stale nevertheless
 }
 
 func (m *salvageMachine) Apply(_ uint64, entry []byte) (any, error) {
@@ -163,7 +167,9 @@ func (m *salvageMachine) installAndRetry(
 	if rules == nil {
 		return stale, nil
 	}
-	if _, err := m.applyOne(now, partition.InstallHunt(c.Hunt, c.Incarnation, max(c.Version, 1), rules)); err != nil {
+	install := partition.InstallHunt(c.Hunt, c.Incarnation, max(c.Version, 1), rules)
+	install.Level = m.level
+	if _, err := m.applyOne(now, install); err != nil {
 		return stale, err
 	}
 	return m.applyOne(now, c)

@@ -1,0 +1,146 @@
+package feature
+
+import (
+	"fmt"
+	"math"
+	"reflect"
+	"strconv"
+	"strings"
+	"sync"
+
+	"cairn/fsm"
+)
+
+// Leveled is implemented by a command or an event that a level introduced, and by an enumeration to
+// which a level added values. The result for a struct must not depend on its fields.
+type Leveled interface{ FeatureLevel() Level }
+
+// Check returns Conflict if v holds anything that a cluster at the given level cannot store: a
+// nonzero field whose tag, such as level:"2", is higher, or a higher Leveled value. v must have no
+// cycles. Unless an upgrade is pending, Check is one comparison.
+func Check(v any, cluster Level) error {
+	if cluster >= Latest {
+		return nil
+	}
+	return check(v, cluster)
+}
+
+func check(v any, cluster Level) error {
+	name, needed := findAbove(reflect.ValueOf(v), cluster)
+	if needed == 0 {
+		return nil
+	}
+	return fsm.Errorf(fsm.Conflict, "%s needs feature level %d (%s), but the cluster is at level %d: "+
+		`upgrade every node, and then run "cairn operator finalize"`, name, needed, needed.Adds(), cluster)
+}
+
+// findAbove returns a part of v that needs a level above limit. If there is none, the level is 0.
+func findAbove(v reflect.Value, limit Level) (name string, needed Level) {
+	if !v.IsValid() || boundOf(v.Type()) <= limit {
+		return "", 0
+	}
+	if name, needed := declared(v); needed > limit {
+		return name, needed
+	}
+	switch v.Kind() {
+	case reflect.Pointer, reflect.Interface:
+		return findAbove(v.Elem(), limit)
+	case reflect.Slice, reflect.Array, reflect.Map:
+		for _, element := range v.Seq2() {
+			if name, needed := findAbove(element, limit); needed != 0 {
+				return name, needed
+			}
+		}
+	case reflect.Struct:
+		for f, value := range v.Fields() {
+			if needed := levelOf(f); needed > limit && isSet(value) {
+				return nameOf(v.Type(), f), needed
+			}
+			if name, needed := findAbove(value, limit); needed != 0 {
+				return name, needed
+			}
+		}
+	}
+	return "", 0
+}
+
+// declared calls FeatureLevel, if v has it. It uses a copy, because v may be an unexported field.
+func declared(v reflect.Value) (name string, needed Level) {
+	if !isLeveled(v.Type()) {
+		return "", 0
+	}
+	c := reflect.New(v.Type())
+	switch {
+	case v.CanUint():
+		c.Elem().SetUint(v.Uint())
+	case v.CanInt():
+		c.Elem().SetInt(v.Int())
+	case v.Kind() == reflect.String:
+		c.Elem().SetString(v.String())
+	}
+	name = v.Type().Name()
+	if v.Kind() != reflect.Struct {
+		name = fmt.Sprint(name, " ", c.Elem())
+	}
+	return name, c.Interface().(Leveled).FeatureLevel()
+}
+
+func isLeveled(t reflect.Type) bool {
+	return reflect.PointerTo(t).Implements(reflect.TypeFor[Leveled]())
+}
+
+func isSet(v reflect.Value) bool {
+	if v.Kind() == reflect.Slice || v.Kind() == reflect.Map {
+		return v.Len() > 0
+	}
+	return !v.IsZero()
+}
+
+// levelOf returns the level in a field's tag, or 0. The test of the list of formats checks the syntax.
+func levelOf(f reflect.StructField) Level {
+	tag := f.Tag.Get("level")
+	if tag == "" {
+		return 0
+	}
+	n, _ := strconv.Atoi(tag)
+	return Level(n)
+}
+
+// nameOf prefers the name that a field has in a hunt's document.
+func nameOf(t reflect.Type, f reflect.StructField) string {
+	if name, _, _ := strings.Cut(f.Tag.Get("field"), ","); name != "" {
+		return "the field " + name
+	}
+	return t.Name() + "." + f.Name
+}
+
+var bounds sync.Map // of boundOf, by reflect.Type
+
+// boundOf returns an upper bound on the level of a type's values, so that most need not be visited.
+func boundOf(t reflect.Type) Level {
+	bound, ok := bounds.Load(t)
+	if !ok {
+		bound = computeBound(t, map[reflect.Type]bool{})
+		bounds.Store(t, bound)
+	}
+	return bound.(Level)
+}
+
+func computeBound(t reflect.Type, seen map[reflect.Type]bool) (bound Level) {
+	if seen[t] {
+		return 0
+	}
+	seen[t] = true
+	if t.Kind() == reflect.Interface || isLeveled(t) {
+		return math.MaxUint8
+	}
+	switch t.Kind() {
+	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
+		return computeBound(t.Elem(), seen)
+	case reflect.Struct:
+		for f := range t.Fields() {
+			bound = max(bound, levelOf(f), computeBound(f.Type, seen))
+		}
+	}
+	return bound
+}

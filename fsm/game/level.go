@@ -1,0 +1,57 @@
+package game
+
+import (
+	"fmt"
+
+	"cairn/fsm/feature"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/partition"
+)
+
+// Contents decodes a command, or the rules that it installs, for feature.Check. It returns nil for a
+// command of the engine.
+func Contents(c *partition.Command) (any, error) {
+	switch {
+	case c.Kind == partition.KindInstallHunt:
+		return rules.Decode(c.Body)
+	case c.ForTeam():
+		return Decode(c)
+	}
+	return nil, nil
+}
+
+// checkLevel panics if decide has produced an event above the partition's level. That is a bug, and
+// older replicas have decided otherwise. Nothing is stored, so the node can still be rolled back.
+func (rec *record) checkLevel(level feature.Level) {
+	for _, e := range rec.events {
+		if err := feature.Check(e, level); err != nil {
+			panic("game: decide must compare hunt.level: " + err.Error())
+		}
+	}
+}
+
+// Unused names the commands that are not in kinds, and the events that none of the folded records has.
+// It shows whether the fixtures of a release are complete.
+func Unused(kinds map[partition.Kind]bool, records []partition.Record) (missing []string) {
+	for _, spec := range commands {
+		if cmd := spec.new(); !kinds[kindOf(cmd)] {
+			missing = append(missing, fmt.Sprintf("%T", cmd))
+		}
+	}
+	seen := make([]bool, len(events))
+	for _, stored := range records {
+		for _, e := range mustDecode(stored).events {
+			seen[eventIndex.of(e)] = true
+		}
+	}
+	for i, create := range events {
+		if !seen[i] {
+			missing = append(missing, fmt.Sprintf("%T", create()))
+		}
+	}
+	return missing
+}
+
+// level returns the partition's feature level, for decide. It is 0 outside a command: a journal is
+// folded again at later levels, so Fold must depend only on the events that decide chose.
+func (h *hunt) level() feature.Level { return h.scratch.level }
