@@ -22,13 +22,13 @@ import (
 // Privacy is what a player is told before joining a hunt.
 type Privacy struct {
 	Notice   string // Markdown; may be empty
-	Retain   string // see hunt.Privacy.RetainText
+	Retain   string // see document.Retention.String
 	Public   bool   // the document's setting, which a draft does not apply yet
 	TileHost string // from which phones load the map; may be empty
 }
 
 func privacyOf(d *document.Document) Privacy {
-	p := Privacy{Notice: d.Privacy.Notice, Retain: d.Privacy.RetainText(), Public: d.Public}
+	p := Privacy{Notice: d.Privacy.Notice, Retain: d.Privacy.Retain.String(), Public: d.Public}
 	if d.Map != nil {
 		if tiles, err := url.Parse(d.Map.Tiles); err == nil {
 			p.TileHost = tiles.Hostname()
@@ -54,7 +54,7 @@ func (s Hunts) Expiries(ctx context.Context) (total view.Expiries, _ error) {
 // join codes are rejected. Otherwise a discarded team card would open the team's photos forever.
 func (h *Hunt) codesLapsed(now fsm.Time) bool {
 	doc := h.Document
-	if doc.Privacy.Retain != 0 {
+	if doc.Privacy.Retain.Period != 0 {
 		return false
 	}
 	over := h.Transitioned
@@ -138,7 +138,7 @@ func (s *Service) expire(ctx context.Context, r engine.Replica, ref fsm.HuntRef,
 	}
 	act := &audit.Act{
 		Key: audit.Key{At: now, ID: ulid.Make().String()}, Actor: audit.Actor{Role: audit.RoleNode},
-		Hunt: ref, Action: "hunt.expire", Detail: "retain " + h.Document.Privacy.RetainText(),
+		Hunt: ref, Action: "hunt.expire", Detail: "retain " + h.Document.Privacy.Retain.String(),
 	}
 	typed := cluesWithPositions(h.Document)
 	var cmds []game.Command

@@ -7,7 +7,6 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
 
@@ -64,7 +63,7 @@ func TestBegunAtOwnStart(t *testing.T) {
 		{"closed before its start", "closed", 100, now + 1, 150, view.ClockOver, false},
 		{"paused before its start", "paused", 100, 180, 150, view.ClockPaused, false},
 	} {
-		doc := &document.Document{StartsAt: c.hunt, Clock: rules.Clock{Enabled: true, TeamStart: true}}
+		doc := &document.Document{StartsAt: c.hunt, Clock: document.Clock{Enabled: true, TeamStart: true}}
 		h := &Hunt{Hunt: controller.Hunt{State: c.state, Transitioned: c.changed}, Document: doc}
 		if got := begun(h, &view.Team{StartsAt: c.own, Clock: &view.Clock{State: c.clock}}, now); got != c.want {
 			t.Errorf("%s: %t", c.name, got)

@@ -76,7 +76,7 @@ func summarize(d *document.Document) *summary {
 	s := &summary{initial: roundsOf(d.InitialRounds()), finishClue: d.FinishClue, Summary: Summary{
 		Title: d.DisplayTitle(), Description: d.Description, Public: d.Public,
 		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Ranking: d.Ranking, Rounds: roundsOf(d.Rounds),
-		Registration: registrationOf(d), Clock: d.Clock, Privacy: privacyOf(d),
+		Registration: registrationOf(d), Clock: d.Clock.Rule(), Privacy: privacyOf(d),
 	}}
 	s.freezeAt = d.FreezeAt
 	s.revealAtEnd = d.RevealAtEnd

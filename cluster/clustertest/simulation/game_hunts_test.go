@@ -206,7 +206,7 @@ func TestTooManyClueIDs(t *testing.T) {
 		}
 		var doc strings.Builder
 		doc.WriteString(`{"id":"h","clues":[{"id":"a","answers":["yes"]}`)
-		for i := range document.MaxClues - 1 {
+		for i := range rules.MaxClues - 1 {
 			fmt.Fprintf(&doc, `,{"id":"new-%d","answers":["x"]}`, i)
 		}
 		if _, err := n.PutHunt(t.Context(), h.ID, version, []byte(doc.String()+"]}")); fsm.KindOf(err) != fsm.TooLarge {

@@ -3,10 +3,10 @@ package document
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm/game"
@@ -16,11 +16,11 @@ import (
 // Limits of a clue's answers. The size of a regular expression is the number of instructions of
 // its program: about one per character, with repetitions such as x{100} expanded.
 const (
-	MaxParts     = rules.MaxParts
-	MaxChoices   = 100
+	MaxAnswers   = 1_000   // answers per clue, and nudges per clue
 	MaxClueRegex = 5_000   // size of a clue's regular expressions; bounds the time to match a guess
 	MaxHuntRegex = 200_000 // size of a hunt's regular expressions; bounds their memory
 
+	maxChoices     = 100
 	maxHuntClasses = 1_000 // the sum of answer.RegexClasses in a hunt; bounds the time to compile it
 )
 
@@ -28,7 +28,12 @@ const (
 const RequireAll = -1
 
 // Choice is an option of a multiple-choice clue.
-type Choice struct{ ID, Text string }
+type Choice struct {
+	// An answer of kind choice names it.
+	ID string `field:"id,required" as:"id"`
+	// What players see.
+	Text string `field:"text,required" as:"line" missing:"is empty"`
+}
 
 // Guessable returns the part of a clue that defines which guesses it takes.
 func (d *Document) Guessable(c *Clue) *answer.Clue {
@@ -66,208 +71,168 @@ func (c *Clue) partsRule() rules.Parts {
 	return rule
 }
 
-// answer reads a string, or an object with the fields of its kind.
-func (r *reader) answer(to *answer.Answer, n *node, path string) {
-	if n.kind == textNode {
-		to.Value = n.text
+func init() {
+	define(format[answer.Answer]{read: readAnswer, write: writeAnswer, schema: fmt.Sprintf(`
+description: A text, or an object with the fields of its kind. Quote a text that looks like a number.
+anyOf: [{type: string, maxLength: %d}]`, MaxAnswerChars)})
+	define(enumFormat[answer.Kind](answer.KindNames()))
+	define(format[string]{
+		name:   "value",
+		read:   readValue,
+		schema: "anyOf: [{type: string}, {type: number}, {type: array, items: {type: string}}]",
+	})
+	define(format[string]{
+		name:   "decimal",
+		read:   readDecimal,
+		write:  writeDecimal,
+		schema: "anyOf: [{type: number}, {type: string}]",
+	})
+	define(format[uint32]{name: "partID", read: readPartID, write: writeInteger[uint32], schema: "minimum: 0"})
+	define(format[int]{
+		name:   "require",
+		read:   readRequire,
+		write:  writeRequire,
+		schema: "anyOf: [{type: string, enum: [any, all]}, {type: integer, minimum: 1}]",
+	})
+
+	normalization := enumFormat[answer.Normalization](answer.NormalizationNames())
+	normalization.schema += "\n$def: Normalization\ndescription: " + strconv.Quote(
+		"What a comparison of text ignores. `letters`: all but letters. `alnum`: all but letters and digits.\n"+
+			"`loose`, the default: case, spacing, sentence punctuation and accents. `case`: case, and space at the ends.\n"+
+			"`trim`, the default for a flag: space at the ends. `exact`: nothing.",
+	)
+	define(normalization)
+}
+
+// readAnswer reads a string, or an object with the fields of its kind.
+func readAnswer(in input, a *answer.Answer) {
+	if in.kind == textNode {
+		a.Value = in.text
 		return
 	}
-	if n.kind != objectNode {
-		r.problem(n, path, "is %v; it must be a quoted string or an object with a value", n.kind)
+	if in.kind != objectNode {
+		in.problem("is %v; it must be a quoted string or an object with a value", in.kind)
 		return
 	}
-	if kind := n.child("kind"); kind != nil {
+	if kind := in.child("kind"); kind != nil {
 		i := slices.Index(answer.KindNames(), kind.text)
 		if i < 0 {
-			r.problem(kind, path, "has the unknown kind %s; the kinds are %s",
+			in.problems.add(kind.line, in.path, "has the unknown kind %s; the kinds are %s",
 				quote(kind.text), strings.Join(answer.KindNames(), ", "))
 			return
 		}
-		to.Kind = answer.Kind(i)
+		a.Kind = answer.Kind(i)
 	}
-	known := map[string]field{
-		"kind": func(*node, string) {}, "reply": text(r, &to.Reply), "part": text(r, &to.Part),
-		"part_id": r.partID(&to.PartID),
-	}
-	for _, name := range to.Kind.Fields() {
-		known[name] = r.answerField(to, name)
-	}
-	r.object(n, path, known)
-	r.requirePair(n, path)
-	to.Explicit = n.child("normalize") != nil
+	in.variant(a, a.Kind.String())
+	a.Explicit = in.has("normalize")
 }
 
-// answerField returns the reader of a field that some kinds have.
-func (r *reader) answerField(to *answer.Answer, name string) field {
-	switch name {
-	case "normalize":
-		return r.normalization(&to.Normalize)
-	case "ignore_case":
-		return r.boolean(&to.IgnoreCase)
-	case "tolerance":
-		return r.decimal(&to.Tolerance)
-	case "lat":
-		return r.latitude(&to.Center)
-	case "lon":
-		return r.longitude(&to.Center)
-	case "radius_m":
-		return r.meters(&to.RadiusM)
-	case "polygon":
-		return r.polygon(&to.Polygon)
-	case "max_accuracy_m":
-		return r.meters(&to.MaxAccuracyM)
-	case "review":
-		return r.choice(&to.ReviewAfter, "before", "after")
+func (d *Document) defaultNormalization(answers []answer.Answer) {
+	for i := range answers {
+		if a := &answers[i]; a.Kind == answer.Text && !a.Explicit {
+			a.Normalize = d.Normalize.DefaultFor(a.Value)
+		}
 	}
-	switch to.Kind {
-	case answer.Number:
-		return r.decimal(&to.Value)
-	case answer.Choice:
-		return r.selection(to)
+}
+
+func writeAnswer(w *writer, from *answer.Answer) node {
+	a := *from
+	if a.Kind == answer.Text && (a.Explicit || a.Normalize != w.normalize.DefaultFor(a.Value)) {
+		return w.object(&a, "normalize")
+	}
+	a.Normalize = 0 // inherited
+	out := w.object(&a)
+	switch {
+	case len(out.keys) == 0, slices.Equal(out.keys, []string{"value"}):
+		return textOf(a.Value)
+	case a.Kind == answer.Number:
+		out.set("value", writeDecimal(w, &a.Value))
+	case a.Multiple:
+		ids := node{kind: listNode}
+		for id := range strings.SplitSeq(a.Value, ",") {
+			ids.elems = append(ids.elems, textOf(id))
+		}
+		out.set("value", ids)
+	}
+	return out
+}
+
+// readValue reads the value of an answer, whose type depends on the kind.
+func readValue(in input, to *string) {
+	switch a := in.owner.(*answer.Answer); {
+	case a.Kind == answer.Number:
+		readDecimal(in, to)
+	case a.Kind == answer.Choice && in.kind == listNode:
+		ids := make([]string, len(in.elems))
+		for i := range ids {
+			readString(in.element(i), &ids[i])
+		}
+		*to = strings.Join(ids, ",")
+		a.Multiple = true
 	default:
-		return text(r, &to.Value)
+		readString(in, to)
 	}
 }
 
-// decimal reads the text of a number, which may be quoted, so that no digit is lost.
-func (r *reader) decimal(to *string) field {
-	return func(n *node, path string) {
-		if n.kind != numberNode && n.kind != textNode {
-			r.wrongType(n, path, numberNode)
-			return
-		}
-		*to = n.text
+// readDecimal reads the text of a number, which may be quoted, so that no digit is lost.
+func readDecimal(in input, to *string) {
+	if in.kind == textNode || in.expect(numberNode) {
+		*to = in.text
 	}
 }
 
-// selection reads the id of a choice or a list of ids.
-func (r *reader) selection(to *answer.Answer) field {
-	return func(n *node, path string) {
-		to.Multiple = n.kind == listNode
-		if !to.Multiple {
-			text(r, &to.Value)(n, path)
-			return
-		}
-		var ids []string
-		texts(r, &ids)(n, path)
-		to.Value = strings.Join(ids, ",")
-	}
-}
-
-func texts(r *reader, to *[]string) field {
-	return list(r, to, func(to *string, n *node, path string) { text(r, to)(n, path) })
-}
-
-func (r *reader) partID(to *uint32) field {
-	return func(n *node, path string) {
-		id, err := strconv.ParseUint(n.text, 10, 32)
-		*to = uint32(id)
-		if err != nil {
-			r.problem(n, path, "is set by the server; leave it out")
-		}
-	}
-}
-
-func (r *reader) require(to *int) field {
-	return func(n *node, path string) {
-		switch count, err := strconv.Atoi(n.text); {
-		case n.text == "all":
-			*to = RequireAll
-		case n.text == "any" || count == 1:
-		case err != nil || count < 1:
-			r.problem(n, path, "must be any, all or a number of answers")
-		default:
-			*to = count
-		}
-	}
-}
-
-func (r *reader) option(to *Choice, n *node, path string) {
-	r.object(n, path, map[string]field{"id": text(r, &to.ID), "text": text(r, &to.Text)})
-}
-
-func (w *writer) answer(a *answer.Answer) {
-	explicit := a.Kind == answer.Text && (a.Explicit || a.Normalize != w.normalize.DefaultFor(a.Value))
-	if a.Kind == answer.Text && !explicit && a.Reply == "" && a.Part == "" && a.PartID == 0 {
-		w.quote(a.Value)
-		return
-	}
-	w.object(func() {
-		w.text("kind", a.Kind.String(), answer.Text.String())
-		switch {
-		case a.Kind == answer.Number:
-			w.decimal("value", a.Value)
-		case a.Multiple:
-			w.texts("value", strings.Split(a.Value, ","))
-		default:
-			w.text("value", a.Value, "")
-		}
-		if explicit {
-			w.text("normalize", a.Normalize.String(), "")
-		}
-		if a.IgnoreCase {
-			w.raw("ignore_case", "true")
-		}
-		w.decimal("tolerance", a.Tolerance)
-		w.point(a.Center)
-		w.meters("radius_m", a.RadiusM)
-		w.polygon(a.Polygon)
-		w.meters("max_accuracy_m", a.MaxAccuracyM)
-		if a.ReviewAfter {
-			w.text("review", "after", "")
-		}
-		w.text("reply", a.Reply, "")
-		w.text("part", a.Part, "")
-		w.number("part_id", int64(a.PartID))
-	})
-}
-
-// decimal writes a number as it was given, quoted if JSON has no such literal (.5) or a client
+// writeDecimal writes a number as it was given, quoted if JSON has no such literal (.5) or a client
 // that reads it as a float would lose digits.
-func (w *writer) decimal(name, number string) {
+func writeDecimal(_ *writer, number *string) node {
 	const floatDigits = 15
-	if json.Valid([]byte(number)) && len(number) <= floatDigits && !strings.ContainsAny(number, "eE") {
-		w.raw(name, number)
-	} else {
-		w.text(name, number, "")
+	if json.Valid([]byte(*number)) && len(*number) <= floatDigits && !strings.ContainsAny(*number, "eE") {
+		return numberOf(*number)
+	}
+	return textOf(*number)
+}
+
+func readPartID(in input, to *uint32) {
+	id, err := strconv.ParseUint(in.text, 10, 32)
+	if err != nil {
+		in.problem("is set by the server; leave it out")
+	}
+	*to = uint32(id)
+}
+
+func readRequire(in input, to *int) {
+	switch count, err := strconv.Atoi(in.text); {
+	case in.text == "all":
+		*to = RequireAll
+	case in.text == "any" || count == 1:
+	case err != nil || count < 1:
+		in.problem("must be any, all or a number of answers")
+	default:
+		*to = count
 	}
 }
 
-func (w *writer) texts(name string, list []string) {
-	elements(w, name, list, func(s *string) { w.quote(*s) })
-}
-
-func (w *writer) require(n int) {
-	if n == RequireAll {
-		w.text("require", "all", "")
-	} else {
-		w.number("require", int64(n))
+func writeRequire(w *writer, n *int) node {
+	if *n == RequireAll {
+		return textOf("all")
 	}
+	return writeInteger(w, n)
 }
 
-func (w *writer) option(c *Choice) {
-	w.object(func() {
-		w.text("id", c.ID, "")
-		w.text("text", c.Text, "")
-	})
-}
-
-// answers checks a clue's answers, nudges and choices.
+// answers checks a clue's answers, nudges and choices against each other. Each step bounds the cost
+// of the next.
 func (v *validator) answers(path string, c *Clue) {
+	if len(c.Answers) > MaxAnswers || len(c.Nudges) > MaxAnswers || len(c.Choices) > maxChoices {
+		return // reported for the field
+	}
+	guessable := v.doc.Guessable(c)
+	if len(c.Choices) > 0 && !guessable.Has(answer.Choice) {
+		v.problem(under(path, "choices"), "need an answer such as {kind: choice, value: ID}")
+	}
 	answers := under(path, "answers")
 	nudges := under(path, "nudges")
-	if len(c.Answers) == 0 {
-		v.problem(answers, "is empty: the clue could never be solved")
-	}
-	if !v.counted(answers, len(c.Answers), MaxAnswers) || !v.counted(nudges, len(c.Nudges), MaxAnswers) ||
-		!v.choices(path, c) {
-		return
-	}
 	if !v.regexClasses(answers, c) {
 		return
 	}
-	before := len(v.problems)
-	guessable := v.doc.Guessable(c)
 	for i := range c.Answers {
 		v.answer(at(answers, i), &c.Answers[i], guessable)
 	}
@@ -276,10 +241,12 @@ func (v *validator) answers(path string, c *Clue) {
 		v.nudge(at(nudges, i), &c.Nudges[i], guessable)
 	}
 	v.require(path, c)
-	if len(v.problems) > before || len(v.problems) == maxProblems || !v.regexSize(path, c) || v.accepted {
+	if v.failed(answers) || v.failed(nudges) || v.failed(under(path, "require")) {
 		return // a matcher needs valid answers
 	}
-	v.shadowed(path, c, *guessable)
+	if v.regexSize(path, c) && !v.accepted {
+		v.shadowed(path, c, *guessable)
+	}
 }
 
 func (v *validator) answer(path string, a *answer.Answer, c *answer.Clue) {
@@ -293,11 +260,6 @@ func (v *validator) answer(path string, a *answer.Answer, c *answer.Clue) {
 	} else {
 		a.Check(c, v.problems.reporter(path))
 	}
-	if len(a.Reply) > rules.MaxReply || !utf8.ValidString(a.Reply) {
-		v.problem(under(path, "reply"), "has %d bytes; at most %d bytes of UTF-8 are allowed",
-			len(a.Reply), rules.MaxReply)
-	}
-	v.name(under(path, "part"), a.Part)
 	if a.Kind == answer.Code && a.Value != "" && !v.accepted {
 		key := answer.CodeKey(a.Value)
 		if first, twice := v.codes[key]; twice {
@@ -332,34 +294,13 @@ func (v *validator) nudge(path string, a *answer.Answer, c *answer.Clue) {
 	}
 }
 
-// choices returns false if there are too many to continue.
-func (v *validator) choices(path string, c *Clue) bool {
-	path = under(path, "choices")
-	if !v.counted(path, len(c.Choices), MaxChoices) {
-		return false
-	}
-	seen := map[string]string{}
-	for i, choice := range c.Choices {
-		v.id(at(path, i), choice.ID, seen)
-		if problem := lineProblem(choice.Text, 1, MaxAnswerChars, pasted); problem != "" {
-			v.problem(under(at(path, i), "text"), "%s", problem)
-		}
-	}
-	if len(c.Choices) > 0 && !slices.ContainsFunc(c.Answers, func(a answer.Answer) bool {
-		return a.Kind == answer.Choice
-	}) {
-		v.problem(path, "need an answer such as {kind: choice, value: ID}")
-	}
-	return true
-}
-
 func (v *validator) require(path string, c *Clue) {
 	parts, needed := c.parts()
 	switch {
 	case needed > len(parts):
 		v.problem(under(path, "require"), "is %d, but the answers form only %d parts", needed, len(parts))
-	case len(parts) > MaxParts:
-		v.problem(under(path, "require"), "applies to %d parts; at most %d are allowed", len(parts), MaxParts)
+	case len(parts) > rules.MaxParts:
+		v.problem(under(path, "require"), "applies to %d parts; at most %d are allowed", len(parts), rules.MaxParts)
 	}
 	for i, a := range c.Answers {
 		switch where := at(under(path, "answers"), i); {
@@ -395,8 +336,8 @@ func (v *validator) regexSize(path string, c *Clue) bool {
 			return false // reported for an earlier clue
 		}
 		n := a.RegexSize()
-		size = size + n
-		v.regexTotal = v.regexTotal + n
+		size += n
+		v.regexTotal += n
 		if size > MaxClueRegex || v.regexTotal > MaxHuntRegex {
 			v.problem(under(path, "answers"), "the regular expressions are too large: with repetitions expanded, "+
 				"a clue may have about %d characters of them, and a hunt %d", MaxClueRegex, MaxHuntRegex)

@@ -4,26 +4,33 @@ import (
 	"cmp"
 	"regexp"
 	"strconv"
-	"strings"
 	"time"
 
 	"cairn/fsm/game/rules"
 )
 
-// Attempts restricts wrong answers. A clue inherits each zero field from the hunt's Attempts.
+// Attempts are limits on a team's wrong answers to a clue.
+//
+// A clue inherits each zero field from the hunt's Attempts.
 type Attempts struct {
-	Limit      int  // incorrect answers allowed; unlimited if the hunt sets none either
-	NoLimit    bool // "limit: none" overrides the hunt's limit
-	Cooldown   Cooldown
-	NoCooldown bool // "cooldown: none"
+	// The number of wrong answers that a team may give. The default is none.
+	Limit OrNone[int] `field:"limit" min:"1" max:"1_000_000" advice:"write none for no limit"`
+	// The wait after repeated wrong answers, or none.
+	Cooldown OrNone[Cooldown] `field:"cooldown"`
 }
 
-// Cooldown is a game.Cooldown whose zero fields are inherited from the hunt, and then from
-// DefaultCooldown.
+// Cooldown is a wait that grows with each wrong answer.
+//
+// Its zero fields are inherited from the hunt, and then from DefaultCooldown.
 type Cooldown struct {
-	After         int
-	Base, Max     time.Duration
-	FactorPercent int
+	// The wrong answer that causes the first wait. The default is 10.
+	After int `field:"after" min:"1" max:"MaxCooldownAfter" advice:"write cooldown: none for no cooldown"`
+	// The first wait. The default is 5s.
+	Base time.Duration `field:"base" min:"1ms"`
+	// Multiplies each further wait. The default is 2.
+	FactorPercent int `field:"factor" as:"factor"`
+	// The longest wait. The default is 5m.
+	Max time.Duration `field:"max" min:"1ms"`
 }
 
 // DefaultCooldown applies unless a hunt or a clue overrides it.
@@ -37,164 +44,62 @@ func (c Cooldown) over(base Cooldown) Cooldown {
 	}
 }
 
-// compile returns the effective settings of a clue, given the hunt's.
-func (a Attempts) compile(hunt Attempts) (limit uint32, cooldown rules.Cooldown) {
-	if !a.NoLimit {
-		limit = uint32(cmp.Or(a.Limit, hunt.Limit))
+// cooldown returns the effective cooldown of a clue, given the hunt's settings.
+func (a Attempts) cooldown(hunt Attempts) rules.Cooldown {
+	if a.Cooldown.None || hunt.Cooldown.None && a.Cooldown.Value == (Cooldown{}) {
+		return rules.Cooldown{}
 	}
-	if a.NoCooldown || hunt.NoCooldown && a.Cooldown == (Cooldown{}) {
-		return limit, rules.Cooldown{}
-	}
-	c := a.Cooldown.over(hunt.Cooldown.over(DefaultCooldown))
-	return limit, rules.Cooldown{
-		After: uint32(c.After), Base: c.Base, Max: c.Max, FactorPercent: uint32(c.FactorPercent),
-	}
+	c := a.Cooldown.Value.over(hunt.Cooldown.Value.over(DefaultCooldown))
+	return rules.Cooldown{After: uint32(c.After), Base: c.Base, Max: c.Max, FactorPercent: uint32(c.FactorPercent)}
 }
 
+// attemptLimit returns the effective limit of a clue, or 0 if it has none.
 func (d *Document) attemptLimit(c *Clue) uint32 {
-	limit, _ := c.Attempts.compile(d.Attempts)
-	return limit
+	if c.Attempts.Limit.None {
+		return 0
+	}
+	return uint32(cmp.Or(c.Attempts.Limit.Value, d.Attempts.Limit.Value))
 }
 
-func (r *reader) attempts(to *Attempts) field {
-	return func(n *node, path string) {
-		r.object(n, path, map[string]field{
-			"limit":    r.orNone(&to.NoLimit, r.positive(&to.Limit, MaxAttempts, "write none for no limit")),
-			"cooldown": r.orNone(&to.NoCooldown, r.cooldown(&to.Cooldown)),
-		})
-	}
+func init() {
+	define(format[Cooldown]{read: readCooldown, check: checkCooldown})
+	define(format[int]{
+		name:   "factor",
+		read:   readFactor,
+		write:  func(_ *writer, percent *int) node { return numberOf(formatFloat(float64(*percent) / 100)) },
+		check:  checkFactor,
+		schema: "{type: number, minimum: 1}",
+	})
 }
 
-func (r *reader) cooldown(to *Cooldown) field {
-	return func(n *node, path string) {
-		if n.kind != objectNode || len(n.keys) == 0 {
-			r.problem(n, path, "must be none, or an object with any of after, base, factor and max")
-			return
-		}
-		r.object(n, path, map[string]field{
-			"after":  r.positive(&to.After, rules.MaxCooldownAfter, "write cooldown: none for no cooldown"),
-			"base":   r.duration(&to.Base, time.Millisecond),
-			"factor": r.factor(&to.FactorPercent),
-			"max":    r.duration(&to.Max, time.Millisecond),
-		})
+func readCooldown(in input, c *Cooldown) {
+	if len(in.keys) == 0 {
+		in.problem("must be none, or an object with any of after, base, factor and max")
+		return
 	}
+	in.object(c)
 }
 
-// orNone reads the word none, or else a value.
-func (r *reader) orNone(none *bool, value field) field {
-	return func(n *node, path string) {
-		*none = n.kind == textNode && n.text == "none"
-		if !*none {
-			value(n, path)
-		}
-	}
-}
-
-// positive rejects zero here, where it can still be distinguished from an absent field.
-func (r *reader) positive(to *int, most int, advice string) field {
-	return func(n *node, path string) {
-		integer(r, to)(n, path)
-		if n.kind == numberNode && *to == 0 {
-			r.problem(n, path, "must be from 1 to %d; %s", most, advice)
-		}
-	}
-}
-
-var factorSyntax = regexp.MustCompile(`^([1-9][0-9]{0,2})(?:\.([0-9]{1,2}))?$`)
-
-// factor reads a decimal number as a percentage, because rules use no floating point.
-func (r *reader) factor(to *int) field {
-	return func(n *node, path string) {
-		m := factorSyntax.FindStringSubmatch(n.text)
-		if n.kind != numberNode || m == nil {
-			r.problem(n, path, "must be a number from 1 to %d with at most two decimals", rules.MaxCooldownFactor/100)
-			return
-		}
-		*to, _ = strconv.Atoi(m[1] + (m[2] + "00")[:2])
-	}
-}
-
-func (r *reader) duration(to *time.Duration, least time.Duration) field {
-	return func(n *node, path string) {
-		d, err := time.ParseDuration(n.text)
-		if err != nil || n.kind != textNode && n.text != "0" {
-			r.problem(n, path, "must be a duration with a unit, as in 30s, 10m or 1h30m")
-			return
-		}
-		*to = d
-		if d < least {
-			r.problem(n, path, "must be at least %v", least)
-		}
-	}
-}
-
-func (v *validator) attempts(path string, a *Attempts) {
-	v.amount(under(path, "limit"), int64(a.Limit), MaxAttempts)
-	c := &a.Cooldown
-	path = under(path, "cooldown")
-	v.amount(under(path, "after"), int64(c.After), rules.MaxCooldownAfter)
-	v.duration(under(path, "base"), c.Base)
-	v.duration(under(path, "max"), c.Max)
-	if c.FactorPercent != 0 && c.FactorPercent < 100 || c.FactorPercent > rules.MaxCooldownFactor {
-		v.problem(under(path, "factor"), "must be from 1 to %d", rules.MaxCooldownFactor/100)
-	}
+func checkCooldown(v *validator, path string, c *Cooldown) {
 	if c.Max != 0 && c.Max < c.Base {
 		v.problem(under(path, "max"), "must not be shorter than base")
 	}
 }
 
-func (v *validator) duration(path string, d time.Duration) {
-	if d < 0 || d > rules.MaxDuration || d%time.Millisecond != 0 {
-		v.problem(path, "is %v; it must be a whole number of milliseconds, at most %s",
-			d, formatDuration(rules.MaxDuration))
-	}
-}
+var factorSyntax = regexp.MustCompile(`^([1-9][0-9]{0,2})(?:\.([0-9]{1,2}))?$`)
 
-func (w *writer) attempts(a *Attempts) {
-	if *a == (Attempts{}) {
+// readFactor reads a decimal number as a percentage, because rules use no floating point.
+func readFactor(in input, percent *int) {
+	m := factorSyntax.FindStringSubmatch(in.text)
+	if in.kind != numberNode || m == nil {
+		in.problem("must be a number from 1 to %d with at most two decimals", rules.MaxCooldownFactor/100)
 		return
 	}
-	w.name("attempts")
-	w.object(func() {
-		if a.NoLimit {
-			w.text("limit", "none", "")
-		} else {
-			w.number("limit", int64(a.Limit))
-		}
-		if a.NoCooldown {
-			w.text("cooldown", "none", "")
-		} else if a.Cooldown != (Cooldown{}) {
-			w.name("cooldown")
-			w.cooldown(&a.Cooldown)
-		}
-	})
+	*percent, _ = strconv.Atoi(m[1] + (m[2] + "00")[:2])
 }
 
-func (w *writer) cooldown(c *Cooldown) {
-	w.object(func() {
-		w.number("after", int64(c.After))
-		w.duration("base", c.Base)
-		if c.FactorPercent != 0 {
-			w.raw("factor", strconv.FormatFloat(float64(c.FactorPercent)/100, 'f', -1, 64))
-		}
-		w.duration("max", c.Max)
-	})
-}
-
-func (w *writer) duration(name string, d time.Duration) {
-	if d != 0 {
-		w.text(name, formatDuration(d), "")
+func checkFactor(v *validator, path string, percent *int) {
+	if *percent < 100 || *percent > rules.MaxCooldownFactor {
+		v.problem(path, "must be from 1 to %d", rules.MaxCooldownFactor/100)
 	}
-}
-
-// formatDuration omits trailing zero units: 5m instead of 5m0s.
-func formatDuration(d time.Duration) string {
-	s := d.String()
-	if d%time.Minute == 0 {
-		s = strings.TrimSuffix(s, "0s")
-	}
-	if d%time.Hour == 0 {
-		s = strings.TrimSuffix(s, "0m")
-	}
-	return s
 }

@@ -2,46 +2,61 @@ package document
 
 import (
 	"slices"
-	"strconv"
 	"time"
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm/game/rules"
 )
 
-// MaxTimeLimit bounds the time limit of a hunt or a team.
-const MaxTimeLimit = rules.MaxDuration
+// Clock is a time limit for each team.
+type Clock struct {
+	// With team, each team presses Start. The default is hunt.
+	TeamStart bool `field:"start" enum:"hunt team"`
+	// From the team's start. The default is none.
+	Limit time.Duration `field:"limit" min:"1s"`
+	// How long after a deadline a guess that was queued offline is accepted. At most 1h.
+	Grace time.Duration `field:"grace" max:"MaxGrace" advice:"a team can use all of it as extra time"`
+	// Lets teams play on past the limit, at a cost.
+	Late LatePenalty `field:"late_penalty"`
 
-func (r *reader) clock(to *rules.Clock) field {
-	return func(n *node, path string) {
-		to.Enabled = true
-		r.object(n, path, map[string]field{
-			"start": r.choice(&to.TeamStart, "hunt", "team"),
-			"limit": r.duration(&to.Limit, time.Second),
-			"grace": r.duration(&to.Grace, 0),
-			"late_penalty": func(n *node, path string) {
-				r.object(n, path, map[string]field{
-					"points": integer(r, &to.LatePoints),
-					"per":    r.duration(&to.LatePer, time.Second),
-				})
-				if n.kind == objectNode && (n.child("points") == nil || n.child("per") == nil) {
-					r.problem(n, path, "needs both points and per, as in {points: 1, per: 1m}")
-				}
-			},
-		})
+	Enabled bool // the document has a clock, even an empty one
+}
+
+// LatePenalty is the cost of playing past the time limit.
+type LatePenalty struct {
+	// Deducted for each period, or part of one.
+	Points int64 `field:"points,always" max:"MaxPoints"`
+	// The period.
+	Per time.Duration `field:"per" min:"1s"`
+}
+
+// Rule returns the compiled form.
+func (c *Clock) Rule() rules.Clock {
+	return rules.Clock{
+		Enabled:    c.Enabled,
+		TeamStart:  c.TeamStart,
+		Limit:      c.Limit,
+		Grace:      c.Grace,
+		LatePoints: c.Late.Points,
+		LatePer:    c.Late.Per,
 	}
 }
 
-func (v *validator) clock(c *rules.Clock) {
-	v.duration("clock.limit", c.Limit)
-	if c.Grace > rules.MaxGrace {
-		v.problem("clock.grace", "must be at most %s: a team can use all of it as extra time",
-			formatDuration(rules.MaxGrace))
-	} else {
-		v.duration("clock.grace", c.Grace)
+func init() {
+	define(format[Clock]{read: readClock})
+	define(format[LatePenalty]{read: readLatePenalty})
+}
+
+func readClock(in input, c *Clock) {
+	c.Enabled = true
+	in.object(c)
+}
+
+func readLatePenalty(in input, p *LatePenalty) {
+	in.object(p)
+	if in.kind == objectNode && (!in.has("points") || !in.has("per")) {
+		in.problem("needs both points and per, as in {points: 1, per: 1m}")
 	}
-	v.amount("clock.late_penalty.points", c.LatePoints, MaxPoints)
-	v.duration("clock.late_penalty.per", c.LatePer)
 }
 
 func (d *Document) warnClock(w *Problems) {
@@ -55,7 +70,7 @@ func (d *Document) warnClock(w *Problems) {
 		case c.Limit > window:
 			w.add(0, "clock.limit", "is longer than the %s from starts_at to ends_at, when all play ends",
 				formatDuration(window))
-		case c.Limit == window && c.LatePer != 0:
+		case c.Limit == window && c.Late.Per != 0:
 			w.add(0, "clock.late_penalty", "never applies, because all play ends with the limit; set a later ends_at")
 		}
 	}
@@ -69,25 +84,4 @@ func (d *Document) warnClock(w *Problems) {
 		w.add(0, "finish_clue",
 			"takes a photo that awaits a judge, so a team can keep scoring until it is accepted; set review: after")
 	}
-}
-
-func (w *writer) clock(c *rules.Clock) {
-	if !c.Enabled {
-		return
-	}
-	w.name("clock")
-	w.object(func() {
-		if c.TeamStart {
-			w.raw("start", `"team"`)
-		}
-		w.duration("limit", c.Limit)
-		w.duration("grace", c.Grace)
-		if c.LatePer != 0 {
-			w.name("late_penalty")
-			w.object(func() {
-				w.raw("points", strconv.FormatInt(c.LatePoints, 10))
-				w.duration("per", c.LatePer)
-			})
-		}
-	})
 }

@@ -7,7 +7,7 @@
 //
 // A valid document compiles into two disjoint parts:
 //
-//	Document ── Rules ──> game.Rules   replicated: points, unlocks, limits; no text
+//	Document ── Rules ──> rules.Hunt   replicated: points, unlocks, limits; no text
 //	         └─ NewMatcher ──> Matcher      not replicated: answers, nudges, replies, locations
 //
 // Package answer has the kinds of answer. Matching needs floating point, and Unicode tables that

@@ -2,63 +2,83 @@ package document
 
 import (
 	"cmp"
+	"reflect"
+	"slices"
+	"strings"
 	"sync"
-	"time"
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 )
 
-// Limits of a document. Exceeding MaxDocument or MaxRules is TooLarge. Exceeding any other is
-// Invalid, with the path of the offending value.
+// Limits of a document, beyond those of its fields and of the rules. Exceeding MaxDocument or
+// MaxRules is TooLarge. Exceeding any other is Invalid, with the path of the offending value.
 const (
-	MaxDocument       = 16 << 20 // bytes of the whole document
-	MaxValues         = 500_000  // JSON values per document; bounds the parser's memory
-	MaxNesting        = 64       // depth of nested lists and objects
-	MaxClues          = 2_000
-	MaxTeams          = 1_000_000 // largest max_teams
-	MaxRounds         = 500
-	MaxAnswers        = 1_000          // answers per clue, and nudges per clue
-	MaxHints          = rules.MaxHints // per clue
-	MaxText           = 64 << 10       // bytes of a description, prompt, solution or hint
-	MaxNameChars      = 200            // characters of a name or title
-	MaxAnswerChars    = 1_000          // characters of an answer
-	MaxPoints         = 1_000_000      // a clue's points, and a hint's cost
-	MaxAttempts       = 1_000_000      // attempt limit of a clue
-	MaxConditionDepth = 16             // depth of nested conditions
-	MaxConditions     = 250_000        // conditions of all clues, with rounds expanded
-	MaxRules          = 240 << 10      // bytes of encoded rules, which must fit in one log entry
+	MaxDocument    = 16 << 20  // bytes of the whole document
+	MaxValues      = 500_000   // JSON values per document; bounds the parser's memory
+	MaxNesting     = 64        // depth of nested lists and objects
+	MaxTeams       = 1_000_000 // largest max_teams
+	MaxRounds      = 500
+	MaxText        = 64 << 10  // bytes of a description, prompt, solution or hint
+	MaxNameChars   = 200       // characters of a name or title
+	MaxAnswerChars = 1_000     // characters of an answer
+	MaxRules       = 240 << 10 // bytes of encoded rules, which must fit in one log entry
 )
 
 // DefaultMaxTeams is the max_teams of a hunt that sets none.
 const DefaultMaxTeams = 500
 
-// Document is a parsed hunt with defaults applied. It is immutable and safe for concurrent use.
+// Document is a hunt as its author writes it, in YAML or JSON. Only `id`, and a clue's `id` and
+// `answers`, are required.
+//
+// Once parsed, it has its defaults, and is immutable and safe for concurrent use.
 type Document struct {
-	ID               fsm.HuntID
-	Title            string // up to MaxNameChars; empty: show the id
-	Description      string
-	Public           bool     // anyone may read the public view and the board, unless the hunt is a draft
-	OpenRegistration bool     // teams may register themselves
-	RegistrationCode string   // required of teams that register themselves; empty: none
-	MaxTeams         int      // self-registration stops at this many teams; 0: DefaultMaxTeams
-	State            string   // initial state; see ParseState
-	StartsAt         fsm.Time // zero: already started
-	EndsAt           fsm.Time // zero: never
-	UnrankedAfterEnd bool     // record late submissions as unranked instead of rejecting them
-	FreezeAt         fsm.Time // from then on only organizers see the effect of play; zero: never
-	RevealAtEnd      bool     // the freeze ends with the hunt
-	Ranking          []string // any of points, solves, finish, last_solve, last_score, elapsed; most significant first
-	FinishClue       fsm.ClueID
-	Map              *Map // nil: none
-	Clock            rules.Clock
-	Privacy          Privacy
-	Rounds           []Round
-	Clues            []Clue
-
-	Normalize answer.Normalization // default for answers and nudges
-	Attempts  Attempts             // default for clues
+	// Appears in the hunt's address. It cannot be changed.
+	ID fsm.HuntID `field:"id,required" as:"id" use:"service"`
+	// The default is the id.
+	Title string `field:"title" as:"name" use:"service"`
+	// Markdown. Players see it before they join.
+	Description string `field:"description" as:"markdown" use:"service"`
+	// Whether anyone can read the title, description, times and leaderboard. The default is false,
+	// and a draft is never public.
+	Public bool `field:"public" use:"service"`
+	// Whether teams can register themselves. The default is closed.
+	OpenRegistration bool `field:"registration" enum:"closed open"`
+	// Required of teams that register themselves. The server replaces the word generate with a random code.
+	RegistrationCode string `field:"registration_code" as:"registrationCode" use:"service"`
+	// Self-registration stops at this many teams. The default is 500.
+	MaxTeams int `field:"max_teams" min:"1" max:"MaxTeams" advice:"leave it out for 500" use:"service"`
+	// The state at creation. A draft hides its clues. The default is open.
+	State string `field:"state" as:"state" default:"open" use:"service"`
+	// The default is immediately.
+	StartsAt fsm.Time `field:"starts_at"`
+	// The default is never.
+	EndsAt fsm.Time `field:"ends_at"`
+	// Whether guesses after the end are rejected, which is the default, or judged without counting.
+	UnrankedAfterEnd bool `field:"after_end" enum:"reject unranked"`
+	// From then on, only organizers see the effect of play on the leaderboard.
+	FreezeAt fsm.Time `field:"freeze_at" use:"service"`
+	// Whether the freeze ends with the hunt, or when an organizer ends it, which is the default.
+	RevealAtEnd bool `field:"reveal" enum:"manual at_end" use:"service"`
+	// The criteria that order the leaderboard, most significant first. The default is points, then last_score.
+	Ranking []string `field:"ranking" as:"ranking" items:"-" default:"[\"points\", \"last_score\"]"`
+	// The clue whose solve is the finish. With a clock, it ends a team's play.
+	FinishClue fsm.ClueID `field:"finish_clue" as:"clue"`
+	// A time limit for each team.
+	Clock Clock `field:"clock"`
+	// The default of all text answers.
+	Normalize answer.Normalization `field:"normalize" use:"matcher"`
+	// The default of all clues.
+	Attempts Attempts `field:"attempts"`
+	// The background of the map.
+	Map *Map `field:"map" use:"service"`
+	// What players are told about their data, and when it is erased.
+	Privacy Privacy `field:"privacy"`
+	// Groups of clues.
+	Rounds []Round `field:"rounds" items:"MaxRounds"`
+	// In the order in which teams see them.
+	Clues []Clue `field:"clues" items:"MaxClues"`
 
 	explicitRanking bool // the document sets a ranking, so no default replaces it
 
@@ -68,88 +88,146 @@ type Document struct {
 	sizes     map[string]RoundSize
 }
 
-// Round groups clues. Its condition must hold for any of its clues to be unlocked.
-type Round struct {
-	ID          string
-	Title       string // empty: show the id
-	Description string // Markdown
-	Unlock      Condition
-
-	// If Open is not 0, the round is a route: a team has that many of its clues at a time.
-	Open   int
-	Spread bool // each team has an order of its own
+func (d *Document) compile(state rules.State) *rules.Hunt {
+	compiled := &rules.Hunt{
+		State:        state,
+		Starts:       d.StartsAt,
+		Ends:         d.EndsAt,
+		Unranked:     d.UnrankedAfterEnd,
+		Registration: d.OpenRegistration,
+		Finish:       d.FinishClue,
+		Retain:       d.Privacy.Retain.Period,
+		Clock:        d.Clock.Rule(),
+		CodeCooldown: Attempts{}.cooldown(d.Attempts),
+		Routes:       d.routes(),
+		Clues:        make([]rules.Clue, len(d.Clues)),
+	}
+	for _, word := range d.Ranking {
+		compiled.Ranking = append(compiled.Ranking, rules.Criterion(slices.Index(criteria, word)))
+	}
+	conditions := newConditionCompiler(d)
+	for i := range d.Clues {
+		compiled.Clues[i] = d.Clues[i].rule(d, conditions)
+	}
+	return compiled
 }
 
-// Clue is one puzzle.
-type Clue struct {
-	ID       fsm.ClueID
-	Round    string // empty: none
-	Title    string // empty: show the id
-	Prompt   string // Markdown
-	Solution string // Markdown, shown once the hunt is closed
-	Points   int64
-	Answers  []answer.Answer // accepted
-	Nudges   []answer.Answer // near misses, which return their reply and cost no attempt
-	Unlock   Condition
-	Hints    []Hint
-	Files    []File
-	Attempts Attempts
-	ClosesAt fsm.Time    // zero: never
-	Skip     *rules.Skip // nil: the clue cannot be skipped
-
-	Scoring     *Scoring // nil: the clue is always worth Points
-	FirstSolves []int64  // bonuses of the first teams to solve it
-
-	Require  int       // how many parts solve the clue: 0 for any answer, RequireAll, or at least 2
-	Choices  []Choice  // of its answers of kind choice
-	Location *Location // nil: none
-	Tags     []string
-	Meta     string // JSON for the organizer's own apps, visible to teams; empty: none
+// Rules compiles a valid document into the rules that Apply uses. state is the hunt's current
+// state; the document holds only the initial one. It returns TooLarge if the encoded rules would not
+// fit in a log entry.
+func (d *Document) Rules(state rules.State) (*rules.Hunt, error) {
+	compiled := d.compile(state)
+	if n := len(compiled.Encode()); n > MaxRules {
+		return nil, fsm.Errorf(fsm.TooLarge,
+			"the rules of the hunt take %d bytes, more than the %d that are allowed: use simpler unlock conditions "+
+				"or fewer clues and hints", n, MaxRules)
+	}
+	return compiled, nil
 }
 
-// Hint is help that a team can buy. Hints are taken in any order.
-type Hint struct {
-	ID      string
-	Text    string        // Markdown
-	Cost    int64         // points
-	Penalty time.Duration // added to the team's elapsed time
-	After   time.Duration // from the team's unlock of the clue until the hint is available
+// states are the state names, indexed by rules.State.
+var states = []string{"open", "draft", "paused", "closed"}
+
+// criteria are the names of the ranking criteria, indexed by rules.Criterion.
+var criteria = []string{"points", "solves", "finish", "last_solve", "last_score", "elapsed"}
+
+func init() {
+	define(stringFormat("state", states))
+	define(format[[]string]{
+		name:   "ranking",
+		check:  checkRanking,
+		schema: "{uniqueItems: true, items: {type: string, enum: [" + strings.Join(criteria, ", ") + "]}}",
+	})
 }
-
-// Condition determines when a clue or round unlocks for a team. The zero Condition always holds.
-// The operators are those of the compiled form, except that AtLeast may use Round instead of Of.
-type Condition struct {
-	Op    rules.CondOp
-	Clue  fsm.ClueID    // Solved, SinceSolve, SinceUnlock
-	K     int           // AtLeast, MinScore, MinSolves: the required number, at least 1
-	Delay time.Duration // SinceStart, SinceSolve, SinceUnlock
-	At    fsm.Time      // AtTime
-	Of    []Condition   // All, Any, AtLeast
-	Round string        // AtLeast: count the clues of this round
-}
-
-// states are the state names, indexed by game.State.
-var states = [...]string{"open", "draft", "paused", "closed"}
-
-// defaultRanking applies to a document that sets no ranking.
-var defaultRanking = []string{"points", "last_score"}
-
-// criteria are the names of the ranking criteria, indexed by game.Criterion.
-var criteria = [...]string{"points", "solves", "finish", "last_solve", "last_score", "elapsed"}
 
 // ParseState returns the state with the given API name, and whether there is one.
 func ParseState(word string) (s rules.State, ok bool) {
-	for i, w := range states {
-		if w == word {
-			return rules.State(i), true
-		}
-	}
-	return 0, false
+	i := slices.Index(states, word)
+	return rules.State(max(i, 0)), i >= 0
 }
 
-// newDocument returns a document with all defaults.
-func newDocument() *Document {
-	return &Document{State: states[rules.Open], Ranking: defaultRanking}
+// New returns a document that has only the defaults.
+func New() *Document {
+	d := &Document{}
+	setDefaults(reflect.ValueOf(d).Elem())
+	return d
+}
+
+// readDocument returns as much of a document as can be read. It does not validate it.
+func readDocument(root *node) (*Document, Problems) {
+	var problems Problems
+	in := input{node: root, problems: &problems}
+	d := &Document{explicitRanking: in.has("ranking")}
+	in.object(d)
+	for i := range d.Clues {
+		d.defaultNormalization(d.Clues[i].Answers)
+		d.defaultNormalization(d.Clues[i].Nudges)
+	}
+	return d, problems
+}
+
+// JSON returns the document's canonical form: fields in the order of their declaration, no white
+// space, and the short forms of text answers and solved conditions. Defaults are omitted, except an
+// explicit ranking or answer normalization, whose defaults depend on context. Equivalent documents
+// have equal bytes, and Parse returns the same document from them.
+func (d *Document) JSON() []byte { return writeJSON(d.tree(writer{}), nil) }
+
+// YAML returns the document as a hunt file for people to edit: the fields of [Document.JSON] in the
+// same order, with block scalars for long texts and the short forms of files, times and locations.
+// For a valid document, ParseYAML returns an equal one.
+func (d *Document) YAML() []byte { return writeYAML(d.tree(writer{short: true})) }
+
+func (d *Document) tree(w writer) *node {
+	w.normalize = d.Normalize
+	if d.explicitRanking {
+		return new(w.object(d, "ranking"))
+	}
+	return new(w.object(d))
+}
+
+// checkDocument checks what involves several fields of the hunt, or all of its clues.
+func checkDocument(v *validator, d *Document) {
+	if d.StartsAt != 0 && d.EndsAt != 0 && d.StartsAt >= d.EndsAt {
+		v.problem("ends_at", "must be later than starts_at")
+	}
+	switch {
+	case d.FinishClue != "":
+	case slices.Contains(d.Ranking, "finish"):
+		v.problem("finish_clue", "is missing: the ranking by finish needs it")
+	case slices.Contains(d.Ranking, "elapsed"):
+		v.problem("finish_clue", "is missing: the ranking by elapsed needs it")
+	}
+	v.bonuses(d)
+	if v.stopped() {
+		return
+	}
+	routesFit := v.routes()
+	if !v.accepted {
+		v.markdown()
+	}
+	if n := v.expandedConditions(); n > MaxConditions {
+		v.problem("clues", "have %d unlock conditions after expanding rounds; at most %d are allowed", n, MaxConditions)
+	} else if routesFit {
+		d.validateReach(&v.problems)
+	}
+}
+
+func checkRanking(v *validator, path string, ranking *[]string) {
+	words := *ranking
+	if len(words) == 0 {
+		v.problem(path, "is empty; leave it out for %s", strings.Join(New().Ranking, ", "))
+	}
+	if len(words) > rules.MaxCriteria {
+		v.problem(path, "has %d elements; at most %d are allowed", len(words), rules.MaxCriteria)
+	}
+	for i, word := range words[:min(len(words), len(criteria)+1)] {
+		switch {
+		case !slices.Contains(criteria, word):
+			v.problem(at(path, i), "must be one of %s", strings.Join(criteria, ", "))
+		case slices.Contains(words[:i], word):
+			v.problem(at(path, i), "%s is listed twice", word)
+		}
+	}
 }
 
 // Clue returns the clue with the given ID, or nil.
@@ -168,9 +246,3 @@ func (d *Document) Clue(id fsm.ClueID) *Clue {
 
 // DisplayTitle is the title, or the id of a hunt without one.
 func (d *Document) DisplayTitle() string { return cmp.Or(d.Title, string(d.ID)) }
-
-// DisplayTitle is the title, or the id of a round without one.
-func (r *Round) DisplayTitle() string { return cmp.Or(r.Title, r.ID) }
-
-// DisplayTitle is the title, or the id of a clue without one.
-func (c *Clue) DisplayTitle() string { return cmp.Or(c.Title, string(c.ID)) }

@@ -57,11 +57,7 @@ func (d *Draft) Locate(problems Problems) Problems {
 
 // JSON returns the draft as it was written, including unknown fields. A number that JSON cannot
 // express exactly becomes a string.
-func (d *Draft) JSON() []byte {
-	w := writer{}
-	w.node(d.root)
-	return w.b
-}
+func (d *Draft) JSON() []byte { return writeJSON(d.root, survivesFloat) }
 
 // YAML is JSON in the form of a hunt file.
 func (d *Draft) YAML() []byte {
@@ -69,37 +65,6 @@ func (d *Draft) YAML() []byte {
 		return d.JSON()
 	}
 	return writeYAML(d.root)
-}
-
-func (w *writer) node(n *node) {
-	switch n.kind {
-	case nullNode:
-		w.b = append(w.b, "null"...)
-	case boolNode:
-		w.b = strconv.AppendBool(w.b, n.boolean)
-	case numberNode, textNode:
-		if n.kind == numberNode && survivesFloat(n.text) {
-			w.b = append(w.b, n.text...)
-		} else {
-			w.quote(n.text)
-		}
-	case listNode:
-		w.b = append(w.b, '[')
-		for i := range n.elems {
-			if i > 0 {
-				w.b = append(w.b, ',')
-			}
-			w.node(&n.elems[i])
-		}
-		w.b = append(w.b, ']')
-	case objectNode:
-		w.object(func() {
-			for i, key := range n.keys {
-				w.name(key)
-				w.node(&n.elems[i])
-			}
-		})
-	}
 }
 
 // survivesFloat reports whether a literal is a JSON number that a client can hold in a float64
@@ -123,11 +88,8 @@ func (d *Draft) Clue(ctx context.Context, id fsm.ClueID) (*Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	root := d.root.only("id", "normalize")
-	root.keys = append(root.keys, "clues")
-	root.elems = append(root.elems, node{
-		kind: listNode, elems: []node{clue.only("id", "answers", "nudges", "choices", "require", "location")},
-	})
+	root := d.root.only(matcherFields[Document]()...)
+	root.set("clues", node{kind: listNode, elems: []node{clue.only(matcherFields[Clue]()...)}})
 	doc, err := decode(ctx, &root, false)
 	if bad, ok := errors.AsType[*Error](err); ok {
 		for i := range bad.Problems {
@@ -145,8 +107,7 @@ func (d *Draft) Preview(id fsm.ClueID) (*Document, *Clue, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	root := d.root.only("attempts", "clock", "finish_clue", "clues")
-	doc := new(reader).document(&root)
+	doc, _ := readDocument(d.root)
 	clue := &doc.Clues[index]
 	if l := clue.Location; l != nil && l.Show == ShowArea {
 		l.Center = cmp.Or(l.Center, l.Point) // Generate chooses it when the hunt is stored
@@ -176,8 +137,7 @@ func (n *node) only(fields ...string) node {
 	out := node{kind: objectNode, line: n.line}
 	for _, name := range fields {
 		if child := n.child(name); child != nil {
-			out.keys = append(out.keys, name)
-			out.elems = append(out.elems, *child)
+			out.set(name, *child)
 		}
 	}
 	return out

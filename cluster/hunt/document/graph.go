@@ -134,7 +134,7 @@ func (g *unlockGraph) stations(r *Round) []int {
 	})
 }
 
-// addRoute makes each clue of a route wait for those before it; see game.RouteRule.
+// addRoute makes each clue of a route wait for those before it; see rules.Route.
 func (g *unlockGraph) addRoute(r *Round) {
 	if r.Open <= 0 {
 		return
@@ -203,8 +203,8 @@ func (g *unlockGraph) solve(s scenario) *reach {
 			if s.stuck[clue.Round] {
 				continue
 			}
-			r.score = r.score + clue.Points
-			r.solves = r.solves + 1
+			r.score += clue.Points
+			r.solves++
 			scores = scheduleMet(scores, r.score, next.at)
 			solves = scheduleMet(solves, r.solves, next.at)
 		}

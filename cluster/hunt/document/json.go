@@ -6,87 +6,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
-	"unicode/utf8"
-
-	"cairn/fsm"
 )
-
-// Parse parses a hunt from JSON. It returns TooLarge beyond MaxDocument, and otherwise an *Error
-// that lists every problem in the document.
-func Parse(data []byte) (*Document, error) {
-	return ParseContext(context.Background(), data)
-}
-
-// ParseContext is like Parse, but returns Unavailable if ctx ends first. Use it for a client's input.
-func ParseContext(ctx context.Context, data []byte) (*Document, error) {
-	return parse(ctx, data, readJSON, false)
-}
-
-// ParseStored parses a document that Prepare accepted earlier. It skips the checks that depend on
-// normalization, which changes with the Unicode tables and between releases. An answer that has
-// become blank, or a nudge that now equals an answer, must not make a running hunt unreadable.
-func ParseStored(data []byte) (*Document, error) {
-	return parse(context.Background(), data, readJSON, true)
-}
-
-// errInterrupted replaces the error of a context, which would mean that the outcome is unknown.
-var errInterrupted = fsm.Errorf(fsm.Unavailable,
-	"the hunt could not be checked in time; repeat the request with a longer timeout, or simplify the hunt")
-
-// treeReader returns either a tree or a syntax error.
-type treeReader func(context.Context, []byte) (*node, *Problem)
-
-// parse decodes and validates a document. For accepted, see Document.validate.
-func parse(ctx context.Context, data []byte, syntax treeReader, accepted bool) (*Document, error) {
-	root, err := parseTree(ctx, data, syntax)
-	if err != nil {
-		return nil, err
-	}
-	return decode(ctx, root, accepted)
-}
-
-func parseTree(ctx context.Context, data []byte, syntax treeReader) (*node, error) {
-	if len(data) > MaxDocument {
-		return nil, fsm.Errorf(fsm.TooLarge, "the hunt has %d bytes; at most %d are allowed", len(data), MaxDocument)
-	}
-	if bytes.HasPrefix(data, []byte("PK\x03\x04")) {
-		return nil, Problems{
-			{Detail: "is a zip archive, not a hunt file; pass an export to cairn hunt create -f or POST /v1/archives"},
-		}.err()
-	}
-	if !utf8.Valid(data) {
-		return nil, Problems{{Detail: "is not valid UTF-8"}}.err()
-	}
-	root, problem := syntax(ctx, data)
-	if ctx.Err() != nil {
-		return nil, errInterrupted
-	}
-	if problem != nil {
-		return nil, Problems{*problem}.err()
-	}
-	return root, nil
-}
-
-func decode(ctx context.Context, root *node, accepted bool) (*Document, error) {
-	r := reader{}
-	d := r.document(root)
-	if root.kind == objectNode {
-		for _, p := range d.validate(ctx, accepted) {
-			// An invalid part of a condition counts as satisfied, so it is not the cause of a cycle.
-			if !r.explains(p.Path) || strings.HasPrefix(p.Detail, cycleDetail) {
-				r.problems.add(root.lineOf(p.Path), p.Path, "%s", p.Detail)
-			}
-		}
-	}
-	if ctx.Err() != nil {
-		return nil, errInterrupted
-	}
-	if err := r.problems.err(); err != nil {
-		return nil, err
-	}
-	return d, nil
-}
 
 // readJSON checks the syntax of the whole input first, because json.Decoder.Token gives less
 // precise errors and does not detect trailing data.
@@ -193,4 +115,59 @@ func checkTreeSize(values, depth, line int) *Problem {
 		return &Problem{Detail: fmt.Sprintf("is nested too deeply; at most %d levels", MaxNesting), Line: line}
 	}
 	return nil
+}
+
+// writeJSON writes a tree without white space. If bare is not nil, the numbers that it rejects
+// become strings.
+func writeJSON(root *node, bare func(number string) bool) []byte {
+	w := &jsonWriter{bare: bare}
+	w.encoder = json.NewEncoder(&w.out)
+	w.encoder.SetEscapeHTML(false) // Markdown stays readable
+	w.value(root)
+	return w.out.Bytes()
+}
+
+type jsonWriter struct {
+	out     bytes.Buffer
+	encoder *json.Encoder
+	bare    func(number string) bool
+}
+
+func (w *jsonWriter) value(n *node) {
+	switch {
+	case n.kind == nullNode:
+		w.out.WriteString("null")
+	case n.kind == boolNode:
+		w.out.WriteString(strconv.FormatBool(n.boolean))
+	case n.kind == listNode:
+		w.collection('[', n, ']')
+	case n.kind == objectNode:
+		w.collection('{', n, '}')
+	case n.kind == numberNode && (w.bare == nil || w.bare(n.text)):
+		w.out.WriteString(n.text)
+	default:
+		w.quote(n.text)
+	}
+}
+
+func (w *jsonWriter) collection(opening byte, n *node, closing byte) {
+	w.out.WriteByte(opening)
+	for i := range n.elems {
+		if i > 0 {
+			w.out.WriteByte(',')
+		}
+		if n.kind == objectNode {
+			w.quote(n.keys[i])
+			w.out.WriteByte(':')
+		}
+		w.value(&n.elems[i])
+	}
+	w.out.WriteByte(closing)
+}
+
+func (w *jsonWriter) quote(s string) {
+	if err := w.encoder.Encode(s); err != nil {
+		panic("document: a string cannot be encoded: " + err.Error())
+	}
+	w.out.Truncate(w.out.Len() - 1) // the encoder's trailing newline
 }

@@ -15,24 +15,6 @@ import (
 	"github.com/yuin/goldmark/util"
 )
 
-// eachMarkdown calls f for the fields that teams see as Markdown.
-func (d *Document) eachMarkdown(f func(path string, markdown *string)) {
-	f("description", &d.Description)
-	f("privacy.notice", &d.Privacy.Notice)
-	for i := range d.Rounds {
-		f(under(at("rounds", i), "description"), &d.Rounds[i].Description)
-	}
-	for i := range d.Clues {
-		c := &d.Clues[i]
-		path := at("clues", i)
-		f(under(path, "prompt"), &c.Prompt)
-		f(under(path, "solution"), &c.Solution)
-		for j := range c.Hints {
-			f(under(at(under(path, "hints"), j), "text"), &c.Hints[j].Text)
-		}
-	}
-}
-
 // MediaRef is a document's reference to an upload.
 type MediaRef struct {
 	ID   string
@@ -48,7 +30,7 @@ func (d *Document) Media() iter.Seq[MediaRef] {
 			refs = append(refs, MediaRef{*media, path, name})
 		}
 	})
-	d.eachMarkdown(func(path string, markdown *string) {
+	each(d, "markdown", func(path string, markdown *string) {
 		for _, m := range mediaLink.FindAllStringSubmatch(*markdown, -1) {
 			refs = append(refs, MediaRef{ID: m[1], Path: path})
 		}
@@ -71,7 +53,7 @@ func (d *Document) ResolveMedia(resolve func(file string, use Use) (id string, e
 			*media = id
 		}
 	})
-	d.eachMarkdown(func(path string, markdown *string) {
+	each(d, "markdown", func(path string, markdown *string) {
 		*markdown = ReplaceLinks(*markdown, func(file string, use Use) string {
 			id, err := resolve(file, use)
 			if err != nil {
@@ -87,10 +69,12 @@ func (d *Document) ResolveMedia(resolve func(file string, use Use) (id string, e
 // ReplacePictures replaces the id of each upload that is shown as a picture with the result of
 // replace, and stops at the first error. It modifies the document.
 func (d *Document) ReplacePictures(ctx context.Context, replace func(id string) (string, error)) (err error) {
-	if d.Map != nil && IsMediaID(d.Map.Image) {
-		d.Map.Image, err = replace(d.Map.Image)
-	}
-	d.eachMarkdown(func(_ string, markdown *string) {
+	each(d, "image", func(_ string, media *string) {
+		if IsMediaID(*media) && err == nil {
+			*media, err = replace(*media)
+		}
+	})
+	each(d, "markdown", func(_ string, markdown *string) {
 		if ctx.Err() != nil || !mediaLink.MatchString(*markdown) {
 			return
 		}
@@ -194,7 +178,7 @@ var imageWithSpace = regexp.MustCompile(`!\[[^\]\n]*\]\(([^\s()<"]+(?: +[^\s()"]
 
 // warnLinks reports images and links that will not work in the player app.
 func (d *Document) warnLinks(ctx context.Context, w *Problems) {
-	d.eachMarkdown(func(path string, markdown *string) {
+	each(d, "markdown", func(path string, markdown *string) {
 		if ctx.Err() != nil {
 			return
 		}
@@ -217,7 +201,7 @@ func (d *Document) warnLinks(ctx context.Context, w *Problems) {
 			}
 		}
 	})
-	d.eachReply(func(path string, markdown *string) {
+	each(d, "reply", func(path string, markdown *string) {
 		if ctx.Err() != nil {
 			return
 		}

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-
-	"cairn/cluster/hunt/document/answer"
 )
 
 // Limits of Markdown. Nodes and players' browsers both parse it, and neither can interrupt the
@@ -103,24 +101,9 @@ func (v *validator) markdown() {
 		}
 		total += complexity
 	}
-	v.doc.eachMarkdown(check)
-	v.doc.eachReply(check)
+	each(v.doc, "markdown", check)
+	each(v.doc, "reply", check)
 	if total > maxHuntComplexity {
 		v.problem("clues", "have too much formatting in all their texts together; attach the longest ones as files")
-	}
-}
-
-// eachReply calls f for the replies of answers and nudges. They are Markdown, but cannot show files.
-func (d *Document) eachReply(f func(path string, markdown *string)) {
-	visit := func(path string, answers []answer.Answer) {
-		for i := range answers {
-			if answers[i].Reply != "" {
-				f(under(at(path, i), "reply"), &answers[i].Reply)
-			}
-		}
-	}
-	for i := range d.Clues {
-		visit(under(at("clues", i), "answers"), d.Clues[i].Answers)
-		visit(under(at("clues", i), "nudges"), d.Clues[i].Nudges)
 	}
 }

@@ -88,7 +88,7 @@ func TestChecksEndWithTheContext(t *testing.T) {
 		t.Error("only a live context should find the relative link")
 	}
 	d.Clues[0].Points = -1
-	if len(d.Validate()) != 1 || len(d.validate(ctx, false)) != 0 {
+	if len(d.validate(t.Context(), false)) != 1 || len(d.validate(ctx, false)) != 0 {
 		t.Error("only a live context should find the negative points")
 	}
 }

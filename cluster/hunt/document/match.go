@@ -107,7 +107,7 @@ func (m *Matcher) target(code string) fsm.ClueID {
 // needsClue reports whether a code is accepted only together with its clue. An unknown code counts
 // against no clue, so a team could otherwise search for a short one despite the clue's limits.
 func (d *Document) needsClue(c *Clue, code string) bool {
-	restricted := d.attemptLimit(c) > 0 || c.Attempts.Cooldown != Cooldown{}
+	restricted := d.attemptLimit(c) > 0 || c.Attempts.Cooldown.Value != Cooldown{}
 	return restricted && answer.IsShortCode(code)
 }
 

@@ -3,75 +3,52 @@ package document
 import (
 	"encoding/json"
 	"slices"
-	"strconv"
 )
 
-// Limits of the fields that Cairn only passes on to apps.
 const (
-	MaxTags = 32      // per clue
-	MaxMeta = 4 << 10 // bytes of JSON per clue
+	// maxMeta limits the bytes of JSON that a clue passes on to apps.
+	maxMeta = 4 << 10
+	// maxMetaKey keeps a field name, with its escapes, within YAML's limit of 1,024 characters.
+	maxMetaKey = 200
 )
 
-// maxMetaKey keeps a field name, with its escapes, within YAML's limit of 1,024 characters.
-const maxMetaKey = 200
-
-// meta reads any value as compact JSON.
-func (r *reader) meta(to *string) field {
-	return func(n *node, path string) {
-		var w writer
-		r.copyJSON(&w, n, path)
-		*to = string(w.b)
-	}
+func init() {
+	define(format[string]{name: "json", read: readMeta, write: writeMeta, schema: "type: null"})
 }
 
-func (r *reader) copyJSON(w *writer, n *node, path string) {
-	switch n.kind {
-	case nullNode:
-		w.b = append(w.b, "null"...)
-	case boolNode:
-		w.b = strconv.AppendBool(w.b, n.boolean)
-	case numberNode:
-		w.b = append(w.b, n.text...)
-		if !json.Valid([]byte(n.text)) {
-			r.problem(n, path, "is %s, which is not a number in JSON; use plain digits or quotes", quote(n.text))
-		}
-	case textNode:
-		w.quote(n.text)
-	case listNode:
-		w.b = append(w.b, '[')
-		for i := 0; i < len(n.elems) && len(w.b) <= MaxMeta; i++ {
-			if i > 0 {
-				w.b = append(w.b, ',')
-			}
-			r.copyJSON(w, &n.elems[i], path)
-		}
-		w.b = append(w.b, ']')
-	case objectNode:
-		w.object(func() {
-			for i := 0; i < len(n.keys) && len(w.b) <= MaxMeta; i++ {
-				if slices.Contains(n.keys[:i], n.keys[i]) {
-					r.problem(&n.elems[i], path, "has the field %s twice", quote(n.keys[i]))
-				}
-				if len(n.keys[i]) > maxMetaKey {
-					r.problem(&n.elems[i], path, "has a field name of more than %d bytes", maxMetaKey)
-				}
-				w.name(n.keys[i])
-				r.copyJSON(w, &n.elems[i], path)
-			}
-		})
-	}
-}
-
-func (v *validator) tagsAndMeta(path string, c *Clue) {
-	if len(c.Meta) > MaxMeta {
-		v.problem(under(path, "meta"), "has more than %d bytes as JSON", MaxMeta)
-	}
-	if !v.counted(under(path, "tags"), len(c.Tags), MaxTags) {
+// readMeta reads any value as compact JSON.
+func readMeta(in input, to *string) {
+	data := writeJSON(in.node, nil)
+	if len(data) > maxMeta {
+		in.problem("has more than %d bytes as JSON", maxMeta)
 		return
 	}
-	for i, tag := range c.Tags {
-		if problem := lineProblem(tag, 1, MaxNameChars, ""); problem != "" {
-			v.problem(at(under(path, "tags"), i), "%s", problem)
+	checkJSON(in)
+	*to = string(data)
+}
+
+func writeMeta(w *writer, meta *string) node {
+	if w.short {
+		return *literalTree(*meta)
+	}
+	return numberOf(*meta) // written verbatim
+}
+
+// checkJSON reports what would not survive the conversion between JSON and YAML.
+func checkJSON(in input) {
+	if in.kind == numberNode && !json.Valid([]byte(in.text)) {
+		in.problem("is %s, which is not a number in JSON; use plain digits or quotes", quote(in.text))
+	}
+	for i, key := range in.keys {
+		line := in.elems[i].line
+		if slices.Contains(in.keys[:i], key) {
+			in.problems.add(line, in.path, "has the field %s twice", quote(key))
 		}
+		if len(key) > maxMetaKey {
+			in.problems.add(line, in.path, "has a field name of more than %d bytes", maxMetaKey)
+		}
+	}
+	for i := range in.elems {
+		checkJSON(input{node: &in.elems[i], path: in.path, problems: in.problems})
 	}
 }

@@ -164,18 +164,18 @@ func TestLimits(t *testing.T) {
 		limit int
 		path  string
 	}{
-		{"clues", func(n int) string { return `{"id":"h","clues":[` + many(n, `{"id":"c%d","answers":["x"]}`) + `]}` }, MaxClues, "clues"},
+		{"clues", func(n int) string { return `{"id":"h","clues":[` + many(n, `{"id":"c%d","answers":["x"]}`) + `]}` }, rules.MaxClues, "clues"},
 		{"rounds", func(n int) string { return `{"id":"h","rounds":[` + many(n, `{"id":"r%d"}`) + `]}` }, MaxRounds, "rounds"},
 		{"answers", func(n int) string { return `{"id":"h","clues":[{"id":"a","answers":[` + many(n, `"x%d"`) + `]}]}` }, MaxAnswers, "clues[0].answers"},
 		{"nudges", func(n int) string { return clue(`"nudges":[` + many(n, `"y%d"`) + `]`) }, MaxAnswers, "clues[0].nudges"},
-		{"hints", func(n int) string { return clue(`"hints":[` + many(n, `{"id":"h%d","text":"t"}`) + `]`) }, MaxHints, "clues[0].hints"},
+		{"hints", func(n int) string { return clue(`"hints":[` + many(n, `{"id":"h%d","text":"t"}`) + `]`) }, rules.MaxHints, "clues[0].hints"},
 		{"prompt", func(n int) string { return clue(`"prompt":"` + strings.Repeat("x", n) + `"`) }, MaxText, "clues[0].prompt"},
 		{"title", func(n int) string { return clue(`"title":"` + strings.Repeat("é", n) + `"`) }, MaxNameChars, "clues[0].title"},
 		{"answer", func(n int) string { return clue(`"nudges":["` + strings.Repeat("é", n) + `"]`) }, MaxAnswerChars, "clues[0].nudges[0].value"},
 		{"reply", func(n int) string { return clue(`"nudges":[{"value":"y","reply":"` + strings.Repeat("x", n) + `"}]`) }, rules.MaxReply, "clues[0].nudges[0].reply"},
-		{"points", func(n int) string { return clue(fmt.Sprintf(`"points":%d`, n)) }, MaxPoints, "clues[0].points"},
-		{"cost", func(n int) string { return clue(fmt.Sprintf(`"hints":[{"id":"1","text":"t","cost":%d}]`, n)) }, MaxPoints, "clues[0].hints[0].cost"},
-		{"attempts", func(n int) string { return clue(fmt.Sprintf(`"attempts":{"limit":%d}`, n)) }, MaxAttempts, "clues[0].attempts.limit"},
+		{"points", func(n int) string { return clue(fmt.Sprintf(`"points":%d`, n)) }, rules.MaxPoints, "clues[0].points"},
+		{"cost", func(n int) string { return clue(fmt.Sprintf(`"hints":[{"id":"1","text":"t","cost":%d}]`, n)) }, rules.MaxPoints, "clues[0].hints[0].cost"},
+		{"attempts", func(n int) string { return clue(fmt.Sprintf(`"attempts":{"limit":%d}`, n)) }, 1_000_000, "clues[0].attempts.limit"},
 		{"depth", nested, MaxConditionDepth, "clues[1].unlock" + strings.Repeat(".all[0]", MaxConditionDepth)},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

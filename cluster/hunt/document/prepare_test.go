@@ -67,7 +67,7 @@ func TestBonusInAHuntWithoutPoints(t *testing.T) {
 	for ranking, want := range map[string][]string{
 		"":                                   rankingWithoutPoints,
 		`"ranking":["solves"],`:              {"solves"},
-		`"ranking":["points","last_score"],`: defaultRanking,
+		`"ranking":["points","last_score"],`: New().Ranking,
 	} {
 		d, _, err := Prepare([]byte(`{"id":"h",`+ranking+bonus), before)
 		if err != nil {

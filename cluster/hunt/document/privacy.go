@@ -15,29 +15,42 @@ const day = 24 * time.Hour
 // SuggestedRetain is the retention period that new hunts are written with.
 const SuggestedRetain = 90 * day
 
-// Privacy is a hunt's policy for personal data.
+// Privacy is the policy for players' photos, positions, nicknames and questions.
 type Privacy struct {
-	Notice  string        // Markdown; empty: the player app uses its own words
-	Retain  time.Duration // 0: nothing expires
-	Forever bool          // Retain is 0 by the author's choice
+	// Markdown. Players see it before they join. By default the player app uses its own words.
+	Notice string `field:"notice" as:"markdown" use:"service"`
+	// How long after the hunt's end and a team's last play its personal data is erased, and its code
+	// and tokens stop working.
+	//
+	// A number of days, a duration, or `forever`. By default nothing is erased.
+	Retain Retention `field:"retain"`
 }
 
-func (r *reader) privacy(to *Privacy) field {
-	return func(n *node, path string) {
-		r.object(n, path, map[string]field{"notice": text(r, &to.Notice), "retain": r.retain(to)})
+// Retention is how long personal data is kept.
+type Retention struct {
+	Period  time.Duration // 0: nothing expires
+	Forever bool          // Period is 0 by the author's choice
+}
+
+func init() {
+	define(format[Retention]{
+		read:  readRetention,
+		write: func(_ *writer, r *Retention) node { return textOf(r.String()) },
+		schema: `
+type: string
+pattern: ^(forever|[0-9]+d|([0-9.]+(h|m|s|ms|us|µs|ns))+)$
+examples: [90d]`,
+	})
+}
+
+func readRetention(in input, r *Retention) {
+	if in.text == "forever" {
+		r.Forever = true
+		return
 	}
-}
-
-func (r *reader) retain(to *Privacy) field {
-	return func(n *node, path string) {
-		if n.text == "forever" {
-			to.Forever = true
-			return
-		}
-		to.Retain = parseRetain(n.text)
-		if to.Retain < time.Second || to.Retain > rules.MaxRetain {
-			r.problem(n, path, "must be forever, or a duration from 1s to %dd, as in 90d or 48h", rules.MaxRetain/day)
-		}
+	r.Period = parseRetain(in.text)
+	if r.Period < time.Second || r.Period > rules.MaxRetain {
+		in.problem("must be forever, or a duration from 1s to %dd, as in 90d or 48h", rules.MaxRetain/day)
 	}
 }
 
@@ -54,28 +67,17 @@ func parseRetain(s string) time.Duration {
 	return time.Duration(days) * day
 }
 
-// RetainText returns the retention period as a hunt file has it, or "" if none is set.
-func (p Privacy) RetainText() string {
+// String returns the retention as a hunt file has it, or "" if none is set.
+func (r Retention) String() string {
 	switch {
-	case p.Forever:
+	case r.Forever:
 		return "forever"
-	case p.Retain == 0:
+	case r.Period == 0:
 		return ""
-	case p.Retain%day == 0:
-		return strconv.Itoa(int(p.Retain/day)) + "d"
+	case r.Period%day == 0:
+		return strconv.Itoa(int(r.Period/day)) + "d"
 	}
-	return formatDuration(p.Retain)
-}
-
-func (w *writer) privacy(p Privacy) {
-	if p == (Privacy{}) {
-		return
-	}
-	w.name("privacy")
-	w.object(func() {
-		w.text("notice", p.Notice, "")
-		w.text("retain", p.RetainText(), "")
-	})
+	return formatDuration(r.Period)
 }
 
 // HasKind reports whether an answer or a nudge of the clue is of the given kind.
@@ -90,11 +92,11 @@ func (c *Clue) UsesPosition() bool { return c.maxAccuracyM() > 0 || c.HasKind(an
 func (d *Document) warnPrivacy(w *Problems) {
 	warnStrayField(w, "privacy.notice", d.Privacy.Notice)
 	personal := func(c Clue) bool { return c.UsesPosition() || c.HasKind(answer.Photo) }
-	switch retain := d.Privacy.RetainText(); {
+	switch retain := d.Privacy.Retain.String(); {
 	case retain == "" && slices.ContainsFunc(d.Clues, personal):
 		w.add(0, "privacy.retain", "is not set, so players' photos and positions are kept until you erase them; "+
 			"set a period such as 90d, or forever")
-	case d.Privacy.Retain > 0 && d.Privacy.Retain < day:
+	case d.Privacy.Retain.Period > 0 && d.Privacy.Retain.Period < day:
 		w.add(0, "privacy.retain", "%s is less than a day (m is minutes), so teams may be signed out "+
 			"and their photos erased before you have judged them", retain)
 	}

@@ -43,6 +43,12 @@ func (p *Problems) add(line int, path, format string, args ...any) {
 	}
 }
 
+// explain reports whether there is a problem at, above or below path. If so, another problem at
+// path is most likely a consequence of it.
+func (p Problems) explain(path string) bool {
+	return slices.ContainsFunc(p, func(q Problem) bool { return within(q.Path, path) || within(path, q.Path) })
+}
+
 // err returns nil if there are no problems.
 func (p Problems) err() error {
 	if len(p) == 0 {
@@ -80,3 +86,12 @@ func (e *Error) Error() string {
 
 // Unwrap returns the error as an *fsm.Error of kind Invalid.
 func (e *Error) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%s", e.Error()) }
+
+// quote quotes user input, truncated for use in a message.
+func quote(s string) string {
+	const shown = 64
+	if len(s) > shown {
+		s = strings.ToValidUTF8(s[:shown], "") + "…"
+	}
+	return fmt.Sprintf("%q", s)
+}

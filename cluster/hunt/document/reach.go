@@ -112,7 +112,7 @@ func (g *unlockGraph) validateSpread(p *Problems) {
 	rounds := g.doc.Rounds
 	stuck := map[string]bool{}
 	for i := range rounds {
-		if rounds[i].Spread {
+		if rounds[i].Spread && rounds[i].Open > 0 { // an invalid open is reported separately
 			stuck[rounds[i].ID] = true
 		}
 	}

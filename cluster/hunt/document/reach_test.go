@@ -183,3 +183,13 @@ func TestRoundSize(t *testing.T) {
 		t.Errorf("a round that no condition counts needs %d", got)
 	}
 }
+
+func TestSpreadRouteWithInvalidOpen(t *testing.T) {
+	for _, open := range []string{"0", "-1", "null", "all"} {
+		_, err := ParseYAML([]byte("{id: h, rounds: [{id: r, order: spread, open: " + open + "}], " +
+			"clues: [{id: a, round: r, answers: [x]}]}"))
+		if err == nil || !strings.Contains(err.Error(), "has a problem: line 1: rounds[0].open: ") {
+			t.Errorf("open: %s: got %v", open, err)
+		}
+	}
+}

@@ -94,9 +94,9 @@ func compiledHolds(r *rules.Hunt, c rules.Cond, solved map[fsm.ClueID]bool) bool
 // reach a log.
 func TestRulesTooLarge(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	d := newDocument()
+	d := New()
 	d.ID = "large"
-	for i := range MaxClues {
+	for i := range rules.MaxClues {
 		clue := Clue{ID: clueID(i), Answers: []answer.Answer{{Value: "x"}}}
 		if i >= 200 {
 			clue.Unlock.Op = rules.Any
@@ -106,7 +106,7 @@ func TestRulesTooLarge(t *testing.T) {
 		}
 		d.Clues = append(d.Clues, clue)
 	}
-	if problems := d.Validate(); len(problems) > 0 {
+	if problems := d.validate(t.Context(), false); len(problems) > 0 {
 		t.Fatal(problems[0])
 	}
 	if _, err := d.Rules(rules.Open); fsm.KindOf(err) != fsm.TooLarge || !strings.Contains(err.Error(), "simpler") {
@@ -117,7 +117,7 @@ func TestRulesTooLarge(t *testing.T) {
 // TestLargestUsualHunt checks that 2,000 clues fit, in forty rounds that each require most of the
 // previous one.
 func TestLargestUsualHunt(t *testing.T) {
-	d := newDocument()
+	d := New()
 	d.ID = "large"
 	for r := range 40 {
 		round := Round{ID: fmt.Sprintf("r%d", r)}
@@ -131,7 +131,7 @@ func TestLargestUsualHunt(t *testing.T) {
 			})
 		}
 	}
-	if problems := d.Validate(); len(problems) > 0 {
+	if problems := d.validate(t.Context(), false); len(problems) > 0 {
 		t.Fatal(problems[0])
 	}
 	rules, err := d.Rules(rules.Open)

@@ -49,16 +49,11 @@ func validateYAML(schema *jsonschema.Schema, source []byte) error {
 }
 
 func TestSchemaAcceptsExamples(t *testing.T) {
-	reference, err := os.ReadFile("../../../docs/hunt-file.md")
-	files, _ := filepath.Glob("../../../docs/examples/*/hunt.yaml")
+	files, err := filepath.Glob("../../../docs/examples/*/hunt.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatal(err, files)
 	}
-	var sources [][]byte
-	for _, block := range bytes.Split(reference, []byte("```yaml\n"))[1:] {
-		block, _, _ = bytes.Cut(block, []byte("```\n"))
-		sources = append(sources, block)
-	}
+	sources := referenceExamples(t)
 	for _, name := range files {
 		source, _ := os.ReadFile(name)
 		sources = append(sources, source)

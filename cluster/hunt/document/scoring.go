@@ -3,26 +3,21 @@ package document
 import (
 	"math"
 	"slices"
-	"strconv"
-
-	"cairn/fsm/game/rules"
 )
 
-// Limits of dynamic values and bonuses.
-const (
-	MaxScoringValues = 10_000           // in the list of one clue
-	MaxFirstSolves   = rules.MaxBonuses // of one clue
-	MaxBonuses       = 10_000           // of all clues; they are part of every query for a leaderboard
-)
+// maxHuntBonuses limits the first_solves of all clues, which are part of every query for a leaderboard.
+const maxHuntBonuses = 10_000
 
-// Scoring makes a clue's value depend on how many teams have solved it. It has either Values or
-// a curve, which falls from the clue's points to Minimum.
+// Scoring is a value that depends on the number of solves. Set either curve, minimum and decay, or values.
 type Scoring struct {
-	Values []int64 // after 1, 2, ... solves; the last holds from then on
-
-	Linear  bool // otherwise a parabola
-	Minimum int64
-	Decay   int64 // linear: points per solve; parabola: solves after the first until Minimum
+	// The curves of CTFd. It calls the parabola logarithmic.
+	Linear bool `field:"curve" enum:"parabola linear" use:"service"`
+	// The value never falls below it.
+	Minimum int64 `field:"minimum" max:"-" schema:"minimum: 0"`
+	// For a parabola, the further solves until the minimum. For linear, the points lost with each.
+	Decay int64 `field:"decay" max:"MaxPoints" use:"service"`
+	// The value after one, two and more solves. The last holds from then on.
+	Values []int64 `field:"values" items:"10_000" max:"MaxPoints" schema:"minItems: 1"`
 }
 
 // Value returns what the clue is worth to each team once it has the given number of solves.
@@ -61,51 +56,40 @@ func (c *Clue) lowestValue() int64 {
 // Dynamic reports whether what a solve of the clue earns depends on other teams.
 func (c *Clue) Dynamic() bool { return c.Scoring != nil || len(c.FirstSolves) > 0 }
 
-func (r *reader) amounts(to *[]int64) field {
-	return list(r, to, func(to *int64, n *node, path string) { integer(r, to)(n, path) })
+func init() {
+	define(format[*Scoring]{read: readScoring})
+	define(format[Scoring]{write: writeScoring})
 }
 
-func (r *reader) scoring(to **Scoring) field {
-	return func(n *node, path string) {
-		s := new(Scoring)
-		r.object(n, path, map[string]field{
-			"curve":   r.choice(&s.Linear, "parabola", "linear"),
-			"minimum": integer(r, &s.Minimum),
-			"decay":   integer(r, &s.Decay),
-			"values":  r.amounts(&s.Values),
-		})
-		switch listed := n.child("values") != nil; {
-		case n.kind != objectNode:
-		case listed && len(n.keys) > 1:
-			r.problem(n, path, "has both values and a curve; keep one of them")
-		case listed && len(s.Values) == 0:
-			r.problem(n, under(path, "values"), "needs at least one value")
-		case !listed && n.child("decay") == nil:
-			r.problem(n, path,
-				"needs decay, as in {curve: parabola, minimum: 100, decay: 20}, or values, as in {values: [500, 450, 400]}")
-		default:
-			*to = s
-		}
+// readScoring leaves a clue without scoring unless that has one of the two forms.
+func readScoring(in input, to **Scoring) {
+	var s Scoring
+	in.object(&s)
+	switch listed := in.has("values"); {
+	case in.kind != objectNode:
+	case listed && len(in.keys) > 1:
+		in.problem("has both values and a curve; keep one of them")
+	case listed && len(s.Values) == 0:
+		in.problems.add(in.line, under(in.path, "values"), "needs at least one value")
+	case !listed && !in.has("decay"):
+		in.problem("needs decay, as in {curve: parabola, minimum: 100, decay: 20}, " +
+			"or values, as in {values: [500, 450, 400]}")
+	default:
+		*to = &s
 	}
 }
 
+func writeScoring(w *writer, s *Scoring) node {
+	if len(s.Values) > 0 {
+		return w.object(s)
+	}
+	return w.object(s, "curve", "minimum", "decay")
+}
+
+// scoring checks a clue's scoring against its points.
 func (v *validator) scoring(path string, c *Clue) {
-	amounts := func(path string, values []int64, limit int) {
-		if len(values) > limit {
-			v.problem(path, "has %d values; at most %d are allowed", len(values), limit)
-		}
-		for i, n := range values {
-			v.amount(at(path, i), n, MaxPoints)
-		}
-	}
-	amounts(under(path, "first_solves"), c.FirstSolves, MaxFirstSolves)
-	s := c.Scoring
-	if s == nil {
-		return
-	}
-	amounts(under(path, "scoring.values"), s.Values, MaxScoringValues)
-	v.amount(under(path, "scoring.decay"), s.Decay, MaxPoints)
-	switch {
+	switch s := c.Scoring; {
+	case s == nil:
 	case len(s.Values) > 0 && s.Values[0] != c.Points:
 		v.problem(under(path, "points"),
 			"is %d, but the first of scoring.values is %d; make them equal, or leave out points", c.Points, s.Values[0])
@@ -120,8 +104,8 @@ func (v *validator) bonuses(d *Document) {
 	for i := range d.Clues {
 		total += len(d.Clues[i].FirstSolves)
 	}
-	if total > MaxBonuses {
-		v.problem("clues", "have %d first_solves in total; at most %d are allowed", total, MaxBonuses)
+	if total > maxHuntBonuses {
+		v.problem("clues", "have %d first_solves in total; at most %d are allowed", total, maxHuntBonuses)
 	}
 }
 
@@ -133,28 +117,4 @@ func (d *Document) warnFreeze(w *Problems) {
 	case d.FreezeAt <= d.StartsAt:
 		w.add(0, "freeze_at", "is not after starts_at, so the leaderboard stays empty until it is revealed")
 	}
-}
-
-func (w *writer) amounts(name string, values []int64) {
-	elements(w, name, values, func(n *int64) { w.b = strconv.AppendInt(w.b, *n, 10) })
-}
-
-func (w *writer) scoring(s *Scoring) {
-	if s == nil {
-		return
-	}
-	w.name("scoring")
-	w.object(func() {
-		if len(s.Values) > 0 {
-			w.amounts("values", s.Values)
-			return
-		}
-		curve := "parabola"
-		if s.Linear {
-			curve = "linear"
-		}
-		w.text("curve", curve, "")
-		w.raw("minimum", strconv.FormatInt(s.Minimum, 10))
-		w.raw("decay", strconv.FormatInt(s.Decay, 10))
-	})
 }

@@ -31,6 +31,20 @@ func (k nodeKind) String() string {
 	return [...]string{"null", "true or false", "a number", "a string", "a list", "an object"}[k]
 }
 
+func textOf(s string) node { return node{kind: textNode, text: s} }
+
+func numberOf(literal string) node { return node{kind: numberNode, text: literal} }
+
+// set replaces a field of an object, or appends it.
+func (n *node) set(field string, value node) {
+	if child := n.child(field); child != nil {
+		*child = value
+		return
+	}
+	n.keys = append(n.keys, field)
+	n.elems = append(n.elems, value)
+}
+
 // lineOf returns the line of the value at path. For a missing value it returns the line of the
 // closest existing ancestor.
 func (n *node) lineOf(path string) int {
@@ -85,3 +99,10 @@ func under(path, field string) string {
 
 // at joins a path and an index.
 func at(path string, i int) string { return path + "[" + strconv.Itoa(i) + "]" }
+
+// within reports whether the path inner equals outer or is nested in it. The empty root path
+// contains no other path, so that an unknown top-level field does not suppress other problems.
+func within(inner, outer string) bool {
+	rest, ok := strings.CutPrefix(inner, outer)
+	return ok && (rest == "" || rest[0] == '.' || rest[0] == '[')
+}

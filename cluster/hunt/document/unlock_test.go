@@ -16,7 +16,7 @@ import (
 // condition. If reachable is set, conditions refer only to earlier clues and rounds, so the
 // document is valid.
 func drawDocument(t *rapid.T, reachable bool) *Document {
-	d := newDocument()
+	d := New()
 	d.ID = "h"
 	n := rapid.IntRange(1, 10).Draw(t, "clues")
 	for r := range (n + 2) / 3 {
@@ -153,21 +153,21 @@ func pathIndex(t *rapid.T, path string) (i int) {
 // TestLongChain checks that a chain of 2,000 clues in reverse order, and the same chain closed
 // into a cycle, are validated without recursion and in linear time.
 func TestLongChain(t *testing.T) {
-	d := newDocument()
+	d := New()
 	d.ID = "chain"
-	for i := range MaxClues {
+	for i := range rules.MaxClues {
 		d.Clues = append(d.Clues, Clue{
 			ID: clueID(i), Answers: []answer.Answer{{Value: "x"}},
-			Unlock: Condition{Op: rules.Solved, Clue: clueID((i + 1) % MaxClues)},
+			Unlock: Condition{Op: rules.Solved, Clue: clueID((i + 1) % rules.MaxClues)},
 		})
 	}
 	want := "clues[0].unlock: has a dependency cycle: c0 needs c1 needs c2 needs c3 needs c4 needs c5 needs c6 " +
 		"needs c7 needs c8 needs c9 needs c10 needs c11 needs … (1988 more) needs c0"
-	if problems := d.Validate(); len(problems) != 1 || problems[0].String() != want {
+	if problems := d.validate(t.Context(), false); len(problems) != 1 || problems[0].String() != want {
 		t.Errorf("a ring: got %.500v", problems)
 	}
-	d.Clues[MaxClues-1].Unlock = Condition{}
-	if problems := d.Validate(); len(problems) > 0 {
+	d.Clues[rules.MaxClues-1].Unlock = Condition{}
+	if problems := d.validate(t.Context(), false); len(problems) > 0 {
 		t.Errorf("a chain: got %v", problems)
 	}
 }

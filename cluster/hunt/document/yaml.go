@@ -16,18 +16,6 @@ import (
 // MaxDocument, because the parser needs about 100 times the size of its input in the worst case.
 const MaxRemoteYAML = 2 << 20
 
-// ParseYAML is Parse for YAML. The input must be a single document without anchors, aliases, merge
-// keys or tags, so that every value appears where it applies. A string that looks like a number,
-// true, false or null must be quoted.
-func ParseYAML(data []byte) (*Document, error) {
-	return ParseYAMLContext(context.Background(), data)
-}
-
-// ParseYAMLContext is ParseContext for YAML.
-func ParseYAMLContext(ctx context.Context, data []byte) (*Document, error) {
-	return parse(ctx, data, readYAML, false)
-}
-
 func readYAML(ctx context.Context, data []byte) (*node, *Problem) {
 	docs, err := yamldoc.ParseContext(ctx, data)
 	switch {

@@ -2,11 +2,7 @@ package document
 
 import (
 	"bytes"
-	"encoding/json"
-	"math"
-	"path"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -16,76 +12,14 @@ import (
 // yamlWidth is the column beyond which a list or object is spread over lines, and a text is folded.
 const yamlWidth = 100
 
-// YAML returns the document as a hunt file for people to edit: the fields of [Document.JSON] in the
-// same order, with block scalars for long texts and the short forms of files, times and locations.
-// For a valid document, ParseYAML returns an equal one.
+// writeYAML writes a tree whose root is an object. It need not be a valid document.
 //
 // The library's encoder is not used, because it cannot choose a style by line length, and escapes
 // emoji and every text that has a space at the end of a line.
-func (d *Document) YAML() []byte {
-	data := d.JSON()
-	b := jsonBuilder{data: data, dec: json.NewDecoder(bytes.NewReader(data)), values: math.MinInt} // of any size
-	b.dec.UseNumber()
-	var root node
-	if p := b.value(&root, 1); p != nil {
-		return data // only an invalid document; JSON is YAML
-	}
-	shorten(&root)
-	return writeYAML(&root)
-}
-
-// writeYAML writes a tree whose root is an object. It need not be a valid document.
 func writeYAML(root *node) []byte {
 	var w yamlWriter
 	w.fields(root, 0)
 	return w.Bytes()
-}
-
-// shorten replaces values of the canonical form with shorter equivalents.
-func shorten(n *node) {
-	for i := range n.elems {
-		value := &n.elems[i]
-		key := ""
-		if n.kind == objectNode {
-			key = n.keys[i]
-		}
-		switch {
-		case key == "meta":
-		case key == "at" || strings.HasSuffix(key, "_at"):
-			value.text = strings.Replace(value.text, ".000000Z", "Z", 1)
-		case key == "files":
-			for j, file := range value.elems {
-				if len(file.elems) == 2 && !IsMediaID(file.elems[1].text) &&
-					file.elems[0].text == path.Base(file.elems[1].text) {
-					value.elems[j] = file.elems[1]
-				}
-			}
-		case key == "location":
-			shortenLocation(value, n.child("answers"))
-		default:
-			shorten(value)
-		}
-	}
-}
-
-// shortenLocation omits coordinates that equal their default, so that a place is written only once.
-func shortenLocation(location, answers *node) {
-	if answers == nil || location.child("lat") == nil {
-		return
-	}
-	i := slices.IndexFunc(answers.elems, func(a node) bool {
-		return a.child("lat") != nil && a.child("kind").text == "geo"
-	})
-	if i < 0 || answers.elems[i].child("lat").text != location.child("lat").text ||
-		answers.elems[i].child("lon").text != location.child("lon").text {
-		return
-	}
-	location.keys = location.keys[2:]
-	location.elems = location.elems[2:]
-	if len(location.keys) == 0 {
-		location.keys = []string{"show"}
-		location.elems = []node{{kind: textNode, text: ShowExact.String()}}
-	}
 }
 
 type yamlWriter struct{ bytes.Buffer }

@@ -1,8 +1,8 @@
 // Package answer defines the kinds of answer that a clue can have, and matches guesses against them.
 //
-// Each kind is a file with a row in the registry: the fields that it takes, how they are checked,
-// and a matcher. A new kind needs nothing else, because the state machine sees only the outcome of
-// a match.
+// Each kind is a file with its checks and its matcher, a row in the registry, and the fields of Answer
+// that name it. A new kind needs nothing else, because the state machine sees only the outcome of a
+// match.
 package answer
 
 import (
@@ -30,9 +30,8 @@ const (
 
 // kind is a row of the registry.
 type kind struct {
-	name   string
-	fields []string // of the document, other than those that all kinds have
-	takes  form
+	name  string
+	takes form
 	// check reports invalid fields. It must not depend on the Unicode tables, which may change
 	// after a document is stored.
 	check func(a *Answer, c *Clue, report Report)
@@ -47,22 +46,15 @@ var kinds [Staff + 1]kind
 
 func init() {
 	kinds = [...]kind{
-		Text:   {"text", []string{"value", "normalize"}, typed, checkText, warnText, newTextMatcher},
-		Regex:  {"regex", []string{"value", "ignore_case"}, typed, checkRegex, warnRegex, newRegexMatcher},
-		Number: {"number", []string{"value", "tolerance"}, typed, checkNumber, warnNumber, newNumberMatcher},
-		Choice: {"choice", []string{"value"}, typed, checkChoice, warnChoice, newChoiceMatcher},
-		Geo: {
-			"geo",
-			[]string{"lat", "lon", "radius_m", "polygon", "max_accuracy_m"},
-			checkIn, checkGeo, warnGeo,
-			newGeoMatcher,
-		},
-		Coordinates: {
-			"coordinates", []string{"lat", "lon", "radius_m"}, typed, checkCircle, nil, newCoordinatesMatcher,
-		},
-		Code:  {"code", []string{"value"}, typed, checkCode, warnCode, newCodeMatcher},
-		Photo: {"photo", []string{"review"}, upload, checkPhoto, nil, newPhotoMatcher},
-		Staff: {"staff", nil, nothing, checkStaff, nil, nil},
+		Text:        {"text", typed, checkText, warnText, newTextMatcher},
+		Regex:       {"regex", typed, checkRegex, warnRegex, newRegexMatcher},
+		Number:      {"number", typed, checkNumber, warnNumber, newNumberMatcher},
+		Choice:      {"choice", typed, checkChoice, warnChoice, newChoiceMatcher},
+		Geo:         {"geo", checkIn, checkGeo, warnGeo, newGeoMatcher},
+		Coordinates: {"coordinates", typed, checkCircle, nil, newCoordinatesMatcher},
+		Code:        {"code", typed, checkCode, warnCode, newCodeMatcher},
+		Photo:       {"photo", upload, checkPhoto, nil, newPhotoMatcher},
+		Staff:       {"staff", nothing, checkStaff, nil, nil},
 	}
 }
 
@@ -77,36 +69,42 @@ func KindNames() (names []string) {
 // String returns the kind's name in the API.
 func (k Kind) String() string { return kinds[k].name }
 
-// Fields returns the document's fields that are specific to the kind. The caller must not modify them.
-func (k Kind) Fields() []string { return kinds[k].fields }
-
-// Answer is an accepted answer or a nudge. Only the fields of its Kind are set.
+// Answer is an answer or a nudge.
+//
+// Only the fields of its Kind are set. Package document explains the tags.
 type Answer struct {
-	Kind  Kind
-	Reply string // shown to the submitting team; at most game.MaxReply bytes
+	// `text` is the default. `geo` is a check-in with the phone's position, and `coordinates` are typed.
+	//
+	// `code` is scanned or typed. Only an organizer can award a `staff` answer.
+	Kind Kind `field:"kind"`
+	// The text, the RE2 pattern, the number, the id or ids of choices, or the code. A code is generated
+	// if this is absent.
+	Value string `field:"value" as:"value" kinds:"text regex number choice code"`
+	// For text. The default is the hunt's.
+	Normalize Normalization `field:"normalize" kinds:"text"` // the effective setting, even if it is inherited
+	// For regex.
+	IgnoreCase bool `field:"ignore_case" kinds:"regex"`
+	// For number: how far a correct guess may be from the value.
+	Tolerance string `field:"tolerance" as:"decimal" kinds:"number"`
+	// For geo and coordinates:
+	Center *geo.Point `field:",inline" kinds:"geo coordinates"`
+	// For geo and coordinates: meters. The default is 25.
+	RadiusM float64 `field:"radius_m" as:"meters" kinds:"geo coordinates"`
+	// For geo, instead of a circle: the coordinates of a GeoJSON Polygon, longitude first.
+	Polygon geo.Polygon `field:"polygon" as:"position" items:"-" kinds:"geo"`
+	// For geo: a less accurate position is not judged. The default is 50.
+	MaxAccuracyM float64 `field:"max_accuracy_m" as:"meters" kinds:"geo"`
+	// For photo: whether points wait for a judge, which is the default, or come at once.
+	ReviewAfter bool `field:"review" enum:"before after" kinds:"photo"`
+	// Shown to a team whose guess matches.
+	Reply string `field:"reply" as:"reply"`
+	// With require, answers with the same part are alternatives.
+	Part string `field:"part" as:"name"`
+	// Set by the server, so that teams keep their parts through edits.
+	PartID uint32 `field:"part_id" as:"partID"` // see Parts
 
-	// Value is a text, a pattern, a decimal number, a code, or comma-separated ids of choices.
-	// A code's value is empty until it is generated.
-	Value string
-
-	Normalize Normalization // effective setting: explicit, or the hunt's default for Value
-	Explicit  bool          // the document sets Normalize, which is kept even if it equals the default
-
-	IgnoreCase bool
-	Tolerance  string // a decimal number; empty means 0
-	Multiple   bool   // Value was given as a list, so teams may select several choices
-
-	Center       *geo.Point // of a circle
-	RadiusM      float64    // 0 means DefaultRadiusM
-	Polygon      geo.Polygon
-	MaxAccuracyM float64 // 0 means DefaultMaxAccuracyM
-
-	ReviewAfter bool // a photo counts at once, and may be revoked
-
-	// In a clue that needs several answers, those with the same nonempty Part are alternatives.
-	// PartID, if not 0, is the identity that the part had in an earlier version; see Parts.
-	Part   string
-	PartID uint32
+	Explicit bool // the document sets Normalize, which is kept even if it equals the default
+	Multiple bool // Value was a list and is separated by commas; teams may select several choices
 }
 
 // Clue is what checking and matching need to know about a clue.

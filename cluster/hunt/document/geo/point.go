@@ -18,7 +18,14 @@ const (
 const degree = math.Pi / 180
 
 // Point is a position on WGS84, in degrees.
-type Point struct{ Lat, Lon float64 }
+//
+// The tags declare its fields in a hunt document.
+type Point struct {
+	// Degrees north.
+	Lat float64 `field:"lat,always" as:"latitude" with:"lon"`
+	// Degrees east.
+	Lon float64 `field:"lon,always" as:"longitude"`
+}
 
 // Valid reports whether both coordinates are in range. NaN is not.
 func (p Point) Valid() bool { return math.Abs(p.Lat) <= 90 && math.Abs(p.Lon) <= 180 }

@@ -71,8 +71,8 @@ func (b *builder) newClue(n *node, key, title, fallback string) *clue {
 
 // add appends a clue to the hunt, if there is room.
 func (b *builder) add(c *clue) {
-	if len(b.clues) == document.MaxClues {
-		c.note("not imported, because a hunt has at most %d clues", document.MaxClues)
+	if len(b.clues) == rules.MaxClues {
+		c.note("not imported, because a hunt has at most %d clues", rules.MaxClues)
 	} else {
 		b.clues = append(b.clues, c)
 	}

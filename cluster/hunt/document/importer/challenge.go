@@ -18,7 +18,7 @@ func (b *builder) challenge(c *clue, n, dynamic *node) {
 	b.doc.Normalize = answer.Trim // CTFd strips a guess, and then compares it exactly
 	c.Round = b.round(n.str("category"))
 	c.Prompt = paragraphs(n.raw("description"), connectionInfo(n.str("connection_info")), n.str("attribution"))
-	c.Attempts.Limit = int(c.integer("attempts", cmp.Or(n.str("attempts"), n.str("max_attempts"))))
+	c.Attempts.Limit.Value = int(c.integer("attempts", cmp.Or(n.str("attempts"), n.str("max_attempts"))))
 	c.value(n, dynamic)
 	switch logic := n.str("logic"); logic {
 	case "", "any":

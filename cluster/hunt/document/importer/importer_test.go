@@ -21,6 +21,7 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 )
 
 var update = flag.Bool("update", false, "rewrite the expected results in testdata/imports")
@@ -334,11 +335,11 @@ func TestRejected(t *testing.T) {
 func TestLimitsAreReported(t *testing.T) {
 	text := "title,answer,prompt,extra\n" + strings.Repeat("é", 300) + ",x," +
 		strings.Repeat("é", document.MaxText) + "\n"
-	for i := range document.MaxClues {
+	for i := range rules.MaxClues {
 		text += fmt.Sprintf("c%d,x,,y\n", i)
 	}
 	r := mustRead(t, text)
-	if len(r.Notes) != 4 || len(r.Notes[3].Items) != document.MaxClues {
+	if len(r.Notes) != 4 || len(r.Notes[3].Items) != rules.MaxClues {
 		t.Fatalf("got\n%s", report(r))
 	}
 	for _, want := range []string{

@@ -204,7 +204,7 @@ func (b iofReader) addControl(c *clue, controls []*node) {
 
 func (b iofReader) timeRace(finish *clue, score bool) {
 	b.doc.FinishClue = finish.ID
-	b.doc.Clock = rules.Clock{Enabled: true, TeamStart: true}
+	b.doc.Clock = document.Clock{Enabled: true, TeamStart: true}
 	b.doc.Ranking = []string{"elapsed", "solves"}
 	if score {
 		b.doc.Ranking = []string{"points", "elapsed"}

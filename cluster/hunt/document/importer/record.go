@@ -126,7 +126,7 @@ func (b *builder) applyRecord(c *clue, p *place, r record) {
 	c.Solution = b.linkFiles(c.item, c.ID, r.one("solution"))
 	c.Round = cmp.Or(b.round(r.one("round")), c.Round)
 	c.Points = c.integer("points", r.one("points"))
-	c.Attempts.Limit = int(c.integer("attempts", r.one("attempts")))
+	c.Attempts.Limit.Value = int(c.integer("attempts", r.one("attempts")))
 	c.Tags = r.each("tags", ",|\n")
 	c.requires = r.each("requires", "|\n")
 	for i, hint := range r["hint"] { // the nth cost is that of the nth hint, and the last that of the rest

@@ -56,31 +56,17 @@ func (b *builder) validDocument() (*document.Document, error) {
 }
 
 func emptyDocument(normalize answer.Normalization) *document.Document {
-	doc, _ := document.Parse([]byte(`{"id":"hunt"}`)) // applies the defaults
+	doc := document.New()
+	doc.ID = "hunt"
 	doc.Normalize = normalize
-	doc.Privacy.Retain = document.SuggestedRetain
+	doc.Privacy.Retain.Period = document.SuggestedRetain
 	return doc
 }
 
 // fit shortens a clue's texts and lists to their limits.
 func (b *builder) fit(c *clue) {
-	c.Answers = first(c, "answers", c.Answers, document.MaxAnswers)
-	c.Hints = first(c, "hints", c.Hints,
-		document.MaxHints)
-	c.Files = first(c, "files", c.Files, document.MaxFiles)
-	c.Tags = first(c, "tags", c.Tags, document.MaxTags)
-	c.Prompt = b.text(c.item, c.Prompt)
-	c.Solution = b.text(c.item, c.Solution)
-	for i := range c.Hints {
-		c.Hints[i].Text = b.text(c.item, c.Hints[i].Text)
-	}
-}
-
-func first[T any](c *clue, field string, list []T, most int) []T {
-	if len(list) > most {
-		c.note("only the first %d %s were imported", most, field)
-	}
-	return list[:min(len(list), most)]
+	c.Truncate(func(field string, limit int) { c.note("only the first %d %s were imported", limit, field) })
+	c.ReplaceMarkdown(func(text string) string { return b.text(c.item, text) })
 }
 
 // text returns Markdown in its final form: without carriage returns and outer empty lines, within
@@ -161,42 +147,13 @@ func (b *builder) repair(doc *document.Document, clues []*clue) (*document.Docum
 // remove removes a field, or one element of it, and reports whether it could. If all is set, it
 // removes the whole list.
 func (c *clue) remove(field, element string, all bool) bool {
-	if element != "" && all {
+	index, err := strconv.Atoi(element)
+	if err != nil {
+		return c.Remove(field, -1)
+	}
+	if all {
 		c.note("all %s were left out, because too many of them are invalid", field)
-		element = ""
+		return c.Remove(field, -1)
 	}
-	switch field {
-	case "answers":
-		c.Answers = without(c.Answers, element)
-	case "hints":
-		c.Hints = without(c.Hints, element)
-	case "files":
-		c.Files = without(c.Files, element)
-	case "tags":
-		c.Tags = without(c.Tags, element)
-	case "points":
-		c.Points = 0
-	case "scoring":
-		c.Scoring = nil
-	case "attempts":
-		c.Attempts = document.Attempts{}
-	case "unlock":
-		c.Unlock = document.Condition{}
-	case "require":
-		c.Require = 0
-	case "location":
-		c.Location = nil
-	case "meta":
-		c.Meta = ""
-	default:
-		return false
-	}
-	return true
-}
-
-func without[T any](list []T, index string) []T {
-	if i, err := strconv.Atoi(index); err == nil {
-		return slices.Delete(list, i, i+1)
-	}
-	return nil
+	return c.Remove(field, index)
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/hunt/document"
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/client"
@@ -76,9 +76,9 @@ func setOwnClock(t *rest.NewTeam, startsAt, limit string) error {
 	}
 	t.TimeLimit = limit
 	if limit != "" {
-		if d, err := time.ParseDuration(limit); err != nil || d < time.Second || d > document.MaxTimeLimit {
+		if d, err := time.ParseDuration(limit); err != nil || d < time.Second || d > rules.MaxDuration {
 			return fmt.Errorf("the time limit %.40q is not a duration with a unit, as in 90m or 2h, from 1s to %.0fh",
-				limit, document.MaxTimeLimit.Hours())
+				limit, rules.MaxDuration.Hours())
 		}
 	}
 	return nil

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"cairn/cluster/hunt/document/answer"
-	"cairn/fsm/game/rules"
 )
 
 // TeamLimit is the number of teams, of any kind and status, at which
@@ -71,39 +70,16 @@ func (d *Document) AcceptsCode(code string) bool {
 	return subtle.ConstantTimeCompare(hash(code), hash(d.RegistrationCode)) == 1
 }
 
-// InitialRounds returns the rounds that every team has from the start: those
-// without a condition, unless each of their clues has one.
-func (d *Document) InitialRounds() []Round {
-	unlocked := map[string]bool{} // has an entry for each round with a clue
-	for i := range d.Clues {
-		c := &d.Clues[i]
-		unlocked[c.Round] = unlocked[c.Round] || c.Unlock.Op == rules.Always
-	}
-	var rounds []Round
-	for _, r := range d.Rounds {
-		if open, hasClues := unlocked[r.ID]; r.Unlock.Op == rules.Always && (open || !hasClues) {
-			rounds = append(rounds, r)
-		}
-	}
-	return rounds
+func init() {
+	code := lineFormat("registrationCode", MaxNameChars, "")
+	code.read = readRegistrationCode
+	define(code)
 }
 
-// registrationCode rejects a blank code, which would silently admit everyone.
-func (r *reader) registrationCode(to *string) field {
-	return func(n *node, path string) {
-		text(r, to)(n, path)
-		if n.kind == textNode && strings.TrimSpace(*to) == "" {
-			r.problem(n, path, "is blank; leave it out to require no code")
-		}
-	}
-}
-
-// maxTeams rejects zero, which could mean either "none" or "unlimited".
-func (r *reader) maxTeams(to *int) field {
-	return func(n *node, path string) {
-		integer(r, to)(n, path)
-		if n.kind == numberNode && *to == 0 {
-			r.problem(n, path, "must be from 1 to %d; leave it out for %d", MaxTeams, DefaultMaxTeams)
-		}
+// readRegistrationCode rejects a blank code, which would silently admit everyone.
+func readRegistrationCode(in input, to *string) {
+	readString(in, to)
+	if in.kind == textNode && strings.TrimSpace(*to) == "" {
+		in.problem("is blank; leave it out to require no code")
 	}
 }

@@ -1,0 +1,189 @@
+package document
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"time"
+
+	"cairn/cluster/hunt/document/answer"
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// Clue is one puzzle, challenge or station.
+type Clue struct {
+	// Do not change it during play: a new id is a new clue.
+	ID fsm.ClueID `field:"id,required" as:"id"`
+	// The id of its round.
+	Round string `field:"round" as:"round"`
+	// The default is the id.
+	Title string `field:"title" as:"name" use:"service"`
+	// Markdown. A team sees it once the clue is unlocked.
+	Prompt string `field:"prompt" as:"markdown" use:"service"`
+	// Markdown. Teams see it once the hunt is closed.
+	Solution string `field:"solution" as:"markdown" use:"service"`
+	// The clue's value, or with scoring its initial value. An edit applies to past solves.
+	Points int64 `field:"points" max:"MaxPoints"`
+	// Makes the value fall as more teams solve the clue.
+	Scoring *Scoring `field:"scoring"`
+	// Bonuses for the first, second and further teams to solve it.
+	FirstSolves []int64 `field:"first_solves" items:"MaxBonuses" max:"MaxPoints"`
+	// The clue's place on the map.
+	Location *Location `field:"location" use:"matcher"`
+	// The options of a multiple-choice clue.
+	Choices []Choice `field:"choices" items:"MaxChoices" use:"matcher"`
+	// How many of the answers solve the clue. The default is any.
+	Require int `field:"require" as:"require" use:"matcher"` // 0 for any, RequireAll, or at least 2
+	// The guesses that are correct.
+	Answers []answer.Answer `field:"answers,required" items:"MaxAnswers" use:"matcher" missing:"is empty: the clue could never be solved"`
+	// Near misses, which get their reply and spend no attempt.
+	Nudges []answer.Answer `field:"nudges" items:"MaxAnswers" use:"matcher"`
+	// The default is from the start.
+	Unlock Condition `field:"unlock"`
+	// Downloads.
+	Files []File `field:"files" as:"file" items:"MaxFiles" use:"service"`
+	// Teams take them in any order.
+	Hints []Hint `field:"hints" items:"MaxHints"`
+	// Overrides the hunt's.
+	Attempts Attempts `field:"attempts"`
+	// From then on, the clue takes no guesses.
+	ClosesAt fsm.Time `field:"closes_at"`
+	// Lets a team give up the clue and unlock what its solve would.
+	Skip *Skip `field:"skip"`
+	// Labels that teams see, such as a category.
+	Tags []string `field:"tags" as:"name" items:"32" use:"service"`
+	// Up to 4 KiB of any data for your own apps. Teams can read it.
+	Meta string `field:"meta" as:"json" use:"service"`
+}
+
+func (c *Clue) rule(d *Document, conditions *conditionCompiler) rules.Clue {
+	rule := rules.Clue{
+		ID:       c.ID,
+		Round:    c.Round,
+		Points:   c.Points,
+		MaxDecay: c.Points - c.lowestValue(),
+		Bonuses:  uint32(len(c.FirstSolves)),
+		Parts:    c.partsRule(),
+		Unlock:   conditions.unlock(c),
+		Limit:    d.attemptLimit(c),
+		Cooldown: c.Attempts.cooldown(d.Attempts),
+		Closes:   c.ClosesAt,
+		Skip:     c.Skip.rule(),
+	}
+	for _, h := range c.Hints {
+		rule.Hints = append(rule.Hints, h.rule())
+	}
+	return rule
+}
+
+// Hint is help that a team can take once.
+type Hint struct {
+	// Unique in the clue.
+	ID string `field:"id,required" as:"id"`
+	// Markdown.
+	Text string `field:"text,required" as:"markdown" use:"service"`
+	// The price in points.
+	Cost int64 `field:"cost" max:"MaxPoints"`
+	// Added to the team's elapsed time.
+	Penalty time.Duration `field:"penalty"`
+	// From the team's unlock of the clue until the hint is available.
+	After time.Duration `field:"after"`
+}
+
+func (h *Hint) rule() rules.Hint {
+	return rules.Hint{ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, After: h.After}
+}
+
+// Skip is the terms of giving up a clue. By default that is free and possible at once.
+type Skip struct {
+	// From the team's unlock of the clue until it may skip it.
+	After time.Duration `field:"after"`
+	// The price in points.
+	Cost int64 `field:"cost" max:"MaxPoints"`
+	// Added to the team's elapsed time.
+	Penalty time.Duration `field:"penalty"`
+}
+
+func (s *Skip) rule() *rules.Skip {
+	if s == nil {
+		return nil
+	}
+	return &rules.Skip{After: s.After, Cost: s.Cost, Penalty: s.Penalty}
+}
+
+func init() {
+	define(format[Clue]{read: readClue, write: writeClue, check: checkClue})
+	define(format[fsm.ClueID]{name: "clue", check: checkClueReference, schema: idSchema})
+}
+
+// readClue applies the defaults that depend on other fields.
+func readClue(in input, c *Clue) {
+	in.object(c)
+	if s := c.Scoring; s != nil && len(s.Values) > 0 && !in.has("points") {
+		c.Points = s.Values[0]
+	}
+	if l := c.Location; l != nil && l.Point == nil {
+		l.Point = c.defaultPoint()
+	}
+}
+
+func writeClue(w *writer, c *Clue) node {
+	out := w.object(c)
+	if w.short && c.Location != nil {
+		out.set("location", w.shortLocation(*c.Location, c.defaultPoint()))
+	}
+	return out
+}
+
+func checkClue(v *validator, path string, c *Clue) {
+	v.scoring(path, c)
+	v.answers(path, c)
+	if c.Skip != nil && c.ID == v.doc.FinishClue {
+		v.problem(under(path, "skip"), "is not allowed on finish_clue: a team finishes by solving it")
+	}
+}
+
+func checkClueReference(v *validator, path string, id *fsm.ClueID) {
+	if *id == "" {
+		v.problem(path, "names no clue")
+	} else if !v.clues[*id] {
+		v.problem(path, "there is no clue %s", quote(string(*id)))
+	}
+}
+
+// DisplayTitle is the title, or the id of a clue without one.
+func (c *Clue) DisplayTitle() string { return cmp.Or(c.Title, string(c.ID)) }
+
+// Truncate shortens each of the clue's lists to its limit, and reports those that were longer.
+func (c *Clue) Truncate(report func(field string, limit int)) {
+	object := reflect.ValueOf(c).Elem()
+	for _, f := range fieldsOf(object.Type()) {
+		if most := int(limit(f.tag, "items")); most != 0 && f.get(object).Len() > most {
+			f.get(object).SetLen(most)
+			report(f.name, most)
+		}
+	}
+}
+
+// ReplaceMarkdown replaces each Markdown text of the clue that can show files, unless it is empty.
+func (c *Clue) ReplaceMarkdown(replace func(string) string) {
+	each(c, "markdown", func(_ string, text *string) { *text = replace(*text) })
+}
+
+// Remove removes an element of the named list, or the whole field if index is negative. It returns
+// false for the id and for an unknown field.
+func (c *Clue) Remove(name string, index int) bool {
+	fields := fieldsOf(reflect.TypeFor[Clue]())
+	i := slices.IndexFunc(fields, func(f *field) bool { return f.name == name })
+	if i < 0 || name == "id" {
+		return false
+	}
+	value := fields[i].get(reflect.ValueOf(c).Elem())
+	if index < 0 {
+		value.SetZero()
+	} else {
+		value.Set(reflect.AppendSlice(value.Slice(0, index), value.Slice(index+1, value.Len())))
+	}
+	return true
+}

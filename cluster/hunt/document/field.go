@@ -1,0 +1,312 @@
+package document
+
+import (
+	"cmp"
+	"context"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"cairn/fsm/game/rules"
+)
+
+// field is a struct field that is part of a document. It is declared by these tags:
+//
+//	field     its name, then any of the options
+//	            required  it must be set
+//	            always    it is written even if it is zero
+//	            inline    its own fields appear in its place; it is a pointer without a name
+//	as        the name of its format, or of that of its elements; see define
+//	enum      the words for false and true, or those that a string may be
+//	min, max  the range of an integer or a duration, as literals or names from limits
+//	items     the most elements of a list, likewise. A max or items of "-" leaves the check to code
+//	advice    completes the message about a zero integer or a duration that is too long
+//	missing   replaces the message about a required field that is not set
+//	default   its value if it is absent, as JSON. Such a field must reject its zero value
+//	with      another field that must be present exactly if this one is
+//	kinds     in a union, the values of the field "kind" that have it; by default all
+//	use       "matcher" or "service" if it is not compiled into the rules; its own fields inherit that
+//	schema    JSON Schema keywords, as YAML, for what code checks
+//
+// Its doc comment is its description in the schema, so it addresses organizers. A field that is
+// zero or has its default is not written. A new field therefore changes the stored form only of the
+// documents that use it.
+type field struct {
+	name     string
+	index    []int // as for reflect.Value.FieldByIndex
+	tag      reflect.StructTag
+	codec    *codec
+	required bool
+	always   bool
+	with     string
+	kinds    []string
+	initial  reflect.Value // the default; invalid if there is none
+}
+
+// limits are the constants that tags refer to. A limit that no code needs is a literal in its tag.
+var limits = map[string]int64{
+	"MaxAnswers":       MaxAnswers,
+	"MaxBonuses":       rules.MaxBonuses,
+	"MaxChoices":       maxChoices,
+	"MaxClues":         rules.MaxClues,
+	"MaxCooldownAfter": rules.MaxCooldownAfter,
+	"MaxFiles":         MaxFiles,
+	"MaxGrace":         int64(rules.MaxGrace),
+	"MaxHints":         rules.MaxHints,
+	"MaxPoints":        rules.MaxPoints,
+	"MaxRounds":        MaxRounds,
+	"MaxStops":         rules.MaxStops,
+	"MaxTeams":         MaxTeams,
+}
+
+// limit returns the value of the tag min, max or items, or 0 if it has none.
+func limit(tag reflect.StructTag, key string) int64 {
+	text := tag.Get(key)
+	if text == "" || text == "-" {
+		return 0
+	}
+	if n, ok := limits[text]; ok {
+		return n
+	}
+	if n, err := strconv.ParseInt(text, 0, 64); err == nil {
+		return n
+	}
+	if d, err := time.ParseDuration(text); err == nil {
+		return int64(d)
+	}
+	panic("document: unknown limit in " + tag)
+}
+
+var fieldCache sync.Map // from reflect.Type to []*field
+
+// fieldsOf returns the fields of a struct in their canonical order, which is that of their
+// declaration. It panics if a tag is invalid.
+func fieldsOf(t reflect.Type) []*field {
+	if cached, ok := fieldCache.Load(t); ok {
+		return cached.([]*field)
+	}
+	var fields []*field
+	for declared := range t.Fields() {
+		switch declared.Tag.Get("field") {
+		case "":
+		case ",inline":
+			for inner := range declared.Type.Elem().Fields() {
+				inner.Index = slices.Concat(declared.Index, inner.Index)
+				inner.Tag += " " + declared.Tag // the first of equal keys counts
+				fields = append(fields, newField(inner))
+			}
+		default:
+			fields = append(fields, newField(declared))
+		}
+	}
+	fieldCache.Store(t, fields)
+	return fields
+}
+
+func newField(declared reflect.StructField) *field {
+	tag := declared.Tag
+	words := strings.Split(tag.Get("field"), ",")
+	f := &field{
+		name:     words[0],
+		index:    declared.Index,
+		tag:      tag,
+		codec:    newCodec(declared.Type, tag),
+		required: slices.Contains(words[1:], "required"),
+		always:   slices.Contains(words[1:], "always"),
+		with:     tag.Get("with"),
+		kinds:    strings.Fields(tag.Get("kinds")),
+	}
+	if text := tag.Get("default"); text != "" {
+		f.initial = reflect.New(declared.Type).Elem()
+		var problems Problems
+		f.codec.read(input{node: literalTree(text), problems: &problems}, f.initial)
+		if len(problems) > 0 {
+			panic("document: invalid default in " + tag)
+		}
+	}
+	return f
+}
+
+// literalTree parses JSON, and takes anything else for a string without its quotes.
+func literalTree(text string) *node {
+	root, problem := readJSON(context.Background(), []byte(text))
+	if problem != nil {
+		return new(textOf(text))
+	}
+	return root
+}
+
+// get returns the field's value in a struct. It is invalid if the field belongs to a nil inline.
+func (f *field) get(object reflect.Value) reflect.Value {
+	value := object.Field(f.index[0])
+	switch {
+	case len(f.index) == 1:
+		return value
+	case value.IsNil():
+		return reflect.Value{}
+	}
+	return value.Elem().Field(f.index[1])
+}
+
+// allocate is like get, but creates a nil inline.
+func (f *field) allocate(object reflect.Value) reflect.Value {
+	if !f.get(object).IsValid() {
+		inline := object.Field(f.index[0])
+		inline.Set(reflect.New(inline.Type().Elem()))
+	}
+	return f.get(object)
+}
+
+// isUnset reports whether a value is zero, an empty list, or a struct that has only defaults.
+func isUnset(value reflect.Value) bool {
+	switch {
+	case !value.IsValid() || value.IsZero():
+		return true
+	case value.Kind() == reflect.Slice:
+		return value.Len() == 0
+	case value.Kind() != reflect.Struct:
+		return false
+	}
+	rest := reflect.New(value.Type()).Elem() // keeps the members that are not fields, such as Clock.Enabled
+	rest.Set(value)
+	for _, f := range fieldsOf(value.Type()) {
+		if len(f.index) == 1 && f.isDefault(f.get(rest)) {
+			f.get(rest).SetZero()
+		}
+	}
+	return rest.IsZero()
+}
+
+// isDefault reports whether the field need not be written.
+func (f *field) isDefault(value reflect.Value) bool {
+	if isUnset(value) {
+		return true
+	}
+	return f.initial.IsValid() && reflect.DeepEqual(value.Interface(), f.initial.Interface())
+}
+
+// setDefaults sets the fields of a struct that have a default, including those of nested structs.
+func setDefaults(object reflect.Value) {
+	for _, f := range fieldsOf(object.Type()) {
+		if f.initial.IsValid() {
+			f.allocate(object).Set(f.initial)
+		} else if value := f.get(object); value.Kind() == reflect.Struct {
+			setDefaults(value)
+		}
+	}
+}
+
+// object reads an object into the struct that to points to.
+func (in input) object(to any) { in.variant(to, "") }
+
+// variant is like object for a union, of which it accepts only the fields of one kind.
+func (in input) variant(to any, kind string) {
+	object := reflect.ValueOf(to).Elem()
+	setDefaults(object)
+	if !in.expect(objectNode) {
+		return
+	}
+	fields := fieldsOf(object.Type())
+	known := slices.DeleteFunc(slices.Clone(fields), func(f *field) bool {
+		return len(f.kinds) > 0 && !slices.Contains(f.kinds, kind)
+	})
+	seen := make([]bool, len(known))
+	for i, key := range in.keys {
+		value := input{node: &in.elems[i], path: under(in.path, key), owner: to, problems: in.problems}
+		switch j := slices.IndexFunc(known, func(f *field) bool { return f.name == key }); {
+		case j < 0:
+			in.problems.add(value.line, in.path, "unknown field %s; known fields: %v", quote(key), fieldNames(known))
+		case seen[j]:
+			value.problem("is given twice")
+		default:
+			seen[j] = true
+			known[j].codec.read(value, known[j].allocate(object))
+		}
+	}
+	for _, f := range fields {
+		if f.with != "" && in.has(f.name) != in.has(f.with) {
+			in.problem("needs both %s and %s", f.name, f.with)
+		}
+	}
+}
+
+// fieldNames prints the sorted names of fields, at no cost to a problem that is over the limit.
+type fieldNames []*field
+
+func (fields fieldNames) String() string {
+	var names []string
+	for _, f := range fields {
+		names = append(names, f.name)
+	}
+	slices.Sort(names)
+	return strings.Join(names, ", ")
+}
+
+// object writes the struct that from points to. It keeps the named fields even if they have their
+// defaults.
+func (w *writer) object(from any, keep ...string) node {
+	object := reflect.ValueOf(from).Elem()
+	out := node{kind: objectNode}
+	for _, f := range fieldsOf(object.Type()) {
+		value := f.get(object)
+		kept := value.IsValid() && (f.always || slices.Contains(keep, f.name))
+		if !kept && f.isDefault(value) {
+			continue
+		}
+		out.set(f.name, f.codec.write(w, value))
+	}
+	return out
+}
+
+// object checks each field of a struct by itself.
+func (v *validator) object(path string, object reflect.Value) {
+	for _, f := range fieldsOf(object.Type()) {
+		switch value := f.get(object); {
+		case f.required && isUnset(value):
+			v.problem(under(path, f.name), "%s", cmp.Or(f.tag.Get("missing"), "is missing"))
+		case f.initial.IsValid(), value.IsValid() && !value.IsZero():
+			f.codec.check(v, under(path, f.name), value)
+		}
+	}
+}
+
+// each calls visit, in canonical order, for the values of the named format in the struct that root
+// points to. It skips fields that are not set.
+func each[T any](root any, format string, visit func(path string, value *T)) {
+	var walk func(c *codec, path string, value reflect.Value)
+	walk = func(c *codec, path string, value reflect.Value) {
+		switch {
+		case c.format == format:
+			visit(path, pointerTo[T](value))
+		case value.Kind() == reflect.Pointer:
+			walk(c.elem, path, value.Elem())
+		case value.Kind() == reflect.Slice:
+			for i := range value.Len() {
+				walk(c.elem, at(path, i), value.Index(i))
+			}
+		case c.elem != nil: // an OrNone
+			walk(c.elem, path, value.Field(0))
+		default:
+			for _, f := range c.fields {
+				if slices.Contains(f.codec.contains, format) && !isUnset(f.get(value)) {
+					walk(f.codec, under(path, f.name), f.get(value))
+				}
+			}
+		}
+	}
+	object := reflect.ValueOf(root).Elem()
+	walk(&codec{fields: fieldsOf(object.Type())}, "", object)
+}
+
+// matcherFields returns the names of the fields of T that determine how a guess is matched.
+func matcherFields[T any]() (names []string) {
+	for _, f := range fieldsOf(reflect.TypeFor[T]()) {
+		if f.name == "id" || f.tag.Get("use") == "matcher" {
+			names = append(names, f.name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,66 @@
+package document
+
+import (
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// maxTileURL is the length limit of a map's tile URL, in bytes.
+const maxTileURL = 2000
+
+// Map is the background of a map. Set one of tiles, pmtiles and image.
+type Map struct {
+	// The URL of raster tiles, with {z}, {x} and {y}.
+	Tiles string `field:"tiles" max:"-"`
+	// A PMTiles archive: a relative path, or the id of an upload.
+	PMTiles string `field:"pmtiles" as:"pmtiles"`
+	// A north-up picture that covers bounds: a relative path, or the id of an upload.
+	Image string `field:"image" as:"image"`
+	// West, south, east and north, in degrees.
+	Bounds []float64 `field:"bounds" as:"degrees" items:"-" schema:"{minItems: 4, maxItems: 4}"`
+	// The credit that the map's source requires.
+	Attribution string `field:"attribution" as:"name"`
+}
+
+func init() {
+	define(format[Map]{check: checkMap})
+	define(format[float64]{name: "degrees", read: readDegrees, write: writeFloat})
+}
+
+func readDegrees(in input, to *float64) {
+	degrees, err := strconv.ParseFloat(in.text, 64)
+	if in.kind != numberNode || err != nil {
+		in.problem("must be a number of degrees")
+	}
+	*to = degrees
+}
+
+func checkMap(v *validator, path string, m *Map) {
+	if m.Tiles != "" && m.PMTiles+m.Image != "" || m.PMTiles != "" && m.Image != "" {
+		v.problem(path, "must have only one of tiles, pmtiles and image")
+	}
+	if m.Tiles != "" && !validTileURL(m.Tiles) {
+		v.problem(under(path, "tiles"),
+			"must be an http or https URL with {z}, {x} and {y} after the host, as in https://tiles.example.org/{z}/{x}/{y}.png")
+	}
+	bounds := under(path, "bounds")
+	switch b := m.Bounds; {
+	case b == nil && m.Image != "":
+		v.problem(bounds, "is missing; an image needs the degrees of its edges: [west, south, east, north]")
+	case b == nil:
+	case len(b) != 4 || !(-180 <= b[0] && b[0] < b[2] && b[2] <= 180 && -90 <= b[1] && b[1] < b[3] && b[3] <= 90):
+		v.problem(bounds, "must be [west, south, east, north] in degrees, with west < east and south < north")
+	}
+}
+
+// tileHost matches the hosts that can be named in a Content-Security-Policy.
+var tileHost = regexp.MustCompile(`^[A-Za-z0-9.-]+(:\d+)?$`)
+
+func validTileURL(s string) bool {
+	u, err := url.Parse(s)
+	return err == nil && len(s) <= maxTileURL && (u.Scheme == "https" || u.Scheme == "http") && u.User == nil &&
+		tileHost.MatchString(u.Host) &&
+		strings.Contains(s, "{z}") && strings.Contains(s, "{x}") && strings.Contains(s, "{y}")
+}

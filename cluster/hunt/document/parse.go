@@ -1,0 +1,154 @@
+package document
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// Parse parses a hunt from JSON. It returns TooLarge beyond MaxDocument, and otherwise an *Error
+// that lists every problem in the document.
+func Parse(data []byte) (*Document, error) {
+	return ParseContext(context.Background(), data)
+}
+
+// ParseContext is like Parse, but returns Unavailable if ctx ends first. Use it for a client's input.
+func ParseContext(ctx context.Context, data []byte) (*Document, error) {
+	return parse(ctx, data, readJSON, false)
+}
+
+// ParseYAML is Parse for YAML. The input must be a single document without anchors, aliases, merge
+// keys or tags, so that every value appears where it applies. A string that looks like a number,
+// true, false or null must be quoted.
+func ParseYAML(data []byte) (*Document, error) {
+	return ParseYAMLContext(context.Background(), data)
+}
+
+// ParseYAMLContext is ParseContext for YAML.
+func ParseYAMLContext(ctx context.Context, data []byte) (*Document, error) {
+	return parse(ctx, data, readYAML, false)
+}
+
+// ParseStored parses the result of [Document.Stored]. It skips the checks that depend on
+// normalization, which changes with the Unicode tables and between releases. An answer that has
+// become blank, or a nudge that now equals an answer, must not make a running hunt unreadable.
+//
+// The error is Internal, because the request that needs the document is not at fault.
+func ParseStored(data []byte) (*Document, error) {
+	d, err := parse(context.Background(), data, readJSON, true)
+	if err != nil {
+		// Wrapping would keep the kind Invalid, and show the problems, which quote answers, to the client.
+		return nil, errors.New("parse the stored hunt: " + err.Error())
+	}
+	return d, nil
+}
+
+// errInterrupted replaces the error of a context, which would mean that the outcome is unknown.
+var errInterrupted = fsm.Errorf(fsm.Unavailable,
+	"the hunt could not be checked in time; repeat the request with a longer timeout, or simplify the hunt")
+
+// treeReader returns either a tree or a syntax error.
+type treeReader func(context.Context, []byte) (*node, *Problem)
+
+// parse decodes and validates a document. For accepted, see Document.validate.
+func parse(ctx context.Context, data []byte, syntax treeReader, accepted bool) (*Document, error) {
+	root, err := parseTree(ctx, data, syntax)
+	if err != nil {
+		return nil, err
+	}
+	return decode(ctx, root, accepted)
+}
+
+func parseTree(ctx context.Context, data []byte, syntax treeReader) (*node, error) {
+	if len(data) > MaxDocument {
+		return nil, fsm.Errorf(fsm.TooLarge, "the hunt has %d bytes; at most %d are allowed", len(data), MaxDocument)
+	}
+	if bytes.HasPrefix(data, []byte("PK\x03\x04")) {
+		return nil, Problems{
+			{Detail: "is a zip archive, not a hunt file; pass an export to cairn hunt create -f or POST /v1/archives"},
+		}.err()
+	}
+	if !utf8.Valid(data) {
+		return nil, Problems{{Detail: "is not valid UTF-8"}}.err()
+	}
+	root, problem := syntax(ctx, data)
+	if ctx.Err() != nil {
+		return nil, errInterrupted
+	}
+	if problem != nil {
+		return nil, Problems{*problem}.err()
+	}
+	return root, nil
+}
+
+func decode(ctx context.Context, root *node, accepted bool) (*Document, error) {
+	d, problems := readDocument(root)
+	if root.kind == objectNode {
+		for _, p := range d.validate(ctx, accepted) {
+			// An invalid part of a condition counts as satisfied, so it is not the cause of a cycle.
+			if !problems.explain(p.Path) || strings.HasPrefix(p.Detail, cycleDetail) {
+				problems.add(root.lineOf(p.Path), p.Path, "%s", p.Detail)
+			}
+		}
+	}
+	if ctx.Err() != nil {
+		return nil, errInterrupted
+	}
+	if err := problems.err(); err != nil {
+		return nil, err
+	}
+	return d, nil
+}
+
+// rankingWithoutPoints applies to a document with neither a ranking nor points, where the default
+// would tie all teams. It only appends tie-breakers to the default, so it remains correct if clues
+// get points later.
+var rankingWithoutPoints = []string{"points", "last_score", "solves", "last_solve"}
+
+// Prepare parses a posted document and returns it together with its stored form; see Stored.
+func Prepare(posted []byte, before *Document) (*Document, []byte, error) {
+	d, err := Parse(posted)
+	if err != nil {
+		return nil, nil, err
+	}
+	stored, err := d.Stored(context.Background(), before)
+	return d, stored, err
+}
+
+// Stored returns the form in which a valid document is stored. It rejects a document whose rules
+// are too large to install or whose stored form would not parse. Any default that it chooses is
+// written into d and the stored form, so all readers see the same hunt.
+//
+// before is the document being replaced, or nil. A hunt that started without points keeps its
+// ranking when a clue gains points; otherwise all teams that have not solved that clue would tie.
+func (d *Document) Stored(ctx context.Context, before *Document) ([]byte, error) {
+	if err := d.checkStorable(); err != nil {
+		return nil, err
+	}
+	noPoints := !slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.Points > 0 || c.Dynamic() })
+	startedWithoutPoints := before != nil && slices.Equal(before.Ranking, rankingWithoutPoints)
+	if !d.explicitRanking && (noPoints || startedWithoutPoints) {
+		d.Ranking = rankingWithoutPoints
+	}
+	stored := d.JSON()
+	if _, err := ParseContext(ctx, stored); err != nil { // it may be longer than what was posted
+		return nil, fmt.Errorf("after conversion to the stored form: %w", err)
+	}
+	return stored, nil
+}
+
+// checkStorable applies the checks of Stored that do not depend on the stored form.
+func (d *Document) checkStorable() error {
+	if err := d.requireUploaded(); err != nil {
+		return err
+	}
+	_, err := d.Rules(rules.Open)
+	return err
+}

@@ -1,0 +1,150 @@
+package document
+
+import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm/game/rules"
+)
+
+// Round is a group of clues.
+type Round struct {
+	// Clues name their round by it.
+	ID string `field:"id,required" as:"id"`
+	// The default is the id.
+	Title string `field:"title" as:"name" use:"service"`
+	// Markdown. A team sees it once it has a clue of the round.
+	Description string `field:"description" as:"markdown" use:"service"`
+	// Must hold for any of the round's clues to be unlocked.
+	Unlock Condition `field:"unlock"`
+	// Makes the round a route, in the listed order or in an order for each team.
+	Spread bool `field:"order" enum:"fixed spread"`
+	// How many clues of a route a team has at a time. The default is 1.
+	Open int `field:"open" min:"1" max:"MaxStops" advice:"leave out open and order to open all clues at once"`
+}
+
+// routes compiles the rounds that are routes, which are those whose Open is not 0.
+func (d *Document) routes() (routes []rules.Route) {
+	for _, r := range d.Rounds {
+		if r.Open > 0 {
+			routes = append(routes, rules.Route{Round: r.ID, Open: r.Open, Spread: r.Spread})
+		}
+	}
+	return routes
+}
+
+func init() {
+	define(format[Round]{read: readRound})
+	define(format[string]{name: "round", check: checkRoundReference, schema: idSchema})
+}
+
+func readRound(in input, r *Round) {
+	in.object(r)
+	if in.has("order") && !in.has("open") {
+		r.Open = 1
+	}
+}
+
+func checkRoundReference(v *validator, path string, id *string) {
+	if _, ok := v.rounds[*id]; !ok {
+		v.problem(path, "there is no round %s", quote(*id))
+	}
+}
+
+// routes reports whether the rounds' routes are within their limits.
+func (v *validator) routes() bool {
+	fit := true
+	routes := 0
+	for i, r := range v.doc.Rounds {
+		if r.Open == 0 {
+			continue
+		}
+		routes++
+		path := at("rounds", i)
+		stops := v.rounds[r.ID]
+		if stops > rules.MaxStops {
+			v.problem(path, "has %d clues; a round with order or open can have at most %d", stops, rules.MaxStops)
+		}
+		if stops > rules.MaxStops || v.failed(under(path, "open")) {
+			fit = false
+		}
+	}
+	if routes > rules.MaxRoutes {
+		v.problem("rounds", "has more than %d rounds with order or open", rules.MaxRoutes)
+		return false
+	}
+	return fit
+}
+
+// DisplayTitle is the title, or the id of a round without one.
+func (r *Round) DisplayTitle() string { return cmp.Or(r.Title, r.ID) }
+
+// roundOf returns the zero Round for a clue without one.
+func (d *Document) roundOf(c *Clue) Round {
+	if i := slices.IndexFunc(d.Rounds, func(r Round) bool { return r.ID == c.Round }); i >= 0 {
+		return d.Rounds[i]
+	}
+	return Round{}
+}
+
+// InitialRounds returns the rounds that every team has from the start: those
+// without a condition, unless each of their clues has one.
+func (d *Document) InitialRounds() []Round {
+	unlocked := map[string]bool{} // has an entry for each round with a clue
+	for i := range d.Clues {
+		c := &d.Clues[i]
+		unlocked[c.Round] = unlocked[c.Round] || c.Unlock.Op == rules.Always
+	}
+	var rounds []Round
+	for _, r := range d.Rounds {
+		if open, hasClues := unlocked[r.ID]; r.Unlock.Op == rules.Always && (open || !hasClues) {
+			rounds = append(rounds, r)
+		}
+	}
+	return rounds
+}
+
+// RoundSize describes a round without naming its clues.
+type RoundSize struct {
+	Clues      int
+	thresholds []int // each k of a condition "at_least k of this round", sorted
+}
+
+// Needed returns the lowest number of the round's clues, above solved, that a condition asks
+// for. If there is none, it returns the highest that any asks for, or 0.
+func (s RoundSize) Needed(solved int) int {
+	if len(s.thresholds) == 0 {
+		return 0
+	}
+	i, _ := slices.BinarySearch(s.thresholds, solved+1)
+	return s.thresholds[min(i, len(s.thresholds)-1)]
+}
+
+// RoundSize returns the size of the round with the given ID.
+func (d *Document) RoundSize(id string) RoundSize {
+	d.sizesOnce.Do(func() {
+		clues := map[string]int{}
+		thresholds := map[string][]int{}
+		var collect func(c *Condition)
+		collect = func(c *Condition) {
+			if c.Round != "" {
+				thresholds[c.Round] = append(thresholds[c.Round], c.K)
+			}
+			for i := range c.Of {
+				collect(&c.Of[i])
+			}
+		}
+		for i := range d.Clues {
+			clues[d.Clues[i].Round]++
+			collect(&d.Clues[i].Unlock)
+		}
+		for i := range d.Rounds {
+			collect(&d.Rounds[i].Unlock)
+		}
+		d.sizes = make(map[string]RoundSize, len(d.Rounds))
+		for _, r := range d.Rounds {
+			d.sizes[r.ID] = RoundSize{clues[r.ID], slices.Sorted(slices.Values(thresholds[r.ID]))}
+		}
+	})
+	return d.sizes[id]
+}

@@ -1,0 +1,267 @@
+package document
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// idSchema describes what fsm.ValidID accepts.
+const idSchema = `
+$def: ID
+description: Up to 64 lowercase letters, digits, dots, underscores and hyphens.
+pattern: ^[a-z0-9][a-z0-9._-]{0,63}$`
+
+func init() {
+	define(format[string]{name: "id", check: checkID, schema: idSchema})
+	define(lineFormat("name", MaxNameChars, ""))
+	define(lineFormat("line", MaxAnswerChars, pasted))
+	define(textFormat("markdown", MaxText))
+	define(textFormat("reply", rules.MaxReply)) // Markdown that cannot show files
+	define(format[fsm.Time]{read: readTime, write: writeTime, schema: `
+$def: Time
+description: RFC 3339, with seconds and the offset from UTC.
+type: string
+format: date-time
+examples: ["2026-05-01T18:00:00+02:00"]`})
+}
+
+func readString(in input, to *string) {
+	if in.expect(textNode) {
+		*to = in.text
+	}
+}
+
+// stringFormat accepts one of the words, or any string if there are none.
+func stringFormat(name string, words []string) format[string] {
+	f := format[string]{name: name, read: readString, write: func(_ *writer, s *string) node { return textOf(*s) }}
+	if len(words) > 0 {
+		f.schema = enumSchema(words)
+		f.check = func(v *validator, path string, s *string) {
+			if !slices.Contains(words, *s) {
+				v.problem(path, "must be one of %s", strings.Join(words, ", "))
+			}
+		}
+	}
+	return f
+}
+
+// lineFormat accepts no control characters other than the allowed ones.
+func lineFormat(name string, maxChars int, allowed string) format[string] {
+	check := func(v *validator, path string, s *string) {
+		if problem := lineProblem(*s, 1, maxChars, allowed); problem != "" {
+			v.problem(path, "%s", problem)
+		}
+	}
+	return format[string]{name: name, check: check, schema: fmt.Sprintf("maxLength: %d", maxChars)}
+}
+
+func textFormat(name string, maxBytes int) format[string] {
+	check := func(v *validator, path string, s *string) {
+		if len(*s) > maxBytes || !utf8.ValidString(*s) {
+			v.problem(path, "has %d bytes; at most %d bytes of UTF-8 are allowed", len(*s), maxBytes)
+		}
+	}
+	return format[string]{name: name, check: check}
+}
+
+// checkID checks the id of an object, which must be unique in the object's list.
+func checkID(v *validator, path string, id *string) {
+	key := listedID{list: path[:strings.LastIndexByte(path, '[')+1], id: *id}
+	switch first, twice := v.ids[key]; {
+	case !fsm.ValidID(*id):
+		v.problem(path,
+			"%s is not a valid id: use 1 to %d of a-z, 0-9, dot, underscore and hyphen, starting with a letter or digit",
+			quote(*id), fsm.MaxID)
+	case twice:
+		v.problem(path, "%s is already the id of %s", *id, strings.TrimSuffix(first, ".id"))
+	default:
+		v.ids[key] = path
+	}
+}
+
+func enumSchema(words []string) string {
+	return "type: string\nenum: [" + strings.Join(words, ", ") + "]"
+}
+
+// enumFormat represents each constant of T by the word at its index.
+func enumFormat[T ~uint8](words []string) format[T] {
+	return format[T]{
+		read: func(in input, to *T) {
+			i := slices.Index(words, in.text)
+			if i < 0 {
+				in.problem("must be one of %s", strings.Join(words, ", "))
+				return
+			}
+			*to = T(i)
+		},
+		write:  func(_ *writer, i *T) node { return textOf(words[*i]) },
+		schema: enumSchema(words),
+	}
+}
+
+// boolFormat takes either no words, or those for false and true.
+func boolFormat(words []string) format[bool] {
+	if len(words) == 0 {
+		return format[bool]{
+			read:  func(in input, to *bool) { *to = in.expect(boolNode) && in.boolean },
+			write: func(_ *writer, b *bool) node { return node{kind: boolNode, boolean: *b} },
+		}
+	}
+	return format[bool]{
+		read: func(in input, to *bool) {
+			if !slices.Contains(words, in.text) {
+				in.problem("must be %q or %q", words[0], words[1])
+			}
+			*to = in.text == words[1]
+		},
+		write: func(_ *writer, b *bool) node {
+			if *b {
+				return textOf(words[1])
+			}
+			return textOf(words[0])
+		},
+		schema: enumSchema(words),
+	}
+}
+
+func integerFormat[T int | int64](tag reflect.StructTag) format[T] {
+	least := limit(tag, "min")
+	most := limit(tag, "max")
+	advice := cmp.Or(tag.Get("advice"), "leave it out for the default")
+	read := func(in input, to *T) {
+		if !in.expect(numberNode) {
+			return
+		}
+		n, err := strconv.ParseInt(in.text, 10, 64)
+		if err != nil || strconv.FormatInt(n, 10) != in.text { // YAML has 010 and 0x10
+			in.problem("is %s; it must be a whole number in plain digits", quote(in.text))
+			n = 0
+		}
+		if n >= 0 && n < least { // only the source distinguishes zero from an absent field
+			in.problem("must be from %d to %d; %s", least, most, advice)
+		}
+		*to = T(n)
+	}
+	f := format[T]{read: read, write: writeInteger[T]}
+	if most != 0 {
+		f.schema = fmt.Sprintf("{minimum: %d, maximum: %d}", least, most)
+		f.check = func(v *validator, path string, n *T) {
+			if *n < 0 || int64(*n) > most {
+				v.problem(path, "is %d; it must be from 0 to %d", *n, most)
+			}
+		}
+	}
+	return f
+}
+
+func writeInteger[T int | int64 | uint32](_ *writer, n *T) node {
+	return numberOf(strconv.FormatInt(int64(*n), 10))
+}
+
+// decimalFloat excludes YAML's hexadecimal numbers, .inf and .nan.
+var decimalFloat = regexp.MustCompile(`^[+-]?[\d.]+([eE][+-]?\d+)?$`)
+
+// float reads a number from low to high. It reports any other with its unit, and returns low.
+func (in input) float(low, high float64, unit string) float64 {
+	if !in.expect(numberNode) {
+		return low
+	}
+	f, err := strconv.ParseFloat(in.text, 64)
+	if err != nil || !decimalFloat.MatchString(in.text) || f < low || f > high {
+		in.problem("is %s; it must be from %s to %s %s", quote(in.text), formatFloat(low), formatFloat(high), unit)
+		return low
+	}
+	return f
+}
+
+func floatFormat(name string, low, high float64, unit string) format[float64] {
+	return format[float64]{
+		name:   name,
+		read:   func(in input, to *float64) { *to = in.float(low, high, unit) },
+		write:  writeFloat,
+		schema: fmt.Sprintf("{minimum: %s, maximum: %s}", formatFloat(low), formatFloat(high)),
+	}
+}
+
+func writeFloat(_ *writer, f *float64) node { return numberOf(formatFloat(*f)) }
+
+func formatFloat(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
+
+func durationFormat(tag reflect.StructTag) format[time.Duration] {
+	least := time.Duration(limit(tag, "min"))
+	most := time.Duration(limit(tag, "max"))
+	return format[time.Duration]{
+		read: func(in input, to *time.Duration) {
+			d, err := time.ParseDuration(in.text)
+			if err != nil || in.kind != textNode && in.text != "0" {
+				in.problem("must be a duration with a unit, as in 30s, 10m or 1h30m")
+				return
+			}
+			if d < least {
+				in.problem("must be at least %v", least)
+			}
+			*to = d
+		},
+		write: func(_ *writer, d *time.Duration) node { return textOf(cmp.Or(formatDuration(*d), "0")) },
+		check: func(v *validator, path string, d *time.Duration) {
+			if most != 0 && *d > most {
+				v.problem(path, "must be at most %s: %s", formatDuration(most), cmp.Or(tag.Get("advice"), "shorten it"))
+				return
+			}
+			v.duration(path, *d)
+		},
+		schema: `
+$def: Duration
+description: Numbers with the units h, m, s or ms.
+type: string
+pattern: ^(0|([0-9.]+(h|m|s|ms|us|µs|ns))+)$
+examples: [1h30m]`,
+	}
+}
+
+func (v *validator) duration(path string, d time.Duration) {
+	if d < 0 || d > rules.MaxDuration || d%time.Millisecond != 0 {
+		v.problem(path, "is %v; it must be a whole number of milliseconds, at most %s",
+			d, formatDuration(rules.MaxDuration))
+	}
+}
+
+// formatDuration omits trailing zero units: 5m instead of 5m0s.
+func formatDuration(d time.Duration) string {
+	s := d.String()
+	if d%time.Minute == 0 {
+		s = strings.TrimSuffix(s, "0s")
+	}
+	if d%time.Hour == 0 {
+		s = strings.TrimSuffix(s, "0m")
+	}
+	return s
+}
+
+func readTime(in input, to *fsm.Time) {
+	if !in.expect(textNode) {
+		return
+	}
+	if err := to.UnmarshalText([]byte(in.text)); err != nil {
+		in.problem("is not a time in RFC 3339; write seconds and your offset from UTC, as in 2026-05-01T18:00:00+02:00")
+	} else if *to <= 0 {
+		in.problem("is before 1970")
+	}
+}
+
+func writeTime(w *writer, t *fsm.Time) node {
+	if w.short {
+		return textOf(strings.Replace(t.String(), ".000000Z", "Z", 1))
+	}
+	return textOf(t.String())
+}
