@@ -10,12 +10,12 @@ import (
 // Error is an error with a Kind. Msg is shown to the client and says what is wrong and how to fix
 // it.
 type Error struct {
-	Kind  Kind
-	Msg   string
-	After time.Duration // suggested retry delay; zero if there is none
-	At    Time          // when a wait imposed by a game rule ends; otherwise zero
+	Kind  Kind          `cbor:"1,keyasint,omitempty"`
+	Msg   string        `cbor:"2,keyasint,omitempty"`
+	After time.Duration `cbor:"3,keyasint,omitempty"` // suggested retry delay; zero if there is none
+	At    Time          `cbor:"4,keyasint,omitempty"` // when a wait imposed by a game rule ends; otherwise zero
 	// Leader is the node to try next after NotLeader; empty if unknown.
-	Leader NodeID
+	Leader NodeID `cbor:"5,keyasint,omitempty"`
 }
 
 func (e *Error) Error() string { return e.Msg }

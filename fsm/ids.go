@@ -45,8 +45,8 @@ func ValidID(s string) bool {
 // The controller allocates incarnations from one cluster-wide counter and never reuses one. A
 // replica that lost its disk therefore returns under a new ID and cannot vote twice in one term.
 type Replica struct {
-	Node        NodeID
-	Incarnation uint64
+	Node        NodeID `cbor:"1,keyasint,omitempty"`
+	Incarnation uint64 `cbor:"2,keyasint,omitempty"`
 }
 
 // String returns "node.incarnation".

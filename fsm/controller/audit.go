@@ -22,31 +22,6 @@ func Unwrap(c Command) Command {
 // Audit returns a page of the audit log of s.
 func Audit(s *State, q *audit.Query) audit.Page { return s.audit.List(q) }
 
-func (*Audited) kind() kind { return kindAudited }
-
-func (a *Audited) fields(c *codec) {
-	var k kind // 0 for no command
-	if c.w != nil {
-		a.Act.Append(c.w)
-		if a.Command != nil {
-			k = a.Command.kind()
-		}
-		c.w.U8(uint8(k))
-	} else {
-		a.Act = audit.ReadAct(c.r)
-		k = kind(c.r.U8())
-		switch {
-		case k >= kindEnd || k == kindAudited:
-			c.r.Fail("kind %d cannot be audited by this build", k)
-		case k != 0:
-			a.Command = blank[k]()
-		}
-	}
-	if a.Command != nil {
-		a.Command.fields(c)
-	}
-}
-
 func (a *Audited) apply(t *tx) (res Result) {
 	if a.Command != nil {
 		res = t.apply(a.Command)
@@ -65,17 +40,4 @@ func (a *Audited) apply(t *tx) (res Result) {
 	t.audit.Add(act, act.At)
 	res.Changed = true
 	return res
-}
-
-// auditFields visits the audit log.
-func (s *State) auditFields(c *codec) {
-	if c.w != nil {
-		s.audit.Append(c.w)
-		return
-	}
-	repeated := s.audit.Len() > 0
-	s.audit = audit.ReadLog(c.r)
-	if repeated || s.audit.Len() == 0 {
-		c.r.Fail("the audit log is empty or repeated")
-	}
 }

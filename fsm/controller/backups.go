@@ -14,41 +14,43 @@ const (
 
 // Backup is a catalog entry: an archive that was written completely.
 type Backup struct {
-	ID string
+	ID string `cbor:"1,keyasint,omitempty"`
 	// Started is the time before which all acknowledged writes are in the archive.
-	Started, Finished fsm.Time
-	Node              fsm.NodeID // the controller's leader that wrote it
+	Started  fsm.Time   `cbor:"2,keyasint,omitempty"`
+	Finished fsm.Time   `cbor:"3,keyasint,omitempty"`
+	Node     fsm.NodeID `cbor:"4,keyasint,omitempty"` // the controller's leader that wrote it
 	// Destination is the directory or bucket of a scheduled backup. It is empty for one that was
 	// sent to a client.
-	Destination string
-	Size        int64    // of the archive, in bytes
-	Hash        [32]byte // SHA-256 of the archive, after encryption
-	Encrypted   bool
-	Files       int // uploaded files in the archive
-	Lost        int // referenced files of which there was no copy
-	Partitions  []BackupPartition
+	Destination string            `cbor:"5,keyasint,omitempty"`
+	Size        int64             `cbor:"6,keyasint,omitempty"` // of the archive, in bytes
+	Hash        [32]byte          `cbor:"7,keyasint,omitzero"`  // SHA-256 of the archive, after encryption
+	Encrypted   bool              `cbor:"8,keyasint,omitempty"`
+	Files       int               `cbor:"9,keyasint,omitempty"`  // uploaded files in the archive
+	Lost        int               `cbor:"10,keyasint,omitempty"` // referenced files of which there was no copy
+	Partitions  []BackupPartition `cbor:"11,keyasint,omitempty"`
 }
 
 // BackupPartition is the position in a partition's log up to which a backup has all entries.
 type BackupPartition struct {
-	ID          fsm.PartitionID
-	Index, Term uint64
+	ID    fsm.PartitionID `cbor:"1,keyasint,omitempty"`
+	Index uint64          `cbor:"2,keyasint,omitempty"`
+	Term  uint64          `cbor:"3,keyasint,omitempty"`
 }
 
 // BackupFailure describes a backup that failed.
 type BackupFailure struct {
-	ID    string
-	At    fsm.Time
-	Node  fsm.NodeID
-	Cause string
+	ID    string     `cbor:"1,keyasint,omitempty"`
+	At    fsm.Time   `cbor:"2,keyasint,omitempty"`
+	Node  fsm.NodeID `cbor:"3,keyasint,omitempty"`
+	Cause string     `cbor:"4,keyasint,omitempty"`
 }
 
 // Backups is the backup catalog. It is shared and must not be modified.
 type Backups struct {
-	Entries     []Backup // in the order in which they were recorded
-	Failures    uint64
-	LastFailure BackupFailure
-	Origin      Origin
+	Entries     []Backup      `cbor:"1,keyasint,omitempty"` // in the order in which they were recorded
+	Failures    uint64        `cbor:"2,keyasint,omitempty"`
+	LastFailure BackupFailure `cbor:"3,keyasint,omitempty"`
+	Origin      Origin        `cbor:"4,keyasint,omitempty"`
 }
 
 // Backups returns the backup catalog.
@@ -58,7 +60,7 @@ func (s *State) Backups() Backups { return s.backups }
 // backup must not hold, even sealed.
 func ForBackup(s *State) *State {
 	stripped := *s
-	stripped.keys = Keys{}
+	stripped.meta.Keys = Keys{}
 	stripped.sessions = sorted[string, sessionList]{} // a restore must not undo a sign-out
 	return &stripped
 }
@@ -76,17 +78,17 @@ func (b Backups) Last(match func(*Backup) bool) (Backup, bool) {
 // RecordBackup adds a backup to the catalog. If its ID exists, the command is a no-op. Beyond
 // MaxBackups the oldest entry is evicted, but never the last scheduled one without lost files,
 // because retention must continue to recognize that archive.
-type RecordBackup struct{ Backup Backup }
+type RecordBackup struct {
+	Backup Backup `cbor:"1,keyasint,omitzero"`
+}
 
-func (*RecordBackup) kind() kind           { return kindRecordBackup }
-func (r *RecordBackup) fields(c *codec)    { r.Backup.fields(c) }
 func (r *RecordBackup) apply(t *tx) Result { return t.backups.record(r.Backup) }
 
 // RecordBackupFailure counts a failed backup. Repeating the last one is a no-op.
-type RecordBackupFailure struct{ Failure BackupFailure }
+type RecordBackupFailure struct {
+	Failure BackupFailure `cbor:"1,keyasint,omitempty"`
+}
 
-func (*RecordBackupFailure) kind() kind           { return kindRecordBackupFailure }
-func (r *RecordBackupFailure) fields(c *codec)    { r.Failure.fields(c) }
 func (r *RecordBackupFailure) apply(t *tx) Result { return t.backups.recordFailure(r.Failure) }
 
 func (b *Backups) record(e Backup) Result {
@@ -115,7 +117,7 @@ func (b *Backups) recordFailure(f BackupFailure) Result {
 	case f == b.LastFailure:
 		return Result{}
 	}
-	b.Failures = b.Failures + 1
+	b.Failures++
 	b.LastFailure = f
 	return Result{Changed: true}
 }
@@ -137,36 +139,4 @@ func (b Backups) check() error {
 		}
 	}
 	return nil
-}
-
-func (b *Backups) fields(c *codec) {
-	list(c, &b.Entries, func(c *codec, e *Backup) { e.fields(c) })
-	c.uint64(&b.Failures)
-	b.LastFailure.fields(c)
-	b.Origin.fields(c)
-}
-
-func (e *Backup) fields(c *codec) {
-	c.string(&e.ID)
-	c.time(&e.Started)
-	c.time(&e.Finished)
-	c.node(&e.Node)
-	c.string(&e.Destination)
-	c.int64(&e.Size)
-	c.hash(&e.Hash)
-	c.bool(&e.Encrypted)
-	c.int(&e.Files)
-	c.int(&e.Lost)
-	list(c, &e.Partitions, func(c *codec, p *BackupPartition) {
-		c.partition(&p.ID)
-		c.uint64(&p.Index)
-		c.uint64(&p.Term)
-	})
-}
-
-func (f *BackupFailure) fields(c *codec) {
-	c.string(&f.ID)
-	c.time(&f.At)
-	c.node(&f.Node)
-	c.string(&f.Cause)
 }

@@ -1,15 +1,31 @@
 package controller
 
-import (
-	"bytes"
+import "cairn/fsm"
 
-	"cairn/fsm"
-)
+// Bootstrap is the first command of a cluster; a second one returns Conflict. The initial node
+// becomes the first member and the only voter of the controller group and of every partition. Its
+// controller replica gets incarnation 1, and its replica of partition p gets 2+p. The cluster
+// starts at the initial node's feature level.
+type Bootstrap struct {
+	Cluster    string   `cbor:"1,keyasint,omitempty"` // ULID
+	Now        fsm.Time `cbor:"2,keyasint,omitempty"`
+	Member     Member   `cbor:"3,keyasint,omitzero"` // ID, Name, Address, HTTP, Zone, Version, PublicKey and Level (0 means 1); Apply sets the rest
+	Partitions int      `cbor:"4,keyasint,omitempty"`
+	Settings   Settings `cbor:"5,keyasint,omitempty"`
+	CA         []byte   `cbor:"6,keyasint,omitempty"` // PEM certificate
+	Secrets    []byte   `cbor:"7,keyasint,omitempty"` // CA key and token signing keys, sealed with the cluster key
+	Tokens     []Token  `cbor:"8,keyasint,omitempty"`
+}
 
-// bootstrap initializes a single-node cluster.
-func (t *tx) bootstrap(c *Bootstrap) Result {
+// Settings are cluster-wide and fixed at bootstrap. Durations are in microseconds.
+type Settings struct {
+	NodeTimeout   int64 `cbor:"1,keyasint,omitempty"`
+	ReassignAfter int64 `cbor:"2,keyasint,omitempty"`
+}
+
+func (c *Bootstrap) apply(t *tx) Result {
 	if t.Bootstrapped() {
-		return reject(fsm.Conflict, "the cluster is already bootstrapped with ID %s", t.cluster)
+		return reject(fsm.Conflict, "the cluster is already bootstrapped with ID %s", t.meta.Cluster)
 	}
 	if err := c.validate(); err != nil {
 		return rejected(err)
@@ -22,12 +38,12 @@ func (t *tx) bootstrap(c *Bootstrap) Result {
 	m.Incarnation = t.replica()
 	m.AdminState = Serving
 
-	t.cluster = c.Cluster
-	t.created = c.Now
-	t.settings = c.Settings
-	t.slotVersion = fsm.SlotVersion
-	t.level = m.Level
-	t.keys = InitialKeys(c.Now, bytes.Clone(c.CA), bytes.Clone(c.Secrets))
+	t.meta.Cluster = c.Cluster
+	t.meta.Created = c.Now
+	t.meta.Settings = c.Settings
+	t.meta.SlotVersion = fsm.SlotVersion
+	t.meta.Level = m.Level
+	t.meta.Keys = InitialKeys(c.Now, c.CA, c.Secrets)
 	t.members = t.members.with(m.ID, &m)
 	for i, r := range fsm.SplitSlots(c.Partitions) {
 		t.partitions = append(t.partitions, Partition{
@@ -37,12 +53,12 @@ func (t *tx) bootstrap(c *Bootstrap) Result {
 	}
 	t.slots = slotTable(t.partitions)
 	for _, token := range c.Tokens {
-		if res := t.createToken(&CreateToken{Now: c.Now, Token: token}); res.Err != nil {
+		if res := (&CreateToken{Now: c.Now, Token: token}).apply(t); res.Err != nil {
 			return res
 		}
 	}
-	t.tableVersion = t.version
-	t.membersVersion = t.version
+	t.meta.TableVersion = t.meta.Version
+	t.meta.MembersVersion = t.meta.Version
 	return Result{Incarnation: m.Incarnation, Changed: true}
 }
 
@@ -63,10 +79,17 @@ func (c *Bootstrap) validate() *fsm.Error {
 	return c.Member.validate()
 }
 
-// setFeatureLevel checks the members' levels and never FeatureLevel, because replicas running
+// SetFeatureLevel raises the cluster's feature level; it never lowers it. It returns Conflict
+// while a current member does not support Level. A replica whose build does not support Level
+// stops when it applies the command.
+type SetFeatureLevel struct {
+	Level uint32 `cbor:"1,keyasint,omitempty"`
+}
+
+// apply checks the members' levels and never FeatureLevel, because replicas running
 // different builds must return the same result.
-func (t *tx) setFeatureLevel(c *SetFeatureLevel) Result {
-	if c.Level <= t.level {
+func (c *SetFeatureLevel) apply(t *tx) Result {
+	if c.Level <= t.meta.Level {
 		return Result{}
 	}
 	for id, m := range t.members.all() {
@@ -76,6 +99,6 @@ func (t *tx) setFeatureLevel(c *SetFeatureLevel) Result {
 				m.Name, id, m.Level, c.Level)
 		}
 	}
-	t.level = c.Level
+	t.meta.Level = c.Level
 	return Result{Changed: true}
 }

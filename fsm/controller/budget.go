@@ -18,18 +18,9 @@ func (h *Hunt) NoticeBudget() int64 { return min(h.Budget/32, MaxNotices*MaxNoti
 // SetBudget sets a hunt's Budget and BudgetSet, and increments its version unless that changes
 // nothing. The budget may be less than the hunt uses.
 type SetBudget struct {
-	Hunt    fsm.HuntRef
-	Bytes   int64
-	AtLeast bool // keep a larger budget
-}
-
-func (*SetBudget) kind() kind { return kindSetBudget }
-
-func (s *SetBudget) fields(c *codec) {
-	c.hunt(&s.Hunt.ID)
-	c.incarnation(&s.Hunt.Incarnation)
-	c.int64(&s.Bytes)
-	c.bool(&s.AtLeast)
+	Hunt    fsm.HuntRef `cbor:"1,keyasint,omitempty"`
+	Bytes   int64       `cbor:"2,keyasint,omitempty"`
+	AtLeast bool        `cbor:"3,keyasint,omitempty"` // keep a larger budget
 }
 
 func (s *SetBudget) apply(t *tx) Result {

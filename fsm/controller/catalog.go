@@ -7,7 +7,21 @@ import (
 	"cairn/fsm"
 )
 
-func (t *tx) createHunt(c *CreateHunt) Result {
+// CreateHunt adds an uploaded document to the catalog as version 1 of a new incarnation. If the ID
+// exists with the same hash, it returns the existing hunt with Created false; with another hash it
+// returns Conflict. If the document is incomplete or was evicted, it returns Unavailable, and the
+// caller must upload it again.
+type CreateHunt struct {
+	Now   fsm.Time   `cbor:"1,keyasint,omitempty"`
+	Hunt  fsm.HuntID `cbor:"2,keyasint,omitempty"`
+	Hash  [32]byte   `cbor:"3,keyasint,omitzero"`
+	Salt  [32]byte   `cbor:"4,keyasint,omitzero"`  // see Hunt.Salt; ignored by a repeated command
+	State string     `cbor:"5,keyasint,omitempty"` // initial state: draft, open, paused or closed
+
+	Creator string `cbor:"6,keyasint,omitempty"` // see Hunt.Creator
+}
+
+func (c *CreateHunt) apply(t *tx) Result {
 	switch {
 	case c.Now <= 0:
 		return rejected(errNoTime)
@@ -35,19 +49,28 @@ func (t *tx) createHunt(c *CreateHunt) Result {
 		return rejected(err)
 	}
 	h := &Hunt{
-		ID: c.Hunt, Incarnation: t.nextHunt, Version: 1, Document: 1, Creator: c.Creator,
+		ID: c.Hunt, Incarnation: t.meta.NextHunt, Version: 1, Document: 1, Creator: c.Creator,
 		State: c.State, Hash: c.Hash, Salt: c.Salt, Created: c.Now, Transitioned: c.Now,
 		Budget: DefaultBudget,
 	}
 	t.transition(h, c.State, c.Now)
-	t.nextHunt++
+	t.meta.NextHunt++
 	t.storeHunt(h)
 	res := huntResult(h, true)
 	res.Created = true
 	return res
 }
 
-func (t *tx) putHunt(c *PutHunt) Result {
+// PutHunt replaces a hunt's document, which must be completely uploaded as for CreateHunt.
+// IfVersion must equal the hunt's version (PreconditionFailed). The hunt's state is unchanged.
+type PutHunt struct {
+	Now       fsm.Time   `cbor:"1,keyasint,omitempty"`
+	Hunt      fsm.HuntID `cbor:"2,keyasint,omitempty"`
+	IfVersion uint64     `cbor:"3,keyasint,omitempty"`
+	Hash      [32]byte   `cbor:"4,keyasint,omitzero"`
+}
+
+func (c *PutHunt) apply(t *tx) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
 	}
@@ -74,7 +97,17 @@ func (t *tx) putHunt(c *PutHunt) Result {
 	return huntResult(&h, true)
 }
 
-func (t *tx) setHuntState(c *SetHuntState) Result {
+// SetHuntState sets a hunt's state and increments its version. It is a no-op if the state is the
+// same, and Reason and Pauses are each empty or the same.
+type SetHuntState struct {
+	Now    fsm.Time   `cbor:"1,keyasint,omitempty"`
+	Hunt   fsm.HuntID `cbor:"2,keyasint,omitempty"`
+	State  string     `cbor:"3,keyasint,omitempty"`
+	Reason string     `cbor:"4,keyasint,omitempty"`
+	Pauses fsm.Pauses `cbor:"5,keyasint,omitempty"` // of an imported hunt; unless empty, they replace the recorded ones
+}
+
+func (c *SetHuntState) apply(t *tx) Result {
 	switch {
 	case c.Now <= 0:
 		return rejected(errNoTime)
@@ -121,12 +154,22 @@ func (t *tx) transition(h *Hunt, state string, now fsm.Time) {
 	}
 }
 
-func (t *tx) deleteHunt(c *DeleteHunt) Result {
+// DeleteHunt removes a hunt from the catalog and revokes its organizer tokens. The incarnation
+// stays in the deleted list until every partition has confirmed the deletion. If Incarnation is
+// set and is already deleted, the command is a no-op, so a retry cannot delete a later hunt with
+// the same ID.
+type DeleteHunt struct {
+	Now         fsm.Time        `cbor:"1,keyasint,omitempty"`
+	Hunt        fsm.HuntID      `cbor:"2,keyasint,omitempty"`
+	Incarnation fsm.Incarnation `cbor:"3,keyasint,omitempty"` // 0 means the current one
+}
+
+func (c *DeleteHunt) apply(t *tx) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
 	}
 	old := t.hunts.get(c.Hunt)
-	if gone := c.Incarnation; gone != 0 && gone < t.nextHunt && (old == nil || gone != old.Incarnation) {
+	if gone := c.Incarnation; gone != 0 && gone < t.meta.NextHunt && (old == nil || gone != old.Incarnation) {
 		return Result{Hunt: copyOf(t.deleted.get(gone))}
 	}
 	if old == nil || c.Incarnation != 0 && c.Incarnation != old.Incarnation {
@@ -151,23 +194,28 @@ func (t *tx) deleteHunt(c *DeleteHunt) Result {
 	gone.Transitioned = c.Now
 	t.deleted = t.deleted.with(gone.Incarnation, &gone)
 	t.dropTokens(old.ID) // they must not grant access to a later hunt with this ID
-	t.catalogVersion = t.version
+	t.meta.CatalogVersion = t.meta.Version
 	return huntResult(old, true)
 }
 
-func (t *tx) forgetDeleted(c *ForgetDeleted) Result {
+// ForgetDeleted drops a deleted incarnation that every partition has confirmed. It is idempotent.
+type ForgetDeleted struct {
+	Incarnation fsm.Incarnation `cbor:"1,keyasint,omitempty"`
+}
+
+func (c *ForgetDeleted) apply(t *tx) Result {
 	if t.deleted.get(c.Incarnation) == nil {
 		return Result{}
 	}
 	t.deleted = t.deleted.without(c.Incarnation)
-	t.catalogVersion = t.version
+	t.meta.CatalogVersion = t.meta.Version
 	return Result{Changed: true}
 }
 
 func (t *tx) storeHunt(h *Hunt) {
 	t.hunts = t.hunts.with(h.ID, h)
 	t.byIncarnation = t.byIncarnation.with(h.Incarnation, h)
-	t.catalogVersion = t.version
+	t.meta.CatalogVersion = t.meta.Version
 }
 
 // huntResult returns a result with a copy of h that the caller owns.
@@ -191,4 +239,39 @@ func errNoHunt(id fsm.HuntID) *fsm.Error {
 
 func errHuntState(state string) *fsm.Error {
 	return fsm.Errorf(fsm.Invalid, "the hunt state must be draft, open, paused or closed, not %.80q", state)
+}
+
+// Freeze overrides the time at which a hunt's document freezes its leaderboard. The zero
+// value overrides nothing.
+type Freeze struct {
+	Set       bool     `cbor:"1,keyasint,omitempty"`
+	At        fsm.Time `cbor:"2,keyasint,omitempty"` // 0 for no freeze
+	Replaces  fsm.Time `cbor:"3,keyasint,omitempty"` // the document's time when this was set; 0 if it had none
+	Immediate bool     `cbor:"4,keyasint,omitempty"` // At was read from a clock, not chosen by an organizer
+}
+
+// SetFreeze sets a hunt's Freeze and increments its version. It is PreconditionFailed
+// unless the hunt has version IfVersion, so a retry cannot undo a later change. It is a no-op
+// if the hunt already has that Freeze.
+type SetFreeze struct {
+	Hunt      fsm.HuntRef `cbor:"1,keyasint,omitempty"`
+	IfVersion uint64      `cbor:"2,keyasint,omitempty"`
+	Freeze    Freeze      `cbor:"3,keyasint,omitempty"`
+}
+
+func (c *SetFreeze) apply(t *tx) Result {
+	old := t.hunts.get(c.Hunt.ID)
+	switch {
+	case old == nil || old.Incarnation != c.Hunt.Incarnation:
+		return rejected(errNoHunt(c.Hunt.ID))
+	case old.Version != c.IfVersion:
+		return reject(fsm.PreconditionFailed, "hunt %s is at version %d, not %d", c.Hunt.ID, old.Version, c.IfVersion)
+	case old.Freeze == c.Freeze:
+		return huntResult(old, false)
+	}
+	h := *old
+	h.Freeze = c.Freeze
+	h.Version++
+	t.storeHunt(&h)
+	return huntResult(&h, true)
 }

@@ -3,6 +3,7 @@ package controller
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"cairn/fsm"
@@ -15,13 +16,18 @@ func (s *State) derive() {
 	}
 	s.byIncarnation = sortedBy(s.hunts, func(h *Hunt) fsm.Incarnation { return h.Incarnation })
 	s.byHash = sortedBy(s.tokens, func(k *Token) string { return string(k.Hash[:]) })
+	for _, l := range s.notices.all() {
+		for i := range l.Notices {
+			l.size += l.Notices[i].size()
+		}
+	}
 	for _, h := range s.hunts.all() {
 		d := s.documents.get(string(h.Hash[:]))
 		if d == nil {
 			continue // reported by check
 		}
 		if d.refs == 0 {
-			s.held += d.total
+			s.held += d.Total
 		}
 		d.refs++
 	}
@@ -53,19 +59,15 @@ func (s *State) checkEmpty() error {
 	rows := s.members.len() + len(s.partitions) + s.hunts.len() + s.deleted.len() + s.documents.len() + s.tokens.len() +
 		s.snapshots.len() + s.notices.len() + s.webhooks.len() + s.audit.Len()
 	rows += s.sessions.len()
-	bare := State{nextReplica: 1, nextHunt: 1}
-	if rows > 0 || !s.backups.empty() || s.version != 0 || s.level != 0 || s.slotVersion != 0 || s.created != 0 ||
-		s.settings != bare.settings ||
-		s.keys.Compare(Keys{}) != 0 || s.nextReplica != bare.nextReplica || s.nextHunt != bare.nextHunt ||
-		s.tableVersion|s.membersVersion|s.catalogVersion != 0 {
+	if rows > 0 || !s.backups.empty() || !reflect.DeepEqual(s.meta, initialMetadata) {
 		return broken(1, "the state is not empty before bootstrap")
 	}
 	return nil
 }
 
 func (s *State) checkVersions() error {
-	if v := max(s.tableVersion, s.membersVersion, s.catalogVersion); v > s.version {
-		return broken(2, "a table has version %d, above the state version %d", v, s.version)
+	if v := max(s.meta.TableVersion, s.meta.MembersVersion, s.meta.CatalogVersion); v > s.meta.Version {
+		return broken(2, "a table has version %d, above the state version %d", v, s.meta.Version)
 	}
 	return nil
 }
@@ -116,7 +118,7 @@ func (s *State) checkTarget(p *Partition) error {
 		}
 		leads = leads || r.Voter && r.Replica.Node == p.Preferred
 	}
-	if p.Base >= s.nextReplica || p.Adopt.Incarnation >= max(p.Base, 1) || (p.Base == 0) != p.Adopt.IsZero() {
+	if p.Base >= s.meta.NextReplica || p.Adopt.Incarnation >= max(p.Base, 1) || (p.Base == 0) != p.Adopt.IsZero() {
 		return broken(12, "partition %d has base %d and adopts %s", p.ID, p.Base, p.Adopt)
 	}
 	if p.Base > 0 && !p.Bootstrapped &&
@@ -139,8 +141,8 @@ func (s *State) checkReplicas() error {
 			used = append(used, r.Replica.Incarnation)
 		}
 	}
-	if !distinctBelow(used, s.nextReplica) {
-		return broken(5, "a replica incarnation is duplicated or not below %d", s.nextReplica)
+	if !distinctBelow(used, s.meta.NextReplica) {
+		return broken(5, "a replica incarnation is duplicated or not below %d", s.meta.NextReplica)
 	}
 	return nil
 }
@@ -165,8 +167,8 @@ func (s *State) checkMembers() error {
 		if m.State == Left {
 			continue
 		}
-		if names[m.Name] || m.Level < s.level {
-			return broken(6, "member %s has a duplicate name, or its level %d is below %d", id, m.Level, s.level)
+		if names[m.Name] || m.Level < s.meta.Level {
+			return broken(6, "member %s has a duplicate name, or its level %d is below %d", id, m.Level, s.meta.Level)
 		}
 		names[m.Name] = true
 	}
@@ -187,8 +189,8 @@ func (s *State) checkHunts() error {
 			used = append(used, uint64(h.Incarnation))
 		}
 	}
-	if !distinctBelow(used, uint64(s.nextHunt)) {
-		return broken(7, "a hunt incarnation is duplicated or not below %d", s.nextHunt)
+	if !distinctBelow(used, uint64(s.meta.NextHunt)) {
+		return broken(7, "a hunt incarnation is duplicated or not below %d", s.meta.NextHunt)
 	}
 	for _, h := range s.hunts.all() {
 		if s.byIncarnation.get(h.Incarnation) != h {
@@ -213,18 +215,18 @@ func (s *State) checkDocuments() error {
 	held := 0
 	var idle []uint64
 	for hash, d := range s.documents.all() {
-		if d.total < 1 || d.total > MaxDocument || len(d.data) == 0 || len(d.data) > d.total ||
-			d.refs != refs[[32]byte([]byte(hash))] || (d.refs == 0) != (d.idle > 0) {
+		if d.Total < 1 || d.Total > MaxDocument || len(d.Data) == 0 || len(d.Data) > d.Total ||
+			d.refs != refs[[32]byte([]byte(hash))] || (d.refs == 0) != (d.Idle > 0) {
 			return broken(8, "document %x: %d of %d bytes, %d references, idle since %d",
-				hash, len(d.data), d.total, d.refs, d.idle)
+				hash, len(d.Data), d.Total, d.refs, d.Idle)
 		}
 		if d.refs > 0 {
-			held += d.total
+			held += d.Total
 		} else {
-			idle = append(idle, d.idle)
+			idle = append(idle, d.Idle)
 		}
 	}
-	if len(idle) > MaxUploads || !distinctBelow(idle, s.version+1) {
+	if len(idle) > MaxUploads || !distinctBelow(idle, s.meta.Version+1) {
 		return broken(8, "%d idle documents: too many, or their idle versions are invalid", len(idle))
 	}
 	if held != s.held || held > MaxDocuments {

@@ -8,16 +8,17 @@ import (
 )
 
 // document is a complete or partially uploaded hunt document. It is immutable except for the spare
-// capacity of data: the next chunk is appended in place, beyond the length visible to any older
+// capacity of Data: the next chunk is appended in place, beyond the length visible to any older
 // State.
 type document struct {
-	total int
-	data  []byte // the prefix uploaded so far
-	refs  int    // number of hunts that reference it
-	idle  uint64 // State version at which it became unreferenced; 0 while referenced
+	Hash  [32]byte `cbor:"1,keyasint,omitzero"`
+	Total int      `cbor:"2,keyasint,omitempty"`
+	Idle  uint64   `cbor:"3,keyasint,omitempty"` // State version at which it became unreferenced; 0 while referenced
+	Data  []byte   `cbor:"4,keyasint,omitempty"` // the prefix uploaded so far
+	refs  int      `cbor:"-"`                    // derived: the number of hunts that reference it
 }
 
-func (d *document) complete() bool { return len(d.data) == d.total }
+func (d *document) complete() bool { return len(d.Data) == d.Total }
 
 // uploadAgain is the retry delay for a client whose upload was evicted.
 const uploadAgain = time.Second
@@ -26,7 +27,19 @@ func errUploadAgain(msg string) *fsm.Error {
 	return &fsm.Error{Kind: fsm.Unavailable, Msg: msg, After: uploadAgain}
 }
 
-func (t *tx) putChunk(c *PutChunk) Result {
+// PutChunk stores one chunk of a document (deflated, encrypted) under the SHA-256 of the whole document.
+// Chunks must arrive in order. A repeated chunk is a no-op; a gap returns Unavailable, and the
+// upload must restart. If the completed document does not match Hash, the upload is discarded and
+// the result is Invalid, with Changed set if earlier chunks were stored. Beyond MaxUploads,
+// unreferenced documents are evicted, oldest first.
+type PutChunk struct {
+	Hash  [32]byte `cbor:"1,keyasint,omitzero"`
+	Total int      `cbor:"2,keyasint,omitempty"` // size of the whole document in bytes
+	Off   int      `cbor:"3,keyasint,omitempty"`
+	Data  []byte   `cbor:"4,keyasint,omitempty"`
+}
+
+func (c *PutChunk) apply(t *tx) Result {
 	switch {
 	case c.Total < 1 || len(c.Data) == 0 || c.Off < 0:
 		return reject(fsm.Invalid, "a chunk must lie inside its document and not be empty")
@@ -44,18 +57,18 @@ func (t *tx) putChunk(c *PutChunk) Result {
 	case old == nil && c.Off > 0:
 		return rejected(errUploadAgain("the upload was evicted by newer ones: upload the document again"))
 	case old == nil:
-		d = document{total: c.Total, data: make([]byte, 0, c.Total), idle: t.version}
-	case old.total != c.Total:
-		return reject(fsm.Invalid, "the document's declared size is %d bytes, not %d", old.total, c.Total)
-	case c.Off+len(c.Data) <= len(old.data):
+		d = document{Hash: c.Hash, Total: c.Total, Data: make([]byte, 0, c.Total), Idle: t.meta.Version}
+	case old.Total != c.Total:
+		return reject(fsm.Invalid, "the document's declared size is %d bytes, not %d", old.Total, c.Total)
+	case c.Off+len(c.Data) <= len(old.Data):
 		return Result{}
-	case c.Off != len(old.data):
+	case c.Off != len(old.Data):
 		return rejected(errUploadAgain("the chunk is out of order: upload the document again"))
 	default:
 		d = *old
 	}
-	d.data = append(d.data, c.Data...)
-	if d.complete() && sha256.Sum256(d.data) != c.Hash {
+	d.Data = append(d.Data, c.Data...)
+	if d.complete() && sha256.Sum256(d.Data) != c.Hash {
 		t.documents = t.documents.without(key)
 		res := reject(fsm.Invalid, "the document does not match its hash: upload it again")
 		res.Changed = old != nil
@@ -77,9 +90,9 @@ func (t *tx) dropUploads() {
 			continue
 		}
 		idle++
-		if since == 0 || d.idle < since {
+		if since == 0 || d.Idle < since {
 			oldest = key
-			since = d.idle
+			since = d.Idle
 		}
 	}
 	if idle > MaxUploads {
@@ -95,7 +108,7 @@ func (t *tx) retain(hash [32]byte) *fsm.Error {
 	}
 	d := *old
 	if d.refs == 0 {
-		t.held += d.total
+		t.held += d.Total
 	}
 	if t.held > MaxDocuments {
 		return fsm.Errorf(fsm.TooLarge,
@@ -103,7 +116,7 @@ func (t *tx) retain(hash [32]byte) *fsm.Error {
 			t.held, MaxDocuments)
 	}
 	d.refs++
-	d.idle = 0
+	d.Idle = 0
 	t.documents = t.documents.with(string(hash[:]), &d)
 	return nil
 }
@@ -113,8 +126,8 @@ func (t *tx) release(hash [32]byte) {
 	d := *t.documents.get(string(hash[:]))
 	d.refs--
 	if d.refs == 0 {
-		t.held -= d.total
-		d.idle = t.version
+		t.held -= d.Total
+		d.Idle = t.meta.Version
 	}
 	t.documents = t.documents.with(string(hash[:]), &d)
 	t.dropUploads()

@@ -47,29 +47,24 @@ func FuzzRestore(f *testing.F) {
 			t.Fatalf("one state has two snapshots:\n%x\n%x", b, again)
 		}
 		m.Apply(Encode(randomBootstrap(5)))
-		m.Apply(Encode(goldenCommands()[kindSetTargets-1]))
+		m.Apply(Encode(&SetTargets{[]TargetChange{{0, 1, []DesiredReplica{{"n0", true}}, "n0", nil}}}))
 		if err := m.State().check(); err != nil {
 			t.Fatal(err)
 		}
 	})
 }
 
-func FuzzReadResult(f *testing.F) {
+func FuzzResult(f *testing.F) {
 	for _, r := range goldenResults() {
-		var w wire.Writer
-		AppendResult(&w, &r)
-		f.Add(w.B)
+		f.Add(wire.Marshal(r))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		rd := wire.NewReader(b)
-		r := ReadResult(rd)
-		if rd.Done() != nil {
+		var r Result
+		if wire.Unmarshal(b, &r) != nil {
 			return
 		}
-		var w wire.Writer
-		AppendResult(&w, &r)
-		if !bytes.Equal(w.B, b) {
-			t.Fatalf("one result has two encodings:\n%x\n%x", b, w.B)
+		if err := unmarshalCanonical(wire.Marshal(r), new(Result)); err != nil {
+			t.Fatal(err)
 		}
 	})
 }

@@ -128,18 +128,18 @@ func golden(t *testing.T, name string, lines []string) []string {
 
 func TestCommandsGolden(t *testing.T) {
 	var lines []string
-	seen := map[kind]bool{}
+	seen := map[reflect.Type]bool{}
 	for _, c := range goldenCommands() {
 		entry := Encode(c)
 		back, err := Decode(entry)
 		if err != nil || !reflect.DeepEqual(c, back) {
 			t.Errorf("%T comes back as %v: %v", c, back, err)
 		}
-		seen[c.kind()] = true
+		seen[reflect.TypeOf(c)] = true
 		lines = append(lines, fmt.Sprintf("%s %x", strings.TrimPrefix(fmt.Sprintf("%T", c), "*controller."), entry))
 	}
-	for k := kind(1); k < kindEnd; k++ {
-		if !seen[k] || blank[k]().kind() != k {
+	for k, c := range commands {
+		if c != nil && (!seen[reflect.TypeOf(c)] || int(numberOf(c)) != k) {
 			t.Errorf("kind %d is not among the golden commands, or is another's", k)
 		}
 	}
@@ -180,12 +180,11 @@ func goldenResults() []Result {
 func TestResultsGolden(t *testing.T) {
 	var lines []string
 	for _, r := range goldenResults() {
-		var w wire.Writer
-		AppendResult(&w, &r)
-		lines = append(lines, fmt.Sprintf("Result %x", w.B))
-		rd := wire.NewReader(w.B)
-		if back := ReadResult(rd); rd.Done() != nil || !reflect.DeepEqual(back, r) {
-			t.Errorf("%+v comes back as %+v: %v", r, back, rd.Err())
+		b := wire.Marshal(r)
+		lines = append(lines, fmt.Sprintf("Result %x", b))
+		var back Result
+		if err := wire.Unmarshal(b, &back); err != nil || !reflect.DeepEqual(back, r) {
+			t.Errorf("%+v comes back as %+v: %v", r, back, err)
 		}
 	}
 	for _, l := range golden(t, "results", lines) {
@@ -193,9 +192,7 @@ func TestResultsGolden(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		rd := wire.NewReader(b)
-		ReadResult(rd)
-		if err := rd.Done(); err != nil {
+		if err := wire.UnmarshalStrict(b, new(Result)); err != nil {
 			t.Errorf("a stored result does not decode any more: %v", err)
 		}
 	}
@@ -240,6 +237,22 @@ func TestSnapshotGolden(t *testing.T) {
 		}
 		if _, err := Restore(bytes.NewReader(b)); err != nil {
 			t.Errorf("a stored snapshot cannot be restored any more: %v", err)
+		}
+	}
+}
+
+// TestDecodeIsStrict checks that a replica stops at whatever only a later release can apply.
+func TestDecodeIsStrict(t *testing.T) {
+	number := numberOf(&ForgetDeleted{})
+	fields := wire.Marshal(&ForgetDeleted{9})
+	for name, entry := range map[string]any{
+		"no command":         logEntry{},
+		"an unknown command": logEntry{Command: 255, Fields: fields},
+		"an unknown field":   logEntry{Command: number, Fields: wire.Marshal(map[int]int{1: 9, 99: 1})},
+		"a second encoding":  logEntry{Command: number, Fields: wire.Marshal(map[int]int{1: 0})},
+	} {
+		if c, err := Decode(wire.Marshal(entry)); err == nil {
+			t.Errorf("%s is decoded as %#v", name, c)
 		}
 	}
 }

@@ -14,18 +14,18 @@ const MaxEnvelope = 80
 
 // Generation is one set of cluster keys. It holds no secret in the clear.
 type Generation struct {
-	Number     uint64 // 1 at bootstrap
-	Created    fsm.Time
-	CA         []byte     // PEM certificate
-	Secrets    []byte     // sealed with the generation's cluster key
-	TeamTokens bool       // the key that signs team tokens differs from the previous generation's
-	Envelopes  []Envelope // sorted by node; members that join later receive the cluster key when they join
+	Number     uint64     `cbor:"1,keyasint,omitempty"` // 1 at bootstrap
+	Created    fsm.Time   `cbor:"2,keyasint,omitempty"`
+	CA         []byte     `cbor:"3,keyasint,omitempty"` // PEM certificate
+	Secrets    []byte     `cbor:"4,keyasint,omitempty"` // sealed with the generation's cluster key
+	TeamTokens bool       `cbor:"5,keyasint,omitempty"` // the key that signs team tokens differs from the previous generation's
+	Envelopes  []Envelope `cbor:"6,keyasint,omitempty"` // sorted by node; members that join later receive the cluster key when they join
 }
 
 // Envelope is a cluster key, sealed to one member's public key.
 type Envelope struct {
-	Node   fsm.NodeID
-	Sealed []byte
+	Node   fsm.NodeID `cbor:"1,keyasint,omitempty"`
+	Sealed []byte     `cbor:"2,keyasint,omitempty"`
 }
 
 // Phase is the progress of a key rotation. Members enter a phase at different times, so the nodes
@@ -48,9 +48,9 @@ func (p Phase) String() string {
 
 // Keys are the generations that the cluster accepts.
 type Keys struct {
-	Phase    Phase
-	Latest   Generation
-	Previous *Generation // nil exactly if Phase is Complete
+	Phase    Phase       `cbor:"1,keyasint,omitempty"`
+	Latest   Generation  `cbor:"2,keyasint,omitempty"`
+	Previous *Generation `cbor:"3,keyasint,omitempty"` // nil exactly if Phase is Complete
 }
 
 // InitialKeys returns the keys of a new cluster.
@@ -104,18 +104,6 @@ func (g *Generation) validate() *fsm.Error {
 	return nil
 }
 
-// clone returns a copy that shares no memory with g.
-func (g Generation) clone() Generation {
-	envelopes := g.Envelopes
-	g.CA = bytes.Clone(g.CA)
-	g.Secrets = bytes.Clone(g.Secrets)
-	g.Envelopes = nil
-	for _, e := range envelopes {
-		g.Envelopes = append(g.Envelopes, Envelope{e.Node, bytes.Clone(e.Sealed)})
-	}
-	return g
-}
-
 // Format prints the number without the sealed keys.
 func (g Generation) Format(s fmt.State, _ rune) { fmt.Fprintf(s, "generation %d", g.Number) }
 
@@ -125,20 +113,18 @@ func (g Generation) Format(s fmt.State, _ rune) { fmt.Fprintf(s, "generation %d"
 // It returns Conflict during another rotation, or while a member is leaving, because that member
 // would receive the new keys. It returns PreconditionFailed unless the generation has the next
 // number and one envelope for each current member.
-type BeginRotation struct{ Next Generation }
-
-// SetKeys replaces the keys with later ones (see [Keys.Compare]), and is otherwise a no-op. It
-// advances a rotation, and records one again that an unsafe recovery has lost.
-type SetKeys struct{ Keys Keys }
+type BeginRotation struct {
+	Next Generation `cbor:"1,keyasint,omitempty"`
+}
 
 func (c *BeginRotation) apply(t *tx) Result {
-	old := t.keys.Latest
+	old := t.meta.Keys.Latest
 	switch {
 	case c.Next.Created <= 0:
 		return rejected(errNoTime)
 	case c.Next.Number == old.Number && bytes.Equal(c.Next.CA, old.CA):
 		return Result{}
-	case t.keys.Rotating():
+	case t.meta.Keys.Rotating():
 		return reject(fsm.Conflict, "the rotation to generation %d is in progress: wait until it is complete",
 			old.Number)
 	}
@@ -162,53 +148,27 @@ func (c *BeginRotation) apply(t *tx) Result {
 	return (&SetKeys{Keys{Phase: Distributing, Latest: c.Next, Previous: &old}}).apply(t)
 }
 
+// SetKeys replaces the keys with later ones (see [Keys.Compare]), and is otherwise a no-op. It
+// advances a rotation, and records one again that an unsafe recovery has lost.
+type SetKeys struct {
+	Keys Keys `cbor:"1,keyasint,omitempty"`
+}
+
 func (c *SetKeys) apply(t *tx) Result {
 	k := c.Keys
 	if err := k.Validate(); err != nil {
 		return rejected(err)
 	}
-	if k.Compare(t.keys) <= 0 {
+	if k.Compare(t.meta.Keys) <= 0 {
 		return Result{}
 	}
-	if !bytes.Equal(k.Latest.CA, t.keys.Latest.CA) {
+	if !bytes.Equal(k.Latest.CA, t.meta.Keys.Latest.CA) {
 		for _, token := range t.tokens.all() {
 			if token.Role == "join" {
 				t.dropToken(token)
 			}
 		}
 	}
-	k.Latest = k.Latest.clone()
-	if k.Rotating() {
-		k.Previous = new(k.Previous.clone())
-	}
-	t.keys = k
+	t.meta.Keys = k
 	return Result{Changed: true}
-}
-
-func (*BeginRotation) kind() kind { return kindBeginRotation }
-func (*SetKeys) kind() kind       { return kindSetKeys }
-
-func (b *BeginRotation) fields(c *codec) { b.Next.fields(c) }
-func (s *SetKeys) fields(c *codec)       { s.Keys.fields(c) }
-
-func (k *Keys) fields(c *codec) {
-	c.u8((*uint8)(&k.Phase))
-	k.Latest.fields(c)
-	if c.w != nil && k.Previous == nil { // optional would store through the pointer
-		c.w.Bool(false)
-		return
-	}
-	optional(c, &k.Previous, func(c *codec, g *Generation) { g.fields(c) })
-}
-
-func (g *Generation) fields(c *codec) {
-	c.uint64(&g.Number)
-	c.time(&g.Created)
-	c.bytes(&g.CA)
-	c.bytes(&g.Secrets)
-	c.bool(&g.TeamTokens)
-	list(c, &g.Envelopes, func(c *codec, e *Envelope) {
-		c.node(&e.Node)
-		c.bytes(&e.Sealed)
-	})
 }

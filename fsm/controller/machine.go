@@ -14,7 +14,7 @@ type Machine struct{ state atomic.Pointer[State] }
 // New returns a machine with an empty state.
 func New() *Machine {
 	m := &Machine{}
-	m.state.Store(&State{nextReplica: 1, nextHunt: 1})
+	m.state.Store(&State{meta: initialMetadata})
 	return m
 }
 
@@ -41,7 +41,7 @@ func (m *Machine) Apply(entry []byte) (Result, error) {
 		return Result{}, err
 	}
 	t := &tx{State: *m.state.Load()}
-	t.version++
+	t.meta.Version++
 	res := t.apply(c)
 	if !res.Changed {
 		return res, nil
@@ -52,8 +52,8 @@ func (m *Machine) Apply(entry []byte) (Result, error) {
 		}
 	}
 	m.state.Store(&t.State)
-	if t.level > FeatureLevel {
-		return res, errLevel(t.level)
+	if t.meta.Level > FeatureLevel {
+		return res, errLevel(t.meta.Level)
 	}
 	return res, nil
 }
@@ -68,76 +68,11 @@ func errLevel(level uint32) error {
 // write through a slice or pointer. A rejected tx is discarded, which makes every command atomic.
 type tx struct{ State }
 
-// applier is a command that changes state with a type of its own, and has its handler next to it.
-type applier interface{ apply(*tx) Result }
-
 func (t *tx) apply(c Command) Result {
 	if _, first := Unwrap(c).(*Bootstrap); !first && !t.Bootstrapped() {
 		return reject(fsm.Unavailable, "the cluster is not bootstrapped yet: retry later")
 	}
-	switch c := c.(type) {
-	case *Bootstrap:
-		return t.bootstrap(c)
-	case applier:
-		return c.apply(t)
-	case *AddMember:
-		return t.addMember(c, false)
-	case *RemoveMember:
-		return t.removeMember(c)
-	case *RenewMember:
-		return t.renewMember(c)
-	case *NodeDown:
-		return t.setStates(c.Now, c.Nodes, Down)
-	case *NodeUp:
-		return t.setStates(c.Now, c.Nodes, Alive)
-	case *SetAdminState:
-		return t.setAdminState(c)
-	case *SetTargets:
-		return t.setTargets(c.Changes, nil)
-	case *ReuseReplicas:
-		return t.reuseReplicas(c)
-	case *Recover:
-		return t.recover(c)
-	case *Recreate:
-		return t.recreate(c)
-	case *MarkRecreated:
-		return t.markRecreated(c)
-	case *Resume:
-		return t.resume(c)
-	case *MarkBootstrapped:
-		return t.markBootstrapped(c)
-	case *PutChunk:
-		return t.putChunk(c)
-	case *CreateHunt:
-		return t.createHunt(c)
-	case *PutHunt:
-		return t.putHunt(c)
-	case *SetHuntState:
-		return t.setHuntState(c)
-	case *SetFreeze:
-		return t.setFreeze(c)
-	case *DeleteHunt:
-		return t.deleteHunt(c)
-	case *ForgetDeleted:
-		return t.forgetDeleted(c)
-	case *AddNotice:
-		return t.addNotice(c)
-	case *AddWebhook:
-		return t.addWebhook(c)
-	case *RemoveWebhook:
-		return t.removeWebhook(c)
-	case *SetWebhookProgress:
-		return t.setWebhookProgress(c)
-	case *CreateToken:
-		return t.createToken(c)
-	case *RevokeToken:
-		return t.revokeToken(c)
-	case *RegisterSnapshots:
-		return t.registerSnapshots(c)
-	case *SetFeatureLevel:
-		return t.setFeatureLevel(c)
-	}
-	panic(fmt.Sprintf("controller: no handler for %T", c))
+	return c.apply(t)
 }
 
 // reject returns the result of a command that violates a rule.
@@ -150,7 +85,7 @@ func rejected(err *fsm.Error) Result { return Result{Err: err} }
 
 // replica allocates the next replica incarnation.
 func (t *tx) replica() uint64 {
-	n := t.nextReplica
-	t.nextReplica++
+	n := t.meta.NextReplica
+	t.meta.NextReplica++
 	return n
 }

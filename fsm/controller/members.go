@@ -1,6 +1,33 @@
 package controller
 
-import "cairn/fsm"
+import (
+	"bytes"
+
+	"cairn/fsm"
+)
+
+// AddMember admits a node, or updates the addresses, name, zone, version and level of the member
+// with the same ID. Result.Incarnation is the incarnation of the member's controller replica,
+// which is allocated on admission.
+//
+// A new member needs a join token; the same command checks the token and consumes one use. An
+// existing member needs no token and consumes no use, so a join can be retried after a lost
+// response, but a token that it does present must pass [State.CheckJoinToken].
+//
+// Errors:
+//   - NotFound: the node is not a member and Token is empty.
+//   - Unauthenticated: the token is unknown or expired.
+//   - Forbidden: the token has another role or no uses left.
+//   - TooLarge: the cluster has MaxMembers members.
+//   - Conflict: a current member has the same name, the node has left the
+//     cluster, or it does not support the cluster's feature level.
+type AddMember struct {
+	Now    fsm.Time `cbor:"1,keyasint,omitempty"`
+	Member Member   `cbor:"2,keyasint,omitzero"`  // as in Bootstrap
+	Token  string   `cbor:"3,keyasint,omitempty"` // token ID
+}
+
+func (c *AddMember) apply(t *tx) Result { return t.addMember(c, false) }
 
 // addMember requires no token for a new member if proved is set.
 func (t *tx) addMember(c *AddMember, proved bool) Result {
@@ -12,9 +39,9 @@ func (t *tx) addMember(c *AddMember, proved bool) Result {
 		return rejected(err)
 	}
 	m.Level = max(m.Level, 1)
-	if m.Level < t.level {
+	if m.Level < t.meta.Level {
 		return reject(fsm.Conflict, "node %s supports only feature level %d, but the cluster is at %d: upgrade it",
-			m.Name, m.Level, t.level)
+			m.Name, m.Level, t.meta.Level)
 	}
 	old := t.members.get(m.ID)
 	if old != nil && old.State == Left {
@@ -110,7 +137,14 @@ func (t *tx) makeRoomForMember() *fsm.Error {
 	return nil
 }
 
-func (t *tx) removeMember(c *RemoveMember) Result {
+// RemoveMember marks a member as Left. It returns Conflict while any partition's target includes
+// the node. It is idempotent.
+type RemoveMember struct {
+	Now  fsm.Time   `cbor:"1,keyasint,omitempty"`
+	Node fsm.NodeID `cbor:"2,keyasint,omitempty"`
+}
+
+func (c *RemoveMember) apply(t *tx) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
 	}
@@ -134,7 +168,14 @@ func (t *tx) removeMember(c *RemoveMember) Result {
 	return Result{Changed: true}
 }
 
-func (t *tx) renewMember(c *RenewMember) Result {
+// RenewMember allocates a new incarnation for a member's controller replica whose log was
+// corrupted or lost, and returns it in Result.Incarnation.
+type RenewMember struct {
+	Now  fsm.Time   `cbor:"1,keyasint,omitempty"`
+	Node fsm.NodeID `cbor:"2,keyasint,omitempty"`
+}
+
+func (c *RenewMember) apply(t *tx) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
 	}
@@ -147,6 +188,24 @@ func (t *tx) renewMember(c *RenewMember) Result {
 	t.putMember(&m)
 	return Result{Incarnation: m.Incarnation, Changed: true}
 }
+
+// NodeDown records that members failed their heartbeat checks. Simultaneous failures share one
+// entry, and downtime is measured from Now. Members that are already down or have left are
+// unchanged. An unknown node returns NotFound.
+type NodeDown struct {
+	Now   fsm.Time     `cbor:"1,keyasint,omitempty"`
+	Nodes []fsm.NodeID `cbor:"2,keyasint,omitempty"`
+}
+
+func (c *NodeDown) apply(t *tx) Result { return t.setStates(c.Now, c.Nodes, Down) }
+
+// NodeUp is the inverse of NodeDown.
+type NodeUp struct {
+	Now   fsm.Time     `cbor:"1,keyasint,omitempty"`
+	Nodes []fsm.NodeID `cbor:"2,keyasint,omitempty"`
+}
+
+func (c *NodeUp) apply(t *tx) Result { return t.setStates(c.Now, c.Nodes, Alive) }
 
 // setStates implements NodeDown and NodeUp.
 func (t *tx) setStates(now fsm.Time, nodes []fsm.NodeID, state MemberState) Result {
@@ -174,7 +233,15 @@ func (t *tx) setStates(now fsm.Time, nodes []fsm.NodeID, state MemberState) Resu
 	return Result{Changed: changed}
 }
 
-func (t *tx) setAdminState(c *SetAdminState) Result {
+// SetAdminState sets a member's admin state. Leaving can be canceled until the member has left;
+// after that the command returns Conflict.
+type SetAdminState struct {
+	Now        fsm.Time   `cbor:"1,keyasint,omitempty"`
+	Node       fsm.NodeID `cbor:"2,keyasint,omitempty"`
+	AdminState AdminState `cbor:"3,keyasint,omitempty"`
+}
+
+func (c *SetAdminState) apply(t *tx) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
 	}
@@ -196,7 +263,7 @@ func (t *tx) setAdminState(c *SetAdminState) Result {
 
 func (t *tx) putMember(m *Member) {
 	t.members = t.members.with(m.ID, m)
-	t.membersVersion = t.version
+	t.meta.MembersVersion = t.meta.Version
 }
 
 // currentMember returns a member that has not left.
@@ -213,4 +280,56 @@ func (t *tx) currentMember(id fsm.NodeID) (*Member, *fsm.Error) {
 
 func errNoMember(id fsm.NodeID) *fsm.Error {
 	return fsm.Errorf(fsm.NotFound, "there is no node %.80q", id)
+}
+
+// AdmitMember is AddMember with two additions. An empty Token means that the proposer has verified
+// the node's proof of the shared secret. And the node may take the name of a member that is down,
+// which is renamed (see [ReplacedName]) and set to Leaving. That member is then decommissioned like
+// any other, so it stays until its replicas have been rebuilt.
+//
+// Besides the errors of AddMember, it returns Unavailable if Replaces is not down.
+type AdmitMember struct {
+	Now      fsm.Time   `cbor:"1,keyasint,omitempty"`
+	Member   Member     `cbor:"2,keyasint,omitzero"`
+	Token    string     `cbor:"3,keyasint,omitempty"`
+	Replaces fsm.NodeID `cbor:"4,keyasint,omitempty"` // ignored unless it is another current member with the same name
+}
+
+func (a *AdmitMember) apply(t *tx) Result {
+	old := t.members.get(a.Replaces)
+	if old != nil && old.State != Left && old.ID != a.Member.ID && old.Name == a.Member.Name {
+		if old.State != Down {
+			return reject(fsm.Unavailable, "the name %q is taken by node %s, which is not down", old.Name, old.ID)
+		}
+		former := *old
+		former.Name = ReplacedName(old.Name, old.ID)
+		former.AdminState = Leaving
+		if err := checkNameFree(&t.State, &former); err != nil {
+			return rejected(err)
+		}
+		t.putMember(&former)
+	}
+	return t.addMember(&AddMember{Now: a.Now, Member: a.Member, Token: a.Token}, true)
+}
+
+// ReplacedName returns the name of a member after another node has taken its own.
+func ReplacedName(name string, id fsm.NodeID) string {
+	suffix := "~" + string(id)
+	if len(name)+len(suffix) > MaxAddress {
+		return suffix
+	}
+	return name + suffix
+}
+
+// Replaced reports whether another node has taken the member's name.
+func (m *Member) Replaced() bool { return bytes.HasSuffix([]byte(m.Name), []byte("~"+m.ID)) }
+
+// checkNameFree returns Conflict if another current member has m's name.
+func checkNameFree(s *State, m *Member) *fsm.Error {
+	for id, other := range s.members.all() {
+		if id != m.ID && other.State != Left && other.Name == m.Name {
+			return fsm.Errorf(fsm.Conflict, "the name %q is taken by node %s: choose another name", m.Name, id)
+		}
+	}
+	return nil
 }

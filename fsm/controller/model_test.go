@@ -442,8 +442,8 @@ func sameState(t rapid.TB, c Command, s *State, w *model) {
 	documents := map[string]int{}
 	for i := range MaxUploads + 6 {
 		hash := sha256.Sum256(randomDocument(i))
-		if d := s.documents.get(string(hash[:])); d != nil && len(d.data) > 0 {
-			documents[string(randomDocument(i))] = len(d.data)
+		if d := s.documents.get(string(hash[:])); d != nil && len(d.Data) > 0 {
+			documents[string(randomDocument(i))] = len(d.Data)
 		}
 	}
 	for _, v := range []struct {

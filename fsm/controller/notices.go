@@ -16,56 +16,24 @@ const (
 
 // Notice is a message to a hunt's players. Its body is opaque.
 type Notice struct {
-	At   fsm.Time
-	Key  string // idempotency key
-	Body []byte
-}
-
-// AddNotice appends a notice to a hunt, without changing the hunt's version. The notices are
-// removed with the hunt. If the hunt has a notice with the key, the command is a no-op, or
-// KeyReused if the body differs.
-type AddNotice struct {
-	Hunt   fsm.HuntRef
-	Notice Notice
-}
-
-func (*AddNotice) kind() kind { return kindAddNotice }
-
-func (a *AddNotice) fields(c *codec) {
-	c.hunt(&a.Hunt.ID)
-	c.incarnation(&a.Hunt.Incarnation)
-	c.notice(&a.Notice)
-}
-
-func (c *codec) notice(n *Notice) {
-	c.time(&n.At)
-	c.string(&n.Key)
-	c.bytes(&n.Body)
+	At   fsm.Time `cbor:"1,keyasint,omitempty"`
+	Key  string   `cbor:"2,keyasint,omitempty"` // idempotency key
+	Body []byte   `cbor:"3,keyasint,omitempty"`
 }
 
 func (n *Notice) size() int { return len(n.Key) + len(n.Body) }
 
 // noticeList holds the notices of one hunt, oldest first.
 type noticeList struct {
-	hunt    fsm.Incarnation
-	notices []Notice
-	size    int // derived: the sum of the notices' sizes
-}
-
-func (l *noticeList) fields(c *codec) {
-	c.incarnation(&l.hunt)
-	list(c, &l.notices, (*codec).notice)
-	if c.r != nil {
-		for i := range l.notices {
-			l.size += l.notices[i].size()
-		}
-	}
+	Hunt    fsm.Incarnation `cbor:"1,keyasint,omitempty"`
+	Notices []Notice        `cbor:"2,keyasint,omitempty"`
+	size    int             `cbor:"-"` // derived: the sum of the notices' sizes
 }
 
 // Notices returns a hunt's notices, oldest first. The slice must not be modified.
 func (s *State) Notices(hunt fsm.Incarnation) []Notice {
 	if l := s.notices.get(hunt); l != nil {
-		return l.notices
+		return l.Notices
 	}
 	return nil
 }
@@ -77,7 +45,15 @@ func (s *State) noticeBytes() (size int) {
 	return size
 }
 
-func (t *tx) addNotice(c *AddNotice) Result {
+// AddNotice appends a notice to a hunt, without changing the hunt's version. The notices are
+// removed with the hunt. If the hunt has a notice with the key, the command is a no-op, or
+// KeyReused if the body differs.
+type AddNotice struct {
+	Hunt   fsm.HuntRef `cbor:"1,keyasint,omitempty"`
+	Notice Notice      `cbor:"2,keyasint,omitempty"`
+}
+
+func (c *AddNotice) apply(t *tx) Result {
 	n := c.Notice
 	h := t.hunts.get(c.Hunt.ID)
 	switch {
@@ -90,16 +66,16 @@ func (t *tx) addNotice(c *AddNotice) Result {
 	case h == nil || h.Incarnation != c.Hunt.Incarnation:
 		return rejected(errNoHunt(c.Hunt.ID))
 	}
-	l := noticeList{hunt: c.Hunt.Incarnation}
-	if old := t.notices.get(l.hunt); old != nil {
+	l := noticeList{Hunt: c.Hunt.Incarnation}
+	if old := t.notices.get(l.Hunt); old != nil {
 		l = *old
 	}
-	switch i := slices.IndexFunc(l.notices, func(old Notice) bool { return old.Key == n.Key }); {
-	case i >= 0 && bytes.Equal(l.notices[i].Body, n.Body):
+	switch i := slices.IndexFunc(l.Notices, func(old Notice) bool { return old.Key == n.Key }); {
+	case i >= 0 && bytes.Equal(l.Notices[i].Body, n.Body):
 		return Result{}
 	case i >= 0:
 		return reject(fsm.KeyReused, "the Idempotency-Key was used for a different notice; choose a new one")
-	case len(l.notices) >= MaxNotices:
+	case len(l.Notices) >= MaxNotices:
 		return reject(fsm.TooLarge, "the hunt has reached the limit of %d notices", MaxNotices)
 	case int64(l.size+n.size()) > h.NoticeBudget():
 		return reject(fsm.BudgetExceeded,
@@ -107,20 +83,19 @@ func (t *tx) addNotice(c *AddNotice) Result {
 	case t.noticeBytes()+n.size() > MaxNoticeBytes:
 		return reject(fsm.TooLarge, "the notices of all hunts have reached the limit of %d MiB: delete a hunt first",
 			MaxNoticeBytes>>20)
-	case len(l.notices) > 0: // the nodes' clocks differ
-		n.At = max(n.At, l.notices[len(l.notices)-1].At)
+	case len(l.Notices) > 0: // the nodes' clocks differ
+		n.At = max(n.At, l.Notices[len(l.Notices)-1].At)
 	}
-	n.Body = bytes.Clone(n.Body)
-	l.notices = append(slices.Clip(l.notices), n)
-	l.size = l.size + n.size()
-	t.notices = t.notices.with(l.hunt, &l)
+	l.Notices = append(slices.Clip(l.Notices), n)
+	l.size += n.size()
+	t.notices = t.notices.with(l.Hunt, &l)
 	return Result{Created: true, Changed: true}
 }
 
 func (s *State) checkNotices() error {
 	for hunt, l := range s.notices.all() {
-		if s.byIncarnation.get(hunt) == nil || len(l.notices) == 0 || len(l.notices) > MaxNotices {
-			return broken(14, "incarnation %d has %d notices", hunt, len(l.notices))
+		if s.byIncarnation.get(hunt) == nil || len(l.Notices) == 0 || len(l.Notices) > MaxNotices {
+			return broken(14, "incarnation %d has %d notices", hunt, len(l.Notices))
 		}
 	}
 	return nil

@@ -9,17 +9,10 @@ import (
 
 // Origin says from which backup a cluster was restored. It is zero if the cluster was bootstrapped.
 type Origin struct {
-	Cluster  string   // that took the backup
-	Backup   string   // its id
-	Started  fsm.Time // see Backup.Started
-	Restored fsm.Time
-}
-
-func (o *Origin) fields(c *codec) {
-	c.string(&o.Cluster)
-	c.string(&o.Backup)
-	c.time(&o.Started)
-	c.time(&o.Restored)
+	Cluster  string   `cbor:"1,keyasint,omitempty"` // that took the backup
+	Backup   string   `cbor:"2,keyasint,omitempty"` // its id
+	Started  fsm.Time `cbor:"3,keyasint,omitempty"` // see Backup.Started
+	Restored fsm.Time `cbor:"4,keyasint,omitempty"`
 }
 
 // NewCluster describes the cluster that a backup is restored into.
@@ -48,15 +41,15 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 	switch {
 	case !old.Bootstrapped():
 		return nil, fsm.Errorf(fsm.Invalid, "the controller's state is empty")
-	case !validName(c.Cluster) || c.Cluster == old.cluster:
+	case !validName(c.Cluster) || c.Cluster == old.meta.Cluster:
 		return nil, fsm.Errorf(fsm.Invalid, "a restored cluster needs a new id, not %.80q", c.Cluster)
 	}
 	t := &tx{State: *old}
 	now := c.Origin.Restored
 	m := c.Member
-	t.cluster = c.Cluster
-	t.created = now
-	t.keys = c.Keys
+	t.meta.Cluster = c.Cluster
+	t.meta.Created = now
+	t.meta.Keys = c.Keys
 	t.backups = Backups{Origin: c.Origin}
 	t.snapshots = sorted[fsm.PartitionID, Snapshot]{}
 	m.State = Alive

@@ -15,7 +15,7 @@ import (
 func TestPure(t *testing.T) {
 	allowed := []string{
 		"bufio", "bytes", "cmp", "crypto/sha256", "encoding/binary", "errors", "fmt", "io", "iter", "math", "slices",
-		"sync/atomic", "time", "unicode/utf8", "cairn/fsm", "cairn/fsm/audit", "cairn/fsm/wire",
+		"reflect", "sync/atomic", "time", "unicode/utf8", "cairn/fsm", "cairn/fsm/audit", "cairn/fsm/wire",
 	}
 	paths, err := filepath.Glob("*.go")
 	if err != nil || len(paths) == 0 {

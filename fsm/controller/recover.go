@@ -6,7 +6,25 @@ import (
 	"cairn/fsm"
 )
 
-func (t *tx) recover(c *Recover) Result {
+// Recover performs unsafe recovery of partitions that lost their quorum, atomically. Acknowledged
+// writes that the survivor's log lacks are lost. Each partition starts a new history with a single
+// replica: a new incarnation on the survivor's node that adopts the survivor's data. All earlier
+// replicas are fenced permanently.
+//
+// The survivor must be on a current member and must not be fenced (Invalid). The epoch must match
+// and the partition must be bootstrapped (Conflict).
+type Recover struct {
+	Partitions []Recovery `cbor:"1,keyasint,omitempty"`
+}
+
+// Recovery identifies one partition to recover and its surviving replica.
+type Recovery struct {
+	Partition fsm.PartitionID `cbor:"1,keyasint,omitempty"`
+	Epoch     uint64          `cbor:"2,keyasint,omitempty"`
+	Survivor  fsm.Replica     `cbor:"3,keyasint,omitempty"`
+}
+
+func (c *Recover) apply(t *tx) Result {
 	if len(c.Partitions) == 0 {
 		return reject(fsm.Invalid, "no partitions to recover")
 	}
@@ -26,7 +44,7 @@ func (t *tx) recover(c *Recover) Result {
 				r.Partition, row.Epoch, r.Epoch)
 		case !row.Bootstrapped:
 			return reject(fsm.Conflict, "partition %d is not bootstrapped yet", r.Partition)
-		case r.Survivor.Incarnation == 0 || r.Survivor.Incarnation >= t.nextReplica || row.Fenced(r.Survivor):
+		case r.Survivor.Incarnation == 0 || r.Survivor.Incarnation >= t.meta.NextReplica || row.Fenced(r.Survivor):
 			return reject(fsm.Invalid, "replica %s of partition %d was never allocated or is fenced",
 				r.Survivor, r.Partition)
 		}
@@ -45,7 +63,25 @@ func (t *tx) recover(c *Recover) Result {
 	return Result{Changed: true}
 }
 
-func (t *tx) recreate(c *Recreate) Result {
+// Recreate atomically replaces partitions that have no replica left with empty ones. All their
+// data is lost. Each partition starts a new history with a single empty replica on Node, and all
+// earlier replicas are fenced permanently. The partition is not bootstrapped until MarkRecreated,
+// and may be recreated again in the meantime.
+//
+// It returns Conflict if the epoch does not match, the target includes a live member, Node is not
+// alive, or the initial bootstrap has not finished.
+type Recreate struct {
+	Partitions []Recreation `cbor:"1,keyasint,omitempty"`
+}
+
+// Recreation identifies one partition to recreate and the node that will host it.
+type Recreation struct {
+	Partition fsm.PartitionID `cbor:"1,keyasint,omitempty"`
+	Epoch     uint64          `cbor:"2,keyasint,omitempty"`
+	Node      fsm.NodeID      `cbor:"3,keyasint,omitempty"`
+}
+
+func (c *Recreate) apply(t *tx) Result {
 	if len(c.Partitions) == 0 {
 		return reject(fsm.Invalid, "no partitions to recreate")
 	}
@@ -98,7 +134,15 @@ func (t *tx) checkRecreate(row *Partition, node fsm.NodeID) *fsm.Error {
 	return err
 }
 
-func (t *tx) markRecreated(c *MarkRecreated) Result {
+// MarkRecreated records that a replica bootstrapped the Raft group of a recreated partition, so
+// that it never does so again. Any replica other than the one allocated by the latest Recreate
+// gets Conflict. The command increments the epoch and is idempotent.
+type MarkRecreated struct {
+	Partition fsm.PartitionID `cbor:"1,keyasint,omitempty"`
+	Replica   fsm.Replica     `cbor:"2,keyasint,omitempty"`
+}
+
+func (c *MarkRecreated) apply(t *tx) Result {
 	if int(c.Partition) >= len(t.partitions) {
 		return rejected(errNoPartition(c.Partition))
 	}
@@ -114,4 +158,61 @@ func (t *tx) markRecreated(c *MarkRecreated) Result {
 	row.Epoch++
 	t.putTable(rows)
 	return Result{Changed: true}
+}
+
+// Resume starts a new history of the controller's log from one member's copy, after a majority of
+// the voters is permanently lost. Entries missing from that copy may have allocated numbers, so
+// every counter, version and epoch advances by Skip to prevent reuse. Every current member gets a
+// new controller incarnation, Node first (Result.Incarnation), and the old ones are fenced
+// permanently.
+//
+// Resume is never proposed. Recovery applies it directly to the copy and stores the result as the
+// first snapshot of the new history.
+type Resume struct {
+	Now  fsm.Time   `cbor:"1,keyasint,omitempty"`
+	Node fsm.NodeID `cbor:"2,keyasint,omitempty"` // the member that holds the copy
+	Skip uint64     `cbor:"3,keyasint,omitempty"` // 1 to MaxSkip; must exceed what the lost entries can have allocated
+}
+
+// MaxSkip bounds Resume.Skip so that counters stay far from overflow.
+const MaxSkip = 1 << 52
+
+// apply advances every counter and version before it allocates from them.
+func (c *Resume) apply(t *tx) Result {
+	switch {
+	case c.Now <= 0:
+		return rejected(errNoTime)
+	case c.Skip == 0 || c.Skip > MaxSkip:
+		return reject(fsm.Invalid, "the skip must be 1 to %d, got %d", uint64(MaxSkip), c.Skip)
+	}
+	if _, err := t.currentMember(c.Node); err != nil {
+		return rejected(err)
+	}
+	t.meta.Version += c.Skip
+	t.meta.NextReplica += c.Skip
+	t.meta.NextHunt += fsm.Incarnation(c.Skip)
+	survivor := t.replica()
+	for _, old := range t.members.all() {
+		if old.State == Left {
+			continue
+		}
+		m := *old
+		if m.ID == c.Node {
+			m.Incarnation = survivor
+		} else {
+			m.Incarnation = t.replica()
+		}
+		t.putMember(&m)
+	}
+	for _, old := range t.hunts.all() {
+		h := *old
+		h.Version += c.Skip
+		t.storeHunt(&h)
+	}
+	rows := slices.Clone(t.partitions)
+	for i := range rows {
+		rows[i].Epoch += c.Skip
+	}
+	t.putTable(rows)
+	return Result{Incarnation: survivor, Changed: true}
 }

@@ -6,9 +6,9 @@ import "fmt"
 // logs for every formatting verb. String methods would not do, because %d and %#v bypass them.
 
 // Format prints a summary without secrets.
-func (f Bootstrap) Format(s fmt.State, _ rune) {
+func (c Bootstrap) Format(s fmt.State, _ rune) {
 	fmt.Fprintf(s, "bootstrap cluster %q at %s by node %q with %d partitions and %d tokens",
-		f.Cluster, f.Now, f.Member.ID, f.Partitions, len(f.Tokens))
+		c.Cluster, c.Now, c.Member.ID, c.Partitions, len(c.Tokens))
 }
 
 // Format prints the token's permissions without its hash.
@@ -26,12 +26,12 @@ func (k Token) Format(s fmt.State, _ rune) {
 }
 
 // Format prints the chunk's position without its data.
-func (p PutChunk) Format(s fmt.State, _ rune) {
-	fmt.Fprintf(s, "%d bytes at %d of %d of document %x", len(p.Data), p.Off, p.Total, p.Hash[:4])
+func (c PutChunk) Format(s fmt.State, _ rune) {
+	fmt.Fprintf(s, "%d bytes at %d of %d of document %x", len(c.Data), c.Off, c.Total, c.Hash[:4])
 }
 
 // Format prints only the sizes of the tables.
 func (s State) Format(f fmt.State, _ rune) {
 	fmt.Fprintf(f, "controller state %d of cluster %q: %d members, %d partitions, %d hunts, %d tokens",
-		s.version, s.cluster, s.members.len(), len(s.partitions), s.hunts.len(), s.tokens.len())
+		s.meta.Version, s.meta.Cluster, s.members.len(), len(s.partitions), s.hunts.len(), s.tokens.len())
 }

@@ -10,23 +10,9 @@ import (
 // stores the moves as the Rewind of a new version, with which they reach the partitions. It is
 // PreconditionFailed unless the hunt has version IfVersion, so a retry moves nothing twice.
 type RewindHunt struct {
-	Hunt      fsm.HuntRef
-	IfVersion uint64
-	Moves     []fsm.Move
-}
-
-func (*RewindHunt) kind() kind { return kindRewindHunt }
-
-func (r *RewindHunt) fields(c *codec) {
-	c.hunt(&r.Hunt.ID)
-	c.incarnation(&r.Hunt.Incarnation)
-	c.uint64(&r.IfVersion)
-	list(c, &r.Moves, (*codec).move)
-}
-
-func (c *codec) move(m *fsm.Move) {
-	c.time(&m.From)
-	c.time(&m.To)
+	Hunt      fsm.HuntRef `cbor:"1,keyasint,omitempty"`
+	IfVersion uint64      `cbor:"2,keyasint,omitempty"`
+	Moves     []fsm.Move  `cbor:"3,keyasint,omitempty"`
 }
 
 func (r *RewindHunt) apply(t *tx) Result {
@@ -50,9 +36,9 @@ func (r *RewindHunt) apply(t *tx) Result {
 	t.storeHunt(h)
 	if sent := t.notices.get(h.Incarnation); sent != nil {
 		moved := *sent
-		moved.notices = slices.Clone(sent.notices)
-		for i := range moved.notices {
-			moved.notices[i].At = rewind.Apply(moved.notices[i].At)
+		moved.Notices = slices.Clone(sent.Notices)
+		for i := range moved.Notices {
+			moved.Notices[i].At = rewind.Apply(moved.Notices[i].At)
 		}
 		t.notices = t.notices.with(h.Incarnation, &moved)
 	}
@@ -77,7 +63,7 @@ func Timestamps(s *State, h Hunt) (all []fsm.Time) {
 		all = append(all, *at)
 	}
 	if sent := s.notices.get(h.Incarnation); sent != nil {
-		for _, n := range sent.notices {
+		for _, n := range sent.Notices {
 			all = append(all, n.At)
 		}
 	}

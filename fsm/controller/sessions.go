@@ -13,32 +13,21 @@ const MaxSessions = 32
 // Session is a browser's sign-in with a stored token. It is removed with that token. The caller decides
 // when a session has expired; the machine removes none by time, so a wrong clock ends none permanently.
 type Session struct {
-	Hash    [32]byte // SHA-256 of the cookie's value
-	KeyHash [32]byte // SHA-256 of the key that must accompany the cookie; zero if there is none
-	Renewed fsm.Time
-}
-
-func (c *codec) session(s *Session) {
-	c.hash(&s.Hash)
-	c.hash(&s.KeyHash)
-	c.time(&s.Renewed)
+	Hash    [32]byte `cbor:"1,keyasint,omitzero"` // SHA-256 of the cookie's value
+	KeyHash [32]byte `cbor:"2,keyasint,omitzero"` // SHA-256 of the key that must accompany the cookie; zero if there is none
+	Renewed fsm.Time `cbor:"3,keyasint,omitempty"`
 }
 
 // sessionList holds the sessions of one token, least recently renewed first.
 type sessionList struct {
-	token    string
-	sessions []Session
-}
-
-func (l *sessionList) fields(c *codec) {
-	c.string(&l.token)
-	list(c, &l.sessions, (*codec).session)
+	Token    string    `cbor:"1,keyasint,omitempty"`
+	Sessions []Session `cbor:"2,keyasint,omitempty"`
 }
 
 // Session returns a session of the token with the given ID.
 func (s *State) Session(token string, hash [32]byte) (Session, bool) {
 	if l := s.sessions.get(token); l != nil {
-		for _, session := range l.sessions {
+		for _, session := range l.Sessions {
 			if session.Hash == hash {
 				return session, true
 			}
@@ -53,7 +42,7 @@ func (s *State) otherSessions(token string, hash [32]byte) []Session {
 	if l == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(l.sessions), func(s Session) bool { return s.Hash == hash })
+	return slices.DeleteFunc(slices.Clone(l.Sessions), func(s Session) bool { return s.Hash == hash })
 }
 
 // putSession makes s the most recently renewed session of a token.
@@ -68,15 +57,8 @@ func (t *tx) putSession(token string, s Session) {
 // CreateSession stores a session. It returns Unauthenticated if the token does not exist, and is a no-op
 // if the session does.
 type CreateSession struct {
-	Token   string // ID
-	Session Session
-}
-
-func (*CreateSession) kind() kind { return kindCreateSession }
-
-func (s *CreateSession) fields(c *codec) {
-	c.string(&s.Token)
-	c.session(&s.Session)
+	Token   string  `cbor:"1,keyasint,omitempty"` // ID
+	Session Session `cbor:"2,keyasint,omitzero"`
 }
 
 func (s *CreateSession) apply(t *tx) Result {
@@ -92,17 +74,9 @@ func (s *CreateSession) apply(t *tx) Result {
 
 // RenewSession sets a session's Renewed. It is a no-op for a missing session, so it cannot undo a sign-out.
 type RenewSession struct {
-	Now   fsm.Time
-	Token string // ID
-	Hash  [32]byte
-}
-
-func (*RenewSession) kind() kind { return kindRenewSession }
-
-func (r *RenewSession) fields(c *codec) {
-	c.time(&r.Now)
-	c.string(&r.Token)
-	c.hash(&r.Hash)
+	Now   fsm.Time `cbor:"1,keyasint,omitempty"`
+	Token string   `cbor:"2,keyasint,omitempty"` // ID
+	Hash  [32]byte `cbor:"3,keyasint,omitzero"`
 }
 
 func (r *RenewSession) apply(t *tx) Result {
@@ -117,15 +91,8 @@ func (r *RenewSession) apply(t *tx) Result {
 
 // RevokeSession removes a session. It is idempotent.
 type RevokeSession struct {
-	Token string // ID
-	Hash  [32]byte
-}
-
-func (*RevokeSession) kind() kind { return kindRevokeSession }
-
-func (r *RevokeSession) fields(c *codec) {
-	c.string(&r.Token)
-	c.hash(&r.Hash)
+	Token string   `cbor:"1,keyasint,omitempty"` // ID
+	Hash  [32]byte `cbor:"2,keyasint,omitzero"`
 }
 
 func (r *RevokeSession) apply(t *tx) Result {
@@ -142,8 +109,8 @@ func (r *RevokeSession) apply(t *tx) Result {
 
 func (s *State) checkSessions() error {
 	for token, l := range s.sessions.all() {
-		if s.tokens.get(token) == nil || len(l.sessions) == 0 || len(l.sessions) > MaxSessions {
-			return broken(18, "%d sessions of token %.64q", len(l.sessions), token)
+		if s.tokens.get(token) == nil || len(l.Sessions) == 0 || len(l.Sessions) > MaxSessions {
+			return broken(18, "%d sessions of token %.64q", len(l.Sessions), token)
 		}
 	}
 	return nil

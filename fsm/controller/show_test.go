@@ -44,7 +44,7 @@ func show(s *State, what string) string {
 		var lines []string
 		for hash, d := range s.documents.all() {
 			lines = append(lines, fmt.Sprintf("%s %d/%d refs=%d idle=%d\n",
-				names[hash], len(d.data), d.total, d.refs, d.idle))
+				names[hash], len(d.Data), d.Total, d.refs, d.Idle))
 		}
 		slices.Sort(lines)
 		b.WriteString(strings.Join(lines, ""))

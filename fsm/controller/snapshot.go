@@ -21,83 +21,160 @@ import (
 // checksum.
 const (
 	snapshotHeader = "cairn controller snapshot 1\n"
-	recordHeader   = 5                               // bytes of tag and length
-	maxRecord      = max(maxField, audit.MaxEncoded) // largest body: a document and its metadata, or the audit log
+	recordHeader   = 5                                        // bytes of tag and length
+	maxRecord      = max(MaxDocument+1<<10, audit.MaxEncoded) // largest body: a document and its metadata, or the audit log
 	snapshotBuffer = 64 << 10
 )
 
-// Record tags. Values are persisted: append only, or change the format version.
+// Record tags. A value is never changed or reused.
 const (
-	tagCluster uint8 = iota + 1
-	tagMember
-	tagPartition
-	tagHunt
-	tagDeleted
-	tagDocument
-	tagToken
-	tagSnapshot
-	tagNotices
-	tagWebhook
-	tagBackups
-	tagAudit
-	tagSessions
-	tagUnused
-
-	tagEnd uint8 = 255 // fixed, so that appending a tag leaves older snapshots valid
+	tagCluster   uint8 = 1
+	tagMember    uint8 = 2
+	tagPartition uint8 = 3
+	tagHunt      uint8 = 4
+	tagDeleted   uint8 = 5
+	tagDocument  uint8 = 6
+	tagToken     uint8 = 7
+	tagSnapshot  uint8 = 8
+	tagNotices   uint8 = 9
+	tagWebhook   uint8 = 10
+	tagBackups   uint8 = 11
+	tagAudit     uint8 = 12
+	tagSessions  uint8 = 13
+	tagEnd       uint8 = 255
 )
+
+// section is the part of a State that is stored in the records of one tag.
+type section struct {
+	write func(emit func(body []byte))
+	read  func(body []byte) error
+}
+
+// sections returns the stored parts of s, indexed by tag.
+func (s *State) sections() []section {
+	return []section{
+		tagCluster:   single(&s.meta, func() bool { return s.meta.NextReplica == 0 }),
+		tagMember:    table(&s.members, func(m *Member) fsm.NodeID { return m.ID }),
+		tagPartition: list(&s.partitions),
+		tagHunt:      table(&s.hunts, func(h *Hunt) fsm.HuntID { return h.ID }),
+		tagDeleted:   table(&s.deleted, func(h *Hunt) fsm.Incarnation { return h.Incarnation }),
+		tagDocument:  table(&s.documents, func(d *document) string { return string(d.Hash[:]) }),
+		tagToken:     table(&s.tokens, func(k *Token) string { return k.ID }),
+		tagSnapshot:  table(&s.snapshots, func(e *Snapshot) fsm.PartitionID { return e.Partition }),
+		tagNotices:   table(&s.notices, func(l *noticeList) fsm.Incarnation { return l.Hunt }),
+		tagWebhook:   table(&s.webhooks, func(w *Webhook) string { return w.ID }),
+		tagBackups:   single(&s.backups, func() bool { return s.backups.empty() }),
+		tagAudit:     auditSection(&s.audit),
+		tagSessions:  table(&s.sessions, func(l *sessionList) string { return l.Token }),
+	}
+}
+
+var errEmptyOrRepeated = fmt.Errorf("%w: the record is empty or repeated", wire.ErrMalformed)
+
+// single stores a value in one record, unless it is empty.
+func single[V any](v *V, empty func() bool) section {
+	return section{
+		write: func(emit func([]byte)) {
+			if !empty() {
+				emit(wire.Marshal(v))
+			}
+		},
+		read: func(body []byte) error {
+			if !empty() {
+				return errEmptyOrRepeated
+			}
+			err := unmarshalCanonical(body, v)
+			if err == nil && empty() {
+				return errEmptyOrRepeated
+			}
+			return err
+		},
+	}
+}
+
+// list stores each element in a record.
+func list[V any](elements *[]V) section {
+	return section{
+		write: func(emit func([]byte)) {
+			for _, v := range *elements {
+				emit(wire.Marshal(&v))
+			}
+		},
+		read: func(body []byte) error {
+			var v V
+			err := unmarshalCanonical(body, &v)
+			*elements = append(*elements, v)
+			return err
+		},
+	}
+}
+
+// table stores each row in a record.
+func table[K cmp.Ordered, V any](rows *sorted[K, V], key func(*V) K) section {
+	return section{
+		write: func(emit func([]byte)) {
+			for _, v := range rows.all() {
+				emit(wire.Marshal(v))
+			}
+		},
+		read: func(body []byte) error {
+			v := new(V)
+			if err := unmarshalCanonical(body, v); err != nil {
+				return err
+			}
+			if !rows.push(key(v), v) {
+				return fmt.Errorf("%w: key out of order", wire.ErrMalformed)
+			}
+			return nil
+		},
+	}
+}
+
+// auditSection stores the audit log in its own encoding, unless it is empty.
+func auditSection(log *audit.Log) section {
+	return section{
+		write: func(emit func([]byte)) {
+			if log.Len() > 0 {
+				var w wire.Writer
+				log.Append(&w)
+				emit(w.B)
+			}
+		},
+		read: func(body []byte) error {
+			if log.Len() > 0 {
+				return errEmptyOrRepeated
+			}
+			r := wire.NewReader(body)
+			*log = audit.ReadLog(r)
+			if r.Err() == nil && log.Len() == 0 {
+				return errEmptyOrRepeated
+			}
+			return r.Done()
+		},
+	}
+}
 
 // WriteTo writes a snapshot of s, including documents, and returns the number of bytes written. It
 // buffers one document at a time.
 func (s *State) WriteTo(w io.Writer) (int64, error) {
-	count := &countingWriter{w: w}
-	buf := bufio.NewWriterSize(count, snapshotBuffer)
-	buf.WriteString(snapshotHeader)
-	r := &recorder{w: buf}
-	r.record(tagCluster, s.fields)
-	for _, m := range s.members.all() {
-		r.record(tagMember, m.fields)
+	buf := bufio.NewWriterSize(w, snapshotBuffer) // errors are sticky, so Flush reports them
+	n, _ := buf.WriteString(snapshotHeader)
+	size := int64(n)
+	record := func(tag uint8, body []byte) {
+		head, _ := buf.Write(binary.LittleEndian.AppendUint32([]byte{tag}, uint32(len(body))))
+		rest, _ := buf.Write(body)
+		size += int64(head + rest)
 	}
-	for i := range s.partitions {
-		r.record(tagPartition, s.partitions[i].fields)
+	for tag, part := range s.sections() {
+		if part.write != nil {
+			part.write(func(body []byte) { record(uint8(tag), body) })
+		}
 	}
-	for _, h := range s.hunts.all() {
-		r.record(tagHunt, h.fields)
-	}
-	for _, h := range s.deleted.all() {
-		r.record(tagDeleted, h.fields)
-	}
-	for hash, d := range s.documents.all() {
-		r.record(tagDocument, func(c *codec) {
-			c.w.Raw([]byte(hash))
-			d.fields(c)
-		})
-	}
-	for _, k := range s.tokens.all() {
-		r.record(tagToken, k.fields)
-	}
-	for _, e := range s.snapshots.all() {
-		r.record(tagSnapshot, e.fields)
-	}
-	for _, l := range s.notices.all() {
-		r.record(tagNotices, l.fields)
-	}
-	for _, w := range s.webhooks.all() {
-		r.record(tagWebhook, w.fields)
-	}
-	if !s.backups.empty() {
-		r.record(tagBackups, s.backups.fields)
-	}
-	if s.audit.Len() > 0 {
-		r.record(tagAudit, s.auditFields)
-	}
-	for _, l := range s.sessions.all() {
-		r.record(tagSessions, l.fields)
-	}
-	r.record(tagEnd, func(*codec) {})
+	record(tagEnd, nil)
 	if err := buf.Flush(); err != nil {
-		return count.n, fmt.Errorf("write controller snapshot: %w", err)
+		return size - int64(buf.Buffered()), fmt.Errorf("write controller snapshot: %w", err)
 	}
-	return count.n, nil
+	return size, nil
 }
 
 // Hash returns the SHA-256 of the snapshot of s. It is equal on replicas that have applied the
@@ -108,53 +185,6 @@ func (s *State) Hash() [32]byte {
 		panic(err) // writing to a hash cannot fail
 	}
 	return [32]byte(h.Sum(nil))
-}
-
-// recorder frames records. Write errors are sticky in w.
-type recorder struct {
-	w   *bufio.Writer
-	buf wire.Writer
-}
-
-func (r *recorder) record(tag uint8, fields func(*codec)) {
-	r.buf.B = append(r.buf.B[:0], tag, 0, 0, 0, 0)
-	fields(&codec{w: &r.buf})
-	binary.LittleEndian.PutUint32(r.buf.B[1:], uint32(len(r.buf.B)-recordHeader))
-	r.w.Write(r.buf.B)
-}
-
-type countingWriter struct {
-	w io.Writer
-	n int64
-}
-
-func (c *countingWriter) Write(b []byte) (int, error) {
-	n, err := c.w.Write(b)
-	c.n += int64(n)
-	return n, err
-}
-
-// fields visits the fields that are not tables.
-func (s *State) fields(c *codec) {
-	c.uint64(&s.version)
-	c.uint64(&s.tableVersion)
-	c.uint64(&s.membersVersion)
-	c.uint64(&s.catalogVersion)
-	c.string(&s.cluster)
-	c.time(&s.created)
-	c.uint32(&s.slotVersion)
-	c.uint32(&s.level)
-	c.settings(&s.settings)
-	s.keys.fields(c)
-	c.uint64(&s.nextReplica)
-	c.incarnation(&s.nextHunt)
-}
-
-// fields visits the persisted fields. refs is derived from the hunts.
-func (d *document) fields(c *codec) {
-	c.int(&d.total)
-	c.uint64(&d.idle)
-	c.bytes(&d.data)
 }
 
 // Restore reads a whole snapshot and returns a machine with its state. It rejects a non-canonical
@@ -178,15 +208,20 @@ func readState(r *bufio.Reader) (*State, error) {
 		return nil, errors.New("not a controller snapshot, or an unsupported version")
 	}
 	s := &State{}
-	for last := uint8(0); last != tagEnd; {
+	sections := s.sections()
+	var last uint8
+	for {
 		tag, body, err := readRecord(r)
 		if err != nil {
 			return nil, err
 		}
-		if tag < last || tag >= tagUnused && tag != tagEnd || (tag == tagCluster) != (last == 0) {
+		if tag == tagEnd && len(body) == 0 && last != 0 {
+			break
+		}
+		if tag < last || int(tag) >= len(sections) || (tag == tagCluster) != (last == 0) {
 			return nil, fmt.Errorf("%w: record of tag %d after one of tag %d", wire.ErrMalformed, tag, last)
 		}
-		if err := s.readBody(tag, wire.NewReader(body)); err != nil {
+		if err := sections[tag].read(body); err != nil {
 			return nil, fmt.Errorf("record of tag %d: %w", tag, err)
 		}
 		last = tag
@@ -194,8 +229,13 @@ func readState(r *bufio.Reader) (*State, error) {
 	if _, err := r.ReadByte(); err != io.EOF {
 		return nil, errors.Join(err, fmt.Errorf("%w: bytes after the last record", wire.ErrMalformed))
 	}
-	if s.level > FeatureLevel {
-		return nil, errLevel(s.level)
+	if s.meta.Level > FeatureLevel {
+		return nil, errLevel(s.meta.Level)
+	}
+	for _, d := range s.documents.all() {
+		if d.complete() && sha256.Sum256(d.Data) != d.Hash {
+			return nil, fmt.Errorf("%w: document %x does not match its hash", wire.ErrMalformed, d.Hash)
+		}
 	}
 	s.derive()
 	return s, s.check()
@@ -215,63 +255,4 @@ func readRecord(r *bufio.Reader) (tag uint8, body []byte, err error) {
 		return 0, nil, fmt.Errorf("read a record of %d bytes: %w", n, err)
 	}
 	return head[0], body, nil
-}
-
-// readBody adds one record to s.
-func (s *State) readBody(tag uint8, r *wire.Reader) error {
-	c := &codec{r: r}
-	ordered := true
-	switch tag {
-	case tagCluster:
-		s.fields(c)
-	case tagMember:
-		ordered = pushRecord(c, &s.members, (*Member).fields, func(m *Member) fsm.NodeID { return m.ID })
-	case tagPartition:
-		var p Partition
-		p.fields(c)
-		s.partitions = append(s.partitions, p)
-	case tagHunt:
-		ordered = pushRecord(c, &s.hunts, (*Hunt).fields, func(h *Hunt) fsm.HuntID { return h.ID })
-	case tagDeleted:
-		ordered = pushRecord(c, &s.deleted, (*Hunt).fields, func(h *Hunt) fsm.Incarnation { return h.Incarnation })
-	case tagDocument:
-		var hash [32]byte
-		d := &document{}
-		c.hash(&hash)
-		d.fields(c)
-		ordered = s.documents.push(string(hash[:]), d)
-		if d.complete() && sha256.Sum256(d.data) != hash {
-			r.Fail("document %x does not match its hash", hash)
-		}
-	case tagToken:
-		ordered = pushRecord(c, &s.tokens, (*Token).fields, func(k *Token) string { return k.ID })
-	case tagSnapshot:
-		ordered = pushRecord(c, &s.snapshots, (*Snapshot).fields,
-			func(e *Snapshot) fsm.PartitionID { return e.Partition })
-	case tagNotices:
-		ordered = pushRecord(c, &s.notices, (*noticeList).fields, func(l *noticeList) fsm.Incarnation { return l.hunt })
-	case tagSessions:
-		ordered = pushRecord(c, &s.sessions, (*sessionList).fields, func(l *sessionList) string { return l.token })
-	case tagAudit:
-		s.auditFields(c)
-	case tagWebhook:
-		ordered = pushRecord(c, &s.webhooks, (*Webhook).fields, func(w *Webhook) string { return w.ID })
-	case tagBackups:
-		ordered = s.backups.empty()
-		s.backups.fields(c)
-		if s.backups.empty() {
-			r.Fail("an empty backup catalog")
-		}
-	}
-	if !ordered {
-		r.Fail("key out of order")
-	}
-	return r.Done()
-}
-
-// pushRecord reads one row of a table.
-func pushRecord[K cmp.Ordered, V any](c *codec, to *sorted[K, V], fields func(*V, *codec), key func(*V) K) bool {
-	v := new(V)
-	fields(v, c)
-	return to.push(key(v), v)
 }

@@ -10,8 +10,8 @@ import (
 // Seed says where the first replicas of a new partition get their state: from the outgoing state
 // of their node's replica of the parent. It is zero once a majority of them has it.
 type Seed struct {
-	Parent fsm.PartitionID
-	Split  uint64 // the id of the split in the parent's log; never 0
+	Parent fsm.PartitionID `cbor:"1,keyasint,omitempty"`
+	Split  uint64          `cbor:"2,keyasint,omitempty"` // the id of the split in the parent's log; never 0
 }
 
 // Splitting reports whether the partition is between PublishSplit and FinishSplit. Its target is
@@ -25,24 +25,10 @@ func (p *Partition) Splitting() bool { return p.Seed.Split != 0 }
 // It is a no-op if a partition begins at At, and a Conflict if another partition owns that slot or
 // the parent is Splitting itself. It is TooLarge if there are MaxPartitions.
 type PublishSplit struct {
-	Seed   Seed
-	At     fsm.Slot
-	Voters []fsm.NodeID
-	Leader fsm.NodeID
-}
-
-func (*PublishSplit) kind() kind { return kindPublishSplit }
-
-func (s *PublishSplit) fields(c *codec) {
-	s.Seed.fields(c)
-	c.uint16((*uint16)(&s.At))
-	list(c, &s.Voters, (*codec).node)
-	c.node(&s.Leader)
-}
-
-func (s *Seed) fields(c *codec) {
-	c.partition(&s.Parent)
-	c.uint64(&s.Split)
+	Seed   Seed         `cbor:"1,keyasint,omitempty"`
+	At     fsm.Slot     `cbor:"2,keyasint,omitempty"`
+	Voters []fsm.NodeID `cbor:"3,keyasint,omitempty"`
+	Leader fsm.NodeID   `cbor:"4,keyasint,omitempty"`
 }
 
 func (s *PublishSplit) apply(t *tx) Result {
@@ -63,10 +49,9 @@ func (s *PublishSplit) apply(t *tx) Result {
 
 // FinishSplit records that a majority of a new partition's replicas has its first state, so that
 // the parent can discard it. It is idempotent.
-type FinishSplit struct{ Partition fsm.PartitionID }
-
-func (*FinishSplit) kind() kind        { return kindFinishSplit }
-func (f *FinishSplit) fields(c *codec) { c.partition(&f.Partition) }
+type FinishSplit struct {
+	Partition fsm.PartitionID `cbor:"1,keyasint,omitempty"`
+}
 
 func (f *FinishSplit) apply(t *tx) Result {
 	switch row, ok := t.Partition(f.Partition); {
@@ -86,19 +71,10 @@ func (f *FinishSplit) apply(t *tx) Result {
 // recovery of the controller. It is a Conflict unless the partition has the next id: a partition's
 // first slot never changes, so restoring the rows in order repeats the lost splits.
 type RestorePartition struct {
-	Partition fsm.PartitionID
-	First     fsm.Slot
-	Voters    []fsm.Replica // those on nodes that are not members are left out
-	Leader    fsm.NodeID
-}
-
-func (*RestorePartition) kind() kind { return kindRestorePartition }
-
-func (r *RestorePartition) fields(c *codec) {
-	c.partition(&r.Partition)
-	c.uint16((*uint16)(&r.First))
-	list(c, &r.Voters, (*codec).replica)
-	c.node(&r.Leader)
+	Partition fsm.PartitionID `cbor:"1,keyasint,omitempty"`
+	First     fsm.Slot        `cbor:"2,keyasint,omitempty"`
+	Voters    []fsm.Replica   `cbor:"3,keyasint,omitempty"` // those on nodes that are not members are left out
+	Leader    fsm.NodeID      `cbor:"4,keyasint,omitempty"`
 }
 
 func (r *RestorePartition) apply(t *tx) Result {
@@ -113,7 +89,7 @@ func (r *RestorePartition) apply(t *tx) Result {
 		taken := slices.ContainsFunc(row.Target, func(o TargetReplica) bool {
 			return o.Replica.Incarnation == v.Incarnation
 		})
-		if v.Incarnation == 0 || v.Incarnation >= t.nextReplica || taken || t.inUse(v.Incarnation) {
+		if v.Incarnation == 0 || v.Incarnation >= t.meta.NextReplica || taken || t.inUse(v.Incarnation) {
 			return reject(fsm.Invalid, "replica %s was never allocated or is in use", v)
 		}
 		row.Target = append(row.Target, TargetReplica{v, true})

@@ -46,37 +46,37 @@ func (d AdminState) String() string {
 
 // Member is a node of the cluster.
 type Member struct {
-	ID          fsm.NodeID
-	Name        string
-	Address     string // host:port for peer traffic
-	HTTP        string // host:port of the API
-	Zone        string
-	Version     string // build version
-	Level       uint32 // highest supported feature level, at least 1
-	State       MemberState
-	Since       fsm.Time // when State last changed
-	AdminState  AdminState
-	Incarnation uint64 // of its controller replica
-	Joined      fsm.Time
-	PublicKey   [32]byte // for the envelopes of a rotation; fixed at admission
+	ID          fsm.NodeID  `cbor:"1,keyasint,omitempty"`
+	Name        string      `cbor:"2,keyasint,omitempty"`
+	Address     string      `cbor:"3,keyasint,omitempty"` // host:port for peer traffic
+	HTTP        string      `cbor:"4,keyasint,omitempty"` // host:port of the API
+	Zone        string      `cbor:"5,keyasint,omitempty"`
+	Version     string      `cbor:"6,keyasint,omitempty"` // build version
+	Level       uint32      `cbor:"7,keyasint,omitempty"` // highest supported feature level, at least 1
+	State       MemberState `cbor:"8,keyasint,omitempty"`
+	Since       fsm.Time    `cbor:"9,keyasint,omitempty"` // when State last changed
+	AdminState  AdminState  `cbor:"10,keyasint,omitempty"`
+	Incarnation uint64      `cbor:"11,keyasint,omitempty"` // of its controller replica
+	Joined      fsm.Time    `cbor:"12,keyasint,omitempty"`
+	PublicKey   [32]byte    `cbor:"13,keyasint,omitzero"` // for the envelopes of a rotation; fixed at admission
 }
 
 // Partition is one row of the partition table. The table holds the desired replicas; a group's
 // committed Raft configuration holds the actual ones.
 type Partition struct {
-	ID           fsm.PartitionID
-	Range        fsm.Range
-	Epoch        uint64          // incremented on every change of the row
-	Target       []TargetReplica // sorted by node
-	Preferred    fsm.NodeID
-	Bootstrapped bool
+	ID           fsm.PartitionID `cbor:"1,keyasint,omitempty"`
+	Range        fsm.Range       `cbor:"2,keyasint,omitempty"`
+	Epoch        uint64          `cbor:"3,keyasint,omitempty"` // incremented on every change of the row
+	Target       []TargetReplica `cbor:"4,keyasint,omitempty"` // sorted by node
+	Preferred    fsm.NodeID      `cbor:"5,keyasint,omitempty"`
+	Bootstrapped bool            `cbor:"6,keyasint,omitempty"`
 	// Base and Adopt describe the latest Recover or Recreate. Replicas with an incarnation below
 	// Base belong to an abandoned history and are fenced. The first replica of the new history has
 	// incarnation Base and runs on Adopt.Node. It adopts the data of Adopt, or starts empty if
 	// Adopt.Incarnation is zero.
-	Base  uint64
-	Adopt fsm.Replica
-	Seed  Seed // zero unless the partition is Splitting
+	Base  uint64      `cbor:"7,keyasint,omitempty"`
+	Adopt fsm.Replica `cbor:"8,keyasint,omitempty"`
+	Seed  Seed        `cbor:"9,keyasint,omitempty"` // zero unless the partition is Splitting
 }
 
 // Adopter returns the replica that adopts the data of Adopt. It is zero if the partition was never
@@ -107,33 +107,33 @@ func (p *Partition) Fenced(r fsm.Replica) bool { return r.Incarnation < p.Base }
 
 // TargetReplica is a desired replica with its allocated incarnation.
 type TargetReplica struct {
-	Replica fsm.Replica
-	Voter   bool
+	Replica fsm.Replica `cbor:"1,keyasint,omitempty"`
+	Voter   bool        `cbor:"2,keyasint,omitempty"`
 }
 
 // Hunt is a catalog entry.
 type Hunt struct {
-	ID          fsm.HuntID
-	Incarnation fsm.Incarnation
-	Version     uint64
-	Document    uint64 // the Version that introduced the current document
-	State       string // draft, open, paused, closed
-	Reason      string // reason for the last state change
-	Hash        [32]byte
-	Salt        [32]byte // random; an input of the values that are generated for the document
-	Created     fsm.Time
+	ID          fsm.HuntID      `cbor:"1,keyasint,omitempty"`
+	Incarnation fsm.Incarnation `cbor:"2,keyasint,omitempty"`
+	Version     uint64          `cbor:"3,keyasint,omitempty"`
+	Document    uint64          `cbor:"4,keyasint,omitempty"` // the Version that introduced the current document
+	State       string          `cbor:"5,keyasint,omitempty"` // draft, open, paused, closed
+	Reason      string          `cbor:"6,keyasint,omitempty"` // reason for the last state change
+	Hash        [32]byte        `cbor:"7,keyasint,omitzero"`
+	Salt        [32]byte        `cbor:"8,keyasint,omitzero"` // random; an input of the values that are generated for the document
+	Created     fsm.Time        `cbor:"9,keyasint,omitempty"`
 	// Transitioned is when the hunt last entered or left the open state, or its creation time if
 	// it never did.
-	Transitioned fsm.Time
+	Transitioned fsm.Time `cbor:"10,keyasint,omitempty"`
 	// Pauses are the intervals from each change to paused until the hunt was next opened.
-	Pauses fsm.Pauses
-	Freeze Freeze
-	Rewind fsm.Rewind // the last one; see RewindHunt
+	Pauses fsm.Pauses `cbor:"11,keyasint,omitempty"`
+	Freeze Freeze     `cbor:"12,keyasint,omitempty"`
+	Rewind fsm.Rewind `cbor:"13,keyasint,omitempty"` // the last one; see RewindHunt
 	// Creator identifies the organizer that created the hunt. It is empty for an admin.
-	Creator string
+	Creator string `cbor:"14,keyasint,omitempty"`
 
-	Budget    int64 // bytes of memory that one copy of the hunt may take
-	BudgetSet bool  // by an admin
+	Budget    int64 `cbor:"15,keyasint,omitempty"` // bytes of memory that one copy of the hunt may take
+	BudgetSet bool  `cbor:"16,keyasint,omitempty"` // by an admin
 }
 
 // Tenant names the group of hunts that have one share of a node's capacity between them: those of
@@ -147,36 +147,36 @@ func (h *Hunt) Tenant() string {
 
 // Token is an admin, organizer, judge, display or join token. The secret is not stored.
 type Token struct {
-	ID      string
-	Role    string     // admin, organizer, judge, display, join
-	Hunt    fsm.HuntID // scope of an organizer, judge or display token; empty means all hunts
-	Name    string     // of a judge or display; may be empty
-	Hash    [32]byte   // SHA-256 of the whole token string
-	Created fsm.Time
-	Expires fsm.Time // zero means never
-	Uses    uint32   // remaining uses, if Limited
-	Limited bool     // only join tokens can be limited
-	FromKey bool     // created with a key token, or with a token that has this set
-	Creator string   // ID of the token with which this one is revoked and expires; may be empty
+	ID      string     `cbor:"1,keyasint,omitempty"`
+	Role    string     `cbor:"2,keyasint,omitempty"` // admin, organizer, judge, display, join
+	Hunt    fsm.HuntID `cbor:"3,keyasint,omitempty"` // scope of an organizer, judge or display token; empty means all hunts
+	Name    string     `cbor:"4,keyasint,omitempty"` // of a judge or display; may be empty
+	Hash    [32]byte   `cbor:"5,keyasint,omitzero"`  // SHA-256 of the whole token string
+	Created fsm.Time   `cbor:"6,keyasint,omitempty"`
+	Expires fsm.Time   `cbor:"7,keyasint,omitempty"`  // zero means never
+	Uses    uint32     `cbor:"8,keyasint,omitempty"`  // remaining uses, if Limited
+	Limited bool       `cbor:"9,keyasint,omitempty"`  // only join tokens can be limited
+	FromKey bool       `cbor:"10,keyasint,omitempty"` // created with a key token, or with a token that has this set
+	Creator string     `cbor:"11,keyasint,omitempty"` // ID of the token with which this one is revoked and expires; may be empty
 }
 
 // Snapshot is a registry entry: a partition's latest hunt-state snapshot and the replica that
 // holds it.
 type Snapshot struct {
-	Partition fsm.PartitionID
-	Replica   fsm.Replica
-	Index     uint64
-	Term      uint64
-	Size      int64
-	Taken     fsm.Time
+	Partition fsm.PartitionID `cbor:"1,keyasint,omitempty"`
+	Replica   fsm.Replica     `cbor:"2,keyasint,omitempty"`
+	Index     uint64          `cbor:"3,keyasint,omitempty"`
+	Term      uint64          `cbor:"4,keyasint,omitempty"`
+	Size      int64           `cbor:"5,keyasint,omitempty"`
+	Taken     fsm.Time        `cbor:"6,keyasint,omitempty"`
 }
 
 // Result is the outcome of a command: either Err or the fields that apply to the command. Err and
 // Changed are both set only where a command documents it.
 type Result struct {
-	Err         *fsm.Error
-	Incarnation uint64 // AddMember, RenewMember, Resume
-	Hunt        *Hunt  // commands on a hunt; after DeleteHunt, nil once it is forgotten
-	Created     bool   // CreateHunt, AddNotice, AddWebhook
-	Changed     bool   // whether the state changed
+	Err         *fsm.Error `cbor:"1,keyasint,omitempty"`
+	Incarnation uint64     `cbor:"2,keyasint,omitempty"` // AddMember, RenewMember, Resume
+	Hunt        *Hunt      `cbor:"3,keyasint,omitempty"` // commands on a hunt; after DeleteHunt, nil once it is forgotten
+	Created     bool       `cbor:"4,keyasint,omitempty"` // CreateHunt, AddNotice, AddWebhook
+	Changed     bool       `cbor:"5,keyasint,omitempty"` // whether the state changed
 }

@@ -19,6 +19,33 @@ func (p *Partition) replicaOn(node fsm.NodeID) *TargetReplica {
 	return nil
 }
 
+// SetTargets atomically changes the desired replicas of partitions. A node that is already in the
+// target keeps its replica, and any other node gets a new incarnation. Each change carries the
+// Epoch it was planned from (Conflict on a mismatch) and increments it. A target needs at least
+// one voter and may list only current members, each once. The table stores it sorted by node.
+type SetTargets struct {
+	Changes []TargetChange `cbor:"1,keyasint,omitempty"`
+}
+
+// TargetChange is the new target of one partition.
+type TargetChange struct {
+	Partition fsm.PartitionID  `cbor:"1,keyasint,omitempty"`
+	Epoch     uint64           `cbor:"2,keyasint,omitempty"`
+	Target    []DesiredReplica `cbor:"3,keyasint,omitempty"`
+	Preferred fsm.NodeID       `cbor:"4,keyasint,omitempty"` // preferred leader; must be a voter in Target
+	// Renew lists the nodes in Target whose replica is corrupt or lost and must be replaced by a
+	// new incarnation.
+	Renew []fsm.NodeID `cbor:"5,keyasint,omitempty"`
+}
+
+// DesiredReplica is one replica requested by a TargetChange.
+type DesiredReplica struct {
+	Node  fsm.NodeID `cbor:"1,keyasint,omitempty"`
+	Voter bool       `cbor:"2,keyasint,omitempty"`
+}
+
+func (c *SetTargets) apply(t *tx) Result { return t.setTargets(c.Changes, nil) }
+
 // setTargets applies changes, reusing the replicas in kept.
 func (t *tx) setTargets(changes []TargetChange, kept []ReusedReplica) Result {
 	if len(changes) == 0 {
@@ -79,7 +106,24 @@ func (t *tx) target(row *Partition, ch *TargetChange, kept []ReusedReplica) []Ta
 	return out
 }
 
-func (t *tx) reuseReplicas(c *ReuseReplicas) Result {
+// ReuseReplicas is SetTargets for nodes that still hold a replica from an earlier target. Reusing
+// the replica avoids rebuilding it.
+//
+// Each entry of Keep must belong to a changed partition and to a node that the change adds, and
+// its incarnation must have been allocated and not be fenced; otherwise the result is Invalid. An
+// incarnation that is in use returns Conflict.
+type ReuseReplicas struct {
+	Changes []TargetChange  `cbor:"1,keyasint,omitempty"`
+	Keep    []ReusedReplica `cbor:"2,keyasint,omitempty"`
+}
+
+// ReusedReplica is an existing replica that returns to a partition's target.
+type ReusedReplica struct {
+	Partition fsm.PartitionID `cbor:"1,keyasint,omitempty"`
+	Replica   fsm.Replica     `cbor:"2,keyasint,omitempty"`
+}
+
+func (c *ReuseReplicas) apply(t *tx) Result {
 	for i, k := range c.Keep {
 		if slices.ContainsFunc(c.Keep[:i], func(o ReusedReplica) bool {
 			return o.Replica.Incarnation == k.Replica.Incarnation ||
@@ -109,7 +153,7 @@ func (t *tx) checkReuse(changes []TargetChange, k ReusedReplica) *fsm.Error {
 		return fsm.Errorf(fsm.Invalid,
 			"cannot reuse replica %s of partition %d: the change does not add its node, or renews it",
 			k.Replica, k.Partition)
-	case k.Replica.Incarnation == 0 || k.Replica.Incarnation >= t.nextReplica || row.Fenced(k.Replica):
+	case k.Replica.Incarnation == 0 || k.Replica.Incarnation >= t.meta.NextReplica || row.Fenced(k.Replica):
 		return fsm.Errorf(fsm.Invalid, "replica %s of partition %d was never allocated or is fenced",
 			k.Replica, k.Partition)
 	case t.inUse(k.Replica.Incarnation):
@@ -161,7 +205,14 @@ func (t *tx) validTarget(ch *TargetChange) *fsm.Error {
 	return nil
 }
 
-func (t *tx) markBootstrapped(c *MarkBootstrapped) Result {
+// MarkBootstrapped records that the initial node bootstrapped the partitions' Raft groups, so that
+// they are never bootstrapped again. It increments the epoch of each partition it changes. A
+// partition that is being recreated returns Conflict; see MarkRecreated.
+type MarkBootstrapped struct {
+	Partitions []fsm.PartitionID `cbor:"1,keyasint,omitempty"`
+}
+
+func (c *MarkBootstrapped) apply(t *tx) Result {
 	rows := slices.Clone(t.partitions)
 	changed := false
 	for _, id := range c.Partitions {
@@ -186,15 +237,20 @@ func (t *tx) markBootstrapped(c *MarkBootstrapped) Result {
 
 func (t *tx) putTable(rows []Partition) {
 	t.partitions = rows
-	t.tableVersion = t.version
+	t.meta.TableVersion = t.meta.Version
 }
 
 func errNoPartition(id fsm.PartitionID) *fsm.Error {
 	return fsm.Errorf(fsm.NotFound, "there is no partition %d", id)
 }
 
-// registerSnapshots keeps the newest snapshot of each partition.
-func (t *tx) registerSnapshots(c *RegisterSnapshots) Result {
+// RegisterSnapshots records hunt-state snapshots, keeping the one with the highest index for each
+// partition.
+type RegisterSnapshots struct {
+	Snapshots []Snapshot `cbor:"1,keyasint,omitempty"`
+}
+
+func (c *RegisterSnapshots) apply(t *tx) Result {
 	changed := false
 	for i := range c.Snapshots {
 		s := c.Snapshots[i]

@@ -24,7 +24,14 @@ func (s *State) validCreator(id string) bool {
 	return id == "" || k != nil && k.Creator == ""
 }
 
-func (t *tx) createToken(c *CreateToken) Result {
+// CreateToken stores a token by its hash. The ID and the hash must both be new (Conflict), except
+// that a retry with the same ID and hash is a no-op.
+type CreateToken struct {
+	Now   fsm.Time `cbor:"1,keyasint,omitempty"`
+	Token Token    `cbor:"2,keyasint,omitzero"` // Apply sets Created, and limits Expires to that of the Creator
+}
+
+func (c *CreateToken) apply(t *tx) Result {
 	if c.Now <= 0 {
 		return rejected(errNoTime)
 	}
@@ -41,7 +48,7 @@ func (t *tx) createToken(c *CreateToken) Result {
 	if t.byHash.get(string(k.Hash[:])) != nil {
 		return reject(fsm.Conflict, "another token has the same secret: create a new one")
 	}
-	if k.Role == "join" && t.keys.Rotating() { // it would name a CA that is about to be retired, or one not yet in use
+	if k.Role == "join" && t.meta.Keys.Rotating() { // it would name a CA that is about to be retired, or one not yet in use
 		return reject(fsm.Conflict, "the cluster's keys are being rotated: create the join token when that is complete")
 	}
 	if k.Hunt != "" && t.hunts.get(k.Hunt) == nil {
@@ -74,7 +81,14 @@ func (t *tx) countTokens(role string, h fsm.HuntID) (n int) {
 	return n
 }
 
-func (t *tx) revokeToken(c *RevokeToken) Result {
+// RevokeToken removes a token with its sessions and with the tokens and webhooks whose Creator it is,
+// or returns NotFound. Revoking the last non-expiring admin token returns Conflict.
+type RevokeToken struct {
+	Now fsm.Time `cbor:"1,keyasint,omitempty"`
+	ID  string   `cbor:"2,keyasint,omitempty"`
+}
+
+func (c *RevokeToken) apply(t *tx) Result {
 	old := t.tokens.get(c.ID)
 	if old == nil {
 		return reject(fsm.NotFound, "there is no token %.80q", c.ID)

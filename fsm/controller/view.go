@@ -45,20 +45,7 @@ import (
 //  18. A list of sessions belongs to a token, and has 1 to MaxSessions of them.
 //  19. The Creator of a token or webhook, if set, is a token that has no Creator.
 type State struct {
-	version        uint64
-	tableVersion   uint64
-	membersVersion uint64
-	catalogVersion uint64
-
-	cluster     string
-	created     fsm.Time
-	slotVersion uint32
-	level       uint32
-	settings    Settings
-	keys        Keys
-
-	nextReplica uint64          // next replica incarnation to allocate
-	nextHunt    fsm.Incarnation // next hunt incarnation to allocate
+	meta metadata
 
 	members    sorted[fsm.NodeID, Member]
 	partitions []Partition
@@ -81,43 +68,63 @@ type State struct {
 	backups Backups
 }
 
+// metadata is the part of the state that is not a table.
+type metadata struct {
+	Version        uint64 `cbor:"1,keyasint,omitempty"`
+	TableVersion   uint64 `cbor:"2,keyasint,omitempty"`
+	MembersVersion uint64 `cbor:"3,keyasint,omitempty"`
+	CatalogVersion uint64 `cbor:"4,keyasint,omitempty"`
+
+	Cluster     string   `cbor:"5,keyasint,omitempty"`
+	Created     fsm.Time `cbor:"6,keyasint,omitempty"`
+	SlotVersion uint32   `cbor:"7,keyasint,omitempty"`
+	Level       uint32   `cbor:"8,keyasint,omitempty"`
+	Settings    Settings `cbor:"9,keyasint,omitempty"`
+	Keys        Keys     `cbor:"10,keyasint,omitempty"`
+
+	NextReplica uint64          `cbor:"11,keyasint,omitempty"` // next replica incarnation to allocate
+	NextHunt    fsm.Incarnation `cbor:"12,keyasint,omitempty"` // next hunt incarnation to allocate
+}
+
+var initialMetadata = metadata{NextReplica: 1, NextHunt: 1}
+
 // Bootstrapped reports whether Bootstrap was applied. Until then the state is empty.
-func (s *State) Bootstrapped() bool { return s.cluster != "" }
+func (s *State) Bootstrapped() bool { return s.meta.Cluster != "" }
 
 // Cluster returns the cluster ID.
-func (s *State) Cluster() string { return s.cluster }
+func (s *State) Cluster() string { return s.meta.Cluster }
 
 // Created returns the time of the bootstrap.
-func (s *State) Created() fsm.Time { return s.created }
+func (s *State) Created() fsm.Time { return s.meta.Created }
 
 // Keys returns the cluster's CA certificates and sealed secrets.
-func (s *State) Keys() Keys { return s.keys }
+func (s *State) Keys() Keys { return s.meta.Keys }
 
 // Settings returns the cluster's settings.
-func (s *State) Settings() Settings { return s.settings }
+func (s *State) Settings() Settings { return s.meta.Settings }
 
 // Level returns the cluster's feature level. Commands introduced by a higher level must not be
 // proposed.
-func (s *State) Level() uint32 { return s.level }
+func (s *State) Level() uint32 { return s.meta.Level }
 
 // NextReplica returns the next replica incarnation. All allocated ones are lower.
-func (s *State) NextReplica() uint64 { return s.nextReplica }
+func (s *State) NextReplica() uint64 { return s.meta.NextReplica }
 
 // SlotVersion returns the version of the slot function chosen at bootstrap. A node that does not
 // implement it must not serve.
-func (s *State) SlotVersion() uint32 { return s.slotVersion }
+func (s *State) SlotVersion() uint32 { return s.meta.SlotVersion }
 
 // Version returns a counter that increases with every change.
-func (s *State) Version() uint64 { return s.version }
+func (s *State) Version() uint64 { return s.meta.Version }
 
 // TableVersion returns the Version of the last change to the partition table.
-func (s *State) TableVersion() uint64 { return s.tableVersion }
+func (s *State) TableVersion() uint64 { return s.meta.TableVersion }
 
 // MembersVersion returns the Version of the last change to a member.
-func (s *State) MembersVersion() uint64 { return s.membersVersion }
+func (s *State) MembersVersion() uint64 { return s.meta.MembersVersion }
 
 // CatalogVersion returns the Version of the last change to the catalog or the deleted hunts.
-func (s *State) CatalogVersion() uint64 { return s.catalogVersion }
+func (s *State) CatalogVersion() uint64 { return s.meta.CatalogVersion }
 
 // Member returns a member, even if it has left.
 func (s *State) Member(id fsm.NodeID) (Member, bool) { return value(s.members.get(id)) }
@@ -182,7 +189,7 @@ func (s *State) Document(hash [32]byte) ([]byte, bool) {
 	if d == nil || !d.complete() {
 		return nil, false
 	}
-	return d.data, true
+	return d.Data, true
 }
 
 // Token returns a token by ID. The caller must check for expiry.

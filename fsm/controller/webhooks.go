@@ -17,19 +17,11 @@ const (
 
 // Webhook is a subscription to a hunt's events. It is removed with the hunt, and with its creator.
 type Webhook struct {
-	ID       string
-	Hunt     fsm.Incarnation
-	Config   []byte // opaque and immutable; it holds secrets
-	Progress []byte // opaque
-	Creator  string // ID of the token that created it; empty for a key token
-}
-
-func (w *Webhook) fields(c *codec) {
-	c.string(&w.ID)
-	c.incarnation(&w.Hunt)
-	c.bytes(&w.Config)
-	c.bytes(&w.Progress)
-	c.string(&w.Creator)
+	ID       string          `cbor:"1,keyasint,omitempty"`
+	Hunt     fsm.Incarnation `cbor:"2,keyasint,omitempty"`
+	Config   []byte          `cbor:"3,keyasint,omitempty"` // opaque and immutable; it holds secrets
+	Progress []byte          `cbor:"4,keyasint,omitempty"` // opaque
+	Creator  string          `cbor:"5,keyasint,omitempty"` // ID of the token that created it; empty for a key token
 }
 
 // Format prints the webhook without its configuration.
@@ -37,35 +29,15 @@ func (w Webhook) Format(s fmt.State, _ rune) {
 	fmt.Fprintf(s, "webhook %q of incarnation %d", w.ID, w.Hunt)
 }
 
-// AddWebhook stores a webhook. If its ID exists, the command is a no-op.
-type AddWebhook struct{ Webhook Webhook }
-
-func (*AddWebhook) kind() kind        { return kindAddWebhook }
-func (a *AddWebhook) fields(c *codec) { a.Webhook.fields(c) }
-
-// RemoveWebhook removes a webhook, or returns NotFound.
-type RemoveWebhook struct{ ID string }
-
-func (*RemoveWebhook) kind() kind        { return kindRemoveWebhook }
-func (r *RemoveWebhook) fields(c *codec) { c.string(&r.ID) }
-
-// SetWebhookProgress replaces a webhook's Progress, or returns NotFound.
-type SetWebhookProgress struct {
-	ID       string
-	Progress []byte
-}
-
-func (*SetWebhookProgress) kind() kind { return kindSetWebhookProgress }
-
-func (p *SetWebhookProgress) fields(c *codec) {
-	c.string(&p.ID)
-	c.bytes(&p.Progress)
-}
-
 // Webhooks returns the webhooks of all hunts, ordered by ID. Their bytes must not be modified.
 func (s *State) Webhooks() []Webhook { return s.webhooks.values() }
 
-func (t *tx) addWebhook(c *AddWebhook) Result {
+// AddWebhook stores a webhook. If its ID exists, the command is a no-op.
+type AddWebhook struct {
+	Webhook Webhook `cbor:"1,keyasint,omitempty"`
+}
+
+func (c *AddWebhook) apply(t *tx) Result {
 	w := c.Webhook
 	siblings := 0
 	for _, other := range t.webhooks.all() {
@@ -89,13 +61,16 @@ func (t *tx) addWebhook(c *AddWebhook) Result {
 	case t.webhooks.len() >= MaxWebhooks:
 		return reject(fsm.TooLarge, "all hunts together can have %d webhooks: delete one first", MaxWebhooks)
 	}
-	w.Config = bytes.Clone(w.Config)
-	w.Progress = bytes.Clone(w.Progress)
 	t.webhooks = t.webhooks.with(w.ID, &w)
 	return Result{Created: true, Changed: true}
 }
 
-func (t *tx) removeWebhook(c *RemoveWebhook) Result {
+// RemoveWebhook removes a webhook, or returns NotFound.
+type RemoveWebhook struct {
+	ID string `cbor:"1,keyasint,omitempty"`
+}
+
+func (c *RemoveWebhook) apply(t *tx) Result {
 	if t.webhooks.get(c.ID) == nil {
 		return reject(fsm.NotFound, "there is no webhook %.64q", c.ID)
 	}
@@ -103,7 +78,13 @@ func (t *tx) removeWebhook(c *RemoveWebhook) Result {
 	return Result{Changed: true}
 }
 
-func (t *tx) setWebhookProgress(c *SetWebhookProgress) Result {
+// SetWebhookProgress replaces a webhook's Progress, or returns NotFound.
+type SetWebhookProgress struct {
+	ID       string `cbor:"1,keyasint,omitempty"`
+	Progress []byte `cbor:"2,keyasint,omitempty"`
+}
+
+func (c *SetWebhookProgress) apply(t *tx) Result {
 	old := t.webhooks.get(c.ID)
 	switch {
 	case old == nil:
@@ -114,7 +95,7 @@ func (t *tx) setWebhookProgress(c *SetWebhookProgress) Result {
 		return Result{}
 	}
 	w := *old
-	w.Progress = bytes.Clone(c.Progress)
+	w.Progress = c.Progress
 	t.webhooks = t.webhooks.with(w.ID, &w)
 	return Result{Changed: true}
 }

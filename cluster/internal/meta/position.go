@@ -13,8 +13,8 @@ import (
 
 // Position is an index in the controller's log. Issuer identifies the history that it belongs to.
 type Position struct {
-	Index  uint64
-	Issuer fsm.Replica
+	Index  uint64      `cbor:"1,keyasint,omitempty"`
+	Issuer fsm.Replica `cbor:"2,keyasint,omitempty"`
 }
 
 // Here returns the position of an index in this node's log.

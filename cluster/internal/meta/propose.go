@@ -127,16 +127,20 @@ func (g *Group) servePropose(_ context.Context, from fsm.NodeID, _ uint32, entry
 	if err != nil {
 		return nil, err
 	}
-	var w wire.Writer
-	writePosition(&w, g.Here(index))
-	controller.AppendResult(&w, &res)
-	return w.B, nil
+	return wire.Marshal(committed{g.Here(index), res}), nil
 }
 
 // decodeCommitted decodes the response of servePropose.
 func decodeCommitted(body []byte) (Position, controller.Result, error) {
-	r := wire.NewReader(body)
-	at := readPosition(r)
-	res := controller.ReadResult(r)
-	return at, res, rpc.FinishResponse(r)
+	var c committed
+	if err := wire.Unmarshal(body, &c); err != nil {
+		return c.At, c.Result, fsm.Errorf(fsm.OutcomeUnknown, "the leader's response cannot be decoded: %v", err)
+	}
+	return c.At, c.Result, nil
+}
+
+// committed is the outcome of a command, and its position in the log.
+type committed struct {
+	At     Position          `cbor:"1,keyasint,omitempty"`
+	Result controller.Result `cbor:"2,keyasint,omitempty"`
 }
