@@ -10,7 +10,11 @@ import (
 	"cairn/fsm"
 )
 
-var readShared = rpc.Method[struct{}, []byte]{ID: rpc.IDShared, Request: rpc.Empty, Response: rpc.Bytes}
+var readShared = rpc.Method[struct{}, sharedValue]{ID: rpc.IDShared}
+
+type sharedValue struct {
+	Value []byte `cbor:"1,keyasint,omitempty"`
+}
 
 // Exchange lets each member offer one small value to the others, without a quorum. Values are
 // neither replicated nor durable, and only members can read them.
@@ -23,8 +27,8 @@ type Exchange struct {
 func newExchange(router *rpc.Router, book *identity.AddressBook) *Exchange {
 	x := &Exchange{router: router, book: book}
 	x.Share(nil)
-	readShared.Handle(router, func(context.Context, fsm.NodeID, uint32, struct{}) ([]byte, error) {
-		return append([]byte(nil), *x.value.Load()...), nil
+	readShared.Handle(router, func(context.Context, fsm.NodeID, uint32, struct{}) (sharedValue, error) {
+		return sharedValue{*x.value.Load()}, nil
 	})
 	return x
 }
@@ -42,10 +46,10 @@ func (x *Exchange) Shared(ctx context.Context) map[fsm.NodeID][]byte {
 	values := map[fsm.NodeID][]byte{}
 	for _, id := range x.book.Peers(x.router.Self()) {
 		wg.Go(func() {
-			if value, err := readShared.CallNode(ctx, x.router, id, rpc.ControllerGroup, struct{}{}); err == nil {
+			if resp, err := readShared.CallNode(ctx, x.router, id, rpc.ControllerGroup, struct{}{}); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
-				values[id] = value
+				values[id] = resp.Value
 			}
 		})
 	}

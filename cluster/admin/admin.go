@@ -128,8 +128,8 @@ func (s *Service) Snapshots(ctx context.Context) ([]controller.Snapshot, error) 
 
 // Heartbeats returns the heartbeats that the controller's leader has received.
 func (s *Service) Heartbeats(ctx context.Context) (heartbeat.Table, error) {
-	table, err := heartbeat.TableMethod.CallLeader(ctx, s.router, rpc.ControllerGroup, struct{}{})
-	return table, rpc.ReadError(err)
+	resp, err := heartbeat.TableMethod.CallLeader(ctx, s.router, rpc.ControllerGroup, struct{}{})
+	return resp.Table, rpc.ReadError(err)
 }
 
 // selectPartitions returns the rows of ids, or all rows if ids is empty.

@@ -132,14 +132,12 @@ func markMinority(replicas []ReplicaHash) {
 
 // checkpoint is a committed checkpoint entry and the Raft configuration at that time.
 type checkpoint struct {
-	Index   uint64        `json:"index"`
-	Members []fsm.Replica `json:"members"`
+	Index   uint64        `cbor:"1,keyasint,omitempty"`
+	Members []fsm.Replica `cbor:"2,keyasint,omitempty"`
 }
 
 // checkpointMethod is safe to retry: each entry is an independent checkpoint.
-var checkpointMethod = rpc.Method[struct{}, checkpoint]{
-	ID: rpc.IDCheckpoint, Request: rpc.Empty, Response: rpc.JSON[checkpoint](),
-}
+var checkpointMethod = rpc.Method[struct{}, checkpoint]{ID: rpc.IDCheckpoint}
 
 func (s *Service) commitCheckpoint(ctx context.Context, p fsm.PartitionID) (checkpoint, error) {
 	if deadline, ok := ctx.Deadline(); ok {
@@ -178,19 +176,17 @@ func (s *Service) serveCheckpoint(
 }
 
 type hashRequest struct {
-	Replica fsm.Replica `json:"replica"`
-	Index   uint64      `json:"index"`
+	Replica fsm.Replica `cbor:"1,keyasint,omitempty"`
+	Index   uint64      `cbor:"2,keyasint,omitempty"`
 }
 
 // hashResponse is zero while the hash is pending.
 type hashResponse struct {
-	Hash    string `json:"hash,omitempty"`
-	Skipped bool   `json:"skipped,omitempty"` // the replica will never have it
+	Hash    string `cbor:"1,keyasint,omitempty"`
+	Skipped bool   `cbor:"2,keyasint,omitempty"` // the replica will never have it
 }
 
-var hashMethod = rpc.Method[hashRequest, hashResponse]{
-	ID: rpc.IDStateHash, Request: rpc.JSON[hashRequest](), Response: rpc.JSON[hashResponse](),
-}
+var hashMethod = rpc.Method[hashRequest, hashResponse]{ID: rpc.IDStateHash}
 
 // fetchHash polls one replica until it has the hash or never will, has failed for
 // unresponsiveTimeout, or ctx ends.

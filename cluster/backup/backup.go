@@ -157,7 +157,7 @@ func (s *Service) newID() string {
 func (s *Service) receive(
 	ctx context.Context, req archiveRequest, store func(io.Reader) error,
 ) (entry controller.Backup, err error) {
-	in, err := s.openStream(ctx, rpc.IDBackup, rpc.ControllerGroup, req, &struct{}{})
+	in, err := s.openStream(ctx, rpc.IDBackup, rpc.ControllerGroup, streamRequest{Archive: req}, &struct{}{})
 	if err != nil {
 		return entry, err
 	}
@@ -165,7 +165,7 @@ func (s *Service) receive(
 	if err := in.receiveWith(store); err != nil {
 		return entry, err
 	}
-	err = in.receiveJSON(&entry)
+	err = in.receive(&entry)
 	return entry, err
 }
 
@@ -190,10 +190,10 @@ func (s *Service) recordFailure(ctx context.Context, id string, cause error) {
 }
 
 // archiveRequest starts a stream to the controller's leader. The response has three parts: an empty
-// object once the backup begins, the archive, and its controller.Backup.
+// struct once the backup begins, the archive, and its controller.Backup.
 type archiveRequest struct {
-	ID         string
-	Recipients []string
+	ID         string   `cbor:"1,keyasint,omitempty"`
+	Recipients []string `cbor:"2,keyasint,omitempty"`
 }
 
 func (s *Service) serveArchive(ctx context.Context, out *sender, req archiveRequest) error {
@@ -217,7 +217,7 @@ func (s *Service) serveArchive(ctx context.Context, out *sender, req archiveRequ
 	if err := s.conf.Meta.ReadIndex(ctx); err != nil {
 		return err
 	}
-	if err := out.sendJSON(struct{}{}); err != nil {
+	if err := out.send(struct{}{}); err != nil {
 		return err
 	}
 	hash := sha256.New()
@@ -232,7 +232,7 @@ func (s *Service) serveArchive(ctx context.Context, out *sender, req archiveRequ
 	j.entry.Finished = s.conf.Clock.Time()
 	s.conf.Log.Info("backup written", "backup", req.ID, "bytes", j.entry.Size, "files", j.entry.Files,
 		"lost_files", j.entry.Lost)
-	return out.sendJSON(j.entry)
+	return out.send(j.entry)
 }
 
 // throttle counts the bytes of an archive, and limits them to maxRate. Every earlier stage is a

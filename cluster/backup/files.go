@@ -28,8 +28,8 @@ const (
 
 // reference is a hunt's reference to a file.
 type reference struct {
-	Hunt fsm.HuntRef
-	partition.Blob
+	Hunt           fsm.HuntRef `cbor:"1,keyasint,omitempty"`
+	partition.Blob `cbor:"2,keyasint,omitzero"`
 }
 
 // fileSet holds references by the hash of their content. It is the only part of a backup's memory
@@ -92,9 +92,11 @@ func (j *job) addMissing(ctx context.Context, refs []reference) (err error) {
 	for i := 0; i < len(refs) && !lost; i++ {
 		ref = refs[i]
 		group := rpc.GroupOf(j.conf.Meta.State().PartitionOf(fsm.SlotOf(ref.Hunt.ID, ref.Owner)))
-		if lost, err = referenceMethod.CallLeader(ctx, j.conf.Router, group, ref); err != nil {
+		resp, err := referenceMethod.CallLeader(ctx, j.conf.Router, group, ref)
+		if err != nil {
 			return fsm.Errorf(fsm.Unavailable, "check whether it was deleted: %v", err)
 		}
+		lost = resp.Exists
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -110,24 +112,26 @@ func (j *job) addMissing(ctx context.Context, refs []reference) (err error) {
 
 // referenceMethod reports whether a partition still has a reference. It returns Moved if the owner
 // belongs to another partition.
-var referenceMethod = rpc.Method[reference, bool]{
-	ID: rpc.IDBackupReference, Request: rpc.JSON[reference](), Response: rpc.JSON[bool](),
+var referenceMethod = rpc.Method[reference, referenceResponse]{ID: rpc.IDBackupReference}
+
+type referenceResponse struct {
+	Exists bool `cbor:"1,keyasint,omitempty"`
 }
 
 func (s *Service) serveReference(
 	ctx context.Context, _ fsm.NodeID, group uint32, ref reference,
-) (exists bool, _ error) {
+) (resp referenceResponse, _ error) {
 	r, err := s.conf.Replicas.ServingGroup(group)
 	if err == nil {
 		err = r.Queue().Read(ctx)
 	}
 	if err == nil {
 		r.View(func(m *partition.Machine) {
-			_, exists = m.Blob(ref.Hunt, ref.Owner, ref.Hash)
+			_, resp.Exists = m.Blob(ref.Hunt, ref.Owner, ref.Hash)
 			err = m.CheckOwner(ref.Hunt.ID, ref.Owner)
 		})
 	}
-	return exists, err
+	return resp, err
 }
 
 // retry repeats f while it returns Unavailable, for at most retryTimeout.

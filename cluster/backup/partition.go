@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -17,15 +16,15 @@ import (
 // maxTransfers is how often the transfer of one partition may begin.
 const maxTransfers = 5
 
-// partitionRequest starts a stream to a partition's leader. The response has three parts: a
-// partitionHeader, a sequence of references, and the snapshot.
+// partitionRequest starts a stream to a partition's leader. The response has these parts: a
+// partitionHeader, one or more of referencePage, and the snapshot.
 type partitionRequest struct {
-	First fsm.Slot // at which the caller expects the partition to begin
+	First fsm.Slot `cbor:"1,keyasint,omitempty"` // at which the caller expects the partition to begin
 }
 
 type partitionHeader struct {
-	Position controller.BackupPartition
-	Slots    fsm.Range
+	Position controller.BackupPartition `cbor:"1,keyasint,omitempty"`
+	Slots    fsm.Range                  `cbor:"2,keyasint,omitempty"`
 }
 
 // addPartitions adds snapshots that cover every slot once, whatever splits occur meanwhile. A
@@ -72,23 +71,13 @@ func (j *job) addPartition(ctx context.Context, row controller.Partition) (_ fsm
 }
 
 func (j *job) transferPartition(ctx context.Context, row controller.Partition, header *partitionHeader) error {
-	in, err := j.openStream(ctx, rpc.IDBackupPartition, rpc.GroupOf(row.ID), partitionRequest{row.Range.First}, header)
+	req := streamRequest{Partition: partitionRequest{row.Range.First}}
+	in, err := j.openStream(ctx, rpc.IDBackupPartition, rpc.GroupOf(row.ID), req, header)
 	if err != nil {
 		return err
 	}
 	defer in.close()
-	var refs []reference
-	err = in.receiveWith(func(r io.Reader) error {
-		for decoder := json.NewDecoder(r); ; {
-			var ref reference
-			if err := decoder.Decode(&ref); err == io.EOF {
-				return nil
-			} else if err != nil {
-				return err
-			}
-			refs = append(refs, ref)
-		}
-	})
+	refs, err := receiveReferences(in)
 	if err != nil {
 		return err
 	}
@@ -136,10 +125,10 @@ func (s *Service) servePartition(ctx context.Context, out *sender, group uint32,
 		return fsm.Errorf(fsm.Unavailable, "the partition owns slots %d to %d, which differs from the table",
 			info.Range.First, info.Range.Last)
 	}
-	if err := out.sendJSON(partitionHeader{position, info.Range}); err != nil {
+	if err := out.send(partitionHeader{position, info.Range}); err != nil {
 		return err
 	}
-	if err := out.sendWith(func(w io.Writer) error { return writeReferences(w, state) }); err != nil {
+	if err := sendReferences(out, state); err != nil {
 		return err
 	}
 	return out.sendWith(func(w io.Writer) error {
@@ -148,12 +137,38 @@ func (s *Service) servePartition(ctx context.Context, out *sender, group uint32,
 	})
 }
 
-func writeReferences(w io.Writer, state *partition.Frozen) error {
-	encoder := json.NewEncoder(w)
+// referencesPerPage keeps a referencePage well below maxMessage.
+const referencesPerPage = 256
+
+// referencePage holds some of a partition's references.
+type referencePage struct {
+	References []reference `cbor:"1,keyasint,omitempty"`
+	More       bool        `cbor:"2,keyasint,omitempty"`
+}
+
+func sendReferences(out *sender, state *partition.Frozen) error {
+	var refs []reference
 	for hunt, b := range state.Blobs() {
-		if err := encoder.Encode(reference{hunt, b}); err != nil {
-			return err
+		if len(refs) == referencesPerPage {
+			if err := out.send(referencePage{References: refs, More: true}); err != nil {
+				return err
+			}
+			refs = refs[:0]
+		}
+		refs = append(refs, reference{hunt, b})
+	}
+	return out.send(referencePage{References: refs})
+}
+
+func receiveReferences(in *receiver) (refs []reference, _ error) {
+	for {
+		var page referencePage
+		if err := in.receive(&page); err != nil {
+			return nil, err
+		}
+		refs = append(refs, page.References...)
+		if !page.More {
+			return refs, nil
 		}
 	}
-	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -15,12 +14,13 @@ import (
 
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
+	"cairn/fsm/wire"
 )
 
 // A stream carries one request and its response. Each is a sequence of parts, and a part is any
 // number of data frames followed by an end frame. A frame is a type byte, the payload's length as a
 // big-endian uint32, and the payload. An empty data frame is a keepalive. An error frame holds an
-// fsm.Error as JSON, and ends the response.
+// fsm.Error in the tagged encoding, and ends the response.
 const (
 	frameData  = 'D'
 	frameEnd   = 'Z'
@@ -28,8 +28,8 @@ const (
 
 	frameHeader = 5
 	bufferSize  = 64 << 10
-	// maxJSON bounds a part that holds one JSON value, in bytes.
-	maxJSON = 1 << 20
+	// maxMessage bounds a part that holds one tagged value, in bytes.
+	maxMessage = 1 << 20
 )
 
 const (
@@ -47,6 +47,12 @@ var (
 	errStalled = errors.New("the receiver has disconnected or is too slow")
 )
 
+// streamRequest holds the request for the kind of its stream.
+type streamRequest struct {
+	Archive   archiveRequest   `cbor:"1,keyasint,omitempty"`
+	Partition partitionRequest `cbor:"2,keyasint,omitempty"`
+}
+
 // ServeStream responds to a stream whose kind is rpc.IDBackup or rpc.IDBackupPartition.
 func (s *Service) ServeStream(kind rpc.ID, group uint32, conn net.Conn) {
 	ctx, cancel := context.WithCancel(s.ctx)
@@ -54,11 +60,8 @@ func (s *Service) ServeStream(kind rpc.ID, group uint32, conn net.Conn) {
 	defer running.Wait()
 	defer cancel()
 	context.AfterFunc(ctx, func() { conn.Close() })
-	var req struct {
-		archiveRequest
-		partitionRequest
-	}
-	if newReceiver(conn).receiveJSON(&req) != nil {
+	var req streamRequest
+	if newReceiver(conn).receive(&req) != nil {
 		return
 	}
 	running.Go(func() { // the caller sends nothing more, so this returns when it disconnects
@@ -70,9 +73,9 @@ func (s *Service) ServeStream(kind rpc.ID, group uint32, conn net.Conn) {
 	running.Go(func() { out.keepAlive(ctx) })
 	var err error
 	if kind == rpc.IDBackup {
-		err = s.serveArchive(ctx, out, req.archiveRequest)
+		err = s.serveArchive(ctx, out, req.Archive)
 	} else {
-		err = s.servePartition(ctx, out, group, req.partitionRequest)
+		err = s.servePartition(ctx, out, group, req.Partition)
 	}
 	if err != nil && ctx.Err() == nil {
 		out.sendError(err)
@@ -81,14 +84,14 @@ func (s *Service) ServeStream(kind rpc.ID, group uint32, conn net.Conn) {
 
 // openStream sends a request to a group's leader and decodes the first part of the response into
 // header. The stream is closed when ctx ends.
-func (s *Service) openStream(ctx context.Context, kind rpc.ID, group uint32, req, header any) (in *receiver, _ error) {
+func (s *Service) openStream(ctx context.Context, kind rpc.ID, group uint32, req streamRequest, header any) (in *receiver, _ error) {
 	try := func(ctx context.Context, conn net.Conn) (err error) {
 		in = newReceiver(conn)
 		defer context.AfterFunc(ctx, in.close)()
-		if err = newSender(conn).sendJSON(req); err != nil {
+		if err = newSender(conn).send(req); err != nil {
 			err = errBroken
 		} else {
-			err = in.receiveJSON(header)
+			err = in.receive(header)
 		}
 		if err != nil {
 			in.close()
@@ -166,15 +169,17 @@ func (s *sender) sendWith(write func(io.Writer) error) error {
 	return s.frame(frameEnd, nil, true)
 }
 
-func (s *sender) sendJSON(v any) error {
-	return s.sendWith(func(w io.Writer) error { return json.NewEncoder(w).Encode(v) })
+func (s *sender) send(v any) error {
+	return s.sendWith(func(w io.Writer) error {
+		_, err := w.Write(wire.Marshal(v))
+		return err
+	})
 }
 
 func (s *sender) sendError(err error) {
 	e := *fsm.AsError(err)
 	e.Msg = err.Error()
-	payload, _ := json.Marshal(e)          // cannot fail
-	_ = s.frame(frameError, payload, true) // on error, the receiver finds the stream broken
+	_ = s.frame(frameError, wire.Marshal(&e), true) // on error, the receiver finds the stream broken
 }
 
 func (s *sender) keepAlive(ctx context.Context) {
@@ -238,10 +243,13 @@ func (r *receiver) receiveWith(read func(io.Reader) error) error {
 	return r.err
 }
 
-func (r *receiver) receiveJSON(v any) error {
+func (r *receiver) receive(v any) error {
 	return r.receiveWith(func(part io.Reader) error {
-		raw, err := io.ReadAll(io.LimitReader(part, maxJSON))
-		return cmp.Or(err, json.Unmarshal(raw, v))
+		raw, err := io.ReadAll(io.LimitReader(part, maxMessage))
+		if err != nil {
+			return err
+		}
+		return wire.Unmarshal(raw, v)
 	})
 }
 
@@ -275,9 +283,13 @@ func (r *receiver) nextFrame() error {
 		return nil
 	case typ == frameEnd && length == 0:
 		return io.EOF
-	case typ == frameError && length <= maxJSON:
+	case typ == frameError && length <= maxMessage:
+		payload := make([]byte, length)
+		if _, err := io.ReadFull(r.in, payload); err != nil {
+			return broken(err)
+		}
 		var e fsm.Error
-		if err := json.NewDecoder(io.LimitReader(r.in, int64(length))).Decode(&e); err != nil {
+		if err := wire.Unmarshal(payload, &e); err != nil {
 			return broken(err)
 		}
 		return &e

@@ -4,7 +4,6 @@ package tracing
 
 import (
 	"context"
-	"encoding/binary"
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
@@ -12,7 +11,6 @@ import (
 	"go.opentelemetry.io/otel/trace/noop"
 
 	"cairn/fsm"
-	"cairn/fsm/wire"
 )
 
 // Scope is the OpenTelemetry instrumentation scope.
@@ -47,8 +45,8 @@ func Committed(ctx context.Context, index uint64, commands int) {
 
 // SpanRef propagates a sampled request's span to another node.
 type SpanRef struct {
-	Trace trace.TraceID
-	Span  trace.SpanID // parent of the remote span
+	Trace trace.TraceID `cbor:"1,keyasint,omitzero"`
+	Span  trace.SpanID  `cbor:"2,keyasint,omitzero"` // parent of the remote span
 }
 
 // RefOf returns a reference to the current span, or nil if the request is not sampled.
@@ -71,39 +69,4 @@ func (m *SpanRef) Resume(ctx context.Context, p trace.TracerProvider, name strin
 	})
 	return p.Tracer(Scope).Start(trace.ContextWithRemoteSpanContext(ctx, parent), name,
 		trace.WithSpanKind(trace.SpanKindServer))
-}
-
-// RefSize is the encoded size of a SpanRef in bytes.
-const RefSize = 4 + len(trace.TraceID{}) + len(trace.SpanID{})
-
-// AppendRefs encodes the span references of a batch of commands. refs[i] is nil if command i is
-// not sampled.
-func AppendRefs(b []byte, refs []*SpanRef) []byte {
-	for i, m := range refs {
-		if m != nil {
-			b = binary.LittleEndian.AppendUint32(b, uint32(i))
-			b = append(append(b, m.Trace[:]...), m.Span[:]...)
-		}
-	}
-	return b
-}
-
-// ReadRefs decodes the span references of a batch with the given number of commands. Its error
-// wraps wire.ErrMalformed.
-func ReadRefs(b []byte, commands int) ([]*SpanRef, error) {
-	if len(b)%RefSize != 0 {
-		return nil, wire.ErrMalformed
-	}
-	refs := make([]*SpanRef, commands)
-	for ; len(b) > 0; b = b[RefSize:] {
-		i := binary.LittleEndian.Uint32(b)
-		if i >= uint32(commands) || refs[i] != nil {
-			return nil, wire.ErrMalformed
-		}
-		m := &SpanRef{}
-		copy(m.Trace[:], b[4:])
-		copy(m.Span[:], b[4+len(m.Trace):])
-		refs[i] = m
-	}
-	return refs, nil
 }

@@ -2,7 +2,6 @@ package tracing
 
 import (
 	"context"
-	"slices"
 	"testing"
 
 	"go.opentelemetry.io/otel/codes"
@@ -17,11 +16,7 @@ func TestAcrossNodes(t *testing.T) {
 	here, there := tracetest.NewSpanRecorder(), tracetest.NewSpanRecorder()
 	ctx, request := trace.NewTracerProvider(trace.WithSpanProcessor(here)).Tracer(Scope).Start(t.Context(), "request")
 	ctx, call := Start(ctx, "call")
-	refs, err := ReadRefs(AppendRefs(nil, []*SpanRef{nil, RefOf(ctx), nil}), 3)
-	if err != nil || refs[0] != nil || refs[2] != nil {
-		t.Fatalf("refs %v: %v", refs, err)
-	}
-	far, serve := refs[1].Resume(t.Context(), trace.NewTracerProvider(trace.WithSpanProcessor(there)), "serve")
+	far, serve := RefOf(ctx).Resume(t.Context(), trace.NewTracerProvider(trace.WithSpanProcessor(there)), "serve")
 	Committed(far, 7, 3)
 	End(serve, nil)
 	End(call, fsm.Errorf(fsm.NotFound, "there is no team owls"))
@@ -57,21 +52,4 @@ func TestNotSampled(t *testing.T) {
 	}); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
-}
-
-func FuzzReadMarks(f *testing.F) {
-	f.Add(AppendRefs(nil, []*SpanRef{{Span: [8]byte{1}}, nil, {Trace: [16]byte{2}}}))
-	f.Add(make([]byte, 2*RefSize)) // the same command twice
-	f.Fuzz(func(t *testing.T, b []byte) {
-		refs, err := ReadRefs(b, 3)
-		if err != nil {
-			return
-		}
-		again, err := ReadRefs(AppendRefs(nil, refs), 3)
-		if err != nil || !slices.EqualFunc(refs, again, func(a, b *SpanRef) bool {
-			return a == b || a != nil && b != nil && *a == *b
-		}) {
-			t.Errorf("%v became %v: %v", refs, again, err)
-		}
-	})
 }

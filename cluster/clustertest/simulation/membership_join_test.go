@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"context"
-	"encoding/json"
 	"net"
 	"sync/atomic"
 	"testing"
@@ -12,10 +11,12 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/membership"
+	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/rpc"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/wire"
 )
 
 // TestJoinAuthorization: a join needs a usable token and the key of the claimed id.
@@ -46,7 +47,7 @@ func TestJoinAuthorization(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		_, fingerprint, _ := transport.ParseJoinToken(valid)
 		join := func(token string, id fsm.NodeID, key []byte, address string) error {
-			req, _ := json.Marshal(membership.JoinRequest{
+			req := wire.Marshal(membership.JoinRequest{
 				Token: token, Clock: fsm.TimeOf(time.Now()),
 				Member: controller.Member{ID: id, Name: string(id), Address: address, Level: controller.FeatureLevel},
 			})
@@ -99,7 +100,8 @@ func TestAnnounceAnother(t *testing.T) {
 		m.Address = "elsewhere"
 		n := s.nodes[1-lead].node
 		entry := controller.Encode(&controller.AddMember{Now: n.Clock.Time(), Member: m})
-		_, err := n.Link.Call(t.Context(), m.ID, uint8(rpc.IDPropose), rpc.ControllerGroup, entry)
+		_, err := n.Link.Call(t.Context(), m.ID, uint8(rpc.IDPropose), rpc.ControllerGroup,
+			wire.Marshal(meta.Proposal{Entry: entry}))
 		if fsm.KindOf(err) != fsm.Forbidden {
 			t.Errorf("got %v, want Forbidden", err)
 		}

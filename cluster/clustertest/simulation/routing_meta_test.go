@@ -4,9 +4,11 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/wire"
 )
 
 // TestMalformedProposal checks that an undecodable entry never enters the controller's log, where
@@ -19,12 +21,13 @@ func TestMalformedProposal(t *testing.T) {
 		far := s.nodes[(lead+1)%3].node
 		good := controller.Encode(&controller.SetFeatureLevel{Level: 1})
 		for name, entry := range map[string][]byte{
-			"of a later release": {good[0], 0xff, 1},
+			"of a later release": wire.Marshal(map[int]int{1: 255}),
 			"cut off":            good[:2],
 			"empty":              nil,
 		} {
-			_, err := far.Link.Call(t.Context(), s.nodes[lead].id, uint8(rpc.IDPropose), rpc.ControllerGroup, entry)
-			if fsm.KindOf(err) != fsm.Invalid {
+			_, err := far.Link.Call(t.Context(), s.nodes[lead].id, uint8(rpc.IDPropose), rpc.ControllerGroup,
+				wire.Marshal(meta.Proposal{Entry: entry}))
+			if fsm.KindOf(err) != fsm.Internal {
 				t.Errorf("%s: %v", name, err)
 			}
 		}

@@ -105,13 +105,11 @@ func replicated(r *replica.Replica) iter.Seq[partition.Blob] {
 
 // catchUpRequest asks a replica to fetch the files of all references up to a log index.
 type catchUpRequest struct {
-	Index   uint64
-	Sources []fsm.NodeID
+	Index   uint64       `cbor:"1,keyasint,omitempty"`
+	Sources []fsm.NodeID `cbor:"2,keyasint,omitempty"`
 }
 
-var catchUpMethod = rpc.Method[catchUpRequest, struct{}]{
-	ID: rpc.IDBlobCatchUp, Request: rpc.JSON[catchUpRequest](), Response: rpc.Empty,
-}
+var catchUpMethod = rpc.Method[catchUpRequest, struct{}]{ID: rpc.IDBlobCatchUp}
 
 // serveCatchUp ignores a file that none of the sources has. Waiting cannot bring it back, and
 // would keep the partition from ever being repaired.

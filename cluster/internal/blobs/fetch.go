@@ -13,7 +13,6 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 	"cairn/store/blob"
 )
 
@@ -192,13 +191,13 @@ func (f *fetcher) copyChunk(ctx context.Context, w io.Writer, node fsm.NodeID, r
 	if err != nil {
 		return err
 	}
-	chunk, err := readMethod.CallNode(ctx, f.router, node, rpc.ControllerGroup, req)
+	resp, err := readMethod.CallNode(ctx, f.router, node, rpc.ControllerGroup, req)
 	release()
 	if fsm.KindOf(err) == fsm.NotFound {
 		return fs.ErrNotExist
 	}
 	if err == nil {
-		_, err = w.Write(chunk)
+		_, err = w.Write(resp.Chunk)
 	}
 	return err
 }
@@ -217,36 +216,34 @@ func acquire(ctx context.Context, semaphores *sync.Map, key any, capacity int) (
 
 // readRequest asks for up to chunkSize bytes of a file.
 type readRequest struct {
-	hash         blob.Hash
-	size, offset int64
+	Hash   blob.Hash `cbor:"1,keyasint,omitzero"`
+	Size   int64     `cbor:"2,keyasint,omitempty"`
+	Offset int64     `cbor:"3,keyasint,omitempty"`
 }
 
-var readMethod = rpc.Method[readRequest, []byte]{
-	ID: rpc.IDBlobRead,
-	Request: rpc.Wire(
-		func(w *wire.Writer, q readRequest) { w.Bytes(q.hash[:]); w.Varint(q.size); w.Varint(q.offset) },
-		func(r *wire.Reader) readRequest { return readRequest{partition.ReadHash(r), r.Varint(), r.Varint()} },
-	),
-	Response: rpc.Bytes,
+var readMethod = rpc.Method[readRequest, readResponse]{ID: rpc.IDBlobRead}
+
+type readResponse struct {
+	Chunk []byte `cbor:"1,keyasint,omitempty"`
 }
 
 // serveRead returns a chunk, or NotFound if this node has no intact copy.
-func (s *Service) serveRead(_ context.Context, _ fsm.NodeID, _ uint32, req readRequest) ([]byte, error) {
-	if req.offset < 0 || req.offset >= req.size {
-		return nil, fsm.Errorf(fsm.Invalid, "offset %d is outside a file of %d bytes", req.offset, req.size)
+func (s *Service) serveRead(_ context.Context, _ fsm.NodeID, _ uint32, req readRequest) (readResponse, error) {
+	if req.Offset < 0 || req.Offset >= req.Size {
+		return readResponse{}, fsm.Errorf(fsm.Internal, "offset %d is outside a file of %d bytes", req.Offset, req.Size)
 	}
 	for { // a corrupt copy is not opened again
-		r, err := s.openLocal(req.hash, req.size)
+		r, err := s.openLocal(req.Hash, req.Size)
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fsm.Errorf(fsm.NotFound, "this node has no copy of file %x", req.hash)
+			return readResponse{}, fsm.Errorf(fsm.NotFound, "this node has no copy of file %x", req.Hash)
 		} else if err != nil {
-			return nil, err
+			return readResponse{}, err
 		}
-		chunk := make([]byte, min(chunkSize, req.size-req.offset))
-		_, err = r.ReadAt(chunk, req.offset)
+		chunk := make([]byte, min(chunkSize, req.Size-req.Offset))
+		_, err = r.ReadAt(chunk, req.Offset)
 		r.Close()
 		if !errors.Is(err, blob.ErrCorrupt) {
-			return chunk, err
+			return readResponse{chunk}, err
 		}
 	}
 }

@@ -70,13 +70,11 @@ func (s *Service) deleteObjects(ctx context.Context, removed []partition.Blob) e
 
 // purgeRequest asks a node to delete the content of references that have been removed.
 type purgeRequest struct {
-	Hunt    fsm.HuntRef
-	Removed []partition.Blob
+	Hunt    fsm.HuntRef      `cbor:"1,keyasint,omitempty"`
+	Removed []partition.Blob `cbor:"2,keyasint,omitempty"`
 }
 
-var purgeMethod = rpc.Method[purgeRequest, struct{}]{
-	ID: rpc.IDBlobPurge, Request: rpc.JSON[purgeRequest](), Response: rpc.Empty,
-}
+var purgeMethod = rpc.Method[purgeRequest, struct{}]{ID: rpc.IDBlobPurge}
 
 // servePurge keeps a durable file that another owner refers to or is uploading. The request's own
 // references do not count, because this node's replicas may not have applied their removal yet.

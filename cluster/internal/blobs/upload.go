@@ -80,23 +80,21 @@ func (s *Service) receive(u engine.Upload) (b partition.Blob, err error) {
 
 // commitRequest asks a partition's leader to store a file that the caller has.
 type commitRequest struct {
-	Hunt  fsm.HuntRef
-	Blob  partition.Blob
-	Quota partition.BlobUsage
-	Store string     // the caller's storeName
-	Act   *audit.Act `json:",omitempty"`
+	Hunt  fsm.HuntRef         `cbor:"1,keyasint,omitempty"`
+	Blob  partition.Blob      `cbor:"2,keyasint,omitzero"`
+	Quota partition.BlobUsage `cbor:"3,keyasint,omitempty"`
+	Store string              `cbor:"4,keyasint,omitempty"` // the caller's storeName
+	Act   *audit.Act          `cbor:"5,keyasint,omitempty"`
 }
 
 // commitResponse has either the reference, or the reason why the content could not be stored. The
 // reason is not an error, because the router would retry it and report a missing leader.
 type commitResponse struct {
-	Blob    partition.Blob
-	Failure string
+	Blob    partition.Blob `cbor:"1,keyasint,omitzero"`
+	Failure string         `cbor:"2,keyasint,omitempty"`
 }
 
-var commitMethod = rpc.Method[commitRequest, commitResponse]{
-	ID: rpc.IDBlobCommit, Request: rpc.JSON[commitRequest](), Response: rpc.JSON[commitResponse](),
-}
+var commitMethod = rpc.Method[commitRequest, commitResponse]{ID: rpc.IDBlobCommit}
 
 // commit calls the leader. An attempt lasts as long as the transfer, so it has no timeout of its
 // own; the transport's keepalive ends one to a failed node.
@@ -303,14 +301,12 @@ func callAnyNode[Req any](
 
 // storeRequest asks a node to make a file durable.
 type storeRequest struct {
-	Hunt    fsm.HuntRef
-	Blob    partition.Blob
-	Sources []fsm.NodeID
+	Hunt    fsm.HuntRef    `cbor:"1,keyasint,omitempty"`
+	Blob    partition.Blob `cbor:"2,keyasint,omitzero"`
+	Sources []fsm.NodeID   `cbor:"3,keyasint,omitempty"`
 }
 
-var storeMethod = rpc.Method[storeRequest, struct{}]{
-	ID: rpc.IDBlobStore, Request: rpc.JSON[storeRequest](), Response: rpc.Empty,
-}
+var storeMethod = rpc.Method[storeRequest, struct{}]{ID: rpc.IDBlobStore}
 
 // serveStore verifies an existing copy, which also keeps it from being collected before the
 // reference arrives.

@@ -23,10 +23,10 @@ const (
 
 // Vote is a promise to support one candidacy and no other until that has ended.
 type Vote struct {
-	Node fsm.NodeID `json:"node"`
-	Name string     `json:"name"`
+	Node fsm.NodeID `cbor:"1,keyasint,omitempty" json:"node"`
+	Name string     `cbor:"2,keyasint,omitempty" json:"name"`
 	// Round numbers the node's candidacies from 1. It is 0 if the node is a member of a cluster.
-	Round uint64 `json:"round"`
+	Round uint64 `cbor:"3,keyasint,omitempty" json:"round"`
 }
 
 // State is the durable state of an Election.
@@ -37,12 +37,12 @@ type State struct {
 
 // Status is what a node reports about itself.
 type Status struct {
-	Node    fsm.NodeID `json:"node"`
-	Name    string     `json:"name"`
-	Address string     `json:"address"`
-	Cluster string     `json:"cluster,omitempty"` // empty unless the node is a member
-	Expect  int        `json:"expect,omitempty"`  // 0 if the node only joins
-	Vote    Vote       `json:"vote,omitzero"`
+	Node    fsm.NodeID `cbor:"1,keyasint,omitempty" json:"node"`
+	Name    string     `cbor:"2,keyasint,omitempty" json:"name"`
+	Address string     `cbor:"3,keyasint,omitempty" json:"address"`
+	Cluster string     `cbor:"4,keyasint,omitempty" json:"cluster,omitempty"` // empty unless the node is a member
+	Expect  int        `cbor:"5,keyasint,omitempty" json:"expect,omitempty"`  // 0 if the node only joins
+	Vote    Vote       `cbor:"6,keyasint,omitempty" json:"vote,omitzero"`
 }
 
 func (s Status) member() bool    { return s.Cluster != "" }

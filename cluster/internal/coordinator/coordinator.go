@@ -88,12 +88,12 @@ func New(conf Config) *Coordinator {
 		splits:  &splitter{split: conf.Split, done: conf.DidSplit, log: conf.Log},
 	}
 	heartbeat.SendMethod.Handle(conf.Router,
-		func(_ context.Context, from fsm.NodeID, _ uint32, m *heartbeat.Message) (heartbeat.Response, error) {
+		func(_ context.Context, from fsm.NodeID, _ uint32, m heartbeat.Message) (heartbeat.Response, error) {
 			if m.Node != from {
 				return heartbeat.Response{}, fsm.Errorf(fsm.Forbidden, "node %s cannot send a heartbeat for node %s",
 					from, m.Node)
 			}
-			return c.Record(m)
+			return c.Record(&m)
 		})
 	heartbeat.TableMethod.Handle(conf.Router, c.serveTable)
 	return c
@@ -186,11 +186,11 @@ func (c *Coordinator) Heartbeats() heartbeat.Table {
 
 // serveTable returns the heartbeats with the failure detector's assessment. A new leader first
 // waits briefly for all of them, because a node without one would appear suspect.
-func (c *Coordinator) serveTable(context.Context, fsm.NodeID, uint32, struct{}) (heartbeat.Table, error) {
+func (c *Coordinator) serveTable(context.Context, fsm.NodeID, uint32, struct{}) (heartbeat.TableResponse, error) {
 	const step, limit = 50 * time.Millisecond, 3 * heartbeat.DefaultInterval
 	m := c.conf.Meta
 	if !m.Raft().Leads() {
-		return nil, m.NotLeader()
+		return heartbeat.TableResponse{}, m.NotLeader()
 	}
 	for waited := time.Duration(0); waited < limit && m.Raft().Leads() &&
 		!c.monitor.warmedUp(m.State(), time.Now()); waited += step {
@@ -203,7 +203,7 @@ func (c *Coordinator) serveTable(context.Context, fsm.NodeID, uint32, struct{}) 
 		h.Unfit = unfit[id]
 		table[id] = h
 	}
-	return table, nil
+	return heartbeat.TableResponse{Table: table}, nil
 }
 
 func (c *Coordinator) forgetDeparted(st *controller.State) {
@@ -242,7 +242,9 @@ func (c *Coordinator) registerSnapshots() {
 		sorted := slices.SortedFunc(maps.Values(newest), func(a, b controller.Snapshot) int {
 			return cmp.Compare(a.Partition, b.Partition)
 		})
-		_ = c.commit(&controller.RegisterSnapshots{Snapshots: sorted}) // retried at the next tick
+		for batch := range slices.Chunk(sorted, partitionsPerEntry) {
+			_ = c.commit(&controller.RegisterSnapshots{Snapshots: batch}) // retried at the next tick
+		}
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 	"cairn/fsm/controller"
 )
 
-// targetsPerEntry keeps a batch of target changes well below the size limit of a log entry.
-const targetsPerEntry = 512
+// partitionsPerEntry keeps a batch of targets or snapshots well below the size limit of a log entry.
+const partitionsPerEntry = 512
 
 // plan starts the splits that are due, and commits one round of changes to the partition table.
 func (c *Coordinator) plan(ctx context.Context, st *controller.State, now time.Time) {
@@ -190,7 +190,7 @@ func runningMembers(leader heartbeat.Replica, table heartbeat.Table) (members []
 // still runs a replica reuses that replica.
 func (c *Coordinator) commitTargets(st *controller.State, table heartbeat.Table, changes []placement.Change) {
 	leaders := table.Leaders()
-	for batch := range slices.Chunk(changes, targetsPerEntry) {
+	for batch := range slices.Chunk(changes, partitionsPerEntry) {
 		reuse := &controller.ReuseReplicas{}
 		reasons := map[string]int{}
 		for _, change := range batch {

@@ -53,31 +53,31 @@ func PartitionTimeout(st *controller.State) time.Duration {
 
 // Message is one heartbeat. Wait, Sync, Stall and CPU cover the time since the previous one.
 type Message struct {
-	Node     fsm.NodeID    `json:"node"`
-	Clock    fsm.Time      `json:"clock"`
-	CPU      float64       `json:"cpu"`     // cores in use
-	Load     float64       `json:"load"`    // one-minute mean of CPU; 0 shortly after startup
-	Queue    int           `json:"queue"`   // queued commands
-	Wait     time.Duration `json:"wait"`    // longest queueing delay
-	Sync     time.Duration `json:"sync"`    // mean duration of a log commit; 0 if there was none
-	Stall    time.Duration `json:"stall"`   // longest scheduling delay
-	Offset   time.Duration `json:"offset"`  // how far this node's clock is ahead of Against's
-	Against  fsm.NodeID    `json:"against"` // the sender itself until it has a sample
-	Free     uint64        `json:"free"`    // bytes available on the data directory's disk
-	Space    store.Space   `json:"space"`
-	Replicas []Replica     `json:"replicas"`
+	Node     fsm.NodeID    `cbor:"1,keyasint,omitempty"`
+	Clock    fsm.Time      `cbor:"2,keyasint,omitempty"`
+	CPU      float64       `cbor:"3,keyasint,omitempty"`  // cores in use
+	Load     float64       `cbor:"4,keyasint,omitempty"`  // one-minute mean of CPU; 0 shortly after startup
+	Queue    int           `cbor:"5,keyasint,omitempty"`  // queued commands
+	Wait     time.Duration `cbor:"6,keyasint,omitempty"`  // longest queueing delay
+	Sync     time.Duration `cbor:"7,keyasint,omitempty"`  // mean duration of a log commit; 0 if there was none
+	Stall    time.Duration `cbor:"8,keyasint,omitempty"`  // longest scheduling delay
+	Offset   time.Duration `cbor:"9,keyasint,omitempty"`  // how far this node's clock is ahead of Against's
+	Against  fsm.NodeID    `cbor:"10,keyasint,omitempty"` // the sender itself until it has a sample
+	Free     uint64        `cbor:"11,keyasint,omitempty"` // bytes available on the data directory's disk
+	Space    store.Space   `cbor:"12,keyasint,omitempty"`
+	Replicas []Replica     `cbor:"13,keyasint,omitempty"`
 	// MinPartitions and MaxPartitions are the sender's bounds on automatic splits, or 0.
-	MinPartitions int `json:"min_partitions,omitempty"`
-	MaxPartitions int `json:"max_partitions,omitempty"`
+	MinPartitions int `cbor:"14,keyasint,omitempty"`
+	MaxPartitions int `cbor:"15,keyasint,omitempty"`
 	// Damaged lists the replicas that failed verification and are not running.
-	Damaged map[fsm.PartitionID]fsm.Replica `json:"damaged,omitempty"`
+	Damaged map[fsm.PartitionID]fsm.Replica `cbor:"16,keyasint,omitempty"`
 	// Salvageable lists the damaged replicas with readable entries. Last and LastTerm describe
 	// the last such entry, the log has no gap up to Applied, and Covered counts the entries.
-	Salvageable []Replica `json:"salvageable,omitempty"`
+	Salvageable []Replica `cbor:"17,keyasint,omitempty"`
 	// Stores lists the external stores that the sender is configured with.
-	Stores []Store `json:"stores,omitempty"`
+	Stores []Store `cbor:"18,keyasint,omitempty"`
 	// Warnings lists the problems that only the sender can observe.
-	Warnings []Warning `json:"warnings,omitempty"`
+	Warnings []Warning `cbor:"19,keyasint,omitempty"`
 }
 
 // Full reports whether the sender's disk has no room for more data.
@@ -85,57 +85,57 @@ func (m Message) Full() bool { return m.Space == store.SpaceFull }
 
 // Store is the result of a node's last check of a bucket or a backup directory.
 type Store struct {
-	Use     string `json:"use"` // "media" or "backups"
-	URL     string `json:"url"`
-	Checked bool   `json:"checked"` // false until the first check has ended
-	Error   string `json:"error,omitempty"`
+	Use     string `cbor:"1,keyasint,omitempty"` // "media" or "backups"
+	URL     string `cbor:"2,keyasint,omitempty"`
+	Checked bool   `cbor:"3,keyasint,omitempty"` // false until the first check has ended
+	Error   string `cbor:"4,keyasint,omitempty"`
 }
 
 // Warning is a condition that needs an operator's attention.
 type Warning struct {
-	Code    string     `json:"code"`    // stable, in snake case
-	Message string     `json:"message"` // complete sentences: what is wrong, and what to do
-	Hunt    fsm.HuntID `json:"hunt,omitempty"`
+	Code    string     `cbor:"1,keyasint,omitempty"` // stable, in snake case
+	Message string     `cbor:"2,keyasint,omitempty"` // complete sentences: what is wrong, and what to do
+	Hunt    fsm.HuntID `cbor:"3,keyasint,omitempty"`
 }
 
 // Replica is the state of one replica on the sending node. Rates are per second.
 type Replica struct {
-	Partition fsm.PartitionID      `json:"partition"`
-	Replica   fsm.Replica          `json:"replica"`
-	Leads     bool                 `json:"leads"`
-	Leader    fsm.Replica          `json:"leader"`
-	Voter     bool                 `json:"voter"`
-	Config    uint64               `json:"config"` // log index of its Raft configuration
-	Term      uint64               `json:"term"`
-	Last      uint64               `json:"last"`                // index of its last entry
-	LastTerm  uint64               `json:"last_term,omitempty"` // set only while no leader is known
-	Applied   uint64               `json:"applied"`
-	Rate      float64              `json:"rate"`              // commands applied, see Rate.Recent
-	Steady    float64              `json:"steady"`            // commands applied, see Rate.Steady
-	Reads     float64              `json:"reads,omitempty"`   // reads served as the leader
-	Members   []Member             `json:"members,omitempty"` // set only by the leader
-	Voters    []fsm.Replica        `json:"voters,omitempty"`  // set only while no leader is known
-	Snapshot  *controller.Snapshot `json:"snapshot,omitempty"`
-	Covered   uint64               `json:"covered,omitempty"` // see Message.Salvageable
+	Partition fsm.PartitionID      `cbor:"1,keyasint,omitempty"`
+	Replica   fsm.Replica          `cbor:"2,keyasint,omitempty"`
+	Leads     bool                 `cbor:"3,keyasint,omitempty"`
+	Leader    fsm.Replica          `cbor:"4,keyasint,omitempty"`
+	Voter     bool                 `cbor:"5,keyasint,omitempty"`
+	Config    uint64               `cbor:"6,keyasint,omitempty"` // log index of its Raft configuration
+	Term      uint64               `cbor:"7,keyasint,omitempty"`
+	Last      uint64               `cbor:"8,keyasint,omitempty"` // index of its last entry
+	LastTerm  uint64               `cbor:"9,keyasint,omitempty"` // set only while no leader is known
+	Applied   uint64               `cbor:"10,keyasint,omitempty"`
+	Rate      float64              `cbor:"11,keyasint,omitempty"` // commands applied, see Rate.Recent
+	Steady    float64              `cbor:"12,keyasint,omitempty"` // commands applied, see Rate.Steady
+	Reads     float64              `cbor:"13,keyasint,omitempty"` // reads served as the leader
+	Members   []Member             `cbor:"14,keyasint,omitempty"` // set only by the leader
+	Voters    []fsm.Replica        `cbor:"15,keyasint,omitempty"` // set only while no leader is known
+	Snapshot  *controller.Snapshot `cbor:"16,keyasint,omitempty"`
+	Covered   uint64               `cbor:"17,keyasint,omitempty"` // see Message.Salvageable
 
 	// The rest is set only by the leader; see placement.Shape.
-	Range  fsm.Range `json:"range,omitzero"`
-	Bytes  int64     `json:"bytes,omitempty"`
-	Teams  int       `json:"teams,omitempty"`
-	Median fsm.Slot  `json:"median,omitempty"`
+	Range  fsm.Range `cbor:"18,keyasint,omitempty"`
+	Bytes  int64     `cbor:"19,keyasint,omitempty"`
+	Teams  int       `cbor:"20,keyasint,omitempty"`
+	Median fsm.Slot  `cbor:"21,keyasint,omitempty"`
 	// Outgoing is set while it keeps the state of slots that it has given up in a split.
-	Outgoing bool `json:"outgoing,omitempty"`
+	Outgoing bool `cbor:"22,keyasint,omitempty"`
 	// LogTime is the latest log time of the partition's hunts.
-	LogTime fsm.Time `json:"log_time,omitempty"`
+	LogTime fsm.Time `cbor:"23,keyasint,omitempty"`
 }
 
 // Member is a leader's view of one member of its Raft configuration.
 type Member struct {
-	Replica  fsm.Replica `json:"replica"`
-	Voter    bool        `json:"voter"`
-	Alive    bool        `json:"alive"`
-	Match    uint64      `json:"match"`
-	CaughtUp bool        `json:"caught_up"`
+	Replica  fsm.Replica `cbor:"1,keyasint,omitempty"`
+	Voter    bool        `cbor:"2,keyasint,omitempty"`
+	Alive    bool        `cbor:"3,keyasint,omitempty"`
+	Match    uint64      `cbor:"4,keyasint,omitempty"`
+	CaughtUp bool        `cbor:"5,keyasint,omitempty"`
 }
 
 // Converged reports whether a leader's configuration equals the target.
@@ -157,20 +157,20 @@ func (r Replica) Converged(target []controller.TargetReplica) bool {
 
 // Response is the controller leader's response to a heartbeat.
 type Response struct {
-	Node        fsm.NodeID `json:"node"`        // the leader
-	Clock       fsm.Time   `json:"clock"`       // the leader's wall clock
-	Slow        bool       `json:"slow"`        // the sender must transfer its leaderships
-	Unreachable bool       `json:"unreachable"` // the sender does not respond to calls, so its heartbeats are ignored
+	Node        fsm.NodeID `cbor:"1,keyasint,omitempty"` // the leader
+	Clock       fsm.Time   `cbor:"2,keyasint,omitempty"` // the leader's wall clock
+	Slow        bool       `cbor:"3,keyasint,omitempty"` // the sender must transfer its leaderships
+	Unreachable bool       `cbor:"4,keyasint,omitempty"` // the sender does not respond to calls, so its heartbeats are ignored
 	// Compared is set if there are enough clocks to identify a wrong one. Ahead is then how
 	// far the sender's clock is ahead of the median, or 0 if it is within the allowed skew.
-	Compared bool          `json:"compared"`
-	Ahead    time.Duration `json:"ahead"`
+	Compared bool          `cbor:"5,keyasint,omitempty"`
+	Ahead    time.Duration `cbor:"6,keyasint,omitempty"`
 	// TooFew is set if too few nodes are up for clocks to be compared.
-	TooFew bool `json:"too_few,omitempty"`
+	TooFew bool `cbor:"7,keyasint,omitempty"`
 	// Lost lists the partitions that have lost their quorum.
-	Lost []fsm.PartitionID `json:"lost,omitempty"`
+	Lost []fsm.PartitionID `cbor:"8,keyasint,omitempty"`
 	// Full lists the nodes whose disks are full.
-	Full []fsm.NodeID `json:"full,omitempty"`
+	Full []fsm.NodeID `cbor:"9,keyasint,omitempty"`
 }
 
 // ClockOff reports whether the sender's clock exceeds the allowed skew.

@@ -1,61 +1,93 @@
 package heartbeat
 
 import (
-	"bytes"
-	"compress/gzip"
-	"encoding/json"
 	"errors"
-	"io"
+	"math"
+	"strings"
 
 	"cairn/cluster/internal/rpc"
-	"cairn/cluster/internal/transport"
+	"cairn/fsm"
+	"cairn/fsm/controller"
 )
 
 // The controller's leader serves these methods.
 var (
 	// SendMethod delivers a heartbeat.
-	SendMethod = rpc.Method[*Message, Response]{
-		ID: rpc.IDHeartbeat,
-		Request: rpc.Codec[*Message]{
-			Encode: func(m *Message) ([]byte, error) { return m.Encode(), nil },
-			Decode: func(raw []byte) (*Message, error) {
-				m, err := Decode(raw)
-				return &m, err
-			},
-		},
-		Response: rpc.JSON[Response](),
-	}
+	SendMethod = rpc.Method[Message, Response]{ID: rpc.IDHeartbeat}
 	// TableMethod returns the latest heartbeat of every node.
-	TableMethod = rpc.Method[struct{}, Table]{ID: rpc.IDClusterView, Request: rpc.Empty, Response: largeJSON[Table]()}
+	TableMethod = rpc.Method[struct{}, TableResponse]{ID: rpc.IDClusterView, Large: true}
 )
 
-// maxUncompressed bounds a decompressed response. The largest cluster needs a fraction of it.
-const maxUncompressed = 64 << 20
+// TableResponse is the response of TableMethod.
+type TableResponse struct {
+	Table Table `cbor:"1,keyasint,omitempty"`
+}
 
-// largeJSON encodes a struct or a map as JSON, and gzips it if it exceeds the transport's
-// limit, which happens with a few thousand partitions.
-func largeJSON[T any]() rpc.Codec[T] {
-	return rpc.Codec[T]{
-		Encode: func(v T) ([]byte, error) {
-			raw, err := json.Marshal(v)
-			if err != nil || len(raw) <= transport.MaxBody {
-				return raw, err
+// Limits of a Message, which the controller's leader retains.
+const (
+	maxListLen = controller.MaxPartitions
+	maxTextLen = 1024 // bytes
+)
+
+// Validate checks the limits of a received message. It truncates long texts, because rejecting them
+// would get their sender marked down.
+func (m *Message) Validate() error {
+	longestList := max(len(m.Replicas), len(m.Damaged), len(m.Salvageable), len(m.Stores), len(m.Warnings))
+	longestID := max(len(m.Node), len(m.Against))
+	for _, name := range m.Damaged {
+		longestID = max(longestID, len(name.Node))
+	}
+	if err := checkLimits(longestList, longestID, m.CPU, m.Load); err != nil {
+		return err
+	}
+	for _, replicas := range [][]Replica{m.Replicas, m.Salvageable} {
+		for i := range replicas {
+			if err := replicas[i].validate(); err != nil {
+				return err
 			}
-			var b bytes.Buffer
-			w := gzip.NewWriter(&b)
-			_, err = w.Write(raw)
-			err = errors.Join(err, w.Close())
-			return b.Bytes(), err
-		},
-		Decode: func(raw []byte) (v T, err error) {
-			var r io.Reader = bytes.NewReader(raw)
-			if !bytes.HasPrefix(raw, []byte("{")) {
-				if r, err = gzip.NewReader(r); err != nil {
-					return v, err
-				}
-			}
-			err = json.NewDecoder(io.LimitReader(r, maxUncompressed)).Decode(&v)
-			return v, err
-		},
+		}
+	}
+	for i := range m.Stores {
+		s := &m.Stores[i]
+		truncate(&s.Use, &s.URL, &s.Error)
+	}
+	for i := range m.Warnings {
+		w := &m.Warnings[i]
+		truncate(&w.Code, &w.Message, (*string)(&w.Hunt))
+	}
+	return nil
+}
+
+func (r *Replica) validate() error {
+	longestID := max(len(r.Replica.Node), len(r.Leader.Node))
+	for _, m := range r.Members {
+		longestID = max(longestID, len(m.Replica.Node))
+	}
+	for _, v := range r.Voters {
+		longestID = max(longestID, len(v.Node))
+	}
+	if r.Snapshot != nil {
+		longestID = max(longestID, len(r.Snapshot.Replica.Node))
+	}
+	return checkLimits(max(len(r.Members), len(r.Voters)), longestID, r.Rate, r.Steady, r.Reads)
+}
+
+func checkLimits(longestList, longestID int, numbers ...float64) error {
+	if longestList > maxListLen || longestID > fsm.MaxID {
+		return errors.New("a list or a node's id is too long")
+	}
+	for _, n := range numbers {
+		if math.IsNaN(n) || math.IsInf(n, 0) { // the API's JSON cannot represent it
+			return errors.New("a number is not finite")
+		}
+	}
+	return nil
+}
+
+func truncate(texts ...*string) {
+	for _, text := range texts {
+		if len(*text) > maxTextLen {
+			*text = strings.Clone((*text)[:maxTextLen])
+		}
 	}
 }

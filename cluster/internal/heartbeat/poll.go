@@ -13,9 +13,9 @@ import (
 
 // PeerStatus is a node's response to a poll.
 type PeerStatus struct {
-	Message    Message       `json:"message"`
-	Controller Replica       `json:"controller"` // the node's replica of the controller group
-	Silence    time.Duration `json:"silence"`    // since that replica's last contact with a leader
+	Message    Message       `cbor:"1,keyasint,omitempty"`
+	Controller Replica       `cbor:"2,keyasint,omitempty"` // the node's replica of the controller group
+	Silence    time.Duration `cbor:"3,keyasint,omitempty"` // since that replica's last contact with a leader
 }
 
 // CountVoters returns how many of the controller's voters responded to a poll and
@@ -35,9 +35,7 @@ func CountVoters(
 	return matching, voters
 }
 
-var pollMethod = rpc.Method[struct{}, PeerStatus]{
-	ID: rpc.IDStatus, Request: rpc.Empty, Response: largeJSON[PeerStatus](),
-}
+var pollMethod = rpc.Method[struct{}, PeerStatus]{ID: rpc.IDStatus, Large: true}
 
 // Poller collects the status of all members without involving the controller's leader.
 type Poller struct {

@@ -97,7 +97,7 @@ func (s *Sender) Send(ctx context.Context) {
 	defer cancel()
 	start := time.Now()
 	wall := s.conf.Clock.Wall()
-	resp, err := SendMethod.CallLeader(ctx, s.conf.Router, rpc.ControllerGroup, m)
+	resp, err := SendMethod.CallLeader(ctx, s.conf.Router, rpc.ControllerGroup, *m)
 	if err != nil {
 		s.failed.Add(1)
 		return

@@ -11,10 +11,10 @@ import (
 
 // Received is a node's latest heartbeat. The zero value stands for a node that sent none.
 type Received struct {
-	Message Message       `json:"message"`
-	Age     time.Duration `json:"age"`
-	State   health.State  `json:"state"` // according to the failure detector
-	Unfit   bool          `json:"unfit"` // barred from leading
+	Message Message       `cbor:"1,keyasint,omitempty"`
+	Age     time.Duration `cbor:"2,keyasint,omitempty"`
+	State   health.State  `cbor:"3,keyasint,omitempty"` // according to the failure detector
+	Unfit   bool          `cbor:"4,keyasint,omitempty"` // barred from leading
 }
 
 // Fresh reports whether there is a heartbeat and it is younger than MaxAge.

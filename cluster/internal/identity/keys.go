@@ -148,9 +148,9 @@ func (k *Keys) open(id *Identity, public *controller.Generation) (*Generation, e
 
 // KeyBundle is the form of Keys in the data directory and in the response to a join. It is a secret.
 type KeyBundle struct {
-	Public   controller.Keys `json:"public"`
-	Latest   [32]byte        `json:"latest"`
-	Previous [32]byte        `json:"previous,omitzero"`
+	Public   controller.Keys `cbor:"1,keyasint,omitempty" json:"public"`
+	Latest   [32]byte        `cbor:"2,keyasint,omitzero" json:"latest"`
+	Previous [32]byte        `cbor:"3,keyasint,omitzero" json:"previous,omitzero"`
 }
 
 // Export returns the bundle that yields k.

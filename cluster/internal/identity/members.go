@@ -18,9 +18,9 @@ const membersFile = "peers"
 
 // MemberList is the membership as it is persisted and exchanged between nodes.
 type MemberList struct {
-	Version uint64                `json:"version"` // the controller's MembersVersion
-	Address map[fsm.NodeID]string `json:"address"` // of every member
-	Left    map[fsm.NodeID]bool   `json:"left"`
+	Version uint64                `cbor:"1,keyasint,omitempty" json:"version"` // the controller's MembersVersion
+	Address map[fsm.NodeID]string `cbor:"2,keyasint,omitempty" json:"address"` // of every member
+	Left    map[fsm.NodeID]bool   `cbor:"3,keyasint,omitempty" json:"left"`
 }
 
 // MemberListOf extracts the membership from a controller state.

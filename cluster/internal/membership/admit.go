@@ -3,7 +3,6 @@ package membership
 import (
 	"context"
 	"crypto/ecdsa"
-	"encoding/json"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -17,6 +16,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/wire"
 )
 
 const (
@@ -30,8 +30,8 @@ const (
 // peer's address, and pub the key that it presented.
 func (s *Service) HandleJoin(ctx context.Context, remote string, pub *ecdsa.PublicKey, raw []byte) ([]byte, error) {
 	var req JoinRequest
-	if err := json.Unmarshal(raw, &req); err != nil {
-		return nil, fsm.Errorf(fsm.Invalid, "malformed join request")
+	if err := wire.Unmarshal(raw, &req); err != nil {
+		return nil, fsm.Errorf(fsm.Internal, "malformed join request")
 	}
 	return s.admit(ctx, remote, pub, &req, false)
 }
@@ -80,7 +80,7 @@ func (s *Service) admit(
 		s.conf.Log.Warn("the new node replaces a member of the same name that is down", "member", req.Member.ID,
 			"replaced", replaces)
 	}
-	return json.Marshal(resp)
+	return wire.Marshal(resp), nil
 }
 
 // authorizeJoin checks that the joiner owns the id it claims and that its token admits

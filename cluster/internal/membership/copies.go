@@ -3,7 +3,6 @@ package membership
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
@@ -24,18 +23,21 @@ const notStarted = math.MaxInt64
 
 var (
 	// addressMethod returns the address that a member has for the caller.
-	addressMethod = rpc.Method[struct{}, []byte]{ID: rpc.IDAddress, Request: rpc.Empty, Response: rpc.Bytes}
+	addressMethod = rpc.Method[struct{}, nodeAddress]{ID: rpc.IDAddress}
 	// processMethod exchanges the descriptions of two processes of one node.
-	processMethod = rpc.Method[process, process]{
-		ID: rpc.IDProcess, Request: rpc.JSON[process](), Response: rpc.JSON[process](),
-	}
+	processMethod = rpc.Method[process, process]{ID: rpc.IDProcess}
 )
+
+// nodeAddress is a host:port for peer traffic.
+type nodeAddress struct {
+	Address string `cbor:"1,keyasint,omitempty"`
+}
 
 // process describes one run of a node.
 type process struct {
-	Nonce   string `json:"nonce"`
-	Started int64  `json:"started"` // in Unix nanoseconds; notStarted until it accepts connections
-	Address string `json:"address"`
+	Nonce   string `cbor:"1,keyasint,omitempty"`
+	Started int64  `cbor:"2,keyasint,omitempty"` // in Unix nanoseconds; notStarted until it accepts connections
+	Address string `cbor:"3,keyasint,omitempty"`
 }
 
 // yieldsTo reports whether p must stop because of q: it started later.
@@ -53,8 +55,10 @@ func (s *Service) CheckNotRunning(ctx context.Context) error {
 	for i, id := range peers {
 		wg.Go(func() {
 			addr, _ := s.conf.Book.Resolve(id)
-			raw, _ := s.callAt(ctx, id, addr, addressMethod.ID, nil)
-			addrs[i] = string(raw)
+			ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
+			defer cancel()
+			resp, _ := addressMethod.SendAt(ctx, s.link, id, addr, struct{}{})
+			addrs[i] = resp.Address
 		})
 	}
 	wg.Wait()
@@ -95,21 +99,14 @@ func (s *Service) probeCopies(ctx context.Context, own process, addrs ...string)
 	var wg sync.WaitGroup
 	for _, addr := range slices.Compact(addrs) {
 		wg.Go(func() {
-			req, _ := json.Marshal(own) // cannot fail
-			if raw, err := s.callAt(ctx, s.id.Node, addr, processMethod.ID, req); err == nil {
-				if other, err := processMethod.Response.Decode(raw); err == nil {
-					s.compareProcesses(own, other)
-				}
+			ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
+			defer cancel()
+			if other, err := processMethod.SendAt(ctx, s.link, s.id.Node, addr, own); err == nil {
+				s.compareProcesses(own, other)
 			}
 		})
 	}
 	wg.Wait()
-}
-
-func (s *Service) callAt(ctx context.Context, id fsm.NodeID, addr string, method rpc.ID, body []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
-	defer cancel()
-	return s.link.CallAt(ctx, id, addr, uint8(method), body)
 }
 
 func (s *Service) compareProcesses(own, other process) {
@@ -138,9 +135,9 @@ func (s *Service) copyError() error {
 	))
 }
 
-func (s *Service) serveAddress(_ context.Context, from fsm.NodeID, _ uint32, _ struct{}) ([]byte, error) {
+func (s *Service) serveAddress(_ context.Context, from fsm.NodeID, _ uint32, _ struct{}) (nodeAddress, error) {
 	addr, _ := s.conf.Book.Resolve(from)
-	return []byte(addr), nil
+	return nodeAddress{addr}, nil
 }
 
 func (s *Service) serveProcess(_ context.Context, from fsm.NodeID, _ uint32, other process) (process, error) {

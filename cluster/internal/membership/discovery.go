@@ -29,9 +29,7 @@ const (
 )
 
 // membersMethod takes the caller's address and returns the member list.
-var membersMethod = rpc.Method[[]byte, identity.MemberList]{
-	ID: rpc.IDMembers, Request: rpc.Bytes, Response: rpc.JSON[identity.MemberList](),
-}
+var membersMethod = rpc.Method[nodeAddress, identity.MemberList]{ID: rpc.IDMembers}
 
 // Discover refreshes the member list whenever it may be stale, until ctx ends.
 func (s *Service) Discover(ctx context.Context) {
@@ -97,7 +95,7 @@ func (s *Service) refresh(ctx context.Context) error {
 	var wg sync.WaitGroup
 	for i, id := range peers {
 		wg.Go(func() {
-			lists[i], errs[i] = membersMethod.Send(call, s.router, id, rpc.ControllerGroup, []byte(s.conf.Advertise))
+			lists[i], errs[i] = membersMethod.Send(call, s.router, id, rpc.ControllerGroup, nodeAddress{s.conf.Advertise})
 			if errs[i] == nil {
 				s.setMembers(lists[i], false)
 			}
@@ -187,11 +185,7 @@ func (s *Service) identify(ctx context.Context, addr string) fsm.NodeID {
 func (s *Service) refreshAt(ctx context.Context, id fsm.NodeID, addr string) error {
 	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
 	defer cancel()
-	raw, err := s.link.CallAt(ctx, id, addr, uint8(membersMethod.ID), []byte(s.conf.Advertise))
-	if err != nil {
-		return err
-	}
-	l, err := membersMethod.Response.Decode(raw)
+	l, err := membersMethod.SendAt(ctx, s.link, id, addr, nodeAddress{s.conf.Advertise})
 	if err == nil {
 		s.setMembers(l, false)
 	}
@@ -201,15 +195,15 @@ func (s *Service) refreshAt(ctx context.Context, id fsm.NodeID, addr string) err
 // serveMembers records the address of the authenticated caller. It returns the member list from
 // before that, in which the caller finds the address of a copy of itself.
 func (s *Service) serveMembers(
-	_ context.Context, from fsm.NodeID, _ uint32, address []byte,
+	_ context.Context, from fsm.NodeID, _ uint32, req nodeAddress,
 ) (identity.MemberList, error) {
-	if len(address) == 0 || len(address) > controller.MaxAddress {
+	if len(req.Address) == 0 || len(req.Address) > controller.MaxAddress {
 		return identity.MemberList{}, fsm.Errorf(fsm.Invalid, "a node's address must be 1 to %d bytes",
 			controller.MaxAddress)
 	}
 	list := s.conf.Book.List()
-	if list.Address[from] != string(address) {
-		s.learnAddresses(map[fsm.NodeID]string{from: string(address)})
+	if list.Address[from] != req.Address {
+		s.learnAddresses(map[fsm.NodeID]string{from: req.Address})
 	}
 	return list, nil
 }

@@ -3,7 +3,6 @@ package membership
 import (
 	"context"
 	"crypto/ecdsa"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,21 +14,22 @@ import (
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/wire"
 )
 
 // JoinRequest is sent by a joining node. Its public key is not part of it: that comes from the
 // TLS handshake, which proves possession of the private key.
 type JoinRequest struct {
-	Token  string            `json:"token"`
-	Member controller.Member `json:"member"`
-	Clock  fsm.Time          `json:"clock"` // the sender's wall clock
+	Token  string            `cbor:"1,keyasint,omitempty"`
+	Member controller.Member `cbor:"2,keyasint,omitzero"`
+	Clock  fsm.Time          `cbor:"3,keyasint,omitempty"` // the sender's wall clock
 }
 
 type joinResponse struct {
-	Cluster     string              `json:"cluster"`
-	Incarnation uint64              `json:"incarnation"`
-	Keys        identity.KeyBundle  `json:"keys"`
-	Members     identity.MemberList `json:"members"`
+	Cluster     string              `cbor:"1,keyasint,omitempty"`
+	Incarnation uint64              `cbor:"2,keyasint,omitempty"`
+	Keys        identity.KeyBundle  `cbor:"3,keyasint,omitzero"`
+	Members     identity.MemberList `cbor:"4,keyasint,omitempty"`
 }
 
 // join tries the join addresses in turn until one admits this node, the rejection is final, or
@@ -106,15 +106,12 @@ func (c *Config) joinRequest(id *identity.Identity, token string) *JoinRequest {
 }
 
 func (c *Config) requestJoin(ctx context.Context, id *identity.Identity, addr, fingerprint string) ([]byte, error) {
-	req, err := json.Marshal(c.joinRequest(id, c.JoinToken))
-	if err != nil {
-		return nil, err
-	}
+	req := wire.Marshal(c.joinRequest(id, c.JoinToken))
 	return transport.Join(ctx, c.Dial, addr, fingerprint, id.Key, req)
 }
 
 func decodeJoinResponse(raw []byte) (resp joinResponse, err error) {
-	if err = json.Unmarshal(raw, &resp); err != nil {
+	if err = wire.Unmarshal(raw, &resp); err != nil {
 		err = fmt.Errorf("malformed join response: %w", err)
 	}
 	return resp, err

@@ -12,7 +12,11 @@ import (
 )
 
 // renewMethod returns a new incarnation for the caller's controller replica.
-var renewMethod = rpc.Method[struct{}, uint64]{ID: rpc.IDRenew, Request: rpc.Empty, Response: rpc.JSON[uint64]()}
+var renewMethod = rpc.Method[struct{}, renewal]{ID: rpc.IDRenew}
+
+type renewal struct {
+	Incarnation uint64 `cbor:"1,keyasint,omitempty"`
+}
 
 // Renew obtains a new incarnation from the other members for a controller replica that is
 // unusable because of cause. It runs before that replica is open, and retries until ctx ends.
@@ -41,11 +45,11 @@ func (s *Service) requestRenewal(ctx context.Context) (uint64, error) {
 		}
 		// A member without a leader would block until ctx ends.
 		call, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
-		incarnation, err := renewMethod.Send(call, s.router, peers[attempt%len(peers)], rpc.ControllerGroup, struct{}{})
+		resp, err := renewMethod.Send(call, s.router, peers[attempt%len(peers)], rpc.ControllerGroup, struct{}{})
 		cancel()
 		if err == nil {
-			if incarnation > s.id.Renew {
-				return incarnation, nil
+			if resp.Incarnation > s.id.Renew {
+				return resp.Incarnation, nil
 			}
 			err = errors.New("the response came from a member of a superseded history")
 		}
@@ -60,11 +64,11 @@ func (s *Service) requestRenewal(ctx context.Context) (uint64, error) {
 	}
 }
 
-func (s *Service) serveRenew(ctx context.Context, from fsm.NodeID, _ uint32, _ struct{}) (uint64, error) {
+func (s *Service) serveRenew(ctx context.Context, from fsm.NodeID, _ uint32, _ struct{}) (renewal, error) {
 	res, err := s.meta.Propose(ctx, &controller.RenewMember{Node: from, Now: s.conf.Clock.Time()})
 	if err != nil {
-		return 0, err
+		return renewal{}, err
 	}
 	s.conf.Log.Warn("assigned a new incarnation to a member's unusable controller replica", "member", from)
-	return res.Incarnation, nil
+	return renewal{res.Incarnation}, nil
 }

@@ -17,6 +17,7 @@ import (
 	"cairn/cluster/internal/identity"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
+	"cairn/fsm/wire"
 )
 
 const (
@@ -29,13 +30,13 @@ const (
 // secretRequest is sent over transport.CallWithSecret. The response to Join is a joinResponse, and
 // otherwise a bootstrap.Status.
 type secretRequest struct {
-	Address string       `json:"address"` // the caller's
-	Join    *JoinRequest `json:"join,omitempty"`
+	Address string       `cbor:"1,keyasint,omitempty"` // the caller's
+	Join    *JoinRequest `cbor:"2,keyasint,omitempty"`
 }
 
 func decodeSecretRequest(raw []byte) (req secretRequest, err error) {
-	if json.Unmarshal(raw, &req) != nil {
-		err = fsm.Errorf(fsm.Invalid, "malformed request")
+	if wire.Unmarshal(raw, &req) != nil {
+		err = fsm.Errorf(fsm.Internal, "malformed request")
 	}
 	return req, err
 }
@@ -48,9 +49,9 @@ func (s *Service) HandleSecret(ctx context.Context, remote string, pub *ecdsa.Pu
 	case err != nil:
 		return nil, err
 	case req.Join == nil:
-		return json.Marshal(bootstrap.Status{
+		return wire.Marshal(bootstrap.Status{
 			Node: s.id.Node, Name: s.id.Name, Address: s.conf.Advertise, Cluster: s.id.Cluster,
-		})
+		}), nil
 	}
 	return s.admit(ctx, remote, pub, req.Join, true)
 }
@@ -186,21 +187,18 @@ func (n *newcomer) serve(_ context.Context, _ string, _ *ecdsa.PublicKey, raw []
 		return nil, errStarting
 	}
 	n.poller.Remember(req.Address)
-	return json.Marshal(status)
+	return wire.Marshal(status), nil
 }
 
 func (n *newcomer) call(ctx context.Context, addr string, join *JoinRequest) ([]byte, error) {
-	req, err := json.Marshal(secretRequest{Address: n.conf.Advertise, Join: join})
-	if err != nil {
-		return nil, err
-	}
+	req := wire.Marshal(secretRequest{Address: n.conf.Advertise, Join: join})
 	return transport.CallWithSecret(ctx, n.conf.Dial, addr, n.conf.Secret, n.id.Key, req)
 }
 
 func (n *newcomer) requestStatus(ctx context.Context, addr string) (status bootstrap.Status, err error) {
 	raw, err := n.call(ctx, addr, nil)
 	if err == nil {
-		err = json.Unmarshal(raw, &status)
+		err = wire.Unmarshal(raw, &status)
 	}
 	return status, err
 }

@@ -77,7 +77,7 @@ func New(ctx context.Context, conf Config) *Group {
 	})
 	g.valid, g.invalidate = context.WithCancel(ctx)
 	g.requests.slots = make(chan struct{}, maxRounds)
-	conf.Router.Handle(rpc.IDPropose, g.servePropose)
+	proposeMethod.Handle(conf.Router, g.servePropose)
 	readIndexMethod.Handle(conf.Router, g.serveReadIndex)
 	appliedMethod.Handle(conf.Router, g.serveApplied)
 	return g

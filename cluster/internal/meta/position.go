@@ -8,7 +8,6 @@ import (
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/wire"
 )
 
 // Position is an index in the controller's log. Issuer identifies the history that it belongs to.
@@ -19,15 +18,6 @@ type Position struct {
 
 // Here returns the position of an index in this node's log.
 func (g *Group) Here(index uint64) Position { return Position{index, g.raft.Replica()} }
-
-func writePosition(w *wire.Writer, p Position) {
-	w.Uvarint(p.Index)
-	w.String(p.Issuer.String())
-}
-
-func readPosition(r *wire.Reader) Position { return Position{r.Uvarint(), rpc.ReadReplica(r)} }
-
-var positionCodec = rpc.Wire(writePosition, readPosition)
 
 // errLeaderChanged means that a position is from another history, or that its issuer no longer leads.
 var errLeaderChanged = errors.New("the controller's leader has changed")
@@ -64,7 +54,7 @@ func (g *Group) checkHistory(p Position) error {
 	return nil
 }
 
-var appliedMethod = rpc.Method[Position, struct{}]{ID: rpc.IDApplied, Request: positionCodec, Response: rpc.Empty}
+var appliedMethod = rpc.Method[Position, struct{}]{ID: rpc.IDApplied}
 
 // WaitAppliedOn blocks until another member has applied the log up to p. It makes one attempt.
 func (g *Group) WaitAppliedOn(ctx context.Context, member fsm.NodeID, p Position) error {

@@ -1,8 +1,6 @@
 package meta
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"errors"
 
@@ -12,6 +10,19 @@ import (
 	"cairn/fsm/feature"
 	"cairn/fsm/wire"
 )
+
+var proposeMethod = rpc.Method[Proposal, committed]{ID: rpc.IDPropose}
+
+// Proposal asks the leader to append an entry to the log.
+type Proposal struct {
+	Entry []byte `cbor:"1,keyasint,omitempty"` // see controller.Encode
+}
+
+// committed is the outcome of a command, and its position in the log.
+type committed struct {
+	At     Position          `cbor:"1,keyasint,omitempty"`
+	Result controller.Result `cbor:"2,keyasint,omitempty"`
+}
 
 // Propose commits a command through the controller's leader and returns once this node has applied
 // it. The error is the state machine's rejection, or one of [rpc.Router.Route].
@@ -57,16 +68,24 @@ func (g *Group) Commit(ctx context.Context, cmd controller.Command) (at Position
 		once = true
 	}
 	err = g.conf.Router.Route(ctx, rpc.ControllerGroup, rpc.Call{
-		Method: rpc.IDPropose, Body: entry, Once: once,
+		Method: proposeMethod.ID, Body: wire.Marshal(Proposal{entry}), Once: once,
 		Local: func(context.Context) (err error) {
 			var index uint64
 			index, res, err = g.proposeEntry(entry)
 			at = g.Here(index)
-			return cmp.Or(err, rpc.Inconclusive(res.Err))
+			if err != nil {
+				return err
+			}
+			return rpc.Inconclusive(res.Err)
 		},
 		Decode: func(body []byte) (err error) {
-			at, res, err = decodeCommitted(body)
-			return cmp.Or(err, rpc.Inconclusive(res.Err))
+			c, err := proposeMethod.DecodeResponse(body)
+			at = c.At
+			res = c.Result
+			if err != nil {
+				return err
+			}
+			return rpc.Inconclusive(res.Err)
 		},
 	})
 	if err == nil && res.Err != nil {
@@ -78,14 +97,9 @@ func (g *Group) Commit(ctx context.Context, cmd controller.Command) (at Position
 // ProposeTo sends a command to one member, once. It fails unless that member leads and the state
 // machine accepts the command.
 func (g *Group) ProposeTo(ctx context.Context, member fsm.NodeID, cmd controller.Command) error {
-	raw := rpc.Method[[]byte, []byte]{ID: rpc.IDPropose, Request: rpc.Bytes, Response: rpc.Bytes}
-	body, err := raw.Send(ctx, g.conf.Router, member, rpc.ControllerGroup, controller.Encode(cmd))
-	if err != nil {
-		return err
-	}
-	_, res, err := decodeCommitted(body)
-	if err == nil && res.Err != nil {
-		err = res.Err
+	c, err := proposeMethod.Send(ctx, g.conf.Router, member, rpc.ControllerGroup, Proposal{controller.Encode(cmd)})
+	if err == nil && c.Result.Err != nil {
+		return c.Result.Err
 	}
 	return err
 }
@@ -105,7 +119,7 @@ func (g *Group) ProposeLocal(cmd controller.Command) (uint64, controller.Result,
 // and again at every restart.
 func (g *Group) proposeEntry(entry []byte) (uint64, controller.Result, error) {
 	if _, err := controller.Decode(entry); err != nil {
-		return 0, controller.Result{}, fsm.Errorf(fsm.Invalid, "malformed or unknown controller command: %v", err)
+		return 0, controller.Result{}, fsm.Errorf(fsm.Internal, "malformed or unknown controller command: %v", err)
 	}
 	index, out, err := g.raft.Propose(entry)
 	if err != nil {
@@ -115,32 +129,17 @@ func (g *Group) proposeEntry(entry []byte) (uint64, controller.Result, error) {
 	return index, out.(controller.Result), nil
 }
 
-func (g *Group) servePropose(_ context.Context, from fsm.NodeID, _ uint32, entry []byte) ([]byte, error) {
+func (g *Group) servePropose(_ context.Context, from fsm.NodeID, _ uint32, p Proposal) (committed, error) {
 	if !g.raft.Leads() {
-		return nil, g.NotLeader()
+		return committed{}, g.NotLeader()
 	}
-	cmd, _ := controller.Decode(entry) // proposeEntry reports the error
+	cmd, _ := controller.Decode(p.Entry) // proposeEntry reports the error
 	if add, ok := controller.Unwrap(cmd).(*controller.AddMember); ok && add.Token == "" && add.Member.ID != from {
-		return nil, fsm.Errorf(fsm.Forbidden, "node %s cannot announce node %.80q", from, add.Member.ID)
+		return committed{}, fsm.Errorf(fsm.Forbidden, "node %s cannot announce node %.80q", from, add.Member.ID)
 	}
-	index, res, err := g.proposeEntry(bytes.Clone(entry)) // the log retains it
+	index, res, err := g.proposeEntry(p.Entry)
 	if err != nil {
-		return nil, err
+		return committed{}, err
 	}
-	return wire.Marshal(committed{g.Here(index), res}), nil
-}
-
-// decodeCommitted decodes the response of servePropose.
-func decodeCommitted(body []byte) (Position, controller.Result, error) {
-	var c committed
-	if err := wire.Unmarshal(body, &c); err != nil {
-		return c.At, c.Result, fsm.Errorf(fsm.OutcomeUnknown, "the leader's response cannot be decoded: %v", err)
-	}
-	return c.At, c.Result, nil
-}
-
-// committed is the outcome of a command, and its position in the log.
-type committed struct {
-	At     Position          `cbor:"1,keyasint,omitempty"`
-	Result controller.Result `cbor:"2,keyasint,omitempty"`
+	return committed{g.Here(index), res}, nil
 }

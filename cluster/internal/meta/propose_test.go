@@ -8,7 +8,7 @@ import (
 
 // TestMalformedResponse checks that a proposal is not reported as failed when its response cannot be decoded.
 func TestMalformedResponse(t *testing.T) {
-	if _, _, err := decodeCommitted([]byte{0x80}); fsm.KindOf(err) != fsm.OutcomeUnknown {
+	if _, err := proposeMethod.DecodeResponse([]byte{0x80}); fsm.KindOf(err) != fsm.OutcomeUnknown {
 		t.Errorf("got %s (%v), want OutcomeUnknown", fsm.KindOf(err), err)
 	}
 }

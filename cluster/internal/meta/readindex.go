@@ -52,7 +52,7 @@ type barrierBatcher struct {
 	proposed time.Time
 }
 
-var readIndexMethod = rpc.Method[struct{}, Position]{ID: rpc.IDReadIndex, Request: rpc.Empty, Response: positionCodec}
+var readIndexMethod = rpc.Method[struct{}, Position]{ID: rpc.IDReadIndex}
 
 var errTimeout = fsm.Errorf(fsm.Unavailable, "the controller did not respond in time; the request was not applied")
 

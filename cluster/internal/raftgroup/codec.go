@@ -20,6 +20,9 @@ const (
 // Typical sizes for allocating a message: without its entries, and of an entry without its data.
 const headerBytes, entryBytes = 96, 32
 
+// Raft's messages are compact, because every write pays for them. Changing one needs a new Kind, or a
+// new wire version of the transport.
+
 // envelope is the prefix of every Raft message:
 //
 //	string  to     destination replica; any other incarnation rejects the message

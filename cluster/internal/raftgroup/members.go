@@ -11,17 +11,17 @@ import (
 
 // Server is one member of a group's configuration.
 type Server struct {
-	Replica fsm.Replica
-	Voter   bool
+	Replica fsm.Replica `cbor:"1,keyasint,omitempty"`
+	Voter   bool        `cbor:"2,keyasint,omitempty"`
 }
 
 // Configuration is the newest configuration in a replica's log. Committed reports whether its
 // entry is known to be committed.
 type Configuration struct {
-	Servers   []Server
-	Index     uint64
-	Committed bool
-	Term      uint64 // term of the leader that reported it; 0 if it was read locally
+	Servers   []Server `cbor:"1,keyasint,omitempty"`
+	Index     uint64   `cbor:"2,keyasint,omitempty"`
+	Committed bool     `cbor:"3,keyasint,omitempty"`
+	Term      uint64   `cbor:"4,keyasint,omitempty"` // term of the leader that reported it; 0 if it was read locally
 }
 
 // Has returns the server for r, if r is a member.

@@ -28,10 +28,10 @@ func NewClient(s *Set) *Client {
 func (c *Client) Read(
 	ctx context.Context, slot fsm.Slot, consistency engine.Consistency, query []byte,
 ) ([]byte, engine.Staleness, error) {
-	req := queryRequest{slots: fsm.Range{First: slot, Last: slot}, body: query}
+	req := queryRequest{Slots: fsm.Range{First: slot, Last: slot}, Body: query}
 	for group := rpc.GroupOf(c.Locate(slot).ID); ctx.Err() == nil; group = c.Relocate(ctx, slot, group) {
 		if resp, err := c.read(ctx, group, consistency, req); fsm.KindOf(err) != fsm.Moved {
-			return resp.body, resp.age, err
+			return resp.Body, resp.Age, err
 		}
 	}
 	return nil, 0, errSplitting
@@ -45,14 +45,14 @@ func (c *Client) Read(
 func (c *Client) PartitionReader(
 	ctx context.Context, row controller.Partition, consistency engine.Consistency,
 ) engine.ReadFunc {
-	req := queryRequest{slots: row.Range, exact: true}
+	req := queryRequest{Slots: row.Range, Exact: true}
 	return func(query []byte) ([]byte, engine.Staleness, error) {
-		req.body = query
+		req.Body = query
 		resp, err := c.read(ctx, rpc.GroupOf(row.ID), consistency, req)
 		if err == nil {
-			req.after = resp.index
+			req.After = resp.Index
 		}
-		return resp.body, resp.age, err
+		return resp.Body, resp.Age, err
 	}
 }
 
@@ -60,7 +60,7 @@ func (c *Client) PartitionReader(
 func (c *Client) read(
 	ctx context.Context, group uint32, consistency engine.Consistency, req queryRequest,
 ) (queryResponse, error) {
-	req.stale = consistency == engine.Stale
+	req.Stale = consistency == engine.Stale
 	if consistency == engine.Stale {
 		if resp, err := c.set.serveQuery(ctx, c.router.Self(), group, req); err == nil {
 			return resp, nil

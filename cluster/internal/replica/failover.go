@@ -14,7 +14,6 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
-	"cairn/fsm/wire"
 )
 
 // Raft replaces a failed leader after an election timeout. Two mechanisms are faster. When a process
@@ -149,19 +148,13 @@ func (c Candidates) Consider(group uint32, r heartbeat.Replica, silent fsm.NodeI
 	}
 }
 
-// nomination asks a replica to campaign if it still follows leader in term.
+// nomination asks a replica to campaign if it still follows Leader in Term.
 type nomination struct {
-	term   uint64
-	leader fsm.Replica
+	Term   uint64      `cbor:"1,keyasint,omitempty"`
+	Leader fsm.Replica `cbor:"2,keyasint,omitempty"`
 }
 
-var nominateMethod = rpc.Method[nomination, struct{}]{
-	ID: rpc.IDNominate, Response: rpc.Empty,
-	Request: rpc.Wire(
-		func(w *wire.Writer, n nomination) { w.Uvarint(n.term); w.String(n.leader.String()) },
-		func(r *wire.Reader) nomination { return nomination{r.Uvarint(), rpc.ReadReplica(r)} },
-	),
-}
+var nominateMethod = rpc.Method[nomination, struct{}]{ID: rpc.IDNominate}
 
 // Nominate asks each candidate to campaign. If a request is lost, that group falls back to its
 // election timeout.
@@ -192,22 +185,22 @@ func (l *Leadership) serveNominate(
 	switch {
 	case g == nil:
 		return none, nil
-	case n.leader == g.Replica(): // relayed by a follower, see below
-		if g.Leads() && g.Term() == n.term {
+	case n.Leader == g.Replica(): // relayed by a follower, see below
+		if g.Leads() && g.Term() == n.Term {
 			l.Bar("the controller's leader receives no heartbeats from this node")
 		}
 		return none, nil
-	case g.Leader() == n.leader && time.Since(g.LastContact()) < RecentContact:
+	case g.Leader() == n.Leader && time.Since(g.LastContact()) < RecentContact:
 		// The leader is alive and only cut off from the controller. Under load it always has the
 		// longest log, so it would be deposed and reelected forever. Ask it to transfer instead.
 		ctx, cancel := context.WithTimeout(l.ctx, rpc.PingTimeout)
 		defer cancel()
-		if _, err := nominateMethod.Send(ctx, l.router, n.leader.Node, group, n); err == nil {
+		if _, err := nominateMethod.Send(ctx, l.router, n.Leader.Node, group, n); err == nil {
 			return none, nil
 		}
 	}
-	if g.Campaign(n.term, n.leader) {
-		l.log.Info("the leader's node is silent; campaigning", "group", g.Name(), "term", n.term, "leader", n.leader)
+	if g.Campaign(n.Term, n.Leader) {
+		l.log.Info("the leader's node is silent; campaigning", "group", g.Name(), "term", n.Term, "leader", n.Leader)
 	}
 	return none, nil
 }

@@ -2,6 +2,8 @@ package replica
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"math/rand/v2"
 	"strings"
 	"sync"
@@ -11,7 +13,6 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 const (
@@ -33,8 +34,8 @@ const (
 
 // feedCursor is a position in one replica's feed. The zero value belongs to no feed.
 type feedCursor struct {
-	epoch uint64 // random; a feed gets a new one whenever it may have missed changes
-	next  uint64 // the number of changes before the position
+	Epoch uint64 `cbor:"1,keyasint,omitempty"` // random; a feed gets a new one whenever it may have missed changes
+	Next  uint64 `cbor:"2,keyasint,omitempty"` // the number of changes before the position
 }
 
 // feed is a ring of a replica's latest changes. It is kept in memory only, and records nothing
@@ -58,8 +59,8 @@ func (f *feed) add(changes []partition.Change) {
 			f.hunt = fsm.HuntID(strings.Clone(string(c.Hunt.ID)))
 		}
 		c.Hunt.ID = f.hunt
-		f.ring[f.end.next%uint64(len(f.ring))] = c
-		f.end.next++
+		f.ring[f.end.Next%uint64(len(f.ring))] = c
+		f.end.Next++
 	}
 	f.notify()
 }
@@ -80,12 +81,25 @@ func (f *feed) notify() {
 	}
 }
 
-// feedBatch holds the changes from a subscriber's cursor to end, unless gap is set.
+// feedBatch holds the changes from a subscriber's cursor to End, unless Gap is set.
 type feedBatch struct {
-	slots   fsm.Range // of the partition
-	end     feedCursor
-	gap     bool
-	changes []partition.Change
+	Slots   fsm.Range          `cbor:"1,keyasint,omitempty"` // of the partition
+	End     feedCursor         `cbor:"2,keyasint,omitempty"`
+	Gap     bool               `cbor:"3,keyasint,omitempty"`
+	Changes []partition.Change `cbor:"4,keyasint,omitempty"`
+}
+
+// Validate checks the limits of a received batch.
+func (b *feedBatch) Validate() error {
+	if len(b.Changes) > maxFeedBatch {
+		return fmt.Errorf("a batch of %d changes", len(b.Changes))
+	}
+	for _, c := range b.Changes {
+		if len(c.Hunt.ID) > fsm.MaxID || len(c.Team) > fsm.MaxID {
+			return errors.New("an id is too long")
+		}
+	}
+	return nil
 }
 
 // read returns the changes after a cursor. If there are none, it also returns a channel that is
@@ -94,55 +108,31 @@ func (f *feed) read(slots fsm.Range, from feedCursor) (b feedBatch, changed <-ch
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.ring == nil {
-		f.end = feedCursor{epoch: rand.Uint64() | 1}
+		f.end = feedCursor{Epoch: rand.Uint64() | 1}
 		f.ring = make([]partition.Change, max(int(slots.Last-slots.First)+1, minFeedSize))
 	}
-	b.slots = slots
-	b.end = f.end
+	b.Slots = slots
+	b.End = f.end
 	size := uint64(len(f.ring))
 	switch {
-	case from.epoch != f.end.epoch || f.end.next-from.next > size:
-		b.gap = true
-	case from.next == f.end.next:
+	case from.Epoch != f.end.Epoch || f.end.Next-from.Next > size:
+		b.Gap = true
+	case from.Next == f.end.Next:
 		if f.changed == nil {
 			f.changed = make(chan struct{})
 		}
 		changed = f.changed
 	default:
-		b.end.next = min(f.end.next, from.next+maxFeedBatch)
-		b.changes = make([]partition.Change, 0, b.end.next-from.next)
-		for i := from.next; i < b.end.next; i++ {
-			b.changes = append(b.changes, f.ring[i%size])
+		b.End.Next = min(f.end.Next, from.Next+maxFeedBatch)
+		b.Changes = make([]partition.Change, 0, b.End.Next-from.Next)
+		for i := from.Next; i < b.End.Next; i++ {
+			b.Changes = append(b.Changes, f.ring[i%size])
 		}
 	}
 	return b, changed
 }
 
-func writeCursor(w *wire.Writer, c feedCursor) { w.U64(c.epoch); w.Uvarint(c.next) }
-func readCursor(r *wire.Reader) feedCursor     { return feedCursor{r.U64(), r.Uvarint()} }
-
-var changesMethod = rpc.Method[feedCursor, feedBatch]{
-	ID:      rpc.IDChanges,
-	Request: rpc.Wire(writeCursor, readCursor),
-	Response: rpc.Wire(
-		func(w *wire.Writer, b feedBatch) {
-			partition.AppendRange(w, b.slots)
-			writeCursor(w, b.end)
-			w.Bool(b.gap)
-			w.Uvarint(uint64(len(b.changes)))
-			for i := range b.changes {
-				partition.AppendChange(w, &b.changes[i])
-			}
-		},
-		func(r *wire.Reader) feedBatch {
-			b := feedBatch{slots: partition.ReadRange(r), end: readCursor(r), gap: r.Bool()}
-			for range r.Count(maxFeedBatch) {
-				b.changes = append(b.changes, partition.ReadChange(r))
-			}
-			return b
-		},
-	),
-}
+var changesMethod = rpc.Method[feedCursor, feedBatch]{ID: rpc.IDChanges}
 
 // serveChanges returns the changes after a cursor, and waits up to feedWait for one. Any replica
 // could serve them, but a follower learns of a commit only with the next append. A gap is reported
@@ -164,7 +154,7 @@ func (s *Set) serveChanges(ctx context.Context, _ fsm.NodeID, group uint32, from
 		case <-ctx.Done():
 		}
 	}
-	if b.gap {
+	if b.Gap {
 		err = r.queue.Read(ctx)
 	}
 	return b, err
@@ -205,20 +195,20 @@ func (c *Client) Subscribe(ctx context.Context, slots fsm.Range, handle func(eng
 			return
 		}
 		if err == nil {
-			narrow(b.slots)
+			narrow(b.Slots)
 		}
 		read := func(query []byte) ([]byte, engine.Staleness, error) {
 			resp, err := queryMethod.CallNode(ctx, c.router, from.node, from.group,
-				queryRequest{stale: true, slots: slots, body: query})
-			return resp.body, resp.age, err
+				queryRequest{Stale: true, Slots: slots, Body: query})
+			return resp.Body, resp.Age, err
 		}
-		cursor = b.end
-		if err != nil || b.gap || len(b.changes) > 0 {
-			if handle(engine.Changes{Slots: slots, List: b.changes, Gap: b.gap, Err: err, Read: read}) != nil {
+		cursor = b.End
+		if err != nil || b.Gap || len(b.Changes) > 0 {
+			if handle(engine.Changes{Slots: slots, List: b.Changes, Gap: b.Gap, Err: err, Read: read}) != nil {
 				cursor = feedCursor{}
 			}
 		}
-		if len(b.changes) == maxFeedBatch {
+		if len(b.Changes) == maxFeedBatch {
 			continue
 		}
 		select {
@@ -243,7 +233,7 @@ func (c *Client) changes(
 	ctx, cancel := context.WithTimeout(ctx, feedTimeout)
 	defer cancel()
 	check := func(err error) error {
-		if err == nil && b.slots.First != first { // the table lacks the split
+		if err == nil && b.Slots.First != first { // the table lacks the split
 			return errMoved
 		}
 		return err

@@ -20,29 +20,29 @@ func TestFeed(t *testing.T) {
 	}
 	add(3)
 	first, _ := f.read(slots, feedCursor{})
-	if !first.gap {
+	if !first.Gap {
 		t.Error("no gap in the first batch")
 	}
-	_, changed := f.read(slots, first.end)
+	_, changed := f.read(slots, first.End)
 	add(minFeedSize)
 	<-changed
-	full, _ := f.read(slots, first.end)
-	if full.gap || len(full.changes) != minFeedSize || full.changes[0].Seq != 4 ||
-		full.changes[minFeedSize-1].Seq != seq {
-		t.Errorf("a full ring has gap %v and %d changes", full.gap, len(full.changes))
+	full, _ := f.read(slots, first.End)
+	if full.Gap || len(full.Changes) != minFeedSize || full.Changes[0].Seq != 4 ||
+		full.Changes[minFeedSize-1].Seq != seq {
+		t.Errorf("a full ring has gap %v and %d changes", full.Gap, len(full.Changes))
 	}
 	add(1)
-	if b, _ := f.read(slots, first.end); !b.gap || b.changes != nil {
+	if b, _ := f.read(slots, first.End); !b.Gap || b.Changes != nil {
 		t.Error("no gap after the ring has wrapped")
 	}
-	b, _ := f.read(slots, full.end)
-	if len(b.changes) != 1 || b.changes[0].Seq != seq {
+	b, _ := f.read(slots, full.End)
+	if len(b.Changes) != 1 || b.Changes[0].Seq != seq {
 		t.Errorf("after the ring has wrapped: %+v", b)
 	}
-	_, changed = f.read(slots, b.end)
+	_, changed = f.read(slots, b.End)
 	f.reset()
 	<-changed
-	if b, _ := f.read(slots, first.end); !b.gap {
+	if b, _ := f.read(slots, first.End); !b.Gap {
 		t.Error("no gap after a snapshot was restored")
 	}
 }
@@ -56,8 +56,8 @@ func TestFeedOfLargePartition(t *testing.T) {
 		f.add([]partition.Change{{Seq: seq}})
 	}
 	for seq := uint32(0); seq < fsm.Slots; seq += maxFeedBatch {
-		if b, _ = f.read(slots, b.end); b.gap || len(b.changes) != maxFeedBatch || b.changes[0].Seq != seq {
-			t.Fatalf("at change %d: gap %v and %d changes", seq, b.gap, len(b.changes))
+		if b, _ = f.read(slots, b.End); b.Gap || len(b.Changes) != maxFeedBatch || b.Changes[0].Seq != seq {
+			t.Fatalf("at change %d: gap %v and %d changes", seq, b.Gap, len(b.Changes))
 		}
 	}
 }

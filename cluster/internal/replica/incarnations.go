@@ -14,6 +14,11 @@ import (
 
 const incarnationsFile = "incarnations"
 
+// incarnationsRecord is the content of incarnationsFile.
+type incarnationsRecord struct {
+	Highest map[fsm.PartitionID]uint64 `json:"highest"`
+}
+
 // incarnations enforces invariant 1 by persisting the highest incarnation that has run on this node,
 // per partition. The table may still name a replica whose data is gone: this node's copy may be
 // stale, or the controller may not have heard of the damage yet.
@@ -37,7 +42,7 @@ func openIncarnations(d *store.Dir) (*incarnations, error) {
 	case err != nil:
 		return nil, err
 	}
-	if err := json.Unmarshal(raw, &u.highest); err != nil {
+	if err := json.Unmarshal(raw, &incarnationsRecord{u.highest}); err != nil {
 		return nil, fmt.Errorf("file %s: %w", incarnationsFile, err)
 	}
 	return u, nil
@@ -81,7 +86,7 @@ func (u *incarnations) record(p fsm.PartitionID, name fsm.Replica) error {
 func (u *incarnations) save(p fsm.PartitionID, highest uint64) error {
 	before := u.highest[p]
 	u.highest[p] = highest
-	raw, err := json.Marshal(u.highest)
+	raw, err := json.Marshal(incarnationsRecord{u.highest})
 	if err == nil {
 		err = u.dir.WriteFile(incarnationsFile, raw)
 	}

@@ -175,7 +175,7 @@ func (s *Set) serveCommands(ctx context.Context, _ fsm.NodeID, group uint32, bod
 	}
 	all, err := r.decodeBatch(ctx, body)
 	if err != nil {
-		return nil, fsm.Errorf(fsm.Invalid, "malformed batch of forwarded commands: %v", err)
+		return nil, fsm.Errorf(fsm.Internal, "malformed batch of forwarded commands: %v", err)
 	}
 	ps := make([]*proposal, len(all))
 	for i := range all {

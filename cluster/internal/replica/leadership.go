@@ -12,7 +12,6 @@ import (
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
-	"cairn/fsm/wire"
 )
 
 const (
@@ -97,32 +96,31 @@ const (
 	Fit
 )
 
-var pingMethod = rpc.Method[struct{}, Fitness]{
-	ID: rpc.IDPing, Request: rpc.Empty,
-	Response: rpc.Wire(func(w *wire.Writer, f Fitness) { w.U8(uint8(f)) }, func(r *wire.Reader) Fitness {
-		return Fitness(r.U8())
-	}),
+var pingMethod = rpc.Method[struct{}, pingResponse]{ID: rpc.IDPing}
+
+type pingResponse struct {
+	Fitness Fitness `cbor:"1,keyasint,omitempty"`
 }
 
 // Fitness asks another node for its fitness.
 func (l *Leadership) Fitness(ctx context.Context, node fsm.NodeID, timeout time.Duration) Fitness {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	f, err := pingMethod.Send(ctx, l.router, node, rpc.ControllerGroup, struct{}{})
+	resp, err := pingMethod.Send(ctx, l.router, node, rpc.ControllerGroup, struct{}{})
 	if err != nil {
 		return Absent
 	}
-	return f
+	return resp.Fitness
 }
 
-func (l *Leadership) servePing(context.Context, fsm.NodeID, uint32, struct{}) (Fitness, error) {
+func (l *Leadership) servePing(context.Context, fsm.NodeID, uint32, struct{}) (pingResponse, error) {
 	switch {
 	case l.Draining():
-		return Absent, nil
+		return pingResponse{Absent}, nil
 	case l.Barred():
-		return Unfit, nil
+		return pingResponse{Unfit}, nil
 	}
-	return Fit, nil
+	return pingResponse{Fit}, nil
 }
 
 // transferAll transfers every group that this node leads. It works in rounds, because a follower may

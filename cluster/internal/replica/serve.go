@@ -3,16 +3,13 @@ package replica
 import (
 	"context"
 	"net"
-	"time"
 
 	"cairn/cluster/engine"
 	"cairn/cluster/internal/clock"
 	"cairn/cluster/internal/raftgroup"
 	"cairn/cluster/internal/rpc"
-	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 func (s *Set) register() {
@@ -45,9 +42,7 @@ func (s *Set) ServeStream(from fsm.NodeID, kind uint8, group uint32, c net.Conn)
 	}
 }
 
-var configMethod = rpc.Method[struct{}, raftgroup.Configuration]{
-	ID: rpc.IDConfig, Request: rpc.Empty, Response: rpc.JSON[raftgroup.Configuration](),
-}
+var configMethod = rpc.Method[struct{}, raftgroup.Configuration]{ID: rpc.IDConfig}
 
 // serveConfig confirms leadership before it returns the configuration, because the caller may
 // delete data based on it.
@@ -68,52 +63,26 @@ func (s *Set) serveConfig(
 }
 
 type queryRequest struct {
-	stale bool
-	slots fsm.Range // that the partition must own
-	exact bool      // and it must own no others
-	// after, unless it is 0, is the index of an earlier linearizable response. A replica that has
+	Stale bool      `cbor:"1,keyasint,omitempty"`
+	Slots fsm.Range `cbor:"2,keyasint,omitempty"` // that the partition must own
+	Exact bool      `cbor:"3,keyasint,omitempty"` // and it must own no others
+	// After, unless it is 0, is the index of an earlier linearizable response. A replica that has
 	// applied it needs no read barrier.
-	after uint64
-	body  []byte
+	After uint64 `cbor:"4,keyasint,omitempty"`
+	Body  []byte `cbor:"5,keyasint,omitempty"`
 }
 
 func (q *queryRequest) fits(owned fsm.Range) bool {
-	return owned == q.slots || !q.exact && owned.Contains(q.slots.First) && owned.Contains(q.slots.Last)
+	return owned == q.Slots || !q.Exact && owned.Contains(q.Slots.First) && owned.Contains(q.Slots.Last)
 }
 
 type queryResponse struct {
-	age   engine.Staleness // microsecond precision on the wire
-	index uint64           // applied by the replica
-	body  []byte
+	Age   engine.Staleness `cbor:"1,keyasint,omitempty"`
+	Index uint64           `cbor:"2,keyasint,omitempty"` // applied by the replica
+	Body  []byte           `cbor:"3,keyasint,omitempty"`
 }
 
-var queryMethod = rpc.Method[queryRequest, queryResponse]{
-	ID: rpc.IDQuery,
-	Request: rpc.Wire(
-		func(w *wire.Writer, q queryRequest) {
-			w.Bool(q.stale)
-			partition.AppendRange(w, q.slots)
-			w.Bool(q.exact)
-			w.Uvarint(q.after)
-			w.Bytes(q.body)
-		},
-		func(r *wire.Reader) queryRequest {
-			return queryRequest{r.Bool(), partition.ReadRange(r), r.Bool(), r.Uvarint(), r.Bytes(transport.MaxBody)}
-		},
-	),
-	Response: rpc.Wire(
-		func(w *wire.Writer, q queryResponse) {
-			w.Varint(time.Duration(q.age).Microseconds())
-			w.Uvarint(q.index)
-			w.Bytes(q.body)
-		},
-		func(r *wire.Reader) queryResponse {
-			return queryResponse{
-				engine.Staleness(time.Duration(r.Varint()) * time.Microsecond), r.Uvarint(), r.Bytes(transport.MaxBody),
-			}
-		},
-	),
-}
+var queryMethod = rpc.Method[queryRequest, queryResponse]{ID: rpc.IDQuery}
 
 // serveQuery evaluates a query: immediately if it may be stale, otherwise after a read barrier.
 func (s *Set) serveQuery(
@@ -123,13 +92,13 @@ func (s *Set) serveQuery(
 	if err != nil {
 		return resp, err
 	}
-	if req.stale {
+	if req.Stale {
 		age, ok := r.group.Staleness(clock.MaxSkew)
 		if !ok {
 			return resp, r.notLeader()
 		}
-		resp.age = engine.Staleness(age)
-	} else if req.after == 0 || r.group.Applied() < req.after {
+		resp.Age = engine.Staleness(age)
+	} else if req.After == 0 || r.group.Applied() < req.After {
 		if err := r.queue.Read(ctx); err != nil {
 			return resp, err
 		}
@@ -138,9 +107,9 @@ func (s *Set) serveQuery(
 	r.View(func(m *partition.Machine) {
 		err = errMoved
 		if req.fits(m.Info().Range) {
-			resp.body, err = r.hooks.Query(m, req.body)
+			resp.Body, err = r.hooks.Query(m, req.Body)
 		}
 	})
-	resp.index = r.group.Applied()
+	resp.Index = r.group.Applied()
 	return resp, err
 }

@@ -3,7 +3,6 @@ package replica
 import (
 	"cmp"
 	"context"
-	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
-	"cairn/fsm/wire"
 )
 
 // A split has five steps; docs/membership.md explains why they are safe. Only the first is taken
@@ -31,19 +29,11 @@ import (
 const MaxSplitPartitions = controller.MaxPartitions / 2
 
 type splitRequest struct {
-	slots fsm.Range
-	at    fsm.Slot
+	Slots fsm.Range `cbor:"1,keyasint,omitempty"`
+	At    fsm.Slot  `cbor:"2,keyasint,omitempty"`
 }
 
-var splitMethod = rpc.Method[splitRequest, struct{}]{
-	ID: rpc.IDSplit, Response: rpc.Empty,
-	Request: rpc.Wire(
-		func(w *wire.Writer, q splitRequest) { partition.AppendRange(w, q.slots); w.Uvarint(uint64(q.at)) },
-		func(r *wire.Reader) splitRequest {
-			return splitRequest{partition.ReadRange(r), fsm.Slot(r.Int(math.MaxUint16))}
-		},
-	),
-}
+var splitMethod = rpc.Method[splitRequest, struct{}]{ID: rpc.IDSplit}
 
 // Split moves the slots of a partition from at upward to a new one, and returns once the controller
 // has published it. It succeeds without a change if a partition already begins at that slot.
@@ -75,11 +65,11 @@ func (s *Set) serveSplit(ctx context.Context, _ fsm.NodeID, group uint32, req sp
 		return none, err
 	}
 	st := r.meta.State()
-	if owner, _ := st.Partition(st.PartitionOf(req.at)); owner.Range.First == req.at && req.at > req.slots.First {
+	if owner, _ := st.Partition(st.PartitionOf(req.At)); owner.Range.First == req.At && req.At > req.Slots.First {
 		return none, nil
 	}
-	if out, ok := r.outgoing(); !ok || out.Slots.First != req.at {
-		if err := r.checkSplit(st, req.slots); err != nil {
+	if out, ok := r.outgoing(); !ok || out.Slots.First != req.At {
+		if err := r.checkSplit(st, req.Slots); err != nil {
 			return none, err
 		}
 		if err := r.beginSplit(ctx, req); err != nil {
@@ -121,14 +111,14 @@ func (r *Replica) checkSplit(st *controller.State, slots fsm.Range) error {
 
 // beginSplit takes step 1.
 func (r *Replica) beginSplit(ctx context.Context, req splitRequest) error {
-	res, err := r.queue.Do(ctx, partition.Split(rand.Uint64()|1, req.slots, req.at))
+	res, err := r.queue.Do(ctx, partition.Split(rand.Uint64()|1, req.Slots, req.At))
 	switch {
 	case err != nil:
 		return err
 	case res.Err != nil:
 		return res.Err
 	}
-	r.log.Info("split: the parent gave up its upper slots", "partition", r.id, "at", req.at)
+	r.log.Info("split: the parent gave up its upper slots", "partition", r.id, "at", req.At)
 	return nil
 }
 

@@ -1,7 +1,6 @@
 package rotation
 
 import (
-	"encoding/json"
 	"errors"
 	"log/slog"
 	"sync"
@@ -12,6 +11,7 @@ import (
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/wire"
 )
 
 const (
@@ -103,8 +103,8 @@ func (c *Certificates) renew(now time.Time) {
 
 // offer is the message of an exchange; see transport.Exchanger.
 type offer struct {
-	Now  fsm.Time        `json:"now"`
-	Keys controller.Keys `json:"keys"`
+	Now  fsm.Time        `cbor:"1,keyasint,omitempty"`
+	Keys controller.Keys `cbor:"2,keyasint,omitempty"`
 }
 
 // Offer implements transport.Exchanger.
@@ -113,15 +113,14 @@ func (c *Certificates) Offer(to fsm.NodeID) []byte {
 	if c.isMember(to) {
 		o.Keys = c.id.Keys.Load().Public
 	}
-	raw, _ := json.Marshal(o) // numbers, strings and bytes always encode
-	return raw
+	return wire.Marshal(o)
 }
 
 // Accept implements transport.Exchanger. Of two clocks that disagree, either may be wrong, so the
 // certificate is made valid by the later one.
 func (c *Certificates) Accept(from fsm.NodeID, raw []byte) {
 	var o offer
-	if json.Unmarshal(raw, &o) != nil {
+	if wire.Unmarshal(raw, &o) != nil {
 		return // the next handshake fails, and reports that
 	}
 	c.adopt(o.Keys, from)

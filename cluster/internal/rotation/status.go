@@ -18,13 +18,13 @@ const reportTimeout = 2 * time.Second
 
 // Report is what a member holds durably.
 type Report struct {
-	Generation  uint64           `json:"generation"`
-	Phase       controller.Phase `json:"phase"`
-	Fingerprint string           `json:"fingerprint"` // of that generation's CA
-	Expires     fsm.Time         `json:"expires"`     // of the member's certificate
+	Generation  uint64           `cbor:"1,keyasint,omitempty"`
+	Phase       controller.Phase `cbor:"2,keyasint,omitempty"`
+	Fingerprint string           `cbor:"3,keyasint,omitempty"` // of that generation's CA
+	Expires     fsm.Time         `cbor:"4,keyasint,omitempty"` // of the member's certificate
 }
 
-var reportMethod = rpc.Method[struct{}, Report]{ID: rpc.IDKeys, Request: rpc.Empty, Response: rpc.JSON[Report]()}
+var reportMethod = rpc.Method[struct{}, Report]{ID: rpc.IDKeys}
 
 // serveReport adopts the local state's keys first, which saves the leader a round of polling.
 func (s *Service) serveReport(context.Context, fsm.NodeID, uint32, struct{}) (Report, error) {

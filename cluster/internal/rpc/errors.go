@@ -8,7 +8,6 @@ import (
 	"cairn/cluster/internal/rpc/breaker"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
-	"cairn/fsm/wire"
 )
 
 func errNoLeader() error {
@@ -78,13 +77,9 @@ func Inconclusive(rejection *fsm.Error) error {
 	return rejection
 }
 
-// FinishResponse ends the decoding of a response to a write. A malformed response yields
-// OutcomeUnknown, because the write may have been applied.
-func FinishResponse(r *wire.Reader) error {
-	if err := r.Done(); err != nil {
-		return fsm.Errorf(fsm.OutcomeUnknown, "the leader's response cannot be decoded: %v", err)
-	}
-	return nil
+// errUndecodable is the error for a malformed response. The request may have been applied.
+func errUndecodable(cause error) error {
+	return fsm.Errorf(fsm.OutcomeUnknown, "the response of another node cannot be decoded: %v", cause)
 }
 
 // Unresponsive reports whether a call failed because its target was unreachable or did not respond

@@ -40,8 +40,10 @@ const (
 // load and a single request is never delayed. Each partition has its own batches, because a shared
 // response would wait for the slowest partition. The transport still coalesces them into one write.
 //
-//	request:  uvarint n, n × bytes request, bytes trace contexts (empty if none is sampled)
+//	request:  uvarint n, n × bytes request, bytes batchTrailer (empty if it is zero)
 //	response: R for each command
+//
+// A batch gains fields in its trailer. Any other change of this layout needs a new wire version.
 type Forwarder[R any] struct {
 	ctx      context.Context
 	router   *Router
@@ -226,23 +228,31 @@ func batchContext[R any](ctx context.Context, batch []*request[R]) (context.Cont
 	return context.WithDeadline(ctx, last.Add(deadlineGrace))
 }
 
+// batchTrailer is the tagged part of a batch.
+type batchTrailer struct {
+	Sampled []sampledRequest `cbor:"1,keyasint,omitempty"`
+}
+
+type sampledRequest struct {
+	Index uint            `cbor:"1,keyasint,omitempty"` // in the batch
+	Span  tracing.SpanRef `cbor:"2,keyasint,omitzero"`
+}
+
 func encodeBatch[R any](batch []*request[R], size int) []byte {
 	w := wire.Writer{B: make([]byte, 0, size+4*len(batch)+8)}
 	w.Uvarint(uint64(len(batch)))
-	sampled := false
-	for _, req := range batch {
+	var trailer batchTrailer
+	for i, req := range batch {
 		w.Bytes(req.body)
-		sampled = sampled || req.span != nil
-	}
-	var refs []byte
-	if sampled {
-		spans := make([]*tracing.SpanRef, len(batch))
-		for i, req := range batch {
-			spans[i] = req.span
+		if req.span != nil {
+			trailer.Sampled = append(trailer.Sampled, sampledRequest{uint(i), *req.span})
 		}
-		refs = tracing.AppendRefs(nil, spans)
 	}
-	w.Bytes(refs)
+	if trailer.Sampled == nil {
+		w.Bytes(nil)
+	} else {
+		w.Bytes(wire.Marshal(trailer))
+	}
 	return w.B
 }
 
@@ -260,7 +270,10 @@ func (f *Forwarder[R]) decodeResults(body []byte, batch []*request[R]) error {
 		req.res = results[:req.commands]
 		results = results[req.commands:]
 	}
-	return FinishResponse(r)
+	if err := r.Done(); err != nil {
+		return errUndecodable(err)
+	}
+	return nil
 }
 
 // Forwarded is a request of a received batch.
@@ -276,13 +289,19 @@ func DecodeBatch(body []byte) ([]Forwarded, error) {
 	for i := range batch {
 		batch[i].Body = r.Bytes(maxRequestBytes)
 	}
-	refs := r.Bytes(tracing.RefSize * len(batch))
-	if err := r.Done(); err != nil || len(refs) == 0 {
+	tagged := r.Bytes(maxRequestBytes)
+	if err := r.Done(); err != nil || len(tagged) == 0 {
 		return batch, err
 	}
-	spans, err := tracing.ReadRefs(refs, len(batch))
-	for i, span := range spans {
-		batch[i].Span = span
+	var trailer batchTrailer
+	if err := wire.Unmarshal(tagged, &trailer); err != nil {
+		return nil, err
 	}
-	return batch, err
+	for _, s := range trailer.Sampled {
+		if s.Index >= uint(len(batch)) || batch[s.Index].Span != nil {
+			return nil, fmt.Errorf("%w: a trace context for request %d of %d", wire.ErrMalformed, s.Index, len(batch))
+		}
+		batch[s.Index].Span = &s.Span
+	}
+	return batch, nil
 }

@@ -1,10 +1,12 @@
 package rpc
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 	"time"
 
+	"cairn/cluster/tracing"
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
@@ -71,4 +73,28 @@ func TestBatchDeadline(t *testing.T) {
 		}
 		cancel()
 	}
+}
+
+// FuzzDecodeBatch checks that a batch and its trace contexts survive the encoding.
+func FuzzDecodeBatch(f *testing.F) {
+	span := &tracing.SpanRef{Trace: [16]byte{1}, Span: [8]byte{2}}
+	seed := encodeBatch([]*request[int]{{body: []byte("a")}, {body: []byte("b"), span: span}}, 0)
+	want := []Forwarded{{Body: []byte("a")}, {Body: []byte("b"), Span: span}}
+	if got, err := DecodeBatch(seed); err != nil || !reflect.DeepEqual(got, want) {
+		f.Fatalf("got %v, %v", got, err)
+	}
+	f.Add(seed)
+	f.Fuzz(func(t *testing.T, body []byte) {
+		batch, err := DecodeBatch(body)
+		if err != nil {
+			return
+		}
+		var requests []*request[int]
+		for _, req := range batch {
+			requests = append(requests, &request[int]{body: req.Body, span: req.Span})
+		}
+		if again, err := DecodeBatch(encodeBatch(requests, 0)); err != nil || !reflect.DeepEqual(again, batch) {
+			t.Errorf("%v became %v: %v", batch, again, err)
+		}
+	})
 }

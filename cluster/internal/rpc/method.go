@@ -1,49 +1,51 @@
 package rpc
 
 import (
+	"bytes"
+	"compress/gzip"
 	"context"
-	"encoding/json"
 	"fmt"
+	"io"
 
-	"cairn/cluster/internal/raftgroup"
+	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
 
-// ID identifies a method on the wire. The values below raftgroup.KindEnd are Raft's own.
+// ID identifies a method on the wire. The values below 16 are reserved for raftgroup.Kind.
 type ID uint8
 
-// Method IDs. Append new ones at the end. Each method is declared by the package that handles it.
+// Method IDs are never changed or reused. Each method is declared by the package that handles it.
 const (
-	IDPropose         = ID(raftgroup.KindEnd) + iota // commit a controller command
-	IDReadIndex                                      // obtain a read index of the controller's log
-	IDCommands                                       // commit a batch of partition commands
-	IDQuery                                          // read from a partition
-	IDConfig                                         // read a partition's Raft configuration
-	IDHeartbeat                                      // send a heartbeat to the controller's leader
-	IDClusterView                                    // read the latest heartbeats of all nodes
-	IDRenew                                          // obtain a new incarnation for a controller replica
-	IDApplied                                        // wait until a controller entry is applied
-	IDPing                                           // check that a process responds, and its fitness to lead
-	IDNominate                                       // ask a replica to campaign
-	IDCheckpoint                                     // commit a consistency checkpoint
-	IDStateHash                                      // read a replica's state hash at a checkpoint
-	IDMembers                                        // exchange addresses and member lists
-	IDStatus                                         // read a node's status directly
-	IDChanges                                        // wait for the changes of a partition
-	IDBlobRead                                       // read a chunk of a file
-	IDBlobStore                                      // make a file durable on a node
-	IDBlobCommit                                     // store an upload and commit its reference
-	IDBlobCatchUp                                    // fetch the files that a replica lacks
-	IDShared                                         // read the value that a node offers to the other members
-	IDBlobPurge                                      // delete files whose references were removed
-	IDBackup                                         // stream a backup from the controller's leader
-	IDBackupPartition                                // stream a partition's state from its leader
-	IDBackupReference                                // check whether a partition still refers to a file
-	IDKeys                                           // read the generation of keys that a node holds
-	IDAddress                                        // read the address that a member has for the caller
-	IDProcess                                        // compare two processes that run as the same node
-	IDSplit                                          // split a partition
+	IDPropose         ID = 16 // commit a controller command
+	IDReadIndex       ID = 17 // obtain a read index of the controller's log
+	IDCommands        ID = 18 // commit a batch of partition commands
+	IDQuery           ID = 19 // read from a partition
+	IDConfig          ID = 20 // read a partition's Raft configuration
+	IDHeartbeat       ID = 21 // send a heartbeat to the controller's leader
+	IDClusterView     ID = 22 // read the latest heartbeats of all nodes
+	IDRenew           ID = 23 // obtain a new incarnation for a controller replica
+	IDApplied         ID = 24 // wait until a controller entry is applied
+	IDPing            ID = 25 // check that a process responds, and its fitness to lead
+	IDNominate        ID = 26 // ask a replica to campaign
+	IDCheckpoint      ID = 27 // commit a consistency checkpoint
+	IDStateHash       ID = 28 // read a replica's state hash at a checkpoint
+	IDMembers         ID = 29 // exchange addresses and member lists
+	IDStatus          ID = 30 // read a node's status directly
+	IDChanges         ID = 31 // wait for the changes of a partition
+	IDBlobRead        ID = 32 // read a chunk of a file
+	IDBlobStore       ID = 33 // make a file durable on a node
+	IDBlobCommit      ID = 34 // store an upload and commit its reference
+	IDBlobCatchUp     ID = 35 // fetch the files that a replica lacks
+	IDShared          ID = 36 // read the value that a node offers to the other members
+	IDBlobPurge       ID = 37 // delete files whose references were removed
+	IDBackup          ID = 38 // stream a backup from the controller's leader
+	IDBackupPartition ID = 39 // stream a partition's state from its leader
+	IDBackupReference ID = 40 // check whether a partition still refers to a file
+	IDKeys            ID = 41 // read the generation of keys that a node holds
+	IDAddress         ID = 42 // read the address that a member has for the caller
+	IDProcess         ID = 43 // compare two processes that run as the same node
+	IDSplit           ID = 44 // split a partition
 )
 
 // Handler serves an encoded request from an authenticated member. It must not retain body.
@@ -67,16 +69,20 @@ func (r *Router) Handle(id ID, h Handler) {
 func (r *Router) Serve(ctx context.Context, from fsm.NodeID, id uint8, group uint32, body []byte) ([]byte, error) {
 	serve := r.methods[id].serve
 	if serve == nil {
-		return nil, fsm.Errorf(fsm.Invalid, "unknown method %d: this node may run an older release than the caller", id)
+		return nil, fsm.Errorf(fsm.Internal, "unknown method %d: this node may run an older release than the caller", id)
 	}
 	return serve(ctx, from, group, body)
 }
 
-// Method is a typed remote procedure.
+// Method is a remote procedure. Req and Resp are structs in the tagged encoding (see wire.Marshal),
+// so either can gain fields. If one has a method Validate() error, it is called after decoding.
+//
+// A request that the receiver cannot decode fails with Internal. A response that the caller cannot
+// decode is OutcomeUnknown, because the handler has run.
 type Method[Req, Resp any] struct {
-	ID       ID
-	Request  Codec[Req]
-	Response Codec[Resp]
+	ID ID
+	// Large allows a response of up to maxLargeResponse, which is gzipped if it exceeds a frame.
+	Large bool
 }
 
 // Handle registers the method's handler. For a call from this node, from is Router.Self and the
@@ -85,16 +91,25 @@ type Method[Req, Resp any] struct {
 func (m Method[Req, Resp]) Handle(
 	r *Router, h func(ctx context.Context, from fsm.NodeID, group uint32, req Req) (Resp, error),
 ) {
+	// A missing tag panics at startup, and not at the first call from another node.
+	wire.Marshal(new(Req))
+	wire.Marshal(new(Resp))
 	r.Handle(m.ID, func(ctx context.Context, from fsm.NodeID, group uint32, body []byte) ([]byte, error) {
-		req, err := m.Request.Decode(body)
-		if err != nil {
-			return nil, fsm.Errorf(fsm.Invalid, "malformed request for method %d: %v", m.ID, err)
+		var req Req
+		if len(body) > 0 { // a probe has no body
+			if err := decode(body, &req); err != nil {
+				return nil, fsm.Errorf(fsm.Internal, "decode a request for method %d: %v", m.ID, err)
+			}
 		}
 		resp, err := h(ctx, from, group, req)
 		if err != nil {
 			return nil, err
 		}
-		return m.Response.Encode(resp)
+		body = wire.Marshal(&resp)
+		if m.Large && len(body) > transport.MaxBody {
+			return compress(body)
+		}
+		return body, nil
 	})
 	r.methods[m.ID].typed = h
 }
@@ -102,10 +117,7 @@ func (m Method[Req, Resp]) Handle(
 // CallLeader calls the method on a group's leader, with the retries and errors of Router.Route.
 // The method must be idempotent.
 func (m Method[Req, Resp]) CallLeader(ctx context.Context, r *Router, group uint32, req Req) (resp Resp, err error) {
-	c, err := m.call(r, group, req, &resp)
-	if err == nil {
-		err = r.Route(ctx, group, c)
-	}
+	err = r.Route(ctx, group, m.call(r, group, req, &resp))
 	return resp, err
 }
 
@@ -114,10 +126,7 @@ func (m Method[Req, Resp]) CallLeader(ctx context.Context, r *Router, group uint
 func (m Method[Req, Resp]) CallNode(
 	ctx context.Context, r *Router, to fsm.NodeID, group uint32, req Req,
 ) (resp Resp, err error) {
-	c, err := m.call(r, group, req, &resp)
-	if err == nil {
-		err = r.try(ctx, group, to, c)
-	}
+	err = r.try(ctx, group, to, m.call(r, group, req, &resp))
 	return resp, err
 }
 
@@ -126,85 +135,94 @@ func (m Method[Req, Resp]) CallNode(
 func (m Method[Req, Resp]) Send(
 	ctx context.Context, r *Router, to fsm.NodeID, group uint32, req Req,
 ) (resp Resp, err error) {
-	body, err := m.Request.Encode(req)
-	if err == nil {
-		body, err = r.conf.Link.Call(ctx, to, uint8(m.ID), group, body)
-	}
+	body, err := r.conf.Link.Call(ctx, to, uint8(m.ID), group, wire.Marshal(&req))
 	if err != nil {
 		return resp, err
 	}
-	return m.Response.Decode(body)
+	return m.DecodeResponse(body)
 }
 
-func (m Method[Req, Resp]) call(r *Router, group uint32, req Req, resp *Resp) (Call, error) {
-	body, err := m.Request.Encode(req)
+// AddressCaller makes the calls of SendAt; see [transport.Link.CallAt].
+type AddressCaller interface {
+	CallAt(ctx context.Context, to fsm.NodeID, addr string, method uint8, body []byte) ([]byte, error)
+}
+
+// SendAt is Send to a given address of the node, on a connection of its own.
+func (m Method[Req, Resp]) SendAt(
+	ctx context.Context, link AddressCaller, to fsm.NodeID, addr string, req Req,
+) (resp Resp, err error) {
+	body, err := link.CallAt(ctx, to, addr, uint8(m.ID), wire.Marshal(&req))
+	if err != nil {
+		return resp, err
+	}
+	return m.DecodeResponse(body)
+}
+
+// call encodes the request only for an attempt on another node.
+func (m Method[Req, Resp]) call(r *Router, group uint32, req Req, resp *Resp) Call {
 	return Call{
-		Method: m.ID, Body: body,
 		Local: func(ctx context.Context) (err error) {
 			h := r.methods[m.ID].typed.(func(context.Context, fsm.NodeID, uint32, Req) (Resp, error))
 			*resp, err = h(ctx, r.conf.Self, group, req)
 			return err
 		},
-		Decode: func(body []byte) (err error) {
-			*resp, err = m.Response.Decode(body)
-			return err
-		},
-	}, err
-}
-
-// Codec converts a request or response to and from its wire format.
-type Codec[T any] struct {
-	Encode func(T) ([]byte, error)
-	Decode func([]byte) (T, error)
-}
-
-// Bytes passes a body through unchanged.
-var Bytes = Codec[[]byte]{
-	Encode: func(b []byte) ([]byte, error) { return b, nil },
-	Decode: func(b []byte) ([]byte, error) { return b, nil },
-}
-
-// Empty sends no body and ignores any that it receives.
-var Empty = Codec[struct{}]{
-	Encode: func(struct{}) ([]byte, error) { return nil, nil },
-	Decode: func([]byte) (struct{}, error) { return struct{}{}, nil },
-}
-
-// JSON returns a codec that uses encoding/json.
-func JSON[T any]() Codec[T] {
-	return Codec[T]{
-		Encode: func(v T) ([]byte, error) { return json.Marshal(v) },
-		Decode: func(b []byte) (v T, err error) {
-			err = json.Unmarshal(b, &v)
-			return v, err
+		Remote: func(ctx context.Context, to fsm.NodeID) error {
+			return r.callRemote(ctx, group, to, Call{
+				Method: m.ID, Body: wire.Marshal(req),
+				Decode: func(body []byte) (err error) {
+					*resp, err = m.DecodeResponse(body)
+					return err
+				},
+			})
 		},
 	}
 }
 
-// Wire returns a codec that uses package wire. Trailing bytes are an error.
-func Wire[T any](write func(*wire.Writer, T), read func(*wire.Reader) T) Codec[T] {
-	return Codec[T]{
-		Encode: func(v T) ([]byte, error) {
-			var w wire.Writer
-			write(&w, v)
-			return w.B, nil
-		},
-		Decode: func(b []byte) (T, error) {
-			r := wire.NewReader(b)
-			v := read(r)
-			return v, r.Done()
-		},
+// DecodeResponse decodes the body of a response. Its error is OutcomeUnknown.
+func (m Method[Req, Resp]) DecodeResponse(body []byte) (zero Resp, err error) {
+	if m.Large && bytes.HasPrefix(body, []byte(gzipMagic)) {
+		if body, err = decompress(body); err != nil {
+			return zero, errUndecodable(err)
+		}
 	}
+	var resp Resp
+	if err := decode(body, &resp); err != nil {
+		return zero, errUndecodable(err)
+	}
+	return resp, nil
 }
 
-// maxReplicaName is the maximum length of an encoded replica name, in bytes.
-const maxReplicaName = 128
-
-// ReadReplica reads a replica name that was written as a string.
-func ReadReplica(r *wire.Reader) fsm.Replica {
-	name, err := fsm.ParseReplica(r.String(maxReplicaName))
-	if err != nil && r.Err() == nil {
-		r.Fail("%v", err)
+func decode(body []byte, message any) error {
+	if err := wire.Unmarshal(body, message); err != nil {
+		return err
 	}
-	return name
+	if m, ok := message.(interface{ Validate() error }); ok {
+		return m.Validate()
+	}
+	return nil
+}
+
+const (
+	// maxLargeResponse bounds a decompressed response. The largest cluster needs a fraction of it.
+	maxLargeResponse = 64 << 20
+	// gzipMagic begins every gzip stream (RFC 1952), and no CBOR value.
+	gzipMagic = "\x1f\x8b"
+)
+
+func compress(body []byte) ([]byte, error) {
+	var b bytes.Buffer
+	w := gzip.NewWriter(&b)
+	if _, err := w.Write(body); err != nil {
+		return nil, err
+	}
+	err := w.Close()
+	return b.Bytes(), err
+}
+
+func decompress(body []byte) ([]byte, error) {
+	r, err := gzip.NewReader(bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(io.LimitReader(r, maxLargeResponse))
 }

@@ -148,7 +148,7 @@ func TestRetryAfterLostResponse(t *testing.T) {
 func TestCallLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := newNetwork(t, "a", "b", "c")
-		double := Method[int, int]{ID: IDQuery, Request: JSON[int](), Response: JSON[int]()}
+		double := Method[int, int]{ID: IDQuery}
 		var tried []fsm.NodeID
 		for id, r := range net {
 			double.Handle(r, func(_ context.Context, from fsm.NodeID, group uint32, n int) (int, error) {
@@ -168,8 +168,8 @@ func TestCallLeader(t *testing.T) {
 			t.Errorf("tried %v, want %v", tried, want)
 		}
 		for name, id := range map[string]ID{"malformed request": IDQuery, "unknown method": 255} {
-			if _, err := net["c"].Serve(t.Context(), "a", uint8(id), 0, []byte("x")); fsm.KindOf(err) != fsm.Invalid {
-				t.Errorf("%s: got %v, want Invalid", name, err)
+			if _, err := net["c"].Serve(t.Context(), "a", uint8(id), 0, []byte("x")); fsm.KindOf(err) != fsm.Internal {
+				t.Errorf("%s: got %v, want Internal", name, err)
 			}
 		}
 	})

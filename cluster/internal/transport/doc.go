@@ -46,7 +46,7 @@
 //	7 stream    dialing    kind, group                none
 //	8 ready     accepting  none                       none
 //
-// Unused fields must be zero. An error's body is an [cairn/fsm.Error] in the encoding of
+// Unused fields must be zero. An error's body is an [cairn/fsm.Error] in the tagged encoding of
 // [cairn/fsm/wire], with a message of at most 4,096 bytes; see encodeError.
 //
 // The join protocol is one request frame (at most 16 KiB, with id, kind, group and deadline 0) and

@@ -144,41 +144,26 @@ func deadlineIn(left time.Duration) uint32 {
 // maxErrorMsg is the length in bytes to which error messages are truncated.
 const maxErrorMsg = 4 << 10
 
-// maxErrorBody is the longest body of an error frame: kind, After and message
-// with its length.
-const maxErrorBody = 4*binary.MaxVarintLen64 + maxErrorMsg + fsm.MaxID
+// maxErrorBody is the longest body of an error frame. It leaves room for new fields.
+const maxErrorBody = 2 * maxErrorMsg
 
-// encodeError lays out the body of an error frame: uvarint kind, varint
-// nanoseconds of After, string message, and for NotLeader a string hint.
-// An error without an *fsm.Error in its
-// chain travels as the kind that fsm.KindOf gives it.
+// encodeError returns the body of an error frame: fsm.AsError(err) in the tagged encoding.
 func encodeError(err error) []byte {
-	e := fsm.AsError(err)
-	var w wire.Writer
-	w.Uvarint(uint64(e.Kind))
-	w.Varint(int64(e.After))
-	w.String(e.Msg[:min(len(e.Msg), maxErrorMsg)])
-	if e.Kind == fsm.NotLeader {
-		w.String(string(e.Leader))
-	}
-	return w.B
+	e := *fsm.AsError(err)
+	e.Msg = e.Msg[:min(len(e.Msg), maxErrorMsg)]
+	return wire.Marshal(&e)
 }
 
 // decodeError reads what encodeError wrote.
 func decodeError(b []byte) (*fsm.Error, error) {
-	r := wire.NewReader(b)
-	kind := r.Uvarint()
-	e := &fsm.Error{After: time.Duration(r.Varint()), Msg: r.String(maxErrorMsg)}
-	if kind == uint64(fsm.NotLeader) {
-		e.Leader = fsm.NodeID(r.String(fsm.MaxID))
-	}
-	if err := r.Done(); err != nil {
+	var e fsm.Error
+	if err := wire.Unmarshal(b, &e); err != nil {
 		return nil, err
 	}
-	if kind <= math.MaxUint8 {
-		e.Kind = fsm.Kind(kind)
+	if len(e.Msg) > maxErrorMsg || len(e.Leader) > fsm.MaxID {
+		return nil, fmt.Errorf("%w: the message or the hint of an error is too long", wire.ErrMalformed)
 	}
-	return e, nil
+	return &e, nil
 }
 
 // readRemote reads the body of an error frame. It returns the peer's error as remote, and a

@@ -26,7 +26,7 @@ func Seal(key [32]byte, plaintext, aad []byte) []byte {
 // was modified, and Invalid if its version is unknown.
 func Unseal(key [32]byte, sealed, aad []byte) ([]byte, error) {
 	if len(sealed) == 0 || sealed[0] != sealV1 {
-		return nil, fsm.Errorf(fsm.Invalid, "the sealed value is empty or of an unknown version: upgrade this node")
+		return nil, fsm.Errorf(fsm.Internal, "the sealed value is empty or of an unknown version: upgrade this node")
 	}
 	plaintext, err := newGCM(key).Open(nil, nil, sealed[1:], aad)
 	if err != nil {

@@ -2,8 +2,13 @@ package heartbeat
 
 import (
 	"encoding/json"
+	"math"
 	"reflect"
+	"strings"
 	"testing"
+
+	"cairn/fsm"
+	"cairn/fsm/wire"
 )
 
 // fill sets every field of v to a nonzero value.
@@ -47,26 +52,15 @@ func fullMessage() (m Message) {
 	return m
 }
 
-// TestRoundTrip checks that every field survives both encodings, and that truncated input is rejected.
+// TestRoundTrip checks that every field survives the encoding, and that truncated input is rejected.
 func TestRoundTrip(t *testing.T) {
 	for _, want := range []Message{fullMessage(), {}, {Node: "A", Replicas: []Replica{{}}}} {
-		raw := want.Encode()
-		if got, err := Decode(raw); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("binary: got %+v, %v\nwant %+v", got, err, want)
-		}
-		text, err := json.Marshal(want)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var got Message
-		if err := json.Unmarshal(text, &got); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("JSON: got %+v, %v\nwant %+v", got, err, want)
-		}
-		if len(raw) > len(text)/2 {
-			t.Errorf("the binary form has %d bytes, JSON %d", len(raw), len(text))
+		raw := wire.Marshal(want)
+		if got, err := decode(raw); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("got %+v, %v\nwant %+v", got, err, want)
 		}
 		for n := range raw {
-			if _, err := Decode(raw[:n]); err == nil {
+			if _, err := decode(raw[:n]); err == nil {
 				t.Errorf("the first %d of %d bytes were accepted", n, len(raw))
 			}
 		}
@@ -75,12 +69,38 @@ func TestRoundTrip(t *testing.T) {
 
 func FuzzDecode(f *testing.F) {
 	m := fullMessage()
-	f.Add(m.Encode())
+	f.Add(wire.Marshal(m))
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		if m, err := Decode(raw); err == nil {
+		if m, err := decode(raw); err == nil {
 			if _, err := json.Marshal(m); err != nil {
 				t.Error(err)
 			}
 		}
 	})
+}
+
+func decode(raw []byte) (m Message, err error) {
+	if err := wire.Unmarshal(raw, &m); err != nil {
+		return m, err
+	}
+	err = m.Validate()
+	return m, err
+}
+
+func TestLimits(t *testing.T) {
+	long := strings.Repeat("x", 2*maxTextLen)
+	for i, m := range []Message{
+		{CPU: math.NaN()},
+		{Salvageable: []Replica{{Rate: math.Inf(1)}}},
+		{Replicas: make([]Replica, maxListLen+1)},
+		{Replicas: []Replica{{Voters: []fsm.Replica{{Node: fsm.NodeID(long)}}}}},
+	} {
+		if _, err := decode(wire.Marshal(m)); err == nil {
+			t.Errorf("message %d was accepted", i)
+		}
+	}
+	m, err := decode(wire.Marshal(Message{Stores: []Store{{Error: long}}}))
+	if err != nil || len(m.Stores[0].Error) != maxTextLen {
+		t.Errorf("a long text was not truncated: %v", err)
+	}
 }
