@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -156,7 +155,10 @@ func (c Config) Validate() error {
 	case c.Advertise == "" || c.HTTP == "":
 		return errors.New("cluster: Advertise and HTTP must be set")
 	}
-	return cmp.Or(c.ValidateBootstrap(), c.Timing.Validate())
+	if err := c.ValidateBootstrap(); err != nil {
+		return err
+	}
+	return c.Timing.Validate()
 }
 
 // MinSecret is the minimum length of Config.Secret, in bytes. A host that impersonates a peer

@@ -127,9 +127,9 @@ func (l *Logs) write(batch []*request) {
 	bytes := 0
 	for _, r := range batch {
 		if r.err == nil {
-			callers = callers + 1
-			entries = entries + r.entries
-			bytes = bytes + r.bytes
+			callers++
+			entries += r.entries
+			bytes += r.bytes
 		}
 	}
 	if callers > 0 {

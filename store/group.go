@@ -194,7 +194,7 @@ func (g *GroupLog) StoreLogs(logs []*raft.Log) error {
 		if err != nil {
 			return err
 		}
-		first = first + uint64(n)
+		first += uint64(n)
 		values = values[n:]
 	}
 	return nil

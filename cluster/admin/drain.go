@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -130,7 +129,10 @@ func (s *Service) CheckRemovable(ctx context.Context, id fsm.NodeID) error {
 	if i < 0 {
 		return fsm.Errorf(fsm.NotFound, "there is no node %s", id)
 	}
-	return cmp.Or(checkDown(v, v.Nodes[i]), v.CheckQuorumsWithout(id))
+	if err := checkDown(v, v.Nodes[i]); err != nil {
+		return err
+	}
+	return v.CheckQuorumsWithout(id)
 }
 
 // decommission sets a member to Leaving if check and the quorums allow it. It does nothing for

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,7 +52,7 @@ func (d Directory) Upload(_ context.Context, name string, content io.Reader) err
 	if _, err = io.Copy(f, content); err == nil {
 		err = f.Sync()
 	}
-	if err := cmp.Or(err, f.Close()); err != nil {
+	if err := errors.Join(err, f.Close()); err != nil {
 		return err
 	}
 	if err := (store.OS{}).Rename(f.Name(), filepath.Join(string(d), name)); err != nil {

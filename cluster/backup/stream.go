@@ -2,7 +2,6 @@ package backup
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -84,7 +83,9 @@ func (s *Service) ServeStream(kind rpc.ID, group uint32, conn net.Conn) {
 
 // openStream sends a request to a group's leader and decodes the first part of the response into
 // header. The stream is closed when ctx ends.
-func (s *Service) openStream(ctx context.Context, kind rpc.ID, group uint32, req streamRequest, header any) (in *receiver, _ error) {
+func (s *Service) openStream(
+	ctx context.Context, kind rpc.ID, group uint32, req streamRequest, header any,
+) (in *receiver, _ error) {
 	try := func(ctx context.Context, conn net.Conn) (err error) {
 		in = newReceiver(conn)
 		defer context.AfterFunc(ctx, in.close)()
@@ -238,7 +239,10 @@ func (r *receiver) receiveWith(read func(io.Reader) error) error {
 		r.err = nil
 		return err
 	case nil:
-		return cmp.Or(err, errors.New("a part of the stream was not read to its end"))
+		if err != nil {
+			return err
+		}
+		return errors.New("a part of the stream was not read to its end")
 	}
 	return r.err
 }

@@ -278,9 +278,9 @@ func (c *contents) summary() *Summary {
 	for _, p := range c.partitions {
 		for _, part := range p.hunts {
 			if h := hunts[part.Hunt]; h != nil {
-				h.Teams = h.Teams + part.Teams
-				h.Events = h.Events + part.Records
-				h.Files = h.Files + len(part.Blobs)
+				h.Teams += part.Teams
+				h.Events += part.Records
+				h.Files += len(part.Blobs)
 			}
 		}
 	}

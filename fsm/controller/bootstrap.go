@@ -7,9 +7,10 @@ import "cairn/fsm"
 // controller replica gets incarnation 1, and its replica of partition p gets 2+p. The cluster
 // starts at the initial node's feature level.
 type Bootstrap struct {
-	Cluster    string   `cbor:"1,keyasint,omitempty"` // ULID
-	Now        fsm.Time `cbor:"2,keyasint,omitempty"`
-	Member     Member   `cbor:"3,keyasint,omitzero"` // ID, Name, Address, HTTP, Zone, Version, PublicKey and Level (0 means 1); Apply sets the rest
+	Cluster string   `cbor:"1,keyasint,omitempty"` // ULID
+	Now     fsm.Time `cbor:"2,keyasint,omitempty"`
+	// Member has ID, Name, Address, HTTP, Zone, Version, PublicKey and Level (0 means 1); Apply sets the rest.
+	Member     Member   `cbor:"3,keyasint,omitzero"`
 	Partitions int      `cbor:"4,keyasint,omitempty"`
 	Settings   Settings `cbor:"5,keyasint,omitempty"`
 	CA         []byte   `cbor:"6,keyasint,omitempty"` // PEM certificate

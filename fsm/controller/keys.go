@@ -14,12 +14,14 @@ const MaxEnvelope = 80
 
 // Generation is one set of cluster keys. It holds no secret in the clear.
 type Generation struct {
-	Number     uint64     `cbor:"1,keyasint,omitempty"` // 1 at bootstrap
-	Created    fsm.Time   `cbor:"2,keyasint,omitempty"`
-	CA         []byte     `cbor:"3,keyasint,omitempty"` // PEM certificate
-	Secrets    []byte     `cbor:"4,keyasint,omitempty"` // sealed with the generation's cluster key
-	TeamTokens bool       `cbor:"5,keyasint,omitempty"` // the key that signs team tokens differs from the previous generation's
-	Envelopes  []Envelope `cbor:"6,keyasint,omitempty"` // sorted by node; members that join later receive the cluster key when they join
+	Number  uint64   `cbor:"1,keyasint,omitempty"` // 1 at bootstrap
+	Created fsm.Time `cbor:"2,keyasint,omitempty"`
+	CA      []byte   `cbor:"3,keyasint,omitempty"` // PEM certificate
+	Secrets []byte   `cbor:"4,keyasint,omitempty"` // sealed with the generation's cluster key
+	// TeamTokens is set if the key that signs team tokens differs from the previous generation's.
+	TeamTokens bool `cbor:"5,keyasint,omitempty"`
+	// Envelopes are sorted by node; members that join later receive the cluster key when they join.
+	Envelopes []Envelope `cbor:"6,keyasint,omitempty"`
 }
 
 // Envelope is a cluster key, sealed to one member's public key.

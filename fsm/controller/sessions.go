@@ -13,8 +13,9 @@ const MaxSessions = 32
 // Session is a browser's sign-in with a stored token. It is removed with that token. The caller decides
 // when a session has expired; the machine removes none by time, so a wrong clock ends none permanently.
 type Session struct {
-	Hash    [32]byte `cbor:"1,keyasint,omitzero"` // SHA-256 of the cookie's value
-	KeyHash [32]byte `cbor:"2,keyasint,omitzero"` // SHA-256 of the key that must accompany the cookie; zero if there is none
+	Hash [32]byte `cbor:"1,keyasint,omitzero"` // SHA-256 of the cookie's value
+	// KeyHash is the SHA-256 of the key that must accompany the cookie; zero if there is none.
+	KeyHash [32]byte `cbor:"2,keyasint,omitzero"`
 	Renewed fsm.Time `cbor:"3,keyasint,omitempty"`
 }
 

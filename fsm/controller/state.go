@@ -120,8 +120,9 @@ type Hunt struct {
 	State       string          `cbor:"5,keyasint,omitempty"` // draft, open, paused, closed
 	Reason      string          `cbor:"6,keyasint,omitempty"` // reason for the last state change
 	Hash        [32]byte        `cbor:"7,keyasint,omitzero"`
-	Salt        [32]byte        `cbor:"8,keyasint,omitzero"` // random; an input of the values that are generated for the document
-	Created     fsm.Time        `cbor:"9,keyasint,omitempty"`
+	// Salt is a random input of the values that are generated for the document.
+	Salt    [32]byte `cbor:"8,keyasint,omitzero"`
+	Created fsm.Time `cbor:"9,keyasint,omitempty"`
 	// Transitioned is when the hunt last entered or left the open state, or its creation time if
 	// it never did.
 	Transitioned fsm.Time `cbor:"10,keyasint,omitempty"`
@@ -147,9 +148,10 @@ func (h *Hunt) Tenant() string {
 
 // Token is an admin, organizer, judge, display or join token. The secret is not stored.
 type Token struct {
-	ID      string     `cbor:"1,keyasint,omitempty"`
-	Role    string     `cbor:"2,keyasint,omitempty"` // admin, organizer, judge, display, join
-	Hunt    fsm.HuntID `cbor:"3,keyasint,omitempty"` // scope of an organizer, judge or display token; empty means all hunts
+	ID   string `cbor:"1,keyasint,omitempty"`
+	Role string `cbor:"2,keyasint,omitempty"` // admin, organizer, judge, display, join
+	// Hunt is the scope of an organizer, judge or display token; empty means all hunts.
+	Hunt    fsm.HuntID `cbor:"3,keyasint,omitempty"`
 	Name    string     `cbor:"4,keyasint,omitempty"` // of a judge or display; may be empty
 	Hash    [32]byte   `cbor:"5,keyasint,omitzero"`  // SHA-256 of the whole token string
 	Created fsm.Time   `cbor:"6,keyasint,omitempty"`
@@ -157,7 +159,8 @@ type Token struct {
 	Uses    uint32     `cbor:"8,keyasint,omitempty"`  // remaining uses, if Limited
 	Limited bool       `cbor:"9,keyasint,omitempty"`  // only join tokens can be limited
 	FromKey bool       `cbor:"10,keyasint,omitempty"` // created with a key token, or with a token that has this set
-	Creator string     `cbor:"11,keyasint,omitempty"` // ID of the token with which this one is revoked and expires; may be empty
+	// Creator is the ID of the token with which this one is revoked and expires; may be empty.
+	Creator string `cbor:"11,keyasint,omitempty"`
 }
 
 // Snapshot is a registry entry: a partition's latest hunt-state snapshot and the replica that
@@ -176,7 +179,8 @@ type Snapshot struct {
 type Result struct {
 	Err         *fsm.Error `cbor:"1,keyasint,omitempty"`
 	Incarnation uint64     `cbor:"2,keyasint,omitempty"` // AddMember, RenewMember, Resume
-	Hunt        *Hunt      `cbor:"3,keyasint,omitempty"` // commands on a hunt; after DeleteHunt, nil once it is forgotten
-	Created     bool       `cbor:"4,keyasint,omitempty"` // CreateHunt, AddNotice, AddWebhook
-	Changed     bool       `cbor:"5,keyasint,omitempty"` // whether the state changed
+	// Hunt is set by commands on a hunt. After DeleteHunt, it is nil once it is forgotten.
+	Hunt    *Hunt `cbor:"3,keyasint,omitempty"`
+	Created bool  `cbor:"4,keyasint,omitempty"` // CreateHunt, AddNotice, AddWebhook
+	Changed bool  `cbor:"5,keyasint,omitempty"` // whether the state changed
 }

@@ -14,18 +14,18 @@ import (
 //
 // Invariants, verified by check:
 //  1. Before Bootstrap the state is empty.
-//  2. Every change increments version. The table, members and catalog versions
+//  2. Every change increments Version. The table, members and catalog versions
 //     equal the version of their last change.
 //  3. Partition i is at index i, the ranges cover every slot once, and
 //     slots matches them.
 //  4. A target has 1 to MaxReplicas replicas, strictly sorted by node, all on
 //     current members. The preferred leader is one of its voters.
 //  5. Replica incarnations are distinct across members and targets, and below
-//     nextReplica.
+//     NextReplica.
 //  6. Current members have distinct names and support the cluster's feature
 //     level.
 //  7. Hunt incarnations, including deleted ones, are distinct and below
-//     nextHunt. Hunt.Document is at most Hunt.Version. byIncarnation indexes
+//     NextHunt. Hunt.Document is at most Hunt.Version. byIncarnation indexes
 //     the catalog.
 //  8. Every hunt's document is complete. A document counts the hunts that
 //     reference it and is idle exactly when there are none. At most MaxUploads
@@ -33,7 +33,7 @@ import (
 //  9. held is the total size of the referenced documents.
 //  10. byHash indexes every token.
 //  11. The snapshot registry refers only to existing partitions.
-//  12. No target contains a fenced replica. Base is below nextReplica and, if
+//  12. No target contains a fenced replica. Base is below NextReplica and, if
 //     set, above the incarnation of Adopt.
 //  13. The target of a partition that is being recreated is only its
 //     Bootstrapper.

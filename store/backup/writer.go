@@ -2,7 +2,6 @@ package backup
 
 import (
 	"bufio"
-	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -54,7 +53,10 @@ func NewWriter(w io.Writer, m Manifest, recipients ...Recipient) (*Writer, error
 // cause. The archive remains valid, and the caller may add the section again. Any other error means
 // that the destination failed or that the section is not allowed here.
 func (w *Writer) Add(s Section, write func(io.Writer) error) error {
-	if err := cmp.Or(w.err, w.valid.begin(s)); err != nil {
+	if w.err != nil {
+		return w.err
+	}
+	if err := w.valid.begin(s); err != nil {
 		return err
 	}
 	w.frame(frameSection, s.encode())
@@ -63,13 +65,19 @@ func (w *Writer) Add(s Section, write func(io.Writer) error) error {
 	if write != nil {
 		err = write(content)
 	}
-	if err = cmp.Or(err, content.err); err == nil {
+	if err == nil {
+		err = content.err
+	}
+	if err == nil {
 		err = w.valid.complete()
 	}
 	if err != nil {
 		w.pending = w.pending[:0]
 		w.frame(frameAbandoned, nil)
-		return cmp.Or(w.err, fmt.Errorf("%v: %w: %w", s, ErrAbandoned, err))
+		if w.err != nil {
+			return w.err
+		}
+		return fmt.Errorf("%v: %w: %w", s, ErrAbandoned, err)
 	}
 	w.flushPending()
 	w.frame(frameComplete, nil)
@@ -78,7 +86,10 @@ func (w *Writer) Add(s Section, write func(io.Writer) error) error {
 
 // Close ends the archive. It neither closes nor syncs the destination.
 func (w *Writer) Close() error {
-	if err := cmp.Or(w.err, w.valid.end()); err != nil {
+	if w.err != nil {
+		return w.err
+	}
+	if err := w.valid.end(); err != nil {
 		return err
 	}
 	w.frame(frameEnd, nil)
@@ -86,7 +97,10 @@ func (w *Writer) Close() error {
 	if err == nil && w.encrypter != nil {
 		err = w.encrypter.Close()
 	}
-	w.err = cmp.Or(err, errors.New("the archive is closed"))
+	w.err = err
+	if err == nil {
+		w.err = errors.New("the archive is closed")
+	}
 	return err
 }
 
@@ -98,16 +112,21 @@ type sectionWriter struct {
 
 func (s *sectionWriter) Write(p []byte) (n int, _ error) {
 	w := s.w
-	s.err = cmp.Or(s.err, w.valid.data(p))
+	if s.err == nil {
+		s.err = w.valid.data(p)
+	}
 	for n < len(p) && s.err == nil && w.err == nil {
 		part := p[n:min(len(p), n+maxPayload-len(w.pending))]
 		w.pending = append(w.pending, part...)
-		n = n + len(part)
+		n += len(part)
 		if len(w.pending) == maxPayload {
 			w.flushPending()
 		}
 	}
-	return n, cmp.Or(w.err, s.err)
+	if w.err != nil {
+		return n, w.err
+	}
+	return n, s.err
 }
 
 func (w *Writer) flushPending() {

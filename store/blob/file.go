@@ -75,7 +75,7 @@ func (w *Writer) Write(p []byte) (n int, err error) {
 	for n < len(p) && err == nil {
 		step := min(len(p)-n, blockSize-len(w.block))
 		w.block = append(w.block, p[n:n+step]...)
-		n = n + step
+		n += step
 		if len(w.block) == blockSize {
 			err = w.flush()
 		}

@@ -54,7 +54,7 @@ func RunModel(t *testing.T, newDisk func(testing.TB) Disk) {
 				if len(w.logs) > 0 {
 					n := rapid.IntRange(1, len(w.logs)).Draw(rt, "n")
 					must(t, s.DeleteRange(w.first, w.first+uint64(n)-1))
-					w.first = w.first + uint64(n)
+					w.first += uint64(n)
 					w.logs = w.logs[n:]
 				}
 			},

@@ -62,8 +62,10 @@ func (s *Service) repair(ctx context.Context) {
 	var failure error
 	for _, r := range s.conf.Replicas.All() {
 		missing, err := s.fetchMissing(ctx, r, s.likelyHolders(r.ID()))
-		total = total + missing
-		failure = cmp.Or(failure, err)
+		total += missing
+		if failure == nil {
+			failure = err
+		}
 	}
 	if before := s.missing.Swap(total); total > 0 && total != before && ctx.Err() == nil {
 		s.conf.Log.Warn("cannot fetch some files of this node's replicas; will retry", "files", total,

@@ -1,7 +1,6 @@
 package blobs
 
 import (
-	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -165,7 +164,10 @@ func (s *Service) serveCommit(
 			exists = true
 			b.Expires = req.Blob.Expires
 		}
-		err = cmp.Or(m.CheckOwner(req.Hunt.ID, b.Owner), m.CheckBlob(req.Hunt, b, req.Quota))
+		err = m.CheckOwner(req.Hunt.ID, b.Owner)
+		if err == nil {
+			err = m.CheckBlob(req.Hunt, b, req.Quota)
+		}
 	})
 	if err != nil {
 		return resp, err
@@ -284,7 +286,10 @@ func (c *replication) replicate(ctx context.Context, conf raftgroup.Configuratio
 			return nil
 		}
 	}
-	return cmp.Or(failures, errors.New("the partition has no voters"))
+	if failures == nil {
+		return errors.New("the partition has no voters")
+	}
+	return failures
 }
 
 // callAnyNode calls a method on this node or another, limited only by ctx.

@@ -157,10 +157,11 @@ func (r Replica) Converged(target []controller.TargetReplica) bool {
 
 // Response is the controller leader's response to a heartbeat.
 type Response struct {
-	Node        fsm.NodeID `cbor:"1,keyasint,omitempty"` // the leader
-	Clock       fsm.Time   `cbor:"2,keyasint,omitempty"` // the leader's wall clock
-	Slow        bool       `cbor:"3,keyasint,omitempty"` // the sender must transfer its leaderships
-	Unreachable bool       `cbor:"4,keyasint,omitempty"` // the sender does not respond to calls, so its heartbeats are ignored
+	Node  fsm.NodeID `cbor:"1,keyasint,omitempty"` // the leader
+	Clock fsm.Time   `cbor:"2,keyasint,omitempty"` // the leader's wall clock
+	Slow  bool       `cbor:"3,keyasint,omitempty"` // the sender must transfer its leaderships
+	// Unreachable is set if the sender does not respond to calls, so its heartbeats are ignored.
+	Unreachable bool `cbor:"4,keyasint,omitempty"`
 	// Compared is set if there are enough clocks to identify a wrong one. Ahead is then how
 	// far the sender's clock is ahead of the median, or 0 if it is within the allowed skew.
 	Compared bool          `cbor:"5,keyasint,omitempty"`

@@ -24,7 +24,7 @@ func (t Table) SplitView(st *controller.State) (v placement.SplitView) {
 			v.Max = limit
 		}
 		if m.State == controller.Alive {
-			v.Nodes = v.Nodes + 1
+			v.Nodes++
 			v.Min = max(v.Min, h.Message.MinPartitions)
 			healthy[m.ID] = h.Fresh() && !h.Message.Full()
 		}

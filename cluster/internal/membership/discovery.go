@@ -95,7 +95,8 @@ func (s *Service) refresh(ctx context.Context) error {
 	var wg sync.WaitGroup
 	for i, id := range peers {
 		wg.Go(func() {
-			lists[i], errs[i] = membersMethod.Send(call, s.router, id, rpc.ControllerGroup, nodeAddress{s.conf.Advertise})
+			lists[i], errs[i] = membersMethod.Send(call, s.router, id, rpc.ControllerGroup,
+				nodeAddress{s.conf.Advertise})
 			if errs[i] == nil {
 				s.setMembers(lists[i], false)
 			}

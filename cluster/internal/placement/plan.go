@@ -240,8 +240,8 @@ func (p *planner) readNodes() {
 			used[zone] = true
 		}
 		if node.CPU > 0 && p.alive[i] {
-			cpu = cpu + node.CPU
-			known = known + 1
+			cpu += node.CPU
+			known++
 		}
 	}
 	p.zones = len(used)

@@ -161,8 +161,8 @@ func (v SplitView) hottest() []Split {
 	}
 	var recent, longTerm float64
 	for _, p := range v.Partitions {
-		recent = recent + p.Rate
-		longTerm = longTerm + p.LongTermRate
+		recent += p.Rate
+		longTerm += p.LongTermRate
 	}
 	var best Shape
 	for _, p := range v.Partitions {

@@ -247,8 +247,8 @@ func (q *Queue) enqueue(f *Future) error {
 	closed := q.closed
 	if !full && !closed {
 		q.items = append(q.items, f)
-		q.depth = q.depth + f.len()
-		q.bytes = q.bytes + f.bytes
+		q.depth += f.len()
+		q.bytes += f.bytes
 	}
 	first := len(q.items) == 1
 	q.mu.Unlock()
@@ -364,10 +364,10 @@ func (f *Future) addTo(b *partition.Batch) (n int) {
 func (q *Queue) advance(f *Future, n int) {
 	// The size is not recomputed, because the commands of an expired request may have been reused.
 	share := f.bytes * n / (f.len() - f.taken)
-	f.taken = f.taken + n
-	f.bytes = f.bytes - share
-	q.depth = q.depth - n
-	q.bytes = q.bytes - share
+	f.taken += n
+	f.bytes -= share
+	q.depth -= n
+	q.bytes -= share
 }
 
 // drop is advance for commands that will not be proposed.

@@ -217,7 +217,7 @@ func (t *Transport) AppendEntries(
 // of commitIsCurrent.
 func (p *Peer) recordMatch(q *raft.AppendEntriesRequest, success, current bool, start time.Time) {
 	p.PendingSince = time.Time{}
-	p.AppendsSinceTransfer = p.AppendsSinceTransfer + 1
+	p.AppendsSinceTransfer++
 	if success {
 		p.Match = q.PrevLogEntry + uint64(len(q.Entries))
 		if current && p.Match >= q.LeaderCommitIndex {

@@ -1,11 +1,12 @@
 package replica
 
 import (
-	"reflect"
+	"bytes"
 	"testing"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 func TestFeed(t *testing.T) {
@@ -63,8 +64,7 @@ func TestFeedOfLargePartition(t *testing.T) {
 }
 
 func FuzzFeedBatch(f *testing.F) {
-	codec := changesMethod.Response
-	seed, _ := codec.Encode(feedBatch{
+	seed := wire.Marshal(feedBatch{
 		fsm.Range{Last: 5},
 		feedCursor{7, 9},
 		false,
@@ -72,13 +72,14 @@ func FuzzFeedBatch(f *testing.F) {
 	})
 	f.Add(seed)
 	f.Fuzz(func(t *testing.T, data []byte) {
-		b, err := codec.Decode(data)
+		b, err := changesMethod.DecodeResponse(data)
 		if err != nil {
 			return
 		}
-		encoded, _ := codec.Encode(b)
-		if again, err := codec.Decode(encoded); err != nil || !reflect.DeepEqual(b, again) {
-			t.Errorf("%+v comes back as %+v: %v", b, again, err)
+		encoded := wire.Marshal(b)
+		if again, err := changesMethod.DecodeResponse(encoded); err != nil ||
+			!bytes.Equal(wire.Marshal(again), encoded) {
+			t.Errorf("%+v became %+v: %v", b, again, err)
 		}
 	})
 }

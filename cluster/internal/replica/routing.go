@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -84,7 +83,12 @@ func (c *Client) cover(
 		})
 	}
 	wg.Wait()
-	return cmp.Or(errs...)
+	for _, err := range errs {
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Broadcast commits an InstallHunt or a DeleteHunt for every slot. A partition that splits after it

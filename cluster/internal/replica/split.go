@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"cmp"
 	"context"
 	"math/rand/v2"
 	"slices"
@@ -61,7 +60,10 @@ func (s *Set) serveSplit(ctx context.Context, _ fsm.NodeID, group uint32, req sp
 		return none, fsm.Errorf(fsm.Unavailable, "partition %d is changing its replicas; it was not split", r.id)
 	}
 	// The child cannot serve before the controller has published it, so both groups must be available.
-	if err := cmp.Or(r.queue.Read(ctx), r.meta.ReadIndex(ctx)); err != nil {
+	if err := r.queue.Read(ctx); err != nil {
+		return none, err
+	}
+	if err := r.meta.ReadIndex(ctx); err != nil {
 		return none, err
 	}
 	st := r.meta.State()
@@ -221,7 +223,10 @@ func (r *Replica) restoreRow(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, rpc.AttemptTimeout)
 	defer cancel()
 	conf, err := r.group.Configuration()
-	if err = cmp.Or(err, r.queue.Read(ctx)); err == nil {
+	if err == nil {
+		err = r.queue.Read(ctx)
+	}
+	if err == nil {
 		_, err = r.meta.Propose(ctx, &controller.RestorePartition{
 			Partition: r.id, First: r.slots().First, Voters: voters(conf), Leader: r.group.Replica().Node,
 		})

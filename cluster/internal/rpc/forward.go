@@ -115,7 +115,7 @@ func (f *Forwarder[R]) Send(
 		)
 	}
 	q.waiting = append(q.waiting, req)
-	q.commands = q.commands + commands
+	q.commands += commands
 	start := q.calls < CallsPerQueue
 	if start {
 		q.calls++
@@ -188,8 +188,8 @@ func (q *queue[R]) nextBatch() (batch []*request[R], size int) {
 		case len(batch) == 0,
 			commands+req.commands <= MaxBatch && size+len(req.body) <= maxBatchBytes &&
 				req.timeoutClass() == batch[0].timeoutClass():
-			size = size + len(req.body)
-			commands = commands + req.commands
+			size += len(req.body)
+			commands += req.commands
 			req.sent = true
 			batch = append(batch, req)
 		default:

@@ -69,7 +69,8 @@ func (r *Router) Handle(id ID, h Handler) {
 func (r *Router) Serve(ctx context.Context, from fsm.NodeID, id uint8, group uint32, body []byte) ([]byte, error) {
 	serve := r.methods[id].serve
 	if serve == nil {
-		return nil, fsm.Errorf(fsm.Internal, "unknown method %d: this node may run an older release than the caller", id)
+		return nil, fsm.Errorf(fsm.Internal,
+			"unknown method %d: this node may run an older release than the caller", id)
 	}
 	return serve(ctx, from, group, body)
 }

@@ -147,7 +147,9 @@ func (s *Store) probe(ctx context.Context) error {
 	listed := false
 	for _, listErr := range s.List(ctx, key, "") {
 		listed = true
-		err = cmp.Or(err, listErr)
+		if err == nil {
+			err = listErr
+		}
 	}
 	if err == nil && (!listed || content.String() != key) {
 		err = errors.New("an object that was just written is missing or differs")

@@ -71,7 +71,7 @@ func scan(segment uint32, b []byte, visit func(*Batch)) {
 				return
 			case n > 0:
 				visit(&Batch{Segment: segment, Addr: address(at), First: at == 0, Data: s.data, Holes: s.holes})
-				at = at + n
+				at += n
 				next = head.batch + 1
 				continue
 			}

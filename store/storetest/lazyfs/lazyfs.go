@@ -86,8 +86,8 @@ func (l *FS) Crash(tear bool) (dropped, kept int, err error) {
 	l.mu.Lock()
 	for _, f := range l.files {
 		d, k, ferr := f.crash(tear, l.rng)
-		dropped = dropped + d
-		kept = kept + k
+		dropped += d
+		kept += k
 		if err == nil {
 			err = ferr
 		}
