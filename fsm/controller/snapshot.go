@@ -22,7 +22,7 @@ import (
 const (
 	snapshotHeader = "cairn controller snapshot 1\n"
 	recordHeader   = 5                                        // bytes of tag and length
-	maxRecord      = max(MaxDocument+1<<10, audit.MaxEncoded) // largest body: a document and its metadata, or the audit log
+	maxRecord      = max(MaxDocument+1<<10, audit.MaxEncoded) // largest body: a document, or the audit log
 	snapshotBuffer = 64 << 10
 )
 

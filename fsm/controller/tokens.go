@@ -48,7 +48,8 @@ func (c *CreateToken) apply(t *tx) Result {
 	if t.byHash.get(string(k.Hash[:])) != nil {
 		return reject(fsm.Conflict, "another token has the same secret: create a new one")
 	}
-	if k.Role == "join" && t.meta.Keys.Rotating() { // it would name a CA that is about to be retired, or one not yet in use
+	if k.Role == "join" && t.meta.Keys.Rotating() {
+		// It would name a CA that is about to be retired, or one not yet in use.
 		return reject(fsm.Conflict, "the cluster's keys are being rotated: create the join token when that is complete")
 	}
 	if k.Hunt != "" && t.hunts.get(k.Hunt) == nil {
