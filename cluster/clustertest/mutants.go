@@ -262,9 +262,10 @@ var Mutants = append(splitMutants, []Mutant{
 			"fsm/partition/time.go", "	h.now = max(h.now, stamp)\n",
 			"	h.now = max(h.now, stamp)\n		if mutant.On(\"time-back\") {\n			h.now = stamp\n		}\n",
 		}, {
-			"fsm/game/event.go", "return at < t.lastEvent }", `return at < t.lastEvent && !mutant.On("time-back") }`,
+			"fsm/game/internal/state/team.go", "return at < t.LastEvent }",
+			`return at < t.LastEvent && !mutant.On("time-back") }`,
 		}, {
-			"fsm/game/event.go", "case rec.at > now:", `case rec.at > now && !mutant.On("time-back"):`,
+			"fsm/game/fold.go", "case rec.at > now:", `case rec.at > now && !mutant.On("time-back"):`,
 		}},
 	},
 	{

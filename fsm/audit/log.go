@@ -139,7 +139,7 @@ func (l *Log) insert(rec *Record) stream {
 	id := rec.stream()
 	s, _ := l.streams.Get(stream{streamID: id})
 	s.streamID = id
-	s.len = s.len + 1
+	s.len++
 	l.streams.Set(s)
 	l.records.Set(rec)
 	l.positions.Set(position{id, rec.Key})
@@ -173,7 +173,7 @@ func (l *Log) dropOldest(s stream) {
 	l.positions.Delete(p)
 	l.records.Delete(rec)
 	l.pools[s.pool()]--
-	s.len = s.len - 1
+	s.len--
 	s.dropped = max(s.dropped, rec.At)
 	if s.len > 0 {
 		l.streams.Set(s)

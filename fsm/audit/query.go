@@ -86,7 +86,7 @@ func Merge(pages []Page, limit int) (out Page) {
 	for _, rec := range all {
 		if n := len(out.Records); n > 0 && out.Records[n-1].Key == rec.Key {
 			sum := &out.Records[n-1]
-			sum.Count = sum.Count + rec.Count
+			sum.Count += rec.Count
 			sum.Last = max(sum.Last, rec.Last)
 		} else if n < limit {
 			out.Records = append(out.Records, rec)

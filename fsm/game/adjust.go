@@ -6,11 +6,18 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
+
+func init() {
+	registerCommand[Adjust](commandKind{number: 21})
+	registerEvent[adjusted](eventKind{number: 10, name: "adjusted", command: new(Adjust)})
+}
 
 // adjustmentKinds lists for each kind whether it requires a clue,
 // and the range of its value. A range other than 0..0 excludes 0.
@@ -67,168 +74,175 @@ func (cmd *Adjust) validate() *fsm.Error {
 	if blank(cmd.Reason) {
 		return fsm.Errorf(fsm.Invalid, "an adjustment requires a reason")
 	}
-	return checkLengths(field{"reason", cmd.Reason, rules.MaxReason})
+	return checkLengths(textLimit{"reason", cmd.Reason, rules.MaxReason})
 }
 
-func (cmd *Adjust) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	if len(t.adjustments) >= rules.MaxAdjustments {
+func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	if len(t.Adjustments) >= rules.MaxAdjustments {
 		return record{}, fsm.Errorf(fsm.TooLarge, "a team can have at most %d adjustments", rules.MaxAdjustments)
 	}
 	e := &adjusted{
-		id: uint32(len(t.adjustments) + 1), change: change{kind: cmd.Kind, value: cmd.Value}, reason: cmd.Reason,
+		id: uint32(len(t.Adjustments) + 1), Change: state.Change{Kind: cmd.Kind, Value: cmd.Value}, reason: cmd.Reason,
 	}
-	i, exists := h.index[cmd.Clue]
+	i, exists := h.Index[cmd.Clue]
 	if cmd.Kind == view.AdjustUnsolve { // also for a clue that was removed from the hunt
-		_, exists = h.number[cmd.Clue]
+		_, exists = h.Number[cmd.Clue]
 	}
 	if exists {
-		e.hasClue = true
-		e.clue = h.number[cmd.Clue]
+		e.HasClue = true
+		e.Clue = h.Number[cmd.Clue]
 	} else if cmd.Clue != "" {
 		return record{}, fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", cmd.Clue)
 	}
-	switch p := t.progress(e.clue); {
-	case cmd.Kind == view.AdjustAttempts && h.rules.Clues[i].Limit == 0:
+	switch p := t.Progress(e.Clue); {
+	case cmd.Kind == view.AdjustAttempts && h.Rules.Clues[i].Limit == 0:
 		return record{}, fsm.Errorf(fsm.Conflict,
 			"clue %s has no attempt limit to raise; cooldown_reset ends a cooldown", cmd.Clue)
-	case cmd.Kind == view.AdjustSolve && p.solved:
+	case cmd.Kind == view.AdjustSolve && p.Solved:
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has already solved clue %s", cmd.Clue)
 	case cmd.Kind == view.AdjustSolve:
 		return newRecord(now, e, h.solve(t, solved{
-			clue: p.clue, practice: t.kind == view.Test, adjustment: e.id,
+			clue: p.Clue, practice: t.Kind == view.Test, adjustment: e.id,
 		}, now, now)), nil
-	case cmd.Kind == view.AdjustUnsolve && !p.solved && p.pending == 0 && p.accepted.len() == 0:
+	case cmd.Kind == view.AdjustUnsolve && !p.Solved && p.Pending == 0 && p.Accepted.Len() == 0:
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has not solved clue %s", cmd.Clue)
-	case cmd.Kind == view.AdjustUnsolve && p.solved:
-		return newRecord(now, e, &unsolved{clue: p.clue, award: p.award}), nil
+	case cmd.Kind == view.AdjustUnsolve && p.Solved:
+		return newRecord(now, e, &unsolved{clue: p.Clue, award: p.Award}), nil
 	}
 	return newRecord(now, e), nil
 }
 
 func (cmd *Adjust) matches(h *hunt, rec *record) bool {
 	e := find[*adjusted](rec)
-	return e.kind == cmd.Kind && e.clueID(h) == cmd.Clue && e.value == cmd.Value && e.reason == cmd.Reason
+	return e.Kind == cmd.Kind && h.adjustedClue(e.Change) == cmd.Clue && e.Value == cmd.Value && e.reason == cmd.Reason
 }
 
-func (cmd *Adjust) result(h *hunt, _ *team, rec *record) any {
+func (cmd *Adjust) result(h *hunt, _ *state.Team, rec *record) any {
 	e := find[*adjusted](rec)
-	return e.view(h, e.id, cmd.Reason, rec)
+	return h.viewAdjustment(e.Change, e.id, cmd.Reason, rec)
 }
 
-// change is what an adjustment does.
-type change struct {
-	kind    view.AdjustmentKind
-	hasClue bool
-	clue    uint32
-	value   int64
-}
-
-func (c change) clueID(h *hunt) fsm.ClueID {
-	if !c.hasClue {
+func (h *hunt) adjustedClue(c state.Change) fsm.ClueID {
+	if !c.HasClue {
 		return ""
 	}
-	return h.clueID(c.clue)
-}
-
-// valueIf returns the value if c has the given kind, and 0 otherwise.
-func (c change) valueIf(kind view.AdjustmentKind) int64 {
-	if c.kind != kind {
-		return 0
-	}
-	return c.value
-}
-
-// adjustment is the folded state of an adjustment, with what Undo needs.
-type adjustment struct {
-	change
-	at     fsm.Time
-	seq    uint32 // position in the journal, from 1
-	undone bool
-	before []progress // for AdjustCooldownReset and AdjustUnsolve: the affected clues as they were
+	return h.ClueID(c.Clue)
 }
 
 // adjusted is the event of an adjustment. For AdjustSolve and AdjustUnsolve, a
 // change of the solve is a separate event that follows it.
 type adjusted struct {
 	id uint32 // position among the team's adjustments, from 1
-	change
+	state.Change
 	reason string
 }
 
 func (e *adjusted) code(c *wire.Codec) {
 	wire.Unsigned(c, &e.id)
-	wire.Unsigned(c, &e.kind)
-	wire.Bool(c, &e.hasClue)
-	if e.hasClue {
-		wire.Unsigned(c, &e.clue)
+	wire.Unsigned(c, &e.Kind)
+	wire.Bool(c, &e.HasClue)
+	if e.HasClue {
+		wire.Unsigned(c, &e.Clue)
 	}
-	wire.Signed(c, &e.value)
-	c.Require(checkAdjustment(e.kind, e.hasClue, e.value) == nil, "invalid adjustment")
+	wire.Signed(c, &e.Value)
+	c.Require(checkAdjustment(e.Kind, e.HasClue, e.Value) == nil, "invalid adjustment")
 	wire.String(c, &e.reason)
 }
 
-func (e *adjusted) points() int64 { return e.valueIf(view.AdjustPoints) }
+func (e *adjusted) points() int64 { return e.ValueIf(view.AdjustPoints) }
 
-func (e *adjusted) fold(h *hunt, t *team, at fsm.Time) error {
-	if int(e.id) != len(t.adjustments)+1 {
+func (e *adjusted) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	if int(e.id) != len(t.Adjustments)+1 {
 		return errors.New("adjustment ids are not consecutive")
 	}
-	if e.hasClue {
-		if err := h.checkClues(e.clue); err != nil {
+	if e.HasClue {
+		if err := h.CheckClues(e.Clue); err != nil {
 			return err
 		}
 	}
-	a := adjustment{change: e.change, at: at, seq: uint32(t.journal.Len())}
-	p := t.progress(e.clue)
-	switch e.kind {
-	case view.AdjustSolve:
+	a := state.Adjustment{Change: e.Change, At: at, Seq: uint32(t.Journal.Len())}
+	p := t.Progress(e.Clue)
+	switch e.Kind {
+	case view.AdjustSolve: // the only way to play a clue that staff judge
+		t.Retention.Played = true
+		t.Retention.Extend(at)
 	case view.AdjustPoints:
-		t.adjustedPoints = t.adjustedPoints + e.value
-		t.correctedAt = at
+		t.AdjustedPoints += e.Value
+		t.CorrectedAt = at
 	case view.AdjustTime:
-		t.adjustedTime += micros(time.Duration(e.value))
+		t.AdjustedTime += state.Micros(time.Duration(e.Value))
 	case view.AdjustAttempts:
-		p.granted += e.value
-		h.setProgress(t, p)
+		p.Granted += e.Value
+		h.SetProgress(t, p)
 	case view.AdjustCooldownReset:
-		t.addWork(8 * t.clues.len())
-		for _, p := range append(slices.Collect(t.clues.all()), t.progress(noClue)) {
-			if p.strikes > 0 && (!e.hasClue || p.clue == e.clue) {
-				a.before = append(a.before, p.recorded())
-				p.strikes = 0
-				h.setProgress(t, p)
+		t.AddWork(8 * t.Clues.Len())
+		for _, p := range append(slices.Collect(t.Clues.All()), t.Progress(state.NoClue)) {
+			if p.Strikes > 0 && (!e.HasClue || p.Clue == e.Clue) {
+				a.Before = append(a.Before, p.Recorded())
+				p.Strikes = 0
+				h.SetProgress(t, p)
 			}
 		}
 	case view.AdjustUnlock:
-		if !p.forced {
-			p.forced = true
-			p.forcedAt = at
-			h.setProgress(t, p)
+		if !p.Forced {
+			p.Forced = true
+			p.ForcedAt = at
+			h.SetProgress(t, p)
 		}
 	case view.AdjustUnsolve:
-		a.before = []progress{p.recorded()}
-		p.accepted = acceptances{}
-		p.pending = 0
-		h.setProgress(t, p)
+		a.Before = []state.Progress{p.Recorded()}
+		p.Accepted = state.Acceptances{}
+		p.Pending = 0
+		h.SetProgress(t, p)
 	}
-	t.retained += int32(progressSize * len(a.before) * 3 / 2)
-	t.adjustments = append(t.adjustments, a)
-	return t.advance(at)
+	t.Retained += int32(state.ProgressSize * len(a.Before) * 3 / 2)
+	t.Adjustments = append(t.Adjustments, a)
+	return t.Advance(at)
 }
 
-func (e *adjusted) describe(h *hunt, _ *team, entry *view.Entry) {
+func (e *adjusted) describe(h *hunt, _ *state.Team, entry *view.Entry) {
 	entry.Type = "adjustment"
-	entry.Detail = e.kind.String()
-	entry.Clue = e.clueID(h)
+	entry.Detail = e.Kind.String()
+	entry.Clue = h.adjustedClue(e.Change)
 	entry.Text = e.reason
 	entry.Adjustment = e.id
-	entry.Value = e.value
-	entry.Penalty = time.Duration(e.valueIf(view.AdjustTime))
+	entry.Value = e.Value
+	entry.Penalty = time.Duration(e.ValueIf(view.AdjustTime))
 }
 
-func (c change) view(h *hunt, id uint32, reason string, rec *record) *view.Adjustment {
+func (e *adjusted) fields(f *field.Walker) {
+	f.Count("id", &e.id)
+	adjustmentKindNames.Field(f, "kind", &e.Kind)
+	if !e.HasClue {
+		e.Clue = state.NoClue
+	}
+	f.OptionalClue("clue", &e.Clue)
+	e.HasClue = e.Clue != state.NoClue
+	if !e.HasClue {
+		e.Clue = 0
+	}
+	if e.Kind == view.AdjustTime {
+		f.Visit("value", (*time.Duration)(&e.Value))
+	} else {
+		f.Visit("value", &e.Value)
+	}
+	f.Require("value", checkAdjustment(e.Kind, e.HasClue, e.Value) == nil)
+	field.Bounded(f, "reason", &e.reason, rules.MaxReason)
+}
+
+func (e *adjusted) checkImported(t *state.Team, c consequences) *fsm.Error {
+	switch {
+	case len(t.Adjustments) >= rules.MaxAdjustments:
+		return tooMany(rules.MaxAdjustments, "adjustments")
+	case c.solve != nil && c.solve.adjustment != e.id:
+		return impossible("the solve names another adjustment")
+	}
+	return c.require(e.Clue, e.Kind == view.AdjustUnsolve && t.Progress(e.Clue).Solved, e.Kind == view.AdjustSolve)
+}
+
+func (h *hunt) viewAdjustment(c state.Change, id uint32, reason string, rec *record) *view.Adjustment {
 	return &view.Adjustment{
-		ID: id, Kind: c.kind, Clue: c.clueID(h), Value: c.value, Reason: reason,
+		ID: id, Kind: c.Kind, Clue: h.adjustedClue(c), Value: c.Value, Reason: reason,
 		At: rec.at, Points: rec.points(), Score: rec.score, Replayed: rec.replayed,
 	}
 }

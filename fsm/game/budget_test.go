@@ -68,10 +68,10 @@ func TestNothingGrowsBeyondTheBudget(t *testing.T) {
 				applyAt(t, h.machine, now, op)
 				continue
 			}
-			state.rules.Budget = 1
+			state.Rules.Budget = 1
 			before := h.Usage(h.ref).Used
 			err := applyAt(t, h.machine, now, op).Err
-			state.rules.Budget = 0
+			state.Rules.Budget = 0
 			switch op.(type) {
 			case *ResetTeam, *Erase, *Expire: // they always work, and the first of each adds a record
 				before = h.Usage(h.ref).Used
@@ -86,7 +86,7 @@ func TestNothingGrowsBeyondTheBudget(t *testing.T) {
 		}
 	}
 	for _, cmd := range []Command{new(DeleteTeam), new(ResetTeam), new(Erase), new(Expire)} {
-		if rejected[kindOf(cmd)] {
+		if rejected[kindOf(cmd).number] {
 			t.Errorf("%T was rejected", cmd)
 		}
 	}

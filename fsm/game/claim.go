@@ -5,11 +5,17 @@ import (
 	"strings"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/index"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
+
+func init() {
+	registerCommand[Claim](commandKind{number: 28})
+}
 
 func codeJudge(c *wire.Codec, j *view.Judge) {
 	wire.String(c, &j.Token)
@@ -18,54 +24,21 @@ func codeJudge(c *wire.Codec, j *view.Judge) {
 }
 
 func validateJudge(j *view.Judge) *fsm.Error {
-	return checkLengths(field{"token", j.Token, fsm.MaxID}, field{"judge", j.Name, rules.MaxName})
-}
-
-// claim is a lease on an open item. Claims are replicated, and are part of snapshots, but not of
-// journals: judges may take and renew any number of them without using up a team's history.
-type claim struct {
-	Team fsm.TeamID   `cbor:"1,keyasint,omitempty"`
-	Item view.ItemRef `cbor:"2,keyasint,omitempty"`
-	// Decisions: of the item when it was claimed; any later decision ends the claim.
-	Decisions uint8      `cbor:"3,keyasint,omitempty"`
-	Judge     view.Judge `cbor:"4,keyasint,omitempty"`
-	Expires   fsm.Time   `cbor:"5,keyasint,omitempty"`
-}
-
-type claims []claim
-
-// inEffect reports whether the claim has neither expired nor lost its item.
-func (h *hunt) inEffect(c *claim, now fsm.Time) bool {
-	t, ok := h.teams.Get(c.Team)
-	if !ok || c.Expires <= now {
-		return false
-	}
-	it := t.item(c.Item.Seq)
-	return it != nil && c.Item.Epoch == t.epoch && it.decisions == c.Decisions && t.itemState(it) == view.ItemOpen
-}
-
-// claimOn returns the claim in effect on an item, or nil.
-func (h *hunt) claimOn(t *team, it *item, now fsm.Time) *claim {
-	for i := range h.claims {
-		if c := &h.claims[i]; c.Item.Seq == it.seq && c.Team == t.id && h.inEffect(c, now) {
-			return c
-		}
-	}
-	return nil
+	return checkLengths(textLimit{"token", j.Token, fsm.MaxID}, textLimit{"judge", j.Name, rules.MaxName})
 }
 
 // checkAvailable returns Conflict unless the item is open and no other judge has claimed it.
-func (h *hunt) checkAvailable(t *team, it *item, judge view.Judge, takeOver bool, now fsm.Time) *fsm.Error {
-	switch state := t.itemState(it); state {
+func (h *hunt) checkAvailable(t *state.Team, it *state.Item, judge view.Judge, takeOver bool, now fsm.Time) *fsm.Error {
+	switch current := t.ItemState(it); current {
 	case view.ItemOpen:
 	case view.ItemObsolete:
-		return fsm.Errorf(fsm.Conflict, "this %s no longer needs a decision", it.kind)
+		return fsm.Errorf(fsm.Conflict, "this %s no longer needs a decision", it.Kind)
 	default:
 		return fsm.Errorf(fsm.Conflict, "%s has already %s this %s",
-			find[*decided](t.record(it.decision)).judge.Name, state, it.kind)
+			find[*decided](recordAt(t, it.Decision)).judge.Name, current, it.Kind)
 	}
-	if c := h.claimOn(t, it, now); c != nil && c.Judge.Token != judge.Token && !takeOver {
-		return fsm.Errorf(fsm.Conflict, "%s has claimed this %s until %v", c.Judge.Name, it.kind, c.Expires)
+	if c := h.ClaimOn(t, it, now); c != nil && c.Judge.Token != judge.Token && !takeOver {
+		return fsm.Errorf(fsm.Conflict, "%s has claimed this %s until %v", c.Judge.Name, it.Kind, c.Expires)
 	}
 	return nil
 }
@@ -88,8 +61,8 @@ func (cmd *Claim) validate() *fsm.Error {
 	return validateJudge(&cmd.Judge)
 }
 
-func (cmd *Claim) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	it, err := t.findItem(cmd.Item)
+func (cmd *Claim) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	it, err := t.FindItem(cmd.Item)
 	if err != nil || cmd.Release {
 		return newRecord(now), err
 	}
@@ -98,8 +71,8 @@ func (cmd *Claim) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	}
 	all := 0
 	own := 0
-	for i := range h.claims {
-		if c := &h.claims[i]; (c.Item != cmd.Item || c.Team != t.id) && h.inEffect(c, now) {
+	for i := range h.Claims {
+		if c := &h.Claims[i]; (c.Item != cmd.Item || c.Team != t.ID) && h.InEffect(c, now) {
 			all++
 			if c.Judge.Token == cmd.Judge.Token {
 				own++
@@ -113,15 +86,15 @@ func (cmd *Claim) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 }
 
 // apply implements unjournaled. A renewal is not reported.
-func (cmd *Claim) apply(h *hunt, t *team, now fsm.Time) partition.Tags {
-	it := t.item(cmd.Item.Seq)
-	old := h.claimOn(t, it, now)
+func (cmd *Claim) apply(h *hunt, t *state.Team, now fsm.Time) partition.Tags {
+	it := t.Item(cmd.Item.Seq)
+	old := h.ClaimOn(t, it, now)
 	own := old != nil && old.Judge.Token == cmd.Judge.Token
 	if cmd.Release && !own && (old == nil || !cmd.TakeOver) {
 		return 0
 	}
-	h.claims = slices.DeleteFunc(h.claims, func(c claim) bool {
-		return c.Item.Seq == it.seq && c.Team == t.id || !h.inEffect(&c, now)
+	h.Claims = slices.DeleteFunc(h.Claims, func(c index.Claim) bool {
+		return c.Item.Seq == it.Seq && c.Team == t.ID || !h.InEffect(&c, now)
 	})
 	if cmd.Release {
 		return TagInbox
@@ -129,8 +102,8 @@ func (cmd *Claim) apply(h *hunt, t *team, now fsm.Time) partition.Tags {
 	judge := view.Judge{
 		Token: strings.Clone(cmd.Judge.Token), Name: strings.Clone(cmd.Judge.Name), Organizer: cmd.Judge.Organizer,
 	}
-	h.claims = append(h.claims, claim{
-		Team: t.id, Item: cmd.Item, Decisions: it.decisions, Judge: judge, Expires: now + micros(rules.ClaimTTL),
+	h.Claims = append(h.Claims, index.Claim{
+		Team: t.ID, Item: cmd.Item, Decisions: it.Decisions, Judge: judge, Expires: now + state.Micros(rules.ClaimTTL),
 	})
 	if own {
 		return 0
@@ -140,6 +113,6 @@ func (cmd *Claim) apply(h *hunt, t *team, now fsm.Time) partition.Tags {
 
 func (*Claim) matches(*hunt, *record) bool { return false }
 
-func (cmd *Claim) result(h *hunt, t *team, rec *record) any {
-	return h.viewItem(t, t.item(cmd.Item.Seq), rec.at)
+func (cmd *Claim) result(h *hunt, t *state.Team, rec *record) any {
+	return h.viewItem(t, t.Item(cmd.Item.Seq), rec.at)
 }

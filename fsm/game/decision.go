@@ -6,11 +6,18 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
+
+func init() {
+	registerCommand[Decide](commandKind{number: 29})
+	registerEvent[decided](eventKind{number: 13, name: "decided", command: new(Decide), inbox: true})
+}
 
 // Action is what a judge does with an item.
 type Action uint8
@@ -50,7 +57,7 @@ func (cmd *Decide) validate() *fsm.Error {
 	if err := validateJudge(&cmd.Judge); err != nil {
 		return err
 	}
-	return checkLengths(field{"text", cmd.Text, rules.MaxMessage})
+	return checkLengths(textLimit{"text", cmd.Text, rules.MaxMessage})
 }
 
 // outcome returns the state in which the action leaves an item of the given kind.
@@ -72,12 +79,12 @@ func (a Action) outcome(kind view.ItemKind) (view.ItemState, *fsm.Error) {
 	return 0, fsm.Errorf(fsm.Invalid, "this item is a question; answer it, or reject it to close it without an answer")
 }
 
-func (cmd *Decide) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	it, err := t.findItem(cmd.Item)
+func (cmd *Decide) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	it, err := t.FindItem(cmd.Item)
 	if err != nil {
 		return record{}, err
 	}
-	outcome, err := cmd.Action.outcome(it.kind)
+	outcome, err := cmd.Action.outcome(it.Kind)
 	if err != nil {
 		return record{}, err
 	}
@@ -87,7 +94,7 @@ func (cmd *Decide) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 				"a judge can give this photo a bonus of at most %d points; an organizer can give more", limit)
 		}
 	}
-	e := &decided{item: it.seq, outcome: outcome, judge: cmd.Judge, text: cmd.Text, bonus: cmd.Bonus}
+	e := &decided{item: it.Seq, outcome: outcome, judge: cmd.Judge, text: cmd.Text, bonus: cmd.Bonus}
 	if outcome == view.ItemOpen {
 		err = cmd.checkReopen(h, t, it, e)
 	} else {
@@ -96,7 +103,7 @@ func (cmd *Decide) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 	if err != nil {
 		return record{}, err
 	}
-	if it.kind == view.KindQuestion {
+	if it.Kind == view.KindQuestion {
 		return newRecord(now, e), nil
 	}
 	return newRecord(now, append([]event{e}, h.photoEffects(t, it, outcome, now)...)...), nil
@@ -107,101 +114,87 @@ const smallBonus = 10
 
 // maxJudgeBonus returns the most that a judge can add to a photo: as much as its clue is worth. It does
 // not apply to organizers, who can adjust any score.
-func (h *hunt) maxJudgeBonus(it *item) int64 {
-	if i, ok := h.index[h.clueID(it.clue)]; ok {
-		return max(h.rules.Clues[i].Points, smallBonus)
+func (h *hunt) maxJudgeBonus(it *state.Item) int64 {
+	if i, ok := h.Index[h.ClueID(it.Clue)]; ok {
+		return max(h.Rules.Clues[i].Points, smallBonus)
 	}
 	return smallBonus
 }
 
 // checkReopen returns an error unless the item's decision can be reversed, and sets e to refund
 // its bonus.
-func (cmd *Decide) checkReopen(h *hunt, t *team, it *item, e *decided) *fsm.Error {
-	if it.outcome == view.ItemOpen {
-		return fsm.Errorf(fsm.Conflict, "this %s has no decision to reverse", it.kind)
+func (cmd *Decide) checkReopen(h *hunt, t *state.Team, it *state.Item, e *decided) *fsm.Error {
+	if it.Outcome == view.ItemOpen {
+		return fsm.Errorf(fsm.Conflict, "this %s has no decision to reverse", it.Kind)
 	}
-	was := find[*decided](t.record(it.decision))
+	was := find[*decided](recordAt(t, it.Decision))
 	e.bonus = -was.bonus
-	switch p := t.progress(it.clue); {
+	switch p := t.Progress(it.Clue); {
 	case was.judge.Token != cmd.Judge.Token && !cmd.Judge.Organizer:
 		return fsm.Errorf(fsm.Forbidden, "only %s or an organizer can reverse this decision", was.judge.Name)
-	case it.decisions >= rules.MaxDecisions:
-		return fsm.Errorf(fsm.TooLarge, "this %s has been reopened too often; use an adjustment", it.kind)
-	case it.outcome == view.ItemRejected && p.solved && !(it.counted && h.partsOf(it.clue).Needed > 0):
-		return fsm.Errorf(fsm.Conflict, "the team has solved clue %s since this photo was rejected", h.clueID(it.clue))
-	case it.outcome == view.ItemRejected && p.pending != 0:
+	case it.Decisions >= rules.MaxDecisions:
+		return fsm.Errorf(fsm.TooLarge, "this %s has been reopened too often; use an adjustment", it.Kind)
+	case it.Outcome == view.ItemRejected && p.Solved && !(it.Counted && h.partsOf(it.Clue).Needed > 0):
+		return fsm.Errorf(fsm.Conflict, "the team has solved clue %s since this photo was rejected", h.ClueID(it.Clue))
+	case it.Outcome == view.ItemRejected && p.Pending != 0:
 		return fsm.Errorf(fsm.Conflict, "the team has sent another photo since this one was rejected; decide that one")
 	}
 	return nil
 }
 
 // photoEffects returns the change of the solve, if any, that follows from a photo's new outcome.
-func (h *hunt) photoEffects(t *team, it *item, outcome view.ItemState, now fsm.Time) []event {
-	before := t.progress(it.clue)
-	after := t.withOutcome(before, it, outcome)
+func (h *hunt) photoEffects(t *state.Team, it *state.Item, outcome view.ItemState, now fsm.Time) []event {
+	before := t.Progress(it.Clue)
+	after := withOutcome(t, before, it, outcome)
 	var solver uint32
-	if it.counted {
-		solver = completingGuess(h.partsOf(it.clue), after)
+	if it.Counted {
+		solver = state.CompletingGuess(h.partsOf(it.Clue), after)
 	} else if outcome == view.ItemAccepted { // the decision solves the whole clue
-		solver = it.seq
-	} else if before.solvedAt != it.at { // a rejudge has found an earlier guess that solves it
+		solver = it.Seq
+	} else if before.SolvedAt != it.At { // a rejudge has found an earlier guess that solves it
 		return nil
 	}
 	switch {
-	case after.accepted.len() > before.accepted.len() && solver != 0 && !before.solved:
-		return solveAtGuess(h, t, it.clue, solver, now)
-	case after.accepted.len() < before.accepted.len() && solver == 0 && before.solved && before.solvedBy == 0:
-		return []event{&unsolved{clue: it.clue, award: before.award}}
+	case after.Accepted.Len() > before.Accepted.Len() && solver != 0 && !before.Solved:
+		return solveAtGuess(h, t, it.Clue, solver, now)
+	case after.Accepted.Len() < before.Accepted.Len() && solver == 0 && before.Solved && before.SolvedBy == 0:
+		return []event{&unsolved{clue: it.Clue, award: before.Award}}
 	}
 	return nil
 }
 
 // withOutcome returns the progress of a photo's clue once the photo has the given outcome.
-func (t *team) withOutcome(p progress, it *item, outcome view.ItemState) progress {
-	counts := outcome == view.ItemAccepted || outcome == view.ItemOpen && it.counted
-	accepted := p.accepted.list()
-	i, listed := slices.BinarySearchFunc(accepted, it.seq, func(a acceptance, seq uint32) int {
-		return int(a.seq) - int(seq)
+func withOutcome(t *state.Team, p state.Progress, it *state.Item, outcome view.ItemState) state.Progress {
+	counts := outcome == view.ItemAccepted || outcome == view.ItemOpen && it.Counted
+	accepted := p.Accepted.List()
+	i, listed := slices.BinarySearchFunc(accepted, it.Seq, func(a state.Acceptance, seq uint32) int {
+		return int(a.Seq) - int(seq)
 	})
 	switch {
-	case counts && !listed && !(it.counted && it.outcome == view.ItemAccepted):
+	case counts && !listed && !(it.Counted && it.Outcome == view.ItemAccepted):
 		// not if an adjustment has revoked it since
-		p.accepted = acceptancesOf(slices.Insert(slices.Clone(accepted), i, acceptance{
-			seq: it.seq, part: find[*submitted](t.record(it.seq)).part,
+		p.Accepted = state.AcceptancesOf(slices.Insert(slices.Clone(accepted), i, state.Acceptance{
+			Seq: it.Seq, Part: find[*submitted](recordAt(t, it.Seq)).part,
 		}))
 	case !counts && listed:
-		p.accepted = acceptancesOf(slices.Concat(accepted[:i], accepted[i+1:]))
+		p.Accepted = state.AcceptancesOf(slices.Concat(accepted[:i], accepted[i+1:]))
 	}
 	switch {
-	case it.counted:
+	case it.Counted:
 	case outcome == view.ItemOpen:
-		p.pending = max(p.pending, it.seq)
+		p.Pending = max(p.Pending, it.Seq)
 	default:
-		p.pending = 0
+		p.Pending = 0
 	}
 	return p
 }
 
 // partsOf returns the parts of a clue, which are none if the clue has been removed.
 func (h *hunt) partsOf(clue uint32) rules.Parts {
-	if i, ok := h.index[h.clueID(clue)]; ok {
-		return h.rules.Clues[i].Parts
+	if i, ok := h.Index[h.ClueID(clue)]; ok {
+		return h.Rules.Clues[i].Parts
 	}
 	return rules.Parts{}
-}
-
-// completingGuess returns the journal position of the accepted guess that completes the clue, or 0.
-func completingGuess(r rules.Parts, p progress) uint32 {
-	var found []uint32
-	for _, a := range p.accepted.list() {
-		if slices.Contains(r.IDs, a.part) && !slices.Contains(found, a.part) {
-			found = append(found, a.part)
-		}
-		if len(found) >= int(r.Needed) {
-			return a.seq
-		}
-	}
-	return 0
 }
 
 func (cmd *Decide) matches(_ *hunt, rec *record) bool {
@@ -216,8 +209,8 @@ func (cmd *Decide) matches(_ *hunt, rec *record) bool {
 }
 
 // result is the item as it is now, so a retry may find the decision reversed.
-func (cmd *Decide) result(h *hunt, t *team, rec *record) any {
-	return h.viewItem(t, t.item(cmd.Item.Seq), rec.at)
+func (cmd *Decide) result(h *hunt, t *state.Team, rec *record) any {
+	return h.viewItem(t, t.Item(cmd.Item.Seq), rec.at)
 }
 
 // decided is the event of a decision or of its reversal. A change of the clue's solve follows it.
@@ -242,52 +235,98 @@ func (e *decided) code(c *wire.Codec) {
 
 func (e *decided) points() int64 { return e.bonus }
 
-func (e *decided) fold(h *hunt, t *team, at fsm.Time) error {
-	it := t.item(e.item)
+func (e *decided) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	t.Retention.Use(at)
+	it := t.Item(e.item)
 	switch {
-	case it == nil || it.decisions >= rules.MaxDecisions ||
-		(it.outcome == view.ItemOpen) == (e.outcome == view.ItemOpen):
+	case it == nil || it.Decisions >= rules.MaxDecisions ||
+		(it.Outcome == view.ItemOpen) == (e.outcome == view.ItemOpen):
 		return errors.New("the decision matches no open item, or the reversal no decided one")
-	case e.outcome != view.ItemOpen && (it.kind == view.KindPhoto) != (e.outcome >= view.ItemAccepted),
-		e.bonus != 0 && it.kind != view.KindPhoto:
+	case e.outcome != view.ItemOpen && (it.Kind == view.KindPhoto) != (e.outcome >= view.ItemAccepted),
+		e.bonus != 0 && it.Kind != view.KindPhoto:
 		return errors.New("the decision is not one for this kind of item")
 	}
-	if it.kind == view.KindPhoto {
-		h.setProgress(t, t.withOutcome(t.progress(it.clue), it, e.outcome))
+	if it.Kind == view.KindPhoto {
+		h.SetProgress(t, withOutcome(t, t.Progress(it.Clue), it, e.outcome))
 	}
 	if e.bonus != 0 {
-		t.charges = append(t.charges, charge{at: t.earnedAt(it.seq), cost: -e.bonus, clue: noClue})
+		t.Charges = append(t.Charges, state.Charge{At: earnedAt(t, it.Seq), Cost: -e.bonus, Clue: state.NoClue})
 	}
-	it.outcome = e.outcome
-	it.decision = uint32(t.journal.Len())
-	it.decidedAt = at
-	it.decisions++
+	it.Outcome = e.outcome
+	it.Decision = uint32(t.Journal.Len())
+	it.DecidedAt = at
+	it.Decisions++
 	if e.outcome == view.ItemOpen {
-		it.decision = 0
-		it.decidedAt = 0
+		it.Decision = 0
+		it.DecidedAt = 0
 	}
-	return t.advance(at)
+	return t.Advance(at)
 }
 
 // earnedAt returns the time of a photo's bonus. It is that of the photo, so that the bonus counts
 // only if the photo was sent during the hunt, and a freeze hides it along with the solve.
-func (t *team) earnedAt(photo uint32) fsm.Time {
-	rec := t.record(photo)
+func earnedAt(t *state.Team, photo uint32) fsm.Time {
+	rec := recordAt(t, photo)
 	return cmp.Or(find[*submitted](rec).claimedAt, rec.at)
 }
 
 // describe omits the judge, whom only the staff see.
-func (e *decided) describe(h *hunt, t *team, entry *view.Entry) {
-	it := t.item(e.item)
-	entry.Item = t.itemID(e.item)
-	entry.Clue = h.clueID(it.clue)
+func (e *decided) describe(h *hunt, t *state.Team, entry *view.Entry) {
+	it := t.Item(e.item)
+	entry.Item = t.ItemID(e.item)
+	entry.Clue = h.ClueID(it.Clue)
 	entry.Text = e.text
 	entry.Value = e.bonus
-	entry.Type = it.kind.String() + "_" + e.outcome.String()
+	entry.Type = it.Kind.String() + "_" + e.outcome.String()
 	if e.outcome == view.ItemOpen {
-		entry.Type = it.kind.String() + "_reopened"
+		entry.Type = it.Kind.String() + "_reopened"
 	}
-	if photo := find[*submitted](t.record(it.seq)); photo != nil {
+	if photo := find[*submitted](recordAt(t, it.Seq)); photo != nil {
 		entry.Media = photo.media
+	}
+}
+
+func (e *decided) fields(f *field.Walker) {
+	f.Count("item", &e.item)
+	outcomeNames.Field(f, "outcome", &e.outcome)
+	f.Label("judge", &e.judge.Name, rules.MaxName)
+	f.Visit("organizer", &e.judge.Organizer)
+	field.Bounded(f, "text", &e.text, rules.MaxMessage)
+	f.Visit("erased", &e.erased)
+	field.Ranged(f, "bonus", &e.bonus, -rules.MaxPoints, rules.MaxPoints)
+}
+
+func (e *decided) checkImported(t *state.Team, c consequences) *fsm.Error {
+	it := t.Item(e.item)
+	switch {
+	case it == nil:
+		return impossible("the decision matches no item")
+	case it.Kind == view.KindQuestion:
+		return c.requireNone()
+	case e.outcome == view.ItemOpen && it.Outcome != view.ItemOpen:
+		if e.bonus != -find[*decided](recordAt(t, it.Decision)).bonus {
+			return impossible("a reversal must take back the bonus of the decision")
+		}
+	case e.bonus < 0 || e.bonus > 0 && e.outcome != view.ItemAccepted:
+		return impossible("only an accepted photo has a bonus")
+	}
+	return c.requireClue(it.Clue)
+}
+
+func (e *decided) erase(cmd *Erase, _ *hunt, t *state.Team) {
+	kind := t.Item(e.item).Kind
+	if e.text != "" && (kind == view.KindQuestion && cmd.Questions || kind == view.KindPhoto && cmd.Photos) {
+		e.text = ""
+		e.erased = true
+	}
+}
+
+func (e *decided) detach(*hunt, *state.Team) { e.judge.Token = "" }
+
+func (*decided) attach(*hunt, *state.Team, *ImportTeam, fsm.Time) {}
+
+func (e *decided) rescore(l *ledger, _ fsm.Time) {
+	if e.bonus != 0 && l.counts(earnedAt(l.t, e.item)) {
+		l.score += e.bonus
 	}
 }

@@ -7,35 +7,35 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
 
-// maxRetired limits the requests that a team remembers from discarded records. The oldest are
-// dropped. It exceeds MaxSubmissions, so a reset remembers every guess.
-const maxRetired = 1 << 14
+func init() {
+	registerCommand[DeleteTeam](commandKind{number: 31, optionalTeam: true, essential: true})
+	registerCommand[ResetTeam](commandKind{number: 32, essential: true})
+	registerEvent[reset](eventKind{number: 5, name: "reset", command: new(ResetTeam)})
+	registerEvent[deleted](eventKind{number: 18, command: new(DeleteTeam)})
+}
 
 // ErrRetired rejects the retry of a request whose record a deletion or a reset has discarded.
 var ErrRetired = fsm.Errorf(fsm.Conflict, "this Idempotency-Key was used before the team was deleted or reset, "+
 	"so the request is not applied again; use a new key for a new request")
 
-// request identifies a command by its kind, in the low byte, and 56 bits of a hash of its key.
-type request uint64
-
 // newRequest includes the join code of a registration. The key of an imported team depends only on
 // its id, so the code tells a later import, which must create the team again, from a retry.
-func newRequest(kind partition.Kind, key string, code joincode.Sealed) request {
+func newRequest(kind partition.Kind, key string, code joincode.Sealed) state.Request {
 	var w wire.Writer
 	w.String(key)
 	w.String(string(code))
-	return request(xxhash.Sum64(w.B)<<8 | uint64(kind))
+	return state.Request(xxhash.Sum64(w.B)<<8 | uint64(kind))
 }
 
-func (r request) kind() partition.Kind { return partition.Kind(r & 0xff) }
-
-func recordedRequest(stored partition.Record, rec *record) request {
+func recordedRequest(stored partition.Record, rec *record) state.Request {
 	var code joincode.Sealed
 	if e, ok := rec.events[0].(*registered); ok {
 		code = e.joinCode
@@ -43,31 +43,19 @@ func recordedRequest(stored partition.Record, rec *record) request {
 	return newRequest(stored.Kind, string(stored.Key), code)
 }
 
-// lineage is what remains of a team's discarded records.
-type lineage struct {
-	epoch   uint32    // counts deletions and resets; journal positions are unique within one epoch
-	retired []request // oldest first
-}
-
-func (l *lineage) code(c *wire.Codec) {
-	wire.Unsigned(c, &l.epoch)
-	wire.List(c, &l.retired, maxRetired, func(c *wire.Codec, r *request) { wire.Fixed64(c, (*uint64)(r)) })
-}
-
-// next returns the lineage after one more deletion or reset, which retires the given requests.
-func (l lineage) next(requests []request) lineage {
-	retired := slices.Concat(l.retired, requests)
-	return lineage{l.epoch + 1, retired[max(len(retired)-maxRetired, 0):]}
+func codeLineage(c *wire.Codec, l *state.Lineage) {
+	wire.Unsigned(c, &l.Epoch)
+	wire.List(c, &l.Retired, state.MaxRetired, func(c *wire.Codec, r *state.Request) { wire.Fixed64(c, (*uint64)(r)) })
 }
 
 // checkRetired returns ErrRetired if cmd is the retry of a discarded request. t may be nil.
-func (h *hunt) checkRetired(t *team, cmd Command) *fsm.Error {
-	var retired []request
+func (h *hunt) checkRetired(t *state.Team, cmd Command) *fsm.Error {
+	var retired []state.Request
 	e := cmd.Header()
 	if t != nil {
-		retired = t.retired
+		retired = t.Retired
 	} else if gone, ok := h.deleted.Get(e.Team); ok {
-		retired = gone.retired
+		retired = gone.Retired
 	}
 	if len(retired) == 0 || e.Key == "" {
 		return nil
@@ -76,7 +64,7 @@ func (h *hunt) checkRetired(t *team, cmd Command) *fsm.Error {
 	if create, ok := cmd.(*CreateTeam); ok {
 		code = create.JoinCode
 	}
-	if slices.Contains(retired, newRequest(kindOf(cmd), e.Key, code)) {
+	if slices.Contains(retired, newRequest(kindOf(cmd).number, e.Key, code)) {
 		return ErrRetired
 	}
 	return nil
@@ -87,14 +75,8 @@ func (r Reader) WasSubmitted(q view.WasSubmitted) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	_, recorded := t.journal.Find(kindSubmit, q.Key)
-	return recorded || slices.Contains(t.retired, newRequest(kindSubmit, q.Key, "")), nil
-}
-
-// Deleted implements partition.Hunt.
-func (h *hunt) Deleted(id fsm.TeamID) bool {
-	_, found := h.deleted.Get(id)
-	return found
+	_, recorded := t.Journal.Find(kindSubmit, q.Key)
+	return recorded || slices.Contains(t.Retired, newRequest(kindSubmit, q.Key, "")), nil
 }
 
 // DeleteTeam replaces a team's journal with a tombstone, and removes its photos; its result is a
@@ -107,25 +89,25 @@ type DeleteTeam struct {
 
 func (*DeleteTeam) validate() *fsm.Error { return nil }
 
-func (cmd *DeleteTeam) decide(_ *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+func (cmd *DeleteTeam) decide(_ *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	if t == nil {
 		return record{}, errNoTeam(cmd.Team)
 	}
-	requests := slices.Clone(t.retired)
-	for i := range t.journal.Len() {
-		if stored := t.journal.At(i); len(stored.Key) > 0 {
+	requests := slices.Clone(t.Retired)
+	for i := range t.Journal.Len() {
+		if stored := t.Journal.At(i); len(stored.Key) > 0 {
 			requests = append(requests, recordedRequest(stored, mustDecode(stored)))
 		}
 	}
 	// A player's retry has a revoked token, so remembering it would only waste memory.
-	requests = slices.DeleteFunc(requests, func(r request) bool {
-		spec, err := specOf(r.kind())
-		return err != nil || spec.player && !spec.optionalTeam
+	requests = slices.DeleteFunc(requests, func(r state.Request) bool {
+		kind, err := commandByNumber(r.Kind())
+		return err != nil || kind.player && !kind.optionalTeam
 	})
 	if cmd.Key != "" {
-		requests = append(requests, newRequest(kindOf(cmd), cmd.Key, ""))
+		requests = append(requests, newRequest(kindOf(cmd).number, cmd.Key, ""))
 	}
-	rec := newRecord(now, &deleted{t.generation, lineage{epoch: t.epoch}.next(requests)})
+	rec := newRecord(now, &deleted{t.Generation, state.Lineage{Epoch: t.Epoch}.Next(requests)})
 	rec.rewrite = &rewrite{removeFiles: true}
 	return rec, nil
 }
@@ -133,21 +115,23 @@ func (cmd *DeleteTeam) decide(_ *hunt, t *team, now fsm.Time) (record, *fsm.Erro
 // deleted is the tombstone of a team: the only event of its journal. Fold keeps it in hunt.deleted.
 type deleted struct {
 	generation uint32 // of the team's last token
-	lineage
+	state.Lineage
 }
 
 func (e *deleted) code(c *wire.Codec) {
 	wire.Unsigned(c, &e.generation)
-	e.lineage.code(c)
+	codeLineage(c, &e.Lineage)
 }
 
 func (*deleted) points() int64 { return 0 }
 
-func (*deleted) fold(*hunt, *team, fsm.Time) error {
+func (*deleted) fold(*hunt, *state.Team, fsm.Time) error {
 	return errors.New("a tombstone must be the only event of its journal")
 }
 
-func (*deleted) describe(*hunt, *team, *view.Entry) {}
+func (*deleted) describe(*hunt, *state.Team, *view.Entry) {}
+
+func (*deleted) fields(*field.Walker) {}
 
 // ResetTeam discards a team's play and photos; its result is a Rewritten. The records of its
 // profile, tokens and join codes remain, and its timers start again as after a registration.
@@ -158,52 +142,68 @@ type ResetTeam struct {
 
 func (*ResetTeam) validate() *fsm.Error { return nil }
 
-func (*ResetTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+func (*ResetTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	w := &rewrite{removeFiles: true}
-	var discarded []request
-	for i := range t.journal.Len() {
-		stored := t.journal.At(i)
-		switch rec := mustDecode(stored); rec.events[0].(type) {
-		case *registered, *patched, *tokenRotated, *joinCodeReplaced:
+	var discarded []state.Request
+	for i := range t.Journal.Len() {
+		stored := t.Journal.At(i)
+		switch rec := mustDecode(stored); {
+		case kindOfEvent(rec.events[0]).profile:
 			rec.score = 0
 			rec.events = rec.events[:1]
 			stored.Data = marshal(rec)
 			if w.keep(stored) != nil {
 				return record{}, fsm.Errorf(fsm.TooLarge, "the team's history is full; delete the team instead")
 			}
-		default:
-			if len(stored.Key) > 0 {
-				discarded = append(discarded, recordedRequest(stored, rec))
-			}
+		case len(stored.Key) > 0:
+			discarded = append(discarded, recordedRequest(stored, rec))
 		}
 	}
-	next := t.next(discarded)
-	if h.scratch.usage.Percent() >= 100 && len(t.retired) > 0 {
-		next.retired = next.retired[1:] // or repeated resets would grow the team without a budget
+	next := t.Next(discarded)
+	if h.scratch.usage.Percent() >= 100 && len(t.Retired) > 0 {
+		next.Retired = next.Retired[1:] // or repeated resets would grow the team without a budget
 	}
-	rec := newRecord(now, &reset{lineage: next})
+	rec := newRecord(now, &reset{Lineage: next})
 	rec.rewrite = w
 	return rec, nil
 }
 
 // reset is the event that follows the records that a ResetTeam has kept.
 type reset struct {
-	lineage
+	state.Lineage
 	opened fsm.Time // see team
 }
 
 func (e *reset) code(c *wire.Codec) {
-	e.lineage.code(c)
+	codeLineage(c, &e.Lineage)
 	wire.Signed(c, &e.opened)
 }
 
 func (*reset) points() int64 { return 0 }
 
-func (e *reset) fold(_ *hunt, t *team, at fsm.Time) error {
-	t.lineage = e.lineage
-	t.resetAt = at
-	t.opened = e.opened
+func (e *reset) fold(_ *hunt, t *state.Team, at fsm.Time) error {
+	t.Retention.Extend(at)
+	t.Lineage = e.Lineage
+	t.ResetAt = at
+	t.Opened = e.opened
 	return nil
 }
 
-func (*reset) describe(_ *hunt, _ *team, entry *view.Entry) { entry.Type = "reset" }
+func (*reset) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = "reset" }
+
+func (e *reset) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) { e.opened = move(e.opened) }
+
+func (e *reset) fields(f *field.Walker) { f.Time("opened_at", &e.opened) }
+
+func (e *reset) detach(h *hunt, t *state.Team) { *e = reset{opened: exportedOpening(h, t)} }
+
+func (e *reset) attach(_ *hunt, t *state.Team, _ *ImportTeam, _ fsm.Time) {
+	e.Lineage = deref(t).Lineage
+}
+
+func (*reset) checkImported(t *state.Team, c consequences) *fsm.Error {
+	if t.ResetAt != 0 || t.LastEvent != 0 || len(t.Items) > 0 {
+		return impossible("a reset cannot follow play or another reset")
+	}
+	return c.requireNone()
+}

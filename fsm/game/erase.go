@@ -5,11 +5,18 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
+
+func init() {
+	registerCommand[Erase](commandKind{number: 33, optionalKey: true, essential: true})
+	registerEvent[erased](eventKind{number: 15, name: "erased", command: new(Erase)})
+}
 
 // Erase removes kinds of personal data from a team's journal; its result is a Rewritten.
 // Verdicts and scores do not change, and repeating it has no effect.
@@ -34,7 +41,7 @@ func checkClueCount(n int) *fsm.Error {
 	return nil
 }
 
-func (cmd *Erase) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+func (cmd *Erase) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	w, err := cmd.rewriteJournal(h, t)
 	if err != nil {
 		return record{}, err
@@ -43,18 +50,22 @@ func (cmd *Erase) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
 		w.journal = partition.Journal{}
 	} else {
 		// A full journal is erased without the event.
-		_ = w.keep(partition.Record{Kind: kindOf(cmd), Data: marshal(new(newRecord(now, &erased{})))})
+		_ = w.keep(partition.Record{Kind: kindOf(cmd).number, Data: marshal(new(newRecord(now, &erased{})))})
 	}
 	return record{rewrite: w}, nil
 }
 
 // rewriteJournal returns a copy of t's journal without the data.
-func (cmd *Erase) rewriteJournal(h *hunt, t *team) (*rewrite, *fsm.Error) {
+func (cmd *Erase) rewriteJournal(h *hunt, t *state.Team) (*rewrite, *fsm.Error) {
 	w := &rewrite{removeFiles: cmd.Photos}
-	for i := range t.journal.Len() {
-		stored := t.journal.At(i)
+	for i := range t.Journal.Len() {
+		stored := t.Journal.At(i)
 		rec := mustDecode(stored)
-		cmd.eraseEvent(h, t, rec.events[0]) // consequences have no personal data
+		for _, e := range rec.events {
+			if personal, ok := e.(personalEvent); ok {
+				personal.erase(cmd, h, t)
+			}
+		}
 		if data := marshal(rec); !bytes.Equal(data, stored.Data) {
 			stored.Data = data
 			w.changed++
@@ -66,32 +77,8 @@ func (cmd *Erase) rewriteJournal(h *hunt, t *team) (*rewrite, *fsm.Error) {
 	return w, nil
 }
 
-// eraseEvent clears the personal data of e. TestEveryTextIsErasedOrKept fails if it misses a field.
-func (cmd *Erase) eraseEvent(h *hunt, t *team, e event) {
-	var player *string
-	switch e := e.(type) {
-	case *started:
-		player = &e.player
-	case *hintTaken:
-		player = &e.player
-	case *skipped:
-		player = &e.player
-	case *submitted:
-		player = &e.player
-		cmd.eraseGuess(e, cmd.isTyped(h, h.clueID(e.clue)))
-	case *asked:
-		player = &e.player
-		if cmd.Questions {
-			e.text = ""
-		}
-	case *decided:
-		kind := t.item(e.item).kind
-		if e.text != "" && (kind == view.KindQuestion && cmd.Questions || kind == view.KindPhoto && cmd.Photos) {
-			e.text = ""
-			e.erased = true
-		}
-	}
-	if cmd.Nicknames && player != nil {
+func (cmd *Erase) eraseNickname(player *string) {
+	if cmd.Nicknames {
 		*player = ""
 	}
 }
@@ -99,32 +86,8 @@ func (cmd *Erase) eraseEvent(h *hunt, t *team, e event) {
 // isTyped reports whether the typed answers to a clue may be positions. Those to a removed clue
 // may, because its kind is no longer known.
 func (cmd *Erase) isTyped(h *hunt, clue fsm.ClueID) bool {
-	_, present := h.index[clue]
+	_, present := h.Index[clue]
 	return clue != "" && !present || slices.Contains(cmd.Typed, clue)
-}
-
-// eraseGuess removes the digest with what it was computed from, because there are few enough places
-// near a hunt to try them all.
-func (cmd *Erase) eraseGuess(e *submitted, typed bool) {
-	before := *e
-	if cmd.Photos && e.media != "" {
-		e.media = ""
-		e.photoErased = true
-	}
-	if cmd.Positions {
-		e.position = view.Position{}
-		e.distance = 0
-		if typed {
-			e.answer = ""
-		}
-	}
-	if *e == before {
-		return
-	}
-	if e.media != before.media || e.answer != before.answer || e.media == "" && e.answer == "" {
-		e.digest = 0
-	}
-	e.erased = true
 }
 
 // erased is the event of an Erase. A client that sees it must discard its copies of earlier entries.
@@ -134,6 +97,8 @@ func (*erased) code(*wire.Codec) {}
 
 func (*erased) points() int64 { return 0 }
 
-func (*erased) fold(*hunt, *team, fsm.Time) error { return nil }
+func (*erased) fold(*hunt, *state.Team, fsm.Time) error { return nil }
 
-func (*erased) describe(_ *hunt, _ *team, entry *view.Entry) { entry.Type = "erased" }
+func (*erased) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = "erased" }
+
+func (*erased) fields(*field.Walker) {}

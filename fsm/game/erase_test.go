@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 )
 
@@ -14,7 +15,7 @@ func TestEveryTextIsErasedOrKept(t *testing.T) {
 	kept := strings.Fields(`registered.name registered.division patched.name patched.division patched.meta
 		submitted.reply hintTaken.hint adjusted.reason undone.reason decided.Token decided.Name`)
 	h := populated(t, 1, 1).hunt("h", 1)
-	all := Erase{Photos: true, Positions: true, Nicknames: true, Questions: true, Typed: h.durable.Dict}
+	all := Erase{Photos: true, Positions: true, Nicknames: true, Questions: true, Typed: h.Durable.Dict}
 	var check func(event, field string, v reflect.Value)
 	check = func(event, field string, v reflect.Value) {
 		v = reflect.Indirect(v)
@@ -26,11 +27,13 @@ func TestEveryTextIsErasedOrKept(t *testing.T) {
 			t.Errorf("after an erasure, %s.%s is %q", event, field, v.String())
 		}
 	}
-	for _, create := range events {
-		e := create()
+	for _, kind := range allKinds(events[:]) {
+		e := kind.new()
 		v := reflect.ValueOf(e).Elem()
 		fill(v, []string{"joinCode"})
-		all.eraseEvent(h, &team{items: []item{{seq: 1}}}, e)
+		if personal, ok := e.(personalEvent); ok {
+			personal.erase(&all, h, &state.Team{Items: []state.Item{{Seq: 1}}})
+		}
 		check(v.Type().Name(), "", v)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"unsafe"
 
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -16,7 +17,7 @@ var localFields = map[string][]string{
 	"registered":         {"joinCode", "predecessor", "imported"},
 	"token_rotated":      {"generation", "expired", "joinCode"},
 	"join_code_replaced": {"joinCode"},
-	"reset":              {"lineage"},
+	"reset":              {"Lineage"},
 	"decided":            {"Token"},
 }
 
@@ -47,30 +48,29 @@ func fill(v reflect.Value, except []string) {
 	}
 }
 
-// TestEventsAreArchived fails if a type of event, or one of its fields, is missing from archived.go.
+// TestEventsAreArchived fails if a type of event, or one of its fields, is missing from archives.
 func TestEventsAreArchived(t *testing.T) {
-	for _, create := range events {
-		e := create()
+	for _, kind := range allKinds(events[:]) {
+		e := kind.new()
 		if _, tombstone := e.(*deleted); tombstone {
 			continue
 		}
-		row := archivedEventOf(e)
-		if row == nil {
-			t.Errorf("%T has no row in archivedEvents", e)
+		if kind.name == "" {
+			t.Errorf("%T has no name", e)
 			continue
 		}
-		fill(reflect.ValueOf(e).Elem(), localFields[row.name])
+		fill(reflect.ValueOf(e).Elem(), localFields[kind.name])
 		x, values := &Excerpt{Clues: []ExcerptClue{{ID: "zero"}, {ID: "one"}}}, map[string]reflect.Value{}
 		err := x.Visit(Event{e}, func(name string, value any) {
 			if values[name].IsValid() || name == "type" {
-				t.Errorf("%s: the name %s is taken", row.name, name)
+				t.Errorf("%s: the name %s is taken", kind.name, name)
 			}
 			values[name] = reflect.ValueOf(value).Elem()
 		})
-		copied, _ := NewEvent(row.name)
+		copied, _ := NewEvent(kind.name)
 		_ = x.Visit(copied, func(name string, value any) { reflect.ValueOf(value).Elem().Set(values[name]) })
 		if err != nil || !reflect.DeepEqual(copied.event, e) {
-			t.Errorf("%s: %+v is archived as %+v (%v)", row.name, e, copied.event, err)
+			t.Errorf("%s: %+v is archived as %+v (%v)", kind.name, e, copied.event, err)
 		}
 	}
 }
@@ -99,7 +99,7 @@ func (h *history) emptyCopy(t testing.TB) *machine {
 	m := newMachine()
 	applyAt(t, m, h.LogTime(), partition.Init(0, generatedRange, 0))
 	applyAt(t, m, h.LogTime(),
-		partition.InstallHunt(h.ref.ID, h.ref.Incarnation, 1, h.hunt(h.ref.ID, h.ref.Incarnation).rules.Encode()))
+		partition.InstallHunt(h.ref.ID, h.ref.Incarnation, 1, h.hunt(h.ref.ID, h.ref.Incarnation).Rules.Encode()))
 	return m
 }
 
@@ -132,9 +132,9 @@ func TestExportAndImport(t *testing.T) {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 	}
-	for _, row := range archivedEvents {
-		if row.command != nil && !types[row.name] {
-			t.Errorf("the histories have no event %s", row.name)
+	for _, kind := range allKinds(events[:]) {
+		if kind.name != "" && kind.command != nil && !types[kind.name] {
+			t.Errorf("the histories have no event %s", kind.name)
 		}
 	}
 	if removed < 10 {
@@ -201,7 +201,7 @@ func mutate(x *Excerpt, pick func(int) int) {
 			switch v := reflect.ValueOf(value).Elem(); {
 			case pick(5) > 0:
 			case v.CanInt():
-				v.SetInt([]int64{-1, 0, 1, int64(maxTime), 1<<63 - 1}[pick(5)])
+				v.SetInt([]int64{-1, 0, 1, int64(rules.MaxTime), 1<<63 - 1}[pick(5)])
 			case v.CanUint():
 				v.SetUint([]uint64{0, 1, 2, uint64(i), 1<<32 - 1}[pick(5)])
 			case v.Kind() == reflect.Bool:

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -53,15 +54,15 @@ func TestFoldRejectsContradictions(t *testing.T) {
 		{"matches no solve", only(10, &unsolved{clue: 1})},
 		{"already taken", record{at: epoch, score: 10, events: []event{&hintTaken{hint: "h"}, &hintTaken{hint: "h"}}}},
 		{"unknown clue", only(10, &hintTaken{clue: 10})},
-		{"not consecutive", only(10, &adjusted{id: 2, change: change{kind: view.AdjustCooldownReset}})},
-		{"invalid adjustment", only(10, &adjusted{id: 1, change: change{kind: view.AdjustUnlock}})},
+		{"not consecutive", only(10, &adjusted{id: 2, Change: state.Change{Kind: view.AdjustCooldownReset}})},
+		{"invalid adjustment", only(10, &adjusted{id: 1, Change: state.Change{Kind: view.AdjustUnlock}})},
 		{"matches no adjustment", only(10, &undone{id: 1})},
 		{"must register", only(10, &registered{})},
 		{"unknown team kind", only(10, &patched{kind: new(view.Test + 1)})},
 		{"do not increase", only(10, &tokenRotated{generation: 1})},
 	} {
-		m, err := partition.Restore(func(state []byte) (partition.Hunt, error) {
-			h, err := NewHunt(state)
+		m, err := partition.Restore(func(current []byte) (partition.Hunt, error) {
+			h, err := NewHunt(current)
 			return forger{h}, err
 		}, bytes.NewReader(base))
 		if err != nil {
@@ -69,7 +70,7 @@ func TestFoldRejectsContradictions(t *testing.T) {
 		}
 		var b batch
 		b.Add(epoch, &partition.Command{
-			Kind: kindOf(&Submit{}), Envelope: to(benchTeam(0), "new"), Body: marshal(&tc.rec),
+			Kind: kindOf(&Submit{}).number, Envelope: to(benchTeam(0), "new"), Body: marshal(&tc.rec),
 		})
 		apply(t, &machine{Machine: m}, &b)
 		_, err = restore(bytes.NewReader(snapshot(t, m.Freeze())))
@@ -77,7 +78,7 @@ func TestFoldRejectsContradictions(t *testing.T) {
 			t.Errorf("got %v, want %q", err, tc.want)
 		}
 	}
-	duplicate := marshal(&huntState{Dict: []fsm.ClueID{"a", "a"}, Kept: []int64{0, 0}})
+	duplicate := marshal(&state.History{Dict: []fsm.ClueID{"a", "a"}, Kept: []int64{0, 0}})
 	if _, err := NewHunt(marshal(storedState{Durable: duplicate})); err == nil {
 		t.Error("a dictionary with a duplicate was accepted")
 	}
@@ -99,7 +100,7 @@ func TestApplyDoesNotRetainEntry(t *testing.T) {
 // replica, whereas input which no release accepts is only rejected.
 func TestLaterRelease(t *testing.T) {
 	unknown := &partition.Command{
-		Kind: partition.FirstGameKind + partition.Kind(len(commands)), Envelope: to(benchTeam(0), "x"),
+		Kind: 255, Envelope: to(benchTeam(0), "x"),
 	}
 	addedField := Encode(benchSubmit(0, 1))
 	addedField.Body = append(addedField.Body, 100, 1)
@@ -213,31 +214,32 @@ func arbitrary[T any, P interface {
 // golden files, which also seed the fuzzers, or from the random tests.
 func TestRegistriesAreCovered(t *testing.T) {
 	// these leave no record
-	kinds, tags := map[partition.Kind]bool{kindOf(new(Tick)): true, kindOf(new(Claim)): true}, map[uint8]bool{}
+	kinds := map[partition.Kind]bool{kindOf(new(Tick)).number: true, kindOf(new(Claim)).number: true}
+	tags := map[uint8]bool{}
 	h := goldenMachine(t).hunt("h", 300)
-	for _, team := range h.teams.Values() {
-		for i := range team.journal.Len() {
-			stored := team.journal.At(i)
+	for _, team := range h.Teams.Values() {
+		for i := range team.Journal.Len() {
+			stored := team.Journal.At(i)
 			kinds[stored.Kind] = true
 			for _, e := range mustDecode(stored).events {
-				tags[eventIndex.of(e)] = true
+				tags[kindOfEvent(e).number] = true
 			}
 		}
 	}
 	for _, tombstone := range h.deleted.Values() {
-		tags[eventIndex.of(tombstone)] = true
+		tags[kindOfEvent(tombstone).number] = true
 	}
 	for _, c := range goldenCommands(nil) {
 		if _, rewrites := c.Command.(interface{ rewrites() }); rewrites {
 			kinds[encode(c.Command).Kind] = true
 		}
 	}
-	if len(kinds) != len(commands) || len(tags) != len(events) {
+	if len(kinds) != len(commandsByType) || len(tags) != len(eventsByType) {
 		t.Errorf("goldenCommands covers %d of %d commands and %d of %d events",
-			len(kinds), len(commands), len(tags), len(events))
+			len(kinds), len(commandsByType), len(tags), len(eventsByType))
 	}
-	if len(arbitraryCommands) != len(commands) {
-		t.Errorf("arbitraryCommands covers %d of %d commands", len(arbitraryCommands), len(commands))
+	if len(arbitraryCommands) != len(commandsByType) {
+		t.Errorf("arbitraryCommands covers %d of %d commands", len(arbitraryCommands), len(commandsByType))
 	}
 	gen, generated := newGenerator(seeded(1), 1, 5, 12, 1), map[partition.Kind]bool{}
 	for range 2_000 {
@@ -245,14 +247,14 @@ func TestRegistriesAreCovered(t *testing.T) {
 			generated[encode(op).Kind] = true
 		}
 	}
-	if len(generated) != len(commands) {
+	if len(generated) != len(commandsByType) {
 		t.Errorf("the generator, and so the model or TestRewrites, covers %d of %d commands",
-			len(generated), len(commands))
+			len(generated), len(commandsByType))
 	}
 }
 
 func TestDigestHashCollision(t *testing.T) {
-	if answerMark(0, 1<<32) != answerMark(0, 1) {
+	if state.AnswerMark(0, 1<<32) != state.AnswerMark(0, 1) {
 		t.Fatal("the digests do not collide")
 	}
 	m := populated(t, 1, 0)

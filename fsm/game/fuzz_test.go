@@ -95,11 +95,11 @@ func FuzzReadRules(f *testing.F) {
 		m := populated(t, 1, 0)
 		applyOne(t, m, partition.InstallHunt("h", 1, 2, compiled.Encode()))
 		h := m.hunt("h", 1)
-		team, _ := h.teams.Get(benchTeam(0))
-		for i := range h.rules.Clues {
-			h.solve(team, solved{clue: h.numbers[i]}, epoch, epoch)
+		team, _ := h.Teams.Get(benchTeam(0))
+		for i := range h.Rules.Clues {
+			h.solve(team, solved{clue: h.Numbers[i]}, epoch, epoch)
 		}
-		_, _ = m.Team("h", 1, team.id)
+		_, _ = m.Team("h", 1, team.ID)
 	})
 }
 

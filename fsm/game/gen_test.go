@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -147,7 +148,7 @@ func (g *generator) submit(hunt fsm.HuntID, inc fsm.Incarnation, version uint64,
 	c.Import = g.one(10)
 	g.vary(c)
 	if g.one(2) {
-		c.ClaimedAt = now - micros(g.seconds(100))
+		c.ClaimedAt = now - state.Micros(g.seconds(100))
 	}
 	if g.one(3) {
 		c.Reply, c.Player = "well", "ann"
@@ -204,7 +205,7 @@ func (g *generator) create(hunt fsm.HuntID, inc fsm.Incarnation) *CreateTeam {
 		c.Kind = view.Test
 	}
 	if g.one(4) {
-		c.StartsAt, c.TimeLimit = g.now+micros(g.seconds(10)), g.seconds(100)
+		c.StartsAt, c.TimeLimit = g.now+state.Micros(g.seconds(10)), g.seconds(100)
 	}
 	if g.one(8) {
 		c.Key = g.key()

@@ -4,8 +4,10 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
 
@@ -54,31 +56,13 @@ func (d *details) code(c *wire.Codec) {
 	c.Require(*d != details{}, "empty details")
 }
 
-// partsFound returns how many of the listed parts the team has found.
-func partsFound(r *rules.Parts, p progress) (n uint32) {
-	for _, id := range r.IDs {
-		if p.hasPart(id) {
-			n++
-		}
-	}
-	return n
-}
-
-func (p progress) hasPart(id uint32) bool {
-	return slices.ContainsFunc(p.accepted.list(), func(a acceptance) bool { return a.part == id })
-}
-
-// noClue is the clue number of a code that belongs to no unlocked clue. Such codes
-// are counted in team.codeStrikes.
-const noClue = rules.MaxClueIDs
-
 // resolve returns the clue that the submission is for, or "" for a code that
 // belongs to no unlocked clue.
-func (cmd *Submit) resolve(h *hunt, t *team, now fsm.Time) fsm.ClueID {
+func (cmd *Submit) resolve(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID {
 	if cmd.Clue != "" {
 		return cmd.Clue
 	}
-	if i, ok := h.index[cmd.Target]; ok && h.unlockedAt(t, i) <= now {
+	if i, ok := h.Index[cmd.Target]; ok && h.UnlockedAt(t, i) <= now {
 		return cmd.Target
 	}
 	return ""
@@ -102,39 +86,39 @@ func (cmd *Submit) rejection() *fsm.Error {
 // decideUnknownCode completes e for a code that belongs to no unlocked clue. It
 // uses nothing that the leader derived from the Target, so the code of a locked
 // clue cannot be told from one that does not exist.
-func (cmd *Submit) decideUnknownCode(h *hunt, t *team, e *submitted) *fsm.Error {
+func (cmd *Submit) decideUnknownCode(h *hunt, t *state.Team, e *submitted) *fsm.Error {
 	if cmd.Target == "" && cmd.Match == Malformed {
 		return cmd.rejection()
 	}
-	cooldown := &h.rules.CodeCooldown
-	e.clue = noClue
+	cooldown := &h.Rules.CodeCooldown
+	e.clue = state.NoClue
 	e.verdict = view.VerdictIncorrect
 	e.position = view.Position{} // the leader has kept it only if the Target uses it
-	if repeated, _ := cmd.repeats(h, t, noClue); cooldown.Enabled() && !cmd.imported() && !repeated {
+	if repeated, _ := cmd.repeats(h, t, state.NoClue); cooldown.Enabled() && !cmd.imported() && !repeated {
 		e.strike = true
-		e.wait = cooldown.Wait(t.codeStrikes + 1)
+		e.wait = cooldown.Wait(t.CodeStrikes + 1)
 	}
 	return nil
 }
 
 // checkCodeCooldown rejects every guess without a clue while the cooldown of
 // unknown codes runs. Accepting the valid ones would allow a search at full speed.
-func (cmd *Submit) checkCodeCooldown(h *hunt, t *team, now fsm.Time) *fsm.Error {
+func (cmd *Submit) checkCodeCooldown(h *hunt, t *state.Team, now fsm.Time) *fsm.Error {
 	if cmd.Clue != "" || cmd.imported() {
 		return nil
 	}
-	rule := rules.Clue{Cooldown: h.rules.CodeCooldown}
-	if next := nextAttempt(&rule, t, t.progress(noClue), h.rules.Pauses); now < next {
-		return waitUntil(fsm.Cooldown, "too many unknown codes; no code is accepted", next, now)
+	rule := rules.Clue{Cooldown: h.Rules.CodeCooldown}
+	if next := state.NextAttempt(&rule, t, t.Progress(state.NoClue), h.Rules.Pauses); now < next {
+		return state.WaitUntil(fsm.Cooldown, "too many unknown codes; no code is accepted", next, now)
 	}
 	return nil
 }
 
 // accept returns the verdict of a guess that matched an answer of an unsolved clue.
 // e.found counts the parts that were found before it.
-func (cmd *Submit) accept(h *hunt, t *team, rule *rules.Clue, p progress, e *submitted) view.Verdict {
+func (cmd *Submit) accept(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, e *submitted) view.Verdict {
 	// Without this check, a revoked photo could be sent again.
-	if cmd.Media != "" && t.sentPhoto(&h.scratch.guesses, p.clue, cmd.Digest) {
+	if cmd.Media != "" && sentPhoto(t, &h.scratch.guesses, p.Clue, cmd.Digest) {
 		return view.VerdictDuplicate
 	}
 	if cmd.Match == Pending {
@@ -144,7 +128,7 @@ func (cmd *Submit) accept(h *hunt, t *team, rule *rules.Clue, p progress, e *sub
 	if slices.Contains(rule.Parts.IDs, cmd.Part) {
 		e.part = cmd.Part
 	}
-	isNew := e.part != 0 && !p.hasPart(e.part)
+	isNew := e.part != 0 && !p.HasPart(e.part)
 	if isNew {
 		e.found++
 	}
@@ -158,8 +142,8 @@ func (cmd *Submit) accept(h *hunt, t *team, rule *rules.Clue, p progress, e *sub
 }
 
 // sentPhoto reports whether the photo has been accepted or queued for review before.
-func (t *team) sentPhoto(d *guessDecoder, clue uint32, digest uint64) bool {
-	for e := range t.sameAnswers(d, clue, digest) {
+func sentPhoto(t *state.Team, d *guessDecoder, clue uint32, digest uint64) bool {
+	for e := range sameAnswers(t, d, clue, digest) {
 		if e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial || e.verdict == view.VerdictPending {
 			return true
 		}
@@ -167,39 +151,39 @@ func (t *team) sentPhoto(d *guessDecoder, clue uint32, digest uint64) bool {
 	return false
 }
 
-// maxAcceptedText is the number of bytes of an accepted answer that a clue's view shows.
-const maxAcceptedText = 256
-
-// viewGuesses adds the team's parts, accepted guesses and pending photo to v.
-func (t *team) viewGuesses(v *view.Clue, rule *rules.Clue, p progress) {
-	v.Pending = p.pending != 0 && !p.solved
-	v.Found = partsFound(&rule.Parts, p)
-	v.Needed = rule.Parts.Needed
-	show := func(seq uint32) {
-		e := find[*submitted](mustDecode(t.journal.At(int(seq - 1))))
-		v.Accepted = append(v.Accepted, view.Guess{
-			Answer: abbreviateTo(e.answer, maxAcceptedText), Position: e.position, Media: e.media,
-			Player: abbreviate(e.player),
-		})
-	}
-	seen := map[uint32]bool{}
-	for _, a := range p.accepted.list() {
-		if !seen[a.part] && (p.solved || slices.Contains(rule.Parts.IDs, a.part)) {
-			show(a.seq)
-		}
-		seen[a.part] = true
-	}
-	if p.pending != 0 && p.solvedBy != 0 {
-		show(p.pending)
-	}
+// NearQuota reports whether a command's team has used three quarters of its storage. If it has not,
+// CheckRepeat returns nil.
+func (r Reader) NearQuota(e *partition.Envelope) bool {
+	_, t, err := r.lookup(e.Team, e.Generation)
+	return err == nil && t.NearQuota(e.Generation)
 }
 
-// restoreGuesses reverses the effect of an AdjustUnsolve on a clue's guesses. It keeps
-// what the team has sent since.
-func (p *progress) restoreGuesses(was progress) {
-	accepted := slices.Concat(was.accepted.list(), p.accepted.list())
-	slices.SortStableFunc(accepted, acceptance.compare)
-	accepted = slices.CompactFunc(accepted, func(a, b acceptance) bool { return a.seq == b.seq })
-	p.accepted = acceptancesOf(accepted)
-	p.pending = max(p.pending, was.pending)
+// CheckRepeat returns AttemptsExhausted if a team that has used three quarters of
+// its storage repeats an answer or answers a solved clue. This reserves the rest
+// for new answers when a faulty client resends under new keys. It returns nil for
+// a known key, and for a submission that Apply would reject anyway.
+func (r Reader) CheckRepeat(c *Submit) error {
+	h, t, err := r.lookup(c.Team, c.Generation)
+	if err != nil || !t.NearQuota(c.Generation) {
+		return nil //nolint:nilerr // Apply reports it
+	}
+	now := r.logTime()
+	n, exists := h.Number[c.Clue]
+	_, retry := t.Journal.Find(kindOf(c).number, c.Key)
+	if !exists || retry || c.Version != h.Version ||
+		h.CheckAnswerTime(t, c.Clue, c.ClaimedAt, c.time(now), now) != nil {
+		return nil //nolint:nilerr // Apply reports it
+	}
+	repeats := t.Progress(n).Solved
+	if c.Match != Correct {
+		for range sameAnswers(t, new(guessDecoder), n, c.Digest) {
+			repeats = true
+			break
+		}
+	}
+	if repeats {
+		return fsm.Errorf(fsm.AttemptsExhausted, "the team has already sent this answer or solved the clue, "+
+			"and is too close to its submission limit for repetitions to be accepted")
+	}
+	return nil
 }

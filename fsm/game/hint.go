@@ -1,17 +1,23 @@
 package game
 
 import (
-	"cmp"
 	"errors"
 	"strings"
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
+
+func init() {
+	registerCommand[TakeHint](commandKind{number: 20, player: true})
+	registerEvent[hintTaken](eventKind{number: 8, name: "hint_taken", command: new(TakeHint), charge: true})
+}
 
 // TakeHint reveals a hint of an unlocked clue; its result is a HintResult. A team
 // pays for a hint once, and its score may become negative. Before the hint is
@@ -29,39 +35,39 @@ type TakeHint struct {
 }
 
 func (cmd *TakeHint) validate() *fsm.Error {
-	return checkLengths(field{"player", cmd.Player, rules.MaxName})
+	return checkLengths(textLimit{"player", cmd.Player, rules.MaxName})
 }
 
-func (cmd *TakeHint) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	over := h.checkPlay(t, now, now)
-	if over != nil && (over.Kind != fsm.HuntOver || h.start(t) == never || now < t.startsAt) {
+func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	over := h.CheckPlay(t, now, now)
+	if over != nil && (over.Kind != fsm.HuntOver || h.Start(t) == fsm.Never || now < t.StartsAt) {
 		return record{}, over
 	}
-	i, err := h.playable(t, cmd.Clue, cmd.Generation, now)
+	i, err := h.Playable(t, cmd.Clue, cmd.Generation, now)
 	if err != nil {
 		return record{}, err
 	}
-	rule := rules.FindHint(h.rules.Clues[i].Hints, cmd.Hint)
-	p := t.progress(h.numbers[i])
+	rule := rules.FindHint(h.Rules.Clues[i].Hints, cmd.Hint)
+	p := t.Progress(h.Numbers[i])
 	switch {
 	case rule == nil:
 		return record{}, fsm.Errorf(fsm.NotFound, "clue %s has no hint %.64q", cmd.Clue, cmd.Hint)
-	case t.hasHint(p.clue, rule.ID):
+	case t.HasHint(p.Clue, rule.ID):
 		return newRecord(now), nil
-	case over != nil && !p.solved && !h.rules.Over(now): // other teams are still playing
+	case over != nil && !p.Solved && !h.Rules.Over(now): // other teams are still playing
 		return record{}, over
-	case len(t.hints) >= rules.MaxHintsTaken:
+	case len(t.Hints) >= rules.MaxHintsTaken:
 		return record{}, fsm.Errorf(fsm.AttemptsExhausted, "a team can take at most %d hints", rules.MaxHintsTaken)
 	}
-	if err := t.checkQuota(cmd.Generation); err != nil {
+	if err := t.CheckQuota(cmd.Generation); err != nil {
 		return record{}, err
 	}
-	offer := h.offerHint(&h.rules.Clues[i], p, rule, h.unlockedAt(t, i), now)
+	offer := h.OfferHint(&h.Rules.Clues[i], p, rule, h.UnlockedAt(t, i), now)
 	if now < offer.AvailableAt {
-		return record{}, waitUntil(fsm.HintNotAvailable, "the hint is not available", offer.AvailableAt, now)
+		return record{}, state.WaitUntil(fsm.HintNotAvailable, "the hint is not available", offer.AvailableAt, now)
 	}
-	e := &hintTaken{clue: p.clue, hint: rule.ID, player: cmd.Player}
-	if h.ranked(t, now) {
+	e := &hintTaken{clue: p.Clue, hint: rule.ID, player: cmd.Player}
+	if h.Ranked(t, now) {
 		e.cost = offer.Cost
 		e.penalty = offer.Penalty
 	}
@@ -70,10 +76,10 @@ func (cmd *TakeHint) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error)
 
 func (cmd *TakeHint) matches(h *hunt, rec *record) bool {
 	e := find[*hintTaken](rec)
-	return h.clueID(e.clue) == cmd.Clue && e.hint == cmd.Hint
+	return h.ClueID(e.clue) == cmd.Clue && e.hint == cmd.Hint
 }
 
-func (cmd *TakeHint) result(_ *hunt, _ *team, rec *record) any {
+func (cmd *TakeHint) result(_ *hunt, _ *state.Team, rec *record) any {
 	r := &view.HintResult{Clue: cmd.Clue, Hint: cmd.Hint, Score: rec.score, At: rec.at, Replayed: rec.replayed}
 	if e := find[*hintTaken](rec); e != nil {
 		r.Cost = e.cost
@@ -100,57 +106,47 @@ func (e *hintTaken) code(c *wire.Codec) {
 
 func (e *hintTaken) points() int64 { return -e.cost }
 
-func (e *hintTaken) fold(h *hunt, t *team, at fsm.Time) error {
-	if err := cmp.Or(h.checkClues(e.clue), t.advance(at)); err != nil {
+func (e *hintTaken) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	t.Retention.Play(at)
+	if err := h.CheckClues(e.clue); err != nil {
 		return err
 	}
-	if t.hasHint(e.clue, e.hint) {
+	if err := t.Advance(at); err != nil {
+		return err
+	}
+	if t.HasHint(e.clue, e.hint) {
 		return errors.New("the hint is already taken")
 	}
-	if t.hints == nil {
-		t.hints = map[hintKey]struct{}{}
+	if t.Hints == nil {
+		t.Hints = map[state.HintKey]struct{}{}
 	}
-	t.hints[hintKey{e.clue, strings.Clone(e.hint)}] = struct{}{}
-	t.retained += int32(len(e.hint))
-	t.charge(e.clue, at, e.cost, e.penalty)
+	t.Hints[state.HintKey{Clue: e.clue, ID: strings.Clone(e.hint)}] = struct{}{}
+	t.Retained += int32(len(e.hint))
+	t.Charge(e.clue, at, e.cost, e.penalty)
 	return nil
 }
 
-func (e *hintTaken) describe(h *hunt, _ *team, entry *view.Entry) {
+func (e *hintTaken) describe(h *hunt, _ *state.Team, entry *view.Entry) {
 	entry.Type = "hint"
 	entry.Detail = e.hint
-	entry.Clue = h.clueID(e.clue)
+	entry.Clue = h.ClueID(e.clue)
 	entry.Player = abbreviate(e.player)
 	entry.Penalty = e.penalty
 }
 
-type hintKey struct {
-	clue uint32
-	id   string
+func (e *hintTaken) fields(f *field.Walker) {
+	f.Clue("clue", &e.clue)
+	field.Bounded(f, "hint", &e.hint, fsm.MaxID)
+	f.Points("cost", &e.cost)
+	f.Duration("penalty", &e.penalty)
+	f.Label("player", &e.player, rules.MaxName)
 }
 
-func (t *team) hasHint(clue uint32, id string) bool {
-	_, taken := t.hints[hintKey{clue, id}]
-	return taken
-}
+func (e *hintTaken) erase(cmd *Erase, _ *hunt, _ *state.Team) { cmd.eraseNickname(&e.player) }
 
-// offerHint returns the terms of a hint at the given time.
-func (h *ruleset) offerHint(clue *rules.Clue, p progress, rule *rules.Hint, unlockedAt, now fsm.Time) view.Hint {
-	r := h.rules
-	if p.solved || p.skipped || now >= h.lastAnswer(clue) || r.State == rules.Closed {
-		return view.Hint{ID: rule.ID, AvailableAt: min(unlockedAt, now)}
+func (*hintTaken) checkImported(t *state.Team, c consequences) *fsm.Error {
+	if len(t.Hints) >= rules.MaxHintsTaken {
+		return tooMany(rules.MaxHintsTaken, "hints")
 	}
-	offer := view.Hint{ID: rule.ID, AvailableAt: h.estimate(unlockedAt, rule.After, now)}
-	if !r.Ended(now) {
-		offer.Cost = rule.Cost
-		offer.Penalty = rule.Penalty
-		return offer
-	}
-	if !r.Unranked {
-		offer.AvailableAt = min(unlockedAt, now)
-	}
-	if graceEnd := h.estimate(r.Ends, r.Clock.Grace, now); now < graceEnd { // an answer can still count
-		offer.AvailableAt = max(offer.AvailableAt, graceEnd)
-	}
-	return offer
+	return c.requireNone()
 }

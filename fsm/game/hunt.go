@@ -3,11 +3,14 @@ package game
 import (
 	"errors"
 	"fmt"
-	"strings"
+	"reflect"
+	"slices"
 
 	"github.com/tidwall/btree"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/index"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -21,62 +24,17 @@ import (
 //  2. A team's score and its other totals equal a recount under the installed rules.
 //  3. A clue that is solved is not solved again, and a hint is not taken twice.
 //  4. Every clue of the rules has a number in the dictionary, which never changes.
-//  5. The leaderboards hold exactly the listed teams, each at its current rank key,
-//     and unlisted holds the other competing teams.
-//  6. The statistics equal a recount over the competing teams.
-//  7. The inbox has one entry for each item of each team, under its current state.
+//  5. The invariants of index.Hunt hold.
 type hunt struct {
-	ruleset
-	encoded []byte // of durable
-
-	teams    *btree.Map[fsm.TeamID, *team]
-	deleted  *btree.Map[fsm.TeamID, *deleted] // the tombstones; these ids are not in teams
-	boards   boards
-	unlisted boards
-	tally    tally
-
-	joinCodes *btree.BTreeG[*team]
-	inbox     inbox
-	claims    claims // part of State; some may no longer be in effect
+	index.Hunt
+	encoded []byte                           // of Durable
+	deleted *btree.Map[fsm.TeamID, *deleted] // the tombstones; these ids are not in Teams
 
 	teamsMemory int64 // bytes of the teams and tombstones
 
 	// These are zero between commands, so that they do not keep an entry in memory.
 	scratch     scratch
 	foldScratch foldScratch
-}
-
-// ruleset is the installed version of a hunt. Its methods evaluate the rules for one
-// team, and have no access to other teams, leaderboards or statistics.
-type ruleset struct {
-	durable huntState
-	version uint64
-	rules   *rules.Hunt
-	number  map[fsm.ClueID]uint32 // inverse of the dictionary
-	numbers []uint32              // numbers[i] is the number of rules.Clues[i]
-	index   map[fsm.ClueID]int    // position in rules.Clues
-	gates   gateIndex
-	scoring scoring
-
-	rulesMemory int64  // see estimateRules
-	finishClue  uint32 // the number of rules.Finish, or noClue
-}
-
-// huntState is the part of a hunt that depends on earlier versions of its rules.
-type huntState struct {
-	// dict numbers every clue id that any version has used. Events store these
-	// numbers, so a version can reorder, remove and restore clues without
-	// changing any team.
-	Dict []fsm.ClueID `cbor:"1,keyasint,omitempty"`
-	// kept holds, by clue number, what a solve is worth once a version has removed the clue.
-	Kept []int64 `cbor:"2,keyasint,omitempty"`
-	// opened is the log time at which the hunt last stopped being a draft.
-	Opened fsm.Time `cbor:"3,keyasint,omitempty"`
-	// closed is the log time at which the hunt was closed, or 0 if it is in another state.
-	Closed fsm.Time `cbor:"4,keyasint,omitempty"`
-	// revisions are the gates that later versions replaced, oldest first. What a team
-	// unlocked through them stays unlocked.
-	Revisions []revision `cbor:"5,keyasint,omitempty"`
 }
 
 // NewHunt is the partition.Game that implements these rules.
@@ -87,14 +45,14 @@ func NewHunt(state []byte) (partition.Hunt, error) {
 			return nil, err
 		}
 	}
-	for n, id := range h.durable.Dict {
-		if _, known := h.number[id]; known {
+	for n, id := range h.Durable.Dict {
+		if _, known := h.Number[id]; known {
 			return nil, fmt.Errorf("clue %.64q has two numbers", id)
 		}
-		h.number[id] = uint32(n)
+		h.Number[id] = uint32(n)
 	}
-	for i := range h.durable.Revisions {
-		if err := h.durable.Revisions[i].check(len(h.durable.Dict)); err != nil {
+	for i := range h.Durable.Revisions {
+		if err := h.Durable.Revisions[i].Check(len(h.Durable.Dict)); err != nil {
 			return nil, err
 		}
 	}
@@ -102,20 +60,16 @@ func NewHunt(state []byte) (partition.Hunt, error) {
 }
 
 func emptyHunt() *hunt {
-	h := &hunt{ruleset: ruleset{number: map[fsm.ClueID]uint32{}}, teams: btree.NewMap[fsm.TeamID, *team](0)}
-	h.deleted = new(btree.Map[fsm.TeamID, *deleted])
-	h.joinCodes = newJoinIndex()
-	h.inbox = newInbox()
-	return h
+	return &hunt{Hunt: index.New(), deleted: new(btree.Map[fsm.TeamID, *deleted])}
 }
 
 // State implements partition.Hunt.
-func (h *hunt) State() []byte { return wire.Marshal(storedState{h.encoded, h.claims}) }
+func (h *hunt) State() []byte { return wire.Marshal(storedState{h.encoded, h.Claims}) }
 
 // storedState is the part of a snapshot that is neither rules nor a journal.
 type storedState struct {
-	Durable []byte `cbor:"1,keyasint,omitempty"` // a huntState, which is encoded only when it changes
-	Claims  claims `cbor:"2,keyasint,omitempty"`
+	Durable []byte       `cbor:"1,keyasint,omitempty"` // a huntState, which is encoded only when it changes
+	Claims  index.Claims `cbor:"2,keyasint,omitempty"`
 }
 
 func (h *hunt) decodeState(data []byte) error {
@@ -123,15 +77,15 @@ func (h *hunt) decodeState(data []byte) error {
 	if err := wire.UnmarshalStrict(data, &stored); err != nil {
 		return err
 	}
-	h.claims = stored.Claims
-	s := &h.durable
+	h.Claims = stored.Claims
+	s := &h.Durable
 	if err := wire.UnmarshalStrict(stored.Durable, s); err != nil {
 		return err
 	}
 	switch {
 	case len(s.Kept) != len(s.Dict):
 		return errors.New("the points do not match the dictionary")
-	case len(s.Dict) > rules.MaxClueIDs || len(s.Revisions) > maxRevisions || len(h.claims) > rules.MaxClaims:
+	case len(s.Dict) > rules.MaxClueIDs || len(s.Revisions) > state.MaxRevisions || len(h.Claims) > rules.MaxClaims:
 		return errors.New("the hunt has too many clues, revisions or claims")
 	}
 	return nil
@@ -147,79 +101,83 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 	if err != nil {
 		return fsm.Errorf(fsm.Invalid, "invalid rules: %v", err), nil
 	}
-	added, rejected := h.newClues(compiled)
-	if rejected != nil {
+	if rejected := h.SetRules(now, version, compiled); rejected != nil {
 		return rejected, nil
 	}
-	for _, id := range added {
-		id = fsm.ClueID(strings.Clone(string(id)))
-		h.number[id] = uint32(len(h.durable.Dict))
-		h.durable.Dict = append(h.durable.Dict, id)
-		h.durable.Kept = append(h.durable.Kept, 0)
-	}
-	before := h.ruleset
-	if h.rules != nil && h.rules.State == rules.Draft && compiled.State != rules.Draft {
-		h.durable.Opened = now
-	}
-	if compiled.State != rules.Closed {
-		h.durable.Closed = 0
-	} else if h.durable.Closed == 0 {
-		h.durable.Closed = now
-	}
-	h.version = version
-	h.rules = compiled
-	h.indexRules()
-	h.installGates(before.rules, now)
-	h.encoded = wire.Marshal(&h.durable)
-	h.rulesMemory = estimateRules(compiled, &h.durable)
-	h.rescoreFrom(&before)
+	h.encoded = wire.Marshal(&h.Durable)
 	return nil, nil
 }
 
-// newClues returns the ids that are not in the dictionary, or TooLarge if they
-// would not fit.
-func (h *ruleset) newClues(compiled *rules.Hunt) (ids []fsm.ClueID, err *fsm.Error) {
-	for i := range compiled.Clues {
-		if _, known := h.number[compiled.Clues[i].ID]; !known {
-			ids = append(ids, compiled.Clues[i].ID)
-		}
-	}
-	if len(h.durable.Dict)+len(ids) > rules.MaxClueIDs {
-		return nil, fsm.Errorf(fsm.TooLarge, "the hunt's versions use more than %d clue ids; "+
-			"reuse earlier ids, or delete the hunt and create it again", rules.MaxClueIDs)
-	}
-	return ids, nil
-}
-
-func (h *ruleset) indexRules() {
-	clues := h.rules.Clues
-	h.numbers = make([]uint32, len(clues))
-	h.index = make(map[fsm.ClueID]int, len(clues))
-	for i := range clues {
-		h.index[clues[i].ID] = i
-		h.numbers[i] = h.number[clues[i].ID]
-		h.durable.Kept[h.numbers[i]] = clues[i].Points - clues[i].MaxDecay
-	}
-	h.finishClue = noClue
-	if i, exists := h.index[h.rules.Finish]; exists {
-		h.finishClue = h.numbers[i]
-	}
-	h.scoring = newScoring(h.rules, h.numbers, h.durable.Kept)
-}
-
-// clueID returns the id of a clue number that checkClues has accepted, or "" for noClue.
-func (h *ruleset) clueID(n uint32) fsm.ClueID {
-	if n == noClue {
-		return ""
-	}
-	return h.durable.Dict[n]
-}
-
-func (h *ruleset) checkClues(numbers ...uint32) error {
-	for _, n := range numbers {
-		if int64(n) >= int64(len(h.durable.Dict)) {
-			return fmt.Errorf("unknown clue number %d", n)
-		}
+// checkToken returns NotFound if t, the team with this id, is nil, and Unauthenticated for a
+// revoked token. Generation 0 stands for an organizer and is always valid.
+func (h *hunt) checkToken(t *state.Team, id fsm.TeamID, generation uint32) *fsm.Error {
+	switch {
+	case t == nil && generation != 0 && h.Deleted(id):
+		return fsm.Errorf(fsm.Unauthenticated, "team %s was deleted", id)
+	case t == nil:
+		return errNoTeam(id)
+	case generation != 0 && generation != t.Generation:
+		return fsm.Errorf(fsm.Unauthenticated, "this token of team %s was revoked; use the latest one", id)
 	}
 	return nil
+}
+
+func errNoTeam(id fsm.TeamID) *fsm.Error { return fsm.Errorf(fsm.NotFound, "there is no team %s", id) }
+
+// Deleted implements partition.Hunt.
+func (h *hunt) Deleted(id fsm.TeamID) bool {
+	_, found := h.deleted.Get(id)
+	return found
+}
+
+// Forget implements partition.Hunt.
+func (h *hunt) Forget(id fsm.TeamID) {
+	if gone, ok := h.deleted.Delete(id); ok {
+		h.teamsMemory -= gone.estimateMemory()
+	}
+	if t, ok := h.Teams.Get(id); ok {
+		h.teamsMemory -= t.Memory
+		h.Remove(t)
+	}
+}
+
+// Split implements partition.Hunt. A team's own state moves as it is.
+func (h *hunt) Split(moves func(fsm.TeamID) bool) partition.Hunt {
+	child := h.withoutTeams()
+	h.MoveTeams(&child.Hunt, moves)
+	h.deleted, child.deleted = index.SplitMap(h.deleted, moves)
+	child.teamsMemory = sumTeamsMemory(child)
+	h.teamsMemory -= child.teamsMemory
+	return child
+}
+
+// withoutTeams returns a hunt with the same rules, which shares nothing that Install modifies.
+func (h *hunt) withoutTeams() *hunt {
+	state, err := NewHunt(h.State())
+	if err != nil {
+		panic(fmt.Sprintf("game: the hunt's state does not decode: %v", err))
+	}
+	c := state.(*hunt)
+	c.Version = h.Version
+	c.Rules = h.Rules
+	c.encoded = h.encoded
+	c.RulesMemory = h.RulesMemory
+	c.IndexRules()
+	c.InstallGates(nil, 0)
+	return c
+}
+
+// Verify implements partition.Hunt.
+func (h *hunt) Verify(restored partition.Hunt) error {
+	other := restored.(*hunt)
+	if !slices.Equal(h.deleted.Keys(), other.deleted.Keys()) ||
+		!reflect.DeepEqual(h.deleted.Values(), other.deleted.Values()) {
+		return fmt.Errorf("the deleted teams are %v, restored %v", h.deleted.Keys(), other.deleted.Keys())
+	}
+	used := h.teamsMemory + h.RulesMemory
+	want := sumTeamsMemory(other) + other.RulesMemory
+	if used != want {
+		return fmt.Errorf("the memory is %d bytes, recounted %d", used, want)
+	}
+	return h.Compare(&other.Hunt)
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -15,11 +16,11 @@ import (
 // within fails if f takes more than a budget of steps; see countSteps.
 func within(t *testing.T, budget int, what string, f func()) {
 	t.Helper()
-	stepCounter = new(int)
-	defer func() { stepCounter = nil }()
+	state.StepCounter = new(int)
+	defer func() { state.StepCounter = nil }()
 	f()
-	if *stepCounter > budget {
-		t.Fatalf("%s took %d steps, and the budget is %d", what, *stepCounter, budget)
+	if *state.StepCounter > budget {
+		t.Fatalf("%s took %d steps, and the budget is %d", what, *state.StepCounter, budget)
 	}
 }
 
@@ -65,20 +66,20 @@ func (x *forged) importAs(t *testing.T, m *machine, id fsm.TeamID) *fsm.Error {
 }
 
 func TestImportRejectsImpossibleEvents(t *testing.T) {
-	grant := change{kind: view.AdjustSolve, hasClue: true}
+	grant := state.Change{Kind: view.AdjustSolve, HasClue: true}
 	for _, tt := range []struct {
 		want   string
 		events []event
 	}{
-		{"without repetitions", []event{&rejudged{accepted: slices.Repeat([]acceptance{{seq: 2}}, 5_000)}}},
-		{"for another clue", []event{&rejudged{clue: 1, accepted: []acceptance{{seq: 2}}}}},
-		{"cannot accept a photo", []event{&rejudged{accepted: []acceptance{{seq: 3}}}}},
+		{"without repetitions", []event{&rejudged{accepted: slices.Repeat([]state.Acceptance{{Seq: 2}}, 5_000)}}},
+		{"for another clue", []event{&rejudged{clue: 1, accepted: []state.Acceptance{{Seq: 2}}}}},
+		{"cannot accept a photo", []event{&rejudged{accepted: []state.Acceptance{{Seq: 3}}}}},
 		{"the refunds", []event{&rejudged{charges: []refund{{}, {reversed: true}}}}},
 		{"the refunds", []event{&rejudged{clue: 1, charges: []refund{{}}}}},
 		{"did not grant", []event{&rejudged{after: view.CompletionSolved}, &solved{adjustment: 1}}},
 		{"do not match", []event{&submitted{number: 3, verdict: view.VerdictCorrect}}},
 		{"do not match", []event{&patched{}, &solved{}}},
-		{"do not match", []event{&adjusted{id: 2, change: grant}}},
+		{"do not match", []event{&adjusted{id: 2, Change: grant}}},
 		{"do not match", []event{&undone{id: 1}, &solved{}}},
 		{"contradicts", []event{&submitted{number: 3, verdict: view.VerdictAlreadySolved}}},
 		{"different clues", []event{&decided{item: 3, outcome: view.ItemAccepted}, &solved{clue: 1}}},
@@ -90,7 +91,7 @@ func TestImportRejectsImpossibleEvents(t *testing.T) {
 		x.guess(submitted{verdict: view.VerdictNudge})
 		x.guess(submitted{verdict: view.VerdictPending, details: details{media: "photo"}})
 		x.add(&hintTaken{hint: "h", cost: 1})
-		x.add(&adjusted{id: 1, change: change{kind: view.AdjustCooldownReset}})
+		x.add(&adjusted{id: 1, Change: state.Change{Kind: view.AdjustCooldownReset}})
 		x.add(tt.events...)
 		if err := x.importAs(t, populated(t, 0, 0), "a"); err == nil || !strings.Contains(err.Msg, tt.want) {
 			t.Errorf("%T: got %v, want %q", tt.events[0], err, tt.want)
@@ -103,9 +104,9 @@ func TestImportHasTheLimitsOfPlay(t *testing.T) {
 		"submissions": func(x *forged, _ uint32) { x.guess(submitted{verdict: view.VerdictNudge}) },
 		"hints":       func(x *forged, i uint32) { x.add(&hintTaken{hint: fmt.Sprint(i)}) },
 		"questions":   func(x *forged, i uint32) { x.add(&asked{seq: i + 2}) },
-		"adjustments": func(x *forged, i uint32) { x.add(&adjusted{id: i + 1, change: change{value: 1}}) },
+		"adjustments": func(x *forged, i uint32) { x.add(&adjusted{id: i + 1, Change: state.Change{Value: 1}}) },
 		"corrections": func(x *forged, i uint32) {
-			x.add(&adjusted{id: i + 1, change: change{kind: view.AdjustUnlock, hasClue: true}})
+			x.add(&adjusted{id: i + 1, Change: state.Change{Kind: view.AdjustUnlock, HasClue: true}})
 			x.add(&undone{id: i + 1})
 		},
 	} {

@@ -1,36 +1,26 @@
 package game
 
 import (
-	"strings"
-
-	"github.com/tidwall/btree"
-
 	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
 
-// newJoinIndex returns an index of teams by join code. The id is part of the key, so that the index
-// does not depend on the order of folding if codes collide.
-func newJoinIndex() *btree.BTreeG[*team] {
-	less := func(a, b *team) bool { return a.joinCode < b.joinCode || a.joinCode == b.joinCode && a.id < b.id }
-	return btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})
-}
-
-func (h *hunt) setJoinCode(t *team, code joincode.Sealed) {
-	h.joinCodes.Delete(t)
-	t.joinCode = joincode.Sealed(strings.Clone(string(code)))
-	if code != "" {
-		h.joinCodes.Set(t)
-	}
+func init() {
+	registerCommand[ReplaceJoinCode](commandKind{number: 23, essential: true})
+	registerEvent[joinCodeReplaced](eventKind{
+		number: 4, name: "join_code_replaced", command: new(ReplaceJoinCode), profile: true,
+	})
 }
 
 // issued returns the view of t in the result of a command that issued code. A
 // retry of that command does not reveal a later code.
-func (h *ruleset) issued(t *team, code joincode.Sealed, at fsm.Time) *view.Team {
-	shown := h.viewAt(t, at)
+func (h *hunt) issued(t *state.Team, code joincode.Sealed, at fsm.Time) *view.Team {
+	shown := h.ViewAt(t, at)
 	if shown.SealedCode != code {
 		shown.SealedCode = ""
 	}
@@ -42,9 +32,9 @@ func (r Reader) FindJoinCode(q view.FindJoinCode) (id fsm.TeamID, err error) {
 		return "", err
 	}
 	if h := r.hunt; h != nil {
-		h.joinCodes.Ascend(&team{joinCode: q.Code}, func(t *team) bool {
-			if t.joinCode == q.Code {
-				id = t.id
+		h.JoinCodes.Ascend(&state.Team{JoinCode: q.Code}, func(t *state.Team) bool {
+			if t.JoinCode == q.Code {
+				id = t.ID
 			}
 			return false
 		})
@@ -64,13 +54,13 @@ type ReplaceJoinCode struct {
 
 func (cmd *ReplaceJoinCode) validate() *fsm.Error { return cmd.JoinCode.Validate() }
 
-func (cmd *ReplaceJoinCode) decide(_ *hunt, _ *team, now fsm.Time) (record, *fsm.Error) {
+func (cmd *ReplaceJoinCode) decide(_ *hunt, _ *state.Team, now fsm.Time) (record, *fsm.Error) {
 	return newRecord(now, &joinCodeReplaced{cmd.JoinCode}), nil
 }
 
 func (*ReplaceJoinCode) matches(*hunt, *record) bool { return true }
 
-func (*ReplaceJoinCode) result(h *hunt, t *team, rec *record) any {
+func (*ReplaceJoinCode) result(h *hunt, t *state.Team, rec *record) any {
 	return h.issued(t, find[*joinCodeReplaced](rec).joinCode, rec.at)
 }
 
@@ -80,11 +70,20 @@ func (e *joinCodeReplaced) code(c *wire.Codec) { wire.String(c, &e.joinCode) }
 
 func (*joinCodeReplaced) points() int64 { return 0 }
 
-func (e *joinCodeReplaced) fold(h *hunt, t *team, _ fsm.Time) error {
-	h.setJoinCode(t, e.joinCode)
+func (e *joinCodeReplaced) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	t.Retention.Use(at)
+	h.SetJoinCode(t, e.joinCode)
 	return nil
 }
 
-func (*joinCodeReplaced) describe(_ *hunt, _ *team, entry *view.Entry) {
+func (*joinCodeReplaced) describe(_ *hunt, _ *state.Team, entry *view.Entry) {
 	entry.Type = "join_code_replaced"
+}
+
+func (*joinCodeReplaced) fields(*field.Walker) {}
+
+func (e *joinCodeReplaced) detach(*hunt, *state.Team) { e.joinCode = "" }
+
+func (e *joinCodeReplaced) attach(_ *hunt, _ *state.Team, cmd *ImportTeam, _ fsm.Time) {
+	e.joinCode = cmd.JoinCode
 }

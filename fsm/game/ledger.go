@@ -5,77 +5,59 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/index"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 )
 
 // ledger replays a team's events under the installed rules and a valuation. Its last score
 // therefore equals the team's, whatever was edited since the events were recorded.
 type ledger struct {
-	h      *ruleset
-	t      *team
-	valuer *valuer  // may be nil
-	cutoff fsm.Time // the team's own events from this time on are ignored; 0 if none are
+	h      *state.Ruleset
+	t      *state.Team
+	valuer *index.Valuer // may be nil
+	cutoff fsm.Time      // the team's own events from this time on are ignored; 0 if none are
 
-	solves progressTable
+	solves state.ProgressTable
 	score  int64 // before the late penalty
 	late   int64
 }
 
-func newLedger(h *hunt, t *team, v *valuer) *ledger { return &ledger{h: &h.ruleset, t: t, valuer: v} }
-
-// changesScore reports whether rec changes its team's score under some rules.
-func (rec *record) changesScore() bool {
-	return rec.points() != 0 || find[*solved](rec) != nil || find[*unsolved](rec) != nil
+func newLedger(h *hunt, t *state.Team, v *index.Valuer) *ledger {
+	return &ledger{h: &h.Ruleset, t: t, valuer: v}
 }
 
 // apply adds an event of a record of time at to the solves and the score.
 func (l *ledger) apply(e event, at fsm.Time) {
-	hidden := func(at fsm.Time) bool { return l.cutoff != 0 && at >= l.cutoff }
-	switch e := e.(type) {
-	case *solved:
-		if p := e.apply(&l.h.scoring, l.t, progress{clue: e.clue}, at); p.solvedBy != 0 || !hidden(p.solvedAt) {
-			p.award = l.valuer.award(l.t.id, &p)
-			l.solves.set(p)
-			l.score += p.award
-		}
-	case *unsolved:
-		l.score -= l.solves.get(e.clue).award
-		l.solves.set(progress{clue: e.clue})
-	case *hintTaken, *skipped:
-		if l.h.scoring.during(l.t, 0, at) && !hidden(at) {
-			l.score += e.points()
-		}
-	case *decided:
-		if e.bonus == 0 {
-			break
-		}
-		if at := l.t.earnedAt(e.item); l.h.scoring.during(l.t, 0, at) && !hidden(at) {
-			l.score += e.bonus
-		}
-	case *rejudged:
-		refund, _ := e.refunded(&l.h.scoring, l.t, cmp.Or(l.cutoff, never))
-		l.score += refund
-	default:
+	if scored, ok := e.(scoredEvent); ok {
+		scored.rescore(l, at)
+	} else if !kindOfEvent(e).charge || l.counts(at) {
 		l.score += e.points()
 	}
 }
 
+// hides reports whether the cutoff hides what the team did at a time.
+func (l *ledger) hides(at fsm.Time) bool { return l.cutoff != 0 && at >= l.cutoff }
+
+// counts reports whether a charge or a bonus of the given time is part of the score.
+func (l *ledger) counts(at fsm.Time) bool { return l.h.Scoring.During(l.t, 0, at) && !l.hides(at) }
+
 // settle updates the late penalty, and returns the score after it.
 func (l *ledger) settle() int64 {
-	l.late = l.h.latePoints(l.t, l.score, &l.solves)
+	l.late = l.h.LatePoints(l.t, l.score, &l.solves)
 	return l.score - l.late
 }
 
 // seek positions a new ledger after n records. It decodes only those that can change the score.
 func (l *ledger) seek(n uint32) {
-	changes := l.t.marked(markScore, nil)
+	changes := l.t.Marked(state.MarkScore, nil)
 	if k := len(changes); k > 0 && changes[k-1] <= n { // the usual case of a stream: only wrong answers follow
 		own := l.t
 		if l.valuer != nil {
-			own = l.valuer.value(l.t, never)
+			own = l.valuer.Value(l.t, fsm.Never)
 		}
-		l.score = own.score
-		l.solves = own.clues.clone()
+		l.score = own.Score
+		l.solves = own.Clues.Clone()
 		l.settle()
 		return
 	}
@@ -83,7 +65,7 @@ func (l *ledger) seek(n uint32) {
 		if seq > n {
 			break
 		}
-		rec := l.t.record(seq)
+		rec := recordAt(l.t, seq)
 		for _, e := range rec.events {
 			l.apply(e, rec.at)
 		}
@@ -104,7 +86,7 @@ func (l *ledger) post(rec *record, entry *view.Entry) {
 	}
 	entry.Points = entry.Score - score
 	entry.LatePoints = l.late - late
-	if (find[*hintTaken](rec) != nil || find[*skipped](rec) != nil) && !l.h.scoring.during(l.t, 0, rec.at) {
+	if kindOfEvent(rec.events[0]).charge && !l.h.Scoring.During(l.t, 0, rec.at) {
 		entry.Penalty = 0
 	}
 }
@@ -117,14 +99,14 @@ func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
 	l := newLedger(h, t, r.valuer())
 	if l.valuer != nil {
 		l.cutoff = r.scope.Valuation.Cutoff
-		l.t = l.valuer.public(t)
+		l.t = l.valuer.Public(t)
 	}
 	var points []view.ScorePoint
 	var last int64
-	steps := t.steps()
+	steps := scoreSteps(t)
 	stride := 1
-	if h.lateAfter(l.t) != never { // settle visits every solve
-		stride += len(steps) * t.clues.len() / maxWork
+	if h.LateAfter(l.t) != fsm.Never { // settle visits every solve
+		stride += len(steps) * t.Clues.Len() / state.MaxWork
 	}
 	for i, s := range steps {
 		for _, e := range s.events {
@@ -154,14 +136,14 @@ type step struct {
 	effective fsm.Time
 }
 
-// steps returns t's changes in the order of time. A solve that was granted for an earlier guess
+// scoreSteps returns t's changes in the order of time. A solve that was granted for an earlier guess
 // takes effect at that guess, but not before the previous change of the same clue.
-func (t *team) steps() []step {
-	changes := t.marked(markScore, nil)
+func scoreSteps(t *state.Team) []step {
+	changes := t.Marked(state.MarkScore, nil)
 	steps := make([]step, len(changes))
 	latest := map[uint32]fsm.Time{}
 	for n, seq := range changes {
-		rec := t.record(seq)
+		rec := recordAt(t, seq)
 		steps[n] = step{rec, rec.at}
 		if e := find[*solved](rec); e != nil {
 			if find[*undone](rec) == nil {
@@ -174,4 +156,17 @@ func (t *team) steps() []step {
 	}
 	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(a.effective, b.effective) })
 	return steps
+}
+
+// settle sets the score that t will have once rec is folded.
+func (h *hunt) settle(t *state.Team, rec *record) {
+	rec.score = t.Score + rec.points()
+	if max(rec.at, t.LastEvent) <= h.LateAfter(t) {
+		return
+	}
+	after := ledger{h: &h.Ruleset, t: t, solves: t.Clues.Clone()}
+	for _, e := range rec.events {
+		after.apply(e, rec.at)
+	}
+	rec.score -= h.LatePoints(t, rec.score, &after.solves)
 }

@@ -33,20 +33,20 @@ func (rec *record) checkLevel(level feature.Level) {
 // Unused names the commands that are not in kinds, and the events that none of the folded records has.
 // It shows whether the fixtures of a release are complete.
 func Unused(kinds map[partition.Kind]bool, records []partition.Record) (missing []string) {
-	for _, spec := range commands {
-		if cmd := spec.new(); !kinds[kindOf(cmd)] {
+	for _, spec := range allKinds(commands[:]) {
+		if cmd := spec.new(); !kinds[kindOf(cmd).number] {
 			missing = append(missing, fmt.Sprintf("%T", cmd))
 		}
 	}
 	seen := make([]bool, len(events))
 	for _, stored := range records {
 		for _, e := range mustDecode(stored).events {
-			seen[eventIndex.of(e)] = true
+			seen[kindOfEvent(e).number] = true
 		}
 	}
-	for i, create := range events {
-		if !seen[i] {
-			missing = append(missing, fmt.Sprintf("%T", create()))
+	for _, kind := range allKinds(events[:]) {
+		if !seen[kind.number] {
+			missing = append(missing, fmt.Sprintf("%T", kind.new()))
 		}
 	}
 	return missing

@@ -93,10 +93,10 @@ func TestFullHistory(t *testing.T) {
 		}
 	}
 	g := m.hunt("h", 1)
-	team, _ := g.teams.Get(benchTeam(0))
-	if r.Err == nil || r.Err.Kind != fsm.AttemptsExhausted || team.size() > rules.MaxHistory+2*rules.MaxAnswer ||
-		team.size() < rules.MaxHistory {
-		t.Errorf("a history of %d bytes: %+v", team.size(), r)
+	team, _ := g.Teams.Get(benchTeam(0))
+	if r.Err == nil || r.Err.Kind != fsm.AttemptsExhausted || team.Size() > rules.MaxHistory+2*rules.MaxAnswer ||
+		team.Size() < rules.MaxHistory {
+		t.Errorf("a history of %d bytes: %+v", team.Size(), r)
 	}
 	restored(t, m)
 }
@@ -119,7 +119,7 @@ func TestDictionaryLimit(t *testing.T) {
 		}
 		is, _ := m.Installed("h")
 		if res.Err.Kind != fsm.TooLarge || is.Version != version-1 ||
-			len(m.hunt("h", 1).durable.Dict) > rules.MaxClueIDs {
+			len(m.hunt("h", 1).Durable.Dict) > rules.MaxClueIDs {
 			t.Errorf("%+v with version %d installed", res, is.Version)
 		}
 		if err := m.Check(); err != nil {
@@ -216,8 +216,8 @@ func TestOpenQuota(t *testing.T) {
 			}
 			for n < rules.MaxSubmissions && submit("greedy", 1, fill) == nil {
 			}
-			greedy, _ := g.teams.Get("greedy")
-			if got := greedy.stored; got < rules.OpenQuota/2 || got > rules.OpenQuota+rules.MaxAnswer+rules.MaxReply {
+			greedy, _ := g.Teams.Get("greedy")
+			if got := greedy.Stored; got < rules.OpenQuota/2 || got > rules.OpenQuota+rules.MaxAnswer+rules.MaxReply {
 				t.Errorf("the team stored %d bytes; the quota is %d", got, rules.OpenQuota)
 			}
 			// A rejection must not reveal the verdict.

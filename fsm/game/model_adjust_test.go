@@ -198,7 +198,7 @@ func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 		return rejected(fsm.HuntPaused)
 	case r.State == rules.Draft, r.State == rules.Open && h.clockRejection(t, 0, now) == fsm.HuntNotOpen:
 		return rejected(fsm.HuntNotOpen)
-	case h.start(t) == never || now < t.StartsAt:
+	case h.start(t) == fsm.Never || now < t.StartsAt:
 		return rejected(fsm.HuntOver)
 	case i < 0 && c.Generation == 0:
 		return rejected(fsm.NotFound)

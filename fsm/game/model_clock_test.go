@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -29,13 +30,13 @@ func unpaused(pauses fsm.Pauses, at fsm.Time) fsm.Time {
 // timer returns when d of unpaused time has passed since from, or never.
 func timer(pauses fsm.Pauses, from fsm.Time, d time.Duration) fsm.Time {
 	const horizon = 1 << 44 // microseconds; longer than any history
-	if from == never {
-		return never
+	if from == fsm.Never {
+		return fsm.Never
 	}
-	due := unpaused(pauses, from) + micros(d)
+	due := unpaused(pauses, from) + state.Micros(d)
 	n := sort.Search(horizon, func(n int) bool { return unpaused(pauses, from+fsm.Time(n)) >= due })
 	if n == horizon {
-		return never
+		return fsm.Never
 	}
 	return from + fsm.Time(n)
 }
@@ -44,7 +45,7 @@ func timer(pauses fsm.Pauses, from fsm.Time, d time.Duration) fsm.Time {
 func (h *modelHunt) resumed(now fsm.Time) fsm.Pauses {
 	pauses := slices.Clone(h.rules.Pauses)
 	for i, p := range pauses {
-		if p.Until == never {
+		if p.Until == fsm.Never {
 			pauses[i].Until = max(now, p.From)
 		}
 	}
@@ -61,7 +62,7 @@ func (h *modelHunt) scheduled(t *modelTeam) fsm.Time {
 
 func (h *modelHunt) start(t *modelTeam) fsm.Time {
 	if h.rules.Clock.TeamStart && t.StartsAt == 0 {
-		return never
+		return fsm.Never
 	}
 	return cmp.Or(h.scheduled(t), max(t.Created, h.opened))
 }
@@ -72,7 +73,7 @@ func (h *modelHunt) limitAt(t *modelTeam, pauses fsm.Pauses) fsm.Time {
 		limit = cmp.Or(limit, h.rules.Clock.Limit)
 	}
 	if limit == 0 {
-		return never
+		return fsm.Never
 	}
 	return timer(pauses, h.start(t), limit)
 }
@@ -115,7 +116,7 @@ func (h *modelHunt) clockRejection(t *modelTeam, claimed, at fsm.Time) fsm.Kind 
 		return fsm.HuntNotOpen
 	case !r.Unranked && !h.meets(r.Ends, claimed, at):
 		return fsm.HuntOver
-	case h.start(t) == never:
+	case h.start(t) == fsm.Never:
 		return fsm.HuntNotOpen
 	case h.finished(t), r.Clock.LatePer == 0 && !h.meets(h.limitAt(t, r.Pauses), claimed, at):
 		return fsm.HuntOver
@@ -133,7 +134,7 @@ func (h *modelHunt) answerRejection(t *modelTeam, c *Submit, at fsm.Time) fsm.Ki
 // late charges the late penalty period by period.
 func (h *modelHunt) late(t *modelTeam, score int64, solved map[fsm.ClueID]*modelSolve) (points int64) {
 	r, limit, finish := h.rules, h.limitAt(t, h.rules.Pauses), h.finish(solved)
-	if r.Clock.LatePer == 0 || limit == never {
+	if r.Clock.LatePer == 0 || limit == fsm.Never {
 		return 0
 	}
 	var end fsm.Time
@@ -143,7 +144,7 @@ func (h *modelHunt) late(t *modelTeam, score int64, solved map[fsm.ClueID]*model
 			end = max(end, s.At)
 		}
 	}
-	for at := unpaused(r.Pauses, limit); at < unpaused(r.Pauses, end); at += micros(r.Clock.LatePer) {
+	for at := unpaused(r.Pauses, limit); at < unpaused(r.Pauses, end); at += state.Micros(r.Clock.LatePer) {
 		points += r.Clock.LatePoints
 	}
 	return max(min(points, score), 0)
@@ -157,15 +158,15 @@ func (h *modelHunt) score(t *modelTeam) int64 {
 func (h *modelHunt) elapsed(t *modelTeam) (time.Duration, int64) {
 	finish, start := h.finish(t.now().solved), h.start(t)
 	if finish == nil {
-		return 0, int64(never)
+		return 0, int64(fsm.Never)
 	}
-	if start == never {
+	if start == fsm.Never {
 		start = t.Created
 	}
 	played := max(unpaused(h.rules.Pauses, finish.At)-unpaused(h.rules.Pauses, start), 0)
 	elapsed := time.Duration(played)*time.Microsecond + t.penalty()
 	if !finish.Ranked {
-		return elapsed, int64(never)
+		return elapsed, int64(fsm.Never)
 	}
 	return elapsed, elapsed.Microseconds()
 }
@@ -180,9 +181,9 @@ func (h *modelHunt) viewAt(t *modelTeam, now fsm.Time) view.Team {
 		k.State = view.ClockFinished
 	case h.over(now), expired && r.Clock.LatePer == 0:
 		k.State = view.ClockOver
-	case now < h.scheduled(t), start == never && r.State == rules.Paused:
+	case now < h.scheduled(t), start == fsm.Never && r.State == rules.Paused:
 		k.State = view.ClockWaiting
-	case start == never:
+	case start == fsm.Never:
 		k.State = view.ClockReady
 	case r.State == rules.Paused:
 		k.State = view.ClockPaused
@@ -192,9 +193,9 @@ func (h *modelHunt) viewAt(t *modelTeam, now fsm.Time) view.Team {
 	if !r.Unranked || now < r.Ends {
 		k.Deadline = r.Ends
 	}
-	if start != never && (r.State != rules.Draft || h.scheduled(t) != 0) {
+	if start != fsm.Never && (r.State != rules.Draft || h.scheduled(t) != 0) {
 		k.Start = start
-		if limit := h.limitAt(t, h.resumed(now)); limit < cmp.Or(k.Deadline, never) {
+		if limit := h.limitAt(t, h.resumed(now)); limit < cmp.Or(k.Deadline, fsm.Never) {
 			k.Deadline = limit
 		}
 	}
@@ -234,7 +235,7 @@ func (h *modelHunt) startClock(now fsm.Time, c *Start) outcome {
 // addClock gives some rules a clock, and all of them the pauses so far.
 func (g *generator) addClock(r *rules.Hunt) {
 	if g.one(3) { // a pause that this partition did not install
-		g.pauses = g.pauses.Begin(g.now - micros(g.seconds(30)))
+		g.pauses = g.pauses.Begin(g.now - state.Micros(g.seconds(30)))
 	}
 	g.pauses = g.pauses.End(g.now)
 	if r.State == rules.Paused {
@@ -257,7 +258,7 @@ func (g *generator) clockCommand(e partition.Envelope) Command {
 	keyless.Key = ""
 	switch g.pick(8) {
 	case 0:
-		return &PatchTeam{Envelope: keyless, StartsAt: new(g.now - micros(g.seconds(60)) + 5_000_000)}
+		return &PatchTeam{Envelope: keyless, StartsAt: new(g.now - state.Micros(g.seconds(60)) + 5_000_000)}
 	case 1, 2:
 		return &PatchTeam{Envelope: keyless, StartsAt: new(fsm.Time(0))}
 	case 3:

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -162,7 +163,7 @@ func (h *modelHunt) claimItem(t *modelTeam, now fsm.Time, c *Claim) (*modelItem,
 		}
 	}
 	if !c.Release {
-		it.Judge, it.ClaimedUntil = c.Judge, now+micros(rules.ClaimTTL)
+		it.Judge, it.ClaimedUntil = c.Judge, now+state.Micros(rules.ClaimTTL)
 	}
 	return it, 0
 }

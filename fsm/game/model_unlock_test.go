@@ -11,6 +11,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -38,7 +39,7 @@ type modelUnlocks struct {
 func (h *modelHunt) addVersion(compiled *rules.Hunt, now fsm.Time) {
 	points := h.pointsAfter(compiled)
 	if len(h.teams) == 0 || h.rules.State == rules.Draft {
-		h.versions = []modelVersion{{compiled, 0, never, points}}
+		h.versions = []modelVersion{{compiled, 0, fsm.Never, points}}
 		return
 	}
 	h.versions[len(h.versions)-1].until = now
@@ -48,7 +49,7 @@ func (h *modelHunt) addVersion(compiled *rules.Hunt, now fsm.Time) {
 			postponed.Starts, h.versions[i].Hunt = compiled.Starts, &postponed
 		}
 	}
-	h.versions = append(h.versions, modelVersion{compiled, now, never, points})
+	h.versions = append(h.versions, modelVersion{compiled, now, fsm.Never, points})
 }
 
 func (h *modelHunt) open(t *modelTeam, clue int) bool { return h.unlockedAt(t, clue) <= *h.now }
@@ -100,7 +101,7 @@ func (h *modelHunt) relax(t *modelTeam) (changed bool) {
 
 // done returns when the team solved or skipped a clue, or never.
 func (t *modelTeam) done(clue fsm.ClueID) fsm.Time {
-	at := never
+	at := fsm.Never
 	if s := t.solve(clue); s != nil {
 		at = s.At
 	}
@@ -118,7 +119,7 @@ func (h *modelHunt) holds(t *modelTeam, r modelVersion, c rules.Cond, at fsm.Tim
 		}
 	}
 	waited := func(from fsm.Time) bool {
-		return from <= at && unpaused(pauses, at)-unpaused(pauses, from) >= micros(c.Delay)
+		return from <= at && unpaused(pauses, at)-unpaused(pauses, from) >= state.Micros(c.Delay)
 	}
 	switch id := r.Clues[c.Clue].ID; c.Op {
 	case rules.Solved:
@@ -147,22 +148,22 @@ func (h *modelHunt) holds(t *modelTeam, r modelVersion, c rules.Cond, at fsm.Tim
 
 // highScore returns the highest score up to an instant. Within one instant, gains count first.
 func (t *modelTeam) highScore(v modelVersion, until fsm.Time) (high int64) {
-	var changes []scoreAt
+	var changes []state.ScoreAt
 	account := t.valued(t.account(), v)
 	for _, s := range account.solved {
-		changes = append(changes, scoreAt{s.At, s.Points})
+		changes = append(changes, state.ScoreAt{At: s.At, Points: s.Points})
 	}
 	for _, a := range t.inEffect(view.AdjustPoints, "") {
-		changes = append(changes, scoreAt{a.At, a.Value})
+		changes = append(changes, state.ScoreAt{At: a.At, Points: a.Value})
 	}
 	for _, c := range account.charges {
-		changes = append(changes, scoreAt{c.At, -c.Cost})
+		changes = append(changes, state.ScoreAt{At: c.At, Points: -c.Cost})
 	}
 	for _, last := range changes {
 		var score int64
 		for _, c := range changes {
-			if last.at <= until && (c.at < last.at || c.at == last.at && c.points > 0) {
-				score += c.points
+			if last.At <= until && (c.At < last.At || c.At == last.At && c.Points > 0) {
+				score += c.Points
 			}
 		}
 		high = max(high, score)
@@ -204,7 +205,7 @@ func (h *modelHunt) routeOrder(t *modelTeam, r *rules.Hunt, round string) []int 
 	for _, v := range h.versions {
 		first, last := roundOf(v.Hunt, round)
 		if v.until >= t.Created && routeOf(v.Hunt, round).Spread && len(first)+len(last) > 0 {
-			for _, i := range williams(len(first), row) {
+			for _, i := range state.Williams(len(first), row) {
 				design = append(design, v.Clues[first[i]].ID)
 			}
 			break
@@ -234,7 +235,7 @@ func (t *modelTeam) released(r *rules.Hunt, order []int, i int, at fsm.Time) boo
 
 // listClues sets the Clues, Route and NextChange of a view.
 func (h *modelHunt) listClues(t *modelTeam, shown *view.Team) {
-	changes, taken := []fsm.Time{never}, map[string]int{}
+	changes, taken := []fsm.Time{fsm.Never}, map[string]int{}
 	for i, rule := range h.rules.Clues {
 		if order := h.routeOrder(t, h.rules, rule.Round); order != nil {
 			i, taken[rule.Round] = order[taken[rule.Round]], taken[rule.Round]+1
@@ -246,11 +247,12 @@ func (h *modelHunt) listClues(t *modelTeam, shown *view.Team) {
 		}
 		c := h.clue(t, i, *h.now)
 		shown.Clues = append(shown.Clues, c)
-		if c.ClosesAt != 0 && t.done(c.ID) == never {
+		if c.ClosesAt != 0 && t.done(c.ID) == fsm.Never {
 			changes = append(changes, c.ClosesAt, timer(h.rules.Pauses, c.ClosesAt, h.rules.Clock.Grace))
 		}
 	}
-	if next := slices.Min(slices.DeleteFunc(changes, func(at fsm.Time) bool { return at <= *h.now })); next != never {
+	next := slices.Min(slices.DeleteFunc(changes, func(at fsm.Time) bool { return at <= *h.now }))
+	if next != fsm.Never {
 		shown.NextChange = next
 	}
 }
@@ -258,12 +260,12 @@ func (h *modelHunt) listClues(t *modelTeam, shown *view.Team) {
 // viewSkip adds closing and skipping to a clue's view. It reports whether no answer can count.
 func (h *modelHunt) viewSkip(t *modelTeam, rule *rules.Clue, c *view.Clue, now fsm.Time) (useless bool) {
 	c.ClosesAt, c.Closed, c.Skipped = rule.Closes, !h.meets(rule.Closes, 0, now), t.skips[rule.ID] != nil
-	if s := rule.Skip; s != nil && !c.Closed && t.done(rule.ID) == never {
+	if s := rule.Skip; s != nil && !c.Closed && t.done(rule.ID) == fsm.Never {
 		c.Skip = &view.SkipOffer{
 			Cost: s.Cost, Penalty: s.Penalty, AvailableAt: timer(h.resumed(now), c.UnlockedAt, s.After),
 		}
 	}
-	return t.done(rule.ID) != never || !h.meets(rule.Closes, 1, now)
+	return t.done(rule.ID) != fsm.Never || !h.meets(rule.Closes, 1, now)
 }
 
 type modelSkip struct {
@@ -290,7 +292,7 @@ func (h *modelHunt) skip(t *modelTeam, now fsm.Time, c *SkipClue) outcome {
 	}
 	clue, result := h.clue(t, i, now), view.SkipResult{Clue: c.Clue}
 	switch {
-	case t.done(c.Clue) != never:
+	case t.done(c.Clue) != fsm.Never:
 	case clue.Closed:
 		return rejected(fsm.ClueClosed)
 	case clue.Skip == nil || now < clue.Skip.AvailableAt:
@@ -371,7 +373,7 @@ func (g *generator) threshold(clues int) rules.Cond {
 	case c.Op.HasDelay():
 		c.Delay = g.seconds(60) + time.Second
 	case c.Op == rules.AtTime:
-		c.At = g.now + micros(g.seconds(100))
+		c.At = g.now + state.Micros(g.seconds(100))
 	case c.Op == rules.MinScore:
 		c.K = 1 + g.pick(25)
 	default:
@@ -387,7 +389,7 @@ func (g *generator) addRoutes(r *rules.Hunt) {
 		c := &r.Clues[i]
 		c.Round = [...]string{"", "", "east", "east", "west"}[g.pick(5)]
 		if g.one(15) {
-			c.Closes = g.now + micros(g.seconds(150))
+			c.Closes = g.now + state.Micros(g.seconds(150))
 		}
 		if c.Round == "east" || g.one(4) {
 			c.Skip = &rules.Skip{After: 20 * g.seconds(2), Cost: int64(g.pick(8)), Penalty: g.seconds(3)}

@@ -6,11 +6,18 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
+
+func init() {
+	registerCommand[PatchTeam](commandKind{number: 17, optionalKey: true})
+	registerEvent[patched](eventKind{number: 2, name: "updated", command: new(PatchTeam), profile: true})
+}
 
 // PatchTeam changes the fields that are not nil; its result is a Team.
 type PatchTeam struct {
@@ -37,10 +44,10 @@ func (cmd *PatchTeam) validate() *fsm.Error {
 	if err := checkOwnClock(deref(cmd.StartsAt), deref(cmd.TimeLimit)); err != nil {
 		return err
 	}
-	return checkLengths(field{"name", deref(cmd.Name), rules.MaxName}, field{
+	return checkLengths(textLimit{"name", deref(cmd.Name), rules.MaxName}, textLimit{
 		"division", deref(cmd.Division), rules.MaxName,
 	},
-		field{"meta", deref(cmd.Meta), rules.MaxMeta})
+		textLimit{"meta", deref(cmd.Meta), rules.MaxMeta})
 }
 
 func (cmd *PatchTeam) event() *patched {
@@ -50,7 +57,7 @@ func (cmd *PatchTeam) event() *patched {
 	}
 }
 
-func (cmd *PatchTeam) decide(_ *hunt, _ *team, now fsm.Time) (record, *fsm.Error) {
+func (cmd *PatchTeam) decide(_ *hunt, _ *state.Team, now fsm.Time) (record, *fsm.Error) {
 	return newRecord(now, cmd.event()), nil
 }
 
@@ -58,7 +65,7 @@ func (cmd *PatchTeam) matches(_ *hunt, rec *record) bool {
 	return bytes.Equal(marshal(cmd.event()), marshal(rec.events[0]))
 }
 
-func (*PatchTeam) result(h *hunt, t *team, rec *record) any { return h.viewAt(t, rec.at) }
+func (*PatchTeam) result(h *hunt, t *state.Team, rec *record) any { return h.ViewAt(t, rec.at) }
 
 type patched struct {
 	name      *string
@@ -84,46 +91,49 @@ func (e *patched) code(c *wire.Codec) {
 
 func (*patched) points() int64 { return 0 }
 
-func (e *patched) fold(h *hunt, t *team, at fsm.Time) error {
-	competed := t.competes()
-	setString(&t.name, e.name)
-	setString(&t.division, e.division)
-	setString(&t.meta, e.meta)
+func (e *patched) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	competed := t.Competes()
+	setString(&t.Name, e.name)
+	setString(&t.Division, e.division)
+	setString(&t.Meta, e.meta)
 	if e.kind != nil {
-		t.kind = *e.kind
+		t.Kind = *e.kind
 	}
 	if e.status != nil {
-		t.status = *e.status
+		t.Status = *e.status
 	}
 	if e.timeLimit != nil {
-		t.timeLimit = *e.timeLimit
+		t.TimeLimit = *e.timeLimit
 	}
 	switch {
-	case t.competes() && !competed:
-		h.countTeam(t, 1)
-	case !t.competes() && competed:
-		h.countTeam(t, -1)
+	case t.Competes() && !competed:
+		h.CountTeam(t, 1)
+	case !t.Competes() && competed:
+		h.CountTeam(t, -1)
 	}
 	if e.startsAt != nil {
-		t.startsAt = *e.startsAt
-		t.startedAt = 0
-		t.correctedAt = at
-		h.revalue(t)
+		t.StartsAt = *e.startsAt
+		t.StartedAt = 0
+		t.CorrectedAt = at
+		h.RescoreSolves(t)
 	}
 	return nil
 }
 
-func (*patched) describe(_ *hunt, _ *team, entry *view.Entry) { entry.Type = "updated" }
+func (*patched) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = "updated" }
+
+func (e *patched) fields(f *field.Walker) {
+	field.ChangedText[field.Label](f, "name", &e.name, rules.MaxName)
+	field.Changed(f, "kind", &e.kind, teamKindNames.Name, teamKindNames.Parse)
+	field.Changed(f, "status", &e.status, teamStatusNames.Name, teamStatusNames.Parse)
+	field.ChangedText[field.Label](f, "division", &e.division, fsm.MaxID)
+	field.ChangedText[field.Meta](f, "meta", &e.meta, rules.MaxMeta)
+	field.ChangedRange(f, "starts_at", &e.startsAt, rules.MaxTime)
+	field.ChangedRange(f, "time_limit", &e.timeLimit, rules.MaxDuration)
+}
 
 func setString(field, value *string) {
 	if value != nil {
 		*field = strings.Clone(*value)
 	}
-}
-
-func deref[T any](p *T) (v T) {
-	if p != nil {
-		v = *p
-	}
-	return v
 }

@@ -1,18 +1,26 @@
 package game
 
 import (
-	"cmp"
 	"errors"
 	"strings"
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
+
+func init() {
+	registerCommand[CreateTeam](commandKind{number: 16, player: true, optionalTeam: true})
+	registerCommand[RotateToken](commandKind{number: 18, optionalKey: true, essential: true})
+	registerEvent[registered](eventKind{number: 1, name: "registered", command: new(CreateTeam), profile: true})
+	registerEvent[tokenRotated](eventKind{number: 3, name: "token_rotated", command: new(RotateToken), profile: true})
+}
 
 // ErrRegistrationOver rejects a self-registration in a hunt that is closed or has ended.
 var ErrRegistrationOver = fsm.Errorf(fsm.HuntOver, "the hunt is over and accepts no more teams")
@@ -46,22 +54,27 @@ func (cmd *CreateTeam) validate() *fsm.Error {
 	case cmd.Kind > view.Test:
 		return fsm.Errorf(fsm.Invalid, "unknown team kind %d", cmd.Kind)
 	}
-	return cmp.Or(cmd.JoinCode.Validate(), checkOwnClock(cmd.StartsAt, cmd.TimeLimit),
-		checkLengths(field{"name", cmd.Name, rules.MaxName}, field{"division", cmd.Division, rules.MaxName}))
+	if err := cmd.JoinCode.Validate(); err != nil {
+		return err
+	}
+	if err := checkOwnClock(cmd.StartsAt, cmd.TimeLimit); err != nil {
+		return err
+	}
+	return checkLengths(textLimit{"name", cmd.Name, rules.MaxName}, textLimit{"division", cmd.Division, rules.MaxName})
 }
 
-func (cmd *CreateTeam) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	switch {
 	case t != nil:
 		return record{}, fsm.Errorf(fsm.Conflict, "team %s already exists; choose another id", cmd.Team)
-	case cmd.Public && !h.rules.Registration:
+	case cmd.Public && !h.Rules.Registration:
 		return record{}, fsm.Errorf(fsm.Forbidden, "registration is closed; ask the organizers for a team")
-	case cmd.Public && h.rules.Over(now):
+	case cmd.Public && h.Rules.Over(now):
 		return record{}, ErrRegistrationOver
 	}
 	predecessor, recreated := h.deleted.Get(cmd.Team)
 	if gone := deref(predecessor); gone.generation+1 < cmd.MinGeneration {
-		predecessor = &deleted{cmd.MinGeneration - 1, gone.lineage}
+		predecessor = &deleted{cmd.MinGeneration - 1, gone.Lineage}
 	}
 	rec := newRecord(now, &registered{
 		public: cmd.Public, name: cmd.Name, kind: cmd.Kind, division: cmd.Division, joinCode: cmd.JoinCode,
@@ -77,9 +90,9 @@ func (*CreateTeam) matches(*hunt, *record) bool { return true }
 
 // result reports the first generation even to a retry after a rotation: the key
 // of the registration must not yield a valid token once that one is revoked.
-func (*CreateTeam) result(h *hunt, t *team, rec *record) any {
+func (*CreateTeam) result(h *hunt, t *state.Team, rec *record) any {
 	view := h.issued(t, find[*registered](rec).joinCode, rec.at)
-	view.Generation = t.firstGeneration
+	view.Generation = t.FirstGeneration
 	return view
 }
 
@@ -116,31 +129,61 @@ func (e *registered) code(c *wire.Codec) {
 
 func (*registered) points() int64 { return 0 }
 
-func (e *registered) fold(h *hunt, t *team, at fsm.Time) error {
-	if t.generation != 0 {
+func (e *registered) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	t.Retention.Extend(max(at, e.imported))
+	if t.Generation != 0 {
 		return errors.New("the team is already registered")
 	}
-	t.name = strings.Clone(e.name)
-	t.division = strings.Clone(e.division)
-	t.kind = e.kind
-	t.public = e.public
-	t.created = at
-	t.opened = e.opened
+	t.Name = strings.Clone(e.name)
+	t.Division = strings.Clone(e.division)
+	t.Kind = e.kind
+	t.Public = e.public
+	t.Created = at
+	t.Opened = e.opened
 	gone := deref(e.predecessor)
-	t.lineage = gone.lineage
-	t.generation = gone.generation + 1
-	t.firstGeneration = gone.generation + 1
-	t.startsAt = e.startsAt
-	t.timeLimit = e.timeLimit
-	h.setJoinCode(t, e.joinCode)
-	t.position = e.position
-	if t.competes() {
-		h.countTeam(t, 1)
+	t.Lineage = gone.Lineage
+	t.Generation = gone.generation + 1
+	t.FirstGeneration = gone.generation + 1
+	t.StartsAt = e.startsAt
+	t.TimeLimit = e.timeLimit
+	h.SetJoinCode(t, e.joinCode)
+	t.Position = e.position
+	if t.Competes() {
+		h.CountTeam(t, 1)
 	}
 	return nil
 }
 
-func (*registered) describe(_ *hunt, _ *team, entry *view.Entry) { entry.Type = "registered" }
+func (*registered) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = "registered" }
+
+func (e *registered) fields(f *field.Walker) {
+	f.Label("name", &e.name, rules.MaxName)
+	teamKindNames.Field(f, "kind", &e.kind)
+	f.Label("division", &e.division, fsm.MaxID)
+	f.Count("position", &e.position)
+	f.Visit("self_registered", &e.public)
+	f.Time("starts_at", &e.startsAt)
+	f.Duration("time_limit", &e.timeLimit)
+	f.Time("opened_at", &e.opened)
+}
+
+func (e *registered) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
+	e.opened = move(e.opened)
+	e.imported = move(e.imported)
+}
+
+func (e *registered) detach(h *hunt, t *state.Team) {
+	e.joinCode = ""
+	e.predecessor = nil
+	e.opened = exportedOpening(h, t)
+	e.imported = 0
+}
+
+func (e *registered) attach(h *hunt, _ *state.Team, cmd *ImportTeam, now fsm.Time) {
+	e.joinCode = cmd.JoinCode
+	e.imported = now
+	e.predecessor, _ = h.deleted.Get(cmd.Team)
+}
 
 // RotateToken revokes a team's tokens by raising its generation, and replaces
 // its join code; its result is a Team.
@@ -153,15 +196,15 @@ type RotateToken struct {
 
 func (cmd *RotateToken) validate() *fsm.Error { return cmd.JoinCode.Validate() }
 
-func (cmd *RotateToken) decide(_ *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+func (cmd *RotateToken) decide(_ *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	return newRecord(now, &tokenRotated{
-		generation: max(t.generation+1, cmd.MinGeneration), joinCode: cmd.JoinCode,
+		generation: max(t.Generation+1, cmd.MinGeneration), joinCode: cmd.JoinCode,
 	}), nil
 }
 
 func (*RotateToken) matches(*hunt, *record) bool { return true }
 
-func (*RotateToken) result(h *hunt, t *team, rec *record) any {
+func (*RotateToken) result(h *hunt, t *state.Team, rec *record) any {
 	e := find[*tokenRotated](rec)
 	view := h.issued(t, e.joinCode, rec.at)
 	view.Generation = e.generation
@@ -182,18 +225,31 @@ func (e *tokenRotated) code(c *wire.Codec) {
 
 func (*tokenRotated) points() int64 { return 0 }
 
-func (e *tokenRotated) fold(h *hunt, t *team, _ fsm.Time) error {
-	if e.generation <= t.generation {
+func (e *tokenRotated) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	if e.generation <= t.Generation {
 		return errors.New("token generations do not increase")
 	}
-	t.generation = e.generation
-	h.setJoinCode(t, e.joinCode)
+	t.Generation = e.generation
+	if e.expired {
+		t.Retention.Expired = true
+	} else {
+		t.Retention.Use(at)
+	}
+	h.SetJoinCode(t, e.joinCode)
 	return nil
 }
 
-func (e *tokenRotated) describe(_ *hunt, _ *team, entry *view.Entry) {
+func (e *tokenRotated) describe(_ *hunt, _ *state.Team, entry *view.Entry) {
 	entry.Type = "token_rotated"
 	if e.expired {
 		entry.Type = "expired"
 	}
+}
+
+func (*tokenRotated) fields(*field.Walker) {}
+
+func (e *tokenRotated) detach(*hunt, *state.Team) { *e = tokenRotated{} }
+
+func (e *tokenRotated) attach(_ *hunt, t *state.Team, cmd *ImportTeam, _ fsm.Time) {
+	*e = tokenRotated{generation: deref(t).Generation + 1, joinCode: cmd.JoinCode}
 }

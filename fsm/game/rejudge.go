@@ -2,14 +2,22 @@ package game
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
+
+func init() {
+	registerCommand[Rejudge](commandKind{number: 30})
+	registerEvent[rejudged](eventKind{number: 14, name: "rejudged", command: new(Rejudge)})
+}
 
 // Rejudge applies new outcomes of a team's recorded guesses to one clue; its result is a
 // ClueChange. The sender has matched the guesses of a scan against the envelope's Version. The
@@ -53,7 +61,7 @@ func (cmd *Rejudge) validate() *fsm.Error {
 	return nil
 }
 
-func (cmd *Rejudge) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+func (cmd *Rejudge) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	if cmd.Version == 0 {
 		return record{}, fsm.Errorf(fsm.Invalid, "the guesses have not been matched")
 	}
@@ -73,50 +81,50 @@ func errOutdatedScan() *fsm.Error {
 }
 
 func (cmd *Rejudge) matches(h *hunt, rec *record) bool {
-	return h.clueID(find[*rejudged](rec).clue) == cmd.Clue
+	return h.ClueID(find[*rejudged](rec).clue) == cmd.Clue
 }
 
-func (cmd *Rejudge) result(h *hunt, t *team, rec *record) any { return clueChange(h, t, rec) }
+func (cmd *Rejudge) result(h *hunt, t *state.Team, rec *record) any { return clueChange(h, t, rec) }
 
 // review evaluates a Rejudge for one team.
 type review struct {
 	*Rejudge
 	h    *hunt
-	t    *team
+	t    *state.Team
 	i    int // of the clue in the rules
 	rule *rules.Clue
-	was  progress
+	was  state.Progress
 }
 
 // review checks the command's references.
-func (cmd *Rejudge) review(h *hunt, t *team) (*review, *fsm.Error) {
-	i, exists := h.index[cmd.Clue]
+func (cmd *Rejudge) review(h *hunt, t *state.Team) (*review, *fsm.Error) {
+	i, exists := h.Index[cmd.Clue]
 	if !exists {
 		return nil, fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", cmd.Clue)
 	}
-	if m := cmd.Mark; m.Seq == 0 || int64(m.Seq) > int64(t.journal.Len()) || t.recordTime(m.Seq) != m.At {
+	if m := cmd.Mark; m.Seq == 0 || int64(m.Seq) > int64(t.Journal.Len()) || t.RecordTime(m.Seq) != m.At {
 		return nil, errOutdatedScan()
 	}
 	var d guessDecoder
 	for _, g := range cmd.Right {
-		if g.Seq > cmd.Mark.Seq || !t.isSubmission(g.Seq) {
+		if g.Seq > cmd.Mark.Seq || !t.IsSubmission(g.Seq) {
 			return nil, errOutdatedScan()
 		}
-		if e, _ := d.decode(t, g.Seq); e.isPhoto() || e.clue != h.numbers[i] && !e.implicit {
+		if e, _ := d.decode(t, g.Seq); e.isPhoto() || e.clue != h.Numbers[i] && !e.implicit {
 			return nil, errOutdatedScan()
 		}
 	}
-	return &review{Rejudge: cmd, h: h, t: t, i: i, rule: &h.rules.Clues[i], was: t.progress(h.numbers[i])}, nil
+	return &review{Rejudge: cmd, h: h, t: t, i: i, rule: &h.Rules.Clues[i], was: t.Progress(h.Numbers[i])}, nil
 }
 
 // guessedSince reports whether the team has sent a guess after the scan that may have been right
 // without being accepted. Revoking a solve or a part would overlook it.
 func (r *review) guessedSince(m view.Mark) bool {
 	var d guessDecoder
-	for seq := m.Seq + 1; int(seq) <= r.t.journal.Len(); seq++ {
-		if r.t.isSubmission(seq) {
+	for seq := m.Seq + 1; int(seq) <= r.t.Journal.Len(); seq++ {
+		if r.t.IsSubmission(seq) {
 			e, _ := d.decode(r.t, seq)
-			if e.clue == r.was.clue && (e.verdict == view.VerdictAlreadySolved || e.verdict == view.VerdictDuplicate) {
+			if e.clue == r.was.Clue && (e.verdict == view.VerdictAlreadySolved || e.verdict == view.VerdictDuplicate) {
 				return true
 			}
 		}
@@ -127,13 +135,13 @@ func (r *review) guessedSince(m view.Mark) bool {
 // staffDecisions returns the journal position of the clue's latest AdjustUnsolve in effect, and the
 // id of the AdjustSolve in effect that follows it. Each is 0 if there is none.
 func (r *review) staffDecisions() (unsolvedAt, grant uint32) {
-	for i, a := range r.t.adjustments {
+	for i, a := range r.t.Adjustments {
 		switch {
-		case a.undone || a.clue != r.was.clue:
-		case a.kind == view.AdjustUnsolve:
-			unsolvedAt = a.seq
+		case a.Undone || a.Clue != r.was.Clue:
+		case a.Kind == view.AdjustUnsolve:
+			unsolvedAt = a.Seq
 			grant = 0
-		case a.kind == view.AdjustSolve:
+		case a.Kind == view.AdjustSolve:
 			grant = uint32(i + 1)
 		}
 	}
@@ -142,45 +150,46 @@ func (r *review) staffDecisions() (unsolvedAt, grant uint32) {
 
 // candidates returns the guesses that may count, in ascending order: the right ones, and those
 // that were accepted and are not revoked.
-func (r *review) candidates() (list []acceptance) {
+func (r *review) candidates() (list []state.Acceptance) {
 	var d guessDecoder
 	unsolvedAt, _ := r.staffDecisions()
-	unlockedAt := r.h.unlockedAt(r.t, r.i)
+	unlockedAt := r.h.UnlockedAt(r.t, r.i)
 	for _, g := range r.Right {
 		e, at := d.decode(r.t, g.Seq)
-		barred := g.Seq < unsolvedAt || r.h.missed(r.rule.Closes, e.claimedAt, at) ||
-			e.clue != r.was.clue && unlockedAt > at
-		if !barred || r.was.hasAccepted(g.Seq) {
-			list = append(list, acceptance{g.Seq, g.Part})
+		barred := g.Seq < unsolvedAt || r.h.Missed(r.rule.Closes, e.claimedAt, at) ||
+			e.clue != r.was.Clue && unlockedAt > at
+		if !barred || r.was.HasAccepted(g.Seq) {
+			list = append(list, state.Acceptance{Seq: g.Seq, Part: g.Part})
 		}
 	}
-	for _, a := range r.was.accepted.list() {
-		_, right := slices.BinarySearchFunc(r.Right, a.seq, func(g RightGuess, seq uint32) int {
+	for _, a := range r.was.Accepted.List() {
+		_, right := slices.BinarySearchFunc(r.Right, a.Seq, func(g RightGuess, seq uint32) int {
 			return cmp.Compare(g.Seq, seq)
 		})
-		_, wrong := slices.BinarySearch(r.Wrong, a.seq)
+		_, wrong := slices.BinarySearch(r.Wrong, a.Seq)
 		wrong = wrong && !r.isErased(a)
 		// A part of an earlier version does not solve a clue that now has no parts.
-		solving := r.was.solved && r.was.solvedBy == 0 && (r.t.recordTime(a.seq) == r.was.solvedAt || r.isWholePhoto(a))
+		solving := r.was.Solved && r.was.SolvedBy == 0 && (r.t.RecordTime(a.Seq) == r.was.SolvedAt || r.isWholePhoto(a))
 		if !right && !wrong && (solving || r.rule.Parts.Needed > 0) {
 			list = append(list, a)
 		}
 	}
-	slices.SortFunc(list, acceptance.compare)
+	slices.SortFunc(list, state.Acceptance.Compare)
 	return list
 }
 
 // accepted returns the first candidate of each part, up to the one that completes the clue.
-func (r *review) accepted() (list []acceptance, complete bool) {
+func (r *review) accepted() (list []state.Acceptance, complete bool) {
 	parts := &r.rule.Parts
 	for _, a := range r.candidates() {
-		if r.isWholePhoto(a) && r.was.solved {
+		if r.isWholePhoto(a) && r.was.Solved {
 			return append(list, a), true
 		}
 		if parts.Needed == 0 {
-			return []acceptance{a}, true
+			return []state.Acceptance{a}, true
 		}
-		if slices.Contains(parts.IDs, a.part) && !(progress{accepted: acceptancesOf(list)}).hasPart(a.part) {
+		if slices.Contains(parts.IDs, a.Part) &&
+			!(state.Progress{Accepted: state.AcceptancesOf(list)}).HasPart(a.Part) {
 			list = append(list, a)
 			if len(list) == int(parts.Needed) {
 				return list, true
@@ -190,78 +199,76 @@ func (r *review) accepted() (list []acceptance, complete bool) {
 	return list, false
 }
 
-func (r *review) isPhoto(a acceptance) bool {
-	e, _ := new(guessDecoder).decode(r.t, a.seq)
+func (r *review) isPhoto(a state.Acceptance) bool {
+	e, _ := new(guessDecoder).decode(r.t, a.Seq)
 	return e.isPhoto()
 }
 
-func (r *review) isErased(a acceptance) bool {
-	e, _ := new(guessDecoder).decode(r.t, a.seq)
+func (r *review) isErased(a state.Acceptance) bool {
+	e, _ := new(guessDecoder).decode(r.t, a.Seq)
 	return e.erased
 }
 
 // isWholePhoto reports whether a is a photo that was accepted for the whole clue, not for a part.
-func (r *review) isWholePhoto(a acceptance) bool { return a.part == 0 && r.isPhoto(a) }
+func (r *review) isWholePhoto(a state.Acceptance) bool { return a.Part == 0 && r.isPhoto(a) }
 
 // withPhotos adds the accepted photos that a list does not have. They are for staff to revoke,
 // and support the solve again if a later rejudge takes the others away.
-func (r *review) withPhotos(list []acceptance) []acceptance {
+func (r *review) withPhotos(list []state.Acceptance) []state.Acceptance {
 	all := slices.Clone(list)
-	for _, a := range r.was.accepted.list() {
+	for _, a := range r.was.Accepted.List() {
 		if r.isPhoto(a) && !slices.Contains(list, a) {
 			all = append(all, a)
 		}
 	}
-	slices.SortFunc(all, acceptance.compare)
+	slices.SortFunc(all, state.Acceptance.Compare)
 	return all
 }
-
-func (a acceptance) compare(b acceptance) int { return cmp.Compare(a.seq, b.seq) }
 
 // events returns the events that bring the clue to its new state, or none if it is in that state.
 func (r *review) events(now fsm.Time) []event {
 	accepted, complete := r.accepted()
 	e := &rejudged{
-		clue: r.was.clue, before: completion(r.rule, r.was), after: view.CompletionSolved,
+		clue: r.was.Clue, before: state.Completion(r.rule, r.was), after: view.CompletionSolved,
 		accepted: r.withPhotos(accepted),
 	}
-	solvedAt := never
+	solvedAt := fsm.Never
 	var solvedBy uint32
 	if complete {
-		e.guess = accepted[len(accepted)-1].seq
-		solvedAt = r.t.recordTime(e.guess)
+		e.guess = accepted[len(accepted)-1].Seq
+		solvedAt = r.t.RecordTime(e.guess)
 	}
 	// An earlier rejudge may have replaced it.
-	if _, grant := r.staffDecisions(); grant != 0 && r.t.adjustment(grant).at < solvedAt {
+	if _, grant := r.staffDecisions(); grant != 0 && r.t.Adjustment(grant).At < solvedAt {
 		e.guess = 0
-		solvedAt = r.t.adjustment(grant).at
+		solvedAt = r.t.Adjustment(grant).At
 		solvedBy = grant
 	}
-	keeps := r.was.solved && (!r.Revoke || r.was.solvedBy != 0)
+	keeps := r.was.Solved && (!r.Revoke || r.was.SolvedBy != 0)
 	var effects []event
 	switch {
-	case r.was.solved && solvedAt == r.was.solvedAt, keeps && solvedAt > r.was.solvedAt:
+	case r.was.Solved && solvedAt == r.was.SolvedAt, keeps && solvedAt > r.was.SolvedAt:
 		return nil
 	case solvedBy != 0:
 		effects = append(r.revocation(), r.h.solve(r.t, solved{
-			clue: e.clue, practice: r.t.kind == view.Test, adjustment: solvedBy, age: now - solvedAt,
+			clue: e.clue, practice: r.t.Kind == view.Test, adjustment: solvedBy, age: now - solvedAt,
 		}, now, now))
 	case complete:
 		effects = solveAtGuess(r.h, r.t, e.clue, e.guess, now)
-		if keeps && r.was.ranked && !find[*solved](&record{events: effects}).ranked {
+		if keeps && r.was.Ranked && !find[*solved](&record{events: effects}).ranked {
 			return nil // the guess was made outside the hunt, and the team would lose its points
 		}
 	default:
-		after := progress{accepted: acceptancesOf(accepted)}
-		if !r.was.solved && !slices.ContainsFunc(r.rule.Parts.IDs, func(id uint32) bool {
-			return r.was.hasPart(id) != after.hasPart(id)
+		after := state.Progress{Accepted: state.AcceptancesOf(accepted)}
+		if !r.was.Solved && !slices.ContainsFunc(r.rule.Parts.IDs, func(id uint32) bool {
+			return r.was.HasPart(id) != after.HasPart(id)
 		}) {
 			return nil
 		}
-		e.after = completion(r.rule, after)
+		e.after = state.Completion(r.rule, after)
 		effects = r.revocation()
 		if len(accepted) > 0 {
-			e.guess = accepted[len(accepted)-1].seq
+			e.guess = accepted[len(accepted)-1].Seq
 		}
 	}
 	r.refund(e, solvedAt)
@@ -269,20 +276,20 @@ func (r *review) events(now fsm.Time) []event {
 }
 
 func (r *review) revocation() []event {
-	if !r.was.solved {
+	if !r.was.Solved {
 		return nil
 	}
-	return []event{&unsolved{clue: r.was.clue, award: r.was.award}}
+	return []event{&unsolved{clue: r.was.Clue, award: r.was.Award}}
 }
 
 // refund makes e refund exactly the clue's charges that follow a solve at the given time.
 func (r *review) refund(e *rejudged, solvedAt fsm.Time) {
-	for i, c := range r.t.charges {
-		if c.clue == e.clue && c.refunded != (c.at > solvedAt) {
-			e.charges = append(e.charges, refund{charge: uint32(i), reversed: c.refunded})
+	for i, c := range r.t.Charges {
+		if c.Clue == e.clue && c.Refunded != (c.At > solvedAt) {
+			e.charges = append(e.charges, refund{charge: uint32(i), reversed: c.Refunded})
 		}
 	}
-	e.refund, _ = e.refunded(&r.h.scoring, r.t, never)
+	e.refund, _ = e.refunded(&r.h.Scoring, r.t, fsm.Never)
 }
 
 func codeCompletion(c *wire.Codec, s *view.Completion) {
@@ -290,12 +297,175 @@ func codeCompletion(c *wire.Codec, s *view.Completion) {
 	c.Require(*s <= view.CompletionSolved, "unknown state of a clue")
 }
 
-func completion(r *rules.Clue, p progress) view.Completion {
-	switch {
-	case p.solved:
-		return view.CompletionSolved
-	case partsFound(&r.Parts, p) > 0:
-		return view.CompletionPartial
+// rejudged is the event that replaces the accepted guesses of a clue. A change of the solve is
+// recorded in the unsolved and solved events that follow it.
+type rejudged struct {
+	clue          uint32
+	before, after view.Completion
+	accepted      []state.Acceptance
+	guess         uint32 // journal position, from 1, of the guess that solves the clue or finds its latest part; or 0
+	charges       []refund
+	refund        int64 // their effect on the score under the rules of that time
+}
+
+func (e *rejudged) code(c *wire.Codec) {
+	wire.Unsigned(c, &e.clue)
+	codeCompletion(c, &e.before)
+	codeCompletion(c, &e.after)
+	wire.List(c, &e.accepted, anyLength, func(c *wire.Codec, a *state.Acceptance) {
+		wire.Unsigned(c, &a.Seq)
+		wire.Unsigned(c, &a.Part)
+	})
+	wire.Unsigned(c, &e.guess)
+	wire.List(c, &e.charges, anyLength, func(c *wire.Codec, r *refund) {
+		wire.Unsigned(c, &r.charge)
+		wire.Bool(c, &r.reversed)
+	})
+	wire.Signed(c, &e.refund)
+}
+
+func (e *rejudged) points() int64 { return e.refund }
+
+// refunded returns the changes of the score and of the time penalty that follow from the event's
+// refunds of the charges before a cutoff.
+func (e *rejudged) refunded(s *state.Scoring, t *state.Team, cutoff fsm.Time) (points int64, penalty fsm.Time) {
+	for _, r := range e.charges {
+		switch c := t.Charges[r.charge]; {
+		case c.At >= cutoff || !s.During(t, 0, c.At):
+		case r.reversed:
+			points -= c.Cost
+			penalty += c.Penalty
+		default:
+			points += c.Cost
+			penalty -= c.Penalty
+		}
 	}
-	return view.CompletionNone
+	return points, penalty
+}
+
+func (e *rejudged) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	if err := h.CheckClues(e.clue); err != nil {
+		return err
+	}
+	if err := t.Advance(at); err != nil {
+		return err
+	}
+	p := t.Progress(e.clue)
+	p.Accepted = state.AcceptancesOf(e.accepted)
+	if slices.ContainsFunc(e.accepted, func(a state.Acceptance) bool {
+		return !t.IsSubmission(a.Seq)
+	}) || e.guess != 0 && !p.HasAccepted(e.guess) {
+		return errors.New("the rejudge accepts a guess that does not exist")
+	}
+	for _, r := range e.charges {
+		if int64(r.charge) >= int64(len(t.Charges)) || t.Charges[r.charge].Refunded != r.reversed {
+			return errors.New("the refund matches no charge")
+		}
+		t.Charges[r.charge].Refunded = !r.reversed
+	}
+	h.SetProgress(t, p)
+	t.Retained += int32(state.AcceptanceMemory * len(e.accepted))
+	c := state.Correction{At: at, PlayAt: at}
+	if e.guess != 0 {
+		c.PlayAt = t.RecordTime(e.guess)
+	}
+	t.Corrections = append(t.Corrections, c)
+	return nil
+}
+
+func (e *rejudged) describe(h *hunt, t *state.Team, entry *view.Entry) {
+	entry.Type = "rejudged"
+	entry.Clue = h.ClueID(e.clue)
+	entry.Before = e.before.String()
+	entry.Detail = e.after.String()
+	entry.Text, entry.GuessedAt = e.decisiveGuess(t)
+	_, penalty := e.refunded(&h.Scoring, t, fsm.Never)
+	entry.Penalty = state.Duration(penalty)
+}
+
+func (e *rejudged) fields(f *field.Walker) {
+	type acceptedGuess struct {
+		Seq  uint32 `json:"seq"`
+		Part uint32 `json:"part,omitempty"`
+	}
+	type refundedCharge struct {
+		Charge   uint32 `json:"charge"`
+		Reversed bool   `json:"reversed,omitempty"`
+	}
+	f.Clue("clue", &e.clue)
+	completionNames.Field(f, "before", &e.before)
+	completionNames.Field(f, "after", &e.after)
+	f.Count("guess", &e.guess)
+	field.Elements(f, "accepted", &e.accepted,
+		func(a state.Acceptance) acceptedGuess { return acceptedGuess{a.Seq, a.Part} },
+		func(a acceptedGuess) state.Acceptance { return state.Acceptance{Seq: a.Seq, Part: a.Part} })
+	field.Elements(f, "refunds", &e.charges,
+		func(r refund) refundedCharge { return refundedCharge{r.charge, r.reversed} },
+		func(r refundedCharge) refund { return refund{r.Charge, r.Reversed} })
+	field.Ranged(f, "points", &e.refund, -rules.MaxPoints*partition.MaxRecords, rules.MaxPoints*partition.MaxRecords)
+}
+
+func (e *rejudged) checkImported(t *state.Team, c consequences) *fsm.Error {
+	var d guessDecoder
+	p := t.Progress(e.clue)
+	answers := 0
+	for i, a := range e.accepted {
+		if !t.IsSubmission(a.Seq) || i > 0 && a.Seq <= e.accepted[i-1].Seq {
+			return impossible("the accepted guesses must be submissions, in ascending order and without repetitions")
+		}
+		switch guess, _ := d.decode(t, a.Seq); {
+		case guess.clue != e.clue && !guess.implicit:
+			return impossible("an accepted guess is for another clue")
+		case !guess.isPhoto():
+			answers++
+		case !p.HasAccepted(a.Seq):
+			return impossible("a rejudge cannot accept a photo")
+		}
+	}
+	if answers > rules.MaxParts {
+		return tooMany(rules.MaxParts, "accepted answers to a clue")
+	}
+	for i, r := range e.charges {
+		known := int64(r.charge) < int64(len(t.Charges)) && t.Charges[r.charge].Clue == e.clue
+		if !known || i > 0 && r.charge <= e.charges[i-1].charge {
+			return impossible("the refunds must be charges for the clue, in ascending order and without repetitions")
+		}
+	}
+	return c.require(e.clue, p.Solved, e.after == view.CompletionSolved)
+}
+
+func (e *rejudged) rescore(l *ledger, _ fsm.Time) {
+	refund, _ := e.refunded(&l.h.Scoring, l.t, cmp.Or(l.cutoff, fsm.Never))
+	l.score += refund
+}
+
+// decisiveGuess returns the abbreviated answer and the time of e.guess, or zeros.
+func (e *rejudged) decisiveGuess(t *state.Team) (string, fsm.Time) {
+	if e.guess == 0 {
+		return "", 0
+	}
+	guess, at := new(guessDecoder).decode(t, e.guess)
+	return abbreviate(guess.answer), at
+}
+
+// refund cancels a charge for a hint or a skip.
+type refund struct {
+	charge   uint32 // index in team.charges
+	reversed bool   // the charge applies again
+}
+
+func clueChange(h *hunt, t *state.Team, rec *record) *view.ClueChange {
+	e := find[*rejudged](rec)
+	if e == nil {
+		return &view.ClueChange{}
+	}
+	v := &view.ClueChange{
+		Changed: true, Team: t.ID, Name: t.Name, Clue: h.ClueID(e.clue), Before: e.before, After: e.after,
+		Points: rec.points(),
+	}
+	v.Answer, v.At = e.decisiveGuess(t)
+	if solve := find[*solved](rec); solve != nil {
+		v.At = rec.at - solve.age
+	}
+	return v
 }

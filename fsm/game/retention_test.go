@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/partition"
 )
 
@@ -17,15 +18,15 @@ func retainForAnHour(t *testing.T, m *machine, ends fsm.Time) {
 }
 
 func TestQuestionsDoNotPostponeExpiry(t *testing.T) {
-	ends := epoch + micros(time.Minute)
-	asked := epoch + micros(50*time.Minute)
+	ends := epoch + state.Micros(time.Minute)
+	asked := epoch + state.Micros(50*time.Minute)
 	for ends, since := range map[fsm.Time]fsm.Time{ends: ends, 0: asked} {
 		m := populated(t, 1, 0)
 		retainForAnHour(t, m, ends)
 		if err := applyAt(t, m, asked, &Ask{Envelope: to(benchTeam(0), "q"), Text: "Hello?"}).Err; err != nil {
 			t.Fatal(err)
 		}
-		want := since + micros(time.Hour)
+		want := since + state.Micros(time.Hour)
 		if got := m.Expiries(budgetHunt, 0).First; got != want {
 			t.Errorf("with the end %v, the team expires at %v, want %v", ends, got, want)
 		}
@@ -52,7 +53,7 @@ func TestFullJournalExpires(t *testing.T) {
 		t.Fatal("the journal is not full")
 	}
 	for _, cmd := range []Command{
-		&Expire{Envelope: team, Now: epoch + micros(time.Hour)},
+		&Expire{Envelope: team, Now: epoch + state.Micros(time.Hour)},
 		&Erase{Envelope: team, Nicknames: true},
 	} {
 		if err := applyOne(t, m, cmd).Err; err != nil {

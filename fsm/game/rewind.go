@@ -4,34 +4,19 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
 
-// timedEvent is an event that holds a log time besides that of its record. Times that a client or
-// an organizer has chosen, such as a team's assigned start, are not log times.
-type timedEvent interface {
-	// retime replaces each such time t by move(t). at is the record's time before it is moved.
-	retime(at fsm.Time, move func(fsm.Time) fsm.Time)
-}
-
-func (e *registered) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) {
-	e.opened = move(e.opened)
-	e.imported = move(e.imported)
-}
-
-func (e *reset) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) { e.opened = move(e.opened) }
-
-func (e *solved) retime(at fsm.Time, move func(fsm.Time) fsm.Time) { e.age = move(at) - move(at-e.age) }
-
 // LastRewind implements partition.Hunt.
 func (h *hunt) LastRewind() fsm.Rewind {
-	if h.rules == nil {
+	if h.Rules == nil {
 		return fsm.Rewind{}
 	}
-	return h.rules.Rewind
+	return h.Rules.Rewind
 }
 
 // RetimeRecord implements partition.Hunt.
@@ -48,19 +33,19 @@ func (*hunt) RetimeRecord(stored partition.Record, move func(fsm.Time) fsm.Time)
 
 // RetimeState implements partition.Hunt.
 func (h *hunt) RetimeState(move func(fsm.Time) fsm.Time) []byte {
-	durable := h.durable
+	durable := h.Durable
 	durable.Opened = move(durable.Opened)
 	durable.Closed = move(durable.Closed)
 	durable.Revisions = slices.Clone(durable.Revisions)
 	for i := range durable.Revisions {
 		durable.Revisions[i].Until = move(durable.Revisions[i].Until)
 	}
-	moved := hunt{encoded: wire.Marshal(&durable), claims: slices.Clone(h.claims)}
-	for i := range moved.claims {
-		c := &moved.claims[i]
-		c.Expires = move(c.Expires-micros(rules.ClaimTTL)) + micros(rules.ClaimTTL)
+	moved := storedState{Durable: wire.Marshal(&durable), Claims: slices.Clone(h.Claims)}
+	for i := range moved.Claims {
+		c := &moved.Claims[i]
+		c.Expires = move(c.Expires-state.Micros(rules.ClaimTTL)) + state.Micros(rules.ClaimTTL)
 	}
-	return moved.State()
+	return wire.Marshal(moved)
 }
 
 func (r Reader) SurveyTimes(q view.SurveyTimes) (view.TimeSurvey, error) {
@@ -71,11 +56,11 @@ func (r Reader) SurveyTimes(q view.SurveyTimes) (view.TimeSurvey, error) {
 	s := view.TimeSurvey{Log: r.logTime()}
 	r.m.VisitTimes(r.scope.Hunt, func(t fsm.Time) { s.AddRecorded(t, q.Horizon) })
 	s.Future = fsm.Breakpoints(s.Future)
-	for _, t := range []fsm.Time{h.scoring.Starts, h.scoring.Ends, h.scoring.GraceEnds} {
+	for _, t := range []fsm.Time{h.Scoring.Starts, h.Scoring.Ends, h.Scoring.GraceEnds} {
 		s.AddScheduled(t, q.Horizon)
 	}
-	for t := range h.allTeams() {
-		s.AddScheduled(t.startsAt, q.Horizon)
+	for t := range h.AllTeams() {
+		s.AddScheduled(t.StartsAt, q.Horizon)
 	}
 	return s, nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -23,9 +24,9 @@ func (hs halves) rewind(t *testing.T, ref fsm.HuntRef, now fsm.Time) *partition.
 		}
 	}
 	h := hs[0].hunt(ref.ID, ref.Incarnation)
-	rules := *h.rules
+	rules := *h.Rules
 	rules.Rewind = fsm.Rewind{Number: rules.Rewind.Number + 1, Moves: fsm.PlanMoves(all.Future, all.Floor, now)}
-	install := partition.InstallHunt(ref.ID, ref.Incarnation, h.version+1, rules.Encode())
+	install := partition.InstallHunt(ref.ID, ref.Incarnation, h.Version+1, rules.Encode())
 	for i, res := range hs.apply(t, now, install) {
 		if err := hs[i].Check(); err != nil || res.Err != nil {
 			t.Fatalf("after the rewind: %v, %v", err, res.Err)
@@ -65,7 +66,7 @@ func withoutSchedule(op operation) operation {
 // a rewind the machines must have the same bytes, so no stored time can be left out, and the rest of
 // the history must agree with a model that never saw the wrong clock.
 func TestModelRewind(t *testing.T) {
-	year := micros(365 * 24 * time.Hour)
+	year := state.Micros(365 * 24 * time.Hour)
 	for seed := range uint64(20) {
 		right := newHistory(seed)
 		wrong := newMachine()
@@ -105,14 +106,14 @@ func TestModelRewind(t *testing.T) {
 func (hs halves) eventOrder(ref fsm.HuntRef) (ranks []int, points []int64) {
 	var times []fsm.Time
 	for _, m := range hs {
-		for team := range m.hunt(ref.ID, ref.Incarnation).allTeams() {
-			for i := range team.journal.Len() {
-				times = append(times, team.recordTime(uint32(i+1)))
+		for team := range m.hunt(ref.ID, ref.Incarnation).AllTeams() {
+			for i := range team.Journal.Len() {
+				times = append(times, team.RecordTime(uint32(i+1)))
 			}
-			for p := range team.clues.all() {
-				times = append(times, p.solvedAt)
+			for p := range team.Clues.All() {
+				times = append(times, p.SolvedAt)
 			}
-			points = append(points, team.score)
+			points = append(points, team.Score)
 		}
 	}
 	sorted := slices.Sorted(slices.Values(times))
@@ -131,7 +132,7 @@ func TestRewindKeepsResults(t *testing.T) {
 		for n := range 700 {
 			now, op := h.next()
 			if n > 400 && h.gen.one(30) {
-				now += micros(time.Duration(1+h.gen.pick(9000)) * time.Hour)
+				now += state.Micros(time.Duration(1+h.gen.pick(9000)) * time.Hour)
 			}
 			applyAt(t, h.machine, now, withoutSchedule(op))
 		}
@@ -145,8 +146,8 @@ func TestRewindKeepsResults(t *testing.T) {
 		for _, m := range parts {
 			hash := m.Hash()
 			applyAt(t, m, h.gen.now, install)
-			if lead := m.LogTime() - h.gen.now; lead > micros(time.Second) || m.Hash() != hash {
-				t.Fatalf("seed %d: the hunt is %v ahead, or a repetition changed it", seed, duration(lead))
+			if lead := m.LogTime() - h.gen.now; lead > state.Micros(time.Second) || m.Hash() != hash {
+				t.Fatalf("seed %d: the hunt is %v ahead, or a repetition changed it", seed, state.Duration(lead))
 			}
 		}
 	}
@@ -159,7 +160,7 @@ func TestMilestonesAcrossRewind(t *testing.T) {
 	var got []fsm.TeamID
 	solve := func(m *machine, team int, now fsm.Time) {
 		right := benchSubmit(team, 3)
-		right.Version = m.hunt("h", 1).version
+		right.Version = m.hunt("h", 1).Version
 		applyAt(t, m, now, right)
 		applyAt(t, m, now+1, &Tick{Envelope: to(benchTeam(team), "")})
 	}
@@ -170,8 +171,8 @@ func TestMilestonesAcrossRewind(t *testing.T) {
 			got = append(got, each.Team)
 		}
 	}
-	solve(lagging, 2, epoch+micros(3*time.Hour))
-	solve(m, 2, epoch+micros(3*time.Hour))
+	solve(lagging, 2, epoch+state.Micros(3*time.Hour))
+	solve(m, 2, epoch+state.Micros(3*time.Hour))
 	read(m)
 	solve(m, 1, epoch+100)
 	halves{m}.rewind(t, fsm.HuntRef{ID: "h", Incarnation: 1}, epoch+200)
@@ -186,7 +187,7 @@ func TestMilestonesAcrossRewind(t *testing.T) {
 
 func TestOrderWhileTimeStandsStill(t *testing.T) {
 	m := populated(t, 2, 0)
-	first := applyAt(t, m, epoch+micros(3*time.Hour), benchSubmit(1, 3)).Submission
+	first := applyAt(t, m, epoch+state.Micros(3*time.Hour), benchSubmit(1, 3)).Submission
 	second := applyAt(t, m, epoch, benchSubmit(0, 3)).Submission
 	if second.At != first.At+1 {
 		t.Errorf("a solve at %v is followed by one at %v", first.At, second.At)

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/index"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
@@ -13,9 +15,9 @@ import (
 // The events of the command's record, if it has any, follow the new journal.
 type rewrite struct {
 	journal     partition.Journal
-	rules       *ruleset // replaces the hunt's if it is set; see ruleset.withClues
-	removeFiles bool     // of the team
-	useReserve  bool     // for the command's record; see partition.Journal.AppendReserved
+	rules       *state.Ruleset // replaces the hunt's if it is set; see ruleset.withClues
+	removeFiles bool           // of the team
+	useReserve  bool           // for the command's record; see partition.Journal.AppendReserved
 
 	growth  int64            // bytes of memory that an import adds
 	changed int              // records that were erased or imported
@@ -39,12 +41,12 @@ func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record
 			return err
 		}
 		// The positions that identify the team's items will be used again.
-		h.claims = slices.DeleteFunc(h.claims, func(held claim) bool { return held.Team == c.Team })
+		h.Claims = slices.DeleteFunc(h.Claims, func(held index.Claim) bool { return held.Team == c.Team })
 	}
 	if w.rules != nil {
-		h.ruleset = *w.rules
-		h.encoded = wire.Marshal(&h.durable)
-		h.rescore()
+		h.Ruleset = *w.rules
+		h.encoded = wire.Marshal(&h.Durable)
+		h.Rescore()
 	}
 	if w.journal.Len() > 0 {
 		if err := tx.Replace(&w.journal, TagProgress|TagRewritten); err != nil {
@@ -58,37 +60,12 @@ func (h *hunt) commitRewrite(tx *partition.Tx, c *partition.Command, rec *record
 	return nil
 }
 
-// Forget implements partition.Hunt.
-func (h *hunt) Forget(id fsm.TeamID) {
-	if gone, ok := h.deleted.Delete(id); ok {
-		h.teamsMemory -= gone.estimateMemory()
-	}
-	t, ok := h.teams.Delete(id)
-	if !ok {
-		return
-	}
-	h.teamsMemory -= t.memory
-	h.move(h.standing(t), standing{})
-	h.setJoinCode(t, "")
-	h.inbox.remove(t)
-	if t.competes() {
-		h.countTeam(t, -1)
-	}
-	if t.changedAt == h.tally.newest {
-		h.tally.newest = 0
-		h.teams.Scan(func(_ fsm.TeamID, other *team) bool {
-			h.tally.newest = max(h.tally.newest, other.changedAt)
-			return h.tally.newest < t.changedAt
-		})
-	}
-}
-
 // rewriting implements the methods that are the same in all commands whose result is a Rewritten.
 type rewriting struct{}
 
 func (rewriting) matches(*hunt, *record) bool { return true }
 
-func (rewriting) result(_ *hunt, _ *team, rec *record) any {
+func (rewriting) result(_ *hunt, _ *state.Team, rec *record) any {
 	if rec.rewrite == nil {
 		return &view.Rewritten{}
 	}

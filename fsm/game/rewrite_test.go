@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -61,26 +62,26 @@ func (h *history) next() (fsm.Time, operation) {
 	in, _ := h.Installed("hunt-0")
 	h.ref = fsm.HuntRef{ID: "hunt-0", Incarnation: in.Incarnation}
 	if state := h.hunt(h.ref.ID, h.ref.Incarnation); state != nil && encode(op).ForTeam() && h.gen.one(10) {
-		if t, ok := state.teams.Get(op.Header().Team); ok {
-			op = h.staffCommand(t, state.version)
+		if t, ok := state.Teams.Get(op.Header().Team); ok {
+			op = h.staffCommand(t, state.Version)
 		}
 	}
 	return now, op
 }
 
 // staffCommand returns a decision or a rejudge that fits a team, which random ones seldom do.
-func (h *history) staffCommand(t *team, version uint64) Command {
+func (h *history) staffCommand(t *state.Team, version uint64) Command {
 	e := partition.Envelope{
-		Hunt: h.ref.ID, Incarnation: h.ref.Incarnation, Version: version, Team: t.id, Key: h.gen.key(),
+		Hunt: h.ref.ID, Incarnation: h.ref.Incarnation, Version: version, Team: t.ID, Key: h.gen.key(),
 	}
-	if n := len(t.items); n > 0 && h.gen.one(2) {
-		return h.gen.inboxCommand(e, t.items[n-1-h.gen.pick(min(n, 3))].seq)
+	if n := len(t.Items); n > 0 && h.gen.one(2) {
+		return h.gen.inboxCommand(e, t.Items[n-1-h.gen.pick(min(n, 3))].Seq)
 	}
-	last := uint32(t.journal.Len())
+	last := uint32(t.Journal.Len())
 	cmd := &Rejudge{
-		Envelope: e, Clue: h.gen.clue(), Mark: view.Mark{Seq: last, At: t.recordTime(last)}, Revoke: h.gen.one(2),
+		Envelope: e, Clue: h.gen.clue(), Mark: view.Mark{Seq: last, At: t.RecordTime(last)}, Revoke: h.gen.one(2),
 	}
-	for _, scanned := range h.Guesses(h.ref, view.ScanGuesses{Clue: cmd.Clue, Team: t.id, Until: t.id}).Teams {
+	for _, scanned := range h.Guesses(h.ref, view.ScanGuesses{Clue: cmd.Clue, Team: t.ID, Until: t.ID}).Teams {
 		for _, g := range scanned.Guesses {
 			if h.gen.one(3) {
 				cmd.Right = append(cmd.Right, RightGuess{Seq: g.Seq})
@@ -195,13 +196,13 @@ func checkErased(t *testing.T, h *history, cmd *Erase, before results) {
 	if after := resultsOf(h.machine, h.ref); !reflect.DeepEqual(after, before) {
 		t.Fatalf("an erasure changed the results from\n%+v to\n%+v", before, after)
 	}
-	team, _ := h.hunt(h.ref.ID, h.ref.Incarnation).teams.Get(cmd.Team)
-	for i := range team.journal.Len() {
-		e := find[*submitted](mustDecode(team.journal.At(i)))
+	team, _ := h.hunt(h.ref.ID, h.ref.Incarnation).Teams.Get(cmd.Team)
+	for i := range team.Journal.Len() {
+		e := find[*submitted](mustDecode(team.Journal.At(i)))
 		if e == nil {
 			continue
 		}
-		typed := h.hunt(h.ref.ID, h.ref.Incarnation).clueID(e.clue) == cmd.Typed[0]
+		typed := h.hunt(h.ref.ID, h.ref.Incarnation).ClueID(e.clue) == cmd.Typed[0]
 		if cmd.Photos && e.media != "" || cmd.Positions &&
 			(e.position.Valid || e.distance != 0 || typed && e.answer != "") || e.photoErased && e.digest != 0 {
 			t.Fatalf("%+v left %+v", cmd, e)
@@ -253,7 +254,7 @@ func checkRetries(t *testing.T, h *history, applied []Command) {
 	for _, cmd := range applied {
 		if submit, ok := cmd.(*Submit); ok { // as the leader would
 			again := *submit
-			again.Version, cmd = h.hunt(h.ref.ID, h.ref.Incarnation).version, &again
+			again.Version, cmd = h.hunt(h.ref.ID, h.ref.Incarnation).Version, &again
 		}
 		applyAt(t, h.machine, h.LogTime(), cmd)
 		if len(h.Changes()) > 0 {

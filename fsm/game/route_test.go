@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -68,7 +69,7 @@ func TestWilliamsIsBalanced(t *testing.T) {
 	for n := 2; n <= 25; n++ {
 		var orders [][]int
 		for teams := 1; teams <= 5*n; teams++ {
-			order := williams(n, uint32(teams-1))
+			order := state.Williams(n, uint32(teams-1))
 			if sorted := slices.Compact(slices.Sorted(slices.Values(order))); len(sorted) != n {
 				t.Fatalf("%v is not an order of %d stations", order, n)
 			}
@@ -238,13 +239,13 @@ func lists(clues []view.Clue, id fsm.ClueID) bool {
 }
 
 func hasClue(m *machine, e *partition.Envelope, id fsm.ClueID) bool {
-	_, ok := m.hunt(e.Hunt, e.Incarnation).index[id]
+	_, ok := m.hunt(e.Hunt, e.Incarnation).Index[id]
 	return ok
 }
 
 // TestRevisionsAreBounded edits a hunt more often, and more widely, than it retains.
 func TestRevisionsAreBounded(t *testing.T) {
-	for _, c := range []struct{ edits, conds int }{{maxRevisions + 5, 1}, {12, 20_000}} {
+	for _, c := range []struct{ edits, conds int }{{state.MaxRevisions + 5, 1}, {12, 20_000}} {
 		m, compiled := populated(t, 1, 0), tenClues()
 		for n := range c.edits {
 			compiled.Clues[0].Unlock = rules.Cond{
@@ -253,8 +254,8 @@ func TestRevisionsAreBounded(t *testing.T) {
 			applyAt(t, m, epoch+fsm.Time(n), partition.InstallHunt("h", 1, uint64(n+2), compiled.Encode()))
 		}
 		h := restored(t, m).hunt("h", 1)
-		n := len(h.durable.Revisions)
-		if n == 0 || n >= c.edits || n > maxRevisions || len(h.State()) > maxRevisionBytes+1_000 {
+		n := len(h.Durable.Revisions)
+		if n == 0 || n >= c.edits || n > state.MaxRevisions || len(h.State()) > state.MaxRevisionBytes+1_000 {
 			t.Errorf("%+v: %d revisions in %d bytes", c, n, len(h.State()))
 		}
 	}
@@ -275,10 +276,10 @@ func BenchmarkUnlock(b *testing.B) {
 			applyOne(b, m, partition.InstallHunt("h", 1, 2, compiled.Encode()))
 			applyOne(b, m, &CreateTeam{Envelope: to("red", "k")})
 			h := m.hunt("h", 1)
-			team, _ := h.teams.Get("red")
+			team, _ := h.Teams.Get("red")
 			b.ReportAllocs()
 			for b.Loop() {
-				h.unlockedAt(team, len(compiled.Clues)-1)
+				h.UnlockedAt(team, len(compiled.Clues)-1)
 			}
 		})
 	}

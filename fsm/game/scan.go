@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
-	"cairn/fsm/wire"
 )
 
 // A scan reads the recorded guesses of all teams in the order of their ids, so that they can
@@ -26,19 +26,19 @@ func (r Reader) GetSpan(q view.GetSpan) (view.Span, error) {
 	}
 	var until fsm.TeamID
 	last := q.After
-	h.teams.Ascend(q.After, func(id fsm.TeamID, t *team) bool {
+	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
 		switch {
 		case id == q.After:
 		case last != q.After && (q.Teams <= 0 || q.Records <= 0):
 			until = last
 		default:
 			last = id
-			q.Teams = q.Teams - 1
-			q.Records = q.Records - t.journal.Len()
+			q.Teams--
+			q.Records -= t.Journal.Len()
 		}
 		return until == ""
 	})
-	return view.Span{Until: until, Total: h.teams.Len()}, nil
+	return view.Span{Until: until, Total: h.Teams.Len()}, nil
 }
 
 func (r Reader) ScanGuesses(q view.ScanGuesses) (page view.GuessPage, _ error) {
@@ -56,7 +56,7 @@ func (r Reader) ScanGuesses(q view.ScanGuesses) (page view.GuessPage, _ error) {
 	records := 0
 	size := 0
 	full := func() bool { return records >= maxScanRecords || size >= maxScanText }
-	h.teams.Ascend(q.Team, func(id fsm.TeamID, t *team) bool {
+	h.Teams.Ascend(q.Team, func(id fsm.TeamID, t *state.Team) bool {
 		var seq uint32
 		first := len(all)
 		if id == q.Team {
@@ -65,20 +65,20 @@ func (r Reader) ScanGuesses(q view.ScanGuesses) (page view.GuessPage, _ error) {
 		if q.Until != "" && id > q.Until {
 			return false
 		}
-		if seq >= uint32(t.journal.Len()) {
+		if seq >= uint32(t.Journal.Len()) {
 			return true
 		}
-		for ; seq < uint32(t.journal.Len()) && !full(); records++ {
+		for ; seq < uint32(t.Journal.Len()) && !full(); records++ {
 			seq++
-			if t.isSubmission(seq) {
+			if t.IsSubmission(seq) {
 				if g, ok := chooseGuess(&q, h, t, seq, &d); ok {
 					all = append(all, g)
-					size = size + len(g.Answer)
+					size += len(g.Answer)
 				}
 			}
 		}
 		page.Teams = append(page.Teams, view.TeamGuesses{
-			Team: id, Guesses: slices.Clip(all[first:]), Mark: view.Mark{Seq: seq, At: t.recordTime(seq)},
+			Team: id, Guesses: slices.Clip(all[first:]), Mark: view.Mark{Seq: seq, At: t.RecordTime(seq)},
 		})
 		page.More = full()
 		return !page.More
@@ -87,24 +87,26 @@ func (r Reader) ScanGuesses(q view.ScanGuesses) (page view.GuessPage, _ error) {
 }
 
 // chooseGuess returns the submission at a position of the journal if the scan includes it.
-func chooseGuess(s *view.ScanGuesses, h *hunt, t *team, seq uint32, d *guessDecoder) (g view.RecordedGuess, ok bool) {
+func chooseGuess(
+	s *view.ScanGuesses, h *hunt, t *state.Team, seq uint32, d *guessDecoder,
+) (g view.RecordedGuess, ok bool) {
 	e, at := d.decode(t, seq)
 	g = view.RecordedGuess{Seq: seq, Answer: e.answer, Position: e.position}
 	if e.implicit { // it may be the code of any clue now, and a rejudge may have accepted it for any
-		for p := range t.clues.all() {
+		for p := range t.Clues.All() {
 			addAcceptance(&g, h, p)
 		}
 		return g, s.Purpose != view.ScanWrong
 	}
-	g.Clue = h.clueID(e.clue)
+	g.Clue = h.ClueID(e.clue)
 	if e.isPhoto() || s.Clue != "" && g.Clue != s.Clue {
 		return g, false
 	}
-	p := t.progress(e.clue)
+	p := t.Progress(e.clue)
 	addAcceptance(&g, h, p)
 	switch s.Purpose {
 	case view.ScanGains:
-		return g, !p.solved || at < p.solvedAt
+		return g, !p.Solved || at < p.SolvedAt
 	case view.ScanWrong:
 		wrong := e.verdict == view.VerdictIncorrect || e.verdict == view.VerdictDuplicate ||
 			e.verdict == view.VerdictNudge
@@ -114,39 +116,13 @@ func chooseGuess(s *view.ScanGuesses, h *hunt, t *team, seq uint32, d *guessDeco
 	}
 }
 
-func addAcceptance(g *view.RecordedGuess, h *hunt, p progress) {
-	if !p.hasAccepted(g.Seq) {
+func addAcceptance(g *view.RecordedGuess, h *hunt, p state.Progress) {
+	if !p.HasAccepted(g.Seq) {
 		return
 	}
-	if _, exists := h.index[h.clueID(p.clue)]; exists {
-		g.AcceptedFor = append(g.AcceptedFor, h.clueID(p.clue))
+	if _, exists := h.Index[h.ClueID(p.Clue)]; exists {
+		g.AcceptedFor = append(g.AcceptedFor, h.ClueID(p.Clue))
 	}
-}
-
-// recordTime returns the time of the record at a position, which is the record's first field.
-func (t *team) recordTime(seq uint32) fsm.Time {
-	r := wire.Reader{B: t.journal.At(int(seq - 1)).Data}
-	return fsm.Time(r.Varint())
-}
-
-// guessDecoder decodes only the submitted event of a record, and reuses its memory. It is several
-// times as fast as mustDecode.
-type guessDecoder struct {
-	codec wire.Codec
-	event submitted
-}
-
-// decode returns the submission at a position of the journal. It is valid until the next call.
-func (d *guessDecoder) decode(t *team, seq uint32) (*submitted, fsm.Time) {
-	data := t.journal.At(int(seq - 1)).Data
-	d.event = submitted{}
-	var rec record
-	var tag uint8
-	d.codec.StartDecoding(data)
-	rec.codeHeader(&d.codec)
-	wire.Unsigned(&d.codec, &tag)
-	codeEvent(&d.codec, tag, &d.event)
-	return &d.event, rec.at
 }
 
 // ErrEdited ends a rejudge whose hunt has another version than at its first step.
@@ -156,9 +132,9 @@ var ErrEdited = fsm.Errorf(fsm.Conflict, "the hunt was edited or changed its sta
 // checkVersion fails if the partition has the hunt in another version.
 func (r Reader) checkVersion(version uint64) error {
 	switch {
-	case r.hunt == nil || r.hunt.version == version:
+	case r.hunt == nil || r.hunt.Version == version:
 		return nil
-	case r.hunt.version > version:
+	case r.hunt.Version > version:
 		return ErrEdited
 	}
 	return &fsm.Error{

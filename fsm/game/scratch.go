@@ -34,8 +34,6 @@ type foldScratch struct {
 	solved    solved
 }
 
-var kindSubmit = kindOf(new(Submit))
-
 // decodeCommand is like Decode. It may be called once.
 func (s *scratch) decodeCommand(c *partition.Command) (Command, error) {
 	if c.Kind != kindSubmit {
@@ -73,15 +71,13 @@ func (s *foldScratch) decode(data []byte) (*record, error) {
 	return &s.record, s.codec.Done()
 }
 
-var tagSubmitted, tagSolved = eventIndex.of(new(submitted)), eventIndex.of(new(solved))
-
 // newEvent returns a zero event to decode into. s may be nil.
 func (s *foldScratch) newEvent(tag uint8) event {
 	switch {
-	case s != nil && tag == tagSubmitted && len(s.record.events) == 0:
+	case s != nil && tag == eventSubmitted && len(s.record.events) == 0:
 		return &s.submitted
-	case s != nil && tag == tagSolved && len(s.record.events) == 1:
+	case s != nil && tag == eventSolved && len(s.record.events) == 1:
 		return &s.solved
 	}
-	return events[tag]()
+	return events[tag].new()
 }

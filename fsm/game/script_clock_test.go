@@ -33,7 +33,7 @@ func (s *script) clockRule(w words) rules.Clock {
 func (s *script) pauses(w words) (pauses fsm.Pauses) {
 	for pause := range strings.SplitSeq(w.opt["pauses"], ",") {
 		if from, until, ok := strings.Cut(pause, "-"); ok {
-			pauses = append(pauses, fsm.Pause{From: s.instant(from), Until: cmp.Or(s.instant(until), never)})
+			pauses = append(pauses, fsm.Pause{From: s.instant(from), Until: cmp.Or(s.instant(until), fsm.Never)})
 		}
 	}
 	return pauses

@@ -23,7 +23,7 @@ func (s *script) rejudge(w words, inc fsm.Incarnation, version uint64) string {
 		})
 	}
 	all := TeamRejudges{Team: team}
-	for _, rule := range s.m.hunt(s.hunt, inc).rules.Clues {
+	for _, rule := range s.m.hunt(s.hunt, inc).Rules.Clues {
 		if answers, ok := w.opt[string(rule.ID)]; ok {
 			cmd := Rejudge{Clue: rule.ID, Mark: scanned.Mark, Revoke: w.opt["revoke"] != ""}
 			s.matchAgain(&cmd, scanned.Guesses, answers)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -303,7 +304,7 @@ func (s *script) number(v string) uint64 {
 	return n
 }
 
-func (s *script) span(v string) fsm.Time { return micros(s.duration(v)) }
+func (s *script) span(v string) fsm.Time { return state.Micros(s.duration(v)) }
 
 func (s *script) duration(v string) time.Duration {
 	d, err := time.ParseDuration(v)

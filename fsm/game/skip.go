@@ -1,16 +1,22 @@
 package game
 
 import (
-	"cmp"
 	"errors"
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
+
+func init() {
+	registerCommand[SkipClue](commandKind{number: 25, player: true})
+	registerEvent[skipped](eventKind{number: 9, name: "skipped", command: new(SkipClue), charge: true})
+}
 
 // SkipClue gives up an unlocked clue; its result is a SkipResult. The clue earns no points
 // and accepts no more answers, but counts as solved for unlock conditions and routes.
@@ -26,35 +32,38 @@ type SkipClue struct {
 }
 
 func (cmd *SkipClue) validate() *fsm.Error {
-	return checkLengths(field{"player", cmd.Player, rules.MaxName})
+	return checkLengths(textLimit{"player", cmd.Player, rules.MaxName})
 }
 
-func (cmd *SkipClue) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	if err := h.checkPlay(t, now, now); err != nil {
+func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	if err := h.CheckPlay(t, now, now); err != nil {
 		return record{}, err
 	}
-	i, err := h.playable(t, cmd.Clue, cmd.Generation, now)
+	i, err := h.Playable(t, cmd.Clue, cmd.Generation, now)
 	if err != nil {
 		return record{}, err
 	}
-	rule := &h.rules.Clues[i]
-	p := t.progress(h.numbers[i])
-	if p.solved || p.skipped {
+	rule := &h.Rules.Clues[i]
+	p := t.Progress(h.Numbers[i])
+	if p.Solved || p.Skipped {
 		return newRecord(now), nil
 	}
-	if err := cmp.Or(h.checkClueOpen(rule, p, 0, now), t.checkQuota(cmd.Generation)); err != nil {
+	if err := h.CheckClueOpen(rule, p, 0, now); err != nil {
+		return record{}, err
+	}
+	if err := t.CheckQuota(cmd.Generation); err != nil {
 		return record{}, err
 	}
 	if rule.Skip == nil {
 		return record{}, fsm.Errorf(fsm.SkipNotAvailable, "clue %s cannot be skipped", cmd.Clue)
 	}
-	if at := h.estimate(h.unlockedAt(t, i), rule.Skip.After, now); now < at {
-		return record{}, waitUntil(fsm.SkipNotAvailable, "the clue cannot be skipped", at, now)
+	if at := h.Estimate(h.UnlockedAt(t, i), rule.Skip.After, now); now < at {
+		return record{}, state.WaitUntil(fsm.SkipNotAvailable, "the clue cannot be skipped", at, now)
 	}
-	p.skipped = true
-	p.skippedAt = now
-	e := &skipped{clue: p.clue, unlocked: h.unlockedBy(t, p, now), player: cmd.Player}
-	if h.ranked(t, now) {
+	p.Skipped = true
+	p.SkippedAt = now
+	e := &skipped{clue: p.Clue, unlocked: h.UnlockedBy(t, p, now), player: cmd.Player}
+	if h.Ranked(t, now) {
 		e.cost = rule.Skip.Cost
 		e.penalty = rule.Skip.Penalty
 	}
@@ -62,16 +71,16 @@ func (cmd *SkipClue) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error)
 }
 
 func (cmd *SkipClue) matches(h *hunt, rec *record) bool {
-	return h.clueID(find[*skipped](rec).clue) == cmd.Clue
+	return h.ClueID(find[*skipped](rec).clue) == cmd.Clue
 }
 
-func (cmd *SkipClue) result(h *hunt, _ *team, rec *record) any {
+func (cmd *SkipClue) result(h *hunt, _ *state.Team, rec *record) any {
 	r := &view.SkipResult{Clue: cmd.Clue, Score: rec.score, Replayed: rec.replayed}
 	if e := find[*skipped](rec); e != nil {
 		r.Cost = e.cost
 		r.Penalty = e.penalty
 		for _, n := range e.unlocked {
-			r.Unlocked = append(r.Unlocked, h.clueID(n))
+			r.Unlocked = append(r.Unlocked, h.ClueID(n))
 		}
 	}
 	return r
@@ -95,49 +104,41 @@ func (e *skipped) code(c *wire.Codec) {
 
 func (e *skipped) points() int64 { return -e.cost }
 
-func (e *skipped) fold(h *hunt, t *team, at fsm.Time) error {
-	if err := cmp.Or(h.checkClues(e.clue), h.checkClues(e.unlocked...), t.advance(at)); err != nil {
+func (e *skipped) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	t.Retention.Play(at)
+	if err := h.CheckClues(e.clue); err != nil {
 		return err
 	}
-	p := t.progress(e.clue)
-	if p.solved || p.skipped {
+	if err := h.CheckClues(e.unlocked...); err != nil {
+		return err
+	}
+	if err := t.Advance(at); err != nil {
+		return err
+	}
+	p := t.Progress(e.clue)
+	if p.Solved || p.Skipped {
 		return errors.New("the clue is already solved or skipped")
 	}
-	p.skipped = true
-	p.skippedAt = at
-	h.setProgress(t, p)
-	t.charge(e.clue, at, e.cost, e.penalty)
+	p.Skipped = true
+	p.SkippedAt = at
+	h.SetProgress(t, p)
+	t.Charge(e.clue, at, e.cost, e.penalty)
 	return nil
 }
 
-func (e *skipped) describe(h *hunt, _ *team, entry *view.Entry) {
+func (e *skipped) describe(h *hunt, _ *state.Team, entry *view.Entry) {
 	entry.Type = "skip"
-	entry.Clue = h.clueID(e.clue)
+	entry.Clue = h.ClueID(e.clue)
 	entry.Player = abbreviate(e.player)
 	entry.Penalty = e.penalty
 }
 
-// charge records the price of a hint or a skip.
-func (t *team) charge(clue uint32, at fsm.Time, cost int64, penalty time.Duration) {
-	if cost != 0 || penalty != 0 {
-		t.charges = append(t.charges, charge{at: at, cost: cost, penalty: micros(penalty), clue: clue})
-	}
+func (e *skipped) fields(f *field.Walker) {
+	f.Clue("clue", &e.clue)
+	f.Points("cost", &e.cost)
+	f.Duration("penalty", &e.penalty)
+	f.Clues("unlocked", &e.unlocked)
+	f.Label("player", &e.player, rules.MaxName)
 }
 
-// lastAnswer returns the end of the grace period that follows a clue's closing, or never.
-func (h *ruleset) lastAnswer(r *rules.Clue) fsm.Time {
-	return h.after(cmp.Or(r.Closes, never), h.rules.Clock.Grace)
-}
-
-// checkClueOpen returns ClueClosed if an unsolved clue is skipped or has closed. claimed is
-// the result of acceptClaim.
-func (h *ruleset) checkClueOpen(r *rules.Clue, p progress, claimed, at fsm.Time) *fsm.Error {
-	switch {
-	case p.solved:
-	case p.skipped:
-		return fsm.Errorf(fsm.ClueClosed, "the team has skipped clue %s", r.ID)
-	case h.missed(r.Closes, claimed, at):
-		return fsm.Errorf(fsm.ClueClosed, "clue %s closed at %v", r.ID, r.Closes)
-	}
-	return nil
-}
+func (e *skipped) erase(cmd *Erase, _ *hunt, _ *state.Team) { cmd.eraseNickname(&e.player) }

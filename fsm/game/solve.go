@@ -1,14 +1,20 @@
 package game
 
 import (
-	"cmp"
 	"errors"
 
 	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
 )
+
+func init() {
+	registerEvent[solved](eventKind{number: eventSolved, name: "solved"})
+	registerEvent[unsolved](eventKind{number: 17, name: "unsolved"})
+}
 
 // solved is the event that marks a clue as solved. It follows the event that caused it.
 type solved struct {
@@ -26,11 +32,11 @@ type solved struct {
 
 // solve completes e, a solve of t in a record of time at, with its outcome. now is the log
 // time, which differs from at for an import.
-func (h *ruleset) solve(t *team, e solved, at, now fsm.Time) *solved {
-	p := e.apply(&h.scoring, t, t.progress(e.clue), at)
-	e.ranked = p.ranked
-	e.award = p.award
-	e.unlocked = h.unlockedBy(t, p, now)
+func (h *hunt) solve(t *state.Team, e solved, at, now fsm.Time) *solved {
+	p := e.apply(&h.Scoring, t, t.Progress(e.clue), at)
+	e.ranked = p.Ranked
+	e.award = p.Award
+	e.unlocked = h.UnlockedBy(t, p, now)
 	return &e
 }
 
@@ -38,24 +44,24 @@ func (h *ruleset) solve(t *team, e solved, at, now fsm.Time) *solved {
 // a record of time now. seq is the guess's position in the journal, from 1. The solve is the
 // team's own: it is ranked, timed and penalized as if the guess had been judged correct. If the
 // clue is solved already, the events move that solve.
-func solveAtGuess(h *hunt, t *team, clue, seq uint32, now fsm.Time) (events []event) {
-	rec := mustDecode(t.journal.At(int(seq - 1)))
+func solveAtGuess(h *hunt, t *state.Team, clue, seq uint32, now fsm.Time) (events []event) {
+	rec := mustDecode(t.Journal.At(int(seq - 1)))
 	guess := find[*submitted](rec)
-	if p := t.progress(clue); p.solved {
-		events = append(events, &unsolved{clue: clue, award: p.award})
+	if p := t.Progress(clue); p.Solved {
+		events = append(events, &unsolved{clue: clue, award: p.Award})
 	}
 	e := solved{clue: clue, practice: guess.practice, age: now - rec.at, claimedAt: guess.claimedAt}
 	return append(events, h.solve(t, e, now, now))
 }
 
 // apply returns p after the solve, which is part of a record of time at.
-func (e *solved) apply(s *scoring, t *team, p progress, at fsm.Time) progress {
-	p.solved = true
-	p.practice = e.practice
-	p.solvedAt = at - e.age
-	p.solvedBy = e.adjustment
-	p.claimedAt = e.claimedAt
-	p.ranked, p.award = s.value(t, &p)
+func (e *solved) apply(s *state.Scoring, t *state.Team, p state.Progress, at fsm.Time) state.Progress {
+	p.Solved = true
+	p.Practice = e.practice
+	p.SolvedAt = at - e.age
+	p.SolvedBy = e.adjustment
+	p.ClaimedAt = e.claimedAt
+	p.Ranked, p.Award = s.Value(t, &p)
 	return p
 }
 
@@ -74,22 +80,47 @@ func (e *solved) code(c *wire.Codec) {
 
 func (e *solved) points() int64 { return e.award }
 
-func (e *solved) fold(h *hunt, t *team, at fsm.Time) error {
-	if err := cmp.Or(h.checkClues(e.clue), h.checkClues(e.unlocked...)); err != nil {
+func (e *solved) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	if err := h.CheckClues(e.clue); err != nil {
 		return err
 	}
-	p := t.progress(e.clue)
+	if err := h.CheckClues(e.unlocked...); err != nil {
+		return err
+	}
+	p := t.Progress(e.clue)
 	switch {
-	case p.solved:
+	case p.Solved:
 		return errors.New("the clue is already solved")
 	case e.award != 0 && !e.ranked:
 		return errors.New("an unranked solve has points")
 	}
-	h.setProgress(t, e.apply(&h.scoring, t, p, at))
+	h.SetProgress(t, e.apply(&h.Scoring, t, p, at))
 	return nil
 }
 
-func (*solved) describe(*hunt, *team, *view.Entry) {}
+func (*solved) describe(*hunt, *state.Team, *view.Entry) {}
+
+func (e *solved) fields(f *field.Walker) {
+	f.Clue("clue", &e.clue)
+	f.Points("points", &e.award)
+	f.Visit("ranked", &e.ranked)
+	f.Visit("practice", &e.practice)
+	f.Count("adjustment", &e.adjustment)
+	f.Micros("age_us", &e.age)
+	f.Time("claimed_at", &e.claimedAt)
+	f.Clues("unlocked", &e.unlocked)
+}
+
+func (e *solved) retime(at fsm.Time, move func(fsm.Time) fsm.Time) { e.age = move(at) - move(at-e.age) }
+
+func (e *solved) rescore(l *ledger, at fsm.Time) {
+	p := e.apply(&l.h.Scoring, l.t, state.Progress{Clue: e.clue}, at)
+	if p.SolvedBy != 0 || !l.hides(p.SolvedAt) {
+		p.Award = l.valuer.Award(l.t.ID, &p)
+		l.solves.Set(p)
+		l.score += p.Award
+	}
+}
 
 // unsolved compensates for a solved event. Clues that depended on the solve are
 // locked again, unless the team has solved or skipped them.
@@ -105,24 +136,34 @@ func (e *unsolved) code(c *wire.Codec) {
 
 func (e *unsolved) points() int64 { return -e.award }
 
-func (e *unsolved) fold(h *hunt, t *team, at fsm.Time) error {
-	p := t.progress(e.clue)
-	if !p.solved {
+func (e *unsolved) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	p := t.Progress(e.clue)
+	if !p.Solved {
 		return errors.New("the revocation matches no solve")
 	}
-	c := correction{at: at}
-	if p.solvedBy == 0 {
-		c.playAt = p.solvedAt
+	c := state.Correction{At: at}
+	if p.SolvedBy == 0 {
+		c.PlayAt = p.SolvedAt
 	}
-	p.solved = false
-	p.practice = false
-	p.ranked = false
-	p.solvedAt = 0
-	p.award = 0
-	p.solvedBy = 0
-	h.setProgress(t, p)
-	t.corrections = append(t.corrections, c)
+	p.Solved = false
+	p.Practice = false
+	p.Ranked = false
+	p.SolvedAt = 0
+	p.Award = 0
+	p.SolvedBy = 0
+	h.SetProgress(t, p)
+	t.Corrections = append(t.Corrections, c)
 	return nil
 }
 
-func (*unsolved) describe(*hunt, *team, *view.Entry) {}
+func (*unsolved) describe(*hunt, *state.Team, *view.Entry) {}
+
+func (e *unsolved) fields(f *field.Walker) {
+	f.Clue("clue", &e.clue)
+	f.Points("points", &e.award)
+}
+
+func (e *unsolved) rescore(l *ledger, _ fsm.Time) {
+	l.score -= l.solves.Get(e.clue).Award
+	l.solves.Set(state.Progress{Clue: e.clue})
+}

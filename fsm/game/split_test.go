@@ -255,8 +255,8 @@ func countMoved(moved map[string]int, child *machine, ref fsm.HuntRef) {
 		return
 	}
 	for what, n := range map[string]int{
-		"teams": h.teams.Len(), "tombstones": h.deleted.Len(), "claims": len(h.claims), "items": h.inbox.keys.Len(),
-		"join codes": h.joinCodes.Len(), "divisions": h.boards.divisions.Len(), "past gates": len(h.durable.Revisions),
+		"teams": h.Teams.Len(), "tombstones": h.deleted.Len(), "claims": len(h.Claims), "items": h.Inbox.Keys.Len(),
+		"join codes": h.JoinCodes.Len(), "divisions": h.Boards.Divisions.Len(), "past gates": len(h.Durable.Revisions),
 		"blobs": int(child.TeamBlobUsage(ref).Files),
 	} {
 		moved[what] += n

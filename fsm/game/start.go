@@ -5,11 +5,18 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
+
+func init() {
+	registerCommand[Start](commandKind{number: 24, player: true})
+	registerEvent[started](eventKind{number: 6, name: "started", command: new(Start)})
+}
 
 // Start starts a team's clock; its result is a Team. It has no effect if the clock
 // has started, so teammates who send it under different keys cause one start.
@@ -19,25 +26,25 @@ type Start struct {
 }
 
 func (cmd *Start) validate() *fsm.Error {
-	return checkLengths(field{"player", cmd.Player, rules.MaxName})
+	return checkLengths(textLimit{"player", cmd.Player, rules.MaxName})
 }
 
-func (cmd *Start) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	if h.start(t) <= now && h.rules.State != rules.Draft {
+func (cmd *Start) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	if h.Start(t) <= now && h.Rules.State != rules.Draft {
 		return newRecord(now), nil
 	}
-	if err := h.checkOpen(t, now, now); err != nil {
+	if err := h.CheckOpen(t, now, now); err != nil {
 		return record{}, err
 	}
-	if h.rules.Over(now) {
-		return record{}, errEnded(h.rules)
+	if h.Rules.Over(now) {
+		return record{}, state.ErrEnded(h.Rules)
 	}
 	return newRecord(now, &started{player: cmd.Player}), nil
 }
 
 func (*Start) matches(*hunt, *record) bool { return true }
 
-func (*Start) result(h *hunt, t *team, rec *record) any { return h.viewAt(t, rec.at) }
+func (*Start) result(h *hunt, t *state.Team, rec *record) any { return h.ViewAt(t, rec.at) }
 
 // started is the event of a team starting its own clock.
 type started struct{ player string }
@@ -46,26 +53,31 @@ func (e *started) code(c *wire.Codec) { wire.String(c, &e.player) }
 
 func (*started) points() int64 { return 0 }
 
-func (*started) fold(h *hunt, t *team, at fsm.Time) error {
-	if t.startsAt != 0 {
+func (*started) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	t.Retention.Play(at)
+	if t.StartsAt != 0 {
 		return errors.New("the team already has a start")
 	}
-	t.startsAt = at
-	t.startedAt = at
-	h.revalue(t)
-	return t.advance(at)
+	t.StartsAt = at
+	t.StartedAt = at
+	h.RescoreSolves(t)
+	return t.Advance(at)
 }
 
-func (e *started) describe(_ *hunt, _ *team, entry *view.Entry) {
+func (e *started) describe(_ *hunt, _ *state.Team, entry *view.Entry) {
 	entry.Type = "started"
 	entry.Player = abbreviate(e.player)
 }
+
+func (e *started) fields(f *field.Walker) { f.Label("player", &e.player, rules.MaxName) }
+
+func (e *started) erase(cmd *Erase, _ *hunt, _ *state.Team) { cmd.eraseNickname(&e.player) }
 
 // checkOwnClock validates the start and the time limit that an organizer gives a
 // team. Zero stands for none.
 func checkOwnClock(startsAt fsm.Time, limit time.Duration) *fsm.Error {
 	switch {
-	case startsAt < 0 || startsAt == never:
+	case startsAt < 0 || startsAt == fsm.Never:
 		return fsm.Errorf(fsm.Invalid, "starts_at must be after 1970")
 	case limit < 0 || limit > rules.MaxDuration:
 		return fsm.Errorf(fsm.Invalid, "time_limit must be positive and at most %v", rules.MaxDuration)

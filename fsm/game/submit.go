@@ -4,12 +4,27 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
+	"math"
 
 	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
+)
+
+func init() {
+	registerCommand[Submit](commandKind{number: kindSubmit, player: true})
+	registerEvent[submitted](eventKind{number: eventSubmitted, name: "submitted", command: new(Submit)})
+}
+
+// The numbers of the kinds on the submission path.
+const (
+	kindSubmit     partition.Kind = 19
+	eventSubmitted                = 7
+	eventSolved                   = 16
 )
 
 // Match is the outcome of comparing an answer with the hunt.
@@ -81,70 +96,70 @@ func (cmd *Submit) validate() *fsm.Error {
 	if cmd.Match >= matchEnd {
 		return fsm.Errorf(fsm.Invalid, "unknown match %d", cmd.Match)
 	}
-	return checkLengths(field{"answer", cmd.Answer, rules.MaxAnswer}, field{"reply", cmd.Reply, rules.MaxReply},
-		field{"player", cmd.Player, rules.MaxName}, field{"media", cmd.Media, rules.MaxMediaID})
+	return checkLengths(textLimit{"answer", cmd.Answer, rules.MaxAnswer}, textLimit{"reply", cmd.Reply, rules.MaxReply},
+		textLimit{"player", cmd.Player, rules.MaxName}, textLimit{"media", cmd.Media, rules.MaxMediaID})
 }
 
 func (cmd *Submit) time(now fsm.Time) fsm.Time { return cmp.Or(cmd.At, now) }
 
 func (cmd *Submit) imported() bool { return cmd.Generation == 0 && (cmd.Import || cmd.At != 0) }
 
-func (cmd *Submit) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
+func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
 	at := cmd.time(now)
 	clue := cmd.resolve(h, t, now)
-	claimed := h.acceptClaim(t, clue, cmd.ClaimedAt, at, now)
+	claimed := h.AcceptClaim(t, clue, cmd.ClaimedAt, at, now)
 	if err := cmd.admit(h, t, clue, claimed, at, now); err != nil {
 		return record{}, err
 	}
 	e := &h.scratch.decided
 	*e = submitted{
-		number: uint32(t.submissions() + 1), ranked: h.rankedByClaim(t, claimed, at), version: h.version,
+		number: uint32(t.Submissions() + 1), ranked: h.RankedByClaim(t, claimed, at), version: h.Version,
 		digest:   cmd.Digest,
-		practice: t.kind == view.Test, solves: t.solves, answer: cmd.Answer, player: cmd.Player, claimedAt: claimed,
+		practice: t.Kind == view.Test, solves: t.Solves, answer: cmd.Answer, player: cmd.Player, claimedAt: claimed,
 		details: details{position: cmd.Position, media: cmd.Media, implicit: cmd.Clue == ""},
 	}
 	if clue == "" {
 		return newRecord(at, e), cmd.decideUnknownCode(h, t, e)
 	}
-	i, err := h.playable(t, clue, cmd.Generation, now)
+	i, err := h.Playable(t, clue, cmd.Generation, now)
 	if err != nil {
 		return record{}, err
 	}
-	rule := &h.rules.Clues[i]
-	p := t.progress(h.numbers[i])
-	if err := h.checkClueOpen(rule, p, claimed, at); err != nil {
+	rule := &h.Rules.Clues[i]
+	p := t.Progress(h.Numbers[i])
+	if err := h.CheckClueOpen(rule, p, claimed, at); err != nil {
 		return record{}, err
 	}
 	// The error does not depend on the Match, which it would otherwise reveal.
-	if err := checkAttempt(rule, t, p, h.rules.Pauses, cmd.imported(), now); err != nil {
+	if err := state.CheckAttempt(rule, t, p, h.Rules.Pauses, cmd.imported(), now); err != nil {
 		return record{}, err
 	}
-	if err := cmd.rejection(); err != nil && !p.solved {
+	if err := cmd.rejection(); err != nil && !p.Solved {
 		return record{}, err
 	}
 	cmd.judge(h, t, rule, p, e)
 	if e.verdict == view.VerdictCorrect {
-		if cmd.NoFinish && h.rules.Clock.Enabled && clue == h.rules.Finish {
+		if cmd.NoFinish && h.Rules.Clock.Enabled && clue == h.Rules.Finish {
 			return record{}, fsm.Errorf(fsm.WouldFinish,
 				"this code ends the team's play; to finish, send it without no_finish")
 		}
 		return newRecord(at, e, h.solve(t, solved{
-			clue: p.clue, practice: e.practice, claimedAt: claimed,
+			clue: p.Clue, practice: e.practice, claimedAt: claimed,
 		}, at, now)), nil
 	}
 	return newRecord(at, e), nil
 }
 
 // judge sets the verdict of e and its effect on the clue.
-func (cmd *Submit) judge(h *hunt, t *team, rule *rules.Clue, p progress, e *submitted) {
+func (cmd *Submit) judge(h *hunt, t *state.Team, rule *rules.Clue, p state.Progress, e *submitted) {
 	counts := rule.Cooldown.Enabled() && !cmd.imported()
-	e.clue = p.clue
-	e.attempts = p.attempts
-	e.limit = attemptLimit(rule, p)
-	e.found = partsFound(&rule.Parts, p)
+	e.clue = p.Clue
+	e.attempts = p.Attempts
+	e.limit = state.AttemptLimit(rule, p)
+	e.found = state.PartsFound(&rule.Parts, p)
 	e.needed = rule.Parts.Needed
 	switch {
-	case p.solved:
+	case p.Solved:
 		e.verdict = view.VerdictAlreadySolved
 	case cmd.Match == Nudged:
 		e.verdict = view.VerdictNudge
@@ -152,34 +167,34 @@ func (cmd *Submit) judge(h *hunt, t *team, rule *rules.Clue, p progress, e *subm
 	case cmd.Match == Correct || cmd.Match == Pending:
 		e.verdict = cmd.accept(h, t, rule, p, e)
 	default:
-		if incorrect, verbatim := cmd.repeats(h, t, p.clue); incorrect {
+		if incorrect, verbatim := cmd.repeats(h, t, p.Clue); incorrect {
 			e.verdict = view.VerdictDuplicate
 			e.strike = counts && !verbatim
 		} else {
 			e.verdict = view.VerdictIncorrect
 			e.strike = counts
-			e.attempts = e.attempts + 1
+			e.attempts++
 		}
 		e.distance = cmd.Distance
 	}
 	if e.strike {
-		e.wait = rule.Cooldown.Wait(p.strikes + 1)
+		e.wait = rule.Cooldown.Wait(p.Strikes + 1)
 	}
 }
 
 // admit checks that the team may submit at all. No check depends on Match, so a
 // rejection reveals nothing about the answer.
-func (cmd *Submit) admit(h *hunt, t *team, clue fsm.ClueID, claimed, at, now fsm.Time) *fsm.Error {
+func (cmd *Submit) admit(h *hunt, t *state.Team, clue fsm.ClueID, claimed, at, now fsm.Time) *fsm.Error {
 	if cmd.Version == 0 {
 		return fsm.Errorf(fsm.Stale, "the answer has not been matched")
 	}
-	if err := h.checkAnswerTime(t, clue, claimed, at, now); err != nil {
+	if err := h.CheckAnswerTime(t, clue, claimed, at, now); err != nil {
 		return err
 	}
-	if t.submissions() >= rules.MaxSubmissions {
+	if t.Submissions() >= rules.MaxSubmissions {
 		return fsm.Errorf(fsm.AttemptsExhausted, "a team can make at most %d submissions", rules.MaxSubmissions)
 	}
-	if err := t.checkQuota(cmd.Generation); err != nil {
+	if err := t.CheckQuota(cmd.Generation); err != nil {
 		return err
 	}
 	return cmd.checkCodeCooldown(h, t, now)
@@ -187,13 +202,13 @@ func (cmd *Submit) admit(h *hunt, t *team, clue fsm.ClueID, claimed, at, now fsm
 
 func (cmd *Submit) matches(h *hunt, rec *record) bool {
 	e := find[*submitted](rec)
-	sameClue := e.implicit == (cmd.Clue == "") && (e.implicit || h.clueID(e.clue) == cmd.Clue)
+	sameClue := e.implicit == (cmd.Clue == "") && (e.implicit || h.ClueID(e.clue) == cmd.Clue)
 	// A position that the clue does not use is dropped, and an edit may come between two attempts.
 	samePosition := e.position == cmd.Position || !e.position.Valid || !cmd.Position.Valid
 	return sameClue && (e.erased || e.answer == cmd.Answer && samePosition && e.media == cmd.Media)
 }
 
-func (cmd *Submit) result(h *hunt, _ *team, rec *record) any {
+func (cmd *Submit) result(h *hunt, _ *state.Team, rec *record) any {
 	h.scratch.result = h.submission(cmd.Key, rec)
 	return &h.scratch.result
 }
@@ -244,82 +259,127 @@ func (e *submitted) code(c *wire.Codec) {
 
 func (*submitted) points() int64 { return 0 }
 
-func (e *submitted) fold(h *hunt, t *team, at fsm.Time) error {
-	if e.clue != noClue || e.verdict != view.VerdictIncorrect {
-		if err := h.checkClues(e.clue); err != nil {
+func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	t.Retention.Play(at)
+	if e.clue != state.NoClue || e.verdict != view.VerdictIncorrect {
+		if err := h.CheckClues(e.clue); err != nil {
 			return err
 		}
 	}
-	if err := t.advance(at); err != nil {
+	if err := t.Advance(at); err != nil {
 		return err
 	}
-	p := t.progress(e.clue)
-	seq := uint32(t.journal.Len())
+	p := t.Progress(e.clue)
+	seq := uint32(t.Journal.Len())
 	changed := true
 	switch {
-	case e.verdict == view.VerdictIncorrect && e.clue != noClue:
-		p.attempts++
+	case e.verdict == view.VerdictIncorrect && e.clue != state.NoClue:
+		p.Attempts++
 	case e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial:
-		p.accepted = p.accepted.with(acceptance{seq: seq, part: e.part})
+		p.Accepted = p.Accepted.With(state.Acceptance{Seq: seq, Part: e.part})
 	case e.verdict == view.VerdictPending:
-		p.pending = seq
+		p.Pending = seq
 	default:
 		changed = e.strike
 	}
 	if e.strike {
-		p.strikes = p.strikes + 1
-		p.lastStrike = seq
+		p.Strikes++
+		p.LastStrike = seq
 	}
 	if changed {
-		h.setProgress(t, p)
+		h.SetProgress(t, p)
 	}
 	if e.position.Valid {
-		t.located = seq
+		t.Located = seq
 	}
 	if e.needsReview() {
-		t.items = append(t.items, item{
-			seq: seq, clue: e.clue, at: at, kind: view.KindPhoto, counted: e.verdict != view.VerdictPending,
+		t.Items = append(t.Items, state.Item{
+			Seq: seq, Clue: e.clue, At: at, Kind: view.KindPhoto, Counted: e.verdict != view.VerdictPending,
 		})
 	}
-	t.verdicts[e.verdict]++
-	if t.competes() {
-		h.tally.verdicts[e.verdict]++
+	t.Verdicts[e.verdict]++
+	if t.Competes() {
+		h.Tally.Verdicts[e.verdict]++
 	}
-	t.markLast(answerMark(e.clue, e.digest))
-	if int(e.number) != t.submissions() || e.attempts != p.attempts {
+	t.MarkLast(state.AnswerMark(e.clue, e.digest))
+	if int(e.number) != t.Submissions() || e.attempts != p.Attempts {
 		return fmt.Errorf("recorded number and attempts are %d, %d, but the events add up to %d, %d",
-			e.number, e.attempts, t.submissions(), p.attempts)
+			e.number, e.attempts, t.Submissions(), p.Attempts)
 	}
 	return nil
 }
 
-func (e *submitted) describe(h *hunt, t *team, entry *view.Entry) {
+func (e *submitted) describe(h *hunt, t *state.Team, entry *view.Entry) {
 	if e.needsReview() {
-		entry.Item = t.itemID(entry.Seq)
+		entry.Item = t.ItemID(entry.Seq)
 	}
 	entry.Type = "submission"
 	entry.Detail = e.verdict.String()
-	entry.Clue = h.clueID(e.clue)
+	entry.Clue = h.ClueID(e.clue)
 	entry.Text = abbreviate(e.answer)
 	entry.Player = abbreviate(e.player)
 	entry.Media = e.media
 	entry.ClaimedAt = e.claimedAt
 }
 
-func (t *team) submissions() (n int) {
-	for _, count := range t.verdicts {
-		n += int(count)
+func (e *submitted) fields(f *field.Walker) {
+	f.Count("number", &e.number)
+	f.OptionalClue("clue", &e.clue)
+	verdictNames.Field(f, "verdict", &e.verdict)
+	field.Bounded(f, "answer", &e.answer, rules.MaxAnswer)
+	f.Visit("position", &e.position)
+	f.Require("position", e.position.InRange())
+	field.Bounded(f, "media", (*field.MediaID)(&e.media), rules.MaxMediaID)
+	f.Label("player", &e.player, rules.MaxName)
+	field.Bounded(f, "reply", &e.reply, rules.MaxReply)
+	f.Time("claimed_at", &e.claimedAt)
+	f.Visit("ranked", &e.ranked)
+	f.Visit("practice", &e.practice)
+	f.Visit("without_clue", &e.implicit)
+	f.Visit("erased", &e.erased)
+	f.Visit("photo_erased", &e.photoErased)
+	f.Visit("hunt_version", &e.version)
+	f.Count("solves_before", &e.solves)
+	f.Count("attempts", &e.attempts)
+	f.Count("attempt_limit", &e.limit)
+	f.Visit("strike", &e.strike)
+	f.Micros("cooldown_us", &e.wait)
+	field.Ranged(f, "distance_mm", &e.distance, 0, math.MaxInt64)
+	f.Count("part", &e.part)
+	f.Count("parts_found", &e.found)
+	f.Count("parts_needed", &e.needed)
+	digest := field.Digest(e.digest)
+	f.Visit("digest", &digest)
+	e.digest = uint64(digest)
+}
+
+func (e *submitted) checkImported(t *state.Team, c consequences) *fsm.Error {
+	const renumbering = 1 << 20 // the same events can take more bytes in another hunt
+	switch {
+	case t.Submissions() >= rules.MaxSubmissions:
+		return tooMany(rules.MaxSubmissions, "submissions")
+	case t.Size() >= rules.MaxHistory+renumbering:
+		return tooMany(rules.MaxHistory>>20, "MiB of submissions")
+	case t.Progress(e.clue).Solved != (e.verdict == view.VerdictAlreadySolved):
+		return impossible("the verdict contradicts the earlier solves")
+	case c.solve != nil && (c.solve.adjustment != 0 || c.solve.age != 0):
+		return impossible("the solve of a correct answer has no adjustment or age")
 	}
-	return n
+	return c.require(e.clue, false, e.verdict == view.VerdictCorrect)
+}
+
+func (e *submitted) erase(cmd *Erase, h *hunt, _ *state.Team) {
+	cmd.eraseGuess(e, cmd.isTyped(h, h.ClueID(e.clue)))
+	cmd.eraseNickname(&e.player)
 }
 
 // sameAnswers yields the team's submissions with this clue and digest, oldest first. It decodes
 // them with d, so each is valid until the next.
-func (t *team) sameAnswers(d *guessDecoder, clue uint32, digest uint64) iter.Seq[*submitted] {
+func sameAnswers(t *state.Team, d *guessDecoder, clue uint32, digest uint64) iter.Seq[*submitted] {
 	return func(yield func(*submitted) bool) {
-		want := answerMark(clue, digest)
-		for i := range t.journal.Len() {
-			if t.mark(i).answer() != want {
+		want := state.AnswerMark(clue, digest)
+		for i := range t.Journal.Len() {
+			if t.Mark(i).Answer() != want {
 				continue
 			}
 			if e, _ := d.decode(t, uint32(i+1)); e.clue == clue && e.digest == digest && !yield(e) {
@@ -331,8 +391,8 @@ func (t *team) sameAnswers(d *guessDecoder, clue uint32, digest uint64) iter.Seq
 
 // repeats reports whether t has had an incorrect answer with cmd's digest for a clue, and whether
 // it has sent the very same text.
-func (cmd *Submit) repeats(h *hunt, t *team, clue uint32) (incorrect, verbatim bool) {
-	for e := range t.sameAnswers(&h.scratch.guesses, clue, cmd.Digest) {
+func (cmd *Submit) repeats(h *hunt, t *state.Team, clue uint32) (incorrect, verbatim bool) {
+	for e := range sameAnswers(t, &h.scratch.guesses, clue, cmd.Digest) {
 		incorrect = incorrect || e.verdict == view.VerdictIncorrect
 		verbatim = verbatim || e.answer == cmd.Answer
 		if incorrect && verbatim {
@@ -369,10 +429,10 @@ func codeSubmission(c *wire.Codec, s *view.Submission) {
 	wire.Unsigned(c, &s.Needed)
 }
 
-func (h *ruleset) submission(key string, rec *record) view.Submission {
+func (h *hunt) submission(key string, rec *record) view.Submission {
 	e := find[*submitted](rec)
 	s := view.Submission{
-		Number: e.number, Key: key, Verdict: e.verdict, Clue: h.clueID(e.clue), At: rec.at, Version: e.version,
+		Number: e.number, Key: key, Verdict: e.verdict, Clue: h.ClueID(e.clue), At: rec.at, Version: e.version,
 		Points: rec.points(), Score: rec.score, Solves: e.solves, Attempts: e.attempts, Limit: e.limit,
 		Reply: e.reply, Ranked: e.ranked, Replayed: rec.replayed, Answer: e.answer, Player: e.player,
 		ClaimedAt: e.claimedAt,
@@ -386,8 +446,38 @@ func (h *ruleset) submission(key string, rec *record) view.Submission {
 			s.Solves++
 		}
 		for _, n := range solve.unlocked {
-			s.Unlocked = append(s.Unlocked, h.clueID(n))
+			s.Unlocked = append(s.Unlocked, h.ClueID(n))
 		}
 	}
 	return s
+}
+
+// needsReview reports whether the submission is a photo for the inbox.
+func (e *submitted) needsReview() bool {
+	return e.isPhoto() &&
+		(e.verdict == view.VerdictPending || e.verdict == view.VerdictCorrect || e.verdict == view.VerdictPartial)
+}
+
+// eraseGuess removes the digest with what it was computed from, because there are few enough places
+// near a hunt to try them all.
+func (cmd *Erase) eraseGuess(e *submitted, typed bool) {
+	before := *e
+	if cmd.Photos && e.media != "" {
+		e.media = ""
+		e.photoErased = true
+	}
+	if cmd.Positions {
+		e.position = view.Position{}
+		e.distance = 0
+		if typed {
+			e.answer = ""
+		}
+	}
+	if *e == before {
+		return
+	}
+	if e.media != before.media || e.answer != before.answer || e.media == "" && e.answer == "" {
+		e.digest = 0
+	}
+	e.erased = true
 }

@@ -1,121 +1,136 @@
 package game
 
 import (
-	"time"
+	"slices"
+	"strings"
 
 	"cairn/fsm"
-	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
-	"cairn/fsm/partition"
 )
 
-// team is the fold of a team's journal. The fields that a submission uses come first, so that it
-// touches few cache lines.
-type team struct {
-	id      fsm.TeamID
-	journal *partition.Journal
-	clues   progressTable
-
-	totals        // under the installed rules
-	lastEvent     fsm.Time
-	lastMilestone fsm.Time
-	retention     retention
-	verdicts      [view.Verdicts]int32
-	stored        int32 // bytes of the records that count against the quota
-	work          int32 // see maxWork
-	retained      int32 // bytes that events have added outside the lists that estimateMemory counts
-	memory        int64 // the result of estimateMemory
-
-	generation      uint32 // of the valid token, from 1
-	firstGeneration uint32 // 1 unless a deleted team had the same id
-	kind            view.TeamKind
-	status          view.TeamStatus
-	public          bool   // self-registered
-	unindexed       bool   // left out of the statistics and leaderboards; false between commands
-	located         uint32 // journal position, from 1, of the latest submission with a position
-
-	created   fsm.Time
-	resetAt   fsm.Time      // of the latest ResetTeam
-	opened    fsm.Time      // for an imported team, replaces huntState.opened
-	startsAt  fsm.Time      // assigned by an organizer or taken by the team; 0 if it has no start of its own
-	timeLimit time.Duration // 0 if the hunt's limit applies
-	division  string
-	items     []item // its questions and photos, oldest first
-	lineage
-
-	name      string
-	meta      string
-	joinCode  joincode.Sealed
-	position  uint32   // see CreateTeam.Position
-	startedAt fsm.Time // startsAt if the team took it, else 0
-
-	codeStrikes, lastCodeStrike uint32 // as in progress, of codes that belong to no unlocked clue
-
-	hints       map[hintKey]struct{}
-	charges     []charge
-	adjustments []adjustment
-
-	adjustedPoints int64    // sum of the adjustments in effect
-	adjustedTime   fsm.Time // likewise, in microseconds
-	correctedAt    fsm.Time // when an organizer last changed the points or the start
-	corrections    []correction
-}
-
-// competes reports whether t appears in leaderboards and statistics.
-func (t *team) competes() bool {
-	return t.generation > 0 && t.kind == view.Normal && t.status == view.Active && !t.unindexed
-}
-
-// checkToken returns NotFound if t, the team with this id, is nil, and Unauthenticated for a
-// revoked token. Generation 0 stands for an organizer and is always valid.
-func (h *hunt) checkToken(t *team, id fsm.TeamID, generation uint32) *fsm.Error {
-	switch {
-	case t == nil && generation != 0 && h.Deleted(id):
-		return fsm.Errorf(fsm.Unauthenticated, "team %s was deleted", id)
-	case t == nil:
-		return errNoTeam(id)
-	case generation != 0 && generation != t.generation:
-		return fsm.Errorf(fsm.Unauthenticated, "this token of team %s was revoked; use the latest one", id)
-	}
-	return nil
-}
-
-func errNoTeam(id fsm.TeamID) *fsm.Error { return fsm.Errorf(fsm.NotFound, "there is no team %s", id) }
-
-func (h *ruleset) view(t *team) *view.Team {
-	s := h.standing(t)
-	score := h.score(t)
-	finished, _ := h.finishedAt(t)
-	return &view.Team{
-		ID: t.id, Name: t.name, Kind: t.kind, Status: t.status, Division: t.division, Meta: t.meta,
-		SealedCode: t.joinCode,
-		Created:    t.created, Generation: t.generation, Score: score, Solves: t.solves, FinishedAt: finished,
-		LastSolve: t.lastSolve, Submitted: uint32(t.submissions()), Listed: s.listed, Rank: s.place.Key,
-		Version: h.version, Penalty: duration(t.penalty), ChangedAt: t.changedAt,
-		StartsAt: t.startsAt, TimeLimit: t.timeLimit, Elapsed: duration(h.elapsed(t)), LatePoints: t.score - score,
-	}
-}
-
-func (h *ruleset) viewClue(t *team, i int, unlockedAt, now fsm.Time) view.Clue {
-	rule := &h.rules.Clues[i]
-	p := t.progress(h.numbers[i])
+func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) view.Clue {
+	rule := &h.Rules.Clues[i]
+	p := t.Progress(h.Numbers[i])
 	v := view.Clue{
-		ID: rule.ID, Attempts: p.attempts, Limit: attemptLimit(rule, p), SolvedAt: p.solvedAt, Ranked: p.ranked,
-		UnlockedAt: unlockedAt, NextAttemptAt: nextAttempt(rule, t, p, h.rules.Pauses.End(now)),
+		ID: rule.ID, Attempts: p.Attempts, Limit: state.AttemptLimit(rule, p), SolvedAt: p.SolvedAt, Ranked: p.Ranked,
+		UnlockedAt: unlockedAt, NextAttemptAt: state.NextAttempt(rule, t, p, h.Rules.Pauses.End(now)),
 	}
 	v.ClosesAt = rule.Closes
-	v.Closed = h.missed(rule.Closes, 0, now)
-	v.Skipped = p.skipped
-	if skip := rule.Skip; skip != nil && !p.solved && !p.skipped && !v.Closed {
+	v.Closed = h.Missed(rule.Closes, 0, now)
+	v.Skipped = p.Skipped
+	if skip := rule.Skip; skip != nil && !p.Solved && !p.Skipped && !v.Closed {
 		v.Skip = &view.SkipOffer{
-			Cost: skip.Cost, Penalty: skip.Penalty, AvailableAt: h.estimate(unlockedAt, skip.After, now),
+			Cost: skip.Cost, Penalty: skip.Penalty, AvailableAt: h.Estimate(unlockedAt, skip.After, now),
 		}
 	}
-	t.viewGuesses(&v, rule, p)
+	viewGuesses(t, &v, rule, p)
 	for j := range rule.Hints {
-		hint := h.offerHint(rule, p, &rule.Hints[j], v.UnlockedAt, now)
-		hint.Taken = t.hasHint(p.clue, hint.ID)
+		hint := h.OfferHint(rule, p, &rule.Hints[j], v.UnlockedAt, now)
+		hint.Taken = t.HasHint(p.Clue, hint.ID)
 		v.Hints = append(v.Hints, hint)
 	}
 	return v
+}
+
+// listClues sets the Clues, Route and NextChange of a team's view. The log time decides
+// which clues are unlocked, and now how they are shown.
+func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
+	h := u.H
+	next := fsm.Never
+	expect := func(at fsm.Time) {
+		if at > logTime {
+			next = min(next, at)
+		}
+	}
+	orders := map[string][]state.Stop{} // what remains of each route
+	for i := range h.Gates.Current.Routes {
+		r := &h.Gates.Current.Routes[i]
+		orders[r.Round] = r.Order(h, u.T)
+	}
+	for i, g := range h.Gates.Current.Gates {
+		if order := orders[g.Round]; len(order) > 0 { // a route's clues fill its positions in the team's order
+			id := h.ClueID(uint32(order[0].Clue))
+			i = h.Index[id]
+			orders[g.Round] = order[1:]
+			shown.Route = append(shown.Route, id)
+		}
+		at := u.At(i)
+		expect(at)
+		if at > logTime {
+			continue
+		}
+		clue := viewClue(h, u.T, i, at, now)
+		shown.Clues = append(shown.Clues, clue)
+		if clue.ClosesAt != 0 && clue.SolvedAt == 0 && !clue.Skipped {
+			expect(clue.ClosesAt)
+			expect(h.LastAnswer(&h.Rules.Clues[i]))
+		}
+	}
+	if next != fsm.Never {
+		shown.NextChange = next
+	}
+}
+
+// maxAcceptedText is the number of bytes of an accepted answer that a clue's view shows.
+const maxAcceptedText = 256
+
+// viewGuesses adds the team's parts, accepted guesses and pending photo to v.
+func viewGuesses(t *state.Team, v *view.Clue, rule *rules.Clue, p state.Progress) {
+	v.Pending = p.Pending != 0 && !p.Solved
+	v.Found = state.PartsFound(&rule.Parts, p)
+	v.Needed = rule.Parts.Needed
+	show := func(seq uint32) {
+		e := find[*submitted](mustDecode(t.Journal.At(int(seq - 1))))
+		v.Accepted = append(v.Accepted, view.Guess{
+			Answer: abbreviateTo(e.answer, maxAcceptedText), Position: e.position, Media: e.media,
+			Player: abbreviate(e.player),
+		})
+	}
+	seen := map[uint32]bool{}
+	for _, a := range p.Accepted.List() {
+		if !seen[a.Part] && (p.Solved || slices.Contains(rule.Parts.IDs, a.Part)) {
+			show(a.Seq)
+		}
+		seen[a.Part] = true
+	}
+	if p.Pending != 0 && p.SolvedBy != 0 {
+		show(p.Pending)
+	}
+}
+
+func (r Reader) GetTeam(q view.GetTeam) (*view.Team, error) {
+	h, t, err := r.lookup(q.Team, 0)
+	if err != nil {
+		return nil, err
+	}
+	shown := h.ViewAt(t, r.now())
+	r.valuer().Revise(shown, t)
+	listClues((&state.Unlocks{H: &h.Ruleset, T: t}), shown, r.logTime(), r.now())
+	return shown, nil
+}
+
+func (r Reader) ListTeams(q view.ListTeams) ([]view.Team, error) {
+	text := strings.ToLower(q.Search)
+	matches := func(field string) bool { return text == "" || strings.Contains(strings.ToLower(field), text) }
+	h := r.hunt
+	if h == nil || q.Limit <= 0 {
+		return nil, nil
+	}
+	var out []view.Team
+	v := r.valuer()
+	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
+		if id != q.After && (matches(string(id)) || matches(t.Name) || matches(t.Division)) {
+			out = append(out, *h.View(t))
+			v.Revise(&out[len(out)-1], t)
+		}
+		return len(out) < q.Limit
+	})
+	return out, nil
+}
+
+func (r Reader) CheckToken(q view.CheckToken) (struct{}, error) {
+	_, _, err := r.lookup(q.Team, q.Generation)
+	return struct{}{}, err
 }

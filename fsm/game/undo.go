@@ -5,11 +5,18 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
+
+func init() {
+	registerCommand[Undo](commandKind{number: 22})
+	registerEvent[undone](eventKind{number: 11, name: "undone", command: new(Undo)})
+}
 
 // Undo reverses an adjustment with a compensating event; its result is an
 // Adjustment. Undoing an adjustment again has no effect.
@@ -25,30 +32,31 @@ type Undo struct {
 }
 
 func (cmd *Undo) validate() *fsm.Error {
-	return checkLengths(field{"reason", cmd.Reason, rules.MaxReason})
+	return checkLengths(textLimit{"reason", cmd.Reason, rules.MaxReason})
 }
 
-func (cmd *Undo) decide(h *hunt, t *team, now fsm.Time) (record, *fsm.Error) {
-	a := t.adjustment(cmd.ID)
+func (cmd *Undo) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	a := t.Adjustment(cmd.ID)
 	if a == nil {
-		return record{}, fsm.Errorf(fsm.NotFound, "team %s has no adjustment %d", t.id, cmd.ID)
+		return record{}, fsm.Errorf(fsm.NotFound, "team %s has no adjustment %d", t.ID, cmd.ID)
 	}
-	e := &undone{id: cmd.ID, refund: -a.valueIf(view.AdjustPoints), reason: cmd.Reason}
-	switch p := t.progress(a.clue); {
-	case a.undone:
+	e := &undone{id: cmd.ID, refund: -a.ValueIf(view.AdjustPoints), reason: cmd.Reason}
+	switch p := t.Progress(a.Clue); {
+	case a.Undone:
 		return newRecord(now), nil
-	case a.kind == view.AdjustSolve && p.solvedBy != cmd.ID:
+	case a.Kind == view.AdjustSolve && p.SolvedBy != cmd.ID:
 		return record{}, fsm.Errorf(fsm.Conflict,
-			"a later adjustment or rejudge has already replaced this solve of clue %s", a.clueID(h))
-	case a.kind == view.AdjustSolve:
-		return newRecord(now, e, &unsolved{clue: p.clue, award: p.award}), nil
-	case a.kind == view.AdjustUnsolve && p.solved:
-		return record{}, fsm.Errorf(fsm.Conflict, "clue %s has been solved again since this adjustment", a.clueID(h))
-	case a.kind == view.AdjustUnsolve && a.before[0].solved:
-		was := a.before[0]
+			"a later adjustment or rejudge has already replaced this solve of clue %s", h.adjustedClue(a.Change))
+	case a.Kind == view.AdjustSolve:
+		return newRecord(now, e, &unsolved{clue: p.Clue, award: p.Award}), nil
+	case a.Kind == view.AdjustUnsolve && p.Solved:
+		return record{}, fsm.Errorf(fsm.Conflict, "clue %s has been solved again since this adjustment",
+			h.adjustedClue(a.Change))
+	case a.Kind == view.AdjustUnsolve && a.Before[0].Solved:
+		was := a.Before[0]
 		restored := solved{
-			clue: was.clue, practice: was.practice, adjustment: was.solvedBy, age: now - was.solvedAt,
-			claimedAt: was.claimedAt,
+			clue: was.Clue, practice: was.Practice, adjustment: was.SolvedBy, age: now - was.SolvedAt,
+			claimedAt: was.ClaimedAt,
 		}
 		return newRecord(now, e, h.solve(t, restored, now, now)), nil
 	}
@@ -60,18 +68,10 @@ func (cmd *Undo) matches(_ *hunt, rec *record) bool {
 	return e.id == cmd.ID && e.reason == cmd.Reason
 }
 
-func (cmd *Undo) result(h *hunt, t *team, rec *record) any {
-	view := t.adjustment(cmd.ID).view(h, cmd.ID, cmd.Reason, rec)
+func (cmd *Undo) result(h *hunt, t *state.Team, rec *record) any {
+	view := h.viewAdjustment(t.Adjustment(cmd.ID).Change, cmd.ID, cmd.Reason, rec)
 	view.Undone = true
 	return view
-}
-
-// adjustment returns the team's adjustment with this id, or nil.
-func (t *team) adjustment(id uint32) *adjustment {
-	if id == 0 || int64(id) > int64(len(t.adjustments)) {
-		return nil
-	}
-	return &t.adjustments[id-1]
 }
 
 // undone compensates for an adjusted event.
@@ -89,55 +89,73 @@ func (e *undone) code(c *wire.Codec) {
 
 func (e *undone) points() int64 { return e.refund }
 
-func (e *undone) fold(h *hunt, t *team, at fsm.Time) error {
-	a := t.adjustment(e.id)
-	if a == nil || a.undone || e.refund != -a.valueIf(view.AdjustPoints) {
+func (e *undone) fold(h *hunt, t *state.Team, at fsm.Time) error {
+	a := t.Adjustment(e.id)
+	if a == nil || a.Undone || e.refund != -a.ValueIf(view.AdjustPoints) {
 		return errors.New("the undo matches no adjustment in effect")
 	}
-	a.undone = true
-	switch p := t.progress(a.clue); a.kind {
+	a.Undone = true
+	switch p := t.Progress(a.Clue); a.Kind {
 	case view.AdjustSolve:
 	case view.AdjustPoints:
-		t.adjustedPoints = t.adjustedPoints - a.value
-		t.correctedAt = at
+		t.AdjustedPoints -= a.Value
+		t.CorrectedAt = at
 	case view.AdjustUnsolve:
-		p.restoreGuesses(a.before[0])
-		t.addWork(p.accepted.len())
-		h.setProgress(t, p)
+		p.RestoreGuesses(a.Before[0])
+		t.AddWork(p.Accepted.Len())
+		h.SetProgress(t, p)
 	case view.AdjustTime:
-		t.adjustedTime -= micros(time.Duration(a.value))
+		t.AdjustedTime -= state.Micros(time.Duration(a.Value))
 	case view.AdjustAttempts:
-		p.granted -= a.value
-		h.setProgress(t, p)
+		p.Granted -= a.Value
+		h.SetProgress(t, p)
 	case view.AdjustCooldownReset:
-		for _, was := range a.before {
-			p := t.progress(was.clue)
-			p.strikes += was.strikes
-			h.setProgress(t, p)
+		for _, was := range a.Before {
+			p := t.Progress(was.Clue)
+			p.Strikes += was.Strikes
+			h.SetProgress(t, p)
 		}
 	case view.AdjustUnlock:
-		t.addWork(len(t.adjustments) / 4)
-		p.forced = false
-		p.forcedAt = 0
-		for _, other := range t.adjustments {
-			if other.kind == view.AdjustUnlock && other.clue == a.clue && !other.undone && !p.forced {
-				p.forced = true
-				p.forcedAt = other.at
+		t.AddWork(len(t.Adjustments) / 4)
+		p.Forced = false
+		p.ForcedAt = 0
+		for _, other := range t.Adjustments {
+			if other.Kind == view.AdjustUnlock && other.Clue == a.Clue && !other.Undone && !p.Forced {
+				p.Forced = true
+				p.ForcedAt = other.At
 			}
 		}
-		h.setProgress(t, p)
+		h.SetProgress(t, p)
 	}
-	a.before = nil
-	return t.advance(at)
+	a.Before = nil
+	return t.Advance(at)
 }
 
-func (e *undone) describe(h *hunt, t *team, entry *view.Entry) {
-	a := t.adjustment(e.id)
+func (e *undone) describe(h *hunt, t *state.Team, entry *view.Entry) {
+	a := t.Adjustment(e.id)
 	entry.Type = "undo"
-	entry.Detail = a.kind.String()
-	entry.Clue = a.clueID(h)
+	entry.Detail = a.Kind.String()
+	entry.Clue = h.adjustedClue(a.Change)
 	entry.Text = e.reason
 	entry.Adjustment = e.id
-	entry.Value = a.value
-	entry.Penalty = -time.Duration(a.valueIf(view.AdjustTime))
+	entry.Value = a.Value
+	entry.Penalty = -time.Duration(a.ValueIf(view.AdjustTime))
+}
+
+func (e *undone) fields(f *field.Walker) {
+	f.Count("id", &e.id)
+	field.Ranged(f, "points", &e.refund, -rules.MaxPoints, rules.MaxPoints)
+	field.Bounded(f, "reason", &e.reason, rules.MaxReason)
+}
+
+func (e *undone) checkImported(t *state.Team, c consequences) *fsm.Error {
+	a := t.Adjustment(e.id)
+	if a == nil || a.Undone {
+		return impossible("the undo matches no adjustment in effect")
+	}
+	p := t.Progress(a.Clue)
+	if a.Kind == view.AdjustSolve && p.SolvedBy != e.id || a.Kind == view.AdjustUnsolve && p.Solved {
+		return impossible("the adjustment has been superseded, so it cannot be undone")
+	}
+	return c.require(a.Clue, a.Kind == view.AdjustSolve, a.Kind == view.AdjustUnsolve && a.Before[0].Solved)
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -15,12 +16,12 @@ func (r Reader) CheckAnyClueOpen(q view.CheckAnyClueOpen) (none struct{}, _ erro
 		return none, err
 	}
 	now := r.now()
-	if err := h.checkOpen(t, now, now); err != nil {
+	if err := h.CheckOpen(t, now, now); err != nil {
 		return none, err
 	}
 	rejection := fsm.Errorf(fsm.ClueLocked, "the team has no unlocked clue that asks for a photo")
 	for _, clue := range q.Clues {
-		i, locked := h.playable(t, clue, q.Generation, now)
+		i, locked := h.Playable(t, clue, q.Generation, now)
 		if locked != nil {
 			continue
 		}
@@ -32,21 +33,21 @@ func (r Reader) CheckAnyClueOpen(q view.CheckAnyClueOpen) (none struct{}, _ erro
 	return none, rejection
 }
 
-func (h *hunt) checkSolvable(t *team, i int, now fsm.Time) *fsm.Error {
+func (h *hunt) checkSolvable(t *state.Team, i int, now fsm.Time) *fsm.Error {
 	const earliest = 1
-	rule := &h.rules.Clues[i]
-	claimed := h.acceptClaim(t, rule.ID, earliest, now, now)
-	if err := h.checkAnswerTime(t, rule.ID, claimed, now, now); err != nil {
+	rule := &h.Rules.Clues[i]
+	claimed := h.AcceptClaim(t, rule.ID, earliest, now, now)
+	if err := h.CheckAnswerTime(t, rule.ID, claimed, now, now); err != nil {
 		return err
 	}
-	p := t.progress(h.numbers[i])
-	if p.solved {
+	p := t.Progress(h.Numbers[i])
+	if p.Solved {
 		return fsm.Errorf(fsm.ClueClosed, "the team has already solved clue %s", rule.ID)
 	}
-	if err := h.checkClueOpen(rule, p, claimed, now); err != nil {
+	if err := h.CheckClueOpen(rule, p, claimed, now); err != nil {
 		return err
 	}
-	return checkAttempt(rule, t, p, h.rules.Pauses, true, now)
+	return state.CheckAttempt(rule, t, p, h.Rules.Pauses, true, now)
 }
 
 // namedUpload returns the upload that a submission names, or the zero Blob. The node that received
@@ -78,4 +79,15 @@ func (r Reader) FindBlobs(q view.FindBlobs) ([]partition.Blob, error) {
 func (r Reader) GetPhotoUsage(view.GetPhotoUsage) (view.PhotoUsage, error) {
 	temporary := r.m.TemporaryBlobBytes(r.scope.Hunt)
 	return view.PhotoUsage{Kept: r.m.TeamBlobUsage(r.scope.Hunt).Bytes - temporary, Temporary: temporary}, nil
+}
+
+func (r Reader) CheckUploader(q view.CheckUploader) (restricted bool, err error) {
+	_, t, err := r.lookup(q.Team, q.Generation)
+	if err != nil {
+		return false, err
+	}
+	if t.Status == view.Disqualified && q.Generation != 0 {
+		return false, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", q.Team)
+	}
+	return t.Restricted(q.Generation), nil
 }

@@ -8,13 +8,14 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 )
 
 // under returns a model of the hunt as a valuation shows it. It rewrites the past instead of
 // filtering it: the teams lose their hidden events, and each has rules with its own points.
 func (h *modelHunt) under(v *view.Valuation, t *modelTeam) (*modelHunt, *modelTeam) {
-	cutoff, version := cmp.Or(v.Cutoff, never), h.current()
+	cutoff, version := cmp.Or(v.Cutoff, fsm.Never), h.current()
 	version.points = maps.Clone(version.points)
 	for _, c := range v.Clues {
 		version.points[c.ID] = c.Value
@@ -41,7 +42,7 @@ func (h *modelHunt) under(v *view.Valuation, t *modelTeam) (*modelHunt, *modelTe
 func (g *generator) valuation(h *modelHunt) *view.Valuation {
 	v := new(view.Valuation)
 	if !g.one(3) {
-		v.Cutoff = g.now - micros(g.seconds(200))
+		v.Cutoff = g.now - state.Micros(g.seconds(200))
 	}
 	for _, c := range h.rules.Clues {
 		if g.one(2) {
@@ -99,7 +100,7 @@ func compareValued(t *testing.T, q reader, id fsm.HuntID, h *modelHunt, v *view.
 			listed = append(listed, row)
 		}
 		if want.Listed ||
-			want.Kind == view.Normal && want.Status == view.Active && want.Created < cmp.Or(v.Cutoff, never) {
+			want.Kind == view.Normal && want.Status == view.Active && want.Created < cmp.Or(v.Cutoff, fsm.Never) {
 			all = append(all, row)
 		}
 	}
@@ -129,7 +130,7 @@ func compareSolves(t *testing.T, q reader, id fsm.HuntID, h *modelHunt, cutoff f
 		for _, team := range h.sorted() {
 			s := team.solve(c.ID)
 			if s != nil && s.Ranked && team.Kind == view.Normal && team.Status == view.Active &&
-				(s.by != 0 || s.At < cmp.Or(cutoff, never)) {
+				(s.by != 0 || s.At < cmp.Or(cutoff, fsm.Never)) {
 				solves = append(solves, view.FirstSolve{At: s.At, Team: team.ID})
 			}
 		}

@@ -23,8 +23,8 @@ func (m *Machine) Contents() (all []HuntContents) {
 		c := HuntContents{Hunt: fsm.HuntRef{ID: id, Incarnation: h.incarnation}, Blobs: h.blobs.refs.Items()}
 		for id, j := range h.teams {
 			if !h.state.Deleted(id) {
-				c.Teams = c.Teams + 1
-				c.Records = c.Records + j.Len()
+				c.Teams++
+				c.Records += j.Len()
 			}
 		}
 		all = append(all, c)

@@ -53,7 +53,7 @@ func (b *Batch) Add(now fsm.Time, c *Command) bool {
 		b.w.B = b.w.B[:before]
 		return false
 	}
-	b.n = b.n + 1
+	b.n++
 	b.now = now
 	b.w.B[0] = max(b.w.B[0], uint8(c.Level))
 	b.act = cmp.Or(c.Act, b.act)

@@ -16,6 +16,7 @@ import (
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/field"
 	"cairn/fsm/game/view"
 )
 
@@ -133,13 +134,13 @@ func jsonValue(v reflect.Value) any {
 	switch value := reflect.Indirect(v).Interface().(type) {
 	case time.Duration:
 		return value.String()
-	case game.Digest: // not a number, because many programs read those as floating point
+	case field.Digest: // not a number, because many programs read those as floating point
 		return fmt.Sprintf("%016x", uint64(value))
 	case view.Position:
 		return position{
 			float64(value.Lat) / view.Degree, float64(value.Lon) / view.Degree, float64(value.Accuracy) / 1000,
 		}
-	case game.Meta:
+	case field.Meta:
 		return json.RawMessage(cmp.Or(value, "{}"))
 	default:
 		return value
@@ -154,20 +155,20 @@ func parseValue(text json.RawMessage, v reflect.Value) error {
 	switch to := v.Addr().Interface().(type) {
 	case *time.Duration:
 		return parseString(text, to, time.ParseDuration)
-	case *game.Digest:
+	case *field.Digest:
 		return parseString(text, (*uint64)(to), func(s string) (uint64, error) { return strconv.ParseUint(s, 16, 64) })
-	case *game.Label:
+	case *field.Label:
 		return parseString(text, (*string)(to), checkLabel)
-	case *game.MediaID:
+	case *field.MediaID:
 		return parseString(text, (*string)(to), checkMediaID)
 	case *view.Position:
 		return parsePosition(text, to)
-	case *game.Meta:
+	case *field.Meta:
 		var compact bytes.Buffer
 		if json.Compact(&compact, text) != nil || text[0] != '{' {
 			return errors.New("must be an object")
 		}
-		*to = game.Meta(bytes.ToValidUTF8(compact.Bytes(), []byte("\ufffd")))
+		*to = field.Meta(bytes.ToValidUTF8(compact.Bytes(), []byte("\ufffd")))
 		return nil
 	default:
 		if v.Kind() == reflect.Slice {

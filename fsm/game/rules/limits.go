@@ -1,6 +1,10 @@
 package rules
 
-import "time"
+import (
+	"time"
+
+	"cairn/fsm"
+)
 
 // Limits of a hunt's rules.
 const (
@@ -75,3 +79,6 @@ const (
 	MaxClaims      = 1_024
 	MaxJudgeClaims = 64
 )
+
+// MaxTime is the end of the year 9999. It keeps sums of imported times far from overflow.
+const MaxTime fsm.Time = 253_402_300_799_999_999

@@ -1,4 +1,4 @@
-package game
+package state
 
 import (
 	"fmt"
@@ -14,8 +14,8 @@ import (
 // Limits of the replaced gates that a hunt retains. Beyond either, the oldest
 // revisions are dropped, and a clue that a team had only through them is locked again.
 const (
-	maxRevisions     = 1_000
-	maxRevisionBytes = 2 << 20 // the newest revision is retained whatever its size
+	MaxRevisions     = 1_000
+	MaxRevisionBytes = 2 << 20 // the newest revision is retained whatever its size
 )
 
 // gate is what one version of the rules requires before a clue is unlocked. It names
@@ -39,7 +39,7 @@ type revision struct {
 	TeamStart bool     `cbor:"3,keyasint,omitempty"` // ClockRule.TeamStart
 	Gates     []gate   `cbor:"4,keyasint,omitempty"`
 	Routes    []route  `cbor:"5,keyasint,omitempty"`
-	Scoring   scoring  `cbor:"6,keyasint,omitempty"` // zero in a past revision without a MinScore condition
+	Scoring   Scoring  `cbor:"6,keyasint,omitempty"` // zero in a past revision without a MinScore condition
 }
 
 // route returns the route of a round, or nil.
@@ -52,8 +52,8 @@ func (rev *revision) route(round string) *route {
 	return nil
 }
 
-// check validates a revision from a snapshot, whose dictionary has the given size.
-func (rev *revision) check(clues int) error {
+// Check validates a revision from a snapshot, whose dictionary has the given size.
+func (rev *revision) Check(clues int) error {
 	v := rules.NewCondValidator(clues, rules.MaxConds+rules.MaxClues) // added clues have gates too
 	for i := range rev.Gates {
 		g := &rev.Gates[i]
@@ -66,7 +66,7 @@ func (rev *revision) check(clues int) error {
 	}
 	for _, r := range rev.Routes {
 		if !r.Valid() || len(r.Stops) == 0 || len(r.Stops) > rules.MaxStops ||
-			slices.ContainsFunc(r.Stops, func(s stop) bool {
+			slices.ContainsFunc(r.Stops, func(s Stop) bool {
 				return int(s.Clue) >= clues
 			}) {
 			return fmt.Errorf("the past route of round %.64q is invalid", r.Round)
@@ -75,18 +75,20 @@ func (rev *revision) check(clues int) error {
 	return nil
 }
 
-// compileGates returns the revision of the installed rules.
-func (h *ruleset) compileGates() *revision {
-	r := h.rules
-	rev := &revision{Until: never, Starts: r.Starts, TeamStart: r.Clock.TeamStart, Gates: make([]gate, len(r.Clues))}
-	rev.Scoring = h.scoring
+// CompileGates returns the revision of the installed rules.
+func (h *Ruleset) CompileGates() *revision {
+	r := h.Rules
+	rev := &revision{
+		Until: fsm.Never, Starts: r.Starts, TeamStart: r.Clock.TeamStart, Gates: make([]gate, len(r.Clues)),
+	}
+	rev.Scoring = h.Scoring
 	for _, rule := range r.Routes {
 		if route := h.compileRoute(rule); len(route.Stops) > 0 {
 			rev.Routes = append(rev.Routes, route)
 		}
 	}
 	for i := range r.Clues {
-		g := gate{Clue: uint16(h.numbers[i]), Cond: h.numbered(r.Clues[i].Unlock)}
+		g := gate{Clue: uint16(h.Numbers[i]), Cond: h.numbered(r.Clues[i].Unlock)}
 		if route := rev.route(r.Clues[i].Round); route != nil {
 			g.Round = route.Round
 		}
@@ -101,9 +103,9 @@ func (h *ruleset) compileGates() *revision {
 }
 
 // numbered returns a copy of cond that names clues by number.
-func (h *ruleset) numbered(cond rules.Cond) rules.Cond {
+func (h *Ruleset) numbered(cond rules.Cond) rules.Cond {
 	if cond.Op.NamesClue() {
-		cond.Clue = uint16(h.numbers[cond.Clue])
+		cond.Clue = uint16(h.Numbers[cond.Clue])
 	}
 	cond.Of = slices.Clone(cond.Of)
 	for i := range cond.Of {
@@ -112,27 +114,27 @@ func (h *ruleset) numbered(cond rules.Cond) rules.Cond {
 	return cond
 }
 
-func (h *ruleset) compileRoute(rule rules.Route) route {
+func (h *Ruleset) compileRoute(rule rules.Route) route {
 	rule.Round = strings.Clone(rule.Round) // a past revision must not retain the decoded rules
 	r := route{Route: rule}
-	var finish []stop
-	for i := range h.rules.Clues {
-		c := &h.rules.Clues[i]
-		n := uint16(h.numbers[i])
-		if c.Round == rule.Round && c.ID == h.rules.Finish {
-			finish = []stop{{n, c.Closes}}
+	var finish []Stop
+	for i := range h.Rules.Clues {
+		c := &h.Rules.Clues[i]
+		n := uint16(h.Numbers[i])
+		if c.Round == rule.Round && c.ID == h.Rules.Finish {
+			finish = []Stop{{n, c.Closes}}
 			r.Finish = true
 		} else if c.Round == rule.Round {
-			r.Stops = append(r.Stops, stop{n, c.Closes})
+			r.Stops = append(r.Stops, Stop{n, c.Closes})
 		}
 	}
 	r.Stops = append(r.Stops, finish...)
 	return r
 }
 
-// replacedBy returns the part of rev that next changes at the given time. A clue that
+// ReplacedBy returns the part of rev that next changes at the given time. A clue that
 // next adds gets a gate that never opens, so it is not unlocked before that time.
-func (rev *revision) replacedBy(next *revision, now fsm.Time) revision {
+func (rev *revision) ReplacedBy(next *revision, now fsm.Time) revision {
 	past := revision{Until: now, Starts: rev.Starts, TeamStart: rev.TeamStart}
 	rescheduled := rev.Starts != next.Starts || rev.TeamStart != next.TeamStart
 	rescored := !reflect.DeepEqual(rev.Scoring, next.Scoring)
@@ -168,38 +170,12 @@ func (rev *revision) replacedBy(next *revision, now fsm.Time) revision {
 	return past
 }
 
-// installGates makes the installed rules the current revision, and retains the gates
-// that they replace. previous is nil for a new or restored hunt. The cost does not
-// depend on the number of teams.
-func (h *hunt) installGates(previous *rules.Hunt, now fsm.Time) {
-	current := h.compileGates()
-	past := h.durable.Revisions
-	switch {
-	case previous == nil:
-	case previous.State == rules.Draft || h.teams.Len() == 0: // no team has seen a clue
-		past = nil
-	default:
-		if replaced := h.gates.current.replacedBy(current, now); len(replaced.Gates) > 0 {
-			past = newestRevisions(append(slices.Clip(past), replaced))
-		}
-	}
-	if previous != nil && h.rules.Starts > now { // the hunt was postponed, so no past gate has opened
-		past = slices.Clone(past)
-		for i := range past {
-			past[i].Starts = h.rules.Starts
-			past[i].Scoring.Starts = h.rules.Starts
-		}
-	}
-	h.durable.Revisions = past
-	h.gates = indexGates(past, current, len(h.durable.Dict))
-}
-
-// newestRevisions returns the longest suffix that is within the limits.
-func newestRevisions(all []revision) []revision {
+// NewestRevisions returns the longest suffix that is within the limits.
+func NewestRevisions(all []revision) []revision {
 	size := len(wire.Marshal(&all[len(all)-1]))
 	for i := len(all) - 2; i >= 0; i-- {
 		size += len(wire.Marshal(&all[i]))
-		if size > maxRevisionBytes || len(all)-i > maxRevisions {
+		if size > MaxRevisionBytes || len(all)-i > MaxRevisions {
 			return slices.Clone(all[i+1:])
 		}
 	}
@@ -208,7 +184,7 @@ func newestRevisions(all []revision) []revision {
 
 // gateIndex holds the past and current gates of a hunt, by clue number.
 type gateIndex struct {
-	current *revision
+	Current *revision
 	history [][]gateRef // the gates of each clue, oldest first
 	anchors []uint16    // the clues that a SinceUnlock condition names, sorted
 
@@ -224,8 +200,8 @@ type gateRef struct {
 	route    *route // nil if the clue is on none
 }
 
-func indexGates(past []revision, current *revision, clues int) gateIndex {
-	x := gateIndex{current: current, history: make([][]gateRef, clues), dependents: make([][]uint16, clues)}
+func IndexGates(past []revision, current *revision, clues int) gateIndex {
+	x := gateIndex{Current: current, history: make([][]gateRef, clues), dependents: make([][]uint16, clues)}
 	for i := range past {
 		x.add(&past[i])
 	}

@@ -1,4 +1,4 @@
-package game
+package state
 
 import (
 	"cmp"
@@ -14,17 +14,17 @@ import (
 // route is a RouteRule with the clues of its round.
 type route struct {
 	rules.Route `cbor:"1,keyasint,omitempty"`
-	Stops       []stop `cbor:"2,keyasint,omitempty"` // in the order of the rules, except for the finish clue
+	Stops       []Stop `cbor:"2,keyasint,omitempty"` // in the order of the rules, except for the finish clue
 	Finish      bool   `cbor:"3,keyasint,omitempty"` // the last stop is the finish clue
 }
 
-type stop struct {
+type Stop struct {
 	Clue   uint16   `cbor:"1,keyasint,omitempty"` // number
 	Closes fsm.Time `cbor:"2,keyasint,omitempty"` // zero if the clue never closes
 }
 
 // stations returns the stops other than the finish clue.
-func (r *route) stations() []stop {
+func (r *route) stations() []Stop {
 	if r.Finish {
 		return r.Stops[:len(r.Stops)-1]
 	}
@@ -32,10 +32,10 @@ func (r *route) stations() []stop {
 }
 
 // releaseTimes returns when the route releases each clue to t, by clue number.
-func (r *route) releaseTimes(h *ruleset, t *team) map[uint16]fsm.Time {
+func (r *route) releaseTimes(h *Ruleset, t *Team) map[uint16]fsm.Time {
 	times := make(map[uint16]fsm.Time, len(r.Stops))
 	passed := make([]fsm.Time, 0, len(r.Stops)) // when the earlier stops ceased to be pending, sorted
-	for i, s := range r.order(h, t) {
+	for i, s := range r.Order(h, t) {
 		open := r.Open
 		if r.Finish && i == len(r.Stops)-1 {
 			open = 1
@@ -43,19 +43,19 @@ func (r *route) releaseTimes(h *ruleset, t *team) map[uint16]fsm.Time {
 		if i >= open {
 			times[s.Clue] = passed[i-open]
 		}
-		at := min(t.progress(uint32(s.Clue)).doneAt(), cmp.Or(s.Closes, never))
+		at := min(t.Progress(uint32(s.Clue)).doneAt(), cmp.Or(s.Closes, fsm.Never))
 		j, _ := slices.BinarySearch(passed, at)
 		passed = slices.Insert(passed, j, at)
 	}
 	return times
 }
 
-// order returns the stops in t's order.
+// Order returns the stops in t's order.
 //
 // A spread order is a row of a design over the stations that the route had when t
 // registered. A station that was added later takes a place that depends on no other
 // addition or removal, so an edit never changes the relative order of two stations.
-func (r *route) order(h *ruleset, t *team) []stop {
+func (r *route) Order(h *Ruleset, t *Team) []Stop {
 	if !r.Spread {
 		return r.Stops
 	}
@@ -63,27 +63,27 @@ func (r *route) order(h *ruleset, t *team) []stop {
 	original := r.atRegistration(h, t).stations()
 	// The upper half of a key is 2i+1 for step i of the design, and 2i for the gap before it.
 	keys := make(map[uint16]uint64, len(r.Stops))
-	for step, i := range williams(len(original), row) {
+	for step, i := range Williams(len(original), row) {
 		keys[original[i].Clue] = uint64(2*step+1) << 32
 	}
 	for _, s := range r.stations() {
 		if _, ok := keys[s.Clue]; !ok {
 			// Clue numbers differ between partitions, but ids do not.
-			hash := xxhash.Sum64(fmt.Appendf(nil, "%s %d", h.clueID(uint32(s.Clue)), row))
+			hash := xxhash.Sum64(fmt.Appendf(nil, "%s %d", h.ClueID(uint32(s.Clue)), row))
 			keys[s.Clue] = hash%uint64(len(original)+1)*2<<32 | hash>>32
 		}
 	}
 	order := slices.Clone(r.Stops)
-	slices.SortFunc(order[:len(r.stations())], func(a, b stop) int {
+	slices.SortFunc(order[:len(r.stations())], func(a, b Stop) int {
 		return cmp.Or(cmp.Compare(keys[a.Clue], keys[b.Clue]), cmp.Compare(a.Clue, b.Clue))
 	})
 	return order
 }
 
 // atRegistration returns the first spread version of r that applied to t.
-func (r *route) atRegistration(h *ruleset, t *team) *route {
-	for i := range h.durable.Revisions {
-		if rev := &h.durable.Revisions[i]; rev.Until >= max(t.created, t.resetAt) {
+func (r *route) atRegistration(h *Ruleset, t *Team) *route {
+	for i := range h.Durable.Revisions {
+		if rev := &h.Durable.Revisions[i]; rev.Until >= max(t.Created, t.ResetAt) {
 			if past := rev.route(r.Round); past != nil && past.Spread {
 				return past
 			}
@@ -93,14 +93,14 @@ func (r *route) atRegistration(h *ruleset, t *team) *route {
 }
 
 // designRow returns the row of the design that gives the team's spread orders.
-func (t *team) designRow() uint32 {
-	if t.position > 0 {
-		return t.position - 1
+func (t *Team) designRow() uint32 {
+	if t.Position > 0 {
+		return t.Position - 1
 	}
-	return uint32(xxhash.Sum64String(string(t.id)))
+	return uint32(xxhash.Sum64String(string(t.ID)))
 }
 
-// williams returns one row of a sequence of Williams designs: an order of 0..n-1.
+// Williams returns one row of a sequence of Williams designs: an order of 0..n-1.
 //
 // Each block of n rows is a Latin square, so its teams are at different stations at every
 // step. Row r visits r + u*(0, 1, -1, 2, -2, ...) modulo n, where u is coprime to n. For
@@ -110,7 +110,7 @@ func (t *team) designRow() uint32 {
 //
 // E. J. Williams, "Experimental designs balanced for the estimation of residual effects
 // of treatments", Australian Journal of Scientific Research A 2 (1949).
-func williams(n int, row uint32) []int {
+func Williams(n int, row uint32) []int {
 	if n == 0 {
 		return nil
 	}

@@ -1,0 +1,252 @@
+package game
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+
+	"cairn/fsm"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+func init() {
+	registerCommand[ImportTeam](commandKind{number: 34, optionalKey: true, optionalTeam: true})
+}
+
+// ImportTeam appends recorded events to a team's journal, without judging them; its result is a
+// Rewritten. The first record creates the team. Records that the journal already has are skipped, so
+// the command needs no key, and it is a Conflict if the journal has others in their place.
+//
+// The records are untrusted. They are Invalid unless their fields are in range, commands could have
+// produced them (see checkImported), and a scratch copy of the hunt can fold the whole journal.
+type ImportTeam struct {
+	partition.Envelope `cbor:"-"`
+	rewriting          `cbor:"-"`
+	Excerpt            `cbor:"1,keyasint,omitempty"`
+	JoinCode           joincode.Sealed `cbor:"2,keyasint,omitempty"` // for the records that issue one
+}
+
+func (cmd *ImportTeam) validate() *fsm.Error {
+	if !fsm.ValidID(string(cmd.Team)) {
+		return fsm.Errorf(fsm.Invalid, "%.64q is not a valid team id", cmd.Team)
+	}
+	if len(cmd.Clues) > rules.MaxClueIDs || len(cmd.Records) > partition.MaxRecords {
+		return fsm.Errorf(fsm.Invalid, "the import has too many clues or events")
+	}
+	for _, clue := range cmd.Clues {
+		if !fsm.ValidID(string(clue.ID)) || clue.Points < 0 || clue.Points > rules.MaxPoints {
+			return fsm.Errorf(fsm.Invalid, "the id or the points of clue %.64q are not valid", clue.ID)
+		}
+	}
+	return cmd.JoinCode.Validate()
+}
+
+func (cmd *ImportTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	existing := cmp.Or(deref(t).Journal, new(partition.Journal))
+	fresh, err := cmd.newRecords(existing)
+	if err != nil || len(fresh) == 0 {
+		return record{}, err
+	}
+	w := &rewrite{changed: len(fresh)}
+	if w.rules, err = withClues(&h.Ruleset, cmd.Clues); err != nil {
+		return record{}, err
+	}
+	scratch := emptyHunt()
+	scratch.Ruleset = *cmp.Or(w.rules, &h.Ruleset)
+	for i := range existing.Len() + len(fresh) {
+		var stored partition.Record
+		if i < existing.Len() {
+			stored = existing.At(i)
+		} else {
+			t, _ := scratch.Teams.Get(cmd.Team)
+			stored, err = cmd.encode(h, &scratch.Ruleset, t, &fresh[i-existing.Len()], now)
+		}
+		if err == nil {
+			err = w.keep(stored)
+		}
+		if err != nil {
+			return record{}, fsm.Errorf(err.Kind, "event %d of team %s: %s", i+1, cmd.Team, err.Msg)
+		}
+		if err := scratch.fold(now, cmd.Team, &w.journal, true); err != nil {
+			return record{}, fsm.Errorf(fsm.Invalid, "event %d of team %s: %v", i+1, cmd.Team, err)
+		}
+	}
+	w.growth = scratch.teamsMemory - deref(t).Memory + scratch.RulesMemory - h.RulesMemory
+	return record{rewrite: w}, w.journal.Validate()
+}
+
+// newRecords returns the records that follow the team's journal.
+func (cmd *ImportTeam) newRecords(j *partition.Journal) ([]ExcerptRecord, *fsm.Error) {
+	if int64(cmd.Offset) > int64(j.Len()) {
+		return nil, fsm.Errorf(fsm.Conflict, "team %s was deleted or reset during the import; repeat it", cmd.Team)
+	}
+	known := min(j.Len()-int(cmd.Offset), len(cmd.Records))
+	for i, r := range cmd.Records[:known] {
+		stored := j.At(int(cmd.Offset) + i)
+		if !bytes.Equal(stored.Key, []byte(r.Key)) || mustDecode(stored).at != r.At {
+			return nil, fsm.Errorf(fsm.Conflict,
+				"team %s exists with other events; delete it, or import into a new hunt", cmd.Team)
+		}
+	}
+	return cmd.Records[known:], nil
+}
+
+// encode validates a record, and returns it as the given rules store it.
+func (cmd *ImportTeam) encode(
+	h *hunt, rules *state.Ruleset, t *state.Team, r *ExcerptRecord, now fsm.Time,
+) (partition.Record, *fsm.Error) {
+	kind, err := r.kind()
+	if err != nil {
+		return partition.Record{}, err
+	}
+	rec := record{at: r.At, score: r.Score}
+	renumber := field.Walker{ClueID: cmd.clueID, Number: func(id fsm.ClueID) uint32 { return rules.Number[id] }}
+	for _, e := range r.Events {
+		if err := walkEvent(&renumber, e.event); err != nil {
+			return partition.Record{}, err
+		}
+		if solve, ok := e.event.(*solved); r.At <= 0 || ok && solve.age >= r.At {
+			return partition.Record{}, fsm.Errorf(fsm.Invalid, "the time must be after 1970")
+		}
+		if local, ok := e.event.(localEvent); ok {
+			local.attach(h, t, cmd, now)
+		}
+		rec.events = append(rec.events, e.event)
+	}
+	if err := checkImported(t, &rec); err != nil {
+		return partition.Record{}, err
+	}
+	return partition.Record{Kind: kind, Key: []byte(r.Key), Data: marshal(&rec)}, nil
+}
+
+// kind returns the kind of the command that produces r's events. A retry is answered from the record
+// of its kind, so the kind must not be taken from the archive.
+func (r *ExcerptRecord) kind() (kind partition.Kind, _ *fsm.Error) {
+	if len(r.Events) == 0 || len(r.Events) > MaxRecordEvents {
+		return 0, fsm.Errorf(fsm.Invalid, "a line must have 1 to %d events", MaxRecordEvents)
+	}
+	for i, e := range r.Events {
+		if e.event == nil {
+			return 0, fsm.Errorf(fsm.Invalid, "an event of the line is empty")
+		}
+		row := kindOfEvent(e.event)
+		switch {
+		case row.name == "" || (row.command != nil) != (i == 0):
+			return 0, fsm.Errorf(fsm.Invalid, "the events of the line are not in a possible order")
+		case i == 0:
+			kind = kindOf(row.command).number
+		}
+	}
+	return kind, nil
+}
+
+// withClues returns a copy of h whose dictionary also has the removed clues of an excerpt, or nil if
+// it has them all. Imports may fill only half of the dictionary, so that they cannot prevent edits.
+func withClues(h *state.Ruleset, clues []ExcerptClue) (*state.Ruleset, *fsm.Error) {
+	var missing []ExcerptClue
+	for _, clue := range clues {
+		if _, known := h.Number[clue.ID]; !known && !clue.Removed {
+			return nil, fsm.Errorf(fsm.Conflict, "the hunt has no clue %s; create it from the same archive", clue.ID)
+		} else if !known {
+			missing = append(missing, clue)
+		}
+	}
+	if len(missing) == 0 {
+		return nil, nil
+	}
+	if len(h.Durable.Dict)+len(missing) > rules.MaxClueIDs/2 {
+		return nil, fsm.Errorf(fsm.TooLarge, "the events name more than %d clues", rules.MaxClueIDs/2)
+	}
+	next := *h
+	next.Durable.Dict = slices.Clone(h.Durable.Dict)
+	next.Durable.Kept = slices.Clone(h.Durable.Kept)
+	next.Number = map[fsm.ClueID]uint32{}
+	for n, id := range h.Durable.Dict {
+		next.Number[id] = uint32(n)
+	}
+	for _, clue := range missing {
+		if _, repeated := next.Number[clue.ID]; !repeated {
+			id := fsm.ClueID(strings.Clone(string(clue.ID)))
+			next.Number[id] = uint32(len(next.Durable.Dict))
+			next.Durable.Dict = append(next.Durable.Dict, id)
+			next.Durable.Kept = append(next.Durable.Kept, clue.Points)
+		}
+	}
+	next.IndexRules()
+	next.RulesMemory = state.EstimateRules(next.Rules, &next.Durable)
+	next.Gates = state.IndexGates(next.Durable.Revisions, next.CompileGates(), len(next.Durable.Dict))
+	return &next, nil
+}
+
+// checkImported returns an error unless a command could have appended rec to t's journal under some
+// version of the rules. It repeats what the decide methods guarantee and Fold relies on: the limits of
+// a team, and the consequences that an event can have. t is nil for the first record.
+func checkImported(t *state.Team, rec *record) *fsm.Error {
+	if t == nil {
+		t = new(state.Team) // Fold requires a registration
+		if _, registers := rec.events[0].(*registered); !registers {
+			return impossible("the first event must register the team")
+		}
+	}
+	if err := t.CheckWork(); err != nil {
+		return err
+	}
+	c, err := consequencesOf(t, rec)
+	if err != nil {
+		return err
+	}
+	if e, ok := rec.events[0].(checkedEvent); ok {
+		return e.checkImported(t, c)
+	}
+	return c.requireNone()
+}
+
+func impossible(why string) *fsm.Error { return fsm.Errorf(fsm.Invalid, "%s", why) }
+
+func tooMany(limit int, what string) *fsm.Error {
+	return fsm.Errorf(fsm.TooLarge, "a team can have at most %d %s", limit, what)
+}
+
+// consequences are the events that follow the first of a record. Either may be nil.
+type consequences struct {
+	unsolve *unsolved
+	solve   *solved
+}
+
+func consequencesOf(t *state.Team, rec *record) (consequences, *fsm.Error) {
+	c := consequences{find[*unsolved](rec), find[*solved](rec)}
+	rest := rec.events[1:]
+	if len(rest) > 2 || len(rest) == 2 && (rest[0] != event(c.unsolve) || rest[1] != event(c.solve)) {
+		return c, impossible("a line can revoke one solve, and then add one")
+	}
+	if c.solve == nil || c.solve.adjustment == 0 || find[*adjusted](rec) != nil {
+		return c, nil
+	}
+	if a := t.Adjustment(c.solve.adjustment); a == nil || a.Kind != view.AdjustSolve || a.Clue != c.solve.clue {
+		return c, impossible("the solve names an adjustment that did not grant it")
+	}
+	return c, nil
+}
+
+// require returns an error unless c has exactly the given events, for a clue.
+func (c consequences) require(clue uint32, unsolve, solve bool) *fsm.Error {
+	if unsolve != (c.unsolve != nil) || solve != (c.solve != nil) {
+		return impossible("the events solved and unsolved do not match the first event of the line")
+	}
+	return c.requireClue(clue)
+}
+
+func (c consequences) requireNone() *fsm.Error { return c.require(state.NoClue, false, false) }
+
+func (c consequences) requireClue(clue uint32) *fsm.Error {
+	if c.unsolve != nil && c.unsolve.clue != clue || c.solve != nil && c.solve.clue != clue {
+		return impossible("the events of the line name different clues")
+	}
+	return nil
+}

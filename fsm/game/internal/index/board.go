@@ -1,0 +1,163 @@
+package index
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/tidwall/btree"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+)
+
+type board = btree.BTreeG[view.Place]
+
+// newBoard returns a tree with small nodes, because each solve shifts the rows of two of them.
+func newBoard() *board {
+	return btree.NewBTreeGOptions(view.Place.Less, btree.Options{NoLocks: true, Degree: 8})
+}
+
+// boards holds the overall leaderboard, and one per division that has rows.
+type boards struct {
+	unlisted  bool // the rows are the competing teams that are not listed
+	All       *board
+	Divisions btree.Map[string, *board]
+}
+
+func (b *boards) holds(s state.Standing) bool { return s.Competes && s.Listed != b.unlisted }
+
+func (b *boards) move(before, after state.Standing) {
+	if b.holds(before) {
+		b.All.Delete(before.Place)
+		if d, ok := b.Divisions.Get(before.Division); ok {
+			d.Delete(before.Place)
+			if d.Len() == 0 {
+				b.Divisions.Delete(before.Division)
+			}
+		}
+	}
+	if !b.holds(after) {
+		return
+	}
+	b.All.Set(after.Place)
+	if after.Division != "" {
+		d, ok := b.Divisions.Get(after.Division)
+		if !ok {
+			d = newBoard()
+			b.Divisions.Set(after.Division, d)
+		}
+		d.Set(after.Place)
+	}
+}
+
+// of returns the overall leaderboard for "", and nil for an empty division.
+func (b *boards) of(division string) *board {
+	if division == "" {
+		return b.All
+	}
+	d, _ := b.Divisions.Get(division)
+	return d
+}
+
+// names returns the first MaxDivisions divisions.
+func (b *boards) names() (names []string) {
+	b.Divisions.Scan(func(name string, _ *board) bool {
+		names = append(names, name)
+		return len(names) < view.MaxDivisions
+	})
+	return names
+}
+
+// countUntil returns the position of the first row that satisfies the monotonic
+// predicate past.
+func countUntil(b *board, past func(view.Place) bool) int {
+	return sort.Search(b.Len(), func(i int) bool {
+		row, _ := b.GetAt(i)
+		return past(row)
+	})
+}
+
+// Better counts the rows whose key is strictly better.
+func Better(b *board, key view.RankKey) int {
+	return countUntil(b, func(row view.Place) bool { return !row.Key.Less(key) })
+}
+
+// pageBuilder builds a page from a scan of teams.
+type pageBuilder struct{ view.Page }
+
+// observe adds a team to the page's AsOf and Divisions.
+func (b *pageBuilder) observe(t *state.Team, s state.Standing) {
+	if !s.Competes {
+		return
+	}
+	b.AsOf = max(b.AsOf, t.ChangedAt)
+	if i, known := slices.BinarySearch(b.Divisions, s.Division); !known && s.Division != "" && i < view.MaxDivisions {
+		b.Divisions = slices.Insert(b.Divisions[:min(len(b.Divisions), view.MaxDivisions-1)], i, s.Division)
+	}
+}
+
+// Move updates the leaderboards after a change of a team.
+func (h *Hunt) Move(before, after state.Standing) {
+	if before != after {
+		h.Boards.move(before, after)
+		h.Unlisted.move(before, after)
+	}
+}
+
+func (h *Hunt) Page(from *boards, division string, after *view.Place, limit int) view.Page {
+	p := view.Page{AsOf: h.Tally.Newest, Version: h.Version}
+	p.Divisions = view.FirstDivisions(append(h.Boards.names(), h.Unlisted.names()...))
+	b := from.of(division)
+	if b == nil {
+		return p
+	}
+	p.Total = b.Len()
+	if after != nil {
+		p.Better = Better(b, after.Key)
+		p.Before = countUntil(b, func(row view.Place) bool { return after.Less(row) })
+	}
+	first, ok := b.GetAt(p.Before)
+	if !ok || limit <= 0 {
+		return p
+	}
+	p.Rows = make([]view.Row, 0, min(limit, p.Total-p.Before))
+	b.Ascend(first, func(row view.Place) bool {
+		t, _ := h.Teams.Get(row.Team)
+		p.Rows = append(p.Rows, state.NewRow(&h.Ruleset, t, row))
+		return len(p.Rows) < limit
+	})
+	return p
+}
+
+// ScanBoard evaluates q. v may be nil.
+func (h *Hunt) ScanBoard(q view.ScanBoard, v *Valuer) view.BoardScan {
+	var page pageBuilder
+	page.Version = h.Version
+	var next fsm.TeamID
+	if v == nil {
+		page.AsOf = h.Tally.Newest
+	}
+	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
+		if id == q.After {
+			return true
+		}
+		var s state.Standing
+		if v == nil {
+			s = h.Standing(t)
+		} else {
+			t, s = v.visible(t)
+		}
+		page.observe(t, s)
+		if s.Listed || s.Competes && q.Unlisted {
+			page.Rows = append(page.Rows, state.NewRow(&h.Ruleset, t, s.Place))
+			page.Total++
+		}
+		q.Limit--
+		if q.Limit <= 0 {
+			next = id
+		}
+		return next == ""
+	})
+	return view.BoardScan{Page: page.Page, Next: next}
+}

@@ -1,0 +1,63 @@
+package index
+
+import (
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+)
+
+// feedHead is the newest submission of a team that a query has yet to examine. While Seq is
+// WholeTeam, At is only an upper bound: reading a journal is deferred until the team's turn.
+type feedHead struct {
+	view.FeedPosition
+	T *state.Team
+}
+
+// FeedHeads is a binary heap with the newest head first.
+type FeedHeads []feedHead
+
+// Add appends a team, unless it cannot have a selected submission.
+func (hs *FeedHeads) Add(t *state.Team, f *view.FeedFilter) {
+	if t.Submissions() > 0 && t.LastEvent >= f.Since && (f.Verdict == nil || t.Verdicts[*f.Verdict] > 0) {
+		*hs = append(*hs, feedHead{view.FeedPosition{At: t.LastEvent, Team: t.ID, Seq: view.WholeTeam}, t})
+	}
+}
+
+// Next removes and returns the newest submission.
+func (hs *FeedHeads) Next(f *view.FeedFilter) (feedHead, bool) {
+	for len(*hs) > 0 {
+		head := (*hs)[0]
+		t := head.T
+		below := head.Seq - 1
+		if head.Seq == view.WholeTeam {
+			below = t.RecordsBefore(f.Before)
+		}
+		if seq := t.LastSubmission(below); seq != 0 && t.RecordTime(seq) >= f.Since {
+			(*hs)[0].At = t.RecordTime(seq)
+			(*hs)[0].Seq = seq
+		} else {
+			(*hs)[0] = (*hs)[len(*hs)-1]
+			*hs = (*hs)[:len(*hs)-1]
+		}
+		hs.Sink(0)
+		if head.Seq != view.WholeTeam {
+			return head, true
+		}
+	}
+	return feedHead{}, false
+}
+
+func (hs FeedHeads) Sink(i int) {
+	for {
+		newest := i
+		for child := 2*i + 1; child <= 2*i+2 && child < len(hs); child++ {
+			if hs[child].Compare(hs[newest].FeedPosition) > 0 {
+				newest = child
+			}
+		}
+		if newest == i {
+			return
+		}
+		hs[i], hs[newest] = hs[newest], hs[i]
+		i = newest
+	}
+}

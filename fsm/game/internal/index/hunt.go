@@ -1,0 +1,221 @@
+// Package index holds what a partition derives from all teams of a hunt, so that queries need not
+// visit them: leaderboards, statistics and the inbox.
+package index
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/tidwall/btree"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/rules"
+)
+
+// Hunt holds the teams of a hunt under its installed rules.
+//
+// Invariants, checked by Compare:
+//
+//  1. The leaderboards hold exactly the listed teams, each at its current rank key,
+//     and unlisted holds the other competing teams.
+//  2. The statistics equal a recount over the competing teams.
+//  3. The inbox has one entry for each item of each team, under its current state.
+type Hunt struct {
+	state.Ruleset
+	Teams     *btree.Map[fsm.TeamID, *state.Team]
+	Boards    boards
+	Unlisted  boards
+	Tally     tally
+	JoinCodes *btree.BTreeG[*state.Team]
+	Inbox     inbox
+	Claims    Claims // not derived, but stored; some may no longer be in effect
+}
+
+func (h *Hunt) SetJoinCode(t *state.Team, code joincode.Sealed) {
+	h.JoinCodes.Delete(t)
+	t.JoinCode = joincode.Sealed(strings.Clone(string(code)))
+	if code != "" {
+		h.JoinCodes.Set(t)
+	}
+}
+
+// Rescore derives all scores, statistics and leaderboards from the installed rules.
+func (h *Hunt) Rescore() {
+	h.Tally = newTally(&h.Ruleset)
+	h.Boards = boards{All: newBoard()}
+	h.Unlisted = boards{unlisted: true, All: newBoard()}
+	for t := range h.AllTeams() {
+		h.RescoreTeam(t, state.Standing{})
+	}
+}
+
+// rescoreFrom is rescore after the installed rules have replaced others. Most versions, such as a
+// pause or a corrected text, move few rows, so it keeps the leaderboards.
+func (h *Hunt) rescoreFrom(previous *state.Ruleset) {
+	if previous.Rules == nil || !slices.Equal(previous.Rules.Ranking, h.Rules.Ranking) {
+		h.Rescore()
+		return
+	}
+	h.Tally = newTally(&h.Ruleset)
+	for t := range h.AllTeams() {
+		h.RescoreTeam(t, previous.Standing(t))
+	}
+}
+
+// RescoreTeam values t's solves, adds t to the statistics, and moves its row from where it was.
+func (h *Hunt) RescoreTeam(t *state.Team, was state.Standing) {
+	h.Scoring.ValueSolves(t)
+	t.Totals = h.Scoring.Total(t, fsm.Never)
+	h.count(t)
+	h.Move(was, h.Standing(t))
+}
+
+// New returns a Hunt without rules or teams.
+func New() Hunt {
+	return Hunt{
+		Ruleset:   state.Ruleset{Number: map[fsm.ClueID]uint32{}},
+		Teams:     btree.NewMap[fsm.TeamID, *state.Team](0),
+		JoinCodes: newJoinIndex(),
+		Inbox:     newInbox(),
+	}
+}
+
+// SetRules installs a version of the rules, and scores every team under it.
+func (h *Hunt) SetRules(now fsm.Time, version uint64, compiled *rules.Hunt) *fsm.Error {
+	added, rejected := h.NewClues(compiled)
+	if rejected != nil {
+		return rejected
+	}
+	for _, id := range added {
+		id = fsm.ClueID(strings.Clone(string(id)))
+		h.Number[id] = uint32(len(h.Durable.Dict))
+		h.Durable.Dict = append(h.Durable.Dict, id)
+		h.Durable.Kept = append(h.Durable.Kept, 0)
+	}
+	before := h.Ruleset
+	if h.Rules != nil && h.Rules.State == rules.Draft && compiled.State != rules.Draft {
+		h.Durable.Opened = now
+	}
+	if compiled.State != rules.Closed {
+		h.Durable.Closed = 0
+	} else if h.Durable.Closed == 0 {
+		h.Durable.Closed = now
+	}
+	h.Version = version
+	h.Rules = compiled
+	h.IndexRules()
+	h.InstallGates(before.Rules, now)
+	h.RulesMemory = state.EstimateRules(compiled, &h.Durable)
+	h.rescoreFrom(&before)
+	return nil
+}
+
+// InstallGates makes the installed rules the current revision, and retains the gates
+// that they replace. previous is nil for a new or restored hunt. The cost does not
+// depend on the number of teams.
+func (h *Hunt) InstallGates(previous *rules.Hunt, now fsm.Time) {
+	current := h.CompileGates()
+	past := h.Durable.Revisions
+	switch {
+	case previous == nil:
+	case previous.State == rules.Draft || h.Teams.Len() == 0: // no team has seen a clue
+		past = nil
+	default:
+		if replaced := h.Gates.Current.ReplacedBy(current, now); len(replaced.Gates) > 0 {
+			past = state.NewestRevisions(append(slices.Clip(past), replaced))
+		}
+	}
+	if previous != nil && h.Rules.Starts > now { // the hunt was postponed, so no past gate has opened
+		past = slices.Clone(past)
+		for i := range past {
+			past[i].Starts = h.Rules.Starts
+			past[i].Scoring.Starts = h.Rules.Starts
+		}
+	}
+	h.Durable.Revisions = past
+	h.Gates = state.IndexGates(past, current, len(h.Durable.Dict))
+}
+
+// AllTeams yields the teams in the order of their ids, ready to be scored.
+func (h *Hunt) AllTeams() iter.Seq[*state.Team] {
+	teams := func(yield func(*state.Team) bool) {
+		h.Teams.Scan(func(_ fsm.TeamID, t *state.Team) bool { return yield(t) })
+	}
+	return prefetched(teams, func(group []*state.Team) (sum int) {
+		for _, t := range group { // a field of each cache line
+			sum += t.Clues.Len() + int(t.LastEvent) + int(t.Generation) + len(t.Division) + len(t.Charges) +
+				len(t.Corrections)
+		}
+		for _, t := range group {
+			rows := t.Clues.Rows
+			n := t.Clues.Len()
+			if n > 0 {
+				sum += int(rows[0].Clue) + int(rows[n/3].Clue) + int(rows[2*n/3].Clue) + int(rows[n-1].Clue)
+			}
+		}
+		return sum
+	})
+}
+
+// Remove deletes a team.
+func (h *Hunt) Remove(t *state.Team) {
+	h.Teams.Delete(t.ID)
+	h.Move(h.Standing(t), state.Standing{})
+	h.SetJoinCode(t, "")
+	h.Inbox.remove(t)
+	if t.Competes() {
+		h.CountTeam(t, -1)
+	}
+	if t.ChangedAt == h.Tally.Newest {
+		h.Tally.Newest = 0
+		h.Teams.Scan(func(_ fsm.TeamID, other *state.Team) bool {
+			h.Tally.Newest = max(h.Tally.Newest, other.ChangedAt)
+			return h.Tally.Newest < t.ChangedAt
+		})
+	}
+}
+
+// SetProgress stores p and updates the statistics.
+func (h *Hunt) SetProgress(t *state.Team, p state.Progress) {
+	if p.Clue == state.NoClue {
+		t.CodeStrikes = p.Strikes
+		t.LastCodeStrike = p.LastStrike
+		return
+	}
+	before := t.Clues.Get(p.Clue)
+	size := t.Clues.Size()
+	t.Clues.Set(p)
+	if t.Clues.Size() != size { // the later entries have moved
+		t.AddWork(size / state.BytesPerWork)
+	}
+	t.AddWork(p.Accepted.Len() / 4)
+	if t.Competes() {
+		h.countProgress(t, &before, &p)
+	}
+}
+
+// RescoreSolves values t's solves again, after a change of its start.
+func (h *Hunt) RescoreSolves(t *state.Team) {
+	if t.Unindexed || t.Clues.Len() == 0 {
+		return
+	}
+	if !t.Competes() {
+		h.Scoring.ValueSolves(t)
+		return
+	}
+	t.Unindexed = true // so that the search for the first solves skips it
+	h.CountTeam(t, -1)
+	t.Unindexed = false
+	h.Scoring.ValueSolves(t)
+	h.CountTeam(t, 1)
+}
+
+// newJoinIndex returns an index of teams by join code. The id is part of the key, so that the index
+// does not depend on the order of folding if codes collide.
+func newJoinIndex() *btree.BTreeG[*state.Team] {
+	less := func(a, b *state.Team) bool { return a.JoinCode < b.JoinCode || a.JoinCode == b.JoinCode && a.ID < b.ID }
+	return btree.NewBTreeGOptions(less, btree.Options{NoLocks: true})
+}

@@ -1,0 +1,98 @@
+package index
+
+import (
+	"slices"
+
+	"github.com/tidwall/btree"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+)
+
+// MoveTeams moves teams to child, which has the same rules. The indexes are divided in order, without
+// a search, and only the statistics are counted again.
+func (h *Hunt) MoveTeams(child *Hunt, moves func(fsm.TeamID) bool) {
+	h.Teams, child.Teams = SplitMap(h.Teams, moves)
+	h.JoinCodes, child.JoinCodes = splitTree(h.JoinCodes, newJoinIndex,
+		func(t *state.Team) fsm.TeamID { return t.ID }, moves)
+	h.Boards, child.Boards = h.Boards.split(moves)
+	h.Unlisted, child.Unlisted = h.Unlisted.split(moves)
+	h.Inbox, child.Inbox = h.Inbox.split(moves)
+	child.Claims = slices.DeleteFunc(slices.Clone(h.Claims), func(c Claim) bool { return !moves(c.Team) })
+	h.Claims = slices.DeleteFunc(h.Claims, func(c Claim) bool { return moves(c.Team) })
+	h.recount()
+	child.recount()
+}
+
+func SplitMap[V any](m *btree.Map[fsm.TeamID, V], moves func(fsm.TeamID) bool) (kept, moved *btree.Map[fsm.TeamID, V]) {
+	kept = new(btree.Map[fsm.TeamID, V])
+	moved = new(btree.Map[fsm.TeamID, V])
+	m.Scan(func(id fsm.TeamID, v V) bool {
+		if moves(id) {
+			moved.Load(id, v)
+		} else {
+			kept.Load(id, v)
+		}
+		return true
+	})
+	return kept, moved
+}
+
+func splitTree[T any](
+	tree *btree.BTreeG[T], empty func() *btree.BTreeG[T], team func(T) fsm.TeamID, moves func(fsm.TeamID) bool,
+) (kept, moved *btree.BTreeG[T]) {
+	kept = empty()
+	moved = empty()
+	loadIDs := func(group []T) (sum int) {
+		for _, item := range group {
+			if id := team(item); id != "" {
+				sum += int(id[0])
+			}
+		}
+		return sum
+	}
+	for item := range prefetched(tree.Scan, loadIDs) {
+		if moves(team(item)) {
+			moved.Load(item)
+		} else {
+			kept.Load(item)
+		}
+	}
+	return kept, moved
+}
+
+func (b *boards) split(moves func(fsm.TeamID) bool) (kept, moved boards) {
+	team := func(p view.Place) fsm.TeamID { return p.Team }
+	kept.unlisted = b.unlisted
+	moved.unlisted = b.unlisted
+	kept.All, moved.All = splitTree(b.All, newBoard, team, moves)
+	b.Divisions.Scan(func(name string, division *board) bool {
+		lower, upper := splitTree(division, newBoard, team, moves)
+		if lower.Len() > 0 {
+			kept.Divisions.Load(name, lower)
+		}
+		if upper.Len() > 0 {
+			moved.Divisions.Load(name, upper)
+		}
+		return true
+	})
+	return kept, moved
+}
+
+func (x *inbox) split(moves func(fsm.TeamID) bool) (kept, moved inbox) {
+	kept = newInbox()
+	moved = newInbox()
+	x.Keys.Scan(func(key view.ItemKey) bool {
+		half := &kept
+		if moves(key.Team) {
+			half = &moved
+		}
+		half.Keys.Load(key)
+		if !key.Closed {
+			half.Open[key.Kind]++
+		}
+		return true
+	})
+	return kept, moved
+}

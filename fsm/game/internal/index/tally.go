@@ -1,0 +1,191 @@
+package index
+
+import (
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+)
+
+// tally holds the statistics of the competing teams.
+type tally struct {
+	teams    int
+	Verdicts [view.Verdicts]int
+	clues    []clueTally // by clue number
+	Newest   fsm.Time    // the latest totals.changedAt of any team
+}
+
+type clueTally struct {
+	solved   int
+	ranked   int
+	attempts int
+	first    firstSolves
+}
+
+// add counts a team's progress, and reports whether that removed one of the first solves.
+func (c *clueTally) add(id fsm.TeamID, p *state.ProgressRow, attempts uint32, sign int) (lostFirst bool) {
+	c.attempts += sign * int(attempts)
+	if p.Solved {
+		c.solved += sign
+	}
+	if !p.Ranked {
+		return false
+	}
+	c.ranked += sign
+	if sign < 0 {
+		return c.first.remove(view.FirstSolve{At: p.SolvedAt, Team: id})
+	}
+	c.first.offer(view.FirstSolve{At: p.SolvedAt, Team: id})
+	return false
+}
+
+func newTally(h *state.Ruleset) tally {
+	clues := make([]clueTally, len(h.Durable.Dict))
+	for n := range clues {
+		clues[n].first.limit = 1
+	}
+	for i, n := range h.Numbers {
+		clues[n].first.limit = max(1, int(h.Rules.Clues[i].Bonuses))
+	}
+	return tally{clues: clues}
+}
+
+// firstSolves holds the earliest solves that it was offered, in order.
+type firstSolves struct {
+	solves []view.FirstSolve
+	limit  int
+}
+
+func (f *firstSolves) offer(s view.FirstSolve) {
+	if len(f.solves) == f.limit && s.Compare(f.solves[f.limit-1]) >= 0 {
+		return
+	}
+	if i, known := slices.BinarySearchFunc(f.solves, s, view.FirstSolve.Compare); !known {
+		f.solves = slices.Insert(f.solves[:min(len(f.solves), f.limit-1)], i, s)
+	}
+}
+
+// remove reports whether f held the solve.
+func (f *firstSolves) remove(s view.FirstSolve) bool {
+	i, known := slices.BinarySearchFunc(f.solves, s, view.FirstSolve.Compare)
+	if known {
+		// nil if empty, as after a restore
+		f.solves = append([]view.FirstSolve(nil), slices.Delete(f.solves, i, i+1)...)
+	}
+	return known
+}
+
+// recount derives the statistics from the teams.
+func (h *Hunt) recount() {
+	h.Tally = newTally(&h.Ruleset)
+	for t := range h.AllTeams() {
+		h.count(t)
+	}
+}
+
+// count adds a team, whether or not it competes, to new statistics.
+func (h *Hunt) count(t *state.Team) {
+	h.Tally.Newest = max(h.Tally.Newest, t.ChangedAt)
+	if t.Competes() {
+		h.CountTeam(t, 1)
+	}
+}
+
+// CountTeam adds (sign 1) or removes (sign -1) a team that has started or stopped
+// competing.
+func (h *Hunt) CountTeam(t *state.Team, sign int) {
+	h.Tally.teams += sign
+	for v, n := range t.Verdicts {
+		h.Tally.Verdicts[v] += sign * int(n)
+	}
+	var lost []uint32
+	for i := range t.Clues.Rows {
+		if row := &t.Clues.Rows[i]; h.Tally.clues[row.Clue].add(t.ID, row, t.Clues.Attempts(row), sign) {
+			lost = append(lost, uint32(row.Clue))
+		}
+	}
+	h.findFirstSolves(lost...)
+}
+
+// countProgress accounts for a change in the progress of a competing team.
+func (h *Hunt) countProgress(t *state.Team, before, after *state.Progress) {
+	c := &h.Tally.clues[after.Clue]
+	lost := c.add(t.ID, new(before.Row()), before.Attempts, -1)
+	c.add(t.ID, new(after.Row()), after.Attempts, 1)
+	if lost && !after.Ranked {
+		h.findFirstSolves(after.Clue)
+	}
+}
+
+// findFirstSolves scans all teams for clues, which are in ascending order.
+// Only an organizer's change can require it.
+func (h *Hunt) findFirstSolves(clues ...uint32) {
+	if len(clues) == 0 {
+		return
+	}
+	for t := range h.AllTeams() {
+		if !t.Competes() {
+			continue
+		}
+		state.CountSteps(1)
+		first, _ := t.Clues.Search(clues[0])
+		end, _ := t.Clues.Search(clues[len(clues)-1] + 1)
+		for _, row := range t.Clues.Rows[first:end] {
+			if _, wanted := slices.BinarySearch(clues, uint32(row.Clue)); wanted && row.Ranked {
+				h.Tally.clues[row.Clue].first.offer(view.FirstSolve{At: row.SolvedAt, Team: t.ID})
+			}
+		}
+	}
+}
+
+func (h *Hunt) Stats() view.Stats {
+	s := view.Stats{Registered: h.Teams.Len(), Teams: h.Tally.teams, Submissions: h.Tally.Verdicts}
+	for _, n := range h.Numbers {
+		s.Clues = append(s.Clues, h.clueStats(n))
+	}
+	for n, id := range h.Durable.Dict {
+		if _, present := h.Index[id]; !present {
+			if c := h.clueStats(uint32(n)); c.Solved > 0 || c.Attempts > 0 {
+				s.Clues = append(s.Clues, c)
+			}
+		}
+	}
+	return s
+}
+
+func (h *Hunt) clueStats(n uint32) view.ClueStats {
+	c := &h.Tally.clues[n]
+	s := view.ClueStats{ID: h.ClueID(n), Solved: c.solved, Ranked: c.ranked, Attempts: c.attempts}
+	if first := c.first.solves; len(first) > 0 {
+		s.FirstSolve = first[0].At
+		s.FirstTeam = first[0].Team
+	}
+	return s
+}
+
+// Solves returns the result of view.ListSolves.
+func (h *Hunt) Solves(cutoff fsm.Time) (out []view.ClueSolves) {
+	clues := h.Tally.clues
+	if cutoff != 0 {
+		clues = newTally(&h.Ruleset).clues
+		for t := range h.AllTeams() {
+			for i := range t.Clues.Rows {
+				if row := &t.Clues.Rows[i]; row.Counts(cutoff) && t.Competes() {
+					clues[row.Clue].add(t.ID, row, 0, 1)
+				}
+			}
+		}
+	}
+	for i, n := range h.Numbers {
+		c := &clues[n]
+		rule := &h.Rules.Clues[i]
+		if c.ranked > 0 {
+			first := c.first.solves[:min(len(c.first.solves), int(rule.Bonuses))]
+			out = append(out, view.ClueSolves{
+				ID: rule.ID, Count: c.ranked, First: append([]view.FirstSolve(nil), first...),
+			})
+		}
+	}
+	return out
+}

@@ -1,0 +1,153 @@
+package index
+
+import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+)
+
+// Valuer applies a Valuation to the teams of a hunt, for one query. A nil valuer applies none.
+type Valuer struct {
+	h       *Hunt
+	cutoff  fsm.Time // or never
+	values  []int64  // by clue number
+	bonuses map[fsm.TeamID]map[uint32]int64
+	scratch state.Team
+}
+
+// Valuer returns nil if valuation is nil.
+func (h *Hunt) Valuer(valuation *view.Valuation) *Valuer {
+	if valuation == nil {
+		return nil
+	}
+	v := &Valuer{
+		h: h, cutoff: cmp.Or(valuation.Cutoff, fsm.Never), values: slices.Clone(h.Scoring.Points),
+		bonuses: map[fsm.TeamID]map[uint32]int64{},
+	}
+	for _, c := range valuation.Clues {
+		n, known := h.Number[c.ID]
+		if !known { // the valuation is of a later version
+			continue
+		}
+		v.values[n] = c.Value
+		for _, b := range c.Bonuses {
+			if v.bonuses[b.Team] == nil {
+				v.bonuses[b.Team] = map[uint32]int64{}
+			}
+			v.bonuses[b.Team][n] = b.Points
+		}
+	}
+	return v
+}
+
+// Award returns what a team's solve is worth.
+func (v *Valuer) Award(id fsm.TeamID, p *state.Progress) int64 {
+	if v == nil || !p.Ranked {
+		return p.Award
+	}
+	return v.values[p.Clue] + v.bonuses[id][p.Clue]
+}
+
+// Value returns a copy of t that has only its solves and charges before a cutoff, at their
+// values. The next call overwrites it.
+func (v *Valuer) Value(t *state.Team, cutoff fsm.Time) *state.Team {
+	solves := v.scratch.Clues.Rows[:0]
+	bonuses := v.bonuses[t.ID]
+	for _, row := range t.Clues.Rows {
+		if !row.Counts(cutoff) {
+			continue
+		}
+		if row.Ranked {
+			row.Award = int32(v.values[row.Clue])
+			if bonuses != nil {
+				row.Award += int32(bonuses[uint32(row.Clue)])
+			}
+		}
+		solves = append(solves, row)
+	}
+	v.scratch = *t
+	c := &v.scratch
+	c.Clues.Rows = solves
+	c.Totals = v.h.Scoring.Total(c, cutoff)
+	if t.StartedAt >= cutoff {
+		c.StartsAt = 0
+	}
+	return c
+}
+
+// Public returns t as others see it.
+func (v *Valuer) Public(t *state.Team) *state.Team { return v.Value(t, v.cutoff) }
+
+// Revise changes the view of t to the valuation. The team's own totals include its events
+// after the cutoff, but its position is the one on the leaderboard.
+func (v *Valuer) Revise(shown *view.Team, t *state.Team) {
+	if v == nil {
+		return
+	}
+	own := v.Value(t, fsm.Never)
+	shown.Score = v.h.Score(own)
+	shown.LatePoints = own.Score - shown.Score
+	s := v.h.Standing(v.Public(t))
+	shown.Listed = s.Listed
+	shown.Rank = s.Place.Key
+}
+
+// visible returns the public form and the standing of a team. The standing is zero for a team
+// that registered after the cutoff, unless an import or an adjustment has it listed.
+func (v *Valuer) visible(t *state.Team) (*state.Team, state.Standing) {
+	if !t.Competes() {
+		return t, state.Standing{}
+	}
+	t = v.Public(t)
+	if s := v.h.Standing(t); s.Listed || t.Created < v.cutoff {
+		return t, s
+	}
+	return t, state.Standing{}
+}
+
+// Page is hunt.page without an index: it scans the teams and keeps the best rows.
+func (v *Valuer) Page(unlisted bool, division string, after *view.Place, limit int) view.Page {
+	var page pageBuilder
+	page.Version = v.h.Version
+	var worst *view.Place // a row that is not before it cannot be among the first limit
+	keepBest := func() {
+		slices.SortFunc(page.Rows, func(a, b view.Row) int { return a.Compare(b.Place) })
+		page.Rows = page.Rows[:min(limit, len(page.Rows))]
+	}
+	for t := range v.h.AllTeams() {
+		t, s := v.visible(t)
+		page.observe(t, s)
+		if !s.Competes || s.Listed == unlisted || division != "" && division != s.Division {
+			continue
+		}
+		page.Total++
+		switch {
+		case after != nil && !after.Less(s.Place):
+			page.Before++
+			if s.Place.Key.Less(after.Key) {
+				page.Better++
+			}
+		case limit > 0 && (worst == nil || s.Place.Less(*worst)):
+			page.Rows = append(page.Rows, state.NewRow(&v.h.Ruleset, t, s.Place))
+			if len(page.Rows) >= 2*limit {
+				keepBest()
+				worst = new(page.Rows[limit-1].Place)
+			}
+		}
+	}
+	keepBest()
+	return page.Page
+}
+
+// Better is Reader.Better under the valuation.
+func (v *Valuer) Better(p view.Place) (n int) {
+	for t := range v.h.AllTeams() {
+		if _, s := v.visible(t); s.Listed && t.ID != p.Team && s.Place.Key.Less(p.Key) {
+			n++
+		}
+	}
+	return n
+}

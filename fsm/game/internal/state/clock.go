@@ -1,0 +1,155 @@
+package state
+
+import (
+	"cmp"
+	"math"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+)
+
+// after returns when d of unpaused time has passed since from. It returns never if
+// from is never, or while a pause stops the timer; see estimate.
+func (h *Ruleset) after(from fsm.Time, d time.Duration) fsm.Time { return h.Rules.Pauses.Add(from, d) }
+
+// Estimate is like after, but assumes that a pause in progress ends now. It gives
+// the time to show to a team.
+func (h *Ruleset) Estimate(from fsm.Time, d time.Duration, now fsm.Time) fsm.Time {
+	return h.Rules.Pauses.End(now).Add(from, d)
+}
+
+// Start returns when t's clock starts, which may be in the future, or never if the
+// team has yet to start it. The team sees no clue before that time.
+func (h *Ruleset) Start(t *Team) fsm.Time {
+	return h.startUnder(t, h.Rules.Starts, h.Rules.Clock.TeamStart)
+}
+
+// startUnder is start for the given Rules.Starts and ClockRule.TeamStart.
+func (h *Ruleset) startUnder(t *Team, starts fsm.Time, teamStart bool) fsm.Time {
+	switch {
+	case t.StartsAt != 0:
+		return t.StartsAt
+	case teamStart:
+		return fsm.Never
+	case starts != 0 && t.Kind != view.Test:
+		return starts
+	}
+	return t.Admitted(h)
+}
+
+// Admitted returns when t was registered or last reset, or when the hunt left draft if that is later.
+func (t *Team) Admitted(h *Ruleset) fsm.Time {
+	return max(t.Created, t.ResetAt, cmp.Or(t.Opened, h.Durable.Opened))
+}
+
+// firstPlay returns when t could first play. It is later than start for a team that
+// registered late, and for a hunt that was a draft until then.
+func (h *Ruleset) firstPlay(t *Team) fsm.Time { return max(h.Start(t), t.Admitted(h)) }
+
+// Duration converts microseconds to a Duration, saturating at about 292 years. A sum
+// of time penalties can exceed that, so sums are kept in microseconds.
+func Duration(us fsm.Time) time.Duration {
+	const limit = math.MaxInt64 / fsm.Time(time.Microsecond)
+	return time.Duration(min(max(us, -limit), limit)) * time.Microsecond
+}
+
+// notBefore returns the time before which t may not play, or 0. Unlike start it does
+// not depend on when the team was registered, so that an import may predate that.
+func (h *Ruleset) notBefore(t *Team) fsm.Time {
+	if t.StartsAt != 0 || t.Kind == view.Test {
+		return t.StartsAt
+	}
+	return h.Rules.Starts
+}
+
+// timeLimit returns the unpaused time that t may play, or 0 if it is unlimited. The
+// hunt's limit does not apply to a test team without a start of its own, whose time
+// would otherwise run out some hours after its registration.
+func (h *Ruleset) timeLimit(t *Team) time.Duration {
+	if t.TimeLimit != 0 || t.Kind == view.Test && t.StartsAt == 0 {
+		return t.TimeLimit
+	}
+	return h.Rules.Clock.Limit
+}
+
+// limitAt returns when t reaches its time limit, or never.
+func (h *Ruleset) limitAt(t *Team) fsm.Time {
+	if limit := h.timeLimit(t); limit != 0 {
+		return h.after(h.Start(t), limit)
+	}
+	return fsm.Never
+}
+
+// finish returns t's progress on the finish clue, which is unsolved if there is none.
+func (h *Ruleset) finish(t *Team) Progress {
+	if h.finishClue == NoClue {
+		return Progress{}
+	}
+	return t.Progress(h.finishClue)
+}
+
+// finishedPlay reports whether t has ended its play by finishing.
+func (h *Ruleset) finishedPlay(t *Team) bool { return h.Rules.Clock.Enabled && h.finish(t).Solved }
+
+// elapsed returns the microseconds of unpaused time from t's start to its finish, plus
+// its time penalties. It is 0 if the team has not finished.
+func (h *Ruleset) elapsed(t *Team) fsm.Time {
+	finish := h.finish(t)
+	start := h.Start(t)
+	if !finish.Solved {
+		return 0
+	}
+	if start == fsm.Never { // an organizer granted the finish, or cleared the start
+		start = max(t.Created, t.ResetAt)
+	}
+	return h.Rules.Pauses.Between(start, finish.SolvedAt) + t.penalty
+}
+
+func (h *Ruleset) clock(t *Team, now fsm.Time) *view.Clock {
+	r := h.Rules
+	k := &view.Clock{State: h.clockState(t, now), Finished: h.finish(t).Solved}
+	deadline := fsm.Never
+	if r.Ends != 0 && !(r.Unranked && r.Ended(now)) {
+		deadline = r.Ends
+	}
+	if start := h.Start(t); start != fsm.Never && (k.State != view.ClockWaiting || h.notBefore(t) != 0) {
+		k.Start = start
+		if limit := h.timeLimit(t); limit != 0 {
+			deadline = min(deadline, h.Estimate(start, limit, now))
+		}
+	}
+	if deadline != fsm.Never {
+		k.Deadline = deadline
+		if k.State == view.ClockPaused {
+			k.Remaining = Duration(max(deadline-now, 0))
+		}
+	}
+	return k
+}
+
+func (h *Ruleset) clockState(t *Team, now fsm.Time) view.ClockState {
+	started := h.Start(t) != fsm.Never
+	expired := now >= h.limitAt(t)
+	switch r := h.Rules; {
+	case r.State == rules.Draft:
+		return view.ClockWaiting
+	case h.finishedPlay(t):
+		return view.ClockFinished
+	case r.Over(now) || expired && r.Clock.LatePer == 0:
+		return view.ClockOver
+	case now < h.notBefore(t) || !started && r.State == rules.Paused:
+		return view.ClockWaiting
+	case !started:
+		return view.ClockReady
+	case r.State == rules.Paused:
+		return view.ClockPaused
+	case expired:
+		return view.ClockLate
+	}
+	return view.ClockRunning
+}
+
+// Micros converts a duration to a difference of times.
+func Micros(d time.Duration) fsm.Time { return fsm.Time(d.Microseconds()) }

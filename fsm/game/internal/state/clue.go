@@ -1,0 +1,94 @@
+package state
+
+import (
+	"math"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+)
+
+// NextAttempt returns when the cooldown of a clue ends, or 0 if it has none. It
+// uses the installed rules, so an edit also affects running cooldowns.
+func NextAttempt(r *rules.Clue, t *Team, p Progress, pauses fsm.Pauses) fsm.Time {
+	if wait := r.Cooldown.Wait(p.Strikes); wait > 0 && !p.Solved {
+		return pauses.Add(t.RecordTime(p.LastStrike), Duration(wait))
+	}
+	return 0
+}
+
+// AttemptLimit returns the number of incorrect answers allowed, including those that
+// organizers granted, or 0 if it is unlimited.
+func AttemptLimit(r *rules.Clue, p Progress) uint32 {
+	if r.Limit == 0 {
+		return 0
+	}
+	return uint32(min(int64(r.Limit)+p.Granted, math.MaxUint32))
+}
+
+// CheckAttempt returns AttemptsExhausted or Cooldown if the clue may not be answered.
+func CheckAttempt(r *rules.Clue, t *Team, p Progress, pauses fsm.Pauses, imported bool, now fsm.Time) *fsm.Error {
+	if limit := AttemptLimit(r, p); !p.Solved && limit > 0 && p.Attempts >= limit {
+		return fsm.Errorf(fsm.AttemptsExhausted, "all %d attempts on clue %s are spent", limit, r.ID)
+	}
+	if next := NextAttempt(r, t, p, pauses); !imported && now < next {
+		return WaitUntil(fsm.Cooldown, "too many wrong answers; this clue accepts no answer", next, now)
+	}
+	return nil
+}
+
+// PartsFound returns how many of the listed parts the team has found.
+func PartsFound(r *rules.Parts, p Progress) (n uint32) {
+	for _, id := range r.IDs {
+		if p.HasPart(id) {
+			n++
+		}
+	}
+	return n
+}
+
+// CompletingGuess returns the journal position of the accepted guess that completes the clue, or 0.
+func CompletingGuess(r rules.Parts, p Progress) uint32 {
+	var found []uint32
+	for _, a := range p.Accepted.List() {
+		if slices.Contains(r.IDs, a.Part) && !slices.Contains(found, a.Part) {
+			found = append(found, a.Part)
+		}
+		if len(found) >= int(r.Needed) {
+			return a.Seq
+		}
+	}
+	return 0
+}
+
+func Completion(r *rules.Clue, p Progress) view.Completion {
+	switch {
+	case p.Solved:
+		return view.CompletionSolved
+	case PartsFound(&r.Parts, p) > 0:
+		return view.CompletionPartial
+	}
+	return view.CompletionNone
+}
+
+// OfferHint returns the terms of a hint at the given time.
+func (h *Ruleset) OfferHint(clue *rules.Clue, p Progress, rule *rules.Hint, unlockedAt, now fsm.Time) view.Hint {
+	r := h.Rules
+	if p.Solved || p.Skipped || now >= h.LastAnswer(clue) || r.State == rules.Closed {
+		return view.Hint{ID: rule.ID, AvailableAt: min(unlockedAt, now)}
+	}
+	offer := view.Hint{ID: rule.ID, AvailableAt: h.Estimate(unlockedAt, rule.After, now)}
+	if !r.Ended(now) {
+		offer.Cost = rule.Cost
+		offer.Penalty = rule.Penalty
+		return offer
+	}
+	if !r.Unranked {
+		offer.AvailableAt = min(unlockedAt, now)
+	}
+	if graceEnd := h.Estimate(r.Ends, r.Clock.Grace, now); now < graceEnd { // an answer can still count
+		offer.AvailableAt = max(offer.AvailableAt, graceEnd)
+	}
+	return offer
+}

@@ -1,0 +1,71 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+// Item is the folded state of a question or a photo. Its texts stay in the journal.
+type Item struct {
+	Seq       uint32 // journal position, from 1, of the question or submission; it identifies the item
+	Clue      uint32 // or noClue
+	At        fsm.Time
+	Kind      view.ItemKind
+	Counted   bool           // a photo that counts before it is reviewed
+	Decisions uint8          // including reversals
+	Outcome   view.ItemState // of the decision in effect; ItemOpen if there is none
+	Decision  uint32         // journal position of that decision
+	DecidedAt fsm.Time
+
+	Indexed view.ItemKey // the item's entry in the hunt's inbox; zero if it has none
+}
+
+func (t *Team) ItemID(seq uint32) string { return view.ItemRef{Seq: seq, Epoch: t.Epoch}.ID(t.ID) }
+
+// FindItem returns NotFound unless the team has the item.
+func (t *Team) FindItem(r view.ItemRef) (*Item, *fsm.Error) {
+	if it := t.Item(r.Seq); it != nil && r.Epoch == t.Epoch {
+		return it, nil
+	}
+	return nil, fsm.Errorf(fsm.NotFound, "there is no inbox item %s", r.ID(t.ID))
+}
+
+// Item returns the team's item at a journal position, or nil.
+func (t *Team) Item(seq uint32) *Item {
+	i, ok := slices.BinarySearchFunc(t.Items, seq, func(it Item, seq uint32) int { return cmp.Compare(it.Seq, seq) })
+	if !ok {
+		return nil
+	}
+	return &t.Items[i]
+}
+
+func (t *Team) ItemState(it *Item) view.ItemState {
+	CountSteps(1)
+	if it.Outcome != view.ItemOpen {
+		return it.Outcome
+	}
+	open := t.Status != view.Disqualified
+	if it.Kind == view.KindPhoto {
+		p := t.Progress(it.Clue)
+		open = open && (it.Counted && p.HasAccepted(it.Seq) || !it.Counted && p.Pending == it.Seq && !p.Solved)
+	}
+	if open {
+		return view.ItemOpen
+	}
+	return view.ItemObsolete
+}
+
+func (t *Team) CountQuestions() (all, open int) {
+	for i := range t.Items {
+		if it := &t.Items[i]; it.Kind == view.KindQuestion {
+			all++
+			if it.Outcome == view.ItemOpen {
+				open++
+			}
+		}
+	}
+	return all, open
+}

@@ -1,0 +1,76 @@
+package state
+
+import (
+	"sort"
+
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
+)
+
+// mark is what Fold notes about a record in the journal's index, so that rules and queries find
+// it without decoding the others. The bits above the flags hold the hash of a submission's answer.
+type mark uint32
+
+const (
+	MarkSubmission mark = 1 << iota
+	MarkScore           // the record changes the score under some rules
+	MarkMilestone       // see Milestone
+
+	markFlags = MarkSubmission | MarkScore | MarkMilestone
+)
+
+// AnswerMark returns the mark of a submission, before its consequences are known.
+func AnswerMark(clue uint32, digest uint64) mark {
+	return mark(uint32(digest>>32)^uint32(digest)^clue*0x9e3779b1)&^markFlags | MarkSubmission
+}
+
+// Answer returns what answerMark has contributed to m.
+func (m mark) Answer() mark { return m &^ (MarkScore | MarkMilestone) }
+
+// MarkLast adds m to the mark of the record that is being folded.
+func (t *Team) MarkLast(m mark) { t.Journal.MarkLast(uint32(m)) }
+
+// Mark returns the mark of record i, counting from 0.
+func (t *Team) Mark(i int) mark { return mark(t.Journal.Mark(i)) }
+
+// Marked appends the journal positions, from 1, of the records that have a flag.
+func (t *Team) Marked(flag mark, seqs []uint32) []uint32 {
+	for i := range t.Journal.Len() {
+		if t.Mark(i)&flag != 0 {
+			seqs = append(seqs, uint32(i+1))
+		}
+	}
+	return seqs
+}
+
+// IsSubmission reports whether the journal has a submission at a position, counting from 1.
+func (t *Team) IsSubmission(seq uint32) bool {
+	return seq > 0 && int64(seq) <= int64(t.Journal.Len()) && t.Mark(int(seq-1))&MarkSubmission != 0
+}
+
+// RecordTime returns the time of the record at a position, which is the record's first field.
+func (t *Team) RecordTime(seq uint32) fsm.Time {
+	r := wire.Reader{B: t.Journal.At(int(seq - 1)).Data}
+	return fsm.Time(r.Varint())
+}
+
+// LastSubmission returns the greatest position up to seq that holds a submission, or 0.
+func (t *Team) LastSubmission(seq uint32) uint32 {
+	for seq > 0 && !t.IsSubmission(seq) {
+		seq--
+	}
+	return seq
+}
+
+// RecordsBefore returns the length of the longest prefix of the journal whose submissions are all
+// older than p. Only submissions are compared, because other records may be out of order.
+func (t *Team) RecordsBefore(p *view.FeedPosition) uint32 {
+	if p == nil || t.LastEvent < p.At {
+		return uint32(t.Journal.Len())
+	}
+	return uint32(sort.Search(t.Journal.Len(), func(i int) bool {
+		seq := t.LastSubmission(uint32(i + 1))
+		return seq != 0 && view.FeedPosition{At: t.RecordTime(seq), Team: t.ID, Seq: seq}.Compare(*p) >= 0
+	}))
+}

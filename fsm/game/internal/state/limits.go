@@ -1,0 +1,143 @@
+package state
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// What the quota charges for indexes and derived state.
+const (
+	BytesPerRecord = 16
+	bytesPerClue   = 104
+)
+
+// Size returns the bytes that count against the quota.
+func (t *Team) Size() int { return int(t.Stored) + bytesPerClue*t.Clues.Len() }
+
+// quota returns the size at which requests with a token of this generation are
+// rejected. Only the first token of a self-registered team has the small quota,
+// so an organizer lifts it by issuing a new token.
+func (t *Team) quota(generation uint32) int {
+	if t.Restricted(generation) {
+		return min(rules.OpenQuota+rules.SolveQuota*int(t.Solves), rules.MaxHistory)
+	}
+	return rules.MaxHistory
+}
+
+func (t *Team) Restricted(generation uint32) bool { return t.Public && generation == t.FirstGeneration }
+
+// CheckQuota must be called before an answer is judged: rejecting only wrong
+// answers would reveal the verdict for free.
+func (t *Team) CheckQuota(generation uint32) *fsm.Error {
+	switch {
+	case t.Size() >= rules.MaxHistory:
+		return fsm.Errorf(fsm.AttemptsExhausted, "the team's submissions have reached the limit of %d MiB",
+			rules.MaxHistory>>20)
+	case t.Size() >= t.quota(generation):
+		return fsm.Errorf(fsm.AttemptsExhausted,
+			"the team has used the storage of a self-registered team; ask an organizer for a new token")
+	}
+	return nil
+}
+
+func (t *Team) NearQuota(generation uint32) bool {
+	return t.Submissions() >= rules.MaxSubmissions/4*3 || t.Size() >= t.quota(generation)/4*3
+}
+
+// Folding a journal takes linear time, except where an event visits or copies one of the team's lists.
+// Those events add to team.work, whose unit is the time to visit one element.
+const (
+	// maxWork is the work at which a team accepts no more records, from commands or from an archive.
+	// Playing MaxClues clues takes at most a fifth of it.
+	MaxWork = 1 << 22
+	// bytesPerWork is how much memory can be moved in one unit.
+	BytesPerWork = 512
+)
+
+func (t *Team) AddWork(units int) { t.work += int32(units) }
+
+func (t *Team) CheckWork() *fsm.Error {
+	if t.work >= MaxWork {
+		return fsm.Errorf(fsm.TooLarge,
+			"the team's history has too many corrections; an organizer must reset or delete it")
+	}
+	return nil
+}
+
+// StepCounter is nil except in tests, which use it to bound the cost of commands and queries without
+// a clock. It never affects a result.
+var StepCounter *int
+
+// CountSteps is called by the accessors of a team's records and lists.
+func CountSteps(n int) {
+	if StepCounter != nil {
+		*StepCounter += n
+	}
+}
+
+// Bytes of heap, with index entries and typical unused capacity. TestAccountedMemory compares them
+// with the real heap. They affect the results of commands, so all replicas must have the same.
+const (
+	teamMemory       = 1100
+	TombstoneMemory  = 400
+	divisionMemory   = 400 // a team may be the only one of its division
+	itemMemory       = 256
+	hintMemory       = 80
+	chargeMemory     = 48
+	adjustmentMemory = 88
+	correctionMemory = 24
+	AcceptanceMemory = 8
+	RequestMemory    = 10
+
+	clueMemory   = 480 // in the rules
+	clueIDMemory = 200 // in the dictionary
+	gateMemory   = 80
+	condMemory   = 64
+	stopMemory   = 16
+	bonusMemory  = 32
+
+	// freeRulesMemory of each partition's copy of the rules is not charged, so that the usage of an
+	// ordinary hunt does not grow with the cluster.
+	freeRulesMemory = 2 << 20
+	// Beyond freeWork, a unit of work is charged as a byte, so the budget bounds the time of a restore too.
+	freeWork = 1 << 14
+)
+
+// EstimateMemory takes constant time.
+func (t *Team) EstimateMemory() int64 {
+	n := teamMemory + int(t.Retained) + max(0, int(t.work)-freeWork)
+	n += (t.Journal.Size() + len(t.ID) + len(t.Name) + len(t.Meta)) * 5 / 4 // see partition.Grow
+	n += t.Clues.Size()*7/4 + itemMemory*len(t.Items) + hintMemory*len(t.Hints) + chargeMemory*len(t.Charges)
+	n += adjustmentMemory*len(t.Adjustments) + correctionMemory*len(t.Corrections) + RequestMemory*len(t.Retired)
+	if t.Division != "" {
+		n += divisionMemory + len(t.Division)
+	}
+	return int64(n)
+}
+
+// EstimateRules returns the bytes that a partition is charged for rules, and for what earlier versions have left.
+func EstimateRules(compiled *rules.Hunt, past *History) int64 {
+	n := 0
+	for i := range compiled.Clues {
+		clue := &compiled.Clues[i]
+		n += clueMemory + 8*len(clue.Parts.IDs) + bonusMemory*int(clue.Bonuses)
+		for _, hint := range clue.Hints {
+			n += hintMemory + len(hint.ID)
+		}
+		clue.Unlock.Visit(func(*rules.Cond) { n += 2 * condMemory }) // its gate has a copy
+	}
+	for _, id := range past.Dict {
+		n += clueIDMemory + 2*len(id)
+	}
+	for i := range past.Revisions {
+		rev := &past.Revisions[i]
+		n += gateMemory*len(rev.Gates) + 8*len(rev.Scoring.Points)
+		for j := range rev.Gates {
+			rev.Gates[j].Cond.Visit(func(*rules.Cond) { n += condMemory })
+		}
+		for _, r := range rev.Routes {
+			n += stopMemory * len(r.Stops)
+		}
+	}
+	return int64(max(0, n-freeRulesMemory))
+}

@@ -1,0 +1,272 @@
+package state
+
+import (
+	"cmp"
+	"iter"
+	"math"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/partition"
+)
+
+// Progress is a team's state of one clue.
+type Progress struct {
+	Clue     uint32
+	Attempts uint32 // incorrect answers
+
+	Strikes    uint32 // see Cooldown
+	LastStrike uint32 // journal position, from 1
+
+	Solved   bool
+	Ranked   bool // the solve counts under the installed rules
+	SolvedAt fsm.Time
+	Award    int64 // under the installed rules
+	Accepted Acceptances
+
+	rareProgress
+}
+
+// rareProgress is the part of a progress that is zero if a team has only sent answers. A new field
+// belongs here, unless progressRow gets it too.
+type rareProgress struct {
+	Granted int64 // attempts that organizers added to the limit
+
+	ForcedAt  fsm.Time
+	SkippedAt fsm.Time
+	Forced    bool // unlocked by an organizer
+	Skipped   bool
+
+	Practice  bool     // see solved
+	SolvedBy  uint32   // the adjustment that granted the solve, or 0
+	ClaimedAt fsm.Time // see solved
+
+	Pending uint32 // journal position, from 1, of the latest photo that was queued for review
+}
+
+// Recorded returns p without what is derived from the rules, for a copy that outlasts them.
+func (p Progress) Recorded() Progress {
+	p.Ranked = false
+	p.Award = 0
+	return p
+}
+
+// ProgressRow is the stored form of a progress. A partition has about one per submission, so it
+// takes 24 bytes and has no pointers for the garbage collector to follow.
+type ProgressRow struct {
+	// These fields are always valid, so scores and statistics need nothing else.
+	SolvedAt       fsm.Time
+	Award          int32 // at most MaxPoints, plus a bonus
+	Clue           uint16
+	Solved, Ranked bool
+	adjusted       bool // an organizer granted the solve
+
+	overflows bool // the other fields are in progressTable.overflow instead
+
+	attempts, strikes    uint8
+	lastStrike, accepted uint16 // journal positions
+}
+
+// Bytes of a progressRow and of a progress. They are constants because they affect the results of commands.
+const (
+	rowSize      = 24
+	ProgressSize = 120
+)
+
+// Row returns p's stored form.
+func (p *Progress) Row() ProgressRow {
+	r := ProgressRow{
+		SolvedAt: p.SolvedAt, Award: int32(p.Award), Clue: uint16(p.Clue), Solved: p.Solved, Ranked: p.Ranked,
+		adjusted: p.SolvedBy != 0,
+	}
+	r.overflows = p.rareProgress != rareProgress{} || p.Accepted.several != nil || p.Accepted.single.Part != 0 ||
+		max(p.Attempts, p.Strikes) > math.MaxUint8 || max(p.LastStrike, p.Accepted.single.Seq) > math.MaxUint16
+	if !r.overflows {
+		r.attempts = uint8(p.Attempts)
+		r.strikes = uint8(p.Strikes)
+		r.lastStrike = uint16(p.LastStrike)
+		r.accepted = uint16(p.Accepted.single.Seq)
+	}
+	return r
+}
+
+// ProgressTable holds a team's progress on the clues that it has played.
+type ProgressTable struct {
+	Rows     []ProgressRow // ordered by clue number
+	overflow []Progress    // likewise; without ranked and award
+}
+
+// Get returns the progress on a clue, which is zero except for its number if there is none.
+func (pt *ProgressTable) Get(clue uint32) Progress {
+	if i, ok := pt.Search(clue); ok {
+		return pt.expand(&pt.Rows[i])
+	}
+	return Progress{Clue: clue}
+}
+
+// Search is a binary search without the calls of a comparison function, which would triple its cost.
+func (pt *ProgressTable) Search(clue uint32) (i int, found bool) {
+	for end := len(pt.Rows); i < end; {
+		if middle := (i + end) / 2; uint32(pt.Rows[middle].Clue) < clue {
+			i = middle + 1
+		} else {
+			end = middle
+		}
+	}
+	return i, i < len(pt.Rows) && uint32(pt.Rows[i].Clue) == clue
+}
+
+func (pt *ProgressTable) searchOverflow(clue uint32) (int, bool) {
+	return slices.BinarySearchFunc(pt.overflow, clue, func(p Progress, n uint32) int { return int(p.Clue) - int(n) })
+}
+
+func (pt *ProgressTable) expand(r *ProgressRow) (p Progress) {
+	CountSteps(1)
+	if r.overflows {
+		i, _ := pt.searchOverflow(uint32(r.Clue))
+		p = pt.overflow[i]
+	} else {
+		p.Clue = uint32(r.Clue)
+		p.Solved = r.Solved
+		p.SolvedAt = r.SolvedAt
+		p.Attempts = uint32(r.attempts)
+		p.Strikes = uint32(r.strikes)
+		p.LastStrike = uint32(r.lastStrike)
+		p.Accepted.single.Seq = uint32(r.accepted)
+	}
+	p.Ranked = r.Ranked
+	p.Award = int64(r.Award)
+	return p
+}
+
+// Attempts is a faster expand(r).attempts.
+func (pt *ProgressTable) Attempts(r *ProgressRow) uint32 {
+	if r.overflows {
+		return pt.expand(r).Attempts
+	}
+	return uint32(r.attempts)
+}
+
+// Set replaces the progress on p's clue.
+func (pt *ProgressTable) Set(p Progress) {
+	row := p.Row()
+	if i, found := pt.Search(p.Clue); found {
+		pt.Rows[i] = row
+	} else {
+		pt.Rows = slices.Insert(partition.Grow(pt.Rows, 1), i, row)
+	}
+	switch i, found := pt.searchOverflow(p.Clue); {
+	case found && row.overflows:
+		pt.overflow[i] = p.Recorded()
+	case found:
+		pt.overflow = slices.Delete(pt.overflow, i, i+1)
+	case row.overflows:
+		pt.overflow = slices.Insert(pt.overflow, i, p.Recorded())
+	}
+}
+
+// All yields the progress in the order of clue numbers. The caller may set the one that it was given.
+func (pt *ProgressTable) All() iter.Seq[Progress] {
+	return func(yield func(Progress) bool) {
+		for i := range pt.Rows {
+			if !yield(pt.expand(&pt.Rows[i])) {
+				return
+			}
+		}
+	}
+}
+
+func (pt *ProgressTable) Len() int { return len(pt.Rows) }
+
+// Size returns the bytes of the entries.
+func (pt *ProgressTable) Size() int { return rowSize*len(pt.Rows) + ProgressSize*len(pt.overflow) }
+
+func (pt *ProgressTable) Clone() ProgressTable {
+	return ProgressTable{slices.Clone(pt.Rows), slices.Clone(pt.overflow)}
+}
+
+// Acceptance refers to a submission that solved a clue or a part of it.
+type Acceptance struct {
+	Seq  uint32 // position in the team's journal, from 1
+	Part uint32
+}
+
+// Acceptances is an immutable list, oldest first and without repetitions.
+// A list of one needs no allocation.
+type Acceptances struct {
+	single  Acceptance
+	several []Acceptance
+}
+
+func AcceptancesOf(list []Acceptance) Acceptances {
+	switch len(list) {
+	case 0:
+		return Acceptances{}
+	case 1:
+		return Acceptances{single: list[0]}
+	}
+	return Acceptances{several: list}
+}
+
+// List returns a slice that must not be modified.
+func (l Acceptances) List() []Acceptance {
+	if l.single.Seq != 0 {
+		return []Acceptance{l.single}
+	}
+	CountSteps(len(l.several))
+	return l.several
+}
+
+func (l Acceptances) Len() int {
+	if l.single.Seq != 0 {
+		return 1
+	}
+	return len(l.several)
+}
+
+// HasAccepted reports whether the submission at a journal position, from 1, counts for the clue.
+func (p Progress) HasAccepted(seq uint32) bool {
+	_, found := slices.BinarySearchFunc(p.Accepted.several, Acceptance{Seq: seq}, Acceptance.Compare)
+	return found || p.Accepted.single.Seq == seq
+}
+
+// With returns the list followed by a.
+func (l Acceptances) With(a Acceptance) Acceptances {
+	if l.Len() == 0 {
+		return Acceptances{single: a}
+	}
+	return Acceptances{several: slices.Concat(l.List(), []Acceptance{a})}
+}
+
+func (t *Team) Progress(clue uint32) Progress {
+	if clue == NoClue {
+		return Progress{Clue: NoClue, Strikes: t.CodeStrikes, LastStrike: t.LastCodeStrike}
+	}
+	return t.Clues.Get(clue)
+}
+
+func (p Progress) HasPart(id uint32) bool {
+	return slices.ContainsFunc(p.Accepted.List(), func(a Acceptance) bool { return a.Part == id })
+}
+
+// RestoreGuesses reverses the effect of an AdjustUnsolve on a clue's guesses. It keeps
+// what the team has sent since.
+func (p *Progress) RestoreGuesses(was Progress) {
+	accepted := slices.Concat(was.Accepted.List(), p.Accepted.List())
+	slices.SortStableFunc(accepted, Acceptance.Compare)
+	accepted = slices.CompactFunc(accepted, func(a, b Acceptance) bool { return a.Seq == b.Seq })
+	p.Accepted = AcceptancesOf(accepted)
+	p.Pending = max(p.Pending, was.Pending)
+}
+
+func (a Acceptance) Compare(b Acceptance) int { return cmp.Compare(a.Seq, b.Seq) }
+
+// Counts reports whether p is a solve that a cutoff does not hide.
+func (p *ProgressRow) Counts(cutoff fsm.Time) bool {
+	return p.Solved && (p.SolvedAt < cutoff || p.adjusted)
+}
+
+// NoClue is the clue number of a code that belongs to no unlocked clue. Such codes
+// are counted in team.codeStrikes.
+const NoClue = rules.MaxClueIDs

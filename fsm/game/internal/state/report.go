@@ -1,0 +1,92 @@
+package state
+
+import (
+	"cmp"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+func ScanTeam(s *view.ProgressScan, u *Unlocks, onlyNotBack bool, now fsm.Time) {
+	clock := u.H.clock(u.T, now)
+	notBack := u.NotBack(clock)
+	s.Totals.Clocks[clock.State]++
+	if notBack {
+		s.Totals.NotBack++
+	}
+	switch {
+	case !onlyNotBack:
+		s.Keys = append(s.Keys, view.ProgressKey{Order: -int64(u.Stuck(clock, now)), Team: u.T.ID})
+	case notBack:
+		s.Keys = append(s.Keys, view.ProgressKey{Order: int64(cmp.Or(clock.Deadline, fsm.Never)), Team: u.T.ID})
+	}
+}
+
+// NotBack reports whether the team has started and has yet to solve the finish clue. It is
+// false for a test team, and in a hunt without a finish clue.
+func (u *Unlocks) NotBack(k *view.Clock) bool {
+	started := k.Playing() || k.State == view.ClockOver && u.H.Start(u.T) != fsm.Never
+	return started && !k.Finished && u.H.Rules.Finish != "" && u.T.Kind != view.Test
+}
+
+func (u *Unlocks) state(i int, p Progress, now fsm.Time) view.ClueState {
+	switch {
+	case p.Solved:
+		return view.ClueSolved
+	case p.Skipped:
+		return view.ClueSkipped
+	case p.Pending != 0:
+		return view.CluePending
+	case u.H.Missed(u.H.Rules.Clues[i].Closes, 0, now):
+		return view.ClueClosed
+	}
+	return view.ClueOpen
+}
+
+// Stuck returns the unpaused time since the team last solved or skipped a clue, or since
+// it has had an open clue if that is later. It is 0 unless the team can play a clue now.
+func (u *Unlocks) Stuck(k *view.Clock, now fsm.Time) time.Duration {
+	if !k.Playing() || k.Finished || u.T.Status == view.Disqualified {
+		return 0
+	}
+	advanced := u.H.firstPlay(u.T)
+	since := fsm.Never
+	for p := range u.T.Clues.All() {
+		if at := p.doneAt(); at != fsm.Never {
+			advanced = max(advanced, at)
+		}
+	}
+	for i := 0; i < len(u.H.Numbers) && since > advanced; i++ {
+		if u.state(i, u.T.Progress(u.H.Numbers[i]), now) == view.ClueOpen {
+			since = min(since, u.At(i))
+		}
+	}
+	return Duration(u.H.Rules.Pauses.Between(max(since, advanced), now))
+}
+
+func (u *Unlocks) ReportClue(i int, unlockedAt fsm.Time, playing bool, now fsm.Time) view.ClueProgress {
+	rule := &u.H.Rules.Clues[i]
+	p := u.T.Progress(u.H.Numbers[i])
+	c := view.ClueProgress{ID: rule.ID, State: u.state(i, p, now), UnlockedAt: unlockedAt, Attempts: p.Attempts}
+	switch c.State {
+	case view.ClueSolved:
+		c.DoneAt = p.SolvedAt
+		c.Guessed = p.Accepted.Len() > 0
+	case view.ClueSkipped:
+		c.DoneAt = p.SkippedAt
+	case view.ClueOpen:
+		limit := AttemptLimit(rule, p)
+		c.Exhausted = limit != 0 && p.Attempts >= limit
+		if playing {
+			c.OpenFor = Duration(u.H.Rules.Pauses.Between(unlockedAt, now))
+		}
+	case view.CluePending, view.ClueClosed:
+	}
+	for j := range rule.Hints {
+		if u.T.HasHint(p.Clue, rule.Hints[j].ID) {
+			c.Hints++
+		}
+	}
+	return c
+}

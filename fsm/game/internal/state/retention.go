@@ -1,0 +1,58 @@
+package state
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// retention is what the expiry of a team's personal data depends on.
+type retention struct {
+	since   fsm.Time // the latest of the team's registration, import, reset, play and use after an expiry
+	Asked   fsm.Time // of the latest question
+	Played  bool
+	Expired bool // the team has no personal data, join code or issued token
+}
+
+// Extend restarts the retention period, unless it has expired.
+func (r *retention) Extend(at fsm.Time) { r.since = max(r.since, at) }
+
+// Play follows an event of the team's own play.
+func (r *retention) Play(at fsm.Time) {
+	r.Played = true
+	r.Expired = false
+	r.Extend(at)
+}
+
+// Use follows any other event that gives a team personal data or a credential again.
+func (r *retention) Use(at fsm.Time) {
+	if r.Expired {
+		r.Expired = false
+		r.Extend(at)
+	}
+}
+
+// end returns when the hunt has ended or will end, or 0 if that is not known.
+func (h *Ruleset) end() fsm.Time {
+	if closed := h.Durable.Closed; closed != 0 && (h.Rules.Ends == 0 || closed < h.Rules.Ends) {
+		return closed
+	}
+	return h.Rules.Ends
+}
+
+// ExpiresAt returns when t's personal data expires if nothing changes, or Never. restored is when
+// the cluster was restored from a backup, or 0.
+func (h *Ruleset) ExpiresAt(t *Team, restored fsm.Time) fsm.Time {
+	if h.Rules.Retain == 0 || t.Retention.Expired {
+		return fsm.Never
+	}
+	if !t.Retention.Played && (h.end() == 0 || h.Rules.State == rules.Draft) {
+		return fsm.Never
+	}
+	// Questions are accepted after the end, where they would let any holder of a card postpone the expiry.
+	end := h.end()
+	if end == 0 {
+		end = t.Retention.Asked
+	}
+	since := min(max(end, t.Retention.since, restored), rules.MaxTime)
+	return min(since+fsm.Time(h.Rules.Retain.Microseconds()), rules.MaxTime)
+}

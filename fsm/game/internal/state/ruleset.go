@@ -1,0 +1,89 @@
+package state
+
+import (
+	"fmt"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// Ruleset is the installed version of a hunt. Its methods evaluate the rules for one
+// team, and have no access to other teams, leaderboards or statistics.
+type Ruleset struct {
+	Durable History
+	Version uint64
+	Rules   *rules.Hunt
+	Number  map[fsm.ClueID]uint32 // inverse of the dictionary
+	Numbers []uint32              // numbers[i] is the number of rules.Clues[i]
+	Index   map[fsm.ClueID]int    // position in rules.Clues
+	Gates   gateIndex
+	Scoring Scoring
+
+	RulesMemory int64  // see estimateRules
+	finishClue  uint32 // the number of rules.Finish, or noClue
+}
+
+// NewClues returns the ids that are not in the dictionary, or TooLarge if they
+// would not fit.
+func (h *Ruleset) NewClues(compiled *rules.Hunt) (ids []fsm.ClueID, err *fsm.Error) {
+	for i := range compiled.Clues {
+		if _, known := h.Number[compiled.Clues[i].ID]; !known {
+			ids = append(ids, compiled.Clues[i].ID)
+		}
+	}
+	if len(h.Durable.Dict)+len(ids) > rules.MaxClueIDs {
+		return nil, fsm.Errorf(fsm.TooLarge, "the hunt's versions use more than %d clue ids; "+
+			"reuse earlier ids, or delete the hunt and create it again", rules.MaxClueIDs)
+	}
+	return ids, nil
+}
+
+func (h *Ruleset) IndexRules() {
+	clues := h.Rules.Clues
+	h.Numbers = make([]uint32, len(clues))
+	h.Index = make(map[fsm.ClueID]int, len(clues))
+	for i := range clues {
+		h.Index[clues[i].ID] = i
+		h.Numbers[i] = h.Number[clues[i].ID]
+		h.Durable.Kept[h.Numbers[i]] = clues[i].Points - clues[i].MaxDecay
+	}
+	h.finishClue = NoClue
+	if i, exists := h.Index[h.Rules.Finish]; exists {
+		h.finishClue = h.Numbers[i]
+	}
+	h.Scoring = newScoring(h.Rules, h.Numbers, h.Durable.Kept)
+}
+
+// ClueID returns the id of a clue number that checkClues has accepted, or "" for noClue.
+func (h *Ruleset) ClueID(n uint32) fsm.ClueID {
+	if n == NoClue {
+		return ""
+	}
+	return h.Durable.Dict[n]
+}
+
+func (h *Ruleset) CheckClues(numbers ...uint32) error {
+	for _, n := range numbers {
+		if int64(n) >= int64(len(h.Durable.Dict)) {
+			return fmt.Errorf("unknown clue number %d", n)
+		}
+	}
+	return nil
+}
+
+// History is the part of a hunt that depends on earlier versions of its rules.
+type History struct {
+	// dict numbers every clue id that any version has used. Events store these
+	// numbers, so a version can reorder, remove and restore clues without
+	// changing any team.
+	Dict []fsm.ClueID `cbor:"1,keyasint,omitempty"`
+	// kept holds, by clue number, what a solve is worth once a version has removed the clue.
+	Kept []int64 `cbor:"2,keyasint,omitempty"`
+	// opened is the log time at which the hunt last stopped being a draft.
+	Opened fsm.Time `cbor:"3,keyasint,omitempty"`
+	// closed is the log time at which the hunt was closed, or 0 if it is in another state.
+	Closed fsm.Time `cbor:"4,keyasint,omitempty"`
+	// revisions are the gates that later versions replaced, oldest first. What a team
+	// unlocked through them stays unlocked.
+	Revisions []revision `cbor:"5,keyasint,omitempty"`
+}

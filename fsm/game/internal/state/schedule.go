@@ -1,0 +1,138 @@
+package state
+
+import (
+	"cmp"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+)
+
+func ErrEnded(r *rules.Hunt) *fsm.Error {
+	return fsm.Errorf(fsm.HuntOver, "the hunt ended at %v", r.Ends)
+}
+
+// Ranked reports whether what t does at the given time counts for its score.
+func (h *Ruleset) Ranked(t *Team, at fsm.Time) bool { return h.RankedByClaim(t, 0, at) }
+
+// RankedByClaim is ranked for an answer, given the result of acceptClaim.
+func (h *Ruleset) RankedByClaim(t *Team, claimed, at fsm.Time) bool {
+	return t.Kind == view.Normal && !h.Missed(h.Rules.Ends, claimed, at)
+}
+
+// CheckPlay returns the reason why t may not play at the given time, which is now
+// except for an import.
+func (h *Ruleset) CheckPlay(t *Team, at, now fsm.Time) *fsm.Error {
+	if err := h.CheckOpen(t, at, now); err != nil {
+		return err
+	}
+	return h.checkClock(t, 0, at)
+}
+
+// CheckOpen is the part of checkPlay that also applies to starting the team's clock.
+func (h *Ruleset) CheckOpen(t *Team, at, now fsm.Time) *fsm.Error {
+	switch r := h.Rules; {
+	case t.Status == view.Disqualified:
+		return fsm.Errorf(fsm.Forbidden, "team %s is disqualified; contact the organizers", t.ID)
+	case r.State == rules.Draft:
+		return fsm.Errorf(fsm.HuntNotOpen, "the hunt is not open yet")
+	case r.State == rules.Paused:
+		return fsm.Errorf(fsm.HuntPaused, "the hunt is paused; try again when it resumes")
+	case r.State == rules.Closed:
+		return fsm.Errorf(fsm.HuntOver, "the hunt is closed")
+	case at > now:
+		return fsm.Errorf(fsm.Invalid, "at is in the future: %v; the current time is %v", at, now)
+	case t.precedes(at):
+		return fsm.Errorf(fsm.Invalid, "at is %v, before the team's last event at %v", at, t.LastEvent)
+	case at < t.StartsAt:
+		return fsm.Errorf(fsm.HuntNotOpen, "the team starts at %v", t.StartsAt)
+	case at < h.notBefore(t):
+		return fsm.Errorf(fsm.HuntNotOpen, "the hunt starts at %v", r.Starts)
+	}
+	return nil
+}
+
+// checkClock returns an error unless t's clock has started and its play has not ended.
+func (h *Ruleset) checkClock(t *Team, claimed, at fsm.Time) *fsm.Error {
+	switch r := h.Rules; {
+	case !r.Unranked && h.Missed(r.Ends, claimed, at):
+		return ErrEnded(r)
+	case h.Start(t) == fsm.Never:
+		return fsm.Errorf(fsm.HuntNotOpen, "the team has not started; start its clock first")
+	case h.finishedPlay(t):
+		return fsm.Errorf(fsm.HuntOver, "the team finished at %v", h.finish(t).SolvedAt)
+	case r.Clock.LatePer == 0 && h.Missed(h.limitAt(t), claimed, at):
+		return fsm.Errorf(fsm.HuntOver, "the team's time ran out at %v", h.limitAt(t))
+	}
+	return nil
+}
+
+// WaitUntil returns an error that asks the client to retry at the given time.
+func WaitUntil(kind fsm.Kind, problem string, at, now fsm.Time) *fsm.Error {
+	err := fsm.Errorf(kind, "%s until %v", problem, at)
+	err.At = at
+	err.After = time.Duration(at-now) * time.Microsecond
+	return err
+}
+
+// A phone that is offline queues an answer and later sends it with the time at which
+// it claims to have been made. The claim cannot be verified, so it only decides whether
+// the answer met a deadline. The event, and every time that is ranked, is the arrival.
+
+// inGrace reports whether an answer that arrived after a deadline meets it by its claim.
+func (h *Ruleset) inGrace(deadline, claimed, at fsm.Time) bool {
+	return claimed != 0 && claimed < deadline && deadline <= at && at < h.after(deadline, h.Rules.Clock.Grace)
+}
+
+// Missed reports whether an answer misses a deadline, which is 0 or never if there is none.
+func (h *Ruleset) Missed(deadline, claimed, at fsm.Time) bool {
+	return deadline != 0 && at >= deadline && !h.inGrace(deadline, claimed, at)
+}
+
+// AcceptClaim returns the claimed time of an answer to a clue if it makes the answer
+// meet the team's limit, the hunt's end or the clue's closing, and otherwise 0. A claim is
+// moved forward to the clue's unlock, so a team cannot work through new clues during the grace period.
+func (h *Ruleset) AcceptClaim(t *Team, clue fsm.ClueID, claimed, at, now fsm.Time) fsm.Time {
+	if claimed <= 0 || h.Rules.Clock.Grace == 0 {
+		return 0
+	}
+	var closes fsm.Time
+	if i, ok := h.Index[clue]; ok {
+		if unlocked := h.UnlockedAt(t, i); unlocked <= now {
+			claimed = max(claimed, unlocked)
+			closes = h.Rules.Clues[i].Closes
+		}
+	}
+	if h.inGrace(h.limitAt(t), claimed, at) || h.inGrace(h.Rules.Ends, claimed, at) || h.inGrace(closes, claimed, at) {
+		return claimed
+	}
+	return 0
+}
+
+// CheckAnswerTime is checkPlay for an answer, given the result of acceptClaim. A team
+// that has finished may repeat the finish clue, as each teammate does on arrival.
+func (h *Ruleset) CheckAnswerTime(t *Team, clue fsm.ClueID, claimed, at, now fsm.Time) *fsm.Error {
+	if err := h.CheckOpen(t, at, now); err != nil || clue == h.Rules.Finish && h.finishedPlay(t) {
+		return err
+	}
+	return h.checkClock(t, claimed, at)
+}
+
+// LastAnswer returns the end of the grace period that follows a clue's closing, or never.
+func (h *Ruleset) LastAnswer(r *rules.Clue) fsm.Time {
+	return h.after(cmp.Or(r.Closes, fsm.Never), h.Rules.Clock.Grace)
+}
+
+// CheckClueOpen returns ClueClosed if an unsolved clue is skipped or has closed. claimed is
+// the result of acceptClaim.
+func (h *Ruleset) CheckClueOpen(r *rules.Clue, p Progress, claimed, at fsm.Time) *fsm.Error {
+	switch {
+	case p.Solved:
+	case p.Skipped:
+		return fsm.Errorf(fsm.ClueClosed, "the team has skipped clue %s", r.ID)
+	case h.Missed(r.Closes, claimed, at):
+		return fsm.Errorf(fsm.ClueClosed, "clue %s closed at %v", r.ID, r.Closes)
+	}
+	return nil
+}

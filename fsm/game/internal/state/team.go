@@ -1,0 +1,178 @@
+// Package state holds what is folded from one team's journal, and evaluates the installed rules for
+// it: clocks, unlocks, scores and rank keys. It knows no command, no event and no other team.
+package state
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// Team is the fold of a team's journal. The fields that a submission uses come first, so that it
+// touches few cache lines.
+type Team struct {
+	ID      fsm.TeamID
+	Journal *partition.Journal
+	Clues   ProgressTable
+
+	Totals        // under the installed rules
+	LastEvent     fsm.Time
+	LastMilestone fsm.Time
+	Retention     retention
+	Verdicts      [view.Verdicts]int32
+	Stored        int32 // bytes of the records that count against the quota
+	work          int32 // see maxWork
+	Retained      int32 // bytes that events have added outside the lists that estimateMemory counts
+	Memory        int64 // the result of estimateMemory
+
+	Generation      uint32 // of the valid token, from 1
+	FirstGeneration uint32 // 1 unless a deleted team had the same id
+	Kind            view.TeamKind
+	Status          view.TeamStatus
+	Public          bool   // self-registered
+	Unindexed       bool   // left out of the statistics and leaderboards; false between commands
+	Located         uint32 // journal position, from 1, of the latest submission with a position
+
+	Created   fsm.Time
+	ResetAt   fsm.Time      // of the latest ResetTeam
+	Opened    fsm.Time      // for an imported team, replaces huntState.opened
+	StartsAt  fsm.Time      // assigned by an organizer or taken by the team; 0 if it has no start of its own
+	TimeLimit time.Duration // 0 if the hunt's limit applies
+	Division  string
+	Items     []Item // its questions and photos, oldest first
+	Lineage
+
+	Name      string
+	Meta      string
+	JoinCode  joincode.Sealed
+	Position  uint32   // see CreateTeam.Position
+	StartedAt fsm.Time // startsAt if the team took it, else 0
+
+	CodeStrikes, LastCodeStrike uint32 // as in progress, of codes that belong to no unlocked clue
+
+	Hints       map[HintKey]struct{}
+	Charges     []Charge
+	Adjustments []Adjustment
+
+	AdjustedPoints int64    // sum of the adjustments in effect
+	AdjustedTime   fsm.Time // likewise, in microseconds
+	CorrectedAt    fsm.Time // when an organizer last changed the points or the start
+	Corrections    []Correction
+}
+
+// Competes reports whether t appears in leaderboards and statistics.
+func (t *Team) Competes() bool {
+	return t.Generation > 0 && t.Kind == view.Normal && t.Status == view.Active && !t.Unindexed
+}
+
+var ErrTimeOrder = errors.New("the event's time is before the team's last event or after the log time")
+
+// Advance records the time of an event of play. Registration and profile changes
+// do not call it, so that an import may predate them.
+func (t *Team) Advance(at fsm.Time) error {
+	if t.precedes(at) {
+		return ErrTimeOrder
+	}
+	t.LastEvent = at
+	return nil
+}
+
+// precedes reports whether at is earlier than the team's last event of play.
+func (t *Team) precedes(at fsm.Time) bool { return at < t.LastEvent }
+
+func (t *Team) Submissions() (n int) {
+	for _, count := range t.Verdicts {
+		n += int(count)
+	}
+	return n
+}
+
+type HintKey struct {
+	Clue uint32
+	ID   string
+}
+
+func (t *Team) HasHint(clue uint32, id string) bool {
+	_, taken := t.Hints[HintKey{clue, id}]
+	return taken
+}
+
+// Change is what an adjustment does.
+type Change struct {
+	Kind    view.AdjustmentKind
+	HasClue bool
+	Clue    uint32
+	Value   int64
+}
+
+// ValueIf returns the value if c has the given kind, and 0 otherwise.
+func (c Change) ValueIf(kind view.AdjustmentKind) int64 {
+	if c.Kind != kind {
+		return 0
+	}
+	return c.Value
+}
+
+// Adjustment is the folded state of an adjustment, with what Undo needs.
+type Adjustment struct {
+	Change
+	At     fsm.Time
+	Seq    uint32 // position in the journal, from 1
+	Undone bool
+	Before []Progress // for AdjustCooldownReset and AdjustUnsolve: the affected clues as they were
+}
+
+// Adjustment returns the team's adjustment with this id, or nil.
+func (t *Team) Adjustment(id uint32) *Adjustment {
+	if id == 0 || int64(id) > int64(len(t.Adjustments)) {
+		return nil
+	}
+	return &t.Adjustments[id-1]
+}
+
+// Lineage is what remains of a team's discarded records.
+type Lineage struct {
+	Epoch   uint32    // counts deletions and resets; journal positions are unique within one epoch
+	Retired []Request // oldest first
+}
+
+// Next returns the lineage after one more deletion or reset, which retires the given requests.
+func (l Lineage) Next(requests []Request) Lineage {
+	retired := slices.Concat(l.Retired, requests)
+	return Lineage{l.Epoch + 1, retired[max(len(retired)-MaxRetired, 0):]}
+}
+
+// Request identifies a command by its kind, in the low byte, and 56 bits of a hash of its key.
+type Request uint64
+
+func (r Request) Kind() partition.Kind { return partition.Kind(r & 0xff) }
+
+// MaxRetired limits the requests that a team remembers from discarded records. The oldest are
+// dropped. It exceeds MaxSubmissions, so a reset remembers every guess.
+const MaxRetired = 1 << 14
+
+func (h *Ruleset) View(t *Team) *view.Team {
+	s := h.Standing(t)
+	score := h.Score(t)
+	finished, _ := h.finishedAt(t)
+	return &view.Team{
+		ID: t.ID, Name: t.Name, Kind: t.Kind, Status: t.Status, Division: t.Division, Meta: t.Meta,
+		SealedCode: t.JoinCode,
+		Created:    t.Created, Generation: t.Generation, Score: score, Solves: t.Solves, FinishedAt: finished,
+		LastSolve: t.lastSolve, Submitted: uint32(t.Submissions()), Listed: s.Listed, Rank: s.Place.Key,
+		Version: h.Version, Penalty: Duration(t.penalty), ChangedAt: t.ChangedAt,
+		StartsAt: t.StartsAt, TimeLimit: t.TimeLimit, Elapsed: Duration(h.elapsed(t)), LatePoints: t.Score - score,
+	}
+}
+
+// ViewAt is view plus the team's clock.
+func (h *Ruleset) ViewAt(t *Team, now fsm.Time) *view.Team {
+	shown := h.View(t)
+	shown.Clock = h.clock(t, now)
+	return shown
+}

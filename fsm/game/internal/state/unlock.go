@@ -1,0 +1,253 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+)
+
+// Unlocks computes when one team unlocks each clue if it does nothing more. A clue is
+// unlocked at time now if that time is not later. The times are never stored: they are
+// a function of the team's state and of the hunt's past and current gates.
+//
+// An unlocks memoizes, so it must not be used after the team or the rules have changed.
+type Unlocks struct {
+	H *Ruleset
+	T *Team
+
+	anchors  []fsm.Time // of h.gates.anchors
+	released map[*route]map[uint16]fsm.Time
+	scores   map[*Scoring][]ScoreAt
+	solves   []fsm.Time // sorted; includes skips
+}
+
+// At returns when the team unlocks clue i of the rules, or never.
+func (u *Unlocks) At(i int) fsm.Time {
+	return max(u.earliest(uint16(u.H.Numbers[i])), u.H.firstPlay(u.T))
+}
+
+// earliest returns the first time at which a gate of a clue was open while it applied. A
+// clue that is solved or skipped, or that an organizer unlocked, needs no gate.
+func (u *Unlocks) earliest(clue uint16) fsm.Time {
+	p := u.T.Progress(uint32(clue))
+	at := p.doneAt()
+	if p.Forced {
+		at = min(at, p.ForcedAt)
+	}
+	at = max(at, u.H.firstPlay(u.T))
+	var from fsm.Time
+	for _, g := range u.H.Gates.history[clue] {
+		if opens := max(u.opens(g), from); opens <= g.revision.Until {
+			return min(at, opens)
+		}
+		from = g.revision.Until
+	}
+	return at
+}
+
+// opens returns when a gate would open if it had always applied.
+func (u *Unlocks) opens(g gateRef) fsm.Time {
+	at := max(u.holds(&g.Cond, g), u.start(g), u.T.Admitted(u.H))
+	if g.route == nil || at == fsm.Never || at > g.revision.Until {
+		return at
+	}
+	if u.released == nil {
+		u.released = map[*route]map[uint16]fsm.Time{}
+	}
+	if u.released[g.route] == nil {
+		u.released[g.route] = g.route.releaseTimes(u.H, u.T)
+	}
+	return max(at, u.released[g.route][g.Clue])
+}
+
+func (u *Unlocks) start(g gateRef) fsm.Time {
+	return u.H.startUnder(u.T, g.revision.Starts, g.revision.TeamStart)
+}
+
+// holds returns the time from which a condition of gate g holds, or never.
+func (u *Unlocks) holds(cond *rules.Cond, g gateRef) fsm.Time {
+	pauses := u.H.Rules.Pauses
+	pauses = pauses[:min(int(g.Pauses), len(pauses))]
+	switch cond.Op {
+	case rules.Solved:
+		return u.T.Progress(uint32(cond.Clue)).doneAt()
+	case rules.SinceStart:
+		return pauses.Add(u.start(g), cond.Delay)
+	case rules.SinceSolve:
+		return pauses.Add(u.T.Progress(uint32(cond.Clue)).doneAt(), cond.Delay)
+	case rules.SinceUnlock:
+		return pauses.Add(u.anchor(cond.Clue), cond.Delay)
+	case rules.AtTime:
+		return cond.At
+	case rules.MinScore:
+		return u.scored(&g.revision.Scoring, int64(cond.K))
+	case rules.MinSolves:
+		return u.solvedCount(cond.K)
+	}
+	k := cond.Required()
+	if k == 0 {
+		return 0
+	}
+	times := make([]fsm.Time, 0, 16)
+	for j := range cond.Of {
+		if at := u.holds(&cond.Of[j], g); at != fsm.Never {
+			times = append(times, at)
+		}
+	}
+	if len(times) < k {
+		return fsm.Never
+	}
+	slices.Sort(times)
+	return times[k-1]
+}
+
+// anchor is earliest for a clue that a SinceUnlock condition names. Such conditions can
+// form cycles, also across versions, so the times are found by relaxation, as in the
+// Bellman-Ford algorithm: each pass settles at least one more clue.
+func (u *Unlocks) anchor(clue uint16) fsm.Time {
+	anchors := u.H.Gates.anchors
+	if u.anchors == nil {
+		u.anchors = slices.Repeat([]fsm.Time{fsm.Never}, len(anchors))
+		for changed := true; changed; {
+			changed = false
+			for i, n := range anchors {
+				if at := u.earliest(n); at < u.anchors[i] {
+					u.anchors[i] = at
+					changed = true
+				}
+			}
+		}
+	}
+	i, _ := slices.BinarySearch(anchors, clue)
+	return u.anchors[i]
+}
+
+// ScoreAt is a change of a team's score.
+type ScoreAt struct {
+	At     fsm.Time
+	Points int64
+}
+
+// scored returns when the team's score under s first reached a threshold, or never. Revoked
+// solves and undone adjustments do not count, and neither does a late penalty.
+func (u *Unlocks) scored(s *Scoring, threshold int64) fsm.Time {
+	if u.scores == nil {
+		u.scores = map[*Scoring][]ScoreAt{}
+	}
+	if u.scores[s] == nil {
+		u.scores[s] = highScores(s.changes(u.T))
+	}
+	highs := u.scores[s]
+	i := sort.Search(len(highs), func(i int) bool { return highs[i].Points >= threshold })
+	if i == len(highs) {
+		return fsm.Never
+	}
+	return highs[i].At
+}
+
+// highScores replaces the points of each change with the highest score up to it.
+func highScores(changes []ScoreAt) []ScoreAt {
+	var score int64
+	for i := range changes {
+		score += changes[i].Points
+		changes[i].Points = score
+		if i > 0 {
+			changes[i].Points = max(score, changes[i-1].Points)
+		}
+	}
+	return changes
+}
+
+// changes returns the changes of t's score that are in effect, in the order of time.
+func (s *Scoring) changes(t *Team) []ScoreAt {
+	changes := []ScoreAt{}
+	for _, c := range t.Charges {
+		if !c.Refunded && s.During(t, 0, c.At) {
+			changes = append(changes, ScoreAt{c.At, -c.Cost})
+		}
+	}
+	for p := range t.Clues.All() {
+		if _, award := s.Value(t, &p); award > 0 {
+			changes = append(changes, ScoreAt{p.SolvedAt, award})
+		}
+	}
+	for _, a := range t.Adjustments {
+		if a.Kind == view.AdjustPoints && !a.Undone {
+			changes = append(changes, ScoreAt{a.At, a.Value})
+		}
+	}
+	// Gains come first, so that a charge in the same microsecond locks nothing again.
+	slices.SortFunc(changes, func(a, b ScoreAt) int {
+		return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(b.Points, a.Points))
+	})
+	return changes
+}
+
+// solvedCount returns when the team had solved or skipped k clues, or never.
+func (u *Unlocks) solvedCount(k int) fsm.Time {
+	if k > u.T.Clues.Len() {
+		return fsm.Never
+	}
+	if u.solves == nil {
+		for p := range u.T.Clues.All() {
+			u.solves = append(u.solves, p.doneAt())
+		}
+		slices.Sort(u.solves)
+	}
+	return u.solves[k-1]
+}
+
+// doneAt returns when the clue was solved or skipped, or never.
+func (p Progress) doneAt() fsm.Time {
+	at := fsm.Never
+	if p.Solved {
+		at = p.SolvedAt
+	}
+	if p.Skipped {
+		at = min(at, p.SkippedAt)
+	}
+	return at
+}
+
+// UnlockedAt returns when t unlocks clue i of the rules, or never. A loop over clues
+// should share one unlocks instead.
+func (h *Ruleset) UnlockedAt(t *Team, i int) fsm.Time { return (&Unlocks{H: h, T: t}).At(i) }
+
+// UnlockedBy returns the numbers of the other clues that would be newly unlocked at time
+// now if p, a solve or a skip, replaced t's progress on its clue. They are in the hunt's order.
+func (h *Ruleset) UnlockedBy(t *Team, p Progress, now fsm.Time) (numbers []uint32) {
+	candidates := slices.Concat(h.Gates.dependents[p.Clue], h.Gates.watchers)
+	if len(candidates) == 0 {
+		return nil
+	}
+	slices.Sort(candidates)
+	changed := *t
+	changed.Clues = t.Clues.Clone()
+	changed.Clues.Set(p)
+	before := Unlocks{H: h, T: t}
+	after := Unlocks{H: h, T: &changed}
+	for _, j := range slices.Compact(candidates) {
+		if n := h.Numbers[j]; n != p.Clue && after.At(int(j)) <= now && before.At(int(j)) > now {
+			numbers = append(numbers, n)
+		}
+	}
+	return numbers
+}
+
+// Playable returns the index of a clue that t has unlocked. Only an organizer
+// (generation 0) can distinguish a missing clue from a locked one, because clue
+// ids can reveal answers.
+func (h *Ruleset) Playable(t *Team, id fsm.ClueID, generation uint32, now fsm.Time) (int, *fsm.Error) {
+	i, ok := h.Index[id]
+	switch {
+	case !ok && generation == 0:
+		return 0, fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", id)
+	case !ok || h.UnlockedAt(t, i) > now:
+		return 0, fsm.Errorf(fsm.ClueLocked, "the team has no unlocked clue %.64q", id)
+	}
+	return i, nil
+}

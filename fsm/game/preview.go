@@ -1,0 +1,124 @@
+package game
+
+import (
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+)
+
+// TeamRejudges are the commands of one team, at most one per clue and without their envelopes.
+type TeamRejudges struct {
+	Team  fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	Clues []Rejudge  `cbor:"2,keyasint,omitempty"`
+}
+
+// Of returns the command of a clue, or nil.
+func (t *TeamRejudges) Of(clue fsm.ClueID) *Rejudge {
+	if i := slices.IndexFunc(t.Clues, func(cmd Rejudge) bool { return cmd.Clue == clue }); i >= 0 {
+		return &t.Clues[i]
+	}
+	return nil
+}
+
+// PreviewRejudges is the query for the changes that commands would make. Sending the command of each
+// change, in this order, makes them, and leaves none that would have an effect.
+type PreviewRejudges struct {
+	Version uint64         `cbor:"1,keyasint,omitempty"` // of the hunt that the guesses were matched against
+	Teams   []TeamRejudges `cbor:"2,keyasint,omitempty"`
+}
+
+func (PreviewRejudges) Number() view.Number[[]view.ClueChange] { return 35 }
+
+func (r Reader) PreviewRejudges(q PreviewRejudges) (changes []view.ClueChange, err error) {
+	if err := r.checkVersion(q.Version); err != nil {
+		return nil, err
+	}
+	for _, each := range q.Teams {
+		h, t, err := r.lookup(each.Team, 0)
+		if err != nil {
+			return nil, err
+		}
+		list, rejected := previewTeam(h, t, each.Clues, r.logTime())
+		if rejected != nil {
+			return nil, rejected
+		}
+		changes = append(changes, list...)
+	}
+	return changes, nil
+}
+
+// previewTeam applies the commands to copies of t. A solve can unlock a clue early enough for a
+// code that was sent without a clue, so the commands with such codes come last, and are evaluated
+// again after each change.
+func previewTeam(h *hunt, t *state.Team, cmds []Rejudge, now fsm.Time) (changes []view.ClueChange, _ *fsm.Error) {
+	var independent, dependent []*Rejudge
+	for i := range cmds {
+		if err := cmds[i].validate(); err != nil {
+			return nil, err
+		}
+		if cmds[i].hasForeignCode(t, h.Number[cmds[i].Clue]) {
+			dependent = append(dependent, &cmds[i])
+		} else {
+			independent = append(independent, &cmds[i])
+		}
+	}
+	order := slices.Concat(independent, dependent)
+	work := 0
+	for i := 0; i < len(order); i++ {
+		work += 100 + 10*len(order[i].Right) + (len(t.Adjustments)+len(t.Charges))/4
+		if work > state.MaxWork || len(changes) > 2*rules.MaxClues {
+			return nil, fsm.Errorf(fsm.TooLarge,
+				"the rejudge changes too much of team %s; rejudge one clue at a time", t.ID)
+		}
+		r, err := order[i].review(h, t)
+		if err != nil {
+			return nil, err
+		}
+		rec := newRecord(now, r.events(now)...)
+		if len(rec.events) == 0 {
+			continue
+		}
+		changes = append(changes, *clueChange(h, t, &rec))
+		if len(dependent) > 0 {
+			t = afterRejudge(h, t, &rec)
+			i = min(i, len(independent)-1)
+		}
+	}
+	return changes, nil
+}
+
+// hasForeignCode reports whether a right guess was recorded for no clue, or for another one.
+func (cmd *Rejudge) hasForeignCode(t *state.Team, clue uint32) bool {
+	var d guessDecoder
+	return slices.ContainsFunc(cmd.Right, func(g RightGuess) bool {
+		if !t.IsSubmission(g.Seq) {
+			return false
+		}
+		e, _ := d.decode(t, g.Seq)
+		return e.clue != clue
+	})
+}
+
+// afterRejudge returns a copy of t with the solves, guesses and charges that rec leads to.
+func afterRejudge(h *hunt, t *state.Team, rec *record) *state.Team {
+	e := find[*rejudged](rec)
+	after := *t
+	after.Clues = t.Clues.Clone()
+	after.Charges = slices.Clone(t.Charges)
+	for _, r := range e.charges {
+		after.Charges[r.charge].Refunded = !r.reversed
+	}
+	p := t.Progress(e.clue)
+	p.Accepted = state.AcceptancesOf(e.accepted)
+	p.Solved = false
+	p.Ranked = false
+	p.Award = 0
+	if solve := find[*solved](rec); solve != nil {
+		p = solve.apply(&h.Scoring, t, p, rec.at)
+	}
+	after.Clues.Set(p)
+	return &after
+}

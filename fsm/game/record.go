@@ -1,0 +1,161 @@
+package game
+
+import (
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// record holds the events of one command. The first identifies the command, and
+// the others are its consequences.
+type record struct {
+	at     fsm.Time
+	score  int64 // after the events, under the rules of that time; set by Execute for retries
+	events []event
+
+	replayed bool     // read from the journal for a retry; not stored
+	rewrite  *rewrite // set by a command that replaces the journal; not stored
+}
+
+func newRecord(at fsm.Time, events ...event) record { return record{at: at, events: events} }
+
+func (rec *record) codeHeader(c *wire.Codec) {
+	wire.Signed(c, &rec.at)
+	wire.Signed(c, &rec.score)
+}
+
+// code codes the header, followed by each event with a tag: twice the number of its kind, plus 1 if
+// another event follows. All but the last are in frames, so that each can have added fields.
+func (rec *record) code(c *wire.Codec) {
+	if c.Decoding() {
+		rec.decode(c, nil)
+		return
+	}
+	rec.codeHeader(c)
+	for i, e := range rec.events {
+		tag := kindOfEvent(e).number << 1
+		if i < len(rec.events)-1 {
+			tag |= moreEvents
+		}
+		wire.Unsigned(c, &tag)
+		codeEvent(c, tag, e)
+	}
+}
+
+const moreEvents = 1
+
+// decode takes the memory of the events from s, which may be nil.
+func (rec *record) decode(c *wire.Codec, s *foldScratch) {
+	rec.codeHeader(c)
+	for tag := uint8(moreEvents); tag&moreEvents != 0; {
+		wire.Unsigned(c, &tag)
+		if events[tag>>1] == nil {
+			c.Unknown("kind of event", tag>>1)
+			return
+		}
+		e := s.newEvent(tag >> 1)
+		codeEvent(c, tag, e)
+		rec.events = append(rec.events, e)
+	}
+}
+
+func codeEvent(c *wire.Codec, tag uint8, e event) {
+	if tag&moreEvents != 0 {
+		c.Frame(func() { e.code(c) })
+	} else {
+		e.code(c)
+	}
+}
+
+func (rec *record) points() (sum int64) {
+	for _, e := range rec.events {
+		sum += e.points()
+	}
+	return sum
+}
+
+// find returns the first event of type E in rec, or nil.
+func find[E event](rec *record) (found E) {
+	for _, e := range rec.events {
+		if e, ok := e.(E); ok {
+			return e
+		}
+	}
+	return found
+}
+
+// mustDecode decodes a record that Fold has accepted.
+func mustDecode(stored partition.Record) *record {
+	state.CountSteps(1)
+	rec := new(record)
+	if err := unmarshal(stored.Data, rec); err != nil {
+		panic("game: decoding a folded record: " + err.Error())
+	}
+	return rec
+}
+
+// recordAt returns the record at a journal position, from 1.
+func recordAt(t *state.Team, seq uint32) *record { return mustDecode(t.Journal.At(int(seq - 1))) }
+
+// guessDecoder decodes only the submitted event of a record, and reuses its memory. It is several
+// times as fast as mustDecode.
+type guessDecoder struct {
+	codec wire.Codec
+	event submitted
+}
+
+// decode returns the submission at a position of the journal. It is valid until the next call.
+func (d *guessDecoder) decode(t *state.Team, seq uint32) (*submitted, fsm.Time) {
+	data := t.Journal.At(int(seq - 1)).Data
+	d.event = submitted{}
+	var rec record
+	var tag uint8
+	d.codec.StartDecoding(data)
+	rec.codeHeader(&d.codec)
+	wire.Unsigned(&d.codec, &tag)
+	codeEvent(&d.codec, tag, &d.event)
+	return &d.event, rec.at
+}
+
+// changesScore reports whether rec changes its team's score under some rules.
+func (rec *record) changesScore() bool {
+	return rec.points() != 0 || find[*solved](rec) != nil || find[*unsolved](rec) != nil
+}
+
+// The tags of a partition.Change.
+const (
+	// TagSubmission marks a submission, whatever its verdict.
+	TagSubmission partition.Tags = 1 << iota
+	// TagProgress marks a record that may change a leaderboard or a team's
+	// clues: any but a submission without consequences.
+	TagProgress
+	// TagRewritten marks the replacement of a journal, after which any of its records may differ.
+	TagRewritten
+	// TagInbox marks a change that may affect the inbox. Alone, it reports a claim, which has no record.
+	TagInbox
+)
+
+func (rec *record) tags() (tags partition.Tags) {
+	if find[*submitted](rec) != nil {
+		tags |= TagSubmission
+	}
+	if tags == 0 || len(rec.events) > 1 || rec.points() != 0 {
+		tags |= TagProgress
+	}
+	return tags
+}
+
+// inboxTag returns TagInbox if rec, which has the given tags, may change one of t's items.
+func inboxTag(t *state.Team, rec *record, tags partition.Tags) partition.Tags {
+	photo := find[*submitted](rec)
+	undecided := func(it state.Item) bool { return it.Outcome == view.ItemOpen }
+	if photo != nil && photo.needsReview() || photo == nil && len(rec.events) > 0 && kindOfEvent(rec.events[0]).inbox ||
+		tags&TagProgress != 0 && slices.ContainsFunc(t.Items, undecided) {
+		return TagInbox
+	}
+	return 0
+}
