@@ -38,7 +38,7 @@ func exportHunt(c *call) error {
 	// The buffer delays the headers, so that an early failure still gets an error response.
 	out := bufio.NewWriterSize(&attachment{call: c, media: "application/zip", name: name + ".zip"}, 64<<10)
 	newPace(c).extend(archiveTimeout)
-	if err := c.session.Archives().Export(c.r.Context(), out, results); err != nil {
+	if err := c.game.Archives.Export(c.r.Context(), c.session, out, results); err != nil {
 		return err
 	}
 	return out.Flush()
@@ -73,7 +73,7 @@ func importArchive(c *call) error {
 		return err
 	}
 	return c.withArchive(func(ctx context.Context, a *archive.Archive) error {
-		created, err := c.session.Archives().CreateHunt(ctx, a, fsm.HuntID(q.Get("id")))
+		created, err := c.game.Archives.CreateHunt(ctx, c.session, a, fsm.HuntID(q.Get("id")))
 		if err != nil {
 			return err
 		}
@@ -93,7 +93,7 @@ func (c *call) finishImport(ctx context.Context, a *archive.Archive, out rest.Ar
 	out.Hunt = c.session.Ref().ID
 	out.HasResults = a.Schedule != nil
 	if results {
-		r, err := c.session.Archives().ImportResults(ctx, a)
+		r, err := c.game.Archives.ImportResults(ctx, c.session, a)
 		if err != nil {
 			return err
 		}

@@ -45,7 +45,7 @@ func getAudit(c *call) error {
 		}
 	}
 	q.Limit = p.size + 1
-	page, err := c.session.Audit(c.ctx, q, cons)
+	page, err := c.game.Access.AuditLog(c.ctx, c.session, q, cons)
 	if err != nil {
 		return err
 	}

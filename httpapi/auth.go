@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -49,7 +49,7 @@ func (a *api) authorize(c *call) error {
 		return a.authorizeCookies(c, tokens)
 	}
 	if c.r.Header.Get("Authorization") != "" {
-		return a.openSession(c, hunt.ErrNoToken)
+		return a.openSession(c, access.ErrNoToken)
 	}
 	return a.openSession(c, nil)
 }
@@ -97,8 +97,9 @@ func (a *api) openSession(c *call, authErr error) (err error) {
 		return err
 	}
 	c.team = fsm.TeamID(c.param("team"))
-	c.session, err = a.game.Authorize(c.ctx, hunt.Request{
-		Who: c.principal, Access: accessRules[c.route.Access], Hunt: fsm.HuntID(c.param("hunt")), Team: c.team,
+	c.game = a.game
+	c.session, err = a.game.Access.Authorize(c.ctx, access.Request{
+		Who: c.principal, Level: accessRules[c.route.Access], Hunt: fsm.HuntID(c.param("hunt")), Team: c.team,
 		Fresh: c.route.Fresh, BigScreen: c.route.BigScreen, Consistency: c.consistency(),
 	})
 	return err
@@ -109,8 +110,8 @@ func (a *api) authenticate(c *call, token string) (err error) {
 	c.token = token
 	c.verifier = a
 	switch {
-	case hunt.IsTeamToken(token):
-		c.principal, err = a.game.AuthenticateTeam(c.ctx, token)
+	case access.IsTeamToken(token):
+		c.principal, err = a.game.Access.AuthenticateTeam(c.ctx, token)
 	case c.route.LocalView && c.consistency() == Stale:
 		c.principal, err = a.Cluster.AuthenticateStale(c.ctx, token)
 	default:
@@ -139,13 +140,13 @@ func (c *call) reauthenticate() error {
 	if c.principal == nil {
 		return nil
 	}
-	if c.principal.Role == hunt.RoleTeam && !c.route.TakesFile() {
+	if c.principal.Role == access.RoleTeam && !c.route.TakesFile() {
 		// The partition checks the token's generation when it applies the command. A key
 		// rotation takes about a second, so a faster request is spared a second check of the signature.
 		if time.Since(c.began) < time.Second {
 			return nil
 		}
-		return c.verifier.game.CheckTeamSignature(c.ctx, c.token)
+		return c.verifier.game.Access.CheckTeamSignature(c.ctx, c.token)
 	}
 	ctx, cancel := context.WithTimeout(c.r.Context(), DefaultTimeout) // an upload outlasts c.ctx
 	defer cancel()
@@ -155,13 +156,15 @@ func (c *call) reauthenticate() error {
 
 // verify returns the principal of any token. Unlike authenticate, it also checks that a team's
 // token has not been revoked.
-func (a *api) verify(ctx context.Context, token string, cons Consistency) (*hunt.Principal, error) {
-	if !hunt.IsTeamToken(token) {
+func (a *api) verify(ctx context.Context, token string, cons Consistency) (*access.Principal, error) {
+	if !access.IsTeamToken(token) {
 		return a.Cluster.Authenticate(ctx, token)
 	}
-	who, err := a.game.AuthenticateTeam(ctx, token)
+	who, err := a.game.Access.AuthenticateTeam(ctx, token)
 	if err == nil {
-		_, err = a.game.Authorize(ctx, hunt.Request{Who: who, Access: accessRules[rest.AccessToken], Consistency: cons})
+		_, err = a.game.Access.Authorize(ctx, access.Request{
+			Who: who, Level: accessRules[rest.AccessToken], Consistency: cons,
+		})
 	}
 	return who, err
 }

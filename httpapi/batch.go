@@ -8,14 +8,15 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
 
 // batchSubmissions imports a stream of submissions.
 func (a *api) batchSubmissions(c *call) error {
-	im, err := c.session.Play().Import(c.ctx)
+	im, err := c.game.Play.Import(c.ctx, c.session)
 	// The client of a streamed batch retries lines on the same stream. A replay
 	// instead makes many short requests, and should not pay for this check on each.
 	if err == nil && streamed(c.r) {
@@ -31,28 +32,28 @@ func (a *api) batchSubmissions(c *call) error {
 type submissionLines struct {
 	metrics *metrics
 	call    *call
-	im      *hunt.Import
+	im      *play.Import
 }
 
 // maxEchoedKey is how many bytes of an invalid line's key are echoed in its result.
 const maxEchoedKey = 256
 
-func (submissionLines) parse(_ int, text []byte, err error) (*hunt.ImportedSubmission, fsm.TeamID) {
+func (submissionLines) parse(_ int, text []byte, err error) (*play.ImportedSubmission, fsm.TeamID) {
 	if err != nil {
-		return &hunt.ImportedSubmission{Err: err}, ""
+		return &play.ImportedSubmission{Err: err}, ""
 	}
 	in, err := decodeBatchLine(text)
-	l := &hunt.ImportedSubmission{Key: in.Key, Team: in.Team, At: in.At, Guess: hunt.Guess{
-		Clue: in.Clue, Answer: in.Answer, Position: (*hunt.Position)(in.Position), Media: in.Media,
+	l := &play.ImportedSubmission{Key: in.Key, Team: in.Team, At: in.At, Guess: play.Guess{
+		Clue: in.Clue, Answer: in.Answer, Position: (*play.Position)(in.Position), Media: in.Media,
 	}}
 	if err := cmp.Or(err, checkKey("key", in.Key), l.Validate()); err != nil {
 		// Release the line's text, which may be long, while its result waits in the window.
-		*l = hunt.ImportedSubmission{Key: strings.Clone(in.Key[:min(len(in.Key), maxEchoedKey)]), Err: err}
+		*l = play.ImportedSubmission{Key: strings.Clone(in.Key[:min(len(in.Key), maxEchoedKey)]), Err: err}
 	}
 	return l, l.Team
 }
 
-func (h submissionLines) run(ctx context.Context, lines []*hunt.ImportedSubmission) int {
+func (h submissionLines) run(ctx context.Context, lines []*play.ImportedSubmission) int {
 	begin := time.Now()
 	done := h.im.Submit(ctx, lines)
 	took := time.Since(begin)
@@ -62,9 +63,9 @@ func (h submissionLines) run(ctx context.Context, lines []*hunt.ImportedSubmissi
 	return done
 }
 
-func (h submissionLines) fail(lines []*hunt.ImportedSubmission, err error) { h.im.Fail(lines, err) }
+func (h submissionLines) fail(lines []*play.ImportedSubmission, err error) { h.im.Fail(lines, err) }
 
-func (h submissionLines) append(b []byte, l *hunt.ImportedSubmission) []byte {
+func (h submissionLines) append(b []byte, l *play.ImportedSubmission) []byte {
 	if l.Err != nil {
 		return appendJSON(b, rest.BatchError{Key: l.Key, Error: *h.call.problem(l.Err)})
 	}
@@ -78,7 +79,7 @@ func (a *api) batchTeams(c *call) error {
 	if err != nil {
 		return err
 	}
-	im, err := c.session.Play().Import(c.ctx)
+	im, err := c.game.Teams.Import(c.session)
 	if err != nil {
 		return err
 	}
@@ -88,22 +89,22 @@ func (a *api) batchTeams(c *call) error {
 // teamLines is the lineHandler of teams:batch.
 type teamLines struct {
 	call *call
-	im   *hunt.Import
+	im   *teams.Import
 	key  string // of the request
 }
 
-func (h teamLines) parse(number int, text []byte, err error) (*hunt.ImportedTeam, fsm.TeamID) {
-	var l *hunt.ImportedTeam
+func (h teamLines) parse(number int, text []byte, err error) (*teams.ImportedTeam, fsm.TeamID) {
+	var l *teams.ImportedTeam
 	if err == nil {
 		l, err = h.prepare(number, text)
 	}
 	if err != nil {
-		return &hunt.ImportedTeam{Err: err}, ""
+		return &teams.ImportedTeam{Err: err}, ""
 	}
 	return l, l.ID()
 }
 
-func (h teamLines) prepare(number int, text []byte) (*hunt.ImportedTeam, error) {
+func (h teamLines) prepare(number int, text []byte) (*teams.ImportedTeam, error) {
 	in, err := decodeTeamLine(text)
 	if err != nil {
 		return nil, err
@@ -116,18 +117,18 @@ func (h teamLines) prepare(number int, text []byte) (*hunt.ImportedTeam, error) 
 	return h.im.PrepareTeam(context.WithoutCancel(h.call.ctx), team, h.key+"#"+strconv.Itoa(number))
 }
 
-func (h teamLines) run(ctx context.Context, lines []*hunt.ImportedTeam) int {
+func (h teamLines) run(ctx context.Context, lines []*teams.ImportedTeam) int {
 	h.im.CreateTeams(ctx, lines)
 	return len(lines)
 }
 
-func (teamLines) fail(lines []*hunt.ImportedTeam, err error) {
+func (teamLines) fail(lines []*teams.ImportedTeam, err error) {
 	for _, l := range lines {
 		l.Err = err
 	}
 }
 
-func (h teamLines) append(b []byte, l *hunt.ImportedTeam) []byte {
+func (h teamLines) append(b []byte, l *teams.ImportedTeam) []byte {
 	if l.Err != nil {
 		return appendJSON(b, rest.TeamLine{Error: h.call.problem(l.Err)})
 	}

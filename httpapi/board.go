@@ -11,7 +11,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/standings"
 )
 
 // Results of a lookup in the leaderboard cache, the label of their metric.
@@ -21,12 +22,12 @@ const (
 )
 
 // boardQuery parses the query parameters of a leaderboard request, except for the page token.
-func boardQuery(q url.Values) (query hunt.BoardQuery, token string, err error) {
+func boardQuery(q url.Values) (query standings.BoardQuery, token string, err error) {
 	p, cons, err := pagedReadOf(q)
 	if err != nil {
 		return query, "", err
 	}
-	query = hunt.BoardQuery{Division: q.Get("division"), Limit: p.size, Consistency: cons}
+	query = standings.BoardQuery{Division: q.Get("division"), Limit: p.size, Consistency: cons}
 	query.Unlisted = q.Get("include") == "all"
 	if !query.Unlisted && q.Get("include") != "" {
 		return query, "", invalid("include", "must be all, or left out")
@@ -40,7 +41,7 @@ func boardQuery(q url.Values) (query hunt.BoardQuery, token string, err error) {
 	default:
 		query.Limit = 0
 	}
-	err = hunt.CleanDivision(&query.Division)
+	err = input.CleanDivision(&query.Division)
 	return query, p.token, err
 }
 
@@ -56,7 +57,7 @@ func (a *api) getLeaderboard(c *call) error {
 		query.Limit = 0
 	}
 	// A token holds a rank key, which has no meaning under another ranking.
-	ranking, err := c.session.Standings().Ranking(c.ctx, token != "" && query.Consistency != Stale)
+	ranking, err := c.game.Standings.Ranking(c.ctx, c.session, token != "" && query.Consistency != Stale)
 	if err != nil {
 		return err
 	}
@@ -64,14 +65,14 @@ func (a *api) getLeaderboard(c *call) error {
 	if query.After, err = list.placePosition(token); err != nil {
 		return err
 	}
-	page, err := c.session.Standings().Leaderboard(c.ctx, query)
+	page, err := c.game.Standings.Leaderboard(c.ctx, c.session, query)
 	if err != nil {
 		return err
 	}
 	switch page.Cache {
-	case hunt.CacheHit:
+	case standings.CacheHit:
 		a.metrics.boards.WithLabelValues(boardHit).Inc()
-	case hunt.CacheMiss:
+	case standings.CacheMiss:
 		a.metrics.boards.WithLabelValues(boardMiss).Inc()
 	}
 	c.setStaleness(query.Consistency)
@@ -81,7 +82,7 @@ func (a *api) getLeaderboard(c *call) error {
 	return c.writePage(encodedBoardOf(page.Board).page(page, list))
 }
 
-func encodedBoardOf(b *hunt.Leaderboard) *encodedBoard {
+func encodedBoardOf(b *standings.Leaderboard) *encodedBoard {
 	return b.Rendering(func() any { return encodeBoard(b) }).(*encodedBoard)
 }
 
@@ -107,10 +108,10 @@ type pageKey struct {
 // rowPrefix begins the JSON of a rest.Row.
 const rowPrefix = `{"rank":`
 
-func encodeBoard(b *hunt.Leaderboard) *encodedBoard {
+func encodeBoard(b *standings.Leaderboard) *encodedBoard {
 	return &encodedBoard{
 		pages: map[pageKey]*boardPage{},
-		rows: convert(b.Rows(), func(r *hunt.RankedRow) []byte {
+		rows: convert(b.Rows(), func(r *standings.RankedRow) []byte {
 			return appendJSON(nil, restRow(r.Row, 0))[len(rowPrefix+"0"):]
 		}),
 	}
@@ -121,7 +122,7 @@ func encodeBoard(b *hunt.Leaderboard) *encodedBoard {
 const maxPageBytes = 1 << 20
 
 // page returns the response body for a page of this board.
-func (b *encodedBoard) page(page *hunt.LeaderboardPage, list listing) *boardPage {
+func (b *encodedBoard) page(page *standings.LeaderboardPage, list listing) *boardPage {
 	key := pageKey{list: list, start: page.Start, rows: len(page.Rows)}
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -129,7 +130,7 @@ func (b *encodedBoard) page(page *hunt.LeaderboardPage, list listing) *boardPage
 		return p
 	}
 	p := newBoardPage(b.encode(page, list))
-	if page.Cache != hunt.CacheBypassed && len(p.plain) >= minGzip && (b.size < maxPageBytes || page.Whole) {
+	if page.Cache != standings.CacheBypassed && len(p.plain) >= minGzip && (b.size < maxPageBytes || page.Whole) {
 		p.gzipped = sync.OnceValue(func() []byte { return gzipped(p.plain) })
 		b.pages[key] = p
 		b.size = b.size + len(p.plain)
@@ -138,7 +139,7 @@ func (b *encodedBoard) page(page *hunt.LeaderboardPage, list listing) *boardPage
 }
 
 // encode returns the JSON of a rest.Leaderboard.
-func (b *encodedBoard) encode(page *hunt.LeaderboardPage, list listing) []byte {
+func (b *encodedBoard) encode(page *standings.LeaderboardPage, list listing) []byte {
 	size := 128 + maxCursor
 	for _, row := range page.Rows {
 		size += len(rowPrefix) + 8 + len(b.rows[row.Index])

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"sync"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -41,14 +41,16 @@ func boardFormatOf(q url.Values) (*boardFormat, error) {
 }
 
 // formatted returns the response body for a whole division of this board.
-func (b *encodedBoard) formatted(page *hunt.LeaderboardPage, list listing, f *boardFormat) *boardPage {
+func (b *encodedBoard) formatted(page *standings.LeaderboardPage, list listing, f *boardFormat) *boardPage {
 	key := pageKey{list: list, format: f}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if p := b.pages[key]; p != nil {
 		return p
 	}
-	p := newBoardPage(f.encode(convert(page.Rows, func(r *hunt.RankedRow) rest.Row { return restRow(r.Row, r.Rank) })))
+	p := newBoardPage(f.encode(convert(page.Rows, func(r *standings.RankedRow) rest.Row {
+		return restRow(r.Row, r.Rank)
+	})))
 	p.mediaType = f.mediaType
 	if len(p.plain) >= minGzip { // which also keeps made-up divisions out of the cache
 		p.gzipped = sync.OnceValue(func() []byte { return gzipped(p.plain) })

@@ -3,7 +3,7 @@ package httpapi
 import (
 	"net/http"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/hunts"
 	"cairn/httpapi/rest"
 )
 
@@ -19,7 +19,7 @@ func getBudget(c *call) error {
 	if err != nil {
 		return err
 	}
-	b, err := c.session.Hunts().Budget(c.ctx, consistency)
+	b, err := c.game.Hunts.Budget(c.ctx, c.session, consistency)
 	if err != nil {
 		return err
 	}
@@ -31,13 +31,13 @@ func putBudget(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	b, err := c.session.Hunts().SetBudget(c.ctx, in.Bytes)
+	b, err := c.game.Hunts.SetBudget(c.ctx, c.session, in.Bytes)
 	if err != nil {
 		return err
 	}
 	return c.write(http.StatusOK, restBudget(b))
 }
 
-func restBudget(b *hunt.Budget) rest.Budget {
+func restBudget(b *hunts.Budget) rest.Budget {
 	return rest.Budget{Bytes: b.Bytes, UsedBytes: b.Used, Percent: b.Percent, Low: b.Low()}
 }

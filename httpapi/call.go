@@ -17,6 +17,8 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/media"
 	"cairn/fsm"
 )
 
@@ -42,10 +44,11 @@ type call struct {
 	detached bool   // an event stream has taken the leases over
 	counted  bool   // the submission metrics must not count this request (again)
 
-	token     string          // from the Authorization header or a cookie
-	cookie    bool            // the token came from a cookie
-	principal *hunt.Principal // nil: no token was sent
-	session   *hunt.Session   // nil on open routes
+	token     string            // from the Authorization header or a cookie
+	cookie    bool              // the token came from a cookie
+	principal *access.Principal // nil: no token was sent
+	game      *hunt.Service
+	session   *access.Session // nil on open routes
 	team      fsm.TeamID      // from the path
 	verifier  *api            // that verified the token; see reauthenticate
 }
@@ -108,7 +111,7 @@ const (
 	maxDrained  = 256 << 10              // bytes of another body
 	// maxDrainedUpload applies to an authorized upload. A phone that loses the response would take
 	// the rejection of its photo for a network failure, and send it again.
-	maxDrainedUpload = 2 * hunt.MaxPhoto
+	maxDrainedUpload = 2 * media.MaxPhoto
 )
 
 // fail responds with err. If the response has already begun, it aborts the connection so

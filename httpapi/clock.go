@@ -27,7 +27,7 @@ func postStart(c *call) error {
 	if err := c.decodeOptionalBody(&in); err != nil {
 		return err
 	}
-	t, err := c.session.Play().Start(c.ctx, key, in.Player)
+	t, err := c.game.Play.Start(c.ctx, c.session, key, in.Player)
 	if err != nil {
 		return err
 	}

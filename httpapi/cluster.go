@@ -6,6 +6,7 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -39,10 +40,10 @@ const (
 type Tokens interface {
 	// Authenticate resolves a token or session. It returns Unauthenticated if that is
 	// unknown or has expired.
-	Authenticate(ctx context.Context, token string) (*hunt.Principal, error)
+	Authenticate(ctx context.Context, token string) (*access.Principal, error)
 	// AuthenticateStale is Authenticate, but may accept an admin token whose revocation this
 	// node has missed. Its result authorizes local views of the cluster and nothing else.
-	AuthenticateStale(ctx context.Context, token string) (*hunt.Principal, error)
+	AuthenticateStale(ctx context.Context, token string) (*access.Principal, error)
 	CreateToken(
 		ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, ttl time.Duration, uses uint32,
 	) (controller.Token, string, error)

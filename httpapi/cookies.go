@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -29,11 +29,11 @@ const (
 )
 
 // cookieOf returns the name of the cookie that signs a principal in.
-func cookieOf(who *hunt.Principal) string {
+func cookieOf(who *access.Principal) string {
 	switch who.Role {
-	case hunt.RoleTeam:
+	case access.RoleTeam:
 		return teamCookiePrefix + string(who.Hunt.ID)
-	case hunt.RoleDisplay:
+	case access.RoleDisplay:
 		return displayCookiePrefix + string(who.Hunt.ID)
 	}
 	return staffCookie
@@ -141,7 +141,7 @@ func (j cookieJar) secrets() (secrets []string) {
 		names = []string{teamCookiePrefix + hunt, staffCookie}
 	}
 	for _, name := range names {
-		if secret := j.get(name); hunt.IsTeamToken(secret) || auth.IsSession(secret) {
+		if secret := j.get(name); access.IsTeamToken(secret) || auth.IsSession(secret) {
 			secrets = append(secrets, secret)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/play"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -167,7 +167,7 @@ func TestBadBodyIsCheap(t *testing.T) {
 func TestRejectedLineIsShort(t *testing.T) {
 	long := strings.Repeat("k", 60<<10)
 	l, _ := submissionLines{}.parse(1, []byte(`{"key":"`+long+`","team":"t","clue":"c","answer":"`+long+`"}`), nil)
-	if l.Err == nil || *l != (hunt.ImportedSubmission{Key: long[:maxEchoedKey], Err: l.Err}) {
+	if l.Err == nil || *l != (play.ImportedSubmission{Key: long[:maxEchoedKey], Err: l.Err}) {
 		t.Errorf("%v; kept %d bytes of the key, %d of the answer", l.Err, len(l.Key), len(l.Answer))
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/privacy"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -23,7 +23,7 @@ func deleteTeam(c *call) error {
 	if err != nil {
 		return err
 	}
-	if err := c.session.Teams().Delete(c.ctx, key); err != nil {
+	if err := c.game.Teams.Delete(c.ctx, c.session, key); err != nil {
 		return err
 	}
 	c.log().Info("team deleted", "hunt", c.session.Ref().ID, "team", c.team)
@@ -36,7 +36,7 @@ func resetTeam(c *call) error {
 	if err != nil {
 		return err
 	}
-	t, err := c.session.Teams().Reset(c.ctx, key)
+	t, err := c.game.Teams.Reset(c.ctx, c.session, key)
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func eraseHunt(c *call) error {
 	}
 	e.After = fsm.TeamID(after)
 	for more := true; more; more = !e.Done && time.Since(c.began) < c.budget/2 {
-		if err := c.session.Hunts().Erase(c.ctx, &e); err != nil {
+		if err := c.game.Privacy.Erase(c.ctx, c.session, &e); err != nil {
 			return err
 		}
 	}
@@ -70,17 +70,17 @@ func eraseHunt(c *call) error {
 	return c.write(http.StatusOK, out)
 }
 
-func erasureOf(in *rest.NewErasure) hunt.Erasure {
+func erasureOf(in *rest.NewErasure) privacy.Erasure {
 	all := in.Teams != nil && in.Photos == nil && in.Positions == nil && in.Nicknames == nil && in.Questions == nil
 	chosen := func(kind *bool) bool { return all || kind != nil && *kind }
-	return hunt.Erasure{
+	return privacy.Erasure{
 		Photos: chosen(in.Photos), Positions: chosen(in.Positions),
 		Nicknames: chosen(in.Nicknames), Questions: chosen(in.Questions), Only: in.Teams,
 	}
 }
 
 func getRetention(c *call) error {
-	x, err := c.session.Hunts().Expiries(c.ctx)
+	x, err := c.game.Privacy.Expiries(c.ctx, c.session)
 	if err != nil {
 		return err
 	}

@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"sync"
 
-	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/play"
 	"cairn/httpapi/rest"
 )
 
@@ -100,7 +100,7 @@ func postTrial(c *call) error {
 	if err != nil {
 		return err
 	}
-	trial, err := hunt.Try(doc, hunt.Guess{Clue: in.Clue, Answer: in.Answer, Position: (*hunt.Position)(in.Position)})
+	trial, err := play.Try(doc, play.Guess{Clue: in.Clue, Answer: in.Answer, Position: (*play.Position)(in.Position)})
 	if err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func postPreview(c *call) error {
 	if err != nil {
 		return err
 	}
-	view, err := c.session.Hunts().Preview(draft, in.Clue)
+	view, err := c.game.Play.Preview(draft, in.Clue)
 	if err != nil {
 		return err
 	}

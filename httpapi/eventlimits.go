@@ -55,7 +55,7 @@ func newEventStreams(cfg Config, service *hunt.Service) *eventStreams {
 	computed := prometheus.NewCounterFunc(prometheus.CounterOpts{
 		Name: "cairn_board_computations_total",
 		Help: "Leaderboards merged from the partitions for the cache, for requests and event streams together.",
-	}, func() float64 { return float64(service.BoardComputations()) })
+	}, func() float64 { return float64(service.Standings.BoardComputations()) })
 	cfg.Registry.MustRegister(s.closed, open, computed)
 	return s
 }
@@ -110,7 +110,7 @@ func (s *eventStreams) monitor(ctx context.Context) {
 		case <-time.After(servingInterval):
 		}
 		if err := s.serving(); err != nil {
-			s.game.EndStreams(err)
+			s.game.Live.EndStreams(err)
 		}
 	}
 }

@@ -10,7 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/live"
+	"cairn/cluster/hunt/notices"
+	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
@@ -43,7 +46,7 @@ func (a *api) getEvents(c *call) error {
 		return err
 	}
 	// A browser that reconnects sends the header along with the original, older parameter.
-	stream, err := c.session.Events().Open(c.ctx,
+	stream, err := c.game.Live.Open(c.ctx, c.session,
 		cmp.Or(c.r.Header.Get("Last-Event-ID"), c.r.URL.Query().Get("last_event_id")))
 	if err != nil {
 		release()
@@ -63,8 +66,8 @@ func (a *api) getEvents(c *call) error {
 	request := c.id
 	switch token := c.token; {
 	case c.principal == nil:
-	case c.principal.Role == hunt.RoleTeam: // the stream itself ends when the team's token is revoked
-		w.signed = func(ctx context.Context) error { return a.game.CheckTeamSignature(ctx, token) }
+	case c.principal.Role == access.RoleTeam: // the stream itself ends when the team's token is revoked
+		w.signed = func(ctx context.Context) error { return a.game.Access.CheckTeamSignature(ctx, token) }
 	default:
 		w.allowed = a.stillValid(token)
 	}
@@ -88,7 +91,7 @@ var (
 // eventWriter implements game.Sink.
 type eventWriter struct {
 	conn    eventConn
-	stream  *hunt.Stream
+	stream  *live.Stream
 	allowed func(context.Context) error // checks an organizer's token; nil for other callers
 	signed  func(context.Context) error // checks a team's token, without blocking; nil for other callers
 	pending *bytes.Buffer               // nil if there is nothing to flush, so that an idle stream holds none
@@ -175,9 +178,9 @@ func (w *eventWriter) send(kind string, data any) {
 	w.write(append(appendJSON(b, data), "\n\n"...))
 }
 
-func (w *eventWriter) Reset()                { w.send(rest.EventReset, struct{}{}) }
-func (w *eventWriter) Team(e *view.Entry)    { w.send(rest.EventTeam, restEvent(e)) }
-func (w *eventWriter) Notice(n *hunt.Notice) { w.send(rest.EventNotice, restNotice(n)) }
+func (w *eventWriter) Reset()                   { w.send(rest.EventReset, struct{}{}) }
+func (w *eventWriter) Team(e *view.Entry)       { w.send(rest.EventTeam, restEvent(e)) }
+func (w *eventWriter) Notice(n *notices.Notice) { w.send(rest.EventNotice, restNotice(n)) }
 
 func (w *eventWriter) Inbox(team fsm.TeamID) { w.send(rest.EventInbox, rest.InboxEvent{Team: team}) }
 
@@ -190,7 +193,7 @@ func (w *eventWriter) Submission(team fsm.TeamID, e *view.Entry) {
 }
 
 // Leaderboard writes bytes that all streams share. They have no id, so the client keeps the last one.
-func (w *eventWriter) Leaderboard(page *hunt.LeaderboardPage) {
+func (w *eventWriter) Leaderboard(page *standings.LeaderboardPage) {
 	b := encodedBoardOf(page.Board)
 	b.eventOnce.Do(func() { // the body ends with a line break
 		b.event = fmt.Appendf(nil, "event: %s\ndata: %s\n", rest.EventLeaderboard, b.encode(page, listing{}))

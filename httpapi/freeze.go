@@ -18,7 +18,7 @@ func (a *api) postFreeze(c *call) error {
 	if err := c.decodeOptionalBody(&in); err != nil {
 		return err
 	}
-	v, err := c.session.Hunts().Freeze(c.ctx, in.At)
+	v, err := c.game.Hunts.Freeze(c.ctx, c.session, in.At)
 	if err != nil {
 		return err
 	}
@@ -26,7 +26,7 @@ func (a *api) postFreeze(c *call) error {
 }
 
 func (a *api) postReveal(c *call) error {
-	v, err := c.session.Hunts().Reveal(c.ctx)
+	v, err := c.game.Hunts.Reveal(c.ctx, c.session)
 	if err != nil {
 		return err
 	}

@@ -3,13 +3,13 @@ package httpapi
 import (
 	"encoding/json"
 
-	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/play"
 	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
 )
 
-func restPosition(p view.Position) *rest.Position { return (*rest.Position)(hunt.PositionOf(p)) }
+func restPosition(p view.Position) *rest.Position { return (*rest.Position)(play.PositionOf(p)) }
 
 // restParts returns nil for a clue that any answer solves.
 func restParts(found, needed uint32) *rest.Parts {
@@ -20,7 +20,7 @@ func restParts(found, needed uint32) *rest.Parts {
 }
 
 // describeGuesses adds what guesses a clue takes, and those that it has accepted.
-func describeGuesses(out *rest.Clue, c *hunt.ClueView) {
+func describeGuesses(out *rest.Clue, c *play.ClueView) {
 	if c.Pending {
 		out.State = clueState(&c.Clue, "pending")
 	}

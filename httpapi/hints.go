@@ -30,7 +30,7 @@ func postHint(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	h, err := c.session.Play().TakeHint(c.ctx, key, in.Clue, in.Hint, in.Player)
+	h, err := c.game.Play.TakeHint(c.ctx, c.session, key, in.Clue, in.Hint, in.Player)
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func postAdjustment(c *call) error {
 	if err != nil {
 		return err
 	}
-	a, err := c.session.Teams().Adjust(c.ctx, key, game.Adjust{
+	a, err := c.game.Teams.Adjust(c.ctx, c.session, key, game.Adjust{
 		Kind: kind, Clue: in.Clue, Value: value, Reason: in.Reason,
 	})
 	if err != nil {
@@ -120,7 +120,7 @@ func deleteAdjustment(c *call) error {
 	if err != nil {
 		return fsm.Errorf(fsm.NotFound, "there is no adjustment %.20q", param)
 	}
-	a, err := c.session.Teams().Undo(c.ctx, key, uint32(id), c.r.URL.Query().Get("reason"))
+	a, err := c.game.Teams.Undo(c.ctx, c.session, key, uint32(id), c.r.URL.Query().Get("reason"))
 	if err != nil {
 		return err
 	}
@@ -137,7 +137,7 @@ func getTimeline(c *call) error {
 	if err != nil {
 		return err
 	}
-	entries, err := c.session.Teams().Timeline(c.ctx, after, p.size+1, cons)
+	entries, err := c.game.Teams.Timeline(c.ctx, c.session, after, p.size+1, cons)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,9 @@ import (
 	"strconv"
 	"sync"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/standings"
+	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
 )
 
@@ -18,14 +20,14 @@ func getHistory(c *call) error {
 	division := q.Get("division")
 	if v := q.Get("top"); v != "" {
 		var err error
-		if top, err = strconv.Atoi(v); err != nil || top < 1 || top > hunt.MaxHistoryTeams {
-			return invalid("top", fmt.Sprintf("must be 1 to %d", hunt.MaxHistoryTeams))
+		if top, err = strconv.Atoi(v); err != nil || top < 1 || top > standings.MaxHistoryTeams {
+			return invalid("top", fmt.Sprintf("must be 1 to %d", standings.MaxHistoryTeams))
 		}
 	}
-	if err := hunt.CleanDivision(&division); err != nil {
+	if err := input.CleanDivision(&division); err != nil {
 		return err
 	}
-	h, err := c.session.Standings().History(c.ctx, division)
+	h, err := c.game.Standings.History(c.ctx, c.session, division)
 	if err != nil {
 		return err
 	}
@@ -34,7 +36,7 @@ func getHistory(c *call) error {
 }
 
 // historyPages returns, for each number of teams, a function that encodes the response once.
-func historyPages(h *hunt.History) []func() *boardPage {
+func historyPages(h *standings.History) []func() *boardPage {
 	pages := make([]func() *boardPage, len(h.Teams)+1)
 	for n := range pages {
 		pages[n] = sync.OnceValue(func() *boardPage {
@@ -51,9 +53,9 @@ func historyPages(h *hunt.History) []func() *boardPage {
 	return pages
 }
 
-func restTeamHistory(t *hunt.TeamHistory) rest.TeamHistory {
+func restTeamHistory(t *standings.TeamHistory) rest.TeamHistory {
 	return rest.TeamHistory{
-		Team: t.Team, Name: t.Name, Points: convert(t.Points, func(p *hunt.ScorePoint) rest.ScorePoint {
+		Team: t.Team, Name: t.Name, Points: convert(t.Points, func(p *view.ScorePoint) rest.ScorePoint {
 			return rest.ScorePoint{At: p.At, Score: p.Score}
 		}),
 	}

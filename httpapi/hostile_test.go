@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -84,7 +84,7 @@ type revoking struct {
 	now atomic.Bool
 }
 
-func (f *revoking) Authenticate(ctx context.Context, token string) (*hunt.Principal, error) {
+func (f *revoking) Authenticate(ctx context.Context, token string) (*access.Principal, error) {
 	if f.now.Load() {
 		return nil, fsm.Errorf(fsm.Unauthenticated, "revoked")
 	}

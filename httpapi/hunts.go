@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/hunts"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -45,7 +45,7 @@ func (c *call) withDocument(use func([]byte) error) error {
 
 // writeHunt responds with a hunt. The response varies with the token, because
 // organizers see more.
-func (a *api) writeHunt(c *call, status int, v *hunt.HuntView) error {
+func (a *api) writeHunt(c *call, status int, v *hunts.View) error {
 	if v.Stable {
 		c.w.Header().Set("ETag", eTag(v.Version, v.Incarnation))
 	}
@@ -59,7 +59,7 @@ func (a *api) writeHunt(c *call, status int, v *hunt.HuntView) error {
 
 // encodeHunt encodes large documents for readers one at a time, because encoding
 // takes several times a document's size in memory.
-func (a *api) encodeHunt(c *call, v *hunt.HuntView) ([]byte, error) {
+func (a *api) encodeHunt(c *call, v *hunts.View) ([]byte, error) {
 	if len(v.Document) >= smallBody && c.r.Method == http.MethodGet {
 		lease, err := c.pools.encoding.Acquire(c.ctx, admission.Claim{Holder: c.holder})
 		if err != nil {
@@ -72,7 +72,7 @@ func (a *api) encodeHunt(c *call, v *hunt.HuntView) ([]byte, error) {
 
 func (a *api) postHunt(c *call) error {
 	return c.withDocument(func(document []byte) error {
-		v, created, err := c.session.Hunts().CreateHunt(c.ctx, document)
+		v, created, err := c.game.Hunts.Create(c.ctx, c.session, document)
 		if err != nil {
 			return err
 		}
@@ -91,7 +91,7 @@ func (a *api) putHunt(c *call) error {
 		return err
 	}
 	return c.withDocument(func(document []byte) error {
-		v, err := c.session.Hunts().PutHunt(c.ctx, version, document)
+		v, err := c.game.Hunts.Put(c.ctx, c.session, version, document)
 		if err != nil {
 			return err
 		}
@@ -100,7 +100,7 @@ func (a *api) putHunt(c *call) error {
 }
 
 func (a *api) getHunt(c *call) error {
-	v := c.session.Hunts().Hunt()
+	v := c.game.Hunts.Get(c.session)
 	tag := eTag(v.Version, v.Incarnation)
 	if v.FreezeAt == 0 && !v.Preview && notModified(c.r.Header.Get("If-None-Match"), tag) {
 		c.w.Header().Set("ETag", tag)
@@ -121,7 +121,7 @@ func (a *api) getHunts(c *call) error {
 	if err != nil {
 		return err
 	}
-	views, more, err := c.session.Hunts().ListHunts(c.ctx, fsm.HuntID(from), p.size)
+	views, more, err := c.game.Hunts.List(c.ctx, c.session, fsm.HuntID(from), p.size)
 	if err != nil {
 		return err
 	}
@@ -137,7 +137,7 @@ func (a *api) postHuntState(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	v, err := c.session.Hunts().SetHuntState(c.ctx, in.State, in.Reason)
+	v, err := c.game.Hunts.SetState(c.ctx, c.session, in.State, in.Reason)
 	if err != nil {
 		return err
 	}
@@ -145,7 +145,7 @@ func (a *api) postHuntState(c *call) error {
 }
 
 func (a *api) deleteHunt(c *call) error {
-	if err := c.session.Hunts().DeleteHunt(c.ctx); err != nil {
+	if err := c.game.Hunts.Delete(c.ctx, c.session); err != nil {
 		return err
 	}
 	c.w.WriteHeader(http.StatusNoContent)
@@ -157,7 +157,7 @@ func (a *api) getStats(c *call) error {
 	if err != nil {
 		return err
 	}
-	stats, err := c.session.Standings().Stats(c.ctx, cons)
+	stats, err := c.game.Standings.Stats(c.ctx, c.session, cons)
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/inbox"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
@@ -41,7 +41,7 @@ func postRequest(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	item, replayed, err := c.session.Inbox().Ask(c.ctx, key, in.Clue, in.Text, in.Player)
+	item, replayed, err := c.game.Inbox.Ask(c.ctx, c.session, key, in.Clue, in.Text, in.Player)
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func getRequests(c *call) error {
 	if err != nil {
 		return err
 	}
-	items, err := c.session.Inbox().Questions(c.ctx, cons)
+	items, err := c.game.Inbox.Questions(c.ctx, c.session, cons)
 	if err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func getInbox(c *call) error {
 		}
 	}
 	q.Limit = p.size + 1
-	items, open, err := c.session.Inbox().List(c.ctx, q, cons)
+	items, open, err := c.game.Inbox.List(c.ctx, c.session, q, cons)
 	if err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func inboxQueryOf(state, kind string) (q view.ListInbox, err error) {
 	return q, nil
 }
 
-func restItem(v *hunt.Item) rest.InboxItem {
+func restItem(v *inbox.Item) rest.InboxItem {
 	out := rest.InboxItem{
 		ID: v.ID(), Kind: v.Key.Kind.String(), State: v.State.String(), Team: v.Key.Team, TeamName: v.TeamName,
 		Clue: v.Clue, At: v.At, Player: v.Player, Text: v.Text, Media: v.Media,
@@ -141,7 +141,7 @@ func restItem(v *hunt.Item) rest.InboxItem {
 }
 
 func getInboxItem(c *call) error {
-	v, err := c.session.Inbox().Item(c.ctx, c.param("item"))
+	v, err := c.game.Inbox.Get(c.ctx, c.session, c.param("item"))
 	if err != nil {
 		return err
 	}
@@ -155,7 +155,7 @@ func getInboxItem(c *call) error {
 }
 
 func getInboxMedia(c *call) error {
-	f, err := c.session.Inbox().File(c.ctx, c.param("item"), c.param("media"))
+	f, err := c.game.Inbox.File(c.ctx, c.session, c.param("item"), c.param("media"))
 	if err != nil {
 		return err
 	}
@@ -168,7 +168,7 @@ func postClaim(release bool) func(*call) error {
 		if err := c.decodeOptionalBody(&in); err != nil {
 			return err
 		}
-		item, err := c.session.Inbox().Claim(c.ctx, c.param("item"), game.Claim{
+		item, err := c.game.Inbox.Claim(c.ctx, c.session, c.param("item"), game.Claim{
 			Release: release, TakeOver: in.TakeOver,
 		})
 		if err != nil {
@@ -209,7 +209,7 @@ func decide(c *call, cmd game.Decide) error {
 	if err != nil {
 		return err
 	}
-	item, err := c.session.Inbox().Decide(c.ctx, key, c.param("item"), cmd)
+	item, err := c.game.Inbox.Decide(c.ctx, c.session, key, c.param("item"), cmd)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -19,7 +19,7 @@ type missedRevocation struct {
 	local *rest.LocalView
 }
 
-func (m *missedRevocation) Authenticate(context.Context, string) (*hunt.Principal, error) {
+func (m *missedRevocation) Authenticate(context.Context, string) (*access.Principal, error) {
 	return nil, fsm.Errorf(fsm.Unauthenticated, "revoked")
 }
 

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/hunts"
 	"cairn/httpapi/rest"
 )
 
@@ -16,7 +16,7 @@ func logTimeRoutes() []route {
 }
 
 func getHuntTime(c *call) error {
-	t, err := c.session.Hunts().Time(c.ctx)
+	t, err := c.game.Hunts.Time(c.ctx, c.session)
 	if err != nil {
 		return err
 	}
@@ -24,14 +24,14 @@ func getHuntTime(c *call) error {
 }
 
 func postTimeRepair(c *call) error {
-	t, err := c.session.Hunts().RepairTime(c.ctx)
+	t, err := c.game.Hunts.RepairTime(c.ctx, c.session)
 	if err != nil {
 		return err
 	}
 	return c.write(http.StatusOK, presentHuntTime(t))
 }
 
-func presentHuntTime(t hunt.HuntTime) rest.HuntTime {
+func presentHuntTime(t hunts.Time) rest.HuntTime {
 	return rest.HuntTime{
 		Now: t.Now, LogTime: t.Log, Ahead: t.Ahead(), MovedBackSeconds: int64(t.MovedBack / time.Second),
 	}

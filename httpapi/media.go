@@ -11,7 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/media"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -41,13 +42,13 @@ func postMedia(c *call) error {
 		return err
 	}
 	pool := c.pools.files
-	if c.principal.Role == hunt.RoleTeam {
+	if c.principal.Role == access.RoleTeam {
 		pool = c.pools.photos
 	}
 	if err := c.acquire(pool); err != nil {
 		return err
 	}
-	b, err := c.session.Media().Upload(c.ctx, hunt.Upload{
+	b, err := c.game.Media.Upload(c.ctx, c.session, media.Upload{
 		Picture: isPicture,
 		Team:    fsm.TeamID(c.r.URL.Query().Get("team")), Size: c.r.ContentLength,
 		Body: &uploadBody{call: c, pace: newPace(c)},
@@ -59,7 +60,7 @@ func postMedia(c *call) error {
 }
 
 func deleteMedia(c *call) error {
-	if err := c.session.Media().Delete(c.ctx, c.param("media")); err != nil {
+	if err := c.game.Media.Delete(c.ctx, c.session, c.param("media")); err != nil {
 		return err
 	}
 	c.w.WriteHeader(http.StatusNoContent)
@@ -68,7 +69,7 @@ func deleteMedia(c *call) error {
 
 func getMedia(c *call) error {
 	id := c.param("media")
-	f, err := c.session.Media().Find(c.ctx, id)
+	f, err := c.game.Media.Find(c.ctx, c.session, id)
 	if err != nil {
 		return err
 	}
@@ -76,7 +77,7 @@ func getMedia(c *call) error {
 }
 
 // serveFile responds with a file, observing ranges and conditions.
-func (c *call) serveFile(id string, f *hunt.File) error {
+func (c *call) serveFile(id string, f *media.File) error {
 	etag := `"` + id + `"`
 	var content io.ReadSeeker = io.NewSectionReader(nil, 0, f.Size) // enough for a response without a body
 	cached := notModified(c.r.Header.Get("If-None-Match"), etag)
@@ -106,14 +107,14 @@ func (c *call) serveFile(id string, f *hunt.File) error {
 }
 
 // openFile takes a lease for the download and opens the file.
-func (c *call) openFile(f *hunt.File) (io.ReadSeekCloser, error) {
+func (c *call) openFile(f *media.File) (io.ReadSeekCloser, error) {
 	if err := c.acquire(c.pools.downloads); err != nil {
 		return nil, err
 	}
 	newPace(c).extend(openTimeout + transferIdle)
 	ctx, cancel := context.WithTimeout(c.r.Context(), openTimeout)
 	defer cancel()
-	return c.session.Media().Open(ctx, f)
+	return c.game.Media.Open(ctx, c.session, f)
 }
 
 // mediaPolicy keeps a file that is opened as a page from running script, submitting forms or
@@ -124,7 +125,7 @@ const mediaPolicy = "sandbox allow-same-origin allow-downloads; default-src 'non
 // setContentHeaders declares only types that cannot contain script as inline. An SVG picture is an
 // attachment, which still displays in an img element, where script never runs. A PDF is one too,
 // because not every browser's viewer works in a sandbox.
-func setContentHeaders(h http.Header, f *hunt.File) {
+func setContentHeaders(h http.Header, f *media.File) {
 	mediaType := f.Type
 	disposition := "attachment"
 	base, _, _ := strings.Cut(mediaType, ";")

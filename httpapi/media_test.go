@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/media"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
@@ -207,9 +208,9 @@ func TestBadPhotos(t *testing.T) {
 		{strings.NewReader("\x00\x00\x00\x18ftypheic\x00\x00\x00\x00"), "invalid", "HEIC"},
 		{strings.NewReader(photo(1)[:50]), "invalid", "incomplete"},
 		{strings.NewReader("\xff\xd8\xff<script>"), "invalid", "damaged"},
-		{strings.NewReader(photo(1) + strings.Repeat("x", hunt.MaxPhoto)), "too_large", "10 MiB"},
+		{strings.NewReader(photo(1) + strings.Repeat("x", media.MaxPhoto)), "too_large", "10 MiB"},
 		// of unknown length
-		{io.MultiReader(strings.NewReader(photo(1) + strings.Repeat("x", hunt.MaxPhoto))), "too_large", "10 MiB"},
+		{io.MultiReader(strings.NewReader(photo(1) + strings.Repeat("x", media.MaxPhoto))), "too_large", "10 MiB"},
 		{
 			io.MultiReader(strings.NewReader(photo(1)), iotest.ErrReader(io.ErrUnexpectedEOF)),
 			"unavailable", "interrupted",
@@ -237,7 +238,7 @@ func TestRejectedPhotoIsRead(t *testing.T) {
 	for token, status := range map[string]int{
 		red: http.StatusRequestEntityTooLarge, "nonsense": http.StatusUnauthorized,
 	} {
-		body := bytes.NewReader(make([]byte, hunt.MaxPhoto+1))
+		body := bytes.NewReader(make([]byte, media.MaxPhoto+1))
 		r, w := httptest.NewRequest("POST", "/v1/hunts/g/media", body), deadlineRecorder{httptest.NewRecorder()}
 		r.Header.Set("Authorization", "Bearer "+token)
 		s.ServeHTTP(w, r)

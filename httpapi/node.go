@@ -12,6 +12,7 @@ import (
 	clusteradmin "cairn/cluster/admin"
 	"cairn/cluster/auth"
 	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -30,12 +31,12 @@ var _ Cluster = Node{}
 func (n Node) Game() *hunt.Service { return n.Service }
 
 // Authenticate implements Tokens.
-func (n Node) Authenticate(ctx context.Context, token string) (*hunt.Principal, error) {
+func (n Node) Authenticate(ctx context.Context, token string) (*access.Principal, error) {
 	return gamePrincipal(n.Auth().Authenticate(ctx, token))
 }
 
 // AuthenticateStale implements Tokens.
-func (n Node) AuthenticateStale(ctx context.Context, token string) (*hunt.Principal, error) {
+func (n Node) AuthenticateStale(ctx context.Context, token string) (*access.Principal, error) {
 	return gamePrincipal(n.Auth().AuthenticateStale(ctx, token))
 }
 
@@ -73,11 +74,11 @@ func (n Node) RevokeSession(ctx context.Context, secret string) error {
 	return n.Auth().RevokeSession(ctx, secret)
 }
 
-func gamePrincipal(p *auth.Principal, err error) (*hunt.Principal, error) {
+func gamePrincipal(p *auth.Principal, err error) (*access.Principal, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &hunt.Principal{
+	return &access.Principal{
 		Role: p.Role, Hunt: p.Hunt, Expires: p.Expires, Token: p.Token, Name: p.Name, Node: p.Node, KeyHash: p.KeyHash,
 	}, nil
 }

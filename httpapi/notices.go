@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"strconv"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/notices"
 	"cairn/httpapi/rest"
 )
 
@@ -17,7 +17,7 @@ func postNotice(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	n, created, err := c.session.Events().SendNotice(c.ctx, key, hunt.Notice{
+	n, created, err := c.game.Notices.Send(c.ctx, c.session, key, notices.Notice{
 		Text: in.Text, Clue: in.Clue, Teams: in.Teams,
 	})
 	if err != nil {
@@ -30,13 +30,13 @@ func postNotice(c *call) error {
 }
 
 func getNotices(c *call) error {
-	list, err := c.session.Events().Notices(c.ctx)
+	list, err := c.game.Notices.List(c.ctx, c.session)
 	if err != nil {
 		return err
 	}
 	return c.write(http.StatusOK, rest.Notices{Notices: convert(list, restNotice)})
 }
 
-func restNotice(n *hunt.Notice) rest.Notice {
+func restNotice(n *notices.Notice) rest.Notice {
 	return rest.Notice{ID: strconv.Itoa(n.ID), At: n.At, Text: n.Text, Clue: n.Clue, Teams: n.Teams}
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -191,11 +191,11 @@ func (a clusterAPI) postToken(c *call) error {
 func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
 	delegated := controller.Delegated(in.Role)
 	switch {
-	case in.Role != hunt.RoleAdmin && in.Role != hunt.RoleOrganizer && in.Role != roleJoin && !delegated:
+	case in.Role != access.RoleAdmin && in.Role != access.RoleOrganizer && in.Role != roleJoin && !delegated:
 		return 0, invalid("role", "must be admin, organizer, judge, display or join")
 	case in.Hunt == "" && delegated:
 		return 0, invalid("hunt", "is required for a "+in.Role)
-	case in.Hunt != "" && in.Role != hunt.RoleOrganizer && !delegated:
+	case in.Hunt != "" && in.Role != access.RoleOrganizer && !delegated:
 		return 0, invalid("hunt", "is for organizers, judges and displays only")
 	case in.Hunt != "" && !fsm.ValidID(string(in.Hunt)):
 		return 0, invalid("hunt", "must be the id of a hunt")
@@ -239,7 +239,7 @@ func (a clusterAPI) getTokens(c *call) error {
 	if err != nil {
 		return err
 	}
-	dependents := countDependents(tokens, a.Cluster.Game().WebhooksByCreator())
+	dependents := countDependents(tokens, a.Cluster.Game().Webhooks.CountByCreator())
 	tokens = slices.Clone(tokens)
 	slices.SortFunc(tokens, func(x, y controller.Token) int { return strings.Compare(x.ID, y.ID) })
 	tokens, more := after(tokens, func(t *controller.Token) string { return t.ID }, from, p.size)
@@ -265,9 +265,9 @@ func countDependents(tokens []controller.Token, webhooks map[string]int) map[str
 			counts[t.Creator] = &rest.Dependents{}
 		}
 		switch t.Role {
-		case hunt.RoleJudge:
+		case access.RoleJudge:
 			counts[t.Creator].Judges++
-		case hunt.RoleDisplay:
+		case access.RoleDisplay:
 			counts[t.Creator].Displays++
 		}
 	}

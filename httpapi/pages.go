@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/web"
@@ -90,18 +90,18 @@ func (p pages) hunt(c *call) (web.Hunt, error) {
 	if p.api.limits.Load().count(c, nil) != nil {
 		return h, nil
 	}
-	var principals []*hunt.Principal
+	var principals []*access.Principal
 	for _, token := range p.api.cookies(c).secrets() {
 		if p.api.authenticateCookie(c, token) == nil {
 			principals = append(principals, c.principal)
 		}
 	}
 	for _, who := range append(principals, nil) {
-		req := hunt.Request{Who: who, Access: accessRules[rest.AccessPreview], Hunt: fsm.HuntID(h.ID), BigScreen: true}
-		if session, err := p.api.game.Authorize(c.ctx, req); err == nil {
-			h.Title = session.Hunts().Hunt().Title
-			h.Tiles = session.Hunts().Tiles()
-			if !session.Hunts().Hunt().Preview { // otherwise another cookie may show more
+		req := access.Request{Who: who, Level: accessRules[rest.AccessPreview], Hunt: fsm.HuntID(h.ID), BigScreen: true}
+		if session, err := p.api.game.Access.Authorize(c.ctx, req); err == nil {
+			h.Title = p.api.game.Hunts.Get(session).Title
+			h.Tiles = p.api.game.Hunts.Tiles(session)
+			if !p.api.game.Hunts.Get(session).Preview { // otherwise another cookie may show more
 				break
 			}
 		}

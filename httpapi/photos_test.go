@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/media"
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/httpapi/internal/apitest"
@@ -69,10 +69,10 @@ func TestUnusedUploadsExpire(t *testing.T) {
 	s.submitPhoto(t, "red", red, 1).is(t, 200, "a guess")
 	upload(100).is(t, 201, "after a guess")
 	upload(1).is(t, 201, "a repeated upload of a submitted photo")
-	s.setTime(t, hunt.UploadLifetime/2)
+	s.setTime(t, media.UploadLifetime/2)
 	upload(2).is(t, 201, "a repeated upload")
 
-	s.setTime(t, hunt.UploadLifetime*5/4)
+	s.setTime(t, media.UploadLifetime*5/4)
 	s.cluster.Fault = func(method string) error {
 		if method == "Submit" {
 			s.cluster.Game().Hooks().Maintain(t.Context())

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/hunts"
 	"cairn/fsm"
 )
 
@@ -29,7 +29,7 @@ func TestLargeDocumentsOneByOne(t *testing.T) {
 		p.encoding.Acquire(t.Context(), admission.Claim{}) // another document is being encoded
 		document := json.RawMessage(`"` + strings.Repeat("x", c.size) + `"`)
 		body, err := a.encodeHunt(&call{r: httptest.NewRequest(c.method, "/", nil), ctx: ended, pools: p},
-			&hunt.HuntView{Document: document})
+			&hunts.View{Document: document})
 		if waits := err != nil; waits != c.waits || !waits && len(body) <= c.size {
 			t.Errorf("%s of %d bytes: %d bytes, %v", c.method, c.size, len(body), err)
 		}

@@ -7,8 +7,11 @@ import (
 	"strconv"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/hunts"
+	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
@@ -96,7 +99,7 @@ func restTeamClue(c *view.Clue) rest.TeamClue {
 	return out
 }
 
-func restClue(c *hunt.ClueView) rest.Clue {
+func restClue(c *play.ClueView) rest.Clue {
 	out := rest.Clue{
 		State: clueState(&c.Clue, "open"),
 		ID:    c.ID, Round: c.Round, Title: c.Title, Prompt: c.Prompt, Points: c.Points, Solution: c.Solution,
@@ -110,7 +113,7 @@ func restClue(c *hunt.ClueView) rest.Clue {
 	return out
 }
 
-func restHint(h *hunt.HintView) rest.Hint {
+func restHint(h *play.HintView) rest.Hint {
 	return rest.Hint{
 		ID: h.ID, Cost: h.Cost, Penalty: optionalDuration(h.Penalty), AvailableAt: optionalTime(h.AvailableAt),
 		Taken: h.Taken, Text: h.Text,
@@ -119,13 +122,13 @@ func restHint(h *hunt.HintView) rest.Hint {
 
 func restFile(f *document.File) rest.File { return rest.File(*f) }
 
-func restRound(r *hunt.Round) rest.Round { return rest.Round{ID: r.ID, Title: r.Title} }
+func restRound(r *catalog.Round) rest.Round { return rest.Round{ID: r.ID, Title: r.Title} }
 
 func restProblem(p *document.Problem) rest.FieldError {
 	return rest.FieldError{Path: p.Path, Detail: p.Detail}
 }
 
-func (a *api) restHunt(v *hunt.HuntView) rest.Hunt {
+func (a *api) restHunt(v *hunts.View) rest.Hunt {
 	out := rest.Hunt{
 		ID: v.ID, Title: v.Title, Description: v.Description, State: v.State, Version: v.Version, Public: v.Public,
 		StartsAt: optionalTime(v.StartsAt), EndsAt: optionalTime(v.EndsAt), Ranking: v.Ranking,
@@ -141,7 +144,7 @@ func (a *api) restHunt(v *hunt.HuntView) rest.Hunt {
 	return out
 }
 
-func restStats(s *hunt.Stats) rest.Stats {
+func restStats(s *standings.Stats) rest.Stats {
 	out := rest.Stats{Teams: s.Teams, Submissions: map[string]int{}, Clues: make([]rest.ClueStats, len(s.Clues))}
 	for v, n := range s.Submissions {
 		out.Submissions[view.Verdict(v).String()] = n

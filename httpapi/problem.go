@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/input"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -87,7 +87,7 @@ func fieldErrors(err error) []rest.FieldError {
 	if e, ok := errors.AsType[*invalidError](err); ok {
 		return e.fields
 	}
-	if e, ok := errors.AsType[*hunt.FieldError](err); ok {
+	if e, ok := errors.AsType[*input.FieldError](err); ok {
 		return []rest.FieldError{{Path: e.Path, Detail: e.Detail}}
 	}
 	e, ok := errors.AsType[*document.Error](err)

@@ -6,7 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/standings"
 	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
 )
@@ -20,21 +21,21 @@ func progressRoutes() []route {
 func getProgress(c *call) error {
 	q := c.r.URL.Query()
 	limit, err := strconv.Atoi(cmp.Or(q.Get("limit"), strconv.Itoa(rest.DefaultPage)))
-	if err != nil || limit < 1 || limit > hunt.MaxProgressTeams {
-		return invalid("limit", fmt.Sprintf("must be 1 to %d", hunt.MaxProgressTeams))
+	if err != nil || limit < 1 || limit > standings.MaxProgressTeams {
+		return invalid("limit", fmt.Sprintf("must be 1 to %d", standings.MaxProgressTeams))
 	}
 	f := view.ProgressFilter{Division: q.Get("division")}
 	if f.NotBack, err = boolParam(q, "not_back"); err != nil {
 		return err
 	}
-	if err := hunt.CleanDivision(&f.Division); err != nil {
+	if err := input.CleanDivision(&f.Division); err != nil {
 		return err
 	}
 	cons, err := consistencyOf(q)
 	if err != nil {
 		return err
 	}
-	p, err := c.session.Standings().Progress(c.ctx, f, limit, cons)
+	p, err := c.game.Standings.Progress(c.ctx, c.session, f, limit, cons)
 	if err != nil {
 		return err
 	}
@@ -57,7 +58,7 @@ func restProgressTotals(t *view.ProgressTotals) rest.ProgressTotals {
 	return out
 }
 
-func restTeamProgress(p *hunt.TeamProgress) rest.TeamProgress {
+func restTeamProgress(p *standings.TeamProgress) rest.TeamProgress {
 	t := restTeam(&p.Team)
 	return rest.TeamProgress{
 		Team: t.ID, Name: t.Name, Division: t.Division, Kind: t.Kind, Status: t.Status, Clock: *restTeamClock(&p.Team),
@@ -81,7 +82,7 @@ func wholeSeconds(d time.Duration) string {
 	return d.Truncate(time.Second).String()
 }
 
-func restCheckIn(c *hunt.CheckIn) *rest.CheckIn {
+func restCheckIn(c *standings.CheckIn) *rest.CheckIn {
 	if c == nil {
 		return nil
 	}

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"cairn/cluster/auth"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -55,7 +55,7 @@ func (a *api) authorizeMetrics(c *call) error {
 		return nil
 	}
 	token := c.bearerToken()
-	if token == "" || auth.IsSession(token) || hunt.IsTeamToken(token) {
+	if token == "" || auth.IsSession(token) || access.IsTeamToken(token) {
 		return errMetricsToken
 	}
 	// The route is exempt from limits, but looking up an unknown token involves the controller.
@@ -66,7 +66,7 @@ func (a *api) authorizeMetrics(c *call) error {
 	if err != nil {
 		return err
 	}
-	if who.Role != hunt.RoleAdmin {
+	if who.Role != access.RoleAdmin {
 		return errMetricsToken
 	}
 	return nil

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cairn/cluster/admission"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -97,7 +97,7 @@ func (l *rateLimits) count(c *call, authErr error) error {
 		return nil // the principal is unknown
 	case authErr != nil || c.principal == nil:
 		return l.take(c, l.address, c.holder.Address)
-	case c.principal.Role != hunt.RoleTeam:
+	case c.principal.Role != access.RoleTeam:
 		return l.take(c, l.staff, c.principal.Token) // a token's sessions share its quota
 	case l.address != nil && c.route.Access == rest.AccessRegister:
 		// Otherwise each new team would bring a new quota for registering more teams.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -39,7 +39,7 @@ func TestRateUnknownSender(t *testing.T) {
 	}
 	team := &call{
 		r: httptest.NewRequest("POST", "/v1/hunts/h/teams", nil), w: &response{ResponseWriter: httptest.NewRecorder()},
-		principal: &hunt.Principal{Role: hunt.RoleTeam}, route: &route{Operation: rest.CreateTeam.Operation},
+		principal: &access.Principal{Role: access.RoleTeam}, route: &route{Operation: rest.CreateTeam.Operation},
 	}
 	if err := l.count(team, nil); fsm.KindOf(err) != fsm.RateLimited {
 		t.Errorf("a team registers another: %v", err)

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -32,12 +31,14 @@ func postRejudge(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	r := hunt.Rejudge{Options: guesses.Options{Clue: in.Clue, DryRun: in.DryRun, Revoke: in.Revoke}, Accept: in.Accept}
+	r := guesses.Rejudge{
+		Options: guesses.Options{Clue: in.Clue, DryRun: in.DryRun, Revoke: in.Revoke}, Accept: in.Accept,
+	}
 	l := listing{route: c.route.Path, hunt: c.session.Ref(), filter: fmt.Sprint(r.Options, r.Accept)}
 	if err := readRejudgeToken(l, in.PageToken, &r); err != nil {
 		return err
 	}
-	step, err := c.session.Guesses().Rejudge(c.ctx, r)
+	step, err := c.game.Guesses.Rejudge(c.ctx, c.session, r)
 	if err != nil {
 		return err
 	}
@@ -61,7 +62,7 @@ func rejudgeToken(l listing, version uint64, next guesses.Cursor) string {
 	return l.token(w.B)
 }
 
-func readRejudgeToken(l listing, token string, into *hunt.Rejudge) error {
+func readRejudgeToken(l listing, token string, into *guesses.Rejudge) error {
 	r, err := l.position(token)
 	if err != nil || r == nil {
 		return err
@@ -102,7 +103,7 @@ func getHuntSubmissions(c *call) error {
 			return errCursor
 		}
 	}
-	page, err := c.session.Guesses().Feed(c.ctx, f, p.size, cons)
+	page, err := c.game.Guesses.Feed(c.ctx, c.session, f, p.size, cons)
 	if err != nil {
 		return err
 	}
@@ -155,7 +156,7 @@ func getWrongAnswers(c *call) error {
 	if err != nil {
 		return err
 	}
-	counted, err := c.session.Guesses().WrongAnswers(c.ctx, fsm.ClueID(q.Get("clue")), cons == Strong)
+	counted, err := c.game.Guesses.WrongAnswers(c.ctx, c.session, fsm.ClueID(q.Get("clue")), cons == Strong)
 	if err != nil {
 		return err
 	}

@@ -1,26 +1,26 @@
 package httpapi
 
 import (
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/httpapi/internal/openapi"
 	"cairn/httpapi/rest"
 )
 
 // accessRules maps the access of an endpoint to the rule of the game service.
-var accessRules = [...]hunt.Access{
-	rest.AccessOpen:     hunt.AccessOpen,
-	rest.AccessToken:    hunt.AccessToken,
-	rest.AccessList:     hunt.AccessList,
-	rest.AccessRead:     hunt.AccessRead,
-	rest.AccessPreview:  hunt.AccessPreview,
-	rest.AccessRegister: hunt.AccessRegister,
-	rest.AccessTeam:     hunt.AccessTeam,
-	rest.AccessPlay:     hunt.AccessPlay,
-	rest.AccessOrganize: hunt.AccessOrganize,
-	rest.AccessCreate:   hunt.AccessCreate,
-	rest.AccessAdmin:    hunt.AccessAdmin,
-	rest.AccessMember:   hunt.AccessMember,
-	rest.AccessJudge:    hunt.AccessJudge,
+var accessRules = [...]access.Level{
+	rest.AccessOpen:     access.Open,
+	rest.AccessToken:    access.Token,
+	rest.AccessList:     access.List,
+	rest.AccessRead:     access.Read,
+	rest.AccessPreview:  access.Preview,
+	rest.AccessRegister: access.Register,
+	rest.AccessTeam:     access.Team,
+	rest.AccessPlay:     access.Play,
+	rest.AccessOrganize: access.Organize,
+	rest.AccessCreate:   access.Create,
+	rest.AccessAdmin:    access.Admin,
+	rest.AccessMember:   access.Member,
+	rest.AccessJudge:    access.Judge,
 }
 
 // route is an operation with its handler.
@@ -50,8 +50,8 @@ func routes(a *api) []route {
 	table = append(table, freezeRoutes(a)...)
 	table = append(table, budgetRoutes()...)
 	table = append(table, logTimeRoutes()...)
-	table = append(table, judgeRoutes(delegatedAPI{a, hunt.RoleJudge})...)
-	table = append(table, displayRoutes(delegatedAPI{a, hunt.RoleDisplay})...)
+	table = append(table, judgeRoutes(delegatedAPI{a, access.RoleJudge})...)
+	table = append(table, displayRoutes(delegatedAPI{a, access.RoleDisplay})...)
 	table = append(table, requestRoutes()...)
 	table = append(table, inboxRoutes()...)
 	table = append(table, progressRoutes()...)

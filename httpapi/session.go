@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
@@ -39,20 +40,21 @@ func (a *api) postJoin(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	code, err := hunt.ParseJoinCode(in.Code)
+	code, err := teams.ParseJoinCode(in.Code)
 	if err != nil {
 		return err
 	}
 	huntID := fsm.HuntID(c.param("hunt"))
-	c.session, err = a.game.Authorize(c.ctx, hunt.Request{Access: accessRules[rest.AccessOpen], Hunt: huntID})
+	c.game = a.game
+	c.session, err = a.game.Access.Authorize(c.ctx, access.Request{Level: accessRules[rest.AccessOpen], Hunt: huntID})
 	if err != nil {
 		return err
 	}
-	joined, err := c.session.Teams().Join(c.ctx, code, in.Player)
+	joined, err := c.game.Teams.Join(c.ctx, c.session, code, in.Player)
 	if err != nil {
 		return a.limits.Load().join(c, err)
 	}
-	view := c.session.Hunts().Hunt()
+	view := c.game.Hunts.Get(c.session)
 	out := rest.Joined{Team: restTeam(joined.Team), Title: view.Title, Privacy: rest.Privacy(view.Privacy)}
 	if !in.DryRun {
 		out.Token = joined.Token
@@ -68,7 +70,7 @@ func (a *api) postJoinCode(c *call) error {
 	if err != nil {
 		return err
 	}
-	t, err := c.session.Teams().ReplaceJoinCode(c.ctx, key)
+	t, err := c.game.Teams.ReplaceJoinCode(c.ctx, c.session, key)
 	if err != nil {
 		return err
 	}
@@ -91,7 +93,7 @@ func (a *api) postSession(c *call) error {
 	if err != nil {
 		return err
 	}
-	if who.Role != hunt.RoleTeam {
+	if who.Role != access.RoleTeam {
 		secret, err = a.replaceSession(c, who)
 		if err != nil {
 			return err
@@ -102,7 +104,7 @@ func (a *api) postSession(c *call) error {
 }
 
 // replaceSession revokes the session whose cookie is about to be overwritten, and returns a new one.
-func (a *api) replaceSession(c *call, who *hunt.Principal) (secret string, err error) {
+func (a *api) replaceSession(c *call, who *access.Principal) (secret string, err error) {
 	if who.Token == "" {
 		return "", fsm.Errorf(fsm.Forbidden, "this token cannot sign a browser in; use it to create an admin token")
 	}
@@ -138,7 +140,7 @@ func (a *api) deleteSession(c *call) error {
 	return nil
 }
 
-func (c *call) writeWhoAmI(p *hunt.Principal) error {
+func (c *call) writeWhoAmI(p *access.Principal) error {
 	return c.write(http.StatusOK, rest.WhoAmI{
 		Role: p.Role, Hunt: p.Hunt.ID, Team: p.Team, Player: p.Player, Name: p.Name,
 		ExpiresAt: optionalTime(p.Expires), TokenID: p.Token, Proof: c.linkProof(),

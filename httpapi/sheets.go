@@ -63,7 +63,7 @@ func (a *api) getCards(c *call) error {
 func cardTeams(c *call) (teams []rest.Team, next string, err error) {
 	q := c.r.URL.Query()
 	if id := fsm.TeamID(q.Get("team")); id != "" {
-		team, err := c.session.Teams().Find(c.ctx, id)
+		team, err := c.game.Teams.Find(c.ctx, c.session, id)
 		if err != nil {
 			return nil, "", err
 		}
@@ -74,7 +74,7 @@ func cardTeams(c *call) (teams []rest.Team, next string, err error) {
 	if err != nil {
 		return nil, "", err
 	}
-	page, err := c.session.Teams().Search(c.ctx, q.Get("search"), fsm.TeamID(from), maxCards+1, Default)
+	page, err := c.game.Teams.List(c.ctx, c.session, q.Get("search"), fsm.TeamID(from), maxCards+1, Default)
 	if len(page) > maxCards {
 		page = page[:maxCards]
 		next = l.idToken(string(page[maxCards-1].ID))
@@ -83,7 +83,7 @@ func cardTeams(c *call) (teams []rest.Team, next string, err error) {
 }
 
 func (a *api) newSheets(c *call, teams []rest.Team, zone *time.Location) (*sheets.Set, error) {
-	h := a.restHunt(c.session.Hunts().Hunt())
+	h := a.restHunt(c.game.Hunts.Get(c.session))
 	scheme := "http://"
 	if a.site.secure(c.r) {
 		scheme = "https://"

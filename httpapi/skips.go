@@ -3,7 +3,7 @@ package httpapi
 import (
 	"net/http"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/play"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
@@ -24,7 +24,7 @@ func postSkip(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	s, err := c.session.Play().Skip(c.ctx, key, in.Clue, in.Player)
+	s, err := c.game.Play.Skip(c.ctx, c.session, key, in.Clue, in.Player)
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func clueState(c *view.Clue, otherwise string) string {
 	return otherwise
 }
 
-func restRoundProgress(r *hunt.RoundProgress) rest.Round {
+func restRoundProgress(r *play.RoundProgress) rest.Round {
 	return rest.Round{
 		ID: r.ID, Title: r.Title, Description: r.Description, Total: r.Total, Solved: &r.Solved, Needed: r.Needed,
 	}

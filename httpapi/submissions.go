@@ -6,7 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/play"
 	"cairn/fsm/game/view"
 	"cairn/httpapi/rest"
 )
@@ -28,11 +29,11 @@ func (a *api) postSubmission(c *call) error {
 		return err
 	}
 	begin := time.Now() // excludes the upload of the body
-	s, err := c.session.Play().Submit(c.ctx, key, hunt.Guess{
-		Clue: in.Clue, Answer: in.Answer, Position: (*hunt.Position)(in.Position), Media: in.Media, Player: in.Player,
+	s, err := c.game.Play.Submit(c.ctx, c.session, key, play.Guess{
+		Clue: in.Clue, Answer: in.Answer, Position: (*play.Position)(in.Position), Media: in.Media, Player: in.Player,
 		ClaimedAt: in.ClaimedAt, NoFinish: in.NoFinish,
 	})
-	if _, malformed := errors.AsType[*hunt.FieldError](err); !malformed {
+	if _, malformed := errors.AsType[*input.FieldError](err); !malformed {
 		a.metrics.submitted(c, s, err, time.Since(begin))
 		c.counted = true
 	}
@@ -56,7 +57,7 @@ func (a *api) getSubmissions(c *call) error {
 	if err != nil {
 		return err
 	}
-	rows, err := c.session.Play().Submissions(c.ctx, below, p.size, cons)
+	rows, err := c.game.Play.Submissions(c.ctx, c.session, below, p.size, cons)
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"net/http"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/httpapi/rest"
@@ -24,7 +24,7 @@ func (a *api) postTeam(c *call) error {
 		return err
 	}
 	header := c.w.Header().Clone()
-	out, err := c.session.Teams().Register(c.ctx, hunt.Registration{
+	out, err := c.game.Teams.Register(c.ctx, c.session, teams.Registration{
 		NewTeam: team, Code: in.RegistrationCode, Key: key, Replayable: c.r.Header.Get(rest.KeyHeader) != "",
 		Address: c.holder.Address,
 		Charge:  func() (func(), error) { return a.limits.Load().register(c) },
@@ -45,8 +45,8 @@ func (a *api) postTeam(c *call) error {
 	return c.write(status, rest.TeamCreated{Team: restTeam(out.Team), Token: out.Token})
 }
 
-func newTeam(in *rest.NewTeam) (team hunt.NewTeam, err error) {
-	team = hunt.NewTeam{ID: in.ID, Name: in.Name, Division: in.Division, Position: in.Position}
+func newTeam(in *rest.NewTeam) (team teams.NewTeam, err error) {
+	team = teams.NewTeam{ID: in.ID, Name: in.Name, Division: in.Division, Position: in.Position}
 	if in.StartsAt != nil {
 		team.StartsAt = *in.StartsAt
 		if team.StartsAt <= 0 {
@@ -69,7 +69,7 @@ func (a *api) getTeams(c *call) error {
 	if err != nil {
 		return err
 	}
-	teams, err := c.session.Teams().Search(c.ctx, c.r.URL.Query().Get("search"), fsm.TeamID(from), p.size+1, cons)
+	teams, err := c.game.Teams.List(c.ctx, c.session, c.r.URL.Query().Get("search"), fsm.TeamID(from), p.size+1, cons)
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (a *api) getTeam(c *call) error {
 	if err != nil {
 		return err
 	}
-	t, err := c.session.Teams().Team(c.ctx, cons)
+	t, values, err := c.game.Teams.Get(c.ctx, c.session, cons)
 	if err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func (a *api) getTeam(c *call) error {
 	out.Clues = convert(t.Clues, restTeamClue)
 	out.Route = t.Route
 	if withRank {
-		if out.Rank, out.DivisionRank, err = c.session.Standings().Rank(c.ctx, t, cons); err != nil {
+		if out.Rank, out.DivisionRank, err = c.game.Standings.Rank(c.ctx, c.session, t, values, cons); err != nil {
 			return err
 		}
 	}
@@ -110,7 +110,7 @@ func (a *api) getClues(c *call) error {
 	if err != nil {
 		return err
 	}
-	list, err := c.session.Play().Clues(c.ctx, cons)
+	list, err := c.game.Play.Clues(c.ctx, c.session, cons)
 	if err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func (a *api) patchTeam(c *call) error {
 	if err != nil {
 		return err
 	}
-	t, err := c.session.Teams().PatchTeam(c.ctx, patch)
+	t, err := c.game.Teams.Patch(c.ctx, c.session, patch)
 	if err != nil {
 		return err
 	}
@@ -167,7 +167,7 @@ func (a *api) postTeamToken(c *call) error {
 	if err != nil {
 		return err
 	}
-	out, err := c.session.Teams().RotateToken(c.ctx, key)
+	out, err := c.game.Teams.RotateToken(c.ctx, c.session, key)
 	if err != nil {
 		return err
 	}

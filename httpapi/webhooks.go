@@ -24,7 +24,7 @@ func postWebhook(c *call) error {
 	if err := c.decodeBody(&in); err != nil {
 		return err
 	}
-	w, created, err := c.session.Webhooks().Add(c.ctx, key, in.URL, in.Events)
+	w, created, err := c.game.Webhooks.Add(c.ctx, c.session, key, in.URL, in.Events)
 	if err != nil {
 		return err
 	}
@@ -37,7 +37,7 @@ func postWebhook(c *call) error {
 }
 
 func getWebhooks(c *call) error {
-	list, err := c.session.Webhooks().List()
+	list, err := c.game.Webhooks.List(c.session)
 	if err != nil {
 		return err
 	}
@@ -45,7 +45,7 @@ func getWebhooks(c *call) error {
 }
 
 func deleteWebhook(c *call) error {
-	if err := c.session.Webhooks().Remove(c.ctx, c.param("webhook")); err != nil {
+	if err := c.game.Webhooks.Remove(c.ctx, c.session, c.param("webhook")); err != nil {
 		return err
 	}
 	c.w.WriteHeader(http.StatusNoContent)

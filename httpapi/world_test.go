@@ -11,6 +11,7 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -115,7 +116,7 @@ type realNode struct {
 	admin string
 }
 
-func (n realNode) Authenticate(ctx context.Context, token string) (*hunt.Principal, error) {
+func (n realNode) Authenticate(ctx context.Context, token string) (*access.Principal, error) {
 	if token == apitest.Admin || token == apitest.Organizer || token == apitest.OfMaze {
 		token = n.admin
 	}

@@ -7,25 +7,29 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/hunttest"
+	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/teams"
+	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
 // withTeam returns a service with testHunt and one team, and that team's submission of "yes".
-func withTeam(t testing.TB) (*Service, *hunttest.Engine, Submission) {
+func withTeam(t testing.TB) (*Service, *hunttest.Engine, *game.Submit) {
 	s, e := newTestService()
-	h, _, err := s.Store.CreateHunt(t.Context(), []byte(testHunt))
+	h, _, err := s.Catalog.Create(t.Context(), audit.Act{}, []byte(testHunt))
 	if err != nil {
 		t.Fatal(err)
 	}
 	team := &game.CreateTeam{
 		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: "red", Key: "k"}, Name: "Red",
 	}
-	if _, _, err := s.Store.CreateTeam(t.Context(), admission.Player, team); err != nil {
+	if _, _, err := teams.Propose(t.Context(), e, admission.Player, team); err != nil {
 		t.Fatal(err)
 	}
-	return s, e, Submission{Hunt: h.Ref(), Team: "red", Key: "k", Clue: "a", Answer: "yes"}
+	return s, e, &game.Submit{Envelope: team.Envelope, Clue: "a", Answer: "yes"}
 }
 
 // TestMatchedAgain checks that the leader discards a match against another version than its own.
@@ -35,13 +39,13 @@ func TestMatchedAgain(t *testing.T) {
 		if cmd.Version != 1 {
 			t.Errorf("the receiving node matched against version %d", cmd.Version)
 		}
-		_, err := s.Store.PutHunt(t.Context(), "h", 1, []byte(strings.Replace(testHunt, "yes", "no", 1)))
+		_, err := s.Catalog.Put(t.Context(), audit.Act{}, "h", 1, []byte(strings.Replace(testHunt, "yes", "no", 1)))
 		if err != nil {
 			t.Error(err)
 		}
 		return nil
 	}
-	got, err := s.Store.Submit(t.Context(), in)
+	got, err := play.Propose(t.Context(), e, s.Catalog, admission.Player, in)
 	if err != nil || got.Version != 2 || got.Verdict != view.VerdictIncorrect {
 		t.Errorf("got %+v, %v", got, err)
 	}
@@ -49,15 +53,16 @@ func TestMatchedAgain(t *testing.T) {
 
 // TestMatchedByLeader checks that a node that has not compiled the hunt leaves the match to the leader.
 func TestMatchedByLeader(t *testing.T) {
-	s, e, in := withTeam(t)
-	s.Store.cache = newHuntCache(s.Store.cipher)
+	_, e, in := withTeam(t)
+	s := New(e, Config{}) // another node
 	e.Intercept = func(cmd *partition.Command) *partition.Result {
 		if cmd.Version != 0 {
 			t.Errorf("the receiving node matched against version %d", cmd.Version)
 		}
 		return nil
 	}
-	if got, err := s.Store.Submit(t.Context(), in); err != nil || got.Verdict != view.VerdictCorrect {
+	got, err := play.Propose(t.Context(), e, s.Catalog, admission.Player, in)
+	if err != nil || got.Verdict != view.VerdictCorrect {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }
@@ -65,13 +70,13 @@ func TestMatchedByLeader(t *testing.T) {
 // preparer returns a function that prepares a submission, and reports whether that left it unchanged.
 func preparer(t testing.TB, matched bool) func() bool {
 	s, e, in := withTeam(t)
-	submit := in.command()
+	hooks := s.Hooks()
 	if matched {
-		s.Store.cached(in.Hunt).match(&submit)
+		s.Catalog.Cached(fsm.HuntRef{ID: in.Hunt, Incarnation: in.Incarnation}).Match(in)
 	}
-	ctx, cmd, r := t.Context(), game.Encode(&submit), e.Replicas()[0]
+	ctx, cmd, r := t.Context(), game.Encode(in), e.Replicas()[0]
 	return func() bool {
-		ready, err := s.hooks.Prepare(ctx, r, cmd, engine.Preparation{Lookup: ctx})
+		ready, err := hooks.Prepare(ctx, r, cmd, engine.Preparation{Lookup: ctx})
 		if err != nil {
 			t.Fatal(err)
 		}

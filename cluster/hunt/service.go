@@ -1,18 +1,19 @@
-// Package hunt is the game service: the one place through which REST handlers,
-// imports and tests play and organize hunts. It runs on every node, on top of an
-// [engine.Engine], and keeps no durable state of its own.
+// Package hunt assembles the game's services: the one place through which REST handlers,
+// imports and tests play and organize hunts. They run on every node, on top of an
+// [engine.Engine], and keep no durable state of their own.
 //
 // The work is divided as follows. Rules that depend on a team's state are
 // evaluated by the replicated state machine. Work that need not be deterministic,
 // but concerns a partition, such as installing a hunt, runs on its leader, in the
-// service's [engine.Hooks]. Everything else runs on the node that received the request:
+// [engine.Hooks] of this package. Everything else runs on the node that received the request:
 // authorization, validation, matching, visibility, and merging the responses of all
 // partitions. The leader matches an answer only if that node has not used the
 // leader's version of the hunt.
 //
-// An adapter calls [Service.Authorize] and then the methods of the resulting
-// [Session]. A session returns only what its caller may see, so an adapter decodes
-// and encodes, but holds no rules. Sessions reach the engine through [Store].
+// An adapter calls [access.Authorizer.Authorize], and passes the session to the operations of the
+// [Service]. An operation checks the session first, and returns only what its caller may see, so an
+// adapter decodes and encodes, but holds no rules. Functions that take the engine instead of a
+// session check nothing; they are for the services themselves and for tests.
 //
 // Invariants:
 //  1. A partition's leader installs the catalog's version of a hunt before it
@@ -25,23 +26,28 @@
 //     shares a bounded number of such reads per hunt and second.
 //  5. Every cache is bounded.
 //
-// All errors are, or wrap, an *fsm.Error.
+// An error that does not wrap an *fsm.Error is Internal.
 package hunt
 
 import (
 	"log/slog"
 	"net/netip"
-	"sync/atomic"
 
-	lru "github.com/hashicorp/golang-lru/v2"
-
-	"cairn/cluster/admission"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/archive"
+	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/guesses"
+	"cairn/cluster/hunt/hunts"
+	"cairn/cluster/hunt/inbox"
+	"cairn/cluster/hunt/live"
+	"cairn/cluster/hunt/media"
+	"cairn/cluster/hunt/notices"
+	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/privacy"
+	"cairn/cluster/hunt/standings"
+	"cairn/cluster/hunt/teams"
 	"cairn/cluster/hunt/webhook"
-	"cairn/fsm"
-	"cairn/fsm/controller"
-	"cairn/fsm/partition"
 )
 
 // Config configures a Service. The zero value is valid.
@@ -50,34 +56,30 @@ type Config struct {
 	Logger *slog.Logger
 	// Rejected is called for each request that a cache sheds under overload. It may be nil.
 	Rejected func(reason string)
-	// PhotoQuota is the bytes that all teams of one hunt may upload. Zero means DefaultPhotoQuota.
+	// PhotoQuota is the bytes that all teams of one hunt may upload. Zero means media.DefaultPhotoQuota.
 	PhotoQuota int64
 	// WebhookNetworks are those that webhooks may be sent to although they are not public.
 	WebhookNetworks []netip.Prefix
 }
 
-// Service is the game service of one node. It is safe for concurrent use.
+// Service holds the game's services on one node. Each depends only on those above it.
 type Service struct {
-	// Store gives unauthorized access to the game's state, for trusted callers such as tests.
-	Store *Store
+	Catalog   *catalog.Catalog // authorizes nothing, so adapters use Hunts
+	Access    *access.Authorizer
+	Standings *standings.Service
+	Hunts     *hunts.Service
+	Teams     *teams.Service
+	Play      *play.Service
+	Notices   *notices.Service
+	Live      *live.Hub
+	Media     *media.Service
+	Inbox     *inbox.Service
+	Privacy   *privacy.Service
+	Guesses   *guesses.Service
+	Archives  *archive.Service
+	Webhooks  *webhook.Service
 
-	meta       engine.Metadata
-	keys       engine.Keyring
-	log        *slog.Logger
-	hooks      *hooks
-	boards     *recent[boardKey, *Leaderboard]
-	teamCounts *recent[fsm.Incarnation, *atomic.Int64]
-	histories  *recent[historyKey, *History]
-	values     *valueCache
-	files      *recent[huntFile, []partition.Blob]
-	uploads    *uploads
-	hub        *hub
-	clueReads  *admission.Pool
-
-	wrongCodes   *admission.RateLimiter // see maxWrongCodes
-	bulk         bulkActs
-	wrongAnswers *guesses.Counts
-	computations atomic.Uint64 // see BoardComputations
+	meta engine.Metadata
 }
 
 // New returns a service on an engine. It sends no requests, so it may run while
@@ -89,31 +91,21 @@ func New(e engine.Engine, conf Config) *Service {
 	if conf.Rejected == nil {
 		conf.Rejected = func(string) {}
 	}
-	cipher := e.Keyring().Cipher()
-	catalog := &Catalog{engine: e, meta: e.Metadata(), cipher: cipher, cache: newHuntCache(cipher)}
-	s := &Service{
-		Store: &Store{Catalog: catalog}, meta: catalog.meta, keys: e.Keyring(), log: conf.Logger,
-		hooks:      &hooks{catalog: catalog, log: conf.Logger},
-		boards:     newRecent[boardKey, *Leaderboard](conf.Rejected),
-		teamCounts: newRecent[fsm.Incarnation, *atomic.Int64](conf.Rejected),
-		histories:  newRecent[historyKey, *History](conf.Rejected),
-		files:      newRecent[huntFile, []partition.Blob](conf.Rejected),
-		uploads:    newUploads(conf),
-		clueReads:  admission.NewPool(admission.PoolConfig{Name: "clue reads", Size: maxClueReads, Wait: fetchTimeout}),
-
-		wrongCodes:   admission.NewRateLimiter(maxWrongCodes, wrongCodeWindow),
-		wrongAnswers: guesses.NewCounts(conf.Rejected),
-	}
-	s.hooks.lowBudgets, _ = lru.New[lowBudget, struct{}](controller.MaxHunts) // the size is valid
-	s.hooks.webhooks = &webhook.Dispatcher{
-		Meta: s.meta, Cipher: cipher, Source: s.Store.milestones,
-		Sender: webhook.NewSender(conf.WebhookNetworks), Log: s.log,
-	}
-	s.hooks.expirer.service = s
-	s.values = newValueCache(s.Store, conf)
-	s.hub = &hub{service: s, hunts: map[fsm.HuntRef]*watchedHunt{}}
+	s := &Service{meta: e.Metadata()}
+	s.Catalog = catalog.New(e, conf.Logger)
+	s.Access = access.New(e, s.Catalog)
+	values := standings.NewValueCache(e, s.Catalog, conf.Rejected)
+	s.Standings = standings.New(e, s.Catalog, values, conf.Rejected)
+	s.Hunts = hunts.New(e, s.Catalog, conf.Logger)
+	s.Teams = teams.New(e, s.Catalog, s.Access, values, s.Hunts, conf.Logger, conf.Rejected)
+	s.Play = play.New(e, s.Catalog, values, s.Teams)
+	s.Notices = notices.New(e, s.Teams)
+	s.Live = live.NewHub(e, s.Catalog, s.Access, values, s.Standings, s.Teams)
+	s.Media = media.New(e, s.Catalog, s.Play, s.Notices, conf.Logger, conf.PhotoQuota, conf.Rejected)
+	s.Inbox = inbox.New(e, s.Teams)
+	s.Privacy = privacy.New(e, s.Catalog, s.Access, s.Teams, conf.Logger)
+	s.Guesses = guesses.New(e, s.Catalog, conf.Rejected)
+	s.Archives = archive.New(e, s.Catalog, s.Hunts, s.Media)
+	s.Webhooks = webhook.New(e, conf.Logger, conf.WebhookNetworks)
 	return s
 }
-
-// Hooks returns the hooks that the engine must be given.
-func (s *Service) Hooks() engine.Hooks { return s.hooks }

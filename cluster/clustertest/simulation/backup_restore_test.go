@@ -16,7 +16,8 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/backup"
 	"cairn/cluster/clustertest"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/teams"
 	"cairn/cluster/internal/replica"
 	"cairn/cluster/restore"
 	"cairn/fsm"
@@ -61,26 +62,28 @@ func (s *sim) restored(archive []byte, n int) *sim {
 	return r
 }
 
-// teams returns an admin's operations on a team of the hunt h.
-func (n *Node) teams(ctx context.Context, id fsm.TeamID) (hunt.Teams, error) {
-	s, err := n.game().Authorize(ctx, hunt.Request{
-		Who: &hunt.Principal{Role: hunt.RoleAdmin}, Access: hunt.AccessOrganize, Hunt: "h", Team: id,
+// teams returns an admin's session for a team of the hunt h.
+func (n *Node) teams(ctx context.Context, id fsm.TeamID) (*gameSession, error) {
+	s, err := n.authorize(ctx, access.Request{
+		Who: &access.Principal{Role: access.RoleAdmin}, Level: access.Organize, Hunt: "h", Team: id,
 	})
-	return hunt.Teams{Session: s}, err
+	return s, err
 }
 
 // issueTokens registers the team "late" and rotates the token of t0, and returns both tokens.
 func (s *sim) issueTokens(key string) (tokens []string) {
 	s.do("issue tokens", func(ctx context.Context) error {
-		teams, err := s.live(0).teams(ctx, team(0))
+		admin, err := s.live(0).teams(ctx, team(0))
 		if err != nil {
 			return err
 		}
-		rotated, err := teams.RotateToken(ctx, key)
+		rotated, err := admin.game.Teams.RotateToken(ctx, admin.Session, key)
 		if err != nil {
 			return err
 		}
-		late, err := teams.Register(ctx, hunt.Registration{NewTeam: hunt.NewTeam{ID: "late", Name: "Late"}, Key: key})
+		late, err := admin.game.Teams.Register(ctx, admin.Session, teams.Registration{
+			NewTeam: teams.NewTeam{ID: "late", Name: "Late"}, Key: key,
+		})
 		if err == nil {
 			tokens = []string{rotated.Token, late.Token}
 		}
@@ -92,7 +95,7 @@ func (s *sim) issueTokens(key string) (tokens []string) {
 func (s *sim) checkTeamToken(token string) error {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 10*time.Second)
 	defer cancel()
-	who, err := s.live(0).game().AuthenticateTeam(ctx, token)
+	who, err := s.live(0).game().Access.AuthenticateTeam(ctx, token)
 	if err != nil {
 		return err
 	}
@@ -103,12 +106,12 @@ func (s *sim) checkTeamToken(token string) error {
 // stream was reset.
 func (s *sim) position(h HuntRef, from string) (position string, reset bool) {
 	s.do("open a stream", func(ctx context.Context) error {
-		who := &hunt.Principal{Role: hunt.RoleTeam, Hunt: h, Team: team(1), Generation: 1}
-		session, err := s.live(0).game().Authorize(ctx, hunt.Request{Who: who, Access: hunt.AccessRead, Hunt: h.ID})
+		who := &access.Principal{Role: access.RoleTeam, Hunt: h, Team: team(1), Generation: 1}
+		session, err := s.live(0).authorize(ctx, access.Request{Who: who, Level: access.Read, Hunt: h.ID})
 		if err != nil {
 			return err
 		}
-		stream, err := session.Events().Open(ctx, from)
+		stream, err := session.game.Live.Open(ctx, session.Session, from)
 		if err != nil {
 			return err
 		}

@@ -12,7 +12,8 @@ import (
 	"time"
 
 	"cairn/cluster"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/internal/heartbeat"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -89,19 +90,20 @@ func (s *clockSim) requireRightTime(h HuntRef) {
 	}
 }
 
-func (s *clockSim) organize(h HuntRef) hunt.Hunts {
+func (s *clockSim) organize(h HuntRef) *gameSession {
 	s.t.Helper()
-	req := hunt.Request{Who: &hunt.Principal{Role: hunt.RoleAdmin}, Access: hunt.AccessOrganize, Hunt: h.ID}
-	session, err := s.live(0).game().Authorize(s.t.Context(), req)
+	req := access.Request{Who: &access.Principal{Role: access.RoleAdmin}, Level: access.Organize, Hunt: h.ID}
+	session, err := s.live(0).authorize(s.t.Context(), req)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	return session.Hunts()
+	return session
 }
 
-func (s *clockSim) repair(h HuntRef) hunt.HuntTime {
+func (s *clockSim) repair(h HuntRef) hunts.Time {
 	s.t.Helper()
-	got, err := s.organize(h).RepairTime(s.t.Context())
+	organizer := s.organize(h)
+	got, err := organizer.game.Hunts.RepairTime(s.t.Context(), organizer.Session)
 	if err != nil || got.Ahead() {
 		s.t.Fatalf("repair: %+v, %v", got, err)
 	}
@@ -214,7 +216,8 @@ func TestPauseAndFreezeUnderWrongClock(t *testing.T) {
 				return err
 			})
 		}
-		if _, err := s.organize(h).Freeze(s.t.Context(), nil); err != nil {
+		organizer := s.organize(h)
+		if _, err := organizer.game.Hunts.Freeze(s.t.Context(), organizer.Session, nil); err != nil {
 			s.t.Fatal(err)
 		}
 		s.ahead.Store(0)

@@ -16,7 +16,8 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/clustertest"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/media"
+	"cairn/cluster/hunt/privacy"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -49,9 +50,9 @@ func (s *sim) snapshotAll() {
 func (s *sim) eraseAll() {
 	s.do("erase", func(ctx context.Context) error {
 		m, err := s.live(1).media(ctx, "h")
-		e := hunt.Erasure{Photos: true, Positions: true}
+		e := privacy.Erasure{Photos: true, Positions: true}
 		if err == nil {
-			err = m.Hunts().Erase(ctx, &e)
+			err = m.game.Privacy.Erase(ctx, m.Session, &e)
 		}
 		if err == nil && (!e.Done || e.Delayed) {
 			s.t.Errorf("the erasure is %+v", e)
@@ -143,16 +144,18 @@ func TestTeamIsDeletedDuringItsUpload(t *testing.T) {
 		s := newSimOf(t, 1, 1)
 		defer s.close()
 		s.create(1)
-		organizer, err := s.live(0).game().Authorize(t.Context(), asOrganizer("h", team(0)))
+		organizer, err := s.live(0).authorize(t.Context(), asOrganizer("h", team(0)))
 		if err != nil {
 			t.Fatal(err)
 		}
 		deletion := readHook(func() {
-			s.do("delete the team", func(ctx context.Context) error { return organizer.Teams().Delete(ctx, "k") })
+			s.do("delete the team", func(ctx context.Context) error {
+				return organizer.game.Teams.Delete(ctx, organizer.Session, "k")
+			})
 		})
 		photo := clustertest.Photo(rand.New(rand.NewPCG(1, 1)), 2)
-		upload := hunt.Upload{Team: team(0), Size: -1, Body: io.MultiReader(deletion, bytes.NewReader(photo))}
-		if _, err := organizer.Media().Upload(t.Context(), upload); !isKind(err, fsm.NotFound) {
+		upload := media.Upload{Team: team(0), Size: -1, Body: io.MultiReader(deletion, bytes.NewReader(photo))}
+		if _, err := organizer.game.Media.Upload(t.Context(), organizer.Session, upload); !isKind(err, fsm.NotFound) {
 			t.Errorf("the upload returned %v", err)
 		}
 		s.eraseAll()

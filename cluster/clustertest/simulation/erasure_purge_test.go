@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/notices"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -30,8 +30,8 @@ func (s *sim) storePersonalData(h HuntRef) map[string][]byte {
 			guess := Submission{Hunt: h, Team: team(0), Clue: "a", Answer: "no", Key: key, Position: position}
 			return onlyErr(s.live(0).Submit(ctx, guess))
 		})
-		s.staff(0, h.ID, team(0), func(ctx context.Context, session *hunt.Session) error {
-			_, _, err := session.Inbox().Ask(ctx, key, "", "Question-Okapi", "Nickname-Tapir")
+		s.staff(0, h.ID, team(0), func(ctx context.Context, session *gameSession) error {
+			_, _, err := session.game.Inbox.Ask(ctx, session.Session, key, "", "Question-Okapi", "Nickname-Tapir")
 			return err
 		})
 		s.snapshotAll()
@@ -66,8 +66,8 @@ func (s *sim) requireGone(data map[string][]byte) {
 }
 
 func (s *sim) deleteFirstTeam(h HuntRef) {
-	s.staff(0, h.ID, team(0), func(ctx context.Context, session *hunt.Session) error {
-		return session.Teams().Delete(ctx, "delete")
+	s.staff(0, h.ID, team(0), func(ctx context.Context, session *gameSession) error {
+		return session.game.Teams.Delete(ctx, session.Session, "delete")
 	})
 }
 
@@ -86,8 +86,8 @@ func TestErasedDataLeavesIdleDisks(t *testing.T) {
 		"deletion of the team": func(s *sim, h HuntRef, _ map[string][]byte) { s.deleteFirstTeam(h) },
 		"deletion of the hunt": func(s *sim, h HuntRef, data map[string][]byte) {
 			data["notice"] = []byte("Notice-Dugong")
-			s.staff(0, h.ID, "", func(ctx context.Context, session *hunt.Session) error {
-				_, _, err := session.Events().SendNotice(ctx, "k", hunt.Notice{Text: "Notice-Dugong"})
+			s.staff(0, h.ID, "", func(ctx context.Context, session *gameSession) error {
+				_, _, err := session.game.Notices.Send(ctx, session.Session, "k", notices.Notice{Text: "Notice-Dugong"})
 				return err
 			})
 			if len(s.filesWith("controller", data["notice"])) == 0 {

@@ -22,7 +22,7 @@ func (s *sim) expiries() (x view.Expiries) {
 	s.do("read the expiries", func(ctx context.Context) error {
 		session, err := s.live(0).teams(ctx, "")
 		if err == nil {
-			x, err = session.Hunts().Expiries(ctx)
+			x, err = session.game.Privacy.Expiries(ctx, session.Session)
 		}
 		return err
 	})

@@ -5,7 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/clustertest"
+	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -53,7 +55,7 @@ func (w *faultWorld) tokenOf(
 	err = w.withHunt(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
 		t, err := call(ctx, n, h)
 		if err == nil {
-			token, err = n.game().TeamToken(ctx, h, t.ID, t.Generation)
+			token, err = n.game().Access.TeamToken(ctx, h, t.ID, t.Generation)
 		}
 		return err
 	})
@@ -97,7 +99,7 @@ func (w *faultWorld) SubmitAs(
 	ctx context.Context, i int, _ fsm.HuntID, token, answer, key string,
 ) (out clustertest.Result, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		principal, err := n.game().AuthenticateTeam(ctx, token)
+		principal, err := n.game().Access.AuthenticateTeam(ctx, token)
 		if err != nil {
 			return err
 		}
@@ -115,11 +117,11 @@ func (w *faultWorld) SubmitAs(
 
 func (w *faultWorld) StartAs(ctx context.Context, i int, _ fsm.HuntID, token, key string) (at fsm.Time, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		who, err := n.game().AuthenticateTeam(ctx, token)
+		who, err := n.game().Access.AuthenticateTeam(ctx, token)
 		if err != nil {
 			return err
 		}
-		t, err := n.game().Store.Start(ctx, &game.Start{
+		t, _, err := teams.Propose(ctx, n.engine(), admission.Player, &game.Start{
 			Envelope: partition.Envelope{
 				Hunt: who.Hunt.ID, Incarnation: who.Hunt.Incarnation, Team: who.Team,
 				Generation: who.Generation, Key: key,
@@ -135,7 +137,7 @@ func (w *faultWorld) StartAs(ctx context.Context, i int, _ fsm.HuntID, token, ke
 
 func (w *faultWorld) Starts(ctx context.Context, i int, id fsm.HuntID) (starts []fsm.Time, err error) {
 	err = w.withHunt(ctx, i, id, func(ctx context.Context, n *Node, h HuntRef) error {
-		entries, _, err := n.game().Store.Timeline(ctx, h, clustertest.AdminTeam, 0, partition.MaxRecords, Default)
+		entries, _, err := n.Timeline(ctx, h, clustertest.AdminTeam, 0, partition.MaxRecords, Default)
 		for _, e := range entries {
 			if e.Type == "started" {
 				starts = append(starts, e.At)

@@ -3,7 +3,9 @@ package simulation
 import (
 	"context"
 
+	"cairn/cluster/admission"
 	"cairn/cluster/clustertest"
+	"cairn/cluster/hunt/command"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -18,23 +20,27 @@ func (w *faultWorld) Change(
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
 		switch r.Type {
 		case clustertest.TakeHint:
-			hint, err := n.game().Store.TakeHint(ctx, &game.TakeHint{Envelope: e, Clue: r.Clue, Hint: r.Detail})
+			hint, _, err := command.Propose[view.HintResult](ctx, n.engine(), admission.Player, &game.TakeHint{
+				Envelope: e, Clue: r.Clue, Hint: r.Detail,
+			})
 			if err == nil {
 				out = clustertest.Effect{Cost: hint.Cost, Score: hint.Score}
 			}
 			return err
 		case clustertest.Skip:
-			skip, err := n.game().Store.Skip(ctx, &game.SkipClue{Envelope: e, Clue: r.Clue})
+			skip, _, err := command.Propose[view.SkipResult](ctx, n.engine(), admission.Player,
+				&game.SkipClue{Envelope: e, Clue: r.Clue})
 			if err == nil {
 				out = clustertest.Effect{Cost: skip.Cost, Score: skip.Score}
 			}
 			return err
 		case clustertest.Undo:
-			_, err := n.game().Store.Undo(ctx, &game.Undo{Envelope: e, ID: uint32(r.ID)})
+			_, _, err := command.Propose[view.Adjustment](ctx, n.engine(), admission.Operator,
+				&game.Undo{Envelope: e, ID: uint32(r.ID)})
 			return err
 		}
 		kind, _ := view.ParseAdjustmentKind(r.Detail)
-		a, err := n.game().Store.Adjust(ctx, &game.Adjust{
+		a, _, err := command.Propose[view.Adjustment](ctx, n.engine(), admission.Operator, &game.Adjust{
 			Envelope: e, Kind: kind, Clue: r.Clue, Value: r.Value, Reason: r.Key,
 		})
 		if err == nil {
@@ -48,7 +54,7 @@ func (w *faultWorld) Change(
 // Timeline implements clustertest.Cluster.
 func (w *faultWorld) Timeline(ctx context.Context, i int, team fsm.TeamID) (out []clustertest.Entry, err error) {
 	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		entries, _, err := n.game().Store.Timeline(ctx, w.hunt, team, 0, partition.MaxRecords, Default)
+		entries, _, err := n.Timeline(ctx, w.hunt, team, 0, partition.MaxRecords, Default)
 		for _, e := range entries {
 			entry := clustertest.Entry{
 				Type: e.Type, Detail: e.Detail, Clue: e.Clue, ID: int(e.Adjustment), At: e.At, Points: e.Points,

@@ -6,22 +6,23 @@ import (
 	"io"
 
 	"cairn/cluster/clustertest"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/media"
 	"cairn/fsm"
 )
 
-// media returns an admin's operations on the files of a hunt.
-func (n *Node) media(ctx context.Context, huntID fsm.HuntID) (hunt.Media, error) {
-	s, err := n.game().Authorize(ctx, hunt.Request{
-		Who: &hunt.Principal{Role: hunt.RoleAdmin}, Access: hunt.AccessMember, Hunt: huntID,
+// media returns an admin's session for the files of a hunt.
+func (n *Node) media(ctx context.Context, huntID fsm.HuntID) (*gameSession, error) {
+	s, err := n.authorize(ctx, access.Request{
+		Who: &access.Principal{Role: access.RoleAdmin}, Level: access.Member, Hunt: huntID,
 	})
-	return hunt.Media{Session: s}, err
+	return s, err
 }
 
 func (n *Node) uploadPhoto(ctx context.Context, huntID fsm.HuntID, team fsm.TeamID, photo []byte) error {
 	m, err := n.media(ctx, huntID)
 	if err == nil {
-		_, err = m.Upload(ctx, hunt.Upload{Team: team, Size: -1, Body: bytes.NewReader(photo)})
+		_, err = m.game.Media.Upload(ctx, m.Session, media.Upload{Team: team, Size: -1, Body: bytes.NewReader(photo)})
 	}
 	return err
 }
@@ -31,11 +32,11 @@ func (n *Node) download(ctx context.Context, hunt fsm.HuntID, id string) ([]byte
 	if err != nil {
 		return nil, err
 	}
-	f, err := m.Find(ctx, id)
+	f, err := m.game.Media.Find(ctx, m.Session, id)
 	if err != nil {
 		return nil, err
 	}
-	content, err := m.Open(ctx, f)
+	content, err := m.game.Media.Open(ctx, m.Session, f)
 	if err != nil {
 		return nil, err
 	}

@@ -17,9 +17,13 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/clustertest"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/archive"
 	"cairn/cluster/hunt/guesses"
+	"cairn/cluster/hunt/media"
+	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/privacy"
+	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -58,7 +62,7 @@ func TestRepairsUnderFaults(t *testing.T) {
 		for r.step = 1; r.step <= repairSteps && !t.Failed(); r.step++ {
 			r.randomStep()
 		}
-		r.erase(hunt.Erasure{Photos: true, Positions: true})
+		r.erase(privacy.Erasure{Photos: true, Positions: true})
 		r.resend()
 		r.copyHunt()
 		stop()
@@ -88,13 +92,13 @@ type repairRun struct {
 
 type repairRequest struct {
 	what string
-	as   hunt.Request
-	call func(context.Context, *hunt.Session) error
+	as   access.Request
+	call func(context.Context, *gameSession) error
 }
 
-func asOrganizer(huntID fsm.HuntID, team fsm.TeamID) hunt.Request {
-	who := &hunt.Principal{Role: hunt.RoleOrganizer, Token: "boss"}
-	return hunt.Request{Who: who, Access: hunt.AccessOrganize, Hunt: huntID, Team: team, Fresh: true}
+func asOrganizer(huntID fsm.HuntID, team fsm.TeamID) access.Request {
+	who := &access.Principal{Role: access.RoleOrganizer, Token: "boss"}
+	return access.Request{Who: who, Level: access.Organize, Hunt: huntID, Team: team, Fresh: true}
 }
 
 // send retries a request on random nodes until its result is definite. Half of the attempts time out early.
@@ -105,7 +109,7 @@ func (r *repairRun) send(q repairRequest) (err error) {
 		ctx, cancel := context.WithTimeout(r.w.t.Context(), timeout)
 		end := r.w.inFlight()
 		err = r.w.ask(ctx, r.rng.IntN(r.w.Nodes()), func(ctx context.Context, n *Node) error {
-			s, err := n.game().Authorize(ctx, q.as)
+			s, err := n.authorize(ctx, q.as)
 			if err != nil {
 				return err
 			}
@@ -125,7 +129,7 @@ func isKind(err error, kinds ...fsm.Kind) bool {
 	return err != nil && slices.Contains(kinds, fsm.KindOf(err))
 }
 
-func (r *repairRun) must(what string, as hunt.Request, call func(context.Context, *hunt.Session) error) {
+func (r *repairRun) must(what string, as access.Request, call func(context.Context, *gameSession) error) {
 	r.w.t.Helper()
 	if err := r.send(repairRequest{what, as, call}); err != nil {
 		r.w.t.Fatalf("step %d: %s %s: %v (%v)", r.step, what, as.Team, err, fsm.KindOf(err))
@@ -134,11 +138,11 @@ func (r *repairRun) must(what string, as hunt.Request, call func(context.Context
 
 // keyed is must for a request that resend may repeat.
 func (r *repairRun) keyed(
-	what string, as hunt.Request, call func(ctx context.Context, s *hunt.Session, key string) error,
+	what string, as access.Request, call func(ctx context.Context, s *gameSession, key string) error,
 ) {
 	r.w.t.Helper()
 	key := fmt.Sprint(what, r.step)
-	q := repairRequest{key, as, func(ctx context.Context, s *hunt.Session) error { return call(ctx, s, key) }}
+	q := repairRequest{key, as, func(ctx context.Context, s *gameSession) error { return call(ctx, s, key) }}
 	r.must(q.what, q.as, q.call)
 	r.sent = append(r.sent, q)
 }
@@ -159,27 +163,27 @@ func (r *repairRun) randomStep() {
 	switch t, n := m.teams[id], r.rng.IntN(40); {
 	case r.step == repairSteps*3/4:
 		m.frozenAt = r.step
-		r.must("freeze", asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session) error {
-			return onlyErr(s.Hunts().Freeze(ctx, nil))
+		r.must("freeze", asOrganizer("h", ""), func(ctx context.Context, s *gameSession) error {
+			return onlyErr(s.game.Hunts.Freeze(ctx, s.Session, nil))
 		})
 	case t == nil:
 		r.register(id)
 	case n < 2:
 		m.teams[id] = &repairTeam{as: t.as}
-		r.keyed("reset", asOrganizer("h", id), func(ctx context.Context, s *hunt.Session, key string) error {
-			return onlyErr(s.Teams().Reset(ctx, key))
+		r.keyed("reset", asOrganizer("h", id), func(ctx context.Context, s *gameSession, key string) error {
+			return onlyErr(s.game.Teams.Reset(ctx, s.Session, key))
 		})
 	case n < 4:
 		delete(m.teams, id)
-		r.keyed("delete", asOrganizer("h", id), func(ctx context.Context, s *hunt.Session, key string) error {
-			return s.Teams().Delete(ctx, key)
+		r.keyed("delete", asOrganizer("h", id), func(ctx context.Context, s *gameSession, key string) error {
+			return s.game.Teams.Delete(ctx, s.Session, key)
 		})
 	case n < 6:
-		r.erase(hunt.Erasure{Positions: true, Nicknames: true})
+		r.erase(privacy.Erasure{Positions: true, Nicknames: true})
 	case n < 7:
 		m.points += 10
-		r.edit("edit", func(ctx context.Context, s *hunt.Session) error {
-			return onlyErr(s.Hunts().PutHunt(ctx, s.Version(), m.document()))
+		r.edit("edit", func(ctx context.Context, s *gameSession) error {
+			return onlyErr(s.game.Hunts.Put(ctx, s.Session, s.Version(), m.document()))
 		})
 	case n < 9:
 		r.accept(clue, word)
@@ -188,7 +192,7 @@ func (r *repairRun) randomStep() {
 	case n < 15 && m.solvedAt(t, "photo") == 0:
 		r.photo(t)
 	case n < 32 && m.solvedAt(t, clue) == 0:
-		r.submit(t, hunt.Guess{Clue: clue, Answer: word, Player: "Ann"})
+		r.submit(t, play.Guess{Clue: clue, Answer: word, Player: "Ann"})
 	default:
 		r.resend()
 	}
@@ -200,35 +204,39 @@ func (r *repairRun) randomStep() {
 func onlyErr[T any](_ T, err error) error { return err }
 
 func (r *repairRun) register(id fsm.TeamID) {
-	var who hunt.Principal
-	r.keyed("register", asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session, key string) error {
-		t, err := s.Teams().Register(ctx, hunt.Registration{NewTeam: hunt.NewTeam{ID: id, Name: string(id)}, Key: key})
+	var who access.Principal
+	r.keyed("register", asOrganizer("h", ""), func(ctx context.Context, s *gameSession, key string) error {
+		t, err := s.game.Teams.Register(ctx, s.Session, teams.Registration{
+			NewTeam: teams.NewTeam{ID: id, Name: string(id)}, Key: key,
+		})
 		if err == nil && who.Role == "" {
-			who = hunt.Principal{Role: hunt.RoleTeam, Hunt: s.Ref(), Team: id, Generation: t.Generation}
+			who = access.Principal{Role: access.RoleTeam, Hunt: s.Ref(), Team: id, Generation: t.Generation}
 		}
 		return err
 	})
-	r.model.teams[id] = &repairTeam{as: hunt.Request{Who: &who, Access: hunt.AccessTeam, Hunt: "h", Team: id}}
+	r.model.teams[id] = &repairTeam{as: access.Request{Who: &who, Level: access.Team, Hunt: "h", Team: id}}
 }
 
-func (r *repairRun) submit(t *repairTeam, g hunt.Guess) {
+func (r *repairRun) submit(t *repairTeam, g play.Guess) {
 	t.guesses = append(t.guesses, repairGuess{g.Clue, g.Answer, r.step})
 	as := t.as
-	as.Access = hunt.AccessPlay
-	r.keyed("submit", as, func(ctx context.Context, s *hunt.Session, key string) error {
-		return onlyErr(s.Play().Submit(ctx, key, g))
+	as.Level = access.Play
+	r.keyed("submit", as, func(ctx context.Context, s *gameSession, key string) error {
+		return onlyErr(s.game.Play.Submit(ctx, s.Session, key, g))
 	})
 }
 
 // photo submits a photo, which a judge accepts.
 func (r *repairRun) photo(t *repairTeam) {
 	content, item := clustertest.Photo(r.rng, 2), ""
-	r.must("upload", t.as, func(ctx context.Context, s *hunt.Session) error {
-		return onlyErr(s.Media().Upload(ctx, hunt.Upload{Team: t.as.Team, Size: -1, Body: bytes.NewReader(content)}))
+	r.must("upload", t.as, func(ctx context.Context, s *gameSession) error {
+		return onlyErr(s.game.Media.Upload(ctx, s.Session, media.Upload{
+			Team: t.as.Team, Size: -1, Body: bytes.NewReader(content),
+		}))
 	})
-	r.submit(t, hunt.Guess{Clue: "photo", Media: clustertest.MediaID(content)})
-	r.must("list the inbox", asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session) error {
-		items, _, err := s.Inbox().List(ctx, view.ListInbox{Limit: repairSteps}, Default)
+	r.submit(t, play.Guess{Clue: "photo", Media: clustertest.MediaID(content)})
+	r.must("list the inbox", asOrganizer("h", ""), func(ctx context.Context, s *gameSession) error {
+		items, _, err := s.game.Inbox.List(ctx, s.Session, view.ListInbox{Limit: repairSteps}, Default)
 		if len(items) > 0 {
 			item = items[len(items)-1].ID()
 		}
@@ -241,8 +249,8 @@ func (r *repairRun) photo(t *repairTeam) {
 // question asks a question, which a judge claims and may answer.
 func (r *repairRun) question(t *repairTeam) {
 	var item string
-	r.keyed("ask", t.as, func(ctx context.Context, s *hunt.Session, key string) error {
-		asked, _, err := s.Inbox().Ask(ctx, key, "", "Where?", "")
+	r.keyed("ask", t.as, func(ctx context.Context, s *gameSession, key string) error {
+		asked, _, err := s.game.Inbox.Ask(ctx, s.Session, key, "", "Where?", "")
 		if err == nil {
 			item = asked.ID()
 		}
@@ -257,20 +265,20 @@ func (r *repairRun) question(t *repairTeam) {
 }
 
 func (r *repairRun) claim(item string) {
-	r.must("claim", asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session) error {
-		return onlyErr(s.Inbox().Claim(ctx, item, game.Claim{}))
+	r.must("claim", asOrganizer("h", ""), func(ctx context.Context, s *gameSession) error {
+		return onlyErr(s.game.Inbox.Claim(ctx, s.Session, item, game.Claim{}))
 	})
 }
 
 func (r *repairRun) decide(item string, d game.Decide) {
-	r.keyed("decide", asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session, key string) error {
-		return onlyErr(s.Inbox().Decide(ctx, key, item, d))
+	r.keyed("decide", asOrganizer("h", ""), func(ctx context.Context, s *gameSession, key string) error {
+		return onlyErr(s.game.Inbox.Decide(ctx, s.Session, key, item, d))
 	})
 }
 
 // edit is must for a request that changes the document, and can conflict with its own earlier attempt.
-func (r *repairRun) edit(what string, call func(context.Context, *hunt.Session) error) {
-	r.must(what, asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session) error {
+func (r *repairRun) edit(what string, call func(context.Context, *gameSession) error) {
+	r.must(what, asOrganizer("h", ""), func(ctx context.Context, s *gameSession) error {
 		err := call(ctx, s)
 		if isKind(err, fsm.Conflict, fsm.PreconditionFailed) {
 			return fsm.Errorf(fsm.Unavailable, "%v", err)
@@ -283,9 +291,9 @@ func (r *repairRun) accept(clue fsm.ClueID, word string) {
 	if !slices.Contains(r.model.answers[clue], word) {
 		r.model.answers[clue] = append(r.model.answers[clue], word)
 	}
-	r.edit("rejudge", func(ctx context.Context, s *hunt.Session) error {
-		for q := (hunt.Rejudge{Options: guesses.Options{Clue: clue}, Accept: word}); ; {
-			step, err := s.Guesses().Rejudge(ctx, q)
+	r.edit("rejudge", func(ctx context.Context, s *gameSession) error {
+		for q := (guesses.Rejudge{Options: guesses.Options{Clue: clue}, Accept: word}); ; {
+			step, err := s.game.Guesses.Rejudge(ctx, s.Session, q)
 			if err != nil || step.Done {
 				return err
 			}
@@ -294,18 +302,18 @@ func (r *repairRun) accept(clue fsm.ClueID, word string) {
 	})
 }
 
-func (r *repairRun) erase(e hunt.Erasure) {
-	r.must("erase", asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session) error {
-		return s.Hunts().Erase(ctx, &e)
+func (r *repairRun) erase(e privacy.Erasure) {
+	r.must("erase", asOrganizer("h", ""), func(ctx context.Context, s *gameSession) error {
+		return s.game.Privacy.Erase(ctx, s.Session, &e)
 	})
 }
 
 // copyHunt exports the hunt with its results, and imports it as "copy".
 func (r *repairRun) copyHunt() {
 	var zip bytes.Buffer
-	r.must("export", asOrganizer("h", ""), func(ctx context.Context, s *hunt.Session) error {
+	r.must("export", asOrganizer("h", ""), func(ctx context.Context, s *gameSession) error {
 		zip.Reset()
-		return s.Archives().Export(ctx, &zip, true)
+		return s.game.Archives.Export(ctx, s.Session, &zip, true)
 	})
 	a, err := archive.Open(context.Background(), bytes.NewReader(zip.Bytes()), int64(zip.Len()))
 	if err != nil {
@@ -315,19 +323,19 @@ func (r *repairRun) copyHunt() {
 		r.w.t.Errorf("the archive has erased photos: %v", a.Photos)
 	}
 	creator := asOrganizer("", "")
-	creator.Access = hunt.AccessCreate
-	r.must("import", creator, func(ctx context.Context, s *hunt.Session) error {
-		if _, err := s.Archives().CreateHunt(ctx, a, "copy"); err != nil {
+	creator.Level = access.Create
+	r.must("import", creator, func(ctx context.Context, s *gameSession) error {
+		if _, err := s.game.Archives.CreateHunt(ctx, s.Session, a, "copy"); err != nil {
 			return err
 		}
-		return onlyErr(s.Archives().ImportResults(ctx, a))
+		return onlyErr(s.game.Archives.ImportResults(ctx, s.Session, a))
 	})
 }
 
 // compare checks a hunt against the model, and the running replicas against their invariants.
 func (r *repairRun) compare(huntID fsm.HuntID) {
 	var got repairState
-	r.must("read", asOrganizer(huntID, ""), func(ctx context.Context, s *hunt.Session) (err error) {
+	r.must("read", asOrganizer(huntID, ""), func(ctx context.Context, s *gameSession) (err error) {
 		got, err = readRepairState(ctx, s)
 		return err
 	})
@@ -347,25 +355,25 @@ func (r *repairRun) compare(huntID fsm.HuntID) {
 	}
 }
 
-func readRepairState(ctx context.Context, s *hunt.Session) (state repairState, err error) {
+func readRepairState(ctx context.Context, s *gameSession) (state repairState, err error) {
 	state = newRepairState()
-	if _, state.open, err = s.Inbox().List(ctx, view.ListInbox{Limit: 1}, Default); err != nil {
+	if _, state.open, err = s.game.Inbox.List(ctx, s.Session, view.ListInbox{Limit: 1}, Default); err != nil {
 		return state, err
 	}
-	teams, err := s.Teams().List(ctx, "", repairTeams, Default)
+	teams, err := s.game.Teams.List(ctx, s.Session, "", "", repairTeams, Default)
 	if err != nil {
 		return state, err
 	}
 	for i := range teams {
 		f := guesses.Filter{FeedFilter: view.FeedFilter{Team: teams[i].ID}}
-		page, err := s.Guesses().Feed(ctx, f, repairSteps, Default)
+		page, err := s.game.Guesses.Feed(ctx, s.Session, f, repairSteps, Default)
 		state.guesses[teams[i].ID] = len(page.Rows)
 		if err != nil {
 			return state, err
 		}
 	}
 	for _, scores := range []map[fsm.TeamID]int64{state.scores, state.public} {
-		page, err := s.Standings().Leaderboard(ctx, BoardQuery{Limit: repairTeams, Consistency: Strong})
+		page, err := s.game.Standings.Leaderboard(ctx, s.Session, BoardQuery{Limit: repairTeams, Consistency: Strong})
 		if err != nil {
 			return state, err
 		}

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 )
 
@@ -31,7 +31,7 @@ type repairModel struct {
 }
 
 type repairTeam struct {
-	as      hunt.Request // with the team's token
+	as      access.Request // with the team's token
 	guesses []repairGuess
 	open    int // questions
 }

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
@@ -21,25 +21,27 @@ func TestInboxSurvivesLeaderChanges(t *testing.T) {
 		defer s.close()
 		const teams = 8
 		ctx, h := t.Context(), s.create(teams)
-		inbox := func(node int, role, name string, team fsm.TeamID) hunt.Inbox {
-			who := &hunt.Principal{Role: role, Hunt: h, Token: name, Name: name}
-			session, err := s.live(node).game().Authorize(ctx, hunt.Request{
-				Who: who, Access: hunt.AccessJudge, Hunt: h.ID, Team: team,
+		inbox := func(node int, role, name string, team fsm.TeamID) *gameSession {
+			who := &access.Principal{Role: role, Hunt: h, Token: name, Name: name}
+			session, err := s.live(node).authorize(ctx, access.Request{
+				Who: who, Level: access.Judge, Hunt: h.ID, Team: team,
 			})
 			if err != nil {
 				t.Fatal(err)
 			}
-			return session.Inbox()
+			return session
 		}
 		var want []string
 		for i := teams - 1; i >= 0; i-- {
 			time.Sleep(time.Second)
-			item, _, err := inbox(0, hunt.RoleOrganizer, "boss", team(i)).Ask(ctx, "k", "", "Where?", "")
+			boss := inbox(0, access.RoleOrganizer, "boss", team(i))
+			item, _, err := boss.game.Inbox.Ask(ctx, boss.Session, "k", "", "Where?", "")
 			if err != nil {
 				t.Fatal(err)
 			}
 			want = append(want, item.ID())
-			if _, err := inbox(1, hunt.RoleJudge, "ada", "").Claim(ctx, item.ID(), game.Claim{}); err != nil {
+			ada := inbox(1, access.RoleJudge, "ada", "")
+			if _, err := ada.game.Inbox.Claim(ctx, ada.Session, item.ID(), game.Claim{}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -48,13 +50,15 @@ func TestInboxSurvivesLeaderChanges(t *testing.T) {
 			via, answer := (victim+1)%3, game.Decide{Action: game.ActionAnswer, Text: "North."}
 			var got []string
 			for q := (view.ListInbox{Limit: 3}); len(got) < len(want); {
-				items, open, err := inbox(via, hunt.RoleJudge, "bob", "").List(ctx, q, Default)
+				bob := inbox(via, access.RoleJudge, "bob", "")
+				items, open, err := bob.game.Inbox.List(ctx, bob.Session, q, Default)
 				if err != nil || open != len(want) || len(items) == 0 {
 					t.Fatalf("%d items, %d open, %v", len(items), open, err)
 				}
 				for _, item := range items {
 					got, q.After = append(got, item.ID()), &item.Key
-					_, err := inbox(via, hunt.RoleJudge, "bob", "").Decide(ctx, "k", item.ID(), answer)
+					bob := inbox(via, access.RoleJudge, "bob", "")
+					_, err := bob.game.Inbox.Decide(ctx, bob.Session, "k", item.ID(), answer)
 					if fsm.KindOf(err) != fsm.Conflict {
 						t.Fatalf("deciding another judge's item: %v", err)
 					}
@@ -63,7 +67,8 @@ func TestInboxSurvivesLeaderChanges(t *testing.T) {
 			if !slices.Equal(got, want) {
 				t.Fatalf("the inbox is %v, want %v", got, want)
 			}
-			_, err := inbox(via, hunt.RoleJudge, "ada", "").Decide(ctx, fmt.Sprint(victim), want[0], answer)
+			ada := inbox(via, access.RoleJudge, "ada", "")
+			_, err := ada.game.Inbox.Decide(ctx, ada.Session, fmt.Sprint(victim), want[0], answer)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -228,7 +228,7 @@ func TestCorruptionAndCollection(t *testing.T) {
 		s.readable(photos[:1])
 		s.do("delete", func(ctx context.Context) error {
 			m, err := s.live(0).media(ctx, "h")
-			return errors.Join(err, m.Delete(ctx, clustertest.MediaID(deleted)))
+			return errors.Join(err, m.game.Media.Delete(ctx, m.Session, clustertest.MediaID(deleted)))
 		})
 		time.Sleep(5 * time.Minute)
 		if !s.holds(0, deleted) {

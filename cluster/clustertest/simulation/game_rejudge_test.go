@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
@@ -40,23 +40,23 @@ func (s *sim) importGuesses(h HuntRef) {
 	all.Wait()
 }
 
-func organizerOf(ctx context.Context, n *Node) (hunt.Guesses, error) {
-	session, err := n.game().Authorize(ctx, hunt.Request{
-		Who: &hunt.Principal{Role: hunt.RoleAdmin}, Access: hunt.AccessOrganize, Hunt: "h", Fresh: true,
+func organizerOf(ctx context.Context, n *Node) (*gameSession, error) {
+	session, err := n.authorize(ctx, access.Request{
+		Who: &access.Principal{Role: access.RoleAdmin}, Level: access.Organize, Hunt: "h", Fresh: true,
 	})
-	return session.Guesses(), err
+	return session, err
 }
 
 // acceptMaybe runs a rejudge through a node, and returns its changes.
 func acceptMaybe(ctx context.Context, n *Node) (changes []view.ClueChange, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	for r := (hunt.Rejudge{Options: guesses.Options{Clue: "free"}, Accept: "maybe"}); ; {
+	for r := (guesses.Rejudge{Options: guesses.Options{Clue: "free"}, Accept: "maybe"}); ; {
 		organizer, err := organizerOf(ctx, n)
 		if err != nil {
 			return changes, err
 		}
-		step, err := organizer.Rejudge(ctx, r)
+		step, err := organizer.game.Guesses.Rejudge(ctx, organizer.Session, r)
 		if err != nil {
 			return changes, err
 		}
@@ -88,7 +88,7 @@ func (s *sim) rejudgeOutcome(node int, h HuntRef) (o rejudgeOutcome) {
 		}
 		o.rows, o.stats = board.Rows, stats.Clues
 		for i := range rejudgedTeams {
-			entries, _, err := n.game().Store.Timeline(ctx, h, team(i), 0, 10, Stale)
+			entries, _, err := n.Timeline(ctx, h, team(i), 0, 10, Stale)
 			o.records = append(o.records, len(entries))
 			if err != nil {
 				return err
@@ -194,7 +194,7 @@ func TestFeedAcrossPartitions(t *testing.T) {
 					if err != nil {
 						return err
 					}
-					page, err := organizer.Feed(ctx, f, 37, Default)
+					page, err := organizer.game.Guesses.Feed(ctx, organizer.Session, f, 37, Default)
 					for _, row := range page.Rows {
 						got = append(got, row.Position)
 					}

@@ -9,7 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/notices"
+	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -27,23 +29,23 @@ func (r *recorder) update(f func()) { r.mu.Lock(); defer r.mu.Unlock(); f() }
 func (r *recorder) Team(e *view.Entry) {
 	r.update(func() { r.entries = append(r.entries, *e) })
 }
-func (r *recorder) Reset()                           { r.update(func() { r.resets++ }) }
-func (*recorder) Hunt(uint64, string, bool)          {}
-func (*recorder) Inbox(fsm.TeamID)                   {}
-func (*recorder) Submission(fsm.TeamID, *view.Entry) {}
-func (*recorder) Notice(*hunt.Notice)                {}
-func (*recorder) Leaderboard(*hunt.LeaderboardPage)  {}
-func (*recorder) Flush()                             {}
+func (r *recorder) Reset()                               { r.update(func() { r.resets++ }) }
+func (*recorder) Hunt(uint64, string, bool)              {}
+func (*recorder) Inbox(fsm.TeamID)                       {}
+func (*recorder) Submission(fsm.TeamID, *view.Entry)     {}
+func (*recorder) Notice(*notices.Notice)                 {}
+func (*recorder) Leaderboard(*standings.LeaderboardPage) {}
+func (*recorder) Flush()                                 {}
 
 // record follows a team's whole timeline on one node, without reconnecting, until ctx ends.
 func record(ctx context.Context, t *testing.T, n *Node, h HuntRef, team fsm.TeamID) *recorder {
 	t.Helper()
-	who := &hunt.Principal{Role: hunt.RoleTeam, Hunt: h, Team: team, Generation: 1}
-	session, err := n.game().Authorize(ctx, hunt.Request{Who: who, Access: hunt.AccessRead, Hunt: h.ID})
+	who := &access.Principal{Role: access.RoleTeam, Hunt: h, Team: team, Generation: 1}
+	session, err := n.authorize(ctx, access.Request{Who: who, Level: access.Read, Hunt: h.ID})
 	if err != nil {
 		t.Fatal(err)
 	}
-	stream, err := session.Events().Open(ctx, "0")
+	stream, err := session.game.Live.Open(ctx, session.Session, "0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +93,7 @@ func TestStreamsSurviveLeaderChanges(t *testing.T) {
 		check := func(when string, within time.Duration) {
 			time.Sleep(within)
 			for i, r := range streams {
-				want, _, err := s.live(home).game().Store.Timeline(ctx, h, team(i), 0, 1000, Default)
+				want, _, err := s.live(home).Timeline(ctx, h, team(i), 0, 1000, Default)
 				r.update(func() {
 					if err != nil || r.err != nil || r.resets > 0 || !slices.Equal(r.entries, want) {
 						t.Fatalf("%s, team %d has %d of %d entries and %d resets: %v, %v",

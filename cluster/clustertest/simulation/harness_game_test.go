@@ -10,10 +10,18 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/standings"
+	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
+	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
 )
 
 // The tests of this package use the game as their workload. This file pairs
@@ -23,11 +31,10 @@ type (
 	Consistency   = engine.Consistency
 	Staleness     = engine.Staleness
 	HuntRef       = fsm.HuntRef
-	HuntInfo      = hunt.Hunt
-	TeamPrincipal = hunt.Principal
-	Submission    = hunt.Submission
-	BoardQuery    = hunt.BoardQuery
-	BoardPage     = hunt.BoardPage
+	HuntInfo      = catalog.Hunt
+	TeamPrincipal = access.Principal
+	BoardQuery    = standings.BoardQuery
+	BoardPage     = standings.BoardPage
 )
 
 const (
@@ -40,16 +47,30 @@ const (
 // gameHooks keeps the service reachable from its node.
 type gameHooks struct {
 	engine.Hooks
+	engine  engine.Engine
 	service *hunt.Service
 }
 
 // attachGame is a Config.Attach.
 func attachGame(e engine.Engine) engine.Hooks {
 	s := hunt.New(e, hunt.Config{})
-	return gameHooks{s.Hooks(), s}
+	return gameHooks{s.Hooks(), e, s}
 }
 
 func (n *Node) game() *hunt.Service { return n.Hooks.(gameHooks).service }
+
+func (n *Node) engine() engine.Engine { return n.Hooks.(gameHooks).engine }
+
+// gameSession is a session with the services of the node that opened it.
+type gameSession struct {
+	*access.Session
+	game *hunt.Service
+}
+
+func (n *Node) authorize(ctx context.Context, req access.Request) (*gameSession, error) {
+	session, err := n.game().Access.Authorize(ctx, req)
+	return &gameSession{session, n.game()}, err
+}
 
 // upload stores a small document in the catalog, deflated at the given level, and returns its hash.
 func upload(t *testing.T, n *Node, document []byte, level int) [32]byte {
@@ -68,73 +89,108 @@ func upload(t *testing.T, n *Node, document []byte, level int) [32]byte {
 }
 
 func (n *Node) CheckTeam(ctx context.Context, p *TeamPrincipal, c Consistency) error {
-	return n.game().Store.CheckGeneration(ctx, p.Hunt, p.Team, p.Generation, c)
+	return access.CheckGeneration(ctx, n.engine(), p.Hunt, p.Team, p.Generation, c)
+}
+
+// Submission is the short form of a game.Submit.
+type Submission struct {
+	Hunt       HuntRef
+	Team       fsm.TeamID
+	Generation uint32
+	Key        string
+	Class      admission.Class
+	Clue       fsm.ClueID
+	Answer     string
+	Player     string
+	Position   view.Position
+	Media      string
+	At         fsm.Time
+	Import     bool
 }
 
 func (n *Node) Submit(ctx context.Context, in Submission) (*view.Submission, error) {
-	return n.game().Store.Submit(ctx, in)
+	return play.Propose(ctx, n.engine(), n.game().Catalog, in.Class, &game.Submit{
+		Envelope: partition.Envelope{
+			Hunt: in.Hunt.ID, Incarnation: in.Hunt.Incarnation, Team: in.Team, Generation: in.Generation, Key: in.Key,
+		},
+		Clue: in.Clue, Answer: in.Answer, Player: in.Player, Position: in.Position, Media: in.Media,
+		At: in.At, Import: in.Import,
+	})
 }
 
 func (n *Node) CreateTeam(ctx context.Context, cmd *game.CreateTeam) (team *view.Team, created bool, err error) {
-	return n.game().Store.CreateTeam(ctx, admission.Player, cmd)
+	team, replayed, err := teams.Propose(ctx, n.engine(), admission.Player, cmd)
+	return team, err == nil && !replayed, err
 }
 
 func (n *Node) PatchTeam(ctx context.Context, cmd *game.PatchTeam) (*view.Team, error) {
-	return n.game().Store.PatchTeam(ctx, cmd)
+	team, _, err := teams.Propose(ctx, n.engine(), admission.Operator, cmd)
+	return team, err
 }
 
 func (n *Node) RotateToken(ctx context.Context, cmd *game.RotateToken) (*view.Team, error) {
-	return n.game().Store.RotateToken(ctx, cmd)
+	team, _, err := teams.Propose(ctx, n.engine(), admission.Operator, cmd)
+	return team, err
 }
 
 func (n *Node) Team(ctx context.Context, h HuntRef, team fsm.TeamID, c Consistency) (*view.Team, Staleness, error) {
-	return n.game().Store.Team(ctx, h, team, c)
+	return teams.Read(ctx, n.engine(), view.Scope{Hunt: h}, team, c)
 }
 
 func (n *Node) Submissions(
 	ctx context.Context, h HuntRef, team fsm.TeamID, below uint32, limit int, c Consistency,
 ) ([]view.Submission, Staleness, error) {
-	return n.game().Store.Submissions(ctx, h, team, below, limit, c)
+	return play.ReadSubmissions(ctx, n.engine(), h, team, below, limit, c)
+}
+
+func (n *Node) Timeline(
+	ctx context.Context, h HuntRef, team fsm.TeamID, after uint32, limit int, c Consistency,
+) ([]view.Entry, Staleness, error) {
+	return teams.ReadTimeline(ctx, n.engine(), view.Scope{Hunt: h}, team, after, limit, c)
+}
+
+func (n *Node) TeamByJoinCode(ctx context.Context, h HuntRef, code joincode.Code) (fsm.TeamID, error) {
+	return teams.ByJoinCode(ctx, n.engine(), h, code)
 }
 
 func (n *Node) Rank(ctx context.Context, h HuntRef, place view.Place, c Consistency) (int, Staleness, error) {
-	return n.game().Store.Rank(ctx, h, place, c)
+	return standings.ReadRank(ctx, n.engine(), view.Scope{Hunt: h}, place, c)
 }
 
 func (n *Node) Teams(
 	ctx context.Context, h HuntRef, after fsm.TeamID, limit int, c Consistency,
 ) ([]view.Team, Staleness, error) {
-	return n.game().Store.Teams(ctx, h, after, limit, c)
+	return teams.ReadAll(ctx, n.engine(), view.Scope{Hunt: h}, "", after, limit, c)
 }
 
 func (n *Node) Board(ctx context.Context, h HuntRef, q BoardQuery) (*BoardPage, Staleness, error) {
-	return n.game().Store.Board(ctx, h, q)
+	return standings.ReadBoard(ctx, n.engine(), view.Scope{Hunt: h}, q)
 }
 
 func (n *Node) Stats(ctx context.Context, ref HuntRef, c Consistency) (*view.Stats, Staleness, error) {
-	return n.game().Store.Stats(ctx, ref, c)
+	return standings.ReadStats(ctx, n.engine(), n.game().Catalog, ref, c)
 }
 
 func (n *Node) Hunt(ctx context.Context, id fsm.HuntID) (*HuntInfo, error) {
-	return n.game().Store.Hunt(ctx, id)
+	return n.game().Catalog.Get(ctx, id)
 }
 
 func (n *Node) FreshHunt(ctx context.Context, id fsm.HuntID) (*HuntInfo, error) {
-	return n.game().Store.FreshHunt(ctx, id)
+	return n.game().Catalog.Fresh(ctx, id)
 }
 
 func (n *Node) CreateHunt(ctx context.Context, document []byte) (info *HuntInfo, created bool, err error) {
-	return n.game().Store.CreateHunt(ctx, document)
+	return n.game().Catalog.Create(ctx, audit.Act{}, document)
 }
 
 func (n *Node) PutHunt(ctx context.Context, id fsm.HuntID, ifVersion uint64, document []byte) (*HuntInfo, error) {
-	return n.game().Store.PutHunt(ctx, id, ifVersion, document)
+	return n.game().Catalog.Put(ctx, audit.Act{}, id, ifVersion, document)
 }
 
 func (n *Node) SetHuntState(ctx context.Context, id fsm.HuntID, state, reason string) (*HuntInfo, error) {
-	return n.game().Store.SetHuntState(ctx, id, state, reason)
+	return n.game().Catalog.SetState(ctx, audit.Act{}, id, state, reason)
 }
 
 func (n *Node) DeleteHunt(ctx context.Context, id fsm.HuntID) error {
-	return n.game().Store.DeleteHunt(ctx, id)
+	return n.game().Catalog.Delete(ctx, audit.Act{}, id)
 }

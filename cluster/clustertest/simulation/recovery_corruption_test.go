@@ -342,11 +342,11 @@ func TestTokens(t *testing.T) {
 		if err != nil || p.Role != "organizer" || p.Hunt != h {
 			t.Fatalf("%+v, %v", p, err)
 		}
-		mine, err := s.live(0).game().TeamToken(ctx, h, team(0), 1)
+		mine, err := s.live(0).game().Access.TeamToken(ctx, h, team(0), 1)
 		if err != nil {
 			t.Fatal(err)
 		}
-		who, err := s.live(1).game().AuthenticateTeam(ctx, mine)
+		who, err := s.live(1).game().Access.AuthenticateTeam(ctx, mine)
 		if err != nil || who.Team != team(0) || who.Hunt != h {
 			t.Fatalf("%+v, %v", who, err)
 		}
@@ -356,7 +356,7 @@ func TestTokens(t *testing.T) {
 		for i := range mine[8:] {
 			forged := []byte(mine)
 			forged[8+i] ^= 1
-			_, err := s.live(0).game().AuthenticateTeam(ctx, string(forged))
+			_, err := s.live(0).game().Access.AuthenticateTeam(ctx, string(forged))
 			if fsm.KindOf(err) != fsm.Unauthenticated {
 				t.Fatalf("a token with another character %d: %v", i, err)
 			}

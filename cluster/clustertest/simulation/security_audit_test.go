@@ -11,7 +11,8 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/play"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -24,14 +25,14 @@ import (
 var noAct audit.Act
 
 // asAdmin opens an admin's session on this node.
-func (n *Node) asAdmin(ctx context.Context, huntID fsm.HuntID, team fsm.TeamID) (*hunt.Session, error) {
-	return n.game().Authorize(ctx, hunt.Request{
-		Who: &hunt.Principal{Role: hunt.RoleAdmin, Token: "k"}, Access: hunt.AccessAdmin, Hunt: huntID, Team: team,
+func (n *Node) asAdmin(ctx context.Context, huntID fsm.HuntID, team fsm.TeamID) (*gameSession, error) {
+	return n.authorize(ctx, access.Request{
+		Who: &access.Principal{Role: access.RoleAdmin, Token: "k"}, Level: access.Admin, Hunt: huntID, Team: team,
 	})
 }
 
 // staff runs f in an admin's session on the i-th live node.
-func (s *sim) staff(i int, hunt fsm.HuntID, team fsm.TeamID, f func(context.Context, *hunt.Session) error) {
+func (s *sim) staff(i int, hunt fsm.HuntID, team fsm.TeamID, f func(context.Context, *gameSession) error) {
 	s.t.Helper()
 	s.do("an admin's request", func(ctx context.Context) error {
 		session, err := s.live(i).asAdmin(ctx, hunt, team)
@@ -44,8 +45,8 @@ func (s *sim) staff(i int, hunt fsm.HuntID, team fsm.TeamID, f func(context.Cont
 
 func (s *sim) auditLog(i int, c engine.Consistency) (records []audit.Record) {
 	s.t.Helper()
-	s.staff(i, "", "", func(ctx context.Context, session *hunt.Session) error {
-		page, err := session.Audit(ctx, audit.Query{Limit: audit.MaxPage}, c)
+	s.staff(i, "", "", func(ctx context.Context, session *gameSession) error {
+		page, err := session.game.Access.AuditLog(ctx, session.Session, audit.Query{Limit: audit.MaxPage}, c)
 		records = page.Records
 		return err
 	})
@@ -57,7 +58,7 @@ func (s *sim) wantActs(want map[string]int) []audit.Record {
 	s.t.Helper()
 	records, got := s.auditLog(0, engine.Default), map[string]int{}
 	for _, r := range records {
-		if _, checked := want[r.Action]; checked || r.Actor.Role == hunt.RoleAdmin {
+		if _, checked := want[r.Action]; checked || r.Actor.Role == access.RoleAdmin {
 			got[r.Action]++
 		}
 	}
@@ -72,8 +73,10 @@ func (s *sim) wantActs(want map[string]int) []audit.Record {
 	return records
 }
 
-func addPoint(ctx context.Context, session *hunt.Session, key string) error {
-	_, err := session.Teams().Adjust(ctx, key, game.Adjust{Kind: view.AdjustPoints, Value: 1, Reason: "r"})
+func addPoint(ctx context.Context, session *gameSession, key string) error {
+	_, err := session.game.Teams.Adjust(ctx, session.Session, key, game.Adjust{
+		Kind: view.AdjustPoints, Value: 1, Reason: "r",
+	})
 	return err
 }
 
@@ -104,25 +107,25 @@ func TestAuditSurvivesCrashes(t *testing.T) {
 			s.start(round)
 			s.settle()
 			for i := range teams {
-				s.staff(i, "h", team(i), func(ctx context.Context, session *hunt.Session) error {
+				s.staff(i, "h", team(i), func(ctx context.Context, session *gameSession) error {
 					return addPoint(ctx, session, fmt.Sprint(round))
 				})
 			}
 		}
-		s.staff(0, "h", "", func(ctx context.Context, session *hunt.Session) error {
-			im, err := session.Play().Import(ctx)
+		s.staff(0, "h", "", func(ctx context.Context, session *gameSession) error {
+			im, err := session.game.Play.Import(ctx, session.Session)
 			for i := 0; err == nil && i < teams; i++ {
-				line := &hunt.ImportedSubmission{
-					Key: "line", Team: team(i), Guess: hunt.Guess{Clue: "a", Answer: "yes"},
+				line := &play.ImportedSubmission{
+					Key: "line", Team: team(i), Guess: play.Guess{Clue: "a", Answer: "yes"},
 				}
-				im.Submit(ctx, []*hunt.ImportedSubmission{line})
+				im.Submit(ctx, []*play.ImportedSubmission{line})
 				err = line.Err
 			}
 			return err
 		})
 		s.photos(1, 1)
-		s.staff(1, "h", "", func(ctx context.Context, session *hunt.Session) error {
-			return session.Hunts().DeleteHunt(ctx)
+		s.staff(1, "h", "", func(ctx context.Context, session *gameSession) error {
+			return session.game.Hunts.Delete(ctx, session.Session)
 		})
 		want := map[string]int{
 			"node.join": 2, "team.adjust": 3 * teams, "import.submissions": 1, "media.upload": 1, "hunt.delete": 1,
@@ -191,7 +194,7 @@ func TestAuditOfOperatorCommands(t *testing.T) {
 			func(ctx context.Context, act audit.Act) error { return n.Admin().Drain(ctx, act, last, false) },
 			func(ctx context.Context, act audit.Act) error { return n.Admin().Leave(ctx, act, last) },
 		} {
-			s.staff(0, "", "", func(ctx context.Context, session *hunt.Session) error {
+			s.staff(0, "", "", func(ctx context.Context, session *gameSession) error {
 				return command(ctx, session.Act())
 			})
 		}
@@ -216,7 +219,7 @@ func TestAuditOfARecovery(t *testing.T) {
 		defer s.close()
 		s.whole(3)
 		_, _, plan := s.losePlanned()
-		s.staff(0, "", "", func(ctx context.Context, session *hunt.Session) error {
+		s.staff(0, "", "", func(ctx context.Context, session *gameSession) error {
 			return s.live(0).Admin().Recover(ctx, session.Act(), plan)
 		})
 		s.wantActs(map[string]int{"partition.recover": 1})

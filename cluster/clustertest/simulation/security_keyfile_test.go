@@ -19,7 +19,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/teams"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm/controller"
 	"cairn/fsm/game/view"
@@ -103,19 +104,19 @@ func (s *sim) storeSecrets() needles {
 		secrets.addText(h.Document.Clue("b").Answers[0].Value)
 		plain, compressed := sha256.Sum256(h.JSON), sha256.Sum256(deflated(h.JSON))
 		secrets["hash of the document"] = [][]byte{plain[:], compressed[:]}
-		session, err := s.live(0).game().Authorize(ctx, hunt.Request{
-			Who: &hunt.Principal{Role: hunt.RoleAdmin}, Access: hunt.AccessOrganize, Hunt: "h",
+		session, err := s.live(0).authorize(ctx, access.Request{
+			Who: &access.Principal{Role: access.RoleAdmin}, Level: access.Organize, Hunt: "h",
 		})
 		if err != nil {
 			return err
 		}
-		hook, _, err := session.Webhooks().Add(ctx, "k", "https://example.org/path-manatee", nil)
+		hook, _, err := session.game.Webhooks.Add(ctx, session.Session, "k", "https://example.org/path-manatee", nil)
 		if err != nil {
 			return err
 		}
 		secrets.addKey("webhook key", hook.Key)
-		red, err := session.Teams().Register(ctx, hunt.Registration{
-			NewTeam: hunt.NewTeam{ID: "red", Name: "Name-Wombat"}, Key: "k",
+		red, err := session.game.Teams.Register(ctx, session.Session, teams.Registration{
+			NewTeam: teams.NewTeam{ID: "red", Name: "Name-Wombat"}, Key: "k",
 		})
 		if err != nil {
 			return err

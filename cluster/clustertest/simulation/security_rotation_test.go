@@ -357,13 +357,13 @@ func TestRotationAndTeamTokens(t *testing.T) {
 	runKeySim(t, 1, nil, func(t *testing.T, s keySim) {
 		ctx := t.Context()
 		issue := func() string {
-			token, err := s.live(0).game().TeamToken(ctx, s.hunt, team(0), 1)
+			token, err := s.live(0).game().Access.TeamToken(ctx, s.hunt, team(0), 1)
 			if err != nil {
 				t.Fatal(err)
 			}
 			return token
 		}
-		check := func(token string) error { return onlyErr(s.live(0).game().AuthenticateTeam(ctx, token)) }
+		check := func(token string) error { return onlyErr(s.live(0).game().Access.AuthenticateTeam(ctx, token)) }
 		first, app := issue(), s.live(0).Identity.Keys.Load().Latest.Secrets.AppSecrets
 		s.rotate(false)
 		if err := check(first); err != nil || issue() != first {

@@ -13,7 +13,6 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/admin"
-	"cairn/cluster/hunt"
 	"cairn/cluster/internal/placement"
 	"cairn/fsm"
 )
@@ -172,7 +171,7 @@ func TestManualSplit(t *testing.T) {
 		defer s.close()
 		s.create(20)
 		split := func(node int, p fsm.PartitionID, at fsm.Slot) (lower, upper admin.PartitionView, err error) {
-			s.staff(node, "", "", func(ctx context.Context, session *hunt.Session) error {
+			s.staff(node, "", "", func(ctx context.Context, session *gameSession) error {
 				lower, upper, err = s.live(node).Admin().Split(ctx, session.Act(), p, at)
 				return nil
 			})

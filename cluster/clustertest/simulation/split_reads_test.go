@@ -16,8 +16,8 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/guesses"
+	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game"
@@ -71,7 +71,7 @@ func (s *sim) populate(teams int) {
 				}
 				session, _ := s.live(0).teams(s.t.Context(), team(i))
 				if err == nil && i%10 == 0 {
-					_, _, err = session.Inbox().Ask(s.t.Context(), "ask", "", "Where?", "")
+					_, _, err = session.game.Inbox.Ask(s.t.Context(), session.Session, "ask", "", "Where?", "")
 				}
 				if err != nil {
 					s.t.Error(err)
@@ -84,15 +84,20 @@ func (s *sim) populate(teams int) {
 }
 
 // readsOfAllPartitions are the operations that merge the results of all partitions.
-var readsOfAllPartitions = map[string]func(context.Context, *hunt.Session) (any, error){
-	"whole leaderboard": func(ctx context.Context, s *hunt.Session) (any, error) {
-		return leaderboardRows(s.Standings().Leaderboard(ctx, BoardQuery{Unlisted: true, Consistency: Strong}))
+var readsOfAllPartitions = map[string]func(context.Context, *gameSession) (any, error){
+	"whole leaderboard": func(ctx context.Context, s *gameSession) (any, error) {
+		return leaderboardRows(
+			s.game.Standings.Leaderboard(ctx, s.Session, BoardQuery{Unlisted: true, Consistency: Strong}),
+		)
 	},
-	"leaderboard page": func(ctx context.Context, s *hunt.Session) (any, error) {
-		return leaderboardRows(s.Standings().Leaderboard(ctx, BoardQuery{Limit: 800, Consistency: Strong}))
+	"leaderboard page": func(ctx context.Context, s *gameSession) (any, error) {
+		return leaderboardRows(
+			s.game.Standings.Leaderboard(ctx, s.Session, BoardQuery{Limit: 800, Consistency: Strong}),
+		)
 	},
-	"progress": func(ctx context.Context, s *hunt.Session) (any, error) {
-		p, err := s.Standings().Progress(ctx, view.ProgressFilter{NotBack: true}, hunt.MaxProgressTeams, Strong)
+	"progress": func(ctx context.Context, s *gameSession) (any, error) {
+		p, err := s.game.Standings.Progress(ctx, s.Session, view.ProgressFilter{NotBack: true},
+			standings.MaxProgressTeams, Strong)
 		if err != nil {
 			return nil, err
 		}
@@ -102,16 +107,16 @@ var readsOfAllPartitions = map[string]func(context.Context, *hunt.Session) (any,
 		}
 		return out, nil
 	},
-	"feed": func(ctx context.Context, s *hunt.Session) (any, error) {
-		return s.Guesses().Feed(ctx, guesses.Filter{Answer: "maybe"}, 1000, Strong)
+	"feed": func(ctx context.Context, s *gameSession) (any, error) {
+		return s.game.Guesses.Feed(ctx, s.Session, guesses.Filter{Answer: "maybe"}, 1000, Strong)
 	},
-	"wrong answers": func(ctx context.Context, s *hunt.Session) (any, error) {
-		return s.Guesses().WrongAnswers(ctx, "", true)
+	"wrong answers": func(ctx context.Context, s *gameSession) (any, error) {
+		return s.game.Guesses.WrongAnswers(ctx, s.Session, "", true)
 	},
-	"rejudge": func(ctx context.Context, s *hunt.Session) (any, error) {
+	"rejudge": func(ctx context.Context, s *gameSession) (any, error) {
 		var changes []view.ClueChange
-		for r := (hunt.Rejudge{Options: guesses.Options{Clue: "a", DryRun: true}, Accept: "maybe"}); ; {
-			step, err := s.Guesses().Rejudge(ctx, r)
+		for r := (guesses.Rejudge{Options: guesses.Options{Clue: "a", DryRun: true}, Accept: "maybe"}); ; {
+			step, err := s.game.Guesses.Rejudge(ctx, s.Session, r)
 			if err != nil {
 				return nil, err
 			}
@@ -122,13 +127,13 @@ var readsOfAllPartitions = map[string]func(context.Context, *hunt.Session) (any,
 			r.From, r.Version = step.Next, s.Version()
 		}
 	},
-	"inbox": func(ctx context.Context, s *hunt.Session) (any, error) {
-		items, open, err := s.Inbox().List(ctx, view.ListInbox{Limit: 1000}, Strong)
+	"inbox": func(ctx context.Context, s *gameSession) (any, error) {
+		items, open, err := s.game.Inbox.List(ctx, s.Session, view.ListInbox{Limit: 1000}, Strong)
 		return []any{items, open}, err
 	},
-	"export": func(ctx context.Context, s *hunt.Session) (any, error) {
+	"export": func(ctx context.Context, s *gameSession) (any, error) {
 		var out bytes.Buffer
-		if err := s.Archives().Export(ctx, &out, true); err != nil {
+		if err := s.game.Archives.Export(ctx, s.Session, &out, true); err != nil {
 			return nil, err
 		}
 		files, err := zip.NewReader(bytes.NewReader(out.Bytes()), int64(out.Len()))
@@ -137,12 +142,12 @@ var readsOfAllPartitions = map[string]func(context.Context, *hunt.Session) (any,
 		}
 		return fs.ReadFile(files, "events.ndjson")
 	},
-	"audit log": func(ctx context.Context, s *hunt.Session) (any, error) {
-		return s.Audit(ctx, audit.Query{Action: "team", Limit: 1000}, Strong)
+	"audit log": func(ctx context.Context, s *gameSession) (any, error) {
+		return s.game.Access.AuditLog(ctx, s.Session, audit.Query{Action: "team", Limit: 1000}, Strong)
 	},
 }
 
-func leaderboardRows(page *hunt.LeaderboardPage, err error) (any, error) {
+func leaderboardRows(page *standings.LeaderboardPage, err error) (any, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -165,7 +170,7 @@ func TestReadsDuringSplit(t *testing.T) {
 			c.Attach = func(e engine.Engine) engine.Hooks {
 				attached := attachGame(e).(gameHooks)
 				hooks.Hooks = attached.Hooks
-				return gameHooks{hooks, attached.service}
+				return gameHooks{hooks, e, attached.service}
 			}
 		})
 		defer s.close()
@@ -174,7 +179,7 @@ func TestReadsDuringSplit(t *testing.T) {
 			s.do(name, func(ctx context.Context) error {
 				organizer, err := organizerOf(ctx, s.live(0))
 				if err == nil {
-					result, err = readsOfAllPartitions[name](ctx, organizer.Session)
+					result, err = readsOfAllPartitions[name](ctx, organizer)
 				}
 				return err
 			})
@@ -207,7 +212,7 @@ func TestReadsDuringSplit(t *testing.T) {
 			all, _, err := s.live(0).Teams(ctx, h.Ref(), "", teams+1, Default)
 			for i := 0; err == nil && i < teams; i++ {
 				var id fsm.TeamID
-				if id, err = s.live(0).game().Store.TeamByJoinCode(ctx, h.Ref(), all[i].JoinCode); id != all[i].ID {
+				if id, err = s.live(0).TeamByJoinCode(ctx, h.Ref(), all[i].JoinCode); id != all[i].ID {
 					t.Errorf("the code of %s finds %q", all[i].ID, id)
 				}
 			}

@@ -24,6 +24,7 @@ import (
 	"cairn/cluster/clustertest"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/media"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
 	"cairn/store"
@@ -102,7 +103,7 @@ func TestStreamsFollowSplits(t *testing.T) {
 			}
 			time.Sleep(500 * time.Millisecond)
 			for _, id := range teams {
-				want, _, err := s.live(0).game().Store.Timeline(ctx, h, id, 0, 1000, Default)
+				want, _, err := s.live(0).Timeline(ctx, h, id, 0, 1000, Default)
 				for _, r := range streams[id] {
 					r.update(func() {
 						if err != nil || r.err != nil || r.resets > 0 || !slices.Equal(r.entries, want) {
@@ -169,7 +170,7 @@ func TestWebhookFollowsSplits(t *testing.T) {
 				service := hunt.New(e, hunt.Config{
 					WebhookNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
 				})
-				return gameHooks{service.Hooks(), service}
+				return gameHooks{service.Hooks(), e, service}
 			}
 		})
 		defer s.close()
@@ -178,7 +179,7 @@ func TestWebhookFollowsSplits(t *testing.T) {
 		s.do("add a webhook", func(ctx context.Context) error {
 			organizer, err := organizerOf(ctx, s.live(0))
 			if err == nil {
-				_, _, err = organizer.Webhooks().Add(ctx, "k", server.URL, nil)
+				_, _, err = organizer.game.Webhooks.Add(ctx, organizer.Session, "k", server.URL, nil)
 			}
 			return err
 		})
@@ -216,14 +217,16 @@ func TestUploadDuringSplit(t *testing.T) {
 		s := newSimTuned(t, 3, 1, gate.tune)
 		defer s.close()
 		s.create(8)
-		photo, session := randomPhoto(), hunt.Media{}
+		photo, session := randomPhoto(), new(gameSession)
 		s.do("authorize", func(ctx context.Context) (err error) {
 			session, err = s.live(1).media(ctx, "h")
 			return err
 		})
 		content := &interruptedReader{bytes.NewReader(photo), func() { time.AfterFunc(time.Second, gate.begin(s)) }}
 		s.do("upload", func(ctx context.Context) error {
-			_, err := session.Upload(ctx, hunt.Upload{Team: teamIn(true), Size: -1, Body: content})
+			_, err := session.game.Media.Upload(ctx, session.Session, media.Upload{
+				Team: teamIn(true), Size: -1, Body: content,
+			})
 			return err
 		})
 		s.readable([][]byte{photo})
@@ -332,11 +335,11 @@ func TestPurgeKeepsFilesOfMovedTeams(t *testing.T) {
 				defer split(s, gate)()
 				time.Sleep(2 * time.Second)
 				s.do("delete a team", func(ctx context.Context) error {
-					teams, err := s.live(0).teams(ctx, teamIn(false))
+					admin, err := s.live(0).teams(ctx, teamIn(false))
 					if err != nil {
 						return err
 					}
-					return teams.Delete(ctx, "delete")
+					return admin.game.Teams.Delete(ctx, admin.Session, "delete")
 				})
 				if s.live(2).Replicas.Get(1) != nil {
 					t.Fatal("the node has a replica of the child")

@@ -22,18 +22,18 @@ const (
 	maxCounts = 64
 )
 
-// Counts caches counts of wrong answers. It is safe for concurrent use.
-type Counts struct {
+// countCache caches counts of wrong answers. It is safe for concurrent use.
+type countCache struct {
 	running *admission.Pool
 
 	mu     sync.Mutex
 	cached map[countKey]*count
 }
 
-// NewCounts returns an empty cache. For rejected, see admission.PoolConfig.
-func NewCounts(rejected func(reason string)) *Counts {
+// newCountCache returns an empty cache. For rejected, see admission.PoolConfig.
+func newCountCache(rejected func(reason string)) *countCache {
 	conf := admission.PoolConfig{Name: "counts of wrong answers", Size: maxRunning, Rejected: rejected}
-	return &Counts{running: admission.NewPool(conf), cached: map[countKey]*count{}}
+	return &countCache{running: admission.NewPool(conf), cached: map[countKey]*count{}}
 }
 
 type countKey struct {
@@ -50,8 +50,8 @@ type count struct {
 
 // Get returns a recent result of s.CountWrongAnswers, which must not be modified. If fresh is
 // set, the count begins after the call.
-func (c *Counts) Get(
-	ctx context.Context, holder admission.Holder, s Source, clue fsm.ClueID, fresh bool,
+func (c *countCache) Get(
+	ctx context.Context, holder admission.Holder, s source, clue fsm.ClueID, fresh bool,
 ) (*WrongAnswers, error) {
 	key := countKey{s.Hunt, s.Version, clue}
 	c.mu.Lock()
@@ -83,7 +83,7 @@ func (c *Counts) Get(
 	}
 }
 
-func (c *Counts) run(ctx context.Context, s Source, key countKey, result *count) {
+func (c *countCache) run(ctx context.Context, s source, key countKey, result *count) {
 	ctx, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
 	began := time.Now()

@@ -20,7 +20,7 @@ type Filter struct {
 
 // Feed returns at most limit submissions, newest first, and the staleness of the oldest read. A
 // page whose Next is set may have fewer, or none, if the filter selects few.
-func (s Source) Feed(
+func (s source) Feed(
 	ctx context.Context, f Filter, limit int, c engine.Consistency,
 ) (page view.FeedPage, oldest engine.Staleness, err error) {
 	for range maxFeedRounds {
@@ -52,7 +52,7 @@ func textSize(rows []view.FeedRow) (n int) {
 }
 
 // readFeed returns a page of each partition that may have selected submissions.
-func (s Source) readFeed(
+func (s source) readFeed(
 	ctx context.Context, f *Filter, limit int, c engine.Consistency,
 ) ([]view.FeedPage, engine.Staleness, error) {
 	q := view.ListFeed{Filter: f.FeedFilter, Answer: f.Answer, Limit: limit}

@@ -5,8 +5,6 @@
 // the request, so it never holds the lock of a state machine. Every cursor consists of team
 // ids and times, and is therefore valid on any node, after a failover, and for any
 // partition table.
-//
-// The package neither authorizes nor validates; package game does.
 package guesses
 
 import (
@@ -21,8 +19,8 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// Source is one version of a hunt, and the means to query its partitions.
-type Source struct {
+// source is one version of a hunt, and the means to query its partitions.
+type source struct {
 	Engine  engine.Engine
 	Hunt    fsm.HuntRef
 	Version uint64
@@ -49,7 +47,7 @@ type batch struct {
 
 // nextBatch returns the batch that follows a team. It ends where the first partition has used
 // its share of the limits, and always includes a team if one follows.
-func (s Source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) {
+func (s source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) {
 	partitions := max(len(s.Engine.Metadata().State().Partitions()), 1)
 	spans, _, err := query.All(ctx, s.Engine, s.scope(), engine.Default, view.GetSpan{
 		After: after, Teams: batchTeams / partitions, Records: min(batchRecords/partitions, partitionRecords),
@@ -67,7 +65,7 @@ func (s Source) nextBatch(ctx context.Context, after fsm.TeamID) (batch, error) 
 // scanBatch reads a batch, and returns what each makes of the teams of every partition. If a query
 // of each finds that the partition has split, the teams are read again; see engine.Gather.
 func scanBatch[T any](
-	ctx context.Context, s Source, b batch, scan view.ScanGuesses,
+	ctx context.Context, s source, b batch, scan view.ScanGuesses,
 	each func(engine.ReadFunc, []view.TeamGuesses) (T, error),
 ) ([]T, error) {
 	scan.Team = b.after
@@ -89,7 +87,7 @@ func scanBatch[T any](
 }
 
 // readTeams returns all pages of a scan of one partition, with one element per team.
-func (s Source) readTeams(read engine.ReadFunc, scan view.ScanGuesses) (teams []view.TeamGuesses, err error) {
+func (s source) readTeams(read engine.ReadFunc, scan view.ScanGuesses) (teams []view.TeamGuesses, err error) {
 	for {
 		page, _, err := query.Read(read, s.scope(), scan)
 		if err != nil {
@@ -111,10 +109,10 @@ func (s Source) readTeams(read engine.ReadFunc, scan view.ScanGuesses) (teams []
 	}
 }
 
-func (s Source) scope() view.Scope { return view.Scope{Hunt: s.Hunt} }
+func (s source) scope() view.Scope { return view.Scope{Hunt: s.Hunt} }
 
 // match returns the outcome of a recorded guess under the source's version.
-func (s Source) match(g *view.RecordedGuess) game.Submit {
+func (s source) match(g *view.RecordedGuess) game.Submit {
 	outcome := game.Submit{Clue: g.Clue, Answer: g.Answer, Position: g.Position}
 	s.Matcher.Match(&outcome)
 	return outcome

@@ -11,6 +11,7 @@ import (
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
+	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/game"
@@ -56,7 +57,7 @@ type Step struct {
 //
 // If it fails after it has made changes, it returns them and the old cursor instead of the
 // error, because a retry could not report them. An error that persists is returned by that retry.
-func (s Source) Rejudge(ctx context.Context, o Options, from Cursor) (*Step, error) {
+func (s source) Rejudge(ctx context.Context, o Options, from Cursor) (*Step, error) {
 	b, err := s.nextBatch(ctx, from.After)
 	if err != nil {
 		return nil, err
@@ -75,7 +76,7 @@ func (s Source) Rejudge(ctx context.Context, o Options, from Cursor) (*Step, err
 }
 
 // judgeBatch adds the changes of a batch to step, and advances its cursor unless it fails.
-func (s Source) judgeBatch(ctx context.Context, o Options, b batch, step *Step) error {
+func (s source) judgeBatch(ctx context.Context, o Options, b batch, step *Step) error {
 	plans, err := s.plan(ctx, o, b)
 	if err != nil {
 		return err
@@ -110,7 +111,7 @@ type teamPlan struct {
 }
 
 // plan returns a plan for each team of a batch, ordered by team.
-func (s Source) plan(ctx context.Context, o Options, b batch) ([]*teamPlan, error) {
+func (s source) plan(ctx context.Context, o Options, b batch) ([]*teamPlan, error) {
 	scan := view.ScanGuesses{Purpose: view.ScanGains, Clue: o.Clue}
 	if o.Revoke {
 		scan.Purpose = view.ScanAll
@@ -129,7 +130,7 @@ func (s Source) plan(ctx context.Context, o Options, b batch) ([]*teamPlan, erro
 }
 
 // judge matches a team's guesses. It returns a command for each clue that may change.
-func (s Source) judge(t *view.TeamGuesses, o Options) game.TeamRejudges {
+func (s source) judge(t *view.TeamGuesses, o Options) game.TeamRejudges {
 	out := game.TeamRejudges{Team: t.Team}
 	command := func(clue fsm.ClueID) *game.Rejudge {
 		if out.Of(clue) == nil {
@@ -167,7 +168,7 @@ func decidable(g *view.RecordedGuess, m game.Match) bool {
 }
 
 // preview sets the changes of the plans of one partition.
-func (s Source) preview(read engine.ReadFunc, plans []*teamPlan) error {
+func (s source) preview(read engine.ReadFunc, plans []*teamPlan) error {
 	for len(plans) > 0 {
 		var teams []game.TeamRejudges
 		byTeam := map[fsm.TeamID]*teamPlan{}
@@ -198,7 +199,7 @@ func (s Source) preview(read engine.ReadFunc, plans []*teamPlan) error {
 }
 
 // commit replaces the predicted changes of each plan with those that were made.
-func (s Source) commit(ctx context.Context, plans []*teamPlan) error {
+func (s source) commit(ctx context.Context, plans []*teamPlan) error {
 	var group errgroup.Group
 	group.SetLimit(maxCommits)
 	for _, p := range plans {
@@ -225,16 +226,13 @@ func (s Source) commit(ctx context.Context, plans []*teamPlan) error {
 
 // propose commits a command. The command is idempotent; its key only lets the engine retry
 // it through a failover and still return its change.
-func (s Source) propose(ctx context.Context, team fsm.TeamID, cmd game.Rejudge) (*view.ClueChange, error) {
+func (s source) propose(ctx context.Context, team fsm.TeamID, cmd game.Rejudge) (*view.ClueChange, error) {
 	cmd.Envelope = partition.Envelope{
 		Hunt: s.Hunt.ID, Incarnation: s.Hunt.Incarnation, Version: s.Version, Team: team, Key: rand.Text(),
-		Class: uint8(admission.Bulk), Act: s.Act,
+		Act: s.Act,
 	}
-	res, err := s.Engine.Propose(ctx, game.Encode(&cmd))
-	if err != nil {
-		return nil, err
-	}
-	return game.DecodeResult[view.ClueChange](res.Body)
+	change, _, err := command.Propose[view.ClueChange](ctx, s.Engine, admission.Bulk, &cmd)
+	return change, err
 }
 
 var errTeamChanged = fsm.Errorf(fsm.Unavailable,

@@ -36,8 +36,8 @@ type WrongAnswers struct {
 }
 
 // CountWrongAnswers counts the typed guesses that were not accepted and that the source's version
-// neither accepts nor nudges. It reads all guesses of the hunt; see Counts. clue may be empty.
-func (s Source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongAnswers, error) {
+// neither accepts nor nudges. It reads all guesses of the hunt; see countCache. clue may be empty.
+func (s source) CountWrongAnswers(ctx context.Context, clue fsm.ClueID) (*WrongAnswers, error) {
 	c := counter{groups: map[groupKey]*group{}, limit: maxGroupBytes}
 	var mu sync.Mutex
 	// count makes no query, so a split cannot repeat it for a team.

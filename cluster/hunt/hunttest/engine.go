@@ -81,6 +81,22 @@ func NewEngine(attach func(engine.Engine) engine.Hooks) *Engine {
 	return e
 }
 
+// NewBareEngine returns an engine for tests of one service. Its hooks prepare no command and
+// evaluate no query.
+func NewBareEngine() *Engine {
+	return NewEngine(func(engine.Engine) engine.Hooks { return bareHooks{} })
+}
+
+type bareHooks struct{ engine.Hooks }
+
+func (bareHooks) NewHunt(state []byte) (partition.Hunt, error) { return game.NewHunt(state) }
+
+func (bareHooks) Prepare(
+	_ context.Context, _ engine.Replica, cmd *partition.Command, _ engine.Preparation,
+) (*partition.Command, error) {
+	return cmd, nil
+}
+
 // SetSecret changes Secret while requests may be running.
 func (e *Engine) SetSecret(secret string) {
 	e.mu.Lock()

@@ -8,6 +8,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
 
@@ -54,4 +55,47 @@ func send[R any](partition engine.ReadFunc, query []byte) (result R, _ engine.St
 		return result, 0, fsm.Errorf(fsm.Internal, "cannot decode a partition's response: %v", err)
 	}
 	return result, age, nil
+}
+
+// Paginate collects up to limit rows. next returns the rows after last, which is
+// nil at first. The page size is halved whenever a response is too large.
+func Paginate[T any](
+	limit int, next func(last *T, limit int) ([]T, engine.Staleness, error),
+) (all []T, oldest engine.Staleness, err error) {
+	var last *T
+	for step := min(limit, view.MaxPage); len(all) < limit; {
+		n := min(step, limit-len(all))
+		rows, age, err := next(last, n)
+		if fsm.KindOf(err) == fsm.TooLarge && n > 1 {
+			step = n / 2
+			continue
+		}
+		if err != nil {
+			return nil, 0, err
+		}
+		all = append(all, rows...)
+		oldest = max(oldest, age)
+		if len(rows) < n {
+			break
+		}
+		last = &rows[n-1]
+	}
+	return all, oldest, nil
+}
+
+// Blob returns an owner's reference to a file, or an empty list.
+func Blob(
+	ctx context.Context, e engine.Engine, h fsm.HuntRef, owner fsm.TeamID, hash [32]byte,
+) ([]partition.Blob, error) {
+	list, _, err := Team(ctx, e, view.Scope{Hunt: h}, owner, engine.Default,
+		view.GetBlob{Owner: owner, Hash: hash})
+	return list, err
+}
+
+// IgnoreNotFound is for work on a list of teams, one of which may have been deleted since.
+func IgnoreNotFound(err error) error {
+	if fsm.KindOf(err) == fsm.NotFound {
+		return nil
+	}
+	return err
 }

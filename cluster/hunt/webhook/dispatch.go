@@ -4,16 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"log/slog"
 	"slices"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"cairn/cluster/delay"
-	"cairn/cluster/engine"
-	"cairn/cluster/internal/atrest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game/view"
@@ -35,68 +31,53 @@ const (
 	callTimeout = 10 * time.Second
 )
 
-// Source reads the milestones that follow the cursors: one page for each intersection of a
-// cursor's range with a partition's.
-type Source func(ctx context.Context, hunt fsm.HuntRef, after Cursors) ([]view.Milestones, error)
-
-// Dispatcher delivers all webhooks while this node leads the controller.
-type Dispatcher struct {
-	Meta   engine.Metadata
-	Cipher *atrest.Cipher
-	Source Source
-	Sender *Sender
-	Log    *slog.Logger
-
-	running sync.Map // the set of webhook IDs that have a goroutine
-}
-
 // Maintain starts the deliveries that are not running. Each ends with ctx, its webhook or the
 // node's leadership.
-func (d *Dispatcher) Maintain(ctx context.Context) {
-	if !d.Meta.Leads() {
+func (s *Service) Maintain(ctx context.Context) {
+	if !s.meta.Leads() {
 		return
 	}
-	for _, stored := range d.Meta.State().Webhooks() {
-		if _, running := d.running.LoadOrStore(stored.ID, true); running {
+	for _, stored := range s.meta.State().Webhooks() {
+		if _, running := s.running.LoadOrStore(stored.ID, true); running {
 			continue
 		}
 		go func() {
-			defer d.running.Delete(stored.ID)
-			if w, err := Decode(d.Cipher, stored); err != nil {
-				d.Log.Error("cannot deliver a webhook", "err", err)
+			defer s.running.Delete(stored.ID)
+			if w, err := Decode(s.cipher, stored); err != nil {
+				s.log.Error("cannot deliver a webhook", "err", err)
 			} else {
-				d.run(ctx, w)
+				s.run(ctx, w)
 			}
 		}()
 	}
 }
 
 // hunt returns the hunt of a webhook, if this node is still to deliver it.
-func (d *Dispatcher) hunt(w *Webhook) (controller.Hunt, bool) {
-	state := d.Meta.State()
-	if creator, ok := state.Token(w.Creator); ok && creator.Expired(d.Meta.Now()) {
+func (s *Service) hunt(w *Webhook) (controller.Hunt, bool) {
+	state := s.meta.State()
+	if creator, ok := state.Token(w.Creator); ok && creator.Expired(s.meta.Now()) {
 		return controller.Hunt{}, false
 	}
 	for _, stored := range state.Webhooks() {
-		if stored.ID == w.ID && stored.Creator == w.Creator && d.Meta.Leads() {
+		if stored.ID == w.ID && stored.Creator == w.Creator && s.meta.Leads() {
 			return state.HuntByIncarnation(stored.Hunt)
 		}
 	}
 	return controller.Hunt{}, false
 }
 
-func (d *Dispatcher) run(ctx context.Context, w *Webhook) {
+func (s *Service) run(ctx context.Context, w *Webhook) {
 	var backoff time.Duration
 	var savedAt time.Time
 	for saved := w.Progress; ctx.Err() == nil; {
-		hunt, ok := d.hunt(w)
+		hunt, ok := s.hunt(w)
 		if !ok {
 			return
 		}
-		more, failed := d.round(ctx, w, fsm.HuntRef{ID: hunt.ID, Incarnation: hunt.Incarnation})
+		more, failed := s.round(ctx, w, fsm.HuntRef{ID: hunt.ID, Incarnation: hunt.Incarnation})
 		// Cursors also advance over events of other types, which need not be saved.
 		if (w.Delivered != saved.Delivered || w.Failure != saved.Failure) && time.Since(savedAt) >= saveInterval &&
-			d.save(ctx, w) {
+			s.save(ctx, w) {
 			saved = w.Progress
 			savedAt = time.Now()
 		}
@@ -110,29 +91,29 @@ func (d *Dispatcher) run(ctx context.Context, w *Webhook) {
 			wait = backoff
 		case more:
 			continue
-		case d.Meta.Now().Std().Sub(max(w.Created, w.DeliveredAt).Std()) > idleAfter:
+		case s.meta.Now().Std().Sub(max(w.Created, w.DeliveredAt).Std()) > idleAfter:
 			wait = idleInterval
 		}
 		delay.Sleep(ctx, wait)
 	}
 }
 
-func (d *Dispatcher) save(ctx context.Context, w *Webhook) bool {
+func (s *Service) save(ctx context.Context, w *Webhook) bool {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	_, err := d.Meta.Propose(ctx, &controller.SetWebhookProgress{ID: w.ID, Progress: wire.Marshal(w.Progress)})
+	_, err := s.meta.Propose(ctx, &controller.SetWebhookProgress{ID: w.ID, Progress: wire.Marshal(w.Progress)})
 	return err == nil
 }
 
 // round delivers one page of each range and updates w.Progress. It reports whether more events
 // may be ready, and whether the receiver failed.
-func (d *Dispatcher) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (more, failed bool) {
+func (s *Service) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (more, failed bool) {
 	readCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	w.startBy(d.Meta.Now())
-	pages, err := d.Source(readCtx, hunt, w.Cursors)
+	w.startBy(s.meta.Now())
+	pages, err := milestones(readCtx, s.engine, hunt, w.Cursors)
 	if err != nil {
-		d.Log.Debug("failed to read a webhook's events; will retry", "hunt", hunt.ID, "webhook", w.ID, "err", err)
+		s.log.Debug("failed to read a webhook's events; will retry", "hunt", hunt.ID, "webhook", w.ID, "err", err)
 		return false, false
 	}
 	results := make([]result, len(pages))
@@ -140,7 +121,7 @@ func (d *Dispatcher) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (m
 	g.SetLimit(maxParallel)
 	for i := range pages {
 		g.Go(func() error {
-			results[i] = d.deliver(ctx, w, hunt, &pages[i])
+			results[i] = s.deliver(ctx, w, hunt, &pages[i])
 			return results[i].err
 		})
 	}
@@ -151,7 +132,7 @@ func (d *Dispatcher) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (m
 		more = more || len(pages[i].List) > 0
 		w.Delivered += r.delivered
 		if r.delivered > 0 {
-			w.DeliveredAt = d.Meta.Now()
+			w.DeliveredAt = s.meta.Now()
 		}
 	}
 	slices.SortFunc(w.Cursors, func(a, b view.RangeCursor) int { return cmp.Compare(a.Slots.First, b.Slots.First) })
@@ -160,8 +141,8 @@ func (d *Dispatcher) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (m
 		w.Failure = ""
 		w.FailingSince = 0
 	case w.Failure == "":
-		d.Log.Warn("failed to deliver a webhook; will retry", "hunt", hunt.ID, "webhook", w.ID, "err", err)
-		w.FailingSince = d.Meta.Now()
+		s.log.Warn("failed to deliver a webhook; will retry", "hunt", hunt.ID, "webhook", w.ID, "err", err)
+		w.FailingSince = s.meta.Now()
 		fallthrough
 	default:
 		w.Failure = fmt.Sprintf("%.200s", err)
@@ -176,15 +157,15 @@ type result struct {
 	err       error
 }
 
-func (d *Dispatcher) deliver(ctx context.Context, w *Webhook, hunt fsm.HuntRef, page *view.Milestones) result {
+func (s *Service) deliver(ctx context.Context, w *Webhook, hunt fsm.HuntRef, page *view.Milestones) result {
 	r := result{after: w.Cursors.at(page.Slots.First)}
 	deadline := time.Now().Add(pageTime)
 	for i := range page.List {
-		if _, ok := d.hunt(w); !ok || time.Now().After(deadline) {
+		if _, ok := s.hunt(w); !ok || time.Now().After(deadline) {
 			return r
 		}
 		for _, e := range w.events(hunt, &page.List[i]) {
-			if r.err = d.Sender.send(ctx, w, e, time.Now()); r.err != nil {
+			if r.err = s.sender.send(ctx, w, e, time.Now()); r.err != nil {
 				return r
 			}
 			r.delivered++

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
@@ -21,7 +21,7 @@ import (
 var errToken = fsm.Errorf(fsm.Unauthenticated, "the token is not valid")
 
 // Authenticate implements httpapi.Tokens.
-func (c *Cluster) Authenticate(ctx context.Context, token string) (*hunt.Principal, error) {
+func (c *Cluster) Authenticate(ctx context.Context, token string) (*access.Principal, error) {
 	if err := c.Begin(ctx, "Authenticate"); err != nil {
 		return nil, err
 	}
@@ -35,14 +35,14 @@ func (c *Cluster) Authenticate(ctx context.Context, token string) (*hunt.Princip
 	if !ok || t.Expires != 0 && t.Expires <= c.Now() {
 		return nil, errToken
 	}
-	return &hunt.Principal{
+	return &access.Principal{
 		Role: t.Role, Hunt: fsm.HuntRef{ID: t.Hunt}, Expires: t.Expires, Token: t.ID, Name: t.Name,
 		KeyHash: session.keyHash,
 	}, nil
 }
 
 // AuthenticateStale implements httpapi.Tokens.
-func (c *Cluster) AuthenticateStale(ctx context.Context, token string) (*hunt.Principal, error) {
+func (c *Cluster) AuthenticateStale(ctx context.Context, token string) (*access.Principal, error) {
 	return c.Authenticate(ctx, token)
 }
 

@@ -13,9 +13,9 @@ import (
 	"path"
 	"slices"
 
-	"cairn/cluster/hunt"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/secrets"
+	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/media/picture"
 	"cairn/fsm"
 	"cairn/httpapi/client"
@@ -138,8 +138,8 @@ func (s *Set) open(f *file) (content *io.SectionReader, mediaType string, _ io.C
 		return nil, "", nil, fmt.Errorf("cannot be read: %w", err)
 	case !info.Mode().IsRegular() || info.Size() == 0:
 		return nil, "", nil, errors.New("is empty or not a regular file")
-	case info.Size() > hunt.MaxFile:
-		return nil, "", nil, fmt.Errorf("is larger than %d MiB", hunt.MaxFile>>20)
+	case info.Size() > media.MaxFile:
+		return nil, "", nil, fmt.Errorf("is larger than %d MiB", media.MaxFile>>20)
 	}
 	if err := secrets.CheckFile(s.dir, f.path); err != nil {
 		return nil, "", nil, err

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/hunt"
+	"cairn/cluster/hunt/play"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/rest"
@@ -34,8 +34,8 @@ after "--". A code without a value matches nothing, because the server generates
 			if err != nil {
 				return err
 			}
-			trial, err := hunt.Try(doc, hunt.Guess{
-				Clue: in.Clue, Answer: in.Answer, Position: (*hunt.Position)(in.Position),
+			trial, err := play.Try(doc, play.Guess{
+				Clue: in.Clue, Answer: in.Answer, Position: (*play.Position)(in.Position),
 			})
 			if err != nil {
 				return err

@@ -1,0 +1,125 @@
+package access
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/oklog/ulid/v2"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// Envelope returns the envelope of a command for the request's team. If the caller is staff, the
+// command is recorded in the audit log as action, unless that is empty. The detail may hold only ids,
+// numbers and names of fields; see audit.Act.
+func (s *Session) Envelope(key, action, detail string) partition.Envelope {
+	e := partition.Envelope{
+		Hunt: s.ref.ID, Incarnation: s.ref.Incarnation, Team: s.req.Team, Generation: s.Generation(), Key: key,
+	}
+	if s.IsStaff() && action != "" {
+		e.Act = new(s.Act().Describe(action, "team/"+string(e.Team), detail))
+	}
+	return e
+}
+
+// IsStaff reports whether the caller's changes are recorded in the audit log.
+func (s *Session) IsStaff() bool { return s.req.Who != nil && !s.req.Who.IsTeam() }
+
+// Act starts the audit record of something that the caller is about to do, which the service that
+// does it describes. It is zero, and so not recorded, unless the caller is staff.
+func (s *Session) Act() audit.Act {
+	if !s.IsStaff() {
+		return audit.Act{}
+	}
+	return audit.Act{
+		Key: audit.Key{At: s.authorizer.meta.Now(), ID: ulid.Make().String()}, Actor: s.req.Who.actor(), Hunt: s.ref,
+	}
+}
+
+func (p *Principal) actor() audit.Actor {
+	return audit.Actor{Role: p.Role, Token: p.Token, Name: p.Name, Node: p.Node}
+}
+
+// Commit proposes a command to the controller as an act of the caller.
+func (s *Session) Commit(
+	ctx context.Context, action, target, detail string, cmd controller.Command,
+) (controller.Result, error) {
+	return s.authorizer.meta.Propose(ctx, &controller.Audited{
+		Act: s.Act().Describe(action, target, detail), Command: cmd,
+	})
+}
+
+const (
+	// Bulk work becomes a new act after a pause of bulkPause, and at the latest after bulkSpan, so
+	// that a late change cannot hide in an old record.
+	bulkPause = fsm.Time(time.Minute / time.Microsecond)
+	bulkSpan  = 10 * bulkPause
+	// maxBulkActs bounds the acts in progress that a node remembers. A forgotten one gets a second record.
+	maxBulkActs = 1024
+)
+
+// bulkActs lets the commands and requests of one import, erasure or rejudge share an act, and so one record.
+type bulkActs struct {
+	mu     sync.Mutex
+	recent map[audit.Act]bulkAct // by the act without its key
+}
+
+type bulkAct struct {
+	act  *audit.Act
+	used fsm.Time
+}
+
+// BulkAct returns the act for commands that are part of work on many teams. It is safe for concurrent use.
+func (s *Session) BulkAct(action, detail string) *audit.Act {
+	work := audit.Act{Actor: s.req.Who.actor(), Action: action, Hunt: s.ref, Detail: detail}
+	now := s.authorizer.meta.Now()
+	b := &s.authorizer.bulk
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	entry, ok := b.recent[work]
+	if !ok || entry.used-now > bulkPause || now-entry.used > bulkPause || now-entry.act.At > bulkSpan {
+		entry.act = new(s.Act().Describe(action, "", detail))
+	}
+	if b.recent == nil || !ok && len(b.recent) >= maxBulkActs {
+		b.recent = map[audit.Act]bulkAct{}
+	}
+	b.recent[work] = bulkAct{entry.act, now}
+	return entry.act
+}
+
+// AuditLog returns a page of the audit log, merged from the controller and all partitions. An organizer
+// sees no acts on the cluster, and the organizer of one hunt only those on that hunt. The hunt of
+// the query need not exist any more. It needs Create.
+func (a *Authorizer) AuditLog(
+	ctx context.Context, s *Session, q audit.Query, c engine.Consistency,
+) (page audit.Page, _ error) {
+	if err := s.Require(Create); err != nil {
+		return page, err
+	}
+	who := s.req.Who
+	q.HuntsOnly = who.Role != RoleAdmin
+	if who.Hunt.ID != "" {
+		if q.Hunt.ID != "" && q.Hunt.ID != who.Hunt.ID {
+			return page, errForbidden
+		}
+		q.Hunt = who.Hunt
+	}
+	if c != engine.Stale {
+		if err := a.meta.ReadIndex(ctx); err != nil {
+			return page, err
+		}
+	}
+	pages, age, err := query.All(ctx, a.engine, view.Scope{Hunt: who.Hunt}, c, view.ListAudit{Query: q})
+	if err != nil {
+		return page, err
+	}
+	s.Observe(age)
+	return audit.Merge(append(pages, controller.Audit(a.meta.State(), &q)), q.Limit), nil
+}

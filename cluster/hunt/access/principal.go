@@ -1,0 +1,102 @@
+// Package access decides who may do what. [Authorizer.Authorize] turns a request into a [Session], which
+// every operation of the game's services takes and checks. The package also issues teams' tokens, and
+// starts and reads the audit records of staff.
+package access
+
+import (
+	"cairn/cluster/hunt/catalog"
+	"cairn/fsm"
+)
+
+// Roles of a Principal.
+const (
+	RoleAdmin     = "admin"
+	RoleOrganizer = catalog.RoleOrganizer
+	RoleJudge     = "judge"
+	RoleDisplay   = "display"
+	RoleTeam      = "team"
+)
+
+// Principal is the identity that a token authenticates. A nil *Principal is an
+// anonymous caller.
+type Principal struct {
+	Role       string
+	Hunt       fsm.HuntRef // zero for an admin, or an organizer of all hunts
+	Team       fsm.TeamID
+	Generation uint32     // of a team's token
+	Player     string     // the name that a team's player joined with, if any
+	Expires    fsm.Time   // 0 means never
+	Token      string     // id of a stored token
+	Name       string     // of a judge or display
+	Node       fsm.NodeID // of a key token: the node whose data directory it was made from
+	KeyHash    [32]byte   // of a browser's session: the SHA-256 of its key, or zero
+}
+
+// Level is the permission that an operation needs. An admin has all of them.
+type Level uint8
+
+const (
+	// Open needs no token.
+	Open Level = iota
+	// Token needs a valid token of any role.
+	Token
+	// List admits everyone; the list of hunts is filtered by caller.
+	List
+	// Read admits everyone to a public hunt, and its teams, judges and organizers to a private one.
+	Read
+	// Register admits everyone; registration applies the hunt's settings.
+	Register
+	// Team admits the team itself and the hunt's organizers.
+	Team
+	// Play is Team for a team's commands. The token's generation is
+	// checked when the command is applied, which saves a read.
+	Play
+	// Organize admits the hunt's organizers.
+	Organize
+	// Create admits any organizer; creating a hunt also checks the hunt's id.
+	Create
+	// Admin admits admins only.
+	Admin
+	// Member admits the hunt's teams and organizers.
+	Member
+	// Judge admits the hunt's judges and organizers.
+	Judge
+	// Preview is Read, but also admits everyone to a private hunt with open registration.
+	// Those callers see only what a registration form needs.
+	Preview
+)
+
+// Can is the table of roles. It is false for an anonymous caller.
+func (p *Principal) Can(need Level, hunt fsm.HuntID, team fsm.TeamID) bool {
+	if p == nil {
+		return false
+	}
+	if p.Role == RoleAdmin {
+		return true
+	}
+	organizer := p.Role == RoleOrganizer && (p.Hunt.ID == "" || p.Hunt.ID == hunt)
+	judge := p.Role == RoleJudge && p.Hunt.ID == hunt
+	switch need {
+	case Token:
+		return true
+	case Create:
+		return p.Role == RoleOrganizer
+	case Organize:
+		return organizer
+	case Team, Play:
+		return organizer || p.Role == RoleTeam && p.Hunt.ID == hunt && p.Team == team
+	case Judge:
+		return organizer || judge
+	case Read:
+		return organizer || judge || (p.Role == RoleTeam || p.Role == RoleDisplay) && p.Hunt.ID == hunt
+	case Member:
+		return organizer || p.Role == RoleTeam && p.Hunt.ID == hunt
+	}
+	return false
+}
+
+// IsDisplay reports whether the caller is a big screen.
+func (p *Principal) IsDisplay() bool { return p != nil && p.Role == RoleDisplay }
+
+// IsTeam reports whether the caller is a team of any hunt.
+func (p *Principal) IsTeam() bool { return p != nil && p.Role == RoleTeam }

@@ -1,0 +1,141 @@
+package access
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"strings"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
+)
+
+// A team's token is teamTokenPrefix followed by the base64url encoding of this
+// payload, signed with the cluster's keyring:
+//
+//	u8       tokenVersion
+//	uvarint  hunt incarnation
+//	uvarint  generation
+//	string   team
+//	string   player; absent unless a player joined with a name
+//
+// Any node verifies it locally. Only the generation is checked by the team's partition.
+const teamTokenPrefix = "cairn_t_"
+
+const tokenVersion = 1
+
+var errInvalidTeamToken = fsm.Errorf(fsm.Unauthenticated,
+	"the team token is not valid; ask the organizer for a new one")
+
+// RestoredAt returns when this cluster was restored from a backup, in Unix seconds, or 0.
+func (a *Authorizer) RestoredAt() int64 { return int64(a.meta.State().Backups().Origin.Restored) / 1e6 }
+
+// MinGeneration returns the lowest generation for a new token. It grows with the time of a restore
+// faster than organizers rotate a team's token, and stays below 2^31 until the year 2242.
+func (a *Authorizer) MinGeneration() uint32 { return uint32(a.RestoredAt() / 4) }
+
+// IsTeamToken reports whether a token is one for AuthenticateTeam.
+func IsTeamToken(token string) bool { return strings.HasPrefix(token, teamTokenPrefix) }
+
+// TeamToken returns the token of a team's generation. It is deterministic.
+func (a *Authorizer) TeamToken(ctx context.Context, h fsm.HuntRef, team fsm.TeamID, generation uint32) (string, error) {
+	return a.SignToken(ctx, &Principal{Hunt: h, Team: team, Generation: generation})
+}
+
+// SignToken returns the token of a team's principal, which may name a player.
+func (a *Authorizer) SignToken(ctx context.Context, p *Principal) (string, error) {
+	var w wire.Writer
+	w.U8(tokenVersion)
+	w.Uvarint(uint64(p.Hunt.Incarnation))
+	w.Uvarint(uint64(p.Generation))
+	w.String(string(p.Team))
+	if p.Player != "" {
+		w.String(p.Player)
+	}
+	signed, err := a.keys.Sign(ctx, w.B)
+	if err != nil {
+		return "", fmt.Errorf("sign the token of team %s: %w", p.Team, err)
+	}
+	return teamTokenPrefix + base64.RawURLEncoding.EncodeToString(signed), nil
+}
+
+// verifyToken returns the payload of a team's token.
+func (a *Authorizer) verifyToken(ctx context.Context, token string) ([]byte, error) {
+	signed, err := base64.RawURLEncoding.Strict().DecodeString(strings.TrimPrefix(token, teamTokenPrefix))
+	if err != nil {
+		return nil, errInvalidTeamToken
+	}
+	payload, err := a.keys.Verify(ctx, signed)
+	if err != nil && fsm.KindOf(err) == fsm.Unauthenticated {
+		return nil, errInvalidTeamToken
+	}
+	return payload, err
+}
+
+// CheckTeamSignature returns Unauthenticated once a rotation has retired the key of a team's token.
+func (a *Authorizer) CheckTeamSignature(ctx context.Context, token string) error {
+	_, err := a.verifyToken(ctx, token)
+	return err
+}
+
+// AuthenticateTeam verifies a team's token. It returns Unauthenticated if the token
+// is forged or its hunt has been deleted. It does not check the generation.
+func (a *Authorizer) AuthenticateTeam(ctx context.Context, token string) (*Principal, error) {
+	payload, err := a.verifyToken(ctx, token)
+	if err != nil {
+		return nil, err
+	}
+	r := wire.NewReader(payload)
+	if version := r.U8(); version != tokenVersion { // the signature is valid, so the client must keep the token
+		return nil, fsm.Errorf(fsm.Unavailable, "this node is too old for team tokens of version %d", version)
+	}
+	incarnation := fsm.Incarnation(r.Uvarint())
+	generation := uint32(r.Int(1 << 31))
+	team := fsm.TeamID(r.String(fsm.MaxID))
+	var player string
+	if len(r.B) > 0 {
+		player = r.String(rules.MaxName)
+	}
+	if r.Done() != nil {
+		return nil, errInvalidTeamToken
+	}
+	for synced := false; ; synced = true {
+		if h, ok := a.meta.State().HuntByIncarnation(incarnation); ok {
+			return &Principal{
+				Role: RoleTeam, Hunt: fsm.HuntRef{ID: h.ID, Incarnation: incarnation}, Team: team,
+				Generation: generation, Player: player,
+			}, nil
+		}
+		if synced {
+			return nil, fsm.Errorf(fsm.Unauthenticated, "the token's hunt does not exist any more")
+		}
+		if err := a.meta.ReadIndex(ctx); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// maxTokenStaleness is the age up to which a replica's state may validate a team
+// token for a stale read. It equals the lease of stored tokens.
+const maxTokenStaleness = 5 * time.Second
+
+// CheckGeneration returns Unauthenticated if a team's token of the given
+// generation has been revoked.
+func CheckGeneration(
+	ctx context.Context, e engine.Engine, h fsm.HuntRef, team fsm.TeamID, generation uint32, c engine.Consistency,
+) error {
+	check := view.CheckToken{Team: team, Generation: generation}
+	if c == engine.Stale {
+		_, age, err := query.Team(ctx, e, view.Scope{Hunt: h}, team, c, check)
+		if err == nil && time.Duration(age) < maxTokenStaleness || fsm.KindOf(err) == fsm.Overloaded {
+			return err
+		}
+	}
+	_, _, err := query.Team(ctx, e, view.Scope{Hunt: h}, team, engine.Default, check)
+	return err
+}

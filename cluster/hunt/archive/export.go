@@ -1,0 +1,185 @@
+package archive
+
+import (
+	"context"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/delay"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/teams"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/feature"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// stepTimeout bounds one request of an export or an import, with its retries.
+const stepTimeout = 40 * time.Second
+
+// step runs an idempotent request until it has a definite result or stepTimeout has passed.
+func step(ctx context.Context, request func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	for attempt := 0; ; attempt++ {
+		if err := request(ctx); !command.Unconfirmed(err) || !delay.Backoff(ctx, attempt) {
+			return err
+		}
+	}
+}
+
+// Export writes the hunt's archive to out. Each team is read at one instant, but not all at the
+// same. After an error, out has received an incomplete archive. It needs access.Organize.
+func (s *Service) Export(ctx context.Context, session *access.Session, out io.Writer, results bool) error {
+	if err := session.Require(access.Organize); err != nil {
+		return err
+	}
+	var schedule *Schedule
+	if results {
+		record := &controller.Audited{Act: session.Act().Describe("hunt.export", "", "with results")}
+		if err := step(ctx, func(ctx context.Context) error {
+			_, err := s.meta.Propose(ctx, record)
+			return err
+		}); err != nil {
+			return err
+		}
+		schedule = &Schedule{State: session.Hunt().State, Pauses: session.Hunt().Pauses}
+		if f := session.Hunt().Freeze; f.Set && f.Replaces == session.Hunt().Document.FreezeAt {
+			schedule.FreezeAt = &f.At
+		}
+	}
+	files, err := s.huntFiles(ctx, session)
+	if err != nil {
+		return err
+	}
+	origin := Origin{
+		ExportedAt: s.meta.Now(), WrittenBy: s.meta.Version(), Level: feature.Level(s.meta.State().Level()),
+	}
+	w, err := NewWriter(out, origin, session.Hunt().Document, schedule)
+	if err != nil {
+		return err
+	}
+	if results {
+		photos, err := s.exportTeams(ctx, session, w)
+		if err != nil {
+			return err
+		}
+		files = append(files, photos...)
+	}
+	for _, b := range files {
+		if err := s.exportFile(ctx, session, w, b); err != nil {
+			return err
+		}
+	}
+	return w.Close()
+}
+
+// huntFiles returns those of the files that the document refers to that have been uploaded.
+func (s *Service) huntFiles(ctx context.Context, session *access.Session) (files []partition.Blob, _ error) {
+	for _, id := range slices.Sorted(maps.Keys(session.Hunt().Media())) {
+		hash, _ := catalog.ParseMediaID(id)
+		if err := step(ctx, func(ctx context.Context) error {
+			found, err := query.Blob(ctx, s.engine, session.Ref(), "", hash)
+			files = append(files, found...)
+			return err
+		}); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
+}
+
+func (s *Service) exportFile(ctx context.Context, session *access.Session, w *Writer, b partition.Blob) error {
+	var content io.ReadSeekCloser
+	if err := step(ctx, func(ctx context.Context) (err error) {
+		content, err = s.engine.Blobs().Open(ctx, session.Ref().ID, b)
+		return err
+	}); err != nil {
+		return err
+	}
+	defer content.Close()
+	return w.File(b, content)
+}
+
+// exportStep is the number of teams whose first pages an export holds in memory.
+const exportStep = 256
+
+// exportTeams writes the events of all teams, in the order of their ids, and returns their photos.
+func (s *Service) exportTeams(
+	ctx context.Context, session *access.Session, w *Writer,
+) (photos []partition.Blob, _ error) {
+	for after := fsm.TeamID(""); ; {
+		var list []view.Team
+		if err := step(ctx, func(ctx context.Context) (err error) {
+			list, _, err = teams.ReadAll(ctx, s.engine, session.Scope(), "", after, exportStep, engine.Default)
+			return err
+		}); err != nil || len(list) == 0 {
+			return photos, err
+		}
+		pages := make([]*game.Export, len(list))
+		var reads errgroup.Group
+		reads.SetLimit(teamWorkers)
+		for i := range list {
+			reads.Go(func() (err error) {
+				pages[i], err = s.readExport(ctx, session, list[i].ID, 0)
+				return query.IgnoreNotFound(err)
+			})
+		}
+		if err := reads.Wait(); err != nil {
+			return nil, err
+		}
+		for i, first := range pages {
+			after = list[i].ID
+			if first == nil {
+				continue
+			}
+			if err := s.exportTeam(ctx, session, w, after, first); err != nil {
+				return nil, err
+			}
+			photos = append(photos, first.Files...)
+		}
+	}
+}
+
+// exportTeam writes the records that a team had when its first page was read.
+func (s *Service) exportTeam(
+	ctx context.Context, session *access.Session, w *Writer, team fsm.TeamID, first *game.Export,
+) (err error) {
+	for page := first; ; {
+		page.Records = page.Records[:min(len(page.Records), int(first.Len-page.Offset))]
+		next := page.Offset + uint32(len(page.Records))
+		if err := w.Events(team, &page.Excerpt); err != nil || next == first.Len {
+			return err
+		}
+		if page, err = s.readExport(ctx, session, team, next); err != nil {
+			return err
+		}
+		if page.Epoch != first.Epoch || len(page.Records) == 0 {
+			return fsm.Errorf(fsm.Conflict, "team %s was reset during the export; repeat it", team)
+		}
+	}
+}
+
+func (s *Service) readExport(
+	ctx context.Context, session *access.Session, team fsm.TeamID, offset uint32,
+) (page *game.Export, _ error) {
+	err := step(ctx, func(ctx context.Context) error {
+		read, _, err := query.Team(ctx, s.engine, session.Scope(), team, engine.Default,
+			game.ExportTeam{Team: team, Offset: offset})
+		if err == nil {
+			page = read
+		}
+		return err
+	})
+	return page, err
+}

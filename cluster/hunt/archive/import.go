@@ -1,0 +1,234 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/media"
+	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/teams"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+)
+
+// Restored counts what ImportResults has read.
+type Restored struct {
+	Teams, Events, Photos int
+	Replayed              int // events that the hunt had already
+}
+
+// CreateHunt creates the hunt of an archive, under id unless that is empty, and uploads its files.
+// Repeating it returns created false. It needs access.Create, and binds the session to the hunt.
+func (s *Service) CreateHunt(
+	ctx context.Context, session *access.Session, a *Archive, id fsm.HuntID,
+) (created bool, _ error) {
+	if err := session.Require(access.Create); err != nil {
+		return false, err
+	}
+	a.Document.ID = cmp.Or(id, a.Document.ID)
+	if err := cleanPictures(ctx, a); err != nil {
+		return false, err
+	}
+	if err := step(ctx, func(ctx context.Context) error {
+		stored, isNew, err := s.hunts.Create(ctx, session, a.Document.JSON())
+		if err != nil {
+			return err
+		}
+		created = created || isNew
+		return session.BindCreated(ctx, stored.HuntRef)
+	}); err != nil {
+		return false, err
+	}
+	return created, s.uploadAll(ctx, session, a, a.Media)
+}
+
+// ImportResults adds the teams of an archive to the hunt, with their events and photos. Repeating it
+// adds what is missing. It is a Conflict if a team exists with other events. It needs access.Organize.
+func (s *Service) ImportResults(ctx context.Context, session *access.Session, a *Archive) (*Restored, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, err
+	}
+	if a.Schedule == nil {
+		return nil, fsm.Errorf(fsm.Invalid, "the archive has no results; export the hunt with them")
+	}
+	if err := step(ctx, func(ctx context.Context) error {
+		return s.restoreSchedule(ctx, session, a.Schedule)
+	}); err != nil {
+		return nil, err
+	}
+	out, err := s.importTeams(ctx, session, a)
+	if err != nil {
+		return nil, err
+	}
+	out.Photos = len(a.Photos)
+	return out, s.uploadAll(ctx, session, a, a.Photos)
+}
+
+// restoreSchedule leaves a hunt that has teams as it is: either an earlier attempt has restored the
+// schedule, and an organizer may have changed the state since, or it would alter those teams' times.
+func (s *Service) restoreSchedule(ctx context.Context, session *access.Session, want *Schedule) error {
+	existing, _, err := teams.ReadAll(ctx, s.engine, session.Scope(), "", "", 1, engine.Default)
+	if err != nil {
+		return err
+	}
+	if len(existing) > 0 {
+		has := session.Hunt().Pauses[:min(len(session.Hunt().Pauses), len(want.Pauses))]
+		if !slices.EqualFunc(has, want.Pauses, func(a, b fsm.Pause) bool {
+			return a == b || a.From == b.From && b.Until == fsm.Never
+		}) {
+			return fsm.Errorf(fsm.Conflict,
+				"hunt %s has teams, and other pauses than the archive; import into a new hunt", session.Ref().ID)
+		}
+		return nil
+	}
+	cmd := &controller.SetHuntState{Now: s.meta.Now(), Hunt: session.Ref().ID, State: want.State, Pauses: want.Pauses}
+	if _, err = s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd); err == nil && want.FreezeAt != nil {
+		_, err = s.hunts.SetFreeze(ctx, session, func(catalog.Freeze) (fsm.Time, bool) { return *want.FreezeAt, false })
+	}
+	return err
+}
+
+func (s *Service) importTeams(ctx context.Context, session *access.Session, a *Archive) (*Restored, error) {
+	var (
+		out   Restored
+		added atomic.Int64
+	)
+	nonce := rand.Text() // makes the join codes differ from those of any earlier import
+	workers, ctx := errgroup.WithContext(ctx)
+	workers.SetLimit(teamWorkers)
+	err := a.Events(func(b *Batch) error {
+		send := func() error {
+			n, err := s.importBatch(ctx, session, b, nonce)
+			added.Add(int64(n))
+			return err
+		}
+		out.Events += len(b.Records)
+		if !b.Last {
+			return send() // before the team's next batch
+		}
+		out.Teams++
+		workers.Go(send)
+		return context.Cause(ctx)
+	})
+	if failed := workers.Wait(); failed != nil {
+		err = failed
+	}
+	out.Replayed = out.Events - int(added.Load())
+	return &out, err
+}
+
+// importBatch returns the number of records that were new.
+func (s *Service) importBatch(
+	ctx context.Context, session *access.Session, b *Batch, nonce string,
+) (added int, _ error) {
+	cmd := &game.ImportTeam{Excerpt: b.Excerpt}
+	cmd.Hunt = session.Ref().ID
+	cmd.Incarnation = session.Ref().Incarnation
+	cmd.Team = b.Team
+	cmd.Act = session.BulkAct("import.results", "")
+	err := step(ctx, func(ctx context.Context) (err error) {
+		if cmd.JoinCode, err = teams.NewJoinCode(ctx, s.engine, "import "+nonce, cmd.Envelope); err != nil {
+			return err
+		}
+		result, _, err := command.Propose[view.Rewritten](ctx, s.engine, admission.Bulk, cmd)
+		if err == nil {
+			added = result.Records
+		}
+		return err
+	})
+	return added, err
+}
+
+// uploadAll stores files as an organizer's uploads, so they are subject to the same checks and quotas.
+func (s *Service) uploadAll(ctx context.Context, session *access.Session, a *Archive, files []File) error {
+	workers, ctx := errgroup.WithContext(ctx)
+	workers.SetLimit(media.MaxTeamUploads)
+	for i := range files {
+		workers.Go(func() error {
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			err := step(ctx, func(ctx context.Context) error { return s.upload(ctx, session, a, files[i]) })
+			if err != nil {
+				return fmt.Errorf("%s: %w", files[i].Path, err)
+			}
+			return nil
+		})
+	}
+	return workers.Wait()
+}
+
+func (s *Service) upload(ctx context.Context, session *access.Session, a *Archive, f File) error {
+	hash, _ := catalog.ParseMediaID(f.ID)
+	if found, err := query.Blob(ctx, s.engine, session.Ref(), f.Team, hash); err != nil || len(found) > 0 {
+		return err
+	}
+	content, err := a.Open(f.Path)
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	b, err := s.media.Upload(ctx, session, media.Upload{
+		Team: f.Team, Size: -1, Body: content, Picture: f.Clean, Bulk: session.BulkAct("import.media", ""),
+	})
+	if err == nil && b.Hash != hash {
+		return fsm.Errorf(fsm.Invalid, "the file has been changed: its id is now %s", hex.EncodeToString(b.Hash[:]))
+	}
+	return err
+}
+
+// cleanPictures makes an archive's document and files refer to its pictures without their
+// metadata. An original remains only if it is also a download.
+func cleanPictures(ctx context.Context, a *Archive) error {
+	files := map[string]File{}
+	for _, f := range a.Media {
+		files[f.ID] = f
+	}
+	cleaned := map[string]string{} // by the original's id
+	err := a.Document.ReplacePictures(ctx, func(id string) (string, error) {
+		f, found := files[id]
+		if !found || ctx.Err() != nil {
+			return id, ctx.Err()
+		}
+		if cleaned[id] != "" {
+			return cleaned[id], nil
+		}
+		newID, err := cleanedID(a, f)
+		if err != nil {
+			return "", fmt.Errorf("%s: %w", f.Path, err)
+		}
+		cleaned[id] = newID
+		if newID != id {
+			a.Media = append(a.Media, File{ID: newID, Path: f.Path, Clean: true})
+		}
+		return newID, nil
+	})
+	for ref := range a.Document.Media() {
+		delete(cleaned, ref.ID)
+	}
+	a.Media = slices.DeleteFunc(a.Media, func(f File) bool { return cleaned[f.ID] != "" })
+	return err
+}
+
+func cleanedID(a *Archive, f File) (string, error) {
+	content, err := a.Open(f.Path)
+	if err != nil {
+		return "", err
+	}
+	defer content.Close()
+	return media.CleanedID(f.ID, content)
+}

@@ -1,0 +1,27 @@
+package archive
+
+import (
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/hunts"
+	"cairn/cluster/hunt/media"
+)
+
+// Service exports hunts and imports them again. Its operations take as long as their data requires: ctx
+// should have no deadline, and each request to the cluster gets one of its own. It is safe for concurrent
+// use.
+type Service struct {
+	engine  engine.Engine
+	meta    engine.Metadata
+	catalog *catalog.Catalog
+	hunts   *hunts.Service
+	media   *media.Service
+}
+
+// New returns the service of a node.
+func New(e engine.Engine, catalog *catalog.Catalog, hunts *hunts.Service, media *media.Service) *Service {
+	return &Service{engine: e, meta: e.Metadata(), catalog: catalog, hunts: hunts, media: media}
+}
+
+// teamWorkers is the number of teams that an export or an import works on at a time.
+const teamWorkers = 32

@@ -1,0 +1,62 @@
+package catalog
+
+import (
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/partition"
+)
+
+// partitionsBudget returns what the document and the notices leave of a hunt's budget.
+func partitionsBudget(entry *controller.Hunt, document []byte) int64 {
+	return max(entry.Budget-entry.NoticeBudget()-int64(len(document)), 1)
+}
+
+// checkDocumentBudget rejects an organizer's document if it takes more than half of the budget, with the
+// partitions' copies of its rules. The partitions cannot do that, because all must install each version.
+func (c *Catalog) checkDocumentBudget(doc *document.Document, stored []byte) error {
+	rules, err := doc.Rules(rules.Open)
+	if err != nil {
+		return err
+	}
+	st := c.meta.State()
+	entry, exists := st.Hunt(doc.ID)
+	if !exists {
+		entry.Budget = controller.DefaultBudget
+	}
+	ref := fsm.HuntRef{ID: doc.ID, Incarnation: entry.Incarnation}
+	each := game.RulesMemory(rules)
+	if replicas := c.engine.Replicas(); len(replicas) > 0 {
+		replicas[0].View(func(m *partition.Machine) { each = game.RulesMemoryIn(rules, m, ref) })
+	}
+	if need := int64(len(stored)) + each*int64(len(st.Partitions())); need > entry.Budget/2 {
+		return fsm.Errorf(fsm.BudgetExceeded,
+			"the hunt file and its rules need %d KiB, over half of the storage budget; "+
+				"make it smaller, or ask an admin to store it and to raise the budget", need>>10)
+	}
+	return nil
+}
+
+// logLowBudget warns once for each tenth of its budget that a hunt uses, from game.WarnPercent on.
+func (c *Catalog) logLowBudget(r engine.Replica, entry *controller.Hunt) {
+	ref := fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation}
+	var percent int
+	r.View(func(m *partition.Machine) { percent = min(m.Usage(ref).Percent(), 100) })
+	if percent < game.WarnPercent {
+		return
+	}
+	if logged, _ := c.lowBudgets.ContainsOrAdd(lowBudget{ref, entry.Budget, percent / 10}, struct{}{}); !logged {
+		c.log.Warn(`a hunt is running out of storage; raise its budget with "cairn hunt budget"`,
+			"hunt", entry.ID, "percent", percent)
+	}
+}
+
+// lowBudget identifies a warning of logLowBudget.
+type lowBudget struct {
+	hunt   fsm.HuntRef
+	budget int64
+	tenths int
+}

@@ -1,0 +1,139 @@
+package catalog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"golang.org/x/sync/singleflight"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/internal/atrest"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// Limits of the cache of summaries.
+const (
+	maxSummaries    = 10_000
+	maxSummaryBytes = 16 << 20
+)
+
+// Limits of the hunt cache. An evicted hunt is compiled again on its next use.
+const (
+	maxCachedHunts     = 256
+	maxCachedHuntBytes = 128 << 20
+)
+
+// huntCache holds the newest compiled version of recently used hunts. Every
+// submission needs one, and compiling takes milliseconds.
+type huntCache struct {
+	cipher    *atrest.Cipher
+	lru       *cache.LRU[fsm.Incarnation, *Hunt]
+	compiling singleflight.Group // after an edit, all players need the new version at once
+
+	// Listing the catalog needs only summaries. They are cached separately, so that
+	// a list does not evict the hunts that are being played.
+	summaries *cache.LRU[[32]byte, *Summary] // by document hash
+	parsing   chan struct{}                  // semaphore: documents are large, so lists parse one at a time
+}
+
+func newHuntCache(cipher *atrest.Cipher) *huntCache {
+	size := func(h *Hunt) int { return h.memory }
+	return &huntCache{
+		cipher:    cipher,
+		lru:       cache.NewLRU[fsm.Incarnation](maxCachedHunts, maxCachedHuntBytes, size),
+		summaries: cache.NewLRU[[32]byte](maxSummaries, maxSummaryBytes, (*Summary).Size),
+		parsing:   make(chan struct{}, 1),
+	}
+}
+
+// Compile returns the compiled hunt for an entry of st.
+func (c *Catalog) Compile(st *controller.State, entry controller.Hunt) (*Hunt, error) {
+	return c.cache.compile(entry, func() ([]byte, error) { return c.cache.document(st, entry) })
+}
+
+// compile returns the compiled hunt for an entry, and calls document only on a cache miss.
+func (c *huntCache) compile(entry controller.Hunt, document func() ([]byte, error)) (*Hunt, error) {
+	if h := c.cached(entry); h != nil {
+		return h, nil
+	}
+	v, err, _ := c.compiling.Do(fmt.Sprint(entry.Incarnation, " ", entry.Version), func() (any, error) {
+		if h := c.cached(entry); h != nil {
+			return h, nil
+		}
+		raw, err := document()
+		if err != nil {
+			return nil, err
+		}
+		h, err := compile(entry, raw)
+		if err == nil {
+			c.put(h)
+		}
+		return h, err
+	})
+	if err != nil {
+		// Not %w: a stored document that fails to parse is this node's fault, not the client's.
+		return nil, fmt.Errorf("this node cannot read version %d of hunt %s: %v", entry.Version, entry.ID, err)
+	}
+	return v.(*Hunt), nil
+}
+
+func (c *huntCache) cached(entry controller.Hunt) *Hunt {
+	if h, ok := c.lru.Get(entry.Incarnation); ok && h.Version == entry.Version {
+		return h
+	}
+	return nil
+}
+
+func (c *huntCache) put(h *Hunt) {
+	c.lru.Put(h.Incarnation, h, func(old *Hunt) bool { return old.Version > h.Version })
+}
+
+// dropDeleted evicts the hunts that st does not have.
+func (c *huntCache) dropDeleted(st *controller.State) {
+	c.lru.RemoveFunc(func(inc fsm.Incarnation) bool {
+		_, exists := st.HuntByIncarnation(inc)
+		return !exists
+	})
+}
+
+// Summary returns a hunt's summary without compiling it.
+func (c *Catalog) Summary(ctx context.Context, st *controller.State, entry controller.Hunt) (*Summary, error) {
+	if s, ok := c.cache.summaries.Get(entry.Hash); ok {
+		return s, nil
+	}
+	select {
+	case c.cache.parsing <- struct{}{}:
+		defer func() { <-c.cache.parsing }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if s, ok := c.cache.summaries.Get(entry.Hash); ok {
+		return s, nil
+	}
+	raw, err := c.cache.document(st, entry)
+	if err != nil {
+		return nil, err
+	}
+	doc, err := document.ParseStored(raw)
+	if err != nil {
+		return nil, err
+	}
+	s := summarize(doc)
+	c.cache.summaries.Put(entry.Hash, s, func(*Summary) bool { return true })
+	return s, nil
+}
+
+// document returns a hunt's JSON without compiling it.
+func (c *huntCache) document(st *controller.State, entry controller.Hunt) ([]byte, error) {
+	if h, ok := c.lru.Get(entry.Incarnation); ok && h.Hash == entry.Hash {
+		return h.JSON, nil
+	}
+	stored, ok := st.Document(entry.Hash)
+	if !ok {
+		return nil, errors.New("the document is not in the catalog")
+	}
+	return OpenDocument(c.cipher, stored)
+}

@@ -1,0 +1,113 @@
+// Package catalog stores hunts in the controller, compiles them, and installs their rules in the
+// partitions. It authorizes nothing.
+package catalog
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/internal/atrest"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// Catalog reads and changes the hunts in the controller's catalog.
+//
+// Put, SetState and Delete return once every partition has applied
+// the change. If a partition does not confirm before the deadline they return
+// OutcomeUnknown, and the change completes in the background.
+type Catalog struct {
+	engine engine.Engine
+	meta   engine.Metadata
+	cipher *atrest.Cipher
+	log    *slog.Logger
+	cache  *huntCache
+
+	// installing maps a partition to a semaphore (chan struct{}) of capacity 1, so
+	// that concurrent requests do not each propose the same rules.
+	installing sync.Map
+	lowBudgets *lru.Cache[lowBudget, struct{}] // the warnings that were logged
+}
+
+// New returns the catalog of a node.
+func New(e engine.Engine, log *slog.Logger) *Catalog {
+	cipher := e.Keyring().Cipher()
+	c := &Catalog{engine: e, meta: e.Metadata(), cipher: cipher, log: log, cache: newHuntCache(cipher)}
+	c.lowBudgets, _ = lru.New[lowBudget, struct{}](controller.MaxHunts) // the size is valid
+	return c
+}
+
+// Get returns a hunt from this node's copy of the catalog, which may lag.
+// It consults the controller's leader before it returns NotFound.
+func (c *Catalog) Get(ctx context.Context, id fsm.HuntID) (*Hunt, error) {
+	c.meta.AwaitStartup(ctx) // the hunt may have been hidden while this node was down
+	return c.Load(ctx, fsm.HuntRef{ID: id})
+}
+
+// Fresh is like Get, but includes every change acknowledged before the call.
+func (c *Catalog) Fresh(ctx context.Context, id fsm.HuntID) (*Hunt, error) {
+	if err := c.meta.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	return c.Get(ctx, id)
+}
+
+// Load returns the current version of a hunt. An incarnation of 0 matches any.
+func (c *Catalog) Load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
+	for synced := false; ; synced = true {
+		st := c.meta.State()
+		entry, ok := st.Hunt(ref.ID)
+		if ok && (ref.Incarnation == 0 || entry.Incarnation == ref.Incarnation) {
+			return c.Compile(st, entry)
+		}
+		if synced || ok && entry.Incarnation > ref.Incarnation {
+			return nil, fsm.Errorf(fsm.NotFound, "no hunt %s", ref.ID)
+		}
+		if err := c.meta.ReadIndex(ctx); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// Cached returns the current version of a hunt if this node has compiled it, and otherwise nil.
+func (c *Catalog) Cached(ref fsm.HuntRef) *Hunt {
+	if entry, ok := c.meta.State().HuntByIncarnation(ref.Incarnation); ok && entry.ID == ref.ID {
+		return c.cache.cached(entry)
+	}
+	return nil
+}
+
+// recheckTimeout bounds how long an error response waits for the controller.
+const recheckTimeout = time.Second
+
+// CheckRecreated returns Unavailable if the catalog is known to have another incarnation of a hunt.
+func (c *Catalog) CheckRecreated(ctx context.Context, ref fsm.HuntRef) error {
+	ctx, cancel := context.WithTimeout(ctx, recheckTimeout)
+	defer cancel()
+	if h, err := c.Fresh(ctx, ref.ID); err != nil || h.Ref() == ref {
+		return nil
+	}
+	msg := fmt.Sprintf("hunt %s was just deleted and recreated; the request was not applied, retry it", ref.ID)
+	return &fsm.Error{Kind: fsm.Unavailable, Msg: msg, After: time.Second}
+}
+
+// Deleted returns the error for a hunt that was deleted during a request.
+func Deleted(id fsm.HuntID) error { return fsm.Errorf(fsm.NotFound, "hunt %s has been deleted", id) }
+
+// Holder returns the holder of work that all of a hunt's clients share.
+func (c *Catalog) Holder(id fsm.HuntID) admission.Holder {
+	return admission.Holder{Tenant: c.meta.State().Tenant(id), Hunt: id}
+}
+
+// RoleOrganizer is the role whose hunts count against its own token's share.
+const RoleOrganizer = "organizer"
+
+// OrganizerTenant returns the tenant of an organizer's token, and of the hunts that it creates.
+func OrganizerTenant(token string) string { return "token/" + token }

@@ -1,0 +1,299 @@
+package catalog
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"fmt"
+
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/partition"
+)
+
+// Create adds a hunt to the catalog. Each partition installs it on first
+// use. Repeating the call with the same document returns created false.
+func (c *Catalog) Create(ctx context.Context, act audit.Act, source []byte) (h *Hunt, created bool, err error) {
+	// A lagging catalog could supply the codes of a deleted hunt with this id.
+	if err := c.meta.ReadIndex(ctx); err != nil {
+		return nil, false, err
+	}
+	h, created, err = c.create(ctx, act, source)
+	if fsm.KindOf(err) == fsm.Conflict {
+		// A concurrent attempt may have stored the same document with another salt.
+		return c.create(ctx, act, source)
+	}
+	return h, created, err
+}
+
+func (c *Catalog) create(ctx context.Context, act audit.Act, source []byte) (h *Hunt, created bool, err error) {
+	doc, err := document.ParseContext(ctx, source)
+	if err != nil {
+		return nil, false, err
+	}
+	stored, salt, err := c.prepare(ctx, act, doc)
+	if err != nil {
+		return nil, false, err
+	}
+	res, err := c.store(ctx, act, doc.ID, stored, func(hash [32]byte) controller.Command {
+		return &controller.CreateHunt{
+			Now: c.meta.Now(), Hunt: doc.ID, Hash: hash, Salt: salt, State: doc.State, Creator: creator(act),
+		}
+	})
+	if err != nil {
+		return nil, false, err
+	}
+	h, err = c.cache.compile(*res.Hunt, func() ([]byte, error) { return stored, nil })
+	return h, res.Created, err
+}
+
+// Put replaces a hunt's document if the hunt has version ifVersion. The caller must have read
+// that version through this node.
+func (c *Catalog) Put(
+	ctx context.Context, act audit.Act, id fsm.HuntID, ifVersion uint64, source []byte,
+) (*Hunt, error) {
+	doc, err := document.ParseContext(ctx, source)
+	if err != nil {
+		return nil, err
+	}
+	if doc.ID != id {
+		return nil, fsm.Errorf(fsm.Invalid, "the document's id is %s: a hunt's id cannot change", doc.ID)
+	}
+	stored, _, err := c.prepare(ctx, act, doc)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.checkInstallable(doc); err != nil {
+		return nil, err
+	}
+	res, err := c.store(ctx, act, id, stored, func(hash [32]byte) controller.Command {
+		return &controller.PutHunt{Now: c.meta.Now(), Hunt: id, IfVersion: ifVersion, Hash: hash}
+	})
+	if err != nil {
+		return nil, err
+	}
+	h, err := c.cache.compile(*res.Hunt, func() ([]byte, error) { return stored, nil })
+	if err != nil {
+		return nil, err
+	}
+	return c.Publish(ctx, h)
+}
+
+// prepare completes a posted document and returns its stored form. It keeps the salt and the
+// generated values of the existing hunt with that id, so posting the same document again changes
+// nothing. A new hunt gets a random salt, because every backup holds the key of KeyedHash.
+func (c *Catalog) prepare(
+	ctx context.Context, act audit.Act, doc *document.Document,
+) (stored []byte, salt [32]byte, err error) {
+	var previous *document.Document
+	st := c.meta.State()
+	if entry, exists := st.Hunt(doc.ID); exists {
+		salt = entry.Salt
+		if h, err := c.Compile(st, entry); err == nil { // an unreadable document can still be replaced
+			previous = h.Document
+		}
+	} else {
+		rand.Read(salt[:])
+	}
+	secret, err := c.engine.Keyring().KeyedHash(ctx, append([]byte("\x00hunt secret\x00"), salt[:]...))
+	if err != nil {
+		return nil, salt, err
+	}
+	if err := doc.Generate(ctx, previous, secret); err != nil {
+		return nil, salt, err
+	}
+	stored, err = doc.Stored(ctx, previous)
+	if err != nil {
+		return nil, salt, err
+	}
+	compiled, err := doc.Rules(rules.Open)
+	if err != nil {
+		return nil, salt, err
+	}
+	// Older nodes parse and compile the stored document themselves.
+	if err := c.meta.CheckLevel(ctx, []any{doc, compiled}); err != nil {
+		return nil, salt, err
+	}
+	if creator(act) != "" {
+		err = c.checkDocumentBudget(doc, stored)
+	}
+	return stored, salt, err
+}
+
+// checkInstallable rejects a document that the partitions could not install,
+// which would block all submissions until it was replaced. It checks the local
+// replicas only, because all partitions install the same versions after first use.
+func (c *Catalog) checkInstallable(doc *document.Document) error {
+	entry, _ := c.meta.State().Hunt(doc.ID)
+	rules, err := doc.Rules(rules.Open)
+	if err != nil {
+		return err
+	}
+	for _, r := range c.engine.Replicas() {
+		r.View(func(m *partition.Machine) {
+			err = game.NewReader(m, fsm.HuntRef{ID: doc.ID, Incarnation: entry.Incarnation}).Fits(rules)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// SetState sets a hunt's state to draft, open, paused or closed.
+func (c *Catalog) SetState(ctx context.Context, act audit.Act, id fsm.HuntID, state, reason string) (*Hunt, error) {
+	if _, ok := document.ParseState(state); !ok {
+		return nil, fsm.Errorf(fsm.Invalid, "state %q is not one of draft, open, paused, closed", state)
+	}
+	return c.Change(ctx, act, id, &controller.SetHuntState{Now: c.meta.Now(), Hunt: id, State: state, Reason: reason})
+}
+
+// SetFreeze sets the freeze of a hunt that still has the version of h. The caller describes act.
+func (c *Catalog) SetFreeze(ctx context.Context, act audit.Act, h *Hunt, f controller.Freeze) (*Hunt, error) {
+	res, err := c.commit(ctx, act, h.ID, &controller.SetFreeze{Hunt: h.Ref(), IfVersion: h.Version, Freeze: f})
+	if err != nil {
+		return nil, err
+	}
+	changed, err := c.cache.compile(*res.Hunt, func() ([]byte, error) { return h.JSON, nil })
+	if err != nil {
+		return nil, err
+	}
+	// A node whose catalog lags learns of the freeze from the version in the partitions' responses.
+	return c.Publish(ctx, changed)
+}
+
+// Change commits and publishes a command that keeps the hunt's document.
+func (c *Catalog) Change(ctx context.Context, act audit.Act, id fsm.HuntID, cmd controller.Command) (*Hunt, error) {
+	if _, err := c.Load(ctx, fsm.HuntRef{ID: id}); err != nil {
+		return nil, err
+	}
+	res, err := c.commit(ctx, act, id, cmd)
+	if err != nil {
+		return nil, err
+	}
+	h, err := c.Compile(c.meta.State(), *res.Hunt)
+	if err != nil { // the document has been replaced in the meantime
+		if h, err = c.Load(ctx, fsm.HuntRef{ID: id, Incarnation: res.Hunt.Incarnation}); err != nil {
+			return nil, err
+		}
+	}
+	return c.Publish(ctx, h)
+}
+
+// Publish waits until every partition has installed at least h's version; each
+// leader supplies the rules, in PrepareInstall. It returns h even if a later
+// version exists, so that the caller cannot overwrite a version it has not read.
+func (c *Catalog) Publish(ctx context.Context, h *Hunt) (*Hunt, error) {
+	err := c.engine.Broadcast(ctx, partition.InstallHunt(h.ID, h.Incarnation, h.Version, nil))
+	if command.Unconfirmed(err) {
+		err = fsm.Errorf(fsm.OutcomeUnknown, "the change is committed, but not every partition confirmed it in time; "+
+			"it completes in the background, and repeating the request waits for it")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return h, nil
+}
+
+// Delete deletes a hunt and all of its teams.
+func (c *Catalog) Delete(ctx context.Context, act audit.Act, id fsm.HuntID) error {
+	h, err := c.Load(ctx, fsm.HuntRef{ID: id})
+	if err != nil {
+		return err
+	}
+	// The incarnation keeps a retry from deleting a newer hunt with the same id.
+	res, err := c.commit(ctx, act, id, &controller.DeleteHunt{Now: c.meta.Now(), Hunt: id, Incarnation: h.Incarnation})
+	if err != nil || res.Hunt == nil { // nil: every partition has confirmed an earlier attempt
+		return err
+	}
+	err = c.engine.Broadcast(ctx, deleteCommand(*res.Hunt))
+	if command.Unconfirmed(err) {
+		return fsm.Errorf(fsm.OutcomeUnknown,
+			"the hunt is deleted, but not every partition confirmed the removal of its teams in time; "+
+				"it completes in the background")
+	}
+	return err
+}
+
+// store uploads a document and proposes the command that refers to it by hash.
+//
+// The hash depends on the deflated bytes, which differ between Go releases. To keep
+// a retry through another node idempotent, a rejected command is proposed again
+// with the hunt's current hash if that denotes the same document.
+func (c *Catalog) store(
+	ctx context.Context, act audit.Act, id fsm.HuntID, doc []byte, command func(hash [32]byte) controller.Command,
+) (controller.Result, error) {
+	hash, err := c.upload(ctx, doc)
+	if err != nil {
+		return controller.Result{}, err
+	}
+	res, rejection := c.commit(ctx, act, id, command(hash))
+	k := fsm.KindOf(rejection)
+	if rejection == nil || k != fsm.Conflict && k != fsm.PreconditionFailed || c.meta.ReadIndex(ctx) != nil {
+		return res, rejection
+	}
+	st := c.meta.State()
+	entry, _ := st.Hunt(id)
+	if current, err := c.cache.document(st, entry); err != nil || entry.Hash == hash || !bytes.Equal(current, doc) {
+		return res, rejection
+	}
+	return c.commit(ctx, act, id, command(entry.Hash))
+}
+
+// upload stores a document in the catalog, in idempotent chunks, and returns its hash.
+func (c *Catalog) upload(ctx context.Context, raw []byte) ([32]byte, error) {
+	stored, err := sealDocument(c.cipher, raw)
+	if err != nil {
+		return [32]byte{}, err
+	}
+	hash := sha256.Sum256(stored)
+	if _, ok := c.meta.State().Document(hash); ok {
+		return hash, nil
+	}
+	for off := 0; off < len(stored); off += controller.MaxChunk {
+		data := stored[off:min(off+controller.MaxChunk, len(stored))]
+		_, err := c.meta.Propose(ctx, &controller.PutChunk{Hash: hash, Total: len(stored), Off: off, Data: data})
+		if err != nil {
+			return hash, err
+		}
+	}
+	return hash, nil
+}
+
+// commit proposes a change of a hunt, and records it as act unless that is zero.
+func (c *Catalog) commit(
+	ctx context.Context, act audit.Act, hunt fsm.HuntID, cmd controller.Command,
+) (controller.Result, error) {
+	act.Hunt.ID = hunt
+	switch cmd := cmd.(type) {
+	case *controller.CreateHunt:
+		act.Action = "hunt.create"
+		act.Detail = cmd.State
+	case *controller.PutHunt:
+		act.Action = "hunt.update"
+		act.Detail = fmt.Sprintf("version %d", cmd.IfVersion+1)
+	case *controller.SetHuntState:
+		act.Action = "hunt.set_state"
+		act.Detail = cmd.State
+	case *controller.SetBudget:
+		act.Action = "hunt.set_budget"
+		act.Detail = fmt.Sprintf("%d MiB", cmd.Bytes>>20)
+	case *controller.DeleteHunt:
+		act.Action = "hunt.delete"
+	}
+	return c.meta.Propose(ctx, &controller.Audited{Act: act, Command: cmd})
+}
+
+// creator returns the controller.Hunt.Creator of the hunt that act creates.
+func creator(act audit.Act) string {
+	if act.Actor.Role != RoleOrganizer {
+		return ""
+	}
+	return OrganizerTenant(act.Actor.Token)
+}

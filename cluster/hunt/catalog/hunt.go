@@ -1,0 +1,127 @@
+package catalog
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"sync"
+
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// Hunt is one version of a hunt: its catalog entry and its compiled document.
+// It is shared between requests and must not be modified.
+type Hunt struct {
+	controller.Hunt
+	JSON     []byte // the stored document, including its answers
+	Document *document.Document
+
+	Summary *Summary
+	Media   func() map[string]MediaUse // by id; computed on first use
+	Matcher *document.Matcher
+	Rules   []byte // encoded game.Rules
+	memory  int    // see compiledMemory
+}
+
+// Ref identifies the hunt's incarnation.
+func (h *Hunt) Ref() fsm.HuntRef { return fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation} }
+
+// Match compares a submission with this version's answers. It leaves that to the partition's leader if
+// h is nil, or if the position would be dropped, because the leader's version may use it.
+func (h *Hunt) Match(s *game.Submit) {
+	if h == nil {
+		return
+	}
+	h.Matcher.Match(s)
+	if !h.ignoresPosition(s) {
+		s.Version = h.Version
+	}
+}
+
+// MatchOnLeader always matches, and keeps a position that the clue does not use out of the log.
+func (h *Hunt) MatchOnLeader(s *game.Submit) {
+	h.Matcher.Match(s)
+	s.Version = h.Version
+	if h.ignoresPosition(s) {
+		s.Position = view.Position{}
+	}
+}
+
+// ignoresPosition reports whether a matched submission has a position that its clue does not use.
+func (h *Hunt) ignoresPosition(s *game.Submit) bool {
+	if !s.Position.Valid {
+		return false
+	}
+	clue := h.Document.Clue(cmp.Or(s.Clue, s.Target))
+	return clue == nil || !clue.UsesPosition()
+}
+
+func (h *Hunt) installCommand() *partition.Command {
+	return partition.InstallHunt(h.ID, h.Incarnation, h.Version, h.Rules)
+}
+
+// Public is IsPublic for a compiled hunt.
+func (h *Hunt) Public() bool { return IsPublic(&h.Hunt, h.Summary) }
+
+// IsPublic reports whether anyone may read a hunt. A draft is never public, because its organizer
+// enters the teams before checking the settings.
+func IsPublic(entry *controller.Hunt, sum *Summary) bool {
+	return sum.Public && !IsDraft(entry)
+}
+
+// IsDraft reports whether a hunt is a draft.
+func IsDraft(entry *controller.Hunt) bool {
+	state, _ := document.ParseState(entry.State)
+	return state == rules.Draft
+}
+
+// Started reports whether play has begun. A hunt that was paused or closed before
+// its start time begins when it is opened, unless the team in question has played.
+func Started(h *controller.Hunt, startsAt, now fsm.Time, played bool) bool {
+	state, _ := document.ParseState(h.State)
+	return state != rules.Draft && startsAt <= now &&
+		(state == rules.Open || played || h.Transitioned > max(startsAt, h.Created))
+}
+
+func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
+	doc, err := document.ParseStored(raw)
+	if err != nil {
+		return nil, err
+	}
+	state, ok := document.ParseState(entry.State)
+	if !ok {
+		return nil, fmt.Errorf("unknown state %q", entry.State)
+	}
+	rules, err := doc.Rules(state)
+	if err != nil {
+		return nil, err
+	}
+	rules.Pauses = entry.Pauses
+	rules.Rewind = entry.Rewind
+	rules.Budget = partitionsBudget(&entry, raw)
+	media := sync.OnceValue(func() map[string]MediaUse { return indexMedia(doc) })
+	return &Hunt{
+		Hunt: entry, JSON: raw, Document: doc, Summary: summarize(doc), Media: media,
+		Matcher: document.NewMatcher(doc), Rules: rules.Encode(), memory: compiledMemory(doc, raw),
+	}, nil
+}
+
+// compiledMemory estimates the bytes of a compiled hunt. Short answers and patterns take far more than their text.
+func compiledMemory(doc *document.Document, raw []byte) int {
+	const perValue, perClue, perAnswer, perInstruction = 64, 1024, 320, 200
+	values := min(bytes.Count(raw, []byte(",")), document.MaxValues)
+	n := 3*len(raw) + perValue*values + perClue*len(doc.Clues)
+	for i := range doc.Clues {
+		for _, a := range slices.Concat(doc.Clues[i].Answers, doc.Clues[i].Nudges) {
+			n += perAnswer + perInstruction*a.RegexSize()
+		}
+	}
+	return n
+}

@@ -1,0 +1,134 @@
+package catalog
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+)
+
+// PrepareInstall returns the command that installs the given version of a hunt or a later one.
+func (c *Catalog) PrepareInstall(ctx context.Context, ref fsm.HuntRef, version uint64) (*partition.Command, error) {
+	for {
+		h, err := c.Load(ctx, ref)
+		if err != nil {
+			return nil, err
+		}
+		if h.Version >= version {
+			return h.installCommand(), nil
+		}
+		if err := c.meta.ReadIndex(ctx); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// Install proposes a hunt's version unless the replica has it already.
+func (c *Catalog) Install(ctx context.Context, r engine.Replica, h *Hunt) error {
+	if installedVersion(r, h.Hunt) >= h.Version {
+		return nil
+	}
+	entry, _ := c.installing.LoadOrStore(r.ID(), make(chan struct{}, 1))
+	sem := entry.(chan struct{})
+	select {
+	case sem <- struct{}{}:
+		defer func() { <-sem }()
+	case <-ctx.Done():
+		return &fsm.Error{
+			Kind:  fsm.Unavailable,
+			Msg:   "the partition has not installed the hunt's current version yet; the request was not applied",
+			After: time.Second,
+		}
+	}
+	if installedVersion(r, h.Hunt) >= h.Version {
+		return nil
+	}
+	res, err := r.Propose(ctx, h.installCommand())
+	if err == nil && res.Err != nil && res.Err.Kind != fsm.Stale { // Stale: a newer version is installed
+		return res.Err
+	}
+	return err
+}
+
+// installedVersion returns the replica's version of a hunt's incarnation, or 0.
+func installedVersion(r engine.Replica, h controller.Hunt) (version uint64) {
+	r.View(func(m *partition.Machine) { version = VersionIn(m, &h) })
+	return version
+}
+
+// VersionIn returns a partition's version of a hunt's incarnation, or 0.
+func VersionIn(m *partition.Machine, h *controller.Hunt) uint64 {
+	if in, ok := m.Installed(h.ID); ok && in.Incarnation == h.Incarnation && !in.Deleted {
+		return in.Version
+	}
+	return 0
+}
+
+// MaintainTimeout bounds the work of background maintenance for one partition or one deleted hunt.
+const MaintainTimeout = 3 * time.Second
+
+// Maintain finishes interrupted changes. Each partition's leader brings its
+// hunts up to the catalog's version, and the controller's leader removes the
+// tombstone of a deleted hunt once every partition has applied the deletion.
+// Whatever fails is retried by the next call.
+func (c *Catalog) Maintain(ctx context.Context) {
+	st := c.meta.State()
+	c.cache.dropDeleted(st)
+	for _, r := range c.engine.Replicas() {
+		if r.Leads() {
+			c.reconcile(ctx, r, st)
+		}
+	}
+	if c.meta.Leads() {
+		for _, h := range st.Deleted() {
+			c.removeTombstone(ctx, h)
+		}
+	}
+}
+
+func (c *Catalog) reconcile(ctx context.Context, r engine.Replica, st *controller.State) {
+	ctx, cancel := context.WithTimeout(ctx, MaintainTimeout)
+	defer cancel()
+	for _, entry := range st.Hunts() {
+		c.logLowBudget(r, &entry)
+		if v := installedVersion(r, entry); v == 0 || v >= entry.Version {
+			continue
+		}
+		h, err := c.Compile(st, entry)
+		if err == nil {
+			err = c.Install(ctx, r, h)
+		}
+		if err != nil && !errors.Is(err, context.Canceled) {
+			c.log.Warn("failed to install a hunt's new version; will retry", "hunt", entry.ID,
+				"partition", r.ID(), "err", err)
+		}
+	}
+	for _, entry := range st.Deleted() {
+		if installedVersion(r, entry) == 0 {
+			continue
+		}
+		res, err := r.Propose(ctx, deleteCommand(entry))
+		if err == nil && res.Err != nil {
+			err = res.Err
+		}
+		if err != nil {
+			c.log.Warn("failed to delete a hunt; will retry", "hunt", entry.ID, "partition", r.ID(), "err", err)
+		}
+	}
+}
+
+func (c *Catalog) removeTombstone(ctx context.Context, h controller.Hunt) {
+	ctx, cancel := context.WithTimeout(ctx, MaintainTimeout)
+	defer cancel()
+	if c.engine.Broadcast(ctx, deleteCommand(h)) == nil {
+		_, _ = c.meta.Propose(ctx, &controller.ForgetDeleted{Incarnation: h.Incarnation})
+	}
+}
+
+func deleteCommand(h controller.Hunt) *partition.Command {
+	return partition.DeleteHunt(h.ID, h.Incarnation)
+}

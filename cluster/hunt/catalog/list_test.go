@@ -1,0 +1,91 @@
+package catalog_test
+
+import (
+	"context"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/hunts"
+	"cairn/cluster/hunt/hunttest"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+func listHunts(ctx context.Context, e engine.Engine, c *catalog.Catalog, limit int) ([]hunts.View, error) {
+	session, err := access.New(e, c).Authorize(ctx, access.Request{Level: access.List})
+	if err != nil {
+		return nil, err
+	}
+	page, _, err := hunts.New(e, c, slog.New(slog.DiscardHandler)).List(ctx, session, "", limit)
+	return page, err
+}
+
+// TestListReadsLittle checks that a list, which anyone may request, compiles
+// nothing, parses no document twice, and parses at most one beyond its page.
+func TestListReadsLittle(t *testing.T) {
+	e := hunttest.NewBareEngine()
+	c := catalog.NewForTest(e)
+	catalog.CreateHunts(t, c, 9)
+	seen := map[*catalog.Summary]bool{}
+	for _, step := range []struct{ limit, parsed int }{{1, 2}, {1, 2}, {100, 9}, {100, 9}} {
+		if _, err := listHunts(t.Context(), e, c, step.limit); err != nil {
+			t.Fatal(err)
+		}
+		summaries, cached := catalog.CacheContents(c)
+		for _, sum := range summaries {
+			seen[sum] = true
+		}
+		if compiled := len(cached); len(seen) != step.parsed || compiled != 0 {
+			t.Errorf("limit %d: %d parsed and %d compiled, want %d and 0", step.limit, len(seen), compiled, step.parsed)
+		}
+	}
+}
+
+// TestListHonorsDeadline checks that a list ends at its deadline, and that what it
+// has parsed by then is kept for the next one.
+func TestListHonorsDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := hunttest.NewBareEngine()
+		c := catalog.NewForTest(e)
+		catalog.CreateHunts(t, c, 5)
+		list := func(limit int) error {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			_, err := listHunts(ctx, e, c, limit)
+			return err
+		}
+		if err := list(2); err != nil {
+			t.Fatal(err)
+		}
+		catalog.BlockParsing(c) // a slow document
+		if err := list(5); fsm.KindOf(err) != fsm.Unavailable {
+			t.Errorf("while another document is parsed: %v", err)
+		}
+		if err := list(2); err != nil {
+			t.Errorf("the part that was parsed before: %v", err)
+		}
+	})
+}
+
+func TestUnreadableHuntHidesNoOther(t *testing.T) {
+	e := hunttest.NewBareEngine()
+	c := catalog.NewForTest(e)
+	catalog.CreateHunts(t, c, 1)
+	hash, err := catalog.Upload(c, t.Context(), []byte(`{"id":"bad","from":"a newer release"}`))
+	if err == nil {
+		_, err = e.Metadata().Propose(t.Context(), &controller.CreateHunt{
+			Now: e.Metadata().Now(), Hunt: "bad", State: "open", Hash: hash,
+		})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if page, err := listHunts(t.Context(), e, c, 10); err != nil || len(page) != 1 || page[0].ID != "h0" {
+		t.Errorf("got %+v, %v; want h0 only", page, err)
+	}
+}

@@ -1,0 +1,148 @@
+package guesses
+
+import (
+	"context"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/input"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+)
+
+// Service rejudges, lists and counts the guesses of all teams. Its operations need access.Organize. It is
+// safe for concurrent use.
+type Service struct {
+	engine  engine.Engine
+	catalog *catalog.Catalog
+
+	wrongAnswers *countCache
+}
+
+// New returns the service of a node. For rejected, see admission.PoolConfig.
+func New(e engine.Engine, catalog *catalog.Catalog, rejected func(reason string)) *Service {
+	return &Service{
+		engine: e, catalog: catalog,
+		wrongAnswers: newCountCache(rejected),
+	}
+}
+
+// Rejudge is a request for one step of a rejudge.
+type Rejudge struct {
+	Options
+	Accept string // a further text answer of the clue; see document.Accept
+
+	// For all steps but the first: the Next of the previous one, and the Version of its session.
+	From    Cursor
+	Version uint64
+}
+
+// Rejudge runs a step; see source.Rejudge. The first step of a real run adds the accepted
+// answer to the hunt. Afterwards, Version returns the version that the step judged by. The session
+// must be Fresh.
+func (s *Service) Rejudge(ctx context.Context, session *access.Session, r Rejudge) (*Step, error) {
+	if err := check(session, r.Clue); err != nil {
+		return nil, err
+	}
+	if r.Version != 0 && r.Version != session.Hunt().Version {
+		return nil, game.ErrEdited
+	}
+	matcher, err := s.accept(ctx, session, r)
+	if err != nil {
+		return nil, err
+	}
+	src := s.source(session, matcher)
+	src.Act = session.BulkAct("hunt.rejudge",
+		audit.Details(audit.Labeled("clue", r.Clue), audit.Flag(r.Revoke, "revoke")))
+	return src.Rejudge(ctx, r.Options, r.From)
+}
+
+// accept returns the matcher of the hunt with the request's answer.
+func (s *Service) accept(ctx context.Context, session *access.Session, r Rejudge) (*document.Matcher, error) {
+	if r.Accept == "" {
+		return session.Hunt().Matcher, nil
+	}
+	if r.Clue == "" {
+		return nil, input.Invalid("clue", "is missing; accept adds an answer to one clue")
+	}
+	if err := document.CheckAnswer(r.Accept); err != nil {
+		return nil, input.Invalid("accept", err.Error())
+	}
+	doc, err := document.Accept(ctx, session.Hunt().JSON, r.Clue, r.Accept)
+	switch {
+	case err != nil:
+		return nil, input.Invalid("accept", err.Error())
+	case doc == nil:
+		return session.Hunt().Matcher, nil
+	case r.DryRun: // the answer changes no rule of the partitions
+		return document.NewMatcher(doc), nil
+	}
+	h, err := s.catalog.Put(ctx, session.Act(), session.Ref().ID, session.Hunt().Version, doc.JSON())
+	if fsm.KindOf(err) == fsm.PreconditionFailed {
+		return nil, fsm.Errorf(fsm.Conflict,
+			"the hunt was edited at the same time, and the answer was not added; repeat the request")
+	}
+	if err != nil {
+		return nil, err
+	}
+	session.SetHunt(h)
+	return h.Matcher, nil
+}
+
+// Feed returns a page of the submissions of all teams; see source.Feed. The filter's clue
+// may have been removed from the hunt.
+func (s *Service) Feed(
+	ctx context.Context, session *access.Session, f Filter, limit int, c engine.Consistency,
+) (page view.FeedPage, err error) {
+	if err := session.Require(access.Organize); err != nil {
+		return page, err
+	}
+	switch {
+	case f.Clue != "" && input.CheckClue(f.Clue) != nil:
+		return page, input.CheckClue(f.Clue)
+	case f.Team != "" && !fsm.ValidID(string(f.Team)):
+		return page, input.Invalid("team", "must be the id of a team")
+	case len(f.Answer) > rules.MaxAnswer/2:
+		return page, input.Invalid("answer", "is too long; search for a part of it")
+	}
+	page, age, err := s.source(session, nil).Feed(ctx, f, limit, c)
+	if f.Team != "" && fsm.KindOf(err) == fsm.NotFound {
+		err = fsm.Errorf(fsm.NotFound, "hunt %s has no team %s", session.Ref().ID, f.Team)
+	}
+	session.Observe(age)
+	return page, err
+}
+
+// WrongAnswers returns the most common wrong answers of a clue, or of all clues if it is empty.
+// Unless strong is set, they may have been counted a while ago; see countCache.
+func (s *Service) WrongAnswers(
+	ctx context.Context, session *access.Session, clue fsm.ClueID, strong bool,
+) (*WrongAnswers, error) {
+	if err := check(session, clue); err != nil {
+		return nil, err
+	}
+	return s.wrongAnswers.Get(ctx, session.Holder(), s.source(session, session.Hunt().Matcher), clue, strong)
+}
+
+// check requires an organizer, and that the hunt has the clue unless it is empty.
+func check(session *access.Session, clue fsm.ClueID) error {
+	if err := session.Require(access.Organize); err != nil {
+		return err
+	}
+	if clue != "" && session.Hunt().Document.Clue(clue) == nil {
+		return fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", clue)
+	}
+	return nil
+}
+
+func (s *Service) source(session *access.Session, matcher *document.Matcher) source {
+	ref := session.Ref()
+	return source{
+		Engine: s.engine, Hunt: ref, Version: session.Hunt().Version, Matcher: matcher,
+	}
+}

@@ -1,0 +1,141 @@
+package hunts
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/standings"
+	"cairn/fsm"
+)
+
+// Create creates a hunt from a JSON document, which it does not retain.
+// Repeating it returns created false. It needs access.Create.
+func (s *Service) Create(
+	ctx context.Context, session *access.Session, source []byte,
+) (view *View, created bool, err error) {
+	if err := session.Require(access.Create); err != nil {
+		return nil, false, err
+	}
+	doc, err := document.ParseContext(ctx, source)
+	if err != nil {
+		return nil, false, err
+	}
+	if !session.Who().Can(access.Organize, doc.ID, "") {
+		return nil, false, fsm.Errorf(fsm.Forbidden, "the token is for hunt %s only", session.Who().Hunt.ID)
+	}
+	h, created, err := s.catalog.Create(ctx, session.Act(), slices.Clone(source))
+	if err != nil {
+		return nil, false, err
+	}
+	view = s.fullView(session, h)
+	view.Warnings = warningsOf(ctx, doc)
+	view.Warnings = append(view.Warnings, warnBudget(h)...)
+	return view, created, nil
+}
+
+// Put replaces the hunt's document if the hunt has version ifVersion. It
+// does not retain the document, and needs access.Organize.
+func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion uint64, source []byte) (*View, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, err
+	}
+	doc, err := document.ParseContext(ctx, source)
+	if err != nil {
+		return nil, err
+	}
+	if doc.ID != session.Ref().ID {
+		return nil, input.Invalid("id", fmt.Sprintf("is %s, but the path names %s; a hunt cannot be renamed",
+			doc.ID, session.Ref().ID))
+	}
+	// The upload may have been slow, and ifVersion refers to the session's incarnation.
+	current, err := s.catalog.Fresh(ctx, session.Ref().ID)
+	if err != nil {
+		return nil, err
+	} else if current.Ref() != session.Ref() {
+		return nil, fsm.Errorf(fsm.PreconditionFailed, "hunt %s was deleted and recreated during the request",
+			session.Ref().ID)
+	}
+	h, err := s.catalog.Put(ctx, session.Act(), session.Ref().ID, ifVersion, slices.Clone(source))
+	if err != nil {
+		return nil, err
+	}
+	view := s.fullView(session, h)
+	view.Warnings = append(warningsOf(ctx, doc), s.warnKeptUnlocks(ctx, session, current, h)...)
+	view.Warnings = append(view.Warnings, warnBudget(h)...)
+	return view, nil
+}
+
+// warningsOf never returns nil, which distinguishes "none" from "not checked".
+func warningsOf(ctx context.Context, doc *document.Document) document.Problems {
+	return append(document.Problems{}, doc.WarningsContext(ctx)...)
+}
+
+// SetState sets the hunt's state to draft, open, paused or closed. The reason
+// is optional. It needs access.Organize.
+func (s *Service) SetState(ctx context.Context, session *access.Session, state, reason string) (*View, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, err
+	}
+	if _, ok := document.ParseState(state); !ok {
+		return nil, input.Invalid("state", "must be draft, open, paused or closed")
+	}
+	if err := input.CheckReason(reason); err != nil {
+		return nil, err
+	}
+	h, err := s.catalog.SetState(ctx, session.Act(), session.Ref().ID, state, reason)
+	if err != nil {
+		return nil, err
+	}
+	return s.fullView(session, h), nil
+}
+
+// Delete deletes the hunt and its teams. It needs access.Organize.
+func (s *Service) Delete(ctx context.Context, session *access.Session) error {
+	if err := session.Require(access.Organize); err != nil {
+		return err
+	}
+	return s.catalog.Delete(ctx, session.Act(), session.Ref().ID)
+}
+
+// warningTimeout bounds a read that only decides whether to warn.
+const warningTimeout = time.Second
+
+// warnKeptUnlocks returns a warning if an edit restricts clues that teams may have unlocked
+// already. An organizer who is still preparing the hunt would expect them to be locked again.
+func (s *Service) warnKeptUnlocks(
+	ctx context.Context, session *access.Session, before, after *catalog.Hunt,
+) document.Problems {
+	if after.State == "draft" || max(before.Document.StartsAt, after.Document.StartsAt) > s.meta.Now() {
+		return nil
+	}
+	ids := after.Document.RestrictedSince(before.Document)
+	if len(ids) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, warningTimeout)
+	defer cancel()
+	stats, _, err := standings.ReadStats(ctx, s.engine, s.catalog, session.Ref(), engine.Default)
+	if err == nil && stats.Teams == 0 {
+		return nil
+	}
+	clues := "clue " + string(ids[0])
+	if len(ids) > 1 {
+		clues += fmt.Sprintf(" and %d more", len(ids)-1)
+	}
+	return document.Problems{
+		{
+			Path: "clues",
+			Detail: fmt.Sprintf("the edit changes the unlock of %s, but teams keep the clues that they already have, "+
+				"even if they have not played; to apply it to them, make the hunt a draft and open it again "+
+				"(cairn hunt draft %s, cairn hunt open %[2]s), which can restart their clocks and timers",
+				clues, after.ID),
+		},
+	}
+}

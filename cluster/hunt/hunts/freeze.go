@@ -1,0 +1,75 @@
+package hunts
+
+import (
+	"context"
+
+	"cairn/cluster/delay"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/input"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+)
+
+// Freeze hides all play from a time on from everyone but organizers. If at is nil that time is
+// now, and a hunt that is frozen already remains as it is. It needs access.Organize.
+func (s *Service) Freeze(ctx context.Context, session *access.Session, at *fsm.Time) (*View, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, err
+	}
+	if at != nil && *at <= 0 {
+		return nil, input.Invalid("at", "must be after 1970-01-01T00:00:00Z")
+	}
+	return s.SetFreeze(ctx, session, func(current catalog.Freeze) (fsm.Time, bool) {
+		switch now := s.meta.Now(); {
+		case at != nil:
+			return *at, false
+		case current.At(now).Frozen:
+			return current.From, session.Hunt().Freeze.Immediate
+		default:
+			return now, true
+		}
+	})
+}
+
+// Reveal ends the freeze, or cancels one that has not begun. It needs access.Organize.
+func (s *Service) Reveal(ctx context.Context, session *access.Session) (*View, error) {
+	return s.SetFreeze(ctx, session, func(catalog.Freeze) (fsm.Time, bool) { return 0, false })
+}
+
+// SetFreeze commits the controller.Freeze whose At and Immediate choose returns.
+func (s *Service) SetFreeze(
+	ctx context.Context, session *access.Session, choose func(current catalog.Freeze) (fsm.Time, bool),
+) (*View, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, err
+	}
+	for attempt := 0; ; attempt++ {
+		if err := session.Refresh(ctx); err != nil {
+			return nil, err
+		}
+		h := session.Hunt()
+		set := controller.Freeze{Set: true, Replaces: h.Document.FreezeAt}
+		set.At, set.Immediate = choose(h.FreezeInterval())
+		action := "hunt.reveal"
+		detail := audit.Labeled("at", set.At)
+		if set.At != 0 {
+			action = "hunt.freeze"
+		}
+		if set.At == set.Replaces {
+			set = controller.Freeze{}
+		}
+		h, err := s.catalog.SetFreeze(ctx, session.Act().Describe(action, "", detail), h, set)
+		if err != nil && fsm.KindOf(err) == fsm.PreconditionFailed {
+			if delay.Backoff(ctx, attempt) {
+				continue
+			}
+			err = fsm.Errorf(fsm.Unavailable, "the hunt keeps changing; try again")
+		}
+		if err != nil {
+			return nil, err
+		}
+		return s.fullView(session, h), nil
+	}
+}

@@ -1,0 +1,198 @@
+package hunts
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/oklog/ulid/v2"
+
+	"cairn/cluster/delay"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// surveyMargin is how far after the start of a repair a time still counts as right, because play
+// continues in the partitions that are not ahead.
+const surveyMargin = fsm.Time(2 * time.Second / time.Microsecond)
+
+// Time compares a hunt's log time with the cluster's clock.
+type Time struct {
+	Now fsm.Time
+	Log fsm.Time // the latest of any partition; 0 if none has the hunt
+	// MovedBack is how far a repair has moved Log.
+	MovedBack time.Duration
+}
+
+// Ahead reports whether the hunt's time stands still because a clock was, or is, wrong.
+func (t Time) Ahead() bool { return t.Log-t.Now > fsm.MaxLead }
+
+// Time returns the hunt's log time. It needs access.Organize.
+func (s *Service) Time(ctx context.Context, session *access.Session) (Time, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return Time{}, err
+	}
+	return timeRepair{service: s, hunt: session.Ref()}.read(ctx)
+}
+
+// RepairTime moves a hunt that is ahead back to the present, with its events; see fsm.Rewind. If the
+// hunt is not ahead, it only waits for an interrupted repair. It needs access.Organize.
+func (s *Service) RepairTime(ctx context.Context, session *access.Session) (Time, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return Time{}, err
+	}
+	repair := timeRepair{service: s, hunt: session.Ref(), act: session.Act(), moveEvents: true}
+	for attempt := 0; ; attempt++ {
+		t, err := repair.run(ctx)
+		if err == nil || fsm.KindOf(err) != fsm.PreconditionFailed {
+			return t, err
+		}
+		if !delay.Backoff(ctx, attempt) {
+			return Time{}, fsm.Errorf(fsm.Unavailable, "the hunt keeps changing; try again")
+		}
+	}
+}
+
+// timeRepair plans and commits a rewind.
+type timeRepair struct {
+	service    *Service
+	hunt       fsm.HuntRef
+	act        audit.Act
+	moveEvents bool // otherwise a hunt that has recorded a future time is left as it is
+}
+
+func (r timeRepair) read(ctx context.Context) (Time, error) {
+	times, _, err := query.All(ctx, r.service.engine, view.Scope{Hunt: r.hunt}, engine.Default, view.GetLogTime{})
+	t := Time{Now: r.service.meta.Now()}
+	for _, at := range times {
+		t.Log = max(t.Log, at)
+	}
+	return t, err
+}
+
+// run returns PreconditionFailed if the hunt is changed concurrently.
+func (r timeRepair) run(ctx context.Context) (Time, error) {
+	// A version carries only the last rewind, so every partition must have applied the previous one.
+	h, err := r.publish(ctx)
+	if err != nil {
+		return Time{}, err
+	}
+	t, err := r.read(ctx)
+	if err != nil || !t.Ahead() {
+		return t, err
+	}
+	moves, err := r.plan(ctx, h, t.Now)
+	if err != nil || len(moves) == 0 {
+		return t, err
+	}
+	last := moves[len(moves)-1]
+	_, err = r.service.meta.Propose(ctx, &controller.Audited{
+		Act:     r.act.Describe("hunt.repair_time", "", fmt.Sprintf("from %v to %v", last.From, last.To)),
+		Command: &controller.RewindHunt{Hunt: r.hunt, IfVersion: h.Version, Moves: moves},
+	})
+	if err != nil {
+		return Time{}, err
+	}
+	if _, err := r.publish(ctx); err != nil {
+		return Time{}, err
+	}
+	t, err = r.read(ctx)
+	t.MovedBack = last.From.Std().Sub(last.To.Std())
+	return t, err
+}
+
+// publish returns the hunt's current version once all partitions have installed it.
+func (r timeRepair) publish(ctx context.Context) (*catalog.Hunt, error) {
+	if err := r.service.meta.ReadIndex(ctx); err != nil {
+		return nil, err
+	}
+	h, err := r.service.catalog.Load(ctx, r.hunt)
+	if err != nil {
+		return nil, err
+	}
+	return r.service.catalog.Publish(ctx, h)
+}
+
+// plan returns the moves for the times in the catalog and in all partitions, or none.
+func (r timeRepair) plan(ctx context.Context, h *catalog.Hunt, now fsm.Time) ([]fsm.Move, error) {
+	horizon := now + surveyMargin
+	parts, _, err := query.All(ctx, r.service.engine, view.Scope{Hunt: r.hunt}, engine.Default,
+		view.SurveyTimes{Horizon: horizon})
+	if err != nil {
+		return nil, err
+	}
+	var all view.TimeSurvey
+	all.AddScheduled(h.FreezeInterval().From, horizon)
+	for _, at := range controller.Timestamps(r.service.meta.State(), h.Hunt) {
+		all.AddRecorded(at, horizon)
+	}
+	for _, part := range parts {
+		all.Floor = max(all.Floor, part.Floor)
+		all.Future = append(all.Future, part.Future...)
+	}
+	if len(all.Future) > 0 && !r.moveEvents {
+		return nil, nil
+	}
+	for _, part := range parts {
+		if part.Log > horizon {
+			all.Future = append(all.Future, part.Log)
+		}
+	}
+	if len(all.Future) == 0 { // a concurrent repair has completed
+		return nil, nil
+	}
+	return fsm.PlanMoves(all.Future, all.Floor, now), nil
+}
+
+// Maintain repairs the hunts of the led partitions that only a read or a rejected request
+// has put ahead. Events are moved only on request, because the clock may be wrong now instead.
+func (s *Service) Maintain(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, catalog.MaintainTimeout)
+	defer cancel()
+	surveyed := map[fsm.HuntRef]bool{}
+	for _, r := range s.engine.Replicas() {
+		if !r.Leads() {
+			continue
+		}
+		var ahead []fsm.HuntRef
+		now := s.meta.Now()
+		r.View(func(m *partition.Machine) { ahead = m.HuntsAhead(now) })
+		for _, h := range ahead {
+			surveyed[h] = surveyed[h] || s.surveyed[h] || s.repairUnrecordedTime(ctx, r, h)
+		}
+	}
+	s.surveyed = surveyed
+}
+
+// repairUnrecordedTime reports whether the hunt has events in the future, and so was left as it is.
+func (s *Service) repairUnrecordedTime(ctx context.Context, r engine.Replica, h fsm.HuntRef) bool {
+	now := s.meta.Now()
+	var local view.TimeSurvey
+	r.View(func(m *partition.Machine) {
+		local, _ = game.NewReader(m, h).SurveyTimes(view.SurveyTimes{Horizon: now + surveyMargin})
+	})
+	if len(local.Future) > 0 {
+		return true
+	}
+	act := audit.Act{
+		Key: audit.Key{At: now, ID: ulid.Make().String()}, Actor: audit.Actor{Role: audit.RoleNode}, Hunt: h,
+	}
+	t, err := timeRepair{service: s, hunt: h, act: act}.run(ctx)
+	if err != nil {
+		s.log.Warn("failed to repair a hunt's time; will retry", "hunt", h.ID, "err", err)
+		return false
+	}
+	if t.MovedBack > 0 {
+		s.log.Warn("repaired the time of a hunt that a wrong clock had put ahead; no event was affected",
+			"hunt", h.ID, "moved_back", t.MovedBack.Round(time.Second))
+	}
+	return t.Ahead()
+}

@@ -1,0 +1,27 @@
+// Package hunts creates, shows and changes hunts on behalf of a caller: their documents, states, freezes,
+// storage budgets and log time.
+package hunts
+
+import (
+	"log/slog"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/catalog"
+	"cairn/fsm"
+)
+
+// Service holds the operations on whole hunts. It is safe for concurrent use.
+type Service struct {
+	engine  engine.Engine
+	meta    engine.Metadata
+	catalog *catalog.Catalog
+	log     *slog.Logger
+
+	// surveyed is true for the hunts that are ahead and await RepairTime. Only Maintain uses it.
+	surveyed map[fsm.HuntRef]bool
+}
+
+// New returns the service of a node.
+func New(e engine.Engine, catalog *catalog.Catalog, log *slog.Logger) *Service {
+	return &Service{engine: e, meta: e.Metadata(), catalog: catalog, log: log}
+}

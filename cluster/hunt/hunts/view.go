@@ -1,0 +1,139 @@
+package hunts
+
+import (
+	"context"
+
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// maxListBytes is the size of text beyond which a page of hunts ends early.
+const maxListBytes = 4 << 20
+
+// View is a hunt as one caller may see it. Its slices must not be modified.
+type View struct {
+	fsm.HuntRef
+	Version uint64
+	State   string
+	catalog.Overview
+	// Stable is false if the view can change without a new version, which happens
+	// when the hunt starts.
+	Stable bool
+	// FreezeAt is zero if no freeze is set. Otherwise Frozen can change without a new version.
+	FreezeAt fsm.Time
+	Frozen   bool
+	// Preview is true if the view has only what a registration form needs; see access.Preview.
+	Preview bool
+
+	Map *document.Map // for the hunt's teams and organizers; not set in lists
+
+	// The remaining fields are set for organizers only.
+	Reason     string // of the last state change
+	FinishClue fsm.ClueID
+	Document   []byte            // JSON; not set in lists
+	Warnings   document.Problems // about a document that was just stored
+}
+
+// Get returns the session's hunt. It needs access.Preview.
+func (s *Service) Get(session *access.Session) *View {
+	h := session.Hunt()
+	if !session.Previews() {
+		return s.fullView(session, h)
+	}
+	return &View{
+		HuntRef: h.Ref(), Version: h.Version, State: h.State, Preview: true,
+		Overview: catalog.Overview{
+			Title: h.Summary.Title, Registration: h.Summary.Registration, Privacy: h.Summary.Privacy,
+			Ranking: []string{},
+		},
+	}
+}
+
+// Tiles returns the URL template of the map's tiles, or "". It needs access.Preview. The
+// player app's security policy names its origin before a team has joined.
+func (s *Service) Tiles(session *access.Session) string {
+	if m := session.Hunt().Document.Map; m != nil && !session.Previews() {
+		return m.Tiles
+	}
+	return ""
+}
+
+// List returns up to limit hunts that the caller may see, with ids greater
+// than after, and whether more follow. It needs access.List. Anonymous callers are
+// served from this node's copy of the catalog. If the deadline passes, the error is
+// Unavailable, and a retry continues from the summaries that were cached.
+func (s *Service) List(
+	ctx context.Context, session *access.Session, after fsm.HuntID, limit int,
+) (page []View, more bool, err error) {
+	if err := session.CheckToken(ctx, session.Consistency()); err != nil {
+		return nil, false, err
+	}
+	meta := s.meta
+	if session.Who() == nil {
+		meta.AwaitStartup(ctx)
+	} else if err := meta.ReadIndex(ctx); err != nil {
+		return nil, false, err
+	}
+	st := meta.State()
+	size := 0
+	for _, entry := range st.Hunts() {
+		if entry.ID <= after {
+			continue
+		}
+		sum, err := s.catalog.Summary(ctx, st, entry)
+		if ctx.Err() != nil {
+			return nil, false, fsm.Errorf(fsm.Unavailable, "the hunts could not all be read in time; try again")
+		}
+		if err != nil { // one unreadable hunt must not hide the others
+			s.log.Error("omitting an unreadable hunt from the list", "hunt", entry.ID, "error", err)
+			continue
+		}
+		if !catalog.IsPublic(&entry, sum) && !session.Who().Can(access.Read, entry.ID, "") {
+			continue
+		}
+		if len(page) == limit || size > maxListBytes {
+			return page, true, nil
+		}
+		page = append(page, s.view(session, &entry, sum))
+		size += sum.Size()
+	}
+	return page, false, nil
+}
+
+// view hides what the caller may not see: the reason, and rounds that are locked at the start.
+func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *catalog.Summary) View {
+	v := View{
+		HuntRef: fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation},
+		Version: entry.Version, State: entry.State, Overview: sum.Overview, Stable: true,
+	}
+	v.Public = catalog.IsPublic(entry, sum)
+	f := catalog.FreezeOf(entry, sum)
+	v.FreezeAt = f.From
+	v.Frozen = f.At(s.meta.Now()).Frozen
+	switch {
+	case session.Who().Can(access.Organize, entry.ID, ""):
+		v.Reason = entry.Reason
+		v.FinishClue = sum.FinishClue
+	case catalog.Started(entry, sum.StartsAt, s.meta.Now(), false):
+		v.Rounds = sum.InitialRounds
+	default:
+		v.Rounds = nil
+		v.Stable = false
+	}
+	return v
+}
+
+// fullView is view plus the document, for organizers.
+func (s *Service) fullView(session *access.Session, h *catalog.Hunt) *View {
+	v := s.view(session, &h.Hunt, h.Summary)
+	if session.Who().Can(access.Member, h.ID, "") {
+		v.Map = h.Document.Map
+	}
+	if session.Who().Can(access.Organize, h.ID, "") {
+		v.Document = h.JSON
+	}
+	return &v
+}

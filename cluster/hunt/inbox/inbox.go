@@ -1,0 +1,279 @@
+// Package inbox passes teams' questions and photos to judges, and records their decisions.
+package inbox
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/media"
+	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/teams"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+)
+
+// Service sends, lists and decides questions and photos. It is safe for concurrent use.
+type Service struct {
+	engine engine.Engine
+	teams  *teams.Service
+}
+
+// New returns the service of a node.
+func New(e engine.Engine, teams *teams.Service) *Service {
+	return &Service{engine: e, teams: teams}
+}
+
+// MaxMessage is the number of characters in a question, or in the text of a decision.
+const MaxMessage = rules.MaxMessage / utf8.UTFMax
+
+// parseID returns the team and the reference of an item, or NotFound.
+func parseID(id string) (team fsm.TeamID, ref view.ItemRef, err error) {
+	team = fsm.TeamID(id[:max(strings.LastIndexByte(id, '.'), 0)])
+	// The epoch is optional, and the id is compared below.
+	_, _ = fmt.Sscanf(id[len(team):], ".%d-%d", &ref.Seq, &ref.Epoch)
+	if !fsm.ValidID(string(team)) || ref.ID(team) != id {
+		return "", ref, fsm.Errorf(fsm.NotFound, "there is no inbox item %.80q", id)
+	}
+	return team, ref, nil
+}
+
+// cleanMessage validates a plain text of several lines, and replaces it with its stored form.
+func cleanMessage(path string, text *string, required bool) error {
+	*text = strings.TrimSpace(strings.ReplaceAll(*text, "\r\n", "\n"))
+	switch {
+	case *text == "" && required:
+		return input.Invalid(path, "must not be empty")
+	case utf8.RuneCountInString(*text) > MaxMessage:
+		return input.Invalid(path, fmt.Sprintf("has more than %d characters", MaxMessage))
+	case !utf8.ValidString(*text) || strings.ContainsFunc(*text, func(r rune) bool {
+		return unicode.IsControl(r) && r != '\n' && r != '\t'
+	}):
+		return input.Invalid(path, "must be UTF-8 without control characters")
+	}
+	return nil
+}
+
+// Ask sends a question of the request's team, once per idempotency key. The clue and the player's
+// name are optional. It needs access.Team.
+func (s *Service) Ask(
+	ctx context.Context, session *access.Session, key string, clue fsm.ClueID, text, player string,
+) (item *view.Item, replayed bool, err error) {
+	if err := session.RequireTeam(access.Team); err != nil {
+		return nil, false, err
+	}
+	if err := cleanMessage("text", &text, true); err != nil {
+		return nil, false, err
+	}
+	if err := session.ResolvePlayer(&player); err != nil {
+		return nil, false, err
+	}
+	if clue != "" {
+		if err := input.CheckClue(clue); err != nil {
+			return nil, false, err
+		}
+		// The response must not reveal the clues of a hunt that has not begun.
+		if err := s.teams.RequireBegun(ctx, session); err != nil {
+			return nil, false, err
+		}
+	}
+	return command.Propose[view.Item](ctx, s.engine, admission.Player, &game.Ask{
+		Envelope: session.Envelope(key, "team.ask", audit.Labeled("clue", clue)), Clue: clue, Text: text,
+		Player: player,
+	})
+}
+
+// Questions returns the questions of the request's team, oldest first. It needs access.Team. The
+// caller must not show their Judge to the team.
+func (s *Service) Questions(ctx context.Context, session *access.Session, c engine.Consistency) ([]view.Item, error) {
+	if err := session.RequireTeam(access.Team); err != nil {
+		return nil, err
+	}
+	items, age, err := query.Team(ctx, s.engine, session.Scope(), session.Team(), c,
+		view.ListQuestions{Team: session.Team()})
+	session.Observe(age)
+	return items, err
+}
+
+// Item is an inbox item as a judge sees it.
+type Item struct {
+	view.Item
+	Mine       bool           // the caller holds the claim, or made the decision
+	Definition *document.Clue // nil if the item has no clue, or the clue has been removed
+}
+
+func viewOf(session *access.Session, item *view.Item) *Item {
+	return &Item{
+		Item: *item, Mine: item.Judge.Token == session.Who().Token, Definition: session.Hunt().Document.Clue(item.Clue),
+	}
+}
+
+// List returns a page of all teams' items, and the number of open ones. It needs access.Judge.
+func (s *Service) List(
+	ctx context.Context, session *access.Session, q view.ListInbox, c engine.Consistency,
+) (items []Item, open int, err error) {
+	if err := session.Require(access.Judge); err != nil {
+		return nil, 0, err
+	}
+	merged, age, err := query.Paginate(q.Limit,
+		func(last *view.Item, limit int) ([]view.Item, engine.Staleness, error) {
+			q.Limit = limit
+			if last != nil {
+				q.After = &last.Key
+			}
+			pages, age, err := query.All(ctx, s.engine, session.ScopeNow(), c, q)
+			var all []view.Item
+			open = 0
+			for _, p := range pages {
+				all = append(all, p.Items...)
+				open += p.Open
+			}
+			slices.SortFunc(all, func(a, b view.Item) int { return a.Key.Compare(b.Key) })
+			return all[:min(len(all), limit)], age, err
+		})
+	session.Observe(age)
+	for i := range merged {
+		items = append(items, *viewOf(session, &merged[i]))
+	}
+	return items, open, err
+}
+
+// ItemDetail is an item with the part of its team's history that helps to decide it.
+type ItemDetail struct {
+	*Item
+	Guesses []view.Entry // see game.ItemDetail
+	Hints   []string     // the texts of the clue's hints that the team has taken
+}
+
+// Get returns one item. It needs access.Judge.
+func (s *Service) Get(ctx context.Context, session *access.Session, id string) (*ItemDetail, error) {
+	if err := session.Require(access.Judge); err != nil {
+		return nil, err
+	}
+	team, ref, err := parseID(id)
+	if err != nil {
+		return nil, err
+	}
+	v, _, err := query.Team(ctx, s.engine, session.ScopeNow(), team, engine.Default,
+		view.GetItem{Team: team, Item: ref})
+	if fsm.KindOf(err) == fsm.NotFound {
+		return nil, fsm.Errorf(fsm.NotFound, "there is no inbox item %s", id)
+	} else if err != nil {
+		return nil, err
+	}
+	detail := &ItemDetail{Item: viewOf(session, &v.Item), Guesses: v.Guesses}
+	for _, hint := range v.Hints {
+		detail.Hints = append(detail.Hints, play.HintText(detail.Definition, hint))
+	}
+	return detail, nil
+}
+
+// File returns an item's photo, or a file that its prompt, solution or taken hints link to. Any
+// other media id is NotFound. It needs access.Judge.
+func (s *Service) File(ctx context.Context, session *access.Session, id, mediaID string) (*media.File, error) {
+	item, err := s.Get(ctx, session, id)
+	if err != nil {
+		return nil, err
+	}
+	texts := item.Hints
+	if clue := item.Definition; clue != nil {
+		texts = append(texts, clue.Prompt, clue.Solution)
+	}
+	hash, ok := catalog.ParseMediaID(mediaID)
+	var owner fsm.TeamID
+	switch {
+	case ok && mediaID == item.Media:
+		owner = item.Key.Team
+	case !ok || !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, "media:"+mediaID) }):
+		return nil, media.ErrNoFile
+	}
+	found, err := query.Blob(ctx, s.engine, session.Ref(), owner, hash)
+	if err != nil {
+		return nil, err
+	}
+	if len(found) == 0 {
+		return nil, media.ErrNoFile
+	}
+	return &media.File{Blob: found[0]}, nil
+}
+
+// judge identifies the caller in claims and decisions.
+func judge(session *access.Session) view.Judge {
+	who := session.Who()
+	role := strings.ToUpper(who.Role[:1]) + who.Role[1:]
+	return view.Judge{Token: who.Token, Name: cmp.Or(who.Name, role), Organizer: session.Organizes()}
+}
+
+// Claim claims or releases an item; see game.Claim. The session supplies the envelope, the item
+// and the judge. It needs access.Judge.
+func (s *Service) Claim(ctx context.Context, session *access.Session, id string, cmd game.Claim) (*Item, error) {
+	if err := session.Require(access.Judge); err != nil {
+		return nil, err
+	}
+	team, ref, err := parseID(id)
+	if err != nil {
+		return nil, err
+	}
+	// A claim is not recorded, so its key is never replayed. It only lets the router retry.
+	// Nor is it audited: it is a lease that consoles renew.
+	cmd.Envelope = session.ForTeam(team).Envelope("claim", "", "")
+	cmd.Item = ref
+	cmd.Judge = judge(session)
+	return s.propose(ctx, session, &cmd)
+}
+
+// Decide decides or reopens an item, once per idempotency key; see game.Decide. The session
+// supplies the envelope, the item and the judge. It needs access.Judge.
+func (s *Service) Decide(ctx context.Context, session *access.Session, key, id string, cmd game.Decide) (*Item, error) {
+	if err := session.Require(access.Judge); err != nil {
+		return nil, err
+	}
+	team, ref, err := parseID(id)
+	if err != nil {
+		return nil, err
+	}
+	path := "text"
+	if cmd.Action == game.ActionReject {
+		path = "reason"
+	}
+	if err := cleanMessage(path, &cmd.Text, cmd.Action == game.ActionAnswer); err != nil {
+		return nil, err
+	}
+	if cmd.Bonus < 0 || cmd.Bonus > rules.MaxPoints {
+		return nil, input.Invalid("bonus", fmt.Sprintf("must be from 0 to %d", rules.MaxPoints))
+	}
+	detail := audit.Details("item "+id, audit.Labeled("bonus", cmd.Bonus))
+	cmd.Envelope = session.ForTeam(team).Envelope(key, decisions[cmd.Action], detail)
+	cmd.Item = ref
+	cmd.Judge = judge(session)
+	return s.propose(ctx, session, &cmd)
+}
+
+// decisions names the actions in the audit log.
+var decisions = map[game.Action]string{
+	game.ActionAnswer: "inbox.answer", game.ActionAccept: "inbox.accept", game.ActionReject: "inbox.reject",
+	game.ActionReopen: "inbox.reopen",
+}
+
+func (s *Service) propose(ctx context.Context, session *access.Session, cmd game.Command) (*Item, error) {
+	item, _, err := command.Propose[view.Item](ctx, s.engine, admission.Operator, cmd)
+	if err != nil {
+		return nil, err
+	}
+	return viewOf(session, item), nil
+}

@@ -1,0 +1,70 @@
+// Package input validates the fields that several kinds of request have in common.
+package input
+
+import (
+	"fmt"
+
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+)
+
+// FieldError is an Invalid error that names the offending field of a request.
+type FieldError struct{ Path, Detail string }
+
+func (e *FieldError) Error() string { return e.Path + ": " + e.Detail }
+
+// Unwrap gives the error its kind.
+func (e *FieldError) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%s", e.Error()) }
+
+// Invalid returns a *FieldError.
+func Invalid(path, detail string) error { return &FieldError{path, detail} }
+
+// CleanName validates a name and replaces it with its stored form; see document.CleanName.
+func CleanName(path string, name *string) (err error) {
+	if *name, err = document.CleanName(*name); err != nil {
+		return Invalid(path, err.Error())
+	}
+	return nil
+}
+
+// CleanDivision validates the name of a division and replaces it with its stored
+// form. The empty name means no division.
+func CleanDivision(name *string) error {
+	if *name == "" {
+		return nil
+	}
+	if err := CleanName("division", name); err != nil {
+		return err
+	}
+	if len(*name) > fsm.MaxID {
+		return Invalid("division", fmt.Sprintf("has more than %d bytes", fsm.MaxID))
+	}
+	return nil
+}
+
+// CheckReason validates the optional reason of an organizer's change.
+func CheckReason(reason string) error {
+	if reason == "" {
+		return nil
+	}
+	if err := document.CheckName(reason); err != nil {
+		return Invalid("reason", err.Error())
+	}
+	return nil
+}
+
+// CheckClue validates the form of a clue's id.
+func CheckClue(clue fsm.ClueID) error {
+	if !fsm.ValidID(string(clue)) {
+		return Invalid("clue", "must be the id of a clue")
+	}
+	return nil
+}
+
+// CleanPlayer is CleanName for the optional name of a player.
+func CleanPlayer(name *string) error {
+	if *name == "" {
+		return nil
+	}
+	return CleanName("player", name)
+}

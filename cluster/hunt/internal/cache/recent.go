@@ -1,0 +1,139 @@
+package cache
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/fsm"
+)
+
+const (
+	// MaxAge is the maximum age of a cached value, counted from when its
+	// fetch began.
+	MaxAge = time.Second
+	// FetchTimeout bounds a fetch, which is independent of any one request.
+	FetchTimeout = 10 * time.Second
+	// maxFetches bounds the fetches in progress; more are Overloaded.
+	maxFetches = 256
+	// maxWaiters bounds the requests that wait for a fetch; more are Unavailable.
+	// While a partition has no leader, they hold permits that players need.
+	maxWaiters = 1024
+)
+
+// Recent caches the results of reads that fan out to all partitions. It begins
+// at most one successful fetch per key every MaxAge, however many requests
+// arrive, so keys must not contain anything that a client can choose freely.
+type Recent[K comparable, V any] struct {
+	fetches, waiters *admission.Pool
+
+	mu     sync.Mutex
+	latest map[K]*Fetched[V] // entries are removed after MaxAge
+}
+
+// Fetched is the result of one fetch.
+type Fetched[V any] struct {
+	holder  admission.Holder // of the fetch and its waiters
+	Began   time.Time
+	done    chan struct{} // closed when value and err are set
+	expired chan struct{} // closed when it has left the cache
+	Value   V
+	err     error
+}
+
+// NewRecent returns an empty cache. For rejected, see admission.PoolConfig.
+func NewRecent[K comparable, V any](rejected func(reason string)) *Recent[K, V] {
+	return &Recent[K, V]{
+		fetches: admission.NewPool(admission.PoolConfig{
+			Name: "reads of leaderboards, counts or files", Size: maxFetches, Rejected: rejected,
+		}),
+		waiters: admission.NewPool(admission.PoolConfig{Name: "waiting reads", Size: maxWaiters, Rejected: rejected}),
+		latest:  map[K]*Fetched[V]{},
+	}
+}
+
+// Get returns a result whose fetch began at most MaxAge before the call, and
+// whether another request had begun it. A fetch continues when its request is
+// canceled, because others may be waiting for it. Errors are not cached.
+func (r *Recent[K, V]) Get(
+	ctx context.Context, holder admission.Holder, key K, fetch func(context.Context) (V, error),
+) (f *Fetched[V], hit bool, err error) {
+	r.mu.Lock()
+	f = r.latest[key]
+	hit = f != nil && time.Since(f.Began) < MaxAge
+	if !hit {
+		fetchCtx, release, err := r.fetches.Start(context.WithoutCancel(ctx), holder)
+		if err != nil {
+			r.mu.Unlock()
+			return nil, false, err
+		}
+		f = &Fetched[V]{holder: holder, Began: time.Now(), done: make(chan struct{}), expired: make(chan struct{})}
+		r.latest[key] = f
+		go func(f *Fetched[V]) {
+			r.run(fetchCtx, key, f, fetch)
+			release()
+			close(f.done)
+		}(f)
+	}
+	r.mu.Unlock()
+	if err := r.wait(ctx, f.holder, f.done); err != nil {
+		return nil, hit, err
+	}
+	return f, hit, f.err
+}
+
+// AwaitExpiry blocks until the current entry of key, if any, has expired. A Get
+// that follows returns a result whose fetch began after the call.
+func (r *Recent[K, V]) AwaitExpiry(ctx context.Context, key K) error {
+	r.mu.Lock()
+	f := r.latest[key]
+	r.mu.Unlock()
+	if f == nil {
+		return nil
+	}
+	return r.wait(ctx, f.holder, f.expired)
+}
+
+func (r *Recent[K, V]) wait(ctx context.Context, holder admission.Holder, event <-chan struct{}) error {
+	select {
+	case <-event:
+		return nil
+	default:
+	}
+	ctx, release, err := r.waiters.Start(ctx, holder)
+	if err != nil {
+		return &fsm.Error{
+			Kind: fsm.Unavailable, After: 2 * time.Second, Msg: "the hunt's partitions are slow to respond; try again",
+		}
+	}
+	defer release()
+	select {
+	case <-event:
+		return nil
+	case <-ctx.Done():
+		return fsm.Errorf(fsm.Unavailable, "the hunt's partitions did not respond in time; try again")
+	}
+}
+
+func (r *Recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch func(context.Context) (V, error)) {
+	expire := sync.OnceFunc(func() {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if r.latest[key] == f {
+			delete(r.latest, key)
+		}
+		close(f.expired)
+	})
+	time.AfterFunc(MaxAge-time.Since(f.Began), expire)
+	ctx, cancel := context.WithTimeout(ctx, FetchTimeout)
+	defer cancel()
+	if f.Value, f.err = fetch(ctx); f.err != nil {
+		expire()
+	}
+}
+
+// AwaitExpiryOf blocks until a result of Get has expired.
+func (r *Recent[K, V]) AwaitExpiryOf(ctx context.Context, f *Fetched[V]) error {
+	return r.wait(ctx, f.holder, f.expired)
+}

@@ -1,0 +1,179 @@
+package live
+
+import (
+	"context"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
+)
+
+// maxTailReads bounds the concurrent queries for one batch of changes.
+const maxTailReads = 16
+
+// dispatch passes one partition's changes to the streams that they concern. It
+// makes one query per hunt, however many teams and streams there are.
+func (h *Hub) dispatch(c engine.Changes) error {
+	var requests map[*watchedHunt][]view.ListTimeline
+	h.mu.Lock()
+	if c.Gap || c.Err != nil {
+		requests = h.planResync(c)
+	} else {
+		requests = h.planChanges(c)
+	}
+	h.mu.Unlock()
+	var reads errgroup.Group
+	reads.SetLimit(maxTailReads)
+	for w, list := range requests {
+		for len(list) > 0 {
+			part := list[:min(len(list), view.MaxTails)]
+			list = list[len(part):]
+			reads.Go(func() error { return h.deliver(w, part, c) })
+		}
+	}
+	return reads.Wait()
+}
+
+// planChanges returns the ranges of the timelines that streams need. It requires h.mu.
+func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.ListTimeline {
+	type key struct {
+		hunt *watchedHunt
+		team fsm.TeamID
+	}
+	requests := map[*watchedHunt][]view.ListTimeline{}
+	index := map[key]int{}
+	for _, change := range c.List {
+		w := h.hunts[change.Hunt]
+		if w == nil {
+			continue
+		}
+		if change.Tags&game.TagInbox != 0 {
+			for s := range w.judges {
+				s.mailbox.addInbox(change.Team)
+			}
+			if change.Tags == game.TagInbox { // a claim, which is in no timeline
+				continue
+			}
+		}
+		team := w.teams[change.Team]
+		if change.Tags&game.TagProgress != 0 {
+			h.boardChanged(w)
+			if team != nil {
+				team.clues.invalidate()
+			}
+		}
+		if change.Tags&game.TagRewritten != 0 {
+			for s := range w.judges {
+				s.mailbox.omit()
+			}
+			if team != nil { // a request for no entries, from which its streams learn what they lack
+				requests[w] = append(requests[w], view.ListTimeline{Team: change.Team})
+			}
+			delete(index, key{w, change.Team})
+			continue
+		}
+		if team == nil && (len(w.staff) == 0 || change.Tags&game.TagSubmission == 0) {
+			continue
+		}
+		i, ok := index[key{w, change.Team}]
+		if !ok {
+			i = len(requests[w])
+			index[key{w, change.Team}] = i
+			requests[w] = append(requests[w], view.ListTimeline{Team: change.Team, After: change.Seq - 1})
+		}
+		requests[w][i].Limit = int(change.Seq - requests[w][i].After)
+	}
+	return requests
+}
+
+// planResync handles a gap or an error, after which anything in the partition may
+// have changed. It asks for the length of each watched timeline, so that only the
+// streams that are behind read theirs. It requires h.mu.
+func (h *Hub) planResync(c engine.Changes) map[*watchedHunt][]view.ListTimeline {
+	requests := map[*watchedHunt][]view.ListTimeline{}
+	for _, w := range h.hunts {
+		for id, team := range w.teams {
+			switch {
+			case !c.Slots.Contains(fsm.SlotOf(w.ref.ID, id)):
+			case c.Gap:
+				team.clues.invalidate()
+				requests[w] = append(requests[w], view.ListTimeline{Team: id})
+			default:
+				for s := range team.streams {
+					s.mailbox.fail(c.Err)
+				}
+			}
+		}
+		if c.Gap {
+			h.boardChanged(w)
+			for s := range w.judges {
+				s.mailbox.omit()
+			}
+		}
+	}
+	return requests
+}
+
+// deliver reads the tails and leaves them in the streams' mailboxes.
+func (h *Hub) deliver(w *watchedHunt, requests []view.ListTimeline, c engine.Changes) error {
+	tails, live, err := h.readTails(w, requests, c.Read)
+	if fsm.KindOf(err) == fsm.NotFound && err != nil { // the hunt was deleted, which its streams learn from the catalog
+		return nil
+	} else if err != nil {
+		return err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for i := range tails {
+		tail := &tails[i]
+		id := requests[i].Team
+		if team := w.teams[id]; team != nil {
+			for s := range team.streams {
+				s.mailbox.addTail(tail, c.Gap)
+			}
+		}
+		for s := range w.staff {
+			s.mailbox.addSubmissions(id, live[i].Entries)
+		}
+	}
+	return nil
+}
+
+// readTails returns the tails at the values that teams see, and at those that organizers see.
+func (h *Hub) readTails(
+	w *watchedHunt, requests []view.ListTimeline, read engine.ReadFunc,
+) (public, live []view.Tail, err error) {
+	ctx, cancel := context.WithTimeout(context.Background(), cache.FetchTimeout)
+	defer cancel()
+	hunt, err := h.catalog.Load(ctx, w.ref)
+	if err != nil {
+		return nil, nil, err
+	}
+	readAt := func(cutoff fsm.Time) ([]view.Tail, error) {
+		scope := view.Scope{Hunt: w.ref}
+		if hunt.Summary.Dynamic {
+			v, err := h.values.Shared(ctx, hunt, cutoff, engine.Default)
+			if err != nil {
+				return nil, err
+			}
+			scope = v.Scope(w.ref)
+		}
+		tails, _, err := query.Read(read, scope, view.ListTails{Ranges: requests})
+		if err == nil && len(tails) != len(requests) {
+			err = wire.ErrMalformed
+		}
+		return tails, err
+	}
+	cutoff := hunt.FreezeInterval().At(h.meta.Now()).Cutoff
+	if public, err = readAt(cutoff); err != nil || cutoff == 0 || !hunt.Summary.Dynamic {
+		return public, public, err
+	}
+	live, err = readAt(0)
+	return public, live, err
+}

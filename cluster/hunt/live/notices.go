@@ -1,0 +1,147 @@
+package live
+
+import (
+	"context"
+	"math/big"
+	"math/rand/v2"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/notices"
+	"cairn/fsm"
+)
+
+// maxClueReads bounds the concurrent reads of teams' clues for streams. A clue's
+// notice causes one for every watched team.
+const maxClueReads = 64
+
+// noticeCursor is a stream's progress through the notices of its hunt.
+type noticeCursor struct {
+	sent     big.Int     // bit i is set if the notice at index i was sent
+	examined int         // the notices before this index are sent, withheld or for others
+	withheld []withheld  // until their clue is unlocked
+	timer    *time.Timer // wakes the stream when a clue may unlock by time
+}
+
+type withheld struct {
+	index int
+	clue  fsm.ClueID
+}
+
+func (c *noticeCursor) stop() {
+	if c.timer != nil {
+		c.timer.Stop()
+	}
+}
+
+// pollNotices sends the notices that have become visible.
+func (s *Stream) pollNotices(ctx context.Context, send func(*notices.Notice)) error {
+	c := &s.notices
+	stored := s.hub.meta.State().Notices(s.session.Ref().Incarnation)
+	if len(stored) < c.examined {
+		return catalog.Deleted(s.session.Ref().ID)
+	}
+	deliver := func(n *notices.Notice) {
+		c.sent.SetBit(&c.sent, n.ID-1, 1)
+		send(notices.Redact(s.session, n))
+	}
+	for ; c.examined < len(stored); c.examined++ {
+		if c.sent.Bit(c.examined) == 1 {
+			continue
+		}
+		n, err := notices.Decode(stored, c.examined)
+		if err != nil {
+			return err
+		}
+		switch addressed, locked := notices.Audience(s.session, n); {
+		case locked:
+			c.withheld = append(c.withheld, withheld{c.examined, n.Clue})
+		case addressed:
+			deliver(n)
+		}
+	}
+	if len(c.withheld) == 0 {
+		return nil
+	}
+	clues, err := s.unlockedClues(ctx)
+	c.withheld = slices.DeleteFunc(c.withheld, func(w withheld) bool {
+		if !slices.Contains(clues, w.clue) {
+			return false
+		}
+		n, _ := notices.Decode(stored, w.index) // it was decoded above
+		deliver(n)
+		return true
+	})
+	return err
+}
+
+// unlockedClues returns the team's clues, and arranges for the stream to be woken
+// when they may change by time. If the read is shed, it returns none and retries later.
+func (s *Stream) unlockedClues(ctx context.Context) ([]fsm.ClueID, error) {
+	clues, next, err := s.team.clues.get(ctx, s.hub, s.session)
+	wait := time.Duration(next-s.hub.meta.Now()) * time.Microsecond
+	switch {
+	case command.Unconfirmed(err):
+		wait = time.Second + rand.N(time.Second)
+	case err != nil:
+		return nil, err
+	case next == 0:
+		return clues, nil
+	}
+	s.notices.stop()
+	s.notices.timer = time.AfterFunc(min(max(wait, minClueWait), time.Hour), s.mailbox.wake)
+	return clues, nil
+}
+
+// minClueWait keeps a stream from spinning while this node's clock is ahead of the leader's.
+const minClueWait = 250 * time.Millisecond
+
+// unlockedClues caches the clues of a watched team for all of its streams.
+type unlockedClues struct {
+	valid atomic.Bool
+
+	lock    chan struct{} // capacity 1; held during a read, so that the streams share it
+	ids     []fsm.ClueID
+	version uint64   // of the hunt
+	next    fsm.Time // when ids may change without an event, or 0
+}
+
+func (u *unlockedClues) invalidate() { u.valid.Store(false) }
+
+func (u *unlockedClues) get(
+	ctx context.Context, h *Hub, session *access.Session,
+) (ids []fsm.ClueID, next fsm.Time, err error) {
+	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
+	defer cancel()
+	u.lock <- struct{}{} // the read that is waited for began earlier, and times out first
+	defer func() { <-u.lock }()
+	// Valid is set before the read, so that a change during the read invalidates its result.
+	if u.valid.Swap(true) && u.version >= session.Version() && (u.next == 0 || h.meta.Now() < u.next) {
+		return u.ids, u.next, nil
+	}
+	lease, err := h.clueReads.Acquire(ctx, admission.Claim{Holder: session.Holder()})
+	if err != nil {
+		u.invalidate()
+		return nil, 0, err
+	}
+	t, _, err := h.teams.Get(ctx, session.ForTeam(session.OwnTeam()), engine.Default)
+	lease.Release()
+	if err != nil {
+		u.invalidate()
+		return nil, 0, err
+	}
+	u.ids = make([]fsm.ClueID, len(t.Clues))
+	u.version = session.Version()
+	u.next = t.NextChange
+	for i := range t.Clues {
+		u.ids[i] = t.Clues[i].ID
+	}
+	return u.ids, u.next, nil
+}

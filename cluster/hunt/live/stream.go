@@ -1,0 +1,301 @@
+package live
+
+import (
+	"context"
+	"fmt"
+	"math/big"
+	"math/rand/v2"
+	"strconv"
+	"strings"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/notices"
+	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/standings"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/game/view"
+)
+
+const (
+	// subscribeWait is how long an organizer's new stream waits for the node's
+	// subscription. A partition that it reaches later causes a reset.
+	subscribeWait = 2 * time.Second
+	// catchUpPage is how many entries a stream that is behind reads at a time.
+	catchUpPage = 256
+)
+
+// Sink receives the events of a Stream. The arguments must not be modified.
+type Sink interface {
+	// Reset reports that events were omitted, so the client must read everything again.
+	Reset()
+	// Hunt reports the hunt's version, at the start, after a change, and when a freeze begins or ends.
+	Hunt(version uint64, state string, frozen bool)
+	// Team reports the next entry in the timeline of the caller's team.
+	Team(*view.Entry)
+	// Submission reports any team's submission to an organizer.
+	Submission(fsm.TeamID, *view.Entry)
+	// Inbox reports to a judge or organizer that a team's inbox items may have changed.
+	Inbox(fsm.TeamID)
+	// Notice reports a notice once, when the caller first may see it.
+	Notice(*notices.Notice)
+	// Leaderboard reports the first rows, at the start and after any row may have changed.
+	Leaderboard(*standings.LeaderboardPage)
+	// Flush sends any buffered events. Poll calls it last, and before a read that may be slow.
+	Flush()
+}
+
+// Stream yields the events of a hunt that one caller may see. It has no goroutine:
+// the caller waits for Ready and calls Poll. It is not safe for concurrent use.
+//
+// The journals and the catalog are the source of truth. What the hub pushes only
+// saves reading them, so a stream that has missed a push loses nothing.
+type Stream struct {
+	hub     *Hub
+	session *access.Session
+	hunt    *watchedHunt
+	team    *watchedTeam // nil unless the caller is a team of the hunt
+	mailbox mailbox
+
+	epoch   uint32    // of the timeline; see game.Tail
+	seq     uint32    // of the last timeline entry sent
+	length  uint32    // of the timeline, as far as is known
+	verify  bool      // the timeline may be shorter than seq, so it must be read
+	retryAt time.Time // of a read that was shed
+	notices noticeCursor
+	reset   bool                       // a reset is due
+	version uint64                     // the last one sent
+	frozen  bool                       // likewise
+	board   *standings.LeaderboardPage // likewise
+}
+
+// Position returns an opaque text from which a stream can be resumed on any node.
+// Called from a Sink, it includes the current event. Its form is
+// INCARNATION.SEQ.NOTICES, where NOTICES is the set of those sent as a bit mask in
+// base 36. A counter would not do, because a clue's notice may be sent out of order.
+// Once a team has been reset or deleted, -EPOCH follows the incarnation. In a restored
+// cluster rTIME follows too, because the old one may have used the same numbers for other events.
+func (s *Stream) Position() string {
+	return fmt.Sprintf("%s.%d.%s", s.timeline(), s.seq, s.notices.sent.Text(36))
+}
+
+// timeline identifies the sequence that seq is a position in.
+func (s *Stream) timeline() string {
+	id := strconv.FormatUint(uint64(s.session.Ref().Incarnation), 10)
+	if s.epoch != 0 {
+		id += "-" + strconv.FormatUint(uint64(s.epoch), 10)
+	}
+	if at := s.hub.access.RestoredAt(); at != 0 {
+		id += "r" + strconv.FormatInt(at, 36)
+	}
+	return id
+}
+
+// seek sets the position. A plain number is a position in the timeline before any
+// notice. It returns false if the position is malformed or of another timeline.
+func (s *Stream) seek(position string) bool {
+	parts := strings.Split(position, ".")
+	if len(parts) == 1 {
+		parts = []string{s.timeline(), position, "0"}
+	}
+	if len(parts) != 3 || parts[0] != s.timeline() || len(parts[2]) > controller.MaxNotices/5 {
+		return false
+	}
+	seq, err := strconv.ParseUint(parts[1], 10, 32)
+	sent, ok := new(big.Int).SetString(parts[2], 36)
+	if err != nil || !ok || sent.Sign() < 0 || uint32(seq) > s.length {
+		return false
+	}
+	s.seq = uint32(seq)
+	s.notices.sent.Set(sent)
+	return true
+}
+
+// Open opens a stream after a Position, or at the present if that is empty. An
+// unusable position yields a reset. The stream takes over the session, which needs
+// access.Read. It must be closed.
+func (h *Hub) Open(ctx context.Context, session *access.Session, position string) (*Stream, error) {
+	if err := session.RequireReader(); err != nil {
+		return nil, err
+	}
+	stream := &Stream{hub: h, session: session}
+	stream.mailbox.ready = make(chan struct{}, 1)
+	stream.mailbox.generation = session.Generation()
+	// Joining first ensures that every change is either read by start or pushed.
+	if err := stream.start(ctx, position, h.join(stream)); err != nil {
+		stream.Close()
+		return nil, err
+	}
+	stream.mailbox.wake()
+	return stream, nil
+}
+
+func (s *Stream) start(ctx context.Context, position string, subscribed <-chan struct{}) error {
+	if s.team != nil {
+		tail, err := s.readTail(ctx, 0)
+		if err != nil {
+			return err
+		}
+		s.epoch = tail.Epoch
+		s.length = tail.Len
+	}
+	staff := s.session.Judges()
+	if staff {
+		select {
+		case <-subscribed:
+		case <-time.After(subscribeWait):
+		}
+		s.mailbox.take()
+	}
+	resumed := s.seek(position)
+	s.reset = position != "" && (staff || !resumed) // submissions and the inbox cannot be resumed
+	if resumed {
+		return nil
+	}
+	s.seq = s.length
+	return s.pollNotices(ctx, func(*notices.Notice) {})
+}
+
+// readTail reads the next entries of the team's timeline, linearizably.
+func (s *Stream) readTail(ctx context.Context, count int) (*view.Tail, error) {
+	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
+	defer cancel()
+	team := s.session.OwnTeam()
+	scope, err := s.hub.values.Scope(ctx, s.session, engine.Default)
+	if err != nil {
+		return nil, err
+	}
+	tails, _, err := query.Team(ctx, s.hub.engine, scope, team, engine.Default,
+		view.ListTails{Ranges: []view.ListTimeline{{Team: team, After: s.seq, Limit: count}}})
+	switch {
+	case err != nil:
+		return nil, err
+	case len(tails) != 1 || tails[0].Generation != s.mailbox.generation:
+		return nil, errRevoked
+	}
+	return &tails[0], nil
+}
+
+// Ready receives a value when Poll may have something to send.
+func (s *Stream) Ready() <-chan struct{} { return s.mailbox.ready }
+
+// Close releases the stream.
+func (s *Stream) Close() {
+	s.notices.stop()
+	s.hub.leave(s)
+}
+
+// Poll sends the pending events to sink. An error ends the stream:
+//
+//	Unauthenticated  the team's token was revoked
+//	NotFound         the hunt was deleted, or is no longer visible to the caller
+//	other            this node cannot continue, but the stream can be resumed
+func (s *Stream) Poll(ctx context.Context, sink Sink) error {
+	d := s.mailbox.take()
+	if d.err != nil {
+		return d.err
+	}
+	defer sink.Flush()
+	if s.reset || d.omitted { // first, so that no event's position skips it
+		s.reset = false
+		sink.Reset()
+	}
+	if err := s.pollHunt(sink); err != nil {
+		return err
+	}
+	if s.team != nil {
+		if err := s.pollTeam(ctx, &d, sink); err != nil {
+			return err
+		}
+	} else {
+		for _, e := range d.entries {
+			sink.Submission(e.team, e.entry)
+		}
+	}
+	for _, team := range d.inbox {
+		sink.Inbox(team)
+	}
+	board := &s.hunt.public
+	if s.session.SeesLive() {
+		board = &s.hunt.live
+	}
+	if page := board.Load(); page != nil && page != s.board {
+		s.board = page
+		sink.Leaderboard(page)
+	}
+	sink.Flush()
+	return s.pollNotices(ctx, sink.Notice)
+}
+
+func (s *Stream) pollHunt(sink Sink) error {
+	st := s.hub.meta.State()
+	entry, ok := st.HuntByIncarnation(s.session.Ref().Incarnation)
+	switch {
+	case !ok:
+		return catalog.Deleted(s.session.Ref().ID)
+	case entry.Version == s.version && s.frozen == s.session.Frozen():
+		return nil
+	}
+	h, err := s.hub.catalog.Compile(st, entry)
+	if err != nil {
+		return err
+	}
+	s.session.SetHunt(h)
+	if !s.session.Visible() {
+		return access.HiddenHunt(entry.ID)
+	}
+	s.version = entry.Version
+	s.frozen = s.session.Frozen()
+	sink.Hunt(entry.Version, entry.State, s.frozen)
+	return nil
+}
+
+// pollTeam sends the pushed entries that continue the timeline, and reads the
+// journal only if some are missing.
+func (s *Stream) pollTeam(ctx context.Context, d *delivery, sink Sink) error {
+	send := func(e *view.Entry) {
+		if e.Seq == s.seq+1 {
+			s.seq++
+			sink.Team(e)
+		}
+	}
+	if d.length > 0 && d.epoch != s.epoch { // the team was reset, or the delivery is older than the stream
+		s.verify = true
+		d = &delivery{}
+	}
+	s.verify = s.verify || d.exact && d.length < s.seq
+	for _, e := range d.entries {
+		send(e.entry)
+	}
+	s.length = max(s.length, d.length)
+	if s.seq >= s.length && !s.verify || time.Now().Before(s.retryAt) {
+		return nil
+	}
+	tail, err := s.readTail(ctx, catchUpPage)
+	if fsm.KindOf(err) == fsm.Overloaded { // ending the stream would add a reconnection to the load
+		wait := time.Second + rand.N(time.Second)
+		s.retryAt = time.Now().Add(wait)
+		time.AfterFunc(wait, s.mailbox.wake)
+		return nil
+	} else if err != nil {
+		return err
+	}
+	s.verify = false
+	s.length = tail.Len
+	if tail.Len < s.seq || tail.Epoch != s.epoch { // an unsafe recovery or a reset has removed entries
+		s.epoch = tail.Epoch
+		s.seq = tail.Len
+		sink.Reset()
+	}
+	for i := range tail.Entries {
+		send(&tail.Entries[i])
+	}
+	if s.seq < s.length {
+		s.mailbox.wake()
+	}
+	return nil
+}

@@ -1,0 +1,212 @@
+package media
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"slices"
+	"strings"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/notices"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// huntFile is the key of a file that a hunt's document refers to.
+type huntFile struct {
+	incarnation fsm.Incarnation
+	hash        catalog.MediaHash
+}
+
+// File is an upload that the caller may download.
+type File struct {
+	partition.Blob
+	Name string // suggested for saving it; may be empty
+}
+
+// ErrNoFile is the error for a file that is missing or hidden from the caller.
+var ErrNoFile = fsm.Errorf(fsm.NotFound, "there is no such file, or it is not available to you")
+
+// Find returns the file with the given id. Organizers may download every file of their hunt, a
+// judge all photos, a team its own, and everyone what the text that they can see refers to. Any
+// other id is NotFound. It needs access.Read.
+func (s *Service) Find(ctx context.Context, session *access.Session, id string) (*File, error) {
+	if err := session.RequireReader(); err != nil {
+		return nil, err
+	}
+	hash, ok := catalog.ParseMediaID(id)
+	if !ok {
+		return nil, ErrNoFile
+	}
+	visible, err := s.referenced(ctx, session, id)
+	if err != nil {
+		return nil, err
+	}
+	var found []partition.Blob
+	switch who := session.Who(); {
+	case session.Organizes():
+		if found, err = query.Blob(ctx, s.engine, session.Ref(), "", hash); err == nil && len(found) == 0 {
+			found, err = findBlobs(ctx, s.engine, session.Ref(), hash)
+		}
+	case visible:
+		found, err = s.huntFile(ctx, session, hash)
+	case session.Judges():
+		found, err = findBlobs(ctx, s.engine, session.Ref(), hash)
+		if i := slices.IndexFunc(found, func(b partition.Blob) bool { return b.Owner != "" }); err == nil && i >= 0 {
+			return &File{Blob: found[i]}, nil
+		}
+		found = nil
+	case who.Can(access.Member, session.Ref().ID, ""):
+		if err = session.CheckToken(ctx, engine.Default); err == nil {
+			found, err = query.Blob(ctx, s.engine, session.Ref(), who.Team, hash)
+		}
+		if err == nil && len(found) == 0 {
+			found, err = s.newlyReferenced(ctx, session, id, hash)
+		} else if err == nil {
+			return &File{Blob: found[0]}, nil // the name may be a locked clue's
+		}
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case len(found) == 0:
+		return s.noticeFile(ctx, session, id, hash)
+	}
+	return &File{found[0], session.Hunt().Media()[id].Name}, nil
+}
+
+// noticeFile returns a file of the hunt if a notice that the caller can see refers to it.
+func (s *Service) noticeFile(
+	ctx context.Context, session *access.Session, id string, hash catalog.MediaHash,
+) (*File, error) {
+	link := []byte("media:" + id)
+	stored := s.meta.State().Notices(session.Ref().Incarnation)
+	if !slices.ContainsFunc(stored, func(n controller.Notice) bool { return bytes.Contains(n.Body, link) }) {
+		return nil, ErrNoFile // without decoding the notices or reading the team
+	}
+	list, err := s.notices.List(ctx, session)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.ContainsFunc(list, func(n notices.Notice) bool { return strings.Contains(n.Text, string(link)) }) {
+		return nil, ErrNoFile
+	}
+	found, err := s.huntFile(ctx, session, hash)
+	if err != nil {
+		return nil, err
+	}
+	return &File{Blob: found[0]}, nil // the name may be a locked clue's
+}
+
+// newlyReferenced returns a file that a version of the hunt refers to which this node lacks. The
+// team may have read that version through another node.
+func (s *Service) newlyReferenced(
+	ctx context.Context, session *access.Session, id string, hash catalog.MediaHash,
+) ([]partition.Blob, error) {
+	version := session.Hunt().Version
+	if err := session.Refresh(ctx); err != nil || session.Hunt().Version == version {
+		return nil, err
+	}
+	if visible, err := s.referenced(ctx, session, id); err != nil || !visible {
+		return nil, err
+	}
+	return s.huntFile(ctx, session, hash)
+}
+
+// referenced reports whether a part of the document that the caller can see refers to a file.
+func (s *Service) referenced(ctx context.Context, session *access.Session, id string) (bool, error) {
+	who := session.Who()
+	switch a := session.Hunt().Media()[id].Audience; {
+	case a == catalog.AudienceReaders:
+		return true, nil
+	case a == catalog.AudienceNone || !who.IsTeam() || !who.Can(access.Read, session.Ref().ID, ""):
+		return false, nil
+	case a == catalog.AudienceTeams:
+		return true, session.CheckToken(ctx, engine.Default)
+	}
+	if err := session.CheckToken(ctx, engine.Default); err != nil {
+		return false, err
+	}
+	// The team's own view decides, so that the two cannot disagree.
+	list, err := s.play.Clues(ctx, session.ForTeam(who.Team), engine.Default)
+	if fsm.KindOf(err) == fsm.Forbidden { // disqualified
+		return false, nil
+	}
+	return err == nil && list.RefersTo(id), err
+}
+
+// huntFile returns the hunt's own reference to a file that its document names. All such references
+// are in one partition, so each node reads one at most once in cache.MaxAge.
+func (s *Service) huntFile(
+	ctx context.Context, session *access.Session, hash catalog.MediaHash,
+) ([]partition.Blob, error) {
+	ref := session.Ref()
+	key := huntFile{ref.Incarnation, hash}
+	holder := s.catalog.Holder(ref.ID)
+	f, _, err := s.files.Get(ctx, holder, key, func(ctx context.Context) ([]partition.Blob, error) {
+		found, err := query.Blob(ctx, s.engine, ref, "", hash)
+		if err == nil && len(found) == 0 {
+			err = ErrNoFile // errors are not cached, and the upload may be about to complete
+		}
+		return found, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return f.Value, nil
+}
+
+// Open returns the content of a result of Find. ctx bounds only the call.
+func (s *Service) Open(ctx context.Context, session *access.Session, f *File) (io.ReadSeekCloser, error) {
+	return s.engine.Blobs().Open(ctx, session.Ref().ID, f.Blob)
+}
+
+// Delete removes a file of the hunt, and the photos with this id. It is Conflict if the document
+// refers to the file. It needs access.Organize.
+func (s *Service) Delete(ctx context.Context, session *access.Session, id string) error {
+	if err := session.Require(access.Organize); err != nil {
+		return err
+	}
+	hash, ok := catalog.ParseMediaID(id)
+	if !ok {
+		return ErrNoFile
+	}
+	if session.Hunt().Media()[id].Audience != catalog.AudienceNone {
+		return fsm.Errorf(fsm.Conflict, "the hunt refers to this file; remove it from the hunt first")
+	}
+	act := session.Act().Describe("media.delete", "media/"+id, "")
+	for removed := false; ; removed = true {
+		found, err := findBlobs(ctx, s.engine, session.Ref(), hash)
+		for i := 0; err == nil && i < len(found); i++ {
+			cmd := partition.RemoveBlob(session.Ref(), found[i].Owner, hash)
+			cmd.Act = &act
+			_, err = s.engine.Propose(ctx, cmd)
+		}
+		switch {
+		case command.Unconfirmed(err) && (removed || len(found) > 0):
+			return fsm.Errorf(fsm.OutcomeUnknown,
+				"the file may not have been deleted for all of its owners; repeat the request")
+		case err == nil && len(found) == 0 && !removed:
+			return ErrNoFile
+		case err != nil || len(found) == 0:
+			return err
+		}
+	}
+}
+
+// maxOwners is the number of references to one file that a partition returns at a time.
+const maxOwners = 100
+
+// findBlobs returns references to a file from all partitions.
+func findBlobs(ctx context.Context, e engine.Engine, h fsm.HuntRef, hash catalog.MediaHash) ([]partition.Blob, error) {
+	parts, _, err := query.All(ctx, e, view.Scope{Hunt: h}, engine.Default,
+		view.FindBlobs{Hash: hash, Limit: maxOwners})
+	return slices.Concat(parts...), err
+}

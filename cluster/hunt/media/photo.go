@@ -1,0 +1,224 @@
+package media
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync/atomic"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/media/picture"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// MaxTeamUploads bounds one team's uploads in progress on a node. More are RateLimited.
+const MaxTeamUploads = 4
+
+func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Upload) (b partition.Blob, err error) {
+	if err := session.RequireTeam(access.Team); err != nil {
+		return b, err
+	}
+	end, err := s.beginUpload(engine.Key{Hunt: session.Ref().ID, Team: session.Team()})
+	if err != nil {
+		return b, err
+	}
+	defer end()
+	quota, used, err := s.admitPhoto(ctx, session)
+	if err != nil {
+		return b, err
+	}
+	closed := s.requirePhotoClue(ctx, session)
+	if fsm.KindOf(closed) == fsm.ClueClosed {
+		quota = partition.BlobUsage{} // admits only a repeated upload, such as that of the photo that solved the clue
+	} else if closed != nil {
+		return b, closed
+	}
+	body, mediaType, err := sniff(u, MaxPhoto,
+		fsm.Errorf(fsm.TooLarge, "a photo may have at most %d MiB; choose a lower resolution", MaxPhoto>>20))
+	switch {
+	case err != nil:
+		return b, err
+	case mediaType == picture.HEIC:
+		return b, fsm.Errorf(fsm.Invalid,
+			"HEIC photos are not supported; send a JPEG (on an iPhone: Settings, Camera, Formats, Most Compatible)")
+	case !picture.CanStrip(mediaType):
+		return b, fsm.Errorf(fsm.Invalid, "the file is not a photo; send a JPEG, PNG or WebP picture")
+	}
+	b, err = s.engine.Blobs().Put(context.WithoutCancel(ctx), engine.Upload{
+		Hunt: session.Ref(), Owner: session.Team(), Type: mediaType, Quota: quota, Act: uploadAct(session, u),
+		Expires: func() fsm.Time { return s.photoExpiry(session) },
+		Write: func(w io.Writer) error {
+			err := picture.Strip(w, body, mediaType)
+			if err == nil {
+				_, err = io.Copy(io.Discard, body) // a client may not read the response before it has sent everything
+			}
+			return err
+		},
+	})
+	switch {
+	case closed != nil && fsm.KindOf(err) == fsm.TooLarge:
+		err = closed
+	case errors.Is(err, picture.ErrMalformed):
+		err = fsm.Errorf(fsm.Invalid, "%v; take the photo again", err)
+	case errors.Is(err, picture.ErrTooManyPixels):
+		err = fsm.Errorf(fsm.TooLarge, "%v; choose a lower resolution", err)
+	case err == nil:
+		used.add(b)
+	}
+	return b, err
+}
+
+func (s *Service) beginUpload(key engine.Key) (end func(), err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.active[key] >= MaxTeamUploads {
+		return nil, &fsm.Error{
+			Kind: fsm.RateLimited, After: 2 * time.Second,
+			Msg: "the team is uploading several photos already; try again when they are done",
+		}
+	}
+	s.active[key]++
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.active[key]--
+		if s.active[key] == 0 {
+			delete(s.active, key)
+		}
+	}, nil
+}
+
+// admitPhoto returns the team's quota, and the hunt's usage, to which the caller adds. The hunt's
+// quota can be exceeded by the uploads in progress, by temporary ones that guesses name later, and by
+// what other nodes admit in cache.MaxAge.
+func (s *Service) admitPhoto(
+	ctx context.Context, session *access.Session,
+) (quota partition.BlobUsage, used *photoUsage, err error) {
+	restricted, _, err := query.Team(ctx, s.engine, session.Scope(), session.Team(), engine.Default,
+		view.CheckUploader{Team: session.Team(), Generation: session.Generation()})
+	if err != nil {
+		return quota, nil, err
+	}
+	ref := session.Ref()
+	read := func(ctx context.Context) (*photoUsage, error) { return readPhotoUsage(ctx, s.engine, ref) }
+	f, _, err := s.usage.Get(ctx, s.catalog.Holder(ref.ID), ref.Incarnation, read)
+	if err != nil {
+		return quota, nil, err
+	}
+	quota = teamQuota
+	limit := s.photoQuota
+	if restricted { // anyone may have created such teams, so they cannot use up the others' space
+		quota = openTeamQuota
+		limit /= 2
+	}
+	if f.Value.kept.Load() >= limit || session.Who().IsTeam() && f.Value.temporary.Load() >= limit {
+		return quota, nil, fsm.Errorf(fsm.TooLarge, "the hunt has no space left for photos; tell the organizers")
+	}
+	return quota, f.Value, nil
+}
+
+// UploadLifetime is how long a team's upload is kept unless a guess names it.
+const UploadLifetime = 15 * time.Minute
+
+// photoUsage is the bytes of all teams' photos in a hunt. The quota applies to each count separately,
+// so uploads that no guess names do not use the space of those that one does.
+type photoUsage struct{ kept, temporary atomic.Int64 }
+
+func (u *photoUsage) add(b partition.Blob) {
+	if b.Expires == 0 {
+		u.kept.Add(b.Size)
+	} else {
+		u.temporary.Add(b.Size)
+	}
+}
+
+// readPhotoUsage reads any replica, so that a partition without a leader does not block the uploads of
+// the others.
+func readPhotoUsage(ctx context.Context, e engine.Engine, h fsm.HuntRef) (*photoUsage, error) {
+	parts, _, err := query.All(ctx, e, view.Scope{Hunt: h}, engine.Stale, view.GetPhotoUsage{})
+	total := new(photoUsage)
+	for _, p := range parts {
+		total.kept.Add(p.Kept)
+		total.temporary.Add(p.Temporary)
+	}
+	return total, err
+}
+
+// photoExpiry returns the partition.Blob.Expires of a photo that has just been received. An
+// organizer's is permanent, because an import stores guesses and photos separately.
+func (s *Service) photoExpiry(session *access.Session) fsm.Time {
+	if !session.Who().IsTeam() {
+		return 0
+	}
+	return s.meta.Now() + fsm.Time(UploadLifetime.Microseconds())
+}
+
+// requirePhotoClue returns an error if the caller is a team that has no open photo clue.
+func (s *Service) requirePhotoClue(ctx context.Context, session *access.Session) error {
+	if !session.Who().IsTeam() {
+		return nil
+	}
+	if err := session.Load(ctx); err != nil {
+		return err
+	}
+	version := session.Hunt().Version
+	rejection := s.checkPhotoClues(ctx, session)
+	if rejection == nil {
+		return nil
+	}
+	if err := session.Refresh(ctx); err != nil { // this node may lack the version that added the clue
+		return err
+	}
+	if session.Hunt().Version == version {
+		return rejection
+	}
+	return s.checkPhotoClues(ctx, session)
+}
+
+func (s *Service) checkPhotoClues(ctx context.Context, session *access.Session) error {
+	check := view.CheckAnyClueOpen{Team: session.Team(), Generation: session.Generation()}
+	for i := range session.Hunt().Document.Clues {
+		if c := &session.Hunt().Document.Clues[i]; (&answer.Clue{Answers: c.Answers}).Has(answer.Photo) {
+			check.Clues = append(check.Clues, c.ID)
+		}
+	}
+	_, _, err := query.Team(ctx, s.engine, session.ScopeNow(), session.Team(),
+		engine.Default, check)
+	return err
+}
+
+// Maintain removes the expired uploads of the partitions that this node leads.
+func (s *Service) Maintain(ctx context.Context) {
+	for _, r := range s.engine.Replicas() {
+		if r.Leads() {
+			s.expireUploads(ctx, r)
+		}
+	}
+}
+
+// expireUploads removes the uploads of a partition that no guess has named in time. Their content is
+// collected like any other without a reference.
+func (s *Service) expireUploads(ctx context.Context, r engine.Replica) {
+	ctx, cancel := context.WithTimeout(ctx, catalog.MaintainTimeout)
+	defer cancel()
+	now := s.meta.Now()
+	for _, h := range s.meta.State().Hunts() {
+		ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
+		var cmd *partition.Command
+		r.View(func(m *partition.Machine) { cmd = m.ExpireBlobs(ref, now) })
+		if cmd == nil {
+			continue
+		}
+		if _, err := r.Propose(ctx, cmd); err != nil {
+			s.log.Warn("failed to delete unused uploads; will retry", "hunt", h.ID, "partition", r.ID(), "err", err)
+			return
+		}
+	}
+}

@@ -1,0 +1,48 @@
+// Package media stores a hunt's files and its teams' photos, and decides who may download each.
+package media
+
+import (
+	"cmp"
+	"log/slog"
+	"sync"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/notices"
+	"cairn/cluster/hunt/play"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+// Service stores and serves files. It is safe for concurrent use.
+type Service struct {
+	engine  engine.Engine
+	meta    engine.Metadata
+	catalog *catalog.Catalog
+	play    *play.Service
+	notices *notices.Service
+	log     *slog.Logger
+
+	photoQuota int64
+	usage      *cache.Recent[fsm.Incarnation, *photoUsage]
+	files      *cache.Recent[huntFile, []partition.Blob]
+
+	mu     sync.Mutex
+	active map[engine.Key]int // uploads in progress, by team
+}
+
+// New returns the service of a node. A photoQuota of zero means DefaultPhotoQuota. For rejected, see
+// admission.PoolConfig.
+func New(
+	e engine.Engine, catalog *catalog.Catalog, play *play.Service, notices *notices.Service, log *slog.Logger,
+	photoQuota int64, rejected func(reason string),
+) *Service {
+	return &Service{
+		engine: e, meta: e.Metadata(), catalog: catalog, play: play, notices: notices, log: log,
+		photoQuota: cmp.Or(photoQuota, DefaultPhotoQuota),
+		usage:      cache.NewRecent[fsm.Incarnation, *photoUsage](rejected),
+		files:      cache.NewRecent[huntFile, []partition.Blob](rejected),
+		active:     map[engine.Key]int{},
+	}
+}

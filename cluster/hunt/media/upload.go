@@ -1,0 +1,153 @@
+package media
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/document/secrets"
+	"cairn/cluster/hunt/media/picture"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/partition"
+)
+
+// Size limits of one upload, in bytes. Exceeding one, or a quota, is TooLarge.
+const (
+	MaxPhoto = partition.MaxTemporaryBytes // of a team
+	MaxFile  = 512 << 20                   // of an organizer
+)
+
+// DefaultPhotoQuota is the default of the bytes that all teams of one hunt may upload.
+const DefaultPhotoQuota = 10 << 30
+
+// Quotas of one owner. A self-registered team has the small one until an organizer issues it a new token.
+var (
+	fileQuota     = partition.BlobUsage{Files: 10_000, Bytes: 4 << 30}
+	teamQuota     = partition.BlobUsage{Files: 1000, Bytes: 512 << 20}
+	openTeamQuota = partition.BlobUsage{Files: 200, Bytes: 64 << 20}
+)
+
+// Upload is a file to be stored.
+type Upload struct {
+	// Team owns the file, which must then be a photo. It defaults to the calling team. An organizer
+	// leaves it empty to store a file of the hunt, which may be anything but a secret.
+	Team fsm.TeamID
+	Size int64 // announced by the client; negative if unknown
+	Body io.Reader
+	// Picture removes the metadata from a file of the hunt, which is otherwise kept byte for byte.
+	Picture bool
+
+	Bulk *audit.Act // of the import that the file belongs to, if any
+}
+
+// uploadAct returns the engine.Upload.Act of u. The act is dated when the file has been received.
+func uploadAct(session *access.Session, u Upload) func(partition.Blob) *audit.Act {
+	return func(b partition.Blob) *audit.Act {
+		if !session.IsStaff() || u.Bulk != nil {
+			return u.Bulk
+		}
+		return new(session.Act().Describe("media.upload", "media/"+hex.EncodeToString(b.Hash[:]),
+			audit.Details(audit.Labeled("team", b.Owner), b.Type, fmt.Sprint(b.Size, " bytes"))))
+	}
+}
+
+// Upload stores a file and returns once it is durable. Repeating it has no effect. A photo is
+// stored without its metadata. ctx bounds only the checks before the body is read. It needs
+// access.Member.
+func (s *Service) Upload(ctx context.Context, session *access.Session, u Upload) (partition.Blob, error) {
+	if err := session.Require(access.Member); err != nil {
+		return partition.Blob{}, err
+	}
+	if team := cmp.Or(u.Team, session.Who().Team); team != "" {
+		return s.uploadPhoto(ctx, session.ForTeam(team), u)
+	}
+	body, mediaType, err := sniff(u, MaxFile, errFileTooLarge)
+	if err != nil {
+		return partition.Blob{}, err
+	}
+	return s.engine.Blobs().Put(context.WithoutCancel(ctx), engine.Upload{
+		Hunt: session.Ref(), Type: mediaType, Quota: fileQuota, Act: uploadAct(session, u),
+		Write: func(w io.Writer) error { return u.copyFile(w, body, mediaType) },
+	})
+}
+
+// sniff returns an upload's media type, and its body, which fails with tooLarge beyond limit bytes.
+func sniff(u Upload, limit int64, tooLarge error) (body io.Reader, mediaType string, err error) {
+	if u.Size > limit {
+		return nil, "", tooLarge
+	}
+	buffered := bufio.NewReader(&limitedReader{u.Body, limit, tooLarge})
+	head, err := buffered.Peek(picture.SniffLen)
+	switch {
+	case err != nil && err != io.EOF: //nolint:errorlint // io.Reader returns it unwrapped
+		return nil, "", err
+	case len(head) == 0:
+		return nil, "", fsm.Errorf(fsm.Invalid, "the request's body is empty; it must be the file")
+	}
+	return buffered, picture.Type(head), nil
+}
+
+type limitedReader struct {
+	r        io.Reader
+	left     int64
+	exceeded error
+}
+
+func (l *limitedReader) Read(p []byte) (int, error) {
+	n, err := l.r.Read(p)
+	l.left -= int64(n)
+	if l.left < 0 {
+		return 0, l.exceeded
+	}
+	return n, err
+}
+
+var errFileTooLarge = fsm.Errorf(fsm.TooLarge, "a file may have at most %d MiB", MaxFile>>20)
+
+// copyFile writes the stored form of a file of the hunt. It returns Invalid for a secret, and for
+// a picture that cannot be cleaned.
+func (u Upload) copyFile(w io.Writer, body io.Reader, mediaType string) (err error) {
+	if u.Picture {
+		err = picture.Clean(w, body, mediaType)
+	} else {
+		err = secrets.Copy(w, body)
+	}
+	if _, found := errors.AsType[secrets.Error](err); found {
+		err = fsm.Errorf(fsm.Invalid, "the file %v", err)
+	} else if picture.IsRejection(err) {
+		err = fsm.Errorf(fsm.Invalid, "the file cannot be used as a picture: %v", err)
+	} else if err != nil {
+		return err
+	}
+	// A client may not read the response before it has sent everything.
+	if _, err := io.Copy(io.Discard, body); err != nil {
+		return err
+	}
+	return err
+}
+
+// CleanedID returns the id that the file with the given id has without its metadata.
+func CleanedID(id string, content io.Reader) (string, error) {
+	original := sha256.New()
+	u := Upload{Size: -1, Body: io.TeeReader(content, original), Picture: true}
+	body, mediaType, err := sniff(u, MaxFile, errFileTooLarge)
+	if err != nil || !picture.IsPicture(mediaType) {
+		return id, err
+	}
+	cleaned := sha256.New()
+	if err := u.copyFile(cleaned, body, mediaType); err != nil {
+		return "", err
+	}
+	if hex.EncodeToString(original.Sum(nil)) != id {
+		return id, nil // its upload reports that it has been changed
+	}
+	return hex.EncodeToString(cleaned.Sum(nil)), nil
+}

@@ -1,0 +1,200 @@
+// Package notices stores the organizers' messages, and decides which of them a caller sees.
+package notices
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/teams"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
+)
+
+// Service sends and lists notices. It is safe for concurrent use.
+type Service struct {
+	engine engine.Engine
+	meta   engine.Metadata
+	teams  *teams.Service
+}
+
+// New returns the service of a node.
+func New(e engine.Engine, teams *teams.Service) *Service {
+	return &Service{engine: e, meta: e.Metadata(), teams: teams}
+}
+
+// Limits of a notice. A hunt has at most controller.MaxNotices.
+const (
+	MaxText  = 4096 // bytes
+	MaxTeams = 100
+)
+
+// Notice is a message from the organizers. Notices are stored in the catalog,
+// so every node has them, and are never changed.
+type Notice struct {
+	ID int      `cbor:"-"` // position among the hunt's notices, from 1
+	At fsm.Time `cbor:"-"`
+	// Text is Markdown.
+	Text string `cbor:"1,keyasint,omitempty"`
+	// If Clue is set, only teams that have unlocked it see the notice.
+	Clue fsm.ClueID `cbor:"2,keyasint,omitempty"`
+	// If Teams is set, only they see the notice. It is hidden from all but organizers.
+	Teams []fsm.TeamID `cbor:"3,keyasint,omitempty"`
+}
+
+// Decode decodes stored[i]. An unknown field is an error, because it may restrict the audience.
+func Decode(stored []controller.Notice, i int) (*Notice, error) {
+	n := &Notice{ID: i + 1, At: stored[i].At}
+	if err := wire.UnmarshalStrict(stored[i].Body, n); err != nil {
+		return nil, fmt.Errorf("decode notice %d: %w", i+1, err)
+	}
+	if len(n.Teams) == 0 {
+		n.Teams = nil
+	}
+	return n, nil
+}
+
+// clean validates the fields and sorts the teams.
+func (n *Notice) clean() error {
+	control := func(r rune) bool { return unicode.IsControl(r) && !strings.ContainsRune("\t\r\n", r) }
+	n.Teams = slices.Compact(slices.Sorted(slices.Values(n.Teams)))
+	switch {
+	case strings.TrimSpace(n.Text) == "":
+		return input.Invalid("text", "must not be empty")
+	case len(n.Text) > MaxText:
+		return input.Invalid("text", fmt.Sprintf("has %d bytes; at most %d are allowed", len(n.Text), MaxText))
+	case !utf8.ValidString(n.Text) || strings.ContainsFunc(n.Text, control):
+		return input.Invalid("text", "must be UTF-8 without control characters")
+	case len(n.Teams) > MaxTeams:
+		return input.Invalid("teams", fmt.Sprintf("has %d teams; at most %d are allowed, so send several notices",
+			len(n.Teams), MaxTeams))
+	}
+	if err := document.CheckMarkdown(n.Text); err != nil {
+		return input.Invalid("text", err.Error())
+	}
+	return nil
+}
+
+// Send adds a notice with n's text, clue and teams, once per idempotency
+// key. It needs access.Organize and a fresh session.
+func (s *Service) Send(
+	ctx context.Context, session *access.Session, key string, n Notice,
+) (sent *Notice, created bool, err error) {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, false, err
+	}
+	if n.Teams != nil && len(n.Teams) == 0 { // an empty selection must not reach everyone
+		return nil, false, input.Invalid("teams", "must not be empty; omit it to reach all teams")
+	}
+	if err := n.clean(); err != nil {
+		return nil, false, err
+	}
+	meta := s.meta
+	hasKey := func(n controller.Notice) bool { return n.Key == key }
+	// A retry succeeds even if the clue is gone.
+	if !slices.ContainsFunc(meta.State().Notices(session.Ref().Incarnation), hasKey) {
+		if err := s.checkAudience(ctx, session, &n); err != nil {
+			return nil, false, err
+		}
+	}
+	detail := audit.Details(audit.Labeled("clue", n.Clue), audit.Labeled("teams", len(n.Teams)))
+	res, err := session.Commit(ctx, "notice.send", "", detail, &controller.AddNotice{
+		Hunt: session.Ref(), Notice: controller.Notice{At: meta.Now(), Key: key, Body: wire.Marshal(n)},
+	})
+	if err != nil {
+		return nil, false, err
+	}
+	stored := meta.State().Notices(session.Ref().Incarnation)
+	i := slices.IndexFunc(stored, hasKey)
+	if i < 0 {
+		return nil, false, catalog.Deleted(session.Ref().ID)
+	}
+	sent, err = Decode(stored, i)
+	return sent, res.Created, err
+}
+
+// checkAudience rejects a mistyped clue or team, whose notice would silently reach no one.
+func (s *Service) checkAudience(ctx context.Context, session *access.Session, n *Notice) error {
+	if n.Clue != "" && session.Hunt().Document.Clue(n.Clue) == nil {
+		return input.Invalid("clue", fmt.Sprintf("the hunt has no clue %.64q", n.Clue))
+	}
+	for _, team := range n.Teams {
+		var err error
+		if fsm.ValidID(string(team)) {
+			if err = access.CheckGeneration(ctx, s.engine, session.Ref(), team, 0, engine.Stale); err == nil {
+				continue
+			}
+		}
+		if err == nil || fsm.KindOf(err) == fsm.NotFound {
+			return input.Invalid("teams", fmt.Sprintf("the hunt has no team %.64q", team))
+		}
+		return err
+	}
+	return nil
+}
+
+// List returns the notices that the caller may see, oldest first. It needs access.Read.
+func (s *Service) List(ctx context.Context, session *access.Session) ([]Notice, error) {
+	if err := session.RequireReader(); err != nil {
+		return nil, err
+	}
+	if session.OwnTeam() != "" && session.Hunt().Public() { // access.Read has not checked the token
+		if err := session.CheckToken(ctx, engine.Default); err != nil {
+			return nil, err
+		}
+	}
+	stored := s.meta.State().Notices(session.Ref().Incarnation)
+	var list []Notice
+	var team *view.Team
+	for i := range stored {
+		n, err := Decode(stored, i)
+		if err != nil {
+			return nil, err
+		}
+		addressed, locked := Audience(session, n)
+		if locked && team == nil {
+			if team, _, err = s.teams.Get(ctx, session.ForTeam(session.OwnTeam()), engine.Default); err != nil {
+				return nil, err
+			}
+		}
+		if addressed && (!locked || slices.ContainsFunc(team.Clues, func(c view.Clue) bool {
+			return c.ID == n.Clue
+		})) {
+			list = append(list, *Redact(session, n))
+		}
+	}
+	return list, nil
+}
+
+// Audience reports whether a notice is addressed to the caller and, if so,
+// whether the caller must also have unlocked its clue.
+func Audience(session *access.Session, n *Notice) (addressed, locked bool) {
+	switch team := session.OwnTeam(); {
+	case session.Who().IsDisplay():
+		return false, false
+	case session.Organizes(), n.Clue == "" && n.Teams == nil:
+		return true, false
+	case team == "", n.Teams != nil && !slices.Contains(n.Teams, team):
+		return false, false
+	}
+	return true, n.Clue != ""
+}
+
+// Redact hides a notice's teams from all but organizers.
+func Redact(session *access.Session, n *Notice) *Notice {
+	if !session.Organizes() {
+		n.Teams = nil
+	}
+	return n
+}

@@ -1,0 +1,65 @@
+package play
+
+import (
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/input"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// Trial is the outcome of a guess that is not recorded.
+type Trial struct {
+	Verdict   string // correct, partial, incorrect, nudge, pending, invalid, poor_fix or not_there
+	Reply     string // of the answer or nudge, or why the guess could not be judged
+	DistanceM float64
+}
+
+var trialVerdicts = map[game.Match]string{
+	game.Wrong: "incorrect", game.Correct: "correct", game.Nudged: "nudge", game.Pending: "pending",
+	game.Malformed: "invalid", game.PoorFix: "poor_fix", game.NotThere: "not_there",
+}
+
+// Try judges a guess as a team's first at an unlocked clue of a valid document. It uses the matcher
+// of real submissions, and needs no cluster.
+func Try(doc *document.Document, g Guess) (Trial, error) {
+	if err := input.CheckClue(g.Clue); err != nil {
+		return Trial{}, err
+	}
+	if err := g.check(); err != nil {
+		return Trial{}, err
+	}
+	if doc.Clue(g.Clue) == nil {
+		return Trial{}, fsm.Errorf(fsm.NotFound, "the document has no clue %s", g.Clue)
+	}
+	s := g.command(partition.Envelope{})
+	document.NewMatcher(doc).Match(&s)
+	t := Trial{Verdict: trialVerdicts[s.Match], Reply: s.Reply, DistanceM: float64(s.Distance) / 1000}
+	if s.Part != 0 {
+		t.Verdict = "partial"
+	}
+	return t, nil
+}
+
+// Preview returns a clue of a draft as a team would see it if it unlocked the clue now.
+func (s *Service) Preview(draft *document.Draft, id fsm.ClueID) (*ClueView, error) {
+	doc, clue, err := draft.Preview(id)
+	if err != nil {
+		return nil, err
+	}
+	limit, parts := doc.Allowance(clue)
+	now := s.meta.Now()
+	progress := view.Clue{ID: id, Limit: limit, Needed: parts, UnlockedAt: now, ClosesAt: clue.ClosesAt}
+	for _, h := range clue.Hints {
+		progress.Hints = append(progress.Hints, view.Hint{
+			ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, AvailableAt: now + fsm.Time(h.After.Microseconds()),
+		})
+	}
+	if s := clue.Skip; s != nil {
+		progress.Skip = &view.SkipOffer{
+			Cost: s.Cost, Penalty: s.Penalty, AvailableAt: now + fsm.Time(s.After.Microseconds()),
+		}
+	}
+	return new(clueView(doc, clue, progress)), nil
+}

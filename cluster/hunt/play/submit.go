@@ -1,0 +1,192 @@
+package play
+
+import (
+	"context"
+	"math"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// Guess is what a player sends: an Answer, the Media id of a photo, or a Position
+// alone, which is a check-in. Beside an answer or a photo, the position only shows
+// that the player is at the clue's location.
+type Guess struct {
+	Clue      fsm.ClueID // may be empty if Answer is a code
+	Answer    string
+	Position  *Position
+	Media     string
+	Player    string    // optional
+	ClaimedAt *fsm.Time // when a guess that was queued offline was made
+	NoFinish  bool      // without Clue: fail with WouldFinish rather than end the team's play
+}
+
+// Position is a device's location on WGS84, in degrees.
+type Position struct {
+	Lat, Lon  float64
+	AccuracyM float64
+}
+
+// maxAccuracyM is the largest valid accuracy: the circumference of the earth.
+const maxAccuracyM = 40_075_000
+
+// PositionOf converts a stored position. It returns nil if there is none.
+func PositionOf(p view.Position) *Position {
+	if !p.Valid {
+		return nil
+	}
+	return &Position{
+		Lat: float64(p.Lat) / view.Degree, Lon: float64(p.Lon) / view.Degree,
+		AccuracyM: float64(p.Accuracy) / 1000,
+	}
+}
+
+func (p *Position) stored() view.Position {
+	if p == nil {
+		return view.Position{}
+	}
+	return view.Position{
+		Valid: true, Lat: int64(math.Round(p.Lat * view.Degree)), Lon: int64(math.Round(p.Lon * view.Degree)),
+		Accuracy: uint64(math.Round(p.AccuracyM * 1000)),
+	}.Rounded()
+}
+
+// check negates its comparisons so that NaN fails them.
+func (p *Position) check() error {
+	switch {
+	case p == nil:
+		return nil
+	case !(math.Abs(p.Lat) <= 90):
+		return input.Invalid("position.lat", "must be from -90 to 90 degrees")
+	case !(math.Abs(p.Lon) <= 180):
+		return input.Invalid("position.lon", "must be from -180 to 180 degrees")
+	case !(p.AccuracyM >= 0 && p.AccuracyM <= maxAccuracyM):
+		return input.Invalid("position.accuracy_m", "must be the radius of uncertainty in meters, at least 0")
+	}
+	return nil
+}
+
+// check validates everything that does not depend on the hunt.
+func (g *Guess) check() error {
+	if g.Clue != "" || g.Answer == "" {
+		if err := input.CheckClue(g.Clue); err != nil {
+			return err
+		}
+	}
+	switch {
+	case g.ClaimedAt != nil && *g.ClaimedAt <= 0:
+		return input.Invalid("claimed_at", "must be after 1970-01-01T00:00:00Z")
+	case g.NoFinish && g.Clue != "":
+		return input.Invalid("no_finish", "is only for a code without a clue")
+	case g.Media != "" && g.Answer != "":
+		return input.Invalid("media", "cannot be sent together with an answer; submit them separately")
+	case g.Media != "" && !document.IsMediaID(g.Media):
+		return input.Invalid("media", "must be the id of an upload")
+	case g.Answer == "" && g.Media == "" && g.Position == nil:
+		return input.Invalid("answer", "is missing or empty; send an answer, a position or the media id of a photo")
+	case g.Answer != "":
+		if err := document.CheckAnswer(g.Answer); err != nil {
+			return input.Invalid("answer", err.Error())
+		}
+	}
+	return g.Position.check()
+}
+
+func (g *Guess) command(e partition.Envelope) game.Submit {
+	cmd := game.Submit{
+		Envelope: e, Clue: g.Clue, Answer: g.Answer, Position: g.Position.stored(), Media: g.Media,
+		Player: g.Player, NoFinish: g.NoFinish,
+	}
+	if g.ClaimedAt != nil {
+		cmd.ClaimedAt = *g.ClaimedAt
+	}
+	return cmd
+}
+
+// Submit judges and records the team's guess, once per idempotency key. It needs access.Play.
+func (s *Service) Submit(ctx context.Context, session *access.Session, key string, g Guess) (*view.Submission, error) {
+	if err := session.RequireTeam(access.Play); err != nil {
+		return nil, err
+	}
+	if err := g.check(); err != nil {
+		return nil, err
+	}
+	if err := session.ResolvePlayer(&g.Player); err != nil {
+		return nil, err
+	}
+	var detail string
+	if session.IsStaff() { // a player's guess is not audited, and saves the allocation
+		detail = audit.Labeled("clue", g.Clue)
+	}
+	cmd := g.command(session.Envelope(key, "team.submit", detail))
+	return Propose(ctx, s.engine, s.catalog, admission.Player, &cmd)
+}
+
+// Propose judges and records an answer. It is recorded once per key, however
+// often and through whichever node it is retried.
+func Propose(
+	ctx context.Context, e engine.Engine, hunts *catalog.Catalog, class admission.Class, cmd *game.Submit,
+) (*view.Submission, error) {
+	if cmd.Media != "" {
+		if err := checkPicture(ctx, e, cmd); err != nil {
+			return nil, err
+		}
+	}
+	hunts.Cached(fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}).Match(cmd)
+	result, _, err := command.Propose[view.Submission](ctx, e, class, cmd)
+	return result, err
+}
+
+// checkPicture returns Invalid unless a submission names a picture that its team has uploaded. The
+// upload is then durable. A retry needs none, because the picture may have been erased since.
+func checkPicture(ctx context.Context, e engine.Engine, cmd *game.Submit) error {
+	ref := fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}
+	if hash, ok := catalog.ParseMediaID(cmd.Media); ok && cmd.Team != "" {
+		if found, err := query.Blob(ctx, e, ref, cmd.Team, hash); len(found) > 0 || err != nil {
+			return err
+		}
+		retry, _, err := query.Team(ctx, e, view.Scope{Hunt: ref}, cmd.Team, engine.Default,
+			view.WasSubmitted{Team: cmd.Team, Generation: cmd.Generation, Key: cmd.Key})
+		if retry || err != nil {
+			return err
+		}
+	}
+	return input.Invalid("media", "is not the id of a picture that this team has uploaded; upload the picture first")
+}
+
+// Submissions returns a page of the team's history; see ReadSubmissions. It needs access.Team.
+func (s *Service) Submissions(
+	ctx context.Context, session *access.Session, below uint32, limit int, c engine.Consistency,
+) ([]view.Submission, error) {
+	if err := session.RequireTeam(access.Team); err != nil {
+		return nil, err
+	}
+	list, age, err := ReadSubmissions(ctx, s.engine, session.Ref(), session.Team(), below, limit, c)
+	session.Observe(age)
+	return list, err
+}
+
+// ReadSubmissions returns up to limit of a team's submissions, newest first, with
+// numbers less than below. A below of 0 starts at the newest.
+func ReadSubmissions(
+	ctx context.Context, e engine.Engine, h fsm.HuntRef, team fsm.TeamID, below uint32, limit int, c engine.Consistency,
+) ([]view.Submission, engine.Staleness, error) {
+	return query.Paginate(limit, func(last *view.Submission, limit int) ([]view.Submission, engine.Staleness, error) {
+		if last != nil {
+			below = last.Number
+		}
+		return query.Team(ctx, e, view.Scope{Hunt: h}, team, c,
+			view.ListSubmissions{Team: team, Below: below, Limit: limit})
+	})
+}

@@ -1,0 +1,154 @@
+package privacy
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/teams"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+const (
+	// eraseStep is the number of teams in one step of an erasure.
+	eraseStep = 256
+	// eraseWorkers is the number of teams that an erasure works on at a time.
+	eraseWorkers = 32
+)
+
+// MaxErasureTeams is the number of teams that an erasure can name.
+const MaxErasureTeams = 100
+
+// Erasure is an erasure of personal data in progress. The teams are erased in the order of their ids.
+type Erasure struct {
+	Photos, Positions, Nicknames, Questions bool // see game.Erase
+
+	Only  []fsm.TeamID // the teams to erase; nil means all
+	After fsm.TeamID   // the last team that has been erased
+	Done  bool
+
+	Teams, Submissions, Files int
+	Delayed                   bool // some copies of the files are left to the collection
+}
+
+// Kinds lists the kinds of data that e erases.
+func (e *Erasure) Kinds() string {
+	return audit.Details(audit.Flag(e.Photos, "photos"), audit.Flag(e.Positions, "positions"),
+		audit.Flag(e.Nicknames, "nicknames"), audit.Flag(e.Questions, "questions"))
+}
+
+// Erase advances e by a bounded number of teams. After an error, the step can be repeated. It is
+// NotFound, and erases nothing, if a named team does not exist. It needs access.Organize.
+func (s *Service) Erase(ctx context.Context, session *access.Session, e *Erasure) error {
+	if err := session.Require(access.Organize); err != nil {
+		return err
+	}
+	if e.Kinds() == "" {
+		return input.Invalid("photos", "or positions, nicknames or questions must be true")
+	}
+	teams, err := s.nextToErase(ctx, session, e)
+	if err != nil {
+		return err
+	}
+	typed := cluesWithPositions(session.Hunt().Document)
+	act := session.BulkAct("hunt.erase", e.Kinds())
+	var cmds []game.Command
+	for _, team := range teams {
+		if e.Only != nil {
+			act = new(session.Act().Describe("hunt.erase", "team/"+string(team), e.Kinds()))
+		}
+		cmds = append(cmds, &game.Erase{
+			Envelope: partition.Envelope{
+				Hunt: session.Ref().ID, Incarnation: session.Ref().Incarnation, Team: team, Act: act,
+			},
+			Photos: e.Photos, Positions: e.Positions, Nicknames: e.Nicknames, Questions: e.Questions, Typed: typed,
+		})
+	}
+	total, err := rewriteAll(ctx, s.engine, cmds)
+	e.Submissions += total.Records
+	e.Files += len(total.Files)
+	if !s.teams.Purge(ctx, session.Ref(), total.Files) {
+		e.Delayed = true
+	}
+	if err != nil {
+		return err
+	}
+	e.Teams += len(teams)
+	e.Done = e.Only != nil || len(teams) < eraseStep
+	if !e.Done {
+		e.After = teams[len(teams)-1]
+	}
+	return nil
+}
+
+// nextToErase returns the teams of e's next step.
+func (s *Service) nextToErase(ctx context.Context, session *access.Session, e *Erasure) (ids []fsm.TeamID, _ error) {
+	if e.Only == nil {
+		page, _, err := teams.ReadAll(ctx, s.engine, session.Scope(), "", e.After, eraseStep, engine.Default)
+		for i := range page {
+			ids = append(ids, page[i].ID)
+		}
+		return ids, err
+	}
+	if len(e.Only) == 0 || len(e.Only) > MaxErasureTeams {
+		return nil, input.Invalid("teams", fmt.Sprintf("must have 1 to %d ids; leave it out for all teams",
+			MaxErasureTeams))
+	}
+	ids = slices.Compact(slices.Sorted(slices.Values(e.Only)))
+	for _, id := range ids {
+		if _, err := s.teams.Find(ctx, session, id); err != nil {
+			return nil, err
+		}
+	}
+	return ids, nil
+}
+
+// rewriteAll commits commands for different teams. It returns the sum of their results even after an
+// error, because the caller must purge the files.
+func rewriteAll(ctx context.Context, e engine.Engine, cmds []game.Command) (total view.Rewritten, _ error) {
+	var (
+		mu      sync.Mutex
+		workers errgroup.Group
+	)
+	workers.SetLimit(eraseWorkers)
+	for _, cmd := range cmds {
+		workers.Go(func() error {
+			result, _, err := command.Propose[view.Rewritten](ctx, e, admission.Bulk, cmd)
+			if err != nil {
+				return query.IgnoreNotFound(err)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			total.Records += result.Records
+			total.Files = append(total.Files, result.Files...)
+			return nil
+		})
+	}
+	err := workers.Wait()
+	return total, err
+}
+
+// cluesWithPositions returns the clues for which a typed guess can be a position.
+func cluesWithPositions(doc *document.Document) (ids []fsm.ClueID) {
+	for i := range doc.Clues {
+		if c := &doc.Clues[i]; c.HasKind(answer.Coordinates) || c.HasKind(answer.Geo) {
+			ids = append(ids, c.ID)
+		}
+	}
+	return ids
+}

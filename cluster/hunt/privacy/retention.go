@@ -1,0 +1,110 @@
+package privacy
+
+import (
+	"context"
+	"time"
+
+	"github.com/oklog/ulid/v2"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// Expiries returns when the personal data of the hunt's teams expires. It needs access.Organize.
+func (s *Service) Expiries(ctx context.Context, session *access.Session) (total view.Expiries, _ error) {
+	if err := session.Require(access.Organize); err != nil {
+		return total, err
+	}
+	parts, _, err := query.All(ctx, s.engine, session.Scope(), engine.Default,
+		view.GetExpiries{Restored: s.meta.State().Backups().Origin.Restored})
+	for _, part := range parts {
+		total.Add(part)
+	}
+	return total, err
+}
+
+// A hunt's teams are scanned scansPerPeriod times per confirmation period, which is once a minute for
+// a retention period of an hour or more.
+const scansPerPeriod = 60
+
+type expiryScope struct {
+	partition fsm.PartitionID
+	hunt      fsm.HuntRef
+}
+
+// Maintain applies privacy.retain to the partitions that this node leads. It reads only local replicas,
+// and sends nothing while no team is due. All dates derive from replicated state, so a new leader or
+// the leader of a new partition continues where another has stopped.
+//
+// It expires at most eraseStep teams of each hunt and partition. The next call retries what fails.
+func (s *Service) Maintain(ctx context.Context) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, catalog.MaintainTimeout)
+	defer cancel()
+	s.clock.observe(s.meta.Now())
+	hunts := s.meta.State().Hunts()
+	scanned := map[expiryScope]time.Time{}
+	for _, r := range s.engine.Replicas() {
+		if !r.Leads() {
+			continue
+		}
+		for _, entry := range hunts {
+			scope := expiryScope{r.ID(), fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation}}
+			var period time.Duration
+			r.View(func(m *partition.Machine) { period = min(game.NewReader(m, scope.hunt).Retain(), maxConfirmation) })
+			if period == 0 {
+				continue
+			}
+			scanned[scope] = s.scanned[scope]
+			if ctx.Err() != nil || time.Since(scanned[scope]) < period/scansPerPeriod {
+				continue
+			}
+			more, err := s.expire(ctx, r, scope.hunt, s.clock.now(period))
+			if err != nil {
+				s.log.Warn("failed to erase expired personal data; will retry", "hunt", entry.ID, "err", err)
+			}
+			if !more {
+				scanned[scope] = time.Now()
+			}
+		}
+	}
+	s.scanned = scanned
+}
+
+// expire expires the first teams of a replica that are due at now, and reports whether more may be.
+func (s *Service) expire(ctx context.Context, r engine.Replica, ref fsm.HuntRef, now fsm.Time) (more bool, _ error) {
+	restored := s.meta.State().Backups().Origin.Restored
+	var due []fsm.TeamID
+	r.View(func(m *partition.Machine) { due = game.NewReader(m, ref).DueTeams(now, restored, eraseStep) })
+	if len(due) == 0 {
+		return false, nil
+	}
+	// An edit that the partition lacks may have extended the period. Prepare then installs it first.
+	h, err := s.catalog.Fresh(ctx, ref.ID)
+	if err != nil {
+		return false, query.IgnoreNotFound(err)
+	}
+	act := &audit.Act{
+		Key: audit.Key{At: now, ID: ulid.Make().String()}, Actor: audit.Actor{Role: audit.RoleNode},
+		Hunt: ref, Action: "hunt.expire", Detail: "retain " + h.Document.Privacy.Retain.String(),
+	}
+	typed := cluesWithPositions(h.Document)
+	var cmds []game.Command
+	for _, team := range due {
+		cmds = append(cmds, &game.Expire{
+			Envelope: partition.Envelope{Hunt: ref.ID, Incarnation: ref.Incarnation, Team: team, Act: act},
+			Now:      now, Restored: restored, Typed: typed, MinGeneration: s.access.MinGeneration(),
+		})
+	}
+	total, err := rewriteAll(ctx, s.engine, cmds)
+	s.teams.Purge(ctx, ref, total.Files)
+	return len(due) == eraseStep, err
+}

@@ -1,0 +1,96 @@
+package hunt
+
+import (
+	"strings"
+	"testing"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/hunttest"
+	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/standings"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/game"
+)
+
+const testHunt = `{"id":"h","public":true,"clues":[{"id":"a","answers":["yes"]}]}`
+
+func newTestService() (s *Service, e *hunttest.Engine) {
+	e = hunttest.NewEngine(func(e engine.Engine) engine.Hooks {
+		s = New(e, Config{})
+		return s.Hooks()
+	})
+	return s, e
+}
+
+// TestOperationsCheckRoles checks that a session opened with a weak Level cannot
+// be used for operations that need a stronger one.
+func TestOperationsCheckRoles(t *testing.T) {
+	s, _ := newTestService()
+	ctx := t.Context()
+	h, _, err := s.Catalog.Create(ctx, audit.Act{}, []byte(testHunt))
+	if err != nil {
+		t.Fatal(err)
+	}
+	who := &access.Principal{Role: access.RoleTeam, Hunt: h.Ref(), Team: "red", Generation: 1}
+	session, err := s.Access.Authorize(ctx, access.Request{Who: who, Level: access.Read, Hunt: "h", Team: "blue"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, _, getErr := s.Teams.Get(ctx, session, engine.Default)
+	errOf := func(_ any, err error) error { return err }
+	for name, err := range map[string]error{
+		"Team":         getErr,
+		"Teams":        errOf(s.Teams.List(ctx, session, "", "", 1, engine.Default)),
+		"Submit":       errOf(s.Play.Submit(ctx, session, "k", play.Guess{Clue: "a", Answer: "yes"})),
+		"Submissions":  errOf(s.Play.Submissions(ctx, session, 0, 1, engine.Default)),
+		"PatchTeam":    errOf(s.Teams.Patch(ctx, session, game.PatchTeam{})),
+		"RotateToken":  errOf(s.Teams.RotateToken(ctx, session, "k")),
+		"TakeHint":     errOf(s.Play.TakeHint(ctx, session, "k", "a", "h", "")),
+		"Adjust":       errOf(s.Teams.Adjust(ctx, session, "k", game.Adjust{})),
+		"Undo":         errOf(s.Teams.Undo(ctx, session, "k", 1, "")),
+		"Timeline":     errOf(s.Teams.Timeline(ctx, session, 0, 1, engine.Default)),
+		"Import":       errOf(s.Play.Import(ctx, session)),
+		"ImportTeams":  errOf(s.Teams.Import(session)),
+		"Start":        errOf(s.Play.Start(ctx, session, "k", "\x00")),
+		"Skip":         errOf(s.Play.Skip(ctx, session, "k", "", "")),
+		"Freeze":       errOf(s.Hunts.Freeze(ctx, session, new(fsm.Time))),
+		"Claim":        errOf(s.Inbox.Claim(ctx, session, "", game.Claim{})),
+		"Erase":        s.Privacy.Erase(ctx, session, nil),
+		"ImportHunt":   errOf(s.Archives.CreateHunt(ctx, session, nil, "")),
+		"Stats":        errOf(s.Standings.Stats(ctx, session, engine.Default)),
+		"PutHunt":      errOf(s.Hunts.Put(ctx, session, 1, []byte(testHunt))),
+		"SetHuntState": errOf(s.Hunts.SetState(ctx, session, "closed", "")),
+		"DeleteHunt":   s.Hunts.Delete(ctx, session),
+	} {
+		if fsm.KindOf(err) != fsm.Forbidden {
+			t.Errorf("%s returned %v, want Forbidden", name, err)
+		}
+	}
+}
+
+// TestReadsCheckVisibility checks that a session for the preview of a private hunt reads nothing else.
+func TestReadsCheckVisibility(t *testing.T) {
+	s, _ := newTestService()
+	ctx := t.Context()
+	private := strings.Replace(testHunt, `"public":true`, `"registration":"open"`, 1)
+	if _, _, err := s.Catalog.Create(ctx, audit.Act{}, []byte(private)); err != nil {
+		t.Fatal(err)
+	}
+	session, err := s.Access.Authorize(ctx, access.Request{Level: access.Preview, Hunt: "h"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	errOf := func(_ any, err error) error { return err }
+	for name, err := range map[string]error{
+		"Leaderboard": errOf(s.Standings.Leaderboard(ctx, session, standings.BoardQuery{})),
+		"History":     errOf(s.Standings.History(ctx, session, "")),
+		"Notices":     errOf(s.Notices.List(ctx, session)),
+		"Stream":      errOf(s.Live.Open(ctx, session, "")),
+	} {
+		if fsm.KindOf(err) != fsm.NotFound {
+			t.Errorf("%s returned %v, want NotFound", name, err)
+		}
+	}
+}

@@ -1,0 +1,157 @@
+package standings
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"cairn/cluster/delay"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+// BoardQuery selects a page of a leaderboard.
+type BoardQuery struct {
+	Division    string      // empty for all teams
+	After       *view.Place // nil to start at the top
+	Limit       int         // 0 for all rows, in which case After must be nil
+	Unlisted    bool        // include the competing teams without a solve or a score
+	Version     uint64      // the oldest hunt version whose ranking is acceptable
+	Consistency engine.Consistency
+}
+
+// BoardPage is a page of a leaderboard with exact ranks.
+type BoardPage struct {
+	Rows    []view.Row
+	Ranks   []int // parallel to Rows
+	AsOf    fsm.Time
+	More    bool   // more rows follow
+	Version uint64 // the newest that a partition has installed
+
+	Divisions []string // of all competing teams; see game.FirstDivisions
+}
+
+// ReadRank returns the rank of a leaderboard position: one plus the number of teams
+// that are strictly better.
+func ReadRank(
+	ctx context.Context, e engine.Engine, scope view.Scope, place view.Place, c engine.Consistency,
+) (int, engine.Staleness, error) {
+	counts, age, err := query.All(ctx, e, scope, c, view.CountBetter{Place: place})
+	rank := 1
+	for _, n := range counts {
+		rank += n
+	}
+	return rank, age, err
+}
+
+// ReadBoard merges the partitions' pages into one page with exact ranks; see
+// game.Page. Rank keys of different hunt versions are not comparable, so it
+// retries while an edit is being installed. A stale read does not wait.
+func ReadBoard(
+	ctx context.Context, e engine.Engine, scope view.Scope, q BoardQuery,
+) (*BoardPage, engine.Staleness, error) {
+	read := readPages
+	limit := q.Limit
+	if limit == 0 {
+		read = scanPages
+		limit = math.MaxInt
+	}
+	for attempt := 0; ; attempt++ {
+		pages, age, err := read(ctx, e, scope, q)
+		if err != nil {
+			return nil, 0, err
+		}
+		if q.Consistency == engine.Stale || oneVersion(pages, q.Version) {
+			return merge(pages, q.After, limit), age, nil
+		}
+		if !delay.Backoff(ctx, attempt) {
+			return nil, 0, fsm.Errorf(fsm.Unavailable,
+				"an edit of the hunt has not reached all partitions yet; try again")
+		}
+	}
+}
+
+// oneVersion reports whether all nonempty pages have the same hunt version, and
+// that version is at least oldest.
+func oneVersion(pages []view.Page, oldest uint64) bool {
+	var version uint64
+	for _, p := range pages {
+		if p.Total == 0 {
+			continue
+		}
+		version = cmp.Or(version, p.Version)
+		if p.Version != version || version < oldest {
+			return false
+		}
+	}
+	return true
+}
+
+// readPages reads each partition's page, with one extra row to detect a next page.
+func readPages(
+	ctx context.Context, e engine.Engine, scope view.Scope, q BoardQuery,
+) ([]view.Page, engine.Staleness, error) {
+	pages, age, err := query.All(ctx, e, scope, q.Consistency,
+		view.GetBoard{Division: q.Division, After: q.After, Limit: q.Limit + 1, Unlisted: q.Unlisted})
+	return slices.Concat(pages...), age, err
+}
+
+// scanPages reads every listed team. It scans by team id, because a team that
+// scores between two reads could move past a cursor by rank and be missed.
+func scanPages(
+	ctx context.Context, e engine.Engine, scope view.Scope, q BoardQuery,
+) ([]view.Page, engine.Staleness, error) {
+	pages, age, err := engine.Gather(ctx, e, scope.Hunt.ID,
+		q.Consistency, func(read engine.ReadFunc) (pages []view.Page, _ error) {
+			for after := fsm.TeamID(""); ; {
+				scan, _, err := query.Read(read, scope,
+					view.ScanBoard{Unlisted: q.Unlisted, After: after, Limit: view.MaxPage})
+				if q.Division != "" {
+					scan.Rows = slices.DeleteFunc(scan.Rows, func(r view.Row) bool {
+						return r.Division != q.Division
+					})
+				}
+				pages = append(pages, scan.Page)
+				after = scan.Next
+				if err != nil || after == "" {
+					return pages, err
+				}
+			}
+		})
+	return slices.Concat(pages...), age, err
+}
+
+// merge combines the partitions' pages for one cursor.
+func merge(pages []view.Page, after *view.Place, limit int) *BoardPage {
+	out := &BoardPage{}
+	before := 0
+	better := 0
+	for _, p := range pages {
+		out.Rows = append(out.Rows, p.Rows...)
+		out.AsOf = max(out.AsOf, p.AsOf)
+		out.Version = max(out.Version, p.Version)
+		before += p.Before
+		better += p.Better
+		out.Divisions = append(out.Divisions, p.Divisions...)
+	}
+	out.Divisions = view.FirstDivisions(out.Divisions)
+	slices.SortFunc(out.Rows, func(a, b view.Row) int { return a.Compare(b.Place) })
+	out.More = len(out.Rows) > limit
+	if out.More {
+		out.Rows = out.Rows[:limit]
+	}
+	for i, row := range out.Rows {
+		switch {
+		case i > 0 && row.Key == out.Rows[i-1].Key:
+			out.Ranks = append(out.Ranks, out.Ranks[i-1])
+		case i == 0 && after != nil && row.Key == after.Key:
+			out.Ranks = append(out.Ranks, better+1)
+		default:
+			out.Ranks = append(out.Ranks, before+i+1)
+		}
+	}
+	return out
+}

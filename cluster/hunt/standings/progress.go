@@ -1,0 +1,149 @@
+package standings
+
+import (
+	"context"
+	"slices"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/geo"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+// Limits of a Progress report. It lists fewer teams than were requested if teams times
+// clues would exceed MaxProgressCells.
+const (
+	MaxProgressTeams = 500
+	MaxProgressCells = 40_000
+)
+
+// scanStep bounds the teams that one query of a scan evaluates.
+const scanStep = 2048
+
+// Progress reports the teams that most need attention, and counts all of them.
+type Progress struct {
+	At     fsm.Time // at which clocks and unlocks were evaluated
+	Totals view.ProgressTotals
+	Teams  []TeamProgress
+	More   bool // teams that match the filter were left out
+}
+
+// TeamProgress is a team's row in a Progress report.
+type TeamProgress struct {
+	view.TeamProgress
+	CheckIn *CheckIn // nil if there is none
+}
+
+// CheckIn is the latest evidence of a team's location: a guess with a position, or the solve
+// of a station, which is a clue with a location or a code.
+type CheckIn struct {
+	At       fsm.Time
+	Clue     fsm.ClueID
+	Position view.Position // of the team's device; not valid for a station
+	Station  *geo.Point    // nil for a position, and for a station without a location
+}
+
+// Progress returns at most limit teams, the longest stuck first. It needs access.Organize.
+//
+// The partitions are read twice: a scan in bounded steps finds the first teams, and only their
+// rows are then built. A team that advances in between keeps its place until the next report.
+func (s *Service) Progress(
+	ctx context.Context, session *access.Session, f view.ProgressFilter, limit int, c engine.Consistency,
+) (*Progress, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, err
+	}
+	if err := session.Load(ctx); err != nil {
+		return nil, err
+	}
+	doc := session.Hunt().Document
+	limit = min(limit, MaxProgressTeams, MaxProgressCells/max(len(doc.Clues), 1))
+	out := &Progress{At: s.meta.Now()}
+	keys, age, err := scanProgress(ctx, s.engine, session.Ref(), f, limit+1, c, out)
+	if err != nil {
+		return nil, err
+	}
+	out.More = len(keys) > limit
+	keys = keys[:min(len(keys), limit)]
+	rows, rowsAge, err := progressRows(ctx, s.engine, session.Ref(), keys, out.At, c)
+	if err != nil {
+		return nil, err
+	}
+	session.Observe(max(age, rowsAge))
+	for _, key := range keys {
+		if row := rows[key.Team]; row != nil { // or it was deleted after the scan
+			out.Teams = append(out.Teams, TeamProgress{*row, lastCheckIn(doc, row)})
+		}
+	}
+	return out, nil
+}
+
+// scanProgress returns the first limit keys of all partitions, and sets p.Totals.
+func scanProgress(
+	ctx context.Context, e engine.Engine, h fsm.HuntRef, f view.ProgressFilter, limit int,
+	c engine.Consistency, p *Progress,
+) (keys []view.ProgressKey, oldest engine.Staleness, err error) {
+	parts, oldest, err := engine.Gather(ctx, e, h.ID,
+		c, func(read engine.ReadFunc) (part view.ProgressScan, _ error) {
+			for {
+				step, _, err := query.Read(read, view.Scope{Hunt: h, Now: p.At},
+					view.ScanProgress{Filter: f, After: part.Next, Teams: scanStep, Limit: limit})
+				part.Keys = view.FirstKeys(append(part.Keys, step.Keys...), limit)
+				part.Next = step.Next
+				part.Totals.Add(step.Totals)
+				if err != nil || part.Next == "" {
+					return part, err
+				}
+			}
+		})
+	for _, part := range parts {
+		keys = append(keys, part.Keys...)
+		p.Totals.Add(part.Totals)
+	}
+	return view.FirstKeys(keys, limit), oldest, err
+}
+
+func progressRows(
+	ctx context.Context, e engine.Engine, h fsm.HuntRef, keys []view.ProgressKey, now fsm.Time, c engine.Consistency,
+) (rows map[fsm.TeamID]*view.TeamProgress, oldest engine.Staleness, err error) {
+	if len(keys) == 0 {
+		return nil, 0, nil
+	}
+	var q view.ListProgress
+	for _, key := range keys {
+		q.Teams = append(q.Teams, key.Team)
+	}
+	lists, oldest, err := query.All(ctx, e, view.Scope{Hunt: h, Now: now}, c, q)
+	rows = map[fsm.TeamID]*view.TeamProgress{}
+	for _, list := range lists {
+		for i := range list {
+			rows[list[i].Team.ID] = &list[i]
+		}
+	}
+	return rows, oldest, err
+}
+
+func lastCheckIn(d *document.Document, row *view.TeamProgress) (last *CheckIn) {
+	if row.Position.Valid {
+		last = &CheckIn{At: row.PositionAt, Clue: row.PositionClue, Position: row.Position}
+	}
+	for _, c := range row.Clues {
+		if !c.Guessed || last != nil && c.DoneAt <= last.At {
+			continue
+		}
+		switch clue := d.Clue(c.ID); {
+		case clue == nil: // the partition has another version
+		case clue.Location != nil:
+			last = &CheckIn{At: c.DoneAt, Clue: c.ID, Station: clue.Location.Point}
+		case slices.ContainsFunc(clue.Answers, isCode):
+			last = &CheckIn{At: c.DoneAt, Clue: c.ID}
+		}
+	}
+	return last
+}
+
+func isCode(a answer.Answer) bool { return a.Kind == answer.Code }

@@ -1,0 +1,95 @@
+package standings
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+// Stats are a hunt's counters, with the current value of each clue that it still has.
+type Stats struct {
+	*view.Stats
+	Values map[fsm.ClueID]int64
+}
+
+// Stats returns the hunt's counters. It needs access.Organize.
+func (s *Service) Stats(ctx context.Context, session *access.Session, c engine.Consistency) (*Stats, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, err
+	}
+	stats, age, err := ReadStats(ctx, s.engine, s.catalog, session.Ref(), c)
+	if err != nil {
+		return nil, err
+	}
+	session.Observe(age)
+	h, err := s.catalog.Load(ctx, session.Ref())
+	if err != nil {
+		return nil, err
+	}
+	values := map[fsm.ClueID]int64{}
+	for _, counts := range stats.Clues {
+		if clue := h.Document.Clue(counts.ID); clue != nil {
+			values[counts.ID] = clue.Value(counts.Ranked)
+		}
+	}
+	return &Stats{stats, values}, nil
+}
+
+// ReadStats sums a hunt's counters over all partitions. Clues are in document order,
+// followed by removed clues in order of id.
+func ReadStats(
+	ctx context.Context, e engine.Engine, hunts *catalog.Catalog, ref fsm.HuntRef, c engine.Consistency,
+) (*view.Stats, engine.Staleness, error) {
+	parts, age, err := query.All(ctx, e, view.Scope{Hunt: ref}, c, view.GetStats{})
+	if err != nil {
+		return nil, 0, err
+	}
+	h, err := hunts.Load(ctx, ref)
+	if err != nil {
+		return nil, 0, err
+	}
+	var total view.Stats
+	clues := map[fsm.ClueID]view.ClueStats{}
+	for _, part := range parts {
+		total.Registered += part.Registered
+		total.Teams += part.Teams
+		for verdict, n := range part.Submissions {
+			total.Submissions[verdict] += n
+		}
+		for _, clue := range part.Clues {
+			clues[clue.ID] = addClue(clues[clue.ID], clue)
+		}
+	}
+	for i := range h.Document.Clues {
+		id := h.Document.Clues[i].ID
+		clue := clues[id]
+		clue.ID = id // the clue may have no submissions
+		total.Clues = append(total.Clues, clue)
+		delete(clues, id)
+	}
+	for _, id := range slices.Sorted(maps.Keys(clues)) {
+		total.Clues = append(total.Clues, clues[id])
+	}
+	return &total, age, nil
+}
+
+// addClue sums two partitions' counters for a clue and keeps the earlier first
+// solve. Ties go to the lower team id.
+func addClue(a, b view.ClueStats) view.ClueStats {
+	b.Solved += a.Solved
+	b.Ranked += a.Ranked
+	b.Attempts += a.Attempts
+	earlier := a.FirstSolve < b.FirstSolve || a.FirstSolve == b.FirstSolve && a.FirstTeam < b.FirstTeam
+	if a.FirstSolve != 0 && (b.FirstSolve == 0 || earlier) {
+		b.FirstSolve = a.FirstSolve
+		b.FirstTeam = a.FirstTeam
+	}
+	return b
+}

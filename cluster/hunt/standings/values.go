@@ -1,0 +1,246 @@
+package standings
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+)
+
+// A team's read waits this long for new counts. Then it uses the last known ones, because a
+// partition without a leader must not stop the teams of the others.
+const (
+	valuesWait = 1500 * time.Millisecond // if scores depend on the counts
+	countsWait = 200 * time.Millisecond  // if they do not, or if the previous wait has failed
+)
+
+// Limits of the cache of the last known values.
+const (
+	maxKnownValues     = 4096
+	maxKnownValueBytes = 32 << 20
+)
+
+// Values holds the solves of a hunt's clues in all partitions, and what they make each clue worth.
+// It is immutable.
+type Values struct {
+	solves    map[fsm.ClueID]view.ClueSolves
+	Valuation *view.Valuation  // nil if each partition can compute its scores alone
+	version   uint64           // of the hunt
+	began     time.Time        // when the reads began
+	age       engine.Staleness // of the reads
+}
+
+// newValues applies a version of the hunt to the solves before a cutoff.
+func newValues(h *catalog.Hunt, cutoff fsm.Time, solves map[fsm.ClueID]view.ClueSolves) *Values {
+	v := &Values{solves: solves, version: h.Version}
+	if !h.Summary.Dynamic && cutoff == 0 {
+		return v
+	}
+	v.Valuation = &view.Valuation{Cutoff: cutoff}
+	for i := range h.Document.Clues {
+		if c := &h.Document.Clues[i]; c.Dynamic() {
+			s := solves[c.ID]
+			value := view.ClueValue{ID: c.ID, Value: c.Value(s.Count)}
+			for j, first := range s.First[:min(len(s.First), len(c.FirstSolves))] {
+				value.Bonuses = append(value.Bonuses, view.Bonus{Team: first.Team, Points: c.FirstSolves[j]})
+			}
+			v.Valuation.Clues = append(v.Valuation.Clues, value)
+		}
+	}
+	return v
+}
+
+// Scope returns the scope of a query whose scores follow v.
+func (v *Values) Scope(h fsm.HuntRef) view.Scope { return view.Scope{Hunt: h, Valuation: v.Valuation} }
+
+// Solves returns the number of ranked solves of a clue by competing teams.
+func (v *Values) Solves(clue fsm.ClueID) int { return v.solves[clue].Count }
+
+// Bonus returns the points that a team has for being among the first to solve a clue.
+func (v *Values) Bonus(c *document.Clue, team fsm.TeamID) int64 {
+	i := slices.IndexFunc(v.solves[c.ID].First, func(f view.FirstSolve) bool { return f.Team == team })
+	if i < 0 || i >= len(c.FirstSolves) {
+		return 0
+	}
+	return c.FirstSolves[i]
+}
+
+func (v *Values) size() int {
+	n := 128
+	for _, s := range v.solves {
+		n += 192 + 96*len(s.First)
+	}
+	return n
+}
+
+// valuesKey identifies cached values. A client can choose none of its fields freely.
+type valuesKey struct {
+	incarnation fsm.Incarnation
+	cutoff      fsm.Time
+	stale       bool
+}
+
+// ValueCache provides the values of hunts. Reads that teams cause share one read of all
+// partitions per hunt and second.
+type ValueCache struct {
+	engine  engine.Engine
+	catalog *catalog.Catalog
+	fetches *cache.Recent[valuesKey, *Values]
+	known   *cache.LRU[valuesKey, knownValues]
+}
+
+type knownValues struct {
+	*Values
+	failed time.Time // when a wait for newer ones last failed; zero if none has
+}
+
+// NewValueCache returns an empty cache. For rejected, see admission.PoolConfig.
+func NewValueCache(e engine.Engine, catalog *catalog.Catalog, rejected func(reason string)) *ValueCache {
+	return &ValueCache{
+		engine: e, catalog: catalog, fetches: cache.NewRecent[valuesKey, *Values](rejected),
+		known: cache.NewLRU[valuesKey](maxKnownValues, maxKnownValueBytes, knownValues.size),
+	}
+}
+
+// read merges the solves of all partitions. It bypasses the cache, and updates it.
+func (c *ValueCache) read(
+	ctx context.Context, h *catalog.Hunt, cutoff fsm.Time, cons engine.Consistency,
+) (*Values, error) {
+	began := time.Now()
+	parts, age, err := query.All(ctx, c.engine, view.Scope{Hunt: h.Ref()}, cons,
+		view.ListSolves{Cutoff: cutoff})
+	if err != nil {
+		return nil, err
+	}
+	solves := map[fsm.ClueID]view.ClueSolves{}
+	for _, part := range slices.Concat(parts...) {
+		s := solves[part.ID]
+		s.Count += part.Count
+		s.First = append(s.First, part.First...)
+		slices.SortFunc(s.First, view.FirstSolve.Compare)
+		s.First = s.First[:min(len(s.First), rules.MaxBonuses)]
+		solves[part.ID] = s
+	}
+	v := newValues(h, cutoff, solves)
+	v.began = began
+	v.age = age
+	c.known.Put(valuesKey{h.Incarnation, cutoff, cons == engine.Stale},
+		knownValues{Values: v}, func(old knownValues) bool {
+			return old.began.After(began)
+		})
+	return v, nil
+}
+
+// valuation returns a valuation from new counts, which it reads only if scores depend on them.
+func (c *ValueCache) valuation(
+	ctx context.Context, h *catalog.Hunt, cutoff fsm.Time, cons engine.Consistency,
+) (*view.Valuation, error) {
+	if !h.Summary.Dynamic {
+		return newValues(h, cutoff, nil).Valuation, nil
+	}
+	v, err := c.read(ctx, h, cutoff, cons)
+	if err != nil {
+		return nil, err
+	}
+	return v.Valuation, nil
+}
+
+// Shared returns values whose read began at most a second before the call, or for a strong read
+// after it. Only a strong read fails: any other falls back to the last known values, or else to
+// those of a hunt without solves.
+func (c *ValueCache) Shared(
+	ctx context.Context, h *catalog.Hunt, cutoff fsm.Time, cons engine.Consistency,
+) (*Values, error) {
+	key := valuesKey{h.Incarnation, cutoff, cons == engine.Stale}
+	fetch := func(ctx context.Context) (*Values, error) {
+		f, _, err := c.fetches.Get(ctx, c.catalog.Holder(h.ID), key, func(ctx context.Context) (*Values, error) {
+			return c.read(ctx, h, cutoff, cons)
+		})
+		if err != nil {
+			return nil, err
+		}
+		return f.Value.under(h, cutoff), nil
+	}
+	if cons == engine.Strong {
+		if err := c.fetches.AwaitExpiry(ctx, key); err != nil {
+			return nil, err
+		}
+		return fetch(ctx)
+	}
+	last, ok := c.known.Get(key)
+	if !ok {
+		last.Values = newValues(h, cutoff, nil)
+	}
+	if time.Since(last.began) < cache.MaxAge || time.Since(last.failed) < cache.MaxAge {
+		return last.under(h, cutoff), nil
+	}
+	wait := countsWait
+	if h.Summary.Dynamic && time.Since(last.failed) > cache.FetchTimeout {
+		wait = valuesWait
+	}
+	short, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	if v, err := fetch(short); err == nil {
+		return v, nil
+	}
+	if ctx.Err() == nil {
+		c.known.Put(key, knownValues{last.Values, time.Now()}, func(old knownValues) bool {
+			return old.began.After(last.began)
+		})
+	}
+	return last.under(h, cutoff), nil
+}
+
+// under returns the values of the same solves under another version of the hunt.
+func (v *Values) under(h *catalog.Hunt, cutoff fsm.Time) *Values {
+	if v.version == h.Version {
+		return v
+	}
+	edited := newValues(h, cutoff, v.solves)
+	edited.began = v.began
+	edited.age = v.age
+	return edited
+}
+
+// WithCounts returns the values that the caller may see, with each clue's number of solves.
+func (c *ValueCache) WithCounts(
+	ctx context.Context, session *access.Session, cons engine.Consistency,
+) (*Values, error) {
+	if err := session.Load(ctx); err != nil {
+		return nil, err
+	}
+	cutoff := session.Visibility().Cutoff
+	if cons == engine.Strong && session.Organizes() {
+		return c.read(ctx, session.Hunt(), cutoff, cons)
+	}
+	return c.Shared(ctx, session.Hunt(), cutoff, cons)
+}
+
+// ForScores is like WithCounts, but counts the solves only if scores depend on them.
+func (c *ValueCache) ForScores(ctx context.Context, session *access.Session, cons engine.Consistency) (*Values, error) {
+	if err := session.Load(ctx); err != nil {
+		return nil, err
+	}
+	if !session.Hunt().Summary.Dynamic {
+		return newValues(session.Hunt(), session.Visibility().Cutoff, nil), nil
+	}
+	return c.WithCounts(ctx, session, cons)
+}
+
+// Scope returns the scope of a query whose scores follow the values that the caller may see.
+func (c *ValueCache) Scope(ctx context.Context, session *access.Session, cons engine.Consistency) (view.Scope, error) {
+	v, err := c.ForScores(ctx, session, cons)
+	if err != nil {
+		return view.Scope{}, err
+	}
+	return v.Scope(session.Ref()), nil
+}

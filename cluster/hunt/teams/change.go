@@ -1,0 +1,230 @@
+package teams
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/input"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+// Patch changes the fields of the request's team that are set in patch. The
+// session supplies the hunt and team. It needs access.Organize.
+func (s *Service) Patch(ctx context.Context, session *access.Session, patch game.PatchTeam) (*view.Team, error) {
+	if err := session.RequireTeam(access.Organize); err != nil {
+		return nil, err
+	}
+	if err := cleanPatch(&patch); err != nil {
+		return nil, err
+	}
+	patch.Envelope = session.Envelope("", "team.update", describePatch(&patch))
+	t, _, err := Propose(ctx, s.engine, admission.Operator, &patch)
+	if err == nil {
+		s.updateScore(ctx, session, t)
+	}
+	return t, err
+}
+
+func cleanPatch(p *game.PatchTeam) error {
+	if p.Name != nil {
+		if err := input.CleanName("name", p.Name); err != nil {
+			return err
+		}
+	}
+	if p.Division != nil {
+		if err := input.CleanDivision(p.Division); err != nil {
+			return err
+		}
+	}
+	if p.Meta != nil {
+		if err := compactMeta(p.Meta); err != nil {
+			return err
+		}
+	}
+	return input.CheckReason(p.Reason)
+}
+
+// compactMeta validates a team's metadata and replaces it with its stored form.
+func compactMeta(meta *string) error {
+	var b bytes.Buffer
+	if err := json.Compact(&b, []byte(*meta)); err != nil || b.Len() == 0 || b.Bytes()[0] != '{' {
+		return input.Invalid("meta", "must be a JSON object")
+	}
+	if b.Len() > rules.MaxMeta {
+		return input.Invalid("meta", fmt.Sprintf("has %d bytes; at most %d are allowed", b.Len(), rules.MaxMeta))
+	}
+	*meta = b.String()
+	return nil
+}
+
+func describePatch(p *game.PatchTeam) string {
+	var kind, status string
+	if p.Kind != nil {
+		kind = "kind " + p.Kind.Name()
+	}
+	if p.Status != nil {
+		status = "status " + p.Status.Name()
+	}
+	return audit.Details(status, kind, audit.Flag(p.Name != nil, "name"), audit.Flag(p.Division != nil, "division"),
+		audit.Flag(p.Meta != nil, "meta"),
+		audit.Flag(p.StartsAt != nil, "starts_at"), audit.Flag(p.TimeLimit != nil, "time_limit"))
+}
+
+// RotateToken revokes the team's tokens and join code, and returns new ones. A retry
+// with the same idempotency key returns the same token. It needs access.Organize.
+func (s *Service) RotateToken(ctx context.Context, session *access.Session, key string) (*TeamWithToken, error) {
+	if err := session.RequireTeam(access.Organize); err != nil {
+		return nil, err
+	}
+	cmd := &game.RotateToken{
+		Envelope: session.Envelope(key, "team.rotate_token", ""), MinGeneration: s.access.MinGeneration(),
+	}
+	code, err := NewJoinCode(ctx, s.engine, "rotate", cmd.Envelope)
+	if err != nil {
+		return nil, err
+	}
+	cmd.JoinCode = code
+	t, _, err := Propose(ctx, s.engine, admission.Operator, cmd)
+	if err != nil {
+		return nil, err
+	}
+	s.updateScore(ctx, session, t)
+	return s.withToken(ctx, session.Ref(), t, false)
+}
+
+// updateScore applies dynamic values to the score in a command's result. The command has taken
+// effect, so if that fails the score remains provisional.
+func (s *Service) updateScore(ctx context.Context, session *access.Session, t *view.Team) {
+	if t.Solves == 0 || session.Load(ctx) != nil || !session.Hunt().Summary.Dynamic {
+		return
+	}
+	scope, err := s.values.Scope(ctx, session, engine.Default)
+	if err != nil {
+		return
+	}
+	if current, _, err := Read(ctx, s.engine, scope, t.ID, engine.Default); err == nil {
+		t.Score = current.Score
+		t.LatePoints = current.LatePoints
+	}
+}
+
+// Propose commits a command whose result is its team.
+func Propose(
+	ctx context.Context, e engine.Engine, class admission.Class, cmd game.Command,
+) (team *view.Team, replayed bool, err error) {
+	team, replayed, err = command.Propose[view.Team](ctx, e, class, cmd)
+	decryptJoinCode(e, team)
+	return team, replayed, err
+}
+
+// Adjust applies an organizer's correction to the request's team, once per
+// idempotency key. The session supplies the envelope. It needs access.Organize.
+func (s *Service) Adjust(
+	ctx context.Context, session *access.Session, key string, cmd game.Adjust,
+) (*view.Adjustment, error) {
+	if err := session.RequireTeam(access.Organize); err != nil {
+		return nil, err
+	}
+	if cmd.Reason == "" {
+		return nil, input.Invalid("reason", "must not be empty: the team sees it in its timeline")
+	}
+	if err := input.CheckReason(cmd.Reason); err != nil {
+		return nil, err
+	}
+	if cmd.Clue != "" {
+		if err := input.CheckClue(cmd.Clue); err != nil {
+			return nil, err
+		}
+	}
+	cmd.Envelope = session.Envelope(key, "team.adjust", describeAdjustment(&cmd))
+	result, _, err := command.Propose[view.Adjustment](ctx, s.engine, admission.Operator, &cmd)
+	return result, err
+}
+
+func describeAdjustment(a *game.Adjust) string {
+	change := a.Kind.String()
+	switch {
+	case a.Kind == view.AdjustTime:
+		change += " " + time.Duration(a.Value).String()
+	case a.Value != 0:
+		change += fmt.Sprintf(" %+d", a.Value)
+	}
+	return audit.Details(change, audit.Labeled("clue", a.Clue))
+}
+
+// Undo reverses an adjustment of the request's team. Repeating it has no effect.
+// The reason is optional. It needs access.Organize.
+func (s *Service) Undo(
+	ctx context.Context, session *access.Session, key string, id uint32, reason string,
+) (*view.Adjustment, error) {
+	if err := session.RequireTeam(access.Organize); err != nil {
+		return nil, err
+	}
+	if err := input.CheckReason(reason); err != nil {
+		return nil, err
+	}
+	result, _, err := command.Propose[view.Adjustment](ctx, s.engine, admission.Operator, &game.Undo{
+		Envelope: session.Envelope(key, "team.undo", fmt.Sprint("adjustment ", id)), ID: id, Reason: reason,
+	})
+	return result, err
+}
+
+// Delete deletes the team with its events and photos. A retry with the same key succeeds, and does
+// not delete a later team with that id. It needs access.Organize.
+func (s *Service) Delete(ctx context.Context, session *access.Session, key string) error {
+	return s.discard(ctx, session, &game.DeleteTeam{Envelope: session.Envelope(key, "team.delete", "")})
+}
+
+// Reset deletes the team's play and photos, once per key, and returns the team. It needs access.Organize.
+func (s *Service) Reset(ctx context.Context, session *access.Session, key string) (*view.Team, error) {
+	if err := s.discard(ctx, session, &game.ResetTeam{Envelope: session.Envelope(key, "team.reset", "")}); err != nil {
+		return nil, err
+	}
+	t, _, err := s.Get(ctx, session, engine.Default)
+	return t, err
+}
+
+func (s *Service) discard(ctx context.Context, session *access.Session, cmd game.Command) error {
+	if err := session.RequireTeam(access.Organize); err != nil {
+		return err
+	}
+	result, _, err := command.Propose[view.Rewritten](ctx, s.engine, admission.Operator, cmd)
+	if fsm.KindOf(err) == fsm.Conflict { // ErrRetired: this very request was applied earlier
+		return nil
+	} else if err != nil {
+		return err
+	}
+	s.Purge(ctx, session.Ref(), result.Files)
+	return nil
+}
+
+// purgeTimeout bounds the deletion of the files of one team, or of one step of an erasure.
+const purgeTimeout = 15 * time.Second
+
+// Purge deletes the content of removed photos, and reports whether all copies are gone. It outlasts
+// the request, because a retry does not learn of these files.
+func (s *Service) Purge(ctx context.Context, h fsm.HuntRef, removed []partition.Blob) bool {
+	if len(removed) == 0 {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), purgeTimeout)
+	defer cancel()
+	err := s.engine.Blobs().Purge(ctx, h, removed)
+	if err != nil {
+		s.log.Warn("cannot delete all copies of removed photos now; they will be collected", "hunt", h.ID,
+			"photos", len(removed), "err", err)
+	}
+	return err == nil
+}

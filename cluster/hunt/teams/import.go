@@ -1,0 +1,108 @@
+package teams
+
+import (
+	"cmp"
+	"context"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/command"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+)
+
+const (
+	// maxImportReads bounds the concurrent reads of one import.
+	maxImportReads = 256
+	// An admin's import compares the budget with the number of teams after each budgetCheckTeams.
+	budgetCheckTeams = 500
+)
+
+// Import is an organizer's bulk load of teams. Its requests wait for admission instead of being
+// rejected. Only PrepareTeam is safe for concurrent use.
+type Import struct {
+	service   *Service
+	session   *access.Session
+	unchecked int // teams since the budget was last compared
+}
+
+// Import starts an import of teams. It needs access.Organize.
+func (s *Service) Import(session *access.Session) (*Import, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, err
+	}
+	return &Import{service: s, session: session}, nil
+}
+
+// ImportedTeam is one line of an import of teams.
+type ImportedTeam struct {
+	cmd *game.CreateTeam
+
+	// CreateTeams sets one of these.
+	Result *TeamWithToken
+	Err    error
+}
+
+// ID returns the team's id, which may have been generated.
+func (t *ImportedTeam) ID() fsm.TeamID { return t.cmd.Team }
+
+// PrepareTeam validates a team. Its idempotency key is derived from its id, so
+// that a later import finds it again; key identifies this import of it.
+func (im *Import) PrepareTeam(ctx context.Context, t NewTeam, key string) (*ImportedTeam, error) {
+	if err := t.clean(); err != nil {
+		return nil, err
+	}
+	cmd, err := im.service.createCommand(ctx, im.session.Ref(), byImport, cmp.Or(string(t.ID), key), key, t)
+	return &ImportedTeam{cmd: cmd}, err
+}
+
+// CreateTeams creates prepared teams, which must have different ids. If an earlier import created
+// one, the result is its current state and token: the original token may have been revoked.
+func (im *Import) CreateTeams(ctx context.Context, teams []*ImportedTeam) {
+	act := im.session.BulkAct("import.teams", "")
+	cmds := make([]*partition.Command, len(teams))
+	for i, t := range teams {
+		t.cmd.Act = act
+		cmds[i] = command.Encode(admission.Bulk, t.cmd)
+	}
+	var reads errgroup.Group
+	reads.SetLimit(maxImportReads)
+	for i, res := range im.service.engine.ProposeAll(ctx, cmds) {
+		t := teams[i]
+		created, err := command.Result[view.Team](&res)
+		switch {
+		case err != nil:
+			t.Err = err
+		case res.Replayed:
+			reads.Go(func() error {
+				t.Result, t.Err = im.existingTeam(ctx, t.ID())
+				return nil
+			})
+		default:
+			decryptJoinCode(im.service.engine, created)
+			t.Result, t.Err = im.service.withToken(ctx, im.session.Ref(), created, true)
+		}
+	}
+	_ = reads.Wait() // the errors are in the teams
+	im.unchecked += len(teams)
+	if im.unchecked < budgetCheckTeams {
+		return
+	}
+	im.unchecked = 0
+	if err := im.service.hunts.FitBudget(ctx, im.session); err != nil {
+		im.service.log.Warn("failed to adapt a hunt's budget to its teams", "hunt", im.session.Ref().ID, "err", err)
+	}
+}
+
+func (im *Import) existingTeam(ctx context.Context, id fsm.TeamID) (*TeamWithToken, error) {
+	t, _, err := Read(ctx, im.service.engine, im.session.Scope(), id, engine.Default)
+	if err != nil {
+		return nil, err
+	}
+	return im.service.withToken(ctx, im.session.Ref(), t, false)
+}

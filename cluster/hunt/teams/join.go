@@ -1,0 +1,151 @@
+package teams
+
+import (
+	"context"
+	"encoding/binary"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/joincode"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+// errJoinCode is the error for a wrong code and for a missing hunt alike.
+var errJoinCode = fsm.Errorf(fsm.NotFound,
+	"no team of this hunt has this join code; check the code and the link, or ask the organizers")
+
+// NewJoinCode returns the code that a command issues, encrypted. The secret bits are
+// a keyed hash of the command's identity, so clients cannot predict them.
+func NewJoinCode(
+	ctx context.Context, e engine.Engine, purpose string, cmd partition.Envelope,
+) (joincode.Sealed, error) {
+	var w wire.Writer
+	w.String("join code")
+	w.String(purpose)
+	w.Uvarint(uint64(cmd.Incarnation))
+	w.String(string(cmd.Team))
+	w.String(cmd.Key)
+	sum, err := e.Keyring().KeyedHash(ctx, w.B)
+	if err != nil {
+		return "", err
+	}
+	return encryptJoinCode(e, joincode.New(cmd.Hunt, cmd.Team, binary.BigEndian.Uint64(sum))), nil
+}
+
+const joinCodePurpose = "join code"
+
+// encryptJoinCode returns the form in which partitions store a code.
+func encryptJoinCode(e engine.Engine, code joincode.Code) joincode.Sealed {
+	return joincode.Sealed(e.Keyring().Cipher().Seal(joinCodePurpose, binary.BigEndian.AppendUint64(nil, uint64(code))))
+}
+
+// decryptJoinCode must be applied to every team that a partition returns. A code that cannot be
+// decrypted admits no player either, so the team is shown without one.
+func decryptJoinCode(e engine.Engine, t *view.Team) {
+	if t == nil {
+		return
+	}
+	if code, err := e.Keyring().Cipher().Open(joinCodePurpose, []byte(t.SealedCode)); err == nil {
+		t.JoinCode = joincode.Code(binary.BigEndian.Uint64(code))
+	}
+}
+
+// ParseJoinCode reads a code as a player typed it. The error is Invalid.
+func ParseJoinCode(text string) (joincode.Code, error) {
+	code, ok := joincode.Parse(text)
+	if !ok {
+		return 0, input.Invalid("code", "must be a team's join code: 12 letters and digits, such as 7KQ2-M9XD-40TB")
+	}
+	return code, nil
+}
+
+// Join returns the team that has a join code, with a token that names the player.
+// It needs access.Open; the adapter must
+// limit the rate of calls that fail with NotFound.
+//
+// A missing hunt causes the same reads and the same error as a wrong code, so
+// neither the response nor its latency reveals a private hunt.
+func (s *Service) Join(
+	ctx context.Context, session *access.Session, code joincode.Code, player string,
+) (*TeamWithToken, error) {
+	if err := input.CleanPlayer(&player); err != nil {
+		return nil, err
+	}
+	if !fsm.ValidID(string(session.Ref().ID)) {
+		return nil, errJoinCode
+	}
+	if err := session.Refresh(ctx); err != nil && fsm.KindOf(err) != fsm.NotFound {
+		return nil, err
+	}
+	session.SkipRecheck() // it would read again only for a hunt that exists
+	id, err := ByJoinCode(ctx, s.engine, session.Ref(), code)
+	if fsm.KindOf(err) == fsm.NotFound || err == nil && session.Hunt() == nil {
+		return nil, errJoinCode
+	} else if err != nil {
+		return nil, err
+	}
+	if codesLapsed(session.Hunt(), s.meta.Now()) {
+		return nil, fsm.Errorf(fsm.HuntOver,
+			"the hunt ended long ago, and its join codes no longer work; ask the organizers")
+	}
+	joined := session.AsPlayer(id, player)
+	t, _, err := s.Get(ctx, joined, engine.Default)
+	if err != nil {
+		return nil, err
+	}
+	if t.JoinCode != code { // it was replaced between the two reads
+		return nil, errJoinCode
+	}
+	who := joined.Who()
+	who.Generation = t.Generation
+	token, err := s.access.SignToken(ctx, who)
+	return &TeamWithToken{Team: t, Token: token}, err
+}
+
+// ReplaceJoinCode gives the team a new join code, once per idempotency key. Players
+// who have joined stay signed in. It needs access.Organize.
+func (s *Service) ReplaceJoinCode(ctx context.Context, session *access.Session, key string) (t *view.Team, err error) {
+	if err := session.RequireTeam(access.Organize); err != nil {
+		return nil, err
+	}
+	cmd := &game.ReplaceJoinCode{Envelope: session.Envelope(key, "team.replace_join_code", "")}
+	if cmd.JoinCode, err = NewJoinCode(ctx, s.engine, "replace", cmd.Envelope); err != nil {
+		return nil, err
+	}
+	t, _, err = Propose(ctx, s.engine, admission.Operator, cmd)
+	return t, err
+}
+
+// ByJoinCode returns the id of the team that has a code, or NotFound. It reads one partition.
+func ByJoinCode(ctx context.Context, e engine.Engine, h fsm.HuntRef, code joincode.Code) (fsm.TeamID, error) {
+	id, _, err := query.Read(query.Owner(ctx, e, engine.Key{Hunt: h.ID, Slot: new(code.Slot())}, engine.Default),
+		view.Scope{Hunt: h}, view.FindJoinCode{Slot: code.Slot(), Code: encryptJoinCode(e, code)})
+	return id, err
+}
+
+// codesLapsed reports whether a hunt without a retention period has been over for so long that its
+// join codes are rejected. Otherwise a discarded team card would open the team's photos forever.
+func codesLapsed(h *catalog.Hunt, now fsm.Time) bool {
+	doc := h.Document
+	if doc.Privacy.Retain.Period != 0 {
+		return false
+	}
+	over := h.Transitioned
+	if state, _ := document.ParseState(h.State); state != rules.Closed {
+		if state == rules.Draft || doc.EndsAt == 0 || doc.UnrankedAfterEnd {
+			return false
+		}
+		over = max(over, doc.EndsAt)
+	}
+	return now.Std().Sub(over.Std()) > document.SuggestedRetain
+}

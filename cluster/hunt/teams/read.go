@@ -1,0 +1,276 @@
+package teams
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/delay"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/query"
+	"cairn/cluster/hunt/standings"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+)
+
+// A partition installs a new version a few milliseconds after the catalog has it.
+// In between, a clue that the new version locks would be shown with its new text,
+// so a read of a team retries with exponential backoff before it accepts the old state.
+const (
+	installBackoff = 20 * time.Millisecond
+	installRetries = 6
+)
+
+// Get returns the request's team as the caller may see it: without clues if the
+// hunt has not begun for it or it is disqualified, and with Meta and Route for
+// organizers only. A cooldown that has ended is omitted. It also returns the values under
+// which the score was read. It needs access.Team.
+func (s *Service) Get(
+	ctx context.Context, session *access.Session, c engine.Consistency,
+) (*view.Team, *standings.Values, error) {
+	if err := session.RequireTeam(access.Team); err != nil {
+		return nil, nil, err
+	}
+	t, values, err := s.readInstalled(ctx, session, c)
+	if err != nil {
+		return nil, nil, err
+	}
+	t = s.applyDueChanges(ctx, session, t, values)
+	if t.Version > session.Version() && c != engine.Stale { // this node's catalog lags behind the partition
+		h, err := s.catalog.Fresh(ctx, session.Ref().ID)
+		if err != nil {
+			return nil, nil, err
+		}
+		if h.Ref() != session.Ref() {
+			return nil, nil, session.NoTeam()
+		}
+		session.SetHunt(h)
+		if h.Summary.Dynamic || session.Visibility().Cutoff != 0 || values.Valuation != nil {
+			// The valuation may have changed.
+			if t, values, err = s.readInstalled(ctx, session, c); err != nil {
+				return nil, nil, err
+			}
+		}
+	}
+	redact(session, t, s.meta.Now())
+	return t, values, nil
+}
+
+// redact removes what the caller may not see of a team. All other fields pass.
+func redact(session *access.Session, t *view.Team, now fsm.Time) {
+	if !begun(session.Hunt(), t, now) || Barred(session, t) {
+		t.Clues = nil
+		if state, _ := document.ParseState(session.Hunt().State); state != rules.Open || Barred(session, t) {
+			t.NextChange = 0
+		}
+	}
+	for i := range t.Clues {
+		if t.Clues[i].NextAttemptAt <= now {
+			t.Clues[i].NextAttemptAt = 0
+		}
+	}
+	if !session.Organizes() {
+		t.Meta = ""
+		t.Route = nil
+	}
+}
+
+// readInstalled reads the team, preferably under the session's version of the hunt or a later one.
+func (s *Service) readInstalled(
+	ctx context.Context, session *access.Session, c engine.Consistency,
+) (*view.Team, *standings.Values, error) {
+	values, err := s.values.ForScores(ctx, session, c)
+	if err != nil {
+		return nil, nil, err
+	}
+	scope := values.Scope(session.Ref())
+	t, age, err := Read(ctx, s.engine, scope, session.Team(), c)
+	if err != nil {
+		return nil, nil, err
+	}
+	session.Observe(age)
+	for n := 0; n < installRetries && c != engine.Stale && t.Version < session.Version(); n++ {
+		if !delay.Sleep(ctx, installBackoff<<n) {
+			break
+		}
+		if newer, _, err := Read(ctx, s.engine, scope, session.Team(), c); err == nil {
+			t = newer
+		}
+	}
+	return t, values, nil
+}
+
+// tickTimeout bounds the time that a read waits for a partition's log time to advance.
+const tickTimeout = time.Second
+
+// applyDueChanges returns t, or a later state of the team if a timed change is due.
+//
+// A partition evaluates unlocks at its log time, which stands still without writes.
+// Evaluating them at this node's time instead could show a clue that the next submission
+// finds locked, because the leader's clock may be behind. So the log time is advanced and
+// the team is read again. If that fails, t is still valid, and its NextChange, which has
+// passed, makes the client ask again.
+func (s *Service) applyDueChanges(
+	ctx context.Context, session *access.Session, t *view.Team, values *standings.Values,
+) *view.Team {
+	if t.NextChange == 0 || t.NextChange > s.meta.Now() {
+		return t
+	}
+	ctx, cancel := context.WithTimeout(ctx, tickTimeout)
+	defer cancel()
+	if _, _, err := command.Propose[game.Tick](ctx, s.engine, admission.Player,
+		&game.Tick{Envelope: session.Envelope("", "", "")}); err != nil {
+		return t
+	}
+	// The tick has reached a quorum, so a linearizable read costs a stale reader no availability.
+	if later, _, err := Read(ctx, s.engine, values.Scope(session.Ref()), session.Team(), engine.Default); err == nil {
+		return later
+	}
+	return t
+}
+
+// Barred reports whether the caller is the team itself, and it is disqualified.
+func Barred(session *access.Session, t *view.Team) bool {
+	return t.Status == view.Disqualified && !session.Organizes()
+}
+
+// begun reports whether clues may be shown to a team. Test teams play before the
+// hunt's start, but not in a draft.
+func begun(h *catalog.Hunt, t *view.Team, now fsm.Time) bool {
+	switch {
+	case t.StartsAt == 0 && h.Document.Clock.TeamStart:
+		return false
+	case now < t.StartsAt: // the team may just have started, at a leader whose clock is ahead
+		return t.Clock.State == view.ClockRunning
+	}
+	state, _ := document.ParseState(h.State)
+	if t.Kind == view.Test {
+		return state != rules.Draft
+	}
+	played := slices.ContainsFunc(t.Clues, func(c view.Clue) bool { return c.Attempts > 0 || c.SolvedAt != 0 })
+	return catalog.Started(&h.Hunt, cmp.Or(t.StartsAt, h.Document.StartsAt), now, played)
+}
+
+// RequireBegun returns HuntNotOpen if the hunt's clues are still hidden from the
+// team. The partition alone would give away the hints of a hunt that was closed
+// before it began, because hints are free once a hunt is closed.
+func (s *Service) RequireBegun(ctx context.Context, session *access.Session) error {
+	if err := session.Load(ctx); err != nil {
+		return err
+	}
+	if catalog.Started(&session.Hunt().Hunt, session.Hunt().Document.StartsAt, s.meta.Now(), false) {
+		return nil
+	}
+	t, _, err := s.Get(ctx, session, engine.Default)
+	if err == nil && !begun(session.Hunt(), t, s.meta.Now()) {
+		return fsm.Errorf(fsm.HuntNotOpen, "the hunt has not started")
+	}
+	return err
+}
+
+// Find returns a team other than the request's. It needs access.Organize.
+func (s *Service) Find(ctx context.Context, session *access.Session, id fsm.TeamID) (*view.Team, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, err
+	}
+	if !fsm.ValidID(string(id)) {
+		return nil, fsm.Errorf(fsm.NotFound, "%.64q is not the id of a team", id)
+	}
+	t, _, err := Read(ctx, s.engine, session.Scope(), id, engine.Default)
+	return t, err
+}
+
+// Read returns a team with its clues.
+func Read(
+	ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency,
+) (*view.Team, engine.Staleness, error) {
+	scope.Now = e.Metadata().Now()
+	t, age, err := query.Team(ctx, e, scope, team, c, view.GetTeam{Team: team})
+	if err != nil {
+		return nil, 0, err
+	}
+	decryptJoinCode(e, t)
+	return t, age, nil
+}
+
+// MaxSearch is the length of the longest text that List searches for, in bytes.
+const MaxSearch = 256
+
+// List returns a page of the teams; see ReadAll. It needs access.Organize.
+func (s *Service) List(
+	ctx context.Context, session *access.Session, text string, after fsm.TeamID, limit int, c engine.Consistency,
+) ([]view.Team, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, err
+	}
+	if len(text) > MaxSearch {
+		return nil, fsm.Errorf(fsm.Invalid, "search: must be at most %d bytes", MaxSearch)
+	}
+	scope, err := s.values.Scope(ctx, session, c)
+	if err != nil {
+		return nil, err
+	}
+	teams, age, err := ReadAll(ctx, s.engine, scope, text, after, limit, c)
+	session.Observe(age)
+	return teams, err
+}
+
+// ReadAll returns up to limit teams with ids greater than after, in order of id. A team's id, name or
+// division must contain search, ignoring case.
+func ReadAll(
+	ctx context.Context, e engine.Engine, scope view.Scope, search string, after fsm.TeamID, limit int,
+	c engine.Consistency,
+) ([]view.Team, engine.Staleness, error) {
+	return query.Paginate(limit, func(last *view.Team, limit int) ([]view.Team, engine.Staleness, error) {
+		if last != nil {
+			after = last.ID
+		}
+		lists, age, err := query.All(ctx, e, scope, c,
+			view.ListTeams{Search: search, After: after, Limit: limit})
+		teams := slices.Concat(lists...)
+		slices.SortFunc(teams, func(a, b view.Team) int { return cmp.Compare(a.ID, b.ID) })
+		teams = teams[:min(limit, len(teams))]
+		for i := range teams {
+			decryptJoinCode(e, &teams[i])
+		}
+		return teams, age, err
+	})
+}
+
+// Timeline returns a page of the team's events; see ReadTimeline. It needs access.Team.
+func (s *Service) Timeline(
+	ctx context.Context, session *access.Session, after uint32, limit int, c engine.Consistency,
+) ([]view.Entry, error) {
+	if err := session.RequireTeam(access.Team); err != nil {
+		return nil, err
+	}
+	scope, err := s.values.Scope(ctx, session, c)
+	if err != nil {
+		return nil, err
+	}
+	entries, age, err := ReadTimeline(ctx, s.engine, scope, session.Team(), after, limit, c)
+	session.Observe(age)
+	return entries, err
+}
+
+// ReadTimeline returns up to limit of a team's events with sequence numbers greater
+// than after, oldest first. It returns fewer only at the end.
+func ReadTimeline(
+	ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, after uint32, limit int,
+	c engine.Consistency,
+) ([]view.Entry, engine.Staleness, error) {
+	return query.Paginate(limit, func(last *view.Entry, limit int) ([]view.Entry, engine.Staleness, error) {
+		if last != nil {
+			after = last.Seq
+		}
+		return query.Team(ctx, e, scope, team, c, view.ListTimeline{Team: team, After: after, Limit: limit})
+	})
+}

@@ -1,0 +1,343 @@
+package teams
+
+import (
+	"context"
+	"encoding/base32"
+	"fmt"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/standings"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
+	"cairn/fsm/wire"
+)
+
+const (
+	// minRegistrationKey is the length of the shortest idempotency key that a
+	// self-registration may use (128 bits in base64). A replay returns the team's
+	// token, so the key must not be guessable.
+	minRegistrationKey = 22
+	// tokenReplayWindow is how long after a self-registration its replay returns
+	// the token and the join code. Keys end up in the logs of proxies and clients.
+	tokenReplayWindow = 10 * time.Minute
+	// An address may send maxWrongCodes in wrongCodeWindow for a registration code that an organizer
+	// chose. Four digits then take 100 days on average through one node.
+	maxWrongCodes   = 50
+	wrongCodeWindow = 24 * time.Hour
+	// teamCountTimeout bounds the linearizable read of a hunt's team count.
+	teamCountTimeout = time.Second
+)
+
+// The creator of a team. It is hashed into the stored idempotency key, so that a
+// player who guesses an organizer's key gets a conflict, not the team's token.
+const (
+	byPlayer    = "player"
+	byOrganizer = "organizer"
+	byImport    = "import"
+)
+
+var errRegistrationCode = fsm.Errorf(fsm.Forbidden, "registration_code is missing or wrong; ask the organizers for it")
+
+// NewTeam describes a team to create.
+type NewTeam struct {
+	ID       fsm.TeamID // generated if empty
+	Name     string
+	Kind     view.TeamKind
+	Division string // optional
+
+	// StartsAt and TimeLimit override the hunt's clock unless they are zero.
+	StartsAt  fsm.Time
+	TimeLimit time.Duration
+	Position  uint32 // optional; see game.CreateTeam
+}
+
+// Registration is a request to create a team.
+type Registration struct {
+	NewTeam
+	Code string // the hunt's registration code, if it has one
+	Key  string // idempotency key
+	// Address identifies the client for the limit of wrong codes.
+	Address string
+	// Replayable is true if the client chose the key, so the request may be a retry.
+	Replayable bool
+	// Charge counts a self-registration against the client's rate limit. The
+	// charge is refunded if no team is created.
+	Charge func() (refund func(), err error)
+}
+
+// TeamWithToken is a team and its token.
+type TeamWithToken struct {
+	*view.Team
+	Token string
+	New   bool // this call created the team
+}
+
+// Register creates a team, or returns the one that an earlier call with the same
+// key created. Callers other than organizers are subject to the hunt's
+// registration settings. It needs access.Register.
+func (s *Service) Register(ctx context.Context, session *access.Session, r Registration) (*TeamWithToken, error) {
+	// A player needs the current settings. The hunt is loaded after validation, so
+	// that a validation error does not reveal a private hunt.
+	by := byPlayer
+	load := session.Refresh
+	switch {
+	case session.Organizes():
+		by = byOrganizer
+		load = session.Load
+	case len(r.Key) < minRegistrationKey:
+		return nil, input.Invalid("Idempotency-Key",
+			"must have at least 22 random characters, because a replay returns the team's token; "+
+				"use a UUID, or leave it out")
+	case r.ID != "": // it selects the partition
+		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can choose a team's id; leave it out")
+	case r.Position != 0:
+		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's position")
+	case r.Kind != view.Normal:
+		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can register a test team")
+	case r.StartsAt != 0 || r.TimeLimit != 0:
+		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's starts_at or time_limit")
+	}
+	if err := r.clean(); err != nil {
+		return nil, err
+	}
+	if err := load(ctx); err != nil {
+		return nil, err
+	}
+	cmd, err := s.createCommand(ctx, session.Ref(), by, r.Key, r.Key, r.NewTeam)
+	if err != nil {
+		return nil, err
+	}
+	if by == byOrganizer {
+		cmd.Act = new(session.Act().Describe("team.create", "team/"+string(cmd.Team), ""))
+		return s.createTeam(ctx, session.Ref(), cmd)
+	}
+	return (&selfRegistration{service: s, session: session, in: r, cmd: cmd}).run(ctx)
+}
+
+func (t *NewTeam) clean() error {
+	if err := input.CleanName("name", &t.Name); err != nil {
+		return err
+	}
+	if err := input.CleanDivision(&t.Division); err != nil {
+		return err
+	}
+	if t.ID != "" && !fsm.ValidID(string(t.ID)) {
+		return input.Invalid("id", "must be 1 to 64 of a-z, 0-9, '.', '_' and '-', and begin with a letter or digit")
+	}
+	return nil
+}
+
+// Lengths of digests, in characters of 5 bits.
+const (
+	keyDigestLength = 25
+	idDigestLength  = 16
+)
+
+// createCommand returns the command for a validated team. A missing id is derived
+// from the creator, key and name, so that a retry reaches the same partition and
+// team. The hashes are keyed, because ids are public and must not allow offline
+// guessing of the key. request identifies the request if the key does not; a team that
+// is deleted and imported again thus gets another join code.
+func (s *Service) createCommand(
+	ctx context.Context, h fsm.HuntRef, by, key, request string, t NewTeam,
+) (*game.CreateTeam, error) {
+	stored, err := s.digest(ctx, keyDigestLength, "key", by, key)
+	if err != nil {
+		return nil, err
+	}
+	if t.ID == "" {
+		id, err := s.digest(ctx, idDigestLength, "id", by, strconv.FormatUint(uint64(h.Incarnation), 10), key, t.Name)
+		if err != nil {
+			return nil, err
+		}
+		t.ID = fsm.TeamID("t-" + id)
+	}
+	cmd := &game.CreateTeam{
+		Envelope: partition.Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: t.ID, Key: stored},
+		Public:   by == byPlayer, Name: t.Name, Kind: t.Kind, Division: t.Division, Position: t.Position,
+		StartsAt: t.StartsAt, TimeLimit: t.TimeLimit, MinGeneration: s.access.MinGeneration(),
+	}
+	cmd.JoinCode, err = NewJoinCode(ctx, s.engine, "create "+request, cmd.Envelope)
+	return cmd, err
+}
+
+var digestEncoding = base32.NewEncoding("0123456789abcdefghjkmnpqrstvwxyz").WithPadding(base32.NoPadding)
+
+// digest returns n characters, at most 25, of a keyed hash of parts.
+func (s *Service) digest(ctx context.Context, n int, parts ...string) (string, error) {
+	var w wire.Writer
+	for _, p := range parts {
+		w.String(p)
+	}
+	sum, err := s.engine.Keyring().KeyedHash(ctx, w.B)
+	if err != nil {
+		return "", err
+	}
+	return digestEncoding.EncodeToString(sum)[:n], nil
+}
+
+func (s *Service) createTeam(
+	ctx context.Context, h fsm.HuntRef, cmd *game.CreateTeam,
+) (*TeamWithToken, error) {
+	t, replayed, err := Propose(ctx, s.engine, admission.Player, cmd)
+	if err != nil {
+		return nil, err
+	}
+	return s.withToken(ctx, h, t, !replayed)
+}
+
+func (s *Service) withToken(ctx context.Context, h fsm.HuntRef, t *view.Team, created bool) (*TeamWithToken, error) {
+	token, err := s.access.TeamToken(ctx, h, t.ID, t.Generation)
+	if err != nil {
+		return nil, err
+	}
+	return &TeamWithToken{Team: t, Token: token, New: created}, nil
+}
+
+// selfRegistration is a registration by anyone but the hunt's organizers. The
+// replay of one that succeeded still succeeds when a new one would be rejected.
+type selfRegistration struct {
+	service *Service
+	session *access.Session
+	in      Registration
+	cmd     *game.CreateTeam
+}
+
+func (r *selfRegistration) run(ctx context.Context) (out *TeamWithToken, err error) {
+	refund, rejection := r.invite()
+	if rejection != nil {
+		out, err = r.replay(ctx, rejection)
+	} else if out, err = r.admit(ctx); createdNothing(out, err) {
+		refund()
+	}
+	switch {
+	case err == nil:
+		out.Meta = ""
+		if !out.New && r.service.meta.Now().Std().Sub(out.Created.Std()) > tokenReplayWindow {
+			out.Token = ""
+			out.JoinCode = 0
+		}
+		return out, nil
+	case rejection != nil && !r.session.Hunt().Document.OpenRegistration && !r.session.Visible():
+		return nil, access.HiddenHunt(r.session.Ref().ID)
+	}
+	return nil, err
+}
+
+// createdNothing reports whether it is certain that an attempt created no team.
+func createdNothing(out *TeamWithToken, err error) bool {
+	if err != nil {
+		return fsm.KindOf(err) != fsm.OutcomeUnknown
+	}
+	return !out.New
+}
+
+// invite decides whether the request may create a team, and charges it to the
+// rate limit.
+func (r *selfRegistration) invite() (refund func(), rejection error) {
+	const closed = "registration is closed: only an organizer can add teams"
+	doc := r.session.Hunt().Document
+	switch {
+	case !doc.OpenRegistration && r.session.Who() != nil:
+		return nil, fsm.Errorf(fsm.Forbidden, closed)
+	case !doc.OpenRegistration:
+		return nil, fsm.Errorf(fsm.Unauthenticated, closed)
+	}
+	if err := r.checkCode(); err != nil {
+		return nil, err
+	}
+	return r.in.Charge()
+}
+
+// checkCode compares the registration code. A generated one cannot be guessed, so it has no limit
+// that could lock anyone out. The limit of any other is for one address, hunt and code: a stranger
+// elsewhere cannot spend it, and a new code resets it.
+func (r *selfRegistration) checkCode() error {
+	doc := r.session.Hunt().Document
+	correct := doc.AcceptsCode(r.in.Code)
+	if doc.RegistrationCode != "" && r.in.Code != "" && !doc.HasGeneratedCode() {
+		key := fmt.Sprintf("%d %q %s", r.session.Ref().Incarnation, r.in.Address, doc.RegistrationCode)
+		if d := r.service.wrongCodes.Take(key); !d.Allowed {
+			const msg = "too many wrong registration codes came from this network; " +
+				"use another one, or ask the organizers to change the code"
+			return &fsm.Error{Kind: fsm.RateLimited, Msg: msg, After: d.Reset}
+		}
+		if correct {
+			r.service.wrongCodes.Refund(key)
+		}
+	}
+	if !correct {
+		return errRegistrationCode
+	}
+	return nil
+}
+
+// admit creates the team unless the hunt is closed or full.
+func (r *selfRegistration) admit(ctx context.Context) (out *TeamWithToken, err error) {
+	if state, _ := document.ParseState(r.session.Hunt().State); state == rules.Closed {
+		return r.replay(ctx, game.ErrRegistrationOver)
+	}
+	count, err := r.service.teamCount(ctx, r.session.Ref())
+	if err != nil {
+		return nil, err
+	}
+	if limit := r.session.Hunt().Document.TeamLimit(); count.Add(1) > int64(limit) {
+		out, err = r.replay(ctx,
+			fsm.Errorf(fsm.Conflict, "the hunt is full (max_teams is %d); ask the organizers for a team", limit))
+	} else {
+		out, err = r.service.createTeam(ctx, r.session.Ref(), r.cmd)
+	}
+	if createdNothing(out, err) {
+		count.Add(-1)
+	}
+	return out, err
+}
+
+// replay returns the team if this very command created it earlier, and otherwise rejection.
+func (r *selfRegistration) replay(ctx context.Context, rejection error) (out *TeamWithToken, err error) {
+	if !r.in.Replayable {
+		return nil, rejection
+	}
+	if _, _, err = Read(ctx, r.service.engine, r.session.Scope(), r.cmd.Team, engine.Default); err == nil {
+		out, err = r.service.createTeam(ctx, r.session.Ref(), r.cmd)
+	}
+	if k := fsm.KindOf(err); k == fsm.NotFound || k == fsm.Conflict {
+		err = rejection
+	}
+	return out, err
+}
+
+// teamCount returns the hunt's number of teams, at most cache.MaxAge old. Callers add
+// the teams that they create, so max_teams is exceeded only by what other nodes
+// admit in that time.
+func (s *Service) teamCount(ctx context.Context, h fsm.HuntRef) (*atomic.Int64, error) {
+	holder := s.catalog.Holder(h.ID)
+	f, _, err := s.teamCounts.Get(ctx, holder, h.Incarnation, func(ctx context.Context) (*atomic.Int64, error) {
+		short, cancel := context.WithTimeout(ctx, teamCountTimeout)
+		defer cancel()
+		stats, _, err := standings.ReadStats(short, s.engine, s.catalog, h, engine.Default)
+		if err != nil { // a partition without a leader gains no teams, and must not block the others
+			stats, _, err = standings.ReadStats(ctx, s.engine, s.catalog, h, engine.Stale)
+		}
+		if err != nil {
+			return nil, err
+		}
+		count := new(atomic.Int64)
+		count.Store(int64(stats.Registered))
+		return count, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return f.Value, nil
+}
