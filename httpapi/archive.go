@@ -5,40 +5,34 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"time"
 
 	"cairn/cluster/hunt/archive"
 	"cairn/fsm"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
-func archiveRoutes() []route {
-	return []route{
-		{Operation: rest.ExportHunt.Operation, handle: exportHunt},
-		{Operation: rest.ImportArchive.Operation, handle: importArchive},
-		{Operation: rest.ImportResults.Operation, handle: importResults},
-	}
+var archiveRoutes = []route{
+	bindWriter(rest.ExportHunt, exportHunt),
+	bindUpload(rest.ImportArchive, importArchive),
+	bindUpload(rest.ImportResults, importResults),
 }
 
-func exportHunt(c *call) error {
-	results, err := boolParam(c.r.URL.Query(), "results")
-	if err != nil {
-		return err
-	}
-	if err := c.acquire(c.pools.archives); err != nil {
+func exportHunt(c *call, p rest.ExportParams, _ rest.None) error {
+	if err := c.Acquire(c.Pools.Archives); err != nil {
 		return err
 	}
 	// An archive with personal data must not be mistaken for one that can be passed on.
 	name := string(c.session.Ref().ID)
-	if results {
+	if p.Results {
 		name += "-results"
 	}
 	// The buffer delays the headers, so that an early failure still gets an error response.
 	out := bufio.NewWriterSize(&attachment{call: c, media: "application/zip", name: name + ".zip"}, 64<<10)
-	newPace(c).extend(archiveTimeout)
-	if err := c.game.Archives.Export(c.r.Context(), c.session, out, results); err != nil {
+	c.Extend(archiveTimeout)
+	if err := c.game.Archives.Export(c.R.Context(), c.session, out, p.Results); err != nil {
 		return err
 	}
 	return out.Flush()
@@ -52,96 +46,91 @@ type attachment struct {
 }
 
 func (a *attachment) Write(p []byte) (int, error) {
-	h := a.call.w.Header()
-	if a.call.w.status == 0 {
+	h := a.call.W.Header()
+	if !a.call.W.Begun() {
 		h.Set("Content-Type", a.media)
 		h.Set("Content-Disposition", `attachment; filename="`+a.name+`"`)
 	}
-	pace := newPace(a.call)
-	pace.extend(transferIdle)
-	defer pace.extend(archiveTimeout)
-	return a.call.w.Write(p)
+	a.call.Extend(pipeline.TransferIdle)
+	defer a.call.Extend(archiveTimeout)
+	return a.call.W.Write(p)
 }
 
 // archiveTimeout bounds the import of an archive that has been received.
 const archiveTimeout = 2 * time.Hour
 
-func importArchive(c *call) error {
-	q := c.r.URL.Query()
-	results, err := boolParam(q, "results")
-	if err != nil {
-		return err
-	}
-	return c.withArchive(func(ctx context.Context, a *archive.Archive) error {
-		created, err := c.game.Archives.CreateHunt(ctx, c.session, a, fsm.HuntID(q.Get("id")))
+func importArchive(c *call, p rest.ImportArchiveParams, in io.Reader) (*rest.ArchiveImport, error) {
+	return c.withArchive(in, func(ctx context.Context, a *archive.Archive) (*rest.ArchiveImport, error) {
+		created, err := c.game.Archives.CreateHunt(ctx, c.session, a, p.ID)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		return c.finishImport(ctx, a, rest.ArchiveImport{Created: created, Files: len(a.Media)},
-			results && a.Schedule != nil)
+			p.Results && a.Schedule != nil)
 	})
 }
 
-func importResults(c *call) error {
-	return c.withArchive(func(ctx context.Context, a *archive.Archive) error {
+func importResults(c *call, _ rest.HuntPath, in io.Reader) (*rest.ArchiveImport, error) {
+	return c.withArchive(in, func(ctx context.Context, a *archive.Archive) (*rest.ArchiveImport, error) {
 		return c.finishImport(ctx, a, rest.ArchiveImport{}, true)
 	})
 }
 
-// finishImport imports the results if they are wanted, and responds.
-func (c *call) finishImport(ctx context.Context, a *archive.Archive, out rest.ArchiveImport, results bool) error {
+// finishImport imports the results if they are wanted.
+func (c *call) finishImport(
+	ctx context.Context, a *archive.Archive, out rest.ArchiveImport, results bool,
+) (*rest.ArchiveImport, error) {
 	out.Hunt = c.session.Ref().ID
 	out.HasResults = a.Schedule != nil
 	if results {
 		r, err := c.game.Archives.ImportResults(ctx, c.session, a)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		out.Teams = r.Teams
 		out.Events = r.Events
 		out.Replayed = r.Replayed
 		out.Photos = r.Photos
-		c.log().Info("results imported", "hunt", out.Hunt, "teams", r.Teams, "events", r.Events, "replayed", r.Replayed)
+		c.Log().Info("results imported", "hunt", out.Hunt, "teams", r.Teams, "events", r.Events, "replayed", r.Replayed)
 	}
-	if out.Created {
-		return c.write(http.StatusCreated, out)
-	}
-	return c.write(http.StatusOK, out)
+	c.existed = !out.Created
+	return &out, nil
 }
 
 // withArchive receives the request's body into a temporary file, because the directory of a zip
 // archive is at its end. The file has no name, so it does not survive the process.
-func (c *call) withArchive(use func(context.Context, *archive.Archive) error) error {
+func (c *call) withArchive(
+	body io.Reader, use func(context.Context, *archive.Archive) (*rest.ArchiveImport, error),
+) (*rest.ArchiveImport, error) {
 	tooLarge := fsm.Errorf(fsm.TooLarge, "an archive may have at most %d GiB", archive.MaxSize>>30)
-	if c.r.ContentLength > archive.MaxSize {
-		return tooLarge
+	if c.R.ContentLength > archive.MaxSize {
+		return nil, tooLarge
 	}
-	if err := c.acquire(c.pools.archives); err != nil {
-		return err
+	if err := c.Acquire(c.Pools.Archives); err != nil {
+		return nil, err
 	}
 	file, err := os.CreateTemp("", "cairn-archive-")
 	if err != nil {
-		return fmt.Errorf("create a file for the archive; set TMPDIR to a writable directory: %w", err)
+		return nil, fmt.Errorf("create a file for the archive; set TMPDIR to a writable directory: %w", err)
 	}
 	if os.Remove(file.Name()) != nil { // some systems cannot remove an open file
 		defer os.Remove(file.Name())
 	}
 	defer file.Close()
-	body := &uploadBody{call: c, pace: newPace(c)}
 	size, err := io.Copy(file, io.LimitReader(body, archive.MaxSize+1))
 	if err != nil {
-		return err
+		return nil, err
 	} else if size > archive.MaxSize {
-		return tooLarge
+		return nil, tooLarge
 	}
-	openCtx, cancelOpen := context.WithTimeout(c.r.Context(), MaxTimeout)
+	openCtx, cancelOpen := context.WithTimeout(c.R.Context(), pipeline.MaxTimeout)
 	defer cancelOpen()
 	a, err := archive.Open(openCtx, file, size)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	body.pace.extend(archiveTimeout + transferIdle)
-	ctx, cancel := context.WithTimeout(c.r.Context(), archiveTimeout)
+	c.Extend(archiveTimeout + pipeline.TransferIdle)
+	ctx, cancel := context.WithTimeout(c.R.Context(), archiveTimeout)
 	defer cancel()
 	return use(ctx, a)
 }

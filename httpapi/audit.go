@@ -6,60 +6,53 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/wire"
+	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
 
-func auditRoutes() []route {
-	return []route{
-		{Operation: rest.ListAuditRecords.Operation, handle: getAudit},
-	}
+var auditRoutes = []route{
+	bind(rest.ListAuditRecords, listAuditRecords),
 }
 
-func getAudit(c *call) error {
-	params := c.r.URL.Query()
-	p, cons, err := pagedReadOf(params)
-	if err != nil {
-		return err
-	}
-	for _, name := range []string{"hunt", "action", "target", "actor"} {
-		if len(params.Get(name)) > audit.MaxField {
-			return invalid(name, fmt.Sprintf("must have at most %d bytes", audit.MaxField))
+func listAuditRecords(c *call, p rest.AuditParams, _ rest.None) (*rest.AuditLog, error) {
+	for _, filter := range []struct{ name, value string }{
+		{"hunt", string(p.Hunt)}, {"action", p.Action}, {"target", p.Target}, {"actor", p.Actor},
+	} {
+		if len(filter.value) > audit.MaxField {
+			return nil, problem.Invalid(filter.name, fmt.Sprintf("must have at most %d bytes", audit.MaxField))
 		}
 	}
 	q := audit.Query{
-		Hunt: fsm.HuntRef{ID: fsm.HuntID(params.Get("hunt"))}, Action: params.Get("action"),
-		Target: params.Get("target"), Actor: params.Get("actor"),
-	}
-	if q.Since, err = sinceOf(params); err != nil {
-		return err
+		Hunt: fsm.HuntRef{ID: p.Hunt}, Action: p.Action,
+		Target: p.Target, Actor: p.Actor, Since: timeOrZero(p.Since),
 	}
 	l := listing{
-		route: c.route.Path, hunt: q.Hunt, filter: fmt.Sprintf("%q %q %q %d", q.Action, q.Target, q.Actor, q.Since),
+		route: c.Route.Path, hunt: q.Hunt, filter: fmt.Sprintf("%q %q %q %d", q.Action, q.Target, q.Actor, q.Since),
 	}
-	if r, err := l.position(p.token); err != nil {
-		return err
+	if r, err := l.position(p.PageToken); err != nil {
+		return nil, err
 	} else if r != nil {
 		q.Before = (audit.Key{At: fsm.Time(r.Varint()), ID: r.String(audit.MaxField)})
 		if r.Done() != nil {
-			return errCursor
+			return nil, errCursor
 		}
 	}
-	q.Limit = p.size + 1
-	page, err := c.game.Access.AuditLog(c.ctx, c.session, q, cons)
+	q.Limit = p.PageSize + 1
+	page, err := c.game.Access.AuditLog(c.Ctx, c.session, q, c.consistency)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	out := rest.AuditLog{
-		Records:      convert(page.Records[:min(len(page.Records), p.size)], restAuditRecord),
+		Records:      convert(page.Records[:min(len(page.Records), p.PageSize)], restAuditRecord),
 		DroppedUntil: optionalTime(page.Dropped),
 	}
-	if len(page.Records) > p.size {
+	if len(page.Records) > p.PageSize {
 		var w wire.Writer
-		w.Varint(int64(page.Records[p.size-1].At))
-		w.String(page.Records[p.size-1].ID)
+		w.Varint(int64(page.Records[p.PageSize-1].At))
+		w.String(page.Records[p.PageSize-1].ID)
 		out.NextPageToken = l.token(w.B)
 	}
-	return c.writeRead(cons, &out)
+	return &out, nil
 }
 
 func restAuditRecord(r *audit.Record) rest.AuditRecord {

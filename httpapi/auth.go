@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -9,6 +8,8 @@ import (
 	"cairn/cluster/auth"
 	"cairn/cluster/hunt/access"
 	"cairn/fsm"
+	"cairn/httpapi/internal/pipeline"
+	"cairn/httpapi/internal/site"
 	"cairn/httpapi/rest"
 )
 
@@ -19,53 +20,77 @@ var (
 
 // bearerToken returns the token in the Authorization header, or "".
 func (c *call) bearerToken() string {
-	scheme, token, _ := strings.Cut(c.r.Header.Get("Authorization"), " ")
+	scheme, token, _ := strings.Cut(c.R.Header.Get("Authorization"), " ")
 	if !strings.EqualFold(scheme, "Bearer") {
 		return ""
 	}
 	return strings.TrimSpace(token)
 }
 
+// tokenConsistency returns the consistency with which the request's token is checked.
+func (c *call) tokenConsistency() Consistency {
+	if c.IsRead() && c.R.URL.Query().Get("consistency") == string(rest.Stale) {
+		return Stale
+	}
+	return Default
+}
+
+// Authorize implements pipeline.Handler.
+func (c *call) Authorize() error {
+	if err := c.authorize(); err != nil {
+		return err
+	}
+	if c.session != nil {
+		address := c.Holder.Address
+		c.Holder = c.session.Holder()
+		c.Holder.Address = address
+	}
+	return nil
+}
+
 // authorize authenticates the request, applies its rate limit, and opens its
 // session. The errors are, in order of precedence: RateLimited, Unauthenticated
 // for an invalid bearer token, and those of game.Service.Authorize.
-func (a *api) authorize(c *call) error {
-	if c.route.Access == rest.AccessOpen {
-		if c.route.page {
-			return a.limits.Load().countPage(c)
+func (c *call) authorize() error {
+	if c.Route.Access == rest.AccessOpen {
+		if c.Route.Page {
+			return c.ChargePage()
 		}
-		if c.route.Exempt {
+		if c.Route.Exempt {
 			return nil
 		}
-		return a.limits.Load().count(c, nil)
+		return c.Charge(nil)
 	}
 	if token := c.bearerToken(); auth.IsSession(token) {
-		return a.openSession(c, errNotAToken)
+		return c.openSession(errNotAToken)
 	} else if token != "" {
-		return a.openSession(c, a.authenticate(c, token))
+		return c.openSession(c.authenticate(token))
 	}
 	// A browser adds Basic credentials for a proxy that asks for them, so cookies come first.
-	if tokens := a.cookies(c).secrets(); len(tokens) > 0 {
-		return a.authorizeCookies(c, tokens)
+	if tokens := c.cookies().secrets(); len(tokens) > 0 {
+		return c.authorizeCookies(tokens)
 	}
-	if c.r.Header.Get("Authorization") != "" {
-		return a.openSession(c, access.ErrNoToken)
+	if c.R.Header.Get("Authorization") != "" {
+		return c.openSession(access.ErrNoToken)
 	}
-	return a.openSession(c, nil)
+	return c.openSession(nil)
 }
 
 // authorizeCookies opens the session with the first token that allows the request. A browser
 // sends its cookies unasked, so invalid ones are ignored where no token is needed.
-func (a *api) authorizeCookies(c *call, tokens []string) error {
-	if err := a.site.checkOrigin(c.r); err != nil {
-		return cmp.Or(a.limits.Load().count(c, nil), err)
+func (c *call) authorizeCookies(tokens []string) error {
+	if err := c.api.site.CheckOrigin(c.R); err != nil {
+		if limited := c.Charge(nil); limited != nil {
+			return limited
+		}
+		return err
 	}
-	c.w.private = true
+	c.W.Private = true
 	var forbidden error
 	for _, token := range tokens {
-		err := a.authenticateCookie(c, token)
+		err := c.authenticateCookie(token)
 		if err == nil {
-			err = a.openSession(c, nil)
+			err = c.openSession(nil)
 		}
 		switch kind := fsm.KindOf(err); {
 		case err != nil && kind == fsm.Forbidden:
@@ -75,15 +100,19 @@ func (a *api) authorizeCookies(c *call, tokens []string) error {
 			return err
 		}
 	}
-	return cmp.Or(forbidden, a.dropCookie(c))
+	err := c.dropCookie()
+	if forbidden != nil {
+		return forbidden
+	}
+	return err
 }
 
 // dropCookie opens an anonymous session for a request whose cookie is not valid.
-func (a *api) dropCookie(c *call) error {
+func (c *call) dropCookie() error {
 	c.token = ""
-	c.principal = nil
+	c.Principal = nil
 	c.cookie = false
-	err := a.openSession(c, nil)
+	err := c.openSession(nil)
 	if err != nil && fsm.KindOf(err) == fsm.Unauthenticated {
 		return errSessionEnded
 	}
@@ -92,65 +121,66 @@ func (a *api) dropCookie(c *call) error {
 
 // openSession applies the rate limit to a request whose authentication ended with authErr, and
 // opens its session.
-func (a *api) openSession(c *call, authErr error) (err error) {
-	if err := cmp.Or(a.limits.Load().count(c, authErr), authErr); err != nil {
+func (c *call) openSession(authErr error) (err error) {
+	if err := c.Charge(authErr); err != nil {
 		return err
 	}
-	c.team = fsm.TeamID(c.param("team"))
-	c.game = a.game
-	c.session, err = a.game.Access.Authorize(c.ctx, access.Request{
-		Who: c.principal, Level: accessRules[c.route.Access], Hunt: fsm.HuntID(c.param("hunt")), Team: c.team,
-		Fresh: c.route.Fresh, BigScreen: c.route.BigScreen, Consistency: c.consistency(),
+	if authErr != nil {
+		return authErr
+	}
+	c.session, err = c.game.Access.Authorize(c.Ctx, access.Request{
+		Who: c.Principal, Level: accessRules[c.Route.Access], Hunt: fsm.HuntID(c.Param("hunt")),
+		Team:  fsm.TeamID(c.Param("team")),
+		Fresh: c.Route.Fresh, BigScreen: c.Route.BigScreen, Consistency: c.tokenConsistency(),
 	})
 	return err
 }
 
 // authenticate sets the request's token and principal.
-func (a *api) authenticate(c *call, token string) (err error) {
+func (c *call) authenticate(token string) (err error) {
 	c.token = token
-	c.verifier = a
 	switch {
 	case access.IsTeamToken(token):
-		c.principal, err = a.game.Access.AuthenticateTeam(c.ctx, token)
-	case c.route.LocalView && c.consistency() == Stale:
-		c.principal, err = a.Cluster.AuthenticateStale(c.ctx, token)
+		c.Principal, err = c.game.Access.AuthenticateTeam(c.Ctx, token)
+	case c.Route.LocalView && c.tokenConsistency() == Stale:
+		c.Principal, err = c.cluster.AuthenticateStale(c.Ctx, token)
 	default:
-		c.principal, err = a.Cluster.Authenticate(c.ctx, token)
+		c.Principal, err = c.cluster.Authenticate(c.Ctx, token)
 	}
 	return err
 }
 
 // authenticateCookie is authenticate for the value of a cookie.
-func (a *api) authenticateCookie(c *call, secret string) error {
-	if err := a.authenticate(c, secret); err != nil {
+func (c *call) authenticateCookie(secret string) error {
+	if err := c.authenticate(secret); err != nil {
 		return err
 	}
 	if !auth.IsSession(secret) {
 		return nil
 	}
-	if !c.route.CookieOnly && a.site.foreign(c.r) {
-		return errCrossOrigin
+	if !c.Route.CookieOnly && c.api.site.Foreign(c.R) {
+		return site.ErrCrossOrigin
 	}
 	return c.checkSessionKey()
 }
 
-// reauthenticate verifies the token again once the body has arrived. A client could otherwise delay
+// Reauthenticate verifies the token again once the body has arrived. A client could otherwise delay
 // the body until after a revocation or a key rotation, and then create another token.
-func (c *call) reauthenticate() error {
-	if c.principal == nil {
+func (c *call) Reauthenticate() error {
+	if c.Principal == nil {
 		return nil
 	}
-	if c.principal.Role == access.RoleTeam && !c.route.TakesFile() {
+	if c.Principal.Role == access.RoleTeam && !c.Route.TakesFile() {
 		// The partition checks the token's generation when it applies the command. A key
 		// rotation takes about a second, so a faster request is spared a second check of the signature.
-		if time.Since(c.began) < time.Second {
+		if time.Since(c.Began) < time.Second {
 			return nil
 		}
-		return c.verifier.game.Access.CheckTeamSignature(c.ctx, c.token)
+		return c.game.Access.CheckTeamSignature(c.Ctx, c.token)
 	}
-	ctx, cancel := context.WithTimeout(c.r.Context(), DefaultTimeout) // an upload outlasts c.ctx
+	ctx, cancel := context.WithTimeout(c.R.Context(), pipeline.DefaultTimeout) // an upload outlasts c.Ctx
 	defer cancel()
-	_, err := c.verifier.verify(ctx, c.token, Default)
+	_, err := c.api.verify(ctx, c.token, Default)
 	return err
 }
 

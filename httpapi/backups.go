@@ -11,7 +11,10 @@ import (
 	"cairn/httpapi/rest"
 )
 
-const backupMedia = "application/octet-stream"
+var backupRoutes = []route{
+	bindWriter(rest.CreateBackup, createBackup),
+	bind(rest.ListBackups, listBackups),
+}
 
 // Backups takes and lists backups.
 type Backups interface {
@@ -20,25 +23,14 @@ type Backups interface {
 	ListBackups(ctx context.Context) (*rest.Backups, error)
 }
 
-func backupRoutes(b Backups) []route {
-	return []route{
-		{Operation: rest.CreateBackup.Operation, handle: func(c *call) error { return createBackup(c, b) }},
-		{Operation: rest.ListBackups.Operation, handle: func(c *call) error { return writeView(c, b.ListBackups) }},
-	}
-}
-
-func createBackup(c *call, b Backups) error {
-	var in rest.NewBackup
-	if err := c.decodeOptionalBody(&in); err != nil {
-		return err
-	}
-	out := &attachment{call: c, media: backupMedia}
-	newPace(c).extend(archiveTimeout)
-	return b.CreateBackup(c.r.Context(), backup.Request{
+func createBackup(c *call, _ rest.None, in rest.NewBackup) error {
+	out := &attachment{call: c, media: c.Route.Media}
+	c.Extend(archiveTimeout)
+	return c.cluster.CreateBackup(c.R.Context(), backup.Request{
 		Act: c.session.Act(), Recipients: in.Recipients, Accepted: func(id string) {
 			out.name = "cairn-" + id + ".backup"
-			c.w.Header().Set(rest.BackupIDHeader, id)
-			c.w.Header().Set("X-Accel-Buffering", "no") // nginx would keep the secrets in a temporary file
+			c.W.Header().Set(rest.BackupIDHeader, id)
+			c.W.Header().Set("X-Accel-Buffering", "no") // nginx would keep the secrets in a temporary file
 		},
 	}, out)
 }
@@ -89,4 +81,8 @@ func restBackup(cluster string, b controller.Backup) *rest.Backup {
 		out.Location = b.Destination + "/" + backup.FileName(cluster, b.ID, b.Encrypted)
 	}
 	return out
+}
+
+func listBackups(c *call, _, _ rest.None) (*rest.Backups, error) {
+	return c.cluster.ListBackups(c.Ctx)
 }

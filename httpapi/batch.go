@@ -3,7 +3,6 @@ package httpapi
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"strconv"
 	"strings"
 	"time"
@@ -11,92 +10,86 @@ import (
 	"cairn/cluster/hunt/play"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
-// batchSubmissions imports a stream of submissions.
-func (a *api) batchSubmissions(c *call) error {
-	im, err := c.game.Play.Import(c.ctx, c.session)
-	// The client of a streamed batch retries lines on the same stream. A replay
-	// instead makes many short requests, and should not pay for this check on each.
-	if err == nil && streamed(c.r) {
-		err = im.CheckCurrent()
-	}
-	if err != nil {
-		return err
-	}
-	return serveStream(a, c, submissionLines{a.metrics, c, im})
+var batchRoutes = []route{
+	bindBatch(rest.ImportSubmissions, importSubmissions),
+	bindBatch(rest.ImportTeams, importTeams),
 }
 
-// submissionLines is the lineHandler of submissions:batch.
+func importSubmissions(c *call) (pipeline.Lines[rest.BatchLine, *play.ImportedSubmission], error) {
+	im, err := c.game.Play.Import(c.Ctx, c.session)
+	if err != nil {
+		return nil, err
+	}
+	return submissionLines{c, im}, nil
+}
+
+// submissionLines executes the lines of submissions:batch.
 type submissionLines struct {
-	metrics *metrics
-	call    *call
-	im      *play.Import
+	call *call
+	im   *play.Import
 }
 
 // maxEchoedKey is how many bytes of an invalid line's key are echoed in its result.
 const maxEchoedKey = 256
 
-func (submissionLines) parse(_ int, text []byte, err error) (*play.ImportedSubmission, fsm.TeamID) {
-	if err != nil {
-		return &play.ImportedSubmission{Err: err}, ""
-	}
-	in, err := decodeBatchLine(text)
+func (submissionLines) Prepare(_ int, in *rest.BatchLine, err error) (*play.ImportedSubmission, fsm.TeamID) {
 	l := &play.ImportedSubmission{Key: in.Key, Team: in.Team, At: in.At, Guess: play.Guess{
 		Clue: in.Clue, Answer: in.Answer, Position: (*play.Position)(in.Position), Media: in.Media,
 	}}
-	if err := cmp.Or(err, checkKey("key", in.Key), l.Validate()); err != nil {
+	if err == nil {
+		err = pipeline.CheckKey("key", in.Key)
+	}
+	if err == nil {
+		err = l.Validate()
+	}
+	if err != nil {
 		// Release the line's text, which may be long, while its result waits in the window.
 		*l = play.ImportedSubmission{Key: strings.Clone(in.Key[:min(len(in.Key), maxEchoedKey)]), Err: err}
 	}
 	return l, l.Team
 }
 
-func (h submissionLines) run(ctx context.Context, lines []*play.ImportedSubmission) int {
+func (h submissionLines) Run(ctx context.Context, lines []*play.ImportedSubmission) int {
 	begin := time.Now()
 	done := h.im.Submit(ctx, lines)
 	took := time.Since(begin)
 	for _, l := range lines[:done] {
-		h.metrics.submitted(h.call, l.Result, l.Err, took)
+		h.call.api.metrics.submitted(h.call, l.Result, l.Err, took)
 	}
 	return done
 }
 
-func (h submissionLines) fail(lines []*play.ImportedSubmission, err error) { h.im.Fail(lines, err) }
+func (h submissionLines) Fail(lines []*play.ImportedSubmission, err error) { h.im.Fail(lines, err) }
 
-func (h submissionLines) append(b []byte, l *play.ImportedSubmission) []byte {
+func (h submissionLines) Result(l *play.ImportedSubmission) any {
 	if l.Err != nil {
-		return appendJSON(b, rest.BatchError{Key: l.Key, Error: *h.call.problem(l.Err)})
+		return rest.BatchError{Key: l.Key, Error: *h.call.Problem(l.Err)}
 	}
-	out := restSubmission(l.Result)
-	return rest.AppendSubmission(b, &out)
+	return new(restSubmission(l.Result))
 }
 
-// batchTeams imports a stream of teams.
-func (a *api) batchTeams(c *call) error {
-	key, err := c.idempotencyKey()
-	if err != nil {
-		return err
-	}
+func importTeams(c *call) (pipeline.Lines[rest.NewTeam, *teams.ImportedTeam], error) {
 	im, err := c.game.Teams.Import(c.session)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return serveStream(a, c, teamLines{c, im, key})
+	return teamLines{c, im}, nil
 }
 
-// teamLines is the lineHandler of teams:batch.
+// teamLines executes the lines of teams:batch.
 type teamLines struct {
 	call *call
 	im   *teams.Import
-	key  string // of the request
 }
 
-func (h teamLines) parse(number int, text []byte, err error) (*teams.ImportedTeam, fsm.TeamID) {
+func (h teamLines) Prepare(number int, in *rest.NewTeam, err error) (*teams.ImportedTeam, fsm.TeamID) {
 	var l *teams.ImportedTeam
 	if err == nil {
-		l, err = h.prepare(number, text)
+		l, err = h.prepare(number, in)
 	}
 	if err != nil {
 		return &teams.ImportedTeam{Err: err}, ""
@@ -104,45 +97,33 @@ func (h teamLines) parse(number int, text []byte, err error) (*teams.ImportedTea
 	return l, l.ID()
 }
 
-func (h teamLines) prepare(number int, text []byte) (*teams.ImportedTeam, error) {
-	in, err := decodeTeamLine(text)
-	if err != nil {
-		return nil, err
-	}
+func (h teamLines) prepare(number int, in *rest.NewTeam) (*teams.ImportedTeam, error) {
 	in.Position = cmp.Or(in.Position, uint32(number))
-	team, err := newTeam(&in)
+	team, err := newTeam(in)
 	if err != nil {
 		return nil, err
 	}
-	return h.im.PrepareTeam(context.WithoutCancel(h.call.ctx), team, h.key+"#"+strconv.Itoa(number))
+	return h.im.PrepareTeam(context.WithoutCancel(h.call.Ctx), team, h.call.key+"#"+strconv.Itoa(number))
 }
 
-func (h teamLines) run(ctx context.Context, lines []*teams.ImportedTeam) int {
+func (h teamLines) Run(ctx context.Context, lines []*teams.ImportedTeam) int {
 	h.im.CreateTeams(ctx, lines)
 	return len(lines)
 }
 
-func (teamLines) fail(lines []*teams.ImportedTeam, err error) {
+func (teamLines) Fail(lines []*teams.ImportedTeam, err error) {
 	for _, l := range lines {
 		l.Err = err
 	}
 }
 
-func (h teamLines) append(b []byte, l *teams.ImportedTeam) []byte {
+func (h teamLines) Result(l *teams.ImportedTeam) any {
 	if l.Err != nil {
-		return appendJSON(b, rest.TeamLine{Error: h.call.problem(l.Err)})
+		return rest.TeamLine{Error: h.call.Problem(l.Err)}
 	}
 	status := "exists"
 	if l.Result.New {
 		status = "created"
 	}
-	return appendJSON(b, rest.TeamLine{Team: new(restTeam(l.Result.Team)), Token: l.Result.Token, Status: status})
-}
-
-func appendJSON(b []byte, v any) []byte {
-	out, err := json.Marshal(v)
-	if err != nil {
-		panic(err) // the types of package rest always encode
-	}
-	return append(b, out...)
+	return rest.TeamLine{Team: new(restTeam(l.Result.Team)), Token: l.Result.Token, Status: status}
 }

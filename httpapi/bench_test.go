@@ -5,8 +5,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"strconv"
-	"strings"
 	"testing"
 
 	"cairn/fsm"
@@ -97,27 +95,12 @@ func BenchmarkBatch(b *testing.B) {
 	b.ReportAllocs()
 	n := 0
 	b.ResetTimer()
-	post(b, url, "/v1/hunts/maze/submissions:batch", &endless{n: b.N, bad: -1}, func([]byte) { n++ })
+	for sent := 0; sent < b.N; sent += 1000 {
+		lines := &endless{n: min(b.N-sent, 1000), bad: -1}
+		post(b, url, "/v1/hunts/maze/submissions:batch", lines, func([]byte) { n++ })
+	}
 	if n != b.N {
 		b.Fatalf("%d answers to %d lines", n, b.N)
 	}
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "lines/s")
-}
-
-// BenchmarkDecodeLine compares the fast and the strict decoder.
-func BenchmarkDecodeLine(b *testing.B) {
-	plain := []byte(`{"key":"r000001","team":"t0177","clue":"extreme-anagrams","answer":"guess 1","at":"2022-08-26T22:03:28.028089Z"}`)
-	for name, line := range map[string][]byte{
-		"plain":   plain,
-		"escaped": []byte(strings.Replace(string(plain), "guess 1", `gu\u0065ss `+strconv.Itoa(1), 1)),
-	} {
-		b.Run(name, func(b *testing.B) {
-			b.ReportAllocs()
-			for b.Loop() {
-				if err := httpapi.DecodeBatchLine(line); err != nil {
-					b.Fatal(err)
-				}
-			}
-		})
-	}
 }

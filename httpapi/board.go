@@ -5,13 +5,11 @@ import (
 	"compress/gzip"
 	"fmt"
 	"net/http"
-	"net/url"
 	"strconv"
 	"sync"
 
 	"github.com/cespare/xxhash/v2"
 
-	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
 )
 
@@ -20,67 +18,6 @@ const (
 	boardHit  = "hit"  // cached, or being fetched for another request
 	boardMiss = "miss" // fetched from the partitions
 )
-
-// boardQuery parses the query parameters of a leaderboard request, except for the page token.
-func boardQuery(q url.Values) (query standings.BoardQuery, token string, err error) {
-	p, cons, err := pagedReadOf(q)
-	if err != nil {
-		return query, "", err
-	}
-	query = standings.BoardQuery{Division: q.Get("division"), Limit: p.size, Consistency: cons}
-	query.Unlisted = q.Get("include") == "all"
-	if !query.Unlisted && q.Get("include") != "" {
-		return query, "", invalid("include", "must be all, or left out")
-	}
-	switch _, err := boolParam(q, "paginate"); {
-	case err != nil:
-		return query, "", err
-	case q.Get("paginate") != "false":
-	case q.Get("page_size") != "" || p.token != "":
-		return query, "", invalid("paginate", "false cannot be combined with page_size or page_token")
-	default:
-		query.Limit = 0
-	}
-	err = input.CleanDivision(&query.Division)
-	return query, p.token, err
-}
-
-func (a *api) getLeaderboard(c *call) error {
-	query, token, err := boardQuery(c.r.URL.Query())
-	if err != nil {
-		return err
-	}
-	format, err := boardFormatOf(c.r.URL.Query())
-	if err != nil {
-		return err
-	} else if format != nil {
-		query.Limit = 0
-	}
-	// A token holds a rank key, which has no meaning under another ranking.
-	ranking, err := c.game.Standings.Ranking(c.ctx, c.session, token != "" && query.Consistency != Stale)
-	if err != nil {
-		return err
-	}
-	list := listing{route: c.route.Path, hunt: c.session.Ref(), filter: ranking + " " + query.Division}
-	if query.After, err = list.placePosition(token); err != nil {
-		return err
-	}
-	page, err := c.game.Standings.Leaderboard(c.ctx, c.session, query)
-	if err != nil {
-		return err
-	}
-	switch page.Cache {
-	case standings.CacheHit:
-		a.metrics.boards.WithLabelValues(boardHit).Inc()
-	case standings.CacheMiss:
-		a.metrics.boards.WithLabelValues(boardMiss).Inc()
-	}
-	c.setStaleness(query.Consistency)
-	if format != nil {
-		return c.writePage(encodedBoardOf(page.Board).formatted(page, list, format))
-	}
-	return c.writePage(encodedBoardOf(page.Board).page(page, list))
-}
 
 func encodedBoardOf(b *standings.Leaderboard) *encodedBoard {
 	return b.Rendering(func() any { return encodeBoard(b) }).(*encodedBoard)
@@ -201,21 +138,21 @@ func gzipped(body []byte) []byte {
 
 // writePage responds with a page, or with 304 if the client has it.
 func (c *call) writePage(p *boardPage) error {
-	h := c.w.Header()
+	h := c.W.Header()
 	body := p.plain
 	h.Set("ETag", "W/"+p.tag) // weak: one tag for both encodings
 	h.Set("Cache-Control", "no-cache")
 	h.Add("Vary", "Accept-Encoding, Authorization, Cookie")
-	if notModified(c.r.Header.Get("If-None-Match"), p.tag) {
-		c.w.WriteHeader(http.StatusNotModified)
+	if notModified(c.R.Header.Get("If-None-Match"), p.tag) {
+		c.W.WriteHeader(http.StatusNotModified)
 		return nil
 	}
-	if p.gzipped != nil && takesGzip(c.r.Header.Get("Accept-Encoding")) {
+	if p.gzipped != nil && takesGzip(c.R.Header.Get("Accept-Encoding")) {
 		h.Set("Content-Encoding", "gzip")
 		body = p.gzipped()
 	}
 	if p.mediaType != "" {
-		return c.writeAs([]string{p.mediaType}, http.StatusOK, body)
+		return c.WriteAs(p.mediaType, http.StatusOK, body)
 	}
-	return c.writeBody(http.StatusOK, body)
+	return c.WriteBody(http.StatusOK, body)
 }

@@ -3,13 +3,13 @@ package httpapi
 import (
 	"bytes"
 	"encoding/csv"
-	"net/url"
 	"regexp"
 	"strconv"
 	"sync"
 
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
+	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
 
@@ -25,15 +25,14 @@ var boardFormats = map[string]*boardFormat{
 }
 
 // boardFormatOf returns the format that a request asks for, or nil for pages of JSON.
-func boardFormatOf(q url.Values) (*boardFormat, error) {
-	name := q.Get("format")
+func boardFormatOf(name string, paged bool) (*boardFormat, error) {
 	switch f := boardFormats[name]; {
 	case name == "" || name == "json":
 		return nil, nil //nolint:nilnil // see above
 	case f == nil:
-		return nil, invalid("format", "must be json, csv or ctftime")
-	case q.Get("page_size") != "" || q.Get("page_token") != "":
-		return nil, invalid("format",
+		return nil, problem.Invalid("format", "must be json, csv or ctftime")
+	case paged:
+		return nil, problem.Invalid("format",
 			name+" is the whole leaderboard, and cannot be combined with page_size or page_token")
 	default:
 		return f, nil

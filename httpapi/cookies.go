@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/auth"
 	"cairn/cluster/hunt/access"
 	"cairn/fsm"
+	"cairn/httpapi/internal/site"
 	"cairn/httpapi/rest"
 )
 
@@ -41,16 +42,16 @@ func cookieOf(who *access.Principal) string {
 
 // cookieJar reads and writes the cookies of one request. Its methods take names without securePrefix.
 type cookieJar struct {
-	site *site
+	site *site.Site
 	call *call
 }
 
-func (a *api) cookies(c *call) cookieJar { return cookieJar{a.site, c} }
+func (c *call) cookies() cookieJar { return cookieJar{c.api.site, c} }
 
 // securePrefix begins the name of a cookie under HTTPS (RFC 6265bis, section 4.1.3). __Host- requires
 // the path /, so with a path prefix it would send the cookie to the host's other applications.
 func (j cookieJar) securePrefix() string {
-	if j.site.prefix != "" {
+	if j.site.Prefix != "" {
 		return "__Secure-"
 	}
 	return "__Host-"
@@ -59,9 +60,9 @@ func (j cookieJar) securePrefix() string {
 // get returns the value of a cookie, or "". Under HTTPS it ignores one without securePrefix, which a
 // sibling domain or a plain HTTP response could have set.
 func (j cookieJar) get(name string) string {
-	r := j.call.r
+	r := j.call.R
 	cookie, err := r.Cookie(j.securePrefix() + name)
-	if err != nil && (!j.site.secure(r) || plainLoopback(r)) {
+	if err != nil && (!j.site.Secure(r) || plainLoopback(r)) {
 		cookie, err = r.Cookie(name)
 	}
 	if err != nil {
@@ -73,13 +74,13 @@ func (j cookieJar) get(name string) string {
 // plainLoopback reports whether a request may be for http://localhost, as on the administration port
 // of a cluster whose public URL has HTTPS.
 func plainLoopback(r *http.Request) bool {
-	return r.TLS == nil && loopbackHost(r) && r.Header.Get("X-Forwarded-Proto") != "https"
+	return r.TLS == nil && site.LoopbackHost(r) && r.Header.Get("X-Forwarded-Proto") != "https"
 }
 
 // set stores a cookie in the browser, or deletes it if value is empty.
 func (j cookieJar) set(name, value string) {
 	cookie := &http.Cookie{
-		Name: name, Value: value, Path: j.site.prefix + "/", MaxAge: int(cookieAge / time.Second),
+		Name: name, Value: value, Path: j.site.Prefix + "/", MaxAge: int(cookieAge / time.Second),
 		HttpOnly: true, SameSite: http.SameSiteLaxMode,
 	}
 	if value == "" {
@@ -88,15 +89,15 @@ func (j cookieJar) set(name, value string) {
 	if name == staffCookie {
 		cookie.SameSite = http.SameSiteStrictMode
 	}
-	r := j.call.r
+	r := j.call.R
 	// The page's origin also reveals HTTPS behind a proxy that is not configured.
 	scheme, _, _ := strings.Cut(r.Header.Get("Origin"), ":")
 	localPage := scheme == "http" && plainLoopback(r)
-	if scheme == "https" || j.site.secure(r) && !localPage {
+	if scheme == "https" || j.site.Secure(r) && !localPage {
 		cookie.Name = j.securePrefix() + name
 		cookie.Secure = true
 	}
-	http.SetCookie(j.call.w, cookie)
+	http.SetCookie(j.call.W, cookie)
 }
 
 // selected returns the names of the cookies that a request about the session itself means: the team's
@@ -105,8 +106,8 @@ func (j cookieJar) selected(hunt string) (names []string) {
 	if hunt != "" {
 		return []string{teamCookiePrefix + hunt}
 	}
-	if j.get(staffCookie) == "" && j.call.r.URL.Query().Get("session") != "staff" {
-		for _, cookie := range j.call.r.Cookies() {
+	if j.get(staffCookie) == "" && j.call.R.URL.Query().Get("session") != "staff" {
+		for _, cookie := range j.call.R.Cookies() {
 			name := strings.TrimPrefix(cookie.Name, j.securePrefix())
 			ours := strings.HasPrefix(name, teamCookiePrefix) || strings.HasPrefix(name, displayCookiePrefix)
 			if ours && len(names) < maxSessionCookies {
@@ -123,19 +124,19 @@ func (j cookieJar) selected(hunt string) (names []string) {
 // secrets returns the team tokens and sessions that apply to the request, in order of preference.
 func (j cookieJar) secrets() (secrets []string) {
 	c := j.call
-	if c.r.Header.Get("Cookie") == "" {
+	if c.R.Header.Get("Cookie") == "" {
 		return nil
 	}
-	q := c.r.URL.Query()
+	q := c.R.URL.Query()
 	var names []string
-	switch hunt := c.param("hunt"); {
-	case q.Get("session") == "staff" || c.route.Access == rest.AccessRegister:
+	switch hunt := c.Param("hunt"); {
+	case q.Get("session") == "staff" || c.Route.Access == rest.AccessRegister:
 		names = []string{staffCookie}
-	case c.route.Access == rest.AccessToken:
+	case c.Route.Access == rest.AccessToken:
 		names = j.selected(q.Get("hunt"))
 	case hunt == "":
 		names = []string{teamCookiePrefix + q.Get("hunt"), staffCookie}
-	case c.route.BigScreen:
+	case c.Route.BigScreen:
 		names = []string{teamCookiePrefix + hunt, displayCookiePrefix + hunt, staffCookie}
 	default:
 		names = []string{teamCookiePrefix + hunt, staffCookie}
@@ -161,7 +162,7 @@ var errNoSessionKey = fsm.Errorf(fsm.Forbidden,
 
 // keyHash returns the SHA-256 of the request's session key, or zero if it has none.
 func (c *call) keyHash() [32]byte {
-	key := c.r.Header.Get(rest.SessionKeyHeader)
+	key := c.R.Header.Get(rest.SessionKeyHeader)
 	if key == "" {
 		return [32]byte{}
 	}
@@ -180,29 +181,21 @@ func proofOf(keyHash [32]byte) string { return hex.EncodeToString(keyHash[:16]) 
 
 // checkSessionKey returns an error unless the request proves as much of its session's key as its route needs.
 func (c *call) checkSessionKey() error {
-	if c.principal.KeyHash == [32]byte{} {
-		if c.route.GrantsAccess {
+	if c.Principal.KeyHash == [32]byte{} {
+		if c.Route.GrantsAccess {
 			return errNoSessionKey
 		}
 		return nil
 	}
 	proof := c.linkProof()
-	if proof == "" && c.route.CookieOnly {
+	if proof == "" && c.Route.CookieOnly {
 		return nil
 	}
-	if proof == "" && c.isRead() {
-		proof = c.r.URL.Query().Get(linkProofParam)
+	if proof == "" && c.IsRead() {
+		proof = c.R.URL.Query().Get(linkProofParam)
 	}
-	if subtle.ConstantTimeCompare([]byte(proof), []byte(proofOf(c.principal.KeyHash))) != 1 {
+	if subtle.ConstantTimeCompare([]byte(proof), []byte(proofOf(c.Principal.KeyHash))) != 1 {
 		return errSessionEnded
 	}
 	return nil
-}
-
-// makePrivate keeps a response out of shared caches. They must not store the response to a
-// request with an Authorization header (RFC 9111, section 3.5), but a cookie has no such effect.
-func makePrivate(h http.Header) {
-	if v := h.Get("Cache-Control"); !strings.Contains(v, "no-store") && !strings.Contains(v, "private") {
-		h.Set("Cache-Control", "private, "+strings.TrimPrefix(v, "public, "))
-	}
 }

@@ -4,43 +4,12 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"hash/crc32"
-	"net/url"
-	"strconv"
 
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
-	"cairn/httpapi/rest"
+	"cairn/httpapi/internal/problem"
 )
-
-// page holds the pagination parameters of a request.
-type page struct {
-	size  int
-	token string
-}
-
-// pageOf reads page_size and page_token.
-func pageOf(q url.Values) (page, error) {
-	p := page{size: rest.DefaultPage, token: q.Get("page_token")}
-	if s := q.Get("page_size"); s != "" {
-		n, err := strconv.Atoi(s)
-		if err != nil || n < 1 || n > rest.MaxPage {
-			return page{}, invalid("page_size", "must be a number from 1 to "+strconv.Itoa(rest.MaxPage))
-		}
-		p.size = n
-	}
-	return p, nil
-}
-
-// pagedReadOf reads page_size, page_token and consistency.
-func pagedReadOf(q url.Values) (page, Consistency, error) {
-	p, err := pageOf(q)
-	if err != nil {
-		return p, 0, err
-	}
-	cons, err := consistencyOf(q)
-	return p, cons, err
-}
 
 // listing identifies the list that a page token is bound to. Using the token on another list is an
 // error.
@@ -98,7 +67,7 @@ func (l listing) position(token string) (*wire.Reader, error) {
 	return wire.NewReader(body[1:]), nil
 }
 
-var errCursor = invalid("page_token",
+var errCursor = problem.Invalid("page_token",
 	"is not a token of this list, or the list's order has changed; start again without it")
 
 // idToken and idPosition are for lists ordered by id.
@@ -168,4 +137,9 @@ func after[T any](rows []T, id func(*T) string, from string, size int) (cut []T,
 		return rows[:size], true
 	}
 	return rows, false
+}
+
+// listing returns the list of the request's route and hunt. filter holds the parameters that select rows.
+func (c *call) listing(filter string) listing {
+	return listing{filter: filter, route: c.Route.Path, hunt: c.session.Ref()}
 }

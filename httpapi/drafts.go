@@ -2,45 +2,36 @@ package httpapi
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io/fs"
-	"net/http"
-	"sync"
+	"path"
+	"slices"
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/play"
 	"cairn/httpapi/rest"
 )
 
-// draftRoutes are for editors. They read nothing from the cluster and store nothing.
-func draftRoutes(templates fs.FS) []route {
-	load := sync.OnceValues(func() (rest.Templates, error) { return loadTemplates(templates) })
-	return []route{
-		{Operation: rest.ValidateHunt.Operation, handle: postValidate},
-		{Operation: rest.TryGuess.Operation, handle: postTrial},
-		{Operation: rest.PreviewClue.Operation, handle: postPreview},
-		{Operation: rest.ListTemplates.Operation, handle: func(c *call) error {
-			out, err := load()
-			if err != nil {
-				return err
-			}
-			return c.write(http.StatusOK, out)
-		}},
-	}
+var draftRoutes = []route{
+	bind(rest.ListTemplates, listTemplates),
+	bind(rest.ValidateHunt, validateHunt),
+	bind(rest.TryGuess, tryGuess),
+	bind(rest.PreviewClue, previewClue),
 }
 
-func postValidate(c *call) error {
-	return c.withBody(func(body []byte) error {
-		isYAML, err := c.hasYAML(body)
-		if err != nil {
-			return err
-		}
-		out, err := validate(c.ctx, body, isYAML)
-		if err != nil {
-			return err
-		}
-		return c.write(http.StatusOK, out)
-	})
+func listTemplates(c *call, _, _ rest.None) (*rest.Templates, error) {
+	out, err := c.api.templates()
+	return &out, err
+}
+
+func validateHunt(c *call, _ rest.None, in rest.Document) (*rest.Validation, error) {
+	isYAML, err := c.hasYAML(in)
+	if err != nil {
+		return nil, err
+	}
+	return validate(c.Ctx, in, isYAML)
 }
 
 func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, error) {
@@ -78,44 +69,72 @@ func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, 
 
 func restDocumentProblem(p *document.Problem) rest.DocumentProblem { return rest.DocumentProblem(*p) }
 
-// decodeDraft reads a body that contains a document, and parses that. Such a body can be large,
-// so it counts as an upload.
-func (c *call) decodeDraft(body any, source func() []byte) (*document.Draft, error) {
-	if err := c.acquire(c.pools.documents); err != nil {
+func tryGuess(c *call, _ rest.None, in rest.NewTrial) (*rest.Trial, error) {
+	draft, err := document.ParseDraft(c.Ctx, in.Document)
+	if err != nil {
 		return nil, err
 	}
-	if err := c.decodeBody(body); err != nil {
+	doc, err := draft.Clue(c.Ctx, in.Clue)
+	if err != nil {
 		return nil, err
-	}
-	return document.ParseDraft(c.ctx, source())
-}
-
-func postTrial(c *call) error {
-	var in rest.NewTrial
-	draft, err := c.decodeDraft(&in, func() []byte { return in.Document })
-	if err != nil {
-		return err
-	}
-	doc, err := draft.Clue(c.ctx, in.Clue)
-	if err != nil {
-		return err
 	}
 	trial, err := play.Try(doc, play.Guess{Clue: in.Clue, Answer: in.Answer, Position: (*play.Position)(in.Position)})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.write(http.StatusOK, rest.Trial(trial))
+	return new(rest.Trial(trial)), nil
 }
 
-func postPreview(c *call) error {
-	var in rest.NewPreview
-	draft, err := c.decodeDraft(&in, func() []byte { return in.Document })
+func previewClue(c *call, _ rest.None, in rest.NewPreview) (*rest.Clue, error) {
+	draft, err := document.ParseDraft(c.Ctx, in.Document)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	view, err := c.game.Play.Preview(draft, in.Clue)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.write(http.StatusOK, restClue(view))
+	return new(restClue(view)), nil
+}
+
+// loadTemplates reads each directory of dir, which may be nil, as a template.
+func loadTemplates(dir fs.FS) (rest.Templates, error) {
+	out := rest.Templates{Templates: []rest.Template{}}
+	if dir == nil {
+		return out, nil
+	}
+	names, err := fs.Glob(dir, "*/hunt.yaml")
+	if err != nil {
+		return out, err
+	}
+	for _, name := range names {
+		t, err := loadTemplate(dir, name)
+		if err != nil { // not %w: an invalid template is not the client's fault
+			return out, fmt.Errorf("read template %s: %v", name, err)
+		}
+		out.Templates = append(out.Templates, t)
+	}
+	return out, nil
+}
+
+func loadTemplate(dir fs.FS, huntFile string) (rest.Template, error) {
+	t := rest.Template{Name: path.Dir(huntFile), Files: []rest.ImportFile{}}
+	source, err := fs.ReadFile(dir, huntFile)
+	if err != nil {
+		return t, err
+	}
+	doc, err := document.ParseYAML(source)
+	if err != nil {
+		return t, err
+	}
+	err = doc.ResolveMedia(func(name string, _ document.Use) (string, error) {
+		data, err := fs.ReadFile(dir, path.Join(t.Name, name))
+		id := fmt.Sprintf("%x", sha256.Sum256(data))
+		if !slices.ContainsFunc(t.Files, func(f rest.ImportFile) bool { return f.ID == id }) {
+			t.Files = append(t.Files, rest.ImportFile{Path: name, ID: id, Data: data})
+		}
+		return id, err
+	})
+	t.Document = doc.JSON()
+	return t, err
 }

@@ -14,6 +14,7 @@ import (
 
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
@@ -46,7 +47,7 @@ func withStreams(
 		var protocols http.Protocols
 		protocols.SetHTTP1(major == 1)
 		protocols.SetUnencryptedHTTP2(major == 2)
-		server := httpapi.Server("", p.Handler)
+		server := pipeline.Server("", p.Handler)
 		server.Protocols = &protocols
 		go server.Serve(p)
 		defer server.Close()

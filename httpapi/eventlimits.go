@@ -11,6 +11,7 @@ import (
 
 	"cairn/cluster/hunt"
 	"cairn/fsm"
+	"cairn/httpapi/internal/pipeline"
 )
 
 // servingInterval is the time between checks of Cluster.Serving while streams are open.
@@ -65,7 +66,7 @@ func (s *eventStreams) admit(c *call) (release func(), err error) {
 	if err := s.serving(); err != nil {
 		return nil, err
 	}
-	if err := c.acquire(c.pools.events); err != nil {
+	if err := c.Acquire(c.Pools.Events); err != nil {
 		return nil, err
 	}
 	s.mu.Lock()
@@ -89,7 +90,7 @@ func (s *eventStreams) admit(c *call) (release func(), err error) {
 func (s *eventStreams) serving() error {
 	err := s.cfg.Cluster.Serving()
 	if s.cfg.Stopping.Err() != nil {
-		err = errStopping
+		err = pipeline.ErrStopping
 	}
 	if err != nil {
 		return &fsm.Error{

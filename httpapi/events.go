@@ -16,8 +16,13 @@ import (
 	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
+
+var eventRoutes = []route{
+	bindWriter(rest.StreamEvents, streamEvents),
+}
 
 const (
 	// keepAliveInterval is the time between comments, which keep proxies from closing a quiet
@@ -28,56 +33,48 @@ const (
 	minRetry, retryJitter = 500 * time.Millisecond, 2 * time.Second
 )
 
-func eventRoutes(a *api) []route {
-	return []route{
-		{Operation: rest.StreamEvents.Operation, handle: withView(a.getEvents)},
-		{Operation: rest.SendNotice.Operation, handle: postNotice},
-		{Operation: rest.ListNotices.Operation, handle: getNotices},
-		{Operation: rest.GetLeaderboardHistory.Operation, handle: withView(getHistory)},
-	}
-}
-
-// getEvents serves a stream in the format of the HTML standard's "Server-sent events". An error
+// streamEvents serves a stream in the format of the HTML standard's "Server-sent events". An error
 // before the response begins has its usual status. Afterwards the stream just ends, and the
 // client learns the reason when it reconnects.
-func (a *api) getEvents(c *call) error {
+func streamEvents(c *call, p rest.EventsParams, _ rest.None) error {
+	a := c.api // the stream must not retain the call
 	release, err := a.events.admit(c)
 	if err != nil {
 		return err
 	}
 	// A browser that reconnects sends the header along with the original, older parameter.
-	stream, err := c.game.Live.Open(c.ctx, c.session,
-		cmp.Or(c.r.Header.Get("Last-Event-ID"), c.r.URL.Query().Get("last_event_id")))
+	stream, err := c.game.Live.Open(c.Ctx, c.session,
+		cmp.Or(c.R.Header.Get("Last-Event-ID"), p.LastEventID))
 	if err != nil {
 		release()
 		return err
 	}
-	h := c.w.Header()
+	h := c.W.Header()
 	h["Content-Type"] = eventStreamType
 	h["Cache-Control"] = noTransform
 	h["X-Accel-Buffering"] = noBuffering
-	if c.r.Method == http.MethodHead {
+	if c.R.Method == http.MethodHead {
 		stream.Close()
 		release()
-		c.w.WriteHeader(http.StatusOK)
+		c.W.WriteHeader(http.StatusOK)
 		return nil
 	}
 	w := &eventWriter{stream: stream}
-	request := c.id
+	request := c.ID
 	switch token := c.token; {
-	case c.principal == nil:
-	case c.principal.Role == access.RoleTeam: // the stream itself ends when the team's token is revoked
+	case c.Principal == nil:
+	case c.Principal.Role == access.RoleTeam: // the stream itself ends when the team's token is revoked
 		w.signed = func(ctx context.Context) error { return a.game.Access.CheckTeamSignature(ctx, token) }
 	default:
-		w.allowed = a.stillValid(token)
+		w.allowed = c.api.stillValid(token)
 	}
-	held := c.leases
-	a.serveEventBody(c, func(ctx context.Context, conn eventConn) {
+	displaced := c.Displaced()
+	c.ServeEventBody(func(ctx context.Context, conn pipeline.EventConn) {
 		defer release()
 		defer stream.Close()
 		w.conn = conn
 		err := w.run(ctx)
-		a.events.ended(ctx, request, held.wasDisplaced(), err)
+		a.events.ended(ctx, request, displaced(), err)
 	})
 	return nil
 }
@@ -90,7 +87,7 @@ var (
 
 // eventWriter implements game.Sink.
 type eventWriter struct {
-	conn    eventConn
+	conn    pipeline.EventConn
 	stream  *live.Stream
 	allowed func(context.Context) error // checks an organizer's token; nil for other callers
 	signed  func(context.Context) error // checks a team's token, without blocking; nil for other callers
@@ -130,7 +127,7 @@ func (w *eventWriter) poll(ctx context.Context) error {
 		}
 	}
 	if w.allowed != nil {
-		ctx, cancel := context.WithTimeout(ctx, DefaultTimeout)
+		ctx, cancel := context.WithTimeout(ctx, pipeline.DefaultTimeout)
 		defer cancel()
 		if err := w.allowed(ctx); err != nil {
 			return err
@@ -143,10 +140,10 @@ func (w *eventWriter) poll(ctx context.Context) error {
 var comment = []byte(":\n\n")
 
 // keepAlive sends a comment and renews the write deadline. A client that stops reading blocks a
-// write, and is therefore dropped within writeTimeout. A deadline per write would be more precise,
+// write, and is therefore dropped within pipeline.WriteTimeout. A deadline per write would be more precise,
 // but costs a message to the connection's goroutine in HTTP/2.
 func (w *eventWriter) keepAlive() {
-	w.err = cmp.Or(w.err, w.conn.SetWriteDeadline(time.Now().Add(writeTimeout)))
+	w.err = cmp.Or(w.err, w.conn.SetWriteDeadline(time.Now().Add(pipeline.WriteTimeout)))
 	w.write(comment)
 }
 

@@ -1,9 +1,11 @@
 package httpapi_test
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
@@ -12,11 +14,13 @@ import (
 	"testing"
 	"testing/fstest"
 	"testing/synctest"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
@@ -39,7 +43,7 @@ func photoHunt(id string) string {
 }
 
 func newSharedNode(t *testing.T, connections int) *sharedNode {
-	conns := httpapi.NewConns(prometheus.NewRegistry(), connections)
+	conns := pipeline.NewConns(prometheus.NewRegistry(), connections)
 	s := newServer(t, func(c *httpapi.Config) {
 		c.MaxEventStreams = connections * 3 / 4
 		c.MaxRequests = connections * 9 / 10
@@ -254,4 +258,21 @@ func TestAssetLimits(t *testing.T) {
 		s.do(t, "GET", "/assets/a.js", "", "").is(t, 429, "beyond the limit")
 		s.do(t, "GET", "/v1/hunts", "", "").is(t, 200, "the API, which has its own limit")
 	})
+}
+
+// wire is a client connection that does not reconnect.
+type wire struct {
+	*bufio.ReadWriter
+	io.Closer
+}
+
+func dialWire(t *testing.T, addr string) wire {
+	t.Helper()
+	c, err := net.DialTimeout("tcp", addr, 5*time.Second)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.SetDeadline(time.Now().Add(20 * time.Second))
+	t.Cleanup(func() { c.Close() })
+	return wire{bufio.NewReadWriter(bufio.NewReader(c), bufio.NewWriter(c)), c}
 }

@@ -21,7 +21,7 @@ import (
 
 var (
 	update = flag.Bool("update", false, "rewrite golden files")
-	long   = flag.Bool("long", false, "run the long tests: a million lines through a stream")
+	long   = flag.Bool("long", false, "run the long tests: the largest batch")
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -2,72 +2,52 @@ package httpapi
 
 import (
 	"encoding/json"
-	"net/http"
 	"strconv"
 	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
+	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
 
-func hintRoutes() []route {
-	return []route{
-		{Operation: rest.TakeHint.Operation, handle: postHint},
-		{Operation: rest.AdjustTeam.Operation, handle: postAdjustment},
-		{Operation: rest.UndoAdjustment.Operation, handle: deleteAdjustment},
-		{Operation: rest.GetTimeline.Operation, handle: getTimeline},
-	}
+var hintRoutes = []route{
+	bind(rest.TakeHint, takeHint),
+	bind(rest.AdjustTeam, adjustTeam),
+	bind(rest.UndoAdjustment, undoAdjustment),
+	bind(rest.GetTimeline, getTimeline),
 }
 
-func postHint(c *call) error {
-	key, err := c.idempotencyKey()
+func takeHint(c *call, _ rest.TeamPath, in rest.NewHint) (*rest.TakenHint, error) {
+	h, err := c.game.Play.TakeHint(c.Ctx, c.session, c.key, in.Clue, in.Hint, in.Player)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	var in rest.NewHint
-	if err := c.decodeBody(&in); err != nil {
-		return err
-	}
-	h, err := c.game.Play.TakeHint(c.ctx, c.session, key, in.Clue, in.Hint, in.Player)
-	if err != nil {
-		return err
-	}
-	return c.write(http.StatusOK, rest.TakenHint{
+	return &rest.TakenHint{
 		Clue: h.Clue, Hint: h.Hint, Text: h.Text, Cost: h.Cost, Penalty: optionalDuration(h.Penalty), Score: h.Score,
 		Replayed: h.Replayed,
-	})
+	}, nil
 }
 
-func postAdjustment(c *call) error {
-	key, err := c.idempotencyKey()
-	if err != nil {
-		return err
-	}
-	var in rest.NewAdjustment
-	if err := c.decodeBody(&in); err != nil {
-		return err
-	}
+func adjustTeam(c *call, _ rest.TeamPath, in rest.NewAdjustment) (*rest.Adjustment, error) {
 	kind, ok := view.ParseAdjustmentKind(in.Kind)
 	if !ok {
-		return invalid("kind", "must be points, time, attempts, cooldown_reset, unlock, solve or unsolve")
+		return nil, problem.Invalid("kind", "must be points, time, attempts, cooldown_reset, unlock, solve or unsolve")
 	}
 	value, err := parseValue(kind, in.Value)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	a, err := c.game.Teams.Adjust(c.ctx, c.session, key, game.Adjust{
+	a, err := c.game.Teams.Adjust(c.Ctx, c.session, c.key, game.Adjust{
 		Kind: kind, Clue: in.Clue, Value: value, Reason: in.Reason,
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	out := restAdjustment(a)
-	if a.Replayed {
-		return c.write(http.StatusOK, out)
-	}
-	return c.write(http.StatusCreated, out)
+	c.existed = a.Replayed
+	return &out, nil
 }
 
 // parseValue decodes an adjustment's value. A time is returned in nanoseconds.
@@ -77,7 +57,7 @@ func parseValue(kind view.AdjustmentKind, raw json.RawMessage) (value int64, err
 	}
 	if kind != view.AdjustTime {
 		if json.Unmarshal(raw, &value) != nil {
-			return 0, invalid("value", "must be an integer")
+			return 0, problem.Invalid("value", "must be an integer")
 		}
 		return value, nil
 	}
@@ -87,7 +67,7 @@ func parseValue(kind view.AdjustmentKind, raw json.RawMessage) (value int64, err
 			return int64(d), nil
 		}
 	}
-	return 0, invalid("value", `must be a duration like "10m" or "-90s"`)
+	return 0, problem.Invalid("value", `must be a duration like "10m" or "-90s"`)
 }
 
 // restValue is the inverse of parseValue.
@@ -110,42 +90,34 @@ func restAdjustment(a *view.Adjustment) rest.Adjustment {
 	}
 }
 
-func deleteAdjustment(c *call) error {
-	key, err := c.idempotencyKey()
-	if err != nil {
-		return err
-	}
-	param := c.param("adjustment")
+func undoAdjustment(c *call, p rest.UndoAdjustmentParams, _ rest.None) (*rest.Adjustment, error) {
+	param := p.Adjustment
 	id, err := strconv.ParseUint(param, 10, 32)
 	if err != nil {
-		return fsm.Errorf(fsm.NotFound, "there is no adjustment %.20q", param)
+		return nil, fsm.Errorf(fsm.NotFound, "there is no adjustment %.20q", param)
 	}
-	a, err := c.game.Teams.Undo(c.ctx, c.session, key, uint32(id), c.r.URL.Query().Get("reason"))
+	a, err := c.game.Teams.Undo(c.Ctx, c.session, c.key, uint32(id), p.Reason)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.write(http.StatusOK, restAdjustment(a))
+	return new(restAdjustment(a)), nil
 }
 
-func getTimeline(c *call) error {
-	p, cons, err := pagedReadOf(c.r.URL.Query())
+func getTimeline(c *call, p rest.TeamPage, _ rest.None) (*rest.Timeline, error) {
+	l := c.listing(string(p.Team))
+	after, err := l.numberPosition(p.PageToken)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	l := listing{route: c.route.Path, hunt: c.session.Ref(), filter: string(c.team)}
-	after, err := l.numberPosition(p.token)
+	entries, err := c.game.Teams.Timeline(c.Ctx, c.session, after, p.PageSize+1, c.consistency)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	entries, err := c.game.Teams.Timeline(c.ctx, c.session, after, p.size+1, cons)
-	if err != nil {
-		return err
+	out := rest.Timeline{Events: convert(entries[:min(len(entries), p.PageSize)], restEvent)}
+	if len(entries) > p.PageSize {
+		out.NextPageToken = l.numberToken(entries[p.PageSize-1].Seq)
 	}
-	out := rest.Timeline{Events: convert(entries[:min(len(entries), p.size)], restEvent)}
-	if len(entries) > p.size {
-		out.NextPageToken = l.numberToken(entries[p.size-1].Seq)
-	}
-	return c.writeRead(cons, &out)
+	return &out, nil
 }
 
 func restEvent(e *view.Entry) rest.Event {

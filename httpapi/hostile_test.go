@@ -4,10 +4,13 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"cairn/cluster/engine"
@@ -57,25 +60,30 @@ func TestResponsesDoNotGrow(t *testing.T) {
 // TestRevokedStreamEnds checks that a client with a revoked token cannot keep a stream's slot by
 // sending blank lines.
 func TestRevokedStreamEnds(t *testing.T) {
-	f := &revoking{}
-	s := newServer(t, func(c *httpapi.Config) { f.inner = c.Cluster; c.Cluster = f })
-	s.withMaze(t)
-	body, lines := io.Pipe()
-	defer lines.Close()
-	go io.WriteString(lines, "{}\n")
-	resp, end := open(t, listen(t, s)+"/v1/hunts/maze/submissions:batch", apitest.Organizer, body)
-	defer end()
-	f.now.Store(true)
-	go func() {
-		_, err := io.WriteString(lines, `{"key":"k","team":"red","clue":"gate","answer":"a"}`+"\n")
-		for ; err == nil; _, err = io.WriteString(lines, "\n") {
-			time.Sleep(time.Millisecond)
+	synctest.Test(t, func(t *testing.T) {
+		f := &revoking{}
+		s := newServer(t, func(c *httpapi.Config) {
+			f.inner = c.Cluster
+			c.Cluster = f
+		})
+		s.withMaze(t)
+		body, lines := io.Pipe()
+		var sender sync.WaitGroup
+		defer sender.Wait()
+		defer lines.Close()
+		sender.Go(func() {
+			_, err := io.WriteString(lines, batchLine("k", "red", "gate", "a"))
+			f.now.Store(true)
+			for ; err == nil; _, err = io.WriteString(lines, "\n") {
+				time.Sleep(time.Second)
+			}
+		})
+		w := httptest.NewRecorder()
+		postBatch(s, w, body, -1, "") // the response ends although the request does not
+		if w.Code != 401 || s.cluster.Calls("Submit") > 0 {
+			t.Errorf("%d %s", w.Code, w.Body)
 		}
-	}()
-	got, err := io.ReadAll(resp.Body) // the response ends although the request does not
-	if err != nil || !strings.Contains(string(got), "unauthenticated") {
-		t.Errorf("%q, %v", got, err)
-	}
+	})
 }
 
 // revoking is a cluster that can be made to reject every token.

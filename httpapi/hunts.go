@@ -2,21 +2,35 @@ package httpapi
 
 import (
 	"bytes"
-	"encoding/json"
 	"net/http"
 	"strings"
+	"time"
 
-	"cairn/cluster/admission"
+	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/hunts"
 	"cairn/fsm"
+	"cairn/fsm/game/rules"
 	"cairn/httpapi/rest"
 )
+
+var huntRoutes = []route{
+	bind(rest.CreateHunt, createHunt),
+	bind(rest.ReplaceHunt, replaceHunt),
+	bindWriter(rest.GetHunt, getHunt),
+	bind(rest.ListHunts, listHunts),
+	bind(rest.SetHuntState, setHuntState),
+	bind(rest.DeleteHunt, deleteHunt),
+	bind(rest.GetBudget, getBudget),
+	bind(rest.SetBudget, setBudget),
+	bind(rest.GetHuntTime, getHuntTime),
+	bind(rest.RepairHuntTime, repairHuntTime),
+}
 
 // hasYAML reports whether a hunt's body is YAML, and rejects one that is too large for that.
 // Without a YAML media type, a body is JSON if it begins with a brace.
 func (c *call) hasYAML(body []byte) (bool, error) {
-	if !strings.Contains(c.r.Header.Get("Content-Type"), "yaml") &&
+	if !strings.Contains(c.R.Header.Get("Content-Type"), "yaml") &&
 		bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
 		return false, nil
 	}
@@ -27,139 +41,173 @@ func (c *call) hasYAML(body []byte) (bool, error) {
 	return true, nil
 }
 
-// withDocument is withBody for a hunt in JSON or YAML, and passes it on as JSON.
-func (c *call) withDocument(use func([]byte) error) error {
-	return c.withBody(func(body []byte) error {
-		if isYAML, err := c.hasYAML(body); err != nil {
-			return err
-		} else if !isYAML {
-			return use(body)
-		}
-		doc, err := document.ParseYAMLContext(c.ctx, body)
-		if err != nil {
-			return err
-		}
-		return use(doc.JSON())
-	})
-}
-
-// writeHunt responds with a hunt. The response varies with the token, because
-// organizers see more.
-func (a *api) writeHunt(c *call, status int, v *hunts.View) error {
-	if v.Stable {
-		c.w.Header().Set("ETag", eTag(v.Version, v.Incarnation))
+// documentJSON converts a hunt in JSON or YAML to JSON.
+func (c *call) documentJSON(body []byte) ([]byte, error) {
+	isYAML, err := c.hasYAML(body)
+	if err != nil || !isYAML {
+		return body, err
 	}
-	c.w.Header().Add("Vary", "Authorization, Cookie")
-	body, err := a.encodeHunt(c, v)
+	doc, err := document.ParseYAMLContext(c.Ctx, body)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.writeBody(status, append(body, '\n'))
+	return doc.JSON(), nil
 }
 
-// encodeHunt encodes large documents for readers one at a time, because encoding
-// takes several times a document's size in memory.
-func (a *api) encodeHunt(c *call, v *hunts.View) ([]byte, error) {
-	if len(v.Document) >= smallBody && c.r.Method == http.MethodGet {
-		lease, err := c.pools.encoding.Acquire(c.ctx, admission.Claim{Holder: c.holder})
-		if err != nil {
-			return nil, err
-		}
-		defer lease.Release()
+// presentHunt sets the headers for a hunt and returns its body. That varies with the token, because
+// organizers see more.
+func (c *call) presentHunt(v *hunts.View) *rest.Hunt {
+	if v.Stable {
+		c.W.Header().Set("ETag", eTag(v.Version, v.Incarnation))
 	}
-	return json.Marshal(a.restHunt(v))
+	c.W.Header().Add("Vary", "Authorization, Cookie")
+	return new(c.api.restHunt(v))
 }
 
-func (a *api) postHunt(c *call) error {
-	return c.withDocument(func(document []byte) error {
-		v, created, err := c.game.Hunts.Create(c.ctx, c.session, document)
-		if err != nil {
-			return err
-		}
-		status := http.StatusOK
-		if created {
-			status = http.StatusCreated
-			c.w.Header().Set("Location", a.site.prefix+rest.GetHunt.URL(rest.HuntPath{Hunt: v.ID}))
-		}
-		return a.writeHunt(c, status, v)
-	})
+func createHunt(c *call, _ rest.None, in rest.Document) (*rest.Hunt, error) {
+	doc, err := c.documentJSON(in)
+	if err != nil {
+		return nil, err
+	}
+	v, created, err := c.game.Hunts.Create(c.Ctx, c.session, doc)
+	if err != nil {
+		return nil, err
+	}
+	c.existed = !created
+	if created {
+		c.W.Header().Set("Location", c.api.site.Prefix+rest.GetHunt.URL(rest.HuntPath{Hunt: v.ID}))
+	}
+	return c.presentHunt(v), nil
 }
 
-func (a *api) putHunt(c *call) error {
+func replaceHunt(c *call, _ rest.HuntPath, in rest.Document) (*rest.Hunt, error) {
 	version, err := c.ifMatch(c.session.Version(), c.session.Ref().Incarnation)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.withDocument(func(document []byte) error {
-		v, err := c.game.Hunts.Put(c.ctx, c.session, version, document)
-		if err != nil {
-			return err
-		}
-		return a.writeHunt(c, http.StatusOK, v)
-	})
+	doc, err := c.documentJSON(in)
+	if err != nil {
+		return nil, err
+	}
+	v, err := c.game.Hunts.Put(c.Ctx, c.session, version, doc)
+	if err != nil {
+		return nil, err
+	}
+	return c.presentHunt(v), nil
 }
 
-func (a *api) getHunt(c *call) error {
+func getHunt(c *call, _ rest.HuntPath, _ rest.None) error {
 	v := c.game.Hunts.Get(c.session)
 	tag := eTag(v.Version, v.Incarnation)
-	if v.FreezeAt == 0 && !v.Preview && notModified(c.r.Header.Get("If-None-Match"), tag) {
-		c.w.Header().Set("ETag", tag)
-		c.w.Header().Add("Vary", "Authorization, Cookie")
-		c.w.WriteHeader(http.StatusNotModified)
+	if v.FreezeAt == 0 && !v.Preview && notModified(c.R.Header.Get("If-None-Match"), tag) {
+		c.W.Header().Set("ETag", tag)
+		c.W.Header().Add("Vary", "Authorization, Cookie")
+		c.W.WriteHeader(http.StatusNotModified)
 		return nil
 	}
-	return a.writeHunt(c, http.StatusOK, v)
+	return c.WriteLarge(c.presentHunt(v), len(v.Document))
 }
 
-func (a *api) getHunts(c *call) error {
-	p, err := pageOf(c.r.URL.Query())
+func listHunts(c *call, p rest.Page, _ rest.None) (*rest.Hunts, error) {
+	l := listing{route: c.Route.Path}
+	from, err := l.idPosition(p.PageToken)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	l := listing{route: c.route.Path}
-	from, err := l.idPosition(p.token)
+	views, more, err := c.game.Hunts.List(c.Ctx, c.session, fsm.HuntID(from), p.PageSize)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	views, more, err := c.game.Hunts.List(c.ctx, c.session, fsm.HuntID(from), p.size)
-	if err != nil {
-		return err
-	}
-	out := rest.Hunts{Hunts: convert(views, a.restHunt)}
+	out := rest.Hunts{Hunts: convert(views, c.api.restHunt)}
 	if more {
 		out.NextPageToken = l.idToken(string(views[len(views)-1].ID))
 	}
-	return c.write(http.StatusOK, out)
+	return &out, nil
 }
 
-func (a *api) postHuntState(c *call) error {
-	var in rest.HuntState
-	if err := c.decodeBody(&in); err != nil {
-		return err
-	}
-	v, err := c.game.Hunts.SetState(c.ctx, c.session, in.State, in.Reason)
+func setHuntState(c *call, _ rest.HuntPath, in rest.HuntState) (*rest.Hunt, error) {
+	v, err := c.game.Hunts.SetState(c.Ctx, c.session, in.State, in.Reason)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return a.writeHunt(c, http.StatusOK, v)
+	return c.presentHunt(v), nil
 }
 
-func (a *api) deleteHunt(c *call) error {
-	if err := c.game.Hunts.Delete(c.ctx, c.session); err != nil {
-		return err
-	}
-	c.w.WriteHeader(http.StatusNoContent)
-	return nil
+func deleteHunt(c *call, _ rest.HuntPath, _ rest.None) (*rest.None, error) {
+	return nil, c.game.Hunts.Delete(c.Ctx, c.session)
 }
 
-func (a *api) getStats(c *call) error {
-	cons, err := consistencyOf(c.r.URL.Query())
+func getBudget(c *call, _ rest.HuntRead, _ rest.None) (*rest.Budget, error) {
+	b, err := c.game.Hunts.Budget(c.Ctx, c.session, c.consistency)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	stats, err := c.game.Standings.Stats(c.ctx, c.session, cons)
+	return new(restBudget(b)), nil
+}
+
+func setBudget(c *call, _ rest.HuntPath, in rest.NewBudget) (*rest.Budget, error) {
+	b, err := c.game.Hunts.SetBudget(c.Ctx, c.session, in.Bytes)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.writeRead(cons, restStats(stats))
+	return new(restBudget(b)), nil
+}
+
+func restBudget(b *hunts.Budget) rest.Budget {
+	return rest.Budget{Bytes: b.Bytes, UsedBytes: b.Used, Percent: b.Percent, Low: b.Low()}
+}
+
+func getHuntTime(c *call, _ rest.HuntPath, _ rest.None) (*rest.HuntTime, error) {
+	t, err := c.game.Hunts.Time(c.Ctx, c.session)
+	if err != nil {
+		return nil, err
+	}
+	return new(presentHuntTime(t)), nil
+}
+
+func repairHuntTime(c *call, _ rest.HuntPath, _ rest.None) (*rest.HuntTime, error) {
+	t, err := c.game.Hunts.RepairTime(c.Ctx, c.session)
+	if err != nil {
+		return nil, err
+	}
+	return new(presentHuntTime(t)), nil
+}
+
+func presentHuntTime(t hunts.Time) rest.HuntTime {
+	return rest.HuntTime{
+		Now: t.Now, LogTime: t.Log, Ahead: t.Ahead(), MovedBackSeconds: int64(t.MovedBack / time.Second),
+	}
+}
+
+func (a *api) restHunt(v *hunts.View) rest.Hunt {
+	out := rest.Hunt{
+		ID: v.ID, Title: v.Title, Description: v.Description, State: v.State, Version: v.Version, Public: v.Public,
+		StartsAt: optionalTime(v.StartsAt), EndsAt: optionalTime(v.EndsAt), Ranking: v.Ranking,
+		Rounds: convert(v.Rounds, restRound), Reason: v.Reason, Document: v.Document,
+		Registration: v.Registration, URL: a.site.HuntURL(v.ID), Preview: v.Preview, Privacy: rest.Privacy(v.Privacy),
+		Map:        (*rest.Map)(v.Map),
+		FinishClue: v.FinishClue, Clock: restClock(&v.Clock),
+		FreezeAt: optionalTime(v.FreezeAt), Frozen: v.Frozen, Dynamic: v.Dynamic,
+	}
+	if v.Warnings != nil {
+		out.Warnings = convert(v.Warnings, restProblem)
+	}
+	return out
+}
+
+func restRound(r *catalog.Round) rest.Round { return rest.Round{ID: r.ID, Title: r.Title} }
+
+// restClock returns nil for a hunt without a clock.
+func restClock(r *rules.Clock) *rest.Clock {
+	if !r.Enabled {
+		return nil
+	}
+	out := &rest.Clock{Start: "hunt", Limit: optionalDuration(r.Limit), Grace: optionalDuration(r.Grace)}
+	if r.TeamStart {
+		out.Start = "team"
+	}
+	if r.LatePer != 0 {
+		out.LatePenalty = &rest.LatePenalty{Points: r.LatePoints, Per: r.LatePer.String()}
+	}
+	return out
 }

@@ -5,56 +5,51 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net/http"
 
 	"cairn/cluster/hunt/document/importer"
 	"cairn/fsm"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
+
+var importRoutes = []route{
+	bindUpload(rest.ImportHunt, importHunt),
+}
 
 const (
 	// maxImport bounds the bytes of an imported file, and those of its attachments.
 	maxImport = 64 << 20
-	// maxImports bounds the imports in progress. Each holds its file, attachments and response in memory.
-	maxImports = 2
 )
 
-func importRoutes() []route {
-	return []route{
-		{Operation: rest.ImportHunt.Operation, handle: postImport},
+func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, error) {
+	if c.R.ContentLength > maxImport {
+		return nil, pipeline.TooLarge(maxImport)
 	}
-}
-
-func postImport(c *call) error {
-	if c.r.ContentLength > maxImport {
-		return tooLarge(maxImport)
+	if err := c.Acquire(c.Pools.Imports); err != nil {
+		return nil, err
 	}
-	if err := c.acquire(c.pools.imports); err != nil {
-		return err
-	}
-	data, err := io.ReadAll(io.LimitReader(&uploadBody{call: c, pace: newPace(c)}, maxImport+1))
+	data, err := io.ReadAll(io.LimitReader(in, maxImport+1))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if len(data) > maxImport {
-		return tooLarge(maxImport)
+		return nil, pipeline.TooLarge(maxImport)
 	}
 	// The request's timeout starts again, because the upload may have taken all of it.
-	ctx, cancel := context.WithTimeout(c.r.Context(), c.budget)
+	ctx, cancel := context.WithTimeout(c.R.Context(), c.Timeout)
 	defer cancel()
-	query := c.r.URL.Query()
 	r, err := importer.Read(ctx, bytes.NewReader(data), int64(len(data)), importer.Options{
-		Name: query.Get("name"), Course: query.Get("course"),
+		Name: p.Name, Course: p.Course,
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
-		return fsm.Errorf(fsm.TooLarge,
-			"the file could not be converted in %v; set a longer Cairn-Timeout, or use cairn hunt import", c.budget)
+		return nil, fsm.Errorf(fsm.TooLarge,
+			"the file could not be converted in %v; set a longer Cairn-Timeout, or use cairn hunt import", c.Timeout)
 	} else if err != nil {
-		return err
+		return nil, err
 	}
 	uploads, err := r.Load(maxImport)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	out := rest.Import{
 		Format: r.Format, Document: r.Document.JSON(), YAML: string(r.Document.YAML()), Courses: r.Courses,
@@ -66,5 +61,5 @@ func postImport(c *call) error {
 	for _, n := range r.Notes {
 		out.Notes = append(out.Notes, rest.ImportNote(n))
 	}
-	return c.write(http.StatusOK, out)
+	return &out, nil
 }

@@ -2,65 +2,44 @@ package httpapi
 
 import (
 	"fmt"
-	"net/http"
 
 	"cairn/cluster/hunt/inbox"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
+	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
 
-func requestRoutes() []route {
-	return []route{
-		{Operation: rest.AskQuestion.Operation, handle: postRequest},
-		{Operation: rest.ListQuestions.Operation, handle: getRequests},
-	}
+var inboxRoutes = []route{
+	bind(rest.AskQuestion, askQuestion),
+	bind(rest.ListQuestions, listQuestions),
+	bind(rest.ListInbox, listInbox),
+	bind(rest.GetInboxItem, getInboxItem),
+	bindWriter(rest.DownloadInboxMedia, downloadInboxMedia),
+	bind(rest.AnswerQuestion, answerQuestion),
+	bind(rest.AcceptPhoto, acceptPhoto),
+	bind(rest.RejectInboxItem, rejectInboxItem),
+	bind(rest.ReopenInboxItem, reopenInboxItem),
+	bind(rest.ClaimInboxItem, claimInboxItem),
+	bind(rest.ReleaseInboxItem, releaseInboxItem),
 }
 
-func inboxRoutes() []route {
-	return []route{
-		{Operation: rest.ListInbox.Operation, handle: getInbox},
-		{Operation: rest.GetInboxItem.Operation, handle: getInboxItem},
-		{Operation: rest.DownloadInboxMedia.Operation, handle: getInboxMedia},
-		{Operation: rest.ClaimInboxItem.Operation, handle: postClaim(false)},
-		{Operation: rest.ReleaseInboxItem.Operation, handle: postClaim(true)},
-		{Operation: rest.AnswerQuestion.Operation, handle: postAnswer},
-		{Operation: rest.AcceptPhoto.Operation, handle: postAccept},
-		{Operation: rest.RejectInboxItem.Operation, handle: postReject},
-		{Operation: rest.ReopenInboxItem.Operation, handle: postReopen},
+func askQuestion(c *call, _ rest.TeamPath, in rest.NewRequest) (*rest.Request, error) {
+	item, replayed, err := c.game.Inbox.Ask(c.Ctx, c.session, c.key, in.Clue, in.Text, in.Player)
+	if err != nil {
+		return nil, err
 	}
+	c.existed = replayed
+	return new(restRequest(item)), nil
 }
 
-func postRequest(c *call) error {
-	key, err := c.idempotencyKey()
+func listQuestions(c *call, _ rest.TeamRead, _ rest.None) (*rest.Requests, error) {
+	items, err := c.game.Inbox.Questions(c.Ctx, c.session, c.consistency)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	var in rest.NewRequest
-	if err := c.decodeBody(&in); err != nil {
-		return err
-	}
-	item, replayed, err := c.game.Inbox.Ask(c.ctx, c.session, key, in.Clue, in.Text, in.Player)
-	if err != nil {
-		return err
-	}
-	if replayed {
-		return c.write(http.StatusOK, restRequest(item))
-	}
-	return c.write(http.StatusCreated, restRequest(item))
-}
-
-func getRequests(c *call) error {
-	cons, err := consistencyOf(c.r.URL.Query())
-	if err != nil {
-		return err
-	}
-	items, err := c.game.Inbox.Questions(c.ctx, c.session, cons)
-	if err != nil {
-		return err
-	}
-	return c.writeRead(cons, rest.Requests{Requests: convert(items, restRequest)})
+	return &rest.Requests{Requests: convert(items, restRequest)}, nil
 }
 
 func restRequest(v *view.Item) rest.Request {
@@ -70,40 +49,35 @@ func restRequest(v *view.Item) rest.Request {
 	}
 }
 
-func getInbox(c *call) error {
-	params := c.r.URL.Query()
-	p, cons, err := pagedReadOf(params)
+func listInbox(c *call, p rest.InboxParams, _ rest.None) (*rest.Inbox, error) {
+	q, err := inboxQueryOf(p.State, p.Kind)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	q, err := inboxQueryOf(params.Get("state"), params.Get("kind"))
-	if err != nil {
-		return err
-	}
-	l := listing{route: c.route.Path, hunt: c.session.Ref(), filter: fmt.Sprint(q.Closed, params.Get("kind"))}
-	if r, err := l.position(p.token); err != nil {
-		return err
+	l := c.listing(fmt.Sprint(q.Closed, p.Kind))
+	if r, err := l.position(p.PageToken); err != nil {
+		return nil, err
 	} else if r != nil {
 		if wire.UnmarshalStrict(r.B, &q.After) != nil {
-			return errCursor
+			return nil, errCursor
 		}
 	}
-	q.Limit = p.size + 1
-	items, open, err := c.game.Inbox.List(c.ctx, c.session, q, cons)
+	q.Limit = p.PageSize + 1
+	items, open, err := c.game.Inbox.List(c.Ctx, c.session, q, c.consistency)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	out := rest.Inbox{Inbox: convert(items[:min(len(items), p.size)], restItem), Open: open}
-	if len(items) > p.size {
-		out.NextPageToken = l.token(wire.Marshal(&items[p.size-1].Key))
+	out := rest.Inbox{Inbox: convert(items[:min(len(items), p.PageSize)], restItem), Open: open}
+	if len(items) > p.PageSize {
+		out.NextPageToken = l.token(wire.Marshal(&items[p.PageSize-1].Key))
 	}
-	return c.writeRead(cons, out)
+	return &out, nil
 }
 
 func inboxQueryOf(state, kind string) (q view.ListInbox, err error) {
 	q.Closed = state == "closed"
 	if !q.Closed && state != "" && state != "open" {
-		return q, invalid("state", "must be open or closed")
+		return q, problem.Invalid("state", "must be open or closed")
 	}
 	for _, k := range []view.ItemKind{view.KindQuestion, view.KindPhoto} {
 		if kind == k.String() {
@@ -111,7 +85,7 @@ func inboxQueryOf(state, kind string) (q view.ListInbox, err error) {
 		}
 	}
 	if kind != "" && q.Kind == nil {
-		return q, invalid("kind", "must be question or photo")
+		return q, problem.Invalid("kind", "must be question or photo")
 	}
 	return q, nil
 }
@@ -140,10 +114,10 @@ func restItem(v *inbox.Item) rest.InboxItem {
 	return out
 }
 
-func getInboxItem(c *call) error {
-	v, err := c.game.Inbox.Get(c.ctx, c.session, c.param("item"))
+func getInboxItem(c *call, p rest.ItemPath, _ rest.None) (*rest.InboxDetail, error) {
+	v, err := c.game.Inbox.Get(c.Ctx, c.session, p.Item)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	out := rest.InboxDetail{InboxItem: restItem(v.Item), Guesses: convert(v.Guesses, restEvent)}
 	if clue := v.Definition; clue != nil {
@@ -151,67 +125,53 @@ func getInboxItem(c *call) error {
 			Prompt: clue.Prompt, Solution: clue.Solution, Points: clue.Points, Hints: append([]string{}, v.Hints...),
 		}
 	}
-	return c.write(http.StatusOK, out)
+	return &out, nil
 }
 
-func getInboxMedia(c *call) error {
-	f, err := c.game.Inbox.File(c.ctx, c.session, c.param("item"), c.param("media"))
+func downloadInboxMedia(c *call, p rest.ItemMediaPath, _ rest.None) error {
+	f, err := c.game.Inbox.File(c.Ctx, c.session, p.Item, p.Media)
 	if err != nil {
 		return err
 	}
-	return c.serveFile(c.param("media"), f)
+	return c.serveFile(p.Media, f)
 }
 
-func postClaim(release bool) func(*call) error {
-	return func(c *call) error {
-		var in rest.NewClaim
-		if err := c.decodeOptionalBody(&in); err != nil {
-			return err
-		}
-		item, err := c.game.Inbox.Claim(c.ctx, c.session, c.param("item"), game.Claim{
-			Release: release, TakeOver: in.TakeOver,
-		})
-		if err != nil {
-			return err
-		}
-		return c.write(http.StatusOK, restItem(item))
-	}
-}
-
-func postAnswer(c *call) error {
-	var in rest.NewReply
-	if err := c.decodeBody(&in); err != nil {
-		return err
-	}
-	return decide(c, game.Decide{Action: game.ActionAnswer, Text: in.Text})
-}
-
-func postAccept(c *call) error {
-	var in rest.NewAcceptance
-	if err := c.decodeOptionalBody(&in); err != nil {
-		return err
-	}
-	return decide(c, game.Decide{Action: game.ActionAccept, Text: in.Text, Bonus: in.Bonus})
-}
-
-func postReject(c *call) error {
-	var in rest.NewRejection
-	if err := c.decodeOptionalBody(&in); err != nil {
-		return err
-	}
-	return decide(c, game.Decide{Action: game.ActionReject, Text: in.Reason})
-}
-
-func postReopen(c *call) error { return decide(c, game.Decide{Action: game.ActionReopen}) }
-
-func decide(c *call, cmd game.Decide) error {
-	key, err := c.idempotencyKey()
+func claim(c *call, p rest.ItemPath, cmd game.Claim) (*rest.InboxItem, error) {
+	item, err := c.game.Inbox.Claim(c.Ctx, c.session, p.Item, cmd)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	item, err := c.game.Inbox.Decide(c.ctx, c.session, key, c.param("item"), cmd)
+	return new(restItem(item)), nil
+}
+
+func answerQuestion(c *call, p rest.ItemPath, in rest.NewReply) (*rest.InboxItem, error) {
+	return decide(c, p, game.Decide{Action: game.ActionAnswer, Text: in.Text})
+}
+
+func acceptPhoto(c *call, p rest.ItemPath, in rest.NewAcceptance) (*rest.InboxItem, error) {
+	return decide(c, p, game.Decide{Action: game.ActionAccept, Text: in.Text, Bonus: in.Bonus})
+}
+
+func rejectInboxItem(c *call, p rest.ItemPath, in rest.NewRejection) (*rest.InboxItem, error) {
+	return decide(c, p, game.Decide{Action: game.ActionReject, Text: in.Reason})
+}
+
+func reopenInboxItem(c *call, p rest.ItemPath, _ rest.None) (*rest.InboxItem, error) {
+	return decide(c, p, game.Decide{Action: game.ActionReopen})
+}
+
+func decide(c *call, p rest.ItemPath, cmd game.Decide) (*rest.InboxItem, error) {
+	item, err := c.game.Inbox.Decide(c.Ctx, c.session, c.key, p.Item, cmd)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.write(http.StatusOK, restItem(item))
+	return new(restItem(item)), nil
+}
+
+func claimInboxItem(c *call, p rest.ItemPath, in rest.NewClaim) (*rest.InboxItem, error) {
+	return claim(c, p, game.Claim{TakeOver: in.TakeOver})
+}
+
+func releaseInboxItem(c *call, p rest.ItemPath, in rest.NewClaim) (*rest.InboxItem, error) {
+	return claim(c, p, game.Claim{Release: true, TakeOver: in.TakeOver})
 }

@@ -2,12 +2,16 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/httpapi/rest"
 )
+
+var keyRoutes = []route{
+	bind(rest.GetKeys, getKeys),
+	bind(rest.RotateKeys, rotateKeys),
+}
 
 // KeyRotator reads and rotates the cluster's keys.
 type KeyRotator interface {
@@ -16,23 +20,12 @@ type KeyRotator interface {
 	RotateKeys(ctx context.Context, act audit.Act, teamTokens bool) (*rest.Rotation, error)
 }
 
-func keyRoutes(k KeyRotator) []route {
-	return []route{
-		{Operation: rest.GetKeys.Operation, handle: func(c *call) error { return writeView(c, k.KeyStatus) }},
-		{Operation: rest.RotateKeys.Operation, handle: func(c *call) error { return rotateKeys(c, k) }},
-	}
+func getKeys(c *call, _, _ rest.None) (*rest.Keys, error) {
+	return c.cluster.KeyStatus(c.Ctx)
 }
 
-func rotateKeys(c *call, k KeyRotator) error {
-	var in rest.NewRotation
-	if err := c.decodeOptionalBody(&in); err != nil {
-		return err
-	}
-	out, err := k.RotateKeys(c.ctx, c.session.Act(), in.TeamTokens)
-	if err != nil {
-		return err
-	}
-	return c.write(http.StatusOK, out)
+func rotateKeys(c *call, _ rest.None, in rest.NewRotation) (*rest.Rotation, error) {
+	return c.cluster.RotateKeys(c.Ctx, c.session.Act(), in.TeamTokens)
 }
 
 // RotateKeys implements KeyRotator.

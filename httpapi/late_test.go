@@ -10,6 +10,7 @@ import (
 	fsmwire "cairn/fsm/wire"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
@@ -78,7 +79,7 @@ func TestReadsByTheNewVersion(t *testing.T) {
 // TestRegisteredBefore checks that the registration rate limit applies to new teams only, not to
 // retries or organizers.
 func TestRegisteredBefore(t *testing.T) {
-	s := newServer(t, func(c *httpapi.Config) { c.Limits = httpapi.Limits{Register: 1} })
+	s := newServer(t, func(c *httpapi.Config) { c.Limits = pipeline.Limits{Register: 1} })
 	s.withMaze(t)
 	const path = "/v1/hunts/maze/teams"
 	for _, step := range []struct {

@@ -9,6 +9,7 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
@@ -16,7 +17,7 @@ import (
 // hunt and to one without it. Status, headers and body must be equal.
 func TestPrivateHuntLooksMissing(t *testing.T) {
 	for _, settings := range []string{`"state": "open"`, `"public": true, "state": "draft"`} {
-		limits := func(c *httpapi.Config) { c.Limits = httpapi.Limits{Register: 100} }
+		limits := func(c *httpapi.Config) { c.Limits = pipeline.Limits{Register: 100} }
 		with, without := newServer(t, limits), newServer(t, limits)
 		red, _ := with.withMaze(t)
 		without.withMaze(t)

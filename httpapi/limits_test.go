@@ -9,6 +9,7 @@ import (
 
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/pipeline"
 )
 
 // TestRateLimits checks that each token has its own quota, that requests without a valid token
@@ -17,7 +18,7 @@ func TestRateLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var refused atomic.Int64
 		s := newServer(t, func(c *httpapi.Config) {
-			c.Limits = httpapi.Limits{Team: 2, Address: 1}
+			c.Limits = pipeline.Limits{Team: 2, Address: 1}
 			c.Rejected = func(reason string) {
 				if reason != "rate" {
 					t.Errorf("refused for %q", reason)
@@ -86,7 +87,7 @@ func TestRateLimits(t *testing.T) {
 
 // TestLinesAreNotCounted checks that a batch counts as one request.
 func TestLinesAreNotCounted(t *testing.T) {
-	s := newServer(t, func(c *httpapi.Config) { c.Limits = httpapi.Limits{Staff: 1} })
+	s := newServer(t, func(c *httpapi.Config) { c.Limits = pipeline.Limits{Staff: 1} })
 	s.withMaze(t)
 	var lines strings.Builder
 	for i := range 50 {

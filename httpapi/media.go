@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
-	"errors"
 	"io"
 	"mime"
 	"net/http"
@@ -13,63 +12,45 @@ import (
 
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/media"
-	"cairn/fsm"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
-// A transfer has no fixed deadline. It fails if it makes no progress for transferIdle, or if it
-// falls that far behind minTransferRate.
-const (
-	transferIdle    = 45 * time.Second
-	minTransferRate = 2 << 10 // bytes per second
-	// storeTimeout covers the engine's longest wait for an upload to become durable.
-	storeTimeout = 6 * time.Minute
-	// openTimeout bounds the wait for a file that this node has to fetch first.
-	openTimeout = MaxTimeout
-)
-
-func mediaRoutes() []route {
-	return []route{
-		{Operation: rest.UploadMedia.Operation, handle: postMedia},
-		{Operation: rest.DownloadMedia.Operation, handle: getMedia},
-		{Operation: rest.DeleteMedia.Operation, handle: deleteMedia},
-	}
+var mediaRoutes = []route{
+	bindUpload(rest.UploadMedia, uploadMedia),
+	bind(rest.DeleteMedia, deleteMedia),
+	bindWriter(rest.DownloadMedia, downloadMedia),
 }
 
-func postMedia(c *call) error {
-	isPicture, err := boolParam(c.r.URL.Query(), "picture")
-	if err != nil {
-		return err
+// openTimeout bounds the wait for a file that this node has to fetch first.
+const openTimeout = pipeline.MaxTimeout
+
+func uploadMedia(c *call, p rest.UploadMediaParams, in io.Reader) (*rest.Media, error) {
+	pool := c.Pools.Files
+	if c.Principal.Role == access.RoleTeam {
+		pool = c.Pools.Photos
 	}
-	pool := c.pools.files
-	if c.principal.Role == access.RoleTeam {
-		pool = c.pools.photos
+	if err := c.Acquire(pool); err != nil {
+		return nil, err
 	}
-	if err := c.acquire(pool); err != nil {
-		return err
-	}
-	b, err := c.game.Media.Upload(c.ctx, c.session, media.Upload{
-		Picture: isPicture,
-		Team:    fsm.TeamID(c.r.URL.Query().Get("team")), Size: c.r.ContentLength,
-		Body: &uploadBody{call: c, pace: newPace(c)},
+	b, err := c.game.Media.Upload(c.Ctx, c.session, media.Upload{
+		Picture: p.Picture,
+		Team:    p.Team, Size: c.R.ContentLength,
+		Body: in,
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.write(http.StatusCreated, rest.Media{ID: hex.EncodeToString(b.Hash[:]), Type: b.Type, Size: b.Size})
+	return &rest.Media{ID: hex.EncodeToString(b.Hash[:]), Type: b.Type, Size: b.Size}, nil
 }
 
-func deleteMedia(c *call) error {
-	if err := c.game.Media.Delete(c.ctx, c.session, c.param("media")); err != nil {
-		return err
-	}
-	c.w.WriteHeader(http.StatusNoContent)
-	return nil
+func deleteMedia(c *call, p rest.MediaPath, _ rest.None) (*rest.None, error) {
+	return nil, c.game.Media.Delete(c.Ctx, c.session, p.Media)
 }
 
-func getMedia(c *call) error {
-	id := c.param("media")
-	f, err := c.game.Media.Find(c.ctx, c.session, id)
+func downloadMedia(c *call, p rest.MediaPath, _ rest.None) error {
+	id := p.Media
+	f, err := c.game.Media.Find(c.Ctx, c.session, id)
 	if err != nil {
 		return err
 	}
@@ -80,10 +61,10 @@ func getMedia(c *call) error {
 func (c *call) serveFile(id string, f *media.File) error {
 	etag := `"` + id + `"`
 	var content io.ReadSeeker = io.NewSectionReader(nil, 0, f.Size) // enough for a response without a body
-	cached := notModified(c.r.Header.Get("If-None-Match"), etag)
+	cached := notModified(c.R.Header.Get("If-None-Match"), etag)
 	if cached {
-		c.r.Header.Set("If-None-Match", etag) // without what a proxy may have appended
-	} else if c.r.Method != http.MethodHead {
+		c.R.Header.Set("If-None-Match", etag) // without what a proxy may have appended
+	} else if c.R.Method != http.MethodHead {
 		file, err := c.openFile(f)
 		if err != nil {
 			return err
@@ -91,7 +72,7 @@ func (c *call) serveFile(id string, f *media.File) error {
 		defer file.Close()
 		content = file
 	}
-	h := c.w.Header()
+	h := c.W.Header()
 	h.Set("ETag", etag)
 	if f.Owner == "" {
 		h.Set("Cache-Control", "private, max-age=31536000, immutable, no-transform")
@@ -99,20 +80,20 @@ func (c *call) serveFile(id string, f *media.File) error {
 		h.Set("Cache-Control", "private, no-store, no-transform")
 	}
 	setContentHeaders(h, f)
-	if r := c.r.Header.Get("Range"); strings.Contains(r, ",") || c.r.Method == http.MethodHead {
-		c.r.Header.Del("Range") // each range could cost a block read; RFC 9110 allows ignoring the header
+	if r := c.R.Header.Get("Range"); strings.Contains(r, ",") || c.R.Method == http.MethodHead {
+		c.R.Header.Del("Range") // each range could cost a block read; RFC 9110 allows ignoring the header
 	}
-	http.ServeContent(&downloadWriter{c.w, newPace(c)}, c.r, "", time.Time{}, content)
+	http.ServeContent(c.Download(), c.R, "", time.Time{}, content)
 	return nil
 }
 
 // openFile takes a lease for the download and opens the file.
 func (c *call) openFile(f *media.File) (io.ReadSeekCloser, error) {
-	if err := c.acquire(c.pools.downloads); err != nil {
+	if err := c.Acquire(c.Pools.Downloads); err != nil {
 		return nil, err
 	}
-	newPace(c).extend(openTimeout + transferIdle)
-	ctx, cancel := context.WithTimeout(c.r.Context(), openTimeout)
+	c.Extend(openTimeout + pipeline.TransferIdle)
+	ctx, cancel := context.WithTimeout(c.R.Context(), openTimeout)
 	defer cancel()
 	return c.game.Media.Open(ctx, c.session, f)
 }
@@ -143,69 +124,4 @@ func setContentHeaders(h http.Header, f *media.File) {
 	h.Set("Content-Type", mediaType)
 	h.Set("Content-Disposition", disposition)
 	h.Set("Content-Security-Policy", mediaPolicy)
-}
-
-// pace moves a connection's deadlines as a transfer progresses.
-type pace struct {
-	control *http.ResponseController
-	began   time.Time
-	bytes   int64
-}
-
-func newPace(c *call) *pace {
-	return &pace{control: http.NewResponseController(c.w), began: time.Now()}
-}
-
-// advance sets the deadline for the bytes after the next n.
-func (p *pace) advance(n int) {
-	p.bytes += int64(n)
-	ahead := time.Duration(p.bytes/minTransferRate)*time.Second - time.Since(p.began)
-	p.extend(transferIdle + min(ahead, 0))
-}
-
-// extend sets both deadlines, because either ends the request. Writing gets longer, so that the
-// failure of a read can be reported. If the connection has no deadlines, there is nothing to extend.
-func (p *pace) extend(by time.Duration) {
-	_ = p.control.SetReadDeadline(time.Now().Add(by))
-	_ = p.control.SetWriteDeadline(time.Now().Add(by + 5*time.Second))
-}
-
-// uploadBody is the body of an upload. It ends with io.EOF only if the request's token is still valid.
-type uploadBody struct {
-	call    *call
-	pace    *pace
-	authErr error // of the check at the end; every later Read repeats it
-}
-
-func (b *uploadBody) Read(p []byte) (int, error) {
-	if b.authErr != nil {
-		return 0, b.authErr
-	}
-	if !b.call.w.unread {
-		return 0, io.EOF
-	}
-	b.pace.advance(0)
-	n, err := b.call.r.Body.Read(p)
-	b.pace.bytes += int64(n)
-	if errors.Is(err, io.EOF) {
-		b.call.w.unread = false
-		b.pace.extend(storeTimeout)
-		b.authErr = b.call.reauthenticate()
-		if b.authErr != nil {
-			return 0, b.authErr
-		}
-	} else if err != nil {
-		err = fsm.Errorf(fsm.Unavailable, "the upload was interrupted or too slow, and nothing was stored; try again")
-	}
-	return n, err
-}
-
-type downloadWriter struct {
-	http.ResponseWriter
-	pace *pace
-}
-
-func (w *downloadWriter) Write(p []byte) (int, error) {
-	w.pace.advance(len(p))
-	return w.ResponseWriter.Write(p)
 }

@@ -12,6 +12,7 @@ import (
 	"cairn/cluster"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/metrics"
 )
 
 // gauged is a node with two replicas that have never had a leader.
@@ -77,7 +78,7 @@ var atStart = map[string]bool{
 // label values.
 func TestEveryFamilyFromTheStart(t *testing.T) {
 	reg := prometheus.NewRegistry()
-	httpapi.NewNodeMetrics(reg, "test").Watch(gauged{})
+	metrics.NewNode(reg, "test").Watch(gauged{})
 	httpapi.New(httpapi.Config{Cluster: apitest.New(), Registry: reg})
 	families, err := reg.Gather()
 	if err != nil {
@@ -117,7 +118,7 @@ func TestEveryFamilyFromTheStart(t *testing.T) {
 // TestBatchSize checks that read barriers do not count as batches.
 func TestBatchSize(t *testing.T) {
 	reg := prometheus.NewRegistry()
-	m := httpapi.NewNodeMetrics(reg, "test")
+	m := metrics.NewNode(reg, "test")
 	for _, n := range []int{0, 0, 40, 0} {
 		m.Events.Committed(n, time.Millisecond)
 	}
@@ -137,7 +138,7 @@ func TestBatchSize(t *testing.T) {
 // TestAdmissionWait checks that the wait for a permit is exported in seconds.
 func TestAdmissionWait(t *testing.T) {
 	reg := prometheus.NewRegistry()
-	m := httpapi.NewNodeMetrics(reg, "test")
+	m := metrics.NewNode(reg, "test")
 	m.Events.Admitted(0)
 	m.Events.Admitted(250 * time.Millisecond)
 	families, err := reg.Gather()

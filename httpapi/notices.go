@@ -1,40 +1,34 @@
 package httpapi
 
 import (
-	"net/http"
 	"strconv"
 
 	"cairn/cluster/hunt/notices"
 	"cairn/httpapi/rest"
 )
 
-func postNotice(c *call) error {
-	key, err := c.idempotencyKey()
-	if err != nil {
-		return err
-	}
-	var in rest.NewNotice
-	if err := c.decodeBody(&in); err != nil {
-		return err
-	}
-	n, created, err := c.game.Notices.Send(c.ctx, c.session, key, notices.Notice{
+var noticeRoutes = []route{
+	bind(rest.SendNotice, sendNotice),
+	bind(rest.ListNotices, listNotices),
+}
+
+func sendNotice(c *call, _ rest.HuntPath, in rest.NewNotice) (*rest.Notice, error) {
+	n, created, err := c.game.Notices.Send(c.Ctx, c.session, c.key, notices.Notice{
 		Text: in.Text, Clue: in.Clue, Teams: in.Teams,
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if created {
-		return c.write(http.StatusCreated, restNotice(n))
-	}
-	return c.write(http.StatusOK, restNotice(n))
+	c.existed = !created
+	return new(restNotice(n)), nil
 }
 
-func getNotices(c *call) error {
-	list, err := c.game.Notices.List(c.ctx, c.session)
+func listNotices(c *call, _ rest.HuntPath, _ rest.None) (*rest.Notices, error) {
+	list, err := c.game.Notices.List(c.Ctx, c.session)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.write(http.StatusOK, rest.Notices{Notices: convert(list, restNotice)})
+	return &rest.Notices{Notices: convert(list, restNotice)}, nil
 }
 
 func restNotice(n *notices.Notice) rest.Notice {

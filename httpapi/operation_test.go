@@ -15,6 +15,7 @@ import (
 	"cairn/fsm/game"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/pipeline"
 )
 
 // TestLogHidesSecrets: at debug level every request is logged, and neither
@@ -167,7 +168,7 @@ func TestLongRequest(t *testing.T) {
 		}
 	}
 	ts := httptest.NewUnstartedServer(nil)
-	ts.Config = httpapi.Server("", s)
+	ts.Config = pipeline.Server("", s)
 	ts.Config.ReadTimeout, ts.Config.WriteTimeout = limit, limit
 	ts.Start()
 	defer ts.Close()

@@ -7,6 +7,7 @@ import (
 
 	"cairn/cluster/hunt/access"
 	"cairn/fsm"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/web"
 )
@@ -15,7 +16,7 @@ import (
 const pageLookupTimeout = 2 * time.Second
 
 func pageRoutes(a *api) []route {
-	p := pages{a, web.New(a.Pages, a.site.prefix)}
+	p := pages{a, web.New(a.Pages, a.site.Prefix)}
 	get := func(path string, handle func(*call) error) route {
 		return route{
 			Operation: &rest.Operation{
@@ -34,16 +35,16 @@ func pageRoutes(a *api) []route {
 		get("/admin", p.getConsole),
 		get("/admin/*", p.getConsole),
 		get("/admin/h/{hunt}/*", p.huntPage(web.Admin)),
-		get("/docs", func(c *call) error { return p.site.ServePage(c.w, c.r, web.Docs, web.Hunt{}) }),
-		get("/sw.js", func(c *call) error { return served(c, p.site.ServeWorker(c.w, c.r)) }),
-		get("/assets/{file}", func(c *call) error { return served(c, p.site.ServeAsset(c.w, c.r, c.param("file"))) }),
-		get("/icons/{file}", func(c *call) error { return served(c, web.ServeIcon(c.w, c.r, c.param("file"))) }),
+		get("/docs", func(c *call) error { return p.site.ServePage(c.W, c.R, web.Docs, web.Hunt{}) }),
+		get("/sw.js", func(c *call) error { return served(c, p.site.ServeWorker(c.W, c.R)) }),
+		get("/assets/{file}", func(c *call) error { return served(c, p.site.ServeAsset(c.W, c.R, c.Param("file"))) }),
+		get("/icons/{file}", func(c *call) error { return served(c, web.ServeIcon(c.W, c.R, c.Param("file"))) }),
 	}
 }
 
 func served(c *call, found bool) error {
 	if !found {
-		return errNoRoute
+		return pipeline.ErrNoRoute
 	}
 	return nil
 }
@@ -53,9 +54,9 @@ type pages struct {
 	site *web.Site
 }
 
-func (p pages) getHome(c *call) error { return p.site.ServePage(c.w, c.r, web.Home, web.Hunt{}) }
+func (p pages) getHome(c *call) error { return p.site.ServePage(c.W, c.R, web.Home, web.Hunt{}) }
 
-func (p pages) getConsole(c *call) error { return p.site.ServePage(c.w, c.r, web.Admin, web.Hunt{}) }
+func (p pages) getConsole(c *call) error { return p.site.ServePage(c.W, c.R, web.Admin, web.Hunt{}) }
 
 func (p pages) huntPage(entry web.Entry) func(*call) error {
 	return func(c *call) error {
@@ -63,7 +64,7 @@ func (p pages) huntPage(entry web.Entry) func(*call) error {
 		if err != nil {
 			return err
 		}
-		return p.site.ServePage(c.w, c.r, entry, hunt)
+		return p.site.ServePage(c.W, c.R, entry, hunt)
 	}
 }
 
@@ -72,33 +73,33 @@ func (p pages) getManifest(c *call) error {
 	if err != nil {
 		return err
 	}
-	return p.site.ServeManifest(c.w, c.r, hunt)
+	return p.site.ServeManifest(c.W, c.R, hunt)
 }
 
 // hunt returns what the caller may know of the path's hunt. It fails only for a malformed id. If
 // the hunt is hidden or missing, the cluster is unavailable, or the lookup exceeds the address's
 // rate limit, it returns the id alone, and the page loads the rest through the API.
 func (p pages) hunt(c *call) (web.Hunt, error) {
-	h := web.Hunt{ID: c.param("hunt")}
+	h := web.Hunt{ID: c.Param("hunt")}
 	if !fsm.ValidID(h.ID) {
 		return h, fsm.Errorf(fsm.NotFound, "%.64q is not the id of a hunt; check the link", h.ID)
 	}
 	var cancel context.CancelFunc
-	c.ctx, cancel = context.WithTimeout(c.ctx, pageLookupTimeout)
+	c.Ctx, cancel = context.WithTimeout(c.Ctx, pageLookupTimeout)
 	defer cancel()
 
-	if p.api.limits.Load().count(c, nil) != nil {
+	if c.Charge(nil) != nil {
 		return h, nil
 	}
 	var principals []*access.Principal
-	for _, token := range p.api.cookies(c).secrets() {
-		if p.api.authenticateCookie(c, token) == nil {
-			principals = append(principals, c.principal)
+	for _, token := range c.cookies().secrets() {
+		if c.authenticateCookie(token) == nil {
+			principals = append(principals, c.Principal)
 		}
 	}
 	for _, who := range append(principals, nil) {
 		req := access.Request{Who: who, Level: accessRules[rest.AccessPreview], Hunt: fsm.HuntID(h.ID), BigScreen: true}
-		if session, err := p.api.game.Access.Authorize(c.ctx, req); err == nil {
+		if session, err := p.api.game.Access.Authorize(c.Ctx, req); err == nil {
 			h.Title = p.api.game.Hunts.Get(session).Title
 			h.Tiles = p.api.game.Hunts.Tiles(session)
 			if !p.api.game.Hunts.Get(session).Preview { // otherwise another cookie may show more

@@ -1,9 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
-	"fmt"
-	"strconv"
 	"time"
 
 	"cairn/cluster/hunt/input"
@@ -12,36 +9,23 @@ import (
 	"cairn/httpapi/rest"
 )
 
-func progressRoutes() []route {
-	return []route{
-		{Operation: rest.GetProgress.Operation, handle: getProgress},
-	}
+var progressRoutes = []route{
+	bind(rest.GetProgress, getProgress),
 }
 
-func getProgress(c *call) error {
-	q := c.r.URL.Query()
-	limit, err := strconv.Atoi(cmp.Or(q.Get("limit"), strconv.Itoa(rest.DefaultPage)))
-	if err != nil || limit < 1 || limit > standings.MaxProgressTeams {
-		return invalid("limit", fmt.Sprintf("must be 1 to %d", standings.MaxProgressTeams))
-	}
-	f := view.ProgressFilter{Division: q.Get("division")}
-	if f.NotBack, err = boolParam(q, "not_back"); err != nil {
-		return err
-	}
+func getProgress(c *call, p rest.ProgressParams, _ rest.None) (*rest.Progress, error) {
+	f := view.ProgressFilter{Division: p.Division, NotBack: p.NotBack}
 	if err := input.CleanDivision(&f.Division); err != nil {
-		return err
+		return nil, err
 	}
-	cons, err := consistencyOf(q)
+	report, err := c.game.Standings.Progress(c.Ctx, c.session, f, p.Limit, c.consistency)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	p, err := c.game.Standings.Progress(c.ctx, c.session, f, limit, cons)
-	if err != nil {
-		return err
-	}
-	return c.writeRead(cons, rest.Progress{
-		At: p.At, Totals: restProgressTotals(&p.Totals), Progress: convert(p.Teams, restTeamProgress), More: p.More,
-	})
+	return &rest.Progress{
+		At: report.At, Totals: restProgressTotals(&report.Totals), Progress: convert(report.Teams, restTeamProgress),
+		More: report.More,
+	}, nil
 }
 
 func restProgressTotals(t *view.ProgressTotals) rest.ProgressTotals {

@@ -12,8 +12,21 @@ import (
 	"cairn/httpapi/rest"
 )
 
-func (a *api) getLive(c *call) error  { return writeChecks(c.w, c.r, a.Cluster.Live()) }
-func (a *api) getReady(c *call) error { return writeChecks(c.w, c.r, a.Cluster.Ready()) }
+var publicRoutes = []route{
+	bindWriter(rest.CheckLiveness, checkLiveness),
+	bindWriter(rest.CheckReadiness, checkReadiness),
+	bindWriter(rest.GetMetrics, getMetrics),
+	bindWriter(rest.GetOpenAPI, getOpenAPI),
+	bindWriter(rest.GetHuntSchema, getHuntSchema),
+}
+
+func checkLiveness(c *call, _ rest.CheckParams, _ rest.None) error {
+	return writeChecks(c.W, c.R, c.cluster.Live())
+}
+
+func checkReadiness(c *call, _ rest.CheckParams, _ rest.None) error {
+	return writeChecks(c.W, c.R, c.cluster.Ready())
+}
 
 // writeChecks responds with 200 if all checks pass, and otherwise with 503. Failures and
 // warnings are always listed, the others only with ?verbose.
@@ -51,7 +64,7 @@ var errMetricsToken = fsm.Errorf(fsm.Unauthenticated,
 // authorizeMetrics protects the metrics on the client port, because their counts reveal play during a
 // freeze. It needs no quorum.
 func (a *api) authorizeMetrics(c *call) error {
-	if a.SeparateAdmin || a.site.local(c.r) {
+	if a.SeparateAdmin || a.site.Local(c.R) {
 		return nil
 	}
 	token := c.bearerToken()
@@ -59,10 +72,10 @@ func (a *api) authorizeMetrics(c *call) error {
 		return errMetricsToken
 	}
 	// The route is exempt from limits, but looking up an unknown token involves the controller.
-	if err := a.limits.Load().count(c, nil); err != nil {
+	if err := c.Charge(nil); err != nil {
 		return err
 	}
-	who, err := a.Cluster.AuthenticateStale(c.ctx, token)
+	who, err := a.Cluster.AuthenticateStale(c.Ctx, token)
 	if err != nil {
 		return err
 	}
@@ -72,16 +85,20 @@ func (a *api) authorizeMetrics(c *call) error {
 	return nil
 }
 
-func (a *api) getMetrics(c *call) error {
-	if err := a.authorizeMetrics(c); err != nil {
+func getMetrics(c *call, _, _ rest.None) error {
+	if err := c.api.authorizeMetrics(c); err != nil {
 		return err
 	}
-	a.scrape.ServeHTTP(c.w, c.r)
+	c.api.scrape.ServeHTTP(c.W, c.R)
 	return nil
 }
 
-func (a *api) getOpenAPI(c *call) error { return c.writeBody(http.StatusOK, a.openAPI()) }
+func getOpenAPI(c *call, _, _ rest.None) error {
+	return c.WriteBody(http.StatusOK, c.api.openAPI())
+}
 
 var huntSchema = sync.OnceValue(document.Schema)
 
-func getHuntSchema(c *call) error { return c.writeBody(http.StatusOK, huntSchema()) }
+func getHuntSchema(c *call, _, _ rest.None) error {
+	return c.WriteBody(http.StatusOK, huntSchema())
+}

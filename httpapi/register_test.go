@@ -13,6 +13,7 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
@@ -134,7 +135,7 @@ func TestMaxTeams(t *testing.T) {
 }
 
 func TestRegistrationCode(t *testing.T) {
-	s := newServer(t, func(c *httpapi.Config) { c.Limits = httpapi.Limits{Register: 1} }) // a burst of 2
+	s := newServer(t, func(c *httpapi.Config) { c.Limits = pipeline.Limits{Register: 1} }) // a burst of 2
 	s.withMaze(t)
 	s.edit(t, `"registration": "open", "registration_code": "Class 7b"`)
 	for _, step := range []struct {
@@ -179,7 +180,7 @@ func TestRegistrationAfterTheEnd(t *testing.T) {
 // TestPrivateCodeIsRateLimited checks that no response depends on a guessed code
 // unless the guess was charged to the limit of wrong codes.
 func TestPrivateCodeIsRateLimited(t *testing.T) {
-	s := newServer(t, func(c *httpapi.Config) { c.Limits = httpapi.Limits{Register: 1} }) // a burst of 2
+	s := newServer(t, func(c *httpapi.Config) { c.Limits = pipeline.Limits{Register: 1} }) // a burst of 2
 	s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, strings.Replace(maze, `"public": true`, `"registration_code": "4711"`, 1))
 	status := func(name, code string) int {
 		return s.do(t, "POST", teamsPath, "", fmt.Sprintf(`{"name":%q,"registration_code":%q}`, name, code)).status

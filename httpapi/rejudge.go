@@ -3,44 +3,40 @@ package httpapi
 import (
 	"fmt"
 	"math"
-	"net/http"
-	"net/url"
 	"strings"
-	"time"
 
 	"cairn/cluster/hunt/guesses"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 	"cairn/fsm/wire"
+	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
 
-func rejudgeRoutes() []route {
-	return []route{
-		{Operation: rest.RejudgeHunt.Operation, handle: postRejudge},
-		{Operation: rest.ListHuntSubmissions.Operation, handle: getHuntSubmissions},
-		{Operation: rest.ListWrongAnswers.Operation, handle: getWrongAnswers},
-	}
+var rejudgeRoutes = []route{
+	bind(rest.RejudgeHunt, rejudgeHunt).after(rejectDryRunInURL),
+	bind(rest.ListHuntSubmissions, listHuntSubmissions),
+	bind(rest.ListWrongAnswers, listWrongAnswers),
 }
 
-func postRejudge(c *call) error {
-	if c.r.URL.Query().Has("dry_run") { // ignoring it would turn a preview into a change
-		return invalid("dry_run", "belongs in the body, not in the URL")
+func rejectDryRunInURL(c *call) error {
+	if c.R.URL.Query().Has("dry_run") { // ignoring it would turn a preview into a change
+		return problem.Invalid("dry_run", "belongs in the body, not in the URL")
 	}
-	var in rest.NewRejudge
-	if err := c.decodeBody(&in); err != nil {
-		return err
-	}
+	return nil
+}
+
+func rejudgeHunt(c *call, _ rest.HuntPath, in rest.NewRejudge) (*rest.Rejudge, error) {
 	r := guesses.Rejudge{
 		Options: guesses.Options{Clue: in.Clue, DryRun: in.DryRun, Revoke: in.Revoke}, Accept: in.Accept,
 	}
-	l := listing{route: c.route.Path, hunt: c.session.Ref(), filter: fmt.Sprint(r.Options, r.Accept)}
+	l := c.listing(fmt.Sprint(r.Options, r.Accept))
 	if err := readRejudgeToken(l, in.PageToken, &r); err != nil {
-		return err
+		return nil, err
 	}
-	step, err := c.game.Guesses.Rejudge(c.ctx, c.session, r)
+	step, err := c.game.Guesses.Rejudge(c.Ctx, c.session, r)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	out := rest.Rejudge{
 		Changes: convert(step.Changes, restRejudgeChange), Done: step.Done, HuntVersion: c.session.Version(),
@@ -51,7 +47,7 @@ func postRejudge(c *call) error {
 	} else {
 		out.NextPageToken = rejudgeToken(l, out.HuntVersion, step.Next)
 	}
-	return c.write(http.StatusOK, out)
+	return &out, nil
 }
 
 func rejudgeToken(l listing, version uint64, next guesses.Cursor) string {
@@ -82,30 +78,22 @@ func restRejudgeChange(c *view.ClueChange) rest.RejudgeChange {
 	}
 }
 
-func getHuntSubmissions(c *call) error {
-	q := c.r.URL.Query()
-	p, cons, err := pagedReadOf(q)
+func listHuntSubmissions(c *call, p rest.HuntSubmissionsParams, _ rest.None) (*rest.HuntSubmissions, error) {
+	f, err := feedFilterOf(p)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	f, err := feedFilterOf(q)
-	if err != nil {
-		return err
-	}
-	l := listing{
-		route: c.route.Path, hunt: c.session.Ref(),
-		filter: fmt.Sprintf("%q %q %q %q %d", f.Clue, f.Team, q.Get("verdict"), f.Answer, f.Since),
-	}
-	if r, err := l.position(p.token); err != nil {
-		return err
+	l := c.listing(fmt.Sprintf("%q %q %q %q %d", f.Clue, f.Team, p.Verdict, f.Answer, f.Since))
+	if r, err := l.position(p.PageToken); err != nil {
+		return nil, err
 	} else if r != nil {
 		if wire.UnmarshalStrict(r.B, &f.Before) != nil {
-			return errCursor
+			return nil, errCursor
 		}
 	}
-	page, err := c.game.Guesses.Feed(c.ctx, c.session, f, p.size, cons)
+	page, err := c.game.Guesses.Feed(c.Ctx, c.session, f, p.PageSize, c.consistency)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	out := rest.HuntSubmissions{Submissions: convert(page.Rows, func(row *view.FeedRow) rest.HuntSubmission {
 		return rest.HuntSubmission{
@@ -115,14 +103,14 @@ func getHuntSubmissions(c *call) error {
 	if page.Next != nil {
 		out.NextPageToken = l.token(wire.Marshal(page.Next))
 	}
-	return c.writeRead(cons, &out)
+	return &out, nil
 }
 
-func feedFilterOf(q url.Values) (f guesses.Filter, err error) {
-	f.Clue = fsm.ClueID(q.Get("clue"))
-	f.Team = fsm.TeamID(q.Get("team"))
-	f.Answer = q.Get("answer")
-	if name := q.Get("verdict"); name != "" {
+func feedFilterOf(p rest.HuntSubmissionsParams) (f guesses.Filter, err error) {
+	f.Clue = p.Clue
+	f.Team = p.Team
+	f.Answer = p.Answer
+	if name := p.Verdict; name != "" {
 		var names []string
 		for v := range view.Verdict(view.Verdicts) {
 			names = append(names, v.String())
@@ -131,37 +119,21 @@ func feedFilterOf(q url.Values) (f guesses.Filter, err error) {
 			}
 		}
 		if f.Verdict == nil {
-			return f, invalid("verdict", "must be one of "+strings.Join(names, ", "))
+			return f, problem.Invalid("verdict", "must be one of "+strings.Join(names, ", "))
 		}
 	}
-	f.Since, err = sinceOf(q)
-	return f, err
+	f.Since = timeOrZero(p.Since)
+	return f, nil
 }
 
-// sinceOf reads the parameter since. It returns 0 if that is absent.
-func sinceOf(q url.Values) (fsm.Time, error) {
-	if q.Get("since") == "" {
-		return 0, nil
-	}
-	t, err := time.Parse(time.RFC3339Nano, q.Get("since"))
+func listWrongAnswers(c *call, p rest.WrongAnswersParams, _ rest.None) (*rest.WrongAnswers, error) {
+	counted, err := c.game.Guesses.WrongAnswers(c.Ctx, c.session, p.Clue, c.consistency == Strong)
 	if err != nil {
-		return 0, invalid("since", "must be a time like 2026-05-01T12:00:00Z; in a URL, write + as %2B")
+		return nil, err
 	}
-	return fsm.TimeOf(t), nil
-}
-
-func getWrongAnswers(c *call) error {
-	q := c.r.URL.Query()
-	p, cons, err := pagedReadOf(q)
-	if err != nil {
-		return err
-	}
-	counted, err := c.game.Guesses.WrongAnswers(c.ctx, c.session, fsm.ClueID(q.Get("clue")), cons == Strong)
-	if err != nil {
-		return err
-	}
-	list := convert(counted.List[:min(len(counted.List), p.size)], func(w *guesses.WrongAnswer) rest.WrongAnswer {
+	c.consistency = Default // the age of the counts is unknown, so the response has no Cairn-Staleness
+	list := convert(counted.List[:min(len(counted.List), p.PageSize)], func(w *guesses.WrongAnswer) rest.WrongAnswer {
 		return rest.WrongAnswer(*w)
 	})
-	return c.write(http.StatusOK, rest.WrongAnswers{WrongAnswers: list, Approximate: counted.Approximate})
+	return &rest.WrongAnswers{WrongAnswers: list, Approximate: counted.Approximate}, nil
 }

@@ -1,8 +1,12 @@
 package httpapi
 
 import (
+	"io"
+	"slices"
+
 	"cairn/cluster/hunt/access"
 	"cairn/httpapi/internal/openapi"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
@@ -26,7 +30,7 @@ var accessRules = [...]access.Level{
 // route is an operation with its handler.
 type route struct {
 	*rest.Operation
-	page   bool // a page or one of its files, which the OpenAPI document omits; see pageRateFactor
+	page   bool // a page or one of its files, which the OpenAPI document omits
 	handle func(*call) error
 }
 
@@ -43,101 +47,73 @@ func openAPI(table []route, version, prefix string) []byte {
 
 // routes returns the route table.
 func routes(a *api) []route {
-	table := append(huntRoutes(a), teamRoutes(a)...)
-	table = append(table, hintRoutes()...)
-	table = append(table, eventRoutes(a)...)
-	table = append(table, skipRoutes()...)
-	table = append(table, freezeRoutes(a)...)
-	table = append(table, budgetRoutes()...)
-	table = append(table, logTimeRoutes()...)
-	table = append(table, judgeRoutes(delegatedAPI{a, access.RoleJudge})...)
-	table = append(table, displayRoutes(delegatedAPI{a, access.RoleDisplay})...)
-	table = append(table, requestRoutes()...)
-	table = append(table, inboxRoutes()...)
-	table = append(table, progressRoutes()...)
-	table = append(table, rejudgeRoutes()...)
-	table = append(table, importRoutes()...)
-	table = append(table, sessionRoutes(a)...)
-	table = append(table, clockRoutes()...)
-	table = append(table, mediaRoutes()...)
-	table = append(table, webhookRoutes()...)
-	table = append(table, sheetRoutes(a)...)
-	table = append(table, draftRoutes(a.Templates)...)
-	table = append(table, discardRoutes()...)
-	table = append(table, archiveRoutes()...)
-	table = append(table, auditRoutes()...)
-	table = append(table, clusterRoutes(clusterAPI{a.Cluster})...)
-	table = append(table, backupRoutes(a.Cluster)...)
-	table = append(table, tokenRoutes(clusterAPI{a.Cluster})...)
-	table = append(table, keyRoutes(a.Cluster)...)
-	table = append(table, publicRoutes(a)...)
-	table = append(table, pageRoutes(a)...)
-	if !a.HideMetrics {
-		table = append(table, route{Operation: rest.GetMetrics.Operation, handle: a.getMetrics})
-	}
-	return table
+	table := slices.Concat(
+		archiveRoutes, auditRoutes, backupRoutes, batchRoutes, draftRoutes, erasureRoutes, eventRoutes,
+		hintRoutes, huntRoutes, importRoutes, inboxRoutes, keyRoutes, mediaRoutes, noticeRoutes, operatorRoutes,
+		playRoutes, progressRoutes, publicRoutes, rejudgeRoutes, sessionRoutes, sheetRoutes, standingsRoutes,
+		teamRoutes, tokenRoutes, webhookRoutes, pageRoutes(a),
+	)
+	return slices.DeleteFunc(table, func(rt route) bool {
+		return a.HideMetrics && rt.Operation == rest.GetMetrics.Operation
+	})
 }
 
-func huntRoutes(a *api) []route {
-	return []route{
-		{Operation: rest.CreateHunt.Operation, handle: a.postHunt},
-		{Operation: rest.ListHunts.Operation, handle: a.getHunts},
-		{Operation: rest.GetHunt.Operation, handle: a.getHunt},
-		{Operation: rest.ReplaceHunt.Operation, handle: a.putHunt},
-		{Operation: rest.SetHuntState.Operation, handle: a.postHuntState},
-		{Operation: rest.DeleteHunt.Operation, handle: a.deleteHunt},
-		{Operation: rest.GetLeaderboard.Operation, handle: withView(a.getLeaderboard)},
-		{Operation: rest.GetStats.Operation, handle: a.getStats},
-		{Operation: rest.ImportSubmissions.Operation, handle: a.batchSubmissions},
-	}
+// bind returns the route of an endpoint. The handler gets the parsed parameters and body, and finds the
+// idempotency key and the consistency in the call. It returns the response's body, or nil for rest.None.
+func bind[Params, In, Out any](e rest.Endpoint[Params, In, Out], handle func(*call, Params, In) (*Out, error)) route {
+	return bindWriter(e, func(c *call, params Params, in In) error {
+		out, err := handle(c, params, in)
+		if err != nil {
+			return err
+		}
+		return c.respond(out)
+	})
 }
 
-func teamRoutes(a *api) []route {
-	return []route{
-		{Operation: rest.CreateTeam.Operation, handle: a.postTeam},
-		{Operation: rest.ImportTeams.Operation, handle: a.batchTeams},
-		{Operation: rest.ListTeams.Operation, handle: a.getTeams},
-		{Operation: rest.GetTeam.Operation, handle: withView(a.getTeam)},
-		{Operation: rest.UpdateTeam.Operation, handle: a.patchTeam},
-		{Operation: rest.RotateTeamToken.Operation, handle: a.postTeamToken},
-		{Operation: rest.ListClues.Operation, handle: withView(a.getClues)},
-		{Operation: rest.SubmitGuess.Operation, handle: a.postSubmission},
-		{Operation: rest.ListTeamSubmissions.Operation, handle: a.getSubmissions},
-	}
+// bindWriter is bind for a handler that writes its response itself: a file, a stream, or cached bytes.
+func bindWriter[Params, In, Out any](e rest.Endpoint[Params, In, Out], handle func(*call, Params, In) error) route {
+	return route{Operation: e.Operation, handle: func(c *call) error {
+		var request struct {
+			params Params
+			in     In
+		}
+		if err := c.parse(&request.params, &request.in); err != nil {
+			return err
+		}
+		return handle(c, request.params, request.in)
+	}}
 }
 
-func clusterRoutes(a clusterAPI) []route {
-	return []route{
-		{Operation: rest.GetRouting.Operation, handle: a.getRouting},
-		{Operation: rest.GetCluster.Operation, handle: a.getCluster},
-		{Operation: rest.ListNodes.Operation, handle: a.getNodes},
-		{Operation: rest.DrainNode.Operation, handle: a.postDrain},
-		{Operation: rest.UndrainNode.Operation, handle: a.postUndrain},
-		{Operation: rest.DecommissionNode.Operation, handle: a.postLeave},
-		{Operation: rest.RemoveNode.Operation, handle: a.deleteNode},
-		{Operation: rest.TransferLeadership.Operation, handle: a.postTransfer},
-		{Operation: rest.SplitPartition.Operation, handle: a.postSplit},
-		{Operation: rest.RecoverPartitions.Operation, handle: a.postRecover},
-		{Operation: rest.CheckConsistency.Operation, handle: a.postConsistencyCheck},
-		{Operation: rest.ListPartitions.Operation, handle: a.getPartitions},
-		{Operation: rest.ListSnapshots.Operation, handle: a.getSnapshots},
-	}
+// bindUpload is bind for a body that is a file, which the handler reads as it arrives.
+func bindUpload[Params, Out any](
+	e rest.Endpoint[Params, *io.SectionReader, Out], handle func(*call, Params, io.Reader) (*Out, error),
+) route {
+	return bind(e, func(c *call, params Params, _ *io.SectionReader) (*Out, error) {
+		return handle(c, params, c.Upload())
+	})
 }
 
-func tokenRoutes(a clusterAPI) []route {
-	return []route{
-		{Operation: rest.GetWhoAmI.Operation, handle: a.getWhoAmI},
-		{Operation: rest.CreateToken.Operation, handle: a.postToken},
-		{Operation: rest.ListTokens.Operation, handle: a.getTokens},
-		{Operation: rest.RevokeToken.Operation, handle: a.deleteToken},
-	}
+// bindBatch is bind for a batch, whose handler returns what executes the lines.
+func bindBatch[Params, In, Out, Line any](
+	e rest.Endpoint[Params, In, Out], open func(*call) (pipeline.Lines[In, Line], error),
+) route {
+	return bindWriter(e, func(c *call, _ Params, _ In) error {
+		lines, err := open(c)
+		if err != nil {
+			return err
+		}
+		return pipeline.ServeBatch(c.Call, lines, c.api.stillValid(c.token))
+	})
 }
 
-func publicRoutes(a *api) []route {
-	return []route{
-		{Operation: rest.CheckLiveness.Operation, handle: a.getLive},
-		{Operation: rest.CheckReadiness.Operation, handle: a.getReady},
-		{Operation: rest.GetOpenAPI.Operation, handle: a.getOpenAPI},
-		{Operation: rest.GetHuntSchema.Operation, handle: getHuntSchema},
+// after returns a route that reads a request only after check has passed.
+func (rt route) after(check func(*call) error) route {
+	handle := rt.handle
+	rt.handle = func(c *call) error {
+		if err := check(c); err != nil {
+			return err
+		}
+		return handle(c)
 	}
+	return rt
 }

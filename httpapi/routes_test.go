@@ -2,23 +2,25 @@ package httpapi
 
 import (
 	"encoding/json"
-	"net/http"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/go-chi/chi/v5"
-	"github.com/prometheus/client_golang/prometheus"
-
-	"cairn/httpapi/internal/apitest"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/standings"
+	"cairn/fsm/controller"
+	"cairn/fsm/game/rules"
+	"cairn/httpapi/internal/site"
 	"cairn/httpapi/rest"
 )
 
-// TestTableIsTheAPI: the router, the OpenAPI document and the table name the same
+// TestTableIsTheAPI: the endpoints, the OpenAPI document and the table name the same
 // routes, and every row is complete.
 func TestTableIsTheAPI(t *testing.T) {
-	table := routes(&api{Config: Config{}.WithDefaults(), site: &site{}})
-	var want, routed, documented []string
+	table := routes(&api{Config: Config{}.WithDefaults(), site: &site.Site{}})
+	var want, documented []string
 	for _, rt := range table {
 		want = append(want, rt.Method+" "+rt.Path)
 		switch {
@@ -32,14 +34,6 @@ func TestTableIsTheAPI(t *testing.T) {
 		if !slices.ContainsFunc(table, func(rt route) bool { return rt.Operation == op }) {
 			t.Errorf("endpoint %s has no handler", op.ID)
 		}
-	}
-	h := New(Config{Cluster: apitest.New(), Registry: prometheus.NewRegistry()})
-	err := chi.Walk(h.Routes(), func(method, path string, _ http.Handler, _ ...func(http.Handler) http.Handler) error {
-		routed = append(routed, method+" "+path)
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 	var doc struct {
 		Paths map[string]map[string]struct {
@@ -68,11 +62,54 @@ func TestTableIsTheAPI(t *testing.T) {
 			documented = append(documented, rt.Method+" "+rt.Path)
 		}
 	}
-	for name, got := range map[string][]string{"the router": routed, "the document": documented} {
-		slices.Sort(got)
-		slices.Sort(want)
-		if !slices.Equal(got, want) {
-			t.Errorf("%s has\n%s\nthe table\n%s", name, strings.Join(got, "\n"), strings.Join(want, "\n"))
+	slices.Sort(documented)
+	slices.Sort(want)
+	if !slices.Equal(documented, want) {
+		t.Errorf("the document has\n%s\nthe table\n%s", strings.Join(documented, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+// TestRejectedLineIsShort checks that a rejected line retains only a prefix of its key while its
+// result is queued.
+func TestRejectedLineIsShort(t *testing.T) {
+	long := strings.Repeat("k", 60<<10)
+	l, _ := submissionLines{}.Prepare(1, &rest.BatchLine{Key: long, Team: "t", Clue: "c", Answer: long}, nil)
+	if l.Err == nil || *l != (play.ImportedSubmission{Key: long[:maxEchoedKey], Err: l.Err}) {
+		t.Errorf("%v; kept %d bytes of the key, %d of the answer", l.Err, len(l.Key), len(l.Answer))
+	}
+}
+
+// TestDocumentedLimits checks the limits that package rest states but cannot import.
+func TestDocumentedLimits(t *testing.T) {
+	for _, tt := range []struct {
+		op     *rest.Operation
+		format string
+		limit  any
+	}{
+		{rest.CreateJudge.Operation, "have %d judges", controller.MaxDelegated},
+		{rest.CreateDisplay.Operation, "have %d,", controller.MaxDelegated},
+		{rest.AskQuestion.Operation, "have %d unanswered", rules.MaxOpenQuestions},
+		{rest.AskQuestion.Operation, "and %d in all", rules.MaxQuestions},
+		{rest.ClaimInboxItem.Operation, "For %v minutes", rules.ClaimTTL.Minutes()},
+		{rest.GetProgress.Operation, "exceed %d.", standings.MaxProgressCells},
+		{rest.GetProgress.Operation, `max:"%d"`, standings.MaxProgressTeams},
+		{rest.GetLeaderboardHistory.Operation, `max:"%d"`, standings.MaxHistoryTeams},
+	} {
+		declared := tt.op.Doc
+		for _, p := range tt.op.Params {
+			declared += string(p.Field.Tag)
+		}
+		if want := fmt.Sprintf(tt.format, tt.limit); !strings.Contains(declared, want) {
+			t.Errorf("%s does not say %s", tt.op.ID, want)
+		}
+	}
+}
+
+// TestAccessRules checks that no access is missing from accessRules, which would leave it open.
+func TestAccessRules(t *testing.T) {
+	for _, op := range rest.Operations() {
+		if accessRules[op.Access] == access.Open && op.Access != rest.AccessOpen {
+			t.Errorf("%s is open", op.ID)
 		}
 	}
 }

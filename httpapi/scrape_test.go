@@ -14,7 +14,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"cairn/httpapi"
+	"cairn/httpapi/internal/metrics"
 )
 
 // TestManyScrapes checks that the metrics are rendered at most ten times per second, and that no
@@ -32,7 +32,7 @@ func TestManyScrapes(t *testing.T) {
 						return float64(now.Load())
 					}),
 				)
-				h := httpapi.Metrics(registry)
+				h := metrics.Handler(registry)
 				for ms := range 1000 {
 					now.Store(int32(ms))
 					go func() {

@@ -8,10 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"reflect"
 	"sync"
-	"sync/atomic"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"go.opentelemetry.io/otel/trace"
@@ -19,23 +16,11 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
+	"cairn/httpapi/internal/metrics"
+	"cairn/httpapi/internal/pipeline"
+	"cairn/httpapi/internal/site"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/web"
-)
-
-// Limits of the API, each with the error for exceeding it.
-const (
-	MaxHeader = 16 << 10 // bytes of request headers: status 431 from net/http
-
-	DefaultTimeout = 10 * time.Second // of a request, or of a stream's line
-	MaxTimeout     = 60 * time.Second // the largest Cairn-Timeout: Invalid
-
-	// Timeouts of the server. Streams and requests with a longer Cairn-Timeout extend their
-	// connection's deadlines.
-	readHeaderTimeout = 5 * time.Second
-	readTimeout       = 15 * time.Second
-	writeTimeout      = 30 * time.Second
-	idleTimeout       = 60 * time.Second
 )
 
 // Config configures the handler. Only Cluster is required.
@@ -59,7 +44,7 @@ type Config struct {
 	// connection limit; see Conns. Like the next three, it is the size of an admission.Pool. The
 	// default leaves as many beside the event streams as the admission scheduler can hold.
 	MaxRequests int
-	// MaxStreams bounds the streams in progress. Another stream waits for up to DefaultTimeout and
+	// MaxStreams bounds the batches in progress. Another one waits for up to DefaultTimeout and
 	// then fails with Overloaded. Default 64.
 	MaxStreams int
 	// MaxEventStreams bounds the open event streams. It must be below MaxRequests. Default 12,288.
@@ -67,20 +52,19 @@ type Config struct {
 	// MaxUploads bounds the hunt documents being uploaded, each of which may take rest.MaxHuntBody
 	// bytes. Another upload waits for up to a second and then fails with Overloaded. Default 8.
 	MaxUploads int
-	// Window is how many lines of a stream may be awaiting their results. As many more are read
-	// ahead, and then reading pauses. Default 1,024.
+	// Window is how many lines of a batch may be awaiting their results. Default 1,024.
 	Window int
 	// Limits are the rate limits. Default: unlimited.
-	Limits Limits
+	Limits pipeline.Limits
 	// Site describes how browsers reach the node.
-	Site Site
+	Site site.Config
 	// Rejected is called for each request that exceeds a rate limit or a bound, with
 	// admission.ReasonRate or admission.ReasonQueueFull. It may be nil.
 	Rejected func(reason string)
 	// HijackedClosed is called after closing a connection that an event stream took over from
 	// net/http; see Conns.Closed. It may be nil.
 	HijackedClosed func(net.Conn)
-	// Stopping ends when the server shuts down. Open streams then end with an error line. It may
+	// Stopping ends when the server shuts down. Batches then end with an error line. It may
 	// be nil.
 	Stopping context.Context
 	// Tracer samples requests and records their spans. Nil disables tracing.
@@ -136,11 +120,11 @@ func (c Config) WithDefaults() Config {
 func (c Config) Validate() error {
 	switch {
 	case c.Cluster == nil:
-		return errors.New("httpapi: a Cluster is required")
+		return errors.New("httppipeline: p Cluster is required")
 	case c.MaxRequests < 1 || c.MaxStreams < 1 || c.MaxEventStreams < 1 || c.MaxUploads < 1 || c.Window < 1:
 		return errors.New("httpapi: MaxRequests, MaxStreams, MaxEventStreams, MaxUploads and Window must be positive")
-	case max(c.Limits.Team, c.Limits.Staff, c.Limits.Address) > MaxRate:
-		return fmt.Errorf("httpapi: a limit is at most %d requests a second", MaxRate)
+	case max(c.Limits.Team, c.Limits.Staff, c.Limits.Address) > pipeline.MaxRate:
+		return fmt.Errorf("httppipeline: p limit is at most %d requests a second", pipeline.MaxRate)
 	}
 	return c.Site.Validate()
 }
@@ -148,28 +132,13 @@ func (c Config) Validate() error {
 // api holds the state that the route handlers share.
 type api struct {
 	Config
-	metrics *metrics
-	game    *hunt.Service
-	limits  atomic.Pointer[rateLimits]
-	events  *eventStreams
-	site    *site
-	openAPI func() []byte // generates the document on first use
-	scrape  http.Handler  // serves /metrics
-	signIns *ratePolicy
-}
-
-func (a *api) handle(c *call) error {
-	err := c.route.handle(c)
-	if err != nil && c.cookie && c.isRead() && c.w.status == 0 && fsm.KindOf(err) == fsm.Unauthenticated {
-		// The handler found the cookie's token revoked, which Authorize does not always check.
-		if err = a.dropCookie(c); err == nil {
-			err = c.route.handle(c)
-		}
-	}
-	if c.session != nil {
-		err = c.session.Recheck(c.ctx, err)
-	}
-	return err
+	metrics   *gameMetrics
+	game      *hunt.Service
+	events    *eventStreams
+	site      *site.Site
+	openAPI   func() []byte                  // generates the document on first use
+	scrape    http.Handler                   // serves /metrics
+	templates func() (rest.Templates, error) // reads them on first use
 }
 
 // Handler serves the API.
@@ -178,15 +147,11 @@ type Handler struct {
 	http.Handler
 	Admin http.Handler
 
-	api *api
+	pipeline *pipeline.Pipeline
 }
 
 // SetLimits replaces the rate limits. If they differ, every principal starts with a full quota.
-func (h *Handler) SetLimits(l Limits) {
-	if old := h.api.limits.Load(); old == nil || !reflect.DeepEqual(old.conf, l) {
-		h.api.limits.Store(newRateLimits(l, h.api.Rejected))
-	}
-}
+func (h *Handler) SetLimits(l pipeline.Limits) { h.pipeline.SetLimits(l) }
 
 // New returns the API's handler. It panics if cfg is not valid.
 func New(cfg Config) *Handler {
@@ -195,24 +160,39 @@ func New(cfg Config) *Handler {
 		panic(err)
 	}
 	a := &api{
-		Config:  cfg,
-		game:    cfg.Cluster.Game(),
-		site:    newSite(cfg.Site, cfg.Limits.Proxies),
-		scrape:  Metrics(cfg.Registry),
-		signIns: newSignInPolicy(),
+		Config:    cfg,
+		game:      cfg.Cluster.Game(),
+		site:      site.New(cfg.Site, cfg.Limits.Proxies),
+		scrape:    metrics.Handler(cfg.Registry),
+		metrics:   newMetrics(cfg.Registry),
+		templates: sync.OnceValues(func() (rest.Templates, error) { return loadTemplates(cfg.Templates) }),
 	}
 	a.events = newEventStreams(cfg, a.game)
 	table := routes(a)
-	a.metrics = newMetrics(cfg.Registry, table)
-	a.openAPI = sync.OnceValue(func() []byte { return openAPI(table, cfg.Version, a.site.prefix) })
-	p := newPipeline(cfg, a.metrics)
-	all := a.site.wrap(newRouter(p, a, table))
-	h := &Handler{Handler: all, Admin: all, api: a}
+	a.openAPI = sync.OnceValue(func() []byte { return openAPI(table, cfg.Version, a.site.Prefix) })
+	p := pipeline.New(pipeline.Config{
+		Logger: cfg.Logger, Registry: cfg.Registry, Tracer: cfg.Tracer,
+		MaxRequests: cfg.MaxRequests, MaxStreams: cfg.MaxStreams, MaxEventStreams: cfg.MaxEventStreams,
+		MaxUploads: cfg.MaxUploads, Window: cfg.Window,
+		Rejected: cfg.Rejected, HijackedClosed: cfg.HijackedClosed, Stopping: cfg.Stopping,
+	})
+	all := a.serve(p, table)
+	h := &Handler{Handler: all, Admin: all, pipeline: p}
 	h.SetLimits(cfg.Limits)
 	if cfg.SeparateAdmin {
-		h.Handler = a.site.wrap(newRouter(p, a, withoutAdmin(table)))
+		h.Handler = a.serve(p, withoutAdmin(table))
 	}
 	return h
+}
+
+// serve returns the handler of a route table.
+func (a *api) serve(p *pipeline.Pipeline, table []route) http.Handler {
+	return a.site.Wrap(p.Router(convert(table, func(rt *route) pipeline.Route {
+		begin := func(c *pipeline.Call) pipeline.Handler {
+			return &call{Call: c, api: a, game: a.game, cluster: a.Cluster, handle: rt.handle}
+		}
+		return pipeline.Route{Operation: rt.Operation, Page: rt.page, Begin: begin}
+	})))
 }
 
 // withoutAdmin returns a table without /metrics, whose routes for admins reject every request.
@@ -232,17 +212,3 @@ func withoutAdmin(table []route) (public []route) {
 }
 
 var errAdminElsewhere = fsm.Errorf(fsm.Forbidden, rest.DetailAdminElsewhere)
-
-// Server returns a server for h at addr, with timeouts that disconnect slow clients.
-func Server(addr string, h http.Handler) *http.Server {
-	return &http.Server{
-		Addr:              addr,
-		Handler:           h,
-		ReadHeaderTimeout: readHeaderTimeout,
-		ReadTimeout:       readTimeout,
-		WriteTimeout:      writeTimeout,
-		IdleTimeout:       idleTimeout,
-		MaxHeaderBytes:    MaxHeader,
-		HTTP2:             http2Config(),
-	}
-}

@@ -13,6 +13,7 @@ import (
 
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/site"
 	"cairn/httpapi/rest"
 )
 
@@ -253,30 +254,30 @@ func TestCrossOriginWrites(t *testing.T) {
 	const app = "https://app.example.org"
 	for _, tt := range []struct {
 		name            string
-		site            httpapi.Site
+		site            site.Config
 		headers         []string
 		write, joinWith int // statuses
 	}{
-		{"same origin", httpapi.Site{}, []string{"Sec-Fetch-Site", "same-origin"}, 200, 200},
-		{"same origin over plain HTTP", httpapi.Site{}, []string{"Origin", "http://example.com"}, 200, 200},
-		{"cross-site", httpapi.Site{}, []string{"Sec-Fetch-Site", "cross-site", "Origin", app}, 403, 403},
-		{"a sibling host", httpapi.Site{}, []string{"Sec-Fetch-Site", "same-site", "Origin", app}, 403, 403},
-		{"a form over plain HTTP", httpapi.Site{}, []string{"Origin", "null"}, 403, 403},
+		{"same origin", site.Config{}, []string{"Sec-Fetch-Site", "same-origin"}, 200, 200},
+		{"same origin over plain HTTP", site.Config{}, []string{"Origin", "http://example.com"}, 200, 200},
+		{"cross-site", site.Config{}, []string{"Sec-Fetch-Site", "cross-site", "Origin", app}, 403, 403},
+		{"a sibling host", site.Config{}, []string{"Sec-Fetch-Site", "same-site", "Origin", app}, 403, 403},
+		{"a form over plain HTTP", site.Config{}, []string{"Origin", "null"}, 403, 403},
 		{
 			"a proxy that replaces Host",
-			httpapi.Site{PublicURL: "http://School.example:80/hunt"},
+			site.Config{PublicURL: "http://School.example:80/hunt"},
 			[]string{"Origin", "http://school.example"},
 			200, 200,
 		},
 		{
 			"a listed origin",
-			httpapi.Site{CORS: []string{app}},
+			site.Config{CORS: []string{app}},
 			[]string{"Sec-Fetch-Site", "same-site", "Origin", app},
 			200, 200,
 		},
 		{
 			"any origin",
-			httpapi.Site{CORS: []string{"*"}},
+			site.Config{CORS: []string{"*"}},
 			[]string{"Sec-Fetch-Site", "cross-site", "Origin", app},
 			403, 200,
 		},

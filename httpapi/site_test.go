@@ -6,6 +6,7 @@ import (
 
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/site"
 	"cairn/httpapi/rest"
 )
 
@@ -48,14 +49,14 @@ func TestInvalidSites(t *testing.T) {
 		"https://example.org/a b", "https://example.org/a;b", "https://example.org//a", "https://example.org/../a",
 		"https://example.org/v1", "https://example.org/h/x",
 	} {
-		if (httpapi.Site{PublicURL: url}).Validate() == nil {
+		if (site.Config{PublicURL: url}).Validate() == nil {
 			t.Errorf("the public URL %q is accepted", url)
 		}
 	}
 	for _, origins := range []string{
 		"example.org", "https://example.org/app", "https://*.example.org", "null", "* https://example.org",
 	} {
-		if (httpapi.Site{CORS: strings.Fields(origins)}).Validate() == nil {
+		if (site.Config{CORS: strings.Fields(origins)}).Validate() == nil {
 			t.Errorf("the origins %q are accepted", origins)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -66,12 +67,6 @@ func TestRecreated(t *testing.T) {
 		}
 	}
 	s.cluster.Lag(old)
-	w := httptest.NewRecorder()
-	postBatch(s, w, strings.NewReader(batchLine("k", "red", "gate", "x")), -1, "")
-	if w.Code != 503 {
-		t.Errorf("a streamed batch: %d %s", w.Code, w.Body)
-	}
-	s.cluster.Lag(old)
 	if a := s.do(t, "GET", "/v1/hunts/maze/teams/nobody", apitest.Organizer, ""); a.code(t) != "unavailable" {
 		t.Errorf("an unknown team, with a lagging catalog: %s", a.body)
 	}
@@ -81,28 +76,20 @@ func TestRecreated(t *testing.T) {
 	}
 }
 
-// TestRecreatedDuringImport checks that the error is permanent if the hunt is recreated during a
-// stream. The stream is bound to one incarnation, so retries on it could never succeed.
+// TestRecreatedDuringImport checks that a batch is bound to one incarnation of its hunt.
 func TestRecreatedDuringImport(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
-	url := listen(t, s)
 	body, lines := io.Pipe()
-	defer lines.Close()
-	go io.WriteString(lines, batchLine("k1", "red", "gate", "x"))
-	answers := 0
-	post(t, url, "/v1/hunts/maze/submissions:batch", body, func(line []byte) {
-		answers++
-		if answers == 1 {
-			s.must(t, nil, "DELETE", "/v1/hunts/maze", apitest.Organizer, "")
-			s.withMaze(t)
-			io.WriteString(lines, batchLine("k2", "red", "gate", "x"))
-			lines.Close()
-		} else if !strings.Contains(string(line), `"not_found"`) {
-			t.Errorf("the second line is answered %s", line)
-		}
-	})
-	if answers != 2 {
-		t.Errorf("%d answers, want 2", answers)
+	w := httptest.NewRecorder()
+	var request sync.WaitGroup
+	request.Go(func() { postBatch(s, w, body, -1, "") })
+	io.WriteString(lines, batchLine("k1", "red", "gate", "x"))
+	s.must(t, nil, "DELETE", "/v1/hunts/maze", apitest.Organizer, "")
+	s.withMaze(t)
+	lines.Close()
+	request.Wait()
+	if !strings.Contains(w.Body.String(), `"unavailable"`) {
+		t.Errorf("the line is answered %s", w.Body)
 	}
 }

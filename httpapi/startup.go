@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
 
@@ -29,7 +30,7 @@ func (s *Startup) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case rest.CheckReadiness.Path:
 		_ = writeChecks(w, r, []rest.Check{{Name: "started", Detail: reason}})
 	default:
-		writeProblem(w, problem(&fsm.Error{
+		problem.Write(w, problem.Of(&fsm.Error{
 			Kind: fsm.Unavailable, Msg: rest.DetailStarting + reason, After: time.Second,
 		}))
 	}

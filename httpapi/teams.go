@@ -1,48 +1,54 @@
 package httpapi
 
 import (
+	"encoding/json"
+	"fmt"
 	"maps"
-	"net/http"
+	"time"
 
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/rest"
 )
 
-func (a *api) postTeam(c *call) error {
-	key, err := c.idempotencyKey()
-	if err != nil {
-		return err
-	}
-	var in rest.NewTeam
-	if err := c.decodeBody(&in); err != nil {
-		return err
-	}
+var teamRoutes = []route{
+	bind(rest.CreateTeam, createTeam),
+	bind(rest.ListTeams, listTeams),
+	bind(rest.GetTeam, getTeam),
+	bind(rest.UpdateTeam, updateTeam),
+	bind(rest.RotateTeamToken, rotateTeamToken),
+	bind(rest.DeleteTeam, deleteTeam),
+	bind(rest.ResetTeam, resetTeam),
+}
+
+func createTeam(c *call, _ rest.HuntPath, in rest.NewTeam) (*rest.TeamCreated, error) {
 	team, err := newTeam(&in)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	header := c.w.Header().Clone()
-	out, err := c.game.Teams.Register(c.ctx, c.session, teams.Registration{
-		NewTeam: team, Code: in.RegistrationCode, Key: key, Replayable: c.r.Header.Get(rest.KeyHeader) != "",
-		Address: c.holder.Address,
-		Charge:  func() (func(), error) { return a.limits.Load().register(c) },
+	header := c.W.Header().Clone()
+	out, err := c.game.Teams.Register(c.Ctx, c.session, teams.Registration{
+		NewTeam: team, Code: in.RegistrationCode, Key: c.key, Replayable: c.R.Header.Get(rest.KeyHeader) != "",
+		Address: c.Holder.Address,
+		Charge:  func() (func(), error) { return c.ChargeRegistration() },
 	})
 	if err != nil {
 		if fsm.KindOf(err) == fsm.NotFound { // the rate limit's headers would reveal a hidden hunt
-			clear(c.w.Header())
-			maps.Copy(c.w.Header(), header)
+			clear(c.W.Header())
+			maps.Copy(c.W.Header(), header)
 		}
-		return err
+		return nil, err
 	}
-	status := http.StatusOK
+	c.existed = !out.New
 	if out.New {
-		status = http.StatusCreated
-		c.w.Header().Set("Location",
-			a.site.prefix+rest.GetTeam.URL(rest.TeamParams{Hunt: c.session.Ref().ID, Team: out.ID}))
+		c.W.Header().Set("Location",
+			c.api.site.Prefix+rest.GetTeam.URL(rest.TeamParams{Hunt: c.session.Ref().ID, Team: out.ID}))
 	}
-	return c.write(status, rest.TeamCreated{Team: restTeam(out.Team), Token: out.Token})
+	return &rest.TeamCreated{Team: restTeam(out.Team), Token: out.Token}, nil
 }
 
 func newTeam(in *rest.NewTeam) (team teams.NewTeam, err error) {
@@ -59,84 +65,53 @@ func newTeam(in *rest.NewTeam) (team teams.NewTeam, err error) {
 	return team, err
 }
 
-func (a *api) getTeams(c *call) error {
-	p, cons, err := pagedReadOf(c.r.URL.Query())
+func listTeams(c *call, p rest.TeamsParams, _ rest.None) (*rest.Teams, error) {
+	l := c.listing("")
+	from, err := l.idPosition(p.PageToken)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	l := listing{route: c.route.Path, hunt: c.session.Ref()}
-	from, err := l.idPosition(p.token)
+	teams, err := c.game.Teams.List(c.Ctx, c.session, p.Search, fsm.TeamID(from), p.PageSize+1, c.consistency)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	teams, err := c.game.Teams.List(c.ctx, c.session, c.r.URL.Query().Get("search"), fsm.TeamID(from), p.size+1, cons)
-	if err != nil {
-		return err
+	out := rest.Teams{Teams: convert(teams[:min(len(teams), p.PageSize)], restTeam)}
+	if len(teams) > p.PageSize {
+		out.NextPageToken = l.idToken(string(teams[p.PageSize-1].ID))
 	}
-	out := rest.Teams{Teams: convert(teams[:min(len(teams), p.size)], restTeam)}
-	if len(teams) > p.size {
-		out.NextPageToken = l.idToken(string(teams[p.size-1].ID))
-	}
-	return c.writeRead(cons, &out)
+	return &out, nil
 }
 
-func (a *api) getTeam(c *call) error {
-	q := c.r.URL.Query()
-	withRank, err := boolParam(q, "rank")
+func getTeam(c *call, p rest.TeamParams, _ rest.None) (*rest.Team, error) {
+	t, values, err := c.game.Teams.Get(c.Ctx, c.session, c.consistency)
 	if err != nil {
-		return err
-	}
-	cons, err := consistencyOf(q)
-	if err != nil {
-		return err
-	}
-	t, values, err := c.game.Teams.Get(c.ctx, c.session, cons)
-	if err != nil {
-		return err
+		return nil, err
 	}
 	out := restTeam(t)
 	out.Clues = convert(t.Clues, restTeamClue)
 	out.Route = t.Route
-	if withRank {
-		if out.Rank, out.DivisionRank, err = c.game.Standings.Rank(c.ctx, c.session, t, values, cons); err != nil {
-			return err
+	if p.Rank {
+		out.Rank, out.DivisionRank, err = c.game.Standings.Rank(c.Ctx, c.session, t, values, c.consistency)
+		if err != nil {
+			return nil, err
 		}
 	}
-	return c.writeRead(cons, &out)
+	return &out, nil
 }
 
-func (a *api) getClues(c *call) error {
-	cons, err := consistencyOf(c.r.URL.Query())
-	if err != nil {
-		return err
-	}
-	list, err := c.game.Play.Clues(c.ctx, c.session, cons)
-	if err != nil {
-		return err
-	}
-	return c.writeRead(cons, &rest.Clues{
-		Clues: convert(list.Clues, restClue), Rounds: convert(list.Rounds, restRoundProgress),
-		NextChangeAt: optionalTime(list.NextChange),
-	})
-}
-
-func (a *api) patchTeam(c *call) error {
-	var in rest.TeamPatch
-	if err := c.decodeBody(&in); err != nil {
-		return err
-	}
+func updateTeam(c *call, p rest.TeamPath, in rest.TeamPatch) (*rest.Team, error) {
 	patch, err := teamPatch(&in)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	t, err := c.game.Teams.Patch(c.ctx, c.session, patch)
+	t, err := c.game.Teams.Patch(c.Ctx, c.session, patch)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if in.Reason != "" {
-		c.log().Info("team changed", "hunt", c.session.Ref().ID, "team", c.team, "reason", in.Reason)
+		c.Log().Info("team changed", "hunt", c.session.Ref().ID, "team", p.Team, "reason", in.Reason)
 	}
-	return c.write(http.StatusOK, restTeam(t))
+	return new(restTeam(t)), nil
 }
 
 func teamPatch(in *rest.TeamPatch) (game.PatchTeam, error) {
@@ -162,14 +137,129 @@ func teamPatch(in *rest.TeamPatch) (game.PatchTeam, error) {
 	return patch, err
 }
 
-func (a *api) postTeamToken(c *call) error {
-	key, err := c.idempotencyKey()
+func rotateTeamToken(c *call, _ rest.TeamPath, _ rest.None) (*rest.TeamCreated, error) {
+	out, err := c.game.Teams.RotateToken(c.Ctx, c.session, c.key)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	out, err := c.game.Teams.RotateToken(c.ctx, c.session, key)
+	return &rest.TeamCreated{Team: restTeam(out.Team), Token: out.Token}, nil
+}
+
+func deleteTeam(c *call, p rest.TeamPath, _ rest.None) (*rest.None, error) {
+	if err := c.game.Teams.Delete(c.Ctx, c.session, c.key); err != nil {
+		return nil, err
+	}
+	c.Log().Info("team deleted", "hunt", c.session.Ref().ID, "team", p.Team)
+	return nil, nil
+}
+
+func resetTeam(c *call, p rest.TeamPath, _ rest.None) (*rest.Team, error) {
+	t, err := c.game.Teams.Reset(c.Ctx, c.session, c.key)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.write(http.StatusOK, rest.TeamCreated{Team: restTeam(out.Team), Token: out.Token})
+	c.Log().Info("team reset", "hunt", c.session.Ref().ID, "team", p.Team)
+	return new(restTeam(t)), nil
+}
+
+var (
+	kindWords   = [...]string{view.Normal: "normal", view.Test: "test"}
+	statusWords = [...]string{view.Active: "active", view.Hidden: "hidden", view.Disqualified: "disqualified"}
+)
+
+func teamKind(word string) (view.TeamKind, error) {
+	for k, w := range kindWords {
+		if w == word {
+			return view.TeamKind(k), nil
+		}
+	}
+	return 0, problem.Invalid("kind", "must be normal or test")
+}
+
+func teamStatus(word string) (view.TeamStatus, error) {
+	for s, w := range statusWords {
+		if w == word {
+			return view.TeamStatus(s), nil
+		}
+	}
+	return 0, problem.Invalid("status", "must be active, hidden or disqualified")
+}
+
+// restTeam does not set Rank and Clues.
+func restTeam(t *view.Team) rest.Team {
+	out := rest.Team{
+		ID: t.ID, Name: t.Name, Kind: kindWords[t.Kind], Status: statusWords[t.Status], Division: t.Division,
+		JoinCode: t.JoinCode.String(),
+		Created:  t.Created, Score: t.Score, Solves: t.Solves, Penalty: optionalDuration(t.Penalty),
+		FinishedAt: optionalTime(t.FinishedAt), LastSolve: optionalTime(t.LastSolve),
+		StartsAt: optionalTime(t.StartsAt), TimeLimit: optionalDuration(t.TimeLimit), Clock: restTeamClock(t),
+	}
+	if t.Meta != "" {
+		out.Meta = json.RawMessage(t.Meta)
+	}
+	return out
+}
+
+func restTeamClue(c *view.Clue) rest.TeamClue {
+	out := rest.TeamClue{
+		ID: c.ID, State: clueState(c, "unlocked"), Attempts: c.Attempts,
+		AttemptsLeft: attemptsLeft(c.Limit, c.Attempts),
+		SolvedAt:     optionalTime(c.SolvedAt), HintsTaken: []string{}, NextAttemptAt: optionalTime(c.NextAttemptAt),
+	}
+	if c.Pending {
+		out.State = clueState(c, "pending")
+	}
+	for _, h := range c.Hints {
+		if h.Taken {
+			out.HintsTaken = append(out.HintsTaken, h.ID)
+		}
+	}
+	return out
+}
+
+var errStartsAt = problem.Invalid("starts_at", "must be a time after 1970 in RFC 3339, as in 2026-05-01T18:00:00Z")
+
+// parseTimeLimit returns 0 for the empty string.
+func parseTimeLimit(text string) (time.Duration, error) {
+	if text == "" {
+		return 0, nil
+	}
+	d, err := time.ParseDuration(text)
+	if err != nil || d < time.Second || d > rules.MaxDuration {
+		return 0, problem.Invalid("time_limit",
+			fmt.Sprintf("must be a duration with a unit, as in 90m or 2h, from 1s to %.0fh",
+				rules.MaxDuration.Hours()))
+	}
+	return d, nil
+}
+
+// patchClock copies the team's own start and limit from a request.
+func patchClock(patch *game.PatchTeam, in *rest.TeamPatch) error {
+	if in.StartsAt != nil {
+		at := new(fsm.Time)
+		if *in.StartsAt != "" && (at.UnmarshalText([]byte(*in.StartsAt)) != nil || *at <= 0) {
+			return errStartsAt
+		}
+		patch.StartsAt = at
+	}
+	if in.TimeLimit != nil {
+		limit, err := parseTimeLimit(*in.TimeLimit)
+		if err != nil {
+			return err
+		}
+		patch.TimeLimit = &limit
+	}
+	return nil
+}
+
+// restTeamClock returns nil for a team in a list.
+func restTeamClock(t *view.Team) *rest.TeamClock {
+	k := t.Clock
+	if k == nil {
+		return nil
+	}
+	return &rest.TeamClock{
+		State: k.State.String(), StartsAt: optionalTime(k.Start), Deadline: optionalTime(k.Deadline),
+		Remaining: optionalDuration(k.Remaining), Elapsed: restElapsed(t.Elapsed, k.Finished), LatePoints: t.LatePoints,
+	}
 }

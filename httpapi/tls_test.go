@@ -17,32 +17,34 @@ import (
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/internal/certs/certstest"
+	"cairn/httpapi/internal/pipeline"
+	"cairn/httpapi/internal/site"
 )
 
 // tlsServer serves HTTPS over pipes, so that it runs in virtual time.
 type tlsServer struct {
 	*server
-	conns    *httpapi.Conns
+	conns    *pipeline.Conns
 	incoming chan net.Conn
 	closed   context.Context
 	close    context.CancelFunc
 }
 
-func newTLSServer(t *testing.T, maxConns int) *tlsServer {
+func newTLSServer(t *testing.T, maxConns int, edit ...func(*httpapi.Config)) *tlsServer {
 	cert, err := tls.X509KeyPair(certstest.New(t, 24*time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
 	s := &tlsServer{
-		server: newServer(t), conns: httpapi.NewConns(prometheus.NewRegistry(), maxConns),
+		server: newServer(t, edit...), conns: pipeline.NewConns(prometheus.NewRegistry(), maxConns),
 		incoming: make(chan net.Conn),
 	}
 	s.closed, s.close = context.WithCancel(t.Context())
 	s.withMaze(t)
-	web := httpapi.Server("", s.server)
+	web := pipeline.Server("", s.server)
 	s.conns.Bound(web)
-	go web.Serve(httpapi.ListenTLS(s, func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return &cert, nil },
-		httpapi.RedirectToHTTPS(httpapi.Site{}, "8443")))
+	go web.Serve(pipeline.ListenTLS(s, func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return &cert, nil },
+		site.RedirectToHTTPS(site.Config{}, "8443")))
 	t.Cleanup(func() { web.Close(); time.Sleep(time.Minute) })
 	return s
 }
@@ -100,21 +102,20 @@ func TestHTTP2Batch(t *testing.T) {
 		s := newTLSServer(t, 10)
 		send := s.client(t)
 		body, lines := io.Pipe()
-		results := bufio.NewScanner(send("POST", batchURL, apitest.Organizer, body).Body)
+		response := make(chan *http.Response)
+		go func() { response <- send("POST", batchURL, apitest.Organizer, body) }()
 		for _, key := range []string{"a", "b", "c"} {
 			time.Sleep(50 * time.Second)
 			io.WriteString(lines, batchLine(key, "red", "gate", key))
-			if !results.Scan() || !strings.Contains(results.Text(), "incorrect") {
-				t.Fatalf("line %s: %s %v", key, results.Text(), results.Err())
-			}
 			rejected, _ := io.Pipe()
 			if resp := send("POST", batchURL, "", rejected); resp.StatusCode != 401 || s.conns.Open() != 1 {
 				t.Fatalf("%s, with %d connections", resp.Status, s.conns.Open())
 			}
 		}
 		lines.Close()
-		if results.Scan() || results.Err() != nil {
-			t.Errorf("the end: %s %v", results.Text(), results.Err())
+		out, err := io.ReadAll((<-response).Body)
+		if strings.Count(string(out), "incorrect") != 3 || err != nil {
+			t.Errorf("%s %v", out, err)
 		}
 	})
 }
@@ -127,7 +128,7 @@ func TestHTTP2Events(t *testing.T) {
 		lines := bufio.NewScanner(
 			s.client(t)("GET", "https://localhost/v1/hunts/maze/events", apitest.Organizer, nil).Body,
 		)
-		timeouts := httpapi.Server("", nil)
+		timeouts := pipeline.Server("", nil)
 		for _, text := range []string{"first notice", "second notice"} {
 			time.Sleep(2 * max(timeouts.WriteTimeout, timeouts.ReadTimeout, timeouts.IdleTimeout))
 			s.must(t, nil, "POST", "/v1/hunts/maze/notices", apitest.Organizer, `{"text":"`+text+`"}`)
@@ -162,7 +163,9 @@ func TestConnectionLimitWithTLS(t *testing.T) {
 		s := newTLSServer(t, 2)
 		body, lines := io.Pipe()
 		defer lines.Close()
-		busy := bufio.NewScanner(s.client(t)("POST", batchURL, apitest.Organizer, body).Body)
+		response := make(chan *http.Response)
+		go func() { response <- s.client(t)("POST", batchURL, apitest.Organizer, body) }()
+		synctest.Wait()
 		for range 5 { // each displaces its idle predecessor
 			io.Copy(io.Discard, s.client(t)("GET", "https://localhost/livez", "", nil).Body)
 			synctest.Wait()
@@ -171,6 +174,8 @@ func TestConnectionLimitWithTLS(t *testing.T) {
 			}
 		}
 		io.WriteString(lines, batchLine("k", "red", "gate", "x"))
+		lines.Close()
+		busy := bufio.NewScanner((<-response).Body)
 		if !busy.Scan() {
 			t.Errorf("the busy connection was closed: %v", busy.Err())
 		}

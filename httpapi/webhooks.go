@@ -1,55 +1,37 @@
 package httpapi
 
 import (
-	"net/http"
-
 	"cairn/cluster/hunt/webhook"
 	"cairn/httpapi/rest"
 )
 
-func webhookRoutes() []route {
-	return []route{
-		{Operation: rest.CreateWebhook.Operation, handle: postWebhook},
-		{Operation: rest.ListWebhooks.Operation, handle: getWebhooks},
-		{Operation: rest.DeleteWebhook.Operation, handle: deleteWebhook},
-	}
+var webhookRoutes = []route{
+	bind(rest.CreateWebhook, createWebhook),
+	bind(rest.ListWebhooks, listWebhooks),
+	bind(rest.DeleteWebhook, deleteWebhook),
 }
 
-func postWebhook(c *call) error {
-	key, err := c.idempotencyKey()
+func createWebhook(c *call, _ rest.HuntPath, in rest.NewWebhook) (*rest.Webhook, error) {
+	w, created, err := c.game.Webhooks.Add(c.Ctx, c.session, c.key, in.URL, in.Events)
 	if err != nil {
-		return err
-	}
-	var in rest.NewWebhook
-	if err := c.decodeBody(&in); err != nil {
-		return err
-	}
-	w, created, err := c.game.Webhooks.Add(c.ctx, c.session, key, in.URL, in.Events)
-	if err != nil {
-		return err
+		return nil, err
 	}
 	out := restWebhook(w)
 	out.Secret = w.Secret()
-	if created {
-		return c.write(http.StatusCreated, out)
-	}
-	return c.write(http.StatusOK, out)
+	c.existed = !created
+	return &out, nil
 }
 
-func getWebhooks(c *call) error {
+func listWebhooks(c *call, _ rest.HuntPath, _ rest.None) (*rest.Webhooks, error) {
 	list, err := c.game.Webhooks.List(c.session)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return c.write(http.StatusOK, rest.Webhooks{Webhooks: convert(list, restWebhook)})
+	return &rest.Webhooks{Webhooks: convert(list, restWebhook)}, nil
 }
 
-func deleteWebhook(c *call) error {
-	if err := c.game.Webhooks.Remove(c.ctx, c.session, c.param("webhook")); err != nil {
-		return err
-	}
-	c.w.WriteHeader(http.StatusNoContent)
-	return nil
+func deleteWebhook(c *call, p rest.WebhookPath, _ rest.None) (*rest.None, error) {
+	return nil, c.game.Webhooks.Remove(c.Ctx, c.session, p.Webhook)
 }
 
 func restWebhook(w *webhook.Webhook) rest.Webhook {

@@ -2,7 +2,6 @@ package httpapi_test
 
 import (
 	"bufio"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net"
@@ -11,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"cairn/fsm/partition"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/rest"
 )
@@ -84,35 +84,19 @@ func slowUpload(t *testing.T, conn net.Conn, r *bufio.Reader) bool {
 	return true
 }
 
-// TestBatchTokenRevoked: an open stream does nothing more once its token is revoked.
+// TestBatchTokenRevoked: a batch does nothing more once its token is revoked.
 func TestBatchTokenRevoked(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
-	url := listen(t, s)
 	var token rest.TokenCreated
 	s.must(t, &token, "POST", "/v1/tokens", apitest.Admin, `{"role":"organizer"}`)
-	r, w := io.Pipe()
-	resp, end := open(t, url+"/v1/hunts/maze/submissions:batch", token.Secret, r)
-	defer end()
-	answers := bufio.NewScanner(resp.Body)
-	for i, want := range []string{"", "unauthenticated"} {
-		fmt.Fprintln(w, batchLine(fmt.Sprint("k", i), "red", "gate", "x"))
-		var got rest.BatchResult
-		if !answers.Scan() || json.Unmarshal(answers.Bytes(), &got) != nil {
-			t.Fatalf("line %d: %q %v", i, answers.Bytes(), answers.Err())
-		}
-		code := ""
-		if got.Error != nil {
-			code = got.Error.Code
-			if code != want {
-				t.Errorf("line %d: %s", i, code)
-			}
-		} else if want != "" {
-			t.Errorf("line %d is judged: %s", i, answers.Bytes())
-		}
-		if i == 0 {
-			s.must(t, nil, "DELETE", "/v1/tokens/"+token.ID, apitest.Admin, "")
-		}
+	s.cluster.OnProposeAll = func([]*partition.Command) {
+		s.must(t, nil, "DELETE", "/v1/tokens/"+token.ID, apitest.Admin, "")
 	}
-	w.Close()
+	got := s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", token.Secret,
+		batchLine("k1", "red", "gate", "x")+batchLine("k2", "red", "gate", "y"))
+	first, second, _ := strings.Cut(got.body, "\n")
+	if !strings.Contains(first, `"verdict"`) || !strings.Contains(second, `"unauthenticated"`) {
+		t.Errorf("got %s", got.body)
+	}
 }

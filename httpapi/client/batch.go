@@ -27,8 +27,8 @@ const (
 	maxLine = 1 << 20
 )
 
-// SubmitBatch sends lines and calls result for each, in order. It uses a sequence of finite
-// requests, so it works through proxies that are not full duplex. A request is sent when it is
+// SubmitBatch sends lines and calls result for each, in order. It uses as many
+// requests as the lines need. A request is sent when it is
 // full or lines has ended, so lines must not wait for a result. A failed line has result.Error
 // set.
 //
@@ -45,7 +45,7 @@ func (c *Client) SubmitBatch(
 	ctx context.Context, hunt fsm.HuntID, lines iter.Seq[rest.BatchLine], result func(rest.BatchResult) error,
 ) error {
 	var pending error
-	for b := range batches(lines, rest.AppendBatchLine) {
+	for b := range batches(lines) {
 		if pending != nil {
 			return pending
 		}
@@ -73,11 +73,7 @@ func (c *Client) SubmitBatch(
 func (c *Client) CreateTeams(
 	ctx context.Context, hunt fsm.HuntID, teams iter.Seq[rest.NewTeam], result func(rest.TeamLine) error,
 ) error {
-	encode := func(b []byte, t *rest.NewTeam) []byte {
-		line, _ := json.Marshal(t) // a struct of strings always encodes
-		return append(b, line...)
-	}
-	for b := range batches(teams, encode) {
+	for b := range batches(teams) {
 		err := postBatch(ctx, c, rest.ImportTeams.URL(rest.HuntPath{Hunt: hunt}),
 			b, func(sent rest.NewTeam, l rest.TeamLine) error {
 				if l.Team != nil && sent.ID != "" && l.Team.ID != sent.ID {
@@ -99,12 +95,15 @@ type batch[T any] struct {
 }
 
 // batches groups lines into requests.
-func batches[T any](lines iter.Seq[T], encode func([]byte, *T) []byte) iter.Seq[batch[T]] {
+func batches[T any](lines iter.Seq[T]) iter.Seq[batch[T]] {
 	return func(yield func(batch[T]) bool) {
 		var b batch[T]
-		var text []byte
 		for line := range lines {
-			text = append(encode(text[:0], &line), '\n')
+			text, err := json.Marshal(line)
+			if err != nil { // a coordinate is NaN or infinite; the server rejects this line alone
+				text = []byte("null")
+			}
+			text = append(text, '\n')
 			if n := len(b.lines); n == maxBatchLines || n > 0 && len(b.body)+len(text) > maxBatchBytes {
 				if !yield(b) {
 					return

@@ -22,6 +22,7 @@ import (
 	"cairn/httpapi"
 	"cairn/httpapi/client"
 	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/rest"
 )
 
@@ -34,7 +35,7 @@ const maze = `{"id": "maze", "public": true, "clues": [
 func serve(t *testing.T, h http.Handler) string {
 	t.Helper()
 	ts := httptest.NewUnstartedServer(nil)
-	ts.Config = httpapi.Server("", h)
+	ts.Config = pipeline.Server("", h)
 	ts.Start()
 	t.Cleanup(ts.Close)
 	return ts.URL
@@ -444,4 +445,10 @@ func TestLargeHunt(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// startNode is node for examples.
+func startNode() (addr, token string, stop func()) {
+	ts := httptest.NewServer(httpapi.New(httpapi.Config{Cluster: apitest.New()}))
+	return ts.URL, apitest.Admin, ts.Close
 }

@@ -96,24 +96,6 @@ func AppendSubmission(b []byte, s *Submission) []byte {
 	return append(b, '}')
 }
 
-// AppendBatchLine appends l as one line of submissions:batch, without the
-// newline.
-func AppendBatchLine(b []byte, l *BatchLine) []byte {
-	b = appendField(b, `{"key":`, l.Key)
-	b = appendField(b, `,"team":`, string(l.Team))
-	b = appendOptional(b, `,"clue":`, string(l.Clue))
-	b = appendOptional(b, `,"answer":`, l.Answer)
-	if l.At != nil {
-		b = append(b, `,"at":`...)
-		b = appendTime(b, *l.At)
-	}
-	if l.Position != nil {
-		b = appendValue(b, `,"position":`, *l.Position)
-	}
-	b = appendOptional(b, `,"media":`, l.Media)
-	return append(b, '}')
-}
-
 func appendField(b []byte, name, value string) []byte {
 	return AppendString(append(b, name...), value)
 }

@@ -68,19 +68,6 @@ func TestAppendSubmission(t *testing.T) {
 	})
 }
 
-func TestAppendBatchLine(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		l := BatchLine{
-			Key: nasty.Draw(t, "key"), Team: fsm.TeamID(nasty.Draw(t, "team")), Clue: fsm.ClueID(nasty.Draw(t, "clue")),
-			Answer: nasty.Draw(t, "answer"), At: optional(t, times, "at"),
-			Position: optional(t, positions, "position"), Media: nasty.Draw(t, "media"),
-		}
-		if got, want := AppendBatchLine(nil, &l), reflected(t, &l); !bytes.Equal(got, want) {
-			t.Fatalf("got\n%s\nwant\n%s", got, want)
-		}
-	})
-}
-
 func TestBatchResultRoundTrip(t *testing.T) {
 	left := uint32(2)
 	for _, want := range []BatchResult{

@@ -83,7 +83,7 @@ var (
 	})
 )
 
-const decisionDoc = "The item need not be claimed. If it is closed, or another judge has claimed it, the error is " +
+const decisionDoc = " The item need not be claimed. If it is closed, or another judge has claimed it, the error is " +
 	"`conflict`."
 
 // InboxParams are the parameters of ListInbox.

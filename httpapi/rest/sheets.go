@@ -14,7 +14,7 @@ var (
 		ID: "printCards", Method: "GET", Path: huntPath + "/sheets/cards", Access: AccessOrganize,
 		Summary: "Get a page to print, with a card for each team",
 		Doc: sheetsDoc +
-			"It has at most 300 cards, and a link to the next ones. If teams register themselves, the first page " +
+			" It has at most 300 cards, and a link to the next ones. If teams register themselves, the first page " +
 			"without a filter also has a poster.",
 		Media: "text/html", Fresh: true,
 	})

@@ -26,6 +26,7 @@ var (
 		Doc: "Everyone but organizers then gets leaderboards, counts and values computed from the events before " +
 			"that time. It overrides the document's freeze_at until that is edited. Without a time, it has no " +
 			"effect on a hunt that is frozen.",
+		OptionalBody: true,
 	})
 	RevealHunt = declare[HuntPath, None, Hunt](Operation{
 		ID: "revealHunt", Method: "POST", Path: huntPath + "/reveal", Access: AccessOrganize,

@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"time"
 
-	"cairn/httpapi"
+	"cairn/httpapi/internal/site"
 	"cairn/httpapi/internal/traces"
 	"cairn/store"
 	"cairn/store/blob/s3"
@@ -67,7 +67,7 @@ type Config struct {
 	// JoinRate limits failed joins per minute and address. Zero disables the limit.
 	JoinRate int
 	// Site has the public URL and the origins that may call the API.
-	Site httpapi.Site
+	Site site.Config
 	// Proxies are the networks whose X-Forwarded-For and X-Forwarded-Proto headers are trusted.
 	Proxies []netip.Prefix
 

@@ -16,6 +16,9 @@ import (
 	"cairn/httpapi"
 	"cairn/httpapi/internal/certs"
 	"cairn/httpapi/internal/debug"
+	"cairn/httpapi/internal/metrics"
+	"cairn/httpapi/internal/pipeline"
+	"cairn/httpapi/internal/site"
 )
 
 // shutdownTimeout is how long requests in flight may take to finish during shutdown.
@@ -39,9 +42,9 @@ type ports struct {
 	startup       *httpapi.Startup
 	client, admin *httpapi.Switch // serve startup until the node is open
 	clientAddr    net.Addr
-	debugAddr     string         // empty without a debug port
-	conns         *httpapi.Conns // of the client port
-	plain         *http.ServeMux // for plain HTTP on a node with TLS
+	debugAddr     string          // empty without a debug port
+	conns         *pipeline.Conns // of the client port
+	plain         *http.ServeMux  // for plain HTTP on a node with TLS
 
 	store *certs.Store
 	files *certs.Files // nil unless the certificate comes from files
@@ -59,10 +62,10 @@ func openPorts(conf Config, registry *prometheus.Registry, log *logger, fail con
 	}
 	p.client = httpapi.NewSwitch(conf.Site.StripPrefix(p.startup))
 	p.admin = httpapi.NewSwitch(p.startup)
-	p.conns = httpapi.NewConns(registry, connectionLimit(conf.Connections))
+	p.conns = pipeline.NewConns(registry, connectionLimit(conf.Connections))
 	for _, open := range []func() error{
 		p.loadCertificate, p.openClient, p.openAdmin, p.openRedirect,
-		func() error { return p.openMonitoring(log.recent, httpapi.Metrics(registry)) },
+		func() error { return p.openMonitoring(log.recent, metrics.Handler(registry)) },
 	} {
 		if err := open(); err != nil {
 			p.close()
@@ -80,9 +83,9 @@ func (p *ports) openClient() error {
 	p.clientAddr = l.Addr()
 	if p.conf.TLS.Enabled() {
 		p.plain = plainHandler(p.conf.Site, l.Addr(), p.client)
-		l = httpapi.ListenTLS(l, p.store.GetCertificate, p.plain)
+		l = pipeline.ListenTLS(l, p.store.GetCertificate, p.plain)
 	}
-	p.api = append(p.api, p.serve(l, httpapi.Server("", p.client), p.conns))
+	p.api = append(p.api, p.serve(l, pipeline.Server("", p.client), p.conns))
 	return nil
 }
 
@@ -97,9 +100,9 @@ func (p *ports) openAdmin() error {
 		return err
 	}
 	if p.conf.adminTLS() {
-		l = httpapi.ListenTLS(l, p.store.GetCertificate, plainHandler(httpapi.Site{}, l.Addr(), p.admin))
+		l = pipeline.ListenTLS(l, p.store.GetCertificate, plainHandler(site.Config{}, l.Addr(), p.admin))
 	}
-	p.api = append(p.api, p.serve(l, httpapi.Server("", p.admin), limitConns(maxAdminConns)))
+	p.api = append(p.api, p.serve(l, pipeline.Server("", p.admin), limitConns(maxAdminConns)))
 	return nil
 }
 
@@ -109,7 +112,7 @@ func (p *ports) openRedirect() error {
 	}
 	l, err := listen(p.conf.TLS.Redirect, "plain HTTP (--redirect-http)")
 	if err == nil {
-		p.serve(l, httpapi.Server("", p.plain), limitConns(maxRedirectConns))
+		p.serve(l, pipeline.Server("", p.plain), limitConns(maxRedirectConns))
 	}
 	return err
 }
@@ -121,7 +124,7 @@ func (p *ports) openMonitoring(recent *debug.Log, metrics http.Handler) error {
 		if err != nil {
 			return err
 		}
-		p.serve(l, httpapi.Server("", metrics), limitConns(maxMetricsConns))
+		p.serve(l, pipeline.Server("", metrics), limitConns(maxMetricsConns))
 	}
 	if p.conf.Debug != "" {
 		l, err := listen(p.conf.Debug, "profiles")
@@ -138,9 +141,9 @@ func (p *ports) openMonitoring(recent *debug.Log, metrics http.Handler) error {
 }
 
 // limitConns returns a connection limit whose metrics are not exported.
-func limitConns(n int) *httpapi.Conns { return httpapi.NewConns(prometheus.NewRegistry(), n) }
+func limitConns(n int) *pipeline.Conns { return pipeline.NewConns(prometheus.NewRegistry(), n) }
 
-func (p *ports) serve(l net.Listener, s *http.Server, conns *httpapi.Conns) *http.Server {
+func (p *ports) serve(l net.Listener, s *http.Server, conns *pipeline.Conns) *http.Server {
 	s.ErrorLog = log.New(httpLog{p.log}, "", 0)
 	conns.Bound(s)
 	p.servers = append(p.servers, s)

@@ -8,6 +8,7 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	"cairn/httpapi"
+	"cairn/httpapi/internal/pipeline"
 )
 
 // process is the state that outlives a restart of the node.
@@ -17,7 +18,7 @@ type process struct {
 	log      *logger
 
 	mu     sync.Mutex
-	limits httpapi.Limits
+	limits pipeline.Limits
 	api    *httpapi.Handler // nil until the node first serves
 }
 
@@ -62,8 +63,8 @@ func (p *process) reload(conf Config) {
 	p.log.Info("reloaded the settings", "log_level", conf.LogLevel)
 }
 
-func (c Config) limits() httpapi.Limits {
-	return httpapi.Limits{
+func (c Config) limits() pipeline.Limits {
+	return pipeline.Limits{
 		Team: c.TeamRate, Staff: c.StaffRate, Address: c.AddressRate, Register: c.RegisterRate, Join: c.JoinRate,
 		Proxies: c.Proxies,
 	}

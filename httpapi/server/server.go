@@ -27,6 +27,7 @@ import (
 	"cairn/cluster/hunt"
 	"cairn/fsm/feature"
 	"cairn/httpapi"
+	"cairn/httpapi/internal/metrics"
 	"cairn/httpapi/internal/traces"
 	"cairn/store"
 )
@@ -79,7 +80,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 	ctx, fail := context.WithCancelCause(parent)
 	defer fail(nil)
 	registry := prometheus.NewRegistry()
-	metrics := httpapi.NewNodeMetrics(registry, conf.Version)
+	metrics := metrics.NewNode(registry, conf.Version)
 
 	dir, err := p.openDir(conf, metrics.Store)
 	if err != nil {

@@ -15,9 +15,9 @@ import (
 
 	"cairn/cluster"
 	"cairn/cluster/auth"
-	"cairn/httpapi"
 	"cairn/httpapi/internal/certs"
 	"cairn/httpapi/internal/debug"
+	"cairn/httpapi/internal/site"
 	"cairn/httpapi/rest"
 )
 
@@ -84,10 +84,10 @@ func (p *ports) loadCertificate() (err error) {
 }
 
 // plainHandler handles plain HTTP for the TLS port at addr, whose handler is api.
-func plainHandler(site httpapi.Site, addr net.Addr, api http.Handler) *http.ServeMux {
+func plainHandler(conf site.Config, addr net.Addr, api http.Handler) *http.ServeMux {
 	_, port, _ := net.SplitHostPort(addr.String())
 	plain := http.NewServeMux()
-	plain.Handle("/", httpapi.RedirectToHTTPS(site, port))
+	plain.Handle("/", site.RedirectToHTTPS(conf, port))
 	// Monitoring reaches a node by an address that its certificate lacks.
 	for _, path := range []string{rest.CheckLiveness.Path, rest.CheckReadiness.Path, rest.GetMetrics.Path} {
 		plain.Handle("GET "+path, api)

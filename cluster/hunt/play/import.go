@@ -47,12 +47,6 @@ func (s *Service) Import(ctx context.Context, session *access.Session) (*Import,
 	return im, nil
 }
 
-// CheckCurrent returns Unavailable if the import is bound to a hunt that has been
-// deleted and recreated. Submit checks this only after a NotFound, which saves a
-// round trip. A long-lived import should check first, because none of its lines
-// could ever succeed.
-func (im *Import) CheckCurrent() error { return im.recreated() }
-
 // ImportedSubmission is one line of an import of submissions.
 type ImportedSubmission struct {
 	Key  string

@@ -13,6 +13,8 @@ import (
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
 	"cairn/httpapi/internal/certs"
+	"cairn/httpapi/internal/metrics"
+	"cairn/httpapi/internal/pipeline"
 )
 
 // exports maps metric names to label names to label values.
@@ -32,9 +34,9 @@ func (gauged) Gauges() cluster.Gauges {
 // nodeRegistry returns the registry of a node that has just started.
 func nodeRegistry() *prometheus.Registry {
 	reg := prometheus.NewRegistry()
-	httpapi.NewNodeMetrics(reg, "test").Watch(gauged{})
+	metrics.NewNode(reg, "test").Watch(gauged{})
 	httpapi.New(httpapi.Config{Cluster: apitest.New(), Registry: reg})
-	httpapi.NewConns(reg, 1)
+	pipeline.NewConns(reg, 1)
 	certs.NewStore(reg, nil)
 	return reg
 }

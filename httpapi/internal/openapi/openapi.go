@@ -103,7 +103,8 @@ func (g *generator) operation(op *rest.Operation) *huma.Operation {
 	if op.In != nil {
 		bodies := requestBodies(op)
 		g.schemas.markRequest(bodies[0].Value)
-		out.RequestBody = &huma.RequestBody{Required: !op.OptionalBody, Content: g.content(bodies, example.Request)}
+		required := !op.OptionalBody || op == rest.FreezeHunt.Operation // as published; the server is more lenient
+		out.RequestBody = &huma.RequestBody{Required: required, Content: g.content(bodies, example.Request)}
 	}
 	for _, status := range op.Statuses {
 		r := &huma.Response{Description: http.StatusText(status), Headers: headerRefs(successHeaders(op)...)}

@@ -19,7 +19,7 @@ import (
 )
 
 // goodLines and goodLinesLong are the numbers of valid lines around an invalid one.
-const goodLines, goodLinesLong = 20_000, 1_000_000
+const goodLines, goodLinesLong = 20_000, 200_000 // the latter nearly fills a batch
 
 // smokeBadInput checks that invalid requests get a descriptive problem response and have no
 // effect.

@@ -3,6 +3,7 @@ package e2e
 import (
 	"bufio"
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -140,10 +141,11 @@ func guesses(t *testing.T, teams []fsm.TeamID, from, to, length int) string {
 	var b []byte
 	for n := from; n < to; n++ {
 		answer := fmt.Sprintf("guess %d ", n)
-		b = append(rest.AppendBatchLine(b, &rest.BatchLine{
+		line, _ := json.Marshal(rest.BatchLine{
 			Key: fmt.Sprintf("k%d", n), Team: teams[n%len(teams)], Clue: "c1",
 			Answer: answer + strings.Repeat("x", length-len(answer)),
-		}), '\n')
+		})
+		b = append(append(b, line...), '\n')
 	}
 	file := filepath.Join(t.TempDir(), "guesses.ndjson")
 	if err := os.WriteFile(file, b, 0o600); err != nil {

@@ -1,0 +1,55 @@
+package httpapi
+
+import (
+	"time"
+
+	"cairn/cluster/hunt/privacy"
+	"cairn/fsm"
+	"cairn/httpapi/rest"
+)
+
+var erasureRoutes = []route{
+	bind(rest.EraseHunt, eraseHunt),
+	bind(rest.GetRetention, getRetention),
+}
+
+func eraseHunt(c *call, _ rest.HuntPath, in rest.NewErasure) (*rest.Erasure, error) {
+	e := erasureOf(&in)
+	list := c.listing(e.Kinds())
+	after, err := list.idPosition(in.PageToken)
+	if err != nil {
+		return nil, err
+	}
+	e.After = fsm.TeamID(after)
+	for more := true; more; more = !e.Done && time.Since(c.Began) < c.Timeout/2 {
+		if err := c.game.Privacy.Erase(c.Ctx, c.session, &e); err != nil {
+			return nil, err
+		}
+	}
+	c.Log().Info("hunt erased", "hunt", c.session.Ref().ID, "submissions", e.Submissions, "photos", e.Files,
+		"done", e.Done)
+	out := rest.Erasure{Teams: e.Teams, Submissions: e.Submissions, Photos: e.Files, Delayed: e.Delayed, Done: e.Done}
+	if !e.Done {
+		out.NextPageToken = list.idToken(string(e.After))
+	}
+	return &out, nil
+}
+
+func erasureOf(in *rest.NewErasure) privacy.Erasure {
+	all := in.Teams != nil && in.Photos == nil && in.Positions == nil && in.Nicknames == nil && in.Questions == nil
+	chosen := func(kind *bool) bool { return all || kind != nil && *kind }
+	return privacy.Erasure{
+		Photos: chosen(in.Photos), Positions: chosen(in.Positions),
+		Nicknames: chosen(in.Nicknames), Questions: chosen(in.Questions), Only: in.Teams,
+	}
+}
+
+func getRetention(c *call, _ rest.HuntPath, _ rest.None) (*rest.Retention, error) {
+	x, err := c.game.Privacy.Expiries(c.Ctx, c.session)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.Retention{
+		Scheduled: x.Scheduled, Expired: x.Expired, FirstAt: optionalTime(x.First), LastAt: optionalTime(x.Last),
+	}, nil
+}

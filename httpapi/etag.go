@@ -1,0 +1,82 @@
+package httpapi
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	"cairn/fsm"
+	"cairn/httpapi/internal/problem"
+	"cairn/httpapi/web"
+)
+
+// eTag identifies one version of one incarnation, so a recreated hunt matches no earlier tag.
+func eTag(version uint64, incarnation fsm.Incarnation) string {
+	return `"v` + strconv.FormatUint(version, 10) + "-" + strconv.FormatUint(uint64(incarnation), 10) + `"`
+}
+
+// codingSuffix is what a compressing proxy such as Caddy or Apache appends to an ETag.
+var codingSuffix = regexp.MustCompile(`-(gzip|br|zstd|deflate)"$`)
+
+// originalTag undoes what compressing proxies do to an ETag: they mark it as weak, or append
+// the content coding. If-Match accepts the result too, although RFC 9110 asks for a strong
+// comparison there: the tag still names exactly one version, and the client has no other.
+func originalTag(tag string) string {
+	return codingSuffix.ReplaceAllLiteralString(strings.TrimPrefix(tag, "W/"), `"`)
+}
+
+// parseETag is the inverse of eTag.
+func parseETag(tag string) (version uint64, inc fsm.Incarnation, ok bool) {
+	inner, ok := strings.CutPrefix(tag, `"v`)
+	if !ok {
+		return 0, 0, false
+	}
+	inner, closed := strings.CutSuffix(inner, `"`)
+	v, l, ok := strings.Cut(inner, "-")
+	version, err1 := strconv.ParseUint(v, 10, 64)
+	n, err2 := strconv.ParseUint(l, 10, 64)
+	return version, fsm.Incarnation(n), ok && closed && err1 == nil && err2 == nil
+}
+
+// takesGzip reports whether Accept-Encoding names gzip, with no weight of 0 (RFC 9110, section 12.5.3).
+func takesGzip(header string) bool { return web.Accepts(header, "gzip") }
+
+// notModified reports whether If-None-Match names tag. Weak tags match too: the
+// comparison of RFC 9110, section 13.1.2.
+func notModified(header, tag string) bool {
+	for one := range strings.SplitSeq(header, ",") {
+		one = strings.TrimSpace(one)
+		if one == "*" || originalTag(one) == tag {
+			return true
+		}
+	}
+	return false
+}
+
+// entityTag matches any single ETag (RFC 9110, section 8.8.3).
+var entityTag = regexp.MustCompile(`^(W/)?"[^"]*"$`)
+
+// ifMatch returns the version that If-Match names; "*" names the current one. The controller does
+// the comparison, because the hunt may change in the meantime.
+func (c *call) ifMatch(current uint64, incarnation fsm.Incarnation) (version uint64, err error) {
+	header := strings.TrimSpace(c.R.Header.Get("If-Match"))
+	if header == "" {
+		return 0, fsm.Errorf(fsm.PreconditionRequired,
+			"send If-Match with the ETag of the version you changed; GET the hunt for it")
+	}
+	if header == "*" {
+		return current, nil
+	}
+	version, inc, ok := parseETag(originalTag(header))
+	switch {
+	case !ok && entityTag.MatchString(header):
+		return 0, fsm.Errorf(fsm.PreconditionFailed,
+			"If-Match is not a version of this hunt; GET the hunt for its ETag")
+	case !ok:
+		return 0, problem.Invalid("If-Match", "must be one ETag as GET of the hunt returns it, or *")
+	case inc != incarnation:
+		return 0, fsm.Errorf(fsm.PreconditionFailed,
+			"If-Match belongs to another hunt, or to a deleted hunt with this id; GET the hunt for its ETag")
+	}
+	return version, nil
+}

@@ -1,0 +1,219 @@
+package pipeline
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/media"
+	"cairn/fsm"
+	"cairn/httpapi/internal/problem"
+	"cairn/httpapi/rest"
+)
+
+// Call is the state of one request.
+type Call struct {
+	W       *Response
+	R       *http.Request
+	Route   *Route
+	ID      string // for X-Request-Id and the log
+	Began   time.Time
+	Timeout time.Duration   // of the request, or of each round of a batch
+	Ctx     context.Context // ends at the request's deadline
+	Pools   *Pools
+
+	// Handler.Authorize sets these. Until then, Holder has only the address.
+	Principal *access.Principal // nil: no token was sent
+	Holder    admission.Holder
+
+	pipeline   *Pipeline
+	handler    Handler
+	limits     *rateLimits
+	logger     *slog.Logger // without the request's attributes; see Log
+	trace      string       // the trace id, if this node records a span
+	authorized bool
+	unreadable bool      // reading the body failed, which is no failure of the cluster
+	opened     time.Time // when an event stream began, which ends the measured duration
+
+	leases   *leases
+	displace func() // leases.displace, allocated once
+	detached bool   // an event stream has taken the leases over
+}
+
+// Closing a connection with unread bytes resets it, and the client may lose the response.
+// The body of a rejected request is therefore read and discarded, within these limits.
+const (
+	lingerFor       = 500 * time.Millisecond // per read
+	maxDrainedBatch = 1 << 20                // bytes
+	maxDrained      = 256 << 10              // bytes of another body
+	// maxDrainedUpload applies to an authorized upload. A phone that loses the response would take
+	// the rejection of its photo for a network failure, and send it again.
+	maxDrainedUpload = 2 * media.MaxPhoto
+)
+
+// fail responds with err. If the response has already begun, it aborts the connection so
+// that the client cannot mistake a partial response for a complete one.
+func (c *Call) fail(err error) {
+	switch {
+	case c.W.status != 0:
+		c.Log().Debug("response aborted", "error", err)
+		panic(http.ErrAbortHandler)
+	case c.W.unread && c.R.Header.Get("Expect") == "":
+		c.drain()
+	}
+	c.writeError(err)
+}
+
+// drain discards the rest of the body for as long as it keeps arriving.
+func (c *Call) drain() {
+	rc := http.NewResponseController(c.W)
+	left := int64(maxDrained)
+	if c.Route.TakesFile() && c.authorized {
+		left = maxDrainedUpload
+	} else if c.Route.Batch {
+		left = maxDrainedBatch
+	}
+	for end := c.Began.Add(readTimeout); ; {
+		now := time.Now()
+		if rc.SetReadDeadline(now.Add(min(lingerFor, end.Sub(now)))) != nil {
+			return
+		}
+		n, err := io.CopyN(io.Discard, c.R.Body, min(left, 4<<10))
+		left -= n
+		if errors.Is(err, io.EOF) {
+			c.W.unread = false
+			return
+		}
+		if err != nil || left == 0 {
+			c.closeConnection()
+			return
+		}
+	}
+}
+
+// timeout returns the value of Cairn-Timeout, or the default. For a longer timeout it also
+// extends the connection's deadlines, because an expired read deadline cancels the request.
+func (c *Call) timeout() (time.Duration, error) {
+	v := c.R.Header.Get("Cairn-Timeout")
+	if v == "" {
+		return DefaultTimeout, nil
+	}
+	d, err := time.ParseDuration(v)
+	if err != nil || d <= 0 || d > MaxTimeout {
+		return 0, problem.Invalid("Cairn-Timeout",
+			"must be a duration like 3s, more than 0 and at most "+MaxTimeout.String())
+	}
+	if c.Route.Exempt || c.Route.Page {
+		return min(d, DefaultTimeout), nil
+	}
+	if d > DefaultTimeout && !c.Route.Batch {
+		end := time.Now().Add(d + readTimeout)
+		rc := http.NewResponseController(c.W)
+		err := errors.Join(rc.SetReadDeadline(end), rc.SetWriteDeadline(end))
+		if err != nil && !errors.Is(err, http.ErrNotSupported) {
+			return 0, fmt.Errorf("extend the connection's deadlines: %w", err)
+		}
+	}
+	return d, nil
+}
+
+// Header values shared by all responses. They must not be modified.
+var (
+	nosniff    = []string{"nosniff"}
+	noStore    = []string{"no-store"}
+	noReferrer = []string{"no-referrer"}
+	noContent  = []string{"default-src 'none'; frame-ancestors 'none'"}
+)
+
+func (c *Call) setHeaders() {
+	h := c.W.Header()
+	h["X-Request-Id"] = []string{c.ID}
+	h["X-Content-Type-Options"] = nosniff
+	h["Cache-Control"] = noStore
+	// These two restrict a response that a browser displays as a document. It never does that for
+	// a write with a bearer token, which neither a link nor a form can send.
+	if c.IsRead() || !strings.HasPrefix(c.R.Header.Get("Authorization"), "Bearer ") {
+		h["Referrer-Policy"] = noReferrer
+		h["Content-Security-Policy"] = noContent
+	}
+}
+
+// Write responds with v as JSON.
+func (c *Call) Write(status int, v any) error {
+	body, err := json.Marshal(v)
+	if err != nil {
+		return fmt.Errorf("encode the response: %w", err)
+	}
+	return c.WriteBody(status, append(body, '\n'))
+}
+
+// WriteLarge is Write for the result of a read that has about size bytes. Large ones are encoded one at a
+// time, because encoding takes several times their size in memory.
+func (c *Call) WriteLarge(v any, size int) error {
+	var lease *admission.Lease
+	var err error
+	if size >= smallBody {
+		lease, err = c.Pools.encoding.Acquire(c.Ctx, admission.Claim{Holder: c.Holder})
+		if err != nil {
+			return err
+		}
+	}
+	body, err := json.Marshal(v)
+	lease.Release()
+	if err != nil {
+		return fmt.Errorf("encode the response: %w", err)
+	}
+	return c.WriteBody(http.StatusOK, append(body, '\n'))
+}
+
+// WriteBody responds with encoded JSON.
+func (c *Call) WriteBody(status int, body []byte) error {
+	return c.WriteAs("application/json", status, body)
+}
+
+// WriteAs responds with a body of any type.
+func (c *Call) WriteAs(contentType string, status int, body []byte) error {
+	if err := c.ReserveResponse(len(body)); err != nil {
+		return err
+	}
+	h := c.W.Header()
+	h.Set("Content-Type", contentType)
+	h.Set("Content-Length", strconv.Itoa(len(body)))
+	c.W.WriteHeader(status)
+	_, err := c.W.Write(body)
+	return err
+}
+
+// Problem returns the body for the error of a request or of a batch's line. It logs an internal
+// error with the request id.
+func (c *Call) Problem(err error) *rest.Problem {
+	if e, ok := errors.AsType[*fsm.Error](err); ok && e.Kind == fsm.Overloaded && e.After == 0 {
+		err = admission.Reject(e.Msg)
+	}
+	if fsm.KindOf(err) == fsm.Internal {
+		c.Log().Error("request failed", "error", err)
+	}
+	return problem.Of(err)
+}
+
+// writeError writes the response for err.
+func (c *Call) writeError(err error) {
+	if c.Route.Method == http.MethodGet && fsm.KindOf(err) == fsm.OutcomeUnknown {
+		// A read has no outcome that could be unknown.
+		err = fsm.Errorf(fsm.Unavailable, "the read timed out; retry")
+	}
+	p := c.Problem(err)
+	if fsm.KindOf(err).Public().Info().Transient && c.R.Header.Get(rest.KeyHeader) != "" { // the key was not looked up
+		p.Detail += "; retry with the same Idempotency-Key, because an earlier attempt may have been applied"
+	}
+	problem.Write(c.W, p)
+}

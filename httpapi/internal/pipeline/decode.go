@@ -1,0 +1,337 @@
+package pipeline
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"reflect"
+	"strings"
+	"unicode/utf8"
+
+	"cairn/fsm"
+	"cairn/httpapi/internal/problem"
+	"cairn/httpapi/rest"
+)
+
+// maxNesting bounds the depth of a body, which is walked recursively.
+const maxNesting = 64
+
+// maxFieldErrors is how many errors are reported for one body.
+const maxFieldErrors = 32
+
+// readBody reads the whole body, up to the route's limit.
+func (c *Call) readBody() ([]byte, error) {
+	limit := c.Route.MaxBody
+	if enc := c.R.Header.Get("Content-Encoding"); enc != "" && enc != "identity" {
+		return nil, problem.Invalid("Content-Encoding", "send the body uncompressed")
+	}
+	if c.R.ContentLength > limit {
+		return nil, TooLarge(limit)
+	}
+	// A longer Cairn-Timeout does not extend the time to send a small body.
+	if c.Timeout > DefaultTimeout && limit <= rest.MaxBody {
+		rc := http.NewResponseController(c.W)
+		_ = rc.SetReadDeadline(c.Began.Add(readTimeout)) // on error, the server's timeout applies
+		defer func() { _ = rc.SetReadDeadline(c.Began.Add(c.Timeout + readTimeout)) }()
+	}
+	body, err := io.ReadAll(http.MaxBytesReader(c.W, c.R.Body, limit))
+	if err != nil {
+		c.unreadable = true
+		c.closeConnection() // net/http would otherwise reuse a connection whose read failed
+		return nil, bodyError(err, limit)
+	}
+	c.W.unread = false
+	if err := c.handler.Reauthenticate(); err != nil {
+		return nil, err
+	}
+	return body, nil
+}
+
+// TooLarge returns the error for a body of more than limit bytes.
+func TooLarge(limit int64) error {
+	return fsm.Errorf(fsm.TooLarge, "the body is larger than %d bytes", limit)
+}
+
+// bodyError classifies a failure to read the body. The request was not applied.
+func bodyError(err error, limit int64) error {
+	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		return TooLarge(limit)
+	}
+	if errors.Is(err, os.ErrDeadlineExceeded) && limit <= rest.MaxBody {
+		// Likely a poor mobile connection, so a retry may succeed.
+		return &fsm.Error{
+			Kind: fsm.Unavailable, Msg: "the body did not arrive in time; the request was not applied, retry it",
+		}
+	}
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		return problem.Invalid("", "the body did not arrive in time; the request was not applied")
+	}
+	return problem.Invalid("", "the body was truncated; the request was not applied")
+}
+
+// DecodeBody reads the body into v, which points to the route's type. It does nothing if the route takes
+// no body, a file or a batch.
+func (c *Call) DecodeBody(v any) error {
+	if c.Route.In == nil || c.Route.TakesFile() || c.Route.Batch {
+		return nil
+	}
+	body, err := c.readBody()
+	if err != nil {
+		return err
+	}
+	if document, ok := v.(*rest.Document); ok {
+		*document = body
+		return nil
+	}
+	if len(body) == 0 && c.Route.OptionalBody {
+		return nil
+	}
+	return decodeStrict(body, v)
+}
+
+// decodeStrict decodes one JSON object into v, a pointer to a struct. Unlike encoding/json it
+// rejects unknown fields, fields in another case, duplicate fields at any depth, null, invalid
+// UTF-8 and trailing data. Fields without omitempty are required. All errors of a body are
+// reported together, each with its path.
+func decodeStrict(data []byte, v any) error {
+	if !utf8.Valid(data) {
+		return problem.Invalid("", "the body is not valid UTF-8")
+	}
+	if len(bytes.TrimSpace(data)) == 0 {
+		return problem.Invalid("", "the body is empty; send a JSON object")
+	}
+	if decodeCanonical(data, v) {
+		return nil
+	}
+	d := strictDecoder{dec: json.NewDecoder(bytes.NewReader(data))}
+	d.dec.UseNumber()
+	if err := d.object(reflect.ValueOf(v).Elem()); errors.Is(err, errTooManyFieldErrors) {
+		return &problem.InvalidError{Fields: d.fieldErrs}
+	} else if err != nil {
+		return problem.Invalid("", syntaxDetail(err, d.dec.InputOffset()))
+	}
+	if _, err := d.dec.Token(); err != io.EOF {
+		return problem.Invalid("", "there is something after the JSON object")
+	}
+	if len(d.fieldErrs) > 0 {
+		return &problem.InvalidError{Fields: d.fieldErrs}
+	}
+	return nil
+}
+
+// decodeCanonical decodes a flat object that is written exactly as encoding/json would write it. Such a
+// body cannot break a rule of decodeStrict, and recognizing it is several times cheaper than checking each
+// rule, which matters for the lines of a batch. For any other body it leaves v zero and returns false.
+func decodeCanonical(data []byte, v any) bool {
+	if bytes.ContainsAny(data[1:], "{[") || bytes.Contains(data, []byte("null")) {
+		return false
+	}
+	if json.Unmarshal(data, v) == nil {
+		if again, err := json.Marshal(v); err == nil && bytes.Equal(again, data) {
+			return true
+		}
+	}
+	reflect.ValueOf(v).Elem().SetZero()
+	return false
+}
+
+type strictDecoder struct {
+	dec       *json.Decoder
+	fieldErrs []rest.FieldError
+}
+
+// maxPath is how many bytes of a field's name are echoed, so that a response does not grow with
+// the request.
+const maxPath = 256
+
+func (d *strictDecoder) addError(path, format string, args ...any) {
+	if len(path) > maxPath {
+		path = strings.ToValidUTF8(path[:maxPath], "") + "…"
+	}
+	if len(d.fieldErrs) < maxFieldErrors {
+		d.fieldErrs = append(d.fieldErrs, rest.FieldError{Path: path, Detail: fmt.Sprintf(format, args...)})
+	}
+}
+
+var (
+	errNotObject          = errors.New("the body must be a JSON object")
+	errTooManyFieldErrors = errors.New("too many errors")
+)
+
+// object reads the object into the fields of v. It returns only syntax errors.
+func (d *strictDecoder) object(v reflect.Value) error {
+	if t, err := d.dec.Token(); err != nil {
+		return err
+	} else if t != json.Delim('{') {
+		return errNotObject
+	}
+	seen := map[string]bool{}
+	for d.dec.More() {
+		if len(d.fieldErrs) == maxFieldErrors {
+			return errTooManyFieldErrors
+		}
+		t, err := d.dec.Token()
+		if err != nil {
+			return err
+		}
+		name := t.(string) // More and the decoder's grammar leave only a key here
+		var raw json.RawMessage
+		if err := d.dec.Decode(&raw); err != nil {
+			return err
+		}
+		field, known := fieldByName(v, name)
+		switch {
+		case seen[name]:
+			d.addError(name, "is given twice")
+		case !known:
+			d.addError(name, "is not a field of this request")
+		default:
+			d.value(name, field, raw)
+		}
+		seen[name] = true
+	}
+	if _, err := d.dec.Token(); err != nil { // the closing brace
+		return err
+	}
+	for f := range v.Type().Fields() {
+		if name, required := jsonName(f); required && !seen[name] {
+			d.addError(name, "is missing")
+		}
+	}
+	return nil
+}
+
+func (d *strictDecoder) value(name string, field reflect.Value, raw json.RawMessage) {
+	if string(raw) == "null" {
+		d.addError(name, "must not be null: leave it out instead")
+		return
+	}
+	if field.Type() == reflect.TypeFor[*rest.Position]() && raw[0] == '{' {
+		d.nested(name, field, raw)
+		return
+	}
+	err := json.Unmarshal(raw, field.Addr().Interface())
+	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		d.addError(name, "must be %s, not %s", wanted(field.Type()), e.Value)
+	} else if err != nil {
+		d.addError(name, "must be %s", wanted(field.Type()))
+	} else if path := duplicateIn(raw, name); path != "" { // last, because it is slow on long lists
+		d.addError(path, "is given twice, or nests too deep")
+	}
+}
+
+// nested decodes an object into a pointer to a struct as strictly as the body itself. Otherwise
+// a missing or misspelled coordinate would be read as 0.
+func (d *strictDecoder) nested(name string, field reflect.Value, raw json.RawMessage) {
+	field.Set(reflect.New(field.Type().Elem()))
+	inner := strictDecoder{dec: json.NewDecoder(bytes.NewReader(raw))}
+	_ = inner.object(field.Elem()) // raw is valid JSON, and too many errors are still errors
+	for _, e := range inner.fieldErrs {
+		d.addError(name+"."+e.Path, "%s", e.Detail)
+	}
+}
+
+// jsonName is a field's name in JSON, and whether it must be there.
+func jsonName(f reflect.StructField) (name string, required bool) {
+	name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
+	return name, !strings.Contains(options, "omitempty") && !strings.Contains(options, "omitzero")
+}
+
+func fieldByName(v reflect.Value, name string) (reflect.Value, bool) {
+	for i := range v.NumField() {
+		if n, _ := jsonName(v.Type().Field(i)); n == name {
+			return v.Field(i), true
+		}
+	}
+	return reflect.Value{}, false
+}
+
+// wanted describes a type in an error message.
+func wanted(t reflect.Type) string {
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	switch {
+	case t == reflect.TypeFor[fsm.Time]():
+		return "a time like 2026-08-26T22:02:00Z"
+	case t.Kind() == reflect.String:
+		return "a string"
+	case t.Kind() == reflect.Bool:
+		return "true or false"
+	case t.Kind() == reflect.Float64:
+		return "a number"
+	case t.Kind() == reflect.Struct:
+		return "an object"
+	case t.Kind() == reflect.Uint16:
+		return "a whole number from 0 to 65535"
+	case t.Kind() == reflect.Uint32:
+		return "a whole number, at least 0"
+	}
+	return "a JSON value"
+}
+
+// duplicateIn returns the path of the first field within raw, a valid value, that is duplicated or
+// nested too deeply, or "" if there is none.
+func duplicateIn(raw []byte, path string) string {
+	if len(raw) == 0 || raw[0] != '{' && raw[0] != '[' {
+		return ""
+	}
+	if below, bad := duplicate(json.NewDecoder(bytes.NewReader(raw)), 0); bad {
+		return path + below
+	}
+	return ""
+}
+
+// duplicate reads a value and returns the relative path of its first error. The path is built
+// while unwinding, because building it per element would copy long names repeatedly.
+func duplicate(dec *json.Decoder, depth int) (path string, bad bool) {
+	t, err := dec.Token()
+	if err != nil || depth > maxNesting {
+		return "", true
+	}
+	open, ok := t.(json.Delim)
+	if !ok {
+		return "", false
+	}
+	seen := map[string]bool{}
+	for i := 0; dec.More(); i++ {
+		name := ""
+		if open == '{' {
+			key, err := dec.Token()
+			if err != nil {
+				return "", true
+			}
+			name = key.(string)
+			if seen[name] {
+				return "." + name, true
+			}
+			seen[name] = true
+		}
+		if below, bad := duplicate(dec, depth+1); bad {
+			if open == '{' {
+				return "." + name + below, true
+			}
+			return fmt.Sprintf("[%d]%s", i, below), true
+		}
+	}
+	_, err = dec.Token()
+	return "", err != nil
+}
+
+// syntaxDetail says where and why a body is not JSON.
+func syntaxDetail(err error, offset int64) string {
+	if errors.Is(err, errNotObject) {
+		return err.Error()
+	}
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return "the JSON ends too early"
+	}
+	if e, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return fmt.Sprintf("not valid JSON at byte %d: %s", e.Offset, e.Error())
+	}
+	return fmt.Sprintf("not valid JSON at byte %d", offset)
+}

@@ -1,0 +1,84 @@
+package pipeline
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"runtime/debug"
+	"time"
+)
+
+// EventConn is the response body of an event stream. Each Write is sent at once.
+type EventConn interface {
+	Write([]byte) (int, error)
+	SetWriteDeadline(time.Time) error
+}
+
+// flushingBody is an EventConn that stays inside net/http.
+type flushingBody struct {
+	http.ResponseWriter
+	control *http.ResponseController
+}
+
+func (b flushingBody) Write(p []byte) (int, error) {
+	n, err := b.ResponseWriter.Write(p)
+	if err != nil {
+		return n, err
+	}
+	return n, b.control.Flush()
+}
+
+func (b flushingBody) SetWriteDeadline(t time.Time) error {
+	if err := b.control.SetWriteDeadline(t); !errors.Is(err, http.ErrNotSupported) {
+		return err
+	}
+	return nil
+}
+
+// ServeEventBody sends the response header, and calls run once to write the body. The context
+// of run ends when the client disconnects.
+//
+// An HTTP/1 connection, as every reverse proxy opens for each stream, is taken over from net/http,
+// and run continues after the handler has returned. That frees the request's buffers and stack,
+// which are two thirds of a stream's memory. The body then ends by closing the connection.
+func (c *Call) ServeEventBody(run func(context.Context, EventConn)) {
+	control := http.NewResponseController(c.W)
+	if c.R.ProtoMajor == 1 {
+		c.W.Header().Set("Transfer-Encoding", "identity") // net/http then sends no chunks
+		c.closeConnection()
+	}
+	c.W.WriteHeader(http.StatusOK)
+	c.opened = time.Now()
+	conn, _, err := control.Hijack()
+	if err != nil {
+		_ = control.SetReadDeadline(time.Time{}) // its expiry would cancel the request; fails only in tests
+		run(c.R.Context(), flushingBody{c.W, control})
+		return
+	}
+	c.detached = true
+	c.leases.onDisplace(func() { closeAbruptly(conn) })
+	go c.pipeline.runHijacked(conn, c.leases, run)
+}
+
+func (p *Pipeline) runHijacked(conn net.Conn, held *leases, run func(context.Context, EventConn)) {
+	defer func() {
+		if v := recover(); v != nil {
+			p.cfg.Logger.Error("panic in an event stream", "error", v, "stack", string(debug.Stack()))
+		}
+		held.release()
+		conn.Close()
+		p.cfg.HijackedClosed(conn)
+	}()
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	go func() {
+		_, _ = conn.Read(make([]byte, 1)) // a client sends nothing more, so this returns when it disconnects
+		cancel()
+	}()
+	run(ctx, conn)
+}
+
+// Displaced returns a function that reports whether another request has taken a lease of this one. It
+// stays valid after the handler has returned, and does not retain the request.
+func (c *Call) Displaced() func() bool { return c.leases.wasDisplaced }

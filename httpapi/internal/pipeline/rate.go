@@ -1,0 +1,251 @@
+package pipeline
+
+import (
+	"encoding/binary"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"strconv"
+	"strings"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/hunt/access"
+	"cairn/fsm"
+	"cairn/httpapi/rest"
+)
+
+// Limits are the rate limits of one node; other nodes count separately. A request beyond
+// its limit fails with RateLimited and has no effect. Zero disables a limit. A batch
+// counts as one request.
+type Limits struct {
+	// Team is the requests per second for each team, averaged over RateWindow.
+	Team int
+	// Staff is the same for each organizer or admin token.
+	Staff int
+	// Address is the same for each IPv4 address or IPv6 /64. It applies to requests without
+	// a valid token, and to registrations with a team token. Other requests are not limited
+	// by address, because a whole hunt may share one.
+	Address int
+	// Register is the self-registrations per minute for each address, averaged over
+	// RegisterWindow. It is separate because a team occupies memory permanently.
+	Register int
+	// Join is the failed joins per minute for each address, averaged over RegisterWindow.
+	// Correct codes are accepted beyond it; see Call.ChargeJoin.
+	Join int
+	// Proxies are the peers whose X-Forwarded-For header is trusted.
+	Proxies []netip.Prefix
+}
+
+const (
+	// RateWindow is the averaging period of a rate limit. A full window's requests may
+	// arrive at once.
+	RateWindow = 5 * time.Second
+	// RegisterWindow is the averaging period of Limits.Register. It is long because all
+	// teams at a venue may register at the same time.
+	RegisterWindow = 2 * time.Minute
+	// MaxRate is the highest valid limit, in requests per second.
+	MaxRate = 1_000_000
+
+	// pageRateFactor is the ratio of the limit for pages and their files to Limits.Address. Hundreds of
+	// phones at one address may load the app at once, and a page that fails to load cannot retry.
+	pageRateFactor = 10
+
+	// maxForwarded is how many addresses are examined at the end of X-Forwarded-For.
+	maxForwarded = 16
+)
+
+// rateLimits maps each request to a principal and enforces that principal's limit.
+type rateLimits struct {
+	team, staff, address, pages, registrations *ratePolicy            // nil: unlimited
+	joins                                      *admission.RateLimiter // nil: unlimited
+
+	conf     Limits
+	rejected func(reason string)
+}
+
+func newRateLimits(l Limits, rejected func(reason string)) *rateLimits {
+	const seconds, minutes = int(RateWindow / time.Second), int(RegisterWindow / time.Minute)
+	perSecond := func(name string, rate int) *ratePolicy {
+		return newRatePolicy(name, rate*seconds, RateWindow,
+			fmt.Sprintf(
+				"rate limit exceeded: more than %d requests per second over %d seconds; the request was not applied",
+				rate, seconds,
+			))
+	}
+	limits := &rateLimits{
+		team: perSecond("team", l.Team), staff: perSecond("staff", l.Staff), address: perSecond("address", l.Address),
+		pages: perSecond("pages", l.Address*pageRateFactor),
+		registrations: newRatePolicy("register", l.Register*minutes, RegisterWindow,
+			fmt.Sprintf(
+				"this address registered more than %d teams per minute over %d minutes; retry later, or ask the "+
+					"organizers to create the team", l.Register, minutes,
+			)),
+		conf: l, rejected: rejected,
+	}
+	if l.Join > 0 {
+		limits.joins = admission.NewRateLimiter(l.Join*minutes, RegisterWindow)
+	}
+	return limits
+}
+
+// Charge charges a request whose authentication ended with authErr. It returns nil or
+// RateLimited.
+func (c *Call) Charge(authErr error) error {
+	switch {
+	case authErr != nil && fsm.KindOf(authErr) != fsm.Unauthenticated:
+		return nil // the principal is unknown
+	case authErr != nil || c.Principal == nil:
+		return c.take(c.limits.address, c.Holder.Address)
+	case c.Principal.Role != access.RoleTeam:
+		return c.take(c.limits.staff, c.Principal.Token) // a token's sessions share its quota
+	case c.limits.address != nil && c.Route.Access == rest.AccessRegister:
+		// Otherwise each new team would bring a new quota for registering more teams.
+		return c.take(c.limits.address, c.Holder.Address)
+	}
+	// The players of a team have different tokens, and share one quota.
+	p := c.Principal
+	key := binary.AppendUvarint(binary.AppendUvarint(make([]byte, 0, 96), uint64(p.Hunt.Incarnation)),
+		uint64(p.Generation))
+	return c.take(c.limits.team, string(append(key, p.Team...)))
+}
+
+// ChargeRegistration charges a self-registration. The error is nil or RateLimited. If it is nil and
+// no team is created, the caller must call refund.
+func (c *Call) ChargeRegistration() (refund func(), err error) {
+	if c.limits.registrations == nil {
+		return func() {}, nil
+	}
+	from := c.Holder.Address
+	return func() { c.limits.registrations.limiter.Refund(from) }, c.take(c.limits.registrations, from)
+}
+
+// ChargePage charges a request for a page or one of its files. It returns nil or RateLimited.
+func (c *Call) ChargePage() error { return c.take(c.limits.pages, c.Holder.Address) }
+
+func (c *Call) take(p *ratePolicy, principal string) error {
+	if p == nil {
+		return nil
+	}
+	d := p.limiter.Take(principal)
+	p.setHeaders(c.W.Header(), d)
+	if d.Allowed {
+		return nil
+	}
+	c.limits.rejected(admission.ReasonRate)
+	return &fsm.Error{Kind: fsm.RateLimited, Msg: p.message, After: d.Reset}
+}
+
+// ratePolicy is a rate limiter and its description for clients.
+type ratePolicy struct {
+	limiter *admission.RateLimiter
+	name    string
+	header  []string // the value of RateLimit-Policy
+	message string   // of a rejection
+}
+
+// newRatePolicy returns nil if quota is not positive.
+func newRatePolicy(name string, quota int, window time.Duration, message string) *ratePolicy {
+	if quota <= 0 {
+		return nil
+	}
+	return &ratePolicy{
+		limiter: admission.NewRateLimiter(quota, window), name: name, message: message,
+		header: []string{fmt.Sprintf("%q;q=%d;w=%d", name, quota, window/time.Second)},
+	}
+}
+
+// setHeaders sets the fields of draft-ietf-httpapi-ratelimit-headers-11.
+func (p *ratePolicy) setHeaders(h http.Header, d admission.Decision) {
+	reset := int((d.Reset + time.Second - 1) / time.Second)
+	h["Ratelimit-Policy"] = p.header
+	h["Ratelimit"] = []string{`"` + p.name + `";r=` + strconv.Itoa(d.Remaining) + ";t=" + strconv.Itoa(reset)}
+}
+
+// ClientAddr returns the address of a request's client: the connection's peer or, if that
+// is a trusted proxy, the last address in X-Forwarded-For that is not one.
+func ClientAddr(remote string, forwarded []string, proxies []netip.Prefix) netip.Addr {
+	peer, err := netip.ParseAddrPort(remote)
+	if err != nil {
+		return netip.Addr{} // all non-TCP peers share one address
+	}
+	addr := peer.Addr().Unmap()
+	rest := strings.Join(forwarded, ",")
+	for range maxForwarded {
+		if !Trusted(addr, proxies) || rest == "" {
+			break
+		}
+		i := strings.LastIndexByte(rest, ',')
+		last := strings.TrimSpace(rest[i+1:])
+		rest = rest[:max(i, 0)]
+		next, err := netip.ParseAddr(last)
+		if err != nil { // Azure Application Gateway and IIS append a port
+			port, withPort := netip.ParseAddrPort(last)
+			next = port.Addr()
+			err = withPort
+		}
+		if err != nil {
+			break // fall back to the proxy that wrote the malformed entry
+		}
+		addr = next.Unmap().WithZone("")
+	}
+	return addr
+}
+
+// Trusted reports whether addr is one of the proxies.
+func Trusted(addr netip.Addr, proxies []netip.Prefix) bool {
+	for _, p := range proxies {
+		if p.Contains(addr) {
+			return true
+		}
+	}
+	return false
+}
+
+// network returns the key under which an address is rate limited: the IPv4 address, or
+// the IPv6 /64, which is the usual allocation to one subscriber.
+func network(addr netip.Addr) string {
+	if addr.Is6() {
+		p, _ := addr.Prefix(64) // cannot fail for an IPv6 address
+		addr = p.Addr()
+	}
+	b, _ := addr.AppendBinary(make([]byte, 0, 16)) // never fails
+	return string(b)
+}
+
+// wrongJoinDelay delays the response to a wrong code beyond Limits.Join, so that a client that guesses
+// in a loop does not use up Limits.Address for the others at its address.
+const wrongJoinDelay = time.Second
+
+// ChargeJoin charges the address for a join that failed with err. It returns err, or RateLimited for a
+// wrong code beyond Limits.Join.
+//
+// Every code is checked, because a whole school may share an address, and any rule that skipped the
+// check could be turned against a rival. Limits.Address bounds guessing: at its default, an address
+// needs 1,400 years on average to find a team's 44 secret bits through one node.
+func (c *Call) ChargeJoin(err error) error {
+	if c.limits.joins == nil || fsm.KindOf(err) != fsm.NotFound {
+		return err
+	}
+	if c.limits.joins.Take(c.Holder.Address).Allowed {
+		return err
+	}
+	c.limits.rejected(admission.ReasonRate)
+	select {
+	case <-time.After(wrongJoinDelay):
+	case <-c.R.Context().Done():
+	}
+	const msg = "too many wrong join codes came from this address; this one is wrong too; check it"
+	return &fsm.Error{Kind: fsm.RateLimited, Msg: msg, After: wrongJoinDelay}
+}
+
+// signInsPerMinute limits the sessions that one token creates through one node, because each is a write
+// to the controller. More are RateLimited.
+const signInsPerMinute = 60
+
+func newSignInPolicy() *ratePolicy {
+	return newRatePolicy("sign-in", signInsPerMinute, time.Minute, "this token has signed in too often; retry later")
+}
+
+// ChargeSignIn charges a new session of the token with the given id. It returns nil or RateLimited.
+func (c *Call) ChargeSignIn(token string) error { return c.take(c.pipeline.signIns, token) }

@@ -1,0 +1,96 @@
+package pipeline
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"time"
+
+	"cairn/fsm"
+)
+
+// A transfer has no fixed deadline. It fails if it makes no progress for TransferIdle, or if it
+// falls that far behind minTransferRate.
+const (
+	TransferIdle    = 45 * time.Second
+	minTransferRate = 2 << 10 // bytes per second
+	// storeTimeout covers the engine's longest wait for an upload to become durable.
+	storeTimeout = 6 * time.Minute
+)
+
+// Upload returns the body of a request that is a file. Its pace is measured from the first Read.
+func (c *Call) Upload() io.Reader { return &uploadBody{call: c} }
+
+// Download returns the writer of a response that is a file.
+func (c *Call) Download() http.ResponseWriter { return &downloadWriter{c.W, newPace(c)} }
+
+// Extend moves the connection's deadlines to d from now.
+func (c *Call) Extend(d time.Duration) { newPace(c).extend(d) }
+
+// pace moves a connection's deadlines as a transfer progresses.
+type pace struct {
+	control *http.ResponseController
+	began   time.Time
+	bytes   int64
+}
+
+func newPace(c *Call) *pace {
+	return &pace{control: http.NewResponseController(c.W), began: time.Now()}
+}
+
+// advance sets the deadline for the bytes after the next n.
+func (p *pace) advance(n int) {
+	p.bytes += int64(n)
+	ahead := time.Duration(p.bytes/minTransferRate)*time.Second - time.Since(p.began)
+	p.extend(TransferIdle + min(ahead, 0))
+}
+
+// extend sets both deadlines, because either ends the request. Writing gets longer, so that the
+// failure of a read can be reported. If the connection has no deadlines, there is nothing to extend.
+func (p *pace) extend(by time.Duration) {
+	_ = p.control.SetReadDeadline(time.Now().Add(by))
+	_ = p.control.SetWriteDeadline(time.Now().Add(by + 5*time.Second))
+}
+
+// uploadBody is the body of an upload. It ends with io.EOF only if the request's token is still valid.
+type uploadBody struct {
+	call    *Call
+	pace    *pace
+	authErr error // of the check at the end; every later Read repeats it
+}
+
+func (b *uploadBody) Read(p []byte) (int, error) {
+	if b.authErr != nil {
+		return 0, b.authErr
+	}
+	if !b.call.W.unread {
+		return 0, io.EOF
+	}
+	if b.pace == nil {
+		b.pace = newPace(b.call)
+	}
+	b.pace.advance(0)
+	n, err := b.call.R.Body.Read(p)
+	b.pace.bytes += int64(n)
+	if errors.Is(err, io.EOF) {
+		b.call.W.unread = false
+		b.pace.extend(storeTimeout)
+		b.authErr = b.call.handler.Reauthenticate()
+		if b.authErr != nil {
+			return 0, b.authErr
+		}
+	} else if err != nil {
+		err = fsm.Errorf(fsm.Unavailable, "the upload was interrupted or too slow, and nothing was stored; try again")
+	}
+	return n, err
+}
+
+type downloadWriter struct {
+	http.ResponseWriter
+	pace *pace
+}
+
+func (w *downloadWriter) Write(p []byte) (int, error) {
+	w.pace.advance(len(p))
+	return w.ResponseWriter.Write(p)
+}

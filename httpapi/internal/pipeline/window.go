@@ -1,0 +1,97 @@
+package pipeline
+
+import (
+	"encoding/json"
+	"slices"
+
+	"cairn/fsm"
+)
+
+// window executes the lines of a batch in rounds. It holds a bounded number of consecutive lines,
+// from the oldest one whose result has not been written. A round passes the first unfinished line of
+// every team to the handler in one call, so those lines share one check of the token, one deadline
+// and few log entries.
+type window[In, T any] struct {
+	lines Lines[In, T]
+	size  int
+
+	slots []*slot[T]              // in the order of the lines; at most size
+	ready []*slot[T]              // the next round
+	last  map[fsm.TeamID]*slot[T] // the last line of each team that has an unfinished one
+	round []T                     // reused by runRound
+}
+
+// slot is a line in progress.
+type slot[T any] struct {
+	line T
+	team fsm.TeamID
+	done bool
+	next *slot[T] // of the same team
+}
+
+// fill decodes lines until the window is full or the body has ended.
+func (w *window[In, T]) fill(body *batchBody) {
+	for len(w.slots) < w.size && body.more() {
+		text, err := body.next()
+		if err == nil && len(text) == 0 {
+			continue
+		}
+		in := new(In)
+		if err == nil {
+			err = decodeStrict(text, in)
+		}
+		line, team := w.lines.Prepare(body.number, in, err)
+		w.add(&slot[T]{line: line, team: team, done: team == ""})
+	}
+}
+
+func (w *window[In, T]) add(sl *slot[T]) {
+	w.slots = append(w.slots, sl)
+	if sl.done {
+		return
+	}
+	if before := w.last[sl.team]; before != nil {
+		before.next = sl
+	} else {
+		w.ready = append(w.ready, sl)
+	}
+	w.last[sl.team] = sl
+}
+
+// runRound executes ready lines, and makes their teams' next lines ready. Lines that the handler
+// leaves are first in the next round.
+func (w *window[In, T]) runRound(run func([]T) (done int)) {
+	if len(w.ready) == 0 {
+		return
+	}
+	w.round = w.round[:0]
+	for _, sl := range w.ready {
+		w.round = append(w.round, sl.line)
+	}
+	done := run(w.round)
+	next := w.ready[:0]
+	for _, sl := range w.ready[:done] {
+		sl.done = true
+		if sl.next != nil {
+			next = append(next, sl.next)
+		} else {
+			delete(w.last, sl.team)
+		}
+	}
+	if left := w.ready[done:]; len(left) > 0 {
+		next = slices.Concat(left, next)
+	}
+	w.ready = next
+}
+
+// write removes the finished lines from the start of the window, and buffers their results.
+func (w *window[In, T]) write(results *json.Encoder) error {
+	for len(w.slots) > 0 && w.slots[0].done {
+		if err := results.Encode(w.lines.Result(w.slots[0].line)); err != nil {
+			return err
+		}
+		w.slots[0] = nil
+		w.slots = w.slots[1:]
+	}
+	return nil
+}

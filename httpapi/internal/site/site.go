@@ -1,0 +1,265 @@
+// Package site adapts a node to the address at which browsers reach it: a path prefix, HSTS, CORS, checks of
+// the origin, and redirects to HTTPS.
+package site
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/rs/cors"
+
+	"cairn/fsm"
+	"cairn/httpapi/internal/pipeline"
+	"cairn/httpapi/internal/problem"
+	"cairn/httpapi/rest"
+)
+
+// Config describes how browsers reach the node. The zero value is a node at the root of
+// whatever host it is reached by.
+type Config struct {
+	// PublicURL is the address at which players reach the cluster, such as
+	// https://example.org/cairn. Its path is the prefix: requests are served with and
+	// without it, so a proxy may strip it or not.
+	PublicURL string
+	// CORS lists the origins, such as https://app.example.org, whose pages may call the
+	// API, with tokens or cookies. The single entry "*" admits any origin, with tokens only.
+	CORS []string
+}
+
+// reservedSegments begin the node's own paths. If a prefix began with one, a path could not
+// be told from the same path without the prefix.
+var reservedSegments = []string{
+	"v1", "h", "admin", "assets", "icons", "sw.js", "docs", "livez", "readyz", "metrics", "openapi.json",
+	"hunt.schema.json",
+}
+
+// validPrefix admits only characters that need no escaping in URLs, cookies and HTML.
+var validPrefix = regexp.MustCompile(`^(/[\w~-][\w.~-]*)*$`)
+
+// Validate returns an error if s is not usable.
+func (s Config) Validate() error {
+	if s.PublicURL != "" {
+		_, prefix, err := splitURL(s.PublicURL)
+		if err != nil {
+			return fmt.Errorf("public URL %q: %w", s.PublicURL, err)
+		}
+		if first, _, _ := strings.Cut(strings.TrimPrefix(prefix, "/"), "/"); slices.Contains(reservedSegments, first) {
+			return fmt.Errorf("public URL %q: the node has paths that begin with /%s; choose another prefix",
+				s.PublicURL, first)
+		}
+	}
+	if s.allowsAnyOrigin() {
+		return nil
+	}
+	for _, origin := range s.CORS {
+		if _, path, err := splitURL(origin); err != nil || path != "" {
+			return fmt.Errorf("CORS origin %q: must be a scheme and host such as https://app.example.org, or * alone",
+				origin)
+		}
+	}
+	return nil
+}
+
+func (s Config) allowsAnyOrigin() bool { return slices.Equal(s.CORS, []string{"*"}) }
+
+// splitURL returns a URL's origin as browsers serialize it, and its path without a trailing slash.
+func splitURL(raw string) (origin, path string, err error) {
+	u, err := url.Parse(raw)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil ||
+		strings.ContainsAny(raw, "?#*") {
+		return "", "", errors.New(
+			"must be http:// or https://, a host and an optional path, such as https://example.org/cairn",
+		)
+	}
+	path = strings.TrimSuffix(u.EscapedPath(), "/")
+	if !validPrefix.MatchString(path) {
+		return "", "", errors.New("the path may contain only letters, digits and - . _ ~")
+	}
+	defaultPort := map[string]string{"http": ":80", "https": ":443"}[u.Scheme]
+	return u.Scheme + "://" + strings.TrimSuffix(strings.ToLower(u.Host), defaultPort), path, nil
+}
+
+// Site is a validated Config.
+type Site struct {
+	url    string // the public URL without a trailing slash, or ""
+	Prefix string // its path: "" or "/cairn"
+
+	corsOrigins []string
+	AnyOrigin   bool // pages of any origin may call the API with a token
+	origins     *http.CrossOriginProtection
+	proxies     []netip.Prefix
+}
+
+// New returns the site of a valid Config. proxies are the peers whose headers are trusted.
+func New(conf Config, proxies []netip.Prefix) *Site {
+	s := &Site{AnyOrigin: conf.allowsAnyOrigin(), origins: http.NewCrossOriginProtection(), proxies: proxies}
+	if origin, prefix, err := splitURL(conf.PublicURL); err == nil {
+		s.url = origin + prefix
+		s.Prefix = prefix
+		_ = s.origins.AddTrustedOrigin(origin) // a proxy may replace the Host header
+	}
+	for _, raw := range conf.CORS {
+		if origin, _, err := splitURL(raw); err == nil {
+			s.corsOrigins = append(s.corsOrigins, origin)
+			_ = s.origins.AddTrustedOrigin(origin) // splitURL returns only valid origins
+		}
+	}
+	return s
+}
+
+// HuntURL returns the address of a hunt's player app, or "" without a public URL.
+func (s *Site) HuntURL(id fsm.HuntID) string {
+	if s.url == "" {
+		return ""
+	}
+	return s.url + "/h/" + string(id)
+}
+
+// Wrap adds the removal of the prefix, HSTS and CORS to h.
+func (s *Site) Wrap(h http.Handler) http.Handler {
+	h = hstsHandler{s, s.stripPrefix(h)}
+	options := cors.Options{
+		AllowedOrigins: s.corsOrigins, AllowCredentials: true, MaxAge: 7200, // Chromium's limit, in seconds
+		AllowedMethods: []string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"},
+		AllowedHeaders: []string{
+			"Authorization", "Cache-Control", "Cairn-Timeout", "Content-Type", "Idempotency-Key", "If-Match",
+			"If-None-Match",
+			"If-Range", "Last-Event-ID", "Range", "Traceparent", "Tracestate", "X-Request-Id", rest.SessionKeyHeader,
+		},
+		ExposedHeaders: []string{
+			"Accept-Ranges", "Cairn-Staleness", "Content-Range", "Date", "ETag", "Idempotency-Key", "Location",
+			"RateLimit", "RateLimit-Policy", "Retry-After", "WWW-Authenticate", "X-Request-Id",
+		},
+	}
+	switch {
+	case s.AnyOrigin:
+		options.AllowedOrigins = []string{"*"}
+		options.AllowCredentials = false
+	case len(s.corsOrigins) == 0:
+		return h
+	}
+	return cors.New(options).Handler(h)
+}
+
+// strictTransport lasts a year. It omits includeSubDomains, because other hosts are not Cairn's.
+var strictTransport = []string{"max-age=31536000"}
+
+// hstsHandler makes a browser that has used HTTPS keep to it (RFC 6797).
+type hstsHandler struct {
+	site *Site
+	next http.Handler
+}
+
+func (h hstsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if h.site.Secure(r) {
+		w.Header()["Strict-Transport-Security"] = strictTransport
+	}
+	h.next.ServeHTTP(w, r)
+}
+
+// StripPrefix makes h serve its paths under the public URL's prefix too.
+func (s Config) StripPrefix(h http.Handler) http.Handler { return New(s, nil).stripPrefix(h) }
+
+func (s *Site) stripPrefix(h http.Handler) http.Handler {
+	if s.Prefix == "" {
+		return h
+	}
+	stripped := http.StripPrefix(s.Prefix, h)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.URL.Path == s.Prefix:
+			http.Redirect(w, r, s.Prefix+"/", http.StatusFound)
+		case strings.HasPrefix(r.URL.Path, s.Prefix+"/"):
+			stripped.ServeHTTP(w, r)
+		default:
+			h.ServeHTTP(w, r)
+		}
+	})
+}
+
+// ErrCrossOrigin is the error of CheckOrigin.
+var ErrCrossOrigin = fsm.Errorf(fsm.Forbidden,
+	"a page of another origin may not use or change this browser's session; "+
+		"send a bearer token, or add the origin to --cors. Behind a proxy, set --public-url")
+
+// CheckOrigin returns Forbidden for a write that a browser sent for a page of an untrusted origin.
+func (s *Site) CheckOrigin(r *http.Request) error {
+	if s.origins.Check(r) != nil {
+		return ErrCrossOrigin
+	}
+	return nil
+}
+
+// Foreign reports whether a browser says that a link, an image or a script of an untrusted origin caused
+// a request, of any method.
+func (s *Site) Foreign(r *http.Request) bool {
+	asWrite := &http.Request{Method: http.MethodPost, Host: r.Host, URL: r.URL, Header: r.Header}
+	return s.CheckOrigin(asWrite) != nil
+}
+
+// LoopbackHost reports whether a request is addressed to localhost or a loopback address.
+func LoopbackHost(r *http.Request) bool {
+	host := (&url.URL{Host: r.Host}).Hostname()
+	addr, err := netip.ParseAddr(host)
+	return host == "localhost" || err == nil && addr.IsLoopback()
+}
+
+// proxyHeaders are added by reverse proxies and tunnels.
+var proxyHeaders = []string{"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-Ip"}
+
+// Local reports whether the client is on this machine. A proxy also connects from loopback, so any sign
+// of one, in the configuration or in the request, makes the client remote.
+func (s *Site) Local(r *http.Request) bool {
+	peer := pipeline.ClientAddr(r.RemoteAddr, nil, nil)
+	if !peer.IsLoopback() || !LoopbackHost(r) || s.url != "" || pipeline.Trusted(peer, s.proxies) {
+		return false
+	}
+	if !r.ProtoAtLeast(1, 1) { // nginx without any settings sends HTTP/1.0, and adds no header
+		return false
+	}
+	return !slices.ContainsFunc(proxyHeaders, func(name string) bool { return r.Header[name] != nil })
+}
+
+// Secure reports whether the client uses HTTPS, to this node or to a configured proxy.
+func (s *Site) Secure(r *http.Request) bool {
+	if r.TLS != nil || strings.HasPrefix(s.url, "https:") {
+		return true
+	}
+	proto, _, _ := strings.Cut(r.Header.Get("X-Forwarded-Proto"), ",")
+	return strings.EqualFold(strings.TrimSpace(proto), "https") &&
+		pipeline.Trusted(pipeline.ClientAddr(r.RemoteAddr, nil, nil), s.proxies)
+}
+
+// RedirectToHTTPS handles plain HTTP for a node that serves HTTPS on port. It redirects browsers
+// to the site's public URL or, without one, to the host that they asked for. A write, or a request
+// with a token, gets an error instead: a client that followed the redirect would keep sending its
+// token unencrypted without noticing.
+func RedirectToHTTPS(conf Config, port string) http.Handler {
+	public, _, _ := splitURL(conf.PublicURL)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		origin := public
+		if !strings.HasPrefix(origin, "https:") {
+			host, _, err := net.SplitHostPort(r.Host)
+			if err != nil {
+				host = strings.Trim(r.Host, "[]")
+			}
+			origin = "https://" + strings.TrimSuffix(net.JoinHostPort(host, port), ":443")
+		}
+		read := r.Method == http.MethodGet || r.Method == http.MethodHead
+		if !read || r.Header.Get("Authorization") != "" || !strings.HasPrefix(r.URL.Path, "/") {
+			problem.Write(w, problem.Of(
+				fsm.Errorf(fsm.Invalid, "this node serves HTTPS only, so the request was not applied: use %s", origin),
+			))
+			return
+		}
+		// Temporary, because a browser would remember a permanent redirect after TLS is turned off.
+		http.Redirect(w, r, origin+r.URL.RequestURI(), http.StatusTemporaryRedirect)
+	})
+}

@@ -1,0 +1,166 @@
+package httpapi
+
+import (
+	"sync"
+
+	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/standings"
+	"cairn/fsm/game/view"
+	"cairn/httpapi/internal/problem"
+	"cairn/httpapi/rest"
+)
+
+var standingsRoutes = []route{
+	bind(rest.FreezeHunt, freezeHunt),
+	bind(rest.RevealHunt, revealHunt),
+	bindWriter(rest.GetLeaderboardHistory, getLeaderboardHistory),
+	bind(rest.GetStats, getStats),
+	bindWriter(rest.GetLeaderboard, getLeaderboard),
+}
+
+func freezeHunt(c *call, _ rest.HuntPath, in rest.Freeze) (*rest.Hunt, error) {
+	v, err := c.game.Hunts.Freeze(c.Ctx, c.session, in.At)
+	if err != nil {
+		return nil, err
+	}
+	return c.presentHunt(v), nil
+}
+
+func revealHunt(c *call, _ rest.HuntPath, _ rest.None) (*rest.Hunt, error) {
+	v, err := c.game.Hunts.Reveal(c.Ctx, c.session)
+	if err != nil {
+		return nil, err
+	}
+	return c.presentHunt(v), nil
+}
+
+func getLeaderboardHistory(c *call, p rest.HistoryParams, _ rest.None) error {
+	if err := input.CleanDivision(&p.Division); err != nil {
+		return err
+	}
+	h, err := c.game.Standings.History(c.Ctx, c.session, p.Division)
+	if err != nil {
+		return err
+	}
+	pages := h.Rendering(func() any { return historyPages(h) }).([]func() *boardPage)
+	return c.writePage(pages[min(p.Top, len(h.Teams))]())
+}
+
+// historyPages returns, for each number of teams, a function that encodes the response once.
+func historyPages(h *standings.History) []func() *boardPage {
+	pages := make([]func() *boardPage, len(h.Teams)+1)
+	for n := range pages {
+		pages[n] = sync.OnceValue(func() *boardPage {
+			out := rest.History{
+				AsOf: optionalTime(h.AsOf), Frozen: h.Frozen, History: convert(h.Teams[:n], restTeamHistory),
+			}
+			p := newBoardPage(append(appendJSON(nil, out), '\n'))
+			if len(p.plain) >= minGzip {
+				p.gzipped = sync.OnceValue(func() []byte { return gzipped(p.plain) })
+			}
+			return p
+		})
+	}
+	return pages
+}
+
+func restTeamHistory(t *standings.TeamHistory) rest.TeamHistory {
+	return rest.TeamHistory{
+		Team: t.Team, Name: t.Name, Points: convert(t.Points, func(p *view.ScorePoint) rest.ScorePoint {
+			return rest.ScorePoint{At: p.At, Score: p.Score}
+		}),
+	}
+}
+
+func getStats(c *call, _ rest.HuntRead, _ rest.None) (*rest.Stats, error) {
+	stats, err := c.game.Standings.Stats(c.Ctx, c.session, c.consistency)
+	if err != nil {
+		return nil, err
+	}
+	return new(restStats(stats)), nil
+}
+
+// boardQuery parses the query parameters of a leaderboard request, except for the page token.
+func boardQuery(c *call, p rest.LeaderboardParams) (query standings.BoardQuery, err error) {
+	query = standings.BoardQuery{Division: p.Division, Limit: p.PageSize, Consistency: c.consistency}
+	query.Unlisted = p.Include == "all"
+	if !query.Unlisted && p.Include != "" {
+		return query, problem.Invalid("include", "must be all, or left out")
+	}
+	switch {
+	case p.Paginate == nil || *p.Paginate:
+	case c.asksForPage():
+		return query, problem.Invalid("paginate", "false cannot be combined with page_size or page_token")
+	default:
+		query.Limit = 0
+	}
+	err = input.CleanDivision(&query.Division)
+	return query, err
+}
+
+// asksForPage reports whether the request itself, rather than a default, selects a page.
+func (c *call) asksForPage() bool {
+	query := c.R.URL.Query()
+	return query.Get("page_size") != "" || query.Get("page_token") != ""
+}
+
+func getLeaderboard(c *call, p rest.LeaderboardParams, _ rest.None) error {
+	query, err := boardQuery(c, p)
+	if err != nil {
+		return err
+	}
+	format, err := boardFormatOf(p.Format, c.asksForPage())
+	if err != nil {
+		return err
+	} else if format != nil {
+		query.Limit = 0
+	}
+	// A token holds a rank key, which has no meaning under another ranking.
+	ranking, err := c.game.Standings.Ranking(c.Ctx, c.session, p.PageToken != "" && query.Consistency != Stale)
+	if err != nil {
+		return err
+	}
+	list := c.listing(ranking + " " + query.Division)
+	if query.After, err = list.placePosition(p.PageToken); err != nil {
+		return err
+	}
+	page, err := c.game.Standings.Leaderboard(c.Ctx, c.session, query)
+	if err != nil {
+		return err
+	}
+	switch page.Cache {
+	case standings.CacheHit:
+		c.api.metrics.boards.WithLabelValues(boardHit).Inc()
+	case standings.CacheMiss:
+		c.api.metrics.boards.WithLabelValues(boardMiss).Inc()
+	}
+	c.setStaleness()
+	if format != nil {
+		return c.writePage(encodedBoardOf(page.Board).formatted(page, list, format))
+	}
+	return c.writePage(encodedBoardOf(page.Board).page(page, list))
+}
+
+func restStats(s *standings.Stats) rest.Stats {
+	out := rest.Stats{Teams: s.Teams, Submissions: map[string]int{}, Clues: make([]rest.ClueStats, len(s.Clues))}
+	for v, n := range s.Submissions {
+		out.Submissions[view.Verdict(v).String()] = n
+	}
+	for i, clue := range s.Clues {
+		out.Clues[i] = rest.ClueStats{
+			ID: clue.ID, Value: s.Values[clue.ID], Solved: clue.Ranked, Attempts: clue.Attempts,
+		}
+		if clue.FirstSolve != 0 {
+			out.Clues[i].FirstSolve = &rest.FirstSolve{Team: clue.FirstTeam, At: clue.FirstSolve}
+		}
+	}
+	return out
+}
+
+func restRow(r *view.Row, rank int) rest.Row {
+	return rest.Row{
+		Rank: rank, Team: r.Team, Name: r.Name, Score: r.Score, Solves: r.Solves,
+		FinishedAt: optionalTime(r.FinishedAt), LastSolve: optionalTime(r.LastSolve),
+		Division: r.Division, Elapsed: restElapsed(r.Elapsed, r.FinishedAt != 0),
+	}
+}

@@ -1,0 +1,204 @@
+package httpapi
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/httpapi/internal/problem"
+	"cairn/httpapi/rest"
+)
+
+var tokenRoutes = []route{
+	bind(rest.ListJudges, listJudges),
+	bind(rest.ListDisplays, listDisplays),
+	bind(rest.CreateJudge, createJudge),
+	bind(rest.RevokeJudge, revokeJudge),
+	bind(rest.CreateDisplay, createDisplay),
+	bind(rest.RevokeDisplay, revokeDisplay),
+	bind(rest.CreateToken, createToken),
+	bind(rest.ListTokens, listTokens),
+	bind(rest.RevokeToken, revokeToken),
+}
+
+// createDelegated creates a token for a judge or a display of the hunt.
+func createDelegated(c *call, role string, in rest.NewHuntToken) (*rest.TokenCreated, error) {
+	name, err := document.CleanName(in.Name)
+	if err != nil {
+		return nil, problem.Invalid("name", err.Error())
+	}
+	if len(name) > controller.MaxTokenName {
+		return nil, problem.Invalid("name", fmt.Sprintf("has more than %d bytes", controller.MaxTokenName))
+	}
+	ttl, err := checkNewToken(&rest.NewToken{Role: role, Hunt: c.session.Ref().ID, TTL: in.TTL})
+	if err != nil {
+		return nil, err
+	}
+	t, secret, err := c.cluster.CreateDelegated(c.Ctx, c.session.Act(), role, c.session.Ref().ID, name, ttl)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.TokenCreated{Token: restToken(&t), Secret: secret}, nil
+}
+
+// delegatedTokens returns the hunt's tokens of the role by id, which is the order of their creation.
+func delegatedTokens(c *call, role string) ([]controller.Token, error) {
+	all, err := c.cluster.ListTokens(c.Ctx)
+	tokens := slices.DeleteFunc(slices.Clone(all), func(t controller.Token) bool {
+		return t.Role != role || t.Hunt != c.session.Ref().ID
+	})
+	slices.SortFunc(tokens, func(x, y controller.Token) int { return strings.Compare(x.ID, y.ID) })
+	return tokens, err
+}
+
+func listJudges(c *call, _ rest.HuntPath, _ rest.None) (*rest.Judges, error) {
+	judges, err := delegatedTokens(c, access.RoleJudge)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.Judges{Judges: convert(judges, restToken)}, nil
+}
+
+func listDisplays(c *call, _ rest.HuntPath, _ rest.None) (*rest.Displays, error) {
+	displays, err := delegatedTokens(c, access.RoleDisplay)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.Displays{Displays: convert(displays, restToken)}, nil
+}
+
+func revokeDelegated(c *call, role, id string) error {
+	tokens, err := delegatedTokens(c, role)
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(tokens, func(t controller.Token) bool { return t.ID == id }) {
+		return fsm.Errorf(fsm.NotFound, "the hunt has no %s %.64q", role, id)
+	}
+	return c.cluster.RevokeToken(c.Ctx, c.session.Act(), id)
+}
+
+func createJudge(c *call, _ rest.HuntPath, in rest.NewHuntToken) (*rest.TokenCreated, error) {
+	return createDelegated(c, access.RoleJudge, in)
+}
+
+func revokeJudge(c *call, p rest.JudgePath, _ rest.None) (*rest.None, error) {
+	return nil, revokeDelegated(c, access.RoleJudge, p.Judge)
+}
+
+func createDisplay(c *call, _ rest.HuntPath, in rest.NewHuntToken) (*rest.TokenCreated, error) {
+	return createDelegated(c, access.RoleDisplay, in)
+}
+
+func revokeDisplay(c *call, p rest.DisplayPath, _ rest.None) (*rest.None, error) {
+	return nil, revokeDelegated(c, access.RoleDisplay, p.Display)
+}
+
+const (
+	roleJoin = "join"
+	// maxTTL is the longest lifetime of a token that expires.
+	maxTTL = 10 * 365 * 24 * time.Hour
+)
+
+func createToken(c *call, _ rest.None, in rest.NewToken) (*rest.TokenCreated, error) {
+	ttl, err := checkNewToken(&in)
+	if err != nil {
+		return nil, err
+	}
+	t, secret, err := c.cluster.CreateToken(c.Ctx, c.session.Act(), in.Role, in.Hunt, ttl, in.Uses)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.TokenCreated{Token: restToken(&t), Secret: secret}, nil
+}
+
+func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
+	delegated := controller.Delegated(in.Role)
+	switch {
+	case in.Role != access.RoleAdmin && in.Role != access.RoleOrganizer && in.Role != roleJoin && !delegated:
+		return 0, problem.Invalid("role", "must be admin, organizer, judge, display or join")
+	case in.Hunt == "" && delegated:
+		return 0, problem.Invalid("hunt", "is required for a "+in.Role)
+	case in.Hunt != "" && in.Role != access.RoleOrganizer && !delegated:
+		return 0, problem.Invalid("hunt", "is for organizers, judges and displays only")
+	case in.Hunt != "" && !fsm.ValidID(string(in.Hunt)):
+		return 0, problem.Invalid("hunt", "must be the id of a hunt")
+	case in.Uses != 0 && in.Role != roleJoin:
+		return 0, problem.Invalid("uses", "is for join tokens only")
+	}
+	if in.TTL == "" {
+		return 0, nil
+	}
+	ttl, err = time.ParseDuration(in.TTL)
+	if err != nil || ttl <= 0 || ttl > maxTTL {
+		return 0, problem.Invalid("ttl", "must be a duration like 90m or 24h, more than 0 and at most "+maxTTL.String())
+	}
+	return ttl, nil
+}
+
+func restToken(t *controller.Token) rest.Token {
+	out := rest.Token{
+		ID: t.ID, Role: t.Role, Hunt: t.Hunt, Name: t.Name, Created: t.Created, ExpiresAt: optionalTime(t.Expires),
+		FromKey: t.FromKey,
+	}
+	out.CreatedBy = t.Creator
+	if t.Limited {
+		uses := t.Uses
+		out.UsesLeft = &uses
+	}
+	return out
+}
+
+func listTokens(c *call, p rest.Page, _ rest.None) (*rest.Tokens, error) {
+	l := listing{route: c.Route.Path}
+	from, err := l.idPosition(p.PageToken)
+	if err != nil {
+		return nil, err
+	}
+	tokens, err := c.cluster.ListTokens(c.Ctx)
+	if err != nil {
+		return nil, err
+	}
+	dependents := countDependents(tokens, c.game.Webhooks.CountByCreator())
+	tokens = slices.Clone(tokens)
+	slices.SortFunc(tokens, func(x, y controller.Token) int { return strings.Compare(x.ID, y.ID) })
+	tokens, more := after(tokens, func(t *controller.Token) string { return t.ID }, from, p.PageSize)
+	out := rest.Tokens{Tokens: make([]rest.Token, len(tokens))}
+	for i := range tokens {
+		out.Tokens[i] = restToken(&tokens[i])
+		out.Tokens[i].Dependents = dependents[tokens[i].ID]
+	}
+	if more {
+		out.NextPageToken = l.idToken(tokens[len(tokens)-1].ID)
+	}
+	return &out, nil
+}
+
+// countDependents returns the dependents of each token that has any, by its id.
+func countDependents(tokens []controller.Token, webhooks map[string]int) map[string]*rest.Dependents {
+	counts := map[string]*rest.Dependents{}
+	for creator, n := range webhooks {
+		counts[creator] = &rest.Dependents{Webhooks: n}
+	}
+	for _, t := range tokens {
+		if counts[t.Creator] == nil {
+			counts[t.Creator] = &rest.Dependents{}
+		}
+		switch t.Role {
+		case access.RoleJudge:
+			counts[t.Creator].Judges++
+		case access.RoleDisplay:
+			counts[t.Creator].Displays++
+		}
+	}
+	return counts
+}
+
+func revokeToken(c *call, p rest.TokenPath, _ rest.None) (*rest.None, error) {
+	return nil, c.cluster.RevokeToken(c.Ctx, c.session.Act(), p.ID)
+}
