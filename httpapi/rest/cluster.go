@@ -193,7 +193,7 @@ type Node struct {
 	HTTP       string     `json:"http"`                                                      // where clients reach it
 	Zone       string     `json:"zone,omitempty"`                                            // its failure domain
 	State      string     `json:"state" enum:"alive,suspect,down,unreachable,draining,left"` // its health, by its heartbeats
-	AdminState string     `json:"adminState,omitempty" enum:"draining,leaving"`              // the admin state; absent if it is serving
+	AdminState string     `json:"admin_state,omitempty" enum:"draining,leaving"`             // the admin state; absent if it is serving
 	Slow       bool       `json:"slow,omitempty"`                                            // barred from leading because of its disk, CPU or clock
 	Controller string     `json:"controller" enum:"leader,voter,non_voter"`                  // its role in the controller group
 	Version    string     `json:"version"`                                                   // its program version
