@@ -11,11 +11,9 @@ package audit
 
 import (
 	"cmp"
-	"math"
 	"strings"
 
 	"cairn/fsm"
-	"cairn/fsm/wire"
 )
 
 // Roles of actors that hold no staff token. All other roles are those of tokens.
@@ -81,36 +79,6 @@ func (a Act) FollowUp(action string) Act {
 	return a
 }
 
-// Append encodes a as time varint; id, role, token, name, node, action, hunt string; incarnation
-// uvarint; target, detail string.
-func (a *Act) Append(w *wire.Writer) {
-	w.Varint(int64(a.At))
-	for _, s := range [...]string{
-		a.ID, a.Actor.Role, a.Actor.Token, a.Actor.Name, string(a.Actor.Node), a.Action, string(a.Hunt.ID),
-	} {
-		w.String(s)
-	}
-	w.Uvarint(uint64(a.Hunt.Incarnation))
-	w.String(a.Target)
-	w.String(a.Detail)
-}
-
-// ReadAct decodes whatever Append wrote. It enforces no limits, because a log entry that cannot be
-// decoded stops the replicas.
-func ReadAct(r *wire.Reader) Act {
-	return Act{
-		Key:    Key{At: fsm.Time(r.Varint()), ID: text(r)},
-		Actor:  Actor{Role: text(r), Token: text(r), Name: text(r), Node: fsm.NodeID(text(r))},
-		Action: text(r), Hunt: readHunt(r), Target: text(r), Detail: text(r),
-	}
-}
-
-func text(r *wire.Reader) string { return r.String(math.MaxInt32) }
-
-func readHunt(r *wire.Reader) fsm.HuntRef {
-	return fsm.HuntRef{ID: fsm.HuntID(text(r)), Incarnation: fsm.Incarnation(r.Uvarint())}
-}
-
 // truncated returns a with every field within its limit.
 func (a Act) truncated() Act {
 	for _, s := range [...]*string{
@@ -136,14 +104,4 @@ type Record struct {
 	// only for bulk work, such as an import.
 	Count uint64   `cbor:"2,keyasint,omitempty"`
 	Last  fsm.Time `cbor:"3,keyasint,omitempty"` // when the last of them was applied; at least At
-}
-
-func (rec *Record) append(w *wire.Writer) {
-	rec.Act.Append(w)
-	w.Uvarint(rec.Count)
-	w.Varint(int64(rec.Last))
-}
-
-func readRecord(r *wire.Reader) Record {
-	return Record{Act: ReadAct(r), Count: r.Uvarint(), Last: fsm.Time(r.Varint())}
 }

@@ -183,7 +183,7 @@ func (l *Log) dropOldest(s stream) {
 	l.dropped = max(l.dropped, s.dropped)
 }
 
-// Append encodes l canonically: a count and the records in the order of their keys; then, unless
+// Append encodes l canonically: a count and the tagged records, ordered by key; then, unless
 // the count is 0, the times of the last dropped records of the log and of each stream, in order.
 func (l *Log) Append(w *wire.Writer) {
 	w.Uvarint(uint64(l.Len()))
@@ -191,7 +191,7 @@ func (l *Log) Append(w *wire.Writer) {
 		return
 	}
 	l.records.Scan(func(rec *Record) bool {
-		rec.append(w)
+		w.Tagged(rec)
 		return true
 	})
 	w.Varint(int64(l.dropped))
@@ -205,7 +205,8 @@ func (l *Log) Append(w *wire.Writer) {
 func ReadLog(r *wire.Reader) (l Log) {
 	var last Key
 	for i := range r.Count(2 * MaxPool) {
-		rec := readRecord(r)
+		var rec Record
+		r.Tagged(&rec)
 		if rec.ID == "" || rec.Act != rec.truncated() || rec.Count == 0 || rec.Last < rec.At ||
 			i > 0 && rec.Compare(last) <= 0 {
 			r.Fail("audit record %d is invalid or out of order", i)

@@ -3,7 +3,6 @@ package audit
 import (
 	"bytes"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -167,46 +166,16 @@ func TestLongFieldsAreTruncated(t *testing.T) {
 	}
 }
 
-// FuzzDecode checks that each decoder accepts only what its encoder writes.
+// FuzzDecode checks that ReadLog accepts only what Append writes.
 func FuzzDecode(f *testing.F) {
 	var l Log
 	l.Add(act(1, "admin", "a", 0), 2)
 	l.Add(act(2, "judge", "j", 1), 2)
-	var query, page wire.Writer
-	for _, seed := range [][]byte{encode(&l), query.B, page.B} {
-		f.Add(seed)
-	}
-	type value interface{ Append(*wire.Writer) }
+	f.Add(encode(&l))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		for _, read := range []func(*wire.Reader) value{
-			func(r *wire.Reader) value { return new(ReadLog(r)) },
-		} {
-			var w wire.Writer
-			r := wire.NewReader(b)
-			v := read(r)
-			v.Append(&w)
-			if r.Done() == nil && !bytes.Equal(w.B, b) {
-				t.Errorf("%v: %x comes back as %x", reflect.TypeOf(v), b, w.B)
-			}
+		r := wire.NewReader(b)
+		if again := encode(new(ReadLog(r))); r.Done() == nil && !bytes.Equal(again, b) {
+			t.Errorf("%x comes back as %x", b, again)
 		}
 	})
-}
-
-// BenchmarkImportedLine is what its act adds to the decoding and application of one line of an import.
-func BenchmarkImportedLine(b *testing.B) {
-	const ulid = "01JEXAMPLE0000000000000000"
-	a := Act{
-		Key: Key{1 << 50, ulid}, Actor: Actor{Role: "organizer", Token: ulid}, Action: "import.submissions",
-		Hunt: fsm.HuntRef{ID: "lighthouse", Incarnation: 1},
-	}
-	var (
-		l Log
-		w wire.Writer
-	)
-	a.Append(&w)
-	b.ReportAllocs()
-	for b.Loop() {
-		l.Add(ReadAct(wire.NewReader(w.B)), a.At)
-	}
-	b.ReportMetric(float64(len(w.B)), "bytes")
 }

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"iter"
-	"math"
 	"strings"
 
 	"github.com/tidwall/btree"
@@ -45,54 +44,29 @@ type BlobUsage struct {
 // AddBlob returns the command that adds a reference, whose content must already be durable. It
 // is TooLarge if the owner's usage would exceed quota. If the owner has a reference with this
 // hash, the command succeeds and changes only the expiry of a temporary one.
-// The result's body is the stored Blob.
+// The result's body is the stored Blob, in the tagged encoding.
 func AddBlob(h fsm.HuntRef, b Blob, quota BlobUsage) *Command {
-	var w wire.Writer
-	b.Append(&w)
-	w.Varint(quota.Files)
-	w.Varint(quota.Bytes)
 	return &Command{
-		Kind: KindAddBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: b.Owner}, Body: w.B,
+		Kind: KindAddBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: b.Owner},
+		Body: wire.Marshal(addBlobBody{b, quota}),
 	}
+}
+
+type addBlobBody struct {
+	Blob  Blob      `cbor:"1,keyasint,omitzero"`
+	Quota BlobUsage `cbor:"2,keyasint,omitempty"`
 }
 
 // RemoveBlob returns the command that removes a reference, if it exists.
 func RemoveBlob(h fsm.HuntRef, owner fsm.TeamID, hash [sha256.Size]byte) *Command {
 	return &Command{
-		Kind: KindRemoveBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: owner}, Body: hash[:],
+		Kind: KindRemoveBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: owner},
+		Body: wire.Marshal(Blob{Hash: hash}),
 	}
 }
 
-// Append encodes b as hash bytes, owner string, size uvarint, type, location string, expires varint.
-func (b *Blob) Append(w *wire.Writer) {
-	w.Bytes(b.Hash[:])
-	w.String(string(b.Owner))
-	w.Uvarint(uint64(b.Size))
-	w.String(b.Type)
-	w.String(b.Location)
-	w.Varint(int64(b.Expires))
-}
-
-// ReadBlob decodes what Append wrote.
-func ReadBlob(r *wire.Reader) Blob {
-	b := Blob{Hash: ReadHash(r), Owner: fsm.TeamID(r.String(fsm.MaxID))}
-	size := r.Uvarint()
-	if size > MaxBlobSize {
-		r.Fail("a blob of %d bytes is too large", size)
-	}
-	b.Size = int64(size & math.MaxInt64)
-	b.Type = r.String(MaxBlobType)
-	b.Location = r.String(MaxBlobLocation)
-	b.Expires = fsm.Time(r.Varint())
-	return b
-}
-
-// ReadHash decodes a SHA-256 that was written with Writer.Bytes.
-func ReadHash(r *wire.Reader) (hash [sha256.Size]byte) {
-	if copy(hash[:], r.Bytes(sha256.Size)) != sha256.Size {
-		r.Fail("a hash is too short")
-	}
-	return hash
+func (b *Blob) inRange() bool {
+	return b.Size >= 0 && b.Size <= MaxBlobSize && len(b.Type) <= MaxBlobType && len(b.Location) <= MaxBlobLocation
 }
 
 func compareBlobs(a, b Blob) int {
@@ -185,24 +159,26 @@ func (s *blobs) admit(b Blob, quota BlobUsage, memory Usage) (existing Blob, fou
 	return Blob{}, false, err
 }
 
-func (s *blobs) apply(c *Command, memory Usage) Result {
-	if c.Kind == KindExpireBlobs {
-		return s.expire(c)
+func (s *blobs) apply(c *Command, memory Usage) (Result, error) {
+	switch c.Kind {
+	case KindExpireBlobs:
+		return applyBody(c, s.expire)
+	case KindRemoveBlob:
+		return applyBody(c, func(b Blob) Result {
+			s.remove(Blob{Hash: b.Hash, Owner: c.Team})
+			return Result{}
+		})
+	default:
+		return applyBody(c, func(body addBlobBody) Result { return s.applyAdd(c.Team, body, memory) })
 	}
-	if c.Kind == KindRemoveBlob {
-		if len(c.Body) != sha256.Size {
-			return Result{Err: fsm.Errorf(fsm.Invalid, "malformed hash")}
-		}
-		s.remove(Blob{Hash: [sha256.Size]byte(c.Body), Owner: c.Team})
-		return Result{}
-	}
-	r := wire.NewReader(c.Body)
-	b := ReadBlob(r)
-	quota := BlobUsage{r.Varint(), r.Varint()}
-	if r.Done() != nil || b.Owner != c.Team {
+}
+
+func (s *blobs) applyAdd(owner fsm.TeamID, body addBlobBody, memory Usage) Result {
+	b := body.Blob
+	if !b.inRange() || b.Owner != owner {
 		return Result{Err: fsm.Errorf(fsm.Invalid, "malformed blob reference")}
 	}
-	existing, found, err := s.admit(b, quota, memory)
+	existing, found, err := s.admit(b, body.Quota, memory)
 	switch {
 	case err != nil:
 		return Result{Err: err}
@@ -211,9 +187,7 @@ func (s *blobs) apply(c *Command, memory Usage) Result {
 	default:
 		s.add(b)
 	}
-	var w wire.Writer
-	b.Append(&w)
-	return Result{Body: w.B, Replayed: found}
+	return Result{Body: wire.Marshal(b), Replayed: found}
 }
 
 // blobsOf returns the references of an incarnation, which are empty if it is not installed.

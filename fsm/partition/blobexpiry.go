@@ -53,21 +53,18 @@ func (m *Machine) ExpireBlobs(h fsm.HuntRef, now fsm.Time) *Command {
 	if !ok || first.Expires > now {
 		return nil
 	}
-	var w wire.Writer
-	w.Varint(int64(now))
 	to := Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: first.Owner} // any team of this partition
-	return &Command{Kind: KindExpireBlobs, Envelope: to, Body: w.B}
+	return &Command{Kind: KindExpireBlobs, Envelope: to, Body: wire.Marshal(expireBody{now})}
 }
 
-func (s *blobs) expire(c *Command) Result {
-	r := wire.NewReader(c.Body)
-	now := fsm.Time(r.Varint())
-	if r.Done() != nil {
-		return Result{Err: fsm.Errorf(fsm.Invalid, "malformed time")}
-	}
+type expireBody struct {
+	Now fsm.Time `cbor:"1,keyasint,omitempty"`
+}
+
+func (s *blobs) expire(body expireBody) Result {
 	for range maxExpired {
 		first, ok := s.byExpiry.Min()
-		if !ok || first.Expires > now {
+		if !ok || first.Expires > body.Now {
 			break
 		}
 		s.remove(first)

@@ -2,7 +2,6 @@ package partition
 
 import (
 	"math"
-	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
@@ -89,9 +88,7 @@ func (c *Command) Size() int { return 256 + len(c.Body) }
 // Init returns the first command of a partition's log. Before it, every other
 // command is Unavailable; a second Init is a Conflict.
 func Init(p fsm.PartitionID, slots fsm.Range, epoch uint64) *Command {
-	var w wire.Writer
-	Info{Partition: p, Range: slots, Epoch: epoch}.append(&w)
-	return &Command{Kind: KindInit, Body: w.B}
+	return &Command{Kind: KindInit, Body: wire.Marshal(Info{Partition: p, Range: slots, Epoch: epoch})}
 }
 
 // InstallHunt returns the command that installs a version of a hunt's rules.
@@ -118,6 +115,9 @@ func Checkpoint() *Command { return &Command{Kind: KindCheckpoint} }
 // string, generation uvarint, key string, class u8, body bytes. If c has an
 // act, prefixAct and the act come first, so that other commands do not pay for it.
 // If the act equals previous, as in an import, prefixSameAct replaces both.
+//
+// A field that is added to the envelope is stored in the same way, after a prefix of its own: it takes
+// no bytes while it is unset, and an older reader stops at it.
 func (c *Command) append(w *wire.Writer, previous *audit.Act) {
 	switch {
 	case c.Act == nil:
@@ -125,7 +125,7 @@ func (c *Command) append(w *wire.Writer, previous *audit.Act) {
 		w.U8(uint8(prefixSameAct))
 	default:
 		w.U8(uint8(prefixAct))
-		c.Act.Append(w)
+		w.Tagged(c.Act)
 	}
 	w.U8(uint8(c.Kind))
 	w.String(string(c.Hunt))
@@ -193,7 +193,8 @@ func (r *reader) command() Command {
 func (r *reader) readAct(prefix Kind) *audit.Act {
 	switch previous := r.act; {
 	case prefix == prefixAct:
-		r.act = new(audit.ReadAct(&r.Reader))
+		r.act = new(audit.Act)
+		r.Tagged(r.act)
 		if previous != nil && *previous == *r.act {
 			r.Fail("an act is repeated in full")
 		}
@@ -212,48 +213,40 @@ func readBody(r *wire.Reader) []byte {
 
 // Result is the outcome of one command.
 type Result struct {
-	Err      *fsm.Error // the command was rejected and changed only the log time
-	Body     []byte     // the game's response
-	Replayed bool       // the key was known, and the command was not executed again
+	Err      *fsm.Error `cbor:"1,keyasint,omitempty"` // the command was rejected and changed only the log time
+	Body     []byte     `cbor:"-"`                    // the game's response
+	Replayed bool       `cbor:"2,keyasint,omitempty"` // the key was known, and the command was not executed again
 
 	// Checkpoint asks the caller of Apply to freeze the machine after this entry
 	// and to hash the frozen state, so that Apply does not wait for the hash.
-	Checkpoint bool
+	Checkpoint bool `cbor:"3,keyasint,omitempty"`
 
 	// Slots is the range for which an InstallHunt or a DeleteHunt took effect.
-	Slots fsm.Range
+	Slots fsm.Range `cbor:"4,keyasint,omitempty"`
 }
 
-// AppendResult encodes r for another node. The encoding is never stored.
+// AppendResult encodes r for another node: the body, and then the other fields in the tagged encoding.
+// They take one byte if none is set, as for an accepted submission.
 func AppendResult(w *wire.Writer, r *Result) {
-	w.Bool(r.Err != nil)
-	if r.Err != nil {
-		w.U8(uint8(r.Err.Kind))
-		w.String(r.Err.Msg)
-		w.Varint(int64(r.Err.After))
-		w.Varint(int64(r.Err.At))
-		w.String(string(r.Err.Leader))
-	}
 	w.Bytes(r.Body)
-	w.Bool(r.Replayed)
-	w.Bool(r.Checkpoint)
-	AppendRange(w, r.Slots)
+	if r.Err == nil && !r.Replayed && !r.Checkpoint && r.Slots == (fsm.Range{}) {
+		w.Bytes(nil)
+	} else {
+		w.Tagged(*r)
+	}
 }
 
 // ReadResult decodes what AppendResult wrote; Body aliases r's input. An error
 // kind from a later release is preserved, and fsm.KindOf reports it as Internal.
 func ReadResult(r *wire.Reader) Result {
-	var out Result
-	if r.Bool() {
-		out.Err = &fsm.Error{
-			Kind: fsm.Kind(r.U8()), Msg: r.String(anyLength), After: time.Duration(r.Varint()),
-			At:     fsm.Time(r.Varint()),
-			Leader: fsm.NodeID(r.String(anyLength)),
-		}
+	body := readBody(r)
+	fields := readBody(r)
+	if fields == nil {
+		return Result{Body: body}
 	}
-	out.Body = readBody(r)
-	out.Replayed = r.Bool()
-	out.Checkpoint = r.Bool()
-	out.Slots = ReadRange(r)
+	out := Result{Body: body}
+	if err := wire.Unmarshal(fields, &out); err != nil {
+		r.Fail("%v", err)
+	}
 	return out
 }

@@ -2,6 +2,7 @@ package partition
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -47,24 +48,10 @@ type Machine struct {
 
 // Info identifies a partition.
 type Info struct {
-	Initialized bool // Init was applied; until then the other fields are zero
-	Partition   fsm.PartitionID
-	Range       fsm.Range
-	Epoch       uint64
-}
-
-func (i Info) append(w *wire.Writer) {
-	w.Uvarint(uint64(i.Partition))
-	AppendRange(w, i.Range)
-	w.Uvarint(i.Epoch)
-}
-
-func readInfo(r *wire.Reader) Info {
-	return Info{
-		Partition: fsm.PartitionID(r.Int(math.MaxUint16)),
-		Range:     ReadRange(r),
-		Epoch:     r.Uvarint(),
-	}
+	Initialized bool            `cbor:"-"` // Init was applied; until then the other fields are zero
+	Partition   fsm.PartitionID `cbor:"1,keyasint,omitempty"`
+	Range       fsm.Range       `cbor:"2,keyasint,omitempty"`
+	Epoch       uint64          `cbor:"3,keyasint,omitempty"`
 }
 
 // hunt is the state of one hunt id.
@@ -130,7 +117,7 @@ func (m *Machine) apply(c *Command) (res Result, fatal error) {
 	}
 	switch {
 	case c.Kind == KindInit:
-		res.Err = m.init(c)
+		return applyBody(c, func(info Info) Result { return Result{Err: m.init(info, c.Level)} })
 	case !m.info.Initialized:
 		res.Err = errUninitialized()
 	case c.Kind == KindInstallHunt:
@@ -140,13 +127,28 @@ func (m *Machine) apply(c *Command) (res Result, fatal error) {
 		res.Err = m.delete(c)
 		res.Slots = m.info.Range
 	case c.Kind == KindSplit:
-		res.Err = m.split(c)
+		return applyBody(c, func(body splitBody) Result { return Result{Err: m.split(body)} })
 	case c.Kind == KindFinishSplit:
-		res.Err = m.finishSplit(c)
+		return applyBody(c, m.finishSplit)
 	case c.Kind == KindCheckpoint:
 		res.Checkpoint = true
 	default:
 		return m.execute(c)
+	}
+	return res, fatal
+}
+
+// applyBody passes the decoded body of c to apply. An unknown field is fatal, because a later release may
+// accept it. A body that is malformed in another way is rejected.
+func applyBody[T any](c *Command, apply func(T) Result) (res Result, fatal error) {
+	var body T
+	switch err := wire.UnmarshalStrict(c.Body, &body); {
+	case errors.Is(err, wire.ErrUnknownField):
+		fatal = err
+	case err != nil:
+		res.Err = fsm.Errorf(fsm.Invalid, "malformed command")
+	default:
+		res = apply(body)
 	}
 	return res, fatal
 }
@@ -162,18 +164,16 @@ func wrongPartition() *fsm.Error {
 	return fsm.Errorf(fsm.Moved, "the request reached the wrong partition and was not applied; retry it")
 }
 
-func (m *Machine) init(c *Command) *fsm.Error {
+func (m *Machine) init(info Info, level feature.Level) *fsm.Error {
 	if m.info.Initialized {
 		return fsm.Errorf(fsm.Conflict, "partition %d is already initialized", m.info.Partition)
 	}
-	r := wire.NewReader(c.Body)
-	info := readInfo(r)
-	if r.Done() != nil || info.Range.First > info.Range.Last {
+	if info.Range.First > info.Range.Last {
 		return fsm.Errorf(fsm.Invalid, "invalid slot range %d to %d", info.Range.First, info.Range.Last)
 	}
 	info.Initialized = true
 	m.info = info
-	m.level = c.Level
+	m.level = level
 	return nil
 }
 
@@ -301,9 +301,9 @@ func (m *Machine) execute(c *Command) (Result, error) {
 		return Result{Err: fsm.Errorf(fsm.NotFound, "team %s has been deleted", c.Team)}, nil
 	case !c.ForTeam():
 		before := h.blobs.refs.Len()
-		res := h.blobs.apply(c, h.usage(m.info.Range))
+		res, fatal := h.blobs.apply(c, h.usage(m.info.Range))
 		m.record(c, h.blobs.refs.Len() != before)
-		return res, nil
+		return res, fatal
 	}
 	h.advance(m.stamp)
 	j, exists := h.teams[c.Team]

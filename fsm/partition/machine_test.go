@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -336,8 +337,9 @@ func FuzzReadResult(f *testing.F) {
 	f.Add(w.B)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, again := wire.NewReader(b), &wire.Writer{}
-		AppendResult(again, new(ReadResult(r)))
-		if r.Done() == nil && !bytes.Equal(again.B, b) {
+		res := ReadResult(r)
+		AppendResult(again, &res)
+		if r.Done() == nil && !reflect.DeepEqual(ReadResult(wire.NewReader(again.B)), res) {
 			t.Fatalf("%x is encoded again as %x", b, again.B)
 		}
 	})

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"slices"
 
 	"cairn/fsm"
@@ -127,11 +128,13 @@ func (s *snapshotReader) header() (hunts uint64, err error) {
 		return 0, err
 	}
 	initialized := s.m.level > 0
-	info := readInfo(r)
+	var header snapshotHeader
+	r.Tagged(&header)
+	info := header.Info
 	info.Initialized = initialized
 	s.m.info = info
-	hunts = r.Uvarint()
-	s.splitting = r.Bool()
+	hunts = header.Hunts
+	s.splitting = header.Splitting
 	if !initialized && (info != Info{} || hunts > 0 || s.splitting) || info.Range.First > info.Range.Last {
 		r.Fail("state without a valid slot range")
 	}
@@ -152,45 +155,47 @@ func (s *snapshotReader) hunt() error {
 	if err != nil {
 		return err
 	}
-	id := fsm.HuntID(r.String(fsm.MaxID))
+	var header huntHeader
+	r.Tagged(&header)
+	id := header.ID
 	if last, _, _ := s.m.hunts.Max(); id <= last {
 		r.Fail("hunt %q is out of order after %q", id, last)
 	}
-	h := &hunt{deleted: fsm.Incarnation(r.Uvarint()), incarnation: fsm.Incarnation(r.Uvarint())}
+	if len(id) > fsm.MaxID || len(header.Rules) > MaxRules || len(header.State) > MaxState ||
+		header.Teams > MaxTeams || header.Blobs > MaxBlobs {
+		r.Fail("hunt %.64q exceeds a limit", id)
+	}
+	h := &hunt{deleted: header.Deleted, deletion: header.Deletion, incarnation: header.Incarnation}
 	s.m.hunts.Set(id, h)
 	if h.incarnation == 0 {
-		h.deletion = r.Uvarint()
-		if h.deleted == 0 {
+		if h.deleted == 0 || !reflect.DeepEqual(header, huntHeader{ID: id, Deleted: h.deleted, Deletion: h.deletion}) {
 			r.Fail("hunt %s is neither installed nor deleted", id)
 		}
 		return r.Done()
 	}
-	h.now = fsm.Time(r.Varint())
-	h.version = r.Uvarint()
-	h.rules = bytes.Clone(r.Bytes(MaxRules))
+	h.now = header.Now
+	h.version = header.Version
+	h.rules = header.Rules
+	h.shareOffset = header.ShareOffset
 	h.teams = map[fsm.TeamID]*Journal{}
-	state := r.Bytes(MaxState)
-	teams := r.Int(MaxTeams)
-	refs := r.Int(MaxBlobs)
-	h.shareOffset = r.Varint()
-	if h.incarnation <= h.deleted {
+	if h.incarnation <= h.deleted || h.deletion != 0 {
 		r.Fail("incarnation %d is installed although %d was deleted", h.incarnation, h.deleted)
 	}
 	if err := r.Done(); err != nil {
 		return err
 	}
-	if err := h.restoreState(s.m.game, state); err != nil {
+	if err := h.restoreState(s.m.game, header.State); err != nil {
 		return fmt.Errorf("rules of %s: %w", id, err)
 	}
-	for i := range teams {
+	for i := range header.Teams {
 		if err := s.team(id, h); err != nil {
-			return fmt.Errorf("team %d of %d: %w", i+1, teams, err)
+			return fmt.Errorf("team %d of %d: %w", i+1, header.Teams, err)
 		}
 	}
 	h.blobs = newBlobs()
-	for i := range refs {
+	for i := range header.Blobs {
 		if err := s.blob(id, h.blobs); err != nil {
-			return fmt.Errorf("blob %d of %d: %w", i+1, refs, err)
+			return fmt.Errorf("blob %d of %d: %w", i+1, header.Blobs, err)
 		}
 	}
 	return nil
@@ -201,7 +206,11 @@ func (s *snapshotReader) blob(id fsm.HuntID, to *blobs) error {
 	if err != nil {
 		return err
 	}
-	b := ReadBlob(r)
+	var b Blob
+	r.Tagged(&b)
+	if !b.inRange() {
+		r.Fail("blob %x exceeds a limit", b.Hash)
+	}
 	if last, found := to.refs.Max(); found && compareBlobs(b, last) <= 0 || !s.m.owns(id, b.Owner) {
 		r.Fail("blob %x of %q is out of order or belongs to another partition", b.Hash, b.Owner)
 	}

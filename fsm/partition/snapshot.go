@@ -20,12 +20,10 @@ import (
 // A snapshot is snapshotMagic followed by frames, each prefixed with its length
 // as a u32:
 //
-//	header  feature level u8 (0 before Init), partition, first slot, last slot, epoch uvarint,
-//	        hunts uvarint, splitting bool
-//	hunt    id string, deleted, incarnation uvarint; if incarnation is 0: deletion uvarint; else:
-//	        log time varint, version uvarint, rules, state bytes, teams, blobs uvarint, share offset varint
+//	header  feature level u8 (0 before Init), tagged snapshotHeader
+//	hunt    tagged huntHeader
 //	team    id string, journal bytes
-//	blob    see Blob.Append
+//	blob    tagged Blob
 //	audit   see audit.Log.Append
 //	split   id u64; only if splitting, and followed by the frames of the outgoing state
 //
@@ -33,6 +31,27 @@ import (
 // their ids and by its blobs in the order of hash and owner, so equal states have
 // equal snapshots. Checksums are the store's job.
 const snapshotMagic = "cairn partition 1\n"
+
+type snapshotHeader struct {
+	Info      Info   `cbor:"1,keyasint,omitempty"`
+	Hunts     uint64 `cbor:"2,keyasint,omitempty"`
+	Splitting bool   `cbor:"3,keyasint,omitempty"`
+}
+
+// huntHeader has the fields of a hunt. Without an Incarnation, those that follow it are zero.
+type huntHeader struct {
+	ID          fsm.HuntID      `cbor:"1,keyasint,omitempty"`
+	Deleted     fsm.Incarnation `cbor:"2,keyasint,omitempty"`
+	Deletion    uint64          `cbor:"3,keyasint,omitempty"`
+	Incarnation fsm.Incarnation `cbor:"4,keyasint,omitempty"`
+	Now         fsm.Time        `cbor:"5,keyasint,omitempty"`
+	Version     uint64          `cbor:"6,keyasint,omitempty"`
+	Rules       []byte          `cbor:"7,keyasint,omitempty"`
+	State       []byte          `cbor:"8,keyasint,omitempty"`
+	ShareOffset int64           `cbor:"9,keyasint,omitempty"`
+	Teams       uint32          `cbor:"10,keyasint,omitempty"` // frames that follow
+	Blobs       uint32          `cbor:"11,keyasint,omitempty"` // likewise
+}
 
 // Size limits of frames.
 const (
@@ -183,9 +202,7 @@ func (s *snapshotWriter) frame(tail []byte) {
 
 func (s *snapshotWriter) state(f *Frozen) {
 	s.w.U8(uint8(f.level))
-	f.info.append(&s.w)
-	s.w.Uvarint(uint64(len(f.hunts)))
-	s.w.Bool(f.outgoing != nil)
+	s.w.Tagged(snapshotHeader{f.info, uint64(len(f.hunts)), f.outgoing != nil})
 	s.frame(nil)
 	for i := range f.hunts {
 		s.hunt(&f.hunts[i])
@@ -195,22 +212,18 @@ func (s *snapshotWriter) state(f *Frozen) {
 }
 
 func (s *snapshotWriter) hunt(h *frozenHunt) {
-	s.w.String(string(h.id))
-	s.w.Uvarint(uint64(h.deleted))
-	s.w.Uvarint(uint64(h.incarnation))
+	header := huntHeader{
+		ID: h.id, Deleted: h.deleted, Deletion: h.deletion, Incarnation: h.incarnation, Now: h.now, Version: h.version,
+		Rules: h.rules, State: h.state, ShareOffset: h.shareOffset, Teams: uint32(len(h.teams)),
+	}
+	if h.incarnation != 0 {
+		header.Blobs = uint32(h.blobs.Len())
+	}
+	s.w.Tagged(header)
+	s.frame(nil)
 	if h.incarnation == 0 {
-		s.w.Uvarint(h.deletion)
-		s.frame(nil)
 		return
 	}
-	s.w.Varint(int64(h.now))
-	s.w.Uvarint(h.version)
-	s.w.Bytes(h.rules)
-	s.w.Bytes(h.state)
-	s.w.Uvarint(uint64(len(h.teams)))
-	s.w.Uvarint(uint64(h.blobs.Len()))
-	s.w.Varint(h.shareOffset)
-	s.frame(nil)
 	teams := slices.Clone(h.teams)
 	slices.SortFunc(teams, func(a, b frozenTeam) int { return cmp.Compare(a.id, b.id) })
 	for _, t := range teams {
@@ -219,7 +232,7 @@ func (s *snapshotWriter) hunt(h *frozenHunt) {
 		s.frame(t.log)
 	}
 	h.blobs.Scan(func(b Blob) bool {
-		b.Append(&s.w)
+		s.w.Tagged(b)
 		s.frame(nil)
 		return s.err == nil
 	})

@@ -1,8 +1,6 @@
 package partition
 
 import (
-	"math"
-
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
@@ -31,39 +29,27 @@ type outgoing struct {
 //
 // The parent keeps the audit log. Applying the command takes time in proportion to the teams.
 func Split(id uint64, slots fsm.Range, at fsm.Slot) *Command {
-	var w wire.Writer
-	w.U64(id)
-	AppendRange(&w, slots)
-	w.Uvarint(uint64(at))
-	return &Command{Kind: KindSplit, Body: w.B}
+	return &Command{Kind: KindSplit, Body: wire.Marshal(splitBody{id, slots, at})}
+}
+
+// splitBody is the body of Split and, with only the ID, of FinishSplit.
+type splitBody struct {
+	ID    uint64    `cbor:"1,keyasint,omitempty"`
+	Slots fsm.Range `cbor:"2,keyasint,omitempty"`
+	At    fsm.Slot  `cbor:"3,keyasint,omitempty"`
 }
 
 // FinishSplit returns the command that discards the state that a split has kept. It changes nothing
 // if that is the state of another split.
 func FinishSplit(id uint64) *Command {
-	var w wire.Writer
-	w.U64(id)
-	return &Command{Kind: KindFinishSplit, Body: w.B}
+	return &Command{Kind: KindFinishSplit, Body: wire.Marshal(splitBody{ID: id})}
 }
 
-// AppendRange encodes a range as first, last uvarint.
-func AppendRange(w *wire.Writer, r fsm.Range) {
-	w.Uvarint(uint64(r.First))
-	w.Uvarint(uint64(r.Last))
-}
-
-// ReadRange decodes what AppendRange wrote. The range may be empty.
-func ReadRange(r *wire.Reader) fsm.Range {
-	return fsm.Range{First: fsm.Slot(r.Int(math.MaxUint16)), Last: fsm.Slot(r.Int(math.MaxUint16))}
-}
-
-func (m *Machine) split(c *Command) *fsm.Error {
-	r := wire.NewReader(c.Body)
-	id := r.U64()
-	slots := ReadRange(r)
-	at := fsm.Slot(r.Int(math.MaxUint16))
+func (m *Machine) split(body splitBody) *fsm.Error {
+	slots := body.Slots
+	at := body.At
 	switch owned := m.info.Range; {
-	case r.Done() != nil || at <= slots.First || at > slots.Last:
+	case at <= slots.First || at > slots.Last:
 		return fsm.Errorf(fsm.Invalid, "cannot split slots %d to %d at %d", slots.First, slots.Last, at)
 	case slots != owned:
 		return fsm.Errorf(fsm.Conflict, "partition %d has slots %d to %d, not %d to %d",
@@ -82,7 +68,7 @@ func (m *Machine) split(c *Command) *fsm.Error {
 		child.hunts.Load(id, moved)
 		return true
 	})
-	m.outgoing = &outgoing{split: id, frozen: child.Freeze(), live: child}
+	m.outgoing = &outgoing{split: body.ID, frozen: child.Freeze(), live: child}
 	return nil
 }
 
@@ -117,17 +103,12 @@ func (h *hunt) split(moves func(fsm.TeamID) bool) *hunt {
 	return &child
 }
 
-func (m *Machine) finishSplit(c *Command) *fsm.Error {
-	r := wire.NewReader(c.Body)
-	id := r.U64()
-	if r.Done() != nil {
-		return fsm.Errorf(fsm.Invalid, "malformed id of a split")
-	}
-	if m.outgoing != nil && m.outgoing.split == id {
+func (m *Machine) finishSplit(body splitBody) Result {
+	if m.outgoing != nil && m.outgoing.split == body.ID {
 		m.outgoing = nil
 		m.discarded = true // an erasure in the child does not reach this log
 	}
-	return nil
+	return Result{}
 }
 
 // Outgoing reports whether the partition is between Split and FinishSplit.

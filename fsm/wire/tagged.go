@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"math"
@@ -155,4 +156,21 @@ func neverEmpty(t reflect.Type) bool {
 		}
 	}
 	return t.Kind() == reflect.Array || t == timeType
+}
+
+// Tagged appends the tagged encoding of v, prefixed with its length.
+func (w *Writer) Tagged(v any) { w.Bytes(Marshal(v)) }
+
+// Tagged reads what Writer.Tagged wrote, like UnmarshalStrict. As with all values of a Reader, it
+// accepts only the canonical encoding.
+func (r *Reader) Tagged(v any) {
+	data := r.Bytes(math.MaxInt32)
+	if r.err != nil {
+		return
+	}
+	if err := UnmarshalStrict(data, v); err != nil {
+		*r = Reader{err: err}
+	} else if !bytes.Equal(Marshal(v), data) {
+		r.Fail("the encoding of %T is not canonical", v)
+	}
 }

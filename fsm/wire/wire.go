@@ -1,6 +1,8 @@
-// Package wire is the binary encoding of commands, snapshots and results.
+// Package wire has the two encodings of commands, snapshots and messages. The tagged one ([Marshal]) is
+// the default. The compact one ([Codec]) is only for journal events and the submission path.
 //
-// The encoding is canonical: a value has exactly one encoding and the Reader rejects any other, so
+// [Writer] and [Reader] have the primitives of the compact encoding, which also frame entries and
+// snapshots. It is canonical: a value has exactly one encoding and the Reader rejects any other, so
 // equal states have equal bytes and replicas can be compared by hash.
 //
 //	uvarint   LEB128, minimal length, at most 10 bytes

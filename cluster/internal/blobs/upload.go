@@ -206,8 +206,9 @@ func addReference(
 	if err != nil {
 		return b, err
 	}
-	body := wire.NewReader(res.Body)
-	return partition.ReadBlob(body), body.Done()
+	var stored partition.Blob
+	err = wire.Unmarshal(res.Body, &stored)
+	return stored, err
 }
 
 // replication is the leader's record of which nodes have stored an upload.
