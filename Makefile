@@ -110,6 +110,7 @@ jepsen-short: ## one short run with mixed faults, as in "make test-full"
 	NEMESIS= SEED="$(SEED)" TIME= $(GO) test -count 1 -v -run 'TestFaults$$' ./httpapi/systemtest/faulttest
 
 docs: ## regenerate docs/reference, and check the links and commands of all documents
+	$(GO) generate ./cluster/hunt/document
 	$(GO) test -p 1 ./httpapi/internal/dashboards ./httpapi/cli -run 'Reference$$|Documented' -update
 	$(GO) test ./httpapi/systemtest/doctest -update
 

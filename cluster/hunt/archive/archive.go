@@ -2,7 +2,7 @@
 // docs/archive-format.md specifies the format:
 //
 //	manifest.json        the format's version; with results, the hunt's state, pauses and freeze
-//	hunt.yaml            the hunt file, or hunt.json if it exceeds hunt.MaxRemoteYAML
+//	hunt.yaml            the hunt file, or hunt.json if it exceeds document.MaxRemoteYAML
 //	media/ID.EXT         the files that it refers to
 //	events.ndjson        with results: one line per timeline entry, grouped by team
 //	photos/TEAM/ID.EXT   with results: the teams' photos

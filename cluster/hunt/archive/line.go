@@ -36,9 +36,9 @@ func appendLine(b []byte, team fsm.TeamID, x *game.Excerpt, rec *game.ExcerptRec
 	enc := json.NewEncoder(out)
 	enc.SetEscapeHTML(false)
 	field := func(name string, value any) {
-		if v := reflect.ValueOf(value).Elem(); !v.IsZero() {
+		if v := reflect.ValueOf(value).Elem(); err == nil && !v.IsZero() {
 			out.WriteString(`,"` + name + `":`)
-			err = cmp.Or(err, enc.Encode(jsonValue(v)))
+			err = enc.Encode(jsonValue(v))
 			out.Truncate(out.Len() - 1) // the encoder's newline
 		}
 	}
@@ -119,7 +119,10 @@ func parseEvent(x *game.Excerpt, fields map[string]json.RawMessage) (_ game.Even
 		return e, fmt.Errorf("the event %s has the unknown field %.64q",
 			typ, slices.Min(slices.Collect(maps.Keys(fields))))
 	}
-	return e, cmp.Or(malformed, outOfRange)
+	if malformed != nil {
+		return e, malformed
+	}
+	return e, outOfRange
 }
 
 // position is a game.Position as the API writes it.

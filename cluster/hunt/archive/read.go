@@ -202,7 +202,10 @@ func (a *Archive) Events(handle func(*Batch) error) error {
 			continue
 		}
 		if err := r.add(lines.Bytes()); err != nil {
-			return cmp.Or(lines.Err(), err) // a read error has cut the line short
+			if readErr := lines.Err(); readErr != nil { // it has cut the line short
+				return readErr
+			}
+			return err
 		}
 	}
 	if err := lines.Err(); errors.Is(err, bufio.ErrTooLong) {
@@ -247,13 +250,13 @@ func (r *eventReader) add(text []byte) (err error) {
 		return err
 	}
 	b := r.batch
-	clues := len(r.batch.Clues)
+	clues := len(b.Clues)
 	rec, err := l.record(&b.Excerpt)
 	if err != nil {
 		return fail(err)
 	}
 	b.Records = append(b.Records, rec)
-	b.size = b.size + rec.Size()
+	b.size += rec.Size()
 	for i := clues; i < len(b.Clues); i++ {
 		clue := &b.Clues[i]
 		clue.Points, clue.Removed = r.removed[clue.ID]

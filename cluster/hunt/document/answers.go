@@ -16,10 +16,10 @@ import (
 // Limits of a clue's answers. The size of a regular expression is the number of instructions of
 // its program: about one per character, with repetitions such as x{100} expanded.
 const (
-	MaxAnswers   = 1_000   // answers per clue, and nudges per clue
 	MaxClueRegex = 5_000   // size of a clue's regular expressions; bounds the time to match a guess
 	MaxHuntRegex = 200_000 // size of a hunt's regular expressions; bounds their memory
 
+	maxAnswers     = 1_000 // of a clue, and also its nudges
 	maxChoices     = 100
 	maxHuntClasses = 1_000 // the sum of answer.RegexClasses in a hunt; bounds the time to compile it
 )
@@ -221,7 +221,7 @@ func writeRequire(w *writer, n *int) node {
 // answers checks a clue's answers, nudges and choices against each other. Each step bounds the cost
 // of the next.
 func (v *validator) answers(path string, c *Clue) {
-	if len(c.Answers) > MaxAnswers || len(c.Nudges) > MaxAnswers || len(c.Choices) > maxChoices {
+	if len(c.Answers) > maxAnswers || len(c.Nudges) > maxAnswers || len(c.Choices) > maxChoices {
 		return // reported for the field
 	}
 	guessable := v.doc.Guessable(c)

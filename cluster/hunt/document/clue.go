@@ -42,7 +42,7 @@ type Clue struct {
 	// The default is from the start.
 	Unlock Condition `field:"unlock"`
 	// Downloads.
-	Files []File `field:"files" as:"file" items:"MaxFiles" use:"service"`
+	Files []File `field:"files" as:"file" items:"100" use:"service"`
 	// Teams take them in any order.
 	Hints []Hint `field:"hints" items:"MaxHints"`
 	// Overrides the hunt's.

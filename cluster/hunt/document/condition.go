@@ -299,7 +299,7 @@ func (d *Document) RestrictedSince(before *Document) (ids []fsm.ClueID) {
 	changed := func(was, is Condition) bool { return is.Op != rules.Always && !reflect.DeepEqual(was, is) }
 	for i := range d.Clues {
 		c := &d.Clues[i]
-		old := before.Clue(d.Clues[i].ID)
+		old := before.Clue(c.ID)
 		if old == nil {
 			continue
 		}

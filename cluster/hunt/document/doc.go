@@ -1,9 +1,9 @@
 // Package document parses, validates and compiles hunt documents.
 //
 // A document is JSON ([Parse]) or YAML ([ParseYAML]). Both are parsed into the same tree, which is
-// decoded strictly: unknown fields, duplicate fields and wrong types are errors, as is everything
-// that [Document.Validate] finds. An [*Error] lists all problems at once, each with its path and
-// line.
+// decoded strictly: unknown fields, duplicate fields and wrong types are errors, as are values out of
+// range and unknown references. An [*Error] lists all problems at once, each with its path and line.
+// Each field is declared once, by struct tags; DESIGN.md shows how to add one.
 //
 // A valid document compiles into two disjoint parts:
 //

@@ -29,6 +29,7 @@ import (
 //	with      another field that must be present exactly if this one is
 //	kinds     in a union, the values of the field "kind" that have it; by default all
 //	use       "matcher" or "service" if it is not compiled into the rules; its own fields inherit that
+//	level     the feature level that introduced it; see package feature
 //	schema    JSON Schema keywords, as YAML, for what code checks
 //
 // Its doc comment is its description in the schema, so it addresses organizers. A field that is
@@ -48,12 +49,11 @@ type field struct {
 
 // limits are the constants that tags refer to. A limit that no code needs is a literal in its tag.
 var limits = map[string]int64{
-	"MaxAnswers":       MaxAnswers,
+	"MaxAnswers":       maxAnswers,
 	"MaxBonuses":       rules.MaxBonuses,
 	"MaxChoices":       maxChoices,
 	"MaxClues":         rules.MaxClues,
 	"MaxCooldownAfter": rules.MaxCooldownAfter,
-	"MaxFiles":         MaxFiles,
 	"MaxGrace":         int64(rules.MaxGrace),
 	"MaxHints":         rules.MaxHints,
 	"MaxPoints":        rules.MaxPoints,

@@ -157,6 +157,12 @@ func TestDeclarations(t *testing.T) {
 		if d.codec.typ.Kind() == reflect.Slice && d.tag.Get("items") == "" {
 			t.Errorf("%v has no limit: add the tag items", d)
 		}
+		if d.tag.Get("level") != "" && (d.initial.IsValid() || d.always || d.required) {
+			t.Errorf("%v would make documents need its level that do not set it", d)
+		}
+		if d.tag.Get("level") != "" && d.owner == reflect.TypeFor[conditionFields]() {
+			t.Errorf("%v is not kept in a Document: give the level to its operator", d)
+		}
 		c := innermost(d.codec)
 		limited := c.schema != "" || d.tag.Get("as") != "" || d.tag.Get("max") == "-"
 		if kind := c.typ.Kind(); !limited && kind != reflect.Struct && kind != reflect.Bool {

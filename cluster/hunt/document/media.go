@@ -7,9 +7,6 @@ import (
 	"strings"
 )
 
-// MaxFiles is the number of files that a clue may offer for download.
-const MaxFiles = 100
-
 // File is a download of a clue.
 type File struct {
 	// The name to save it under.

@@ -166,8 +166,8 @@ func TestLimits(t *testing.T) {
 	}{
 		{"clues", func(n int) string { return `{"id":"h","clues":[` + many(n, `{"id":"c%d","answers":["x"]}`) + `]}` }, rules.MaxClues, "clues"},
 		{"rounds", func(n int) string { return `{"id":"h","rounds":[` + many(n, `{"id":"r%d"}`) + `]}` }, MaxRounds, "rounds"},
-		{"answers", func(n int) string { return `{"id":"h","clues":[{"id":"a","answers":[` + many(n, `"x%d"`) + `]}]}` }, MaxAnswers, "clues[0].answers"},
-		{"nudges", func(n int) string { return clue(`"nudges":[` + many(n, `"y%d"`) + `]`) }, MaxAnswers, "clues[0].nudges"},
+		{"answers", func(n int) string { return `{"id":"h","clues":[{"id":"a","answers":[` + many(n, `"x%d"`) + `]}]}` }, maxAnswers, "clues[0].answers"},
+		{"nudges", func(n int) string { return clue(`"nudges":[` + many(n, `"y%d"`) + `]`) }, maxAnswers, "clues[0].nudges"},
 		{"hints", func(n int) string { return clue(`"hints":[` + many(n, `{"id":"h%d","text":"t"}`) + `]`) }, rules.MaxHints, "clues[0].hints"},
 		{"prompt", func(n int) string { return clue(`"prompt":"` + strings.Repeat("x", n) + `"`) }, MaxText, "clues[0].prompt"},
 		{"title", func(n int) string { return clue(`"title":"` + strings.Repeat("é", n) + `"`) }, MaxNameChars, "clues[0].title"},

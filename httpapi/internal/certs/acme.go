@@ -51,9 +51,9 @@ const (
 
 	// peerInterval is how often a node asks for the certificate that another is to order.
 	peerInterval = time.Second
-	// peerPatience is how long it does so before it orders one itself, in case the other node
+	// peerTimeout is how long it does so before it orders one itself, in case the other node
 	// cannot reach the authority.
-	peerPatience = 10 * time.Minute
+	peerTimeout = 10 * time.Minute
 	// The delay after a failed order grows fourfold from minRetry to maxRetry. That stays below
 	// Let's Encrypt's limit of five failed validations per hour.
 	minRetry = 15 * time.Second
@@ -126,7 +126,7 @@ func (a *ACME) Run(ctx context.Context) {
 			waitingSince = time.Now()
 		}
 		first := a.askPeers(ctx)
-		if a.untilRenewal() > 0 || time.Now().Before(retryAt) || !first && time.Since(waitingSince) < peerPatience {
+		if a.untilRenewal() > 0 || time.Now().Before(retryAt) || !first && time.Since(waitingSince) < peerTimeout {
 			continue
 		}
 		if err := a.renew(ctx); err != nil && ctx.Err() == nil {

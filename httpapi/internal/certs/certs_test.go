@@ -150,12 +150,12 @@ func TestWhichMemberOrders(t *testing.T) {
 			var n fakeNode
 			n.peers.Store(tt.id, tt.peer)
 			go n.open(t, "localhost").Run(t.Context())
-			time.Sleep(peerPatience - time.Second)
+			time.Sleep(peerTimeout - time.Second)
 			if tt.waits != (n.requests.Load() == 0) {
 				t.Errorf("with %s: %d orders", name, n.requests.Load())
 			}
 			// Five failures are allowed at once, and then one every 12 minutes.
-			time.Sleep(2*time.Hour - peerPatience)
+			time.Sleep(2*time.Hour - peerTimeout)
 			if n.requests.Load() == 0 || n.requests.Load() > 5+10 {
 				t.Errorf("with %s: %d orders in two hours", name, n.requests.Load())
 			}

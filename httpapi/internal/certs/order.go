@@ -114,8 +114,8 @@ func (a *ACME) register(ctx context.Context) (*acme.Client, error) {
 	if a.conf.Email != "" {
 		details.Contact = []string{"mailto:" + a.conf.Email}
 	}
-	if _, err := client.Register(ctx, &details, acme.AcceptTOS); err != nil &&
-		!errors.Is(err, acme.ErrAccountAlreadyExists) {
+	_, err = client.Register(ctx, &details, acme.AcceptTOS)
+	if err != nil && !errors.Is(err, acme.ErrAccountAlreadyExists) {
 		return nil, fmt.Errorf("register an account: %w", err)
 	}
 	return client, nil

@@ -177,7 +177,7 @@ func (l *Log) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	recent, reading, ok := l.subscribe(n, level, follow)
+	recent, follower, ok := l.subscribe(n, level, follow)
 	if !ok {
 		http.Error(w, fmt.Sprintf("at most %d clients can follow the log at once", maxReaders),
 			http.StatusTooManyRequests)
@@ -187,22 +187,22 @@ func (l *Log) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for _, line := range recent {
 		fmt.Fprint(w, line) // a disconnect is detected in stream
 	}
-	if reading != nil {
-		defer l.unsubscribe(reading)
-		l.stream(w, r, reading)
+	if follower != nil {
+		defer l.unsubscribe(follower)
+		l.stream(w, r, follower)
 	}
 }
 
 // stream writes lines until the client disconnects.
-func (l *Log) stream(w http.ResponseWriter, r *http.Request, reading *reader) {
+func (l *Log) stream(w http.ResponseWriter, r *http.Request, follower *reader) {
 	out := http.NewResponseController(w)
 	for {
 		if err := out.Flush(); err != nil {
 			return
 		}
 		select {
-		case line := <-reading.lines:
-			if n := l.takeDropped(reading); n > 0 {
+		case line := <-follower.lines:
+			if n := l.takeDropped(follower); n > 0 {
 				fmt.Fprintf(w, "(%d lines were dropped because the client was too slow)\n", n)
 			}
 			if _, err := fmt.Fprint(w, line); err != nil {

@@ -29,8 +29,8 @@ func NewQR(text string) (QR, error) {
 func (q QR) size() int { return q.code.Bounds().Dx() + 2*quietZone }
 
 func (q QR) dark(x, y int) bool {
-	x = x - quietZone
-	y = y - quietZone
+	x -= quietZone
+	y -= quietZone
 	n := q.code.Bounds().Dx()
 	return x >= 0 && y >= 0 && x < n && y < n && color.GrayModel.Convert(q.code.At(x, y)).(color.Gray).Y < 128
 }

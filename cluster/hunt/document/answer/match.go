@@ -178,10 +178,12 @@ func (m *Matcher) Match(g Guess) Result {
 // usage describes the guesses that the clue takes.
 func (m *Matcher) usage() string {
 	var forms []string
-	for f, text := range [...]string{
-		typed: "an answer", checkIn: "a check-in (a position without an answer)",
-		upload: "a photo (the media id of an upload)",
-	} {
+	descriptions := [...]string{
+		typed:   "an answer",
+		checkIn: "a check-in (a position without an answer)",
+		upload:  "a photo (the media id of an upload)",
+	}
+	for f, text := range descriptions {
 		if slices.ContainsFunc(m.kinds, func(k kindMatcher) bool { return k.accepts && k.takes == form(f) }) {
 			forms = append(forms, text)
 		}

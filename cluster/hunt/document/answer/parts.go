@@ -23,7 +23,7 @@ func Parts(answers []Answer) []Part {
 		n, exists := named[a.Part]
 		if !exists || a.Part == "" {
 			n = len(parts)
-			named[a.Part] = len(parts)
+			named[a.Part] = n
 			parts = append(parts, Part{})
 		}
 		parts[n].Answers = append(parts[n].Answers, i)

@@ -90,7 +90,6 @@ func (m *regexMatcher) add(rank int, a *Answer) { m.append(rank, regexp.MustComp
 
 func (m *regexMatcher) match(g Guess) (int, uint64, error) {
 	text := Trim.Apply(g.Text)
-	return m.first(func(re *regexp.Regexp) bool {
-		return re.MatchString(text)
-	}), digestOf(m.digestBy.appendKey(nil, text)), nil
+	rank := m.first(func(re *regexp.Regexp) bool { return re.MatchString(text) })
+	return rank, digestOf(m.digestBy.appendKey(nil, text)), nil
 }

@@ -1,7 +1,6 @@
 package geo
 
 import (
-	"cmp"
 	"errors"
 	"regexp"
 	"strconv"
@@ -81,9 +80,12 @@ func parsePair(text string) (Point, error) {
 		text = decimalComma.ReplaceAllString(text, "$1.$2")
 	}
 	left, right := split(text)
-	first, firstAxis, err1 := parseCoordinate(left)
-	second, secondAxis, err2 := parseCoordinate(right)
-	if err := cmp.Or(err1, err2); err != nil {
+	first, firstAxis, err := parseCoordinate(left)
+	if err != nil {
+		return Point{}, err
+	}
+	second, secondAxis, err := parseCoordinate(right)
+	if err != nil {
 		return Point{}, err
 	}
 	switch firstAxis + secondAxis {

@@ -29,7 +29,7 @@ func (poly Polygon) Validate() error {
 			b := ring[(i+1)%len(ring)].from(ring[0])
 			west = min(west, a.Lon)
 			east = max(east, a.Lon)
-			area = area + math.Abs(cross(a, b))
+			area += math.Abs(cross(a, b))
 		}
 		if east-west >= 180 {
 			return errors.New("spans 180 degrees of longitude or more, or surrounds a pole")

@@ -37,7 +37,7 @@ type builder struct {
 	courses   []string // see Result
 	regexSize int      // of all regex flags so far
 
-	attachments
+	attachments attachments
 }
 
 // clue is a clue under construction.
@@ -138,7 +138,10 @@ func (c *clue) hint(text string, cost int64) {
 
 // finish completes the document after a format has been converted with the given outcome.
 func (b *builder) finish(format string, err error) (*Result, error) {
-	if err = cmp.Or(err, b.ctx.Err()); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := b.ctx.Err(); err != nil {
 		return nil, err
 	}
 	if b.options.Course != "" && format != "iof" {
@@ -164,7 +167,7 @@ func (b *builder) finish(format string, err error) (*Result, error) {
 		return nil, err
 	}
 	return &Result{
-		Format: format, Document: doc, Files: b.usedFiles(doc), Notes: b.notes.list(), Courses: b.courses,
+		Format: format, Document: doc, Files: b.attachments.usedFiles(doc), Notes: b.notes.list(), Courses: b.courses,
 	}, nil
 }
 
@@ -208,8 +211,10 @@ func allOf(conditions []document.Condition) document.Condition {
 // maxSlug leaves room in an id for a hash and a counter.
 const maxSlug = fsm.MaxID - 16
 
-var latin = strings.NewReplacer("ß", "ss", "æ", "ae", "œ", "oe", "ø", "o", "ł", "l", "đ", "d", "ð", "d", "þ", "th", "ı",
-	"i", "'", "", "’", "")
+var latin = strings.NewReplacer(
+	"ß", "ss", "æ", "ae", "œ", "oe", "ø", "o", "ł", "l", "đ", "d", "ð", "d", "þ", "th", "ı", "i",
+	"'", "", "’", "",
+)
 
 // slug derives an id from a text. If letters are lost, a hash of the text keeps it distinct from
 // others. kind is the prefix of an id that is only a hash.

@@ -114,7 +114,7 @@ func (b *builder) flag(c *clue, n *node) {
 			a.Normalize = answer.Case
 		}
 	case "regex":
-		a = (answer.Answer{Kind: answer.Regex, Value: a.Value, IgnoreCase: ignoreCase})
+		a = answer.Answer{Kind: answer.Regex, Value: a.Value, IgnoreCase: ignoreCase}
 		if !b.translateRegex(c, &a) {
 			return
 		}

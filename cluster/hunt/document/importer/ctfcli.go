@@ -26,7 +26,7 @@ func (b *builder) ctfcli(names []string) error {
 	for _, name := range names {
 		data, err := b.readFile(name)
 		if err == nil {
-			b.dir = path.Dir(name)
+			b.attachments.dir = path.Dir(name)
 			err = b.challengeFile(b.decodeText(data), name)
 		}
 		if fsm.KindOf(err) == fsm.TooLarge || b.ctx.Err() != nil {
@@ -78,8 +78,8 @@ func (b *builder) challengeFile(text, name string) error {
 // fromAncestor corrects a path that is relative to a directory above the challenge, as other
 // deployment tools expect.
 func (b *builder) fromAncestor(file string) string {
-	for up := ""; !path.IsAbs(file) && strings.Count(up, "/") <= strings.Count(b.dir, "/")+1; up += "../" {
-		if _, err := b.stat(b.resolve(up + file)); err == nil {
+	for up := ""; !path.IsAbs(file) && strings.Count(up, "/") <= strings.Count(b.attachments.dir, "/")+1; up += "../" {
+		if _, err := b.attachments.stat(b.attachments.resolve(up + file)); err == nil {
 			return up + file
 		}
 	}
@@ -91,17 +91,17 @@ func (b *builder) solutionFile(c *clue, file string) {
 	if file == "" {
 		return
 	}
-	name := b.resolve(file)
+	name := b.attachments.resolve(file)
 	if ext := strings.ToLower(path.Ext(name)); ext != ".md" && ext != ".markdown" && ext != ".txt" {
 		c.note("the solution was left out, because it is not the path of a Markdown or text file")
 	} else if data, err := b.readFile(name); err != nil {
 		c.note("the solution was left out: %v", err)
-	} else if err := secrets.CheckFile(b.source, name); err != nil {
+	} else if err := secrets.CheckFile(b.attachments.source, name); err != nil {
 		c.note("the solution %v", err)
 	} else {
-		dir := b.dir
-		b.dir = path.Dir(name)
+		dir := b.attachments.dir
+		b.attachments.dir = path.Dir(name)
 		c.Solution = b.linkFiles(c.item, c.ID, b.decodeText(data))
-		b.dir = dir
+		b.attachments.dir = dir
 	}
 }

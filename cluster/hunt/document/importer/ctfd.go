@@ -28,7 +28,7 @@ func (b ctfdReader) read(root string, names []string) error {
 		if !isJSON || path.Dir(name) != path.Join(root, "db") || table == "alembic_version" {
 			continue
 		}
-		if size, err := b.stat(name); err == nil && size == 0 { // an empty table
+		if size, err := b.attachments.stat(name); err == nil && size == 0 { // an empty table
 			continue
 		}
 		if !slices.Contains(ctfdTables, table) {
@@ -41,15 +41,15 @@ func (b ctfdReader) read(root string, names []string) error {
 		}
 	}
 	// Confining the source keeps a crafted location or link from attaching a table.
-	b.source, _ = fs.Sub(b.source, path.Join(root, "uploads")) // the path is valid
-	b.dir = "."
+	b.attachments.source, _ = fs.Sub(b.attachments.source, path.Join(root, "uploads")) // the path is valid
+	b.attachments.dir = "."
 	b.ctfdConfig(tables["config"])
 	b.ctfdChallenges(tables)
 	for _, table := range ctfdTables[2:] {
 		for _, row := range tables[table] {
 			if row.item != "" {
 				b.notes.unread(&node{children: []*node{{name: table, read: true, children: row.children}}}, row.item)
-			} else if location := row.str("location"); b.attached[location] == "" {
+			} else if location := row.str("location"); b.attachments.attached[location] == "" {
 				b.notes.add(cmp.Or(location[strings.LastIndex(location, "/")+1:], table+" "+row.str("id")),
 					"not imported, because it belongs to no challenge")
 			}
@@ -185,7 +185,7 @@ var uploadLink = regexp.MustCompile(`(\]\(<?|src=["'])(https?://[^/\s]+)?/files/
 func (b ctfdReader) uploadLinks(markdown string) string {
 	return uploadLink.ReplaceAllStringFunc(markdown, func(link string) string {
 		m := uploadLink.FindStringSubmatch(link)
-		if _, err := b.stat(m[3]); err != nil && m[2] != "" {
+		if _, err := b.attachments.stat(m[3]); err != nil && m[2] != "" {
 			return m[1] + m[2] + "/files/" + m[3]
 		}
 		return m[1] + m[3]

@@ -2,7 +2,6 @@ package importer
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -74,10 +73,10 @@ func (a *attachments) stat(name string) (int64, error) {
 
 // readFile returns a file that is to be parsed.
 func (b *builder) readFile(name string) ([]byte, error) {
-	if _, err := b.stat(name); err != nil {
+	if _, err := b.attachments.stat(name); err != nil {
 		return nil, invalid("%s %v", name, err)
 	}
-	f, err := b.source.Open(name)
+	f, err := b.attachments.source.Open(name)
 	if err != nil {
 		return nil, asInvalid(err)
 	}
@@ -140,10 +139,10 @@ func (a *attachments) isPicture(name string) bool {
 func (b *builder) download(c *clue, file string) {
 	if isWebAddress(file) {
 		c.Prompt = paragraphs(c.Prompt, markdownLink(path.Base(file), file))
-	} else if to, err := b.attach(c.ID, file, document.UseDownload); err != nil {
+	} else if to, err := b.attachments.attach(c.ID, file, document.UseDownload); err != nil {
 		b.notes.add(fileOf(c.item, file), "the file %v", err)
 	} else {
-		c.Files = append(c.Files, document.File{Name: path.Base(b.resolve(file)), Media: to})
+		c.Files = append(c.Files, document.File{Name: path.Base(b.attachments.resolve(file)), Media: to})
 	}
 }
 
@@ -172,7 +171,7 @@ func (b *builder) linkFiles(item string, owner fsm.ClueID, markdown string) stri
 		if strings.HasPrefix(file, "www.") {
 			return "https://" + unsafeInLink.Replace(file)
 		}
-		to, err := b.attach(owner, file, use)
+		to, err := b.attachments.attach(owner, file, use)
 		if err != nil {
 			b.notes.add(fileOf(item, file), "the linked file %v", err)
 			return "/" + unsafeInLink.Replace(file)
@@ -223,10 +222,11 @@ func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
 	}
 	var failure error
 	err := r.Document.ResolveMedia(func(name string, use document.Use) (string, error) {
-		f, known := files[name]
 		if id, ok := resolved[reference{name, use}]; ok || failure != nil {
 			return id, failure
-		} else if !known {
+		}
+		f, known := files[name]
+		if !known {
 			return "", fmt.Errorf("the file %s is not part of the source", quote(name))
 		}
 		left -= f.Size
@@ -248,7 +248,10 @@ func (r *Result) Load(limit int64) (uploads []Upload, _ error) {
 		}
 		return id, nil
 	})
-	return uploads, cmp.Or(failure, err)
+	if failure != nil {
+		return nil, failure
+	}
+	return uploads, err
 }
 
 func (f File) load(use document.Use) ([]byte, error) {

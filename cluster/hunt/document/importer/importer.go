@@ -134,14 +134,14 @@ func (b *builder) tree(names []string) (format string, _ error) {
 		return "", invalid("found no challenge.yml, no CTFd export, and no file that ends in %s",
 			strings.Join(extensions, ", "))
 	}
-	b.main = main
+	b.attachments.main = main
 	data, err := b.readFile(main)
 	if err != nil {
 		return "", err
 	}
 	format, err = b.file(data, path.Dir(main))
 	for _, name := range names {
-		if name != main && b.attached[name] == "" {
+		if name != main && b.attachments.attached[name] == "" {
 			b.notes.add(name, "the file was not imported, because %s does not refer to it", main)
 		}
 	}
@@ -151,7 +151,7 @@ func (b *builder) tree(names []string) (format string, _ error) {
 // file detects the format of one file and converts it. dir is its directory in the tree.
 func (b *builder) file(data []byte, dir string) (format string, _ error) {
 	text := b.decodeText(data)
-	b.dir = dir
+	b.attachments.dir = dir
 	switch start := strings.TrimSpace(text); {
 	case strings.HasPrefix(start, "<"):
 		return b.xmlFile(text)

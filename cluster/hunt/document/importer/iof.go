@@ -105,9 +105,8 @@ func (b iofReader) selectCourse(courses []course) ([]course, error) {
 func (b iofReader) visits(c course, purplePen bool) (visits []visit, score bool) {
 	all := c.all("CourseControl")
 	// Purple Pen never writes randomOrder. It marks a score course by omitting its length.
-	score = purplePen && c.peek("Length") == nil || slices.ContainsFunc(all, func(n *node) bool {
-		return n.peek("Score") != nil
-	})
+	hasScores := slices.ContainsFunc(all, func(n *node) bool { return n.peek("Score") != nil })
+	score = hasScores || purplePen && c.peek("Length") == nil
 	for _, n := range all {
 		if b.ctx.Err() != nil {
 			return nil, false

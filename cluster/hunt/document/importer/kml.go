@@ -15,8 +15,9 @@ type kmlReader struct{ *builder }
 // read converts the content of a kml, Document or Folder element. Placemarks become clues, and
 // folders rounds. A map with one layer has no folder.
 func (b kmlReader) read(container *node, round string) {
-	for _, n := range container.all("Document", "Folder", "Placemark", "NetworkLink", "GroundOverlay", "Style",
-		"StyleMap", "Schema") {
+	features := container.all("Document", "Folder", "Placemark", "NetworkLink", "GroundOverlay", "Style",
+		"StyleMap", "Schema")
+	for _, n := range features {
 		switch n.name {
 		case "Placemark":
 			b.placemark(n, round)
@@ -126,8 +127,8 @@ func withoutData(description string, data []*node) string {
 
 // addKML adds the geometries in a Placemark or a MultiGeometry.
 func (p *place) addKML(c *clue, parent *node) {
-	for _, n := range parent.all("Point", "Polygon", "MultiGeometry", "LineString", "LinearRing", "Track",
-		"MultiTrack") {
+	geometries := parent.all("Point", "Polygon", "MultiGeometry", "LineString", "LinearRing", "Track", "MultiTrack")
+	for _, n := range geometries {
 		n.ignore("id", "extrude", "tessellate", "altitudeMode")
 		switch n.name {
 		case "Point":

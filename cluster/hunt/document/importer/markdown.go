@@ -93,9 +93,7 @@ func (b *builder) fromHTML(item, s string) string {
 			out.WriteString(escape(spaces.ReplaceAllString(t.Data, " ")))
 		case t.Type == html.CommentToken:
 			b.notes.add(item, "HTML comments were left out")
-		case slices.Contains([]string{
-			"script", "style", "iframe", "object", "embed", "video", "audio", "svg", "form",
-		}, t.Data):
+		case slices.Contains(unsupportedElements, t.Data):
 			hidden = t.Type == html.StartTagToken && (t.Data == "script" || t.Data == "style")
 			b.notes.add(item, "the HTML element %s was left out", t.Data)
 		case slices.Contains([]string{"b", "strong", "i", "em", "u", "s", "sub", "sup", "code"}, t.Data):
@@ -134,3 +132,6 @@ func attribute(t html.Token, name string) string {
 	}
 	return ""
 }
+
+// unsupportedElements are the HTML elements that have no equivalent in Markdown.
+var unsupportedElements = []string{"script", "style", "iframe", "object", "embed", "video", "audio", "svg", "form"}

@@ -182,7 +182,8 @@ func (b *budget) jsonValue(dec *json.Decoder, parent *node, name string, depth i
 		n.text = string(text)
 		n.literal = true
 	case json.Delim:
-		for n.list = v == '['; dec.More(); {
+		n.list = v == '['
+		for dec.More() {
 			var key json.Token = ""
 			if !n.list {
 				key, _ = dec.Token()
@@ -217,11 +218,14 @@ func (b *budget) decodeYAML(ctx context.Context, text string) (*node, error) {
 
 func (b *budget) yamlValue(from *yaml.Node, parent *node, name string, depth int) error {
 	n, err := b.add(parent, name, depth)
+	if err != nil {
+		return err
+	}
 	if from.Kind == yaml.AliasNode {
 		from = from.Alias
 	}
-	if err != nil || from.Tag == "!!null" {
-		return err
+	if from.Tag == "!!null" {
+		return nil
 	}
 	n.text = from.Value
 	n.list = from.Kind == yaml.SequenceNode
@@ -232,7 +236,7 @@ func (b *budget) yamlValue(from *yaml.Node, parent *node, name string, depth int
 		key := ""
 		if !n.list {
 			key = from.Content[i].Value
-			i = i + 1
+			i++
 		}
 		if err := b.yamlValue(from.Content[i], n, key, depth+1); err != nil {
 			return err

@@ -77,7 +77,7 @@ func (ns *notes) record(item string, s subject) {
 	case g.last == item:
 		return
 	}
-	g.count = g.count + 1
+	g.count++
 	g.last = item
 	if g.count <= maxItems {
 		g.items = append(g.items, cmp.Or(oneLine(clip(item, 100)), "the source itself"))
@@ -144,9 +144,8 @@ func enumerate(first []string, total int) string {
 
 // oneLine replaces each run of white space and control characters with a space.
 func oneLine(s string) string {
-	return strings.Join(strings.FieldsFunc(strings.ToValidUTF8(s, "�"), func(c rune) bool {
-		return unicode.IsSpace(c) || unicode.IsControl(c)
-	}), " ")
+	separates := func(c rune) bool { return unicode.IsSpace(c) || unicode.IsControl(c) }
+	return strings.Join(strings.FieldsFunc(strings.ToValidUTF8(s, "�"), separates), " ")
 }
 
 // clip shortens s to at most the given number of characters.

@@ -83,9 +83,8 @@ func (r record) each(meaning, separators string) (values []string) {
 	for _, f := range r[meaning] {
 		f.read = true
 		for _, v := range f.values() {
-			for part := range strings.FieldsFuncSeq(v.text, func(c rune) bool {
-				return strings.ContainsRune(separators, c)
-			}) {
+			separates := func(c rune) bool { return strings.ContainsRune(separators, c) }
+			for part := range strings.FieldsFuncSeq(v.text, separates) {
 				part = strings.TrimSpace(part)
 				if part != "" {
 					values = append(values, part)

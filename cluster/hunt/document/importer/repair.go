@@ -79,7 +79,7 @@ func (b *builder) text(item, s string) string {
 	s = b.cut(item, strings.TrimLeft(strings.TrimRight(strings.ReplaceAll(s, "\r\n", "\n"), " \t\n"), "\n"))
 	stray := false
 	document.ReplaceLinks(s, func(file string, _ document.Use) string {
-		stray = stray || !slices.ContainsFunc(b.files, func(f File) bool { return f.Path == file })
+		stray = stray || !slices.ContainsFunc(b.attachments.files, func(f File) bool { return f.Path == file })
 		return ""
 	})
 	if stray {

@@ -43,7 +43,8 @@ func ParseContext(ctx context.Context, data []byte) ([]*yaml.Node, *SyntaxError)
 	text := string(data)
 	if at := reserved.FindStringIndex(text); at != nil {
 		return nil, &SyntaxError{
-			1 + strings.Count(text[:at[0]], "\n"), "the noncharacters U+FDD0 to U+FDD3 are not allowed",
+			Line: 1 + strings.Count(text[:at[0]], "\n"),
+			Msg:  "the noncharacters U+FDD0 to U+FDD3 are not allowed",
 		}
 	}
 	text = mask.Replace(text)
