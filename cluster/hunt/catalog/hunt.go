@@ -3,6 +3,7 @@ package catalog
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -101,7 +102,8 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 	}
 	rules, err := doc.Rules(state)
 	if err != nil {
-		return nil, err
+		// Not wrapped: TooLarge would blame the request for a document that was accepted earlier.
+		return nil, errors.New("compile the stored hunt: " + err.Error())
 	}
 	rules.Pauses = entry.Pauses
 	rules.Rewind = entry.Rewind
