@@ -88,7 +88,7 @@ func (c *Client) do(ctx context.Context, k call) (reply, error) {
 		if c.Retrying != nil {
 			c.Retrying(err)
 		}
-		if !c.backoff(ctx, n, err) {
+		if !c.Backoff(ctx, n, err) {
 			return r, end(err)
 		}
 	}
@@ -121,10 +121,10 @@ func retryable(err error, safe bool) bool {
 	return kind.Info().Transient || safe && kind == fsm.OutcomeUnknown
 }
 
-// backoff waits before attempt n+1. There is no delay if the last node was unreachable and others
+// Backoff waits before attempt n+1. There is no delay if the last node was unreachable and others
 // remain untried. Otherwise it is exponential with jitter, plus the delay that the cluster
-// suggested. backoff returns false if ctx would end first.
-func (c *Client) backoff(ctx context.Context, n int, err error) bool {
+// suggested. Backoff returns false if ctx would end first.
+func (c *Client) Backoff(ctx context.Context, n int, err error) bool {
 	if errors.Is(err, ErrUnreachable) && n < len(c.Addrs) {
 		return ctx.Err() == nil
 	}

@@ -5,7 +5,7 @@
 // submissions:batch in flight, with at most one line per team, and sends a team's next line only
 // after the previous one has a result. A retried line is therefore never overtaken. A line without
 // a definite result (a broken connection, unavailable, overloaded or outcome_unknown) is retried
-// with the same key and with backoff. After a failed request, the worker uses the next address.
+// with the same key in a later request. The client chooses the node and the delay.
 //
 //	Reader --> Pace --> worker 0: teams {a: 3 lines, d: 1} --> request {a, d} --> node
 //	               \--> worker 1: teams {b: 7 lines}       --> request {b}    --> node
@@ -17,22 +17,22 @@ package replay
 import (
 	"context"
 	"errors"
-	"fmt"
 	"hash/fnv"
 	"io"
+	"iter"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/rest"
 )
 
 // Limits of a run.
 const (
-	// MaxWorkers bounds Config.Workers.
+	// MaxWorkers bounds Config.Clients.
 	MaxWorkers = 256
 	// window is the maximum number of lines per request.
 	window = 512
@@ -41,26 +41,20 @@ const (
 	// stall the other teams.
 	maxQueued = 16 * window
 	maxInbox  = 4 * window
-	// minPause and maxPause bound the backoff of lines and of requests.
-	minPause = 25 * time.Millisecond
-	maxPause = 2 * time.Second
 )
 
-// Send sends lines to one node's submissions:batch and calls result for each, in
-// the same order, on the calling goroutine. An error of result ends the call and
-// is returned. An error whose kind is definite (see fatal) means that the node
-// rejects the whole request; after any other, lines without a result may or may
-// not have counted. address counts up from the worker's number: a caller with n
-// addresses takes it modulo n. Send returns soon after ctx ends, and gives up on
-// a node that does not respond.
-type Send func(ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error) error
+// Client is the part of [cairn/httpapi/client.Client] that a worker uses.
+type Client interface {
+	SubmitBatch(context.Context, fsm.HuntID, iter.Seq[rest.BatchLine], func(rest.BatchResult) error) error
+	Backoff(ctx context.Context, failures int, err error) bool
+}
 
 // Config configures a run.
 type Config struct {
-	Send    Send
-	Workers int // 1 to MaxWorkers
+	Hunt    fsm.HuntID
+	Clients []Client // one for each worker, 1 to MaxWorkers
 	Pace    Pace
-	// GiveUp ends the run if lines are pending but none gets a result for this long.
+	// GiveUp ends the run at a failure if no line has had a result for this long.
 	GiveUp time.Duration
 	// Result is called with every definite result, and Bad with every invalid line. They are never
 	// called concurrently.
@@ -94,41 +88,25 @@ var ErrStalled = errors.New("no line had a result for too long")
 func Run(ctx context.Context, in *Reader, cfg Config) (Summary, error) {
 	r := &run{cfg: cfg, start: time.Now(), sum: Summary{Verdicts: map[string]int{}, Rejections: map[string]int{}}}
 	g, ctx := errgroup.WithContext(ctx)
-	workers := make([]*worker, cfg.Workers)
-	for i := range workers {
-		workers[i] = newWorker(r, i)
+	workers := make([]*worker, len(cfg.Clients))
+	for i, c := range cfg.Clients {
+		workers[i] = &worker{run: r, client: c, in: make(chan Line, maxInbox), teams: map[fsm.TeamID]*team{}}
+		g.Go(func() error { return workers[i].loop(ctx) })
 	}
-
-	done := make(chan struct{})
-	g.Go(func() error { return r.watch(ctx, done) })
-	g.Go(func() error {
-		defer close(done)
-		work, workCtx := errgroup.WithContext(ctx)
-		work.Go(func() error { return r.dispatch(workCtx, in, workers) })
-		for _, w := range workers {
-			work.Go(func() error { return w.loop(workCtx) })
-		}
-		return work.Wait()
-	})
+	g.Go(func() error { return r.dispatch(ctx, in, workers) })
 	err := g.Wait()
-
-	r.mu.Lock()
-	defer r.mu.Unlock()
 	r.sum.Elapsed = time.Since(r.start)
-	r.sum.Unanswered = int(r.waiting.Load())
 	return r.sum, err
 }
 
 // run is the state shared by the workers.
 type run struct {
-	cfg      Config
-	start    time.Time
-	waiting  atomic.Int64 // lines that were due and have no result
-	progress atomic.Int64 // results so far
+	cfg   Config
+	start time.Time
 
-	mu  sync.Mutex // guards sum, why, and the calls of cfg.Result and cfg.Bad
-	sum Summary
-	why string // reason for the latest retry
+	mu         sync.Mutex // also guards the calls of cfg.Result and cfg.Bad
+	sum        Summary
+	lastResult time.Time
 }
 
 // dispatch reads the file and passes each line to its team's worker when it is due. It stops at an
@@ -152,8 +130,8 @@ func (r *run) dispatch(ctx context.Context, in *Reader, workers []*worker) error
 		if err != nil {
 			return err
 		}
-		if err := wait(ctx, time.Until(r.start.Add(pace.due(n, line.At)))); err != nil {
-			return err
+		if !delay.Sleep(ctx, time.Until(r.start.Add(pace.due(n, line.At)))) {
+			return ctx.Err()
 		}
 		r.due()
 		select {
@@ -171,61 +149,20 @@ func workerOf(team fsm.TeamID, workers int) int {
 	return int(h.Sum32() % uint32(workers))
 }
 
-// watch returns an error if due lines are waiting and none gets a result for GiveUp.
-func (r *run) watch(ctx context.Context, done <-chan struct{}) error {
-	ticker := time.NewTicker(max(r.cfg.GiveUp/20, time.Millisecond))
-	defer ticker.Stop()
-	seen := int64(-1)
-	since := time.Now()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-done:
-			return nil
-		case now := <-ticker.C:
-			if p := r.progress.Load(); p != seen || r.waiting.Load() == 0 {
-				seen = p
-				since = now
-			}
-			if now.Sub(since) > r.cfg.GiveUp {
-				return r.stalled()
-			}
-		}
-	}
-}
-
-// stalled returns ErrStalled with the reason for the latest retry.
-func (r *run) stalled() error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.why == "" {
-		return fmt.Errorf("%w (%v)", ErrStalled, r.cfg.GiveUp)
-	}
-	return fmt.Errorf("%w (%v; the last reason: %s)", ErrStalled, r.cfg.GiveUp, r.why)
-}
-
-// noteRetry records the reason for a retry.
-func (r *run) noteRetry(why string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.why = why
-}
-
 // due counts a dispatched line.
 func (r *run) due() {
-	r.waiting.Add(1)
 	r.mu.Lock()
 	r.sum.Lines++
+	r.sum.Unanswered++
 	r.mu.Unlock()
 }
 
 // settle records a line's definite result.
 func (r *run) settle(line Line, res rest.BatchResult) {
-	r.waiting.Add(-1)
-	r.progress.Add(1)
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.sum.Unanswered--
+	r.lastResult = time.Now()
 	if res.Error != nil {
 		r.sum.Errors++
 		r.sum.Rejections[res.Error.Code]++
@@ -252,16 +189,9 @@ func (r *run) resent() {
 	r.mu.Unlock()
 }
 
-func wait(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-t.C:
-		return nil
-	}
+// sinceResult returns the time since any worker's last result.
+func (r *run) sinceResult() time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return time.Since(r.lastResult)
 }

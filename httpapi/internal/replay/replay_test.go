@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -16,7 +17,9 @@ import (
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
@@ -49,9 +52,36 @@ func (c *cluster) locked(f func()) {
 	<-c.lock
 }
 
+// sendFunc sends a request to the node with the given number.
+type sendFunc func(ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error) error
+
+// fakeClient has the real client's backoff, and like it uses the next node after an error.
+type fakeClient struct {
+	client.Client
+	send    sendFunc
+	address int
+}
+
+func (c *fakeClient) SubmitBatch(
+	ctx context.Context, _ fsm.HuntID, lines iter.Seq[rest.BatchLine], result func(rest.BatchResult) error,
+) error {
+	err := c.send(ctx, c.address, slices.Collect(lines), result)
+	if err != nil {
+		c.address++
+	}
+	return err
+}
+
+func clients(n int, send sendFunc) (all []Client) {
+	for i := range n {
+		all = append(all, &fakeClient{send: send, address: i})
+	}
+	return all
+}
+
 var errBroken = fsm.Errorf(fsm.OutcomeUnknown, "the connection broke")
 
-// stream is a Send.
+// stream is a sendFunc.
 func (c *cluster) stream(
 	ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error,
 ) error {
@@ -86,7 +116,7 @@ func (c *cluster) stream(
 		if c.silent {
 			took = 20 * time.Second // until the client gives up
 		}
-		if err := wait(ctx, took); err != nil || broken || c.silent {
+		if !delay.Sleep(ctx, took) || broken || c.silent {
 			return errBroken
 		}
 		if err := result(*res); err != nil {
@@ -185,7 +215,7 @@ func TestExactlyOnceInOrder(t *testing.T) {
 func runOnce(t *testing.T, c *cluster, text []byte, want map[fsm.TeamID][]string, workers int) string {
 	n := bytes.Count(text, []byte("\n"))
 	reported := map[string]int{}
-	cfg := quiet(Config{Send: c.stream, Workers: workers})
+	cfg := quiet(Config{Clients: clients(workers, c.stream)})
 	cfg.Result = func(line Line, res rest.BatchResult) { reported[line.Key]++ }
 	sum, err := Run(t.Context(), reader(t, text), cfg)
 	if err != nil || !sum.Complete() || sum.Lines != n || sum.Verdicts["incorrect"] != n {
@@ -216,7 +246,7 @@ func TestAgain(t *testing.T) {
 		text, _ := file(rand.New(rand.NewPCG(7, 0)), 200, 20)
 		c := newCluster(7, 0.3)
 		for i, want := range []int{-1, 200} {
-			sum, err := Run(t.Context(), reader(t, text), quiet(Config{Send: c.stream, Workers: 3}))
+			sum, err := Run(t.Context(), reader(t, text), quiet(Config{Clients: clients(3, c.stream)}))
 			if err != nil || sum.Verdicts["incorrect"] != 200 || want >= 0 && sum.Replayed != want {
 				t.Errorf("run %d: %+v, %v", i, sum, err)
 			}
@@ -237,7 +267,7 @@ func TestBusyTeamDoesNotBlock(t *testing.T) {
 		}
 		c := newCluster(1, 0)
 		busy, before := 0, 0
-		cfg := quiet(Config{Send: c.stream, Workers: 1})
+		cfg := quiet(Config{Clients: clients(1, c.stream)})
 		cfg.Result = func(line Line, _ rest.BatchResult) {
 			if line.Team == "busy" {
 				busy++
@@ -271,7 +301,7 @@ func TestStalls(t *testing.T) {
 				prepare(c)
 				start := time.Now()
 				sum, err := Run(t.Context(), reader(t, text),
-					quiet(Config{Send: c.stream, Workers: 2, GiveUp: time.Minute}))
+					quiet(Config{Clients: clients(2, c.stream), GiveUp: time.Minute}))
 				if !errors.Is(err, ErrStalled) || sum.Complete() || sum.Unanswered != 50 {
 					t.Errorf("%+v, %v; want ErrStalled and 50 unanswered", sum, err)
 				}
@@ -300,7 +330,7 @@ func TestUnresponsiveNode(t *testing.T) {
 			}
 			return good.stream(ctx, address, lines, result)
 		}
-		sum, err := Run(t.Context(), reader(t, text), quiet(Config{Send: stream, Workers: 1}))
+		sum, err := Run(t.Context(), reader(t, text), quiet(Config{Clients: clients(1, stream)}))
 		if err != nil || !sum.Complete() {
 			t.Fatalf("%+v, %v", sum, err)
 		}
@@ -321,12 +351,12 @@ func TestTruncated(t *testing.T) {
 		half := func(
 			ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error,
 		) error {
-			if err := c.stream(ctx, address, lines[:(len(lines)+1)/2], result); err != nil || address%2 == 0 {
+			if err := c.stream(ctx, address, lines[:(len(lines)+1)/2], result); err != nil || c.streams%2 == 0 {
 				return err
 			}
 			return result(rest.BatchResult{Error: &rest.Problem{Code: "invalid", Detail: "the stream broke off"}})
 		}
-		sum, err := Run(t.Context(), reader(t, text), quiet(Config{Send: half, Workers: 1}))
+		sum, err := Run(t.Context(), reader(t, text), quiet(Config{Clients: clients(1, half)}))
 		if err != nil || !sum.Complete() || sum.Verdicts["incorrect"] != 50 {
 			t.Errorf("%+v, %v", sum, err)
 		}
@@ -335,7 +365,7 @@ func TestTruncated(t *testing.T) {
 
 // TestEnds covers the errors that end a run immediately.
 func TestEnds(t *testing.T) {
-	reject := func(kind fsm.Kind) Send {
+	reject := func(kind fsm.Kind) sendFunc {
 		return func(context.Context, int, []rest.BatchLine, func(rest.BatchResult) error) error {
 			return fsm.Errorf(kind, "no")
 		}
@@ -345,7 +375,7 @@ func TestEnds(t *testing.T) {
 	}
 	for _, tt := range []struct {
 		name   string
-		stream Send
+		stream sendFunc
 		kind   fsm.Kind
 	}{
 		{"forbidden", reject(fsm.Forbidden), fsm.Forbidden},
@@ -356,7 +386,7 @@ func TestEnds(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				text, _ := file(rand.New(rand.NewPCG(7, 0)), 5, 2)
 				start := time.Now()
-				sum, err := Run(t.Context(), reader(t, text), quiet(Config{Send: tt.stream, Workers: 2}))
+				sum, err := Run(t.Context(), reader(t, text), quiet(Config{Clients: clients(2, tt.stream)}))
 				if err == nil || fsm.KindOf(err) != tt.kind || sum.Complete() {
 					t.Errorf("%+v, %v; want kind %v", sum, err, tt.kind)
 				}
@@ -373,7 +403,7 @@ func TestEnds(t *testing.T) {
 			c.silent = true
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			sum, err := Run(ctx, reader(t, text), quiet(Config{Send: c.stream, Workers: 2}))
+			sum, err := Run(ctx, reader(t, text), quiet(Config{Clients: clients(2, c.stream)}))
 			if !errors.Is(err, context.DeadlineExceeded) || sum.Unanswered != 5 {
 				t.Errorf("%+v, %v", sum, err)
 			}
@@ -400,7 +430,7 @@ func TestRejectedLines(t *testing.T) {
 {"key":"3","team":"b","clue":"c","answer":
 `
 		var bad []string
-		cfg := quiet(Config{Send: stream, Workers: 1})
+		cfg := quiet(Config{Clients: clients(1, stream)})
 		cfg.Bad = func(err *LineError) { bad = append(bad, err.Error()) }
 		sum, err := Run(t.Context(), reader(t, []byte(text)), cfg)
 		if err != nil || sum.Complete() || sum.Lines != 3 || sum.Errors != 2 || sum.Verdicts["correct"] != 1 ||
@@ -434,7 +464,7 @@ func TestPaused(t *testing.T) {
 		text := `{"key":"1","team":"a","clue":"c","answer":"x"}
 {"key":"2","team":"a","clue":"c","answer":"x"}
 `
-		sum, err := Run(t.Context(), reader(t, []byte(text)), quiet(Config{Send: stream, Workers: 1}))
+		sum, err := Run(t.Context(), reader(t, []byte(text)), quiet(Config{Clients: clients(1, stream)}))
 		if err != nil || !sum.Complete() || !slices.Equal(judged, []string{"1", "2"}) {
 			t.Errorf("judged %q: %+v, %v", judged, sum, err)
 		}
@@ -478,7 +508,7 @@ func TestPace(t *testing.T) {
 		pace := Pace{AtLeast: 10 * time.Minute, Total: 100}
 		// A gap longer than GiveUp between two lines is not a stall.
 		sum, err := Run(t.Context(), reader(t, text), quiet(Config{
-			Send: newCluster(1, 0).stream, Workers: 2, Pace: pace, GiveUp: time.Second,
+			Clients: clients(2, newCluster(1, 0).stream), Pace: pace, GiveUp: time.Second,
 		}))
 		took := time.Since(start)
 		if err != nil || !sum.Complete() || took < 590*time.Second || took > 601*time.Second {

@@ -1,81 +1,83 @@
 package replay
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"math/rand/v2"
+	"fmt"
+	"slices"
 	"time"
 
 	"cairn/fsm"
+	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
+
+// internalRetries limits the retries of a line after an internal or unrecognized error. Another
+// leader may succeed, but the line itself may be the cause.
+const internalRetries = 5
+
+var errMismatch = errors.New("the node returned a result for a line that was not sent, or out of order")
 
 // worker replays its share of the teams, on one goroutine.
 //
 // Invariants, between requests:
 //
-//  1. A team with lines is in exactly one of ready and delayed, so a request
-//     contains only the first line of a team.
-//  2. queued is the number of lines of all teams, and every team has at least one.
+//  1. Each team that has lines is in ready exactly once, so a request has only its first line.
+//  2. queued is the number of lines of all teams.
 type worker struct {
-	run *run
-	in  chan Line
+	run    *run
+	client Client
+	in     chan Line
 
-	teams   map[fsm.TeamID]*team
-	ready   []*team // the first line may be sent now
-	delayed []*team // the first line is waiting for a retry
-	queued  int
-
-	address  int // of the next request
-	failures int // requests that failed since the last result
+	teams  map[fsm.TeamID]*team
+	ready  []*team
+	queued int
 }
 
-// team is a team with lines that have no result yet, in the file's order.
+// team holds the lines of a team that have no result yet, in the file's order.
 type team struct {
-	lines []Line
-	tries int // retries of the first line
-	until time.Time
-}
-
-// tick is the polling interval for delayed teams.
-const tick = 10 * time.Millisecond
-
-func newWorker(r *run, id int) *worker {
-	return &worker{run: r, in: make(chan Line, maxInbox), teams: map[fsm.TeamID]*team{}, address: id}
+	lines   []Line
+	retries int // of the first line
 }
 
 // loop returns nil when every line of the worker has a definite result.
 func (w *worker) loop(ctx context.Context) error {
-	for in := w.in; in != nil || w.queued > 0; {
-		for len(in) > 0 && w.queued < maxQueued {
-			w.enqueue(<-in)
+	for line := range w.in {
+		w.enqueue(line)
+		if err := w.drain(ctx); err != nil {
+			return err
 		}
-		w.wakeUp(time.Now())
-		if len(w.ready) > 0 {
-			if err := w.send(ctx); err != nil {
-				return err
-			}
-			continue
+	}
+	return nil
+}
+
+// drain sends requests until no line is waiting.
+func (w *worker) drain(ctx context.Context) error {
+	began := time.Now()
+	failures := 0 // since the last result
+	for w.queued > 0 {
+		for len(w.in) > 0 && w.queued < maxQueued {
+			w.enqueue(<-w.in)
 		}
-		accept := in
-		if w.queued >= maxQueued {
-			accept = nil
+		before := w.queued
+		err := w.send(ctx)
+		if w.queued < before {
+			failures = 0
 		}
-		var wake <-chan time.Time
-		if len(w.delayed) > 0 {
-			wake = time.After(tick)
-		}
-		select {
-		case <-ctx.Done():
+		switch {
+		case ctx.Err() != nil:
 			return ctx.Err()
-		case line, ok := <-accept:
-			if ok {
-				w.enqueue(line)
-			} else {
-				in = nil
-			}
-		case <-wake:
+		case err == nil:
+			continue
+		case errors.Is(err, errMismatch) || isDefinite(fsm.KindOf(err)):
+			return err
+		case min(time.Since(began), w.run.sinceResult()) > w.run.cfg.GiveUp:
+			return fmt.Errorf("%w (%v; the last reason: %s)", ErrStalled, w.run.cfg.GiveUp, err.Error())
+		}
+		failures++
+		if !w.client.Backoff(ctx, failures, err) {
+			<-ctx.Done() // it has ended, or would during the delay
+			return ctx.Err()
 		}
 	}
 	return nil
@@ -92,71 +94,59 @@ func (w *worker) enqueue(line Line) {
 	t.lines = append(t.lines, line)
 }
 
-var (
-	errMismatch  = errors.New("the node returned a result for a line that was not sent, or out of order")
-	errTruncated = errors.New("the response ended before every line had a result")
-)
-
-// send makes one request with the first lines of ready teams. Its error ends the run.
+// send makes one request with the first lines of the next teams. It returns the error of the
+// request, or else of a line that must be sent again.
 func (w *worker) send(ctx context.Context) error {
 	n := min(len(w.ready), window)
-	flight := w.ready[:n]
+	pending := w.ready[:n]
 	w.ready = w.ready[n:]
 	lines := make([]rest.BatchLine, n)
-	for i, t := range flight {
+	for i, t := range pending {
 		lines[i] = t.lines[0].BatchLine
 	}
-	err := w.run.cfg.Send(ctx, w.address, lines, func(res rest.BatchResult) error {
+	var lineErr error
+	err := w.client.SubmitBatch(ctx, w.run.cfg.Hunt, slices.Values(lines), func(res rest.BatchResult) error {
 		if res.Error != nil && res.LineKey == "" { // the node stops, or the request was cut off
-			return errors.New(res.Error.Detail)
+			return fsm.Errorf(fsm.OutcomeUnknown, "%s", res.Error.Detail)
 		}
 		// Teams may use the same keys, so a result is matched by position and key.
-		if len(flight) == 0 || res.LineKey != flight[0].lines[0].Key {
+		if len(pending) == 0 || res.LineKey != pending[0].lines[0].Key {
 			return errMismatch
 		}
-		t := flight[0]
-		flight = flight[1:]
-		return w.handle(t, res)
-	})
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case fatal(err):
-		return err
-	case len(flight) == 0:
-		return nil
-	}
-	w.run.noteRetry(cmp.Or(err, errTruncated).Error())
-	for _, t := range flight {
-		w.delay(t, 0)
-	}
-	w.address++
-	w.failures++
-	return wait(ctx, pause(w.failures))
-}
-
-// handle processes the result of a team's first line. Its error ends the run.
-func (w *worker) handle(t *team, res rest.BatchResult) error {
-	w.failures = 0
-	if p := res.Error; p != nil {
-		switch kind := fsm.KindByCode(p.Code); {
-		case retryable(kind) || kind == fsm.Internal && t.tries < internalRetries:
-			w.run.noteRetry(p.Detail)
-			w.delay(t, time.Duration(p.RetryAfterMS)*time.Millisecond)
+		t := pending[0]
+		pending = pending[1:]
+		if res.Error == nil {
+			w.settle(t, res)
 			return nil
-		case kind == fsm.Unauthenticated:
-			return &fsm.Error{Kind: kind, Msg: p.Detail} // the token was revoked, so all later lines would fail too
 		}
+		switch err := client.ProblemError(res.Error); {
+		case err.Kind == fsm.Unauthenticated:
+			return err // the token was revoked, so all later lines would fail too
+		case isDefinite(err.Kind), err.Kind == fsm.Internal && t.retries >= internalRetries:
+			w.settle(t, res)
+		default:
+			lineErr = err
+			w.requeue(t)
+		}
+		return nil
+	})
+	if ctx.Err() != nil || err != nil && isDefinite(fsm.KindOf(err)) {
+		return err
 	}
-	w.settle(t, res)
-	return nil
+	for _, t := range pending {
+		w.requeue(t)
+	}
+	if err != nil {
+		return err
+	}
+	return lineErr
 }
 
 // settle completes a team's first line and releases the next.
 func (w *worker) settle(t *team, res rest.BatchResult) {
 	line := t.lines[0]
 	t.lines = t.lines[1:]
-	t.tries = 0
+	t.retries = 0
 	w.queued--
 	if len(t.lines) > 0 {
 		w.ready = append(w.ready, t)
@@ -166,53 +156,15 @@ func (w *worker) settle(t *team, res rest.BatchResult) {
 	w.run.settle(line, res)
 }
 
-// delay holds a team back until its first line may be retried.
-func (w *worker) delay(t *team, atLeast time.Duration) {
-	t.tries++
-	t.until = time.Now().Add(max(pause(t.tries), min(atLeast, maxPause)))
-	w.delayed = append(w.delayed, t)
+// requeue schedules a team's first line again, after the other teams' lines.
+func (w *worker) requeue(t *team) {
+	t.retries++
+	w.ready = append(w.ready, t)
 	w.run.resent()
 }
 
-// wakeUp moves the teams whose delay has expired to ready.
-func (w *worker) wakeUp(now time.Time) {
-	still := w.delayed[:0]
-	for _, t := range w.delayed {
-		if t.until.After(now) {
-			still = append(still, t)
-		} else {
-			w.ready = append(w.ready, t)
-		}
-	}
-	clear(w.delayed[len(still):])
-	w.delayed = still
-}
-
-// internalRetries limits the retries after an internal or unrecognized error. Another leader may
-// succeed, but the line itself may be the cause.
-const internalRetries = 5
-
-// retryable reports whether a line that failed with k has no definite result yet. That includes a
-// paused hunt: a team's time is monotonic, so the line could not be submitted after later ones.
-func retryable(k fsm.Kind) bool {
-	switch k {
-	case fsm.Unavailable, fsm.Overloaded, fsm.OutcomeUnknown, fsm.RateLimited, fsm.HuntPaused:
-		return true
-	}
-	return false
-}
-
-// fatal reports whether every later request would fail in the same way.
-func fatal(err error) bool {
-	if err == nil || retryable(fsm.KindOf(err)) {
-		return false
-	}
-	_, typed := errors.AsType[*fsm.Error](err)
-	return typed && fsm.KindOf(err) != fsm.Internal || errors.Is(err, errMismatch)
-}
-
-// pause returns an exponential backoff with jitter.
-func pause(tries int) time.Duration {
-	d := min(minPause<<min(tries-1, 16), maxPause)
-	return d/2 + rand.N(d/2)
+// isDefinite reports whether an error is a final result. A paused hunt is not: a team's time is
+// monotonic, so the line could not be submitted after later ones.
+func isDefinite(k fsm.Kind) bool {
+	return !k.Info().Transient && k != fsm.OutcomeUnknown && k != fsm.HuntPaused && k != fsm.Internal
 }

@@ -106,7 +106,7 @@ func runReplay(ctx context.Context, a *command.App, hunt fsm.HuntID, path string
 	done := 0
 	draw := func(columns int) string { return term.Bar(columns, done, pace.Total, time.Since(start)) }
 	sum, err := replay.Run(ctx, in, replay.Config{
-		Send: sender(c, hunt), Workers: flags.workers, Pace: pace, GiveUp: flags.giveUp,
+		Hunt: hunt, Clients: workerClients(c, flags.workers), Pace: pace, GiveUp: flags.giveUp,
 		Result: func(line replay.Line, res rest.BatchResult) {
 			done++
 			if res.Error != nil {
@@ -253,11 +253,12 @@ func checkLines(ctx context.Context, a *command.App, path string) (int, error) {
 	return lines, err
 }
 
-// sender returns the replay's send function. The replay selects the node of each request, so each
-// gets a client with a single address.
-func sender(c *client.Client, hunt fsm.HuntID) replay.Send {
-	return func(ctx context.Context, address int, lines []rest.BatchLine, result func(rest.BatchResult) error) error {
-		node := &client.Client{Addrs: []string{c.Addrs[address%len(c.Addrs)]}, Token: c.Token, HTTP: c.HTTP}
-		return node.SubmitBatch(ctx, hunt, slices.Values(lines), result)
+// workerClients returns n clients that each begin with another node, to spread the load.
+func workerClients(c *client.Client, n int) []replay.Client {
+	clients := make([]replay.Client, n)
+	for i := range clients {
+		first := i % len(c.Addrs)
+		clients[i] = &client.Client{Addrs: slices.Concat(c.Addrs[first:], c.Addrs[:first]), Token: c.Token, HTTP: c.HTTP}
 	}
+	return clients
 }
