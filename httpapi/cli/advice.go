@@ -27,7 +27,7 @@ func advice(cmd *cobra.Command, err error) string {
 	switch fsm.KindOf(err) {
 	case fsm.Unavailable:
 		if errors.Is(err, client.ErrUnreachable) || cmd.Name() == "log" || cmd.Name() == "join" {
-			return "" // call adds its own hint, and an unreachable port does not imply a lost quorum
+			return "" // WithClient adds its own hint, and an unreachable port does not imply a lost quorum
 		}
 		if errors.Is(err, operator.ErrLocalView) {
 			return ""

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -101,10 +100,19 @@ func (c ServeConfig) Validate() error {
 			return fmt.Errorf("%q is not the HOST:PORT of a member's --cluster address", addr)
 		}
 	}
-	if err := cmp.Or(c.validateRates(), c.TLS.Validate(), c.Site.Validate()); err != nil {
+	if err := c.validateRates(); err != nil {
 		return err
 	}
-	if err := cmp.Or(c.ValidateMedia(), c.ValidateBackups()); err != nil {
+	if err := c.TLS.Validate(); err != nil {
+		return err
+	}
+	if err := c.Site.Validate(); err != nil {
+		return err
+	}
+	if err := c.ValidateMedia(); err != nil {
+		return err
+	}
+	if err := c.ValidateBackups(); err != nil {
 		return err
 	}
 	if err := c.Traces.Validate(); err != nil {
@@ -186,7 +194,6 @@ from --config.`,
   cairn serve --data /var/lib/cairn --advertise cairn-1.example.com:7400
   cairn serve --data /var/lib/cairn --bootstrap-expect 3 --join cairn.example.com:7400 --secret-file /etc/cairn/secret
   CAIRN_JOIN_TOKEN=cairn_j_... cairn serve --data ./n2 --join cairn-1.example.com:7400`,
-		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return c.runServe(a, cmd, cfg) },
 	}
 	nodeFlags(cmd.Flags(), &cfg)
@@ -207,7 +214,6 @@ is retried with backoff. If the data directory already belongs to that cluster, 
 simply starts. A directory of another cluster is rejected.`,
 		Example: `  CAIRN_JOIN_TOKEN=cairn_j_... cairn join cairn-1.example.com:7400 --data ./n2
   CAIRN_JOIN_TOKEN=cairn_j_... cairn join 10.0.0.1:7400,10.0.0.2:7400 --data /var/lib/cairn`,
-		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cfg.Join = strings.Split(args[0], ",")
 			return c.runServe(a, cmd, cfg)
@@ -313,7 +319,10 @@ func (p *prefixes) Set(list string) error {
 func (c *CLI) runServe(a *command.App, cmd *cobra.Command, cfg ServeConfig) error {
 	cfg.JoinToken = strings.TrimSpace(cfg.JoinToken) // a token from a file ends with a newline
 	cfg.applyACMEDefaults(cmd.Flags())
-	if err := cmp.Or(cfg.Validate(), cfg.readSecrets(a.Getenv)); err != nil {
+	if err := cfg.Validate(); err != nil {
+		return command.Usagef("%w", err)
+	}
+	if err := cfg.readSecrets(a.Getenv); err != nil {
 		return command.Usagef("%w", err)
 	}
 	if len(cfg.Join) == 0 && cfg.JoinToken != "" && server.Empty(cfg.Data) {

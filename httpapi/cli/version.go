@@ -15,7 +15,6 @@ func versionCommand(a *command.App) *cobra.Command {
 		Use:     "version",
 		Short:   "Print the version",
 		GroupID: command.GroupTools,
-		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			v := struct {
 				Version string `json:"version"`

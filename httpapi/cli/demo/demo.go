@@ -68,7 +68,6 @@ At the end the command prints the leaderboard and checks that every answer was c
 exactly once. Ctrl-C ends the demo early. All processes and files are removed either way.`,
 		Example: `  cairn demo
   cairn demo --nodes 5 --teams 100 --for 2m --kill`,
-		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
 			case flags.nodes < 1 || flags.nodes > local.MaxNodes:
@@ -285,18 +284,11 @@ func readSubmissions(
 	ctx context.Context, c *client.Client, id fsm.HuntID, teams []play.Team,
 ) (all []rest.Submission, err error) {
 	for _, team := range teams {
-		err := command.Pages(func(token string) (string, error) {
-			page, err := client.Call(ctx, c, rest.ListTeamSubmissions,
-				rest.TeamPage{Hunt: id, Team: team.ID, PageSize: command.MaxPage, PageToken: token}, nil)
-			if err != nil {
-				return "", err
-			}
-			all = append(all, page.Submissions...)
-			return page.NextPageToken, nil
-		})
+		list, err := command.List(ctx, c, rest.ListTeamSubmissions, rest.TeamPage{Hunt: id, Team: team.ID}, 0)
 		if err != nil {
 			return nil, err
 		}
+		all = append(all, list.Submissions...)
 	}
 	return all, nil
 }

@@ -166,7 +166,7 @@ func (g *demoMonitor) topThree(ctx context.Context) string {
 	}
 	var out []string
 	for _, r := range board.Leaderboard {
-		out = append(out, fmt.Sprintf("%s %s", term.Printable(r.Name), term.Thousands(int(r.Score))))
+		out = append(out, fmt.Sprintf("%s %s", term.Printable(r.Name), term.Thousands(r.Score)))
 	}
 	return strings.Join(out, ", ")
 }

@@ -46,7 +46,7 @@ func (a *App) SetUp(root *cobra.Command) {
 	f.String("config", "", "YAML `FILE` that maps flag names to values (addr: http://…)")
 	f.StringVarP(&a.output, "output", "o", "table", "output `FORMAT`: table or json")
 	root.PersistentPreRunE = a.loadSettings
-	explainArguments(root)
+	a.declareArguments(root)
 	listVariables(root)
 }
 
@@ -60,22 +60,6 @@ func (a *App) loadSettings(cmd *cobra.Command, _ []string) error {
 		return fmt.Errorf("output %q is neither table nor json", a.output)
 	}
 	return nil
-}
-
-// explainArguments adds a command's usage line to its errors about arguments, because cobra's own
-// messages only count them.
-func explainArguments(cmd *cobra.Command) {
-	if check := cmd.Args; check != nil && !cmd.HasSubCommands() {
-		cmd.Args = func(cmd *cobra.Command, args []string) error {
-			if err := check(cmd, args); err != nil {
-				return fmt.Errorf("%w\nUsage: %s", err, cmd.UseLine())
-			}
-			return nil
-		}
-	}
-	for _, sub := range cmd.Commands() {
-		explainArguments(sub)
-	}
 }
 
 // Groups of commands in the help text.

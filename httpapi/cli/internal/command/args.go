@@ -1,6 +1,7 @@
 package command
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"unicode"
@@ -9,6 +10,57 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
+
+// argumentNames returns the words of a command's usage between its name and its first flag.
+func argumentNames(cmd *cobra.Command) []string {
+	words := strings.Fields(cmd.Use)[1:]
+	for i, word := range words {
+		if strings.HasPrefix(word, "-") || strings.HasPrefix(word, "[-") {
+			return words[:i]
+		}
+	}
+	return words
+}
+
+// countArguments returns the check for arguments named like "HUNT [TEAM]" or "[PARTITION...]".
+func countArguments(names []string) cobra.PositionalArgs {
+	required := slices.IndexFunc(names, func(name string) bool { return name[0] == '[' })
+	switch {
+	case len(names) == 0:
+		return cobra.NoArgs
+	case required < 0:
+		return cobra.ExactArgs(len(names))
+	case strings.HasSuffix(names[len(names)-1], "...]"):
+		return cobra.MinimumNArgs(required)
+	}
+	return cobra.RangeArgs(required, len(names))
+}
+
+// declareArguments derives from the usage of each command below parent the completion of a hunt and,
+// unless Args is set, the number of its arguments. Errors get the usage line, because cobra's own
+// messages only count the arguments.
+func (a *App) declareArguments(parent *cobra.Command) {
+	for _, cmd := range parent.Commands() {
+		names := argumentNames(cmd)
+		if len(names) > 0 && names[0] == "HUNT" {
+			cmd.ValidArgsFunction = a.completeHunt
+		}
+		if cmd.Args == nil {
+			cmd.Args = countArguments(names)
+		}
+		if cmd.HasSubCommands() {
+			a.declareArguments(cmd)
+			continue
+		}
+		check := cmd.Args
+		cmd.Args = func(cmd *cobra.Command, args []string) error {
+			if err := check(cmd, args); err != nil {
+				return fmt.Errorf("%w\nUsage: %s", err, cmd.UseLine())
+			}
+			return nil
+		}
+	}
+}
 
 // FreeLastArgument annotates a command whose last argument is free text, such as an answer or
 // a file name, and so may begin with a dash. Other arguments are ids, which cannot.

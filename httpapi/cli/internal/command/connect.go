@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/fsm"
 	"cairn/httpapi/cli/internal/term"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -53,7 +51,10 @@ func (a *App) Connect() (*client.Client, error) {
 	}
 	if a.caCert != "" {
 		roots, err := os.ReadFile(a.caCert)
-		if err := cmp.Or(err, c.TrustOnly(roots)); err != nil {
+		if err == nil {
+			err = c.TrustOnly(roots)
+		}
+		if err != nil {
 			return nil, Usagef("--ca-cert %s: %v", a.caCert, err)
 		}
 	}
@@ -100,8 +101,8 @@ func (a *App) retryNotifier() func(error) {
 	}
 }
 
-// CompleteHunt completes a first argument that is a hunt's id.
-func (a *App) CompleteHunt(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+// completeHunt completes a first argument that is a hunt's id.
+func (a *App) completeHunt(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveDefault
 	}
@@ -116,7 +117,7 @@ func (a *App) CompleteHunt(cmd *cobra.Command, args []string, _ string) ([]strin
 	defer c.HTTP.CloseIdleConnections()
 	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
-	hunts, err := AllHunts(ctx, c)
+	hunts, err := List(ctx, c, rest.ListHunts, rest.Page{}, 0)
 	if err != nil {
 		return nil, none
 	}
@@ -125,34 +126,4 @@ func (a *App) CompleteHunt(cmd *cobra.Command, args []string, _ string) ([]strin
 		ids = append(ids, fmt.Sprintf("%s\t%s", h.ID, h.Title))
 	}
 	return ids, none
-}
-
-// Pages calls fetch with each page token in turn, starting with "", until it returns "".
-func Pages(fetch func(token string) (next string, err error)) error {
-	for token := ""; ; {
-		next, err := fetch(token)
-		if err != nil || next == "" {
-			return err
-		}
-		if next == token {
-			return fsm.Errorf(fsm.Internal, "pagination does not advance: the server repeated a page token")
-		}
-		token = next
-	}
-}
-
-// MaxPage is the largest page size of the API.
-const MaxPage = 1000
-
-// AllHunts merges the pages of the list of hunts.
-func AllHunts(ctx context.Context, c *client.Client) (*rest.Hunts, error) {
-	all := &rest.Hunts{Hunts: []rest.Hunt{}}
-	return all, Pages(func(token string) (string, error) {
-		page, err := client.Call(ctx, c, rest.ListHunts, rest.Page{PageSize: MaxPage, PageToken: token}, nil)
-		if err != nil {
-			return "", err
-		}
-		all.Hunts = append(all.Hunts, page.Hunts...)
-		return page.NextPageToken, nil
-	})
 }

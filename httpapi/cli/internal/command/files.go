@@ -65,7 +65,7 @@ func ReplaceFile(path string, write func(io.Writer) error) error {
 	return ReplaceFileWith(path, func(f *os.File) error { return write(f) })
 }
 
-// ReplaceFileWith is replaceFile for a caller that also reads the new file.
+// ReplaceFileWith is ReplaceFile for a caller that also reads the new file.
 func ReplaceFileWith(path string, write func(*os.File) error) error {
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.tmp")
 	if err != nil {
@@ -78,6 +78,7 @@ func ReplaceFileWith(path string, write func(*os.File) error) error {
 	return os.Rename(f.Name(), path)
 }
 
+// CountingWriter reports the bytes written so far after each write.
 type CountingWriter struct {
 	io.Writer
 	N        int64

@@ -15,6 +15,7 @@ func KeyFileFlag(f *pflag.FlagSet, path *string) {
 	f.SetAnnotation("key-file", SettingName, []string{"key-file"})
 }
 
+// WatchFlag declares --watch, for [App.Show].
 func WatchFlag(cmd *cobra.Command, watch *bool) {
 	cmd.Flags().BoolVarP(watch, "watch", "w", false, "refresh every second until Ctrl-C")
 }

@@ -22,7 +22,7 @@ const maxSettingsFile = 1 << 20
 const SettingName = "cairn_setting"
 
 // OwnSettings annotates a long-running command whose own flags are settings. For other commands
-// only the shared flags (--addr, --token) and those with a settingName are, so that a variable
+// only the shared flags (--addr, --token) and those with a SettingName are, so that a variable
 // meant for a node cannot name a team or remove a node.
 const OwnSettings = "cairn_own_settings"
 

@@ -50,7 +50,6 @@ If the cluster has lost uploaded files, the archive is written without them, and
 exit code is 1.`,
 		Example: `  cairn backup create spring.backup
   cairn backup create spring.backup.age --recipient "$(age-keygen -y key.txt)"`,
-		Args: cobra.ExactArgs(1),
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			if _, err := backup.ParseRecipients(in.Recipients); err != nil {
 				return command.Usagef("--recipient: %v", err)
@@ -165,45 +164,31 @@ func checkBackup(file io.Reader, entry *rest.Backup) error {
 }
 
 func backupList(a *command.App) *cobra.Command {
-	return &cobra.Command{
+	c := command.NewCall(a, rest.ListBackups, &cobra.Command{
 		Use:   "list",
 		Short: "List the cluster's backups",
 		Long: `List the last 100 backups, the newest first, and the last failure. The list is a record
 of what was written: retention may have deleted an archive since. A path is on the node
 that is named beside it. -o json adds each archive's SHA-256.`,
 		Example: "  cairn backup list",
-		Args:    cobra.NoArgs,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
-			catalog, err := client.Call(ctx, c, rest.ListBackups, nil, nil)
-			if err != nil {
-				return err
+	})
+	return withNames(c, func(catalog *rest.Backups, name map[fsm.NodeID]string) error {
+		return a.Print(catalog, func(p *term.Page) {
+			t := term.NewTable("=ID", ">SIZE", ">TOOK", ">FILES", ">LOST", "ENCRYPTED", "NODE", "=LOCATION")
+			for _, b := range catalog.Backups {
+				took := b.Finished.Std().Sub(b.Started.Std()).Round(100 * time.Millisecond)
+				t.Add(b.ID, term.ByteSize(b.Size), took.String(), strconv.Itoa(b.Files), strconv.Itoa(b.LostFiles),
+					b.Encrypted, nameOf(name, b.Node), backupLocation(&b))
 			}
-			nodes, err := client.Call(ctx, c, rest.ListNodes, rest.Read{}, nil)
-			if err != nil {
-				return err
+			p.Table(t)
+			if f := catalog.LastFailure; f != nil {
+				p.Printf("\n%s failed; the last at %s on %s: %s\n",
+					term.Count(catalog.Failures, "backup"), f.At.Std().Format(time.RFC3339),
+					nameOf(name, f.Node),
+					term.Printable(f.Cause))
 			}
-			name := names(nodes.Nodes)
-			return a.Print(catalog, func(p *term.Page) {
-				t := term.NewTable("=ID", ">SIZE", ">TOOK", ">FILES", ">LOST", "ENCRYPTED", "NODE", "=LOCATION")
-				for _, b := range catalog.Backups {
-					took := b.Finished.Std().Sub(b.Started.Std()).Round(100 * time.Millisecond)
-					encrypted := "no"
-					if b.Encrypted {
-						encrypted = "yes"
-					}
-					t.Add(b.ID, term.ByteSize(b.Size), took.String(), strconv.Itoa(b.Files), strconv.Itoa(b.LostFiles),
-						encrypted, nameOf(name, b.Node), backupLocation(&b))
-				}
-				p.Table(t)
-				if f := catalog.LastFailure; f != nil {
-					p.Printf("\n%s failed; the last at %s on %s: %s\n",
-						term.Count(int(catalog.Failures), "backup"), f.At.Std().Format(time.RFC3339),
-						nameOf(name, f.Node),
-						term.Printable(f.Cause))
-				}
-			})
-		}),
-	}
+		})
+	})
 }
 
 func backupLocation(b *rest.Backup) string {

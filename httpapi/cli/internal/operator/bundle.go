@@ -89,7 +89,6 @@ data file is read. It does contain node names and addresses and, with --log or -
 the IDs of teams that were changed with a --reason, and that reason. Entries that cannot
 be collected are listed in manifest.json and are not an error.`,
 		Example: "  cairn debug bundle\n  cairn debug bundle --to fault.tar.gz --debug http://127.0.0.1:6060 --data /var/lib/cairn --log /var/log/cairn.log",
-		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			now := time.Now().UTC()
 			if to == "" {

@@ -1,7 +1,6 @@
 package operator
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,7 +13,6 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
-	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
@@ -25,7 +23,7 @@ const checkTimeout = 30 * time.Second
 // consistencyCommand runs a consistency check of the replicas.
 func consistencyCommand(a *command.App) *cobra.Command {
 	var timeout time.Duration
-	cmd := &cobra.Command{
+	c := command.NewCall(a, rest.CheckConsistency, &cobra.Command{
 		Use:   "check-consistency [PARTITION...]",
 		Short: "Check that the replicas of each partition are consistent",
 		Long: `Check the consistency of the given partitions, or of all. Each partition's leader
@@ -36,34 +34,23 @@ is reported as missing, which says nothing about its state.
 The exit code is 0 if all responding replicas agree, 1 if some differ, and 5 if a
 partition could not be checked.`,
 		Example: "  cairn operator check-consistency\n  cairn operator check-consistency 3 7 -o json",
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			ids, err := partitionIDs(args)
-			if err != nil {
-				return err
-			}
-			c.Timeout = timeout
-			out, err := client.Call(ctx, c, rest.CheckConsistency, nil,
-				rest.NewConsistencyCheck{Partitions: ids})
-			if err != nil {
-				return err
-			}
-			nodes, err := client.Call(ctx, c, rest.ListNodes, rest.Read{}, nil)
-			if err != nil {
-				return err
-			}
-			name := names(nodes.Nodes)
-			if err := a.Print(out, func(p *term.Page) { p.Table(consistencyTable(out.Partitions, name)) }); err != nil {
-				return err
-			}
-			if err := consistencyVerdict(out.Partitions, name); err != nil {
-				return err
-			}
-			fmt.Fprintln(a.Stderr, consistencySummary(out.Partitions))
-			return nil
-		}),
+	})
+	c.Flags().DurationVar(&timeout, "timeout", checkTimeout, "how long to wait for replicas, at most 60s")
+	c.Before = func(args []string) (err error) {
+		c.Client.Timeout = timeout
+		c.Body.Partitions, err = partitionIDs(args)
+		return err
 	}
-	cmd.Flags().DurationVar(&timeout, "timeout", checkTimeout, "how long to wait for replicas, at most 60s")
-	return cmd
+	return withNames(c, func(out *rest.ConsistencyCheck, name map[fsm.NodeID]string) error {
+		if err := a.Print(out, func(p *term.Page) { p.Table(consistencyTable(out.Partitions, name)) }); err != nil {
+			return err
+		}
+		if err := consistencyVerdict(out.Partitions, name); err != nil {
+			return err
+		}
+		fmt.Fprintln(a.Stderr, consistencySummary(out.Partitions))
+		return nil
+	})
 }
 
 // shownHash is the number of hash characters in the table.

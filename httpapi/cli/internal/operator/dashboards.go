@@ -26,7 +26,6 @@ an upgrade.
 If an existing file differs, nothing is written unless --force is set. The comment at
 the top of the rules file explains how to load it and which nodes to scrape.`,
 		Example: "  cairn dashboards export --dir /etc/prometheus/cairn\n  cairn dashboards export --dir /etc/prometheus/cairn --force",
-		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			done, err := dashboards.Export(dir, force)
 			if err != nil {

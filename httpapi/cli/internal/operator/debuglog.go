@@ -32,7 +32,6 @@ are being read, so it needs no reconfiguration or restart.
 
 Run this on the node's machine, because it uses the node's --debug port.`,
 		Example: "  cairn debug log --lines 50\n  cairn debug log --follow --level debug --debug http://127.0.0.1:6060",
-		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{"lines": {strconv.Itoa(lines)}, "level": {level}}
 			if follow {

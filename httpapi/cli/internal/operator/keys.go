@@ -27,22 +27,14 @@ const (
 )
 
 func keysCommand(a *command.App) *cobra.Command {
-	var watch bool
-	cmd := &cobra.Command{
+	c := command.NewCall(a, rest.GetKeys, &cobra.Command{
 		Use:   "keys",
 		Short: "Show the generation of the cluster's keys and the expiry of each node's certificate",
 		Long: `Show the generation of the cluster's CA and cluster key, the progress of a rotation, the
 expiry of each node's certificate, and the removed nodes that still have the keys.`,
-		Args: cobra.NoArgs,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
-			return a.Show(ctx, watch, func(ctx context.Context) (command.View, error) {
-				keys, err := client.Call(ctx, c, rest.GetKeys, nil, nil)
-				return command.View{Body: keys, Text: func(p *term.Page) { printKeys(p, keys) }}, err
-			})
-		}),
-	}
-	command.WatchFlag(cmd, &watch)
-	return cmd
+	})
+	c.WatchFlag()
+	return c.Print(printKeys)
 }
 
 func printKeys(p *term.Page, keys *rest.Keys) {
@@ -54,9 +46,9 @@ func printKeys(p *term.Page, keys *rest.Keys) {
 	t := term.NewTable("NODE", ">GENERATION", "PHASE", "=CERTIFICATE EXPIRES", "=JOINED")
 	for _, n := range keys.Nodes {
 		if n.Error != "" {
-			t.Add(n.Name, "-", "unreachable", "-", term.Time(&n.Joined))
+			t.Add(n.Name, "-", "unreachable", "-", &n.Joined)
 		} else {
-			t.Add(n.Name, strconv.FormatUint(n.Generation, 10), n.Phase, term.Time(n.ExpiresAt), term.Time(&n.Joined))
+			t.Add(n.Name, strconv.FormatUint(n.Generation, 10), n.Phase, n.ExpiresAt, &n.Joined)
 		}
 	}
 	p.Table(t)
@@ -117,7 +109,6 @@ All join tokens are revoked. Admin, organizer and judge tokens, join codes and p
 codes stay valid, and so do team tokens without --team-tokens. A member that is down
 obtains the keys when it returns. Ctrl-C stops only the waiting.`,
 		Example: "  cairn operator rotate-keys\n  cairn remove --node n4 --force && cairn operator rotate-keys --team-tokens",
-		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			begun, err := client.Call(ctx, c, rest.RotateKeys, nil, in)
 			if err != nil {
@@ -199,9 +190,9 @@ func (r rotationResult) print(p *term.Page) {
 		if k.FromKey {
 			origin = "data directory"
 		}
-		t.Add(k.ID, k.Role, term.OrDash(string(k.Hunt)), term.Time(&k.Created), term.OrDash(k.Name), origin)
+		t.Add(k.ID, k.Role, term.OrDash(k.Hunt), &k.Created, term.OrDash(k.Name), origin)
 	}
-	p.Table(t.WithoutEmpty("NAME").WithoutEmpty("ORIGIN"))
+	p.Table(t.WithoutEmpty("NAME", "ORIGIN"))
 	if slices.ContainsFunc(r.Tokens, func(k rest.Token) bool { return k.FromKey }) {
 		p.Printf(
 			"\nThe origin \"data directory\" means \"cairn token create --data\", or a token that was created that way.\n" +

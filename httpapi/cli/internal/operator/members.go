@@ -44,7 +44,6 @@ The request is rejected if a partition would lose its quorum.
 Ctrl-C stops only the waiting; "cairn undrain" cancels the decommission. The data
 directory of a node that has left cannot be reused: rejoin with a new one.`,
 		Example: "  cairn leave --addr http://10.0.0.4:8080\n  cairn leave --node n4",
-		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			if node == "" && len(c.Addrs) > 1 {
 				return command.Usagef("several addresses are set: select the node with --node, or give one --addr")
@@ -79,7 +78,6 @@ under a different name, because a cluster of two has only one voter. The request
 rejected if the node is alive (use "cairn leave") or a partition has no quorum without
 it. Its data directory cannot be reused.`,
 		Example: "  cairn remove --node n4 --force",
-		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			if !force {
 				return command.Usagef(
@@ -116,7 +114,6 @@ func drainCommand(a *command.App) *cobra.Command {
 		Long: `Transfer all leaderships away from a node, and prevent it from leading until "cairn
 undrain". The node keeps its replicas as followers.`,
 		Example: "  cairn drain --node n2",
-		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			n, err := client.Call(ctx, c, rest.DrainNode, rest.NodePath{Node: node}, nil)
 			if err != nil {
@@ -134,23 +131,14 @@ undrain". The node keeps its replicas as followers.`,
 }
 
 func undrainCommand(a *command.App) *cobra.Command {
-	var node string
-	cmd := &cobra.Command{
+	c := command.NewCall(a, rest.UndrainNode, &cobra.Command{
 		Use:     "undrain",
 		Short:   "Cancel a node's drain or decommission",
 		GroupID: command.GroupCluster,
 		Example: "  cairn undrain --node n2",
-		Args:    cobra.NoArgs,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
-			n, err := client.Call(ctx, c, rest.UndrainNode, rest.NodePath{Node: node}, nil)
-			if err != nil {
-				return err
-			}
-			return a.Print(n, func(p *term.Page) { p.Table(nodeTable([]rest.Node{*n})) })
-		}),
-	}
-	needNode(cmd, &node)
-	return a.Online(cmd)
+	})
+	needNode(c.Command, &c.Params.Node)
+	return a.Online(c.Print(func(p *term.Page, n *rest.Node) { p.Table(nodeTable([]rest.Node{*n})) }))
 }
 
 // nodeProgress is a node's state and what it still hosts.

@@ -3,7 +3,6 @@
 package operator
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -56,7 +55,6 @@ func listPeersCommand(a *command.App) *cobra.Command {
 		Long: `List the members of the Raft groups, starting with the controller. These are the current
 configurations, as reported by the groups' leaders.`,
 		Example: "  cairn operator raft list-peers\n  cairn operator raft list-peers --group controller\n  cairn operator raft list-peers --group 7",
-		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			s, err := c.Status(ctx)
 			if err != nil {
@@ -71,8 +69,11 @@ configurations, as reported by the groups' leaders.`,
 			if len(shown) == 0 {
 				return fsm.Errorf(fsm.NotFound, "group %q not found: use controller or a partition number", only)
 			}
-			return cmp.Or(a.Print(map[string]any{"peers": shown}, func(p *term.Page) { p.Table(peerTable(shown)) }),
-				localViewError(s))
+			err = a.Print(map[string]any{"peers": shown}, func(p *term.Page) { p.Table(peerTable(shown)) })
+			if err != nil {
+				return err
+			}
+			return localViewError(s)
 		}),
 	}
 	cmd.Flags().StringVar(&only, "group", "", "show only this `GROUP`: controller or a partition number")
@@ -111,7 +112,7 @@ func peerTable(peers []peer) *term.Table {
 			applied = strconv.FormatUint(*p.Applied, 10)
 			caught = strconv.FormatBool(*p.CaughtUp)
 		}
-		t.Add(p.Group, p.Name, p.Role, applied, caught, string(p.Node))
+		t.Add(p.Group, p.Name, p.Role, applied, caught, p.Node)
 	}
 	return t
 }
@@ -128,32 +129,27 @@ func partitionIDs(args []string) (ids []fsm.PartitionID, err error) {
 }
 
 func transferCommand(a *command.App) *cobra.Command {
-	return &cobra.Command{
+	c := command.NewCall(a, rest.TransferLeadership, &cobra.Command{
 		Use:   "transfer PARTITION NODE",
 		Short: "Transfer a partition's leadership to another voter",
 		Long: `Transfer a partition's leadership to another voter. The node becomes the preferred
 leader and takes over once it has caught up. Rebalancing may move the leadership again
 later.`,
 		Example: "  cairn operator transfer 7 n2",
-		Args:    cobra.ExactArgs(2),
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			ids, err := partitionIDs(args[:1])
-			if err != nil {
-				return err
-			}
-			p, err := client.Call(ctx, c, rest.TransferLeadership, rest.PartitionPath{Partition: ids[0]},
-				rest.NewLeader{To: args[1]})
-			if err != nil {
-				return err
-			}
-			nodes, err := client.Call(ctx, c, rest.ListNodes, rest.Read{}, nil)
-			if err != nil {
-				return err
-			}
-			fmt.Fprintf(a.Stderr, "Partition %d is led by %s.\n", p.ID, nameOf(names(nodes.Nodes), p.Leader))
-			return a.Print(p, func(out *term.Page) {
-				out.Table(partitionTable([]rest.Partition{*p}, names(nodes.Nodes)))
-			})
-		}),
+	})
+	c.Before = func(args []string) error {
+		ids, err := partitionIDs(args[:1])
+		if err != nil {
+			return err
+		}
+		c.Params.Partition = ids[0]
+		c.Body.To = args[1]
+		return nil
 	}
+	return withNames(c, func(p *rest.Partition, name map[fsm.NodeID]string) error {
+		fmt.Fprintf(a.Stderr, "Partition %d is led by %s.\n", p.ID, nameOf(name, p.Leader))
+		return a.Print(p, func(out *term.Page) {
+			out.Table(partitionTable([]rest.Partition{*p}, name))
+		})
+	})
 }

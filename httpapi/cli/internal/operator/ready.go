@@ -27,7 +27,6 @@ func readyCommand(a *command.App) *cobra.Command {
 and exit 1. It needs no token, and suits scripts and the health checks of containers.`,
 		Example: `  cairn ready
   cairn ready --addr http://127.0.0.1:8081 --wait 1m`,
-		Args: cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			for deadline := time.Now().Add(wait); ; time.Sleep(readyInterval) {
 				check, cancel := context.WithTimeout(ctx, readyTimeout)

@@ -1,7 +1,6 @@
 package operator
 
 import (
-	"context"
 	"fmt"
 	"strconv"
 	"strings"
@@ -11,14 +10,12 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
-	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
 // recoverCommand performs an unsafe recovery of partitions that have lost their quorum.
 func recoverCommand(a *command.App) *cobra.Command {
-	var accept bool
-	cmd := &cobra.Command{
+	c := command.NewCall(a, rest.RecoverPartitions, &cobra.Command{
 		Use:   "recover [PARTITION...]",
 		Short: "Recover partitions that have lost their quorum (unsafe)",
 		Long: `Recover partitions that have permanently lost a majority of their replicas, from the
@@ -42,31 +39,21 @@ quarantine/ for inspection and delete the rest.
 
 Without --accept-loss, the command only shows what it would do.`,
 		Example: "  cairn partitions recover\n  cairn partitions recover --accept-loss\n  cairn partitions recover 3 7 --accept-loss",
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			ids, err := partitionIDs(args)
-			if err != nil {
-				return err
-			}
-			out, err := client.Call(ctx, c, rest.RecoverPartitions, nil,
-				rest.Recover{Partitions: ids, AcceptLoss: accept})
-			if err != nil {
-				return err
-			}
-			nodes, err := client.Call(ctx, c, rest.ListNodes, rest.Read{}, nil)
-			if err != nil {
-				return err
-			}
-			fmt.Fprintln(a.Stderr, recovered(out))
-			return a.Print(out, func(p *term.Page) {
-				if len(out.Recoveries) > 0 {
-					p.Table(recoveryTable(out.Recoveries, names(nodes.Nodes)))
-				}
-			})
-		}),
-	}
-	cmd.Flags().BoolVar(&accept, "accept-loss", false,
+	})
+	c.Flags().BoolVar(&c.Body.AcceptLoss, "accept-loss", false,
 		"perform the recovery, losing entries that only the abandoned replicas have")
-	return cmd
+	c.Before = func(args []string) (err error) {
+		c.Body.Partitions, err = partitionIDs(args)
+		return err
+	}
+	return withNames(c, func(out *rest.Recoveries, name map[fsm.NodeID]string) error {
+		fmt.Fprintln(a.Stderr, recovered(out))
+		return a.Print(out, func(p *term.Page) {
+			if len(out.Recoveries) > 0 {
+				p.Table(recoveryTable(out.Recoveries, name))
+			}
+		})
+	})
 }
 
 func recovered(out *rest.Recoveries) string {

@@ -43,7 +43,6 @@ Recovery is rejected while a majority of the voters is reachable. The other node
 the recovery and replace their copies. Each saves its old copy until it has received the
 new one, so if this node is lost before then, run the command on one of them.`,
 		Example: "  cairn operator raft recover --data /var/lib/cairn\n  cairn operator raft recover --data /var/lib/cairn --accept-loss",
-		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if data.Path == "" {
 				return command.Usagef("--data DIR is required: the stopped node's data directory")

@@ -92,7 +92,6 @@ func backupReport(
 	text func(*term.Page, *restore.Summary),
 ) *cobra.Command {
 	in := newBackupInput(a, cmd)
-	cmd.Args = cobra.ExactArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		var s *restore.Summary
 		if err := in.read(args[0], verb, func(source restore.Source) (err error) {
@@ -118,12 +117,8 @@ read the uploaded files; "cairn backup verify" does. FILE may be - for standard 
 }
 
 func backupText(p *term.Page, s *restore.Summary) {
-	encrypted := "no"
-	if s.Encrypted {
-		encrypted = "yes"
-	}
 	p.Printf("backup      %s\ncluster     %s\nstarted     %s\nversion     %s\nencrypted   %s\n",
-		s.ID, s.Cluster, backupTime(s), s.Version, encrypted)
+		s.ID, s.Cluster, backupTime(s), s.Version, term.YesNo(s.Encrypted))
 	p.Printf("partitions  %d\ntokens      %d\nwebhooks    %d\nfiles       %s (%s)\n",
 		s.Partitions, s.Tokens, s.Webhooks, term.Thousands(s.Files), term.ByteSize(s.FileBytes))
 	if len(s.Hunts) == 0 {
@@ -132,7 +127,7 @@ func backupText(p *term.Page, s *restore.Summary) {
 	}
 	t := term.NewTable("HUNT", "STATE", ">TEAMS", ">EVENTS", ">FILES")
 	for _, h := range s.Hunts {
-		t.Add(string(h.ID), h.State, term.Thousands(h.Teams), term.Thousands(h.Events), term.Thousands(h.Files))
+		t.Add(h.ID, h.State, h.Teams, h.Events, h.Files)
 	}
 	p.Printf("\n")
 	p.Table(t)
@@ -199,7 +194,6 @@ Nothing is written unless the whole backup is valid. If the command is interrupt
 starts on the directory until it has been run again.`,
 		Example: `  cairn backup restore spring.backup --data /var/lib/cairn --keep-webhooks
   cairn backup restore spring.backup.age --identity key.txt --data ./rehearsal`,
-		Args: cobra.ExactArgs(1),
 	}
 	in := newBackupInput(a, cmd)
 	cmd.Flags().StringVar(&data.Path, "data", "", "the new node's `DIR`, which must be empty or missing")

@@ -26,7 +26,6 @@ Partitions split automatically as the cluster grows, and when they are large or 
 this is rarely needed. With --at the command is safe to repeat; without it, each run
 halves the partition again.`,
 		Example: "  cairn partitions split 0\n  cairn partitions split 2 --at 50000",
-		Args:    cobra.ExactArgs(1),
 	}
 	cmd.RunE = a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 		ids, err := partitionIDs(args)

@@ -1,7 +1,6 @@
 package operator
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,7 +32,6 @@ suggests what to do, and exits 5. So do "cairn nodes" and "cairn partitions".`,
 		Example: `  cairn status
   cairn status --watch --addr http://10.0.0.1:8080,http://10.0.0.2:8080
   cairn status -o json`,
-		Args: cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			return showStatus(ctx, a, c, watch, func(s *client.Status) command.View {
 				return command.View{
@@ -56,7 +54,6 @@ func nodesCommand(a *command.App) *cobra.Command {
 leading partitions. The log of the controller's leader gives the reason. FREE is the space
 on its data directory's disk.`,
 		Example: "  cairn nodes\n  cairn nodes --watch",
-		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			return showStatus(ctx, a, c, watch, func(s *client.Status) command.View {
 				return command.View{
@@ -86,7 +83,6 @@ is copied or catches up; "degraded" while a replica's node is down and no other 
 been assigned in its place; "quorum_lost" while most voters are down, and the partition
 is unavailable.`,
 		Example: "  cairn partitions\n  cairn partitions --watch",
-		Args:    cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			return showStatus(ctx, a, c, watch, func(s *client.Status) command.View {
 				return command.View{
@@ -125,7 +121,10 @@ func showStatus(
 			v.Text(p)
 		}}, nil
 	})
-	return cmp.Or(err, problem)
+	if err != nil {
+		return err
+	}
+	return problem
 }
 
 // ErrLocalView is wrapped by the errors of localViewError, which include their own advice.
@@ -307,7 +306,7 @@ func nodeTable(nodes []rest.Node) *term.Table {
 			state += ", slow"
 		}
 		t.Add(n.Name, state, term.OrDash(n.Zone), n.Controller, leading, replicas, queue, cpu, free, heard, n.HTTP,
-			n.Address, n.Version, string(n.ID))
+			n.Address, n.Version, n.ID)
 	}
 	return t
 }
@@ -350,8 +349,8 @@ func partitionTable(parts []rest.Partition, name map[fsm.NodeID]string) *term.Ta
 			size = term.ByteSize(p.Bytes)
 		}
 		t.Add(strconv.Itoa(int(p.ID)), fmt.Sprintf("%d-%d", p.Slots[0], p.Slots[1]), teams, size,
-			strconv.FormatUint(p.Epoch, 10), p.State,
-			term.OrDash(nameOf(name, p.Leader)), strings.Join(replicas, " "), strconv.FormatUint(applied, 10), desired)
+			strconv.FormatUint(p.Epoch, 10), p.State, term.OrDash(nameOf(name, p.Leader)), strings.Join(replicas, " "),
+			strconv.FormatUint(applied, 10), desired)
 	}
 	return t
 }
@@ -370,4 +369,17 @@ func nameOf(names map[fsm.NodeID]string, id fsm.NodeID) string {
 		return n
 	}
 	return string(id)
+}
+
+// withNames completes a command whose output shows nodes by name.
+func withNames[Params, In, Out any](
+	c *command.Call[Params, In, Out], handle func(*Out, map[fsm.NodeID]string) error,
+) *cobra.Command {
+	return c.Handle(func(out *Out) error {
+		nodes, err := client.Call(c.Context(), c.Client, rest.ListNodes, rest.Read{}, nil)
+		if err != nil {
+			return err
+		}
+		return handle(out, names(nodes.Nodes))
+	})
 }

@@ -18,9 +18,8 @@ import (
 )
 
 func tokenCommand(a *command.App) *cobra.Command {
-	return a.Online(command.Group("token", "Create, list and revoke tokens", command.GroupCluster, tokenCreate(a),
-		tokenRevoke(a),
-		tokenList(a)))
+	return a.Online(command.Group("token", "Create, list and revoke tokens", command.GroupCluster,
+		tokenCreate(a), tokenRevoke(a), tokenList(a)))
 }
 
 func tokenCreate(a *command.App) *cobra.Command {
@@ -37,7 +36,6 @@ func tokenCreate(a *command.App) *cobra.Command {
   cairn token create --role join --uses 3
   TOKEN=$(cairn token create --role admin -o json | jq -r .token)
   sudo cairn token create --role admin --data /var/lib/cairn    # when all admin tokens are lost`,
-		Args: cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			switch ofHunt := in.Role == "judge" || in.Role == "display"; {
 			case !ofHunt && !slices.Contains([]string{"admin", "organizer", "join"}, in.Role):
@@ -113,7 +111,6 @@ func tokenRevoke(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "revoke ID",
 		Short: "Revoke a token, with the judges, displays and webhooks that it created",
-		Args:  cobra.ExactArgs(1),
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			var err error
 			switch {
@@ -163,7 +160,6 @@ func tokenList(a *command.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List the admin, organizer, judge, display and join tokens",
-		Args:  cobra.NoArgs,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
 			tokens, body, err := listTokens(ctx, c, scope)
 			if err != nil {
@@ -199,23 +195,17 @@ func listTokens(ctx context.Context, c *client.Client, scope tokenScope) (tokens
 		}
 		return list.Judges, list, nil
 	}
-	tokens = []rest.Token{}
-	err = command.Pages(func(token string) (string, error) {
-		page, err := client.Call(ctx, c, rest.ListTokens,
-			rest.Page{PageSize: command.MaxPage, PageToken: token}, nil)
-		if err != nil {
-			return "", err
-		}
-		tokens = append(tokens, page.Tokens...)
-		return page.NextPageToken, nil
-	})
-	return tokens, &rest.Tokens{Tokens: tokens}, err
+	list, err := command.List(ctx, c, rest.ListTokens, rest.Page{}, 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	return list.Tokens, list, nil
 }
 
-func tokenCells(t rest.Token) []string {
+func tokenCells(t rest.Token) []any {
 	uses := "-"
 	if t.UsesLeft != nil {
 		uses = strconv.FormatUint(uint64(*t.UsesLeft), 10)
 	}
-	return []string{t.ID, t.Role, term.OrDash(string(t.Hunt)), term.Time(t.ExpiresAt), uses}
+	return []any{t.ID, t.Role, term.OrDash(t.Hunt), term.Time(t.ExpiresAt), uses}
 }

@@ -1,7 +1,6 @@
 package organizer
 
 import (
-	"context"
 	"encoding/json"
 	"strconv"
 	"strings"
@@ -9,16 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
-	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
 func teamAdjust(a *command.App) *cobra.Command {
-	var clue, reason, key string
-	cmd := &cobra.Command{
+	c := command.NewCall(a, rest.AdjustTeam, &cobra.Command{
 		Use:   "adjust HUNT TEAM KIND [VALUE]",
 		Short: "Correct a team's score, time, attempts or clues",
 		Long: `Record a correction. The team sees it and its reason in its timeline, and "cairn team
@@ -34,32 +30,22 @@ undo" reverses it. KIND is one of:
 		Example: `  cairn team adjust lighthouse red points -10 --reason "used a phone"
   cairn team adjust lighthouse red time 5m --reason "started early"
   cairn team adjust lighthouse red solve --clue flags --reason "the sign was missing"`,
-		Annotations:       map[string]string{command.FreeLastArgument: ""},
-		Args:              cobra.RangeArgs(3, 4),
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) (err error) {
-			if reason == "" {
-				return command.Usagef("--reason is required: the team sees it in its timeline")
-			}
-			in := rest.NewAdjustment{Kind: args[2], Clue: fsm.ClueID(clue), Reason: reason}
-			if len(args) > 3 {
-				if in.Value, err = adjustmentValue(in.Kind, args[3]); err != nil {
-					return err
-				}
-			}
-			adj, err := client.Call(ctx, c, rest.AdjustTeam,
-				rest.TeamPath{Hunt: fsm.HuntID(args[0]), Team: fsm.TeamID(args[1])}, in, client.WithKey(key))
-			if err != nil {
-				return err
-			}
-			return a.Print(adj, func(p *term.Page) { adjustmentText(p, adj) })
-		}),
+		Annotations: map[string]string{command.FreeLastArgument: ""},
+	})
+	c.Bind(&c.Params.Hunt, &c.Params.Team, &c.Body.Kind)
+	c.KeyFlag(command.RetryKeyUsage)
+	c.Flags().StringVar((*string)(&c.Body.Clue), "clue", "", "the `CLUE` to adjust")
+	c.Flags().StringVar(&c.Body.Reason, "reason", "", "`TEXT` that the team sees (required)")
+	c.Before = func(args []string) (err error) {
+		if c.Body.Reason == "" {
+			return command.Usagef("--reason is required: the team sees it in its timeline")
+		}
+		if len(args) > 3 {
+			c.Body.Value, err = adjustmentValue(c.Body.Kind, args[3])
+		}
+		return err
 	}
-	f := cmd.Flags()
-	f.StringVar(&clue, "clue", "", "the `CLUE` to adjust")
-	f.StringVar(&reason, "reason", "", "`TEXT` that the team sees (required)")
-	f.StringVar(&key, "key", "", "idempotency `KEY`; a retry with the same key counts once")
-	return cmd
+	return c.Print(adjustmentText)
 }
 
 func adjustmentValue(kind, value string) (json.RawMessage, error) {
@@ -83,71 +69,36 @@ func adjustmentText(p *term.Page, adj *rest.Adjustment) {
 		state = "undone"
 	}
 	t := term.NewTable("=ID", "=KIND", "=CLUE", ">VALUE", ">POINTS", ">SCORE", "=STATE")
-	t.Add(adj.ID, adj.Kind, term.OrDash(string(adj.Clue)), term.OrDash(valueText(adj.Value)),
-		term.Thousands(int(adj.Points)),
-		term.Thousands(int(adj.Score)), state)
+	t.Add(adj.ID, adj.Kind, term.OrDash(adj.Clue), term.OrDash(valueText(adj.Value)), adj.Points, adj.Score, state)
 	p.Table(t)
 }
 
 func valueText(value json.RawMessage) string { return strings.Trim(string(value), `"`) }
 
 func teamUndo(a *command.App) *cobra.Command {
-	var reason string
-	cmd := &cobra.Command{
+	c := command.NewCall(a, rest.UndoAdjustment, &cobra.Command{
 		Use:   "undo HUNT TEAM ID",
 		Short: "Undo an adjustment",
 		Long: `Reverse the adjustment with this ID, which "cairn team timeline" shows. Both the
 adjustment and its reversal stay in the timeline. Repeating the command has no effect.`,
-		Example:           `  cairn team undo lighthouse red 1 --reason "wrong team"`,
-		Args:              cobra.ExactArgs(3),
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			adj, err := client.Call(ctx, c, rest.UndoAdjustment,
-				rest.UndoAdjustmentParams{
-					Hunt: fsm.HuntID(args[0]), Team: fsm.TeamID(args[1]), Adjustment: args[2], Reason: reason,
-				},
-				nil)
-			if err != nil {
-				return err
-			}
-			return a.Print(adj, func(p *term.Page) { adjustmentText(p, adj) })
-		}),
-	}
-	cmd.Flags().StringVar(&reason, "reason", "", "`TEXT` that the team sees")
-	return cmd
+		Example: `  cairn team undo lighthouse red 1 --reason "wrong team"`,
+	})
+	c.Bind(&c.Params.Hunt, &c.Params.Team, &c.Params.Adjustment)
+	c.Flags().StringVar(&c.Params.Reason, "reason", "", "`TEXT` that the team sees")
+	return c.Print(adjustmentText)
 }
 
 func teamTimeline(a *command.App) *cobra.Command {
-	return &cobra.Command{
+	c := command.NewCall(a, rest.GetTimeline, &cobra.Command{
 		Use:   "timeline HUNT [TEAM]",
 		Short: "Show a team's events and their effect on its score and time",
 		Long: `Show a team's events, oldest first. POINTS is the change of the score, and includes LATE,
 the points lost for lateness. PENALTY is added to the elapsed time. A team token
 identifies the team.`,
-		Args:              cobra.RangeArgs(1, 2),
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			team, err := teamArgument(ctx, c, args)
-			if err != nil {
-				return err
-			}
-			all := &rest.Timeline{Events: []rest.Event{}}
-			err = command.Pages(func(token string) (string, error) {
-				page, err := client.Call(ctx, c, rest.GetTimeline,
-					rest.TeamPage{Hunt: fsm.HuntID(args[0]), Team: team, PageSize: command.MaxPage, PageToken: token},
-					nil)
-				if err != nil {
-					return "", err
-				}
-				all.Events = append(all.Events, page.Events...)
-				return page.NextPageToken, nil
-			})
-			if err != nil {
-				return err
-			}
-			return a.Print(all, func(p *term.Page) { p.Table(timelineTable(all.Events)) })
-		}),
-	}
+	})
+	c.Bind(&c.Params.Hunt)
+	c.BindTeam(&c.Params.Team)
+	return c.Print(func(p *term.Page, all *rest.Timeline) { p.Table(timelineTable(all.Events)) })
 }
 
 func timelineTable(events []rest.Event) *term.Table {
@@ -174,11 +125,9 @@ func timelineTable(events []rest.Event) *term.Table {
 		}
 		late := "-"
 		if e.LatePoints != 0 {
-			late = term.Thousands(int(-e.LatePoints))
+			late = term.Thousands(-e.LatePoints)
 		}
-		t.Add(term.Time(&e.At), event, term.OrDash(string(e.Clue)), term.OrDash(detail),
-			term.Thousands(int(e.Points)), late,
-			term.OrDash(e.Penalty), term.Thousands(int(e.Score)))
+		t.Add(&e.At, event, term.OrDash(e.Clue), term.OrDash(detail), e.Points, late, term.OrDash(e.Penalty), e.Score)
 	}
 	return t.WithoutEmpty("LATE")
 }

@@ -33,8 +33,6 @@ codes. "cairn hunt create -f" and "cairn replay" read the archive back.
 Without -f, the archive goes to standard output, or to HUNT.zip if that is a terminal.`,
 		Example: `  cairn hunt export spring --results -f spring.zip
   cairn hunt create -f spring.zip && cairn replay spring spring.zip`,
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			line := a.StatusLine()
 			out := &command.CountingWriter{Progress: func(n int64) {
@@ -58,7 +56,7 @@ Without -f, the archive goes to standard output, or to HUNT.zip if that is a ter
 			}
 			body.Bytes = out.N
 			return a.Print(body, func(p *term.Page) {
-				p.Printf("Wrote %s, %s.\n", body.File, term.Count(int(out.N), "byte"))
+				p.Printf("Wrote %s, %s.\n", body.File, term.Count(out.N, "byte"))
 			})
 		}),
 	}

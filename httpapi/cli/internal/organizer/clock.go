@@ -17,8 +17,7 @@ import (
 )
 
 func teamStart(a *command.App) *cobra.Command {
-	var in rest.NewStart
-	cmd := &cobra.Command{
+	c := command.NewCall(a, rest.StartClock, &cobra.Command{
 		Use:   "start HUNT [TEAM]",
 		Short: "Start a team's clock",
 		Long: `Start the clock of a team in a hunt with "clock: {start: team}". Repeating the command
@@ -26,38 +25,13 @@ has no effect. A team token identifies the team. To let a team start again, remo
 start with "cairn team update HUNT TEAM --starts-at ''".`,
 		Example: `  CAIRN_TOKEN=cairn_t_... cairn team start forest
   cairn team start forest red`,
-		Args:              cobra.RangeArgs(1, 2),
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			team, err := teamArgument(ctx, c, args)
-			if err != nil {
-				return err
-			}
-			t, err := client.Call(ctx, c, rest.StartClock,
-				rest.TeamPath{Hunt: fsm.HuntID(args[0]), Team: team}, in)
-			if err != nil {
-				return err
-			}
-			return a.Print(t, func(p *term.Page) { p.Printf("Team %s: %s.\n", t.ID, teamClockText(t.Clock)) })
-		}),
-	}
-	cmd.Flags().StringVar(&in.Player, "player", "", "`NAME` of the player, kept in the timeline")
-	return cmd
-}
-
-// teamArgument returns the team of "HUNT [TEAM]", which defaults to that of the token.
-func teamArgument(ctx context.Context, c *client.Client, args []string) (fsm.TeamID, error) {
-	if len(args) > 1 {
-		return fsm.TeamID(args[1]), nil
-	}
-	who, err := client.Call(ctx, c, rest.GetWhoAmI, rest.SessionParams{}, nil)
-	if err != nil {
-		return "", err
-	}
-	if who.Team == "" {
-		return "", command.Usagef("this is not a team token: name the team after the hunt")
-	}
-	return who.Team, nil
+	})
+	c.Bind(&c.Params.Hunt)
+	c.BindTeam(&c.Params.Team)
+	c.Flags().StringVar(&c.Body.Player, "player", "", "`NAME` of the player, kept in the timeline")
+	return c.Print(func(p *term.Page, t *rest.Team) {
+		p.Printf("Team %s: %s.\n", t.ID, teamClockText(t.Clock))
+	})
 }
 
 // Help of the flags that give a team its own clock.
@@ -84,13 +58,6 @@ func setOwnClock(t *rest.NewTeam, startsAt, limit string) error {
 	return nil
 }
 
-// keepsOtherClock reports whether an existing team differs from an imported start or time limit.
-func keepsOtherClock(sent *rest.NewTeam, t *rest.Team) bool {
-	want, _ := time.ParseDuration(sent.TimeLimit)
-	got, _ := time.ParseDuration(t.TimeLimit)
-	return want != 0 && want != got || sent.StartsAt != nil && (t.StartsAt == nil || *t.StartsAt != *sent.StartsAt)
-}
-
 func teamClockText(k *rest.TeamClock) string {
 	parts := []string{k.State}
 	if k.StartsAt != nil {
@@ -105,7 +72,7 @@ func teamClockText(k *rest.TeamClock) string {
 		parts = append(parts, "elapsed "+term.Stopwatch(k.Elapsed))
 	}
 	if k.LatePoints != 0 {
-		parts = append(parts, term.Count(int(k.LatePoints), "point")+" lost for lateness")
+		parts = append(parts, term.Count(k.LatePoints, "point")+" lost for lateness")
 	}
 	return strings.Join(parts, ", ")
 }
@@ -122,7 +89,7 @@ func huntClockText(k *rest.Clock) string {
 		parts = append(parts, "grace "+term.Stopwatch(k.Grace))
 	}
 	if late := k.LatePenalty; late != nil {
-		parts = append(parts, term.Count(int(late.Points), "point")+" per "+term.Stopwatch(late.Per)+" late")
+		parts = append(parts, term.Count(late.Points, "point")+" per "+term.Stopwatch(late.Per)+" late")
 	}
 	return strings.Join(parts, ", ")
 }
@@ -145,4 +112,48 @@ func claimText(claimed *fsm.Time) string {
 		return ""
 	}
 	return " (in grace, claimed " + term.Time(claimed) + ")"
+}
+
+func huntRepairTime(a *command.App) *cobra.Command {
+	var yes bool
+	cmd := &cobra.Command{
+		Use:   "repair-time HUNT [--yes]",
+		Short: "Move a hunt that a wrong clock has put ahead back to the present",
+		Long: `Repair a hunt that was played while the server's clock was ahead. Its time stands still
+once the clock is corrected: cooldowns do not end, and it may be over early.
+
+All events that are dated in the future move to just before now, in the same order. Nothing is
+deleted, and the hunt's schedule is not changed. It has no effect on a hunt that is not ahead.
+
+Without --yes, the command only compares the hunt's time with the server's clock.`,
+		Example: "  cairn hunt repair-time city --yes",
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
+			request := rest.GetHuntTime
+			if yes {
+				request = rest.RepairHuntTime
+			}
+			t, err := client.Call(ctx, c, request, rest.HuntPath{Hunt: fsm.HuntID(args[0])}, nil)
+			if err != nil {
+				return err
+			}
+			if t.Ahead && !yes {
+				return command.Usagef("hunt %s is at %s, and the server's clock shows %s; if that clock is right, "+
+					"confirm with --yes (a repair cannot be undone)", args[0], term.Time(&t.LogTime), term.Time(&t.Now))
+			}
+			return a.Print(t, func(p *term.Page) { huntTimeText(p, args[0], t) })
+		}),
+	}
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "confirm that the server's clock is right")
+	return cmd
+}
+
+func huntTimeText(p *term.Page, hunt string, t *rest.HuntTime) {
+	switch {
+	case t.Ahead:
+		p.Printf("Hunt %s is ahead again, at %s. Check the clocks of all nodes.\n", hunt, term.Time(&t.LogTime))
+	case t.MovedBackSeconds > 0:
+		p.Printf("Moved the time of hunt %s back by %v.\n", hunt, time.Duration(t.MovedBackSeconds)*time.Second)
+	default:
+		p.Printf("Hunt %s needs no repair: it is not ahead of the server's clock, %s.\n", hunt, term.Time(&t.Now))
+	}
 }

@@ -1,7 +1,6 @@
 package organizer
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,28 +11,12 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
-	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
-// playingTeam returns the team selected with --team, or else the token's team.
-func playingTeam(ctx context.Context, c *client.Client, flag string) (fsm.TeamID, error) {
-	if flag != "" {
-		return fsm.TeamID(flag), nil
-	}
-	who, err := client.Call(ctx, c, rest.GetWhoAmI, rest.SessionParams{}, nil)
-	if err != nil {
-		return "", err
-	}
-	if who.Team == "" {
-		return "", command.Usagef("this is not a team token: select a team with --team")
-	}
-	return who.Team, nil
-}
-
 func cluesCommand(a *command.App) *cobra.Command {
-	var teamFlag string
-	cmd := &cobra.Command{
+	var id fsm.ClueID
+	c := command.NewCall(a, rest.ListClues, &cobra.Command{
 		Use:     "clues HUNT [CLUE]",
 		Short:   "List a team's unlocked clues, or show one with its hints",
 		GroupID: command.GroupHunt,
@@ -42,47 +25,31 @@ text of those that the team has taken, and the price of the others. A team token
 identifies the team; organizers select one with --team.`,
 		Example: `  CAIRN_TOKEN=cairn_t_... cairn clues lighthouse
   cairn clues lighthouse tide-table --team red`,
-		Args:              cobra.RangeArgs(1, 2),
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			team, err := playingTeam(ctx, c, teamFlag)
-			if err != nil {
-				return err
+	})
+	c.Bind(&c.Params.Hunt, &id)
+	c.TeamFlag(&c.Params.Team, "the `TEAM` whose clues to show (organizers)")
+	return a.Online(c.Handle(func(list *rest.Clues) error {
+		if id == "" {
+			return a.Print(list, func(p *term.Page) { cluesText(p, list) })
+		}
+		for _, clue := range list.Clues {
+			if clue.ID == id {
+				return a.Print(&clue, func(p *term.Page) { clueText(p, &clue) })
 			}
-			list, err := client.Call(ctx, c, rest.ListClues,
-				rest.CluesParams{Hunt: fsm.HuntID(args[0]), Team: team}, nil)
-			if err != nil {
-				return err
-			}
-			if len(args) == 1 {
-				return a.Print(list, func(p *term.Page) {
-					cluesText(p, list.Clues)
-					if list.NextChangeAt != nil {
-						p.Printf("\nthe list changes at %s\n", term.Time(list.NextChangeAt))
-					}
-				})
-			}
-			for i := range list.Clues {
-				if clue := &list.Clues[i]; string(clue.ID) == args[1] {
-					return a.Print(clue, func(p *term.Page) { clueText(p, clue) })
-				}
-			}
-			return fsm.Errorf(fsm.NotFound, "team %s has no unlocked clue %q", team, args[1])
-		}),
-	}
-	cmd.Flags().StringVar(&teamFlag, "team", "", "the `TEAM` whose clues to show (organizers)")
-	return a.Online(cmd)
+		}
+		return fsm.Errorf(fsm.NotFound, "team %s has no unlocked clue %q", c.Params.Team, id)
+	}))
 }
 
-func cluesText(p *term.Page, clues []rest.Clue) {
+func cluesText(p *term.Page, list *rest.Clues) {
 	t := term.NewTable("=CLUE", "TITLE", ">POINTS", ">ATTEMPTS", ">LEFT", ">HINTS", "=STATE")
-	for i := range clues {
-		c := &clues[i]
+	for i := range list.Clues {
+		c := &list.Clues[i]
 		left := "-"
 		hints := "-"
 		taken := 0
 		if c.AttemptsLeft != nil {
-			left = term.Thousands(int(*c.AttemptsLeft))
+			left = term.Thousands(*c.AttemptsLeft)
 		}
 		for _, h := range c.Hints {
 			if h.Taken {
@@ -90,10 +57,12 @@ func cluesText(p *term.Page, clues []rest.Clue) {
 			}
 			hints = fmt.Sprintf("%d/%d", taken, len(c.Hints))
 		}
-		t.Add(string(c.ID), c.Title, term.Thousands(int(c.Points)), term.Thousands(int(c.Attempts)), left,
-			hints, clueState(c))
+		t.Add(c.ID, c.Title, c.Points, c.Attempts, left, hints, clueState(c))
 	}
 	p.Table(t)
+	if list.NextChangeAt != nil {
+		p.Printf("\nthe list changes at %s\n", term.Time(list.NextChangeAt))
+	}
 }
 
 func clueState(c *rest.Clue) string {
@@ -112,7 +81,7 @@ func clueState(c *rest.Clue) string {
 
 func clueText(p *term.Page, c *rest.Clue) {
 	p.Printf("%s  %s\n%s, %s, %s\n",
-		c.ID, c.Title, term.Count(int(c.Points), "point"), term.Count(int(c.Attempts), "wrong answer"), clueState(c))
+		c.ID, c.Title, term.Count(c.Points, "point"), term.Count(c.Attempts, "wrong answer"), clueState(c))
 	if c.ClosesAt != nil && c.State == "open" {
 		p.Printf("closes at %s\n", term.Time(c.ClosesAt))
 	}
@@ -131,7 +100,7 @@ func clueText(p *term.Page, c *rest.Clue) {
 	}
 	t := term.NewTable("=HINT", ">COST", ">PENALTY", "@AVAILABLE", "TAKEN")
 	for _, h := range c.Hints {
-		t.Add(h.ID, term.Thousands(int(h.Cost)), term.OrDash(h.Penalty), term.Time(h.AvailableAt), term.YesNo(h.Taken))
+		t.Add(h.ID, h.Cost, term.OrDash(h.Penalty), h.AvailableAt, h.Taken)
 	}
 	p.Printf("\n")
 	p.Table(t)
@@ -173,38 +142,59 @@ func guessFormText(p *term.Page, c *rest.Clue) {
 }
 
 func hintCommand(a *command.App) *cobra.Command {
-	var teamFlag, key, player string
-	cmd := &cobra.Command{
+	c := command.NewCall(a, rest.TakeHint, &cobra.Command{
 		Use:     "hint HUNT CLUE HINT",
 		Short:   "Take a hint",
 		GroupID: command.GroupHunt,
 		Long: `Take a hint and print its text. The team pays for a hint once, and its score may become
 negative. Hints are free once the clue is solved or the hunt is over. "cairn clues HUNT
 CLUE" lists a clue's hints with their prices and the times when they become available.`,
-		Example:           "  CAIRN_TOKEN=cairn_t_... cairn hint lighthouse tide-table midnight",
-		Args:              cobra.ExactArgs(3),
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			team, err := playingTeam(ctx, c, teamFlag)
-			if err != nil {
-				return err
-			}
-			h, err := client.Call(ctx, c, rest.TakeHint,
-				rest.TeamPath{Hunt: fsm.HuntID(args[0]), Team: team}, rest.NewHint{
-					Clue: fsm.ClueID(args[1]), Hint: args[2], Player: player,
-				}, client.WithKey(key))
-			if err != nil {
-				return err
-			}
-			return a.Print(h, func(p *term.Page) {
-				p.Printf("%s\ncost %s, score %s\n",
-					strings.TrimSpace(h.Text), price(h.Cost, h.Penalty), term.Thousands(int(h.Score)))
-			})
-		}),
+		Example: "  CAIRN_TOKEN=cairn_t_... cairn hint lighthouse tide-table midnight",
+	})
+	c.Bind(&c.Params.Hunt, &c.Body.Clue, &c.Body.Hint)
+	c.TeamFlag(&c.Params.Team, "the `TEAM` that takes the hint (organizers)")
+	c.KeyFlag(command.KeyUsage)
+	c.Flags().StringVar(&c.Body.Player, "player", "", "`NAME` of the player, kept in the timeline")
+	return a.Online(c.Print(func(p *term.Page, h *rest.TakenHint) {
+		p.Printf("%s\ncost %s, score %s\n",
+			strings.TrimSpace(h.Text), price(h.Cost, h.Penalty), term.Thousands(h.Score))
+	}))
+}
+
+func skipCommand(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.SkipClue, &cobra.Command{
+		Use:     "skip HUNT CLUE",
+		Short:   "Give up a clue and unlock what its solve would",
+		GroupID: command.GroupHunt,
+		Long: `Give up a clue. It earns no points and accepts no more answers, but unlocks what its
+solve would. The team pays for a skip once, and its score may become negative. "cairn clues
+HUNT CLUE" shows the price, and the time from which the clue can be skipped.`,
+		Example: "  CAIRN_TOKEN=cairn_t_... cairn skip lighthouse tide-table",
+	})
+	c.Bind(&c.Params.Hunt, &c.Body.Clue)
+	c.TeamFlag(&c.Params.Team, "the `TEAM` that skips the clue (organizers)")
+	c.KeyFlag(command.KeyUsage)
+	c.Flags().StringVar(&c.Body.Player, "player", "", "`NAME` of the player, kept in the timeline")
+	return a.Online(c.Print(func(p *term.Page, s *rest.Skip) {
+		p.Printf("cost %s, score %s\n", price(s.Cost, s.Penalty), term.Thousands(s.Score))
+		if len(s.Unlocked) > 0 {
+			p.Printf("unlocked %s\n", joinClues(s.Unlocked))
+		}
+	}))
+}
+
+// price formats the cost and the time penalty of a hint or a skip.
+func price(cost int64, penalty string) string {
+	if penalty == "" {
+		return term.Count(cost, "point")
 	}
-	f := cmd.Flags()
-	f.StringVar(&teamFlag, "team", "", "the `TEAM` that takes the hint (organizers)")
-	f.StringVar(&key, "key", "", "idempotency `KEY`, at most 64 characters (default: a new one)")
-	f.StringVar(&player, "player", "", "`NAME` of the player, kept in the timeline")
-	return a.Online(cmd)
+	return term.Count(cost, "point") + " and " + penalty
+}
+
+func joinClues(ids []fsm.ClueID) string {
+	words := make([]string, len(ids))
+	for i, id := range ids {
+		words[i] = string(id)
+	}
+	return strings.Join(words, ", ")
 }

@@ -38,8 +38,6 @@ token adds team (its timeline), and an organizer's adds submission and inbox. If
 command continues on another. A reset event reports that events were omitted.`,
 		Example: `  cairn events lighthouse --type submission -o json | jq 'select(.data.verdict == "correct")'
   cairn events lighthouse --type notice --count 1`,
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			if i := slices.IndexFunc(types, func(t string) bool { return !slices.Contains(eventTypes, t) }); i >= 0 {
 				return command.Usagef("--type %q is not one of %s", types[i], strings.Join(eventTypes, ", "))
@@ -81,82 +79,4 @@ func printEvent(a *command.App, e client.ServerEvent) error {
 	}
 	_, err := fmt.Fprintln(a.Stdout, term.Printable(fmt.Sprintf("%-11s %s", e.Type, e.Data)))
 	return err
-}
-
-func noticeCommand(a *command.App) *cobra.Command {
-	return a.Online(command.Group("notice", "Send and list a hunt's notices", command.GroupHunt, noticeSend(a),
-		noticeList(a)))
-}
-
-func noticeSend(a *command.App) *cobra.Command {
-	var clue, key string
-	var teams []string
-	cmd := &cobra.Command{
-		Use:   "send HUNT TEXT",
-		Short: "Send a notice to the players",
-		Long: `Send TEXT, which is Markdown, to all teams and to the spectators of a public hunt. With
---clue it reaches the teams that have unlocked the clue, now or later. With --team it
-reaches only those teams. A notice cannot be changed or withdrawn.
-
-To attach a file, upload it with "cairn media upload", which prints its ID, and write
-![description](media:ID) for a picture or [name](media:ID) for a download. Those who see
-the notice can then download the file, which keeps its metadata, such as a photo's location.`,
-		Example: `  cairn notice send lighthouse "Lunch is at the **harbor** at noon."
-  cairn notice send lighthouse --clue flags "The third flag should be blue."
-  cairn notice send lighthouse "![The detour](media:$(cairn media upload lighthouse detour.png))"`,
-		Args:              cobra.ExactArgs(2),
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			// An unset shell variable must not turn a targeted notice into a public one.
-			if f := cmd.Flags(); f.Changed("team") && len(teams) == 0 || f.Changed("clue") && clue == "" {
-				return command.Usagef("--team and --clue must not be empty")
-			}
-			in := rest.NewNotice{Text: args[1], Clue: fsm.ClueID(clue)}
-			for _, team := range teams {
-				in.Teams = append(in.Teams, fsm.TeamID(team))
-			}
-			return a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-				n, err := client.Call(ctx, c, rest.SendNotice, rest.HuntPath{Hunt: fsm.HuntID(args[0])},
-					in, client.WithKey(key))
-				if err != nil {
-					return err
-				}
-				return a.Print(n, func(p *term.Page) { p.Table(noticeTable(*n)) })
-			})(cmd, args)
-		},
-	}
-	f := cmd.Flags()
-	f.StringVar(&clue, "clue", "", "only for teams that have this `CLUE`")
-	f.StringSliceVar(&teams, "team", nil, "only for this `TEAM`; may be repeated")
-	f.StringVar(&key, "key", "", "idempotency `KEY`; a retry with the same key counts once")
-	return cmd
-}
-
-func noticeList(a *command.App) *cobra.Command {
-	return &cobra.Command{
-		Use:               "list HUNT",
-		Short:             "List the notices that the token may see",
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			list, err := client.Call(ctx, c, rest.ListNotices, rest.HuntPath{Hunt: fsm.HuntID(args[0])}, nil)
-			if err != nil {
-				return err
-			}
-			return a.Print(list, func(p *term.Page) { p.Table(noticeTable(list.Notices...)) })
-		}),
-	}
-}
-
-func noticeTable(notices ...rest.Notice) *term.Table {
-	t := term.NewTable("=ID", "@AT", "=CLUE", "TEAMS", "TEXT")
-	for _, n := range notices {
-		teams := make([]string, len(n.Teams))
-		for i, team := range n.Teams {
-			teams[i] = string(team)
-		}
-		t.Add(n.ID, term.Time(&n.At), term.OrDash(string(n.Clue)), term.OrDash(strings.Join(teams, ",")),
-			strings.Join(strings.Fields(n.Text), " "))
-	}
-	return t
 }

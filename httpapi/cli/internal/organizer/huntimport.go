@@ -44,7 +44,6 @@ are copied to files/ under --dir, where the hunt file must be saved too. They ar
 only from inside the given directory or archive.`,
 		Example: "  cairn hunt import stations.kmz > hunt.yaml\n  cairn hunt import courses.xml --course Long > hunt.yaml\n" +
 			"  cairn hunt import challenges/ --dir ctf > ctf/hunt.yaml",
-		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withImport(cmd.Context(), a, args[0], flags.course, func(r *importer.Result) error {
 				return writeImport(a, r, flags)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -27,8 +28,6 @@ func leaderboardCommand(a *command.App) *cobra.Command {
 		Example: `  cairn leaderboard lighthouse --limit 10 --watch
   cairn leaderboard lighthouse --limit 0 -o json > final.json
   cairn leaderboard lighthouse --format csv > final.csv`,
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			if limit < 0 {
 				return command.Usagef("--limit must not be negative")
@@ -86,7 +85,7 @@ func leaderboardCommand(a *command.App) *cobra.Command {
 func ReadBoard(
 	ctx context.Context, c *client.Client, which rest.LeaderboardParams, limit int,
 ) (b *rest.Leaderboard, more bool, err error) {
-	if 0 < limit && limit <= command.MaxPage {
+	if 0 < limit && limit <= rest.MaxPage {
 		which.PageSize = limit
 		b, err = client.Call(ctx, c, rest.GetLeaderboard, which, nil)
 		return b, err == nil && b.NextPageToken != "", err
@@ -113,12 +112,12 @@ func boardText(p *term.Page, b *rest.Leaderboard, more bool) {
 	}
 }
 
+// BoardTable lists the rows of a leaderboard.
 func BoardTable(rows []rest.Row) *term.Table {
 	t := term.NewTable(">RANK", "TEAM", "NAME", "DIVISION", ">SCORE", ">SOLVES", ">ELAPSED", "@LAST SOLVE", "@FINISHED")
 	for _, r := range rows {
-		t.Add(strconv.Itoa(r.Rank), string(r.Team), r.Name, term.OrDash(r.Division), term.Thousands(int(r.Score)),
-			strconv.FormatUint(uint64(r.Solves), 10),
-			term.Stopwatch(r.Elapsed), term.Time(r.LastSolve), term.Time(r.FinishedAt))
+		t.Add(strconv.Itoa(r.Rank), r.Team, r.Name, term.OrDash(r.Division), r.Score,
+			strconv.FormatUint(uint64(r.Solves), 10), term.Stopwatch(r.Elapsed), r.LastSolve, r.FinishedAt)
 	}
 	return t.WithoutEmpty("DIVISION", "ELAPSED")
 }
@@ -136,9 +135,63 @@ func readHistory(
 		t := term.NewTable("TEAM", "NAME", "@AT", ">SCORE")
 		for _, team := range h.History {
 			for _, point := range team.Points {
-				t.Add(string(team.Team), team.Name, term.Time(&point.At), term.Thousands(int(point.Score)))
+				t.Add(team.Team, team.Name, &point.At, point.Score)
 			}
 		}
 		p.Table(t)
 	}}, err
+}
+
+func huntFreeze(a *command.App) *cobra.Command {
+	var at string
+	c := command.NewCall(a, rest.FreezeHunt, &cobra.Command{
+		Use:   "freeze HUNT",
+		Short: "Freeze the leaderboard: only organizers see the effect of later play",
+		Long: `Freeze the leaderboard, now or at another time. Play continues, but everyone except
+organizers gets the leaderboard, ranks, solve counts and values as they were at that time.
+A team still sees its own solves. Your corrections take effect in both views.
+
+The command overrides freeze_at in the hunt's document until you change that field.
+"cairn leaderboard --public" shows what others see, and "hunt reveal" ends the freeze.`,
+		Example: "  cairn hunt freeze city\n  cairn hunt freeze city --at 2026-05-01T17:00:00+02:00",
+	})
+	c.Bind(&c.Params.Hunt)
+	c.Flags().StringVar(&at, "at", "", "`TIME` in RFC 3339 at which the freeze begins (default now)")
+	c.Before = func([]string) error {
+		if at != "" {
+			c.Body.At = new(fsm.Time)
+			if c.Body.At.UnmarshalText([]byte(at)) != nil {
+				return command.Usagef(
+					"--at must be a time with its offset from UTC, as in 2026-05-01T17:00:00+02:00",
+				)
+			}
+		}
+		return nil
+	}
+	return c.Print(printFreeze)
+}
+
+func huntReveal(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.RevealHunt, &cobra.Command{
+		Use:   "reveal HUNT",
+		Short: "End the freeze, or cancel one that has not begun",
+	})
+	c.Bind(&c.Params.Hunt)
+	return c.Print(printFreeze)
+}
+
+func printFreeze(p *term.Page, h *rest.Hunt) {
+	p.Printf("The leaderboard of hunt %s is %s.\n", h.ID, freezeText(h))
+}
+
+func freezeText(h *rest.Hunt) string {
+	switch {
+	case h.Frozen:
+		return "frozen since " + term.Time(h.FreezeAt)
+	case h.FreezeAt == nil:
+		return "not frozen"
+	case h.FreezeAt.Std().After(time.Now()):
+		return "not frozen until " + term.Time(h.FreezeAt)
+	}
+	return "not frozen, because the hunt is over and has reveal: at_end"
 }

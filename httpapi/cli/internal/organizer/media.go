@@ -1,13 +1,18 @@
 package organizer
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
+	"maps"
+	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -24,8 +29,7 @@ import (
 
 func mediaCommand(a *command.App) *cobra.Command {
 	return a.Online(command.Group("media", "Upload, download and delete files and photos", command.GroupHunt,
-		mediaUpload(a),
-		mediaGet(a), mediaPhotos(a), mediaDelete(a)))
+		mediaUpload(a), mediaGet(a), mediaPhotos(a), mediaDelete(a)))
 }
 
 func mediaUpload(a *command.App) *cobra.Command {
@@ -40,9 +44,7 @@ update" upload the files that a hunt file names, without this command.
 
 A picture loses its metadata, which could give away the place. Hidden files, data directories,
 backups, hunt files, and files with a token or a key are rejected.`,
-		Example:           "  cairn media upload spring gate.jpg --team red",
-		Args:              cobra.ExactArgs(2),
-		ValidArgsFunction: a.CompleteHunt,
+		Example: "  cairn media upload spring gate.jpg --team red",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			f, err := os.Open(args[1])
 			if err != nil {
@@ -85,10 +87,8 @@ backups, hunt files, and files with a token or a key are rejected.`,
 func mediaGet(a *command.App) *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
-		Use:               "get HUNT ID -f FILE",
-		Short:             "Download a file and verify it",
-		Args:              cobra.ExactArgs(2),
-		ValidArgsFunction: a.CompleteHunt,
+		Use:   "get HUNT ID -f FILE",
+		Short: "Download a file and verify it",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			if file == "-" {
 				return c.DownloadMedia(ctx, fsm.HuntID(args[0]), args[1], a.Stdout)
@@ -109,17 +109,12 @@ func mediaGet(a *command.App) *cobra.Command {
 }
 
 func mediaDelete(a *command.App) *cobra.Command {
-	return &cobra.Command{
-		Use:               "delete HUNT ID",
-		Short:             "Delete a photo, or a file that the hunt no longer refers to",
-		Args:              cobra.ExactArgs(2),
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			_, err := client.Call(ctx, c, rest.DeleteMedia,
-				rest.MediaPath{Hunt: fsm.HuntID(args[0]), Media: args[1]}, nil)
-			return err
-		}),
-	}
+	c := command.NewCall(a, rest.DeleteMedia, &cobra.Command{
+		Use:   "delete HUNT ID",
+		Short: "Delete a photo, or a file that the hunt no longer refers to",
+	})
+	c.Bind(&c.Params.Hunt, &c.Params.Media)
+	return c.Report("")
 }
 
 // uploadProgress returns functions that update and remove a status line.
@@ -134,47 +129,114 @@ func uploadProgress(a *command.App) (progress func(sent, total int64), done func
 	}, line.Clear
 }
 
-// listFiles prints the files of a hunt, and who will see them, on stderr.
-func listFiles(a *command.App, files *huntfiles.Set) {
-	if files.Len() == 0 {
-		return
-	}
-	t := term.NewTable("=FILE", ">SIZE", "METADATA", "=VISIBLE TO")
-	for _, e := range files.Listing {
-		t.Add(term.Printable(e.Path), term.ByteSize(e.Size), term.OrDash(e.Metadata), e.VisibleTo)
-	}
-	p := term.NewPage(term.NewScreen(a.Stderr, a.Getenv))
-	p.Table(t.WithoutEmpty("METADATA"))
-	fmt.Fprint(a.Stderr, p.String())
+// photo is a picture that a team submitted to a clue.
+type photo struct {
+	ID    string     `json:"id"`
+	At    fsm.Time   `json:"at"`
+	Team  fsm.TeamID `json:"team"`
+	Clue  fsm.ClueID `json:"clue"`
+	Item  string     `json:"item"`           // its id in the inbox
+	State string     `json:"state"`          // of that item
+	File  string     `json:"file,omitempty"` // where it was saved
 }
 
-// uploadFiles uploads the files of a hunt that the cluster lacks.
-func uploadFiles(ctx context.Context, a *command.App, c *client.Client, files *huntfiles.Set) error {
-	progress, done := uploadProgress(a)
-	n, err := files.Upload(ctx, c, progress)
-	done()
-	if err == nil && files.Len() > 0 {
-		fmt.Fprintf(a.Stderr, "Uploaded %s; the hunt already had %d.\n", term.Count(n, "file"), files.Len()-n)
+func mediaPhotos(a *command.App) *cobra.Command {
+	var pending bool
+	var dir string
+	cmd := &cobra.Command{
+		Use:   "photos HUNT",
+		Short: "List or save the photos that teams have submitted",
+		Long: `List or save the photos that teams have submitted, by team and oldest first. "cairn inbox
+accept" and "cairn inbox reject" decide one by its ITEM.`,
+		Example: "  cairn media photos spring --pending --save photos",
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
+			hunt := fsm.HuntID(args[0])
+			photos, err := listPhotos(ctx, c, hunt, pending)
+			if err != nil {
+				return err
+			}
+			if dir != "" {
+				if err := savePhotos(ctx, a, c, hunt, photos, dir); err != nil {
+					return err
+				}
+			}
+			return a.Print(map[string][]photo{"photos": photos}, func(p *term.Page) {
+				photosText(p, photos, dir != "")
+			})
+		}),
 	}
-	return err
+	cmd.Flags().BoolVar(&pending, "pending", false, "only the photos that await review")
+	cmd.Flags().StringVar(&dir, "save", "", "download the photos into `DIR`, named after their team and clue")
+	return cmd
 }
 
-// confinedDir is a directory whose symbolic links cannot lead outside it. A hunt file from someone
-// else therefore cannot publish the organizer's other files.
-type confinedDir string
+// listPhotos returns the photos in the inbox by team, oldest first.
+func listPhotos(ctx context.Context, c *client.Client, hunt fsm.HuntID, onlyPending bool) ([]photo, error) {
+	states := []string{"open", "closed"}
+	if onlyPending {
+		states = states[:1]
+	}
+	byItem := map[string]photo{} // one that is decided meanwhile is in both lists
+	for _, state := range states {
+		list, err := command.List(ctx, c, rest.ListInbox, rest.InboxParams{Hunt: hunt, State: state, Kind: "photo"}, 0)
+		if err != nil {
+			return nil, err
+		}
+		for _, item := range list.Inbox {
+			byItem[item.ID] = photo{
+				ID: item.Media, Item: item.ID, At: item.At, Team: item.Team, Clue: item.Clue, State: item.State,
+			}
+		}
+	}
+	photos := slices.AppendSeq([]photo{}, maps.Values(byItem))
+	slices.SortFunc(photos, func(a, b photo) int {
+		return cmp.Or(cmp.Compare(a.Team, b.Team), cmp.Compare(a.At, b.At), cmp.Compare(a.Item, b.Item))
+	})
+	return photos, nil
+}
 
-func directoryOf(huntFile string) confinedDir { return confinedDir(filepath.Dir(huntFile)) }
-
-func (d confinedDir) Open(name string) (fs.File, error)      { return inRoot(d, name, fs.FS.Open) }
-func (d confinedDir) Stat(name string) (fs.FileInfo, error)  { return inRoot(d, name, fs.Stat) }
-func (d confinedDir) Lstat(name string) (fs.FileInfo, error) { return inRoot(d, name, fs.Lstat) }
-func (d confinedDir) ReadLink(name string) (string, error)   { return inRoot(d, name, fs.ReadLink) }
-
-func inRoot[T any](d confinedDir, name string, op func(fs.FS, string) (T, error)) (result T, err error) {
-	root, err := os.OpenRoot(string(d))
+// savePhotos downloads the photos into dir and sets their File. It skips deleted photos.
+func savePhotos(
+	ctx context.Context, a *command.App, c *client.Client, hunt fsm.HuntID, photos []photo, dir string,
+) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	root, err := os.OpenRoot(dir)
 	if err != nil {
-		return result, err
+		return err
 	}
 	defer root.Close()
-	return op(root.FS(), name)
+	for i, p := range photos {
+		var content bytes.Buffer
+		if err := c.DownloadMedia(ctx, hunt, p.ID, &content); fsm.KindOf(err) == fsm.NotFound {
+			fmt.Fprintf(a.Stderr, "Warning: a photo of team %s for clue %s has been deleted.\n", p.Team, p.Clue)
+			continue
+		} else if err != nil {
+			return err
+		}
+		_, format, _ := strings.Cut(http.DetectContentType(content.Bytes()), "image/")
+		name := fmt.Sprintf("%s_%s_%.8s.%s", p.Team, p.Clue, p.ID, format)
+		if err := root.WriteFile(name, content.Bytes(), 0o666); err != nil {
+			return err
+		}
+		photos[i].File = filepath.Join(dir, name)
+	}
+	return nil
+}
+
+func photosText(p *term.Page, photos []photo, saved bool) {
+	last := "=ID"
+	if saved {
+		last = "=FILE"
+	}
+	rows := term.NewTable("AT", "=TEAM", "=CLUE", "=ITEM", "STATE", last)
+	for _, photo := range photos {
+		name := photo.ID
+		if saved {
+			name = term.OrDash(photo.File)
+		}
+		rows.Add(&photo.At, photo.Team, photo.Clue, photo.Item, photo.State, name)
+	}
+	p.Table(rows)
 }

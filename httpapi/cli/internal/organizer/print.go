@@ -42,8 +42,6 @@ Codes do not change when the hunt is edited. Keep the file secret.
 The QR codes lead to --url, or else to the node's --public-url, or else to --addr.`,
 		Example: `  cairn hunt print spring
   cairn hunt print spring --only cards --team red -f red.html`,
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			if !slices.Contains([]string{"", "stations", "cards"}, flags.only) {
 				return command.Usagef("--only must be stations or cards")
@@ -79,7 +77,8 @@ The QR codes lead to --url, or else to the node's --public-url, or else to --add
 
 // readSheets reads a hunt and its teams. base overrides the cluster's public URL.
 func readSheets(ctx context.Context, c *client.Client, id fsm.HuntID, base string) (*sheets.Set, error) {
-	teams, err := allTeams(ctx, c, id) // first, because it rejects a token that is not an organizer's
+	// The teams come first, because that request rejects a token that is not an organizer's.
+	teams, err := command.List(ctx, c, rest.ListTeams, rest.TeamsParams{Hunt: id}, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -99,23 +98,6 @@ func readSheets(ctx context.Context, c *client.Client, id fsm.HuntID, base strin
 		link = strings.TrimSuffix(strings.TrimRight(base, "/"), path) + path
 	}
 	return sheets.New(h, teams.Teams, link, time.Local)
-}
-
-func allTeams(ctx context.Context, c *client.Client, id fsm.HuntID) (*rest.Teams, error) {
-	return searchTeams(ctx, c, id, "")
-}
-
-func searchTeams(ctx context.Context, c *client.Client, id fsm.HuntID, search string) (*rest.Teams, error) {
-	all := &rest.Teams{Teams: []rest.Team{}}
-	return all, command.Pages(func(token string) (string, error) {
-		page, err := client.Call(ctx, c, rest.ListTeams,
-			rest.TeamsParams{Hunt: id, PageSize: command.MaxPage, PageToken: token, Search: search}, nil)
-		if err != nil {
-			return "", err
-		}
-		all.Teams = append(all.Teams, page.Teams...)
-		return page.NextPageToken, nil
-	})
 }
 
 // defaultFile keeps a reprint of one card from replacing the complete set.

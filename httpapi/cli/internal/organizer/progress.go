@@ -1,7 +1,6 @@
 package organizer
 
 import (
-	"context"
 	"fmt"
 	"strconv"
 	"strings"
@@ -11,7 +10,6 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
-	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
@@ -19,9 +17,7 @@ import (
 const maxOpenClues = 3
 
 func huntProgress(a *command.App) *cobra.Command {
-	var query rest.ProgressParams
-	var watch bool
-	cmd := &cobra.Command{
+	c := command.NewCall(a, rest.GetProgress, &cobra.Command{
 		Use:   "progress HUNT",
 		Short: "Show which teams are stuck, and where they were last seen",
 		Long: `Show the teams that have gone longest without solving or skipping a clue. Pauses do not
@@ -29,25 +25,20 @@ count. With --not-back, show the teams that have started and have not solved the
 clue, the earliest deadline first. The JSON output has each team's state of each clue.`,
 		Example: `  cairn hunt progress lighthouse --watch
   cairn hunt progress lighthouse --not-back`,
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			if query.Limit < 1 {
-				return command.Usagef("--limit must be positive")
-			}
-			return a.Show(ctx, watch, func(ctx context.Context) (command.View, error) {
-				query.Hunt = fsm.HuntID(args[0])
-				report, err := client.Call(ctx, c, rest.GetProgress, query, nil)
-				return command.View{Body: report, Text: func(p *term.Page) { progressText(p, report) }}, err
-			})
-		}),
+	})
+	c.Bind(&c.Params.Hunt)
+	c.WatchFlag()
+	f := c.Flags()
+	f.IntVarP(&c.Params.Limit, "limit", "n", 100, "at most `N` teams, up to 500")
+	f.StringVar(&c.Params.Division, "division", "", "only this `DIVISION`")
+	f.BoolVar(&c.Params.NotBack, "not-back", false, "only teams that have started and have not solved the finish clue")
+	c.Before = func([]string) error {
+		if c.Params.Limit < 1 {
+			return command.Usagef("--limit must be positive")
+		}
+		return nil
 	}
-	f := cmd.Flags()
-	f.IntVarP(&query.Limit, "limit", "n", 100, "at most `N` teams, up to 500")
-	f.StringVar(&query.Division, "division", "", "only this `DIVISION`")
-	f.BoolVar(&query.NotBack, "not-back", false, "only teams that have started and have not solved the finish clue")
-	command.WatchFlag(cmd, &watch)
-	return a.Online(cmd)
+	return a.Online(c.Print(progressText))
 }
 
 func progressText(p *term.Page, report *rest.Progress) {
@@ -64,9 +55,8 @@ func progressText(p *term.Page, report *rest.Progress) {
 				place = fmt.Sprintf("%.5f,%.5f", *c.Lat, *c.Lon)
 			}
 		}
-		t.Add(string(row.Team), row.Name, row.Clock.State, term.Stopwatch(row.Stuck), strconv.Itoa(solved),
-			term.OrDash(open),
-			place, term.Time(at))
+		t.Add(row.Team, row.Name, row.Clock.State, term.Stopwatch(row.Stuck), strconv.Itoa(solved),
+			term.OrDash(open), place, at)
 	}
 	p.Table(t.WithoutEmpty("LAST SEEN", "SEEN AT"))
 	n := report.Totals

@@ -59,9 +59,7 @@ change nothing; with --allow hunt_over they do not fail the command either.`,
   cairn replay lighthouse submissions.ndjson.gz --speed 60    # an hour a minute
   cairn replay lighthouse big.ndjson --min-duration 10m --workers 8
   zcat *.gz | cairn replay lighthouse -`,
-		Annotations:       map[string]string{command.FreeLastArgument: ""},
-		Args:              cobra.ExactArgs(2),
-		ValidArgsFunction: a.CompleteHunt,
+		Annotations: map[string]string{command.FreeLastArgument: ""},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return runReplay(cmd.Context(), a, fsm.HuntID(args[0]), args[1], flags)
 		},
@@ -170,9 +168,9 @@ func printSummary(a *command.App, sum *replay.Summary) error {
 		for _, v := range Verdicts {
 			t.Add(v, term.Thousands(sum.Verdicts[v]))
 		}
-		t.Add("errors", term.Thousands(sum.Errors))
-		t.Add("unanswered", term.Thousands(sum.Unanswered))
-		t.Add("total", term.Thousands(sum.Lines))
+		t.Add("errors", sum.Errors)
+		t.Add("unanswered", sum.Unanswered)
+		t.Add("total", sum.Lines)
 		p.Table(t)
 		p.Printf("\n%s replayed (counted before), %s sent again, %.1f s, %s lines/s\n",
 			term.Thousands(sum.Replayed), term.Thousands(sum.Resent),
@@ -258,7 +256,9 @@ func workerClients(c *client.Client, n int) []replay.Client {
 	clients := make([]replay.Client, n)
 	for i := range clients {
 		first := i % len(c.Addrs)
-		clients[i] = &client.Client{Addrs: slices.Concat(c.Addrs[first:], c.Addrs[:first]), Token: c.Token, HTTP: c.HTTP}
+		clients[i] = &client.Client{
+			Addrs: slices.Concat(c.Addrs[first:], c.Addrs[:first]), Token: c.Token, HTTP: c.HTTP,
+		}
 	}
 	return clients
 }

@@ -2,7 +2,6 @@ package organizer
 
 import (
 	"cmp"
-	"context"
 	"math"
 	"strings"
 
@@ -12,7 +11,6 @@ import (
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
-	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
 
@@ -56,9 +54,8 @@ func (g *guessFlags) submission(args []string) (rest.NewSubmission, error) {
 }
 
 func submitCommand(a *command.App) *cobra.Command {
-	var teamFlag, key string
 	var guess guessFlags
-	cmd := &cobra.Command{
+	c := command.NewCall(a, rest.SubmitGuess, &cobra.Command{
 		Use:     "submit HUNT CLUE ANSWER",
 		Short:   "Submit one answer",
 		GroupID: command.GroupHunt,
@@ -77,35 +74,23 @@ identifies its clue, so --code replaces both CLUE and ANSWER.`,
   cairn submit winter thermometer -40 --team red
   cairn submit lakeside pier --position 47.20575,8.5 --team red
   cairn submit lakeside --code 7KQ4-M9XD --team red`,
-		Annotations:       map[string]string{command.FreeLastArgument: ""},
-		Args:              guess.checkArgs,
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			in, err := guess.submission(args)
-			if err != nil {
-				return err
-			}
-			team, err := playingTeam(ctx, c, teamFlag)
-			if err != nil {
-				return err
-			}
-			s, err := client.Call(ctx, c, rest.SubmitGuess,
-				rest.TeamPath{Hunt: fsm.HuntID(args[0]), Team: team}, in, client.WithKey(key))
-			if err != nil {
-				return err
-			}
-			return a.Print(s, func(p *term.Page) { submissionText(p, s, in.Clue == "") })
-		}),
-	}
-	f := cmd.Flags()
-	f.StringVar(&teamFlag, "team", "", "the `TEAM` that submits (organizers)")
-	f.StringVar(&key, "key", "", "idempotency `KEY`, at most 64 characters (default: a new one)")
+		Annotations: map[string]string{command.FreeLastArgument: ""},
+		Args:        guess.checkArgs,
+	})
+	c.Bind(&c.Params.Hunt)
+	c.TeamFlag(&c.Params.Team, "the `TEAM` that submits (organizers)")
+	c.KeyFlag(command.KeyUsage)
+	f := c.Flags()
 	f.StringVar(&guess.player, "player", "", "`NAME` of the player, kept in the history")
 	f.StringVar(&guess.code, "code", "", "a station's `CODE` or link")
 	f.StringVar(&guess.position, "position", "", "where the team is, as `LAT,LON`")
 	f.Float64Var(&guess.accuracy, "accuracy", 5, "accuracy of --position in `METERS`")
 	f.StringVar(&guess.media, "media", "", "the `ID` of a photo, from \"cairn media upload\"")
-	return a.Online(cmd)
+	c.Before = func(args []string) (err error) {
+		c.Body, err = guess.submission(args)
+		return err
+	}
+	return a.Online(c.Print(func(p *term.Page, s *rest.Submission) { submissionText(p, s, c.Body.Clue == "") }))
 }
 
 // guessText describes a guess in a few words.
@@ -128,7 +113,7 @@ func submissionText(p *term.Page, s *rest.Submission, showClue bool) {
 		p.Printf(" (counted before, at %s)", term.Time(&s.At))
 	}
 	if s.Verdict == "correct" {
-		p.Printf(": %s", term.Count(int(s.Points), "point"))
+		p.Printf(": %s", term.Count(s.Points, "point"))
 		if !s.Ranked {
 			p.Printf(", not ranked")
 		}
@@ -143,18 +128,14 @@ func submissionText(p *term.Page, s *rest.Submission, showClue bool) {
 	if s.Reply != "" {
 		p.Printf("%s\n", s.Reply)
 	}
-	p.Printf("score %s, %s\n", term.Thousands(int(s.Score)), term.Count(int(s.Solves), "solve"))
+	p.Printf("score %s, %s\n", term.Thousands(s.Score), term.Count(s.Solves, "solve"))
 	if s.AttemptsLeft != nil && s.Verdict == "incorrect" {
-		p.Printf("%s left\n", term.Count(int(*s.AttemptsLeft), "attempt"))
+		p.Printf("%s left\n", term.Count(*s.AttemptsLeft, "attempt"))
 	}
 	if s.NextAttemptAt != nil {
 		p.Printf("next attempt at %s\n", term.Time(s.NextAttemptAt))
 	}
 	if len(s.Unlocked) > 0 {
-		ids := make([]string, 0, len(s.Unlocked))
-		for _, id := range s.Unlocked {
-			ids = append(ids, string(id))
-		}
-		p.Printf("unlocked %s\n", strings.Join(ids, ", "))
+		p.Printf("unlocked %s\n", joinClues(s.Unlocked))
 	}
 }

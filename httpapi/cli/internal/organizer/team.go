@@ -1,17 +1,14 @@
 package organizer
 
 import (
-	"bufio"
 	"cmp"
 	"context"
-	"fmt"
-	"slices"
 	"strconv"
-	"time"
+	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -20,54 +17,43 @@ import (
 )
 
 func teamCommand(a *command.App) *cobra.Command {
-	return a.Online(command.Group("team", "Register, show and change teams", command.GroupHunt, teamAdd(a),
-		teamImport(a),
-		teamList(a), teamShow(a), teamHistory(a), teamUpdate(a), teamToken(a), teamCode(a), teamAdjust(a), teamUndo(a),
-		teamTimeline(a), teamStart(a),
-		teamReset(a), teamDelete(a)))
+	return a.Online(command.Group("team", "Register, show and change teams", command.GroupHunt,
+		teamAdd(a), teamImport(a), teamList(a), teamShow(a), teamHistory(a), teamUpdate(a), teamToken(a), teamCode(a),
+		teamAdjust(a), teamUndo(a), teamTimeline(a), teamStart(a), teamReset(a), teamDelete(a)))
 }
 
 func teamAdd(a *command.App) *cobra.Command {
-	var in rest.NewTeam
-	var key, startsAt, limit string
-	cmd := &cobra.Command{
-		Use:               "add HUNT TEAM",
-		Short:             "Register a team and print its token and join code",
-		Example:           "  cairn team add lighthouse red --name \"The Red Team\"",
-		Args:              cobra.ExactArgs(2),
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			in.ID = fsm.TeamID(args[1])
-			if in.Name == "" {
-				in.Name = args[1]
-			}
-			if err := setOwnClock(&in, startsAt, limit); err != nil {
-				return command.Usagef("%v", err)
-			}
-			var created bool
-			made, err := client.Call(ctx, c, rest.CreateTeam,
-				rest.HuntPath{Hunt: fsm.HuntID(args[0])}, in, client.WithKey(key), client.SaveCreated(&created))
-			if err != nil {
-				return err
-			}
-			return a.Print(made, func(p *term.Page) {
-				t := term.NewTable("=TEAM", "NAME", "=TOKEN", "STATUS")
-				t.Add(string(made.Team.ID), made.Team.Name, made.Token, status(created))
-				p.Table(t)
-				joinText(p, &made.Team, joinLinks(ctx, c, args[0]))
-			})
-		}),
-	}
-	f := cmd.Flags()
-	cmd.Flags().Uint32Var(&in.Position, "position", 0,
+	var startsAt, limit string
+	var created bool
+	c := command.NewCall(a, rest.CreateTeam, &cobra.Command{
+		Use:     "add HUNT TEAM",
+		Short:   "Register a team and print its token and join code",
+		Example: "  cairn team add lighthouse red --name \"The Red Team\"",
+	})
+	c.Bind(&c.Params.Hunt, &c.Body.ID)
+	c.KeyFlag("idempotency `KEY`; a retry with the same key returns the same token")
+	f := c.Flags()
+	f.Uint32Var(&c.Body.Position, "position", 0,
 		"the team's `NUMBER`, from 1, which selects its order on spread routes (default: a hash of its id)")
-	f.StringVar(&in.Name, "name", "", "the team's `NAME` (default: its id)")
-	f.StringVar(&in.Kind, "kind", "", "`KIND`: normal, or test (can play before the start, never ranked)")
-	f.StringVar(&in.Division, "division", "", "leaderboard `DIVISION`")
+	f.StringVar(&c.Body.Name, "name", "", "the team's `NAME` (default: its id)")
+	f.StringVar(&c.Body.Kind, "kind", "", "`KIND`: normal, or test (can play before the start, never ranked)")
+	f.StringVar(&c.Body.Division, "division", "", "leaderboard `DIVISION`")
 	f.StringVar(&startsAt, "starts-at", "", startsAtUsage)
 	f.StringVar(&limit, "time-limit", "", timeLimitUsage)
-	f.StringVar(&key, "key", "", "idempotency `KEY`; a retry with the same key returns the same token")
-	return cmd
+	c.Options = []client.Option{client.SaveCreated(&created)}
+	c.Before = func([]string) error {
+		c.Body.Name = cmp.Or(c.Body.Name, string(c.Body.ID))
+		if err := setOwnClock(&c.Body, startsAt, limit); err != nil {
+			return command.Usagef("%v", err)
+		}
+		return nil
+	}
+	return c.Print(func(p *term.Page, made *rest.TeamCreated) {
+		t := term.NewTable("=TEAM", "NAME", "=TOKEN", "STATUS")
+		t.Add(made.Team.ID, made.Team.Name, made.Token, status(created))
+		p.Table(t)
+		joinText(p, &made.Team, joinLinks(c.Context(), c.Client, c.Params.Hunt))
+	})
 }
 
 func status(created bool) string {
@@ -77,203 +63,19 @@ func status(created bool) string {
 	return "exists"
 }
 
-// An import gives up after importTries consecutive attempts without progress, importPause apart.
-// importRetryBudget limits the total retries of teams that failed with a transient error.
-const (
-	ImportTries       = 8
-	importPause       = 500 * time.Millisecond
-	importRetryBudget = 5 * ImportTries
-)
-
-func teamImport(a *command.App) *cobra.Command {
-	return &cobra.Command{
-		Use:   "import HUNT FILE",
-		Short: "Register teams from a file and print their tokens and join codes",
-		Long: `Register teams from a spreadsheet export: values separated by tabs, commas or semicolons
-(or as declared by a first line "sep="), quoted as in CSV, in UTF-8 or UTF-16. The
-header line names the columns "team" (the ID: a-z, 0-9, ".", "_", "-"), "name" and,
-optionally, "division", "starts_at" (as in 2026-05-01T10:15:00+02:00) and "time_limit"
-(as in 90m), in any order and case. Other columns are ignored with a warning.
-Spaces in a name are kept; direction controls are removed with a warning. The whole file
-is validated before any team is registered.
-
-The output has one line of tab-separated values per team: team, name, token, status,
-division (if any team has one), join_code and join_link. Cells are quoted where needed,
-and a cell that a spreadsheet would evaluate as a formula gets a leading apostrophe.
-Importing this output yields the same names; -o json prints them unescaped.
-
-The import is safe to repeat: a team from an earlier import keeps its token and has the
-status "exists". A team that was created in another way has the status "conflict".`,
-		Example:           "  cairn team import lighthouse teams.csv > tokens.tsv",
-		Annotations:       map[string]string{command.FreeLastArgument: ""},
-		Args:              cobra.ExactArgs(2),
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			data, err := a.ReadFile(args[1], maxTeamFile)
-			if err != nil {
-				return err
-			}
-			file := parseTeams(data)
-			for _, p := range slices.Concat(file.warnings, file.problems) {
-				fmt.Fprintf(a.Stderr, "%s: %s\n", args[1], term.Printable(p))
-			}
-			if len(file.problems) > 0 {
-				return fsm.Errorf(fsm.Invalid, "%s has %s; no team was registered",
-					args[1], term.Count(len(file.problems), "bad line"))
-			}
-			return importTeams(ctx, a, c, fsm.HuntID(args[0]), file.teams)
-		}),
-	}
-}
-
-// importTeams registers teams. After a failed request it continues with the first
-// team that has no result.
-func importTeams(ctx context.Context, a *command.App, c *client.Client, hunt fsm.HuntID, teams []rest.NewTeam) error {
-	for i := range teams { // a resumed request would number its lines from 1 again
-		teams[i].Position = uint32(i + 1)
-	}
-	out := bufio.NewWriter(a.Stdout)
-	defer out.Flush()
-	columns := []string{"team", "name", "token", "status"}
-	if slices.ContainsFunc(teams, func(t rest.NewTeam) bool { return t.Division != "" }) {
-		columns = append(columns, "division")
-	}
-	if !a.WantsJSON() {
-		writeRow(out, append(columns, "join_code", "join_link")...) // an error recurs in Flush
-	}
-	link := joinLinks(ctx, c, string(hunt))
-	progress := a.StatusLine()
-	start := time.Now()
-	done := 0
-	failed := map[int]int{} // by exit code
-	try := 0
-	held := 0
-	budget := importRetryBudget // held counts consecutive retries of the next team
-	draw := func(columns int) string { return term.Bar(columns, done, len(teams), time.Since(start)) }
-	result := func(line rest.TeamLine) error {
-		if line.Error != nil {
-			err := client.ProblemError(line.Error)
-			code := command.ExitCode(err)
-			if held < ImportTries && budget > 0 && (code == command.ExitUnavailable || code == command.ExitUnknown) {
-				held++
-				budget--   // an unavailable partition must not block the other teams
-				return err // retry from this team
-			}
-		}
-		sent := teams[done]
-		done++
-		if line.Error != nil {
-			failed[command.ExitCode(client.ProblemError(line.Error))]++
-			progress.Printf("team %s: %v", sent.ID, client.ProblemError(line.Error))
-		}
-		if line.Team != nil {
-			warnUnchanged(progress, &sent, line.Team)
-		}
-		progress.Update(draw)
-		if a.WantsJSON() {
-			return command.WriteJSONLine(out, line)
-		}
-		return writeRow(out, teamRow(sent, line, len(columns), link)...)
-	}
-	for ; done < len(teams); try++ {
-		before := done
-		heldBefore := held
-		err := c.CreateTeams(ctx, hunt, slices.Values(teams[done:]), result)
-		if done > before || held > heldBefore { // a node responded
-			try = 0
-		}
-		if done > before {
-			held = min(held, 1)
-		}
-		if err != nil {
-			code := command.ExitCode(err)
-			transient := code == command.ExitUnavailable || code == command.ExitUnknown ||
-				fsm.KindOf(err) == fsm.RateLimited
-			if try >= ImportTries || ctx.Err() != nil || !transient {
-				return err
-			}
-			progress.Printf("%v; resuming at team %d of %d", err, done+1, len(teams))
-			delay.Sleep(ctx, importPause)
-		}
-	}
-	progress.Finish(draw)
-	return cmp.Or(importOutcome(len(teams), failed), out.Flush())
-}
-
-// warnUnchanged reports the values of an import that an existing team does not take.
-func warnUnchanged(progress *term.StatusLine, sent *rest.NewTeam, t *rest.Team) {
-	const help = ` (see "cairn team update --help")`
-	if t.Name != sent.Name {
-		progress.Printf("team %s already exists as %s and keeps that name"+help, sent.ID, term.Printable(t.Name))
-	}
-	if sent.Division != "" && t.Division != sent.Division {
-		progress.Printf("team %s exists and is not moved to division %s"+help, sent.ID, term.Printable(sent.Division))
-	}
-	if keepsOtherClock(sent, t) {
-		progress.Printf("team %s exists and keeps its start and time limit"+help, sent.ID)
-	}
-}
-
-// importOutcome returns the error of an import, given the number of failed teams by exit code.
-func importOutcome(all int, by map[int]int) error {
-	failed := 0
-	for _, n := range by {
-		failed += n
-	}
-	switch {
-	case failed == 0:
-		return nil
-	case failed == by[command.ExitUnavailable]:
-		return fsm.Errorf(fsm.Unavailable, "%d of %d teams could not be registered now; run the same command again",
-			failed, all)
-	case failed == by[command.ExitUnavailable]+by[command.ExitUnknown]:
-		return fsm.Errorf(fsm.OutcomeUnknown, "%d of %d teams may not be registered; run the same command again",
-			failed, all)
-	}
-	return fsm.Errorf(fsm.Invalid, "%d of %d teams could not be registered", failed, all)
-}
-
-// teamRow returns the cells of an import's output: the first n of team, name, token, status and
-// division, and then the join code and link.
-func teamRow(sent rest.NewTeam, line rest.TeamLine, n int, link func(code string) string) []string {
-	name := sent.Name
-	division := sent.Division
-	status := line.Status
-	code := ""
-	if line.Team != nil {
-		name = line.Team.Name
-		division = line.Team.Division
-		code = line.Team.JoinCode
-	}
-	if line.Error != nil {
-		status = line.Error.Code
-	}
-	return append([]string{string(sent.ID), name, line.Token, status, division}[:n], code, link(code))
-}
-
 func teamShow(a *command.App) *cobra.Command {
-	return &cobra.Command{
-		Use:               "show HUNT [TEAM]",
-		Short:             "Show a team, its rank and its clues",
-		Long:              "Show a team, its rank, its clock and its clues. A team token identifies the team.",
-		Args:              cobra.RangeArgs(1, 2),
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			team, err := teamArgument(ctx, c, args)
-			if err != nil {
-				return err
-			}
-			t, err := client.Call(ctx, c, rest.GetTeam,
-				rest.TeamParams{Hunt: fsm.HuntID(args[0]), Team: team, Rank: true}, nil)
-			if err != nil {
-				return err
-			}
-			return a.Print(t, func(p *term.Page) {
-				teamText(p, t)
-				joinText(p, t, joinLinks(ctx, c, args[0]))
-			})
-		}),
-	}
+	c := command.NewCall(a, rest.GetTeam, &cobra.Command{
+		Use:   "show HUNT [TEAM]",
+		Short: "Show a team, its rank and its clues",
+		Long:  "Show a team, its rank, its clock and its clues. A team token identifies the team.",
+	})
+	c.Bind(&c.Params.Hunt)
+	c.BindTeam(&c.Params.Team)
+	c.Params.Rank = true
+	return c.Print(func(p *term.Page, t *rest.Team) {
+		teamText(p, t)
+		joinText(p, t, joinLinks(c.Context(), c.Client, c.Params.Hunt))
+	})
 }
 
 func teamText(p *term.Page, t *rest.Team) {
@@ -285,7 +87,7 @@ func teamText(p *term.Page, t *rest.Team) {
 	if t.DivisionRank > 0 {
 		rank += " (" + term.Thousands(t.DivisionRank) + " in its division)"
 	}
-	p.Printf("score   %s with %s, %s\n", term.Thousands(int(t.Score)), term.Count(int(t.Solves), "solve"), rank)
+	p.Printf("score   %s with %s, %s\n", term.Thousands(t.Score), term.Count(t.Solves, "solve"), rank)
 	p.Printf("team    %s, %s, since %s\n", t.Kind, t.Status, term.Time(&t.Created))
 	if t.Clock != nil {
 		p.Printf("clock   %s\n", teamClockText(t.Clock))
@@ -306,7 +108,190 @@ func teamText(p *term.Page, t *rest.Team) {
 		if c.AttemptsLeft != nil {
 			left = strconv.FormatUint(uint64(*c.AttemptsLeft), 10)
 		}
-		rows.Add(string(c.ID), c.State, strconv.FormatUint(uint64(c.Attempts), 10), left, term.Time(c.SolvedAt))
+		rows.Add(c.ID, c.State, strconv.FormatUint(uint64(c.Attempts), 10), left, c.SolvedAt)
 	}
 	p.Table(rows)
+}
+
+func teamReset(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.ResetTeam, &cobra.Command{
+		Use:   "reset HUNT TEAM --yes",
+		Short: "Delete a team's play, so that it starts again",
+		Long: `Delete a team's guesses, solves, hints, skips, adjustments, questions and photos, and a
+start that it took itself. The team keeps its profile, token and join code.`,
+	})
+	c.Bind(&c.Params.Hunt, &c.Params.Team)
+	c.KeyFlag("idempotency `KEY`; a retry with the same key does not reset the team again")
+	c.Confirm("confirm the reset", "this permanently deletes the play and the photos of team {TEAM}")
+	return c.Print(func(p *term.Page, t *rest.Team) {
+		p.Printf("Reset team %s. Its players stay signed in.\n", t.ID)
+	})
+}
+
+func teamDelete(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.DeleteTeam, &cobra.Command{
+		Use:   "delete HUNT TEAM --yes",
+		Short: "Delete a team with its events and photos",
+		Long: `Delete a team with its events and photos, and revoke its tokens and join code. Its ID can
+be used again. To keep a team but take it off the leaderboard, use "cairn team update".`,
+	})
+	c.Bind(&c.Params.Hunt, &c.Params.Team)
+	c.KeyFlag("idempotency `KEY`; a retry with the same key does not delete a new team with this ID")
+	c.Confirm("confirm the deletion", "this permanently deletes team {TEAM} with its events and photos")
+	return c.Report("Deleted team {TEAM}.\n")
+}
+
+func teamList(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.ListTeams, &cobra.Command{
+		Use:   "list HUNT",
+		Short: "List a hunt's teams by id",
+	})
+	c.Bind(&c.Params.Hunt)
+	c.Flags().StringVar(&c.Params.Search, "search", "", "list only teams whose id, name or division contains `TEXT`")
+	return c.Print(func(p *term.Page, all *rest.Teams) {
+		teamsText(p, all.Teams, joinLinks(c.Context(), c.Client, c.Params.Hunt))
+	})
+}
+
+func teamsText(p *term.Page, teams []rest.Team, link func(code string) string) {
+	t := term.NewTable("=TEAM", "NAME", "KIND", "STATUS", "DIVISION", ">SCORE", ">SOLVES", "@START", ">LIMIT",
+		"=JOIN CODE", "=JOIN LINK")
+	for i := range teams {
+		team := &teams[i]
+		t.Add(team.ID, team.Name, team.Kind, team.Status, term.OrDash(team.Division), team.Score, team.Solves,
+			team.StartsAt, term.Stopwatch(team.TimeLimit), term.OrDash(team.JoinCode), term.OrDash(link(team.JoinCode)))
+	}
+	p.Table(t.WithoutEmpty("START", "LIMIT", "JOIN CODE", "JOIN LINK"))
+}
+
+func teamUpdate(a *command.App) *cobra.Command {
+	var name, kind, status, division, startsAt, limit, reason string
+	c := command.NewCall(a, rest.UpdateTeam, &cobra.Command{
+		Use:   "update HUNT TEAM",
+		Short: "Rename, reschedule, hide or disqualify a team",
+		Long: `Update the given fields of a team. A hidden team can still play but appears on no
+leaderboard. A disqualified team is also unlisted, and its answers are rejected. The
+solves of a test team never count, and cannot be repeated if it becomes a normal team.
+A new start or time limit also changes the team's elapsed time and late penalty.`,
+		Example: `  cairn team update lighthouse red --name "The Redder Team"
+  cairn team update lighthouse red --status disqualified --reason "plays with blue"`,
+	})
+	c.Bind(&c.Params.Hunt, &c.Params.Team)
+	f := c.Flags()
+	f.StringVar(&name, "name", "", "the team's `NAME`")
+	f.StringVar(&kind, "kind", "", "`KIND`: normal, or test (can play before the start, never ranked)")
+	f.StringVar(&status, "status", "", "`STATUS`: active, hidden or disqualified")
+	f.StringVar(&division, "division", "", "leaderboard `DIVISION`; empty for none")
+	f.StringVar(&startsAt, "starts-at", "", startsAtUsage+"; empty for none")
+	f.StringVar(&limit, "time-limit", "", timeLimitUsage+"; empty for none")
+	f.StringVar(&reason, "reason", "", "`TEXT` for the log of the node that makes the change")
+	c.Before = func([]string) error {
+		given := func(flag string, value *string) *string {
+			if f.Changed(flag) {
+				return value
+			}
+			return nil
+		}
+		c.Body = rest.TeamPatch{
+			Name: given("name", &name), Kind: given("kind", &kind),
+			Status: given("status", &status), Division: given("division", &division),
+			StartsAt: given("starts-at", &startsAt), TimeLimit: given("time-limit", &limit),
+		}
+		if c.Body == (rest.TeamPatch{}) {
+			return command.Usagef(
+				"nothing to change: set --name, --kind, --status, --division, --starts-at or --time-limit",
+			)
+		}
+		c.Body.Reason = reason
+		return nil
+	}
+	return c.Print(func(p *term.Page, team *rest.Team) {
+		teamsText(p, []rest.Team{*team}, joinLinks(c.Context(), c.Client, c.Params.Hunt))
+	})
+}
+
+func teamToken(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.RotateTeamToken, &cobra.Command{
+		Use:   "token HUNT TEAM",
+		Short: "Replace a team's token and join code, signing its players out",
+	})
+	c.Bind(&c.Params.Hunt, &c.Params.Team)
+	return c.Print(func(p *term.Page, made *rest.TeamCreated) {
+		t := term.NewTable("=TEAM", "NAME", "=TOKEN")
+		t.Add(made.Team.ID, made.Team.Name, made.Token)
+		p.Table(t)
+		joinText(p, &made.Team, joinLinks(c.Context(), c.Client, c.Params.Hunt))
+	})
+}
+
+func teamHistory(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.ListTeamSubmissions, &cobra.Command{
+		Use:   "history HUNT TEAM",
+		Short: "Show a team's submissions and their verdicts",
+		Long: `Show a team's submissions, newest first. VERSION is the version of the hunt under which
+each was judged. Rejected submissions are not listed: those to a locked clue, without
+attempts left, or while the hunt was paused or over.`,
+	})
+	c.Bind(&c.Params.Hunt, &c.Params.Team)
+	c.Flags().IntVarP(&c.Limit, "limit", "n", 100, "at most `N` answers; 0: all")
+	return c.Print(func(p *term.Page, all *rest.Submissions) {
+		p.Table(historyTable(all.Submissions))
+		if all.NextPageToken != "" {
+			p.Printf("\nOlder submissions exist: --limit 0 shows all.\n")
+		}
+	})
+}
+
+func historyTable(submissions []rest.Submission) *term.Table {
+	t := term.NewTable("@AT", "=CLUE", "ANSWER", "=VERDICT", ">POINTS", ">SCORE", ">VERSION", "PLAYER")
+	for i := range submissions {
+		s := &submissions[i]
+		verdict := strings.ReplaceAll(s.Verdict, "_", " ")
+		if s.Verdict == "correct" && !s.Ranked {
+			verdict += ", not ranked"
+		}
+		t.Add(&s.At, term.OrDash(s.Clue), guessText(s.Answer, s.Media, s.Position), verdict+claimText(s.ClaimedAt),
+			s.Points, s.Score, strconv.FormatUint(s.HuntVersion, 10), term.OrDash(s.Player))
+	}
+	return t
+}
+
+// joinLinks returns a function that makes the link of a join code. It asks once for the hunt's
+// public address, and uses the client's if there is none. The link is empty if the code is, or if
+// that request fails: the command has succeeded, and the code suffices to join.
+func joinLinks(ctx context.Context, c *client.Client, hunt fsm.HuntID) func(code string) string {
+	base := sync.OnceValue(func() string {
+		h, err := client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: hunt}, nil)
+		if err != nil {
+			return ""
+		}
+		return cmp.Or(h.URL, c.Addrs[0]+"/h/"+string(hunt))
+	})
+	return func(code string) string {
+		if code == "" || base() == "" {
+			return ""
+		}
+		return base() + "/join#" + code
+	}
+}
+
+// joinText prints how players join a team.
+func joinText(p *term.Page, t *rest.Team, link func(code string) string) {
+	if t.JoinCode != "" {
+		p.Printf("\njoin code  %s\njoin link  %s\n", t.JoinCode, term.OrDash(link(t.JoinCode)))
+	}
+}
+
+func teamCode(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.ReplaceJoinCode, &cobra.Command{
+		Use:   "code HUNT TEAM",
+		Short: "Replace a team's join code",
+		Long: `Replace a team's join code, for example after its card was lost. Players who have
+joined stay signed in. To sign them out as well, use "cairn team token".`,
+	})
+	c.Bind(&c.Params.Hunt, &c.Params.Team)
+	return c.Print(func(p *term.Page, t *rest.Team) {
+		p.Printf("%s  %s\n", t.ID, t.Name)
+		joinText(p, t, joinLinks(c.Context(), c.Client, c.Params.Hunt))
+	})
 }

@@ -1,15 +1,21 @@
 package term
 
 import (
+	"cmp"
 	"fmt"
+	"reflect"
 	"strings"
 	"time"
 
 	"cairn/fsm"
 )
 
+type integer interface {
+	~int | ~int32 | ~int64 | ~uint16 | ~uint32 | ~uint64
+}
+
 // Count formats n with a noun, in the plural if needed.
-func Count(n int, what string) string {
+func Count[N integer](n N, what string) string {
 	if n == 1 {
 		return "1 " + what
 	}
@@ -17,14 +23,15 @@ func Count(n int, what string) string {
 }
 
 // Thousands formats n with thousands separators.
-func Thousands(n int) string {
-	s := fmt.Sprint(n)
+func Thousands[N integer](n N) string {
+	s := fmt.Sprintf("%d", n)
 	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
 		s = s[:i] + "," + s[i:]
 	}
 	return s
 }
 
+// ByteSize formats a number of bytes in KiB, MiB or GiB.
 func ByteSize(n int64) string {
 	if n < 10<<20 {
 		return Thousands(int((n+1023)>>10)) + " KiB"
@@ -38,6 +45,7 @@ func ByteSize(n int64) string {
 // TimeFormat is the display format of times, in UTC.
 const TimeFormat = "2006-01-02 15:04:05Z"
 
+// Time formats t in TimeFormat, and nil as "-".
 func Time(t *fsm.Time) string {
 	if t == nil {
 		return "-"
@@ -45,6 +53,7 @@ func Time(t *fsm.Time) string {
 	return t.Std().Format(TimeFormat)
 }
 
+// YesNo formats a bool.
 func YesNo(b bool) string {
 	if b {
 		return "yes"
@@ -67,11 +76,24 @@ func Stopwatch(duration string) string {
 	return fmt.Sprintf("%s%d:%02d:%02d", sign, seconds/3600, seconds/60%60, seconds%60)
 }
 
-func OrDash(s string) string {
-	if s == "" {
-		return "-"
-	}
-	return s
-}
+// OrDash returns s, or "-" if it is empty.
+func OrDash[S ~string](s S) string { return cmp.Or(string(s), "-") }
 
+// ShellQuote quotes s as one word of a POSIX shell.
 func ShellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
+
+func formatCell(cell any) string {
+	switch cell := cell.(type) {
+	case *fsm.Time:
+		return Time(cell)
+	case bool:
+		return YesNo(cell)
+	}
+	switch v := reflect.ValueOf(cell); {
+	case v.CanInt():
+		return Thousands(v.Int())
+	case v.CanUint():
+		return Thousands(v.Uint())
+	}
+	return fmt.Sprint(cell)
+}

@@ -15,10 +15,12 @@ type Page struct {
 // NewPage returns an empty page whose tables fit s.
 func NewPage(s *Screen) *Page { return &Page{screen: s} }
 
+// Printf appends text, made printable.
 func (p *Page) Printf(format string, args ...any) {
 	p.WriteString(Printable(fmt.Sprintf(format, args...)))
 }
 
+// Table appends a table that fits the screen.
 func (p *Page) Table(t *Table) {
 	columns, _ := p.screen.size()
 	t.Write(&p.Buffer, columns, p.screen.Bold) // a Buffer's Write cannot fail

@@ -184,6 +184,7 @@ func Bar(columns, done, total int, elapsed time.Duration) string {
 	return "[" + strings.Repeat("#", full) + strings.Repeat(".", width-full) + "]" + text
 }
 
+// IsTerminal reports whether w is a terminal that is still open.
 func IsTerminal(w io.Writer) bool {
 	f, ok := w.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))

@@ -33,11 +33,12 @@ func NewTable(head ...string) *Table {
 	return t
 }
 
-// Add appends a row with one cell per column. Newlines in a cell are replaced.
-func (t *Table) Add(cells ...string) {
+// Add appends a row with one cell per column. A cell is a kind of string, an integer, a bool
+// or a *fsm.Time. Newlines in it are replaced.
+func (t *Table) Add(cells ...any) {
 	row := make([]string, len(t.head))
 	for i := range row {
-		row[i] = strings.ReplaceAll(Printable(cells[i]), "\n", string(utf8.RuneError))
+		row[i] = strings.ReplaceAll(Printable(formatCell(cells[i])), "\n", string(utf8.RuneError))
 	}
 	t.rows = append(t.rows, row)
 }

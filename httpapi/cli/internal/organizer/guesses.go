@@ -28,8 +28,6 @@ granted. If the command is interrupted, repeat it: it makes the changes that are
 To undo a rejudge, restore the earlier answers and rejudge with --revoke.`,
 		Example: `  cairn hunt rejudge lighthouse --clue tide-table --accept "low tide" --dry-run
   cairn hunt update -f hunt.yaml && cairn hunt rejudge lighthouse`,
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: a.CompleteHunt,
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			all := &rest.Rejudge{Changes: []rest.RejudgeChange{}}
 			began := time.Now()
@@ -61,9 +59,7 @@ func rejudgeReport(p *term.Page, r *rest.Rejudge, dryRun bool) {
 	t := term.NewTable("=TEAM", "NAME", "=CLUE", "=CHANGE", "@AT", "ANSWER", ">POINTS")
 	for _, c := range r.Changes {
 		teams[c.Team] = true
-		t.Add(string(c.Team), c.Name, string(c.Clue), rejudgeText(c.Before, c.After), term.Time(c.At),
-			term.OrDash(c.Answer),
-			term.Thousands(int(c.Points)))
+		t.Add(c.Team, c.Name, c.Clue, rejudgeText(c.Before, c.After), c.At, term.OrDash(c.Answer), c.Points)
 	}
 	if len(teams) > 0 {
 		p.Table(t)
@@ -88,101 +84,68 @@ func rejudgeText(before, after string) string {
 }
 
 func huntSubmissions(a *command.App) *cobra.Command {
-	var filter rest.HuntSubmissionsParams
 	var since string
-	var limit int
-	cmd := &cobra.Command{
+	c := command.NewCall(a, rest.ListHuntSubmissions, &cobra.Command{
 		Use:   "submissions HUNT",
 		Short: "List the guesses of all teams, newest first",
 		Long:  "List the guesses of all teams, newest first, with the verdicts that the teams received.",
 		Example: `  cairn hunt submissions lighthouse --clue tide-table --verdict incorrect --since 15m
   cairn hunt submissions lighthouse --limit 0 -o json > guesses.json`,
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) (err error) {
-			if filter.Since, err = command.ParseSince(since); err != nil {
-				return err
-			}
-			all := &rest.HuntSubmissions{Submissions: []rest.HuntSubmission{}}
-			err = command.Pages(func(token string) (string, error) {
-				size := command.MaxPage
-				if limit > 0 {
-					size = min(size, limit-len(all.Submissions))
-				}
-				filter.Hunt = fsm.HuntID(args[0])
-				filter.PageSize = size
-				filter.PageToken = token
-				page, err := client.Call(ctx, c, rest.ListHuntSubmissions, filter, nil)
-				if err != nil {
-					return "", err
-				}
-				all.Submissions = append(all.Submissions, page.Submissions...)
-				if limit > 0 && len(all.Submissions) == limit {
-					return "", nil
-				}
-				return page.NextPageToken, nil
-			})
-			if err != nil {
-				return err
-			}
-			return a.Print(all, func(p *term.Page) { p.Table(feedTable(all.Submissions)) })
-		}),
-	}
-	f := cmd.Flags()
-	f.StringVar((*string)(&filter.Clue), "clue", "", "only guesses at this `CLUE`")
-	f.StringVar((*string)(&filter.Team), "team", "", "only guesses of this `TEAM`")
-	f.StringVar(&filter.Verdict, "verdict", "", "only guesses with this `VERDICT`, such as correct or incorrect")
-	f.StringVar(&filter.Answer, "answer", "", "only answers that contain this `TEXT`, in any case")
+	})
+	c.Bind(&c.Params.Hunt)
+	f := c.Flags()
+	f.StringVar((*string)(&c.Params.Clue), "clue", "", "only guesses at this `CLUE`")
+	f.StringVar((*string)(&c.Params.Team), "team", "", "only guesses of this `TEAM`")
+	f.StringVar(&c.Params.Verdict, "verdict", "", "only guesses with this `VERDICT`, such as correct or incorrect")
+	f.StringVar(&c.Params.Answer, "answer", "", "only answers that contain this `TEXT`, in any case")
 	f.StringVar(&since, "since", "", "only guesses since this `TIME`, or in the last period such as 15m")
-	f.IntVar(&limit, "limit", 100, "at most `N` guesses; 0 for all")
-	return cmd
+	f.IntVar(&c.Limit, "limit", 100, "at most `N` guesses; 0 for all")
+	c.Before = func([]string) (err error) {
+		c.Params.Since, err = command.ParseSince(since)
+		return err
+	}
+	c.After = func(all *rest.HuntSubmissions) error {
+		all.NextPageToken = "" // no flag takes it
+		return nil
+	}
+	return c.Print(func(p *term.Page, all *rest.HuntSubmissions) { p.Table(feedTable(all.Submissions)) })
 }
 
 func feedTable(rows []rest.HuntSubmission) *term.Table {
 	t := term.NewTable("@AT", "=TEAM", "=CLUE", "=VERDICT", "ANSWER", "PLAYER")
 	for i := range rows {
 		s := &rows[i]
-		t.Add(term.Time(&s.At), string(s.Team), term.OrDash(string(s.Clue)), strings.ReplaceAll(s.Verdict, "_", " "),
+		t.Add(&s.At, s.Team, term.OrDash(s.Clue), strings.ReplaceAll(s.Verdict, "_", " "),
 			guessText(s.Answer, s.Media, s.Position), term.OrDash(s.Player))
 	}
 	return t.WithoutEmpty("PLAYER")
 }
 
 func huntWrongAnswers(a *command.App) *cobra.Command {
-	var clue string
-	var limit int
-	cmd := &cobra.Command{
+	c := command.NewCall(a, rest.ListWrongAnswers, &cobra.Command{
 		Use:   "wrong-answers HUNT",
 		Short: "List the most common wrong answers",
 		Long: `List the wrong answers that the most teams have sent. Guesses that a clue does not tell
 apart are one row. If one should count, accept it with "cairn hunt rejudge --accept".`,
-		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: a.CompleteHunt,
-		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			if limit < 1 || limit > command.MaxPage {
-				return command.Usagef("--limit must be from 1 to %d", command.MaxPage)
-			}
-			list, err := client.Call(ctx, c, rest.ListWrongAnswers,
-				rest.WrongAnswersParams{
-					Hunt: fsm.HuntID(args[0]), Clue: fsm.ClueID(clue), PageSize: limit, Consistency: rest.Strong,
-				},
-				nil)
-			if err != nil {
-				return err
-			}
-			return a.Print(list, func(p *term.Page) {
-				t := term.NewTable("=CLUE", "ANSWER", ">TEAMS", ">COUNT")
-				for _, w := range list.WrongAnswers {
-					t.Add(string(w.Clue), w.Answer, term.Thousands(w.Teams), term.Thousands(w.Count))
-				}
-				p.Table(t)
-				if list.Approximate {
-					p.Printf("There are too many different answers to count them all; the numbers are lower bounds.\n")
-				}
-			})
-		}),
+	})
+	c.Bind(&c.Params.Hunt)
+	c.Flags().StringVar((*string)(&c.Params.Clue), "clue", "", "only answers to this `CLUE`")
+	c.Flags().IntVar(&c.Params.PageSize, "limit", 20, "at most `N` answers")
+	c.Params.Consistency = rest.Strong
+	c.Before = func([]string) error {
+		if c.Params.PageSize < 1 || c.Params.PageSize > rest.MaxPage {
+			return command.Usagef("--limit must be from 1 to %d", rest.MaxPage)
+		}
+		return nil
 	}
-	cmd.Flags().StringVar(&clue, "clue", "", "only answers to this `CLUE`")
-	cmd.Flags().IntVar(&limit, "limit", 20, "at most `N` answers")
-	return cmd
+	return c.Print(func(p *term.Page, list *rest.WrongAnswers) {
+		t := term.NewTable("=CLUE", "ANSWER", ">TEAMS", ">COUNT")
+		for _, w := range list.WrongAnswers {
+			t.Add(w.Clue, w.Answer, w.Teams, w.Count)
+		}
+		p.Table(t)
+		if list.Approximate {
+			p.Printf("There are too many different answers to count them all; the numbers are lower bounds.\n")
+		}
+	})
 }

@@ -1,0 +1,374 @@
+package organizer
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/play"
+	"cairn/fsm"
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/huntfiles"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+func huntCreate(a *command.App) *cobra.Command {
+	var file, id string
+	cmd := &cobra.Command{
+		Use:   "create -f FILE",
+		Short: "Create a hunt from a JSON or YAML file, or from an archive",
+		Long: `Create a hunt from a JSON or YAML file, and upload the files that it names. Repeating the
+command with the same document only uploads what is missing. A different document with
+the same ID is rejected; see "hunt update".
+
+FILE may also be an archive from "hunt export". "cairn replay" then imports its results.`,
+		Example: "  cairn hunt create -f hunt.yaml\n  cairn hunt create -f - < hunt.json",
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
+			if isArchive(a, file) {
+				return createFromArchive(ctx, a, c, file, fsm.HuntID(id))
+			} else if id != "" {
+				return command.Usagef("--id applies only to an archive; change the id in %s", file)
+			}
+			doc, files, err := readHunt(a, file)
+			if err != nil {
+				return err
+			}
+			var created bool
+			h, err := client.Call(ctx, c, rest.CreateHunt, nil,
+				doc.JSON(), client.SaveCreated(&created))
+			if err != nil {
+				return err
+			}
+			if err := uploadFiles(ctx, a, c, files); err != nil {
+				return fmt.Errorf("%w\nHunt %s exists, but lacks files; repeat the command to upload them", err, h.ID)
+			}
+			return a.Print(h, func(p *term.Page) {
+				if created {
+					p.Printf("Created hunt %s, version %d, %s.\n", h.ID, h.Version, describeState(h))
+				} else {
+					p.Printf("Hunt %s already exists with this document: version %d, %s.\n",
+						h.ID, h.Version, describeState(h))
+				}
+			})
+		}),
+	}
+	fileFlag(cmd, &file)
+	cmd.Flags().StringVar(&id, "id", "", "give the hunt of an archive this `ID` instead of its own")
+	return cmd
+}
+
+func huntUpdate(a *command.App) *cobra.Command {
+	var file, ifMatch string
+	cmd := &cobra.Command{
+		Use:   "update -f FILE",
+		Short: "Replace a hunt's document",
+		Long: `Replace the document of the hunt whose ID is in the file. Once the command returns, no
+new submission is judged under the old document. The file's state is ignored: use "hunt
+draft", "hunt open", "hunt pause" and "hunt close". Without --if-match the command
+replaces the current version and lists the changes, so check that it did not revert
+someone else's edit.
+
+Teams keep the clues that they have unlocked, even if they have not played yet. To apply
+a stricter unlock condition or a new route to them, run "hunt draft" and "hunt open".
+
+Changes of points, scoring, first_solves, starts_at and ends_at apply to past solves too:
+a solve counts if it lies within the new schedule, at the clue's new value. But:
+
+  - Past guesses are not judged again. After you change an answer, run "hunt rejudge".
+  - Hints and skips keep the price that the team paid.
+  - A removed clue keeps its points, or its minimum if it was dynamic. To take them
+    back, set its points to 0 first.
+  - A clue with a changed ID is a new clue, which every team can solve again for points.`,
+		Example: "  cairn hunt update -f hunt.yaml\n  cairn hunt update -f hunt.yaml --if-match v3-1",
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, _ []string) error {
+			doc, files, err := readHunt(a, file)
+			if err != nil {
+				return err
+			}
+			etag := ifMatch
+			if etag != "" && etag != "*" && !strings.HasSuffix(etag, `"`) { // the shell removed the quotes
+				etag = `"` + strings.TrimPrefix(etag, "W/") + `"`
+			}
+			var before *rest.Hunt
+			if etag == "" {
+				if before, err = client.Call(ctx, c, rest.GetHunt, rest.HuntPath{Hunt: doc.ID},
+					nil, client.SaveETag(&etag)); err != nil {
+					return err
+				}
+			}
+			if err := uploadFiles(ctx, a, c, files); err != nil { // first, so that no team sees a link before its file
+				return err
+			}
+			h, err := client.Call(ctx, c, rest.ReplaceHunt, rest.HuntPath{Hunt: doc.ID},
+				doc.JSON(), client.IfMatch(etag))
+			if err != nil {
+				return err
+			}
+			if before != nil && len(before.Document) > 0 {
+				if changed := differences(before.Document, h.Document); len(changed) > 0 {
+					fmt.Fprintf(a.Stderr, "Changed from version %d: %s.\n", before.Version, strings.Join(changed, ", "))
+				}
+			}
+			warnEdit(a, h, doc)
+			warnRemovedClues(ctx, a, c, doc)
+			return a.Print(h, func(p *term.Page) {
+				p.Printf("Hunt %s is now version %d, %s.\n", h.ID, h.Version, describeState(h))
+			})
+		}),
+	}
+	fileFlag(cmd, &file)
+	cmd.Flags().StringVar(&ifMatch, "if-match", "", "replace only the version with this `ETAG`")
+	return cmd
+}
+
+// warnEdit reports a state in the file that an update has ignored, and the server's warnings that
+// readHunt has not printed.
+func warnEdit(a *command.App, h *rest.Hunt, doc *document.Document) {
+	switch {
+	case h.State == "draft" && doc.State == "open":
+		fmt.Fprintf(a.Stderr, "Hunt %s is still a draft and cannot be played; open it with \"cairn hunt open %s\".\n",
+			h.ID, h.ID)
+	case doc.State != h.State && doc.State != "open": // "open" is the default, so the file may not have set it
+		fmt.Fprintf(a.Stderr, "The file says %s, but hunt %s stays %s: an update does not change the state.\n",
+			doc.State, h.ID, h.State)
+	}
+	printed := doc.Warnings()
+	for _, w := range h.Warnings {
+		if !slices.ContainsFunc(printed, func(p document.Problem) bool {
+			return p.Path == w.Path && p.Detail == w.Detail
+		}) {
+			fmt.Fprintf(a.Stderr, "warning: %s: %s\n", term.Printable(w.Path), term.Printable(w.Detail))
+		}
+	}
+}
+
+// warnRemovedClues warns about solved clues that are no longer in the hunt, so that an accidental
+// change of an ID can be reverted in time.
+func warnRemovedClues(ctx context.Context, a *command.App, c *client.Client, doc *document.Document) {
+	stats, err := client.Call(ctx, c, rest.GetStats, rest.HuntRead{Hunt: doc.ID}, nil)
+	if err != nil {
+		return // the update succeeded; the warning is best effort
+	}
+	for _, clue := range stats.Clues {
+		gone := !slices.ContainsFunc(doc.Clues, func(in document.Clue) bool { return in.ID == clue.ID })
+		if gone && clue.Solved > 0 {
+			fmt.Fprintf(a.Stderr,
+				"Clue %s, solved by %s, was removed; its points are kept. If you only changed its ID, restore the old ID, or teams can solve it again for points.\n",
+				clue.ID, term.Count(clue.Solved, "team"))
+		}
+	}
+}
+
+func huntValidate(a *command.App) *cobra.Command {
+	var file string
+	cmd := &cobra.Command{
+		Use:   "validate -f FILE",
+		Short: "Validate a hunt file without a server",
+		Long: `Validate a hunt file without a server. It reports every unknown field, wrong type,
+unknown or duplicate ID, cycle, unreachable or unsolvable clue, missing file and exceeded
+limit, with its location. Warnings go to stderr and do not make the file invalid. It also
+lists the files that would be uploaded, and who would see them.`,
+		Example: "  cairn hunt validate -f hunt.yaml",
+		RunE: func(*cobra.Command, []string) error {
+			read, files, err := readHunt(a, file)
+			if err != nil {
+				return err
+			}
+			doc, _, err := document.Prepare(read.JSON(), nil)
+			if err != nil {
+				return err
+			}
+			body := struct {
+				ID       fsm.HuntID        `json:"id"`
+				Rounds   int               `json:"rounds"`
+				Clues    int               `json:"clues"`
+				Warnings []rest.FieldError `json:"warnings"`
+				Files    []huntfiles.Entry `json:"files,omitempty"`
+			}{doc.ID, len(doc.Rounds), len(doc.Clues), []rest.FieldError{}, files.Listing}
+			for _, w := range append(doc.Warnings(), files.Warnings...) {
+				body.Warnings = append(body.Warnings, rest.FieldError{Path: w.Path, Detail: w.Detail})
+			}
+			return a.Print(body, func(p *term.Page) {
+				p.Printf("%s is valid: id %s, %s, %s.\n",
+					file, doc.ID, term.Count(len(doc.Rounds), "round"), term.Count(len(doc.Clues), "clue"))
+			})
+		},
+	}
+	fileFlag(cmd, &file)
+	return cmd
+}
+
+func fileFlag(cmd *cobra.Command, file *string) {
+	cmd.Flags().StringVarP(file, "file", "f", "", "the hunt's `FILE`, JSON or YAML; - for standard input")
+	cmd.MarkFlagRequired("file") // cannot fail: the flag was just declared
+}
+
+// readHunt reads and validates a hunt file, replaces its paths with media ids, and prints its
+// problems and files on stderr. JSON is recognized by the file extension or, without one, by a leading "{".
+func readHunt(a *command.App, path string) (*document.Document, *huntfiles.Set, error) {
+	data, err := a.ReadFile(path, rest.MaxHuntBody)
+	if err != nil {
+		return nil, nil, err
+	}
+	data = bytes.TrimPrefix(data, []byte("\ufeff")) // byte order mark
+	parse := document.ParseYAML
+	ext := strings.ToLower(filepath.Ext(path))
+	if ext == ".json" || ext == "" && strings.HasPrefix(strings.TrimSpace(string(data)), "{") {
+		parse = document.Parse
+	}
+	var files *huntfiles.Set
+	doc, err := parse(data)
+	if err == nil {
+		files, err = huntfiles.Resolve(doc, directoryOf(path))
+	}
+	if bad, ok := errors.AsType[*document.Error](err); ok {
+		for _, p := range bad.Problems {
+			fmt.Fprintf(a.Stderr, "%s: %s\n", path, term.Printable(p.String()))
+		}
+		return nil, nil, fsm.Errorf(fsm.Invalid, "%s is invalid: it has %s",
+			path, term.Count(len(bad.Problems), "problem"))
+	}
+	if err == nil {
+		for _, w := range append(doc.Warnings(), files.Warnings...) {
+			fmt.Fprintf(a.Stderr, "%s: warning: %s\n", path, term.Printable(w.String()))
+		}
+		listFiles(a, files)
+	}
+	return doc, files, err
+}
+
+// listFiles prints the files of a hunt, and who will see them, on stderr.
+func listFiles(a *command.App, files *huntfiles.Set) {
+	if files.Len() == 0 {
+		return
+	}
+	t := term.NewTable("=FILE", ">SIZE", "METADATA", "=VISIBLE TO")
+	for _, e := range files.Listing {
+		t.Add(term.Printable(e.Path), term.ByteSize(e.Size), term.OrDash(e.Metadata), e.VisibleTo)
+	}
+	p := term.NewPage(term.NewScreen(a.Stderr, a.Getenv))
+	p.Table(t.WithoutEmpty("METADATA"))
+	fmt.Fprint(a.Stderr, p.String())
+}
+
+// uploadFiles uploads the files of a hunt that the cluster lacks.
+func uploadFiles(ctx context.Context, a *command.App, c *client.Client, files *huntfiles.Set) error {
+	progress, done := uploadProgress(a)
+	n, err := files.Upload(ctx, c, progress)
+	done()
+	if err == nil && files.Len() > 0 {
+		fmt.Fprintf(a.Stderr, "Uploaded %s; the hunt already had %d.\n", term.Count(n, "file"), files.Len()-n)
+	}
+	return err
+}
+
+// confinedDir is a directory whose symbolic links cannot lead outside it. A hunt file from someone
+// else therefore cannot publish the organizer's other files.
+type confinedDir string
+
+func directoryOf(huntFile string) confinedDir { return confinedDir(filepath.Dir(huntFile)) }
+
+func (d confinedDir) Open(name string) (fs.File, error)      { return inRoot(d, name, fs.FS.Open) }
+func (d confinedDir) Stat(name string) (fs.FileInfo, error)  { return inRoot(d, name, fs.Stat) }
+func (d confinedDir) Lstat(name string) (fs.FileInfo, error) { return inRoot(d, name, fs.Lstat) }
+func (d confinedDir) ReadLink(name string) (string, error)   { return inRoot(d, name, fs.ReadLink) }
+
+func inRoot[T any](d confinedDir, name string, op func(fs.FS, string) (T, error)) (result T, err error) {
+	root, err := os.OpenRoot(string(d))
+	if err != nil {
+		return result, err
+	}
+	defer root.Close()
+	return op(root.FS(), name)
+}
+
+func huntInit(a *command.App) *cobra.Command {
+	var name string
+	cmd := &cobra.Command{
+		Use:   "init DIR",
+		Short: "Start a hunt from an example",
+		Long: `Copy an example hunt and its pictures into a new directory. No server is needed.
+
+  city-trail   stations with QR codes, check-ins, pictures, a photo task and a map
+  score-event  controls in any order against a time limit, on a street map
+  puzzle-hunt  puzzles that feed a final one; teams register themselves
+  ctf          flags, a download, and a round that opens by score`,
+		Example: "  cairn hunt init spring --example score-event",
+		RunE: func(_ *cobra.Command, args []string) error {
+			files, err := a.Example(name)
+			if err != nil {
+				return err
+			}
+			if entries, _ := os.ReadDir(args[0]); len(entries) > 0 {
+				return fsm.Errorf(fsm.Conflict, "%s is not empty; name a new directory", args[0])
+			}
+			if err := os.CopyFS(args[0], files); err != nil {
+				return err
+			}
+			file := filepath.Join(args[0], command.ExampleFile)
+			return a.Print(map[string]string{"file": file}, func(p *term.Page) {
+				p.Printf("Wrote %s. Edit it, then run: cairn hunt create -f %[1]s\n", file)
+			})
+		},
+	}
+	cmd.Flags().StringVar(&name, "example", command.DefaultExample, "the `NAME` of the example")
+	return cmd
+}
+
+func huntTry(a *command.App) *cobra.Command {
+	var file string
+	var guess guessFlags
+	cmd := &cobra.Command{
+		Use:   "try -f FILE CLUE [ANSWER]",
+		Short: "Judge a guess against a hunt file",
+		Long: `Print the verdict that a team would get for its first guess at a clue. No server is needed,
+and nothing is recorded. The exit code is 0 for any verdict.
+
+Leave out ANSWER to try a check-in at --position. An answer that begins with a dash goes
+after "--". A code without a value matches nothing, because the server generates it.`,
+		Example: "  cairn hunt try -f hunt.yaml gate \"Cast iron\"\n  cairn hunt try -f hunt.yaml pier --position 47.20575,8.5",
+		Args:    cobra.RangeArgs(1, 2),
+		RunE: func(_ *cobra.Command, args []string) error {
+			doc, _, err := readHunt(a, file)
+			if err != nil {
+				return err
+			}
+			in, err := guess.submission(append([]string{string(doc.ID)}, args...))
+			if err != nil {
+				return err
+			}
+			trial, err := play.Try(doc, play.Guess{
+				Clue: in.Clue, Answer: in.Answer, Position: (*play.Position)(in.Position),
+			})
+			if err != nil {
+				return err
+			}
+			return a.Print(rest.Trial(trial), func(p *term.Page) {
+				p.Printf("%s", strings.ReplaceAll(trial.Verdict, "_", " "))
+				if trial.DistanceM > 0 {
+					p.Printf(": %s m away", term.Thousands(int(math.Round(trial.DistanceM))))
+				}
+				p.Printf("\n")
+				if trial.Reply != "" {
+					p.Printf("%s\n", trial.Reply)
+				}
+			})
+		},
+	}
+	fileFlag(cmd, &file)
+	cmd.Flags().StringVar(&guess.position, "position", "", "where the team is, as `LAT,LON`")
+	cmd.Flags().Float64Var(&guess.accuracy, "accuracy", 5, "accuracy of --position in `METERS`")
+	return cmd
+}
