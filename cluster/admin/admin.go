@@ -65,7 +65,7 @@ func New(c Config) *Service {
 		meta: c.Meta, router: c.Router, clock: c.Clock, poller: c.Poller, replicas: c.Replicas,
 		diverged: c.Diverged, splitter: c.Split, didSplit: c.DidSplit, log: c.Log, backupEvery: c.BackupEvery,
 	}
-	checkpointMethod.Handle(c.Router, s.serveCheckpoint)
+	markerMethod.Handle(c.Router, s.serveMarker)
 	hashMethod.Handle(c.Router, s.serveHash)
 	return s
 }

@@ -15,7 +15,7 @@ import (
 	"cairn/fsm/partition"
 )
 
-// A consistency check has three steps. The partition's leader commits a checkpoint entry. Every
+// A consistency check has three steps. The partition's leader commits a marker entry. Every
 // replica hashes its state when it applies that entry. The node that runs the check collects the
 // hashes from all members of the Raft configuration, voters or not, and compares them.
 
@@ -33,9 +33,9 @@ const (
 // Comparison is the result of a consistency check of one partition.
 type Comparison struct {
 	Partition fsm.PartitionID
-	Index     uint64        // of the checkpoint entry
+	Index     uint64        // of the marker entry
 	Replicas  []ReplicaHash // sorted by node
-	Err       error         // why no checkpoint was committed; Index and Replicas are then unset
+	Err       error         // why no marker was committed; Index and Replicas are then unset
 }
 
 // ReplicaHash is one replica's result in a Comparison.
@@ -95,14 +95,14 @@ func (s *Service) CheckConsistency(ctx context.Context, ids []fsm.PartitionID) (
 }
 
 func (s *Service) compare(ctx context.Context, p fsm.PartitionID) Comparison {
-	cp, err := s.commitCheckpoint(ctx, p)
+	mark, err := s.commitMarker(ctx, p)
 	if err != nil {
 		return Comparison{Partition: p, Err: err}
 	}
-	out := Comparison{Partition: p, Index: cp.Index, Replicas: make([]ReplicaHash, len(cp.Members))}
+	out := Comparison{Partition: p, Index: mark.Index, Replicas: make([]ReplicaHash, len(mark.Members))}
 	var wg sync.WaitGroup
-	for i, member := range cp.Members {
-		wg.Go(func() { out.Replicas[i] = s.fetchHash(ctx, p, hashRequest{member, cp.Index}) })
+	for i, member := range mark.Members {
+		wg.Go(func() { out.Replicas[i] = s.fetchHash(ctx, p, hashRequest{member, mark.Index}) })
 	}
 	wg.Wait()
 	slices.SortFunc(out.Replicas, func(a, b ReplicaHash) int { return cmp.Compare(a.Node, b.Node) })
@@ -130,49 +130,49 @@ func markMinority(replicas []ReplicaHash) {
 	}
 }
 
-// checkpoint is a committed checkpoint entry and the Raft configuration at that time.
-type checkpoint struct {
+// marker is a committed marker entry and the Raft configuration at that time.
+type marker struct {
 	Index   uint64        `cbor:"1,keyasint,omitempty"`
 	Members []fsm.Replica `cbor:"2,keyasint,omitempty"`
 }
 
-// checkpointMethod is safe to retry: each entry is an independent checkpoint.
-var checkpointMethod = rpc.Method[struct{}, checkpoint]{ID: rpc.IDCheckpoint}
+// markerMethod is safe to retry: each entry is an independent check.
+var markerMethod = rpc.Method[struct{}, marker]{ID: rpc.IDConsistencyCheck}
 
-func (s *Service) commitCheckpoint(ctx context.Context, p fsm.PartitionID) (checkpoint, error) {
+func (s *Service) commitMarker(ctx context.Context, p fsm.PartitionID) (marker, error) {
 	if deadline, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2) // the rest is for the hashes
 		defer cancel()
 	}
-	cp, err := checkpointMethod.CallLeader(ctx, s.router, rpc.GroupOf(p), struct{}{})
-	return cp, rpc.ReadError(err)
+	mark, err := markerMethod.CallLeader(ctx, s.router, rpc.GroupOf(p), struct{}{})
+	return mark, rpc.ReadError(err)
 }
 
-func (s *Service) serveCheckpoint(
+func (s *Service) serveMarker(
 	ctx context.Context, _ fsm.NodeID, group uint32, _ struct{},
-) (cp checkpoint, _ error) {
+) (mark marker, _ error) {
 	r, err := s.replicas.ServingGroup(group)
 	if err != nil {
-		return cp, err
+		return mark, err
 	}
-	index, res, err := r.Queue().DoAt(ctx, partition.Checkpoint())
+	index, res, err := r.Queue().DoAt(ctx, partition.ConsistencyCheck())
 	if err == nil && res.Err != nil {
 		err = res.Err
 	}
 	if err != nil {
-		return cp, err
+		return mark, err
 	}
 	_ = r.Queue().Read(ctx) // its append carries the new commit index to the followers
 	conf, err := r.Raft().Configuration()
 	if err != nil {
-		return cp, err
+		return mark, err
 	}
-	cp.Index = index
+	mark.Index = index
 	for _, server := range conf.Servers {
-		cp.Members = append(cp.Members, server.Replica)
+		mark.Members = append(mark.Members, server.Replica)
 	}
-	return cp, nil
+	return mark, nil
 }
 
 type hashRequest struct {
@@ -208,7 +208,7 @@ func (s *Service) fetchHash(ctx context.Context, p fsm.PartitionID, req hashRequ
 			return ReplicaHash{Node: out.Node, Hash: resp.Hash}
 		case resp.Skipped:
 			out.Missing = "it has no hash of the entry: it installed a snapshot instead, or discarded the hash for " +
-				"newer checkpoints"
+				"newer checks"
 			return out
 		default:
 			out.Missing = "it did not apply and hash the entry in time"

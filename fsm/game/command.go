@@ -119,7 +119,7 @@ func (h *hunt) handle(
 		return partition.Result{}, malformed
 	}
 	if malformed != nil {
-		return partition.Result{Err: fsm.Errorf(fsm.Invalid, "malformed command")}, nil //nolint:nilerr // see above
+		return partition.Result{Err: fsm.Errorf(fsm.Internal, "malformed command")}, nil //nolint:nilerr // see above
 	}
 	if err := h.authorize(kind, cmd, t); err != nil {
 		return partition.Result{Err: err}, nil

@@ -34,8 +34,8 @@ func describe(r *outcome) string {
 		return describeItem(r.Item)
 	case r.Change != nil:
 		return describeChange(r.Change)
-	case r.Checkpoint:
-		return "checkpoint\n"
+	case r.ConsistencyCheck:
+		return "consistency\n"
 	}
 	return "ok\n"
 }

@@ -122,7 +122,7 @@ func TestLaterRelease(t *testing.T) {
 	}
 	malformed := Encode(benchSubmit(0, 1))
 	malformed.Body = malformed.Body[:3]
-	if r := applyOne(t, populated(t, 1, 1), malformed); r.Err == nil || r.Err.Kind != fsm.Invalid {
+	if r := applyOne(t, populated(t, 1, 1), malformed); r.Err == nil || r.Err.Kind != fsm.Internal {
 		t.Errorf("malformed body: %+v", r)
 	}
 }

@@ -95,7 +95,7 @@ func (g *generator) next() (fsm.Time, operation) {
 	case n < 979:
 		return now, g.rotation(partition.Envelope{Hunt: hunt, Incarnation: inc, Team: g.team(), Key: g.key()})
 	case n == 979:
-		return now, partition.Checkpoint()
+		return now, partition.ConsistencyCheck()
 	case n < 997:
 		if g.one(4) || state.version == 0 { // the same, or an older one; a deleted incarnation gets no new version
 			return now, partition.InstallHunt(hunt, state.inc, state.version-uint64(g.pick(2)), g.rules().Encode())

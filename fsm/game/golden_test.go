@@ -183,7 +183,7 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, &CreateTeam{Envelope: other("gray", "make"), Name: "Gray"}},
 		{later, &DeleteTeam{Envelope: other("gray", "drop")}},
 		{later + 1, partition.DeleteHunt("gone", 4)},
-		{later + 2, partition.Checkpoint()},
+		{later + 2, partition.ConsistencyCheck()},
 	}
 }
 

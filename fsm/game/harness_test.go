@@ -61,16 +61,16 @@ func (b *batch) Add(now fsm.Time, op operation) bool {
 
 // outcome is a decoded partition.Result.
 type outcome struct {
-	Err        *fsm.Error
-	Submission *view.Submission
-	Team       *view.Team
-	Hint       *view.HintResult
-	Skip       *view.SkipResult
-	Adjustment *view.Adjustment
-	Item       *view.Item
-	Change     *view.ClueChange
-	Created    bool
-	Checkpoint bool
+	Err              *fsm.Error
+	Submission       *view.Submission
+	Team             *view.Team
+	Hint             *view.HintResult
+	Skip             *view.SkipResult
+	Adjustment       *view.Adjustment
+	Item             *view.Item
+	Change           *view.ClueChange
+	Created          bool
+	ConsistencyCheck bool
 }
 
 // run applies an entry and decodes the results.
@@ -83,7 +83,7 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 	out := make([]outcome, len(results))
 	for i, res := range results {
 		o := &out[i]
-		o.Err, o.Checkpoint = res.Err, res.Checkpoint
+		o.Err, o.ConsistencyCheck = res.Err, res.ConsistencyCheck
 		if res.Err != nil || !cmds[i].Command.ForTeam() {
 			continue
 		}

@@ -230,7 +230,7 @@ func TestSameBytes(t *testing.T) {
 			t.Fatalf("seed %d: the results differ after %d commands", seed, n)
 		}
 		countOutcomes(outcomes, ra)
-		if outcomes["checkpoint"] > 0 && n >= hashed*commands/20 {
+		if outcomes["consistency"] > 0 && n >= hashed*commands/20 {
 			hashed++
 			if a.Freeze().Hash() != b.Freeze().Hash() {
 				t.Fatalf("seed %d: the hashes differ after %d commands", seed, n)
@@ -267,8 +267,8 @@ func countOutcomes(outcomes map[string]int, results []outcome) {
 			outcomes["unlocking skip"]++
 		case r.Adjustment != nil:
 			outcomes[fmt.Sprintf("%v undone=%v", r.Adjustment.Kind, r.Adjustment.Undone)]++
-		case r.Checkpoint:
-			outcomes["checkpoint"]++
+		case r.ConsistencyCheck:
+			outcomes["consistency"]++
 		default:
 			outcomes["other"]++
 		}

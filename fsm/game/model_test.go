@@ -81,7 +81,7 @@ func (w *model) apply(now fsm.Time, op operation) outcome {
 		case partition.KindDeleteHunt:
 			return w.delete(c)
 		}
-		return outcome{Checkpoint: true}
+		return outcome{ConsistencyCheck: true}
 	case *CreateTeam:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome { return h.create(w.now, c) })
 	case *PatchTeam:

@@ -182,8 +182,8 @@ func (s *script) run(w words, below []string) string {
 		return s.rejudge(w, inc, version)
 	case "sync":
 		return s.apply(&Tick{Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team}})
-	case "checkpoint":
-		return s.apply(partition.Checkpoint())
+	case "consistency":
+		return s.apply(partition.ConsistencyCheck())
 	default:
 		return s.query(w, inc, team)
 	}

@@ -112,7 +112,7 @@ func (hs halves) apply(t *testing.T, now fsm.Time, c *partition.Command) (result
 func (hs halves) tick(m *machine, c *partition.Command) operation {
 	owned := slices.ContainsFunc(hs, func(m *machine) bool { return m.CheckOwner(c.Hunt, c.Team) == nil })
 	if !owned || !c.ForTeam() {
-		return partition.Checkpoint()
+		return partition.ConsistencyCheck()
 	}
 	for i := 0; ; i++ {
 		if m.CheckOwner(c.Hunt, benchTeam(i)) == nil {

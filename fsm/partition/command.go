@@ -31,7 +31,7 @@ const (
 	KindInit Kind = iota + 1
 	KindInstallHunt
 	KindDeleteHunt
-	KindCheckpoint
+	KindConsistencyCheck
 	KindAddBlob
 	KindRemoveBlob
 	KindSplit
@@ -107,9 +107,9 @@ func DeleteHunt(hunt fsm.HuntID, inc fsm.Incarnation) *Command {
 	return &Command{Kind: KindDeleteHunt, Envelope: Envelope{Hunt: hunt, Incarnation: inc}}
 }
 
-// Checkpoint returns the command that marks a log position for a consistency
-// check. It changes nothing; see [Result.Checkpoint].
-func Checkpoint() *Command { return &Command{Kind: KindCheckpoint} }
+// ConsistencyCheck returns the command that marks a log position for a consistency
+// check. It changes nothing; see [Result.ConsistencyCheck].
+func ConsistencyCheck() *Command { return &Command{Kind: KindConsistencyCheck} }
 
 // append encodes c as kind u8, hunt string, incarnation, version uvarint, team
 // string, generation uvarint, key string, class u8, body bytes. If c has an
@@ -217,9 +217,9 @@ type Result struct {
 	Body     []byte     `cbor:"-"`                    // the game's response
 	Replayed bool       `cbor:"2,keyasint,omitempty"` // the key was known, and the command was not executed again
 
-	// Checkpoint asks the caller of Apply to freeze the machine after this entry
+	// ConsistencyCheck asks the caller of Apply to freeze the machine after this entry
 	// and to hash the frozen state, so that Apply does not wait for the hash.
-	Checkpoint bool `cbor:"3,keyasint,omitempty"`
+	ConsistencyCheck bool `cbor:"3,keyasint,omitempty"`
 
 	// Slots is the range for which an InstallHunt or a DeleteHunt took effect.
 	Slots fsm.Range `cbor:"4,keyasint,omitempty"`
@@ -229,7 +229,7 @@ type Result struct {
 // They take one byte if none is set, as for an accepted submission.
 func AppendResult(w *wire.Writer, r *Result) {
 	w.Bytes(r.Body)
-	if r.Err == nil && !r.Replayed && !r.Checkpoint && r.Slots == (fsm.Range{}) {
+	if r.Err == nil && !r.Replayed && !r.ConsistencyCheck && r.Slots == (fsm.Range{}) {
 		w.Bytes(nil)
 	} else {
 		w.Tagged(*r)

@@ -130,8 +130,8 @@ func (m *Machine) apply(c *Command) (res Result, fatal error) {
 		return applyBody(c, func(body splitBody) Result { return Result{Err: m.split(body)} })
 	case c.Kind == KindFinishSplit:
 		return applyBody(c, m.finishSplit)
-	case c.Kind == KindCheckpoint:
-		res.Checkpoint = true
+	case c.Kind == KindConsistencyCheck:
+		res.ConsistencyCheck = true
 	default:
 		return m.execute(c)
 	}

@@ -146,7 +146,7 @@ func TestFullJournal(t *testing.T) {
 
 func TestBatchLimits(t *testing.T) {
 	var b Batch
-	for b.Add(1, Checkpoint()) {
+	for b.Add(1, ConsistencyCheck()) {
 		continue
 	}
 	if b.Len() != MaxBatch {
@@ -163,7 +163,7 @@ func TestBatchLimits(t *testing.T) {
 	}
 	b.Reset()
 	for _, now := range []fsm.Time{-5, 7, 3, 9} {
-		b.Add(now, Checkpoint())
+		b.Add(now, ConsistencyCheck())
 	}
 	if !bytes.Equal(kept, before) {
 		t.Error("Reset reused the buffer")
@@ -209,7 +209,7 @@ func TestSharedAct(t *testing.T) {
 		t.Errorf("the audit log is %+v", got)
 	}
 	var plain Batch
-	plain.Add(0, Checkpoint())
+	plain.Add(0, ConsistencyCheck())
 	// after the version and the time
 	if _, err := Decode(slices.Insert(plain.Bytes(), 2, byte(prefixSameAct))); err == nil {
 		t.Error("an entry that refers to a missing act was decoded")
@@ -320,7 +320,7 @@ func FuzzDecode(f *testing.F) {
 		return b.Bytes()
 	}
 	for _, c := range []*Command{
-		Init(1, fsm.Range{Last: 9}, 2), InstallHunt("h", 1, 2, []byte("r")), Checkpoint(), say("a", "k", "b"),
+		Init(1, fsm.Range{Last: 9}, 2), InstallHunt("h", 1, 2, []byte("r")), ConsistencyCheck(), say("a", "k", "b"),
 	} {
 		f.Add(encode(Timed{Command: *c}))
 	}
@@ -367,10 +367,10 @@ func TestDeletedHuntsAreBounded(t *testing.T) {
 // TestLevel checks that the level survives a snapshot, and that a replica stops at one beyond its build.
 func TestLevel(t *testing.T) {
 	m := populated(t, 1)
-	cmd := Checkpoint()
+	cmd := ConsistencyCheck()
 	cmd.Level = feature.Latest
 	do(t, m, cmd)
-	do(t, m, Checkpoint()) // from a node that lags
+	do(t, m, ConsistencyCheck()) // from a node that lags
 	f := m.Freeze()
 	restored, err := Restore(newEcho, bytes.NewReader(snapshot(t, f)))
 	if err != nil || restored.level != feature.Latest {
@@ -380,7 +380,7 @@ func TestLevel(t *testing.T) {
 	_, restoreErr := Restore(newEcho, bytes.NewReader(snapshot(t, f)))
 	cmd.Level++
 	var b Batch
-	b.Add(0, Checkpoint())
+	b.Add(0, ConsistencyCheck())
 	b.Add(0, cmd)
 	_, applyErr := m.Apply(b.Bytes())
 	for _, err := range []error{restoreErr, applyErr} {

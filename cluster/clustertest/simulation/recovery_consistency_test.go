@@ -27,7 +27,7 @@ func (s *sim) compared(i int) []admin.Comparison {
 	began := time.Now()
 	out, err := s.live(i).Admin().CheckConsistency(ctx, nil)
 	if err != nil || len(out) != s.partitions {
-		s.t.Fatalf("a checkpoint of %d partitions: %+v, %v", s.partitions, out, err)
+		s.t.Fatalf("a check of %d partitions: %+v, %v", s.partitions, out, err)
 	}
 	if ctx.Err() != nil {
 		s.t.Errorf("the check took %v, beyond the caller's deadline", time.Since(began))
@@ -208,7 +208,7 @@ func TestNoMajorityHash(t *testing.T) {
 }
 
 // TestSlowHashIsMissing checks that a replica that cannot hash in time is reported as missing
-// before the caller's deadline, and that it later hashes the newest checkpoint.
+// before the caller's deadline, and that it later hashes the newest consistency check.
 func TestSlowHashIsMissing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 3, 1)
@@ -241,7 +241,7 @@ func TestLostPartitionIsNotCompared(t *testing.T) {
 	})
 }
 
-func TestCheckpointOfUnknownPartition(t *testing.T) {
+func TestConsistencyCheckOfUnknownPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSimOf(t, 1, 1)
 		defer s.close()

@@ -19,7 +19,7 @@ func TestNotReadyWhileApplyIsStuck(t *testing.T) {
 	defer proposal.Wait()
 	r := n.Replicas.All()[0]
 	r.View(func(*partition.Machine) {
-		proposal.Go(func() { _, _ = r.Propose(t.Context(), partition.Checkpoint()) })
+		proposal.Go(func() { _, _ = r.Propose(t.Context(), partition.ConsistencyCheck()) })
 		s.until("the check fails", func() bool { return slices.Contains(unready(n), "apply") })
 	})
 	s.until("the node is ready again", func() bool { return len(unready(n)) == 0 })

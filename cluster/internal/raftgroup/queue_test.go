@@ -17,10 +17,10 @@ import (
 
 // gameMachine adapts a partition's state machine to a group.
 type gameMachine struct {
-	mu          sync.Mutex
-	m           *partition.Machine
-	entries     int
-	checkpoints map[uint64]int // by index
+	mu      sync.Mutex
+	m       *partition.Machine
+	entries int
+	checks  map[uint64]int // by index
 }
 
 func (g *gameMachine) Apply(index uint64, entry []byte) (any, error) {
@@ -29,8 +29,8 @@ func (g *gameMachine) Apply(index uint64, entry []byte) (any, error) {
 	g.entries++
 	results, err := g.m.Apply(entry)
 	for _, r := range results {
-		if r.Checkpoint {
-			g.checkpoints[index]++
+		if r.ConsistencyCheck {
+			g.checks[index]++
 		}
 	}
 	return results, err
@@ -56,7 +56,7 @@ type queued struct {
 
 func newQueued(t *testing.T, p *Pacer) *queued {
 	t.Helper()
-	s := &queued{w: newWorld(), g: &gameMachine{m: partition.New(game.NewHunt), checkpoints: map[uint64]int{}}}
+	s := &queued{w: newWorld(), g: &gameMachine{m: partition.New(game.NewHunt), checks: map[uint64]int{}}}
 	lead := newMember(0)
 	conf := Config{
 		ID: 1, Name: "p", Replica: fsm.Replica{Node: lead.node, Incarnation: 1}, Machine: s.g,
@@ -275,16 +275,16 @@ func TestDoAt(t *testing.T) {
 		var all sync.WaitGroup
 		for range 5 {
 			all.Go(func() {
-				index, res, err := s.q.DoAt(t.Context(), partition.Checkpoint())
-				if err != nil || !res.Checkpoint || index == 0 || index > s.all[0].group.Applied() {
+				index, res, err := s.q.DoAt(t.Context(), partition.ConsistencyCheck())
+				if err != nil || !res.ConsistencyCheck || index == 0 || index > s.all[0].group.Applied() {
 					t.Errorf("entry %d of %d: %+v, %v", index, s.all[0].group.Applied(), res, err)
 				}
 				s.g.mu.Lock()
 				defer s.g.mu.Unlock()
-				if s.g.checkpoints[index] == 0 {
-					t.Errorf("entry %d holds no checkpoint: %v do", index, s.g.checkpoints)
+				if s.g.checks[index] == 0 {
+					t.Errorf("entry %d holds no check: %v do", index, s.g.checks)
 				}
-				s.g.checkpoints[index]--
+				s.g.checks[index]--
 			})
 		}
 		all.Wait()
@@ -331,22 +331,22 @@ func TestSliceSpansEntries(t *testing.T) {
 		}
 		half, before := partition.MaxEntry/2, s.g.count()
 		f, err := s.q.Start(t.Context(), []*partition.Command{
-			sized(half), partition.Checkpoint(), sized(half), sized(2 * half), partition.Checkpoint(),
+			sized(half), partition.ConsistencyCheck(), sized(half), sized(2 * half), partition.ConsistencyCheck(),
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		var got []string
 		for _, res := range f.Wait().Results {
-			if res.Checkpoint {
-				got = append(got, "checkpoint")
+			if res.ConsistencyCheck {
+				got = append(got, "check")
 			} else if res.Err.Kind == fsm.TooLarge {
 				got = append(got, "large")
 			} else {
 				got = append(got, "applied")
 			}
 		}
-		want := "applied checkpoint applied large checkpoint"
+		want := "applied check applied large check"
 		if strings.Join(got, " ") != want || s.g.count()-before != 3 {
 			t.Errorf("got %v in %d entries, want %s in 3", got, s.g.count()-before, want)
 		}

@@ -11,24 +11,24 @@ import (
 // A hash that is dropped because of these limits is reported as missing, never as different.
 const (
 	maxHashes = 8 // remembered per replica
-	// MaxPendingHashes is how many checkpoints of a replica may wait to be hashed.
+	// MaxPendingHashes is how many consistency checks of a replica may wait to be hashed.
 	MaxPendingHashes = 2
 )
 
 // Hash is the SHA-256 of a partition's canonical snapshot.
 type Hash [32]byte
 
-// HashState says whether a replica has the hash of a checkpoint.
+// HashState says whether a replica has the hash of a consistency check.
 type HashState uint8
 
 const (
 	HashNone    HashState = iota // the replica will never have it
-	HashPending                  // the checkpoint is not applied or hashed yet
+	HashPending                  // the consistency check is not applied or hashed yet
 	HashKnown
 )
 
-// hasher hashes a replica's state at each checkpoint, concurrently with Apply. The hashes are not
-// persisted: a reopened replica has those of the checkpoints that it replays.
+// hasher hashes a replica's state at each consistency check, concurrently with Apply. The hashes are not
+// persisted: a reopened replica has those of the consistency checks that it replays.
 type hasher struct {
 	slots chan struct{} // Limits.Hashes
 
@@ -57,7 +57,7 @@ func newHasher(slots chan struct{}) *hasher {
 	return &hasher{slots: slots, stop: make(chan struct{})}
 }
 
-// add queues the state at a checkpoint, dropping the oldest if necessary. It does not block.
+// add queues the state at a consistency check, dropping the oldest if necessary. It does not block.
 func (h *hasher) add(index uint64, state *partition.Frozen) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -55,7 +55,7 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 		}
 	}
 	if err == nil && p.hashes != nil &&
-		slices.ContainsFunc(results, func(r partition.Result) bool { return r.Checkpoint }) {
+		slices.ContainsFunc(results, func(r partition.Result) bool { return r.ConsistencyCheck }) {
 		p.hashes.add(index, p.m.Freeze())
 	}
 	return results, err

@@ -89,7 +89,7 @@ func (r *Replica) Initialize(ctx context.Context, row controller.Partition) erro
 	}
 }
 
-// StateHash returns the hash of the state after the checkpoint at index. It waits until that entry
+// StateHash returns the hash of the state after the consistency check at index. It waits until that entry
 // is applied and hashed, and returns HashPending if ctx ends first.
 func (r *Replica) StateHash(ctx context.Context, index uint64) (Hash, HashState) {
 	if r.group.Wait(ctx, index) != nil {

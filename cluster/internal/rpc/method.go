@@ -17,35 +17,35 @@ type ID uint8
 
 // Method IDs are never changed or reused. Each method is declared by the package that handles it.
 const (
-	IDPropose         ID = 16 // commit a controller command
-	IDReadIndex       ID = 17 // obtain a read index of the controller's log
-	IDCommands        ID = 18 // commit a batch of partition commands
-	IDQuery           ID = 19 // read from a partition
-	IDConfig          ID = 20 // read a partition's Raft configuration
-	IDHeartbeat       ID = 21 // send a heartbeat to the controller's leader
-	IDClusterView     ID = 22 // read the latest heartbeats of all nodes
-	IDRenew           ID = 23 // obtain a new incarnation for a controller replica
-	IDApplied         ID = 24 // wait until a controller entry is applied
-	IDPing            ID = 25 // check that a process responds, and its fitness to lead
-	IDNominate        ID = 26 // ask a replica to campaign
-	IDCheckpoint      ID = 27 // commit a consistency checkpoint
-	IDStateHash       ID = 28 // read a replica's state hash at a checkpoint
-	IDMembers         ID = 29 // exchange addresses and member lists
-	IDStatus          ID = 30 // read a node's status directly
-	IDChanges         ID = 31 // wait for the changes of a partition
-	IDBlobRead        ID = 32 // read a chunk of a file
-	IDBlobStore       ID = 33 // make a file durable on a node
-	IDBlobCommit      ID = 34 // store an upload and commit its reference
-	IDBlobCatchUp     ID = 35 // fetch the files that a replica lacks
-	IDShared          ID = 36 // read the value that a node offers to the other members
-	IDBlobPurge       ID = 37 // delete files whose references were removed
-	IDBackup          ID = 38 // stream a backup from the controller's leader
-	IDBackupPartition ID = 39 // stream a partition's state from its leader
-	IDBackupReference ID = 40 // check whether a partition still refers to a file
-	IDKeys            ID = 41 // read the generation of keys that a node holds
-	IDAddress         ID = 42 // read the address that a member has for the caller
-	IDProcess         ID = 43 // compare two processes that run as the same node
-	IDSplit           ID = 44 // split a partition
+	IDPropose          ID = 16 // commit a controller command
+	IDReadIndex        ID = 17 // obtain a read index of the controller's log
+	IDCommands         ID = 18 // commit a batch of partition commands
+	IDQuery            ID = 19 // read from a partition
+	IDConfig           ID = 20 // read a partition's Raft configuration
+	IDHeartbeat        ID = 21 // send a heartbeat to the controller's leader
+	IDClusterView      ID = 22 // read the latest heartbeats of all nodes
+	IDRenew            ID = 23 // obtain a new incarnation for a controller replica
+	IDApplied          ID = 24 // wait until a controller entry is applied
+	IDPing             ID = 25 // check that a process responds, and its fitness to lead
+	IDNominate         ID = 26 // ask a replica to campaign
+	IDConsistencyCheck ID = 27 // commit the marker of a consistency check
+	IDStateHash        ID = 28 // read a replica's state hash at a consistency check
+	IDMembers          ID = 29 // exchange addresses and member lists
+	IDStatus           ID = 30 // read a node's status directly
+	IDChanges          ID = 31 // wait for the changes of a partition
+	IDBlobRead         ID = 32 // read a chunk of a file
+	IDBlobStore        ID = 33 // make a file durable on a node
+	IDBlobCommit       ID = 34 // store an upload and commit its reference
+	IDBlobCatchUp      ID = 35 // fetch the files that a replica lacks
+	IDShared           ID = 36 // read the value that a node offers to the other members
+	IDBlobPurge        ID = 37 // delete files whose references were removed
+	IDBackup           ID = 38 // stream a backup from the controller's leader
+	IDBackupPartition  ID = 39 // stream a partition's state from its leader
+	IDBackupReference  ID = 40 // check whether a partition still refers to a file
+	IDKeys             ID = 41 // read the generation of keys that a node holds
+	IDAddress          ID = 42 // read the address that a member has for the caller
+	IDProcess          ID = 43 // compare two processes that run as the same node
+	IDSplit            ID = 44 // split a partition
 )
 
 // Handler serves an encoded request from an authenticated member. It must not retain body.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/play"
 	"cairn/httpapi/client"
@@ -145,7 +146,8 @@ func (p *events) measure(
 	err = errors.Join(err, <-solved)
 	phase.rss = peak()
 	if err == nil && w != nil {
-		err = sleep(ctx, deliveryWait)
+		delay.Sleep(ctx, deliveryWait)
+		err = ctx.Err()
 		phase.streams = len(w.streams)
 		phase.delays = w.collect(solves, p.phones)
 	}

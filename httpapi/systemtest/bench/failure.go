@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/cluster/delay"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 	"cairn/httpapi/systemtest/bench/load"
@@ -72,7 +73,7 @@ func (p *failure) run(ctx context.Context) (*table, error) {
 	}
 	crash := func(ctx context.Context, _ <-chan struct{}, _ int) (*load.Result, error) {
 		victim, err := b.busiest(ctx)
-		if err == nil && sleep(ctx, quiet.Warmup+crashDelay) == nil {
+		if err == nil && delay.Sleep(ctx, quiet.Warmup+crashDelay) {
 			b.Kill(victim)
 		}
 		return nil, err

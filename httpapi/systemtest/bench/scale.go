@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"cairn/cluster/delay"
 	"cairn/httpapi/systemtest/bench/load"
 )
 
@@ -80,7 +81,10 @@ func (p *scale) measure(ctx context.Context, t *table, nodes int) error {
 	if _, err := b.run(ctx, warmup); err != nil {
 		return err
 	}
-	idle, err1 := b.usage(ctx, func() error { return sleep(ctx, p.duration) })
+	idle, err1 := b.usage(ctx, func() error {
+		delay.Sleep(ctx, p.duration)
+		return ctx.Err()
+	})
 	gauges, err2 := b.scrape(ctx)
 	open := func(rate float64) load.Config { c := conf; c.Rate = rate; return c }
 	closed := func(clients int) load.Config { c := open(0); c.Concurrency = min(clients, scaleTeams); return c }

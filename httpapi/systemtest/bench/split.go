@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/cluster/clustertest"
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -84,7 +85,8 @@ func (p *split) measure(ctx context.Context, t *table, teams int, bytes int64) e
 	}
 	done := make(chan error, 1)
 	go func() {
-		err := sleep(ctx, conf.Warmup+conf.For/6)
+		delay.Sleep(ctx, conf.Warmup+conf.For/6)
+		err := ctx.Err()
 		if err == nil {
 			_, err = client.Call(ctx, b.client, rest.SplitPartition, rest.PartitionPath{Partition: 0},
 				rest.NewSplit{At: fsm.Slots / 2})

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/client"
@@ -86,8 +87,8 @@ func (b *testbed) settle(ctx context.Context) error {
 				stable = 0
 			}
 		}
-		if err := sleep(ctx, pollInterval); err != nil {
-			return fmt.Errorf("wait for leaders to settle: %w", err)
+		if !delay.Sleep(ctx, pollInterval) {
+			return fmt.Errorf("wait for leaders to settle: %w", ctx.Err())
 		}
 	}
 	return nil
@@ -205,7 +206,7 @@ func watchRSS(ctx context.Context, pids []int) (stop func() float64) {
 	result := make(chan float64)
 	go func() {
 		peak := maxRSS(pids)
-		for sleep(ctx, pollInterval) == nil {
+		for delay.Sleep(ctx, pollInterval) {
 			peak = max(peak, maxRSS(pids))
 		}
 		result <- peak
@@ -220,13 +221,4 @@ func failures(r *load.Result) (n int64) {
 		n += count
 	}
 	return n
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

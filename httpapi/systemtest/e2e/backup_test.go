@@ -123,7 +123,10 @@ func TestBackupsInS3(t *testing.T) {
 	endpoint, admin := startSeaweedFS(t)
 	var bucket *s3.Store
 	eventually(t, time.Minute, "open the bucket", func() (err error) {
-		bucket, err = s3.Open(t.Context(), s3.Config{URL: "s3://media/backups", Endpoint: endpoint})
+		bucket, err = s3.New(s3.Config{URL: "s3://media/backups", Endpoint: endpoint})
+		if err == nil {
+			err = bucket.Check(t.Context())
+		}
 		return err
 	})
 	for to, want := range map[string]string{

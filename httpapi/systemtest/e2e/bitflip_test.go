@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -234,7 +235,7 @@ func (f *flipped) heal(victim int, what string) bool {
 		for i := range f.c.Nodes() {
 			f.verify(i, path[:1], strongly, false)
 		}
-		wait(f.t.Context(), form(pollEvery, 0)) // the short form leaves CPU time for parallel tests
+		delay.Sleep(f.t.Context(), form(pollEvery, 0)) // the short form leaves CPU time for parallel tests
 	}
 }
 

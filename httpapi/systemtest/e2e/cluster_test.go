@@ -310,16 +310,6 @@ func eventually(t *testing.T, within time.Duration, what string, check func() er
 	}
 }
 
-// wait returns after d, or false when ctx ends first.
-func wait(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
 // wantKind fails the test unless err is of one of the kinds.
 func wantKind(t *testing.T, what string, err error, kinds ...fsm.Kind) {
 	t.Helper()

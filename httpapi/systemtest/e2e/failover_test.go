@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -128,7 +129,7 @@ func (f *failover) spread() (by [][]int, controller int) {
 		if least >= len(f.teams)/len(by) || time.Now().After(end) {
 			return by, controller
 		}
-		wait(f.c.t.Context(), pollEvery)
+		delay.Sleep(f.c.t.Context(), pollEvery)
 	}
 }
 
@@ -160,7 +161,7 @@ func (f *failover) round() (took []time.Duration, controller bool) {
 		back[i] = make(chan time.Time, 1)
 		playing.Go(func() { f.play(ctx, team, urls, at, back[i], stop) })
 	}
-	wait(ctx, time.Second)
+	delay.Sleep(ctx, time.Second)
 	now := time.Now()
 	f.c.Kill(victim)
 	at <- now // only requests sent from now on count
@@ -204,6 +205,6 @@ func (f *failover) play(
 			default:
 			}
 		}
-		wait(ctx, 10*time.Millisecond)
+		delay.Sleep(ctx, 10*time.Millisecond)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -149,13 +150,13 @@ func TestLinearizability(t *testing.T) {
 		seed := rng.Uint64()
 		all.Go(func() { r.play(ctx, p, seed) })
 	}
-	wait(ctx, duration/3)
+	delay.Sleep(ctx, duration/3)
 	leader := max(c.leader(doc.id(), team), 0)
 	c.Kill(leader)
-	wait(ctx, duration/4)
+	delay.Sleep(ctx, duration/4)
 	c.restart(leader)
-	wait(ctx, time.Until(r.begin.Add(duration)))
-	for r.size() < minOps && wait(ctx, playPause) { // a busy machine needs more time
+	delay.Sleep(ctx, time.Until(r.begin.Add(duration)))
+	for r.size() < minOps && delay.Sleep(ctx, playPause) { // a busy machine needs more time
 	}
 	cancel()
 	all.Wait()
@@ -203,7 +204,7 @@ func (r *recorder) size() int {
 // random node.
 func (r *recorder) play(ctx context.Context, player int, seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 0))
-	for n := 0; wait(ctx, playPause); n++ {
+	for n := 0; delay.Sleep(ctx, playPause); n++ {
 		m := move{player: player, read: rng.IntN(3) == 0, clue: rng.IntN(linearClues), right: rng.IntN(100) == 0}
 		cl := r.c.at(rng.IntN(r.c.Nodes()), r.token)
 		cl.Timeout = shortTimeout

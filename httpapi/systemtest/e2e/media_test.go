@@ -117,7 +117,10 @@ func TestFilesInS3(t *testing.T) {
 	endpoint, admin := startSeaweedFS(t)
 	var bucket *s3.Store
 	eventually(t, time.Minute, "open the bucket", func() (err error) {
-		bucket, err = s3.Open(t.Context(), s3.Config{URL: "s3://media/a/b/", Endpoint: endpoint})
+		bucket, err = s3.New(s3.Config{URL: "s3://media/a/b/", Endpoint: endpoint})
+		if err == nil {
+			err = bucket.Check(t.Context())
+		}
 		return err
 	})
 	for _, tt := range []struct{ url, secret, want string }{

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -80,7 +81,7 @@ func (p *workload) play(teams []fsm.TeamID) (stop func()) {
 		all.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
 				p.one(teams[(w+n*workers)%len(teams)], fmt.Sprintf("%d-%d", w, n))
-				wait(ctx, 20*time.Millisecond)
+				delay.Sleep(ctx, 20*time.Millisecond)
 			}
 		})
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -53,7 +54,7 @@ func TestOverload(t *testing.T) {
 		})
 	}
 	for deadline := time.Now().Add(time.Minute); rejected.Load() == 0 && time.Now().Before(deadline); {
-		wait(t.Context(), 10*time.Millisecond)
+		delay.Sleep(t.Context(), 10*time.Millisecond)
 	}
 	c.resume(1)
 	c.resume(2)

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -152,7 +153,7 @@ func (h *recordedHunt) replay(c *cluster, flags ...string) replayed {
 // reached. The first victim, and a third of the others, is the controller's leader. It returns the
 // number of kills, and how many hit that leader.
 func (c *cluster) killNodes(ctx context.Context, rng *rand.Rand, schedule killSchedule) (kills, leaders int) {
-	for kills < schedule.maxKills && wait(ctx, between(rng, schedule.apart, 2*schedule.apart)) {
+	for kills < schedule.maxKills && delay.Sleep(ctx, between(rng, schedule.apart, 2*schedule.apart)) {
 		i := rng.IntN(c.Nodes())
 		lead, err := c.controllerLeader(ctx)
 		if err == nil && (leaders == 0 || rng.IntN(3) == 0) {
@@ -163,7 +164,7 @@ func (c *cluster) killNodes(ctx context.Context, rng *rand.Rand, schedule killSc
 		if err == nil && i == lead {
 			leaders++
 		}
-		wait(ctx, between(rng, 0, maxDowntime))
+		delay.Sleep(ctx, between(rng, 0, maxDowntime))
 		up, cancel := context.WithTimeout(context.WithoutCancel(ctx), startWithin)
 		err = c.Restart(up, i)
 		cancel()

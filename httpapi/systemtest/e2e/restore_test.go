@@ -21,6 +21,7 @@ import (
 	"filippo.io/age"
 
 	"cairn/cluster/clustertest"
+	"cairn/cluster/delay"
 	"cairn/cluster/hunt/webhook/webhooktest"
 	"cairn/cluster/restore"
 	"cairn/fsm"
@@ -120,7 +121,7 @@ func (e *event) play(c *cluster, acked *atomic.Int64) (stop func()) {
 	for _, team := range e.teams {
 		players.Go(func() {
 			cl := c.any(e.tokens[team])
-			for i := 0; wait(ctx, pollEvery); i++ {
+			for i := 0; delay.Sleep(ctx, pollEvery); i++ {
 				key := fmt.Sprint("k", i)
 				if e.ledger.submit(c.t.Context(), cl, team, rest.NewSubmission{Clue: "c1", Answer: key}, key) == nil {
 					acked.Add(1)

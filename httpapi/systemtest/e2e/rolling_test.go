@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
@@ -51,7 +52,7 @@ func balance(t *testing.T, c *cluster) *balancer {
 	}
 	b.probe(t.Context())
 	go func() {
-		for wait(t.Context(), probeInterval) {
+		for delay.Sleep(t.Context(), probeInterval) {
 			b.probe(t.Context())
 		}
 	}()

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/httpapi/rest"
 	"cairn/store/storetest/lazyfs"
 )
@@ -47,7 +48,7 @@ func slowDisk(t *testing.T, leader bool) {
 	p := &workload{c: c, ledger: newLedger(doc.id()), tokens: tokens, hunt: doc.id()}
 	stop := p.play(teams)
 	defer stop()
-	wait(t.Context(), 5*time.Second)
+	delay.Sleep(t.Context(), 5*time.Second)
 	p.lap("before")
 	disk.DelaySyncs(slowSync)
 	began := time.Now()
@@ -59,7 +60,7 @@ func slowDisk(t *testing.T, leader bool) {
 		t.Error("it leads the controller")
 	}
 	p.lap("while it led with a slow disk")
-	wait(t.Context(), 5*time.Second)
+	delay.Sleep(t.Context(), 5*time.Second)
 	p.lap("while it followed with a slow disk")
 	if err := c.slowAndLeads(victim, true, false); err != nil {
 		t.Errorf("its disk is still slow: %v", err)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
@@ -26,9 +27,9 @@ func TestSlowNode(t *testing.T) {
 	all.Go(func() {
 		for ctx.Err() == nil {
 			c.pause(victim)
-			wait(ctx, 600*time.Millisecond)
+			delay.Sleep(ctx, 600*time.Millisecond)
 			c.resume(victim)
-			wait(ctx, 600*time.Millisecond)
+			delay.Sleep(ctx, 600*time.Millisecond)
 		}
 	})
 	eventually(t, settleWithin, "it is slow and leads nothing", func() error {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cairn/cluster/clustertest"
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -80,7 +81,7 @@ func (s *streams) anyNode(token string) *client.Client {
 // follow reconnects until ctx ends. An impatient subscriber tests resumption. The others keep
 // their connection, so their node must deliver across leader changes or end the stream.
 func (s *streams) follow(ctx context.Context, sub *subscriber, impatient bool) {
-	for id := client.FromStart; wait(ctx, movePause); {
+	for id := client.FromStart; delay.Sleep(ctx, movePause); {
 		connection, cancel := context.WithCancel(ctx)
 		timer := time.AfterFunc(rand.N(maxConnection), func() {
 			if impatient {
@@ -124,7 +125,7 @@ func (sub *subscriber) record(e client.ServerEvent) {
 // send retries each notice with its key until it is acknowledged. Notices are in turn for all
 // teams, for one, and for a clue that is locked at first.
 func (s *streams) send(ctx context.Context, interval time.Duration) {
-	for len(s.acked) < maxNotices && wait(ctx, interval) {
+	for len(s.acked) < maxNotices && delay.Sleep(ctx, interval) {
 		n := len(s.acked)
 		in := rest.NewNotice{Text: strconv.Itoa(n)}
 		switch n % 3 {

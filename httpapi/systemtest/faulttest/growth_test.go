@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cairn/cluster/clustertest"
+	"cairn/cluster/delay"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -116,7 +117,7 @@ func (r *rig) growTo(size int, c *growing) {
 		c.joined.Add(1)
 	}
 	r.eventually(growWithin, fmt.Sprintf("%d nodes have as many partitions", size), func() error {
-		wait(r.ctx, time.Second)
+		delay.Sleep(r.ctx, time.Second)
 		table, err := client.Call(r.ctx, r.admin(1, 0), rest.GetRouting, nil, nil)
 		if err != nil {
 			return err

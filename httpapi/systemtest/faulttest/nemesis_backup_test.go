@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cairn/cluster/clustertest"
+	"cairn/cluster/delay"
 	"cairn/httpapi/rest"
 )
 
@@ -33,15 +34,15 @@ func backUp(r *rig, rng *rand.Rand) (string, func(), error) {
 				r.count.add("backups", 1)
 				completed()
 			} else {
-				wait(ctx, pollEvery)
+				delay.Sleep(ctx, pollEvery)
 			}
 		}
 	})
-	wait(r.ctx, between(rng, 0, time.Second))
+	delay.Sleep(r.ctx, between(rng, 0, time.Second))
 	what, restart, err := kill(oneOf(leading, controlling))(r, rng)
 	return "backups, and " + what, func() {
 		restart()
-		wait(first, backupGrace)
+		delay.Sleep(first, backupGrace)
 		stop()
 	}, err
 }

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"time"
+
+	"cairn/cluster/delay"
 )
 
 var clockNemeses = []nemesis{
@@ -54,9 +56,9 @@ func clockStrobe(r *rig, rng *rand.Rand) (string, func(), error) {
 	heal := r.during(func(ctx context.Context) {
 		for ctx.Err() == nil {
 			reset := r.moveClocks(list, func() time.Duration { return by })
-			wait(ctx, time.Duration(50+own.IntN(400))*time.Millisecond)
+			delay.Sleep(ctx, time.Duration(50+own.IntN(400))*time.Millisecond)
 			reset()
-			wait(ctx, time.Duration(50+own.IntN(400))*time.Millisecond)
+			delay.Sleep(ctx, time.Duration(50+own.IntN(400))*time.Millisecond)
 		}
 	})
 	return fmt.Sprintf("clocks of %s go forward and back by %v", r.name(list), by), heal, nil

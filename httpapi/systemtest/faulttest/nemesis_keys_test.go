@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
@@ -27,7 +28,7 @@ const (
 func rotateKeys(r *rig, rng *rand.Rand) (string, func(), error) {
 	own, through := rand.New(rand.NewPCG(rng.Uint64(), 0)), r.wanted()
 	stop := r.during(func(ctx context.Context) {
-		for n := 0; n < maxRotations && wait(ctx, between(own, 0, 500*time.Millisecond)); {
+		for n := 0; n < maxRotations && delay.Sleep(ctx, between(own, 0, 500*time.Millisecond)); {
 			_, err := client.Call(ctx, r.admin(1, through[own.IntN(len(through))]), rest.RotateKeys, nil,
 				rest.NewRotation{})
 			if err == nil {
@@ -36,7 +37,7 @@ func rotateKeys(r *rig, rng *rand.Rand) (string, func(), error) {
 			}
 		}
 	})
-	wait(r.ctx, between(rng, 0, time.Second))
+	delay.Sleep(r.ctx, between(rng, 0, time.Second))
 	what, restart, err := kill(oneOf(anyNode, controlling))(r, rng)
 	return "key rotations, and " + what, func() { restart(); stop() }, err
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/httpapi/systemtest/faulttest/netns"
 )
 
@@ -98,9 +99,9 @@ func flap(r *rig, rng *rand.Rand) (string, func(), error) {
 		for ctx.Err() == nil {
 			links, _ := []fault{halves, isolated(leading), blockOutbound, blockInbound}[own.IntN(4)](r, own)
 			lift := r.links.impose(links)
-			wait(ctx, time.Duration(200+own.IntN(1300))*time.Millisecond)
+			delay.Sleep(ctx, time.Duration(200+own.IntN(1300))*time.Millisecond)
 			lift()
-			wait(ctx, time.Duration(100+own.IntN(700))*time.Millisecond)
+			delay.Sleep(ctx, time.Duration(100+own.IntN(700))*time.Millisecond)
 		}
 	})
 	return "flapping partitions", heal, nil

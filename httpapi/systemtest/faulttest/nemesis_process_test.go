@@ -9,6 +9,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"cairn/cluster/delay"
 )
 
 var processNemeses = []nemesis{
@@ -71,11 +73,11 @@ func starve(target pick) func(*rig, *rand.Rand) (string, func(), error) {
 				for _, i := range list {
 					r.signal(i, syscall.SIGSTOP)
 				}
-				wait(ctx, starvePeriod-runs)
+				delay.Sleep(ctx, starvePeriod-runs)
 				for _, i := range list {
 					r.signal(i, syscall.SIGCONT)
 				}
-				wait(ctx, runs)
+				delay.Sleep(ctx, runs)
 			}
 		})
 		return fmt.Sprintf("let %s run for %.0f %% of the time", r.name(list), share*100), heal, nil
@@ -104,7 +106,7 @@ func rollingRestart(r *rig, rng *rand.Rand) (string, func(), error) {
 			}
 			r.restart(i)
 			for until := time.Now().Add(10 * time.Second); awaitReady && time.Now().Before(until) &&
-				wait(ctx, pollEvery); {
+				delay.Sleep(ctx, pollEvery); {
 				if _, err := r.admin(1, i).Ready(ctx); err == nil {
 					break
 				}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"cairn/cluster/clustertest"
+	"cairn/cluster/delay"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/rest"
 )
@@ -44,7 +45,7 @@ func backUpAround(fault func(*rig, *rand.Rand) (string, func(), error)) func(*ri
 		injected := make(chan struct{})
 		var taking sync.WaitGroup
 		taking.Go(func() { r.backUpUntil(ctx, injected) })
-		wait(ctx, between(rng, 0, 200*time.Millisecond))
+		delay.Sleep(ctx, between(rng, 0, 200*time.Millisecond))
 		what, heal, err := fault(r, rng)
 		close(injected)
 		return "back up and " + what, func() {
@@ -65,7 +66,7 @@ func (r *rig) backUpUntil(ctx context.Context, injected <-chan struct{}) {
 		if err != nil {
 			r.count.add("failed backups", 1)
 			cl.Addrs = append(cl.Addrs[1:], cl.Addrs[0])
-			wait(ctx, 5*pollEvery)
+			delay.Sleep(ctx, 5*pollEvery)
 			continue
 		}
 		select {

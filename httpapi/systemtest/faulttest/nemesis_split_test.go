@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
@@ -59,7 +60,7 @@ func grow(r *rig, rng *rand.Rand) (string, func(), error) {
 // which are seeding the new partition or have just done so.
 func (r *rig) interruptSplit(rng *rand.Rand, partitions int) (what string, heal func(), err error) {
 	for end := time.Now().Add(splitWithin); len(r.table(rng)) <= partitions; {
-		if time.Now().After(end) || !wait(r.ctx, pollEvery/4) {
+		if time.Now().After(end) || !delay.Sleep(r.ctx, pollEvery/4) {
 			return ", which had no effect in time", func() {}, nil
 		}
 	}

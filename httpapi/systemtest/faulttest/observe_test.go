@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"cairn/cluster/delay"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
 )
@@ -58,7 +59,7 @@ func (m *leaderMeter) total() int {
 
 // measure scrapes the nodes' leader change counters until the rig stops.
 func (r *rig) measure() {
-	for wait(r.ctx, measureEvery) {
+	for delay.Sleep(r.ctx, measureEvery) {
 		for _, i := range r.wanted() {
 			if v, ok := r.metric(i, "cairn_raft_leader_changes_total"); ok {
 				r.meter.take(i, v)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"cairn/cluster/clustertest"
+	"cairn/cluster/delay"
 	"cairn/httpapi/systemtest/faulttest/netns"
 	"cairn/store/storetest/lazyfs"
 )
@@ -170,7 +171,7 @@ func (r *rig) runNemesis(p *plan, end time.Duration) {
 	rng := rand.New(rand.NewPCG(p.seed, 1))
 	for pause := quiet; ; pause = between(rng, minPause, maxPause) {
 		duration := between(rng, minFault, maxFault)
-		if r.log.Now()+pause+minFault+calm > end || !wait(r.ctx, pause) {
+		if r.log.Now()+pause+minFault+calm > end || !delay.Sleep(r.ctx, pause) {
 			return
 		}
 		duration = min(duration, end-calm-r.log.Now())
@@ -184,12 +185,12 @@ func (r *rig) runNemesis(p *plan, end time.Duration) {
 				heals = append(heals, heal)
 			}
 		}
-		wait(r.ctx, duration)
+		delay.Sleep(r.ctx, duration)
 		for _, heal := range heals {
 			heal()
 		}
 		if p.noQuorum {
-			wait(r.ctx, recoveryPause)
+			delay.Sleep(r.ctx, recoveryPause)
 		}
 	}
 }

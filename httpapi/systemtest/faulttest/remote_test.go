@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"cairn/cluster/clustertest"
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -267,7 +268,7 @@ func (r *remote) Hashes(ctx context.Context, node int) ([]clustertest.Hash, erro
 			return hashes, err
 		}
 		until, bounded := ctx.Deadline()
-		if bounded && time.Until(until) < auditTimeout/2 || !wait(ctx, pollEvery) {
+		if bounded && time.Until(until) < auditTimeout/2 || !delay.Sleep(ctx, pollEvery) {
 			return hashes, nil
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"cairn/cluster/clustertest"
+	"cairn/cluster/delay"
 	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
@@ -267,7 +268,7 @@ func (r *rig) countStart(i int) {
 // supervise restarts a node whenever it should be running and is not.
 func (r *rig) supervise(i int) {
 	m := r.nodes[i]
-	for wait(r.ctx, superviseEvery) {
+	for delay.Sleep(r.ctx, superviseEvery) {
 		m.mu.Lock()
 		switch {
 		case !m.want:
@@ -277,7 +278,7 @@ func (r *rig) supervise(i int) {
 			m.ran = false
 			m.deaths = append(m.deaths, fmt.Sprintf("%s exited unexpectedly: %v", r.Name(i), r.Ended(r.ctx, i)))
 			r.logf("%s", m.deaths[len(m.deaths)-1])
-			wait(r.ctx, restartAfter)
+			delay.Sleep(r.ctx, restartAfter)
 		default:
 			r.countStart(i)
 			if err := r.Launch(i); err != nil {
@@ -402,19 +403,7 @@ func (r *rig) poll(within time.Duration, check func() error) error {
 		if err == nil || time.Now().After(end) || r.ctx.Err() != nil {
 			return err
 		}
-		wait(r.ctx, 5*pollEvery)
-	}
-}
-
-// wait sleeps for d. It returns false if ctx is done first.
-func wait(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
+		delay.Sleep(r.ctx, 5*pollEvery)
 	}
 }
 

@@ -70,18 +70,6 @@ type Store struct {
 	probed atomic.Bool // the last Check succeeded
 }
 
-// Open is New followed by Check.
-func Open(ctx context.Context, c Config) (*Store, error) {
-	s, err := New(c)
-	if err != nil {
-		return nil, err
-	}
-	if err := s.Check(ctx); err != nil {
-		return nil, err
-	}
-	return s, nil
-}
-
 // New returns a Store without accessing the network.
 func New(c Config) (*Store, error) {
 	bucket, prefix, endpoint, err := c.parse()

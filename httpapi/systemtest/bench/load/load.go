@@ -17,6 +17,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
+	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/cli/demo/play"
 )
@@ -132,11 +133,11 @@ func metered(
 			case <-ctx.Done():
 				return
 			}
-			if !pause(ctx, after) {
+			if !delay.Sleep(ctx, after) {
 				return
 			}
 			before, err := CPU(pids)
-			if err != nil || !pause(ctx, duration) {
+			if err != nil || !delay.Sleep(ctx, duration) {
 				return
 			}
 			after, err := CPU(pids)
@@ -147,19 +148,4 @@ func metered(
 	f()
 	wg.Wait()
 	return cpu, known
-}
-
-// pause reports false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	if d <= 0 {
-		return ctx.Err() == nil
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
