@@ -146,7 +146,7 @@ func applyBody[T any](c *Command, apply func(T) Result) (res Result, fatal error
 	case errors.Is(err, wire.ErrUnknownField):
 		fatal = err
 	case err != nil:
-		res.Err = fsm.Errorf(fsm.Invalid, "malformed command")
+		res.Err = fsm.Errorf(fsm.Internal, "malformed command")
 	default:
 		res = apply(body)
 	}

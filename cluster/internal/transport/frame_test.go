@@ -37,7 +37,7 @@ func TestFrameGolden(t *testing.T) {
 			"error",
 			header{typ: typeError, id: 7},
 			string(rejection),
-			"1b000000 03 0700000000000000 00 00000000 00000000 11 80a8d6b907 026e6f",
+			"1f000000 03 0700000000000000 00 00000000 00000000 a3 0111 02626e6f 031a3b9aca00",
 		},
 		{"cancel", header{typ: typeCancel, id: 7}, "", "12000000 04 0700000000000000 00 00000000 00000000"},
 		{"ping", header{typ: typePing}, "", "12000000 05 0000000000000000 00 00000000 00000000"},
