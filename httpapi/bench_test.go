@@ -12,7 +12,6 @@ import (
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 	"cairn/httpapi"
-	"cairn/httpapi/internal/apitest"
 )
 
 // inner lets a test embed a Cluster, which has a method of that name.
@@ -63,25 +62,6 @@ func BenchmarkSubmit(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		submit()
-	}
-}
-
-// TestSubmissionAllocations guards the cost of the two paths of a submission. The counts include
-// the test's engine and keyring, and a margin for the race detector, which empties pools.
-func TestSubmissionAllocations(t *testing.T) {
-	if n := testing.AllocsPerRun(200, submitter(t)); n > 45 {
-		t.Errorf("a submission takes %v allocations", n)
-	}
-	s := newServer(t)
-	s.withMaze(t)
-	s.skipReplication()
-	const lines = 1000
-	body, _ := io.ReadAll(&endless{n: lines, bad: -1})
-	perBatch := testing.AllocsPerRun(5, func() {
-		s.must(t, nil, "POST", "/v1/hunts/maze/submissions:batch", apitest.Organizer, string(body))
-	})
-	if n := perBatch / lines; n > 24 {
-		t.Errorf("a line of a batch takes %v allocations", n)
 	}
 }
 

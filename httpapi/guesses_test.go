@@ -146,7 +146,8 @@ func TestCodesWithoutAClue(t *testing.T) {
 			t.Errorf("code %d: the cooldowns end at %v and %v", i, locked.NextAttemptAt, unknown.NextAttemptAt)
 		}
 		locked.At, locked.NextAttemptAt = unknown.At, unknown.NextAttemptAt
-		a, b := rest.AppendSubmission(nil, &locked), rest.AppendSubmission(nil, &unknown)
+		a, _ := json.Marshal(locked)
+		b, _ := json.Marshal(unknown)
 		if string(a) != string(b) || locked.Clue != "" {
 			t.Errorf("a locked clue's code gets %s, and an unknown one %s", a, b)
 		}

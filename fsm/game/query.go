@@ -99,7 +99,8 @@ func Evaluate(m *partition.Machine, query []byte) ([]byte, error) {
 	}
 	ref := q.Scope.Hunt
 	in, ok := m.Installed(ref.ID)
-	if ok && (in.Incarnation > ref.Incarnation || in.Deleted && in.Incarnation == ref.Incarnation) {
+	outlivesHunt := uint64(q.Number) == uint64(view.ListAudit{}.Number())
+	if ok && !outlivesHunt && (in.Incarnation > ref.Incarnation || in.Deleted && in.Incarnation == ref.Incarnation) {
 		return nil, fsm.Errorf(fsm.NotFound, "hunt %s has been deleted", ref.ID)
 	}
 	r := NewReader(m, ref)

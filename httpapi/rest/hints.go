@@ -82,7 +82,7 @@ type NewAdjustment struct {
 func IntValue(n int64) json.RawMessage { return strconv.AppendInt(nil, n, 10) }
 
 // DurationValue returns the Value of an adjustment of time.
-func DurationValue(d time.Duration) json.RawMessage { return AppendString(nil, d.String()) }
+func DurationValue(d time.Duration) json.RawMessage { return strconv.AppendQuote(nil, d.String()) }
 
 // Adjustment is the response to NewAdjustment, and to undoing an adjustment. Points
 // is the change of the score that the request caused.

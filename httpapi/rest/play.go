@@ -296,3 +296,33 @@ type Skip struct {
 	Unlocked []fsm.ClueID `json:"unlocked"`          // the clues that it unlocked
 	Replayed bool         `json:"replayed"`          // this is the stored response to an earlier request with the same key
 }
+
+// BatchError is the result line of a submission that failed. Key is empty if it could not be read.
+type BatchError struct {
+	Key   string  `json:"key"`   // the line's idempotency key, if it could be read
+	Error Problem `json:"error"` // why the line failed
+}
+
+// MarshalJSON writes the submission, or a BatchError.
+func (r BatchResult) MarshalJSON() ([]byte, error) {
+	if r.Error != nil {
+		return json.Marshal(BatchError{r.LineKey, *r.Error})
+	}
+	return json.Marshal(r.Submission)
+}
+
+// UnmarshalJSON reads what MarshalJSON writes; LineKey is set in both cases.
+func (r *BatchResult) UnmarshalJSON(b []byte) error {
+	var line struct {
+		Submission
+		Error *Problem `json:"error"`
+	}
+	if err := json.Unmarshal(b, &line); err != nil {
+		return err
+	}
+	*r = BatchResult{LineKey: line.Key, Error: line.Error}
+	if line.Error == nil {
+		r.Submission = &line.Submission
+	}
+	return nil
+}

@@ -36,6 +36,7 @@ const (
 type Lines[In, T any] interface {
 	// Prepare returns a line, and the team whose earlier lines must finish first. If the team is empty,
 	// the line has failed already. If err is set, in is incomplete and the line must fail with err.
+	// The next line overwrites *in.
 	Prepare(number int, in *In, err error) (line T, team fsm.TeamID)
 	// Run executes at least the first of some lines of different teams, and returns their number.
 	Run(ctx context.Context, lines []T) (done int)

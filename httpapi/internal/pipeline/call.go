@@ -35,6 +35,7 @@ type Call struct {
 	Principal *access.Principal // nil: no token was sent
 	Holder    admission.Holder
 
+	response   Response // W points to it
 	pipeline   *Pipeline
 	handler    Handler
 	limits     *rateLimits
@@ -187,7 +188,9 @@ func (c *Call) WriteAs(contentType string, status int, body []byte) error {
 	}
 	h := c.W.Header()
 	h.Set("Content-Type", contentType)
-	h.Set("Content-Length", strconv.Itoa(len(body)))
+	if len(body) > 1<<10 { // net/http adds it to a smaller one
+		h.Set("Content-Length", strconv.Itoa(len(body)))
+	}
 	c.W.WriteHeader(status)
 	_, err := c.W.Write(body)
 	return err

@@ -9,8 +9,12 @@ import (
 	"net/http"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
+	"sync"
 	"unicode/utf8"
+
+	jsonv2 "github.com/go-json-experiment/json"
 
 	"cairn/fsm"
 	"cairn/httpapi/internal/problem"
@@ -98,14 +102,19 @@ func (c *Call) DecodeBody(v any) error {
 // UTF-8 and trailing data. Fields without omitempty are required. All errors of a body are
 // reported together, each with its path.
 func decodeStrict(data []byte, v any) error {
+	if decodeFlat(data, v) {
+		return nil
+	}
+	return decodeFields(data, v)
+}
+
+// decodeFields is decodeStrict for any body. It decodes one field at a time, which is much slower.
+func decodeFields(data []byte, v any) error {
 	if !utf8.Valid(data) {
 		return problem.Invalid("", "the body is not valid UTF-8")
 	}
 	if len(bytes.TrimSpace(data)) == 0 {
 		return problem.Invalid("", "the body is empty; send a JSON object")
-	}
-	if decodeCanonical(data, v) {
-		return nil
 	}
 	d := strictDecoder{dec: json.NewDecoder(bytes.NewReader(data))}
 	d.dec.UseNumber()
@@ -123,20 +132,39 @@ func decodeStrict(data []byte, v any) error {
 	return nil
 }
 
-// decodeCanonical decodes a flat object that is written exactly as encoding/json would write it. Such a
-// body cannot break a rule of decodeStrict, and recognizing it is several times cheaper than checking each
-// rule, which matters for the lines of a batch. For any other body it leaves v zero and returns false.
-func decodeCanonical(data []byte, v any) bool {
-	if bytes.ContainsAny(data[1:], "{[") || bytes.Contains(data, []byte("null")) {
+// decodeFlat decodes a valid object without nested values or null. encoding/json/v2 applies the other rules
+// of decodeStrict itself, but reports only the first error. For any other body, or if a required field is
+// zero, decodeFlat leaves v zero and returns false.
+func decodeFlat(data []byte, v any) bool {
+	if bytes.Count(data, []byte("{")) != 1 || bytes.Contains(data, []byte("[")) || bytes.Contains(data, []byte("null")) {
 		return false
 	}
-	if json.Unmarshal(data, v) == nil {
-		if again, err := json.Marshal(v); err == nil && bytes.Equal(again, data) {
-			return true
+	fields := reflect.ValueOf(v).Elem()
+	isZero := func(i int) bool { return fields.Field(i).IsZero() }
+	if jsonv2.Unmarshal(data, v, rejectUnknown) != nil || slices.ContainsFunc(requiredFields(fields.Type()), isZero) {
+		fields.SetZero()
+		return false
+	}
+	return true
+}
+
+var (
+	rejectUnknown  = jsonv2.RejectUnknownMembers(true)
+	requiredByType sync.Map // the results of requiredFields
+)
+
+// requiredFields returns the indexes of the fields that a body of type t must have.
+func requiredFields(t reflect.Type) (indexes []int) {
+	if cached, ok := requiredByType.Load(t); ok {
+		return cached.([]int)
+	}
+	for i := range t.NumField() {
+		if _, required := jsonName(t.Field(i)); required {
+			indexes = append(indexes, i)
 		}
 	}
-	reflect.ValueOf(v).Elem().SetZero()
-	return false
+	requiredByType.Store(t, indexes)
+	return indexes
 }
 
 type strictDecoder struct {
@@ -197,8 +225,8 @@ func (d *strictDecoder) object(v reflect.Value) error {
 	if _, err := d.dec.Token(); err != nil { // the closing brace
 		return err
 	}
-	for f := range v.Type().Fields() {
-		if name, required := jsonName(f); required && !seen[name] {
+	for _, i := range requiredFields(v.Type()) {
+		if name, _ := jsonName(v.Type().Field(i)); !seen[name] {
 			d.addError(name, "is missing")
 		}
 	}

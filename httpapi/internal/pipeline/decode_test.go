@@ -77,13 +77,14 @@ func TestAllFieldErrorsAreReported(t *testing.T) {
 	}
 }
 
-// A body means the same with a trailing space, with which it is never canonical.
-func FuzzDecodeCanonical(f *testing.F) {
+// decodeFlat agrees with decodeFields on the body of every endpoint, or declines.
+func FuzzDecodeFlat(f *testing.F) {
 	for _, s := range []string{
 		`{"key":"k","team":"t","clue":"c","answer":"a"}`,
 		`{"key":"k","team":"t","clue":"c","answer":"ä","at":"2022-08-26T22:03:28.028089Z"}`,
 		`{"key":"k","team":"t","clue":"c","answer":"a","at":""}`,
 		`{"key":"k","team":"t","clue":"c","answer":"a","at":"-"}`,
+		`{"Name":"n"}`, `{"name":""}`, `{"name":"\ud800"}`, `{"at":1.0}`, `{"at":-0}`, `{"at":"1"}`, `{"meta": 1 }`,
 		`{"id":"i","name":"n","kind":"k","division":"d"}`, `{"id":"i"}`, `{"name":"n","position":2}`,
 		` { "clue" : "c" , "answer" : "a\n" } `, `{"clue":"c","answer":"a","player":"p"}`, `{"clue":"c","answer":"a",}`,
 		`{"clue":"c","clue":"d","answer":"a"}`, `{"answer":"a"}`, `{}`, `{`, ``, `{"clue":"c","answer":"a"}x`, "{\"clue\":\"\x7f\",\"answer\":\"\xff\"}",
@@ -91,11 +92,14 @@ func FuzzDecodeCanonical(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		for _, body := range []any{rest.BatchLine{}, rest.NewSubmission{}, rest.NewTeam{}, rest.NewTrial{}} {
-			got := reflect.New(reflect.TypeOf(body)).Interface()
-			want := reflect.New(reflect.TypeOf(body)).Interface()
+		for _, op := range rest.Operations() {
+			if op.In == nil || op.In.Kind() != reflect.Struct {
+				continue
+			}
+			got := reflect.New(op.In).Interface()
+			want := reflect.New(op.In).Interface()
 			err := decodeStrict(b, got)
-			wantErr := decodeStrict([]byte(string(b)+" "), want)
+			wantErr := decodeFields(b, want)
 			if (err == nil) != (wantErr == nil) || err == nil && !reflect.DeepEqual(got, want) {
 				t.Fatalf("%q: got %+v, %v; want %+v, %v", b, got, err, want, wantErr)
 			}

@@ -122,10 +122,11 @@ func (p *Pipeline) serve(rt *Route) http.HandlerFunc {
 	observe := p.requestObserver(rt)
 	return func(w http.ResponseWriter, r *http.Request) {
 		c := &Call{
-			W: &Response{ResponseWriter: w, unread: r.ContentLength != 0, http1: r.ProtoMajor == 1},
-			R: r, Route: rt, ID: requestID(r), Began: time.Now(), Pools: p.pools,
+			response: Response{ResponseWriter: w, unread: r.ContentLength != 0, http1: r.ProtoMajor == 1},
+			R:        r, Route: rt, ID: requestID(r), Began: time.Now(), Pools: p.pools,
 			pipeline: p, limits: p.limits.Load(), logger: p.cfg.Logger, leases: new(leases),
 		}
+		c.W = &c.response
 		c.handler = rt.Begin(c)
 		defer c.W.finish()
 		defer p.tracer.start(c)()

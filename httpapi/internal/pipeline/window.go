@@ -31,12 +31,14 @@ type slot[T any] struct {
 
 // fill decodes lines until the window is full or the body has ended.
 func (w *window[In, T]) fill(body *batchBody) {
+	in := new(In)
 	for len(w.slots) < w.size && body.more() {
 		text, err := body.next()
 		if err == nil && len(text) == 0 {
 			continue
 		}
-		in := new(In)
+		var zero In
+		*in = zero
 		if err == nil {
 			err = decodeStrict(text, in)
 		}
