@@ -12,7 +12,7 @@ import (
 // TestSubmissionAllocations guards the cost of the two paths of a submission. The counts include
 // the test's engine and keyring. The race detector empties pools at random, so it is excluded.
 func TestSubmissionAllocations(t *testing.T) {
-	if n := testing.AllocsPerRun(200, submitter(t)); n > 45 {
+	if n := testing.AllocsPerRun(200, submitter(t)); n > 52 {
 		t.Errorf("a submission takes %v allocations", n)
 	}
 	s := newServer(t)

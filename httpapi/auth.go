@@ -50,7 +50,7 @@ func (c *call) Authorize() error {
 
 // authorize authenticates the request, applies its rate limit, and opens its
 // session. The errors are, in order of precedence: RateLimited, Unauthenticated
-// for an invalid bearer token, and those of game.Service.Authorize.
+// for an invalid bearer token, and those of access.Authorizer.Authorize.
 func (c *call) authorize() error {
 	if c.Route.Access == rest.AccessOpen {
 		if c.Route.Page {
@@ -193,7 +193,7 @@ func (a *api) verify(ctx context.Context, token string, cons Consistency) (*acce
 	who, err := a.game.Access.AuthenticateTeam(ctx, token)
 	if err == nil {
 		_, err = a.game.Access.Authorize(ctx, access.Request{
-			Who: who, Level: accessRules[rest.AccessToken], Consistency: cons,
+			Who: who, Level: access.Token, Consistency: cons,
 		})
 	}
 	return who, err

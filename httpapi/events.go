@@ -85,7 +85,7 @@ var (
 	noBuffering     = []string{"no"}                     // for nginx
 )
 
-// eventWriter implements game.Sink.
+// eventWriter implements live.Sink.
 type eventWriter struct {
 	conn    pipeline.EventConn
 	stream  *live.Stream
@@ -134,7 +134,10 @@ func (w *eventWriter) poll(ctx context.Context) error {
 		}
 	}
 	err := w.stream.Poll(ctx, w)
-	return cmp.Or(w.err, err)
+	if w.err != nil {
+		return w.err
+	}
+	return err
 }
 
 var comment = []byte(":\n\n")
@@ -143,7 +146,9 @@ var comment = []byte(":\n\n")
 // write, and is therefore dropped within pipeline.WriteTimeout. A deadline per write would be more precise,
 // but costs a message to the connection's goroutine in HTTP/2.
 func (w *eventWriter) keepAlive() {
-	w.err = cmp.Or(w.err, w.conn.SetWriteDeadline(time.Now().Add(pipeline.WriteTimeout)))
+	if w.err == nil {
+		w.err = w.conn.SetWriteDeadline(time.Now().Add(pipeline.WriteTimeout))
+	}
 	w.write(comment)
 }
 

@@ -98,7 +98,7 @@ func (p pages) hunt(c *call) (web.Hunt, error) {
 		}
 	}
 	for _, who := range append(principals, nil) {
-		req := access.Request{Who: who, Level: accessRules[rest.AccessPreview], Hunt: fsm.HuntID(h.ID), BigScreen: true}
+		req := access.Request{Who: who, Level: access.Preview, Hunt: fsm.HuntID(h.ID), BigScreen: true}
 		if session, err := p.api.game.Access.Authorize(c.Ctx, req); err == nil {
 			h.Title = p.api.game.Hunts.Get(session).Title
 			h.Tiles = p.api.game.Hunts.Tiles(session)

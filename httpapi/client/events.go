@@ -64,7 +64,10 @@ func (c *Client) StreamEvents(
 			c.Retrying(err)
 		}
 		if !c.Backoff(ctx, max(failures, 1), err) {
-			return cmp.Or(ctx.Err(), err)
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			return err
 		}
 	}
 }

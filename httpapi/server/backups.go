@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,7 +60,7 @@ func (c Config) ValidateBackups() error {
 	}
 	data, dataErr := filepath.Abs(c.Data)
 	to, err := filepath.Abs(b.To)
-	if err := cmp.Or(dataErr, err); err != nil {
+	if err := errors.Join(dataErr, err); err != nil {
 		return err
 	}
 	if inside, err := filepath.Rel(data, to); err == nil && filepath.IsLocal(inside) {

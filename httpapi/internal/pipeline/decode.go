@@ -136,7 +136,8 @@ func decodeFields(data []byte, v any) error {
 // of decodeStrict itself, but reports only the first error. For any other body, or if a required field is
 // zero, decodeFlat leaves v zero and returns false.
 func decodeFlat(data []byte, v any) bool {
-	if bytes.Count(data, []byte("{")) != 1 || bytes.Contains(data, []byte("[")) || bytes.Contains(data, []byte("null")) {
+	if bytes.Count(data, []byte("{")) != 1 || bytes.Contains(data, []byte("[")) ||
+		bytes.Contains(data, []byte("null")) {
 		return false
 	}
 	fields := reflect.ValueOf(v).Elem()

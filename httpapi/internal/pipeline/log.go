@@ -32,7 +32,7 @@ func (c *Call) logAccess(took time.Duration) {
 }
 
 const (
-	// slowRequest is the duration from which a request other than a stream is logged.
+	// slowRequest is the duration from which a request other than a batch is logged.
 	slowRequest = 2 * time.Second
 	// slowEvery is the minimum interval between two such log lines.
 	slowEvery = time.Second

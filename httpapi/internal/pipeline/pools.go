@@ -49,7 +49,7 @@ func newPools(cfg Config) *Pools {
 		return admission.NewPool(admission.PoolConfig{Name: name, Size: size, Wait: wait, Rejected: cfg.Rejected})
 	}
 	// The large pools are full only when the node is overloaded, and reject at once. The
-	// small pools fill in normal use. A stream waits as long as the lines that it carries.
+	// small pools fill in normal use. A batch waits as long as the lines that it carries.
 	return &Pools{
 		authorizing: pool("new requests", maxAuthorizing, 0),
 		requests:    pool("requests", cfg.MaxRequests, 0),
@@ -67,7 +67,7 @@ func newPools(cfg Config) *Pools {
 	}
 }
 
-// leases is what one request holds. It is separate from call, which an event stream outlives.
+// leases is what one request holds. It is separate from Call, which an event stream outlives.
 type leases struct {
 	// Only the request's goroutine uses these.
 	request *admission.Lease // of pools.requests

@@ -68,7 +68,7 @@ func makePrivate(h http.Header) {
 	}
 }
 
-// A stream sets deadlines from other goroutines, which may run after its handler has returned.
+// A batch sets deadlines from other goroutines, which may run after its handler has returned.
 // That would affect the next request of an HTTP/1.1 connection, and panics with HTTP/2, so a
 // finished response ignores them.
 

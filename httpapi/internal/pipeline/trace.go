@@ -51,7 +51,7 @@ func newRequestTracer(provider trace.TracerProvider) *requestTracer {
 }
 
 // start begins the request's span and returns the function that ends it. Attribute names
-// follow OpenTelemetry's conventions for HTTP servers. The lines of a stream get no spans,
+// follow OpenTelemetry's conventions for HTTP servers. The lines of a batch get no spans,
 // because there may be millions.
 func (t *requestTracer) start(c *Call) (end func()) {
 	if t.provider == nil || c.Route.Exempt {
