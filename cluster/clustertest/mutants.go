@@ -125,8 +125,8 @@ var Mutants = append(splitMutants, []Mutant{
 				"	if consistency == engine.Stale || mutant.On(\"stale-as-strong\") {\n",
 			},
 			{
-				"cluster/internal/replica/serve.go", "	if req.stale {\n",
-				"	if req.stale || mutant.On(\"stale-as-strong\") {\n",
+				"cluster/internal/replica/serve.go", "	if req.Stale {\n",
+				"	if req.Stale || mutant.On(\"stale-as-strong\") {\n",
 			},
 		},
 	},

@@ -22,7 +22,7 @@ var splitMutants = []Mutant{
 	},
 	{
 		"split-any-range", "a read of all partitions accepts a parent that has fewer slots than expected",
-		[]Change{{"cluster/internal/replica/serve.go", "	return owned == q.slots ||", `	return q.exact && mutant.On("split-any-range") || owned == q.slots ||`}},
+		[]Change{{"cluster/internal/replica/serve.go", "	return owned == q.Slots ||", `	return q.Exact && mutant.On("split-any-range") || owned == q.Slots ||`}},
 	},
 	{
 		"split-broadcast", "a change of a hunt returns although the child has not installed it",
