@@ -35,7 +35,7 @@ type Actor struct {
 	Role  string `cbor:"1,keyasint,omitempty"`
 	Token string `cbor:"2,keyasint,omitempty"` // id of a stored token
 	Name  string `cbor:"3,keyasint,omitempty"` // of that token, if it has one
-	// Node: without a stored token: the node that acted, or whose key signed the token.
+	// Node is set without a stored token. It is the node that acted, or whose key signed the token.
 	Node fsm.NodeID `cbor:"4,keyasint,omitempty"`
 }
 
@@ -57,7 +57,7 @@ type Act struct {
 	Actor  Actor       `cbor:"2,keyasint,omitempty"`
 	Action string      `cbor:"3,keyasint,omitempty"` // NOUN.VERB, such as hunt.create
 	Hunt   fsm.HuntRef `cbor:"4,keyasint,omitempty"` // zero for an act on the cluster
-	// Target: KIND/ID, such as team/red; empty if it is the hunt, the cluster or many teams.
+	// Target is KIND/ID, such as team/red; empty if it is the hunt, the cluster or many teams.
 	Target string `cbor:"5,keyasint,omitempty"`
 	Detail string `cbor:"6,keyasint,omitempty"`
 }

@@ -61,7 +61,7 @@ func checkAdjustment(k view.AdjustmentKind, hasClue bool, value int64) *fsm.Erro
 type Adjust struct {
 	partition.Envelope `cbor:"-"`
 	Kind               view.AdjustmentKind `cbor:"1,keyasint,omitempty"`
-	// Clue: only informational for AdjustPoints and AdjustTime.
+	// Clue is only informational for AdjustPoints and AdjustTime.
 	Clue   fsm.ClueID `cbor:"2,keyasint,omitempty"`
 	Value  int64      `cbor:"3,keyasint,omitempty"`
 	Reason string     `cbor:"4,keyasint,omitempty"` // required; shown to the team

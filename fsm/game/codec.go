@@ -46,6 +46,7 @@ func DecodeResult[T any](body []byte) (*T, error) {
 	}
 	var c wire.Codec
 	c.StartDecoding(body)
+	c.ShareStrings()
 	codeSubmission(&c, s)
 	return v, c.Err()
 }

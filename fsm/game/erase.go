@@ -23,12 +23,12 @@ func init() {
 type Erase struct {
 	partition.Envelope `cbor:"-"`
 	rewriting          `cbor:"-"`
-	// Photos: with the references to the files, and the judges' comments.
+	// Photos includes the references to the files, and the judges' comments.
 	Photos    bool `cbor:"1,keyasint,omitempty"`
 	Positions bool `cbor:"2,keyasint,omitempty"` // with the distances
 	Nicknames bool `cbor:"3,keyasint,omitempty"` // of the players
 	Questions bool `cbor:"4,keyasint,omitempty"` // with the staff's replies
-	// Typed: with Positions: the clues whose typed answers are positions.
+	// Typed lists, for Positions, the clues whose typed answers are positions.
 	Typed []fsm.ClueID `cbor:"5,keyasint,omitempty"`
 }
 

@@ -68,7 +68,7 @@ func (h *hunt) State() []byte { return wire.Marshal(storedState{h.encoded, h.Cla
 
 // storedState is the part of a snapshot that is neither rules nor a journal.
 type storedState struct {
-	Durable []byte       `cbor:"1,keyasint,omitempty"` // a huntState, which is encoded only when it changes
+	Durable []byte       `cbor:"1,keyasint,omitempty"` // a state.History, which is encoded only when it changes
 	Claims  index.Claims `cbor:"2,keyasint,omitempty"`
 }
 

@@ -29,7 +29,7 @@ var ErrRegistrationOver = fsm.Errorf(fsm.HuntOver, "the hunt is over and accepts
 // created with another key, the command is a Conflict.
 type CreateTeam struct {
 	partition.Envelope `cbor:"-"`
-	// Public: self-registration: requires open registration and a hunt that is not over.
+	// Public is a self-registration. It requires open registration and a hunt that is not over.
 	Public   bool          `cbor:"1,keyasint,omitempty"`
 	Name     string        `cbor:"2,keyasint,omitempty"`
 	Kind     view.TeamKind `cbor:"3,keyasint,omitempty"`

@@ -15,7 +15,7 @@ import (
 // The events of the command's record, if it has any, follow the new journal.
 type rewrite struct {
 	journal     partition.Journal
-	rules       *state.Ruleset // replaces the hunt's if it is set; see ruleset.withClues
+	rules       *state.Ruleset // replaces the hunt's if it is set; see withClues
 	removeFiles bool           // of the team
 	useReserve  bool           // for the command's record; see partition.Journal.AppendReserved
 

@@ -41,6 +41,7 @@ func (s *scratch) decodeCommand(c *partition.Command) (Command, error) {
 	}
 	s.command.Envelope = c.Envelope
 	s.codec.StartDecoding(c.Body)
+	s.codec.ShareStrings()
 	s.command.code(&s.codec)
 	return &s.command, s.codec.Done()
 }

@@ -23,7 +23,7 @@ func init() {
 // Skipping a clue that is solved or skipped has no effect. As with hints, the score may
 // become negative, and nothing is charged while solves would earn nothing.
 //
-// The command fails with SkipNotAvailable if the clue has no SkipRule or it is too early,
+// The command fails with SkipNotAvailable if the clue has no rules.Skip or it is too early,
 // and with ClueClosed if the clue has closed.
 type SkipClue struct {
 	partition.Envelope `cbor:"-"`

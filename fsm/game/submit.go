@@ -70,7 +70,7 @@ type Submit struct {
 	NoFinish  bool     // reject the guess with WouldFinish if it would end the team's play
 
 	Target   fsm.ClueID // without Clue: the clue that has this code, locked or not
-	Part     uint32     // the part that the matching answer belongs to; see PartsRule
+	Part     uint32     // the part that the matching answer belongs to; see rules.Parts
 	Distance uint64     // millimeters from a missed position to the clue's pin; 0 if undisclosed
 }
 

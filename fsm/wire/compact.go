@@ -18,6 +18,7 @@ type Codec struct {
 	decoding bool
 	w        Writer
 	r        Reader
+	input    string // see ShareStrings
 }
 
 // StartEncoding makes c append to buffer.
@@ -25,6 +26,10 @@ func (c *Codec) StartEncoding(buffer []byte) { *c = Codec{w: Writer{B: buffer}} 
 
 // StartDecoding makes c decode data into zero values.
 func (c *Codec) StartDecoding(data []byte) { *c = Codec{decoding: true, r: Reader{B: data}} }
+
+// ShareStrings makes the decoded strings parts of one copy of the input, which saves an allocation for
+// each. It must directly follow StartDecoding, and excludes Frame. Clone a string before retaining it.
+func (c *Codec) ShareStrings() { c.input = string(c.r.B) }
 
 // Decoding reports whether c decodes.
 func (c *Codec) Decoding() bool { return c.decoding }
@@ -140,10 +145,15 @@ func Bool(c *Codec, v *bool) {
 
 // String codes a length and the bytes. Only the enclosing message limits it.
 func String[T ~string](c *Codec, v *T) {
-	if c.decoding {
-		*v = T(c.r.String(math.MaxInt32))
-	} else {
+	switch {
+	case !c.decoding:
 		c.w.String(string(*v))
+	case c.input == "":
+		*v = T(c.r.String(math.MaxInt32))
+	default:
+		n := len(c.r.Bytes(math.MaxInt32))
+		end := len(c.input) - len(c.r.B)
+		*v = T(c.input[end-n : end])
 	}
 }
 

@@ -80,5 +80,5 @@ func (c Sealed) Validate() *fsm.Error {
 	return nil
 }
 
-// MaxSealed is the maximum length of a SealedCode in bytes.
+// MaxSealed is the maximum length of a Sealed in bytes.
 const MaxSealed = 64

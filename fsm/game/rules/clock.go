@@ -4,7 +4,7 @@ import "time"
 
 // Clock holds the rules of the teams' clocks. Durations are unpaused time.
 type Clock struct {
-	// Enabled: the hunt has a clock, so solving the finish clue ends a team's play.
+	// Enabled means that the hunt has a clock, so solving the finish clue ends a team's play.
 	Enabled   bool          `cbor:"1,keyasint,omitempty"`
 	TeamStart bool          `cbor:"2,keyasint,omitempty"` // a team without an assigned start starts its own clock
 	Limit     time.Duration `cbor:"3,keyasint,omitempty"` // from a team's start; 0 means unlimited
@@ -21,5 +21,5 @@ func (r *Clock) valid() bool {
 		r.LatePoints >= 0 && r.LatePoints <= MaxPoints && (r.LatePer == 0 || r.LatePer >= time.Second)
 }
 
-// MaxGrace limits ClockRule.Grace, which is the extra time that a false claim can gain.
+// MaxGrace limits Clock.Grace, which is the extra time that a false claim can gain.
 const MaxGrace = time.Hour

@@ -23,7 +23,7 @@ type Clue struct {
 	Skip     *Skip      `cbor:"10,keyasint,omitempty"` // nil if the clue cannot be skipped
 
 	// Dynamic values and bonuses are applied on reading; see Valuation.
-	// MaxDecay: Points minus the lowest value, which solves keep if the clue is removed.
+	// MaxDecay is Points minus the lowest value, which solves keep if the clue is removed.
 	MaxDecay int64  `cbor:"11,keyasint,omitempty"`
 	Bonuses  uint32 `cbor:"12,keyasint,omitempty"` // the number of first solves that earn one
 }
@@ -62,7 +62,7 @@ type Hint struct {
 	ID      string        `cbor:"1,keyasint,omitempty"`
 	Cost    int64         `cbor:"2,keyasint,omitempty"` // points
 	Penalty time.Duration `cbor:"3,keyasint,omitempty"` // added to the team's elapsed time
-	// After: from the team's unlock of the clue until the hint is available.
+	// After is the time from the team's unlock of the clue until the hint is available.
 	After time.Duration `cbor:"4,keyasint,omitempty"`
 }
 

@@ -45,7 +45,7 @@ func (op CondOp) HasDelay() bool { return op == SinceStart || op == SinceSolve |
 // continues to hold, whatever the team does and however much time passes.
 type Cond struct {
 	Op    CondOp        `cbor:"1,keyasint,omitempty"`
-	Clue  uint16        `cbor:"2,keyasint,omitempty"` // an index into Rules.Clues; in a gate, a clue number
+	Clue  uint16        `cbor:"2,keyasint,omitempty"` // an index into Hunt.Clues; in a gate, a clue number
 	K     int           `cbor:"3,keyasint,omitempty"`
 	Delay time.Duration `cbor:"4,keyasint,omitempty"`
 	At    fsm.Time      `cbor:"5,keyasint,omitempty"`

@@ -20,7 +20,7 @@ const (
 // MaxClueIDs limits the distinct clue ids in all versions of one incarnation.
 const MaxClueIDs = 1 << 16
 
-// MaxRetain is the longest Rules.Retain.
+// MaxRetain is the longest Hunt.Retain.
 const MaxRetain = 3650 * 24 * time.Hour
 
 // MaxName limits the bytes of a team's name, its division and a player's name.

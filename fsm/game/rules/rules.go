@@ -15,20 +15,20 @@ type Hunt struct {
 	State  State    `cbor:"1,keyasint,omitempty"`
 	Starts fsm.Time `cbor:"2,keyasint,omitempty"` // zero means unbounded
 	Ends   fsm.Time `cbor:"3,keyasint,omitempty"` // likewise
-	// Unranked: after Ends, submissions are recorded without points instead of being rejected.
+	// Unranked records submissions after Ends without points, instead of rejecting them.
 	Unranked     bool        `cbor:"4,keyasint,omitempty"`
 	Registration bool        `cbor:"5,keyasint,omitempty"` // teams may register themselves
 	Ranking      []Criterion `cbor:"6,keyasint,omitempty"`
 	Finish       fsm.ClueID  `cbor:"7,keyasint,omitempty"` // empty if the hunt has no finish clue
 	Clock        Clock       `cbor:"8,keyasint,omitempty"`
-	// Pauses: from the catalog, so they are the same in every partition.
+	// Pauses come from the catalog, so they are the same in every partition.
 	Pauses       fsm.Pauses    `cbor:"9,keyasint,omitempty"`
 	Rewind       fsm.Rewind    `cbor:"10,keyasint,omitempty"` // likewise
 	Retain       time.Duration `cbor:"11,keyasint,omitempty"` // how long personal data is kept; 0 means forever
 	Routes       []Route       `cbor:"12,keyasint,omitempty"`
 	Clues        []Clue        `cbor:"13,keyasint,omitempty"`
 	CodeCooldown Cooldown      `cbor:"14,keyasint,omitempty"` // of codes that belong to no unlocked clue
-	// Budget: bytes that all partitions together may use; 0 means unlimited.
+	// Budget is the bytes that all partitions together may use; 0 means unlimited.
 	Budget int64 `cbor:"15,keyasint,omitempty"`
 }
 

@@ -63,9 +63,9 @@ type Page struct {
 	Before int   `cbor:"2,keyasint,omitempty"` // rows at or before the cursor
 	Better int   `cbor:"3,keyasint,omitempty"` // rows whose key is strictly better than the cursor's
 	Total  int   `cbor:"4,keyasint,omitempty"` // all rows
-	// AsOf: of the partition's latest ranked solve, charge or correction; zero if there is none.
+	// AsOf is the time of the partition's latest ranked solve, charge or correction; zero if there is none.
 	AsOf fsm.Time `cbor:"5,keyasint,omitempty"`
-	// Version: of the rules that define the keys; zero if the hunt is not installed.
+	// Version is that of the rules that define the keys; zero if the hunt is not installed.
 	Version uint64 `cbor:"6,keyasint,omitempty"`
 	// Divisions are those of the partition's competing teams, listed or not: the
 	// first MaxDivisions in sorted order.
@@ -132,7 +132,7 @@ type Stats struct {
 	Registered  int           `cbor:"1,keyasint,omitempty"`
 	Teams       int           `cbor:"2,keyasint,omitempty"`
 	Submissions [Verdicts]int `cbor:"3,keyasint,omitzero"`
-	// Clues: in the hunt's order, followed by removed clues that have counts.
+	// Clues are in the hunt's order, followed by removed clues that have counts.
 	Clues []ClueStats `cbor:"4,keyasint,omitempty"`
 }
 

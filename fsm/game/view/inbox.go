@@ -20,7 +20,7 @@ type Item struct {
 	Media    string     `cbor:"9,keyasint,omitempty"`  // of a photo
 	Counted  bool       `cbor:"10,keyasint,omitempty"` // the photo counts before it is reviewed
 
-	// Judge: the holder of the claim on an open item, or the author of the decision.
+	// Judge is the holder of the claim on an open item, or the author of the decision.
 	Judge        Judge    `cbor:"11,keyasint,omitempty"`
 	ClaimedUntil fsm.Time `cbor:"12,keyasint,omitempty"` // zero if the item is not claimed
 	DecidedAt    fsm.Time `cbor:"13,keyasint,omitempty"` // zero if no decision is in effect
@@ -82,7 +82,7 @@ func (r ItemRef) ID(team fsm.TeamID) string {
 type ItemKey struct {
 	Closed bool     `cbor:"1,keyasint,omitempty"`
 	Kind   ItemKind `cbor:"2,keyasint,omitempty"`
-	// Time: when an open item was sent; when a closed one was decided, negated.
+	// Time is when an open item was sent; when a closed one was decided, negated.
 	Time fsm.Time   `cbor:"3,keyasint,omitempty"`
 	Team fsm.TeamID `cbor:"4,keyasint,omitempty"`
 	Seq  uint32     `cbor:"5,keyasint,omitempty"`
@@ -121,7 +121,7 @@ type ListInbox struct {
 func (ListInbox) Number() Number[InboxPage] { return 16 }
 func (q ListInbox) InRange() bool           { return validLimit(q.Limit) }
 
-// InboxPage is the response to an InboxQuery.
+// InboxPage is the response to ListInbox.
 type InboxPage struct {
 	Items []Item `cbor:"1,keyasint,omitempty"`
 	Open  int    `cbor:"2,keyasint,omitempty"` // the number of open items of the selected kinds

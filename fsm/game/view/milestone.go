@@ -33,7 +33,7 @@ type Milestone struct {
 	Name   string     `cbor:"2,keyasint,omitempty"` // of the team
 	Test   bool       `cbor:"3,keyasint,omitempty"` // it is a test team
 	Clue   fsm.ClueID `cbor:"4,keyasint,omitempty"`
-	// SolvedAt: zero unless it is a solve; earlier than At after a review or a rejudge.
+	// SolvedAt is zero unless it is a solve; earlier than At after a review or a rejudge.
 	SolvedAt fsm.Time `cbor:"5,keyasint,omitempty"`
 	Finish   bool     `cbor:"6,keyasint,omitempty"` // the solve is of the finish clue
 	Item     string   `cbor:"7,keyasint,omitempty"` // the kind of the inbox item that it created, or ""

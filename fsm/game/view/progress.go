@@ -66,10 +66,10 @@ type ClueProgress struct {
 	ID         fsm.ClueID `cbor:"1,keyasint,omitempty"`
 	State      ClueState  `cbor:"2,keyasint,omitempty"`
 	UnlockedAt fsm.Time   `cbor:"3,keyasint,omitempty"`
-	// DoneAt: of the solve, or else of the skip; zero if there is neither.
+	// DoneAt is the time of the solve, or else of the skip; zero if there is neither.
 	DoneAt  fsm.Time `cbor:"4,keyasint,omitempty"`
 	Guessed bool     `cbor:"5,keyasint,omitempty"` // the team's own guess solved it
-	// OpenFor: unpaused; 0 unless the clue is open and the team is playing.
+	// OpenFor is unpaused time. It is 0 unless the clue is open and the team is playing.
 	OpenFor   time.Duration `cbor:"6,keyasint,omitempty"`
 	Attempts  uint32        `cbor:"7,keyasint,omitempty"` // incorrect answers
 	Exhausted bool          `cbor:"8,keyasint,omitempty"` // it is open, and no attempt is left

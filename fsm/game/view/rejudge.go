@@ -9,7 +9,7 @@ import (
 // ScanGuesses is a request for a page of guesses.
 type ScanGuesses struct {
 	Purpose ScanPurpose `cbor:"1,keyasint,omitempty"`
-	// Clue: if set, only this clue's guesses and the codes that were sent without a clue.
+	// Clue, if it is set, selects only this clue's guesses and the codes that were sent without a clue.
 	Clue    fsm.ClueID `cbor:"2,keyasint,omitempty"`
 	Team    fsm.TeamID `cbor:"3,keyasint,omitempty"` // the first team
 	After   uint32     `cbor:"4,keyasint,omitempty"` // records of that team to skip; see WholeTeam
@@ -29,7 +29,7 @@ const (
 	ScanWrong             // only typed guesses that named a clue and were not accepted
 )
 
-// WholeTeam as Scan.After starts with the team that follows Scan.Team.
+// WholeTeam as ScanGuesses.After starts with the team that follows ScanGuesses.Team.
 const WholeTeam = math.MaxUint32
 
 // GuessPage is the response to a Scan.
@@ -71,10 +71,10 @@ type ClueChange struct {
 	Clue    fsm.ClueID `cbor:"4,keyasint,omitempty"`
 	Before  Completion `cbor:"5,keyasint,omitempty"`
 	After   Completion `cbor:"6,keyasint,omitempty"`
-	// At: of the solve, or else of the latest part; zero if there is neither.
+	// At is the time of the solve, or else of the latest part; zero if there is neither.
 	At     fsm.Time `cbor:"7,keyasint,omitempty"`
 	Answer string   `cbor:"8,keyasint,omitempty"` // of the guess at that time, abbreviated
-	// Points: change of the score, without dynamic values, bonuses and the late penalty.
+	// Points is the change of the score, without dynamic values, bonuses and the late penalty.
 	Points int64 `cbor:"9,keyasint,omitempty"`
 }
 

@@ -26,7 +26,7 @@ type Submission struct {
 	Answer   string       `cbor:"16,keyasint,omitempty"`
 	Player   string       `cbor:"17,keyasint,omitempty"`
 
-	// NextAttemptAt: end of the cooldown that it started; zero if it started none.
+	// NextAttemptAt is the end of the cooldown that it started; zero if it started none.
 	NextAttemptAt fsm.Time `cbor:"18,keyasint,omitempty"`
 	ClaimedAt     fsm.Time `cbor:"19,keyasint,omitempty"` // set if it arrived after a deadline and met it by this claim
 

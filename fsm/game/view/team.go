@@ -15,19 +15,19 @@ type Team struct {
 	Status   TeamStatus `cbor:"4,keyasint,omitempty"`
 	Division string     `cbor:"5,keyasint,omitempty"`
 	Meta     string     `cbor:"6,keyasint,omitempty"` // a JSON object, or empty
-	// SealedCode: in a result, empty if the code that the command issued has been replaced.
+	// SealedCode is empty in a result if the code that the command issued has been replaced.
 	SealedCode joincode.Sealed `cbor:"7,keyasint,omitempty"`
-	// JoinCode: not encoded; the holder of the key sets it from SealedCode.
+	// JoinCode is not encoded; the holder of the key sets it from SealedCode.
 	JoinCode joincode.Code `cbor:"-"`
 	Created  fsm.Time      `cbor:"8,keyasint,omitempty"`
-	// Generation: of the valid token; in a result, of the token that the command issued.
+	// Generation is that of the valid token; in a result, of the token that the command issued.
 	Generation uint32        `cbor:"9,keyasint,omitempty"`
 	Score      int64         `cbor:"10,keyasint,omitempty"` // after the late penalty
 	Penalty    time.Duration `cbor:"11,keyasint,omitempty"` // sum of the time penalties
 	Solves     uint32        `cbor:"12,keyasint,omitempty"` // ranked ones
 	FinishedAt fsm.Time      `cbor:"13,keyasint,omitempty"` // zero if the team has not finished
 	LastSolve  fsm.Time      `cbor:"14,keyasint,omitempty"` // zero if it has no ranked solve
-	// ChangedAt: of the latest ranked solve, charge or correction; zero if there was none.
+	// ChangedAt is the time of the latest ranked solve, charge or correction; zero if there was none.
 	ChangedAt fsm.Time `cbor:"15,keyasint,omitempty"`
 	Submitted uint32   `cbor:"16,keyasint,omitempty"` // number of submissions
 	Listed    bool     `cbor:"17,keyasint,omitempty"` // it is on the leaderboard
@@ -40,11 +40,11 @@ type Team struct {
 	LatePoints int64         `cbor:"23,keyasint,omitempty"` // deducted from Score
 	Clock      *Clock        `cbor:"24,keyasint,omitempty"` // nil in lists
 
-	// Only Reader.Team sets these, as of the partition's log time.
+	// Only GetTeam sets these, as of the partition's log time.
 	Clues []Clue `cbor:"25,keyasint,omitempty"` // the unlocked clues in the team's order
-	// Route: the clues of all routes in the team's order, locked ones too.
+	// Route lists the clues of all routes in the team's order, locked ones too.
 	Route []fsm.ClueID `cbor:"26,keyasint,omitempty"`
-	// NextChange: when a clue unlocks or closes if there is no event until then; zero if none does.
+	// NextChange is when a clue unlocks or closes if there is no event until then; zero if none does.
 	NextChange fsm.Time `cbor:"27,keyasint,omitempty"`
 }
 
@@ -77,7 +77,7 @@ func (s TeamStatus) Name() string { return nameOf(s, "active", "hidden", "disqua
 type Clock struct {
 	State ClockState `cbor:"1,keyasint,omitempty"`
 	Start fsm.Time   `cbor:"2,keyasint,omitempty"` // zero if it is not known yet
-	// Deadline: the earlier of the team's limit and the hunt's end; zero if there is none.
+	// Deadline is the earlier of the team's limit and the hunt's end; zero if there is none.
 	Deadline  fsm.Time      `cbor:"3,keyasint,omitempty"`
 	Remaining time.Duration `cbor:"4,keyasint,omitempty"` // until Deadline; set only while paused
 	Finished  bool          `cbor:"5,keyasint,omitempty"` // the team has solved the finish clue, ranked or not
@@ -118,7 +118,7 @@ type Clue struct {
 	Ranked   bool       `cbor:"5,keyasint,omitempty"` // the solve counts
 
 	UnlockedAt fsm.Time `cbor:"6,keyasint,omitempty"`
-	// NextAttemptAt: end of the last cooldown, which may have passed; zero if there is none.
+	// NextAttemptAt is the end of the last cooldown, which may have passed; zero if there is none.
 	NextAttemptAt fsm.Time `cbor:"7,keyasint,omitempty"`
 	Hints         []Hint   `cbor:"8,keyasint,omitempty"`
 

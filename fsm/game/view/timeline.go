@@ -40,7 +40,7 @@ type Entry struct {
 // Tail is a range of a team's timeline, with what a subscriber needs to continue.
 type Tail struct {
 	Generation uint32 `cbor:"1,keyasint,omitempty"` // of the valid token; 0 if the team has never existed
-	// Epoch: counts the deletions and resets of the team; each starts a new timeline.
+	// Epoch counts the deletions and resets of the team; each starts a new timeline.
 	Epoch   uint32  `cbor:"2,keyasint,omitempty"`
 	Len     uint32  `cbor:"3,keyasint,omitempty"` // of the whole timeline
 	Entries []Entry `cbor:"4,keyasint,omitempty"`

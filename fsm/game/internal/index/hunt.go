@@ -139,25 +139,11 @@ func (h *Hunt) InstallGates(previous *rules.Hunt, now fsm.Time) {
 	h.Gates = state.IndexGates(past, current, len(h.Durable.Dict))
 }
 
-// AllTeams yields the teams in the order of their ids, ready to be scored.
+// AllTeams yields the teams in the order of their ids.
 func (h *Hunt) AllTeams() iter.Seq[*state.Team] {
-	teams := func(yield func(*state.Team) bool) {
+	return func(yield func(*state.Team) bool) {
 		h.Teams.Scan(func(_ fsm.TeamID, t *state.Team) bool { return yield(t) })
 	}
-	return prefetched(teams, func(group []*state.Team) (sum int) {
-		for _, t := range group { // a field of each cache line
-			sum += t.Clues.Len() + int(t.LastEvent) + int(t.Generation) + len(t.Division) + len(t.Charges) +
-				len(t.Corrections)
-		}
-		for _, t := range group {
-			rows := t.Clues.Rows
-			n := t.Clues.Len()
-			if n > 0 {
-				sum += int(rows[0].Clue) + int(rows[n/3].Clue) + int(rows[2*n/3].Clue) + int(rows[n-1].Clue)
-			}
-		}
-		return sum
-	})
 }
 
 // Remove deletes a team.

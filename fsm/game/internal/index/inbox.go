@@ -87,7 +87,7 @@ func itemKeyLess(k, other view.ItemKey) bool {
 type Claim struct {
 	Team fsm.TeamID   `cbor:"1,keyasint,omitempty"`
 	Item view.ItemRef `cbor:"2,keyasint,omitempty"`
-	// Decisions: of the item when it was claimed; any later decision ends the claim.
+	// Decisions counts those of the item when it was claimed; any later decision ends the claim.
 	Decisions uint8      `cbor:"3,keyasint,omitempty"`
 	Judge     view.Judge `cbor:"4,keyasint,omitempty"`
 	Expires   fsm.Time   `cbor:"5,keyasint,omitempty"`

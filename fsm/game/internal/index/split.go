@@ -44,15 +44,7 @@ func splitTree[T any](
 ) (kept, moved *btree.BTreeG[T]) {
 	kept = empty()
 	moved = empty()
-	loadIDs := func(group []T) (sum int) {
-		for _, item := range group {
-			if id := team(item); id != "" {
-				sum += int(id[0])
-			}
-		}
-		return sum
-	}
-	for item := range prefetched(tree.Scan, loadIDs) {
+	for item := range tree.Scan {
 		if moves(team(item)) {
 			moved.Load(item)
 		} else {

@@ -26,7 +26,7 @@ func (h *Ruleset) Start(t *Team) fsm.Time {
 	return h.startUnder(t, h.Rules.Starts, h.Rules.Clock.TeamStart)
 }
 
-// startUnder is start for the given Rules.Starts and ClockRule.TeamStart.
+// startUnder is start for the given Rules.Starts and Clock.TeamStart.
 func (h *Ruleset) startUnder(t *Team, starts fsm.Time, teamStart bool) fsm.Time {
 	switch {
 	case t.StartsAt != 0:

@@ -36,7 +36,7 @@ type gate struct {
 type revision struct {
 	Until     fsm.Time `cbor:"1,keyasint,omitempty"` // the log time at which it was replaced, or never
 	Starts    fsm.Time `cbor:"2,keyasint,omitempty"` // Rules.Starts
-	TeamStart bool     `cbor:"3,keyasint,omitempty"` // ClockRule.TeamStart
+	TeamStart bool     `cbor:"3,keyasint,omitempty"` // Clock.TeamStart
 	Gates     []gate   `cbor:"4,keyasint,omitempty"`
 	Routes    []route  `cbor:"5,keyasint,omitempty"`
 	Scoring   Scoring  `cbor:"6,keyasint,omitempty"` // zero in a past revision without a MinScore condition

@@ -11,7 +11,7 @@ import (
 	"cairn/fsm/game/rules"
 )
 
-// route is a RouteRule with the clues of its round.
+// route is a rules.Route with the clues of its round.
 type route struct {
 	rules.Route `cbor:"1,keyasint,omitempty"`
 	Stops       []Stop `cbor:"2,keyasint,omitempty"` // in the order of the rules, except for the finish clue

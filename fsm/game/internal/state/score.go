@@ -21,7 +21,7 @@ import (
 type Scoring struct {
 	Starts fsm.Time `cbor:"1,keyasint,omitempty"` // zero means unbounded
 	Ends   fsm.Time `cbor:"2,keyasint,omitempty"` // likewise
-	// GraceEnds: an answer that claims to precede ends counts if it arrives before this.
+	// An answer that claims to precede Ends counts if it arrives before GraceEnds.
 	GraceEnds fsm.Time `cbor:"3,keyasint,omitempty"`
 	Points    []int64  `cbor:"4,keyasint,omitempty"` // by clue number; a removed clue keeps its last ones
 }

@@ -40,7 +40,7 @@ type Team struct {
 
 	Created   fsm.Time
 	ResetAt   fsm.Time      // of the latest ResetTeam
-	Opened    fsm.Time      // for an imported team, replaces huntState.opened
+	Opened    fsm.Time      // for an imported team, replaces History.Opened
 	StartsAt  fsm.Time      // assigned by an organizer or taken by the team; 0 if it has no start of its own
 	TimeLimit time.Duration // 0 if the hunt's limit applies
 	Division  string
