@@ -27,7 +27,7 @@ type Hunt struct {
 	Summary *Summary
 	Media   func() map[string]MediaUse // by id; computed on first use
 	Matcher *document.Matcher
-	Rules   []byte // encoded game.Rules
+	Rules   []byte // encoded rules.Rules
 	memory  int    // see compiledMemory
 }
 

@@ -43,10 +43,13 @@ type Rejudge struct {
 }
 
 // Rejudge runs a step; see source.Rejudge. The first step of a real run adds the accepted
-// answer to the hunt. Afterwards, Version returns the version that the step judged by. The session
+// answer to the hunt. Afterwards, the session has the version that the step judged by. The session
 // must be Fresh.
 func (s *Service) Rejudge(ctx context.Context, session *access.Session, r Rejudge) (*Step, error) {
-	if err := check(session, r.Clue); err != nil {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, err
+	}
+	if err := checkClue(session.Hunt(), r.Clue); err != nil {
 		return nil, err
 	}
 	if r.Version != 0 && r.Version != session.Hunt().Version {
@@ -123,26 +126,23 @@ func (s *Service) Feed(
 func (s *Service) WrongAnswers(
 	ctx context.Context, session *access.Session, clue fsm.ClueID, strong bool,
 ) (*WrongAnswers, error) {
-	if err := check(session, clue); err != nil {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, err
+	}
+	if err := checkClue(session.Hunt(), clue); err != nil {
 		return nil, err
 	}
 	return s.wrongAnswers.Get(ctx, session.Holder(), s.source(session, session.Hunt().Matcher), clue, strong)
 }
 
-// check requires an organizer, and that the hunt has the clue unless it is empty.
-func check(session *access.Session, clue fsm.ClueID) error {
-	if err := session.Require(access.Organize); err != nil {
-		return err
-	}
-	if clue != "" && session.Hunt().Document.Clue(clue) == nil {
+// checkClue returns NotFound unless the clue is empty or the hunt has it.
+func checkClue(h *catalog.Hunt, clue fsm.ClueID) error {
+	if clue != "" && h.Document.Clue(clue) == nil {
 		return fsm.Errorf(fsm.NotFound, "the hunt has no clue %.64q", clue)
 	}
 	return nil
 }
 
 func (s *Service) source(session *access.Session, matcher *document.Matcher) source {
-	ref := session.Ref()
-	return source{
-		Engine: s.engine, Hunt: ref, Version: session.Hunt().Version, Matcher: matcher,
-	}
+	return source{Engine: s.engine, Hunt: session.Ref(), Version: session.Version(), Matcher: matcher}
 }

@@ -64,14 +64,16 @@ func (s *Service) Find(ctx context.Context, session *access.Session, id string) 
 		}
 		found = nil
 	case who.Can(access.Member, session.Ref().ID, ""):
-		if err = session.CheckToken(ctx, engine.Default); err == nil {
-			found, err = query.Blob(ctx, s.engine, session.Ref(), who.Team, hash)
+		if err := session.CheckToken(ctx, engine.Default); err != nil {
+			return nil, err
 		}
-		if err == nil && len(found) == 0 {
-			found, err = s.newlyReferenced(ctx, session, id, hash)
-		} else if err == nil {
+		if found, err = query.Blob(ctx, s.engine, session.Ref(), who.Team, hash); err != nil {
+			return nil, err
+		}
+		if len(found) > 0 {
 			return &File{Blob: found[0]}, nil // the name may be a locked clue's
 		}
+		found, err = s.newlyReferenced(ctx, session, id, hash)
 	}
 	switch {
 	case err != nil:
@@ -135,7 +137,9 @@ func (s *Service) referenced(ctx context.Context, session *access.Session, id st
 		return false, err
 	}
 	// The team's own view decides, so that the two cannot disagree.
-	list, err := s.play.Clues(ctx, session.ForTeam(who.Team), engine.Default)
+	own := session.ForTeam(who.Team)
+	list, err := s.play.Clues(ctx, own, engine.Default)
+	session.SetHunt(own.Hunt())           // the read may have found a newer version
 	if fsm.KindOf(err) == fsm.Forbidden { // disqualified
 		return false, nil
 	}

@@ -100,22 +100,24 @@ func (s *Service) Send(
 	if err := n.clean(); err != nil {
 		return nil, false, err
 	}
-	meta := s.meta
+	if err := s.meta.CheckLevel(ctx, n); err != nil {
+		return nil, false, err
+	}
 	hasKey := func(n controller.Notice) bool { return n.Key == key }
 	// A retry succeeds even if the clue is gone.
-	if !slices.ContainsFunc(meta.State().Notices(session.Ref().Incarnation), hasKey) {
+	if !slices.ContainsFunc(s.meta.State().Notices(session.Ref().Incarnation), hasKey) {
 		if err := s.checkAudience(ctx, session, &n); err != nil {
 			return nil, false, err
 		}
 	}
 	detail := audit.Details(audit.Labeled("clue", n.Clue), audit.Labeled("teams", len(n.Teams)))
 	res, err := session.Commit(ctx, "notice.send", "", detail, &controller.AddNotice{
-		Hunt: session.Ref(), Notice: controller.Notice{At: meta.Now(), Key: key, Body: wire.Marshal(n)},
+		Hunt: session.Ref(), Notice: controller.Notice{At: s.meta.Now(), Key: key, Body: wire.Marshal(n)},
 	})
 	if err != nil {
 		return nil, false, err
 	}
-	stored := meta.State().Notices(session.Ref().Incarnation)
+	stored := s.meta.State().Notices(session.Ref().Incarnation)
 	i := slices.IndexFunc(stored, hasKey)
 	if i < 0 {
 		return nil, false, catalog.Deleted(session.Ref().ID)

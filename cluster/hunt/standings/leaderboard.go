@@ -38,13 +38,14 @@ type Leaderboard struct {
 	Frozen     bool
 	Divisions  []string
 	Version    uint64 // see BoardPage
-	valuation  *view.Valuation
 	Visibility catalog.Visibility
-	index      func() map[fsm.TeamID]int // of each team in Rows; built on first use
-	rows       map[string][]RankedRow    // by division; "" has all
-	more       bool                      // the partitions have further rows
-	age        engine.Staleness
 	Number     uint64 // of a cached leaderboard, in the order in which this node began to compute them
+
+	valuation *view.Valuation
+	index     func() map[fsm.TeamID]int // of each team in Rows; built on first use
+	rows      map[string][]RankedRow    // by division; "" has all
+	more      bool                      // the partitions have further rows
+	age       engine.Staleness
 	rendered
 }
 

@@ -70,8 +70,7 @@ func ParseJoinCode(text string) (joincode.Code, error) {
 }
 
 // Join returns the team that has a join code, with a token that names the player.
-// It needs access.Open; the adapter must
-// limit the rate of calls that fail with NotFound.
+// It needs access.Open; the adapter must limit the rate of calls that fail with NotFound.
 //
 // A missing hunt causes the same reads and the same error as a wrong code, so
 // neither the response nor its latency reveals a private hunt.
