@@ -7,7 +7,7 @@ ARGS ?=
 TOOL = $(GO) tool -modfile=.ci/tools/go.mod
 
 .DEFAULT_GOAL := help
-.PHONY: docs screenshots
+.PHONY: fixtures docs screenshots
 .PHONY: help web node build run demo test test-full security race lint deps bench sim seeds jepsen jepsen-short fuzz clean
 .PHONY: release test-deploy toolchain vulncheck
 
@@ -108,6 +108,11 @@ jepsen: ## inject each fault into real processes and check the histories (TIME=5
 
 jepsen-short: ## one short run with mixed faults, as in "make test-full"
 	NEMESIS= SEED="$(SEED)" TIME= $(GO) test -count 1 -v -run 'TestFaults$$' ./httpapi/systemtest/faulttest
+
+fixtures: ## write testdata/compat/VERSION, once for each release (VERSION=1.0.0)
+	@test -n "$(VERSION)" || { echo 'usage: make fixtures VERSION=1.0.0' >&2; exit 2; }
+	$(GO) test -count 1 -run 'TestFormats$$' ./httpapi/systemtest/conventions
+	$(GO) test -count 1 -run 'TestMakeFixtures$$' ./httpapi/systemtest/e2e -fixtures "$(VERSION)"
 
 docs: ## regenerate docs/reference, and check the links and commands of all documents
 	$(GO) generate ./cluster/hunt/document

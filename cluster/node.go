@@ -26,6 +26,7 @@ import (
 	"cairn/cluster/internal/rotation"
 	"cairn/cluster/internal/rpc"
 	"cairn/cluster/internal/transport"
+	"cairn/cluster/upgrade"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 )
@@ -61,6 +62,7 @@ type Node struct {
 	coordinator *coordinator.Coordinator
 	admin       *admin.Service
 	backups     *backup.Service
+	upgrades    *upgrade.Service
 	exchange    *Exchange
 
 	disk        diskProbe
@@ -137,7 +139,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	for _, loop := range []func(context.Context){
 		n.meta.Run, n.followController, n.membership.Discover, n.rotation.Run, reconciler.Run, n.purgeLog,
 		n.coordinator.Run, n.maintain, n.heartbeats.Run, n.awaitRemoval, n.awaitCopy, n.blobs.Run, n.backups.Run,
-		n.watchSpace,
+		n.watchSpace, n.upgrades.Run, n.backups.ExpireUpgradeBackups,
 	} {
 		n.running.Go(func() { loop(n.ctx) })
 	}
@@ -220,6 +222,9 @@ func (n *Node) Admin() *admin.Service { return n.admin }
 
 // Backups returns the service that takes backups.
 func (n *Node) Backups() *backup.Service { return n.backups }
+
+// Upgrades returns the service that finalizes upgrades.
+func (n *Node) Upgrades() *upgrade.Service { return n.upgrades }
 
 // BeginShutdown fails the readiness check, transfers all leadership away and declines more. The node
 // still routes requests. It may be called more than once.

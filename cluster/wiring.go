@@ -25,6 +25,7 @@ import (
 	"cairn/cluster/internal/rotation"
 	"cairn/cluster/internal/rpc"
 	"cairn/cluster/internal/transport"
+	"cairn/cluster/upgrade"
 	"cairn/fsm"
 )
 
@@ -141,9 +142,13 @@ func (n *Node) buildControlPlane() {
 		Split:       n.client.Split, DidSplit: n.conf.Events.Split, Log: n.log,
 	})
 	n.backups = backup.New(n.ctx, backup.Config{
-		Link: n.link, Router: n.router, Meta: n.meta, Replicas: n.replicas, Blobs: n.blobs,
+		Dir: n.conf.Dir, Link: n.link, Router: n.router, Meta: n.meta, Replicas: n.replicas, Blobs: n.blobs,
 		Clock: n.clock, Auth: n.auth,
 		Version: n.conf.Version, Schedule: n.conf.Backups, Log: n.log,
+	})
+	n.upgrades = upgrade.New(n.router, upgrade.Config{
+		Controller: n.meta, Leads: func() bool { return n.meta.Raft().Leads() && n.meta.Synced() },
+		Backup: n.backups.SaveForUpgrade, Dir: n.conf.Dir, Clock: n.clock, Version: n.conf.Version, Log: n.log,
 	})
 }
 

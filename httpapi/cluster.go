@@ -80,6 +80,8 @@ type Operator interface {
 	// them: each continues from a surviving replica, or is recreated empty. Unless accept is set,
 	// it only returns the plan.
 	Recover(ctx context.Context, act audit.Act, partitions []fsm.PartitionID, accept bool) (*rest.Recoveries, error)
+	// FinalizeUpgrade raises the feature level to what all members support.
+	FinalizeUpgrade(ctx context.Context, act audit.Act) (*rest.Finalized, error)
 	// CheckConsistency compares the replicas of the named partitions, or of all, at one index of each
 	// partition's log.
 	CheckConsistency(ctx context.Context, partitions []fsm.PartitionID) (*rest.ConsistencyCheck, error)

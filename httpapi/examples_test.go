@@ -111,6 +111,7 @@ GET /cluster
 GET /cluster/nodes
 POST /cluster/keys/rotate {"team_tokens": false}
 GET /cluster/keys
+POST /cluster/finalize
 GET /cluster/partitions
 GET /cluster/snapshots
 POST /cluster/backups {"recipients": []}

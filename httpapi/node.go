@@ -120,7 +120,7 @@ func (n Node) Cluster(ctx context.Context, c Consistency) (*rest.Cluster, error)
 		return nil, err
 	}
 	out := &rest.Cluster{
-		ID: v.State.Cluster(), FeatureLevel: v.State.Level(), ControllerLeader: v.Leader, Nodes: []rest.Node{},
+		ID: v.State.Cluster(), FeatureLevel: uint32(v.State.Level()), ControllerLeader: v.Leader, Nodes: []rest.Node{},
 		Partitions: len(v.Partitions), TableVersion: v.State.TableVersion(), Hunts: len(v.State.Hunts()),
 		FailureTolerance: v.FailureTolerance(), Local: restLocal(v.Local), LastBackup: lastBackup(v.State),
 		Time: v.Now, LogTime: optionalTime(v.LogTime),
@@ -288,6 +288,12 @@ func withoutEmpty(plan []clusteradmin.Recovery) ([]clusteradmin.Recovery, error)
 			strings.Join(empty, ", "))
 	}
 	return rest, nil
+}
+
+// FinalizeUpgrade implements Operator.
+func (n Node) FinalizeUpgrade(ctx context.Context, act audit.Act) (*rest.Finalized, error) {
+	level, err := n.Upgrades().Finalize(ctx, act)
+	return &rest.Finalized{FeatureLevel: uint32(level)}, err
 }
 
 // CheckConsistency implements Operator.

@@ -21,6 +21,7 @@ var operatorRoutes = []route{
 	bind(rest.TransferLeadership, transferLeadership),
 	bind(rest.RecoverPartitions, recoverPartitions),
 	bind(rest.CheckConsistency, checkConsistency),
+	bind(rest.FinalizeUpgrade, finalizeUpgrade),
 }
 
 func getRouting(c *call, _, _ rest.None) (*rest.Routing, error) {
@@ -109,4 +110,8 @@ func recoverPartitions(c *call, _ rest.None, in rest.Recover) (*rest.Recoveries,
 
 func checkConsistency(c *call, _ rest.None, in rest.NewConsistencyCheck) (*rest.ConsistencyCheck, error) {
 	return c.cluster.CheckConsistency(c.Ctx, in.Partitions)
+}
+
+func finalizeUpgrade(c *call, _, _ rest.None) (*rest.Finalized, error) {
+	return c.cluster.FinalizeUpgrade(c.Ctx, c.session.Act())
 }

@@ -146,6 +146,7 @@ POST   /v1/cluster/recover                              a    f     f    f    f  
 POST   /v1/cluster/consistency-checks                   a    f     f    f    f        f    f      y     f
 GET    /v1/cluster/keys                                 a    f     f    f    f        f    f      y     f
 POST   /v1/cluster/keys/rotate                          a    f     f    f    f        f    f      y     f
+POST   /v1/cluster/finalize                             a    f     f    f    f        f    f      y     f
 GET    /v1/cluster/partitions                           a    f     f    f    f        f    f      y     f
 GET    /v1/cluster/snapshots                            a    f     f    f    f        f    f      y     f
 GET    /v1/cluster/backups                              a    f     f    f    f        f    f      y     f

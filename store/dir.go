@@ -27,6 +27,7 @@ const (
 	segmentsFile  = "segments" // in logsDir
 	controllerDir = "controller"
 	snapshotsDir  = "snapshots"
+	upgradeDir    = "upgrade"
 	quarantineDir = "quarantine"
 )
 

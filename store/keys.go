@@ -213,3 +213,6 @@ func (d *Dir) reencrypt() error {
 	}
 	return nil
 }
+
+// Encrypted reports whether the directory was opened with keys.
+func (d *Dir) Encrypted() bool { return len(d.opts.Keys) > 0 }

@@ -84,3 +84,6 @@ func (d *Dir) RaiseStamp(level uint32, version string) error {
 	d.stamp.Store(&stamp)
 	return nil
 }
+
+// UpgradePath returns the directory for a backup from before an upgrade. The store does not use or create it.
+func (d *Dir) UpgradePath() string { return filepath.Join(d.path, upgradeDir) }

@@ -29,6 +29,7 @@ func (s *Service) diagnose(v *View, table heartbeat.Table) {
 	v.checkNodes(table)
 	v.checkStores(table)
 	v.checkBackups(s.backupEvery)
+	v.checkUpgrade()
 }
 
 // warn adds a warning. Each code is listed in docs/operations.md.
@@ -136,5 +137,23 @@ func (v *View) checkBackups(every time.Duration) {
 	case ok && v.Now.Std().Sub(last.Finished.Std()) > 2*every:
 		v.warn("backup_overdue", "There has been no backup for two intervals of the schedule. "+
 			"Check that every node has --backup-to: only the controller's leader takes backups.")
+	}
+}
+
+func (v *View) checkUpgrade() {
+	u := v.State.Upgrade()
+	left := controller.FinalizeAfter - u.Waited
+	switch {
+	case u.Level == 0:
+	case !u.Ready():
+		v.warn("upgrade_pending", "The upgrade to feature level %d is waiting for the new version on %s.",
+			u.Level, joinWords(u.Behind))
+	case left <= 0:
+		v.warn("upgrade_pending", "The upgrade to feature level %d is finalized as soon as every member responds.",
+			u.Level)
+	default:
+		v.warn("upgrade_pending", `The upgrade to feature level %d is finalized in %dh%02dm, or by "cairn operator finalize". `+
+			"Until then its new features are unavailable, and nodes can be rolled back.",
+			u.Level, int(left.Hours()), int(left.Minutes())%60)
 	}
 }

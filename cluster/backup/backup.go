@@ -43,6 +43,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/store"
 	format "cairn/store/backup"
 )
 
@@ -62,6 +63,7 @@ const (
 
 // Config configures a Service. All fields but Schedule are required.
 type Config struct {
+	Dir      *store.Dir
 	Link     *transport.Link
 	Router   *rpc.Router
 	Meta     *meta.Group

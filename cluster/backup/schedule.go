@@ -67,7 +67,7 @@ func (s *Service) Run(ctx context.Context) {
 			continue
 		}
 		id := s.newID()
-		switch err := s.takeScheduled(ctx, id); {
+		switch err := s.takeScheduled(ctx, s.conf.Schedule, id); {
 		case err == nil:
 			delay = 0
 		case ctx.Err() == nil && fsm.KindOf(err) != fsm.Overloaded:
@@ -91,9 +91,8 @@ func (s *Service) due() bool {
 	return !ok || s.conf.Clock.Now().Sub(last.Started.Std()).Abs() >= s.conf.Schedule.Every
 }
 
-func (s *Service) takeScheduled(ctx context.Context, id string) error {
-	schedule := s.conf.Schedule
-	req := archiveRequest{id, s.conf.Schedule.Recipients}
+func (s *Service) takeScheduled(ctx context.Context, schedule Schedule, id string) error {
+	req := archiveRequest{id, schedule.Recipients}
 	name := FileName(s.conf.Meta.State().Cluster(), req.ID, len(req.Recipients) > 0)
 	entry, err := s.receive(ctx, req, func(archive io.Reader) error {
 		ctx, cancel := context.WithCancel(ctx)

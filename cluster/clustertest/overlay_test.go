@@ -22,6 +22,12 @@ func TestMutantsFit(t *testing.T) {
 	}
 }
 
+func TestNextReleaseFits(t *testing.T) {
+	if _, err := Overlay("../..", t.TempDir(), NextRelease()); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // TestOverlay builds and runs a small module with changes applied.
 func TestOverlay(t *testing.T) {
 	root := t.TempDir()

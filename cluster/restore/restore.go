@@ -35,6 +35,7 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
+	"cairn/fsm/feature"
 	"cairn/store"
 	"cairn/store/backup"
 	"cairn/store/blob"
@@ -114,7 +115,7 @@ func (c *contents) write(ctx context.Context, dir *store.Dir, t Target) (cluster
 		Cluster: id.Cluster, Keys: id.Keys.Load().Public, Skip: admin.SkipAt(t.Now), KeepWebhooks: t.KeepWebhooks,
 		Ranges: ranges,
 		Member: controller.Member{
-			ID: id.Node, Name: placeholder, Address: placeholder, Level: controller.FeatureLevel,
+			ID: id.Node, Name: placeholder, Address: placeholder, Level: feature.Latest,
 			PublicKey: id.PublicKey(),
 		},
 		Origin: controller.Origin{

@@ -79,27 +79,3 @@ func (c *Bootstrap) validate() *fsm.Error {
 	}
 	return c.Member.validate()
 }
-
-// SetFeatureLevel raises the cluster's feature level; it never lowers it. It returns Conflict
-// while a current member does not support Level. A replica whose build does not support Level
-// stops when it applies the command.
-type SetFeatureLevel struct {
-	Level uint32 `cbor:"1,keyasint,omitempty"`
-}
-
-// apply checks the members' levels and never FeatureLevel, because replicas running
-// different builds must return the same result.
-func (c *SetFeatureLevel) apply(t *tx) Result {
-	if c.Level <= t.meta.Level {
-		return Result{}
-	}
-	for id, m := range t.members.all() {
-		if m.State != Left && m.Level < c.Level {
-			return reject(fsm.Conflict,
-				"node %s (%s) supports only feature level %d: upgrade it before raising the cluster to %d",
-				m.Name, id, m.Level, c.Level)
-		}
-	}
-	t.meta.Level = c.Level
-	return Result{Changed: true}
-}

@@ -29,11 +29,6 @@ const (
 	MaxSecret     = 4 << 10 // bytes in the CA certificate, and in the sealed secrets
 )
 
-// FeatureLevel is the highest feature level that this build supports. A release that adds a
-// command or changes the effect of one increments it, and uses the change only once
-// [State.Level] has reached the new value, which requires every member to support it.
-const FeatureLevel = 1
-
 // Command is a change of the state. Each log entry holds one.
 type Command interface {
 	apply(*tx) Result
@@ -83,6 +78,7 @@ var commands = [...]Command{
 	40: (*CreateSession)(nil),
 	41: (*RenewSession)(nil),
 	42: (*RevokeSession)(nil),
+	43: (*RecordUpgradeWait)(nil),
 }
 
 // logEntry is the stored form of a command.

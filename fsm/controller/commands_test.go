@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 )
 
 // random generates commands from small sets of names, so that they interact.
@@ -40,7 +41,8 @@ func (r *random) hash() [32]byte { return sha256.Sum256(r.document()) }
 func (r *random) member() Member {
 	id := r.node()
 	m := Member{
-		ID: id, Name: "name-" + string(id), Address: "a:1", Zone: []string{"", "east"}[r.n(2)], Level: uint32(r.n(3)),
+		ID: id, Name: "name-" + string(id), Address: "a:1", Zone: []string{"", "east"}[r.n(2)],
+		Level: feature.Level(r.n(3)),
 	}
 	if !r.often(6) {
 		m.Name = "name-n1"
@@ -261,7 +263,7 @@ func (r *random) rare(s *State) Command {
 	case 0:
 		return randomBootstrap(r.now)
 	case 1:
-		return &SetFeatureLevel{Level: uint32(r.n(FeatureLevel + 1))}
+		return &SetFeatureLevel{Level: feature.Level(r.n(int(feature.Latest) + 1))}
 	case 2, 3:
 		return &ForgetDeleted{Incarnation: fsm.Incarnation(r.n(12))}
 	default:

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 )
 
 // apply applies a command and returns its result; errors that stop a replica
@@ -228,7 +229,7 @@ func TestDocumentsAreBounded(t *testing.T) {
 func TestNewerLevelStops(t *testing.T) {
 	m := New()
 	c := randomBootstrap(1)
-	c.Member.Level = FeatureLevel + 1
+	c.Member.Level = feature.Latest + 1
 	if _, err := m.Apply(Encode(c)); err == nil || !strings.Contains(err.Error(), "upgrade") {
 		t.Fatalf("bootstrapped at a level this build does not support: %v", err)
 	}
@@ -241,19 +242,19 @@ func TestNewerLevelStops(t *testing.T) {
 // TestRaiseLevel checks that the level can be raised once all current members support it.
 func TestRaiseLevel(t *testing.T) {
 	m := bootstrapped(t)
-	member := func(id string, level uint32) Result {
+	member := func(id string, level feature.Level) Result {
 		c := &AddMember{
 			Now: 2, Token: "join", Member: Member{ID: fsm.NodeID(id), Name: "name-" + id, Address: "a:1", Level: level},
 		}
 		return apply(t, m, c)
 	}
-	raise := &SetFeatureLevel{Level: FeatureLevel + 1}
-	member("n1", FeatureLevel)
-	member("n0", FeatureLevel+1)
+	raise := &SetFeatureLevel{Level: feature.Latest + 1}
+	member("n1", feature.Latest)
+	member("n0", feature.Latest+1)
 	wantKind(t, apply(t, m, raise), fsm.Conflict)
 	apply(t, m, &RemoveMember{Now: 3, Node: "n1"})
-	if res, err := m.Apply(Encode(raise)); res.Err != nil || err == nil || m.State().Level() != FeatureLevel+1 {
+	if res, err := m.Apply(Encode(raise)); res.Err != nil || err == nil || m.State().Level() != feature.Latest+1 {
 		t.Fatalf("raised to level %d: %s, %v", m.State().Level(), describe(res), err)
 	}
-	wantKind(t, member("n2", FeatureLevel), fsm.Conflict)
+	wantKind(t, member("n2", feature.Latest), fsm.Conflict)
 }

@@ -28,7 +28,7 @@ func (m *Machine) State() *State { return m.state.Load() }
 //   - The command violates a rule or limit: Result.Err is set and the State is
 //     unchanged (see PutChunk for the one exception).
 //   - The entry cannot be decoded, or raises the feature level above
-//     FeatureLevel: Apply returns an error, and the replica must stop to avoid
+//     feature.Latest: Apply returns an error, and the replica must stop to avoid
 //     diverging.
 //
 // Before Bootstrap, all other commands return Unavailable. Apply does not retain entry.
@@ -46,21 +46,14 @@ func (m *Machine) Apply(entry []byte) (Result, error) {
 	if !res.Changed {
 		return res, nil
 	}
+	t.restartUpgradeWait(m.State())
 	if invariants {
 		if err := t.check(); err != nil {
 			panic(fmt.Sprintf("controller: after %T: %v", c, err))
 		}
 	}
 	m.state.Store(&t.State)
-	if t.meta.Level > FeatureLevel {
-		return res, errLevel(t.meta.Level)
-	}
-	return res, nil
-}
-
-func errLevel(level uint32) error {
-	return fmt.Errorf("the cluster is at feature level %d, but this build supports only %d: upgrade this node",
-		level, FeatureLevel)
+	return res, t.meta.Level.CheckSupported()
 }
 
 // tx is the State under construction in one Apply: a private shallow copy of the published State.

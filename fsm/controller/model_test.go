@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 )
 
 // model is a naive reference implementation of the controller that uses maps and copies its whole
@@ -27,7 +28,7 @@ type model struct {
 	Webhooks   map[string]Webhook
 	Tokens     map[string]Token
 	Register   map[fsm.PartitionID]Snapshot
-	Level      uint32
+	Level      feature.Level
 	Replica    uint64
 	Life       fsm.Incarnation
 	Incarnated uint64 // result of the last command

@@ -50,6 +50,7 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 	t.meta.Cluster = c.Cluster
 	t.meta.Created = now
 	t.meta.Keys = c.Keys
+	t.meta.UpgradeWaited = 0
 	t.backups = Backups{Origin: c.Origin}
 	t.snapshots = sorted[fsm.PartitionID, Snapshot]{}
 	m.State = Alive

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 )
 
 var update = flag.Bool("update", false, "rewrite the expected output in testdata")
@@ -219,7 +220,7 @@ func (s *script) token(l line) Token {
 func scriptMember(l line) Member {
 	id := l.word(0)
 	m := Member{
-		ID: fsm.NodeID(id), Name: "name-" + id, Address: id + ":7400", Level: uint32(l.num("level", 1)),
+		ID: fsm.NodeID(id), Name: "name-" + id, Address: id + ":7400", Level: feature.Level(l.num("level", 1)),
 		Zone: l.opts["zone"],
 	}
 	if name, ok := l.opts["name"]; ok {
@@ -312,7 +313,7 @@ func (s *script) command(l line) Command {
 		return s.register(l, node)
 	case "level":
 		n, _ := strconv.Atoi(l.word(0))
-		return &SetFeatureLevel{Level: uint32(n)}
+		return &SetFeatureLevel{Level: feature.Level(n)}
 	}
 	return nil
 }

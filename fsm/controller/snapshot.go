@@ -188,7 +188,7 @@ func (s *State) Hash() [32]byte {
 }
 
 // Restore reads a whole snapshot and returns a machine with its state. It rejects a non-canonical
-// encoding, a state that violates an invariant, and a feature level above FeatureLevel.
+// encoding, a state that violates an invariant, and a feature level above feature.Latest.
 func Restore(r io.Reader) (*Machine, error) {
 	s, err := readState(bufio.NewReaderSize(r, snapshotBuffer))
 	if err != nil {
@@ -224,13 +224,14 @@ func readState(r *bufio.Reader) (*State, error) {
 		if err := sections[tag].read(body); err != nil {
 			return nil, fmt.Errorf("record of tag %d: %w", tag, err)
 		}
+		// The level is in the first record, and explains why a later one cannot be read.
+		if err := s.meta.Level.CheckSupported(); err != nil {
+			return nil, err
+		}
 		last = tag
 	}
 	if _, err := r.ReadByte(); err != io.EOF {
 		return nil, errors.Join(err, fmt.Errorf("%w: bytes after the last record", wire.ErrMalformed))
-	}
-	if s.meta.Level > FeatureLevel {
-		return nil, errLevel(s.meta.Level)
 	}
 	for _, d := range s.documents.all() {
 		if d.complete() && sha256.Sum256(d.Data) != d.Hash {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 )
 
 // MemberState is a member's liveness as decided by the failure detector, or Left after its
@@ -46,19 +47,19 @@ func (d AdminState) String() string {
 
 // Member is a node of the cluster.
 type Member struct {
-	ID          fsm.NodeID  `cbor:"1,keyasint,omitempty"`
-	Name        string      `cbor:"2,keyasint,omitempty"`
-	Address     string      `cbor:"3,keyasint,omitempty"` // host:port for peer traffic
-	HTTP        string      `cbor:"4,keyasint,omitempty"` // host:port of the API
-	Zone        string      `cbor:"5,keyasint,omitempty"`
-	Version     string      `cbor:"6,keyasint,omitempty"` // build version
-	Level       uint32      `cbor:"7,keyasint,omitempty"` // highest supported feature level, at least 1
-	State       MemberState `cbor:"8,keyasint,omitempty"`
-	Since       fsm.Time    `cbor:"9,keyasint,omitempty"` // when State last changed
-	AdminState  AdminState  `cbor:"10,keyasint,omitempty"`
-	Incarnation uint64      `cbor:"11,keyasint,omitempty"` // of its controller replica
-	Joined      fsm.Time    `cbor:"12,keyasint,omitempty"`
-	PublicKey   [32]byte    `cbor:"13,keyasint,omitzero"` // for the envelopes of a rotation; fixed at admission
+	ID          fsm.NodeID    `cbor:"1,keyasint,omitempty"`
+	Name        string        `cbor:"2,keyasint,omitempty"`
+	Address     string        `cbor:"3,keyasint,omitempty"` // host:port for peer traffic
+	HTTP        string        `cbor:"4,keyasint,omitempty"` // host:port of the API
+	Zone        string        `cbor:"5,keyasint,omitempty"`
+	Version     string        `cbor:"6,keyasint,omitempty"` // build version
+	Level       feature.Level `cbor:"7,keyasint,omitempty"` // highest supported feature level, at least 1
+	State       MemberState   `cbor:"8,keyasint,omitempty"`
+	Since       fsm.Time      `cbor:"9,keyasint,omitempty"` // when State last changed
+	AdminState  AdminState    `cbor:"10,keyasint,omitempty"`
+	Incarnation uint64        `cbor:"11,keyasint,omitempty"` // of its controller replica
+	Joined      fsm.Time      `cbor:"12,keyasint,omitempty"`
+	PublicKey   [32]byte      `cbor:"13,keyasint,omitzero"` // for the envelopes of a rotation; fixed at admission
 }
 
 // Partition is one row of the partition table. The table holds the desired replicas; a group's

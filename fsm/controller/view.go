@@ -2,9 +2,11 @@ package controller
 
 import (
 	"slices"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/audit"
+	"cairn/fsm/feature"
 )
 
 // State is the immutable state after some log entry. Any goroutine may read it without locks, for
@@ -75,15 +77,17 @@ type metadata struct {
 	MembersVersion uint64 `cbor:"3,keyasint,omitempty"`
 	CatalogVersion uint64 `cbor:"4,keyasint,omitempty"`
 
-	Cluster     string   `cbor:"5,keyasint,omitempty"`
-	Created     fsm.Time `cbor:"6,keyasint,omitempty"`
-	SlotVersion uint32   `cbor:"7,keyasint,omitempty"`
-	Level       uint32   `cbor:"8,keyasint,omitempty"`
-	Settings    Settings `cbor:"9,keyasint,omitempty"`
-	Keys        Keys     `cbor:"10,keyasint,omitempty"`
+	Cluster     string        `cbor:"5,keyasint,omitempty"`
+	Created     fsm.Time      `cbor:"6,keyasint,omitempty"`
+	SlotVersion uint32        `cbor:"7,keyasint,omitempty"`
+	Level       feature.Level `cbor:"8,keyasint,omitempty"`
+	Settings    Settings      `cbor:"9,keyasint,omitempty"`
+	Keys        Keys          `cbor:"10,keyasint,omitempty"`
 
 	NextReplica uint64          `cbor:"11,keyasint,omitempty"` // next replica incarnation to allocate
 	NextHunt    fsm.Incarnation `cbor:"12,keyasint,omitempty"` // next hunt incarnation to allocate
+
+	UpgradeWaited time.Duration `cbor:"13,keyasint,omitempty"` // see Upgrade
 }
 
 var initialMetadata = metadata{NextReplica: 1, NextHunt: 1}
@@ -105,7 +109,7 @@ func (s *State) Settings() Settings { return s.meta.Settings }
 
 // Level returns the cluster's feature level. Commands introduced by a higher level must not be
 // proposed.
-func (s *State) Level() uint32 { return s.meta.Level }
+func (s *State) Level() feature.Level { return s.meta.Level }
 
 // NextReplica returns the next replica incarnation. All allocated ones are lower.
 func (s *State) NextReplica() uint64 { return s.meta.NextReplica }

@@ -66,6 +66,13 @@ var (
 		Doc:     "Without accept_loss, the response is the plan and nothing changes.",
 		Errors:  []fsm.Kind{fsm.NotFound, fsm.Conflict},
 	})
+	FinalizeUpgrade = declare[None, None, Finalized](Operation{
+		ID: "finalizeUpgrade", Method: "POST", Path: "/v1/cluster/finalize", Access: AccessAdmin,
+		Summary: "Finalize an upgrade",
+		Doc: "This enables the features of the new version, after which no node can be rolled back. It is rejected " +
+			"unless every member runs that version and responds. Without a pending upgrade it changes nothing.",
+		Errors: []fsm.Kind{fsm.Conflict},
+	})
 	CheckConsistency = declare[None, NewConsistencyCheck, ConsistencyCheck](Operation{
 		ID: "checkConsistency", Method: "POST", Path: "/v1/cluster/consistency-checks", Access: AccessAdmin,
 		Summary:    "Check the consistency of partitions' replicas",
@@ -288,6 +295,11 @@ type Recovery struct {
 	Last       uint64          `json:"last"`               // index of the survivor's newest log entry
 	Damaged    bool            `json:"damaged,omitempty"`  // the survivor's data is corrupt, so entries before Last may be missing
 	Fenced     []fsm.NodeID    `json:"fenced"`             // the nodes whose replicas are fenced
+}
+
+// Finalized is the result of finalizing an upgrade.
+type Finalized struct {
+	FeatureLevel uint32 `json:"feature_level"` // of the cluster
 }
 
 // NewConsistencyCheck is a request for a consistency check.

@@ -18,7 +18,6 @@ import (
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/feature"
 	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -63,7 +62,7 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 		return err
 	}
 	origin := Origin{
-		ExportedAt: s.meta.Now(), WrittenBy: s.meta.Version(), Level: feature.Level(s.meta.State().Level()),
+		ExportedAt: s.meta.Now(), WrittenBy: s.meta.Version(), Level: s.meta.State().Level(),
 	}
 	w, err := NewWriter(out, origin, session.Hunt().Document, schedule)
 	if err != nil {

@@ -1,6 +1,6 @@
 // Package coordinator runs the control loops of the controller's leader. It collects
 // heartbeats, marks nodes down and up, changes the partition table, starts splits, completes
-// decommissions, records snapshots and raises the feature level. The loops run on every node and are
+// decommissions and records snapshots. The loops run on every node and are
 // idle unless it leads the controller; only the loop that detects a failed leader runs on followers.
 //
 // The decisions are pure functions in packages health and placement. This package gathers
@@ -55,7 +55,7 @@ type Config struct {
 }
 
 const (
-	// planInterval is the period of placement, decommissioning and feature level checks.
+	// planInterval is the period of placement and decommissioning.
 	planInterval = 500 * time.Millisecond
 	// snapshotInterval is how often new snapshots are recorded in the controller's state.
 	snapshotInterval = time.Second
@@ -111,7 +111,6 @@ func (c *Coordinator) Run(ctx context.Context) {
 	wg.Go(func() {
 		for c.wait(ctx, planInterval) {
 			if st := c.conf.Meta.State(); c.active(st) {
-				c.raiseLevel(st)
 				c.plan(ctx, st, time.Now())
 				c.finishDecommissions(st)
 				c.forgetDeparted(st)
@@ -246,32 +245,4 @@ func (c *Coordinator) registerSnapshots() {
 			_ = c.commit(&controller.RegisterSnapshots{Snapshots: batch}) // retried at the next tick
 		}
 	}
-}
-
-// raiseLevel raises the feature level once the last node of a rolling upgrade has restarted.
-func (c *Coordinator) raiseLevel(st *controller.State) {
-	level := commonLevel(st.Members(), controller.FeatureLevel)
-	if level <= st.Level() {
-		return
-	}
-	if err := c.commit(&controller.SetFeatureLevel{Level: level}); err != nil {
-		c.conf.Log.Warn("failed to raise the feature level; retrying", "level", level, "err", err)
-		return
-	}
-	c.conf.Log.Info("raised the feature level", "level", level, "from", st.Level())
-}
-
-// commonLevel returns the highest feature level that this build and all members support. It
-// returns 0 while a member is down: that node may be rolling back, which a raise would prevent.
-func commonLevel(members []controller.Member, supported uint32) uint32 {
-	for _, m := range members {
-		switch m.State {
-		case controller.Left:
-		case controller.Down:
-			return 0
-		default:
-			supported = min(supported, m.Level)
-		}
-	}
-	return supported
 }

@@ -28,6 +28,7 @@ import (
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/feature"
 	"cairn/store"
 )
 
@@ -71,7 +72,7 @@ type Config struct {
 func (c *Config) member(id *identity.Identity) controller.Member {
 	return controller.Member{
 		ID: id.Node, Name: id.Name, Zone: id.Zone, Address: c.Advertise, HTTP: c.HTTP, Version: c.Version,
-		Level:     controller.FeatureLevel,
+		Level:     feature.Latest,
 		PublicKey: id.PublicKey(),
 	}
 }

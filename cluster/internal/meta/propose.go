@@ -47,13 +47,13 @@ func (g *Group) Propose(ctx context.Context, cmd controller.Command) (controller
 
 // CheckLevel is feature.Check at the cluster's level. It rejects nothing on the basis of a stale state.
 func (g *Group) CheckLevel(ctx context.Context, v any) error {
-	if feature.Check(v, max(feature.Level(g.State().Level()), 1)) == nil {
+	if feature.Check(v, max(g.State().Level(), 1)) == nil {
 		return nil
 	}
 	if err := g.ReadIndex(ctx); err != nil {
 		return err
 	}
-	return feature.Check(v, feature.Level(g.State().Level()))
+	return feature.Check(v, g.State().Level())
 }
 
 // Commit is Propose without the wait, for a node that the leader may not be able to reach yet.
@@ -108,7 +108,7 @@ func (g *Group) ProposeTo(ctx context.Context, member fsm.NodeID, cmd controller
 // state machine is reported in the result.
 func (g *Group) ProposeLocal(cmd controller.Command) (uint64, controller.Result, error) {
 	if st := g.State(); st.Bootstrapped() {
-		if err := feature.Check(cmd, feature.Level(st.Level())); err != nil {
+		if err := feature.Check(cmd, st.Level()); err != nil {
 			return 0, controller.Result{}, err
 		}
 	}

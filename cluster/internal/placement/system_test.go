@@ -9,6 +9,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/feature"
 )
 
 // system combines everything that places replicas: Plan, ReusableReplicas, the controller's state
@@ -62,7 +63,7 @@ func newSystem(t *rapid.T, partitions, fill int) *system {
 func (w *system) member(zone string) controller.Member {
 	id := name(len(w.up))
 	w.up[id] = true
-	return controller.Member{ID: id, Name: string(id), Address: "a", Zone: zone, Level: controller.FeatureLevel}
+	return controller.Member{ID: id, Name: string(id), Address: "a", Zone: zone, Level: feature.Latest}
 }
 
 // do applies a command that must succeed.

@@ -96,7 +96,7 @@ func (s *Set) salvage(row controller.Partition) error {
 	}
 	defer data.Close()
 	m := &salvageMachine{
-		Machine: NewMachine(s.hooks.NewHunt), rules: s.hooks.Rules, level: feature.Level(s.conf.Meta.State().Level()),
+		Machine: NewMachine(s.hooks.NewHunt), rules: s.hooks.Rules, level: s.conf.Meta.State().Level(),
 	}
 	conf := raftgroup.Config{Name: Name(p), Replica: row.Adopt, Machine: m}
 	have, missing, err := raftgroup.Salvage(conf, data, initEntry(row))

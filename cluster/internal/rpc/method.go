@@ -46,6 +46,7 @@ const (
 	IDAddress          ID = 42 // read the address that a member has for the caller
 	IDProcess          ID = 43 // compare two processes that run as the same node
 	IDSplit            ID = 44 // split a partition
+	IDLevel            ID = 45 // check or record that a node supports a feature level
 )
 
 // Handler serves an encoded request from an authenticated member. It must not retain body.

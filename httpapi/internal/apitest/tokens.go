@@ -249,6 +249,14 @@ func (c *Cluster) Recover(
 	return &rest.Recoveries{Done: accept, Recoveries: []rest.Recovery{}}, c.Begin(ctx, "Recover")
 }
 
+// FinalizeUpgrade implements httpapi.Operator. It changes nothing.
+func (c *Cluster) FinalizeUpgrade(ctx context.Context, act audit.Act) (*rest.Finalized, error) {
+	if err := c.Begin(ctx, "FinalizeUpgrade"); err != nil {
+		return nil, err
+	}
+	return &rest.Finalized{FeatureLevel: 1}, c.Record(ctx, act, "upgrade.finalize")
+}
+
 // CheckConsistency implements httpapi.Operator: the only replica agrees with itself.
 func (c *Cluster) CheckConsistency(ctx context.Context, partitions []fsm.PartitionID) (*rest.ConsistencyCheck, error) {
 	for _, p := range partitions {

@@ -68,11 +68,16 @@ func launch(t *testing.T, nodes int, flags ...string) *cluster {
 // launchIn is like launch, with a directory in which the first node may have data already.
 func launchIn(t *testing.T, dir string, nodes int, flags ...string) *cluster {
 	t.Helper()
+	return launchWith(t, local.Config{Binary: binary, Dir: dir, Nodes: nodes, Flags: flags})
+}
+
+func launchWith(t *testing.T, conf local.Config) *cluster {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), startWithin)
 	defer cancel()
-	c := &cluster{t: t, dir: dir, http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
+	c := &cluster{t: t, dir: conf.Dir, http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
 	var err error
-	c.Cluster, err = local.Start(ctx, local.Config{Binary: binary, Dir: c.dir, Nodes: nodes, Flags: flags})
+	c.Cluster, err = local.Start(ctx, conf)
 	if err != nil {
 		t.Fatal(err)
 	}

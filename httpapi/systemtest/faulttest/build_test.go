@@ -22,9 +22,9 @@ const root = "../../.."
 
 // programs holds the paths of the binaries under test.
 type programs struct {
-	dir     string
-	current string // built from this tree
-	old     string // built from an older commit; empty if there is none
+	dir        string
+	current    string // built from this tree
+	old, newer string // the two versions of a mixed cluster, of which one is current; empty until needed
 
 	always []clustertest.Change // applied to every build of this tree; includes the mutants if MUTANT is set
 
@@ -34,16 +34,10 @@ type programs struct {
 
 var builds programs
 
-// snapshots makes snapshots frequent enough that a run of a few minutes takes and installs some.
-var snapshots = clustertest.Change{
-	File: "cluster/internal/raftgroup/config.go", Old: "const DefaultTrailing = 2048",
-	New: "const DefaultTrailing = 64",
-}
-
 // make builds the binaries that every run needs, in dir.
 func (p *programs) make(dir string) error {
 	p.dir, p.current = dir, filepath.Join(dir, "cairn")
-	p.always = []clustertest.Change{snapshots}
+	p.always = []clustertest.Change{clustertest.FrequentSnapshots}
 	if os.Getenv("MUTANT") != "" {
 		p.always = append(p.always, clustertest.MutantChanges()...)
 	}
@@ -119,29 +113,22 @@ func askedForOld() bool {
 	return asked == "every" && os.Getenv("MUTANT") != "every" || strings.Contains(asked, "mixed")
 }
 
-// untagged is the older commit to use until there is a release tag.
-const untagged = "7278d6c6f689762c9e7174046720f4efff6ac8d5"
-
-// oldCommit returns CAIRN_OLD_COMMIT, or else the newest release tag before this commit, or else untagged.
-// It returns "" if the repository has none of them.
+// oldCommit returns CAIRN_OLD_COMMIT, or else the last commit before this one that added fixtures, or else "".
 func oldCommit() string {
 	if named := os.Getenv("CAIRN_OLD_COMMIT"); named != "" {
 		return named
 	}
-	if tag, err := git("describe", "--tags", "--match=v*", "--abbrev=0", "HEAD^"); err == nil {
-		return tag
-	}
-	if _, err := git("cat-file", "-e", untagged); err == nil {
-		return untagged
-	}
-	return ""
+	commit, _ := git("log", "-1", "--format=%H", "--diff-filter=A", "HEAD^", "--", "testdata/compat/*/fixture.json")
+	return commit
 }
 
-// makeOld builds the old commit, if there is one.
+// makeOld builds the old commit. If there is none, this tree is the older version of clustertest.NextRelease.
 func (p *programs) makeOld() error {
 	commit := oldCommit()
 	if commit == "" {
-		return nil // reported by probe
+		p.old = p.current
+		p.newer = filepath.Join(p.dir, "cairn-next")
+		return build(context.Background(), root, p.newer, append(clustertest.NextRelease(), p.always...))
 	}
 	tree := filepath.Join(p.dir, "old")
 	if err := os.Mkdir(tree, 0o700); err != nil {
@@ -162,6 +149,7 @@ func (p *programs) makeOld() error {
 		return err
 	}
 	p.old = old
+	p.newer = p.current
 	return nil
 }
 

@@ -52,15 +52,12 @@ type subscriber struct {
 	problems []string
 }
 
-// subscribe starts the subscribers and the sender, unless some nodes run the older binary.
-func (r *rig) subscribe(p *plan, w clustertest.Workload) *streams {
+// subscribe starts the subscribers and the sender.
+func (r *rig) subscribe(w clustertest.Workload) *streams {
 	s := &streams{r: r}
 	ctx, stop := context.WithCancel(r.ctx)
 	sending, stopNotices := context.WithCancel(r.ctx)
 	s.stop, s.stopNotices = stop, stopNotices
-	if r.mixed(p) {
-		return s
-	}
 	for i := 0; i < w.Teams(); i += (w.Teams() + maxSubscribers - 1) / maxSubscribers {
 		sub, impatient := &subscriber{team: clustertest.TeamID(i)}, len(s.subscribers)%2 == 0
 		s.subscribers = append(s.subscribers, sub)

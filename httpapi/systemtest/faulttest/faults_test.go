@@ -151,8 +151,8 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 	r.logf("starting %s", w)
 	r.meter.begin()
 	until := r.log.Now() + w.Duration()
-	played := r.play(w, begin, r.mixed(p))
-	r.streams = r.subscribe(p, w)
+	played := r.play(w, begin)
+	r.streams = r.subscribe(w)
 	r.runNemesis(p, until)
 	r.streams.stopNotices()
 	if err := played(); err != nil {
@@ -268,7 +268,7 @@ func (r *rig) audit(p *plan, w clustertest.Workload, within time.Duration) {
 	defer cancel()
 	w.Timeout = auditTimeout
 	c := &remote{
-		clusterInfo: r.clusterInfo, http: r.http, timeout: auditTimeout / 2, replicas: r.wanted(), old: r.mixed(p),
+		clusterInfo: r.clusterInfo, http: r.http, timeout: auditTimeout / 2,
 	}
 	w.Audit(ctx, c, r.log, r.wanted())
 	played, _ := r.histories() // check reports an error
@@ -276,9 +276,6 @@ func (r *rig) audit(p *plan, w clustertest.Workload, within time.Duration) {
 	r.auditRestores(ctx, w, played)
 	r.logf("audit complete")
 }
-
-// mixed reports whether some nodes run the older binary.
-func (r *rig) mixed(p *plan) bool { return r.has&p.needs&older != 0 }
 
 // minimums returns the counts that a run must reach.
 func (r *rig) minimums(p *plan, w clustertest.Workload) clustertest.Minimums {
@@ -333,7 +330,7 @@ func (r *rig) finish(p *plan, row *row, report func(checker, format string, args
 			}
 		}
 	}
-	if len(led) == 0 && p.needs&older == 0 { // the older binary does not log terms
+	if len(led) == 0 {
 		report("minimums", "no log records a leader, so leader uniqueness was not checked")
 	}
 }

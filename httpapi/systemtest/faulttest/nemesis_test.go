@@ -16,7 +16,7 @@ const (
 	network need = 1 << iota // link faults
 	disks                    // lazyfs mounts
 	clocks                   // the binary with an adjustable clock
-	older                    // the binary of an older commit
+	older                    // binaries of two versions
 )
 
 // nemesis is a kind of fault.

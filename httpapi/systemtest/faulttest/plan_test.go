@@ -114,12 +114,8 @@ func probe() {
 	} else {
 		machine.has |= disks
 	}
-	switch {
-	case builds.old != "":
+	if builds.old != "" {
 		machine.has |= older
-	case askedForOld():
-		machine.without = append(machine.without,
-			"NO MIXED VERSIONS: CAIRN_OLD_COMMIT names no commit, and this copy of the repository has no older one")
 	}
 }
 

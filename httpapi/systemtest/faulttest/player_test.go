@@ -61,7 +61,6 @@ type part struct {
 	Known    clusterInfo          `json:"known"`
 	Workload clustertest.Workload `json:"workload"`
 	Count    int                  `json:"count"`
-	Old      bool                 `json:"old"`   // see remote
 	Begin    int64                `json:"begin"` // start of the run in nanoseconds of CLOCK_MONOTONIC
 	History  string               `json:"history"`
 }
@@ -91,11 +90,11 @@ func playPart(path string) error {
 	}
 	out := bufio.NewWriterSize(file, 1<<16)
 	log := clustertest.NewLog(time.Now().Add(-time.Duration(monotonic()-p.Begin)), out)
-	r := &remote{clusterInfo: p.Known, timeout: nodeTimeout, old: p.Old, http: &http.Client{Transport: &http.Transport{
+	r := &remote{clusterInfo: p.Known, timeout: nodeTimeout, http: &http.Client{Transport: &http.Transport{
 		DialContext: (&net.Dialer{}).DialContext, MaxIdleConnsPerHost: clients, IdleConnTimeout: 30 * time.Second,
 	}}}
 	var organizer sync.WaitGroup
-	if p.Workload.First == 0 && !p.Old {
+	if p.Workload.First == 0 {
 		organizer.Go(func() { p.Workload.RunAdmin(context.Background(), r, log) })
 		organizer.Go(func() { p.Workload.RunMedia(context.Background(), r, log) })
 	}
@@ -111,12 +110,12 @@ func playPart(path string) error {
 }
 
 // play starts the players and returns a function that waits for them.
-func (r *rig) play(w clustertest.Workload, begin int64, old bool) (wait func() error) {
+func (r *rig) play(w clustertest.Workload, begin int64) (wait func() error) {
 	done := make(chan error, players)
 	for i := range players {
 		first := i * w.Clients / players
 		p := part{
-			Known: r.clusterInfo, Workload: w, Count: (i+1)*w.Clients/players - first, Begin: begin, Old: old,
+			Known: r.clusterInfo, Workload: w, Count: (i+1)*w.Clients/players - first, Begin: begin,
 			History: historyFile(r.dir, i),
 		}
 		p.Workload.First = first

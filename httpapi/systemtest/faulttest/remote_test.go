@@ -5,17 +5,13 @@ package faulttest
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -44,9 +40,6 @@ type remote struct {
 	http    *http.Client
 	timeout time.Duration // timeout sent to the node; the client waits until the context's deadline
 	sent    atomic.Int64  // submissions
-
-	replicas []int // nodes that Hashes compares
-	old      bool  // some nodes run the older binary
 }
 
 var _ clustertest.Cluster = (*remote)(nil)
@@ -62,7 +55,7 @@ func (r *remote) Nodes() int { return len(r.URLs) }
 func (r *remote) Submit(
 	ctx context.Context, node int, team fsm.TeamID, clue fsm.ClueID, answer, key string,
 ) (clustertest.Result, error) {
-	if r.sent.Add(1)%4 == 0 && !r.old {
+	if r.sent.Add(1)%4 == 0 {
 		return r.stream(ctx, node, rest.BatchLine{Key: key, Team: team, Clue: clue, Answer: answer})
 	}
 	s, err := client.Call(ctx, r.at(node, r.Tokens[team]), rest.SubmitGuess,
@@ -209,9 +202,7 @@ func (r *remote) Table(ctx context.Context, node int) (clustertest.Table, error)
 	table := clustertest.Table{Life: before, Version: t.Version}
 	slices.SortFunc(t.Partitions, func(a, b rest.RoutePartition) int { return cmp.Compare(a.ID, b.ID) })
 	for _, p := range t.Partitions {
-		if !r.old { // the older binary does not report epochs
-			table.Epochs = append(table.Epochs, p.Epoch)
-		}
+		table.Epochs = append(table.Epochs, p.Epoch)
 	}
 	return table, nil
 }
@@ -254,17 +245,11 @@ func (r *remote) history(
 	}
 }
 
-// Hashes returns all replicas' state hashes at a consistency check. With the older binary it hashes each
-// partition's teams as read stale through each node, which uses its own replica if it has one.
-// Lagging replicas get time to catch up.
+// Hashes returns all replicas' state hashes at a consistency check. Lagging replicas get time to catch up.
 func (r *remote) Hashes(ctx context.Context, node int) ([]clustertest.Hash, error) {
-	read := r.checkConsistency
-	if r.old {
-		read = r.hashes
-	}
 	for {
-		hashes, same, err := read(ctx, node)
-		if err != nil || same || !r.old && differ(hashes) {
+		hashes, same, err := r.checkConsistency(ctx, node)
+		if err != nil || same || differ(hashes) {
 			return hashes, err
 		}
 		until, bounded := ctx.Deadline()
@@ -306,72 +291,6 @@ func (r *remote) checkConsistency(ctx context.Context, node int) (out []clustert
 		}
 	}
 	return out, same, nil
-}
-
-// hashes hashes stale reads through every node and reports whether all agree.
-func (r *remote) hashes(ctx context.Context, node int) (out []clustertest.Hash, same bool, err error) {
-	table, err := client.Call(ctx, r.at(node, r.Admin), rest.GetRouting, nil, nil)
-	if err != nil {
-		return nil, false, err
-	}
-	sums, errs := make([]map[fsm.PartitionID]string, len(r.replicas)), make([]error, len(r.replicas))
-	var all sync.WaitGroup
-	for n, i := range r.replicas {
-		all.Go(func() { sums[n], errs[n] = r.sums(ctx, i, table) })
-	}
-	all.Wait()
-	if err := errors.Join(errs...); err != nil {
-		return nil, false, err
-	}
-	same = true
-	for n, i := range r.replicas {
-		for _, p := range table.Partitions {
-			same = same && sums[n][p.ID] == sums[0][p.ID]
-			out = append(out, clustertest.Hash{Partition: int(p.ID), Node: r.URLs[i], Sum: sums[n][p.ID]})
-		}
-	}
-	return out, same, nil
-}
-
-// sums returns a hash per partition of its teams, as read through one node.
-func (r *remote) sums(ctx context.Context, node int, table *rest.Routing) (map[fsm.PartitionID]string, error) {
-	texts := map[fsm.PartitionID][]byte{}
-	for _, team := range sorted(r.Tokens) {
-		state, _, err := r.StaleTeam(ctx, node, team)
-		if err != nil {
-			return nil, err
-		}
-		history, err := r.history(ctx, node, team, rest.Stale)
-		if err != nil {
-			return nil, err
-		}
-		raw, err := json.Marshal(struct {
-			clustertest.State
-			H []clustertest.Result
-		}{state, history})
-		if err != nil {
-			return nil, err
-		}
-		p := partitionOf(table, team)
-		texts[p] = append(texts[p], raw...)
-	}
-	sums := map[fsm.PartitionID]string{}
-	for _, p := range table.Partitions {
-		sum := sha256.Sum256(texts[p.ID])
-		sums[p.ID] = hex.EncodeToString(sum[:8])
-	}
-	return sums, nil
-}
-
-// partitionOf returns a team's partition.
-func partitionOf(table *rest.Routing, team fsm.TeamID) fsm.PartitionID {
-	slot := fsm.SlotOf(clustertest.HuntID, team)
-	for _, p := range table.Partitions {
-		if p.Slots[0] <= slot && slot <= p.Slots[1] {
-			return p.ID
-		}
-	}
-	return fsm.PartitionID(len(table.Partitions)) // not a valid partition
 }
 
 func sorted(tokens map[fsm.TeamID]string) []fsm.TeamID {

@@ -33,7 +33,7 @@ func operatorCommand(a *command.App, recoverController RecoverFunc) *cobra.Comma
 	return a.Online(
 		command.Group("operator", "Inspect Raft groups, check replicas, transfer leadership and rotate keys",
 			command.GroupCluster,
-			raft, transferCommand(a), consistencyCommand(a), keysCommand(a), rotateKeysCommand(a)),
+			raft, transferCommand(a), consistencyCommand(a), keysCommand(a), rotateKeysCommand(a), finalizeCommand(a)),
 	)
 }
 

@@ -42,6 +42,7 @@ export const text = {
     store_failing: 'External storage is failing',
     backup_failed: 'Backups are failing',
     backup_overdue: 'A backup is overdue',
+    upgrade_pending: 'An upgrade is not finalized',
   } as Record<string, string>,
 
   advice: {

@@ -1,0 +1,142 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cairn/cluster/internal/clock"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/feature"
+	"cairn/store"
+)
+
+// rig is a controller whose members announce any level, and the service of its leader.
+type rig struct {
+	*controller.Machine
+	t       *testing.T
+	service *Service
+	mu      sync.Mutex // serializes Apply
+
+	silent  atomic.Bool // member b does not respond
+	stamped atomic.Int32
+	skew    atomic.Int64 // of the wall clock
+}
+
+func (r *rig) ReadIndex(context.Context) error { return nil }
+
+func (r *rig) Propose(_ context.Context, cmd controller.Command) (controller.Result, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	res, _ := r.Apply(controller.Encode(cmd)) // the level may be beyond this build
+	if res.Err != nil {
+		r.t.Errorf("%T: %v", cmd, res.Err)
+	}
+	return res, nil
+}
+
+func member(id fsm.NodeID, level feature.Level) controller.Member {
+	return controller.Member{ID: id, Name: string(id), Address: "host:1", Level: level}
+}
+
+func (r *rig) announce(id fsm.NodeID, level feature.Level) {
+	r.Propose(r.t.Context(), &controller.AddMember{Now: 1, Member: member(id, level), Token: "join"})
+}
+
+// lead runs the leader's loop for d, and checks the level afterwards.
+func (r *rig) lead(d time.Duration, want feature.Level, when string) {
+	r.t.Helper()
+	ctx, cancel := context.WithTimeout(r.t.Context(), d)
+	defer cancel()
+	r.service.Run(ctx)
+	if got := r.State().Level(); got != want {
+		r.t.Fatalf("%s: the level is %d, want %d", when, got, want)
+	}
+}
+
+// run tests a cluster at level 1 whose only member, a, has been upgraded to level 2.
+func run(t *testing.T, test func(*rig)) {
+	dir, err := store.Open(t.TempDir(), store.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer dir.Close()
+	synctest.Test(t, func(t *testing.T) {
+		r := &rig{Machine: controller.New(), t: t}
+		r.service = &Service{self: "a", conf: Config{
+			Controller: r, Dir: dir, Log: slog.New(slog.DiscardHandler),
+			Leads:  func() bool { return true },
+			Backup: func(context.Context) (string, error) { return "somewhere", nil },
+			Clock:  clock.New(func() time.Time { return time.Now().Add(time.Duration(r.skew.Load())) }, 0),
+		}}
+		r.service.call = func(_ context.Context, to fsm.NodeID, req levelRequest) error {
+			if to == "b" && r.silent.Load() {
+				return errors.New("no response")
+			}
+			if req.Stamp {
+				r.stamped.Add(1)
+			}
+			return nil
+		}
+		r.Propose(t.Context(), &controller.Bootstrap{
+			Cluster: "c", Now: 1, Member: member("a", 1), Partitions: 1,
+			Settings: controller.Settings{NodeTimeout: 1, ReassignAfter: 1},
+			Tokens:   []controller.Token{{ID: "join", Role: "join", Hash: [32]byte{1}}},
+		})
+		r.announce("a", 2)
+		test(r)
+	})
+}
+
+func TestFinalizesAfterADay(t *testing.T) {
+	run(t, func(r *rig) {
+		r.announce("b", 1)
+		r.lead(25*time.Hour, 1, "with an old member")
+		r.announce("b", 2)
+		r.lead(2*time.Hour, 1, "two hours after the upgrade")
+		r.announce("b", 1)
+		r.announce("b", 2)
+		time.AfterFunc(time.Hour, func() { r.skew.Store(int64(1000 * time.Hour)) })
+		r.lead(24*time.Hour-time.Second, 1, "within a day of a rollback, with a wrong clock")
+		r.lead(5*time.Minute, 2, "under the next leader")
+	})
+}
+
+// TestStoppedMember covers a member that announced the new level, and may have been rolled back since.
+func TestStoppedMember(t *testing.T) {
+	run(t, func(r *rig) {
+		r.announce("b", 2)
+		r.silent.Store(true)
+		_, err := r.service.Finalize(r.t.Context(), r.service.ownAct())
+		r.lead(25*time.Hour, 1, "with a stopped member")
+		if fsm.KindOf(err) != fsm.Conflict || r.stamped.Load() != 0 {
+			r.t.Fatalf("stamped %d directories: %v", r.stamped.Load(), err)
+		}
+		r.Propose(r.t.Context(), &controller.RemoveMember{Now: 1, Node: "b"})
+		r.lead(2*time.Minute, 2, "after its removal")
+	})
+}
+
+func TestCompletesEarlierAttempt(t *testing.T) {
+	run(t, func(r *rig) {
+		r.announce("b", 2)
+		if err := r.service.conf.Dir.RaiseStamp(2, "v2"); err != nil {
+			r.t.Fatal(err)
+		}
+		r.lead(2*time.Minute, 2, "with a stamped directory")
+	})
+}
+
+func TestSingleNode(t *testing.T) {
+	run(t, func(r *rig) { r.lead(5*time.Second, 2, "after a backup") })
+	run(t, func(r *rig) {
+		r.service.conf.Backup = func(context.Context) (string, error) { return "", errors.New("the disk is full") }
+		r.lead(time.Hour, 1, "without a backup")
+	})
+}

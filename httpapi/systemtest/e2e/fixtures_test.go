@@ -1,0 +1,146 @@
+package e2e
+
+import (
+	"archive/zip"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"cairn/httpapi/cli/demo/local"
+)
+
+// TestFixtures opens the fixtures of every released version, and those of this tree.
+func TestFixtures(t *testing.T) {
+	skipShort(t)
+	parallel(t)
+	for _, e := range noError(os.ReadDir(fixturesDir))(t) {
+		if e.IsDir() {
+			t.Run(e.Name(), func(t *testing.T) { openFixture(t, filepath.Join(fixturesDir, e.Name())) })
+		}
+	}
+	t.Run("unreleased", func(t *testing.T) { openFixture(t, makeFixture(t)) })
+}
+
+// openFixture opens a version's fixtures with this tree, and with the next release in twenty years,
+// when the certificates in them have expired.
+func openFixture(t *testing.T, dir string) {
+	var f fixture
+	failOn(t, json.Unmarshal(noError(os.ReadFile(filepath.Join(dir, "fixture.json")))(t), &f))
+	later := func(int) local.Place {
+		return local.Place{HTTP: "127.0.0.1:0", Cluster: "127.0.0.1:0", Env: []string{yearsVariable + "=20"}}
+	}
+	for when, conf := range map[string]local.Config{
+		"now":   {Nodes: 1, Binary: binary},
+		"later": {Nodes: 1, Binary: noError(nextBinary())(t), Place: later},
+	} {
+		t.Run(when+"/directory", func(t *testing.T) { f.serveDirectory(t, dir, conf) })
+		t.Run(when+"/backup", func(t *testing.T) { f.restoreBackup(t, dir, conf) })
+		t.Run(when+"/archive", func(t *testing.T) { f.importArchive(t, dir, conf) })
+	}
+}
+
+// serveDirectory plays at the fixture's own feature level, because an encrypted node does not finalize by itself.
+func (f *fixture) serveDirectory(t *testing.T, dir string, conf local.Config) {
+	conf.Dir = t.TempDir()
+	conf.Flags = []string{f.keyFlag(t)}
+	data := noError(zip.OpenReader(filepath.Join(dir, "data.zip")))(t)
+	defer data.Close()
+	failOn(t, os.CopyFS(filepath.Join(conf.Dir, "n1"), data))
+	for _, name := range []string{"admin-token", "join-token"} { // where package local expects them
+		failOn(t, os.WriteFile(filepath.Join(conf.Dir, name), []byte(f.AdminToken), 0o600))
+	}
+	c := launchWith(t, conf)
+	f.compare(c, everyPath)
+	f.playOn(c)
+	c.mustCLI("operator", "finalize")
+	f.compare(c, everyPath)
+}
+
+func (f *fixture) restoreBackup(t *testing.T, dir string, conf local.Config) {
+	conf.Dir = t.TempDir()
+	out, err := runBinary(t, conf.Binary,
+		"backup", "restore", "--data", filepath.Join(conf.Dir, "n1"), filepath.Join(dir, "cluster.backup"))
+	if err != nil {
+		t.Fatalf("restore: %v: %s", err, out)
+	}
+	c := launchWith(t, conf)
+	f.compare(c, everyPath, "version") // a restore skips versions
+	f.playOn(c)
+}
+
+func (f *fixture) importArchive(t *testing.T, dir string, conf local.Config) {
+	conf.Dir = t.TempDir()
+	c := launchWith(t, conf)
+	archive := string(noError(os.ReadFile(filepath.Join(dir, "hunt.zip")))(t))
+	c.mustSend("POST", "/v1/archives", archive)
+	c.mustSend("POST", "/v1/hunts/log/results", archive)
+	archived := func(path string) bool {
+		return strings.HasPrefix(path, "/v1/hunts/log/") && !strings.HasSuffix(path, "/notices")
+	}
+	f.compare(c, archived, "version", "join_code")
+	c.mustSend("POST", "/v1/hunts/log/teams/blue/adjustments", `{"kind": "points", "value": 1, "reason": "Late"}`)
+}
+
+func everyPath(string) bool { return true }
+
+// clockFields hold the time of a response.
+var clockFields = []string{"now", "as_of"}
+
+// compare checks the recorded responses of the selected paths, except for the ignored fields. It
+// retries, because a restored hunt's version is installed in the background.
+func (f *fixture) compare(c *cluster, selected func(path string) bool, ignored ...string) {
+	eventually(c.t, electWithin, "the responses are as recorded", func() error {
+		var results []error
+		for path, want := range f.Responses {
+			if selected(path) {
+				results = append(results, compareJSON(path+" ", c.response(path), want, ignored))
+			}
+		}
+		if len(results) == 0 {
+			c.t.Fatal("the fixture has no response to compare")
+		}
+		return errors.Join(results...)
+	})
+}
+
+// compareJSON allows additional fields in got, because the API may add them.
+func compareJSON(at string, got, want any, ignored []string) (err error) {
+	switch want := want.(type) {
+	case map[string]any:
+		object, _ := got.(map[string]any)
+		for name, value := range want {
+			if !slices.Contains(ignored, name) && !slices.Contains(clockFields, name) {
+				err = errors.Join(err, compareJSON(at+"."+name, object[name], value, ignored))
+			}
+		}
+	case []any:
+		list, _ := got.([]any)
+		if len(list) != len(want) {
+			return fmt.Errorf("%s has %d elements, want %d", at, len(list), len(want))
+		}
+		for i := range want {
+			err = errors.Join(err, compareJSON(fmt.Sprintf("%s[%d]", at, i), list[i], want[i], ignored))
+		}
+	default:
+		if got != want {
+			return fmt.Errorf("%s is %v, want %v", at, got, want)
+		}
+	}
+	return err
+}
+
+// playOn uses a join code and a team's token from the time of the fixture.
+func (f *fixture) playOn(c *cluster) {
+	c.mustSend("POST", "/v1/hunts/log-open/join", fmt.Sprintf(`{"code": %q}`, f.JoinCode))
+	guess := strings.NewReader(`{"clue": "gate", "answer": "Iron"}`)
+	_, _, resp := c.send(0, "POST", "/v1/hunts/log-open/teams/red/submissions", f.TeamToken, guess,
+		"Idempotency-Key", "k")
+	if firstString(string(resp), "verdict") != "correct" {
+		c.t.Errorf("a correct guess got %s", resp)
+	}
+}

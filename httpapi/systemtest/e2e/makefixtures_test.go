@@ -1,0 +1,265 @@
+package e2e
+
+import (
+	"archive/zip"
+	"bytes"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"image"
+	"image/png"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"cairn/cluster/clustertest"
+	"cairn/fsm"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/partition"
+)
+
+const (
+	moduleRoot  = "../../.."
+	fixturesDir = moduleRoot + "/testdata/compat"
+)
+
+var fixturesVersion = flag.String("fixtures", "", "the version whose fixtures TestMakeFixtures writes")
+
+// fixture is the content of fixture.json. Released fixtures never change, so fields are only added.
+type fixture struct {
+	Key        string         `json:"key"` // of the data directory
+	AdminToken string         `json:"admin_token"`
+	TeamToken  string         `json:"team_token"` // of team red in the hunt log-open
+	JoinCode   string         `json:"join_code"`  // likewise
+	Responses  map[string]any `json:"responses"`  // by path
+}
+
+// TestMakeFixtures is "make fixtures".
+func TestMakeFixtures(t *testing.T) {
+	if *fixturesVersion == "" {
+		t.Skip("runs in make fixtures")
+	}
+	to := filepath.Join(fixturesDir, *fixturesVersion)
+	if _, err := os.Stat(to); err == nil {
+		t.Fatalf("%s exists, and fixtures are never regenerated", to)
+	}
+	dir := makeFixture(t)
+	openFixture(t, dir)
+	if !t.Failed() {
+		failOn(t, os.CopyFS(to, os.DirFS(dir)))
+	}
+}
+
+// makeFixture writes the fixtures of this tree, and returns their directory. It plays the script twice. A
+// restore in between turns the hunts named "snapshot" into snapshots; those named "log" remain in the logs.
+func makeFixture(t *testing.T) string {
+	dir := t.TempDir()
+	f := fixture{Key: rand.Text() + rand.Text(), Responses: map[string]any{}}
+	c := start(t, 1, exactly(2)...)
+	reads := c.playScript("snapshot")
+	first := filepath.Join(t.TempDir(), "first.backup")
+	c.download("POST", "/v1/cluster/backups", "{}", first)
+	c.KillAll()
+
+	keyFlag := f.keyFlag(t)
+	c = startRestored(t, 1, []string{first, keyFlag}, append(exactly(2), keyFlag)...)
+	reads = append(reads, c.playScript("log")...)
+	red := c.mustSend("POST", "/v1/hunts/log-open/teams", `{"id": "red", "name": "Red"}`)
+	f.AdminToken = c.AdminToken()
+	f.TeamToken = firstString(red, "token")
+	f.JoinCode = firstString(c.mustSend("GET", "/v1/hunts/log-open/teams/red", ""), "join_code")
+	for _, path := range reads {
+		f.Responses[path] = c.response(path)
+	}
+	c.download("GET", "/v1/hunts/log/export?results=true", "", filepath.Join(dir, "hunt.zip"))
+	c.download("POST", "/v1/cluster/backups", "{}", filepath.Join(dir, "cluster.backup"))
+	c.KillAll()
+
+	var data bytes.Buffer
+	z := zip.NewWriter(&data)
+	failOn(t, os.RemoveAll(filepath.Join(c.Data(0), "ballast"))) // it only reserves space
+	failOn(t, z.AddFS(os.DirFS(c.Data(0))))
+	failOn(t, z.Close())
+	for name, content := range map[string][]byte{
+		"data.zip":     data.Bytes(),
+		"fixture.json": noError(json.MarshalIndent(f, "", " "))(t),
+		"formats.txt":  noError(os.ReadFile(moduleRoot + "/testdata/golden/formats.txt"))(t),
+	} {
+		failOn(t, os.WriteFile(filepath.Join(dir, name), content, 0o644))
+	}
+	checkCoverage(t, noError(clustertest.PartitionLogs(c.Data(0), f.Key))(t))
+	return dir
+}
+
+func (f *fixture) keyFlag(t *testing.T) string {
+	path := filepath.Join(t.TempDir(), "key")
+	failOn(t, os.WriteFile(path, []byte(f.Key), 0o600))
+	return "--key-file=" + path
+}
+
+var scriptLine = regexp.MustCompile(`^(\w+) ([HT]?)(\S*) ?(.*?)(?: ?> (\w+))?$`)
+
+// playScript runs testdata/fixture.txtar with a hunt's id, and returns the paths to record.
+func (c *cluster) playScript(id string) (reads []string) {
+	var photo bytes.Buffer
+	failOn(c.t, png.Encode(&photo, image.NewGray(image.Rect(0, 0, 1, 1))))
+	values := map[string]string{"ID": id, "PNG": photo.String()}
+	for _, file := range noError(txtar.ParseFile("testdata/fixture.txtar"))(c.t).Files {
+		values[file.Name] = strings.ReplaceAll(string(file.Data), "$ID", id)
+	}
+	lookup := func(name string) string { return values[name] }
+	prefixes := map[string]string{"H": "/hunts/" + id, "T": "/hunts/" + id + "/teams/red"}
+	for line := range strings.Lines(values["script"]) {
+		m := scriptLine.FindStringSubmatch(strings.TrimSpace(line))
+		method := m[1]
+		path := "/v1" + prefixes[m[2]] + os.Expand(m[3], lookup)
+		body := os.Expand(m[4], lookup)
+		switch name := m[5]; {
+		case method == "AWAIT":
+			c.awaitText(path, body)
+		case method == "GET" && name == "":
+			reads = append(reads, path)
+		default:
+			values[name] = c.mustSend(method, path, body)
+			if json.Valid([]byte(values[name])) {
+				values[name] = firstString(values[name], "id")
+			}
+		}
+	}
+	return reads
+}
+
+// checkCoverage fails unless the entries have every command of the game, set every field of the rules,
+// and produce every kind of event.
+func checkCoverage(t *testing.T, logs [][][]byte) {
+	kinds := map[partition.Kind]bool{}
+	fields := map[string]bool{}
+	var records []partition.Record
+	for _, entries := range logs {
+		m := partition.New(func(state []byte) (partition.Hunt, error) {
+			h, err := game.NewHunt(state)
+			return foldRecorder{h, &records}, err
+		})
+		var first partition.Batch
+		first.Add(0, partition.Init(0, fsm.SplitSlots(1)[0], 1))
+		noError(m.Apply(first.Bytes()))(t)
+		for _, entry := range entries {
+			results := noError(m.Apply(entry))(t)
+			for i, c := range noError(partition.Decode(entry))(t) {
+				if results[i].Err == nil {
+					kinds[c.Command.Kind] = true
+				}
+				if c.Command.Kind == partition.KindInstallHunt {
+					markFields(reflect.ValueOf(noError(rules.Decode(c.Command.Body))(t)), fields)
+				}
+			}
+		}
+	}
+	missing := game.Unused(kinds, records)
+	fields["Hunt.Rewind"] = true // only a clock that was wrong causes one
+	for name, set := range fields {
+		if !set {
+			missing = append(missing, "rules."+name)
+		}
+	}
+	if len(missing) > 0 {
+		t.Errorf("testdata/fixture.txtar does not use %v", missing)
+	}
+}
+
+// markFields records for each field within v whether it is set anywhere.
+func markFields(v reflect.Value, set map[string]bool) {
+	switch v.Kind() {
+	case reflect.Pointer:
+		markFields(v.Elem(), set)
+	case reflect.Slice, reflect.Map:
+		for _, element := range v.Seq2() {
+			markFields(element, set)
+		}
+	case reflect.Struct:
+		for f, value := range v.Fields() {
+			name := v.Type().Name() + "." + f.Name
+			set[name] = set[name] || !value.IsZero() || f.Tag.Get("cbor") == "-"
+			if !value.IsZero() {
+				markFields(value, set)
+			}
+		}
+	}
+}
+
+// foldRecorder collects the records that a hunt folds.
+type foldRecorder struct {
+	partition.Hunt
+	records *[]partition.Record
+}
+
+func (r foldRecorder) Fold(now fsm.Time, team fsm.TeamID, j *partition.Journal) error {
+	*r.records = append(*r.records, j.At(j.Len()-1))
+	return r.Hunt.Fold(now, team, j)
+}
+
+// trySend sends the admin's request to a node.
+func (c *cluster) trySend(node int, method, path, body string) (int, string) {
+	c.t.Helper()
+	status, _, resp := c.send(node, method, path, c.AdminToken(), strings.NewReader(body),
+		"Idempotency-Key", rand.Text())
+	return status, string(resp)
+}
+
+// mustSend is trySend for a request to the first node that must succeed.
+func (c *cluster) mustSend(method, path, body string) string {
+	c.t.Helper()
+	status, resp := c.trySend(0, method, path, body)
+	if status/100 != 2 {
+		c.t.Fatalf("%s %s: %d %s", method, path, status, resp)
+	}
+	return resp
+}
+
+// awaitText waits until the response to a GET contains a text.
+func (c *cluster) awaitText(path, text string) {
+	c.t.Helper()
+	eventually(c.t, settleWithin, path+" has "+text, func() error {
+		if status, resp := c.trySend(0, "GET", path, ""); !strings.Contains(resp, text) {
+			return fmt.Errorf("%d %s", status, resp)
+		}
+		return nil
+	})
+}
+
+func (c *cluster) download(method, path, body, to string) {
+	c.t.Helper()
+	failOn(c.t, os.WriteFile(to, []byte(c.mustSend(method, path, body)), 0o644))
+}
+
+// response returns a decoded response, or the hash of one that is not JSON.
+func (c *cluster) response(path string) (v any) {
+	c.t.Helper()
+	body := []byte(c.mustSend("GET", path, ""))
+	if json.Unmarshal(body, &v) != nil {
+		return fmt.Sprintf("%x", sha256.Sum256(body))
+	}
+	return v
+}
+
+// firstString returns the first string field of a name in a JSON text, or "".
+func firstString(text, name string) string {
+	_, after, _ := strings.Cut(text, `"`+name+`":"`)
+	value, _, _ := strings.Cut(after, `"`)
+	return value
+}
+
+func failOn(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
