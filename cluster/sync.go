@@ -7,7 +7,6 @@ import (
 	"cairn/cluster/delay"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm/controller"
-	"cairn/store"
 )
 
 const (
@@ -43,9 +42,7 @@ func (n *Node) followController(ctx context.Context) {
 		}
 		n.clock.SetAlone(hasOneMember(st))
 		// Finalizing stamps the directories of the members at that time. This covers a new node.
-		if err := n.conf.Dir.RaiseStamp(uint32(st.Level()), n.conf.Version); err != nil && !store.IsDiskFull(err) {
-			n.conf.Fatal(err)
-		}
+		_ = n.conf.Dir.RaiseStamp(uint32(st.Level()), n.conf.Version) // on a full disk, the next round retries
 		n.membership.UpdateMembers(st)
 		n.manager.Sync(ctx, st)
 	}

@@ -67,7 +67,8 @@ func checkStamp(path string, supported uint32) (s Stamp, err error) {
 func (d *Dir) Stamp() Stamp { return *d.stamp.Load() }
 
 // RaiseStamp durably records the running version, and that the directory may hold data of a feature
-// level. From then on, Open fails in a build below that level. It never lowers the level.
+// level. From then on, Open fails in a build below that level. It never lowers the level, and
+// returns an error only if the disk is full.
 func (d *Dir) RaiseStamp(level uint32, version string) error {
 	if old := d.Stamp(); old.Level >= level && old.Version == version {
 		return nil
@@ -78,8 +79,12 @@ func (d *Dir) RaiseStamp(level uint32, version string) error {
 	stamp := d.Stamp()
 	stamp.Level = max(stamp.Level, level)
 	stamp.Version = version
-	if err := d.writeCritical(filepath.Join(d.path, versionFile), stamp.encode()); err != nil {
+	err := d.writeCritical(filepath.Join(d.path, versionFile), stamp.encode())
+	if IsDiskFull(err) {
 		return fmt.Errorf("write %s: %w", versionFile, err)
+	}
+	if err != nil {
+		d.fail(fmt.Errorf("write %s: %w", versionFile, err))
 	}
 	d.stamp.Store(&stamp)
 	return nil

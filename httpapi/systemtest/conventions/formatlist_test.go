@@ -23,6 +23,7 @@ import (
 // struct with keys is sent.
 var storedTypes = map[string][]string{
 	"cluster/hunt/document": {"Document"},
+	"cluster/hunt/notices":  {"Notice"},
 	"cluster/hunt/webhook":  {"storedConfig", "Progress"},
 	"fsm/controller": {
 		"logEntry", "metadata", "Partition", "Hunt", "document", "noticeList", "sessionList", "Backups",
