@@ -65,11 +65,12 @@ func (h submissionLines) Run(ctx context.Context, lines []*play.ImportedSubmissi
 
 func (h submissionLines) Fail(lines []*play.ImportedSubmission, err error) { h.im.Fail(lines, err) }
 
-func (h submissionLines) Result(l *play.ImportedSubmission) any {
+func (h submissionLines) Append(b []byte, l *play.ImportedSubmission) []byte {
 	if l.Err != nil {
-		return rest.BatchError{Key: l.Key, Error: *h.call.Problem(l.Err)}
+		return appendJSON(b, rest.BatchError{Key: l.Key, Error: *h.call.Problem(l.Err)})
 	}
-	return new(restSubmission(l.Result))
+	out := restSubmission(l.Result)
+	return rest.AppendSubmission(b, &out)
 }
 
 func importTeams(c *call) (pipeline.Lines[rest.NewTeam, *teams.ImportedTeam], error) {
@@ -117,13 +118,13 @@ func (teamLines) Fail(lines []*teams.ImportedTeam, err error) {
 	}
 }
 
-func (h teamLines) Result(l *teams.ImportedTeam) any {
+func (h teamLines) Append(b []byte, l *teams.ImportedTeam) []byte {
 	if l.Err != nil {
-		return rest.TeamLine{Error: h.call.Problem(l.Err)}
+		return appendJSON(b, rest.TeamLine{Error: h.call.Problem(l.Err)})
 	}
 	status := "exists"
 	if l.Result.New {
 		status = "created"
 	}
-	return rest.TeamLine{Team: new(restTeam(l.Result.Team)), Token: l.Result.Token, Status: status}
+	return appendJSON(b, rest.TeamLine{Team: new(restTeam(l.Result.Team)), Token: l.Result.Token, Status: status})
 }

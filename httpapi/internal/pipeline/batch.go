@@ -3,7 +3,6 @@ package pipeline
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -42,8 +41,8 @@ type Lines[In, T any] interface {
 	Run(ctx context.Context, lines []T) (done int)
 	// Fail is called instead of Run, and sets the lines' error.
 	Fail(lines []T, err error)
-	// Result returns the line of the response.
-	Result(line T) any
+	// Append appends a line's result as JSON, without a newline.
+	Append(b []byte, line T) []byte
 }
 
 // ServeBatch receives a body of lines, and then responds with one result for each, in order. A team's
@@ -79,8 +78,6 @@ func ServeBatch[In, T any](c *Call, lines Lines[In, T], allowed func(context.Con
 		return len(round)
 	}
 	var out bytes.Buffer
-	results := json.NewEncoder(&out)
-	results.SetEscapeHTML(false)
 	began := time.Now()
 	for {
 		if c.pipeline.cfg.Stopping.Err() != nil && body.more() {
@@ -88,9 +85,7 @@ func ServeBatch[In, T any](c *Call, lines Lines[In, T], allowed func(context.Con
 		}
 		w.fill(body)
 		w.runRound(run)
-		if err := w.write(results); err != nil {
-			return err
-		}
+		w.write(&out)
 		if len(w.slots) == 0 && !body.more() {
 			return c.sendResults(&out)
 		}

@@ -1,7 +1,7 @@
 package pipeline
 
 import (
-	"encoding/json"
+	"bytes"
 	"slices"
 
 	"cairn/fsm"
@@ -87,13 +87,10 @@ func (w *window[In, T]) runRound(run func([]T) (done int)) {
 }
 
 // write removes the finished lines from the start of the window, and buffers their results.
-func (w *window[In, T]) write(results *json.Encoder) error {
+func (w *window[In, T]) write(out *bytes.Buffer) {
 	for len(w.slots) > 0 && w.slots[0].done {
-		if err := results.Encode(w.lines.Result(w.slots[0].line)); err != nil {
-			return err
-		}
+		out.Write(append(w.lines.Append(out.AvailableBuffer(), w.slots[0].line), '\n'))
 		w.slots[0] = nil
 		w.slots = w.slots[1:]
 	}
-	return nil
 }
