@@ -27,10 +27,10 @@ func (s *Service) Hooks() engine.Hooks {
 // NewHunt implements engine.Hooks.
 func (*hooks) NewHunt(state []byte) (partition.Hunt, error) { return game.NewHunt(state) }
 
-// AddsData implements engine.Hooks.
 // Contents implements engine.Hooks.
 func (*hooks) Contents(cmd *partition.Command) (any, error) { return game.Contents(cmd) }
 
+// AddsData implements engine.Hooks.
 func (*hooks) AddsData(cmd *partition.Command) bool { return game.AddsData(cmd.Kind) }
 
 var kindSubmit = game.Encode(&game.Submit{}).Kind

@@ -12,7 +12,7 @@ import (
 // command of the engine.
 func Contents(c *partition.Command) (any, error) {
 	switch {
-	case c.Kind == partition.KindInstallHunt:
+	case c.Kind == partition.KindInstallHunt && len(c.Body) > 0: // otherwise the leader supplies the rules
 		return rules.Decode(c.Body)
 	case c.ForTeam():
 		return Decode(c)

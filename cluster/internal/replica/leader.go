@@ -127,6 +127,9 @@ func (r *Replica) start(ctx context.Context, ps []*proposal, prep engine.Prepara
 	ready := make([]*partition.Command, 0, len(ps))
 	for _, p := range ps {
 		cmd, err := r.hooks.Prepare(cmp.Or(p.ctx, ctx), r, p.cmd, prep)
+		if err == nil && cmd != p.cmd { // this node has created it
+			err = SetLevel(prep.Lookup, r.meta, r.hooks, cmd)
+		}
 		p.res = (partition.Result{})
 		p.err = err
 		if err == nil {

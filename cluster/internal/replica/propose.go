@@ -49,7 +49,7 @@ func failAll(ps []*proposal, err error) {
 	}
 }
 
-// SetLevel sets cmd.Level to the cluster's feature level, or returns Conflict if the command needs a higher
+// SetLevel raises cmd.Level to the cluster's feature level, or returns Conflict if the command needs a higher
 // one. The node that creates a command must call it, because the leader may be too old to decode the command.
 func SetLevel(ctx context.Context, m *meta.Group, hooks engine.Hooks, cmd *partition.Command) error {
 	if m.State().Level() < feature.Latest {
@@ -61,7 +61,7 @@ func SetLevel(ctx context.Context, m *meta.Group, hooks engine.Hooks, cmd *parti
 			return err
 		}
 	}
-	cmd.Level = m.State().Level()
+	cmd.Level = max(cmd.Level, m.State().Level())
 	return nil
 }
 

@@ -83,7 +83,7 @@ func TestUpgrade(t *testing.T) {
 
 	replace(next, 0)
 	c.wantFeatureRejected()
-	c.mustSend("POST", "/v1/hunts", string(clocked("during").json()))
+	c.playScript("during") // every existing feature works through the newer node
 	c.wantResponse(1, "GET", "/v1/hunts/during", "", http.StatusOK, "during")
 	c.wantResponse(0, "POST", "/v1/cluster/finalize", "", http.StatusConflict, "upgrade or remove it")
 	replace(next, 1, 2)
