@@ -21,6 +21,9 @@ const (
 	MaxProgressCells = 40_000
 )
 
+// maxQueryCells keeps a response, of up to 110 bytes per cell, within the size of a message between nodes.
+const maxQueryCells = 20_000
+
 // scanStep bounds the teams that one query of a scan evaluates.
 const scanStep = 2048
 
@@ -61,7 +64,8 @@ func (s *Service) Progress(
 		return nil, err
 	}
 	doc := session.Hunt().Document
-	limit = min(limit, MaxProgressTeams, MaxProgressCells/max(len(doc.Clues), 1))
+	clues := max(len(doc.Clues), 1)
+	limit = min(limit, MaxProgressTeams, MaxProgressCells/clues)
 	out := &Progress{At: s.meta.Now()}
 	keys, age, err := scanProgress(ctx, s.engine, session.Ref(), f, limit+1, c, out)
 	if err != nil {
@@ -69,14 +73,17 @@ func (s *Service) Progress(
 	}
 	out.More = len(keys) > limit
 	keys = keys[:min(len(keys), limit)]
-	rows, rowsAge, err := progressRows(ctx, s.engine, session.Ref(), keys, out.At, c)
-	if err != nil {
-		return nil, err
-	}
-	session.Observe(max(age, rowsAge))
-	for _, key := range keys {
-		if row := rows[key.Team]; row != nil { // or it was deleted after the scan
-			out.Teams = append(out.Teams, TeamProgress{*row, lastCheckIn(doc, row)})
+	session.Observe(age)
+	for chunk := range slices.Chunk(keys, maxQueryCells/clues) {
+		rows, age, err := progressRows(ctx, s.engine, session.Ref(), chunk, out.At, c)
+		if err != nil {
+			return nil, err
+		}
+		session.Observe(age)
+		for _, key := range chunk {
+			if row := rows[key.Team]; row != nil { // or it was deleted after the scan
+				out.Teams = append(out.Teams, TeamProgress{*row, lastCheckIn(doc, row)})
+			}
 		}
 	}
 	return out, nil
@@ -110,9 +117,6 @@ func scanProgress(
 func progressRows(
 	ctx context.Context, e engine.Engine, h fsm.HuntRef, keys []view.ProgressKey, now fsm.Time, c engine.Consistency,
 ) (rows map[fsm.TeamID]*view.TeamProgress, oldest engine.Staleness, err error) {
-	if len(keys) == 0 {
-		return nil, 0, nil
-	}
 	var q view.ListProgress
 	for _, key := range keys {
 		q.Teams = append(q.Teams, key.Team)
