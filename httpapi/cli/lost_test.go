@@ -18,7 +18,6 @@ import (
 	"cairn/fsm/partition"
 	"cairn/httpapi"
 	"cairn/httpapi/cli/internal/command"
-	"cairn/httpapi/cli/internal/organizer"
 	"cairn/httpapi/internal/apitest"
 )
 
@@ -124,7 +123,7 @@ func TestImportLostPartition(t *testing.T) {
 	h := httpapi.New(httpapi.Config{Cluster: c})
 	var streams atomic.Int64
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasSuffix(r.URL.Path, "teams:batch") && streams.Add(1) == organizer.ImportTries+1 {
+		if strings.HasSuffix(r.URL.Path, "teams:batch") && streams.Add(1) == 2 {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}
@@ -134,7 +133,11 @@ func TestImportLostPartition(t *testing.T) {
 	if code, _, errs := runCairn(t, node.URL, "hunt", "create", "-f", written(t, "maze.json", twoClues)); code != 0 {
 		t.Fatal(errs)
 	}
-	_, out, errs := runCairn(t, node.URL, "team", "import", "maze", written(t, "t.tsv", "team\tname\nlost\tA\nb\tB\n"))
+	code, out, errs := runCairn(t, node.URL,
+		"team", "import", "maze", written(t, "t.tsv", "team\tname\nlost\tA\nb\tB\n"))
+	if code != command.ExitUnavailable || !strings.Contains(out, "lost\tA\t\tunavailable\t\t\nb\t") {
+		t.Errorf("exit %d, want the lost team's row first\n%s%s", code, out, errs)
+	}
 	if !strings.Contains(out, "b\tB\tcairn_t_") {
 		t.Errorf("team b was not registered\n%s%s", out, errs)
 	}

@@ -9,10 +9,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
-	"unicode/utf8"
 
 	"cairn/fsm"
 	"cairn/httpapi/rest"
@@ -25,135 +25,193 @@ const (
 	maxBatchBytes = 512 << 10
 	// maxLine limits one line of a batch response, in bytes.
 	maxLine = 1 << 20
+	// internalRetries limits the retries of a line after an internal or unrecognized error. Another
+	// leader may succeed, but the line itself may be the cause.
+	internalRetries = 5
 )
 
-// SubmitBatch sends lines and calls result for each, in order. It uses as many
-// requests as the lines need. A request is sent when it is
-// full or lines has ended, so lines must not wait for a result. A failed line has result.Error
-// set.
+// SubmitBatch submits lines, in as many requests as they need, and calls result once for each with its
+// index. A rejected line has Error set. Each team's lines are judged and reported in order; those of
+// different teams are not.
 //
-// It returns nil when every line has a result. Otherwise the error is one of:
+// A line without a definite result, because a node failed or the hunt is paused, is sent again with its
+// key while its team's later lines wait; resent counts these. Attempts and GiveUp apply from the
+// last result. If Attempts is 1, any error of a line is its result.
 //
-//   - ErrUnreachable: the lines without a result were not sent.
-//   - ErrLost: a response was truncated, or the node sent nothing for twice Timeout.
-//     The lines without a result may have been applied; resend them with the same keys.
-//   - The retryable error (such as Unavailable, Overloaded or OutcomeUnknown) of a line
-//     with At, if more requests would follow. They are not sent, because a later line of
-//     the same team would be applied first.
-//   - The error of result or ctx, or the cluster's rejection of a whole request.
+// The error is nil if every line has a result. Otherwise the others may have been applied, and it is safe
+// to repeat the call. An error from result ends the call.
 func (c *Client) SubmitBatch(
-	ctx context.Context, hunt fsm.HuntID, lines iter.Seq[rest.BatchLine], result func(rest.BatchResult) error,
-) error {
-	var pending error
-	for b := range batches(lines) {
-		if pending != nil {
-			return pending
+	ctx context.Context, hunt fsm.HuntID, lines []rest.BatchLine, result func(int, rest.BatchResult) error,
+) (resent int, err error) {
+	b := batch[rest.BatchResult]{client: c, result: result, last: map[fsm.TeamID]*batchLine{}}
+	b.check = func(i int, r rest.BatchResult) (*rest.Problem, error) {
+		switch key := lines[i].Key; {
+		case r.LineKey == key:
+		case r.Error == nil || !strings.HasPrefix(key, r.LineKey): // an error may have only a part of the key
+			return nil, errMismatch
+		case r.LineKey == "" && r.Error.Code != fsm.TooLarge.String(): // the node stops, or the request was cut off
+			return &rest.Problem{Code: fsm.OutcomeUnknown.String(), Detail: r.Error.Detail}, nil
 		}
-		for _, l := range b.lines {
-			if !utf8.ValidString(l.Answer) || !utf8.ValidString(l.Key) {
-				return fsm.Errorf(fsm.Invalid,
-					"the answer or the key of %q is not UTF-8; the lines without a result were not sent", l.Key)
-			}
-		}
-		err := postBatch(ctx, c, rest.ImportSubmissions.URL(rest.HuntPath{Hunt: hunt}),
-			b, func(sent rest.BatchLine, r rest.BatchResult) error {
-				if r.Error != nil && sent.At != nil && retryable(ProblemError(r.Error), true) {
-					pending = ProblemError(r.Error)
-				}
-				return result(r)
-			})
-		if err != nil {
-			return err
+		return r.Error, nil
+	}
+	for i, l := range lines {
+		if err := b.add(i, l.Team, l); err != nil {
+			return 0, err
 		}
 	}
-	return nil
+	err = b.run(ctx, rest.ImportSubmissions.URL(rest.HuntPath{Hunt: hunt}))
+	return b.resent, err
 }
 
-// CreateTeams is SubmitBatch for teams. For an existing team, the result holds its current token.
+// CreateTeams is SubmitBatch for teams. Each needs an ID, which makes its retry safe. For an existing
+// team, the result holds its current token.
 func (c *Client) CreateTeams(
-	ctx context.Context, hunt fsm.HuntID, teams iter.Seq[rest.NewTeam], result func(rest.TeamLine) error,
+	ctx context.Context, hunt fsm.HuntID, teams []rest.NewTeam, result func(int, rest.TeamLine) error,
 ) error {
-	for b := range batches(teams) {
-		err := postBatch(ctx, c, rest.ImportTeams.URL(rest.HuntPath{Hunt: hunt}),
-			b, func(sent rest.NewTeam, l rest.TeamLine) error {
-				if l.Team != nil && sent.ID != "" && l.Team.ID != sent.ID {
-					return fmt.Errorf("client: the result for team %s is that of team %s", sent.ID, l.Team.ID)
-				}
-				return result(l)
-			})
-		if err != nil {
+	b := batch[rest.TeamLine]{client: c, result: result, last: map[fsm.TeamID]*batchLine{}}
+	b.check = func(i int, l rest.TeamLine) (*rest.Problem, error) {
+		if l.Team != nil && l.Team.ID != teams[i].ID {
+			return nil, errMismatch
+		}
+		return l.Error, nil
+	}
+	for i, t := range teams {
+		t.Position = cmp.Or(t.Position, uint32(i+1)) // the server would count from 1 in each request
+		if err := b.add(i, t.ID, t); err != nil {
 			return err
+		}
+	}
+	return b.run(ctx, rest.ImportTeams.URL(rest.HuntPath{Hunt: hunt}))
+}
+
+var errMismatch = errors.New("client: the node returned a result for a line that was not sent, or out of order")
+
+// batch sends lines until each has a result of type R. A line becomes ready only when the previous one
+// of its team has a result, so a line that is sent again is never overtaken.
+type batch[R any] struct {
+	client *Client
+	check  func(int, R) (*rest.Problem, error) // returns a result's problem, or errMismatch
+	result func(int, R) error
+
+	ready  []*batchLine
+	last   map[fsm.TeamID]*batchLine
+	resent int
+}
+
+type batchLine struct {
+	index   int
+	text    []byte
+	retries int
+	next    *batchLine // of the same team
+}
+
+func (b *batch[R]) add(index int, team fsm.TeamID, value any) error {
+	if team == "" {
+		return fsm.Errorf(fsm.Invalid, "line %d has no team ID; nothing was sent", index+1)
+	}
+	text, err := encode(value)
+	if err != nil {
+		return fmt.Errorf("line %d: %w", index+1, err)
+	}
+	l := &batchLine{index: index, text: append(text, '\n')}
+	if previous := b.last[team]; previous != nil && b.client.Attempts != 1 {
+		previous.next = l
+	} else {
+		b.ready = append(b.ready, l)
+	}
+	b.last[team] = l
+	return nil
+}
+
+// take removes the lines of the next request from ready.
+func (b *batch[R]) take() (lines []*batchLine, body []byte) {
+	for n, l := range b.ready {
+		if n == maxBatchLines || n > 0 && len(body)+len(l.text) > maxBatchBytes {
+			break
+		}
+		lines = append(lines, l)
+		body = append(body, l.text...)
+	}
+	b.ready = b.ready[len(lines):]
+	return lines, body
+}
+
+func (b *batch[R]) run(ctx context.Context, path string) error {
+	c := b.client
+	retry := c.newRetrier(&call{method: http.MethodPost})
+	for len(b.ready) > 0 {
+		lines, body := b.take()
+		at := c.preferred.Load()
+		results, failure := postLines[R](ctx, c, c.addr(at), path, body, len(lines))
+		for i, r := range results {
+			l := lines[i]
+			problem, err := b.check(l.index, r)
+			if err != nil {
+				return err
+			}
+			if problem != nil {
+				switch err := ProblemError(problem); {
+				case err.Kind == fsm.Unauthenticated:
+					return err // the token was revoked, so all later lines would fail too
+				case definite(err), err.Kind == fsm.Internal && l.retries >= internalRetries:
+				case c.Attempts == 1:
+					failure = lessCertain(failure, err)
+				default:
+					failure = lessCertain(failure, err)
+					l.retries++
+					b.resent++
+					b.ready = append(b.ready, l) // last, so that an unavailable partition does not block the others
+					continue
+				}
+			}
+			if err := b.result(l.index, r); err != nil {
+				return err
+			}
+			if l.next != nil {
+				b.ready = append(b.ready, l.next)
+			}
+			retry.reset()
+		}
+		unanswered := lines[len(results):]
+		b.ready = slices.Insert(b.ready, 0, unanswered...)
+		if failure == nil || len(b.ready) == 0 {
+			continue
+		}
+		if err := retry.wait(ctx, at, failure, !definite(failure)); err != nil {
+			return err
+		}
+		if !errors.Is(failure, ErrUnreachable) {
+			b.resent += len(unanswered)
 		}
 	}
 	return nil
 }
 
-// batch is one request: its lines, and their encoding as NDJSON.
-type batch[T any] struct {
-	lines []T
-	body  []byte
+// definite reports whether an error is a final result. A paused hunt is not: a team's time is
+// monotonic, so the line could not be submitted after later ones.
+func definite(err error) bool {
+	kind := fsm.KindOf(err)
+	return !retryable(err, true) && kind != fsm.HuntPaused && kind != fsm.Internal
 }
 
-// batches groups lines into requests.
-func batches[T any](lines iter.Seq[T]) iter.Seq[batch[T]] {
-	return func(yield func(batch[T]) bool) {
-		var b batch[T]
-		for line := range lines {
-			text, err := json.Marshal(line)
-			if err != nil { // a coordinate is NaN or infinite; the server rejects this line alone
-				text = []byte("null")
-			}
-			text = append(text, '\n')
-			if n := len(b.lines); n == maxBatchLines || n > 0 && len(b.body)+len(text) > maxBatchBytes {
-				if !yield(b) {
-					return
-				}
-				b = batch[T]{} // the transport may still be reading the old body
-			}
-			b.lines = append(b.lines, line)
-			b.body = append(b.body, text...)
-		}
-		if len(b.lines) > 0 {
-			yield(b)
-		}
+// lessCertain returns earlier if its outcome is unknown, and otherwise later.
+func lessCertain(earlier, later error) error {
+	if fsm.KindOf(earlier) == fsm.OutcomeUnknown {
+		return earlier
 	}
-}
-
-// postBatch sends one request and calls result with each line and its result. It skips unreachable
-// nodes. After any other retryable error, the next call starts with another node.
-func postBatch[T, R any](ctx context.Context, c *Client, path string, b batch[T], result func(T, R) error) error {
-	var err error
-	for range c.Addrs {
-		at := c.preferred.Load()
-		err = c.postLines(ctx, c.addr(at), path, b.body, len(b.lines), func(i int, text []byte) error {
-			var r R
-			if err := json.Unmarshal(text, &r); err != nil {
-				return fmt.Errorf("client: a line of the response is not a result: %w", err)
-			}
-			return result(b.lines[i], r)
-		})
-		if retryable(err, true) {
-			c.preferred.CompareAndSwap(at, at+1)
-		}
-		if !errors.Is(err, ErrUnreachable) {
-			return err
-		}
-	}
-	return err
+	return later
 }
 
 // errSilent cancels a request to a node that is hung or gone.
 var errSilent = errors.New("results are outstanding and the node is silent")
 
-// postLines posts a body of n lines to one node and calls result for each line of the response.
-func (c *Client) postLines(
-	ctx context.Context, addr, path string, body []byte, n int, result func(int, []byte) error,
-) error {
+// postLines posts a body of n lines to one node. With an error, it returns the results that arrived.
+func postLines[R any](ctx context.Context, c *Client, addr, path string, body []byte, n int) (results []R, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	req, sent, err := c.request(ctx, addr, call{method: http.MethodPost, path: path}, bytes.NewReader(body))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	req.Header.Set("Content-Type", "application/x-ndjson")
 	limit := 2 * c.timeout() // twice the cluster's timeout for one line
@@ -161,34 +219,36 @@ func (c *Client) postLines(
 	defer silence.Stop()
 	resp, err := c.http().Do(req)
 	if err != nil {
-		return sent.classify(addr, http.MethodPost, err)
+		return nil, sent.classify(addr, http.MethodPost, err)
 	}
 	defer resp.Body.Close()
 	if err := redirected(addr, http.MethodPost, resp); err != nil {
-		return err
+		return nil, err
 	}
 	if resp.StatusCode != http.StatusOK {
 		body, err := io.ReadAll(io.LimitReader(resp.Body, maxLine))
 		if err != nil {
-			return lost(addr, err)
+			return nil, lost(addr, err)
 		}
-		return problemError(resp, body)
+		return nil, problemError(resp, body)
 	}
 	scan := bufio.NewScanner(resp.Body)
 	scan.Buffer(nil, maxLine)
 	scan.Split(wholeLines)
 	for i := range n {
 		if !scan.Scan() {
-			return lost(addr, cmp.Or(scan.Err(), fmt.Errorf("the response ended after %d results for %d lines", i, n)))
+			err := cmp.Or(scan.Err(), fmt.Errorf("the response ended after %d results for %d lines", i, n))
+			return results, lost(addr, err)
 		}
-		silence.Stop() // time in the caller does not count against the node
-		if err := result(i, scan.Bytes()); err != nil {
-			return err
+		var r R
+		if err := json.Unmarshal(scan.Bytes(), &r); err != nil {
+			return results, lost(addr, fmt.Errorf("a line of the response is not a result: %w", err))
 		}
+		results = append(results, r)
 		silence.Reset(limit)
 	}
 	scan.Scan() // reaches the end of the body, so that the connection is reused
-	return nil
+	return results, nil
 }
 
 // wholeLines is a bufio.SplitFunc that drops an unterminated last line, which is a truncated

@@ -24,16 +24,16 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// batchLines is the number of lines that guesses yields.
+// batchLines is the number of lines that guesses returns.
 const batchLines = 2000
 
-// guesses yields submissions of one team.
-func guesses(yield func(rest.BatchLine) bool) {
-	for i := range batchLines {
-		if !yield(rest.BatchLine{Key: fmt.Sprint(i), Team: "red", Clue: "gate", Answer: fmt.Sprintf("guess %d", i)}) {
-			return
-		}
+// guesses returns submissions of one team.
+func guesses() []rest.BatchLine {
+	lines := make([]rest.BatchLine, batchLines)
+	for i := range lines {
+		lines[i] = rest.BatchLine{Key: fmt.Sprint(i), Team: "red", Clue: "gate", Answer: fmt.Sprintf("guess %d", i)}
 	}
+	return lines
 }
 
 // withRed returns a node with one hunt and team, and a client that tries a dead address first.
@@ -57,7 +57,7 @@ func TestBatchAll(t *testing.T) {
 	ctx := context.Background()
 	_, c := withRed(t)
 	got := 0
-	err := c.SubmitBatch(ctx, "maze", guesses, func(r rest.BatchResult) error {
+	_, err := c.SubmitBatch(ctx, "maze", guesses(), func(_ int, r rest.BatchResult) error {
 		if r.Error != nil || r.LineKey != fmt.Sprint(got) {
 			t.Fatalf("answer %d: %+v", got, r)
 		}
@@ -86,9 +86,12 @@ func TestBatchRequests(t *testing.T) {
 	lines := slices.Repeat([]rest.BatchLine{
 		{Key: "k", Team: "red", Clue: "gate", Answer: strings.Repeat("🧭", 1000)},
 	}, 600)
+	for i := range lines {
+		lines[i].Team = fsm.TeamID(fmt.Sprint("t", i))
+	}
 	got, connections := 0, 0
-	err := dial(t, ts.URL).SubmitBatch(t.Context(), "maze", slices.Values(lines),
-		func(rest.BatchResult) error { got++; return nil })
+	_, err := dial(t, ts.URL).SubmitBatch(t.Context(), "maze", lines,
+		func(int, rest.BatchResult) error { got++; return nil })
 	for range from.Range {
 		connections++
 	}
@@ -109,13 +112,15 @@ func TestBatchOrderAcrossRequests(t *testing.T) {
 		judged.Add(1)
 		return nil
 	}
-	lines := slices.Collect(guesses)
+	lines := guesses()
 	for i := range lines {
 		lines[i].At = new(apitest.Start)
 	}
-	err := c.SubmitBatch(t.Context(), "maze", slices.Values(lines), func(rest.BatchResult) error { return nil })
-	if fsm.KindOf(err) != fsm.Unavailable || judged.Load() > 0 {
-		t.Errorf("%d later lines were judged, %v", judged.Load(), err)
+	for _, c.Attempts = range []int{1, 3} {
+		_, err := c.SubmitBatch(t.Context(), "maze", lines, func(int, rest.BatchResult) error { return nil })
+		if fsm.KindOf(err) != fsm.Unavailable || judged.Load() > 0 {
+			t.Errorf("%d later lines were judged, %v", judged.Load(), err)
+		}
 	}
 }
 
@@ -124,7 +129,7 @@ func TestBatchCallbackError(t *testing.T) {
 	ctx := context.Background()
 	_, c := withRed(t)
 	enough := errors.New("enough")
-	err := c.SubmitBatch(ctx, "maze", guesses, func(rest.BatchResult) error { return enough })
+	_, err := c.SubmitBatch(ctx, "maze", guesses(), func(int, rest.BatchResult) error { return enough })
 	if !errors.Is(err, enough) {
 		t.Errorf("got %v", err)
 	}
@@ -134,7 +139,7 @@ func TestBatchCallbackError(t *testing.T) {
 func TestBatchRejected(t *testing.T) {
 	ctx := context.Background()
 	_, c := withRed(t)
-	err := c.SubmitBatch(ctx, "nowhere", guesses, func(rest.BatchResult) error { return nil })
+	_, err := c.SubmitBatch(ctx, "nowhere", guesses(), func(int, rest.BatchResult) error { return nil })
 	if fsm.KindOf(err) != fsm.NotFound {
 		t.Errorf("got %v", err)
 	}
@@ -142,22 +147,28 @@ func TestBatchRejected(t *testing.T) {
 
 // TestBatchCancelled checks that canceling ctx ends the batch with an unknown outcome.
 func TestBatchCancelled(t *testing.T) {
-	_, c := withRed(t)
+	fake, c := withRed(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	err := c.SubmitBatch(ctx, "maze", guesses, func(rest.BatchResult) error { cancel(); return nil })
+	fake.Before = func(context.Context, *game.Submit) error {
+		cancel()
+		<-t.Context().Done()
+		return nil
+	}
+	_, err := c.SubmitBatch(ctx, "maze", guesses(), nil)
 	if !errors.Is(err, context.Canceled) || !errors.Is(err, client.ErrLost) {
 		t.Errorf("got %v", err)
 	}
 }
 
-// TestBatchNodeDies checks that a broken response is ErrLost, even after some results.
+// TestBatchNodeDies checks that with one attempt a broken response is ErrLost, even after some results.
 func TestBatchNodeDies(t *testing.T) {
 	ctx := context.Background()
 	fake, _ := withRed(t)
 	ts := httptest.NewServer(httpapi.New(httpapi.Config{Cluster: fake}))
 	defer ts.Close()
 	dying := dial(t, ts.URL)
+	dying.Attempts = 1
 	fake.Before = func(_ context.Context, in *game.Submit) error {
 		if in.Key == "10" {
 			ts.CloseClientConnections()
@@ -165,7 +176,7 @@ func TestBatchNodeDies(t *testing.T) {
 		return nil
 	}
 	got := 0
-	err := dying.SubmitBatch(ctx, "maze", guesses, func(rest.BatchResult) error { got++; return nil })
+	_, err := dying.SubmitBatch(ctx, "maze", guesses(), func(int, rest.BatchResult) error { got++; return nil })
 	if !errors.Is(err, client.ErrLost) || got == batchLines {
 		t.Errorf("%d answers, %v", got, err)
 	}
@@ -173,13 +184,15 @@ func TestBatchNodeDies(t *testing.T) {
 
 // TestBatchUnreachable: lines that reached no node are not reported as lost.
 func TestBatchUnreachable(t *testing.T) {
-	err := dial(t, deadAddress(t)).SubmitBatch(t.Context(), "maze", guesses, nil)
+	c := dial(t, deadAddress(t))
+	c.Attempts = 2
+	_, err := c.SubmitBatch(t.Context(), "maze", guesses(), nil)
 	if !errors.Is(err, client.ErrUnreachable) {
 		t.Errorf("got %v", err)
 	}
 }
 
-// TestBatchLineRejected checks that a rejected line is returned as a result with its retry delay.
+// TestBatchLineRejected checks that with one attempt a line's error is its result, with its retry delay.
 func TestBatchLineRejected(t *testing.T) {
 	ctx := context.Background()
 	fake, c := withRed(t)
@@ -187,8 +200,9 @@ func TestBatchLineRejected(t *testing.T) {
 		return &fsm.Error{Kind: fsm.Overloaded, Msg: "full", After: 20 * time.Millisecond}
 	}
 	defer func() { fake.Before = nil }()
-	err := c.SubmitBatch(ctx, "maze",
-		values(rest.BatchLine{Key: "z", Team: "red", Clue: "gate", Answer: "x"}), func(r rest.BatchResult) error {
+	c.Attempts = 1
+	_, err := c.SubmitBatch(ctx, "maze",
+		[]rest.BatchLine{{Key: "z", Team: "red", Clue: "gate", Answer: "x"}}, func(_ int, r rest.BatchResult) error {
 			e := client.ProblemError(r.Error)
 			if e.Kind != fsm.Overloaded || e.Msg != "full" || e.After != 20*time.Millisecond {
 				t.Errorf("got %+v", e)
@@ -213,16 +227,15 @@ func (f *frozen) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // TestBatchFrozen checks that a silent node with outstanding results times out, and that the next
-// batch goes to another node.
+// attempt goes to another node.
 func TestBatchFrozen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &frozen{}
 		c := &client.Client{Addrs: []string{"http://one", "http://two"}, HTTP: &http.Client{Transport: f}}
-		for range 2 {
-			err := c.SubmitBatch(t.Context(), "maze", guesses, nil)
-			if !errors.Is(err, client.ErrLost) || !strings.Contains(err.Error(), "silent") {
-				t.Errorf("got %v", err)
-			}
+		c.Attempts = 2
+		_, err := c.SubmitBatch(t.Context(), "maze", guesses(), nil)
+		if !errors.Is(err, client.ErrLost) || !strings.Contains(err.Error(), "silent") {
+			t.Errorf("got %v", err)
 		}
 		if !slices.Equal(f.asked, []string{"one", "two"}) {
 			t.Errorf("asked %v", f.asked)
@@ -234,15 +247,7 @@ func TestBatchFrozen(t *testing.T) {
 func TestBatchSlowCaller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &client.Client{Addrs: []string{"http://one"}, HTTP: &http.Client{Transport: echo{}}}
-		slow := func(yield func(rest.BatchLine) bool) {
-			for range 3 {
-				time.Sleep(time.Minute)
-				if !yield(rest.BatchLine{Key: "k"}) {
-					return
-				}
-			}
-		}
-		err := c.SubmitBatch(t.Context(), "maze", slow, func(rest.BatchResult) error {
+		_, err := c.SubmitBatch(t.Context(), "maze", guesses()[:3], func(int, rest.BatchResult) error {
 			time.Sleep(time.Minute)
 			return nil
 		})

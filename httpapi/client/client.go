@@ -15,7 +15,7 @@
 // [Pages] iterates over a list. To upload a file, pass an *io.SectionReader to Call. [Download] saves a
 // generated file, and [Client.DownloadMedia] and [Client.CreateBackup] also verify theirs.
 // [Client.StreamEvents] follows a hunt across failures of nodes. [Client.SubmitBatch] and
-// [Client.CreateTeams] import any number of lines.
+// [Client.CreateTeams] import any number of lines, each exactly once.
 //
 // # Errors
 //
@@ -82,6 +82,9 @@ type Client struct {
 	// Attempts is the maximum number of attempts per request; 0 means DefaultAttempts. An
 	// unreachable node does not count while others remain untried.
 	Attempts int
+	// GiveUp, if set, replaces the limit of Attempts for calls and batches: they end with ErrStalled at
+	// the first failure after this long without a result.
+	GiveUp time.Duration
 	// Retrying, if set, is called with the error before each retry.
 	Retrying func(error)
 

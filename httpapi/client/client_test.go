@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -120,8 +119,8 @@ func playTeams(t *testing.T, c *client.Client) {
 		rest.NewTeam{ID: "red", Name: "Red"}, client.SaveCreated(&created))
 	check(t, "CreateTeam", err == nil && created && team.Token != "", err)
 	var imported []rest.TeamLine
-	err = c.CreateTeams(ctx, "maze", values(rest.NewTeam{ID: "blue", Name: "Blue"}, rest.NewTeam{ID: "RED", Name: "?"}),
-		func(l rest.TeamLine) error {
+	err = c.CreateTeams(ctx, "maze", []rest.NewTeam{{ID: "blue", Name: "Blue"}, {ID: "RED", Name: "?"}},
+		func(_ int, l rest.TeamLine) error {
 			imported = append(imported, l)
 			return nil
 		})
@@ -196,16 +195,6 @@ func playOperator(t *testing.T, c *client.Client) {
 	check(t, "Ready", strings.Contains(text, "[+]disk ok"), err)
 	_, err = c.Live(ctx)
 	check(t, "Live", true, err)
-}
-
-func values[T any](list ...T) iter.Seq[T] {
-	return func(yield func(T) bool) {
-		for _, v := range list {
-			if !yield(v) {
-				return
-			}
-		}
-	}
 }
 
 // scripted handles the nth request with the nth step, repeating the last. A step is a status code,

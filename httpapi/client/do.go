@@ -44,54 +44,96 @@ func replaced(raw []byte) bool {
 	}
 }
 
+// encode returns v as JSON, unless that would alter it.
+func encode(v any) ([]byte, error) {
+	raw, err := json.Marshal(v)
+	if err != nil {
+		return nil, fmt.Errorf("client: encode the request: %w", err)
+	}
+	if replaced(raw) {
+		return nil, fsm.Errorf(fsm.Invalid, "the request contains a string that is not UTF-8; nothing was sent")
+	}
+	return raw, nil
+}
+
 // do sends k, retrying until it gets a definite response or cannot retry.
 func (c *Client) do(ctx context.Context, k call) (reply, error) {
 	if guess, ok := k.body.(rest.NewSubmission); ok && !utf8.ValidString(guess.Answer) {
 		return reply{}, fsm.Errorf(fsm.Invalid, "the answer is not UTF-8; nothing was sent")
 	}
 	if k.body != nil {
-		raw, err := json.Marshal(k.body)
+		raw, err := encode(k.body)
 		if err != nil {
-			return reply{}, fmt.Errorf("client: encode the request: %w", err)
-		}
-		if replaced(raw) {
-			return reply{}, fsm.Errorf(fsm.Invalid, "the request contains a string that is not UTF-8; nothing was sent")
+			return reply{}, err
 		}
 		k.raw = raw
 	}
-	attempts := c.Attempts
-	if attempts <= 0 {
-		attempts = DefaultAttempts
-	}
-	lost := false     // an attempt had an unknown outcome
-	var nodeErr error // the last retryable error from a node that responded
-	end := func(err error) error {
-		if nodeErr != nil && errors.Is(err, ErrUnreachable) {
-			err = nodeErr // more informative than another node being down
-		}
-		return k.finalError(err, lost)
-	}
-	for n := 1; ; n++ {
+	retry := c.newRetrier(&k)
+	for {
 		at := c.preferred.Load()
 		r, err := c.once(ctx, c.addr(at), k)
-		lost = lost || fsm.KindOf(err) == fsm.OutcomeUnknown
-		if retryable(err, false) && !errors.Is(err, ErrUnreachable) {
-			nodeErr = err
+		if err == nil {
+			return r, nil
 		}
-		if errors.Is(err, ErrUnreachable) && n < len(c.Addrs) {
-			attempts++ // an unreachable node does not count while others remain
-		}
-		if err == nil || n >= attempts || ctx.Err() != nil || !retryable(err, k.safe) {
-			return r, end(err)
-		}
-		c.preferred.CompareAndSwap(at, at+1)
-		if c.Retrying != nil {
-			c.Retrying(err)
-		}
-		if !c.Backoff(ctx, n, err) {
-			return r, end(err)
+		if err := retry.wait(ctx, at, err, retryable(err, k.safe)); err != nil {
+			return r, err
 		}
 	}
+}
+
+// retrier applies the client's retry policy to one call or batch.
+type retrier struct {
+	client *Client
+	call   *call
+	lost   bool // an attempt had an unknown outcome
+
+	since    time.Time // of the last progress, which resets the fields below
+	failures int
+	skipped  int   // unreachable nodes, which do not count while others remain
+	nodeErr  error // the last retryable error from a node that responded
+}
+
+func (c *Client) newRetrier(k *call) *retrier {
+	return &retrier{client: c, call: k, since: time.Now()}
+}
+
+// reset records progress.
+func (r *retrier) reset() {
+	*r = retrier{client: r.client, call: r.call, lost: r.lost, since: time.Now()}
+}
+
+// wait follows an attempt that failed on node at. It selects the next node and returns nil after the
+// backoff, or else returns the error to report.
+func (r *retrier) wait(ctx context.Context, at uint32, err error, mayRetry bool) error {
+	c := r.client
+	r.failures++
+	switch {
+	case fsm.KindOf(err) == fsm.OutcomeUnknown:
+		r.lost = true
+	case !errors.Is(err, ErrUnreachable):
+		r.nodeErr = err
+	case r.failures < len(c.Addrs):
+		r.skipped++
+	}
+	final := err
+	if r.nodeErr != nil && errors.Is(err, ErrUnreachable) {
+		final = r.nodeErr // more informative than another node being down
+	}
+	final = r.call.finalError(final, r.lost)
+	switch {
+	case !mayRetry, ctx.Err() != nil, c.GiveUp == 0 && r.failures-r.skipped >= cmp.Or(c.Attempts, DefaultAttempts):
+		return final
+	case c.GiveUp != 0 && time.Since(r.since) > c.GiveUp:
+		return fmt.Errorf("%w (%v; the last reason: %w)", ErrStalled, c.GiveUp, final)
+	}
+	c.preferred.CompareAndSwap(at, at+1)
+	if c.Retrying != nil {
+		c.Retrying(err)
+	}
+	if !c.backoff(ctx, r.failures, err) {
+		return final
+	}
+	return nil
 }
 
 // finalError returns the error to report for a call. If an earlier attempt had an unknown outcome,
@@ -99,7 +141,7 @@ func (c *Client) do(ctx context.Context, k call) (reply, error) {
 // idempotency key, with which a retry learns the outcome.
 func (k *call) finalError(err error, lost bool) error {
 	kind := fsm.KindOf(err)
-	if err == nil || !lost || k.method == http.MethodGet ||
+	if !lost || k.method == http.MethodGet ||
 		kind != fsm.OutcomeUnknown && kind != fsm.Internal && !retryable(err, false) {
 		return err
 	}
@@ -121,10 +163,10 @@ func retryable(err error, safe bool) bool {
 	return kind.Info().Transient || safe && kind == fsm.OutcomeUnknown
 }
 
-// Backoff waits before attempt n+1. There is no delay if the last node was unreachable and others
+// backoff waits before attempt n+1. There is no delay if the last node was unreachable and others
 // remain untried. Otherwise it is exponential with jitter, plus the delay that the cluster
-// suggested. Backoff returns false if ctx would end first.
-func (c *Client) Backoff(ctx context.Context, n int, err error) bool {
+// suggested. backoff returns false if ctx would end first.
+func (c *Client) backoff(ctx context.Context, n int, err error) bool {
 	if errors.Is(err, ErrUnreachable) && n < len(c.Addrs) {
 		return ctx.Err() == nil
 	}

@@ -13,6 +13,8 @@ var (
 	// ErrLost means that the connection broke or timed out after a write may have been sent. The
 	// write may have been applied.
 	ErrLost = errors.New("the connection was lost before the response arrived")
+	// ErrStalled means that retries made no progress for Client.GiveUp.
+	ErrStalled = errors.New("no result for too long")
 )
 
 // transportError is a failure below HTTP.

@@ -63,7 +63,7 @@ func (c *Client) StreamEvents(
 		if c.Retrying != nil {
 			c.Retrying(err)
 		}
-		if !c.Backoff(ctx, max(failures, 1), err) {
+		if !c.backoff(ctx, max(failures, 1), err) {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}

@@ -80,7 +80,7 @@ func (c *Client) statusOf(ctx context.Context, addr string) (*Status, error) {
 		k.out = out
 		for n := 1; ; n++ {
 			_, err := c.once(ctx, addr, k)
-			if err == nil || !retryable(err, true) || !c.Backoff(retry, n, err) {
+			if err == nil || !retryable(err, true) || !c.backoff(retry, n, err) {
 				return err
 			}
 		}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"sync/atomic"
 	"testing"
 
@@ -36,9 +35,10 @@ func TestTextsThatCannotBeSent(t *testing.T) {
 		},
 		"an answer in Latin-1, in a batch": func() error {
 			lines := []rest.BatchLine{{Key: "k", Team: "t", Clue: "c", Answer: "caf\xe9"}}
-			return c.SubmitBatch(ctx, "h", slices.Values(lines), func(rest.BatchResult) error {
+			_, err := c.SubmitBatch(ctx, "h", lines, func(int, rest.BatchResult) error {
 				return errors.New("answered")
 			})
+			return err
 		},
 	} {
 		if err := send(); fsm.KindOf(err) != fsm.Invalid {

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"maps"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -222,7 +221,7 @@ func createDemoTeams(
 ) (teams []play.Team, joinCode string, err error) {
 	people := rest.NewTeam{ID: "you", Name: "Your Team"}
 	all := append(play.NewTeams(flags.teams, flags.seed), people)
-	err = c.CreateTeams(ctx, id, slices.Values(all), func(line rest.TeamLine) error {
+	err = c.CreateTeams(ctx, id, all, func(_ int, line rest.TeamLine) error {
 		switch {
 		case line.Error != nil:
 			return client.ProblemError(line.Error)

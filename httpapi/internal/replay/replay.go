@@ -1,14 +1,8 @@
 // Package replay sends a file of submissions to a cluster. Every line counts exactly once, and
 // each team's lines are judged in file order, even if connections break and nodes fail.
 //
-// Lines are assigned to workers by a hash of their team. A worker has one request to
-// submissions:batch in flight, with at most one line per team, and sends a team's next line only
-// after the previous one has a result. A retried line is therefore never overtaken. A line without
-// a definite result (a broken connection, unavailable, overloaded or outcome_unknown) is retried
-// with the same key in a later request. The client chooses the node and the delay.
-//
-//	Reader --> Pace --> worker 0: teams {a: 3 lines, d: 1} --> request {a, d} --> node
-//	               \--> worker 1: teams {b: 7 lines}       --> request {b}    --> node
+// Lines are assigned to workers by a hash of their team. A worker passes the lines that are due to its
+// client, which retries them and keeps their order, and then takes those that became due meanwhile.
 //
 // An interrupted run is resumed by running it again: lines that were already counted are
 // deduplicated by their keys.
@@ -19,7 +13,6 @@ import (
 	"errors"
 	"hash/fnv"
 	"io"
-	"iter"
 	"sync"
 	"time"
 
@@ -34,19 +27,14 @@ import (
 const (
 	// MaxWorkers bounds Config.Clients.
 	MaxWorkers = 256
-	// window is the maximum number of lines per request.
-	window = 512
-	// maxQueued limits the lines that a worker holds, and maxInbox those waiting for it. Beyond
-	// that, reading blocks. Both exceed window, so that a busy team or a slow request does not
-	// stall the other teams.
-	maxQueued = 16 * window
-	maxInbox  = 4 * window
+	// maxWaiting limits the lines that wait for all workers; beyond it, reading blocks. A batch needs a
+	// request for each line of its busiest team, so a few large batches are faster than many small ones.
+	maxWaiting = 1 << 16
 )
 
 // Client is the part of [cairn/httpapi/client.Client] that a worker uses.
 type Client interface {
-	SubmitBatch(context.Context, fsm.HuntID, iter.Seq[rest.BatchLine], func(rest.BatchResult) error) error
-	Backoff(ctx context.Context, failures int, err error) bool
+	SubmitBatch(context.Context, fsm.HuntID, []rest.BatchLine, func(int, rest.BatchResult) error) (int, error)
 }
 
 // Config configures a run.
@@ -54,8 +42,6 @@ type Config struct {
 	Hunt    fsm.HuntID
 	Clients []Client // one for each worker, 1 to MaxWorkers
 	Pace    Pace
-	// GiveUp ends the run at a failure if no line has had a result for this long.
-	GiveUp time.Duration
 	// Result is called with every definite result, and Bad with every invalid line. They are never
 	// called concurrently.
 	Result func(Line, rest.BatchResult)
@@ -79,19 +65,15 @@ type Summary struct {
 // Complete reports whether every line has a recorded result.
 func (s *Summary) Complete() bool { return s.Errors == 0 && s.Unanswered == 0 }
 
-// ErrStalled reports that no line had a result for Config.GiveUp.
-var ErrStalled = errors.New("no line had a result for too long")
-
 // Run sends all lines of in. The Summary is valid even after an error, and a nil error means that
-// no line is unanswered. The error is that of in.Next, the rejection of a whole request,
-// ErrStalled, or that of ctx.
+// no line is unanswered. The error is that of in.Next, a client or ctx.
 func Run(ctx context.Context, in *Reader, cfg Config) (Summary, error) {
 	r := &run{cfg: cfg, start: time.Now(), sum: Summary{Verdicts: map[string]int{}, Rejections: map[string]int{}}}
 	g, ctx := errgroup.WithContext(ctx)
-	workers := make([]*worker, len(cfg.Clients))
+	workers := make([]chan Line, len(cfg.Clients))
 	for i, c := range cfg.Clients {
-		workers[i] = &worker{run: r, client: c, in: make(chan Line, maxInbox), teams: map[fsm.TeamID]*team{}}
-		g.Go(func() error { return workers[i].loop(ctx) })
+		workers[i] = make(chan Line, maxWaiting/len(workers))
+		g.Go(func() error { return r.work(ctx, c, workers[i]) })
 	}
 	g.Go(func() error { return r.dispatch(ctx, in, workers) })
 	err := g.Wait()
@@ -104,17 +86,16 @@ type run struct {
 	cfg   Config
 	start time.Time
 
-	mu         sync.Mutex // also guards the calls of cfg.Result and cfg.Bad
-	sum        Summary
-	lastResult time.Time
+	mu  sync.Mutex // also guards the calls of cfg.Result and cfg.Bad
+	sum Summary
 }
 
 // dispatch reads the file and passes each line to its team's worker when it is due. It stops at an
 // invalid line, which could no longer be submitted in order after its team's later lines.
-func (r *run) dispatch(ctx context.Context, in *Reader, workers []*worker) error {
+func (r *run) dispatch(ctx context.Context, in *Reader, workers []chan Line) error {
 	defer func() {
 		for _, w := range workers {
-			close(w.in)
+			close(w)
 		}
 	}()
 	pace := clock{Pace: r.cfg.Pace}
@@ -135,11 +116,34 @@ func (r *run) dispatch(ctx context.Context, in *Reader, workers []*worker) error
 		}
 		r.due()
 		select {
-		case workers[workerOf(line.Team, len(workers))].in <- line:
+		case workers[workerOf(line.Team, len(workers))] <- line:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
+}
+
+// work submits the lines of in, one batch at a time.
+func (r *run) work(ctx context.Context, c Client, in <-chan Line) error {
+	for first := range in {
+		lines := []Line{first}
+		for range len(in) {
+			lines = append(lines, <-in)
+		}
+		batch := make([]rest.BatchLine, len(lines))
+		for i, line := range lines {
+			batch[i] = line.BatchLine
+		}
+		resent, err := c.SubmitBatch(ctx, r.cfg.Hunt, batch, func(i int, res rest.BatchResult) error {
+			r.settle(lines[i], res)
+			return nil
+		})
+		r.resent(resent)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // workerOf returns the index of a team's worker.
@@ -162,7 +166,6 @@ func (r *run) settle(line Line, res rest.BatchResult) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.sum.Unanswered--
-	r.lastResult = time.Now()
 	if res.Error != nil {
 		r.sum.Errors++
 		r.sum.Rejections[res.Error.Code]++
@@ -183,15 +186,8 @@ func (r *run) bad(err *LineError) {
 	r.cfg.Bad(err)
 }
 
-func (r *run) resent() {
+func (r *run) resent(lines int) {
 	r.mu.Lock()
-	r.sum.Resent++
+	r.sum.Resent += lines
 	r.mu.Unlock()
-}
-
-// sinceResult returns the time since any worker's last result.
-func (r *run) sinceResult() time.Duration {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return time.Since(r.lastResult)
 }

@@ -8,7 +8,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -305,10 +304,11 @@ func TestRequestAfterStream(t *testing.T) {
 	one := &http.Client{Transport: &http.Transport{MaxConnsPerHost: 1}}
 	defer one.CloseIdleConnections()
 	cl := &client.Client{Addrs: c.URLs(), Token: c.AdminToken(), HTTP: one, Attempts: 1}
-	line := slices.Values([]rest.BatchLine{{Key: "key", Team: "t1", Clue: "c1", Answer: right}})
+	line := []rest.BatchLine{{Key: "key", Team: "t1", Clue: "c1", Answer: right}}
 	failed := 0
 	for range times {
-		if err := cl.SubmitBatch(t.Context(), doc.id(), line, func(rest.BatchResult) error { return nil }); err != nil {
+		if _, err := cl.SubmitBatch(t.Context(), doc.id(), line,
+			func(int, rest.BatchResult) error { return nil }); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := client.Call(t.Context(), cl, rest.GetTeam,

@@ -63,7 +63,7 @@ func (c *cluster) open(doc source, n int) ([]fsm.TeamID, map[fsm.TeamID]string) 
 		made[i] = rest.NewTeam{ID: ids[i], Name: string(ids[i])}
 	}
 	tokens := map[fsm.TeamID]string{}
-	err := cl.CreateTeams(ctx, doc.id(), slices.Values(made), func(l rest.TeamLine) error {
+	err := cl.CreateTeams(ctx, doc.id(), made, func(_ int, l rest.TeamLine) error {
 		if l.Error != nil {
 			return client.ProblemError(l.Error)
 		}

@@ -4,7 +4,6 @@ package faulttest
 
 import (
 	"context"
-	"slices"
 
 	"cairn/cluster/clustertest"
 	"cairn/fsm"
@@ -129,8 +128,8 @@ func (r *remote) ListTeams(ctx context.Context, node int, hunt fsm.HuntID, token
 func (r *remote) stream(ctx context.Context, node int, line rest.BatchLine) (out clustertest.Result, err error) {
 	var results []clustertest.Result
 	var rejected error
-	lost := r.organizer(node).SubmitBatch(ctx, clustertest.HuntID,
-		slices.Values([]rest.BatchLine{line, line}), func(b rest.BatchResult) error {
+	_, lost := r.organizer(node).SubmitBatch(ctx, clustertest.HuntID,
+		[]rest.BatchLine{line, line}, func(_ int, b rest.BatchResult) error {
 			if b.Error != nil {
 				rejected = worse(rejected, client.ProblemError(b.Error))
 				return nil

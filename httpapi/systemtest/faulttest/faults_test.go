@@ -201,7 +201,7 @@ func (r *rig) open(w clustertest.Workload) {
 	}
 	cl.Timeout = startWithin / 2
 	r.clusterInfo.Tokens = map[fsm.TeamID]string{}
-	err = cl.CreateTeams(ctx, clustertest.HuntID, slices.Values(teams), func(l rest.TeamLine) error {
+	err = cl.CreateTeams(ctx, clustertest.HuntID, teams, func(_ int, l rest.TeamLine) error {
 		if l.Error != nil {
 			return client.ProblemError(l.Error)
 		}

@@ -104,7 +104,7 @@ func runReplay(ctx context.Context, a *command.App, hunt fsm.HuntID, path string
 	done := 0
 	draw := func(columns int) string { return term.Bar(columns, done, pace.Total, time.Since(start)) }
 	sum, err := replay.Run(ctx, in, replay.Config{
-		Hunt: hunt, Clients: workerClients(c, flags.workers), Pace: pace, GiveUp: flags.giveUp,
+		Hunt: hunt, Clients: workerClients(c, flags.workers, flags.giveUp), Pace: pace,
 		Result: func(line replay.Line, res rest.BatchResult) {
 			done++
 			if res.Error != nil {
@@ -143,7 +143,7 @@ func replayOutcome(sum *replay.Summary, allow []string, err error) error {
 	switch {
 	case errors.Is(err, context.Canceled):
 		return fmt.Errorf("interrupted with %d lines in flight; run the same command again to resume", sum.Unanswered)
-	case errors.Is(err, replay.ErrStalled):
+	case errors.Is(err, client.ErrStalled):
 		return fsm.Errorf(fsm.OutcomeUnknown,
 			"%v: %d lines have no result. Check \"cairn status\", then run the same command again to resume",
 			err, sum.Unanswered)
@@ -252,12 +252,12 @@ func checkLines(ctx context.Context, a *command.App, path string) (int, error) {
 }
 
 // workerClients returns n clients that each begin with another node, to spread the load.
-func workerClients(c *client.Client, n int) []replay.Client {
+func workerClients(c *client.Client, n int, giveUp time.Duration) []replay.Client {
 	clients := make([]replay.Client, n)
 	for i := range clients {
 		first := i % len(c.Addrs)
 		clients[i] = &client.Client{
-			Addrs: slices.Concat(c.Addrs[first:], c.Addrs[:first]), Token: c.Token, HTTP: c.HTTP,
+			Addrs: slices.Concat(c.Addrs[first:], c.Addrs[:first]), Token: c.Token, HTTP: c.HTTP, GiveUp: giveUp,
 		}
 	}
 	return clients

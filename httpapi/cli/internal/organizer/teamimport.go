@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/delay"
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/command"
 	"cairn/httpapi/cli/internal/term"
@@ -17,13 +16,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// An import gives up after importTries consecutive attempts without progress, importPause apart.
-// importRetryBudget limits the total retries of teams that failed with a transient error.
-const (
-	ImportTries       = 8
-	importPause       = 500 * time.Millisecond
-	importRetryBudget = 5 * ImportTries
-)
+// importAttempts is how many requests in a row may have no result. Their backoff outlasts an election.
+const importAttempts = 8
 
 func teamImport(a *command.App) *cobra.Command {
 	return &cobra.Command{
@@ -64,12 +58,8 @@ status "exists". A team that was created in another way has the status "conflict
 	}
 }
 
-// importTeams registers teams. After a failed request it continues with the first
-// team that has no result.
+// importTeams registers teams, and prints their results in the file's order, even after an error.
 func importTeams(ctx context.Context, a *command.App, c *client.Client, hunt fsm.HuntID, teams []rest.NewTeam) error {
-	for i := range teams { // a resumed request would number its lines from 1 again
-		teams[i].Position = uint32(i + 1)
-	}
 	out := bufio.NewWriter(a.Stdout)
 	defer out.Flush()
 	columns := []string{"team", "name", "token", "status"}
@@ -83,60 +73,46 @@ func importTeams(ctx context.Context, a *command.App, c *client.Client, hunt fsm
 	progress := a.StatusLine()
 	start := time.Now()
 	done := 0
-	failed := map[int]int{} // by exit code
-	try := 0
-	held := 0
-	budget := importRetryBudget // held counts consecutive retries of the next team
+	rejected := 0
 	draw := func(columns int) string { return term.Bar(columns, done, len(teams), time.Since(start)) }
-	result := func(line rest.TeamLine) error {
-		if line.Error != nil {
-			err := client.ProblemError(line.Error)
-			code := command.ExitCode(err)
-			if held < ImportTries && budget > 0 && (code == command.ExitUnavailable || code == command.ExitUnknown) {
-				held++
-				budget--   // an unavailable partition must not block the other teams
-				return err // retry from this team
-			}
-		}
-		sent := teams[done]
+	results := make([]*rest.TeamLine, len(teams))
+	c.Attempts = importAttempts
+	failure := c.CreateTeams(ctx, hunt, teams, func(i int, line rest.TeamLine) error {
+		results[i] = &line
 		done++
 		if line.Error != nil {
-			failed[command.ExitCode(client.ProblemError(line.Error))]++
-			progress.Printf("team %s: %v", sent.ID, client.ProblemError(line.Error))
+			rejected++
+			progress.Printf("team %s: %v", teams[i].ID, client.ProblemError(line.Error))
 		}
 		if line.Team != nil {
-			warnUnchanged(progress, &sent, line.Team)
+			warnUnchanged(progress, &teams[i], line.Team)
 		}
 		progress.Update(draw)
-		if a.WantsJSON() {
-			return command.WriteJSONLine(out, line)
-		}
-		return writeRow(out, teamRow(sent, line, len(columns), link)...)
-	}
-	for ; done < len(teams); try++ {
-		before := done
-		heldBefore := held
-		err := c.CreateTeams(ctx, hunt, slices.Values(teams[done:]), result)
-		if done > before || held > heldBefore { // a node responded
-			try = 0
-		}
-		if done > before {
-			held = min(held, 1)
-		}
-		if err != nil {
-			code := command.ExitCode(err)
-			transient := code == command.ExitUnavailable || code == command.ExitUnknown ||
-				fsm.KindOf(err) == fsm.RateLimited
-			if try >= ImportTries || ctx.Err() != nil || !transient {
-				return err
-			}
-			progress.Printf("%v; resuming at team %d of %d", err, done+1, len(teams))
-			delay.Sleep(ctx, importPause)
-		}
+		return nil
+	})
+	if failure != nil && done == 0 {
+		return failure
 	}
 	progress.Finish(draw)
-	if err := importOutcome(len(teams), failed); err != nil {
-		return err
+	for i, line := range results {
+		if line == nil {
+			kind := fsm.KindOf(failure).Info()
+			line = &rest.TeamLine{Error: &rest.Problem{
+				Code: kind.Code, Status: kind.Status, Title: kind.Title, Detail: failure.Error(),
+			}}
+		}
+		if a.WantsJSON() {
+			command.WriteJSONLine(out, line) // an error recurs in Flush
+		} else {
+			writeRow(out, teamRow(teams[i], *line, len(columns), link)...)
+		}
+	}
+	switch {
+	case failure != nil:
+		return fmt.Errorf("%d of %d teams may not be registered; run the same command again: %w",
+			len(teams)-done, len(teams), failure)
+	case rejected > 0:
+		return fsm.Errorf(fsm.Invalid, "%d of %d teams could not be registered", rejected, len(teams))
 	}
 	return out.Flush()
 }
@@ -153,25 +129,6 @@ func warnUnchanged(progress *term.StatusLine, sent *rest.NewTeam, t *rest.Team) 
 	if keepsOtherClock(sent, t) {
 		progress.Printf("team %s exists and keeps its start and time limit"+help, sent.ID)
 	}
-}
-
-// importOutcome returns the error of an import, given the number of failed teams by exit code.
-func importOutcome(all int, by map[int]int) error {
-	failed := 0
-	for _, n := range by {
-		failed += n
-	}
-	switch {
-	case failed == 0:
-		return nil
-	case failed == by[command.ExitUnavailable]:
-		return fsm.Errorf(fsm.Unavailable, "%d of %d teams could not be registered now; run the same command again",
-			failed, all)
-	case failed == by[command.ExitUnavailable]+by[command.ExitUnknown]:
-		return fsm.Errorf(fsm.OutcomeUnknown, "%d of %d teams may not be registered; run the same command again",
-			failed, all)
-	}
-	return fsm.Errorf(fsm.Invalid, "%d of %d teams could not be registered", failed, all)
 }
 
 // teamRow returns the cells of an import's output: the first n of team, name, token, status and

@@ -55,20 +55,17 @@ func CreateHunt(ctx context.Context, c *client.Client, id fsm.HuntID, teams int)
 	if kind := fsm.KindOf(err); err != nil && kind != fsm.Forbidden && kind != fsm.NotFound {
 		return Hunt{}, fmt.Errorf("raise the budget of the benchmark's hunt: %w", err)
 	}
-	lines := func(yield func(rest.NewTeam) bool) {
-		for i := range teams {
-			id := fmt.Sprintf("t%06d", i)
-			if !yield(rest.NewTeam{ID: fsm.TeamID(id), Name: id}) {
-				return
-			}
-		}
+	lines := make([]rest.NewTeam, teams)
+	for i := range lines {
+		id := fmt.Sprintf("t%06d", i)
+		lines[i] = rest.NewTeam{ID: fsm.TeamID(id), Name: id}
 	}
-	var out []play.Team
-	err = c.CreateTeams(ctx, id, lines, func(line rest.TeamLine) error {
+	out := make([]play.Team, teams)
+	err = c.CreateTeams(ctx, id, lines, func(i int, line rest.TeamLine) error {
 		if line.Error != nil {
 			return client.ProblemError(line.Error)
 		}
-		out = append(out, play.Team{ID: line.Team.ID, Token: line.Token})
+		out[i] = play.Team{ID: line.Team.ID, Token: line.Token}
 		return nil
 	})
 	if err != nil {
@@ -79,14 +76,11 @@ func CreateHunt(ctx context.Context, c *client.Client, id fsm.HuntID, teams int)
 
 // SolveFirst has every team solve one clue, so that reads return realistic, non-empty results.
 func SolveFirst(ctx context.Context, c *client.Client, hunt Hunt) error {
-	lines := func(yield func(rest.BatchLine) bool) {
-		for _, t := range hunt.Teams {
-			if !yield(rest.BatchLine{Key: "first-" + string(t.ID), Team: t.ID, Clue: FirstClue, Answer: FirstAnswer}) {
-				return
-			}
-		}
+	lines := make([]rest.BatchLine, len(hunt.Teams))
+	for i, t := range hunt.Teams {
+		lines[i] = rest.BatchLine{Key: "first-" + string(t.ID), Team: t.ID, Clue: FirstClue, Answer: FirstAnswer}
 	}
-	err := c.SubmitBatch(ctx, hunt.ID, lines, func(r rest.BatchResult) error {
+	_, err := c.SubmitBatch(ctx, hunt.ID, lines, func(_ int, r rest.BatchResult) error {
 		if r.Error != nil {
 			return client.ProblemError(r.Error)
 		}
