@@ -10,8 +10,7 @@ import (
 type Entry struct {
 	Seq uint32   `cbor:"1,keyasint,omitempty"` // position in the timeline, from 1
 	At  fsm.Time `cbor:"2,keyasint,omitempty"`
-	// Type is registered, updated, started, token_rotated, join_code_replaced, reset, erased, expired, submission,
-	// hint, skip, adjustment, undo or rejudged.
+	// Type is what happened, such as submission or hint. The API lists all types in rest.Event.
 	Type       string     `cbor:"3,keyasint,omitempty"`
 	Detail     string     `cbor:"4,keyasint,omitempty"` // the verdict, the hint's id or the adjustment's kind
 	Clue       fsm.ClueID `cbor:"5,keyasint,omitempty"`

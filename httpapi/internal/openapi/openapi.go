@@ -72,7 +72,7 @@ func Generate(api API) []byte {
 	}
 	doc.Webhooks = map[string]*huma.PathItem{"event": {Post: g.delivery()}}
 	for _, t := range tags {
-		if slices.ContainsFunc(api.Operations, func(op *rest.Operation) bool { return tagOf(op.Path) == t.name }) {
+		if slices.ContainsFunc(api.Operations, func(op *rest.Operation) bool { return tagOf(op) == t.name }) {
 			doc.Tags = append(doc.Tags, &huma.Tag{Name: t.name, Description: t.description})
 		}
 	}
@@ -96,7 +96,7 @@ func (g *generator) operation(op *rest.Operation) *huma.Operation {
 	out := &huma.Operation{
 		OperationID: op.ID, Method: op.Method, Path: op.Path, Summary: op.Summary,
 		Description: strings.TrimSpace(op.Doc + "\n\n**Access:** " + access),
-		Tags:        []string{tagOf(op.Path)}, Parameters: g.params(op), Responses: map[string]*huma.Response{},
+		Tags:        []string{tagOf(op)}, Parameters: g.params(op), Responses: map[string]*huma.Response{},
 		Security: security,
 	}
 	example := g.examples[op.ID]
@@ -263,7 +263,7 @@ var tags = []struct{ name, paths, description string }{
 	{"Hunts", `/v1/(hunts(:\w+)?|hunts/\{hunt\}(/state|/budget)?|templates.*)`, "Create and edit hunts."},
 	{"Teams", `.*/teams(:batch|/\{team\}(/token|/join_code|/reset)?)?|.*/(print|sheets).*`, "Register and manage teams."},
 	{"Sessions", `.*/(join|session|whoami)`, "Sign players and staff in."},
-	{"Play", `.*/\{team\}/(start|clues|submissions|hints|skips|timeline|requests)`, "What a player's app calls."},
+	{"Play", "", "What a player's app calls."},
 	{"Leaderboards", `.*/(leaderboard.*|stats|freeze|reveal|displays.*)`, "Ranks, scores and counts."},
 	{"Events", `.*/(events|notices|webhooks.*)`, "Follow a hunt as it happens."},
 	{"Inbox", `.*/(inbox|judges).*`, "Judge photos and answer questions."},
@@ -274,12 +274,16 @@ var tags = []struct{ name, paths, description string }{
 	{"Node", `/[^/]+`, "Probes, metrics and this reference."},
 }
 
-// tagOf returns the section of a path, or "Other".
-func tagOf(path string) string {
+// tagOf returns the section that matches an operation's path. Without one, it is "Play" for a team's own
+// operations, and else "Other".
+func tagOf(op *rest.Operation) string {
 	for _, t := range tags {
-		if matched, _ := regexp.MatchString("^("+t.paths+")$", path); matched {
+		if matched, _ := regexp.MatchString("^("+t.paths+")$", op.Path); matched {
 			return t.name
 		}
+	}
+	if op.Access == rest.AccessTeam || op.Access == rest.AccessPlay {
+		return "Play"
 	}
 	return "Other"
 }

@@ -22,7 +22,7 @@ export type History = Schemas['History'];
 export type Connection = 'connecting' | 'live' | 'polling' | 'offline';
 
 /** What this browser knows of a hunt and its team. It is available offline, and never returns to an older state. */
-export interface GameState {
+export interface GameState extends Omit<Schemas['Clues'], 'next_change_at'> {
   /**
    * loading: nothing is stored and the server has not responded yet; see Game.connection.
    * anonymous: no team has joined. Then hunt is absent if the hunt is private or does not exist.
@@ -34,8 +34,6 @@ export interface GameState {
   team?: Team;
   /** The nickname that is sent with this browser's guesses, or "". */
   player: string;
-  clues: Clue[];
-  rounds: Round[];
   /** The whole team's events, oldest first. */
   timeline: TeamEvent[];
   /** Oldest first. */

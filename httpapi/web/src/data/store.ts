@@ -188,7 +188,7 @@ export class GameStore {
       parts.has('progress') ? body(api.GET('/v1/hunts/{hunt}/teams/{team}', { params: { path } })) : old.team,
       parts.has('progress')
         ? body(api.GET('/v1/hunts/{hunt}/teams/{team}/clues', { params: { path } }))
-        : { clues: old.clues, rounds: old.rounds, next_change_at: this.nextChangeAt },
+        : { ...old, next_change_at: this.nextChangeAt },
     ]);
 
     const same = teamIdentity(team) === teamIdentity(old.team);
@@ -209,8 +209,8 @@ export class GameStore {
     if (erased || (stale && timeline.timeline.at(-1)?.score !== team?.score)) {
       timeline = await this.readTimeline(path, []);
     }
-    const { clues, rounds, next_change_at: nextChangeAt } = list;
-    return { session: 'joined', player: old.player, hunt, team, clues, rounds, notices, nextChangeAt, ...timeline };
+    const { next_change_at: nextChangeAt, ...progress } = list;
+    return { ...progress, session: 'joined', player: old.player, hunt, team, notices, nextChangeAt, ...timeline };
   }
 
   /** Without a session the hunt comes from a node's own copy, which may be older than a known one. */
