@@ -51,10 +51,10 @@ run: build ## run a node on ./data (ARGS="--http :8081")
 demo: build ## play a sample hunt in the browser against forty simulated teams (ARGS="--for 1m --kill")
 	./cairn demo $(ARGS)
 
-test: web ## fast tier: vet, type check, unit and simulation tests, and smoke tests on one real cluster
+test: web ## fast tier: vet, type check, unit tests, a few simulations, and smoke tests on one real cluster
 	@GO=$(GO) .ci/test.sh fast
 
-test-full: web ## the tests that "make test" omits: mutants, long simulations, process, fault and browser tests
+test-full: web ## the tests that "make test" omits: most simulations, mutants, process, fault and browser tests
 	@GO=$(GO) .ci/test.sh full
 
 test-deploy: ## run docs/deploy under real systemd, Podman and a Kubernetes API server, and the Windows binary under Wine
@@ -114,8 +114,10 @@ fixtures: ## write testdata/compat/VERSION, once for each release (VERSION=1.0.0
 	$(GO) test -count 1 -run 'TestFormats$$' ./httpapi/systemtest/conventions
 	$(GO) test -count 1 -run 'TestMakeFixtures$$' ./httpapi/systemtest/e2e -fixtures "$(VERSION)"
 
-docs: ## regenerate docs/reference, and check the links and commands of all documents
+docs: ## regenerate the schema, OpenAPI and docs/reference, and check the links and commands of all documents
 	$(GO) generate ./cluster/hunt/document
+	$(GO) test ./httpapi -run '^TestExamples$$' -update
+	$(GO) test ./httpapi -run '^TestBodies$$/^openapi$$' -update
 	$(GO) test -p 1 ./httpapi/internal/dashboards ./httpapi/cli -run 'Reference$$|Documented' -update
 	$(GO) test ./httpapi/systemtest/doctest -update
 
