@@ -36,7 +36,6 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 		return nil, err
 	}
 	huntID := p.Hunt
-	c.game = c.game
 	c.session, err = c.game.Access.Authorize(c.Ctx, access.Request{Level: access.Open, Hunt: huntID})
 	if err != nil {
 		return nil, err

@@ -59,8 +59,8 @@ func (k *hooks) Prepare(
 	}
 	decoded, err := game.Decode(cmd)
 	if err != nil {
-		return nil, fsm.Errorf(fsm.Unavailable,
-			"cannot decode the command; this node may be older than its caller: %v", err)
+		// A retry would not help: no node sends what the cluster's feature level does not allow.
+		return nil, fsm.Errorf(fsm.Internal, "cannot decode the command: %v", err)
 	}
 	if _, ok := decoded.(*game.Rejudge); ok && cmd.Version < h.Version { // it would be Stale forever
 		return nil, game.ErrEdited

@@ -91,7 +91,7 @@ func (h *hunt) decodeState(data []byte) error {
 	return nil
 }
 
-// Install implements partition.Hunt. Malformed rules are Invalid, and rules that
+// Install implements partition.Hunt. Malformed rules are Internal, and rules that
 // would overflow the dictionary are TooLarge.
 func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error, error) {
 	compiled, err := rules.Decode(encoded)
@@ -99,7 +99,7 @@ func (h *hunt) Install(now fsm.Time, version uint64, encoded []byte) (*fsm.Error
 		return nil, err
 	}
 	if err != nil {
-		return fsm.Errorf(fsm.Invalid, "invalid rules: %v", err), nil
+		return fsm.Errorf(fsm.Internal, "invalid rules: %v", err), nil
 	}
 	if rejected := h.SetRules(now, version, compiled); rejected != nil {
 		return rejected, nil

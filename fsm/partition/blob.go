@@ -176,7 +176,7 @@ func (s *blobs) apply(c *Command, memory Usage) (Result, error) {
 func (s *blobs) applyAdd(owner fsm.TeamID, body addBlobBody, memory Usage) Result {
 	b := body.Blob
 	if !b.inRange() || b.Owner != owner {
-		return Result{Err: fsm.Errorf(fsm.Invalid, "malformed blob reference")}
+		return Result{Err: fsm.Errorf(fsm.Internal, "malformed blob reference")}
 	}
 	existing, found, err := s.admit(b, body.Quota, memory)
 	switch {

@@ -350,7 +350,7 @@ func TestReadyOnceComplete(t *testing.T) {
 		f.until("a node has started", func() bool { return f.started(0) || f.started(1) || f.started(2) })
 		time.Sleep(10 * time.Second)
 		checks := f.live(0).Ready()
-		if !slices.Contains(checks, cluster.Check{"members", false, "1 of 3 expected nodes have joined"}) {
+		if !slices.Contains(checks, cluster.Check{Name: "members", Detail: "1 of 3 expected nodes have joined"}) {
 			t.Errorf("checks: %+v", checks)
 		}
 	})

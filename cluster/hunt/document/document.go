@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/wire"
 )
 
 // Limits of a document, beyond those of its fields and of the rules. Exceeding MaxDocument or
@@ -117,12 +118,22 @@ func (d *Document) compile(state rules.State) *rules.Hunt {
 // fit in a log entry.
 func (d *Document) Rules(state rules.State) (*rules.Hunt, error) {
 	compiled := d.compile(state)
+	if n := len(wire.Marshal(compiled)); n > maxInflatedRules {
+		return nil, errRulesTooLarge(n, maxInflatedRules)
+	}
 	if n := len(compiled.Encode()); n > MaxRules {
-		return nil, fsm.Errorf(fsm.TooLarge,
-			"the rules of the hunt take %d bytes, more than the %d that are allowed: use simpler unlock conditions "+
-				"or fewer clues and hints", n, MaxRules)
+		return nil, errRulesTooLarge(n, MaxRules)
 	}
 	return compiled, nil
+}
+
+// maxInflatedRules leaves room for the pauses and the rewind, which the catalog adds.
+const maxInflatedRules = rules.MaxInflated - 64<<10
+
+func errRulesTooLarge(size, limit int) error {
+	return fsm.Errorf(fsm.TooLarge,
+		"the rules of the hunt take %d bytes, more than the %d that are allowed: use simpler unlock conditions "+
+			"or fewer clues and hints", size, limit)
 }
 
 // states are the state names, indexed by rules.State.

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -111,6 +112,31 @@ func TestRulesTooLarge(t *testing.T) {
 	}
 	if _, err := d.Rules(rules.Open); fsm.KindOf(err) != fsm.TooLarge || !strings.Contains(err.Error(), "simpler") {
 		t.Errorf("got %v, want TooLarge with advice", err)
+	}
+}
+
+// TestAcceptedRulesDecode checks that rules that compress well are either rejected or can be installed.
+func TestAcceptedRulesDecode(t *testing.T) {
+	for hints, accepted := range map[int]bool{50: true, rules.MaxHints: false} {
+		d := New()
+		d.ID = "large"
+		clue := Clue{Answers: []answer.Answer{{Value: "x"}}}
+		for i := range hints {
+			clue.Hints = append(clue.Hints, Hint{
+				ID: fmt.Sprintf("%064d", i), Text: "x", Cost: 1, Penalty: time.Hour, After: time.Hour,
+			})
+		}
+		for i := range rules.MaxClues {
+			clue.ID = clueID(i)
+			d.Clues = append(d.Clues, clue)
+		}
+		compiled, err := d.Rules(rules.Open)
+		if err == nil {
+			_, err = rules.Decode(compiled.Encode())
+		}
+		if accepted && err != nil || !accepted && fsm.KindOf(err) != fsm.TooLarge {
+			t.Errorf("%d hints for each clue: %v", hints, err)
+		}
 	}
 }
 

@@ -82,7 +82,7 @@ type queryResponse struct {
 	Body  []byte           `cbor:"3,keyasint,omitempty"`
 }
 
-var queryMethod = rpc.Method[queryRequest, queryResponse]{ID: rpc.IDQuery}
+var queryMethod = rpc.Method[queryRequest, queryResponse]{ID: rpc.IDQuery, Large: true}
 
 // serveQuery evaluates a query: immediately if it may be stale, otherwise after a read barrier.
 func (s *Set) serveQuery(

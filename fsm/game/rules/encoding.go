@@ -10,8 +10,8 @@ import (
 	"cairn/fsm/wire"
 )
 
-// maxInflated limits the size of a hunt's rules after decompression.
-const maxInflated = 8 << 20
+// MaxInflated limits the size of a hunt's rules after decompression.
+const MaxInflated = 16 << 20
 
 // Encode returns the deflated tagged encoding of the rules, for
 // partition.InstallHunt. The caller must call Validate first, and check that the
@@ -42,12 +42,12 @@ func Decode(encoded []byte) (*Hunt, error) {
 			wire.ErrMalformed, len(encoded), partition.MaxRules)
 	}
 	in := bytes.NewReader(encoded) // an io.ByteReader, so flate does not read ahead
-	flat, err := io.ReadAll(io.LimitReader(flate.NewReader(in), maxInflated+1))
+	flat, err := io.ReadAll(io.LimitReader(flate.NewReader(in), MaxInflated+1))
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("%w: inflating rules: %w", wire.ErrMalformed, err)
-	case len(flat) > maxInflated:
-		return nil, fmt.Errorf("%w: rules inflate to more than %d bytes", wire.ErrMalformed, maxInflated)
+	case len(flat) > MaxInflated:
+		return nil, fmt.Errorf("%w: rules inflate to more than %d bytes", wire.ErrMalformed, MaxInflated)
 	case in.Len() > 0:
 		return nil, fmt.Errorf("%w: %d trailing bytes after the rules", wire.ErrMalformed, in.Len())
 	}

@@ -18,7 +18,7 @@ func TestRulesBomb(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := z.Write(make([]byte, maxInflated+1)); err != nil {
+	if _, err := z.Write(make([]byte, MaxInflated+1)); err != nil {
 		t.Fatal(err)
 	}
 	if err := z.Close(); err != nil {

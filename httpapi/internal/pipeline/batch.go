@@ -16,9 +16,8 @@ import (
 )
 
 const (
-	// batchIdle is how long a client may take to send the next bytes of a batch, or to read a
-	// result, before it is disconnected.
-	batchIdle = 60 * time.Second
+	// resultIdle is how long a client may take to read a result before it is disconnected.
+	resultIdle = 60 * time.Second
 	// flushBytes is how many bytes of results are buffered while more are ready.
 	flushBytes = 32 << 10
 	// headerDelay is how long the response to a batch is not flushed, unless it
@@ -100,7 +99,7 @@ func ServeBatch[In, T any](c *Call, lines Lines[In, T], allowed func(context.Con
 
 func (c *Call) sendResults(out *bytes.Buffer) error {
 	// HTTP/2 enforces the deadline during the next round too. Setting it fails only without a connection.
-	_ = c.W.SetWriteDeadline(time.Now().Add(batchIdle))
+	_ = c.W.SetWriteDeadline(time.Now().Add(resultIdle))
 	if _, err := out.WriteTo(c.W); err != nil {
 		return err
 	}
@@ -123,12 +122,13 @@ func (c *Call) receiveBatch(ctx context.Context, allowed func(context.Context) e
 	defer stop()
 	var buf bytes.Buffer
 	buf.Grow(int(min(c.R.ContentLength, bufferedShare)) + bytes.MinRead)
-	in := &batchReader{c: c, allowed: allowed, checked: time.Now()}
+	in := &batchReader{c: c, pace: newPace(c), allowed: allowed, checked: time.Now()}
 	_, err := io.CopyN(&buf, in, bufferedShare+1)
 	if err == nil {
 		if err := c.hold(ctx, c.Pools.batches, 1); err != nil {
 			return nil, err
 		}
+		buf.Grow(max(int(c.R.ContentLength)-buf.Len(), 0) + bytes.MinRead)
 		_, err = io.CopyN(&buf, in, rest.MaxBatch-bufferedShare)
 	}
 	switch {
@@ -146,16 +146,17 @@ func (c *Call) receiveBatch(ctx context.Context, allowed func(context.Context) e
 	return &batchBody{data: buf.Bytes(), err: err}, nil
 }
 
-// batchReader allows batchIdle for each read of a body, for as long as the token is valid.
+// batchReader reads a body at the pace of a transfer, for as long as the token is valid.
 type batchReader struct {
 	c       *Call
+	pace    *pace
 	allowed func(context.Context) error
 	checked time.Time // when the token was last checked
 }
 
 func (r *batchReader) Read(b []byte) (int, error) {
 	c := r.c
-	if time.Since(r.checked) > batchIdle/2 {
+	if time.Since(r.checked) > TransferIdle/2 {
 		r.checked = time.Now()
 		ctx, cancel := context.WithTimeout(c.R.Context(), c.Timeout)
 		defer cancel()
@@ -163,11 +164,13 @@ func (r *batchReader) Read(b []byte) (int, error) {
 			return 0, err
 		}
 	}
-	c.Extend(batchIdle)
-	if c.pipeline.cfg.Stopping.Err() != nil { // Extend may have replaced the deadline that interrupts the read
+	r.pace.advance(0)
+	if c.pipeline.cfg.Stopping.Err() != nil { // advance may have replaced the deadline that interrupts the read
 		return 0, ErrStopping
 	}
-	return c.R.Body.Read(b)
+	n, err := c.R.Body.Read(b)
+	r.pace.bytes += int64(n)
+	return n, err
 }
 
 // batchBody is the part of a batch that has not entered the window.
@@ -208,8 +211,8 @@ func truncationError(err error, line int) error {
 			"%v: line %d was not applied; send it and the following lines to another node", err, line)
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return fsm.Errorf(fsm.Unavailable,
-			"no data arrived for %v: line %d was not applied; send it and the following lines in another request",
-			batchIdle, line)
+			"the body arrived too slowly: line %d was not applied; send it and the following lines in another request",
+			line)
 	}
 	return problem.Invalid("", fmt.Sprintf("the stream was truncated in line %d, which was not applied: %v",
 		line, bodyError(err, 0)))
