@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"runtime"
 	"strconv"
 	"strings"
@@ -551,7 +550,7 @@ func TestBatchInternalErrorStaysInside(t *testing.T) {
 }
 
 // postBatch serves a batch of the given Content-Length (-1: chunked) with one more header, if named.
-func postBatch(s *server, w http.ResponseWriter, body io.Reader, length int, header string) {
+func postBatch(s *server, w *httptest.ResponseRecorder, body io.Reader, length int, header string) {
 	r := httptest.NewRequest("POST", "/v1/hunts/maze/submissions:batch", body)
 	r.ContentLength = int64(length)
 	r.Header.Set("Authorization", "Bearer "+apitest.Organizer)
@@ -637,43 +636,6 @@ func TestBatchMemory(t *testing.T) {
 		held.Wait()
 		if status(large) != 200 {
 			t.Error("the permits were not released")
-		}
-	})
-}
-
-// trickle is a connection that delivers a blank line every ten seconds, until its read deadline.
-type trickle struct {
-	*httptest.ResponseRecorder
-	deadline time.Time
-	lines    int
-}
-
-func (c *trickle) SetReadDeadline(at time.Time) error {
-	c.deadline = at
-	return nil
-}
-
-func (c *trickle) Read(b []byte) (int, error) {
-	time.Sleep(10 * time.Second)
-	c.lines++
-	switch {
-	case time.Now().After(c.deadline):
-		return 0, os.ErrDeadlineExceeded
-	case c.lines == 100:
-		return 0, io.EOF
-	}
-	return copy(b, "\n"), nil
-}
-
-// TestBatchTooSlow checks that a client cannot hold a batch's buffer by sending a byte now and then.
-func TestBatchTooSlow(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newServer(t)
-		s.withMaze(t)
-		conn := &trickle{ResponseRecorder: httptest.NewRecorder()}
-		postBatch(s, conn, conn, -1, "")
-		if !strings.Contains(conn.Body.String(), "too slowly") {
-			t.Errorf("after %d lines: %s", conn.lines, conn.Body)
 		}
 	})
 }

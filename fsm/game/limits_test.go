@@ -62,11 +62,13 @@ func TestFieldLimits(t *testing.T) {
 		},
 		&PatchTeam{Envelope: to(benchTeam(0), ""), Kind: new(view.Test + 1)},
 		&PatchTeam{Envelope: to(benchTeam(0), ""), Status: new(view.Disqualified + 1)},
-		partition.InstallHunt("h", 1, 2, []byte{0xff}),
 	} {
 		if r := applyOne(t, m, c); r.Err == nil || r.Err.Kind != fsm.Invalid {
 			t.Errorf("bad value %d: %+v", i, r)
 		}
+	}
+	if r := applyOne(t, m, partition.InstallHunt("h", 1, 2, []byte{0xff})); r.Err == nil || r.Err.Kind != fsm.Internal {
+		t.Errorf("malformed rules: %+v", r)
 	}
 	if err := m.Check(); err != nil {
 		t.Error(err)

@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	// resultIdle is how long a client may take to read a result before it is disconnected.
-	resultIdle = 60 * time.Second
+	// batchIdle is how long a client may take to send the next bytes of a batch, or to read a
+	// result, before it is disconnected.
+	batchIdle = 60 * time.Second
 	// flushBytes is how many bytes of results are buffered while more are ready.
 	flushBytes = 32 << 10
 	// headerDelay is how long the response to a batch is not flushed, unless it
@@ -99,7 +100,7 @@ func ServeBatch[In, T any](c *Call, lines Lines[In, T], allowed func(context.Con
 
 func (c *Call) sendResults(out *bytes.Buffer) error {
 	// HTTP/2 enforces the deadline during the next round too. Setting it fails only without a connection.
-	_ = c.W.SetWriteDeadline(time.Now().Add(resultIdle))
+	_ = c.W.SetWriteDeadline(time.Now().Add(batchIdle))
 	if _, err := out.WriteTo(c.W); err != nil {
 		return err
 	}
@@ -122,7 +123,7 @@ func (c *Call) receiveBatch(ctx context.Context, allowed func(context.Context) e
 	defer stop()
 	var buf bytes.Buffer
 	buf.Grow(int(min(c.R.ContentLength, bufferedShare)) + bytes.MinRead)
-	in := &batchReader{c: c, pace: newPace(c), allowed: allowed, checked: time.Now()}
+	in := &batchReader{c: c, allowed: allowed, checked: time.Now()}
 	_, err := io.CopyN(&buf, in, bufferedShare+1)
 	if err == nil {
 		if err := c.hold(ctx, c.Pools.batches, 1); err != nil {
@@ -146,17 +147,16 @@ func (c *Call) receiveBatch(ctx context.Context, allowed func(context.Context) e
 	return &batchBody{data: buf.Bytes(), err: err}, nil
 }
 
-// batchReader reads a body at the pace of a transfer, for as long as the token is valid.
+// batchReader allows batchIdle for each read of a body, for as long as the token is valid.
 type batchReader struct {
 	c       *Call
-	pace    *pace
 	allowed func(context.Context) error
 	checked time.Time // when the token was last checked
 }
 
 func (r *batchReader) Read(b []byte) (int, error) {
 	c := r.c
-	if time.Since(r.checked) > TransferIdle/2 {
+	if time.Since(r.checked) > batchIdle/2 {
 		r.checked = time.Now()
 		ctx, cancel := context.WithTimeout(c.R.Context(), c.Timeout)
 		defer cancel()
@@ -164,13 +164,11 @@ func (r *batchReader) Read(b []byte) (int, error) {
 			return 0, err
 		}
 	}
-	r.pace.advance(0)
-	if c.pipeline.cfg.Stopping.Err() != nil { // advance may have replaced the deadline that interrupts the read
+	c.Extend(batchIdle)
+	if c.pipeline.cfg.Stopping.Err() != nil { // Extend may have replaced the deadline that interrupts the read
 		return 0, ErrStopping
 	}
-	n, err := c.R.Body.Read(b)
-	r.pace.bytes += int64(n)
-	return n, err
+	return c.R.Body.Read(b)
 }
 
 // batchBody is the part of a batch that has not entered the window.
@@ -211,8 +209,8 @@ func truncationError(err error, line int) error {
 			"%v: line %d was not applied; send it and the following lines to another node", err, line)
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return fsm.Errorf(fsm.Unavailable,
-			"the body arrived too slowly: line %d was not applied; send it and the following lines in another request",
-			line)
+			"no data arrived for %v: line %d was not applied; send it and the following lines in another request",
+			batchIdle, line)
 	}
 	return problem.Invalid("", fmt.Sprintf("the stream was truncated in line %d, which was not applied: %v",
 		line, bodyError(err, 0)))

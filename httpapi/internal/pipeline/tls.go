@@ -16,7 +16,7 @@ func http2Config() *http.HTTP2Config {
 		MaxConcurrentStreams: 100, MaxReadFrameSize: 16 << 10,
 		MaxReceiveBufferPerStream: 256 << 10, MaxReceiveBufferPerConnection: 1 << 20,
 		// A phone that loses its signal sends nothing, not even a reset.
-		SendPingTimeout: idleTimeout, PingTimeout: WriteTimeout, WriteByteTimeout: resultIdle,
+		SendPingTimeout: idleTimeout, PingTimeout: WriteTimeout, WriteByteTimeout: batchIdle,
 	}
 }
 
