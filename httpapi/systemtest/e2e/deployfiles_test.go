@@ -39,7 +39,7 @@ const deployToken = "cairn_a_0123456789abcdef0123456789abcdef0123456789abcdef012
 
 func deployFile(t *testing.T, name string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "deploy", name))
+	text, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "deploy", name))
 	if err != nil {
 		t.Fatal(err)
 	}
