@@ -10,7 +10,6 @@ import (
 	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/replica"
 	"cairn/fsm"
-	"cairn/fsm/controller"
 	"cairn/fsm/partition"
 )
 
@@ -26,7 +25,7 @@ type nodeEngine struct {
 }
 
 func (e *nodeEngine) Propose(ctx context.Context, cmd *partition.Command) (res partition.Result, err error) {
-	p, err := e.partitionOf(ctx, fsm.SlotOf(cmd.Hunt, cmd.Team))
+	p, err := e.partitionOf(ctx, cmd.Ref(), fsm.SlotOf(cmd.Hunt, cmd.Team))
 	if err != nil {
 		return res, err
 	}
@@ -55,43 +54,40 @@ func (e *nodeEngine) Broadcast(ctx context.Context, cmd *partition.Command) erro
 func (e *nodeEngine) Read(
 	ctx context.Context, key engine.Key, c engine.Consistency, query []byte,
 ) (resp []byte, age engine.Staleness, err error) {
-	slot := fsm.SlotOf(key.Hunt, key.Team)
-	if key.Slot != nil {
-		slot = *key.Slot
+	hash := fsm.SlotOf(key.Hunt.ID, key.Team)
+	if key.Hash != nil {
+		hash = *key.Hash
 	}
-	p, err := e.partitionOf(ctx, slot)
+	p, err := e.partitionOf(ctx, key.Hunt, hash)
 	if err != nil {
 		return nil, 0, err
 	}
 	err = e.scheduler.Do(ctx, admission.Request{
-		Class: readClass(c), Hunt: key.Hunt, Team: key.Team, Partition: p,
+		Class: readClass(c), Hunt: key.Hunt.ID, Team: key.Team, Partition: p,
 	}, func() (err error) {
-		resp, age, err = e.client.Read(ctx, slot, c, query)
+		resp, age, err = e.client.Read(ctx, key.Hunt, hash, c, query)
 		return err
 	})
 	return resp, age, err
 }
 
 func (e *nodeEngine) Scatter(
-	ctx context.Context, hunt fsm.HuntID, c engine.Consistency, each func(engine.ReadFunc) error,
+	ctx context.Context, hunt fsm.HuntRef, c engine.Consistency, each func(fsm.Range, engine.ReadFunc) error,
 ) error {
-	return e.scheduler.Do(ctx, admission.Request{
-		Class: readClass(c), Hunt: hunt, Partition: admission.AllPartitions,
-	}, func() error {
-		return e.client.Cover(ctx, func(row controller.Partition) error {
-			return each(e.client.PartitionReader(ctx, row, c))
-		})
-	})
+	req := admission.Request{Class: readClass(c), Hunt: hunt.ID, Partition: admission.AllPartitions}
+	st := e.metadata.State()
+	if layout := st.Layout(hunt); layout.Small {
+		req.Partition = st.PartitionOf(layout.Home)
+	}
+	return e.scheduler.Do(ctx, req, func() error { return e.client.Scatter(ctx, hunt, c, each) })
 }
 
-func (e *nodeEngine) Subscribe(ctx context.Context, handle func(engine.Changes) error) {
-	st := e.metadata.State()
-	for ; !st.Bootstrapped() && ctx.Err() == nil; st = e.metadata.State() {
-		e.metadata.AwaitChange(ctx, st)
-	}
-	if ctx.Err() == nil {
-		e.client.Subscribe(ctx, fsm.Range{Last: fsm.Slots - 1}, handle)
-	}
+func (e *nodeEngine) Aggregate(ctx context.Context, hunt fsm.HuntRef, request []byte) ([]byte, error) {
+	return e.client.Aggregate(ctx, hunt, request)
+}
+
+func (e *nodeEngine) Subscribe(only partition.Tags, handle func(engine.Changes) error) engine.Subscription {
+	return e.client.Subscribe(only, handle)
 }
 
 func readClass(c engine.Consistency) admission.Class {
@@ -115,9 +111,9 @@ func (e *nodeEngine) Keyring() engine.Keyring { return e.keyring }
 func (e *nodeEngine) Blobs() engine.Blobs { return e.blobs }
 
 // partitionOf returns the partition that a request is admitted for. It may move on to another one.
-func (e *nodeEngine) partitionOf(ctx context.Context, slot fsm.Slot) (fsm.PartitionID, error) {
+func (e *nodeEngine) partitionOf(ctx context.Context, hunt fsm.HuntRef, hash fsm.Slot) (fsm.PartitionID, error) {
 	st, err := e.metadata.Table(ctx)
-	return st.PartitionOf(slot), err
+	return st.PartitionOf(st.Layout(hunt).Slot(hash)), err
 }
 
 // metadata implements engine.Metadata.

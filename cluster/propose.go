@@ -22,7 +22,7 @@ func (e *nodeEngine) ProposeAll(ctx context.Context, cmds []*partition.Command) 
 	}
 	indexes := map[fsm.PartitionID][]int{}
 	for i, cmd := range cmds {
-		p := st.PartitionOf(fsm.SlotOf(cmd.Hunt, cmd.Team))
+		p := st.PartitionOf(st.SlotOf(cmd.Ref(), cmd.Team))
 		if err := replica.SetLevel(ctx, e.metadata.Group, e.hooks, cmd); err != nil {
 			results[i].Err = fsm.AsError(err)
 			continue

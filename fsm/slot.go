@@ -10,16 +10,16 @@ import (
 // that does not implement the cluster's version must not serve.
 const SlotVersion = 1
 
-// Slot is the unit of partitioning. Each (hunt, team) pair maps permanently to one slot, and each
+// Slot is the unit of partitioning. A hunt's Layout maps each team permanently to one slot, and each
 // slot belongs to one partition.
 type Slot uint16
 
 // Slots is the number of slots.
 const Slots = 1 << 16
 
-// SlotOf returns the slot of a team: the top 16 bits of XXH64 (seed 0) over both IDs, each
-// prefixed with its length as four little-endian bytes. The prefixes distinguish ("ab", "c") from
-// ("a", "bc").
+// SlotOf returns the hash of a team, which is its slot unless the hunt's Layout pins it: the top 16 bits
+// of XXH64 (seed 0) over both IDs, each prefixed with its length as four little-endian bytes. The
+// prefixes distinguish ("ab", "c") from ("a", "bc").
 func SlotOf(hunt HuntID, team TeamID) Slot {
 	var buf [8 + 2*MaxID]byte
 	b := binary.LittleEndian.AppendUint32(buf[:0], uint32(len(hunt)))

@@ -55,7 +55,7 @@ func newEventStreams(cfg Config, service *hunt.Service) *eventStreams {
 	})
 	computed := prometheus.NewCounterFunc(prometheus.CounterOpts{
 		Name: "cairn_board_computations_total",
-		Help: "Leaderboards merged from the partitions for the cache, for requests and event streams together.",
+		Help: "Rounds in which this node, as the aggregator of a hunt, merged the standings of its partitions.",
 	}, func() float64 { return float64(service.Standings.BoardComputations()) })
 	cfg.Registry.MustRegister(s.closed, open, computed)
 	return s

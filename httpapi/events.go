@@ -194,6 +194,10 @@ func (w *eventWriter) Submission(team fsm.TeamID, e *view.Entry) {
 	w.send(rest.EventSubmission, rest.SubmissionEvent{Team: team, Event: restEvent(e)})
 }
 
+func (w *eventWriter) Outdated(since fsm.Time) {
+	w.send(rest.EventOutdated, rest.OutdatedEvent{Since: since})
+}
+
 // Leaderboard writes bytes that all streams share. They have no id, so the client keeps the last one.
 func (w *eventWriter) Leaderboard(page *standings.LeaderboardPage) {
 	b := encodedBoardOf(page.Board)

@@ -59,7 +59,7 @@ func (j *job) addFiles(parent context.Context) error {
 // addFile adds the content of references with the same hash, which may name different locations.
 func (j *job) addFile(ctx context.Context, refs []reference) error {
 	for _, ref := range refs {
-		content, err := j.conf.Blobs.Export(ctx, ref.Hunt.ID, ref.Blob)
+		content, err := j.conf.Blobs.Export(ctx, ref.Hunt, ref.Blob)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		} else if err != nil {
@@ -91,7 +91,8 @@ func (j *job) addMissing(ctx context.Context, refs []reference) (err error) {
 	lost := false
 	for i := 0; i < len(refs) && !lost; i++ {
 		ref = refs[i]
-		group := rpc.GroupOf(j.conf.Meta.State().PartitionOf(fsm.SlotOf(ref.Hunt.ID, ref.Owner)))
+		st := j.conf.Meta.State()
+		group := rpc.GroupOf(st.PartitionOf(st.SlotOf(ref.Hunt, ref.Owner)))
 		resp, err := referenceMethod.CallLeader(ctx, j.conf.Router, group, ref)
 		if err != nil {
 			return fsm.Errorf(fsm.Unavailable, "check whether it was deleted: %v", err)
@@ -128,7 +129,7 @@ func (s *Service) serveReference(
 	if err == nil {
 		r.View(func(m *partition.Machine) {
 			_, resp.Exists = m.Blob(ref.Hunt, ref.Owner, ref.Hash)
-			err = m.CheckOwner(ref.Hunt.ID, ref.Owner)
+			err = m.CheckOwner(ref.Hunt, ref.Owner)
 		})
 	}
 	return resp, err

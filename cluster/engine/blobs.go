@@ -17,7 +17,7 @@ type Blobs interface {
 	// After Write has returned, Put applies a timeout of its own instead of ctx.
 	Put(ctx context.Context, u Upload) (partition.Blob, error)
 	// Open returns the content of a reference of the hunt. ctx bounds only the call.
-	Open(ctx context.Context, hunt fsm.HuntID, b partition.Blob) (io.ReadSeekCloser, error)
+	Open(ctx context.Context, hunt fsm.HuntRef, b partition.Blob) (io.ReadSeekCloser, error)
 	// Purge deletes the content of references that have been removed from the hunt, without the usual
 	// delay. It keeps a file that has another reference. After an error, the remaining copies are
 	// deleted like any others that have no reference.

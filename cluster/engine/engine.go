@@ -6,6 +6,10 @@
 // interpreting them. The application calls it through [Engine]; the engine
 // calls the application through [Hooks].
 //
+// A hunt's partitions are those that its fsm.Layout can give a team: one while it is
+// small, and otherwise all. A caller must have found the hunt in this node's catalog.
+// For any other, requests are routed as if it had spread.
+//
 // Every method honors its context's deadline and returns an *fsm.Error, or an
 // error that wraps one. A write that has no definite result by the deadline
 // fails with OutcomeUnknown if it may have been applied, and with Unavailable
@@ -41,10 +45,10 @@ type Staleness time.Duration
 
 // Key selects the partition of a request and its queue in admission control.
 type Key struct {
-	Hunt fsm.HuntID
+	Hunt fsm.HuntRef
 	Team fsm.TeamID
-	// Slot, if set, selects the partition for a request whose team is not known.
-	Slot *fsm.Slot
+	// Hash, if set, is the fsm.SlotOf of a team whose id is not known.
+	Hash *fsm.Slot
 }
 
 // ReadFunc runs a query on one partition and returns the response of
@@ -52,21 +56,9 @@ type Key struct {
 // limit between nodes.
 type ReadFunc func(query []byte) ([]byte, Staleness, error)
 
-// Changes is a batch of one partition's committed changes. It names them; the
-// data is in the teams' journals.
-type Changes struct {
-	Slots fsm.Range // of the partition; after a split, each part is reported separately
-	// List continues the previous batch, in commit order.
-	List []partition.Change
-	// Gap is set instead of List if changes may have been omitted: in the first
-	// batch, after a leader change, a split or an error, and if the subscriber is too slow.
-	Gap bool
-	// Err is set instead of both if the partition has been unreachable for seconds.
-	Err error
-	// Read queries a state that includes the changes and, after a gap, every
-	// acknowledged write. It bypasses admission control and needs no read barrier.
-	Read ReadFunc
-}
+// ViewFunc calls f while no entry is being applied, and returns its error. It returns Moved instead if
+// the partition has lost the slots of the query. f must not block or retain the machine.
+type ViewFunc func(f func(*partition.Machine) error) error
 
 // Engine is the application's view of the cluster. It is safe for concurrent use.
 type Engine interface {
@@ -78,25 +70,30 @@ type Engine interface {
 	// hunt and class, and may belong to different partitions. They are applied in any order, so
 	// a command that must follow another belongs in a later call.
 	ProposeAll(ctx context.Context, cmds []*partition.Command) []partition.Result
-	// Broadcast commits an InstallHunt or a DeleteHunt on every partition, bypassing
+	// Broadcast commits an InstallHunt or a DeleteHunt on the hunt's partitions, bypassing
 	// admission control. After an error, some partitions may have applied it.
 	Broadcast(ctx context.Context, cmd *partition.Command) error
 	// Read runs a query on the partition that owns the key.
 	Read(ctx context.Context, key Key, c Consistency, query []byte) ([]byte, Staleness, error)
-	// Scatter calls each concurrently, once per partition, and returns the first
-	// error. All of its reads are admitted together, as one request of the hunt. The
-	// reads of one call must be sequential, and their consistency refers to the first.
+	// Scatter calls each concurrently for the hunt's partitions, with the slots that it
+	// covers, and returns the first error. All of its reads are admitted together, as one
+	// request of the hunt. The reads of one call must be sequential, and their consistency
+	// refers to the first.
 	//
-	// A read fails with Moved if the partition has split. each must return that error
-	// and keep nothing that it has read; it is then called for each of the new
-	// partitions. So the calls that succeed cover every slot exactly once. [Gather]
-	// follows this rule; use it instead.
-	Scatter(ctx context.Context, hunt fsm.HuntID, c Consistency, each func(ReadFunc) error) error
-	// Subscribe passes the changes of all partitions to handle, until ctx ends. Calls
-	// are sequential for each partition and concurrent otherwise. If handle fails, the
-	// next batch has a gap. A subscription keeps a request open to every partition, so
-	// a node should have only one.
-	Subscribe(ctx context.Context, handle func(Changes) error)
+	// A read fails with Moved if the partition has split or the hunt has spread. each must
+	// return that error and keep nothing that it has read; it is then called for each of the
+	// new partitions. So the calls that succeed cover every team exactly once. [Gather]
+	// follows this rule; prefer it.
+	Scatter(ctx context.Context, hunt fsm.HuntRef, c Consistency, each func(fsm.Range, ReadFunc) error) error
+	// Aggregate calls Hooks.Aggregate on the hunt's aggregator, which is the leader of its home
+	// partition, and returns the result. It bypasses admission control. The request must be
+	// idempotent, because it is repeated if the leader changes. Two nodes may briefly both
+	// act as the aggregator.
+	Aggregate(ctx context.Context, hunt fsm.HuntRef, request []byte) ([]byte, error)
+	// Subscribe returns a subscription without topics. Unless only is 0, it omits the changes
+	// that have none of these tags. Calls of handle are sequential for each partition and
+	// concurrent otherwise. If one fails, all topics of that partition get a gap.
+	Subscribe(only partition.Tags, handle func(Changes) error) Subscription
 	// Replicas returns the partition replicas on this node.
 	Replicas() []Replica
 	// Metadata returns this node's access to the controller group.
@@ -170,8 +167,10 @@ type Hooks interface {
 	Contents(cmd *partition.Command) (any, error)
 	// AddsData reports whether a command is rejected while its partition is out of disk space.
 	AddsData(cmd *partition.Command) bool
-	// Query evaluates a query. It must not block or retain the machine.
-	Query(m *partition.Machine, query []byte) ([]byte, error)
+	// Query evaluates a query, in one or more calls of view.
+	Query(ctx context.Context, view ViewFunc, query []byte) ([]byte, error)
+	// Aggregate serves a call of Engine.Aggregate. ctx also ends when the node stops leading.
+	Aggregate(ctx context.Context, request []byte) ([]byte, error)
 	// Rules returns the encoded current rules of a hunt, or nil if there are
 	// none. Salvage uses them when the entry that installed the hunt is lost.
 	Rules(h fsm.HuntRef) []byte

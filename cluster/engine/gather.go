@@ -7,16 +7,16 @@ import (
 	"cairn/fsm"
 )
 
-// Gather calls read concurrently for every partition. It returns the results in no particular
-// order, and the staleness of the oldest query. The results cover every slot exactly once.
+// Gather calls read concurrently for each of a hunt's partitions. It returns the results in no particular
+// order, and the staleness of the oldest query. The results cover every team exactly once.
 //
 // If a partition splits during a call of read, Gather discards that call's result and makes one
 // call for each new range. read must therefore have no other effect before its last query.
 func Gather[T any](
-	ctx context.Context, e Engine, hunt fsm.HuntID, c Consistency, read func(ReadFunc) (T, error),
+	ctx context.Context, e Engine, hunt fsm.HuntRef, c Consistency, read func(ReadFunc) (T, error),
 ) (all []T, oldest Staleness, err error) {
 	var mu sync.Mutex
-	err = e.Scatter(ctx, hunt, c, func(partition ReadFunc) error {
+	err = e.Scatter(ctx, hunt, c, func(_ fsm.Range, partition ReadFunc) error {
 		var age Staleness
 		var moved error
 		value, err := read(func(query []byte) ([]byte, Staleness, error) {

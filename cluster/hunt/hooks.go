@@ -5,6 +5,8 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/internal/aggregate"
+	"cairn/cluster/hunt/standings"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/partition"
@@ -14,14 +16,20 @@ import (
 type hooks struct {
 	meta        engine.Metadata
 	catalog     *catalog.Catalog
+	aggregates  *aggregate.Server
+	snapshots   *standings.Snapshots
 	maintenance []func(context.Context)
 }
 
 // Hooks returns the hooks that the engine must be given.
 func (s *Service) Hooks() engine.Hooks {
-	return &hooks{meta: s.meta, catalog: s.Catalog, maintenance: []func(context.Context){
-		s.Webhooks.Maintain, s.Catalog.Maintain, s.Media.Maintain, s.Hunts.Maintain, s.Privacy.Maintain,
-	}}
+	return &hooks{
+		meta: s.meta, catalog: s.Catalog, aggregates: s.aggregates, snapshots: s.snapshots,
+		maintenance: []func(context.Context){
+			s.Webhooks.Maintain, s.Catalog.Maintain, s.Media.Maintain, s.Hunts.Maintain, s.Privacy.Maintain,
+			s.snapshots.Maintain,
+		},
+	}
 }
 
 // NewHunt implements engine.Hooks.
@@ -40,7 +48,7 @@ var kindSubmit = game.Encode(&game.Submit{}).Kind
 func (k *hooks) Prepare(
 	ctx context.Context, r engine.Replica, cmd *partition.Command, p engine.Preparation,
 ) (*partition.Command, error) {
-	ref := fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}
+	ref := cmd.Ref()
 	if cmd.Kind == partition.KindInstallHunt {
 		return k.catalog.PrepareInstall(p.Lookup, ref, cmd.Version)
 	}
@@ -53,6 +61,9 @@ func (k *hooks) Prepare(
 	}
 	if cmd.Kind == kindSubmit && isPrepared(r, h, cmd) {
 		return cmd, nil
+	}
+	if h, err = k.catalog.LoadFor(p.Lookup, r, h); err != nil {
+		return nil, err
 	}
 	if err := k.catalog.Install(ctx, r, h); err != nil || !cmd.ForTeam() {
 		return cmd, err
@@ -94,7 +105,7 @@ func isPrepared(r engine.Replica, h *catalog.Hunt, cmd *partition.Command) (ok b
 // after a read barrier.
 func rejectRepeat(r engine.Replica, c *game.Submit, barrier func() error) (err error) {
 	check := func(m *partition.Machine) {
-		err = game.NewReader(m, fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation}).CheckRepeat(c)
+		err = game.NewReader(m, c.Ref()).CheckRepeat(c)
 	}
 	r.View(check)
 	if err == nil {
@@ -129,6 +140,22 @@ func (k *hooks) Maintain(ctx context.Context) {
 }
 
 // Query implements engine.Hooks.
-func (*hooks) Query(m *partition.Machine, query []byte) ([]byte, error) {
-	return game.Evaluate(m, query)
+func (k *hooks) Query(ctx context.Context, view engine.ViewFunc, query []byte) (resp []byte, _ error) {
+	q, err := game.DecodeQuery(query)
+	if err != nil {
+		return nil, err
+	}
+	if q.Number == uint16(standings.RowsQuery{}.Number()) {
+		return k.snapshots.Evaluate(ctx, view, q)
+	}
+	err = view(func(m *partition.Machine) (err error) {
+		resp, err = q.Evaluate(m)
+		return err
+	})
+	return resp, err
+}
+
+// Aggregate implements engine.Hooks.
+func (k *hooks) Aggregate(ctx context.Context, request []byte) ([]byte, error) {
+	return k.aggregates.Serve(ctx, request)
 }

@@ -6,8 +6,8 @@
 // evaluated by the replicated state machine. Work that need not be deterministic,
 // but concerns a partition, such as installing a hunt, runs on its leader, in the
 // [engine.Hooks] of this package. Everything else runs on the node that received the request:
-// authorization, validation, matching, visibility, and merging the responses of all
-// partitions. The leader matches an answer only if that node has not used the
+// authorization, validation, matching and visibility. What players need of all partitions
+// is merged once, on the hunt's aggregator. The leader matches an answer only if that node has not used the
 // leader's version of the hunt.
 //
 // An adapter calls [access.Authorizer.Authorize], and passes the session to the operations of the
@@ -19,11 +19,11 @@
 //  1. A partition's leader installs the catalog's version of a hunt before it
 //     proposes a command for that hunt, and an answer is recorded only under the
 //     version that it was matched with.
-//  2. A change of a hunt returns successfully only after every partition has
+//  2. A change of a hunt returns successfully only after each of its partitions has
 //     applied it. An interrupted change is finished by Hooks.Maintain.
 //  3. A caller that may not see a hunt cannot tell whether it exists.
 //  4. Only organizers can cause a read of all partitions at will. Everyone else
-//     shares a bounded number of such reads per hunt and second.
+//     shares a bounded number of such reads per hunt and second, on all nodes together.
 //  5. Every cache is bounded.
 //
 // An error that does not wrap an *fsm.Error is Internal.
@@ -40,6 +40,7 @@ import (
 	"cairn/cluster/hunt/guesses"
 	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/inbox"
+	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/live"
 	"cairn/cluster/hunt/media"
 	"cairn/cluster/hunt/notices"
@@ -60,6 +61,9 @@ type Config struct {
 	PhotoQuota int64
 	// WebhookNetworks are those that webhooks may be sent to although they are not public.
 	WebhookNetworks []netip.Prefix
+	// SpreadHunts spreads the hunts that this node creates from their first team; see fsm.Layout. It lets
+	// tests cross partitions with few teams.
+	SpreadHunts bool
 }
 
 // Service holds the game's services on one node. Each depends only on those above it.
@@ -79,7 +83,9 @@ type Service struct {
 	Archives  *archive.Service
 	Webhooks  *webhook.Service
 
-	meta engine.Metadata
+	meta       engine.Metadata
+	aggregates *aggregate.Server
+	snapshots  *standings.Snapshots
 }
 
 // New returns a service on an engine. It sends no requests, so it may run while
@@ -92,16 +98,18 @@ func New(e engine.Engine, conf Config) *Service {
 		conf.Rejected = func(string) {}
 	}
 	s := &Service{meta: e.Metadata()}
-	s.Catalog = catalog.New(e, conf.Logger)
+	s.Catalog = catalog.New(e, conf.Logger, conf.SpreadHunts)
 	s.Access = access.New(e, s.Catalog)
-	values := standings.NewValueCache(e, s.Catalog, conf.Rejected)
-	s.Standings = standings.New(e, s.Catalog, values, conf.Rejected)
+	s.aggregates = aggregate.NewServer(e, s.Catalog, conf.Rejected)
+	s.snapshots = standings.NewSnapshots(e, s.Catalog, s.aggregates, conf.Rejected)
+	values := standings.NewValueCache(e, s.snapshots)
+	s.Standings = standings.New(e, s.Catalog, s.aggregates, s.snapshots, values)
 	s.Hunts = hunts.New(e, s.Catalog, conf.Logger)
-	s.Teams = teams.New(e, s.Catalog, s.Access, values, s.Hunts, conf.Logger, conf.Rejected)
+	s.Teams = teams.New(e, s.Catalog, s.Access, values, s.Hunts, s.aggregates, conf.Logger)
 	s.Play = play.New(e, s.Catalog, values, s.Teams)
 	s.Notices = notices.New(e, s.Teams)
 	s.Live = live.NewHub(e, s.Catalog, s.Access, values, s.Standings, s.Teams)
-	s.Media = media.New(e, s.Catalog, s.Play, s.Notices, conf.Logger, conf.PhotoQuota, conf.Rejected)
+	s.Media = media.New(e, s.Catalog, s.Play, s.Notices, s.aggregates, conf.Logger, conf.PhotoQuota, conf.Rejected)
 	s.Inbox = inbox.New(e, s.Teams)
 	s.Privacy = privacy.New(e, s.Catalog, s.Access, s.Teams, conf.Logger)
 	s.Guesses = guesses.New(e, s.Catalog, conf.Rejected)

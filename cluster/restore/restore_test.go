@@ -102,7 +102,7 @@ func sample(t testing.TB, play ...func(*partition.Machine)) (sections []section)
 	for _, row := range st.Partitions() {
 		var b partition.Batch
 		b.Add(1, partition.Init(row.ID, row.Range, row.Epoch))
-		b.Add(1, partition.InstallHunt("h", 1, 1, rules.Encode()))
+		b.Add(1, partition.InstallHunt("h", 1, 1, fsm.Layout{}, rules.Encode()))
 		b.Add(1, game.Encode(&game.CreateTeam{
 			Envelope: partition.Envelope{Hunt: "h", Incarnation: 1, Team: "red", Key: "k"}, Name: "Red",
 		}))

@@ -19,6 +19,7 @@ type CreateHunt struct {
 	State string     `cbor:"5,keyasint,omitempty"` // initial state: draft, open, paused or closed
 
 	Creator string `cbor:"6,keyasint,omitempty"` // see Hunt.Creator
+	Spread  bool   `cbor:"7,keyasint,omitempty"` // the hunt is never small; see fsm.Layout
 }
 
 func (c *CreateHunt) apply(t *tx) Result {
@@ -53,6 +54,7 @@ func (c *CreateHunt) apply(t *tx) Result {
 		State: c.State, Hash: c.Hash, Salt: c.Salt, Created: c.Now, Transitioned: c.Now,
 		Budget: DefaultBudget,
 	}
+	h.Layout = fsm.Layout{Home: t.chooseHome(h), Small: !c.Spread}
 	t.transition(h, c.State, c.Now)
 	t.meta.NextHunt++
 	t.storeHunt(h)
@@ -230,6 +232,7 @@ func copyOf(h *Hunt) *Hunt {
 	out := *h
 	out.Pauses = slices.Clone(h.Pauses)
 	out.Rewind.Moves = slices.Clone(h.Rewind.Moves)
+	out.Layout.Pinned = slices.Clone(h.Layout.Pinned)
 	return &out
 }
 

@@ -183,7 +183,7 @@ func (s *State) checkHunts() error {
 	for _, table := range [][]Hunt{s.hunts.values(), s.deleted.values()} {
 		for _, h := range table {
 			if !fsm.ValidID(string(h.ID)) || h.Document == 0 || h.Document > h.Version || !validHuntState(h.State) ||
-				!h.Pauses.Valid() || !h.Rewind.Valid() {
+				!h.Pauses.Valid() || !h.Rewind.Valid() || !h.Layout.Valid() {
 				return broken(7, "hunt %q is not valid", h.ID)
 			}
 			used = append(used, uint64(h.Incarnation))

@@ -79,6 +79,7 @@ var commands = [...]Command{
 	41: (*RenewSession)(nil),
 	42: (*RevokeSession)(nil),
 	43: (*RecordUpgradeWait)(nil),
+	44: (*SpreadHunt)(nil),
 }
 
 // logEntry is the stored form of a command.

@@ -6,7 +6,7 @@
 // after every change. Readers query the State without locks:
 //
 //	st := m.State()
-//	row, _ := st.Partition(st.PartitionOf(fsm.SlotOf(hunt, team)))
+//	row, _ := st.Partition(st.PartitionOf(st.SlotOf(hunt, team)))
 //
 // A State is consistent: its table, members and hunts all reflect the same log index.
 //

@@ -136,6 +136,8 @@ type Hunt struct {
 
 	Budget    int64 `cbor:"15,keyasint,omitempty"` // bytes of memory that one copy of the hunt may take
 	BudgetSet bool  `cbor:"16,keyasint,omitempty"` // by an admin
+
+	Layout fsm.Layout `cbor:"17,keyasint,omitempty"`
 }
 
 // Tenant names the group of hunts that have one share of a node's capacity between them: those of

@@ -4,7 +4,9 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 // As a partition's share of the hunt's budget fills, writes stop in this order, so that a few teams
@@ -68,13 +70,26 @@ func sumTeamsMemory(h *hunt) (sum int64) {
 	return sum
 }
 
-// RulesMemory returns the bytes that each partition is charged for r as the first version of a hunt.
-func RulesMemory(r *rules.Hunt) int64 { return state.EstimateRules(r, new(state.History)) }
-
-// RulesMemoryIn is like Memory for the next version of a hunt in m.
-func RulesMemoryIn(r *rules.Hunt, m *partition.Machine, ref fsm.HuntRef) int64 {
-	if h := NewReader(m, ref).hunt; h != nil {
-		return state.EstimateRules(r, &h.Durable)
+func (r Reader) GetRuleHistory(view.GetRuleHistory) ([]byte, error) {
+	if r.hunt == nil {
+		return nil, nil
 	}
-	return RulesMemory(r)
+	return wire.Marshal(storedState{Durable: r.hunt.encoded}), nil
+}
+
+// CheckRules returns the bytes that each partition is charged for next as the next version of a hunt, given
+// a result of GetRuleHistory. It returns TooLarge if installing it would exceed rules.MaxClueIDs.
+func CheckRules(next *rules.Hunt, history []byte) (memory int64, _ error) {
+	if len(history) == 0 {
+		return state.EstimateRules(next, new(state.History)), nil
+	}
+	restored, err := NewHunt(history)
+	if err != nil {
+		return 0, err
+	}
+	h := restored.(*hunt)
+	if _, err := h.NewClues(next); err != nil {
+		return 0, err
+	}
+	return state.EstimateRules(next, &h.Durable), nil
 }

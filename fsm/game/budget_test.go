@@ -20,7 +20,7 @@ func setBudget(t *testing.T, m *machine, budget int64) {
 	rules.Registration = true
 	rules.Budget = budget
 	in, _ := m.Installed("h")
-	applyOne(t, m, partition.InstallHunt("h", 1, in.Version+1, rules.Encode()))
+	applyOne(t, m, partition.InstallHunt("h", 1, in.Version+1, fsm.Layout{}, rules.Encode()))
 }
 
 // guessUntilRejected sends long wrong answers under version 2.

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"testing"
 
+	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
@@ -13,7 +14,7 @@ import (
 func TestPenaltySumDoesNotOverflow(t *testing.T) {
 	m, compiled := populated(t, 2, 0), tenClues()
 	compiled.Finish, compiled.Ranking = "clue-0", []rules.Criterion{rules.ByElapsed}
-	applyOne(t, m, partition.InstallHunt("h", 1, 2, compiled.Encode()))
+	applyOne(t, m, partition.InstallHunt("h", 1, 2, fsm.Layout{}, compiled.Encode()))
 	for i := range 2 {
 		applyOne(t, m, &Adjust{
 			Envelope: to(benchTeam(i), "finish"), Kind: view.AdjustSolve, Clue: "clue-0", Reason: "r",

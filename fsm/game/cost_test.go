@@ -46,7 +46,7 @@ func newWorkload(t testing.TB, teams int) (*workload, *machine) {
 	t.Helper()
 	w, m := &workload{teams: teams, rand: rand.New(rand.NewPCG(1, 2)), now: epoch}, newMachine()
 	applyOne(t, m, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
-	applyOne(t, m, partition.InstallHunt("h", 1, 1, workloadRules().Encode()))
+	applyOne(t, m, partition.InstallHunt("h", 1, 1, fsm.Layout{}, workloadRules().Encode()))
 	applyAll(t, m, w.entries(teams, 1000, func(i int) operation {
 		id := fsm.TeamID(fmt.Sprint("t", i))
 		return &CreateTeam{
@@ -179,19 +179,22 @@ func BenchmarkLargePartition(b *testing.B) {
 		{"search", func() { m.SearchTeams("h", 1, "absent", "", 100) }},
 		{
 			"install the same",
-			func() { version++; applyOne(b, m, partition.InstallHunt("h", 1, version, workloadRules().Encode())) },
+			func() {
+				version++
+				applyOne(b, m, partition.InstallHunt("h", 1, version, fsm.Layout{}, workloadRules().Encode()))
+			},
 		},
 		{"install new points", func() {
 			compiled := workloadRules()
 			version++
 			compiled.Clues[0].Points = int64(version)
-			applyOne(b, m, partition.InstallHunt("h", 1, version, compiled.Encode()))
+			applyOne(b, m, partition.InstallHunt("h", 1, version, fsm.Layout{}, compiled.Encode()))
 		}},
 		{"install a new ranking", func() {
 			compiled := workloadRules()
 			version++
 			compiled.Ranking[0] = rules.Criterion(version % 2)
-			applyOne(b, m, partition.InstallHunt("h", 1, version, compiled.Encode()))
+			applyOne(b, m, partition.InstallHunt("h", 1, version, fsm.Layout{}, compiled.Encode()))
 		}},
 		{"feed", func() {
 			_, _ = m.Feed(fsm.HuntRef{ID: "h", Incarnation: 1}, view.FeedFilter{}, 100)

@@ -109,7 +109,7 @@ func TestLaterRelease(t *testing.T) {
 	operator := tenClues()
 	operator.Clues[0].Unlock.Op = 100
 	for _, c := range []*partition.Command{
-		unknown, addedField, taggedField, partition.InstallHunt("h", 1, 2, operator.Encode()),
+		unknown, addedField, taggedField, partition.InstallHunt("h", 1, 2, fsm.Layout{}, operator.Encode()),
 	} {
 		var b batch
 		b.Add(epoch, c)

@@ -93,7 +93,7 @@ func FuzzReadRules(f *testing.F) {
 			return
 		}
 		m := populated(t, 1, 0)
-		applyOne(t, m, partition.InstallHunt("h", 1, 2, compiled.Encode()))
+		applyOne(t, m, partition.InstallHunt("h", 1, 2, fsm.Layout{}, compiled.Encode()))
 		h := m.hunt("h", 1)
 		team, _ := h.Teams.Get(benchTeam(0))
 		for i := range h.Rules.Clues {

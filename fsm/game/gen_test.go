@@ -62,7 +62,7 @@ func (g *generator) next() (fsm.Time, operation) {
 	state := g.states[hunt]
 	if state.version == 0 && g.one(10) { // leave the hunt uninstalled for a while
 		state.inc, state.version = state.inc+1, 1
-		return now, partition.InstallHunt(hunt, state.inc, 1, g.rules().Encode())
+		return now, partition.InstallHunt(hunt, state.inc, 1, fsm.Layout{}, g.rules().Encode())
 	}
 	inc := state.inc
 	if g.one(40) {
@@ -98,10 +98,10 @@ func (g *generator) next() (fsm.Time, operation) {
 		return now, partition.ConsistencyCheck()
 	case n < 997:
 		if g.one(4) || state.version == 0 { // the same, or an older one; a deleted incarnation gets no new version
-			return now, partition.InstallHunt(hunt, state.inc, state.version-uint64(g.pick(2)), g.rules().Encode())
+			return now, partition.InstallHunt(hunt, state.inc, state.version-uint64(g.pick(2)), fsm.Layout{}, g.rules().Encode())
 		}
 		state.version++
-		return now, partition.InstallHunt(hunt, state.inc, state.version, g.rules().Encode())
+		return now, partition.InstallHunt(hunt, state.inc, state.version, fsm.Layout{}, g.rules().Encode())
 	case n == 997 || !g.one(g.lifetime):
 		return now, partition.Init(0, generatedRange, 0)
 	default:
@@ -110,7 +110,7 @@ func (g *generator) next() (fsm.Time, operation) {
 		}
 		state.version = 0
 		if g.one(4) { // the next incarnation arrives before the deletion
-			return now, partition.InstallHunt(hunt, state.inc+1, 1, g.rules().Encode())
+			return now, partition.InstallHunt(hunt, state.inc+1, 1, fsm.Layout{}, g.rules().Encode())
 		}
 		return now, partition.DeleteHunt(hunt, state.inc)
 	}

@@ -123,7 +123,7 @@ func goldenCommands(rules []byte) []timedOperation {
 	const later = epoch + 2_000_000
 	return []timedOperation{
 		{epoch, partition.Init(7, fsm.Range{First: 0, Last: fsm.Slots - 1}, 5)},
-		{epoch, partition.InstallHunt("h", 300, 2, rules)},
+		{epoch, partition.InstallHunt("h", 300, 2, fsm.Layout{}, rules)},
 		{
 			epoch, &CreateTeam{
 				Envelope: red("make"), Public: true, Name: "Röd", Kind: view.Normal, Division: "north", Position: 3,

@@ -188,7 +188,7 @@ func populated(t testing.TB, teams, submissions int) *machine {
 		}
 	}
 	add(partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
-	add(partition.InstallHunt("h", 1, 1, tenClues().Encode()))
+	add(partition.InstallHunt("h", 1, 1, fsm.Layout{}, tenClues().Encode()))
 	for i := range teams {
 		add(&CreateTeam{Envelope: to(benchTeam(i), "k"), Name: "A team of some name"})
 	}

@@ -41,7 +41,7 @@ func TestRealHunt(t *testing.T) {
 	}
 	m := newMachine()
 	applyOne(t, m, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
-	applyOne(t, m, partition.InstallHunt(doc.ID, 1, 1, compiled.Encode()))
+	applyOne(t, m, partition.InstallHunt(doc.ID, 1, 1, fsm.Layout{}, compiled.Encode()))
 	for _, row := range readTSV(t, filepath.Join(dir, "teams.tsv")) {
 		applyOne(t, m, &CreateTeam{
 			Envelope: partition.Envelope{Hunt: doc.ID, Incarnation: 1, Team: fsm.TeamID(row[0]), Key: "import"},

@@ -125,7 +125,7 @@ func TestManyAcceptedGuessesAreCheap(t *testing.T) {
 	m := populated(t, 0, 0)
 	compiled := tenClues()
 	compiled.Clues[0].Parts = rules.Parts{IDs: []uint32{1, 2}, Needed: 2}
-	applyOne(t, m, partition.InstallHunt("h", 1, 2, compiled.Encode()))
+	applyOne(t, m, partition.InstallHunt("h", 1, 2, fsm.Layout{}, compiled.Encode()))
 	x := newForged()
 	for i := range uint32(500) {
 		x.guess(submitted{verdict: view.VerdictPartial, details: details{media: "photo", part: i + 2}})

@@ -28,7 +28,7 @@ func (h *hunt) issued(t *state.Team, code joincode.Sealed, at fsm.Time) *view.Te
 }
 
 func (r Reader) FindJoinCode(q view.FindJoinCode) (id fsm.TeamID, err error) {
-	if err := r.m.CheckSlot(q.Slot); err != nil {
+	if err := r.m.CheckHash(r.scope.Hunt, q.Slot); err != nil {
 		return "", err
 	}
 	if h := r.hunt; h != nil {

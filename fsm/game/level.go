@@ -6,14 +6,19 @@ import (
 	"cairn/fsm/feature"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 // Contents decodes a command, or the rules that it installs, for feature.Check. It returns nil for a
 // command of the engine.
 func Contents(c *partition.Command) (any, error) {
 	switch {
-	case c.Kind == partition.KindInstallHunt && len(c.Body) > 0: // otherwise the leader supplies the rules
-		return rules.Decode(c.Body)
+	case c.Kind == partition.KindInstallHunt:
+		var in partition.Installation
+		if err := wire.Unmarshal(c.Body, &in); err != nil || len(in.Rules) == 0 { // the leader supplies the rules
+			return nil, err
+		}
+		return rules.Decode(in.Rules)
 	case c.ForTeam():
 		return Decode(c)
 	}

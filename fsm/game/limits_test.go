@@ -67,7 +67,7 @@ func TestFieldLimits(t *testing.T) {
 			t.Errorf("bad value %d: %+v", i, r)
 		}
 	}
-	if r := applyOne(t, m, partition.InstallHunt("h", 1, 2, []byte{0xff})); r.Err == nil || r.Err.Kind != fsm.Internal {
+	if r := applyOne(t, m, partition.InstallHunt("h", 1, 2, fsm.Layout{}, []byte{0xff})); r.Err == nil || r.Err.Kind != fsm.Internal {
 		t.Errorf("malformed rules: %+v", r)
 	}
 	if err := m.Check(); err != nil {
@@ -112,7 +112,7 @@ func TestDictionaryLimit(t *testing.T) {
 		for i := range rules.MaxClues {
 			r.Clues = append(r.Clues, rules.Clue{ID: fsm.ClueID(fmt.Sprintf("v%d-%d", version, i))})
 		}
-		res := applyOne(t, m, partition.InstallHunt("h", 1, version, r.Encode()))
+		res := applyOne(t, m, partition.InstallHunt("h", 1, version, fsm.Layout{}, r.Encode()))
 		if res.Err == nil {
 			if version*rules.MaxClues > rules.MaxClueIDs+2*rules.MaxClues {
 				t.Fatalf("version %d was installed", version)
@@ -196,7 +196,7 @@ func TestOpenQuota(t *testing.T) {
 			compiled := tenClues()
 			compiled.Registration = true
 			compiled.Clues[0].Limit = 100_000
-			applyOne(t, m, partition.InstallHunt(hunt.Hunt, hunt.Incarnation, 2, compiled.Encode()))
+			applyOne(t, m, partition.InstallHunt(hunt.Hunt, hunt.Incarnation, 2, fsm.Layout{}, compiled.Encode()))
 			n := 0
 			submit := func(team fsm.TeamID, generation uint32, edit func(*Submit)) *fsm.Error {
 				n++

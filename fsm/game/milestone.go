@@ -54,7 +54,9 @@ func (r Reader) ListMilestones(q view.ListMilestones) (pages []view.Milestones, 
 		}
 		pages[i].Next = rewindCursor(pages[i].Next, rewind)
 	}
-	for i, found := range h.FindMilestones(r.scope.Hunt.ID, pages, now, q.Limit) {
+	layout, _ := r.m.Layout(r.scope.Hunt)
+	slotOf := func(team fsm.TeamID) fsm.Slot { return layout.Slot(fsm.SlotOf(r.scope.Hunt.ID, team)) }
+	for i, found := range h.FindMilestones(slotOf, pages, now, q.Limit) {
 		page := &pages[i]
 		for _, k := range index.FirstCursors(found, q.Limit) {
 			page.List = append(page.List, h.describeMilestone(k))

@@ -338,7 +338,7 @@ func TestModelUnlocks(t *testing.T) {
 			case state.version == 0 || op.Header().Team == "":
 			case gen.one(25):
 				state.version++
-				op = partition.InstallHunt(id, state.inc, state.version, gen.rules().Encode())
+				op = partition.InstallHunt(id, state.inc, state.version, fsm.Layout{}, gen.rules().Encode())
 			case gen.one(4):
 				op = &SkipClue{
 					Envelope: partition.Envelope{Hunt: id, Incarnation: state.inc, Team: gen.team(), Key: gen.key()},

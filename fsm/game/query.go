@@ -10,7 +10,7 @@ import (
 )
 
 // evaluators holds the evaluator of each query by its number.
-var evaluators = map[uint16]func(r Reader, arguments []byte) ([]byte, error){}
+var evaluators = map[uint16]func(Reader, *Query) ([]byte, error){}
 
 func init() {
 	registerQuery(Reader.GetTeam)
@@ -42,6 +42,7 @@ func init() {
 	registerQuery(Reader.CheckAnyClueOpen)
 	registerQuery(Reader.GetPhotoUsage)
 	registerQuery(Reader.GetUsage)
+	registerQuery(Reader.GetRuleHistory)
 	registerQuery(Reader.GetExpiries)
 	registerQuery(Reader.GetLogTime)
 	registerQuery(Reader.SurveyTimes)
@@ -56,54 +57,72 @@ func registerQuery[Q view.Query[R], R any](evaluate func(Reader, Q) (R, error)) 
 	if evaluators[number] != nil {
 		panic(fmt.Sprintf("game: the number of the query %T is taken", zero))
 	}
-	evaluators[number] = func(r Reader, arguments []byte) ([]byte, error) {
-		var q Q
-		if err := wire.Unmarshal(arguments, &q); err != nil {
-			return nil, fsm.Errorf(fsm.Internal, "cannot decode a query: %v", err)
-		}
-		if bounded, ok := any(q).(view.Bounded); ok && !bounded.InRange() {
-			return nil, fsm.Errorf(fsm.Internal, "an argument of the query %T is out of range", q)
-		}
-		result, err := evaluate(r, q)
-		if err != nil {
-			return nil, err
-		}
-		return wire.Marshal(result), nil
+	evaluators[number] = func(r Reader, q *Query) ([]byte, error) {
+		return Answer(q, func(arguments Q) (R, error) { return evaluate(r, arguments) })
 	}
 }
 
-// encodedQuery is a query as it travels between nodes.
-type encodedQuery struct {
+// Query is a query as it travels between nodes.
+type Query struct {
 	Number    uint16     `cbor:"1,keyasint,omitempty"`
 	Scope     view.Scope `cbor:"2,keyasint,omitempty"`
 	Arguments []byte     `cbor:"3,keyasint,omitempty"`
 }
 
-// EncodeQuery returns the input of Evaluate.
+// EncodeQuery returns the input of DecodeQuery.
 func EncodeQuery[R any](scope view.Scope, q view.Query[R]) []byte {
-	return wire.Marshal(encodedQuery{uint16(q.Number()), scope, wire.Marshal(q)})
+	return wire.Marshal(Query{uint16(q.Number()), scope, wire.Marshal(q)})
 }
 
-// Evaluate returns the tagged encoding of a query's result. Besides the errors of the query, it returns
-//   - Unavailable for a query of a later release;
-//   - Internal for a malformed one, which is the fault of a node and not of a client;
-//   - NotFound for a deleted incarnation: the caller's catalog is behind, and an empty result would be wrong.
-func Evaluate(m *partition.Machine, query []byte) ([]byte, error) {
-	var q encodedQuery
-	if err := wire.Unmarshal(query, &q); err != nil {
+// DecodeQuery returns Internal for a malformed query, which is the fault of a node and not of a client.
+func DecodeQuery(encoded []byte) (*Query, error) {
+	q := new(Query)
+	if err := wire.Unmarshal(encoded, q); err != nil {
 		return nil, fsm.Errorf(fsm.Internal, "cannot decode a query: %v", err)
 	}
+	return q, nil
+}
+
+// Answer passes the arguments of q to evaluate, and returns the tagged encoding of its result.
+func Answer[Q view.Query[R], R any](q *Query, evaluate func(Q) (R, error)) ([]byte, error) {
+	var arguments Q
+	if err := wire.Unmarshal(q.Arguments, &arguments); err != nil {
+		return nil, fsm.Errorf(fsm.Internal, "cannot decode a query: %v", err)
+	}
+	if bounded, ok := any(arguments).(view.Bounded); ok && !bounded.InRange() {
+		return nil, fsm.Errorf(fsm.Internal, "an argument of the query %T is out of range", arguments)
+	}
+	result, err := evaluate(arguments)
+	if err != nil {
+		return nil, err
+	}
+	return wire.Marshal(result), nil
+}
+
+// Evaluate returns the tagged encoding of the query's result. Besides the errors of the query and of Reader,
+// it returns Unavailable for a query of a later release, and Internal for malformed arguments.
+func (q *Query) Evaluate(m *partition.Machine) ([]byte, error) {
 	evaluate := evaluators[q.Number]
 	if evaluate == nil {
 		return nil, fsm.Errorf(fsm.Unavailable, "unknown query %d: this node may be older than its caller", q.Number)
 	}
+	r, err := q.Reader(m)
+	if err != nil {
+		return nil, err
+	}
+	return evaluate(r, q)
+}
+
+// Reader returns a reader with the query's scope. It returns NotFound for a deleted incarnation: the
+// caller's catalog is behind, and an empty result would be wrong.
+func (q *Query) Reader(m *partition.Machine) (Reader, error) {
 	ref := q.Scope.Hunt
 	in, ok := m.Installed(ref.ID)
 	outlivesHunt := uint64(q.Number) == uint64(view.ListAudit{}.Number())
 	if ok && !outlivesHunt && (in.Incarnation > ref.Incarnation || in.Deleted && in.Incarnation == ref.Incarnation) {
-		return nil, fsm.Errorf(fsm.NotFound, "hunt %s has been deleted", ref.ID)
+		return Reader{}, fsm.Errorf(fsm.NotFound, "hunt %s has been deleted", ref.ID)
 	}
 	r := NewReader(m, ref)
 	r.scope = q.Scope
-	return evaluate(r, q.Arguments)
+	return r, nil
 }

@@ -18,7 +18,7 @@ func FuzzEvaluate(f *testing.F) {
 	rules := rules.Hunt{Ranking: []rules.Criterion{rules.ByPoints}, Clues: []rules.Clue{{ID: "a"}}}
 	var b partition.Batch
 	b.Add(1, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 1))
-	b.Add(1, partition.InstallHunt("h", 1, 1, rules.Encode()))
+	b.Add(1, partition.InstallHunt("h", 1, 1, fsm.Layout{}, rules.Encode()))
 	b.Add(1, Encode(&CreateTeam{Envelope: red}))
 	b.Add(1, Encode(&Submit{Envelope: red, Clue: "a", Answer: "x"}))
 	m := partition.New(NewHunt)
@@ -28,7 +28,7 @@ func FuzzEvaluate(f *testing.F) {
 	scope := view.Scope{Hunt: hunt}
 	for number := range evaluators {
 		for _, arguments := range []map[int]string{{}, {1: "red"}} {
-			f.Add(wire.Marshal(encodedQuery{number, scope, wire.Marshal(arguments)}))
+			f.Add(wire.Marshal(Query{number, scope, wire.Marshal(arguments)}))
 		}
 	}
 	f.Add(EncodeQuery(scope, view.ScanGuesses{Team: "red", After: 1, Version: 1}))
@@ -38,7 +38,7 @@ func FuzzEvaluate(f *testing.F) {
 	f.Add(EncodeQuery(scope, PreviewRejudges{Version: 1, Teams: []TeamRejudges{{Team: "red", Clues: []Rejudge{
 		{Clue: "a", Mark: view.Mark{Seq: 2, At: 1}, Right: []RightGuess{{Seq: 2}}},
 	}}}}))
-	f.Fuzz(func(_ *testing.T, query []byte) { _, _ = Evaluate(m, query) })
+	f.Fuzz(func(_ *testing.T, query []byte) { _, _ = evaluate(m, query) })
 }
 
 // TestQueriesAreRegistered also checks the tags of each query and its result.
@@ -63,16 +63,24 @@ func TestBadQueryIsNoClientError(t *testing.T) {
 		query []byte
 		want  fsm.Kind
 	}{
-		"unknown":      {wire.Marshal(encodedQuery{Number: 9999}), fsm.Unavailable},
+		"unknown":      {wire.Marshal(Query{Number: 9999}), fsm.Unavailable},
 		"malformed":    {[]byte{0xff}, fsm.Internal},
-		"no arguments": {wire.Marshal(encodedQuery{Number: 1}), fsm.Internal},
+		"no arguments": {wire.Marshal(Query{Number: 1}), fsm.Internal},
 		"limit":        {EncodeQuery(scope, view.GetBoard{Limit: -1}), fsm.Internal},
 		"verdict": {
 			EncodeQuery(scope, view.ListFeed{Filter: view.FeedFilter{Verdict: new(view.Verdict(99))}}), fsm.Internal,
 		},
 	} {
-		if _, err := Evaluate(m.Machine, tc.query); err == nil || fsm.KindOf(err) != tc.want {
+		if _, err := evaluate(m.Machine, tc.query); err == nil || fsm.KindOf(err) != tc.want {
 			t.Errorf("%s: %v, want %v", name, err, tc.want)
 		}
 	}
+}
+
+func evaluate(m *partition.Machine, encoded []byte) ([]byte, error) {
+	q, err := DecodeQuery(encoded)
+	if err != nil {
+		return nil, err
+	}
+	return q.Evaluate(m)
 }

@@ -4,7 +4,6 @@ import (
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/game/internal/state"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -31,7 +30,7 @@ func (r Reader) now() fsm.Time { return max(r.scope.Now, r.logTime()) }
 
 // lookup returns a team if the partition has it and the token is valid.
 func (r Reader) lookup(id fsm.TeamID, generation uint32) (*hunt, *state.Team, error) {
-	if err := r.m.CheckOwner(r.scope.Hunt.ID, id); err != nil {
+	if err := r.m.CheckOwner(r.scope.Hunt, id); err != nil {
 		return nil, nil, err
 	}
 	if r.hunt == nil {
@@ -42,17 +41,6 @@ func (r Reader) lookup(id fsm.TeamID, generation uint32) (*hunt, *state.Team, er
 		return nil, nil, err
 	}
 	return r.hunt, t, nil
-}
-
-// Fits returns TooLarge if installing rules as the hunt's next version would
-// exceed MaxClueIDs.
-func (r Reader) Fits(compiled *rules.Hunt) error {
-	if h := r.hunt; h != nil {
-		if _, err := h.NewClues(compiled); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func (r Reader) GetUsage(view.GetUsage) (partition.Usage, error) { return r.m.Usage(r.scope.Hunt), nil }

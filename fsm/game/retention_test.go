@@ -14,7 +14,7 @@ func retainForAnHour(t *testing.T, m *machine, ends fsm.Time) {
 	rules := tenClues()
 	rules.Retain = time.Hour
 	rules.Ends = ends
-	applyOne(t, m, partition.InstallHunt("h", 1, 2, rules.Encode()))
+	applyOne(t, m, partition.InstallHunt("h", 1, 2, fsm.Layout{}, rules.Encode()))
 }
 
 func TestQuestionsDoNotPostponeExpiry(t *testing.T) {

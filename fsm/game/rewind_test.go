@@ -26,7 +26,7 @@ func (hs halves) rewind(t *testing.T, ref fsm.HuntRef, now fsm.Time) *partition.
 	h := hs[0].hunt(ref.ID, ref.Incarnation)
 	rules := *h.Rules
 	rules.Rewind = fsm.Rewind{Number: rules.Rewind.Number + 1, Moves: fsm.PlanMoves(all.Future, all.Floor, now)}
-	install := partition.InstallHunt(ref.ID, ref.Incarnation, h.Version+1, rules.Encode())
+	install := partition.InstallHunt(ref.ID, ref.Incarnation, h.Version+1, fsm.Layout{}, rules.Encode())
 	for i, res := range hs.apply(t, now, install) {
 		if err := hs[i].Check(); err != nil || res.Err != nil {
 			t.Fatalf("after the rewind: %v, %v", err, res.Err)

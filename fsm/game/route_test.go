@@ -103,7 +103,7 @@ func upTo(n int) (list []int) {
 
 func spreadHunt(t testing.TB, stations, teams int, numbered bool) *machine {
 	m := populated(t, 0, 0)
-	applyOne(t, m, partition.InstallHunt("h", 1, 2, spreadRules(upTo(stations)...).Encode()))
+	applyOne(t, m, partition.InstallHunt("h", 1, 2, fsm.Layout{}, spreadRules(upTo(stations)...).Encode()))
 	for i := range teams {
 		c := &CreateTeam{Envelope: to(benchTeam(i), "k")}
 		if numbered {
@@ -142,7 +142,7 @@ func TestSpreadRoutes(t *testing.T) {
 		{20, 0, 2000, false, 130, 130},
 	} {
 		m := spreadHunt(t, c.stations, c.teams, c.numbered)
-		applyOne(t, m, partition.InstallHunt("h", 1, 3, spreadRules(upTo(c.stations+c.added)...).Encode()))
+		applyOne(t, m, partition.InstallHunt("h", 1, 3, fsm.Layout{}, spreadRules(upTo(c.stations+c.added)...).Encode()))
 		station, leg := sharing(routes(t, m, c.teams))
 		t.Logf("%d+%d stations, %d teams, numbered %v: at most %d at a station and %d on a leg",
 			c.stations, c.added, c.teams, c.numbered, station, leg)
@@ -171,7 +171,7 @@ func TestSpreadOrderSurvivesEdits(t *testing.T) {
 			}
 			stations := rapid.SliceOfDistinct(rapid.IntRange(0, 12), rapid.ID).Draw(r, "edit")
 			applyAt(t, m, epoch+fsm.Time(version),
-				partition.InstallHunt("h", 1, 3+version, spreadRules(stations...).Encode()))
+				partition.InstallHunt("h", 1, 3+version, fsm.Layout{}, spreadRules(stations...).Encode()))
 		}
 	})
 }
@@ -251,7 +251,7 @@ func TestRevisionsAreBounded(t *testing.T) {
 			compiled.Clues[0].Unlock = rules.Cond{
 				Op: rules.Any, Of: slices.Repeat([]rules.Cond{{Op: rules.AtTime, At: 2*epoch + fsm.Time(n)}}, c.conds),
 			}
-			applyAt(t, m, epoch+fsm.Time(n), partition.InstallHunt("h", 1, uint64(n+2), compiled.Encode()))
+			applyAt(t, m, epoch+fsm.Time(n), partition.InstallHunt("h", 1, uint64(n+2), fsm.Layout{}, compiled.Encode()))
 		}
 		h := restored(t, m).hunt("h", 1)
 		n := len(h.Durable.Revisions)
@@ -273,7 +273,7 @@ func BenchmarkUnlock(b *testing.B) {
 	} {
 		b.Run(name, func(b *testing.B) {
 			m := populated(b, 0, 0)
-			applyOne(b, m, partition.InstallHunt("h", 1, 2, compiled.Encode()))
+			applyOne(b, m, partition.InstallHunt("h", 1, 2, fsm.Layout{}, compiled.Encode()))
 			applyOne(b, m, &CreateTeam{Envelope: to("red", "k")})
 			h := m.hunt("h", 1)
 			team, _ := h.Teams.Get("red")
@@ -289,6 +289,6 @@ func BenchmarkUnlock(b *testing.B) {
 func BenchmarkInstall(b *testing.B) {
 	m, versions := populated(b, 100_000, 4), [][]byte{spreadRules(upTo(20)...).Encode(), tenClues().Encode()}
 	for n := uint64(2); b.Loop(); n++ {
-		applyOne(b, m, partition.InstallHunt("h", 1, n, versions[n%2]))
+		applyOne(b, m, partition.InstallHunt("h", 1, n, fsm.Layout{}, versions[n%2]))
 	}
 }

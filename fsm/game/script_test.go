@@ -146,7 +146,7 @@ func (s *script) run(w words, below []string) string {
 		}, 1))
 	case "install":
 		s.inc, s.version = inc, version
-		return s.apply(partition.InstallHunt(s.hunt, inc, version, s.rules(w, below).Encode()))
+		return s.apply(partition.InstallHunt(s.hunt, inc, version, fsm.Layout{}, s.rules(w, below).Encode()))
 	case "delete":
 		return s.apply(partition.DeleteHunt(s.hunt, inc))
 	case "team":

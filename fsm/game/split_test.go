@@ -90,7 +90,7 @@ type halves []*machine
 func (hs halves) apply(t *testing.T, now fsm.Time, c *partition.Command) (results []partition.Result) {
 	for _, m := range hs {
 		var b batch
-		addressed := !c.NeedsHunt() || m.CheckOwner(c.Hunt, c.Team) == nil
+		addressed := !c.NeedsHunt() || m.CheckOwner(c.Ref(), c.Team) == nil
 		if addressed {
 			b.Add(now, c)
 		} else {
@@ -110,12 +110,12 @@ func (hs halves) apply(t *testing.T, now fsm.Time, c *partition.Command) (result
 
 // tick returns a command that advances the log time of m as c does that of its owner.
 func (hs halves) tick(m *machine, c *partition.Command) operation {
-	owned := slices.ContainsFunc(hs, func(m *machine) bool { return m.CheckOwner(c.Hunt, c.Team) == nil })
+	owned := slices.ContainsFunc(hs, func(m *machine) bool { return m.CheckOwner(c.Ref(), c.Team) == nil })
 	if !owned || !c.ForTeam() {
 		return partition.ConsistencyCheck()
 	}
 	for i := 0; ; i++ {
-		if m.CheckOwner(c.Hunt, benchTeam(i)) == nil {
+		if m.CheckOwner(c.Ref(), benchTeam(i)) == nil {
 			return &Tick{Envelope: partition.Envelope{Hunt: c.Hunt, Incarnation: c.Incarnation, Team: benchTeam(i)}}
 		}
 	}
@@ -143,7 +143,7 @@ func (hs halves) merge(ref fsm.HuntRef, teams int) merged {
 	}
 	for _, m := range hs {
 		for i := range teams {
-			if id := (&generator{pick: func(int) int { return i }}).team(); m.CheckOwner(ref.ID, id) == nil {
+			if id := (&generator{pick: func(int) int { return i }}).team(); m.CheckOwner(ref, id) == nil {
 				all.Teams[id] = m.teamQueries(ref, id)
 			}
 		}

@@ -69,7 +69,7 @@ func (r Reader) GetBlob(q view.GetBlob) (found []partition.Blob, _ error) {
 	if b, ok := r.m.Blob(r.scope.Hunt, q.Owner, q.Hash); ok {
 		found = append(found, b)
 	}
-	return found, r.m.CheckOwner(r.scope.Hunt.ID, q.Owner)
+	return found, r.m.CheckOwner(r.scope.Hunt, q.Owner)
 }
 
 func (r Reader) FindBlobs(q view.FindBlobs) ([]partition.Blob, error) {

@@ -46,15 +46,26 @@ type BlobUsage struct {
 // hash, the command succeeds and changes only the expiry of a temporary one.
 // The result's body is the stored Blob, in the tagged encoding.
 func AddBlob(h fsm.HuntRef, b Blob, quota BlobUsage) *Command {
+	return addBlob(h, addBlobBody{Blob: b, Quota: quota})
+}
+
+// AddObject is AddBlob for a Location that was derived from the owner's slot. It is Moved if the
+// owner has another slot, because the hunt has spread since.
+func AddObject(h fsm.HuntRef, b Blob, quota BlobUsage, slot fsm.Slot) *Command {
+	return addBlob(h, addBlobBody{Blob: b, Quota: quota, Slot: &slot})
+}
+
+func addBlob(h fsm.HuntRef, body addBlobBody) *Command {
 	return &Command{
-		Kind: KindAddBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: b.Owner},
-		Body: wire.Marshal(addBlobBody{b, quota}),
+		Kind: KindAddBlob, Envelope: Envelope{Hunt: h.ID, Incarnation: h.Incarnation, Team: body.Blob.Owner},
+		Body: wire.Marshal(body),
 	}
 }
 
 type addBlobBody struct {
 	Blob  Blob      `cbor:"1,keyasint,omitzero"`
 	Quota BlobUsage `cbor:"2,keyasint,omitempty"`
+	Slot  *fsm.Slot `cbor:"3,keyasint,omitempty"`
 }
 
 // RemoveBlob returns the command that removes a reference, if it exists.
@@ -159,7 +170,7 @@ func (s *blobs) admit(b Blob, quota BlobUsage, memory Usage) (existing Blob, fou
 	return Blob{}, false, err
 }
 
-func (s *blobs) apply(c *Command, memory Usage) (Result, error) {
+func (s *blobs) apply(c *Command, slot fsm.Slot, memory Usage) (Result, error) {
 	switch c.Kind {
 	case KindExpireBlobs:
 		return applyBody(c, s.expire)
@@ -169,14 +180,17 @@ func (s *blobs) apply(c *Command, memory Usage) (Result, error) {
 			return Result{}
 		})
 	default:
-		return applyBody(c, func(body addBlobBody) Result { return s.applyAdd(c.Team, body, memory) })
+		return applyBody(c, func(body addBlobBody) Result { return s.applyAdd(c.Team, slot, body, memory) })
 	}
 }
 
-func (s *blobs) applyAdd(owner fsm.TeamID, body addBlobBody, memory Usage) Result {
+func (s *blobs) applyAdd(owner fsm.TeamID, slot fsm.Slot, body addBlobBody, memory Usage) Result {
 	b := body.Blob
 	if !b.inRange() || b.Owner != owner {
 		return Result{Err: fsm.Errorf(fsm.Internal, "malformed blob reference")}
+	}
+	if body.Slot != nil && *body.Slot != slot {
+		return Result{Err: ErrMoved}
 	}
 	existing, found, err := s.admit(b, body.Quota, memory)
 	switch {

@@ -46,7 +46,7 @@ func TestBlobs(t *testing.T) {
 			return results[0]
 		}
 		apply(Init(0, fsm.Range{Last: fsm.Slots - 1}, 1))
-		apply(InstallHunt(h.ID, h.Incarnation, 1, nil))
+		apply(InstallHunt(h.ID, h.Incarnation, 1, fsm.Layout{}, nil))
 		var model []Blob
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
@@ -93,7 +93,7 @@ func TestBlobs(t *testing.T) {
 					t.Fatal("a deleted hunt accepted a reference")
 				}
 				h.Incarnation, model = h.Incarnation+1, nil
-				apply(InstallHunt(h.ID, h.Incarnation, 1, nil))
+				apply(InstallHunt(h.ID, h.Incarnation, 1, fsm.Layout{}, nil))
 			},
 			"": func(t *rapid.T) {
 				got := slices.Collect(m.Blobs())

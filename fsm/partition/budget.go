@@ -5,12 +5,16 @@ import "cairn/fsm"
 // A hunt's budget is divided among the partitions by their slots, so each enforces its share without
 // coordination. A split divides only what is still free, as in escrow transactions (O'Neil, 1986):
 // each part keeps what it uses. The shares therefore add up to the budget however the teams are spread.
+// The home slot has more teams than any other, so a part of the budget is set aside for it.
 
 const (
 	// A share is at least 1/minShareDivisor of the budget or maxMinShare bytes, whichever is less, so
 	// that a small hunt can be played in a narrow partition of a large cluster.
 	minShareDivisor = 64
 	maxMinShare     = 1 << 20
+
+	// The home slot of a hunt that spreads keeps what it uses, and 1/homeDivisor of the rest.
+	homeDivisor = 8
 
 	// blobMemory is the bytes of a reference in both of its indexes.
 	blobMemory = 640
@@ -52,10 +56,35 @@ func (h *hunt) usage(slots fsm.Range) Usage {
 	used, budget := h.state.Memory()
 	u := Usage{Used: used + blobMemory*int64(h.blobs.refs.Len())}
 	if budget > 0 {
-		share := budget*int64(slots.Width())/fsm.Slots + h.shareOffset
+		share := (budget-h.homeShare())*int64(slots.Width())/fsm.Slots + h.shareOffset
+		if slots.Contains(h.layout.Home) {
+			share += h.homeShare()
+		}
 		u.Share = max(share, min(budget/minShareDivisor, maxMinShare), 1)
 	}
 	return u
+}
+
+// homeShare returns the part of the budget that is set aside for the home slot.
+func (h *hunt) homeShare() int64 {
+	_, budget := h.state.Memory()
+	switch {
+	case h.layout.Small:
+		return budget
+	case len(h.layout.Pinned) == 0:
+		return 0
+	}
+	used := min(h.layout.Used, budget)
+	return used + (budget-used)/homeDivisor
+}
+
+// charged returns the usage that the home slot's share does not cover.
+func (h *hunt) charged(slots fsm.Range) int64 {
+	used := h.usage(slots).Used
+	if slots.Contains(h.layout.Home) {
+		return max(used-h.homeShare(), 0)
+	}
+	return used
 }
 
 // splitShare gives h and child, which was split from it, free space in proportion to their slots.
@@ -63,8 +92,8 @@ func (h *hunt) splitShare(child *hunt, kept, moved fsm.Range) {
 	if h.incarnation == 0 {
 		return
 	}
-	childUsed := child.usage(moved).Used
-	spent := h.usage(kept).Used + childUsed - h.shareOffset
+	childUsed := child.charged(moved)
+	spent := h.charged(kept) + childUsed - h.shareOffset
 	child.shareOffset = childUsed - spent*int64(moved.Width())/int64(kept.Width()+moved.Width())
 	h.shareOffset -= child.shareOffset
 }

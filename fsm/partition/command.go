@@ -13,7 +13,7 @@ import (
 const (
 	MaxEntry   = 256 << 10 // bytes of one log entry
 	MaxBatch   = 4096      // commands in one log entry
-	MaxRules   = 255 << 10 // bytes of a hunt's encoded rules, so that they fit in an entry
+	MaxRules   = 254 << 10 // bytes of a hunt's encoded rules, so that they fit in an entry
 	MaxState   = 16 << 20  // bytes of Hunt.State
 	MaxKey     = 64        // bytes of an idempotency key
 	MaxTeams   = 1 << 20   // teams of one hunt in one partition
@@ -66,6 +66,9 @@ type Envelope struct {
 // Header returns e. It gives generic code access to an embedded envelope.
 func (e *Envelope) Header() *Envelope { return e }
 
+// Ref returns the incarnation of the hunt.
+func (e *Envelope) Ref() fsm.HuntRef { return fsm.HuntRef{ID: e.Hunt, Incarnation: e.Incarnation} }
+
 // Command is one operation in a log entry.
 type Command struct {
 	Kind Kind
@@ -95,10 +98,20 @@ func Init(p fsm.PartitionID, slots fsm.Range, epoch uint64) *Command {
 // Installing the current version again succeeds and changes nothing. An older
 // version, or an incarnation that was replaced or deleted, is Stale. Version 0
 // is Invalid, and the game may reject the rules.
-func InstallHunt(hunt fsm.HuntID, inc fsm.Incarnation, version uint64, rules []byte) *Command {
+//
+// The layout is the catalog's. It takes effect with any version that is not Stale, unless it is small
+// and the hunt is installed. A small hunt is not installed outside its home partition, which is no error.
+func InstallHunt(hunt fsm.HuntID, inc fsm.Incarnation, version uint64, layout fsm.Layout, rules []byte) *Command {
 	return &Command{
-		Kind: KindInstallHunt, Envelope: Envelope{Hunt: hunt, Incarnation: inc, Version: version}, Body: rules,
+		Kind: KindInstallHunt, Envelope: Envelope{Hunt: hunt, Incarnation: inc, Version: version},
+		Body: wire.Marshal(Installation{Rules: rules, Layout: layout}),
 	}
+}
+
+// Installation is the body of InstallHunt, in the tagged encoding.
+type Installation struct {
+	Rules  []byte     `cbor:"1,keyasint,omitempty"`
+	Layout fsm.Layout `cbor:"2,keyasint,omitempty"`
 }
 
 // DeleteHunt returns the command that removes a hunt with its teams. Commands

@@ -27,6 +27,7 @@ import (
 //  4. The game's state equals the fold of the journals under the installed rules.
 //  5. Memory that a Frozen reads is never written again.
 //  6. The slots of an outgoing state follow the partition's, and it has no outgoing state of its own.
+//  7. A small hunt is installed only if its home slot is in the range.
 type Machine struct {
 	game  Game
 	info  Info
@@ -39,6 +40,7 @@ type Machine struct {
 	stamp     fsm.Time // of the last command; not part of the state
 	changes   []Change // of the last entry; not part of the state
 	discarded bool     // by the last entry; not part of the state
+	spreads   int      // see Spreads
 	acts      actRun   // of the current entry
 
 	// These are reused to save allocations.
@@ -61,6 +63,7 @@ type hunt struct {
 	incarnation fsm.Incarnation // the installed one; if 0, the other fields are zero
 	version     uint64
 	rules       []byte
+	layout      fsm.Layout
 	now         fsm.Time                // log time
 	teams       map[fsm.TeamID]*Journal // nothing may depend on the order of iteration
 	bytes       int64                   // of all journals
@@ -121,7 +124,7 @@ func (m *Machine) apply(c *Command) (res Result, fatal error) {
 	case !m.info.Initialized:
 		res.Err = errUninitialized()
 	case c.Kind == KindInstallHunt:
-		res.Err, fatal = m.install(c)
+		res, fatal = m.applyInstall(c)
 		res.Slots = m.info.Range
 	case c.Kind == KindDeleteHunt:
 		res.Err = m.delete(c)
@@ -160,10 +163,6 @@ func errUninitialized() *fsm.Error {
 	}
 }
 
-func wrongPartition() *fsm.Error {
-	return fsm.Errorf(fsm.Moved, "the request reached the wrong partition and was not applied; retry it")
-}
-
 func (m *Machine) init(info Info, level feature.Level) *fsm.Error {
 	if m.info.Initialized {
 		return fsm.Errorf(fsm.Conflict, "partition %d is already initialized", m.info.Partition)
@@ -185,9 +184,18 @@ func (m *Machine) hunt(id fsm.HuntID) *hunt {
 	return &hunt{}
 }
 
+func (m *Machine) applyInstall(c *Command) (Result, error) {
+	var fatalInstall error
+	res, fatal := applyBody(c, func(in Installation) (res Result) {
+		res.Err, fatalInstall = m.install(c, in)
+		return res
+	})
+	return res, errors.Join(fatal, fatalInstall)
+}
+
 // install replaces an earlier incarnation even if its deletion has not arrived:
 // the controller reuses a hunt id only after deleting the hunt.
-func (m *Machine) install(c *Command) (rejected *fsm.Error, fatal error) {
+func (m *Machine) install(c *Command, in Installation) (rejected *fsm.Error, fatal error) {
 	if err := validateHunt(c); err != nil {
 		return err, nil
 	}
@@ -195,13 +203,20 @@ func (m *Machine) install(c *Command) (rejected *fsm.Error, fatal error) {
 	switch {
 	case c.Version == 0:
 		return fsm.Errorf(fsm.Invalid, "hunt %s: versions start at 1", c.Hunt), nil
-	case len(c.Body) > MaxRules:
+	case len(in.Rules) > MaxRules:
 		return fsm.Errorf(fsm.Invalid, "hunt %s: the rules exceed %d bytes", c.Hunt, MaxRules), nil
+	case !in.Layout.Valid():
+		return fsm.Errorf(fsm.Internal, "hunt %s: malformed layout", c.Hunt), nil
 	case c.Incarnation <= h.deleted, c.Incarnation < h.incarnation:
 		return fsm.Errorf(fsm.Stale, "hunt %s: incarnation %d was deleted", c.Hunt, c.Incarnation), nil
+	case c.Incarnation > h.incarnation && in.Layout.Small && !m.info.Range.Contains(in.Layout.Home):
+		return nil, nil
 	case c.Incarnation > h.incarnation:
 		m.discarded = m.discarded || h.incarnation != 0
-		h = hunt{deleted: h.deleted, incarnation: c.Incarnation, teams: map[fsm.TeamID]*Journal{}, blobs: newBlobs()}
+		h = hunt{
+			deleted: h.deleted, incarnation: c.Incarnation, layout: in.Layout,
+			teams: map[fsm.TeamID]*Journal{}, blobs: newBlobs(),
+		}
 		if h.state, fatal = m.game(nil); fatal != nil {
 			return nil, fatal
 		}
@@ -209,16 +224,18 @@ func (m *Machine) install(c *Command) (rejected *fsm.Error, fatal error) {
 		return fsm.Errorf(fsm.Stale, "hunt %s: version %d is older than the installed version %d",
 			c.Hunt, c.Version, h.version), nil
 	case c.Version == h.version:
+		m.hunt(c.Hunt).layout = m.mergeLayouts(h.layout, in.Layout)
 		return nil, nil
 	}
+	h.layout = m.mergeLayouts(h.layout, in.Layout)
 	previousTime := h.now
 	previousRewind := h.state.LastRewind().Number
 	h.advance(m.stamp)
-	if rejected, fatal = h.state.Install(h.now, c.Version, c.Body); rejected != nil || fatal != nil {
+	if rejected, fatal = h.state.Install(h.now, c.Version, in.Rules); rejected != nil || fatal != nil {
 		return rejected, fatal
 	}
 	h.version = c.Version
-	h.rules = bytes.Clone(c.Body)
+	h.rules = bytes.Clone(in.Rules)
 	if r := h.state.LastRewind(); r.Number > previousRewind && r.Affects(previousTime) {
 		// The rules are installed even if this fails: the hunt then remains ahead, and the replica runs on.
 		if err := m.rewind(&h, r); err != nil {
@@ -286,23 +303,25 @@ func validateHunt(c *Command) *fsm.Error {
 // asks the leader to install the current rules and to propose the command again.
 // A known key is replayed whatever the version.
 func (m *Machine) execute(c *Command) (Result, error) {
-	if !m.owns(c.Hunt, c.Team) {
-		return Result{Err: wrongPartition()}, nil
-	}
 	h := m.hunt(c.Hunt)
 	switch {
 	case c.Incarnation <= h.deleted, c.Incarnation < h.incarnation:
 		return Result{Err: fsm.Errorf(fsm.NotFound, "hunt %s no longer exists", c.Hunt)}, nil
 	case c.Incarnation > h.incarnation:
 		return Result{Err: fsm.Errorf(fsm.Stale, "hunt %s is not installed yet", c.Hunt)}, nil
+	case !m.owns(h, c.Hunt, c.Team):
+		return Result{Err: ErrMoved}, nil
 	case len(c.Key) > MaxKey:
 		return Result{Err: fsm.Errorf(fsm.Invalid, "Idempotency-Key must have 1 to %d characters", MaxKey)}, nil
 	case c.Kind == KindAddBlob && h.state.Deleted(c.Team): // during its upload
 		return Result{Err: fsm.Errorf(fsm.NotFound, "team %s has been deleted", c.Team)}, nil
 	case !c.ForTeam():
 		before := h.blobs.refs.Len()
-		res, fatal := h.blobs.apply(c, h.usage(m.info.Range))
+		res, fatal := h.blobs.apply(c, h.slotOf(c.Hunt, c.Team), h.usage(m.info.Range))
 		m.record(c, h.blobs.refs.Len() != before)
+		if h.blobs.refs.Len() > before {
+			m.pin(h, c)
+		}
 		return res, fatal
 	}
 	h.advance(m.stamp)
@@ -323,6 +342,9 @@ func (m *Machine) execute(c *Command) (Result, error) {
 	m.tx = Tx{m: m, hunt: h, journal: j, cmd: c}
 	res, fatal := h.state.Execute(h.now, c, &m.tx)
 	m.record(c, m.tx.changed)
+	if !exists && m.tx.changed {
+		m.pin(h, c)
+	}
 	m.tx = Tx{}
 	return res, fatal
 }
@@ -355,29 +377,6 @@ func (m *Machine) flushActs() {
 
 // Audit returns a page of the partition's audit log.
 func (m *Machine) Audit(q *audit.Query) audit.Page { return m.audit.List(q) }
-
-// owns reports whether a team's slot is in the range. No partition owns an
-// overlong id.
-func (m *Machine) owns(hunt fsm.HuntID, team fsm.TeamID) bool {
-	return m.info.Initialized && len(hunt) <= fsm.MaxID && len(team) <= fsm.MaxID &&
-		m.info.Range.Contains(fsm.SlotOf(hunt, team))
-}
-
-// CheckOwner returns Moved if the team belongs to another partition.
-func (m *Machine) CheckOwner(hunt fsm.HuntID, team fsm.TeamID) error {
-	if !m.owns(hunt, team) {
-		return wrongPartition()
-	}
-	return nil
-}
-
-// CheckSlot returns Moved if the slot belongs to another partition.
-func (m *Machine) CheckSlot(s fsm.Slot) error {
-	if !m.info.Initialized || !m.info.Range.Contains(s) {
-		return wrongPartition()
-	}
-	return nil
-}
 
 // Game returns the game that the machine runs.
 func (m *Machine) Game() Game { return m.game }

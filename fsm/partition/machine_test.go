@@ -74,7 +74,7 @@ func do(t testing.TB, m *Machine, c *Command) Result {
 func populated(t testing.TB, teams int) *Machine {
 	m := New(newEcho)
 	do(t, m, Init(0, fsm.Range{Last: fsm.Slots - 1}, 1))
-	do(t, m, InstallHunt("h", 1, 1, []byte("rules")))
+	do(t, m, InstallHunt("h", 1, 1, fsm.Layout{}, []byte("rules")))
 	for i := range teams {
 		do(t, m, say(fsm.TeamID(fmt.Sprint("t", i)), "k", "hello"))
 	}
@@ -153,7 +153,7 @@ func TestBatchLimits(t *testing.T) {
 		t.Errorf("%d commands fit, want %d", b.Len(), MaxBatch)
 	}
 	b.Reset()
-	big := InstallHunt(fsm.HuntID(strings.Repeat("h", fsm.MaxID)), 1, 1, make([]byte, MaxRules))
+	big := InstallHunt(fsm.HuntID(strings.Repeat("h", fsm.MaxID)), 1, 1, fsm.Layout{}, make([]byte, MaxRules))
 	if !b.Add(1, big) {
 		t.Error("the largest rules do not fit in an entry")
 	}
@@ -219,8 +219,8 @@ func TestSharedAct(t *testing.T) {
 func TestUndecodableEntry(t *testing.T) {
 	var unknown, huge, more Batch
 	unknown.Add(1, &Command{Kind: KindExpireBlobs + 1})
-	huge.Add(1, InstallHunt("h", 1, 2, make([]byte, MaxEntry-20)))
-	more.Add(0, InstallHunt("h", 1, 2, []byte("more than twenty bytes")))
+	huge.Add(1, InstallHunt("h", 1, 2, fsm.Layout{}, make([]byte, MaxEntry-30)))
+	more.Add(0, InstallHunt("h", 1, 2, fsm.Layout{}, []byte("more than twenty bytes")))
 	overflow := []byte{firstLevel, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1}
 	for name, entry := range map[string][]byte{
 		"empty": nil, "later version": {byte(feature.Latest + 1)}, "unknown kind": unknown.Bytes(),
@@ -320,7 +320,7 @@ func FuzzDecode(f *testing.F) {
 		return b.Bytes()
 	}
 	for _, c := range []*Command{
-		Init(1, fsm.Range{Last: 9}, 2), InstallHunt("h", 1, 2, []byte("r")), ConsistencyCheck(), say("a", "k", "b"),
+		Init(1, fsm.Range{Last: 9}, 2), InstallHunt("h", 1, 2, fsm.Layout{}, []byte("r")), ConsistencyCheck(), say("a", "k", "b"),
 	} {
 		f.Add(encode(Timed{Command: *c}))
 	}
@@ -359,7 +359,7 @@ func TestDeletedHuntsAreBounded(t *testing.T) {
 	if _, known := m.Installed("x1"); known || m.hunts.Len() != maxDeleted {
 		t.Errorf("%d hunts are remembered, and the second oldest: %v", m.hunts.Len(), known)
 	}
-	if do(t, m, InstallHunt("h", 1, 2, []byte("rules"))).Err == nil {
+	if do(t, m, InstallHunt("h", 1, 2, fsm.Layout{}, []byte("rules"))).Err == nil {
 		t.Error("a delayed installation revived an old hunt that was deleted recently")
 	}
 }

@@ -177,7 +177,11 @@ func (s *snapshotReader) hunt() error {
 	h.version = header.Version
 	h.rules = header.Rules
 	h.shareOffset = header.ShareOffset
+	h.layout = header.Layout
 	h.teams = map[fsm.TeamID]*Journal{}
+	if !slices.IsSorted(h.layout.Pinned) || h.layout.Small && !s.m.info.Range.Contains(h.layout.Home) {
+		r.Fail("the layout of hunt %s is not valid in this partition", id)
+	}
 	if h.incarnation <= h.deleted || h.deletion != 0 {
 		r.Fail("incarnation %d is installed although %d was deleted", h.incarnation, h.deleted)
 	}
@@ -194,14 +198,14 @@ func (s *snapshotReader) hunt() error {
 	}
 	h.blobs = newBlobs()
 	for i := range header.Blobs {
-		if err := s.blob(id, h.blobs); err != nil {
+		if err := s.blob(id, h); err != nil {
 			return fmt.Errorf("blob %d of %d: %w", i+1, header.Blobs, err)
 		}
 	}
 	return nil
 }
 
-func (s *snapshotReader) blob(id fsm.HuntID, to *blobs) error {
+func (s *snapshotReader) blob(id fsm.HuntID, h *hunt) error {
 	r, err := s.frame(maxBlobFrame)
 	if err != nil {
 		return err
@@ -211,10 +215,10 @@ func (s *snapshotReader) blob(id fsm.HuntID, to *blobs) error {
 	if !b.inRange() {
 		r.Fail("blob %x exceeds a limit", b.Hash)
 	}
-	if last, found := to.refs.Max(); found && compareBlobs(b, last) <= 0 || !s.m.owns(id, b.Owner) {
+	if last, found := h.blobs.refs.Max(); found && compareBlobs(b, last) <= 0 || !s.m.owns(h, id, b.Owner) {
 		r.Fail("blob %x of %q is out of order or belongs to another partition", b.Hash, b.Owner)
 	}
-	to.add(b)
+	h.blobs.add(b)
 	return r.Done()
 }
 
@@ -245,7 +249,7 @@ func (s *snapshotReader) team(id fsm.HuntID, h *hunt) error {
 	switch {
 	case len(h.teams) > 0 && j.team <= s.lastTeam:
 		r.Fail("team %q is out of order after %q", j.team, s.lastTeam)
-	case !s.m.owns(id, j.team):
+	case !s.m.owns(h, id, j.team):
 		r.Fail("team %q belongs to another partition", j.team)
 	case len(log) == 0:
 		r.Fail("team %q has no records", j.team)

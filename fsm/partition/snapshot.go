@@ -51,12 +51,13 @@ type huntHeader struct {
 	ShareOffset int64           `cbor:"9,keyasint,omitempty"`
 	Teams       uint32          `cbor:"10,keyasint,omitempty"` // frames that follow
 	Blobs       uint32          `cbor:"11,keyasint,omitempty"` // likewise
+	Layout      fsm.Layout      `cbor:"12,keyasint,omitempty"`
 }
 
 // Size limits of frames.
 const (
 	maxHeaderFrame = 1 << 10
-	maxHuntFrame   = MaxRules + MaxState + 1<<10
+	maxHuntFrame   = MaxRules + MaxState + 4<<10
 	maxBlobFrame   = MaxBlobLocation + 1<<10
 	maxTeamFrame   = MaxJournal + 1<<10
 )
@@ -80,6 +81,7 @@ type frozenHunt struct {
 	now                  fsm.Time
 	deletion             uint64
 	shareOffset          int64
+	layout               fsm.Layout
 	rules, state         []byte
 	teams                []frozenTeam        // in any order; WriteTo sorts them, which need not delay Apply
 	blobs                *btree.BTreeG[Blob] // nil if incarnation is 0
@@ -113,6 +115,7 @@ func (m *Machine) view() *Frozen {
 		fh := frozenHunt{id: id, deleted: h.deleted, incarnation: h.incarnation, version: h.version, rules: h.rules}
 		fh.deletion = h.deletion
 		fh.shareOffset = h.shareOffset
+		fh.layout = h.layout
 		if h.state != nil {
 			fh.now = h.now
 			fh.state = h.state.State()
@@ -214,7 +217,7 @@ func (s *snapshotWriter) state(f *Frozen) {
 func (s *snapshotWriter) hunt(h *frozenHunt) {
 	header := huntHeader{
 		ID: h.id, Deleted: h.deleted, Deletion: h.deletion, Incarnation: h.incarnation, Now: h.now, Version: h.version,
-		Rules: h.rules, State: h.state, ShareOffset: h.shareOffset, Teams: uint32(len(h.teams)),
+		Rules: h.rules, State: h.state, ShareOffset: h.shareOffset, Teams: uint32(len(h.teams)), Layout: h.layout,
 	}
 	if h.incarnation != 0 {
 		header.Blobs = uint32(h.blobs.Len())

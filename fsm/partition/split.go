@@ -1,6 +1,8 @@
 package partition
 
 import (
+	"github.com/tidwall/btree"
+
 	"cairn/fsm"
 	"cairn/fsm/wire"
 )
@@ -62,14 +64,32 @@ func (m *Machine) split(body splitBody) *fsm.Error {
 	child.level = m.level
 	child.info.Range.First = at
 	m.info.Range.Last = at - 1
-	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
-		moved := h.split(func(team fsm.TeamID) bool { return fsm.SlotOf(id, team) >= at })
+	all := m.hunts
+	m.hunts = btree.NewMap[fsm.HuntID, *hunt](0)
+	all.Scan(func(id fsm.HuntID, h *hunt) bool {
+		if h.layout.Small {
+			m.keepSmall(id, h)
+			child.keepSmall(id, h)
+			return true
+		}
+		moved := h.split(func(team fsm.TeamID) bool { return h.slotOf(id, team) >= at })
 		h.splitShare(moved, m.info.Range, child.info.Range)
+		m.hunts.Load(id, h)
 		child.hunts.Load(id, moved)
 		return true
 	})
 	m.outgoing = &outgoing{split: body.ID, frozen: child.Freeze(), live: child}
 	return nil
+}
+
+// keepSmall adds a small hunt to the side of a split that has its home slot. The other side remembers only
+// the deletion of an earlier incarnation.
+func (m *Machine) keepSmall(id fsm.HuntID, h *hunt) {
+	if m.info.Range.Contains(h.layout.Home) {
+		m.hunts.Load(id, h)
+	} else if h.deleted != 0 {
+		m.hunts.Load(id, &hunt{deleted: h.deleted})
+	}
 }
 
 // split moves teams and their blobs to a copy of h.
@@ -169,7 +189,7 @@ func (m *Machine) SizeBySlot() []Size {
 	sizes := make([]Size, m.info.Range.Width())
 	m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
 		for team, j := range h.teams {
-			s := &sizes[fsm.SlotOf(id, team)-first]
+			s := &sizes[h.slotOf(id, team)-first]
 			s.Teams++
 			s.Bytes += int64(len(j.log))
 		}

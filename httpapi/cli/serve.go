@@ -253,6 +253,8 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 		"at least `N` partitions; they also split as the cluster grows, and never merge")
 	f.IntVar(&cfg.MaxPartitions, "max-partitions", maxPartitions,
 		"stop splitting automatically at `N` partitions; the lowest value of any node applies")
+	f.BoolVar(&cfg.SpreadHunts, "spread-hunts", false, "for tests: spread new hunts from their first team")
+	f.Lookup("spread-hunts").Hidden = true
 	f.DurationVar(&cfg.NodeTimeout, "node-timeout", DefaultNodeTimeout,
 		"time without heartbeats after which a node is down; fixed at bootstrap")
 	f.DurationVar(&cfg.ReassignAfter, "reassign-after", DefaultReassignAfter,

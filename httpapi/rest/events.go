@@ -13,13 +13,16 @@ var (
 |---|---|---|
 | hunt | HuntEvent | everyone |
 | leaderboard | Leaderboard, with the top ten rows | everyone |
+| outdated | OutdatedEvent | everyone |
 | notice | Notice | its recipients |
 | reset | an empty object: events were omitted, so read everything again | everyone |
 | team | Event, for each entry of the timeline | the team |
 | submission | SubmissionEvent | organizers |
 | inbox | InboxEvent | judges and organizers |`,
 		Headers: []string{"Last-Event-ID"}, Media: "text/event-stream",
-		Variants:  []any{HuntEvent{}, Leaderboard{}, Notice{}, Event{}, SubmissionEvent{}, InboxEvent{}},
+		Variants: []any{
+			HuntEvent{}, Leaderboard{}, OutdatedEvent{}, Notice{}, Event{}, SubmissionEvent{}, InboxEvent{},
+		},
 		BigScreen: true,
 	})
 	SendNotice = declare[HuntPath, NewNotice, Notice](Operation{
@@ -47,6 +50,7 @@ type EventsParams struct {
 const (
 	EventHunt        = "hunt"        // HuntEvent
 	EventLeaderboard = "leaderboard" // Leaderboard, with the top ten rows
+	EventOutdated    = "outdated"    // OutdatedEvent
 	EventNotice      = "notice"      // Notice
 	EventTeam        = "team"        // Event
 	EventSubmission  = "submission"  // SubmissionEvent
@@ -59,6 +63,12 @@ type HuntEvent struct {
 	Version uint64 `json:"version"`                               // read the hunt again if this is new
 	State   string `json:"state" enum:"draft,open,paused,closed"` // the hunt's state
 	Frozen  bool   `json:"frozen,omitempty"`                      // as in Hunt; it can change without a new version
+}
+
+// OutdatedEvent reports that the leaderboard cannot be computed, because a partition of the hunt is down. A
+// leaderboard event follows once it can.
+type OutdatedEvent struct {
+	Since fsm.Time `json:"since"` // the last leaderboard lacks what has happened since this time
 }
 
 // SubmissionEvent reports any team's submission to an organizer.

@@ -54,6 +54,8 @@ type Config struct {
 
 	// Partitions and MaxPartitions bound automatic splits; see cluster.Config.
 	Partitions, MaxPartitions int
+	// SpreadHunts is for tests; see hunt.Config.
+	SpreadHunts bool
 	// NodeTimeout and ReassignAfter are cluster settings, fixed at bootstrap. Zero selects the
 	// default. On an existing cluster, a different nonzero value logs a warning.
 	NodeTimeout   time.Duration

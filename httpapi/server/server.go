@@ -113,7 +113,7 @@ func (p *process) serve(parent context.Context, conf Config) error {
 	nodeConf.Attach = func(e engine.Engine) engine.Hooks {
 		service = hunt.New(e, hunt.Config{
 			Logger: log, Rejected: nodeConf.Events.Rejected, PhotoQuota: int64(conf.PhotoQuota) << 30,
-			WebhookNetworks: conf.WebhookNetworks,
+			WebhookNetworks: conf.WebhookNetworks, SpreadHunts: conf.SpreadHunts,
 		})
 		return service.Hooks()
 	}

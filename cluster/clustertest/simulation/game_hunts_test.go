@@ -196,7 +196,7 @@ func TestTooManyClueIDs(t *testing.T) {
 			for i := range rules.MaxClues - 1 {
 				compiled.Clues = append(compiled.Clues, rules.Clue{ID: fsm.ClueID(fmt.Sprintf("v%d-%d", version, i))})
 			}
-			c := partition.InstallHunt(h.ID, h.Incarnation, version+1, compiled.Encode())
+			c := partition.InstallHunt(h.ID, h.Incarnation, version+1, fsm.Layout{}, compiled.Encode())
 			if res, err := n.Replicas.Get(0).Queue().Do(t.Context(), c); err != nil || res.Err != nil {
 				t.Fatal(err, res.Err)
 			}

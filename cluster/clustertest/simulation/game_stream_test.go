@@ -35,6 +35,7 @@ func (*recorder) Inbox(fsm.TeamID)                       {}
 func (*recorder) Submission(fsm.TeamID, *view.Entry)     {}
 func (*recorder) Notice(*notices.Notice)                 {}
 func (*recorder) Leaderboard(*standings.LeaderboardPage) {}
+func (*recorder) Outdated(fsm.Time)                      {}
 func (*recorder) Flush()                                 {}
 
 // record follows a team's whole timeline on one node, without reconnecting, until ctx ends.

@@ -51,9 +51,15 @@ type gameHooks struct {
 	service *hunt.Service
 }
 
-// attachGame is a Config.Attach.
-func attachGame(e engine.Engine) engine.Hooks {
-	s := hunt.New(e, hunt.Config{})
+// attachGame is a Config.Attach. Its hunts are spread from their first team, so that tests with a few
+// teams cross partitions.
+func attachGame(e engine.Engine) engine.Hooks { return attachWith(e, hunt.Config{SpreadHunts: true}) }
+
+// attachDefault is a Config.Attach whose hunts begin small.
+func attachDefault(e engine.Engine) engine.Hooks { return attachWith(e, hunt.Config{}) }
+
+func attachWith(e engine.Engine, conf hunt.Config) engine.Hooks {
+	s := hunt.New(e, conf)
 	return gameHooks{s.Hooks(), e, s}
 }
 

@@ -34,8 +34,13 @@ type splittingHooks struct {
 	rejecting *atomic.Pointer[fsm.Range] // the slots with which the partition serves no more queries
 }
 
-func (h splittingHooks) Query(m *partition.Machine, query []byte) ([]byte, error) {
-	if info := m.Info(); info.Partition == 0 {
+func (h splittingHooks) Query(ctx context.Context, view engine.ViewFunc, query []byte) ([]byte, error) {
+	var info partition.Info
+	err := view(func(m *partition.Machine) error {
+		info = m.Info()
+		return nil
+	})
+	if err == nil && info.Partition == 0 {
 		if h.countdown.Add(-1) == 0 {
 			h.rejecting.Store(&info.Range)
 			go h.split()
@@ -44,7 +49,7 @@ func (h splittingHooks) Query(m *partition.Machine, query []byte) ([]byte, error
 			return nil, fsm.Errorf(fsm.Unavailable, "waiting for the split")
 		}
 	}
-	return h.Hooks.Query(m, query)
+	return h.Hooks.Query(ctx, view, query)
 }
 
 // populate creates a hunt with dynamic values, whose teams have wrong guesses, solves and questions.

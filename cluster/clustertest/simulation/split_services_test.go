@@ -168,6 +168,7 @@ func TestWebhookFollowsSplits(t *testing.T) {
 		s := newSimTuned(t, 3, 1, func(_ *simNode, c *cluster.Config) {
 			c.Attach = func(e engine.Engine) engine.Hooks {
 				service := hunt.New(e, hunt.Config{
+					SpreadHunts:     true,
 					WebhookNetworks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
 				})
 				return gameHooks{service.Hooks(), e, service}

@@ -116,7 +116,9 @@ func (a *Authorizer) AuditLog(
 			return page, err
 		}
 	}
-	pages, age, err := query.All(ctx, a.engine, view.Scope{Hunt: who.Hunt}, c, view.ListAudit{Query: q})
+	// Without an incarnation all partitions are read: a split leaves the records in the parent.
+	scope := view.Scope{Hunt: fsm.HuntRef{ID: who.Hunt.ID}}
+	pages, age, err := query.All(ctx, a.engine, scope, c, view.ListAudit{Query: q})
 	if err != nil {
 		return page, err
 	}

@@ -101,7 +101,7 @@ func (s *Service) huntFiles(ctx context.Context, session *access.Session) (files
 func (s *Service) exportFile(ctx context.Context, session *access.Session, w *Writer, b partition.Blob) error {
 	var content io.ReadSeekCloser
 	if err := step(ctx, func(ctx context.Context) (err error) {
-		content, err = s.engine.Blobs().Open(ctx, session.Ref().ID, b)
+		content, err = s.engine.Blobs().Open(ctx, session.Ref(), b)
 		return err
 	}); err != nil {
 		return err

@@ -2,11 +2,9 @@ package catalog
 
 import (
 	"cairn/cluster/engine"
-	"cairn/cluster/hunt/document"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
 )
 
@@ -15,24 +13,16 @@ func partitionsBudget(entry *controller.Hunt, document []byte) int64 {
 	return max(entry.Budget-entry.NoticeBudget()-int64(len(document)), 1)
 }
 
-// checkDocumentBudget rejects an organizer's document if it takes more than half of the budget, with the
-// partitions' copies of its rules. The partitions cannot do that, because all must install each version.
-func (c *Catalog) checkDocumentBudget(doc *document.Document, stored []byte) error {
-	rules, err := doc.Rules(rules.Open)
-	if err != nil {
-		return err
-	}
+// checkDocumentBudget rejects an organizer's document if it takes more than half of the budget, with each
+// partition's copy of its rules once the hunt has spread. The partitions cannot do that, because all must
+// install each version.
+func (c *Catalog) checkDocumentBudget(id fsm.HuntID, document int, rules int64) error {
 	st := c.meta.State()
-	entry, exists := st.Hunt(doc.ID)
+	entry, exists := st.Hunt(id)
 	if !exists {
 		entry.Budget = controller.DefaultBudget
 	}
-	ref := fsm.HuntRef{ID: doc.ID, Incarnation: entry.Incarnation}
-	each := game.RulesMemory(rules)
-	if replicas := c.engine.Replicas(); len(replicas) > 0 {
-		replicas[0].View(func(m *partition.Machine) { each = game.RulesMemoryIn(rules, m, ref) })
-	}
-	if need := int64(len(stored)) + each*int64(len(st.Partitions())); need > entry.Budget/2 {
+	if need := int64(document) + rules*int64(len(st.Partitions())); need > entry.Budget/2 {
 		return fsm.Errorf(fsm.BudgetExceeded,
 			"the hunt file and its rules need %d KiB, over half of the storage budget; "+
 				"make it smaller, or ask an admin to store it and to raise the budget", need>>10)

@@ -59,7 +59,7 @@ func (c *huntCache) compile(entry controller.Hunt, document func() ([]byte, erro
 	if h := c.cached(entry); h != nil {
 		return h, nil
 	}
-	v, err, _ := c.compiling.Do(fmt.Sprint(entry.Incarnation, " ", entry.Version), func() (any, error) {
+	v, err, _ := c.compiling.Do(fmt.Sprint(entry.Incarnation, entry.Version, entry.Layout.Small), func() (any, error) {
 		if h := c.cached(entry); h != nil {
 			return h, nil
 		}
@@ -81,14 +81,17 @@ func (c *huntCache) compile(entry controller.Hunt, document func() ([]byte, erro
 }
 
 func (c *huntCache) cached(entry controller.Hunt) *Hunt {
-	if h, ok := c.lru.Get(entry.Incarnation); ok && h.Version == entry.Version {
+	if h, ok := c.lru.Get(entry.Incarnation); ok && h.Version == entry.Version && !spreadSince(h, entry) {
 		return h
 	}
 	return nil
 }
 
+// spreadSince reports whether entry has a later layout than h. A hunt keeps its version when it spreads.
+func spreadSince(h *Hunt, entry controller.Hunt) bool { return h.Layout.Small && !entry.Layout.Small }
+
 func (c *huntCache) put(h *Hunt) {
-	c.lru.Put(h.Incarnation, h, func(old *Hunt) bool { return old.Version > h.Version })
+	c.lru.Put(h.Incarnation, h, func(old *Hunt) bool { return old.Version > h.Version || spreadSince(h, old.Hunt) })
 }
 
 // dropDeleted evicts the hunts that st does not have.

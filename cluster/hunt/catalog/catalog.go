@@ -20,7 +20,7 @@ import (
 
 // Catalog reads and changes the hunts in the controller's catalog.
 //
-// Put, SetState and Delete return once every partition has applied
+// Put, SetState and Delete return once the hunt's partitions have applied
 // the change. If a partition does not confirm before the deadline they return
 // OutcomeUnknown, and the change completes in the background.
 type Catalog struct {
@@ -29,6 +29,7 @@ type Catalog struct {
 	cipher *atrest.Cipher
 	log    *slog.Logger
 	cache  *huntCache
+	spread bool // see controller.CreateHunt
 
 	// installing maps a partition to a semaphore (chan struct{}) of capacity 1, so
 	// that concurrent requests do not each propose the same rules.
@@ -36,10 +37,10 @@ type Catalog struct {
 	lowBudgets *lru.Cache[lowBudget, struct{}] // the warnings that were logged
 }
 
-// New returns the catalog of a node.
-func New(e engine.Engine, log *slog.Logger) *Catalog {
+// New returns the catalog of a node. If spread is set, the hunts that it creates are never small.
+func New(e engine.Engine, log *slog.Logger, spread bool) *Catalog {
 	cipher := e.Keyring().Cipher()
-	c := &Catalog{engine: e, meta: e.Metadata(), cipher: cipher, log: log, cache: newHuntCache(cipher)}
+	c := &Catalog{engine: e, meta: e.Metadata(), cipher: cipher, log: log, cache: newHuntCache(cipher), spread: spread}
 	c.lowBudgets, _ = lru.New[lowBudget, struct{}](controller.MaxHunts) // the size is valid
 	return c
 }
@@ -69,6 +70,19 @@ func (c *Catalog) Load(ctx context.Context, ref fsm.HuntRef) (*Hunt, error) {
 		}
 		if synced || ok && entry.Incarnation > ref.Incarnation {
 			return nil, fsm.Errorf(fsm.NotFound, "no hunt %s", ref.ID)
+		}
+		if err := c.meta.ReadIndex(ctx); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// LoadVersion is like Load, but waits for the given version or a later one.
+func (c *Catalog) LoadVersion(ctx context.Context, ref fsm.HuntRef, version uint64) (*Hunt, error) {
+	for {
+		h, err := c.Load(ctx, ref)
+		if err != nil || h.Version >= version {
+			return h, err
 		}
 		if err := c.meta.ReadIndex(ctx); err != nil {
 			return nil, err

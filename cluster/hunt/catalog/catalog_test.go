@@ -23,7 +23,7 @@ const testHunt = `{"id":"h","public":true,"clues":[{"id":"a","answers":["yes"]}]
 
 // The exported functions of this file serve list_test.go, which imports packages above this one.
 
-func NewForTest(e engine.Engine) *Catalog { return New(e, slog.New(slog.DiscardHandler)) }
+func NewForTest(e engine.Engine) *Catalog { return New(e, slog.New(slog.DiscardHandler), false) }
 
 func CacheContents(c *Catalog) ([]*Summary, []*Hunt) {
 	return c.cache.summaries.Values(), c.cache.lru.Values()

@@ -6,14 +6,18 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
+	"time"
 
+	"cairn/cluster/engine"
 	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
 
@@ -44,6 +48,7 @@ func (c *Catalog) create(ctx context.Context, act audit.Act, source []byte) (h *
 	res, err := c.store(ctx, act, doc.ID, stored, func(hash [32]byte) controller.Command {
 		return &controller.CreateHunt{
 			Now: c.meta.Now(), Hunt: doc.ID, Hash: hash, Salt: salt, State: doc.State, Creator: creator(act),
+			Spread: c.spread,
 		}
 	})
 	if err != nil {
@@ -67,9 +72,6 @@ func (c *Catalog) Put(
 	}
 	stored, _, err := c.prepare(ctx, act, doc)
 	if err != nil {
-		return nil, err
-	}
-	if err := c.checkInstallable(doc); err != nil {
 		return nil, err
 	}
 	res, err := c.store(ctx, act, id, stored, func(hash [32]byte) controller.Command {
@@ -120,30 +122,30 @@ func (c *Catalog) prepare(
 	if err := c.meta.CheckLevel(ctx, []any{doc, compiled}); err != nil {
 		return nil, salt, err
 	}
-	if creator(act) != "" {
-		err = c.checkDocumentBudget(doc, stored)
+	memory, err := game.CheckRules(compiled, c.ruleHistory(ctx, doc.ID))
+	if err == nil && creator(act) != "" {
+		err = c.checkDocumentBudget(doc.ID, len(stored), memory)
 	}
 	return stored, salt, err
 }
 
-// checkInstallable rejects a document that the partitions could not install,
-// which would block all submissions until it was replaced. It checks the local
-// replicas only, because all partitions install the same versions after first use.
-func (c *Catalog) checkInstallable(doc *document.Document) error {
-	entry, _ := c.meta.State().Hunt(doc.ID)
-	rules, err := doc.Rules(rules.Open)
-	if err != nil {
-		return err
+// historyTimeout bounds the wait of ruleHistory.
+const historyTimeout = time.Second
+
+// ruleHistory returns the input of game.CheckRules, which rejects a document that the partitions could not
+// install. That would block all submissions until it was replaced. The home partition has seen the most
+// versions. If none of its replicas responds, the edit is not checked, so that it can still be committed.
+func (c *Catalog) ruleHistory(ctx context.Context, id fsm.HuntID) []byte {
+	entry, exists := c.meta.State().Hunt(id)
+	if !exists {
+		return nil
 	}
-	for _, r := range c.engine.Replicas() {
-		r.View(func(m *partition.Machine) {
-			err = game.NewReader(m, fsm.HuntRef{ID: doc.ID, Incarnation: entry.Incarnation}).Fits(rules)
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	ctx, cancel := context.WithTimeout(ctx, historyTimeout)
+	defer cancel()
+	ref := fsm.HuntRef{ID: id, Incarnation: entry.Incarnation}
+	home := query.Owner(ctx, c.engine, engine.Key{Hunt: ref, Hash: &entry.Layout.Home}, engine.Stale)
+	history, _, _ := query.Read(home, view.Scope{Hunt: ref}, view.GetRuleHistory{})
+	return history
 }
 
 // SetState sets a hunt's state to draft, open, paused or closed.
@@ -186,11 +188,11 @@ func (c *Catalog) Change(ctx context.Context, act audit.Act, id fsm.HuntID, cmd 
 	return c.Publish(ctx, h)
 }
 
-// Publish waits until every partition has installed at least h's version; each
+// Publish waits until the hunt's partitions have installed at least h's version; each
 // leader supplies the rules, in PrepareInstall. It returns h even if a later
 // version exists, so that the caller cannot overwrite a version it has not read.
 func (c *Catalog) Publish(ctx context.Context, h *Hunt) (*Hunt, error) {
-	err := c.engine.Broadcast(ctx, partition.InstallHunt(h.ID, h.Incarnation, h.Version, nil))
+	err := c.engine.Broadcast(ctx, partition.InstallHunt(h.ID, h.Incarnation, h.Version, fsm.Layout{}, nil))
 	if command.Unconfirmed(err) {
 		err = fsm.Errorf(fsm.OutcomeUnknown, "the change is committed, but not every partition confirmed it in time; "+
 			"it completes in the background, and repeating the request waits for it")

@@ -65,7 +65,7 @@ func (h *Hunt) ignoresPosition(s *game.Submit) bool {
 }
 
 func (h *Hunt) installCommand() *partition.Command {
-	return partition.InstallHunt(h.ID, h.Incarnation, h.Version, h.Rules)
+	return partition.InstallHunt(h.ID, h.Incarnation, h.Version, h.Layout, h.Rules)
 }
 
 // Public is IsPublic for a compiled hunt.

@@ -13,23 +13,40 @@ import (
 
 // PrepareInstall returns the command that installs the given version of a hunt or a later one.
 func (c *Catalog) PrepareInstall(ctx context.Context, ref fsm.HuntRef, version uint64) (*partition.Command, error) {
-	for {
-		h, err := c.Load(ctx, ref)
-		if err != nil {
-			return nil, err
-		}
-		if h.Version >= version {
-			return h.installCommand(), nil
-		}
-		if err := c.meta.ReadIndex(ctx); err != nil {
-			return nil, err
-		}
+	h, err := c.LoadVersion(ctx, ref, version)
+	if err != nil {
+		return nil, err
 	}
+	return h.installCommand(), nil
+}
+
+// LoadFor returns h or a later version that the replica can install. It returns Moved if the hunt is small
+// and lives in another partition.
+func (c *Catalog) LoadFor(ctx context.Context, r engine.Replica, h *Hunt) (*Hunt, error) {
+	if belongs(r, h) {
+		return h, nil
+	}
+	if err := c.meta.ReadIndex(ctx); err != nil { // the caller may know that it has spread
+		return nil, err
+	}
+	h, err := c.Load(ctx, h.Ref())
+	if err == nil && !belongs(r, h) {
+		return nil, partition.ErrMoved
+	}
+	return h, err
+}
+
+func belongs(r engine.Replica, h *Hunt) (ok bool) {
+	r.View(func(m *partition.Machine) {
+		_, installed := m.Layout(h.Ref())
+		ok = installed || !h.Layout.Small || m.Info().Range.Contains(h.Layout.Home)
+	})
+	return ok
 }
 
 // Install proposes a hunt's version unless the replica has it already.
 func (c *Catalog) Install(ctx context.Context, r engine.Replica, h *Hunt) error {
-	if installedVersion(r, h.Hunt) >= h.Version {
+	if isInstalled(r, &h.Hunt) {
 		return nil
 	}
 	entry, _ := c.installing.LoadOrStore(r.ID(), make(chan struct{}, 1))
@@ -44,7 +61,7 @@ func (c *Catalog) Install(ctx context.Context, r engine.Replica, h *Hunt) error 
 			After: time.Second,
 		}
 	}
-	if installedVersion(r, h.Hunt) >= h.Version {
+	if isInstalled(r, &h.Hunt) {
 		return nil
 	}
 	res, err := r.Propose(ctx, h.installCommand())
@@ -52,6 +69,16 @@ func (c *Catalog) Install(ctx context.Context, r engine.Replica, h *Hunt) error 
 		return res.Err
 	}
 	return err
+}
+
+// isInstalled reports whether the replica has a later version of a hunt, or this one and its layout.
+func isInstalled(r engine.Replica, h *controller.Hunt) (ok bool) {
+	r.View(func(m *partition.Machine) {
+		layout, _ := m.Layout(fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation})
+		version := VersionIn(m, h)
+		ok = version > h.Version || version == h.Version && (h.Layout.Small || !layout.Small)
+	})
+	return ok
 }
 
 // installedVersion returns the replica's version of a hunt's incarnation, or 0.
@@ -95,7 +122,7 @@ func (c *Catalog) reconcile(ctx context.Context, r engine.Replica, st *controlle
 	defer cancel()
 	for _, entry := range st.Hunts() {
 		c.logLowBudget(r, &entry)
-		if v := installedVersion(r, entry); v == 0 || v >= entry.Version {
+		if installedVersion(r, entry) == 0 || isInstalled(r, &entry) {
 			continue
 		}
 		h, err := c.Compile(st, entry)

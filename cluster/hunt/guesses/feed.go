@@ -59,7 +59,7 @@ func (s source) readFeed(
 	if f.Team == "" {
 		return query.All(ctx, s.Engine, s.scope(), c, q)
 	}
-	page, age, err := query.Read(query.Owner(ctx, s.Engine, engine.Key{Hunt: s.Hunt.ID, Team: f.Team}, c), s.scope(), q)
+	page, age, err := query.Read(query.Owner(ctx, s.Engine, engine.Key{Hunt: s.Hunt, Team: f.Team}, c), s.scope(), q)
 	return []view.FeedPage{page}, age, err
 }
 

@@ -73,7 +73,7 @@ func scanBatch[T any](
 	scan.Until = b.until
 	scan.Version = s.Version
 	permits := make(chan struct{}, maxScans)
-	results, _, err := engine.Gather(ctx, s.Engine, s.Hunt.ID,
+	results, _, err := engine.Gather(ctx, s.Engine, s.Hunt,
 		engine.Default, func(read engine.ReadFunc) (result T, _ error) {
 			permits <- struct{}{}
 			defer func() { <-permits }()

@@ -38,7 +38,7 @@ func (s blobs) Put(ctx context.Context, u engine.Upload) (partition.Blob, error)
 	return b, err
 }
 
-func (s blobs) Open(ctx context.Context, _ fsm.HuntID, b partition.Blob) (io.ReadSeekCloser, error) {
+func (s blobs) Open(ctx context.Context, _ fsm.HuntRef, b partition.Blob) (io.ReadSeekCloser, error) {
 	if err := s.e.Begin(ctx, "OpenBlob"); err != nil {
 		return nil, err
 	}

@@ -31,7 +31,7 @@ const staleness = engine.Staleness(120 * time.Millisecond)
 // Engine implements engine.Engine. Its exported fields may be set while no
 // request is running.
 //
-// Calls and Fault identify an operation as "Read", "Scatter" or "ReadIndex", or by
+// Calls and Fault identify an operation as "Read", "Scatter", "Aggregate" or "ReadIndex", or by
 // the type name of a game or controller command, such as "Submit" or "PutHunt".
 type Engine struct {
 	// Clock timestamps each partition command. The default advances by one
@@ -60,13 +60,13 @@ type Engine struct {
 	lagging   *controller.State // see Lag
 	calls     map[string]int
 
-	subscribers map[*subscriber]bool
+	subscribers []*subscriber
 	changed     chan struct{} // see await
 }
 
 // NewEngine returns an engine without hunts. It calls attach as a node would.
 func NewEngine(attach func(engine.Engine) engine.Hooks) *Engine {
-	e := &Engine{controller: controller.New(), now: Start, calls: map[string]int{}, subscribers: map[*subscriber]bool{}}
+	e := &Engine{controller: controller.New(), now: Start, calls: map[string]int{}}
 	e.Clock = func() fsm.Time { return e.now + 1000 }
 	_, err := e.applyController(&controller.Bootstrap{
 		Cluster: "test", Now: Start, Member: controller.Member{ID: "n1", Name: "n1", Address: "n1:7400"},
@@ -240,8 +240,13 @@ func (e *Engine) apply(cmd *partition.Command) partition.Result {
 	if err != nil {
 		panic(err)
 	}
-	for s := range e.subscribers {
-		s.pending.List = append(s.pending.List, e.partition.Changes()...)
+	for _, s := range e.subscribers {
+		s.add(e.partition.Changes())
+	}
+	for ref, layout := range e.partition.Layouts() {
+		if !layout.Small && e.controller.State().Layout(ref).Small {
+			_, _ = e.controller.Apply(controller.Encode(&controller.SpreadHunt{Hunt: ref.Incarnation, Layout: layout}))
+		}
 	}
 	e.notify()
 	return results[0]
@@ -266,7 +271,7 @@ func (e *Engine) Read(
 	if err := e.Begin(ctx, "Read"); err != nil {
 		return nil, 0, err
 	}
-	resp, age, err := e.read(c, query)
+	resp, age, err := e.read(ctx, c, query)
 	if err == nil && e.OnRead != nil {
 		resp = e.OnRead(c, resp)
 	}
@@ -276,19 +281,19 @@ func (e *Engine) Read(
 // Scatter implements engine.Engine. It always behaves as if the partition split before the first
 // query of each, and again before the second, so that every test detects a partial result.
 func (e *Engine) Scatter(
-	ctx context.Context, _ fsm.HuntID, c engine.Consistency, each func(engine.ReadFunc) error,
+	ctx context.Context, _ fsm.HuntRef, c engine.Consistency, each func(fsm.Range, engine.ReadFunc) error,
 ) error {
 	if err := e.Begin(ctx, "Scatter"); err != nil {
 		return err
 	}
 	for splitAt := 0; ; splitAt++ {
 		queries := 0
-		err := each(func(query []byte) ([]byte, engine.Staleness, error) {
+		err := each(fsm.Range{Last: fsm.Slots - 1}, func(query []byte) ([]byte, engine.Staleness, error) {
 			queries++
 			if queries > splitAt && splitAt < 2 {
 				return nil, 0, fsm.Errorf(fsm.Moved, "the partition has split")
 			}
-			return e.read(c, query)
+			return e.read(ctx, c, query)
 		})
 		if fsm.KindOf(err) != fsm.Moved {
 			return err
@@ -296,11 +301,25 @@ func (e *Engine) Scatter(
 	}
 }
 
-func (e *Engine) read(c engine.Consistency, query []byte) (resp []byte, age engine.Staleness, err error) {
+// Aggregate implements engine.Engine.
+func (e *Engine) Aggregate(ctx context.Context, _ fsm.HuntRef, request []byte) ([]byte, error) {
+	if err := e.Begin(ctx, "Aggregate"); err != nil {
+		return nil, err
+	}
+	return e.hooks.Aggregate(ctx, request)
+}
+
+func (e *Engine) read(
+	ctx context.Context, c engine.Consistency, query []byte,
+) (resp []byte, age engine.Staleness, err error) {
 	if c == engine.Stale {
 		age = staleness
 	}
-	replica{e}.View(func(m *partition.Machine) { resp, err = e.hooks.Query(m, query) })
+	view := func(f func(*partition.Machine) error) (err error) {
+		replica{e}.View(func(m *partition.Machine) { err = f(m) })
+		return err
+	}
+	resp, err = e.hooks.Query(ctx, view, query)
 	return resp, age, err
 }
 

@@ -4,46 +4,113 @@ import (
 	"context"
 
 	"cairn/cluster/engine"
-	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/partition"
 )
 
-// subscriber holds the changes that a call of Subscribe has yet to handle. Engine.mu guards them.
-type subscriber struct{ pending engine.Changes }
+// subscriber implements engine.Subscription. Engine.mu guards it. It has a goroutine only while it has
+// something to report.
+type subscriber struct {
+	e      *Engine
+	only   partition.Tags
+	handle func(engine.Changes) error
+
+	topics    map[engine.Topic]bool // true while a gap is due
+	pending   []partition.Change
+	err       error
+	reporting bool
+}
 
 // Subscribe implements engine.Engine. Calls and Fault know its reads as "Feed".
-func (e *Engine) Subscribe(ctx context.Context, handle func(engine.Changes) error) {
-	s := &subscriber{engine.Changes{Gap: true}}
-	e.update(func() { e.subscribers[s] = true })
-	defer e.update(func() { delete(e.subscribers, s) })
-	var c engine.Changes
-	for e.await(ctx, func() bool {
-		c = s.pending
-		s.pending = engine.Changes{}
-		return c.Gap || c.Err != nil || len(c.List) > 0
-	}) {
-		c.Slots = fsm.Range{Last: fsm.Slots - 1}
-		c.Read = func(query []byte) ([]byte, engine.Staleness, error) {
-			if err := e.Begin(ctx, "Feed"); err != nil {
-				return nil, 0, err
-			}
-			return e.read(engine.Default, query)
+func (e *Engine) Subscribe(only partition.Tags, handle func(engine.Changes) error) engine.Subscription {
+	s := &subscriber{e: e, only: only, handle: handle, topics: map[engine.Topic]bool{}}
+	e.update(func() { e.subscribers = append(e.subscribers, s) })
+	return s
+}
+
+func (s *subscriber) Add(t engine.Topic) {
+	s.e.update(func() {
+		if _, has := s.topics[t]; !has {
+			s.topics[t] = true
+			s.start()
 		}
-		if c.Gap || c.Err != nil {
-			c.List = nil
-		}
-		if handle(c) != nil || c.Err != nil {
-			e.update(func() { s.pending.Gap = true })
+	})
+}
+
+func (s *subscriber) Remove(t engine.Topic) { s.e.update(func() { delete(s.topics, t) }) }
+
+func (s *subscriber) Await(ctx context.Context, _ engine.Topic) {
+	s.e.await(ctx, func() bool { return !s.reporting })
+}
+
+func (s *subscriber) add(changes []partition.Change) {
+	for _, c := range changes {
+		_, hunt := s.topics[engine.Topic{Hunt: c.Hunt}]
+		_, team := s.topics[engine.Topic{Hunt: c.Hunt, Team: c.Team}]
+		if (hunt || team) && (s.only == 0 || c.Tags&s.only != 0) {
+			s.pending = append(s.pending, c)
+			s.start()
 		}
 	}
+}
+
+func (s *subscriber) interrupt(err error) {
+	for t := range s.topics {
+		s.topics[t] = true
+	}
+	s.pending = nil
+	s.err = err
+	s.start()
+}
+
+func (s *subscriber) start() {
+	if s.reporting {
+		return
+	}
+	s.reporting = true
+	go func() {
+		for c, ok := s.next(); ok; c, ok = s.next() {
+			if s.handle(c) != nil || c.Err != nil {
+				s.e.update(func() { s.interrupt(nil) })
+			}
+		}
+	}()
+}
+
+// next returns the next report, with gaps before changes. If there is none, the goroutine must end.
+func (s *subscriber) next() (c engine.Changes, ok bool) {
+	s.e.update(func() {
+		for t, gap := range s.topics {
+			if gap {
+				c.Gaps = append(c.Gaps, t)
+				s.topics[t] = false
+			}
+		}
+		if len(c.Gaps) > 0 {
+			c.Err = s.err
+		} else {
+			c.List = s.pending
+			s.pending = nil
+		}
+		s.err = nil
+		ok = len(c.Gaps)+len(c.List) > 0
+		s.reporting = ok
+	})
+	c.Read = func(query []byte) ([]byte, engine.Staleness, error) {
+		if err := s.e.Begin(context.Background(), "Feed"); err != nil {
+			return nil, 0, err
+		}
+		return s.e.read(context.Background(), engine.Default, query)
+	}
+	return c, ok
 }
 
 // Interrupt discards the changes that subscribers have not received, as a leader change does.
 // A non-nil err is reported to them first.
 func (e *Engine) Interrupt(err error) {
 	e.update(func() {
-		for s := range e.subscribers {
-			s.pending = engine.Changes{Gap: err == nil, Err: err}
+		for _, s := range e.subscribers {
+			s.interrupt(err)
 		}
 	})
 }

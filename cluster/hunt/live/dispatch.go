@@ -22,7 +22,7 @@ const maxTailReads = 16
 func (h *Hub) dispatch(c engine.Changes) error {
 	var requests map[*watchedHunt][]view.ListTimeline
 	h.mu.Lock()
-	if c.Gap || c.Err != nil {
+	if len(c.Gaps) > 0 {
 		requests = h.planResync(c)
 	} else {
 		requests = h.planChanges(c)
@@ -62,11 +62,8 @@ func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.ListTimeline
 			}
 		}
 		team := w.teams[change.Team]
-		if change.Tags&game.TagProgress != 0 {
-			h.boardChanged(w)
-			if team != nil {
-				team.clues.invalidate()
-			}
+		if change.Tags&game.TagProgress != 0 && team != nil {
+			team.clues.invalidate()
 		}
 		if change.Tags&game.TagRewritten != 0 {
 			for s := range w.judges {
@@ -92,28 +89,28 @@ func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.ListTimeline
 	return requests
 }
 
-// planResync handles a gap or an error, after which anything in the partition may
+// planResync handles gaps or an error, after which anything in their topics may
 // have changed. It asks for the length of each watched timeline, so that only the
 // streams that are behind read theirs. It requires h.mu.
 func (h *Hub) planResync(c engine.Changes) map[*watchedHunt][]view.ListTimeline {
 	requests := map[*watchedHunt][]view.ListTimeline{}
-	for _, w := range h.hunts {
-		for id, team := range w.teams {
-			switch {
-			case !c.Slots.Contains(fsm.SlotOf(w.ref.ID, id)):
-			case c.Gap:
-				team.clues.invalidate()
-				requests[w] = append(requests[w], view.ListTimeline{Team: id})
-			default:
-				for s := range team.streams {
-					s.mailbox.fail(c.Err)
-				}
-			}
+	for _, topic := range c.Gaps {
+		w := h.hunts[topic.Hunt]
+		if w == nil {
+			continue
 		}
-		if c.Gap {
-			h.boardChanged(w)
+		switch team := w.teams[topic.Team]; {
+		case topic.Team == "" && c.Err == nil:
 			for s := range w.judges {
 				s.mailbox.omit()
+			}
+		case team == nil:
+		case c.Err == nil:
+			team.clues.invalidate()
+			requests[w] = append(requests[w], view.ListTimeline{Team: topic.Team})
+		default:
+			for s := range team.streams {
+				s.mailbox.fail(c.Err)
 			}
 		}
 	}
@@ -135,7 +132,7 @@ func (h *Hub) deliver(w *watchedHunt, requests []view.ListTimeline, c engine.Cha
 		id := requests[i].Team
 		if team := w.teams[id]; team != nil {
 			for s := range team.streams {
-				s.mailbox.addTail(tail, c.Gap)
+				s.mailbox.addTail(tail, len(c.Gaps) > 0)
 			}
 		}
 		for s := range w.staff {

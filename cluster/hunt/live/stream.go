@@ -45,6 +45,8 @@ type Sink interface {
 	Notice(*notices.Notice)
 	// Leaderboard reports the first rows, at the start and after any row may have changed.
 	Leaderboard(*standings.LeaderboardPage)
+	// Outdated reports that the leaderboard has been unavailable since a time. Leaderboard follows once it is not.
+	Outdated(since fsm.Time)
 	// Flush sends any buffered events. Poll calls it last, and before a read that may be slow.
 	Flush()
 }
@@ -61,16 +63,17 @@ type Stream struct {
 	team    *watchedTeam // nil unless the caller is a team of the hunt
 	mailbox mailbox
 
-	epoch   uint32    // of the timeline; see game.Tail
-	seq     uint32    // of the last timeline entry sent
-	length  uint32    // of the timeline, as far as is known
-	verify  bool      // the timeline may be shorter than seq, so it must be read
-	retryAt time.Time // of a read that was shed
-	notices noticeCursor
-	reset   bool                       // a reset is due
-	version uint64                     // the last one sent
-	frozen  bool                       // likewise
-	board   *standings.LeaderboardPage // likewise
+	epoch    uint32    // of the timeline; see game.Tail
+	seq      uint32    // of the last timeline entry sent
+	length   uint32    // of the timeline, as far as is known
+	verify   bool      // the timeline may be shorter than seq, so it must be read
+	retryAt  time.Time // of a read that was shed
+	notices  noticeCursor
+	reset    bool                       // a reset is due
+	version  uint64                     // the last one sent
+	frozen   bool                       // likewise
+	board    *standings.LeaderboardPage // likewise
+	outdated bool                       // Outdated was sent after board
 }
 
 // Position returns an opaque text from which a stream can be resumed on any node.
@@ -126,7 +129,8 @@ func (h *Hub) Open(ctx context.Context, session *access.Session, position string
 	stream.mailbox.ready = make(chan struct{}, 1)
 	stream.mailbox.generation = session.Generation()
 	// Joining first ensures that every change is either read by start or pushed.
-	if err := stream.start(ctx, position, h.join(stream)); err != nil {
+	h.join(stream)
+	if err := stream.start(ctx, position); err != nil {
 		stream.Close()
 		return nil, err
 	}
@@ -134,7 +138,7 @@ func (h *Hub) Open(ctx context.Context, session *access.Session, position string
 	return stream, nil
 }
 
-func (s *Stream) start(ctx context.Context, position string, subscribed <-chan struct{}) error {
+func (s *Stream) start(ctx context.Context, position string) error {
 	if s.team != nil {
 		tail, err := s.readTail(ctx, 0)
 		if err != nil {
@@ -145,10 +149,9 @@ func (s *Stream) start(ctx context.Context, position string, subscribed <-chan s
 	}
 	staff := s.session.Judges()
 	if staff {
-		select {
-		case <-subscribed:
-		case <-time.After(subscribeWait):
-		}
+		short, cancel := context.WithTimeout(ctx, subscribeWait)
+		defer cancel()
+		s.hub.sub.Await(short, engine.Topic{Hunt: s.hunt.ref})
 		s.mailbox.take()
 	}
 	resumed := s.seek(position)
@@ -219,16 +222,26 @@ func (s *Stream) Poll(ctx context.Context, sink Sink) error {
 	for _, team := range d.inbox {
 		sink.Inbox(team)
 	}
+	s.pollBoard(sink)
+	sink.Flush()
+	return s.pollNotices(ctx, sink.Notice)
+}
+
+func (s *Stream) pollBoard(sink Sink) {
 	board := &s.hunt.public
 	if s.session.SeesLive() {
 		board = &s.hunt.live
 	}
-	if page := board.Load(); page != nil && page != s.board {
+	since := fsm.Time(s.hunt.outdated.Load())
+	if page := board.Load(); page != nil && (page != s.board || s.outdated && since == 0) {
 		s.board = page
+		s.outdated = false
 		sink.Leaderboard(page)
 	}
-	sink.Flush()
-	return s.pollNotices(ctx, sink.Notice)
+	if since != 0 && !s.outdated {
+		s.outdated = true
+		sink.Outdated(since)
+	}
 }
 
 func (s *Stream) pollHunt(sink Sink) error {

@@ -169,7 +169,7 @@ func (s *Service) huntFile(
 
 // Open returns the content of a result of Find. ctx bounds only the call.
 func (s *Service) Open(ctx context.Context, session *access.Session, f *File) (io.ReadSeekCloser, error) {
-	return s.engine.Blobs().Open(ctx, session.Ref().ID, f.Blob)
+	return s.engine.Blobs().Open(ctx, session.Ref(), f.Blob)
 }
 
 // Delete removes a file of the hunt, and the photos with this id. It is Conflict if the document

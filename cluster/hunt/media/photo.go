@@ -25,7 +25,7 @@ func (s *Service) uploadPhoto(ctx context.Context, session *access.Session, u Up
 	if err := session.RequireTeam(access.Team); err != nil {
 		return b, err
 	}
-	end, err := s.beginUpload(engine.Key{Hunt: session.Ref().ID, Team: session.Team()})
+	end, err := s.beginUpload(engine.Key{Hunt: session.Ref(), Team: session.Team()})
 	if err != nil {
 		return b, err
 	}
@@ -106,9 +106,11 @@ func (s *Service) admitPhoto(
 	if err != nil {
 		return quota, nil, err
 	}
-	ref := session.Ref()
-	read := func(ctx context.Context) (*photoUsage, error) { return readPhotoUsage(ctx, s.engine, ref) }
-	f, _, err := s.usage.Get(ctx, s.catalog.Holder(ref.ID), ref.Incarnation, read)
+	h, err := s.catalog.Load(ctx, session.Ref())
+	if err != nil {
+		return quota, nil, err
+	}
+	used, err = s.usage.Get(ctx, h, struct{}{})
 	if err != nil {
 		return quota, nil, err
 	}
@@ -118,10 +120,10 @@ func (s *Service) admitPhoto(
 		quota = openTeamQuota
 		limit /= 2
 	}
-	if f.Value.kept.Load() >= limit || session.Who().IsTeam() && f.Value.temporary.Load() >= limit {
+	if atomic.LoadInt64(&used.Kept) >= limit || session.Who().IsTeam() && atomic.LoadInt64(&used.Temporary) >= limit {
 		return quota, nil, fsm.Errorf(fsm.TooLarge, "the hunt has no space left for photos; tell the organizers")
 	}
-	return quota, f.Value, nil
+	return quota, used, nil
 }
 
 // UploadLifetime is how long a team's upload is kept unless a guess names it.
@@ -129,24 +131,30 @@ const UploadLifetime = 15 * time.Minute
 
 // photoUsage is the bytes of all teams' photos in a hunt. The quota applies to each count separately,
 // so uploads that no guess names do not use the space of those that one does.
-type photoUsage struct{ kept, temporary atomic.Int64 }
+type photoUsage struct {
+	Kept      int64 `cbor:"1,keyasint,omitempty"` // accessed atomically once it is cached
+	Temporary int64 `cbor:"2,keyasint,omitempty"` // likewise
+}
 
 func (u *photoUsage) add(b partition.Blob) {
 	if b.Expires == 0 {
-		u.kept.Add(b.Size)
+		atomic.AddInt64(&u.Kept, b.Size)
 	} else {
-		u.temporary.Add(b.Size)
+		atomic.AddInt64(&u.Temporary, b.Size)
 	}
 }
 
+// usageWait is how long an upload waits for the hunt's aggregator.
+const usageWait = time.Second
+
 // readPhotoUsage reads any replica, so that a partition without a leader does not block the uploads of
 // the others.
-func readPhotoUsage(ctx context.Context, e engine.Engine, h fsm.HuntRef) (*photoUsage, error) {
-	parts, _, err := query.All(ctx, e, view.Scope{Hunt: h}, engine.Stale, view.GetPhotoUsage{})
+func (s *Service) readPhotoUsage(ctx context.Context, h *catalog.Hunt, _ struct{}) (*photoUsage, error) {
+	parts, _, err := query.All(ctx, s.engine, view.Scope{Hunt: h.Ref()}, engine.Stale, view.GetPhotoUsage{})
 	total := new(photoUsage)
 	for _, p := range parts {
-		total.kept.Add(p.Kept)
-		total.temporary.Add(p.Temporary)
+		total.Kept += p.Kept
+		total.Temporary += p.Temporary
 	}
 	return total, err
 }

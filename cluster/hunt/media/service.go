@@ -8,10 +8,10 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/notices"
 	"cairn/cluster/hunt/play"
-	"cairn/fsm"
 	"cairn/fsm/partition"
 )
 
@@ -25,7 +25,7 @@ type Service struct {
 	log     *slog.Logger
 
 	photoQuota int64
-	usage      *cache.Recent[fsm.Incarnation, *photoUsage]
+	usage      *aggregate.Shared[struct{}, photoUsage]
 	files      *cache.Recent[huntFile, []partition.Blob]
 
 	mu     sync.Mutex
@@ -35,14 +35,16 @@ type Service struct {
 // New returns the service of a node. A photoQuota of zero means DefaultPhotoQuota. For rejected, see
 // admission.PoolConfig.
 func New(
-	e engine.Engine, catalog *catalog.Catalog, play *play.Service, notices *notices.Service, log *slog.Logger,
-	photoQuota int64, rejected func(reason string),
+	e engine.Engine, catalog *catalog.Catalog, play *play.Service, notices *notices.Service,
+	aggregates *aggregate.Server, log *slog.Logger, photoQuota int64, rejected func(reason string),
 ) *Service {
-	return &Service{
+	s := &Service{
 		engine: e, meta: e.Metadata(), catalog: catalog, play: play, notices: notices, log: log,
 		photoQuota: cmp.Or(photoQuota, DefaultPhotoQuota),
-		usage:      cache.NewRecent[fsm.Incarnation, *photoUsage](rejected),
 		files:      cache.NewRecent[huntFile, []partition.Blob](rejected),
 		active:     map[engine.Key]int{},
 	}
+	s.usage = aggregate.NewShared(aggregates, aggregate.IDPhotos, s.readPhotoUsage)
+	s.usage.Fallback = usageWait
+	return s
 }

@@ -21,7 +21,7 @@ func Read[R any](partition engine.ReadFunc, scope view.Scope, q view.Query[R]) (
 func Team[R any](
 	ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency, q view.Query[R],
 ) (R, engine.Staleness, error) {
-	result, age, err := Read(Owner(ctx, e, engine.Key{Hunt: scope.Hunt.ID, Team: team}, c), scope, q)
+	result, age, err := Read(Owner(ctx, e, engine.Key{Hunt: scope.Hunt, Team: team}, c), scope, q)
 	if fsm.KindOf(err) == fsm.NotFound {
 		// Hunts are installed lazily, so the partition may report the hunt as
 		// missing although the caller has found it in the catalog.
@@ -30,12 +30,12 @@ func Team[R any](
 	return result, age, err
 }
 
-// All runs a query on every partition; see engine.Gather.
+// All runs a query on each of the hunt's partitions; see engine.Gather.
 func All[R any](
 	ctx context.Context, e engine.Engine, scope view.Scope, c engine.Consistency, q view.Query[R],
 ) ([]R, engine.Staleness, error) {
 	encoded := game.EncodeQuery(scope, q)
-	return engine.Gather(ctx, e, scope.Hunt.ID, c, func(partition engine.ReadFunc) (R, error) {
+	return engine.Gather(ctx, e, scope.Hunt, c, func(partition engine.ReadFunc) (R, error) {
 		result, _, err := send[R](partition, encoded)
 		return result, err
 	})

@@ -22,23 +22,23 @@ const (
 
 // History is an immutable snapshot of the leading teams' scores over time.
 type History struct {
-	AsOf   fsm.Time
-	Frozen bool
-	Teams  []TeamHistory // in the order of the leaderboard
-	rendered
+	AsOf     fsm.Time      `cbor:"1,keyasint,omitempty"`
+	Frozen   bool          `cbor:"2,keyasint,omitempty"`
+	Teams    []TeamHistory `cbor:"3,keyasint,omitempty"` // in the order of the leaderboard
+	rendered `cbor:"-"`
 }
 
 // TeamHistory lists the changes of a team's score, oldest first.
 type TeamHistory struct {
-	Team   fsm.TeamID
-	Name   string
-	Points []view.ScorePoint
+	Team   fsm.TeamID        `cbor:"1,keyasint,omitempty"`
+	Name   string            `cbor:"2,keyasint,omitempty"`
+	Points []view.ScorePoint `cbor:"3,keyasint,omitempty"`
 }
 
-type historyKey struct {
-	incarnation fsm.Incarnation
-	division    string
-	catalog.Visibility
+type historyArgs struct {
+	Division string   `cbor:"1,keyasint,omitempty"`
+	Cutoff   fsm.Time `cbor:"2,keyasint,omitempty"`
+	Frozen   bool     `cbor:"3,keyasint,omitempty"`
 }
 
 // History returns the score history of the first MaxHistoryTeams teams of a
@@ -51,26 +51,37 @@ func (s *Service) History(ctx context.Context, session *access.Session, division
 	if len(page.Rows) == 0 { // a made-up division must not become a key of the cache
 		return &History{AsOf: page.Board.AsOf, Frozen: page.Board.Frozen}, nil
 	}
-	ref := session.Ref() // the fetch may outlive the session
-	scope := view.Scope{Hunt: ref, Valuation: page.Board.valuation}
-	key := historyKey{ref.Incarnation, division, page.Board.Visibility}
-	holder := s.catalog.Holder(ref.ID)
-	f, _, err := s.histories.Get(ctx, holder, key, func(ctx context.Context) (*History, error) {
-		out := &History{AsOf: page.Board.AsOf, Frozen: page.Board.Frozen, Teams: make([]TeamHistory, len(page.Rows))}
-		var reads errgroup.Group
-		for i, row := range page.Rows {
-			reads.Go(func() error {
-				points, err := readScores(ctx, s.engine, scope, row.Team)
-				out.Teams[i] = TeamHistory{Team: row.Team, Name: row.Name, Points: points}
-				return err
-			})
-		}
-		return out, reads.Wait()
-	})
+	visible := page.Board.Visibility
+	return s.histories.Get(ctx, session.Hunt(), historyArgs{division, visible.Cutoff, visible.Frozen})
+}
+
+// readHistory reads the leading teams' scores again only after the leaderboard has changed.
+func (s *Service) readHistory(ctx context.Context, h *catalog.Hunt, args historyArgs) (*History, error) {
+	f, _, err := s.snapshots.get(ctx, h, args.Cutoff, engine.Default)
 	if err != nil {
 		return nil, err
 	}
-	return f.Value, nil
+	b := f.Value.board(boardKey{whole: args.Division != "", frozen: args.Frozen}, args.Cutoff)
+	if known, ok := b.histories.Load(args.Division); ok {
+		return known.(*History), nil
+	}
+	rows := b.rows[args.Division]
+	rows = rows[:min(len(rows), MaxHistoryTeams)]
+	out := &History{AsOf: b.AsOf, Frozen: b.Frozen, Teams: make([]TeamHistory, len(rows))}
+	scope := f.Value.values.Scope(h.Ref())
+	var reads errgroup.Group
+	for i, row := range rows {
+		reads.Go(func() error {
+			points, err := readScores(ctx, s.engine, scope, row.Team)
+			out.Teams[i] = TeamHistory{Team: row.Team, Name: row.Name, Points: points}
+			return err
+		})
+	}
+	if err := reads.Wait(); err != nil {
+		return nil, err
+	}
+	b.histories.Store(args.Division, out)
+	return out, nil
 }
 
 // readScores returns the changes of a team's score.

@@ -17,19 +17,16 @@ import (
 	"cairn/fsm/game/view"
 )
 
-// topRows is the length of the cached head of a leaderboard. A page that lies
-// within it does not need a scan of all teams.
+// topRows is the length of the head of a leaderboard. A page that lies
+// within it does not need the ranks of all teams.
 const topRows = 100
 
-// boardKey identifies a cached leaderboard. A hunt has at most sixteen, from which
-// pages of every size, division and position are cut.
+// boardKey identifies one of the leaderboards of a snapshot, from which pages of every
+// size, division and position are cut.
 type boardKey struct {
-	incarnation fsm.Incarnation
-	ranking     string
-	whole       bool // all rows, rather than topRows
-	stale       bool
-	unlisted    bool // see BoardQuery
-	catalog.Visibility
+	whole    bool // all rows, rather than topRows
+	unlisted bool // see BoardQuery
+	frozen   bool
 }
 
 // Leaderboard is an immutable snapshot of a hunt's ranking.
@@ -39,13 +36,12 @@ type Leaderboard struct {
 	Divisions  []string
 	Version    uint64 // see BoardPage
 	Visibility catalog.Visibility
-	Number     uint64 // of a cached leaderboard, in the order in which this node began to compute them
 
-	valuation *view.Valuation
+	valued    bool                      // its scores follow a view.Valuation
 	index     func() map[fsm.TeamID]int // of each team in Rows; built on first use
 	rows      map[string][]RankedRow    // by division; "" has all
-	more      bool                      // the partitions have further rows
-	age       engine.Staleness
+	more      bool                      // there are further rows
+	histories sync.Map                  // a *History by division, on the aggregator
 	rendered
 }
 
@@ -139,7 +135,7 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 			return nil, err
 		}
 		if session.Organizes() {
-			b, err := s.computeBoard(ctx, session.Hunt(), session.Visibility(), q)
+			b, err := s.readBoard(ctx, session.Hunt(), session.Visibility(), q)
 			if err != nil {
 				return nil, err
 			}
@@ -169,67 +165,61 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 	}, nil
 }
 
-// cachedBoard returns the hunt's cached leaderboard. A strong read waits for the
-// next fetch: anyone may be able to register a team, so a team's token must not be
+// cachedBoard returns a leaderboard from the hunt's aggregator. A strong read waits for its
+// next round: anyone may be able to register a team, so a team's token must not be
 // enough to trigger a read of all partitions.
 func (s *Service) cachedBoard(
 	ctx context.Context, session *access.Session, key boardKey, c engine.Consistency,
 ) (*Leaderboard, CacheResult, error) {
-	key.incarnation = session.Ref().Incarnation
-	key.ranking = rankingOf(session.Hunt().Document)
-	key.stale = c == engine.Stale
-	key.Visibility = session.Visibility()
-	if c == engine.Strong {
-		if err := s.boards.AwaitExpiry(ctx, key); err != nil {
-			return nil, 0, err
-		}
-	}
-	f, hit, err := s.fetchBoard(ctx, session.Hunt(), key)
+	visible := session.Visibility()
+	f, hit, err := s.snapshots.get(ctx, session.Hunt(), visible.Cutoff, c)
 	if err != nil {
 		return nil, 0, err
 	}
-	if f.Value.Version > session.Hunt().Version && c != engine.Stale { // this node's catalog may lack a freeze
+	if f.Value.summary.Version > session.Hunt().Version && c != engine.Stale { // this node's catalog may lack a freeze
 		if err := session.Refresh(ctx); err != nil {
 			return nil, 0, err
 		}
-		if key.Visibility != session.Visibility() {
+		if visible != session.Visibility() {
 			return s.cachedBoard(ctx, session, key, c)
 		}
 	}
-	session.Observe(f.Value.age + engine.Staleness(time.Since(f.Began).Truncate(time.Millisecond)))
+	session.Observe(f.Value.staleness + engine.Staleness(time.Since(f.Began).Truncate(time.Millisecond)))
+	key.frozen = visible.Frozen
+	b := f.Value.board(key, visible.Cutoff)
 	if hit {
-		return f.Value, CacheHit, nil
+		return b, CacheHit, nil
 	}
-	return f.Value, CacheMiss, nil
+	return b, CacheMiss, nil
 }
 
-// fetchBoard returns the leaderboard that is cached under key, and computes it if there is none.
-func (s *Service) fetchBoard(
-	ctx context.Context, h *catalog.Hunt, key boardKey,
-) (f *cache.Fetched[*Leaderboard], hit bool, err error) {
-	return s.boards.Get(ctx, s.catalog.Holder(h.ID), key, func(ctx context.Context) (*Leaderboard, error) {
-		q := BoardQuery{Unlisted: key.unlisted}
-		if key.stale {
-			q.Consistency = engine.Stale
-		}
-		if !key.whole {
-			q.Limit = topRows
-		}
-		number := s.computations.Add(1)
-		b, err := s.computeBoard(ctx, h, key.Visibility, q)
-		if err == nil {
-			b.Number = number
-		}
-		return b, err
-	})
+// board returns a leaderboard of the snapshot, which it builds on first use.
+func (f *fetched) board(key boardKey, cutoff fsm.Time) *Leaderboard {
+	if build, ok := f.boards.Load(key); ok {
+		return build.(func() *Leaderboard)()
+	}
+	build, _ := f.boards.LoadOrStore(key, sync.OnceValue(func() *Leaderboard {
+		b := newLeaderboard(f.summary, catalog.Visibility{Cutoff: cutoff, Frozen: key.frozen}, f.values.Valuation)
+		f.rows.Scan(func(row *view.Row) bool {
+			if row.Unlisted && !key.unlisted {
+				return true
+			}
+			b.more = !key.whole && len(b.Rows()) == topRows
+			if !b.more {
+				b.add(row, nextRank(b.Rows(), row))
+			}
+			return !b.more
+		})
+		return b
+	}))
+	return build.(func() *Leaderboard)()
 }
 
-// BoardComputations returns how many leaderboards have been computed for the cache.
-func (s *Service) BoardComputations() uint64 { return s.computations.Load() }
+// BoardComputations returns how often this node has merged the standings of partitions.
+func (s *Service) BoardComputations() uint64 { return s.snapshots.computations.Load() }
 
-// computeBoard reads a page from the partitions, under values that it reads first, and ranks its
-// rows within each division. It sets q.Version.
-func (s *Service) computeBoard(
+// readBoard reads a page from the partitions, under values that it reads first. It sets q.Version.
+func (s *Service) readBoard(
 	ctx context.Context, h *catalog.Hunt, visible catalog.Visibility, q BoardQuery,
 ) (*Leaderboard, error) {
 	valuation, err := s.values.valuation(ctx, h, visible.Cutoff, q.Consistency)
@@ -237,36 +227,50 @@ func (s *Service) computeBoard(
 		return nil, err
 	}
 	q.Version = h.Version
-	page, age, err := ReadBoard(ctx, s.engine, view.Scope{Hunt: h.Ref(), Valuation: valuation}, q)
+	page, _, err := ReadBoard(ctx, s.engine, view.Scope{Hunt: h.Ref(), Valuation: valuation}, q)
 	if err != nil {
 		return nil, err
 	}
+	b := newLeaderboard(summary{Version: page.Version, AsOf: page.AsOf, Divisions: page.Divisions}, visible, valuation)
+	b.more = page.More
+	for i := range page.Rows {
+		b.add(&page.Rows[i], page.Ranks[i])
+	}
+	return b, nil
+}
+
+// newLeaderboard returns a leaderboard without rows.
+func newLeaderboard(s summary, visible catalog.Visibility, valuation *view.Valuation) *Leaderboard {
 	b := &Leaderboard{
-		AsOf: page.AsOf, Frozen: visible.Frozen, Divisions: page.Divisions, Version: page.Version, valuation: valuation,
-		Visibility: visible, age: age, more: page.More,
-		rows: map[string][]RankedRow{"": make([]RankedRow, 0, len(page.Rows))},
+		AsOf: s.AsOf, Frozen: visible.Frozen, Divisions: s.Divisions, Version: s.Version, Visibility: visible,
+		valued: valuation != nil, rows: map[string][]RankedRow{},
 	}
 	b.index = sync.OnceValue(func() map[fsm.TeamID]int {
-		index := make(map[fsm.TeamID]int, len(page.Rows))
-		for i := range page.Rows {
-			index[page.Rows[i].Team] = i
+		index := make(map[fsm.TeamID]int, len(b.Rows()))
+		for i, row := range b.Rows() {
+			index[row.Team] = i
 		}
 		return index
 	})
-	for i := range page.Rows {
-		row := RankedRow{Row: &page.Rows[i], Rank: page.Ranks[i], Index: i}
-		b.rows[""] = append(b.rows[""], row)
-		if row.Division == "" {
-			continue
-		}
+	return b
+}
+
+// add appends a row with its overall rank, and ranks it within its division.
+func (b *Leaderboard) add(row *view.Row, rank int) {
+	index := len(b.Rows())
+	b.rows[""] = append(b.rows[""], RankedRow{Row: row, Rank: rank, Index: index})
+	if row.Division != "" {
 		rows := b.rows[row.Division]
-		row.Rank = len(rows) + 1
-		if len(rows) > 0 && rows[len(rows)-1].Key == row.Key {
-			row.Rank = rows[len(rows)-1].Rank
-		}
-		b.rows[row.Division] = append(rows, row)
+		b.rows[row.Division] = append(rows, RankedRow{Row: row, Rank: nextRank(rows, row), Index: index})
 	}
-	return b, nil
+}
+
+// nextRank returns the rank of the row that follows rows.
+func nextRank(rows []RankedRow, next *view.Row) int {
+	if n := len(rows); n > 0 && rows[n-1].Key == next.Key {
+		return rows[n-1].Rank
+	}
+	return len(rows) + 1
 }
 
 // Rank returns the ranks of a team that was read under values: among all teams, and
@@ -306,7 +310,7 @@ func (b *Leaderboard) rank(division string, t *view.Team) int {
 	ahead := 0
 	if i, listed := b.index()[t.ID]; listed {
 		switch own := b.Rows()[i]; {
-		case b.valuation != nil: // t was read under other values, so its key is not comparable
+		case b.valued: // t was read under other values, so its key is not comparable
 			key = own.Key
 		case own.Key.Less(key) && (division == "" || division == own.Division): // the team has lost points since
 			ahead = 1
@@ -316,21 +320,26 @@ func (b *Leaderboard) rank(division string, t *view.Team) int {
 	return 1 + sort.Search(len(rows), func(i int) bool { return !rows[i].Key.Less(key) }) - ahead
 }
 
-// BoardAfter returns the head of a leaderboard whose number is greater than outdated.
-func (s *Service) BoardAfter(
-	ctx context.Context, h *catalog.Hunt, visible catalog.Visibility, outdated uint64,
-) (*Leaderboard, error) {
-	key := boardKey{incarnation: h.Incarnation, ranking: rankingOf(h.Document), Visibility: visible}
-	for {
-		f, _, err := s.fetchBoard(ctx, h, key)
-		if err != nil {
-			return nil, err
-		}
-		if f.Value.Number > outdated {
-			return f.Value, nil
-		}
-		if err := s.boards.AwaitExpiryOf(ctx, f); err != nil {
-			return nil, err
-		}
+// Head is the head of a leaderboard, for streams.
+type Head struct {
+	*Leaderboard
+	Expires time.Time // before this, Service.Head returns the same
+	mark    changeMark
+}
+
+// Head returns the first rows of a leaderboard. Its Leaderboard is the same for as long as no row changes.
+// It authorizes nothing.
+func (s *Service) Head(ctx context.Context, h *catalog.Hunt, visible catalog.Visibility) (Head, error) {
+	f, _, err := s.snapshots.get(ctx, h, visible.Cutoff, engine.Default)
+	if err != nil {
+		return Head{}, err
 	}
+	b := f.Value.board(boardKey{frozen: visible.Frozen}, visible.Cutoff)
+	return Head{Leaderboard: b, Expires: f.Began.Add(cache.MaxAge), mark: f.Value.mark}, nil
+}
+
+// AwaitChange blocks until play may have changed a row since head was read, or ctx ends. It does not notice
+// edits of the hunt, and may return early.
+func (s *Service) AwaitChange(ctx context.Context, h *catalog.Hunt, head Head) {
+	s.snapshots.awaitChange(ctx, h, head.mark)
 }

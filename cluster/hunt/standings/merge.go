@@ -68,11 +68,12 @@ func ReadBoard(
 			return merge(pages, q.After, limit), age, nil
 		}
 		if !delay.Backoff(ctx, attempt) {
-			return nil, 0, fsm.Errorf(fsm.Unavailable,
-				"an edit of the hunt has not reached all partitions yet; try again")
+			return nil, 0, errMixedVersions
 		}
 	}
 }
+
+var errMixedVersions = fsm.Errorf(fsm.Unavailable, "an edit of the hunt has not reached all partitions yet; try again")
 
 // oneVersion reports whether all nonempty pages have the same hunt version, and
 // that version is at least oldest.
@@ -104,7 +105,7 @@ func readPages(
 func scanPages(
 	ctx context.Context, e engine.Engine, scope view.Scope, q BoardQuery,
 ) ([]view.Page, engine.Staleness, error) {
-	pages, age, err := engine.Gather(ctx, e, scope.Hunt.ID,
+	pages, age, err := engine.Gather(ctx, e, scope.Hunt,
 		q.Consistency, func(read engine.ReadFunc) (pages []view.Page, _ error) {
 			for after := fsm.TeamID(""); ; {
 				scan, _, err := query.Read(read, scope,

@@ -94,7 +94,7 @@ func scanProgress(
 	ctx context.Context, e engine.Engine, h fsm.HuntRef, f view.ProgressFilter, limit int,
 	c engine.Consistency, p *Progress,
 ) (keys []view.ProgressKey, oldest engine.Staleness, err error) {
-	parts, oldest, err := engine.Gather(ctx, e, h.ID,
+	parts, oldest, err := engine.Gather(ctx, e, h,
 		c, func(read engine.ReadFunc) (part view.ProgressScan, _ error) {
 			for {
 				step, _, err := query.Read(read, view.Scope{Hunt: h, Now: p.At},

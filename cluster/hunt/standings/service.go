@@ -1,32 +1,33 @@
-// Package standings merges what all partitions know into leaderboards, ranks, clue values, statistics and
-// progress reports. Its caches limit how often players can cause such reads.
+// Package standings merges what a hunt's partitions know into leaderboards, ranks, clue values, statistics
+// and progress reports. What players can request is computed once, on the hunt's aggregator. DESIGN.md
+// describes how.
 package standings
 
 import (
-	"sync/atomic"
-
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/catalog"
-	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/internal/aggregate"
+	"cairn/fsm/game/view"
 )
 
 // Service reads leaderboards, ranks and statistics. It is safe for concurrent use.
 type Service struct {
-	engine  engine.Engine
-	meta    engine.Metadata
-	catalog *catalog.Catalog
-	values  *ValueCache
+	engine    engine.Engine
+	meta      engine.Metadata
+	catalog   *catalog.Catalog
+	snapshots *Snapshots
+	values    *ValueCache
 
-	boards       *cache.Recent[boardKey, *Leaderboard]
-	histories    *cache.Recent[historyKey, *History]
-	computations atomic.Uint64 // see BoardComputations
+	histories *aggregate.Shared[historyArgs, History]
+	stats     *aggregate.Shared[struct{}, view.Stats]
 }
 
-// New returns the service of a node. For rejected, see admission.PoolConfig.
-func New(e engine.Engine, catalog *catalog.Catalog, values *ValueCache, rejected func(reason string)) *Service {
-	return &Service{
-		engine: e, meta: e.Metadata(), catalog: catalog, values: values,
-		boards:    cache.NewRecent[boardKey, *Leaderboard](rejected),
-		histories: cache.NewRecent[historyKey, *History](rejected),
-	}
+// New returns the service of a node.
+func New(
+	e engine.Engine, catalog *catalog.Catalog, aggregates *aggregate.Server, snapshots *Snapshots, values *ValueCache,
+) *Service {
+	s := &Service{engine: e, meta: e.Metadata(), catalog: catalog, snapshots: snapshots, values: values}
+	s.histories = aggregate.NewShared(aggregates, aggregate.IDHistory, s.readHistory)
+	s.stats = aggregate.NewShared(aggregates, aggregate.IDStats, s.readSharedStats)
+	return s
 }

@@ -24,11 +24,10 @@ func (s *Service) Stats(ctx context.Context, session *access.Session, c engine.C
 	if err := session.Require(access.Organize); err != nil {
 		return nil, err
 	}
-	stats, age, err := ReadStats(ctx, s.engine, s.catalog, session.Ref(), c)
+	stats, err := s.readStats(ctx, session, c)
 	if err != nil {
 		return nil, err
 	}
-	session.Observe(age)
 	h, err := s.catalog.Load(ctx, session.Ref())
 	if err != nil {
 		return nil, err
@@ -40,6 +39,21 @@ func (s *Service) Stats(ctx context.Context, session *access.Session, c engine.C
 		}
 	}
 	return &Stats{stats, values}, nil
+}
+
+// readStats lets the default reads of all consoles share the aggregator's next read, so they are linearizable too.
+func (s *Service) readStats(ctx context.Context, session *access.Session, c engine.Consistency) (*view.Stats, error) {
+	if c == engine.Default {
+		return s.stats.Next(ctx, session.Hunt(), struct{}{})
+	}
+	stats, age, err := ReadStats(ctx, s.engine, s.catalog, session.Ref(), c)
+	session.Observe(age)
+	return stats, err
+}
+
+func (s *Service) readSharedStats(ctx context.Context, h *catalog.Hunt, _ struct{}) (*view.Stats, error) {
+	stats, _, err := ReadStats(ctx, s.engine, s.catalog, h.Ref(), engine.Default)
+	return stats, err
 }
 
 // ReadStats sums a hunt's counters over all partitions. Clues are in document order,

@@ -1,6 +1,7 @@
 package standings
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -12,7 +13,6 @@ import (
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/query"
 	"cairn/fsm"
-	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
 
@@ -32,15 +32,13 @@ const (
 // Values holds the solves of a hunt's clues in all partitions, and what they make each clue worth.
 // It is immutable.
 type Values struct {
-	solves    map[fsm.ClueID]view.ClueSolves
-	Valuation *view.Valuation  // nil if each partition can compute its scores alone
-	version   uint64           // of the hunt
-	began     time.Time        // when the reads began
-	age       engine.Staleness // of the reads
+	solves    []view.ClueSolves // by clue
+	Valuation *view.Valuation   // nil if each partition can compute its scores alone
+	version   uint64            // of the hunt
 }
 
 // newValues applies a version of the hunt to the solves before a cutoff.
-func newValues(h *catalog.Hunt, cutoff fsm.Time, solves map[fsm.ClueID]view.ClueSolves) *Values {
+func newValues(h *catalog.Hunt, cutoff fsm.Time, solves []view.ClueSolves) *Values {
 	v := &Values{solves: solves, version: h.Version}
 	if !h.Summary.Dynamic && cutoff == 0 {
 		return v
@@ -48,7 +46,7 @@ func newValues(h *catalog.Hunt, cutoff fsm.Time, solves map[fsm.ClueID]view.Clue
 	v.Valuation = &view.Valuation{Cutoff: cutoff}
 	for i := range h.Document.Clues {
 		if c := &h.Document.Clues[i]; c.Dynamic() {
-			s := solves[c.ID]
+			s := v.of(c.ID)
 			value := view.ClueValue{ID: c.ID, Value: c.Value(s.Count)}
 			for j, first := range s.First[:min(len(s.First), len(c.FirstSolves))] {
 				value.Bonuses = append(value.Bonuses, view.Bonus{Team: first.Team, Points: c.FirstSolves[j]})
@@ -59,15 +57,25 @@ func newValues(h *catalog.Hunt, cutoff fsm.Time, solves map[fsm.ClueID]view.Clue
 	return v
 }
 
+func (v *Values) of(clue fsm.ClueID) view.ClueSolves {
+	i, found := slices.BinarySearchFunc(v.solves, clue, func(s view.ClueSolves, id fsm.ClueID) int {
+		return cmp.Compare(s.ID, id)
+	})
+	if !found {
+		return view.ClueSolves{}
+	}
+	return v.solves[i]
+}
+
 // Scope returns the scope of a query whose scores follow v.
 func (v *Values) Scope(h fsm.HuntRef) view.Scope { return view.Scope{Hunt: h, Valuation: v.Valuation} }
 
 // Solves returns the number of ranked solves of a clue by competing teams.
-func (v *Values) Solves(clue fsm.ClueID) int { return v.solves[clue].Count }
+func (v *Values) Solves(clue fsm.ClueID) int { return v.of(clue).Count }
 
 // Bonus returns the points that a team has for being among the first to solve a clue.
 func (v *Values) Bonus(c *document.Clue, team fsm.TeamID) int64 {
-	i := slices.IndexFunc(v.solves[c.ID].First, func(f view.FirstSolve) bool { return f.Team == team })
+	i := slices.IndexFunc(v.of(c.ID).First, func(f view.FirstSolve) bool { return f.Team == team })
 	if i < 0 || i >= len(c.FirstSolves) {
 		return 0
 	}
@@ -82,33 +90,29 @@ func (v *Values) size() int {
 	return n
 }
 
-// valuesKey identifies cached values. A client can choose none of its fields freely.
-type valuesKey struct {
-	incarnation fsm.Incarnation
-	cutoff      fsm.Time
-	stale       bool
-}
-
-// ValueCache provides the values of hunts. Reads that teams cause share one read of all
-// partitions per hunt and second.
+// ValueCache provides the values of hunts. Reads that teams cause share the hunt's snapshots.
 type ValueCache struct {
-	engine  engine.Engine
-	catalog *catalog.Catalog
-	fetches *cache.Recent[valuesKey, *Values]
-	known   *cache.LRU[valuesKey, knownValues]
+	engine    engine.Engine
+	snapshots *Snapshots
+	known     *cache.LRU[stateKey, knownValues]
 }
 
 type knownValues struct {
 	*Values
+	began  time.Time // when their read began
 	failed time.Time // when a wait for newer ones last failed; zero if none has
 }
 
-// NewValueCache returns an empty cache. For rejected, see admission.PoolConfig.
-func NewValueCache(e engine.Engine, catalog *catalog.Catalog, rejected func(reason string)) *ValueCache {
+// NewValueCache returns an empty cache.
+func NewValueCache(e engine.Engine, snapshots *Snapshots) *ValueCache {
 	return &ValueCache{
-		engine: e, catalog: catalog, fetches: cache.NewRecent[valuesKey, *Values](rejected),
-		known: cache.NewLRU[valuesKey](maxKnownValues, maxKnownValueBytes, knownValues.size),
+		engine: e, snapshots: snapshots,
+		known: cache.NewLRU[stateKey](maxKnownValues, maxKnownValueBytes, knownValues.size),
 	}
+}
+
+func (c *ValueCache) remember(key stateKey, v knownValues) {
+	c.known.Put(key, v, func(old knownValues) bool { return old.began.After(v.began) })
 }
 
 // read merges the solves of all partitions. It bypasses the cache, and updates it.
@@ -116,27 +120,12 @@ func (c *ValueCache) read(
 	ctx context.Context, h *catalog.Hunt, cutoff fsm.Time, cons engine.Consistency,
 ) (*Values, error) {
 	began := time.Now()
-	parts, age, err := query.All(ctx, c.engine, view.Scope{Hunt: h.Ref()}, cons,
-		view.ListSolves{Cutoff: cutoff})
+	parts, _, err := query.All(ctx, c.engine, view.Scope{Hunt: h.Ref()}, cons, view.ListSolves{Cutoff: cutoff})
 	if err != nil {
 		return nil, err
 	}
-	solves := map[fsm.ClueID]view.ClueSolves{}
-	for _, part := range slices.Concat(parts...) {
-		s := solves[part.ID]
-		s.Count += part.Count
-		s.First = append(s.First, part.First...)
-		slices.SortFunc(s.First, view.FirstSolve.Compare)
-		s.First = s.First[:min(len(s.First), rules.MaxBonuses)]
-		solves[part.ID] = s
-	}
-	v := newValues(h, cutoff, solves)
-	v.began = began
-	v.age = age
-	c.known.Put(valuesKey{h.Incarnation, cutoff, cons == engine.Stale},
-		knownValues{Values: v}, func(old knownValues) bool {
-			return old.began.After(began)
-		})
+	v := newValues(h, cutoff, sumSolves(parts))
+	c.remember(stateKey{h.Incarnation, cutoff, cons == engine.Stale}, knownValues{Values: v, began: began})
 	return v, nil
 }
 
@@ -160,20 +149,16 @@ func (c *ValueCache) valuation(
 func (c *ValueCache) Shared(
 	ctx context.Context, h *catalog.Hunt, cutoff fsm.Time, cons engine.Consistency,
 ) (*Values, error) {
-	key := valuesKey{h.Incarnation, cutoff, cons == engine.Stale}
+	key := stateKey{h.Incarnation, cutoff, cons == engine.Stale}
 	fetch := func(ctx context.Context) (*Values, error) {
-		f, _, err := c.fetches.Get(ctx, c.catalog.Holder(h.ID), key, func(ctx context.Context) (*Values, error) {
-			return c.read(ctx, h, cutoff, cons)
-		})
+		f, _, err := c.snapshots.get(ctx, h, cutoff, cons)
 		if err != nil {
 			return nil, err
 		}
-		return f.Value.under(h, cutoff), nil
+		c.remember(key, knownValues{Values: f.Value.values, began: f.Began})
+		return f.Value.values, nil
 	}
 	if cons == engine.Strong {
-		if err := c.fetches.AwaitExpiry(ctx, key); err != nil {
-			return nil, err
-		}
 		return fetch(ctx)
 	}
 	last, ok := c.known.Get(key)
@@ -193,9 +178,8 @@ func (c *ValueCache) Shared(
 		return v, nil
 	}
 	if ctx.Err() == nil {
-		c.known.Put(key, knownValues{last.Values, time.Now()}, func(old knownValues) bool {
-			return old.began.After(last.began)
-		})
+		last.failed = time.Now()
+		c.remember(key, last)
 	}
 	return last.under(h, cutoff), nil
 }
@@ -205,10 +189,7 @@ func (v *Values) under(h *catalog.Hunt, cutoff fsm.Time) *Values {
 	if v.version == h.Version {
 		return v
 	}
-	edited := newValues(h, cutoff, v.solves)
-	edited.began = v.began
-	edited.age = v.age
-	return edited
+	return newValues(h, cutoff, v.solves)
 }
 
 // WithCounts returns the values that the caller may see, with each clue's number of solves.

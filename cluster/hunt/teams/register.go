@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/input"
 	"cairn/cluster/hunt/standings"
@@ -34,7 +35,7 @@ const (
 	// chose. Four digits then take 100 days on average through one node.
 	maxWrongCodes   = 50
 	wrongCodeWindow = 24 * time.Hour
-	// teamCountTimeout bounds the linearizable read of a hunt's team count.
+	// teamCountTimeout bounds the linearizable read of a hunt's team count, and the wait for its aggregator.
 	teamCountTimeout = time.Second
 )
 
@@ -287,18 +288,18 @@ func (r *selfRegistration) admit(ctx context.Context) (out *TeamWithToken, err e
 	if state, _ := document.ParseState(r.session.Hunt().State); state == rules.Closed {
 		return r.replay(ctx, game.ErrRegistrationOver)
 	}
-	count, err := r.service.teamCount(ctx, r.session.Ref())
+	count, err := r.service.teamCounts.Get(ctx, r.session.Hunt(), struct{}{})
 	if err != nil {
 		return nil, err
 	}
-	if limit := r.session.Hunt().Document.TeamLimit(); count.Add(1) > int64(limit) {
+	if limit := r.session.Hunt().Document.TeamLimit(); count.add(1) > int64(limit) {
 		out, err = r.replay(ctx,
 			fsm.Errorf(fsm.Conflict, "the hunt is full (max_teams is %d); ask the organizers for a team", limit))
 	} else {
 		out, err = r.service.createTeam(ctx, r.session.Ref(), r.cmd)
 	}
 	if createdNothing(out, err) {
-		count.Add(-1)
+		count.add(-1)
 	}
 	return out, err
 }
@@ -317,27 +318,24 @@ func (r *selfRegistration) replay(ctx context.Context, rejection error) (out *Te
 	return out, err
 }
 
-// teamCount returns the hunt's number of teams, at most cache.MaxAge old. Callers add
+// teamCount is a hunt's number of teams, at most cache.MaxAge old. Callers add
 // the teams that they create, so max_teams is exceeded only by what other nodes
 // admit in that time.
-func (s *Service) teamCount(ctx context.Context, h fsm.HuntRef) (*atomic.Int64, error) {
-	holder := s.catalog.Holder(h.ID)
-	f, _, err := s.teamCounts.Get(ctx, holder, h.Incarnation, func(ctx context.Context) (*atomic.Int64, error) {
-		short, cancel := context.WithTimeout(ctx, teamCountTimeout)
-		defer cancel()
-		stats, _, err := standings.ReadStats(short, s.engine, s.catalog, h, engine.Default)
-		if err != nil { // a partition without a leader gains no teams, and must not block the others
-			stats, _, err = standings.ReadStats(ctx, s.engine, s.catalog, h, engine.Stale)
-		}
-		if err != nil {
-			return nil, err
-		}
-		count := new(atomic.Int64)
-		count.Store(int64(stats.Registered))
-		return count, nil
-	})
+type teamCount struct {
+	Teams int64 `cbor:"1,keyasint,omitempty"`
+}
+
+func (c *teamCount) add(n int64) int64 { return atomic.AddInt64(&c.Teams, n) }
+
+func (s *Service) countTeams(ctx context.Context, h *catalog.Hunt, _ struct{}) (*teamCount, error) {
+	short, cancel := context.WithTimeout(ctx, teamCountTimeout)
+	defer cancel()
+	stats, _, err := standings.ReadStats(short, s.engine, s.catalog, h.Ref(), engine.Default)
+	if err != nil { // a partition without a leader gains no teams, and must not block the others
+		stats, _, err = standings.ReadStats(ctx, s.engine, s.catalog, h.Ref(), engine.Stale)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return f.Value, nil
+	return &teamCount{int64(stats.Registered)}, nil
 }

@@ -4,16 +4,14 @@ package teams
 
 import (
 	"log/slog"
-	"sync/atomic"
 
 	"cairn/cluster/admission"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/hunts"
-	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/internal/aggregate"
 	"cairn/cluster/hunt/standings"
-	"cairn/fsm"
 )
 
 // Service holds the operations on teams. It is safe for concurrent use.
@@ -26,18 +24,20 @@ type Service struct {
 	hunts   *hunts.Service
 	log     *slog.Logger
 
-	teamCounts *cache.Recent[fsm.Incarnation, *atomic.Int64]
+	teamCounts *aggregate.Shared[struct{}, teamCount]
 	wrongCodes *admission.RateLimiter // see maxWrongCodes
 }
 
-// New returns the service of a node. For rejected, see admission.PoolConfig.
+// New returns the service of a node.
 func New(
 	e engine.Engine, catalog *catalog.Catalog, access *access.Authorizer, values *standings.ValueCache,
-	hunts *hunts.Service, log *slog.Logger, rejected func(reason string),
+	hunts *hunts.Service, aggregates *aggregate.Server, log *slog.Logger,
 ) *Service {
-	return &Service{
+	s := &Service{
 		engine: e, meta: e.Metadata(), catalog: catalog, access: access, values: values, hunts: hunts, log: log,
-		teamCounts: cache.NewRecent[fsm.Incarnation, *atomic.Int64](rejected),
 		wrongCodes: admission.NewRateLimiter(maxWrongCodes, wrongCodeWindow),
 	}
+	s.teamCounts = aggregate.NewShared(aggregates, aggregate.IDTeamCount, s.countTeams)
+	s.teamCounts.Fallback = teamCountTimeout
+	return s
 }

@@ -126,7 +126,7 @@ func (s *Service) round(ctx context.Context, w *Webhook, hunt fsm.HuntRef) (more
 		})
 	}
 	err = g.Wait()
-	w.Cursors = nil
+	w.Cursors = w.Cursors.outside(pages)
 	for i, r := range results {
 		w.Cursors = append(w.Cursors, view.RangeCursor{Slots: pages[i].Slots, After: r.after})
 		more = more || len(pages[i].List) > 0

@@ -79,6 +79,26 @@ func (c Cursors) at(slot fsm.Slot) view.Cursor {
 	return view.Cursor{}
 }
 
+// outside returns the cursors of the slots that pages, which are contiguous, do not cover. Only one
+// partition of a small hunt is read, and the others may get teams later.
+func (c Cursors) outside(pages []view.Milestones) (rest Cursors) {
+	read := fsm.Range{First: fsm.Slots - 1}
+	for _, p := range pages {
+		read = fsm.Range{First: min(read.First, p.Slots.First), Last: max(read.Last, p.Slots.Last)}
+	}
+	for _, r := range c {
+		if below := r; r.Slots.First < read.First {
+			below.Slots.Last = min(r.Slots.Last, read.First-1)
+			rest = append(rest, below)
+		}
+		if above := r; r.Slots.Last > read.Last {
+			above.Slots.First = max(r.Slots.First, read.Last+1)
+			rest = append(rest, above)
+		}
+	}
+	return rest
+}
+
 // configPurpose separates the encryption of webhooks from that of other values.
 const configPurpose = "webhook"
 

@@ -104,7 +104,7 @@ func (s *Service) Stats() Stats {
 
 // Open implements engine.Blobs. A node without a copy fetches the whole file into its cache, once
 // for all concurrent readers.
-func (s *Service) Open(ctx context.Context, hunt fsm.HuntID, b partition.Blob) (io.ReadSeekCloser, error) {
+func (s *Service) Open(ctx context.Context, hunt fsm.HuntRef, b partition.Blob) (io.ReadSeekCloser, error) {
 	f := &file{reopen: func(ctx context.Context) (*blob.Reader, error) { return s.open(ctx, hunt, b) }, ctx: s.ctx}
 	var err error
 	if f.reader, err = f.reopen(ctx); err != nil {
@@ -116,19 +116,19 @@ func (s *Service) Open(ctx context.Context, hunt fsm.HuntID, b partition.Blob) (
 	}{io.NewSectionReader(f, 0, b.Size), f}, nil
 }
 
-func (s *Service) open(ctx context.Context, hunt fsm.HuntID, b partition.Blob) (*blob.Reader, error) {
+func (s *Service) open(ctx context.Context, hunt fsm.HuntRef, b partition.Blob) (*blob.Reader, error) {
 	if r, err := s.openLocal(b.Hash, b.Size); err == nil {
 		return r, nil
 	}
-	sources, err := s.sources(b, s.likelyHolders(s.conf.Meta.State().PartitionOf(fsm.SlotOf(hunt, b.Owner))))
+	sources, err := s.sources(b, s.likelyHolders(s.partitionOf(hunt, b)))
 	if err != nil {
 		return nil, err
 	}
-	if err = s.fetcher.fetch(ctx, s.holder(hunt, b), s.cache, b, sources); err == nil {
+	if err = s.fetcher.fetch(ctx, s.holder(hunt.ID, b), s.cache, b, sources); err == nil {
 		return s.cache.Open(b.Hash, b.Size)
 	}
 	if ctx.Err() == nil {
-		s.conf.Log.Warn("cannot fetch a file for a download", "hunt", hunt,
+		s.conf.Log.Warn("cannot fetch a file for a download", "hunt", hunt.ID,
 			"hash", hex.EncodeToString(b.Hash[:]), "err", err)
 	}
 	return nil, fsm.Errorf(fsm.Unavailable, "this node could not get a copy of the file; try again")
@@ -151,6 +151,12 @@ func (s *Service) openLocal(hash blob.Hash, size int64) (*blob.Reader, error) {
 		return r, nil
 	}
 	return s.cache.Open(hash, size)
+}
+
+// partitionOf returns the partition of a file's owner, according to this node's table and catalog.
+func (s *Service) partitionOf(hunt fsm.HuntRef, b partition.Blob) fsm.PartitionID {
+	st := s.conf.Meta.State()
+	return st.PartitionOf(st.SlotOf(hunt, b.Owner))
 }
 
 // likelyHolders returns all members, starting with this node and the partition's target replicas.

@@ -16,13 +16,13 @@ import (
 // read now. It returns fs.ErrNotExist if every live member, or the object store, denies having an
 // intact copy, or if the file is in an object store that this node is not configured with. Any
 // other error is Unavailable.
-func (s *Service) Export(ctx context.Context, hunt fsm.HuntID, b partition.Blob) (*blob.Reader, error) {
+func (s *Service) Export(ctx context.Context, hunt fsm.HuntRef, b partition.Blob) (*blob.Reader, error) {
 	r, err := s.openLocal(b.Hash, b.Size)
 	if err == nil {
 		return r, nil
 	}
 	// Waiting for a member that is down would make one lost file prevent all backups.
-	live := slices.DeleteFunc(s.likelyHolders(s.conf.Meta.State().PartitionOf(fsm.SlotOf(hunt, b.Owner))),
+	live := slices.DeleteFunc(s.likelyHolders(s.partitionOf(hunt, b)),
 		func(id fsm.NodeID) bool {
 			m, _ := s.conf.Meta.State().Member(id)
 			return m.State != controller.Alive && id != s.conf.Router.Self()

@@ -57,9 +57,9 @@ func (s *Service) objectKey(location string) (string, error) {
 // putObject copies a file from a node to the object store, and returns its location. If the
 // reference has a location already, it only replaces a missing object.
 func (s *Service) putObject(
-	ctx context.Context, hunt fsm.HuntID, b partition.Blob, from fsm.NodeID,
+	ctx context.Context, hunt fsm.HuntID, slot fsm.Slot, b partition.Blob, from fsm.NodeID,
 ) (location string, err error) {
-	key := fmt.Sprintf("%s%x-%s", s.slotPrefix(int(fsm.SlotOf(hunt, b.Owner))), b.Hash, rand.Text())
+	key := fmt.Sprintf("%s%x-%s", s.slotPrefix(int(slot)), b.Hash, rand.Text())
 	if b.Location != "" {
 		if key, err = s.objectKey(b.Location); err != nil {
 			return "", err

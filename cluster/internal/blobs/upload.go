@@ -98,13 +98,12 @@ var commitMethod = rpc.Method[commitRequest, commitResponse]{ID: rpc.IDBlobCommi
 // commit calls the leader. An attempt lasts as long as the transfer, so it has no timeout of its
 // own; the transport's keepalive ends one to a failed node.
 func (s *Service) commit(ctx context.Context, req commitRequest) (partition.Blob, error) {
-	st, err := s.conf.Meta.Table(ctx)
+	_, err := s.conf.Meta.Table(ctx)
 	if err != nil {
 		return req.Blob, err
 	}
-	slot := fsm.SlotOf(req.Hunt.ID, req.Blob.Owner)
 	router := s.conf.Router
-	group := rpc.GroupOf(st.PartitionOf(slot))
+	group := rpc.GroupOf(s.partitionOf(req.Hunt, req.Blob))
 	var resp commitResponse
 	kind := fsm.Unavailable
 	observe := func(err error) error {
@@ -126,7 +125,7 @@ func (s *Service) commit(ctx context.Context, req commitRequest) (partition.Blob
 			return observe(err)
 		},
 		Relocate: func(context.Context, uint32) uint32 {
-			group = rpc.GroupOf(s.conf.Meta.State().PartitionOf(slot))
+			group = rpc.GroupOf(s.partitionOf(req.Hunt, req.Blob))
 			return group
 		},
 	})
@@ -164,7 +163,7 @@ func (s *Service) serveCommit(
 			exists = true
 			b.Expires = req.Blob.Expires
 		}
-		err = m.CheckOwner(req.Hunt.ID, b.Owner)
+		err = m.CheckOwner(req.Hunt, b.Owner)
 		if err == nil {
 			err = m.CheckBlob(req.Hunt, b, req.Quota)
 		}
@@ -173,23 +172,27 @@ func (s *Service) serveCommit(
 		return resp, err
 	}
 	copies := &replication{service: s, replica: r, hunt: req.Hunt, origin: from, holders: map[fsm.NodeID]bool{}}
+	cmd := partition.AddBlob(req.Hunt, b, req.Quota)
 	if b.Location != "" || s.conf.Objects != nil && !exists {
-		if b.Location, err = s.putObject(ctx, req.Hunt.ID, b, from); err != nil {
+		slot := s.conf.Meta.State().SlotOf(req.Hunt, b.Owner)
+		if b.Location, err = s.putObject(ctx, req.Hunt.ID, slot, b, from); err != nil {
 			return fail("the object store is not available", err)
 		}
+		cmd = partition.AddObject(req.Hunt, b, req.Quota, slot)
 	} else if err := copies.ensure(ctx, b); err != nil {
 		if !r.Leads() {
 			return resp, fsm.NotLeaderError(r.Raft().Leader().Node)
 		}
 		return fail("too few nodes are reachable and have disk space", err)
 	}
-	if resp.Blob, err = addReference(ctx, r, req, b); err != nil || resp.Blob.Location != "" {
+	cmd.Act = req.Act
+	if resp.Blob, err = addReference(ctx, r, cmd); err != nil || resp.Blob.Location != "" {
 		return resp, err
 	}
 	// The voters may have changed before the reference was committed, when Guard could not see it.
 	// After a split, the voters that count are those of another partition.
 	if err = copies.ensure(ctx, b); err == nil {
-		r.View(func(m *partition.Machine) { err = m.CheckOwner(req.Hunt.ID, b.Owner) })
+		r.View(func(m *partition.Machine) { err = m.CheckOwner(req.Hunt, b.Owner) })
 	}
 	if err != nil {
 		return resp, fsm.Errorf(fsm.OutcomeUnknown, "the partition's replicas changed during the upload; repeat it")
@@ -197,14 +200,10 @@ func (s *Service) serveCommit(
 	return resp, nil
 }
 
-func addReference(
-	ctx context.Context, r *replica.Replica, req commitRequest, b partition.Blob,
-) (partition.Blob, error) {
-	cmd := partition.AddBlob(req.Hunt, b, req.Quota)
-	cmd.Act = req.Act
+func addReference(ctx context.Context, r *replica.Replica, cmd *partition.Command) (partition.Blob, error) {
 	res, err := r.Execute(ctx, cmd)
 	if err != nil {
-		return b, err
+		return partition.Blob{}, err
 	}
 	var stored partition.Blob
 	err = wire.Unmarshal(res.Body, &stored)

@@ -136,14 +136,16 @@ type SlotSampler struct {
 	skip  int // commands until the next sample
 }
 
-// Add counts a command of a team.
-func (s *SlotSampler) Add(hunt fsm.HuntID, team fsm.TeamID) {
+// Due counts a command, and reports whether the caller must Add its slot.
+func (s *SlotSampler) Due() bool {
 	s.skip--
-	if s.skip > 0 {
-		return
-	}
+	return s.skip <= 0
+}
+
+// Add adds a slot to the sample.
+func (s *SlotSampler) Add(slot fsm.Slot) {
 	s.skip = 1 + rand.N(2*sampleEvery-1) // a fixed stride could match a pattern in the load
-	s.slots[s.added%sampleSize] = fsm.SlotOf(hunt, team)
+	s.slots[s.added%sampleSize] = slot
 	s.added++
 }
 

@@ -15,7 +15,9 @@ func TestSlotSampler(t *testing.T) {
 	var s SlotSampler
 	play := func(teams ...fsm.TeamID) {
 		for i := range 2 * sampleEvery * sampleSize {
-			s.Add("h", teams[i%len(teams)])
+			if s.Due() {
+				s.Add(fsm.SlotOf("h", teams[i%len(teams)]))
+			}
 		}
 	}
 	if got := s.Median(all); got != 0 {

@@ -24,31 +24,51 @@ func NewClient(s *Set) *Client {
 	return &Client{s, s.conf.Router, rpc.NewForwarder(s.ctx, s.conf.Router, partition.ReadResult, s.conf.Rejected)}
 }
 
-// Read evaluates a query on the partition that owns a slot. The error is never OutcomeUnknown.
+// Read evaluates a query on the partition of the teams of a hunt whose fsm.SlotOf is hash. The error is
+// never OutcomeUnknown.
 func (c *Client) Read(
-	ctx context.Context, slot fsm.Slot, consistency engine.Consistency, query []byte,
+	ctx context.Context, hunt fsm.HuntRef, hash fsm.Slot, consistency engine.Consistency, query []byte,
 ) ([]byte, engine.Staleness, error) {
-	req := queryRequest{Slots: fsm.Range{First: slot, Last: slot}, Body: query}
-	for group := rpc.GroupOf(c.Locate(slot).ID); ctx.Err() == nil; group = c.Relocate(ctx, slot, group) {
+	slotOf := func(st *controller.State) fsm.Slot { return st.Layout(hunt).Slot(hash) }
+	for ctx.Err() == nil {
+		st := c.set.conf.Meta.State()
+		slot := slotOf(st)
+		group := rpc.GroupOf(st.PartitionOf(slot))
+		req := queryRequest{Slots: fsm.Range{First: slot, Last: slot}, Body: query}
 		if resp, err := c.read(ctx, group, consistency, req); fsm.KindOf(err) != fsm.Moved {
 			return resp.Body, resp.Age, err
 		}
+		c.relocate(ctx, group, slotOf)
 	}
 	return nil, 0, errSplitting
 }
 
-// PartitionReader returns a function that is like Read, but returns Moved unless the partition has
-// exactly the row's slots. It is not safe for concurrent use.
+// Scatter implements engine.Engine.Scatter.
+func (c *Client) Scatter(
+	ctx context.Context, hunt fsm.HuntRef, consistency engine.Consistency, each func(fsm.Range, engine.ReadFunc) error,
+) error {
+	err := c.atHome(ctx, hunt, func(id fsm.PartitionID, home fsm.Slot) error {
+		slots := fsm.Range{First: home, Last: home}
+		return each(slots, c.reader(ctx, id, consistency, queryRequest{Slots: slots, Small: hunt}))
+	})
+	if fsm.KindOf(err) != fsm.Moved {
+		return err
+	}
+	return c.Cover(ctx, func(row controller.Partition) error {
+		return each(row.Range, c.reader(ctx, row.ID, consistency, queryRequest{Slots: row.Range, Exact: true}))
+	})
+}
+
+// reader returns a function that sends req with one query after another. It is not safe for concurrent use.
 //
 // Only its first query waits for a read barrier, so that a scan of a large partition does not take
 // one commit per step. The others see every write that was acknowledged before the first.
-func (c *Client) PartitionReader(
-	ctx context.Context, row controller.Partition, consistency engine.Consistency,
+func (c *Client) reader(
+	ctx context.Context, id fsm.PartitionID, consistency engine.Consistency, req queryRequest,
 ) engine.ReadFunc {
-	req := queryRequest{Slots: row.Range, Exact: true}
 	return func(query []byte) ([]byte, engine.Staleness, error) {
 		req.Body = query
-		resp, err := c.read(ctx, rpc.GroupOf(row.ID), consistency, req)
+		resp, err := c.read(ctx, rpc.GroupOf(id), consistency, req)
 		if err == nil {
 			req.After = resp.Index
 		}

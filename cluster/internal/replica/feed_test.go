@@ -2,83 +2,96 @@ package replica
 
 import (
 	"bytes"
+	"context"
+	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/partition"
 	"cairn/fsm/wire"
 )
 
-func TestFeed(t *testing.T) {
-	var f feed
-	slots := fsm.Range{Last: 99}
-	var seq uint32
-	add := func(n int) {
-		for range n {
-			seq++
-			f.add([]partition.Change{{Hunt: fsm.HuntRef{ID: "h", Incarnation: 1}, Team: "t", Seq: seq}})
-		}
-	}
-	add(3)
-	first, _ := f.read(slots, feedCursor{})
-	if !first.Gap {
-		t.Error("no gap in the first batch")
-	}
-	_, changed := f.read(slots, first.End)
-	add(minFeedSize)
-	<-changed
-	full, _ := f.read(slots, first.End)
-	if full.Gap || len(full.Changes) != minFeedSize || full.Changes[0].Seq != 4 ||
-		full.Changes[minFeedSize-1].Seq != seq {
-		t.Errorf("a full ring has gap %v and %d changes", full.Gap, len(full.Changes))
-	}
-	add(1)
-	if b, _ := f.read(slots, first.End); !b.Gap || b.Changes != nil {
-		t.Error("no gap after the ring has wrapped")
-	}
-	b, _ := f.read(slots, full.End)
-	if len(b.Changes) != 1 || b.Changes[0].Seq != seq {
-		t.Errorf("after the ring has wrapped: %+v", b)
-	}
-	_, changed = f.read(slots, b.End)
-	f.reset()
-	<-changed
-	if b, _ := f.read(slots, first.End); !b.Gap {
-		t.Error("no gap after a snapshot was restored")
-	}
+func change(hunt fsm.Incarnation, team fsm.TeamID, tags partition.Tags) partition.Change {
+	return partition.Change{Hunt: fsm.HuntRef{ID: "h", Incarnation: hunt}, Team: team, Tags: tags}
 }
 
-// TestFeedOfLargePartition reads a backlog of one change per slot, in bounded batches.
-func TestFeedOfLargePartition(t *testing.T) {
-	var f feed
-	slots := fsm.Range{Last: fsm.Slots - 1}
-	b, _ := f.read(slots, feedCursor{})
-	for seq := range uint32(fsm.Slots) {
-		f.add([]partition.Change{{Seq: seq}})
+func subscribe(t *testing.T, f *feed, only partition.Tags, topics ...interest) uint64 {
+	id := f.open(only)
+	if err := f.update(interestRequest{Session: id, Add: topics}); err != nil {
+		t.Fatal(err)
 	}
-	for seq := uint32(0); seq < fsm.Slots; seq += maxFeedBatch {
-		if b, _ = f.read(slots, b.End); b.Gap || len(b.Changes) != maxFeedBatch || b.Changes[0].Seq != seq {
-			t.Fatalf("at change %d: gap %v and %d changes", seq, b.Gap, len(b.Changes))
-		}
-	}
+	return id
 }
 
-func FuzzFeedBatch(f *testing.F) {
-	seed := wire.Marshal(feedBatch{
-		fsm.Range{Last: 5},
-		feedCursor{7, 9},
-		false,
-		[]partition.Change{{Hunt: fsm.HuntRef{ID: "h", Incarnation: 2}, Team: "t", Seq: 3, Tags: 1}},
+func TestFeedFollowsInterest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var f feed
+		all := []partition.Change{change(1, "a", 1), change(1, "b", 2), change(2, "a", 2)}
+		removed := subscribe(t, &f, 0, interest{1, "a"}, interest{2, "a"})
+		_ = f.update(interestRequest{Session: removed, Remove: []interest{{1, "a"}}})
+		want := map[uint64][]partition.Change{
+			subscribe(t, &f, 0, interest{1, "a"}):                    all[:1],
+			subscribe(t, &f, 0, interest{Hunt: 1}, interest{1, "b"}): all[:2],
+			subscribe(t, &f, 2, interest{Hunt: 1}):                   all[1:2],
+			subscribe(t, &f, 0, interest{Hunt: 3}):                   nil,
+			removed:                                                  all[2:],
+		}
+		f.add(all)
+		for id, changes := range want {
+			if got, err := f.poll(t.Context(), id); err != nil || !slices.Equal(got, changes) {
+				t.Errorf("got %v, %v; want %v", got, err, changes)
+			}
+		}
 	})
-	f.Add(seed)
+}
+
+// TestFeedEndsSessions checks that a session that may have missed a change fails, and leaves nothing behind.
+func TestFeedEndsSessions(t *testing.T) {
+	canceled, cancel := context.WithCancel(context.Background())
+	cancel()
+	for name, end := range map[string]func(*feed, uint64){
+		"reset":    func(f *feed, _ uint64) { f.reset() },
+		"overflow": func(f *feed, _ uint64) { f.add(slices.Repeat([]partition.Change{change(1, "a", 0)}, maxBacklog+1)) },
+		"no poll":  func(*feed, uint64) { time.Sleep(sessionTimeout + time.Second) },
+		"canceled": func(f *feed, id uint64) { _, _ = f.poll(canceled, id) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var f feed
+			id := subscribe(t, &f, 0, interest{1, "a"})
+			end(&f, id)
+			if _, err := f.poll(t.Context(), id); err == nil || len(f.sessions)+len(f.topics) > 0 {
+				t.Errorf("%s: %v, with %d sessions and %d topics", name, err, len(f.sessions), len(f.topics))
+			}
+		})
+	}
+}
+
+func TestFeedBacklog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var f feed
+		id := subscribe(t, &f, 0, interest{})
+		for seq := range uint32(maxBacklog) {
+			f.add([]partition.Change{{Seq: seq}})
+		}
+		for seq := uint32(0); seq < maxBacklog; seq += maxFeedBatch {
+			if batch, err := f.poll(t.Context(), id); err != nil || len(batch) != maxFeedBatch || batch[0].Seq != seq {
+				t.Fatalf("at change %d: %d changes, %v", seq, len(batch), err)
+			}
+		}
+	})
+}
+
+func FuzzPollResponse(f *testing.F) {
+	f.Add(wire.Marshal(pollResponse{[]partition.Change{change(2, "t", 1)}}))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		b, err := changesMethod.DecodeResponse(data)
+		b, err := pollMethod.DecodeResponse(data)
 		if err != nil {
 			return
 		}
 		encoded := wire.Marshal(b)
-		if again, err := changesMethod.DecodeResponse(encoded); err != nil ||
-			!bytes.Equal(wire.Marshal(again), encoded) {
+		if again, err := pollMethod.DecodeResponse(encoded); err != nil || !bytes.Equal(wire.Marshal(again), encoded) {
 			t.Errorf("%+v became %+v: %v", b, again, err)
 		}
 	})

@@ -29,6 +29,7 @@ type Machine struct {
 
 	restored *partition.Machine // if set, the first Restore uses it in place of the snapshot
 	split    chan<- struct{}    // signaled when the state gets an outgoing part; may be nil
+	spread   chan<- struct{}    // signaled when a hunt spreads; may be nil
 	shrunk   atomic.Bool        // an outgoing part was discarded since the last snapshot
 }
 
@@ -41,7 +42,11 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 	defer p.mu.Unlock()
 	defer p.observeSplit(p.m.Outgoing())
 	slots := p.m.Info().Range
+	spreads := p.m.Spreads()
 	results, err := p.m.Apply(entry)
+	if p.m.Spreads() != spreads {
+		signal(p.spread)
+	}
 	if p.m.Info().Range != slots {
 		p.feed.reset()
 	} else if err == nil {
@@ -49,9 +54,11 @@ func (p *Machine) Apply(index uint64, entry []byte) (any, error) {
 	}
 	if p.m.Timestamp() >= p.opened {
 		p.rate.Add(len(results))
-		changes := p.m.Changes()
-		for i := range changes {
-			p.sample.Add(changes[i].Hunt.ID, changes[i].Team)
+		for _, c := range p.m.Changes() {
+			if p.sample.Due() {
+				layout, _ := p.m.Layout(c.Hunt)
+				p.sample.Add(layout.Slot(fsm.SlotOf(c.Hunt.ID, c.Team)))
+			}
 		}
 	}
 	if err == nil && p.hashes != nil &&
@@ -68,10 +75,7 @@ func (p *Machine) discarded() bool { return p.m.Discarded() }
 func (p *Machine) observeSplit(before partition.Outgoing, had bool) {
 	switch now, has := p.m.Outgoing(); {
 	case has && now != before:
-		select {
-		case p.split <- struct{}{}:
-		default:
-		}
+		signal(p.split)
 	case had && !has:
 		p.shrunk.Store(true)
 	}

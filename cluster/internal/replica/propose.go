@@ -10,6 +10,7 @@ import (
 	"cairn/cluster/internal/meta"
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
+	"cairn/fsm/controller"
 	"cairn/fsm/feature"
 	"cairn/fsm/partition"
 )
@@ -162,11 +163,11 @@ func (c *Client) reroute(ctx context.Context, from uint32, pending []*proposal, 
 	waited := false
 	for _, p := range pending {
 		group := from
-		slot := fsm.SlotOf(p.cmd.Hunt, p.cmd.Team)
+		slot := func(st *controller.State) fsm.Slot { return st.SlotOf(p.cmd.Ref(), p.cmd.Team) }
 		if p.failedWith(fsm.Moved) && waited {
-			group = rpc.GroupOf(c.Locate(slot).ID)
+			group = rpc.GroupOf(c.Locate(slot(c.set.conf.Meta.State())).ID)
 		} else if p.failedWith(fsm.Moved) {
-			group = c.Relocate(ctx, slot, from)
+			group = c.relocate(ctx, from, slot)
 			waited = true
 		}
 		groups[group] = append(groups[group], p)

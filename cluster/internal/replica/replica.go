@@ -24,6 +24,7 @@ type Replica struct {
 	group   *raftgroup.Group
 	queue   *raftgroup.Queue
 	machine *Machine
+	tenure  *tenure
 	reads   heartbeat.RateMeter // linearizable reads served
 
 	opened time.Time
@@ -70,6 +71,7 @@ func (r *Replica) close() {
 	r.group.Close()
 	r.machine.hashes.close()
 	r.machine.feed.reset()
+	r.tenure.end()
 }
 
 // Initialize assigns a bootstrapped partition its slot range, retrying until ctx ends. It is idempotent.

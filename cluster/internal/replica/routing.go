@@ -12,12 +12,9 @@ import (
 	"cairn/fsm/partition"
 )
 
-var (
-	errMoved     = fsm.Errorf(fsm.Moved, "the partition's slots have changed; the request was not applied")
-	errSplitting = &fsm.Error{
-		Kind: fsm.Unavailable, Msg: "the partition is being split; the request was not applied", After: time.Second,
-	}
-)
+var errSplitting = &fsm.Error{
+	Kind: fsm.Unavailable, Msg: "the partition is being split; the request was not applied", After: time.Second,
+}
 
 // Locate returns the partition that owns a slot according to this node's table. The table must be
 // bootstrapped; see meta.Group.Table.
@@ -27,11 +24,34 @@ func (c *Client) Locate(slot fsm.Slot) controller.Partition {
 	return row
 }
 
-// Relocate returns the group that owns a slot, after the group from has rejected it as Moved. It is
-// the function that rpc.Call needs.
-func (c *Client) Relocate(ctx context.Context, slot fsm.Slot, from uint32) uint32 {
-	st := c.awaitTable(ctx, func(st *controller.State) bool { return rpc.GroupOf(st.PartitionOf(slot)) != from })
-	return rpc.GroupOf(st.PartitionOf(slot))
+// slotFunc returns the slot of a request. It changes if a hunt spreads.
+type slotFunc func(*controller.State) fsm.Slot
+
+func fixed(slot fsm.Slot) slotFunc { return func(*controller.State) fsm.Slot { return slot } }
+
+// relocate returns the group for a request, after the group from has rejected it as Moved.
+func (c *Client) relocate(ctx context.Context, from uint32, slot slotFunc) uint32 {
+	groupOf := func(st *controller.State) uint32 { return rpc.GroupOf(st.PartitionOf(slot(st))) }
+	return groupOf(c.awaitTable(ctx, func(st *controller.State) bool { return groupOf(st) != from }))
+}
+
+// atHome calls f for the home partition of a small hunt, and again if f returns Moved because of a split. It
+// returns Moved if the hunt has spread, or may have: it is always correct to continue with all partitions.
+func (c *Client) atHome(ctx context.Context, hunt fsm.HuntRef, f func(fsm.PartitionID, fsm.Slot) error) error {
+	st := c.set.conf.Meta.State()
+	for layout := st.Layout(hunt); layout.Small; layout = st.Layout(hunt) {
+		id := st.PartitionOf(layout.Home)
+		if err := f(id, layout.Home); fsm.KindOf(err) != fsm.Moved {
+			return err
+		}
+		st = c.awaitTable(ctx, func(st *controller.State) bool {
+			return st.PartitionOf(layout.Home) != id || !st.Layout(hunt).Small
+		})
+		if st.PartitionOf(layout.Home) == id {
+			break
+		}
+	}
+	return partition.ErrMoved
 }
 
 // awaitTable returns the controller's state once it satisfies changed, or after delay.MaxBackoff. The
@@ -91,13 +111,24 @@ func (c *Client) cover(
 	return nil
 }
 
-// Broadcast commits an InstallHunt or a DeleteHunt for every slot. A partition that splits after it
-// has applied the command passes the effect on to its child.
+// Broadcast commits an InstallHunt or a DeleteHunt for every slot of its hunt. A partition that splits after
+// it has applied the command passes the effect on to its child. If the catalog records later that the hunt has
+// spread, the other partitions install it from a catalog that has the change.
 func (c *Client) Broadcast(ctx context.Context, cmd *partition.Command) error {
+	err := c.atHome(ctx, cmd.Ref(), func(id fsm.PartitionID, home fsm.Slot) error {
+		res, err := c.Propose(ctx, id, cmd)
+		if err == nil && !res.Slots.Contains(home) {
+			return partition.ErrMoved
+		}
+		return err
+	})
+	if fsm.KindOf(err) != fsm.Moved {
+		return err
+	}
 	return c.Cover(ctx, func(row controller.Partition) error {
 		res, err := c.Propose(ctx, row.ID, cmd)
 		if err == nil && res.Slots.Last < row.Range.Last {
-			return errMoved
+			return partition.ErrMoved
 		}
 		return err
 	})

@@ -10,7 +10,6 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/controller"
-	"cairn/fsm/feature"
 	"cairn/fsm/partition"
 	"cairn/store"
 )
@@ -96,7 +95,7 @@ func (s *Set) salvage(row controller.Partition) error {
 	}
 	defer data.Close()
 	m := &salvageMachine{
-		Machine: NewMachine(s.hooks.NewHunt), rules: s.hooks.Rules, level: s.conf.Meta.State().Level(),
+		Machine: NewMachine(s.hooks.NewHunt), rules: s.hooks.Rules, catalog: s.conf.Meta.State(),
 	}
 	conf := raftgroup.Config{Name: Name(p), Replica: row.Adopt, Machine: m}
 	have, missing, err := raftgroup.Salvage(conf, data, initEntry(row))
@@ -134,8 +133,8 @@ func (s *Set) salvage(row controller.Partition) error {
 type salvageMachine struct {
 	*Machine
 	rules    func(fsm.HuntRef) []byte
-	level    feature.Level // of the cluster, which the rules may need
-	rejected int           // commands that were stale nevertheless
+	catalog  *controller.State // for the layouts, and the feature level that the rules may need
+	rejected int               // commands that were stale nevertheless
 }
 
 func (m *salvageMachine) Apply(_ uint64, entry []byte) (any, error) {
@@ -163,12 +162,12 @@ func (m *salvageMachine) Apply(_ uint64, entry []byte) (any, error) {
 func (m *salvageMachine) installAndRetry(
 	now fsm.Time, c *partition.Command, stale partition.Result,
 ) (partition.Result, error) {
-	rules := m.rules(fsm.HuntRef{ID: c.Hunt, Incarnation: c.Incarnation})
+	rules := m.rules(c.Ref())
 	if rules == nil {
 		return stale, nil
 	}
-	install := partition.InstallHunt(c.Hunt, c.Incarnation, max(c.Version, 1), rules)
-	install.Level = m.level
+	install := partition.InstallHunt(c.Hunt, c.Incarnation, max(c.Version, 1), m.catalog.Layout(c.Ref()), rules)
+	install.Level = m.catalog.Level()
 	if _, err := m.applyOne(now, install); err != nil {
 		return stale, err
 	}

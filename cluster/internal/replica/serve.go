@@ -26,7 +26,10 @@ func (s *Set) register() {
 	}
 	router.Handle(rpc.IDCommands, s.serveCommands)
 	queryMethod.Handle(router, s.serveQuery)
-	changesMethod.Handle(router, s.serveChanges)
+	aggregateMethod.Handle(router, s.serveAggregate)
+	subscribeMethod.Handle(router, s.serveSubscribe)
+	interestMethod.Handle(router, s.serveInterest)
+	pollMethod.Handle(router, s.servePoll)
 	configMethod.Handle(router, s.serveConfig)
 	splitMethod.Handle(router, s.serveSplit)
 }
@@ -70,6 +73,8 @@ type queryRequest struct {
 	// applied it needs no read barrier.
 	After uint64 `cbor:"4,keyasint,omitempty"`
 	Body  []byte `cbor:"5,keyasint,omitempty"`
+	// Small, unless it is zero, is a hunt that must not have spread.
+	Small fsm.HuntRef `cbor:"6,keyasint,omitempty"`
 }
 
 func (q *queryRequest) fits(owned fsm.Range) bool {
@@ -104,12 +109,18 @@ func (s *Set) serveQuery(
 		}
 		r.reads.Add(1)
 	}
-	r.View(func(m *partition.Machine) {
-		err = errMoved
-		if req.fits(m.Info().Range) {
-			resp.Body, err = r.hooks.Query(m, req.Body)
-		}
-	})
+	view := func(f func(*partition.Machine) error) (err error) {
+		r.View(func(m *partition.Machine) {
+			layout, installed := m.Layout(req.Small)
+			if !req.fits(m.Info().Range) || installed && !layout.Small {
+				err = partition.ErrMoved
+			} else {
+				err = f(m)
+			}
+		})
+		return err
+	}
+	resp.Body, err = r.hooks.Query(ctx, view, req.Body)
 	resp.Index = r.group.Applied()
 	return resp, err
 }

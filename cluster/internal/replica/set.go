@@ -65,6 +65,7 @@ type Set struct {
 	pacer        *raftgroup.Pacer
 	incarnations *incarnations
 	split        chan struct{} // see Split
+	spread       chan struct{} // signaled when a replica has spread a hunt
 
 	// Stopped replicas whose state may be intact only in memory, and when to retry saving the
 	// state of a fenced replica. Only the Manager's goroutine uses them.
@@ -91,6 +92,7 @@ func NewSet(ctx context.Context, conf Config) (*Set, error) {
 		conf:   conf, ctx: ctx, self: conf.Identity.Node, log: conf.Logger, pacer: raftgroup.NewPacer(),
 		incarnations: inc,
 		split:        make(chan struct{}, 1),
+		spread:       make(chan struct{}, 1),
 		unsaved:      map[fsm.PartitionID]*Replica{}, retryAt: map[fsm.PartitionID]time.Time{},
 		open: map[fsm.PartitionID]*Replica{}, damaged: map[fsm.PartitionID]fsm.Replica{},
 		salvageable: map[fsm.PartitionID]heartbeat.Replica{}, recovering: map[fsm.PartitionID]bool{},

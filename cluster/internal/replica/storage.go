@@ -206,6 +206,7 @@ func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snap
 	m.hashes = newHasher(s.Limits.Hashes)
 	m.restored = up.restored
 	m.split = s.split
+	m.spread = s.spread
 	conf := s.conf.Raft(Name(p))
 	conf.Campaign = up.campaign
 	conf.SnapshotDue = m.shrunk.Load
@@ -224,6 +225,14 @@ func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snap
 		log.RequestPurge()
 		return snaps.Purge()
 	}
+	leading := new(tenure)
+	onLeader := conf.OnLeader
+	conf.OnLeader = func(leads bool, term uint64) {
+		if !leads {
+			leading.end()
+		}
+		onLeader(leads, term)
+	}
 	group, err := raftgroup.Open(conf)
 	if err != nil {
 		m.hashes.close()
@@ -234,7 +243,7 @@ func (s *Set) run(p fsm.PartitionID, name fsm.Replica, log *store.GroupLog, snap
 	})
 	r := &Replica{
 		id: p, group: group, queue: queue, machine: m, opened: time.Now(), reconfiguring: make(chan struct{}, 1),
-		log: s.log, meta: s.conf.Meta, hooks: s.hooks, tracer: s.conf.Tracer,
+		tenure: leading, log: s.log, meta: s.conf.Meta, hooks: s.hooks, tracer: s.conf.Tracer,
 	}
 	s.mu.Lock()
 	closed := s.closed

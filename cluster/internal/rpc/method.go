@@ -6,7 +6,9 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"time"
 
+	"cairn/cluster/delay"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
 	"cairn/fsm/wire"
@@ -32,7 +34,7 @@ const (
 	IDStateHash        ID = 28 // read a replica's state hash at a consistency check
 	IDMembers          ID = 29 // exchange addresses and member lists
 	IDStatus           ID = 30 // read a node's status directly
-	IDChanges          ID = 31 // wait for the changes of a partition
+	IDChanges          ID = 31 // wait for the changes of a session
 	IDBlobRead         ID = 32 // read a chunk of a file
 	IDBlobStore        ID = 33 // make a file durable on a node
 	IDBlobCommit       ID = 34 // store an upload and commit its reference
@@ -47,6 +49,9 @@ const (
 	IDProcess          ID = 43 // compare two processes that run as the same node
 	IDSplit            ID = 44 // split a partition
 	IDLevel            ID = 45 // check or record that a node supports a feature level
+	IDSubscribe        ID = 46 // open a session for the changes of a partition
+	IDInterest         ID = 47 // add or remove the topics of a session
+	IDAggregate        ID = 48 // call a hunt's aggregator
 )
 
 // Handler serves an encoded request from an authenticated member. It must not retain body.
@@ -142,6 +147,31 @@ func (m Method[Req, Resp]) Send(
 		return resp, err
 	}
 	return m.DecodeResponse(body)
+}
+
+// leaderCheckInterval is how often Await compares its target with the known leader.
+const leaderCheckInterval = time.Second
+
+// Await calls the method once on a group's leader, which may hold the request for long. It bypasses the
+// circuit breaker, which would count that as latency. The transport's keepalive ends a call to a failed
+// node, and the call ends earlier if this node learns of another leader.
+func (m Method[Req, Resp]) Await(
+	ctx context.Context, r *Router, to fsm.NodeID, group uint32, req Req,
+) (Resp, error) {
+	if to == r.conf.Self {
+		return m.CallNode(ctx, r, to, group, req)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	before := r.knownLeader(group)
+	go func() {
+		for delay.Sleep(ctx, leaderCheckInterval) {
+			if leader := r.knownLeader(group); leader != "" && leader != to && leader != before {
+				cancel()
+			}
+		}
+	}()
+	return m.Send(ctx, r, to, group, req)
 }
 
 // AddressCaller makes the calls of SendAt; see [transport.Link.CallAt].

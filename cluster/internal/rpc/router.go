@@ -191,11 +191,8 @@ func (r *Router) try(ctx context.Context, group uint32, to fsm.NodeID, c Call) (
 // replica or from the last call, if there is one.
 func (r *Router) guess(group uint32, n int) fsm.NodeID {
 	if n == 0 {
-		if leader := r.conf.Locator.Leader(group); leader != "" {
+		if leader := r.knownLeader(group); leader != "" {
 			return leader
-		}
-		if hint := r.Hint(group); hint != "" {
-			return hint
 		}
 	}
 	nodes := r.conf.Locator.Candidates(group)
@@ -203,6 +200,14 @@ func (r *Router) guess(group uint32, n int) fsm.NodeID {
 		return ""
 	}
 	return nodes[n%len(nodes)]
+}
+
+// knownLeader returns the leader known to the local replica or from the last call, or "".
+func (r *Router) knownLeader(group uint32) fsm.NodeID {
+	if leader := r.conf.Locator.Leader(group); leader != "" {
+		return leader
+	}
+	return r.Hint(group)
 }
 
 // Hint returns the leader of a group as of the last call, or "".

@@ -7,7 +7,7 @@ import (
 	"cairn/fsm"
 )
 
-// Code lets a player join a team. It has 60 bits: the team's slot, which
+// Code lets a player join a team. It has 60 bits: the team's fsm.SlotOf, which
 // locates its partition, followed by 44 secret bits. Zero means no code.
 type Code uint64
 
@@ -26,7 +26,7 @@ func (c Code) String() string {
 	return string(out)
 }
 
-// Slot returns the slot of the code's team.
+// Slot returns the fsm.SlotOf of the code's team.
 func (c Code) Slot() fsm.Slot { return fsm.Slot(c >> secretBits) }
 
 const (

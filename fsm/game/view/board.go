@@ -50,6 +50,7 @@ type Row struct {
 	FinishedAt fsm.Time      `cbor:"6,keyasint,omitempty"`
 	LastSolve  fsm.Time      `cbor:"7,keyasint,omitempty"`
 	Elapsed    time.Duration `cbor:"8,keyasint,omitempty"` // valid if FinishedAt is set
+	Unlisted   bool          `cbor:"9,keyasint,omitempty"` // the team has neither a solve nor a score; set by ScanBoard
 }
 
 // Page is one partition's share of a leaderboard page.

@@ -60,6 +60,11 @@ type GetUsage struct{}
 
 func (GetUsage) Number() Number[partition.Usage] { return 29 }
 
+// GetRuleHistory returns what the partition keeps of the earlier versions of a hunt, for game.CheckRules.
+type GetRuleHistory struct{}
+
+func (GetRuleHistory) Number() Number[[]byte] { return 36 }
+
 // GetExpiries visits all teams of a hunt.
 type GetExpiries struct {
 	Restored fsm.Time `cbor:"1,keyasint,omitempty"` // when the cluster was restored from a backup, or 0

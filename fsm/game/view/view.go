@@ -24,6 +24,9 @@ type Query[R any] interface {
 // Number is the number of a type of query whose result is an R.
 type Number[R any] uint16
 
+// ServiceQueries is the first number of the queries that are evaluated outside package game.
+const ServiceQueries = 1000
+
 // Scope holds the arguments that all queries have.
 type Scope struct {
 	Hunt fsm.HuntRef `cbor:"1,keyasint,omitempty"`

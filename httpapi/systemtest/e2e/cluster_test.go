@@ -65,11 +65,15 @@ func launch(t *testing.T, nodes int, flags ...string) *cluster {
 	return launchIn(t, t.TempDir(), nodes, flags...)
 }
 
-// launchIn is like launch, with a directory in which the first node may have data already.
+// launchIn is like launch, with a directory in which the first node may have data already. Hunts are spread
+// from their first team, so that tests with a few teams cross partitions; smallHunts restores the default.
 func launchIn(t *testing.T, dir string, nodes int, flags ...string) *cluster {
 	t.Helper()
+	flags = append([]string{"--spread-hunts"}, flags...)
 	return launchWith(t, local.Config{Binary: binary, Dir: dir, Nodes: nodes, Flags: flags})
 }
+
+const smallHunts = "--spread-hunts=false"
 
 func launchWith(t *testing.T, conf local.Config) *cluster {
 	t.Helper()

@@ -13,6 +13,8 @@ const (
 	// MaxAge is the maximum age of a cached value, counted from when its
 	// fetch began.
 	MaxAge = time.Second
+	// minLifetime is how long a value that is sent to another node must still be usable.
+	minLifetime = 50 * time.Millisecond
 	// FetchTimeout bounds a fetch, which is independent of any one request.
 	FetchTimeout = 10 * time.Second
 	// maxFetches bounds the fetches in progress; more are Overloaded.
@@ -35,9 +37,9 @@ type Recent[K comparable, V any] struct {
 // Fetched is the result of one fetch.
 type Fetched[V any] struct {
 	holder  admission.Holder // of the fetch and its waiters
-	Began   time.Time
-	done    chan struct{} // closed when value and err are set
-	expired chan struct{} // closed when it has left the cache
+	Began   time.Time        // when the read of Value began
+	done    chan struct{}    // closed when value and err are set
+	expired chan struct{}    // closed when it has left the cache
 	Value   V
 	err     error
 }
@@ -53,11 +55,80 @@ func NewRecent[K comparable, V any](rejected func(reason string)) *Recent[K, V] 
 	}
 }
 
+// AgedFetch is a fetch that may return a value from another cache. age is how long before the call the
+// read of that value began, at most. It is less than MaxAge, and may be negative.
+type AgedFetch[V any] func(context.Context) (value V, age time.Duration, err error)
+
 // Get returns a result whose fetch began at most MaxAge before the call, and
 // whether another request had begun it. A fetch continues when its request is
 // canceled, because others may be waiting for it. Errors are not cached.
 func (r *Recent[K, V]) Get(
 	ctx context.Context, holder admission.Holder, key K, fetch func(context.Context) (V, error),
+) (f *Fetched[V], hit bool, err error) {
+	return r.GetAged(ctx, holder, key, func(ctx context.Context) (V, time.Duration, error) {
+		value, err := fetch(ctx)
+		return value, 0, err
+	})
+}
+
+// GetAged is like Get, but counts the age across both caches.
+func (r *Recent[K, V]) GetAged(
+	ctx context.Context, holder admission.Holder, key K, fetch AgedFetch[V],
+) (f *Fetched[V], hit bool, err error) {
+	for called := time.Now(); ; {
+		f, hit, err = r.join(ctx, holder, key, fetch)
+		if err != nil || !hit || called.Sub(f.Began) < MaxAge {
+			return f, hit, err
+		}
+	}
+}
+
+// Next is like GetAged, but waits for a result whose read began after the call.
+func (r *Recent[K, V]) Next(
+	ctx context.Context, holder admission.Holder, key K, fetch AgedFetch[V],
+) (f *Fetched[V], hit bool, err error) {
+	called := time.Now()
+	r.mu.Lock()
+	f = r.latest[key]
+	r.mu.Unlock()
+	for {
+		if f != nil {
+			if err := r.wait(ctx, f.holder, f.expired); err != nil {
+				return nil, false, err
+			}
+		}
+		if f, hit, err = r.join(ctx, holder, key, fetch); err != nil || !f.Began.Before(called) {
+			return f, hit, err
+		}
+	}
+}
+
+// Serve is Get for the AgedFetch of another node. It does not return a value that is about to expire, for
+// which that node would ask again at once.
+func (r *Recent[K, V]) Serve(
+	ctx context.Context, holder admission.Holder, key K, fetch func(context.Context) (V, error),
+) (value V, age time.Duration, _ error) {
+	for called := time.Now(); ; {
+		f, hit, err := r.Get(ctx, holder, key, fetch)
+		if err != nil {
+			return value, 0, err
+		}
+		age = called.Sub(f.Began)
+		if hit && age == 0 { // a coarse clock must not make it look as if it began after the call
+			age = 1
+		}
+		if age < MaxAge-minLifetime {
+			return f.Value, age, nil
+		}
+		if err := r.wait(ctx, f.holder, f.expired); err != nil {
+			return value, 0, err
+		}
+	}
+}
+
+// join waits for the latest fetch of a key, and begins one if that is too old.
+func (r *Recent[K, V]) join(
+	ctx context.Context, holder admission.Holder, key K, fetch AgedFetch[V],
 ) (f *Fetched[V], hit bool, err error) {
 	r.mu.Lock()
 	f = r.latest[key]
@@ -83,18 +154,6 @@ func (r *Recent[K, V]) Get(
 	return f, hit, f.err
 }
 
-// AwaitExpiry blocks until the current entry of key, if any, has expired. A Get
-// that follows returns a result whose fetch began after the call.
-func (r *Recent[K, V]) AwaitExpiry(ctx context.Context, key K) error {
-	r.mu.Lock()
-	f := r.latest[key]
-	r.mu.Unlock()
-	if f == nil {
-		return nil
-	}
-	return r.wait(ctx, f.holder, f.expired)
-}
-
 func (r *Recent[K, V]) wait(ctx context.Context, holder admission.Holder, event <-chan struct{}) error {
 	select {
 	case <-event:
@@ -116,7 +175,7 @@ func (r *Recent[K, V]) wait(ctx context.Context, holder admission.Holder, event 
 	}
 }
 
-func (r *Recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch func(context.Context) (V, error)) {
+func (r *Recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch AgedFetch[V]) {
 	expire := sync.OnceFunc(func() {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -125,15 +184,16 @@ func (r *Recent[K, V]) run(ctx context.Context, key K, f *Fetched[V], fetch func
 		}
 		close(f.expired)
 	})
-	time.AfterFunc(MaxAge-time.Since(f.Began), expire)
+	expiry := time.AfterFunc(MaxAge-time.Since(f.Began), expire)
 	ctx, cancel := context.WithTimeout(ctx, FetchTimeout)
 	defer cancel()
-	if f.Value, f.err = fetch(ctx); f.err != nil {
+	var age time.Duration
+	if f.Value, age, f.err = fetch(ctx); f.err != nil {
 		expire()
+		return
 	}
-}
-
-// AwaitExpiryOf blocks until a result of Get has expired.
-func (r *Recent[K, V]) AwaitExpiryOf(ctx context.Context, f *Fetched[V]) error {
-	return r.wait(ctx, f.holder, f.expired)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	f.Began = f.Began.Add(-age)
+	expiry.Reset(MaxAge - time.Since(f.Began))
 }

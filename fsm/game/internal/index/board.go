@@ -150,7 +150,9 @@ func (h *Hunt) ScanBoard(q view.ScanBoard, v *Valuer) view.BoardScan {
 		}
 		page.observe(t, s)
 		if s.Listed || s.Competes && q.Unlisted {
-			page.Rows = append(page.Rows, state.NewRow(&h.Ruleset, t, s.Place))
+			row := state.NewRow(&h.Ruleset, t, s.Place)
+			row.Unlisted = !s.Listed
+			page.Rows = append(page.Rows, row)
 			page.Total++
 		}
 		q.Limit--

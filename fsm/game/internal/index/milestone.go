@@ -11,7 +11,9 @@ import (
 
 // FindMilestones returns for each page a superset of the first limit milestones between its Next
 // and now, and sets Waiting. It visits every team once.
-func (h *Hunt) FindMilestones(hunt fsm.HuntID, pages []view.Milestones, now fsm.Time, limit int) [][]view.Cursor {
+func (h *Hunt) FindMilestones(
+	slotOf func(fsm.TeamID) fsm.Slot, pages []view.Milestones, now fsm.Time, limit int,
+) [][]view.Cursor {
 	found := make([][]view.Cursor, len(pages))
 	// A milestone that follows it cannot be among the first limit.
 	worst := slices.Repeat([]view.Cursor{{At: fsm.Never}}, len(pages))
@@ -21,7 +23,7 @@ func (h *Hunt) FindMilestones(hunt fsm.HuntID, pages []view.Milestones, now fsm.
 		if t.LastMilestone < oldest.At {
 			return true
 		}
-		slot := fsm.SlotOf(hunt, id)
+		slot := slotOf(id)
 		p := slices.IndexFunc(pages, func(p view.Milestones) bool { return p.Slots.Contains(slot) })
 		if p < 0 || t.LastMilestone < pages[p].Next.At {
 			return true

@@ -21,7 +21,7 @@ const eventAttempts = 30
 
 var eventTypes = []string{
 	rest.EventHunt, rest.EventLeaderboard, rest.EventNotice, rest.EventTeam, rest.EventSubmission, rest.EventInbox,
-	rest.EventReset,
+	rest.EventOutdated, rest.EventReset,
 }
 
 func eventsCommand(a *command.App) *cobra.Command {

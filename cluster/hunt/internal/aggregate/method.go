@@ -1,0 +1,102 @@
+// Package aggregate runs the reads that need all of a hunt's partitions on one node, the hunt's aggregator.
+// With P partitions and N nodes that serve the hunt, such a read takes P + N calls instead of P times N.
+//
+// An aggregator holds only caches. A new one starts with a full read, and two at once do no harm.
+package aggregate
+
+import (
+	"context"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/catalog"
+	"cairn/fsm"
+	"cairn/fsm/wire"
+)
+
+// ID identifies a method between nodes. A value is never changed or reused.
+type ID uint8
+
+// Each method is declared by the package that handles it.
+const (
+	IDStandings ID = 1
+	IDChange    ID = 2
+	IDHistory   ID = 3
+	IDStats     ID = 4
+	IDTeamCount ID = 5
+	IDPhotos    ID = 6
+)
+
+// Server holds the methods of a node. They must be declared before its first request.
+type Server struct {
+	engine   engine.Engine
+	catalog  *catalog.Catalog
+	rejected func(reason string)
+	handlers map[ID]func(context.Context, *catalog.Hunt, []byte) ([]byte, error)
+}
+
+// NewServer returns a server without methods. For rejected, see admission.PoolConfig.
+func NewServer(e engine.Engine, hunts *catalog.Catalog, rejected func(reason string)) *Server {
+	return &Server{
+		engine: e, catalog: hunts, rejected: rejected,
+		handlers: map[ID]func(context.Context, *catalog.Hunt, []byte) ([]byte, error){},
+	}
+}
+
+type request struct {
+	Method  ID          `cbor:"1,keyasint,omitempty"`
+	Hunt    fsm.HuntRef `cbor:"2,keyasint,omitempty"`
+	Version uint64      `cbor:"3,keyasint,omitempty"` // of the hunt on the calling node
+	Body    []byte      `cbor:"4,keyasint,omitempty"`
+}
+
+// Serve implements engine.Hooks.Aggregate.
+func (s *Server) Serve(ctx context.Context, encoded []byte) ([]byte, error) {
+	var req request
+	if err := decode(encoded, &req); err != nil {
+		return nil, err
+	}
+	handle := s.handlers[req.Method]
+	if handle == nil {
+		return nil, fsm.Errorf(fsm.Unavailable, "unknown method %d: this node may be older than its caller", req.Method)
+	}
+	h, err := s.catalog.LoadVersion(ctx, req.Hunt, req.Version)
+	if err != nil {
+		return nil, err
+	}
+	return handle(ctx, h, req.Body)
+}
+
+// Method calls a hunt's aggregator, whose handler gets the caller's version of the hunt or a later one.
+// Req and Resp are in the tagged encoding.
+type Method[Req, Resp any] func(context.Context, *catalog.Hunt, Req) (Resp, error)
+
+// NewMethod declares a method with its handler, which must be idempotent.
+func NewMethod[Req, Resp any](s *Server, id ID, handle Method[Req, Resp]) Method[Req, Resp] {
+	s.handlers[id] = func(ctx context.Context, h *catalog.Hunt, body []byte) ([]byte, error) {
+		var req Req
+		if err := decode(body, &req); err != nil {
+			return nil, err
+		}
+		resp, err := handle(ctx, h, req)
+		if err != nil {
+			return nil, err
+		}
+		return wire.Marshal(&resp), nil
+	}
+	return func(ctx context.Context, h *catalog.Hunt, req Req) (resp Resp, _ error) {
+		encoded := wire.Marshal(request{Method: id, Hunt: h.Ref(), Version: h.Version, Body: wire.Marshal(&req)})
+		body, err := s.engine.Aggregate(ctx, h.Ref(), encoded)
+		if err != nil {
+			return resp, err
+		}
+		err = decode(body, &resp)
+		return resp, err
+	}
+}
+
+func decode(body []byte, v any) error {
+	if err := wire.Unmarshal(body, v); err != nil {
+		return fsm.Errorf(fsm.Internal, "cannot decode a message of a hunt's aggregator: %v", err)
+	}
+	return nil
+}

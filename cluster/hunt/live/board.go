@@ -1,0 +1,171 @@
+package live
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"cairn/cluster/delay"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/standings"
+	"cairn/fsm"
+)
+
+const (
+	// A new leaderboard wakes fanOutBatch streams every fanOutStep, which is 10,000
+	// in 300 ms. Waking all at once would queue submissions behind their writes.
+	fanOutBatch = 100
+	fanOutStep  = 3 * time.Millisecond
+	// streamRows is the length of the leaderboard in a stream.
+	streamRows = 10
+	// outdatedAfter is how long reads of a leaderboard may fail before its streams report that. It allows
+	// for an election.
+	outdatedAfter = 4 * time.Second
+)
+
+// followBoard publishes the hunt's leaderboards until ctx ends. It reads them once per second while they change.
+// Otherwise it waits for the aggregator to report play, for an edit, or for a freeze to begin or end.
+func (h *Hub) followBoard(ctx context.Context, w *watchedHunt) {
+	var failing time.Time // since when no read has succeeded
+	for ctx.Err() == nil {
+		wait, interrupt := context.WithCancel(ctx)
+		h.mu.Lock()
+		w.interrupt = interrupt
+		staff := len(w.staff) > 0
+		h.mu.Unlock()
+		if failing.IsZero() {
+			failing = time.Now()
+		}
+		r, err := h.readBoardsInTime(ctx, w, staff, failing)
+		if err != nil {
+			delay.Sleep(wait, cache.MaxAge)
+		} else {
+			failing = time.Time{}
+			h.awaitNext(wait, r, h.publish(ctx, w, r))
+		}
+		interrupt()
+	}
+}
+
+// boards are the leaderboards of one version of a hunt.
+type boards struct {
+	hunt         *catalog.Hunt
+	public, live standings.Head // live is zero during a freeze that no organizer watches
+	next         fsm.Time       // when the freeze next begins or ends
+}
+
+// readBoardsInTime is readBoards, and marks the boards as outdated if no read has succeeded for too long.
+func (h *Hub) readBoardsInTime(ctx context.Context, w *watchedHunt, staff bool, since time.Time) (boards, error) {
+	late := make(chan struct{})
+	timer := time.AfterFunc(outdatedAfter-time.Since(since), func() {
+		defer close(late)
+		if w.outdated.CompareAndSwap(0, int64(h.meta.Now())-time.Since(since).Microseconds()) {
+			h.wake(ctx, w, true)
+		}
+	})
+	r, err := h.readBoards(ctx, w, staff)
+	if !timer.Stop() {
+		<-late
+	}
+	return r, err
+}
+
+var errFreezeChanged = errors.New("the leaderboard was computed for an earlier freeze")
+
+func (h *Hub) readBoards(ctx context.Context, w *watchedHunt, staff bool) (r boards, err error) {
+	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
+	defer cancel()
+	if r.hunt, err = h.catalog.Load(ctx, w.ref); err != nil {
+		return r, err
+	}
+	now := h.meta.Now()
+	if r.public, err = h.standings.Head(ctx, r.hunt, r.hunt.FreezeInterval().At(now)); err != nil {
+		return r, err
+	}
+	if r.public.Version > r.hunt.Version { // this node's catalog may lack a freeze
+		if r.hunt, err = h.catalog.LoadVersion(ctx, w.ref, r.public.Version); err != nil {
+			return r, err
+		}
+		if r.hunt.FreezeInterval().At(now) != r.public.Visibility {
+			return r, errFreezeChanged
+		}
+	}
+	r.next = r.hunt.FreezeInterval().Next(now)
+	if r.public.Visibility.Cutoff == 0 {
+		r.live = r.public
+	} else if staff {
+		r.live, err = h.standings.Head(ctx, r.hunt, catalog.Visibility{})
+	}
+	return r, err
+}
+
+// publish wakes the streams whose leaderboard has changed, and reports whether an earlier one was replaced.
+func (h *Hub) publish(ctx context.Context, w *watchedHunt, r boards) (replaced bool) {
+	recovered := w.outdated.Swap(0) != 0
+	last := w.public.Load()
+	public := r.public.Leaderboard
+	if last != nil && public.Visibility.Cutoff != 0 && public.Equal(last.Board) {
+		public = last.Board // an event would show that a team has scored
+	}
+	all := replace(&w.public, public)
+	staff := replace(&w.live, r.live.Leaderboard)
+	if all || staff || recovered {
+		h.wake(ctx, w, all || recovered)
+	}
+	return last != nil && (all || staff)
+}
+
+// replace stores the head of b, which may be nil, and reports whether that is a change.
+func replace(page *atomic.Pointer[standings.LeaderboardPage], b *standings.Leaderboard) bool {
+	switch last := page.Load(); {
+	case b == nil:
+		page.Store(nil)
+		return false
+	case last != nil && last.Board == b:
+		return false
+	}
+	page.Store(&standings.LeaderboardPage{Board: b, Rows: b.Rows()[:min(len(b.Rows()), streamRows)]})
+	return true
+}
+
+// awaitNext blocks until it is worth reading the boards again.
+func (h *Hub) awaitNext(ctx context.Context, r boards, changing bool) {
+	if r.next != fsm.Never {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, r.next.Std().Sub(h.meta.Now().Std()))
+		defer cancel()
+	}
+	oldest := r.public
+	if r.live.Leaderboard != nil && r.live.Expires.Before(oldest.Expires) {
+		oldest = r.live
+	}
+	if !changing {
+		h.standings.AwaitChange(ctx, r.hunt, oldest)
+	}
+	delay.Sleep(ctx, time.Until(oldest.Expires))
+}
+
+// wake wakes all streams of a hunt, or only those of organizers.
+func (h *Hub) wake(ctx context.Context, w *watchedHunt, all bool) {
+	h.mu.Lock()
+	set := w.staff
+	if all {
+		set = w.all
+	}
+	streams := slices.AppendSeq(make([]*Stream, 0, len(set)), maps.Keys(set))
+	h.mu.Unlock()
+	next := time.Now()
+	for batch := range slices.Chunk(streams, fanOutBatch) {
+		if !delay.Sleep(ctx, time.Until(next)) {
+			return
+		}
+		for _, s := range batch {
+			s.mailbox.wake()
+		}
+		next = next.Add(fanOutStep)
+	}
+}

@@ -1,0 +1,222 @@
+package standings
+
+import (
+	"iter"
+	"math/rand/v2"
+	"reflect"
+	"sync"
+
+	"github.com/tidwall/btree"
+
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+// Rows travel in two hops: from each partition's leader to the hunt's aggregator, and from there to the nodes
+// that serve the hunt. In both, the sender numbers its changes in a rowLog, and the receiver's mirror asks for
+// those after its position. Both are soft state: a position in another log yields all rows.
+
+const (
+	// maxDeltaBytes keeps a delta within one message between nodes.
+	maxDeltaBytes = 2 << 20
+	// rowBytes bounds the encoding of a row without its strings, and estimates its memory.
+	rowBytes = 200
+	// minRemoved is how many removed rows a log remembers, or as many as it has others.
+	minRemoved = 1024
+)
+
+// position is the number of changes in one rowLog.
+type position struct {
+	Log uint64 `cbor:"1,keyasint,omitempty"` // random
+	Seq uint64 `cbor:"2,keyasint,omitempty"`
+}
+
+// summary is what standings have besides their rows; see view.Page. It is immutable.
+type summary struct {
+	Version   uint64            `cbor:"1,keyasint,omitempty"`
+	AsOf      fsm.Time          `cbor:"2,keyasint,omitempty"`
+	Divisions []string          `cbor:"3,keyasint,omitempty"`
+	Solves    []view.ClueSolves `cbor:"4,keyasint,omitempty"`
+}
+
+// include adds the summary of other teams, except for their solves.
+func (s *summary) include(version uint64, asOf fsm.Time, divisions []string) {
+	s.Version = max(s.Version, version)
+	s.AsOf = max(s.AsOf, asOf)
+	s.Divisions = view.FirstDivisions(append(s.Divisions, divisions...))
+}
+
+// delta holds the changes from a mirror's position to End.
+type delta struct {
+	End     position     `cbor:"1,keyasint,omitempty"`
+	More    bool         `cbor:"2,keyasint,omitempty"` // the mirror is inconsistent until a delta without it
+	Rows    []view.Row   `cbor:"3,keyasint,omitempty"`
+	Removed []fsm.TeamID `cbor:"4,keyasint,omitempty"`
+	Summary *summary     `cbor:"5,keyasint,omitempty"` // nil if it is unchanged
+}
+
+// rowLog holds rows in the order of their last change. It is safe for concurrent use, and the zero value is empty.
+type rowLog struct {
+	mu         sync.Mutex
+	end        position
+	summary    *summary
+	summarySeq uint64
+	byTeam     map[fsm.TeamID]*logEntry
+	bySeq      btree.Map[uint64, *logEntry]
+	pass       uint64 // counts the calls of replace
+	bytes      int
+}
+
+type logEntry struct {
+	row     view.Row // only Team is set if it was removed
+	removed bool
+	seq     uint64
+	pass    uint64 // the last that had the row
+}
+
+func sizeOf(r *view.Row) int { return rowBytes + len(r.Team) + len(r.Name) + len(r.Division) }
+
+// replace records the differences from the previous call. It takes time linear in the rows.
+func (l *rowLog) replace(s *summary, rows iter.Seq[*view.Row]) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.byTeam == nil {
+		l.end.Log = rand.Uint64() | 1
+		l.byTeam = map[fsm.TeamID]*logEntry{}
+	}
+	if !reflect.DeepEqual(s, l.summary) {
+		l.end.Seq++
+		l.summary = s
+		l.summarySeq = l.end.Seq
+	}
+	l.pass++
+	live := 0
+	for row := range rows {
+		e := l.byTeam[row.Team]
+		if e == nil || e.removed || e.row != *row {
+			e = l.put(logEntry{row: *row})
+		}
+		e.pass = l.pass
+		live++
+	}
+	if live == len(l.byTeam) {
+		return
+	}
+	forget := len(l.byTeam)-live > max(live, minRemoved)
+	if forget {
+		l.end.Log = rand.Uint64() | 1
+	}
+	for team, e := range l.byTeam {
+		switch {
+		case e.pass == l.pass:
+		case forget:
+			l.delete(team)
+		case !e.removed:
+			l.put(logEntry{row: view.Row{Place: view.Place{Team: team}}, removed: true})
+		}
+	}
+}
+
+func (l *rowLog) put(e logEntry) *logEntry {
+	l.delete(e.row.Team)
+	l.end.Seq++
+	e.seq = l.end.Seq
+	l.byTeam[e.row.Team] = &e
+	l.bySeq.Set(e.seq, &e)
+	l.bytes += sizeOf(&e.row)
+	return &e
+}
+
+func (l *rowLog) delete(team fsm.TeamID) {
+	if old := l.byTeam[team]; old != nil {
+		delete(l.byTeam, team)
+		l.bySeq.Delete(old.seq)
+		l.bytes -= sizeOf(&old.row)
+	}
+}
+
+// since returns the next changes after a position. It takes time linear in their number.
+func (l *rowLog) since(from position) delta {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if from.Log != l.end.Log {
+		from.Seq = 0
+	}
+	d := delta{End: l.end}
+	if l.summarySeq > from.Seq {
+		d.Summary = l.summary
+	}
+	size := 0
+	l.bySeq.Ascend(from.Seq+1, func(seq uint64, e *logEntry) bool {
+		size += sizeOf(&e.row)
+		switch {
+		case size > maxDeltaBytes:
+			d.End.Seq = seq - 1
+			d.More = true
+		case e.removed:
+			d.Removed = append(d.Removed, e.row.Team)
+		default:
+			d.Rows = append(d.Rows, e.row)
+		}
+		return !d.More
+	})
+	return d
+}
+
+func (l *rowLog) size() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.bytes
+}
+
+// mirror is a copy of a rowLog's rows, which are immutable. The zero value is empty.
+type mirror struct {
+	at      position
+	summary summary
+	byTeam  map[fsm.TeamID]*view.Row
+	byPlace *btree.BTreeG[*view.Row]
+	bytes   int
+}
+
+// sync applies deltas until it has the last one. After an error the mirror may be inconsistent, and the next
+// call continues.
+func (m *mirror) sync(next func(position) (delta, error)) error {
+	for {
+		d, err := next(m.at)
+		if err != nil {
+			return err
+		}
+		m.apply(&d)
+		if !d.More {
+			return nil
+		}
+	}
+}
+
+func (m *mirror) apply(d *delta) {
+	if d.End.Log != m.at.Log {
+		less := func(a, b *view.Row) bool { return a.Less(b.Place) }
+		*m = mirror{byTeam: map[fsm.TeamID]*view.Row{}, byPlace: btree.NewBTreeG(less)}
+	}
+	m.at = d.End
+	if d.Summary != nil {
+		m.summary = *d.Summary
+	}
+	for _, team := range d.Removed {
+		m.delete(team)
+	}
+	for _, row := range d.Rows { // a copy, so that one row does not keep a whole delta in memory
+		m.delete(row.Team)
+		m.byTeam[row.Team] = &row
+		m.byPlace.Set(&row)
+		m.bytes += sizeOf(&row)
+	}
+}
+
+func (m *mirror) delete(team fsm.TeamID) {
+	if old := m.byTeam[team]; old != nil {
+		delete(m.byTeam, team)
+		m.byPlace.Delete(old)
+		m.bytes -= sizeOf(old)
+	}
+}

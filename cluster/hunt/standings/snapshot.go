@@ -1,0 +1,182 @@
+package standings
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/tidwall/btree"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/internal/aggregate"
+	"cairn/cluster/hunt/internal/cache"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+const (
+	// staleWait is how long a stale read waits for the aggregator, before it reads any replicas itself.
+	staleWait = 250 * time.Millisecond
+	// maxWaits bounds a node's requests that wait for a change, which take calls of the transport from
+	// other work. Further hunts are polled.
+	maxWaits = 1024
+)
+
+// Snapshots provides the standings of hunts, from which leaderboards, ranks and clue values derive. It has a
+// node's part in all three roles: a partition's replica, a hunt's aggregator, and the server of requests.
+// It is safe for concurrent use.
+type Snapshots struct {
+	engine  engine.Engine
+	catalog *catalog.Catalog
+
+	logs *cache.States[logKey, rowLog]
+
+	rounds       *cache.Recent[fetchKey, merged]
+	aggregations *cache.States[stateKey, aggregation]
+	watches      *watches
+	computations atomic.Uint64
+
+	callStandings aggregate.Method[standingsRequest, standingsResponse]
+	callChange    aggregate.Method[changeMark, changeResponse]
+	waits         chan struct{} // a semaphore; see maxWaits
+	fetches       *cache.Recent[fetchKey, *fetched]
+	copies        *cache.States[stateKey, localCopy]
+}
+
+// stateKey identifies standings. A client can choose none of its fields freely.
+type stateKey struct {
+	incarnation fsm.Incarnation
+	cutoff      fsm.Time
+	stale       bool
+}
+
+// fetchKey includes the hunt's version, so that an edit is not hidden by a result from before it.
+type fetchKey struct {
+	stateKey
+	version uint64
+}
+
+// NewSnapshots returns the snapshots of a node. For rejected, see admission.PoolConfig.
+func NewSnapshots(
+	e engine.Engine, hunts *catalog.Catalog, server *aggregate.Server, rejected func(reason string),
+) *Snapshots {
+	s := &Snapshots{
+		engine: e, catalog: hunts,
+		logs:         cache.NewStates[logKey, rowLog](),
+		rounds:       cache.NewRecent[fetchKey, merged](rejected),
+		aggregations: cache.NewStates[stateKey, aggregation](),
+		watches:      newWatches(e),
+		waits:        make(chan struct{}, maxWaits),
+		fetches:      cache.NewRecent[fetchKey, *fetched](rejected),
+		copies:       cache.NewStates[stateKey, localCopy](),
+	}
+	s.callStandings = aggregate.NewMethod(server, aggregate.IDStandings, s.server(engine.Default))
+	s.callChange = aggregate.NewMethod(server, aggregate.IDChange, s.watches.await)
+	return s
+}
+
+func (s *Snapshots) server(c engine.Consistency) aggregate.Method[standingsRequest, standingsResponse] {
+	return func(ctx context.Context, h *catalog.Hunt, req standingsRequest) (standingsResponse, error) {
+		return s.serve(ctx, h, req, c)
+	}
+}
+
+// Maintain drops the state of hunts that are no longer read.
+func (s *Snapshots) Maintain(context.Context) {
+	s.logs.Expire()
+	s.aggregations.Expire()
+	s.copies.Expire()
+}
+
+// snapshot is an immutable state of a hunt's standings. It is reused for as long as nothing changes.
+type snapshot struct {
+	at      position
+	summary summary
+	rows    *btree.BTreeG[*view.Row] // of all competing teams, by place
+
+	boards sync.Map // a func() *Leaderboard by boardKey
+}
+
+// fetched is a snapshot that was current when its fetch began.
+type fetched struct {
+	*snapshot
+	values    *Values
+	mark      changeMark
+	staleness engine.Staleness
+}
+
+// localCopy is a node's mirror of an aggregator's log.
+type localCopy struct {
+	mirror
+	last *snapshot
+}
+
+// get returns standings whose read began at most cache.MaxAge before the call, or for a strong read after it.
+// It also reports whether another request had begun the fetch.
+func (s *Snapshots) get(
+	ctx context.Context, h *catalog.Hunt, cutoff fsm.Time, c engine.Consistency,
+) (_ *cache.Fetched[*fetched], hit bool, _ error) {
+	key := fetchKey{stateKey{h.Incarnation, cutoff, c == engine.Stale}, h.Version}
+	get := s.fetches.GetAged
+	if c == engine.Strong {
+		get = s.fetches.Next
+	}
+	return get(ctx, s.catalog.Holder(h.ID), key, func(ctx context.Context) (*fetched, time.Duration, error) {
+		if c != engine.Stale {
+			return s.fetch(ctx, h, key.stateKey, s.callStandings)
+		}
+		began := time.Now()
+		short, cancel := context.WithTimeout(ctx, staleWait)
+		defer cancel()
+		f, _, err := s.get(short, h, cutoff, engine.Default)
+		if command.Unconfirmed(err) {
+			return s.fetch(ctx, h, key.stateKey, s.server(engine.Stale))
+		} else if err != nil {
+			return nil, 0, err
+		}
+		return f.Value, began.Sub(f.Began), nil
+	})
+}
+
+// fetch brings the node's copy up to date. The age is that of the result when fetch was called.
+func (s *Snapshots) fetch(
+	ctx context.Context, h *catalog.Hunt, key stateKey, call aggregate.Method[standingsRequest, standingsResponse],
+) (f *fetched, age time.Duration, err error) {
+	var resp standingsResponse
+	err = s.copies.Update(ctx, key, func(c *localCopy) (int, error) {
+		err := c.sync(func(from position) (_ delta, err error) {
+			resp, err = call(ctx, h, standingsRequest{Cutoff: key.cutoff, From: from})
+			return resp.Delta, err
+		})
+		if err != nil {
+			return c.bytes, err
+		}
+		if c.last == nil || c.last.at != c.at {
+			c.last = &snapshot{at: c.at, summary: c.summary, rows: c.byPlace.Copy()}
+		}
+		f = &fetched{
+			snapshot: c.last, values: newValues(h, key.cutoff, c.summary.Solves), mark: resp.Mark,
+			staleness: resp.staleness,
+		}
+		return c.bytes, nil
+	})
+	return f, resp.Age, err
+}
+
+// awaitChange blocks until a hunt's standings may have changed since a mark, or that cannot be known.
+func (s *Snapshots) awaitChange(ctx context.Context, h *catalog.Hunt, since changeMark) {
+	select {
+	case s.waits <- struct{}{}:
+		defer func() { <-s.waits }()
+	default:
+		return
+	}
+	for {
+		if resp, err := s.callChange(ctx, h, since); err != nil || resp.Changed {
+			return
+		}
+	}
+}

@@ -1,0 +1,66 @@
+package replica
+
+import (
+	"context"
+
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/partition"
+)
+
+type aggregateRequest struct {
+	Home fsm.Slot `cbor:"1,keyasint,omitempty"`
+	Body []byte   `cbor:"2,keyasint,omitempty"`
+}
+
+// aggregateResponse carries the error of the hook, which the router must not take for a missing leader.
+type aggregateResponse struct {
+	Body []byte     `cbor:"1,keyasint,omitempty"`
+	Err  *fsm.Error `cbor:"2,keyasint,omitempty"`
+}
+
+var aggregateMethod = rpc.Method[aggregateRequest, aggregateResponse]{ID: rpc.IDAggregate, Large: true}
+
+// Aggregate implements engine.Engine.Aggregate.
+func (c *Client) Aggregate(ctx context.Context, hunt fsm.HuntRef, request []byte) ([]byte, error) {
+	req := aggregateRequest{Home: c.set.conf.Meta.State().Layout(hunt).Home, Body: request}
+	group := rpc.GroupOf(c.Locate(req.Home).ID)
+	var resp aggregateResponse
+	call := func(ctx context.Context, to fsm.NodeID) (err error) {
+		resp, err = aggregateMethod.Await(ctx, c.router, to, group, req)
+		return err
+	}
+	err := c.router.Route(ctx, group, rpc.Call{
+		Local:  func(ctx context.Context) error { return call(ctx, c.router.Self()) },
+		Remote: call,
+		Relocate: func(ctx context.Context, from uint32) uint32 {
+			group = c.relocate(ctx, from, fixed(req.Home))
+			return group
+		},
+	})
+	if err == nil && resp.Err != nil {
+		err = resp.Err
+	}
+	return resp.Body, rpc.ReadError(err)
+}
+
+func (s *Set) serveAggregate(
+	ctx context.Context, _ fsm.NodeID, group uint32, req aggregateRequest,
+) (resp aggregateResponse, _ error) {
+	r, err := s.ServingGroup(group)
+	if err != nil {
+		return resp, err
+	}
+	err = r.whileLeading(ctx, func(ctx context.Context) (err error) {
+		owned := false
+		r.View(func(m *partition.Machine) { owned = m.Info().Range.Contains(req.Home) })
+		if !owned {
+			return partition.ErrMoved
+		}
+		if resp.Body, err = r.hooks.Aggregate(ctx, req.Body); err != nil {
+			resp.Err = fsm.AsError(err)
+		}
+		return ctx.Err()
+	})
+	return resp, err
+}

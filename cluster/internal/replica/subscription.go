@@ -1,0 +1,334 @@
+package replica
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/delay"
+	"cairn/cluster/engine"
+	"cairn/cluster/internal/rpc"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/partition"
+)
+
+const (
+	// feedInterval is the minimum time between a subscriber's polls of one partition, and between its
+	// updates. It bounds their rate when busy, and delays neither a first change nor a backlog.
+	feedInterval = 50 * time.Millisecond
+	// feedTimeout is how long a subscriber searches for a leader before it reports an error. It
+	// allows for a paused leader, which takes rpc.AttemptTimeout to detect, and for an election.
+	feedTimeout = 10 * time.Second
+)
+
+type topicSet map[engine.Topic]bool
+
+// subscription implements engine.Subscription. It has one source for each partition of its topics.
+type subscription struct {
+	client *Client
+	only   partition.Tags
+	handle func(engine.Changes) error
+
+	mu         sync.Mutex
+	topics     topicSet
+	sources    map[fsm.PartitionID]*source
+	stop       context.CancelFunc // ends followTable, which runs while there are topics
+	registered chan struct{}      // closed when a source has registered topics; nil if nothing waits
+}
+
+// source keeps a session open with one partition's leader. subscription.mu guards its sets.
+type source struct {
+	sub   *subscription
+	group uint32
+	stop  context.CancelFunc
+
+	topics         topicSet      // true once a gap has been handled
+	added, removed topicSet      // the session lacks these updates
+	dirty          chan struct{} // capacity 1; signaled when it does
+	handling       sync.Mutex    // keeps the calls of handle sequential
+}
+
+// Subscribe implements engine.Engine.Subscribe.
+func (c *Client) Subscribe(only partition.Tags, handle func(engine.Changes) error) engine.Subscription {
+	return &subscription{
+		client: c, only: only, handle: handle, topics: topicSet{}, sources: map[fsm.PartitionID]*source{},
+	}
+}
+
+// partitionsOf returns the partitions in which a topic can change.
+func partitionsOf(st *controller.State, t engine.Topic) (ids []fsm.PartitionID) {
+	if t.Team != "" || st.Layout(t.Hunt).Small {
+		return []fsm.PartitionID{st.PartitionOf(st.SlotOf(t.Hunt, t.Team))}
+	}
+	for _, row := range st.Partitions() {
+		ids = append(ids, row.ID)
+	}
+	return ids
+}
+
+func (s *subscription) Add(t engine.Topic) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	st := s.client.set.conf.Meta.State()
+	if len(s.topics) == 0 {
+		ctx, stop := context.WithCancel(s.client.set.ctx)
+		s.stop = stop
+		go s.followTable(ctx, st)
+	}
+	s.topics[t] = true
+	s.assign(st, t)
+}
+
+func (s *subscription) Remove(t engine.Topic) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.topics[t] {
+		return
+	}
+	delete(s.topics, t)
+	for id := range s.sources {
+		s.unassign(id, t)
+	}
+	if len(s.topics) == 0 {
+		s.stop()
+	}
+}
+
+func (s *subscription) Await(ctx context.Context, t engine.Topic) {
+	for {
+		s.mu.Lock()
+		pending := false
+		for _, src := range s.sources {
+			handled, has := src.topics[t]
+			pending = pending || has && !handled
+		}
+		if s.registered == nil {
+			s.registered = make(chan struct{})
+		}
+		registered := s.registered
+		s.mu.Unlock()
+		if !pending {
+			return
+		}
+		select {
+		case <-registered:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// assign adds a topic to the sources that lack it. It requires s.mu.
+func (s *subscription) assign(st *controller.State, t engine.Topic) {
+	for _, id := range partitionsOf(st, t) {
+		src := s.sources[id]
+		if src == nil {
+			ctx, stop := context.WithCancel(s.client.set.ctx)
+			src = &source{
+				sub: s, group: rpc.GroupOf(id), stop: stop, dirty: make(chan struct{}, 1),
+				topics: topicSet{}, added: topicSet{}, removed: topicSet{},
+			}
+			s.sources[id] = src
+			go src.run(ctx)
+		}
+		if _, has := src.topics[t]; !has {
+			src.topics[t] = false
+			src.added[t] = true
+			delete(src.removed, t)
+			signal(src.dirty)
+		}
+	}
+}
+
+// unassign removes a topic from a source, and stops the source with its last one. It requires s.mu.
+func (s *subscription) unassign(id fsm.PartitionID, t engine.Topic) {
+	src := s.sources[id]
+	if _, has := src.topics[t]; !has {
+		return
+	}
+	delete(src.topics, t)
+	delete(src.added, t)
+	src.removed[t] = true
+	signal(src.dirty)
+	if len(src.topics) == 0 {
+		src.stop()
+		delete(s.sources, id)
+	}
+}
+
+// followTable moves topics between sources when a partition has split or a hunt has spread since st.
+func (s *subscription) followTable(ctx context.Context, st *controller.State) {
+	meta := s.client.set.conf.Meta
+	for ctx.Err() == nil {
+		meta.AwaitChange(ctx, st)
+		old := st
+		s.mu.Lock()
+		st = meta.State()
+		if st.TableVersion() != old.TableVersion() || st.CatalogVersion() != old.CatalogVersion() {
+			s.reassign(st)
+		}
+		s.mu.Unlock()
+	}
+}
+
+func (s *subscription) reassign(st *controller.State) {
+	for t := range s.topics {
+		if _, exists := st.HuntByIncarnation(t.Hunt.Incarnation); exists {
+			s.assign(st, t)
+		}
+	}
+	for id, src := range s.sources {
+		for t := range src.topics {
+			_, exists := st.HuntByIncarnation(t.Hunt.Incarnation)
+			if exists && !slices.Contains(partitionsOf(st, t), id) {
+				s.unassign(id, t)
+			}
+		}
+	}
+}
+
+// run opens one session after another, until ctx ends.
+func (src *source) run(ctx context.Context) {
+	for attempt := 0; ; attempt++ {
+		began := time.Now()
+		src.follow(ctx)
+		if time.Since(began) > time.Second {
+			attempt = 0
+		}
+		if !delay.Backoff(ctx, attempt) {
+			return
+		}
+	}
+}
+
+// follow opens a session and serves it until it ends.
+func (src *source) follow(ctx context.Context) {
+	s := src.sub
+	short, cancel := context.WithTimeout(ctx, feedTimeout)
+	defer cancel()
+	session, err := subscribeMethod.CallLeader(short, s.client.router, src.group, subscribeRequest{s.only})
+	s.mu.Lock()
+	all := slices.Collect(maps.Keys(src.topics))
+	clear(src.removed)
+	for _, t := range all {
+		src.added[t] = true
+	}
+	s.mu.Unlock()
+	if ctx.Err() != nil {
+		return
+	}
+	if err != nil {
+		_ = s.handle(engine.Changes{Gaps: all, Err: rpc.ReadError(err)}) // the next session reports a gap anyway
+		return
+	}
+	loops, ctx := errgroup.WithContext(ctx)
+	loops.Go(func() error { return src.sendUpdates(ctx, session) })
+	loops.Go(func() error { return src.poll(ctx, session) })
+	_ = loops.Wait() // whatever has ended the session, the next one begins with a gap
+}
+
+func (src *source) poll(ctx context.Context, session subscribeResponse) error {
+	for ctx.Err() == nil {
+		next := time.Now().Add(feedInterval)
+		resp, err := pollMethod.Await(ctx, src.sub.client.router, session.Node, src.group, pollRequest{session.Session})
+		if err != nil {
+			return err
+		}
+		if err := src.report(ctx, session, engine.Changes{List: resp.Changes}); err != nil {
+			return err
+		}
+		if len(resp.Changes) < maxFeedBatch {
+			delay.Sleep(ctx, time.Until(next))
+		}
+	}
+	return ctx.Err()
+}
+
+// sendUpdates keeps the session's topics equal to those of the source.
+func (src *source) sendUpdates(ctx context.Context, session subscribeResponse) error {
+	s := src.sub
+	for ctx.Err() == nil {
+		s.mu.Lock()
+		added := takeTopics(src.added)
+		removed := takeTopics(src.removed)
+		s.mu.Unlock()
+		if len(added)+len(removed) == 0 {
+			select {
+			case <-src.dirty:
+			case <-ctx.Done():
+			}
+			continue
+		}
+		next := time.Now().Add(feedInterval)
+		req := interestRequest{Session: session.Session, Add: interests(added), Remove: interests(removed)}
+		if _, err := interestMethod.CallNode(ctx, s.client.router, session.Node, src.group, req); err != nil {
+			return err
+		}
+		// A leader reports its split before the table does. The teams that have left get another source.
+		st := s.client.set.conf.Meta.State()
+		added = slices.DeleteFunc(added, func(t engine.Topic) bool {
+			return t.Team != "" && !session.Slots.Contains(st.SlotOf(t.Hunt, t.Team))
+		})
+		if err := src.report(ctx, session, engine.Changes{Gaps: added}); err != nil {
+			return err
+		}
+		src.markHandled(added)
+		delay.Sleep(ctx, time.Until(next))
+	}
+	return ctx.Err()
+}
+
+func (src *source) markHandled(topics []engine.Topic) {
+	s := src.sub
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, t := range topics {
+		if _, has := src.topics[t]; has && !src.added[t] {
+			src.topics[t] = true
+		}
+	}
+	if s.registered != nil {
+		close(s.registered)
+		s.registered = nil
+	}
+}
+
+// report passes changes or gaps to the handler, unless there are none.
+func (src *source) report(ctx context.Context, session subscribeResponse, c engine.Changes) error {
+	if len(c.List)+len(c.Gaps) == 0 {
+		return nil
+	}
+	c.Read = func(query []byte) ([]byte, engine.Staleness, error) {
+		resp, err := queryMethod.CallNode(ctx, src.sub.client.router, session.Node, src.group,
+			queryRequest{Stale: true, Slots: session.Slots, Body: query})
+		return resp.Body, resp.Age, err
+	}
+	src.handling.Lock()
+	defer src.handling.Unlock()
+	return src.sub.handle(c)
+}
+
+// takeTopics removes up to maxFeedBatch topics from a set.
+func takeTopics(from topicSet) (topics []engine.Topic) {
+	for t := range from {
+		if len(topics) == maxFeedBatch {
+			break
+		}
+		topics = append(topics, t)
+		delete(from, t)
+	}
+	return topics
+}
+
+func interests(topics []engine.Topic) []interest {
+	out := make([]interest, len(topics))
+	for i, t := range topics {
+		out[i] = interest{t.Hunt.Incarnation, t.Team}
+	}
+	return out
+}

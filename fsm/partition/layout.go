@@ -1,0 +1,84 @@
+package partition
+
+import (
+	"iter"
+
+	"cairn/fsm"
+)
+
+// A small hunt is installed only in the partition of its home slot; see fsm.Layout. That partition pins
+// each new team, and spreads the hunt with the last one. The others get the final layout with the rules,
+// from the catalog. So no team exists elsewhere until the home partition and the catalog both show it.
+
+// pin is called after a command has stored something of a team.
+func (m *Machine) pin(h *hunt, c *Command) {
+	if !h.layout.Small {
+		return
+	}
+	h.layout = h.layout.Pin(fsm.SlotOf(c.Hunt, c.Team))
+	if len(h.layout.Pinned) >= fsm.HomeTeams {
+		h.layout.Used = h.usage(m.info.Range).Used
+		h.layout.Small = false
+		m.spreads++
+	}
+}
+
+// mergeLayouts returns the layout of an installed hunt after the catalog's has arrived. The catalog is
+// ahead of the home partition only after a restore or an unsafe recovery, and no team may then lose its slot.
+func (m *Machine) mergeLayouts(installed, catalog fsm.Layout) fsm.Layout {
+	if catalog.Small || !m.info.Range.Contains(installed.Home) {
+		return installed
+	}
+	for _, hash := range installed.Pinned {
+		catalog = catalog.Pin(hash)
+	}
+	return catalog
+}
+
+// Layout returns the layout of a hunt, and false if that incarnation is not installed.
+func (m *Machine) Layout(ref fsm.HuntRef) (fsm.Layout, bool) {
+	h, ok := m.hunts.Get(ref.ID)
+	if !ok || h.incarnation == 0 || h.incarnation != ref.Incarnation {
+		return fsm.Layout{}, false
+	}
+	return h.layout, true
+}
+
+// Layouts yields the layouts of the installed hunts.
+func (m *Machine) Layouts() iter.Seq2[fsm.HuntRef, fsm.Layout] {
+	return func(yield func(fsm.HuntRef, fsm.Layout) bool) {
+		m.hunts.Scan(func(id fsm.HuntID, h *hunt) bool {
+			return h.incarnation == 0 || yield(fsm.HuntRef{ID: id, Incarnation: h.incarnation}, h.layout)
+		})
+	}
+}
+
+// Spreads counts the hunts that Apply has spread. It is not part of the state.
+func (m *Machine) Spreads() int { return m.spreads }
+
+// slotOf returns the slot of a team of h, which has this id.
+func (h *hunt) slotOf(id fsm.HuntID, team fsm.TeamID) fsm.Slot {
+	return h.layout.Slot(fsm.SlotOf(id, team))
+}
+
+// owns reports whether a team's slot is in the range. No partition owns an overlong id.
+func (m *Machine) owns(h *hunt, id fsm.HuntID, team fsm.TeamID) bool {
+	return len(team) <= fsm.MaxID && m.info.Range.Contains(h.slotOf(id, team))
+}
+
+// CheckOwner returns Moved if the team belongs to another partition. Where the hunt is not installed that is
+// unknown, and the caller must compare the slot that the catalog gives.
+func (m *Machine) CheckOwner(ref fsm.HuntRef, team fsm.TeamID) error {
+	return m.CheckHash(ref, fsm.SlotOf(ref.ID, team))
+}
+
+// CheckHash is CheckOwner for the teams whose fsm.SlotOf is hash.
+func (m *Machine) CheckHash(ref fsm.HuntRef, hash fsm.Slot) error {
+	if layout, ok := m.Layout(ref); ok && !m.info.Range.Contains(layout.Slot(hash)) {
+		return ErrMoved
+	}
+	return nil
+}
+
+// ErrMoved rejects a request for a slot of another partition.
+var ErrMoved = fsm.Errorf(fsm.Moved, "the request reached the wrong partition and was not applied; retry it")
