@@ -9,7 +9,8 @@ const HomeTeams = 64
 // in its home slot. Once HomeTeams are there it spreads, and later teams live in the slots of their hashes.
 // No team ever changes its slot.
 //
-// The partition of the home slot decides when a hunt spreads. The catalog has a copy, which may lag.
+// It spreads in three steps. The partition of the home slot takes the last team that fits, and no more. The
+// catalog records the Final layout. Then each partition installs that, and accepts the teams of its slots.
 //
 // A Layout is immutable. The zero value places every team by its hash.
 type Layout struct {
@@ -19,7 +20,7 @@ type Layout struct {
 	// there too, so a hash is enough to find a team, as that of a join code. They are empty in the
 	// catalog while the hunt is small.
 	Pinned []Slot `cbor:"3,keyasint,omitempty"`
-	// Used is the bytes of the hunt's budget that were in use when it spread.
+	// Used is the bytes of the hunt's budget that were in use when the home slot became full.
 	Used int64 `cbor:"4,keyasint,omitempty"`
 }
 
@@ -32,6 +33,12 @@ func (l Layout) Slot(hash Slot) Slot {
 		return l.Home
 	}
 	return hash
+}
+
+// Final returns the layout to which a small hunt spreads once its home slot is full, and otherwise l.
+func (l Layout) Final() Layout {
+	l.Small = l.Small && len(l.Pinned) < HomeTeams
+	return l
 }
 
 // Pin returns a layout in which the teams with this hash live in the home slot.

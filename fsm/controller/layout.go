@@ -7,7 +7,7 @@ import (
 	"cairn/fsm"
 )
 
-// SpreadHunt records that a hunt's home partition has spread it; see fsm.Layout. It is a no-op unless the
+// SpreadHunt records the layout of a hunt whose home slot is full; see fsm.Layout. It is a no-op unless the
 // hunt exists and is small. The hunt keeps its version, because no edit can conflict with this.
 type SpreadHunt struct {
 	Hunt   fsm.Incarnation `cbor:"1,keyasint,omitempty"`

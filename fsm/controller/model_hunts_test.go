@@ -3,6 +3,7 @@ package controller
 import (
 	"crypto/sha256"
 	"maps"
+	"math"
 	"slices"
 
 	"cairn/fsm"
@@ -149,11 +150,34 @@ func (w *model) create(c *CreateHunt) fsm.Kind {
 		ID: c.Hunt, Incarnation: w.Life, Version: 1, Document: 1, State: c.State, Hash: c.Hash, Created: c.Now,
 		Transitioned: c.Now,
 		Pauses:       modelPauses(nil, c.State, c.Now), Creator: c.Creator, Budget: DefaultBudget,
+		Layout: fsm.Layout{Home: w.home(c.Creator), Small: !c.Spread},
 	})
 	w.Life++
 	w.Created = true
 	w.age()
 	return fine
+}
+
+// home returns the home slot of the next hunt.
+func (w *model) home(creator string) fsm.Slot {
+	var best fsm.Range
+	least := math.MaxInt
+	for _, id := range slices.Sorted(maps.Keys(w.Table)) {
+		load := 0
+		for _, h := range w.Hunts {
+			if w.Table[id].Range.Contains(h.Layout.Home) {
+				load++
+				if creator != "" && h.Creator == creator {
+					load += MaxHunts
+				}
+			}
+		}
+		if load < least {
+			best = w.Table[id].Range
+			least = load
+		}
+	}
+	return best.First + fsm.Slot(uint64(w.Life)*goldenRatio%(1<<32)*uint64(best.Width())/(1<<32))
 }
 
 func (w *model) put(c *PutHunt) fsm.Kind {

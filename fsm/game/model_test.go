@@ -11,6 +11,7 @@ import (
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 // model is a naive second implementation of the partition and the game: it keeps
@@ -141,7 +142,7 @@ func (w *model) install(c *partition.Command) outcome {
 	if c.Incarnation == h.inc && c.Version == h.version {
 		return outcome{}
 	}
-	compiled, err := rules.Decode(c.Body)
+	compiled, err := rules.Decode(installedRules(c))
 	if err != nil {
 		return rejected(fsm.Invalid)
 	}
@@ -175,9 +176,6 @@ func (w *model) delete(c *partition.Command) outcome {
 }
 
 func (w *model) enter(hunt fsm.HuntID, inc fsm.Incarnation, team fsm.TeamID, do func(*modelHunt) outcome) outcome {
-	if slot := fsm.SlotOf(hunt, team); slot < w.bounds.First || slot > w.bounds.Last {
-		return rejected(fsm.Moved)
-	}
 	h := w.hunt(hunt)
 	if inc <= h.deleted || inc < h.inc {
 		return rejected(fsm.NotFound)
@@ -185,8 +183,20 @@ func (w *model) enter(hunt fsm.HuntID, inc fsm.Incarnation, team fsm.TeamID, do 
 	if inc != h.inc {
 		return rejected(fsm.Stale)
 	}
+	if slot := fsm.SlotOf(hunt, team); slot < w.bounds.First || slot > w.bounds.Last {
+		return rejected(fsm.Moved)
+	}
 	w.advance(h)
 	return do(h)
+}
+
+// installedRules returns the encoded rules of an InstallHunt.
+func installedRules(c *partition.Command) []byte {
+	var in partition.Installation
+	if err := wire.Unmarshal(c.Body, &in); err != nil {
+		panic(err)
+	}
+	return in.Rules
 }
 
 func (w *model) advance(h *modelHunt) {

@@ -11,6 +11,7 @@ import (
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 // rewind repairs a hunt as the service does. It returns the command that it applied to all halves.
@@ -46,7 +47,7 @@ func withoutSchedule(op operation) operation {
 	case *PatchTeam:
 		c.StartsAt = nil
 	case *partition.Command:
-		compiled, err := rules.Decode(c.Body)
+		compiled, err := rules.Decode(installedRules(c))
 		if c.Kind != partition.KindInstallHunt || err != nil {
 			break
 		}
@@ -57,7 +58,7 @@ func withoutSchedule(op operation) operation {
 			compiled.Clues[i].Closes = 0
 			compiled.Clues[i].Unlock.Visit(func(c *rules.Cond) { c.At = min(c.At, 1) })
 		}
-		c.Body = compiled.Encode()
+		c.Body = wire.Marshal(partition.Installation{Rules: compiled.Encode()})
 	}
 	return op
 }

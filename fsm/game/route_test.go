@@ -15,6 +15,7 @@ import (
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 // route reads a script's options for closing, skipping and routes.
@@ -187,12 +188,12 @@ func TestUnlocksAreKept(t *testing.T) {
 		for range 600 {
 			now, op := gen.next()
 			if c, ok := op.(*partition.Command); ok && c.Kind == partition.KindInstallHunt {
-				compiled, _ := rules.Decode(c.Body)
+				compiled, _ := rules.Decode(installedRules(c))
 				compiled.State = rules.Open
 				compiled.Starts = min(compiled.Starts, m.LogTime())
 				compiled.Clock.TeamStart = false
 				compiled.Pauses = nil
-				c.Body = compiled.Encode()
+				c.Body = wire.Marshal(partition.Installation{Rules: compiled.Encode()})
 			}
 			got, e := applyAt(t, m, now, op), op.Header()
 			switch c := op.(type) {

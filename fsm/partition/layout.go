@@ -2,13 +2,14 @@ package partition
 
 import (
 	"iter"
+	"slices"
 
 	"cairn/fsm"
 )
 
-// A small hunt is installed only in the partition of its home slot; see fsm.Layout. That partition pins
-// each new team, and spreads the hunt with the last one. The others get the final layout with the rules,
-// from the catalog. So no team exists elsewhere until the home partition and the catalog both show it.
+// A small hunt is installed only in the partition of its home slot; see fsm.Layout. That partition pins each
+// new team, until the slot is full. Every partition gets the final layout with the rules, from the catalog. So
+// while the catalog shows a hunt as small, a change of it needs to reach only one partition.
 
 // pin is called after a command has stored something of a team.
 func (m *Machine) pin(h *hunt, c *Command) {
@@ -16,15 +17,23 @@ func (m *Machine) pin(h *hunt, c *Command) {
 		return
 	}
 	h.layout = h.layout.Pin(fsm.SlotOf(c.Hunt, c.Team))
-	if len(h.layout.Pinned) >= fsm.HomeTeams {
-		h.layout.Used = h.usage(m.info.Range).Used
-		h.layout.Small = false
+	if !h.layout.Final().Small && h.layout.Used == 0 {
+		h.layout.Used = max(h.usage(m.info.Range).Used, 1)
 		m.spreads++
 	}
 }
 
-// mergeLayouts returns the layout of an installed hunt after the catalog's has arrived. The catalog is
-// ahead of the home partition only after a restore or an unsafe recovery, and no team may then lose its slot.
+// awaitsSpread reports whether a command must wait for the catalog's layout, because its team would be
+// one too many for the home slot.
+func (h *hunt) awaitsSpread(c *Command) bool {
+	if !h.layout.Small || h.layout.Final().Small {
+		return false
+	}
+	return !slices.Contains(h.layout.Pinned, fsm.SlotOf(c.Hunt, c.Team))
+}
+
+// mergeLayouts returns the layout of an installed hunt after the catalog's has arrived. The two have
+// different teams only after a restore or an unsafe recovery, and none may then lose its slot.
 func (m *Machine) mergeLayouts(installed, catalog fsm.Layout) fsm.Layout {
 	if catalog.Small || !m.info.Range.Contains(installed.Home) {
 		return installed
@@ -53,7 +62,7 @@ func (m *Machine) Layouts() iter.Seq2[fsm.HuntRef, fsm.Layout] {
 	}
 }
 
-// Spreads counts the hunts that Apply has spread. It is not part of the state.
+// Spreads counts the hunts whose home slot Apply has filled. It is not part of the state.
 func (m *Machine) Spreads() int { return m.spreads }
 
 // slotOf returns the slot of a team of h, which has this id.
@@ -74,7 +83,7 @@ func (m *Machine) CheckOwner(ref fsm.HuntRef, team fsm.TeamID) error {
 
 // CheckHash is CheckOwner for the teams whose fsm.SlotOf is hash.
 func (m *Machine) CheckHash(ref fsm.HuntRef, hash fsm.Slot) error {
-	if layout, ok := m.Layout(ref); ok && !m.info.Range.Contains(layout.Slot(hash)) {
+	if layout, ok := m.Layout(ref); ok && !m.info.Range.Contains(layout.Final().Slot(hash)) {
 		return ErrMoved
 	}
 	return nil

@@ -305,11 +305,15 @@ func validateHunt(c *Command) *fsm.Error {
 func (m *Machine) execute(c *Command) (Result, error) {
 	h := m.hunt(c.Hunt)
 	switch {
+	case len(c.Hunt) > fsm.MaxID:
+		return Result{Err: ErrMoved}, nil
 	case c.Incarnation <= h.deleted, c.Incarnation < h.incarnation:
 		return Result{Err: fsm.Errorf(fsm.NotFound, "hunt %s no longer exists", c.Hunt)}, nil
 	case c.Incarnation > h.incarnation:
 		return Result{Err: fsm.Errorf(fsm.Stale, "hunt %s is not installed yet", c.Hunt)}, nil
 	case !m.owns(h, c.Hunt, c.Team):
+		return Result{Err: ErrMoved}, nil
+	case h.awaitsSpread(c):
 		return Result{Err: ErrMoved}, nil
 	case len(c.Key) > MaxKey:
 		return Result{Err: fsm.Errorf(fsm.Invalid, "Idempotency-Key must have 1 to %d characters", MaxKey)}, nil

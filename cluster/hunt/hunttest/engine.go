@@ -244,7 +244,7 @@ func (e *Engine) apply(cmd *partition.Command) partition.Result {
 		s.add(e.partition.Changes())
 	}
 	for ref, layout := range e.partition.Layouts() {
-		if !layout.Small && e.controller.State().Layout(ref).Small {
+		if layout = layout.Final(); !layout.Small && e.controller.State().Layout(ref).Small {
 			_, _ = e.controller.Apply(controller.Encode(&controller.SpreadHunt{Hunt: ref.Incarnation, Layout: layout}))
 		}
 	}

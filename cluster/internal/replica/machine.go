@@ -29,7 +29,7 @@ type Machine struct {
 
 	restored *partition.Machine // if set, the first Restore uses it in place of the snapshot
 	split    chan<- struct{}    // signaled when the state gets an outgoing part; may be nil
-	spread   chan<- struct{}    // signaled when a hunt spreads; may be nil
+	spread   chan<- struct{}    // signaled when a hunt's home slot is full; may be nil
 	shrunk   atomic.Bool        // an outgoing part was discarded since the last snapshot
 }
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"cairn/fsm"
+	"cairn/fsm/controller"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
@@ -20,7 +21,10 @@ func TestSalvageInstallsMissingRules(t *testing.T) {
 		"hunt exists":      {rules.Encode(), 0},
 		"hunt was deleted": {nil, 2},
 	} {
-		m := &salvageMachine{Machine: NewMachine(game.NewHunt), rules: func(fsm.HuntRef) []byte { return test.rules }}
+		m := &salvageMachine{
+			Machine: NewMachine(game.NewHunt), catalog: controller.New().State(),
+			rules: func(fsm.HuntRef) []byte { return test.rules },
+		}
 		var b partition.Batch
 		b.Add(0, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
 		b.Add(1, game.Encode(&game.CreateTeam{

@@ -73,7 +73,7 @@ type queryRequest struct {
 	// applied it needs no read barrier.
 	After uint64 `cbor:"4,keyasint,omitempty"`
 	Body  []byte `cbor:"5,keyasint,omitempty"`
-	// Small, unless it is zero, is a hunt that must not have spread.
+	// Small, unless it is zero, is a hunt whose home slot must not be full.
 	Small fsm.HuntRef `cbor:"6,keyasint,omitempty"`
 }
 
@@ -112,7 +112,7 @@ func (s *Set) serveQuery(
 	view := func(f func(*partition.Machine) error) (err error) {
 		r.View(func(m *partition.Machine) {
 			layout, installed := m.Layout(req.Small)
-			if !req.fits(m.Info().Range) || installed && !layout.Small {
+			if !req.fits(m.Info().Range) || installed && !layout.Final().Small {
 				err = partition.ErrMoved
 			} else {
 				err = f(m)

@@ -65,7 +65,7 @@ type Set struct {
 	pacer        *raftgroup.Pacer
 	incarnations *incarnations
 	split        chan struct{} // see Split
-	spread       chan struct{} // signaled when a replica has spread a hunt
+	spread       chan struct{} // signaled when a replica has filled a hunt's home slot
 
 	// Stopped replicas whose state may be intact only in memory, and when to retry saving the
 	// state of a fenced replica. Only the Manager's goroutine uses them.

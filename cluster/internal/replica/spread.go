@@ -12,7 +12,7 @@ import (
 // one attempt may take.
 const spreadInterval = 2 * time.Second
 
-// RecordSpreads copies the layouts of hunts that have spread to the catalog, until ctx ends. Until then
+// RecordSpreads copies the layouts of hunts whose home slot is full to the catalog, until ctx ends. Until then
 // requests for their new teams are Moved.
 func (s *Set) RecordSpreads(ctx context.Context) {
 	for {
@@ -41,8 +41,8 @@ func (s *Set) unrecordedSpreads() (cmds []*controller.SpreadHunt) {
 		}
 		r.View(func(m *partition.Machine) {
 			for ref, layout := range m.Layouts() {
-				if entry, _ := st.HuntByIncarnation(ref.Incarnation); entry.Layout.Small && !layout.Small {
-					cmds = append(cmds, &controller.SpreadHunt{Hunt: ref.Incarnation, Layout: layout})
+				if entry, _ := st.HuntByIncarnation(ref.Incarnation); entry.Layout.Small && !layout.Final().Small {
+					cmds = append(cmds, &controller.SpreadHunt{Hunt: ref.Incarnation, Layout: layout.Final()})
 				}
 			}
 		})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -56,6 +57,48 @@ func TestRecentLimits(t *testing.T) {
 		synctest.Wait()
 		if err := get("after them"); err != nil {
 			t.Errorf("after the fetches ended: %v", err)
+		}
+	})
+}
+
+// TestAgeCountsBothCaches lets nodes ask one server at all phases of its cache, through a slow network.
+func TestAgeCountsBothCaches(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := NewRecent[int, time.Time](nil)
+		reads := 0
+		fetch := func(ctx context.Context) (time.Time, time.Duration, error) {
+			time.Sleep(20 * time.Millisecond)
+			defer time.Sleep(70 * time.Millisecond)
+			return server.Serve(ctx, admission.Holder{}, 0, func(context.Context) (time.Time, error) {
+				reads++
+				return time.Now(), nil
+			})
+		}
+		const duration = 20 * time.Second
+		end := time.Now().Add(duration)
+		var clients sync.WaitGroup
+		for n := range 5 {
+			node := NewRecent[int, time.Time](nil)
+			for _, pause := range []time.Duration{13, 170, 1310} {
+				clients.Go(func() {
+					for time.Sleep(time.Duration(n) * 230 * time.Millisecond); time.Now().Before(end); {
+						get := node.GetAged
+						oldest := time.Now().Add(-MaxAge)
+						if pause == 170 {
+							get = node.Next
+							oldest = time.Now()
+						}
+						if f, _, err := get(t.Context(), admission.Holder{}, 0, fetch); err != nil || f.Value.Before(oldest) {
+							t.Errorf("the value is %v too old: %v", oldest.Sub(f.Value), err)
+						}
+						time.Sleep(pause * time.Millisecond)
+					}
+				})
+			}
+		}
+		clients.Wait()
+		if limit := int(duration/MaxAge) + 3; reads > limit {
+			t.Errorf("%d reads, want at most %d", reads, limit)
 		}
 	})
 }

@@ -1,0 +1,99 @@
+package standings
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+func testRow(team, score int, name string) *view.Row {
+	place := view.Place{Key: view.RankKey{-int64(score)}, Team: fsm.TeamID(fmt.Sprint("t", team))}
+	return &view.Row{Place: place, Score: int64(score), Name: name}
+}
+
+// TestMirrorFollowsLog changes rows between and during syncs, some of which fail, with deltas of a few rows.
+func TestMirrorFollowsLog(t *testing.T) {
+	name := strings.Repeat("x", maxDeltaBytes/4)
+	rapid.Check(t, func(t *rapid.T) {
+		log := new(rowLog)
+		var m mirror
+		rows := map[int]*view.Row{}
+		var s summary
+		change := func() {
+			for range rapid.IntRange(0, 6).Draw(t, "changes") {
+				team := rapid.IntRange(0, 9).Draw(t, "team")
+				rows[team] = testRow(team, rapid.IntRange(0, 3).Draw(t, "score"), name)
+				if rows[team].Score == 0 {
+					delete(rows, team)
+				}
+			}
+			s.Version = rapid.Uint64Range(1, 2).Draw(t, "version")
+			if rapid.IntRange(0, 9).Draw(t, "failover") == 0 {
+				log = new(rowLog)
+			}
+			log.replace(new(s), maps.Values(rows))
+		}
+		for range 10 {
+			change()
+			disturbances := 2
+			err := m.sync(func(from position) (delta, error) {
+				disturbances--
+				switch rapid.IntRange(0, 4).Draw(t, "during") {
+				case 0:
+					return delta{}, errors.New("lost")
+				case 1:
+					if disturbances >= 0 {
+						change()
+					}
+				}
+				return log.since(from), nil
+			})
+			if err != nil {
+				continue
+			}
+			want := slices.SortedFunc(maps.Values(rows), func(a, b *view.Row) int { return a.Compare(b.Place) })
+			equal := slices.EqualFunc(m.byPlace.Items(), want, func(a, b *view.Row) bool { return *a == *b })
+			if !equal || m.summary.Version != s.Version {
+				t.Fatalf("the mirror has %d rows of version %d, want %d of %d",
+					m.byPlace.Len(), m.summary.Version, len(want), s.Version)
+			}
+		}
+	})
+}
+
+func TestOnlyChangedRowsTravel(t *testing.T) {
+	var log rowLog
+	var rows []*view.Row
+	for team := range 3 * minRemoved {
+		rows = append(rows, testRow(team, 1, ""))
+	}
+	var at position
+	next := func() delta {
+		log.replace(&summary{Version: 1}, slices.Values(rows))
+		d := log.since(at)
+		at = d.End
+		return d
+	}
+	next()
+	if d := next(); len(d.Rows)+len(d.Removed) > 0 || d.Summary != nil {
+		t.Errorf("without a change: %+v", d)
+	}
+	rows[5] = testRow(5, 2, "")
+	rows = rows[1:]
+	if d := next(); len(d.Rows) != 1 || len(d.Removed) != 1 || d.Summary != nil {
+		t.Errorf("after a solve and a deletion: %+v", d)
+	}
+	before := at
+	rows = rows[:10]
+	if d := next(); d.End.Log == before.Log || len(d.Rows) != 10 || d.Summary == nil || len(log.byTeam) != 10 {
+		t.Errorf("after most teams were deleted, the log has %d entries", len(log.byTeam))
+	}
+}
