@@ -11,7 +11,8 @@ var (
 	GetRouting = declare[None, None, Routing](Operation{
 		ID: "getRouting", Method: "GET", Path: "/v1/routing", Access: AccessToken,
 		Summary: "Get the leader of each partition",
-		Doc:     "Any node serves any request. Sending a team's requests to the leader of its partition saves one hop.",
+		Doc: `Any node serves any request. Sending a team's requests to the leader of its partition saves one hop.
+The slot function does not apply to a hunt's first 64 teams, which share a slot.`,
 	})
 	GetCluster = declare[Read, None, Cluster](Operation{
 		ID: "getCluster", Method: "GET", Path: "/v1/cluster", Access: AccessAdmin,
@@ -116,7 +117,8 @@ type Routing struct {
 }
 
 // Leader returns the HTTP address of the leader of the team's partition, or "" if the leader or
-// the slot function is unknown. Any node serves any request; using the leader saves a hop.
+// the slot function is unknown. Any node serves any request; using the leader saves a hop. The
+// result is not the leader for a hunt's first fsm.HomeTeams teams.
 func (r *Routing) Leader(hunt fsm.HuntID, team fsm.TeamID) string {
 	if r.SlotFunction != fsm.SlotVersion {
 		return ""
