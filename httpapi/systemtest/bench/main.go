@@ -44,8 +44,8 @@ func newRoot() *cobra.Command {
 	f.BoolVar(&o.json, "json", false, "print JSON instead of a table")
 	f.StringVar(&o.plot, "plot", "", "also draw the results into this SVG `FILE`")
 	root.AddCommand(
-		throughputCommand(&o), overloadCommand(&o), fairnessCommand(&o), scaleCommand(&o), splitCommand(&o),
-		eventsCommand(&o), failureCommand(&o), soakCommand(&o), loadCommand(&o), baselineCommand(),
+		throughputCommand(&o), overloadCommand(&o), fairnessCommand(&o), scaleCommand(&o), fanoutCommand(&o),
+		splitCommand(&o), eventsCommand(&o), failureCommand(&o), soakCommand(&o), loadCommand(&o), baselineCommand(),
 	)
 	return root
 }

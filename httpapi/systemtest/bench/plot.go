@@ -22,10 +22,15 @@ type chart struct {
 	x      string     // a numeric column gives line charts, a text column bar charts
 	series string     // if set, each distinct value of this column gets its own lines
 	panels [][]string // the columns of each panel, top to bottom; bar charts use the first
+
+	draw func(*table) []byte // if set, it returns the SVG, and the other fields are unused
 }
 
 // plot draws the table's chart into an SVG file.
 func (t *table) plot(path string) error {
+	if t.chart.draw != nil {
+		return os.WriteFile(path, t.chart.draw(t), 0o644)
+	}
 	var panels [][]*plot.Plot
 	for _, columns := range t.chart.panels {
 		p := plot.New()

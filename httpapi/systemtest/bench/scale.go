@@ -1,155 +1,158 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"time"
+	"math"
+	"math/rand/v2"
+	"slices"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/spf13/cobra"
 
-	"cairn/cluster/delay"
+	"cairn/httpapi/cli/demo/local"
 	"cairn/httpapi/systemtest/bench/load"
 )
 
-const scaleClients, scaleTeams, clientsPerNode = 128, 2048, 64
+const (
+	smallHunts    = 200
+	phonesPerTeam = 4
+	// One in viewerEvery phones shows the leaderboard, and one in solveEvery guesses is a solve.
+	viewerEvery, solveEvery = 10, 4
+)
 
 type scale struct {
-	*options
-	sizes          []int
-	rate, nodeRate float64
-	duration       time.Duration
-	first          map[string]float64 // CPU per submission in the first cluster, by load
+	builds
+	sizes     []int
+	nodeTeams int
+	nodeRate  float64
+	private   bool
 }
 
 func scaleCommand(o *options) *cobra.Command {
-	p := &scale{options: o, first: map[string]float64{}}
-	cmd := o.command("scale", "Measure the cost of a submission in clusters of growing size",
-		`Starts each cluster with the default settings, and waits until it has split and balanced its
-partitions. Then measures it idle and under five loads:
+	p := &scale{builds: builds{options: o}}
+	cmd := o.command("scale", "Measure a node's work with the same crowd on each node, in clusters of growing size",
+		`For each size, starts a cluster of the baseline and then one of this build. The crowd first plays
+one hunt of 1,000 teams, and then 200 hunts of 30, from which its teams are taken in turn.
+A team has four phones, on different nodes. They make the requests of the player app: each has an
+event stream, and reads its team and clues after the team's guesses. A quarter of the guesses are
+solves, and a tenth of the phones show the leaderboard.
 
-  rate/node      --node-rate times the number of nodes
-  rate           --rate
-  clients/node   a closed loop of 64 clients per node, which saturates the machine
-  clients        a closed loop of 512 clients
-  direct         the same, sent to the leaders instead of any node
+  messages, busiest, second   messages to other nodes per node and second, net of idle: the mean,
+                              and the two highest
+  idle                        the mean without any phone; requests replace some of its pings
+  cpu_%                       of a core, per node, net of idle
+  cores                       used by all nodes and the phones; near the machine's number, the row
+                              shows the machine's limit, and too few messages
+  p50_ms, p99_ms              latency of a guess, from its scheduled time
+  board_p99_ms                latency of reading the leaderboard
 
-CPU, messages, bytes and fsyncs are per submission, after subtracting the idle cluster's usage.
-vs_first is the CPU relative to the first cluster's under the same load. All nodes share this
-machine's cores and disk, so only the loads per node resemble adding machines for more players.
-Under the others each partition of a larger cluster gets less, and its log entries are smaller.`, p.run)
+The curves are drawn into scale.svg, unless --plot names another file.`, p.run)
+	p.addFlags(cmd)
 	f := cmd.Flags()
 	f.IntSliceVar(&p.sizes, "nodes", []int{3, 9, 15, 21, 31}, "cluster sizes `N[,N...]`")
-	f.Float64Var(&p.rate, "rate", 500, "`N` submissions per second in total")
-	f.Float64Var(&p.nodeRate, "node-rate", 40, "`N` submissions per second and node")
-	f.DurationVar(&p.duration, "for", 4*time.Second, "duration of each measurement")
+	f.IntVar(&p.nodeTeams, "node-teams", 5, "`N` teams play for each node")
+	f.Float64Var(&p.nodeRate, "node-rate", 1, "`N` guesses per second and node")
+	f.BoolVar(&p.private, "private", false, "play private hunts instead of public ones")
 	return cmd
 }
 
 func (p *scale) run(ctx context.Context) (*table, error) {
-	t := newTable(chart{x: "nodes", series: "load", panels: [][]string{{"cpu_us"}, {"messages"}, {"p50_ms", "p99_ms"}}},
-		"nodes", "partitions", "idle_cpu_%/node",
-		"idle_mib/node", "load", "accepted/s", "p50_ms", "p99_ms", "cpu_us", "vs_first",
-		"per_entry", "messages", "bytes", "fsyncs", "runqueue_ms", "max_rss_mib", "leader_changes", "not_accepted")
-	for _, nodes := range p.sizes {
-		if err := p.measure(ctx, t, nodes); err != nil {
-			return t, fmt.Errorf("%d nodes: %w", nodes, err)
+	switch {
+	case slices.Min(p.sizes) < replicas || slices.Max(p.sizes) > local.MaxNodes:
+		return nil, fmt.Errorf("--nodes must be %d to %d", replicas, local.MaxNodes)
+	case p.nodeTeams < 1 || p.nodeTeams*slices.Max(p.sizes) > largeTeams:
+		return nil, fmt.Errorf("--node-teams must be 1 to %d", largeTeams/slices.Max(p.sizes))
+	case p.nodeRate <= 0:
+		return nil, errors.New("--node-rate must be above 0")
+	}
+	if p.plot == "" {
+		p.plot = "scale.svg"
+	}
+	all, remove, err := p.prepare(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer remove()
+	t := newTable(chart{draw: p.draw}, "hunts", "build", "nodes", "messages", "busiest", "second", "idle",
+		"cpu_%", "idle_cpu_%", "cores", "p50_ms", "p99_ms", "board_p99_ms", "failed")
+	defer t.sortBy("hunts", "build")
+	for _, nodes := range slices.Sorted(slices.Values(p.sizes)) {
+		for _, of := range all {
+			err := p.withCluster(ctx, of, nodes, func(b *testbed) error { return p.measure(ctx, t, b, of) })
+			if err != nil {
+				return t, err
+			}
 		}
 	}
 	return t, nil
 }
 
-func (p *scale) measure(ctx context.Context, t *table, nodes int) error {
-	began := time.Now()
-	b, err := p.start(ctx, nodes, nil)
+func (p *scale) measure(ctx context.Context, t *table, b *testbed, of build) error {
+	large, err := b.createHunts(ctx, 1, largeTeams, !p.private)
 	if err != nil {
 		return err
 	}
-	defer b.close()
-	progress("Settled after %v.", time.Since(began).Round(time.Second))
-	conf, err := b.workload(ctx, 1, scaleTeams, p.duration)
+	small, err := b.createHunts(ctx, smallHunts, smallTeams, !p.private)
 	if err != nil {
 		return err
 	}
-	conf.Rate = p.rate
-	conf.Concurrency = scaleClients
-	conf.Warmup = 0
-	// Nodes connect to each other on demand, so the idle cost is measured after a warm-up.
-	warmup := conf
-	warmup.For /= 2
-	if _, err := b.run(ctx, warmup); err != nil {
+	idle, err := b.idle(ctx, large[0], p.duration)
+	if err != nil {
 		return err
 	}
-	idle, err1 := b.usage(ctx, func() error {
-		delay.Sleep(ctx, p.duration)
-		return ctx.Err()
-	})
-	gauges, err2 := b.scrape(ctx)
-	open := func(rate float64) load.Config { c := conf; c.Rate = rate; return c }
-	closed := func(clients int) load.Config { c := open(0); c.Concurrency = min(clients, scaleTeams); return c }
-	direct, err3 := b.direct(ctx, closed(capacityClients))
-	if err := errors.Join(err1, err2, err3); err != nil {
-		return err
-	}
-	for _, l := range []struct {
-		name string
-		conf load.Config
-	}{
-		{"rate/node", open(p.nodeRate * float64(nodes))},
-		{"rate", open(p.rate)},
-		{"clients/node", closed(clientsPerNode * nodes)},
-		{"clients", closed(capacityClients)},
-		{"direct", direct},
-	} {
-		var r *load.Result
-		busy, err := b.usage(ctx, func() (err error) { r, err = b.run(ctx, l.conf); return err })
+	row := func(name string, hunts []load.Hunt) error {
+		c := newCrowd(ctx)
+		busy, err := p.play(c, b, hunts)
+		failed := c.close()
 		if err != nil {
 			return err
 		}
-		cost := func(name string) float64 {
-			return (busy[name] - idle[name]*busy[elapsed]/idle[elapsed]) / float64(r.Ops)
-		}
-		p.first[l.name] = cmp.Or(p.first[l.name], cost(cpu))
-		n := float64(nodes)
-		t.add(nodes, int(gauges["cairn_partitions"]/n), 100*idle[cpu]/idle[elapsed]/n,
-			gauges["process_resident_memory_bytes"]/mib/n,
-			l.name, r.PerSecond(), percentileMS(r.Latency, 50), percentileMS(r.Latency, 99), 1e6*cost(cpu),
-			cost(cpu)/p.first[l.name],
-			busy["cairn_batch_size_sum"]/busy["cairn_batch_size_count"],
-			cost(messages), cost("cairn_peer_sent_bytes_total"), cost("cairn_log_fsync_duration_seconds_count"),
-			1e3*cost(runqueue),
-			maxRSS(conf.PIDs), busy["cairn_raft_leader_changes_total"], r.Rejected+r.Deferred+failures(r))
+		messages := busy.messages.minus(idle.messages)
+		t.add(name, of.name, b.Nodes(), messages.mean(), messages.largest(1), messages.largest(2),
+			idle.messages.mean(), 100*busy.cores.minus(idle.cores).mean(), 100*idle.cores.mean(),
+			busy.cores.sum()+busy.generator,
+			sampledMS(c.guesses, 50), sampledMS(c.guesses, 99), sampledMS(c.boards, 99), failed)
+		progress("%.0f messages per node and second: %s.", messages.mean(), name)
+		return nil
 	}
-	return nil
+	if err := row("large", large); err != nil {
+		return err
+	}
+	deleteHunt(ctx, b.client, large[0].ID) // so that no subscription outlasts its phones
+	return row("small", small)
 }
 
-// Keys of the result of usage. The first two are not metrics of the nodes.
-const (
-	elapsed  = "elapsed_seconds"
-	runqueue = "runqueue_seconds"
-	cpu      = "process_cpu_seconds_total"
-	messages = "cairn_peer_messages_total"
-)
+// play puts the crowd on the nodes, and measures them.
+func (p *scale) play(c *crowd, b *testbed, hunts []load.Hunt) (usage, error) {
+	nodes := b.Nodes()
+	teams := pickTeams(hunts, p.nodeTeams*nodes)
+	phones := make([]*phone, phonesPerTeam*len(teams))
+	for i := range phones {
+		node := i % nodes
+		phones[i] = b.newPhone(node, teams[i/phonesPerTeam])
+		c.showTeam(phones[i])
+		if (i/nodes+node)%viewerEvery == 0 {
+			c.showLeaderboard(phones[i])
+		}
+	}
+	if err := c.openStreams(phones); err != nil {
+		return usage{}, err
+	}
+	// The nodes still take turns after this, and both builds get the same sequence.
+	random := rand.New(rand.NewPCG(1, 1))
+	for i := range phones {
+		j := random.IntN(i/nodes+1)*nodes + i%nodes
+		phones[i], phones[j] = phones[j], phones[i]
+	}
+	return c.measure(b, guessing{phones, p.nodeRate * float64(nodes), solveEvery}, p.duration)
+}
 
-// usage returns how much each metric increases, over all nodes, while f runs.
-func (b *testbed) usage(ctx context.Context, f func() error) (map[string]float64, error) {
-	before, err1 := b.scrape(ctx)
-	waitedBefore, err2 := load.RunQueueDelay(b.PIDs())
-	start := time.Now()
-	if err := errors.Join(err1, err2, f()); err != nil {
-		return nil, err
+// sampledMS is like percentileMS, but returns NaN if there are no samples.
+func sampledMS(h *hdrhistogram.Histogram, percentile float64) float64 {
+	if h.TotalCount() == 0 {
+		return math.NaN()
 	}
-	took := time.Since(start)
-	waited, err1 := load.RunQueueDelay(b.PIDs())
-	delta, err2 := b.scrape(ctx)
-	if err := errors.Join(err1, err2); err != nil {
-		return nil, err
-	}
-	for name := range delta {
-		delta[name] -= before[name]
-	}
-	delta[elapsed] = took.Seconds()
-	delta[runqueue] = (waited - waitedBefore).Seconds()
-	return delta, nil
+	return percentileMS(h, percentile)
 }

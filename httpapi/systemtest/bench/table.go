@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -32,6 +34,14 @@ func (t *table) add(cells ...any) {
 		}
 	}
 	t.rows = append(t.rows, cells)
+}
+
+// sortBy orders the rows by the text of the given columns, and keeps the order of equal rows.
+func (t *table) sortBy(columns ...string) {
+	for _, column := range slices.Backward(columns) {
+		i := slices.Index(t.columns, column)
+		slices.SortStableFunc(t.rows, func(a, b []any) int { return cmp.Compare(formatCell(a[i]), formatCell(b[i])) })
+	}
 }
 
 func (t *table) writeText(w io.Writer) error {

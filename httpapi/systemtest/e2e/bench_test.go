@@ -18,15 +18,17 @@ func TestBenchmarks(t *testing.T) {
 	for i, tt := range []struct {
 		args string
 		rows int
+		plot string // a text of the plot
 	}{
-		{"throughput --for 500ms -c 8 --teams 32", 5},
-		{"overload --times 3 --for 3s", 1},
-		{"fairness --turns 1 --flood-turns 1 --round 500ms", 7},
-		{"scale --nodes 3 --for 1s", 5},
-		{"split --teams 100 --mib 1 --for 2s", 2},
-		{"failure --nodes 3 --for 2s", 4},
-		{"soak --for 2s --repeat", 20},
-		{"load --nodes 1 --for 1s -c 8 --teams 32", 2},
+		{"throughput --for 500ms -c 8 --teams 32", 5, "p99_ms"},
+		{"overload --times 3 --for 3s", 1, "p99_ms"},
+		{"fairness --turns 1 --flood-turns 1 --round 500ms", 7, "p99_ms"},
+		{"scale --nodes 3 --for 1s --baseline=", 2, "<polyline"},
+		{"fanout --nodes 3 --for 1s --baseline=", 11, "wrong guess"},
+		{"split --teams 100 --mib 1 --for 2s", 2, "p99_ms"},
+		{"failure --nodes 3 --for 2s", 4, "p99_ms"},
+		{"soak --for 2s --repeat", 20, "p99_ms"},
+		{"load --nodes 1 --for 1s -c 8 --teams 32", 2, "p99_ms"},
 	} {
 		args := strings.Fields(tt.args)
 		t.Run(args[0], func(t *testing.T) {
@@ -47,8 +49,8 @@ func TestBenchmarks(t *testing.T) {
 				t.Errorf("got %d rows (error: %v), want %d:\n%s", len(rows), err, tt.rows, out)
 			}
 			t.Log(show(rows))
-			if svg, err := os.ReadFile(plot); err != nil || !bytes.Contains(svg, []byte("p99_ms")) {
-				t.Errorf("the plot has no p99_ms (error: %v)", err)
+			if svg, err := os.ReadFile(plot); err != nil || !bytes.Contains(svg, []byte(tt.plot)) {
+				t.Errorf("the plot has no %s (error: %v)", tt.plot, err)
 			}
 			if left, _ := os.ReadDir(tmp); len(left) > 0 {
 				t.Errorf("temporary files were not removed: %v", left)

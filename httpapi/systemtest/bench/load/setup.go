@@ -55,13 +55,18 @@ func CreateHunt(ctx context.Context, c *client.Client, id fsm.HuntID, teams int)
 	if kind := fsm.KindOf(err); err != nil && kind != fsm.Forbidden && kind != fsm.NotFound {
 		return Hunt{}, fmt.Errorf("raise the budget of the benchmark's hunt: %w", err)
 	}
+	return Register(ctx, c, id, teams)
+}
+
+// Register adds the given number of teams to a hunt that has none.
+func Register(ctx context.Context, c *client.Client, id fsm.HuntID, teams int) (Hunt, error) {
 	lines := make([]rest.NewTeam, teams)
 	for i := range lines {
 		id := fmt.Sprintf("t%06d", i)
 		lines[i] = rest.NewTeam{ID: fsm.TeamID(id), Name: id}
 	}
 	out := make([]play.Team, teams)
-	err = c.CreateTeams(ctx, id, lines, func(i int, line rest.TeamLine) error {
+	err := c.CreateTeams(ctx, id, lines, func(i int, line rest.TeamLine) error {
 		if line.Error != nil {
 			return client.ProblemError(line.Error)
 		}

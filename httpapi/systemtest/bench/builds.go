@@ -1,0 +1,80 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+const (
+	// defaultBaseline is a commit in which each node polls every partition for all changes, and
+	// computes each leaderboard that it serves.
+	defaultBaseline = "6a37e449"
+	thisBuild       = "this build"
+)
+
+// build is a cairn binary to measure.
+type build struct{ name, binary string }
+
+// builds are the options of a benchmark that compares --cairn with an earlier commit.
+type builds struct {
+	*options
+	baseline string
+	duration time.Duration
+}
+
+func (o *builds) addFlags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&o.baseline, "baseline", defaultBaseline, "also build and measure this `COMMIT`; empty for none")
+	f.DurationVar(&o.duration, "for", 6*time.Second,
+		"duration of each measurement; idle connections send a ping every 3 s, so use a multiple of that")
+}
+
+// prepare returns the baseline, if there is one, and this build. remove deletes what was compiled.
+func (o *builds) prepare(ctx context.Context) (all []build, remove func(), err error) {
+	current := build{thisBuild, o.cairn}
+	if o.baseline == "" {
+		return []build{current}, func() {}, nil
+	}
+	dir, err := os.MkdirTemp("", "cairn-baseline-")
+	if err != nil {
+		return nil, nil, err
+	}
+	progress("Building %s ...", o.baseline)
+	archive := filepath.Join(dir, "source.tar")
+	for _, args := range [][]string{
+		{"git", "archive", "--output", archive, o.baseline},
+		{"tar", "-xf", archive, "-C", dir},
+		{"go", "build", "-C", dir, "-trimpath", "-buildvcs=false", "-o", "cairn", "."},
+	} {
+		if out, err := exec.CommandContext(ctx, args[0], args[1:]...).CombinedOutput(); err != nil {
+			err = fmt.Errorf("build %s, which needs the root of a full clone: %w\n%s", o.baseline, err, out)
+			return nil, nil, errors.Join(err, os.RemoveAll(dir))
+		}
+	}
+	return []build{{o.baseline, filepath.Join(dir, "cairn")}, current}, func() { os.RemoveAll(dir) }, nil
+}
+
+// withCluster calls f with a new cluster of a build. The cluster is bootstrapped with a partition
+// for each node, which gives equal ranges and takes less time than splitting.
+func (o *builds) withCluster(ctx context.Context, of build, nodes int, f func(*testbed) error) error {
+	began := time.Now()
+	conf := options{cairn: of.binary, partitions: max(o.partitions, nodes)}
+	b, err := conf.start(ctx, nodes, nil)
+	if err == nil {
+		progress("Settled after %v: %s.", time.Since(began).Round(time.Second), of.name)
+		err = f(b)
+		b.KillAll() // a clean shutdown would first transfer leaderships
+		b.close()
+	}
+	if err != nil {
+		return fmt.Errorf("%s on %d nodes: %w", of.name, nodes, err)
+	}
+	return nil
+}

@@ -1,0 +1,155 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"html"
+	"math"
+	"runtime"
+	"slices"
+	"strings"
+)
+
+// The layout of the scale benchmark's picture, in pixels.
+const (
+	curvesWidth, curvesHeight = 900, 590
+	columnStep, rowStep       = 300, 250
+	firstRow                  = 56
+	axesLeft, axesTop         = 42, 48 // within a panel
+	axesWidth, axesHeight     = 205, 150
+)
+
+// The picture has no background, so each color has enough contrast with both white and near-black.
+const (
+	textColor     = "#747d89"
+	baselineColor = "#d1700f"
+	currentColor  = "#2f81f7"
+)
+
+// curve is the values of one column for one build, by the number of nodes.
+type curve struct {
+	color, dashes string
+	nodes, values []float64
+}
+
+// picture is an SVG document under construction.
+type picture struct{ bytes.Buffer }
+
+func (s *picture) add(format string, args ...any) { fmt.Fprintf(s, format+"\n", args...) }
+
+func (s *picture) text(x, y float64, attributes, text string) {
+	s.add(`<text x="%.1f" y="%.1f" %s>%s</text>`, x, y, attributes, html.EscapeString(text))
+}
+
+// draw returns the picture of the results: a row of panels for each kind of hunt.
+func (p *scale) draw(t *table) []byte {
+	var s picture
+	s.add(`<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %[1]d %[2]d" fill="%s"`,
+		curvesWidth, curvesHeight, textColor)
+	s.add(`font-family="system-ui, 'Segoe UI', Helvetica, Arial, sans-serif" font-size="12">`)
+	s.text(4, 22, `font-size="18" font-weight="600"`, "The work of one node as the cluster grows")
+	styles := map[string]curve{thisBuild: {color: currentColor, dashes: "none"}}
+	s.legend(curvesWidth-120, styles[thisBuild], thisBuild)
+	if p.baseline != "" {
+		styles[p.baseline] = curve{color: baselineColor, dashes: "6 4"}
+		s.legend(curvesWidth-290, styles[p.baseline], "commit "+p.baseline)
+	}
+	for row, hunts := range []struct{ name, title string }{
+		{"large", fmt.Sprintf("One hunt of %d teams", largeTeams)},
+		{"small", fmt.Sprintf("%d hunts of %d teams", smallHunts, smallTeams)},
+	} {
+		top := float64(firstRow + row*rowStep)
+		s.text(4, top+8, `font-size="15" font-weight="600"`, hunts.title)
+		for i, column := range []struct{ name, title string }{
+			{"messages", "Messages to other nodes per second"},
+			{"cpu_%", "CPU, % of a core"},
+			{"p50_ms", "Median latency of a guess, ms"},
+		} {
+			var curves []curve
+			for _, name := range []string{p.baseline, thisBuild} {
+				c := styles[name]
+				for _, r := range t.records() {
+					if r["hunts"] == hunts.name && r["build"] == name && r[column.name] != nil {
+						c.nodes = append(c.nodes, number(r["nodes"]))
+						c.values = append(c.values, max(0, number(r[column.name])))
+					}
+				}
+				if c.nodes != nil {
+					curves = append(curves, c)
+				}
+			}
+			s.add(`<g transform="translate(%d %.0f)">`, i*columnStep+axesLeft, top+axesTop)
+			s.text(4-axesLeft, -16, `font-size="13"`, column.title)
+			s.panel(p.sizes, curves)
+			s.add(`</g>`)
+		}
+	}
+	s.text(4, curvesHeight-26, "", fmt.Sprintf(
+		"Each node serves %d phones with event streams and %g guesses per minute. Messages and CPU are net of idle.",
+		phonesPerTeam*p.nodeTeams, 60*p.nodeRate))
+	s.text(4, curvesHeight-8, "", fmt.Sprintf(
+		"All nodes share %d cores, so latency also rises with the load of that machine.", runtime.NumCPU()))
+	s.add(`</svg>`)
+	return s.Bytes()
+}
+
+func (s *picture) legend(x float64, style curve, name string) {
+	s.add(`<path d="M%.0f 17h26" stroke="%s" stroke-width="2.5" stroke-dasharray="%s"/>`, x, style.color, style.dashes)
+	s.text(x+33, 22, fmt.Sprintf(`font-size="14" fill="%s"`, style.color), name)
+}
+
+// panel draws axes that start at zero, and the curves with their last values.
+func (s *picture) panel(sizes []int, curves []curve) {
+	highest := 1.0
+	for _, c := range curves {
+		highest = max(highest, slices.Max(c.values))
+	}
+	step := tickStep(highest)
+	ticks := math.Ceil(highest / step)
+	x := func(nodes float64) float64 { return axesWidth * nodes / float64(slices.Max(sizes)) }
+	y := func(value float64) float64 { return axesHeight * (1 - value/(ticks*step)) }
+	for i := range int(ticks) + 1 {
+		value := float64(i) * step
+		s.add(`<path d="M0 %.1fh%d" stroke="%s" opacity="0.25"/>`, y(value), axesWidth, textColor)
+		s.text(-6, y(value)+4, `text-anchor="end"`, fmt.Sprintf("%.6g", value))
+	}
+	for _, nodes := range sizes {
+		s.text(x(float64(nodes)), axesHeight+17, `text-anchor="middle"`, fmt.Sprint(nodes))
+	}
+	s.text(axesWidth+12, axesHeight+17, "", "nodes")
+
+	// The labels go from the bottom up, and one that would overlap the previous one is raised.
+	const labelHeight = 14
+	last := func(values []float64) float64 { return values[len(values)-1] }
+	label := float64(axesHeight + labelHeight)
+	slices.SortStableFunc(curves, func(a, b curve) int { return cmp.Compare(last(a.values), last(b.values)) })
+	for _, c := range curves {
+		var points []string
+		for i, value := range c.values {
+			points = append(points, fmt.Sprintf("%.1f,%.1f", x(c.nodes[i]), y(value)))
+			s.add(`<circle cx="%.1f" cy="%.1f" r="3.5" fill="%s"/>`, x(c.nodes[i]), y(value), c.color)
+		}
+		s.add(`<polyline points="%s" fill="none" stroke="%s" stroke-width="2.5" stroke-dasharray="%s"/>`,
+			strings.Join(points, " "), c.color, c.dashes)
+		label = min(y(last(c.values)), label-labelHeight)
+		format := "%.0f"
+		if last(c.values) < 10 {
+			format = "%.1f"
+		}
+		s.text(x(last(c.nodes))+9, label+4, fmt.Sprintf(`font-size="13" font-weight="600" fill="%s"`, c.color),
+			fmt.Sprintf(format, last(c.values)))
+	}
+}
+
+// tickStep returns 1, 2 or 5 times a power of ten, such that at most five steps reach highest.
+func tickStep(highest float64) float64 {
+	const maxSteps = 5
+	power := math.Pow(10, math.Floor(math.Log10(highest/maxSteps)))
+	for _, factor := range []float64{1, 2, 5} {
+		if maxSteps*factor*power >= highest {
+			return factor * power
+		}
+	}
+	return 10 * power
+}
