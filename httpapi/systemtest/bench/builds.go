@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 )
 
 const (
@@ -61,20 +62,46 @@ func (o *builds) prepare(ctx context.Context) (all []build, remove func(), err e
 	return []build{{o.baseline, filepath.Join(dir, "cairn")}, current}, func() { os.RemoveAll(dir) }, nil
 }
 
-// withCluster calls f with a new cluster of a build. The cluster is bootstrapped with a partition
-// for each node, which gives equal ranges and takes less time than splitting.
-func (o *builds) withCluster(ctx context.Context, of build, nodes int, f func(*testbed) error) error {
-	began := time.Now()
-	conf := options{cairn: of.binary, partitions: max(o.partitions, nodes)}
-	b, err := conf.start(ctx, nodes, nil)
-	if err == nil {
-		progress("Settled after %v: %s.", time.Since(began).Round(time.Second), of.name)
-		err = f(b)
-		b.KillAll() // a clean shutdown would first transfer leaderships
-		b.close()
-	}
+// withCluster starts a cluster of a build, grows it to each of the ascending sizes, and calls f
+// whenever it has settled.
+func (o *builds) withCluster(ctx context.Context, of build, sizes []int, f func(*testbed) error) error {
+	conf := options{cairn: of.binary, partitions: o.partitions}
+	b, err := conf.start(ctx, replicas, nil)
 	if err != nil {
-		return fmt.Errorf("%s on %d nodes: %w", of.name, nodes, err)
+		return fmt.Errorf("%s: %w", of.name, err)
+	}
+	defer b.close()
+	defer b.KillAll() // a clean shutdown would first transfer leaderships
+	for _, nodes := range sizes {
+		began := time.Now()
+		err := b.grow(ctx, nodes)
+		if err == nil {
+			progress("%s: %d nodes settled after %v.", of.name, nodes, time.Since(began).Round(time.Second))
+			err = f(b)
+		}
+		if err != nil {
+			return fmt.Errorf("%s on %d nodes: %w", of.name, nodes, err)
+		}
 	}
 	return nil
+}
+
+// grow adds nodes until there are the given number, and waits until the cluster has settled.
+func (b *testbed) grow(ctx context.Context, nodes int) error {
+	if nodes <= b.Nodes() {
+		return nil
+	}
+	const joinAtOnce = 3 // dozens of simultaneous joins overload a small machine
+	var joining errgroup.Group
+	joining.SetLimit(joinAtOnce)
+	for range nodes - b.Nodes() {
+		joining.Go(func() error {
+			_, err := b.Add(ctx)
+			return err
+		})
+	}
+	if err := joining.Wait(); err != nil {
+		return err
+	}
+	return b.settle(ctx)
 }

@@ -37,15 +37,21 @@ const (
 	refetchAfter = 15 * time.Second
 )
 
+// crowdHunt is a hunt made by createHunts.
+type crowdHunt struct {
+	ID    fsm.HuntID
+	Teams []*team
+}
+
 // createHunts creates open hunts for a crowd.
-func (b *testbed) createHunts(ctx context.Context, n, teams int, public bool) ([]load.Hunt, error) {
+func (b *testbed) createHunts(ctx context.Context, n, teams int, public bool) ([]crowdHunt, error) {
 	var clues []any
 	for i := range huntClues {
 		clues = append(clues, map[string]any{
 			"id": clueID(i), "title": fmt.Sprint("Clue ", i), "points": 10 + i, "answers": []string{rightAnswer},
 		})
 	}
-	hunts := make([]load.Hunt, n)
+	hunts := make([]crowdHunt, n)
 	creating, ctx := errgroup.WithContext(ctx)
 	creating.SetLimit(createAtOnce)
 	for i := range hunts {
@@ -61,7 +67,11 @@ func (b *testbed) createHunts(ctx context.Context, n, teams int, public bool) ([
 			if _, err := client.Call(ctx, b.client, rest.CreateHunt, nil, doc); err != nil {
 				return fmt.Errorf("create a hunt: %w", err)
 			}
-			hunts[i], err = load.Register(ctx, b.client, id, teams)
+			registered, err := load.Register(ctx, b.client, id, teams)
+			hunts[i].ID = id
+			for _, t := range registered.Teams {
+				hunts[i].Teams = append(hunts[i].Teams, &team{Team: t, hunt: id})
+			}
 			return err
 		})
 	}
@@ -72,7 +82,7 @@ func clueID(i int) fsm.ClueID { return fsm.ClueID(fmt.Sprint("c", i)) }
 
 func huntURL(node string, hunt fsm.HuntID) string { return node + "/v1/hunts/" + string(hunt) }
 
-// team is a team of a hunt made by createHunts.
+// team is a team of a crowdHunt.
 type team struct {
 	play.Team
 	hunt fsm.HuntID
@@ -82,12 +92,12 @@ type team struct {
 // pickTeams returns n teams in a fixed random order. They are from each hunt in turn and evenly spaced
 // within it, because the order of registration can decide a team's partition. The hunts must have
 // equal sizes, and at least n teams in all.
-func pickTeams(hunts []load.Hunt, n int) []*team {
+func pickTeams(hunts []crowdHunt, n int) []*team {
 	perHunt := (n + len(hunts) - 1) / len(hunts)
 	teams := make([]*team, n)
 	for i := range teams {
 		h := hunts[i%len(hunts)]
-		teams[i] = &team{Team: h.Teams[i/len(hunts)*len(h.Teams)/perHunt], hunt: h.ID}
+		teams[i] = h.Teams[i/len(hunts)*len(h.Teams)/perHunt]
 	}
 	mathrand.New(mathrand.NewPCG(1, 1)).Shuffle(n, func(i, j int) { teams[i], teams[j] = teams[j], teams[i] })
 	return teams

@@ -16,7 +16,6 @@ import (
 	"cairn/cluster/delay"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
-	"cairn/httpapi/systemtest/bench/load"
 )
 
 const (
@@ -63,8 +62,8 @@ one notices if a team's guess, the leaderboard, the list of teams or a pause fai
 }
 
 func (p *fanout) run(ctx context.Context) (*table, error) {
-	if p.rate <= 0 {
-		return nil, errors.New("--rate must be above 0")
+	if p.rate <= 0 || p.nodes < replicas {
+		return nil, errors.New("--rate must be above 0, and --nodes at least 3")
 	}
 	all, remove, err := p.prepare(ctx)
 	if err != nil {
@@ -77,11 +76,11 @@ func (p *fanout) run(ctx context.Context) (*table, error) {
 			progress("%s: %s", name, formatCell(value))
 			results[of.name] = append(results[of.name], figure{name, value})
 		}
-		err = errors.Join(err, p.withCluster(ctx, of, p.nodes, func(b *testbed) error {
+		err = errors.Join(err, p.withCluster(ctx, of, []int{p.nodes}, func(b *testbed) error {
 			return p.countMessages(ctx, b, report)
 		}))
 		if p.loss {
-			err = errors.Join(err, p.withCluster(ctx, of, lossNodes, func(b *testbed) error {
+			err = errors.Join(err, p.withCluster(ctx, of, []int{lossNodes}, func(b *testbed) error {
 				return b.losePartition(ctx, report)
 			}))
 		}
@@ -271,7 +270,7 @@ func (b *testbed) quorumOfFewest(ctx context.Context) (names []string, partition
 }
 
 // probe reads a hunt, guesses for each of its teams and pauses it. It returns the first error.
-func probe(ctx context.Context, c *client.Client, hunt load.Hunt) error {
+func probe(ctx context.Context, c *client.Client, hunt crowdHunt) error {
 	if _, err := client.Call(ctx, c, rest.GetLeaderboard, rest.LeaderboardParams{Hunt: hunt.ID}, nil); err != nil {
 		return err
 	}

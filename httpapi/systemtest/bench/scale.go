@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"cairn/httpapi/cli/demo/local"
-	"cairn/httpapi/systemtest/bench/load"
 )
 
 const (
@@ -33,7 +32,7 @@ type scale struct {
 func scaleCommand(o *options) *cobra.Command {
 	p := &scale{builds: builds{options: o}}
 	cmd := o.command("scale", "Measure a node's work with the same crowd on each node, in clusters of growing size",
-		`For each size, starts a cluster of the baseline and then one of this build. The crowd first plays
+		`Grows a cluster of the baseline, and then one of this build. At each size, the crowd first plays
 one hunt of 1,000 teams, and then 200 hunts of 30, from which its teams are taken in turn.
 A team has four phones, on different nodes. They make the requests of the player app: each has an
 event stream, and reads its team and clues after the team's guesses. A quarter of the guesses are
@@ -48,6 +47,7 @@ solves, and a tenth of the phones show the leaderboard.
   p50_ms, p99_ms              latency of a guess, from its scheduled time
   board_p99_ms                latency of reading the leaderboard
 
+Partitions split as nodes join, so their ranges can differ up to twofold, as at 15 and 31 nodes.
 The curves are drawn into scale.svg, unless --plot names another file.`, p.run)
 	p.addFlags(cmd)
 	f := cmd.Flags()
@@ -78,23 +78,23 @@ func (p *scale) run(ctx context.Context) (*table, error) {
 	t := newTable(chart{draw: p.draw}, "hunts", "build", "nodes", "messages", "busiest", "second", "idle",
 		"cpu_%", "idle_cpu_%", "cores", "p50_ms", "p99_ms", "board_p99_ms", "failed")
 	defer t.sortBy("hunts", "build")
-	for _, nodes := range slices.Sorted(slices.Values(p.sizes)) {
-		for _, of := range all {
-			err := p.withCluster(ctx, of, nodes, func(b *testbed) error { return p.measure(ctx, t, b, of) })
-			if err != nil {
-				return t, err
+	for _, of := range all {
+		var small []crowdHunt // created once, because that is slow in a large cluster
+		err = errors.Join(err, p.withCluster(ctx, of, slices.Sorted(slices.Values(p.sizes)), func(b *testbed) error {
+			if small == nil {
+				var err error
+				if small, err = b.createHunts(ctx, smallHunts, smallTeams, !p.private); err != nil {
+					return err
+				}
 			}
-		}
+			return p.measure(ctx, t, b, of, small)
+		}))
 	}
-	return t, nil
+	return t, err
 }
 
-func (p *scale) measure(ctx context.Context, t *table, b *testbed, of build) error {
+func (p *scale) measure(ctx context.Context, t *table, b *testbed, of build, small []crowdHunt) error {
 	large, err := b.createHunts(ctx, 1, largeTeams, !p.private)
-	if err != nil {
-		return err
-	}
-	small, err := b.createHunts(ctx, smallHunts, smallTeams, !p.private)
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func (p *scale) measure(ctx context.Context, t *table, b *testbed, of build) err
 	if err != nil {
 		return err
 	}
-	row := func(name string, hunts []load.Hunt) error {
+	row := func(name string, hunts []crowdHunt) error {
 		c := newCrowd(ctx)
 		busy, err := p.play(c, b, hunts)
 		failed := c.close()
@@ -125,7 +125,7 @@ func (p *scale) measure(ctx context.Context, t *table, b *testbed, of build) err
 }
 
 // play puts the crowd on the nodes, and measures them.
-func (p *scale) play(c *crowd, b *testbed, hunts []load.Hunt) (usage, error) {
+func (p *scale) play(c *crowd, b *testbed, hunts []crowdHunt) (usage, error) {
 	nodes := b.Nodes()
 	teams := pickTeams(hunts, p.nodeTeams*nodes)
 	phones := make([]*phone, phonesPerTeam*len(teams))

@@ -84,7 +84,7 @@ func (b *testbed) usage(ctx context.Context, d time.Duration) (usage, error) {
 // idle measures the cluster without requests. Nodes connect to each other on demand, and then
 // ping idle connections. So that this counts as idle traffic, each node first lists the teams of
 // a hunt that has teams in every partition.
-func (b *testbed) idle(ctx context.Context, spread load.Hunt, d time.Duration) (usage, error) {
+func (b *testbed) idle(ctx context.Context, spread crowdHunt, d time.Duration) (usage, error) {
 	for _, url := range b.URLs() {
 		staff := phone{http: b.client.HTTP, hunt: huntURL(url, spread.ID), token: b.AdminToken()}
 		if err := staff.get(ctx, "/teams?page_size=1"); err != nil {
