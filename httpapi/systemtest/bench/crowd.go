@@ -80,8 +80,6 @@ func (b *testbed) createHunts(ctx context.Context, n, teams int, public bool) ([
 
 func clueID(i int) fsm.ClueID { return fsm.ClueID(fmt.Sprint("c", i)) }
 
-func huntURL(node string, hunt fsm.HuntID) string { return node + "/v1/hunts/" + string(hunt) }
-
 // team is a team of a crowdHunt.
 type team struct {
 	play.Team
@@ -106,9 +104,9 @@ func pickTeams(hunts []crowdHunt, n int) []*team {
 // phone is a client of one node. It decodes as little as it can, because it shares the machine
 // with the nodes.
 type phone struct {
-	http        *http.Client
-	hunt, token string // hunt is its URL
-	team        *team
+	http *http.Client
+	hunt string // its URL
+	team *team
 
 	// A signal on stale makes the phone read its team's state. It is nil if the phone never does.
 	stale chan struct{}
@@ -117,7 +115,7 @@ type phone struct {
 }
 
 func (b *testbed) newPhone(node int, t *team) *phone {
-	return &phone{http: b.client.HTTP, hunt: huntURL(b.URLs()[node], t.hunt), token: t.Token, team: t}
+	return &phone{http: b.client.HTTP, hunt: b.URLs()[node] + "/v1/hunts/" + string(t.hunt), team: t}
 }
 
 func (p *phone) teamPath() string { return "/teams/" + string(p.team.ID) }
@@ -128,7 +126,7 @@ func (p *phone) send(ctx context.Context, method, path, body string) (io.ReadClo
 	if err != nil {
 		return nil, err
 	}
-	req.Header.Set("Authorization", "Bearer "+p.token)
+	req.Header.Set("Authorization", "Bearer "+p.team.Token)
 	if method == http.MethodPost {
 		req.Header.Set("Content-Type", "application/json")
 		req.Header.Set("Idempotency-Key", rand.Text())
@@ -185,7 +183,7 @@ func notify(c chan struct{}) {
 	}
 }
 
-// crowd runs phones until it is closed. Requests are not retried.
+// crowd runs phones until it is closed. Only the opening of a stream is retried.
 type crowd struct {
 	ctx     context.Context
 	cancel  func()
@@ -232,12 +230,17 @@ func (c *crowd) openStreams(phones []*phone) error {
 	opening.SetLimit(openAtOnce)
 	for _, p := range phones {
 		opening.Go(func() error {
-			body, err := p.send(c.ctx, http.MethodGet, "/events?view=public", "")
-			if err != nil {
-				return fmt.Errorf("open a stream: %w", err)
+			for attempt := 1; ; attempt++ {
+				body, err := p.send(c.ctx, http.MethodGet, "/events?view=public", "")
+				if err == nil {
+					c.running.Go(func() { c.follow(p, body) })
+					return nil
+				}
+				c.record(nil, time.Time{}, err)
+				if attempt == client.DefaultAttempts || !delay.Sleep(c.ctx, time.Second) {
+					return fmt.Errorf("open a stream: %w", err)
+				}
 			}
-			c.running.Go(func() { c.follow(p, body) })
-			return nil
 		})
 	}
 	return opening.Wait()

@@ -33,6 +33,8 @@ type fanout struct {
 	nodes int
 	rate  float64
 	loss  bool
+
+	failed int64 // requests, while messages were counted
 }
 
 // figure is one result of one build.
@@ -84,6 +86,9 @@ func (p *fanout) run(ctx context.Context) (*table, error) {
 				return b.losePartition(ctx, report)
 			}))
 		}
+	}
+	if p.failed > 0 {
+		err = errors.Join(err, fmt.Errorf("%d requests failed, so some counts of messages are wrong", p.failed))
 	}
 	t := newTable(chart{x: "figure", panels: [][]string{{"this_build"}}}, "figure", "baseline", "this_build", "ratio")
 	for _, f := range results[thisBuild] {
@@ -192,9 +197,7 @@ func (p *fanout) net(ctx context.Context, b *testbed, idle usage, viewers []*pho
 		})
 	}
 	busy, err := c.measure(b, g, p.duration)
-	if failed := c.close(); failed > 0 {
-		progress("The next figure is unreliable.")
-	}
+	p.failed += c.close()
 	if err != nil {
 		return 0, err
 	}

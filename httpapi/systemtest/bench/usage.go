@@ -9,6 +9,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cairn/cluster/delay"
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
 	"cairn/httpapi/systemtest/bench/load"
 )
 
@@ -86,8 +88,9 @@ func (b *testbed) usage(ctx context.Context, d time.Duration) (usage, error) {
 // a hunt that has teams in every partition.
 func (b *testbed) idle(ctx context.Context, spread crowdHunt, d time.Duration) (usage, error) {
 	for _, url := range b.URLs() {
-		staff := phone{http: b.client.HTTP, hunt: huntURL(url, spread.ID), token: b.AdminToken()}
-		if err := staff.get(ctx, "/teams?page_size=1"); err != nil {
+		c := &client.Client{Addrs: []string{url}, Token: b.AdminToken(), HTTP: b.client.HTTP}
+		page := rest.TeamsParams{Hunt: spread.ID, PageSize: 1}
+		if _, err := client.Call(ctx, c, rest.ListTeams, page, nil); err != nil {
 			return usage{}, err
 		}
 	}
