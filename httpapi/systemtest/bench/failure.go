@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -17,7 +18,7 @@ import (
 
 const (
 	// A slow node is stopped for slowPause of every slowPeriod.
-	slowPause, slowPeriod = 60 * time.Millisecond, 100 * time.Millisecond
+	slowPause, slowPeriod = 180 * time.Millisecond, 200 * time.Millisecond
 	// crashDelay is the time from the end of the warm-up to the crash.
 	crashDelay = time.Second
 )
@@ -32,8 +33,9 @@ type failure struct {
 func failureCommand(o *options) *cobra.Command {
 	p := &failure{options: o}
 	cmd := o.command("failure", "Measure how a slow or crashed node affects latency",
-		`Pauses the node that leads the most partitions for 60% of the time, while clients use the
-other nodes. Then kills the node that leads the most partitions, while clients use all nodes.`, p.run)
+		`Pauses the node that leads the most partitions for 180 ms of every 200, while clients use
+the other nodes, and prints when it leads nothing. Then kills the node that leads the most
+partitions, while clients use all nodes.`, p.run)
 	f := cmd.Flags()
 	f.IntVar(&p.nodes, "nodes", 5, "`N` nodes")
 	f.Float64Var(&p.rate, "rate", 200, "`N` submissions per second")
@@ -65,8 +67,11 @@ func (p *failure) run(ctx context.Context) (*table, error) {
 	}
 	others := quiet
 	others.Addrs = slices.Delete(b.URLs(), victim, victim+1)
-	slow := func(_ context.Context, done <-chan struct{}, _ int) (*load.Result, error) {
-		return nil, throttle(b.PID(victim), done)
+	slow := func(ctx context.Context, done <-chan struct{}, _ int) (*load.Result, error) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		go b.reportTransfer(ctx, victim)
+		return nil, throttle([]int{b.PID(victim)}, slowPause, slowPeriod, done)
 	}
 	if err := b.compare(ctx, t, others, 1, none, disturbance{name: "slow node", run: slow}); err != nil {
 		return t, err
@@ -102,23 +107,51 @@ func (b *testbed) busiest(ctx context.Context) (int, error) {
 	return busiest, nil
 }
 
-// throttle repeatedly stops and resumes a process until done is closed.
-func throttle(pid int, done <-chan struct{}) error {
-	if pid == 0 { // kill(0) would stop this process group
-		return errors.New("the node is not running")
+// reportTransfer prints how long it takes until a node leads neither a partition nor the controller.
+func (b *testbed) reportTransfer(ctx context.Context, node int) {
+	start := time.Now()
+	role := ""
+	for delay.Sleep(ctx, pollInterval) {
+		list, err := client.Call(ctx, b.client, rest.ListNodes, rest.Read{}, nil)
+		if err != nil {
+			continue
+		}
+		for _, n := range list.Nodes {
+			if n.Name != b.Name(node) {
+				continue
+			}
+			role = cmp.Or(role, n.Controller)
+			if n.Load != nil && n.Load.Leading == 0 && n.Controller != "leader" {
+				progress("The slow node, a %s of the controller, leads nothing after %.1f s.", role,
+					time.Since(start).Seconds())
+				return
+			}
+		}
+	}
+	progress("The slow node still leads after %.1f s.", time.Since(start).Seconds())
+}
+
+// throttle stops processes for pause in every period, until done is closed.
+func throttle(pids []int, pause, period time.Duration, done <-chan struct{}) error {
+	if slices.Contains(pids, 0) { // kill(0) would stop this process group
+		return errors.New("a node is not running")
+	}
+	signal := func(sig syscall.Signal) (err error) {
+		for _, pid := range pids {
+			err = errors.Join(err, syscall.Kill(pid, sig))
+		}
+		return err
 	}
 	for {
-		if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
-			return err
-		}
-		time.Sleep(slowPause) // not interruptible: the process must be resumed
-		if err := syscall.Kill(pid, syscall.SIGCONT); err != nil {
+		err := signal(syscall.SIGSTOP)
+		time.Sleep(pause) // not interruptible: the processes must be resumed
+		if err := errors.Join(err, signal(syscall.SIGCONT)); err != nil {
 			return err
 		}
 		select {
 		case <-done:
 			return nil
-		case <-time.After(slowPeriod - slowPause):
+		case <-time.After(period - pause):
 		}
 	}
 }

@@ -117,9 +117,10 @@ new wrong answer.
 
 A phase with a rate is an open loop: requests are scheduled regardless of responses, and
 latency is measured from the scheduled time. Each client has one request in flight, so
-requests that become due while it waits are sent late. A phase with a number of clients
-is a closed loop. Phases with the same name are reported together. accepted/s counts the
-responses received during the phase, and percentiles cover accepted requests only.
+requests that become due while it waits are sent late: lag is that part of the latency.
+A phase with a number of clients is a closed loop. Phases with the same name are reported
+together. accepted/s counts the responses received during the phase, and latencies cover
+accepted requests only.
 
 Requests are not retried. Rejections (429, and 503 overloaded) are counted separately
 from errors. After an error, a client switches to the next --addr. Clients ignore
@@ -267,7 +268,7 @@ func measureCPU(name string, pids ...int) (report func()) {
 func phaseTable(r *load.Report) *table {
 	t := newTable(chart{x: "phase", panels: [][]string{{"accepted/s"}, {"p99_ms"}}},
 		"phase", "request", "offered", "accepted", "rejected", "deferred", "errors", "accepted/s",
-		"p50_ms", "p90_ms", "p99_ms", "max_ms")
+		"p50_ms", "p90_ms", "p99_ms", "max_ms", "mean_ms", "lag_p99_ms")
 	for _, p := range r.Phases {
 		for op, n := range p.Ops {
 			if n == nil {
@@ -275,7 +276,8 @@ func phaseTable(r *load.Report) *table {
 			}
 			t.add(p.Name, load.Op(op).String(), n.Offered(), n.Accepted, n.Rejected, n.Deferred, n.Failed(),
 				float64(n.Completed)/p.For.Seconds(), percentileMS(n.Latency, 50), percentileMS(n.Latency, 90),
-				percentileMS(n.Latency, 99), percentileMS(n.Latency, 100))
+				percentileMS(n.Latency, 99), percentileMS(n.Latency, 100), n.Latency.Mean()/1e3,
+				percentileMS(n.Lag, 99))
 		}
 	}
 	return t

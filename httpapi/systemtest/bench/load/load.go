@@ -51,9 +51,9 @@ type Result struct {
 	Errors   map[string]int64 // counts by message
 	Elapsed  time.Duration
 	Latency  *hdrhistogram.Histogram // microseconds
-	// Lag is how late idle clients sent their requests, in microseconds: the generator's share of
-	// the latency. It is recorded only in an open loop.
-	Lag      *hdrhistogram.Histogram
+	// Response and Lag are the cluster's and the generator's share of Latency; see Tally. They are nil for Batch.
+	Response, Lag *hdrhistogram.Histogram
+
 	CPU      time.Duration // used by PIDs during the measurement
 	Measured bool          // whether CPU is valid
 	// Warmup holds the results of the warm-up. It is nil without one, and for Batch.
@@ -116,7 +116,7 @@ func Single(ctx context.Context, cfg Config) (*Result, error) {
 	return &Result{
 		Warmup: first,
 		Ops:    all.Accepted, Rejected: all.Rejected, Deferred: all.Deferred, Errors: all.Errors, Elapsed: took,
-		Latency: all.Latency, Lag: r.Lag, CPU: cpu, Measured: known,
+		Latency: all.Latency, Response: all.Response, Lag: all.Lag, CPU: cpu, Measured: known,
 	}, nil
 }
 

@@ -19,9 +19,16 @@ type Tally struct {
 	Completed int64
 	// Latency of accepted requests, in microseconds from their scheduled time.
 	Latency *hdrhistogram.Histogram
+	// Response is their latency from sending, which is the cluster's share of Latency.
+	Response *hdrhistogram.Histogram
+	// Lag is how long after their scheduled time requests were sent, which is the generator's share.
+	// It includes the wait for a client's previous response.
+	Lag *hdrhistogram.Histogram
 }
 
-func newTally() *Tally { return &Tally{Errors: map[string]int64{}, Latency: newHistogram()} }
+func newTally() *Tally {
+	return &Tally{Errors: map[string]int64{}, Latency: newHistogram(), Response: newHistogram(), Lag: newHistogram()}
+}
 
 // Failed returns the number of errors.
 func (t *Tally) Failed() int64 {
@@ -56,6 +63,8 @@ func (t *Tally) add(other *Tally) {
 	t.Deferred += other.Deferred
 	t.Completed += other.Completed
 	t.Latency.Merge(other.Latency)
+	t.Response.Merge(other.Response)
+	t.Lag.Merge(other.Lag)
 	for text, n := range other.Errors {
 		t.Errors[text] += n
 	}
@@ -116,14 +125,6 @@ type recorder struct {
 	phases []PhaseResult
 	points []point
 	worked time.Duration // see Report
-	lag    *hdrhistogram.Histogram
-}
-
-// late records how late an idle client sent a request.
-func (r *recorder) late(by time.Duration) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.lag.RecordValue(inRange(by)) // in range, so it cannot fail
 }
 
 // point accumulates a Point.
@@ -134,7 +135,7 @@ type point struct {
 
 func newRecorder(phases []Phase) *recorder {
 	var all time.Duration
-	r := &recorder{lag: newHistogram(), ends: make([]time.Duration, len(phases)), index: make([]int, len(phases))}
+	r := &recorder{ends: make([]time.Duration, len(phases)), index: make([]int, len(phases))}
 	byName := map[string]int{}
 	for i, p := range phases {
 		all += p.For
@@ -164,11 +165,18 @@ func (r *recorder) tally(phase int, op Op) *Tally {
 	return *of
 }
 
-// note records a request. due and done are times since the start of the run.
-func (r *recorder) note(phase int, op Op, due, done time.Duration, err error) {
+// note records a request. due, sent and done are times since the start of the run.
+func (r *recorder) note(phase int, op Op, due, sent, done time.Duration, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.tally(phase, op).note(done-due, err)
+	tally := r.tally(phase, op)
+	tally.note(done-due, err)
+	if err != errDeferred {
+		tally.Lag.RecordValue(inRange(sent - due)) // in range, so it cannot fail
+	}
+	if err == nil {
+		tally.Response.RecordValue(inRange(done - sent))
+	}
 	end := min(int(done/r.step), r.most-1)
 	for len(r.points) <= end {
 		r.points = append(r.points, point{})

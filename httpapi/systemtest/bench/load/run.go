@@ -9,8 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/HdrHistogram/hdrhistogram-go"
-
 	"cairn/fsm"
 )
 
@@ -53,9 +51,6 @@ type Report struct {
 	Phases  []PhaseResult // in order of first appearance
 	Step    time.Duration // of the series
 	Series  []Point
-	// Lag is how late idle clients sent their requests, in microseconds: the generator's share of
-	// the latency in an open loop.
-	Lag *hdrhistogram.Histogram
 }
 
 // maxErrors consecutive errors end a run. The exception is an open loop that has had a successful
@@ -108,7 +103,7 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	}
 	return &Report{
 		Begin: r.begin, Elapsed: time.Since(r.begin), Worked: rec.worked, Phases: rec.phases, Step: rec.step,
-		Series: rec.series(), Lag: rec.lag,
+		Series: rec.series(),
 	}, ctx.Err()
 }
 
@@ -176,21 +171,17 @@ func (w *worker) work(ctx context.Context) error {
 			// Do not sleep for deferred requests, which saves CPU. The last one is an exception,
 			// or the run could end early.
 			deferred := r.plan.Polite && due < w.retryAt
-			idle := time.Since(r.begin) < due
 			if (!deferred || j+clients >= p.due()) && !w.pause(ctx, due) {
 				return nil
 			}
 			if deferred {
 				op, _ := w.pick.next()
-				r.rec.note(i, op, due, due, errDeferred)
+				r.rec.note(i, op, due, due, due, errDeferred)
 				continue
 			}
-			if idle {
-				r.rec.late(time.Since(r.begin) - due)
-			}
-			if r.plan.DrainTimeout > 0 && time.Since(r.begin) > last+r.plan.DrainTimeout {
+			if now := time.Since(r.begin); r.plan.DrainTimeout > 0 && now > last+r.plan.DrainTimeout {
 				op, _ := w.pick.next()
-				r.rec.note(i, op, due, time.Since(r.begin), errUnsent)
+				r.rec.note(i, op, due, now, now, errUnsent)
 				continue
 			}
 			if err := w.one(i, due); err != nil {
@@ -229,10 +220,11 @@ func (w *worker) closed(ctx context.Context, phase int, from, until time.Duratio
 func (w *worker) one(phase int, due time.Duration) error {
 	p := &w.run.plan.Phases[phase]
 	op, at := w.pick.next()
+	sent := time.Since(w.run.begin)
 	err := w.send(op, at)
 	w.sent++
 	now := time.Since(w.run.begin)
-	w.run.rec.note(phase, op, due, now, err)
+	w.run.rec.note(phase, op, due, sent, now, err)
 	after, isRejection := asRejection(err)
 	if isRejection {
 		w.retryAt = now + after

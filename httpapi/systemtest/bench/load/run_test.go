@@ -162,6 +162,11 @@ func TestStall(t *testing.T) {
 				t.Errorf("p%v of the stall is %v ms, want %v and up to 13 more", tt.q, got, tt.ms)
 			}
 		}
+		// Only the first request of each client waits in the server. The others wait to be sent.
+		response, lag := stall.Response.ValueAtQuantile(85), stall.Lag.ValueAtQuantile(50)
+		if response > 1100 || stall.Response.Max() < 500_000 || lag < 200_000 {
+			t.Errorf("in the stall, p85 from sending is %d us, and the median lag %d us", response, lag)
+		}
 		// The following 1.7 s complete their own requests and the backlog.
 		after := r.Phases[2].All()
 		if stall.Completed > 1 || after.Accepted != 1700 || after.Completed < 2198 || after.Completed > 2200 {
