@@ -37,9 +37,10 @@ const MaxControllerVoters = 5
 // would be alive and staying.
 //
 // Voters are chosen from healthy nodes, then unfit ones (a slow vote is better than none), then
-// dead voters, then leaving voters. Within a class, the least represented zone comes first, then
-// current voters, then the oldest member. A healthy voter is therefore replaced only to improve
-// zone coverage, and a failure alone never shrinks the group.
+// dead voters, then leaving voters. In a zone without a voter, an unfit node counts as healthy.
+// Within a class, the least represented zone comes first, then current voters, then the oldest
+// member. A healthy voter is therefore replaced only to improve zone coverage, and a failure alone
+// never shrinks the group.
 //
 // The result differs from the current voters by one step: it adds, removes or replaces one voter.
 // With fewer than three voters it grows to three at once, because Next promotes two replicas
@@ -156,17 +157,24 @@ func liveMajority(members, rank []int) bool {
 func odd(n int) int { return max(1, (n-1)/2*2+1) }
 
 // chooseVoters greedily picks the best number members, best first. Zone coverage takes precedence
-// over keeping a healthy voter, so that the loss of one zone does not stop the controller.
+// over keeping a healthy voter, so that the loss of one zone does not stop the controller. For the
+// same reason an unfit node may be the only voter of its zone: it may just be distant.
 func chooseVoters(members []ControllerNode, rank []int, number int) []int {
 	var out []int
 	zones := map[string]int{}
+	class := func(i int) int {
+		if rank[i] <= unfit && zones[members[i].Zone] == 0 {
+			return healthy
+		}
+		return max(rank[i], healthy)
+	}
 	for len(out) < number {
 		best := -1
 		for i, m := range members {
 			if rank[i] >= noVoter || slices.Contains(out, i) {
 				continue
 			}
-			if best < 0 || cmp.Or(max(rank[i], healthy)-max(rank[best], healthy),
+			if best < 0 || cmp.Or(class(i)-class(best),
 				zones[m.Zone]-zones[members[best].Zone], rank[i]-rank[best], seniority(m, members[best])) < 0 {
 				best = i
 			}

@@ -108,6 +108,8 @@ func TestDesiredControllerMembers(t *testing.T) {
 		{"new voters prefer new zones", "a*/x b/x c/y d/z", "acd"},
 		{"a zone without a voter gets one", "a*/x b*/x c*/x d/y e!/y", "abd"},
 		{"a zone keeps its voter", "a*/x b*/x c/x d*/y e!/y", "abd"},
+		{"a zone keeps its only voter if that is unfit", "a*/x b/x c*/y d*?/z", "acd"},
+		{"an unfit voter is replaced within its zone", "a*/x b*/y c*?/z d/z", "abd"},
 		{"voters are spread evenly over zones", "a*/x b*/x c*/x d*/y e*/y f/z g/z", "abdef"},
 		{"a healthy voter is not replaced within its zone", "a/x b*/x c*/y d*/z", "bcd"},
 		{"zones decide which member is promoted", "a*/x b*/y c*!/z d/x e!/x f/z", "abcf"},
@@ -209,7 +211,11 @@ func checkControllers(t *rapid.T, members []ControllerNode, voters map[fsm.Repli
 		if m.Alive && !m.Leaving && !m.Unfit {
 			fit++
 		}
-		if voters[m.Replica] && (!m.Alive || m.Leaving || m.Unfit) {
+		// Only a zone that has no healthy member may have an unfit voter, and only one.
+		replaceable := slices.ContainsFunc(members, func(o ControllerNode) bool {
+			return o != m && o.Zone == m.Zone && o.Alive && !o.Leaving && (!o.Unfit || voters[o.Replica])
+		})
+		if voters[m.Replica] && (!m.Alive || m.Leaving || m.Unfit && replaceable) {
 			bad++
 		}
 		if voters[m.Replica] && (!m.Alive || m.Leaving) {
