@@ -44,7 +44,7 @@ func (s *Service) CheckCanLead(ctx context.Context, id fsm.NodeID) error {
 			return fsm.Errorf(fsm.Conflict, "node %s is %s and cannot lead", m.Name, m.Status)
 		case m.Slow:
 			return fsm.Errorf(fsm.Conflict,
-				"node %s is barred from leading: its disk or CPU is slow, or its clock is wrong", m.Name)
+				"node %s is barred from leading: its disk, CPU or link is slow, or its clock is wrong", m.Name)
 		}
 	}
 	return nil

@@ -54,7 +54,7 @@ type View struct {
 type NodeView struct {
 	controller.Member
 	Status       string
-	Slow         bool   // barred from leading because of its disk, CPU or clock
+	Slow         bool   // barred from leading because of its disk, CPU, link or clock
 	Controller   string // its role in the controller group: leader, voter or non_voter
 	HasHeartbeat bool   // whether the following fields are set
 	Age          time.Duration

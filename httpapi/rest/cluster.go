@@ -201,7 +201,7 @@ type Node struct {
 	Zone       string     `json:"zone,omitempty"`                                            // its failure domain
 	State      string     `json:"state" enum:"alive,suspect,down,unreachable,draining,left"` // its health, by its heartbeats
 	AdminState string     `json:"admin_state,omitempty" enum:"draining,leaving"`             // the admin state; absent if it is serving
-	Slow       bool       `json:"slow,omitempty"`                                            // barred from leading because of its disk, CPU or clock
+	Slow       bool       `json:"slow,omitempty"`                                            // barred from leading because of its disk, CPU, link or clock
 	Controller string     `json:"controller" enum:"leader,voter,non_voter"`                  // its role in the controller group
 	Version    string     `json:"version"`                                                   // its program version
 	Load       *Load      `json:"load,omitempty"`                                            // absent until it has sent a heartbeat

@@ -210,7 +210,8 @@ func (m *monitor) record(msg *heartbeat.Message, now time.Time) heartbeat.Respon
 	}
 	ahead, compared := m.clockAhead(id)
 	m.samples[id] = health.Sample{
-		Sync: msg.Sync, Stall: msg.Stall, CPU: msg.Load, ClockOff: ahead != 0, DiskPressure: int(msg.Space),
+		Sync: msg.Sync, Stall: msg.Stall, MeanStall: msg.MeanStall, RoundTrip: msg.RoundTrip, CPU: msg.Load,
+		ClockOff: ahead != 0, DiskPressure: int(msg.Space),
 	}
 	m.pending = append(m.pending, id)
 	return heartbeat.Response{

@@ -61,6 +61,8 @@ type node struct {
 	lastFailure time.Time // time of the last failure
 	slow        condition
 	busy        condition
+	meanStalls  history
+	roundTrips  history
 }
 
 // New returns a detector whose grace period starts at now.

@@ -3,7 +3,7 @@
 //
 // A node is Alive, Suspect (briefly silent, so the groups that it leads should hold elections) or
 // Down (silent long enough to be recorded in the log). Liveness is not sufficient for leadership:
-// a node with a slow disk or a starved CPU still sends heartbeats but cannot commit.
+// a node with a slow disk, a slow link or a starved CPU still sends heartbeats but commits slowly.
 // [Detector.Classify] reports such nodes as slow.
 //
 // The detector avoids false positives. It allows a grace period after a leader change or a pause

@@ -2,6 +2,8 @@ package health
 
 import (
 	"fmt"
+	"math"
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -222,6 +224,53 @@ func TestSlow(t *testing.T) {
 		}
 		if slow := s.classify(2*time.Second, with(good)); len(slow) != 0 {
 			t.Errorf("episode %d: not cleared after %v", episode, clearAfter)
+		}
+	}
+}
+
+// TestDelays checks which nodes are slow if they report the given delays as either kind of measurement.
+func TestDelays(t *testing.T) {
+	for kind, sample := range map[string]func(time.Duration) Sample{
+		"MeanStall": func(d time.Duration) Sample { return Sample{MeanStall: d} },
+		"RoundTrip": func(d time.Duration) Sample { return Sample{RoundTrip: d} },
+	} {
+		report := func(s *scenario, span time.Duration, ms ...float64) string {
+			samples := map[fsm.NodeID]Sample{}
+			for i, v := range ms {
+				samples[fsm.NodeID(rune('a'+i))] = sample(time.Duration(v * float64(time.Millisecond)))
+			}
+			return fmt.Sprint(s.classify(span, samples))
+		}
+		for _, tt := range []struct {
+			name string
+			ms   []float64
+			want string
+		}{
+			{"one outlier", []float64{1, 1, 100}, "[c]"},
+			{"two outliers", []float64{1, 100, 1, 100, 1}, "[b d]"},
+			{"short delays", []float64{0.1, 0.1, 20}, "[]"},
+			{"evenly slow", []float64{60, 100, 200}, "[]"},
+			{"nodes that do not measure it", []float64{0, 0, 100}, "[]"},
+		} {
+			if got := report(newScenario(), 5*time.Second, tt.ms...); got != tt.want {
+				t.Errorf("%s, %s: %s are slow, want %s", kind, tt.name, got, tt.want)
+			}
+		}
+
+		s := newScenario()
+		report(s, 5*time.Second, 100, 1, 1)
+		if got := report(s, 10*time.Second, 1, 100, 1); got != "[a]" {
+			t.Errorf("%s: %s are slow after the delay has moved with the load, want only [a]", kind, got)
+		}
+
+		// Overload: each delay is anywhere from 4 to 400 ms.
+		s = newScenario()
+		random := rand.New(rand.NewPCG(1, 2))
+		noise := func() float64 { return 4 * math.Pow(100, random.Float64()) }
+		for range 1200 {
+			if got := report(s, 500*time.Millisecond, noise(), noise(), noise(), noise(), noise()); got != "[]" {
+				t.Fatalf("%s: %s are slow after %v of even overload", kind, got, s.now.Sub(start))
+			}
 		}
 	}
 }

@@ -15,9 +15,14 @@ type Sample struct {
 	// Sync is the mean latency of log commits since the last heartbeat, or the age of the commit
 	// in progress if that is greater. It is 0 if there were none.
 	Sync time.Duration
-	// Stall is the longest scheduling delay since the last heartbeat, caused by a pause or by CPU
-	// starvation.
+	// Stall is the longest scheduling delay since the last heartbeat. It shows long pauses.
 	Stall time.Duration
+	// MeanStall is the mean scheduling delay since the last heartbeat, or 0 if unknown. It shows
+	// short and frequent pauses, such as those of a CPU quota.
+	MeanStall time.Duration
+	// RoundTrip is the shortest round trip to a few other nodes, or 0 if unknown. It is long only if
+	// the node's own link is slow.
+	RoundTrip time.Duration
 	// CPU is the number of cores used over the last minute, or 0 if unknown.
 	CPU float64
 	// ClockOff reports that the node's clock is wrong.
@@ -30,9 +35,12 @@ type Sample struct {
 // Thresholds. Each node is compared with the median, so a cluster that is uniformly slow or busy
 // has no outliers.
 const (
-	// badSync and badStall are the absolute minimums for a bad sample.
-	badSync  = 50 * time.Millisecond
-	badStall = 300 * time.Millisecond
+	// badSync, badStall and badMeanStall are the absolute minimums for a bad sample.
+	badSync      = 50 * time.Millisecond
+	badStall     = 300 * time.Millisecond
+	badMeanStall = 25 * time.Millisecond
+	// BadRoundTrip is that minimum for Sample.RoundTrip, so a node need not look for a shorter one below it.
+	BadRoundTrip = 50 * time.Millisecond
 	// badFactor is the minimum ratio of a bad sample to the median.
 	badFactor = 5
 	// Each stallUnit of a stall counts as one bad sample, up to maxStallSamples, because a stalled
@@ -72,10 +80,22 @@ var (
 func (d *Detector) Classify(
 	samples map[fsm.NodeID]Sample, fresh []fsm.NodeID, now time.Time,
 ) (slow, busy []fsm.NodeID) {
-	var syncs, stalls []time.Duration
+	for _, id := range fresh {
+		n := d.node(id, now)
+		n.meanStalls.add(samples[id].MeanStall)
+		n.roundTrips.add(samples[id].RoundTrip)
+	}
+	var syncs, stalls, meanStalls, roundTrips []time.Duration
 	var cpus []float64
 	leastPressure := math.MaxInt
-	for _, s := range samples {
+	slowCount := 0
+	for id, s := range samples {
+		n := d.node(id, now)
+		if n.slow.on {
+			slowCount++
+		}
+		meanStalls = n.meanStalls.appendHighest(meanStalls)
+		roundTrips = n.roundTrips.appendHighest(roundTrips)
 		leastPressure = min(leastPressure, s.DiskPressure)
 		if s.Sync > 0 {
 			syncs = append(syncs, s.Sync)
@@ -87,6 +107,8 @@ func (d *Detector) Classify(
 	}
 	syncLimit := max(badSync, badFactor*median(syncs))
 	stallLimit := max(badStall, badFactor*median(stalls))
+	meanStallLimit := max(badMeanStall, badFactor*median(meanStalls))
+	roundTripLimit := max(BadRoundTrip, badFactor*median(roundTrips))
 	cpuLimit := max(busyCPU, busyFactor*median(cpus))
 	for _, id := range fresh {
 		s := samples[id]
@@ -95,10 +117,20 @@ func (d *Detector) Classify(
 		if s.Sync >= syncLimit || s.ClockOff || s.DiskPressure > leastPressure {
 			bad = 1
 		}
+		// Load causes these delays too, and moves with the leaderships. Without the bound to a
+		// minority, it could bar one node after another.
+		delayed := n.meanStalls.median() >= meanStallLimit || n.roundTrips.median() >= roundTripLimit
+		wasSlow := n.slow.on
+		if delayed && (wasSlow || 2*(slowCount+1) <= len(samples)) {
+			bad = 1
+		}
 		if s.Stall >= stallLimit {
 			bad = int(min(max(1, s.Stall/stallUnit), maxStallSamples))
 		}
 		n.slow.observe(slowHysteresis, bad, now)
+		if n.slow.on && !wasSlow {
+			slowCount++
+		}
 		bad = 0
 		if s.CPU >= cpuLimit {
 			bad = 1
@@ -116,6 +148,30 @@ func (d *Detector) Classify(
 	slices.Sort(slow)
 	slices.Sort(busy)
 	return slow, busy
+}
+
+// history holds a node's last values of a delay, newest first. 0 is an unknown value.
+//
+// Delays vary widely from one heartbeat to the next on an overloaded cluster. A node's median is
+// therefore compared with the highest values of the others.
+type history [5]time.Duration
+
+func (h *history) add(value time.Duration) {
+	copy(h[1:], h[:])
+	h[0] = value
+}
+
+func (h *history) median() time.Duration {
+	values := *h
+	return median(values[:])
+}
+
+// appendHighest appends the highest value to list, unless all are unknown.
+func (h *history) appendHighest(list []time.Duration) []time.Duration {
+	if highest := slices.Max(h[:]); highest > 0 {
+		return append(list, highest)
+	}
+	return list
 }
 
 // condition tracks whether a node persistently produces bad samples of one kind.

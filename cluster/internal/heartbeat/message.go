@@ -51,7 +51,7 @@ func PartitionTimeout(st *controller.State) time.Duration {
 	return LeaderlessTimeout + 2*NodeTimeout(st)
 }
 
-// Message is one heartbeat. Wait, Sync, Stall and CPU cover the time since the previous one.
+// Message is one heartbeat. Wait, Sync, Stall, MeanStall and CPU cover the time since the previous one.
 type Message struct {
 	Node     fsm.NodeID    `cbor:"1,keyasint,omitempty"`
 	Clock    fsm.Time      `cbor:"2,keyasint,omitempty"`
@@ -78,6 +78,10 @@ type Message struct {
 	Stores []Store `cbor:"18,keyasint,omitempty"`
 	// Warnings lists the problems that only the sender can observe.
 	Warnings []Warning `cbor:"19,keyasint,omitempty"`
+	// MeanStall is the mean scheduling delay, or 0 if it is unknown.
+	MeanStall time.Duration `cbor:"20,keyasint,omitempty"`
+	// RoundTrip is the shortest recent round trip to another node, or 0 if it is unknown.
+	RoundTrip time.Duration `cbor:"21,keyasint,omitempty"`
 }
 
 // Full reports whether the sender's disk has no room for more data.

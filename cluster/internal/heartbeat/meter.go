@@ -37,9 +37,13 @@ func (m *loadMeter) add(cpu float64, now time.Time) float64 {
 
 // stallMeter measures scheduling delay as the lateness of a periodic timer.
 type stallMeter struct {
-	mu    sync.Mutex
-	worst time.Duration
+	mu           sync.Mutex
+	worst, total time.Duration
+	count        int
 }
+
+// minMeasured is reported in place of a shorter duration, because 0 means unknown.
+const minMeasured = time.Microsecond
 
 // stallInterval is short compared with the stalls that matter, and long enough to be cheap.
 const stallInterval = 125 * time.Millisecond
@@ -51,20 +55,31 @@ func (m *stallMeter) run(ctx context.Context) {
 		if !delay.Sleep(ctx, wait) {
 			return
 		}
-		late := time.Since(due)
-		m.mu.Lock()
-		m.worst = max(m.worst, late)
-		m.mu.Unlock()
+		m.add(time.Since(due))
 	}
 }
 
-// take returns the longest delay since the last call.
-func (m *stallMeter) take() time.Duration {
+func (m *stallMeter) add(late time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	worst := m.worst
+	m.worst = max(m.worst, late)
+	m.total += late
+	m.count++
+}
+
+// take returns the longest and the mean delay since the last call, or zeros if the timer has not fired.
+func (m *stallMeter) take() (worst, mean time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.count == 0 {
+		return 0, 0
+	}
+	worst = m.worst
+	mean = max(m.total/time.Duration(m.count), minMeasured)
 	m.worst = 0
-	return worst
+	m.total = 0
+	m.count = 0
+	return worst, mean
 }
 
 // clockFilter estimates the offset to another node's clock from the recent sample with the

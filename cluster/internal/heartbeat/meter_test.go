@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"cairn/cluster/internal/health"
 	"cairn/fsm"
 )
 
@@ -32,6 +33,46 @@ func TestClockFilter(t *testing.T) {
 		f.add(fsm.NodeID(c.from), clockSample{at: start.Add(c.at), trip: c.trip, offset: c.offset})
 		if got := f.offset(); got != c.want {
 			t.Errorf("after sample %d the clock is ahead by %v, want %v", i, got, c.want)
+		}
+	}
+}
+
+// TestStarvationIsDetected feeds the detector with what the stall meter measures in a process that runs
+// only at the start of each period.
+func TestStarvationIsDetected(t *testing.T) {
+	const ms = time.Millisecond
+	for _, tt := range []struct {
+		runs, period time.Duration
+		slow         bool
+	}{
+		{20 * ms, 200 * ms, true},
+		{10 * ms, 100 * ms, true},
+		{250 * ms, 500 * ms, true},
+		{80 * ms, 100 * ms, false},
+		{1800 * ms, 2000 * ms, false},
+	} {
+		start := time.Now()
+		d := health.New(health.Default(DefaultInterval, 5*time.Second), start)
+		samples := map[fsm.NodeID]health.Sample{"a": {MeanStall: ms}, "b": {MeanStall: ms}}
+		var m stallMeter
+		var slow []fsm.NodeID
+		var now, sent time.Duration
+		for now < 5*time.Second {
+			due := now.Truncate(stallInterval) + stallInterval
+			now = due
+			if due%tt.period >= tt.runs {
+				now = due.Truncate(tt.period) + tt.period
+			}
+			m.add(now - due)
+			if now.Truncate(DefaultInterval) > sent {
+				sent = now
+				worst, mean := m.take()
+				samples["c"] = health.Sample{Stall: worst, MeanStall: mean}
+				slow, _ = d.Classify(samples, []fsm.NodeID{"a", "b", "c"}, start.Add(now))
+			}
+		}
+		if len(slow) > 0 != tt.slow {
+			t.Errorf("running for %v of every %v: %v are slow after 5 s", tt.runs, tt.period, slow)
 		}
 	}
 }

@@ -51,6 +51,9 @@ type Sender struct {
 	full         atomic.Pointer[[]fsm.NodeID] // see FullNodes
 	sent, failed atomic.Uint64
 
+	heartbeatTrip atomic.Int64 // duration of the last heartbeat; 0 if it failed or was local
+	roundTrip     atomic.Int64 // see Message.RoundTrip
+
 	sendMu     sync.Mutex // serializes Send and guards the following
 	cpu        clock.CPUMeter
 	load       loadMeter
@@ -76,13 +79,19 @@ func (s *Sender) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { s.stall.run(ctx) })
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-s.conf.Clock.Tick(Interval(s.conf.Meta.State())):
-		}
+	wg.Go(func() { s.measureLinks(ctx) })
+	for s.wait(ctx) {
 		s.Send(ctx)
+	}
+}
+
+// wait blocks until the next interval begins. It returns false if ctx ends first.
+func (s *Sender) wait(ctx context.Context) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-s.conf.Clock.Tick(Interval(s.conf.Meta.State())):
+		return true
 	}
 }
 
@@ -98,6 +107,11 @@ func (s *Sender) Send(ctx context.Context) {
 	start := time.Now()
 	wall := s.conf.Clock.Wall()
 	resp, err := SendMethod.CallLeader(ctx, s.conf.Router, rpc.ControllerGroup, *m)
+	var trip time.Duration
+	if err == nil && resp.Node != m.Node {
+		trip = max(time.Since(start), minMeasured)
+	}
+	s.heartbeatTrip.Store(int64(trip))
 	if err != nil {
 		s.failed.Add(1)
 		return
@@ -110,7 +124,9 @@ func (s *Sender) Send(ctx context.Context) {
 // regularly to tell steps from drift. The caller holds sendMu.
 func (s *Sender) measure() *Message {
 	dir := s.conf.Dir
-	m := &Message{Node: s.conf.Router.Self(), Clock: s.conf.Clock.Time(), CPU: s.cpu.Read(), Stall: s.stall.take()}
+	m := &Message{Node: s.conf.Router.Self(), Clock: s.conf.Clock.Time(), CPU: s.cpu.Read()}
+	m.Stall, m.MeanStall = s.stall.take()
+	m.RoundTrip = time.Duration(s.roundTrip.Load())
 	m.Free, _ = dir.Free() // 0 if unknown
 	m.Space = dir.Space()
 	m.Stores = s.conf.Stores()

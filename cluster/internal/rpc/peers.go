@@ -15,7 +15,12 @@ const PingTimeout = 500 * time.Millisecond
 
 // Ping checks that a node's process responds. It bypasses the circuit breaker.
 func (r *Router) Ping(ctx context.Context, to fsm.NodeID) error {
-	ctx, cancel := context.WithTimeout(ctx, PingTimeout)
+	return r.PingWithin(ctx, to, PingTimeout)
+}
+
+// PingWithin is Ping with another timeout.
+func (r *Router) PingWithin(ctx context.Context, to fsm.NodeID, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return r.ping(ctx, to)
 }

@@ -12,12 +12,17 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// TestSlowNode pauses a node half of the time, so that it sends heartbeats but serves poorly. It
+// TestSlowNode pauses a node again and again, so that it sends heartbeats but serves poorly. It
 // must lose its leaderships, and regain them after it has recovered.
 func TestSlowNode(t *testing.T) {
 	if !longForm {
-		t.Skip("takes a minute: CAIRN_LONG=1 (make sim) runs it")
+		t.Skip("takes two minutes: CAIRN_LONG=1 (make sim) runs it")
 	}
+	t.Run("long pauses", func(t *testing.T) { testSlowNode(t, 600*time.Millisecond, 600*time.Millisecond) })
+	t.Run("short pauses", func(t *testing.T) { testSlowNode(t, 180*time.Millisecond, 20*time.Millisecond) })
+}
+
+func testSlowNode(t *testing.T, stopped, running time.Duration) {
 	c := start(t, 3)
 	victim := c.controller(false)
 	eventually(t, settleWithin, "it leads something", func() error { return c.slowAndLeads(victim, false, true) })
@@ -27,15 +32,15 @@ func TestSlowNode(t *testing.T) {
 	all.Go(func() {
 		for ctx.Err() == nil {
 			c.pause(victim)
-			delay.Sleep(ctx, 600*time.Millisecond)
+			delay.Sleep(ctx, stopped)
 			c.resume(victim)
-			delay.Sleep(ctx, 600*time.Millisecond)
+			delay.Sleep(ctx, running)
 		}
 	})
 	eventually(t, settleWithin, "it is slow and leads nothing", func() error {
 		return c.slowAndLeads(victim, true, false)
 	})
-	t.Logf("stopped half of the time, it leads nothing after %v", time.Since(began).Round(100*time.Millisecond))
+	t.Logf("it leads nothing after %v", time.Since(began).Round(100*time.Millisecond))
 	stop()
 	all.Wait()
 	c.resume(victim)

@@ -50,7 +50,7 @@ func nodesCommand(a *command.App) *cobra.Command {
 		Use:     "nodes",
 		Short:   "List the nodes",
 		GroupID: command.GroupCluster,
-		Long: `List the nodes. A node is marked "slow" while its disk, CPU or clock prevents it from
+		Long: `List the nodes. A node is marked "slow" while its disk, CPU, link or clock prevents it from
 leading partitions. The log of the controller's leader gives the reason. FREE is the space
 on its data directory's disk.`,
 		Example: "  cairn nodes\n  cairn nodes --watch",
