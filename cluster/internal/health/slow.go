@@ -150,15 +150,17 @@ func (d *Detector) Classify(
 	return slow, busy
 }
 
-// history holds a node's last values of a delay, newest first. 0 is an unknown value.
+// history holds a node's last known values of a delay, newest first, and is padded with zeros.
 //
 // Delays vary widely from one heartbeat to the next on an overloaded cluster. A node's median is
 // therefore compared with the highest values of the others.
 type history [5]time.Duration
 
 func (h *history) add(value time.Duration) {
-	copy(h[1:], h[:])
-	h[0] = value
+	if value > 0 {
+		copy(h[1:], h[:])
+		h[0] = value
+	}
 }
 
 func (h *history) median() time.Duration {

@@ -80,7 +80,7 @@ type Message struct {
 	Warnings []Warning `cbor:"19,keyasint,omitempty"`
 	// MeanStall is the mean scheduling delay, or 0 if it is unknown.
 	MeanStall time.Duration `cbor:"20,keyasint,omitempty"`
-	// RoundTrip is the shortest recent round trip to another node, or 0 if it is unknown.
+	// RoundTrip is the shortest round trip to a few other nodes, or 0 if there is no new measurement.
 	RoundTrip time.Duration `cbor:"21,keyasint,omitempty"`
 }
 

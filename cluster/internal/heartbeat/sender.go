@@ -126,7 +126,7 @@ func (s *Sender) measure() *Message {
 	dir := s.conf.Dir
 	m := &Message{Node: s.conf.Router.Self(), Clock: s.conf.Clock.Time(), CPU: s.cpu.Read()}
 	m.Stall, m.MeanStall = s.stall.take()
-	m.RoundTrip = time.Duration(s.roundTrip.Load())
+	m.RoundTrip = time.Duration(s.roundTrip.Swap(0))
 	m.Free, _ = dir.Free() // 0 if unknown
 	m.Space = dir.Space()
 	m.Stores = s.conf.Stores()

@@ -138,6 +138,7 @@ func (p *overload) offer(
 	open := conf
 	open.Rate = times * before
 	open.Polite = !p.impatient
+	open.Probe = true // thousands of new connections would be a load of their own
 	open.Warmup = p.duration / 3
 	open.Concurrency = min(max(int(open.Rate*clientPeriod.Seconds()), capacityClients), maxClients)
 	progress("Offering %.0f submissions per second ...", open.Rate)

@@ -37,6 +37,7 @@ type Config struct {
 	Polite      bool                    // honor Retry-After
 	Skew        float64                 // Zipf exponent for choosing teams, if above 1
 	Repeat      bool                    // resend the same submissions
+	Probe       bool                    // request /livez on each connection before the start
 	Warmup      time.Duration
 	For         time.Duration // measured duration, after the warm-up
 	PIDs        []int         // processes whose CPU time is measured
@@ -82,7 +83,7 @@ func Single(ctx context.Context, cfg Config) (*Result, error) {
 	}
 	p := Plan{
 		Addrs: cfg.Addrs, Hunts: cfg.Hunts, Clue: cfg.Clue, Clients: cfg.Concurrency, Skew: cfg.Skew,
-		Polite: cfg.Polite, Repeat: cfg.Repeat, Run: cfg.Run,
+		Polite: cfg.Polite, Repeat: cfg.Repeat, Probe: cfg.Probe, Run: cfg.Run,
 		DrainTimeout: drainTimeout,
 		Phases:       []Phase{{"measured", cfg.For, cfg.Rate, cfg.Concurrency}},
 	}

@@ -39,6 +39,9 @@ type Plan struct {
 	// count as errors. Zero means no limit.
 	DrainTimeout time.Duration
 	Run          string // prefix of the idempotency keys; unique per run
+	// Probe makes each client request /livez when it connects. The start then waits until the nodes
+	// have accepted every connection, however long that takes, and they do not close it as unused.
+	Probe bool
 	// OnStart, if set, is called when the load starts, after the clients have connected.
 	OnStart func()
 }
@@ -83,7 +86,7 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 		workers[w] = &worker{run: r, id: w, pick: newPicker(&r.plan, w, mine), conns: map[string]*conn{}}
 		defer workers[w].close()
 	}
-	connect(ctx, workers)
+	connect(ctx, workers, p.Probe)
 	r.begin = time.Now()
 	if p.OnStart != nil {
 		p.OnStart()
@@ -111,9 +114,13 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 const connecting = 64
 
 // connect opens each client's first connection, if its address is known. A client that fails, or
-// is not reached within unusedTimeout, connects with its first request.
-func connect(ctx context.Context, workers []*worker) {
-	ctx, cancel := context.WithTimeout(ctx, unusedTimeout)
+// is not reached before the first connections expire, connects with its first request.
+func connect(ctx context.Context, workers []*worker, probe bool) {
+	timeout := unusedTimeout
+	if probe {
+		timeout = idleTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	for first := range min(connecting, len(workers)) {
@@ -121,8 +128,8 @@ func connect(ctx context.Context, workers []*worker) {
 			for i := first; i < len(workers) && ctx.Err() == nil; i += connecting {
 				w := workers[i]
 				if p := &w.run.plan; p.Leader == nil {
-					if c, err := w.conn(p.Addrs[w.id%len(p.Addrs)]); err == nil {
-						_ = c.connect()
+					if c, err := w.conn(p.Addrs[w.id%len(p.Addrs)]); err == nil && c.connect() == nil && probe {
+						_, _, _ = c.do([]byte("GET /livez HTTP/1.1\r\nHost: " + c.addr + "\r\n\r\n"))
 					}
 				}
 			}
