@@ -61,6 +61,7 @@ type node struct {
 	lastFailure time.Time // time of the last failure
 	slow        condition
 	busy        condition
+	stalls      history
 	meanStalls  history
 	roundTrips  history
 }

@@ -275,6 +275,23 @@ func TestDelays(t *testing.T) {
 	}
 }
 
+// TestStallsInTurn checks that no node is slow if all have long stalls, but at different times.
+func TestStallsInTurn(t *testing.T) {
+	s := newScenario()
+	ids := []fsm.NodeID{"a", "b", "c"}
+	for i := range 60 {
+		samples := map[fsm.NodeID]Sample{}
+		for _, id := range ids {
+			samples[id] = Sample{Stall: time.Millisecond}
+		}
+		samples[ids[i%len(ids)]] = Sample{Stall: time.Second}
+		s.now = s.now.Add(500 * time.Millisecond)
+		if slow, _ := s.d.Classify(samples, ids, s.now); len(slow) > 0 {
+			t.Fatalf("%v are slow after %d heartbeats", slow, i)
+		}
+	}
+}
+
 // TestBusy checks that sustained high CPU use marks a node as busy, and that the mark lasts longer
 // each time.
 func TestBusy(t *testing.T) {

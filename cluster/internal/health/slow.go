@@ -82,6 +82,7 @@ func (d *Detector) Classify(
 ) (slow, busy []fsm.NodeID) {
 	for _, id := range fresh {
 		n := d.node(id, now)
+		n.stalls.add(samples[id].Stall)
 		n.meanStalls.add(samples[id].MeanStall)
 		n.roundTrips.add(samples[id].RoundTrip)
 	}
@@ -100,7 +101,7 @@ func (d *Detector) Classify(
 		if s.Sync > 0 {
 			syncs = append(syncs, s.Sync)
 		}
-		stalls = append(stalls, s.Stall)
+		stalls = append(stalls, slices.Max(n.stalls[:]))
 		if s.CPU > 0 {
 			cpus = append(cpus, s.CPU)
 		}
@@ -152,8 +153,8 @@ func (d *Detector) Classify(
 
 // history holds a node's last known values of a delay, newest first, and is padded with zeros.
 //
-// Delays vary widely from one heartbeat to the next on an overloaded cluster. A node's median is
-// therefore compared with the highest values of the others.
+// Delays vary widely from one heartbeat to the next on an overloaded cluster. Limits are
+// therefore derived from each node's highest value.
 type history [5]time.Duration
 
 func (h *history) add(value time.Duration) {

@@ -143,6 +143,7 @@ func throttle(pids []int, pause, period time.Duration, done <-chan struct{}) err
 		return err
 	}
 	for {
+		pids = append(slices.Clone(pids[1:]), pids[0]) // the order of the signals affects a process's share
 		err := signal(syscall.SIGSTOP)
 		time.Sleep(pause) // not interruptible: the processes must be resumed
 		if err := errors.Join(err, signal(syscall.SIGCONT)); err != nil {

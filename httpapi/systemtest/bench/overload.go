@@ -51,7 +51,7 @@ The defaults take about two minutes.`, p.run)
 	f.IntVar(&p.nodes, "nodes", 3, "`N` nodes")
 	f.IntVar(&p.cores, "cores", halfOfCPUs,
 		"`N` cores for the nodes and the rest for the generator; 0 shares all, -1 is half")
-	f.Float64Var(&p.duty, "duty", 0.2, "let the nodes run for this `SHARE` of every 20 ms; 1 never stops them")
+	f.Float64Var(&p.duty, "duty", 0.3, "let the nodes run for this `SHARE` of every 20 ms; 1 never stops them")
 	f.Float64SliceVar(&p.multiples, "times", []float64{0.5, 1, 3},
 		"offered loads, as multiples `X[,X...]` of the capacity")
 	f.DurationVar(&p.duration, "for", 15*time.Second, "duration of each offer")
