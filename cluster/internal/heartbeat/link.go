@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"cairn/cluster/internal/health"
@@ -23,25 +24,32 @@ func (s *Sender) measureLinks(ctx context.Context) {
 
 // shortestRoundTrip returns the shortest round trip to the controller's leader and to this node's
 // neighbors, or 0 if none responds. A slow heartbeat may be the fault of either end, and the leader's
-// own heartbeat uses no link. Only in those cases are the neighbors pinged, until one is fast.
+// own heartbeat uses no link. Only in those cases are the neighbors pinged.
 func (s *Sender) shortestRoundTrip(ctx context.Context) time.Duration {
-	shortest := time.Duration(s.heartbeatTrip.Load())
-	fast := func() bool { return shortest > 0 && shortest < health.BadRoundTrip }
-	if fast() {
-		return shortest
+	heartbeat := time.Duration(s.heartbeatTrip.Load())
+	if heartbeat > 0 && heartbeat < health.BadRoundTrip {
+		return heartbeat
 	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	shortest := heartbeat
+	var first sync.Once
+	var wg sync.WaitGroup
 	for _, id := range neighbors(s.conf.Meta.State().Members(), s.conf.Router.Self()) {
-		start := time.Now()
-		if s.conf.Router.PingWithin(ctx, id, maxRoundTrip) != nil {
-			continue
-		}
-		if trip := max(time.Since(start), minMeasured); shortest == 0 || trip < shortest {
-			shortest = trip
-		}
-		if fast() {
-			break
-		}
+		wg.Go(func() {
+			start := time.Now()
+			if s.conf.Router.PingWithin(ctx, id, maxRoundTrip) != nil {
+				return
+			}
+			first.Do(func() {
+				if trip := max(time.Since(start), minMeasured); heartbeat == 0 || trip < heartbeat {
+					shortest = trip
+				}
+				cancel()
+			})
+		})
 	}
+	wg.Wait()
 	return shortest
 }
 
