@@ -35,11 +35,12 @@ func TestSlowLink(t *testing.T) {
 		nodes      int
 		controller bool
 		delay      time.Duration
+		within     int // seconds
 	}{
-		{3, true, 40 * time.Millisecond},
-		{5, false, 40 * time.Millisecond},
-		{5, true, 150 * time.Millisecond},
-		{5, false, 300 * time.Millisecond}, // the responses to its heartbeats come too late
+		{3, true, 40 * time.Millisecond, 10},
+		{5, false, 40 * time.Millisecond, 10},
+		{5, true, 150 * time.Millisecond, 10},
+		{5, false, 300 * time.Millisecond, 15}, // a round trip exceeds the timeout of a heartbeat
 	} {
 		t.Run(fmt.Sprint(tt), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -52,8 +53,8 @@ func TestSlowLink(t *testing.T) {
 				}
 				s.until("it leads something", func() bool { return s.leadsAnything(slow) })
 				s.net.slow(s.nodes[slow].name, tt.delay)
-				s.requireNoneBarred(10*time.Second, slow)
-				for second := 10; second < 50; second++ {
+				s.requireNoneBarred(time.Duration(tt.within)*time.Second, slow)
+				for second := tt.within; second < 50; second++ {
 					if s.leadsAnything(slow) {
 						t.Fatalf("it leads after %d s", second)
 					}

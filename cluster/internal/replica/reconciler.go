@@ -146,7 +146,8 @@ func (rc *Reconciler) step(
 ) bool {
 	s, view, err := rc.plan(g, desired, preferred)
 	if err == nil && s.Action == placement.Transfer {
-		if rc.leadership.Fitness(ctx, s.Replica.Node, rpc.PingTimeout) < requiredFitness(g, desired) {
+		// A leader behind a slow link needs longer than rpc.PingTimeout for the response.
+		if rc.leadership.Fitness(ctx, s.Replica.Node, aliveWindow) < requiredFitness(g, desired) {
 			return false
 		}
 		if wait, ok := rc.transfers.reserve(g.ID(), s.Replica.Node, time.Now()); !ok || !delay.Sleep(ctx, wait) {
