@@ -61,6 +61,9 @@ type node struct {
 	lastFailure time.Time // time of the last failure
 	slow        condition
 	busy        condition
+	stalls      history
+	meanStalls  history
+	roundTrips  history
 }
 
 // New returns a detector whose grace period starts at now.

@@ -37,6 +37,7 @@ type Config struct {
 	Polite      bool                    // honor Retry-After
 	Skew        float64                 // Zipf exponent for choosing teams, if above 1
 	Repeat      bool                    // resend the same submissions
+	Probe       bool                    // request /livez on each connection before the start
 	Warmup      time.Duration
 	For         time.Duration // measured duration, after the warm-up
 	PIDs        []int         // processes whose CPU time is measured
@@ -51,9 +52,9 @@ type Result struct {
 	Errors   map[string]int64 // counts by message
 	Elapsed  time.Duration
 	Latency  *hdrhistogram.Histogram // microseconds
-	// Lag is how late idle clients sent their requests, in microseconds: the generator's share of
-	// the latency. It is recorded only in an open loop.
-	Lag      *hdrhistogram.Histogram
+	// Response and Lag are the cluster's and the generator's share of Latency; see Tally. They are nil for Batch.
+	Response, Lag *hdrhistogram.Histogram
+
 	CPU      time.Duration // used by PIDs during the measurement
 	Measured bool          // whether CPU is valid
 	// Warmup holds the results of the warm-up. It is nil without one, and for Batch.
@@ -82,7 +83,7 @@ func Single(ctx context.Context, cfg Config) (*Result, error) {
 	}
 	p := Plan{
 		Addrs: cfg.Addrs, Hunts: cfg.Hunts, Clue: cfg.Clue, Clients: cfg.Concurrency, Skew: cfg.Skew,
-		Polite: cfg.Polite, Repeat: cfg.Repeat, Run: cfg.Run,
+		Polite: cfg.Polite, Repeat: cfg.Repeat, Probe: cfg.Probe, Run: cfg.Run,
 		DrainTimeout: drainTimeout,
 		Phases:       []Phase{{"measured", cfg.For, cfg.Rate, cfg.Concurrency}},
 	}
@@ -116,7 +117,7 @@ func Single(ctx context.Context, cfg Config) (*Result, error) {
 	return &Result{
 		Warmup: first,
 		Ops:    all.Accepted, Rejected: all.Rejected, Deferred: all.Deferred, Errors: all.Errors, Elapsed: took,
-		Latency: all.Latency, Lag: r.Lag, CPU: cpu, Measured: known,
+		Latency: all.Latency, Response: all.Response, Lag: all.Lag, CPU: cpu, Measured: known,
 	}, nil
 }
 

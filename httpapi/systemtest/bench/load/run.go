@@ -9,8 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/HdrHistogram/hdrhistogram-go"
-
 	"cairn/fsm"
 )
 
@@ -41,6 +39,9 @@ type Plan struct {
 	// count as errors. Zero means no limit.
 	DrainTimeout time.Duration
 	Run          string // prefix of the idempotency keys; unique per run
+	// Probe makes each client request /livez when it connects. The start then waits until the nodes
+	// have accepted every connection, however long that takes, and they do not close it as unused.
+	Probe bool
 	// OnStart, if set, is called when the load starts, after the clients have connected.
 	OnStart func()
 }
@@ -53,9 +54,6 @@ type Report struct {
 	Phases  []PhaseResult // in order of first appearance
 	Step    time.Duration // of the series
 	Series  []Point
-	// Lag is how late idle clients sent their requests, in microseconds: the generator's share of
-	// the latency in an open loop.
-	Lag *hdrhistogram.Histogram
 }
 
 // maxErrors consecutive errors end a run. The exception is an open loop that has had a successful
@@ -88,7 +86,7 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 		workers[w] = &worker{run: r, id: w, pick: newPicker(&r.plan, w, mine), conns: map[string]*conn{}}
 		defer workers[w].close()
 	}
-	connect(ctx, workers)
+	connect(ctx, workers, p.Probe)
 	r.begin = time.Now()
 	if p.OnStart != nil {
 		p.OnStart()
@@ -108,7 +106,7 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	}
 	return &Report{
 		Begin: r.begin, Elapsed: time.Since(r.begin), Worked: rec.worked, Phases: rec.phases, Step: rec.step,
-		Series: rec.series(), Lag: rec.lag,
+		Series: rec.series(),
 	}, ctx.Err()
 }
 
@@ -116,9 +114,13 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 const connecting = 64
 
 // connect opens each client's first connection, if its address is known. A client that fails, or
-// is not reached within unusedTimeout, connects with its first request.
-func connect(ctx context.Context, workers []*worker) {
-	ctx, cancel := context.WithTimeout(ctx, unusedTimeout)
+// is not reached before the first connections expire, connects with its first request.
+func connect(ctx context.Context, workers []*worker, probe bool) {
+	timeout := unusedTimeout
+	if probe {
+		timeout = idleTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	for first := range min(connecting, len(workers)) {
@@ -126,8 +128,8 @@ func connect(ctx context.Context, workers []*worker) {
 			for i := first; i < len(workers) && ctx.Err() == nil; i += connecting {
 				w := workers[i]
 				if p := &w.run.plan; p.Leader == nil {
-					if c, err := w.conn(p.Addrs[w.id%len(p.Addrs)]); err == nil {
-						_ = c.connect()
+					if c, err := w.conn(p.Addrs[w.id%len(p.Addrs)]); err == nil && c.connect() == nil && probe {
+						_, _, _ = c.do([]byte("GET /livez HTTP/1.1\r\nHost: " + c.addr + "\r\n\r\n"))
 					}
 				}
 			}
@@ -176,21 +178,17 @@ func (w *worker) work(ctx context.Context) error {
 			// Do not sleep for deferred requests, which saves CPU. The last one is an exception,
 			// or the run could end early.
 			deferred := r.plan.Polite && due < w.retryAt
-			idle := time.Since(r.begin) < due
 			if (!deferred || j+clients >= p.due()) && !w.pause(ctx, due) {
 				return nil
 			}
 			if deferred {
 				op, _ := w.pick.next()
-				r.rec.note(i, op, due, due, errDeferred)
+				r.rec.note(i, op, due, due, due, errDeferred)
 				continue
 			}
-			if idle {
-				r.rec.late(time.Since(r.begin) - due)
-			}
-			if r.plan.DrainTimeout > 0 && time.Since(r.begin) > last+r.plan.DrainTimeout {
+			if now := time.Since(r.begin); r.plan.DrainTimeout > 0 && now > last+r.plan.DrainTimeout {
 				op, _ := w.pick.next()
-				r.rec.note(i, op, due, time.Since(r.begin), errUnsent)
+				r.rec.note(i, op, due, now, now, errUnsent)
 				continue
 			}
 			if err := w.one(i, due); err != nil {
@@ -229,10 +227,11 @@ func (w *worker) closed(ctx context.Context, phase int, from, until time.Duratio
 func (w *worker) one(phase int, due time.Duration) error {
 	p := &w.run.plan.Phases[phase]
 	op, at := w.pick.next()
+	sent := time.Since(w.run.begin)
 	err := w.send(op, at)
 	w.sent++
 	now := time.Since(w.run.begin)
-	w.run.rec.note(phase, op, due, now, err)
+	w.run.rec.note(phase, op, due, sent, now, err)
 	after, isRejection := asRejection(err)
 	if isRejection {
 		w.retryAt = now + after

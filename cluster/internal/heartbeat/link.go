@@ -1,0 +1,70 @@
+package heartbeat
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"cairn/cluster/internal/health"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+)
+
+// maxRoundTrip is how long a ping may take. A node on a slower link is unreachable, not slow.
+const maxRoundTrip = MaxAge
+
+// measureLinks updates Message.RoundTrip once per interval until ctx ends.
+func (s *Sender) measureLinks(ctx context.Context) {
+	for s.wait(ctx) {
+		s.roundTrip.Store(int64(s.shortestRoundTrip(ctx)))
+	}
+}
+
+// shortestRoundTrip returns the shortest round trip to the controller's leader and to this node's
+// neighbors, or 0 if none responds. A slow heartbeat may be the fault of either end, and the leader's
+// own heartbeat uses no link. Only in those cases are the neighbors pinged.
+func (s *Sender) shortestRoundTrip(ctx context.Context) time.Duration {
+	heartbeat := time.Duration(s.heartbeatTrip.Load())
+	if heartbeat > 0 && heartbeat < health.BadRoundTrip {
+		return heartbeat
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	shortest := heartbeat
+	var first sync.Once
+	var wg sync.WaitGroup
+	for _, id := range neighbors(s.conf.Meta.State().Members(), s.conf.Router.Self()) {
+		wg.Go(func() {
+			start := time.Now()
+			if s.conf.Router.PingWithin(ctx, id, maxRoundTrip) != nil {
+				return
+			}
+			first.Do(func() {
+				if trip := max(time.Since(start), minMeasured); heartbeat == 0 || trip < heartbeat {
+					shortest = trip
+				}
+				cancel()
+			})
+		})
+	}
+	wg.Wait()
+	return shortest
+}
+
+// neighbors returns the live members before and after self, in a ring that is ordered by zone. Every node
+// thus has at most two neighbors, and one of them is in its own zone unless it is alone there.
+func neighbors(members []controller.Member, self fsm.NodeID) []fsm.NodeID {
+	ring := slices.DeleteFunc(slices.Clone(members), func(m controller.Member) bool {
+		return m.State != controller.Alive && m.ID != self
+	})
+	slices.SortFunc(ring, func(a, b controller.Member) int {
+		return cmp.Or(cmp.Compare(a.Zone, b.Zone), cmp.Compare(a.ID, b.ID))
+	})
+	i := slices.IndexFunc(ring, func(m controller.Member) bool { return m.ID == self })
+	if i < 0 || len(ring) == 1 {
+		return nil
+	}
+	return slices.Compact([]fsm.NodeID{ring[(i+1)%len(ring)].ID, ring[(i+len(ring)-1)%len(ring)].ID})
+}
