@@ -11,7 +11,7 @@ import (
 // Limits of States. A value that is dropped starts again as the zero value.
 const (
 	maxStates     = 4096
-	maxStateBytes = 128 << 20
+	maxStateBytes = 512 << 20
 	stateLifetime = 10 * time.Minute // without an update
 )
 
