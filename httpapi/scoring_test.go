@@ -153,6 +153,32 @@ func TestValuesOutlastAnOutage(t *testing.T) {
 	})
 }
 
+// TestTeamWithoutRankInAnOutage checks that a team can be read while its rank cannot.
+func TestTeamWithoutRankInAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newTestHunt(t, `"clues":[{"id":"a","answers":["apple"]}]`, "red")
+		h.guess("red", "a", "apple")
+		expire()
+		h.cluster.Fault = func(op string) error {
+			if op == "Scatter" {
+				return fsm.Errorf(fsm.Unavailable, "no leader")
+			}
+			return nil
+		}
+		for _, token := range []string{h.tokens["red"], apitest.Organizer} {
+			var team rest.Team
+			h.get(&team, "/teams/red?rank=true", token)
+			if team.Solves != 1 || team.Rank != 0 || !team.RankUnavailable {
+				t.Errorf("got %+v, want one solve and an unavailable rank", team)
+			}
+			if a := h.do(t, "GET", "/v1/hunts/h/teams/red?rank=true&consistency=strong", token, ""); a.status != 503 {
+				t.Errorf("a strong read: %d %s", a.status, a.body)
+			}
+		}
+		expire()
+	})
+}
+
 func TestFreezeAndReveal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHunt(t, dynamicClues, "red", "blue")

@@ -91,10 +91,13 @@ func getTeam(c *call, p rest.TeamParams, _ rest.None) (*rest.Team, error) {
 	out.Clues = convert(t.Clues, restTeamClue)
 	out.Route = t.Route
 	if p.Rank {
-		out.Rank, out.DivisionRank, err = c.game.Standings.Rank(c.Ctx, c.session, t, values, c.consistency)
+		ranks, err := c.game.Standings.Rank(c.Ctx, c.session, t, values, c.consistency)
 		if err != nil {
 			return nil, err
 		}
+		out.Rank = ranks.Overall
+		out.DivisionRank = ranks.Division
+		out.RankUnavailable = ranks.Unavailable
 	}
 	return &out, nil
 }

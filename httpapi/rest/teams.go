@@ -130,6 +130,9 @@ type Team struct {
 	Route      []fsm.ClueID    `json:"route,omitempty"`         // for organizers: the clues of all routes, in the team's order
 
 	DivisionRank int `json:"division_rank,omitempty"` // its rank in its division; present with Rank
+	// RankUnavailable replaces Rank if that cannot be read within 2 s, as while another partition of the hunt is
+	// down. A strong read fails instead.
+	RankUnavailable bool `json:"rank_unavailable,omitempty"`
 
 	JoinCode  string     `json:"join_code,omitempty"`  // for the team and organizers: signs a player in
 	StartsAt  *fsm.Time  `json:"starts_at,omitempty"`  // the team's own start, assigned or taken

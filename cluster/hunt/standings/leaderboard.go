@@ -11,6 +11,7 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/command"
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/fsm"
@@ -273,19 +274,43 @@ func nextRank(rows []RankedRow, next *view.Row) int {
 	return len(rows) + 1
 }
 
-// Rank returns the ranks of a team that was read under values: among all teams, and
-// within its division. A rank is 0 if the team is not listed or has no division.
-// The overall rank is exact for organizers. Otherwise a rank is the team's among the
-// other teams of the cached leaderboard.
+// rankWait is how long a team's read waits for its ranks, which need all partitions of the hunt.
+const rankWait = 2 * time.Second
+
+// Ranks are a team's ranks. A rank is 0 if the team is not listed or has no division.
+type Ranks struct {
+	Overall     int
+	Division    int
+	Unavailable bool // the team is listed, but its ranks could not be read in time
+}
+
+// Rank returns the ranks of a team that was read under values. The overall rank is exact for
+// organizers. Otherwise a rank is the team's among the other teams of the cached leaderboard.
+// Only a strong read fails while another partition is unavailable.
 func (s *Service) Rank(
 	ctx context.Context, session *access.Session, t *view.Team, values *Values, c engine.Consistency,
-) (overall, division int, err error) {
+) (Ranks, error) {
 	if err := session.RequireTeam(access.Team); err != nil {
-		return 0, 0, err
+		return Ranks{}, err
 	}
 	if !t.Listed {
-		return 0, 0, nil
+		return Ranks{}, nil
 	}
+	if c != engine.Strong {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, rankWait)
+		defer cancel()
+	}
+	overall, division, err := s.readRanks(ctx, session, t, values, c)
+	if c != engine.Strong && command.Unconfirmed(err) {
+		return Ranks{Unavailable: true}, nil
+	}
+	return Ranks{Overall: overall, Division: division}, err
+}
+
+func (s *Service) readRanks(
+	ctx context.Context, session *access.Session, t *view.Team, values *Values, c engine.Consistency,
+) (overall, division int, err error) {
 	if !session.Organizes() || t.Division != "" {
 		b, _, err := s.cachedBoard(ctx, session, boardKey{whole: true}, c)
 		if err != nil {
