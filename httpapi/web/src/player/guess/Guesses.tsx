@@ -6,7 +6,7 @@ import { Chip } from '../../ui/Callout';
 import { Thumbnail } from '../../ui/Picture';
 import { problemMessage } from '../errors';
 import { usePlay } from '../usePlay';
-import { describeGuess, useEntries, verdictStyle } from './entries';
+import { describeGuess, isRecordedBy, useEntries, verdictStyle } from './entries';
 import './guess.css';
 import { reviews } from './reviews';
 import { useSender } from './useSender';
@@ -17,8 +17,10 @@ const SHOWN = 6;
 export function Guesses({ clue }: { clue: Clue }) {
   const { timeline } = usePlay();
   const [all, setAll] = useState(false);
-  const unsent = useEntries().filter((entry) => entry.clue === clue.id && entry.status !== 'accepted');
   const events = timeline.filter((event) => event.type === 'submission' && event.clue === clue.id).reverse();
+  const unsent = useEntries()
+    .filter((entry) => entry.clue === clue.id && entry.status !== 'accepted')
+    .filter((entry) => !events.some((event) => isRecordedBy(entry, event)));
   if (unsent.length + events.length === 0) return null;
   const reviewed = reviews(timeline);
   return (

@@ -12,7 +12,7 @@ import {
   type LucideIcon,
 } from 'lucide-preact';
 import { useMemo } from 'preact/compat';
-import { useOutbox, type Clue, type Entry, type Guess } from '../../data';
+import { useOutbox, type Clue, type Entry, type Guess, type TeamEvent } from '../../data';
 import { t } from '../../i18n';
 import type { Tone } from '../../ui/Callout';
 import { useTeamValue } from '../storage';
@@ -36,6 +36,22 @@ export function useEntries(): ClueEntry[] {
   return useMemo(
     () => entries.map((entry) => ({ ...entry, clue: entry.guess.clue ?? entry.result?.clue ?? origins[entry.key] })),
     [entries, origins],
+  );
+}
+
+/** The error of the estimate of the server's time, in milliseconds. */
+const CLOCK_ERROR = 1000;
+
+/**
+ * Reports whether an event seems to record a guess whose response has not arrived yet. Events have no idempotency
+ * key, so this is good only for not showing the guess twice.
+ */
+export function isRecordedBy(entry: Entry, event: TeamEvent): boolean {
+  return (
+    entry.status === 'queued' &&
+    !entry.problem &&
+    (event.answer ?? '').trim() === (entry.guess.answer ?? '').trim() &&
+    Date.parse(event.at) >= Date.parse(entry.claimedAt) - CLOCK_ERROR
   );
 }
 
