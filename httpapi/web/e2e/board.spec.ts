@@ -38,6 +38,40 @@ async function playedHunt(cluster: Cluster, id: string): Promise<void> {
   expect(await (await fetch(url, { method: 'POST', headers, body: lines.join('\n') })).text()).not.toContain('"error"');
 }
 
+// The responses are injected, because three nodes cannot lose a partition's quorum and keep the controller's.
+test('the big screen keeps its standings through an outage, and says how old they are', async ({ cluster, device }) => {
+  await playedHunt(cluster, 'outage');
+  const screen = await device('outage', projector);
+  const { page, context } = screen;
+  const leader = page.getByText('Compass Roses').first();
+  const graph = page.locator('.screen-graph .graph');
+  const note = page.getByText(/^Standings as of .* They will update by themselves\.$/);
+  await screen.open('/h/outage/board');
+  await expect(graph).toBeVisible();
+
+  await context.route(/\/leaderboard/, async (route) => {
+    if (!route.request().url().includes('consistency=stale')) {
+      const json = { type: 'urn:cairn:problem:unavailable', title: 'Unavailable', status: 503, code: 'unavailable' };
+      return route.fulfill({ status: 503, contentType: 'application/problem+json', json });
+    }
+    const response = await route.fetch();
+    return route.fulfill({ response, headers: { ...response.headers(), 'cairn-staleness': '4m10s' } });
+  });
+  cluster.proxy.sendEvent('outage', 'outdated', { since: minutes(0) });
+  await expect(note).toContainText('less than a minute ago');
+  await expect(leader).toBeVisible();
+  await expect(graph).toBeVisible();
+
+  await page.reload();
+  await expect(note).toContainText(/4\smin ago/);
+  await expect(leader).toBeVisible();
+
+  await context.unrouteAll({ behavior: 'wait' });
+  cluster.proxy.sendEvent('outage', 'leaderboard', {});
+  await expect(note).toBeHidden();
+  await expect(graph).toBeVisible();
+});
+
 test('the big screen follows the hunt', async ({ cluster, device }) => {
   await playedHunt(cluster, 'old-town');
   const screen = await device('projector', projector);

@@ -32,6 +32,12 @@ export class Proxy {
     for (const [res, owner] of this.open) if (owner === agent) res.destroy();
   }
 
+  /** Adds an event to the open event streams of a User-Agent. */
+  sendEvent(agent: string, type: string, data: unknown): void {
+    const event = `event: ${type}\ndata: ${JSON.stringify(data)}\n\n`;
+    for (const [res, owner] of this.open) if (owner === agent && res.req.url?.includes('/events')) res.write(event);
+  }
+
   /** Replaces the next successful response to a matching request with an error page. Resolves to the node that sent it. */
   loseResponse(pattern: RegExp): Promise<string> {
     return new Promise((sprung) => (this.trap = { pattern, sprung }));

@@ -7,6 +7,7 @@ import type { Hunt } from '../data/model';
 import { shareUrl } from '../data/page';
 import { phaseOf } from '../data/phase';
 import { t } from '../i18n';
+import { AsOf } from '../ui/AsOf';
 import { Chip } from '../ui/Callout';
 import { Loading } from '../ui/Empty';
 import { Mark } from '../ui/Mark';
@@ -28,7 +29,7 @@ export function BigScreen() {
 
 function Standings({ hunt }: { hunt: Hunt }) {
   const [division, setDivision] = useDivision();
-  const { data: board } = useLeaderboard({ division, size: MAX_ROWS });
+  const { data: board, asOf } = useLeaderboard({ division, size: MAX_ROWS });
   const { data: history } = useHistory(division);
   const offline = useConnection() === 'offline';
 
@@ -63,10 +64,12 @@ function Standings({ hunt }: { hunt: Hunt }) {
               </Chip>
             )}
           </div>
+          <AsOf time={asOf} />
         </Ranks>
         <section className="card screen-graph">
           <h2 className="eyebrow muted">{t.graph.title}</h2>
           {history && <ScoreGraph history={history} />}
+          {!history && asOf !== undefined && <p className="muted">{t.bigScreen.noGraph}</p>}
         </section>
         <Invitation hunt={hunt} />
       </main>

@@ -1,6 +1,7 @@
 /** The typed client of the REST API. Pages authenticate with their cookie; see also credentials.ts. */
 
 import createClient from 'openapi-fetch';
+import { parseDuration } from '../i18n/format';
 import { addCredentials } from './credentials';
 import type { Problem } from './model';
 import { Cell } from './observable';
@@ -92,6 +93,20 @@ type OtherFormat = string | { standings: unknown };
 /** Returns the body of a successful response, in the route's default format. */
 export async function body<T>(response: Promise<{ data?: T }>): Promise<Exclude<T, OtherFormat>> {
   return (await response).data as Exclude<T, OtherFormat>;
+}
+
+/** The result of a read, and the most by which it is out of date, in milliseconds. */
+export interface Aged<T> {
+  data: T;
+  age: number;
+}
+
+/** Like body, for a read that may have `consistency=stale`. */
+export async function aged<T>(
+  request: Promise<{ data?: T; response: Response }>,
+): Promise<Aged<Exclude<T, OtherFormat>>> {
+  const { response } = await request;
+  return { data: await body(request), age: parseDuration(response.headers.get('Cairn-Staleness') ?? '') };
 }
 
 /** Returns a new idempotency key of 128 random bits. Unlike crypto.randomUUID, it needs no secure context. */

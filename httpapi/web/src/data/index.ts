@@ -1,7 +1,7 @@
 /** The data layer, as the player app's screens use it. */
 
 import { createContext, use } from 'preact/compat';
-import { api, body } from './api';
+import { aged, api, ApiError } from './api';
 import { Game } from './game';
 import { pageLifetime, pageStream, useObservable, useQuery } from './live';
 import type { GameState, Live, OutboxState, Team } from './model';
@@ -35,9 +35,16 @@ export function useOutbox(): OutboxState {
 /** Returns the team's ranks, overall and in its division. They are absent while the team is not ranked. */
 export function useRank(): Live<Pick<Team, 'rank' | 'division_rank'> | undefined> {
   const { team } = useGameState();
-  const params = { path: { hunt: huntId, team: team?.id ?? '' }, query: { rank: true } };
-  return useQuery(params.path.team, {
-    read: async () => team && (await body(api.GET('/v1/hunts/{hunt}/teams/{team}', { params }))),
+  const path = { hunt: huntId, team: team?.id ?? '' };
+  async function read(consistency?: 'stale') {
+    const params = { path, query: { rank: true, consistency } };
+    const result = await aged(api.GET('/v1/hunts/{hunt}/teams/{team}', { params }));
+    if (!result.data.rank_unavailable) return result;
+    throw new ApiError({ type: 'about:blank', title: 'Unavailable', status: 503, code: 'unavailable' });
+  }
+  return useQuery(path.team, {
+    read: async () => team && (await read()).data,
+    readStale: () => read('stale'),
     changedBy: 'leaderboard',
     // A rank is counted on every partition.
     spacing: 5000,

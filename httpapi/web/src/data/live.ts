@@ -1,7 +1,7 @@
 /** Hooks for the data that the player app and the big screen share. */
 
 import { useEffect, useState, useSyncExternalStore } from 'preact/compat';
-import { api, body } from './api';
+import { aged, api, body } from './api';
 import type { Connection, History, Hunt, Leaderboard, Live } from './model';
 import type { Observable } from './observable';
 import { huntId } from './page';
@@ -58,8 +58,11 @@ function earlier(a: { as_of?: string; frozen: boolean }, b: typeof a): boolean {
 /** Returns the first rows of the leaderboard, including teams without a solve. */
 export function useLeaderboard({ division = '', size = 100 } = {}): Live<Leaderboard> {
   const query = { include: 'all', division: division || undefined, page_size: size, view: 'public' } as const;
+  const get = (consistency?: 'stale') =>
+    api.GET('/v1/hunts/{hunt}/leaderboard', { params: { path, query: { ...query, consistency } } });
   return useQuery<Leaderboard>(`${size} ${division}`, {
-    read: () => body(api.GET('/v1/hunts/{hunt}/leaderboard', { params: { path, query } })),
+    read: () => body(get()),
+    readStale: () => aged(get('stale')),
     changedBy: 'leaderboard',
     spacing: 1000,
     isOlder: earlier,

@@ -79,4 +79,6 @@ export interface OutboxState {
 export interface Live<T> {
   data?: T;
   error?: Problem;
+  /** Present while standings cannot be updated: when the data was current, in milliseconds by the server's clock. */
+  asOf?: number;
 }

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
-import { REFRESH_INTERVAL, watch } from './query';
+import { ApiError, type Aged } from './api';
+import { sleep } from './browser';
+import { REFRESH_INTERVAL, STALE_AFTER, watch } from './query';
 import type { Update } from './stream';
 import { advance, networkError, openTab, settle } from './testing';
 
@@ -41,4 +43,73 @@ test('an error keeps the last value', async () => {
   announce();
   await advance(2000);
   expect(result.get()).toMatchObject({ data: 1, error: { code: 'offline' } });
+});
+
+/** Standings whose default reads fail after 10 s while the server is down. */
+function openStandings(down: boolean, stale: () => Promise<Aged<string>>) {
+  let listener!: (update: Update) => void;
+  const stream = { subscribe: (l: typeof listener) => ((listener = l), () => {}) };
+  const server = { down, staleReads: 0 };
+  const { signal } = openTab();
+  async function read() {
+    for (let i = 0; i < 10 && server.down; i++) await sleep(1000, signal);
+    if (server.down) throw new ApiError({ type: '', title: '', status: 503, code: 'unavailable' });
+    return 'current';
+  }
+  const readStale = () => (server.staleReads++, stale());
+  const result = watch({ read, readStale, changedBy: 'leaderboard', spacing: 1000 }, stream, signal);
+  return { result, server, emit: (type: 'leaderboard' | 'outdated') => listener({ type }) };
+}
+
+test('standings are kept with their age through an outage, if a replica has older ones', async () => {
+  const opened = Date.now();
+  const { result, server, emit } = openStandings(false, async () => ({ data: 'stale', age: 60_000 }));
+  await advance(5000);
+  expect(server.staleReads).toBe(0);
+  server.down = true;
+  emit('outdated');
+  expect(result.get()).toEqual({ data: 'current', asOf: opened });
+  await advance(60_000);
+  expect(result.get()).toMatchObject({ data: 'current', asOf: opened });
+  expect(server.staleReads).toBe(1);
+  server.down = false;
+  emit('leaderboard');
+  await advance(2000);
+  expect(result.get()).toEqual({ data: 'current' });
+});
+
+test('standings that are opened during an outage come from a stale read', async () => {
+  const { result } = openStandings(true, async () => ({ data: 'stale', age: 240_000 }));
+  await advance(STALE_AFTER);
+  expect(result.get()).toEqual({ data: 'stale', asOf: Date.now() - 240_000 });
+});
+
+test('a recent stale read is not marked until a read fails', async () => {
+  const { result } = openStandings(true, async () => ({ data: 'stale', age: 500 }));
+  await advance(STALE_AFTER);
+  const asOf = Date.now() - 500;
+  expect(result.get()).toEqual({ data: 'stale' });
+  await advance(10_000);
+  expect(result.get()).toMatchObject({ data: 'stale', asOf });
+});
+
+test('standings are kept without an event or a replica, and the stale read is repeated', async () => {
+  const opened = Date.now();
+  const { result, server } = openStandings(false, async () => networkError());
+  await settle();
+  server.down = true;
+  await advance(60_000);
+  expect(result.get()).toMatchObject({ data: 'current', asOf: opened });
+  expect(server.staleReads).toBeGreaterThan(1);
+});
+
+test('a stale read that returns after the recovery is ignored', async () => {
+  let respond!: (stale: Aged<string>) => void;
+  const { result, server } = openStandings(true, () => new Promise((resolve) => (respond = resolve)));
+  await advance(STALE_AFTER);
+  server.down = false;
+  await advance(2000);
+  respond({ data: 'stale', age: 0 });
+  await settle();
+  expect(result.get()).toEqual({ data: 'current' });
 });

@@ -1,17 +1,25 @@
 /** Values that are read again when the event stream reports a change. */
 
-import { asApiError } from './api';
+import { asApiError, type Aged } from './api';
 import { isVisible, sleep } from './browser';
 import type { Live } from './model';
 import { Cell } from './observable';
 import type { EventStream, Update } from './stream';
 import { backoff, Task } from './task';
+import { serverClock } from './time';
 
 /** A value is read this often without an event, in milliseconds. Events report changes of the top ten only. */
 export const REFRESH_INTERVAL = 15_000;
 
+/** Milliseconds after which the first read of standings is joined by a stale one. In an outage it takes 10 s to fail. */
+export const STALE_AFTER = 2000;
+/** The age in milliseconds up to which a stale read counts as current. A healthy replica reports a few seconds. */
+const CURRENT_AGE = 4000;
+
 export interface Query<T> {
   read(): Promise<T>;
+  /** Reads with `consistency=stale`. Standings have it, because they need every partition of the hunt. */
+  readStale?(): Promise<Aged<T>>;
   /** The type of event that announces a change, or a function that recognizes such events. */
   changedBy: Update['type'] | ((update: Update) => boolean);
   /** The time between two reads without an event, in milliseconds. The default is REFRESH_INTERVAL. */
@@ -22,26 +30,63 @@ export interface Query<T> {
   isOlder?(value: T, other: T): boolean;
 }
 
-/** Keeps a query's result current while the page is visible, until the signal is aborted. */
+/**
+ * Keeps a query's result current while the page is visible, until the signal is aborted. While standings are
+ * unavailable, the result is the newer of the last one and one stale read, and has an asOf.
+ */
 export function watch<T>(query: Query<T>, stream: Pick<EventStream, 'subscribe'>, stopped: AbortSignal): Cell<Live<T>> {
   const result = new Cell<Live<T>>({});
   let failures = 0;
   let announced = false;
   let wasOlder = false;
+  /** When the data of the result was current. */
+  let currentAt = -Infinity;
+  /** Whether a read has failed, or the stream has reported an outage, since the last successful read. */
+  let outdated = false;
+  /** The stale read since the last successful read, unless it has failed. */
+  let fallback: Promise<Aged<T>> | undefined;
+
+  function markOutdated(): void {
+    outdated = true;
+    if (query.readStale && result.get().data !== undefined) result.set({ ...result.get(), asOf: currentAt });
+  }
+
+  async function fallBack(): Promise<void> {
+    if (!query.readStale || fallback || stopped.aborted) return;
+    const began = serverClock.now();
+    const request = (fallback = query.readStale());
+    const stale = await request.catch(() => undefined);
+    if (fallback !== request) return;
+    if (!stale) fallback = undefined;
+    if (!stale || began - stale.age <= currentAt) return;
+    currentAt = began - stale.age;
+    result.set({ data: stale.data, asOf: outdated || stale.age > CURRENT_AGE ? currentAt : undefined });
+  }
+
   const task = new Task(async () => {
     if (!isVisible()) return undefined;
     // Nodes cache for a second, so the read that follows an event may miss its change.
     const again = announced;
     announced = false;
+    const began = serverClock.now();
+    const slow = result.get().data === undefined ? setTimeout(fallBack, STALE_AFTER) : undefined;
     try {
-      const [data, shown] = [await query.read(), result.get().data];
+      const data = await query.read().finally(() => clearTimeout(slow));
+      const shown = result.get().data;
       // Another node may be a moment behind. A value that stays older is real: a team was removed, say.
       wasOlder = !wasOlder && shown !== undefined && !!query.isOlder?.(data, shown);
       result.set({ data: wasOlder ? shown : data });
       failures = 0;
+      currentAt = began;
+      outdated = false;
+      fallback = undefined;
     } catch (error) {
       const { problem } = asApiError(error);
+      const stale = problem.status >= 500 ? fallBack() : undefined;
+      // Without data, the error would be shown until the stale read returns.
+      if (result.get().data === undefined) await stale;
       result.set({ data: result.get().data, error: problem });
+      markOutdated();
       await sleep(query.spacing, stopped);
       return backoff(failures++, problem.retry_after_ms);
     }
@@ -49,6 +94,11 @@ export function watch<T>(query: Query<T>, stream: Pick<EventStream, 'subscribe'>
     return again || wasOlder ? 0 : (query.interval ?? REFRESH_INTERVAL);
   }, stopped);
   const unsubscribe = stream.subscribe((update) => {
+    if (update.type === 'outdated') {
+      markOutdated();
+      void fallBack();
+      return;
+    }
     const changed = typeof query.changedBy === 'function' ? query.changedBy(update) : update.type === query.changedBy;
     announced ||= changed;
     if (changed || update.type === 'reset') void task.run();

@@ -18,7 +18,7 @@ export const POLL_INTERVAL = 10_000;
 
 /** "reset" means that events may have been missed, so that everything must be read again. */
 export type Update =
-  | { type: 'reset' | 'leaderboard' | 'notice' }
+  | { type: 'reset' | 'leaderboard' | 'outdated' | 'notice' }
   | { type: 'hunt'; data: { version: number; state: string } }
   | { type: 'team'; data: TeamEvent }
   | { type: 'submission' | 'inbox'; data: { team?: string } };
@@ -172,7 +172,8 @@ export class EventStream {
       this.lastId = id ?? this.lastId;
       if (type === 'hunt' || type === 'team' || type === 'submission' || type === 'inbox')
         this.emit({ type, data: JSON.parse(data) });
-      else if (type === 'reset' || type === 'leaderboard' || type === 'notice') this.emit({ type });
+      else if (type === 'reset' || type === 'leaderboard' || type === 'outdated' || type === 'notice')
+        this.emit({ type });
     }
   }
 

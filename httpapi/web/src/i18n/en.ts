@@ -22,6 +22,9 @@ export const en = {
     pointsUnit: (n: number) => plural(n, { one: 'pt', other: 'pts' }),
     solvesUnit: 'solved',
     pageTitle: (screen: string, hunt: string) => `${screen} · ${hunt}`,
+    standingsAsOf: (time: string, age: string) =>
+      `Standings as of ${time} (${age} ago). They will update by themselves.`,
+    underAMinute: 'less than a minute',
     crashed: 'This screen could not be shown',
     crashedHelp: 'Check your connection and reload. Your guesses are saved.',
   },
@@ -387,7 +390,6 @@ export const en = {
     solves: (n: number) => plural(n, { other: '# solved' }),
     finishedIn: (time: string) => `finished in ${time}`,
     frozen: 'The leaderboard is frozen. Your solves still count.',
-    stale: 'These ranks may be out of date.',
     empty: 'No teams yet',
     more: 'Show more',
     graph: 'The top ten over time',
@@ -565,6 +567,7 @@ export const en = {
     finished: 'Finished',
     frozen: 'Ranks are frozen',
     offline: 'Offline, reconnecting',
+    noGraph: 'The graph will appear when the standings update.',
     range: (first: number, last: number, total: number, more: boolean) =>
       `${first}–${last} of ${more ? 'the top ' : ''}${total}`,
     previous: 'Previous page',

@@ -1,6 +1,6 @@
 /** The data layer, as the console's pages use it. */
 
-export { ApiError, asApiError, body, newKey } from '../../data/api';
+export { aged, ApiError, asApiError, body, newKey } from '../../data/api';
 export { useNow } from '../../data/live';
 export type { Hunt, Live, Problem, Schemas, Team } from '../../data/model';
 export { api, apiUrl, LONG_TIMEOUT, mediaUrl, request, saveFile, withTimeout } from './api';

@@ -1,6 +1,7 @@
 /** Data that is read again after events, after the user's own changes, and periodically. */
 
 import { useEffect, useRef, useState } from 'preact/compat';
+import type { Aged } from '../../data/api';
 import type { Live } from '../../data/model';
 import { watch } from '../../data/query';
 import type { Update } from '../../data/stream';
@@ -23,7 +24,9 @@ export function refresh(): void {
   updates.emit({ type: 'reset' });
 }
 
-interface Options {
+interface Options<T> {
+  /** For standings; see Query. */
+  readStale?: () => Promise<Aged<T>>;
   /** The events after which to read again: their types, or a predicate. */
   on?: Update['type'][] | ((update: Update) => boolean);
   /** The least time between two reads, in milliseconds. */
@@ -35,15 +38,17 @@ interface Options {
 }
 
 /** Watches a value while the component is mounted and the tab is visible. A new key starts a new query. */
-export function useQuery<T>(key: string, read: () => Promise<T>, options: Options = {}): Live<T> {
+export function useQuery<T>(key: string, read: () => Promise<T>, options: Options<T> = {}): Live<T> {
   const { on = [], spacing = 500, interval, keep } = options;
   const [state, setState] = useState<{ key: string; result: Live<T> }>();
-  const latest = useRef(read);
-  latest.current = read;
+  const latest = useRef({ read, options });
+  latest.current = { read, options };
   useEffect(() => {
     const stop = new AbortController();
     const changedBy = typeof on === 'function' ? on : ({ type }: Update) => on.includes(type);
-    const result = watch({ read: () => latest.current(), changedBy, spacing, interval }, updates, stop.signal);
+    const readStale = options.readStale && (() => latest.current.options.readStale!());
+    const query = { read: () => latest.current.read(), readStale, changedBy, spacing, interval };
+    const result = watch(query, updates, stop.signal);
     result.subscribe(() => stop.signal.aborted || setState({ key, result: result.get() }));
     return () => stop.abort();
   }, [key]);

@@ -2,6 +2,7 @@ import { Megaphone, MonitorPlay, Share2, Smartphone } from 'lucide-preact';
 import { lazy, Suspense, useState } from 'preact/compat';
 import { huntPath } from '../../data/page';
 import { live as t } from '../../i18n/admin/live';
+import { AsOf } from '../../ui/AsOf';
 import { Button } from '../../ui/Button';
 import { Loading } from '../../ui/Empty';
 import { navigate } from '../../ui/router';
@@ -58,6 +59,7 @@ export default function LivePage() {
         </>
       }
     >
+      <AsOf time={progress.asOf} />
       <Controls totals={progress.data?.totals} />
       <div className="live-views">
         <Segmented

@@ -1,6 +1,6 @@
 import { useRef } from 'preact/compat';
 import { live as t } from '../../i18n/admin/live';
-import { api, body, useHunt, useQuery, type Live, type Schemas } from '../data';
+import { aged, api, body, useHunt, useQuery, type Live, type Schemas } from '../data';
 import { Select } from '../ui';
 
 export type Progress = Schemas['Progress'];
@@ -12,13 +12,14 @@ const LARGE_HUNT = 2000;
 export function useProgress(query: { division: string; limit: number; not_back?: boolean }): Live<Progress> {
   const { id: hunt } = useHunt();
   const large = useRef(false);
-  async function read() {
-    const params = { path: { hunt }, query: { ...query, division: query.division || undefined } };
-    const report = await body(api.GET('/v1/hunts/{hunt}/progress', { params }));
-    large.current = report.totals.teams > LARGE_HUNT;
+  async function read(consistency?: 'stale') {
+    const params = { path: { hunt }, query: { ...query, division: query.division || undefined, consistency } };
+    const report = await aged(api.GET('/v1/hunts/{hunt}/progress', { params }));
+    large.current = report.data.totals.teams > LARGE_HUNT;
     return report;
   }
-  return useQuery(JSON.stringify([hunt, query]), read, {
+  return useQuery(JSON.stringify([hunt, query]), async () => (await read()).data, {
+    readStale: () => read('stale'),
     on: ({ type }) => type === 'hunt' || (!large.current && (type === 'submission' || type === 'leaderboard')),
     spacing: 1500,
     interval: 10_000,

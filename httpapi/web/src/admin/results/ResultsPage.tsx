@@ -29,7 +29,7 @@ export default function ResultsPage() {
   const [opening, publishing] = [useAction(), useAction()];
 
   async function present() {
-    const board = await readBoard(hunt.id, { division, page_size: MAX_PLACES, consistency: 'strong' });
+    const { data: board } = await readBoard(hunt.id, { division, page_size: MAX_PLACES, consistency: 'strong' });
     if (board.leaderboard.length === 0) throw new UserError(`${t.standings.none}.`);
     // The dialog is opened last, so that it is above the page in the top layer.
     await document.documentElement.requestFullscreen?.().catch(() => {});

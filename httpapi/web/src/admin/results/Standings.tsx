@@ -4,11 +4,12 @@ import type { Row } from '../../data/model';
 import { format } from '../../i18n';
 import { results } from '../../i18n/admin/results';
 import { parseDuration } from '../../i18n/format';
+import { AsOf } from '../../ui/AsOf';
 import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/Empty';
 import { Link } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
-import { api, body, useHunt, useQuery } from '../data';
+import { aged, api, useHunt, useQuery } from '../data';
 import { Loaded, Panel, Select, Table, type Column } from '../ui';
 import { Place } from './Place';
 
@@ -21,12 +22,12 @@ interface Query {
   division: string;
   page_size: number;
   view?: 'public';
-  consistency?: 'strong';
+  consistency?: 'strong' | 'stale';
 }
 
 export function readBoard(hunt: string, query: Query) {
   const params = { path: { hunt }, query: { ...query, division: query.division || undefined } };
-  return body(api.GET('/v1/hunts/{hunt}/leaderboard', { params }));
+  return aged(api.GET('/v1/hunts/{hunt}/leaderboard', { params }));
 }
 
 export function Standings({ division, setDivision }: { division: string; setDivision: (division: string) => void }) {
@@ -35,14 +36,17 @@ export function Standings({ division, setDivision }: { division: string; setDivi
   const [view, setView] = useState<'public' | 'real'>('public');
   const [size, setSize] = useState(FIRST_ROWS);
   const compare = hunt.frozen && view === 'real';
-  async function read() {
+  async function read(consistency?: 'stale') {
+    const common = { division, consistency };
     const [board, frozen] = await Promise.all([
-      readBoard(hunt.id, { division, page_size: size, view: hunt.frozen && !compare ? 'public' : undefined }),
-      compare ? readBoard(hunt.id, { division, page_size: MAX_ROWS, view: 'public' }) : undefined,
+      readBoard(hunt.id, { ...common, page_size: size, view: hunt.frozen && !compare ? 'public' : undefined }),
+      compare ? readBoard(hunt.id, { ...common, page_size: MAX_ROWS, view: 'public' }) : undefined,
     ]);
-    return { ...board, frozen: frozen && new Map(frozen.leaderboard.map((row) => [row.team, row])) };
+    const data = { ...board.data, frozen: frozen && new Map(frozen.data.leaderboard.map((row) => [row.team, row])) };
+    return { data, age: board.age };
   }
-  const query = useQuery(JSON.stringify([division, size, hunt.frozen, compare]), read, {
+  const query = useQuery(JSON.stringify([division, size, hunt.frozen, compare]), async () => (await read()).data, {
+    readStale: () => read('stale'),
     on: ['leaderboard', 'hunt'],
     spacing: 1500,
     keep: true,
@@ -99,6 +103,7 @@ export function Standings({ division, setDivision }: { division: string; setDivi
         </>
       }
     >
+      <AsOf time={query.asOf} />
       <Loaded query={query}>
         {({ leaderboard, next_page_token }) => (
           <>

@@ -4,6 +4,7 @@ import { ScoreGraph } from '../../charts/ScoreGraph';
 import { useHistory, useLeaderboard, useRank, type Row } from '../../data';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
+import { AsOf } from '../../ui/AsOf';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Empty, Loading } from '../../ui/Empty';
@@ -21,7 +22,7 @@ export default function Leaderboard() {
   const { hunt, team } = usePlay();
   const [division, setDivision] = useState('');
   const [step, setStep] = useState(0);
-  const { data, error } = useLeaderboard({ division: division || undefined, size: SIZES[step] });
+  const { data, error, asOf } = useLeaderboard({ division: division || undefined, size: SIZES[step] });
   // The filter stays in place while another division loads.
   const [divisions, setDivisions] = useState<string[]>();
   if (data && data.divisions !== divisions) setDivisions(data.divisions);
@@ -44,7 +45,8 @@ export default function Leaderboard() {
           {t.leaderboard.frozen}
         </Callout>
       )}
-      {error && <Callout tone="warn">{data ? t.leaderboard.stale : problemMessage(error.code)}</Callout>}
+      <AsOf time={asOf} />
+      {error && !data && <Callout tone="warn">{problemMessage(error.code)}</Callout>}
       {!data && !error && <Loading />}
       {data && rows.length === 0 && <Empty icon={Trophy} title={t.leaderboard.empty} />}
       {rows.length > 0 && (

@@ -1,6 +1,7 @@
 import { mediaUrl, useRank } from '../../data';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
+import { AsOf } from '../../ui/AsOf';
 import { Mark } from '../../ui/Mark';
 import { Thumbnail } from '../../ui/Picture';
 import { ClueCards } from '../clues/ClueCard';
@@ -11,9 +12,11 @@ import { Timeline } from './Timeline';
 
 export function Results() {
   const { hunt, clues } = usePlay();
+  const ranks = useRank();
   return (
     <div className="page">
-      <Summary />
+      <Summary rank={ranks.data?.rank} />
+      <AsOf time={ranks.asOf} />
       <Photos />
       <Timeline />
       {clues.length > 0 && (
@@ -27,9 +30,8 @@ export function Results() {
   );
 }
 
-function Summary() {
+function Summary({ rank }: { rank?: number }) {
   const { hunt, team, clock } = usePlay();
-  const rank = useRank().data?.rank;
   const figures = [
     ...(hunt.ranking.includes('points') ? [[t.results.score, format.number(team.score)]] : []),
     [t.results.solved, format.number(team.solves)],
