@@ -1,5 +1,6 @@
 import type { Cluster } from './cluster';
 import { expect, test } from './fixtures';
+import { createHunt } from './player';
 
 const projector = { viewport: { width: 1920, height: 1080 }, hasTouch: false };
 const minutes = (n: number) => new Date(Date.now() + n * 60_000).toISOString();
@@ -40,10 +41,11 @@ async function playedHunt(cluster: Cluster, id: string): Promise<void> {
 
 // The responses are injected, because three nodes cannot lose a partition's quorum and keep the controller's.
 test('the big screen keeps its standings through an outage, and says how old they are', async ({ cluster, device }) => {
-  await playedHunt(cluster, 'outage');
+  await createHunt(cluster, { id: 'outage', clues: [{ id: 'one', points: 1, answers: ['yes'] }] });
+  await cluster.api('POST', '/hunts/outage/teams/otters/submissions', { clue: 'one', answer: 'yes' });
   const screen = await device('outage', projector);
   const { page, context } = screen;
-  const leader = page.getByText('Compass Roses').first();
+  const leader = page.getByRole('listitem').filter({ hasText: 'Otters' }).first();
   const graph = page.locator('.screen-graph .graph');
   const note = page.getByText(/^Standings as of .* They will update by themselves\.$/);
   await screen.open('/h/outage/board');

@@ -12,7 +12,7 @@ export function AsOf({ time }: { time?: number }) {
   const minutes = Math.floor((now - time) / MINUTE);
   const age = minutes > 0 ? format.duration(minutes * MINUTE) : t.common.underAMinute;
   return (
-    <div className="as-of" role="status">
+    <div className="as-of">
       <Callout tone="info" icon={Clock}>
         {t.common.standingsAsOf(format.time(time, now), age)}
       </Callout>
