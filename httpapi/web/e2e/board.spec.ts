@@ -1,5 +1,6 @@
 import type { Cluster } from './cluster';
 import { expect, test } from './fixtures';
+import { createHunt } from './player';
 
 const projector = { viewport: { width: 1920, height: 1080 }, hasTouch: false };
 const minutes = (n: number) => new Date(Date.now() + n * 60_000).toISOString();
@@ -37,6 +38,41 @@ async function playedHunt(cluster: Cluster, id: string): Promise<void> {
   const url = `${cluster.proxy.upstreams.at(-1)}/v1/hunts/${id}/submissions:batch`;
   expect(await (await fetch(url, { method: 'POST', headers, body: lines.join('\n') })).text()).not.toContain('"error"');
 }
+
+// The responses are injected, because three nodes cannot lose a partition's quorum and keep the controller's.
+test('the big screen keeps its standings through an outage, and says how old they are', async ({ cluster, device }) => {
+  await createHunt(cluster, { id: 'outage', clues: [{ id: 'one', points: 1, answers: ['yes'] }] });
+  await cluster.api('POST', '/hunts/outage/teams/otters/submissions', { clue: 'one', answer: 'yes' });
+  const screen = await device('outage', projector);
+  const { page, context } = screen;
+  const leader = page.getByRole('listitem').filter({ hasText: 'Otters' }).first();
+  const graph = page.locator('.screen-graph .graph');
+  const note = page.getByText(/^Standings as of .* They will update by themselves\.$/);
+  await screen.open('/h/outage/board');
+  await expect(graph).toBeVisible();
+
+  await context.route(/\/leaderboard/, async (route) => {
+    if (!route.request().url().includes('consistency=stale')) {
+      const json = { type: 'urn:cairn:problem:unavailable', title: 'Unavailable', status: 503, code: 'unavailable' };
+      return route.fulfill({ status: 503, contentType: 'application/problem+json', json });
+    }
+    const response = await route.fetch();
+    return route.fulfill({ response, headers: { ...response.headers(), 'cairn-staleness': '4m10s' } });
+  });
+  cluster.proxy.sendEvent('outage', 'outdated', { since: minutes(0) });
+  await expect(note).toContainText('less than a minute ago');
+  await expect(leader).toBeVisible();
+  await expect(graph).toBeVisible();
+
+  await page.reload();
+  await expect(note).toContainText(/4\smin ago/);
+  await expect(leader).toBeVisible();
+
+  await context.unrouteAll({ behavior: 'wait' });
+  cluster.proxy.sendEvent('outage', 'leaderboard', {});
+  await expect(note).toBeHidden();
+  await expect(graph).toBeVisible();
+});
 
 test('the big screen follows the hunt', async ({ cluster, device }) => {
   await playedHunt(cluster, 'old-town');
