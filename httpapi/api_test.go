@@ -322,16 +322,30 @@ func TestStaleness(t *testing.T) { synctest.Test(t, testStaleness) } // a cached
 func testStaleness(t *testing.T) {
 	s := newServer(t)
 	s.withMaze(t)
-	for _, path := range []string{
-		"leaderboard", "stats", "teams", "teams/red", "teams/red/clues", "teams/red/submissions",
-	} {
-		for cons, want := range map[string]string{"": "", "strong": "", "stale": "120ms"} {
-			a := s.must(t, nil, "GET", "/v1/hunts/maze/"+path+"?consistency="+cons, apitest.Organizer, "")
-			if got := a.header.Get("Cairn-Staleness"); got != want {
-				t.Errorf("%s, %q: Cairn-Staleness %q, want %q", path, cons, got, want)
-			}
+	check := func(path, cons, want string) {
+		a := s.must(t, nil, "GET", "/v1/hunts/maze/"+path+"?consistency="+cons, apitest.Organizer, "")
+		if got := a.header.Get("Cairn-Staleness"); got != want {
+			t.Errorf("%s, %q: Cairn-Staleness %q, want %q", path, cons, got, want)
 		}
 	}
+	for _, path := range []string{"stats", "teams", "teams/red", "teams/red/clues", "teams/red/submissions"} {
+		for cons, want := range map[string]string{"": "", "strong": "", "stale": "120ms"} {
+			check(path, cons, want)
+		}
+	}
+	// A stale leaderboard comes from the aggregator, and from replicas only if that cannot be reached.
+	check("leaderboard", "", "")
+	check("leaderboard", "strong", "")
+	time.Sleep(300 * time.Millisecond)
+	check("leaderboard", "stale", "300ms")
+	time.Sleep(time.Second)
+	s.cluster.Fault = func(op string) error {
+		if op == "Aggregate" {
+			return fsm.Errorf(fsm.Unavailable, "no leader")
+		}
+		return nil
+	}
+	check("leaderboard", "stale", "120ms")
 }
 
 // TestCluesBeforeTheStart checks that only test teams see clues before the start, and that no team

@@ -215,8 +215,8 @@ func TestCachedPages(t *testing.T) {
 				path = boardPath + "?" + query + "&page_token=" + page.NextPageToken
 			}
 		}
-		if n := b.asked.Load() - direct; n != 4 {
-			t.Errorf("anonymous requests read the partitions %d times in one second, want 4", n)
+		if n := b.asked.Load() - direct; n != 1 {
+			t.Errorf("anonymous requests read the partitions %d times in one second, want 1", n)
 		}
 	})
 }

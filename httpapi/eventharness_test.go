@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"cairn/httpapi"
 	"cairn/httpapi/internal/apitest"
@@ -42,6 +43,7 @@ func withStreams(
 	t *testing.T, major int, test func(t *testing.T, s *pipeServer, red, blue string), edit ...func(*httpapi.Config),
 ) {
 	synctest.Test(t, func(t *testing.T) {
+		defer time.Sleep(time.Minute) // a shared read continues after its requests have ended
 		p := &pipeServer{server: newServer(t, edit...), t: t, conns: make(chan net.Conn)}
 		p.close = sync.OnceFunc(func() { close(p.conns) })
 		var protocols http.Protocols

@@ -24,7 +24,7 @@ const ctfData = "../../../testdata/events/fallctf2025"
 // adds bonuses and a freeze at half time, and compares the public view with a recount.
 func TestRealCTF(t *testing.T) {
 	const id, teams, clues, solves = "fallctf-2025", 131, 74, 3745
-	c := start(t, 3)
+	c := start(t, 3, smallHunts)
 	c.mustCLI("hunt", "create", "-f", filepath.Join(ctfData, "hunt.json"))
 	c.mustCLI("team", "import", id, filepath.Join(ctfData, "teams.tsv"))
 	if sum := c.replay(id, filepath.Join(ctfData, "submissions.ndjson.gz")); sum.Lines != solves {

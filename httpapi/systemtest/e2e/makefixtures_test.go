@@ -60,6 +60,7 @@ func TestMakeFixtures(t *testing.T) {
 
 // makeFixture writes the fixtures of this tree, and returns their directory. It plays the script twice. A
 // restore in between turns the hunts named "snapshot" into snapshots; those named "log" remain in the logs.
+// The former are spread over the partitions, and the latter are small.
 func makeFixture(t *testing.T) string {
 	dir := t.TempDir()
 	f := fixture{Key: rand.Text() + rand.Text(), Responses: map[string]any{}}
@@ -70,7 +71,7 @@ func makeFixture(t *testing.T) string {
 	c.KillAll()
 
 	keyFlag := f.keyFlag(t)
-	c = startRestored(t, 1, []string{first, keyFlag}, append(exactly(2), keyFlag)...)
+	c = startRestored(t, 1, []string{first, keyFlag}, append(exactly(2), keyFlag, smallHunts)...)
 	reads = append(reads, c.playScript("log")...)
 	red := c.mustSend("POST", "/v1/hunts/log-open/teams", `{"id": "red", "name": "Red"}`)
 	f.AdminToken = c.AdminToken()

@@ -49,7 +49,7 @@ var (
 // published ones.
 func TestRealHunt(t *testing.T) {
 	h := loadRealHunt(t)
-	c := start(t, 3)
+	c := start(t, 3, smallHunts)
 	rng := random(t)
 	h.create(c)
 
@@ -94,7 +94,7 @@ func TestRealHuntFullSpeed(t *testing.T) {
 		t.Skip("CAIRN_LONG=1 (make sim) runs it; TestRealHunt's short form plays at full speed while nodes die")
 	}
 	h := loadRealHunt(t)
-	c := start(t, 3)
+	c := start(t, 3, smallHunts)
 	h.create(c)
 	begin := time.Now()
 	h.replay(c)

@@ -26,7 +26,7 @@ func TestRealRogaine(t *testing.T) {
 	if err != nil || len(want) != teams {
 		t.Fatalf("%d expected ranks, %v: this is not the whole data", len(want), err)
 	}
-	c := start(t, 3)
+	c := start(t, 3, smallHunts)
 	c.mustCLI("hunt", "create", "-f", filepath.Join(rogaineData, "hunt.json"))
 	c.mustCLI("team", "import", hunt, filepath.Join(rogaineData, "teams.tsv"))
 	if sum := c.replay(hunt, filepath.Join(rogaineData, "submissions.ndjson.gz")); sum.Lines != punches {
