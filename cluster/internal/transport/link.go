@@ -180,7 +180,13 @@ type Link struct {
 // TLS overhead.
 func (l *Link) Sent() (frames, bytes uint64) { return l.sent.frames.Load(), l.sent.bytes.Load() }
 
-// Writes returns the number of writes that carried those frames.
+// Keepalives returns the part of Sent that is pings and their responses.
+func (l *Link) Keepalives() (frames, bytes uint64) {
+	frames = l.sent.keepalives.Load()
+	return frames, frames * headerSize
+}
+
+// Writes returns the number of writes that carried the frames of Sent.
 func (l *Link) Writes() uint64 { return l.sent.writes.Load() }
 
 // New returns a Link that owns conf.Listener. Calls can be made immediately, but connections are

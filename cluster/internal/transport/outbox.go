@@ -47,7 +47,10 @@ type outbox struct {
 }
 
 // traffic counts the frames and bytes that a Link queues, and the writes that carry them.
-type traffic struct{ frames, bytes, writes atomic.Uint64 }
+type traffic struct {
+	frames, bytes, writes atomic.Uint64
+	keepalives            atomic.Uint64 // the pings and pongs among the frames
+}
 
 // put queues a frame, blocking while the outbox is full. It returns the frame's position for
 // wasTaken, and whether the caller must arrange a flush. After an error (ctx.Err() or errClosed),
@@ -99,6 +102,9 @@ func (o *outbox) queue(h header, body []byte) (at uint64, first bool) {
 	if o.sent != nil {
 		o.sent.frames.Add(1)
 		o.sent.bytes.Add(uint64(headerSize + len(body)))
+		if h.typ == typePing || h.typ == typePong {
+			o.sent.keepalives.Add(1)
+		}
 	}
 	return at, first
 }
