@@ -1,0 +1,168 @@
+package traffic
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cairn/cluster"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt"
+	"cairn/fsm/feature"
+	"cairn/httpapi"
+	"cairn/httpapi/client"
+	"cairn/store"
+)
+
+const (
+	// A measurement lasts for window. Each node sends perNode requests in it, at even intervals and never
+	// together with another node. The last part has none, so that deferred messages count too.
+	window  = time.Second
+	sending = window - 100*time.Millisecond
+	perNode = 3
+)
+
+// sim is a cluster with the default settings, and so with one partition per node.
+type sim struct {
+	t      *testing.T
+	net    network
+	http   *http.Client
+	nodes  []*cluster.Node
+	tokens cluster.InitialTokens
+	idle   cost // of a window
+}
+
+// cost is what a node sends to other nodes in a window, on average.
+type cost struct{ messages, bytes float64 }
+
+func (c cost) String() string {
+	return fmt.Sprintf("%.1f messages and %.0f bytes", c.messages, c.bytes)
+}
+
+func (c cost) minus(d cost) cost { return cost{c.messages - d.messages, c.bytes - d.bytes} }
+
+func (c cost) over(n int) cost { return cost{c.messages / float64(n), c.bytes / float64(n)} }
+
+func newSim(t *testing.T, nodes int) *sim {
+	s := &sim{t: t}
+	s.http = &http.Client{Transport: &http.Transport{
+		DialContext: func(ctx context.Context, _, addr string) (net.Conn, error) { return s.net.dial(ctx, addr) },
+	}}
+	t.Cleanup(func() { time.Sleep(time.Minute) }) // the timers of caches and connections
+	root, err := os.MkdirTemp("/dev/shm", "cairn-traffic")
+	if err != nil {
+		root = t.TempDir()
+	}
+	t.Cleanup(func() { os.RemoveAll(root) })
+	for i := range nodes {
+		s.start(i, root)
+	}
+	t.Cleanup(s.http.CloseIdleConnections)
+	s.settle()
+	return s
+}
+
+func (s *sim) check(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *sim) start(i int, root string) {
+	name := fmt.Sprintf("n%02d", i)
+	fatal := func(err error) { s.t.Errorf("%s: %v", name, err) }
+	dir, err := store.Open(filepath.Join(root, name), store.Options{
+		Level: uint32(feature.Latest), OnFatal: fatal, SnapshotsOf: cluster.SnapshotsOf, NoSync: true, Segment: 1 << 20,
+	})
+	s.check(err)
+	s.t.Cleanup(func() { dir.Close() })
+	var service *hunt.Service
+	conf := cluster.Config{
+		Dir: dir, Name: name, Version: "test", Fatal: fatal,
+		Listener: s.net.listen(name + ":81"), Dial: s.net.dial, Advertise: name + ":81", HTTP: name + ":80",
+		Attach: func(e engine.Engine) engine.Hooks {
+			service = hunt.New(e, hunt.Config{})
+			return service.Hooks()
+		},
+	}
+	if i > 0 {
+		conf.Join, conf.JoinToken = []string{"n00:81"}, s.tokens.JoinToken
+	}
+	node, err := cluster.Open(s.t.Context(), conf, func(tokens cluster.InitialTokens) error {
+		s.tokens = tokens
+		return nil
+	})
+	s.check(err)
+	s.t.Cleanup(node.Internals().Stop)
+	s.nodes = append(s.nodes, node)
+	server := &http.Server{Handler: httpapi.New(httpapi.Config{Cluster: httpapi.Node{Node: node, Service: service}})}
+	go server.Serve(s.net.listen(conf.HTTP))
+	s.t.Cleanup(func() { server.Close() })
+}
+
+// settle waits until there is a partition for each node, and no replica or leader has moved for a while.
+func (s *sim) settle() {
+	var last uint64
+	for range 60 {
+		time.Sleep(3 * time.Second)
+		g := s.nodes[0].Gauges()
+		if g.Partitions == len(s.nodes) && g.TableVersion == last {
+			return
+		}
+		last = g.TableVersion
+	}
+	s.t.Fatal("the placement does not settle")
+}
+
+// client returns a client of one node. It does not retry, which would distort the counts.
+func (s *sim) client(node int, token string) *client.Client {
+	addr := fmt.Sprintf("http://n%02d:80", node)
+	return &client.Client{Addrs: []string{addr}, Token: token, HTTP: s.http, Attempts: 1}
+}
+
+// sent returns what a node has sent since it started, on average. It omits keepalives, which belong to the
+// idle cost, but vary with the connections that earlier requests have opened.
+func (s *sim) sent() (total cost) {
+	synctest.Wait()
+	for _, n := range s.nodes {
+		link := n.Internals().Link
+		messages, bytes := link.Sent()
+		pings, pingBytes := link.Keepalives()
+		total.messages += float64(messages - pings)
+		total.bytes += float64(bytes - pingBytes)
+	}
+	return total.over(len(s.nodes))
+}
+
+// wait returns the mean cost of the next windows, net of idle.
+func (s *sim) wait(windows int) cost {
+	before := s.sent()
+	time.Sleep(time.Duration(windows) * window)
+	return s.sent().minus(before).over(windows).minus(s.idle)
+}
+
+// measure calls send perNode times for each node, with n counting from 0. It returns the cost net of idle.
+func (s *sim) measure(name string, send func(node, n int) error) cost {
+	var requests sync.WaitGroup
+	var failed sync.Once
+	total := perNode * len(s.nodes)
+	for i := range total {
+		requests.Go(func() {
+			time.Sleep(sending * time.Duration(i+1) / time.Duration(total))
+			if err := send(i%len(s.nodes), i/len(s.nodes)); err != nil {
+				failed.Do(func() { s.t.Errorf("%s, on %d nodes: %v", name, len(s.nodes), err) })
+			}
+		})
+	}
+	c := s.wait(1)
+	requests.Wait()
+	return c
+}

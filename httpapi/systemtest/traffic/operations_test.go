@@ -1,0 +1,177 @@
+package traffic
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+// exceptions are the endpoints that are not measured, each with the reason. Every node has a copy of the
+// controller, so an entry in its log costs messages to all nodes. So does a read that must be current, which
+// waits for an empty entry; those are limited to 100 per second in the cluster.
+//
+// Negative lookups are an exception on every endpoint: a node consults the controller before it reports that a
+// hunt, token, clue or file does not exist.
+var exceptions = map[*rest.Operation]string{
+	rest.JoinTeam.Operation:    "it reads the controller, for the hunt's current version",
+	rest.CreateTeam.Operation:  "it reads the controller, for the current state of the registration",
+	rest.GetHunt.Operation:     "with a token it reads the controller, to show every acknowledged edit",
+	rest.ListNotices.Operation: "with a token it reads the controller, which stores the notices",
+	rest.ListHunts.Operation:   "it reads the controller, which stores the hunts",
+}
+
+// operation is a request that a phone or the big screen sends.
+type operation struct {
+	endpoint *rest.Operation
+	variant  string
+	send     func(ctx context.Context, p *phone, n int) error // n counts a phone's requests from 0
+}
+
+func (op operation) name() string { return strings.TrimSpace(op.endpoint.ID + " " + op.variant) }
+
+func asPlayer(p *phone) *client.Client { return p.player }
+func asScreen(p *phone) *client.Client { return p.screen }
+
+func write[Params, In, Out any](
+	e rest.Endpoint[Params, In, Out], variant string, request func(p *phone, n int) (Params, In),
+) operation {
+	return operation{e.Operation, variant, func(ctx context.Context, p *phone, n int) error {
+		params, in := request(p, n)
+		_, err := client.Call(ctx, p.player, e, params, in)
+		return err
+	}}
+}
+
+func read[Params, Out any](
+	e rest.Endpoint[Params, rest.None, Out], variant string, as func(*phone) *client.Client, params func(*phone) Params,
+) operation {
+	return operation{e.Operation, variant, func(ctx context.Context, p *phone, _ int) error {
+		_, err := client.Call(ctx, as(p), e, params(p), nil)
+		return err
+	}}
+}
+
+func zero[Params any](*phone) (none Params) { return none }
+
+// guess submits a guess, and checks its verdict.
+func guess(verdict string, submission func(p *phone, n int) rest.NewSubmission) operation {
+	return operation{rest.SubmitGuess.Operation, verdict, func(ctx context.Context, p *phone, n int) error {
+		result, err := client.Call(ctx, p.player, rest.SubmitGuess, p.TeamPath, submission(p, n))
+		if err == nil && result.Verdict != verdict {
+			return fmt.Errorf("the verdict is %s", result.Verdict)
+		}
+		return err
+	}}
+}
+
+func solve(group string) operation {
+	return guess("correct", func(_ *phone, n int) rest.NewSubmission {
+		return rest.NewSubmission{Clue: clue(group, n), Answer: "right"}
+	})
+}
+
+var (
+	start = write(rest.StartClock, "", func(p *phone, _ int) (rest.TeamPath, rest.NewStart) {
+		return p.TeamPath, rest.NewStart{}
+	})
+	wrongGuess = guess("incorrect", func(*phone, int) rest.NewSubmission {
+		return rest.NewSubmission{Clue: "unsolved", Answer: rand.Text()}
+	})
+	leaderboard = read(rest.GetLeaderboard, "", asPlayer, leaderboardParams)
+)
+
+// writes are in an order in which a team can send them.
+var writes = []operation{
+	start,
+	wrongGuess,
+	solve("easy"),
+	write(rest.TakeHint, "", func(p *phone, n int) (rest.TeamPath, rest.NewHint) {
+		return p.TeamPath, rest.NewHint{Clue: clue("hard", n), Hint: "tip"}
+	}),
+	write(rest.SkipClue, "", func(p *phone, n int) (rest.TeamPath, rest.NewSkip) {
+		return p.TeamPath, rest.NewSkip{Clue: clue("hard", n)}
+	}),
+	write(rest.AskQuestion, "", func(p *phone, _ int) (rest.TeamPath, rest.NewRequest) {
+		return p.TeamPath, rest.NewRequest{Text: "Where?"}
+	}),
+	{rest.UploadMedia.Operation, "", func(ctx context.Context, p *phone, n int) error {
+		media, err := client.Call(ctx, p.player, rest.UploadMedia, rest.UploadMediaParams{Hunt: p.Hunt}, photo(n))
+		if err == nil {
+			p.photos[n] = media.ID
+		}
+		return err
+	}},
+	guess("pending", func(p *phone, n int) rest.NewSubmission {
+		return rest.NewSubmission{Clue: "photo", Media: p.photos[n]}
+	}),
+}
+
+var reads = []operation{
+	leaderboard,
+	read(rest.GetLeaderboard, "screen", asScreen, leaderboardParams),
+	read(rest.GetLeaderboardHistory, "screen", asScreen, func(p *phone) rest.HistoryParams {
+		return rest.HistoryParams{Hunt: p.Hunt}
+	}),
+	read(rest.GetTeam, "with rank", asPlayer, func(p *phone) rest.TeamParams {
+		return rest.TeamParams{Hunt: p.Hunt, Team: p.Team, Rank: true}
+	}),
+	read(rest.ListClues, "", asPlayer, func(p *phone) rest.CluesParams {
+		return rest.CluesParams{Hunt: p.Hunt, Team: p.Team}
+	}),
+	read(rest.GetTimeline, "", asPlayer, teamPage),
+	read(rest.ListTeamSubmissions, "", asPlayer, teamPage),
+	read(rest.ListQuestions, "", asPlayer, func(p *phone) rest.TeamRead {
+		return rest.TeamRead{Hunt: p.Hunt, Team: p.Team}
+	}),
+	read(rest.DownloadMedia, "of a clue", asPlayer, func(p *phone) rest.MediaPath {
+		return rest.MediaPath{Hunt: p.Hunt, Media: clueFileID}
+	}),
+	read(rest.DownloadMedia, "photo", asPlayer, func(p *phone) rest.MediaPath {
+		return rest.MediaPath{Hunt: p.Hunt, Media: p.photos[perNode-1]}
+	}),
+}
+
+// general are the operations that do not depend on the kind of hunt.
+var general = []operation{
+	read(rest.GetWhoAmI, "", asPlayer, zero),
+	read(rest.GetWhoAmI, "screen", asScreen, zero),
+	write(rest.SignIn, "", func(p *phone, _ int) (rest.None, rest.NewSession) {
+		return nil, rest.NewSession{Token: p.player.Token}
+	}),
+	read(rest.SignOut, "", asPlayer, zero),
+	read(rest.GetRouting, "", asPlayer, zero),
+}
+
+func leaderboardParams(p *phone) rest.LeaderboardParams { return rest.LeaderboardParams{Hunt: p.Hunt} }
+
+func teamPage(p *phone) rest.TeamPage { return rest.TeamPage{Hunt: p.Hunt, Team: p.Team} }
+
+// forPlayers reports whether a phone or the big screen can use an endpoint. A new level of access counts as such.
+func forPlayers(op *rest.Operation) bool {
+	staff := []rest.Access{rest.AccessAdmin, rest.AccessCreate, rest.AccessOrganize, rest.AccessJudge}
+	// The open endpoints outside the API describe one node: health checks, metrics and schemas.
+	node := op.Access == rest.AccessOpen && !strings.HasPrefix(op.Path, "/v1/")
+	return op.BigScreen || !slices.Contains(staff, op.Access) && !node
+}
+
+// TestEndpointsAreCovered requires that each endpoint for players is measured or is an exception.
+func TestEndpointsAreCovered(t *testing.T) {
+	measured := map[*rest.Operation]bool{rest.StreamEvents.Operation: true} // by measureStreams
+	for _, op := range slices.Concat(writes, reads, general) {
+		measured[op.endpoint] = true
+	}
+	for _, op := range rest.Operations() {
+		switch excepted := exceptions[op] != ""; {
+		case measured[op] && excepted:
+			t.Errorf("%s is measured, so remove it from the exceptions", op.ID)
+		case forPlayers(op) && !measured[op] && !excepted:
+			t.Errorf("players can use %s: add it to writes, reads or general, or to exceptions with a reason", op.ID)
+		}
+	}
+}

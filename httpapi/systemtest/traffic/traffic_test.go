@@ -1,0 +1,186 @@
+package traffic
+
+import (
+	"fmt"
+	"runtime/debug"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"text/tabwriter"
+	"time"
+
+	"cairn/fsm"
+	"cairn/httpapi/rest"
+)
+
+const (
+	smallCluster = 12
+	largeCluster = 48
+	// maxGrowth limits the ratio of a node's cost in the large cluster to that in the small one.
+	maxGrowth = 1.5
+)
+
+// noise is allowed in each comparison. Raft's heartbeats are randomized, so the idle cost differs between windows.
+var noise = cost{messages: 2, bytes: 300}
+
+type result struct {
+	name string
+	cost
+}
+
+// run is the measurements in one cluster.
+type run struct {
+	*sim
+	results []result
+}
+
+// TestTrafficPerNode sends the same requests to each node of a small and of a large cluster, and compares what a
+// node sends to others. With -v it prints the table.
+func TestTrafficPerNode(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(400))
+	small := measureAll(t, smallCluster)
+	large := measureAll(t, largeCluster)
+	if len(small) != len(large) {
+		return // a run has failed
+	}
+	var table strings.Builder
+	w := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(w, "per node and second, net of idle\tmessages at %d\tat %d\tbytes at %[2]d\tat %d\n",
+		smallCluster, largeCluster)
+	for i, a := range small {
+		b := large[i]
+		fmt.Fprintf(w, "%s\t%.1f\t%.1f\t%.0f\t%.0f\n", a.name, a.messages, b.messages, a.bytes, b.bytes)
+		if b.messages > maxGrowth*max(a.messages, 0)+noise.messages || b.bytes > maxGrowth*max(a.bytes, 0)+noise.bytes {
+			t.Errorf("%s grows from %v on %d nodes to %v on %d", a.name, a.cost, smallCluster, b.cost, largeCluster)
+		}
+	}
+	w.Flush()
+	t.Log("\n" + table.String())
+}
+
+func measureAll(t *testing.T, nodes int) []result {
+	var r run
+	t.Run(fmt.Sprint(nodes), func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			r.sim = newSim(t, nodes)
+			small := r.newCrowd(smallHunts)
+			spread := r.newCrowd(spreadHunts)
+			longNames := r.newCrowd(longNameHunts)
+			time.Sleep(3 * time.Second) // until the hunts are installed everywhere
+			r.idle = r.wait(6)
+			t.Logf("an idle node sends %v per second", r.idle)
+
+			r.record("any", small, general)
+			r.measureHunts("small", small)
+			r.measureHunts("spread", spread)
+			r.checkOtherStreams(small, spread)
+			r.checkUnchangedLeaderboard(spread, longNames)
+		})
+	})
+	return r.results
+}
+
+func (r *run) measureHunts(hunts string, phones crowd) {
+	r.record(hunts, phones, writes)
+	r.send(phones, leaderboard) // fetches the rows of the teams that have played
+	r.record(hunts, phones, reads)
+	r.measureStreams(hunts, phones)
+}
+
+func (r *run) send(phones crowd, op operation) cost {
+	return r.measure(op.name(), func(node, n int) error { return op.send(r.t.Context(), phones[node], n) })
+}
+
+func (r *run) add(hunts, name string, c cost) {
+	r.results = append(r.results, result{hunts + ": " + name, c})
+}
+
+func (r *run) record(hunts string, phones crowd, ops []operation) {
+	for _, op := range ops {
+		r.add(hunts, op.name(), r.send(phones, op))
+	}
+}
+
+// openStreams opens the stream of each phone and big screen, and returns the cost of that.
+func (r *run) openStreams(all *streams, phones crowd) cost {
+	return r.measure("open streams", func(node, n int) error {
+		switch p := phones[node]; n {
+		case 0:
+			r.follow(all, p.player, p.Hunt, rest.EventTeam, &p.received)
+		case 1:
+			r.follow(all, p.screen, p.Hunt, rest.EventLeaderboard, &p.boards)
+		}
+		return nil
+	})
+}
+
+func (r *run) measureStreams(hunts string, phones crowd) {
+	all := r.newStreams()
+	r.add(hunts, "streams, opening", r.openStreams(all, phones))
+	time.Sleep(window)
+	r.add(hunts, "streams, idle", r.wait(2))
+	r.add(hunts, "streams, wrong guesses", r.send(phones, wrongGuess))
+
+	// A changed row goes to each node that serves the hunt. The size of a hunt is fixed, and so is the number of its
+	// solves: the phones that only the large cluster adds to a spread hunt guess wrong.
+	solvers := map[fsm.HuntID]int{}
+	solves := make([]bool, len(phones))
+	for node, p := range phones {
+		solvers[p.Hunt]++
+		solves[node] = solvers[p.Hunt] <= smallCluster/spreadHunts.hunts(smallCluster)
+	}
+	watched := solve("watched")
+	c := r.measure("watched solves", func(node, n int) error {
+		if !solves[node] {
+			return wrongGuess.send(r.t.Context(), phones[node], n)
+		}
+		return watched.send(r.t.Context(), phones[node], n)
+	})
+	late := r.wait(1) // the last leaderboards
+	r.add(hunts, "streams, solves", cost{c.messages + late.messages, c.bytes + late.bytes})
+
+	for node, p := range phones {
+		if p.received.Load() < 2*perNode || p.boards.Load() < 2 {
+			r.t.Errorf("%s: node %d has streamed only %d team events and %d leaderboards",
+				hunts, node, p.received.Load(), p.boards.Load())
+		}
+	}
+	all.close()
+	time.Sleep(window)
+}
+
+// checkOtherStreams requires that streams on every node add nothing to the cost of a guess in another hunt.
+func (r *run) checkOtherStreams(phones, others crowd) {
+	alone := r.send(phones, wrongGuess)
+	all := r.newStreams()
+	defer time.Sleep(window)
+	defer all.close()
+	r.openStreams(all, others)
+	time.Sleep(window)
+	beside := r.send(phones, wrongGuess)
+	r.add("small", "wrong guesses beside the streams of others", beside)
+	if beside.messages > alone.messages+noise.messages {
+		r.t.Errorf("on %d nodes, the streams of other hunts raise the cost of guesses from %v to %v",
+			len(r.nodes), alone, beside)
+	}
+}
+
+// longNameHunts differ from spreadHunts only in the size of their rows.
+var longNameHunts = layout{
+	name: "long", teams: spreadHunts.teams, hunts: spreadHunts.hunts, teamName: strings.Repeat("\U0001F5FA", 200),
+}
+
+// checkUnchangedLeaderboard requires that the size of its rows adds nothing to the cost of reading a leaderboard again.
+func (r *run) checkUnchangedLeaderboard(shortNames, longNames crowd) {
+	row := float64(len(longNameHunts.teamName))
+	if first := r.send(longNames, leaderboard); first.bytes < row*float64(longNameHunts.teams)/2 {
+		r.t.Errorf("the first read of a leaderboard costs only %v, so its rows are not counted", first)
+	}
+	short := r.send(shortNames, leaderboard) // its streams have fetched every change
+	long := r.send(longNames, leaderboard)
+	r.add("spread", "unchanged leaderboard with long names", long)
+	if long.bytes-short.bytes >= row {
+		r.t.Errorf("an unchanged leaderboard costs %v with short names, and %v with names of %.0f bytes",
+			short, long, row)
+	}
+}
