@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -15,6 +16,8 @@ import (
 	"cairn/cluster"
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt"
+	"cairn/fsm"
+	"cairn/fsm/controller"
 	"cairn/fsm/feature"
 	"cairn/httpapi"
 	"cairn/httpapi/client"
@@ -29,7 +32,7 @@ const (
 	perNode = 3
 )
 
-// sim is a cluster with the default settings, and so with one partition per node.
+// sim is a cluster with one partition per node, as the default settings have it.
 type sim struct {
 	t      *testing.T
 	net    network
@@ -62,10 +65,10 @@ func newSim(t *testing.T, nodes int) *sim {
 	}
 	t.Cleanup(func() { os.RemoveAll(root) })
 	for i := range nodes {
-		s.start(i, root)
+		s.start(i, nodes, root)
 	}
 	t.Cleanup(s.http.CloseIdleConnections)
-	s.settle()
+	s.place()
 	return s
 }
 
@@ -76,7 +79,7 @@ func (s *sim) check(err error) {
 	}
 }
 
-func (s *sim) start(i int, root string) {
+func (s *sim) start(i, partitions int, root string) {
 	name := fmt.Sprintf("n%02d", i)
 	fatal := func(err error) { s.t.Errorf("%s: %v", name, err) }
 	dir, err := store.Open(filepath.Join(root, name), store.Options{
@@ -86,7 +89,7 @@ func (s *sim) start(i int, root string) {
 	s.t.Cleanup(func() { dir.Close() })
 	var service *hunt.Service
 	conf := cluster.Config{
-		Dir: dir, Name: name, Version: "test", Fatal: fatal,
+		Dir: dir, Name: name, Version: "test", Fatal: fatal, Partitions: partitions,
 		Listener: s.net.listen(name + ":81"), Dial: s.net.dial, Advertise: name + ":81", HTTP: name + ":80",
 		Attach: func(e engine.Engine) engine.Hooks {
 			service = hunt.New(e, hunt.Config{})
@@ -108,18 +111,37 @@ func (s *sim) start(i int, root string) {
 	s.t.Cleanup(func() { server.Close() })
 }
 
-// settle waits until there is a partition for each node, and no replica or leader has moved for a while.
-func (s *sim) settle() {
-	var last uint64
-	for range 60 {
-		time.Sleep(3 * time.Second)
-		g := s.nodes[0].Gauges()
-		if g.Partitions == len(s.nodes) && g.TableVersion == last {
+// place gives each node three replicas and one leadership, and waits for that. The cluster would arrive at such a
+// placement itself, but four moves at a time, which takes longer than all measurements.
+func (s *sim) place() {
+	meta := s.nodes[0].Internals().Meta
+	for placed := false; !placed; {
+		var changes []controller.TargetChange
+		for i, row := range meta.State().Partitions() {
+			c := controller.TargetChange{Partition: row.ID, Epoch: row.Epoch, Preferred: s.nodes[i].ID()}
+			for j := range 3 {
+				node := s.nodes[(i+j)%len(s.nodes)]
+				c.Target = append(c.Target, controller.DesiredReplica{Node: node.ID(), Voter: true})
+			}
+			changes = append(changes, c)
+		}
+		_, err := meta.Propose(s.t.Context(), &controller.SetTargets{Changes: changes})
+		if placed = err == nil; !placed && fsm.KindOf(err) != fsm.Conflict { // with a move of the coordinator
+			s.t.Fatal(err)
+		}
+	}
+	for range 120 {
+		time.Sleep(time.Second)
+		if !slices.ContainsFunc(s.nodes, isUnbalanced) {
 			return
 		}
-		last = g.TableVersion
 	}
 	s.t.Fatal("the placement does not settle")
+}
+
+func isUnbalanced(n *cluster.Node) bool {
+	replicas := n.Gauges().Replicas
+	return len(replicas) != 3 || !slices.ContainsFunc(replicas, func(r cluster.ReplicaGauges) bool { return r.Leads })
 }
 
 // client returns a client of one node. It does not retry, which would distort the counts.
