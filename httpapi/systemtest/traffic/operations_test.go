@@ -116,7 +116,7 @@ var reads = []operation{
 	leaderboard,
 	read(rest.GetLeaderboard, "screen", asScreen, leaderboardParams),
 	read(rest.GetLeaderboardHistory, "screen", asScreen, func(p *phone) rest.HistoryParams {
-		return rest.HistoryParams{Hunt: p.Hunt}
+		return rest.HistoryParams{Hunt: p.Hunt, Top: 3} // in either cluster, at least as many teams have played
 	}),
 	read(rest.GetTeam, "with rank", asPlayer, func(p *phone) rest.TeamParams {
 		return rest.TeamParams{Hunt: p.Hunt, Team: p.Team, Rank: true}
