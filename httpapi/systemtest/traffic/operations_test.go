@@ -84,6 +84,9 @@ var (
 		return rest.NewSubmission{Clue: "unsolved", Answer: rand.Text()}
 	})
 	leaderboard = read(rest.GetLeaderboard, "", asPlayer, leaderboardParams)
+	history     = read(rest.GetLeaderboardHistory, "screen", asScreen, func(p *phone) rest.HistoryParams {
+		return rest.HistoryParams{Hunt: p.Hunt}
+	})
 )
 
 // writes are in an order in which a team can send them.
@@ -115,9 +118,7 @@ var writes = []operation{
 var reads = []operation{
 	leaderboard,
 	read(rest.GetLeaderboard, "screen", asScreen, leaderboardParams),
-	read(rest.GetLeaderboardHistory, "screen", asScreen, func(p *phone) rest.HistoryParams {
-		return rest.HistoryParams{Hunt: p.Hunt, Top: 3} // in either cluster, at least as many teams have played
-	}),
+	history,
 	read(rest.GetTeam, "with rank", asPlayer, func(p *phone) rest.TeamParams {
 		return rest.TeamParams{Hunt: p.Hunt, Team: p.Team, Rank: true}
 	}),

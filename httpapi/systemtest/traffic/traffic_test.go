@@ -84,7 +84,8 @@ func measureAll(t *testing.T, nodes int) []result {
 
 func (r *run) measureHunts(hunts string, phones crowd) {
 	r.record(hunts, phones, writes)
-	r.send(phones, leaderboard) // fetches the rows of the teams that have played
+	// More teams of a spread hunt have played in the large cluster, so their rows and scores are fetched first.
+	r.send(phones, history)
 	r.record(hunts, phones, reads)
 	r.measureStreams(hunts, phones)
 }
