@@ -99,7 +99,8 @@ func (h *history) emptyCopy(t testing.TB) *machine {
 	m := newMachine()
 	applyAt(t, m, h.LogTime(), partition.Init(0, generatedRange, 0))
 	applyAt(t, m, h.LogTime(),
-		partition.InstallHunt(h.ref.ID, h.ref.Incarnation, 1, fsm.Layout{}, h.hunt(h.ref.ID, h.ref.Incarnation).Rules.Encode()))
+		partition.InstallHunt(h.ref.ID, h.ref.Incarnation, 1, fsm.Layout{},
+			h.hunt(h.ref.ID, h.ref.Incarnation).Rules.Encode()))
 	return m
 }
 

@@ -98,7 +98,8 @@ func (g *generator) next() (fsm.Time, operation) {
 		return now, partition.ConsistencyCheck()
 	case n < 997:
 		if g.one(4) || state.version == 0 { // the same, or an older one; a deleted incarnation gets no new version
-			return now, partition.InstallHunt(hunt, state.inc, state.version-uint64(g.pick(2)), fsm.Layout{}, g.rules().Encode())
+			return now, partition.InstallHunt(
+				hunt, state.inc, state.version-uint64(g.pick(2)), fsm.Layout{}, g.rules().Encode())
 		}
 		state.version++
 		return now, partition.InstallHunt(hunt, state.inc, state.version, fsm.Layout{}, g.rules().Encode())

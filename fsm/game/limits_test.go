@@ -67,7 +67,8 @@ func TestFieldLimits(t *testing.T) {
 			t.Errorf("bad value %d: %+v", i, r)
 		}
 	}
-	if r := applyOne(t, m, partition.InstallHunt("h", 1, 2, fsm.Layout{}, []byte{0xff})); r.Err == nil || r.Err.Kind != fsm.Internal {
+	malformed := partition.InstallHunt("h", 1, 2, fsm.Layout{}, []byte{0xff})
+	if r := applyOne(t, m, malformed); r.Err == nil || r.Err.Kind != fsm.Internal {
 		t.Errorf("malformed rules: %+v", r)
 	}
 	if err := m.Check(); err != nil {

@@ -143,7 +143,8 @@ func TestSpreadRoutes(t *testing.T) {
 		{20, 0, 2000, false, 130, 130},
 	} {
 		m := spreadHunt(t, c.stations, c.teams, c.numbered)
-		applyOne(t, m, partition.InstallHunt("h", 1, 3, fsm.Layout{}, spreadRules(upTo(c.stations+c.added)...).Encode()))
+		applyOne(t, m, partition.InstallHunt("h", 1, 3, fsm.Layout{},
+			spreadRules(upTo(c.stations+c.added)...).Encode()))
 		station, leg := sharing(routes(t, m, c.teams))
 		t.Logf("%d+%d stations, %d teams, numbered %v: at most %d at a station and %d on a leg",
 			c.stations, c.added, c.teams, c.numbered, station, leg)
@@ -252,7 +253,8 @@ func TestRevisionsAreBounded(t *testing.T) {
 			compiled.Clues[0].Unlock = rules.Cond{
 				Op: rules.Any, Of: slices.Repeat([]rules.Cond{{Op: rules.AtTime, At: 2*epoch + fsm.Time(n)}}, c.conds),
 			}
-			applyAt(t, m, epoch+fsm.Time(n), partition.InstallHunt("h", 1, uint64(n+2), fsm.Layout{}, compiled.Encode()))
+			applyAt(t, m, epoch+fsm.Time(n),
+				partition.InstallHunt("h", 1, uint64(n+2), fsm.Layout{}, compiled.Encode()))
 		}
 		h := restored(t, m).hunt("h", 1)
 		n := len(h.Durable.Revisions)

@@ -94,7 +94,7 @@ func compareValued(t *testing.T, q reader, id fsm.HuntID, h *modelHunt, v *view.
 			Place: view.Place{Key: want.Rank, Team: want.ID},
 			Name:  want.Name, Division: want.Division, Score: want.Score, Solves: want.Solves,
 			FinishedAt: want.FinishedAt,
-			LastSolve:  want.LastSolve, Elapsed: want.Elapsed,
+			LastSolve:  want.LastSolve, Elapsed: want.Elapsed, Unlisted: !want.Listed,
 		}
 		if want.Listed {
 			listed = append(listed, row)

@@ -320,7 +320,8 @@ func FuzzDecode(f *testing.F) {
 		return b.Bytes()
 	}
 	for _, c := range []*Command{
-		Init(1, fsm.Range{Last: 9}, 2), InstallHunt("h", 1, 2, fsm.Layout{}, []byte("r")), ConsistencyCheck(), say("a", "k", "b"),
+		Init(1, fsm.Range{Last: 9}, 2), InstallHunt("h", 1, 2, fsm.Layout{}, []byte("r")), ConsistencyCheck(),
+		say("a", "k", "b"),
 	} {
 		f.Add(encode(Timed{Command: *c}))
 	}

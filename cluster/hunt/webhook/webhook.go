@@ -87,11 +87,13 @@ func (c Cursors) outside(pages []view.Milestones) (rest Cursors) {
 		read = fsm.Range{First: min(read.First, p.Slots.First), Last: max(read.Last, p.Slots.Last)}
 	}
 	for _, r := range c {
-		if below := r; r.Slots.First < read.First {
+		if r.Slots.First < read.First {
+			below := r
 			below.Slots.Last = min(r.Slots.Last, read.First-1)
 			rest = append(rest, below)
 		}
-		if above := r; r.Slots.Last > read.Last {
+		if r.Slots.Last > read.Last {
+			above := r
 			above.Slots.First = max(r.Slots.First, read.Last+1)
 			rest = append(rest, above)
 		}

@@ -52,8 +52,10 @@ func TestFeedEndsSessions(t *testing.T) {
 	canceled, cancel := context.WithCancel(context.Background())
 	cancel()
 	for name, end := range map[string]func(*feed, uint64){
-		"reset":    func(f *feed, _ uint64) { f.reset() },
-		"overflow": func(f *feed, _ uint64) { f.add(slices.Repeat([]partition.Change{change(1, "a", 0)}, maxBacklog+1)) },
+		"reset": func(f *feed, _ uint64) { f.reset() },
+		"overflow": func(f *feed, _ uint64) {
+			f.add(slices.Repeat([]partition.Change{change(1, "a", 0)}, maxBacklog+1))
+		},
 		"no poll":  func(*feed, uint64) { time.Sleep(sessionTimeout + time.Second) },
 		"canceled": func(f *feed, id uint64) { _, _ = f.poll(canceled, id) },
 	} {
