@@ -85,7 +85,8 @@ func TestSpreadHunt(t *testing.T) {
 	small := h.create("")
 	ref := fsm.HuntRef{ID: small.ID, Incarnation: small.Incarnation}
 	layout := fsm.Layout{Home: small.Layout.Home}.Pin(fsm.SlotOf(ref.ID, "old"))
-	wantKind(t, apply(t, h.m, &SpreadHunt{Hunt: ref.Incarnation, Layout: fsm.Layout{Home: layout.Home + 1}}), fsm.Invalid)
+	otherHome := fsm.Layout{Home: layout.Home + 1}
+	wantKind(t, apply(t, h.m, &SpreadHunt{Hunt: ref.Incarnation, Layout: otherHome}), fsm.Invalid)
 	h.must(&SpreadHunt{Hunt: ref.Incarnation, Layout: layout})
 	if h.must(&SpreadHunt{Hunt: ref.Incarnation, Layout: layout.Pin(1)}).Changed {
 		t.Error("a hunt has spread twice")

@@ -126,7 +126,9 @@ func TestSmallHuntNeedsOnlyItsPartition(t *testing.T) {
 			if rows, err := s.live(1).board(t.Context(), h); err != nil || len(rows) != 8 {
 				t.Fatalf("the leaderboard has %d rows: %v", len(rows), err)
 			}
-			s.do("pause", func(ctx context.Context) error { return onlyErr(s.live(2).SetHuntState(ctx, h.ID, "paused", "")) })
+			s.do("pause", func(ctx context.Context) error {
+				return onlyErr(s.live(2).SetHuntState(ctx, h.ID, "paused", ""))
+			})
 			s.do("delete", func(ctx context.Context) error { return s.live(3).DeleteHunt(ctx, h.ID) })
 		}
 		if unaffected == 0 {
@@ -209,7 +211,9 @@ func TestPauseAcrossSpread(t *testing.T) {
 				registrations.Go(func() { s.addTeams(h, i, i+1) })
 			}
 			time.Sleep(after)
-			s.do("pause", func(ctx context.Context) error { return onlyErr(s.live(1).SetHuntState(ctx, h.ID, "paused", "")) })
+			s.do("pause", func(ctx context.Context) error {
+				return onlyErr(s.live(1).SetHuntState(ctx, h.ID, "paused", ""))
+			})
 			registrations.Wait()
 			for i := fsm.HomeTeams - 4; i < fsm.HomeTeams+8; i++ {
 				if _, err := s.submit(i, h, team(i), "a", "yes", "k"); fsm.KindOf(err) != fsm.HuntPaused {

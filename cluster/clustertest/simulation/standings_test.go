@@ -102,7 +102,8 @@ func testAggregatorFault(t *testing.T, fault func(s *sim, victim int)) {
 	for i, sn := range s.nodes {
 		n := sn.node
 		readers.Go(func() {
-			for time.Sleep(time.Duration(i) * 170 * time.Millisecond); ctx.Err() == nil; time.Sleep(90 * time.Millisecond) {
+			time.Sleep(time.Duration(i) * 170 * time.Millisecond)
+			for ; ctx.Err() == nil; time.Sleep(90 * time.Millisecond) {
 				want := int(due.Load())
 				rows, err := n.board(t.Context(), h)
 				if err == nil && countSolves(rows) < want || err != nil && i != victim {

@@ -88,7 +88,8 @@ func TestAgeCountsBothCaches(t *testing.T) {
 							get = node.Next
 							oldest = time.Now()
 						}
-						if f, _, err := get(t.Context(), admission.Holder{}, 0, fetch); err != nil || f.Value.Before(oldest) {
+						f, _, err := get(t.Context(), admission.Holder{}, 0, fetch)
+						if err != nil || f.Value.Before(oldest) {
 							t.Errorf("the value is %v too old: %v", oldest.Sub(f.Value), err)
 						}
 						time.Sleep(pause * time.Millisecond)
