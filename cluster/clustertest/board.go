@@ -10,13 +10,13 @@ import (
 	"cairn/fsm"
 )
 
-// checkPoints verifies that a strong board includes all points acknowledged before the read
-// started, and none submitted after it returned.
+// checkPoints verifies that a board includes all points acknowledged before the read
+// started, and none submitted after it returned. A default read starts earlier by its age.
 func checkPoints(e *history) (findings []string) {
 	awards := e.awards()
 	for i := range e.ops {
 		op := &e.ops[i]
-		if op.Outcome != OK || op.Kind != ReadBoard && op.Kind != FinalBoard {
+		if op.Outcome != OK || !slices.Contains([]Kind{ReadBoard, DefaultBoard, FinalBoard}, op.Kind) {
 			continue
 		}
 		var total int64
@@ -27,7 +27,7 @@ func checkPoints(e *history) (findings []string) {
 		var most int64
 		for _, a := range awards {
 			switch {
-			case a.acked < op.Call:
+			case a.acked < op.Call-op.Age:
 				least = least + a.points
 				most = most + a.points
 			case a.called <= op.Return:
@@ -46,13 +46,13 @@ func checkPoints(e *history) (findings []string) {
 }
 
 // checkListed verifies that no board lists a team twice, and that each lists every team with a solve
-// that was acknowledged before the read started and not revoked before it returned. A stale read
-// starts earlier by its reported age.
+// that was acknowledged before the read started and not revoked before it returned. A stale or default
+// read starts earlier by its age.
 func checkListed(e *history) (findings []string) {
 	solves := e.solves()
 	for i := range e.ops {
 		op := &e.ops[i]
-		if op.Outcome != OK || op.Kind != ReadBoard && op.Kind != StaleBoard && op.Kind != FinalBoard {
+		if op.Outcome != OK || !slices.Contains([]Kind{ReadBoard, DefaultBoard, StaleBoard, FinalBoard}, op.Kind) {
 			continue
 		}
 		rows := map[fsm.TeamID]int{}

@@ -71,7 +71,10 @@ const changeInterval = 10
 func (c *client) change(ctx context.Context, player int) {
 	newest := map[fsm.TeamID]int{} // the highest adjustment id that was acknowledged
 	for n := 0; c.wait(ctx, changeInterval*c.Pause); n++ {
-		team := c.currentTeam(player)
+		team, exists := c.currentTeam(player)
+		if !exists {
+			continue
+		}
 		op := Op{Kind: ChangeTeam, Team: team, Request: c.request(newest[team])}
 		op.Request.Key = fmt.Sprintf("c%d-%d", c.id, n)
 		if len(c.sent) > 0 && c.rng.IntN(8) == 0 {

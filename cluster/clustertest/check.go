@@ -16,6 +16,7 @@ var checkers = []struct {
 	{"linear", checkLinear},
 	{"durable", plain(checkDurable)},
 	{"once", plain(checkOnce)},
+	{"registered", plain(checkRegistered)},
 	{"points", plain(checkPoints)},
 	{"listed", plain(checkListed)},
 	{"board", plain(checkBoard)},

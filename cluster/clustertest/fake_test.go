@@ -25,9 +25,13 @@ type fakeCluster struct {
 	version uint64
 	clock   fsm.Time
 	tables  uint64
+
+	board    []Row // cached for DefaultBoard
+	cachedAt time.Time
 }
 
 type fakeTeam struct {
+	created  fsm.Time
 	state    teamState
 	old      teamState // before the last write
 	since    time.Time // time of the last write
@@ -61,6 +65,16 @@ func (t *fakeCluster) team(id fsm.TeamID) *fakeTeam {
 }
 
 func (t *fakeCluster) Nodes() int { return 3 }
+
+func (t *fakeCluster) Register(_ context.Context, _ int, id fsm.TeamID) (fsm.Time, error) {
+	defer t.enter()()
+	team := t.team(id)
+	if team.created == 0 || t.has("creates teams twice", 2) {
+		t.clock++
+		team.created = t.clock
+	}
+	return team.created, nil
+}
 
 func (t *fakeCluster) Submit(
 	_ context.Context, _ int, id fsm.TeamID, clue fsm.ClueID, answer, key string,
@@ -230,6 +244,19 @@ func (t *fakeCluster) Board(context.Context, int) ([]Row, error) {
 	return rows, nil
 }
 
+// DefaultBoard has only one caller.
+func (t *fakeCluster) DefaultBoard(ctx context.Context, node int) (_ []Row, err error) {
+	lifetime := time.Second
+	if t.bug == "caches boards too long" {
+		lifetime *= 2
+	}
+	if time.Since(t.cachedAt) > lifetime {
+		t.cachedAt = time.Now()
+		t.board, err = t.Board(ctx, node)
+	}
+	return t.board, err
+}
+
 func (t *fakeCluster) StaleBoard(ctx context.Context, node int) ([]Row, time.Duration, error) {
 	rows, err := t.Board(ctx, node)
 	if t.bug == "omits a team from stale boards" && len(rows) > 0 {
@@ -302,7 +329,7 @@ func runWorkload(t *testing.T, c Cluster) []Op {
 	w := Workload{
 		Seed: 7, Clients: 6, PerTeam: 3, Rounds: 2, Round: 20 * time.Second,
 		Pause: 50 * time.Millisecond, Timeout: time.Second, Editors: 2, Edits: 4 * time.Second,
-		TablePoll: time.Second / 2, BoardPoll: time.Second,
+		TablePoll: time.Second / 2, BoardPoll: time.Second, Layout: Spreading, SpreadRound: 1,
 	}
 	log := NewLog(time.Now(), nil)
 	w.Run(t.Context(), c, log, w.Clients)
@@ -322,7 +349,7 @@ func TestCorrectClusterPasses(t *testing.T) {
 		t.Error(f)
 	}
 	s := Summarize(ops)
-	if s.Acked < 1000 || s.Unknown < 20 || s.Replayed < 50 || s.Rejected < 20 {
+	if s.Acked < 1000 || s.Unknown < 20 || s.Replayed < 50 || s.Rejected < 20 || s.Late < 500 || s.Boards < 20 {
 		t.Errorf("%+v: too few operations of some kind to test the checkers", s)
 	}
 	t.Logf("%+v", s)
@@ -351,6 +378,8 @@ func TestCheckersDetectBugs(t *testing.T) {
 		"ignores If-Match":               {"versions"},
 		"rejects an applied edit":        {"versions"},
 		"forgets a team on the board":    {"points", "listed", "board"},
+		"creates teams twice":            {"registered"},
+		"caches boards too long":         {"points", "linear"},
 		"lists a team twice":             {"listed"},
 		"omits a team from stale boards": {"listed"},
 		"ranks wrongly":                  {"board"},

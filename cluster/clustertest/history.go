@@ -14,12 +14,13 @@ type history struct {
 	end   time.Duration // later than every operation
 	teams []fsm.TeamID  // sorted
 
-	attempts  map[fsm.TeamID]map[string][]*Op // by key, in call order
-	changes   map[fsm.TeamID]map[string][]*Op // by identity, in call order
-	histories map[fsm.TeamID][]*Op            // from the audit, one per node
-	edits     []*Op                           // acknowledged
-	numbers   map[uint64]int                  // document number by version, where known
-	uncertain map[string]bool                 // dated answers of documents that an unobserved version may have
+	attempts   map[fsm.TeamID]map[string][]*Op // by key, in call order
+	changes    map[fsm.TeamID]map[string][]*Op // by identity, in call order
+	histories  map[fsm.TeamID][]*Op            // from the audit, one per node
+	registered map[fsm.TeamID]*Op              // the registration that was acknowledged first
+	edits      []*Op                           // acknowledged
+	numbers    map[uint64]int                  // document number by version, where known
+	uncertain  map[string]bool                 // dated answers of documents that an unobserved version may have
 }
 
 // newHistory sorts and indexes ops. If two operations disagree on a version's document, it keeps
@@ -28,6 +29,7 @@ func newHistory(ops []Op) *history {
 	e := &history{
 		ops: ops, changes: map[fsm.TeamID]map[string][]*Op{}, attempts: map[fsm.TeamID]map[string][]*Op{},
 		histories: map[fsm.TeamID][]*Op{}, numbers: map[uint64]int{}, uncertain: map[string]bool{datedAnswer(0): true},
+		registered: map[fsm.TeamID]*Op{},
 	}
 	slices.SortStableFunc(e.ops, func(a, b Op) int { return cmp.Compare(a.Call, b.Call) })
 	for i := range e.ops {
@@ -44,6 +46,10 @@ func newHistory(ops []Op) *history {
 				e.changes[op.Team] = map[string][]*Op{}
 			}
 			e.changes[op.Team][op.Request.identity()] = append(e.changes[op.Team][op.Request.identity()], op)
+		case Register:
+			if first := e.registered[op.Team]; op.Outcome == OK && (first == nil || op.Return < first.Return) {
+				e.registered[op.Team] = op
+			}
 		case History:
 			e.histories[op.Team] = append(e.histories[op.Team], op)
 		case Edit, ReadHunt:

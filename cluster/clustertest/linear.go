@@ -28,8 +28,8 @@ var teamModel = porcupine.Model{
 //
 // The attempts of one key form one operation, which takes effect between the first call and the
 // first acknowledgement. An unacknowledged submission counts if the audit contains it, at any time
-// after its call; checkDurable verifies that this is allowed. A stale read may take effect up to
-// its reported age before its call.
+// after its call; checkDurable verifies that this is allowed. A stale read or a default board may take
+// effect up to its age before its call.
 func checkLinear(e *history, diagramDir string) (findings []string) {
 	for _, team := range e.teams {
 		ops := e.operations(team)
@@ -71,13 +71,14 @@ func (e *history) operations(team fsm.TeamID) (out []porcupine.Operation) {
 	for i := range e.ops {
 		op := &e.ops[i]
 		read := (op.Kind == ReadTeam || op.Kind == StaleRead) && op.Outcome == OK
-		if op.Kind == ReadBoard && op.Outcome == OK { // a strong board reads every team
+		if op.readsBoard() && op.Outcome == OK { // a board reads every team
 			row := Row{Team: team}
 			if at := slices.IndexFunc(op.Board, func(r Row) bool { return r.Team == team }); at >= 0 {
 				row = op.Board[at]
 			}
 			out = append(out, porcupine.Operation{
-				ClientId: op.Client, Input: modelOp{op: op, row: row}, Call: int64(op.Call), Return: int64(op.Return),
+				ClientId: op.Client, Input: modelOp{op: op, row: row}, Call: int64(op.Call - op.Age),
+				Return: int64(op.Return),
 			})
 		}
 		rejected := op.Kind == Submit && op.Outcome == Rejected
@@ -90,6 +91,9 @@ func (e *history) operations(team fsm.TeamID) (out []porcupine.Operation) {
 	}
 	return out
 }
+
+// readsBoard reports whether op is a strong or default read of the board.
+func (op *Op) readsBoard() bool { return op.Kind == ReadBoard || op.Kind == DefaultBoard }
 
 // submission merges the attempts of a key into one operation. It returns false if the key had no
 // effect.

@@ -14,7 +14,7 @@ import (
 
 // Media is a cluster's interface for photos. Like Cluster, it calls one node, once.
 type Media interface {
-	Nodes() int
+	Registrar
 	// Upload stores a photo of a team.
 	Upload(ctx context.Context, node int, team fsm.TeamID, photo []byte) error
 	// Download returns a team's photo.
@@ -52,7 +52,11 @@ func (w Workload) RunMedia(ctx context.Context, m Media, log *Log) {
 			kib = 300 // more than one chunk of a transfer
 		}
 		photo := Photo(c.rng, kib)
-		op := Op{Kind: Upload, Node: c.rng.IntN(m.Nodes()), Team: TeamID(c.rng.IntN(w.Teams())), Key: MediaID(photo)}
+		team := c.rng.IntN(w.Teams())
+		if w.Late(team) && (log.Now()-c.begin < w.begins(team) || !c.join(m, team)) {
+			team %= w.activeTeams() // those of the first round are not late
+		}
+		op := Op{Kind: Upload, Node: c.rng.IntN(m.Nodes()), Team: TeamID(team), Key: MediaID(photo)}
 		var err error
 		c.call(op, func(ctx context.Context, op *Op) error {
 			err = m.Upload(ctx, op.Node, op.Team, photo)

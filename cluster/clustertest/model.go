@@ -114,7 +114,7 @@ func (s teamState) step(m modelOp) (bool, teamState) {
 		return s.stepChange(m.op)
 	case m.reads():
 		return s.shows(m.op.State), s
-	case m.op.Kind == ReadBoard:
+	case m.op.readsBoard():
 		return m.row.Score == s.score && m.row.Solves == s.solves, s
 	case m.op.Outcome == Rejected:
 		return s.rejects(m.clue, m.op.Code), s
@@ -177,7 +177,7 @@ func (m modelOp) String() string {
 	switch {
 	case m.reads():
 		return "read"
-	case m.op.Kind == ReadBoard:
+	case m.op.readsBoard():
 		return "board"
 	case m.op.Kind == ChangeTeam:
 		return fmt.Sprintf("%+v", *m.op.Request)

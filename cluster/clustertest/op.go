@@ -35,11 +35,15 @@ const (
 	Backup     Kind = "backup"     // -> Holds
 	Fault      Kind = "fault"      // an injected fault: Text; Return is its end
 
+	DefaultBoard Kind = "defaultboard" // -> Board, Age (the guaranteed one)
+	Register     Kind = "register"     // of a late team: Team -> Created
+
 	Restore Kind = "restore" // a backup that was restored: Backup; Call and Return are those of taking it
 	// RestoredTeam audits a restored team: Backup, Team -> Results, Timeline, Result (of a retry).
 	RestoredTeam Kind = "restoredteam"
 	RestoredFile Kind = "restoredfile" // audit of a restored photo, like Download
 	RestoredHunt Kind = "restoredhunt" // audit of the restored hunt, like ReadHunt
+	RestoredLate Kind = "restoredlate" // registers a late team in a restored cluster, like Register
 )
 
 // Outcome is what a client knows after a call.
@@ -84,6 +88,7 @@ type Op struct {
 	Table    *Table        `json:"table,omitempty"`
 	Results  []Result      `json:"results,omitempty"` // oldest first
 	Hashes   []Hash        `json:"hashes,omitempty"`
+	Created  fsm.Time      `json:"created,omitempty"`
 	Holds    []string      `json:"holds,omitempty"` // keys of submissions and ids of files
 }
 

@@ -16,6 +16,7 @@ func (w Workload) AuditRestored(ctx context.Context, cluster Cluster, m Media, l
 	backup.Outcome = OK
 	log.Add(backup)
 	c := newClient(w, &shared{}, cluster, log, mediaClient(w)+1)
+	c.joinAll(ctx, cluster, Op{Kind: RestoredLate, Backup: backup.Backup})
 	last := map[fsm.TeamID]*Op{}
 	for i := range ops {
 		switch op := &ops[i]; {
@@ -62,6 +63,11 @@ func checkRestores(e *history) (findings []string) {
 			found = []string{fmt.Sprintf("%s %s %s cannot be read: %s", op.Kind, op.Team, op.Key, op.Text)}
 		case op.Kind == RestoredFile && op.Answer != op.Key:
 			found = []string{fmt.Sprintf("file %s has other content", op.Key)}
+		case op.Kind == RestoredLate:
+			first := e.registered[op.Team]
+			if first != nil && acknowledgedBefore(first, backup) && op.Created != first.Created {
+				found = []string{fmt.Sprintf("%s was registered before the backup and is lost", op.Team)}
+			}
 		case op.Kind == RestoredTeam:
 			found = e.checkRestoredTeam(backup, op)
 		case op.Kind == RestoredHunt:

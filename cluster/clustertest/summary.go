@@ -5,18 +5,22 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"cairn/fsm"
 )
 
 // Summary holds the statistics of a run.
 type Summary struct {
-	Ops        int `json:"operations"` // client calls, excluding table polls and the audit
+	Ops        int `json:"operations"` // client calls, excluding table polls, registrations and the audit
 	Acked      int `json:"acknowledged"`
 	NotApplied int `json:"not_applied"`
 	Unknown    int `json:"unknown"`
 	Rejected   int `json:"rejected"`
 	Replayed   int `json:"replayed"` // acknowledgements of a duplicate key
 	Faults     int `json:"faults"`
-	AdminTasks int `json:"admin_tasks"` // organizer tasks with the required result
+	AdminTasks int `json:"admin_tasks"`    // organizer tasks with the required result
+	Late       int `json:"late"`           // acknowledged submissions of teams that were registered during the run
+	Boards     int `json:"default_boards"` // successful reads
 	// Submissions acknowledged before the first fault, during a fault, and at other times, with
 	// the corresponding rates per second.
 	Before, Under, Between             int
@@ -27,6 +31,12 @@ type Summary struct {
 func Summarize(ops []Op) (s Summary) {
 	faults := spans(ops)
 	var first, last time.Duration
+	late := map[fsm.TeamID]bool{}
+	for i := range ops {
+		if ops[i].Kind == Register {
+			late[ops[i].Team] = true
+		}
+	}
 	for i := range ops {
 		op := &ops[i]
 		switch op.Kind {
@@ -34,6 +44,8 @@ func Summarize(ops []Op) (s Summary) {
 			s.Faults++
 			continue
 		case History, FinalBoard, Hashes, ReadTable, Restore, RestoredTeam, RestoredFile, RestoredHunt:
+			continue
+		case Register, RestoredLate:
 			continue
 		}
 		s.Ops++
@@ -49,8 +61,14 @@ func Summarize(ops []Op) (s Summary) {
 		if op.Kind == AdminTask && op.Outcome == OK {
 			s.AdminTasks++
 		}
+		if op.Kind == DefaultBoard && op.Outcome == OK {
+			s.Boards++
+		}
 		if op.Kind == Submit && op.Outcome == OK {
 			s.Acked++
+			if late[op.Team] {
+				s.Late++
+			}
 			if op.Result != nil && op.Result.Replayed {
 				s.Replayed++
 			}
@@ -73,7 +91,8 @@ func Summarize(ops []Op) (s Summary) {
 
 // Workloads lists the kinds of client calls made during faults.
 var Workloads = []Kind{
-	Submit, ChangeTeam, ReadTeam, StaleRead, ReadBoard, ReadHunt, Edit, AdminTask, Upload, Download, Backup,
+	Submit, ChangeTeam, ReadTeam, StaleRead, ReadBoard, DefaultBoard, ReadHunt, Edit, AdminTask, Upload, Download,
+	Backup,
 }
 
 // Tally counts the outcomes of one kind of call.
@@ -152,6 +171,8 @@ type Minimums struct {
 	Under    int // submissions sent and acknowledged during a fault
 	Faults   int
 	Replayed int // acknowledgements of a duplicate key
+	Late     int // submissions of late teams
+	Boards   int // default reads
 }
 
 // Missing describes each minimum that a run did not reach.
@@ -165,6 +186,8 @@ func (f Minimums) Missing(s Summary) (out []string) {
 		{"submissions acknowledged under a fault", f.Under, s.Under},
 		{"faults", f.Faults, s.Faults},
 		{"replayed keys", f.Replayed, s.Replayed},
+		{"submissions acknowledged after the hunt spread", f.Late, s.Late},
+		{"default boards", f.Boards, s.Boards},
 	} {
 		if x.have < x.least {
 			out = append(out, fmt.Sprintf("only %d %s, want at least %d for a meaningful run", x.have, x.what, x.least))

@@ -1,11 +1,11 @@
 package clustertest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,8 +18,7 @@ import (
 // response is recorded. Errors wrap an *fsm.Error, as in the Go client; an unreachable node yields
 // Unavailable if nothing was sent. Implementations must be safe for concurrent use.
 type Cluster interface {
-	// Nodes returns the maximum number of nodes. Stopped nodes are called too.
-	Nodes() int
+	Registrar
 	// Submit sends one answer. The clue is empty for a code that identifies it.
 	Submit(ctx context.Context, node int, team fsm.TeamID, clue fsm.ClueID, answer, key string) (Result, error)
 	// Change takes a hint or skips a clue as the team, or makes or undoes an adjustment as an organizer.
@@ -30,6 +29,8 @@ type Cluster interface {
 	StaleTeam(ctx context.Context, node int, team fsm.TeamID) (State, time.Duration, error)
 	// Board returns the complete board with strong consistency.
 	Board(ctx context.Context, node int) ([]Row, error)
+	// DefaultBoard is an anonymous read of the complete board with default consistency.
+	DefaultBoard(ctx context.Context, node int) ([]Row, error)
 	// StaleBoard is a stale read of the complete board. It also returns the staleness bound.
 	StaleBoard(ctx context.Context, node int) ([]Row, time.Duration, error)
 	// Hunt reads the hunt with default consistency. Edit replaces its document if the current
@@ -62,7 +63,13 @@ type Workload struct {
 	Edits     time.Duration // mean delay between an editor's edits
 	TablePoll time.Duration // mean delay between reads of all nodes' tables
 	BoardPoll time.Duration // mean delay of two clients that only read strong and stale boards; 0 omits them
+
+	Layout      Layout
+	SpreadRound int // for Spreading, at least 1; the rounds before it must have under 48 teams
 }
+
+// maxBoardAge is the guaranteed age of a default board. It is independent of the product's constant.
+const maxBoardAge = time.Second
 
 // shared is the state common to the clients of one Run: the newest known version of the hunt in
 // the upper 32 bits, and its document number in the lower.
@@ -104,6 +111,7 @@ func (w Workload) Run(ctx context.Context, c Cluster, log *Log, n int) {
 		}
 		all.Go(func() { newClient(w, p, c, log, w.Clients+w.Editors).observe(ctx) })
 		id := 2*w.Clients + w.Editors + 2
+		all.Go(func() { newClient(w, p, c, log, id+2).pollBoard(ctx, DefaultBoard, (*client).defaultBoard) })
 		if w.BoardPoll > 0 {
 			all.Go(func() { newClient(w, p, c, log, id).pollBoard(ctx, ReadBoard, (*client).board) })
 			all.Go(func() { newClient(w, p, c, log, id+1).pollBoard(ctx, StaleBoard, (*client).staleBoard) })
@@ -121,13 +129,14 @@ type client struct {
 	id      int
 	rng     *rand.Rand
 	begin   time.Duration
-	sent    []Op // acknowledged writes, some of which are retried much later
+	sent    []Op         // acknowledged writes, some of which are retried much later
+	joined  map[int]bool // the late teams that it has registered
 }
 
 func newClient(w Workload, p *shared, c Cluster, log *Log, id int) *client {
 	return &client{
 		Workload: w, shared: p, cluster: c, log: log, id: id, rng: rand.New(rand.NewPCG(w.Seed, uint64(id))),
-		begin: log.Now(),
+		begin: log.Now(), joined: map[int]bool{},
 	}
 }
 
@@ -143,7 +152,10 @@ func (c *client) wait(ctx context.Context, d time.Duration) bool {
 
 func (c *client) play(ctx context.Context) {
 	for n := 0; c.wait(ctx, c.Pause); n++ {
-		team := c.currentTeam(c.id)
+		team, exists := c.currentTeam(c.id)
+		if !exists {
+			continue
+		}
 		switch r := c.rng.IntN(100); {
 		case r < 3:
 			c.call(Op{Kind: ReadBoard, Node: c.node()}, c.board)
@@ -159,9 +171,11 @@ func (c *client) play(ctx context.Context) {
 	}
 }
 
-func (c *client) currentTeam(player int) fsm.TeamID {
+// currentTeam returns a player's team, and false if it could not be registered.
+func (c *client) currentTeam(player int) (fsm.TeamID, bool) {
 	round := min(int((c.log.Now()-c.begin)/c.Round), c.Rounds-1)
-	return TeamID(round*c.activeTeams() + player/c.PerTeam)
+	n := round*c.activeTeams() + player/c.PerTeam
+	return TeamID(n), c.join(c.cluster, n)
 }
 
 func (c *client) node() int { return c.rng.IntN(c.cluster.Nodes()) }
@@ -229,14 +243,20 @@ func (c *client) board(ctx context.Context, op *Op) (err error) {
 	return err
 }
 
+func (c *client) defaultBoard(ctx context.Context, op *Op) (err error) {
+	op.Age = maxBoardAge
+	op.Board, err = c.cluster.DefaultBoard(ctx, op.Node)
+	return err
+}
+
 func (c *client) staleBoard(ctx context.Context, op *Op) (err error) {
 	op.Board, op.Age, err = c.cluster.StaleBoard(ctx, op.Node)
 	return err
 }
 
-// pollBoard reads the board often enough that some reads overlap a split.
+// pollBoard reads the board often enough that some reads overlap a split, or find a cached one.
 func (c *client) pollBoard(ctx context.Context, kind Kind, read func(*client, context.Context, *Op) error) {
-	for c.wait(ctx, c.BoardPoll) {
+	for c.wait(ctx, cmp.Or(c.BoardPoll, c.Pause)) {
 		c.call(Op{Kind: kind, Node: c.node()}, func(ctx context.Context, op *Op) error { return read(c, ctx, op) })
 	}
 }
@@ -322,6 +342,7 @@ func (c *client) observe(ctx context.Context) {
 // succeed.
 func (w Workload) Audit(ctx context.Context, cluster Cluster, log *Log, nodes []int) {
 	c := newClient(w, &shared{}, cluster, log, w.Clients+w.Editors+1)
+	c.joinAll(ctx, cluster, Op{Kind: Register, Node: slices.Min(nodes)})
 	var all sync.WaitGroup
 	for _, node := range nodes {
 		all.Go(func() {
@@ -381,5 +402,5 @@ func (c *client) callUntilOK(ctx context.Context, op Op, do func(context.Context
 
 // String summarizes the workload for reports.
 func (w Workload) String() string {
-	return strconv.Itoa(w.Clients) + " clients, " + strconv.Itoa(w.Teams()) + " teams, " + w.Duration().String()
+	return fmt.Sprintf("%d clients, %d teams of a %s hunt, %v", w.Clients, w.Teams(), w.Layout, w.Duration())
 }

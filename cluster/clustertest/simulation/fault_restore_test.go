@@ -65,6 +65,7 @@ func (w *faultWorld) auditRestores(play clustertest.Workload, ops []clustertest.
 			churn: newChurn(&sim{t: w.t, net: newMemNet()}, w.rng), root: scratch(w.t), begins: make(chan struct{}),
 		}
 		r.sim.stored, r.sim.tune, r.hunt = r.stored, r.tune, w.hunt
+		r.layout = w.layout
 		r.add(0)
 		if _, err := restoreArchive(w.t, b.archive, r.nodes[0].data); err != nil || !r.start(0) {
 			w.t.Errorf("restore: backup %s yields no running node: %v", b.op.Backup, err)

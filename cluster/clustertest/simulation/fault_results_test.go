@@ -108,6 +108,8 @@ func (s *seedSum) add(r *seedRow) {
 	s.Summary.Unknown += r.Summary.Unknown
 	s.Summary.NotApplied += r.Summary.NotApplied
 	s.Summary.Replayed += r.Summary.Replayed
+	s.Summary.Late += r.Summary.Late
+	s.Summary.Boards += r.Summary.Boards
 	s.Summary.Faults += r.Summary.Faults
 	s.Summary.AdminTasks += r.Summary.AdminTasks
 }

@@ -11,7 +11,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cairn/cluster/clustertest"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/partition"
@@ -180,34 +179,6 @@ func (w *faultWorld) unfinishedSplit() (found string) {
 		}
 	}
 	return found
-}
-
-func (w *faultWorld) Board(ctx context.Context, i int) ([]clustertest.Row, error) {
-	rows, _, err := w.readBoard(ctx, i, Strong)
-	return rows, err
-}
-
-func (w *faultWorld) StaleBoard(ctx context.Context, i int) ([]clustertest.Row, time.Duration, error) {
-	return w.readBoard(ctx, i, Stale)
-}
-
-func (w *faultWorld) readBoard(
-	ctx context.Context, i int, c Consistency,
-) (rows []clustertest.Row, age time.Duration, err error) {
-	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		page, old, err := n.Board(ctx, w.hunt, BoardQuery{Limit: maxPage - 1, Consistency: c})
-		if err != nil {
-			return err
-		}
-		age = time.Duration(old)
-		for j, r := range page.Rows {
-			rows = append(rows, clustertest.Row{
-				Rank: page.Ranks[j], Team: r.Team, Score: r.Score, Solves: int(r.Solves), LastSolve: r.LastSolve,
-			})
-		}
-		return nil
-	})
-	return rows, age, err
 }
 
 // watchedLog is a log handler that also calls faultWorld.onLog.

@@ -25,6 +25,7 @@ import (
 //	go test -run TestFaultSeeds                       25 s of seeds
 //	TIME=1h go test -run TestFaultSeeds -timeout 2h   more seeds
 //	NEMESIS=power,partition ...                                 only these kinds of fault
+//	LAYOUT=small ...                                            only this layout; see clustertest.Layout
 //	QUIET=1 ...                                                 hours with few faults
 //	CAIRN_SEED=7 ... -v                                         one seed, with the nodes' logs
 //	CAIRN_FAULTS_DIR=DIR ...                                    accumulate the results in DIR
@@ -46,7 +47,7 @@ type faultSize struct {
 }
 
 // sizeOf derives a run's parameters. only lists the kinds of fault to choose from.
-func sizeOf(seed uint64, only []string, quiet bool) faultSize {
+func sizeOf(seed uint64, only []string, layout clustertest.Layout, quiet bool) faultSize {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	s := faultSize{
 		seed: seed, nodes: 3 + 2*rng.IntN(2), partitions: 2 + rng.IntN(3), maxPause: 10 * time.Second,
@@ -57,7 +58,12 @@ func sizeOf(seed uint64, only []string, quiet bool) faultSize {
 	s.play = clustertest.Workload{
 		Seed: seed, Clients: 6, PerTeam: 2, Rounds: 2, Round: 20 * time.Second,
 		Pause: 500 * time.Millisecond, Timeout: 8 * time.Second, Editors: 2, Edits: 4 * time.Second,
-		TablePoll: time.Second / 2,
+		TablePoll: time.Second / 2, Layout: layout,
+	}
+	if layout == clustertest.Spreading { // for more late teams
+		s.play.Rounds *= 2
+		s.play.Round /= 2
+		s.play.SpreadRound = 1 + int(seed/4%2)
 	}
 	if quiet {
 		s.nodes, s.partitions, s.maxPause, s.look = 3, 2, 10*time.Minute, 10*time.Second
@@ -119,7 +125,7 @@ func runFaults(t *testing.T, s faultSize) (res faultResult) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		rng := rand.New(rand.NewPCG(s.seed, 2))
-		w := newFaultWorldTrailing(t, s.nodes, s.partitions, s.play.Teams(), s.trailing, s.reassign, rng)
+		w := newFaultWorldOf(t, s, rng)
 		defer w.close()
 		w.look = s.look
 		w.reserve(s.most)
@@ -146,11 +152,13 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	observers.Go(func() { w.observe(ctx) })
 	defer observers.Wait() // after a fatal error, like the next line
 	defer stop()
+	w.requireSmall("before", s.play.Layout != clustertest.Spread)
 	w.playUnderFaults(ctx, s)
 	w.auditKeys()
 	audit, end := context.WithTimeout(ctx, 2*time.Minute)
 	defer end()
 	s.play.Audit(audit, w, w.log, w.running())
+	w.requireSmall("after", s.play.Layout == clustertest.Small)
 	played, _ := w.log.Ops() // an error is reported below
 	s.play.AuditMedia(audit, w, w.log, w.running(), played)
 	if slices.Contains(s.kinds, "backup") {
@@ -186,6 +194,16 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	return res
 }
 
+// requireSmall checks the hunt's layout on the running nodes. They must have read the hunt.
+func (w *faultWorld) requireSmall(when string, want bool) {
+	for _, i := range w.running() {
+		if w.isSmall(i) != want {
+			w.t.Errorf("%s the run of a %s hunt, node %d has the layout %+v",
+				when, w.layout, i, w.nodeAt(i).Meta.State().Layout(w.hunt))
+		}
+	}
+}
+
 // playUnderFaults returns when the workload has ended and the cluster is healthy again.
 func (w *faultWorld) playUnderFaults(ctx context.Context, s faultSize) {
 	var playing, faults sync.WaitGroup
@@ -204,6 +222,9 @@ func (w *faultWorld) playUnderFaults(ctx context.Context, s faultSize) {
 	}
 	faultCtx, stopFaults := context.WithTimeout(ctx, s.play.Duration()*9/10)
 	defer stopFaults()
+	if s.play.Layout == clustertest.Spreading {
+		w.spreads = time.Now().Add(time.Duration(s.play.SpreadRound) * s.play.Round)
+	}
 	for i, kind := range s.kinds {
 		rng := rand.New(rand.NewPCG(s.seed, uint64(10+i)))
 		faults.Go(func() { w.injectFaults(faultCtx, rng, nemeses[kind], s.maxPause) })
@@ -216,7 +237,11 @@ func (w *faultWorld) playUnderFaults(ctx context.Context, s faultSize) {
 // minimums are low, because a majority may be down for most of a run. With crashes, power cuts and
 // membership changes combined, one run in a hundred acknowledged only 9 submissions.
 func (s faultSize) minimums() clustertest.Minimums {
-	return clustertest.Minimums{Acked: 2 * s.play.Rounds, Faults: 1}
+	m := clustertest.Minimums{Acked: 2 * s.play.Rounds, Faults: 1}
+	if s.play.Layout == clustertest.Spreading { // its rounds are half as long
+		m.Acked /= 2
+	}
+	return m
 }
 
 // createHistory creates the run's history file. Its directory is kept if the run fails or hangs.
@@ -242,13 +267,18 @@ func drawSeed(dir string, s faultSize, ops []clustertest.Op, checks []clustertes
 	return clustertest.WriteTimeline(file, fmt.Sprintf("%s, seed %d", s.label(), s.seed), ops, checks)
 }
 
-// injectFaults injects one fault after another until ctx is done.
+// injectFaults injects one fault after another until ctx is done. A pause ends early when the hunt is due to
+// spread, so that the next fault meets the first registration.
 func (w *faultWorld) injectFaults(ctx context.Context, rng *rand.Rand, from []nemesis, maxPause time.Duration) {
 	for {
+		pause := span(rng, maxPause/20, maxPause)
+		if due := time.Until(w.spreads); due > 0 {
+			pause = min(pause, due)
+		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(span(rng, maxPause/20, maxPause)):
+		case <-time.After(pause):
 		}
 		if ctx.Err() != nil || w.t.Failed() {
 			return
@@ -297,7 +327,7 @@ func (w *faultWorld) heal() {
 
 // TestFaultSeeds runs consecutive seeds until its time limit.
 func TestFaultSeeds(t *testing.T) {
-	limit, seed, single := 25*time.Second, rand.Uint64()>>32, false
+	limit, seed, single := 25*time.Second, rand.Uint64()>>32&^1, false // the first seed's hunt spreads
 	if os.Getenv("CAIRN_LONG") == "1" {
 		limit = 10 * time.Minute
 	}
@@ -318,8 +348,13 @@ func TestFaultSeeds(t *testing.T) {
 	results := openSeedResults(t)
 	before := len(results.rows)
 	for begin := time.Now(); time.Since(begin) < limit && !t.Failed(); seed++ {
-		size := sizeOf(seed, kinds, os.Getenv("QUIET") == "1")
-		fmt.Printf("CAIRN_SEED=%d %d nodes, %d partitions, %v\n", seed, size.nodes, size.partitions, size.kinds)
+		layout, err := clustertest.ChooseLayout(os.Getenv("LAYOUT"), seed)
+		if err != nil {
+			t.Fatal(err)
+		}
+		size := sizeOf(seed, kinds, layout, os.Getenv("QUIET") == "1")
+		fmt.Printf("CAIRN_SEED=%d %d nodes, %d partitions, a %s hunt, %v\n",
+			seed, size.nodes, size.partitions, layout, size.kinds)
 		var res faultResult
 		ended := mustEnd(seed)
 		ok := t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { res = runFaults(t, size) })
@@ -333,7 +368,8 @@ func TestFaultSeeds(t *testing.T) {
 		}
 	}
 	fmt.Print(results.table())
-	if missing := missingCoverage(results.rows[before:]); missing != "" && !t.Failed() && os.Getenv("NEMESIS") == "" {
+	chosen := os.Getenv("NEMESIS") != "" || os.Getenv("LAYOUT") != ""
+	if missing := missingCoverage(results.rows[before:]); missing != "" && !t.Failed() && !chosen {
 		t.Errorf("precondition failed: %s", missing)
 	}
 }
@@ -353,6 +389,8 @@ func missingCoverage(rows []seedRow) string {
 	}{
 		{"submissions acknowledged under a fault", 5, sum.Summary.Under},
 		{"replayed keys", 5, sum.Summary.Replayed},
+		{"submissions acknowledged after a hunt spread", 5, sum.Summary.Late},
+		{"default boards", 5, sum.Summary.Boards},
 		{"organizer tasks", 1, sum.Summary.AdminTasks},
 		{"elections", 1, int(sum.Elections)},
 	} {

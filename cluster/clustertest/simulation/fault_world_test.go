@@ -36,16 +36,18 @@ type faultWorld struct {
 	trailing int           // see Config.Trailing
 	stretch  time.Duration // multiplier of fault durations
 	reassign time.Duration // see Config.ReassignAfter
+	layout   clustertest.Layout
 
 	joinToken atomic.Pointer[string]                 // replaces the initial one after a rotation
 	onLog     atomic.Pointer[func(*simNode, string)] // called with each message that a node logs
 
-	lives  []*life       // by node; nil if stopped. Guarded by mu, like nodes
-	born   int           // processes started so far
-	begins chan struct{} // closed when the next submission starts; see awaitInFlight
-	busy   int           // submissions in flight
-	caught int           // submissions that were in flight at a crash
-	dates  bool          // correct clocks have always been a majority, so timestamps are checked
+	lives   []*life       // by node; nil if stopped. Guarded by mu, like nodes
+	born    int           // processes started so far
+	begins  chan struct{} // closed when the next submission or registration starts; see awaitInFlight
+	spreads time.Time     // when the first late team is due; zero if there is none
+	busy    int           // submissions in flight
+	caught  int           // submissions that were in flight at a crash
+	dates   bool          // correct clocks have always been a majority, so timestamps are checked
 
 	archives []takenBackup // see backUpForRestore
 }
@@ -74,20 +76,21 @@ const shortTrailing = 8
 // newFaultWorld bootstraps a cluster, waits for it to converge, and creates the hunt and teams.
 func newFaultWorld(t *testing.T, nodes, partitions, teams int, reassign time.Duration, rng *rand.Rand) *faultWorld {
 	t.Helper()
-	return newFaultWorldTrailing(t, nodes, partitions, teams, shortTrailing*rng.IntN(2), reassign, rng)
+	return newFaultWorldOf(t, faultSize{
+		nodes: nodes, partitions: partitions, reassign: reassign, trailing: shortTrailing * rng.IntN(2),
+		play: clustertest.Workload{Clients: teams, PerTeam: 1, Rounds: 1},
+	}, rng)
 }
 
-// newFaultWorldTrailing is newFaultWorld with a given Config.Trailing.
-func newFaultWorldTrailing(
-	t *testing.T, nodes, partitions, teams, trailing int, reassign time.Duration, rng *rand.Rand,
-) *faultWorld {
+// newFaultWorldOf is newFaultWorld for the parameters of a run. It creates the initial teams of its workload.
+func newFaultWorldOf(t *testing.T, s faultSize, rng *rand.Rand) *faultWorld {
 	t.Helper()
 	w := &faultWorld{
-		churn: newChurn(&sim{t: t, partitions: partitions, net: newMemNet()}, rng), root: scratch(t), stretch: 1,
-		reassign: reassign, trailing: trailing, begins: make(chan struct{}),
+		churn: newChurn(&sim{t: t, partitions: s.partitions, net: newMemNet()}, rng), root: scratch(t), stretch: 1,
+		reassign: s.reassign, trailing: s.trailing, layout: s.play.Layout, begins: make(chan struct{}),
 	}
 	w.sim.stored, w.sim.tune = w.stored, w.tune
-	for i := range nodes {
+	for i := range s.nodes {
 		w.add(i)
 		if !w.start(i) {
 			t.Fatalf("%s did not start", w.nodes[i].name)
@@ -101,18 +104,32 @@ func newFaultWorldTrailing(
 		t.Fatal(err)
 	}
 	w.hunt = HuntRef{ID: info.ID, Incarnation: info.Incarnation}
-	for i := range teams {
-		if _, _, err := w.live(i).CreateTeam(ctx, &game.CreateTeam{
-			Envelope: partition.Envelope{
-				Hunt: w.hunt.ID, Incarnation: w.hunt.Incarnation, Team: clustertest.TeamID(i), Key: "create",
-			},
-			Name: "T",
-		}); err != nil {
+	for i, team := range s.play.InitialTeams() {
+		if _, err := w.Register(ctx, i%s.nodes, team); err != nil {
 			t.Fatal(err)
 		}
 	}
 	return w
 }
+
+// Register implements clustertest.Registrar.
+func (w *faultWorld) Register(ctx context.Context, i int, team fsm.TeamID) (created fsm.Time, err error) {
+	defer w.inFlight()()
+	err = w.ask(ctx, i, func(ctx context.Context, n *Node) error {
+		t, _, err := n.CreateTeam(ctx, &game.CreateTeam{
+			Envelope: partition.Envelope{Hunt: w.hunt.ID, Incarnation: w.hunt.Incarnation, Team: team, Key: "create"},
+			Name:     "T",
+		})
+		if err == nil {
+			created = t.Created
+		}
+		return err
+	})
+	return created, err
+}
+
+// isSmall reports whether the hunt is small in the catalog of node i.
+func (w *faultWorld) isSmall(i int) bool { return w.nodeAt(i).Meta.State().Layout(w.hunt).Small }
 
 // scratch returns a temporary directory, in memory if possible, because the controller's log uses
 // real fsyncs.
@@ -172,6 +189,9 @@ func (w *faultWorld) tune(sn *simNode, c *cluster.Config) {
 	c.ReassignAfter, c.Trailing = w.reassign, w.trailing
 	if w.trailing == shortTrailing {
 		c.PurgeDelay = 4 * time.Second // restarts, splits and moves then cause purges during faults
+	}
+	if w.layout != clustertest.Spread {
+		c.Attach = attachDefault
 	}
 	w.useSecret(sn, c)
 	c.Events.SnapshotTook = func(string, time.Duration) { w.snaps.Add(1) }

@@ -17,7 +17,7 @@ func (r *remote) Change(
 ) (clustertest.Effect, error) {
 	switch req.Type {
 	case clustertest.TakeHint:
-		hint, err := client.Call(ctx, r.at(node, r.Tokens[team]), rest.TakeHint,
+		hint, err := client.Call(ctx, r.at(node, r.token(team)), rest.TakeHint,
 			rest.TeamPath{Hunt: clustertest.HuntID, Team: team},
 			rest.NewHint{Clue: req.Clue, Hint: req.Detail}, client.WithKey(req.Key))
 		if err != nil {
@@ -25,7 +25,7 @@ func (r *remote) Change(
 		}
 		return clustertest.Effect{Cost: hint.Cost, Score: hint.Score}, nil
 	case clustertest.Skip:
-		skip, err := client.Call(ctx, r.at(node, r.Tokens[team]), rest.SkipClue,
+		skip, err := client.Call(ctx, r.at(node, r.token(team)), rest.SkipClue,
 			rest.TeamPath{Hunt: clustertest.HuntID, Team: team},
 			rest.NewSkip{Clue: req.Clue}, client.WithKey(req.Key))
 		if err != nil {

@@ -23,6 +23,9 @@
 // seed fixes the schedule of faults but not the interleaving of processes, so the files of a
 // failed run are kept.
 //
+// The hunt of the short run spreads during its first fault. In other runs the seed decides whether it
+// is small, spread, or spreads; LAYOUT=small, spread or spreading overrides that.
+//
 // RACE=1 builds the nodes with the race detector. MUTANT=early-ack builds them with that
 // deliberate bug, and the run fails unless it is detected. MUTANT=every runs each mutant that can
 // be detected within a minute, under the nemesis that exposes it.

@@ -36,6 +36,7 @@ const (
 type streams struct {
 	r           *rig
 	subscribers []*subscriber
+	recipients  []fsm.TeamID       // of notices for one team: the subscribers that exist from the start
 	stop        context.CancelFunc // of the subscribers
 	stopNotices context.CancelFunc
 	sending     sync.WaitGroup
@@ -58,10 +59,18 @@ func (r *rig) subscribe(w clustertest.Workload) *streams {
 	ctx, stop := context.WithCancel(r.ctx)
 	sending, stopNotices := context.WithCancel(r.ctx)
 	s.stop, s.stopNotices = stop, stopNotices
+	teams := &remote{clusterInfo: r.clusterInfo, http: r.http, timeout: nodeTimeout}
 	for i := 0; i < w.Teams(); i += (w.Teams() + maxSubscribers - 1) / maxSubscribers {
 		sub, impatient := &subscriber{team: clustertest.TeamID(i)}, len(s.subscribers)%2 == 0
 		s.subscribers = append(s.subscribers, sub)
-		r.all.Go(func() { s.follow(ctx, sub, impatient) })
+		if !w.Late(i) {
+			s.recipients = append(s.recipients, sub.team)
+		}
+		r.all.Go(func() {
+			if w.AwaitTeam(ctx, teams, r.log, i) {
+				s.follow(ctx, sub, teams.token(sub.team), impatient)
+			}
+		})
 	}
 	s.sending.Go(func() { s.send(sending, max(time.Second/2, w.Duration()/maxNotices)) })
 	return s
@@ -77,7 +86,7 @@ func (s *streams) anyNode(token string) *client.Client {
 
 // follow reconnects until ctx ends. An impatient subscriber tests resumption. The others keep
 // their connection, so their node must deliver across leader changes or end the stream.
-func (s *streams) follow(ctx context.Context, sub *subscriber, impatient bool) {
+func (s *streams) follow(ctx context.Context, sub *subscriber, token string, impatient bool) {
 	for id := client.FromStart; delay.Sleep(ctx, movePause); {
 		connection, cancel := context.WithCancel(ctx)
 		timer := time.AfterFunc(rand.N(maxConnection), func() {
@@ -85,7 +94,7 @@ func (s *streams) follow(ctx context.Context, sub *subscriber, impatient bool) {
 				cancel()
 			}
 		})
-		c := s.anyNode(s.r.clusterInfo.Tokens[sub.team])
+		c := s.anyNode(token)
 		c.Retrying = func(error) { cancel() }
 		// every error leads to another node
 		_ = c.StreamEvents(connection, clustertest.HuntID, id, func(e client.ServerEvent) error {
@@ -127,7 +136,7 @@ func (s *streams) send(ctx context.Context, interval time.Duration) {
 		in := rest.NewNotice{Text: strconv.Itoa(n)}
 		switch n % 3 {
 		case 1:
-			in.Teams = []fsm.TeamID{s.subscribers[n%len(s.subscribers)].team}
+			in.Teams = []fsm.TeamID{s.recipients[n%len(s.recipients)]}
 		case 2:
 			in.Clue = "later"
 		}

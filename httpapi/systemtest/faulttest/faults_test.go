@@ -104,6 +104,9 @@ func TestFaults(t *testing.T) {
 	}
 	for _, p := range plans {
 		p.seed, p.duration = seed(t), duration
+		if err := p.chooseLayout(os.Getenv("LAYOUT")); err != nil {
+			t.Fatalf("LAYOUT: %v", err)
+		}
 	}
 	results := openResults(t)
 	for _, p := range plans {
@@ -138,8 +141,8 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 		t.Skip("UNSUPPORTED ON THIS MACHINE: " + strings.Join(machine.without, "; "))
 	}
 	dir := results.dir(t, p)
-	t.Logf("NEMESIS=%s SEED=%d TIME=%v, files in %s", p.name, p.seed, p.duration, dir)
-	w := workloadOf(p.seed, p.duration)
+	t.Logf("NEMESIS=%s SEED=%d TIME=%v LAYOUT=%s, files in %s", p.name, p.seed, p.duration, p.layout, dir)
+	w := workloadOf(p.seed, p.duration, p.layout)
 	begun, begin := time.Now(), monotonic()
 	file, err := os.Create(filepath.Join(dir, "history-rig.ndjson"))
 	if err != nil {
@@ -148,6 +151,9 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 	defer file.Close()
 	r := newRig(t, p, dir, clustertest.NewLog(begun, file))
 	r.open(w)
+	r.eventually(startWithin, "the initial teams are placed", func() error {
+		return r.checkPlacement(len(r.clusterInfo.Tokens), w.Layout != clustertest.Spread)
+	})
 	r.logf("starting %s", w)
 	r.meter.begin()
 	until := r.log.Now() + w.Duration()
@@ -178,7 +184,26 @@ func (r *rig) requireKilled(row *row) {
 	}
 }
 
-// open creates the hunt and its teams.
+// checkPlacement returns an error unless the partitions report the hunt's teams, and one has all of them
+// exactly if the hunt is small. The few teams of other hunts cannot make a small hunt look spread.
+func (r *rig) checkPlacement(teams int, small bool) error {
+	list, err := client.Call(r.ctx, r.admin(1, r.wanted()...), rest.ListPartitions, rest.Read{}, nil)
+	if err != nil {
+		return err
+	}
+	var counts []int
+	total := 0
+	for _, p := range list.Partitions {
+		counts = append(counts, p.Teams)
+		total += p.Teams
+	}
+	if total < teams || (slices.Max(counts) >= teams) != small {
+		return fmt.Errorf("the partitions have %v teams; the hunt has %d and should be small: %t", counts, teams, small)
+	}
+	return nil
+}
+
+// open creates the hunt and its initial teams.
 func (r *rig) open(w clustertest.Workload) {
 	r.t.Helper()
 	cl, ctx := r.admin(50, r.wanted()...), r.ctx
@@ -195,9 +220,9 @@ func (r *rig) open(w clustertest.Workload) {
 	if _, err := fmt.Sscanf(etag, `"v%d-%d"`, &version, &r.clusterInfo.Hunt); err != nil {
 		r.t.Fatalf("the ETag %s: %v", etag, err)
 	}
-	teams := make([]rest.NewTeam, w.Teams())
-	for i := range teams {
-		teams[i] = rest.NewTeam{ID: clustertest.TeamID(i), Name: fmt.Sprint("Team ", i)}
+	var teams []rest.NewTeam
+	for _, id := range w.InitialTeams() {
+		teams = append(teams, rest.NewTeam{ID: id, Name: string(id)})
 	}
 	cl.Timeout = startWithin / 2
 	r.clusterInfo.Tokens = map[fsm.TeamID]string{}
@@ -217,7 +242,7 @@ func (r *rig) open(w clustertest.Workload) {
 func (r *rig) check(p *plan, w clustertest.Workload) *row {
 	row := &row{
 		Commit: commit(), Nemesis: p.name, Mutant: p.mutant, Race: racing(), Seed: p.seed, Time: p.duration.String(),
-		Date: time.Now().UTC().Format(time.RFC3339), Without: machine.without,
+		Layout: p.layout.String(), Date: time.Now().UTC().Format(time.RFC3339), Without: machine.without,
 		Counts: map[string]int{}, Anomalies: map[string]int{},
 	}
 	report := func(checker, format string, args ...any) {
@@ -235,6 +260,16 @@ func (r *rig) check(p *plan, w clustertest.Workload) *row {
 		report("keys", "%v", err)
 	}
 	r.audit(p, w, timeout)
+	teams := len(r.clusterInfo.Tokens)
+	for n := range w.Teams() {
+		if w.Late(n) {
+			teams++
+		}
+	}
+	small := w.Layout == clustertest.Small
+	if err := r.poll(auditTimeout, func() error { return r.checkPlacement(teams, small) }); err != nil {
+		report("minimums", "%v", err)
+	}
 	for _, f := range r.streams.check(timeout) {
 		report("events", "%s", f)
 	}
@@ -282,9 +317,13 @@ func (r *rig) minimums(p *plan, w clustertest.Workload) clustertest.Minimums {
 	seconds := int(w.Duration().Seconds())
 	f := clustertest.Minimums{
 		Acked: 10 * seconds, Since: 5 * seconds, Under: seconds, Faults: max(1, seconds/30), Replayed: seconds / 4,
+		Boards: seconds / 6,
 	}
 	if p.noQuorum {
 		f.Acked, f.Since, f.Under = 2*seconds, seconds, 0
+	}
+	if w.Layout == clustertest.Spreading {
+		f.Late = f.Since / 5
 	}
 	return f
 }

@@ -95,7 +95,8 @@ func newSingleNode(t *testing.T) *rig {
 	ctx, cancel := context.WithTimeout(r.ctx, startWithin)
 	defer cancel()
 	var err error
-	r.Cluster, err = local.Start(ctx, local.Config{Binary: builds.current, Dir: dir, Nodes: 1, Flags: noRateLimits})
+	flags := append([]string{"--spread-hunts"}, noRateLimits...) // or else the first rounds play in one partition
+	r.Cluster, err = local.Start(ctx, local.Config{Binary: builds.current, Dir: dir, Nodes: 1, Flags: flags})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,6 +23,6 @@ func (r *remote) Upload(ctx context.Context, node int, team fsm.TeamID, photo []
 
 func (r *remote) Download(ctx context.Context, node int, team fsm.TeamID, id string) ([]byte, error) {
 	var content bytes.Buffer
-	err := r.at(node, r.Tokens[team]).DownloadMedia(ctx, clustertest.HuntID, id, &content)
+	err := r.at(node, r.token(team)).DownloadMedia(ctx, clustertest.HuntID, id, &content)
 	return content.Bytes(), err
 }

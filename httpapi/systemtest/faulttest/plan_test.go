@@ -14,6 +14,7 @@ import (
 
 	"cairn/cluster/clustertest"
 	"cairn/cluster/delay"
+	"cairn/fsm"
 	"cairn/httpapi/systemtest/faulttest/netns"
 	"cairn/store/storetest/lazyfs"
 )
@@ -34,6 +35,7 @@ type plan struct {
 	nemesis
 	seed     uint64
 	duration time.Duration
+	layout   clustertest.Layout
 
 	// mutant names the entry of clustertest.Mutants that the run must detect, if any.
 	mutant string
@@ -80,6 +82,26 @@ func plansOf(names, mutant string) (plans []*plan, err error) {
 		}
 	}
 	return plans, err
+}
+
+// chooseLayout sets the named layout. By default, the hunt of a short run spreads, that of a mutant is spread,
+// and the others depend on the seed. A run with too many teams for a small hunt has one that spreads.
+func (p *plan) chooseLayout(name string) (err error) {
+	switch {
+	case name == "" && p.mutant != "":
+		p.layout = clustertest.Spread
+	case name == "" && p.name == "short":
+		p.layout = clustertest.Spreading
+	default:
+		p.layout, err = clustertest.ChooseLayout(name, p.seed)
+	}
+	if p.layout == clustertest.Small && workloadOf(p.seed, p.duration, p.layout).Teams() >= fsm.HomeTeams {
+		if name != "" {
+			return fmt.Errorf("a run of %v has too many teams for a small hunt", p.duration)
+		}
+		p.layout = clustertest.Spreading
+	}
+	return err
 }
 
 // available returns the capabilities to enable for a plan on this machine.

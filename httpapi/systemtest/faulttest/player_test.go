@@ -39,20 +39,26 @@ const (
 	nodeTimeout = 1700 * time.Millisecond
 	// maxTeams keeps the board within one page.
 	maxTeams = 900
+	// maxSpreadRound keeps the teams of the earlier rounds within a small hunt.
+	maxSpreadRound = 8
 	// playVariable makes the test binary a player. It names the file with the player's part.
 	playVariable = "FAULTS_PLAY"
 )
 
-// workloadOf returns a workload of the given duration.
-func workloadOf(seed uint64, duration time.Duration) clustertest.Workload {
+// workloadOf returns a workload of the given duration. A hunt that spreads does so in the first half of it.
+func workloadOf(seed uint64, duration time.Duration, layout clustertest.Layout) clustertest.Workload {
 	w := clustertest.Workload{
 		Seed: seed, Clients: clients, PerTeam: clientsOfTeam, Round: minRound, Rounds: 1,
 		Pause: movePause, Timeout: callTimeout, Editors: 2, Edits: 4 * time.Second, TablePoll: time.Second / 2,
-		BoardPoll: time.Second / 4,
+		BoardPoll: time.Second / 4, Layout: layout,
 	}
 	active := w.Teams()
 	w.Round = max(minRound, duration*time.Duration(active)/maxTeams)
 	w.Rounds = max(1, int((duration+w.Round-1)/w.Round))
+	w.SpreadRound = 1 // during the first fault, unless the rounds are longer than minRound
+	if duration > shortTime {
+		w.SpreadRound += int(seed / 4 % uint64(min(w.Rounds/2, maxSpreadRound)))
+	}
 	return w
 }
 
@@ -197,7 +203,7 @@ func (r *rig) histories() ([]clustertest.Op, error) {
 
 func TestWorkloadsFitTheirTime(t *testing.T) {
 	for _, duration := range []time.Duration{time.Second, 30 * time.Second, 5 * time.Minute, 3 * time.Hour} {
-		w := workloadOf(1, duration)
+		w := workloadOf(1, duration, clustertest.Spread)
 		if w.Duration() < duration || w.Duration() > duration+w.Round || w.Teams() > maxTeams+w.Teams()/w.Rounds {
 			t.Errorf("%v: %v of rounds of %v", duration, w, w.Round)
 		}

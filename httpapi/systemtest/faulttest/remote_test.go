@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -29,9 +30,9 @@ const pageSize = 1000
 type clusterInfo struct {
 	URLs   []string              `json:"urls"` // of all node slots
 	Admin  string                `json:"admin"`
-	Tokens map[fsm.TeamID]string `json:"tokens"`
-	Hunt   fsm.Incarnation       `json:"hunt"`  // the incarnation in the hunt's ETags
-	Lives  string                `json:"lives"` // directory with each node's start counter
+	Tokens map[fsm.TeamID]string `json:"tokens"` // of the initial teams
+	Hunt   fsm.Incarnation       `json:"hunt"`   // the incarnation in the hunt's ETags
+	Lives  string                `json:"lives"`  // directory with each node's start counter
 }
 
 // remote implements clustertest.Cluster over HTTP.
@@ -40,6 +41,7 @@ type remote struct {
 	http    *http.Client
 	timeout time.Duration // timeout sent to the node; the client waits until the context's deadline
 	sent    atomic.Int64  // submissions
+	late    sync.Map      // the tokens that Register has received, by team
 }
 
 var _ clustertest.Cluster = (*remote)(nil)
@@ -51,6 +53,23 @@ func (r *remote) at(node int, token string) *client.Client {
 
 func (r *remote) Nodes() int { return len(r.URLs) }
 
+func (r *remote) Register(ctx context.Context, node int, team fsm.TeamID) (fsm.Time, error) {
+	t, err := client.Call(ctx, r.organizer(node), rest.CreateTeam, rest.HuntPath{Hunt: clustertest.HuntID},
+		rest.NewTeam{ID: team, Name: string(team)}, client.WithKey("create-"+string(team)))
+	if err != nil {
+		return 0, err
+	}
+	r.late.Store(team, t.Token)
+	return t.Team.Created, nil
+}
+
+func (r *remote) token(team fsm.TeamID) string {
+	if token, ok := r.late.Load(team); ok {
+		return token.(string)
+	}
+	return r.Tokens[team]
+}
+
 // Submit sends every fourth submission as an organizer's batch.
 func (r *remote) Submit(
 	ctx context.Context, node int, team fsm.TeamID, clue fsm.ClueID, answer, key string,
@@ -58,7 +77,7 @@ func (r *remote) Submit(
 	if r.sent.Add(1)%4 == 0 {
 		return r.stream(ctx, node, rest.BatchLine{Key: key, Team: team, Clue: clue, Answer: answer})
 	}
-	s, err := client.Call(ctx, r.at(node, r.Tokens[team]), rest.SubmitGuess,
+	s, err := client.Call(ctx, r.at(node, r.token(team)), rest.SubmitGuess,
 		rest.TeamPath{Hunt: clustertest.HuntID, Team: team},
 		rest.NewSubmission{Clue: clue, Answer: answer}, client.WithKey(key))
 	if err != nil {
@@ -81,7 +100,7 @@ func resultOf(s *rest.Submission) (clustertest.Result, error) {
 }
 
 func (r *remote) Team(ctx context.Context, node int, team fsm.TeamID) (clustertest.State, error) {
-	t, err := client.Call(ctx, r.at(node, r.Tokens[team]), rest.GetTeam,
+	t, err := client.Call(ctx, r.at(node, r.token(team)), rest.GetTeam,
 		rest.TeamParams{Hunt: clustertest.HuntID, Team: team}, nil)
 	if err != nil {
 		return clustertest.State{}, err
@@ -91,7 +110,7 @@ func (r *remote) Team(ctx context.Context, node int, team fsm.TeamID) (clusterte
 
 func (r *remote) StaleTeam(ctx context.Context, node int, team fsm.TeamID) (clustertest.State, time.Duration, error) {
 	var t rest.Team
-	age, err := r.getStale(ctx, node, r.Tokens[team], fmt.Sprintf("teams/%s?", team), &t)
+	age, err := r.getStale(ctx, node, r.token(team), fmt.Sprintf("teams/%s?", team), &t)
 	return stateOf(&t), age, err
 }
 
@@ -148,6 +167,15 @@ func (r *remote) Board(ctx context.Context, node int) ([]clustertest.Row, error)
 	b, err := client.Call(ctx, r.at(node, r.Admin), rest.GetLeaderboard,
 		rest.LeaderboardParams{Hunt: clustertest.HuntID, PageSize: pageSize, Consistency: rest.Strong},
 		nil)
+	if err != nil {
+		return nil, err
+	}
+	return rowsOf(b)
+}
+
+func (r *remote) DefaultBoard(ctx context.Context, node int) ([]clustertest.Row, error) {
+	b, err := client.Call(ctx, r.at(node, ""), rest.GetLeaderboard,
+		rest.LeaderboardParams{Hunt: clustertest.HuntID, PageSize: pageSize}, nil)
 	if err != nil {
 		return nil, err
 	}

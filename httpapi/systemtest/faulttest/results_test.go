@@ -26,6 +26,7 @@ type row struct {
 	Race    bool                `json:"race,omitempty"` // the nodes ran with the race detector
 	Seed    uint64              `json:"seed"`
 	Time    string              `json:"time"`
+	Layout  string              `json:"layout"`
 	Date    string              `json:"date"`
 	Wall    string              `json:"wall"`
 	Healed  string              `json:"healed"` // time until the cluster was healthy after the last fault

@@ -47,6 +47,9 @@ var noRateLimits = []string{"--team-rate", "0", "--staff-rate", "0", "--address-
 // flags shorten failure detection and reassignment to fit within a fault.
 func (p *plan) flags() []string {
 	flags := append([]string{"--node-timeout", "2s", "--reassign-after", "3s"}, noRateLimits...)
+	if p.layout == clustertest.Spread {
+		flags = append(flags, "--spread-hunts")
+	}
 	if p.defaults {
 		return flags
 	}
