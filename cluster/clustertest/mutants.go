@@ -1,5 +1,7 @@
 package clustertest
 
+import "slices"
+
 // Mutant is a build with one deliberate bug that the fault tests must detect.
 //
 // All mutants are compiled into one binary through a build overlay, so product code does not
@@ -40,7 +42,7 @@ func On(mutant string) bool { return mutant == name }
 )
 
 // Mutants lists all mutants.
-var Mutants = append(splitMutants, []Mutant{
+var Mutants = slices.Concat(splitMutants, layoutMutants, []Mutant{
 	{
 		"one-copy", "an upload is acknowledged when one replica has stored it",
 		[]Change{
@@ -351,7 +353,7 @@ var Mutants = append(splitMutants, []Mutant{
 			},
 		},
 	},
-}...)
+})
 
 const mutantFast = `package raftgroup
 

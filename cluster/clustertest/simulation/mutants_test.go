@@ -68,6 +68,16 @@ var (
 		"split-moves-voters": {"", "TestVotersStayDuringSplit", ""},
 		"split-moves-early":  {"", "TestLateVoterKeepsItsName", ""},
 		"split-name-first":   {"", "TestLateVoterKeepsItsName", ""},
+
+		"spread-home-read":   {"", "TestListBehindTheSpread", ""},
+		"spread-home-write":  {"", "TestCreateBehindTheSpread", ""},
+		"split-by-hash":      {"", "TestSplitKeepsPinnedTeams", ""},
+		"split-leaves-small": {"", "TestSplitKeepsPinnedTeams", ""},
+		"snapshot-no-layout": {"", "TestLayoutOutlivesRestarts", ""},
+		"snapshot-no-pins":   {"", "TestLayoutOutlivesRestarts", ""},
+		"age-of-one-hop":     {"", "TestBoardAgeAcrossNodes", ""},
+		"no-gap-on-failover": {"", "TestStreamGapOnFailover", ""},
+		"no-gap-on-move":     {"", "TestStreamGapOnMove", ""},
 	}
 	seeded = map[string]string{
 		"no-fsync": "power", "disk-later": "power,disk", "dedup-off": "leaders", "stale-as-strong": "partition",
@@ -79,6 +89,7 @@ var (
 		"backup-no-files":  "backup", "restore-no-skip": "restore", "no-key-exchange": "keys",
 		"no-replacement":    "replace",
 		"split-keeps-slots": "split", "split-forgets-keys": "split", "split-any-range": "split",
+		"split-by-hash": "split", "snapshot-no-pins": "power,leaders", "age-of-one-hop": "leaders",
 	}
 )
 
@@ -94,7 +105,8 @@ func TestMutants(t *testing.T) {
 		"|TestSkewed|TestLostResponse|TestNewcomer|TestLagging|TestWiped|TestPaused|TestRevokedEv" +
 		"|TestUploadNeeds|TestPhotosOutlive|TestPhotoSurvivesPower|TestRepairsUnder" +
 		"|TestBackupThrough|TestRestoreReuses|TestMemberMissesRotations|TestReplaceEveryDisk|TestLeaderClockJumps" +
-		"|TestRequestsBeforePublication|TestSplitAwaits|TestSeedingAwaits|TestVotersStay|TestLateVoter"
+		"|TestRequestsBeforePublication|TestSplitAwaits|TestSeedingAwaits|TestVotersStay|TestLateVoter" +
+		"|TestListBehind|TestCreateBehind|TestSplitKeepsPinned|TestLayoutOutlives|TestBoardAgeAcross|TestStreamGap"
 	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
 		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
 	}
@@ -204,7 +216,8 @@ func (b builtMutants) try(t *testing.T, mutant string, tr trial, limit time.Dura
 	cmd := exec.CommandContext(ctx, b.program(tr.where), "-test.run", "^("+tr.run+")", "-test.failfast")
 	cmd.Dir = directory(tr.where)
 	cmd.Env = append(os.Environ(), clustertest.MutantVariable+"="+mutant,
-		"CAIRN_LONG=", "CAIRN_SEED=", "CAIRN_FAULTS_DIR=", "TMPDIR="+b.dir, "TIME="+limit.String(), "NEMESIS="+tr.kinds)
+		"CAIRN_LONG=", "CAIRN_SEED=", "CAIRN_FAULTS_DIR=", "LAYOUT=",
+		"TMPDIR="+b.dir, "TIME="+limit.String(), "NEMESIS="+tr.kinds)
 	raw, err := cmd.CombinedOutput()
 	if err == nil {
 		return "", string(raw)
