@@ -207,7 +207,9 @@ func (s *layoutScenario) restartFromSnapshots() {
 	}
 	s.die(s.rng, s.running(), false)
 	for i := range s.nodes {
-		s.revive(i)
+		if !s.start(i) {
+			s.t.Fatalf("node %d did not start from its snapshots", i)
+		}
 	}
 	s.settle()
 	s.requireTeams(s.late)
