@@ -5,8 +5,8 @@ var layoutMutants = []Mutant{
 	{
 		"spread-home-read", "the home partition answers a read of a whole hunt although that has spread",
 		[]Change{{
-			"cluster/internal/replica/serve.go", "installed && !layout.Small {\n",
-			"installed && !layout.Small && !mutant.On(\"spread-home-read\") {\n",
+			"cluster/internal/replica/serve.go", "installed && !layout.Final().Small {\n",
+			"installed && !layout.Final().Small && !mutant.On(\"spread-home-read\") {\n",
 		}},
 	},
 	{
@@ -19,6 +19,9 @@ var layoutMutants = []Mutant{
 	}
 	return len(team) <= fsm.MaxID && m.info.Range.Contains(h.slotOf(id, team))
 `,
+		}, {
+			"fsm/partition/machine.go", "	case h.awaitsSpread(c):\n",
+			"	case h.awaitsSpread(c) && !mutant.On(\"spread-home-write\"):\n",
 		}},
 	},
 	{

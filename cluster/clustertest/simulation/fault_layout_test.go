@@ -14,6 +14,7 @@ import (
 	"cairn/cluster/internal/rpc"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
+	"cairn/fsm/partition"
 )
 
 // Directed scenarios for small hunts, for their spreading, and for the reads that follow a hunt across nodes.
@@ -96,6 +97,12 @@ func (s *layoutScenario) spread() {
 	s.until("the hunt has spread", func() bool { return !s.isSmall(s.control) && !s.isSmall(s.lead) })
 }
 
+// installedLayout returns the hunt's layout on the leader of the first partition.
+func (s *layoutScenario) installedLayout() (layout fsm.Layout) {
+	s.nodeAt(s.lead).Replicas.Get(0).View(func(m *partition.Machine) { layout, _ = m.Layout(s.hunt) })
+	return layout
+}
+
 // requireTeams checks that node i lists each team once, and can read it.
 func (s *layoutScenario) requireTeams(i int) {
 	s.t.Helper()
@@ -170,6 +177,7 @@ func TestSplitKeepsPinnedTeams(t *testing.T) {
 				}
 				if when == "after" {
 					s.spread()
+					s.until("the partition has the final layout", func() bool { return !s.installedLayout().Small })
 				}
 				s.splitOffHome()
 				s.requireTeams(s.late)
