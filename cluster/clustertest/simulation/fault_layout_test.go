@@ -120,9 +120,10 @@ func (s *layoutScenario) requireTeams(i int) {
 // splitOffHome moves the home slot to a new partition.
 func (s *layoutScenario) splitOffHome() {
 	s.t.Helper()
-	if err := s.requestSplit(s.lead, s.table()[0], s.home()); err != nil {
-		s.t.Fatalf("precondition failed: the split returned %v", err)
-	}
+	row := s.table()[0]
+	s.until("the split is accepted", func() bool { // it is not until the heartbeats show the new leader
+		return s.requestSplit(s.lead, row, s.home()) == nil
+	})
 }
 
 // requireDelivered waits until a stream has the last submission of its team.
