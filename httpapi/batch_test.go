@@ -530,7 +530,8 @@ func TestBatchMany(t *testing.T) {
 	if i != n {
 		t.Errorf("%d answers to %d lines", i, n)
 	}
-	if peak > 4*rest.MaxBatch*int64(n)/250_000 {
+	// The body is buffered. The window takes 4 to 10 MiB, depending on timing but not on n.
+	if body := rest.MaxBatch * int64(n) / 250_000; peak > body+16<<20 {
 		t.Errorf("the live heap grew by %d MiB", peak>>20)
 	}
 }

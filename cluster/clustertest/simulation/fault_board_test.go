@@ -31,7 +31,7 @@ func (w *faultWorld) DefaultBoard(ctx context.Context, i int) ([]clustertest.Row
 
 func (w *faultWorld) StaleBoard(ctx context.Context, i int) ([]clustertest.Row, time.Duration, error) {
 	rows, age, err := w.publicBoard(ctx, i, Stale)
-	return rows, age + time.Millisecond, err // the age is reported in whole milliseconds
+	return rows, age, err
 }
 
 // publicBoard reads the board without a token, through the node's cache and the hunt's aggregator.

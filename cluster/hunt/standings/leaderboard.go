@@ -185,7 +185,8 @@ func (s *Service) cachedBoard(
 			return s.cachedBoard(ctx, session, key, c)
 		}
 	}
-	session.Observe(f.Value.staleness + engine.Staleness(time.Since(f.Began).Truncate(time.Millisecond)))
+	age := (time.Since(f.Began) + time.Millisecond - 1).Truncate(time.Millisecond) // rounded up
+	session.Observe(f.Value.staleness + engine.Staleness(age))
 	key.frozen = visible.Frozen
 	b := f.Value.board(key, visible.Cutoff)
 	if hit {
