@@ -98,6 +98,12 @@ func (c *Catalog) Cached(ref fsm.HuntRef) *Hunt {
 	return nil
 }
 
+// Exists reports whether this node's copy of the catalog has a hunt.
+func (c *Catalog) Exists(hunt fsm.Incarnation) bool {
+	_, ok := c.meta.State().HuntByIncarnation(hunt)
+	return ok
+}
+
 // recheckTimeout bounds how long an error response waits for the controller.
 const recheckTimeout = time.Second
 

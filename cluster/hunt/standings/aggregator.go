@@ -43,11 +43,12 @@ func (s *Snapshots) serve(
 ) (standingsResponse, error) {
 	key := stateKey{h.Incarnation, req.Cutoff, c == engine.Stale}
 	round := func(ctx context.Context) (m merged, _ error) {
-		err := s.aggregations.Update(ctx, key, func(a *aggregation) (_ int, err error) {
+		err := s.aggregations.Update(ctx, h.Incarnation, req.Cutoff, key.stale, func(a *aggregation) (int, error) {
 			s.computations.Add(1)
-			m = merged{log: &a.log, mark: s.watches.mark()}
-			m.staleness, err = a.update(ctx, s.engine, h, req.Cutoff, c)
-			return 2 * a.log.size(), err // the mirrors have the same rows
+			mark := s.watches.mark()
+			staleness, err := a.update(ctx, s.engine, h, req.Cutoff, c)
+			m = merged{log: &a.log, mark: mark, staleness: staleness}
+			return a.size(), err
 		})
 		return m, err
 	}
@@ -132,6 +133,14 @@ func (a *aggregation) read(
 		a.parts = parts
 	}
 	return oldest, err
+}
+
+func (a *aggregation) size() int {
+	size := a.log.size()
+	for _, part := range a.parts {
+		size += part.size()
+	}
+	return size
 }
 
 // pages describes the parts for oneVersion.

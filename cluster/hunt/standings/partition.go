@@ -19,29 +19,23 @@ type RowsQuery struct {
 // Number implements view.Query.
 func (RowsQuery) Number() view.Number[delta] { return view.ServiceQueries }
 
-// logKey identifies the rowLog of a replica.
-type logKey struct {
-	first       fsm.Slot // of its partition
-	incarnation fsm.Incarnation
-	cutoff      fsm.Time
-}
-
 // Evaluate evaluates a RowsQuery. It scans the hunt's teams in steps, between which entries are applied.
 func (s *Snapshots) Evaluate(ctx context.Context, inView engine.ViewFunc, q *game.Query) ([]byte, error) {
-	key := logKey{incarnation: q.Scope.Hunt.Incarnation}
+	var cutoff fsm.Time
 	if v := q.Scope.Valuation; v != nil {
-		key.cutoff = v.Cutoff
+		cutoff = v.Cutoff
 	}
+	var first fsm.Slot
 	err := inView(func(m *partition.Machine) error {
-		key.first = m.Info().Range.First
+		first = m.Info().Range.First
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	return game.Answer(q, func(args RowsQuery) (d delta, _ error) {
-		err := s.logs.Update(ctx, key, func(log *rowLog) (int, error) {
-			scan := &partitionScan{query: q, cutoff: key.cutoff}
+		err := s.logs.Update(ctx, q.Scope.Hunt.Incarnation, cutoff, first, func(log *rowLog) (int, error) {
+			scan := &partitionScan{query: q, cutoff: cutoff}
 			for !scan.done {
 				if err := inView(scan.step); err != nil {
 					return log.size(), err

@@ -39,6 +39,15 @@ type summary struct {
 	Solves    []view.ClueSolves `cbor:"4,keyasint,omitempty"`
 }
 
+// size estimates the memory of the summary, and of the clue values that derive from it.
+func (s *summary) size() (bytes int) {
+	const solveBytes = 256
+	for _, clue := range s.Solves {
+		bytes += solveBytes * (1 + len(clue.First))
+	}
+	return bytes
+}
+
 // include adds the summary of other teams, except for their solves.
 func (s *summary) include(version uint64, asOf fsm.Time, divisions []string) {
 	s.Version = max(s.Version, version)
@@ -166,7 +175,10 @@ func (l *rowLog) since(from position) delta {
 func (l *rowLog) size() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.bytes
+	if l.summary == nil {
+		return l.bytes
+	}
+	return l.bytes + l.summary.size()
 }
 
 // mirror is a copy of a rowLog's rows, which are immutable. The zero value is empty.
@@ -192,6 +204,8 @@ func (m *mirror) sync(next func(position) (delta, error)) error {
 		}
 	}
 }
+
+func (m *mirror) size() int { return m.bytes + m.summary.size() }
 
 func (m *mirror) apply(d *delta) {
 	if d.End.Log != m.at.Log {

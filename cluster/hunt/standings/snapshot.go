@@ -32,10 +32,10 @@ type Snapshots struct {
 	engine  engine.Engine
 	catalog *catalog.Catalog
 
-	logs *cache.States[logKey, rowLog]
+	logs *cache.States[fsm.Slot, rowLog] // by the first slot of the partition
 
 	rounds       *cache.Recent[fetchKey, merged]
-	aggregations *cache.States[stateKey, aggregation]
+	aggregations *cache.States[bool, aggregation] // by whether they are stale
 	watches      *watches
 	computations atomic.Uint64
 
@@ -43,10 +43,10 @@ type Snapshots struct {
 	callChange    aggregate.Method[changeMark, changeResponse]
 	waits         chan struct{} // a semaphore; see maxWaits
 	fetches       *cache.Recent[fetchKey, *fetched]
-	copies        *cache.States[stateKey, localCopy]
+	copies        *cache.States[bool, localCopy] // by whether they are stale
 }
 
-// stateKey identifies standings. A client can choose none of its fields freely.
+// stateKey identifies standings. Only an organizer can choose the cutoff.
 type stateKey struct {
 	incarnation fsm.Incarnation
 	cutoff      fsm.Time
@@ -65,13 +65,13 @@ func NewSnapshots(
 ) *Snapshots {
 	s := &Snapshots{
 		engine: e, catalog: hunts,
-		logs:         cache.NewStates[logKey, rowLog](),
+		logs:         cache.NewStates[fsm.Slot, rowLog](),
 		rounds:       cache.NewRecent[fetchKey, merged](rejected),
-		aggregations: cache.NewStates[stateKey, aggregation](),
+		aggregations: cache.NewStates[bool, aggregation](),
 		watches:      newWatches(e),
 		waits:        make(chan struct{}, maxWaits),
 		fetches:      cache.NewRecent[fetchKey, *fetched](rejected),
-		copies:       cache.NewStates[stateKey, localCopy](),
+		copies:       cache.NewStates[bool, localCopy](),
 	}
 	s.callStandings = aggregate.NewMethod(server, aggregate.IDStandings, s.server(engine.Default))
 	s.callChange = aggregate.NewMethod(server, aggregate.IDChange, s.watches.await)
@@ -84,11 +84,11 @@ func (s *Snapshots) server(c engine.Consistency) aggregate.Method[standingsReque
 	}
 }
 
-// Maintain drops the state of hunts that are no longer read.
+// Maintain drops the state of hunts that are deleted or no longer read.
 func (s *Snapshots) Maintain(context.Context) {
-	s.logs.Expire()
-	s.aggregations.Expire()
-	s.copies.Expire()
+	s.logs.Expire(s.catalog.Exists)
+	s.aggregations.Expire(s.catalog.Exists)
+	s.copies.Expire(s.catalog.Exists)
 }
 
 // snapshot is an immutable state of a hunt's standings. It is reused for as long as nothing changes.
@@ -146,13 +146,13 @@ func (s *Snapshots) fetch(
 	ctx context.Context, h *catalog.Hunt, key stateKey, call aggregate.Method[standingsRequest, standingsResponse],
 ) (f *fetched, age time.Duration, err error) {
 	var resp standingsResponse
-	err = s.copies.Update(ctx, key, func(c *localCopy) (int, error) {
+	err = s.copies.Update(ctx, key.incarnation, key.cutoff, key.stale, func(c *localCopy) (int, error) {
 		err := c.sync(func(from position) (_ delta, err error) {
 			resp, err = call(ctx, h, standingsRequest{Cutoff: key.cutoff, From: from})
 			return resp.Delta, err
 		})
 		if err != nil {
-			return c.bytes, err
+			return c.size(), err
 		}
 		if c.last == nil || c.last.at != c.at {
 			c.last = &snapshot{at: c.at, summary: c.summary, rows: c.byPlace.Copy()}
@@ -161,7 +161,7 @@ func (s *Snapshots) fetch(
 			snapshot: c.last, values: newValues(h, key.cutoff, c.summary.Solves), mark: resp.Mark,
 			staleness: resp.staleness,
 		}
-		return c.bytes, nil
+		return c.size(), nil
 	})
 	return f, resp.Age, err
 }

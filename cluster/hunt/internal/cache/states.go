@@ -15,33 +15,48 @@ const (
 	stateLifetime = 10 * time.Minute // without an update
 )
 
-// States holds soft state that is worth keeping between two reads, with a lock for each value.
+// States holds soft state of hunts that is worth keeping between two reads, with a lock for each value.
+//
+// For each hunt and K it keeps one value without a cutoff and one with a cutoff, because an organizer can
+// freeze a hunt any number of times.
 type States[K comparable, V any] struct {
 	mu  sync.Mutex // makes finding or adding a value atomic
-	lru *LRU[K, state[K, V]]
+	lru *LRU[stateKey[K], state[K, V]]
+}
+
+type stateKey[K comparable] struct {
+	hunt   fsm.Incarnation
+	frozen bool
+	key    K
 }
 
 type state[K comparable, V any] struct {
-	key   K
-	value *V
-	lock  chan struct{} // capacity 1
-	bytes int
-	used  time.Time
+	key    stateKey[K]
+	cutoff fsm.Time
+	value  *V
+	lock   chan struct{} // capacity 1
+	bytes  int
+	used   time.Time
 }
 
 // NewStates returns an empty set.
 func NewStates[K comparable, V any]() *States[K, V] {
-	return &States[K, V]{lru: NewLRU[K](maxStates, maxStateBytes, func(s state[K, V]) int { return s.bytes })}
+	return &States[K, V]{
+		lru: NewLRU[stateKey[K]](maxStates, maxStateBytes, func(s state[K, V]) int { return s.bytes }),
+	}
 }
 
-// Update calls f with the value of a key, after all other calls for that key. f returns the value's new
-// size, also after an error.
-func (s *States[K, V]) Update(ctx context.Context, key K, f func(*V) (bytes int, err error)) (err error) {
+// Update calls f with the value of a hunt, cutoff and key, after all other calls for that value. f returns
+// the value's new size, also after an error.
+func (s *States[K, V]) Update(
+	ctx context.Context, hunt fsm.Incarnation, cutoff fsm.Time, key K, f func(*V) (bytes int, err error),
+) (err error) {
+	k := stateKey[K]{hunt, cutoff != 0, key}
 	s.mu.Lock()
-	st, ok := s.lru.Get(key)
-	if !ok {
-		st = state[K, V]{key: key, value: new(V), lock: make(chan struct{}, 1), used: time.Now()}
-		s.put(st)
+	st, ok := s.lru.Get(k)
+	if !ok || st.cutoff != cutoff {
+		st = state[K, V]{key: k, cutoff: cutoff, value: new(V), lock: make(chan struct{}, 1), used: time.Now()}
+		s.lru.Put(k, st, func(state[K, V]) bool { return false })
 	}
 	s.mu.Unlock()
 	select {
@@ -52,23 +67,19 @@ func (s *States[K, V]) Update(ctx context.Context, key K, f func(*V) (bytes int,
 	}
 	st.bytes, err = f(st.value)
 	st.used = time.Now()
-	s.put(st)
+	s.lru.Put(k, st, func(old state[K, V]) bool { return old.value != st.value })
 	return err
 }
 
-func (s *States[K, V]) put(st state[K, V]) {
-	s.lru.Put(st.key, st, func(old state[K, V]) bool { return old.value != st.value })
-}
-
-// Expire drops the values that have not been updated for a while.
-func (s *States[K, V]) Expire() {
-	expired := map[K]bool{}
+// Expire drops the values that have not been updated for a while, and those of hunts that do not exist.
+func (s *States[K, V]) Expire(exists func(fsm.Incarnation) bool) {
+	expired := map[stateKey[K]]bool{}
 	for _, st := range s.lru.Values() {
-		if time.Since(st.used) > stateLifetime {
+		if time.Since(st.used) > stateLifetime || !exists(st.key.hunt) {
 			expired[st.key] = true
 		}
 	}
 	if len(expired) > 0 {
-		s.lru.RemoveFunc(func(key K) bool { return expired[key] })
+		s.lru.RemoveFunc(func(key stateKey[K]) bool { return expired[key] })
 	}
 }
