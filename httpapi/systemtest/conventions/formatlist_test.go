@@ -32,7 +32,7 @@ var storedTypes = map[string][]string{
 	"fsm/game/internal/state": {"History"},
 	"fsm/game/rules":          {"Hunt"},
 	"fsm/partition": {
-		"Kind", "Info", "addBlobBody", "expireBody", "splitBody", "snapshotHeader", "huntHeader",
+		"Kind", "Info", "Installation", "addBlobBody", "expireBody", "splitBody", "snapshotHeader", "huntHeader",
 	},
 	"fsm/audit": {"Record"},
 }

@@ -24,6 +24,7 @@ import (
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 const (
@@ -159,7 +160,9 @@ func checkCoverage(t *testing.T, logs [][][]byte) {
 					kinds[c.Command.Kind] = true
 				}
 				if c.Command.Kind == partition.KindInstallHunt {
-					markFields(reflect.ValueOf(noError(rules.Decode(c.Command.Body))(t)), fields)
+					var in partition.Installation
+					failOn(t, wire.Unmarshal(c.Command.Body, &in))
+					markFields(reflect.ValueOf(noError(rules.Decode(in.Rules))(t)), fields)
 				}
 			}
 		}
