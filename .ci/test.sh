@@ -51,8 +51,9 @@ full() {
 		declaring "$name" >/dev/null || echo "WARNING: .ci/slow-tests lists $name, which does not exist"
 	done
 	# Process tests leave the CPUs idle about half of the time. The slow tests are CPU-bound or
-	# run in virtual time, so they can use that time at the lowest priority.
-	nice -n 19 "$go" test -vet=off -timeout 30m -run "^($slow)\$" $(declaring "$slow" | in_process) &
+	# run in virtual time, so they can use that time at the lowest priority. Their timeout includes
+	# the time in which they wait for a CPU.
+	nice -n 19 "$go" test -vet=off -timeout 60m -run "^($slow)\$" $(declaring "$slow" | in_process) &
 	"$go" test -vet=off -timeout 40m -count 1 -p 1 -skip '^TestSmoke$' "${processes[@]}" || status=1
 	browser || status=1
 	wait $! || status=1
