@@ -47,8 +47,11 @@ func withoutSchedule(op operation) operation {
 	case *PatchTeam:
 		c.StartsAt = nil
 	case *partition.Command:
+		if c.Kind != partition.KindInstallHunt {
+			break
+		}
 		compiled, err := rules.Decode(installedRules(c))
-		if c.Kind != partition.KindInstallHunt || err != nil {
+		if err != nil {
 			break
 		}
 		compiled.Starts = 0
