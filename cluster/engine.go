@@ -113,6 +113,10 @@ func (e *nodeEngine) Blobs() engine.Blobs { return e.blobs }
 // partitionOf returns the partition that a request is admitted for. It may move on to another one.
 func (e *nodeEngine) partitionOf(ctx context.Context, hunt fsm.HuntRef, hash fsm.Slot) (fsm.PartitionID, error) {
 	st, err := e.metadata.Table(ctx)
+	if err == nil && st.Predates(hunt.Incarnation) { // without the layout, a team would be reported missing
+		err = e.metadata.ReadIndex(ctx)
+		st = e.metadata.State()
+	}
 	return st.PartitionOf(st.Layout(hunt).Slot(hash)), err
 }
 

@@ -7,8 +7,8 @@
 // calls the application through [Hooks].
 //
 // A hunt's partitions are those that its fsm.Layout can give a team: one while it is
-// small, and otherwise all. A caller must have found the hunt in this node's catalog.
-// For any other, requests are routed as if it had spread.
+// small, and otherwise all. A request for a team first waits until this node's catalog has
+// its hunt. Any other request for an unknown hunt is routed as if that had spread.
 //
 // Every method honors its context's deadline and returns an *fsm.Error, or an
 // error that wraps one. A write that has no definite result by the deadline

@@ -37,6 +37,9 @@ func (s *State) Layout(ref fsm.HuntRef) fsm.Layout {
 	return fsm.Layout{}
 }
 
+// Predates reports whether a hunt was created after this state, if at all.
+func (s *State) Predates(hunt fsm.Incarnation) bool { return hunt >= s.meta.NextHunt }
+
 // SlotOf returns the slot of a team. If the hunt has just spread, it may still be the home slot, whose
 // partition then rejects the request as Moved.
 func (s *State) SlotOf(ref fsm.HuntRef, team fsm.TeamID) fsm.Slot {

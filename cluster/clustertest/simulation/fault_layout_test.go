@@ -167,6 +167,27 @@ func TestCreateBehindTheSpread(t *testing.T) {
 	})
 }
 
+// TestReadBehindTheCreation reads the teams of a small hunt through a node whose catalog lacks the hunt, as
+// that of a restarted node does until it has replayed its log.
+func TestReadBehindTheCreation(t *testing.T) {
+	runLayoutScenario(t, 2, 1, func(t *testing.T, s *layoutScenario) {
+		s.holdCatalog()
+		info, _, err := s.nodeAt(s.control).CreateHunt(s.ctx, []byte(`{"id": "later", "clues": []}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.hunt = info.Ref()
+		s.teams = nil
+		s.registerAway(s.lead)
+		if !s.nodeAt(s.late).Meta.State().Predates(s.hunt.Incarnation) {
+			t.Fatal("precondition failed: the catalog is not behind")
+		}
+		if _, err := s.Team(s.ctx, s.late, s.teams[0]); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 // TestSplitKeepsPinnedTeams moves the home slot to a child, before and after the hunt has spread.
 func TestSplitKeepsPinnedTeams(t *testing.T) {
 	for _, when := range []string{"before", "after"} {
