@@ -120,11 +120,11 @@ func (c Config) WithDefaults() Config {
 func (c Config) Validate() error {
 	switch {
 	case c.Cluster == nil:
-		return errors.New("httppipeline: p Cluster is required")
+		return errors.New("httpapi: a Cluster is required")
 	case c.MaxRequests < 1 || c.MaxStreams < 1 || c.MaxEventStreams < 1 || c.MaxUploads < 1 || c.Window < 1:
 		return errors.New("httpapi: MaxRequests, MaxStreams, MaxEventStreams, MaxUploads and Window must be positive")
 	case max(c.Limits.Team, c.Limits.Staff, c.Limits.Address) > pipeline.MaxRate:
-		return fmt.Errorf("httppipeline: p limit is at most %d requests a second", pipeline.MaxRate)
+		return fmt.Errorf("httpapi: a limit is at most %d requests a second", pipeline.MaxRate)
 	}
 	return c.Site.Validate()
 }

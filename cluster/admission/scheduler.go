@@ -34,7 +34,7 @@ const AllPartitions = fsm.PartitionID(math.MaxUint16)
 
 // Limits of a scheduler.
 const (
-	// MaxWait is how long a request may be queued before it is rejected.
+	// MaxWait is how long a request may be queued before it is rejected; see also WithWaited.
 	MaxWait = time.Second
 	// MaxQueued is how many requests may be queued. One more displaces the newest
 	// request of the largest tenant, hunt and team in the longest lane.
@@ -166,21 +166,41 @@ func (s *Scheduler) Do(ctx context.Context, r Request, f func() error) error {
 
 var errPanicked = errors.New("request panicked")
 
+type waitedKey struct{}
+
+// WithWaited returns the context of a request that has waited before it reaches the scheduler. That time
+// counts toward MaxWait, unless the request is Bulk or Operator.
+func WithWaited(ctx context.Context, waited time.Duration) context.Context {
+	if waited < time.Millisecond { // not worth an allocation
+		return ctx
+	}
+	return context.WithValue(ctx, waitedKey{}, waited)
+}
+
 // Acquire blocks until a permit is free. It returns an Overloaded error with a retry
 // delay if the request has waited for MaxWait, was displaced from a full queue, or ctx
 // has ended. The caller must release the permit exactly once.
 func (s *Scheduler) Acquire(ctx context.Context, r Request) (Permit, error) {
 	arrived := time.Now()
 	granted := arrived
+	var waited time.Duration
+	if r.Class == Player || r.Class == StaleRead {
+		waited, _ = ctx.Value(waitedKey{}).(time.Duration)
+	}
+	if waited >= MaxWait {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return Permit{}, s.reject(ReasonDeadline, arrived)
+	}
 	l, w := s.enter(r, arrived)
 	if w != nil {
-		if err := s.await(ctx, w); err != nil {
+		if err := s.await(ctx, w, MaxWait-waited); err != nil {
 			return Permit{}, err
 		}
 		granted = time.Now()
 	}
 	if r.Class != Bulk {
-		s.conf.Admitted(granted.Sub(arrived))
+		s.conf.Admitted(waited + granted.Sub(arrived))
 	}
 	return Permit{s, l, r.permits(), granted}, nil
 }
@@ -213,10 +233,10 @@ func (s *Scheduler) enter(r Request, now time.Time) (*lane, *waiter) {
 	return l, w
 }
 
-func (s *Scheduler) await(ctx context.Context, w *waiter) error {
+func (s *Scheduler) await(ctx context.Context, w *waiter, limit time.Duration) error {
 	var timeout <-chan time.Time
 	if w.lane.class != Bulk {
-		t := time.NewTimer(MaxWait)
+		t := time.NewTimer(limit)
 		defer t.Stop()
 		timeout = t.C
 	}
@@ -322,6 +342,10 @@ func (s *Scheduler) dequeue(w *waiter) {
 
 func (s *Scheduler) shed(w *waiter, reason string, now time.Time) {
 	s.dequeue(w)
+	w.result <- s.reject(reason, now)
+}
+
+func (s *Scheduler) reject(reason string, now time.Time) error {
 	s.conf.Rejected(reason)
-	w.result <- s.backoff.reject(now, "the node is overloaded; the request was not applied")
+	return s.backoff.reject(now, "the node is overloaded; the request was not applied")
 }

@@ -105,6 +105,24 @@ func TestQueueingTime(t *testing.T) {
 	})
 }
 
+func TestEarlierWaitCounts(t *testing.T) {
+	inBubble(t, func(t *testing.T, f *fixture) {
+		late := WithWaited(t.Context(), MaxWait)
+		_, err := f.Acquire(late, Request{})
+		wantOverloaded(t, err)
+		if err := f.Do(late, Request{Class: Operator}, func() error { return nil }); err != nil {
+			t.Errorf("an organizer's late request: %v", err)
+		}
+
+		f.fill(Request{})
+		began := time.Now()
+		wantOverloaded(t, <-f.enqueue(WithWaited(t.Context(), MaxWait/4), Request{}, func() {}))
+		if waited := time.Since(began); waited != MaxWait*3/4 {
+			t.Errorf("the request was queued for %v", waited)
+		}
+	})
+}
+
 func TestBulkWaitsForItsContext(t *testing.T) {
 	inBubble(t, func(t *testing.T, f *fixture) {
 		bulk := Request{Class: Bulk}

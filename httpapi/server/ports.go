@@ -80,6 +80,9 @@ func (p *ports) openClient() error {
 	if err != nil {
 		return err
 	}
+	if l, err = pipeline.Pace(l); err != nil {
+		return err
+	}
 	p.clientAddr = l.Addr()
 	if p.conf.TLS.Enabled() {
 		p.plain = plainHandler(p.conf.Site, l.Addr(), p.client)

@@ -36,6 +36,7 @@ type Conns struct {
 // clientConn is the state of a connection. Conns.mu guards it.
 type clientConn struct {
 	conns    *Conns
+	paced    *pacedConn // nil if its listener is not paced
 	address  string
 	displace func()
 	pins     int
@@ -107,6 +108,7 @@ func (c *Conns) accept(ctx context.Context, conn net.Conn) context.Context {
 	}
 	state := &clientConn{
 		conns:    c,
+		paced:    pacedConnOf(conn),
 		address:  network(ClientAddr(conn.RemoteAddr().String(), nil, nil)),
 		displace: func() { c.evict(conn) },
 	}

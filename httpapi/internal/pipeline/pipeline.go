@@ -163,7 +163,7 @@ func (p *Pipeline) run(c *Call) (err error) {
 	}
 	ctx, cancel := context.WithTimeout(c.R.Context(), c.Timeout)
 	defer cancel()
-	c.Ctx = ctx
+	c.Ctx = admission.WithWaited(ctx, connOf(c.R).waited())
 	c.Holder.Address = network(ClientAddr(c.R.RemoteAddr, c.R.Header["X-Forwarded-For"], c.limits.conf.Proxies))
 	c.leases.onDisplace(func() {
 		c.W.interrupt()

@@ -53,6 +53,9 @@ type sniffingConn struct {
 	in    *bufio.Reader // minimal, so that later reads bypass it
 }
 
+// NetConn returns the underlying connection, as that of tls.Conn does.
+func (c *sniffingConn) NetConn() net.Conn { return c.Conn }
+
 // recordHandshake is the first byte of every TLS connection (RFC 8446, section 5.1).
 const recordHandshake = 22
 
