@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"cairn/cluster/auth"
+	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/fsm"
 	"cairn/httpapi/internal/pipeline"
@@ -37,6 +38,9 @@ func (c *call) tokenConsistency() Consistency {
 
 // Authorize implements pipeline.Handler.
 func (c *call) Authorize() error {
+	if c.Route.Access == rest.AccessTeam && c.IsRead() { // the token's check and the read concern one partition
+		c.Ctx = engine.WithBarrier(c.Ctx)
+	}
 	if err := c.authorize(); err != nil {
 		return err
 	}
@@ -205,5 +209,23 @@ func (a *api) stillValid(token string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		_, err := a.verify(ctx, token, Stale)
 		return err
+	}
+}
+
+// tokenCheck returns the function with which a stream checks the request's token again. It does not retain
+// the request.
+func (c *call) tokenCheck() func(context.Context) error {
+	a := c.api
+	token := c.token
+	switch {
+	case c.Principal == nil:
+		return func(context.Context) error { return nil }
+	case c.Principal.Role == access.RoleTeam: // the stream itself ends when the team's token is revoked
+		return func(ctx context.Context) error { return a.game.Access.CheckTeamSignature(ctx, token) }
+	}
+	return func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, pipeline.DefaultTimeout)
+		defer cancel()
+		return a.stillValid(token)(ctx)
 	}
 }

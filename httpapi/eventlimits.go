@@ -19,7 +19,7 @@ const servingInterval = time.Second
 
 // Reasons for the end of a stream, the label of their metric.
 const (
-	endClient      = "client"      // it disconnected
+	endClient      = "client"      // it disconnected, or sent a message that was rejected
 	endSlow        = "slow"        // it stopped reading
 	endDisplaced   = "displaced"   // a client with a smaller share needed its place
 	endRevoked     = "revoked"     // its token is no longer valid, or the hunt is deleted or private
@@ -124,7 +124,7 @@ func (s *eventStreams) ended(ctx context.Context, request string, displaced bool
 		reason = endDisplaced
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		reason = endSlow
-	case ctx.Err() != nil:
+	case ctx.Err() != nil, kind == fsm.Invalid, kind == fsm.RateLimited:
 	case kind == fsm.Unauthenticated || kind == fsm.NotFound:
 		reason = endRevoked
 	case kind != fsm.Internal:

@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/live"
 	"cairn/cluster/hunt/notices"
 	"cairn/cluster/hunt/standings"
@@ -59,15 +58,8 @@ func streamEvents(c *call, p rest.EventsParams, _ rest.None) error {
 		c.W.WriteHeader(http.StatusOK)
 		return nil
 	}
-	w := &eventWriter{stream: stream}
+	w := &eventWriter{stream: stream, checkToken: c.tokenCheck()}
 	request := c.ID
-	switch token := c.token; {
-	case c.Principal == nil:
-	case c.Principal.Role == access.RoleTeam: // the stream itself ends when the team's token is revoked
-		w.signed = func(ctx context.Context) error { return a.game.Access.CheckTeamSignature(ctx, token) }
-	default:
-		w.allowed = c.api.stillValid(token)
-	}
 	displaced := c.Displaced()
 	c.ServeEventBody(func(ctx context.Context, conn pipeline.EventConn) {
 		defer release()
@@ -87,12 +79,11 @@ var (
 
 // eventWriter implements live.Sink.
 type eventWriter struct {
-	conn    pipeline.EventConn
-	stream  *live.Stream
-	allowed func(context.Context) error // checks an organizer's token; nil for other callers
-	signed  func(context.Context) error // checks a team's token, without blocking; nil for other callers
-	pending *bytes.Buffer               // nil if there is nothing to flush, so that an idle stream holds none
-	err     error                       // of the first failed write
+	conn       pipeline.EventConn
+	stream     *live.Stream
+	checkToken func(context.Context) error
+	pending    *bytes.Buffer // nil if there is nothing to flush, so that an idle stream holds none
+	err        error         // of the first failed write
 }
 
 var eventBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
@@ -121,17 +112,8 @@ func (w *eventWriter) run(ctx context.Context) error {
 }
 
 func (w *eventWriter) poll(ctx context.Context) error {
-	if w.signed != nil {
-		if err := w.signed(ctx); err != nil {
-			return err
-		}
-	}
-	if w.allowed != nil {
-		ctx, cancel := context.WithTimeout(ctx, pipeline.DefaultTimeout)
-		defer cancel()
-		if err := w.allowed(ctx); err != nil {
-			return err
-		}
+	if err := w.checkToken(ctx); err != nil {
+		return err
 	}
 	err := w.stream.Poll(ctx, w)
 	if w.err != nil {

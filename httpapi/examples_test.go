@@ -80,6 +80,7 @@ DELETE T/adjustments/$ADJUSTMENT
 POST H/notices {"text": "Lunch is at the **harbor** at noon."}
 GET H/notices
 GET T/clues
+GET H/teams/blue/changes
 GET H/progress
 -POST T/submissions {"clue": "tower", "position": {"lat": 47.3718, "lon": 8.5423, "accuracy_m": 8}}
 GET T?rank=true

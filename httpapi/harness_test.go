@@ -64,7 +64,7 @@ func (s *server) do(t testing.TB, method, path, token, body string, headers ...s
 		r.Header.Set(headers[i], headers[i+1])
 	}
 	w := httptest.NewRecorder()
-	s.ServeHTTP(w, r)
+	s.ServeHTTP(asHandshake(w, r), r)
 	a := response{w.Code, w.Header(), w.Body.String()}
 	if _, isTest := t.(*testing.T); isTest {
 		if err := theContract().check(method, path, a); err != nil {

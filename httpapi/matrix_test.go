@@ -238,6 +238,7 @@ func (t *trial) checkCrossSite(r row) {
 	for _, column := range []string{"own", "judge", "admin"} {
 		want := "f"
 		switch cookieOnly := r.path == "/v1/whoami" || strings.Contains(r.path, "/media/"); {
+		case strings.HasSuffix(r.path, "/socket"): // the browser would let the other site read it
 		case r.reads() && r.open():
 			want = r.want["none"]
 		case r.reads() && (column == "own" || cookieOnly): // the browser withholds the response

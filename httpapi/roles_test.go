@@ -74,6 +74,9 @@ GET    /v1/hunts/maze/teams/ghost                       a    f     f    f    f  
 PATCH  /v1/hunts/maze/teams/red                         a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/token                   a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/teams/red/clues                   a    f     y    f    f        y    y      y     f
+GET    /v1/hunts/maze/teams/red/socket                  a    f     y    f    f        y    y      y     f
+GET    /v1/hunts/maze/teams/red/changes                 a    f     y    f    f        y    y      y     f
+GET    /v1/hunts/maze/teams/ghost/changes               a    f     f    f    f        n    n      n     f
 POST   /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y     f
 GET    /v1/hunts/maze/teams/red/submissions             a    f     y    f    f        y    y      y     f
 POST   /v1/hunts/maze/teams/red/skips                   a    f     y    f    f        y    y      y     f
@@ -244,7 +247,7 @@ func TestRevokedTokens(t *testing.T) {
 			red, _ := s.withMaze(t)
 			s.must(t, nil, "GET", "/v1/hunts/maze/teams/red", red, "")
 			tt.void(t, s)
-			for _, path := range []string{"", "/clues", "/submissions"} {
+			for _, path := range []string{"", "/clues", "/submissions", "/socket", "/changes"} {
 				if a := s.do(t, "GET", "/v1/hunts/maze/teams/red"+path, red, ""); a.status != 401 {
 					t.Errorf("GET %s: %d %s", path, a.status, a.body)
 				}

@@ -139,6 +139,8 @@ type api struct {
 	openAPI   func() []byte                  // generates the document on first use
 	scrape    http.Handler                   // serves /metrics
 	templates func() (rest.Templates, error) // reads them on first use
+
+	submissions http.Handler // serves the guesses that arrive on sockets
 }
 
 // Handler serves the API.
@@ -176,6 +178,7 @@ func New(cfg Config) *Handler {
 		MaxUploads: cfg.MaxUploads, Window: cfg.Window,
 		Rejected: cfg.Rejected, HijackedClosed: cfg.HijackedClosed, Stopping: cfg.Stopping,
 	})
+	a.submissions = a.router(p, playRoutes)
 	all := a.serve(p, table)
 	h := &Handler{Handler: all, Admin: all, pipeline: p}
 	h.SetLimits(cfg.Limits)
@@ -187,12 +190,16 @@ func New(cfg Config) *Handler {
 
 // serve returns the handler of a route table.
 func (a *api) serve(p *pipeline.Pipeline, table []route) http.Handler {
-	return a.site.Wrap(p.Router(convert(table, func(rt *route) pipeline.Route {
+	return a.site.Wrap(a.router(p, table))
+}
+
+func (a *api) router(p *pipeline.Pipeline, table []route) http.Handler {
+	return p.Router(convert(table, func(rt *route) pipeline.Route {
 		begin := func(c *pipeline.Call) pipeline.Handler {
 			return &call{Call: c, api: a, game: a.game, cluster: a.Cluster, handle: rt.handle}
 		}
 		return pipeline.Route{Operation: rt.Operation, Page: rt.page, Begin: begin}
-	})))
+	}))
 }
 
 // withoutAdmin returns a table without /metrics, whose routes for admins reject every request.

@@ -1,5 +1,5 @@
 // Package engine declares the boundary between the replication engine and the
-// application that runs on it. It holds only types and [Gather], so that neither
+// application that runs on it. It holds only types and helpers, so that neither
 // side imports the other.
 //
 // The engine admits, routes and replicates commands and queries without
@@ -38,6 +38,28 @@ const (
 	// Stale reads are served by any replica and report their Staleness.
 	Stale
 )
+
+// Barrier is the last read barrier that a request has passed; see WithBarrier.
+type Barrier struct {
+	Partition fsm.PartitionID
+	Index     uint64 // of its log; 0 if there was none
+}
+
+type barrierKey struct{}
+
+// WithBarrier returns a context in which consecutive calls of Engine.Read on one partition wait for a single
+// read barrier. They see every write that was acknowledged before the first. They must be sequential.
+func WithBarrier(ctx context.Context) context.Context {
+	return context.WithValue(ctx, barrierKey{}, new(Barrier))
+}
+
+// BarrierOf returns the barrier of a context, or a new one if it has none.
+func BarrierOf(ctx context.Context) *Barrier {
+	if b, ok := ctx.Value(barrierKey{}).(*Barrier); ok {
+		return b
+	}
+	return new(Barrier)
+}
 
 // Staleness is an upper bound on the age of the state that served a read. It
 // is zero for a linearizable read.

@@ -108,7 +108,7 @@ func New(e engine.Engine, conf Config) *Service {
 	s.Teams = teams.New(e, s.Catalog, s.Access, values, s.Hunts, s.aggregates, conf.Logger)
 	s.Play = play.New(e, s.Catalog, values, s.Teams)
 	s.Notices = notices.New(e, s.Teams)
-	s.Live = live.NewHub(e, s.Catalog, s.Access, values, s.Standings, s.Teams)
+	s.Live = live.NewHub(e, s.Catalog, s.Access, values, s.Standings, s.Teams, s.Hunts)
 	s.Media = media.New(e, s.Catalog, s.Play, s.Notices, s.aggregates, conf.Logger, conf.PhotoQuota, conf.Rejected)
 	s.Inbox = inbox.New(e, s.Teams)
 	s.Privacy = privacy.New(e, s.Catalog, s.Access, s.Teams, conf.Logger)

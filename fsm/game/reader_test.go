@@ -54,7 +54,7 @@ func (q reader) Unlisted(
 }
 
 func (q reader) Tail(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, after uint32, limit int) (view.Tail, error) {
-	return q.of(hunt, inc).tail(view.ListTimeline{Team: id, After: after, Limit: limit})
+	return q.of(hunt, inc).tail(view.TailRange{Team: id, After: after, Limit: limit})
 }
 
 func (q reader) CheckGeneration(hunt fsm.HuntID, inc fsm.Incarnation, id fsm.TeamID, generation uint32) error {

@@ -2,27 +2,32 @@ package game
 
 import (
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 )
 
 func (r Reader) ListTimeline(q view.ListTimeline) ([]view.Entry, error) {
-	h, t, err := r.lookup(q.Team, 0)
+	_, t, err := r.lookup(q.Team, 0)
 	if err != nil {
 		return nil, err
 	}
-	var out []view.Entry
-	l := newLedger(h, t, r.valuer())
-	l.seek(q.After)
-	for i := q.After; i < uint32(t.Journal.Len()) && len(out) < q.Limit; i++ {
+	return r.entries(t, q.After, q.Limit), nil
+}
+
+// entries returns up to limit of t's entries that follow position after.
+func (r Reader) entries(t *state.Team, after uint32, limit int) (out []view.Entry) {
+	l := newLedger(r.hunt, t, r.valuer())
+	l.seek(after)
+	for i := after; i < uint32(t.Journal.Len()) && len(out) < limit; i++ {
 		rec := mustDecode(t.Journal.At(int(i)))
 		entry := view.Entry{Seq: i + 1, At: rec.at}
 		for _, e := range rec.events {
-			e.describe(h, t, &entry)
+			e.describe(r.hunt, t, &entry)
 		}
 		l.post(rec, &entry)
 		out = append(out, entry)
 	}
-	return out, nil
+	return out
 }
 
 // abbreviate shortens a player's text, so that players cannot make a page of the
@@ -52,7 +57,7 @@ func (r Reader) ListTails(q view.ListTails) (tails []view.Tail, _ error) {
 	return tails, nil
 }
 
-func (r Reader) tail(q view.ListTimeline) (view.Tail, error) {
+func (r Reader) tail(q view.TailRange) (view.Tail, error) {
 	_, t, err := r.lookup(q.Team, 0)
 	if fsm.KindOf(err) == fsm.NotFound {
 		if h := r.hunt; h != nil {
@@ -65,6 +70,17 @@ func (r Reader) tail(q view.ListTimeline) (view.Tail, error) {
 	if err != nil {
 		return view.Tail{}, err
 	}
-	entries, err := r.ListTimeline(q)
-	return view.Tail{Generation: t.Generation, Epoch: t.Epoch, Len: uint32(t.Journal.Len()), Entries: entries}, err
+	tail := view.Tail{Generation: t.Generation, Epoch: t.Epoch, Len: uint32(t.Journal.Len())}
+	if q.Verify && (q.After > tail.Len || view.Digest(0).Append(r.entries(t, 0, int(q.After))) != q.Digest) {
+		q.After = 0
+		q.Digest = 0
+	}
+	tail.Entries = r.entries(t, q.After, q.Limit)
+	if q.Verify {
+		tail.Digest = q.Digest.Append(tail.Entries)
+	}
+	if q.WithTeam {
+		tail.Team, err = r.GetTeam(view.GetTeam{Team: q.Team})
+	}
+	return tail, err
 }

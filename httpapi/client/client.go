@@ -14,8 +14,8 @@
 //
 // [Pages] iterates over a list. To upload a file, pass an *io.SectionReader to Call. [Download] saves a
 // generated file, and [Client.DownloadMedia] and [Client.CreateBackup] also verify theirs.
-// [Client.StreamEvents] follows a hunt across failures of nodes. [Client.SubmitBatch] and
-// [Client.CreateTeams] import any number of lines, each exactly once.
+// [Client.StreamEvents] follows a hunt across failures of nodes, and [Client.OpenSocket] a team's [State].
+// [Client.SubmitBatch] and [Client.CreateTeams] import any number of lines, each exactly once.
 //
 // # Errors
 //

@@ -36,7 +36,18 @@ func (h *Hub) followBoard(ctx context.Context, w *watchedHunt) {
 		h.mu.Lock()
 		w.interrupt = interrupt
 		staff := len(w.staff) > 0
+		needed := len(w.boards) > 0
 		h.mu.Unlock()
+		if !needed {
+			w.public.Store(nil)
+			w.live.Store(nil)
+			w.head.Store(nil)
+			w.outdated.Store(0)
+			failing = time.Time{}
+			<-wait.Done()
+			interrupt()
+			continue
+		}
 		if failing.IsZero() {
 			failing = time.Now()
 		}
@@ -113,8 +124,10 @@ func (h *Hub) publish(ctx context.Context, w *watchedHunt, r boards) (replaced b
 	}
 	all := replace(&w.public, public)
 	staff := replace(&w.live, r.live.Leaderboard)
-	if all || staff || recovered {
-		h.wake(ctx, w, all || recovered)
+	// Rows beyond the head may have changed even during a freeze, as when a team is renamed.
+	previous := w.head.Swap(&r.public)
+	if rows := previous == nil || previous.Leaderboard != r.public.Leaderboard; rows || all || staff || recovered {
+		h.wake(ctx, w, rows || all || recovered)
 	}
 	return last != nil && (all || staff)
 }
@@ -149,14 +162,14 @@ func (h *Hub) awaitNext(ctx context.Context, r boards, changing bool) {
 	delay.Sleep(ctx, time.Until(oldest.Expires))
 }
 
-// wake wakes all streams of a hunt, or only those of organizers.
+// wake wakes all streams that need the standings of a hunt, or only those of organizers.
 func (h *Hub) wake(ctx context.Context, w *watchedHunt, all bool) {
 	h.mu.Lock()
 	set := w.staff
 	if all {
-		set = w.all
+		set = w.boards
 	}
-	streams := slices.AppendSeq(make([]*Stream, 0, len(set)), maps.Keys(set))
+	streams := slices.AppendSeq(make([]*subscriber, 0, len(set)), maps.Keys(set))
 	h.mu.Unlock()
 	next := time.Now()
 	for batch := range slices.Chunk(streams, fanOutBatch) {

@@ -20,7 +20,7 @@ const maxTailReads = 16
 // dispatch passes one partition's changes to the streams that they concern. It
 // makes one query per hunt, however many teams and streams there are.
 func (h *Hub) dispatch(c engine.Changes) error {
-	var requests map[*watchedHunt][]view.ListTimeline
+	var requests map[*watchedHunt][]view.TailRange
 	h.mu.Lock()
 	if len(c.Gaps) > 0 {
 		requests = h.planResync(c)
@@ -41,12 +41,12 @@ func (h *Hub) dispatch(c engine.Changes) error {
 }
 
 // planChanges returns the ranges of the timelines that streams need. It requires h.mu.
-func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.ListTimeline {
+func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.TailRange {
 	type key struct {
 		hunt *watchedHunt
 		team fsm.TeamID
 	}
-	requests := map[*watchedHunt][]view.ListTimeline{}
+	requests := map[*watchedHunt][]view.TailRange{}
 	index := map[key]int{}
 	for _, change := range c.List {
 		w := h.hunts[change.Hunt]
@@ -70,7 +70,7 @@ func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.ListTimeline
 				s.mailbox.omit()
 			}
 			if team != nil { // a request for no entries, from which its streams learn what they lack
-				requests[w] = append(requests[w], view.ListTimeline{Team: change.Team})
+				requests[w] = append(requests[w], view.TailRange{Team: change.Team})
 			}
 			delete(index, key{w, change.Team})
 			continue
@@ -82,9 +82,10 @@ func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.ListTimeline
 		if !ok {
 			i = len(requests[w])
 			index[key{w, change.Team}] = i
-			requests[w] = append(requests[w], view.ListTimeline{Team: change.Team, After: change.Seq - 1})
+			requests[w] = append(requests[w], view.TailRange{Team: change.Team, After: change.Seq - 1})
 		}
 		requests[w][i].Limit = int(change.Seq - requests[w][i].After)
+		requests[w][i].WithTeam = team != nil && team.states > 0
 	}
 	return requests
 }
@@ -92,8 +93,8 @@ func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.ListTimeline
 // planResync handles gaps or an error, after which anything in their topics may
 // have changed. It asks for the length of each watched timeline, so that only the
 // streams that are behind read theirs. It requires h.mu.
-func (h *Hub) planResync(c engine.Changes) map[*watchedHunt][]view.ListTimeline {
-	requests := map[*watchedHunt][]view.ListTimeline{}
+func (h *Hub) planResync(c engine.Changes) map[*watchedHunt][]view.TailRange {
+	requests := map[*watchedHunt][]view.TailRange{}
 	for _, topic := range c.Gaps {
 		w := h.hunts[topic.Hunt]
 		if w == nil {
@@ -107,7 +108,7 @@ func (h *Hub) planResync(c engine.Changes) map[*watchedHunt][]view.ListTimeline 
 		case team == nil:
 		case c.Err == nil:
 			team.clues.invalidate()
-			requests[w] = append(requests[w], view.ListTimeline{Team: topic.Team})
+			requests[w] = append(requests[w], view.TailRange{Team: topic.Team})
 		default:
 			for s := range team.streams {
 				s.mailbox.fail(c.Err)
@@ -118,8 +119,9 @@ func (h *Hub) planResync(c engine.Changes) map[*watchedHunt][]view.ListTimeline 
 }
 
 // deliver reads the tails and leaves them in the streams' mailboxes.
-func (h *Hub) deliver(w *watchedHunt, requests []view.ListTimeline, c engine.Changes) error {
-	tails, live, err := h.readTails(w, requests, c.Read)
+func (h *Hub) deliver(w *watchedHunt, requests []view.TailRange, c engine.Changes) error {
+	now := h.meta.Now()
+	tails, live, err := h.readTails(w, requests, now, c.Read)
 	if fsm.KindOf(err) == fsm.NotFound && err != nil { // the hunt was deleted, which its streams learn from the catalog
 		return nil
 	} else if err != nil {
@@ -132,7 +134,7 @@ func (h *Hub) deliver(w *watchedHunt, requests []view.ListTimeline, c engine.Cha
 		id := requests[i].Team
 		if team := w.teams[id]; team != nil {
 			for s := range team.streams {
-				s.mailbox.addTail(tail, len(c.Gaps) > 0)
+				s.mailbox.addTail(tail, now, len(c.Gaps) > 0)
 			}
 		}
 		for s := range w.staff {
@@ -144,7 +146,7 @@ func (h *Hub) deliver(w *watchedHunt, requests []view.ListTimeline, c engine.Cha
 
 // readTails returns the tails at the values that teams see, and at those that organizers see.
 func (h *Hub) readTails(
-	w *watchedHunt, requests []view.ListTimeline, read engine.ReadFunc,
+	w *watchedHunt, requests []view.TailRange, now fsm.Time, read engine.ReadFunc,
 ) (public, live []view.Tail, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), cache.FetchTimeout)
 	defer cancel()
@@ -161,13 +163,14 @@ func (h *Hub) readTails(
 			}
 			scope = v.Scope(w.ref)
 		}
+		scope.Now = now
 		tails, _, err := query.Read(read, scope, view.ListTails{Ranges: requests})
 		if err == nil && len(tails) != len(requests) {
 			err = wire.ErrMalformed
 		}
 		return tails, err
 	}
-	cutoff := hunt.FreezeInterval().At(h.meta.Now()).Cutoff
+	cutoff := hunt.FreezeInterval().At(now).Cutoff
 	if public, err = readAt(cutoff); err != nil || cutoff == 0 || !hunt.Summary.Dynamic {
 		return public, public, err
 	}

@@ -11,15 +11,20 @@ import (
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/hunts"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 )
 
+// maxTeamReads bounds the concurrent reads of teams for streams. The start of a hunt causes one for every
+// watched team. They wait here, in fair order, where the scheduler would reject them after a second.
+const maxTeamReads = 64
+
 // Hub connects the streams of a node to their sources. It subscribes to the teams
 // that have a stream, and to the hunts whose staff have one. It also follows the catalog, and
-// has one goroutine per watched hunt that follows its leaderboard. It never blocks on a
+// has one goroutine per watched hunt that follows its leaderboard if a stream needs it. It never blocks on a
 // stream: it leaves what is new in a bounded mailbox, and wakes the stream.
 type Hub struct {
 	engine    engine.Engine
@@ -29,7 +34,8 @@ type Hub struct {
 	values    *standings.ValueCache
 	standings *standings.Service
 	teams     *teams.Service
-	clueReads *admission.Pool
+	views     *hunts.Service
+	teamReads *admission.Pool
 	sub       engine.Subscription
 
 	mu    sync.Mutex
@@ -40,13 +46,13 @@ type Hub struct {
 // NewHub returns a hub without streams.
 func NewHub(
 	e engine.Engine, catalog *catalog.Catalog, access *access.Authorizer, values *standings.ValueCache,
-	standings *standings.Service, teams *teams.Service,
+	standings *standings.Service, teams *teams.Service, views *hunts.Service,
 ) *Hub {
 	h := &Hub{
 		engine: e, meta: e.Metadata(), catalog: catalog, access: access, values: values,
-		standings: standings, teams: teams,
-		clueReads: admission.NewPool(admission.PoolConfig{
-			Name: "clue reads", Size: maxClueReads, Wait: cache.FetchTimeout,
+		standings: standings, teams: teams, views: views,
+		teamReads: admission.NewPool(admission.PoolConfig{
+			Name: "reads of teams", Size: maxTeamReads, Wait: cache.FetchTimeout,
 		}),
 		hunts: map[fsm.HuntRef]*watchedHunt{},
 	}
@@ -54,13 +60,47 @@ func NewHub(
 	return h
 }
 
-type streamSet map[*Stream]struct{}
+// subscriber is the part of a Stream or a StateStream that the hub knows.
+type subscriber struct {
+	hub     *Hub
+	session *access.Session
+	hunt    *watchedHunt
+	team    *watchedTeam // nil unless the caller is a team of the hunt
+	mailbox mailbox
+}
+
+// Ready receives a value when Poll may have something to send.
+func (s *subscriber) Ready() <-chan struct{} { return s.mailbox.ready }
+
+// followHunt binds the session to this node's current version of the hunt.
+func (s *subscriber) followHunt() error {
+	st := s.hub.meta.State()
+	entry, ok := st.HuntByIncarnation(s.session.Ref().Incarnation)
+	switch {
+	case !ok:
+		return catalog.Deleted(s.session.Ref().ID)
+	case entry.Version == s.session.Version():
+		return nil
+	}
+	h, err := s.hub.catalog.Compile(st, entry)
+	if err != nil {
+		return err
+	}
+	s.session.SetHunt(h)
+	if !s.session.Visible() {
+		return access.HiddenHunt(entry.ID)
+	}
+	return nil
+}
+
+type streamSet map[*subscriber]struct{}
 
 // watchedHunt is a hunt with open streams. Hub.mu guards all but the boards.
 type watchedHunt struct {
 	ref        fsm.HuntRef
 	all, staff streamSet // staff are organizers
 	judges     streamSet // including staff
+	boards     streamSet // those that need the standings
 	teams      map[fsm.TeamID]*watchedTeam
 	stop       context.CancelFunc
 
@@ -71,17 +111,24 @@ type watchedHunt struct {
 
 	// The boards are the same page, except during a freeze. Then live is nil without an organizer.
 	public, live atomic.Pointer[standings.LeaderboardPage]
-	outdated     atomic.Int64 // the fsm.Time since which they cannot be read, or 0
+	head         atomic.Pointer[standings.Head] // of public
+	outdated     atomic.Int64                   // the fsm.Time since which they cannot be read, or 0
 }
 
 // watchedTeam is a team with open streams.
 type watchedTeam struct {
 	streams streamSet // guarded by Hub.mu
+	states  int       // how many of them are a StateStream; likewise
 	clues   unlockedClues
+	reads   sharedReads
 }
 
 // join registers a stream.
-func (h *Hub) join(s *Stream) {
+func (h *Hub) join(s *subscriber, session *access.Session) {
+	s.hub = h
+	s.session = session
+	s.mailbox.ready = make(chan struct{}, 1)
+	s.mailbox.generation = session.Generation()
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(h.hunts) == 0 {
@@ -93,7 +140,7 @@ func (h *Hub) join(s *Stream) {
 	if w == nil {
 		ctx, stop := context.WithCancel(context.Background())
 		w = &watchedHunt{
-			ref: s.session.Ref(), all: streamSet{}, staff: streamSet{}, judges: streamSet{},
+			ref: s.session.Ref(), all: streamSet{}, staff: streamSet{}, judges: streamSet{}, boards: streamSet{},
 			teams: map[fsm.TeamID]*watchedTeam{},
 			stop:  stop, version: s.session.Version(), interrupt: func() {},
 		}
@@ -114,15 +161,37 @@ func (h *Hub) join(s *Stream) {
 	}
 	if id := s.session.OwnTeam(); id != "" {
 		if w.teams[id] == nil {
-			w.teams[id] = &watchedTeam{streams: streamSet{}, clues: unlockedClues{lock: make(chan struct{}, 1)}}
+			w.teams[id] = &watchedTeam{
+				streams: streamSet{}, clues: unlockedClues{lock: make(chan struct{}, 1)},
+				reads: sharedReads{lock: make(chan struct{}, 1)},
+			}
 			h.sub.Add(engine.Topic{Hunt: w.ref, Team: id})
 		}
 		s.team = w.teams[id]
 		s.team.streams[s] = struct{}{}
+		if s.mailbox.wantsTeam {
+			s.team.states++
+		}
 	}
 }
 
-func (h *Hub) leave(s *Stream) {
+// needBoards sets whether a stream is woken when the standings change. They are read only while one is.
+func (h *Hub) needBoards(s *subscriber, need bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	w := s.hunt
+	followed := len(w.boards) > 0
+	delete(w.boards, s)
+	if need {
+		w.boards[s] = struct{}{}
+	}
+	if followed != (len(w.boards) > 0) {
+		w.interrupt()
+	}
+}
+
+func (h *Hub) leave(s *subscriber) {
+	h.needBoards(s, false)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	w := s.hunt
@@ -134,6 +203,9 @@ func (h *Hub) leave(s *Stream) {
 	}
 	if s.team != nil {
 		delete(s.team.streams, s)
+		if s.mailbox.wantsTeam {
+			s.team.states--
+		}
 		if len(s.team.streams) == 0 {
 			delete(w.teams, s.session.OwnTeam())
 			h.sub.Remove(engine.Topic{Hunt: w.ref, Team: s.session.OwnTeam()})

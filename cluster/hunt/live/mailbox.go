@@ -3,6 +3,7 @@ package live
 import (
 	"sync"
 
+	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game/view"
 )
@@ -17,7 +18,8 @@ const (
 // mailbox holds what the hub has left for a stream. It is safe for concurrent use.
 type mailbox struct {
 	ready      chan struct{} // capacity 1
-	generation uint32        // of a team's token
+	generation uint32        // of a team's token; 0 matches any
+	wantsTeam  bool          // it is that of a StateStream
 
 	mu      sync.Mutex
 	pending delivery
@@ -30,6 +32,10 @@ type delivery struct {
 	length  uint32       // the team's timeline has at least this many entries
 	epoch   uint32       // of length and of a team's entries
 	exact   bool         // length comes from a linearizable read
+	team    *view.Team   // after the last of entries, if the hub has read it; not redacted
+	teamAt  fsm.Time     // as of when
+	changed bool         // there was a tail
+	verify  bool         // past entries may have changed
 	omitted bool         // submissions or changes of the inbox are missing
 	err     error        // the stream must end
 }
@@ -65,14 +71,19 @@ func (m *mailbox) fail(err error) { m.update(func(d *delivery) { d.err = err }) 
 
 func (m *mailbox) omit() { m.update(func(d *delivery) { d.omitted = true }) }
 
-var errRevoked = fsm.Errorf(fsm.Unauthenticated, "the team's token was revoked; use the latest one")
-
 // addTail accepts a tail of the stream's own team. Unless it is exact, it may be
-// older than the stream's token.
-func (m *mailbox) addTail(t *view.Tail, exact bool) {
+// older than the stream's token. One without entries follows a gap or a rewrite of the journal.
+func (m *mailbox) addTail(t *view.Tail, at fsm.Time, exact bool) {
 	m.update(func(d *delivery) {
-		if t.Generation > m.generation {
-			d.err = errRevoked
+		if m.generation != 0 && t.Generation > m.generation {
+			d.err = teams.ErrRevoked
+		}
+		d.changed = true
+		d.verify = d.verify || len(t.Entries) == 0
+		d.team = nil
+		if n := len(t.Entries); n > 0 && t.Entries[n-1].Seq == t.Len {
+			d.team = t.Team
+			d.teamAt = at
 		}
 		if t.Epoch != d.epoch {
 			d.entries = nil

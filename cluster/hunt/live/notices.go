@@ -18,10 +18,6 @@ import (
 	"cairn/fsm"
 )
 
-// maxClueReads bounds the concurrent reads of teams' clues for streams. A clue's
-// notice causes one for every watched team.
-const maxClueReads = 64
-
 // noticeCursor is a stream's progress through the notices of its hunt.
 type noticeCursor struct {
 	sent     big.Int     // bit i is set if the notice at index i was sent
@@ -126,7 +122,7 @@ func (u *unlockedClues) get(
 	if u.valid.Swap(true) && u.version >= session.Version() && (u.next == 0 || h.meta.Now() < u.next) {
 		return u.ids, u.next, nil
 	}
-	lease, err := h.clueReads.Acquire(ctx, admission.Claim{Holder: session.Holder()})
+	lease, err := h.teamReads.Acquire(ctx, admission.Claim{Holder: session.Holder()})
 	if err != nil {
 		u.invalidate()
 		return nil, 0, err

@@ -11,11 +11,11 @@ import (
 
 	"cairn/cluster/engine"
 	"cairn/cluster/hunt/access"
-	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/internal/cache"
 	"cairn/cluster/hunt/notices"
 	"cairn/cluster/hunt/query"
 	"cairn/cluster/hunt/standings"
+	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/controller"
 	"cairn/fsm/game/view"
@@ -57,11 +57,7 @@ type Sink interface {
 // The journals and the catalog are the source of truth. What the hub pushes only
 // saves reading them, so a stream that has missed a push loses nothing.
 type Stream struct {
-	hub     *Hub
-	session *access.Session
-	hunt    *watchedHunt
-	team    *watchedTeam // nil unless the caller is a team of the hunt
-	mailbox mailbox
+	subscriber
 
 	epoch    uint32    // of the timeline; see game.Tail
 	seq      uint32    // of the last timeline entry sent
@@ -125,11 +121,10 @@ func (h *Hub) Open(ctx context.Context, session *access.Session, position string
 	if err := session.RequireReader(); err != nil {
 		return nil, err
 	}
-	stream := &Stream{hub: h, session: session}
-	stream.mailbox.ready = make(chan struct{}, 1)
-	stream.mailbox.generation = session.Generation()
+	stream := new(Stream)
 	// Joining first ensures that every change is either read by start or pushed.
-	h.join(stream)
+	h.join(&stream.subscriber, session)
+	h.needBoards(&stream.subscriber, true)
 	if err := stream.start(ctx, position); err != nil {
 		stream.Close()
 		return nil, err
@@ -173,23 +168,20 @@ func (s *Stream) readTail(ctx context.Context, count int) (*view.Tail, error) {
 		return nil, err
 	}
 	tails, _, err := query.Team(ctx, s.hub.engine, scope, team, engine.Default,
-		view.ListTails{Ranges: []view.ListTimeline{{Team: team, After: s.seq, Limit: count}}})
+		view.ListTails{Ranges: []view.TailRange{{Team: team, After: s.seq, Limit: count}}})
 	switch {
 	case err != nil:
 		return nil, err
 	case len(tails) != 1 || tails[0].Generation != s.mailbox.generation:
-		return nil, errRevoked
+		return nil, teams.ErrRevoked
 	}
 	return &tails[0], nil
 }
 
-// Ready receives a value when Poll may have something to send.
-func (s *Stream) Ready() <-chan struct{} { return s.mailbox.ready }
-
 // Close releases the stream.
 func (s *Stream) Close() {
 	s.notices.stop()
-	s.hub.leave(s)
+	s.hub.leave(&s.subscriber)
 }
 
 // Poll sends the pending events to sink. An error ends the stream:
@@ -245,25 +237,14 @@ func (s *Stream) pollBoard(sink Sink) {
 }
 
 func (s *Stream) pollHunt(sink Sink) error {
-	st := s.hub.meta.State()
-	entry, ok := st.HuntByIncarnation(s.session.Ref().Incarnation)
-	switch {
-	case !ok:
-		return catalog.Deleted(s.session.Ref().ID)
-	case entry.Version == s.version && s.frozen == s.session.Frozen():
-		return nil
-	}
-	h, err := s.hub.catalog.Compile(st, entry)
-	if err != nil {
+	if err := s.followHunt(); err != nil {
 		return err
 	}
-	s.session.SetHunt(h)
-	if !s.session.Visible() {
-		return access.HiddenHunt(entry.ID)
+	if h, frozen := s.session.Hunt(), s.session.Frozen(); h.Version != s.version || frozen != s.frozen {
+		s.version = h.Version
+		s.frozen = frozen
+		sink.Hunt(h.Version, h.State, frozen)
 	}
-	s.version = entry.Version
-	s.frozen = s.session.Frozen()
-	sink.Hunt(entry.Version, entry.State, s.frozen)
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"cairn/cluster/hunt/access"
 	"cairn/cluster/hunt/catalog"
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/standings"
 	"cairn/cluster/hunt/teams"
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -70,16 +71,21 @@ func (s *Service) Clues(ctx context.Context, session *access.Session, c engine.C
 			return nil, err
 		}
 	}
+	return ListClues(session.Hunt(), t, values), nil
+}
+
+// ListClues adds texts and values to the clues of a team that teams.Service has returned.
+func ListClues(h *catalog.Hunt, t *view.Team, values *standings.Values) *ClueList {
 	// The team's partition must have applied the closing too, or an answer could still count.
-	state, _ := document.ParseState(session.Hunt().State)
-	closed := state == rules.Closed && t.Version >= session.Hunt().Version
-	var clues []ClueView
+	state, _ := document.ParseState(h.State)
+	closed := state == rules.Closed && t.Version >= h.Version
+	clues := make([]ClueView, 0, len(t.Clues))
 	for _, progress := range t.Clues {
-		d := session.Hunt().Document.Clue(progress.ID)
+		d := h.Document.Clue(progress.ID)
 		if d == nil { // it belongs to another version
 			continue
 		}
-		v := clueView(session.Hunt().Document, d, progress)
+		v := clueView(h.Document, d, progress)
 		v.Solved = values.Solves(d.ID)
 		v.Value = d.Value(v.Solved)
 		if v.Ranked {
@@ -90,7 +96,7 @@ func (s *Service) Clues(ctx context.Context, session *access.Session, c engine.C
 		}
 		clues = append(clues, v)
 	}
-	return &ClueList{Clues: clues, Rounds: roundProgress(session.Hunt().Document, clues), NextChange: t.NextChange}, nil
+	return &ClueList{Clues: clues, Rounds: roundProgress(h.Document, clues), NextChange: t.NextChange}
 }
 
 // RefersTo reports whether the list links to a media id.

@@ -143,14 +143,25 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 			return &LeaderboardPage{Board: b, Rows: b.Rows(), Whole: true, More: b.more}, nil
 		}
 	}
+	b, result, err := s.cachedBoard(ctx, session, boardFor(session, q), q.Consistency)
+	if err != nil {
+		return nil, err
+	}
+	page := b.page(q)
+	page.Cache = result
+	return page, nil
+}
+
+// boardFor returns the key of the leaderboard from which a caller's page is cut.
+func boardFor(session *access.Session, q BoardQuery) boardKey {
 	if session.Who().IsTeam() && catalog.IsDraft(&session.Hunt().Hunt) {
 		q.Unlisted = false // a stranger may have registered, and must not read the list of teams
 	}
 	top := q.Division == "" && q.After == nil && 0 < q.Limit && q.Limit <= topRows
-	b, result, err := s.cachedBoard(ctx, session, boardKey{whole: !top, unlisted: q.Unlisted}, q.Consistency)
-	if err != nil {
-		return nil, err
-	}
+	return boardKey{whole: !top, unlisted: q.Unlisted}
+}
+
+func (b *Leaderboard) page(q BoardQuery) *LeaderboardPage {
 	rows := b.rows[q.Division]
 	start := 0
 	end := len(rows)
@@ -162,8 +173,7 @@ func (s *Service) Leaderboard(ctx context.Context, session *access.Session, q Bo
 	}
 	return &LeaderboardPage{
 		Board: b, Rows: rows[start:end], Start: start, Whole: end-start == len(rows), More: b.more || end < len(rows),
-		Cache: result,
-	}, nil
+	}
 }
 
 // cachedBoard returns a leaderboard from the hunt's aggregator. A strong read waits for its
@@ -317,10 +327,7 @@ func (s *Service) readRanks(
 		if err != nil {
 			return 0, 0, err
 		}
-		overall = b.rank("", t)
-		if t.Division != "" {
-			division = b.rank(t.Division, t)
-		}
+		overall, division = b.ranks(t)
 	}
 	if session.Organizes() {
 		var age engine.Staleness
@@ -328,6 +335,13 @@ func (s *Service) readRanks(
 		session.Observe(age)
 	}
 	return overall, division, err
+}
+
+func (b *Leaderboard) ranks(t *view.Team) (overall, division int) {
+	if t.Division != "" {
+		division = b.rank(t.Division, t)
+	}
+	return b.rank("", t), division
 }
 
 // rank returns the rank of t among the other teams of a division.
@@ -350,7 +364,24 @@ func (b *Leaderboard) rank(division string, t *view.Team) int {
 type Head struct {
 	*Leaderboard
 	Expires time.Time // before this, Service.Head returns the same
-	mark    changeMark
+	source  *fetched
+}
+
+// Page returns a page of the standings that h was cut from. The caller must be allowed their Visibility.
+func (h *Head) Page(session *access.Session, q BoardQuery) *LeaderboardPage {
+	key := boardFor(session, q)
+	key.frozen = h.Frozen
+	return h.source.board(key, h.Visibility.Cutoff).page(q)
+}
+
+// Ranks returns a team's ranks in those standings, or none if they do not list it.
+func (h *Head) Ranks(team fsm.TeamID) (ranks Ranks) {
+	b := h.source.board(boardKey{whole: true, frozen: h.Frozen}, h.Visibility.Cutoff)
+	if i, listed := b.index()[team]; listed {
+		row := b.Rows()[i]
+		ranks.Overall, ranks.Division = b.ranks(&view.Team{ID: team, Division: row.Division, Rank: row.Key})
+	}
+	return ranks
 }
 
 // Head returns the first rows of a leaderboard. Its Leaderboard is the same for as long as no row changes.
@@ -361,11 +392,11 @@ func (s *Service) Head(ctx context.Context, h *catalog.Hunt, visible catalog.Vis
 		return Head{}, err
 	}
 	b := f.Value.board(boardKey{frozen: visible.Frozen}, visible.Cutoff)
-	return Head{Leaderboard: b, Expires: f.Began.Add(cache.MaxAge), mark: f.Value.mark}, nil
+	return Head{Leaderboard: b, Expires: f.Began.Add(cache.MaxAge), source: f.Value}, nil
 }
 
 // AwaitChange blocks until play may have changed a row since head was read, or ctx ends. It does not notice
 // edits of the hunt, and may return early.
 func (s *Service) AwaitChange(ctx context.Context, h *catalog.Hunt, head Head) {
-	s.snapshots.awaitChange(ctx, h, head.mark)
+	s.snapshots.awaitChange(ctx, h, head.source.mark)
 }

@@ -36,14 +36,65 @@ const (
 func (s *Service) Get(
 	ctx context.Context, session *access.Session, c engine.Consistency,
 ) (*view.Team, *standings.Values, error) {
+	return s.get(ctx, session, c, Read)
+}
+
+// GetTail is a default Get that also reads a range of the timeline, from the same state. It sets the Team of
+// the range and of the result. It returns Unauthenticated for a revoked token.
+func (s *Service) GetTail(
+	ctx context.Context, session *access.Session, want view.TailRange,
+) (tail *view.Tail, values *standings.Values, err error) {
+	want.Team = session.Team()
+	want.WithTeam = true
+	_, values, err = s.get(ctx, session, engine.Default, func(
+		ctx context.Context, e engine.Engine, scope view.Scope, team fsm.TeamID, c engine.Consistency,
+	) (*view.Team, engine.Staleness, error) {
+		scope.Now = s.meta.Now()
+		tails, _, err := query.Team(ctx, e, scope, team, c, view.ListTails{Ranges: []view.TailRange{want}})
+		switch generation := session.Generation(); {
+		case err != nil:
+			return nil, 0, err
+		case len(tails) != 1 || generation != 0 && tails[0].Generation != generation:
+			return nil, 0, ErrRevoked
+		case tails[0].Team == nil:
+			return nil, 0, session.NoTeam()
+		}
+		tail = &tails[0]
+		decryptJoinCode(e, tail.Team)
+		return tail.Team, 0, nil
+	})
+	return tail, values, err
+}
+
+// ErrRevoked ends a stream of a team.
+var ErrRevoked = fsm.Errorf(fsm.Unauthenticated, "the team's token was revoked; use the latest one")
+
+// Present returns a copy of a partition's view of a team, as Get would return it.
+func (s *Service) Present(session *access.Session, t *view.Team) *view.Team {
+	shown := *t
+	shown.Clues = slices.Clone(t.Clues)
+	decryptJoinCode(s.engine, &shown)
+	redact(session, &shown, s.meta.Now())
+	return &shown
+}
+
+// readFunc has the signature of Read.
+type readFunc func(
+	context.Context, engine.Engine, view.Scope, fsm.TeamID, engine.Consistency,
+) (*view.Team, engine.Staleness, error)
+
+// get returns the result of the last call of read that succeeded.
+func (s *Service) get(
+	ctx context.Context, session *access.Session, c engine.Consistency, read readFunc,
+) (*view.Team, *standings.Values, error) {
 	if err := session.RequireTeam(access.Team); err != nil {
 		return nil, nil, err
 	}
-	t, values, err := s.readInstalled(ctx, session, c)
+	t, values, err := s.readInstalled(ctx, session, c, read)
 	if err != nil {
 		return nil, nil, err
 	}
-	t = s.applyDueChanges(ctx, session, t, values)
+	t = s.applyDueChanges(ctx, session, t, values, read)
 	if t.Version > session.Version() && c != engine.Stale { // this node's catalog lags behind the partition
 		h, err := s.catalog.Fresh(ctx, session.Ref().ID)
 		if err != nil {
@@ -55,7 +106,7 @@ func (s *Service) Get(
 		session.SetHunt(h)
 		if h.Summary.Dynamic || session.Visibility().Cutoff != 0 || values.Valuation != nil {
 			// The valuation may have changed.
-			if t, values, err = s.readInstalled(ctx, session, c); err != nil {
+			if t, values, err = s.readInstalled(ctx, session, c, read); err != nil {
 				return nil, nil, err
 			}
 		}
@@ -85,14 +136,14 @@ func redact(session *access.Session, t *view.Team, now fsm.Time) {
 
 // readInstalled reads the team, preferably under the session's version of the hunt or a later one.
 func (s *Service) readInstalled(
-	ctx context.Context, session *access.Session, c engine.Consistency,
+	ctx context.Context, session *access.Session, c engine.Consistency, read readFunc,
 ) (*view.Team, *standings.Values, error) {
 	values, err := s.values.ForScores(ctx, session, c)
 	if err != nil {
 		return nil, nil, err
 	}
 	scope := values.Scope(session.Ref())
-	t, age, err := Read(ctx, s.engine, scope, session.Team(), c)
+	t, age, err := read(ctx, s.engine, scope, session.Team(), c)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -101,7 +152,7 @@ func (s *Service) readInstalled(
 		if !delay.Sleep(ctx, installBackoff<<n) {
 			break
 		}
-		if newer, _, err := Read(ctx, s.engine, scope, session.Team(), c); err == nil {
+		if newer, _, err := read(ctx, s.engine, scope, session.Team(), c); err == nil {
 			t = newer
 		}
 	}
@@ -119,7 +170,7 @@ const tickTimeout = time.Second
 // the team is read again. If that fails, t is still valid, and its NextChange, which has
 // passed, makes the client ask again.
 func (s *Service) applyDueChanges(
-	ctx context.Context, session *access.Session, t *view.Team, values *standings.Values,
+	ctx context.Context, session *access.Session, t *view.Team, values *standings.Values, read readFunc,
 ) *view.Team {
 	if t.NextChange == 0 || t.NextChange > s.meta.Now() {
 		return t
@@ -131,7 +182,7 @@ func (s *Service) applyDueChanges(
 		return t
 	}
 	// The tick has reached a quorum, so a linearizable read costs a stale reader no availability.
-	if later, _, err := Read(ctx, s.engine, values.Scope(session.Ref()), session.Team(), engine.Default); err == nil {
+	if later, _, err := read(ctx, s.engine, values.Scope(session.Ref()), session.Team(), engine.Default); err == nil {
 		return later
 	}
 	return t

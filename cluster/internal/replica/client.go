@@ -30,12 +30,21 @@ func (c *Client) Read(
 	ctx context.Context, hunt fsm.HuntRef, hash fsm.Slot, consistency engine.Consistency, query []byte,
 ) ([]byte, engine.Staleness, error) {
 	slotOf := func(st *controller.State) fsm.Slot { return st.Layout(hunt).Slot(hash) }
+	barrier := engine.BarrierOf(ctx)
 	for ctx.Err() == nil {
 		st := c.set.conf.Meta.State()
 		slot := slotOf(st)
-		group := rpc.GroupOf(st.PartitionOf(slot))
+		id := st.PartitionOf(slot)
+		group := rpc.GroupOf(id)
 		req := queryRequest{Slots: fsm.Range{First: slot, Last: slot}, Body: query}
-		if resp, err := c.read(ctx, group, consistency, req); fsm.KindOf(err) != fsm.Moved {
+		if barrier.Partition == id {
+			req.After = barrier.Index
+		}
+		resp, err := c.read(ctx, group, consistency, req)
+		if err == nil && consistency != engine.Stale {
+			*barrier = engine.Barrier{Partition: id, Index: resp.Index}
+		}
+		if fsm.KindOf(err) != fsm.Moved {
 			return resp.Body, resp.Age, err
 		}
 		c.relocate(ctx, group, slotOf)

@@ -1,9 +1,13 @@
 package view
 
 import (
+	"encoding/binary"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
+
 	"cairn/fsm"
+	"cairn/fsm/wire"
 )
 
 // Entry is one record of a team's journal, as the team may see it.
@@ -43,6 +47,20 @@ type Tail struct {
 	Epoch   uint32  `cbor:"2,keyasint,omitempty"`
 	Len     uint32  `cbor:"3,keyasint,omitempty"` // of the whole timeline
 	Entries []Entry `cbor:"4,keyasint,omitempty"`
+	Team    *Team   `cbor:"5,keyasint,omitempty"` // as GetTeam returns it; see TailRange.WithTeam
+	Digest  Digest  `cbor:"6,keyasint,omitempty"` // up to the last of Entries; see TailRange.Verify
+}
+
+// Digest is a hash of the first entries of a timeline, as they were shown. An edit of the hunt, a change of
+// values, an erasure or a reset can change past entries. That of no entries is 0.
+type Digest uint64
+
+// Append returns the digest of d's entries followed by more.
+func (d Digest) Append(more []Entry) Digest {
+	for i := range more {
+		d = Digest(xxhash.Sum64(binary.LittleEndian.AppendUint64(wire.Marshal(&more[i]), uint64(d))))
+	}
+	return d
 }
 
 // ScorePoint is a team's score from a point in time on.
@@ -109,7 +127,19 @@ func (q ListTimeline) InRange() bool         { return validLimit(q.Limit) }
 
 // ListTails returns one Tail for each range.
 type ListTails struct {
-	Ranges []ListTimeline `cbor:"1,keyasint,omitempty"` // at most MaxTails, each with any Limit
+	Ranges []TailRange `cbor:"1,keyasint,omitempty"` // at most MaxTails
+}
+
+// TailRange asks for up to Limit entries that follow position After.
+type TailRange struct {
+	Team     fsm.TeamID `cbor:"1,keyasint,omitempty"`
+	After    uint32     `cbor:"2,keyasint,omitempty"`
+	Limit    int        `cbor:"3,keyasint,omitempty"`
+	WithTeam bool       `cbor:"4,keyasint,omitempty"` // sets Tail.Team
+	// Verify sets Tail.Digest, and starts at the first entry instead unless those up to After have this
+	// Digest. It takes time linear in After.
+	Verify bool   `cbor:"5,keyasint,omitempty"`
+	Digest Digest `cbor:"6,keyasint,omitempty"`
 }
 
 func (ListTails) Number() Number[[]Tail] { return 9 }

@@ -56,12 +56,25 @@ func (c *Call) ServeEventBody(run func(context.Context, EventConn)) {
 		run(c.R.Context(), flushingBody{c.W, control})
 		return
 	}
-	c.detached = true
-	c.leases.onDisplace(func() { closeAbruptly(conn) })
-	go c.pipeline.runHijacked(conn, c.leases, run)
+	c.detach(conn, func() {
+		ctx, cancel := context.WithCancel(context.Background())
+		defer cancel()
+		go func() {
+			_, _ = conn.Read(make([]byte, 1)) // a client sends nothing more, so this returns when it disconnects
+			cancel()
+		}()
+		run(ctx, conn)
+	})
 }
 
-func (p *Pipeline) runHijacked(conn net.Conn, held *leases, run func(context.Context, EventConn)) {
+// detach calls run in a goroutine that takes over a hijacked connection and the request's leases.
+func (c *Call) detach(conn net.Conn, run func()) {
+	c.detached = true
+	c.leases.onDisplace(func() { closeAbruptly(conn) })
+	go c.pipeline.runDetached(conn, c.leases, run)
+}
+
+func (p *Pipeline) runDetached(conn net.Conn, held *leases, run func()) {
 	defer func() {
 		if v := recover(); v != nil {
 			p.cfg.Logger.Error("panic in an event stream", "error", v, "stack", string(debug.Stack()))
@@ -70,13 +83,17 @@ func (p *Pipeline) runHijacked(conn net.Conn, held *leases, run func(context.Con
 		conn.Close()
 		p.cfg.HijackedClosed(conn)
 	}()
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	go func() {
-		_, _ = conn.Read(make([]byte, 1)) // a client sends nothing more, so this returns when it disconnects
-		cancel()
-	}()
-	run(ctx, conn)
+	run()
+}
+
+// Hold returns a context that ends after d, for a request that waits by design. The wait does not count toward
+// its measured duration.
+func (c *Call) Hold(d time.Duration) (context.Context, context.CancelFunc) {
+	c.opened = time.Now()
+	// Both fail only if there is no connection, which then has no deadlines.
+	_ = c.W.SetReadDeadline(c.opened.Add(d + readTimeout))
+	_ = c.W.SetWriteDeadline(c.opened.Add(d + WriteTimeout))
+	return context.WithTimeout(c.R.Context(), d)
 }
 
 // Displaced returns a function that reports whether another request has taken a lease of this one. It

@@ -1,0 +1,107 @@
+package live
+
+import (
+	"slices"
+	"sync/atomic"
+
+	"cairn/cluster/hunt/standings"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+// Watch selects the first rows of a leaderboard, including teams without a solve.
+type Watch struct {
+	Division string // empty for all teams
+	Size     int    // 0 watches none
+}
+
+// BoardChanges are the changes of a watched leaderboard. The first ones after a Watch have all rows.
+type BoardChanges struct {
+	Watch
+	Page  *standings.LeaderboardPage
+	Ranks standings.Ranks // of the stream's team
+	// Changed are the rows of Page that are new, or differ in more than their rank.
+	Changed []standings.RankedRow
+	// Reordered reports whether the teams of Page or their ranks have changed.
+	Reordered bool
+}
+
+// boardWatch is a StateStream's view of the leaderboard.
+type boardWatch struct {
+	request atomic.Pointer[Watch] // not yet seen by Poll
+
+	watch    Watch
+	needed   bool                   // see Hub.needBoards
+	source   *standings.Leaderboard // of the last head examined
+	sent     *BoardChanges          // the last ones
+	outdated bool                   // Outdated was sent after them
+}
+
+// Watch replaces the leaderboard that the stream follows. Any goroutine may call it.
+func (s *StateStream) Watch(w Watch) {
+	s.board.request.Store(&w)
+	s.mailbox.wake()
+}
+
+func (s *StateStream) pollBoard(sink StateSink) error {
+	b := &s.board
+	if w := b.request.Swap(nil); w != nil {
+		b.watch = *w
+		b.source = nil
+		b.sent = nil
+		b.outdated = false
+	}
+	if needed := b.watch.Size > 0 || s.state.view.Dynamic; needed != b.needed {
+		b.needed = needed
+		s.hub.needBoards(&s.subscriber, needed)
+	}
+	if b.watch.Size == 0 {
+		return nil
+	}
+	since := fsm.Time(s.hunt.outdated.Load())
+	recovered := b.outdated && since == 0
+	head := s.hunt.head.Load()
+	// An organizer can set a freeze in the past, which the last standings do not obey.
+	allowed := head != nil && (!s.session.Frozen() || head.Visibility == s.session.Visibility())
+	if allowed && (head.Leaderboard != b.source || recovered) {
+		b.source = head.Leaderboard
+		c := &BoardChanges{Watch: b.watch, Ranks: head.Ranks(s.session.Team())}
+		c.Page = head.Page(s.session, standings.BoardQuery{Division: c.Division, Limit: c.Size, Unlisted: true})
+		changed := c.diff(b.sent)
+		b.sent = c
+		if changed || recovered {
+			b.outdated = false
+			if err := sink.Board(c); err != nil {
+				return err
+			}
+		}
+	}
+	if since == 0 || b.outdated {
+		return nil
+	}
+	b.outdated = true
+	return sink.Outdated(since)
+}
+
+// diff sets Changed and Reordered, and reports whether a client could tell c from old, which may be nil.
+func (c *BoardChanges) diff(old *BoardChanges) bool {
+	if old == nil {
+		c.Changed = c.Page.Rows
+		c.Reordered = true
+		return true
+	}
+	known := make(map[fsm.TeamID]*view.Row, len(old.Page.Rows))
+	for _, row := range old.Page.Rows {
+		known[row.Team] = row.Row
+	}
+	for _, row := range c.Page.Rows {
+		if was := known[row.Team]; was == nil || *was != *row.Row {
+			c.Changed = append(c.Changed, row)
+		}
+	}
+	c.Reordered = !slices.EqualFunc(old.Page.Rows, c.Page.Rows, func(a, b standings.RankedRow) bool {
+		return a.Team == b.Team && a.Rank == b.Rank
+	})
+	return c.Reordered || c.Changed != nil || c.Ranks != old.Ranks || c.Page.More != old.Page.More ||
+		c.Page.Board.Frozen != old.Page.Board.Frozen || !slices.Equal(c.Page.Board.Divisions, old.Page.Board.Divisions)
+}

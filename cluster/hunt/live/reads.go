@@ -1,0 +1,79 @@
+package live
+
+import (
+	"context"
+	"time"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/delay"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/standings"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+// pausePerEntry is the pause after a read of a team, for each entry of its timeline. A partition needs about a
+// tenth of that to verify one, so no number of streams lets a team occupy it.
+const pausePerEntry = 20 * time.Microsecond
+
+var errNotInstalled = fsm.Errorf(fsm.Unavailable, "the team's partition does not have the hunt's latest version yet")
+
+// teamRead is a team with a range of its timeline. It is immutable.
+type teamRead struct {
+	hunt   *catalog.Hunt
+	values *standings.Values
+	tail   *view.Tail // with the team, as it may see itself
+	at     fsm.Time   // it includes the changes by time up to this
+
+	began      time.Time
+	want       view.TailRange
+	generation uint32
+}
+
+// sharedReads makes the reads of one team's streams, one at a time. The streams usually need the same at the
+// same moment, so they share the result.
+type sharedReads struct {
+	lock chan struct{} // capacity 1
+	last *teamRead
+	next time.Time // the earliest start of another
+}
+
+// get returns the result of a linearizable read that began after the call.
+func (s *sharedReads) get(
+	ctx context.Context, h *Hub, session *access.Session, want view.TailRange,
+) (*teamRead, error) {
+	called := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, cache.FetchTimeout)
+	defer cancel()
+	select {
+	case s.lock <- struct{}{}:
+		defer func() { <-s.lock }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if r := s.last; r != nil && r.began.After(called) && r.want == want && r.generation == session.Generation() &&
+		r.hunt.Version >= session.Version() {
+		return r, nil
+	}
+	if !delay.Sleep(ctx, time.Until(s.next)) {
+		return nil, ctx.Err()
+	}
+	lease, err := h.teamReads.Acquire(ctx, admission.Claim{Holder: session.Holder()})
+	if err != nil {
+		return nil, err
+	}
+	defer lease.Release()
+	r := &teamRead{at: h.meta.Now(), began: time.Now(), want: want, generation: session.Generation()}
+	if r.tail, r.values, err = h.teams.GetTail(ctx, session, want); err != nil {
+		return nil, err
+	}
+	r.hunt = session.Hunt()
+	s.next = time.Now().Add(pausePerEntry * time.Duration(r.tail.Len))
+	if r.tail.Team.Version != r.hunt.Version { // a clue that is now locked would be shown with its new text
+		return nil, errNotInstalled
+	}
+	s.last = r
+	return r, nil
+}

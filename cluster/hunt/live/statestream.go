@@ -1,0 +1,315 @@
+package live
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"cairn/cluster/delay"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/notices"
+	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/standings"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+const (
+	// valuesInterval is the least time between two reads of a team for the solves of other teams.
+	valuesInterval = 10 * time.Second
+	// maxSleep bounds a stream's timer, which does not follow corrections of the cluster's time.
+	maxSleep = 10 * time.Minute
+	// A read without a result is repeated after a delay that doubles from minRetry to maxRetry.
+	minRetry, maxRetry = 250 * time.Millisecond, 4 * time.Second
+)
+
+// StateSink receives the output of a StateStream. An error ends the stream.
+type StateSink interface {
+	// State reports the changes since the last call. The first call completes the client's copy.
+	State(*Changes) error
+	// Board reports the changes of the leaderboard that is watched.
+	Board(*BoardChanges) error
+	// Outdated reports that it has been unavailable since a time. Board follows once it is not.
+	Outdated(since fsm.Time) error
+}
+
+// StateStream keeps a client's copy of a team's state current. It has no goroutine: the caller waits for
+// Ready and calls Poll. Only Watch may be called concurrently.
+//
+// Invariants:
+//
+//  1. Each state is one that a default read could have returned: the team and its timeline come from one
+//     query, under the version of the hunt whose texts are shown.
+//  2. No state is older than one before it, on any node. It comes from a linearizable read, or else it was
+//     pushed by the hub with entries that extend the timeline. A node whose catalog is behind the client's
+//     copy catches up first.
+//  3. Whatever may have changed the state causes a read, unless the hub has pushed its effect.
+type StateStream struct {
+	subscriber
+	board boardWatch
+
+	sent       version // of the client's copy
+	state      *state  // likewise; nil until it has been read
+	epoch      uint32  // of its timeline
+	subscribed bool
+	examined   int          // the hunt's notices before this index are in addressed, or for other teams
+	addressed  []noticeRule // by id
+
+	dirty    bool // a read is due
+	failures int  // of consecutive reads
+	retryAt  time.Time
+	readAt   time.Time              // when the last read that succeeded began
+	valued   *standings.Leaderboard // the last standings seen in a dynamic hunt
+	revalued time.Time              // and when
+	timer    *time.Timer            // see schedule
+}
+
+// noticeRule is a notice for the team, which is visible while the team has the clue, if any.
+type noticeRule struct {
+	id   int
+	clue fsm.ClueID
+}
+
+// OpenState opens a stream for a client whose copy has a Changes.Version, or for one without a copy. Staff get
+// what the team would. The token of a team is checked by Poll. It needs access.Play, and must be closed.
+func (h *Hub) OpenState(ctx context.Context, session *access.Session, known string) (*StateStream, error) {
+	if err := session.RequireTeam(access.Play); err != nil {
+		return nil, err
+	}
+	if err := session.Load(ctx); err != nil {
+		return nil, err
+	}
+	s := &StateStream{sent: parseVersion(known, session.Ref().Incarnation), dirty: true}
+	if s.sent.hunt > session.Version() || s.sent.notice > len(h.meta.State().Notices(s.sent.incarnation)) {
+		// After a restore from a backup, the client's copy is still ahead, and is replaced.
+		if err := session.Refresh(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if session.IsStaff() {
+		session = session.AsPlayer(session.Team(), "")
+	}
+	s.mailbox.wantsTeam = true
+	h.join(&s.subscriber, session)
+	s.timer = time.AfterFunc(0, s.mailbox.wake)
+	return s, nil
+}
+
+// Close releases the stream.
+func (s *StateStream) Close() {
+	s.timer.Stop()
+	s.hub.leave(&s.subscriber)
+}
+
+// Poll sends the pending changes to sink. It repeats a read that has no result later, by itself. Its errors
+// are those of Stream.Poll and of the sink.
+func (s *StateStream) Poll(ctx context.Context, sink StateSink) error {
+	if !s.subscribed {
+		// The first gap of the topic would otherwise cause a second read.
+		short, cancel := context.WithTimeout(ctx, subscribeWait)
+		defer cancel()
+		s.hub.sub.Await(short, engine.Topic{Hunt: s.hunt.ref, Team: s.session.Team()})
+		s.subscribed = true
+	}
+	d := s.mailbox.take()
+	if d.err != nil {
+		return d.err
+	}
+	if err := s.followHunt(); err != nil {
+		return err
+	}
+	if err := s.pollState(ctx, &d, sink); err != nil {
+		return err
+	}
+	s.schedule()
+	if s.state == nil { // the token may not have been checked
+		return nil
+	}
+	return s.pollBoard(sink)
+}
+
+func (s *StateStream) pollState(ctx context.Context, d *delivery, sink StateSink) error {
+	s.dirty = s.isOutdated() || s.dirty || d.verify
+	if !s.dirty {
+		entries, complete := s.continuation(d)
+		switch {
+		case !complete:
+			s.dirty = true
+		case len(entries) > 0:
+			tail := &view.Tail{Team: s.hub.teams.Present(s.session, d.team), Entries: entries}
+			tail.Digest = s.sent.digest.Append(entries)
+			return s.send(&teamRead{hunt: s.state.hunt, values: s.state.values, tail: tail, at: d.teamAt}, sink)
+		case s.examined < len(s.hub.meta.State().Notices(s.hunt.ref.Incarnation)):
+			tail := &view.Tail{Team: s.state.team, Digest: s.sent.digest}
+			return s.send(&teamRead{hunt: s.state.hunt, values: s.state.values, tail: tail, at: s.state.at}, sink)
+		}
+	}
+	if !s.dirty || time.Now().Before(s.retryAt) {
+		return nil
+	}
+	r, err := s.read(ctx)
+	if command.Unconfirmed(err) && ctx.Err() == nil { // ending the stream would add a reconnection to the load
+		s.retryAt = time.Now().Add(delay.Exponential(minRetry, maxRetry, s.failures))
+		s.failures++
+		return nil
+	} else if err != nil {
+		return err
+	}
+	s.failures = 0
+	s.readAt = r.began
+	s.retryAt = time.Time{}
+	return s.send(r, sink)
+}
+
+// isOutdated reports whether the state may have changed without an entry in the timeline.
+func (s *StateStream) isOutdated() bool {
+	if s.state == nil || s.state.hunt.Version != s.session.Version() {
+		return true
+	}
+	now := time.Now()
+	if head := s.hunt.head.Load(); s.state.view.Dynamic && head != nil && head.Leaderboard != s.valued {
+		s.valued = head.Leaderboard
+		s.revalued = now
+	}
+	return !now.Before(s.valuesDue()) || s.state.nextChange() <= s.hub.meta.Now()
+}
+
+// valuesDue returns when the team must be read for the solves of other teams. The cached values of the last read
+// were up to cache.MaxAge old.
+func (s *StateStream) valuesDue() time.Time {
+	if s.revalued.Before(s.readAt.Add(-cache.MaxAge)) {
+		return time.Now().Add(maxSleep)
+	}
+	return s.readAt.Add(valuesInterval)
+}
+
+// continuation returns the pushed entries that extend the client's timeline. If it is complete, nothing has
+// changed without them, and d.team is the team after them.
+func (s *StateStream) continuation(d *delivery) (entries []view.Entry, complete bool) {
+	switch {
+	case !d.changed || d.epoch == s.epoch && d.length <= s.sent.length:
+		return nil, true
+	case d.team == nil || d.epoch != s.epoch || d.teamAt < s.state.at:
+		return nil, false
+	case d.team.Version != s.state.hunt.Version || s.state.view.Dynamic: // the hub may have had other values
+		return nil, false
+	}
+	length := s.sent.length
+	for _, e := range d.entries {
+		if e.entry.Seq == length+1 {
+			entries = append(entries, *e.entry)
+			length++
+		}
+	}
+	return entries, length == d.length
+}
+
+// read returns the team and the next page of its timeline.
+func (s *StateStream) read(ctx context.Context) (*teamRead, error) {
+	if s.state == nil && s.sent.rest != 0 && s.session.Hunt().Summary.Dynamic {
+		// The node that sent the client's copy may have had newer values than this one's cache.
+		short, cancel := context.WithTimeout(ctx, 2*cache.MaxAge)
+		defer cancel()
+		_, _ = s.hub.values.WithCounts(short, s.session, engine.Strong) // the team can play without other partitions
+	}
+	return s.team.reads.get(ctx, s.hub, s.session,
+		view.TailRange{After: s.sent.length, Limit: catchUpPage, Verify: true, Digest: s.sent.digest})
+}
+
+// send passes the differences between r and the client's copy to sink.
+func (s *StateStream) send(r *teamRead, sink StateSink) error {
+	s.session.SetHunt(r.hunt)
+	c := &Changes{Timeline: r.tail.Entries}
+	last := s.sent
+	s.sent.incarnation = r.hunt.Incarnation
+	s.sent.digest = r.tail.Digest
+	if n := len(c.Timeline); n > 0 {
+		s.sent.length = c.Timeline[n-1].Seq
+	}
+	if r.tail.Len > 0 { // it was read
+		s.epoch = r.tail.Epoch
+	}
+	s.dirty = s.sent.length < r.tail.Len
+	if s.dirty {
+		s.sent.rest = 0
+		c.More = true
+		c.Version = s.sent.String()
+		return sink.State(c)
+	}
+	next := &state{hunt: r.hunt, view: s.hub.views.Get(s.session), team: r.tail.Team, values: r.values, at: r.at}
+	if err := s.findNotices(next); err != nil {
+		return err
+	}
+	old := s.state
+	s.state = next
+	clues := play.ListClues(next.hunt, next.team, next.values)
+	s.sent.hunt = next.hunt.Version
+	s.sent.notice = slices.Max(append([]int{0}, next.notices...))
+	s.sent.rest = next.hash(clues, s.hub.meta.Version())
+	if s.sent == last && old != nil {
+		return nil
+	}
+	c.Version = s.sent.String()
+	if s.sent.rest != last.rest {
+		next.diff(c, old, clues)
+	}
+	if err := s.addNotices(c, old); err != nil {
+		return err
+	}
+	return sink.State(c)
+}
+
+// findNotices sets the notices of a state.
+func (s *StateStream) findNotices(next *state) error {
+	for stored := s.hub.meta.State().Notices(s.hunt.ref.Incarnation); s.examined < len(stored); s.examined++ {
+		n, err := notices.Decode(stored, s.examined)
+		if err != nil {
+			return err
+		}
+		if addressed, _ := notices.Audience(s.session, n); addressed {
+			s.addressed = append(s.addressed, noticeRule{n.ID, n.Clue})
+		}
+	}
+	for _, n := range s.addressed {
+		if n.clue == "" || slices.ContainsFunc(next.team.Clues, func(c view.Clue) bool { return c.ID == n.clue }) {
+			next.notices = append(next.notices, n.id)
+		}
+	}
+	return nil
+}
+
+// addNotices adds those of c.NoticeIDs that old lacks.
+func (s *StateStream) addNotices(c *Changes, old *state) error {
+	stored := s.hub.meta.State().Notices(s.hunt.ref.Incarnation)
+	for _, id := range c.NoticeIDs {
+		if id > len(stored) {
+			return catalog.Deleted(s.hunt.ref.ID)
+		}
+		if old != nil && slices.Contains(old.notices, id) {
+			continue
+		}
+		n, err := notices.Decode(stored, id-1)
+		if err != nil {
+			return err
+		}
+		c.Notices = append(c.Notices, notices.Redact(s.session, n))
+	}
+	return nil
+}
+
+// schedule arranges for the stream to be woken when a read may be due.
+func (s *StateStream) schedule() {
+	if s.dirty {
+		s.timer.Reset(time.Until(s.retryAt))
+		return
+	}
+	wait := time.Until(s.valuesDue())
+	if next := s.state.nextChange(); next != fsm.Never {
+		wait = min(wait, next.Std().Sub(s.hub.meta.Now().Std()))
+	}
+	s.timer.Reset(max(wait, minClueWait-time.Since(s.readAt)))
+}

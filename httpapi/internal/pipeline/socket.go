@@ -1,0 +1,170 @@
+package pipeline
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"runtime/debug"
+	"time"
+
+	"github.com/coder/websocket"
+
+	"cairn/cluster/hunt/access"
+	"cairn/httpapi/internal/problem"
+	"cairn/httpapi/rest"
+)
+
+const (
+	// The buffers of a socket hold a usual message. Most sockets are idle, so they are smaller than net/http's.
+	socketReadBuffer, socketWriteBuffer = 512, 1536
+	// minDeflate is the size of the smallest message that is compressed. Compressing the clues of a usual
+	// hunt would delay its start by more than it saves.
+	minDeflate = 16 << 10
+	// closeTimeout is how long a client has to answer a close frame.
+	closeTimeout = time.Second
+)
+
+var errNoUpgrade = problem.Invalid("Upgrade",
+	"this route needs a WebSocket handshake over HTTP/1.1; a proxy must pass the headers Upgrade and Connection")
+
+// Socket is a WebSocket (RFC 6455) with the principal and the address of the request that opened it. Send is
+// safe for concurrent use; the other methods are for the handler of Receive.
+type Socket struct {
+	ws   *websocket.Conn
+	conn net.Conn
+
+	pipeline  *Pipeline
+	route     *Route
+	principal *access.Principal
+	client    *clientConn
+	remote    string
+	forwarded []string
+}
+
+// upgrader gives websocket.Accept a connection with small buffers, and keeps it from writing errors.
+type upgrader struct {
+	*Response
+	conn net.Conn
+}
+
+func (u *upgrader) WriteHeader(status int) {
+	if status == http.StatusSwitchingProtocols {
+		u.Response.WriteHeader(status)
+	}
+}
+
+func (*upgrader) Write(b []byte) (int, error) { return len(b), nil }
+
+func (u *upgrader) Hijack() (net.Conn, *bufio.ReadWriter, error) {
+	conn, _, err := http.NewResponseController(u.Response).Hijack() // a client sends nothing before the response
+	if err != nil {
+		return nil, nil, err
+	}
+	u.conn = conn
+	return conn, bufio.NewReadWriter(
+		bufio.NewReaderSize(conn, socketReadBuffer), bufio.NewWriterSize(conn, socketWriteBuffer)), nil
+}
+
+// ServeSocket completes a WebSocket handshake, and calls run once, after the handler has returned. The socket
+// keeps the request's leases until run returns, and is then closed. The caller must have checked the origin.
+func (c *Call) ServeSocket(run func(context.Context, *Socket)) error {
+	u := &upgrader{Response: c.W}
+	ws, err := websocket.Accept(u, c.R, &websocket.AcceptOptions{
+		InsecureSkipVerify: true, CompressionMode: websocket.CompressionNoContextTakeover,
+		CompressionThreshold: minDeflate,
+	})
+	if err != nil {
+		c.W.Header().Del("Connection")
+		c.W.Header().Del("Upgrade")
+		return errNoUpgrade
+	}
+	ws.SetReadLimit(rest.MaxMessage)
+	s := &Socket{
+		ws: ws, conn: u.conn, pipeline: c.pipeline, route: c.Route, principal: c.Principal, client: connOf(c.R),
+		remote: c.R.RemoteAddr, forwarded: c.R.Header["X-Forwarded-For"],
+	}
+	c.opened = time.Now()
+	c.detach(s.conn, func() {
+		run(context.Background(), s)
+		// Close waits for 5 s otherwise, in which the socket would count against no limit but that of connections.
+		abort := time.AfterFunc(closeTimeout, func() { closeAbruptly(s.conn) })
+		defer abort.Stop()
+		_ = ws.Close(websocket.StatusNormalClosure, "") // the connection is closed in any case
+	})
+	return nil
+}
+
+// Send writes a text message. It fails if the client has not taken it within WriteTimeout.
+func (s *Socket) Send(message []byte) error {
+	if err := s.conn.SetWriteDeadline(time.Now().Add(WriteTimeout)); err != nil {
+		return err
+	}
+	return s.ws.Write(context.Background(), websocket.MessageText, message)
+}
+
+// Receive starts a goroutine that passes one message at a time to handle, and then the first error to ended.
+func (s *Socket) Receive(handle func([]byte) error, ended func(error)) {
+	go func() {
+		err := errors.New("the handler of a message has panicked")
+		defer func() {
+			if v := recover(); v != nil {
+				s.pipeline.cfg.Logger.Error("panic in a socket", "error", v, "stack", string(debug.Stack()))
+			}
+			ended(err)
+		}()
+		err = s.receive(handle)
+	}()
+}
+
+func (s *Socket) receive(handle func([]byte) error) error {
+	for {
+		_, message, err := s.ws.Read(context.Background())
+		if err != nil {
+			return err
+		}
+		if err := handle(message); err != nil {
+			return err
+		}
+	}
+}
+
+// Charge charges a message like a request of the socket's principal. It returns nil or RateLimited.
+func (s *Socket) Charge() error {
+	c := &Call{
+		W: &Response{ResponseWriter: &recorder{header: http.Header{}}}, Route: s.route, Principal: s.principal,
+		limits: s.pipeline.limits.Load(),
+	}
+	return c.Charge(nil)
+}
+
+// Post serves a POST request from the socket's address with a handler of this pipeline, and returns the response.
+func (s *Socket) Post(h http.Handler, path string, header http.Header, body []byte) (status int, response []byte) {
+	header["X-Forwarded-For"] = s.forwarded
+	r := &http.Request{
+		Method: http.MethodPost, URL: &url.URL{Path: path}, Header: header, RemoteAddr: s.remote,
+		Body: io.NopCloser(bytes.NewReader(body)), ContentLength: int64(len(body)),
+	}
+	w := &recorder{header: make(http.Header, 8)}
+	h.ServeHTTP(w, r.WithContext(context.WithValue(context.Background(), connKey{}, s.client)))
+	return w.status, w.body
+}
+
+// recorder is the http.ResponseWriter of a message.
+type recorder struct {
+	header http.Header
+	status int
+	body   []byte
+}
+
+func (r *recorder) Header() http.Header    { return r.header }
+func (r *recorder) WriteHeader(status int) { r.status = status }
+
+func (r *recorder) Write(b []byte) (int, error) {
+	r.body = append(r.body, b...)
+	return len(b), nil
+}

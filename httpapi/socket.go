@@ -1,0 +1,169 @@
+package httpapi
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"net/http"
+	"strconv"
+	"time"
+
+	"cairn/cluster/hunt/input"
+	"cairn/cluster/hunt/live"
+	"cairn/cluster/hunt/play"
+	"cairn/fsm"
+	"cairn/httpapi/internal/pipeline"
+	"cairn/httpapi/internal/problem"
+	"cairn/httpapi/internal/site"
+	"cairn/httpapi/rest"
+)
+
+// partSize is about the most bytes of clues in one message. A browser reports only whole messages, so on a slow
+// link a larger one would look like silence. It also bounds what a client that does not read makes a node hold.
+const partSize = 32 << 10
+
+// socket serves one WebSocket. It implements live.StateSink.
+type socket struct {
+	api    *api
+	conn   *pipeline.Socket
+	stream *stateStream
+
+	submitPath string
+	header     http.Header // of a guess's request, which proves the token again
+	keepAlive  *time.Ticker
+}
+
+func openSocket(c *call, p rest.StateParams, _ rest.None) error {
+	// Browsers let any page open a WebSocket with the cookie, and read from it.
+	if c.cookie && c.api.site.Foreign(c.R) {
+		return site.ErrCrossOrigin
+	}
+	stream, err := openState(c, p.Version)
+	if err != nil {
+		return err
+	}
+	s := &socket{
+		api: c.api, stream: stream, submitPath: rest.SubmitGuess.URL(rest.TeamPath{Hunt: p.Hunt, Team: p.Team}),
+		header: http.Header{"Authorization": {"Bearer " + c.token}},
+	}
+	request := c.ID
+	displaced := c.Displaced()
+	err = c.ServeSocket(func(ctx context.Context, conn *pipeline.Socket) {
+		defer stream.close()
+		s.conn = conn
+		s.api.events.ended(ctx, request, displaced(), s.run(ctx))
+	})
+	if err != nil {
+		stream.close()
+	}
+	return err
+}
+
+// run serves the socket until it must end, and returns why.
+func (s *socket) run(ctx context.Context) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	s.conn.Receive(s.handle, cancel)
+	s.keepAlive = time.NewTicker(keepAliveInterval)
+	defer s.keepAlive.Stop()
+	var err error
+	for err == nil {
+		select {
+		case <-s.stream.Ready():
+			err = s.stream.poll(ctx, s)
+		case <-s.keepAlive.C:
+			if err = s.stream.checkToken(ctx); err == nil {
+				err = s.send(&rest.ServerMessage{})
+			}
+		case <-ctx.Done():
+			err = ctx.Err()
+		}
+	}
+	if ctx.Err() != nil {
+		err = context.Cause(ctx)
+	}
+	if fsm.KindOf(err) != fsm.Internal { // otherwise the connection has failed
+		_ = s.send(&rest.ServerMessage{Error: problem.Of(err)}) // it is closed next in any case
+	}
+	return err
+}
+
+func (s *socket) send(m *rest.ServerMessage) error {
+	s.keepAlive.Reset(keepAliveInterval)
+	body, err := json.Marshal(m)
+	if err != nil {
+		return err
+	}
+	return s.conn.Send(body)
+}
+
+// State sends the clues in parts. Everything else is in the last.
+func (s *socket) State(c *live.Changes) error {
+	clues := c.Clues
+	for n := firstPart(clues); n < len(clues); n = firstPart(clues) {
+		if err := s.send(&rest.ServerMessage{State: &rest.Changes{More: true, Clues: restClues(clues[:n])}}); err != nil {
+			return err
+		}
+		clues = clues[n:]
+	}
+	return s.send(&rest.ServerMessage{State: s.api.restChanges(c, clues)})
+}
+
+// firstPart returns how many clues reach partSize, or else their number.
+func firstPart(clues []*play.ClueView) (n int) {
+	const otherFields = 400 // bytes, roughly
+	for size := 0; n < len(clues) && size < partSize; n++ {
+		c := clues[n]
+		size += otherFields + len(c.Prompt) + len(c.Solution) + len(c.Meta)
+		for i := range c.Hints {
+			size += len(c.Hints[i].Text)
+		}
+	}
+	return n
+}
+
+func (s *socket) Board(c *live.BoardChanges) error {
+	return s.send(&rest.ServerMessage{Leaderboard: restBoardChanges(c)})
+}
+
+func (s *socket) Outdated(since fsm.Time) error {
+	return s.send(&rest.ServerMessage{Outdated: &rest.OutdatedEvent{Since: since}})
+}
+
+// handle serves a client's message, concurrently with run. An error closes the socket.
+func (s *socket) handle(message []byte) error {
+	var m rest.ClientMessage
+	if err := json.Unmarshal(message, &m); err != nil || (m.Submit == nil) == (m.Watch == nil) {
+		return problem.Invalid("", "a message must be a JSON object with either submit or watch")
+	}
+	if m.Submit != nil {
+		return s.submit(m.Submit)
+	}
+	if err := s.conn.Charge(); err != nil {
+		return err
+	}
+	if m.Watch.Size < 0 || m.Watch.Size > rest.MaxWatched {
+		return problem.Invalid("watch.size", "must be from 0 to "+strconv.Itoa(rest.MaxWatched))
+	}
+	if err := input.CleanDivision(&m.Watch.Division); err != nil {
+		return err
+	}
+	s.stream.Watch(live.Watch(*m.Watch))
+	return nil
+}
+
+// submit passes a guess through the pipeline of requests, so that it has their checks, limits and metrics.
+func (s *socket) submit(in *rest.Submit) error {
+	if err := pipeline.CheckKey("submit.key", in.Key); err != nil {
+		return err
+	}
+	s.header[rest.KeyHeader] = []string{strconv.Quote(in.Key)}
+	status, body := s.conn.Post(s.api.submissions, s.submitPath, s.header, in.Guess)
+	field := `,"submission":` // of a rest.SubmitResult
+	if status != http.StatusOK {
+		field = `,"problem":`
+	}
+	out := appendJSON(append(make([]byte, 0, 256+len(body)), `{"result":{"key":`...), in.Key)
+	out = append(append(out, field...), bytes.TrimSpace(body)...)
+	return s.conn.Send(append(out, "}}"...))
+}

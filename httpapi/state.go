@@ -1,0 +1,139 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+	"time"
+
+	"cairn/cluster/hunt/live"
+	"cairn/cluster/hunt/play"
+	"cairn/cluster/hunt/standings"
+	"cairn/fsm"
+	"cairn/httpapi/rest"
+)
+
+var stateRoutes = []route{
+	bindWriter(rest.OpenSocket, openSocket),
+	bindWriter(rest.AwaitChanges, awaitChanges),
+}
+
+// pollTimeout is how long a request waits for changes. Proxies end one that is silent for 30 s or more.
+const pollTimeout = 20 * time.Second
+
+// stateStream is an admitted live.StateStream. It does not retain its request.
+type stateStream struct {
+	*live.StateStream
+	checkToken func(context.Context) error
+	release    func()
+}
+
+// openState returns a stream that the caller must close.
+func openState(c *call, version string) (*stateStream, error) {
+	release, err := c.api.events.admit(c)
+	if err != nil {
+		return nil, err
+	}
+	stream, err := c.game.Live.OpenState(c.Ctx, c.session, version)
+	if err != nil {
+		release()
+		return nil, err
+	}
+	return &stateStream{stream, c.tokenCheck(), release}, nil
+}
+
+func (s *stateStream) close() {
+	s.Close()
+	s.release()
+}
+
+func (s *stateStream) poll(ctx context.Context, sink live.StateSink) error {
+	if err := s.checkToken(ctx); err != nil {
+		return err
+	}
+	return s.Poll(ctx, sink)
+}
+
+func awaitChanges(c *call, p rest.StateParams, _ rest.None) error {
+	stream, err := openState(c, p.Version)
+	if err != nil {
+		return err
+	}
+	defer stream.close()
+	ctx, cancel := c.Hold(pollTimeout)
+	defer cancel()
+	var sink lastChanges
+	for err == nil && (sink.Changes == nil || sink.Version == p.Version) {
+		select {
+		case <-stream.Ready():
+			err = stream.poll(ctx, &sink)
+		case <-ctx.Done():
+			err = ctx.Err()
+		}
+	}
+	if err != nil && (sink.Changes == nil || ctx.Err() == nil) {
+		return err
+	}
+	body := append(appendJSON(nil, c.api.restChanges(sink.Changes, sink.Clues)), '\n')
+	c.W.Header().Add("Vary", "Accept-Encoding")
+	if len(body) >= minGzip && takesGzip(c.R.Header.Get("Accept-Encoding")) {
+		c.W.Header().Set("Content-Encoding", "gzip")
+		body = gzipped(body)
+	}
+	return c.WriteBody(http.StatusOK, body)
+}
+
+// lastChanges is the live.StateSink of a stream that watches no leaderboard.
+type lastChanges struct{ *live.Changes }
+
+func (l *lastChanges) State(c *live.Changes) error {
+	l.Changes = c
+	return nil
+}
+
+func (*lastChanges) Board(*live.BoardChanges) error { return nil }
+func (*lastChanges) Outdated(fsm.Time) error        { return nil }
+
+// restChanges converts c, with only the given ones of its clues.
+func (a *api) restChanges(c *live.Changes, clues []*play.ClueView) *rest.Changes {
+	out := &rest.Changes{
+		Version: c.Version, More: c.More, ClueIDs: c.ClueIDs, Clues: restClues(clues),
+		Timeline: convert(c.Timeline, restEvent),
+	}
+	if c.Hunt != nil {
+		out.Hunt = new(a.restHunt(c.Hunt))
+	}
+	if c.Team != nil {
+		out.Team = new(restTeam(c.Team))
+	}
+	if c.Rounds != nil {
+		out.Rounds = convert(c.Rounds, restRoundProgress)
+	}
+	for _, clue := range c.Values {
+		out.Values = append(out.Values, rest.ClueValue{ID: clue.ID, Value: clue.Value, Solved: clue.Solved})
+	}
+	for _, n := range c.Notices {
+		out.Notices = append(out.Notices, restNotice(n))
+	}
+	if c.NoticeIDs != nil {
+		out.NoticeIDs = convert(c.NoticeIDs, func(id *int) string { return strconv.Itoa(*id) })
+	}
+	return out
+}
+
+func restClues(clues []*play.ClueView) []rest.Clue {
+	return convert(clues, func(c **play.ClueView) rest.Clue { return restClue(*c) })
+}
+
+func restBoardChanges(c *live.BoardChanges) *rest.LeaderboardChanges {
+	out := &rest.LeaderboardChanges{
+		Watch: rest.Watch(c.Watch), Frozen: c.Page.Board.Frozen, Divisions: c.Page.Board.Divisions,
+		Truncated: c.Page.More, Rank: c.Ranks.Overall, DivisionRank: c.Ranks.Division,
+		Rows: convert(c.Changed, func(r *standings.RankedRow) rest.Row { return restRow(r.Row, r.Rank) }),
+	}
+	if c.Reordered {
+		out.Teams = convert(c.Page.Rows, func(r *standings.RankedRow) fsm.TeamID { return r.Team })
+		out.Ranks = convert(c.Page.Rows, func(r *standings.RankedRow) int { return r.Rank })
+	}
+	return out
+}
