@@ -206,7 +206,7 @@ func TestGuessesOnASocket(t *testing.T) {
 				t.Errorf("%s %.50s: got %q, want %q", tt[0], tt[1], got, tt[2])
 			}
 		}
-		for i := range 10 { // the team's quota is shared with its requests
+		for i := range 20 { // the team's quota is shared with its requests
 			s.do(t, "GET", teamsPath+"/red", red, "", "X-Request-Id", fmt.Sprint(i))
 		}
 		if got := submit("k5", `{"clue":"gate","answer":"friend"}`); got != "rate_limited" {
@@ -214,7 +214,7 @@ func TestGuessesOnASocket(t *testing.T) {
 		}
 		f.send(rest.ClientMessage{Watch: &rest.Watch{Size: 1}})
 		f.expect("error rate_limited;")
-	}, func(cfg *httpapi.Config) { cfg.Limits.Team = 3 })
+	}, func(cfg *httpapi.Config) { cfg.Limits.Team = 2 })
 }
 
 func TestSocketsEnd(t *testing.T) {

@@ -130,6 +130,7 @@ func TestProxies(t *testing.T) {
 			p.checkAddresses()
 			p.checkUploads(form(16<<20, 512<<20))
 			p.checkArchives()
+			p.checkSocket()
 			p.checkKilledNode()
 		})
 	}
@@ -197,6 +198,25 @@ func (p *proxy) checkArchives() {
 	mustRun(p.t, []string{"CAIRN_ADDR=http://" + p.admin}, "backup", "create", backup)
 	if getOK(p.from("127.0.0.1"), p.url()+"/metrics") == nil {
 		p.t.Error("the public port serves metrics")
+	}
+}
+
+// checkSocket opens a WebSocket through the proxy, and exchanges a message in each direction.
+func (p *proxy) checkSocket() {
+	t := p.t
+	ctx, cancel := context.WithTimeout(t.Context(), settleWithin)
+	defer cancel()
+	socket, err := p.client(deployToken, 0).OpenSocket(ctx, rest.StateParams{Hunt: "park", Team: "red"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer socket.Close()
+	err = socket.Send(ctx, rest.ClientMessage{Watch: &rest.Watch{Size: 1}})
+	for m := new(rest.ServerMessage); err == nil && m.Leaderboard == nil; {
+		m, err = socket.Receive(ctx)
+	}
+	if err != nil {
+		t.Error(err)
 	}
 }
 

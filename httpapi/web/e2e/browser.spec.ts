@@ -4,16 +4,13 @@ import { button, createHunt, join, verdicts } from './player';
 
 const clues = [{ id: 'gate', title: 'The gate', points: 10, answers: ['friend'] }];
 
-test('the app is installable, and its tabs share one stream', async ({ cluster, device }) => {
+test('the app is installable, and each of its tabs stays current', async ({ cluster, device }) => {
   const code = await createHunt(cluster, { id: 'tabs', clues });
   const laptop = await device('tabs');
   await join(laptop, 'tabs', code);
   const devtools = await laptop.context.newCDPSession(laptop.page);
   expect(await devtools.send('Page.getInstallabilityErrors')).toEqual({ installabilityErrors: [] });
 
-  const streams = () => cluster.proxy.log.filter(({ request }) => request.includes('/hunts/tabs/events')).length;
-  await expect.poll(streams).toBeGreaterThan(0);
-  const before = streams();
   const second = await laptop.context.newPage();
   await second.goto(`${cluster.url}/h/tabs/clues/gate`);
   await expect(button(second, 'Live')).toBeVisible();
@@ -21,13 +18,11 @@ test('the app is installable, and its tabs share one stream', async ({ cluster, 
     cluster.api('POST', '/hunts/tabs/teams/otters/submissions', { clue: 'gate', answer });
   await guess('foe');
   await expect(second.getByRole('main')).toContainText('foe');
-  expect(streams()).toBe(before);
 
   await laptop.page.close();
   laptop.page = second;
   await guess('stranger');
   await expect(second.getByRole('main')).toContainText('stranger');
-  await expect.poll(streams).toBe(before + 1);
 });
 
 test('on plain HTTP, a queued guess survives closing the page and a pause', async ({ cluster, device }) => {

@@ -1,21 +1,26 @@
 import { once } from 'node:events';
 import { createServer, request, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { connect, type AddressInfo, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 
 /** A reverse proxy that sends every request to the first node that accepts a connection. */
 export class Proxy {
   /** The nodes' base URLs, in order of preference. */
   upstreams: string[] = [];
-  /** The method and path of every request that reached a node, by User-Agent. */
+  /** The method and path of every request that reached a node, by User-Agent. A guess on a socket counts as its POST. */
   readonly log: { agent: string; request: string }[] = [];
   private readonly server = createServer((req, res) => void this.serve(req, res).catch(() => res.destroy()));
   private readonly open = new Map<ServerResponse, string>();
+  private readonly sockets = new Map<Duplex, string>();
   private readonly cut = new Set<string>();
+  /** The User-Agents whose WebSocket handshakes are rejected. */
+  readonly withoutSockets = new Set<string>();
   private trap?: { pattern: RegExp; sprung(upstream: string): void };
 
   /** Returns the port. */
   async listen(): Promise<number> {
+    this.server.on('upgrade', (req, client) => void this.tunnel(req, client));
     await once(this.server.listen(0, '127.0.0.1'), 'listening');
     return (this.server.address() as AddressInfo).port;
   }
@@ -23,13 +28,20 @@ export class Proxy {
   close(): void {
     this.server.close();
     this.server.closeAllConnections();
+    for (const socket of this.sockets.keys()) socket.destroy();
   }
 
   /** Drops the connections of a User-Agent, including those of its service worker, until it is connected again. */
   setConnected(agent: string, connected: boolean): void {
     if (connected) return void this.cut.delete(agent);
     this.cut.add(agent);
-    for (const [res, owner] of this.open) if (owner === agent) res.destroy();
+    for (const [res, owner] of [...this.open, ...this.sockets]) if (owner === agent) res.destroy();
+  }
+
+  /** Returns the bytes that the open sockets of a User-Agent have received. */
+  received(agent: string): number {
+    const own = [...this.sockets].filter(([, owner]) => owner === agent);
+    return own.reduce((sum, [socket]) => sum + (socket as Socket).bytesWritten, 0);
   }
 
   /** Adds an event to the open event streams of a User-Agent. */
@@ -41,6 +53,39 @@ export class Proxy {
   /** Replaces the next successful response to a matching request with an error page. Resolves to the node that sent it. */
   loseResponse(pattern: RegExp): Promise<string> {
     return new Promise((sprung) => (this.trap = { pattern, sprung }));
+  }
+
+  /** Connects to the first node that accepts. */
+  private async dial(): Promise<{ upstream: string; node: Socket } | undefined> {
+    for (const upstream of this.upstreams) {
+      const node = connect(Number(new URL(upstream).port), '127.0.0.1');
+      if (await once(node, 'connect').catch(() => false)) return { upstream, node };
+    }
+    return undefined;
+  }
+
+  private async tunnel(req: IncomingMessage, client: Duplex): Promise<void> {
+    const agent = req.headers['user-agent'] ?? '';
+    client.on('error', () => {}).on('close', () => this.sockets.delete(client));
+    this.sockets.set(client, agent);
+    if (this.withoutSockets.has(agent)) return void client.end('HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n');
+    const { upstream, node } = (await this.dial()) ?? {};
+    if (!node || client.destroyed || this.cut.has(agent)) return void [client, node].map((end) => end?.destroy());
+    this.log.push({ agent, request: `GET ${req.url}` });
+    node.on('error', () => client.destroy()).on('end', () => client.end());
+    client.on('close', () => node.destroy());
+    const headers = Object.entries(req.headers).map(([name, value]) => `${name}: ${value}\r\n`);
+    node.write(`GET ${req.url} HTTP/1.1\r\n${headers.join('')}\r\n`);
+    client.pipe(node);
+    const guess = `POST ${req.url!.replace(/socket.*/, 'submissions')}`;
+    node.on('data', (chunk) => {
+      // A server's frames are not masked, and small ones are not compressed.
+      if (chunk.includes('{"result":')) this.log.push({ agent, request: guess });
+      if (!chunk.includes('{"result":') || !this.trap?.pattern.test(guess)) return void client.write(chunk);
+      this.trap.sprung(upstream!);
+      this.trap = undefined;
+      client.destroy();
+    });
   }
 
   private async serve(req: IncomingMessage, res: ServerResponse): Promise<void> {

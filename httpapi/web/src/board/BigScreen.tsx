@@ -2,7 +2,7 @@ import { Snowflake, WifiOff } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
 import { QrCode } from '../charts/QrCode';
 import { ScoreGraph } from '../charts/ScoreGraph';
-import { useConnection, useHistory, useHunt, useLeaderboard, useNow } from '../data/live';
+import { historyQuery, leaderboardQuery, useNow, useQuery } from '../data/live';
 import type { Hunt } from '../data/model';
 import { shareUrl } from '../data/page';
 import { phaseOf } from '../data/phase';
@@ -14,6 +14,7 @@ import { Mark } from '../ui/Mark';
 import { Segmented } from '../ui/Segmented';
 import './board.css';
 import { Countdown } from './Countdown';
+import { events, useConnection, useHunt } from './data';
 import { Ranks } from './Ranks';
 import { SignIn } from './SignIn';
 
@@ -29,8 +30,8 @@ export function BigScreen() {
 
 function Standings({ hunt }: { hunt: Hunt }) {
   const [division, setDivision] = useDivision();
-  const { data: board, asOf } = useLeaderboard({ division, size: MAX_ROWS });
-  const { data: history } = useHistory(division);
+  const { data: board, asOf } = useQuery(division, events, leaderboardQuery(division, MAX_ROWS));
+  const { data: history } = useQuery(division, events, historyQuery(division));
   const offline = useConnection() === 'offline';
 
   // The list stays while another division loads, so that its control keeps the focus.

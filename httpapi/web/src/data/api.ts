@@ -49,6 +49,7 @@ export function asApiError(error: unknown): ApiError {
 export async function send(request: Request, timeout: number): Promise<Response> {
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(), timeout);
+  request.signal.addEventListener('abort', () => abort.abort());
   try {
     addCredentials(request.headers);
     const sent = Date.now();
@@ -69,7 +70,7 @@ export async function send(request: Request, timeout: number): Promise<Response>
     if (!response.ok) throw new ApiError(body);
     return new Response(text, { status: response.status, headers: response.headers });
   } catch (error) {
-    if (!(error instanceof ApiError)) reachable.set(false);
+    if (!(error instanceof ApiError) && !request.signal.aborted) reachable.set(false);
     throw asApiError(error);
   } finally {
     clearTimeout(timer);

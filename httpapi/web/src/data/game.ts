@@ -1,16 +1,16 @@
-/** Connects the store, the event stream and the outbox of the player app. */
+/** Connects the store and the outbox of the player app. */
 
 import { api, ApiError, asApiError, baseUrl, body, newKey, reachable, SESSION_ERRORS } from './api';
 import { openChannel, sleep } from './browser';
-import type { Guess, OutboxState } from './model';
+import type { GameState, Guess, OutboxState, Schemas } from './model';
 import { Cell } from './observable';
 import { keepOffline, mediaOf } from './offline';
 import { Outbox } from './outbox';
 import { allowTiles } from './page';
 import { teamIdentity } from './snapshot';
-import { ALL_PARTS, GameStore, lastErasure } from './store';
-import type { EventStream } from './stream';
+import { GameStore, lastErasure } from './store';
 import { backoff } from './task';
+import { serverClock } from './time';
 
 /** How often an action that the player waits for is tried before its error is shown. */
 const ACTION_ATTEMPTS = 3;
@@ -19,6 +19,9 @@ const ACTION_ATTEMPTS = 3;
 export class Game {
   readonly state;
   readonly connection;
+  readonly standings;
+  /** When the last socket ended, in milliseconds by the server's clock. */
+  liveUntil = -Infinity;
   readonly outbox = new Cell<OutboxState>({ entries: [], durable: true });
   private readonly store: GameStore;
   private readonly sessionChanged: (left: boolean) => void;
@@ -28,24 +31,23 @@ export class Game {
   /** The last question that failed, with its key. */
   private unsent?: { question: string; key: string };
   private keptMedia?: string;
+  private previous?: GameState;
 
   constructor(
     private readonly hunt: string,
-    private readonly stream: EventStream,
     private readonly stopped: AbortSignal,
   ) {
     this.store = new GameStore(hunt, stopped);
     this.state = this.store.state;
-    this.connection = stream.connection;
+    this.connection = this.store.sync.connection;
+    this.standings = this.store.standings;
     this.sessionChanged = openChannel(`cairn session ${baseUrl} ${hunt}`, (left) => void this.reload(left), stopped);
     this.state.subscribe(() => this.followState());
-    stream.subscribe((update) => {
-      this.store.apply(update);
-      // The end of a pause, an edit or an adjustment may allow a queued guess.
-      const adjusted = update.type === 'team' && update.data.type !== 'submission';
-      if (adjusted || update.type === 'hunt' || update.type === 'reset') {
-        void this.current?.outbox.flush({ cooldowns: update.type !== 'reset' });
-      }
+    let live = false;
+    this.connection.subscribe(() => {
+      if (live) this.liveUntil = serverClock.now();
+      live = this.connection.get() === 'live';
+      if (live) void this.current?.outbox.flush();
     });
     const unsubscribe = reachable.subscribe(() => {
       this.keptMedia = undefined;
@@ -95,6 +97,9 @@ export class Game {
 
   setPlayer = (player: string) => this.store.setPlayer(player);
 
+  /** Selects the leaderboard of standings. A size of 0 selects none. */
+  watch = (watch: Schemas['Watch']) => this.store.watch(watch);
+
   /** Stores a guess and returns its key. The outcome appears in the outbox under that key. It works offline. */
   submit = async (guess: Guess) => {
     if (!this.current) throw new Error('no team has joined');
@@ -141,7 +146,7 @@ export class Game {
 
   /** Reconnects, reloads the state and sends queued guesses now. It never rejects. */
   refresh = async () => {
-    if (this.connection.get() !== 'live') this.stream.restart();
+    this.store.sync.restart();
     await Promise.all([this.reload(), this.current?.outbox.flush({ cooldowns: true })]);
   };
 
@@ -157,7 +162,7 @@ export class Game {
 
   private reload(left = false): Promise<void> {
     if (left) this.store.forget();
-    return this.store.load(...ALL_PARTS);
+    return this.store.load();
   }
 
   private postJoin(join: { code: string; player?: string; dry_run?: boolean }) {
@@ -165,7 +170,7 @@ export class Game {
     return this.persistently(() => body(api.POST('/v1/hunts/{hunt}/join', { params, body: join })));
   }
 
-  /** Sends a command of the team under one idempotency key, and reads its effects. */
+  /** Sends a command of the team under one idempotency key, and waits for its effects. */
   private async act<T>(
     send: (
       params: { path: { hunt: string; team: string }; header: { 'Idempotency-Key': string } },
@@ -175,12 +180,13 @@ export class Game {
   ): Promise<T> {
     const { team, player } = this.state.get();
     const params = { path: { hunt: this.hunt, team: team?.id ?? '' }, header: { 'Idempotency-Key': key } };
+    const effect = this.store.expectEffect();
     try {
       const result = await this.persistently(() => send(params, player || undefined));
-      await this.store.load('progress', 'timeline');
+      await effect();
       return result;
     } catch (error) {
-      void this.store.load(SESSION_ERRORS.includes(asApiError(error).code) ? 'session' : 'progress');
+      if (SESSION_ERRORS.includes(asApiError(error).code)) void this.store.load();
       throw error;
     }
   }
@@ -204,7 +210,12 @@ export class Game {
     const state = this.state.get();
     const identity = teamIdentity(state.team);
     if (identity !== this.current?.identity) this.openOutbox(identity);
-    this.stream.follow(state.session === 'joined' ? identity : undefined);
+
+    // The end of a pause, an edit or an adjustment may allow a queued guess.
+    const { hunt, timeline = [] } = this.previous ?? {};
+    const adjusted = state.timeline.some((event, i) => event !== timeline[i] && event.type !== 'submission');
+    if (this.previous && (adjusted || state.hunt !== hunt)) void this.current?.outbox.flush({ cooldowns: true });
+    this.previous = state;
 
     // Guesses that were not delivered are kept, so that they count if the team joins again.
     const erasedAt = state.session === 'expired' ? Infinity : lastErasure(state.timeline);
@@ -222,16 +233,15 @@ export class Game {
     this.outbox.set({ entries: [], durable: true });
     if (identity === undefined) return;
     const stop = new AbortController();
+    const team = this.state.get().team!.id;
     const outbox = new Outbox({
       hunt: this.hunt,
-      team: this.state.get().team!.id,
+      team,
       owner: `${baseUrl} ${this.hunt} ${identity}`,
       stopped: stop.signal,
-      // With a live stream, the event brings the timeline's entry.
-      settled: () =>
-        void this.store.load(...(this.connection.get() === 'live' ? [] : ['timeline' as const]), 'progress'),
+      submit: (key, guess) => this.store.sync.submit(team, key, guess),
       verifySession: async () => {
-        await this.store.load('session', 'progress');
+        await this.store.load();
         return this.store.error ? undefined : !stop.signal.aborted && this.state.get().session === 'joined';
       },
     });

@@ -1,14 +1,14 @@
 /** The data layer, as the player app's screens use it. */
 
 import { createContext, use } from 'preact/compat';
-import { aged, api, ApiError } from './api';
 import { Game } from './game';
-import { pageLifetime, pageStream, useObservable, useQuery } from './live';
-import type { GameState, Live, OutboxState, Team } from './model';
+import { leaderboardQuery, NO_EVENTS, pageLifetime, useObservable, useQuery } from './live';
+import type { Connection, GameState, History, Live, OutboxState, Standings } from './model';
 import { huntId } from './page';
+import { useHistoryOf, useStandingsOf } from './standings';
 
 export { ApiError, asApiError } from './api';
-export { useConnection, useHistory, useLeaderboard, useNow } from './live';
+export { useNow } from './live';
 export type { Game };
 export type * from './model';
 export { huntId, huntPath, mediaUrl, prefix, shareUrl } from './page';
@@ -21,7 +21,7 @@ export const PreviewGame = createContext<Game | undefined>(undefined);
 
 /** Returns the page's Game. The first call starts it. */
 export function useGame(): Game {
-  return use(PreviewGame) ?? (game ??= new Game(huntId, pageStream(), pageLifetime));
+  return use(PreviewGame) ?? (game ??= new Game(huntId, pageLifetime));
 }
 
 export function useGameState(): GameState {
@@ -32,21 +32,21 @@ export function useOutbox(): OutboxState {
   return useObservable(useGame().outbox);
 }
 
-/** Returns the team's ranks, overall and in its division. They are absent while the team is not ranked. */
-export function useRank(): Live<Pick<Team, 'rank' | 'division_rank'> | undefined> {
-  const { team } = useGameState();
-  const path = { hunt: huntId, team: team?.id ?? '' };
-  async function read(consistency?: 'stale') {
-    const params = { path, query: { rank: true, consistency } };
-    const result = await aged(api.GET('/v1/hunts/{hunt}/teams/{team}', { params }));
-    if (!result.data.rank_unavailable) return result;
-    throw new ApiError({ type: 'about:blank', title: 'Unavailable', status: 503, code: 'unavailable' });
-  }
-  return useQuery(path.team, {
-    read: async () => team && (await read()).data,
-    readStale: () => read('stale'),
-    changedBy: 'leaderboard',
-    // A rank is counted on every partition.
-    spacing: 5000,
-  });
+export function useConnection(): Connection {
+  return useObservable(useGame().connection);
+}
+
+/** Returns the first rows of a leaderboard, with the team's ranks. Only one component may use it at a time. */
+export function useStandings({ division = '', size = 1 } = {}): Live<Standings> {
+  return useStandingsOf(useGame(), division, size);
+}
+
+/** Returns the scores of the top ten over time. It needs useStandings to notice changes. */
+export function useHistory(division = ''): Live<History> {
+  return useHistoryOf(useGame(), division);
+}
+
+/** Returns the divisions that teams have, for a page without a team. */
+export function useDivisions(): string[] | undefined {
+  return useQuery('', NO_EVENTS, leaderboardQuery('', 1)).data?.divisions;
 }

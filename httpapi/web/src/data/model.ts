@@ -17,8 +17,14 @@ export type Row = Schemas['Row'];
 export type Problem = Schemas['Problem'];
 export type Notice = Schemas['Notice'];
 export type History = Schemas['History'];
+export type Changes = Schemas['Changes'];
 
-/** live: the event stream is open. polling: only plain requests succeed. offline: the server is unreachable. */
+/** The first rows of a leaderboard, and the team's ranks if it has any. */
+export interface Standings extends Omit<Schemas['LeaderboardChanges'], 'watch' | 'rows' | 'teams' | 'ranks'> {
+  rows: Row[];
+}
+
+/** live: changes are pushed. polling: only plain requests succeed. offline: the server is unreachable. */
 export type Connection = 'connecting' | 'live' | 'polling' | 'offline';
 
 /** What this browser knows of a hunt and its team. It is available offline, and never returns to an older state. */
@@ -29,6 +35,8 @@ export interface GameState extends Omit<Schemas['Clues'], 'next_change_at'> {
    * expired: the session is no longer valid. The team's data and guesses are kept until it joins again.
    */
   session: 'loading' | 'anonymous' | 'joined' | 'expired';
+  /** Identifies the joined team's state to the server. */
+  version?: string;
   hunt?: Hunt;
   /** Present if the session is joined or expired. */
   team?: Team;

@@ -47,7 +47,7 @@ beforeEach(() => {
 
 function open(options: Partial<OutboxOptions> = {}) {
   const tab = openTab();
-  const defaults = { hunt: 'h', team: 'red', owner, verifySession: async () => true, settled() {} };
+  const defaults = { hunt: 'h', team: 'red', owner, verifySession: async () => true };
   const outbox = new Outbox({ ...defaults, stopped: tab.signal, ...options });
   return {
     outbox,
@@ -297,7 +297,7 @@ test('without IndexedDB, guesses are still retried', async () => {
   vi.resetModules();
   const { Outbox } = await import('./outbox');
   const stopped = openTab().signal;
-  const outbox = new Outbox({ hunt: 'h', team: 'red', owner, verifySession: async () => true, settled() {}, stopped });
+  const outbox = new Outbox({ hunt: 'h', team: 'red', owner, verifySession: async () => true, stopped });
   server.fault = networkError;
   await outbox.add({ answer: '1' }, '', false);
   expect(outbox.state.get().durable).toBe(false);

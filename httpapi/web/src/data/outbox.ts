@@ -11,7 +11,7 @@
 import { api, asApiError, body, newKey, SESSION_ERRORS, withTimeout, type ApiError } from './api';
 import { openChannel, withLock } from './browser';
 import { EntryTable, type StoredEntry } from './entries';
-import type { Guess, OutboxState, Submission } from './model';
+import type { Guess, OutboxState, Schemas, Submission } from './model';
 import { Cell } from './observable';
 import { backoff, Task } from './task';
 import { serverClock } from './time';
@@ -30,8 +30,8 @@ export interface OutboxOptions {
   owner: string;
   /** Asks the server whether the browser's session is still this team's. It is undefined if that is unknown. */
   verifySession(): Promise<boolean | undefined>;
-  /** Called when a guess was accepted or rejected. */
-  settled(): void;
+  /** Sends a guess on the team's socket, or returns undefined if there is none. */
+  submit?(key: string, guess: Schemas['NewSubmission']): Promise<Submission> | undefined;
   stopped: AbortSignal;
 }
 
@@ -163,12 +163,10 @@ export class Outbox {
       media = await this.upload(photo);
       await this.table.update(key, { media });
     }
-    const result = await body(
-      api.POST('/v1/hunts/{hunt}/teams/{team}/submissions', {
-        params: { path: { hunt, team }, header: { 'Idempotency-Key': key } },
-        body: { ...fields, media, player: player || undefined, claimed_at: claimedAt, no_finish },
-      }),
-    );
+    const sent = { ...fields, media, player: player || undefined, claimed_at: claimedAt, no_finish };
+    const params = { path: { hunt, team }, header: { 'Idempotency-Key': key } };
+    const result = await (this.options.submit?.(key, sent) ??
+      body(api.POST('/v1/hunts/{hunt}/teams/{team}/submissions', { params, body: sent })));
     if (result.key !== key) throw new Error('the response is not from a node'); // a captive portal may send JSON
     return result;
   }
@@ -215,7 +213,6 @@ export class Outbox {
 
   private async settle(entry: StoredEntry, outcome: Partial<StoredEntry>): Promise<void> {
     await this.table.update(entry.key, { ...outcome, notBefore: undefined });
-    this.options.settled();
     const older = (await this.table.list()).filter((e) => e.status === 'accepted' && e.key !== entry.key);
     for (const { key } of older.slice(0, 1 - MAX_ACCEPTED)) await this.table.remove(key);
   }

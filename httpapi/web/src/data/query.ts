@@ -16,6 +16,8 @@ export const STALE_AFTER = 2000;
 /** The age in milliseconds up to which a stale read counts as current. A healthy replica reports a few seconds. */
 const CURRENT_AGE = 4000;
 
+export type Events = Pick<EventStream, 'subscribe'>;
+
 export interface Query<T> {
   read(): Promise<T>;
   /** Reads with `consistency=stale`. Standings have it, because they need every partition of the hunt. */
@@ -34,7 +36,7 @@ export interface Query<T> {
  * Keeps a query's result current while the page is visible, until the signal is aborted. While standings are
  * unavailable, the result is the newer of the last one and one stale read, and has an asOf.
  */
-export function watch<T>(query: Query<T>, stream: Pick<EventStream, 'subscribe'>, stopped: AbortSignal): Cell<Live<T>> {
+export function watch<T>(query: Query<T>, stream: Events, stopped: AbortSignal): Cell<Live<T>> {
   const result = new Cell<Live<T>>({});
   let failures = 0;
   let announced = false;

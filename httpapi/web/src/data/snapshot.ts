@@ -5,10 +5,8 @@ import { withDatabase } from './storage';
 
 export interface Snapshot {
   state: GameState;
-  /** The token of the timeline's last page, from which later events are read. */
-  timelinePage?: string;
   clockOffset: number;
-  /** When the reads of the state began and ended, by the local clock. */
+  /** When the connection that brought the state was opened, and when the state arrived, by the local clock. */
   began: number;
   ended: number;
 }
@@ -19,15 +17,15 @@ export function teamIdentity(team: { id: string; created_at: string } | undefine
 }
 
 /**
- * Reports whether a snapshot is behind a stored one. Reads are linearizable, so one that began after the other ended is
- * never behind, even if the cluster was restored from a backup in between.
+ * Reports whether a snapshot is behind a stored one. A connection begins with a linearizable read, so one that was
+ * opened after the other arrived is never behind, even if the cluster was restored from a backup in between.
  */
 export function isBehind(snapshot: Snapshot, stored: Snapshot): boolean {
   const [a, b] = [snapshot.state, stored.state];
   if (snapshot.began >= stored.ended || teamIdentity(a.team) !== teamIdentity(b.team)) return false;
-  return (
-    (a.hunt?.version ?? 0) < (b.hunt?.version ?? 0) || (a.timeline.at(-1)?.seq ?? 0) < (b.timeline.at(-1)?.seq ?? 0)
-  );
+  // A reset shortens the timeline, so the time of the last entry decides.
+  const last = ({ timeline }: GameState) => Date.parse(timeline.at(-1)?.at ?? '');
+  return (a.hunt?.version ?? 0) < (b.hunt?.version ?? 0) || last(a) < last(b);
 }
 
 export function loadSnapshot(key: string): Promise<Snapshot | undefined> {

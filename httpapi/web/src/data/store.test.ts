@@ -1,168 +1,240 @@
-import { beforeEach, expect, test } from 'vitest';
-import type { GameState, TeamEvent } from './model';
+import { beforeEach, expect, test, vi } from 'vitest';
+import type { Changes, GameState, Schemas } from './model';
 import { isBehind, type Snapshot } from './snapshot';
-import { ALL_PARTS, GameStore } from './store';
+import { EFFECT_TIMEOUT, GameStore } from './store';
+import { CONNECT_TIMEOUT, SILENCE_TIMEOUT } from './sync';
 import { MAX_BACKOFF } from './task';
 import { advance, json, networkError, openTab, problem, serve, settle, uniqueName } from './testing';
+
+class FakeSocket {
+  readonly version: string | null;
+  readonly sent: unknown[] = [];
+  closed = false;
+  onopen?: () => void;
+  onclose?: () => void;
+  onmessage?: (event: { data: string }) => void;
+
+  constructor(url: string) {
+    this.version = new URL(url).searchParams.get('version');
+    server.sockets.push(this);
+    queueMicrotask(() => {
+      if (server.sockets.at(-1) !== this || server.upgrades === 'hang') return;
+      if (server.upgrades === 'fail' || server.offline || !url.includes(`/${server.cookie}/`)) return this.onclose?.();
+      this.onopen?.();
+      this.push({ state: server.changes(this.version) });
+    });
+  }
+
+  push(message: object): void {
+    this.onmessage?.({ data: JSON.stringify(message) });
+  }
+
+  send(data: string): void {
+    this.sent.push(JSON.parse(data));
+  }
+
+  close(): void {
+    this.closed = true;
+  }
+}
+
+const entry = (seq: number) => ({ seq, at: new Date(seq * 1000).toISOString(), player: server.cookie });
 
 /** A server with one hunt. A team's score is its number of events. */
 class Server {
   cookie: string | undefined = 'red';
-  createdAt = 'monday';
   events = 1;
-  hunt = { id: 'h', version: 1, state: 'open', public: true, starts_at: undefined as string | undefined };
-  clues = ['a'];
-  nextChangeAt?: string;
+  hunt = { id: 'h', version: 1, public: false };
+  offline = false;
+  upgrades: 'work' | 'fail' | 'hang' = 'work';
+  sockets: FakeSocket[] = [];
   requests: string[] = [];
-  /** Runs after a response is computed, and before it is delivered. */
-  delay?: (name: string) => unknown;
+
+  get socket(): FakeSocket {
+    return this.sockets.at(-1)!;
+  }
+
+  changes(known: string | null): Changes {
+    const version = `${this.cookie} ${this.events}`;
+    if (known === version) return { version };
+    const team = { id: this.cookie, created_at: 'monday', score: this.events };
+    const timeline = Array.from({ length: this.events }, (_, i) => entry(i + 1));
+    const lists = { rounds: [], clues: [{ id: 'a' }], clue_ids: ['a'], notice_ids: [] };
+    return { version, hunt: this.hunt, team, timeline, ...lists } as unknown as Changes;
+  }
 
   handle = async (request: Request) => {
     const url = new URL(request.url);
-    const [, team, rest] = /(?:\/teams\/(\w+))?(?:\/(whoami|clues|timeline|notices))?$/.exec(url.pathname)!;
-    const name = rest ?? (team ? 'team' : 'hunt');
+    const name = url.pathname.split('/').at(-1)!;
     this.requests.push(name);
-    const response = this.respond(name, team, Number(url.searchParams.get('page_token')));
-    await this.delay?.(name);
-    return response;
+    if (this.offline) networkError();
+    if (!this.cookie) return problem(name === hunt ? 404 : 401, name === hunt ? 'not_found' : 'unauthenticated');
+    if (name === 'whoami') return json({ team: this.cookie });
+    if (!url.pathname.includes(`/${this.cookie}/`)) return problem(403, 'forbidden');
+    const known = url.searchParams.get('version');
+    for (let i = 0; i < 20 && this.changes(known).version === known; i++) await new Promise((r) => setTimeout(r, 1000));
+    return json(this.changes(known));
   };
-
-  private respond(name: string, team: string | undefined, from: number): Response {
-    if (name === 'hunt') return this.hunt.public || this.cookie ? json(this.hunt) : problem(404, 'not_found');
-    if (!this.cookie) return problem(401, 'unauthenticated');
-    if (team && team !== this.cookie) return problem(403, 'forbidden');
-    const to = Math.min(this.events, from + 2);
-    const bodies: Record<string, object> = {
-      whoami: { team: this.cookie },
-      team: { id: team, created_at: this.createdAt, score: this.events },
-      clues: { clues: this.clues.map((id) => ({ id })), rounds: [], next_change_at: this.nextChangeAt },
-      notices: { notices: [] },
-      timeline: {
-        events: Array.from({ length: to - from }, (_, i) => ({ seq: from + i + 1, player: team })),
-        next_page_token: to < this.events ? String(to) : undefined,
-      },
-    };
-    return json(bodies[name]);
-  }
 }
 
 let server: Server;
 let hunt: string;
 
 beforeEach(() => {
-  [server, hunt] = [new Server(), uniqueName()];
+  server = new Server();
+  hunt = uniqueName();
   serve(server.handle);
+  vi.stubGlobal('WebSocket', FakeSocket);
 });
 
-async function open() {
-  const store = new GameStore(hunt, openTab().signal);
-  await store.load(...ALL_PARTS);
+async function open(tab = openTab()) {
+  const store = new GameStore(hunt, tab.signal);
+  await store.load();
   await settle();
   server.requests = [];
   return store;
 }
 
 const seqs = (store: GameStore) => store.state.get().timeline.map(({ seq }) => seq);
-const push = (store: GameStore, seq: number) => store.apply({ type: 'team', data: { seq } as TeamEvent });
+const ids = (store: GameStore) => store.state.get().clues.map(({ id }) => id);
 
-test('it starts offline from the stored state, and catches up by itself', async () => {
-  server.events = 5;
-  const before = (await open()).state.get();
-  expect(before.timeline).toHaveLength(5);
-  server.delay = networkError;
+test('it starts offline from the stored state, and resumes from its version', async () => {
+  const tab = openTab();
+  const before = (await open(tab)).state.get();
+  tab.abort();
+  server.offline = true;
   const store = await open();
   expect(store.state.get()).toEqual(before);
+  expect(store.sync.connection.get()).toBe('offline');
 
-  Object.assign(server, { delay: undefined, events: 6 });
+  Object.assign(server, { offline: false, events: 2 });
   await advance(MAX_BACKOFF);
-  expect(seqs(store)).toEqual([1, 2, 3, 4, 5, 6]);
-  expect(server.requests.filter((name) => name === 'timeline')).toHaveLength(1);
+  expect(server.socket.version).toBe('red 1');
+  expect(seqs(store)).toEqual([1, 2]);
+  expect(store.sync.connection.get()).toBe('live');
 });
 
-test('a slow response does not replace a newer state', async () => {
+test('changes replace what they name, and cause no request', async () => {
+  server.events = 3;
   const store = await open();
-  const scores: number[] = [];
-  store.state.subscribe(() => scores.push(store.state.get().team!.score));
-  server.delay = () => new Promise((resolve) => setTimeout(resolve, 5000));
-  push(store, ++server.events);
-  await settle();
-  server.delay = undefined;
-  push(store, ++server.events);
-  push(store, ++server.events);
-  await advance(6000);
-  expect(scores).toEqual([2, 4]);
+  const { hunt: before } = store.state.get();
+  const clues = [{ id: 'b', value: 9 }];
+  server.socket.push({ state: { version: '2', clues, clue_ids: ['b', 'a'], timeline: [entry(4)] } });
+  server.socket.push({ state: { version: '3', values: [{ id: 'b', value: 7, solved: 2 }] } });
+  expect(store.state.get().clues).toEqual([{ id: 'b', value: 7, solved: 2 }, { id: 'a' }]);
   expect(seqs(store)).toEqual([1, 2, 3, 4]);
-  expect(server.requests).toEqual(['team', 'clues', 'team', 'clues']);
-});
-
-test('repeated and missing events leave the timeline complete', async () => {
-  const store = await open();
-  server.events = 4;
-  for (const seq of [1, 4, 4]) push(store, seq);
+  server.socket.push({ state: { version: '4', clue_ids: ['a'], timeline: [entry(1)] } });
+  expect([ids(store), seqs(store)]).toEqual([['a'], [1]]);
+  expect(store.state.get().hunt).toBe(before);
   await settle();
-  expect(seqs(store)).toEqual([1, 2, 3, 4]);
+  expect(server.requests).toEqual([]);
 });
 
-test('an unlocked clue brings its notices', async () => {
+test('parts are shown together, and those of a lost socket never', async () => {
   const store = await open();
-  server.clues.push('b');
-  push(store, ++server.events);
+  server.socket.push({ state: { more: true, clues: [{ id: 'lost' }] } });
+  server.socket.onclose!();
+  await advance(MAX_BACKOFF);
+  server.socket.push({ state: { more: true, clues: [{ id: 'b' }] } });
+  expect(ids(store)).toEqual(['a']);
+  server.socket.push({ state: { version: '2', clues: [{ id: 'c' }] } });
+  expect(ids(store)).toEqual(['a', 'b', 'c']);
+});
+
+test('a silent socket is replaced, and cannot change the state afterwards', async () => {
+  const store = await open();
+  const silent = server.socket;
+  await advance(SILENCE_TIMEOUT - 1000);
+  silent.push({});
+  server.events = 2;
+  await advance(SILENCE_TIMEOUT - 1000);
+  expect(silent.closed).toBe(false);
+  await advance(4000);
+  silent.push({ state: { version: 'old', timeline: [entry(1)] } });
+  expect(seqs(store)).toEqual([1, 2]);
+});
+
+test.each(['fail', 'hang'] as const)('it polls while handshakes %s, and returns to a socket', async (upgrades) => {
+  const store = await open();
+  server.upgrades = upgrades;
+  server.socket.onclose!();
+  server.events = 2;
+  await advance(MAX_BACKOFF + CONNECT_TIMEOUT);
+  expect([store.sync.connection.get(), seqs(store)]).toEqual(['polling', [1, 2]]);
+  expect(store.sync.submit('red', 'k', {})).toBeUndefined();
+  server.upgrades = 'work';
+  await advance(60_000);
+  expect(store.sync.connection.get()).toBe('live');
+});
+
+test('a guess gets its result, or an unknown outcome when the socket ends', async () => {
+  const { sync } = await open();
+  expect(sync.submit('blue', 'k', {})).toBeUndefined();
+  const guesses = ['right', 'locked', 'lost'].map((key) => sync.submit('red', key, { answer: key })!);
+  const outcomes = Promise.all(guesses.map((guess) => guess.then(({ verdict }) => verdict).catch(({ code }) => code)));
+  server.socket.push({ result: { key: 'locked', problem: { code: 'clue_locked' } } });
+  server.socket.push({ result: { key: 'right', submission: { verdict: 'correct' } } });
+  server.socket.onclose!();
+  expect(await outcomes).toEqual(['correct', 'clue_locked', 'offline']);
+});
+
+test('a command whose effect does not arrive replaces the socket', async () => {
+  const store = await open();
+  const effect = store.expectEffect();
+  server.events = 2;
+  const done = effect();
+  await advance(EFFECT_TIMEOUT);
+  await done;
+  expect(seqs(store)).toEqual([1, 2]);
+});
+
+test('a watch is repeated on each socket, and changes of an earlier one are ignored', async () => {
+  const store = await open();
+  const watch = { size: 2 };
+  const push = (changes: Partial<Schemas['LeaderboardChanges']>) =>
+    server.socket.push({ leaderboard: { watch, ...changes } });
+  const row = (team: string, score: number) => ({ team, score, rank: 1 }) as Schemas['Row'];
+  store.watch(watch);
+  push({ rows: [row('b', 1)] });
+  push({ watch: { size: 1 }, rows: [row('b', 1)], teams: ['b'], ranks: [1] });
+  expect(store.standings.get()).toEqual({});
+  push({ rows: [row('a', 2), row('b', 1)], teams: ['a', 'b'], ranks: [1, 2] });
+  push({ rows: [row('b', 3)], teams: ['b', 'a'], ranks: [1, 2], rank: 5 });
+  expect(store.standings.get().data).toEqual({ rank: 5, rows: [row('b', 3), { ...row('a', 2), rank: 2 }] });
+  store.sync.restart();
   await settle();
-  expect(server.requests).toContain('notices');
-});
-
-test.each(['the start', 'next_change_at'])('it reads again at %s', async (when) => {
-  const at = new Date(Date.now() + 3_600_000).toISOString();
-  if (when === 'the start') server.hunt.starts_at = at;
-  else server.nextChangeAt = at;
-  const store = await open();
-  await advance(3_599_000);
-  expect(server.requests).toEqual([]);
-  Object.assign(server, { clues: ['a', 'b'], nextChangeAt: undefined });
-  await advance(3000);
-  expect(store.state.get().clues).toHaveLength(2);
-  await advance(10_000);
-  server.requests = [];
-  await advance(3_600_000);
-  expect(server.requests).toEqual([]);
+  expect(server.socket.sent).toEqual([{ watch }]);
 });
 
 test('an expired session keeps the team but not its history', async () => {
-  server.hunt.public = false;
   const store = await open();
   const before = store.state.get();
   server.cookie = undefined;
-  await store.load('progress');
-  expect(store.state.get()).toEqual({
-    ...before,
-    session: 'expired',
-    clues: [],
-    rounds: [],
-    timeline: [],
-    notices: [],
-  });
+  server.socket.push({ error: { code: 'unauthenticated' } });
+  await settle();
+  const { hunt: kept, team } = before;
+  const lists = { clues: [], rounds: [], timeline: [], notices: [] };
+  expect(store.state.get()).toEqual({ session: 'expired', player: '', hunt: kept, team, ...lists });
   server.cookie = 'red';
-  await store.load('session');
+  await store.load();
   expect(store.state.get()).toEqual(before);
 });
 
-test.each([{ cookie: 'blue' }, { createdAt: 'tuesday' }])(
-  'nothing carries over to another team: %o',
-  async (change) => {
-    server.events = 5;
-    const store = await open();
-    Object.assign(server, change, { events: 1 });
-    await store.load('progress');
-    expect(store.state.get().timeline).toEqual([{ seq: 1, player: server.cookie }]);
-  },
-);
-
-test('leaving drops a private hunt, also from reads in progress and from storage', async () => {
-  server.hunt.public = false;
+test('nothing carries over to another team', async () => {
+  server.events = 5;
   const store = await open();
-  server.delay = (name) => name === 'clues' && store.forget();
-  await store.load('progress');
-  server.delay = networkError;
+  Object.assign(server, { cookie: 'blue', events: 1 });
+  await store.load();
+  expect(server.socket.version).toBe('');
+  expect(store.state.get().timeline).toEqual([entry(1)]);
+});
+
+test('leaving drops a private hunt, also from late messages and from storage', async () => {
+  const store = await open();
+  store.forget();
+  server.socket.push({ state: server.changes(null) });
+  await settle();
+  server.offline = true;
   for (const { state } of [store, await open()]) {
     expect(state.get()).toEqual({ session: 'anonymous', player: '', clues: [], rounds: [], timeline: [], notices: [] });
   }
@@ -170,18 +242,9 @@ test('leaving drops a private hunt, also from reads in progress and from storage
 
 test("a tab does not store a state that is behind another tab's", () => {
   const snapshot = (seq: number, began: number, ended: number): Snapshot => {
-    return { state: { timeline: [{ seq }] } as GameState, clockOffset: 0, began, ended };
+    return { state: { timeline: [entry(seq)] } as GameState, clockOffset: 0, began, ended };
   };
   expect(isBehind(snapshot(4, 10, 30), snapshot(5, 15, 20))).toBe(true);
   expect(isBehind(snapshot(6, 10, 30), snapshot(5, 15, 20))).toBe(false);
   expect(isBehind(snapshot(4, 25, 30), snapshot(5, 15, 20))).toBe(false);
-});
-
-test('a timeline that a reset has shortened is read from its start', async () => {
-  server.events = 5;
-  const store = await open();
-  server.events = 1;
-  store.apply({ type: 'reset' });
-  await store.load();
-  expect(seqs(store)).toEqual([1]);
 });

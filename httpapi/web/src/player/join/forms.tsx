@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/compat';
-import { useGame, useGameState, useLeaderboard, type Privacy, type Team } from '../../data';
+import { useDivisions, useGame, useGameState, type Privacy, type Team } from '../../data';
 import { t } from '../../i18n';
 import { Button, Spinner } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
@@ -161,7 +161,7 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
 
 /** Offers the divisions that have a team. Before joining, only a public hunt's leaderboard can be read. */
 function DivisionChoice(props: { value: string; onChange: (value: string) => void }) {
-  const divisions = useLeaderboard({ size: 1 }).data?.divisions;
+  const divisions = useDivisions();
   if (!divisions?.length) return null;
   const options = ['', ...divisions].map((value) => ({ value, label: value || t.register.noDivision }));
   return <Segmented label={t.leaderboard.division} options={options} {...props} />;

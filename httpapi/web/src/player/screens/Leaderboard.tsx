@@ -1,7 +1,7 @@
 import { Snowflake, Trophy } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { ScoreGraph } from '../../charts/ScoreGraph';
-import { useHistory, useLeaderboard, useRank, type Row } from '../../data';
+import { useHistory, useStandings, type Row } from '../../data';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
 import { AsOf } from '../../ui/AsOf';
@@ -22,11 +22,11 @@ export default function Leaderboard() {
   const { hunt, team } = usePlay();
   const [division, setDivision] = useState('');
   const [step, setStep] = useState(0);
-  const { data, error, asOf } = useLeaderboard({ division: division || undefined, size: SIZES[step] });
+  const { data, error, asOf } = useStandings({ division, size: SIZES[step] });
   // The filter stays in place while another division loads.
   const [divisions, setDivisions] = useState<string[]>();
   if (data && data.divisions !== divisions) setDivisions(data.divisions);
-  const rows = data?.leaderboard ?? [];
+  const rows = data?.rows ?? [];
   const ownMissing = !rows.some((row) => row.team === team.id) && (!division || division === team.division);
 
   return (
@@ -54,10 +54,10 @@ export default function Leaderboard() {
           {rows.map((row) => (
             <RankRow key={row.team} row={row} own={row.team === team.id} />
           ))}
-          {ownMissing && <OwnRow overall={!division} />}
+          {ownMissing && <OwnRow rank={division ? data?.division_rank : data?.rank} />}
         </ol>
       )}
-      {data?.next_page_token && step < SIZES.length - 1 && (
+      {data?.truncated && step < SIZES.length - 1 && (
         <Button onClick={() => setStep(step + 1)}>{t.leaderboard.more}</Button>
       )}
       {hunt.ranking.includes('points') && rows.some((row) => row.score > 0) && (
@@ -68,10 +68,8 @@ export default function Leaderboard() {
 }
 
 /** The team's row when it is below those that are listed. */
-function OwnRow({ overall }: { overall: boolean }) {
+function OwnRow({ rank = 0 }: { rank?: number }) {
   const { team, clock } = usePlay();
-  const ranks = useRank().data;
-  const rank = (overall ? ranks?.rank : ranks?.division_rank) ?? 0;
   return <RankRow own row={{ ...team, team: team.id, rank, elapsed: clock.elapsed }} />;
 }
 

@@ -1,4 +1,4 @@
-import { mediaUrl, useRank } from '../../data';
+import { mediaUrl, useStandings } from '../../data';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
 import { AsOf } from '../../ui/AsOf';
@@ -12,7 +12,7 @@ import { Timeline } from './Timeline';
 
 export function Results() {
   const { hunt, clues } = usePlay();
-  const ranks = useRank();
+  const ranks = useStandings();
   return (
     <div className="page">
       <Summary rank={ranks.data?.rank} />

@@ -73,7 +73,8 @@ function PreviewClue({ document, clue }: { document: JsonObject; clue: JsonObjec
       notices: [],
     };
     // The components are inert, so they call none of the operations.
-    return { state: new Cell(state), outbox: new Cell({ entries: [], durable: true }) } as unknown as Game;
+    const outbox = new Cell({ entries: [], durable: true });
+    return { state: new Cell(state), outbox, connection: new Cell('live') } as unknown as Game;
   }, [view, document.rounds]);
   if (!view) return <Alert>{error}</Alert>;
   return (

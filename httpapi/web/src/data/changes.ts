@@ -1,0 +1,32 @@
+/** Applies the changes that the server sends; see "Following a team" in docs/api.md. */
+
+import type { Changes, GameState, Schemas, Standings } from './model';
+
+/** Returns a list in which items are added or replaced. With an order, it has only those ids. */
+function merge<T>(list: T[], items: T[] | undefined, order: string[] | undefined, id: (item: T) => string): T[] {
+  if (!items && !order) return list;
+  const byId = new Map([...list, ...(items ?? [])].map((item) => [id(item), item]));
+  return order ? order.map((key) => byId.get(key)!) : [...byId.values()];
+}
+
+/** Returns the state after the changes. What has not changed keeps its identity. */
+export function applyChanges(old: GameState, changes: Changes): GameState {
+  const { hunt = old.hunt, team = old.team, rounds = old.rounds, timeline, values } = changes;
+  const clues = merge(old.clues, changes.clues, changes.clue_ids, (clue) => clue.id);
+  return {
+    ...old,
+    version: changes.version,
+    hunt,
+    team,
+    rounds,
+    clues: values ? clues.map((clue) => ({ ...clue, ...values.find(({ id }) => id === clue.id) })) : clues,
+    notices: merge(old.notices, changes.notices, changes.notice_ids, (notice) => notice.id),
+    timeline: timeline ? [...old.timeline.slice(0, timeline[0]!.seq - 1), ...timeline] : old.timeline,
+  };
+}
+
+export function applyStandings(old: Standings | undefined, changes: Schemas['LeaderboardChanges']): Standings {
+  const { watch: _, rows, teams, ranks, ...rest } = changes;
+  const merged = merge(old?.rows ?? [], rows, teams, (row) => row.team);
+  return { ...rest, rows: ranks ? merged.map((row, i) => ({ ...row, rank: ranks[i]! })) : merged };
+}

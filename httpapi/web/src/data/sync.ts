@@ -1,0 +1,180 @@
+/** The connection on which a team's state arrives: a WebSocket, or long polling where that fails. */
+
+import { api, ApiError, asApiError, baseUrl, body, reachable, REQUEST_TIMEOUT, withTimeout } from './api';
+import { isVisible, onEnvironmentChange, sleep } from './browser';
+import type { Changes, Connection, Schemas, Submission } from './model';
+import { Cell } from './observable';
+import { backoff } from './task';
+
+/** Milliseconds without a message after which a socket counts as dead. The server sends one at least every 15 s. */
+export const SILENCE_TIMEOUT = 35_000;
+export const CONNECT_TIMEOUT = 8000;
+/** The server holds a poll for 20 s, and a large response needs time on a slow link. */
+const POLL_TIMEOUT = 60_000;
+/** After a socket has ended, the backoff starts at this many failures, which spreads the phones of a dead node. */
+const FIRST_FAILURE = 2;
+
+export interface SyncListener {
+  /** Returns the version of the copy that the next changes apply to. A partial copy is dropped unless it has one. */
+  resume(): string | undefined;
+  changes(changes: Changes): void;
+  leaderboard(changes: Schemas['LeaderboardChanges']): void;
+  /** The leaderboard has been unavailable since a time, in milliseconds. */
+  outdated(since: number): void;
+  failed(error: ApiError): void;
+}
+
+/**
+ * Has at most one socket or poll at a time, so changes arrive in order. A hidden page has none, because phones end its
+ * connections without an error.
+ */
+export class Sync {
+  readonly connection = new Cell<Connection>('connecting');
+  private team?: string;
+  private watched: Schemas['Watch'] = { size: 0 };
+  private session = new AbortController();
+  /** Set once it has delivered a message. */
+  private socket?: WebSocket;
+  private polling = false;
+  /** The guesses that await their result, by key. */
+  private readonly guesses = new Map<string, (result?: Schemas['SubmitResult']) => void>();
+
+  constructor(
+    private readonly hunt: string,
+    private readonly listener: SyncListener,
+    private readonly stopped: AbortSignal,
+  ) {
+    onEnvironmentChange(() => this.restart(), stopped);
+    const unsubscribe = reachable.subscribe(() => this.showStatus());
+    stopped.addEventListener('abort', () => {
+      unsubscribe();
+      this.session.abort();
+    });
+  }
+
+  /** Follows a team, or none. */
+  follow(team: string | undefined): void {
+    if (team === this.team) return;
+    this.team = team;
+    this.restart();
+  }
+
+  /** Replaces the connection without waiting for a timeout or a backoff. Its first changes come from a fresh read. */
+  restart(): void {
+    this.session.abort();
+    this.session = new AbortController();
+    this.polling = false;
+    this.showStatus();
+    if (this.team && isVisible() && !this.stopped.aborted) void this.run(this.team, this.session.signal);
+  }
+
+  /** Selects the leaderboard that sockets deliver. A size of 0 selects none. */
+  watch(watch: Schemas['Watch']): void {
+    this.watched = watch;
+    this.socket?.send(JSON.stringify({ watch }));
+  }
+
+  /** Sends a guess on the team's socket, or returns undefined if there is none. It rejects with an ApiError. */
+  submit(team: string, key: string, guess: Schemas['NewSubmission']): Promise<Submission> | undefined {
+    if (!this.socket || team !== this.team) return undefined;
+    this.socket.send(JSON.stringify({ submit: { key, guess } }));
+    const timer = setTimeout(() => this.restart(), REQUEST_TIMEOUT);
+    return new Promise((resolve, reject) =>
+      this.guesses.set(key, (result) => {
+        clearTimeout(timer);
+        this.guesses.delete(key);
+        if (result?.submission) resolve(result.submission);
+        else reject(result?.problem ? new ApiError(result.problem) : asApiError(undefined));
+      }),
+    );
+  }
+
+  private async run(team: string, ended: AbortSignal): Promise<void> {
+    for (let failures = 0; !ended.aborted; failures++) {
+      const began = Date.now();
+      const worked = await this.readSocket(team, ended);
+      if (ended.aborted) return;
+      if (worked && Date.now() - began > CONNECT_TIMEOUT) failures = 0;
+      const wait = backoff(failures + FIRST_FAILURE);
+      // A browser does not say why a handshake has failed. A poll does, or else shows that only sockets are blocked.
+      if (worked) await sleep(wait, ended);
+      else await this.poll(team, Date.now() + wait, ended);
+    }
+  }
+
+  /** Reads one socket to its end, and reports whether it has delivered a message. */
+  private readSocket(team: string, ended: AbortSignal): Promise<boolean> {
+    return new Promise((resolve) => {
+      const query = new URLSearchParams({ version: this.listener.resume() ?? '' });
+      const socket = new WebSocket(
+        `${baseUrl.replace('http', 'ws')}/v1/hunts/${this.hunt}/teams/${team}/socket?${query}`,
+      );
+      const end = () => {
+        clearTimeout(timer);
+        ended.removeEventListener('abort', end);
+        socket.onopen = socket.onmessage = socket.onclose = null;
+        socket.close();
+        resolve(this.socket === socket);
+        this.socket = undefined;
+        for (const settle of [...this.guesses.values()]) settle();
+        this.showStatus();
+      };
+      let timer = setTimeout(end, CONNECT_TIMEOUT);
+      const expectMessage = () => {
+        clearTimeout(timer);
+        timer = setTimeout(end, SILENCE_TIMEOUT);
+      };
+      ended.addEventListener('abort', end);
+      socket.onclose = end;
+      socket.onopen = expectMessage;
+      socket.onmessage = ({ data }) => {
+        expectMessage();
+        if (!this.socket) this.adopt(socket);
+        this.receive(JSON.parse(data));
+      };
+    });
+  }
+
+  private adopt(socket: WebSocket): void {
+    this.socket = socket;
+    this.polling = false;
+    if (this.watched.size > 0) this.watch(this.watched);
+    reachable.set(true);
+    this.showStatus();
+  }
+
+  private receive({ state, leaderboard, outdated, result, error }: Schemas['ServerMessage']): void {
+    if (state) this.listener.changes(state);
+    if (leaderboard) this.listener.leaderboard(leaderboard);
+    if (outdated) this.listener.outdated(Date.parse(outdated.since));
+    if (result) this.guesses.get(result.key)?.(result);
+    if (error) this.listener.failed(new ApiError(error));
+  }
+
+  /** Polls until a time has passed and the copy is complete. After an error it waits for that time. */
+  private async poll(team: string, until: number, ended: AbortSignal): Promise<void> {
+    this.polling = true;
+    this.showStatus();
+    try {
+      for (let more = true; more || Date.now() < until;) {
+        const params = { path: { hunt: this.hunt, team }, query: { version: this.listener.resume() } };
+        const options = { params, signal: ended, ...withTimeout(POLL_TIMEOUT) };
+        const changes = await body(api.GET('/v1/hunts/{hunt}/teams/{team}/changes', options));
+        if (ended.aborted) return;
+        if (!changes.version) throw new Error('the response is not from a node'); // a captive portal may send JSON
+        this.listener.changes(changes);
+        more = !!changes.more;
+      }
+    } catch (error) {
+      if (ended.aborted) return;
+      this.listener.failed(asApiError(error));
+      await sleep(until - Date.now() + (asApiError(error).problem.retry_after_ms ?? 0), ended);
+    }
+  }
+
+  private showStatus(): void {
+    if (this.socket) this.connection.set('live');
+    else if (reachable.get() === false) this.connection.set('offline');
+    else this.connection.set(this.polling && reachable.get() ? 'polling' : 'connecting');
+  }
+}
