@@ -18,7 +18,10 @@ func FuzzPosition(f *testing.F) {
 	f.Fuzz(func(t *testing.T, position string) {
 		session := new(access.Session)
 		session.SetHunt(&catalog.Hunt{Hunt: controller.Hunt{ID: "h", Incarnation: 7}})
-		s, again := &Stream{hub: hub, session: session, length: 10}, &Stream{hub: hub, session: session, length: 10}
+		newStream := func() *Stream {
+			return &Stream{subscriber: subscriber{hub: hub, session: session}, length: 10}
+		}
+		s, again := newStream(), newStream()
 		if !s.seek(position) {
 			return
 		}
@@ -30,7 +33,7 @@ func FuzzPosition(f *testing.F) {
 
 func TestPositionFitsAllNotices(t *testing.T) {
 	hub := &Hub{access: access.New(hunttest.NewBareEngine(), nil)}
-	s := &Stream{hub: hub, session: new(access.Session)}
+	s := &Stream{subscriber: subscriber{hub: hub, session: new(access.Session)}}
 	s.notices.sent.SetBit(&s.notices.sent, controller.MaxNotices-1, 1)
 	if !s.seek(s.Position()) {
 		t.Errorf("%s is rejected", s.Position())
