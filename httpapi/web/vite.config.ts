@@ -1,14 +1,17 @@
 import { defineConfig } from 'vitest/config';
 import { compress } from './build/compress.ts';
+import { firstScreen, groups } from './build/first-screen.ts';
 
 export default defineConfig({
   // Relative URLs let one build run under any path prefix. The server completes those in the HTML.
   base: './',
-  plugins: [compress()],
+  plugins: [firstScreen(), compress()],
   build: {
     outDir: 'dist/site',
     target: ['chrome99', 'firefox102', 'safari15.4'],
     manifest: 'manifest.json',
+    // WebKit remembers a modulepreload that failed, even after a reload: https://bugs.webkit.org/270357.
+    modulePreload: false,
     assetsInlineLimit: 0,
     reportCompressedSize: false,
     rolldownOptions: {
@@ -21,7 +24,10 @@ export default defineConfig({
         sw: 'src/worker/sw.ts',
       },
       // The service worker needs a fixed URL. It is a classic script, so it must share no module with the pages.
-      output: { entryFileNames: ({ name }) => (name === 'sw' ? 'sw.js' : 'assets/[name]-[hash].js') },
+      output: {
+        entryFileNames: ({ name }) => (name === 'sw' ? 'sw.js' : 'assets/[name]-[hash].js'),
+        codeSplitting: { groups },
+      },
     },
   },
   test: { include: ['src/**/*.test.{ts,tsx}'], testTimeout: 60_000 },

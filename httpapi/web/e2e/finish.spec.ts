@@ -30,3 +30,69 @@ test('a code that was queued offline does not finish without a question', async 
   await expect(page.getByRole('heading', { name: 'You made it!' })).toBeVisible();
   expect(await verdicts(cluster, 'finish')).toEqual(['correct', 'correct']);
 });
+
+test('offline guesses get their verdicts, a code waits for its clue, and a finish needs no clock', async ({
+  cluster,
+  device,
+}) => {
+  const clues = [
+    { id: 'gate', title: 'The gate', answers: ['friend'] },
+    { id: 'well', title: 'The well', unlock: 'gate', answers: [{ kind: 'code', value: 'WELL-CODE-1234' }] },
+    { id: 'shed', title: 'The shed', answers: [{ kind: 'code', value: 'SHED-CODE-1234' }] },
+  ];
+  const code = await createHunt(cluster, { id: 'typo', finish_clue: 'well', clues });
+  const phone = await device('typo');
+  const { page } = phone;
+  async function answerGate(text: string) {
+    await page.getByRole('link', { name: 'The gate' }).click();
+    await page.getByRole('textbox', { name: 'Your answer' }).fill(text);
+    await button(page, 'Submit').click();
+    await expect(page.getByRole('list', { name: 'Your team’s guesses' })).toContainText(text);
+    await button(page, 'Back').click();
+  }
+  async function sendCode(text: string) {
+    await page.getByRole('textbox', { name: 'Station code' }).fill(text);
+    await button(page, 'Send code').click();
+  }
+  await join(phone, 'typo', code);
+  await phone.setOnline(false);
+  await answerGate('freind');
+  await sendCode('WELL-CODE-1234');
+  await expect(button(page, 'Offline, 2 to send')).toBeVisible();
+  await phone.setOnline(true);
+
+  const sent = page.getByRole('list', { name: 'Saved guesses that were sent' }).getByRole('listitem');
+  await expect(sent).toHaveText([/freind.*The gate.*Not right/, /WELL-CODE-1234.*Kept for later/]);
+  await phone.audit('delayed-guesses');
+  await button(page, 'Got it').click();
+  await expect(sent).toHaveText([/Kept for later/]);
+  await answerGate('friend');
+  await expect(sent).toHaveText([/WELL-CODE-1234.*The well.*Correct!/]);
+
+  await page.getByRole('link', { name: 'See your results' }).click();
+  await expect(page.getByRole('heading', { name: 'You made it!' })).toBeVisible();
+  await page.goBack();
+  await sendCode('SHED-CODE-1234');
+  await expect(page.getByRole('heading', { name: 'You made it!' })).toBeVisible();
+});
+
+test('a team is warned of unsent guesses before the end, and sees which did not count', async ({ cluster, device }) => {
+  const clues = [{ id: 'gate', title: 'The gate', answers: ['friend'] }];
+  const code = await createHunt(cluster, { id: 'limit', clock: { start: 'team', limit: '14m', grace: '5m' }, clues });
+  await cluster.api('POST', '/hunts/limit/teams/otters/start', {});
+  const phone = await device('limit');
+  const { page } = phone;
+  await join(phone, 'limit', code);
+  await page.getByRole('link', { name: 'The gate' }).click();
+  await phone.setOnline(false);
+  await page.getByRole('textbox', { name: 'Your answer' }).fill('friend');
+  await button(page, 'Submit').click();
+  await expect(page.getByText('1 guess has not been sent')).toBeVisible();
+  await phone.audit('unsent-warning');
+
+  await cluster.api('POST', '/hunts/limit/state', { state: 'closed' });
+  await phone.setOnline(true);
+  await page.getByRole('link', { name: 'See your results' }).click();
+  await expect(page.locator('section', { hasText: 'Guesses that did not count' })).toContainText(/friend.*is over/);
+  await phone.audit('results-not-counted');
+});

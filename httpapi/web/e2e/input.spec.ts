@@ -126,6 +126,7 @@ test('a photo must be a picture, and is sent small, upright and without metadata
   const sent = page.getByRole('dialog').getByRole('img', { name: 'Photo' });
   await expect(sent).toHaveJSProperty('naturalWidth', 1200);
   await expect(sent).toHaveJSProperty('naturalHeight', 1600);
+  await expect(page.getByRole('dialog').getByRole('heading')).toHaveCount(0);
   const stored = await page.request.get(new URL((await sent.getAttribute('src'))!, cluster.url).href);
   expect((await stored.body()).includes('Exif')).toBe(false);
   expect(await verdicts(cluster, 'photo')).toEqual(['pending']);
@@ -159,22 +160,37 @@ test('an expired session keeps the queued guess and the draft', async ({ cluster
   await expect.poll(() => verdicts(cluster, 'expired')).toEqual(['incorrect']);
 });
 
-test('a station link waits for the team and for a tap, and leaves the address bar', async ({ cluster, device }) => {
+test('a station link waits for the team and for a tap, and stays in the address bar until then', async ({
+  cluster,
+  device,
+}) => {
   const code = await createHunt(cluster, { id: 'link', clues });
   const phone = await device('link');
   const { page } = phone;
   await phone.open('/h/link/c#GATE-CODE-1234');
   await expect(page.getByText('Your station code is saved')).toBeVisible();
-  expect(page.url()).toBe(`${cluster.url}/h/link/c`);
+  expect(page.url()).toBe(`${cluster.url}/h/link/c#GATE-CODE-1234`);
   await phone.open(`/h/link/join#${code}`);
   await expect(button(page, 'Join team')).toBeVisible();
-  expect(page.url()).toBe(`${cluster.url}/h/link/join`);
+  expect(page.url()).toBe(`${cluster.url}/h/link/join#${code}`);
   expect(await phone.context.cookies()).toEqual([]);
   await button(page, 'Join team').click();
   await expect(button(page, 'Send code')).toBeVisible();
+  await expect(page).toHaveURL(`${cluster.url}/h/link/c#GATE-CODE-1234`);
   await page.reload();
   await phone.audit('station');
   expect(await verdicts(cluster, 'link')).toEqual([]);
   await button(page, 'Send code').click();
   await expect(page.getByRole('status').filter({ hasText: 'Correct!' })).toContainText('The gate');
+  await expect(page).toHaveURL(`${cluster.url}/h/link/c`);
+
+  await test.step('after the cookies are cleared, the first scan of the card joins', async () => {
+    await page.goto('about:blank');
+    await phone.context.clearCookies();
+    await phone.open(`/h/link/join#${code}`);
+    await page.getByRole('link', { name: 'The word' }).click();
+    await page.getByRole('textbox', { name: 'Your answer' }).fill('kelp');
+    await button(page, 'Submit').click();
+    await expect.poll(() => verdicts(cluster, 'link')).toEqual(['correct', 'correct']);
+  });
 });

@@ -78,7 +78,24 @@ test('the map works without a background and with every source of tiles', async 
   await expect(loaded('blob:')).toBeVisible();
   await expect(page.getByText('<b>Survey</b>')).toBeVisible();
 
+  // The archive's header is read from its start, and a tile from further on.
+  const failTiles = () =>
+    page.route('**/media/*', (route) =>
+      route.request().headers().range?.startsWith('bytes=0-') ? route.continue() : route.fulfill({ status: 503 }),
+    );
+  async function tryAgain() {
+    await expect(page.getByText('The map background did not load')).toBeVisible();
+    await page.unroute('**/media/*');
+    await button(page, 'Try again').click();
+  }
+  await failTiles();
+  await page.reload();
+  await tryAgain();
+  await expect(loaded('blob:')).toBeVisible();
+
+  await failTiles();
   await setMap(cluster, {}, archive('mvt', waterTile()));
+  await tryAgain();
   await expect.poll(async () => (await vectorColor(page)).slice(0, 3)).toEqual([0x80, 0xde, 0xea]);
 
   const tiles = `http://localhost:${new URL(cluster.url).port}/tiles`;

@@ -1,4 +1,5 @@
 import '../ui/base.css';
+import '../ui/reload';
 import { createRoot } from 'preact/compat/client';
 import { prefix } from '../data/page';
 import { applyLanguage } from '../i18n';

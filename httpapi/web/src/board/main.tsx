@@ -1,5 +1,6 @@
 import { createRoot } from 'preact/compat/client';
 import '../ui/base.css';
+import '../ui/reload';
 import '../ui/surfaces.css';
 import { pageStream } from '../data/live';
 import { applyLanguage } from '../i18n';

@@ -18,6 +18,10 @@ export interface StoredEntry extends Entry {
   dependent: boolean;
   /** Once it met a cooldown: the order of the newest entry at that time. */
   heldThrough?: number;
+  /** For a station code: the ids of the clues that were known to be open when it was queued. */
+  tried?: string[];
+  /** How often its code was queued again, or its photo uploaded again. */
+  resends?: number;
 }
 
 /** Safari cannot store a Blob in private browsing. */

@@ -4,7 +4,7 @@ import { api, ApiError, asApiError, baseUrl, body, newKey, reachable, SESSION_ER
 import { openChannel, sleep } from './browser';
 import type { Guess, OutboxState } from './model';
 import { Cell } from './observable';
-import { keepOffline, mediaOf } from './offline';
+import { hasWorker, keepOffline, mediaOf } from './offline';
 import { Outbox } from './outbox';
 import { allowTiles } from './page';
 import { teamIdentity } from './snapshot';
@@ -210,6 +210,11 @@ export class Game {
     const erasedAt = state.session === 'expired' ? Infinity : lastErasure(state.timeline);
     if (erasedAt) void this.current?.outbox.forget((e) => e.status !== 'queued' && Date.parse(e.claimedAt) <= erasedAt);
 
+    const stations = state.clues.filter((clue) => clue.state === 'open' && clue.kinds.includes('code'));
+    this.current?.outbox.setStations(stations.map((clue) => clue.id));
+
+    // On a first visit, the worker's downloads would compete with joining and with the first clues.
+    if (state.session !== 'joined' && !hasWorker()) return;
     const media = mediaOf(state);
     if (media.join() !== this.keptMedia) keepOffline(media);
     this.keptMedia = media.join();

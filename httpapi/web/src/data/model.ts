@@ -66,6 +66,10 @@ export interface Entry {
   problem?: Problem;
   /** If queued behind a cooldown: when it will be sent, in milliseconds by the server's clock. */
   notBefore?: number;
+  /** It could not be sent at once, so the player may not have seen its verdict. */
+  delayed?: boolean;
+  /** It is a delayed code that matched no open clue. It is sent again when a clue that takes a code unlocks. */
+  kept?: boolean;
 }
 
 export interface OutboxState {

@@ -20,6 +20,10 @@ export function mediaOf({ hunt, clues, rounds }: GameState): string[] {
   return [...new Set(ids.filter((id) => id !== undefined))];
 }
 
+export function hasWorker(): boolean {
+  return !!globalThis.navigator?.serviceWorker?.controller;
+}
+
 let registered: Promise<ServiceWorkerRegistration> | undefined;
 
 /** Asks the service worker to keep the app and exactly these uploaded files for offline use. */

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { REQUEST_TIMEOUT } from './api';
-import { LOCK_TIMEOUT, MAX_ACCEPTED, Outbox, type OutboxOptions } from './outbox';
+import { LOCK_TIMEOUT, MAX_ACCEPTED, MAX_RESENDS, Outbox, type OutboxOptions } from './outbox';
 import { MAX_BACKOFF } from './task';
 import { advance, htmlPage, json, networkError, openTab, problem, serve, settle, uniqueName } from './testing';
 
@@ -234,6 +234,75 @@ describe('a cooldown', () => {
     server.fault = undefined;
     await phone.outbox.flush({ cooldowns: true });
     expect(server.answers()).toEqual(['a1']);
+  });
+});
+
+test('only the guesses that depend on a photo wait for its upload', async () => {
+  let finishUpload!: () => void;
+  const uploaded = new Promise<void>((resolve) => (finishUpload = resolve));
+  serve(async (request) => {
+    if (request.url.includes('/media')) await uploaded;
+    return server.handle(request);
+  });
+  const phone = open();
+  open();
+  await phone.outbox.add({ clue: 'p', photo: new Blob(['pixels']) }, '', false);
+  await phone.scan('code');
+  await phone.add('same clue', 'p');
+  await phone.add('other clue');
+  await advance(LOCK_TIMEOUT + 1000);
+  expect(server.answers()).toEqual(['other clue']);
+  finishUpload();
+  await advance(1000);
+  expect(server.answers()).toEqual(['other clue', undefined, 'code', 'same clue']);
+  expect(server.uploads).toHaveLength(1);
+});
+
+describe('a code that matches no open clue', () => {
+  async function scanOffline() {
+    const phone = open();
+    phone.outbox.setStations(['first']);
+    server.fault = networkError;
+    await phone.add('typo');
+    await phone.scan('code');
+    await settle();
+    server.fault = undefined;
+    await advance(MAX_BACKOFF);
+    return phone;
+  }
+
+  test('is sent again when a station unlocks, also after a reload, until it matches', async () => {
+    (await scanOffline()).close();
+    const { outbox } = open();
+    outbox.setStations(['first']);
+    await settle();
+    expect(server.answers()).toEqual(['typo', 'code']);
+    server.fault = (attempt) =>
+      server.record(attempt) && json({ key: attempt.key, verdict: 'correct', clue: 'second' });
+    for (const station of ['second', 'third']) {
+      outbox.setStations([station]);
+      await settle();
+    }
+    expect(server.answers()).toEqual(['typo', 'code', 'code']);
+    expect(outbox.state.get().entries.map(({ result }) => result?.verdict)).toEqual(['incorrect', 'correct']);
+  });
+
+  test('is given up after a few stations', async () => {
+    const { outbox } = await scanOffline();
+    for (let station = 0; station < MAX_RESENDS + 2; station++) {
+      outbox.setStations([String(station)]);
+      await settle();
+    }
+    expect(server.answers()).toEqual(['typo', ...Array(1 + MAX_RESENDS).fill('code')]);
+  });
+
+  test('is not kept if the player saw the verdict at once', async () => {
+    const { outbox, scan } = open();
+    await scan('code');
+    await settle();
+    outbox.setStations(['second']);
+    await settle();
+    expect(server.answers()).toEqual(['code']);
   });
 });
 

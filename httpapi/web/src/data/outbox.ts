@@ -4,7 +4,8 @@
  * 1. A guess is stored with its idempotency key before it is sent, and every attempt sends the same key and body,
  *    except that confirmFinish removes no_finish.
  * 2. A guess stays queued until the server has recorded or definitively rejected it.
- * 3. A guess is not sent while an earlier one is queued, unless that one waits for a cooldown; see nextToSend.
+ * 3. A guess is not sent while an earlier one is queued, unless that one waits for a cooldown or for the upload of its
+ *    photo; see nextToSend.
  * 4. A guess is sent only in the name of the team that made it.
  */
 
@@ -18,10 +19,14 @@ import { serverClock } from './time';
 
 /** How many accepted guesses are kept. The timeline has them all. */
 export const MAX_ACCEPTED = 20;
+/** How many accepted guesses that were delayed are kept in addition, until the player has seen their verdicts. */
+const MAX_DELAYED = 200;
+/** How often a delayed code that matched no clue is sent again. Each failure counts as a wrong code. */
+export const MAX_RESENDS = 3;
 /** Milliseconds after which the lock is taken from another tab, which may be frozen. */
 export const LOCK_TIMEOUT = 20_000;
-/** An upload gets this long, plus the time that it takes at 4 kB/s. */
-const UPLOAD_TIMEOUT = 30_000;
+/** An upload gets 30 s, plus the time that it takes at 4 kB/s. */
+const uploadTimeout = (photo: Blob) => 30_000 + photo.size / 4;
 
 export interface OutboxOptions {
   hunt: string;
@@ -35,17 +40,33 @@ export interface OutboxOptions {
   stopped: AbortSignal;
 }
 
+function needsUpload({ status, guess, media }: StoredEntry): boolean {
+  return status === 'queued' && !!guess.photo && !media;
+}
+
+/** Runs work under a lock. After `wait` milliseconds the lock is taken from its holder, which may be frozen. */
+async function exclusively<T>(name: string, wait: number, work: (lost: AbortSignal) => Promise<T>) {
+  let result: T | undefined;
+  const run = async (lost: AbortSignal) => void (result = await work(lost));
+  const timeout = new AbortController();
+  const timer = setTimeout(() => timeout.abort(), wait);
+  if (!(await withLock(name, { signal: timeout.signal }, run))) await withLock(name, { steal: true }, run);
+  clearTimeout(timer);
+  return result;
+}
+
 /**
  * Returns the next entry to send. A cooldown holds back the guesses at its own clue only, so that the team can play on.
  * It also holds back dependent guesses that were queued before it was known: a station's code would be judged
- * incorrect if it overtook the answer that unlocks the station.
+ * incorrect if it overtook the answer that unlocks the station. A photo that is not uploaded yet holds back its own
+ * clue and all dependent guesses.
  */
 export function nextToSend(entries: StoredEntry[], isHeld: (entry: StoredEntry) => boolean): StoredEntry | undefined {
   const held: StoredEntry[] = [];
   for (const entry of entries.filter((e) => e.status === 'queued')) {
     const behind = (h: StoredEntry) =>
-      h.guess.clue === entry.guess.clue || (entry.dependent && entry.order <= (h.heldThrough ?? 0));
-    if (!isHeld(entry) && !held.some(behind)) return entry;
+      h.guess.clue === entry.guess.clue || (entry.dependent && (needsUpload(h) || entry.order <= (h.heldThrough ?? 0)));
+    if (!isHeld(entry) && !needsUpload(entry) && !held.some(behind)) return entry;
     held.push(entry);
   }
   return undefined;
@@ -55,14 +76,18 @@ export class Outbox {
   readonly state = new Cell<OutboxState>({ entries: [], durable: true });
   private readonly table: EntryTable;
   private readonly sender: Task;
+  private readonly uploader: Task;
   private readonly notifyTabs: (added: boolean) => void;
   private failures = 0;
   /** The keys of held entries to try again before their cooldown ends. */
   private early = new Set<string>();
+  /** The ids of the open clues that take a code. */
+  private stations: string[] = [];
 
   constructor(private readonly options: OutboxOptions) {
     this.table = new EntryTable(options.owner);
     this.sender = new Task(() => this.drainExclusively(), options.stopped);
+    this.uploader = new Task(() => this.uploadNext(), options.stopped);
     // Every tab tries to send a new guess, because the one that added it may be closed first.
     const changed = (added: boolean) => void (added ? this.sender.run() : this.reload());
     this.notifyTabs = openChannel(`cairn outbox ${options.owner}`, changed, options.stopped);
@@ -72,7 +97,9 @@ export class Outbox {
   /** Stores a guess and returns its key. */
   async add(guess: Guess, player: string, dependent: boolean): Promise<string> {
     const [key, claimedAt] = [newKey(), new Date(serverClock.now()).toISOString()];
-    await this.table.add({ key, guess, player, dependent, claimedAt, status: 'queued' });
+    const delayed = this.state.get().entries.some((e) => e.status === 'queued' && e.delayed);
+    const tried = guess.clue ? undefined : this.stations;
+    await this.table.add({ key, guess, player, dependent, claimedAt, delayed, tried, status: 'queued' });
     await this.reload();
     this.notifyTabs(true);
     void this.sender.run();
@@ -107,6 +134,13 @@ export class Outbox {
     void this.sender.run();
   }
 
+  /** Sets the ids of the open clues that take a code. If one is new, the codes that matched no clue are sent again. */
+  setStations(ids: string[]): void {
+    const unlocked = ids.some((id) => !this.stations.includes(id));
+    this.stations = ids;
+    if (unlocked) void this.sender.run();
+  }
+
   /** Sends without waiting for a backoff. With cooldowns, it also tries held guesses, whose wait may have been lifted. */
   flush({ cooldowns = false } = {}): Promise<void> {
     if (cooldowns) this.early = new Set(this.state.get().entries.map((e) => e.key));
@@ -121,15 +155,47 @@ export class Outbox {
 
   /** Returns the milliseconds until the next attempt, if one is needed. */
   private async drainExclusively(): Promise<number | undefined> {
-    if (!(await this.reload()).some((e) => e.status === 'queued')) return undefined;
-    let delay: number | undefined;
-    const drain = async (lost: AbortSignal) => void (delay = await this.drain(lost));
-    const timeout = new AbortController();
-    const timer = setTimeout(() => timeout.abort(), LOCK_TIMEOUT);
-    const name = `cairn outbox ${this.options.owner}`;
-    if (!(await withLock(name, { signal: timeout.signal }, drain))) await withLock(name, { steal: true }, drain);
-    clearTimeout(timer);
-    return delay;
+    if (!(await this.reload()).some((e) => e.status === 'queued' || this.mayMatchNow(e))) return undefined;
+    return exclusively(`cairn outbox ${this.options.owner}`, LOCK_TIMEOUT, (lost) => this.drain(lost));
+  }
+
+  private mayMatchNow({ kept, tried = [] }: StoredEntry): boolean {
+    return !!kept && this.stations.some((id) => !tried.includes(id));
+  }
+
+  /** Replaces a kept code by a new guess, because its key would only replay the verdict. */
+  private async resend({ key, guess, player, claimedAt, resends = 0 }: StoredEntry): Promise<void> {
+    await this.table.add({
+      key: newKey(),
+      guess: { ...guess, mayFinish: false },
+      player,
+      claimedAt,
+      dependent: true,
+      delayed: true,
+      tried: this.stations,
+      resends: resends + 1,
+      status: 'queued',
+    });
+    await this.table.remove(key);
+  }
+
+  /** Uploads the oldest photo, while other guesses are sent. It returns the milliseconds until the next attempt. */
+  private async uploadNext(): Promise<number | undefined> {
+    const photo = (await this.table.list()).find(needsUpload)?.guess.photo;
+    if (!photo) return undefined;
+    return exclusively(`cairn upload ${this.options.owner}`, uploadTimeout(photo), async () => {
+      const entry = (await this.table.list()).find(needsUpload);
+      let retryIn: number | undefined;
+      try {
+        if (entry) await this.table.update(entry.key, { media: await this.upload(entry.guess.photo!) });
+      } catch (error) {
+        retryIn = await this.handleFailure(entry!, asApiError(error));
+      }
+      await this.reload();
+      this.notifyTabs(false);
+      if (retryIn === undefined) void this.sender.run();
+      return retryIn;
+    });
   }
 
   private async drain(lost: AbortSignal): Promise<number | undefined> {
@@ -138,6 +204,10 @@ export class Outbox {
       const entries = await this.reload();
       if (retryIn !== undefined || this.options.stopped.aborted) return retryIn;
       if (lost.aborted) return LOCK_TIMEOUT;
+      if (entries.some(needsUpload)) void this.uploader.run();
+      const codes = entries.filter((e) => this.mayMatchNow(e));
+      for (const code of codes) await this.resend(code);
+      if (codes.length > 0) continue;
       const entry = nextToSend(entries, isHeld);
       if (!entry) {
         const ends = entries.filter((e) => e.status === 'queued' && isHeld(e)).map((e) => e.notBefore!);
@@ -147,7 +217,9 @@ export class Outbox {
       try {
         const result = await this.send(entry);
         this.failures = 0;
-        await this.settle(entry, { status: 'accepted', result, problem: undefined });
+        // The player was not told in time that the station's clue is locked, and may have walked on.
+        const kept = entry.delayed && !entry.guess.clue && !result.clue && (entry.resends ?? 0) < MAX_RESENDS;
+        await this.settle(entry, { status: 'accepted', result, kept, problem: undefined });
       } catch (error) {
         retryIn = await this.handleFailure(entry, asApiError(error));
       }
@@ -180,7 +252,7 @@ export class Outbox {
       headers: { 'Content-Type': photo.type },
       body: '',
       bodySerializer: () => photo,
-      ...withTimeout(UPLOAD_TIMEOUT + photo.size / 4),
+      ...withTimeout(uploadTimeout(photo)),
     });
     return (await body(uploaded)).id;
   }
@@ -192,11 +264,12 @@ export class Outbox {
       const notBefore = serverClock.now() + (problem.retry_after_ms ?? 1000);
       const heldThrough = entry.heldThrough ?? (await this.table.list()).at(-1)?.order;
       await this.table.update(entry.key, { problem, notBefore, heldThrough });
+      await this.markDelayed();
       return undefined;
     }
-    if (error.code === 'invalid' && entry.media) {
-      // The upload of an earlier attempt may have expired.
-      await this.table.update(entry.key, { media: undefined });
+    if (error.code === 'invalid' && entry.media && !entry.resends) {
+      // The upload may have expired.
+      await this.table.update(entry.key, { media: undefined, resends: 1 });
       return undefined;
     }
     if (await this.isDefinitive(error)) {
@@ -204,7 +277,14 @@ export class Outbox {
       return undefined;
     }
     await this.table.update(entry.key, { problem, notBefore: undefined });
+    await this.markDelayed();
     return backoff(this.failures++, problem.retry_after_ms);
+  }
+
+  private async markDelayed(): Promise<void> {
+    for (const { key, status, delayed } of await this.table.list()) {
+      if (status === 'queued' && !delayed) await this.table.update(key, { delayed: true });
+    }
   }
 
   private async isDefinitive({ code, transient }: ApiError): Promise<boolean> {
@@ -217,6 +297,10 @@ export class Outbox {
     await this.table.update(entry.key, { ...outcome, notBefore: undefined });
     this.options.settled();
     const older = (await this.table.list()).filter((e) => e.status === 'accepted' && e.key !== entry.key);
-    for (const { key } of older.slice(0, 1 - MAX_ACCEPTED)) await this.table.remove(key);
+    const excess = [
+      ...older.filter((e) => !e.delayed).slice(0, 1 - MAX_ACCEPTED),
+      ...older.filter((e) => e.delayed).slice(0, 1 - MAX_DELAYED),
+    ];
+    for (const { key } of excess) await this.table.remove(key);
   }
 }

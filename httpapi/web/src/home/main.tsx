@@ -1,5 +1,6 @@
 import { createRoot } from 'preact/compat/client';
 import '../ui/base.css';
+import '../ui/reload';
 import '../ui/controls.css';
 import '../ui/surfaces.css';
 import { applyLanguage } from '../i18n';

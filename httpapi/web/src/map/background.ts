@@ -25,15 +25,25 @@ export async function backgroundLayer(map: Background, urlOf: (id: string) => st
   // A PMTiles object caches a failed request forever, so every attempt makes a new one.
   const archive = new PMTiles(urlOf(map.pmtiles));
   const { tileType, minZoom, maxZoom } = await archive.getHeader();
+  let layer: L.Layer;
+  // Neither library's layer reports a tile that failed. Both ignore one that was aborted.
+  const getZxy = archive.getZxy.bind(archive);
+  archive.getZxy = (...tile) =>
+    getZxy(...tile).catch((error: Error) => {
+      if (error.name !== 'AbortError') layer.fire('tileerror');
+      throw new DOMException(error.message, 'AbortError');
+    });
   if (tileType !== TileType.Mvt) {
-    return leafletRasterLayer(archive, {
+    layer = leafletRasterLayer(archive, {
       maxZoom: MAX_ZOOM,
       minNativeZoom: minZoom,
       maxNativeZoom: maxZoom,
     }) as L.Layer;
+    return layer;
   }
   const { leafletLayer } = await import('protomaps-leaflet');
   // The casts bridge the library's declarations, which name its own copies of pmtiles and Leaflet.
   const options = { url: archive as never, flavor: 'light', lang: document.documentElement.lang, maxDataZoom: maxZoom };
-  return leafletLayer({ ...options, maxZoom: MAX_ZOOM }) as unknown as L.Layer;
+  layer = leafletLayer({ ...options, maxZoom: MAX_ZOOM }) as unknown as L.Layer;
+  return layer;
 }

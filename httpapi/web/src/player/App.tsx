@@ -43,9 +43,10 @@ function Session() {
 }
 
 function Screen({ path }: { path: string }) {
-  const { phase } = usePlay();
+  const { phase, finished } = usePlay();
   const [section, id] = path.split('/');
   if (section === 'clues' && id) return <ClueScreen id={id} />;
+  if (section === 'results' && finished) return <Results />;
   switch (section) {
     case 'c':
       return <Station />;

@@ -1,4 +1,5 @@
 import '../ui/base.css';
+import '../ui/reload';
 import { createRoot } from 'preact/compat/client';
 import { huntPath } from '../data';
 import { applyLanguage } from '../i18n';

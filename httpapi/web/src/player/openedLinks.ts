@@ -8,12 +8,14 @@ export const openedCodes = {
   station: stored(`${huntId}/station`, '', 'sessionStorage'),
 };
 
-/** Moves a link's code out of the address bar, so that it is not shared or bookmarked by accident. */
+/**
+ * Reads the code of a link. It stays in the address bar until it is used, because "Open in browser" in another app's
+ * built-in browser passes on only the address.
+ */
 export function takeLinkCode(): void {
   const current = location.pathname.slice(huntPath().length).replace(/^\/|\/$/g, '');
   if (location.hash && (current === 'join' || current === 'c')) {
     openedCodes[current === 'c' ? 'station' : 'join'].set(fragmentCode(location.hash));
-    history.replaceState(history.state, '', location.pathname);
   }
 }
 

@@ -1,5 +1,6 @@
 import { useGameState, type Hunt, type Team } from '../data';
 import { format, t } from '../i18n';
+import { isOpen } from './clues/summary';
 
 type Clock = NonNullable<Team['clock']>;
 
@@ -17,7 +18,11 @@ const phases = {
 export function usePlay() {
   const state = useGameState();
   const clock: Clock = state.team?.clock ?? { state: 'running' };
-  return { ...state, hunt: state.hunt!, team: state.team!, clock, phase: phases[clock.state] };
+  const finished = clock.state === 'finished' || !!state.team?.finished_at;
+  // In a hunt without a clock, a team that has finished may go on with its open clues.
+  const done = finished && clock.state === 'running' && !state.clues.some(isOpen);
+  const phase = done ? 'ended' : phases[clock.state];
+  return { ...state, hunt: state.hunt!, team: state.team!, clock, finished, phase };
 }
 
 /** Returns a function that gives a clue's title, or its id if the team no longer has the clue. */

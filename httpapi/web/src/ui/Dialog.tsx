@@ -1,5 +1,5 @@
 import { X } from 'lucide-preact';
-import { createPortal, useId, useLayoutEffect, useRef, type ReactNode } from 'preact/compat';
+import { createPortal, useLayoutEffect, useRef, type ReactNode } from 'preact/compat';
 import { t } from '../i18n';
 import { Button, IconButton } from './Button';
 import './surfaces.css';
@@ -8,6 +8,8 @@ interface Props {
   title: string;
   /** Fills the screen. Otherwise the dialog is a bottom sheet on phones. */
   full?: boolean;
+  /** Gives the title to screen readers only. */
+  noHeading?: boolean;
   className?: string;
   /** Ignores the backdrop, so that a stray click discards no input. */
   persistent?: boolean;
@@ -16,9 +18,8 @@ interface Props {
 }
 
 /** A modal dialog that is open while it is mounted. Escape, Android's back gesture and the backdrop close it. */
-export function Dialog({ title, full, className = '', persistent, onClose, children }: Props) {
+export function Dialog({ title, full, noHeading, className = '', persistent, onClose, children }: Props) {
   const ref = useRef<HTMLDialogElement>(null);
-  const id = useId();
   // A layout effect closes the dialog while it is still in the document, which restores the focus.
   useLayoutEffect(() => {
     const dialog = ref.current;
@@ -30,15 +31,13 @@ export function Dialog({ title, full, className = '', persistent, onClose, child
     <dialog
       ref={ref}
       className={`dialog ${full ? 'full' : className}`}
-      aria-labelledby={id}
+      aria-label={title}
       onClose={(event) => event.target === ref.current && !event.currentTarget.open && onClose()}
       onClick={(event) => event.target === ref.current && !persistent && onClose()}
     >
       <div className="dialog-body stack">
         <div className="row">
-          <h2 id={id} className="grow">
-            {title}
-          </h2>
+          {noHeading ? <span className="grow" /> : <h2 className="grow">{title}</h2>}
           <IconButton variant="quiet" icon={X} label={t.common.close} onClick={onClose} />
         </div>
         {children}

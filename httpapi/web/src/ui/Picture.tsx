@@ -9,11 +9,11 @@ export interface Source {
   alt: string;
 }
 
-/** A picture that fills the screen and can be magnified. */
+/** A picture that fills the screen and can be magnified. Its description is not shown: it may give away an answer. */
 export function Lightbox({ src, alt, onClose }: Source & { onClose: () => void }) {
   const [zoomed, setZoomed] = useState(false);
   return (
-    <Dialog full title={alt || t.picture.title} onClose={onClose}>
+    <Dialog full noHeading title={alt || t.picture.title} onClose={onClose}>
       <div className={zoomed ? 'lightbox zoomed' : 'lightbox'} tabIndex={0}>
         <img src={src} alt={alt} />
       </div>

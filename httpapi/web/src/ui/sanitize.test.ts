@@ -19,6 +19,11 @@ test('ordinary Markdown is kept', () => {
   expect(root.querySelector('summary')?.textContent).toBe('More');
 });
 
+test('each block has its own direction, unless the author sets one', () => {
+  const blocks = render('North\n\nצפון\n\n- شمال\n\n<p dir="rtl">42</p>').children;
+  expect([...blocks].map((block) => block.getAttribute('dir'))).toEqual(['auto', 'auto', 'auto', 'rtl']);
+});
+
 test('uploads become pictures that can be enlarged, and links', () => {
   const root = render(`![A gate](media:${id}) [rules](media:${id})`);
   expect(root.querySelector('button > img')?.getAttribute('src')).toBe(`/media/${id}`);
@@ -59,7 +64,7 @@ test.each([
 ])('only inert text is left of %s', (text) => {
   for (const element of render(text).querySelectorAll('*')) {
     expect(element.tagName).toMatch(/^(P|UL|LI|TABLE|TBODY|TR|TD)$/);
-    expect(element.getAttributeNames().filter((name) => name !== 'tabindex')).toEqual([]);
+    expect(element.getAttributeNames().filter((name) => name !== 'tabindex' && name !== 'dir')).toEqual([]);
   }
 });
 

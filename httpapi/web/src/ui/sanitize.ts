@@ -45,6 +45,7 @@ function renderSanitized(text: string, mediaUrl: (id: string) => string): Docume
   for (const link of fragment.querySelectorAll('a')) rewriteLink(link, resolve(link.getAttribute('href') ?? ''));
   for (const heading of fragment.querySelectorAll('h1')) heading.setAttribute('aria-level', '2');
   for (const scrollable of fragment.querySelectorAll<HTMLElement>('pre, table')) scrollable.tabIndex = 0;
+  for (const block of fragment.children) block.setAttribute('dir', block.getAttribute('dir') ?? 'auto');
   return fragment;
 }
 

@@ -15,6 +15,12 @@ function size(response: Response): number {
   return Number(response.headers.get('Content-Length') ?? 0);
 }
 
+/** A file's id is its SHA-256. A proxy or a captive portal may send its own page with status 200. */
+async function hasHash(response: Response, id: string): Promise<boolean> {
+  const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', await response.clone().arrayBuffer()));
+  return Array.from(hash, (byte) => byte.toString(16).padStart(2, '0')).join('') === id;
+}
+
 /** Answers a request for a file from the cache or the network. */
 export async function serveMedia(request: Request): Promise<Response> {
   const options = { cacheName: cacheName(new URL('.', request.url).href), ignoreVary: true };
@@ -34,7 +40,7 @@ export async function keepMedia(directory: string, ids: string[]): Promise<void>
       const stored = await cache.match(url, { ignoreVary: true });
       const response = stored ?? (await fetch(url, { redirect: 'error' }));
       const fits = size(response) <= Math.min(MAX_FILE, MAX_HUNT - total);
-      if (stored || (response.status === 200 && fits)) {
+      if (stored || (response.status === 200 && fits && (await hasHash(response, url.slice(directory.length))))) {
         total += size(response);
         if (!stored) await cache.put(url, response);
       } else {

@@ -84,7 +84,8 @@ export class Shell {
       if (!response.ok || response.headers.get('Content-Type')?.startsWith('text/html')) throw new Error(`no ${url}`);
       await cache.put(url, response);
     };
-    await Promise.all(names.map((name) => add(this.root + name)));
+    // One file at a time leaves a slow link usable for guesses.
+    for (const name of names) await add(this.root + name);
   }
 
   /** A cache that fails counts as empty, so that the app still loads from the network. */

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { keepMedia, MAX_FILE, serveMedia } from './media';
 import { withRange } from './range';
@@ -82,19 +83,24 @@ describe('the shell', () => {
   });
 });
 
-test('media: exactly the listed files that fit are kept, and served in ranges', async () => {
+test('media: exactly the listed files that fit and have their hash are kept, and served in ranges', async () => {
   const directory = `${root}v1/hunts/city/media/`;
-  network = (path) => {
-    const size = path.endsWith('huge') ? MAX_FILE + 1 : 10;
-    return path.endsWith('locked')
-      ? missing()
-      : new Response('0123456789', { headers: { 'Content-Length': `${size}` } });
+  const idOf = (content: string) => createHash('sha256').update(content).digest('hex');
+  const map = idOf('0123456789');
+  const responses = {
+    [idOf('old')]: new Response('old'),
+    [idOf('huge')]: new Response('huge', { headers: { 'Content-Length': `${MAX_FILE + 1}` } }),
+    [idOf('locked')]: missing(),
+    [idOf('picture')]: new Response('<h1>Sign in to the Wi-Fi</h1>'),
+    [map]: new Response('0123456789'),
   };
-  await keepMedia(directory, ['old']);
-  await keepMedia(directory, ['huge', 'locked', 'map']);
-  expect(storedPaths()).toEqual(['v1/hunts/city/media/map']);
+  network = (path) => responses[path.slice(-64)]!;
+  await keepMedia(directory, [idOf('old')]);
+  expect(storedPaths()).toHaveLength(1);
+  await keepMedia(directory, [...['huge', 'locked', 'picture'].map(idOf), map]);
+  expect(storedPaths()).toEqual([`v1/hunts/city/media/${map}`]);
   network = offline;
-  const response = await serveMedia(new Request(`${directory}map`, { headers: { Range: 'bytes=2-3' } }));
+  const response = await serveMedia(new Request(`${directory}${map}`, { headers: { Range: 'bytes=2-3' } }));
   expect([response.status, await response.text()]).toEqual([206, '23']);
 });
 

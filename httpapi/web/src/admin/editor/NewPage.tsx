@@ -16,6 +16,7 @@ import { UploadProgress } from './forms/media';
 import { sentence } from './forms/problems';
 import { asObject, asText, type JsonObject } from './json';
 import { itemsOf, newId, slug, titleOf } from './items';
+import { clockDefaults } from './places';
 import { validate } from './server';
 import { forgetDraft } from './storage';
 import { isExport, postFile, uploadMedia } from './upload';
@@ -43,7 +44,7 @@ export default function NewPage() {
     <Page title={words.title} back={{ to: '', label: words.back }}>
       <h2>{words.scratch}</h2>
       <div className="editor-sources">
-        <SourceCard icon={MapPinned} {...words.outdoors} onClick={blank({ map: defaultMap })} />
+        <SourceCard icon={MapPinned} {...words.outdoors} onClick={blank({ map: defaultMap, clock: {} })} />
         <SourceCard icon={ListChecks} {...words.indoors} onClick={blank({})} />
       </div>
       <h2>{words.templates}</h2>
@@ -188,7 +189,9 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
     // After a failed upload, the hunt exists and only its files are sent again.
     if (created.current !== id) {
       const privacy = { retain: '90d', ...asObject(document.privacy) };
-      const hunt = { ...document, privacy, id, title: title || undefined, state: 'draft' };
+      // No clock is added to a document without one, because a clock makes the finish end a team's play.
+      const clock = document.clock && { ...clockDefaults(document), ...asObject(document.clock) };
+      const hunt = { ...document, privacy, clock, id, title: title || undefined, state: 'draft' };
       await api.POST('/v1/hunts', { body: hunt as never, ...withTimeout(LONG_TIMEOUT) });
       created.current = id;
     }

@@ -1,6 +1,7 @@
 /** The places of a clue: its location, and those of its answers and nudges. */
 
 import type { Point } from '../../player/geometry';
+import { itemsOf } from './items';
 import {
   asList,
   asNumber,
@@ -157,3 +158,9 @@ export const stationKinds = {
   question: (): Json[] => [''],
   photo: (): Json[] => [{ kind: 'photo' }],
 };
+
+/** Returns the settings that a new clock starts with. Outdoors, a phone may have no signal when time runs out. */
+export function clockDefaults(document: JsonObject): JsonObject {
+  const outdoors = document.map || itemsOf(document, 'clues').some((clue) => clue.location);
+  return outdoors ? { grace: '5m' } : {};
+}

@@ -10,7 +10,7 @@ import { Link } from '../../ui/router';
 import { usePosition } from '../device/position';
 import { Title } from '../frame/Title';
 import { CodeBox } from '../guess/CodeBox';
-import { RejectedGuesses } from '../guess/Guesses';
+import { DelayedGuesses, RejectedGuesses } from '../guess/Guesses';
 import { openedCodes } from '../openedLinks';
 import { useCell } from '../storage';
 import { usePlay } from '../usePlay';
@@ -47,6 +47,7 @@ export function ClueList() {
         </Link>
       )}
       <RejectedGuesses />
+      <DelayedGuesses />
       <Rounds />
     </div>
   );

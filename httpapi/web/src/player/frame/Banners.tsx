@@ -1,18 +1,23 @@
-import { Flag, Hourglass, Pause, RotateCcw, Snowflake } from 'lucide-preact';
+import { CloudUpload, Flag, Hourglass, Pause, RotateCcw, Snowflake } from 'lucide-preact';
+import { useNow, useOutbox } from '../../data';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
 import { Link, usePath } from '../../ui/router';
 import { usePlay } from '../usePlay';
 
+/** From this long before the deadline, in milliseconds, there is a warning about unsent guesses. */
+const WARNING_MS = 15 * 60_000;
+
 /** States of the hunt or the team that matter on every screen. */
 export function Banners() {
-  const { hunt, team, clock, phase, timeline } = usePlay();
+  const { hunt, team, clock, phase, finished, timeline } = usePlay();
   const path = usePath();
   const onClue = path.startsWith('clues/');
   const late = hunt.clock?.late_penalty;
   return (
     <div className="banners stack tight" aria-live="polite">
+      {clock.deadline && !finished && <Unsent deadline={Date.parse(clock.deadline)} />}
       {team.status === 'disqualified' && (
         <Callout tone="bad" title={t.banner.disqualified}>
           {t.banner.disqualifiedHelp}
@@ -38,11 +43,29 @@ export function Banners() {
           {hunt.dynamic ? t.banner.frozenValues : t.banner.frozenHelp}
         </Callout>
       )}
+      {phase === 'playing' && finished && (path === '' || onClue) && (
+        <Callout tone="good" icon={Flag} title={t.banner.finished}>
+          {t.banner.playOn} <Link to="results">{t.banner.results}</Link>
+        </Callout>
+      )}
       {phase === 'ended' && onClue && (
-        <Callout tone="info" icon={Flag} title={clock.state === 'finished' ? t.banner.finished : t.banner.over}>
+        <Callout tone="info" icon={Flag} title={finished ? t.banner.finished : t.banner.over}>
           <Link to="">{t.banner.results}</Link>
         </Callout>
       )}
     </div>
+  );
+}
+
+function Unsent({ deadline }: { deadline: number }) {
+  const grace = parseDuration(usePlay().hunt.clock?.grace);
+  const unsent = useOutbox().entries.filter((entry) => entry.status === 'queued' && entry.delayed).length;
+  const now = useNow(1000);
+  if (unsent === 0 || now < deadline - WARNING_MS) return null;
+  const last = deadline + grace;
+  return (
+    <Callout tone="bad" icon={CloudUpload} title={t.banner.unsent(unsent)}>
+      {now < last ? t.banner.unsentHelp(format.time(last)) : t.banner.unsentLate}
+    </Callout>
   );
 }

@@ -44,7 +44,8 @@ export function News() {
         entry.guess,
         clues.find(({ id }) => id === entry.clue),
       );
-      const text = t.toast.settled(subject, verdictStyle(entry.result?.verdict ?? entry.status).label);
+      const verdict = entry.kept ? 'kept' : (entry.result?.verdict ?? entry.status);
+      const text = t.toast.settled(subject, verdictStyle(verdict).label);
       show({ icon: Send, text, to: entry.clue ? `clues/${entry.clue}` : '' });
     },
   );

@@ -66,6 +66,47 @@ export function RejectedGuesses() {
   );
 }
 
+/** The verdicts on guesses that waited on this phone, until the player dismisses them. */
+export function DelayedGuesses() {
+  const game = useGame();
+  const { clues, phase } = usePlay();
+  const sent = useEntries().filter((entry) => entry.status === 'accepted' && entry.delayed);
+  if (sent.length === 0) return null;
+  const isKept = (entry: Entry) => entry.kept && phase !== 'ended';
+  const settled = sent.filter((entry) => !isKept(entry));
+  return (
+    <section className="card stack tight">
+      <h2>{t.outbox.delayed}</h2>
+      <ul className="plain divided" aria-label={t.outbox.delayed}>
+        {sent.map((entry) => {
+          const clue = clues.find(({ id }) => id === entry.clue);
+          return (
+            <li key={entry.key} className="guess stack tight">
+              <Summary
+                text={describeGuess(entry.guess, clue)}
+                by={clue?.title}
+                at={entry.claimedAt}
+                verdict={isKept(entry) ? 'kept' : entry.result?.verdict}
+              />
+              {isKept(entry) && (
+                <div className="row wrap">
+                  <p className="small grow">{t.verdict.keptHelp}</p>
+                  <Button variant="quiet" onClick={() => game.discard(entry.key)}>
+                    {t.outbox.discard}
+                  </Button>
+                </div>
+              )}
+            </li>
+          );
+        })}
+      </ul>
+      {settled.length > 0 && (
+        <Button onClick={() => settled.forEach(({ key }) => game.discard(key))}>{t.outbox.dismiss}</Button>
+      )}
+    </section>
+  );
+}
+
 /** A guess that is queued or was rejected. A rejected one can be sent again, so that nothing typed or photographed is lost. */
 export function UnsentRow({ entry, showClue }: { entry: Entry; showClue?: boolean }) {
   const game = useGame();

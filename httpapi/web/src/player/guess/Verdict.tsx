@@ -46,7 +46,7 @@ function Outcome({ entry, on }: { entry: ClueEntry; on?: string }) {
   const { result, problem, status } = entry;
   if (status === 'queued') return <Queued entry={entry} />;
   if (result?.verdict === 'correct' && clue) return <Solved clue={clue} result={result} elsewhere={clue.id !== on} />;
-  const { label, ...style } = verdictStyle(result?.verdict ?? status);
+  const { label, ...style } = verdictStyle(entry.kept ? 'kept' : (result?.verdict ?? status));
   return (
     <Callout {...style} title={label}>
       {clue && clue.id !== on && <Link to={`clues/${clue.id}`}>{clue.title}</Link>}
@@ -56,7 +56,8 @@ function Outcome({ entry, on }: { entry: ClueEntry; on?: string }) {
   );
 }
 
-function explain(result: Submission, { guess }: ClueEntry, clue?: Clue): string | undefined {
+function explain(result: Submission, { guess, kept }: ClueEntry, clue?: Clue): string | undefined {
+  if (kept) return t.verdict.keptHelp;
   switch (result.verdict) {
     case 'incorrect':
       if (!result.clue) return t.verdict.unknownCode;

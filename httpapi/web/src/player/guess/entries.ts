@@ -67,6 +67,7 @@ const styles = {
   duplicate: { tone: 'neutral', icon: Repeat },
   incorrect: { tone: 'bad', icon: X },
   queued: { tone: 'warn', icon: CloudUpload },
+  kept: { tone: 'info', icon: Hourglass },
   rejected: { tone: 'bad', icon: TriangleAlert },
 } as const;
 

@@ -1,4 +1,4 @@
-import { useEffect, useState, type ReactNode } from 'preact/compat';
+import { useState, type ReactNode } from 'preact/compat';
 import { useConnection, useGame, useGameState, useOutbox } from '../../data';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
@@ -16,7 +16,8 @@ import './join.css';
 
 /** Joins a team by a link, a scan or a typed code, or registers a new one. Nothing changes before the last tap. */
 export function Join() {
-  const { session, hunt, team } = useGameState();
+  const game = useGame();
+  const { session, hunt, team, player } = useGameState();
   const [linkCode, setLinkCode] = useCell(openedCodes.join);
   const [stationCode] = useCell(openedCodes.station);
   const [step, setStep] = useState<'code' | 'register' | Invitation>('code');
@@ -30,8 +31,12 @@ export function Join() {
     setStep('code');
   }
 
-  const alreadyJoined = session === 'joined' && typeof step === 'object' && step.team.id === team?.id;
-  useEffect(() => void (alreadyJoined && leave()));
+  async function found(invitation: Invitation) {
+    if (session !== 'joined' || invitation.team.id !== team?.id) return setStep(invitation);
+    // The stored state outlives a cookie that was cleared, so the phone's own team is joined again.
+    await game.join(invitation.code, player);
+    leave();
+  }
 
   return (
     <Cover huntTitle={typeof step === 'object' ? step.title : undefined}>
@@ -46,7 +51,7 @@ export function Join() {
             {t.join.stationKeptHelp}
           </Callout>
         )}
-        {step === 'code' && <CodeForm initial={linkCode} onFound={setStep} />}
+        {step === 'code' && <CodeForm initial={linkCode} onFound={found} />}
         {step === 'register' && <RegisterForm onJoined={leave} onCancel={() => setStep('code')} />}
         {typeof step === 'object' && <ConfirmForm {...step} onJoined={leave} onCancel={leave} />}
         {step === 'code' && session === 'joined' && <Button onClick={leave}>{t.common.cancel}</Button>}

@@ -34,7 +34,13 @@ const { wrongCode } = t.join;
 const codeErrors = { not_found: wrongCode, unauthenticated: wrongCode, forbidden: wrongCode, invalid: wrongCode };
 
 /** Asks for a join code and looks up its team. An initial code, from a link, is looked up at once. */
-export function CodeForm({ initial, onFound }: { initial: string; onFound: (invitation: Invitation) => void }) {
+export function CodeForm({
+  initial,
+  onFound,
+}: {
+  initial: string;
+  onFound: (invitation: Invitation) => Promise<void>;
+}) {
   const game = useGame();
   const bases = useLinkBases();
   const [text, setText] = useState(initial);
@@ -46,7 +52,7 @@ export function CodeForm({ initial, onFound }: { initial: string; onFound: (invi
       const link = parseTyped(input, 'join', bases);
       if (link.type !== 'join') throw new UserError(t.code.rejected[link.type]);
       const { team, title, privacy } = await game.previewJoin(link.code);
-      onFound({ code: link.code, team, title, privacy });
+      await onFound({ code: link.code, team, title, privacy });
     });
   }
   useEffect(() => void (initial && lookUp(initial)), []);

@@ -6,6 +6,7 @@ import { Mark } from '../../ui/Mark';
 import { Thumbnail } from '../../ui/Picture';
 import { ClueCards } from '../clues/ClueCard';
 import { Title } from '../frame/Title';
+import { DelayedGuesses, RejectedGuesses } from '../guess/Guesses';
 import { hasScored, useClueTitle, usePlay } from '../usePlay';
 import './screens.css';
 import { Timeline } from './Timeline';
@@ -17,6 +18,8 @@ export function Results() {
     <div className="page">
       <Summary rank={ranks.data?.rank} />
       <AsOf time={ranks.asOf} />
+      <RejectedGuesses />
+      <DelayedGuesses />
       <Photos />
       <Timeline />
       {clues.length > 0 && (
@@ -31,7 +34,7 @@ export function Results() {
 }
 
 function Summary({ rank }: { rank?: number }) {
-  const { hunt, team, clock } = usePlay();
+  const { hunt, team, clock, finished } = usePlay();
   const figures = [
     ...(hunt.ranking.includes('points') ? [[t.results.score, format.number(team.score)]] : []),
     [t.results.solved, format.number(team.solves)],
@@ -40,7 +43,7 @@ function Summary({ rank }: { rank?: number }) {
   return (
     <div className="hero brand">
       <Mark size={72} className="stacking" />
-      <Title>{clock.state === 'finished' ? t.results.finished : t.results.over}</Title>
+      <Title>{finished ? t.results.finished : t.results.over}</Title>
       <p className="eyebrow">
         <bdi>{team.name}</bdi>
       </p>

@@ -19,6 +19,9 @@ export function Station() {
   const [code, setCode] = useCell(openedCodes.station);
   const sender = useSender();
   const entry = useEntries().find(({ key }) => key === sender.lastKey);
+  useEffect(() => {
+    history.replaceState(history.state, '', location.pathname + (code && `#${encodeURIComponent(code)}`));
+  }, [code]);
   useEffect(() => void (code || sender.lastKey || sender.busy || navigate('', { replace: true, scroll: true })));
 
   /** A code that could not be sent yet is kept, and offered in the list of clues. */

@@ -5,6 +5,7 @@ import { catalog } from '../../../i18n/admin/editor';
 import { parseDuration } from '../../../i18n/format';
 import { defaultMap } from '../../data';
 import { asList, asObject, type Cursor, type Value } from '../json';
+import { clockDefaults } from '../places';
 import { Attempts } from './Attempts';
 import * as f from './fields';
 import { MarkdownField, UploadButton } from './media';
@@ -106,7 +107,7 @@ function Clock({ hunt }: { hunt: Cursor }) {
         label={words.finish}
         options={[['', catalog.form.none], ...optionsOf(asObject(hunt.value), 'clues')]}
       />
-      <f.Toggle at={clock} label={words.timed} on={{ start: 'team' }} />
+      <f.Toggle at={clock} label={words.timed} on={{ start: 'team', ...clockDefaults(asObject(hunt.value)) }} />
       <GroupProblems at={clock} />
       {clock.value !== undefined && (
         <>

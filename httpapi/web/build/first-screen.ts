@@ -1,0 +1,48 @@
+/** Makes a first visit on a slow link short, and never blank. */
+
+import type { Plugin, Rolldown } from 'vite';
+
+const PLACEHOLDER = `<div id="root">
+      <p class="placeholder">Loading… If nothing appears, <a id="reload" href="">reload this page</a>.</p>
+    </div>`;
+
+/** Shows a line of text until a page's script has run. */
+export function firstScreen(): Plugin {
+  return {
+    name: 'first-screen',
+    transformIndexHtml: {
+      order: 'post',
+      handler(html, { bundle = {}, path }) {
+        if (path === '/docs.html') return html;
+        const reload = Object.keys(bundle).find((name) => /^assets\/reload-.*\.js$/.test(name));
+        // In the head, style sheets would keep the line from being painted. The page's script still waits for them.
+        const sheet = / *<link rel="stylesheet".*\n/g;
+        return html
+          .replace(sheet, '')
+          .replace('<script', `<script type="module" async crossorigin src="./${reload}"></script>\n    <script`)
+          .replace('<div id="root"></div>', PLACEHOLDER)
+          .replace('  </body>', `${html.match(sheet)!.join('')}  </body>`);
+      },
+    },
+  };
+}
+
+/** Reports whether the player app loads a module at once. */
+function startsPlayer(id: string, context: Rolldown.ChunkingContext): boolean {
+  const importers = new Set([id]);
+  for (const module of importers)
+    for (const next of context.getModuleInfo(module)?.importers ?? []) importers.add(next);
+  return [...importers].some((module) => module.endsWith('/player.html'));
+}
+
+/**
+ * The libraries and components that the player app starts with are one bundle, which all pages share. By default, each
+ * combination of pages that share a module gets a file, and the headers of a request outweigh an icon.
+ */
+export const groups: Rolldown.CodeSplittingGroup[] = [
+  { name: 'reload', test: /\/src\/ui\/reload\.ts$/ },
+  {
+    name: (id, context) => (startsPlayer(id, context) ? 'common' : null),
+    test: /preload-helper|\/node_modules\/|\/src\/(data|i18n|ui)\//,
+  },
+];
