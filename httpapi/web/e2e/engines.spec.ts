@@ -9,7 +9,7 @@ import { createHunt, verdicts } from './player';
 
 const PHONE = { width: 390, height: 844 };
 const DESKTOP = { width: 1280, height: 720 };
-const POLL = { timeout: 60_000, intervals: [100] };
+const POLL = { timeout: 20_000, intervals: [100] };
 
 const place = { lat: 47.2, lon: 8.5, show: 'exact' };
 const clues = [
@@ -55,7 +55,7 @@ class User {
   }
 
   async expect(expression: string, value: unknown): Promise<void> {
-    await expect(async () => expect(await this.driver.evaluate(expression), expression).toEqual(value)).toPass(POLL);
+    await expect(async () => expect(await this.driver.evaluate(expression), expression.slice(0, 100)).toEqual(value)).toPass(POLL);
   }
 
   see(text: string | RegExp): Promise<void> {
@@ -76,6 +76,10 @@ class User {
 
   /** Checks the layout. With SCREENSHOTS set to a directory, it saves a picture there. */
   async fits(screen: string): Promise<void> {
+    await this.driver.evaluate(`new Promise((painted) => {
+      for (const each of document.getAnimations()) if (each.effect.getTiming().iterations === 1) each.finish();
+      requestAnimationFrame(() => requestAnimationFrame(painted));
+    })`);
     await this.expect(`(${overflowing})()`, []);
     const directory = process.env.SCREENSHOTS;
     if (directory) writeFileSync(join(directory, `${this.engine}-${screen}.png`), await this.driver.screenshot());
