@@ -1,5 +1,6 @@
 import { createRoot } from 'preact/compat/client';
 import '../ui/base.css';
+import '../ui/reload';
 import '../ui/surfaces.css';
 import { applyLanguage } from '../i18n';
 import { BigScreen } from './BigScreen';
