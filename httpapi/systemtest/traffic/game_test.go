@@ -38,8 +38,8 @@ type phone struct {
 	rest.TeamPath
 	player, screen *client.Client
 	photos         [perNode]string // ids of uploads
-	received       atomic.Int32    // team events
-	boards         atomic.Int32    // leaderboard events, on the big screen
+	received       atomic.Int32    // changes of the team
+	boards         atomic.Int32    // changes of the leaderboard
 }
 
 func (p *phone) hunt() rest.HuntPath { return rest.HuntPath{Hunt: p.Hunt} }
@@ -65,7 +65,7 @@ func document(id fsm.HuntID, public bool) rest.Document {
 	for n := range perNode {
 		fmt.Fprintf(&doc, "- {id: %s, answers: [right], skip: {cost: 1}, hints: [{id: tip, text: Think., cost: 1}]}\n",
 			clue("hard", n))
-		for _, group := range []string{"easy", "watched"} {
+		for _, group := range []string{"easy", "streams", "sockets"} {
 			fmt.Fprintf(&doc, "- {id: %s, points: 100, answers: [right]%s}\n", clue(group, n), scoring)
 		}
 	}
@@ -123,7 +123,7 @@ func (s *sim) newCrowd(l layout) crowd {
 	return phones
 }
 
-// streams are open event streams.
+// streams are open event streams or sockets.
 type streams struct {
 	ctx    context.Context
 	cancel func()
@@ -148,6 +148,32 @@ func (s *sim) follow(all *streams, c *client.Client, hunt fsm.HuntID, event stri
 			s.t.Errorf("a stream of %s has ended: %v", hunt, err)
 		}
 	})
+}
+
+// followSocket opens a phone's socket, watches the leaderboard on it, and counts its messages.
+func (s *sim) followSocket(all *streams, p *phone) error {
+	socket, err := p.player.OpenSocket(all.ctx, rest.StateParams{Hunt: p.Hunt, Team: p.Team})
+	if err != nil {
+		return err
+	}
+	all.open.Go(func() {
+		defer socket.Close()
+		for {
+			m, err := socket.Receive(all.ctx)
+			switch {
+			case all.ctx.Err() != nil:
+				return
+			case err != nil:
+				s.t.Errorf("a socket of %s has ended: %v", p.Hunt, err)
+				return
+			case m.State != nil:
+				p.received.Add(1)
+			case m.Leaderboard != nil:
+				p.boards.Add(1)
+			}
+		}
+	})
+	return socket.Send(all.ctx, rest.ClientMessage{Watch: &rest.Watch{Size: 10}})
 }
 
 func (all *streams) close() {

@@ -126,6 +126,9 @@ var reads = []operation{
 		return rest.CluesParams{Hunt: p.Hunt, Team: p.Team}
 	}),
 	read(rest.GetTimeline, "", asPlayer, teamPage),
+	read(rest.AwaitChanges, "", asPlayer, func(p *phone) rest.StateParams {
+		return rest.StateParams{Hunt: p.Hunt, Team: p.Team}
+	}),
 	read(rest.ListTeamSubmissions, "", asPlayer, teamPage),
 	read(rest.ListQuestions, "", asPlayer, func(p *phone) rest.TeamRead {
 		return rest.TeamRead{Hunt: p.Hunt, Team: p.Team}
@@ -163,7 +166,8 @@ func forPlayers(op *rest.Operation) bool {
 
 // TestEndpointsAreCovered requires that each endpoint for players is measured or is an exception.
 func TestEndpointsAreCovered(t *testing.T) {
-	measured := map[*rest.Operation]bool{rest.StreamEvents.Operation: true} // by measureStreams
+	// These are measured by measureStreams.
+	measured := map[*rest.Operation]bool{rest.StreamEvents.Operation: true, rest.OpenSocket.Operation: true}
 	for _, op := range slices.Concat(writes, reads, general) {
 		measured[op.endpoint] = true
 	}

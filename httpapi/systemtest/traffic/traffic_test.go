@@ -87,7 +87,8 @@ func (r *run) measureHunts(hunts string, phones crowd) {
 	// More teams of a spread hunt have played in the large cluster, so their rows and scores are fetched first.
 	r.send(phones, history)
 	r.record(hunts, phones, reads)
-	r.measureStreams(hunts, phones)
+	r.measureStreams(hunts, "streams", phones, r.openStreams)
+	r.measureStreams(hunts, "sockets", phones, r.openSockets)
 }
 
 func (r *run) send(phones crowd, op operation) cost {
@@ -117,12 +118,27 @@ func (r *run) openStreams(all *streams, phones crowd) cost {
 	})
 }
 
-func (r *run) measureStreams(hunts string, phones crowd) {
+// openSockets opens the socket of each phone, and returns the cost of that.
+func (r *run) openSockets(all *streams, phones crowd) cost {
+	return r.measure("open sockets", func(node, n int) error {
+		if n > 0 {
+			return nil
+		}
+		return r.followSocket(all, phones[node])
+	})
+}
+
+// measureStreams measures one kind of connection, whose name is also that of the group of clues that it solves.
+func (r *run) measureStreams(hunts, kind string, phones crowd, open func(*streams, crowd) cost) {
+	for _, p := range phones {
+		p.received.Store(0)
+		p.boards.Store(0)
+	}
 	all := r.newStreams()
-	r.add(hunts, "streams, opening", r.openStreams(all, phones))
+	r.add(hunts, kind+", opening", open(all, phones))
 	time.Sleep(window)
-	r.add(hunts, "streams, idle", r.wait(2))
-	r.add(hunts, "streams, wrong guesses", r.send(phones, wrongGuess))
+	r.add(hunts, kind+", idle", r.wait(2))
+	r.add(hunts, kind+", wrong guesses", r.send(phones, wrongGuess))
 
 	// A changed row goes to each node that serves the hunt. The size of a hunt is fixed, and so is the number of its
 	// solves: the phones that only the large cluster adds to a spread hunt guess wrong.
@@ -132,7 +148,7 @@ func (r *run) measureStreams(hunts string, phones crowd) {
 		solvers[p.Hunt]++
 		solves[node] = solvers[p.Hunt] <= smallCluster/spreadHunts.hunts(smallCluster)
 	}
-	watched := solve("watched")
+	watched := solve(kind)
 	c := r.measure("watched solves", func(node, n int) error {
 		if !solves[node] {
 			return wrongGuess.send(r.t.Context(), phones[node], n)
@@ -140,25 +156,26 @@ func (r *run) measureStreams(hunts string, phones crowd) {
 		return watched.send(r.t.Context(), phones[node], n)
 	})
 	late := r.wait(1) // the last leaderboards
-	r.add(hunts, "streams, solves", cost{c.messages + late.messages, c.bytes + late.bytes})
+	r.add(hunts, kind+", solves", cost{c.messages + late.messages, c.bytes + late.bytes})
 
 	for node, p := range phones {
 		if p.received.Load() < 2*perNode || p.boards.Load() < 2 {
-			r.t.Errorf("%s: node %d has streamed only %d team events and %d leaderboards",
-				hunts, node, p.received.Load(), p.boards.Load())
+			r.t.Errorf("%s: the %s of node %d have only %d changes of the team and %d of the leaderboard",
+				hunts, kind, node, p.received.Load(), p.boards.Load())
 		}
 	}
 	all.close()
 	time.Sleep(window)
 }
 
-// checkOtherStreams requires that streams on every node do not raise the cost of a guess in another hunt.
+// checkOtherStreams requires that streams and sockets on every node do not raise the cost of a guess in another hunt.
 func (r *run) checkOtherStreams(phones, others crowd) {
 	alone := r.send(phones, wrongGuess)
 	all := r.newStreams()
 	defer time.Sleep(window)
 	defer all.close()
 	r.openStreams(all, others)
+	r.openSockets(all, others)
 	time.Sleep(window)
 	beside := r.send(phones, wrongGuess)
 	r.add("small", "wrong guesses beside the streams of others", beside)
