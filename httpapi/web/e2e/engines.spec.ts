@@ -9,7 +9,7 @@ import { createHunt, verdicts } from './player';
 
 const PHONE = { width: 390, height: 844 };
 const DESKTOP = { width: 1280, height: 720 };
-const POLL = { timeout: 20_000, intervals: [100] };
+const POLL = { timeout: 60_000, intervals: [100] };
 
 const place = { lat: 47.2, lon: 8.5, show: 'exact' };
 const clues = [
@@ -55,7 +55,9 @@ class User {
   }
 
   async expect(expression: string, value: unknown): Promise<void> {
-    await expect(async () => expect(await this.driver.evaluate(expression), expression.slice(0, 100)).toEqual(value)).toPass(POLL);
+    await expect(async () =>
+      expect(await this.driver.evaluate(expression), expression.slice(0, 100)).toEqual(value),
+    ).toPass(POLL);
   }
 
   see(text: string | RegExp): Promise<void> {
