@@ -91,9 +91,9 @@ release: vulncheck ## build archives for six platforms in bin/release; a snapsho
 deps: ## install the system packages that some tests need (as root)
 	.ci/deps.sh
 
-bench: build ## run a benchmark (ARGS=throughput, overload, fairness, events, scale, fanout, split, failure, soak, load or help)
+bench: build ## run a benchmark (ARGS=crowd, the default; throughput, overload, fairness, events, scale, fanout, split, failure, soak, load or help)
 	$(GO) build -trimpath -o bin/bench ./httpapi/systemtest/bench
-	bin/bench $(or $(ARGS),throughput)
+	bin/bench $(or $(ARGS),crowd)
 
 sim: ## run the long form of every test, verbosely
 	CAIRN_LONG=1 $(GO) test -v -count 1 -timeout 60m $(OTHERS)

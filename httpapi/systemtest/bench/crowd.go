@@ -1,348 +1,276 @@
 package main
 
 import (
-	"bufio"
-	"bytes"
 	"context"
-	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	mathrand "math/rand/v2"
-	"net/http"
+	"os"
+	"runtime/debug"
 	"strings"
-	"sync"
 	"time"
 
-	"github.com/HdrHistogram/hdrhistogram-go"
-	"golang.org/x/sync/errgroup"
+	"github.com/spf13/cobra"
 
 	"cairn/cluster/delay"
 	"cairn/fsm"
-	"cairn/httpapi/cli/demo/play"
 	"cairn/httpapi/client"
 	"cairn/httpapi/rest"
+	"cairn/httpapi/systemtest/bench/crowd"
 	"cairn/httpapi/systemtest/bench/load"
 )
 
 const (
-	largeTeams, smallTeams = 1000, 30
-	// huntClues is the number of clues of a crowd's hunt. The last one gets the wrong guesses.
-	huntClues   = 20
-	rightAnswer = "right"
-	// createAtOnce bounds the hunts that are being created.
-	createAtOnce = 16
-	// refetchAfter is how long the app shows a leaderboard that no event has outdated.
-	refetchAfter = 15 * time.Second
+	// scheduleAhead is how long before a scheduled start the hunt is opened.
+	scheduleAhead = 5 * time.Second
+	// playWarmup lets the watchers open the leaderboard. Shorter measurements have a shorter warm-up.
+	playWarmup = 6 * time.Second
+	// crowdGCPercent leaves more of the CPU to the nodes.
+	crowdGCPercent = 400
 )
 
-// crowdHunt is a hunt made by createHunts.
-type crowdHunt struct {
-	ID    fsm.HuntID
-	Teams []*team
+type crowdBench struct {
+	*options
+	nodes, phones                   int
+	https, private, scheduled, idle bool
+	closedLoop                      bool
+	every, steady, outage           time.Duration
+	watchers                        float64
+	profiles                        string
+
+	bed     *testbed
+	crowd   *crowd.Crowd
+	results *table
 }
 
-// createHunts creates open hunts for a crowd.
-func (b *testbed) createHunts(ctx context.Context, n, teams int, public bool) ([]crowdHunt, error) {
-	var clues []any
-	for i := range huntClues {
-		clues = append(clues, map[string]any{
-			"id": clueID(i), "title": fmt.Sprint("Clue ", i), "points": 10 + i, "answers": []string{rightAnswer},
-		})
-	}
-	hunts := make([]crowdHunt, n)
-	creating, ctx := errgroup.WithContext(ctx)
-	creating.SetLimit(createAtOnce)
-	for i := range hunts {
-		id := fsm.HuntID(b.newID())
-		creating.Go(func() error {
-			doc, err := json.Marshal(map[string]any{
-				"id": id, "title": "Benchmark", "public": public, "clues": clues,
-				"attempts": map[string]any{"cooldown": "none"},
-			})
-			if err != nil {
-				return err
-			}
-			if _, err := client.Call(ctx, b.client, rest.CreateHunt, nil, doc); err != nil {
-				return fmt.Errorf("create a hunt: %w", err)
-			}
-			registered, err := load.Register(ctx, b.client, id, teams)
-			hunts[i].ID = id
-			for _, t := range registered.Teams {
-				hunts[i].Teams = append(hunts[i].Teams, &team{Team: t, hunt: id})
-			}
-			return err
-		})
-	}
-	return hunts, creating.Wait()
+func crowdCommand(o *options) *cobra.Command {
+	p := &crowdBench{options: o}
+	cmd := o.command("crowd", "Measure a hunt that a crowd of phones plays with the requests of the player app",
+		`arrival: Phones join a draft in teams of four.
+start:   The hunt opens with 20 of its 40 clues.
+steady:  Teams guess in an open loop. A quarter of the guesses solve a clue, which unlocks another.
+idle:    Play goes on until the nodes have closed the idle HTTP/2 connections, after a minute.
+kill:    Play goes on, and the first node is killed. A single node is restarted at once.
+
+CPU and memory are summed over the nodes. Memory is live heap and stacks, less that before the arrival.
+Bytes are those that phones receive, with headers and TLS. Latency counts from when a guess was due,
+and a dash means that too many results never arrived. A phone needs two open files with HTTPS.`, p.run)
+	f := cmd.Flags()
+	f.IntVar(&p.nodes, "nodes", 3, "`N` nodes")
+	f.IntVar(&p.phones, "phones", 2000, "`N` phones, a multiple of 4")
+	f.BoolVar(&p.https, "https", true, "connect with TLS and HTTP/2; if false, connect as a reverse proxy does")
+	f.BoolVar(&p.private, "private", false, "play a private hunt")
+	f.BoolVar(&p.scheduled, "scheduled", false, "start at a scheduled time instead of by hand")
+	f.DurationVar(&p.every, "every", 20*time.Second, "mean time between a team's guesses")
+	f.Float64Var(&p.watchers, "watchers", 0.1, "`SHARE` of the phones that show the leaderboard")
+	f.DurationVar(&p.steady, "for", 30*time.Second, "duration of the steady phase, or of each closed loop in all")
+	f.BoolVar(&p.idle, "idle", true, "include the idle phase, with --https")
+	f.DurationVar(&p.outage, "outage", 10*time.Second, "duration of the kill phase; 0 omits it")
+	f.StringVar(&p.profiles, "profiles", "", "save the nodes' CPU profiles of the steady phase or of sockets in `DIR`")
+	f.BoolVar(&p.closedLoop, "closed-loop", false, "instead compare 512 clients on sockets and on HTTP, without TLS")
+	return cmd
 }
 
-func clueID(i int) fsm.ClueID { return fsm.ClueID(fmt.Sprint("c", i)) }
-
-// team is a team of a crowdHunt.
-type team struct {
-	play.Team
-	hunt fsm.HuntID
-	next int // the clue that it solves next
-}
-
-// pickTeams returns n teams in a fixed random order. They are from each hunt in turn and evenly spaced
-// within it, because the order of registration can decide a team's partition. The hunts must have
-// equal sizes, and at least n teams in all.
-func pickTeams(hunts []crowdHunt, n int) []*team {
-	perHunt := (n + len(hunts) - 1) / len(hunts)
-	teams := make([]*team, n)
-	for i := range teams {
-		h := hunts[i%len(hunts)]
-		teams[i] = h.Teams[i/len(hunts)*len(h.Teams)/perHunt]
-	}
-	mathrand.New(mathrand.NewPCG(1, 1)).Shuffle(n, func(i, j int) { teams[i], teams[j] = teams[j], teams[i] })
-	return teams
-}
-
-// phone is a client of one node. It decodes as little as it can, because it shares the machine
-// with the nodes.
-type phone struct {
-	http *http.Client
-	hunt string // its URL
-	team *team
-
-	// A signal on stale makes the phone read its team's state. It is nil if the phone never does.
-	stale chan struct{}
-	// boards are signaled by each leaderboard event.
-	boards []chan struct{}
-}
-
-func (b *testbed) newPhone(node int, t *team) *phone {
-	return &phone{http: b.client.HTTP, hunt: b.URLs()[node] + "/v1/hunts/" + string(t.hunt), team: t}
-}
-
-func (p *phone) teamPath() string { return "/teams/" + string(p.team.ID) }
-
-// send makes a request below the hunt's URL, and returns the body of a successful response.
-func (p *phone) send(ctx context.Context, method, path, body string) (io.ReadCloser, error) {
-	req, err := http.NewRequestWithContext(ctx, method, p.hunt+path, strings.NewReader(body))
-	if err != nil {
-		return nil, err
-	}
-	req.Header.Set("Authorization", "Bearer "+p.team.Token)
-	if method == http.MethodPost {
-		req.Header.Set("Content-Type", "application/json")
-		req.Header.Set("Idempotency-Key", rand.Text())
-	}
-	resp, err := p.http.Do(req)
-	if err != nil {
-		return nil, err
-	}
-	if resp.StatusCode != http.StatusOK {
-		defer resp.Body.Close()
-		var problem rest.Problem
-		_ = json.NewDecoder(resp.Body).Decode(&problem) // only for the message
-		return nil, fmt.Errorf("%s: %s", resp.Status, problem.Detail)
-	}
-	return resp.Body, nil
-}
-
-func (p *phone) get(ctx context.Context, path string) error {
-	body, err := p.send(ctx, http.MethodGet, path, "")
-	if err != nil {
-		return err
-	}
-	defer body.Close()
-	_, err = io.Copy(io.Discard, body)
-	return err
-}
-
-// guess submits the right answer to a clue, or a new wrong one, and checks the verdict.
-func (p *phone) guess(ctx context.Context, clue int, right bool) error {
-	answer := rand.Text()
-	verdict := "incorrect"
-	if right {
-		answer = rightAnswer
-		verdict = "correct"
-	}
-	body, err := p.send(ctx, http.MethodPost, p.teamPath()+"/submissions",
-		fmt.Sprintf(`{"clue":%q,"answer":%q}`, clueID(clue), answer))
-	if err != nil {
-		return err
-	}
-	defer body.Close()
-	result, err := io.ReadAll(body)
-	if err == nil && !bytes.Contains(result, fmt.Appendf(nil, `"verdict":%q`, verdict)) {
-		return fmt.Errorf("the verdict is not %s", verdict)
-	}
-	return err
-}
-
-// notify signals a channel with room for one signal, unless it has one or is nil.
-func notify(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
-// crowd runs phones until it is closed. Only the opening of a stream is retried.
-type crowd struct {
-	ctx     context.Context
-	cancel  func()
-	running sync.WaitGroup
-
-	mu              sync.Mutex
-	since           time.Time               // requests that were due earlier belong to the warm-up
-	guesses, boards *hdrhistogram.Histogram // latencies of successful requests, in microseconds
-	errors          map[string]int64
-}
-
-func newCrowd(ctx context.Context) *crowd {
-	const longest = int64(time.Hour / time.Microsecond)
-	c := &crowd{
-		guesses: hdrhistogram.New(1, longest, 3), boards: hdrhistogram.New(1, longest, 3), errors: map[string]int64{},
-	}
-	c.ctx, c.cancel = context.WithCancel(ctx)
-	return c
-}
-
-// close stops the phones. It returns the number of requests that failed, and prints the reasons.
-func (c *crowd) close() int64 {
-	c.cancel()
-	c.running.Wait()
-	return failures(&load.Result{Errors: c.errors})
-}
-
-// record counts a request's error, or else adds its latency to h, which may be nil.
-func (c *crowd) record(h *hdrhistogram.Histogram, due time.Time, err error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (p *crowdBench) run(ctx context.Context) (*table, error) {
 	switch {
-	case c.ctx.Err() != nil:
-	case err != nil:
-		c.errors[err.Error()]++
-	case h != nil && !c.since.IsZero() && due.After(c.since):
-		_ = h.RecordValue(time.Since(due).Microseconds()) // the request's timeout keeps it in range
+	case p.phones < 1 || p.phones%crowd.TeamSize != 0:
+		return nil, fmt.Errorf("--phones must be a positive multiple of %d", crowd.TeamSize)
+	case !(p.watchers >= 0 && p.watchers <= 1):
+		return nil, errors.New("--watchers must be from 0 to 1")
+	case p.every <= 0 || p.steady <= 0:
+		return nil, errors.New("--every and --for must be positive")
 	}
-}
-
-// openStreams opens an event stream for each phone. A stream that ends is an error, and stays closed.
-func (c *crowd) openStreams(phones []*phone) error {
-	var opening errgroup.Group
-	opening.SetLimit(openAtOnce)
-	for _, p := range phones {
-		opening.Go(func() error {
-			for attempt := 1; ; attempt++ {
-				body, err := p.send(c.ctx, http.MethodGet, "/events?view=public", "")
-				if err == nil {
-					c.running.Go(func() { c.follow(p, body) })
-					return nil
-				}
-				c.record(nil, time.Time{}, err)
-				if attempt == client.DefaultAttempts || !delay.Sleep(c.ctx, time.Second) {
-					return fmt.Errorf("open a stream: %w", err)
-				}
-			}
-		})
+	debug.SetGCPercent(crowdGCPercent)
+	flags := []string{"--debug", "127.0.0.1:0"}
+	if p.https && !p.closedLoop {
+		file, err := p.useTLS()
+		if err != nil {
+			return nil, fmt.Errorf("create a certificate: %w", err)
+		}
+		defer os.Remove(file)
+		flags = append(flags, "--tls-cert", file, "--tls-key", file)
 	}
-	return opening.Wait()
+	var err error
+	if p.bed, err = p.start(ctx, p.nodes, nil, flags...); err != nil {
+		return nil, err
+	}
+	defer p.bed.close()
+	p.results = newTable(chart{x: "figure", panels: [][]string{{"value"}}}, "phase", "figure", "value")
+	if p.closedLoop {
+		return p.results, p.compareLoops(ctx)
+	}
+	p.crowd = crowd.New(ctx, p.bed.URLs())
+	defer p.crowd.Close()
+	return p.results, p.play(ctx)
 }
 
-func (c *crowd) follow(p *phone, stream io.ReadCloser) {
-	defer stream.Close()
-	for lines := bufio.NewScanner(stream); lines.Scan(); {
-		switch string(lines.Bytes()) {
-		case "event: team", "event: reset":
-			notify(p.stale)
-		case "event: leaderboard":
-			for _, changed := range p.boards {
-				notify(changed)
-			}
+func (p *crowdBench) play(ctx context.Context) error {
+	teams, err := p.createHunt(ctx)
+	if err != nil {
+		return err
+	}
+	empty, err := p.bed.liveMemory(ctx)
+	if err != nil {
+		return err
+	}
+	reportMemory := func(phase string) error {
+		memory, err := p.bed.liveMemory(ctx)
+		if err == nil {
+			p.results.add(phase, "memory_kB/phone", (memory-empty)/1000/float64(p.phones))
+		}
+		return err
+	}
+	if _, err := p.measure("arrival", "phone", 1, func() error { return p.crowd.Arrive(teams) }); err != nil {
+		return err
+	}
+	if err := p.startHunt(ctx); err != nil {
+		return err
+	}
+	watchers := int(p.watchers * float64(p.phones))
+	p.crowd.Play(p.every, watchers)
+	if err := p.playSteadily(ctx); err != nil {
+		return err
+	}
+	if err := reportMemory("steady"); err != nil {
+		return err
+	}
+	if p.https && p.idle {
+		progress("Waiting for idle connections to close ...")
+		if !p.crowd.AwaitIdle(watchers) {
+			return errors.New("the nodes have not closed the idle HTTP/2 connections")
+		}
+		if err := reportMemory("idle"); err != nil {
+			return err
 		}
 	}
-	c.record(nil, time.Time{}, errors.New("a stream ended"))
+	if p.outage > 0 {
+		return p.killNode(ctx)
+	}
+	return nil
 }
 
-// showTeam makes a phone read its team and clues after each of the team's events and each of its
-// own guesses, as the player app does. It must precede openStreams.
-func (c *crowd) showTeam(p *phone) {
-	p.stale = make(chan struct{}, 1)
-	c.running.Go(func() {
-		for {
-			select {
-			case <-c.ctx.Done():
-				return
-			case <-p.stale:
-			}
-			var reads sync.WaitGroup
-			for _, path := range []string{p.teamPath(), p.teamPath() + "/clues"} {
-				reads.Go(func() { c.record(nil, time.Time{}, p.get(c.ctx, path)) })
-			}
-			reads.Wait()
+func (p *crowdBench) createHunt(ctx context.Context) ([]rest.Team, error) {
+	doc, err := crowd.Document(!p.private, time.Time{})
+	if err != nil {
+		return nil, err
+	}
+	if _, err := client.Call(ctx, p.bed.client, rest.CreateHunt, nil, doc); err != nil {
+		return nil, fmt.Errorf("create the hunt: %w", err)
+	}
+	lines := make([]rest.NewTeam, p.phones/crowd.TeamSize)
+	for i := range lines {
+		lines[i] = rest.NewTeam{ID: fsm.TeamID(fmt.Sprint("t", i)), Name: fmt.Sprint("The team number ", i)}
+	}
+	teams := make([]rest.Team, len(lines))
+	err = p.bed.client.CreateTeams(ctx, crowd.Hunt, lines, func(i int, line rest.TeamLine) error {
+		if line.Error != nil {
+			return fmt.Errorf("register a team: %w", client.ProblemError(line.Error))
 		}
+		teams[i] = *line.Team
+		return nil
 	})
+	return teams, err
 }
 
-// showLeaderboard makes a phone run the three queries of the app's leaderboard tab. It must
-// precede openStreams.
-func (c *crowd) showLeaderboard(p *phone) {
-	c.readOnChange(p, "/leaderboard?include=all&page_size=25&view=public", time.Second, c.boards)
-	c.readOnChange(p, "/leaderboard/history?top=10&view=public", 2*time.Second, nil)
-	c.readOnChange(p, p.teamPath()+"?rank=true", 5*time.Second, nil)
+// measure runs a phase, and reports its costs for each phone, divided by n.
+func (p *crowdBench) measure(name, unit string, n float64, run func() error) (*crowd.Phase, error) {
+	progress("Measuring the %s phase ...", name)
+	n *= float64(p.phones)
+	phase := p.crowd.Begin()
+	cpu, err := p.bed.cpuDuring(run)
+	p.crowd.Begin()
+	if err != nil {
+		return nil, err
+	}
+	p.results.add(name, "cpu_ms/"+unit, cpu.Seconds()*1000/n)
+	p.results.add(name, "kB/"+unit, float64(phase.Received.Load())/1000/n)
+	p.results.add(name, "requests/"+unit, float64(phase.Requests.Load())/n)
+	p.reportErrors(name, phase)
+	return phase, nil
 }
 
-// readOnChange reads path after each leaderboard event, with at least spacing between two reads.
-func (c *crowd) readOnChange(p *phone, path string, spacing time.Duration, latency *hdrhistogram.Histogram) {
-	changed := make(chan struct{}, 1)
-	p.boards = append(p.boards, changed)
-	c.running.Go(func() {
-		for pause := mathrand.N(spacing); delay.Sleep(c.ctx, pause); pause = spacing {
-			select {
-			case <-c.ctx.Done():
-			case <-changed:
-			case <-time.After(refetchAfter):
-			}
-			due := time.Now()
-			c.record(latency, due, p.get(c.ctx, path))
+func (p *crowdBench) reportErrors(name string, phase *crowd.Phase) {
+	kinds := phase.Errors()
+	var unavailable int64
+	for kind, n := range kinds {
+		if strings.HasPrefix(kind, "503 ") {
+			unavailable += n
 		}
-	})
+	}
+	p.results.add(name, "errors", failures(&load.Result{Errors: kinds}))
+	p.results.add(name, "errors_503", unavailable)
 }
 
-// guessing is an open loop of evenly spaced guesses.
-type guessing struct {
-	phones     []*phone // they guess in turn
-	rate       float64  // per second
-	solveEvery int      // every nth guess is a solve, while its team has clues left; 0 for none
+func (p *crowdBench) reportGuesses(ctx context.Context, name string, phase *crowd.Phase) {
+	verdicts, shown := phase.Guesses(ctx)
+	p.results.add(name, "verdict_p99_ms", verdicts.Percentile(99))
+	p.results.add(name, "teammate_p99_ms", shown.Percentile(99))
 }
 
-// measure makes the guesses, and returns the cluster's usage during d after a warm-up. It waits
-// for the last verdicts.
-func (c *crowd) measure(b *testbed, g guessing, d time.Duration) (usage, error) {
-	ctx, stop := context.WithCancel(c.ctx)
-	var guesses sync.WaitGroup
-	defer guesses.Wait()
-	defer stop()
-	guesses.Go(func() {
-		start := time.Now()
-		for i := 0; ; i++ {
-			due := start.Add(time.Duration(float64(i) / g.rate * float64(time.Second)))
-			if !delay.Sleep(ctx, time.Until(due)) {
-				return
-			}
-			p := g.phones[i%len(g.phones)]
-			clue := huntClues - 1
-			right := g.solveEvery > 0 && i%g.solveEvery == 0 && p.team.next < clue
-			if right {
-				clue = p.team.next
-				p.team.next++
-			}
-			guesses.Go(func() {
-				c.record(c.guesses, due, p.guess(c.ctx, clue, right))
-				notify(p.stale)
-			})
+func (p *crowdBench) startHunt(ctx context.Context) error {
+	path := rest.HuntPath{Hunt: crowd.Hunt}
+	open := func() error {
+		_, err := client.Call(ctx, p.bed.client, rest.SetHuntState, path, rest.HuntState{State: "open"})
+		return err
+	}
+	start := time.Now().Add(time.Second) // the last arrivals have settled by then
+	if p.scheduled {
+		start = time.Now().Add(scheduleAhead).Truncate(time.Second)
+		doc, err := crowd.Document(!p.private, start)
+		if err != nil {
+			return err
 		}
+		if _, err := client.Call(ctx, p.bed.client, rest.ReplaceHunt, path, doc); err != nil {
+			return fmt.Errorf("schedule the start: %w", err)
+		}
+		if err := open(); err != nil {
+			return err
+		}
+	}
+	delay.Sleep(ctx, time.Until(start))
+	var clues crowd.Latencies
+	_, err := p.measure("start", "phone", 1, func() (err error) {
+		if !p.scheduled {
+			err = open()
+		}
+		if err == nil {
+			clues = p.crowd.AwaitClues(start)
+		}
+		return errors.Join(err, ctx.Err())
 	})
-	delay.Sleep(ctx, warmup(d))
-	c.mu.Lock()
-	c.since = time.Now()
-	c.mu.Unlock()
-	return b.usage(ctx, d)
+	p.results.add("start", "clues_p99_ms", clues.Percentile(99))
+	return err
+}
+
+func (p *crowdBench) playSteadily(ctx context.Context) error {
+	delay.Sleep(ctx, min(playWarmup, p.steady))
+	phase, err := p.measure("steady", "phone-minute", p.steady.Minutes(), func() error {
+		return p.bed.profile(ctx, p.profiles, p.steady)
+	})
+	if err == nil {
+		p.reportGuesses(ctx, "steady", phase)
+	}
+	return err
+}
+
+func (p *crowdBench) killNode(ctx context.Context) error {
+	progress("Measuring the kill phase ...")
+	phase := p.crowd.Begin()
+	killed := time.Now()
+	p.bed.Kill(0)
+	if p.nodes == 1 {
+		if err := p.bed.Restart(ctx, 0); err != nil {
+			return err
+		}
+	}
+	delay.Sleep(ctx, p.outage)
+	back := p.crowd.AwaitSockets(killed)
+	p.crowd.Begin()
+	p.results.add("kill", "phones_disconnected", back.Expected)
+	p.results.add("kill", "first_back_ms", back.Percentile(0))
+	p.results.add("kill", "half_back_ms", back.Percentile(50))
+	p.results.add("kill", "all_back_ms", back.Percentile(100))
+	p.results.add("kill", "most_back_in_100_ms", back.Peak(100*time.Millisecond))
+	p.reportErrors("kill", phase)
+	p.reportGuesses(ctx, "kill", phase)
+	return ctx.Err()
 }

@@ -154,7 +154,7 @@ func (p *fanout) countMessages(ctx context.Context, b *testbed, report func(stri
 		deleteHunt(ctx, b.client, watched[0].ID) // so that no subscription outlasts its phones
 	}
 
-	streams := newCrowd(ctx)
+	streams := newStreamCrowd(ctx)
 	defer streams.close()
 	if err := streams.openStreams(b.phonesOf(pickTeams(others, p.nodes))); err != nil {
 		return err
@@ -183,7 +183,7 @@ func (b *testbed) phonesOf(teams []*team) []*phone {
 
 // net returns the messages per second that the guesses and the viewers of the leaderboard add to idle.
 func (p *fanout) net(ctx context.Context, b *testbed, idle usage, viewers []*phone, g guessing) (float64, error) {
-	c := newCrowd(ctx)
+	c := newStreamCrowd(ctx)
 	if err := c.openStreams(viewers); err != nil {
 		c.close()
 		return 0, err

@@ -1,7 +1,7 @@
 // Command bench runs Cairn's benchmarks. It is not part of the product.
 //
 // Each benchmark starts a cluster of child processes from the cairn binary (--cairn), measures it
-// with the generator of package load, and prints a table. The generator shares the
+// with package crowd or load, and prints a table. The generator shares the
 // machine with the nodes, and the speed of a shared machine varies from minute to minute, so every
 // comparison is between measurements that alternate within one run.
 package main
@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"os/signal"
 	"syscall"
@@ -32,6 +33,8 @@ type options struct {
 	partitions int
 	json       bool
 	plot       string
+
+	http *http.Client // for nodes with a self-signed certificate, and otherwise nil
 }
 
 func newRoot() *cobra.Command {
@@ -44,8 +47,9 @@ func newRoot() *cobra.Command {
 	f.BoolVar(&o.json, "json", false, "print JSON instead of a table")
 	f.StringVar(&o.plot, "plot", "", "also draw the results into this SVG `FILE`")
 	root.AddCommand(
-		throughputCommand(&o), overloadCommand(&o), fairnessCommand(&o), scaleCommand(&o), fanoutCommand(&o),
-		splitCommand(&o), eventsCommand(&o), failureCommand(&o), soakCommand(&o), loadCommand(&o), baselineCommand(),
+		crowdCommand(&o), throughputCommand(&o), overloadCommand(&o), fairnessCommand(&o), scaleCommand(&o),
+		fanoutCommand(&o), splitCommand(&o), eventsCommand(&o), failureCommand(&o), soakCommand(&o), loadCommand(&o),
+		baselineCommand(),
 	)
 	return root
 }

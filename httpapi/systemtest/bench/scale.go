@@ -103,7 +103,7 @@ func (p *scale) measure(ctx context.Context, t *table, b *testbed, of build, sma
 		return err
 	}
 	row := func(name string, hunts []crowdHunt) error {
-		c := newCrowd(ctx)
+		c := newStreamCrowd(ctx)
 		busy, err := p.play(c, b, hunts)
 		failed := c.close()
 		if err != nil {
@@ -125,7 +125,7 @@ func (p *scale) measure(ctx context.Context, t *table, b *testbed, of build, sma
 }
 
 // play puts the crowd on the nodes, and measures them.
-func (p *scale) play(c *crowd, b *testbed, hunts []crowdHunt) (usage, error) {
+func (p *scale) play(c *streamCrowd, b *testbed, hunts []crowdHunt) (usage, error) {
 	nodes := b.Nodes()
 	teams := pickTeams(hunts, p.nodeTeams*nodes)
 	phones := make([]*phone, phonesPerTeam*len(teams))

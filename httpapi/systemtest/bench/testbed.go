@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -53,13 +54,14 @@ func (o *options) start(ctx context.Context, nodes int, cpus []int, extra ...str
 		flags = append(flags, "--partitions", strconv.Itoa(o.partitions))
 	}
 	cl, remove, err := local.StartTemp(ctx, "cairn-bench-", local.Config{
-		Binary: binary, Nodes: nodes, CPUs: cpus, Flags: append(flags, extra...),
+		Binary: binary, Nodes: nodes, CPUs: cpus, Flags: append(flags, extra...), HTTP: o.http,
 	})
 	if err != nil {
 		return nil, err
 	}
 	b := &testbed{Cluster: cl, close: remove}
 	if b.client, err = client.New(cl.URLs(), cl.AdminToken()); err == nil {
+		b.client.HTTP = cmp.Or(o.http, b.client.HTTP)
 		err = b.settle(ctx)
 	}
 	if err != nil {

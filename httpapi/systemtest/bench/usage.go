@@ -2,7 +2,12 @@ package main
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -100,3 +105,64 @@ func (b *testbed) idle(ctx context.Context, spread crowdHunt, d time.Duration) (
 
 // warmup returns how long a load runs before a measurement of duration d.
 func warmup(d time.Duration) time.Duration { return min(maxWarmup, d/2) }
+
+// cpuDuring returns the CPU time that the nodes use while run runs.
+func (b *testbed) cpuDuring(run func() error) (time.Duration, error) {
+	before, err := load.CPU(b.PIDs())
+	if err != nil {
+		return 0, err
+	}
+	if err := run(); err != nil {
+		return 0, err
+	}
+	after, err := load.CPU(b.PIDs())
+	return after - before, err
+}
+
+// liveMemory returns the bytes of all nodes' heaps and stacks after garbage collection. They need a debug port.
+func (b *testbed) liveMemory(ctx context.Context) (float64, error) {
+	sums := map[string]float64{}
+	for i := range b.Nodes() {
+		for range 2 { // a sync.Pool keeps its items through one collection
+			if _, err := b.pprof(ctx, i, "heap?gc=1"); err != nil {
+				return 0, err
+			}
+		}
+		if err := scrapeNode(ctx, b.DebugURL(i), sums); err != nil {
+			return 0, err
+		}
+	}
+	return sums["go_memstats_heap_alloc_bytes"] + sums["go_memstats_stack_inuse_bytes"], nil
+}
+
+// profile waits for d. Unless dir is empty, it saves a CPU profile of each node there, of d in whole seconds.
+func (b *testbed) profile(ctx context.Context, dir string, d time.Duration) error {
+	var nodes errgroup.Group
+	for i := 0; dir != "" && i < b.Nodes(); i++ {
+		nodes.Go(func() error {
+			profile, err := b.pprof(ctx, i, fmt.Sprint("profile?seconds=", max(1, int(d.Seconds()))))
+			if err != nil {
+				return err
+			}
+			return os.WriteFile(filepath.Join(dir, b.Name(i)+".pprof"), profile, 0o644)
+		})
+	}
+	delay.Sleep(ctx, d)
+	return errors.Join(nodes.Wait(), ctx.Err())
+}
+
+func (b *testbed) pprof(ctx context.Context, node int, query string) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, b.DebugURL(node)+"/debug/pprof/"+query, nil)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("get %s: %s", req.URL, resp.Status)
+	}
+	return io.ReadAll(resp.Body)
+}

@@ -1,0 +1,234 @@
+// Package crowd simulates phones that run the player app.
+//
+// A phone sends what the app sends. The tests of both compare their requests with testdata/requests.json. It does
+// not load the app's files or media, and its screen is never locked. It decodes as little as it can, because it
+// shares the machine with the nodes.
+//
+// Create the hunt from [Document], and call [Crowd.Arrive]. Open the hunt, and call [Crowd.AwaitClues] and then
+// [Crowd.Play]. [Crowd.Begin] divides the results into phases.
+package crowd
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/delay"
+	"cairn/fsm"
+	"cairn/httpapi/rest"
+)
+
+const (
+	// Hunt is the id of the crowd's hunt.
+	Hunt fsm.HuntID = "crowd"
+	// TeamSize is the number of phones in a team.
+	TeamSize = 4
+
+	allClues, openClues = 40, 20
+	promptSize          = 300 // bytes
+	// solveEvery is the mean number of guesses for each solve.
+	solveEvery = 4
+	// joinAtOnce bounds the phones that are joining.
+	joinAtOnce = 256
+	// waitLimit bounds each wait for the phones. What has not happened by then counts as infinitely late.
+	waitLimit    = time.Minute
+	pollInterval = 20 * time.Millisecond
+)
+
+// Document returns the crowd's hunt as a draft. Half of its clues are open at the start, and each of those
+// unlocks another. A zero startsAt schedules no start.
+func Document(public bool, startsAt time.Time) ([]byte, error) {
+	const letters = "    eeetttaaooiinnsshrdlu" // these words compress a little worse than prose
+	random := rand.New(rand.NewPCG(1, 1))
+	var clues []any
+	for i := range allClues {
+		prompt := make([]byte, promptSize)
+		for j := range prompt {
+			prompt[j] = letters[random.IntN(len(letters))]
+		}
+		clue := map[string]any{
+			"id": clueID(i), "title": fmt.Sprint("Clue number ", i), "prompt": string(prompt), "points": 10 + i,
+			"answers": []string{rightAnswer(i)},
+			"hints":   []any{map[string]any{"id": "h", "text": "Look up.", "cost": 5}},
+		}
+		if i >= openClues {
+			clue["unlock"] = clueID(i - openClues)
+		}
+		clues = append(clues, clue)
+	}
+	doc := map[string]any{"id": Hunt, "public": public, "state": "draft", "clues": clues}
+	if !startsAt.IsZero() {
+		doc["starts_at"] = startsAt
+	}
+	return json.Marshal(doc)
+}
+
+func clueID(i int) string      { return fmt.Sprint("c", i) }
+func rightAnswer(i int) string { return fmt.Sprint("right ", i) }
+
+// Crowd runs phones until it is closed. Its methods must not be called concurrently.
+type Crowd struct {
+	ctx     context.Context
+	cancel  func()
+	running sync.WaitGroup
+
+	urls            []string
+	proxy           *http.Transport // carries the requests of all phones to nodes without TLS
+	sockets         *http.Client
+	pageConnections atomic.Int64
+	phase           atomic.Pointer[Phase]
+
+	teams  []*team
+	phones []*phone
+}
+
+type team struct {
+	id      fsm.TeamID
+	code    string
+	phones  []*phone
+	guesses sync.Map // from an answer to its *guess
+}
+
+type guess struct {
+	by     *phone
+	clue   int
+	answer string
+	due    time.Time
+	phase  *Phase
+}
+
+// New returns a crowd without phones, for the nodes at the given base URLs. With HTTPS, each phone has an HTTP/2
+// connection besides its socket, and accepts any certificate. Otherwise the phones share connections for their
+// requests, as behind a reverse proxy.
+func New(ctx context.Context, urls []string) *Crowd {
+	c := &Crowd{urls: urls}
+	c.ctx, c.cancel = context.WithCancel(ctx)
+	c.proxy = c.proxyTransport()
+	c.sockets = &http.Client{Transport: c.transport(nil)}
+	c.Begin()
+	return c
+}
+
+// Close stops the phones and closes their connections.
+func (c *Crowd) Close() {
+	c.cancel()
+	c.running.Wait()
+	c.sockets.CloseIdleConnections()
+	for _, p := range c.phones {
+		p.page.CloseIdleConnections()
+	}
+}
+
+// Begin starts a new phase, and returns it.
+func (c *Crowd) Begin() *Phase {
+	p := &Phase{errors: map[string]int64{}}
+	c.phase.Store(p)
+	return p
+}
+
+// Arrive spreads TeamSize phones for each team over the nodes, and returns once all have their team's state.
+func (c *Crowd) Arrive(teams []rest.Team) error {
+	var joining errgroup.Group
+	joining.SetLimit(joinAtOnce)
+	for _, registered := range teams {
+		t := &team{id: registered.ID, code: registered.JoinCode}
+		c.teams = append(c.teams, t)
+		for range TeamSize {
+			p := c.newPhone(t)
+			joining.Go(p.join)
+		}
+	}
+	return joining.Wait()
+}
+
+// AwaitClues waits until all phones have clues, and returns how long after start each got them.
+func (c *Crowd) AwaitClues(start time.Time) Latencies {
+	return c.await(c.phones, start, func(p *phone) *time.Time { return p.cluesAt.Load() })
+}
+
+// AwaitSockets waits until the phones whose socket has ended since the given time have another, and returns
+// how long after that time each got it.
+func (c *Crowd) AwaitSockets(since time.Time) Latencies {
+	affected := slices.DeleteFunc(slices.Clone(c.phones), func(p *phone) bool {
+		at := p.liveAt.Load()
+		return at != nil && at.Before(since)
+	})
+	return c.await(affected, since, func(p *phone) *time.Time { return p.liveAt.Load() })
+}
+
+// AwaitIdle waits until the nodes have closed the HTTP/2 connections of all but n phones. It reports whether they did.
+func (c *Crowd) AwaitIdle(n int) bool {
+	return until(c.ctx, 2*waitLimit, func() bool { return c.pageConnections.Load() <= int64(n) })
+}
+
+func (c *Crowd) await(phones []*phone, since time.Time, at func(*phone) *time.Time) Latencies {
+	until(c.ctx, waitLimit, func() bool {
+		return !slices.ContainsFunc(phones, func(p *phone) bool { return at(p) == nil })
+	})
+	l := Latencies{Expected: len(phones)}
+	for _, p := range phones {
+		if t := at(p); t != nil {
+			l.values = append(l.values, t.Sub(since))
+		}
+	}
+	return l
+}
+
+// Play makes each team guess at random times with the given mean interval, in an open loop. Within 5 s, the given
+// number of phones show the leaderboard. It returns at once.
+func (c *Crowd) Play(interval time.Duration, watchers int) {
+	for _, t := range c.teams {
+		c.running.Go(func() { c.playTeam(t, interval) })
+	}
+	for _, i := range rand.Perm(len(c.phones))[:watchers] {
+		c.running.Go(func() {
+			if delay.Sleep(c.ctx, rand.N(historySpacing)) {
+				c.phones[i].showLeaderboard()
+			}
+		})
+	}
+}
+
+func (c *Crowd) playTeam(t *team, interval time.Duration) {
+	due := time.Now()
+	for count, next := 0, 0; next < allClues; count++ {
+		due = due.Add(time.Duration(rand.ExpFloat64() * float64(interval)))
+		if !delay.Sleep(c.ctx, time.Until(due)) {
+			return
+		}
+		g := &guess{by: t.phones[rand.N(TeamSize)], clue: next, answer: fmt.Sprint("wrong ", count), due: due}
+		if rand.N(solveEvery) == 0 {
+			g.answer = rightAnswer(next)
+			next++
+		} else if next+1 < openClues {
+			g.clue += 1 + rand.N(openClues-next-1) // not the clue that a teammate may solve first
+		}
+		c.send(g)
+	}
+}
+
+// send submits a guess in the background.
+func (c *Crowd) send(g *guess) {
+	g.phase = c.phase.Load()
+	g.phase.expect()
+	g.by.team.guesses.Store(g.answer, g)
+	c.running.Go(func() { g.by.submit(g) })
+}
+
+// until polls a condition, and reports whether it held within the limit.
+func until(ctx context.Context, limit time.Duration, condition func() bool) bool {
+	for end := time.Now().Add(limit); !condition(); {
+		if time.Now().After(end) || !delay.Sleep(ctx, pollInterval) {
+			return false
+		}
+	}
+	return true
+}

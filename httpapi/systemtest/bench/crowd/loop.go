@@ -1,0 +1,63 @@
+package crowd
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/httpapi/rest"
+	"cairn/httpapi/systemtest/bench/load"
+)
+
+// ClosedLoop opens a socket for each team of a hunt of load.CreateHunt. Each sends one wrong guess after another,
+// and counts its verdicts in judged. It returns nil when ctx ends, or else the first failure or rejection.
+func ClosedLoop(ctx context.Context, urls []string, hunt load.Hunt, judged *atomic.Int64) error {
+	clients, running := errgroup.WithContext(ctx)
+	for i, team := range hunt.Teams {
+		clients.Go(func() error {
+			url := urls[i%len(urls)] + rest.OpenSocket.URL(rest.StateParams{Hunt: hunt.ID, Team: team.ID})
+			s, err := dialSocket(running, http.DefaultClient, url, http.Header{"Authorization": {"Bearer " + team.Token}})
+			if err != nil {
+				return fmt.Errorf("open a socket: %w", err)
+			}
+			defer s.close()
+			context.AfterFunc(running, s.close) // cheaper than a context for each message
+			return s.guessInLoop(judged)
+		})
+	}
+	if err := clients.Wait(); ctx.Err() == nil {
+		return err
+	}
+	return nil
+}
+
+// guessInLoop matches results without parsing them, as package load does, and discards the changes of the state.
+func (s *socket) guessInLoop(judged *atomic.Int64) error {
+	ctx := context.Background()
+	var body bytes.Buffer
+	for n := 0; ; n++ {
+		guess := fmt.Sprintf(`{"clue":%q,"answer":"wrong %d"}`, load.Clue, n)
+		if err := s.sendGuess(ctx, strconv.Itoa(n), guess); err != nil {
+			return err
+		}
+		for body.Reset(); !bytes.HasPrefix(body.Bytes(), []byte(`{"result"`)); {
+			_, reader, err := s.conn.Reader(ctx)
+			if err != nil {
+				return err
+			}
+			body.Reset()
+			if _, err := body.ReadFrom(reader); err != nil {
+				return err
+			}
+		}
+		if !bytes.Contains(body.Bytes(), []byte(`"verdict":"incorrect"`)) {
+			return fmt.Errorf("a guess was not judged incorrect: %s", &body)
+		}
+		judged.Add(1)
+	}
+}
