@@ -215,11 +215,7 @@ func (p *crowdBench) startHunt(ctx context.Context) error {
 	start := time.Now().Add(time.Second) // the last arrivals have settled by then
 	if p.scheduled {
 		start = time.Now().Add(scheduleAhead).Truncate(time.Second)
-		doc, err := crowd.Document(!p.private, start)
-		if err != nil {
-			return err
-		}
-		if _, err := client.Call(ctx, p.bed.client, rest.ReplaceHunt, path, doc); err != nil {
+		if err := p.schedule(ctx, start); err != nil {
 			return fmt.Errorf("schedule the start: %w", err)
 		}
 		if err := open(); err != nil {
@@ -238,6 +234,20 @@ func (p *crowdBench) startHunt(ctx context.Context) error {
 		return errors.Join(err, ctx.Err())
 	})
 	p.results.add("start", "clues_p99_ms", clues.Percentile(99))
+	return err
+}
+
+func (p *crowdBench) schedule(ctx context.Context, start time.Time) error {
+	path := rest.HuntPath{Hunt: crowd.Hunt}
+	var etag string
+	if _, err := client.Call(ctx, p.bed.client, rest.GetHunt, path, nil, client.SaveETag(&etag)); err != nil {
+		return err
+	}
+	doc, err := crowd.Document(!p.private, start)
+	if err != nil {
+		return err
+	}
+	_, err = client.Call(ctx, p.bed.client, rest.ReplaceHunt, path, doc, client.IfMatch(etag))
 	return err
 }
 

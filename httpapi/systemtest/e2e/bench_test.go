@@ -21,6 +21,8 @@ func TestBenchmarks(t *testing.T) {
 		plot string // a text of the plot
 	}{
 		{"throughput --for 500ms -c 8 --teams 32", 5, "p99_ms"},
+		{"crowd --phones 24 --every 1s --for 2s --idle=false --outage 1s --scheduled", 28, "clues_p99_ms"},
+		{"crowd --closed-loop --nodes 1 --for 3s", 9, "socket_guesses/s"},
 		{"overload --times 3 --for 3s", 1, "p99_ms"},
 		{"fairness --turns 1 --flood-turns 1 --round 500ms", 7, "p99_ms"},
 		{"scale --nodes 3 --for 1s --baseline=", 2, "<polyline"},
