@@ -21,7 +21,8 @@ func ClosedLoop(ctx context.Context, urls []string, hunt load.Hunt, judged *atom
 	for i, team := range hunt.Teams {
 		clients.Go(func() error {
 			url := urls[i%len(urls)] + rest.OpenSocket.URL(rest.StateParams{Hunt: hunt.ID, Team: team.ID})
-			s, err := dialSocket(running, http.DefaultClient, url, http.Header{"Authorization": {"Bearer " + team.Token}})
+			header := http.Header{"Authorization": {"Bearer " + team.Token}}
+			s, err := dialSocket(running, http.DefaultClient, url, header)
 			if err != nil {
 				return fmt.Errorf("open a socket: %w", err)
 			}
@@ -30,10 +31,11 @@ func ClosedLoop(ctx context.Context, urls []string, hunt load.Hunt, judged *atom
 			return s.guessInLoop(judged)
 		})
 	}
-	if err := clients.Wait(); ctx.Err() == nil {
-		return err
+	err := clients.Wait()
+	if ctx.Err() != nil {
+		return nil
 	}
-	return nil
+	return err
 }
 
 // guessInLoop matches results without parsing them, as package load does, and discards the changes of the state.
