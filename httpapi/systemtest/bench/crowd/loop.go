@@ -41,6 +41,9 @@ func ClosedLoop(ctx context.Context, urls []string, hunt load.Hunt, judged *atom
 // guessInLoop matches results without parsing them, as package load does, and discards the changes of the state.
 func (s *socket) guessInLoop(judged *atomic.Int64) error {
 	ctx := context.Background()
+	if _, _, err := s.conn.Read(ctx); err != nil { // the app also waits for its state
+		return err
+	}
 	var body bytes.Buffer
 	for n := 0; ; n++ {
 		guess := fmt.Sprintf(`{"clue":%q,"answer":"wrong %d"}`, load.Clue, n)
@@ -55,6 +58,9 @@ func (s *socket) guessInLoop(judged *atomic.Int64) error {
 			body.Reset()
 			if _, err := body.ReadFrom(reader); err != nil {
 				return err
+			}
+			if bytes.HasPrefix(body.Bytes(), []byte(`{"error"`)) {
+				return fmt.Errorf("a node has closed a socket: %s", &body)
 			}
 		}
 		if !bytes.Contains(body.Bytes(), []byte(`"verdict":"incorrect"`)) {
