@@ -153,7 +153,10 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	defer observers.Wait() // after a fatal error, like the next line
 	defer stop()
 	w.requireSmall("before", s.play.Layout != clustertest.Spread)
+	phones := w.startPhones(ctx, s)
+	defer phones.close()
 	w.playUnderFaults(ctx, s)
+	phones.awaitTrail()
 	w.auditKeys()
 	audit, end := context.WithTimeout(ctx, 2*time.Minute)
 	defer end()
@@ -161,6 +164,7 @@ func (w *faultWorld) play(s faultSize) (res faultResult) {
 	w.requireSmall("after", s.play.Layout == clustertest.Small)
 	played, _ := w.log.Ops() // an error is reported below
 	s.play.AuditMedia(audit, w, w.log, w.running(), played)
+	phones.check(ctx, s.play.Pause)
 	if slices.Contains(s.kinds, "backup") {
 		w.auditBackup()
 	}

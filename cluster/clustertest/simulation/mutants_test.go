@@ -78,6 +78,12 @@ var (
 		"age-of-one-hop":     {"", "TestBoardAgeAcrossNodes", ""},
 		"no-gap-on-failover": {"", "TestStreamGapOnFailover", ""},
 		"no-gap-on-move":     {"", "TestStreamGapOnMove", ""},
+
+		"state-stale-read":  {"", "TestPhoneReconnectsToLaggingNode", ""},
+		"state-old-catalog": {"", "TestPhoneReconnectsToLaggingNode", ""},
+		"state-no-timer":    {"", "TestPhonesFollowEachStep", ""},
+		"state-keeps-clues": {"", "TestPhonesFollowEachStep", ""},
+		"state-live-values": {"", "TestPhonesFollowEachStep", ""},
 	}
 	seeded = map[string]string{
 		"no-fsync": "power", "disk-later": "power,disk", "dedup-off": "leaders", "stale-as-strong": "partition",
@@ -106,7 +112,8 @@ func TestMutants(t *testing.T) {
 		"|TestUploadNeeds|TestPhotosOutlive|TestPhotoSurvivesPower|TestRepairsUnder" +
 		"|TestBackupThrough|TestRestoreReuses|TestMemberMissesRotations|TestReplaceEveryDisk|TestLeaderClockJumps" +
 		"|TestRequestsBeforePublication|TestSplitAwaits|TestSeedingAwaits|TestVotersStay|TestLateVoter" +
-		"|TestListBehind|TestCreateBehind|TestSplitKeepsPinned|TestLayoutOutlives|TestBoardAgeAcross|TestStreamGap"
+		"|TestListBehind|TestCreateBehind|TestSplitKeepsPinned|TestLayoutOutlives|TestBoardAgeAcross|TestStreamGap" +
+		"|TestPhone"
 	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
 		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
 	}

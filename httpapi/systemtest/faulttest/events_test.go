@@ -35,6 +35,7 @@ const (
 // streams follows event streams and sends notices during a run.
 type streams struct {
 	r           *rig
+	teams       *remote // has the tokens
 	subscribers []*subscriber
 	recipients  []fsm.TeamID       // of notices for one team: the subscribers that exist from the start
 	stop        context.CancelFunc // of the subscribers
@@ -60,6 +61,7 @@ func (r *rig) subscribe(w clustertest.Workload) *streams {
 	sending, stopNotices := context.WithCancel(r.ctx)
 	s.stop, s.stopNotices = stop, stopNotices
 	teams := &remote{clusterInfo: r.clusterInfo, http: r.http, timeout: nodeTimeout}
+	s.teams = teams
 	for i := 0; i < w.Teams(); i += (w.Teams() + maxSubscribers - 1) / maxSubscribers {
 		sub, impatient := &subscriber{team: clustertest.TeamID(i)}, len(s.subscribers)%2 == 0
 		s.subscribers = append(s.subscribers, sub)
@@ -182,16 +184,22 @@ func (s *streams) check(within time.Duration) (findings []string) {
 	return findings
 }
 
-func (s *streams) compare(admin *client.Client, sub *subscriber, stored []rest.Notice) error {
-	var timeline []rest.Event
-	for page := (rest.TeamPage{Hunt: clustertest.HuntID, Team: sub.team, PageSize: pageSize}); ; {
-		part, err := client.Call(s.r.ctx, admin, rest.GetTimeline, page, nil)
+func readTimeline(ctx context.Context, c *client.Client, team rest.TeamPath) (timeline []rest.Event, err error) {
+	for page := (rest.TeamPage{Hunt: team.Hunt, Team: team.Team, PageSize: pageSize}); ; {
+		part, err := client.Call(ctx, c, rest.GetTimeline, page, nil)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if timeline, page.PageToken = append(timeline, part.Events...), part.NextPageToken; page.PageToken == "" {
-			break
+			return timeline, nil
 		}
+	}
+}
+
+func (s *streams) compare(admin *client.Client, sub *subscriber, stored []rest.Notice) error {
+	timeline, err := readTimeline(s.r.ctx, admin, rest.TeamPath{Hunt: clustertest.HuntID, Team: sub.team})
+	if err != nil {
+		return err
 	}
 	clues, err := client.Call(s.r.ctx, admin, rest.ListClues,
 		rest.CluesParams{Hunt: clustertest.HuntID, Team: sub.team}, nil)

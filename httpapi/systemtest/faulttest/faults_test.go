@@ -159,6 +159,7 @@ func faults(t *testing.T, p *plan, results *resultStore) {
 	until := r.log.Now() + w.Duration()
 	played := r.play(w, begin)
 	r.streams = r.subscribe(w)
+	r.phones = r.startPhones(p, w)
 	r.runNemesis(p, until)
 	r.streams.stopNotices()
 	if err := played(); err != nil {
@@ -259,6 +260,9 @@ func (r *rig) check(p *plan, w clustertest.Workload) *row {
 	if err := r.awaitKeys(); err != nil {
 		report("keys", "%v", err)
 	}
+	if err := r.phones.awaitTrail(timeout); err != nil {
+		report("phones", "%v", err)
+	}
 	r.audit(p, w, timeout)
 	teams := len(r.clusterInfo.Tokens)
 	for n := range w.Teams() {
@@ -269,6 +273,9 @@ func (r *rig) check(p *plan, w clustertest.Workload) *row {
 	small := w.Layout == clustertest.Small
 	if err := r.poll(auditTimeout, func() error { return r.checkPlacement(teams, small) }); err != nil {
 		report("minimums", "%v", err)
+	}
+	if err := r.phones.check(timeout); err != nil {
+		report("phones", "%v", err)
 	}
 	for _, f := range r.streams.check(timeout) {
 		report("events", "%s", f)

@@ -70,6 +70,7 @@ type rig struct {
 	meter       leaderMeter
 	links       links
 	streams     *streams
+	phones      *phones
 	archives    archives
 	disks       []*disk // empty without disk faults
 

@@ -1,0 +1,69 @@
+package traffic
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cairn/httpapi/client"
+	"cairn/httpapi/rest"
+)
+
+// TestReadCostsOneEntry counts the log entries of a default read of one team, with its token check, through the
+// leader of its partition and through the followers.
+func TestReadCostsOneEntry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, ctx := newSim(t, 3), t.Context()
+		admin := s.client(0, s.tokens.AdminToken)
+		_, err := client.Call(ctx, admin, rest.CreateHunt, nil, []byte("id: h\nclues: [{id: a, answers: [x]}]"))
+		s.check(err)
+		team, err := client.Call(ctx, admin, rest.CreateTeam, rest.HuntPath{Hunt: "h"}, rest.NewTeam{ID: "t", Name: "T"})
+		s.check(err)
+		time.Sleep(10 * time.Second)
+		for node := range s.nodes {
+			c := s.client(node, team.Token)
+			page, state := rest.TeamPage{Hunt: "h", Team: "t"}, rest.StateParams{Hunt: "h", Team: "t"}
+			clues := func() error {
+				return errOf(client.Call(ctx, c, rest.ListClues, rest.CluesParams{Hunt: "h", Team: "t"}, nil))
+			}
+			for name, read := range map[string]func() error{
+				"team": func() error {
+					return errOf(client.Call(ctx, c, rest.GetTeam, rest.TeamParams{Hunt: "h", Team: "t"}, nil))
+				},
+				"clues":    clues,
+				"timeline": func() error { return errOf(client.Call(ctx, c, rest.GetTimeline, page, nil)) },
+				"changes":  func() error { return errOf(client.Call(ctx, c, rest.AwaitChanges, state, nil)) },
+				"socket": func() error {
+					socket, err := c.OpenSocket(ctx, state)
+					if err != nil {
+						return err
+					}
+					defer socket.Close()
+					return errOf(socket.Receive(ctx))
+				},
+			} {
+				s.check(clues()) // caches the standings, which all teams share
+				before := s.entries()
+				s.check(read())
+				if n := s.entries() - before; n != 1 {
+					t.Errorf("%s through node %d: %d entries, want 1", name, node, n)
+				}
+			}
+		}
+	})
+}
+
+func errOf[T any](_ T, err error) error { return err }
+
+// entries returns the sum of the log indexes of all partitions, once they have stopped changing.
+func (s *sim) entries() (sum uint64) {
+	time.Sleep(100 * time.Millisecond)
+	for _, n := range s.nodes {
+		for _, r := range n.Gauges().Replicas {
+			if r.Leads {
+				sum += r.Applied
+			}
+		}
+	}
+	return sum
+}
