@@ -376,8 +376,9 @@ func TestPhonesFollowEachStep(t *testing.T) {
 				st := s.nodeAt(s.control).Meta.State()
 				h, _ := st.Hunt(clustertest.TrailID)
 				home := st.Layout(HuntRef{ID: h.ID, Incarnation: h.Incarnation}).Home
-				s.until("the split is accepted", func() bool { return s.requestSplit(s.lead, s.table()[0], home) == nil })
-				s.until("the split is complete", func() bool { return len(s.table()) == 2 && s.unfinishedSplit() == "" })
+				row := s.table()[0]
+				s.until("the split is accepted", func() bool { return s.requestSplit(s.lead, row, home) == nil })
+				s.until("the split is over", func() bool { return len(s.table()) == 2 && s.unfinishedSplit() == "" })
 			default:
 				s.moveAll(steps % 3)
 			}

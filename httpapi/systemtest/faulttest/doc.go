@@ -10,7 +10,8 @@
 //   - Player processes, each in its own namespace, run the workload of
 //     cluster/clustertest and record their histories.
 //   - The rig follows teams' event streams through random nodes and sends notices. In
-//     the end each subscriber must have exactly its team's timeline and notices.
+//     the end each subscriber must have exactly its team's timeline and notices. Phones
+//     follow teams' states on sockets and by long polling; see clustertest.Phone.
 //   - After a quiet period, the nemesis injects faults whose durations and pauses are
 //     drawn from the seed. All faults are then healed and every node is audited.
 //   - The checkers of cluster/clustertest verify the histories. A run fails on any

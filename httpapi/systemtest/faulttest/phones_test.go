@@ -167,7 +167,8 @@ func (d *device) Fresh(ctx context.Context, node int) (*clustertest.Screen, erro
 		}
 	}
 	return screenOf(client.State{
-		Hunt: *hunt, Team: *team, Rounds: clues.Rounds, Clues: clues.Clues, Notices: notices.Notices, Timeline: timeline,
+		Hunt: *hunt, Team: *team, Rounds: clues.Rounds, Clues: clues.Clues,
+		Notices: notices.Notices, Timeline: timeline,
 	}, board.Leaderboard), nil
 }
 

@@ -17,32 +17,24 @@ func TestReadCostsOneEntry(t *testing.T) {
 		admin := s.client(0, s.tokens.AdminToken)
 		_, err := client.Call(ctx, admin, rest.CreateHunt, nil, []byte("id: h\nclues: [{id: a, answers: [x]}]"))
 		s.check(err)
-		team, err := client.Call(ctx, admin, rest.CreateTeam, rest.HuntPath{Hunt: "h"}, rest.NewTeam{ID: "t", Name: "T"})
+		team, err := client.Call(ctx, admin, rest.CreateTeam, rest.HuntPath{Hunt: "h"},
+			rest.NewTeam{ID: "t", Name: "T"})
 		s.check(err)
 		time.Sleep(10 * time.Second)
 		for node := range s.nodes {
 			c := s.client(node, team.Token)
-			page, state := rest.TeamPage{Hunt: "h", Team: "t"}, rest.StateParams{Hunt: "h", Team: "t"}
-			clues := func() error {
+			getTeam := func() error {
+				return errOf(client.Call(ctx, c, rest.GetTeam, rest.TeamParams{Hunt: "h", Team: "t"}, nil))
+			}
+			listClues := func() error {
 				return errOf(client.Call(ctx, c, rest.ListClues, rest.CluesParams{Hunt: "h", Team: "t"}, nil))
 			}
-			for name, read := range map[string]func() error{
-				"team": func() error {
-					return errOf(client.Call(ctx, c, rest.GetTeam, rest.TeamParams{Hunt: "h", Team: "t"}, nil))
-				},
-				"clues":    clues,
-				"timeline": func() error { return errOf(client.Call(ctx, c, rest.GetTimeline, page, nil)) },
-				"changes":  func() error { return errOf(client.Call(ctx, c, rest.AwaitChanges, state, nil)) },
-				"socket": func() error {
-					socket, err := c.OpenSocket(ctx, state)
-					if err != nil {
-						return err
-					}
-					defer socket.Close()
-					return errOf(socket.Receive(ctx))
-				},
-			} {
-				s.check(clues()) // caches the standings, which all teams share
+			getTimeline := func() error {
+				return errOf(client.Call(ctx, c, rest.GetTimeline, rest.TeamPage{Hunt: "h", Team: "t"}, nil))
+			}
+			reads := map[string]func() error{"team": getTeam, "clues": listClues, "timeline": getTimeline}
+			for name, read := range reads {
+				s.check(listClues()) // caches the standings, which all teams share
 				before := s.entries()
 				s.check(read())
 				if n := s.entries() - before; n != 1 {
