@@ -50,7 +50,9 @@ type source struct {
 	topics         topicSet      // true once a gap has been handled
 	added, removed topicSet      // the session lacks these updates
 	dirty          chan struct{} // capacity 1; signaled when it does
-	handling       sync.Mutex    // keeps the calls of handle sequential
+	// handling has capacity 1, and keeps the calls of handle sequential. They wait for other nodes, so a
+	// goroutine that waited for a mutex would stop the virtual time of tests.
+	handling chan struct{}
 }
 
 // Subscribe implements engine.Engine.Subscribe.
@@ -131,7 +133,7 @@ func (s *subscription) assign(st *controller.State, t engine.Topic) {
 			ctx, stop := context.WithCancel(s.client.set.ctx)
 			src = &source{
 				sub: s, group: rpc.GroupOf(id), stop: stop, dirty: make(chan struct{}, 1),
-				topics: topicSet{}, added: topicSet{}, removed: topicSet{},
+				topics: topicSet{}, added: topicSet{}, removed: topicSet{}, handling: make(chan struct{}, 1),
 			}
 			s.sources[id] = src
 			go src.run(ctx)
@@ -308,8 +310,8 @@ func (src *source) report(ctx context.Context, session subscribeResponse, c engi
 			queryRequest{Stale: true, Slots: session.Slots, Body: query})
 		return resp.Body, resp.Age, err
 	}
-	src.handling.Lock()
-	defer src.handling.Unlock()
+	src.handling <- struct{}{}
+	defer func() { <-src.handling }()
 	return src.sub.handle(c)
 }
 
