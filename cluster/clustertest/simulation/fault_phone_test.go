@@ -315,7 +315,7 @@ func (r *phoneRun) awaitTrail() {
 // check requires that every phone has behaved, and equals a fresh read.
 func (r *phoneRun) check(ctx context.Context, pause time.Duration) {
 	defer r.close()
-	deadline := time.Now().Add(valuesWithin + 16*pause) // a roaming phone may try several stopped nodes
+	deadline := time.Now().Add(time.Minute + 16*pause) // a phone may try several stopped nodes
 	for i, p := range r.phones {
 		nodes := r.w.running()
 		if len(nodes) == 0 {
