@@ -157,7 +157,7 @@ func (t *Trail) steps() []trailStep {
 		notify(clueIDs[later], "Look up."), notify("locked", secret), notify("", "Welcome."),
 		guess(TrailTeam, clueIDs[free], nearMiss),
 		edit("accept an answer", func() { t.accepted = true }), rejudge, points,
-		guess(TrailTeam, clueIDs[later], "wrong"), reset, guess(TrailTeam, "prize", right),
+		guess(TrailTeam, clueIDs[later], "wrong"), reset, guess(TrailTeam, "prize", right), notify("", "Soon."),
 		edit("schedule an unlock", func() { t.unlock.Store(time.Now().Unix() + 3) }), await,
 		edit("make values dynamic", func() { t.dynamic = true }), guess(rival, "prize", right),
 		edit("freeze", func() { t.frozen = true }), guess(rival, frozenClue, right),

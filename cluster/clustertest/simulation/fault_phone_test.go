@@ -371,7 +371,9 @@ func TestPhonesFollowEachStep(t *testing.T) {
 			defer s.connect(roaming, steps%3)()
 			s.requireCurrent(roaming, "after the step "+step)
 			switch step {
-			case "schedule an unlock": // a gap in the subscription would cause a read
+			case "schedule an unlock": // a change of leader would cause a read
+			case "notice Soon.":
+				time.Sleep(time.Minute) // likewise, so placement must have moved the leaders back
 			case "rejudge":
 				st := s.nodeAt(s.control).Meta.State()
 				h, _ := st.Hunt(clustertest.TrailID)
