@@ -15,6 +15,9 @@ import (
 	"cairn/fsm"
 )
 
+// connectWithin is how long a new connection may take to complete a copy.
+const connectWithin = 10 * time.Second
+
 // Screen is what a phone shows: the parts of its copy that the checks interpret, and the whole copy.
 type Screen struct {
 	Version  uint64 // of the hunt
@@ -75,6 +78,7 @@ type Phone struct {
 	resets     int64 // that it has seen
 	violation  error // the first
 	disconnect context.CancelFunc
+	connected  time.Time
 }
 
 // Connect follows the team through one node, until the connection or ctx ends.
@@ -83,6 +87,7 @@ func (p *Phone) Connect(ctx context.Context, node int) error {
 	defer cancel()
 	p.mu.Lock()
 	p.disconnect = cancel
+	p.connected = time.Now()
 	p.mu.Unlock()
 	return p.Device.Follow(ctx, node, func(s *Screen) {
 		p.mu.Lock()
@@ -98,7 +103,8 @@ func (p *Phone) Connect(ctx context.Context, node int) error {
 // Otherwise a node must deliver across faults, or end the connection.
 func (p *Phone) Roam(ctx context.Context, nodes func() int, pause, stay time.Duration) {
 	for delay.Sleep(ctx, pause) {
-		connection, cancel := ctx, func() {}
+		connection := ctx
+		cancel := func() {}
 		if stay > 0 {
 			connection, cancel = context.WithTimeout(ctx, rand.N(stay))
 		}
@@ -214,7 +220,7 @@ func (p *Phone) compare(want *Screen) error {
 	if p.shown == nil {
 		return errors.New("it has received nothing")
 	}
-	if p.Skewed && want.has(timedClue) != p.shown.has(timedClue) {
+	if p.Skewed && want.has(timedClue) != p.shown.has(timedClue) && time.Since(p.connected) > connectWithin {
 		p.disconnect() // a stream's timer follows a correction of the time only after minutes
 	}
 	got, err := json.Marshal(p.shown)
