@@ -18,9 +18,12 @@ import (
 	"cairn/httpapi/rest"
 )
 
-// partSize is about the most bytes of clues in one message. A browser reports only whole messages, so on a slow
-// link a larger one would look like silence. It also bounds what a client that does not read makes a node hold.
+// partSize is about the most bytes of clues or notices in one message. A browser reports only whole messages, so on a
+// slow link a larger one would look like silence. It also bounds what a client that does not read makes a node hold.
 const partSize = 32 << 10
+
+// otherFields is about the size of a clue or a notice without its texts, in bytes.
+const otherFields = 400
 
 // socket serves one WebSocket. It implements live.StateSink.
 type socket struct {
@@ -97,21 +100,38 @@ func (s *socket) send(m *rest.ServerMessage) error {
 	return s.conn.Send(body)
 }
 
-// State sends the clues in parts. Everything else is in the last.
+// State sends the clues and the notices in parts. Everything else is in the last.
 func (s *socket) State(c *live.Changes) error {
 	clues := c.Clues
 	for n := firstPart(clues); n < len(clues); n = firstPart(clues) {
-		if err := s.send(&rest.ServerMessage{State: &rest.Changes{More: true, Clues: restClues(clues[:n])}}); err != nil {
+		if err := s.sendPart(&rest.Changes{Clues: restClues(clues[:n])}); err != nil {
 			return err
 		}
 		clues = clues[n:]
 	}
-	return s.send(&rest.ServerMessage{State: s.api.restChanges(c, clues)})
+	var notices []rest.Notice
+	size := 0
+	for n := range c.Notices {
+		if size >= partSize {
+			if err := s.sendPart(&rest.Changes{Notices: notices}); err != nil {
+				return err
+			}
+			notices = nil
+			size = 0
+		}
+		notices = append(notices, restNotice(n))
+		size += otherFields + len(n.Text)
+	}
+	return s.send(&rest.ServerMessage{State: s.api.restChanges(c, clues, notices)})
+}
+
+func (s *socket) sendPart(c *rest.Changes) error {
+	c.More = true
+	return s.send(&rest.ServerMessage{State: c})
 }
 
 // firstPart returns how many clues reach partSize, or else their number.
 func firstPart(clues []*play.ClueView) (n int) {
-	const otherFields = 400 // bytes, roughly
 	for size := 0; n < len(clues) && size < partSize; n++ {
 		c := clues[n]
 		size += otherFields + len(c.Prompt) + len(c.Solution) + len(c.Meta)

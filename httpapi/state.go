@@ -74,7 +74,11 @@ func awaitChanges(c *call, p rest.StateParams, _ rest.None) error {
 	if err != nil && (sink.Changes == nil || ctx.Err() == nil) {
 		return err
 	}
-	body := append(appendJSON(nil, c.api.restChanges(sink.Changes, sink.Clues)), '\n')
+	var notices []rest.Notice
+	for n := range sink.Notices {
+		notices = append(notices, restNotice(n))
+	}
+	body := append(appendJSON(nil, c.api.restChanges(sink.Changes, sink.Clues, notices)), '\n')
 	c.W.Header().Add("Vary", "Accept-Encoding")
 	if len(body) >= minGzip && takesGzip(c.R.Header.Get("Accept-Encoding")) {
 		c.W.Header().Set("Content-Encoding", "gzip")
@@ -94,11 +98,11 @@ func (l *lastChanges) State(c *live.Changes) error {
 func (*lastChanges) Board(*live.BoardChanges) error { return nil }
 func (*lastChanges) Outdated(fsm.Time) error        { return nil }
 
-// restChanges converts c, with only the given ones of its clues.
-func (a *api) restChanges(c *live.Changes, clues []*play.ClueView) *rest.Changes {
+// restChanges converts c, with only the given ones of its clues and notices.
+func (a *api) restChanges(c *live.Changes, clues []*play.ClueView, notices []rest.Notice) *rest.Changes {
 	out := &rest.Changes{
 		Version: c.Version, More: c.More, ClueIDs: c.ClueIDs, Clues: restClues(clues),
-		Timeline: convert(c.Timeline, restEvent),
+		Notices: notices, Timeline: convert(c.Timeline, restEvent),
 	}
 	if c.Hunt != nil {
 		out.Hunt = new(a.restHunt(c.Hunt))
@@ -111,9 +115,6 @@ func (a *api) restChanges(c *live.Changes, clues []*play.ClueView) *rest.Changes
 	}
 	for _, clue := range c.Values {
 		out.Values = append(out.Values, rest.ClueValue{ID: clue.ID, Value: clue.Value, Solved: clue.Solved})
-	}
-	for _, n := range c.Notices {
-		out.Notices = append(out.Notices, restNotice(n))
 	}
 	if c.NoticeIDs != nil {
 		out.NoticeIDs = convert(c.NoticeIDs, func(id *int) string { return strconv.Itoa(*id) })

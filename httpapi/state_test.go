@@ -1,10 +1,12 @@
 package httpapi_test
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"net/http/httptest"
 	"strings"
 	"testing"
@@ -222,7 +224,9 @@ func TestSocketsEnd(t *testing.T) {
 		do   func(*pipeServer, *phone)
 		want string
 	}{
-		"new token":    {func(s *pipeServer, _ *phone) { s.organize("POST", "/teams/red/token", "") }, "unauthenticated"},
+		"new token": {
+			func(s *pipeServer, _ *phone) { s.organize("POST", "/teams/red/token", "") }, "unauthenticated",
+		},
 		"team deleted": {func(s *pipeServer, _ *phone) { s.organize("DELETE", "/teams/red", "") }, "unauthenticated"},
 		"hunt deleted": {func(s *pipeServer, _ *phone) { s.organize("DELETE", "", "") }, "not_found"},
 		"keys rotated": {func(s *pipeServer, _ *phone) { s.cluster.SetSecret("new") }, "unauthenticated"},
@@ -367,4 +371,62 @@ func TestLargeStateArrivesInParts(t *testing.T) {
 		s.requireFresh(socket, "on a socket")
 		s.requireFresh(polling, "by polling")
 	})
+}
+
+func TestNoticesArriveInParts(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
+		for range 20 {
+			s.organize("POST", "/notices", fmt.Sprintf(`{"text":%q}`, strings.Repeat("word ", 800)))
+		}
+		f := s.phone("maze", "red", red).connect()
+		f.expect("state 8 notices more; state 8 notices more; state hunt team 2 clues 4 notices 1 entries;")
+		s.requireFresh(f, "on a socket")
+	})
+}
+
+// The work for a team's changes does not grow with the product of its guesses and its sockets.
+func TestManySocketsOfATeamShareItsChanges(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, red, _ string) {
+		var last *phone
+		for range 100 {
+			last = s.phone("maze", "red", red).connect()
+		}
+		last.take()
+		for range 50 {
+			s.organize("POST", "/teams/red/adjustments", `{"kind":"points","value":1,"reason":"r"}`)
+			time.Sleep(2 * time.Millisecond)
+		}
+		if n := len(last.take()); n > 4 {
+			t.Errorf("one of 100 sockets got %d messages for 50 changes in 0.1 s", n)
+		}
+		s.requireFresh(last, "afterwards")
+	})
+}
+
+// A client may send its first message before the server has taken over the connection.
+func TestSocketKeepsAnEarlyMessage(t *testing.T) {
+	s := newServer(t)
+	red, _ := s.withMaze(t)
+	server := httptest.NewServer(s)
+	defer server.Close()
+	conn, err := net.Dial("tcp", server.Listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	defer time.AfterFunc(time.Minute, func() { conn.Close() }).Stop()
+	const message = `{"submit":{"key":"early","guess":{"clue":"gate","answer":"x"}}}`
+	frame := append([]byte{0x81, 0x80 | byte(len(message)), 0, 0, 0, 0}, message...) // text, with a mask of zeros
+	fmt.Fprintf(conn, "GET %s/red/socket HTTP/1.1\r\nHost: node\r\nAuthorization: Bearer %s\r\n"+
+		"Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"+
+		"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n%s", teamsPath, red, frame)
+	for r := bufio.NewReader(conn); ; {
+		text, err := r.ReadString('}')
+		if err != nil {
+			t.Fatalf("the guess got no result: %v", err)
+		}
+		if strings.Contains(text, `{"result":{"key":"early"`) {
+			return
+		}
+	}
 }

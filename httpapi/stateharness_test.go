@@ -25,7 +25,7 @@ type handshakeRecorder struct{ *httptest.ResponseRecorder }
 func (handshakeRecorder) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	near, far := net.Pipe()
 	near.Close()
-	return far, nil, nil
+	return far, bufio.NewReadWriter(bufio.NewReader(far), nil), nil
 }
 
 // asHandshake turns a request for a socket into a WebSocket handshake.
@@ -85,7 +85,8 @@ func (p *pipeServer) phone(hunt fsm.HuntID, team fsm.TeamID, token string) *phon
 
 // apply requires f.mu. It returns the copy that the next changes apply to.
 func (f *phone) apply(pending client.State, c *rest.Changes) client.State {
-	if pending = pending.Apply(c); !c.More {
+	pending = pending.Apply(c)
+	if !c.More {
 		f.state = pending
 	}
 	return pending

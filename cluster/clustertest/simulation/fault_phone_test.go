@@ -115,7 +115,7 @@ func (c *teamCopy) apply(d *live.Changes) {
 		i := slices.IndexFunc(c.Clues, func(c play.ClueView) bool { return c.ID == v.ID })
 		c.Clues[i].Value, c.Clues[i].Solved = v.Value, v.Solved
 	}
-	c.Notices = merge(c.Notices, d.Notices, d.NoticeIDs, func(n notices.Notice) int { return n.ID })
+	c.Notices = merge(c.Notices, slices.Collect(d.Notices), d.NoticeIDs, func(n notices.Notice) int { return n.ID })
 	if len(d.Timeline) > 0 {
 		c.Timeline = slices.Concat(c.Timeline[:d.Timeline[0].Seq-1], d.Timeline)
 	}

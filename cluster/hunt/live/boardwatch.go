@@ -68,6 +68,7 @@ func (s *StateStream) pollBoard(sink StateSink) error {
 		c := &BoardChanges{Watch: b.watch, Ranks: head.Ranks(s.session.Team())}
 		c.Page = head.Page(s.session, standings.BoardQuery{Division: c.Division, Limit: c.Size, Unlisted: true})
 		changed := c.diff(b.sent)
+		s.pause(len(c.Page.Rows))
 		b.sent = c
 		if changed || recovered {
 			b.outdated = false

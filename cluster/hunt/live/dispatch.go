@@ -85,7 +85,7 @@ func (h *Hub) planChanges(c engine.Changes) map[*watchedHunt][]view.TailRange {
 			requests[w] = append(requests[w], view.TailRange{Team: change.Team, After: change.Seq - 1})
 		}
 		requests[w][i].Limit = int(change.Seq - requests[w][i].After)
-		requests[w][i].WithTeam = team != nil && team.states > 0
+		requests[w][i].WithTeam = team != nil && team.states.Load() > 0
 	}
 	return requests
 }

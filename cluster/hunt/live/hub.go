@@ -117,8 +117,8 @@ type watchedHunt struct {
 
 // watchedTeam is a team with open streams.
 type watchedTeam struct {
-	streams streamSet // guarded by Hub.mu
-	states  int       // how many of them are a StateStream; likewise
+	streams streamSet    // guarded by Hub.mu
+	states  atomic.Int32 // how many of them are a StateStream
 	clues   unlockedClues
 	reads   sharedReads
 }
@@ -170,7 +170,7 @@ func (h *Hub) join(s *subscriber, session *access.Session) {
 		s.team = w.teams[id]
 		s.team.streams[s] = struct{}{}
 		if s.mailbox.wantsTeam {
-			s.team.states++
+			s.team.states.Add(1)
 		}
 	}
 }
@@ -204,7 +204,7 @@ func (h *Hub) leave(s *subscriber) {
 	if s.team != nil {
 		delete(s.team.streams, s)
 		if s.mailbox.wantsTeam {
-			s.team.states--
+			s.team.states.Add(-1)
 		}
 		if len(s.team.streams) == 0 {
 			delete(w.teams, s.session.OwnTeam())

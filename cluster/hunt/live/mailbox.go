@@ -67,6 +67,13 @@ func (m *mailbox) take() delivery {
 	return d
 }
 
+// failure returns why the stream must end, or nil.
+func (m *mailbox) failure() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.pending.err
+}
+
 func (m *mailbox) fail(err error) { m.update(func(d *delivery) { d.err = err }) }
 
 func (m *mailbox) omit() { m.update(func(d *delivery) { d.omitted = true }) }

@@ -2,6 +2,7 @@ package live
 
 import (
 	"encoding/binary"
+	"iter"
 	"reflect"
 	"slices"
 	"strconv"
@@ -33,9 +34,10 @@ type Changes struct {
 	// except for Values, of which only Value and Solved have. Solved is 0 unless the hunt is dynamic.
 	ClueIDs       []fsm.ClueID
 	Clues, Values []*play.ClueView
-	// NoticeIDs are all notices that the team may see, oldest first. Notices are the new ones.
+	// NoticeIDs are all notices that the team may see, oldest first. Notices are the new ones, and never nil.
+	// They are decoded one by one, so that a client that does not read cannot make a node hold them all.
 	NoticeIDs []int
-	Notices   []*notices.Notice
+	Notices   iter.Seq[*notices.Notice]
 	// Timeline replaces the entries from its first one on.
 	Timeline []view.Entry
 }

@@ -25,6 +25,12 @@ const (
 	maxSleep = 10 * time.Minute
 	// A read without a result is repeated after a delay that doubles from minRetry to maxRetry.
 	minRetry, maxRetry = 250 * time.Millisecond, 4 * time.Second
+	// pausePerItem is a stream's pause after it has compared states or leaderboards, for each clue or row and each
+	// stream of its team. Comparing one takes at most a fifth of that, so no number of streams lets a team occupy
+	// a core.
+	pausePerItem = 50 * time.Microsecond
+	// fixedItems is the rest of that work, as a number of items.
+	fixedItems = 10
 )
 
 // StateSink receives the output of a StateStream. An error ends the stream.
@@ -62,6 +68,7 @@ type StateStream struct {
 	dirty    bool // a read is due
 	failures int  // of consecutive reads
 	retryAt  time.Time
+	resumeAt time.Time              // see pausePerItem
 	readAt   time.Time              // when the last read that succeeded began
 	valued   *standings.Leaderboard // the last standings seen in a dynamic hunt
 	revalued time.Time              // and when
@@ -114,6 +121,10 @@ func (s *StateStream) Poll(ctx context.Context, sink StateSink) error {
 		defer cancel()
 		s.hub.sub.Await(short, engine.Topic{Hunt: s.hunt.ref, Team: s.session.Team()})
 		s.subscribed = true
+	}
+	if wait := time.Until(s.resumeAt); wait > 0 {
+		s.timer.Reset(wait)
+		return s.mailbox.failure()
 	}
 	d := s.mailbox.take()
 	if d.err != nil {
@@ -223,7 +234,7 @@ func (s *StateStream) read(ctx context.Context) (*teamRead, error) {
 // send passes the differences between r and the client's copy to sink.
 func (s *StateStream) send(r *teamRead, sink StateSink) error {
 	s.session.SetHunt(r.hunt)
-	c := &Changes{Timeline: r.tail.Entries}
+	c := &Changes{Timeline: r.tail.Entries, Notices: func(func(*notices.Notice) bool) {}}
 	last := s.sent
 	s.sent.incarnation = r.hunt.Incarnation
 	s.sent.digest = r.tail.Digest
@@ -247,6 +258,7 @@ func (s *StateStream) send(r *teamRead, sink StateSink) error {
 	old := s.state
 	s.state = next
 	clues := play.ListClues(next.hunt, next.team, next.values)
+	s.pause(len(clues.Clues))
 	s.sent.hunt = next.hunt.Version
 	s.sent.notice = slices.Max(append([]int{0}, next.notices...))
 	s.sent.rest = next.hash(clues, s.hub.meta.Version())
@@ -261,6 +273,12 @@ func (s *StateStream) send(r *teamRead, sink StateSink) error {
 		return err
 	}
 	return sink.State(c)
+}
+
+// pause postpones the next changes after a comparison of that many clues or rows.
+func (s *StateStream) pause(items int) {
+	wait := pausePerItem * time.Duration(fixedItems+items) * time.Duration(s.team.states.Load())
+	s.resumeAt = time.Now().Add(max(0, time.Until(s.resumeAt)) + wait)
 }
 
 // findNotices sets the notices of a state.
@@ -285,18 +303,19 @@ func (s *StateStream) findNotices(next *state) error {
 // addNotices adds those of c.NoticeIDs that old lacks.
 func (s *StateStream) addNotices(c *Changes, old *state) error {
 	stored := s.hub.meta.State().Notices(s.hunt.ref.Incarnation)
-	for _, id := range c.NoticeIDs {
-		if id > len(stored) {
-			return catalog.Deleted(s.hunt.ref.ID)
+	if len(stored) < s.examined {
+		return catalog.Deleted(s.hunt.ref.ID)
+	}
+	c.Notices = func(yield func(*notices.Notice) bool) {
+		for _, id := range c.NoticeIDs {
+			if old != nil && slices.Contains(old.notices, id) {
+				continue
+			}
+			n, _ := notices.Decode(stored, id-1) // findNotices has decoded it
+			if !yield(notices.Redact(s.session, n)) {
+				return
+			}
 		}
-		if old != nil && slices.Contains(old.notices, id) {
-			continue
-		}
-		n, err := notices.Decode(stored, id-1)
-		if err != nil {
-			return err
-		}
-		c.Notices = append(c.Notices, notices.Redact(s.session, n))
 	}
 	return nil
 }

@@ -240,7 +240,8 @@ func (s *Stream) pollHunt(sink Sink) error {
 	if err := s.followHunt(); err != nil {
 		return err
 	}
-	if h, frozen := s.session.Hunt(), s.session.Frozen(); h.Version != s.version || frozen != s.frozen {
+	h := s.session.Hunt()
+	if frozen := s.session.Frozen(); h.Version != s.version || frozen != s.frozen {
 		s.version = h.Version
 		s.frozen = frozen
 		sink.Hunt(h.Version, h.State, frozen)

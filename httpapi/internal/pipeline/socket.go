@@ -61,13 +61,16 @@ func (u *upgrader) WriteHeader(status int) {
 func (*upgrader) Write(b []byte) (int, error) { return len(b), nil }
 
 func (u *upgrader) Hijack() (net.Conn, *bufio.ReadWriter, error) {
-	conn, _, err := http.NewResponseController(u.Response).Hijack() // a client sends nothing before the response
+	conn, old, err := http.NewResponseController(u.Response).Hijack()
 	if err != nil {
 		return nil, nil, err
 	}
 	u.conn = conn
-	return conn, bufio.NewReadWriter(
-		bufio.NewReaderSize(conn, socketReadBuffer), bufio.NewWriterSize(conn, socketWriteBuffer)), nil
+	// The response is sent first, so net/http may have read the start of a message. Neither Peek can fail.
+	early, _ := old.Peek(old.Reader.Buffered())
+	r := bufio.NewReaderSize(bytes.NewReader(early), max(socketReadBuffer, len(early)))
+	_, _ = r.Peek(len(early)) // websocket.Accept continues with the connection after what is buffered
+	return conn, bufio.NewReadWriter(r, bufio.NewWriterSize(conn, socketWriteBuffer)), nil
 }
 
 // ServeSocket completes a WebSocket handshake, and calls run once, after the handler has returned. The socket

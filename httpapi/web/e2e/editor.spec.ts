@@ -33,7 +33,7 @@ test('a teacher builds five stations on the map, outdoors on a phone', async ({ 
   await button(page, 'Create hunt').click();
   await button(page, 'Use my position').click();
   await expect(page.getByText('Tap to add a station')).toBeVisible();
-  expect(await cluster.api('GET', '/hunts/schoolyard-trail')).toMatchObject({ clock: { grace: '5m' } });
+  expect(await cluster.api('GET', '/hunts/schoolyard-trail')).toMatchObject({ clock: { grace: '5m0s' } });
 
   await button(page, 'Add where I am').click();
   await expect(button(page, 'Pin of Station 1')).toBeVisible();

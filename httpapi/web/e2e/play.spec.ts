@@ -225,6 +225,8 @@ test('two phones play a hunt through a dead spot and the loss of their node', as
       await openTab(phone, 'Results');
       await expect(phone.page.getByRole('heading', { name: 'You made it!' })).toBeVisible();
       await expect(phone.page.getByRole('main')).toContainText(/1st place.*1,269/);
+      // Each phone lists the guesses that it had saved.
+      await button(phone.page, 'Got it').click();
     }
     await expect(async () => {
       const [first, second] = await Promise.all(
