@@ -60,6 +60,45 @@ func (ps Pauses) End(at Time) Pauses {
 	return ps
 }
 
+// Without returns the pauses with no part of an interval.
+func (ps Pauses) Without(cut Pause) (rest Pauses) {
+	for _, p := range ps {
+		if p.Until <= cut.From || p.From >= cut.Until {
+			rest = append(rest, p)
+			continue
+		}
+		if p.From < cut.From {
+			rest = append(rest, Pause{p.From, cut.From})
+		}
+		if p.Until > cut.Until {
+			rest = append(rest, Pause{cut.Until, p.Until})
+		}
+	}
+	return rest
+}
+
+// With returns the union of the pauses and an interval.
+func (ps Pauses) With(added Pause) Pauses {
+	for _, p := range ps {
+		if p.From < added.Until && added.From < p.Until {
+			added = Pause{min(p.From, added.From), max(p.Until, added.Until)}
+		}
+	}
+	all := ps.Without(added)
+	i := 0
+	for i < len(all) && all[i].Until <= added.From {
+		i++
+	}
+	return slices.Insert(all, i, added)
+}
+
+// Continues reports whether ps can result from earlier by Begin and End alone.
+func (ps Pauses) Continues(earlier Pauses) bool {
+	return len(ps) >= len(earlier) && slices.EqualFunc(earlier, ps[:len(earlier)], func(was, is Pause) bool {
+		return was == is || was.From == is.From && was.Until == Never
+	})
+}
+
 // Add returns the earliest time at which d of unpaused time has passed since from. It returns
 // Never if from is Never, or if that time depends on the end of a pause in progress.
 func (ps Pauses) Add(from Time, d time.Duration) Time {

@@ -26,7 +26,7 @@ func encodedBoardOf(b *standings.Leaderboard) *encodedBoard {
 // encodedBoard holds the JSON of a leaderboard's rows, so that a page costs little
 // more than copying bytes.
 type encodedBoard struct {
-	rows [][]byte // each row's object after its rank
+	rows [][]byte // each row's object without its opening brace and its rank
 
 	eventOnce sync.Once
 	event     []byte // the server-sent event
@@ -42,14 +42,14 @@ type pageKey struct {
 	format      *boardFormat // nil for JSON
 }
 
-// rowPrefix begins the JSON of a rest.Row.
+// rowPrefix begins the JSON of a rest.Row with a rank.
 const rowPrefix = `{"rank":`
 
 func encodeBoard(b *standings.Leaderboard) *encodedBoard {
 	return &encodedBoard{
 		pages: map[pageKey]*boardPage{},
 		rows: convert(b.Rows(), func(r *standings.RankedRow) []byte {
-			return appendJSON(nil, restRow(r.Row, 0))[len(rowPrefix+"0"):]
+			return appendJSON(nil, restRow(r.Row, 0))[len("{"):]
 		}),
 	}
 }
@@ -94,7 +94,11 @@ func (b *encodedBoard) encode(page *standings.LeaderboardPage, list listing) []b
 		if i > 0 {
 			out = append(out, ',')
 		}
-		out = strconv.AppendInt(append(out, rowPrefix...), int64(row.Rank), 10)
+		if row.Rank == 0 {
+			out = append(out, '{')
+		} else {
+			out = append(strconv.AppendInt(append(out, rowPrefix...), int64(row.Rank), 10), ',')
+		}
 		out = append(out, b.rows[row.Index]...)
 	}
 	out = append(out, ']')

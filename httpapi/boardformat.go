@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/csv"
 	"regexp"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -59,6 +60,7 @@ func (b *encodedBoard) formatted(page *standings.LeaderboardPage, list listing, 
 }
 
 func encodeCTFtime(rows []rest.Row) []byte {
+	rows = slices.DeleteFunc(rows, func(r rest.Row) bool { return r.Rank == 0 })
 	feed := rest.CTFtimeFeed{Standings: convert(rows, func(r *rest.Row) rest.CTFtimeStanding {
 		return rest.CTFtimeStanding{Pos: r.Rank, Team: r.Name, Score: r.Score}
 	})}

@@ -95,6 +95,10 @@ GET /audit?hunt=old-town&action=inbox
 POST H/state {"state": "paused", "reason": "Thunderstorm"}
 POST H/freeze {}
 POST H/reveal
+GET H/starts
+POST H/teams:shift {"by": "30m"}
+POST H/pauses {"from": "2020-05-01T14:10:00Z", "until": "2020-05-01T14:25:00Z"}
+DELETE H/pauses?from=2020-05-01T14:10:00Z&until=2020-05-01T14:25:00Z
 GET H/budget
 PUT H/budget {"bytes": 268435456}
 GET H/time

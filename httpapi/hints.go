@@ -39,9 +39,13 @@ func adjustTeam(c *call, _ rest.TeamPath, in rest.NewAdjustment) (*rest.Adjustme
 	if err != nil {
 		return nil, err
 	}
-	a, err := c.game.Teams.Adjust(c.Ctx, c.session, c.key, game.Adjust{
-		Kind: kind, Clue: in.Clue, Value: value, Reason: in.Reason,
-	})
+	cmd := game.Adjust{Kind: kind, Clue: in.Clue, Value: value, Reason: in.Reason}
+	if in.At != nil {
+		if cmd.At = *in.At; cmd.At <= 0 {
+			return nil, problem.Invalid("at", "must be after 1970-01-01T00:00:00Z")
+		}
+	}
+	a, err := c.game.Teams.Adjust(c.Ctx, c.session, c.key, cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -85,8 +89,8 @@ func restAdjustment(a *view.Adjustment) rest.Adjustment {
 	kind := a.Kind.String()
 	return rest.Adjustment{
 		ID: strconv.FormatUint(uint64(a.ID), 10), Kind: kind, Clue: a.Clue, Value: restValue(kind, a.Value),
-		Reason: a.Reason,
-		At:     a.At, Points: a.Points, Score: a.Score, Undone: a.Undone, Replayed: a.Replayed,
+		Reason: a.Reason, PlayedAt: optionalTime(a.PlayedAt),
+		At: a.At, Points: a.Points, Score: a.Score, Undone: a.Undone, Replayed: a.Replayed,
 	}
 }
 
@@ -125,6 +129,7 @@ func restEvent(e *view.Entry) rest.Event {
 		Seq: e.Seq, At: e.At, Type: e.Type, Clue: e.Clue, Player: e.Player,
 		Points: e.Points, Penalty: optionalDuration(e.Penalty), Score: e.Score,
 		LatePoints: e.LatePoints, ClaimedAt: optionalTime(e.ClaimedAt), Item: e.Item,
+		InGrace: e.InGrace, PlayedAt: optionalTime(e.PlayedAt),
 	}
 	switch e.Type {
 	case "submission":

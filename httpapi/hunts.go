@@ -20,6 +20,8 @@ var huntRoutes = []route{
 	bindWriter(rest.GetHunt, getHunt),
 	bind(rest.ListHunts, listHunts),
 	bind(rest.SetHuntState, setHuntState),
+	bind(rest.AddPause, addPause),
+	bind(rest.RemovePause, removePause),
 	bind(rest.DeleteHunt, deleteHunt),
 	bind(rest.GetBudget, getBudget),
 	bind(rest.SetBudget, setBudget),
@@ -133,6 +135,23 @@ func setHuntState(c *call, _ rest.HuntPath, in rest.HuntState) (*rest.Hunt, erro
 	return c.presentHunt(v), nil
 }
 
+func addPause(c *call, _ rest.HuntPath, in rest.Pause) (*rest.Hunt, error) {
+	v, err := c.game.Hunts.EditPauses(c.Ctx, c.session, fsm.Pause(in), false)
+	if err != nil {
+		return nil, err
+	}
+	return c.presentHunt(v), nil
+}
+
+func removePause(c *call, p rest.RemovePauseParams, _ rest.None) (*rest.Hunt, error) {
+	pause := fsm.Pause{From: timeOrZero(p.From), Until: timeOrZero(p.Until)}
+	v, err := c.game.Hunts.EditPauses(c.Ctx, c.session, pause, true)
+	if err != nil {
+		return nil, err
+	}
+	return c.presentHunt(v), nil
+}
+
 func deleteHunt(c *call, _ rest.HuntPath, _ rest.None) (*rest.None, error) {
 	return nil, c.game.Hunts.Delete(c.Ctx, c.session)
 }
@@ -188,6 +207,11 @@ func (a *api) restHunt(v *hunts.View) rest.Hunt {
 		Map:        (*rest.Map)(v.Map),
 		FinishClue: v.FinishClue, Clock: restClock(&v.Clock),
 		FreezeAt: optionalTime(v.FreezeAt), Frozen: v.Frozen, Dynamic: v.Dynamic,
+		TimeZone: v.TimeZone, TimePrecision: optionalDuration(v.TimePrecision),
+		Divisions: convert(v.Divisions, restDivision), Pauses: convert(v.Pauses, restPause),
+	}
+	if v.FinishRequired {
+		out.PlaceRequires = "finish"
 	}
 	if v.Warnings != nil {
 		out.Warnings = convert(v.Warnings, restProblem)
@@ -196,6 +220,17 @@ func (a *api) restHunt(v *hunts.View) rest.Hunt {
 }
 
 func restRound(r *catalog.Round) rest.Round { return rest.Round{ID: r.ID, Title: r.Title} }
+
+func restDivision(d *catalog.Division) rest.Division {
+	return rest.Division{ID: d.ID, Title: d.Title, Limit: optionalDuration(d.Limit)}
+}
+
+func restPause(p *fsm.Pause) rest.Pause {
+	if p.Until == fsm.Never {
+		return rest.Pause{From: p.From}
+	}
+	return rest.Pause(*p)
+}
 
 // restClock returns nil for a hunt without a clock.
 func restClock(r *rules.Clock) *rest.Clock {
@@ -207,7 +242,7 @@ func restClock(r *rules.Clock) *rest.Clock {
 		out.Start = "team"
 	}
 	if r.LatePer != 0 {
-		out.LatePenalty = &rest.LatePenalty{Points: r.LatePoints, Per: r.LatePer.String()}
+		out.LatePenalty = &rest.LatePenalty{Points: r.LatePoints, Per: r.LatePer.String(), Max: optionalDuration(r.LateMax)}
 	}
 	return out
 }

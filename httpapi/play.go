@@ -182,6 +182,9 @@ func restClue(c *play.ClueView) rest.Clue {
 		NextAttemptAt: optionalTime(c.NextAttemptAt), Hints: convert(c.Hints, restHint), Finish: c.Finish,
 		Value: c.Value, Solved: c.Solved, Bonus: c.Bonus, FirstSolves: c.FirstSolves,
 	}
+	if w := c.Wrong; w.Cost != 0 || w.Penalty != 0 {
+		out.WrongAnswer = &rest.WrongAnswerPrice{Cost: w.Cost, Penalty: optionalDuration(w.Penalty), OnlyIfSolved: w.IfSolved}
+	}
 	describeGuesses(&out, c)
 	return out
 }
@@ -189,7 +192,7 @@ func restClue(c *play.ClueView) rest.Clue {
 func restHint(h *play.HintView) rest.Hint {
 	return rest.Hint{
 		ID: h.ID, Cost: h.Cost, Penalty: optionalDuration(h.Penalty), AvailableAt: optionalTime(h.AvailableAt),
-		Taken: h.Taken, Text: h.Text,
+		Requires: h.Requires, Taken: h.Taken, Text: h.Text,
 	}
 }
 
@@ -207,7 +210,7 @@ func restSubmission(s *view.Submission) rest.Submission {
 		Attempts: s.Attempts, AttemptsLeft: attemptsLeft(s.Limit, s.Attempts),
 		NextAttemptAt: optionalTime(s.NextAttemptAt),
 		Reply:         s.Reply, Unlocked: unlocked, Ranked: s.Ranked, Replayed: s.Replayed,
-		ClaimedAt: optionalTime(s.ClaimedAt),
+		ClaimedAt: optionalTime(s.ClaimedAt), InGrace: s.InGrace,
 		DistanceM: float64(s.Distance) / 1000, Parts: restParts(s.Found, s.Needed),
 	}
 }

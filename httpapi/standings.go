@@ -162,5 +162,7 @@ func restRow(r *view.Row, rank int) rest.Row {
 		Rank: rank, Team: r.Team, Name: r.Name, Score: r.Score, Solves: r.Solves,
 		FinishedAt: optionalTime(r.FinishedAt), LastSolve: optionalTime(r.LastSolve),
 		Division: r.Division, Elapsed: restElapsed(r.Elapsed, r.FinishedAt != 0),
+		Status: r.Key.Placing().String(), SolveTime: restElapsed(r.SolveTime, r.RanksSolveTime),
+		TimeToLastScore: optionalDuration(max(r.ToLastScore, 0)), TimeToLastSolve: optionalDuration(max(r.ToLastSolve, 0)),
 	}
 }

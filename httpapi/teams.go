@@ -18,6 +18,8 @@ import (
 var teamRoutes = []route{
 	bind(rest.CreateTeam, createTeam),
 	bind(rest.ListTeams, listTeams),
+	bind(rest.GetStarts, getStarts),
+	bind(rest.ShiftTeams, shiftTeams),
 	bind(rest.GetTeam, getTeam),
 	bind(rest.UpdateTeam, updateTeam),
 	bind(rest.RotateTeamToken, rotateTeamToken),
@@ -80,6 +82,23 @@ func listTeams(c *call, p rest.TeamsParams, _ rest.None) (*rest.Teams, error) {
 		out.NextPageToken = l.idToken(string(teams[p.PageSize-1].ID))
 	}
 	return &out, nil
+}
+
+func getStarts(c *call, _ rest.HuntPath, _ rest.None) (*rest.Starts, error) {
+	starts, err := c.game.Hunts.Starts(c.Ctx, c.session)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.Starts{Teams: starts.Teams, First: optionalTime(starts.First), Last: optionalTime(starts.Last)}, nil
+}
+
+func shiftTeams(c *call, _ rest.HuntPath, in rest.Shift) (*rest.Shifted, error) {
+	by, _ := time.ParseDuration(in.By) // Shift rejects zero
+	moved, err := c.game.Teams.Shift(c.Ctx, c.session, c.key, by)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.Shifted{Teams: moved}, nil
 }
 
 func getTeam(c *call, p rest.TeamParams, _ rest.None) (*rest.Team, error) {
@@ -166,7 +185,7 @@ func resetTeam(c *call, p rest.TeamPath, _ rest.None) (*rest.Team, error) {
 }
 
 var (
-	kindWords   = [...]string{view.Normal: "normal", view.Test: "test"}
+	kindWords   = [...]string{view.Normal: "normal", view.Test: "test", view.Guest: "guest"}
 	statusWords = [...]string{view.Active: "active", view.Hidden: "hidden", view.Disqualified: "disqualified"}
 )
 
@@ -176,7 +195,7 @@ func teamKind(word string) (view.TeamKind, error) {
 			return view.TeamKind(k), nil
 		}
 	}
-	return 0, problem.Invalid("kind", "must be normal or test")
+	return 0, problem.Invalid("kind", "must be normal, test or guest")
 }
 
 func teamStatus(word string) (view.TeamStatus, error) {
@@ -192,8 +211,8 @@ func teamStatus(word string) (view.TeamStatus, error) {
 func restTeam(t *view.Team) rest.Team {
 	out := rest.Team{
 		ID: t.ID, Name: t.Name, Kind: kindWords[t.Kind], Status: statusWords[t.Status], Division: t.Division,
-		JoinCode: t.JoinCode.String(),
-		Created:  t.Created, Score: t.Score, Solves: t.Solves, Penalty: optionalDuration(t.Penalty),
+		JoinCode: t.JoinCode.String(), PlaceStatus: t.Placing.String(),
+		Created: t.Created, Score: t.Score, Solves: t.Solves, Penalty: optionalDuration(t.Penalty),
 		FinishedAt: optionalTime(t.FinishedAt), LastSolve: optionalTime(t.LastSolve),
 		StartsAt: optionalTime(t.StartsAt), TimeLimit: optionalDuration(t.TimeLimit), Clock: restTeamClock(t),
 	}

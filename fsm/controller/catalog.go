@@ -51,7 +51,7 @@ func (c *CreateHunt) apply(t *tx) Result {
 	}
 	h := &Hunt{
 		ID: c.Hunt, Incarnation: t.meta.NextHunt, Version: 1, Document: 1, Creator: c.Creator,
-		State: c.State, Hash: c.Hash, Salt: c.Salt, Created: c.Now, Transitioned: c.Now,
+		State: c.State, Hash: c.Hash, Salt: c.Salt, Created: c.Now, Transitioned: c.Now, Opened: c.Now,
 		Budget: DefaultBudget,
 	}
 	h.Layout = fsm.Layout{Home: t.chooseHome(h), Small: !c.Spread}
@@ -141,11 +141,49 @@ func (c *SetHuntState) apply(t *tx) Result {
 	return huntResult(&h, true)
 }
 
+// EditPauses adds a past interval to a hunt's pauses, or removes it from them. It increments the version unless
+// that changes nothing.
+type EditPauses struct {
+	Now    fsm.Time    `cbor:"1,keyasint,omitempty"`
+	Hunt   fsm.HuntRef `cbor:"2,keyasint,omitempty"`
+	Pause  fsm.Pause   `cbor:"3,keyasint,omitempty"`
+	Remove bool        `cbor:"4,keyasint,omitempty"`
+}
+
+func (c *EditPauses) apply(t *tx) Result {
+	old := t.hunts.get(c.Hunt.ID)
+	switch {
+	case c.Pause.From <= 0 || c.Pause.Until <= c.Pause.From:
+		return reject(fsm.Invalid, "until: must be later than from, which must be after 1970")
+	case c.Pause.Until > c.Now:
+		return reject(fsm.Invalid, "until: is in the future; the current time is %v. To stop play now, pause the hunt", c.Now)
+	case old == nil || old.Incarnation != c.Hunt.Incarnation:
+		return rejected(errNoHunt(c.Hunt.ID))
+	}
+	h := *old
+	h.Pauses = old.Pauses.With(c.Pause)
+	if c.Remove {
+		h.Pauses = old.Pauses.Without(c.Pause)
+	}
+	if !h.Pauses.Valid() {
+		return reject(fsm.Conflict, "a hunt can have at most %d pauses", fsm.MaxPauses)
+	}
+	if slices.Equal(h.Pauses, old.Pauses) {
+		return huntResult(old, false)
+	}
+	h.Version++
+	t.storeHunt(&h)
+	return huntResult(&h, true)
+}
+
 // transition sets a hunt's state, which may equal its current one.
 func (t *tx) transition(h *Hunt, state string, now fsm.Time) {
 	const open = "open"
 	if (h.State == open) != (state == open) {
 		h.Transitioned = now
+	}
+	if h.State == "draft" && state != "draft" {
+		h.Opened = now
 	}
 	h.State = state
 	switch state {

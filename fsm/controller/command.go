@@ -80,6 +80,7 @@ var commands = [...]Command{
 	42: (*RevokeSession)(nil),
 	43: (*RecordUpgradeWait)(nil),
 	44: (*SpreadHunt)(nil),
+	45: (*EditPauses)(nil),
 }
 
 // logEntry is the stored form of a command.

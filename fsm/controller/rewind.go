@@ -47,7 +47,7 @@ func (r *RewindHunt) apply(t *tx) Result {
 
 // timestamps returns the fields of h that were read from a node's clock.
 func (h *Hunt) timestamps() []*fsm.Time {
-	all := []*fsm.Time{&h.Created, &h.Transitioned}
+	all := []*fsm.Time{&h.Created, &h.Transitioned, &h.Opened}
 	for i := range h.Pauses {
 		all = append(all, &h.Pauses[i].From, &h.Pauses[i].Until)
 	}

@@ -127,7 +127,7 @@ type Hunt struct {
 	// Transitioned is when the hunt last entered or left the open state, or its creation time if
 	// it never did.
 	Transitioned fsm.Time `cbor:"10,keyasint,omitempty"`
-	// Pauses are the intervals from each change to paused until the hunt was next opened.
+	// Pauses are the intervals from each change to paused until the hunt was next opened; see also EditPauses.
 	Pauses fsm.Pauses `cbor:"11,keyasint,omitempty"`
 	Freeze Freeze     `cbor:"12,keyasint,omitempty"`
 	Rewind fsm.Rewind `cbor:"13,keyasint,omitempty"` // the last one; see RewindHunt
@@ -138,6 +138,7 @@ type Hunt struct {
 	BudgetSet bool  `cbor:"16,keyasint,omitempty"` // by an admin
 
 	Layout fsm.Layout `cbor:"17,keyasint,omitempty"`
+	Opened fsm.Time   `cbor:"18,keyasint,omitempty"` // when the hunt was created or last left draft
 }
 
 // Tenant names the group of hunts that have one share of a node's capacity between them: those of

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -56,8 +57,12 @@ func checkAdjustment(k view.AdjustmentKind, hasClue bool, value int64) *fsm.Erro
 	return nil
 }
 
+func takesTime(k view.AdjustmentKind) bool { return k == view.AdjustSolve || k == view.AdjustUnlock }
+
 // Adjust records an organizer's correction; its result is an Adjustment. It is
 // accepted in every state of the hunt and of the team.
+//
+// A solve with At counts as the same play at that time would have. If the clue was solved later, its solve moves.
 type Adjust struct {
 	partition.Envelope `cbor:"-"`
 	Kind               view.AdjustmentKind `cbor:"1,keyasint,omitempty"`
@@ -65,11 +70,15 @@ type Adjust struct {
 	Clue   fsm.ClueID `cbor:"2,keyasint,omitempty"`
 	Value  int64      `cbor:"3,keyasint,omitempty"`
 	Reason string     `cbor:"4,keyasint,omitempty"` // required; shown to the team
+	At     fsm.Time   `cbor:"5,keyasint,omitempty"` // a past time of an AdjustSolve or AdjustUnlock, or 0
 }
 
 func (cmd *Adjust) validate() *fsm.Error {
 	if err := checkAdjustment(cmd.Kind, cmd.Clue != "", cmd.Value); err != nil {
 		return err
+	}
+	if cmd.At < 0 || cmd.At != 0 && !takesTime(cmd.Kind) {
+		return fsm.Errorf(fsm.Invalid, "at: must be after 1970, and is only for the kinds solve and unlock")
 	}
 	if blank(cmd.Reason) {
 		return fsm.Errorf(fsm.Invalid, "an adjustment requires a reason")
@@ -83,6 +92,12 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	}
 	e := &adjusted{
 		id: uint32(len(t.Adjustments) + 1), Change: state.Change{Kind: cmd.Kind, Value: cmd.Value}, reason: cmd.Reason,
+		playedAt: cmd.At,
+	}
+	if cmd.At != 0 {
+		if err := h.CheckRepair(t, cmd.At, now); err != nil {
+			return record{}, err
+		}
 	}
 	i, exists := h.Index[cmd.Clue]
 	if cmd.Kind == view.AdjustUnsolve { // also for a clue that was removed from the hunt
@@ -98,28 +113,44 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	case cmd.Kind == view.AdjustAttempts && h.Rules.Clues[i].Limit == 0:
 		return record{}, fsm.Errorf(fsm.Conflict,
 			"clue %s has no attempt limit to raise; cooldown_reset ends a cooldown", cmd.Clue)
-	case cmd.Kind == view.AdjustSolve && p.Solved:
-		return record{}, fsm.Errorf(fsm.Conflict, "the team has already solved clue %s", cmd.Clue)
+	case cmd.Kind == view.AdjustSolve && p.Solved && (cmd.At == 0 || cmd.At >= p.SolvedAt):
+		return record{}, fsm.Errorf(fsm.Conflict, "the team has already solved clue %s, at %v", cmd.Clue, p.SolvedAt)
 	case cmd.Kind == view.AdjustSolve:
-		return newRecord(now, e, h.solve(t, solved{
-			clue: p.Clue, practice: t.Kind == view.Test, adjustment: e.id,
-		}, now, now)), nil
+		solve := h.solve(t, solved{
+			clue: p.Clue, practice: t.Kind == view.Test, adjustment: e.id, grant: cmd.grant(h, t, i, now),
+			age: now - cmp.Or(cmd.At, now),
+		}, now, now)
+		return newRecord(now, slices.Concat([]event{e}, revocation(p), []event{solve})...), nil
 	case cmd.Kind == view.AdjustUnsolve && !p.Solved && p.Pending == 0 && p.Accepted.Len() == 0:
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has not solved clue %s", cmd.Clue)
-	case cmd.Kind == view.AdjustUnsolve && p.Solved:
-		return newRecord(now, e, &unsolved{clue: p.Clue, award: p.Award}), nil
+	case cmd.Kind == view.AdjustUnsolve:
+		return newRecord(now, append([]event{e}, revocation(p)...)...), nil
 	}
 	return newRecord(now, e), nil
 }
 
+// grant returns how the solve of clue i of the rules counts.
+func (cmd *Adjust) grant(h *hunt, t *state.Team, i int, now fsm.Time) state.Grant {
+	switch staff := h.Rules.Clues[i].Staff; {
+	case cmd.At != 0, staff && h.CheckPlay(t, now, now) == nil && h.Ranked(t, now):
+		return state.GrantPlay
+	case staff:
+		return state.GrantJudged
+	}
+	return state.GrantCorrection
+}
+
 func (cmd *Adjust) matches(h *hunt, rec *record) bool {
 	e := find[*adjusted](rec)
-	return e.Kind == cmd.Kind && h.adjustedClue(e.Change) == cmd.Clue && e.Value == cmd.Value && e.reason == cmd.Reason
+	return e.Kind == cmd.Kind && h.adjustedClue(e.Change) == cmd.Clue && e.Value == cmd.Value &&
+		e.reason == cmd.Reason && e.playedAt == cmd.At
 }
 
 func (cmd *Adjust) result(h *hunt, _ *state.Team, rec *record) any {
 	e := find[*adjusted](rec)
-	return h.viewAdjustment(e.Change, e.id, cmd.Reason, rec)
+	shown := h.viewAdjustment(e.Change, e.id, cmd.Reason, rec)
+	shown.PlayedAt = e.playedAt
+	return shown
 }
 
 func (h *hunt) adjustedClue(c state.Change) fsm.ClueID {
@@ -134,7 +165,8 @@ func (h *hunt) adjustedClue(c state.Change) fsm.ClueID {
 type adjusted struct {
 	id uint32 // position among the team's adjustments, from 1
 	state.Change
-	reason string
+	reason   string
+	playedAt fsm.Time // see Adjust.At
 }
 
 func (e *adjusted) code(c *wire.Codec) {
@@ -147,7 +179,13 @@ func (e *adjusted) code(c *wire.Codec) {
 	wire.Signed(c, &e.Value)
 	c.Require(checkAdjustment(e.Kind, e.HasClue, e.Value) == nil, "invalid adjustment")
 	wire.String(c, &e.reason)
+	wire.Signed(c, &e.playedAt)
 }
+
+// retime moves playedAt, because the solve that follows is moved too.
+func (e *adjusted) retime(_ fsm.Time, move func(fsm.Time) fsm.Time) { e.playedAt = move(e.playedAt) }
+
+func (e *adjusted) rescore(l *ledger, _ fsm.Time) { l.adjust(e.Change, 1) }
 
 func (e *adjusted) points() int64 { return e.ValueIf(view.AdjustPoints) }
 
@@ -160,12 +198,15 @@ func (e *adjusted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 			return err
 		}
 	}
-	a := state.Adjustment{Change: e.Change, At: at, Seq: uint32(t.Journal.Len())}
+	a := state.Adjustment{Change: e.Change, At: cmp.Or(e.playedAt, at), Seq: uint32(t.Journal.Len())}
 	p := t.Progress(e.Clue)
 	switch e.Kind {
 	case view.AdjustSolve: // the only way to play a clue that staff judge
 		t.Retention.Played = true
 		t.Retention.Extend(at)
+		if p.Solved {
+			a.Before = []state.Progress{p.Recorded()}
+		}
 	case view.AdjustPoints:
 		t.AdjustedPoints += e.Value
 		t.CorrectedAt = at
@@ -184,9 +225,9 @@ func (e *adjusted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 			}
 		}
 	case view.AdjustUnlock:
-		if !p.Forced {
+		if !p.Forced || a.At < p.ForcedAt {
 			p.Forced = true
-			p.ForcedAt = at
+			p.ForcedAt = a.At
 			h.SetProgress(t, p)
 		}
 	case view.AdjustUnsolve:
@@ -207,7 +248,7 @@ func (e *adjusted) describe(h *hunt, _ *state.Team, entry *view.Entry) {
 	entry.Text = e.reason
 	entry.Adjustment = e.id
 	entry.Value = e.Value
-	entry.Penalty = time.Duration(e.ValueIf(view.AdjustTime))
+	entry.PlayedAt = e.playedAt
 }
 
 func (e *adjusted) fields(f *field.Walker) {
@@ -228,6 +269,8 @@ func (e *adjusted) fields(f *field.Walker) {
 	}
 	f.Require("value", checkAdjustment(e.Kind, e.HasClue, e.Value) == nil)
 	field.Bounded(f, "reason", &e.reason, rules.MaxReason)
+	f.Time("played_at", &e.playedAt)
+	f.Require("played_at", e.playedAt == 0 || takesTime(e.Kind))
 }
 
 func (e *adjusted) checkImported(t *state.Team, c consequences) *fsm.Error {
@@ -237,7 +280,8 @@ func (e *adjusted) checkImported(t *state.Team, c consequences) *fsm.Error {
 	case c.solve != nil && c.solve.adjustment != e.id:
 		return impossible("the solve names another adjustment")
 	}
-	return c.require(e.Clue, e.Kind == view.AdjustUnsolve && t.Progress(e.Clue).Solved, e.Kind == view.AdjustSolve)
+	replaces := e.Kind == view.AdjustUnsolve || e.Kind == view.AdjustSolve && e.playedAt != 0
+	return c.require(e.Clue, replaces && t.Progress(e.Clue).Solved, e.Kind == view.AdjustSolve)
 }
 
 func (h *hunt) viewAdjustment(c state.Change, id uint32, reason string, rec *record) *view.Adjustment {

@@ -23,12 +23,13 @@ func (r Reader) GetBoard(q view.GetBoard) ([]view.Page, error) {
 
 func (r Reader) page(unlisted bool, division string, after *view.Place, limit int) view.Page {
 	h := r.hunt
-	switch {
-	case h == nil:
+	if h == nil {
 		return view.Page{}
-	case r.scope.Valuation != nil:
-		return r.valuer().Page(unlisted, division, after, limit)
-	case unlisted:
+	}
+	if v := r.valuer(); v != nil {
+		return v.Page(unlisted, division, after, limit)
+	}
+	if unlisted {
 		return h.Page(&h.Unlisted, division, after, limit)
 	}
 	return h.Page(&h.Boards, division, after, limit)
@@ -51,7 +52,7 @@ func (r Reader) CountBetter(q view.CountBetter) (int, error) {
 	return n, nil
 }
 
-func (r Reader) valuer() *index.Valuer { return r.hunt.Valuer(r.scope.Valuation) }
+func (r Reader) valuer() *index.Valuer { return r.hunt.Valuer(r.scope.Valuation, r.now()) }
 
 func (r Reader) GetStats(view.GetStats) (view.Stats, error) {
 	if h := r.hunt; h != nil {

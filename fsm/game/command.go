@@ -67,7 +67,7 @@ func (h *hunt) Execute(now fsm.Time, c *partition.Command, tx *partition.Tx) (pa
 
 // commit appends the events that cmd has decided on. t is nil for a new team.
 func (h *hunt) commit(tx *partition.Tx, cmd Command, t *state.Team, rec *record, now fsm.Time) *fsm.Error {
-	tags := rec.tags()
+	tags := h.tags(rec)
 	if t != nil && len(rec.events) > 0 {
 		if err := t.CheckWork(); err != nil {
 			return err

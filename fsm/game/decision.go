@@ -250,7 +250,7 @@ func (e *decided) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		h.SetProgress(t, withOutcome(t, t.Progress(it.Clue), it, e.outcome))
 	}
 	if e.bonus != 0 {
-		t.Charges = append(t.Charges, state.Charge{At: earnedAt(t, it.Seq), Cost: -e.bonus, Clue: state.NoClue})
+		t.Charges = append(t.Charges, e.charge(t))
 	}
 	it.Outcome = e.outcome
 	it.Decision = uint32(t.Journal.Len())
@@ -263,11 +263,12 @@ func (e *decided) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	return t.Advance(at)
 }
 
-// earnedAt returns the time of a photo's bonus. It is that of the photo, so that the bonus counts
+// charge returns the photo's bonus. Its time is that of the photo, so that the bonus counts
 // only if the photo was sent during the hunt, and a freeze hides it along with the solve.
-func earnedAt(t *state.Team, photo uint32) fsm.Time {
-	rec := recordAt(t, photo)
-	return cmp.Or(find[*submitted](rec).claimedAt, rec.at)
+func (e *decided) charge(t *state.Team) state.Charge {
+	rec := recordAt(t, e.item)
+	at := cmp.Or(find[*submitted](rec).graceClaim, rec.at)
+	return state.Charge{Kind: state.ChargeBonus, At: at, Clue: state.NoClue, Paid: state.Price{Cost: -e.bonus}}
 }
 
 // describe omits the judge, whom only the staff see.
@@ -326,7 +327,7 @@ func (e *decided) detach(*hunt, *state.Team) { e.judge.Token = "" }
 func (*decided) attach(*hunt, *state.Team, *ImportTeam, fsm.Time) {}
 
 func (e *decided) rescore(l *ledger, _ fsm.Time) {
-	if e.bonus != 0 && l.counts(earnedAt(l.t, e.item)) {
-		l.score += e.bonus
+	if e.bonus != 0 {
+		l.charge(e.charge(&l.t))
 	}
 }

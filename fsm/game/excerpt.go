@@ -199,10 +199,11 @@ func walkEvent(f *field.Walker, e event) *fsm.Error {
 }
 
 var (
-	teamKindNames       = field.Names[view.TeamKind]{"normal", "test"}
+	teamKindNames       = field.Names[view.TeamKind]{"normal", "test", "guest"}
 	teamStatusNames     = field.Names[view.TeamStatus]{"active", "hidden", "disqualified"}
 	outcomeNames        = field.NamesOf(view.ItemObsolete)
 	completionNames     = field.NamesOf(view.CompletionSolved + 1)
+	grantNames          = field.NamesOf(state.Grants)
 	verdictNames        = field.NamesOf(view.Verdict(view.Verdicts))
 	adjustmentKindNames = field.NamesOf(view.AdjustmentKind(len(adjustmentKinds)))
 )

@@ -77,15 +77,15 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 
 // updateTotals is called once the events of rec are folded.
 func (h *hunt) updateTotals(t *state.Team, rec *record) {
-	_, guess := rec.events[0].(*submitted)
+	guess, _ := rec.events[0].(*submitted)
 	switch solve := find[*solved](rec); {
-	case guess && len(rec.events) == 1:
-		return
-	case guess && len(rec.events) == 2 && solve != nil: // the usual case needs no recount
+	case guess == nil || guess.isPriced(&h.Scoring) || h.repricedBy(t, rec):
+		t.Totals = h.Total(t, fsm.Never)
+	case solve != nil: // the usual case needs no recount
 		p := t.Progress(solve.clue)
-		t.Totals.AddSolve(p.Row())
+		h.AddSolve(&t.Totals, t, p.Row())
 	default:
-		t.Totals = h.Scoring.Total(t, fsm.Never)
+		return
 	}
 	h.Tally.Newest = max(h.Tally.Newest, t.ChangedAt)
 }

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"slices"
 
 	"cairn/fsm"
@@ -32,6 +33,9 @@ type details struct {
 	needed   uint32 // 0 unless the clue has parts
 	implicit bool   // the request named no clue
 
+	graceClaim fsm.Time // the result of AcceptClaim
+	cost       int64    // of a wrong answer, under the rules of that time
+
 	erased      bool // Erase has removed a part of the guess, so it cannot be judged again
 	photoErased bool // that part includes media
 }
@@ -53,19 +57,45 @@ func (d *details) code(c *wire.Codec) {
 	wire.Bool(c, &d.implicit)
 	wire.Bool(c, &d.erased)
 	wire.Bool(c, &d.photoErased)
+	wire.Signed(c, &d.graceClaim)
+	wire.Signed(c, &d.cost)
 	c.Require(*d != details{}, "empty details")
 }
 
-// resolve returns the clue that the submission is for, or "" for a code that
-// belongs to no unlocked clue.
+// resolve returns the clue that the submission is for, or "" for a code that belongs to no
+// unlocked clue. Of several targets it selects the first that the code advances, or else the first
+// that is unlocked, and sets the fields of cmd to it.
 func (cmd *Submit) resolve(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID {
 	if cmd.Clue != "" {
 		return cmd.Clue
 	}
-	if i, ok := h.Index[cmd.Target]; ok && h.UnlockedAt(t, i) <= now {
-		return cmd.Target
+	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
+	var chosen Target
+	for _, target := range cmd.Targets() {
+		i, exists := h.Index[target.Clue]
+		if !exists || unlocks.At(i) > now {
+			continue
+		}
+		p := t.Progress(h.Numbers[i])
+		closed := h.CheckClueOpen(&h.Rules.Clues[i], p, cmd.ClaimedAt, cmd.time(now)) != nil
+		if !p.Solved && !closed && (target.Part == 0 || !p.HasPart(target.Part)) {
+			chosen = target
+			break
+		}
+		chosen = cmp.Or(chosen, target)
 	}
-	return ""
+	if chosen.Clue != "" {
+		cmd.Match = chosen.Match
+		cmd.Reply = chosen.Reply
+		cmd.Part = chosen.Part
+	}
+	return chosen.Clue
+}
+
+// Targets returns the clues that a matched submission may be for.
+func (cmd *Submit) Targets() []Target {
+	first := Target{Clue: cmp.Or(cmd.Clue, cmd.Target), Match: cmd.Match, Reply: cmd.Reply, Part: cmd.Part}
+	return append([]Target{first}, cmd.Others...)
 }
 
 // rejection returns the error for a guess that could not be judged. It
@@ -76,8 +106,6 @@ func (cmd *Submit) rejection() *fsm.Error {
 		return fsm.Errorf(fsm.Invalid, "%s", cmd.Reply)
 	case PoorFix:
 		return fsm.Errorf(fsm.PoorFix, "%s", cmd.Reply)
-	case NotThere:
-		return fsm.Errorf(fsm.NotThere, "%s", cmd.Reply)
 	default:
 		return nil
 	}

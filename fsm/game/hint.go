@@ -16,7 +16,7 @@ import (
 
 func init() {
 	registerCommand[TakeHint](commandKind{number: 20, player: true})
-	registerEvent[hintTaken](eventKind{number: 8, name: "hint_taken", command: new(TakeHint), charge: true})
+	registerEvent[hintTaken](eventKind{number: 8, name: "hint_taken", command: new(TakeHint)})
 }
 
 // TakeHint reveals a hint of an unlocked clue; its result is a HintResult. A team
@@ -26,7 +26,7 @@ func init() {
 // Once the clue is solved or skipped, or it or the hunt has closed and the grace period
 // is over, every hint is available and free.
 // Hints also cost nothing while solves would earn nothing: for test teams, and in
-// unranked play after the end.
+// unranked play after the end. What the team pays follows later edits; see state.Scoring.Due.
 type TakeHint struct {
 	partition.Envelope `cbor:"-"`
 	Clue               fsm.ClueID `cbor:"1,keyasint,omitempty"`
@@ -62,11 +62,17 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	if err := t.CheckQuota(cmd.Generation); err != nil {
 		return record{}, err
 	}
-	offer := h.OfferHint(&h.Rules.Clues[i], p, rule, h.UnlockedAt(t, i), now)
+	offer := h.OfferHint(t, &h.Rules.Clues[i], p, rule, h.UnlockedAt(t, i), now)
 	if now < offer.AvailableAt {
 		return record{}, state.WaitUntil(fsm.HintNotAvailable, "the hint is not available", offer.AvailableAt, now)
 	}
-	e := &hintTaken{clue: p.Clue, hint: rule.ID, player: cmd.Player}
+	if offer.Requires != "" {
+		return record{}, fsm.Errorf(fsm.HintNotAvailable, "the hint is not available until hint %s is taken", offer.Requires)
+	}
+	e := &hintTaken{
+		clue: p.Clue, hint: rule.ID, player: cmd.Player, free: p.Solved || p.Skipped || t.Kind == view.Test,
+		whileClosed: h.Rules.State == rules.Closed,
+	}
 	if h.Ranked(t, now) {
 		e.cost = offer.Cost
 		e.penalty = offer.Penalty
@@ -91,9 +97,25 @@ func (cmd *TakeHint) result(_ *hunt, _ *state.Team, rec *record) any {
 type hintTaken struct {
 	clue    uint32
 	hint    string
-	cost    int64
-	penalty time.Duration
+	cost    int64         // under the rules of that time
+	penalty time.Duration // likewise
 	player  string
+
+	free        bool // under any rules
+	whileClosed bool // see state.Charge.IfSolved
+}
+
+func (e *hintTaken) charge(at fsm.Time) (state.Charge, bool) {
+	return state.Charge{
+		Kind: state.ChargeHint, At: at, Clue: e.clue, Hint: e.hint, Paid: state.PriceOf(e.cost, e.penalty),
+		IfSolved: e.whileClosed,
+	}, !e.free
+}
+
+func (e *hintTaken) rescore(l *ledger, at fsm.Time) {
+	if c, due := e.charge(at); due {
+		l.charge(c)
+	}
 }
 
 func (e *hintTaken) code(c *wire.Codec) {
@@ -102,6 +124,8 @@ func (e *hintTaken) code(c *wire.Codec) {
 	wire.Signed(c, &e.cost)
 	wire.Signed(c, &e.penalty)
 	wire.String(c, &e.player)
+	wire.Bool(c, &e.free)
+	wire.Bool(c, &e.whileClosed)
 }
 
 func (e *hintTaken) points() int64 { return -e.cost }
@@ -120,9 +144,13 @@ func (e *hintTaken) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if t.Hints == nil {
 		t.Hints = map[state.HintKey]struct{}{}
 	}
-	t.Hints[state.HintKey{Clue: e.clue, ID: strings.Clone(e.hint)}] = struct{}{}
+	e.hint = strings.Clone(e.hint)
+	t.Hints[state.HintKey{Clue: e.clue, ID: e.hint}] = struct{}{}
 	t.Retained += int32(len(e.hint))
-	t.Charge(e.clue, at, e.cost, e.penalty)
+	if c, due := e.charge(at); due {
+		t.Charges = append(t.Charges, c)
+		t.HintWhileClosed = t.HintWhileClosed || c.IfSolved
+	}
 	return nil
 }
 
@@ -131,7 +159,6 @@ func (e *hintTaken) describe(h *hunt, _ *state.Team, entry *view.Entry) {
 	entry.Detail = e.hint
 	entry.Clue = h.ClueID(e.clue)
 	entry.Player = abbreviate(e.player)
-	entry.Penalty = e.penalty
 }
 
 func (e *hintTaken) fields(f *field.Walker) {
@@ -140,6 +167,8 @@ func (e *hintTaken) fields(f *field.Walker) {
 	f.Points("cost", &e.cost)
 	f.Duration("penalty", &e.penalty)
 	f.Label("player", &e.player, rules.MaxName)
+	f.Visit("free", &e.free)
+	f.Visit("while_closed", &e.whileClosed)
 }
 
 func (e *hintTaken) erase(cmd *Erase, _ *hunt, _ *state.Team) { cmd.eraseNickname(&e.player) }

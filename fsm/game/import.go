@@ -180,7 +180,7 @@ func withClues(h *state.Ruleset, clues []ExcerptClue) (*state.Ruleset, *fsm.Erro
 	}
 	next.IndexRules()
 	next.RulesMemory = state.EstimateRules(next.Rules, &next.Durable)
-	next.Gates = state.IndexGates(next.Durable.Revisions, next.CompileGates(), len(next.Durable.Dict))
+	next.Gates = next.IndexGates(next.Durable.Revisions, next.CompileGates())
 	return &next, nil
 }
 
@@ -224,6 +224,9 @@ func consequencesOf(t *state.Team, rec *record) (consequences, *fsm.Error) {
 	rest := rec.events[1:]
 	if len(rest) > 2 || len(rest) == 2 && (rest[0] != event(c.unsolve) || rest[1] != event(c.solve)) {
 		return c, impossible("a line can revoke one solve, and then add one")
+	}
+	if c.solve != nil && c.solve.adjustment == 0 && c.solve.grant != state.GrantPlay {
+		return c, impossible("a solve without an adjustment is play")
 	}
 	if c.solve == nil || c.solve.adjustment == 0 || find[*adjusted](rec) != nil {
 		return c, nil

@@ -98,8 +98,8 @@ type (
 		attach(h *hunt, t *state.Team, cmd *ImportTeam, now fsm.Time)
 	}
 
-	// scoredEvent has points that depend on the installed rules, and is not simply a charge. rescore
-	// adds them to a ledger.
+	// scoredEvent can change a team's score or time. rescore applies it to a ledger, under the
+	// installed rules.
 	scoredEvent interface {
 		rescore(l *ledger, at fsm.Time)
 	}
@@ -111,7 +111,6 @@ type eventKind struct {
 	name    string  // in archives; empty if it is never exported
 	command Command // whose records begin with it; nil if it is the consequence of another event
 	profile bool    // it remains when the team is reset
-	charge  bool    // its points and penalty count only during the hunt, and a freeze hides them
 	inbox   bool    // it always changes an item of the inbox
 
 	new func() event // set by registerEvent

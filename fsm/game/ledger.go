@@ -3,6 +3,7 @@ package game
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"cairn/fsm"
 	"cairn/fsm/game/internal/index"
@@ -11,84 +12,161 @@ import (
 )
 
 // ledger replays a team's events under the installed rules and a valuation. Its last score
-// therefore equals the team's, whatever was edited since the events were recorded.
+// therefore equals the team's, whatever was edited since the events were recorded. The effect
+// of a record does not depend on later ones, unless they change the team's start or limit.
 type ledger struct {
 	h      *state.Ruleset
-	t      *state.Team
+	t      state.Team    // a copy, with the AdjustedTime so far
 	valuer *index.Valuer // may be nil
 	cutoff fsm.Time      // the team's own events from this time on are ignored; 0 if none are
+	seq    uint32        // of the record that is being applied
 
-	solves state.ProgressTable
-	score  int64 // before the late penalty
-	late   int64
+	solves  state.ProgressTable
+	charges map[uint32]*clueCharges
+	excused map[uint32]bool // wrong answers, by journal position
+	score   int64           // before the late penalty
+	penalty fsm.Time
+	late    int64
+}
+
+// clueCharges are the charges of one clue.
+type clueCharges struct {
+	list []state.Charge
+	due  state.Price // their sum
 }
 
 func newLedger(h *hunt, t *state.Team, v *index.Valuer) *ledger {
-	return &ledger{h: &h.Ruleset, t: t, valuer: v}
+	l := &ledger{h: &h.Ruleset, t: *t, valuer: v, charges: map[uint32]*clueCharges{}, excused: map[uint32]bool{}}
+	l.t.AdjustedTime = 0
+	return l
 }
 
-// apply adds an event of a record of time at to the solves and the score.
-func (l *ledger) apply(e event, at fsm.Time) {
-	if scored, ok := e.(scoredEvent); ok {
-		scored.rescore(l, at)
-	} else if !kindOfEvent(e).charge || l.counts(at) {
-		l.score += e.points()
+// apply adds the record at a journal position to the solves and the score.
+func (l *ledger) apply(rec *record, seq uint32) {
+	l.seq = seq
+	for _, e := range rec.events {
+		if scored, ok := e.(scoredEvent); ok {
+			scored.rescore(l, rec.at)
+		}
 	}
 }
 
 // hides reports whether the cutoff hides what the team did at a time.
 func (l *ledger) hides(at fsm.Time) bool { return l.cutoff != 0 && at >= l.cutoff }
 
-// counts reports whether a charge or a bonus of the given time is part of the score.
-func (l *ledger) counts(at fsm.Time) bool { return l.h.Scoring.During(l.t, 0, at) && !l.hides(at) }
+// adjust applies an adjustment (sign 1) or reverses it (sign -1).
+func (l *ledger) adjust(c state.Change, sign int64) {
+	l.score += sign * c.ValueIf(view.AdjustPoints)
+	added := state.Micros(time.Duration(sign * c.ValueIf(view.AdjustTime)))
+	l.t.AdjustedTime += added
+	l.penalty += added
+}
+
+func (l *ledger) charge(c state.Charge) {
+	if l.hides(c.At) {
+		return
+	}
+	clue := l.charges[c.Clue]
+	if clue == nil {
+		clue = new(clueCharges)
+		l.charges[c.Clue] = clue
+	}
+	clue.list = append(clue.list, c)
+	due := clue.due
+	due.Add(l.due(&c))
+	l.setDue(clue, due)
+}
+
+func (l *ledger) due(c *state.Charge) state.Price {
+	if c.Kind == state.ChargeWrong && l.excused[c.Seq] {
+		return state.Price{}
+	}
+	return l.h.Scoring.Due(&l.t, c, &l.solves)
+}
+
+func (l *ledger) setDue(clue *clueCharges, due state.Price) {
+	l.score -= due.Cost - clue.due.Cost
+	l.penalty += due.Penalty - clue.due.Penalty
+	clue.due = due
+}
+
+func (l *ledger) excuse(accepted []state.Acceptance) {
+	for _, a := range accepted {
+		l.excused[a.Seq] = true
+	}
+}
+
+// reprice follows a change of a clue's solve. It visits the clue's charges.
+func (l *ledger) reprice(n uint32) {
+	if clue := l.charges[n]; clue != nil {
+		var due state.Price
+		for i := range clue.list {
+			due.Add(l.due(&clue.list[i]))
+		}
+		l.setDue(clue, due)
+	}
+}
 
 // settle updates the late penalty, and returns the score after it.
 func (l *ledger) settle() int64 {
-	l.late = l.h.LatePoints(l.t, l.score, &l.solves)
+	l.late = l.h.LatePoints(&l.t, l.score, &l.solves)
 	return l.score - l.late
 }
 
-// seek positions a new ledger after n records. It decodes only those that can change the score.
-func (l *ledger) seek(n uint32) {
-	changes := l.t.Marked(state.MarkScore, nil)
-	if k := len(changes); k > 0 && changes[k-1] <= n { // the usual case of a stream: only wrong answers follow
-		own := l.t
-		if l.valuer != nil {
-			own = l.valuer.Value(l.t, fsm.Never)
+// resume positions a new ledger after the last record of t, without its charges.
+func (l *ledger) resume(t *state.Team) {
+	l.score = t.Score
+	l.solves = t.Clues.Clone()
+	l.t.AdjustedTime = t.AdjustedTime
+}
+
+// scoreRecords returns the journal positions of the records that can change the score under the installed rules.
+func (l *ledger) scoreRecords() []uint32 {
+	seqs := l.t.Marked(state.MarkScore, nil)
+	if !l.h.Scoring.WrongPriced {
+		return seqs
+	}
+	for _, w := range l.t.Wrong {
+		if l.h.Scoring.PricesWrong(uint32(w.Clue)) {
+			seqs = append(seqs, w.Seq)
 		}
-		l.score = own.Score
-		l.solves = own.Clues.Clone()
-		l.settle()
+	}
+	slices.Sort(seqs)
+	return seqs
+}
+
+// seek positions a new ledger of t after n records. It decodes only those that can change the score.
+func (l *ledger) seek(t *state.Team, n uint32) {
+	defer l.settle()
+	changes := l.scoreRecords()
+	if k := len(changes); k > 0 && changes[k-1] <= n { // the usual case of a stream: only free answers follow
+		if l.valuer != nil {
+			t = l.valuer.Value(t, fsm.Never)
+		}
+		l.resume(t)
 		return
 	}
 	for _, seq := range changes {
 		if seq > n {
 			break
 		}
-		rec := recordAt(l.t, seq)
-		for _, e := range rec.events {
-			l.apply(e, rec.at)
-		}
+		l.apply(recordAt(t, seq), seq)
 	}
-	l.settle()
 }
 
 // post applies the next record, and sets its effect in its entry.
 func (l *ledger) post(rec *record, entry *view.Entry) {
-	score := l.score - l.late
+	score := l.score
 	late := l.late
-	for _, e := range rec.events {
-		l.apply(e, rec.at)
+	penalty := l.penalty
+	l.apply(rec, entry.Seq)
+	if l.score != score || rec.changesScore() {
+		l.settle()
 	}
-	entry.Score = score
-	if rec.changesScore() {
-		entry.Score = l.settle()
-	}
-	entry.Points = entry.Score - score
+	entry.Score = l.score - l.late
+	entry.Points = entry.Score - (score - late)
 	entry.LatePoints = l.late - late
-	if kindOfEvent(rec.events[0]).charge && !l.h.Scoring.During(l.t, 0, rec.at) {
-		entry.Penalty = 0
-	}
+	entry.Penalty = state.Duration(l.penalty - penalty)
 }
 
 func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
@@ -96,22 +174,21 @@ func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := newLedger(h, t, r.valuer())
-	if l.valuer != nil {
-		l.cutoff = r.scope.Valuation.Cutoff
-		l.t = l.valuer.Public(t)
+	v := r.valuer()
+	if v != nil {
+		t = v.Public(t)
 	}
+	l := newLedger(h, t, v)
+	l.cutoff = deref(r.scope.Valuation).Cutoff
 	var points []view.ScorePoint
 	var last int64
-	steps := scoreSteps(t)
+	steps := scoreSteps(t, l.scoreRecords())
 	stride := 1
-	if h.LateAfter(l.t) != fsm.Never { // settle visits every solve
+	if h.LateAfter(t) != fsm.Never { // settle visits every solve
 		stride += len(steps) * t.Clues.Len() / state.MaxWork
 	}
 	for i, s := range steps {
-		for _, e := range s.events {
-			l.apply(e, s.at)
-		}
+		l.apply(s.record, s.seq)
 		if i%stride != 0 && i < len(steps)-1 {
 			continue
 		}
@@ -133,18 +210,18 @@ func (r Reader) ListScores(q view.ListScores) ([]view.ScorePoint, error) {
 // step is a record that can change the score, with the time at which it takes effect.
 type step struct {
 	*record
+	seq       uint32
 	effective fsm.Time
 }
 
 // scoreSteps returns t's changes in the order of time. A solve that was granted for an earlier guess
 // takes effect at that guess, but not before the previous change of the same clue.
-func scoreSteps(t *state.Team) []step {
-	changes := t.Marked(state.MarkScore, nil)
+func scoreSteps(t *state.Team, changes []uint32) []step {
 	steps := make([]step, len(changes))
 	latest := map[uint32]fsm.Time{}
 	for n, seq := range changes {
 		rec := recordAt(t, seq)
-		steps[n] = step{rec, rec.at}
+		steps[n] = step{rec, seq, rec.at}
 		if e := find[*solved](rec); e != nil {
 			if find[*undone](rec) == nil {
 				steps[n].effective = max(rec.at-e.age, latest[e.clue])
@@ -161,12 +238,29 @@ func scoreSteps(t *state.Team) []step {
 // settle sets the score that t will have once rec is folded.
 func (h *hunt) settle(t *state.Team, rec *record) {
 	rec.score = t.Score + rec.points()
-	if max(rec.at, t.LastEvent) <= h.LateAfter(t) {
-		return
+	guess := find[*submitted](rec) != nil
+	late := max(rec.at, t.LastEvent) > h.LateAfter(t)
+	if late || !guess && rec.changesScore() || h.repricedBy(t, rec) {
+		rec.score = h.project(t, rec).settle()
 	}
-	after := ledger{h: &h.Ruleset, t: t, solves: t.Clues.Clone()}
-	for _, e := range rec.events {
-		after.apply(e, rec.at)
+}
+
+// repricedBy reports whether rec, a submission of t, can change what earlier charges cost.
+func (h *hunt) repricedBy(t *state.Team, rec *record) bool {
+	e := find[*solved](rec)
+	return e != nil && (t.HintWhileClosed || h.Scoring.PricesWrong(e.clue))
+}
+
+// project returns a ledger after all records of t and then rec.
+func (h *hunt) project(t *state.Team, rec *record) *ledger {
+	l := newLedger(h, t, nil)
+	l.resume(t)
+	for c := range h.Scoring.Charges(t) {
+		if c.Clue == rec.changedClue() {
+			l.charge(c)
+		}
 	}
-	rec.score -= h.LatePoints(t, rec.score, &after.solves)
+	l.score = t.Score
+	l.apply(rec, uint32(t.Journal.Len()+1))
+	return l
 }

@@ -36,7 +36,7 @@ type PatchTeam struct {
 
 func (cmd *PatchTeam) validate() *fsm.Error {
 	switch {
-	case deref(cmd.Kind) > view.Test:
+	case deref(cmd.Kind) >= view.TeamKinds:
 		return fsm.Errorf(fsm.Invalid, "unknown team kind %d", *cmd.Kind)
 	case deref(cmd.Status) > view.Disqualified:
 		return fsm.Errorf(fsm.Invalid, "unknown team status %d", *cmd.Status)
@@ -57,7 +57,12 @@ func (cmd *PatchTeam) event() *patched {
 	}
 }
 
-func (cmd *PatchTeam) decide(_ *hunt, _ *state.Team, now fsm.Time) (record, *fsm.Error) {
+func (cmd *PatchTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Error) {
+	if cmd.Division != nil && *cmd.Division != t.Division {
+		if err := h.Rules.CheckDivision(*cmd.Division); err != nil {
+			return record{}, err
+		}
+	}
 	return newRecord(now, cmd.event()), nil
 }
 
@@ -81,7 +86,7 @@ func (e *patched) code(c *wire.Codec) {
 	wire.Optional(c, &e.name, wire.String)
 	wire.Optional(c, &e.kind, wire.Unsigned)
 	wire.Optional(c, &e.status, wire.Unsigned)
-	c.Require(deref(e.kind) <= view.Test && deref(e.status) <= view.Disqualified, "unknown team kind or status")
+	c.Require(deref(e.kind) < view.TeamKinds && deref(e.status) <= view.Disqualified, "unknown team kind or status")
 	wire.Optional(c, &e.division, wire.String)
 	wire.Optional(c, &e.meta, wire.String)
 	wire.Optional(c, &e.startsAt, wire.Signed)
@@ -112,12 +117,17 @@ func (e *patched) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		h.CountTeam(t, -1)
 	}
 	if e.startsAt != nil {
-		t.StartsAt = *e.startsAt
-		t.StartedAt = 0
-		t.CorrectedAt = at
-		h.RescoreSolves(t)
+		h.assignStart(t, *e.startsAt, at)
 	}
 	return nil
+}
+
+// assignStart folds an organizer's change of t's own start, in a record of time at.
+func (h *hunt) assignStart(t *state.Team, startsAt, at fsm.Time) {
+	t.StartsAt = startsAt
+	t.StartedAt = 0
+	t.CorrectedAt = at
+	h.RescoreSolves(t)
 }
 
 func (*patched) describe(_ *hunt, _ *state.Team, entry *view.Entry) { entry.Type = "updated" }

@@ -68,7 +68,7 @@ func previewTeam(h *hunt, t *state.Team, cmds []Rejudge, now fsm.Time) (changes 
 	order := slices.Concat(independent, dependent)
 	work := 0
 	for i := 0; i < len(order); i++ {
-		work += 100 + 10*len(order[i].Right) + (len(t.Adjustments)+len(t.Charges))/4
+		work += 100 + 10*len(order[i].Right) + (len(t.Adjustments)+len(t.Charges)+len(t.Wrong))/4
 		if work > state.MaxWork || len(changes) > 2*rules.MaxClues {
 			return nil, fsm.Errorf(fsm.TooLarge,
 				"the rejudge changes too much of team %s; rejudge one clue at a time", t.ID)
@@ -107,10 +107,8 @@ func afterRejudge(h *hunt, t *state.Team, rec *record) *state.Team {
 	e := find[*rejudged](rec)
 	after := *t
 	after.Clues = t.Clues.Clone()
-	after.Charges = slices.Clone(t.Charges)
-	for _, r := range e.charges {
-		after.Charges[r.charge].Refunded = !r.reversed
-	}
+	after.Wrong = slices.Clone(t.Wrong)
+	after.Excuse(e.accepted)
 	p := t.Progress(e.clue)
 	p.Accepted = state.AcceptancesOf(e.accepted)
 	p.Solved = false
@@ -120,5 +118,6 @@ func afterRejudge(h *hunt, t *state.Team, rec *record) *state.Team {
 		p = solve.apply(&h.Scoring, t, p, rec.at)
 	}
 	after.Clues.Set(p)
+	after.Totals = h.Total(&after, fsm.Never)
 	return &after
 }

@@ -16,6 +16,7 @@ func init() {
 	registerQuery(Reader.GetTeam)
 	registerQuery(Reader.CheckToken)
 	registerQuery(Reader.ListTeams)
+	registerQuery(Reader.GetStarts)
 	registerQuery(Reader.FindJoinCode)
 	registerQuery(Reader.ListSubmissions)
 	registerQuery(Reader.ListFeed)

@@ -121,9 +121,28 @@ func (d *guessDecoder) decode(t *state.Team, seq uint32) (*submitted, fsm.Time) 
 	return &d.event, rec.at
 }
 
-// changesScore reports whether rec changes its team's score under some rules.
+// changesScore reports whether rec can change its team's score under some rules, other than as a wrong answer.
 func (rec *record) changesScore() bool {
-	return rec.points() != 0 || find[*solved](rec) != nil || find[*unsolved](rec) != nil
+	return slices.ContainsFunc(rec.events, func(e event) bool {
+		_, guess := e.(*submitted)
+		_, scored := e.(scoredEvent)
+		return scored && !guess
+	})
+}
+
+// changedClue returns the clue whose solve or accepted guesses rec changes, or NoClue.
+func (rec *record) changedClue() uint32 {
+	for _, e := range rec.events {
+		switch e := e.(type) {
+		case *solved:
+			return e.clue
+		case *unsolved:
+			return e.clue
+		case *rejudged:
+			return e.clue
+		}
+	}
+	return state.NoClue
 }
 
 // The tags of a partition.Change.
@@ -139,14 +158,15 @@ const (
 	TagInbox
 )
 
-func (rec *record) tags() (tags partition.Tags) {
-	if find[*submitted](rec) != nil {
-		tags |= TagSubmission
+func (h *hunt) tags(rec *record) partition.Tags {
+	guess := find[*submitted](rec)
+	switch {
+	case guess == nil:
+		return TagProgress
+	case len(rec.events) > 1 || guess.verdict == view.VerdictPending || guess.isPriced(&h.Scoring):
+		return TagSubmission | TagProgress
 	}
-	if tags == 0 || len(rec.events) > 1 || rec.points() != 0 {
-		tags |= TagProgress
-	}
-	return tags
+	return TagSubmission
 }
 
 // inboxTag returns TagInbox if rec, which has the given tags, may change one of t's items.

@@ -51,7 +51,7 @@ func (cmd *CreateTeam) validate() *fsm.Error {
 	switch {
 	case !fsm.ValidID(string(cmd.Team)):
 		return fsm.Errorf(fsm.Invalid, "%.64q is not a valid team id", cmd.Team)
-	case cmd.Kind > view.Test:
+	case cmd.Kind >= view.TeamKinds:
 		return fsm.Errorf(fsm.Invalid, "unknown team kind %d", cmd.Kind)
 	}
 	if err := cmd.JoinCode.Validate(); err != nil {
@@ -71,6 +71,9 @@ func (cmd *CreateTeam) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fs
 		return record{}, fsm.Errorf(fsm.Forbidden, "registration is closed; ask the organizers for a team")
 	case cmd.Public && h.Rules.Over(now):
 		return record{}, ErrRegistrationOver
+	}
+	if err := h.Rules.CheckDivision(cmd.Division); err != nil {
+		return record{}, err
 	}
 	predecessor, recreated := h.deleted.Get(cmd.Team)
 	if gone := deref(predecessor); gone.generation+1 < cmd.MinGeneration {
@@ -115,7 +118,7 @@ func (e *registered) code(c *wire.Codec) {
 	wire.Bool(c, &e.public)
 	wire.String(c, &e.name)
 	wire.Unsigned(c, &e.kind)
-	c.Require(e.kind <= view.Test, "unknown team kind")
+	c.Require(e.kind < view.TeamKinds, "unknown team kind")
 	wire.String(c, &e.division)
 	wire.Unsigned(c, &e.position)
 	wire.String(c, &e.joinCode)

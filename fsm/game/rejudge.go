@@ -24,8 +24,8 @@ func init() {
 // command is idempotent, and is accepted in every state of the hunt and of the team.
 //
 // The clue is solved by the first guess with which the team has everything that the clue needs, at
-// the time of that guess. A later solve moves to that time. What the team paid for the clue's hints
-// and skip after that guess is refunded. Attempts and strikes remain as they were recorded.
+// the time of that guess. A later solve moves to that time. What followed on the clue is then
+// free, and so are the accepted guesses. Attempts and strikes remain as they were recorded.
 //
 // A guess does not count if it preceded an AdjustUnsolve that is in effect, missed the clue's
 // closing time, or is a code without a clue that was sent while the clue was locked.
@@ -156,7 +156,7 @@ func (r *review) candidates() (list []state.Acceptance) {
 	unlockedAt := r.h.UnlockedAt(r.t, r.i)
 	for _, g := range r.Right {
 		e, at := d.decode(r.t, g.Seq)
-		barred := g.Seq < unsolvedAt || r.h.Missed(r.rule.Closes, e.claimedAt, at) ||
+		barred := g.Seq < unsolvedAt || r.h.Missed(r.rule.Closes, e.graceClaim, at) ||
 			e.clue != r.was.Clue && unlockedAt > at
 		if !barred || r.was.HasAccepted(g.Seq) {
 			list = append(list, state.Acceptance{Seq: g.Seq, Part: g.Part})
@@ -250,9 +250,9 @@ func (r *review) events(now fsm.Time) []event {
 	case r.was.Solved && solvedAt == r.was.SolvedAt, keeps && solvedAt > r.was.SolvedAt:
 		return nil
 	case solvedBy != 0:
-		effects = append(r.revocation(), r.h.solve(r.t, solved{
-			clue: e.clue, practice: r.t.Kind == view.Test, adjustment: solvedBy, age: now - solvedAt,
-		}, now, now))
+		granted := find[*solved](recordAt(r.t, r.t.Adjustment(solvedBy).Seq))
+		granted.age = now - solvedAt
+		effects = append(revocation(r.was), r.h.solve(r.t, *granted, now, now))
 	case complete:
 		effects = solveAtGuess(r.h, r.t, e.clue, e.guess, now)
 		if keeps && r.was.Ranked && !find[*solved](&record{events: effects}).ranked {
@@ -266,30 +266,14 @@ func (r *review) events(now fsm.Time) []event {
 			return nil
 		}
 		e.after = state.Completion(r.rule, after)
-		effects = r.revocation()
+		effects = revocation(r.was)
 		if len(accepted) > 0 {
 			e.guess = accepted[len(accepted)-1].Seq
 		}
 	}
-	r.refund(e, solvedAt)
-	return append([]event{e}, effects...)
-}
-
-func (r *review) revocation() []event {
-	if !r.was.Solved {
-		return nil
-	}
-	return []event{&unsolved{clue: r.was.Clue, award: r.was.Award}}
-}
-
-// refund makes e refund exactly the clue's charges that follow a solve at the given time.
-func (r *review) refund(e *rejudged, solvedAt fsm.Time) {
-	for i, c := range r.t.Charges {
-		if c.Clue == e.clue && c.Refunded != (c.At > solvedAt) {
-			e.charges = append(e.charges, refund{charge: uint32(i), reversed: c.Refunded})
-		}
-	}
-	e.refund, _ = e.refunded(&r.h.Scoring, r.t, fsm.Never)
+	rec := newRecord(now, append([]event{e}, effects...)...)
+	e.refund = r.h.project(r.t, &rec).score - r.t.Score - rec.points()
+	return rec.events
 }
 
 func codeCompletion(c *wire.Codec, s *view.Completion) {
@@ -304,8 +288,7 @@ type rejudged struct {
 	before, after view.Completion
 	accepted      []state.Acceptance
 	guess         uint32 // journal position, from 1, of the guess that solves the clue or finds its latest part; or 0
-	charges       []refund
-	refund        int64 // their effect on the score under the rules of that time
+	refund        int64  // the change of the clue's charges under the rules of that time
 }
 
 func (e *rejudged) code(c *wire.Codec) {
@@ -317,31 +300,10 @@ func (e *rejudged) code(c *wire.Codec) {
 		wire.Unsigned(c, &a.Part)
 	})
 	wire.Unsigned(c, &e.guess)
-	wire.List(c, &e.charges, anyLength, func(c *wire.Codec, r *refund) {
-		wire.Unsigned(c, &r.charge)
-		wire.Bool(c, &r.reversed)
-	})
 	wire.Signed(c, &e.refund)
 }
 
 func (e *rejudged) points() int64 { return e.refund }
-
-// refunded returns the changes of the score and of the time penalty that follow from the event's
-// refunds of the charges before a cutoff.
-func (e *rejudged) refunded(s *state.Scoring, t *state.Team, cutoff fsm.Time) (points int64, penalty fsm.Time) {
-	for _, r := range e.charges {
-		switch c := t.Charges[r.charge]; {
-		case c.At >= cutoff || !s.During(t, 0, c.At):
-		case r.reversed:
-			points -= c.Cost
-			penalty += c.Penalty
-		default:
-			points += c.Cost
-			penalty -= c.Penalty
-		}
-	}
-	return points, penalty
-}
 
 func (e *rejudged) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if err := h.CheckClues(e.clue); err != nil {
@@ -357,12 +319,8 @@ func (e *rejudged) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	}) || e.guess != 0 && !p.HasAccepted(e.guess) {
 		return errors.New("the rejudge accepts a guess that does not exist")
 	}
-	for _, r := range e.charges {
-		if int64(r.charge) >= int64(len(t.Charges)) || t.Charges[r.charge].Refunded != r.reversed {
-			return errors.New("the refund matches no charge")
-		}
-		t.Charges[r.charge].Refunded = !r.reversed
-	}
+	t.Excuse(e.accepted)
+	t.AddWork(int(p.Attempts)) // see ledger.reprice
 	h.SetProgress(t, p)
 	t.Retained += int32(state.AcceptanceMemory * len(e.accepted))
 	c := state.Correction{At: at, PlayAt: at}
@@ -379,18 +337,12 @@ func (e *rejudged) describe(h *hunt, t *state.Team, entry *view.Entry) {
 	entry.Before = e.before.String()
 	entry.Detail = e.after.String()
 	entry.Text, entry.GuessedAt = e.decisiveGuess(t)
-	_, penalty := e.refunded(&h.Scoring, t, fsm.Never)
-	entry.Penalty = state.Duration(penalty)
 }
 
 func (e *rejudged) fields(f *field.Walker) {
 	type acceptedGuess struct {
 		Seq  uint32 `json:"seq"`
 		Part uint32 `json:"part,omitempty"`
-	}
-	type refundedCharge struct {
-		Charge   uint32 `json:"charge"`
-		Reversed bool   `json:"reversed,omitempty"`
 	}
 	f.Clue("clue", &e.clue)
 	completionNames.Field(f, "before", &e.before)
@@ -399,9 +351,6 @@ func (e *rejudged) fields(f *field.Walker) {
 	field.Elements(f, "accepted", &e.accepted,
 		func(a state.Acceptance) acceptedGuess { return acceptedGuess{a.Seq, a.Part} },
 		func(a acceptedGuess) state.Acceptance { return state.Acceptance{Seq: a.Seq, Part: a.Part} })
-	field.Elements(f, "refunds", &e.charges,
-		func(r refund) refundedCharge { return refundedCharge{r.charge, r.reversed} },
-		func(r refundedCharge) refund { return refund{r.Charge, r.Reversed} })
 	field.Ranged(f, "points", &e.refund, -rules.MaxPoints*partition.MaxRecords, rules.MaxPoints*partition.MaxRecords)
 }
 
@@ -425,18 +374,12 @@ func (e *rejudged) checkImported(t *state.Team, c consequences) *fsm.Error {
 	if answers > rules.MaxParts {
 		return tooMany(rules.MaxParts, "accepted answers to a clue")
 	}
-	for i, r := range e.charges {
-		known := int64(r.charge) < int64(len(t.Charges)) && t.Charges[r.charge].Clue == e.clue
-		if !known || i > 0 && r.charge <= e.charges[i-1].charge {
-			return impossible("the refunds must be charges for the clue, in ascending order and without repetitions")
-		}
-	}
 	return c.require(e.clue, p.Solved, e.after == view.CompletionSolved)
 }
 
 func (e *rejudged) rescore(l *ledger, _ fsm.Time) {
-	refund, _ := e.refunded(&l.h.Scoring, l.t, cmp.Or(l.cutoff, fsm.Never))
-	l.score += refund
+	l.excuse(e.accepted)
+	l.reprice(e.clue)
 }
 
 // decisiveGuess returns the abbreviated answer and the time of e.guess, or zeros.
@@ -446,12 +389,6 @@ func (e *rejudged) decisiveGuess(t *state.Team) (string, fsm.Time) {
 	}
 	guess, at := new(guessDecoder).decode(t, e.guess)
 	return abbreviate(guess.answer), at
-}
-
-// refund cancels a charge for a hint or a skip.
-type refund struct {
-	charge   uint32 // index in team.charges
-	reversed bool   // the charge applies again
 }
 
 func clueChange(h *hunt, t *state.Team, rec *record) *view.ClueChange {

@@ -38,7 +38,15 @@ func (h *hunt) RetimeState(move func(fsm.Time) fsm.Time) []byte {
 	durable.Closed = move(durable.Closed)
 	durable.Revisions = slices.Clone(durable.Revisions)
 	for i := range durable.Revisions {
-		durable.Revisions[i].Until = move(durable.Revisions[i].Until)
+		rev := &durable.Revisions[i]
+		rev.Until = move(rev.Until)
+		rev.Pauses = slices.Clone(rev.Pauses)
+		for j, p := range rev.Pauses {
+			rev.Pauses[j] = fsm.Pause{From: move(p.From), Until: p.Until}
+			if p.Until != fsm.Never {
+				rev.Pauses[j].Until = move(p.Until)
+			}
+		}
 	}
 	moved := storedState{Durable: wire.Marshal(&durable), Claims: slices.Clone(h.Claims)}
 	for i := range moved.Claims {

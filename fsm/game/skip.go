@@ -15,7 +15,7 @@ import (
 
 func init() {
 	registerCommand[SkipClue](commandKind{number: 25, player: true})
-	registerEvent[skipped](eventKind{number: 9, name: "skipped", command: new(SkipClue), charge: true})
+	registerEvent[skipped](eventKind{number: 9, name: "skipped", command: new(SkipClue)})
 }
 
 // SkipClue gives up an unlocked clue; its result is a SkipResult. The clue earns no points
@@ -62,7 +62,7 @@ func (cmd *SkipClue) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	}
 	p.Skipped = true
 	p.SkippedAt = now
-	e := &skipped{clue: p.Clue, unlocked: h.UnlockedBy(t, p, now), player: cmd.Player}
+	e := &skipped{clue: p.Clue, unlocked: h.UnlockedBy(t, p, now), player: cmd.Player, free: t.Kind == view.Test}
 	if h.Ranked(t, now) {
 		e.cost = rule.Skip.Cost
 		e.penalty = rule.Skip.Penalty
@@ -88,10 +88,21 @@ func (cmd *SkipClue) result(h *hunt, _ *state.Team, rec *record) any {
 
 type skipped struct {
 	clue     uint32
-	cost     int64
-	penalty  time.Duration
-	unlocked []uint32 // clues that the skip unlocked under the rules of that time
+	cost     int64         // under the rules of that time
+	penalty  time.Duration // likewise
+	unlocked []uint32      // clues that the skip unlocked under the rules of that time
 	player   string
+	free     bool // under any rules
+}
+
+func (e *skipped) charge(at fsm.Time) state.Charge {
+	return state.Charge{Kind: state.ChargeSkip, At: at, Clue: e.clue, Paid: state.PriceOf(e.cost, e.penalty)}
+}
+
+func (e *skipped) rescore(l *ledger, at fsm.Time) {
+	if !e.free {
+		l.charge(e.charge(at))
+	}
 }
 
 func (e *skipped) code(c *wire.Codec) {
@@ -100,6 +111,7 @@ func (e *skipped) code(c *wire.Codec) {
 	wire.Signed(c, &e.penalty)
 	wire.List(c, &e.unlocked, rules.MaxClues, wire.Unsigned)
 	wire.String(c, &e.player)
+	wire.Bool(c, &e.free)
 }
 
 func (e *skipped) points() int64 { return -e.cost }
@@ -122,7 +134,9 @@ func (e *skipped) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	p.Skipped = true
 	p.SkippedAt = at
 	h.SetProgress(t, p)
-	t.Charge(e.clue, at, e.cost, e.penalty)
+	if !e.free {
+		t.Charges = append(t.Charges, e.charge(at))
+	}
 	return nil
 }
 
@@ -130,7 +144,6 @@ func (e *skipped) describe(h *hunt, _ *state.Team, entry *view.Entry) {
 	entry.Type = "skip"
 	entry.Clue = h.ClueID(e.clue)
 	entry.Player = abbreviate(e.player)
-	entry.Penalty = e.penalty
 }
 
 func (e *skipped) fields(f *field.Walker) {
@@ -139,6 +152,7 @@ func (e *skipped) fields(f *field.Walker) {
 	f.Duration("penalty", &e.penalty)
 	f.Clues("unlocked", &e.unlocked)
 	f.Label("player", &e.player, rules.MaxName)
+	f.Visit("free", &e.free)
 }
 
 func (e *skipped) erase(cmd *Erase, _ *hunt, _ *state.Team) { cmd.eraseNickname(&e.player) }

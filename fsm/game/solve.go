@@ -19,8 +19,9 @@ func init() {
 // solved is the event that marks a clue as solved. It follows the event that caused it.
 type solved struct {
 	clue       uint32
-	practice   bool     // by a test team, so it is never ranked
-	adjustment uint32   // the AdjustSolve that granted it; 0 for the team's own
+	practice   bool   // by a test team, so it is never ranked
+	adjustment uint32 // the AdjustSolve that granted it; 0 for the team's own
+	grant      state.Grant
 	age        fsm.Time // microseconds from the solve to this event
 	claimedAt  fsm.Time // of the submission, if it met a deadline by its claim
 
@@ -44,14 +45,27 @@ func (h *hunt) solve(t *state.Team, e solved, at, now fsm.Time) *solved {
 // a record of time now. seq is the guess's position in the journal, from 1. The solve is the
 // team's own: it is ranked, timed and penalized as if the guess had been judged correct. If the
 // clue is solved already, the events move that solve.
-func solveAtGuess(h *hunt, t *state.Team, clue, seq uint32, now fsm.Time) (events []event) {
+func solveAtGuess(h *hunt, t *state.Team, clue, seq uint32, now fsm.Time) []event {
 	rec := mustDecode(t.Journal.At(int(seq - 1)))
 	guess := find[*submitted](rec)
-	if p := t.Progress(clue); p.Solved {
-		events = append(events, &unsolved{clue: clue, award: p.Award})
+	e := solved{clue: clue, practice: guess.practice, age: now - rec.at, claimedAt: guess.graceClaim}
+	return append(revocation(t.Progress(clue)), h.solve(t, e, now, now))
+}
+
+// revocation returns the event that removes a solve, if p is one.
+func revocation(p state.Progress) []event {
+	if !p.Solved {
+		return nil
 	}
-	e := solved{clue: clue, practice: guess.practice, age: now - rec.at, claimedAt: guess.claimedAt}
-	return append(events, h.solve(t, e, now, now))
+	return []event{&unsolved{clue: p.Clue, award: p.Award}}
+}
+
+// restore returns the event that gives t a solve that it had, in a record of time now.
+func (h *hunt) restore(t *state.Team, was state.Progress, now fsm.Time) *solved {
+	return h.solve(t, solved{
+		clue: was.Clue, practice: was.Practice, adjustment: was.SolvedBy, grant: was.Grant, age: now - was.SolvedAt,
+		claimedAt: was.ClaimedAt,
+	}, now, now)
 }
 
 // apply returns p after the solve, which is part of a record of time at.
@@ -60,6 +74,7 @@ func (e *solved) apply(s *state.Scoring, t *state.Team, p state.Progress, at fsm
 	p.Practice = e.practice
 	p.SolvedAt = at - e.age
 	p.SolvedBy = e.adjustment
+	p.Grant = e.grant
 	p.ClaimedAt = e.claimedAt
 	p.Ranked, p.Award = s.Value(t, &p)
 	return p
@@ -74,7 +89,9 @@ func (e *solved) code(c *wire.Codec) {
 	wire.Sparse(&b, &e.adjustment, wire.Unsigned)
 	wire.Sparse(&b, &e.age, wire.Signed)
 	wire.Sparse(&b, &e.claimedAt, wire.Signed)
+	wire.Sparse(&b, &e.grant, wire.Unsigned)
 	b.End()
+	c.Require(e.grant < state.Grants, "unknown grant")
 	wire.List(c, &e.unlocked, rules.MaxClues, wire.Unsigned)
 }
 
@@ -106,6 +123,7 @@ func (e *solved) fields(f *field.Walker) {
 	f.Visit("ranked", &e.ranked)
 	f.Visit("practice", &e.practice)
 	f.Count("adjustment", &e.adjustment)
+	grantNames.Field(f, "counts_as", &e.grant)
 	f.Micros("age_us", &e.age)
 	f.Time("claimed_at", &e.claimedAt)
 	f.Clues("unlocked", &e.unlocked)
@@ -114,11 +132,12 @@ func (e *solved) fields(f *field.Walker) {
 func (e *solved) retime(at fsm.Time, move func(fsm.Time) fsm.Time) { e.age = move(at) - move(at-e.age) }
 
 func (e *solved) rescore(l *ledger, at fsm.Time) {
-	p := e.apply(&l.h.Scoring, l.t, state.Progress{Clue: e.clue}, at)
-	if p.SolvedBy != 0 || !l.hides(p.SolvedAt) {
+	p := e.apply(&l.h.Scoring, &l.t, state.Progress{Clue: e.clue}, at)
+	if p.Grant == state.GrantCorrection || !l.hides(p.SolvedAt) {
 		p.Award = l.valuer.Award(l.t.ID, &p)
 		l.solves.Set(p)
 		l.score += p.Award
+		l.reprice(e.clue)
 	}
 }
 
@@ -142,7 +161,7 @@ func (e *unsolved) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		return errors.New("the revocation matches no solve")
 	}
 	c := state.Correction{At: at}
-	if p.SolvedBy == 0 {
+	if p.Grant != state.GrantCorrection {
 		c.PlayAt = p.SolvedAt
 	}
 	p.Solved = false
@@ -151,7 +170,9 @@ func (e *unsolved) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	p.SolvedAt = 0
 	p.Award = 0
 	p.SolvedBy = 0
+	p.Grant = state.GrantPlay
 	h.SetProgress(t, p)
+	t.AddWork(int(p.Attempts)) // see ledger.reprice
 	t.Corrections = append(t.Corrections, c)
 	return nil
 }
@@ -166,4 +187,5 @@ func (e *unsolved) fields(f *field.Walker) {
 func (e *unsolved) rescore(l *ledger, _ fsm.Time) {
 	l.score -= l.solves.Get(e.clue).Award
 	l.solves.Set(state.Progress{Clue: e.clue})
+	l.reprice(e.clue)
 }

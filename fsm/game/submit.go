@@ -36,10 +36,11 @@ const (
 	Nudged
 	Pending // a photo that a judge must review
 
-	// The guess could not be judged, and Submit.Reply is the error's message.
+	// The guess could not be judged, and Submit.Reply says why. The first two are not recorded.
 	Malformed // the clue takes no guess of this form
 	PoorFix   // the position is not accurate enough
 	NotThere  // the position is missing or too far from the clue's location
+	NearMiss  // the position is not at the place, but its accuracy reaches it
 	matchEnd
 )
 
@@ -49,7 +50,7 @@ func codeVerdict(c *wire.Codec, v *view.Verdict) {
 }
 
 // Submit records a guess; its result is a Submission. Matching sets Match, Digest,
-// Reply, Target, Part, Distance and the envelope's Version. If another version is installed by
+// Reply, Target, Part, Others, Distance and the envelope's Version. If another version is installed by
 // the time it is applied, the command is Stale and the leader matches it again.
 //
 // A rejected submission is not recorded, and its key may be used again.
@@ -72,6 +73,16 @@ type Submit struct {
 	Target   fsm.ClueID // without Clue: the clue that has this code, locked or not
 	Part     uint32     // the part that the matching answer belongs to; see rules.Parts
 	Distance uint64     // millimeters from a missed position to the clue's pin; 0 if undisclosed
+	// Others are the further clues that have the code of Target, in the hunt's order.
+	Others []Target
+}
+
+// Target is a clue that a station's code solves, with the fields of Submit that depend on it.
+type Target struct {
+	Clue  fsm.ClueID
+	Match Match
+	Reply string
+	Part  uint32
 }
 
 func (cmd *Submit) code(c *wire.Codec) {
@@ -90,6 +101,13 @@ func (cmd *Submit) code(c *wire.Codec) {
 	wire.String(c, &cmd.Target)
 	wire.Unsigned(c, &cmd.Part)
 	wire.Unsigned(c, &cmd.Distance)
+	wire.List(c, &cmd.Others, rules.MaxTargets, func(c *wire.Codec, t *Target) {
+		wire.String(c, &t.Clue)
+		wire.Unsigned(c, &t.Match)
+		wire.String(c, &t.Reply)
+		wire.Unsigned(c, &t.Part)
+		c.Require(t.Match < matchEnd && len(t.Reply) <= rules.MaxReply, "invalid target")
+	})
 }
 
 func (cmd *Submit) validate() *fsm.Error {
@@ -115,8 +133,9 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	*e = submitted{
 		number: uint32(t.Submissions() + 1), ranked: h.RankedByClaim(t, claimed, at), version: h.Version,
 		digest:   cmd.Digest,
-		practice: t.Kind == view.Test, solves: t.Solves, answer: cmd.Answer, player: cmd.Player, claimedAt: claimed,
-		details: details{position: cmd.Position, media: cmd.Media, implicit: cmd.Clue == ""},
+		practice: t.Kind == view.Test, solves: t.Solves, answer: cmd.Answer, player: cmd.Player,
+		claimedAt: min(max(cmd.ClaimedAt, 0), rules.MaxTime),
+		details:   details{position: cmd.Position, media: cmd.Media, implicit: cmd.Clue == "", graceClaim: claimed},
 	}
 	if clue == "" {
 		return newRecord(at, e), cmd.decideUnknownCode(h, t, e)
@@ -138,6 +157,9 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 		return record{}, err
 	}
 	cmd.judge(h, t, rule, p, e)
+	if e.isPriced(&h.Scoring) {
+		e.cost = h.Scoring.Due(t, new(e.charge(0, at)), &t.Clues).Cost
+	}
 	if e.verdict == view.VerdictCorrect {
 		if cmd.NoFinish && h.Rules.Clock.Enabled && clue == h.Rules.Finish {
 			return record{}, fsm.Errorf(fsm.WouldFinish,
@@ -164,6 +186,14 @@ func (cmd *Submit) judge(h *hunt, t *state.Team, rule *rules.Clue, p state.Progr
 	case cmd.Match == Nudged:
 		e.verdict = view.VerdictNudge
 		e.reply = cmd.Reply
+	case cmd.Match == NearMiss:
+		e.verdict = view.VerdictPoorFix
+		e.reply = cmd.Reply
+		e.distance = cmd.Distance
+	case cmd.Match == NotThere:
+		e.verdict = view.VerdictNotThere
+		e.reply = cmd.Reply
+		e.strike = counts && cmd.Position.Valid
 	case cmd.Match == Correct || cmd.Match == Pending:
 		e.verdict = cmd.accept(h, t, rule, p, e)
 	default:
@@ -231,8 +261,25 @@ type submitted struct {
 	reply     string
 	answer    string
 	player    string
-	claimedAt fsm.Time // set if it met a deadline by its claim
+	claimedAt fsm.Time // see Submit
 	details
+}
+
+// isWrong reports whether the submission is a wrong answer that some rules have a price for.
+func (e *submitted) isWrong() bool {
+	return e.verdict == view.VerdictIncorrect && e.clue != state.NoClue && !e.practice
+}
+
+func (e *submitted) isPriced(s *state.Scoring) bool { return e.isWrong() && s.PricesWrong(e.clue) }
+
+func (e *submitted) charge(seq uint32, at fsm.Time) state.Charge {
+	return state.Charge{Kind: state.ChargeWrong, At: at, Clue: e.clue, Seq: seq, InGrace: e.graceClaim != 0}
+}
+
+func (e *submitted) rescore(l *ledger, at fsm.Time) {
+	if e.isPriced(&l.h.Scoring) {
+		l.charge(e.charge(l.seq, at))
+	}
 }
 
 func (e *submitted) code(c *wire.Codec) {
@@ -257,7 +304,7 @@ func (e *submitted) code(c *wire.Codec) {
 	e.details.code(c)
 }
 
-func (*submitted) points() int64 { return 0 }
+func (e *submitted) points() int64 { return -e.cost }
 
 func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	t.Retention.Play(at)
@@ -279,6 +326,7 @@ func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		p.Accepted = p.Accepted.With(state.Acceptance{Seq: seq, Part: e.part})
 	case e.verdict == view.VerdictPending:
 		p.Pending = seq
+		p.PendingAt = cmp.Or(p.PendingAt, at)
 	default:
 		changed = e.strike
 	}
@@ -288,6 +336,10 @@ func (e *submitted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	}
 	if changed {
 		h.SetProgress(t, p)
+	}
+	if e.isWrong() {
+		wrong := state.WrongAnswer{Seq: seq, Clue: uint16(e.clue), InGrace: e.graceClaim != 0}
+		t.Wrong = append(partition.Grow(t.Wrong, 1), wrong)
 	}
 	if e.position.Valid {
 		t.Located = seq
@@ -320,6 +372,7 @@ func (e *submitted) describe(h *hunt, t *state.Team, entry *view.Entry) {
 	entry.Player = abbreviate(e.player)
 	entry.Media = e.media
 	entry.ClaimedAt = e.claimedAt
+	entry.InGrace = e.graceClaim != 0
 }
 
 func (e *submitted) fields(f *field.Walker) {
@@ -333,6 +386,8 @@ func (e *submitted) fields(f *field.Walker) {
 	f.Label("player", &e.player, rules.MaxName)
 	field.Bounded(f, "reply", &e.reply, rules.MaxReply)
 	f.Time("claimed_at", &e.claimedAt)
+	f.Time("grace_claim", &e.graceClaim)
+	f.Points("cost", &e.cost)
 	f.Visit("ranked", &e.ranked)
 	f.Visit("practice", &e.practice)
 	f.Visit("without_clue", &e.implicit)
@@ -427,6 +482,7 @@ func codeSubmission(c *wire.Codec, s *view.Submission) {
 	wire.Unsigned(c, &s.Distance)
 	wire.Unsigned(c, &s.Found)
 	wire.Unsigned(c, &s.Needed)
+	wire.Bool(c, &s.InGrace)
 }
 
 func (h *hunt) submission(key string, rec *record) view.Submission {
@@ -435,8 +491,8 @@ func (h *hunt) submission(key string, rec *record) view.Submission {
 		Number: e.number, Key: key, Verdict: e.verdict, Clue: h.ClueID(e.clue), At: rec.at, Version: e.version,
 		Points: rec.points(), Score: rec.score, Solves: e.solves, Attempts: e.attempts, Limit: e.limit,
 		Reply: e.reply, Ranked: e.ranked, Replayed: rec.replayed, Answer: e.answer, Player: e.player,
-		ClaimedAt: e.claimedAt,
-		Position:  e.position, Media: e.media, Distance: e.distance, Found: e.found, Needed: e.needed,
+		ClaimedAt: e.claimedAt, InGrace: e.graceClaim != 0,
+		Position: e.position, Media: e.media, Distance: e.distance, Found: e.found, Needed: e.needed,
 	}
 	if e.wait > 0 {
 		s.NextAttemptAt = rec.at + e.wait
@@ -469,6 +525,9 @@ func (cmd *Erase) eraseGuess(e *submitted, typed bool) {
 	if cmd.Positions {
 		e.position = view.Position{}
 		e.distance = 0
+		if e.verdict == view.VerdictPoorFix || e.verdict == view.VerdictNotThere { // it may state a distance
+			e.reply = ""
+		}
 		if typed {
 			e.answer = ""
 		}

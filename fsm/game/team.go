@@ -27,7 +27,7 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 	}
 	viewGuesses(t, &v, rule, p)
 	for j := range rule.Hints {
-		hint := h.OfferHint(rule, p, &rule.Hints[j], v.UnlockedAt, now)
+		hint := h.OfferHint(t, rule, p, &rule.Hints[j], v.UnlockedAt, now)
 		hint.Taken = t.HasHint(p.Clue, hint.ID)
 		v.Hints = append(v.Hints, hint)
 	}
@@ -67,6 +67,9 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 			expect(clue.ClosesAt)
 			expect(h.LastAnswer(&h.Rules.Clues[i]))
 		}
+	}
+	if h.Rules.FinishRequired && shown.FinishedAt == 0 { // the team then loses its place
+		expect(h.Scoring.GraceEnds)
 	}
 	if next != fsm.Never {
 		shown.NextChange = next
@@ -122,7 +125,7 @@ func (r Reader) ListTeams(q view.ListTeams) ([]view.Team, error) {
 	v := r.valuer()
 	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {
 		if id != q.After && (matches(string(id)) || matches(t.Name) || matches(t.Division)) {
-			out = append(out, *h.View(t))
+			out = append(out, *h.View(t, r.now()))
 			v.Revise(&out[len(out)-1], t)
 		}
 		return len(out) < q.Limit

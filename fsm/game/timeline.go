@@ -17,7 +17,7 @@ func (r Reader) ListTimeline(q view.ListTimeline) ([]view.Entry, error) {
 // entries returns up to limit of t's entries that follow position after.
 func (r Reader) entries(t *state.Team, after uint32, limit int) (out []view.Entry) {
 	l := newLedger(r.hunt, t, r.valuer())
-	l.seek(after)
+	l.seek(t, after)
 	for i := after; i < uint32(t.Journal.Len()) && len(out) < limit; i++ {
 		rec := mustDecode(t.Journal.At(int(i)))
 		entry := view.Entry{Seq: i + 1, At: rec.at}

@@ -22,7 +22,7 @@ func init() {
 // Adjustment. Undoing an adjustment again has no effect.
 //
 // A solve or unsolve can be undone only while the clue is in the state that it
-// produced; otherwise the command is a Conflict. Undoing an unsolve restores the
+// produced; otherwise the command is a Conflict. Undoing an unsolve or the move of a solve restores the
 // original solve with its time. What the team did in the meantime,
 // such as solving a clue that was unlocked for it, is not reversed.
 type Undo struct {
@@ -47,20 +47,23 @@ func (cmd *Undo) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Erro
 	case a.Kind == view.AdjustSolve && p.SolvedBy != cmd.ID:
 		return record{}, fsm.Errorf(fsm.Conflict,
 			"a later adjustment or rejudge has already replaced this solve of clue %s", h.adjustedClue(a.Change))
-	case a.Kind == view.AdjustSolve:
-		return newRecord(now, e, &unsolved{clue: p.Clue, award: p.Award}), nil
 	case a.Kind == view.AdjustUnsolve && p.Solved:
 		return record{}, fsm.Errorf(fsm.Conflict, "clue %s has been solved again since this adjustment",
 			h.adjustedClue(a.Change))
-	case a.Kind == view.AdjustUnsolve && a.Before[0].Solved:
-		was := a.Before[0]
-		restored := solved{
-			clue: was.Clue, practice: was.Practice, adjustment: was.SolvedBy, age: now - was.SolvedAt,
-			claimedAt: was.ClaimedAt,
-		}
-		return newRecord(now, e, h.solve(t, restored, now, now)), nil
 	}
-	return newRecord(now, e), nil
+	events := []event{e}
+	if a.Kind == view.AdjustSolve {
+		events = append(events, revocation(t.Progress(a.Clue))...)
+	}
+	if replacedSolve(a) {
+		events = append(events, h.restore(t, a.Before[0], now))
+	}
+	return newRecord(now, events...), nil
+}
+
+// replacedSolve reports whether an adjustment in effect has revoked or moved a solve.
+func replacedSolve(a *state.Adjustment) bool {
+	return a.Kind != view.AdjustCooldownReset && len(a.Before) > 0 && a.Before[0].Solved
 }
 
 func (cmd *Undo) matches(_ *hunt, rec *record) bool {
@@ -120,7 +123,8 @@ func (e *undone) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		p.Forced = false
 		p.ForcedAt = 0
 		for _, other := range t.Adjustments {
-			if other.Kind == view.AdjustUnlock && other.Clue == a.Clue && !other.Undone && !p.Forced {
+			if other.Kind == view.AdjustUnlock && other.Clue == a.Clue && !other.Undone &&
+				(!p.Forced || other.At < p.ForcedAt) {
 				p.Forced = true
 				p.ForcedAt = other.At
 			}
@@ -139,8 +143,9 @@ func (e *undone) describe(h *hunt, t *state.Team, entry *view.Entry) {
 	entry.Text = e.reason
 	entry.Adjustment = e.id
 	entry.Value = a.Value
-	entry.Penalty = -time.Duration(a.ValueIf(view.AdjustTime))
 }
+
+func (e *undone) rescore(l *ledger, _ fsm.Time) { l.adjust(l.t.Adjustment(e.id).Change, -1) }
 
 func (e *undone) fields(f *field.Walker) {
 	f.Count("id", &e.id)
@@ -157,5 +162,5 @@ func (e *undone) checkImported(t *state.Team, c consequences) *fsm.Error {
 	if a.Kind == view.AdjustSolve && p.SolvedBy != e.id || a.Kind == view.AdjustUnsolve && p.Solved {
 		return impossible("the adjustment has been superseded, so it cannot be undone")
 	}
-	return c.require(a.Clue, a.Kind == view.AdjustSolve, a.Kind == view.AdjustUnsolve && a.Before[0].Solved)
+	return c.require(a.Clue, a.Kind == view.AdjustSolve, replacedSolve(a))
 }

@@ -53,6 +53,9 @@ func AppendSubmission(b []byte, s *Submission) []byte {
 	if s.ClaimedAt != nil {
 		b = appendTime(append(b, `,"claimed_at":`...), *s.ClaimedAt)
 	}
+	if s.InGrace {
+		b = append(b, `,"in_grace":true`...)
+	}
 	if s.DistanceM != 0 {
 		b = appendValue(b, `,"distance_m":`, s.DistanceM)
 	}

@@ -76,6 +76,10 @@ type NewAdjustment struct {
 	Clue   fsm.ClueID      `json:"clue,omitempty"`                                                       // required by attempts, unlock, solve and unsolve; without it, cooldown_reset applies to all clues
 	Value  json.RawMessage `json:"value,omitempty"`                                                      // an integer for points and attempts, a duration such as "-5m" for time, and otherwise absent
 	Reason string          `json:"reason"`                                                               // shown in the team's timeline
+
+	// At is for solve and unlock: the past time at which it happened. The solve then counts as play at that time,
+	// and replaces a later solve of the clue.
+	At *fsm.Time `json:"at,omitempty"`
 }
 
 // IntValue returns the Value of an adjustment of points or attempts.
@@ -87,16 +91,17 @@ func DurationValue(d time.Duration) json.RawMessage { return strconv.AppendQuote
 // Adjustment is the response to NewAdjustment, and to undoing an adjustment. Points
 // is the change of the score that the request caused.
 type Adjustment struct {
-	ID       string          `json:"id"`               // unique in the team
-	Kind     string          `json:"kind"`             // as in the request
-	Clue     fsm.ClueID      `json:"clue,omitempty"`   // as in the request
-	Value    json.RawMessage `json:"value,omitempty"`  // as in the request
-	Reason   string          `json:"reason,omitempty"` // as in the request
-	At       fsm.Time        `json:"at"`               // when the request took effect
-	Points   int64           `json:"points"`           // the change of the score that the request caused
-	Score    int64           `json:"score"`            // the team's score afterwards
-	Undone   bool            `json:"undone"`           // it has been undone
-	Replayed bool            `json:"replayed"`         // this is the stored response to an earlier request with the same key
+	ID       string          `json:"id"`                  // unique in the team
+	Kind     string          `json:"kind"`                // as in the request
+	Clue     fsm.ClueID      `json:"clue,omitempty"`      // as in the request
+	Value    json.RawMessage `json:"value,omitempty"`     // as in the request
+	Reason   string          `json:"reason,omitempty"`    // as in the request
+	At       fsm.Time        `json:"at"`                  // when the request took effect
+	PlayedAt *fsm.Time       `json:"played_at,omitempty"` // the at of the request
+	Points   int64           `json:"points"`              // the change of the score that the request caused
+	Score    int64           `json:"score"`               // the team's score afterwards
+	Undone   bool            `json:"undone"`              // it has been undone
+	Replayed bool            `json:"replayed"`            // this is the stored response to an earlier request with the same key
 }
 
 // Event is one entry of a team's timeline. Points and Penalty are its effect on the
@@ -122,7 +127,9 @@ type Event struct {
 
 	// LatePoints is the change of the late penalty, which Points includes. It is negative if the penalty shrank.
 	LatePoints int64     `json:"late_points,omitempty"`
-	ClaimedAt  *fsm.Time `json:"claimed_at,omitempty"` // present if the guess was on time only by its claim
+	ClaimedAt  *fsm.Time `json:"claimed_at,omitempty"` // when the client said that the guess was made
+	InGrace    bool      `json:"in_grace,omitempty"`   // the guess was on time only by that claim
+	PlayedAt   *fsm.Time `json:"played_at,omitempty"`  // the past time that an adjustment names
 
 	Item  string `json:"item,omitempty"`  // the id of the inbox item that a question or a submitted photo created, or that a decision concerns
 	Text  string `json:"text,omitempty"`  // a question, its answer, or a comment on an accepted photo; plain text

@@ -2,6 +2,7 @@ package rest
 
 import (
 	"encoding/json"
+	"time"
 
 	"cairn/fsm"
 )
@@ -39,6 +40,18 @@ var (
 		Doc:     "Repeating it has no effect.",
 		Errors:  []fsm.Kind{fsm.Conflict},
 		Fresh:   true,
+	})
+	AddPause = declare[HuntPath, Pause, Hunt](Operation{
+		ID: "addPause", Method: "POST", Path: huntPath + "/pauses", Access: AccessOrganize,
+		Summary: "Enter a past pause",
+		Doc: "No team's clock counts the interval. Guesses made in it still count, and unlocked clues stay " +
+			"unlocked. Pauses that overlap are merged, so repeating it has no effect.",
+		Errors: []fsm.Kind{fsm.Conflict}, Idempotent: true,
+	})
+	RemovePause = declare[RemovePauseParams, None, Hunt](Operation{
+		ID: "removePause", Method: "DELETE", Path: huntPath + "/pauses", Access: AccessOrganize,
+		Summary: "Let the clocks count a past interval again",
+		Errors:  []fsm.Kind{fsm.Conflict},
 	})
 	DeleteHunt = declare[HuntPath, None, None](Operation{
 		ID: "deleteHunt", Method: "DELETE", Path: huntPath, Access: AccessOrganize,
@@ -90,7 +103,7 @@ type Hunt struct {
 	Ranking     []string        `json:"ranking"`                                  // the criteria that order the leaderboard, most significant first
 	Rounds      []Round         `json:"rounds"`                                   // the rounds that the caller may know of
 	Document    json.RawMessage `json:"document,omitempty" schema:"HuntDocument"` // for organizers: the whole hunt, with answers and generated codes
-	Warnings    []FieldError    `json:"warnings,omitzero"`                        // after a create or an update: at most 100 things that the author may not expect
+	Warnings    []FieldError    `json:"warnings,omitzero"`                        // after a create, an update or a change of state: at most 100 things that the author may not expect
 
 	URL          string     `json:"url,omitempty"`                        // the address of the player app; present if the node has a public URL
 	Registration string     `json:"registration" enum:"closed,open,code"` // whether teams may register themselves; code means with a registration code
@@ -99,6 +112,34 @@ type Hunt struct {
 	FinishClue   fsm.ClueID `json:"finish_clue,omitempty"`                // for organizers: the clue whose solve is the finish
 	Clock        *Clock     `json:"clock,omitempty"`                      // absent if teams have no clocks
 	Map          *Map       `json:"map,omitempty"`                        // for teams and organizers
+
+	TimeZone      string     `json:"time_zone,omitempty"`                    // the IANA name of the hunt's zone
+	TimePrecision string     `json:"time_precision,omitempty"`               // ranked times are multiples of this duration; absent if they are exact
+	PlaceRequires string     `json:"place_requires,omitempty" enum:"finish"` // present if a team without a finish has no place at the end
+	Divisions     []Division `json:"divisions,omitempty"`                    // those that a team can be in; absent if it can name any
+	Pauses        []Pause    `json:"pauses,omitempty"`                       // for organizers: when the clocks stood still, oldest first
+}
+
+// Division is a declared group of teams.
+type Division struct {
+	ID    string `json:"id"`              // a team's division
+	Title string `json:"title"`           // the division's title, or else its id
+	Limit string `json:"limit,omitempty"` // the time limit of its teams, if it has one of its own
+}
+
+// Pause is an interval that no team's clock counts.
+type Pause struct {
+	From  fsm.Time `json:"from"`            // its start
+	Until fsm.Time `json:"until,omitempty"` // its end; required in a request, and absent while the pause lasts
+}
+
+// RemovePauseParams are the parameters of RemovePause.
+type RemovePauseParams struct {
+	Hunt fsm.HuntID `path:"hunt"`
+	// The start of the interval.
+	From time.Time `query:"from"`
+	// Its end.
+	Until time.Time `query:"until"`
 }
 
 // Round is a round's public view.

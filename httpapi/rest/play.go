@@ -83,20 +83,21 @@ type Clue struct {
 
 	State string `json:"state" enum:"open,pending,solved,skipped,closed"` // pending means that a photo awaits a judge
 	// Kinds lists the kinds of guess that the clue takes. A regex answer appears as text.
-	Kinds        []string        `json:"kinds" enum:"text,number,choice,geo,coordinates,code,photo,staff"`
-	Choices      []Choice        `json:"choices,omitempty"`        // the options of a multiple-choice clue
-	Multiple     bool            `json:"multiple,omitempty"`       // several choices may be selected
-	Location     *Location       `json:"location,omitempty"`       // absent if the clue has no place
-	MaxAccuracyM float64         `json:"max_accuracy_m,omitempty"` // a position that is less accurate, in meters, gets poor_fix
-	Parts        *Parts          `json:"parts,omitempty"`          // present if the clue needs several answers
-	Files        []File          `json:"files,omitempty"`          // downloads
-	Tags         []string        `json:"tags,omitempty"`           // labels, such as a category
-	Meta         json.RawMessage `json:"meta,omitempty"`           // any JSON, for the organizer's own apps
-	Finish       bool            `json:"finish,omitempty"`         // solving it ends the team's play
-	UnlockedAt   *fsm.Time       `json:"unlocked_at,omitempty"`    // when the team got the clue
-	ClosesAt     *fsm.Time       `json:"closes_at,omitempty"`      // from then on, guesses get clue_closed
-	Skip         *SkipOffer      `json:"skip,omitempty"`           // present while the clue can be given up
-	Accepted     []Guess         `json:"accepted,omitempty"`       // the team's guesses that solved the clue or a part of it
+	Kinds        []string          `json:"kinds" enum:"text,number,choice,geo,coordinates,code,photo,staff"`
+	Choices      []Choice          `json:"choices,omitempty"`        // the options of a multiple-choice clue
+	Multiple     bool              `json:"multiple,omitempty"`       // several choices may be selected
+	Location     *Location         `json:"location,omitempty"`       // absent if the clue has no place
+	MaxAccuracyM float64           `json:"max_accuracy_m,omitempty"` // a position that is less accurate, in meters, gets poor_fix
+	Parts        *Parts            `json:"parts,omitempty"`          // present if the clue needs several answers
+	Files        []File            `json:"files,omitempty"`          // downloads
+	Tags         []string          `json:"tags,omitempty"`           // labels, such as a category
+	Meta         json.RawMessage   `json:"meta,omitempty"`           // any JSON, for the organizer's own apps
+	Finish       bool              `json:"finish,omitempty"`         // solving it ends the team's play
+	UnlockedAt   *fsm.Time         `json:"unlocked_at,omitempty"`    // when the team got the clue
+	ClosesAt     *fsm.Time         `json:"closes_at,omitempty"`      // from then on, guesses get clue_closed
+	WrongAnswer  *WrongAnswerPrice `json:"wrong_answer,omitempty"`   // present if wrong answers have a price
+	Skip         *SkipOffer        `json:"skip,omitempty"`           // present while the clue can be given up
+	Accepted     []Guess           `json:"accepted,omitempty"`       // the team's guesses that solved the clue or a part of it
 }
 
 // Hint is a hint of an unlocked clue. Cost and Penalty, a duration, are its current
@@ -106,6 +107,7 @@ type Hint struct {
 	Cost        int64     `json:"cost"`                   // its current price in points
 	Penalty     string    `json:"penalty,omitempty"`      // its current price in time, as a duration
 	AvailableAt *fsm.Time `json:"available_at,omitempty"` // it cannot be taken earlier
+	Requires    string    `json:"requires,omitempty"`     // the id of a hint that the team has yet to take first
 	Taken       bool      `json:"taken"`                  // the team has it
 	Text        string    `json:"text,omitempty"`         // Markdown; present once it is taken
 }
@@ -138,25 +140,26 @@ type NewSubmission struct {
 // Submission is the result of a submission. Answer, Player, Position and Media
 // appear in the history only. Clue is absent for a code that belongs to no unlocked clue.
 type Submission struct {
-	Submission    string       `json:"submission"`                                                                      // its number among the team's submissions, from 1, in decimal
-	Key           string       `json:"key"`                                                                             // its idempotency key
-	Verdict       string       `json:"verdict" enum:"correct,incorrect,nudge,duplicate,already_solved,partial,pending"` // only incorrect spends an attempt; partial found one of several parts, and pending awaits a judge
-	Clue          fsm.ClueID   `json:"clue,omitempty"`                                                                  // absent for a code that belongs to no unlocked clue
-	At            fsm.Time     `json:"at"`                                                                              // when it was recorded, or the time given by an import
-	HuntVersion   uint64       `json:"hunt_version"`                                                                    // the version that judged it
-	Points        int64        `json:"points"`                                                                          // earned by this submission
-	Score         int64        `json:"score"`                                                                           // the team's score afterwards
-	Solves        uint32       `json:"solves"`                                                                          // the team's ranked solves afterwards
-	Attempts      uint32       `json:"attempts"`                                                                        // the team's incorrect answers to the clue afterwards
-	AttemptsLeft  *uint32      `json:"attempts_left,omitempty"`                                                         // absent if attempts are unlimited
-	NextAttemptAt *fsm.Time    `json:"next_attempt_at,omitempty"`                                                       // the end of the cooldown that it started
-	Reply         string       `json:"reply,omitempty"`                                                                 // the organizer's text for the answer or nudge that matched
-	Unlocked      []fsm.ClueID `json:"unlocked"`                                                                        // the clues that it unlocked
-	Ranked        bool         `json:"ranked"`                                                                          // false after the end, and for a test team
-	Replayed      bool         `json:"replayed"`                                                                        // this is the stored response to an earlier request with the same key
-	Answer        string       `json:"answer,omitempty"`                                                                // in lists: the text as sent
-	Player        string       `json:"player,omitempty"`                                                                // in lists: who sent it
-	ClaimedAt     *fsm.Time    `json:"claimed_at,omitempty"`                                                            // present if the guess was on time only by its claim
+	Submission    string       `json:"submission"`                                                                                         // its number among the team's submissions, from 1, in decimal
+	Key           string       `json:"key"`                                                                                                // its idempotency key
+	Verdict       string       `json:"verdict" enum:"correct,incorrect,nudge,duplicate,already_solved,partial,pending,poor_fix,not_there"` // only incorrect spends an attempt; partial found one of several parts, and pending awaits a judge
+	Clue          fsm.ClueID   `json:"clue,omitempty"`                                                                                     // absent for a code that belongs to no unlocked clue
+	At            fsm.Time     `json:"at"`                                                                                                 // when it was recorded, or the time given by an import
+	HuntVersion   uint64       `json:"hunt_version"`                                                                                       // the version that judged it
+	Points        int64        `json:"points"`                                                                                             // earned by this submission; negative for a wrong answer that has a price
+	Score         int64        `json:"score"`                                                                                              // the team's score afterwards
+	Solves        uint32       `json:"solves"`                                                                                             // the team's ranked solves afterwards
+	Attempts      uint32       `json:"attempts"`                                                                                           // the team's incorrect answers to the clue afterwards
+	AttemptsLeft  *uint32      `json:"attempts_left,omitempty"`                                                                            // absent if attempts are unlimited
+	NextAttemptAt *fsm.Time    `json:"next_attempt_at,omitempty"`                                                                          // the end of the cooldown that it started
+	Reply         string       `json:"reply,omitempty"`                                                                                    // the organizer's text for the answer or nudge that matched
+	Unlocked      []fsm.ClueID `json:"unlocked"`                                                                                           // the clues that it unlocked
+	Ranked        bool         `json:"ranked"`                                                                                             // false after the end, and for a test team
+	Replayed      bool         `json:"replayed"`                                                                                           // this is the stored response to an earlier request with the same key
+	Answer        string       `json:"answer,omitempty"`                                                                                   // in lists: the text as sent
+	Player        string       `json:"player,omitempty"`                                                                                   // in lists: who sent it
+	ClaimedAt     *fsm.Time    `json:"claimed_at,omitempty"`                                                                               // when the client said that the guess was made
+	InGrace       bool         `json:"in_grace,omitempty"`                                                                                 // the guess was on time only by that claim
 
 	DistanceM float64   `json:"distance_m,omitempty"` // meters from a missed check-in to the clue's pin, if that is shown exactly
 	Parts     *Parts    `json:"parts,omitempty"`      // present if the clue needs several answers
@@ -200,8 +203,9 @@ type Clock struct {
 
 // LatePenalty is the cost of each Per, or part of one, that a team plays past its limit.
 type LatePenalty struct {
-	Points int64  `json:"points"` // deducted for each period
-	Per    string `json:"per"`    // the period, as a duration
+	Points int64  `json:"points"`        // deducted for each period
+	Per    string `json:"per"`           // the period, as a duration
+	Max    string `json:"max,omitempty"` // a team that is later than this duration has no place
 }
 
 // TeamClock is the state of a team's play.
@@ -263,6 +267,13 @@ type Parts struct {
 type File struct {
 	Name  string `json:"name"`  // the name to save it under
 	Media string `json:"media"` // the id to download it by
+}
+
+// WrongAnswerPrice is the price of each incorrect answer to a clue.
+type WrongAnswerPrice struct {
+	Cost         int64  `json:"cost"`                     // the price in points
+	Penalty      string `json:"penalty,omitempty"`        // the price in time, as a duration
+	OnlyIfSolved bool   `json:"only_if_solved,omitempty"` // it is due only once the team solves the clue
 }
 
 // SkipOffer is the price of skipping a clue. Penalty is a duration.

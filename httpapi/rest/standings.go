@@ -61,8 +61,8 @@ type HistoryParams struct {
 	View     string `query:"view"`
 }
 
-// Stats are the counts of a hunt's competing teams: test, hidden and disqualified
-// teams are left out.
+// Stats are the counts of a hunt's competing teams: test, guest, hidden and
+// disqualified teams are left out.
 type Stats struct {
 	Teams       int            `json:"teams"`       // the number of competing teams
 	Submissions map[string]int `json:"submissions"` // counts by verdict
@@ -95,7 +95,7 @@ type Leaderboard struct {
 
 // Row is one team on a leaderboard.
 type Row struct {
-	Rank       int        `json:"rank"`                    // from 1; tied teams share a rank, as in 1, 1, 3
+	Rank       int        `json:"rank,omitempty"`          // from 1; tied teams share a rank, as in 1, 1, 3. Absent with a status
 	Team       fsm.TeamID `json:"team"`                    // the team's id
 	Name       string     `json:"name"`                    // the team's name
 	Score      int64      `json:"score"`                   // points, after all costs, adjustments and penalties
@@ -105,6 +105,13 @@ type Row struct {
 
 	Division string `json:"division,omitempty"` // absent if the team has none
 	Elapsed  string `json:"elapsed,omitempty"`  // a duration; present once the team has finished
+
+	// Status says why the team has no rank. Such rows follow the others.
+	Status string `json:"status,omitempty" enum:"over_time,not_finished,guest"`
+
+	TimeToLastScore string `json:"time_to_last_score,omitempty"` // if last_score ranks: the duration from the team's start to its last solve that earned points
+	TimeToLastSolve string `json:"time_to_last_solve,omitempty"` // if last_solve ranks: the duration from its start to its last solve
+	SolveTime       string `json:"solve_time,omitempty"`         // if solve_time ranks: the sum of the times from its start to each solve, plus its time penalties
 }
 
 // Freeze is the body of a request to freeze a hunt's leaderboard.

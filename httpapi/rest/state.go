@@ -108,5 +108,5 @@ type LeaderboardChanges struct {
 	DivisionRank int          `json:"division_rank,omitempty"` // its rank in its division
 	Rows         []Row        `json:"rows,omitempty"`          // adds or replaces these rows
 	Teams        []fsm.TeamID `json:"teams,omitzero"`          // all rows in order, if that or a rank has changed; drop the others
-	Ranks        []int        `json:"ranks,omitzero"`          // the rank of each of Teams
+	Ranks        []int        `json:"ranks,omitzero"`          // the rank of each of Teams; 0 for a row with a status
 }

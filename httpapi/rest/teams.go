@@ -21,6 +21,17 @@ var (
 		Doc:     "Each line has one result line, in the same order.",
 		Keyed:   true, Batch: true, Fresh: true,
 	})
+	GetStarts = declare[HuntPath, None, Starts](Operation{
+		ID: "getStarts", Method: "GET", Path: huntPath + "/starts", Access: AccessOrganize,
+		Summary: "Summarize the own starts of the teams that have not played",
+	})
+	ShiftTeams = declare[HuntPath, Shift, Shifted](Operation{
+		ID: "shiftTeams", Method: "POST", Path: huntPath + "/teams:shift", Access: AccessOrganize,
+		Summary: "Move the own starts of all teams that have not played",
+		Doc:     "Each team moves once for an `Idempotency-Key`, so a retry moves the teams that a failure left out.",
+		Errors:  []fsm.Kind{fsm.KeyReused, fsm.BudgetExceeded},
+		Keyed:   true,
+	})
 	ListTeams = declare[TeamsParams, None, Teams](Operation{
 		ID: "listTeams", Method: "GET", Path: huntPath + "/teams", Access: AccessOrganize,
 		Summary: "List teams by id",
@@ -61,6 +72,23 @@ var (
 	})
 )
 
+// Starts are the starts that organizers have given to teams that have not played.
+type Starts struct {
+	Teams int       `json:"teams"`           // the number of such teams
+	First *fsm.Time `json:"first,omitempty"` // the earliest start; absent without teams
+	Last  *fsm.Time `json:"last,omitempty"`  // the latest
+}
+
+// Shift is a request to move starts.
+type Shift struct {
+	By string `json:"by"` // a duration, such as 30m or -1h
+}
+
+// Shifted is the response to Shift.
+type Shifted struct {
+	Teams int `json:"teams"` // how many starts have moved for this key
+}
+
 // TeamsParams are the parameters of ListTeams.
 type TeamsParams struct {
 	Hunt        fsm.HuntID  `path:"hunt"`
@@ -82,10 +110,10 @@ type TeamParams struct {
 
 // NewTeam registers a team.
 type NewTeam struct {
-	ID       fsm.TeamID `json:"id,omitempty"`                      // generated if absent; only organizers may set it
-	Name     string     `json:"name"`                              // at most 200 characters; it need not be unique
-	Kind     string     `json:"kind,omitempty" enum:"normal,test"` // a test team may play before the start and is never ranked; default normal
-	Division string     `json:"division,omitempty"`                // teams of a division also have a leaderboard of their own
+	ID       fsm.TeamID `json:"id,omitempty"`                            // generated if absent; only organizers may set it
+	Name     string     `json:"name"`                                    // at most 200 characters; it need not be unique
+	Kind     string     `json:"kind,omitempty" enum:"normal,test,guest"` // default normal; a test team may play before the start, and nothing that it does counts; a guest is listed without a rank
+	Division string     `json:"division,omitempty"`                      // teams of a division also have a leaderboard of their own
 	// Position, from 1, selects the team's order in rounds with order: spread. Only organizers
 	// may set it. The default is the line number in a batch, and otherwise a hash of the id.
 	Position         uint32 `json:"position,omitempty"`
@@ -115,7 +143,7 @@ type TeamLine struct {
 type Team struct {
 	ID         fsm.TeamID      `json:"id"`                      // unique in the hunt
 	Name       string          `json:"name"`                    // shown on the leaderboard
-	Kind       string          `json:"kind"`                    // normal, or test for a team that is never ranked
+	Kind       string          `json:"kind"`                    // normal, test or guest
 	Status     string          `json:"status"`                  // active, hidden or disqualified; only active teams are ranked
 	Division   string          `json:"division,omitempty"`      // absent if the team has none
 	Meta       json.RawMessage `json:"meta,omitempty"`          // for organizers: a JSON object of their own
@@ -128,6 +156,9 @@ type Team struct {
 	Rank       int             `json:"rank,omitempty"`          // from 1; present with ?rank=true if the team is on the leaderboard
 	Clues      []TeamClue      `json:"clues,omitzero"`          // its unlocked clues; absent in lists
 	Route      []fsm.ClueID    `json:"route,omitempty"`         // for organizers: the clues of all routes, in the team's order
+
+	// PlaceStatus says why the team has no place, by all of its own play. The leaderboard shows it after a freeze.
+	PlaceStatus string `json:"place_status,omitempty" enum:"over_time,not_finished,guest"`
 
 	DivisionRank int `json:"division_rank,omitempty"` // its rank in its division; present with Rank
 	// RankUnavailable replaces Rank if that cannot be read within 2 s, as while another partition of the hunt is
@@ -160,7 +191,7 @@ type Teams struct {
 // TeamPatch changes the fields that are present.
 type TeamPatch struct {
 	Name     *string          `json:"name,omitempty"`                                     // at most 200 characters
-	Kind     *string          `json:"kind,omitempty" enum:"normal,test"`                  // a test team is never ranked
+	Kind     *string          `json:"kind,omitempty" enum:"normal,test,guest"`            // as at registration
 	Status   *string          `json:"status,omitempty" enum:"active,hidden,disqualified"` // a hidden team plays unranked, and a disqualified one cannot play
 	Division *string          `json:"division,omitempty"`                                 // an empty string removes it
 	Meta     *json.RawMessage `json:"meta,omitempty"`                                     // a JSON object that only organizers see

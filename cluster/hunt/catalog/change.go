@@ -283,6 +283,12 @@ func (c *Catalog) commit(
 	case *controller.SetHuntState:
 		act.Action = "hunt.set_state"
 		act.Detail = cmd.State
+	case *controller.EditPauses:
+		act.Action = "hunt.add_pause"
+		if cmd.Remove {
+			act.Action = "hunt.remove_pause"
+		}
+		act.Detail = fmt.Sprintf("%v to %v", cmd.Pause.From, cmd.Pause.Until)
 	case *controller.SetBudget:
 		act.Action = "hunt.set_budget"
 		act.Detail = fmt.Sprintf("%d MiB", cmd.Bytes>>20)

@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -34,6 +33,14 @@ type Hunt struct {
 // Ref identifies the hunt's incarnation.
 func (h *Hunt) Ref() fsm.HuntRef { return fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation} }
 
+// PlacesFinalAt returns when teams without a finish lose their places by the passage of time, or fsm.Never.
+func (h *Hunt) PlacesFinalAt() fsm.Time {
+	if d := h.Document; d.FinishRequired() && d.EndsAt != 0 {
+		return h.Pauses.Add(d.EndsAt, d.Clock.Grace)
+	}
+	return fsm.Never
+}
+
 // Match compares a submission with this version's answers. It leaves that to the partition's leader if
 // h is nil, or if the position would be dropped, because the leader's version may use it.
 func (h *Hunt) Match(s *game.Submit) {
@@ -60,8 +67,10 @@ func (h *Hunt) ignoresPosition(s *game.Submit) bool {
 	if !s.Position.Valid {
 		return false
 	}
-	clue := h.Document.Clue(cmp.Or(s.Clue, s.Target))
-	return clue == nil || !clue.UsesPosition()
+	return !slices.ContainsFunc(s.Targets(), func(t game.Target) bool {
+		clue := h.Document.Clue(t.Clue)
+		return clue != nil && clue.UsesPosition()
+	})
 }
 
 func (h *Hunt) installCommand() *partition.Command {
@@ -106,6 +115,7 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 		return nil, errors.New("compile the stored hunt: " + err.Error())
 	}
 	rules.Pauses = entry.Pauses
+	rules.Opened = entry.Opened
 	rules.Rewind = entry.Rewind
 	rules.Budget = partitionsBudget(&entry, raw)
 	media := sync.OnceValue(func() map[string]MediaUse { return indexMedia(doc) })

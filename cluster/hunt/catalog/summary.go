@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"net/url"
+	"time"
 
 	"cairn/cluster/hunt/document"
 	"cairn/fsm"
@@ -21,6 +22,17 @@ type Overview struct {
 	Clock        rules.Clock
 	Privacy      Privacy
 	Dynamic      bool // a clue has a dynamic value or bonuses
+
+	TimeZone       string // empty if unset
+	TimePrecision  time.Duration
+	FinishRequired bool
+	Divisions      []Division // those that are declared
+}
+
+// Division is the visible part of a division.
+type Division struct {
+	ID, Title string
+	Limit     time.Duration
 }
 
 // Round is the visible part of a round.
@@ -49,7 +61,11 @@ func summarize(d *document.Document) *Summary {
 		Title: d.DisplayTitle(), Description: d.Description, Public: d.Public,
 		StartsAt: d.StartsAt, EndsAt: d.EndsAt, Ranking: d.Ranking, Rounds: roundsOf(d.Rounds),
 		Registration: registrationOf(d), Clock: d.Clock.Rule(), Privacy: privacyOf(d),
+		TimeZone: d.TimeZone, TimePrecision: d.TimePrecision, FinishRequired: d.FinishRequired(),
 	}}
+	for _, division := range d.Divisions {
+		s.Divisions = append(s.Divisions, Division{division.ID, division.DisplayTitle(), division.Limit})
+	}
 	s.freezeAt = d.FreezeAt
 	s.revealAtEnd = d.RevealAtEnd
 	for i := range d.Clues {
@@ -81,6 +97,9 @@ func (s *Summary) Size() int {
 	n := 256 + len(s.Title) + len(s.Description) + len(s.Privacy.Notice)
 	for _, r := range s.Rounds {
 		n += 64 + len(r.ID) + len(r.Title)
+	}
+	for _, d := range s.Divisions {
+		n += 64 + len(d.ID) + len(d.Title)
 	}
 	return n
 }

@@ -38,7 +38,8 @@ type Choice struct {
 // Guessable returns the part of a clue that defines which guesses it takes.
 func (d *Document) Guessable(c *Clue) *answer.Clue {
 	out := &answer.Clue{
-		ID: string(c.ID), Hunt: string(d.ID), Answers: c.Answers, Nudges: c.Nudges, Limited: d.attemptLimit(c) > 0,
+		ID: string(c.ID), Hunt: string(d.ID), Answers: d.withStationCodes(c.Answers), Nudges: c.Nudges,
+		Limited: d.attemptLimit(c) > 0,
 	}
 	for _, choice := range c.Choices {
 		out.Choices = append(out.Choices, choice.ID)
@@ -261,15 +262,19 @@ func (v *validator) answer(path string, a *answer.Answer, c *answer.Clue) {
 		a.Check(c, v.problems.reporter(path))
 	}
 	if a.Kind == answer.Code && a.Value != "" && !v.accepted {
-		key := answer.CodeKey(a.Value)
-		if first, twice := v.codes[key]; twice {
-			v.problem(value,
-				"is the same code as %s; a code must identify one clue, and codes ignore case, punctuation, O for "+
-					"0, and I or L for 1", first)
-		} else {
-			v.codes[key] = path
-		}
+		v.uniqueCode(path, "value", a.Value)
 	}
+}
+
+// uniqueCode checks the code in a field of the answer or station at path.
+func (v *validator) uniqueCode(path, field, code string) {
+	key := answer.CodeKey(code)
+	if first, twice := v.codes[key]; twice {
+		v.problem(under(path, field), "is the same code as %s; codes ignore case, punctuation, O for 0, and I or L "+
+			"for 1. To use one code for several clues, list it under stations", first)
+		return
+	}
+	v.codes[key] = path
 }
 
 // reporter returns a function that adds problems at path or below it.
@@ -289,6 +294,8 @@ func (v *validator) nudge(path string, a *answer.Answer, c *answer.Clue) {
 		v.problem(under(path, "kind"), "a nudge cannot be of kind %v", a.Kind)
 	case (a.Kind == answer.Geo || a.Kind == answer.Choice) && !c.Has(a.Kind):
 		v.problem(under(path, "kind"), "a nudge of kind %v needs an answer of that kind", a.Kind)
+	case a.Station != "":
+		v.problem(under(path, "station"), "a nudge cannot name a station")
 	case a.Part != "" || a.PartID != 0:
 		v.problem(under(path, "part"), "a nudge belongs to no part")
 	}

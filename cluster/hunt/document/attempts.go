@@ -9,7 +9,7 @@ import (
 	"cairn/fsm/game/rules"
 )
 
-// Attempts are limits on a team's wrong answers to a clue.
+// Attempts are the limits and the price of a team's wrong answers to a clue.
 //
 // A clue inherits each zero field from the hunt's Attempts.
 type Attempts struct {
@@ -17,6 +17,21 @@ type Attempts struct {
 	Limit OrNone[int] `field:"limit" min:"1" max:"1_000_000" advice:"write none for no limit"`
 	// The wait after repeated wrong answers, or none.
 	Cooldown OrNone[Cooldown] `field:"cooldown"`
+	// The price of each wrong answer in points. An edit applies to the past.
+	Cost *int64 `field:"cost" max:"MaxPoints"`
+	// Added to the team's time for each wrong answer.
+	Penalty *time.Duration `field:"penalty"`
+	// Whether cost and penalty are due only once the team solves the clue. The default is false.
+	OnlyIfSolved *bool `field:"only_if_solved"`
+}
+
+// WrongAnswer returns the price of a wrong answer to a clue.
+func (d *Document) WrongAnswer(c *Clue) rules.WrongAnswer {
+	return rules.WrongAnswer{
+		Cost:     *cmp.Or(c.Attempts.Cost, d.Attempts.Cost, new(int64)),
+		Penalty:  *cmp.Or(c.Attempts.Penalty, d.Attempts.Penalty, new(time.Duration)),
+		IfSolved: *cmp.Or(c.Attempts.OnlyIfSolved, d.Attempts.OnlyIfSolved, new(bool)),
+	}
 }
 
 // Cooldown is a wait that grows with each wrong answer.

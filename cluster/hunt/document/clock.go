@@ -28,6 +28,8 @@ type LatePenalty struct {
 	Points int64 `field:"points,always" max:"MaxPoints"`
 	// The period.
 	Per time.Duration `field:"per" min:"1s"`
+	// A team that is later than this has no place. The default is no limit.
+	Max time.Duration `field:"max" min:"1s"`
 }
 
 // Rule returns the compiled form.
@@ -39,6 +41,7 @@ func (c *Clock) Rule() rules.Clock {
 		Grace:      c.Grace,
 		LatePoints: c.Late.Points,
 		LatePer:    c.Late.Per,
+		LateMax:    c.Late.Max,
 	}
 }
 

@@ -43,7 +43,7 @@ type Clue struct {
 	Unlock Condition `field:"unlock"`
 	// Downloads.
 	Files []File `field:"files" as:"file" items:"100" use:"service"`
-	// Teams take them in any order.
+	// Teams take them in any order, unless one requires another.
 	Hints []Hint `field:"hints" items:"MaxHints"`
 	// Overrides the hunt's.
 	Attempts Attempts `field:"attempts"`
@@ -70,6 +70,8 @@ func (c *Clue) rule(d *Document, conditions *conditionCompiler) rules.Clue {
 		Cooldown: c.Attempts.cooldown(d.Attempts),
 		Closes:   c.ClosesAt,
 		Skip:     c.Skip.rule(),
+		Wrong:    d.WrongAnswer(c),
+		Staff:    c.HasKind(answer.Staff),
 	}
 	for _, h := range c.Hints {
 		rule.Hints = append(rule.Hints, h.rule())
@@ -83,16 +85,45 @@ type Hint struct {
 	ID string `field:"id,required" as:"id"`
 	// Markdown.
 	Text string `field:"text,required" as:"markdown" use:"service"`
-	// The price in points.
+	// The price in points. An edit applies to the teams that have taken the hint.
 	Cost int64 `field:"cost" max:"MaxPoints"`
-	// Added to the team's elapsed time.
+	// Added to the team's time.
 	Penalty time.Duration `field:"penalty"`
 	// From the team's unlock of the clue until the hint is available.
 	After time.Duration `field:"after"`
+	// The hint is not available before this time.
+	At fsm.Time `field:"at"`
+	// The id of a hint of this clue that a team must take first.
+	Requires string `field:"requires" as:"hint"`
 }
 
 func (h *Hint) rule() rules.Hint {
-	return rules.Hint{ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, After: h.After}
+	return rules.Hint{ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, After: h.After, At: h.At, Requires: h.Requires}
+}
+
+// hints checks that each hint of a clue can be reached.
+func (v *validator) hints(path string, hints []Hint) {
+	if len(hints) > rules.MaxHints {
+		return // reported for the field
+	}
+	requires := map[string]string{}
+	for _, h := range hints {
+		requires[h.ID] = h.Requires
+	}
+	for i, h := range hints {
+		where := under(at(under(path, "hints"), i), "requires")
+		first := h.Requires
+		for range hints {
+			if first != "" {
+				first = requires[first]
+			}
+		}
+		if _, exists := requires[h.Requires]; h.Requires != "" && !exists {
+			v.problem(where, "the clue has no hint %s", quote(h.Requires))
+		} else if first != "" {
+			v.problem(where, "leads to hints that require each other, so no team could take this one")
+		}
+	}
 }
 
 // Skip is the terms of giving up a clue. By default that is free and possible at once.
@@ -101,7 +132,7 @@ type Skip struct {
 	After time.Duration `field:"after"`
 	// The price in points.
 	Cost int64 `field:"cost" max:"MaxPoints"`
-	// Added to the team's elapsed time.
+	// Added to the team's time.
 	Penalty time.Duration `field:"penalty"`
 }
 
@@ -114,6 +145,7 @@ func (s *Skip) rule() *rules.Skip {
 
 func init() {
 	define(format[Clue]{read: readClue, write: writeClue, check: checkClue})
+	define(format[string]{name: "hint", schema: idSchema}) // see validator.hints
 	define(format[fsm.ClueID]{name: "clue", check: checkClueReference, schema: idSchema})
 }
 
@@ -130,7 +162,11 @@ func readClue(in input, c *Clue) {
 
 func writeClue(w *writer, c *Clue) node {
 	out := w.object(c)
-	if w.short && c.Location != nil {
+	switch station := w.doc.StationPoint(c); {
+	case c.Location == nil:
+	case station != nil && c.defaultPoint() == nil: // also when it is stored, so that the pin follows the station
+		out.set("location", w.shortLocation(*c.Location, station))
+	case w.short:
 		out.set("location", w.shortLocation(*c.Location, c.defaultPoint()))
 	}
 	return out
@@ -139,6 +175,7 @@ func writeClue(w *writer, c *Clue) node {
 func checkClue(v *validator, path string, c *Clue) {
 	v.scoring(path, c)
 	v.answers(path, c)
+	v.hints(path, c.Hints)
 	if c.Skip != nil && c.ID == v.doc.FinishClue {
 		v.problem(under(path, "skip"), "is not allowed on finish_clue: a team finishes by solving it")
 	}

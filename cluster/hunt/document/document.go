@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
@@ -20,7 +21,7 @@ const (
 	MaxValues      = 500_000   // JSON values per document; bounds the parser's memory
 	MaxNesting     = 64        // depth of nested lists and objects
 	MaxTeams       = 1_000_000 // largest max_teams
-	MaxRounds      = 500
+	MaxRounds      = rules.MaxRounds
 	MaxText        = 64 << 10  // bytes of a description, prompt, solution or hint
 	MaxNameChars   = 200       // characters of a name or title
 	MaxAnswerChars = 1_000     // characters of an answer
@@ -56,6 +57,8 @@ type Document struct {
 	StartsAt fsm.Time `field:"starts_at"`
 	// The default is never.
 	EndsAt fsm.Time `field:"ends_at"`
+	// The IANA name of the zone in which staff see times and results are exported, such as Europe/Berlin.
+	TimeZone string `field:"time_zone" as:"zone" use:"service"`
 	// Whether guesses after the end are rejected, which is the default, or judged without counting.
 	UnrankedAfterEnd bool `field:"after_end" enum:"reject unranked"`
 	// From then on, only organizers see the effect of play on the leaderboard.
@@ -64,8 +67,13 @@ type Document struct {
 	RevealAtEnd bool `field:"reveal" enum:"manual at_end" use:"service"`
 	// The criteria that order the leaderboard, most significant first. The default is points, then last_score.
 	Ranking []string `field:"ranking" as:"ranking" items:"-" default:"[\"points\", \"last_score\"]"`
+	// Each time is rounded down to a multiple of this before it is added or compared. The default is exact times.
+	TimePrecision time.Duration `field:"time_precision" min:"1ms" max:"24h"`
 	// The clue whose solve is the finish. With a clock, it ends a team's play.
 	FinishClue fsm.ClueID `field:"finish_clue" as:"clue"`
+	// What a team needs for a place once the hunt has ended. The default is finish with a late_penalty and a
+	// finish_clue, and otherwise nothing.
+	PlaceRequires string `field:"place_requires" enum:"finish nothing"`
 	// A time limit for each team.
 	Clock Clock `field:"clock"`
 	// The default of all text answers.
@@ -76,17 +84,25 @@ type Document struct {
 	Map *Map `field:"map" use:"service"`
 	// What players are told about their data, and when it is erased.
 	Privacy Privacy `field:"privacy"`
+	// The groups of teams that have leaderboards of their own. Without them, a team can name any division.
+	Divisions []Division `field:"divisions" items:"MaxDivisions"`
+	// The physical places, each with one printed sheet. An answer of kind code can name one.
+	Stations []Station `field:"stations" items:"MaxClues" use:"matcher"`
 	// Groups of clues.
 	Rounds []Round `field:"rounds" items:"MaxRounds"`
 	// In the order in which teams see them.
 	Clues []Clue `field:"clues" items:"MaxClues"`
+	// The ids of deleted clues whose solves and costs no longer count. Otherwise teams keep them.
+	RevokedClues []string `field:"revoked_clues" as:"revoked" items:"MaxClues"`
 
 	explicitRanking bool // the document sets a ranking, so no default replaces it
 
-	indexOnce sync.Once
-	index     map[fsm.ClueID]int
-	sizesOnce sync.Once
-	sizes     map[string]RoundSize
+	indexOnce    sync.Once
+	index        map[fsm.ClueID]int
+	stationsOnce sync.Once
+	stations     map[string]int
+	sizesOnce    sync.Once
+	sizes        map[string]RoundSize
 }
 
 func (d *Document) compile(state rules.State) *rules.Hunt {
@@ -102,6 +118,13 @@ func (d *Document) compile(state rules.State) *rules.Hunt {
 		CodeCooldown: Attempts{}.cooldown(d.Attempts),
 		Routes:       d.routes(),
 		Clues:        make([]rules.Clue, len(d.Clues)),
+		Precision:    d.TimePrecision,
+		Divisions:    d.divisions(),
+
+		FinishRequired: d.FinishRequired(),
+	}
+	for _, id := range d.RevokedClues {
+		compiled.Revoked = append(compiled.Revoked, fsm.ClueID(id))
 	}
 	for _, word := range d.Ranking {
 		compiled.Ranking = append(compiled.Ranking, rules.Criterion(slices.Index(criteria, word)))
@@ -111,6 +134,12 @@ func (d *Document) compile(state rules.State) *rules.Hunt {
 		compiled.Clues[i] = d.Clues[i].rule(d, conditions)
 	}
 	return compiled
+}
+
+// FinishRequired reports whether a team needs the finish for a place. By default it does if it could
+// otherwise avoid a late penalty by not finishing.
+func (d *Document) FinishRequired() bool {
+	return d.PlaceRequires == "finish" || d.PlaceRequires == "" && d.Clock.Late.Per != 0 && d.FinishClue != ""
 }
 
 // Rules compiles a valid document into the rules that Apply uses. state is the hunt's current
@@ -140,15 +169,24 @@ func errRulesTooLarge(size, limit int) error {
 var states = []string{"open", "draft", "paused", "closed"}
 
 // criteria are the names of the ranking criteria, indexed by rules.Criterion.
-var criteria = []string{"points", "solves", "finish", "last_solve", "last_score", "elapsed"}
+var criteria = []string{"points", "solves", "finish", "last_solve", "last_score", "elapsed", "solve_time"}
 
 func init() {
 	define(stringFormat("state", states))
+	define(format[string]{name: "revoked", check: checkRevoked, schema: idSchema})
 	define(format[[]string]{
 		name:   "ranking",
 		check:  checkRanking,
 		schema: "{uniqueItems: true, items: {type: string, enum: [" + strings.Join(criteria, ", ") + "]}}",
 	})
+}
+
+func checkRevoked(v *validator, path string, id *string) {
+	if !fsm.ValidID(*id) {
+		v.problem(path, "is not the id of a clue")
+	} else if v.clues[fsm.ClueID(*id)] {
+		v.problem(path, "names a clue that the hunt still has; delete the clue, or remove it from this list")
+	}
 }
 
 // ParseState returns the state with the given API name, and whether there is one.
@@ -173,6 +211,7 @@ func readDocument(root *node) (*Document, Problems) {
 	for i := range d.Clues {
 		d.defaultNormalization(d.Clues[i].Answers)
 		d.defaultNormalization(d.Clues[i].Nudges)
+		d.locateAtStation(&d.Clues[i])
 	}
 	return d, problems
 }
@@ -190,6 +229,7 @@ func (d *Document) YAML() []byte { return writeYAML(d.tree(writer{short: true}))
 
 func (d *Document) tree(w writer) *node {
 	w.normalize = d.Normalize
+	w.doc = d
 	if d.explicitRanking {
 		return new(w.object(d, "ranking"))
 	}
@@ -207,11 +247,14 @@ func checkDocument(v *validator, d *Document) {
 		v.problem("finish_clue", "is missing: the ranking by finish needs it")
 	case slices.Contains(d.Ranking, "elapsed"):
 		v.problem("finish_clue", "is missing: the ranking by elapsed needs it")
+	case d.PlaceRequires == "finish":
+		v.problem("finish_clue", "is missing: place_requires needs it")
 	}
 	v.bonuses(d)
 	if v.stopped() {
 		return
 	}
+	v.stations(d)
 	routesFit := v.routes()
 	if !v.accepted {
 		v.markdown()

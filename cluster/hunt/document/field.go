@@ -54,6 +54,7 @@ var limits = map[string]int64{
 	"MaxChoices":       maxChoices,
 	"MaxClues":         rules.MaxClues,
 	"MaxCooldownAfter": rules.MaxCooldownAfter,
+	"MaxDivisions":     rules.MaxDivisions,
 	"MaxGrace":         int64(rules.MaxGrace),
 	"MaxHints":         rules.MaxHints,
 	"MaxPoints":        rules.MaxPoints,

@@ -249,6 +249,7 @@ func (in input) expect(kind nodeKind) bool {
 
 // writer has the settings for converting a document to a tree.
 type writer struct {
+	doc       *Document            // for the defaults that depend on stations; nil if there is none
 	short     bool                 // for a hunt file, which has more shorthands than the canonical form
 	normalize answer.Normalization // the hunt's default
 }

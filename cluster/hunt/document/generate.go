@@ -29,6 +29,10 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 			g.codes[answer.CodeKey(a.Value)] = true
 		}
 	}
+	for _, s := range d.Stations {
+		g.codes[answer.CodeKey(s.Code)] = true
+	}
+	g.fillStations(d, before)
 	for i := range d.Clues {
 		if ctx.Err() != nil {
 			return errInterrupted
@@ -47,12 +51,12 @@ func (d *Document) Generate(ctx context.Context, before *Document, secret []byte
 	return nil
 }
 
-// codes returns the clue's answers and nudges of kind code.
+// codes returns the clue's answers and nudges that have a code of their own, rather than a station's.
 func (c *Clue) codes() []*answer.Answer { return append(codesOf(c.Answers), codesOf(c.Nudges)...) }
 
 func codesOf(list []answer.Answer) (codes []*answer.Answer) {
 	for i := range list {
-		if list[i].Kind == answer.Code {
+		if list[i].Kind == answer.Code && list[i].Station == "" {
 			codes = append(codes, &list[i])
 		}
 	}

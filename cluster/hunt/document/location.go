@@ -15,7 +15,7 @@ const (
 	MaxMeters    = 1_000_000 // any radius or accuracy
 )
 
-// Location is a place. Its coordinates default to those of the clue's first geo answer.
+// Location is a place. Its coordinates default to those of the clue's first geo answer, or else of its station.
 //
 // It is secret unless Show is ShowExact.
 type Location struct {
@@ -100,7 +100,7 @@ func (w *writer) shortLocation(l Location, defaultPoint *geo.Point) node {
 func checkLocation(v *validator, path string, l *Location) {
 	switch {
 	case l.Point == nil:
-		v.problem(path, "needs lat and lon, unless the clue has a geo answer with them")
+		v.problem(path, "needs lat and lon, unless the clue has a geo answer or a station with them")
 	case l.Show != ShowArea && (l.RadiusM != 0 || l.Center != nil):
 		v.problem(path,
 			"has radius_m or center, which describe the circle of show: area; for a check-in, use a geo answer")

@@ -3,6 +3,7 @@ package document
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"cairn/cluster/hunt/document/answer"
 	"cairn/cluster/hunt/document/geo"
@@ -16,7 +17,7 @@ import (
 type Matcher struct {
 	hunt     fsm.HuntID
 	clues    map[fsm.ClueID]*clueMatcher
-	codes    map[string]fsm.ClueID // those that identify their clue, by answer.CodeKey
+	codes    map[string][]fsm.ClueID // those that identify their clues, by answer.CodeKey
 	hasCodes bool
 }
 
@@ -30,7 +31,7 @@ type clueMatcher struct {
 
 // NewMatcher prepares the answers of a valid document for lookup.
 func NewMatcher(d *Document) *Matcher {
-	m := &Matcher{hunt: d.ID, clues: make(map[fsm.ClueID]*clueMatcher, len(d.Clues)), codes: map[string]fsm.ClueID{}}
+	m := &Matcher{hunt: d.ID, clues: make(map[fsm.ClueID]*clueMatcher, len(d.Clues)), codes: map[string][]fsm.ClueID{}}
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		cm := &clueMatcher{
@@ -51,12 +52,24 @@ func NewMatcher(d *Document) *Matcher {
 			m.hasCodes = true
 			cm.hasShortCode = cm.hasShortCode || answer.IsShortCode(a.Value)
 			if !d.needsClue(c, a.Value) {
-				m.codes[answer.CodeKey(a.Value)] = c.ID
+				m.addCode(a.Value, c.ID)
+			}
+		}
+		for _, a := range c.Answers {
+			if s := d.Station(a.Station); s != nil && s.Code != "" {
+				m.hasCodes = true
+				m.addCode(s.Code, c.ID)
 			}
 		}
 		m.clues[c.ID] = cm
 	}
 	return m
+}
+
+func (m *Matcher) addCode(code string, clue fsm.ClueID) {
+	if key := answer.CodeKey(code); !slices.Contains(m.codes[key], clue) {
+		m.codes[key] = append(m.codes[key], clue)
+	}
 }
 
 // Match sets the fields of s that describe the outcome of matching, except for the version. The answer must
@@ -72,6 +85,7 @@ func (m *Matcher) Match(s *game.Submit) {
 	s.Target = ""
 	s.Part = 0
 	s.Distance = 0
+	s.Others = nil
 	if s.Clue != "" {
 		m.clues[s.Clue].match(s)
 		return
@@ -85,23 +99,35 @@ func (m *Matcher) Match(s *game.Submit) {
 		s.Match = game.Malformed
 		s.Reply = err.Error()
 	default:
-		s.Target = m.target(code)
-		m.clues[s.Target].match(s)
+		m.matchTargets(s, m.targets(code))
 		s.Digest = digest // the same for a locked clue as for none
 	}
 }
 
-// target returns the clue of a code that was sent without one, or "". A qualified code counts for
+func (m *Matcher) matchTargets(s *game.Submit, clues []fsm.ClueID) {
+	if len(clues) == 0 {
+		return
+	}
+	for _, clue := range clues[1:] {
+		other := game.Submit{Answer: s.Answer, Position: s.Position}
+		m.clues[clue].match(&other)
+		s.Others = append(s.Others, game.Target{Clue: clue, Match: other.Match, Reply: other.Reply, Part: other.Part})
+	}
+	s.Target = clues[0]
+	m.clues[s.Target].match(s)
+}
+
+// targets returns the clues of a code that was sent without one, in the hunt's order. A qualified code counts for
 // the clue that it names even if it is wrong, so it spends an attempt.
-func (m *Matcher) target(code string) fsm.ClueID {
-	if clue, ok := m.codes[answer.CodeKey(code)]; ok {
-		return clue
+func (m *Matcher) targets(code string) []fsm.ClueID {
+	if clues, ok := m.codes[answer.CodeKey(code)]; ok {
+		return clues
 	}
 	clue := fsm.ClueID(answer.CodeQualifier(code))
 	if c := m.clues[clue]; c != nil && c.hasShortCode {
-		return clue
+		return []fsm.ClueID{clue}
 	}
-	return ""
+	return nil
 }
 
 // needsClue reports whether a code is accepted only together with its clue. An unknown code counts
@@ -111,7 +137,7 @@ func (d *Document) needsClue(c *Clue, code string) bool {
 	return restricted && answer.IsShortCode(code)
 }
 
-// PrintedCodes returns the codes that solve a clue, in a form that identifies the clue.
+// PrintedCodes returns a clue's own codes, in a form that identifies the clue. It omits those of stations.
 func (d *Document) PrintedCodes(c *Clue) []string {
 	var codes []string
 	for _, a := range codesOf(c.Answers) {
@@ -146,7 +172,8 @@ func (c *clueMatcher) match(s *game.Submit) {
 		s.Part = c.parts[r.Index]
 	}
 	// Three distances to a hidden point would locate it, so only a visible pin is measured.
-	if l := c.location; r.Match == game.Wrong && g.IsCheckIn() && l != nil && l.Show == ShowExact {
+	missed := r.Match == game.Wrong || r.Match == game.NearMiss
+	if l := c.location; missed && g.IsCheckIn() && l != nil && l.Show == ShowExact {
 		s.Distance = uint64(math.Round(1000 * geo.Distance(*l.Point, g.Position)))
 	}
 }
@@ -169,6 +196,8 @@ func (c *clueMatcher) checkPresence(g answer.Guess) (game.Match, string) {
 	switch d := geo.Distance(*l.Point, g.Position); {
 	case d <= l.RequiredWithinM:
 		return game.Wrong, ""
+	case d <= l.RequiredWithinM+g.AccuracyM:
+		return game.NearMiss, answer.NearMissReply(g.AccuracyM)
 	case l.Show == ShowExact:
 		return game.NotThere, fmt.Sprintf("you are %.0f m from this clue's place; go within %g m of it and try again",
 			math.Ceil(d), l.RequiredWithinM)

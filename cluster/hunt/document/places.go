@@ -18,10 +18,10 @@ const (
 	outlierFactor = 20
 )
 
-// place is a location or a geo answer: somewhere that teams must go.
+// place is a location, a station or a geo answer: somewhere that teams must go.
 type place struct {
 	path   string
-	clue   *Clue
+	clue   *Clue          // a station has one of its own
 	point  geo.Point      // for a polygon, its first corner
 	answer *answer.Answer // nil for a location
 }
@@ -30,7 +30,7 @@ func (d *Document) places() (list []place) {
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		path := at("clues", i)
-		if c.Location != nil {
+		if c.Location != nil && c.Location.Point != d.StationPoint(c) {
 			list = append(list, place{under(path, "location"), c, *c.Location.Point, nil})
 		}
 		for j := range c.Answers {
@@ -39,6 +39,11 @@ func (d *Document) places() (list []place) {
 			} else if a.Kind == answer.Geo {
 				list = append(list, place{at(under(path, "answers"), j), c, a.Polygon[0][0], a})
 			}
+		}
+	}
+	for i, s := range d.Stations {
+		if s.Point != nil {
+			list = append(list, place{at("stations", i), new(Clue), *s.Point, nil})
 		}
 	}
 	return list[:min(len(list), maxComparedPlaces)]

@@ -70,5 +70,6 @@ func (v *validator) failed(path string) bool {
 // stopped reports whether the elements of lists remain unchecked, because time has run out or the
 // document has too many of them.
 func (v *validator) stopped() bool {
-	return v.ctx.Err() != nil || len(v.doc.Clues) > rules.MaxClues || len(v.doc.Rounds) > MaxRounds
+	return v.ctx.Err() != nil || max(len(v.doc.Clues), len(v.doc.Stations)) > rules.MaxClues ||
+		len(v.doc.Rounds) > MaxRounds
 }

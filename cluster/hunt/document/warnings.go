@@ -30,6 +30,7 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 		warnLocation(&w, path, c)
 	}
 	d.warnRegistrationCode(&w)
+	d.warnStations(&w)
 	d.warnLate(&w)
 	d.warnPlaces(ctx, &w)
 	d.warnPrivacy(&w)

@@ -141,14 +141,14 @@ func (s source) judge(t *view.TeamGuesses, o Options) game.TeamRejudges {
 	for i := range t.Guesses {
 		g := &t.Guesses[i]
 		outcome := s.match(g)
-		var rightFor fsm.ClueID
-		if outcome.Match == game.Correct {
-			rightFor = cmp.Or(g.Clue, outcome.Target)
-			cmd := command(rightFor)
-			cmd.Right = append(cmd.Right, game.RightGuess{Seq: g.Seq, Part: outcome.Part})
+		rightFor := rightTargets(g, &outcome)
+		for _, target := range rightFor {
+			cmd := command(target.Clue)
+			cmd.Right = append(cmd.Right, game.RightGuess{Seq: g.Seq, Part: target.Part})
 		}
 		for _, clue := range g.AcceptedFor {
-			if o.Revoke && clue != rightFor && decidable(g, outcome.Match) {
+			right := slices.ContainsFunc(rightFor, func(t game.Target) bool { return t.Clue == clue })
+			if o.Revoke && !right && decidable(g, outcome.Match) {
 				cmd := command(clue)
 				cmd.Wrong = append(cmd.Wrong, g.Seq)
 			}
@@ -160,11 +160,22 @@ func (s source) judge(t *view.TeamGuesses, o Options) game.TeamRejudges {
 	return out
 }
 
+// rightTargets returns the clues that a guess is right for. A station's code that has solved one of its clues
+// does not count for the others.
+func rightTargets(g *view.RecordedGuess, outcome *game.Submit) []game.Target {
+	right := slices.DeleteFunc(outcome.Targets(), func(t game.Target) bool { return t.Match != game.Correct })
+	unused := func(t game.Target) bool { return !slices.Contains(g.AcceptedFor, t.Clue) }
+	if used := slices.DeleteFunc(slices.Clone(right), unused); len(used) > 0 {
+		return used
+	}
+	return right
+}
+
 // decidable reports whether a guess that does not match is known to be wrong. It is not if the
 // current version would have asked the team for a position, or for a more accurate one, or if its
 // position has been erased.
 func decidable(g *view.RecordedGuess, m game.Match) bool {
-	return m != game.PoorFix && (g.Position.Valid || m != game.NotThere && g.Answer != "")
+	return m != game.PoorFix && m != game.NearMiss && (g.Position.Valid || m != game.NotThere && g.Answer != "")
 }
 
 // preview sets the changes of the plans of one partition.

@@ -68,6 +68,7 @@ func (s *Service) Put(ctx context.Context, session *access.Session, ifVersion ui
 	}
 	view := s.fullView(session, h)
 	view.Warnings = append(warningsOf(ctx, doc), s.warnKeptUnlocks(ctx, session, current, h)...)
+	view.Warnings = append(view.Warnings, s.warnMovedStart(ctx, session, current, h)...)
 	view.Warnings = append(view.Warnings, warnBudget(h)...)
 	return view, nil
 }
@@ -93,7 +94,11 @@ func (s *Service) SetState(ctx context.Context, session *access.Session, state, 
 	if err != nil {
 		return nil, err
 	}
-	return s.fullView(session, h), nil
+	view := s.fullView(session, h)
+	if state == "open" && h.Opened == h.Transitioned { // it has left draft, and has been open since
+		view.Warnings = s.warnPastStarts(ctx, session, h)
+	}
+	return view, nil
 }
 
 // Delete deletes the hunt and its teams. It needs access.Organize.

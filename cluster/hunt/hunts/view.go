@@ -33,6 +33,7 @@ type View struct {
 	// The remaining fields are set for organizers only.
 	Reason     string // of the last state change
 	FinishClue fsm.ClueID
+	Pauses     fsm.Pauses
 	Document   []byte            // JSON; not set in lists
 	Warnings   document.Problems // about a document that was just stored
 }
@@ -47,7 +48,7 @@ func (s *Service) Get(session *access.Session) *View {
 		HuntRef: h.Ref(), Version: h.Version, State: h.State, Preview: true,
 		Overview: catalog.Overview{
 			Title: h.Summary.Title, Registration: h.Summary.Registration, Privacy: h.Summary.Privacy,
-			Ranking: []string{},
+			Ranking: []string{}, Divisions: h.Summary.Divisions,
 		},
 	}
 }
@@ -117,6 +118,7 @@ func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *cat
 	case session.Who().Can(access.Organize, entry.ID, ""):
 		v.Reason = entry.Reason
 		v.FinishClue = sum.FinishClue
+		v.Pauses = entry.Pauses
 	case catalog.Started(entry, sum.StartsAt, s.meta.Now(), false):
 		v.Rounds = sum.InitialRounds
 	default:

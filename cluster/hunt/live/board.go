@@ -66,7 +66,7 @@ func (h *Hub) followBoard(ctx context.Context, w *watchedHunt) {
 type boards struct {
 	hunt         *catalog.Hunt
 	public, live standings.Head // live is zero during a freeze that no organizer watches
-	next         fsm.Time       // when the freeze next begins or ends
+	next         fsm.Time       // when the freeze next begins or ends, or places become final
 }
 
 // readBoardsInTime is readBoards, and marks the boards as outdated if no read has succeeded for too long.
@@ -106,6 +106,11 @@ func (h *Hub) readBoards(ctx context.Context, w *watchedHunt, staff bool) (r boa
 		}
 	}
 	r.next = r.hunt.FreezeInterval().Next(now)
+	if final := r.hunt.PlacesFinalAt(); final != fsm.Never { // a cached board from before it lasts for MaxAge
+		if expired := final + fsm.Time(2*cache.MaxAge.Microseconds()); now < expired {
+			r.next = min(r.next, expired)
+		}
+	}
 	if r.public.Visibility.Cutoff == 0 {
 		r.live = r.public
 	} else if staff {

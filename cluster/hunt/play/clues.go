@@ -29,6 +29,7 @@ type ClueView struct {
 	FirstSolves []int64 // the bonuses of all first solves
 	Finish      bool    // solving it ends the team's play
 	Solution    string  // set once the hunt is closed
+	Wrong       rules.WrongAnswer
 	Hints       []HintView
 	Files       []document.File
 	Form        document.Form
@@ -41,6 +42,7 @@ func clueView(doc *document.Document, c *document.Clue, progress view.Clue) Clue
 	v.Value = c.Points
 	v.FirstSolves = c.FirstSolves
 	v.Hints = hintViews(c, progress.Hints)
+	v.Wrong = doc.WrongAnswer(c)
 	v.Files = c.Files
 	v.Form = c.Form()
 	v.Tags = c.Tags

@@ -19,6 +19,7 @@ type Trial struct {
 var trialVerdicts = map[game.Match]string{
 	game.Wrong: "incorrect", game.Correct: "correct", game.Nudged: "nudge", game.Pending: "pending",
 	game.Malformed: "invalid", game.PoorFix: "poor_fix", game.NotThere: "not_there",
+	game.NearMiss: "poor_fix",
 }
 
 // Try judges a guess as a team's first at an unlocked clue of a valid document. It uses the matcher
@@ -53,7 +54,8 @@ func (s *Service) Preview(draft *document.Draft, id fsm.ClueID) (*ClueView, erro
 	progress := view.Clue{ID: id, Limit: limit, Needed: parts, UnlockedAt: now, ClosesAt: clue.ClosesAt}
 	for _, h := range clue.Hints {
 		progress.Hints = append(progress.Hints, view.Hint{
-			ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, AvailableAt: now + fsm.Time(h.After.Microseconds()),
+			ID: h.ID, Cost: h.Cost, Penalty: h.Penalty, Requires: h.Requires,
+			AvailableAt: max(now+fsm.Time(h.After.Microseconds()), h.At),
 		})
 	}
 	if s := clue.Skip; s != nil {

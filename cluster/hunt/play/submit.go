@@ -1,6 +1,7 @@
 package play
 
 import (
+	"cmp"
 	"context"
 	"math"
 
@@ -134,7 +135,8 @@ func (s *Service) Submit(ctx context.Context, session *access.Session, key strin
 }
 
 // Propose judges and records an answer. It is recorded once per key, however
-// often and through whichever node it is retried.
+// often and through whichever node it is retried. A guess that missed its place without being wrong is
+// recorded too, so that it can be rejudged, but its result is the error PoorFix or NotThere.
 func Propose(
 	ctx context.Context, e engine.Engine, hunts *catalog.Catalog, class admission.Class, cmd *game.Submit,
 ) (*view.Submission, error) {
@@ -145,7 +147,22 @@ func Propose(
 	}
 	hunts.Cached(fsm.HuntRef{ID: cmd.Hunt, Incarnation: cmd.Incarnation}).Match(cmd)
 	result, _, err := command.Propose[view.Submission](ctx, e, class, cmd)
-	return result, err
+	switch {
+	case err != nil:
+		return nil, err
+	case result.Verdict == view.VerdictPoorFix:
+		return nil, fsm.Errorf(fsm.PoorFix, "%s", cmp.Or(result.Reply, "the position was not accurate enough"))
+	case result.Verdict == view.VerdictNotThere:
+		return nil, errNotThere(result)
+	}
+	return result, nil
+}
+
+// errNotThere includes the end of the cooldown that the guess has started, if any.
+func errNotThere(s *view.Submission) error {
+	err := fsm.Errorf(fsm.NotThere, "%s", cmp.Or(s.Reply, "the position was not at the clue's place"))
+	err.At = s.NextAttemptAt
+	return err
 }
 
 // checkPicture returns Invalid unless a submission names a picture that its team has uploaded. The

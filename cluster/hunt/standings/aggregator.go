@@ -107,6 +107,7 @@ func (a *aggregation) update(
 func (a *aggregation) read(
 	ctx context.Context, e engine.Engine, scope view.Scope, c engine.Consistency,
 ) (oldest engine.Staleness, _ error) {
+	scope.Now = e.Metadata().Now()
 	var mu sync.Mutex
 	parts := map[fsm.Range]*mirror{}
 	err := e.Scatter(ctx, scope.Hunt, c, func(slots fsm.Range, read engine.ReadFunc) error {

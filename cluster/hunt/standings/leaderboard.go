@@ -61,7 +61,7 @@ func (r *rendered) Rendering(build func() any) any {
 // RankedRow is a row with its rank in a division, or overall.
 type RankedRow struct {
 	*view.Row
-	Rank  int
+	Rank  int // 0 if the row has a status instead; see view.Placing
 	Index int // in Leaderboard.Rows
 }
 
@@ -282,13 +282,13 @@ func nextRank(rows []RankedRow, next *view.Row) int {
 	if n := len(rows); n > 0 && rows[n-1].Key == next.Key {
 		return rows[n-1].Rank
 	}
-	return len(rows) + 1
+	return next.Key.Rank(len(rows))
 }
 
 // rankWait is how long a team's read waits for its ranks, which need all partitions of the hunt.
 const rankWait = 2 * time.Second
 
-// Ranks are a team's ranks. A rank is 0 if the team is not listed or has no division.
+// Ranks are a team's ranks. A rank is 0 if the team is not listed, has no place or has no division.
 type Ranks struct {
 	Overall     int
 	Division    int
@@ -357,7 +357,7 @@ func (b *Leaderboard) rank(division string, t *view.Team) int {
 		}
 	}
 	rows := b.rows[division]
-	return 1 + sort.Search(len(rows), func(i int) bool { return !rows[i].Key.Less(key) }) - ahead
+	return key.Rank(sort.Search(len(rows), func(i int) bool { return !rows[i].Key.Less(key) }) - ahead)
 }
 
 // Head is the head of a leaderboard, for streams.

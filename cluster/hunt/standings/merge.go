@@ -35,16 +35,17 @@ type BoardPage struct {
 }
 
 // ReadRank returns the rank of a leaderboard position: one plus the number of teams
-// that are strictly better.
+// that are strictly better, or 0 if the position has none.
 func ReadRank(
 	ctx context.Context, e engine.Engine, scope view.Scope, place view.Place, c engine.Consistency,
 ) (int, engine.Staleness, error) {
+	scope.Now = e.Metadata().Now()
 	counts, age, err := query.All(ctx, e, scope, c, view.CountBetter{Place: place})
-	rank := 1
+	better := 0
 	for _, n := range counts {
-		rank += n
+		better += n
 	}
-	return rank, age, err
+	return place.Key.Rank(better), age, err
 }
 
 // ReadBoard merges the partitions' pages into one page with exact ranks; see
@@ -53,6 +54,7 @@ func ReadRank(
 func ReadBoard(
 	ctx context.Context, e engine.Engine, scope view.Scope, q BoardQuery,
 ) (*BoardPage, engine.Staleness, error) {
+	scope.Now = e.Metadata().Now()
 	read := readPages
 	limit := q.Limit
 	if limit == 0 {
@@ -149,9 +151,9 @@ func merge(pages []view.Page, after *view.Place, limit int) *BoardPage {
 		case i > 0 && row.Key == out.Rows[i-1].Key:
 			out.Ranks = append(out.Ranks, out.Ranks[i-1])
 		case i == 0 && after != nil && row.Key == after.Key:
-			out.Ranks = append(out.Ranks, better+1)
+			out.Ranks = append(out.Ranks, row.Key.Rank(better))
 		default:
-			out.Ranks = append(out.Ranks, before+i+1)
+			out.Ranks = append(out.Ranks, row.Key.Rank(before+i))
 		}
 	}
 	return out

@@ -20,7 +20,7 @@ const (
 	// maxDeltaBytes keeps a delta within one message between nodes.
 	maxDeltaBytes = 2 << 20
 	// rowBytes bounds the encoding of a row without its strings, and estimates its memory.
-	rowBytes = 200
+	rowBytes = 256
 	// minRemoved is how many removed rows a log remembers, or as many as it has others.
 	minRemoved = 1024
 )

@@ -161,7 +161,7 @@ func describeAdjustment(a *game.Adjust) string {
 	case a.Value != 0:
 		change += fmt.Sprintf(" %+d", a.Value)
 	}
-	return audit.Details(change, audit.Labeled("clue", a.Clue))
+	return audit.Details(change, audit.Labeled("clue", a.Clue), audit.Labeled("at", a.At))
 }
 
 // Undo reverses an adjustment of the request's team. Repeating it has no effect.

@@ -280,6 +280,7 @@ func ReadAll(
 	ctx context.Context, e engine.Engine, scope view.Scope, search string, after fsm.TeamID, limit int,
 	c engine.Consistency,
 ) ([]view.Team, engine.Staleness, error) {
+	scope.Now = e.Metadata().Now()
 	return query.Paginate(limit, func(last *view.Team, limit int) ([]view.Team, engine.Staleness, error) {
 		if last != nil {
 			after = last.ID

@@ -104,7 +104,7 @@ func (s *Service) Register(ctx context.Context, session *access.Session, r Regis
 	case r.Position != 0:
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's position")
 	case r.Kind != view.Normal:
-		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can register a test team")
+		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can register a test team or a guest")
 	case r.StartsAt != 0 || r.TimeLimit != 0:
 		return nil, fsm.Errorf(fsm.Forbidden, "only an organizer can set a team's starts_at or time_limit")
 	}

@@ -14,10 +14,11 @@ type Clock struct {
 	// of one costs LatePoints.
 	LatePoints int64         `cbor:"5,keyasint,omitempty"`
 	LatePer    time.Duration `cbor:"6,keyasint,omitempty"`
+	LateMax    time.Duration `cbor:"7,keyasint,omitempty"` // a team that is later has no place; 0 means unlimited
 }
 
 func (r *Clock) valid() bool {
-	return min(r.Limit, r.Grace, r.LatePer) >= 0 && max(r.Limit, r.LatePer) <= MaxDuration && r.Grace <= MaxGrace &&
+	return validDurations(r.Limit, r.Grace, r.LatePer, r.LateMax) && r.Grace <= MaxGrace &&
 		r.LatePoints >= 0 && r.LatePoints <= MaxPoints && (r.LatePer == 0 || r.LatePer >= time.Second)
 }
 

@@ -26,6 +26,16 @@ type Clue struct {
 	// MaxDecay is Points minus the lowest value, which solves keep if the clue is removed.
 	MaxDecay int64  `cbor:"11,keyasint,omitempty"`
 	Bonuses  uint32 `cbor:"12,keyasint,omitempty"` // the number of first solves that earn one
+
+	Wrong WrongAnswer `cbor:"13,keyasint,omitempty"`
+	Staff bool        `cbor:"14,keyasint,omitempty"` // staff judge it, so a solve that they grant is play
+}
+
+// WrongAnswer is the price of each incorrect answer to a clue.
+type WrongAnswer struct {
+	Cost     int64         `cbor:"1,keyasint,omitempty"` // points
+	Penalty  time.Duration `cbor:"2,keyasint,omitempty"` // added to the team's time
+	IfSolved bool          `cbor:"3,keyasint,omitempty"` // it is due only once the team has solved the clue
 }
 
 func (c *Clue) validate(conds *CondValidator) error {
@@ -34,6 +44,8 @@ func (c *Clue) validate(conds *CondValidator) error {
 		return fmt.Errorf("round is not a valid id")
 	case c.Skip != nil && !c.Skip.valid():
 		return fmt.Errorf("the cost, penalty or after of the skip is out of range")
+	case !validPrice(c.Wrong.Cost, c.Wrong.Penalty):
+		return fmt.Errorf("the price of a wrong answer is out of range")
 	case c.Points < 0 || c.Points > MaxPoints:
 		return fmt.Errorf("points are outside 0..%d", MaxPoints)
 	case c.MaxDecay < 0 || c.MaxDecay > c.Points || c.Bonuses > MaxBonuses:
@@ -63,7 +75,9 @@ type Hint struct {
 	Cost    int64         `cbor:"2,keyasint,omitempty"` // points
 	Penalty time.Duration `cbor:"3,keyasint,omitempty"` // added to the team's elapsed time
 	// After is the time from the team's unlock of the clue until the hint is available.
-	After time.Duration `cbor:"4,keyasint,omitempty"`
+	After    time.Duration `cbor:"4,keyasint,omitempty"`
+	At       fsm.Time      `cbor:"5,keyasint,omitempty"` // it is not available earlier
+	Requires string        `cbor:"6,keyasint,omitempty"` // a hint of the clue that the team must take first
 }
 
 func validateHints(hints []Hint) error {
@@ -74,8 +88,10 @@ func validateHints(hints []Hint) error {
 		switch {
 		case !fsm.ValidID(r.ID) || FindHint(hints[:i], r.ID) != nil:
 			return fmt.Errorf("the id of hint %d is invalid or repeated", i+1)
-		case r.Cost < 0 || r.Cost > MaxPoints || min(r.Penalty, r.After) < 0 || max(r.Penalty, r.After) > MaxDuration:
+		case !validPrice(r.Cost, r.Penalty) || !validDurations(r.After):
 			return fmt.Errorf("hint %s: cost, penalty or after is out of range", r.ID)
+		case r.Requires != "" && FindHint(hints, r.Requires) == nil:
+			return fmt.Errorf("hint %s requires an unknown hint", r.ID)
 		}
 	}
 	return nil
@@ -95,9 +111,7 @@ type Skip struct {
 	Penalty time.Duration `cbor:"3,keyasint,omitempty"` // added to the team's elapsed time
 }
 
-func (r *Skip) valid() bool {
-	return r.Cost >= 0 && r.Cost <= MaxPoints && min(r.After, r.Penalty) >= 0 && max(r.After, r.Penalty) <= MaxDuration
-}
+func (r *Skip) valid() bool { return validPrice(r.Cost, r.Penalty) && validDurations(r.After) }
 
 // Parts describes a clue that needs several answers. The zero value is a clue
 // that any answer solves.

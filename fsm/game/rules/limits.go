@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"slices"
 	"time"
 
 	"cairn/fsm"
@@ -11,11 +12,22 @@ const (
 	MaxClues  = 2_000
 	MaxPoints = 1_000_000 // of one clue
 
-	MaxBonuses = 100 // of one clue
+	MaxBonuses = 1_000 // of one clue
+
+	MaxDivisions = 100
+	MaxRounds    = 500
 
 	// MaxDuration limits a wait or a time penalty.
 	MaxDuration = 30 * 24 * time.Hour
 )
+
+func validDurations(list ...time.Duration) bool {
+	return slices.Min(list) >= 0 && slices.Max(list) <= MaxDuration
+}
+
+func validPrice(cost int64, penalty time.Duration) bool {
+	return cost >= 0 && cost <= MaxPoints && validDurations(penalty)
+}
 
 // MaxClueIDs limits the distinct clue ids in all versions of one incarnation.
 const MaxClueIDs = 1 << 16
@@ -39,7 +51,7 @@ const (
 const (
 	MaxMediaID = 64  // bytes
 	MaxParts   = 100 // of one clue
-
+	MaxTargets = 256 // clues that one code can solve
 )
 
 // Limits on what a team's players can store. They leave room in the journal for

@@ -4,6 +4,7 @@ package rules
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"cairn/fsm"
@@ -30,7 +31,51 @@ type Hunt struct {
 	CodeCooldown Cooldown      `cbor:"14,keyasint,omitempty"` // of codes that belong to no unlocked clue
 	// Budget is the bytes that all partitions together may use; 0 means unlimited.
 	Budget int64 `cbor:"15,keyasint,omitempty"`
+
+	// Opened is when the hunt was created or last left draft. It comes from the catalog.
+	Opened fsm.Time `cbor:"16,keyasint,omitempty"`
+	// FinishRequired leaves a team without a finish without a place, once play has ended.
+	FinishRequired bool          `cbor:"17,keyasint,omitempty"`
+	Precision      time.Duration `cbor:"18,keyasint,omitempty"` // ranked times are multiples of it; 0 means exact
+	Divisions      []Division    `cbor:"19,keyasint,omitempty"` // empty if teams may have any
+	Revoked        []fsm.ClueID  `cbor:"20,keyasint,omitempty"` // removed clues whose solves and charges do not count
 }
+
+// Division is a declared group of teams.
+type Division struct {
+	ID     string        `cbor:"1,keyasint,omitempty"`
+	Rounds []string      `cbor:"2,keyasint,omitempty"` // sorted; its teams have no other. Empty for all
+	Limit  time.Duration `cbor:"3,keyasint,omitempty"` // replaces Clock.Limit unless it is 0
+}
+
+// HasRound reports whether the division's teams have the clues of a round. All have those without one.
+func (d *Division) HasRound(round string) bool {
+	_, listed := slices.BinarySearch(d.Rounds, round)
+	return listed || round == "" || len(d.Rounds) == 0
+}
+
+// CheckDivision returns Invalid unless a team may be in a division. It may be in none unless that affects play.
+func (r *Hunt) CheckDivision(id string) *fsm.Error {
+	var ids []string
+	optional := true
+	for _, d := range r.Divisions {
+		ids = append(ids, d.ID)
+		optional = optional && len(d.Rounds) == 0 && d.Limit == 0
+	}
+	if ids == nil || id == "" && optional || slices.Contains(ids, id) {
+		return nil
+	}
+	return fsm.Errorf(fsm.Invalid, "division: must be one of the hunt's divisions: %s", strings.Join(ids, ", "))
+}
+
+func (r *Hunt) validDivisions() bool {
+	return len(r.Divisions) <= MaxDivisions && !slices.ContainsFunc(r.Divisions, func(d Division) bool {
+		return !fsm.ValidID(d.ID) || !validDurations(d.Limit) || len(d.Rounds) > MaxRounds || !slices.IsSorted(d.Rounds)
+	})
+}
+
+// Ranks reports whether the ranking has a criterion.
+func (r *Hunt) Ranks(by Criterion) bool { return slices.Contains(r.Ranking, by) }
 
 // validRoutes reports whether the routes are within their limits and have distinct rounds.
 func (r *Hunt) validRoutes() bool {
@@ -66,6 +111,10 @@ func (r *Hunt) Validate() error {
 		return fsm.Errorf(fsm.Invalid, "a route is repeated or out of range")
 	case !r.Clock.valid() || !r.Pauses.Valid():
 		return fsm.Errorf(fsm.Invalid, "the clock or the pauses are out of range")
+	case !r.validDivisions():
+		return fsm.Errorf(fsm.Invalid, "a division is out of range")
+	case !validDurations(r.Precision) || len(r.Revoked) > MaxClues:
+		return fsm.Errorf(fsm.Invalid, "the precision or the number of revoked clues is out of range")
 	case !r.Rewind.Valid():
 		return fsm.Errorf(fsm.Invalid, "the rewind is out of range")
 	case r.CodeCooldown.validate() != nil:
@@ -117,9 +166,10 @@ const (
 	ByPoints Criterion = iota
 	BySolves
 	ByFinish
-	ByLastSolve
-	ByLastScore // the team's last own event that raised its score
-	ByElapsed   // of teams that have finished; see hunt.elapsed
+	ByLastSolve // measured from the team's start
+	ByLastScore // likewise, of the team's last own solve that raised its score
+	ByElapsed   // from the team's start to its finish, plus its time penalties
+	BySolveTime // the sum of the times from the team's start to each solve, plus its time penalties
 
 	criterionEnd
 )

@@ -9,9 +9,33 @@ import (
 	"cairn/fsm/game/rules"
 )
 
-// RankKey orders teams lexicographically; smaller is better, and equal keys share
-// a rank. Unused elements are zero.
-type RankKey [rules.MaxCriteria]int64
+// RankKey orders teams lexicographically; smaller is better, and equal keys share a rank. The first element
+// is a Placing, and one follows for each criterion. Unused elements are zero.
+type RankKey [1 + rules.MaxCriteria]int64
+
+// Placing says whether a team on a leaderboard has a rank, or else why not. Rows follow in this order.
+type Placing uint8
+
+const (
+	Ranked      Placing = iota
+	OverTime            // the team was later than rules.Clock.LateMax
+	NotFinished         // see rules.Hunt.FinishRequired
+	GuestPlacing
+)
+
+// String returns the status in the API, which is empty for a team with a rank.
+func (p Placing) String() string { return nameOf(p, "", "over_time", "not_finished", "guest") }
+
+// Placing returns whether the key has a rank.
+func (k RankKey) Placing() Placing { return Placing(k[0]) }
+
+// Rank returns the rank of a key that follows the given number of strictly better ones, or 0 if it has none.
+func (k RankKey) Rank(better int) int {
+	if k.Placing() != Ranked {
+		return 0
+	}
+	return better + 1
+}
 
 // Less reports whether k ranks strictly before o.
 func (k RankKey) Less(o RankKey) bool { return slices.Compare(k[:], o[:]) < 0 }
@@ -51,6 +75,16 @@ type Row struct {
 	LastSolve  fsm.Time      `cbor:"7,keyasint,omitempty"`
 	Elapsed    time.Duration `cbor:"8,keyasint,omitempty"` // valid if FinishedAt is set
 	Unlisted   bool          `cbor:"9,keyasint,omitempty"` // the team has neither a solve nor a score; set by ScanBoard
+	Times      `cbor:"10,keyasint,omitempty"`
+}
+
+// Times are the times of a team that the ranking compares, other than its finish. Each is 0 unless it ranks.
+type Times struct {
+	ToLastScore time.Duration `cbor:"1,keyasint,omitempty"`
+	ToLastSolve time.Duration `cbor:"2,keyasint,omitempty"`
+	SolveTime   time.Duration `cbor:"3,keyasint,omitempty"`
+	// RanksSolveTime distinguishes a SolveTime of 0 from none.
+	RanksSolveTime bool `cbor:"4,keyasint,omitempty"`
 }
 
 // Page is one partition's share of a leaderboard page.
@@ -74,7 +108,7 @@ type Page struct {
 }
 
 // MaxDivisions limits the names in Page.Divisions.
-const MaxDivisions = 100
+const MaxDivisions = rules.MaxDivisions
 
 // FirstDivisions sorts names, and returns the first MaxDivisions distinct ones.
 func FirstDivisions(names []string) []string {
@@ -88,7 +122,7 @@ func FirstDivisions(names []string) []string {
 // freeze. It is an argument of queries and is never stored, so Apply does no work for it.
 type Valuation struct {
 	// Cutoff, unless it is 0, hides from leaderboards, ranks and counts what teams did at or
-	// after that time. Adjustments count whenever they were made.
+	// after that time. Corrections count whenever they were made.
 	Cutoff fsm.Time    `cbor:"1,keyasint,omitempty"`
 	Clues  []ClueValue `cbor:"2,keyasint,omitempty"` // any other clue is worth its points
 }
@@ -128,7 +162,7 @@ func (f FirstSolve) Compare(o FirstSolve) int {
 }
 
 // Stats are a hunt's counts in one partition. Except for Registered, they exclude
-// test, hidden and disqualified teams.
+// test, guest, hidden and disqualified teams.
 type Stats struct {
 	Registered  int           `cbor:"1,keyasint,omitempty"`
 	Teams       int           `cbor:"2,keyasint,omitempty"`

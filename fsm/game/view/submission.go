@@ -28,13 +28,14 @@ type Submission struct {
 
 	// NextAttemptAt is the end of the cooldown that it started; zero if it started none.
 	NextAttemptAt fsm.Time `cbor:"18,keyasint,omitempty"`
-	ClaimedAt     fsm.Time `cbor:"19,keyasint,omitempty"` // set if it arrived after a deadline and met it by this claim
+	ClaimedAt     fsm.Time `cbor:"19,keyasint,omitempty"` // when the client says that the guess was made
 
 	Position Position `cbor:"20,keyasint,omitempty"`
 	Media    string   `cbor:"21,keyasint,omitempty"`
 	Distance uint64   `cbor:"22,keyasint,omitempty"` // see Submit.Distance
 	Found    uint32   `cbor:"23,keyasint,omitempty"` // parts of the clue afterwards; zero if it has none
 	Needed   uint32   `cbor:"24,keyasint,omitempty"` // likewise
+	InGrace  bool     `cbor:"25,keyasint,omitempty"` // it arrived after a deadline, and met it by ClaimedAt
 }
 
 // Verdict classifies a recorded submission. Values are stored: append only.
@@ -46,14 +47,17 @@ const (
 	VerdictNudge
 	VerdictDuplicate // equivalent to an earlier incorrect answer, found part or photo
 	VerdictAlreadySolved
-	VerdictPartial // found a part of a clue that needs more
-	VerdictPending // a photo awaits a judge
+	VerdictPartial  // found a part of a clue that needs more
+	VerdictPending  // a photo awaits a judge
+	VerdictPoorFix  // the position missed the place by less than its accuracy
+	VerdictNotThere // the position is missing, or too far from the clue's location
 	verdictEnd
 )
 
 // String returns the verdict's name in the API.
 func (v Verdict) String() string {
-	return nameOf(v, "incorrect", "correct", "nudge", "duplicate", "already_solved", "partial", "pending")
+	return nameOf(v,
+		"incorrect", "correct", "nudge", "duplicate", "already_solved", "partial", "pending", "poor_fix", "not_there")
 }
 
 // Verdicts is the number of verdicts.

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"cmp"
 	"time"
 
 	"cairn/fsm"
@@ -46,19 +47,23 @@ type Team struct {
 	Route []fsm.ClueID `cbor:"26,keyasint,omitempty"`
 	// NextChange is when a clue unlocks or closes if there is no event until then; zero if none does.
 	NextChange fsm.Time `cbor:"27,keyasint,omitempty"`
+
+	// Placing follows from all of the team's own play, so during a freeze it may differ from that of Rank.
+	Placing Placing `cbor:"28,keyasint,omitempty"`
 }
 
-// TeamKind distinguishes test teams, which may play before the start and are
-// never ranked.
+// TeamKind is the part that a team has in a hunt. Values are stored: append only.
 type TeamKind uint8
 
 const (
-	Normal TeamKind = iota
-	Test
+	Normal    TeamKind = iota
+	Test               // may play before the start, and nothing that it does counts
+	Guest              // plays like any team, but has no rank and does not count for values and bonuses
+	TeamKinds          // the number of kinds
 )
 
 // Name returns the name of a valid kind.
-func (k TeamKind) Name() string { return nameOf(k, "normal", "test") }
+func (k TeamKind) Name() string { return nameOf(k, "normal", "test", "guest") }
 
 // TeamStatus controls visibility: only active teams are on leaderboards, and a
 // disqualified team cannot play.
@@ -148,6 +153,7 @@ type Hint struct {
 	Penalty     time.Duration `cbor:"3,keyasint,omitempty"`
 	AvailableAt fsm.Time      `cbor:"4,keyasint,omitempty"`
 	Taken       bool          `cbor:"5,keyasint,omitempty"`
+	Requires    string        `cbor:"6,keyasint,omitempty"` // a hint that the team has yet to take first
 }
 
 // SkipOffer is a team's view of the terms of skipping a clue.
@@ -215,3 +221,24 @@ type FindJoinCode struct {
 }
 
 func (FindJoinCode) Number() Number[fsm.TeamID] { return 4 }
+
+// GetStarts returns the assigned starts of the teams that have not played. It visits every team.
+type GetStarts struct{}
+
+func (GetStarts) Number() Number[Starts] { return 37 }
+
+// Starts summarizes the starts that ShiftStart would move.
+type Starts struct {
+	Teams int      `cbor:"1,keyasint,omitempty"`
+	First fsm.Time `cbor:"2,keyasint,omitempty"` // zero without teams
+	Last  fsm.Time `cbor:"3,keyasint,omitempty"` // likewise
+}
+
+// Add includes other starts.
+func (s *Starts) Add(other Starts) {
+	if other.Teams > 0 {
+		s.Teams += other.Teams
+		s.First = min(cmp.Or(s.First, fsm.Never), other.First)
+		s.Last = max(s.Last, other.Last)
+	}
+}

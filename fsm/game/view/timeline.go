@@ -38,6 +38,9 @@ type Entry struct {
 	// Of a rejudge, whose Detail is the clue's new state and whose Text is the decisive guess.
 	Before    string   `cbor:"17,keyasint,omitempty"`
 	GuessedAt fsm.Time `cbor:"18,keyasint,omitempty"`
+
+	InGrace  bool     `cbor:"19,keyasint,omitempty"` // see Submission
+	PlayedAt fsm.Time `cbor:"20,keyasint,omitempty"` // see Adjustment
 }
 
 // Tail is a range of a team's timeline, with what a subscriber needs to continue.
@@ -82,6 +85,7 @@ type Adjustment struct {
 	Score    int64          `cbor:"8,keyasint,omitempty"`  // of the team afterwards
 	Undone   bool           `cbor:"9,keyasint,omitempty"`  // this is the result of Undo
 	Replayed bool           `cbor:"10,keyasint,omitempty"` // this is the response to a retry
+	PlayedAt fsm.Time       `cbor:"11,keyasint,omitempty"` // the past time that the organizer gave, or 0
 }
 
 // AdjustmentKind is the type of an organizer's correction. Values are stored:
@@ -94,7 +98,7 @@ const (
 	AdjustAttempts                            // raises the clue's attempt limit by Value
 	AdjustCooldownReset                       // clears the strikes of the clue, or of all clues
 	AdjustUnlock                              // unlocks the clue regardless of its condition
-	AdjustSolve                               // solves the clue now; Conflict if it is solved
+	AdjustSolve                               // solves the clue, or moves its solve to an earlier time
 	AdjustUnsolve                             // revokes the solve, parts and pending photo; Conflict without any
 	AdjustmentKinds                           // the number of kinds
 )

@@ -80,6 +80,8 @@ type Answer struct {
 	// The text, the RE2 pattern, the number, the id or ids of choices, or the code. A code is generated
 	// if this is absent.
 	Value string `field:"value" as:"value" kinds:"text regex number choice code"`
+	// For code, instead of a value: the id of the station whose code it is.
+	Station string `field:"station" as:"station" kinds:"code"`
 	// For text. The default is the hunt's.
 	Normalize Normalization `field:"normalize" kinds:"text"` // the effective setting, even if it is inherited
 	// For regex.

@@ -76,8 +76,16 @@ func ReadCode(hunt, guess string) (code string, digest uint64, err error) {
 	return code, digestf("code %s", CodeKey(code)), nil
 }
 
+// IsLink reports whether a text is a link or an address, which a code cannot be.
+func IsLink(text string) bool {
+	text = strings.TrimSpace(text)
+	return foreignCode.MatchString(text) || stationLink.MatchString(text)
+}
+
 func checkCode(a *Answer, _ *Clue, report Report) {
-	if code := strings.TrimSpace(a.Value); foreignCode.MatchString(code) || stationLink.MatchString(code) {
+	if a.Station != "" && a.Value != "" {
+		report("value", "cannot be combined with station; set the code of the station instead")
+	} else if IsLink(a.Value) {
 		report("value", "is a link or an address; use letters and digits, or leave it out to have a code generated")
 	}
 }

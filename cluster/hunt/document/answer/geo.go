@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"cairn/cluster/hunt/document/geo"
 )
@@ -29,6 +30,25 @@ func (a *Answer) Contains(p geo.Point) bool {
 		return a.Polygon.Contains(p)
 	}
 	return geo.Distance(*a.Center, p) <= a.Radius()
+}
+
+// WithinAccuracy reports whether the accuracy of a check-in reaches the place of one of the clue's answers.
+func (c *Clue) WithinAccuracy(g Guess) bool {
+	return slices.ContainsFunc(c.Answers, func(a Answer) bool {
+		switch {
+		case a.Kind != Geo:
+			return false
+		case a.Center == nil:
+			return a.Polygon.EdgeDistance(g.Position) <= g.AccuracyM
+		}
+		return geo.Distance(*a.Center, g.Position) <= a.Radius()+g.AccuracyM
+	})
+}
+
+// NearMissReply is the reply to a position that is not at a place, but whose accuracy reaches it.
+func NearMissReply(accuracyM float64) string {
+	return fmt.Sprintf("the position is accurate to %.0f m, which does not show whether you are at the place; %v",
+		math.Ceil(accuracyM), errPoorFix)
 }
 
 // MaxAccuracyM returns the accuracy that a check-in needs, or 0 if the clue takes none. It is the

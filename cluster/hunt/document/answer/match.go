@@ -128,7 +128,7 @@ func (c *Clue) entry(rank int) *Answer {
 
 // Match judges a guess. Answers take precedence over nudges, and earlier entries over later ones.
 // A guess that matches nothing is Wrong only if the kind of some answer can parse it. Otherwise it
-// is Malformed or a PoorFix, which spends no attempt.
+// is Malformed or a PoorFix. Those spend no attempt, and neither does a NearMiss.
 func (m *Matcher) Match(g Guess) Result {
 	var r Result
 	var problem error
@@ -160,6 +160,9 @@ func (m *Matcher) Match(g Guess) Result {
 	case best != none:
 		r.Match = game.Nudged
 		r.Reply = m.clue.entry(best).Reply
+	case parsed && g.IsCheckIn() && m.clue.WithinAccuracy(g):
+		r.Match = game.NearMiss
+		r.Reply = NearMissReply(g.AccuracyM)
 	case parsed:
 		r.Match = game.Wrong
 	case errors.Is(problem, errPoorFix):

@@ -48,7 +48,7 @@ func Parts(answers []Answer) []Part {
 
 // fingerprint is a hash of what a team must find.
 func (a *Answer) fingerprint() uint32 {
-	return uint32(digestf("%v %q %v %v", a.Kind, a.Value, a.Center, a.Polygon))
+	return uint32(digestf("%v %q %v %v", a.Kind, cmp.Or(a.Station, a.Value), a.Center, a.Polygon))
 }
 
 // KeepParts sets PartIDs in answers so that their parts keep the IDs that they had among the
@@ -93,5 +93,6 @@ func KeepParts(answers, earlier []Answer) {
 
 func (a *Answer) sameValue(b *Answer) bool {
 	sameCenter := a.Center == b.Center || a.Center != nil && b.Center != nil && *a.Center == *b.Center
-	return a.Kind == b.Kind && a.Value == b.Value && sameCenter && slices.EqualFunc(a.Polygon, b.Polygon, slices.Equal)
+	return a.Kind == b.Kind && a.Value == b.Value && a.Station == b.Station && sameCenter &&
+		slices.EqualFunc(a.Polygon, b.Polygon, slices.Equal)
 }

@@ -55,6 +55,30 @@ func (poly Polygon) Contains(p Point) bool {
 	return true
 }
 
+// EdgeDistance returns the meters from p to the nearest edge of a valid polygon. It projects onto the plane at p,
+// so it is accurate only for edges that are near.
+func (poly Polygon) EdgeDistance(p Point) float64 {
+	project := func(q Point) (x, y float64) {
+		q = q.from(p)
+		return q.Lon * degree * meanRadius * math.Cos(p.Lat*degree), q.Lat * degree * meanRadius
+	}
+	nearest := math.Inf(1)
+	for _, ring := range poly {
+		for i := range ring {
+			ax, ay := project(ring[i])
+			bx, by := project(ring[(i+1)%len(ring)])
+			dx := bx - ax
+			dy := by - ay
+			along := 0.0
+			if length := dx*dx + dy*dy; length > 0 {
+				along = min(max(-(ax*dx+ay*dy)/length, 0), 1)
+			}
+			nearest = min(nearest, math.Hypot(ax+along*dx, ay+along*dy))
+		}
+	}
+	return nearest
+}
+
 // locate counts the edges that a ray from p to the east crosses.
 func locate(ring []Point, p Point) (inside, onEdge bool) {
 	p = p.from(ring[0])

@@ -20,12 +20,12 @@ func newBoard() *board {
 
 // boards holds the overall leaderboard, and one per division that has rows.
 type boards struct {
-	unlisted  bool // the rows are the competing teams that are not listed
+	unlisted  bool // the rows are the teams that are not listed
 	All       *board
 	Divisions btree.Map[string, *board]
 }
 
-func (b *boards) holds(s state.Standing) bool { return s.Competes && s.Listed != b.unlisted }
+func (b *boards) holds(s state.Standing) bool { return s.HasRow && s.Listed != b.unlisted }
 
 func (b *boards) move(before, after state.Standing) {
 	if b.holds(before) {
@@ -88,7 +88,7 @@ type pageBuilder struct{ view.Page }
 
 // observe adds a team to the page's AsOf and Divisions.
 func (b *pageBuilder) observe(t *state.Team, s state.Standing) {
-	if !s.Competes {
+	if !s.HasRow {
 		return
 	}
 	b.AsOf = max(b.AsOf, t.ChangedAt)
@@ -149,7 +149,7 @@ func (h *Hunt) ScanBoard(q view.ScanBoard, v *Valuer) view.BoardScan {
 			t, s = v.visible(t)
 		}
 		page.observe(t, s)
-		if s.Listed || s.Competes && q.Unlisted {
+		if s.Listed || s.HasRow && q.Unlisted {
 			row := state.NewRow(&h.Ruleset, t, s.Place)
 			row.Unlisted = !s.Listed
 			page.Rows = append(page.Rows, row)

@@ -20,7 +20,7 @@ import (
 // Invariants, checked by Compare:
 //
 //  1. The leaderboards hold exactly the listed teams, each at its current rank key,
-//     and unlisted holds the other competing teams.
+//     and unlisted holds the other teams that have a row.
 //  2. The statistics equal a recount over the competing teams.
 //  3. The inbox has one entry for each item of each team, under its current state.
 type Hunt struct {
@@ -68,7 +68,7 @@ func (h *Hunt) rescoreFrom(previous *state.Ruleset) {
 // RescoreTeam values t's solves, adds t to the statistics, and moves its row from where it was.
 func (h *Hunt) RescoreTeam(t *state.Team, was state.Standing) {
 	h.Scoring.ValueSolves(t)
-	t.Totals = h.Scoring.Total(t, fsm.Never)
+	t.Totals = h.Total(t, fsm.Never)
 	h.count(t)
 	h.Move(was, h.Standing(t))
 }
@@ -124,7 +124,12 @@ func (h *Hunt) InstallGates(previous *rules.Hunt, now fsm.Time) {
 	case previous.State == rules.Draft || h.Teams.Len() == 0: // no team has seen a clue
 		past = nil
 	default:
-		if replaced := h.Gates.Current.ReplacedBy(current, now); len(replaced.Gates) > 0 {
+		repaused := !h.Rules.Pauses.Continues(previous.Pauses) && h.Rules.Rewind.Number == previous.Rewind.Number
+		replaced := h.Gates.Current.ReplacedBy(current, repaused, now)
+		if repaused {
+			replaced.Pauses = previous.Pauses
+		}
+		if len(replaced.Gates) > 0 || repaused && len(past) > 0 {
 			past = state.NewestRevisions(append(slices.Clip(past), replaced))
 		}
 	}
@@ -136,7 +141,7 @@ func (h *Hunt) InstallGates(previous *rules.Hunt, now fsm.Time) {
 		}
 	}
 	h.Durable.Revisions = past
-	h.Gates = state.IndexGates(past, current, len(h.Durable.Dict))
+	h.Gates = h.IndexGates(past, current)
 }
 
 // AllTeams yields the teams in the order of their ids.

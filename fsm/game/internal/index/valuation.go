@@ -6,6 +6,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
 
@@ -13,18 +14,24 @@ import (
 type Valuer struct {
 	h       *Hunt
 	cutoff  fsm.Time // or never
+	ended   bool     // play has ended, as far as the cutoff shows
 	values  []int64  // by clue number
 	bonuses map[fsm.TeamID]map[uint32]int64
 	scratch state.Team
 }
 
-// Valuer returns nil if valuation is nil.
-func (h *Hunt) Valuer(valuation *view.Valuation) *Valuer {
+// Valuer returns nil if the leaderboards' indexes apply: without a valuation, and unless the end of play has
+// taken places away before the hunt was closed.
+func (h *Hunt) Valuer(valuation *view.Valuation, now fsm.Time) *Valuer {
 	if valuation == nil {
-		return nil
+		if !h.Rules.FinishRequired || h.Rules.State == rules.Closed || !h.EndedBy(now) {
+			return nil
+		}
+		valuation = new(view.Valuation)
 	}
+	cutoff := cmp.Or(valuation.Cutoff, fsm.Never)
 	v := &Valuer{
-		h: h, cutoff: cmp.Or(valuation.Cutoff, fsm.Never), values: slices.Clone(h.Scoring.Points),
+		h: h, cutoff: cutoff, ended: h.EndedBy(min(now, cutoff)), values: slices.Clone(h.Scoring.Points),
 		bonuses: map[fsm.TeamID]map[uint32]int64{},
 	}
 	for _, c := range valuation.Clues {
@@ -71,10 +78,10 @@ func (v *Valuer) Value(t *state.Team, cutoff fsm.Time) *state.Team {
 	v.scratch = *t
 	c := &v.scratch
 	c.Clues.Rows = solves
-	c.Totals = v.h.Scoring.Total(c, cutoff)
 	if t.StartedAt >= cutoff {
 		c.StartsAt = 0
 	}
+	c.Totals = v.h.Total(c, cutoff)
 	return c
 }
 
@@ -90,7 +97,7 @@ func (v *Valuer) Revise(shown *view.Team, t *state.Team) {
 	own := v.Value(t, fsm.Never)
 	shown.Score = v.h.Score(own)
 	shown.LatePoints = own.Score - shown.Score
-	s := v.h.Standing(v.Public(t))
+	s := v.h.StandingIf(v.Public(t), v.ended)
 	shown.Listed = s.Listed
 	shown.Rank = s.Place.Key
 }
@@ -98,11 +105,11 @@ func (v *Valuer) Revise(shown *view.Team, t *state.Team) {
 // visible returns the public form and the standing of a team. The standing is zero for a team
 // that registered after the cutoff, unless an import or an adjustment has it listed.
 func (v *Valuer) visible(t *state.Team) (*state.Team, state.Standing) {
-	if !t.Competes() {
+	if !t.HasRow() {
 		return t, state.Standing{}
 	}
 	t = v.Public(t)
-	if s := v.h.Standing(t); s.Listed || t.Created < v.cutoff {
+	if s := v.h.StandingIf(t, v.ended); s.Listed || t.Created < v.cutoff {
 		return t, s
 	}
 	return t, state.Standing{}
@@ -120,7 +127,7 @@ func (v *Valuer) Page(unlisted bool, division string, after *view.Place, limit i
 	for t := range v.h.AllTeams() {
 		t, s := v.visible(t)
 		page.observe(t, s)
-		if !s.Competes || s.Listed == unlisted || division != "" && division != s.Division {
+		if !s.HasRow || s.Listed == unlisted || division != "" && division != s.Division {
 			continue
 		}
 		page.Total++

@@ -71,15 +71,29 @@ func (h *Ruleset) timeLimit(t *Team) time.Duration {
 	if t.TimeLimit != 0 || t.Kind == view.Test && t.StartsAt == 0 {
 		return t.TimeLimit
 	}
+	if d := h.divisions[t.Division]; d != nil && d.Limit != 0 {
+		return d.Limit
+	}
 	return h.Rules.Clock.Limit
 }
 
 // limitAt returns when t reaches its time limit, or never.
-func (h *Ruleset) limitAt(t *Team) fsm.Time {
-	if limit := h.timeLimit(t); limit != 0 {
-		return h.after(h.Start(t), limit)
+func (h *Ruleset) limitAt(t *Team) fsm.Time { return h.limitUnder(t, h.Rules.Pauses) }
+
+// limitUnder is limitAt for the given pauses. If a team can be late, its time adjustments count toward that.
+func (h *Ruleset) limitUnder(t *Team, pauses fsm.Pauses) fsm.Time {
+	limit := Micros(h.timeLimit(t))
+	start := h.Start(t)
+	if limit == 0 || start == fsm.Never {
+		return fsm.Never
 	}
-	return fsm.Never
+	if h.Rules.Clock.LatePer != 0 {
+		limit -= t.AdjustedTime
+	}
+	if limit < 0 {
+		return start + limit
+	}
+	return pauses.Add(start, Duration(limit))
 }
 
 // finish returns t's progress on the finish clue, which is unsolved if there is none.
@@ -97,14 +111,18 @@ func (h *Ruleset) finishedPlay(t *Team) bool { return h.Rules.Clock.Enabled && h
 // its time penalties. It is 0 if the team has not finished.
 func (h *Ruleset) elapsed(t *Team) fsm.Time {
 	finish := h.finish(t)
-	start := h.Start(t)
 	if !finish.Solved {
 		return 0
 	}
-	if start == fsm.Never { // an organizer granted the finish, or cleared the start
-		start = max(t.Created, t.ResetAt)
+	return h.truncate(h.Rules.Pauses.Between(h.timedStart(t), finish.SolvedAt)) + t.penalty
+}
+
+// timedStart is Start for a team that has a solve.
+func (h *Ruleset) timedStart(t *Team) fsm.Time {
+	if start := h.Start(t); start != fsm.Never {
+		return start
 	}
-	return h.Rules.Pauses.Between(start, finish.SolvedAt) + t.penalty
+	return max(t.Created, t.ResetAt) // an organizer granted the solve, or cleared the start
 }
 
 func (h *Ruleset) clock(t *Team, now fsm.Time) *view.Clock {
@@ -116,9 +134,7 @@ func (h *Ruleset) clock(t *Team, now fsm.Time) *view.Clock {
 	}
 	if start := h.Start(t); start != fsm.Never && (k.State != view.ClockWaiting || h.notBefore(t) != 0) {
 		k.Start = start
-		if limit := h.timeLimit(t); limit != 0 {
-			deadline = min(deadline, h.Estimate(start, limit, now))
-		}
+		deadline = min(deadline, h.limitUnder(t, r.Pauses.End(now)))
 	}
 	if deadline != fsm.Never {
 		k.Deadline = deadline

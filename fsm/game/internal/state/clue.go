@@ -73,13 +73,18 @@ func Completion(r *rules.Clue, p Progress) view.Completion {
 }
 
 // OfferHint returns the terms of a hint at the given time.
-func (h *Ruleset) OfferHint(clue *rules.Clue, p Progress, rule *rules.Hint, unlockedAt, now fsm.Time) view.Hint {
+func (h *Ruleset) OfferHint(
+	t *Team, clue *rules.Clue, p Progress, rule *rules.Hint, unlockedAt, now fsm.Time,
+) view.Hint {
 	r := h.Rules
 	if p.Solved || p.Skipped || now >= h.LastAnswer(clue) || r.State == rules.Closed {
 		return view.Hint{ID: rule.ID, AvailableAt: min(unlockedAt, now)}
 	}
-	offer := view.Hint{ID: rule.ID, AvailableAt: h.Estimate(unlockedAt, rule.After, now)}
+	offer := view.Hint{ID: rule.ID, AvailableAt: max(h.Estimate(unlockedAt, rule.After, now), rule.At)}
 	if !r.Ended(now) {
+		if rule.Requires != "" && !t.HasHint(p.Clue, rule.Requires) {
+			offer.Requires = rule.Requires
+		}
 		offer.Cost = rule.Cost
 		offer.Penalty = rule.Penalty
 		return offer

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -40,6 +41,9 @@ type revision struct {
 	Gates     []gate   `cbor:"4,keyasint,omitempty"`
 	Routes    []route  `cbor:"5,keyasint,omitempty"`
 	Scoring   Scoring  `cbor:"6,keyasint,omitempty"` // zero in a past revision without a MinScore condition
+	// Pauses is set if an organizer changed past pauses at Until. It holds the earlier ones, which apply to this
+	// revision and those before it, so that the change locks nothing again.
+	Pauses fsm.Pauses `cbor:"7,keyasint,omitempty"`
 }
 
 // route returns the route of a round, or nil.
@@ -63,6 +67,9 @@ func (rev *revision) Check(clues int) error {
 		if int(g.Clue) >= clues || g.Round != "" && rev.route(g.Round) == nil {
 			return fmt.Errorf("the past gate of clue number %d is invalid", g.Clue)
 		}
+	}
+	if !rev.Pauses.Valid() {
+		return errors.New("the pauses of a past revision are invalid")
 	}
 	for _, r := range rev.Routes {
 		if !r.Valid() || len(r.Stops) == 0 || len(r.Stops) > rules.MaxStops ||
@@ -133,8 +140,9 @@ func (h *Ruleset) compileRoute(rule rules.Route) route {
 }
 
 // ReplacedBy returns the part of rev that next changes at the given time. A clue that
-// next adds gets a gate that never opens, so it is not unlocked before that time.
-func (rev *revision) ReplacedBy(next *revision, now fsm.Time) revision {
+// next adds gets a gate that never opens, so it is not unlocked before that time. If repaused
+// is set, past pauses have changed.
+func (rev *revision) ReplacedBy(next *revision, repaused bool, now fsm.Time) revision {
 	past := revision{Until: now, Starts: rev.Starts, TeamStart: rev.TeamStart}
 	rescheduled := rev.Starts != next.Starts || rev.TeamStart != next.TeamStart
 	rescored := !reflect.DeepEqual(rev.Scoring, next.Scoring)
@@ -151,7 +159,8 @@ func (rev *revision) ReplacedBy(next *revision, now fsm.Time) revision {
 		g := &rev.Gates[i]
 		var usesScore bool
 		g.Cond.Visit(func(c *rules.Cond) { usesScore = usesScore || c.Op == rules.MinScore })
-		if rescheduled || rerouted[g.Round] || usesScore && rescored || !reflect.DeepEqual(g, unmatched[g.Clue]) {
+		affected := rescheduled || rerouted[g.Round] || usesScore && rescored || g.Pauses > 0 && repaused
+		if affected || !reflect.DeepEqual(g, unmatched[g.Clue]) {
 			past.Gates = append(past.Gates, *g)
 			if usesScore {
 				past.Scoring = rev.Scoring
@@ -197,15 +206,22 @@ type gateIndex struct {
 type gateRef struct {
 	*gate
 	revision *revision
-	route    *route // nil if the clue is on none
+	route    *route     // nil if the clue is on none
+	pauses   fsm.Pauses // that its delays exclude
 }
 
-func IndexGates(past []revision, current *revision, clues int) gateIndex {
+// IndexGates indexes past revisions and the installed rules.
+func (h *Ruleset) IndexGates(past []revision, current *revision) gateIndex {
+	clues := len(h.Durable.Dict)
 	x := gateIndex{Current: current, history: make([][]gateRef, clues), dependents: make([][]uint16, clues)}
 	for i := range past {
-		x.add(&past[i])
+		pauses := h.Rules.Pauses
+		if j := slices.IndexFunc(past[i:], func(rev revision) bool { return rev.Pauses != nil }); j >= 0 {
+			pauses = past[i+j].Pauses
+		}
+		x.add(&past[i], pauses)
 	}
-	x.add(current)
+	x.add(current, h.Rules.Pauses)
 	slices.Sort(x.anchors)
 	x.anchors = slices.Compact(x.anchors)
 	for i := range current.Gates {
@@ -227,10 +243,11 @@ func IndexGates(past []revision, current *revision, clues int) gateIndex {
 	return x
 }
 
-func (x *gateIndex) add(rev *revision) {
+func (x *gateIndex) add(rev *revision, pauses fsm.Pauses) {
 	for i := range rev.Gates {
 		g := &rev.Gates[i]
-		x.history[g.Clue] = append(x.history[g.Clue], gateRef{g, rev, rev.route(g.Round)})
+		ref := gateRef{g, rev, rev.route(g.Round), pauses[:min(int(g.Pauses), len(pauses))]}
+		x.history[g.Clue] = append(x.history[g.Clue], ref)
 		g.Cond.Visit(func(c *rules.Cond) {
 			if c.Op == rules.SinceUnlock {
 				x.anchors = append(x.anchors, c.Clue)

@@ -83,18 +83,22 @@ const (
 	divisionMemory   = 400 // a team may be the only one of its division
 	itemMemory       = 256
 	hintMemory       = 80
-	chargeMemory     = 48
+	chargeMemory     = 80
+	wrongMemory      = 10
 	adjustmentMemory = 88
 	correctionMemory = 24
 	AcceptanceMemory = 8
 	RequestMemory    = 10
 
-	clueMemory   = 480 // in the rules
-	clueIDMemory = 200 // in the dictionary
-	gateMemory   = 80
-	condMemory   = 64
-	stopMemory   = 16
-	bonusMemory  = 32
+	clueMemory          = 480 // in the rules
+	clueIDMemory        = 200 // in the dictionary
+	pricesMemory        = 80  // of a clue
+	hintPriceMemory     = 48
+	divisionRoundMemory = 48
+	gateMemory          = 80
+	condMemory          = 64
+	stopMemory          = 16
+	bonusMemory         = 32
 
 	// freeRulesMemory of each partition's copy of the rules is not charged, so that the usage of an
 	// ordinary hunt does not grow with the cluster.
@@ -108,6 +112,7 @@ func (t *Team) EstimateMemory() int64 {
 	n := teamMemory + int(t.Retained) + max(0, int(t.work)-freeWork)
 	n += (t.Journal.Size() + len(t.ID) + len(t.Name) + len(t.Meta)) * 5 / 4 // see partition.Grow
 	n += t.Clues.Size()*7/4 + itemMemory*len(t.Items) + hintMemory*len(t.Hints) + chargeMemory*len(t.Charges)
+	n += wrongMemory * len(t.Wrong)
 	n += adjustmentMemory*len(t.Adjustments) + correctionMemory*len(t.Corrections) + RequestMemory*len(t.Retired)
 	if t.Division != "" {
 		n += divisionMemory + len(t.Division)
@@ -122,16 +127,22 @@ func EstimateRules(compiled *rules.Hunt, past *History) int64 {
 		clue := &compiled.Clues[i]
 		n += clueMemory + 8*len(clue.Parts.IDs) + bonusMemory*int(clue.Bonuses)
 		for _, hint := range clue.Hints {
-			n += hintMemory + len(hint.ID)
+			n += hintMemory + hintPriceMemory + 2*len(hint.ID) + len(hint.Requires)
 		}
 		clue.Unlock.Visit(func(*rules.Cond) { n += 2 * condMemory }) // its gate has a copy
 	}
 	for _, id := range past.Dict {
-		n += clueIDMemory + 2*len(id)
+		n += clueIDMemory + pricesMemory + 2*len(id)
+	}
+	for _, d := range compiled.Divisions {
+		n += divisionRoundMemory * len(d.Rounds)
 	}
 	for i := range past.Revisions {
 		rev := &past.Revisions[i]
-		n += gateMemory*len(rev.Gates) + 8*len(rev.Scoring.Points)
+		n += gateMemory*len(rev.Gates) + 8*len(rev.Scoring.Points) + stopMemory*len(rev.Pauses)
+		for j := range rev.Scoring.Prices {
+			n += pricesMemory + hintPriceMemory*len(rev.Scoring.Prices[j].Hints)
+		}
 		for j := range rev.Gates {
 			rev.Gates[j].Cond.Visit(func(*rules.Cond) { n += condMemory })
 		}

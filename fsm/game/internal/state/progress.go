@@ -38,12 +38,32 @@ type rareProgress struct {
 	Forced    bool // unlocked by an organizer
 	Skipped   bool
 
-	Practice  bool     // see solved
-	SolvedBy  uint32   // the adjustment that granted the solve, or 0
+	Practice  bool   // see solved
+	SolvedBy  uint32 // the adjustment that granted the solve, or 0
+	Grant     Grant
 	ClaimedAt fsm.Time // see solved
 
-	Pending uint32 // journal position, from 1, of the latest photo that was queued for review
+	Pending   uint32   // journal position, from 1, of the latest photo that was queued for review
+	PendingAt fsm.Time // of the first such photo, whatever became of it; 0 if there was none
 }
+
+// Grant says how a solve counts. Values are stored: append only.
+type Grant uint8
+
+const (
+	// GrantPlay is the team's own solve, a repair with a time, or a clue that staff judged while the team played.
+	GrantPlay Grant = iota
+	// GrantCorrection has no time of play. It is ranked whenever it was made, breaks no tie by last_score, makes
+	// the team late only if it is the finish, and is not hidden by a freeze.
+	GrantCorrection
+	// GrantJudged is a clue that staff judged while the team could not play. It counts like a correction, but a
+	// freeze hides it.
+	GrantJudged
+	Grants // the number of values
+)
+
+// String returns the name in archives.
+func (g Grant) String() string { return [...]string{"play", "correction", "judged"}[g] }
 
 // Recorded returns p without what is derived from the rules, for a copy that outlasts them.
 func (p Progress) Recorded() Progress {
@@ -60,7 +80,7 @@ type ProgressRow struct {
 	Award          int32 // at most MaxPoints, plus a bonus
 	Clue           uint16
 	Solved, Ranked bool
-	adjusted       bool // an organizer granted the solve
+	Grant          Grant
 
 	overflows bool // the other fields are in progressTable.overflow instead
 
@@ -71,14 +91,14 @@ type ProgressRow struct {
 // Bytes of a progressRow and of a progress. They are constants because they affect the results of commands.
 const (
 	rowSize      = 24
-	ProgressSize = 120
+	ProgressSize = 136
 )
 
 // Row returns p's stored form.
 func (p *Progress) Row() ProgressRow {
 	r := ProgressRow{
 		SolvedAt: p.SolvedAt, Award: int32(p.Award), Clue: uint16(p.Clue), Solved: p.Solved, Ranked: p.Ranked,
-		adjusted: p.SolvedBy != 0,
+		Grant: p.Grant,
 	}
 	r.overflows = p.rareProgress != rareProgress{} || p.Accepted.several != nil || p.Accepted.single.Part != 0 ||
 		max(p.Attempts, p.Strikes) > math.MaxUint8 || max(p.LastStrike, p.Accepted.single.Seq) > math.MaxUint16
@@ -264,7 +284,7 @@ func (a Acceptance) Compare(b Acceptance) int { return cmp.Compare(a.Seq, b.Seq)
 
 // Counts reports whether p is a solve that a cutoff does not hide.
 func (p *ProgressRow) Counts(cutoff fsm.Time) bool {
-	return p.Solved && (p.SolvedAt < cutoff || p.adjusted)
+	return p.Solved && (p.SolvedAt < cutoff || p.Grant == GrantCorrection)
 }
 
 // NoClue is the clue number of a code that belongs to no unlocked clue. Such codes

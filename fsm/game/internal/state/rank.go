@@ -1,67 +1,129 @@
 package state
 
 import (
+	"cmp"
+
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 )
 
-// Standing is a team's position on the leaderboards; it is zero unless the team competes.
+// Standing is a team's position on the leaderboards; it is zero unless the team has a row.
 type Standing struct {
-	Competes bool
+	HasRow   bool
 	Listed   bool
 	Place    view.Place
 	Division string
 }
 
-// Standing lists competing teams that have a ranked solve or a nonzero score.
-func (h *Ruleset) Standing(t *Team) Standing {
-	if !t.Competes() {
+// Standing is the position under which t is indexed. It does not depend on the time.
+func (h *Ruleset) Standing(t *Team) Standing { return h.StandingIf(t, h.Rules.State == rules.Closed) }
+
+// StandingIf returns t's position before or after the end of play. It lists the teams that have a ranked solve
+// or a nonzero score.
+func (h *Ruleset) StandingIf(t *Team, ended bool) Standing {
+	if !t.HasRow() {
 		return Standing{}
 	}
 	listed := t.Solves > 0 || t.Score != 0
-	return Standing{true, listed, view.Place{Key: h.rankKey(t), Team: t.ID}, t.Division}
+	return Standing{true, listed, view.Place{Key: h.rankKey(t, ended), Team: t.ID}, t.Division}
 }
 
-func (h *Ruleset) rankKey(t *Team) (key view.RankKey) {
+// EndedBy reports whether no play counts from a time on.
+func (h *Ruleset) EndedBy(at fsm.Time) bool {
+	closed := h.Rules.State == rules.Closed && h.Durable.Closed <= at
+	return closed || h.Rules.State != rules.Draft && h.Scoring.GraceEnds != 0 && h.Scoring.GraceEnds <= at
+}
+
+func (h *Ruleset) placing(t *Team, ended bool) view.Placing {
+	switch latest := h.Rules.Clock.LateMax; {
+	case t.Kind == view.Guest:
+		return view.GuestPlacing
+	case ended && h.Rules.FinishRequired && !h.finish(t).Ranked:
+		return view.NotFinished
+	case latest != 0 && h.lateness(t, &t.Clues) > Micros(latest):
+		return view.OverTime
+	}
+	return view.Ranked
+}
+
+func (h *Ruleset) rankKey(t *Team, ended bool) (key view.RankKey) {
+	key[0] = int64(h.placing(t, ended))
 	for i, by := range h.Rules.Ranking {
-		switch by {
-		case rules.ByPoints:
-			key[i] = -h.Score(t)
-		case rules.BySolves:
-			key[i] = -int64(t.Solves)
-		case rules.ByFinish:
-			key[i] = orNever(h.finishedAt(t))
-		case rules.ByLastSolve:
-			key[i] = orNever(t.lastSolve, t.Solves > 0)
-		case rules.ByLastScore:
-			key[i] = orNever(t.lastScore, t.lastScore != 0)
-		case rules.ByElapsed:
-			key[i] = orNever(h.elapsed(t), h.finish(t).Ranked)
-		}
+		key[1+i] = h.rankValue(t, by)
 	}
 	return key
 }
 
-func orNever(at fsm.Time, ok bool) int64 {
-	if !ok {
-		return int64(fsm.Never)
+// rankValue returns what a criterion compares; less is better. A time that t does not have is Never.
+func (h *Ruleset) rankValue(t *Team, by rules.Criterion) int64 {
+	switch {
+	case by == rules.ByPoints:
+		return -h.Score(t)
+	case by == rules.BySolves:
+		return -int64(t.Solves)
+	case by == rules.ByFinish && h.finish(t).Ranked:
+		return int64(h.truncate(h.finish(t).SolvedAt - h.Rules.Starts))
+	case by == rules.ByElapsed && h.finish(t).Ranked:
+		return int64(h.elapsed(t))
+	case by == rules.ByLastSolve && t.Solves > 0:
+		return int64(h.sinceStart(t, t.lastSolve))
+	case by == rules.ByLastScore && t.lastScore != 0:
+		return int64(h.sinceStart(t, t.lastScore))
+	case by == rules.BySolveTime && t.Solves > 0:
+		return int64(t.solveTime + t.penalty)
 	}
-	return int64(at)
+	return int64(fsm.Never)
 }
 
-// finishedAt returns the time of the team's ranked solve of the finish clue.
-func (h *Ruleset) finishedAt(t *Team) (at fsm.Time, ok bool) {
+// sinceStart returns the microseconds of unpaused time from t's start to a time, truncated. It is negative for
+// an import that precedes the start. Teams without a clock or a start of their own share the hunt's, so that
+// registering late gains nothing.
+func (h *Ruleset) sinceStart(t *Team, at fsm.Time) fsm.Time {
+	start := h.timedStart(t)
+	if t.StartsAt == 0 && !h.Rules.Clock.TeamStart && h.timeLimit(t) == 0 {
+		start = cmp.Or(h.Rules.Starts, h.Rules.Opened)
+	}
+	if at < start {
+		return h.truncate(at - start)
+	}
+	return h.truncate(h.Rules.Pauses.Between(start, at))
+}
+
+// truncate rounds microseconds down to the hunt's precision.
+func (h *Ruleset) truncate(us fsm.Time) fsm.Time {
+	unit := Micros(h.Rules.Precision)
+	if unit == 0 {
+		return us
+	}
+	return us - (us%unit+unit)%unit
+}
+
+// finishedAt returns the time of the team's ranked solve of the finish clue, or 0.
+func (h *Ruleset) finishedAt(t *Team) fsm.Time {
 	if p := h.finish(t); p.Ranked {
-		return p.SolvedAt, true
+		return p.SolvedAt
 	}
-	return 0, false
+	return 0
 }
 
+// NewRow returns the row of a team at its place.
 func NewRow(h *Ruleset, t *Team, place view.Place) view.Row {
-	finished, _ := h.finishedAt(t)
-	return view.Row{
+	row := view.Row{
 		Place: place, Name: t.Name, Division: t.Division, Score: h.Score(t), Solves: t.Solves,
-		FinishedAt: finished, LastSolve: t.lastSolve, Elapsed: Duration(h.elapsed(t)),
+		FinishedAt: h.finishedAt(t), LastSolve: t.lastSolve, Elapsed: Duration(h.elapsed(t)),
 	}
+	row.RanksSolveTime = h.ranksSolveTime
+	for i, by := range h.Rules.Ranking {
+		switch us := fsm.Time(place.Key[1+i]); {
+		case us == fsm.Never:
+		case by == rules.ByLastScore:
+			row.ToLastScore = Duration(us)
+		case by == rules.ByLastSolve:
+			row.ToLastSolve = Duration(us)
+		case by == rules.BySolveTime:
+			row.SolveTime = Duration(us)
+		}
+	}
+	return row
 }

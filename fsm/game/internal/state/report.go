@@ -53,7 +53,7 @@ func (u *Unlocks) Stuck(k *view.Clock, now fsm.Time) time.Duration {
 	advanced := u.H.firstPlay(u.T)
 	since := fsm.Never
 	for p := range u.T.Clues.All() {
-		if at := p.doneAt(); at != fsm.Never {
+		if at := p.passedAt(); at != fsm.Never {
 			advanced = max(advanced, at)
 		}
 	}

@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"slices"
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -19,8 +20,10 @@ type Ruleset struct {
 	Gates   gateIndex
 	Scoring Scoring
 
-	RulesMemory int64  // see estimateRules
-	finishClue  uint32 // the number of rules.Finish, or noClue
+	RulesMemory    int64  // see estimateRules
+	finishClue     uint32 // the number of rules.Finish, or noClue
+	divisions      map[string]*rules.Division
+	ranksSolveTime bool
 }
 
 // NewClues returns the ids that are not in the dictionary, or TooLarge if they
@@ -51,7 +54,32 @@ func (h *Ruleset) IndexRules() {
 	if i, exists := h.Index[h.Rules.Finish]; exists {
 		h.finishClue = h.Numbers[i]
 	}
-	h.Scoring = newScoring(h.Rules, h.Numbers, h.Durable.Kept)
+	h.Scoring = h.newScoring()
+	h.ranksSolveTime = h.Rules.Ranks(rules.BySolveTime)
+	h.divisions = nil
+	if len(h.Rules.Divisions) > 0 {
+		h.divisions = map[string]*rules.Division{}
+	}
+	for i := range h.Rules.Divisions {
+		h.divisions[h.Rules.Divisions[i].ID] = &h.Rules.Divisions[i]
+	}
+}
+
+// offers reports whether t's division has a clue. A team that an edit has left in no declared division has only
+// the clues that all have.
+func (h *Ruleset) offers(t *Team, clue uint16) bool {
+	if h.divisions == nil {
+		return true
+	}
+	i, exists := h.Index[h.Durable.Dict[clue]]
+	if !exists {
+		return true
+	}
+	round := h.Rules.Clues[i].Round
+	if d := h.divisions[t.Division]; d != nil {
+		return d.HasRound(round)
+	}
+	return !slices.ContainsFunc(h.Rules.Divisions, func(d rules.Division) bool { return !d.HasRound(round) })
 }
 
 // ClueID returns the id of a clue number that checkClues has accepted, or "" for noClue.

@@ -18,7 +18,7 @@ func (h *Ruleset) Ranked(t *Team, at fsm.Time) bool { return h.RankedByClaim(t, 
 
 // RankedByClaim is ranked for an answer, given the result of acceptClaim.
 func (h *Ruleset) RankedByClaim(t *Team, claimed, at fsm.Time) bool {
-	return t.Kind == view.Normal && !h.Missed(h.Rules.Ends, claimed, at)
+	return t.Kind != view.Test && !h.Missed(h.Rules.Ends, claimed, at)
 }
 
 // CheckPlay returns the reason why t may not play at the given time, which is now
@@ -49,6 +49,21 @@ func (h *Ruleset) CheckOpen(t *Team, at, now fsm.Time) *fsm.Error {
 		return fsm.Errorf(fsm.HuntNotOpen, "the team starts at %v", t.StartsAt)
 	case at < h.notBefore(t):
 		return fsm.Errorf(fsm.HuntNotOpen, "the hunt starts at %v", r.Starts)
+	}
+	return nil
+}
+
+// CheckRepair returns an error unless an organizer may say that t played at a past time.
+func (h *Ruleset) CheckRepair(t *Team, at, now fsm.Time) *fsm.Error {
+	switch {
+	case at > now:
+		return fsm.Errorf(fsm.Invalid, "at: is in the future; the current time is %v", now)
+	case h.Start(t) == fsm.Never:
+		return fsm.Errorf(fsm.Conflict, "team %s has not started; set its start first", t.ID)
+	case at < h.notBefore(t):
+		return fsm.Errorf(fsm.Invalid, "at: is before the team's start at %v", h.notBefore(t))
+	case h.Rules.Ended(at):
+		return fsm.Errorf(fsm.Invalid, "at: is not before the hunt's end at %v", h.Rules.Ends)
 	}
 	return nil
 }

@@ -3,15 +3,13 @@ package state
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"cairn/fsm"
-	"cairn/fsm/game/rules"
 )
 
-// A score is derived. A team's journal records when it solved each clue, what it paid for
-// hints and skips, and its adjustments. The installed rules decide which of these count and
-// what a solve is worth, so an edit of the rules applies to the past.
+// A score is derived. A team's journal records when it solved each clue, its charges (see
+// price.go) and its adjustments. The installed rules decide which of these count and
+// what they are worth, so an edit of the rules applies to the past.
 //
 // The late penalty is derived, not recorded: it follows edits of the hunt's clock and
 // of a team's start and limit. team.score excludes it, and everything that is shown
@@ -22,60 +20,65 @@ type Scoring struct {
 	Starts fsm.Time `cbor:"1,keyasint,omitempty"` // zero means unbounded
 	Ends   fsm.Time `cbor:"2,keyasint,omitempty"` // likewise
 	// An answer that claims to precede Ends counts if it arrives before GraceEnds.
-	GraceEnds fsm.Time `cbor:"3,keyasint,omitempty"`
-	Points    []int64  `cbor:"4,keyasint,omitempty"` // by clue number; a removed clue keeps its last ones
+	GraceEnds   fsm.Time     `cbor:"3,keyasint,omitempty"`
+	Points      []int64      `cbor:"4,keyasint,omitempty"` // by clue number; a removed clue keeps its last ones
+	Prices      []cluePrices `cbor:"5,keyasint,omitempty"` // likewise, but a removed clue has none
+	WrongPriced bool         `cbor:"6,keyasint,omitempty"` // a wrong answer to some clue has a price
 }
 
-// newScoring returns the scoring of rules, whose clues have the given numbers. kept holds the
-// points of each clue number in case the rules do not have it.
-func newScoring(r *rules.Hunt, numbers []uint32, kept []int64) Scoring {
-	s := Scoring{Starts: r.Starts, Ends: r.Ends, GraceEnds: r.Ends, Points: slices.Clone(kept)}
+// newScoring returns the scoring of the installed rules.
+func (h *Ruleset) newScoring() Scoring {
+	r := h.Rules
+	s := Scoring{Starts: r.Starts, Ends: r.Ends, GraceEnds: r.Ends, Points: slices.Clone(h.Durable.Kept)}
 	if r.Ends != 0 && r.Clock.Grace != 0 {
 		s.GraceEnds = r.Pauses.Add(r.Ends, r.Clock.Grace)
 	}
-	for i, n := range numbers {
+	s.Prices = slices.Repeat([]cluePrices{{}}, len(s.Points))
+	for _, id := range r.Revoked {
+		if n, known := h.Number[id]; known {
+			s.Prices[n].Revoked = true
+		}
+	}
+	for i, n := range h.Numbers {
 		s.Points[n] = r.Clues[i].Points
+		s.Prices[n] = h.pricesOf(&r.Clues[i])
+		s.WrongPriced = s.WrongPriced || s.Prices[n].Wrong != Price{}
 	}
 	return s
 }
 
-// During reports whether what t did at the given time lies within the hunt. A team's own
-// start overrides the hunt's only if it is earlier, so that letting a team start again
-// does not void its solves.
-func (s *Scoring) During(t *Team, claimed, at fsm.Time) bool {
+// During reports whether what t did at the given time lies within the hunt. inGrace means that it claims to
+// precede the end. A team's own start overrides the hunt's only if it is earlier, so that letting a team start
+// again does not revoke its solves.
+func (s *Scoring) During(t *Team, inGrace bool, at fsm.Time) bool {
 	if at < min(s.Starts, cmp.Or(t.StartsAt, fsm.Never)) {
 		return false
 	}
-	return s.Ends == 0 || at < s.Ends || claimed != 0 && claimed < s.Ends && at < s.GraceEnds
+	return s.Ends == 0 || at < s.Ends || inGrace && at < s.GraceEnds
 }
 
-// Value returns whether a solve is ranked, and its points. One that an organizer granted is
-// ranked at any time, because it corrects earlier play.
+// Value returns whether a solve is ranked, and its points.
 func (s *Scoring) Value(t *Team, p *Progress) (ranked bool, award int64) {
-	if !p.Solved || p.Practice || p.SolvedBy == 0 && !s.During(t, p.ClaimedAt, p.SolvedAt) {
+	inGrace := p.ClaimedAt != 0 && p.ClaimedAt < s.Ends
+	if !p.Solved || p.Practice || s.prices(p.Clue).Revoked || p.Grant == GrantPlay && !s.During(t, inGrace, p.SolvedAt) {
 		return false, 0
 	}
-	if int(p.Clue) >= len(s.Points) { // a past scoring does not know the clues that were added later
-		return true, 0
-	}
-	return true, s.Points[p.Clue]
+	return true, s.points(p.Clue)
 }
 
-// Charge is the price that a team paid for a hint or a skip. The bonus of a photo is a negative one.
-type Charge struct {
-	At      fsm.Time
-	Cost    int64
-	Penalty fsm.Time // microseconds
-
-	Clue     uint32 // of a hint or a skip, else noClue
-	Refunded bool   // by a rejudge
+// points returns 0 for a revoked clue, and for one that a past scoring does not know.
+func (s *Scoring) points(clue uint32) int64 {
+	if int(clue) >= len(s.Points) || s.prices(clue).Revoked {
+		return 0
+	}
+	return s.Points[clue]
 }
 
 // Correction is a revocation or a rejudge. A freeze that hides the play hides its correction too,
 // which would otherwise show that the play took place.
 type Correction struct {
 	At     fsm.Time
-	PlayAt fsm.Time // of the solve or guess; 0 for a solve that an organizer granted
+	PlayAt fsm.Time // of the solve or guess; 0 for a GrantCorrection
 }
 
 // Totals summarize the events of a team that count.
@@ -84,11 +87,13 @@ type Totals struct {
 	penalty   fsm.Time // microseconds added to the elapsed time
 	Solves    uint32   // ranked ones
 	lastSolve fsm.Time // of a ranked solve
-	lastScore fsm.Time // of the team's own solves that raised its score
+	lastScore fsm.Time // of the team's play that raised its score
+	solveTime fsm.Time // microseconds from its start to each ranked solve; 0 unless that ranks
 	ChangedAt fsm.Time // of the latest ranked solve, charge or correction
 }
 
-func (sum *Totals) AddSolve(p ProgressRow) {
+// AddSolve adds a solve of t to sum.
+func (h *Ruleset) AddSolve(sum *Totals, t *Team, p ProgressRow) {
 	if !p.Ranked {
 		return
 	}
@@ -96,27 +101,30 @@ func (sum *Totals) AddSolve(p ProgressRow) {
 	sum.Solves++
 	sum.lastSolve = max(sum.lastSolve, p.SolvedAt)
 	sum.ChangedAt = max(sum.ChangedAt, p.SolvedAt)
-	if p.Award > 0 && !p.adjusted {
+	if p.Award > 0 && p.Grant == GrantPlay {
 		sum.lastScore = max(sum.lastScore, p.SolvedAt)
+	}
+	if h.ranksSolveTime {
+		sum.solveTime += max(h.sinceStart(t, p.SolvedAt), 0)
 	}
 }
 
 // Total sums t's adjustments, its solves with their awards, and its charges and corrections before a cutoff.
-func (s *Scoring) Total(t *Team, cutoff fsm.Time) Totals {
-	CountSteps(t.Clues.Len() + len(t.Corrections) + len(t.Charges))
+func (h *Ruleset) Total(t *Team, cutoff fsm.Time) Totals {
+	CountSteps(t.Clues.Len() + len(t.Corrections))
 	sum := Totals{Score: t.AdjustedPoints, penalty: t.AdjustedTime, ChangedAt: t.CorrectedAt}
 	for _, row := range t.Clues.Rows {
-		sum.AddSolve(row)
+		h.AddSolve(&sum, t, row)
 	}
 	for _, c := range t.Corrections {
 		if c.PlayAt < cutoff {
 			sum.ChangedAt = max(sum.ChangedAt, c.At)
 		}
 	}
-	for _, c := range t.Charges {
-		if !c.Refunded && c.At < cutoff && s.During(t, 0, c.At) {
-			sum.Score -= c.Cost
-			sum.penalty += c.Penalty
+	for c := range h.Scoring.Charges(t) {
+		if due := h.Scoring.Due(t, &c, &t.Clues); due != (Price{}) && c.At < cutoff {
+			sum.Score -= due.Cost
+			sum.penalty += due.Penalty
 			sum.ChangedAt = max(sum.ChangedAt, c.At)
 		}
 	}
@@ -135,13 +143,6 @@ func (s *Scoring) ValueSolves(t *Team) {
 	}
 }
 
-// Charge records the price of a hint or a skip.
-func (t *Team) Charge(clue uint32, at fsm.Time, cost int64, penalty time.Duration) {
-	if cost != 0 || penalty != 0 {
-		t.Charges = append(t.Charges, Charge{At: at, Cost: cost, Penalty: Micros(penalty), Clue: clue})
-	}
-}
-
 // Score returns t's score after the late penalty.
 func (h *Ruleset) Score(t *Team) int64 { return t.Score - h.LatePoints(t, t.Score, &t.Clues) }
 
@@ -153,13 +154,22 @@ func (h *Ruleset) LateAfter(t *Team) fsm.Time {
 	return h.limitAt(t)
 }
 
-// LatePoints returns the late penalty of t if it had the given score and solves. A
-// team is late until its finish or, without one, its last own solve. A solve that an
-// organizer granted does not count unless it is the finish, because it corrects
-// earlier play. Neither does one that was on time by its claim.
+// LatePoints returns the late penalty of t if it had the given score and solves.
 func (h *Ruleset) LatePoints(t *Team, score int64, solves *ProgressTable) int64 {
+	if h.Rules.Clock.LatePer == 0 || score <= 0 {
+		return 0
+	}
+	per := Micros(h.Rules.Clock.LatePer)
+	periods := int64((h.lateness(t, solves) + per - 1) / per)
+	return min(min(periods, score)*h.Rules.Clock.LatePoints, score)
+}
+
+// lateness returns the microseconds that t is past its limit if it had the given solves. A team is late
+// until its finish or, without one, its last solve. A solve counts only if it is play or the finish, and
+// not if it was on time by its claim.
+func (h *Ruleset) lateness(t *Team, solves *ProgressTable) fsm.Time {
 	limit := h.LateAfter(t)
-	if limit == fsm.Never || score <= 0 {
+	if limit == fsm.Never {
 		return 0
 	}
 	finished := fsm.Never
@@ -168,12 +178,10 @@ func (h *Ruleset) LatePoints(t *Team, score int64, solves *ProgressTable) int64 
 	}
 	end := limit
 	for p := range solves.All() {
-		counts := p.SolvedBy == 0 || finished != fsm.Never && p.Clue == h.finishClue
+		counts := p.Grant == GrantPlay || finished != fsm.Never && p.Clue == h.finishClue
 		if p.Ranked && counts && p.SolvedAt <= finished && !h.inGrace(limit, p.ClaimedAt, p.SolvedAt) {
 			end = max(end, p.SolvedAt)
 		}
 	}
-	per := Micros(h.Rules.Clock.LatePer)
-	periods := (h.Rules.Pauses.Between(limit, end) + per - 1) / per
-	return min(int64(periods)*h.Rules.Clock.LatePoints, score)
+	return h.truncate(h.Rules.Pauses.Between(limit, end))
 }

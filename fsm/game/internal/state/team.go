@@ -55,9 +55,11 @@ type Team struct {
 
 	CodeStrikes, LastCodeStrike uint32 // as in progress, of codes that belong to no unlocked clue
 
-	Hints       map[HintKey]struct{}
-	Charges     []Charge
-	Adjustments []Adjustment
+	Hints           map[HintKey]struct{}
+	Charges         []Charge // except for wrong answers
+	Wrong           []WrongAnswer
+	HintWhileClosed bool // a charge has IfSolved
+	Adjustments     []Adjustment
 
 	AdjustedPoints int64    // sum of the adjustments in effect
 	AdjustedTime   fsm.Time // likewise, in microseconds
@@ -65,10 +67,16 @@ type Team struct {
 	Corrections    []Correction
 }
 
-// Competes reports whether t appears in leaderboards and statistics.
-func (t *Team) Competes() bool {
-	return t.Generation > 0 && t.Kind == view.Normal && t.Status == view.Active && !t.Unindexed
+// Competes reports whether t counts for statistics, values and bonuses.
+func (t *Team) Competes() bool { return t.Kind == view.Normal && t.HasRow() }
+
+// HasRow reports whether t appears on leaderboards.
+func (t *Team) HasRow() bool {
+	return t.Generation > 0 && t.Kind != view.Test && t.Status == view.Active && !t.Unindexed
 }
+
+// AwaitsStart reports whether t has an assigned start, and has not played.
+func (t *Team) AwaitsStart() bool { return t.StartsAt != 0 && !t.Retention.Played }
 
 var ErrTimeOrder = errors.New("the event's time is before the team's last event or after the log time")
 
@@ -121,10 +129,10 @@ func (c Change) ValueIf(kind view.AdjustmentKind) int64 {
 // Adjustment is the folded state of an adjustment, with what Undo needs.
 type Adjustment struct {
 	Change
-	At     fsm.Time
-	Seq    uint32 // position in the journal, from 1
+	At     fsm.Time // when it takes effect
+	Seq    uint32   // position in the journal, from 1
 	Undone bool
-	Before []Progress // for AdjustCooldownReset and AdjustUnsolve: the affected clues as they were
+	Before []Progress // the clues that it has reset, unsolved or solved earlier, as they were
 }
 
 // Adjustment returns the team's adjustment with this id, or nil.
@@ -156,23 +164,25 @@ func (r Request) Kind() partition.Kind { return partition.Kind(r & 0xff) }
 // dropped. It exceeds MaxSubmissions, so a reset remembers every guess.
 const MaxRetired = 1 << 14
 
-func (h *Ruleset) View(t *Team) *view.Team {
-	s := h.Standing(t)
+// View returns t without its clock and clues.
+func (h *Ruleset) View(t *Team, now fsm.Time) *view.Team {
+	s := h.StandingIf(t, h.EndedBy(now))
 	score := h.Score(t)
-	finished, _ := h.finishedAt(t)
 	return &view.Team{
 		ID: t.ID, Name: t.Name, Kind: t.Kind, Status: t.Status, Division: t.Division, Meta: t.Meta,
 		SealedCode: t.JoinCode,
-		Created:    t.Created, Generation: t.Generation, Score: score, Solves: t.Solves, FinishedAt: finished,
-		LastSolve: t.lastSolve, Submitted: uint32(t.Submissions()), Listed: s.Listed, Rank: s.Place.Key,
+		Created:    t.Created, Generation: t.Generation, Score: score, Solves: t.Solves,
+		FinishedAt: h.finishedAt(t),
+		LastSolve:  t.lastSolve, Submitted: uint32(t.Submissions()), Listed: s.Listed, Rank: s.Place.Key,
 		Version: h.Version, Penalty: Duration(t.penalty), ChangedAt: t.ChangedAt,
 		StartsAt: t.StartsAt, TimeLimit: t.TimeLimit, Elapsed: Duration(h.elapsed(t)), LatePoints: t.Score - score,
+		Placing: s.Place.Key.Placing(),
 	}
 }
 
 // ViewAt is view plus the team's clock.
 func (h *Ruleset) ViewAt(t *Team, now fsm.Time) *view.Team {
-	shown := h.View(t)
+	shown := h.View(t, now)
 	shown.Clock = h.clock(t, now)
 	return shown
 }

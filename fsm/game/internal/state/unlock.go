@@ -39,6 +39,9 @@ func (u *Unlocks) earliest(clue uint16) fsm.Time {
 		at = min(at, p.ForcedAt)
 	}
 	at = max(at, u.H.firstPlay(u.T))
+	if !u.H.offers(u.T, clue) {
+		return at
+	}
 	var from fsm.Time
 	for _, g := range u.H.Gates.history[clue] {
 		if opens := max(u.opens(g), from); opens <= g.revision.Until {
@@ -70,8 +73,7 @@ func (u *Unlocks) start(g gateRef) fsm.Time {
 
 // holds returns the time from which a condition of gate g holds, or never.
 func (u *Unlocks) holds(cond *rules.Cond, g gateRef) fsm.Time {
-	pauses := u.H.Rules.Pauses
-	pauses = pauses[:min(int(g.Pauses), len(pauses))]
+	pauses := g.pauses
 	switch cond.Op {
 	case rules.Solved:
 		return u.T.Progress(uint32(cond.Clue)).doneAt()
@@ -132,8 +134,8 @@ type ScoreAt struct {
 	Points int64
 }
 
-// scored returns when the team's score under s first reached a threshold, or never. Revoked
-// solves and undone adjustments do not count, and neither does a late penalty.
+// scored returns when the team's score under s first reached a threshold, or never. Unranked
+// solves count, so that a test team can rehearse. Revoked ones, undone adjustments and a late penalty do not.
 func (u *Unlocks) scored(s *Scoring, threshold int64) fsm.Time {
 	if u.scores == nil {
 		u.scores = map[*Scoring][]ScoreAt{}
@@ -165,14 +167,17 @@ func highScores(changes []ScoreAt) []ScoreAt {
 // changes returns the changes of t's score that are in effect, in the order of time.
 func (s *Scoring) changes(t *Team) []ScoreAt {
 	changes := []ScoreAt{}
-	for _, c := range t.Charges {
-		if !c.Refunded && s.During(t, 0, c.At) {
-			changes = append(changes, ScoreAt{c.At, -c.Cost})
+	solves := t.Clues.Clone()
+	for i := range solves.Rows {
+		row := &solves.Rows[i]
+		row.Ranked = row.Solved
+		if points := s.points(uint32(row.Clue)); row.Solved && points > 0 {
+			changes = append(changes, ScoreAt{row.SolvedAt, points})
 		}
 	}
-	for p := range t.Clues.All() {
-		if _, award := s.Value(t, &p); award > 0 {
-			changes = append(changes, ScoreAt{p.SolvedAt, award})
+	for c := range s.Charges(t) {
+		if cost := s.Due(t, &c, &solves).Cost; cost != 0 {
+			changes = append(changes, ScoreAt{s.dueAt(&c, &solves), -cost})
 		}
 	}
 	for _, a := range t.Adjustments {
@@ -212,6 +217,9 @@ func (p Progress) doneAt() fsm.Time {
 	}
 	return at
 }
+
+// passedAt returns when the clue stopped holding up a route, or never. A photo need not have been judged.
+func (p Progress) passedAt() fsm.Time { return min(p.doneAt(), cmp.Or(p.PendingAt, fsm.Never)) }
 
 // UnlockedAt returns when t unlocks clue i of the rules, or never. A loop over clues
 // should share one unlocks instead.

@@ -1,0 +1,152 @@
+package document
+
+import (
+	"cmp"
+	"slices"
+
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/geo"
+	"cairn/fsm/game/rules"
+)
+
+// maxStationReplies limits the bytes of the replies to one station's code, which are all part of each scan's command.
+const maxStationReplies = 16 << 10
+
+// Station is a physical place with a printed code. A scan solves the first clue that names it and that is open
+// and unsolved for the team.
+type Station struct {
+	// Answers name the station by it. Its code survives edits as long as it stays the same.
+	ID string `field:"id,required" as:"id"`
+	// The heading of its sheet. The default is the id.
+	Title string `field:"title" as:"name"`
+	// Generated if it is absent.
+	Code  string     `field:"code" as:"line"`
+	Point *geo.Point `field:",inline"`
+}
+
+// DisplayTitle is the title, or the id of a station without one.
+func (s *Station) DisplayTitle() string { return cmp.Or(s.Title, s.ID) }
+
+// Station returns the station with the given ID, or nil. Stations must not be added or removed afterwards.
+func (d *Document) Station(id string) *Station {
+	d.stationsOnce.Do(func() {
+		d.stations = make(map[string]int, len(d.Stations))
+		for i := range d.Stations {
+			d.stations[d.Stations[i].ID] = i
+		}
+	})
+	if i, ok := d.stations[id]; ok && id != "" {
+		return &d.Stations[i]
+	}
+	return nil
+}
+
+func init() {
+	define(format[Station]{check: checkStation})
+	define(format[string]{name: "station", check: checkStationReference, schema: idSchema})
+}
+
+func checkStation(v *validator, path string, s *Station) {
+	if s.Code == "" || v.accepted || v.failed(under(path, "code")) {
+		return
+	}
+	if answer.CodeKey(s.Code) == "" || answer.IsLink(s.Code) {
+		v.problem(under(path, "code"), "must have letters or digits, and not be a link; leave it out to have one generated")
+		return
+	}
+	v.uniqueCode(path, "code", s.Code)
+}
+
+func checkStationReference(v *validator, path string, id *string) {
+	if v.doc.Station(*id) == nil {
+		v.problem(path, "there is no station %s", quote(*id))
+	}
+}
+
+// stations checks how much the clues ask of each station.
+func (v *validator) stations(d *Document) {
+	uses := map[string]int{}
+	replies := map[string]int{}
+	for i := range d.Clues {
+		for _, a := range d.Clues[i].Answers {
+			uses[a.Station]++
+			replies[a.Station] += len(a.Reply)
+		}
+	}
+	for i, s := range d.Stations {
+		if uses[s.ID] > rules.MaxTargets || replies[s.ID] > maxStationReplies {
+			v.problem(at("stations", i), "is named by too many answers: at most %d, with %d KiB of replies",
+				rules.MaxTargets, maxStationReplies>>10)
+		}
+	}
+}
+
+func (d *Document) warnStations(w *Problems) {
+	used := map[string]bool{}
+	for i := range d.Clues {
+		for _, a := range d.Clues[i].Answers {
+			used[a.Station] = true
+		}
+	}
+	for i, s := range d.Stations {
+		if !used[s.ID] {
+			w.add(0, at("stations", i), "solves no clue; give a clue the answer {kind: code, station: %s}", s.ID)
+		}
+		code := answer.Answer{Kind: answer.Code, Value: s.Code}
+		code.Warn(nil, w.reporter(under(at("stations", i), "code")))
+	}
+}
+
+// withStationCodes returns the answers with the codes of the stations that they name as their values.
+func (d *Document) withStationCodes(answers []answer.Answer) []answer.Answer {
+	if !slices.ContainsFunc(answers, func(a answer.Answer) bool { return a.Station != "" }) {
+		return answers
+	}
+	answers = slices.Clone(answers)
+	for i := range answers {
+		if s := d.Station(answers[i].Station); s != nil {
+			answers[i].Value = s.Code
+		}
+	}
+	return answers
+}
+
+// StationPoint returns the coordinates of the first station of a clue that has any, or nil.
+func (d *Document) StationPoint(c *Clue) *geo.Point {
+	for i := range c.Answers {
+		if c.Answers[i].Station == "" {
+			continue
+		}
+		if s := d.Station(c.Answers[i].Station); s != nil && s.Point != nil {
+			return s.Point
+		}
+	}
+	return nil
+}
+
+// locateAtStation gives a location without coordinates those of the clue's station.
+func (d *Document) locateAtStation(c *Clue) {
+	if l := c.Location; l != nil && l.Point == nil {
+		l.Point = d.StationPoint(c)
+	}
+}
+
+// fillStations keeps the generated codes of before, which may be nil, and generates the others.
+func (g *generator) fillStations(d, before *Document) {
+	for i := range d.Stations {
+		s := &d.Stations[i]
+		code := answer.Answer{Value: s.Code}
+		var earlier string
+		if before != nil && before.Station(s.ID) != nil {
+			earlier = before.Station(s.ID).Code
+		}
+		if answer.LooksGenerated(earlier) {
+			g.assign(&code, earlier)
+		}
+		for n := 0; code.Value == ""; n++ {
+			// It depends on the code that it replaces, so that a revoked one does not return.
+			g.assign(&code, answer.NewCode([answer.CodeBytes]byte(g.derive("station %s %q %d", s.ID, earlier, n))))
+		}
+		s.Code = code.Value
+	}
+}

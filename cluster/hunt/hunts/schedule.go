@@ -1,0 +1,90 @@
+package hunts
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/controller"
+	"cairn/fsm/game/view"
+)
+
+// EditPauses adds a past interval to the hunt's pauses, or removes it from them. Repeating it has no effect. It
+// needs access.Organize.
+func (s *Service) EditPauses(ctx context.Context, session *access.Session, p fsm.Pause, remove bool) (*View, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, err
+	}
+	cmd := &controller.EditPauses{Now: s.meta.Now(), Hunt: session.Ref(), Pause: p, Remove: remove}
+	h, err := s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd)
+	if err != nil {
+		return nil, err
+	}
+	return s.fullView(session, h), nil
+}
+
+// Starts summarizes the assigned starts of the teams that have not played. It needs access.Organize.
+func (s *Service) Starts(ctx context.Context, session *access.Session) (all view.Starts, _ error) {
+	if err := session.Require(access.Organize); err != nil {
+		return all, err
+	}
+	parts, _, err := query.All(ctx, s.engine, session.Scope(), engine.Default, view.GetStarts{})
+	for _, part := range parts {
+		all.Add(part)
+	}
+	return all, err
+}
+
+// startsForWarning returns none if they cannot be read in time.
+func (s *Service) startsForWarning(ctx context.Context, session *access.Session) view.Starts {
+	ctx, cancel := context.WithTimeout(ctx, warningTimeout)
+	defer cancel()
+	starts, _ := s.Starts(ctx, session)
+	return starts
+}
+
+// warnMovedStart returns a warning if an edit moves the hunt's start, but not those of its teams.
+func (s *Service) warnMovedStart(
+	ctx context.Context, session *access.Session, before, after *catalog.Hunt,
+) document.Problems {
+	from := before.Document.StartsAt
+	to := after.Document.StartsAt
+	if from == to || to == 0 {
+		return nil
+	}
+	starts := s.startsForWarning(ctx, session)
+	if from == 0 {
+		from = min(starts.First, to)
+	}
+	if starts.Teams == 0 || from == to {
+		return nil
+	}
+	return warnShift(after.ID, starts, "do not move with the hunt's start", to-from)
+}
+
+// lateOpening is how long after a team's start a draft may be opened without a warning.
+const lateOpening = fsm.Time(time.Minute / time.Microsecond)
+
+// warnPastStarts returns a warning if teams' clocks were running while the hunt was a draft.
+func (s *Service) warnPastStarts(ctx context.Context, session *access.Session, h *catalog.Hunt) document.Problems {
+	starts := s.startsForWarning(ctx, session)
+	if starts.Teams == 0 || h.Opened-starts.First < lateOpening {
+		return nil
+	}
+	return warnShift(h.ID, starts, "began before the hunt was opened, so teams have lost time", h.Opened-starts.First)
+}
+
+func warnShift(hunt fsm.HuntID, starts view.Starts, problem string, micros fsm.Time) document.Problems {
+	by := (time.Duration(micros) * time.Microsecond).Round(time.Second)
+	const format = "the teams' own starts (%d, from %v) %s; to move them, use teams:shift or run: " +
+		"cairn team shift %s --by=%v"
+	return document.Problems{
+		{Path: "starts_at", Detail: fmt.Sprintf(format, starts.Teams, starts.First, problem, hunt, by)},
+	}
+}

@@ -1,0 +1,79 @@
+package teams
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/admission"
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/command"
+	"cairn/cluster/hunt/input"
+	"cairn/fsm"
+	"cairn/fsm/game"
+)
+
+const (
+	// shiftPage is how many teams Shift reads at a time.
+	shiftPage = 1000
+	// maxShifts bounds the teams whose shifts are being committed at a time.
+	maxShifts = 256
+)
+
+// Shift moves the assigned starts of all teams that have not played, and returns their number. Each team moves
+// once per idempotency key, so after an error the same call moves the rest. It needs access.Organize.
+func (s *Service) Shift(ctx context.Context, session *access.Session, key string, by time.Duration) (int, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return 0, err
+	}
+	if by == 0 || by.Abs() > game.MaxShift {
+		return 0, input.Invalid("by", "must be a duration such as 30m or -1h, of at most a year and not zero")
+	}
+	var moved atomic.Int64
+	act := new(session.Act().Describe("team.shift", "", fmt.Sprint("by ", by)))
+	for after := fsm.TeamID(""); ; {
+		page, _, err := ReadAll(ctx, s.engine, session.Scope(), "", after, shiftPage, engine.Default)
+		if err != nil {
+			return 0, shiftError(err, moved.Load())
+		}
+		var group errgroup.Group
+		group.SetLimit(maxShifts)
+		for _, t := range page {
+			if t.StartsAt == 0 {
+				continue
+			}
+			cmd := &game.ShiftStart{Envelope: session.ForTeam(t.ID).Envelope(key, "", ""), By: by}
+			cmd.Act = act
+			act = nil // the audit log needs one entry, not one for each team
+			group.Go(func() error { return s.shiftTeam(ctx, cmd, &moved) })
+		}
+		if err := group.Wait(); err != nil || len(page) < shiftPage {
+			return int(moved.Load()), shiftError(err, moved.Load())
+		}
+		after = page[len(page)-1].ID
+	}
+}
+
+func (s *Service) shiftTeam(ctx context.Context, cmd *game.ShiftStart, moved *atomic.Int64) error {
+	changed, _, err := command.Propose[bool](ctx, s.engine, admission.Operator, cmd)
+	if fsm.KindOf(err) == fsm.NotFound { // it has been deleted since
+		return nil
+	}
+	if err == nil && *changed {
+		moved.Add(1)
+	}
+	return err
+}
+
+// shiftError keeps a client from concluding that nothing has happened.
+func shiftError(err error, moved int64) error {
+	if err == nil || moved == 0 || fsm.KindOf(err) == fsm.KeyReused {
+		return err
+	}
+	return fsm.Errorf(fsm.OutcomeUnknown,
+		"%d starts have moved, but not all: %v; repeat the request with the same Idempotency-Key", moved, err)
+}

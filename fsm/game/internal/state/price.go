@@ -1,0 +1,200 @@
+package state
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// Prices are derived, as points are. A journal records which hints, skips and wrong answers a team had and
+// when, and the installed rules decide what they cost.
+
+// Price is what a charge takes from a team.
+type Price struct {
+	Cost    int64    `cbor:"1,keyasint,omitempty"`
+	Penalty fsm.Time `cbor:"2,keyasint,omitempty"` // microseconds
+}
+
+// PriceOf converts the fields of the rules.
+func PriceOf(cost int64, penalty time.Duration) Price { return Price{cost, Micros(penalty)} }
+
+// Add adds other to p.
+func (p *Price) Add(other Price) {
+	p.Cost += other.Cost
+	p.Penalty += other.Penalty
+}
+
+// ChargeKind is what a charge is for.
+type ChargeKind uint8
+
+const (
+	ChargeHint ChargeKind = iota
+	ChargeSkip
+	ChargeWrong
+	ChargeBonus // of a photo; its cost is negative
+)
+
+// Charge is an event of a team that has a price under some rules.
+type Charge struct {
+	At   fsm.Time
+	Paid Price  // at that time; it applies if the installed rules have no price
+	Hint string // of a ChargeHint
+	Clue uint32 // NoClue for a bonus
+	Seq  uint32 // journal position, from 1, of a ChargeWrong
+	Kind ChargeKind
+
+	InGrace bool // a wrong answer that met a deadline by its claim
+	// IfSolved marks a hint that was free because the hunt was closed. It is due if the hunt is opened again and
+	// the team then solves the clue.
+	IfSolved bool
+}
+
+// WrongAnswer is the compact form of a ChargeWrong, of which a team may have thousands.
+type WrongAnswer struct {
+	Seq     uint32
+	Clue    uint16
+	InGrace bool
+	Excused bool // a rejudge has accepted it
+}
+
+// cluePrices are the prices of one clue in one version of the rules.
+type cluePrices struct {
+	Hints    []hintPrice `cbor:"1,keyasint,omitempty"` // sorted
+	Skip     *Price      `cbor:"2,keyasint,omitempty"`
+	Wrong    Price       `cbor:"3,keyasint,omitempty"`
+	IfSolved bool        `cbor:"4,keyasint,omitempty"` // see rules.WrongAnswer
+	FreeFrom fsm.Time    `cbor:"5,keyasint,omitempty"` // hints are free once the clue takes no answers; 0 for never
+	Revoked  bool        `cbor:"6,keyasint,omitempty"` // see rules.Hunt.Revoked
+}
+
+type hintPrice struct {
+	ID    string `cbor:"1,keyasint,omitempty"`
+	Price Price  `cbor:"2,keyasint,omitempty"`
+}
+
+func (h *Ruleset) pricesOf(c *rules.Clue) cluePrices {
+	prices := cluePrices{Wrong: PriceOf(c.Wrong.Cost, c.Wrong.Penalty), IfSolved: c.Wrong.IfSolved}
+	for _, hint := range c.Hints {
+		// A past revision must not retain the decoded rules.
+		prices.Hints = append(prices.Hints, hintPrice{strings.Clone(hint.ID), PriceOf(hint.Cost, hint.Penalty)})
+	}
+	slices.SortFunc(prices.Hints, func(a, b hintPrice) int { return cmp.Compare(a.ID, b.ID) })
+	if c.Skip != nil {
+		prices.Skip = new(PriceOf(c.Skip.Cost, c.Skip.Penalty))
+	}
+	if c.Closes != 0 {
+		prices.FreeFrom = h.LastAnswer(c)
+	}
+	return prices
+}
+
+// prices returns none for NoClue, and for a clue that a past scoring does not know.
+func (s *Scoring) prices(clue uint32) *cluePrices {
+	if int(clue) >= len(s.Prices) {
+		return &noPrices
+	}
+	return &s.Prices[clue]
+}
+
+var noPrices cluePrices // never modified
+
+// PricesWrong reports whether an incorrect answer to a clue has a price.
+func (s *Scoring) PricesWrong(clue uint32) bool {
+	return s.WrongPriced && s.prices(clue).Wrong != Price{}
+}
+
+// Charges yields t's charges, with those of its wrong answers that have a price.
+func (s *Scoring) Charges(t *Team) iter.Seq[Charge] {
+	return func(yield func(Charge) bool) {
+		CountSteps(len(t.Charges))
+		for _, c := range t.Charges {
+			if !yield(c) {
+				return
+			}
+		}
+		if !s.WrongPriced {
+			return
+		}
+		CountSteps(len(t.Wrong))
+		for _, w := range t.Wrong {
+			clue := uint32(w.Clue)
+			if w.Excused || !s.PricesWrong(clue) {
+				continue
+			}
+			if !yield(Charge{At: t.RecordTime(w.Seq), Clue: clue, Seq: w.Seq, Kind: ChargeWrong, InGrace: w.InGrace}) {
+				return
+			}
+		}
+	}
+}
+
+// Due returns the price of a charge of t if it has the given solves. Nothing is due for what follows the solve of
+// its clue, which a rejudge or a repair may have moved.
+func (s *Scoring) Due(t *Team, c *Charge, solves *ProgressTable) Price {
+	var solve ProgressRow
+	if i, found := solves.Search(c.Clue); found {
+		solve = solves.Rows[i]
+	}
+	prices := s.prices(c.Clue)
+	if prices.Revoked || !s.During(t, c.InGrace, c.At) || solve.Solved && solve.SolvedAt < c.At {
+		return Price{}
+	}
+	if s.awaitsSolve(c) && !solve.Ranked || c.IfSolved && solve.Grant != GrantPlay {
+		return Price{}
+	}
+	switch c.Kind {
+	case ChargeHint:
+		return prices.ofHint(c)
+	case ChargeSkip:
+		if prices.Skip != nil {
+			return *prices.Skip
+		}
+	case ChargeWrong:
+		return prices.Wrong
+	case ChargeBonus:
+	}
+	return c.Paid
+}
+
+// awaitsSolve reports whether a charge is due only once its clue is solved.
+func (s *Scoring) awaitsSolve(c *Charge) bool {
+	return c.IfSolved || c.Kind == ChargeWrong && s.prices(c.Clue).IfSolved
+}
+
+// dueAt returns when a charge that is due became so.
+func (s *Scoring) dueAt(c *Charge, solves *ProgressTable) fsm.Time {
+	if s.awaitsSolve(c) {
+		return solves.Get(c.Clue).SolvedAt
+	}
+	return c.At
+}
+
+func (p *cluePrices) ofHint(c *Charge) Price {
+	i, listed := slices.BinarySearchFunc(p.Hints, c.Hint, func(h hintPrice, id string) int {
+		return cmp.Compare(h.ID, id)
+	})
+	switch {
+	case p.FreeFrom != 0 && c.At >= p.FreeFrom:
+		return Price{}
+	case listed:
+		return p.Hints[i].Price
+	}
+	return c.Paid
+}
+
+// Excuse frees the wrong answers that a rejudge has accepted.
+func (t *Team) Excuse(accepted []Acceptance) {
+	for _, a := range accepted {
+		i, wrong := slices.BinarySearchFunc(t.Wrong, a.Seq, func(w WrongAnswer, seq uint32) int {
+			return cmp.Compare(w.Seq, seq)
+		})
+		if wrong {
+			t.Wrong[i].Excused = true
+		}
+	}
+}
