@@ -193,6 +193,9 @@ func (e *adjusted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	if int(e.id) != len(t.Adjustments)+1 {
 		return errors.New("adjustment ids are not consecutive")
 	}
+	if e.playedAt > at || e.playedAt != 0 && !takesTime(e.Kind) {
+		return errors.New("only a solve or an unlock has a time of play, which precedes the adjustment")
+	}
 	if e.HasClue {
 		if err := h.CheckClues(e.Clue); err != nil {
 			return err
@@ -270,7 +273,6 @@ func (e *adjusted) fields(f *field.Walker) {
 	f.Require("value", checkAdjustment(e.Kind, e.HasClue, e.Value) == nil)
 	field.Bounded(f, "reason", &e.reason, rules.MaxReason)
 	f.Time("played_at", &e.playedAt)
-	f.Require("played_at", e.playedAt == 0 || takesTime(e.Kind))
 }
 
 func (e *adjusted) checkImported(t *state.Team, c consequences) *fsm.Error {

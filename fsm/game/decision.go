@@ -267,8 +267,9 @@ func (e *decided) fold(h *hunt, t *state.Team, at fsm.Time) error {
 // only if the photo was sent during the hunt, and a freeze hides it along with the solve.
 func (e *decided) charge(t *state.Team) state.Charge {
 	rec := recordAt(t, e.item)
-	at := cmp.Or(find[*submitted](rec).graceClaim, rec.at)
-	return state.Charge{Kind: state.ChargeBonus, At: at, Clue: state.NoClue, Paid: state.Price{Cost: -e.bonus}}
+	photo := find[*submitted](rec)
+	at := cmp.Or(photo.graceClaim, rec.at)
+	return state.Charge{Kind: state.ChargeBonus, At: at, Clue: photo.clue, Paid: state.Price{Cost: -e.bonus}}
 }
 
 // describe omits the judge, whom only the staff see.

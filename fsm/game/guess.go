@@ -71,14 +71,23 @@ func (cmd *Submit) resolve(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID {
 	}
 	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
 	var chosen Target
-	for _, target := range cmd.Targets() {
+	for n := range 1 + len(cmd.Others) {
+		target := cmd.target(n)
 		i, exists := h.Index[target.Clue]
-		if !exists || unlocks.At(i) > now {
+		if !exists {
 			continue
 		}
+		unlockedAt := unlocks.At(i)
+		if unlockedAt > now {
+			continue
+		}
+		var claimed fsm.Time
+		if cmd.ClaimedAt > 0 {
+			claimed = max(cmd.ClaimedAt, unlockedAt) // as in AcceptClaim
+		}
 		p := t.Progress(h.Numbers[i])
-		closed := h.CheckClueOpen(&h.Rules.Clues[i], p, cmd.ClaimedAt, cmd.time(now)) != nil
-		if !p.Solved && !closed && (target.Part == 0 || !p.HasPart(target.Part)) {
+		open := !p.Solved && !p.Skipped && !h.Missed(h.Rules.Clues[i].Closes, claimed, cmd.time(now))
+		if open && (target.Part == 0 || !p.HasPart(target.Part)) {
 			chosen = target
 			break
 		}
@@ -93,9 +102,14 @@ func (cmd *Submit) resolve(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID {
 }
 
 // Targets returns the clues that a matched submission may be for.
-func (cmd *Submit) Targets() []Target {
-	first := Target{Clue: cmp.Or(cmd.Clue, cmd.Target), Match: cmd.Match, Reply: cmd.Reply, Part: cmd.Part}
-	return append([]Target{first}, cmd.Others...)
+func (cmd *Submit) Targets() []Target { return append([]Target{cmd.target(0)}, cmd.Others...) }
+
+// target returns element n of Targets without allocating.
+func (cmd *Submit) target(n int) Target {
+	if n > 0 {
+		return cmd.Others[n-1]
+	}
+	return Target{Clue: cmp.Or(cmd.Clue, cmd.Target), Match: cmd.Match, Reply: cmd.Reply, Part: cmd.Part}
 }
 
 // rejection returns the error for a guess that could not be judged. It

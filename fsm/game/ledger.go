@@ -13,7 +13,7 @@ import (
 
 // ledger replays a team's events under the installed rules and a valuation. Its last score
 // therefore equals the team's, whatever was edited since the events were recorded. The effect
-// of a record does not depend on later ones, unless they change the team's start or limit.
+// of a record does not depend on later ones, except for one of type "updated".
 type ledger struct {
 	h      *state.Ruleset
 	t      state.Team    // a copy, with the AdjustedTime so far
@@ -36,7 +36,7 @@ type clueCharges struct {
 }
 
 func newLedger(h *hunt, t *state.Team, v *index.Valuer) *ledger {
-	l := &ledger{h: &h.Ruleset, t: *t, valuer: v, charges: map[uint32]*clueCharges{}, excused: map[uint32]bool{}}
+	l := &ledger{h: &h.Ruleset, t: *t, valuer: v}
 	l.t.AdjustedTime = 0
 	return l
 }
@@ -66,6 +66,9 @@ func (l *ledger) charge(c state.Charge) {
 	if l.hides(c.At) {
 		return
 	}
+	if l.charges == nil {
+		l.charges = map[uint32]*clueCharges{}
+	}
 	clue := l.charges[c.Clue]
 	if clue == nil {
 		clue = new(clueCharges)
@@ -91,6 +94,9 @@ func (l *ledger) setDue(clue *clueCharges, due state.Price) {
 }
 
 func (l *ledger) excuse(accepted []state.Acceptance) {
+	if l.excused == nil {
+		l.excused = map[uint32]bool{}
+	}
 	for _, a := range accepted {
 		l.excused[a.Seq] = true
 	}
@@ -99,6 +105,7 @@ func (l *ledger) excuse(accepted []state.Acceptance) {
 // reprice follows a change of a clue's solve. It visits the clue's charges.
 func (l *ledger) reprice(n uint32) {
 	if clue := l.charges[n]; clue != nil {
+		state.CountSteps(len(clue.list))
 		var due state.Price
 		for i := range clue.list {
 			due.Add(l.due(&clue.list[i]))
@@ -255,9 +262,11 @@ func (h *hunt) repricedBy(t *state.Team, rec *record) bool {
 func (h *hunt) project(t *state.Team, rec *record) *ledger {
 	l := newLedger(h, t, nil)
 	l.resume(t)
-	for c := range h.Scoring.Charges(t) {
-		if c.Clue == rec.changedClue() {
-			l.charge(c)
+	if clue := rec.changedClue(); clue != state.NoClue {
+		for c := range h.Scoring.Charges(t) {
+			if c.Clue == clue {
+				l.charge(c)
+			}
 		}
 	}
 	l.score = t.Score

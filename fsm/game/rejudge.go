@@ -320,7 +320,7 @@ func (e *rejudged) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		return errors.New("the rejudge accepts a guess that does not exist")
 	}
 	t.Excuse(e.accepted)
-	t.AddWork(int(p.Attempts)) // see ledger.reprice
+	t.AddWork(int(p.Attempts) + len(t.Charges)) // see ledger.reprice
 	h.SetProgress(t, p)
 	t.Retained += int32(state.AcceptanceMemory * len(e.accepted))
 	c := state.Correction{At: at, PlayAt: at}

@@ -172,7 +172,7 @@ func (e *unsolved) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	p.SolvedBy = 0
 	p.Grant = state.GrantPlay
 	h.SetProgress(t, p)
-	t.AddWork(int(p.Attempts)) // see ledger.reprice
+	t.AddWork(int(p.Attempts) + len(t.Charges)) // see ledger.reprice
 	t.Corrections = append(t.Corrections, c)
 	return nil
 }

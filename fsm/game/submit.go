@@ -101,20 +101,28 @@ func (cmd *Submit) code(c *wire.Codec) {
 	wire.String(c, &cmd.Target)
 	wire.Unsigned(c, &cmd.Part)
 	wire.Unsigned(c, &cmd.Distance)
-	wire.List(c, &cmd.Others, rules.MaxTargets, func(c *wire.Codec, t *Target) {
+	wire.List(c, &cmd.Others, anyLength, func(c *wire.Codec, t *Target) {
 		wire.String(c, &t.Clue)
 		wire.Unsigned(c, &t.Match)
 		wire.String(c, &t.Reply)
 		wire.Unsigned(c, &t.Part)
-		c.Require(t.Match < matchEnd && len(t.Reply) <= rules.MaxReply, "invalid target")
 	})
 }
 
 func (cmd *Submit) validate() *fsm.Error {
-	if cmd.Match >= matchEnd {
-		return fsm.Errorf(fsm.Invalid, "unknown match %d", cmd.Match)
+	if len(cmd.Others) >= rules.MaxTargets {
+		return fsm.Errorf(fsm.TooLarge, "a code can belong to at most %d clues", rules.MaxTargets)
 	}
-	return checkLengths(textLimit{"answer", cmd.Answer, rules.MaxAnswer}, textLimit{"reply", cmd.Reply, rules.MaxReply},
+	for n := range 1 + len(cmd.Others) {
+		target := cmd.target(n)
+		if target.Match >= matchEnd {
+			return fsm.Errorf(fsm.Invalid, "unknown match %d", target.Match)
+		}
+		if err := checkLengths(textLimit{"reply", target.Reply, rules.MaxReply}); err != nil {
+			return err
+		}
+	}
+	return checkLengths(textLimit{"answer", cmd.Answer, rules.MaxAnswer},
 		textLimit{"player", cmd.Player, rules.MaxName}, textLimit{"media", cmd.Media, rules.MaxMediaID})
 }
 

@@ -54,7 +54,9 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 			id := h.ClueID(uint32(order[0].Clue))
 			i = h.Index[id]
 			orders[g.Round] = order[1:]
-			shown.Route = append(shown.Route, id)
+			if h.Offers(u.T, order[0].Clue) {
+				shown.Route = append(shown.Route, id)
+			}
 		}
 		at := u.At(i)
 		expect(at)

@@ -56,6 +56,7 @@ type Origin struct {
 type results struct {
 	State        string               `json:"state"`
 	Pauses       []pause              `json:"pauses"`
+	OpenedAt     fsm.Time             `json:"opened_at,omitempty"`
 	FreezeAt     fsm.Time             `json:"freeze_at,omitempty"`
 	Revealed     bool                 `json:"revealed,omitempty"`
 	RemovedClues map[fsm.ClueID]int64 `json:"removed_clues,omitempty"`
@@ -70,6 +71,7 @@ type pause struct {
 type Schedule struct {
 	State  string // draft, open, paused or closed
 	Pauses fsm.Pauses
+	Opened fsm.Time // see controller.Hunt; 0 if it is not known
 	// FreezeAt, if not nil, overrides the hunt file's freeze_at. It is 0 after a reveal.
 	FreezeAt *fsm.Time
 }

@@ -43,7 +43,7 @@ type Team struct {
 
 	// Only GetTeam sets these, as of the partition's log time.
 	Clues []Clue `cbor:"25,keyasint,omitempty"` // the unlocked clues in the team's order
-	// Route lists the clues of all routes in the team's order, locked ones too.
+	// Route lists the clues of its division's routes in the team's order, locked ones too.
 	Route []fsm.ClueID `cbor:"26,keyasint,omitempty"`
 	// NextChange is when a clue unlocks or closes if there is no event until then; zero if none does.
 	NextChange fsm.Time `cbor:"27,keyasint,omitempty"`

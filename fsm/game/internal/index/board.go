@@ -135,7 +135,7 @@ func (h *Hunt) ScanBoard(q view.ScanBoard, v *Valuer) view.BoardScan {
 	var page pageBuilder
 	page.Version = h.Version
 	var next fsm.TeamID
-	if v == nil {
+	if v == nil || v.cutoff == fsm.Never {
 		page.AsOf = h.Tally.Newest
 	}
 	h.Teams.Ascend(q.After, func(id fsm.TeamID, t *state.Team) bool {

@@ -119,6 +119,9 @@ func (v *Valuer) visible(t *state.Team) (*state.Team, state.Standing) {
 func (v *Valuer) Page(unlisted bool, division string, after *view.Place, limit int) view.Page {
 	var page pageBuilder
 	page.Version = v.h.Version
+	if v.cutoff == fsm.Never {
+		page.AsOf = v.h.Tally.Newest
+	}
 	var worst *view.Place // a row that is not before it cannot be among the first limit
 	keepBest := func() {
 		slices.SortFunc(page.Rows, func(a, b view.Row) int { return a.Compare(b.Place) })

@@ -44,7 +44,7 @@ type Charge struct {
 	At   fsm.Time
 	Paid Price  // at that time; it applies if the installed rules have no price
 	Hint string // of a ChargeHint
-	Clue uint32 // NoClue for a bonus
+	Clue uint32
 	Seq  uint32 // journal position, from 1, of a ChargeWrong
 	Kind ChargeKind
 
@@ -93,7 +93,7 @@ func (h *Ruleset) pricesOf(c *rules.Clue) cluePrices {
 	return prices
 }
 
-// prices returns none for NoClue, and for a clue that a past scoring does not know.
+// prices returns none for a clue that a past scoring does not know.
 func (s *Scoring) prices(clue uint32) *cluePrices {
 	if int(clue) >= len(s.Prices) {
 		return &noPrices
@@ -141,7 +141,8 @@ func (s *Scoring) Due(t *Team, c *Charge, solves *ProgressTable) Price {
 		solve = solves.Rows[i]
 	}
 	prices := s.prices(c.Clue)
-	if prices.Revoked || !s.During(t, c.InGrace, c.At) || solve.Solved && solve.SolvedAt < c.At {
+	afterSolve := solve.Solved && solve.SolvedAt < c.At && c.Kind != ChargeBonus
+	if prices.Revoked || afterSolve || !s.During(t, c.InGrace, c.At) {
 		return Price{}
 	}
 	if s.awaitsSolve(c) && !solve.Ranked || c.IfSolved && solve.Grant != GrantPlay {

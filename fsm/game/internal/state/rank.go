@@ -81,13 +81,27 @@ func (h *Ruleset) rankValue(t *Team, by rules.Criterion) int64 {
 // registering late gains nothing.
 func (h *Ruleset) sinceStart(t *Team, at fsm.Time) fsm.Time {
 	start := h.timedStart(t)
-	if t.StartsAt == 0 && !h.Rules.Clock.TeamStart && h.timeLimit(t) == 0 {
+	if h.sharesStart(t) {
 		start = cmp.Or(h.Rules.Starts, h.Rules.Opened)
 	}
 	if at < start {
 		return h.truncate(at - start)
 	}
 	return h.truncate(h.Rules.Pauses.Between(start, at))
+}
+
+func (h *Ruleset) sharesStart(t *Team) bool {
+	return t.StartsAt == 0 && !h.Rules.Clock.TeamStart && h.timeLimit(t) == 0
+}
+
+// solveTime returns what a solve adds to BySolveTime. One that precedes the start adds nothing. If there is only
+// the hunt's opening, which follows all play of an import, the negative time keeps the order of the teams.
+func (h *Ruleset) solveTime(t *Team, at fsm.Time) fsm.Time {
+	us := h.sinceStart(t, at)
+	if h.Rules.Starts == 0 && h.sharesStart(t) {
+		return us
+	}
+	return max(us, 0)
 }
 
 // truncate rounds microseconds down to the hunt's precision.

@@ -65,9 +65,9 @@ func (h *Ruleset) IndexRules() {
 	}
 }
 
-// offers reports whether t's division has a clue. A team that an edit has left in no declared division has only
+// Offers reports whether t's division has a clue. A team that an edit has left in no declared division has only
 // the clues that all have.
-func (h *Ruleset) offers(t *Team, clue uint16) bool {
+func (h *Ruleset) Offers(t *Team, clue uint16) bool {
 	if h.divisions == nil {
 		return true
 	}

@@ -105,7 +105,7 @@ func (h *Ruleset) AddSolve(sum *Totals, t *Team, p ProgressRow) {
 		sum.lastScore = max(sum.lastScore, p.SolvedAt)
 	}
 	if h.ranksSolveTime {
-		sum.solveTime += max(h.sinceStart(t, p.SolvedAt), 0)
+		sum.solveTime += h.solveTime(t, p.SolvedAt)
 	}
 }
 
@@ -166,7 +166,7 @@ func (h *Ruleset) LatePoints(t *Team, score int64, solves *ProgressTable) int64 
 
 // lateness returns the microseconds that t is past its limit if it had the given solves. A team is late
 // until its finish or, without one, its last solve. A solve counts only if it is play or the finish, and
-// not if it was on time by its claim.
+// not if it was on time by its claim or preceded the start.
 func (h *Ruleset) lateness(t *Team, solves *ProgressTable) fsm.Time {
 	limit := h.LateAfter(t)
 	if limit == fsm.Never {
@@ -176,11 +176,17 @@ func (h *Ruleset) lateness(t *Team, solves *ProgressTable) fsm.Time {
 	if p := solves.Get(h.finishClue); p.Ranked {
 		finished = p.SolvedAt
 	}
+	start := h.Start(t)
 	end := limit
-	for p := range solves.All() {
-		counts := p.Grant == GrantPlay || finished != fsm.Never && p.Clue == h.finishClue
-		if p.Ranked && counts && p.SolvedAt <= finished && !h.inGrace(limit, p.ClaimedAt, p.SolvedAt) {
-			end = max(end, p.SolvedAt)
+	CountSteps(solves.Len())
+	for i := range solves.Rows {
+		row := &solves.Rows[i]
+		if !row.Ranked || row.SolvedAt <= max(start, end) || row.SolvedAt > finished {
+			continue
+		}
+		counts := row.Grant == GrantPlay || uint32(row.Clue) == h.finishClue
+		if counts && !h.inGrace(limit, solves.expand(row).ClaimedAt, row.SolvedAt) {
+			end = row.SolvedAt
 		}
 	}
 	return h.truncate(h.Rules.Pauses.Between(limit, end))

@@ -39,7 +39,7 @@ func (u *Unlocks) earliest(clue uint16) fsm.Time {
 		at = min(at, p.ForcedAt)
 	}
 	at = max(at, u.H.firstPlay(u.T))
-	if !u.H.offers(u.T, clue) {
+	if !u.H.Offers(u.T, clue) {
 		return at
 	}
 	var from fsm.Time
