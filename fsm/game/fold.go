@@ -77,6 +77,7 @@ func (h *hunt) fold(now fsm.Time, id fsm.TeamID, j *partition.Journal, incomplet
 
 // updateTotals is called once the events of rec are folded.
 func (h *hunt) updateTotals(t *state.Team, rec *record) {
+	changedAt := t.ChangedAt
 	guess, _ := rec.events[0].(*submitted)
 	switch solve := find[*solved](rec); {
 	case guess == nil || guess.isPriced(&h.Scoring) || h.repricedBy(t, rec):
@@ -87,5 +88,5 @@ func (h *hunt) updateTotals(t *state.Team, rec *record) {
 	default:
 		return
 	}
-	h.Tally.Newest = max(h.Tally.Newest, t.ChangedAt)
+	h.ReplaceChange(changedAt, t.ChangedAt)
 }

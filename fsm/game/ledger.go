@@ -23,11 +23,14 @@ type ledger struct {
 
 	solves  state.ProgressTable
 	charges map[uint32]*clueCharges
-	excused map[uint32]bool // wrong answers, by journal position
-	score   int64           // before the late penalty
+	excused map[clueGuess]bool
+	score   int64 // before the late penalty
 	penalty fsm.Time
 	late    int64
 }
+
+// clueGuess is a guess, by its journal position, as an answer to a clue.
+type clueGuess struct{ clue, seq uint32 }
 
 // clueCharges are the charges of one clue.
 type clueCharges struct {
@@ -81,7 +84,7 @@ func (l *ledger) charge(c state.Charge) {
 }
 
 func (l *ledger) due(c *state.Charge) state.Price {
-	if c.Kind == state.ChargeWrong && l.excused[c.Seq] {
+	if c.Kind == state.ChargeWrong && l.excused[clueGuess{c.Clue, c.Seq}] {
 		return state.Price{}
 	}
 	return l.h.Scoring.Due(&l.t, c, &l.solves)
@@ -93,12 +96,12 @@ func (l *ledger) setDue(clue *clueCharges, due state.Price) {
 	clue.due = due
 }
 
-func (l *ledger) excuse(accepted []state.Acceptance) {
+func (l *ledger) excuse(clue uint32, accepted []state.Acceptance) {
 	if l.excused == nil {
-		l.excused = map[uint32]bool{}
+		l.excused = map[clueGuess]bool{}
 	}
 	for _, a := range accepted {
-		l.excused[a.Seq] = true
+		l.excused[clueGuess{clue, a.Seq}] = true
 	}
 }
 

@@ -108,7 +108,7 @@ func afterRejudge(h *hunt, t *state.Team, rec *record) *state.Team {
 	after := *t
 	after.Clues = t.Clues.Clone()
 	after.Wrong = slices.Clone(t.Wrong)
-	after.Excuse(e.accepted)
+	after.Excuse(e.clue, e.accepted)
 	p := t.Progress(e.clue)
 	p.Accepted = state.AcceptancesOf(e.accepted)
 	p.Solved = false

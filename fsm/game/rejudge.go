@@ -319,7 +319,7 @@ func (e *rejudged) fold(h *hunt, t *state.Team, at fsm.Time) error {
 	}) || e.guess != 0 && !p.HasAccepted(e.guess) {
 		return errors.New("the rejudge accepts a guess that does not exist")
 	}
-	t.Excuse(e.accepted)
+	t.Excuse(e.clue, e.accepted)
 	t.AddWork(int(p.Attempts) + len(t.Charges)) // see ledger.reprice
 	h.SetProgress(t, p)
 	t.Retained += int32(state.AcceptanceMemory * len(e.accepted))
@@ -378,7 +378,7 @@ func (e *rejudged) checkImported(t *state.Team, c consequences) *fsm.Error {
 }
 
 func (e *rejudged) rescore(l *ledger, _ fsm.Time) {
-	l.excuse(e.accepted)
+	l.excuse(e.clue, e.accepted)
 	l.reprice(e.clue)
 }
 

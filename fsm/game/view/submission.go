@@ -14,13 +14,13 @@ type Submission struct {
 	Clue     fsm.ClueID   `cbor:"4,keyasint,omitempty"` // empty for a code that belongs to no unlocked clue
 	At       fsm.Time     `cbor:"5,keyasint,omitempty"`
 	Version  uint64       `cbor:"6,keyasint,omitempty"`  // of the rules that it was judged by
-	Points   int64        `cbor:"7,keyasint,omitempty"`  // awarded by this submission
+	Points   int64        `cbor:"7,keyasint,omitempty"`  // awarded, or charged if negative
 	Score    int64        `cbor:"8,keyasint,omitempty"`  // of the team afterwards
 	Solves   uint32       `cbor:"9,keyasint,omitempty"`  // ranked solves of the team afterwards
 	Attempts uint32       `cbor:"10,keyasint,omitempty"` // spent on the clue afterwards
 	Limit    uint32       `cbor:"11,keyasint,omitempty"` // of Attempts; 0 means unlimited
 	Reply    string       `cbor:"12,keyasint,omitempty"`
-	Unlocked []fsm.ClueID `cbor:"13,keyasint,omitempty"` // by this submission, in the hunt's order
+	Unlocked []fsm.ClueID `cbor:"13,keyasint,omitempty"` // by its solve, in the hunt's order
 	Ranked   bool         `cbor:"14,keyasint,omitempty"`
 	Replayed bool         `cbor:"15,keyasint,omitempty"` // this is the response to a retry
 	Answer   string       `cbor:"16,keyasint,omitempty"`

@@ -160,13 +160,21 @@ func (h *Hunt) Remove(t *state.Team) {
 	if t.Competes() {
 		h.CountTeam(t, -1)
 	}
-	if t.ChangedAt == h.Tally.Newest {
-		h.Tally.Newest = 0
-		h.Teams.Scan(func(_ fsm.TeamID, other *state.Team) bool {
-			h.Tally.Newest = max(h.Tally.Newest, other.ChangedAt)
-			return h.Tally.Newest < t.ChangedAt
-		})
+	h.ReplaceChange(t.ChangedAt, 0)
+}
+
+// ReplaceChange updates Tally.Newest once a team's ChangedAt has a new value. Only staff can lower it, by
+// removing the team or by a solve that frees its latest charge, which may require a scan of the teams.
+func (h *Hunt) ReplaceChange(before, after fsm.Time) {
+	if after >= before || before != h.Tally.Newest {
+		h.Tally.Newest = max(h.Tally.Newest, after)
+		return
 	}
+	h.Tally.Newest = 0
+	h.Teams.Scan(func(_ fsm.TeamID, other *state.Team) bool {
+		h.Tally.Newest = max(h.Tally.Newest, other.ChangedAt)
+		return h.Tally.Newest < before
+	})
 }
 
 // SetProgress stores p and updates the statistics.

@@ -188,13 +188,13 @@ func (p *cluePrices) ofHint(c *Charge) Price {
 	return c.Paid
 }
 
-// Excuse frees the wrong answers that a rejudge has accepted.
-func (t *Team) Excuse(accepted []Acceptance) {
+// Excuse frees the wrong answers to a clue that a rejudge has accepted for it.
+func (t *Team) Excuse(clue uint32, accepted []Acceptance) {
 	for _, a := range accepted {
 		i, wrong := slices.BinarySearchFunc(t.Wrong, a.Seq, func(w WrongAnswer, seq uint32) int {
 			return cmp.Compare(w.Seq, seq)
 		})
-		if wrong {
+		if wrong && uint32(t.Wrong[i].Clue) == clue {
 			t.Wrong[i].Excused = true
 		}
 	}
