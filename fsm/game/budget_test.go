@@ -176,6 +176,31 @@ func TestAccountedMemory(t *testing.T) {
 	}
 }
 
+// TestAccountedRules compares the usage with the heap for rules with many prices, and for their past revisions.
+func TestAccountedRules(t *testing.T) {
+	compiled := tenClues()
+	compiled.Clues[0].Unlock = rules.Cond{Op: rules.MinScore, K: 1}
+	for i := range 1_000 {
+		clue := rules.Clue{ID: fsm.ClueID(fmt.Sprint("priced-", i)), Skip: &rules.Skip{Cost: 1}}
+		for j := range 30 {
+			clue.Hints = append(clue.Hints, rules.Hint{ID: fmt.Sprint("hint-", j), Cost: 1, Requires: "hint-0"})
+		}
+		compiled.Clues = append(compiled.Clues, clue)
+	}
+	m := populated(t, 1, 0)
+	empty := liveHeap()
+	for version := range uint64(4) {
+		compiled.Clues[0].Points++
+		applyOne(t, m, partition.InstallHunt("h", 1, 2+version, fsm.Layout{}, compiled.Encode()))
+	}
+	const free = 2 << 20
+	if ratio := (liveHeap() - empty) / float64(m.Usage(budgetHunt).Used+free); ratio < 0.5 || ratio > 1.1 {
+		t.Errorf("%.2f bytes of heap per accounted byte", ratio)
+	}
+	runtime.KeepAlive(m)
+	runtime.KeepAlive(compiled)
+}
+
 type memoryWorkload struct {
 	each int // operations per team
 	op   func(team, n int) operation
@@ -193,7 +218,13 @@ func memoryWorkloads() map[string]memoryWorkload {
 		"notes": {
 			2, func(i, n int) operation { return &PatchTeam{Envelope: key(i, n), Meta: new(strings.Repeat("x", 999))} },
 		},
-		"guesses":   {200, func(i, n int) operation { return benchSubmit(i, n) }},
+		"guesses":       {200, func(i, n int) operation { return benchSubmit(i, n) }},
+		"wrong answers": {200, func(i, n int) operation { return benchSubmit(i, 4*n) }},
+		"moved solves": {200, func(i, n int) operation {
+			return &Adjust{
+				Envelope: key(i, n), Kind: view.AdjustSolve, Clue: "clue-0", Reason: "r", At: epoch - fsm.Time(n),
+			}
+		}},
 		"hints":     {9, func(i, n int) operation { return &TakeHint{Envelope: key(i, n), Clue: clue(n), Hint: "h"} }},
 		"skips":     {9, func(i, n int) operation { return &SkipClue{Envelope: key(i, n), Clue: clue(n)} }},
 		"questions": {5, func(i, n int) operation { return &Ask{Envelope: key(i, n), Text: "?"} }},

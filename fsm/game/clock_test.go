@@ -33,7 +33,7 @@ func TestPenaltySumDoesNotOverflow(t *testing.T) {
 	}
 	rows := m.Board("h", 1, "", nil, 2).Rows
 	last := rows[1]
-	if last.Team != benchTeam(0) || last.Key[0] != 4_000*rules.MaxDuration.Microseconds() ||
+	if last.Team != benchTeam(0) || last.Key[1] != 4_000*rules.MaxDuration.Microseconds() ||
 		last.Elapsed < 3_500*rules.MaxDuration {
 		t.Errorf("the board is %+v", rows)
 	}

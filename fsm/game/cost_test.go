@@ -240,7 +240,7 @@ func TestSubmissionCost(t *testing.T) {
 	if allocations > 7*size {
 		t.Errorf("a submission takes %.1f allocations", allocations/size)
 	}
-	if perTeam, perSubmission := footprint(t, 2_000, 20); perTeam > 1_200 || perSubmission > 125 {
+	if perTeam, perSubmission := footprint(t, 2_000, 20); perTeam > 1_300 || perSubmission > 125 {
 		t.Errorf("a team takes %.0f bytes, and a submission %.0f", perTeam, perSubmission)
 	}
 }

@@ -34,6 +34,8 @@ func describe(r *outcome) string {
 		return describeItem(r.Item)
 	case r.Change != nil:
 		return describeChange(r.Change)
+	case r.Shifted != nil:
+		return fmt.Sprintf("shifted: %v\n", *r.Shifted)
 	case r.ConsistencyCheck:
 		return "consistency\n"
 	}
@@ -51,6 +53,7 @@ func describeSubmission(s *view.Submission) string {
 	option(b, s.NextAttemptAt != 0, " next=%s", since(s.NextAttemptAt))
 	option(b, !s.Ranked, " unranked")
 	option(b, s.ClaimedAt != 0, " claimed=%s", since(s.ClaimedAt))
+	option(b, s.InGrace, " in_grace")
 	option(b, s.Replayed, " replayed")
 	option(b, s.Version != 1, " v%d", s.Version)
 	return b.String()
@@ -66,6 +69,7 @@ func describeTeam(t *view.Team) string {
 	option(b, t.Division != "", " div=%s", t.Division)
 	option(b, t.Meta != "", " meta=%s", t.Meta)
 	option(b, t.Kind == view.Test, " test")
+	option(b, t.Placing != view.Ranked, " %v", t.Placing)
 	option(b, t.Status == view.Hidden, " hidden")
 	option(b, t.Status == view.Disqualified, " disqualified")
 	option(b, t.FinishedAt != 0, " finished=%s", since(t.FinishedAt))
@@ -91,6 +95,7 @@ func describeTeam(t *view.Team) string {
 		}
 		for _, hint := range c.Hints {
 			fmt.Fprintf(b, "\n    hint %s cost=%d available=%s", hint.ID, hint.Cost, since(hint.AvailableAt))
+			option(b, hint.Requires != "", " requires=%s", hint.Requires)
 			option(b, hint.Taken, " taken")
 		}
 	}
@@ -140,6 +145,8 @@ func (s *script) timeline(inc fsm.Incarnation, team fsm.TeamID, limit int) strin
 		option(b, e.LatePoints != 0, " late=%+d score=%d", e.LatePoints, e.Score)
 		option(b, e.GuessedAt != 0, " guessed=%s", since(e.GuessedAt))
 		option(b, e.ClaimedAt != 0, " claimed=%s", since(e.ClaimedAt))
+		option(b, e.InGrace, " in_grace")
+		option(b, e.PlayedAt != 0, " played=%s", since(e.PlayedAt))
 		b.WriteByte('\n')
 	}
 	return b.String()
@@ -153,7 +160,7 @@ func option(b *strings.Builder, when bool, format string, args ...any) {
 
 func describeKey(k view.RankKey) string {
 	var words []string
-	for i, v := range k {
+	for i, v := range k[1:] {
 		switch {
 		case i >= 4 && v == 0: // few rankings are longer
 		case v == math.MaxInt64:
@@ -186,6 +193,11 @@ func (s *script) query(w words, inc fsm.Incarnation, team fsm.TeamID) string {
 		return s.inbox(w, inc, limit)
 	case "clock":
 		return s.clock(inc, team)
+	case "results":
+		return s.results(w, inc)
+	case "starts":
+		starts := must(s.m.of(s.hunt, inc).GetStarts(view.GetStarts{}))
+		fmt.Fprintf(b, "%d teams from %s to %s\n", starts.Teams, since(starts.First), since(starts.Last))
 	case "timeline":
 		return s.timeline(inc, team, limit)
 	case "history":

@@ -58,7 +58,7 @@ func TestFoldRejectsContradictions(t *testing.T) {
 		{"invalid adjustment", only(10, &adjusted{id: 1, Change: state.Change{Kind: view.AdjustUnlock}})},
 		{"matches no adjustment", only(10, &undone{id: 1})},
 		{"must register", only(10, &registered{})},
-		{"unknown team kind", only(10, &patched{kind: new(view.Test + 1)})},
+		{"unknown team kind", only(10, &patched{kind: new(view.TeamKinds)})},
 		{"do not increase", only(10, &tokenRotated{generation: 1})},
 	} {
 		m, err := partition.Restore(func(current []byte) (partition.Hunt, error) {
@@ -172,6 +172,7 @@ var arbitraryCommands = []*rapid.Generator[Command]{
 	arbitrary(func(*Tick) {}),
 	arbitrary(func(c *Undo) { c.ID %= 3 }),
 	arbitrary(func(*Start) {}),
+	arbitrary(func(c *ShiftStart) { c.By %= MaxShift }),
 	arbitrary(func(*DeleteTeam) {}),
 	arbitrary(func(*ResetTeam) {}),
 	arbitrary(func(*Erase) {}),

@@ -62,7 +62,7 @@ func (g *generator) next() (fsm.Time, operation) {
 	state := g.states[hunt]
 	if state.version == 0 && g.one(10) { // leave the hunt uninstalled for a while
 		state.inc, state.version = state.inc+1, 1
-		return now, partition.InstallHunt(hunt, state.inc, 1, fsm.Layout{}, g.rules().Encode())
+		return now, partition.InstallHunt(hunt, state.inc, 1, fsm.Layout{}, uncompressed(g.rules()))
 	}
 	inc := state.inc
 	if g.one(40) {
@@ -99,10 +99,10 @@ func (g *generator) next() (fsm.Time, operation) {
 	case n < 997:
 		if g.one(4) || state.version == 0 { // the same, or an older one; a deleted incarnation gets no new version
 			return now, partition.InstallHunt(
-				hunt, state.inc, state.version-uint64(g.pick(2)), fsm.Layout{}, g.rules().Encode())
+				hunt, state.inc, state.version-uint64(g.pick(2)), fsm.Layout{}, uncompressed(g.rules()))
 		}
 		state.version++
-		return now, partition.InstallHunt(hunt, state.inc, state.version, fsm.Layout{}, g.rules().Encode())
+		return now, partition.InstallHunt(hunt, state.inc, state.version, fsm.Layout{}, uncompressed(g.rules()))
 	case n == 997 || !g.one(g.lifetime):
 		return now, partition.Init(0, generatedRange, 0)
 	default:
@@ -111,7 +111,7 @@ func (g *generator) next() (fsm.Time, operation) {
 		}
 		state.version = 0
 		if g.one(4) { // the next incarnation arrives before the deletion
-			return now, partition.InstallHunt(hunt, state.inc+1, 1, fsm.Layout{}, g.rules().Encode())
+			return now, partition.InstallHunt(hunt, state.inc+1, 1, fsm.Layout{}, uncompressed(g.rules()))
 		}
 		return now, partition.DeleteHunt(hunt, state.inc)
 	}
@@ -185,7 +185,10 @@ func (g *generator) hintOrAdjustment(e partition.Envelope) Command {
 		c.Value = int64(1 + g.pick(5))
 	}
 	if c.Kind == view.AdjustTime {
-		c.Value *= int64(time.Second)
+		c.Value *= int64(time.Second) * int64(1+40*(g.pick(4)/3)) // some exceed the limit
+	}
+	if takesTime(c.Kind) && g.one(2) {
+		c.At = g.now - state.Micros(g.seconds(1+g.pick(300)))
 	}
 	if kind.min < 0 && g.one(2) {
 		c.Value = -c.Value
@@ -202,8 +205,8 @@ func (g *generator) create(hunt fsm.HuntID, inc fsm.Incarnation) *CreateTeam {
 	}
 	c.JoinCode = g.joinCode(c.Envelope)
 	c.Position = uint32(g.pick(9))
-	if g.one(8) {
-		c.Kind = view.Test
+	if g.one(5) {
+		c.Kind = [...]view.TeamKind{view.Test, view.Guest}[g.pick(2)]
 	}
 	if g.one(4) {
 		c.StartsAt, c.TimeLimit = g.now+state.Micros(g.seconds(10)), g.seconds(100)
@@ -220,7 +223,7 @@ func (g *generator) patch(hunt fsm.HuntID, inc fsm.Incarnation) *PatchTeam {
 	case 0:
 		c.Name = new("renamed " + strconv.Itoa(g.pick(5)))
 	case 1:
-		c.Kind = new(view.TeamKind(g.pick(2)))
+		c.Kind = new([...]view.TeamKind{view.Normal, view.Normal, view.Test, view.Guest}[g.pick(4)])
 	case 2:
 		c.Status = new(view.TeamStatus(g.pick(2) * (1 + g.pick(4)/3)))
 	case 3:
@@ -243,11 +246,20 @@ func (g *generator) rules() *rules.Hunt {
 	if g.one(3) {
 		r.Ends = g.now + fsm.Time(g.pick(200))*1_000_000
 	}
-	for _, c := range g.shuffled(rules.MaxCriteria)[:1+g.pick(rules.MaxCriteria)] {
+	for _, c := range g.shuffled(int(rules.BySolveTime) + 1)[:1+g.pick(rules.MaxCriteria)] {
 		r.Ranking = append(r.Ranking, rules.Criterion(c))
 	}
 	if g.one(2) {
 		r.Finish = g.clue()
+		r.FinishRequired = !g.one(3)
+	}
+	r.Opened = epoch + state.Micros(g.seconds(100))
+	r.Precision = [...]time.Duration{0, 0, time.Second, 7 * time.Second}[g.pick(4)]
+	if g.one(5) {
+		r.Divisions = []rules.Division{g.division("north"), g.division("south")}[:2-g.pick(4)/3]
+	}
+	for range g.pick(6) {
+		r.Revoked = append(r.Revoked, g.clue())
 	}
 	if g.one(2) {
 		r.CodeCooldown = rules.Cooldown{
@@ -256,6 +268,7 @@ func (g *generator) rules() *rules.Hunt {
 	}
 	g.addClock(r)
 	clues := g.shuffled(generatedClues)[:generatedClues-g.pick(3)*g.pick(4)]
+	priced := g.one(2)
 	for _, n := range clues {
 		c := rules.Clue{ID: fsm.ClueID("clue-" + strconv.Itoa(n)), Points: int64(g.pick(4) * 5), Parts: g.parts()}
 		c.MaxDecay, c.Bonuses = c.Points/5*int64(g.pick(2)), uint32(g.pick(4))
@@ -271,15 +284,39 @@ func (g *generator) rules() *rules.Hunt {
 				FactorPercent: uint32(100 + 50*g.pick(3)),
 			}
 		}
-		for i := range g.pick(3) {
-			c.Hints = append(c.Hints, rules.Hint{
-				ID: strconv.Itoa(i), Cost: int64(g.pick(8)), Penalty: g.seconds(3), After: 100 * g.seconds(4),
-			})
+		c.Hints = g.hints()
+		c.Staff = g.one(3)
+		if priced {
+			c.Wrong = g.wrongAnswer()
 		}
 		r.Clues = append(r.Clues, c)
 	}
 	g.addRoutes(r)
 	return r
+}
+
+func (g *generator) hints() (hints []rules.Hint) {
+	for i := range g.pick(3) {
+		hint := rules.Hint{ID: strconv.Itoa(i), Cost: int64(g.pick(8)), Penalty: g.seconds(3), After: 100 * g.seconds(4)}
+		if g.one(5) {
+			hint.At = g.now + state.Micros(g.seconds(100))
+		}
+		if i > 0 && g.one(2) {
+			hint.Requires = "0"
+			hint.After = 0
+		}
+		hints = append(hints, hint)
+	}
+	return hints
+}
+
+func (g *generator) wrongAnswer() rules.WrongAnswer {
+	return rules.WrongAnswer{Cost: int64(g.pick(3)), Penalty: g.seconds(3), IfSolved: g.one(2)}
+}
+
+func (g *generator) division(id string) rules.Division {
+	rounds := [...][]string{nil, {"east"}, {"west"}, {"east", "west"}}[g.pick(4)]
+	return rules.Division{ID: id, Rounds: rounds, Limit: g.seconds(2) * time.Duration(g.pick(200))}
 }
 
 func (g *generator) shuffled(n int) []int {

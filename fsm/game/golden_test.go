@@ -56,19 +56,25 @@ func golden(t *testing.T, version int, name string, now []byte) []byte {
 func goldenRules() *rules.Hunt {
 	return &rules.Hunt{
 		State: rules.Open, Starts: epoch, Ends: epoch + 3_600_000_000, Unranked: true, Registration: true,
-		Ranking: []rules.Criterion{rules.ByFinish, rules.BySolves, rules.ByPoints, rules.ByLastSolve}, Finish: "gate",
+		Ranking: []rules.Criterion{rules.ByFinish, rules.BySolves, rules.ByPoints, rules.BySolveTime}, Finish: "gate",
+		Opened: epoch - 5, FinishRequired: true, Precision: time.Millisecond, Revoked: []fsm.ClueID{"lost"},
+		Divisions: []rules.Division{{ID: "north", Rounds: []string{"one", "two"}, Limit: time.Hour}, {ID: "south"}},
 		Clock: rules.Clock{
 			Enabled: true, TeamStart: true, Limit: time.Hour, Grace: time.Minute, LatePoints: 2, LatePer: time.Second,
+			LateMax: time.Hour,
 		},
 		Pauses: fsm.Pauses{{From: epoch - 2, Until: epoch - 1}},
 		Routes: []rules.Route{{Round: "two", Open: 2, Spread: true}},
 		Clues: []rules.Clue{
 			{
 				ID: "start", Round: "one", Points: 10, Limit: 3,
-				Hints: []rules.Hint{{ID: "h1", Cost: 3, Penalty: time.Minute, After: time.Microsecond}},
+				Hints: []rules.Hint{
+					{ID: "h1", Cost: 3, Penalty: time.Minute, After: time.Microsecond},
+					{ID: "h2", At: epoch + 1, Requires: "h1"},
+				},
 			},
 			{
-				ID: "gate", Points: 1_000_000,
+				ID: "gate", Points: 1_000_000, Wrong: rules.WrongAnswer{Cost: 1, Penalty: time.Minute, IfSolved: true},
 				Cooldown: rules.Cooldown{After: 1, Base: time.Second, Max: time.Minute, FactorPercent: 150},
 				Unlock: rules.Cond{Op: rules.All, Of: []rules.Cond{
 					{Op: rules.Solved, Clue: 0},
@@ -91,7 +97,7 @@ func goldenRules() *rules.Hunt {
 					{Op: rules.MinSolves, K: 2},
 				}},
 			},
-			{ID: "mill", Round: "two", Unlock: rules.Cond{Op: rules.Solved, Clue: 2}},
+			{ID: "mill", Round: "two", Staff: true, Unlock: rules.Cond{Op: rules.Solved, Clue: 2}},
 		},
 	}
 }
@@ -118,6 +124,11 @@ func goldenCommands(rules []byte) []timedOperation {
 	right.Match, right.Key, right.Answer, right.At = Correct, "k2", "yes", 0
 	wrong := right
 	wrong.Match, wrong.Key, wrong.Clue, wrong.Import = Wrong, "k3", "gate", true
+	scan := Submit{
+		Envelope: other("pink", "k1"), Answer: "code", Target: "mill", Match: Correct,
+		Others: []Target{{Clue: "start", Match: Correct, Reply: "go on", Part: 1}},
+	}
+	scan.Version = 2
 	rejudge := red("k1")
 	rejudge.Version = 2
 	const later = epoch + 2_000_000
@@ -180,7 +191,12 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, &Ask{Envelope: other("blue", "ask"), Text: "Where?", Player: "bo"}},
 		{later, &Erase{Envelope: other("blue", ""), Nicknames: true, Questions: true}},
 		{later, &Expire{Envelope: other("blue", ""), Now: later, Restored: epoch, MinGeneration: 2}},
-		{later, &CreateTeam{Envelope: other("gray", "make"), Name: "Gray"}},
+		{later, &CreateTeam{Envelope: other("gray", "make"), Name: "Gray", Division: "south"}},
+		{later, &CreateTeam{Envelope: other("pink", "make"), Kind: view.Guest, Division: "south", StartsAt: later}},
+		{later, &ShiftStart{Envelope: other("pink", "shift"), By: -time.Second}},
+		{later, &scan},
+		{later, &Adjust{Envelope: other("pink", "k1"), Kind: view.AdjustSolve, Clue: "start", Reason: "r", At: later - 1}},
+		{later, &Adjust{Envelope: other("pink", "k2"), Kind: view.AdjustSolve, Clue: "gate", Reason: "r"}},
 		{later, &DeleteTeam{Envelope: other("gray", "drop")}},
 		{later + 1, partition.DeleteHunt("gone", 4)},
 		{later + 2, partition.ConsistencyCheck()},
@@ -229,7 +245,7 @@ func goldenValues(t testing.TB, m *machine) []any {
 		},
 		&view.Adjustment{
 			ID: 1, Kind: view.AdjustTime, Clue: "start", Value: 5, Reason: "late", At: epoch, Points: -1, Score: 2,
-			Undone: true, Replayed: true,
+			Undone: true, Replayed: true, PlayedAt: epoch - 1,
 		},
 		&view.SkipResult{
 			Clue: "well", Cost: 2, Penalty: time.Minute, Score: -5, Unlocked: []fsm.ClueID{"mill"}, Replayed: true,
@@ -264,6 +280,7 @@ func goldenValues(t testing.TB, m *machine) []any {
 		},
 		&view.ClueSolves{ID: "start", Count: 2, First: []view.FirstSolve{{At: epoch, Team: "red"}}},
 		&view.ScorePoint{At: epoch, Score: -4},
+		&view.Starts{Teams: 2, First: epoch, Last: epoch + 1},
 	}
 }
 

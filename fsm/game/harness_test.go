@@ -11,6 +11,7 @@ import (
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
+	"cairn/fsm/wire"
 )
 
 // machine is a partition that runs the game, with its queries.
@@ -50,6 +51,14 @@ func decode(c *partition.Command) operation {
 	return cmd
 }
 
+// uncompressed is Encode for small rules without compression, whose setup would take most of a random test's time.
+func uncompressed(r *rules.Hunt) []byte {
+	flat := wire.Marshal(r)
+	n := uint16(len(flat))
+	const lastBlock = 1 // RFC 1951, section 3.2.4
+	return append([]byte{lastBlock, byte(n), byte(n >> 8), ^byte(n), ^byte(n >> 8)}, flat...)
+}
+
 // batch is a partition.Batch of operations.
 type batch struct{ partition.Batch }
 
@@ -69,6 +78,7 @@ type outcome struct {
 	Adjustment       *view.Adjustment
 	Item             *view.Item
 	Change           *view.ClueChange
+	Shifted          *bool
 	Created          bool
 	ConsistencyCheck bool
 }
@@ -98,6 +108,8 @@ func (m *machine) run(entry []byte) ([]outcome, error) {
 			o.Item, err = DecodeResult[view.Item](res.Body)
 		case *Rejudge:
 			o.Change, err = DecodeResult[view.ClueChange](res.Body)
+		case *ShiftStart:
+			o.Shifted, err = DecodeResult[bool](res.Body)
 		case *Tick, *DeleteTeam, *ResetTeam, *Erase, *Expire, *ImportTeam:
 		case *Adjust, *Undo:
 			o.Adjustment, err = DecodeResult[view.Adjustment](res.Body)

@@ -20,49 +20,22 @@ import (
 // TestRealHunt imports a real hunt into one machine, and compares the verdicts and ranks with the
 // published results.
 func TestRealHunt(t *testing.T) {
-	const dir = "../../testdata/events/gph2022"
-	var doc struct {
-		ID     fsm.HuntID `json:"id"`
-		Starts fsm.Time   `json:"starts_at"`
-		Ends   fsm.Time   `json:"ends_at"`
-		Finish fsm.ClueID `json:"finish_clue"`
-		Clues  []struct {
-			ID     fsm.ClueID `json:"id"`
-			Points int64      `json:"points"`
-		} `json:"clues"`
-	}
-	readJSON(t, filepath.Join(dir, "hunt.json"), &doc)
-	compiled := &rules.Hunt{
-		Starts: doc.Starts, Ends: doc.Ends, Unranked: true, Finish: doc.Finish,
-		Ranking: []rules.Criterion{rules.ByFinish, rules.BySolves, rules.ByLastSolve},
-	}
-	for _, c := range doc.Clues {
-		compiled.Clues = append(compiled.Clues, rules.Clue{ID: c.ID, Points: c.Points})
-	}
-	m := newMachine()
-	applyOne(t, m, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
-	applyOne(t, m, partition.InstallHunt(doc.ID, 1, 1, fsm.Layout{}, compiled.Encode()))
-	for _, row := range readTSV(t, filepath.Join(dir, "teams.tsv")) {
-		applyOne(t, m, &CreateTeam{
-			Envelope: partition.Envelope{Hunt: doc.ID, Incarnation: 1, Team: fsm.TeamID(row[0]), Key: "import"},
-			Name:     row[1],
-		})
-	}
-	replayHunt(t, m, doc.ID, filepath.Join(dir, "submissions.ndjson.gz"))
+	m := realHunt(t, func(*rules.Hunt) {})
+	applyAll(t, m, realSubmissions(t))
 
-	st := m.Stats(doc.ID, 1)
+	st := m.Stats(realHuntID, 1)
 	if st.Teams != 919 || st.Submissions != [view.Verdicts]int{
 		view.VerdictCorrect: 9_963, view.VerdictIncorrect: 31_686,
 	} {
 		t.Errorf("%d teams, submissions %v", st.Teams, st.Submissions)
 	}
-	page := m.Board(doc.ID, 1, "", nil, 1_000)
-	want := readTSV(t, filepath.Join(dir, "expected_ranks.tsv"))
+	page := m.Board(realHuntID, 1, "", nil, 1_000)
+	want := readTSV(t, filepath.Join(realHuntDir, "expected_ranks.tsv"))
 	if len(page.Rows) != len(want) || len(want) != 682 {
 		t.Fatalf("%d rows, want %d", len(page.Rows), len(want))
 	}
 	for i, row := range page.Rows {
-		rank := m.Better(doc.ID, 1, row.Place) + 1
+		rank := m.Better(realHuntID, 1, row.Place) + 1
 		if strconv.Itoa(rank) != want[i][0] || string(row.Team) != want[i][1] ||
 			strconv.Itoa(int(row.Solves)) != want[i][2] {
 			t.Errorf("row %d is %d %s with %d, want %v", i, rank, row.Team, row.Solves, want[i])
@@ -73,10 +46,47 @@ func TestRealHunt(t *testing.T) {
 	}
 }
 
-// replayHunt imports the submissions in the file's order, in full batches.
-func replayHunt(t *testing.T, m *machine, hunt fsm.HuntID, path string) {
+const (
+	realHuntDir = "../../testdata/events/gph2022"
+	realHuntID  = "gph-2022"
+)
+
+// realHunt returns a machine with the teams of the real hunt, and its rules after an edit.
+func realHunt(t testing.TB, edit func(*rules.Hunt)) *machine {
+	var doc struct {
+		Starts fsm.Time   `json:"starts_at"`
+		Ends   fsm.Time   `json:"ends_at"`
+		Finish fsm.ClueID `json:"finish_clue"`
+		Clues  []struct {
+			ID     fsm.ClueID `json:"id"`
+			Points int64      `json:"points"`
+		} `json:"clues"`
+	}
+	readJSON(t, filepath.Join(realHuntDir, "hunt.json"), &doc)
+	compiled := &rules.Hunt{
+		Starts: doc.Starts, Ends: doc.Ends, Unranked: true, Finish: doc.Finish,
+		Ranking: []rules.Criterion{rules.ByFinish, rules.BySolves, rules.ByLastSolve},
+	}
+	for _, c := range doc.Clues {
+		compiled.Clues = append(compiled.Clues, rules.Clue{ID: c.ID, Points: c.Points})
+	}
+	edit(compiled)
+	m := newMachine()
+	applyOne(t, m, partition.Init(0, fsm.Range{Last: fsm.Slots - 1}, 0))
+	applyOne(t, m, partition.InstallHunt(realHuntID, 1, 1, fsm.Layout{}, compiled.Encode()))
+	for _, row := range readTSV(t, filepath.Join(realHuntDir, "teams.tsv")) {
+		applyOne(t, m, &CreateTeam{
+			Envelope: partition.Envelope{Hunt: realHuntID, Incarnation: 1, Team: fsm.TeamID(row[0]), Key: "import"},
+			Name:     row[1],
+		})
+	}
+	return m
+}
+
+// realSubmissions returns the entries that import the submissions in the file's order, in full batches.
+func realSubmissions(t testing.TB) (entries [][]byte) {
 	t.Helper()
-	f, err := os.Open(path)
+	f, err := os.Open(filepath.Join(realHuntDir, "submissions.ndjson.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,22 +107,22 @@ func replayHunt(t *testing.T, m *machine, hunt fsm.HuntID, path string) {
 			t.Fatal(err)
 		}
 		c := &Submit{
-			Envelope: partition.Envelope{Hunt: hunt, Incarnation: 1, Version: 1, Team: s.Team, Key: s.Key},
+			Envelope: partition.Envelope{Hunt: realHuntID, Incarnation: 1, Version: 1, Team: s.Team, Key: s.Key},
 			Clue:     s.Clue, Answer: s.Answer, Digest: digest(s.Answer), At: s.At,
 		}
 		if strings.EqualFold(s.Answer, "solution of "+string(s.Clue)) {
 			c.Match = Correct
 		}
 		if !b.Add(epoch, c) {
-			apply(t, m, &b)
-			b.Reset()
+			entries = append(entries, b.Bytes())
+			b = batch{}
 			b.Add(epoch, c)
 		}
 	}
-	apply(t, m, &b)
+	return append(entries, b.Bytes())
 }
 
-func readJSON(t *testing.T, path string, v any) {
+func readJSON(t testing.TB, path string, v any) {
 	t.Helper()
 	b, err := os.ReadFile(path)
 	if err == nil {
@@ -124,7 +134,7 @@ func readJSON(t *testing.T, path string, v any) {
 }
 
 // readTSV returns the rows after the header.
-func readTSV(t *testing.T, path string) [][]string {
+func readTSV(t testing.TB, path string) [][]string {
 	t.Helper()
 	f, err := os.Open(path)
 	if err != nil {

@@ -74,8 +74,9 @@ func TestImportRejectsImpossibleEvents(t *testing.T) {
 		{"without repetitions", []event{&rejudged{accepted: slices.Repeat([]state.Acceptance{{Seq: 2}}, 5_000)}}},
 		{"for another clue", []event{&rejudged{clue: 1, accepted: []state.Acceptance{{Seq: 2}}}}},
 		{"cannot accept a photo", []event{&rejudged{accepted: []state.Acceptance{{Seq: 3}}}}},
-		{"the refunds", []event{&rejudged{charges: []refund{{}, {reversed: true}}}}},
-		{"the refunds", []event{&rejudged{clue: 1, charges: []refund{{}}}}},
+		{"is play", []event{&rejudged{after: view.CompletionSolved}, &solved{grant: state.GrantCorrection}}},
+		{"time of play", []event{&adjusted{id: 2, Change: grant, playedAt: epoch + 1}, &solved{adjustment: 2}}},
+		{"time of play", []event{&adjusted{id: 2, Change: state.Change{Value: 1}, playedAt: epoch}}},
 		{"did not grant", []event{&rejudged{after: view.CompletionSolved}, &solved{adjustment: 1}}},
 		{"do not match", []event{&submitted{number: 3, verdict: view.VerdictCorrect}}},
 		{"do not match", []event{&patched{}, &solved{}}},
@@ -143,6 +144,53 @@ func TestManyAcceptedGuessesAreCheap(t *testing.T) {
 		if err := applyOne(t, m, cmd).Err; err != nil {
 			t.Fatal(err)
 		}
+	})
+}
+
+// TestRepricingIsBounded revokes the solve of a clue with many charges, which a timeline visits each time.
+func TestRepricingIsBounded(t *testing.T) {
+	for name, charge := range map[string]func(x *forged, i uint32){
+		"hints":   func(x *forged, i uint32) { x.add(&hintTaken{hint: fmt.Sprint(i), cost: 1}) },
+		"answers": func(x *forged, i uint32) { x.guess(submitted{attempts: i + 1}) },
+	} {
+		x := newForged()
+		for i := range uint32(3_000) {
+			charge(x, i)
+		}
+		for i := range uint32(2_000) {
+			grant := &adjusted{id: i + 1, Change: state.Change{Kind: view.AdjustSolve, HasClue: true}}
+			x.add(grant, &solved{adjustment: grant.id})
+			x.add(&undone{id: grant.id}, &unsolved{})
+		}
+		if err := x.importAs(t, populated(t, 0, 0), "a"); err == nil || !strings.Contains(err.Msg, "corrections") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// TestManyPricedAnswersAreCheap requires that each operation is linear in the wrong answers.
+func TestManyPricedAnswersAreCheap(t *testing.T) {
+	m := populated(t, 0, 0)
+	compiled := tenClues()
+	compiled.Clues[0].Wrong = rules.WrongAnswer{Cost: 1, IfSolved: true}
+	compiled.Clues[1].Unlock = rules.Cond{Op: rules.MinScore, K: 5}
+	applyOne(t, m, partition.InstallHunt("h", 1, 2, fsm.Layout{}, compiled.Encode()))
+	x := newForged()
+	for i := range uint32(2_000) {
+		x.guess(submitted{attempts: i + 1})
+	}
+	within(t, stepBudget(&x.Excerpt), "an import, a solve, the queries and a restore", func() {
+		if err := x.importAs(t, m, benchTeam(0)); err != nil {
+			t.Fatal(err)
+		}
+		right := benchSubmit(0, 3)
+		right.Version = 2
+		if got := applyOne(t, m, right); got.Err != nil || got.Submission.Score != 10-2_000 {
+			t.Fatal(describe(&got))
+		}
+		readEverything(m, fsm.HuntRef{ID: "h", Incarnation: 1}, benchTeam(0))
+		must(m.Timeline("h", 1, benchTeam(0), 0, partition.MaxRecords))
+		restored(t, m)
 	})
 }
 

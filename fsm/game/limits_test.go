@@ -50,18 +50,22 @@ func TestFieldLimits(t *testing.T) {
 		&PatchTeam{Envelope: to(benchTeam(0), ""), Name: new(long(rules.MaxName + 1))},
 		&PatchTeam{Envelope: to(benchTeam(0), ""), Division: new(long(rules.MaxName + 1))},
 		&PatchTeam{Envelope: to(benchTeam(0), ""), Meta: new(long(rules.MaxMeta + 1))},
+		&Submit{Envelope: to(benchTeam(0), "k"), Others: []Target{{Reply: long(rules.MaxReply + 1)}}},
+		&Submit{Envelope: to(benchTeam(0), "k"), Others: make([]Target, rules.MaxTargets)},
 	} {
 		if r := applyOne(t, m, c); r.Err == nil || r.Err.Kind != fsm.TooLarge {
 			t.Errorf("long text %d: %+v", i, r)
 		}
 	}
 	for i, c := range []operation{
-		&CreateTeam{Envelope: to("new", "k"), Kind: view.Test + 1},
+		&CreateTeam{Envelope: to("new", "k"), Kind: view.TeamKinds},
 		&CreateTeam{
 			Envelope: partition.Envelope{Hunt: "h", Incarnation: 1, Team: "new", Key: long(partition.MaxKey + 1)},
 		},
-		&PatchTeam{Envelope: to(benchTeam(0), ""), Kind: new(view.Test + 1)},
+		&PatchTeam{Envelope: to(benchTeam(0), ""), Kind: new(view.TeamKinds)},
 		&PatchTeam{Envelope: to(benchTeam(0), ""), Status: new(view.Disqualified + 1)},
+		&Submit{Envelope: to(benchTeam(0), "k"), Others: []Target{{Match: matchEnd}}},
+		&ShiftStart{Envelope: to(benchTeam(0), "k"), By: -MaxShift - 1},
 	} {
 		if r := applyOne(t, m, c); r.Err == nil || r.Err.Kind != fsm.Invalid {
 			t.Errorf("bad value %d: %+v", i, r)
@@ -141,7 +145,14 @@ func TestValidateRules(t *testing.T) {
 	for name, change := range map[string]func(*rules.Hunt){
 		"state":          func(r *rules.Hunt) { r.State = rules.Closed + 1 },
 		"too many clues": func(r *rules.Hunt) { r.Clues = make([]rules.Clue, rules.MaxClues+1) },
-		"criterion":      func(r *rules.Hunt) { r.Ranking = []rules.Criterion{rules.Criterion(rules.MaxCriteria)} },
+		"criterion":      func(r *rules.Hunt) { r.Ranking = []rules.Criterion{rules.BySolveTime + 1} },
+		"precision":      func(r *rules.Hunt) { r.Precision = -1 },
+		"latest":         func(r *rules.Hunt) { r.Clock.LateMax = -1 },
+		"revoked":        func(r *rules.Hunt) { r.Revoked = make([]fsm.ClueID, rules.MaxClues+1) },
+		"division":       func(r *rules.Hunt) { r.Divisions = []rules.Division{{ID: "No"}} },
+		"round order":    func(r *rules.Hunt) { r.Divisions = []rules.Division{{ID: "d", Rounds: []string{"b", "a"}}} },
+		"wrong answer":   func(r *rules.Hunt) { r.Clues[1].Wrong.Cost = -1 },
+		"hint requires":  func(r *rules.Hunt) { r.Clues[1].Hints[0].Requires = "none" },
 		"ranked twice":   func(r *rules.Hunt) { r.Ranking = []rules.Criterion{rules.ByPoints, rules.ByPoints} },
 		"finish":         func(r *rules.Hunt) { r.Finish = "No" },
 		"clue id":        func(r *rules.Hunt) { r.Clues[1].ID = "" },

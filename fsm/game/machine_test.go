@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/view"
 	"cairn/fsm/partition"
 )
@@ -86,12 +87,42 @@ func TestModelLongHistories(t *testing.T) {
 	}
 	want := []string{"hint", "hint_not_available", "cooldown", "conflict"}
 	want = append(want, "in grace", "late points", "clock ready", "clock paused", "clock late", "clock finished")
+	want = append(want, "status over_time", "status not_finished", "status guest",
+		"poor_fix", "not_there", "priced answer", "solve at", "unlock at")
 	for kind := range view.AdjustmentKinds {
 		want = append(want, kind.String()+" undone=false", kind.String()+" undone=true")
 	}
 	for _, name := range want {
 		if outcomes[name] < 10 {
 			t.Errorf("the histories have only %d outcomes %q", outcomes[name], name)
+		}
+	}
+}
+
+// TestEntriesAreStable checks what lets a phone receive its timeline in parts: a record changes no earlier entry
+// unless it has the type "updated". The last entry has the team's score, and so has the response.
+func TestEntriesAreStable(t *testing.T) {
+	for seed := range uint64(15) {
+		h := newHistory(seed)
+		for range 700 {
+			now, op := h.next()
+			id := op.Header().Team
+			before, _ := h.Timeline(h.ref.ID, h.ref.Incarnation, id, 0, partition.MaxRecords)
+			got := applyAt(t, h.machine, now, op)
+			after, _ := h.Timeline(h.ref.ID, h.ref.Incarnation, id, 0, partition.MaxRecords)
+			_, rewrites := op.(interface{ rewrites() })
+			if rewrites || len(after) <= len(before) {
+				continue
+			}
+			last := after[len(after)-1]
+			if last.Type != "updated" && !slices.Equal(after[:len(before)], before) {
+				t.Fatalf("seed %d: %+v changed the entries\n%+v to\n%+v", seed, last, before, after)
+			}
+			pushed, _ := h.Timeline(h.ref.ID, h.ref.Incarnation, id, last.Seq-1, 1)
+			score := teamOf(h, id).Score
+			if pushed[0] != last || last.Score != score || got.Submission != nil && got.Submission.Score != score {
+				t.Fatalf("seed %d: the entry is %+v, and alone %+v; the score is %d", seed, last, pushed, score)
+			}
 		}
 	}
 }
@@ -115,6 +146,9 @@ func compareQueries(t rapid.TB, m *machine, naive *model) {
 		if got, want := m.Stats(id, h.inc), h.stats(); !reflect.DeepEqual(got, want) {
 			t.Fatalf("stats %+v, want %+v", got, want)
 		}
+		if got := must(m.of(id, h.inc).GetStarts(view.GetStarts{})); got != h.starts() {
+			t.Fatalf("starts %+v, want %+v", got, h.starts())
+		}
 		compareInbox(t, m, fsm.HuntRef{ID: id, Incarnation: h.inc}, h)
 		var teams []view.Team
 		for _, team := range h.sorted() {
@@ -125,7 +159,12 @@ func compareQueries(t rapid.TB, m *machine, naive *model) {
 			t.Fatalf("teams %+v, want %+v", got, teams)
 		}
 		for _, division := range []string{"", "north", "south"} {
-			compareBoard(t, m, id, h, division)
+			compareBoard(t, m.reader, id, h, division)
+		}
+		if h.rules.FinishRequired && h.rules.Ends > *h.now { // a read needs no command to see the end
+			later := *h
+			later.now = new(h.rules.Ends + state.Micros(h.rules.Clock.Grace))
+			compareBoard(t, m.At(*later.now), id, &later, "")
 		}
 	}
 }
@@ -133,6 +172,9 @@ func compareQueries(t rapid.TB, m *machine, naive *model) {
 func compareTeam(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, team *modelTeam) {
 	want, timeline := h.viewAt(team, *h.now), h.timeline(team)
 	h.listClues(team, &want)
+	if last := timeline[len(timeline)-1]; last.Score != want.Score {
+		t.Fatalf("the timeline ends with %+v, but the score is %d", last, want.Score)
+	}
 	for _, after := range []int{0, 1, len(timeline) * 3 / 4} {
 		got, err := m.Timeline(id, h.inc, team.ID, uint32(after), len(timeline))
 		if err != nil || !slices.Equal(got, timeline[after:]) {
@@ -151,7 +193,7 @@ func compareTeam(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, team *mode
 }
 
 // compareBoard reads the board in pages of every size up to 3.
-func compareBoard(t rapid.TB, m *machine, id fsm.HuntID, h *modelHunt, division string) {
+func compareBoard(t rapid.TB, m reader, id fsm.HuntID, h *modelHunt, division string) {
 	want := h.board(division)
 	for limit := 1; limit <= 3; limit++ {
 		var after *view.Place
@@ -254,6 +296,12 @@ func TestSameBytes(t *testing.T) {
 func countOutcomes(outcomes map[string]int, results []outcome) {
 	for _, r := range results {
 		countClockOutcomes(outcomes, &r)
+		if r.Submission != nil && r.Submission.Points < 0 {
+			outcomes["priced answer"]++
+		}
+		if r.Adjustment != nil && r.Adjustment.PlayedAt != 0 {
+			outcomes[r.Adjustment.Kind.String()+" at"]++
+		}
 		switch {
 		case r.Err != nil:
 			outcomes[r.Err.Kind.String()]++

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -18,6 +19,8 @@ type modelSolve struct {
 	practice bool
 	by       uint32 // the adjustment; 0 for the team's own solve
 	claimed  fsm.Time
+	untimed  bool // granted without a time of play
+	public   bool // a freeze does not hide it
 
 	// Set by modelTeam.valued.
 	Ranked bool
@@ -32,7 +35,8 @@ type modelStrike struct {
 
 type modelAdjustment struct {
 	view.Adjustment
-	revoked *modelSolve
+	granted modelSolve
+	revoked *modelSolve // or moved
 }
 
 // modelRequest is a recorded hint, adjustment or undo.
@@ -128,23 +132,29 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) view.Clue {
 	useless := h.viewSkip(t, rule, &c, now)
 	for _, r := range rule.Hints {
 		hint := view.Hint{
-			ID: r.ID, Cost: r.Cost, Penalty: r.Penalty, AvailableAt: timer(h.resumed(now), c.UnlockedAt, r.After),
+			ID: r.ID, Cost: r.Cost, Penalty: r.Penalty,
+			AvailableAt: max(timer(h.resumed(now), c.UnlockedAt, r.After), r.At),
+		}
+		if !t.took(rule.ID, r.Requires) {
+			hint.Requires = r.Requires
 		}
 		if useless || h.over(now) {
 			hint = view.Hint{ID: r.ID, AvailableAt: min(now, c.UnlockedAt)}
 		}
 		if ends := h.rules.Ends; ends != 0 && now >= ends && !useless && h.rules.State != rules.Closed {
-			hint.Cost, hint.Penalty = 0, 0
+			hint = view.Hint{ID: r.ID, AvailableAt: hint.AvailableAt}
 			if graceEnd := timer(h.resumed(now), ends, h.rules.Clock.Grace); now < graceEnd {
 				hint.AvailableAt = max(hint.AvailableAt, graceEnd)
 			}
 		}
-		hint.Taken = slices.ContainsFunc(t.hints, func(taken view.HintResult) bool {
-			return taken.Clue == rule.ID && taken.Hint == r.ID
-		})
+		hint.Taken = t.took(rule.ID, r.ID)
 		c.Hints = append(c.Hints, hint)
 	}
 	return c
+}
+
+func (t *modelTeam) took(clue fsm.ClueID, hint string) bool {
+	return slices.ContainsFunc(t.hints, func(r view.HintResult) bool { return r.Clue == clue && r.Hint == hint })
 }
 
 // once authorizes a command and deduplicates it by its type and key.
@@ -175,6 +185,9 @@ func (h *modelHunt) once(c Command, do func(*modelTeam) outcome) outcome {
 			again := *r
 			again.Replayed = true
 			return outcome{Skip: &again}
+		}
+		if earlier.result.Shifted != nil {
+			return earlier.result
 		}
 		again := *earlier.result.Adjustment
 		again.Replayed = true
@@ -214,13 +227,19 @@ func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 	case hints[j].Taken:
 	case !h.over(now) && t.solve(c.Clue) == nil && h.clockRejection(t, 0, now) == fsm.HuntOver:
 		return rejected(fsm.HuntOver)
-	case now < hints[j].AvailableAt:
+	case now < hints[j].AvailableAt, hints[j].Requires != "":
 		return rejected(fsm.HintNotAvailable)
 	default:
-		if t.Kind == view.Normal && (r.Ends == 0 || now < r.Ends) {
+		if t.Kind != view.Test && (r.Ends == 0 || now < r.Ends) {
 			result.Cost, result.Penalty = hints[j].Cost, hints[j].Penalty
 		}
 		t.hints = append(t.hints, result)
+		if t.Kind != view.Test && t.done(c.Clue) == fsm.Never {
+			t.charges = append(t.charges, modelCharge{
+				kind: "hint", clue: c.Clue, hint: c.Hint, at: now, cost: result.Cost, penalty: result.Penalty,
+				whileClosed: r.State == rules.Closed,
+			})
+		}
 		t.record(view.Entry{At: now, Type: "hint", Detail: c.Hint, Clue: c.Clue})
 	}
 	result.Score = h.score(t)
@@ -231,17 +250,35 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 	i := slices.IndexFunc(h.rules.Clues, func(rule rules.Clue) bool { return rule.ID == c.Clue })
 	a := &modelAdjustment{Adjustment: view.Adjustment{
 		ID: uint32(len(t.adjustments) + 1), Kind: c.Kind, Clue: c.Clue, Value: c.Value, Reason: c.Reason, At: now,
+		PlayedAt: c.At,
 	}}
 	switch solve := t.solve(c.Clue); {
+	case c.At > now:
+		return rejected(fsm.Invalid)
+	case c.At != 0 && h.start(t) == fsm.Never:
+		return rejected(fsm.Conflict)
+	case c.At != 0 && (c.At < h.scheduled(t) || !h.meets(h.rules.Ends, 0, c.At)):
+		return rejected(fsm.Invalid)
 	case c.Clue != "" && i < 0 && (c.Kind != view.AdjustUnsolve || !slices.Contains(h.seen, c.Clue)):
 		return rejected(fsm.NotFound)
 	case c.Kind == view.AdjustAttempts && h.rules.Clues[i].Limit == 0:
 		return rejected(fsm.Conflict)
-	case c.Kind == view.AdjustSolve && solve != nil,
+	case c.Kind == view.AdjustSolve && solve != nil && solve.At <= c.At,
+		c.Kind == view.AdjustSolve && solve != nil && c.At == 0,
 		c.Kind == view.AdjustUnsolve && solve == nil && len(t.guessesOf(c.Clue)) == 0:
 		return rejected(fsm.Conflict)
 	case c.Kind == view.AdjustSolve:
-		t.solved[c.Clue] = &modelSolve{At: now, practice: t.Kind == view.Test, by: a.ID}
+		a.granted = modelSolve{At: cmp.Or(c.At, now), practice: t.Kind == view.Test, by: a.ID}
+		if c.At == 0 {
+			staff := h.rules.Clues[i].Staff
+			a.granted.untimed = !staff || !h.counts(t, now)
+			a.granted.public = !staff
+		}
+		if solve != nil {
+			t.correctedAt = now
+		}
+		a.revoked = t.solved[c.Clue]
+		t.solved[c.Clue] = new(a.granted)
 	case c.Kind == view.AdjustUnsolve:
 		a.revoked = t.solved[c.Clue]
 		for _, g := range t.guessesOf(c.Clue) {
@@ -259,6 +296,12 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 	return h.adjusted(t, "adjustment", a.Adjustment, true)
 }
 
+// counts reports whether t can play at a time, and would score.
+func (h *modelHunt) counts(t *modelTeam, now fsm.Time) bool {
+	return h.rules.State == rules.Open && t.Status != view.Disqualified && t.Kind != view.Test &&
+		h.clockRejection(t, 0, now) == fsm.Internal && h.meets(h.rules.Ends, 0, now)
+}
+
 func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {
 	if c.ID == 0 || int(c.ID) > len(t.adjustments) {
 		return rejected(fsm.NotFound)
@@ -268,6 +311,9 @@ func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {
 	case a.Undone:
 	case a.Kind == view.AdjustSolve && (solve == nil || solve.by != a.ID), a.Kind == view.AdjustUnsolve && solve != nil:
 		return rejected(fsm.Conflict)
+	case a.Kind == view.AdjustSolve && a.revoked != nil:
+		t.solved[a.Clue] = a.revoked
+		t.correctedAt = now
 	case a.Kind == view.AdjustSolve:
 		delete(t.solved, a.Clue)
 	case a.Kind == view.AdjustUnsolve && a.revoked != nil:
@@ -277,16 +323,19 @@ func (h *modelHunt) undo(t *modelTeam, now fsm.Time, c *Undo) outcome {
 	a.Undone = true
 	result := a.Adjustment
 	result.At, result.Reason = now, c.Reason
+	result.PlayedAt = 0
 	return h.adjusted(t, "undo", result, first)
 }
 
 func (h *modelHunt) adjusted(t *modelTeam, entryType string, a view.Adjustment, recorded bool) outcome {
 	a.Score = h.score(t)
 	if recorded {
-		a.Points = t.record(view.Entry{
+		before := t.accounts[len(t.accounts)-1]
+		t.record(view.Entry{
 			At: a.At, Type: entryType, Detail: a.Kind.String(), Clue: a.Clue, Text: a.Reason, Adjustment: a.ID,
-			Value: a.Value,
+			Value: a.Value, PlayedAt: a.PlayedAt,
 		})
+		a.Points = t.now().earned() - t.valued(before, h.current()).earned()
 	}
 	return outcome{Adjustment: &a}
 }

@@ -2,6 +2,7 @@ package game
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"sort"
 	"time"
@@ -67,15 +68,66 @@ func (h *modelHunt) start(t *modelTeam) fsm.Time {
 	return cmp.Or(h.scheduled(t), max(t.Created, h.opened))
 }
 
+// division returns the declared division of t, which is zero if it has none.
+func (h *modelHunt) division(t *modelTeam) rules.Division {
+	for _, d := range h.rules.Divisions {
+		if d.ID == t.Division {
+			return d
+		}
+	}
+	return rules.Division{}
+}
+
+func (h *modelHunt) timeLimit(t *modelTeam) time.Duration {
+	if t.Kind == view.Test && t.StartsAt == 0 {
+		return t.TimeLimit
+	}
+	return cmp.Or(t.TimeLimit, h.division(t).Limit, h.rules.Clock.Limit)
+}
+
 func (h *modelHunt) limitAt(t *modelTeam, pauses fsm.Pauses) fsm.Time {
-	limit := t.TimeLimit
-	if t.Kind == view.Normal || t.StartsAt != 0 {
-		limit = cmp.Or(limit, h.rules.Clock.Limit)
-	}
-	if limit == 0 {
+	return h.limitAfter(t, pauses, time.Duration(t.sum(view.AdjustTime, "")))
+}
+
+// limitAfter is limitAt for a sum of time adjustments.
+func (h *modelHunt) limitAfter(t *modelTeam, pauses fsm.Pauses, adjusted time.Duration) fsm.Time {
+	limit := h.timeLimit(t)
+	switch {
+	case limit == 0 || h.start(t) == fsm.Never:
 		return fsm.Never
+	case h.rules.Clock.LatePer == 0:
+		return timer(pauses, h.start(t), limit)
+	case adjusted > limit:
+		return h.start(t) - state.Micros(adjusted-limit)
 	}
-	return timer(pauses, h.start(t), limit)
+	return timer(pauses, h.start(t), limit-adjusted)
+}
+
+// truncated returns the greatest multiple of the precision that is at most us.
+func (h *modelHunt) truncated(us fsm.Time) fsm.Time {
+	unit := max(state.Micros(h.rules.Precision), 1)
+	multiple := us / unit * unit
+	if multiple > us {
+		return multiple - unit
+	}
+	return multiple
+}
+
+// timeTo returns the ranked time from t's start to an instant, and whether that start is only the hunt's opening.
+func (h *modelHunt) timeTo(t *modelTeam, at fsm.Time) (us fsm.Time, fromOpening bool) {
+	r := h.rules
+	start := h.start(t)
+	switch {
+	case start == fsm.Never:
+		start = t.Created
+	case t.StartsAt == 0 && h.timeLimit(t) == 0:
+		start = cmp.Or(r.Starts, r.Opened)
+		fromOpening = r.Starts == 0
+	}
+	if at < start {
+		return h.truncated(at - start), fromOpening
+	}
+	return h.truncated(unpaused(r.Pauses, at) - unpaused(r.Pauses, start)), fromOpening
 }
 
 func (h *modelHunt) finish(solved map[fsm.ClueID]*modelSolve) *modelSolve {
@@ -131,27 +183,69 @@ func (h *modelHunt) answerRejection(t *modelTeam, c *Submit, at fsm.Time) fsm.Ki
 	return h.clockRejection(t, h.claim(t, c, at), at)
 }
 
-// late charges the late penalty period by period.
-func (h *modelHunt) late(t *modelTeam, score int64, solved map[fsm.ClueID]*modelSolve) (points int64) {
-	r, limit, finish := h.rules, h.limitAt(t, h.rules.Pauses), h.finish(solved)
+// lateness returns how far a valued account is past its limit.
+func (h *modelHunt) lateness(t *modelTeam, a modelAccount) (late fsm.Time) {
+	r := h.rules
+	limit := h.limitAfter(t, r.Pauses, a.time)
+	finish := h.finish(a.solved)
 	if r.Clock.LatePer == 0 || limit == fsm.Never {
 		return 0
 	}
-	var end fsm.Time
-	for _, s := range solved {
-		afterFinish := finish != nil && finish.Ranked && s.At > finish.At
-		if s.Ranked && (s.by == 0 || s == finish) && !afterFinish && !h.meets(limit, s.claimed, s.At) {
-			end = max(end, s.At)
+	for _, s := range a.solved {
+		inPlay := s.At > h.start(t) && (finish == nil || !finish.Ranked || s.At <= finish.At)
+		if s.Ranked && (!s.untimed || s == finish) && inPlay && !h.meets(limit, s.claimed, s.At) {
+			late = max(late, unpaused(r.Pauses, s.At)-unpaused(r.Pauses, limit))
 		}
 	}
-	for at := unpaused(r.Pauses, limit); at < unpaused(r.Pauses, end); at += state.Micros(r.Clock.LatePer) {
-		points += r.Clock.LatePoints
+	return h.truncated(late)
+}
+
+// late charges the late penalty period by period.
+func (h *modelHunt) late(t *modelTeam, a modelAccount) (points int64) {
+	for left := h.lateness(t, a); left > 0; left -= state.Micros(h.rules.Clock.LatePer) {
+		points += h.rules.Clock.LatePoints
 	}
-	return max(min(points, score), 0)
+	return max(min(points, a.score()), 0)
 }
 
 func (h *modelHunt) score(t *modelTeam) int64 {
-	return t.score() - h.late(t, t.score(), t.now().solved)
+	a := t.now()
+	return a.score() - h.late(t, a)
+}
+
+// ended reports whether the hunt was closed, or had ended with its grace period, at an instant.
+func (h *modelHunt) ended(at fsm.Time) bool {
+	r := h.rules
+	return r.State == rules.Closed && h.closed <= at || r.State != rules.Draft && !h.meets(r.Ends, 1, at)
+}
+
+func (h *modelHunt) shift(t *modelTeam, now fsm.Time, c *ShiftStart) outcome {
+	if !t.awaitsStart() {
+		return outcome{Shifted: new(false)}
+	}
+	t.StartsAt += state.Micros(c.By)
+	t.correctedAt = now
+	t.record(view.Entry{At: now, Type: "updated"})
+	return outcome{Shifted: new(true)}
+}
+
+func (t *modelTeam) awaitsStart() bool {
+	return t.StartsAt != 0 && !slices.ContainsFunc(t.timeline, func(e view.Entry) bool {
+		return slices.Contains([]string{"started", "submission", "hint", "skip"}, e.Type) || e.Detail == "solve"
+	})
+}
+
+func (h *modelHunt) starts() view.Starts {
+	var times []fsm.Time
+	for _, t := range h.teams {
+		if t.awaitsStart() {
+			times = append(times, t.StartsAt)
+		}
+	}
+	if times == nil {
+		return view.Starts{}
+	}
+	return view.Starts{Teams: len(times), First: slices.Min(times), Last: slices.Max(times)}
 }
 
 // elapsed returns the elapsed time, and its rank key.
@@ -164,7 +258,7 @@ func (h *modelHunt) elapsed(t *modelTeam) (time.Duration, int64) {
 		start = t.Created
 	}
 	played := max(unpaused(h.rules.Pauses, finish.At)-unpaused(h.rules.Pauses, start), 0)
-	elapsed := time.Duration(played)*time.Microsecond + t.penalty()
+	elapsed := time.Duration(h.truncated(played))*time.Microsecond + t.penalty()
 	if !finish.Ranked {
 		return elapsed, int64(fsm.Never)
 	}
@@ -202,7 +296,7 @@ func (h *modelHunt) viewAt(t *modelTeam, now fsm.Time) view.Team {
 	if k.State == view.ClockPaused && k.Deadline > now {
 		k.Remaining = time.Duration(k.Deadline-now) * time.Microsecond
 	}
-	v := h.view(t)
+	v := h.viewAsOf(t, now)
 	v.Clock = k
 	return v
 }
@@ -241,6 +335,11 @@ func (g *generator) addClock(r *rules.Hunt) {
 	if r.State == rules.Paused {
 		g.pauses = g.pauses.Begin(g.now)
 	}
+	if g.one(3) { // an organizer enters or removes a past pause
+		past := fsm.Pause{Until: g.now - state.Micros(g.seconds(60))}
+		past.From = past.Until - state.Micros(g.seconds(40)+time.Second)
+		g.pauses = [...]fsm.Pauses{g.pauses.With(past), g.pauses.Without(past)}[g.pick(3)/2]
+	}
 	g.pauses = g.pauses[max(len(g.pauses)-8, 0):]
 	r.Pauses = g.pauses
 	if !g.one(3) {
@@ -249,6 +348,7 @@ func (g *generator) addClock(r *rules.Hunt) {
 	r.Clock = rules.Clock{Enabled: true, TeamStart: g.one(3), Limit: g.seconds(200), Grace: g.seconds(100)}
 	if !g.one(3) {
 		r.Clock.LatePoints, r.Clock.LatePer = int64(g.pick(3)), g.seconds(60)+time.Second
+		r.Clock.LateMax = g.seconds(2) * time.Duration(g.pick(60))
 	}
 }
 
@@ -256,7 +356,9 @@ func (g *generator) addClock(r *rules.Hunt) {
 func (g *generator) clockCommand(e partition.Envelope) Command {
 	keyless := e
 	keyless.Key = ""
-	switch g.pick(8) {
+	switch g.pick(9) {
+	case 8:
+		return &ShiftStart{Envelope: e, By: g.seconds(20) - 9500*time.Millisecond}
 	case 0:
 		return &PatchTeam{Envelope: keyless, StartsAt: new(g.now - state.Micros(g.seconds(60)) + 5_000_000)}
 	case 1, 2:
@@ -272,10 +374,14 @@ func (g *generator) clockCommand(e partition.Envelope) Command {
 
 // countClockOutcomes counts the results that show the rules of clocks at work.
 func countClockOutcomes(outcomes map[string]int, r *outcome) {
-	if r.Submission != nil && r.Submission.ClaimedAt != 0 {
+	if r.Submission != nil && r.Submission.InGrace {
 		outcomes["in grace"]++
 	}
+	if r.Shifted != nil {
+		outcomes[fmt.Sprint("shifted ", *r.Shifted)]++
+	}
 	if r.Team != nil {
+		outcomes["status "+r.Team.Placing.String()]++
 		outcomes["clock "+r.Team.Clock.State.String()]++
 		if r.Team.LatePoints > 0 {
 			outcomes["late points"]++

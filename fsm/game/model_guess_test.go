@@ -101,6 +101,33 @@ func (h *modelHunt) clueOf(t *modelTeam, c *Submit) int {
 	return -1
 }
 
+// aimed returns a code without a clue as if it had only the target that it selects.
+func (h *modelHunt) aimed(t *modelTeam, c *Submit, at fsm.Time) *Submit {
+	if c.Clue != "" {
+		return c
+	}
+	var advancing, unlocked []*Submit
+	for _, target := range slices.Concat([]Target{{c.Target, c.Match, c.Reply, c.Part}}, c.Others) {
+		one := *c
+		one.Target = target.Clue
+		one.Match = target.Match
+		one.Reply = target.Reply
+		one.Part = target.Part
+		i := h.clueOf(t, &one)
+		if i < 0 {
+			continue
+		}
+		unlocked = append(unlocked, &one)
+		found := slices.ContainsFunc(t.guessesOf(one.Target), func(g *modelGuess) bool {
+			return one.Part != 0 && g.part == one.Part
+		})
+		if t.done(one.Target) == fsm.Never && !found && h.meets(h.rules.Clues[i].Closes, h.claim(t, &one, at), at) {
+			advancing = append(advancing, &one)
+		}
+	}
+	return slices.Concat(advancing, unlocked, []*Submit{c})[0]
+}
+
 // codeRule is a clue without an id, whose strikes are the team's unknown codes.
 func (h *modelHunt) codeRule() *rules.Clue { return &rules.Clue{Cooldown: h.rules.CodeCooldown} }
 
@@ -108,7 +135,8 @@ func (h *modelHunt) newSubmission(t *modelTeam, c *Submit, at fsm.Time) view.Sub
 	return view.Submission{
 		Number: uint32(len(t.subs) + 1), Key: c.Key, At: at, Version: h.version,
 		Answer: c.Answer, Position: c.Position, Media: c.Media, Player: c.Player,
-		Ranked: t.Kind == view.Normal && h.meets(h.rules.Ends, h.claim(t, c, at), at), ClaimedAt: h.claim(t, c, at),
+		Ranked:    t.Kind != view.Test && h.meets(h.rules.Ends, h.claim(t, c, at), at),
+		ClaimedAt: c.ClaimedAt, InGrace: h.claim(t, c, at) != 0,
 	}
 }
 
@@ -118,6 +146,7 @@ func (h *modelHunt) unknownCode(t *modelTeam, c *Submit, at fsm.Time) outcome {
 	}
 	s := h.newSubmission(t, c, at)
 	s.Position = view.Position{}
+	t.claims = append(t.claims, h.claim(t, c, at))
 	isNew := true
 	for i, earlier := range t.subs {
 		isNew = isNew && (earlier.Clue != "" || t.sent[i].Digest != c.Digest)
@@ -128,7 +157,7 @@ func (h *modelHunt) unknownCode(t *modelTeam, c *Submit, at fsm.Time) outcome {
 	}
 	t.record(view.Entry{
 		At: at, Type: "submission", Detail: "incorrect", Text: c.Answer, Player: c.Player, Media: c.Media,
-		ClaimedAt: s.ClaimedAt,
+		ClaimedAt: s.ClaimedAt, InGrace: s.InGrace,
 	})
 	s.Score, s.Solves = h.score(t), t.solves()
 	t.subs, t.sent = append(t.subs, s), append(t.sent, c)
@@ -143,16 +172,19 @@ func (g *generator) vary(c *Submit) {
 		c.Target, c.Clue = c.Clue, ""
 		if g.one(3) {
 			c.Target, c.Match = "", [...]Match{Wrong, Wrong, Malformed}[g.pick(3)]
+			return
+		}
+		for range g.pick(4) {
+			match := [...]Match{Correct, Correct, Wrong, NotThere}[g.pick(4)]
+			c.Others = append(c.Others, Target{Clue: g.clue(), Match: match, Reply: "next", Part: uint32(g.pick(4))})
 		}
 	case 2, 4:
 		c.Media, c.Answer, c.Digest = "photo-"+c.Answer, "", uint64(100+c.Answer[0])
 		c.Match = [...]Match{Correct, Pending, Pending}[g.pick(3)]
-	case 3:
+	case 3, 5:
 		c.Position = view.Position{Valid: true, Lat: int64(g.pick(2)), Lon: -view.Degree, Accuracy: 5000}
 		c.Distance = uint64(g.pick(3))
-		if g.one(3) {
-			c.Match = Malformed + Match(g.pick(3))
-		}
+		c.Match = [...]Match{c.Match, c.Match, Malformed, PoorFix, NotThere, NotThere, NearMiss, NearMiss}[g.pick(8)]
 	}
 }
 

@@ -29,7 +29,10 @@ func (t *modelTeam) addPhoto(s *view.Submission) {
 	seq := uint32(len(t.timeline))
 	if n := len(t.guesses); n > 0 && t.guesses[n-1].seq == seq {
 		g := t.guesses[n-1]
-		g.solve = modelSolve{At: s.At, practice: t.Kind == view.Test, claimed: s.ClaimedAt}
+		g.solve = modelSolve{At: s.At, practice: t.Kind == view.Test, claimed: t.claims[s.Number-1]}
+		if g.pending && t.firstPhoto[s.Clue] == 0 {
+			t.firstPhoto[s.Clue] = s.At
+		}
 		if s.Media != "" {
 			item := view.Item{
 				Key: view.ItemKey{Kind: view.KindPhoto, Team: t.ID, Seq: seq}, Clue: s.Clue, At: s.At, Player: s.Player,
@@ -211,7 +214,8 @@ func (h *modelHunt) decide(t *modelTeam, now fsm.Time, c *Decide) (*modelItem, f
 		entry.Type, entry.Value = fmt.Sprint(it.Key.Kind, "_reopened"), -v.Bonus
 	}
 	if entry.Value != 0 {
-		t.bonuses = append(t.bonuses, view.HintResult{At: cmp.Or(it.guess.solve.claimed, it.At), Cost: -entry.Value})
+		at := cmp.Or(it.guess.solve.claimed, it.At)
+		t.charges = append(t.charges, modelCharge{kind: "bonus", clue: it.Clue, at: at, cost: -entry.Value})
 	}
 	if photo && !(it.Counted && (it.State == view.ItemAccepted || v.State == view.ItemAccepted)) {
 		t.review(it, rule)

@@ -18,18 +18,11 @@ import (
 
 type modelRejudges struct {
 	rejudges  map[string]*view.ClueChange // by key
-	refunds   map[fsm.ClueID]modelRefund
-	practiced map[uint32]bool // the timeline's positions at which the team was a test team
-}
-
-// modelRefund covers the charges after a solve among the first entries of the timeline.
-type modelRefund struct {
-	solvedAt fsm.Time
-	entries  int
+	practiced map[uint32]bool             // the timeline's positions at which the team was a test team
 }
 
 func newModelRejudges() modelRejudges {
-	return modelRejudges{map[string]*view.ClueChange{}, map[fsm.ClueID]modelRefund{}, map[uint32]bool{}}
+	return modelRejudges{map[string]*view.ClueChange{}, map[uint32]bool{}}
 }
 
 // rejudge returns a command whose scan is almost always outdated; see modelTeam.scan.
@@ -78,7 +71,7 @@ func (h *modelHunt) counting(t *modelTeam, c *Rejudge, clue int) map[uint32]uint
 				!t.adjustments[e.Adjustment-1].Undone
 		})
 		locked := s.Clue != c.Clue && h.unlockedAt(t, clue) > s.At
-		if !unsolvedLater && !locked && h.meets(rule.Closes, s.ClaimedAt, s.At) ||
+		if !unsolvedLater && !locked && h.meets(rule.Closes, t.claims[s.Number-1], s.At) ||
 			slices.ContainsFunc(had, func(a *modelGuess) bool { return a.seq == g.Seq }) {
 			parts[g.Seq] = g.Part
 		}
@@ -97,7 +90,7 @@ func (t *modelTeam) playAgain(rule *rules.Clue, parts map[uint32]uint32) (guesse
 		}
 		missing = slices.DeleteFunc(missing, func(id uint32) bool { return id == part })
 		s := t.subs[i]
-		solve = &modelSolve{At: s.At, practice: t.practiced[seq], claimed: s.ClaimedAt}
+		solve = &modelSolve{At: s.At, practice: t.practiced[seq], claimed: t.claims[i]}
 		guesses = append(guesses, &modelGuess{
 			Guess: view.Guess{Answer: s.Answer, Position: s.Position, Media: s.Media, Player: s.Player}, clue: rule.ID,
 			part: part, seq: seq, solve: *solve,
@@ -115,7 +108,7 @@ func (t *modelTeam) grant(clue fsm.ClueID) *modelSolve {
 	if len(grants) == 0 || len(revocations) > 0 && revocations[len(revocations)-1].ID > grants[len(grants)-1].ID {
 		return nil
 	}
-	return &modelSolve{At: grants[len(grants)-1].At, practice: t.Kind == view.Test, by: grants[len(grants)-1].ID}
+	return new(grants[len(grants)-1].granted)
 }
 
 func (t *modelTeam) completion(rule *rules.Clue) view.Completion {
@@ -187,23 +180,16 @@ func (t *modelTeam) recordRejudge(
 	}
 	change.Answer, change.At = entry.Text, entry.GuessedAt
 	delete(t.solved, rule.ID)
-	delete(t.refunds, rule.ID)
+	t.charges = slices.DeleteFunc(t.charges, func(c modelCharge) bool {
+		return c.clue == rule.ID && slices.ContainsFunc(guesses, func(g *modelGuess) bool { return g.seq == c.seq })
+	})
 	if solve != nil {
 		t.solved[rule.ID], change.At = solve, solve.At
-		t.refunds[rule.ID] = modelRefund{solve.At, len(t.timeline)}
 	}
 	change.After = t.completion(rule)
 	entry.Detail = change.After.String()
 	change.Points, t.correctedAt, t.rejudges[key] = t.record(entry), now, change
 	return outcome{Change: change}
-}
-
-// refunded reports whether the latest rejudge of a clue placed its solve before a hint or skip.
-func (t *modelTeam) refunded(c view.HintResult) bool {
-	refund := t.refunds[c.Clue]
-	return c.At > refund.solvedAt && slices.ContainsFunc(t.timeline[:refund.entries], func(e view.Entry) bool {
-		return e.Clue == c.Clue && (e.Type == "skip" && c.Hint == "" || e.Type == "hint" && e.Detail == c.Hint)
-	})
 }
 
 // TestModelRejudges mixes rejudges with random outcomes into long histories. Each must have the

@@ -1,6 +1,7 @@
 package game
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -12,24 +13,90 @@ import (
 
 // The model of scores. It values every solve again whenever it is asked.
 
+// modelCharge is an event that has a price under some rules.
+type modelCharge struct {
+	kind        string // hint, skip, wrong or bonus
+	clue        fsm.ClueID
+	hint        string
+	seq         uint32 // of a wrong answer
+	at          fsm.Time
+	inGrace     bool
+	whileClosed bool
+
+	// What was paid at the time; modelTeam.priced replaces it with what is due.
+	cost    int64
+	penalty time.Duration
+	dueAt   fsm.Time
+}
+
 // modelAccount is what a team's score depends on, apart from the rules.
 type modelAccount struct {
 	solved  map[fsm.ClueID]*modelSolve
-	charges []view.HintResult // of hints and skips
-	points  int64             // adjusted
+	charges []modelCharge
+	points  int64 // adjusted
 	time    time.Duration
 }
 
 func (t *modelTeam) account() modelAccount {
-	a := modelAccount{
-		maps.Clone(t.solved), slices.Concat(t.hints, t.bonuses), t.sum(view.AdjustPoints, ""),
+	return modelAccount{
+		maps.Clone(t.solved), slices.Clone(t.charges), t.sum(view.AdjustPoints, ""),
 		time.Duration(t.sum(view.AdjustTime, "")),
 	}
-	for clue, skip := range t.skips {
-		a.charges = append(a.charges, view.HintResult{Clue: clue, At: skip.at, Cost: skip.Cost, Penalty: skip.Penalty})
+}
+
+// rule returns nil if the version does not have the clue.
+func (v modelVersion) rule(id fsm.ClueID) *rules.Clue {
+	for i := range v.Clues {
+		if v.Clues[i].ID == id {
+			return &v.Clues[i]
+		}
 	}
-	a.charges = slices.DeleteFunc(a.charges, t.refunded)
-	return a
+	return nil
+}
+
+func (v modelVersion) revokes(id fsm.ClueID) bool {
+	return slices.Contains(v.Revoked, id) && v.rule(id) == nil
+}
+
+// priced returns the charges that are due under a version, given the valued solves.
+func (t *modelTeam) priced(
+	charges []modelCharge, solved map[fsm.ClueID]*modelSolve, v modelVersion,
+) (due []modelCharge) {
+	for _, c := range charges {
+		rule := cmp.Or(v.rule(c.clue), &rules.Clue{})
+		solve := solved[c.clue]
+		var claimed fsm.Time
+		if c.inGrace {
+			claimed = 1
+		}
+		if v.revokes(c.clue) || !t.within(v.Hunt, claimed, c.at) || c.kind != "bonus" && solve != nil && solve.At < c.at {
+			continue
+		}
+		c.dueAt = c.at
+		if c.whileClosed || c.kind == "wrong" && rule.Wrong.IfSolved {
+			if solve == nil || !solve.Ranked || c.whileClosed && solve.untimed {
+				continue
+			}
+			c.dueAt = solve.At
+		}
+		switch hint := rules.FindHint(rule.Hints, c.hint); {
+		case c.kind == "hint" && !(&modelHunt{rules: v.Hunt}).meets(rule.Closes, 1, c.at):
+			continue
+		case c.kind == "hint" && hint != nil:
+			c.cost = hint.Cost
+			c.penalty = hint.Penalty
+		case c.kind == "skip" && rule.Skip != nil:
+			c.cost = rule.Skip.Cost
+			c.penalty = rule.Skip.Penalty
+		case c.kind == "wrong":
+			c.cost = rule.Wrong.Cost
+			c.penalty = rule.Wrong.Penalty
+		}
+		if c.cost != 0 || c.penalty != 0 {
+			due = append(due, c)
+		}
+	}
+	return due
 }
 
 // within reports whether an event of t lies within the schedule of r.
@@ -39,7 +106,8 @@ func (t *modelTeam) within(r *rules.Hunt, claimed, at fsm.Time) bool {
 }
 
 func (t *modelTeam) valuedSolve(id fsm.ClueID, s modelSolve, v modelVersion) *modelSolve {
-	if s.Ranked = !s.practice && (s.by != 0 || t.within(v.Hunt, s.claimed, s.At)); s.Ranked {
+	s.Ranked = !s.practice && !v.revokes(id) && (s.untimed || t.within(v.Hunt, s.claimed, s.At))
+	if s.Ranked {
 		s.Points = v.points[id]
 	}
 	return &s
@@ -52,9 +120,7 @@ func (t *modelTeam) valued(a modelAccount, v modelVersion) modelAccount {
 		solved[id] = t.valuedSolve(id, *s, v)
 	}
 	a.solved = solved
-	a.charges = slices.DeleteFunc(slices.Clone(a.charges), func(c view.HintResult) bool {
-		return !t.within(v.Hunt, 0, c.At)
-	})
+	a.charges = t.priced(a.charges, solved, v)
 	return a
 }
 
@@ -63,19 +129,25 @@ func (h *modelHunt) current() modelVersion { return h.versions[len(h.versions)-1
 // now returns the team's account under the installed rules.
 func (t *modelTeam) now() modelAccount { return t.valued(t.account(), t.hunt.current()) }
 
-func (a modelAccount) score() int64 {
+// earned returns the score without the charges.
+func (a modelAccount) earned() int64 {
 	for _, s := range a.solved {
 		a.points += s.Points
-	}
-	for _, c := range a.charges {
-		a.points -= c.Cost
 	}
 	return a.points
 }
 
+func (a modelAccount) score() int64 {
+	score := a.earned()
+	for _, c := range a.charges {
+		score -= c.cost
+	}
+	return score
+}
+
 func (a modelAccount) penalty() time.Duration {
 	for _, c := range a.charges {
-		a.time += c.Penalty
+		a.time += c.penalty
 	}
 	return a.time
 }
@@ -87,9 +159,7 @@ func (a modelAccount) changedAt() (at fsm.Time) {
 		}
 	}
 	for _, c := range a.charges {
-		if c.Cost != 0 || c.Penalty != 0 {
-			at = max(at, c.At)
-		}
+		at = max(at, c.at)
 	}
 	return at
 }
@@ -116,7 +186,7 @@ func (h *modelHunt) timeline(t *modelTeam) []view.Entry {
 	var penalty time.Duration
 	for i := range entries {
 		e, a := &entries[i], t.valued(t.accounts[i], h.current())
-		nowLate := h.late(t, a.score(), a.solved)
+		nowLate := h.late(t, a)
 		e.Score, e.LatePoints, e.Penalty = a.score()-nowLate, nowLate-late, a.penalty()-penalty
 		e.Points, score, late, penalty = e.Score-score, e.Score, nowLate, a.penalty()
 	}

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"cairn/fsm"
+	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/joincode"
 	"cairn/fsm/game/rules"
 	"cairn/fsm/game/view"
@@ -28,6 +30,7 @@ type modelHunt struct {
 	version      uint64
 	rules        *rules.Hunt
 	opened       fsm.Time
+	closed       fsm.Time // since when its state is Closed
 	seen         []fsm.ClueID
 	now          *fsm.Time // the log time
 	versions     []modelVersion
@@ -48,7 +51,9 @@ type modelTeam struct {
 	sent        []*Submit // the commands of subs
 	guesses     []*modelGuess
 	items       []*modelItem
-	bonuses     []view.HintResult // of photos, as negative costs
+	claims      []fsm.Time // of subs, where they decided a deadline
+	charges     []modelCharge
+	firstPhoto  map[fsm.ClueID]fsm.Time // that awaited a judge
 	solved      map[fsm.ClueID]*modelSolve
 	strikes     []modelStrike
 	hints       []view.HintResult
@@ -116,6 +121,10 @@ func (w *model) apply(now fsm.Time, op operation) outcome {
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome {
 			return h.once(c, func(t *modelTeam) outcome { return h.adjust(t, w.now, c) })
 		})
+	case *ShiftStart:
+		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome {
+			return h.once(c, func(t *modelTeam) outcome { return h.shift(t, w.now, c) })
+		})
 	case *Undo:
 		return w.enter(c.Hunt, c.Incarnation, c.Team, func(h *modelHunt) outcome {
 			return h.once(c, func(t *modelTeam) outcome { return h.undo(t, w.now, c) })
@@ -152,6 +161,9 @@ func (w *model) install(c *partition.Command) outcome {
 	w.advance(h)
 	if h.rules != nil && h.rules.State == rules.Draft && compiled.State != rules.Draft {
 		h.opened = w.now
+	}
+	if h.rules == nil || h.rules.State != rules.Closed {
+		h.closed = w.now
 	}
 	h.addVersion(compiled, w.now)
 	h.version, h.rules = c.Version, compiled
@@ -222,12 +234,15 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 	if r := h.rules; c.Public && (r.State == rules.Closed || r.Ends != 0 && now >= r.Ends && !r.Unranked) {
 		return rejected(fsm.HuntOver)
 	}
+	if !h.allowsDivision(c.Division) {
+		return rejected(fsm.Invalid)
+	}
 	h.teams[c.Team] = &modelTeam{
 		Team: view.Team{
 			ID: c.Team, Name: c.Name, Kind: c.Kind, Division: c.Division, Created: now, Generation: 1,
 			StartsAt: c.StartsAt, TimeLimit: c.TimeLimit,
 		},
-		hunt: h, position: c.Position, skips: map[fsm.ClueID]*modelSkip{},
+		hunt: h, position: c.Position, skips: map[fsm.ClueID]*modelSkip{}, firstPhoto: map[fsm.ClueID]fsm.Time{},
 		createKey: c.Key, rotations: map[string]uint32{}, keyTimes: map[string]fsm.Time{},
 		codes:  map[string]joincode.Sealed{},
 		solved: map[fsm.ClueID]*modelSolve{}, requests: map[string]modelRequest{}, modelRejudges: newModelRejudges(),
@@ -237,10 +252,21 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 	return outcome{Team: &shown, Created: true}
 }
 
+func (h *modelHunt) allowsDivision(id string) bool {
+	divisions := h.rules.Divisions
+	if id == "" {
+		return !slices.ContainsFunc(divisions, func(d rules.Division) bool { return d.Limit != 0 || d.Rounds != nil })
+	}
+	return divisions == nil || slices.ContainsFunc(divisions, func(d rules.Division) bool { return d.ID == id })
+}
+
 func (h *modelHunt) patch(now fsm.Time, c *PatchTeam) outcome {
 	t := h.teams[c.Team]
 	if t == nil {
 		return rejected(fsm.NotFound)
+	}
+	if c.Division != nil && *c.Division != t.Division && !h.allowsDivision(*c.Division) {
+		return rejected(fsm.Invalid)
 	}
 	if c.Name != nil {
 		t.Name = *c.Name
@@ -307,6 +333,7 @@ func (h *modelHunt) submit(now fsm.Time, c *Submit) outcome {
 	if at == 0 {
 		at = now
 	}
+	c = h.aimed(t, c, at)
 	clue := h.clueOf(t, c)
 	if kind := h.rejection(t, c, now, at, clue); kind != fsm.Internal {
 		return rejected(kind)
@@ -347,7 +374,6 @@ func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue in
 		{!exempt(c) && now < t.nextAttempt(target, r.Pauses), fsm.Cooldown},
 		{unsolved && c.Match == Malformed, fsm.Invalid},
 		{unsolved && c.Match == PoorFix, fsm.PoorFix},
-		{unsolved && c.Match == NotThere, fsm.NotThere},
 	} {
 		if rule.broken {
 			return rule.kind
@@ -365,16 +391,28 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 	}
 	s := h.newSubmission(t, c, at)
 	s.Clue, s.Limit = rule.ID, t.limit(rule)
+	t.claims = append(t.claims, h.claim(t, c, at))
 	switch {
 	case t.solve(s.Clue) != nil:
 		s.Verdict = view.VerdictAlreadySolved
 	case c.Match == Nudged:
 		s.Verdict, s.Reply = view.VerdictNudge, c.Reply
+	case c.Match == NearMiss:
+		s.Verdict = view.VerdictPoorFix
+		s.Reply = c.Reply
+		s.Distance = c.Distance
+	case c.Match == NotThere:
+		s.Verdict = view.VerdictNotThere
+		s.Reply = c.Reply
+		if rule.Cooldown.After > 0 && !exempt(c) && c.Position.Valid {
+			t.strikes = append(t.strikes, modelStrike{clue: s.Clue, at: at})
+			s.NextAttemptAt = t.nextAttempt(rule, nil)
+		}
 	case c.Match == Correct || c.Match == Pending:
 		if s.Verdict, s.Reply = t.accept(c, rule); s.Verdict != view.VerdictCorrect {
 			break
 		}
-		t.solved[s.Clue] = &modelSolve{At: at, practice: t.Kind == view.Test, claimed: s.ClaimedAt}
+		t.solved[s.Clue] = &modelSolve{At: at, practice: t.Kind == view.Test, claimed: t.claims[s.Number-1]}
 		s.Points = t.solve(s.Clue).Points
 	default:
 		sent := false
@@ -389,10 +427,17 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 			t.strikes = append(t.strikes, modelStrike{clue: s.Clue, at: at})
 			s.NextAttemptAt = t.nextAttempt(rule, nil)
 		}
+		if s.Verdict == view.VerdictIncorrect && t.Kind != view.Test {
+			s.Points = -t.score()
+			t.charges = append(t.charges, modelCharge{
+				kind: "wrong", clue: s.Clue, seq: uint32(len(t.timeline) + 1), at: at, inGrace: s.InGrace,
+			})
+			s.Points += t.score()
+		}
 	}
 	t.record(view.Entry{
 		At: at, Type: "submission", Detail: s.Verdict.String(), Clue: s.Clue, Text: c.Answer, Player: c.Player,
-		Media: c.Media, ClaimedAt: s.ClaimedAt,
+		Media: c.Media, ClaimedAt: s.ClaimedAt, InGrace: s.InGrace,
 	})
 	t.addPhoto(&s)
 	s.Found, s.Needed = uint32(len(t.foundParts(rule))), rule.Parts.Needed
@@ -400,7 +445,7 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 	last := &t.subs[len(t.subs)-1]
 	last.Score, last.Solves, last.Attempts = h.score(t), t.solves(), t.attempts(s.Clue)
 	for i := range h.rules.Clues {
-		if !before[i] && h.open(t, i) {
+		if s.Verdict == view.VerdictCorrect && !before[i] && h.open(t, i) {
 			last.Unlocked = append(last.Unlocked, h.rules.Clues[i].ID)
 		}
 	}
@@ -434,43 +479,85 @@ func (t *modelTeam) solves() (n uint32) {
 	return n
 }
 
-func (h *modelHunt) view(t *modelTeam) view.Team {
+func (h *modelHunt) view(t *modelTeam) view.Team { return h.viewAsOf(t, *h.now) }
+
+// viewAsOf uses the time only to decide whether play has ended.
+func (h *modelHunt) viewAsOf(t *modelTeam, now fsm.Time) view.Team {
 	v := t.Team
 	v.Score, v.Solves, v.Submitted, v.Version = h.score(t), t.solves(), uint32(len(t.subs)), h.version
 	var lastScore fsm.Time
+	solveTime := state.Micros(t.penalty())
 	elapsed, elapsedKey := h.elapsed(t)
 	v.Penalty, v.Elapsed, v.LatePoints = t.penalty(), elapsed, t.score()-v.Score
 	v.ChangedAt = max(t.correctedAt, t.now().changedAt())
 	for clue, s := range t.now().solved {
-		if s.Points > 0 && s.by == 0 {
+		if s.Points > 0 && !s.untimed {
 			lastScore = max(lastScore, s.At)
 		}
 		if s.Ranked {
 			v.LastSolve = max(v.LastSolve, s.At)
+			if us, fromOpening := h.timeTo(t, s.At); us > 0 || fromOpening {
+				solveTime += us
+			}
 			present := slices.ContainsFunc(h.rules.Clues, func(r rules.Clue) bool { return r.ID == clue })
 			if present && clue == h.rules.Finish {
 				v.FinishedAt = s.At
 			}
 		}
 	}
-	if v.Kind == view.Normal && v.Status == view.Active {
-		v.Listed = v.Solves > 0 || v.Score != 0
-		for i, by := range h.rules.Ranking {
-			v.Rank[i] = map[rules.Criterion]int64{
-				rules.ByPoints: -v.Score, rules.BySolves: -int64(v.Solves), rules.ByFinish: orLast(v.FinishedAt),
-				rules.ByLastSolve: orLast(v.LastSolve),
-				rules.ByLastScore: orLast(lastScore), rules.ByElapsed: elapsedKey,
-			}[by]
-		}
+	if v.Kind == view.Test || v.Status != view.Active {
+		return v
+	}
+	v.Listed = v.Solves > 0 || v.Score != 0
+	switch latest := state.Micros(h.rules.Clock.LateMax); {
+	case v.Kind == view.Guest:
+		v.Placing = view.GuestPlacing
+	case h.rules.FinishRequired && v.FinishedAt == 0 && h.ended(now):
+		v.Placing = view.NotFinished
+	case latest != 0 && h.lateness(t, t.now()) > latest:
+		v.Placing = view.OverTime
+	}
+	v.Rank[0] = int64(v.Placing)
+	toLastSolve, _ := h.timeTo(t, v.LastSolve)
+	toLastScore, _ := h.timeTo(t, lastScore)
+	for i, by := range h.rules.Ranking {
+		v.Rank[1+i] = map[rules.Criterion]int64{
+			rules.ByPoints:    -v.Score,
+			rules.BySolves:    -int64(v.Solves),
+			rules.ByFinish:    orLast(v.FinishedAt, h.truncated(v.FinishedAt-h.rules.Starts)),
+			rules.ByLastSolve: orLast(v.LastSolve, toLastSolve),
+			rules.ByLastScore: orLast(lastScore, toLastScore),
+			rules.ByElapsed:   elapsedKey,
+			rules.BySolveTime: orLast(v.LastSolve, solveTime),
+		}[by]
 	}
 	return v
 }
 
-func orLast(at fsm.Time) int64 {
-	if at == 0 {
+// orLast returns the key of a time that a team has only if an event took place.
+func orLast(event, us fsm.Time) int64 {
+	if event == 0 {
 		return math.MaxInt64
 	}
-	return int64(at)
+	return int64(us)
+}
+
+func (h *modelHunt) row(v view.Team) view.Row {
+	row := view.Row{
+		Place: view.Place{Key: v.Rank, Team: v.ID}, Name: v.Name, Division: v.Division, Score: v.Score,
+		Solves: v.Solves, FinishedAt: v.FinishedAt, LastSolve: v.LastSolve, Elapsed: v.Elapsed,
+	}
+	shown := func(by rules.Criterion) time.Duration {
+		if i := slices.Index(h.rules.Ranking, by); i >= 0 && v.Rank[1+i] != math.MaxInt64 {
+			return state.Duration(fsm.Time(v.Rank[1+i]))
+		}
+		return 0
+	}
+	row.Times = view.Times{
+		ToLastScore: shown(rules.ByLastScore), ToLastSolve: shown(rules.ByLastSolve), SolveTime: shown(rules.BySolveTime),
+		RanksSolveTime: slices.Contains(h.rules.Ranking, rules.BySolveTime),
+	}
+	return row
 }
 
 func (h *modelHunt) sorted() []*modelTeam {
@@ -491,11 +578,7 @@ func (h *modelHunt) board(division string) view.Page {
 	for _, t := range h.sorted() {
 		v := h.view(t)
 		if v.Listed && (division == "" || division == v.Division) {
-			p.Rows = append(p.Rows, view.Row{
-				Place: view.Place{Key: v.Rank, Team: v.ID}, Name: v.Name, Division: v.Division, Score: v.Score,
-				Solves:     v.Solves,
-				FinishedAt: v.FinishedAt, LastSolve: v.LastSolve, Elapsed: v.Elapsed,
-			})
+			p.Rows = append(p.Rows, h.row(v))
 		}
 	}
 	slices.SortStableFunc(p.Rows, func(a, b view.Row) int {

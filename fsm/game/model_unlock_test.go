@@ -25,6 +25,7 @@ type modelVersion struct {
 	*rules.Hunt
 	from, until fsm.Time
 	points      map[fsm.ClueID]int64 // of removed clues too
+	pauses      fsm.Pauses           // as they were before an organizer next edited them; nil until then
 }
 
 // modelUnlocks is the unlock time of each clue that has one, as of a number of timeline
@@ -39,17 +40,20 @@ type modelUnlocks struct {
 func (h *modelHunt) addVersion(compiled *rules.Hunt, now fsm.Time) {
 	points := h.pointsAfter(compiled)
 	if len(h.teams) == 0 || h.rules.State == rules.Draft {
-		h.versions = []modelVersion{{compiled, 0, fsm.Never, points}}
+		h.versions = []modelVersion{{compiled, 0, fsm.Never, points, nil}}
 		return
 	}
 	h.versions[len(h.versions)-1].until = now
 	for i, v := range h.versions {
+		if v.pauses == nil && !compiled.Pauses.Continues(h.rules.Pauses) {
+			h.versions[i].pauses = h.rules.Pauses
+		}
 		postponed := *v.Hunt
 		if compiled.Starts > now {
 			postponed.Starts, h.versions[i].Hunt = compiled.Starts, &postponed
 		}
 	}
-	h.versions = append(h.versions, modelVersion{compiled, now, fsm.Never, points})
+	h.versions = append(h.versions, modelVersion{compiled, now, fsm.Never, points, nil})
 }
 
 func (h *modelHunt) open(t *modelTeam, clue int) bool { return h.unlockedAt(t, clue) <= *h.now }
@@ -61,7 +65,7 @@ func (h *modelHunt) unlockedAt(t *modelTeam, clue int) fsm.Time {
 		for _, id := range h.seen {
 			u.at[id] = t.done(id)
 			for _, a := range t.inEffect(view.AdjustUnlock, id) {
-				u.at[id] = min(u.at[id], a.At)
+				u.at[id] = min(u.at[id], cmp.Or(a.PlayedAt, a.At))
 			}
 			u.at[id] = max(u.at[id], firstPlay)
 		}
@@ -80,7 +84,7 @@ func (h *modelHunt) relax(t *modelTeam) (changed bool) {
 			id := v.Clues[i].ID
 			last := min(v.until, t.unlocks.at[id]-1, *h.now+horizon)
 			first := max(v.from, t.Created, h.opened, (&modelHunt{rules: v.Hunt, opened: h.opened}).start(t))
-			if first > last {
+			if first > last || !h.offers(t, id) {
 				continue
 			}
 			order := h.routeOrder(t, v.Hunt, v.Clues[i].Round)
@@ -99,6 +103,18 @@ func (h *modelHunt) relax(t *modelTeam) (changed bool) {
 	return changed
 }
 
+// offers reports whether t's division has a clue under the installed rules.
+func (h *modelHunt) offers(t *modelTeam, id fsm.ClueID) bool {
+	rule := h.current().rule(id)
+	divisions := h.rules.Divisions
+	if own := h.division(t); own.ID != "" {
+		divisions = []rules.Division{own}
+	}
+	return rule == nil || rule.Round == "" || !slices.ContainsFunc(divisions, func(d rules.Division) bool {
+		return d.Rounds != nil && !slices.Contains(d.Rounds, rule.Round)
+	})
+}
+
 // done returns when the team solved or skipped a clue, or never.
 func (t *modelTeam) done(clue fsm.ClueID) fsm.Time {
 	at := fsm.Never
@@ -112,7 +128,12 @@ func (t *modelTeam) done(clue fsm.ClueID) fsm.Time {
 }
 
 func (h *modelHunt) holds(t *modelTeam, r modelVersion, c rules.Cond, at fsm.Time) bool {
-	n, pauses := 0, h.rules.Pauses[:min(len(r.Pauses), len(h.rules.Pauses))]
+	n := 0
+	pauses := h.rules.Pauses
+	if r.pauses != nil {
+		pauses = r.pauses
+	}
+	pauses = pauses[:min(len(r.Pauses), len(pauses))]
 	for _, of := range c.Of {
 		if h.holds(t, r, of, at) {
 			n++
@@ -146,18 +167,22 @@ func (h *modelHunt) holds(t *modelTeam, r modelVersion, c rules.Cond, at fsm.Tim
 	return true
 }
 
-// highScore returns the highest score up to an instant. Within one instant, gains count first.
+// highScore returns the highest score up to an instant. Unranked solves count, and within one instant gains
+// count first.
 func (t *modelTeam) highScore(v modelVersion, until fsm.Time) (high int64) {
 	var changes []state.ScoreAt
-	account := t.valued(t.account(), v)
-	for _, s := range account.solved {
-		changes = append(changes, state.ScoreAt{At: s.At, Points: s.Points})
+	solved := map[fsm.ClueID]*modelSolve{}
+	for id, s := range t.solved {
+		solved[id] = &modelSolve{At: s.At, untimed: s.untimed, Ranked: true}
+		if !v.revokes(id) {
+			changes = append(changes, state.ScoreAt{At: s.At, Points: v.points[id]})
+		}
 	}
 	for _, a := range t.inEffect(view.AdjustPoints, "") {
 		changes = append(changes, state.ScoreAt{At: a.At, Points: a.Value})
 	}
-	for _, c := range account.charges {
-		changes = append(changes, state.ScoreAt{At: c.At, Points: -c.Cost})
+	for _, c := range t.priced(t.charges, solved, v) {
+		changes = append(changes, state.ScoreAt{At: c.dueAt, Points: -c.cost})
 	}
 	for _, last := range changes {
 		var score int64
@@ -226,7 +251,8 @@ func (h *modelHunt) routeOrder(t *modelTeam, r *rules.Hunt, round string) []int 
 func (t *modelTeam) released(r *rules.Hunt, order []int, i int, at fsm.Time) bool {
 	pending := 0
 	for _, j := range order[:max(slices.Index(order, i), 0)] {
-		if c := &r.Clues[j]; t.done(c.ID) > at && (c.Closes == 0 || at < c.Closes) {
+		c := &r.Clues[j]
+		if min(t.done(c.ID), cmp.Or(t.firstPhoto[c.ID], fsm.Never)) > at && (c.Closes == 0 || at < c.Closes) {
 			pending++
 		}
 	}
@@ -239,7 +265,9 @@ func (h *modelHunt) listClues(t *modelTeam, shown *view.Team) {
 	for i, rule := range h.rules.Clues {
 		if order := h.routeOrder(t, h.rules, rule.Round); order != nil {
 			i, taken[rule.Round] = order[taken[rule.Round]], taken[rule.Round]+1
-			shown.Route = append(shown.Route, h.rules.Clues[i].ID)
+			if h.offers(t, rule.ID) {
+				shown.Route = append(shown.Route, h.rules.Clues[i].ID)
+			}
 		}
 		changes = append(changes, h.unlockedAt(t, i))
 		if !h.open(t, i) {
@@ -250,6 +278,9 @@ func (h *modelHunt) listClues(t *modelTeam, shown *view.Team) {
 		if c.ClosesAt != 0 && t.done(c.ID) == fsm.Never {
 			changes = append(changes, c.ClosesAt, timer(h.rules.Pauses, c.ClosesAt, h.rules.Clock.Grace))
 		}
+	}
+	if r := h.rules; r.FinishRequired && r.Ends != 0 && shown.FinishedAt == 0 {
+		changes = append(changes, timer(r.Pauses, r.Ends, r.Clock.Grace))
 	}
 	next := slices.Min(slices.DeleteFunc(changes, func(at fsm.Time) bool { return at <= *h.now }))
 	if next != fsm.Never {
@@ -268,10 +299,7 @@ func (h *modelHunt) viewSkip(t *modelTeam, rule *rules.Clue, c *view.Clue, now f
 	return t.done(rule.ID) != fsm.Never || !h.meets(rule.Closes, 1, now)
 }
 
-type modelSkip struct {
-	view.SkipResult
-	at fsm.Time
-}
+type modelSkip struct{ at fsm.Time }
 
 func (h *modelHunt) skip(t *modelTeam, now fsm.Time, c *SkipClue) outcome {
 	r := h.rules
@@ -304,10 +332,15 @@ func (h *modelHunt) skip(t *modelTeam, now fsm.Time, c *SkipClue) outcome {
 				locked = append(locked, j)
 			}
 		}
-		if t.Kind == view.Normal && h.meets(r.Ends, 0, now) {
+		if t.Kind != view.Test && h.meets(r.Ends, 0, now) {
 			result.Cost, result.Penalty = clue.Skip.Cost, clue.Skip.Penalty
 		}
-		t.skips[c.Clue] = &modelSkip{result, now}
+		t.skips[c.Clue] = &modelSkip{now}
+		if t.Kind != view.Test {
+			t.charges = append(t.charges, modelCharge{
+				kind: "skip", clue: c.Clue, at: now, cost: result.Cost, penalty: result.Penalty,
+			})
+		}
 		t.record(view.Entry{At: now, Type: "skip", Clue: c.Clue})
 		for _, j := range locked {
 			if h.open(t, j) {
@@ -338,7 +371,10 @@ func TestModelUnlocks(t *testing.T) {
 			case state.version == 0 || op.Header().Team == "":
 			case gen.one(25):
 				state.version++
-				op = partition.InstallHunt(id, state.inc, state.version, fsm.Layout{}, gen.rules().Encode())
+				op = partition.InstallHunt(id, state.inc, state.version, fsm.Layout{}, uncompressed(gen.rules()))
+			case gen.one(20):
+				e := partition.Envelope{Hunt: id, Incarnation: state.inc, Team: gen.team(), Key: gen.key()}
+				op = &ShiftStart{Envelope: e, By: gen.seconds(20) - 9500*time.Millisecond}
 			case gen.one(4):
 				op = &SkipClue{
 					Envelope: partition.Envelope{Hunt: id, Incarnation: state.inc, Team: gen.team(), Key: gen.key()},
@@ -356,7 +392,9 @@ func TestModelUnlocks(t *testing.T) {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 	}
-	for _, name := range []string{"unlocking skip", "skip_not_available", "clue_closed", "clue_locked"} {
+	for _, name := range []string{
+		"unlocking skip", "skip_not_available", "clue_closed", "clue_locked", "shifted true", "shifted false",
+	} {
 		if outcomes[name] < 20 {
 			t.Errorf("the histories have only %d outcomes %q", outcomes[name], name)
 		}
@@ -411,6 +449,9 @@ func (g *generator) addRoutes(r *rules.Hunt) {
 			c.Unlock = g.cond(len(r.Clues), 1)
 		} else if g.one(2) {
 			c.Points, c.MaxDecay = int64(g.pick(6)*5), 0
+		} else if g.one(2) {
+			c.Wrong = g.wrongAnswer()
+			c.Hints = g.hints()
 		} else {
 			c.Round = "east"
 		}

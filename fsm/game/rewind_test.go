@@ -42,6 +42,8 @@ func withoutSchedule(op operation) operation {
 	case *Submit:
 		c.At = 0
 		c.ClaimedAt = 0
+	case *Adjust:
+		c.At = 0
 	case *CreateTeam:
 		c.StartsAt = 0
 	case *PatchTeam:
@@ -59,6 +61,9 @@ func withoutSchedule(op operation) operation {
 		compiled.Pauses = nil
 		for i := range compiled.Clues {
 			compiled.Clues[i].Closes = 0
+			for j := range compiled.Clues[i].Hints {
+				compiled.Clues[i].Hints[j].At = 0
+			}
 			compiled.Clues[i].Unlock.Visit(func(c *rules.Cond) { c.At = min(c.At, 1) })
 		}
 		c.Body = wire.Marshal(partition.Installation{Rules: compiled.Encode()})
@@ -195,5 +200,32 @@ func TestOrderWhileTimeStandsStill(t *testing.T) {
 	second := applyAt(t, m, epoch, benchSubmit(0, 3)).Submission
 	if second.At != first.At+1 {
 		t.Errorf("a solve at %v is followed by one at %v", first.At, second.At)
+	}
+}
+
+func TestRewindMovesRepairsAndPastPauses(t *testing.T) {
+	play := func(ahead fsm.Time) *machine {
+		m := populated(t, 0, 0)
+		compiled := tenClues()
+		compiled.Clues[1].Unlock = rules.Cond{Op: rules.SinceStart, Delay: time.Second}
+		at := func(seconds fsm.Time) fsm.Time { return epoch + ahead + seconds*1_000_000 }
+		install := func(version uint64, now fsm.Time, pause fsm.Pause) {
+			compiled.Pauses = fsm.Pauses{pause}
+			applyAt(t, m, now, partition.InstallHunt("h", 1, version, fsm.Layout{}, compiled.Encode()))
+		}
+		install(2, at(1), fsm.Pause{From: at(1), Until: at(2)})
+		applyAt(t, m, at(2), &CreateTeam{Envelope: to("red", "k")})
+		applyAt(t, m, at(5), &Adjust{
+			Envelope: to("red", "k"), Kind: view.AdjustSolve, Clue: "clue-0", Reason: "r", At: at(3),
+		})
+		install(3, at(6), fsm.Pause{From: 1, Until: 2})
+		return m
+	}
+	right := play(0)
+	wrong := play(state.Micros(time.Hour))
+	install := halves{wrong}.rewind(t, fsm.HuntRef{ID: "h", Incarnation: 1}, right.LogTime())
+	applyAt(t, right, right.LogTime()+1, install)
+	if wrong.Hash() != right.Hash() {
+		t.Error("the rewound state differs from that under the right clock")
 	}
 }

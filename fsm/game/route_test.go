@@ -180,7 +180,7 @@ func TestSpreadOrderSurvivesEdits(t *testing.T) {
 
 // TestUnlocksAreKept checks the guarantee without the model: in random histories, a clue that a
 // read showed is shown by every later read, and no submission finds it locked. Exempt are the
-// organizer's corrections of the team, and taking the hunt back to before its start.
+// organizer's corrections of the team, divisions, and taking the hunt back to before its start.
 func TestUnlocksAreKept(t *testing.T) {
 	checked := 0
 	for seed := range uint64(20) {
@@ -193,15 +193,15 @@ func TestUnlocksAreKept(t *testing.T) {
 				compiled.State = rules.Open
 				compiled.Starts = min(compiled.Starts, m.LogTime())
 				compiled.Clock.TeamStart = false
-				compiled.Pauses = nil
+				compiled.Divisions = nil
 				c.Body = wire.Marshal(partition.Installation{Rules: compiled.Encode()})
 			}
 			got, e := applyAt(t, m, now, op), op.Header()
 			switch c := op.(type) {
-			case *Undo, *PatchTeam:
+			case *Undo, *PatchTeam, *ShiftStart:
 				delete(shown, e.Team)
 			case *Adjust:
-				if c.Kind == view.AdjustUnsolve {
+				if c.Kind == view.AdjustUnsolve || c.Kind == view.AdjustSolve && c.At != 0 {
 					delete(shown, e.Team)
 				}
 			case *Submit:

@@ -7,6 +7,7 @@ import (
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
 )
 
 // instant reads a time relative to epoch. The empty string is the zero Time.
@@ -17,11 +18,12 @@ func (s *script) instant(v string) fsm.Time {
 	return epoch + s.span(v)
 }
 
-// clockRule reads "clock=hunt|team [limit=D] [grace=D] [late=POINTS/PER]".
+// clockRule reads "clock=hunt|team [limit=D] [grace=D] [late=POINTS/PER] [max=D]".
 func (s *script) clockRule(w words) rules.Clock {
 	r := rules.Clock{
 		Enabled: w.opt["clock"] != "", TeamStart: w.opt["clock"] == "team",
 		Limit: s.duration(cmp.Or(w.opt["limit"], "0")), Grace: s.duration(cmp.Or(w.opt["grace"], "0")),
+		LateMax: s.duration(cmp.Or(w.opt["max"], "0")),
 	}
 	if points, per, ok := strings.Cut(w.opt["late"], "/"); ok {
 		r.LatePoints, r.LatePer = int64(s.number(points)), s.duration(per)
@@ -52,4 +54,39 @@ func (s *script) clock(inc fsm.Incarnation, team fsm.TeamID) string {
 	option(b, k.Remaining != 0, " remaining=%v", k.Remaining)
 	option(b, k.Finished, " elapsed=%v", t.Elapsed)
 	return b.String() + "\n"
+}
+
+// placeRules reads "[requires=finish] [precision=D] [opened=TIME] [revoked=CLUE] [divisions=ID/ROUND/LIMIT,…]".
+func (s *script) placeRules(r *rules.Hunt, w words) {
+	r.FinishRequired = w.opt["requires"] == "finish"
+	r.Precision = s.duration(cmp.Or(w.opt["precision"], "0"))
+	r.Opened = s.instant(w.opt["opened"])
+	if id := w.opt["revoked"]; id != "" {
+		r.Revoked = []fsm.ClueID{fsm.ClueID(id)}
+	}
+	for division := range strings.SplitSeq(w.opt["divisions"], ",") {
+		if f := strings.Split(division, "/"); len(f) == 3 {
+			r.Divisions = append(r.Divisions, rules.Division{ID: f[0], Rounds: []string{f[1]}, Limit: s.duration(f[2])})
+		}
+	}
+}
+
+// results describes the leaderboard at the script's time, under the option freeze=TIME if it is given.
+func (s *script) results(w words, inc fsm.Incarnation) string {
+	q := s.m.At(s.now)
+	if at := s.instant(w.opt["freeze"]); at != 0 {
+		q = q.Under(&view.Valuation{Cutoff: at})
+	}
+	b := &strings.Builder{}
+	for _, row := range q.Board(s.hunt, inc, "", nil, 100).Rows {
+		rank := row.Key.Rank(q.Better(s.hunt, inc, row.Place))
+		fmt.Fprintf(b, "%s %s score=%d solves=%d",
+			cmp.Or(row.Key.Placing().String(), fmt.Sprint(rank, ".")), row.Team, row.Score, row.Solves)
+		option(b, row.FinishedAt != 0, " elapsed=%v", row.Elapsed)
+		option(b, row.ToLastScore != 0, " last_score=%v", row.ToLastScore)
+		option(b, row.ToLastSolve != 0, " last_solve=%v", row.ToLastSolve)
+		option(b, row.RanksSolveTime, " solve_time=%v", row.SolveTime)
+		b.WriteByte('\n')
+	}
+	return cmp.Or(b.String(), "no rows\n")
 }

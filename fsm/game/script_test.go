@@ -157,9 +157,7 @@ func (s *script) run(w words, below []string) string {
 		if k, ok := w.opt["key"]; ok {
 			c.Key = k
 		}
-		if w.opt["kind"] == "test" {
-			c.Kind = view.Test
-		}
+		c.Kind = scriptKinds[w.opt["kind"]]
 		c.StartsAt, c.TimeLimit = s.instant(w.opt["starts"]), s.duration(cmp.Or(w.opt["limit"], "0"))
 		c.Position = uint32(s.number("0" + w.opt["position"]))
 		c.Public = w.opt["public"] != ""
@@ -168,6 +166,11 @@ func (s *script) run(w words, below []string) string {
 		return s.apply(s.patch(w, inc))
 	case "start":
 		return s.apply(&Start{Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.get(2)}})
+	case "shift":
+		return s.apply(&ShiftStart{
+			Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.get(3)},
+			By:       s.duration(w.get(2)),
+		})
 	case "rotate":
 		return s.apply(&RotateToken{
 			Envelope: partition.Envelope{Hunt: s.hunt, Incarnation: inc, Team: team, Key: w.opt["key"]},
@@ -191,8 +194,10 @@ func (s *script) run(w words, below []string) string {
 
 var scriptMatches = map[string]Match{
 	"wrong": Wrong, "right": Correct, "near": Nudged, "pending": Pending, "malformed": Malformed, "poor": PoorFix,
-	"far": NotThere,
+	"far": NotThere, "almost": NearMiss,
 }
+
+var scriptKinds = map[string]view.TeamKind{"test": view.Test, "guest": view.Guest}
 
 // submit reads "submit TEAM CLUE MATCH:ANSWER KEY", with underscores for spaces. CLUE is "-" for
 // a code without a clue, and an ANSWER that ends in .jpg is a photo.
@@ -208,8 +213,14 @@ func (s *script) submit(w words, inc fsm.Incarnation, version uint64) *Submit {
 	}
 	c.Part = uint32(s.number("0" + w.opt["part"]))
 	if c.Clue == "-" {
-		c.Clue, c.Target = "", fsm.ClueID(w.opt["target"])
+		targets := strings.Split(w.opt["target"], ",")
+		c.Clue = ""
+		c.Target = fsm.ClueID(targets[0])
+		for _, id := range targets[1:] {
+			c.Others = append(c.Others, Target{Clue: fsm.ClueID(id), Match: c.Match})
+		}
 	}
+	c.Position.Valid = w.opt["position"] != ""
 	if strings.HasSuffix(answer, ".jpg") {
 		c.Answer, c.Media = "", answer
 	}
@@ -228,7 +239,7 @@ func (s *script) submit(w words, inc fsm.Incarnation, version uint64) *Submit {
 //
 //	hint TEAM CLUE HINT KEY
 //	skip TEAM CLUE KEY
-//	adjust TEAM KIND KEY [clue=CLUE] [value=N|DURATION]
+//	adjust TEAM KIND KEY [clue=CLUE] [value=N|DURATION] [at=TIME]
 //	undo TEAM ID KEY
 func (s *script) hintOrAdjustment(w words, inc fsm.Incarnation) Command {
 	e := partition.Envelope{
@@ -255,7 +266,10 @@ func (s *script) hintOrAdjustment(w words, inc fsm.Incarnation) Command {
 	if !given {
 		reason = "script"
 	}
-	return &Adjust{Envelope: e, Kind: kind, Clue: fsm.ClueID(w.opt["clue"]), Value: value, Reason: reason}
+	return &Adjust{
+		Envelope: e, Kind: kind, Clue: fsm.ClueID(w.opt["clue"]), Value: value, Reason: reason,
+		At: s.instant(w.opt["at"]),
+	}
 }
 
 // digest imitates the matcher's digest, ignoring case and spaces.
@@ -282,7 +296,7 @@ func (s *script) patch(w words, inc fsm.Incarnation) *PatchTeam {
 		case "meta":
 			c.Meta = &v
 		case "kind":
-			c.Kind = new(map[string]view.TeamKind{"normal": view.Normal, "test": view.Test}[v])
+			c.Kind = new(scriptKinds[v])
 		case "status":
 			c.Status = new(map[string]view.TeamStatus{
 				"active": view.Active, "hidden": view.Hidden, "disqualified": view.Disqualified,
@@ -316,9 +330,9 @@ func (s *script) duration(v string) time.Duration {
 
 // rules reads the options of an install and one clue a line:
 //
-//	ID POINTS [limit=N] [cooldown=AFTER/BASE/PERCENT/MAX] [hints=ID/COST/PENALTY/AFTER,…]
+//	ID POINTS [limit=N] [cooldown=AFTER/BASE/PERCENT/MAX] [hints=ID/COST/PENALTY/AFTER[/AT/REQUIRES],…]
 //		[unlock=COND] [parts=NEEDED/ID,…]
-//	  [closes=TIME] [skip=AFTER/COST/PENALTY] [route=ROUND/ORDER/OPEN]
+//	  [closes=TIME] [skip=AFTER/COST/PENALTY] [route=ROUND/ORDER/OPEN] [wrong=COST/PENALTY[/solved]] [staff=1]
 //	COND = ID, all(COND,…), any(COND,…), Nof(COND,…) or a threshold
 func (s *script) rules(w words, below []string) *rules.Hunt {
 	r := &rules.Hunt{Finish: fsm.ClueID(w.opt["finish"]), Unranked: w.opt["after_end"] == "unranked"}
@@ -333,6 +347,7 @@ func (s *script) rules(w words, below []string) *rules.Hunt {
 		}
 	}
 	r.Clock, r.Pauses = s.clockRule(w), s.pauses(w)
+	s.placeRules(r, w)
 	ranking := w.opt["ranking"]
 	if ranking == "" {
 		ranking = "points,last_solve"
@@ -343,6 +358,7 @@ func (s *script) rules(w words, below []string) *rules.Hunt {
 			"last_solve": rules.ByLastSolve,
 			"last_score": rules.ByLastScore,
 			"elapsed":    rules.ByElapsed,
+			"solve_time": rules.BySolveTime,
 		}[c])
 	}
 	number := map[string]uint16{}
@@ -363,12 +379,17 @@ func (s *script) rules(w words, below []string) *rules.Hunt {
 			}
 		}
 		for hint := range strings.SplitSeq(w.opt["hints"], ",") {
-			if f := strings.Split(hint, "/"); len(f) == 4 {
+			if f := strings.Split(hint+"//", "/"); len(f) >= 6 {
 				c.Hints = append(c.Hints, rules.Hint{
 					ID: f[0], Cost: int64(s.number(f[1])), Penalty: s.duration(f[2]), After: s.duration(f[3]),
+					At: s.instant(f[4]), Requires: f[5],
 				})
 			}
 		}
+		if f := strings.Split(w.opt["wrong"], "/"); len(f) > 1 {
+			c.Wrong = rules.WrongAnswer{Cost: int64(s.number(f[0])), Penalty: s.duration(f[1]), IfSolved: len(f) > 2}
+		}
+		c.Staff = w.opt["staff"] != ""
 		s.route(r, &c, w)
 		if v, ok := w.opt["unlock"]; ok {
 			rest := ""

@@ -27,10 +27,10 @@ func (h *modelHunt) under(v *view.Valuation, t *modelTeam) (*modelHunt, *modelTe
 	}
 	hunt, team := *h, *t
 	hunt.versions, team.hunt = []modelVersion{version}, &hunt
-	team.solved, team.skips = maps.Clone(t.solved), maps.Clone(t.skips)
-	maps.DeleteFunc(team.solved, func(_ fsm.ClueID, s *modelSolve) bool { return s.by == 0 && s.At >= cutoff })
-	maps.DeleteFunc(team.skips, func(_ fsm.ClueID, s *modelSkip) bool { return s.at >= cutoff })
-	team.hints = slices.DeleteFunc(slices.Clone(t.hints), func(r view.HintResult) bool { return r.At >= cutoff })
+	hunt.now = new(min(*h.now, cutoff))
+	team.solved = maps.Clone(t.solved)
+	maps.DeleteFunc(team.solved, func(_ fsm.ClueID, s *modelSolve) bool { return !s.public && s.At >= cutoff })
+	team.charges = slices.DeleteFunc(slices.Clone(t.charges), func(c modelCharge) bool { return c.at >= cutoff })
 	if t.StartsAt >= cutoff && slices.ContainsFunc(t.timeline, func(e view.Entry) bool {
 		return e.Type == "started" && e.At == t.StartsAt
 	}) {
@@ -85,22 +85,18 @@ func compareValued(t *testing.T, q reader, id fsm.HuntID, h *modelHunt, v *view.
 		timeline, _ := q.Timeline(id, h.inc, team.ID, 0, len(team.timeline))
 		scores, _ := q.Scores(id, h.inc, team.ID, 3)
 		if last := append([]view.ScorePoint{{}}, scores...)[len(scores)]; got.Score != ownHunt.score(own) ||
-			got.Listed != want.Listed ||
+			got.Listed != want.Listed || got.Placing != ownHunt.view(own).Placing ||
 			want.Listed && got.Rank != want.Rank || last.Score != want.Score ||
 			!slices.Equal(timeline, ownHunt.timeline(own)) {
 			t.Fatalf("under %+v: team %+v with scores %v and timeline %+v, want %+v", v, got, scores, timeline, want)
 		}
-		row := view.Row{
-			Place: view.Place{Key: want.Rank, Team: want.ID},
-			Name:  want.Name, Division: want.Division, Score: want.Score, Solves: want.Solves,
-			FinishedAt: want.FinishedAt,
-			LastSolve:  want.LastSolve, Elapsed: want.Elapsed, Unlisted: !want.Listed,
-		}
+		row := h.row(want)
+		row.Unlisted = !want.Listed
 		if want.Listed {
 			listed = append(listed, row)
 		}
 		if want.Listed ||
-			want.Kind == view.Normal && want.Status == view.Active && want.Created < cmp.Or(v.Cutoff, fsm.Never) {
+			want.Kind != view.Test && want.Status == view.Active && want.Created < cmp.Or(v.Cutoff, fsm.Never) {
 			all = append(all, row)
 		}
 	}
@@ -130,7 +126,7 @@ func compareSolves(t *testing.T, q reader, id fsm.HuntID, h *modelHunt, cutoff f
 		for _, team := range h.sorted() {
 			s := team.solve(c.ID)
 			if s != nil && s.Ranked && team.Kind == view.Normal && team.Status == view.Active &&
-				(s.by != 0 || s.At < cmp.Or(cutoff, fsm.Never)) {
+				(s.public || s.At < cmp.Or(cutoff, fsm.Never)) {
 				solves = append(solves, view.FirstSolve{At: s.At, Team: team.ID})
 			}
 		}
