@@ -207,8 +207,13 @@ func TestSplitIsInvisible(t *testing.T) {
 		for n := 1; n <= 2_000; n++ {
 			_, op := h.next()
 			// No two commands have the same time. A partition without teams keeps no past gates, which
-			// matters only to a team that registers in the microsecond of an installation.
-			now, c := max(h.gen.now, h.LogTime()+1), encode(op)
+			// matters only to a team that registers in the microsecond of an installation, or is imported
+			// with an earlier registration.
+			now := max(h.gen.now, h.LogTime()+1)
+			if imported, ok := op.(*ImportTeam); ok {
+				imported.Records[0].At = now
+			}
+			c := encode(op)
 			if c.ForTeam() && n%400 > 390 && h.gen.one(3) { // a deleted team is soon created again
 				c = Encode(&DeleteTeam{Envelope: c.Envelope})
 			} else if c.ForTeam() && h.gen.one(20) {
