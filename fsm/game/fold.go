@@ -80,11 +80,13 @@ func (h *hunt) updateTotals(t *state.Team, rec *record) {
 	changedAt := t.ChangedAt
 	guess, _ := rec.events[0].(*submitted)
 	switch solve := find[*solved](rec); {
-	case guess == nil || guess.isPriced(&h.Scoring) || h.repricedBy(t, rec):
+	case guess == nil || h.repricedBy(t, rec):
 		t.Totals = h.Total(t, fsm.Never)
 	case solve != nil: // the usual case needs no recount
 		p := t.Progress(solve.clue)
 		h.AddSolve(&t.Totals, t, p.Row())
+	case guess.isPriced(&h.Scoring):
+		h.AddCharge(&t.Totals, t, guess.charge(uint32(t.Journal.Len()), rec.at))
 	default:
 		return
 	}

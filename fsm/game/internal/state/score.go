@@ -109,6 +109,15 @@ func (h *Ruleset) AddSolve(sum *Totals, t *Team, p ProgressRow) {
 	}
 }
 
+// AddCharge adds what is due for a charge of t to sum.
+func (h *Ruleset) AddCharge(sum *Totals, t *Team, c Charge) {
+	if due := h.Scoring.Due(t, &c, &t.Clues); due != (Price{}) {
+		sum.Score -= due.Cost
+		sum.penalty += due.Penalty
+		sum.ChangedAt = max(sum.ChangedAt, c.At)
+	}
+}
+
 // Total sums t's adjustments, its solves with their awards, and its charges and corrections before a cutoff.
 func (h *Ruleset) Total(t *Team, cutoff fsm.Time) Totals {
 	CountSteps(t.Clues.Len() + len(t.Corrections))
@@ -122,10 +131,8 @@ func (h *Ruleset) Total(t *Team, cutoff fsm.Time) Totals {
 		}
 	}
 	for c := range h.Scoring.Charges(t) {
-		if due := h.Scoring.Due(t, &c, &t.Clues); due != (Price{}) && c.At < cutoff {
-			sum.Score -= due.Cost
-			sum.penalty += due.Penalty
-			sum.ChangedAt = max(sum.ChangedAt, c.At)
+		if c.At < cutoff {
+			h.AddCharge(&sum, t, c)
 		}
 	}
 	return sum
