@@ -161,7 +161,8 @@ func (c *EditPauses) apply(t *tx) Result {
 	case c.Pause.From <= 0 || c.Pause.Until <= c.Pause.From:
 		return reject(fsm.Invalid, "until: must be later than from, which must be after 1970")
 	case c.Pause.Until > c.Now:
-		return reject(fsm.Invalid, "until: is in the future; the current time is %v. To stop play now, pause the hunt", c.Now)
+		return reject(fsm.Invalid,
+			"until: is in the future; the current time is %v. To stop play now, pause the hunt", c.Now)
 	case old == nil || old.Incarnation != c.Hunt.Incarnation:
 		return rejected(errNoHunt(c.Hunt.ID))
 	}

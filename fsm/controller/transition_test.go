@@ -104,7 +104,8 @@ func TestEditPauses(t *testing.T) {
 		res := apply(t, m, &EditPauses{Now: 100, Hunt: ref, Pause: step.pause, Remove: step.remove})
 		got, _ := m.State().Hunt("h")
 		invalid := res.Err != nil && res.Err.Kind == fsm.Invalid
-		if got.Version != step.version || invalid != (step.want == nil) || !invalid && !slices.Equal(got.Pauses, step.want) {
+		if got.Version != step.version || invalid != (step.want == nil) ||
+			!invalid && !slices.Equal(got.Pauses, step.want) {
 			t.Errorf("%+v: %s, with the pauses %d", step, describe(res), got.Pauses)
 		}
 	}

@@ -56,7 +56,9 @@ func drawRules(t *rapid.T, ranking []rules.Criterion, dates bool) func(fsm.Time)
 		}
 		return state.Micros(earliest + drawMinutes(t, label, 60))
 	}
-	r := rules.Hunt{Ranking: ranking, Finish: raceFinish, Starts: date("start", time.Second), Ends: date("end", 2*time.Hour)}
+	r := rules.Hunt{
+		Ranking: ranking, Finish: raceFinish, Starts: date("start", time.Second), Ends: date("end", 2*time.Hour),
+	}
 	r.Unranked = flip("unranked")
 	r.Precision = rapid.SampledFrom([]time.Duration{0, time.Second, 7 * time.Minute}).Draw(t, "precision")
 	if r.Starts == 0 && r.Ranks(rules.ByFinish) { // without a start, the time of day is truncated

@@ -297,7 +297,9 @@ func (g *generator) rules() *rules.Hunt {
 
 func (g *generator) hints() (hints []rules.Hint) {
 	for i := range g.pick(3) {
-		hint := rules.Hint{ID: strconv.Itoa(i), Cost: int64(g.pick(8)), Penalty: g.seconds(3), After: 100 * g.seconds(4)}
+		hint := rules.Hint{
+			ID: strconv.Itoa(i), Cost: int64(g.pick(8)), Penalty: g.seconds(3), After: 100 * g.seconds(4),
+		}
 		if g.one(5) {
 			hint.At = g.now + state.Micros(g.seconds(100))
 		}

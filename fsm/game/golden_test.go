@@ -162,7 +162,8 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, &Undo{Envelope: red("k1"), ID: 1, Reason: "a mistake"}},
 		{later, &PatchTeam{
 			Envelope: red("patch"), Name: new("Red"), Kind: new(view.Test), Status: new(view.Hidden),
-			Division: new("south"), Meta: new(`{"a":1}`), Reason: "because", StartsAt: new(epoch), TimeLimit: new(time.Second / 2),
+			Division: new("south"), Meta: new(`{"a":1}`), Reason: "because",
+			StartsAt: new(epoch), TimeLimit: new(time.Second / 2),
 		}},
 		{later, &PatchTeam{Envelope: red(""), Kind: new(view.Normal), Status: new(view.Active)}},
 		{later, &Ask{Envelope: red("k1"), Clue: "start", Text: "Which door?", Player: "ann"}},
@@ -195,7 +196,9 @@ func goldenCommands(rules []byte) []timedOperation {
 		{later, &CreateTeam{Envelope: other("pink", "make"), Kind: view.Guest, Division: "south", StartsAt: later}},
 		{later, &ShiftStart{Envelope: other("pink", "shift"), By: -time.Second}},
 		{later, &scan},
-		{later, &Adjust{Envelope: other("pink", "k1"), Kind: view.AdjustSolve, Clue: "start", Reason: "r", At: later - 1}},
+		{later, &Adjust{
+			Envelope: other("pink", "k1"), Kind: view.AdjustSolve, Clue: "start", Reason: "r", At: later - 1,
+		}},
 		{later, &Adjust{Envelope: other("pink", "k2"), Kind: view.AdjustSolve, Clue: "gate", Reason: "r"}},
 		{later, &DeleteTeam{Envelope: other("gray", "drop")}},
 		{later + 1, partition.DeleteHunt("gone", 4)},

@@ -69,7 +69,8 @@ func (t *modelTeam) priced(
 		if c.inGrace {
 			claimed = 1
 		}
-		if v.revokes(c.clue) || !t.within(v.Hunt, claimed, c.at) || c.kind != "bonus" && solve != nil && solve.At < c.at {
+		if v.revokes(c.clue) || !t.within(v.Hunt, claimed, c.at) ||
+			c.kind != "bonus" && solve != nil && solve.At < c.at {
 			continue
 		}
 		c.dueAt = c.at

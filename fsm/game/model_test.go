@@ -554,7 +554,8 @@ func (h *modelHunt) row(v view.Team) view.Row {
 		return 0
 	}
 	row.Times = view.Times{
-		ToLastScore: shown(rules.ByLastScore), ToLastSolve: shown(rules.ByLastSolve), SolveTime: shown(rules.BySolveTime),
+		ToLastScore: shown(rules.ByLastScore), ToLastSolve: shown(rules.ByLastSolve),
+		SolveTime:      shown(rules.BySolveTime),
 		RanksSolveTime: slices.Contains(h.rules.Ranking, rules.BySolveTime),
 	}
 	return row

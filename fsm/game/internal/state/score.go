@@ -60,7 +60,8 @@ func (s *Scoring) During(t *Team, inGrace bool, at fsm.Time) bool {
 // Value returns whether a solve is ranked, and its points.
 func (s *Scoring) Value(t *Team, p *Progress) (ranked bool, award int64) {
 	inGrace := p.ClaimedAt != 0 && p.ClaimedAt < s.Ends
-	if !p.Solved || p.Practice || s.prices(p.Clue).Revoked || p.Grant == GrantPlay && !s.During(t, inGrace, p.SolvedAt) {
+	outside := p.Grant == GrantPlay && !s.During(t, inGrace, p.SolvedAt)
+	if !p.Solved || p.Practice || s.prices(p.Clue).Revoked || outside {
 		return false, 0
 	}
 	return true, s.points(p.Clue)
