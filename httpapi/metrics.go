@@ -66,11 +66,12 @@ func newMetrics(reg prometheus.Registerer) *gameMetrics {
 // has canceled its request; one that disconnects later has timed out, which is a failure.
 const minClientTimeout = time.Second
 
-// submitted records the outcome and duration of a submission, unless its client canceled it.
+// submitted records the outcome and duration of a submission, unless its client canceled it. s is nil unless
+// the submission was recorded, which some errors are too.
 func (m *gameMetrics) submitted(c *call, s *view.Submission, err error, took time.Duration) {
 	outcome := outcomeRecorded
 	switch {
-	case err != nil:
+	case s == nil:
 		outcome = outcomeOf(err)
 		if outcome != outcomeInternal && c.R.Context().Err() != nil && took < minClientTimeout {
 			return
@@ -80,7 +81,7 @@ func (m *gameMetrics) submitted(c *call, s *view.Submission, err error, took tim
 	case s.Replayed:
 		outcome = outcomeReplayed
 	}
-	if err == nil {
+	if s != nil {
 		m.verdicts[s.Verdict].Inc()
 	}
 	m.submissions[outcome].Observe(took.Seconds())

@@ -100,13 +100,14 @@ func (c *PutHunt) apply(t *tx) Result {
 }
 
 // SetHuntState sets a hunt's state and increments its version. It is a no-op if the state is the
-// same, and Reason and Pauses are each empty or the same.
+// same, and Reason, Pauses and Opened are each empty or the same.
 type SetHuntState struct {
 	Now    fsm.Time   `cbor:"1,keyasint,omitempty"`
 	Hunt   fsm.HuntID `cbor:"2,keyasint,omitempty"`
 	State  string     `cbor:"3,keyasint,omitempty"`
 	Reason string     `cbor:"4,keyasint,omitempty"`
 	Pauses fsm.Pauses `cbor:"5,keyasint,omitempty"` // of an imported hunt; unless empty, they replace the recorded ones
+	Opened fsm.Time   `cbor:"6,keyasint,omitempty"` // likewise; see Hunt.Opened
 }
 
 func (c *SetHuntState) apply(t *tx) Result {
@@ -129,10 +130,14 @@ func (c *SetHuntState) apply(t *tx) Result {
 		h.Pauses = slices.Clone(c.Pauses)
 	}
 	t.transition(&h, c.State, c.Now)
+	if c.Opened > 0 {
+		h.Opened = min(c.Opened, c.Now)
+	}
 	if !h.Pauses.Valid() {
 		return reject(fsm.Conflict, "a hunt can be paused at most %d times: close it to stop play", fsm.MaxPauses)
 	}
-	if old.State == c.State && (c.Reason == "" || c.Reason == old.Reason) && slices.Equal(h.Pauses, old.Pauses) {
+	sameTimes := slices.Equal(h.Pauses, old.Pauses) && h.Opened == old.Opened
+	if old.State == c.State && (c.Reason == "" || c.Reason == old.Reason) && sameTimes {
 		return huntResult(old, false)
 	}
 	h.Reason = c.Reason

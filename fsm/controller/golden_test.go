@@ -60,7 +60,7 @@ func goldenCommands() []Command {
 		&SetFreeze{fsm.HuntRef{ID: "h", Incarnation: 1}, 3, Freeze{true, now, now - 1, true}},
 		&RewindHunt{fsm.HuntRef{ID: "h", Incarnation: 1}, 4, []fsm.Move{{From: now + 9, To: now}}},
 		&SetBudget{fsm.HuntRef{ID: "h", Incarnation: 1}, 1 << 30, true},
-		&SetHuntState{now, "h", "paused", "rain", fsm.Pauses{{From: 1, Until: 2}}},
+		&SetHuntState{now, "h", "paused", "rain", fsm.Pauses{{From: 1, Until: 2}}, 1},
 		&DeleteHunt{now, "h", 9},
 		&ForgetDeleted{9},
 		&CreateToken{now, token},

@@ -95,7 +95,9 @@ func (s *Service) restoreSchedule(ctx context.Context, session *access.Session, 
 		}
 		return nil
 	}
-	cmd := &controller.SetHuntState{Now: s.meta.Now(), Hunt: session.Ref().ID, State: want.State, Pauses: want.Pauses}
+	cmd := &controller.SetHuntState{
+		Now: s.meta.Now(), Hunt: session.Ref().ID, State: want.State, Pauses: want.Pauses, Opened: want.Opened,
+	}
 	if _, err = s.catalog.Change(ctx, session.Act(), session.Ref().ID, cmd); err == nil && want.FreezeAt != nil {
 		_, err = s.hunts.SetFreeze(ctx, session, func(catalog.Freeze) (fsm.Time, bool) { return *want.FreezeAt, false })
 	}

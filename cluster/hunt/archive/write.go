@@ -39,7 +39,9 @@ func NewWriter(out io.Writer, origin Origin, doc *document.Document, schedule *S
 	if err != nil || schedule == nil {
 		return w, err
 	}
-	r := &results{State: schedule.State, Pauses: []pause{}, RemovedClues: map[fsm.ClueID]int64{}}
+	r := &results{
+		State: schedule.State, OpenedAt: schedule.Opened, Pauses: []pause{}, RemovedClues: map[fsm.ClueID]int64{},
+	}
 	for _, p := range schedule.Pauses {
 		if p.Until == fsm.Never {
 			p.Until = 0

@@ -54,6 +54,9 @@ func (d *Document) warnPlaces(ctx context.Context, w *Problems) {
 	places := d.places()
 	gaps := make([]float64, len(places))
 	for i, p := range places {
+		if ctx.Err() != nil {
+			return
+		}
 		gaps[i] = p.gap(p.point, places)
 	}
 	sorted := slices.Sorted(slices.Values(gaps))

@@ -1,6 +1,7 @@
 package document
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -156,6 +157,9 @@ func (d *Document) warnLate(w *Problems) {
 	g := newUnlockGraph(d)
 	dated := g.solve(scenario{start: d.StartsAt})
 	limit := fsm.Time(d.Clock.Limit.Microseconds())
+	if slices.ContainsFunc(d.Divisions, func(division Division) bool { return division.Limit > d.Clock.Limit }) {
+		limit = 0 // some teams have more time
+	}
 	date := func(t fsm.Time) string { return t.Std().Format(time.RFC3339) }
 	common := []deadline{{d.EndsAt, "ends_at", dated, date}}
 	if limit != 0 && d.StartsAt != 0 && !d.Clock.TeamStart {
@@ -185,7 +189,11 @@ func (d *Document) warnLate(w *Problems) {
 			continue
 		}
 		for j, hint := range c.Hints {
-			late(under(at(under(path, "hints"), j), "after"), "no team can take the hint in time", hint.After)
+			where := at(under(path, "hints"), j)
+			late(under(where, "after"), "no team can take the hint in time", hint.After)
+			if end := min(cmp.Or(c.ClosesAt, fsm.Never), cmp.Or(d.EndsAt, fsm.Never)); hint.At >= end {
+				w.add(0, under(where, "at"), "no team can take the hint in time: the clue takes answers until %s", date(end))
+			}
 		}
 		if c.Skip != nil {
 			late(under(path, "skip.after"), "no team can skip the clue in time", c.Skip.After)

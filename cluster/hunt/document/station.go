@@ -9,8 +9,12 @@ import (
 	"cairn/fsm/game/rules"
 )
 
-// maxStationReplies limits the bytes of the replies to one station's code, which are all part of each scan's command.
-const maxStationReplies = 16 << 10
+const (
+	// maxStationCode limits the bytes of a station's code, which is normalized once for each answer that names it.
+	maxStationCode = 64
+	// maxStationReplies limits the bytes of the replies to one station's code, which are all part of a scan's command.
+	maxStationReplies = 16 << 10
+)
 
 // Station is a physical place with a printed code. A scan solves the first clue that names it and that is open
 // and unsolved for the team.
@@ -50,6 +54,10 @@ func checkStation(v *validator, path string, s *Station) {
 	if s.Code == "" || v.accepted || v.failed(under(path, "code")) {
 		return
 	}
+	if len(s.Code) > maxStationCode {
+		v.problem(under(path, "code"), "is longer than %d bytes; leave it out to have one generated", maxStationCode)
+		return
+	}
 	if answer.CodeKey(s.Code) == "" || answer.IsLink(s.Code) {
 		v.problem(under(path, "code"), "must have letters or digits, and not be a link; leave it out to have one generated")
 		return
@@ -67,8 +75,15 @@ func checkStationReference(v *validator, path string, id *string) {
 func (v *validator) stations(d *Document) {
 	uses := map[string]int{}
 	replies := map[string]int{}
+	lastClue := map[string]*Clue{}
 	for i := range d.Clues {
-		for _, a := range d.Clues[i].Answers {
+		c := &d.Clues[i]
+		for j, a := range c.Answers {
+			if a.Station != "" && lastClue[a.Station] == c {
+				v.problem(under(at(under(at("clues", i), "answers"), j), "station"),
+					"is named twice in this clue; for a second visit, add another clue")
+			}
+			lastClue[a.Station] = c
 			uses[a.Station]++
 			replies[a.Station] += len(a.Reply)
 		}
@@ -104,7 +119,7 @@ func (d *Document) withStationCodes(answers []answer.Answer) []answer.Answer {
 	}
 	answers = slices.Clone(answers)
 	for i := range answers {
-		if s := d.Station(answers[i].Station); s != nil {
+		if s := d.Station(answers[i].Station); s != nil && len(s.Code) <= maxStationCode { // a longer one is invalid
 			answers[i].Value = s.Code
 		}
 	}

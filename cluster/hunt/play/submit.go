@@ -115,7 +115,7 @@ func (g *Guess) command(e partition.Envelope) game.Submit {
 	return cmd
 }
 
-// Submit judges and records the team's guess, once per idempotency key. It needs access.Play.
+// Submit judges and records the team's guess, once per idempotency key; see Propose. It needs access.Play.
 func (s *Service) Submit(ctx context.Context, session *access.Session, key string, g Guess) (*view.Submission, error) {
 	if err := session.RequireTeam(access.Play); err != nil {
 		return nil, err
@@ -136,7 +136,7 @@ func (s *Service) Submit(ctx context.Context, session *access.Session, key strin
 
 // Propose judges and records an answer. It is recorded once per key, however
 // often and through whichever node it is retried. A guess that missed its place without being wrong is
-// recorded too, so that it can be rejudged, but its result is the error PoorFix or NotThere.
+// recorded too, so that it can be rejudged, but its result comes with the error PoorFix or NotThere.
 func Propose(
 	ctx context.Context, e engine.Engine, hunts *catalog.Catalog, class admission.Class, cmd *game.Submit,
 ) (*view.Submission, error) {
@@ -151,9 +151,9 @@ func Propose(
 	case err != nil:
 		return nil, err
 	case result.Verdict == view.VerdictPoorFix:
-		return nil, fsm.Errorf(fsm.PoorFix, "%s", cmp.Or(result.Reply, "the position was not accurate enough"))
+		return result, fsm.Errorf(fsm.PoorFix, "%s", cmp.Or(result.Reply, "the position was not accurate enough"))
 	case result.Verdict == view.VerdictNotThere:
-		return nil, errNotThere(result)
+		return result, errNotThere(result)
 	}
 	return result, nil
 }

@@ -34,7 +34,7 @@ func (s *Service) Shift(ctx context.Context, session *access.Session, key string
 		return 0, input.Invalid("by", "must be a duration such as 30m or -1h, of at most a year and not zero")
 	}
 	var moved atomic.Int64
-	act := new(session.Act().Describe("team.shift", "", fmt.Sprint("by ", by)))
+	act := new(session.Act().Describe("team.shift", "", fmt.Sprint("by ", by))) // one record counts all teams
 	for after := fsm.TeamID(""); ; {
 		page, _, err := ReadAll(ctx, s.engine, session.Scope(), "", after, shiftPage, engine.Default)
 		if err != nil {
@@ -48,7 +48,6 @@ func (s *Service) Shift(ctx context.Context, session *access.Session, key string
 			}
 			cmd := &game.ShiftStart{Envelope: session.ForTeam(t.ID).Envelope(key, "", ""), By: by}
 			cmd.Act = act
-			act = nil // the audit log needs one entry, not one for each team
 			group.Go(func() error { return s.shiftTeam(ctx, cmd, &moved) })
 		}
 		if err := group.Wait(); err != nil || len(page) < shiftPage {

@@ -260,8 +260,8 @@ func headerRefs(names ...string) map[string]*huma.Header {
 
 // tags are the sections of the reference, in order. No path matches two of them.
 var tags = []struct{ name, paths, description string }{
-	{"Hunts", `/v1/(hunts(:\w+)?|hunts/\{hunt\}(/state|/budget)?|templates.*)`, "Create and edit hunts."},
-	{"Teams", `.*/teams(:batch|/\{team\}(/token|/join_code|/reset)?)?|.*/(print|sheets).*`, "Register and manage teams."},
+	{"Hunts", `/v1/(hunts(:\w+)?|hunts/\{hunt\}(/state|/pauses|/budget)?|templates.*)`, "Create and edit hunts."},
+	{"Teams", `.*/starts|.*/teams(:batch|:shift|/\{team\}(/token|/join_code|/reset)?)?|.*/(print|sheets).*`, "Register and manage teams."},
 	{"Sessions", `.*/(join|session|whoami)`, "Sign players and staff in."},
 	{"Play", "", "What a player's app calls."},
 	{"Leaderboards", `.*/(leaderboard.*|stats|freeze|reveal|displays.*)`, "Ranks, scores and counts."},

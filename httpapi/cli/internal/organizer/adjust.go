@@ -14,6 +14,7 @@ import (
 )
 
 func teamAdjust(a *command.App) *cobra.Command {
+	var at string
 	c := command.NewCall(a, rest.AdjustTeam, &cobra.Command{
 		Use:   "adjust HUNT TEAM KIND [VALUE]",
 		Short: "Correct a team's score, time, attempts or clues",
@@ -26,19 +27,27 @@ undo" reverses it. KIND is one of:
   cooldown_reset  reset the cooldown of --clue, or of all clues
   unlock          unlock --clue
   solve           mark --clue as solved and award its points
-  unsolve         revoke the solve of --clue and its points`,
+  unsolve         revoke the solve of --clue and its points
+
+With --at, a solve or an unlock counts as if it had happened at that past time. Use it for
+a finish, which otherwise has the time of this command. It also moves a later solve.`,
 		Example: `  cairn team adjust lighthouse red points -10 --reason "used a phone"
   cairn team adjust lighthouse red time 5m --reason "started early"
-  cairn team adjust lighthouse red solve --clue flags --reason "the sign was missing"`,
+  cairn team adjust lighthouse red solve --clue flags --reason "the sign was missing"
+  cairn team adjust forest red solve --clue home --at 2026-05-01T14:55:00+02:00 --reason "flat battery"`,
 		Annotations: map[string]string{command.FreeLastArgument: ""},
 	})
 	c.Bind(&c.Params.Hunt, &c.Params.Team, &c.Body.Kind)
 	c.KeyFlag(command.RetryKeyUsage)
 	c.Flags().StringVar((*string)(&c.Body.Clue), "clue", "", "the `CLUE` to adjust")
 	c.Flags().StringVar(&c.Body.Reason, "reason", "", "`TEXT` that the team sees (required)")
+	c.Flags().StringVar(&at, "at", "", "the past `TIME` of a solve or an unlock, in RFC 3339")
 	c.Before = func(args []string) (err error) {
 		if c.Body.Reason == "" {
 			return command.Usagef("--reason is required: the team sees it in its timeline")
+		}
+		if c.Body.At, err = parseAt(at); err != nil {
+			return err
 		}
 		if len(args) > 3 {
 			c.Body.Value, err = adjustmentValue(c.Body.Kind, args[3])
@@ -109,7 +118,7 @@ func timelineTable(events []rest.Event) *term.Table {
 		detail := e.Hint
 		switch {
 		case e.Verdict != "":
-			detail = strings.ReplaceAll(e.Verdict, "_", " ") + claimText(e.ClaimedAt) + ": " +
+			detail = strings.ReplaceAll(e.Verdict, "_", " ") + claimText(e.ClaimedAt, e.InGrace) + ": " +
 				guessText(e.Answer, e.Media, nil)
 		case e.After != "":
 			detail = strings.TrimSuffix(rejudgeText(e.Before, e.After)+": "+e.Answer, ": ")
@@ -119,6 +128,9 @@ func timelineTable(events []rest.Event) *term.Table {
 		case e.Adjustment != "":
 			event = event + " " + e.Adjustment
 			detail = strings.TrimSpace(e.Kind + " " + valueText(e.Value))
+			if e.PlayedAt != nil {
+				detail += " at " + term.Time(e.PlayedAt)
+			}
 			if e.Reason != "" {
 				detail += ": " + e.Reason
 			}

@@ -90,6 +90,9 @@ func huntClockText(k *rest.Clock) string {
 	}
 	if late := k.LatePenalty; late != nil {
 		parts = append(parts, term.Count(late.Points, "point")+" per "+term.Stopwatch(late.Per)+" late")
+		if late.Max != "" {
+			parts = append(parts, "no place if more than "+term.Stopwatch(late.Max)+" late")
+		}
 	}
 	return strings.Join(parts, ", ")
 }
@@ -106,12 +109,113 @@ func scheduleState(h *rest.Hunt) string {
 	return h.State
 }
 
-// claimText marks an answer that met a deadline only by its claimed time.
-func claimText(claimed *fsm.Time) string {
-	if claimed == nil {
+// claimText shows when a client said that it made a guess, and whether that met a deadline.
+func claimText(claimed *fsm.Time, inGrace bool) string {
+	switch {
+	case claimed == nil:
 		return ""
+	case inGrace:
+		return " (in grace, claimed " + term.Time(claimed) + ")"
 	}
-	return " (in grace, claimed " + term.Time(claimed) + ")"
+	return " (claimed " + term.Time(claimed) + ")"
+}
+
+// parseTime reads the value of a flag or an argument with the given name.
+func parseTime(name, text string) (at fsm.Time, _ error) {
+	if at.UnmarshalText([]byte(text)) != nil {
+		return 0, command.Usagef("%s must be a time with its offset from UTC, as in 2026-05-01T17:00:00+02:00", name)
+	}
+	return at, nil
+}
+
+// parseAt reads the flag --at. It returns nil if that is empty.
+func parseAt(text string) (*fsm.Time, error) {
+	if text == "" {
+		return nil, nil
+	}
+	at, err := parseTime("--at", text)
+	return &at, err
+}
+
+func teamShift(a *command.App) *cobra.Command {
+	var by time.Duration
+	c := command.NewCall(a, rest.ShiftTeams, &cobra.Command{
+		Use:   "shift HUNT --by DURATION",
+		Short: "Move the own starts of all teams that have not played",
+		Long: `Move the start list, for example after a hunt was postponed or opened late. Teams that
+have played, and those without a start of their own, are not changed. If the command is
+interrupted, repeat it with the same --key: each team moves once.`,
+		Example: "  cairn team shift forest --by=30m\n  cairn team shift forest --by=-1h",
+	})
+	c.Bind(&c.Params.Hunt)
+	c.KeyFlag(command.RetryKeyUsage)
+	c.Flags().DurationVar(&by, "by", 0, "the `DURATION` to add, which may be negative (required)")
+	c.Before = func([]string) error {
+		if by == 0 {
+			return command.Usagef("--by is required, as in --by=30m or --by=-1h")
+		}
+		c.Body.By = by.String()
+		return nil
+	}
+	return c.Print(func(p *term.Page, s *rest.Shifted) {
+		p.Printf("Moved the start of %s by %v.\n", term.Count(s.Teams, "team"), by)
+	})
+}
+
+func huntAddPause(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.AddPause, &cobra.Command{
+		Use:   "add-pause HUNT FROM UNTIL",
+		Short: "Enter a past pause, which no team's clock counts",
+		Long: `Enter a time in which teams could not play, such as an outage or a thunderstorm. Times,
+limits and late penalties follow at once. Guesses made in it still count.`,
+		Example: "  cairn hunt add-pause forest 2026-05-01T14:10:00+02:00 2026-05-01T14:25:00+02:00",
+	})
+	c.Bind(&c.Params.Hunt)
+	c.Before = func(args []string) (err error) {
+		c.Body, err = parsePause(args[1], args[2])
+		return err
+	}
+	return c.Print(printPauses)
+}
+
+func huntRemovePause(a *command.App) *cobra.Command {
+	c := command.NewCall(a, rest.RemovePause, &cobra.Command{
+		Use:   "remove-pause HUNT FROM UNTIL",
+		Short: "Let the clocks count a past interval again",
+		Long:  `Remove an interval from the hunt's pauses. It may cover several, or a part of one.`,
+	})
+	c.Bind(&c.Params.Hunt)
+	c.Before = func(args []string) error {
+		pause, err := parsePause(args[1], args[2])
+		c.Params.From = pause.From.Std()
+		c.Params.Until = pause.Until.Std()
+		return err
+	}
+	return c.Print(printPauses)
+}
+
+func parsePause(from, until string) (p rest.Pause, err error) {
+	if p.From, err = parseTime("FROM", from); err != nil {
+		return p, err
+	}
+	p.Until, err = parseTime("UNTIL", until)
+	return p, err
+}
+
+func printPauses(p *term.Page, h *rest.Hunt) {
+	p.Printf("Hunt %s has %s.\n", h.ID, term.Count(len(h.Pauses), "pause"))
+	pausesText(p, h.Pauses)
+}
+
+// pausesText prints exact times, which remove-pause accepts.
+func pausesText(p *term.Page, pauses []rest.Pause) {
+	for _, pause := range pauses {
+		if pause.Until == 0 {
+			p.Printf("paused   since %v\n", pause.From)
+		} else {
+			p.Printf("paused   from %v until %v\n", pause.From, pause.Until)
+		}
+	}
 }
 
 func huntRepairTime(a *command.App) *cobra.Command {

@@ -88,6 +88,11 @@ func clueText(p *term.Page, c *rest.Clue) {
 	if c.Skip != nil {
 		p.Printf("can be skipped from %s for %s\n", term.Time(c.Skip.AvailableAt), price(c.Skip.Cost, c.Skip.Penalty))
 	}
+	if w := c.WrongAnswer; w != nil && w.OnlyIfSolved {
+		p.Printf("each wrong answer costs %s if the clue gets solved\n", price(w.Cost, w.Penalty))
+	} else if w != nil {
+		p.Printf("each wrong answer costs %s\n", price(w.Cost, w.Penalty))
+	}
 	if c.Prompt != "" {
 		p.Printf("\n%s\n", strings.TrimSpace(c.Prompt))
 	}
@@ -98,12 +103,12 @@ func clueText(p *term.Page, c *rest.Clue) {
 	if len(c.Hints) == 0 {
 		return
 	}
-	t := term.NewTable("=HINT", ">COST", ">PENALTY", "@AVAILABLE", "TAKEN")
+	t := term.NewTable("=HINT", ">COST", ">PENALTY", "@AVAILABLE", "REQUIRES", "TAKEN")
 	for _, h := range c.Hints {
-		t.Add(h.ID, h.Cost, term.OrDash(h.Penalty), h.AvailableAt, h.Taken)
+		t.Add(h.ID, h.Cost, term.OrDash(h.Penalty), h.AvailableAt, term.OrDash(h.Requires), h.Taken)
 	}
 	p.Printf("\n")
-	p.Table(t)
+	p.Table(t.WithoutEmpty("REQUIRES"))
 	for _, h := range c.Hints {
 		if h.Taken {
 			p.Printf("\n%s: %s\n", h.ID, strings.TrimSpace(h.Text))
@@ -183,7 +188,7 @@ HUNT CLUE" shows the price, and the time from which the clue can be skipped.`,
 	}))
 }
 
-// price formats the cost and the time penalty of a hint or a skip.
+// price formats the cost and the time penalty of a hint, a skip or a wrong answer.
 func price(cost int64, penalty string) string {
 	if penalty == "" {
 		return term.Count(cost, "point")

@@ -23,7 +23,7 @@ func huntCommand(a *command.App) *cobra.Command {
 		huntState(a, "open", "open", "Open a hunt, so that teams can play according to its schedule"),
 		huntState(a, "pause", "paused", "Pause a hunt: answers are rejected until it is reopened"),
 		huntState(a, "close", "closed", "Close a hunt: answers are rejected, and teams can see the solutions"),
-		huntFreeze(a), huntReveal(a), huntBudget(a), huntRepairTime(a),
+		huntFreeze(a), huntReveal(a), huntAddPause(a), huntRemovePause(a), huntBudget(a), huntRepairTime(a),
 		huntRejudge(a), huntSubmissions(a), huntWrongAnswers(a),
 		huntExport(a), huntErase(a), huntRetention(a),
 		huntDelete(a), huntValidate(a), huntTry(a), huntInit(a), huntImport(a), huntPrint(a),
@@ -78,6 +78,7 @@ func huntText(p *term.Page, h *rest.Hunt, etag string, stats *rest.Stats) {
 	if h.Clock != nil {
 		p.Printf("clock    %s\n", huntClockText(h.Clock))
 	}
+	pausesText(p, h.Pauses)
 	if h.FreezeAt != nil {
 		p.Printf("board    %s\n", freezeText(h))
 	}
@@ -124,9 +125,16 @@ func huntState(a *command.App, verb, state, short string) *cobra.Command {
 			fmt.Fprintf(a.Stderr,
 				"Teams see the pause but not its reason; tell them with \"cairn notice send %s TEXT\".\n", h.ID)
 		}
+		printWarnings(a, h.Warnings)
 		return nil
 	}
 	return c.Print(func(p *term.Page, h *rest.Hunt) { p.Printf("Hunt %s is %s.\n", h.ID, describeState(h)) })
+}
+
+func printWarnings(a *command.App, warnings []rest.FieldError) {
+	for _, w := range warnings {
+		fmt.Fprintf(a.Stderr, "warning: %s: %s\n", term.Printable(w.Path), term.Printable(w.Detail))
+	}
 }
 
 // describeState returns a hunt's state with its schedule, which makes time zone mistakes visible.
@@ -164,7 +172,9 @@ an archive of "hunt export".`,
 }
 
 // Verdicts lists the verdicts in display order.
-var Verdicts = []string{"correct", "incorrect", "nudge", "duplicate", "already_solved", "partial", "pending"}
+var Verdicts = []string{
+	"correct", "incorrect", "nudge", "duplicate", "already_solved", "partial", "pending", "poor_fix", "not_there",
+}
 
 func huntBudget(a *command.App) *cobra.Command {
 	return &cobra.Command{

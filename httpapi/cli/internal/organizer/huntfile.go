@@ -145,13 +145,9 @@ func warnEdit(a *command.App, h *rest.Hunt, doc *document.Document) {
 			doc.State, h.ID, h.State)
 	}
 	printed := doc.Warnings()
-	for _, w := range h.Warnings {
-		if !slices.ContainsFunc(printed, func(p document.Problem) bool {
-			return p.Path == w.Path && p.Detail == w.Detail
-		}) {
-			fmt.Fprintf(a.Stderr, "warning: %s: %s\n", term.Printable(w.Path), term.Printable(w.Detail))
-		}
-	}
+	printWarnings(a, slices.DeleteFunc(slices.Clone(h.Warnings), func(w rest.FieldError) bool {
+		return slices.ContainsFunc(printed, func(p document.Problem) bool { return p.Path == w.Path && p.Detail == w.Detail })
+	}))
 }
 
 // warnRemovedClues warns about solved clues that are no longer in the hunt, so that an accidental
@@ -163,9 +159,10 @@ func warnRemovedClues(ctx context.Context, a *command.App, c *client.Client, doc
 	}
 	for _, clue := range stats.Clues {
 		gone := !slices.ContainsFunc(doc.Clues, func(in document.Clue) bool { return in.ID == clue.ID })
-		if gone && clue.Solved > 0 {
+		if gone && clue.Solved > 0 && !slices.Contains(doc.RevokedClues, string(clue.ID)) {
 			fmt.Fprintf(a.Stderr,
-				"Clue %s, solved by %s, was removed; its points are kept. If you only changed its ID, restore the old ID, or teams can solve it again for points.\n",
+				"Clue %s, solved by %s, was removed; its points are kept. If you only changed its ID, restore the "+
+					"old ID, or teams can solve it again for points. To take the points away, list it under revoked_clues.\n",
 				clue.ID, term.Count(clue.Solved, "team"))
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -25,6 +26,10 @@ func leaderboardCommand(a *command.App) *cobra.Command {
 		Aliases: []string{"board"},
 		Short:   "Show a hunt's leaderboard",
 		GroupID: command.GroupHunt,
+		Long: `Show the leaderboard. A team without a rank has a STATUS, and follows the others. The
+times that the ranking compares count from each team's start: ELAPSED until its finish,
+SCORED IN until it last earned points, and SOLVED IN until its last solve. SOLVE TIME is
+the sum for all its solves. ELAPSED and SOLVE TIME include time penalties.`,
 		Example: `  cairn leaderboard lighthouse --limit 10 --watch
   cairn leaderboard lighthouse --limit 0 -o json > final.json
   cairn leaderboard lighthouse --format csv > final.csv`,
@@ -114,12 +119,18 @@ func boardText(p *term.Page, b *rest.Leaderboard, more bool) {
 
 // BoardTable lists the rows of a leaderboard.
 func BoardTable(rows []rest.Row) *term.Table {
-	t := term.NewTable(">RANK", "TEAM", "NAME", "DIVISION", ">SCORE", ">SOLVES", ">ELAPSED", "@LAST SOLVE", "@FINISHED")
+	t := term.NewTable(">RANK", "TEAM", "NAME", "DIVISION", "=STATUS", ">SCORE", ">SOLVES",
+		">ELAPSED", ">SOLVE TIME", ">SCORED IN", ">SOLVED IN", "@LAST SOLVE", "@FINISHED")
 	for _, r := range rows {
-		t.Add(strconv.Itoa(r.Rank), r.Team, r.Name, term.OrDash(r.Division), r.Score,
-			strconv.FormatUint(uint64(r.Solves), 10), term.Stopwatch(r.Elapsed), r.LastSolve, r.FinishedAt)
+		rank := "-"
+		if r.Rank > 0 {
+			rank = strconv.Itoa(r.Rank)
+		}
+		t.Add(rank, r.Team, r.Name, term.OrDash(r.Division), term.OrDash(strings.ReplaceAll(r.Status, "_", " ")),
+			r.Score, strconv.FormatUint(uint64(r.Solves), 10), term.Stopwatch(r.Elapsed), term.Stopwatch(r.SolveTime),
+			term.Stopwatch(r.TimeToLastScore), term.Stopwatch(r.TimeToLastSolve), r.LastSolve, r.FinishedAt)
 	}
-	return t.WithoutEmpty("DIVISION", "ELAPSED")
+	return t.WithoutEmpty("DIVISION", "STATUS", "ELAPSED", "SOLVE TIME", "SCORED IN", "SOLVED IN")
 }
 
 // maxHistory is the largest number of teams in a score history.
@@ -157,16 +168,9 @@ The command overrides freeze_at in the hunt's document until you change that fie
 	})
 	c.Bind(&c.Params.Hunt)
 	c.Flags().StringVar(&at, "at", "", "`TIME` in RFC 3339 at which the freeze begins (default now)")
-	c.Before = func([]string) error {
-		if at != "" {
-			c.Body.At = new(fsm.Time)
-			if c.Body.At.UnmarshalText([]byte(at)) != nil {
-				return command.Usagef(
-					"--at must be a time with its offset from UTC, as in 2026-05-01T17:00:00+02:00",
-				)
-			}
-		}
-		return nil
+	c.Before = func([]string) (err error) {
+		c.Body.At, err = parseAt(at)
+		return err
 	}
 	return c.Print(printFreeze)
 }

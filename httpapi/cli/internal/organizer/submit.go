@@ -118,13 +118,16 @@ func submissionText(p *term.Page, s *rest.Submission, showClue bool) {
 			p.Printf(", not ranked")
 		}
 	}
+	if s.Verdict == "incorrect" && s.Points != 0 {
+		p.Printf(": cost %s", term.Count(-s.Points, "point"))
+	}
 	if s.Parts != nil && s.Parts.Found < s.Parts.Needed {
 		p.Printf(": %d of %d parts", s.Parts.Found, s.Parts.Needed)
 	}
 	if s.DistanceM > 0 {
 		p.Printf(": %s m away", term.Thousands(int(math.Round(s.DistanceM))))
 	}
-	p.Printf("%s\n", claimText(s.ClaimedAt))
+	p.Printf("%s\n", claimText(s.ClaimedAt, s.InGrace))
 	if s.Reply != "" {
 		p.Printf("%s\n", s.Reply)
 	}

@@ -19,8 +19,10 @@ import (
 func teamCommand(a *command.App) *cobra.Command {
 	return a.Online(command.Group("team", "Register, show and change teams", command.GroupHunt,
 		teamAdd(a), teamImport(a), teamList(a), teamShow(a), teamHistory(a), teamUpdate(a), teamToken(a), teamCode(a),
-		teamAdjust(a), teamUndo(a), teamTimeline(a), teamStart(a), teamReset(a), teamDelete(a)))
+		teamAdjust(a), teamUndo(a), teamTimeline(a), teamStart(a), teamShift(a), teamReset(a), teamDelete(a)))
 }
+
+const kindUsage = "`KIND`: normal, test (can play before the start, never listed) or guest (listed without a rank)"
 
 func teamAdd(a *command.App) *cobra.Command {
 	var startsAt, limit string
@@ -36,7 +38,7 @@ func teamAdd(a *command.App) *cobra.Command {
 	f.Uint32Var(&c.Body.Position, "position", 0,
 		"the team's `NUMBER`, from 1, which selects its order on spread routes (default: a hash of its id)")
 	f.StringVar(&c.Body.Name, "name", "", "the team's `NAME` (default: its id)")
-	f.StringVar(&c.Body.Kind, "kind", "", "`KIND`: normal, or test (can play before the start, never ranked)")
+	f.StringVar(&c.Body.Kind, "kind", "", kindUsage)
 	f.StringVar(&c.Body.Division, "division", "", "leaderboard `DIVISION`")
 	f.StringVar(&startsAt, "starts-at", "", startsAtUsage)
 	f.StringVar(&limit, "time-limit", "", timeLimitUsage)
@@ -83,6 +85,9 @@ func teamText(p *term.Page, t *rest.Team) {
 	rank := "not ranked"
 	if t.Rank > 0 {
 		rank = "rank " + term.Thousands(t.Rank)
+	}
+	if t.PlaceStatus != "" {
+		rank += " (" + strings.ReplaceAll(t.PlaceStatus, "_", " ") + ")"
 	}
 	if t.DivisionRank > 0 {
 		rank += " (" + term.Thousands(t.DivisionRank) + " in its division)"
@@ -179,7 +184,7 @@ A new start or time limit also changes the team's elapsed time and late penalty.
 	c.Bind(&c.Params.Hunt, &c.Params.Team)
 	f := c.Flags()
 	f.StringVar(&name, "name", "", "the team's `NAME`")
-	f.StringVar(&kind, "kind", "", "`KIND`: normal, or test (can play before the start, never ranked)")
+	f.StringVar(&kind, "kind", "", kindUsage)
 	f.StringVar(&status, "status", "", "`STATUS`: active, hidden or disqualified")
 	f.StringVar(&division, "division", "", "leaderboard `DIVISION`; empty for none")
 	f.StringVar(&startsAt, "starts-at", "", startsAtUsage+"; empty for none")
@@ -250,7 +255,8 @@ func historyTable(submissions []rest.Submission) *term.Table {
 		if s.Verdict == "correct" && !s.Ranked {
 			verdict += ", not ranked"
 		}
-		t.Add(&s.At, term.OrDash(s.Clue), guessText(s.Answer, s.Media, s.Position), verdict+claimText(s.ClaimedAt),
+		verdict += claimText(s.ClaimedAt, s.InGrace)
+		t.Add(&s.At, term.OrDash(s.Clue), guessText(s.Answer, s.Media, s.Position), verdict,
 			s.Points, s.Score, strconv.FormatUint(s.HuntVersion, 10), term.OrDash(s.Player))
 	}
 	return t
