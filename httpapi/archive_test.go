@@ -39,9 +39,15 @@ func mazeArchive(t testing.TB) string {
 	return s.must(t, nil, "GET", "/v1/hunts/maze/export?results=true", apitest.Organizer, "").body
 }
 
-// festival has a clue for each kind of event. %d are the points of pier, and %s further clues.
-const festival = `{"id":"fest","public":true,"description":"![map](media:%s)","attempts":{"cooldown":"none"},"finish_clue":"home",
-	"clock":{"start":"hunt"},"ranking":["points","elapsed","last_score"],"reveal":"manual","clues":[
+// festival has a clue for each kind of event. Its verbs are a file, further fields, the points of pier, the
+// answer of word, the condition of home, and further clues.
+const festival = `{"id":"fest","public":true,"description":"![map](media:%s)","finish_clue":"home",%s
+	"clock":{"start":"hunt","late_penalty":{"points":1,"per":"1m","max":"2m"}},"time_zone":"Asia/Tokyo",
+	"ranking":["points","solve_time","elapsed","last_score"],"time_precision":"2s","reveal":"manual",
+	"divisions":[{"id":"north","limit":"2m"},{"id":"south"}],"stations":[{"id":"s","code":"STATION-ONE"}],"clues":[
+	{"id":"out","points":3,"answers":[{"kind":"code","station":"s"}]},
+	{"id":"back","points":3,"answers":[{"kind":"code","station":"s"}]},
+	{"id":"song","points":6,"answers":[{"kind":"staff"}]},
 	{"id":"pier","points":%d,"location":{},"answers":[{"kind":"geo","lat":47.2,"lon":8.5}],"first_solves":[3,1]},
 	{"id":"word","points":50,"scoring":{"curve":"linear","minimum":10,"decay":7},"answers":[%q],
 	 "hints":[{"id":"h","text":"?","cost":2,"penalty":"1m"}]},
@@ -59,8 +65,13 @@ type festivalPlay struct {
 func pick[T any](p festivalPlay, of ...T) T { return of[p.IntN(len(of))] }
 
 func (p festivalPlay) document() string {
-	return fmt.Sprintf(festival, mediaID("a map"), 1+p.IntN(20), pick(p, "a", "b"), pick(p, "word", "flag"),
-		pick(p, "", `,{"id":"extra","points":9,"answers":["a"]}`))
+	fields := fmt.Sprintf(`"attempts":{"cooldown":"none","cost":%d,"penalty":"9s","only_if_solved":%t},`,
+		p.IntN(3), p.IntN(2) == 0)
+	extra := pick(p, "", `,{"id":"extra","points":9,"answers":["a"]}`)
+	if extra == "" {
+		fields += pick(p, "", `"revoked_clues":["extra"],`)
+	}
+	return fmt.Sprintf(festival, mediaID("a map"), fields, 1+p.IntN(20), pick(p, "a", "b"), pick(p, "word", "flag"), extra)
 }
 
 func (p festivalPlay) step() {
@@ -77,7 +88,20 @@ func (p festivalPlay) step() {
 	}
 	switch n := p.IntN(100); {
 	case n < 12:
-		send("POST", hunt+"/teams", fmt.Sprintf(`{"id":%q,"name":"<Tëam %s>","division":%q}`, id, id, pick(p, "", "north")))
+		send("POST", hunt+"/teams", fmt.Sprintf(`{"id":%q,"name":"<Tëam %s>","division":%q}`, id, id, pick(p, "south", "north")))
+	case n < 24:
+		past := p.cluster.Now() - fsm.Time(5+p.IntN(30))*1e6
+		r := pick(p,
+			[3]string{"POST", team + "/submissions", fmt.Sprintf(`{"answer":"STATION-ONE","claimed_at":%q}`, past)},
+			[3]string{"POST", team + "/submissions", `{"clue":"pier",` + positionAt(47.2003, 8.5, 30) + `}`},
+			[3]string{"POST", team + "/adjustments", `{"reason":"r","kind":"solve","clue":"song"}`},
+			[3]string{"POST", team + "/adjustments", fmt.Sprintf(`{"reason":"r","kind":%q,"clue":%q,"at":%q}`,
+				pick(p, "solve", "solve", "unlock"), pick(p, "word", "home"), past)},
+			[3]string{"PATCH", team, pick(p, `{"kind":"guest"}`, fmt.Sprintf(`{"starts_at":%q}`, past))},
+			[3]string{"POST", hunt + "/teams:shift", `{"by":"3s"}`},
+			[3]string{"POST", hunt + "/pauses", fmt.Sprintf(`{"from":%q,"until":%q}`, past, past+4e6)},
+		)
+		send(r[0], r[1], r[2])
 	case n < 50:
 		send("POST", team+"/submissions", fmt.Sprintf(`{"clue":%q,"answer":%q,"player":"Ann"}`, pick(p, "word", "flag", "extra", "word", "flag", "home"), pick(p, "a", "b", "c")))
 	case n < 56:
@@ -100,7 +124,7 @@ func (p festivalPlay) step() {
 	case n < 84:
 		send("DELETE", team+"/adjustments/1", "")
 	case n < 86:
-		send("PATCH", team, pick(p, `{"status":"hidden"}`, `{"status":"active","meta":{"a":"<b>"}}`, `{"division":""}`))
+		send("PATCH", team, pick(p, `{"status":"hidden"}`, `{"status":"active","meta":{"a":"<b>"}}`, `{"division":"south"}`))
 	case n < 91:
 		send("PUT", hunt, p.document())
 		send("POST", hunt+"/rejudge", fmt.Sprintf(`{"revoke":%v}`, p.IntN(2) == 0))
@@ -206,7 +230,8 @@ func TestArchiveRoundTrip(t *testing.T) {
 			}
 		})
 	}
-	for _, part := range strings.Fields(`"rejudged" "decided" "asked" "undone" "unsolved" "skipped" "hint_taken" "reset" "token_rotated" "erased" "position" "meta"`) {
+	for _, part := range strings.Fields(`"rejudged" "decided" "asked" "undone" "unsolved" "skipped" "hint_taken" "reset" "token_rotated" "erased" "position" "meta"
+		"shifted" "played_at" "poor_fix" "guest" "claimed_at" "cost"`) {
 		if !strings.Contains(events, part) {
 			t.Errorf("no archive has %s", part)
 		}

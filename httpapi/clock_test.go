@@ -98,7 +98,7 @@ func TestGraceAndLateness(t *testing.T) {
 	claimed := afterStart(59 * time.Minute)
 	var got rest.Submission
 	s.must(t, &got, "POST", runners+"/submissions", red, fmt.Sprintf(`{"clue":"oak","answer":"acorn","claimed_at":%q}`, claimed))
-	if got.Score != 30 || got.ClaimedAt == nil || *got.ClaimedAt != claimed {
+	if got.Score != 30 || got.ClaimedAt == nil || *got.ClaimedAt != claimed || !got.InGrace {
 		t.Errorf("in grace: %+v", got)
 	}
 	want := rest.TeamClock{State: "late", StartsAt: new(afterStart(0)), Deadline: new(afterStart(time.Hour))}

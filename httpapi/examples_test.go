@@ -95,6 +95,7 @@ GET /audit?hunt=old-town&action=inbox
 POST H/state {"state": "paused", "reason": "Thunderstorm"}
 POST H/freeze {}
 POST H/reveal
+-POST H/teams {"id": "green", "name": "The Green Frogs", "starts_at": "2026-05-01T14:00:00Z"}
 GET H/starts
 POST H/teams:shift {"by": "30m"}
 POST H/pauses {"from": "2020-05-01T14:10:00Z", "until": "2020-05-01T14:25:00Z"}

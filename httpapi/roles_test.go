@@ -43,6 +43,10 @@ PUT    /v1/hunts/maze/budget                            a    f     f    f    f  
 GET    /v1/hunts/maze/time                              a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/time/repair                       a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/state                             a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/pauses                            a    f     f    f    f        y    y      y     f
+DELETE /v1/hunts/maze/pauses?from=2020-05-01T14:00:00Z&until=2020-05-01T15:00:00Z a f f f f y y    y     f
+GET    /v1/hunts/maze/starts                            a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/teams:shift                       a    f     f    f    f        y    y      y     f
 DELETE /v1/hunts/maze                                   a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/leaderboard                       y    y     y    y    y        y    y      y     y
 GET    /v1/hunts/maze/leaderboard?consistency=strong    a    y     y    y    y        y    y      y     y
@@ -197,6 +201,8 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts:preview":                    `{"document":` + maze + `,"clue":"gate"}`,
 	"PUT /v1/hunts/nowhere":                     maze,
 	"POST /v1/hunts/maze/state":                 `{"state":"paused"}`,
+	"POST /v1/hunts/maze/pauses":                `{"from":"2020-05-01T14:00:00Z","until":"2020-05-01T15:00:00Z"}`,
+	"POST /v1/hunts/maze/teams:shift":           `{"by":"30m"}`,
 	"PUT /v1/hunts/maze/budget":                 `{"bytes":268435456}`,
 	"POST /v1/cluster/partitions/0/split":       `{"at":100}`,
 	"POST /v1/cluster/partitions/9/split":       `{"at":100}`,

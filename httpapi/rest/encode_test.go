@@ -55,6 +55,7 @@ func TestAppendSubmission(t *testing.T) {
 			Reply: nasty.Draw(t, "reply"), Unlocked: []fsm.ClueID{},
 			Ranked: rapid.Bool().Draw(t, "ranked"), Replayed: rapid.Bool().Draw(t, "replayed"),
 			Answer: nasty.Draw(t, "answer"), Player: nasty.Draw(t, "player"),
+			ClaimedAt: optional(t, times, "claimed"), InGrace: rapid.Bool().Draw(t, "in grace"),
 			DistanceM: rapid.Float64Range(0, 2e7).Draw(t, "distance"), Parts: optional(t, rapid.Make[Parts](), "parts"),
 			Position: optional(t, positions, "position"), Media: nasty.Draw(t, "media"),
 		}

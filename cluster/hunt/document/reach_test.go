@@ -148,6 +148,10 @@ func TestLateWarnings(t *testing.T) {
 			trail(team, "a, points: 1, unlock: {after: 50m}", "b, unlock: {score: 1}, skip: {after: 10m}"),
 			"clues[1].skip.after: no team can skip",
 		},
+		"dated hint": {
+			trail("ends_at: "+noon, "a, hints: [{id: h, text: t, at: "+noon+"}]"), "clues[0].hints[0].at: no team can take",
+		},
+		"longer division": {trail(team+"\ndivisions: [{id: d, limit: 3h}]", "a, unlock: {after: 2h}"), ""},
 		"hint": {
 			trail(morning, "a, closes_at: "+noon+", hints: [{id: h, text: t, after: 2h}]"),
 			"clues[0].hints[0].after: no team can take",

@@ -1,0 +1,193 @@
+package httpapi_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"cairn/httpapi/internal/apitest"
+	"cairn/httpapi/rest"
+)
+
+// loop visits post 31 twice.
+const loop = `"starts_at":"@0m","ranking":["solves","last_solve"],"rounds":[{"id":"r","order":"fixed"}],
+	"stations":[{"id":"31","code":"POST-THIRTY-ONE","lat":47.2,"lon":8.5},{"id":"32","code":"POST-THIRTY-TWO"}],
+	"clues":[{"id":"out","round":"r","location":{},"answers":[{"kind":"code","station":"31"}]},
+	{"id":"turn","round":"r","answers":[{"kind":"code","station":"32"}]},
+	{"id":"back","round":"r","answers":[{"kind":"code","station":"31"}]}]`
+
+// wantScan sends a code without a clue, and compares the verdict and the clue.
+func (h *timedHunt) wantScan(team, code, want string) {
+	h.t.Helper()
+	var s rest.Submission
+	h.post(&s, "/teams/"+team+"/submissions", h.tokens[team], fmt.Sprintf(`{"answer":%q}`, code))
+	if got := strings.TrimSpace(s.Verdict + " " + string(s.Clue)); got != want {
+		h.t.Errorf("%s scans %s: %s, want %s", team, code, got, want)
+	}
+}
+
+func TestStationInALoop(t *testing.T) {
+	withTimedHunt(t, loop, func(t *testing.T, h *timedHunt) {
+		h.add("red")
+		clues := h.at("1m").get(nil, "/teams/red/clues", h.tokens["red"])
+		h.wantText(clues, `"lat":47.2,"lon":8.5`)
+		if seen := clues.body + h.get(nil, "", h.tokens["red"]).body; strings.Contains(seen, "THIRTY") {
+			t.Errorf("a team sees a code: %s", seen)
+		}
+		h.wantScan("red", "POST-THIRTY-TWO", "incorrect")
+		h.wantScan("red", "post thirty one", "correct out")
+		h.at("2m").wantScan("red", "POST-THIRTY-ONE", "already_solved out")
+		h.at("3m").wantScan("red", "POST-THIRTY-TWO", "correct turn")
+		h.wantRejudge(`{"revoke":true}`)
+		h.at("4m").wantScan("red", "https://example.org/h/h/c#POST-THIRTY-ONE", "correct back")
+		h.wantRejudge(`{"revoke":true}`)
+		h.wantPlaces("1 red 0 4m0s")
+	})
+}
+
+func TestRejudgeOfAStationInALoop(t *testing.T) {
+	// All clues are open, so each of the two scans could count for both.
+	unordered := strings.Replace(loop, `,"order":"fixed"`, "", 1)
+	withTimedHunt(t, strings.Replace(unordered, "POST-THIRTY-ONE", "MISPRINTED", 1), func(_ *testing.T, h *timedHunt) {
+		h.add("once", "twice")
+		h.at("1m").wantScan("once", "POST-THIRTY-ONE", "incorrect")
+		h.wantScan("twice", "POST-THIRTY-ONE", "incorrect")
+		h.at("5m").play("twice", "/submissions", `{"answer":"POST-THIRTY-ONE"}`)
+		h.update(unordered)
+		for range 2 {
+			h.rejudge(`{}`)
+			h.wantText(h.try("GET", "/teams/once", ""), `"solves":1,`)
+			h.wantPlaces("1 twice 0 5m0s", "2 once 0 1m0s")
+		}
+	})
+}
+
+func TestRejudgeFollowsALoop(t *testing.T) {
+	withTimedHunt(t, strings.Replace(loop, "POST-THIRTY-ONE", "MISPRINTED", 1), func(_ *testing.T, h *timedHunt) {
+		h.add("red")
+		for i, code := range []string{"ONE", "TWO", "ONE"} {
+			h.at(fmt.Sprint(i+1, "m")).play("red", "/submissions", `{"answer":"POST-THIRTY-`+code+`"}`)
+		}
+		h.update(loop)
+		h.rejudge(`{}`)
+		h.wantText(h.try("GET", "/teams/red", ""), `"solves":3,`)
+		h.wantPlaces("1 red 0 3m0s")
+	})
+}
+
+func TestGeneratedStationCodeSurvivesEdits(t *testing.T) {
+	generated := strings.Replace(loop, `"code":"POST-THIRTY-ONE",`, "", 1)
+	withTimedHunt(t, generated, func(t *testing.T, h *timedHunt) {
+		var before struct {
+			Document struct{ Stations []struct{ Code string } }
+		}
+		h.get(&before, "", apitest.Organizer)
+		h.update(strings.NewReplacer(`"out"`, `"renamed"`, "47.2", "47.3").Replace(generated))
+		h.add("red")
+		h.at("1m").wantScan("red", before.Document.Stations[0].Code, "correct renamed")
+		h.wantText(h.try("GET", "/teams/red/clues", ""), `"lat":47.3`)
+	})
+}
+
+func TestDivisionsHaveTheirCoursesAndLimits(t *testing.T) {
+	const hunt = `"public":false,"registration":"open","starts_at":"@0m","ranking":["solves"],"clock":{"limit":"1h"},
+		"divisions":[{"id":"short","title":"Short course","rounds":["s"],"limit":"30m"},{"id":"long","rounds":["l"]}],
+		"stations":[{"id":"31","code":"POST-THIRTY-ONE"}],"rounds":[{"id":"s"},{"id":"l"}],
+		"clues":[{"id":"s1","round":"s","answers":[{"kind":"code","station":"31"}]},
+		{"id":"l1","round":"l","answers":[{"kind":"code","station":"31"}]},{"id":"all","answers":["x"]}]`
+	withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
+		h.wantText(h.get(nil, "", ""),
+			`"divisions":[{"id":"short","title":"Short course","limit":"30m0s"},{"id":"long","title":"long"}]`)
+		const choices = "must be one of the hunt's divisions: short, long"
+		for _, body := range []string{`{"name":"N"}`, `{"name":"N","division":"medium"}`} {
+			h.wantText(h.do(t, "POST", "/v1/hunts/h/teams", "", body), choices)
+			h.wantText(h.try("POST", "/teams:batch", body+"\n"), choices)
+		}
+		h.wantText(h.do(t, "POST", "/v1/hunts/h/teams", "", `{"name":"N","division":"long"}`), `"token"`)
+		h.add(`kid,"division":"short"`, `pro,"division":"long"`)
+		h.wantText(h.try("PATCH", "/teams/kid", `{"division":""}`), choices)
+
+		h.at("1m").wantClues("kid", "s1", "all")
+		h.wantClues("pro", "l1", "all")
+		h.wantText(h.play("kid", "/submissions", `{"clue":"l1","answer":"POST-THIRTY-ONE"}`), `"code":"clue_locked"`)
+		h.wantScan("kid", "POST-THIRTY-ONE", "correct s1")
+		h.wantScan("pro", "POST-THIRTY-ONE", "correct l1")
+		h.wantText(h.at("30m").play("kid", "/submissions", `{"clue":"all","answer":"x"}`), `"code":"hunt_over"`)
+		h.solve("all", "pro")
+		h.rejudge(`{}`)
+		h.wantRows(apitest.Organizer, "division=short", "1 kid 0")
+		h.wantText(h.try("GET", "/teams/kid", ""), `"solves":1,`)
+
+		h.organize("PATCH", "/teams/kid", `{"division":"long"}`)
+		h.wantScan("kid", "POST-THIRTY-ONE", "correct l1")
+	})
+}
+
+func TestWaitingPhotoLetsTheRouteGoOn(t *testing.T) {
+	const hunt = `"ranking":["points"],"rounds":[{"id":"r","order":"fixed"}],"clues":[
+		{"id":"pose","round":"r","points":10,"answers":[{"kind":"photo"}]},{"id":"next","round":"r","answers":["x"]}]`
+	withTimedHunt(t, hunt, func(_ *testing.T, h *timedHunt) {
+		h.add("red")
+		h.at("1m").wantClues("red", "pose")
+		item := h.sendPhoto("red", "pose", 1)
+		h.wantClues("red", "pose", "next")
+		h.organize("POST", "/inbox/"+item+"/reject", `{}`)
+		h.at("2m").solve("next", "red")
+		h.wantPlaces("1 red 0")
+	})
+}
+
+func TestMissWithinItsAccuracySpendsNothing(t *testing.T) {
+	const hunt = `"ranking":["points","last_score"],"starts_at":"@0m",
+		"attempts":{"limit":3,"cost":1,"cooldown":{"after":1,"base":"1m"}},
+		"clues":[{"id":"a","points":10,"answers":[{"kind":"geo","lat":47.2,"lon":8.5,"radius_m":25}]}]`
+	north := func(meters, accuracy float64) string {
+		return `{"clue":"a",` + positionAt(47.2+meters/111_175, 8.5, accuracy) + `}`
+	}
+	withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
+		h.add("near", "far", "paper")
+		h.at("1m")
+		for i, meters := range []float64{27, 30, 32, 27} { // the last is a retry
+			h.wantText(h.play("near", "/submissions", north(meters, 40), "Idempotency-Key", fmt.Sprint(i%3)),
+				`"code":"poor_fix"`)
+		}
+		h.wantText(h.try("GET", "/teams/near/clues", ""), `"attempts_left":3`)
+		h.wantText(h.try("GET", "/stats", ""), `"poor_fix":3`)
+		h.wantText(h.try("GET", "/submissions?verdict=poor_fix", ""), `"submission":"3"`)
+		if n := h.metric(t, `cairn_submissions_total{verdict="poor_fix"}`); n != "4" {
+			t.Errorf("the metric counts %s", n)
+		}
+		h.wantText(h.play("far", "/submissions", north(70, 40)), `"verdict":"incorrect"`, `"next_attempt_at":"@2m"`)
+		h.wantText(h.at("2m").try("POST", "/submissions:batch", `{"key":"k","team":"paper",`+north(30, 40)[1:]+"\n"),
+			`"verdict":"poor_fix"`)
+
+		h.at("9m").update(strings.Replace(hunt, ":25", ":35", 1))
+		h.rejudge(`{}`)
+		h.wantPlaces("1 near 10 1m0s", "2 paper 10 2m0s", "3 far -1")
+	})
+}
+
+func TestGuessFromTooFarCanBeRejudged(t *testing.T) {
+	const hunt = `"starts_at":"@0m","attempts":{"limit":1,"cooldown":{"after":1,"base":"1m"}},
+		"clues":[{"id":"a","points":10,"answers":["x"],"location":{"lat":47.2,"lon":8.5,"required_within_m":40}}]`
+	withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
+		guess := func(team, answer string, lat float64) response {
+			return h.play(team, "/submissions", fmt.Sprintf(`{"clue":"a","answer":%q,%s}`, answer, positionAt(lat, 8.5, 5)))
+		}
+		h.add("right", "wrong")
+		h.at("1m")
+		h.wantText(guess("right", "x", 47.21), `"code":"not_there"`, `"next_attempt_at":"@2m"`)
+		h.wantText(guess("right", "x", 47.2), `"code":"cooldown"`)
+		h.wantText(guess("wrong", "y", 47.21), `"code":"not_there"`)
+		h.at("2m")
+		h.wantText(guess("wrong", "y", 47.2), `"verdict":"incorrect"`)
+		if a := h.get(nil, "/wrong_answers", apitest.Organizer); strings.Contains(a.body, `"answer":"x"`) {
+			t.Errorf("the right answer is listed as wrong: %s", a.body)
+		}
+		h.wantRejudge(`{}`)
+
+		h.update(strings.Replace(hunt, "47.2,", "47.21,", 1))
+		h.wantRejudge(`{}`, "right a unsolved solved x 10")
+		h.wantPlaces("1 right 10 1m0s")
+	})
+}
