@@ -68,7 +68,8 @@ func previewTeam(h *hunt, t *state.Team, cmds []Rejudge, now fsm.Time) (changes 
 	order := slices.Concat(independent, dependent)
 	work := 0
 	for i := 0; i < len(order); i++ {
-		work += 100 + 10*len(order[i].Right) + (len(t.Adjustments)+len(t.Charges)+len(t.Wrong))/4
+		work += 100 + 10*len(order[i].Right) + len(order[i].Rivals) +
+			(len(t.Adjustments)+len(t.Charges)+len(t.Wrong))/4
 		if work > state.MaxWork || len(changes) > 2*rules.MaxClues {
 			return nil, fsm.Errorf(fsm.TooLarge,
 				"the rejudge changes too much of team %s; rejudge one clue at a time", t.ID)

@@ -41,6 +41,10 @@ type Rejudge struct {
 	// removed unless the others support it. Solves that staff granted, photos and erased guesses remain.
 	Revoke bool     `cbor:"4,keyasint,omitempty"`
 	Wrong  []uint32 `cbor:"5,keyasint,omitempty"` // positions in the journal, in ascending order
+
+	// Rivals are the other clues that a station's code in Right is right for. A guess that one of them has
+	// accepted does not count for this clue.
+	Rivals []fsm.ClueID `cbor:"6,keyasint,omitempty"`
 }
 
 // RightGuess is a recorded guess that matches an answer.
@@ -148,15 +152,29 @@ func (r *review) staffDecisions() (unsolvedAt, grant uint32) {
 	return unsolvedAt, grant
 }
 
+// acceptedByRivals returns a set of journal positions.
+func (r *review) acceptedByRivals() map[uint32]bool {
+	taken := map[uint32]bool{}
+	for _, clue := range r.Rivals {
+		if i, exists := r.h.Index[clue]; exists {
+			for _, a := range r.t.Progress(r.h.Numbers[i]).Accepted.List() {
+				taken[a.Seq] = true
+			}
+		}
+	}
+	return taken
+}
+
 // candidates returns the guesses that may count, in ascending order: the right ones, and those
 // that were accepted and are not revoked.
 func (r *review) candidates() (list []state.Acceptance) {
 	var d guessDecoder
 	unsolvedAt, _ := r.staffDecisions()
 	unlockedAt := r.h.UnlockedAt(r.t, r.i)
+	taken := r.acceptedByRivals()
 	for _, g := range r.Right {
 		e, at := d.decode(r.t, g.Seq)
-		barred := g.Seq < unsolvedAt || r.h.Missed(r.rule.Closes, e.graceClaim, at) ||
+		barred := g.Seq < unsolvedAt || taken[g.Seq] || r.h.Missed(r.rule.Closes, e.graceClaim, at) ||
 			e.clue != r.was.Clue && unlockedAt > at
 		if !barred || r.was.HasAccepted(g.Seq) {
 			list = append(list, state.Acceptance{Seq: g.Seq, Part: g.Part})

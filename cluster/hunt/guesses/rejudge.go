@@ -145,6 +145,7 @@ func (s source) judge(t *view.TeamGuesses, o Options) game.TeamRejudges {
 		for _, target := range rightFor {
 			cmd := command(target.Clue)
 			cmd.Right = append(cmd.Right, game.RightGuess{Seq: g.Seq, Part: target.Part})
+			cmd.Rivals = withRivals(cmd, rightFor)
 		}
 		for _, clue := range g.AcceptedFor {
 			right := slices.ContainsFunc(rightFor, func(t game.Target) bool { return t.Clue == clue })
@@ -158,6 +159,17 @@ func (s source) judge(t *view.TeamGuesses, o Options) game.TeamRejudges {
 		return o.Clue != "" && cmd.Clue != o.Clue
 	})
 	return out
+}
+
+// withRivals returns the rivals of cmd together with the other targets of one of its guesses, sorted.
+func withRivals(cmd *game.Rejudge, targets []game.Target) []fsm.ClueID {
+	rivals := cmd.Rivals
+	for _, t := range targets {
+		if i, known := slices.BinarySearch(rivals, t.Clue); !known && t.Clue != cmd.Clue {
+			rivals = slices.Insert(rivals, i, t.Clue)
+		}
+	}
+	return rivals
 }
 
 // rightTargets returns the clues that a guess is right for. A station's code that has solved one of its clues
@@ -186,7 +198,7 @@ func (s source) preview(read engine.ReadFunc, plans []*teamPlan) error {
 		for size := 0; len(plans) > 0 && size < maxPreview; plans = plans[1:] {
 			p := plans[0]
 			for i := range p.Clues {
-				size += 1 + len(p.Clues[i].Right)
+				size += 1 + len(p.Clues[i].Right) + len(p.Clues[i].Rivals)
 			}
 			if len(p.Clues) > 0 {
 				teams = append(teams, p.TeamRejudges)
