@@ -88,7 +88,8 @@ func (p festivalPlay) step() {
 	}
 	switch n := p.IntN(100); {
 	case n < 12:
-		send("POST", hunt+"/teams", fmt.Sprintf(`{"id":%q,"name":"<Tëam %s>","division":%q}`, id, id, pick(p, "south", "north")))
+		send("POST", hunt+"/teams", fmt.Sprintf(`{"id":%q,"name":"<Tëam %s>","division":%q%s}`, id, id,
+			pick(p, "south", "north"), pick(p, "", fmt.Sprintf(`,"starts_at":%q`, p.cluster.Now()+9e6))))
 	case n < 24:
 		past := p.cluster.Now() - fsm.Time(5+p.IntN(30))*1e6
 		r := pick(p,

@@ -35,7 +35,7 @@ func TestStationInALoop(t *testing.T) {
 			t.Errorf("a team sees a code: %s", seen)
 		}
 		h.wantScan("red", "POST-THIRTY-TWO", "incorrect")
-		h.wantScan("red", "post thirty one", "correct out")
+		h.at("90s").wantScan("red", "post thirty one", "correct out")
 		h.at("2m").wantScan("red", "POST-THIRTY-ONE", "already_solved out")
 		h.at("3m").wantScan("red", "POST-THIRTY-TWO", "correct turn")
 		h.wantRejudge(`{"revoke":true}`)
