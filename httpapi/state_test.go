@@ -141,7 +141,11 @@ func playTangle(t *testing.T, s *pipeServer, seed uint64) {
 		}
 		s.elapse(13 * time.Second) // values may take 11 s
 		if rng.IntN(3) == 0 {
-			s.requireFresh(roaming.connect(), when)
+			roaming.connect()
+			if timed && dynamic {
+				s.elapse(2 * time.Second) // it may wait for the next round of values
+			}
+			s.requireFresh(roaming, when)
 			roaming.disconnect()
 		}
 		s.requireFresh(steady, when)

@@ -14,9 +14,9 @@ import (
 // lines has each kind of value. It pins the format: a change here needs a new version.
 const lines = `{"team":"red","at":"2026-05-01T09:00:00.000000Z","key":"k0","events":[{"type":"registered","name":"<Röd>","kind":"test","time_limit":"1h30m0s"}]}
 {"team":"red","at":"2026-05-01T09:00:01.000000Z","events":[{"type":"updated","status":"hidden","division":"","meta":{"a":["<b>"]},"time_limit":"0s"}]}
-{"team":"red","at":"2026-05-01T09:00:02.000000Z","score":-1,"events":[{"type":"submitted","number":1,"clue":"gate","verdict":"correct","position":{"lat":-47.123456,"lon":179.999999,"accuracy_m":3.5},"digest":"ffffffffffffffff"},{"type":"solved","clue":"gate","unlocked":["door","gate"]}]}
+{"team":"red","at":"2026-05-01T09:00:02.000000Z","score":-1,"events":[{"type":"submitted","number":1,"clue":"gate","verdict":"correct","position":{"lat":-47.123456,"lon":179.999999,"accuracy_m":3.5},"digest":"ffffffffffffffff"},{"type":"solved","clue":"gate","counts_as":"play","unlocked":["door","gate"]}]}
 {"team":"red","at":"2026-05-01T09:00:03.000000Z","events":[{"type":"adjusted","id":1,"kind":"time","value":"-1m30s","reason":"a\nb"}]}
-{"team":"red","at":"2026-05-01T09:00:04.000000Z","events":[{"type":"rejudged","clue":"door","before":"unsolved","after":"partial","accepted":[{"seq":3,"part":7}],"refunds":[{"charge":0}]}]}
+{"team":"red","at":"2026-05-01T09:00:04.000000Z","events":[{"type":"rejudged","clue":"door","before":"unsolved","after":"partial","accepted":[{"seq":3,"part":7}]}]}
 `
 
 // recode parses a line and encodes it again.

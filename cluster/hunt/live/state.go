@@ -115,6 +115,9 @@ func (s *state) nextChange() fsm.Time {
 		next = min(next, t.NextChange)
 	}
 	times := []fsm.Time{s.view.StartsAt, s.view.EndsAt, t.StartsAt, t.Clock.Start, t.Clock.Deadline}
+	if s.view.EndsAt != 0 { // hints become available once the grace period is over
+		times = append(times, s.hunt.Pauses.Add(s.view.EndsAt, s.view.Clock.Grace))
+	}
 	for i := range t.Clues {
 		times = append(times, t.Clues[i].NextAttemptAt)
 	}

@@ -78,7 +78,7 @@ func Of(err error) *rest.Problem {
 	if at == 0 {
 		return p
 	}
-	if kind == fsm.Cooldown {
+	if kind == fsm.Cooldown || kind == fsm.NotThere {
 		p.NextAttemptAt = &at
 	} else {
 		p.AvailableAt = &at
