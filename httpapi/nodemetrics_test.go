@@ -31,10 +31,10 @@ func (gauged) Gauges() cluster.Gauges {
 
 // atStart maps each metric family, with its fixed label values, to whether it starts at 0.
 var atStart = map[string]bool{
-	"cairn_submissions_total verdict=correct,incorrect,not_there nudge,duplicate,already_solved,partial,pending poor_fix":          true,
-	"cairn_submission_duration_seconds outcome=recorded,replayed,imported,refused,unavailable,unknown,internal": true,
-	"cairn_forwards_total result=ok,not_leader,unreachable,lost,refused,cut_off":                                true,
-	"cairn_admission_rejected_total reason=queue_full,deadline,rate":                                            true,
+	"cairn_submissions_total verdict=correct,incorrect,nudge,duplicate,already_solved,partial,pending,poor_fix,not_there": true,
+	"cairn_submission_duration_seconds outcome=recorded,replayed,imported,refused,unavailable,unknown,internal":           true,
+	"cairn_forwards_total result=ok,not_leader,unreachable,lost,refused,cut_off":                                          true,
+	"cairn_admission_rejected_total reason=queue_full,deadline,rate":                                                      true,
 	"cairn_admission_wait_seconds":                                                      true,
 	"cairn_queue_depth partition=0,1":                                                   false,
 	"cairn_queue_wait_seconds":                                                          true,

@@ -17,9 +17,9 @@ func TestMergeIsExact(t *testing.T) {
 		parts := make([][]view.Row, rapid.IntRange(1, 6).Draw(t, "partitions"))
 		var all []view.Row
 		for i := range rapid.IntRange(0, 40).Draw(t, "teams") {
-			row := view.Row{Place: view.Place{
-				Key: view.RankKey{rapid.Int64Range(0, 3).Draw(t, "key")}, Team: fsm.TeamID(fmt.Sprintf("t%02d", i)),
-			}}
+			placing := rapid.SampledFrom([]view.Placing{view.Ranked, view.Ranked, view.NotFinished}).Draw(t, "placing")
+			key := view.RankKey{int64(placing), rapid.Int64Range(0, 3).Draw(t, "key")}
+			row := view.Row{Place: view.Place{Key: key, Team: fsm.TeamID(fmt.Sprintf("t%02d", i))}}
 			p := rapid.IntRange(0, len(parts)-1).Draw(t, "partition")
 			parts[p] = append(parts[p], row)
 			all = append(all, row)
@@ -37,6 +37,9 @@ func TestMergeIsExact(t *testing.T) {
 			got := merge(pages, after, limit)
 			for i, row := range got.Rows {
 				rank := 1 + slices.IndexFunc(all, func(r view.Row) bool { return r.Key == row.Key })
+				if row.Key.Placing() != view.Ranked {
+					rank = 0
+				}
 				if row != all[seen+i] || got.Ranks[i] != rank {
 					t.Fatalf("position %d: %v at rank %d, want %v at %d",
 						seen+i, row.Place, got.Ranks[i], all[seen+i].Place, rank)

@@ -15,7 +15,7 @@ import (
 )
 
 func testRow(team, score int, name string) *view.Row {
-	place := view.Place{Key: view.RankKey{-int64(score)}, Team: fsm.TeamID(fmt.Sprint("t", team))}
+	place := view.Place{Key: view.RankKey{1: -int64(score)}, Team: fsm.TeamID(fmt.Sprint("t", team))}
 	return &view.Row{Place: place, Score: int64(score), Name: name}
 }
 
