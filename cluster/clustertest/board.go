@@ -111,7 +111,7 @@ func (e *history) awards() (out []award) {
 					a.points = op.Result.Points
 				}
 			}
-			if a.points > 0 {
+			if a.points != 0 {
 				out = append(out, a)
 			}
 		}

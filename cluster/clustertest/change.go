@@ -1,9 +1,11 @@
 package clustertest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"cairn/fsm"
 )
@@ -24,6 +26,7 @@ type Request struct {
 	Clue   fsm.ClueID `json:"clue,omitempty"`
 	Value  int64      `json:"value,omitempty"` // points or attempts
 	ID     int        `json:"id,omitempty"`    // of the adjustment to undo
+	At     fsm.Time   `json:"at,omitempty"`    // the past time of a solve
 }
 
 // Effect is the response to a Request. It is zero for an undo.
@@ -43,6 +46,8 @@ type Entry struct {
 	At     fsm.Time   `json:"at"`
 	Points int64      `json:"points"`
 	Score  int64      `json:"score"`
+
+	PlayedAt fsm.Time `json:"played_at,omitempty"` // see Request.At
 }
 
 // identity names what may happen at most once to a team, under however many keys.
@@ -118,6 +123,7 @@ func (c *client) request(adjustments int) *Request {
 		{Detail: "attempts", Clue: clueIDs[limited], Value: 1},
 		{Detail: "unlock", Clue: clueIDs[later]},
 		{Detail: "solve", Clue: solvable},
+		{Detail: "solve", Clue: solvable, At: longAgo(c.rng.IntN(3))},
 		{Detail: "unsolve", Clue: solvable},
 	}
 	r := choices[c.rng.IntN(len(choices))]
@@ -125,21 +131,26 @@ func (c *client) request(adjustments int) *Request {
 	return &r
 }
 
+// longAgo returns a time that is past for every clock, also in virtual time, plus some minutes.
+func longAgo(minutes int) fsm.Time {
+	return fsm.TimeOf(time.Date(1990, time.May, 1, 10, minutes, 0, 0, time.UTC))
+}
+
 // adjustment is the model's record of an adjustment.
 type adjustment struct {
 	Request
 	score    int64 // in the response
 	undone   bool
-	solvedBy int // for unsolve: that field of the revoked solve
+	replaced solve // by a solve or an unsolve
 }
 
-// change applies a request. It returns the new state and the expected response or error code.
-func (s teamState) change(r *Request) (teamState, Effect, string) {
+// change applies a request at a time. It returns the new state and the expected response or error code.
+func (s teamState) change(r *Request, at fsm.Time) (teamState, Effect, string) {
 	switch r.Type {
 	case TakeHint:
-		return s.takeHint(r)
+		return s.takeHint(r, at)
 	case Skip:
-		return s.skip(r)
+		return s.skip(r, at)
 	case Undo:
 		return s.undo(r.ID)
 	}
@@ -148,7 +159,7 @@ func (s teamState) change(r *Request) (teamState, Effect, string) {
 	}
 	a := adjustment{Request: *r}
 	id := len(s.adjustments) + 1
-	if !s.adjust(&a, id, 1) {
+	if !s.adjust(&a, id, at) {
 		return s, Effect{}, fsm.Conflict.String()
 	}
 	a.score = s.score
@@ -156,7 +167,7 @@ func (s teamState) change(r *Request) (teamState, Effect, string) {
 	return s, Effect{ID: id, Score: s.score}, ""
 }
 
-func (s teamState) takeHint(r *Request) (teamState, Effect, string) {
+func (s teamState) takeHint(r *Request, at fsm.Time) (teamState, Effect, string) {
 	i := clueIndex(r.Clue)
 	c := &s.clues[i] // s is a copy
 	switch {
@@ -171,11 +182,12 @@ func (s teamState) takeHint(r *Request) (teamState, Effect, string) {
 	}
 	s.score -= c.hint.Cost
 	c.hintKey = r.Key
+	c.hintAt = at
 	c.hint.Score = s.score
 	return s, c.hint, ""
 }
 
-func (s teamState) skip(r *Request) (teamState, Effect, string) {
+func (s teamState) skip(r *Request, at fsm.Time) (teamState, Effect, string) {
 	c := &s.clues[clueIndex(r.Clue)] // s is a copy
 	switch {
 	case c.skipKey == r.Key:
@@ -185,6 +197,7 @@ func (s teamState) skip(r *Request) (teamState, Effect, string) {
 	}
 	s.score -= skipCost
 	c.skipKey = r.Key
+	c.skipAt = at
 	c.skip = Effect{Cost: skipCost, Score: s.score}
 	return s, c.skip, ""
 }
@@ -197,7 +210,7 @@ func (s teamState) undo(id int) (teamState, Effect, string) {
 	if a.undone {
 		return s, Effect{}, ""
 	}
-	if !s.adjust(&a, id, -1) {
+	if !s.reverse(&a, id) {
 		return s, Effect{}, fsm.Conflict.String()
 	}
 	a.undone = true
@@ -206,43 +219,56 @@ func (s teamState) undo(id int) (teamState, Effect, string) {
 	return s, Effect{}, ""
 }
 
-// adjust applies (sign 1) or reverses (sign -1) an adjustment. On a conflict it changes nothing
-// and returns false.
-func (s *teamState) adjust(a *adjustment, id, sign int) bool {
-	if a.Detail == "points" {
-		s.score += int64(sign) * a.Value
+// adjust applies an adjustment at a time. On a conflict it changes nothing and returns false.
+func (s *teamState) adjust(a *adjustment, id int, at fsm.Time) bool {
+	if s.add(a, 1) {
 		return true
 	}
 	i := clueIndex(a.Clue)
-	c := &s.clues[i]
-	switch solves := (a.Detail == "solve") == (sign > 0); {
-	case a.Detail == "attempts":
-		c.granted += sign * int(a.Value)
-	case a.Detail == "unlock":
-		c.unlocks += sign
-	case solves == c.solved, a.Detail == "solve" && sign < 0 && c.solvedBy != id:
-		return false
-	case solves:
-		c.solved = true
-		c.solvedBy = a.solvedBy
-		if sign > 0 {
-			c.solvedBy = id
-		}
-		s.score = s.score + points[i]
-		s.solves = s.solves + 1
+	a.replaced = s.clues[i].solve
+	earlier := a.At != 0 && a.At < a.replaced.solvedAt
+	switch {
+	case a.Detail == "unsolve" && a.replaced.solved:
+		s.setSolve(i, solve{})
+	case a.Detail == "solve" && (!a.replaced.solved || earlier):
+		s.setSolve(i, solve{solved: true, solvedAt: cmp.Or(a.At, at), solvedBy: id})
 	default:
-		a.solvedBy = c.solvedBy
-		c.solved = false
-		c.solvedBy = 0
-		s.score = s.score - points[i]
-		s.solves = s.solves - 1
+		return false
+	}
+	return true
+}
+
+// reverse undoes an adjustment. On a conflict it changes nothing and returns false.
+func (s *teamState) reverse(a *adjustment, id int) bool {
+	if s.add(a, -1) {
+		return true
+	}
+	i := clueIndex(a.Clue)
+	if c := s.clues[i]; a.Detail == "solve" && c.solvedBy != id || a.Detail == "unsolve" && c.solved {
+		return false
+	}
+	s.setSolve(i, a.replaced)
+	return true
+}
+
+// add applies (sign 1) or reverses (sign -1) an adjustment of a number. It returns false for any other.
+func (s *teamState) add(a *adjustment, sign int) bool {
+	switch a.Detail {
+	case "points":
+		s.score += int64(sign) * a.Value
+	case "attempts":
+		s.clues[clueIndex(a.Clue)].granted += sign * int(a.Value)
+	case "unlock":
+		s.clues[clueIndex(a.Clue)].unlocks += sign
+	default:
+		return false
 	}
 	return true
 }
 
 // stepChange is step for a ChangeTeam. Any response is valid for an unknown outcome.
-func (s teamState) stepChange(op *Op) (bool, teamState) {
-	next, want, code := s.change(op.Request)
+func (s teamState) stepChange(op *Op, at fsm.Time) (bool, teamState) {
+	next, want, code := s.change(op.Request, at)
 	switch op.Outcome {
 	case OK:
 		return code == "" && *op.Effect == want, next

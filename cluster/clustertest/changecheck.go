@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -31,11 +32,12 @@ func confirmed(op *Op) bool {
 // outcome is unknown. An unacknowledged key counts, at any time after its call, only if the audit
 // contains its effect.
 func (e *history) changeOperations(team fsm.TeamID) (out []porcupine.Operation) {
-	recorded := map[string]bool{}
+	recorded := map[string]fsm.Time{}
 	for _, entry := range e.timeline(team) {
-		recorded[entry.identity()] = true
+		recorded[entry.identity()] = entry.At
 	}
 	for identity, ops := range e.changes[team] {
+		at := recorded[identity]
 		unknown := map[string]*Op{}
 		acknowledged := map[string]bool{} // by key
 		for _, op := range ops {
@@ -52,14 +54,14 @@ func (e *history) changeOperations(team fsm.TeamID) (out []porcupine.Operation) 
 			}
 			if op.Outcome == OK || op.Outcome == Rejected {
 				out = append(out, porcupine.Operation{
-					ClientId: op.Client, Input: modelOp{op: op}, Call: int64(call), Return: int64(op.Return),
+					ClientId: op.Client, Input: modelOp{op: op, at: at}, Call: int64(call), Return: int64(op.Return),
 				})
 			}
 		}
 		for key, op := range unknown {
-			if recorded[identity] && !acknowledged[key] {
+			if at != 0 && !acknowledged[key] {
 				out = append(out, porcupine.Operation{
-					ClientId: op.Client, Input: modelOp{op: op}, Call: int64(op.Call), Return: int64(e.end),
+					ClientId: op.Client, Input: modelOp{op: op, at: at}, Call: int64(op.Call), Return: int64(e.end),
 				})
 			}
 		}
@@ -84,6 +86,9 @@ func (e *history) checkTimeline(team fsm.TeamID, results []Result) (findings []s
 		}
 		if identity := entry.identity(); identity != "" {
 			counts[identity]++
+			if ops := e.changes[team][identity]; len(ops) > 0 && ops[0].Request.At != entry.PlayedAt {
+				report("%s has the time %v, but was sent with %v", identity, entry.PlayedAt, ops[0].Request.At)
+			}
 		} else {
 			submissions = append(submissions, entry)
 		}
@@ -132,29 +137,37 @@ func (e *history) changeAwards(team fsm.TeamID) (out []award) {
 	return out
 }
 
-// standing computes a team's row from its timeline, and the time of its last own solve that still
-// stands, which breaks ties. That time is zero if there is none.
+// standing computes a team's row from its timeline, and the time of its last play that still stands, which
+// breaks ties. That is its own solve, or one that was granted with a time. The time is zero if there is none.
 func standing(team fsm.TeamID, timeline []Entry) (row Row, lastScore fsm.Time) {
-	solves := map[fsm.ClueID]Entry{}
-	revoked := map[int]Entry{}
+	solves := map[fsm.ClueID]*Entry{}
+	replaced := map[int]*Entry{} // by adjustment
 	row.Team = team
 	for _, e := range timeline {
 		row.Score += e.Points
 		switch {
-		case e.Detail == "correct", e.Type == Adjust && e.Detail == "solve":
-			solves[e.Clue] = e
-		case e.Type == Undo && e.Detail == "unsolve":
-			solves[e.Clue] = revoked[e.ID]
-		case e.Type == Adjust && e.Detail == "unsolve", e.Type == Undo && e.Detail == "solve":
-			revoked[e.ID] = solves[e.Clue]
-			delete(solves, e.Clue)
+		case e.Detail == "correct":
+			solves[e.Clue] = &e
+		case e.Detail != "solve" && e.Detail != "unsolve":
+		case e.Type == Undo:
+			solves[e.Clue] = replaced[e.ID]
+		case e.Detail == "solve":
+			replaced[e.ID] = solves[e.Clue]
+			solves[e.Clue] = &e
+		default:
+			replaced[e.ID] = solves[e.Clue]
+			solves[e.Clue] = nil
 		}
 	}
 	for _, e := range solves {
+		if e == nil {
+			continue
+		}
+		at := cmp.Or(e.PlayedAt, e.At)
 		row.Solves++
-		row.LastSolve = max(row.LastSolve, e.At)
-		if e.Type != Adjust {
-			lastScore = max(lastScore, e.At)
+		row.LastSolve = max(row.LastSolve, at)
+		if e.Type != Adjust || e.PlayedAt != 0 {
+			lastScore = max(lastScore, at)
 		}
 	}
 	return row, lastScore

@@ -80,7 +80,8 @@ func (e *history) compare(team fsm.TeamID, results []Result) (findings []string)
 				mayBeApplied = true
 			}
 		}
-		if found && (r.Clue != attempts[0].Clue || r.Answer != attempts[0].Answer) {
+		sameClue := r.Clue == attempts[0].Clue || r.Answer == stationCode // the model selects the clue of a scan
+		if found && (!sameClue || r.Answer != attempts[0].Answer) {
 			report("%s: %s is recorded as %q for %s, but was sent as %q for %s",
 				team, key, r.Answer, r.Clue, attempts[0].Answer, attempts[0].Clue)
 		}

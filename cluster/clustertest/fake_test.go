@@ -43,7 +43,7 @@ type fakeTeam struct {
 func newFakeCluster(bug string) *fakeCluster {
 	return &fakeCluster{
 		bug: bug, slow: func() { time.Sleep(3 * time.Millisecond) }, teams: map[fsm.TeamID]*fakeTeam{},
-		version: 1, clock: 1000,
+		version: 1, clock: longAgo(60),
 	}
 }
 
@@ -81,10 +81,13 @@ func (t *fakeCluster) Submit(
 ) (Result, error) {
 	defer t.enter()()
 	team := t.team(id)
-	if clue == "" {
+	if answer == stationCode {
+		clue = clueIDs[outward]
+	} else if clue == "" {
 		clue = clueIDs[paired]
 	}
-	if n, known := team.keys[key]; known && !t.has("counts keys twice", 2) {
+	repeats := t.has("counts keys twice", 2) || t.bug == "counts scans twice" && answer == stationCode
+	if n, known := team.keys[key]; known && !repeats {
 		r := team.results[n]
 		r.Replayed = true
 		if t.has("replays a different result", 5) {
@@ -129,14 +132,17 @@ func (t *fakeCluster) record(team *fakeTeam, clue fsm.ClueID, answer, key string
 	if t.has("judges under an old version", 5) && version > 1 {
 		version--
 	}
-	m := modelOp{op: &Op{Key: key, Clue: clue, Answer: answer}, clue: i, match: differs}
+	t.clock++
+	m := modelOp{op: &Op{Key: key, Clue: clue, Answer: answer}, clue: i, match: differs, at: t.clock}
 	if i >= dated && answer == datedAnswer(number) || i < dated && isRight(i, answer) {
 		m.match = matches
 	}
 	var r Result
 	team.state, r = team.state.submit(m)
-	t.clock++
-	r.At, r.Version = t.clock, version
+	r.Version = version
+	if t.bug == "charges no wrong answer" && r.Points < 0 {
+		team.state.score += wrongCost
+	}
 	if t.has("moves time backward", 20) {
 		r.At = 900
 	}
@@ -162,17 +168,23 @@ func (t *fakeCluster) Change(_ context.Context, _ int, id fsm.TeamID, r Request)
 			before.adjustments[i].Key = ""
 		}
 	}
-	next, effect, code := before.change(&r)
+	if t.bug == "refunds nothing" {
+		before.mistakes = nil
+	}
+	if t.bug == "ignores the time of a solve" {
+		r.At = 0
+	}
+	t.clock++
+	next, effect, code := before.change(&r, t.clock)
 	switch {
 	case code != "":
 		return Effect{}, &fsm.Error{Kind: fsm.KindByCode(code)}
 	case next.equal(before), r.Type == Undo && t.has("loses undos", 2):
 		return effect, nil
 	}
-	t.clock++
 	entry := Entry{
 		Type: r.Type, Detail: r.Detail, Clue: r.Clue, ID: effect.ID, At: t.clock, Points: next.score - before.score,
-		Score: next.score,
+		Score: next.score, PlayedAt: r.At,
 	}
 	switch r.Type {
 	case Adjust:
@@ -364,6 +376,10 @@ func TestCheckersDetectBugs(t *testing.T) {
 		"charges hints twice":            {"durable", "linear"},
 		"counts adjustments twice":       {"durable", "linear"},
 		"charges each phone for a skip":  {"durable", "linear"},
+		"counts scans twice":             {"durable", "once"},
+		"charges no wrong answer":        {"linear"},
+		"refunds nothing":                {"linear"},
+		"ignores the time of a solve":    {"durable", "linear"},
 		"loses undos":                    {"durable", "linear"},
 		"applies failed changes":         {"durable", "linear"},
 		"loses submissions":              {"durable"},

@@ -119,6 +119,7 @@ func (e *history) submission(attempts []*Op, kept map[string]Result, key string)
 	merged.Outcome = OK
 	clue := clueIndex(merged.Clue)
 	m := modelOp{op: &merged, clue: clue, match: e.matchOf(clue, merged.Answer, merged.Result.Version)}
+	m.at = merged.Result.At
 	return porcupine.Operation{
 		ClientId: merged.Client, Input: m, Call: int64(merged.Call), Return: int64(merged.Return),
 	}, true

@@ -12,10 +12,24 @@ import (
 type teamState struct {
 	totals
 	adjustments []adjustment // shared between states, so never modified in place
+	mistakes    []mistake    // likewise
+}
+
+// mistake is a wrong answer that has a price.
+type mistake struct {
+	clue int
+	at   fsm.Time
+}
+
+// solve is a team's solve of a clue. It is zero if there is none.
+type solve struct {
+	solved   bool
+	solvedAt fsm.Time
+	solvedBy int // the adjustment that solved it, or 0
 }
 
 func (s teamState) equal(o teamState) bool {
-	return s.totals == o.totals && slices.Equal(s.adjustments, o.adjustments)
+	return s.totals == o.totals && slices.Equal(s.adjustments, o.adjustments) && slices.Equal(s.mistakes, o.mistakes)
 }
 
 // totals is the comparable part of a teamState.
@@ -29,18 +43,61 @@ type totals struct {
 // clueModel is a team's state for one clue. wrong holds the wrong answers so far, each followed by
 // a newline.
 type clueModel struct {
+	solve
 	attempts int
-	solved   bool
 	wrong    string
 	part     string // the code of the paired clue that was found first
 
-	granted  int    // attempts added by adjustments
-	unlocks  int    // unlock adjustments in effect
-	solvedBy int    // the adjustment that solved it, or 0
-	hintKey  string // of the request that took the hint
-	hint     Effect // the response to that request
-	skipKey  string // of the request that skipped it
-	skip     Effect
+	granted int    // attempts added by adjustments
+	unlocks int    // unlock adjustments in effect
+	hintKey string // of the request that took the hint
+	hint    Effect // the response to that request
+	hintAt  fsm.Time
+	skipKey string // of the request that skipped it
+	skip    Effect
+	skipAt  fsm.Time
+}
+
+// worth returns the part of the score that comes from clue i. What follows its solve is free.
+func (s teamState) worth(i int) (sum int64) {
+	c := s.clues[i]
+	charge := func(cost int64, at fsm.Time) {
+		if !c.solved || at <= c.solvedAt {
+			sum -= cost
+		}
+	}
+	charge(c.hint.Cost, c.hintAt)
+	charge(c.skip.Cost, c.skipAt)
+	for _, m := range s.mistakes {
+		if m.clue == i {
+			charge(wrongCost, m.at)
+		}
+	}
+	if c.solved {
+		sum += points[i]
+	}
+	return sum
+}
+
+// setSolve replaces the solve of clue i.
+func (s *teamState) setSolve(i int, to solve) {
+	if s.clues[i].solved {
+		s.solves--
+	}
+	if to.solved {
+		s.solves++
+	}
+	s.score -= s.worth(i)
+	s.clues[i].solve = to
+	s.score += s.worth(i)
+}
+
+// scanned returns the clue that a scan of the station is for.
+func (s teamState) scanned() int {
+	if s.clues[outward].solved && !s.clues[inward].solved {
+		return inward
+	}
+	return outward
 }
 
 func (c clueModel) had(answer string) bool { return strings.Contains("\n"+c.wrong, "\n"+answer+"\n") }
@@ -63,7 +120,8 @@ type modelOp struct {
 	op    *Op
 	clue  int
 	match match
-	row   Row // for a board read
+	at    fsm.Time // of a write, as the cluster has recorded it
+	row   Row      // for a board read
 }
 
 // match states whether an answer is correct under the version that judged it.
@@ -77,9 +135,12 @@ const (
 
 // submit applies a submission and returns the new state and the expected result.
 func (s teamState) submit(m modelOp) (teamState, Result) {
+	if m.op.Answer == stationCode {
+		m.clue = s.scanned()
+	}
 	c := &s.clues[m.clue] // s is a copy
 	s.recorded++
-	r := Result{Number: s.recorded, Key: m.op.Key, Clue: m.op.Clue, Answer: m.op.Answer}
+	r := Result{Number: s.recorded, Key: m.op.Key, Clue: clueIDs[m.clue], Answer: m.op.Answer, At: m.at}
 	switch {
 	case c.solved:
 		r.Verdict = "already_solved"
@@ -91,15 +152,18 @@ func (s teamState) submit(m modelOp) (teamState, Result) {
 	case m.match == matches || m.match == unsure && m.op.Result.Verdict == "correct":
 		r.Verdict = "correct"
 		r.Points = points[m.clue]
-		c.solved = true
-		s.score += r.Points
-		s.solves++
+		s.setSolve(m.clue, solve{solved: true, solvedAt: m.at})
 	case c.had(m.op.Answer):
 		r.Verdict = "duplicate"
 	default:
 		r.Verdict = "incorrect"
 		c.attempts++
 		c.wrong += m.op.Answer + "\n"
+		if pricesWrong(m.clue) {
+			r.Points = -wrongCost
+			s.score -= wrongCost
+			s.mistakes = append(slices.Clip(s.mistakes), mistake{m.clue, m.at})
+		}
 	}
 	r.Score = s.score
 	r.Solves = s.solves
@@ -111,7 +175,7 @@ func (s teamState) submit(m modelOp) (teamState, Result) {
 func (s teamState) step(m modelOp) (bool, teamState) {
 	switch {
 	case m.op.Kind == ChangeTeam:
-		return s.stepChange(m.op)
+		return s.stepChange(m.op, m.at)
 	case m.reads():
 		return s.shows(m.op.State), s
 	case m.op.readsBoard():
@@ -123,7 +187,6 @@ func (s teamState) step(m modelOp) (bool, teamState) {
 	}
 	next, want := s.submit(m)
 	got := *m.op.Result
-	want.At = got.At
 	want.Version = got.Version // verified by other checkers
 	return got.same(want), next
 }

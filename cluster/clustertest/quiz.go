@@ -17,9 +17,11 @@ const HuntID fsm.HuntID = "quiz"
 // The quiz has a clue for each game rule that a fault could violate.
 const (
 	free    = iota // unlocked, unlimited attempts
-	limited        // three attempts; can be skipped
-	later          // locked until free is solved
+	limited        // three attempts, of which the wrong ones have a price; can be skipped
+	later          // locked until free is solved; wrong answers have a price
 	paired         // needs both of two codes, which are often sent without the clue's id
+	outward        // solved by the first scan of the station
+	inward         // solved by the second, so that a scan that counts twice shows
 	dated          // this and the following clues have an answer that changes with each edit
 	clues   = dated + 6
 )
@@ -31,7 +33,7 @@ var (
 )
 
 func init() {
-	copy(clueIDs[:], []fsm.ClueID{"free", "limited", "later", "paired"})
+	copy(clueIDs[:], []fsm.ClueID{"free", "limited", "later", "paired", "outward", "inward"})
 	for i := range clues {
 		points[i] = int64(3 + 2*i)
 		if i >= dated {
@@ -45,6 +47,8 @@ const (
 	hintID       = "tip" // every clue has this hint
 	hintCost     = 2
 	skipCost     = 4
+	wrongCost    = 1
+	stationCode  = "OLD-STONE-BRIDGE"
 	right        = "the right one"
 )
 
@@ -56,13 +60,20 @@ func isRight(clue int, answer string) bool {
 	if clue == paired {
 		return slices.Contains(codes, answer)
 	}
+	if atStation(clue) {
+		return answer == stationCode
+	}
 	return answer == right
 }
 
-// sentClue returns the clue that a submission names. Half of the codes are sent without one. The
-// choice depends on the key, so that a retry is the same request.
+func atStation(clue int) bool { return clue == outward || clue == inward }
+
+func pricesWrong(clue int) bool { return clue == limited || clue == later }
+
+// sentClue returns the clue that a submission names. Scans of the station and half of the other codes are
+// sent without one. The choice depends on the key, so that a retry is the same request.
 func sentClue(op *Op) fsm.ClueID {
-	if slices.Contains(codes, op.Answer) && op.Key[len(op.Key)-1]%2 == 0 {
+	if op.Answer == stationCode || slices.Contains(codes, op.Answer) && op.Key[len(op.Key)-1]%2 == 0 {
 		return ""
 	}
 	return op.Clue
@@ -78,15 +89,18 @@ func Document(number int) []byte {
 		c["hints"] = []clue{{"id": hintID, "text": "Think.", "cost": hintCost}}
 		switch {
 		case i == limited:
-			c["attempts"] = clue{"limit": attemptLimit}
+			c["attempts"] = clue{"limit": attemptLimit, "cost": wrongCost}
 			c["skip"] = clue{"cost": skipCost}
 		case i == later:
 			c["unlock"] = clue{"solved": clueIDs[free]}
+			c["attempts"] = clue{"cost": wrongCost}
 		case i == paired:
 			c["require"] = "all"
 			c["answers"] = []clue{
 				{"kind": "code", "value": codes[0]}, {"kind": "code", "value": codes[1]},
 			}
+		case atStation(i):
+			c["answers"] = []clue{{"kind": "code", "station": "bridge"}}
 		case i >= dated:
 			c["answers"] = []any{clue{"kind": "text", "value": datedAnswer(number), "normalize": "exact"}}
 		}
@@ -94,7 +108,7 @@ func Document(number int) []byte {
 	}
 	doc, err := json.Marshal(clue{
 		"id": HuntID, "public": true, "title": fmt.Sprintf("Number %d", number), "attempts": clue{"cooldown": "none"},
-		"clues": list,
+		"stations": []clue{{"id": "bridge", "code": stationCode}}, "clues": list,
 	})
 	if err != nil {
 		panic(err) // unreachable for maps and strings
@@ -140,6 +154,8 @@ func guess(rng *rand.Rand, clue, number int) string {
 		return datedAnswer(max(0, number-1+2*rng.IntN(2)))
 	case clue == paired && r < 16:
 		return codes[r%len(codes)]
+	case atStation(clue) && r < 12:
+		return stationCode
 	case clue < paired && r == 0:
 		return right
 	}

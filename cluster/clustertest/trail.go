@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -66,13 +64,6 @@ type Trail struct {
 	revealed atomic.Bool
 }
 
-// trailStep is one change of the trail.
-type trailStep struct {
-	name    string
-	prepare func() // may be nil
-	call    func(ctx context.Context, node int, key string) error
-}
-
 // NewTrail returns a trail whose hunt does not exist yet. The seed selects its last step.
 func NewTrail(c TrailCluster, seed uint64) *Trail {
 	t := &Trail{cluster: c, seed: seed, distant: time.Now().Add(beyondSkew)}
@@ -84,6 +75,7 @@ func (t *Trail) document() []byte {
 	type object map[string]any
 	at := func(when time.Time) string { return when.UTC().Format(time.RFC3339) }
 	first := object{"id": clueIDs[free], "points": 10 + t.edits, "answers": []string{right}}
+	first["attempts"] = object{"cost": 1 + t.edits} // which the rejudge refunds
 	prize := object{"id": "prize", "points": 100, "answers": []string{right}}
 	if t.accepted {
 		first["answers"] = []string{right, nearMiss}
@@ -112,47 +104,47 @@ func (t *Trail) document() []byte {
 // trailSetup is the number of steps that create the hunt and TrailTeam.
 const trailSetup = 2
 
-func (t *Trail) steps() []trailStep {
-	join := func(team fsm.TeamID) trailStep {
-		return trailStep{"register " + string(team), nil, func(ctx context.Context, node int, _ string) error {
+func (t *Trail) steps() script {
+	join := func(team fsm.TeamID) scriptStep {
+		return scriptStep{"register " + string(team), nil, func(ctx context.Context, node int, _ string) error {
 			return t.cluster.JoinTrail(ctx, node, team)
 		}}
 	}
-	edit := func(name string, change func()) trailStep {
-		return trailStep{name, change, func(ctx context.Context, node int, _ string) error {
+	edit := func(name string, change func()) scriptStep {
+		return scriptStep{name, change, func(ctx context.Context, node int, _ string) error {
 			return t.cluster.EditTrail(ctx, node, t.document())
 		}}
 	}
-	guess := func(team fsm.TeamID, clue fsm.ClueID, answer string) trailStep {
+	guess := func(team fsm.TeamID, clue fsm.ClueID, answer string) scriptStep {
 		name := fmt.Sprintf("%s answers %s with %q", team, clue, answer)
-		return trailStep{name, nil, func(ctx context.Context, node int, key string) error {
+		return scriptStep{name, nil, func(ctx context.Context, node int, key string) error {
 			return t.cluster.Guess(ctx, node, team, clue, answer, key)
 		}}
 	}
-	notify := func(clue fsm.ClueID, text string) trailStep {
-		return trailStep{"notice " + text, nil, func(ctx context.Context, node int, key string) error {
+	notify := func(clue fsm.ClueID, text string) scriptStep {
+		return scriptStep{"notice " + text, nil, func(ctx context.Context, node int, key string) error {
 			return t.cluster.Notify(ctx, node, clue, text, key)
 		}}
 	}
-	create := trailStep{"create", nil, func(ctx context.Context, node int, _ string) error {
+	create := scriptStep{"create", nil, func(ctx context.Context, node int, _ string) error {
 		return t.cluster.CreateHunt(ctx, node, t.document())
 	}}
-	rejudge := trailStep{"rejudge", nil, func(ctx context.Context, node int, _ string) error {
+	rejudge := scriptStep{"rejudge", nil, func(ctx context.Context, node int, _ string) error {
 		return t.cluster.Rejudge(ctx, node)
 	}}
-	reset := trailStep{"reset", func() { t.resets.Add(1) }, func(ctx context.Context, node int, key string) error {
+	reset := scriptStep{"reset", func() { t.resets.Add(1) }, func(ctx context.Context, node int, key string) error {
 		return t.cluster.ResetTeam(ctx, node, TrailTeam, key)
 	}}
-	await := trailStep{"await the unlock", nil, func(ctx context.Context, _ int, _ string) error {
+	await := scriptStep{"await the unlock", nil, func(ctx context.Context, _ int, _ string) error {
 		delay.Sleep(ctx, time.Until(time.Unix(t.unlock.Load(), 0)))
 		return ctx.Err()
 	}}
 	points := edit("edit points", func() { t.edits++ })
 	// A later change repairs a copy that has missed an earlier one, so each kind must sometimes be the last.
-	last := []trailStep{
+	last := []scriptStep{
 		points, reset, notify("", "Goodbye."), guess(TrailTeam, "prize", right), guess(rival, clueIDs[free], right),
 	}
-	return []trailStep{
+	return script{
 		create, join(TrailTeam), join(rival),
 		notify(clueIDs[later], "Look up."), notify("locked", secret), notify("", "Welcome."),
 		guess(TrailTeam, clueIDs[free], nearMiss),
@@ -174,34 +166,16 @@ func (t *Trail) steps() []trailStep {
 // Play takes all steps, and calls after with the name of each, once TrailTeam exists. It returns an error if ctx
 // ends first.
 func (t *Trail) Play(ctx context.Context, timeout time.Duration, after func(step string)) error {
-	for i, step := range t.steps() {
-		if step.prepare != nil {
-			step.prepare()
+	taken := 0
+	return t.steps().play(ctx, t.cluster.Nodes, timeout, func(step string) {
+		taken++
+		if taken >= trailSetup {
+			after(step)
 		}
-		for {
-			call, cancel := context.WithTimeout(ctx, timeout)
-			err := step.call(call, rand.IntN(t.cluster.Nodes()), strconv.Itoa(i))
-			cancel()
-			if err == nil {
-				break
-			}
-			if !delay.Sleep(ctx, timeout/32) {
-				return fmt.Errorf("the trail's step %d, %s: %w", i, step.name, err)
-			}
-		}
-		if i+1 >= trailSetup {
-			after(step.name)
-		}
-	}
-	return nil
+	})
 }
 
-// PlayWithin is Play with the steps spread evenly over d. It catches up after a delay.
+// PlayWithin is Play with the steps spread evenly over d.
 func (t *Trail) PlayWithin(ctx context.Context, timeout, d time.Duration) error {
-	pause := d / time.Duration(len(t.steps()))
-	next := time.Now()
-	return t.Play(ctx, timeout, func(string) {
-		next = next.Add(pause)
-		delay.Sleep(ctx, time.Until(next))
-	})
+	return t.Play(ctx, timeout, t.steps().pace(ctx, d))
 }

@@ -41,7 +41,7 @@ func (w *faultWorld) Change(
 		}
 		kind, _ := view.ParseAdjustmentKind(r.Detail)
 		a, _, err := command.Propose[view.Adjustment](ctx, n.engine(), admission.Operator, &game.Adjust{
-			Envelope: e, Kind: kind, Clue: r.Clue, Value: r.Value, Reason: r.Key,
+			Envelope: e, Kind: kind, Clue: r.Clue, Value: r.Value, Reason: r.Key, At: r.At,
 		})
 		if err == nil {
 			out = clustertest.Effect{ID: int(a.ID), Score: a.Score}
@@ -58,7 +58,7 @@ func (w *faultWorld) Timeline(ctx context.Context, i int, team fsm.TeamID) (out 
 		for _, e := range entries {
 			entry := clustertest.Entry{
 				Type: e.Type, Detail: e.Detail, Clue: e.Clue, ID: int(e.Adjustment), At: e.At, Points: e.Points,
-				Score: e.Score,
+				Score: e.Score, PlayedAt: e.PlayedAt,
 			}
 			if e.Type == clustertest.Adjust {
 				entry.Reason = e.Text

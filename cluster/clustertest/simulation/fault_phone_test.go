@@ -30,12 +30,12 @@ const (
 	watchedRows = 10
 )
 
-// organize calls a node as an organizer of the trail.
+// organize calls a node as an organizer of a hunt.
 func (w *faultWorld) organize(
-	ctx context.Context, i int, team fsm.TeamID, call func(context.Context, *gameSession) error,
+	ctx context.Context, i int, hunt fsm.HuntID, team fsm.TeamID, call func(context.Context, *gameSession) error,
 ) error {
 	return w.ask(ctx, i, func(ctx context.Context, n *Node) error {
-		s, err := n.authorize(ctx, asOrganizer(clustertest.TrailID, team))
+		s, err := n.authorize(ctx, asOrganizer(hunt, team))
 		if err != nil {
 			return err
 		}
@@ -44,32 +44,32 @@ func (w *faultWorld) organize(
 }
 
 func (w *faultWorld) EditTrail(ctx context.Context, i int, document []byte) error {
-	return w.organize(ctx, i, "", func(ctx context.Context, s *gameSession) error {
+	return w.organize(ctx, i, clustertest.TrailID, "", func(ctx context.Context, s *gameSession) error {
 		return onlyErr(s.game.Hunts.Put(ctx, s.Session, s.Version(), document))
 	})
 }
 
 func (w *faultWorld) JoinTrail(ctx context.Context, i int, team fsm.TeamID) error {
-	return w.organize(ctx, i, "", func(ctx context.Context, s *gameSession) error {
+	return w.organize(ctx, i, clustertest.TrailID, "", func(ctx context.Context, s *gameSession) error {
 		r := teams.Registration{NewTeam: teams.NewTeam{ID: team, Name: string(team)}, Key: string(team)}
 		return onlyErr(s.game.Teams.Register(ctx, s.Session, r))
 	})
 }
 
 func (w *faultWorld) Guess(ctx context.Context, i int, team fsm.TeamID, clue fsm.ClueID, answer, key string) error {
-	return w.organize(ctx, i, team, func(ctx context.Context, s *gameSession) error {
+	return w.organize(ctx, i, clustertest.TrailID, team, func(ctx context.Context, s *gameSession) error {
 		return onlyErr(s.game.Play.Submit(ctx, s.Session, key, play.Guess{Clue: clue, Answer: answer, Player: key}))
 	})
 }
 
 func (w *faultWorld) ResetTeam(ctx context.Context, i int, team fsm.TeamID, key string) error {
-	return w.organize(ctx, i, team, func(ctx context.Context, s *gameSession) error {
+	return w.organize(ctx, i, clustertest.TrailID, team, func(ctx context.Context, s *gameSession) error {
 		return onlyErr(s.game.Teams.Reset(ctx, s.Session, key))
 	})
 }
 
 func (w *faultWorld) Rejudge(ctx context.Context, i int) error {
-	return w.organize(ctx, i, "", func(ctx context.Context, s *gameSession) error {
+	return w.organize(ctx, i, clustertest.TrailID, "", func(ctx context.Context, s *gameSession) error {
 		for q := (guesses.Rejudge{}); ; {
 			step, err := s.game.Guesses.Rejudge(ctx, s.Session, q)
 			if err != nil || step.Done {
@@ -81,7 +81,7 @@ func (w *faultWorld) Rejudge(ctx context.Context, i int) error {
 }
 
 func (w *faultWorld) Notify(ctx context.Context, i int, clue fsm.ClueID, text, key string) error {
-	return w.organize(ctx, i, "", func(ctx context.Context, s *gameSession) error {
+	return w.organize(ctx, i, clustertest.TrailID, "", func(ctx context.Context, s *gameSession) error {
 		_, _, err := s.game.Notices.Send(ctx, s.Session, key, notices.Notice{Clue: clue, Text: text})
 		return err
 	})
@@ -308,7 +308,7 @@ func (w *faultWorld) startPhones(ctx context.Context, s faultSize) *phoneRun {
 func (r *phoneRun) awaitTrail() {
 	defer time.AfterFunc(healTime, r.stop).Stop()
 	if err := <-r.played; err != nil {
-		r.w.t.Errorf("liveness: %v", err)
+		r.w.t.Errorf("liveness: the trail: %v", err)
 	}
 }
 

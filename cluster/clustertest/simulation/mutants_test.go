@@ -79,6 +79,9 @@ var (
 		"no-gap-on-failover": {"", "TestStreamGapOnFailover", ""},
 		"no-gap-on-move":     {"", "TestStreamGapOnMove", ""},
 
+		"shift-new-key": {"", "TestInterruptedShift", ""},
+		"shift-partial": {"", "TestInterruptedShift", ""},
+
 		"state-stale-read":  {"", "TestPhoneReconnectsToLaggingNode", ""},
 		"state-old-catalog": {"", "TestPhoneReconnectsToLaggingNode", ""},
 		"state-no-timer":    {"", "TestPhonesFollowEachStep", ""},
@@ -96,6 +99,7 @@ var (
 		"no-replacement":    "replace",
 		"split-keeps-slots": "split", "split-forgets-keys": "split", "split-any-range": "split",
 		"split-by-hash": "split", "snapshot-no-pins": "power,leaders", "age-of-one-hop": "leaders",
+		"shift-new-key": "leaders",
 	}
 )
 
@@ -113,7 +117,7 @@ func TestMutants(t *testing.T) {
 		"|TestBackupThrough|TestRestoreReuses|TestMemberMissesRotations|TestReplaceEveryDisk|TestLeaderClockJumps" +
 		"|TestRequestsBeforePublication|TestSplitAwaits|TestSeedingAwaits|TestVotersStay|TestLateVoter" +
 		"|TestListBehind|TestCreateBehind|TestSplitKeepsPinned|TestLayoutOutlives|TestBoardAgeAcross|TestStreamGap" +
-		"|TestPhone"
+		"|TestPhone|TestInterruptedShift"
 	if by, out := b.try(t, "", trial{run: scenarios}, 0); by != "" {
 		t.Fatalf("the directed tests fail without a mutant: %s\n%s", by, out)
 	}

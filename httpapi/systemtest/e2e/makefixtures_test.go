@@ -127,6 +127,11 @@ func (c *cluster) playScript(id string) (reads []string) {
 		switch name := m[5]; {
 		case method == "AWAIT":
 			c.awaitText(path, body)
+		case method == "MISS":
+			_, resp := c.trySend(0, "POST", path, body)
+			if code := firstString(resp, "code"); code != "poor_fix" && code != "not_there" {
+				c.t.Fatalf("POST %s: %s", path, resp)
+			}
 		case method == "GET" && name == "":
 			reads = append(reads, path)
 		default:

@@ -42,6 +42,9 @@ func (r *remote) Change(
 	if req.Value != 0 {
 		in.Value = rest.IntValue(req.Value)
 	}
+	if req.At != 0 {
+		in.At = &req.At
+	}
 	a, err := client.Call(ctx, r.at(node, r.Admin), rest.AdjustTeam,
 		rest.TeamPath{Hunt: clustertest.HuntID, Team: team}, in, client.WithKey(req.Key))
 	if err != nil {
@@ -61,10 +64,14 @@ func (r *remote) Timeline(ctx context.Context, node int, team fsm.TeamID) (out [
 		for _, e := range page.Events {
 			id, _ := strconv.Atoi(e.Adjustment) // 0 for other types of event
 			if detail := cmp.Or(e.Verdict, e.Hint, e.Kind); detail != "" || e.Type == clustertest.Skip {
-				out = append(out, clustertest.Entry{
+				entry := clustertest.Entry{
 					Type: e.Type, Detail: detail, Clue: e.Clue, Reason: e.Reason, ID: id, At: e.At, Points: e.Points,
 					Score: e.Score,
-				})
+				}
+				if e.PlayedAt != nil {
+					entry.PlayedAt = *e.PlayedAt
+				}
+				out = append(out, entry)
 			}
 		}
 		if p.PageToken = page.NextPageToken; p.PageToken == "" {

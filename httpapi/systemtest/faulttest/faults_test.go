@@ -260,7 +260,7 @@ func (r *rig) check(p *plan, w clustertest.Workload) *row {
 	if err := r.awaitKeys(); err != nil {
 		report("keys", "%v", err)
 	}
-	if err := r.phones.awaitTrail(timeout); err != nil {
+	if err := r.phones.awaitScripts(timeout); err != nil {
 		report("phones", "%v", err)
 	}
 	r.audit(p, w, timeout)
