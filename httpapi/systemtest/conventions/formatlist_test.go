@@ -268,12 +268,14 @@ func (l *formatLister) addFields(owner string, s *types.Struct) {
 	}
 }
 
-// addValues lists the constants of an enumeration, except for one that marks its end.
+// addValues lists the constants of an enumeration, except for one that marks its end, whose value changes. That is
+// named like verdictEnd, or is the plural of the type.
 func (l *formatLister) addValues(owner string, t *types.Named) {
 	scope := t.Obj().Pkg().Scope()
 	for _, name := range scope.Names() {
 		c, ok := scope.Lookup(name).(*types.Const)
-		if ok && c.Type() == t && (c.Exported() || !strings.HasSuffix(name, "End")) {
+		end := !token.IsExported(name) && strings.HasSuffix(name, "End") || name == t.Obj().Name()+"s"
+		if ok && c.Type() == t && !end {
 			l.add(owner, c.Val().String(), name, "value", l.levels[owner+" "+name])
 		}
 	}

@@ -261,7 +261,7 @@ func (r *rig) check(p *plan, w clustertest.Workload) *row {
 		report("keys", "%v", err)
 	}
 	if err := r.phones.awaitScripts(timeout); err != nil {
-		report("phones", "%v", err)
+		report("scripts", "%v", err)
 	}
 	r.audit(p, w, timeout)
 	teams := len(r.clusterInfo.Tokens)
