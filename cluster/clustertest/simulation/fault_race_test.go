@@ -111,7 +111,7 @@ func TestInterruptedShift(t *testing.T) {
 		for _, sn := range w.nodes {
 			sn.disk.Slow(10 * time.Millisecond)
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
 		if err := clustertest.PlayRace(ctx, w, 8*time.Second, 0); err != nil {
 			t.Fatal(err)
