@@ -16,6 +16,7 @@ import (
 // unaudited are the operations other than GET that are not administrative acts, with the reason.
 var unaudited = map[string]string{
 	"validateHunt":     "it stores nothing",
+	"rehearseHunt":     "it stores nothing",
 	"tryGuess":         "it stores nothing",
 	"previewClue":      "it stores nothing",
 	"importHunt":       "it only converts a file",

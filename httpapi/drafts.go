@@ -11,12 +11,15 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/play"
+	"cairn/httpapi/internal/problem"
+	"cairn/httpapi/internal/rehearse"
 	"cairn/httpapi/rest"
 )
 
 var draftRoutes = []route{
 	bind(rest.ListTemplates, listTemplates),
 	bind(rest.ValidateHunt, validateHunt),
+	bind(rest.RehearseHunt, rehearseHunt),
 	bind(rest.TryGuess, tryGuess),
 	bind(rest.PreviewClue, previewClue),
 }
@@ -68,6 +71,17 @@ func validate(ctx context.Context, body []byte, isYAML bool) (*rest.Validation, 
 }
 
 func restDocumentProblem(p *document.Problem) rest.DocumentProblem { return rest.DocumentProblem(*p) }
+
+func rehearseHunt(c *call, _ rest.None, in rest.NewRehearsal) (*rest.Rehearsal, error) {
+	if len(in.Document) == 0 {
+		return nil, problem.Invalid("document", "is missing; send the hunt to rehearse")
+	}
+	doc, err := document.ParseContext(c.Ctx, in.Document)
+	if err != nil {
+		return nil, err
+	}
+	return rehearse.Run(c.Ctx, doc, in.Teams)
+}
 
 func tryGuess(c *call, _ rest.None, in rest.NewTrial) (*rest.Trial, error) {
 	draft, err := document.ParseDraft(c.Ctx, in.Document)

@@ -56,6 +56,36 @@ func TestValidate(t *testing.T) {
 	}
 }
 
+func TestRehearse(t *testing.T) {
+	const race = `{"document": {"id": "a", "ranking": ["finish"], "finish_clue": "z", "clues": [{"id": "z", "answers": ["x"]}]}`
+	s := newServer(t)
+	for teams, want := range map[string]string{
+		`[]`: "",
+		`[{"starts_at": "2030-05-01T10:00:00Z"}, {"starts_at": "2030-05-01T10:05:00Z"}]`: "late_start_loses ranking",
+	} {
+		var out rest.Rehearsal
+		s.must(t, &out, "POST", "/v1/hunts:rehearse", apitest.Organizer, race+`, "teams": `+teams+`}`)
+		var got string
+		for _, f := range out.Findings {
+			got += f.Code + " " + f.Path
+		}
+		if got != want || out.Findings == nil || out.Duration != (rest.RehearsalDuration{Fast: "1m0s", Slow: "5m0s"}) {
+			t.Errorf("teams %s: got %+v", teams, out)
+		}
+	}
+	for _, body := range []string{
+		`{}`, `{"document": {"id": "a", "finish_clue": "z"}}`, race + `, "teams": [{"time_limit": "90"}]}`,
+		race + `, "teams": [{"starts_at": "1960-01-01T00:00:00Z"}]}`,
+	} {
+		if r := s.do(t, "POST", "/v1/hunts:rehearse", apitest.Organizer, body); r.status != 400 && r.status != 422 {
+			t.Errorf("%s: status %d", body, r.status)
+		}
+	}
+	if r := s.do(t, "GET", "/v1/hunts/a", apitest.Organizer, ""); r.status != 404 {
+		t.Errorf("a rehearsed hunt was stored: status %d", r.status)
+	}
+}
+
 // unfinished is invalid as a whole, and so is its last clue.
 const unfinished = `{"id": "draft", "normalize": "case", "ends_at": 5, "attempts": {"limit": 3}, "clues": [
 	{"id": "gate", "unlock": "ghost", "answers": [{"value": "iron", "reply": "Yes."}], "nudges": [{"value": "steel", "reply": "Almost."}]},

@@ -33,6 +33,7 @@ GET    /v1/hunts/nowhere                                n    n     n    n    n  
 PUT    /v1/hunts/maze                                   a    f     f    f    f        y    y      y     f
 PUT    /v1/hunts/nowhere                                a    f     f    f    f        f    n      n     f
 POST   /v1/hunts:validate                               a    f     f    f    y        y    y      y     f
+POST   /v1/hunts:rehearse                               a    f     f    f    y        y    y      y     f
 POST   /v1/hunts:try                                    a    f     f    f    y        y    y      y     f
 POST   /v1/hunts:preview                                a    f     f    f    y        y    y      y     f
 GET    /v1/templates                                    a    f     f    f    y        y    y      y     f
@@ -193,6 +194,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts":                            maze,
 	"PUT /v1/hunts/maze":                        strings.Replace(maze, "The maze", "The new maze", 1),
 	"POST /v1/hunts:validate":                   maze,
+	"POST /v1/hunts:rehearse":                   `{"document":` + maze + `}`,
 	"POST /v1/hunts:try":                        `{"document":` + maze + `,"clue":"gate","answer":"friend"}`,
 	"POST /v1/hunts:preview":                    `{"document":` + maze + `,"clue":"gate"}`,
 	"PUT /v1/hunts/nowhere":                     maze,

@@ -15,6 +15,13 @@ var (
 			"also has the document as JSON and as YAML, so the operation converts between the two.",
 		Idempotent: true, MaxBody: MaxHuntBody,
 	})
+	RehearseHunt = declare[None, NewRehearsal, Rehearsal](Operation{
+		ID: "rehearseHunt", Method: "POST", Path: "/v1/hunts:rehearse", Access: AccessCreate,
+		Summary: "Play a document with simulated teams, and report what would go wrong",
+		Doc: "The hunt is played in memory with the real rules, and nothing is stored. The same request always " +
+			"has the same response. An invalid document is an error.",
+		Idempotent: true, MaxBody: MaxHuntBody,
+	})
 	TryGuess = declare[None, NewTrial, Trial](Operation{
 		ID: "tryGuess", Method: "POST", Path: "/v1/hunts:try", Access: AccessCreate,
 		Summary: "Judge a guess against a document without recording it",
@@ -59,6 +66,56 @@ type DocumentProblem struct {
 	// Line is the line of the value, from 1: in the request if that is YAML or has a syntax error,
 	// and otherwise in the response's yaml.
 	Line int `json:"line,omitempty"`
+}
+
+// NewRehearsal is a hunt to rehearse.
+type NewRehearsal struct {
+	// Document is the hunt. It must be valid, but its files need not be uploaded.
+	Document json.RawMessage `json:"document"`
+	// Teams are up to 10,000 teams that are expected to play. Without them, crowding is not checked, and starts
+	// differ only if teams start their own clocks.
+	Teams []RehearsalTeam `json:"teams,omitempty"`
+}
+
+// RehearsalTeam is a team that is expected to play.
+type RehearsalTeam struct {
+	// StartsAt replaces the hunt's start for this team.
+	StartsAt *fsm.Time `json:"starts_at,omitempty"`
+	// Division is the team's division. If it is absent and the hunt requires one, the divisions are taken in turn.
+	Division string `json:"division,omitempty"`
+	// TimeLimit is a duration that replaces the hunt's limit.
+	TimeLimit string `json:"time_limit,omitempty"`
+}
+
+// Rehearsal is the result of playing a hunt with simulated teams.
+type Rehearsal struct {
+	// Duration is how long the hunt takes.
+	Duration RehearsalDuration `json:"duration"`
+	// Findings are what would go wrong. At most three have the same advice.
+	Findings []Finding `json:"findings"`
+	// Incomplete means that the hunt is too large for all checks. The findings are true, but there may be more.
+	Incomplete bool `json:"incomplete,omitempty"`
+}
+
+// RehearsalDuration is how long teams play if they walk at 4 km/h. A duration exceeds the time limit if a team needs
+// longer to get to the end. It is 0s if an incomplete rehearsal did not get that far.
+type RehearsalDuration struct {
+	// Fast is the duration for a team that needs a minute for each answer, in the shortest division.
+	Fast string `json:"fast"`
+	// Slow is the duration for a team that needs five minutes for each answer, in the longest division.
+	Slow string `json:"slow"`
+}
+
+// Finding is something that would go wrong in a hunt.
+type Finding struct {
+	// Code is the kind of finding.
+	Code string `json:"code" enum:"stranded,waits_for_staff,late_start_loses,shortcut_wins,no_effect,crowding,too_long"`
+	// Clue is the clue that it concerns, if there is one.
+	Clue fsm.ClueID `json:"clue,omitempty"`
+	// Path names the setting to change, as in clues[3].skip. The document may not have that setting yet.
+	Path string `json:"path,omitempty"`
+	// Text says to an organizer what happens and what to change.
+	Text string `json:"text"`
 }
 
 // NewTrial is a guess at a clue of a document that need not be stored.

@@ -93,6 +93,7 @@ clues:
     solution: Breath 98 ends on step 196. The three steps of breath 99 reach the top, where nobody slips.
     points: 200
     attempts: {limit: 3}
+    skip: {cost: 50} # the lamp room needs this clue, so a team without attempts must have a way on
     answers: ["99", ninety-nine, ninety-ninth]
     nudges:
       - {value: "100", reply: "Nearly. Do you slip back from the top?"}

@@ -1,10 +1,8 @@
 package document
 
 import (
-	"slices"
 	"time"
 
-	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm/game/rules"
 )
 
@@ -76,15 +74,5 @@ func (d *Document) warnClock(w *Problems) {
 		case c.Limit == window && c.Late.Per != 0:
 			w.add(0, "clock.late_penalty", "never applies, because all play ends with the limit; set a later ends_at")
 		}
-	}
-	penalizes := func(c Clue) bool { return slices.ContainsFunc(c.Hints, func(h Hint) bool { return h.Penalty != 0 }) }
-	if c.Enabled && !slices.Contains(d.Ranking, "elapsed") && slices.ContainsFunc(d.Clues, penalizes) {
-		w.add(0, "ranking", "lacks elapsed, so the hints' time penalties do not affect ranks")
-	}
-	timed := c.Enabled || slices.Contains(d.Ranking, "elapsed") || slices.Contains(d.Ranking, "finish")
-	awaitsJudge := func(a answer.Answer) bool { return a.Kind == answer.Photo && !a.ReviewAfter }
-	if finish := d.Clue(d.FinishClue); timed && finish != nil && slices.ContainsFunc(finish.Answers, awaitsJudge) {
-		w.add(0, "finish_clue",
-			"takes a photo that awaits a judge, so a team can keep scoring until it is accepted; set review: after")
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func withFields(fields string) []byte {
-	return []byte(`{"id":"h",` + fields + `,"clues":[{"id":"a","answers":["x"],"hints":[{"id":"h","text":"t","penalty":"1m"}]}]}`)
+	return []byte(`{"id":"h",` + fields + `,"clues":[{"id":"a","answers":["x"]}]}`)
 }
 
 func TestClockIsStoredAndCompiled(t *testing.T) {
@@ -48,7 +48,6 @@ func TestClockProblemsAndWarnings(t *testing.T) {
 		`"ranking":["elapsed"]`:                             "the ranking by elapsed needs it",
 
 		`"clock":{"limit":"1h"}`:        "counts from the moment that each team is added",
-		`"clock":{}`:                    "time penalties do not affect ranks",
 		hour + `"clock":{"limit":"2h"}`: "is longer than the 1h from starts_at to ends_at",
 		hour + `"clock":{"limit":"1h","late_penalty":{"points":1,"per":"1m"}}`: "never applies",
 	} {
@@ -59,15 +58,6 @@ func TestClockProblemsAndWarnings(t *testing.T) {
 		}
 		if !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %q", fields, got, want)
-		}
-	}
-}
-
-func TestFinishPhotoWarning(t *testing.T) {
-	for review, want := range map[string]bool{"before": true, "after": false} {
-		d := mustParse(t, `{"id":"h","clock":{},"finish_clue":"a","clues":[{"id":"a","answers":[{"kind":"photo","review":"`+review+`"}]}]}`)
-		if got := fmt.Sprint(d.Warnings()); strings.Contains(got, "keep scoring until it is accepted") != want {
-			t.Errorf("review: %s: got the warnings %s", review, got)
 		}
 	}
 }

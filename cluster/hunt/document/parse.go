@@ -126,22 +126,28 @@ func Prepare(posted []byte, before *Document) (*Document, []byte, error) {
 // are too large to install or whose stored form would not parse. Any default that it chooses is
 // written into d and the stored form, so all readers see the same hunt.
 //
-// before is the document being replaced, or nil. A hunt that started without points keeps its
-// ranking when a clue gains points; otherwise all teams that have not solved that clue would tie.
+// before is the document being replaced, or nil.
 func (d *Document) Stored(ctx context.Context, before *Document) ([]byte, error) {
 	if err := d.checkStorable(); err != nil {
 		return nil, err
 	}
-	noPoints := !slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.Points > 0 || c.Dynamic() })
-	startedWithoutPoints := before != nil && slices.Equal(before.Ranking, rankingWithoutPoints)
-	if !d.explicitRanking && (noPoints || startedWithoutPoints) {
-		d.Ranking = rankingWithoutPoints
-	}
+	d.ChooseRanking(before)
 	stored := d.JSON()
 	if _, err := ParseContext(ctx, stored); err != nil { // it may be longer than what was posted
 		return nil, fmt.Errorf("after conversion to the stored form: %w", err)
 	}
 	return stored, nil
+}
+
+// ChooseRanking sets the default ranking, which depends on the clues and on before, the document being replaced
+// or nil. A hunt that started without points keeps its ranking when a clue gains points; otherwise all teams
+// that have not solved that clue would tie.
+func (d *Document) ChooseRanking(before *Document) {
+	noPoints := !slices.ContainsFunc(d.Clues, func(c Clue) bool { return c.Points > 0 || c.Dynamic() })
+	startedWithoutPoints := before != nil && slices.Equal(before.Ranking, rankingWithoutPoints)
+	if !d.explicitRanking && (noPoints || startedWithoutPoints) {
+		d.Ranking = rankingWithoutPoints
+	}
 }
 
 // checkStorable applies the checks of Stored that do not depend on the stored form.

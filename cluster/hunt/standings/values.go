@@ -40,21 +40,31 @@ type Values struct {
 // newValues applies a version of the hunt to the solves before a cutoff.
 func newValues(h *catalog.Hunt, cutoff fsm.Time, solves []view.ClueSolves) *Values {
 	v := &Values{solves: solves, version: h.Version}
-	if !h.Summary.Dynamic && cutoff == 0 {
-		return v
+	if h.Summary.Dynamic || cutoff != 0 {
+		v.Valuation = v.valuation(h.Document, cutoff)
 	}
-	v.Valuation = &view.Valuation{Cutoff: cutoff}
-	for i := range h.Document.Clues {
-		if c := &h.Document.Clues[i]; c.Dynamic() {
+	return v
+}
+
+// FinalValuation returns what the clues are worth after the solves of a hunt that has a single partition.
+func FinalValuation(doc *document.Document, solves []view.ClueSolves) *view.Valuation {
+	v := Values{solves: sumSolves([][]view.ClueSolves{solves})}
+	return v.valuation(doc, 0)
+}
+
+func (v *Values) valuation(doc *document.Document, cutoff fsm.Time) *view.Valuation {
+	out := &view.Valuation{Cutoff: cutoff}
+	for i := range doc.Clues {
+		if c := &doc.Clues[i]; c.Dynamic() {
 			s := v.of(c.ID)
 			value := view.ClueValue{ID: c.ID, Value: c.Value(s.Count)}
 			for j, first := range s.First[:min(len(s.First), len(c.FirstSolves))] {
 				value.Bonuses = append(value.Bonuses, view.Bonus{Team: first.Team, Points: c.FirstSolves[j]})
 			}
-			v.Valuation.Clues = append(v.Valuation.Clues, value)
+			out.Clues = append(out.Clues, value)
 		}
 	}
-	return v
+	return out
 }
 
 func (v *Values) of(clue fsm.ClueID) view.ClueSolves {

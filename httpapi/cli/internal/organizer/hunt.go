@@ -26,7 +26,7 @@ func huntCommand(a *command.App) *cobra.Command {
 		huntFreeze(a), huntReveal(a), huntBudget(a), huntRepairTime(a),
 		huntRejudge(a), huntSubmissions(a), huntWrongAnswers(a),
 		huntExport(a), huntErase(a), huntRetention(a),
-		huntDelete(a), huntValidate(a), huntTry(a), huntInit(a), huntImport(a), huntPrint(a),
+		huntDelete(a), huntValidate(a), huntRehearse(a), huntTry(a), huntInit(a), huntImport(a), huntPrint(a),
 	))
 }
 

@@ -41,21 +41,29 @@ status "exists". A team that was created in another way has the status "conflict
 		Example:     "  cairn team import lighthouse teams.csv > tokens.tsv",
 		Annotations: map[string]string{command.FreeLastArgument: ""},
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
-			data, err := a.ReadFile(args[1], maxTeamFile)
+			teams, err := readTeams(a, args[1], "no team was registered")
 			if err != nil {
 				return err
 			}
-			file := parseTeams(data)
-			for _, p := range slices.Concat(file.warnings, file.problems) {
-				fmt.Fprintf(a.Stderr, "%s: %s\n", args[1], term.Printable(p))
-			}
-			if len(file.problems) > 0 {
-				return fsm.Errorf(fsm.Invalid, "%s has %s; no team was registered",
-					args[1], term.Count(len(file.problems), "bad line"))
-			}
-			return importTeams(ctx, a, c, fsm.HuntID(args[0]), file.teams)
+			return importTeams(ctx, a, c, fsm.HuntID(args[0]), teams)
 		}),
 	}
+}
+
+// readTeams reads a file of teams, and prints its problems on stderr. outcome ends the error for a bad file.
+func readTeams(a *command.App, path, outcome string) ([]rest.NewTeam, error) {
+	data, err := a.ReadFile(path, maxTeamFile)
+	if err != nil {
+		return nil, err
+	}
+	file := parseTeams(data)
+	for _, p := range slices.Concat(file.warnings, file.problems) {
+		fmt.Fprintf(a.Stderr, "%s: %s\n", path, term.Printable(p))
+	}
+	if len(file.problems) > 0 {
+		return nil, fsm.Errorf(fsm.Invalid, "%s has %s; %s", path, term.Count(len(file.problems), "bad line"), outcome)
+	}
+	return file.teams, nil
 }
 
 // importTeams registers teams, and prints their results in the file's order, even after an error.

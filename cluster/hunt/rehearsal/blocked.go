@@ -1,0 +1,173 @@
+package rehearsal
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// checkIdeal reports whether the instant team gets to the end, so that other teams can be compared with it. If the
+// reason that it does not is time, that is left to checkLength.
+func (c *course) checkIdeal(ideal *team) bool {
+	hasFinish := c.doc.FinishClue != ""
+	if c.finish != none && c.completed(ideal) || !hasFinish && len(ideal.solved) > 0 {
+		return true
+	}
+	if ideal.outOfTime && (c.finish != none || !hasFinish) {
+		return false
+	}
+	f := Finding{Code: Stranded, Clue: c.doc.FinishClue, Path: "finish_clue"}
+	f.Text = c.aTeam() + " cannot get to the end, even if it solves every clue as soon as it opens"
+	if c.declared != none && len(c.clues) < len(c.doc.Clues) {
+		f.Path = fmt.Sprintf("divisions[%d].rounds", c.declared)
+		c.report(f, "Give the division every round that it needs for the finish, or for its own rounds to open.")
+		return false
+	}
+	for i, p := range ideal.clues {
+		if clue := c.clues[i]; p.opens != fsm.Never && p.solvedAt == fsm.Never {
+			c.report(clue.finding(Stranded, "closes_at", "%s closes before a team can have it, so the team cannot go on"),
+				"Let the clue close later, or open earlier.")
+			return false
+		}
+	}
+	c.report(f, "Check what the clues need in order to open.")
+	return false
+}
+
+// blocked reports whether t cannot get to the end, which the ideal team did. Without a finish, the end is to have
+// had every clue.
+func (c *course) blocked(t, ideal *team) bool {
+	if c.finish != none {
+		return !c.completed(t)
+	}
+	return slices.ContainsFunc(ideal.solved, func(i int) bool { return t.clues[i].opens >= t.deadline })
+}
+
+// mishap is something that can happen to a team at a clue.
+type mishap struct {
+	move        move
+	possible    func(*clue) bool
+	code, field string
+	text        string // with verbs for the clue's title, and for a mention of other clues
+	advice      string
+}
+
+// checkMishaps reports the clues at which one thing that goes wrong keeps a team from the end.
+func (c *course) checkMishaps(ideal *team) {
+	c.blame(ideal, mishap{
+		exhaust, (*clue).exhaustible, Stranded, "attempts",
+		"A team that uses up its attempts at %s%s is left with no open clue and no way to the end",
+		"Remove the limit on attempts, or give teams another way on, such as a skip.",
+	})
+	r := c.rules
+	if r.Clock.Enabled || c.limit != 0 || slices.ContainsFunc(r.Ranking, func(by rules.Criterion) bool {
+		return by == rules.ByElapsed || by == rules.ByFinish || by == rules.BySolveTime
+	}) {
+		c.blame(ideal, mishap{
+			unjudged, (*clue).needsStaff, WaitsForStaff, "answers",
+			"A team cannot go on until staff have judged %s%s, and its time runs while it waits",
+			"Let a photo count at once and review it afterwards, or add an answer that needs no staff, such as a code.",
+		})
+	}
+	if c.usesScore {
+		const advice = "Lower the price, or the score that later clues need."
+		c.blame(ideal, mishap{
+			buyHints, func(c *clue) bool { return len(c.Hints) > 0 }, Stranded, "hints",
+			"A team that takes the hints of %s%s is left with too few points to open the next clues", advice,
+		})
+		c.blame(ideal, mishap{
+			skip, func(c *clue) bool { return c.Skip != nil }, Stranded, "skip",
+			"A team that skips %s%s is left with too few points to open the next clues", advice,
+		})
+	}
+	c.checkClosings(ideal)
+}
+
+// blame reports each clue at which the mishap blocks a team, or else that it does at all of them together.
+func (c *course) blame(ideal *team, m mishap) {
+	risky := c.where(m.possible)
+	if len(risky) == 0 {
+		return
+	}
+	together := c.playAlone(c.instant().with(m.move, risky...))
+	if !c.blocked(together, ideal) {
+		return
+	}
+	// Without a finish, failing at a clue is ordinary play as long as the team has others.
+	ordinary := m.move == exhaust && c.finish == none
+	found := false
+	for _, i := range risky {
+		if c.stopped || ordinary && c.hasOthers(i) {
+			continue
+		}
+		if t := c.playAlone(c.instant().with(m.move, i)); t.clues[i].affected() && c.blocked(t, ideal) {
+			found = true
+			if !c.report(c.clues[i].finding(m.code, m.field, m.text, ""), m.advice) {
+				return
+			}
+		}
+	}
+	first := slices.IndexFunc(together.clues, func(p progress) bool { return p.affected() })
+	if !found && !ordinary && first != none && !together.outOfTime {
+		c.report(c.clues[first].finding(m.code, m.field, m.text, " and other clues"), m.advice)
+	}
+}
+
+// where returns the numbers of the clues that have a property.
+func (c *course) where(has func(*clue) bool) (clues []int) {
+	for i, clue := range c.clues {
+		if has(clue) {
+			clues = append(clues, i)
+		}
+	}
+	return clues
+}
+
+// hasOthers reports whether a team can have another clue left when it gets to clue i. It follows each chain of
+// unlocks to its end, once from the first clues and once from the last.
+func (c *course) hasOthers(i int) bool {
+	for _, direction := range []int{1, -1} {
+		s := c.instant()
+		s.work = 1 // so that the times of unlocks differ
+		s.stop = func(t *team) bool {
+			return slices.ContainsFunc(t.options, func(a action) bool { return a.clue == i })
+		}
+		s.prefer = func(a, b action) int {
+			return cmp.Or(cmp.Compare(b.opens, a.opens), direction*cmp.Compare(a.clue, b.clue))
+		}
+		if len(c.playAlone(s).options) != 1 {
+			return true
+		}
+	}
+	return false
+}
+
+// checkClosings reports the clues that a team cannot do without, and that close while it still has time.
+func (c *course) checkClosings(ideal *team) {
+	latest := c.starts[len(c.starts)-1]
+	if c.freeStart || !c.scheduled {
+		latest = fsm.Never
+	}
+	for _, i := range ideal.solved {
+		clue := c.clues[i]
+		if c.stopped || c.unlockSteps == 0 || orNever(clue.ClosesAt) >= c.ends {
+			continue
+		}
+		s := c.instant()
+		needed := ideal.clues[i].solvedAt - ideal.start
+		s.start = max(s.start, min(latest, clue.ClosesAt-needed-second))
+		late := c.playAlone(s.with(avoid, i))
+		if clue.ClosesAt >= late.due || !c.blocked(late, ideal) || c.finish == none && c.hasOthers(i) {
+			continue
+		}
+		inTime := c.playAlone(s)
+		const text = "A team that has not solved %s when it closes is left with no open clue and no way to the end"
+		if !c.blocked(inTime, ideal) && !c.report(clue.finding(Stranded, "closes_at", text),
+			"Remove the closing time, or let the next clue also open at that time.") {
+			return
+		}
+	}
+}

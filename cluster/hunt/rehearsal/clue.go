@@ -1,0 +1,144 @@
+package rehearsal
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/geo"
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// clue is what it takes to solve a clue of the document.
+type clue struct {
+	*document.Clue
+	rule  *rules.Clue
+	path  string
+	tasks []task  // one, or one for each part that is needed
+	area  *circle // contains every place at which the clue can be solved; nil if a team need not go anywhere
+}
+
+// task is one correct answer.
+type task struct {
+	part    uint32
+	judging judging
+	place   *circle // nil if it is not known
+	station string  // identifies the spot that a team must visit; empty if there is none
+}
+
+// judging is how an answer is judged, from the most convenient for a team to the least.
+type judging uint8
+
+const (
+	automatic judging = iota
+	reviewed          // a photo that counts once a judge accepts it
+	granted           // only staff can solve the clue
+)
+
+type circle struct {
+	center  geo.Point
+	radiusM float64
+}
+
+func newClue(doc *document.Document, i int, rule *rules.Clue) *clue {
+	c := &clue{Clue: &doc.Clues[i], rule: rule, path: fmt.Sprintf("clues[%d]", i)}
+	byAnswer := make([]task, len(c.Answers))
+	remote := false
+	for j := range c.Answers {
+		byAnswer[j] = c.task(doc, &c.Answers[j])
+		remote = remote || byAnswer[j].station == "" && byAnswer[j].judging != granted
+		c.area = c.area.including(byAnswer[j].place)
+	}
+	if remote {
+		c.area = nil
+	}
+	byConvenience := func(a, b task) int { return cmp.Compare(a.judging, b.judging) }
+	if rule.Parts.Needed == 0 {
+		c.tasks = []task{slices.MinFunc(byAnswer, byConvenience)}
+		return c
+	}
+	for _, part := range answer.Parts(c.Answers) {
+		var alternatives []task
+		for _, j := range part.Answers {
+			byAnswer[j].part = part.ID
+			alternatives = append(alternatives, byAnswer[j])
+		}
+		c.tasks = append(c.tasks, slices.MinFunc(alternatives, byConvenience))
+	}
+	slices.SortStableFunc(c.tasks, byConvenience)
+	c.tasks = c.tasks[:rule.Parts.Needed]
+	return c
+}
+
+func (c *clue) task(doc *document.Document, a *answer.Answer) (t task) {
+	if a.Kind == answer.Staff {
+		t.judging = granted
+	} else if a.Kind == answer.Photo && !a.ReviewAfter {
+		t.judging = reviewed
+	}
+	switch station := doc.Station(a.Station); {
+	case station != nil && station.Point != nil:
+		t.place = &circle{center: *station.Point}
+	case a.Kind == answer.Geo && a.Center != nil:
+		t.place = &circle{*a.Center, a.Radius()}
+	case a.Kind == answer.Geo:
+		for _, corner := range a.Polygon[0] {
+			t.place = t.place.including(&circle{center: corner})
+		}
+	case c.Location != nil:
+		t.place = &circle{*c.Location.Point, c.Location.RequiredWithinM}
+	}
+	if a.Station != "" {
+		t.station = "station " + a.Station
+	} else if t.place != nil || a.Kind == answer.Code {
+		t.station = "clue " + string(c.ID)
+	}
+	return t
+}
+
+// finding returns a finding about a field of the clue. The first verb of format is for the clue's title.
+func (c *clue) finding(code, field, format string, args ...any) Finding {
+	text := fmt.Sprintf(format, append([]any{"“" + c.DisplayTitle() + "”"}, args...)...)
+	return Finding{Code: code, Clue: c.ID, Path: c.path + "." + field, Text: text}
+}
+
+func (c *clue) needsStaff() bool { return c.tasks[len(c.tasks)-1].judging != automatic }
+
+// maxWrongAnswers is the highest limit of attempts that a team is expected to reach.
+const maxWrongAnswers = 100
+
+// exhaustible reports whether wrong answers can leave a team without a way to solve the clue.
+func (c *clue) exhaustible() bool {
+	guessable := slices.ContainsFunc(c.Answers, func(a answer.Answer) bool { return a.Kind != answer.Photo })
+	return guessable && !c.rule.Staff && c.rule.Limit > 0 && c.rule.Limit <= maxWrongAnswers
+}
+
+// including returns a circle that contains both. Either may be nil.
+func (c *circle) including(other *circle) *circle {
+	if c == nil || other == nil {
+		return cmp.Or(c, other)
+	}
+	return &circle{c.center, max(c.radiusM, geo.Distance(c.center, other.center)+other.radiusM)}
+}
+
+// perMeter is the time to walk a meter at 4 km/h.
+const perMeter = float64(60*minute) / 4000
+
+// walk returns the time for a straight line between the centers, or 0 if a place is not known.
+func walk(from, to *circle) fsm.Time {
+	if from == nil || to == nil {
+		return 0
+	}
+	return fsm.Time(geo.Distance(from.center, to.center) * perMeter)
+}
+
+// shortestWalk is walk between the nearest points.
+func shortestWalk(from, to *circle) fsm.Time {
+	if from == nil || to == nil {
+		return 0
+	}
+	return max(walk(from, to)-fsm.Time((from.radiusM+to.radiusM)*perMeter), 0)
+}

@@ -1,0 +1,225 @@
+package rehearsal
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// checkPrices reports the costs and penalties that no criterion of the ranking reads. It needs no play.
+func (r *rehearsal) checkPrices() {
+	ranksPoints := r.rules.Ranks(rules.ByPoints)
+	costsCount := ranksPoints
+	for i := range r.rules.Clues { // points that open clues are worth having under any ranking
+		r.rules.Clues[i].Unlock.Visit(func(c *rules.Cond) { costsCount = costsCount || c.Op == rules.MinScore })
+	}
+	penaltiesCount := r.rules.Ranks(rules.ByElapsed) || r.rules.Ranks(rules.BySolveTime)
+	check := func(id fsm.ClueID, path, what string, cost, penalty bool) {
+		if cost && !costsCount {
+			r.report(Finding{NoEffect, id, path + ".cost", what + " costs points, but points do not count for the rank"},
+				"Add points to the ranking, or remove this cost.")
+		}
+		if penalty && !penaltiesCount {
+			r.report(Finding{NoEffect, id, path + ".penalty", what + " adds time, but the ranking ignores added time"},
+				"Rank by elapsed time, or replace this penalty with a cost in points.")
+		}
+	}
+	if !ranksPoints && r.doc.Clock.Late.Points > 0 {
+		const text = "Being late costs points, but points do not count for the rank"
+		r.report(Finding{NoEffect, "", "clock.late_penalty", text}, "Add points to the ranking, or remove the penalty.")
+	}
+	for _, c := range r.clues {
+		title := "“" + c.DisplayTitle() + "”"
+		wrong := c.rule.Wrong
+		own := c.Attempts
+		check("", "attempts", "A wrong answer", wrong.Cost > 0 && own.Cost == nil, wrong.Penalty > 0 && own.Penalty == nil)
+		check(c.ID, c.path+".attempts", "A wrong answer to "+title,
+			wrong.Cost > 0 && own.Cost != nil, wrong.Penalty > 0 && own.Penalty != nil)
+		if c.Skip != nil {
+			check(c.ID, c.path+".skip", "Skipping "+title, c.Skip.Cost > 0, c.Skip.Penalty > 0)
+		}
+		for i, h := range c.Hints {
+			what := fmt.Sprintf("Hint %d of %s", i+1, title)
+			check(c.ID, fmt.Sprintf("%s.hints[%d]", c.path, i), what, h.Cost > 0, h.Penalty > 0)
+		}
+	}
+}
+
+// repeat returns a strategy that solves the clues of an earlier play in the same order. A variant of it therefore
+// cannot win by finding a better way. It may go further only if the earlier play did not reach the finish.
+func (c *course) repeat(t *team) strategy {
+	turn := slices.Repeat([]int{len(c.clues)}, len(c.clues))
+	for n, i := range t.solved {
+		turn[i] = n
+	}
+	s := t.with(solve)
+	s.prefer = func(a, b action) int { return cmp.Compare(turn[a.clue], turn[b.clue]) }
+	for i := range c.clues {
+		if turn[i] == len(c.clues) && (c.finish == none || c.completed(t)) {
+			s.moves[i] = avoid
+		}
+	}
+	return s
+}
+
+func sameSolves(a, b *team) bool {
+	return slices.Equal(slices.Sorted(slices.Values(a.solved)), slices.Sorted(slices.Values(b.solved)))
+}
+
+// laterStarts returns starts that a team can have after the first, and that are worth trying.
+func (c *course) laterStarts(fast *team) (starts []fsm.Time) {
+	if n := len(c.starts); n > 1 {
+		starts = slices.Compact([]fsm.Time{c.starts[n-1], c.starts[1]})
+	}
+	if wait := min(30*minute, (c.ends-fast.now)/2); c.freeStart && wait > 0 {
+		starts = append(starts, fast.start+wait)
+	}
+	return starts
+}
+
+func (c *course) checkLateStart(fast *team) {
+	slower := c.repeat(fast)
+	precision := micros(c.rules.Precision)
+	slower.work += max(second, precision/fsm.Time(max(len(fast.solved), 1))+1)
+	for _, start := range c.laterStarts(fast) {
+		faster := c.repeat(fast)
+		faster.start = start
+		early, late := c.compete(slower, faster)
+		lead := (early.now - early.start) - (late.now - late.start)
+		if lead <= 0 || lead < precision || !sameSolves(early, late) || !early.beats(late) {
+			continue
+		}
+		const loses = "a team that starts later ranks below one that is slower at the same clues"
+		decisive := slices.IndexFunc(c.rules.Ranking, func(by rules.Criterion) bool {
+			key := 1 + slices.Index(c.rules.Ranking, by)
+			return early.standing.Rank[key] != late.standing.Rank[key]
+		})
+		bonuses := c.where(func(c *clue) bool { return len(c.FirstSolves) > 0 })
+		if decisive != none && c.rules.Ranking[decisive] == rules.ByPoints && bonuses != nil {
+			c.report(c.clues[bonuses[0]].finding(LateStartLoses, "first_solves",
+				"The bonus for solving %s first goes to the teams that start early, so "+loses),
+				"Remove the bonuses for first solves, or start all teams together.")
+		} else {
+			c.report(Finding{LateStartLoses, "", "ranking", "The ranking compares the time of day, so " + loses},
+				"Rank by elapsed time instead of finish time, or start all teams together.")
+		}
+		return
+	}
+}
+
+// checkNotFinishing compares a team that finishes, in time or late, with one that goes home instead.
+func (c *course) checkNotFinishing(fast *team) {
+	if c.finish == none {
+		return
+	}
+	s := c.repeat(fast)
+	clock := &c.rules.Clock
+	if clock.LatePer != 0 && s.limit == 0 && len(c.teams) == 0 {
+		s.limit = 60 * minute // the penalty implies that teams will have limits of their own
+	}
+	times := []fsm.Time{0}
+	if due := s.start + s.limit; clock.LatePer != 0 && s.limit != 0 && due < c.ends-second {
+		times = append(times, min(due+max(20*minute, s.limit/2, micros(clock.LatePer)), c.ends-second))
+		if over := due + micros(clock.LateMax+c.rules.Precision) + second; clock.LateMax != 0 && over < c.ends {
+			times = append(times, over)
+		}
+	}
+	for _, s.finishAt = range times {
+		if finisher, quitter := c.compete(s, s.with(quit, c.finish)); !c.completed(finisher) || !quitter.beats(finisher) {
+			continue
+		}
+		text := "A team that leaves out the finish, %s, ranks above one that plays the same way and finishes"
+		if s.finishAt != 0 {
+			text = "A late team that leaves out the finish, %s, avoids the penalty and ranks above one that finishes"
+		}
+		f := c.clues[c.finish].finding(ShortcutWins, "", text)
+		f.Path = "place_requires"
+		c.report(f, "Require the finish for a place.")
+		return
+	}
+}
+
+// checkWaiting compares a team with one that waits: for free hints, for another team's solves, or with its start.
+func (c *course) checkWaiting(fast *team) {
+	s := c.repeat(fast)
+	wins := func(waiting strategy) bool {
+		prompt, waiter := c.compete(s, waiting)
+		return sameSolves(prompt, waiter) && waiter.beats(prompt)
+	}
+	if starts := c.laterStarts(fast); c.freeStart && c.usesDate && starts != nil {
+		waiting := s
+		waiting.start = starts[len(starts)-1]
+		const text = "A clue opens at a time of day, so a team that waits before it presses Start needs less time " +
+			"and ranks above one that starts at once"
+		if wins(waiting) {
+			c.report(Finding{ShortcutWins, "", "clock.start", text},
+				"Open the clue some time after each team's start instead, or start all teams together.")
+		}
+	}
+	rising := c.where(func(c *clue) bool { return len(c.FirstSolves) > 1 && c.FirstSolves[1] > c.FirstSolves[0] })
+	waiting := s.with(awaitHints, fast.solved...)
+	waiting.work += second
+	if !wins(waiting) {
+		return
+	}
+	if rising != nil {
+		c.report(c.clues[rising[0]].finding(ShortcutWins, "first_solves",
+			"A team that waits until another has solved %s gets a larger bonus and ranks above it"),
+			"List the bonuses from the largest to the smallest.")
+	} else {
+		const text = "A team that waits for free hints ranks above one that solves the same clues at once"
+		c.report(Finding{ShortcutWins, "", "ranking", text}, "Rank by a time, such as the elapsed time.")
+	}
+}
+
+// maxSingleSkips limits the clues that are tried one at a time. They are those that cost a team the least.
+const maxSingleSkips = 8
+
+// checkSkips compares a team with one that skips a clue, or all that it can. A slow team that runs out of time is
+// not compared, because letting it get further is the purpose of a skip.
+func (c *course) checkSkips(fast, slow *team) {
+	all := c.where(func(c *clue) bool { return c.Skip != nil })
+	if len(all) == 0 {
+		return
+	}
+	plays := []strategy{c.repeat(fast)}
+	if c.completed(slow) && slow.now < slow.due {
+		plays = append(plays, c.repeat(slow))
+	}
+	wins := func(clues ...int) bool {
+		return slices.ContainsFunc(plays, func(s strategy) bool {
+			played := slices.DeleteFunc(slices.Clone(clues), func(i int) bool { return s.moves[i] == avoid })
+			solver, skipper := c.compete(s, s.with(skip, played...))
+			return skipper.beats(solver)
+		})
+	}
+	advice := "Make the skip cost more points or add more time, or remove it."
+	if first := c.rules.Ranking[0]; first == rules.ByElapsed || first == rules.BySolveTime {
+		advice = "Give the skip a time penalty that is longer than solving the clue takes, or put points first in " +
+			"the ranking."
+	} else if first != rules.ByPoints {
+		advice = "Put points or solves first in the ranking, or remove the skip."
+	}
+	const text = "A team that skips %s%s ranks above one that plays the same way and solves everything"
+	slices.SortStableFunc(all, func(a, b int) int { return compareSkips(c.clues[a].Clue, c.clues[b].Clue) })
+	found := false
+	for _, i := range all[:min(len(all), maxSingleSkips)] {
+		if wins(i) {
+			found = true
+			if !c.report(c.clues[i].finding(ShortcutWins, "skip", text, ""), advice) {
+				return
+			}
+		}
+	}
+	if !found && len(all) > 1 && wins(all...) {
+		c.report(c.clues[all[0]].finding(ShortcutWins, "skip", text, " and every other clue that it can"), advice)
+	}
+}
+
+func compareSkips(a, b *document.Clue) int {
+	return cmp.Or(cmp.Compare(a.Skip.Penalty, b.Skip.Penalty), cmp.Compare(a.Points+a.Skip.Cost, b.Points+b.Skip.Cost))
+}

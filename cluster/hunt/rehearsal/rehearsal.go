@@ -1,0 +1,246 @@
+// Package rehearsal plays a hunt's document in memory, with the real rules and simulated teams, and reports
+// what would go wrong. It stores nothing, and its result depends only on its arguments. See DESIGN.md.
+package rehearsal
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/input"
+	"cairn/fsm"
+	"cairn/fsm/game/rules"
+)
+
+// Limits of a rehearsal.
+const (
+	// MaxTeams limits the teams of a request.
+	MaxTeams = 10_000
+	// maxSteps limits the work; beyond it the result is incomplete. A step is about one evaluation of a clue or of
+	// a condition.
+	maxSteps = 20_000_000
+	// maxAlike limits the findings with the same advice. The last one says that there are more.
+	maxAlike = 3
+)
+
+// The codes of findings.
+const (
+	Stranded       = "stranded"         // a team can be left with no open clue and no way to the end
+	WaitsForStaff  = "waits_for_staff"  // a team's clock runs while only staff can let it go on
+	LateStartLoses = "late_start_loses" // a faster team that starts later ranks below a slower one
+	ShortcutWins   = "shortcut_wins"    // skipping, not finishing or waiting improves a rank
+	NoEffect       = "no_effect"        // the ranking ignores a cost or a penalty
+	Crowding       = "crowding"         // many teams reach one station at once
+	TooLong        = "too_long"         // no team can reach the finish within its limit
+)
+
+// Team is a team that is expected to play.
+type Team struct {
+	StartsAt  fsm.Time      // 0 if it has no start of its own
+	Division  string        // if it is empty and the hunt requires one, the hunt's divisions are assigned in turn
+	TimeLimit time.Duration // 0 if it has no limit of its own
+}
+
+// Result is the outcome of a rehearsal.
+type Result struct {
+	// Fast and Slow are the times that a fast and a slow team play; with divisions, the shortest and the longest.
+	// They are 0 if the rehearsal stopped before it had them.
+	Fast, Slow time.Duration
+	Findings   []Finding
+	// Incomplete means that the hunt is too large for all checks. The findings are true, but there may be more.
+	Incomplete bool
+}
+
+// Finding is something that would go wrong.
+type Finding struct {
+	Code string
+	Clue fsm.ClueID // empty if it concerns no single clue
+	Path string     // of the setting to change, as in a document.Problem
+	Text string     // two sentences for an organizer: what happens, and what to change
+}
+
+// rehearsal is the state of one Run.
+type rehearsal struct {
+	ctx   context.Context
+	doc   *document.Document
+	rules *rules.Hunt
+	teams []Team
+	clues []*clue
+
+	start     fsm.Time // of teams without their own
+	scheduled bool     // start was given, not chosen
+
+	steps   int  // that are left
+	stopped bool // a play was cut short, so nothing more may be reported
+	result  Result
+	alike   map[string][]int // the indexes of findings, by their advice
+	visits  []visit
+}
+
+// Run rehearses a valid document whose ranking has been chosen; see Document.ChooseRanking. teams may be empty.
+//
+// The error is Invalid for too many teams or an unknown division, TooLarge if the rules could not be installed,
+// and Unavailable if ctx ends.
+func Run(ctx context.Context, doc *document.Document, teams []Team) (*Result, error) {
+	return run(ctx, doc, teams, maxSteps)
+}
+
+func run(ctx context.Context, doc *document.Document, teams []Team, steps int) (*Result, error) {
+	compiled, err := doc.Rules(rules.Open)
+	if err != nil {
+		return nil, err
+	}
+	r := &rehearsal{ctx: ctx, doc: doc, rules: compiled, steps: steps, alike: map[string][]int{}}
+	if err := r.setTeams(teams); err != nil {
+		return nil, err
+	}
+	r.chooseStart()
+	for i := range doc.Clues {
+		r.clues = append(r.clues, newClue(doc, i, &compiled.Clues[i]))
+	}
+	r.checkPrices()
+	for _, g := range r.groups() {
+		if r.stopped || len(r.clues) == 0 {
+			break
+		}
+		r.newCourse(g).check()
+	}
+	r.checkCrowding()
+	if ctx.Err() != nil { // its own error would mean that the outcome is unknown
+		return nil, fsm.Errorf(fsm.Unavailable,
+			"the hunt could not be rehearsed in time; repeat the request with a longer timeout")
+	}
+	r.result.Incomplete = r.result.Incomplete || r.stopped
+	return &r.result, nil
+}
+
+func (r *rehearsal) setTeams(teams []Team) error {
+	if len(teams) > MaxTeams {
+		return input.Invalid("teams", fmt.Sprintf("has %d elements; at most %d are allowed", len(teams), MaxTeams))
+	}
+	for i, t := range teams {
+		err := r.rules.CheckDivision(t.Division)
+		if err != nil && t.Division != "" {
+			return input.Invalid(fmt.Sprintf("teams[%d].division", i), "is not one of the hunt's divisions")
+		} else if err != nil {
+			t.Division = r.rules.Divisions[i%len(r.rules.Divisions)].ID
+		}
+		r.teams = append(r.teams, t)
+	}
+	return nil
+}
+
+// chooseStart sets the common start. If none is given, it is so early that no deadline is near.
+func (r *rehearsal) chooseStart() {
+	first := fsm.Never
+	for _, t := range r.teams {
+		first = min(first, orNever(t.StartsAt))
+	}
+	r.start = cmp.Or(r.doc.StartsAt, first)
+	r.scheduled = r.start != fsm.Never
+	if r.scheduled {
+		return
+	}
+	deadline := min(orNever(r.doc.EndsAt), rules.MaxTime)
+	for i := range r.doc.Clues {
+		deadline = min(deadline, orNever(r.doc.Clues[i].ClosesAt))
+	}
+	r.start = max(deadline-2*micros(rules.MaxDuration), setupTime)
+}
+
+// group is the teams of one division that have the same limit.
+type group struct {
+	division string
+	ownLimit time.Duration
+	teams    []int // indexes into rehearsal.teams
+}
+
+// groups returns at least one group, and one for each declared division.
+func (r *rehearsal) groups() (groups []*group) {
+	byKey := map[Team]*group{}
+	used := map[string]bool{}
+	for i, t := range r.teams {
+		t.StartsAt = 0
+		if byKey[t] == nil {
+			byKey[t] = &group{division: t.Division, ownLimit: t.TimeLimit}
+			groups = append(groups, byKey[t])
+		}
+		byKey[t].teams = append(byKey[t].teams, i)
+		used[t.Division] = true
+	}
+	for _, d := range r.rules.Divisions {
+		if !used[d.ID] {
+			groups = append(groups, &group{division: d.ID})
+		}
+	}
+	if groups == nil {
+		return []*group{{}}
+	}
+	return groups
+}
+
+// spend accounts for work before it is done, and reports whether it may be done.
+func (r *rehearsal) spend(steps int) bool {
+	r.steps -= steps
+	r.stopped = r.stopped || r.steps < 0 || r.ctx.Err() != nil
+	return !r.stopped
+}
+
+// report adds a finding whose text is the sentence f.Text, without its period, and the advice. It returns whether
+// to look for more with this advice.
+func (r *rehearsal) report(f Finding, advice string) (more bool) {
+	if r.stopped {
+		return false
+	}
+	f.Text += ". " + advice
+	found := r.result.Findings
+	alike := r.alike[advice]
+	switch {
+	case len(alike) > maxAlike:
+		return false
+	case slices.Contains(found, f):
+		return true
+	case len(alike) == maxAlike:
+		last := &found[alike[maxAlike-1]]
+		last.Text = last.Text[:len(last.Text)-len(". "+advice)] + " (and there are more cases like this). " + advice
+		r.alike[advice] = append(alike, -1)
+		return false
+	}
+	r.alike[advice] = append(alike, len(found))
+	r.result.Findings = append(found, f)
+	return true
+}
+
+// Times and their differences are both microseconds, as in the rules.
+const (
+	second = fsm.Time(time.Second / time.Microsecond)
+	minute = 60 * second
+)
+
+func micros(d time.Duration) fsm.Time { return fsm.Time(d.Microseconds()) }
+
+// duration saturates at about 292 years.
+func duration(t fsm.Time) time.Duration {
+	return time.Duration(min(t, math.MaxInt64/1000)) * time.Microsecond
+}
+
+func orNever(t fsm.Time) fsm.Time { return cmp.Or(t, fsm.Never) }
+
+// inWords formats a duration, rounded down.
+func inWords(t fsm.Time) string {
+	hours := t / minute / 60
+	minutes := t / minute % 60
+	switch {
+	case t < minute:
+		return fmt.Sprintf("%d s", t/second)
+	case hours == 0:
+		return fmt.Sprintf("%d min", minutes)
+	case minutes == 0:
+		return fmt.Sprintf("%d h", hours)
+	}
+	return fmt.Sprintf("%d h %d min", hours, minutes)
+}

@@ -1,0 +1,455 @@
+package rehearsal
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+)
+
+const repository = "../../../"
+
+// ten is the start of the hunts that have one.
+var ten = fsm.TimeOf(time.Date(2030, 5, 1, 10, 0, 0, 0, time.UTC))
+
+func parse(t testing.TB, source string) *document.Document {
+	t.Helper()
+	read := document.ParseYAML
+	if strings.HasPrefix(source, "{") {
+		read = document.Parse
+	}
+	doc, err := read([]byte(source))
+	if err != nil {
+		t.Fatal(err)
+	}
+	doc.ChooseRanking(nil)
+	return doc
+}
+
+func readFile(t testing.TB, name string) string {
+	t.Helper()
+	data, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
+}
+
+// rehearse requires a complete result.
+func rehearse(t testing.TB, source string, teams []Team) *Result {
+	t.Helper()
+	result, err := Run(t.Context(), parse(t, source), teams)
+	if err != nil || result.Incomplete {
+		t.Fatalf("got %+v, %v", result, err)
+	}
+	return result
+}
+
+func summary(r *Result) string {
+	var list []string
+	for _, f := range r.Findings {
+		list = append(list, f.Code+" "+f.Path)
+	}
+	return strings.Join(list, ", ")
+}
+
+// starting returns n teams that start some minutes apart.
+func starting(n int, minutes fsm.Time) (teams []Team) {
+	for i := range fsm.Time(n) {
+		teams = append(teams, Team{StartsAt: ten + i*minutes*minute})
+	}
+	return teams
+}
+
+// expand writes out the abbreviations of the test hunts. A hundredth of a degree north is 1.1 km, or 17 minutes.
+var expand = strings.NewReplacer(
+	"; ", "\n", "X", "answers: [x]", "PHOTO", "answers: [{kind: photo}]", "CODE", "answers: [{kind: code}]",
+	"AT(", "answers: [{kind: geo, lon: 8, lat: 47.", ")", "}]", "DAY", "2030-05-01T", "FIXED",
+	"rounds: [{id: r, order: fixed}]", "FINISH", "finish_clue: z",
+).Replace
+
+// Each hunt has the findings, and has none once the first text of twin is replaced with the second.
+var cases = []struct {
+	name, hunt string
+	teams      []Team
+	want       string
+	twin       [2]string
+}{
+	{
+		"attempts on the way to the finish",
+		"FINISH; clues: [{id: a, points: 1, attempts: {limit: 3}, X}, {id: z, points: 1, unlock: a, X}]", nil,
+		"stranded clues[0].attempts", [2]string{"limit: 3}", "limit: 3}, skip: {}"},
+	},
+	{
+		"attempts with a cooldown, and a way on that comes too late",
+		"FINISH; clock: {start: team, limit: 1h}; attempts: {cooldown: {after: 1, base: 1m}}; clues: [" +
+			"{id: a, points: 1, attempts: {limit: 5}, X}, {id: z, points: 1, unlock: {any: [a, {after: 2h}]}, X}]", nil,
+		"stranded clues[0].attempts", [2]string{"after: 2h", "after: 30m"},
+	},
+	{
+		"attempts at both alternatives",
+		"FINISH; clues: [{id: a, attempts: {limit: 1}, X}, {id: b, attempts: {limit: 2}, X}, " +
+			"{id: z, unlock: {any: [a, b]}, X}]", nil,
+		"stranded clues[0].attempts", [2]string{"limit: 2", "limit: none"},
+	},
+	{
+		"attempts in a chain without a finish",
+		"clues: [{id: a, X}, {id: b, unlock: a, attempts: {limit: 3}, X}, {id: c, unlock: b, X}]", nil,
+		"stranded clues[1].attempts", [2]string{"clues: [", "clues: [{id: other, X}, "},
+	},
+	{
+		"a closing time",
+		"FINISH; clock: {start: team, limit: 1h}; clues: [{id: a, closes_at: DAY11:00:00Z, X}, {id: z, unlock: a, X}]",
+		nil, "stranded clues[0].closes_at", [2]string{"FINISH", "FINISH; ends_at: DAY11:00:00Z"},
+	},
+	{
+		"a closing time that is not on a route",
+		"FINISH; starts_at: DAY10:00:00Z; FIXED; clues: [{id: a, round: r, closes_at: DAY11:00:00Z, X}, " +
+			"{id: z, round: r, unlock: a, X}]", nil,
+		"stranded clues[0].closes_at", [2]string{"unlock: a, ", ""},
+	},
+	{
+		"a hint before a score",
+		"clues: [{id: a, points: 10, hints: [{id: h, text: t}, {id: i, text: t, cost: 5, after: 1m, requires: h}], X}, " +
+			"{id: b, unlock: {score: 10}, X}]", nil,
+		"stranded clues[0].hints", [2]string{"score: 10", "score: 5"},
+	},
+	{
+		"a division without the way to the finish",
+		"FINISH; divisions: [{id: long}, {id: short, rounds: [s]}]; rounds: [{id: l}, {id: s}]; " +
+			"clues: [{id: a, round: l, X}, {id: b, round: s, X}, {id: z, unlock: {all: [a, b]}, X}]", nil,
+		"stranded divisions[1].rounds", [2]string{"all:", "any:"},
+	},
+	{
+		"a photo in a chain",
+		"clock: {start: team}; clues: [{id: a, PHOTO}, {id: b, unlock: a, X}]", nil,
+		"waits_for_staff clues[0].answers", [2]string{"PHOTO", "answers: [{kind: photo, review: after}]"},
+	},
+	{
+		"a staff clue on a route, where a photo would not wait",
+		"FINISH; clock: {start: team}; FIXED; clues: [{id: a, round: r, answers: [{kind: staff}]}, {id: z, round: r, X}]",
+		nil, "waits_for_staff clues[0].answers", [2]string{"kind: staff", "kind: photo"},
+	},
+	{
+		"a photo as the finish",
+		"FINISH; clock: {}; clues: [{id: z, PHOTO}]", nil, "waits_for_staff clues[0].answers", [2]string{"clock: {}; ", ""},
+	},
+	{
+		"the time of day with a start list",
+		"FINISH; ranking: [points, finish]; clues: [{id: a, points: 1, X}, {id: z, X}]", starting(3, 5),
+		"late_start_loses ranking", [2]string{"points, finish", "points, elapsed, finish"},
+	},
+	{
+		"the time of day with team clocks",
+		"FINISH; ranking: [points, finish]; time_precision: 1m; clock: {start: team}; clues: [{id: z, points: 1, X}]",
+		nil, "late_start_loses ranking", [2]string{"start: team", "start: hunt"},
+	},
+	{
+		"a bonus with a start list",
+		"clues: [{id: a, points: 9, scoring: {values: [9, 5]}, first_solves: [3], X}]", starting(2, 30),
+		"late_start_loses clues[0].first_solves", [2]string{"first_solves: [3], ", ""},
+	},
+	{
+		"a skip whose cost the ranking ignores",
+		"FINISH; ranking: [elapsed]; FIXED; clues: [{id: a, round: r, skip: {cost: 50}, X}, {id: z, round: r, X}]", nil,
+		"no_effect clues[0].skip.cost, shortcut_wins clues[0].skip", [2]string{"[elapsed]", "[points, elapsed]"},
+	},
+	{
+		"a skip whose penalty is shorter than the walk",
+		"FINISH; ranking: [elapsed]; FIXED; clues: [{id: a, round: r, AT(00)}, " +
+			"{id: b, round: r, skip: {penalty: 20m}, AT(01)}, {id: z, round: r, AT(00)}]", nil,
+		"shortcut_wins clues[1].skip", [2]string{"20m", "45m"},
+	},
+	{
+		"a late penalty that needs no finish",
+		"FINISH; place_requires: nothing; ranking: [points, elapsed]; clues: [{id: a, points: 100, X}, {id: z, X}]; " +
+			"clock: {start: team, limit: 60m, late_penalty: {points: 2, per: 1m}}", nil,
+		"shortcut_wins place_requires", [2]string{"place_requires: nothing; ", ""},
+	},
+	{
+		"a finish that only adds time",
+		"FINISH; ranking: [points, last_solve]; clues: [{id: a, points: 100, X}, {id: z, points: 0, X}]", nil,
+		"shortcut_wins place_requires", [2]string{"points: 0", "points: 1"},
+	},
+	{
+		"waiting for the second bonus",
+		"clues: [{id: a, points: 9, first_solves: [1, 5], hints: [{id: h, text: t, after: 5m}], X}]", nil,
+		"shortcut_wins clues[0].first_solves", [2]string{"1, 5", "5, 1"},
+	},
+	{
+		"waiting with the start",
+		"FINISH; starts_at: DAY10:00:00Z; ranking: [elapsed]; clock: {start: team, limit: 2h}; " +
+			"clues: [{id: z, unlock: {at: DAY11:00:00Z}, X}]", nil,
+		"shortcut_wins clock.start", [2]string{"at: DAY11:00:00Z", "after: 1h"},
+	},
+	{
+		"penalties without elapsed",
+		"FINISH; ranking: [points, last_score]; attempts: {penalty: 1m}; " +
+			"clues: [{id: a, points: 1, hints: [{id: h, text: t, penalty: 5m}], X}, {id: z, points: 1, X}]", nil,
+		"no_effect attempts.penalty, no_effect clues[0].hints[0].penalty", [2]string{"last_score", "solve_time"},
+	},
+	{
+		"a late penalty without points",
+		"FINISH; ranking: [solves]; clock: {late_penalty: {points: 1, per: 1m}}; clues: [{id: z, X}]", nil,
+		"no_effect clock.late_penalty", [2]string{"[solves]", "[solves, points]"},
+	},
+	{
+		"a mass start on a fixed route",
+		"FINISH; FIXED; clues: [{id: a, round: r, CODE}, {id: b, round: r, CODE}, {id: c, round: r, CODE}, " +
+			"{id: z, round: r, CODE}]", make([]Team, 30),
+		"crowding rounds[0].order", [2]string{"FIXED", "rounds: [{id: r, order: spread}]"},
+	},
+	{
+		"two divisions with one first station",
+		"stations: [{id: s}, {id: t}]; divisions: [{id: l, rounds: [l]}, {id: m, rounds: [m]}]; rounds: [{id: l}, {id: m}]; " +
+			"clues: [{id: a, round: l, answers: [{kind: code, station: s}]}, " +
+			"{id: b, round: m, answers: [{station: s, kind: code}]}]", make([]Team, 10),
+		"crowding clues[1]", [2]string{"{station: s", "{station: t"},
+	},
+	{
+		"a route there and back",
+		"FINISH; clock: {start: team, limit: 30m}; FIXED; clues: [{id: a, round: r, AT(00)}, {id: p, round: r, X}, " +
+			"{id: b, round: r, AT(01)}, {id: z, round: r, AT(00)}]", nil,
+		"too_long clock.limit", [2]string{"30m", "32m"}, // only a team that needs no time for the tasks is in time
+	},
+	{
+		"places in any order, of which the first is in the middle",
+		"FINISH; divisions: [{id: d, limit: 45m}]; clues: [{id: a, AT(01)}, {id: b, AT(00)}, {id: c, AT(03)}, " +
+			"{id: z, unlock: {all: [a, b, c]}, X}]", nil,
+		"too_long divisions[0].limit", [2]string{"45m", "55m"},
+	},
+	{
+		"two of three far places",
+		"FINISH; starts_at: DAY10:00:00Z; ends_at: DAY11:00:00Z; clues: [{id: a, AT(0)}, {id: b, AT(1)}, " +
+			"{id: c, AT(2)}, {id: z, unlock: {at_least: 2, of: [a, b, c]}, X}]", nil,
+		"too_long ends_at", [2]string{"AT(2)", "AT(12)"},
+	},
+	{
+		"a finish that opens late",
+		"FINISH; clock: {start: team, limit: 1h}; clues: [{id: a, X}, {id: z, unlock: {after: 90m}, X}]", nil,
+		"too_long clock.limit", [2]string{"90m", "50m"},
+	},
+}
+
+func TestFindings(t *testing.T) {
+	for _, tt := range cases {
+		t.Run(tt.name, func(t *testing.T) {
+			source := expand("id: h; " + tt.hunt)
+			result := rehearse(t, source, tt.teams)
+			if got := summary(result); got != tt.want {
+				t.Errorf("got %q, want %q", got, tt.want)
+			}
+			for _, f := range result.Findings {
+				t.Log(f.Text)
+				if strings.Count(f.Text, ". ") != 1 || !strings.HasSuffix(f.Text, ".") || strings.Contains(f.Text, "%") {
+					t.Errorf("not two sentences: %s", f.Text)
+				}
+			}
+			if again := rehearse(t, source, tt.teams); !reflect.DeepEqual(again, result) {
+				t.Errorf("a second run gave %+v", again)
+			}
+			twin := expand("id: h; " + strings.Replace(tt.hunt, tt.twin[0], tt.twin[1], 1))
+			if got := rehearse(t, twin, tt.teams); len(got.Findings) > 0 {
+				t.Errorf("the twin has %+v", got.Findings)
+			}
+		})
+	}
+}
+
+func TestTeamsThatAvoidFindings(t *testing.T) {
+	const route = "id: h; FIXED; clues: [{id: a, round: r, CODE}, {id: b, round: r, CODE}]"
+	const race = "id: h; FINISH; ranking: [finish]; clues: [{id: z, X}]"
+	for name, tt := range map[string]struct {
+		hunt  string
+		teams []Team
+	}{
+		"few teams":         {route, make([]Team, crowd-1)},
+		"a start list":      {route, starting(30, 2)},
+		"team clocks":       {route + "; clock: {start: team}", make([]Team, 30)},
+		"a common start":    {race, starting(3, 0)},
+		"one start a class": {race, []Team{{StartsAt: ten, Division: "a"}, {StartsAt: ten + minute, Division: "b"}}},
+	} {
+		if got := rehearse(t, expand(tt.hunt), tt.teams); len(got.Findings) > 0 {
+			t.Errorf("%s: got %+v", name, got.Findings)
+		}
+	}
+}
+
+// A budget that ends anywhere leaves only findings of the complete rehearsal.
+func TestCutShortInventsNothing(t *testing.T) {
+	for _, tt := range cases {
+		for _, hunt := range []string{tt.hunt, strings.Replace(tt.hunt, tt.twin[0], tt.twin[1], 1)} {
+			doc := parse(t, expand("id: h; "+hunt))
+			whole, _ := Run(t.Context(), doc, tt.teams)
+			for steps, incomplete := 20_000, true; incomplete; steps += steps / 12 {
+				got, err := run(t.Context(), doc, tt.teams, steps)
+				if err != nil || steps > maxSteps {
+					t.Fatalf("%s: %d steps: %v", tt.name, steps, err)
+				}
+				if n := len(got.Findings); n > len(whole.Findings) || !slices.Equal(got.Findings, whole.Findings[:n]) {
+					t.Errorf("%s: %d steps give %+v", tt.name, steps, got.Findings)
+				}
+				incomplete = got.Incomplete
+			}
+		}
+	}
+}
+
+func TestDuration(t *testing.T) {
+	for hunt, want := range map[string][2]time.Duration{
+		"clues: []": {0, 0},
+		"clues: [{id: a, require: 3, answers: [x, y, {kind: photo}, {kind: number, value: 1}]}, {id: b, X}]": {4, 20},
+		"clues: [{id: a, answers: [{kind: staff}]}, {id: b, unlock: {after: 1h}, X}]":                        {61, 65},
+		"clues: [{id: a, require: all, answers: [{kind: geo, lat: 47, lon: 8}, {kind: geo, lat: 47.036, lon: 8}]}]": {
+			62, 70,
+		},
+		"clock: {limit: 10m}; stations: [{id: s, lat: 47, lon: 8}]; clues: [{id: a, answers: [{kind: code, station: s}]}, " +
+			"{id: b, answers: [{kind: geo, polygon: [[[8, 47.036], [8.01, 47.04], [8, 47.04]]]}]}]": {62, 70},
+	} {
+		got := rehearse(t, expand("id: h; "+hunt), nil)
+		if got.Fast.Round(time.Minute) != want[0]*time.Minute || got.Slow.Round(time.Minute) != want[1]*time.Minute {
+			t.Errorf("%s: got %v and %v, want the minutes %d", hunt, got.Fast, got.Slow, want)
+		}
+	}
+}
+
+// generate returns a hunt of n clues whose last is the finish.
+func generate(fields string, n int, clue func(i int) string) string {
+	var clues []string
+	for i := range n {
+		clues = append(clues, fmt.Sprintf(`{"id":"c%d","answers":["x"]%s}`, i, clue(i)))
+	}
+	return fmt.Sprintf(`{"id":"h","finish_clue":"c%d",%s"clues":[%s]}`, n-1, fields, strings.Join(clues, ","))
+}
+
+func TestFindingsAreCapped(t *testing.T) {
+	got := rehearse(t, generate(`"ranking":["solves"],`, 50, func(int) string { return `,"attempts":{"cost":1}` }), nil)
+	if len(got.Findings) != maxAlike || !strings.Contains(got.Findings[maxAlike-1].Text, "more cases") {
+		t.Errorf("got %+v", got.Findings)
+	}
+}
+
+func TestShippedHuntsHaveNoFindings(t *testing.T) {
+	names, _ := filepath.Glob(repository + "docs/examples/*/hunt.yaml")
+	if len(names) == 0 {
+		t.Fatal("there are no templates")
+	}
+	for _, name := range append(names, repository+"testdata/hunts/sample.yaml", repository+"testdata/hunts/doubtful.yaml") {
+		for _, teams := range [][]Team{nil, make([]Team, 40)} {
+			if got := rehearse(t, readFile(t, name), teams); len(got.Findings) > 0 || got.Fast <= 0 || got.Slow < got.Fast {
+				t.Errorf("%s with %d teams: got %+v", name, len(teams), got)
+			}
+		}
+	}
+}
+
+// None of the events had a fault of these kinds: their published results are reproduced by these rules.
+func TestRealEventsHaveNoFindings(t *testing.T) {
+	for _, event := range []string{"gph2022", "fallctf2025", "rogaine2020"} {
+		dir := repository + "testdata/events/" + event
+		var teams []Team
+		for _, line := range strings.Split(strings.TrimSpace(readFile(t, dir+"/teams.tsv")), "\n")[1:] {
+			cells := append(strings.Split(line, "\t"), "", "", "")
+			team := Team{Division: cells[2]}
+			if cells[3] != "" {
+				team.TimeLimit, _ = time.ParseDuration(cells[4])
+				if err := team.StartsAt.UnmarshalText([]byte(cells[3])); err != nil || team.TimeLimit == 0 {
+					t.Fatal(line, err)
+				}
+			}
+			teams = append(teams, team)
+		}
+		for _, teams := range [][]Team{nil, teams} {
+			if got := rehearse(t, readFile(t, dir+"/hunt.json"), teams); len(got.Findings) > 0 {
+				t.Errorf("%s with %d teams: got %+v", event, len(teams), got.Findings)
+			}
+		}
+	}
+}
+
+// hostile returns valid documents that would take minutes without a limit.
+func hostile() map[string]string {
+	var divisions []string
+	for i := range 100 {
+		divisions = append(divisions, fmt.Sprintf(`{"id":"d%d","limit":"%dh"}`, i, 100+i))
+	}
+	return map[string]string{
+		"divisions": generate(`"divisions":[`+strings.Join(divisions, ",")+`],`, 2000, func(i int) string {
+			return fmt.Sprintf(`,"location":{"lat":47.%04d,"lon":8}`, i)
+		}),
+		"conditions": generate("", 2000, func(i int) string {
+			if i == 0 {
+				return ""
+			}
+			cond := fmt.Sprintf(`"c%d"`, i-1)
+			for range 8 {
+				cond = fmt.Sprintf(`{"all":[%s,{"score":1}]}`, cond)
+			}
+			return `,"unlock":` + cond
+		}),
+		"anchors": generate("", 201, func(i int) string {
+			if i == 200 {
+				return ""
+			}
+			return fmt.Sprintf(`,"unlock":{"after":"1s","since_unlock":"c%d"}`, i+1)
+		}),
+	}
+}
+
+func parseHostile(t testing.TB, source string) *document.Document {
+	return parse(t, strings.Replace(source, `"id":"c0",`, `"id":"c0","points":1,`, 1))
+}
+
+func TestHostileDocumentsAreCutShort(t *testing.T) {
+	for name, source := range hostile() {
+		got, err := run(t.Context(), parseHostile(t, source), starting(MaxTeams, 1), maxSteps/4)
+		if err != nil || !got.Incomplete || len(got.Findings) > 0 {
+			t.Errorf("%s: got %+v, %v", name, got, err)
+		}
+	}
+}
+
+func TestErrors(t *testing.T) {
+	doc := parse(t, expand("id: h; divisions: [{id: a}]; clues: [{id: a, X}]"))
+	for _, teams := range [][]Team{{{Division: "b"}}, make([]Team, MaxTeams+1)} {
+		if _, err := Run(t.Context(), doc, teams); fsm.KindOf(err) != fsm.Invalid {
+			t.Errorf("%d teams: got %v", len(teams), err)
+		}
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := Run(ctx, doc, nil); fsm.KindOf(err) != fsm.Unavailable {
+		t.Errorf("after the context's end: got %v", err)
+	}
+}
+
+// BenchmarkRealHunt parses and rehearses gph2022, as a request does.
+func BenchmarkRealHunt(b *testing.B) {
+	source := readFile(b, repository+"testdata/events/gph2022/hunt.json")
+	b.ReportAllocs()
+	for b.Loop() {
+		rehearse(b, source, nil)
+	}
+}
+
+// BenchmarkHostile measures the time that the whole budget of steps takes.
+func BenchmarkHostile(b *testing.B) {
+	for name, source := range hostile() {
+		b.Run(name, func(b *testing.B) {
+			doc := parseHostile(b, source)
+			for b.Loop() {
+				if _, err := Run(b.Context(), doc, nil); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,223 @@
+package rehearsal
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"cairn/cluster/hunt/document"
+	"cairn/fsm"
+)
+
+// checkLength reports that no team can finish in time. The fast team's way may not be the shortest, so its
+// failure is only the reason to look for a proof.
+func (c *course) checkLength(fast *team) {
+	if c.finish == none || c.freeStart && c.usesDate { // a team could wait for the date before it starts
+		return
+	}
+	for _, start := range slices.Compact([]fsm.Time{c.starts[0], c.starts[len(c.starts)-1]}) {
+		if start != fast.start {
+			s := fast.strategy
+			s.start = start
+			fast = c.playAlone(s)
+		}
+		if fast.due == fsm.Never || c.inTime(fast, c.finish) {
+			continue
+		}
+		if problem := c.proveTooLong(start); problem != "" {
+			c.report(Finding{TooLong, c.doc.FinishClue, c.duePath(fast), c.aTeam() + problem},
+				"Allow more time, or shorten the way to the finish.")
+			return
+		}
+	}
+}
+
+func (c *course) inTime(t *team, clue int) bool { return t.clues[clue].solvedAt < t.due }
+
+// duePath returns the setting that gives a team its time.
+func (c *course) duePath(t *team) string {
+	switch {
+	case t.due == c.doc.EndsAt:
+		return "ends_at"
+	case t.due == c.ends:
+		return c.clues[c.finish].path + ".closes_at"
+	case c.group.ownLimit == 0 && c.declared != none && c.doc.Divisions[c.declared].Limit != 0:
+		return fmt.Sprintf("divisions[%d].limit", c.declared)
+	}
+	return "clock.limit"
+}
+
+// proveTooLong returns the predicate of a sentence that says why no team with this start can finish in time, or ""
+// if one might.
+func (c *course) proveTooLong(start fsm.Time) string {
+	s := c.instant()
+	s.start = start
+	ideal := c.playAlone(s)
+	allowed := max(ideal.due-start, 0)
+	has := " has " + inWords(allowed) + ", but "
+	if !c.inTime(ideal, c.finish) {
+		if !ideal.outOfTime && !c.completed(ideal) { // see checkIdeal
+			return ""
+		}
+		return has + "the finish does not open in that time, however fast the team is"
+	}
+	const walking = ", at 4 km/h and with no time for the tasks"
+	if least := c.leastTime(ideal); least > allowed {
+		return has + "even the shortest way to the finish takes at least " + inWords(least) + walking
+	}
+	// A hunt with alternatives may need no place in particular. Whichever a team visits first, the others that it
+	// visits are within its time from there.
+	placed := c.where(func(clue *clue) bool { return c.mustVisit(clue) != nil })
+	for _, first := range placed {
+		far := c.where(func(other *clue) bool { return shortestWalk(c.clues[first].area, c.mustVisit(other)) > allowed })
+		if c.stopped || c.inTime(c.playAlone(s.with(avoid, far...)), c.finish) {
+			return ""
+		}
+	}
+	if placed == nil {
+		return ""
+	}
+	return has + "every way to the finish takes longer" + walking
+}
+
+// mustVisit returns where a team must go to get past a clue, or nil if it may have another way.
+func (c *course) mustVisit(clue *clue) *circle {
+	if clue.Skip != nil || orNever(clue.ClosesAt) < c.ends && c.route(clue) != nil {
+		return nil
+	}
+	return clue.area
+}
+
+// leastTime returns a lower bound of the time to the finish. A place is necessary if the instant team is not in
+// time without it, and precedes the clues that the team then misses. The bound is the longest chain of such places,
+// or their minimum spanning tree if that is longer.
+func (c *course) leastTime(ideal *team) (least fsm.Time) {
+	earliest := make([]fsm.Time, len(c.clues))
+	var necessary []*circle
+	for n, i := range ideal.solved {
+		earliest[i] = max(earliest[i], ideal.clues[i].solvedAt-ideal.start)
+		area := c.mustVisit(c.clues[i])
+		if c.stopped || area == nil {
+			continue
+		}
+		without := c.playAlone(ideal.with(avoid, i))
+		if c.inTime(without, c.finish) {
+			continue
+		}
+		necessary = append(necessary, area)
+		for _, j := range ideal.solved[n+1:] {
+			if !c.inTime(without, j) {
+				earliest[j] = max(earliest[j], earliest[i]+shortestWalk(area, c.mustVisit(c.clues[j])))
+			}
+		}
+	}
+	return max(earliest[c.finish], spanningTree(necessary))
+}
+
+// spanningTree returns the time to walk the edges of a minimum spanning tree, by Prim's algorithm. No way through
+// all the places is shorter.
+func spanningTree(places []*circle) (total fsm.Time) {
+	nearest := slices.Repeat([]fsm.Time{fsm.Never}, len(places))
+	for next := 0; len(places) > 1; {
+		added := places[next]
+		places = slices.Delete(places, next, next+1)
+		nearest = slices.Delete(nearest, next, next+1)
+		for i, place := range places {
+			nearest[i] = min(nearest[i], shortestWalk(added, place))
+		}
+		next = slices.Index(nearest, slices.Min(nearest))
+		total += nearest[next]
+	}
+	return total
+}
+
+// What counts as a crowd, and the limits of looking for one.
+const (
+	crowd       = 8  // teams at a station
+	spreadCrowd = 30 // likewise, on a route that already spreads the teams
+	crowdWindow = 2 * minute
+
+	maxCrowdTeams  = 300 // of one course; beyond it the result is incomplete
+	maxCrowdVisits = 5   // of one team; later the teams' speeds have drawn them apart
+)
+
+// visit is a team's arrival for a task.
+type visit struct {
+	clue    *clue
+	station string
+	at      fsm.Time
+	options int // the clues that the team could choose from; 0 for the finish
+}
+
+// collectVisits plays the first clues with the course's teams, at speeds from fast to slow. It keeps the visits
+// that the hunt dictates, because teams that can choose their clues or their start avoid a crowd.
+func (c *course) collectVisits() {
+	hasStation := func(c *clue) bool { return c.tasks[0].station != "" }
+	if len(c.teams) < crowd || !slices.ContainsFunc(c.clues, hasStation) {
+		return
+	}
+	var field []strategy
+	common := c.walking(0)
+	common.stop = func(t *team) bool { return len(t.visits) >= maxCrowdVisits }
+	for n, i := range c.group.teams {
+		s := common
+		s.start = cmp.Or(c.teams[i].StartsAt, c.start)
+		s.position = i
+		s.work = fastWork + (slowWork-fastWork)*fsm.Time(n*4%11)/10
+		if c.teams[i].StartsAt != 0 || !c.doc.Clock.TeamStart {
+			field = append(field, s)
+		}
+	}
+	if len(field) > maxCrowdTeams {
+		field = field[:maxCrowdTeams]
+		c.result.Incomplete = true
+	}
+	teams, _ := c.play(field...)
+	for _, t := range teams {
+		seen := map[string]bool{"": true}
+		for _, v := range t.visits {
+			if !seen[v.station] && (v.options == 1 || v.options > 1 && c.route(v.clue) != nil) {
+				c.visits = append(c.visits, v)
+			}
+			seen[v.station] = true
+		}
+	}
+}
+
+// checkCrowding reports the largest crowd of each round.
+func (r *rehearsal) checkCrowding() {
+	slices.SortStableFunc(r.visits, func(a, b visit) int { return cmp.Compare(a.at, b.at) })
+	type peak struct {
+		clue  *clue
+		teams float64
+	}
+	peaks := map[string]peak{}
+	present := map[string]float64{} // by station; a team with a choice counts in part
+	left := 0
+	for _, v := range r.visits {
+		for ; r.visits[left].at <= v.at-crowdWindow; left++ {
+			present[r.visits[left].station] -= 1 / float64(r.visits[left].options)
+		}
+		present[v.station] += 1 / float64(v.options)
+		if teams := present[v.station]; teams > peaks[v.clue.Round].teams+0.01 {
+			peaks[v.clue.Round] = peak{v.clue, teams}
+		}
+	}
+	for _, c := range r.clues {
+		teams := int(peaks[c.Round].teams + 0.01)
+		route := r.route(c)
+		if peaks[c.Round].clue != c || teams < crowd || route != nil && route.Spread && teams < spreadCrowd {
+			continue
+		}
+		f := c.finding(Crowding, "", "%s is reached by about %d teams within two minutes, so they queue and see "+
+			"each other's answers", teams)
+		f.Path = c.path
+		advice := "Start the teams a few minutes apart, or give them more stations to begin with."
+		if route != nil && !route.Spread {
+			round := slices.IndexFunc(r.doc.Rounds, func(round document.Round) bool { return round.ID == c.Round })
+			f.Path = fmt.Sprintf("rounds[%d].order", round)
+			advice = "Give each team its own order of the stations, or start the teams a few minutes apart."
+		}
+		r.report(f, advice)
+	}
+}

@@ -1,0 +1,68 @@
+package organizer
+
+import (
+	"github.com/spf13/cobra"
+
+	"cairn/httpapi/cli/internal/command"
+	"cairn/httpapi/cli/internal/term"
+	"cairn/httpapi/internal/rehearse"
+	"cairn/httpapi/rest"
+)
+
+func huntRehearse(a *command.App) *cobra.Command {
+	var file, teamFile string
+	cmd := &cobra.Command{
+		Use:   "rehearse -f FILE",
+		Short: "Play a hunt file with simulated teams, without a server",
+		Long: `Play a hunt file in memory with the real rules and simulated teams, and report what would
+go wrong: teams that cannot go on or wait for staff, ranks that reward the wrong team,
+prices without an effect, crowded stations, and a way that is too long. Findings do not
+change the exit status.
+
+--teams takes a file as "team import" does. Its starts, divisions and time limits show
+crowds and unfair starts.`,
+		Example: "  cairn hunt rehearse -f hunt.yaml\n  cairn hunt rehearse -f hunt.yaml --teams teams.csv",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			doc, _, err := readHunt(a, file)
+			if err != nil {
+				return err
+			}
+			var listed []rest.NewTeam
+			if teamFile != "" {
+				if listed, err = readTeams(a, teamFile, "the hunt was not rehearsed"); err != nil {
+					return err
+				}
+			}
+			var teams []rest.RehearsalTeam
+			for _, t := range listed {
+				teams = append(teams, rest.RehearsalTeam{StartsAt: t.StartsAt, Division: t.Division, TimeLimit: t.TimeLimit})
+			}
+			result, err := rehearse.Run(cmd.Context(), doc, teams)
+			if err != nil {
+				return err
+			}
+			return a.Print(result, func(p *term.Page) { printRehearsal(p, result) })
+		},
+	}
+	fileFlag(cmd, &file)
+	cmd.Flags().StringVar(&teamFile, "teams", "", "the `FILE` of the teams that are expected to play")
+	return cmd
+}
+
+func printRehearsal(p *term.Page, r *rest.Rehearsal) {
+	if r.Duration.Slow != "0s" {
+		p.Printf("A fast team needs about %s, and a slow team %s.\n", r.Duration.Fast, r.Duration.Slow)
+	}
+	if r.Incomplete {
+		p.Printf("The hunt is too large for all checks, so there may be more findings.\n")
+	}
+	if len(r.Findings) == 0 {
+		p.Printf("No findings.\n")
+		return
+	}
+	t := term.NewTable("=CODE", "=SETTING", "=FINDING")
+	for _, f := range r.Findings {
+		t.Add(f.Code, f.Path, f.Text)
+	}
+	p.Table(t)
+}
