@@ -37,14 +37,16 @@ func (c *course) checkIdeal(ideal *team) bool {
 	return false
 }
 
-// blocked reports whether t cannot get to the end, which the ideal team did. Without a finish, the end is to have
-// had every clue.
+// blocked reports whether t cannot get to the end, which the ideal team did. If that had no finish, the end is to
+// have had all its clues.
 func (c *course) blocked(t, ideal *team) bool {
-	if c.finish != none {
+	if c.seeksFinish(ideal) {
 		return !c.completed(t)
 	}
 	return slices.ContainsFunc(ideal.solved, func(i int) bool { return t.clues[i].opens >= t.deadline })
 }
+
+func (c *course) seeksFinish(t *team) bool { return c.finish != none && t.moves[c.finish] != avoid }
 
 // mishap is something that can happen to a team at a clue.
 type mishap struct {
@@ -66,11 +68,15 @@ func (c *course) checkMishaps(ideal *team) {
 	if r.Clock.Enabled || c.limit != 0 || slices.ContainsFunc(r.Ranking, func(by rules.Criterion) bool {
 		return by == rules.ByElapsed || by == rules.ByFinish || by == rules.BySolveTime
 	}) {
-		c.blame(ideal, mishap{
+		waiting := mishap{
 			unjudged, (*clue).needsStaff, WaitsForStaff, "answers",
 			"A team cannot go on until staff have judged %s%s, and its time runs while it waits",
 			"Let a photo count at once and review it afterwards, or add an answer that needs no staff, such as a code.",
-		})
+		}
+		c.blame(ideal, waiting)
+		if c.finish != none && c.where(waiting.possible) != nil { // to give up and finish is not to go on
+			c.blame(c.playAlone(ideal.with(avoid, c.finish)), waiting)
+		}
 	}
 	if c.usesScore {
 		const advice = "Lower the price, or the score that later clues need."
@@ -88,22 +94,22 @@ func (c *course) checkMishaps(ideal *team) {
 
 // blame reports each clue at which the mishap blocks a team, or else that it does at all of them together.
 func (c *course) blame(ideal *team, m mishap) {
-	risky := c.where(m.possible)
+	risky := slices.DeleteFunc(c.where(m.possible), func(i int) bool { return ideal.moves[i] == avoid })
 	if len(risky) == 0 {
 		return
 	}
-	together := c.playAlone(c.instant().with(m.move, risky...))
+	together := c.playAlone(ideal.with(m.move, risky...))
 	if !c.blocked(together, ideal) {
 		return
 	}
-	// Without a finish, failing at a clue is ordinary play as long as the team has others.
-	ordinary := m.move == exhaust && c.finish == none
+	// Unless a clue bars the finish, to be stuck at it is ordinary play as long as the team has others.
+	ordinary := !c.seeksFinish(ideal) && (m.move == exhaust || c.finish != none)
 	found := false
 	for _, i := range risky {
-		if c.stopped || ordinary && c.hasOthers(i) {
+		if c.stopped || ordinary && c.hasOthers(ideal.strategy, i) {
 			continue
 		}
-		if t := c.playAlone(c.instant().with(m.move, i)); t.clues[i].affected() && c.blocked(t, ideal) {
+		if t := c.playAlone(ideal.with(m.move, i)); t.clues[i].affected() && c.blocked(t, ideal) {
 			found = true
 			if !c.report(c.clues[i].finding(m.code, m.field, m.text, ""), m.advice) {
 				return
@@ -128,10 +134,8 @@ func (c *course) where(has func(*clue) bool) (clues []int) {
 
 // hasOthers reports whether a team can have another clue left when it gets to clue i. It follows each chain of
 // unlocks to its end, once from the first clues and once from the last.
-func (c *course) hasOthers(i int) bool {
+func (c *course) hasOthers(s strategy, i int) bool {
 	for _, direction := range []int{1, -1} {
-		s := c.instant()
-		s.work = 1 // so that the times of unlocks differ
 		s.stop = func(t *team) bool {
 			return slices.ContainsFunc(t.options, func(a action) bool { return a.clue == i })
 		}
@@ -160,7 +164,7 @@ func (c *course) checkClosings(ideal *team) {
 		needed := ideal.clues[i].solvedAt - ideal.start
 		s.start = max(s.start, min(latest, clue.ClosesAt-needed-second))
 		late := c.playAlone(s.with(avoid, i))
-		if clue.ClosesAt >= late.due || !c.blocked(late, ideal) || c.finish == none && c.hasOthers(i) {
+		if clue.ClosesAt >= late.due || !c.blocked(late, ideal) || c.finish == none && c.hasOthers(ideal.strategy, i) {
 			continue
 		}
 		inTime := c.playAlone(s)

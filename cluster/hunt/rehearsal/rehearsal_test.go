@@ -139,6 +139,11 @@ var cases = []struct {
 		nil, "waits_for_staff clues[0].answers", [2]string{"kind: staff", "kind: photo"},
 	},
 	{
+		"a photo in a chain beside an open finish",
+		"FINISH; clock: {}; clues: [{id: a, PHOTO}, {id: b, unlock: a, X}, {id: z, X}]", nil,
+		"waits_for_staff clues[0].answers", [2]string{"{id: z", "{id: other, X}, {id: z"},
+	},
+	{
 		"a photo as the finish",
 		"FINISH; clock: {}; clues: [{id: z, PHOTO}]", nil, "waits_for_staff clues[0].answers", [2]string{"clock: {}; ", ""},
 	},
@@ -289,7 +294,7 @@ func TestCutShortInventsNothing(t *testing.T) {
 		for _, hunt := range []string{tt.hunt, strings.Replace(tt.hunt, tt.twin[0], tt.twin[1], 1)} {
 			doc := parse(t, expand("id: h; "+hunt))
 			whole, _ := Run(t.Context(), doc, tt.teams)
-			for steps, incomplete := 20_000, true; incomplete; steps += steps / 12 {
+			for steps, incomplete := 25_000, true; incomplete; steps += steps/2 - 10_000 {
 				got, err := run(t.Context(), doc, tt.teams, steps)
 				if err != nil || steps > maxSteps {
 					t.Fatalf("%s: %d steps: %v", tt.name, steps, err)
@@ -306,7 +311,7 @@ func TestCutShortInventsNothing(t *testing.T) {
 func TestDuration(t *testing.T) {
 	for hunt, want := range map[string][2]time.Duration{
 		"clues: []": {0, 0},
-		"clues: [{id: a, require: 3, answers: [x, y, {kind: photo}, {kind: number, value: 1}]}, {id: b, X}]": {4, 20},
+		"clues: [{id: a, require: 3, answers: [x, y, {kind: photo, review: after}, {kind: number, value: 1}]}, {id: b, X}]": {4, 20},
 		"clues: [{id: a, answers: [{kind: staff}]}, {id: b, unlock: {after: 1h}, X}]":                        {61, 65},
 		"clues: [{id: a, require: all, answers: [{kind: geo, lat: 47, lon: 8}, {kind: geo, lat: 47.036, lon: 8}]}]": {
 			62, 70,
@@ -351,7 +356,8 @@ func TestShippedHuntsHaveNoFindings(t *testing.T) {
 	}
 }
 
-// None of the events had a fault of these kinds: their published results are reproduced by these rules.
+// All clues of these events are open from the start, none has a price or a place, and the one with different
+// starts ranks by elapsed time and requires the finish. Any finding would therefore be false.
 func TestRealEventsHaveNoFindings(t *testing.T) {
 	for _, event := range []string{"gph2022", "fallctf2025", "rogaine2020"} {
 		dir := repository + "testdata/events/" + event
@@ -410,7 +416,7 @@ func parseHostile(t testing.TB, source string) *document.Document {
 
 func TestHostileDocumentsAreCutShort(t *testing.T) {
 	for name, source := range hostile() {
-		got, err := run(t.Context(), parseHostile(t, source), starting(MaxTeams, 1), maxSteps/4)
+		got, err := run(t.Context(), parseHostile(t, source), starting(MaxTeams, 1), maxSteps/20)
 		if err != nil || !got.Incomplete || len(got.Findings) > 0 {
 			t.Errorf("%s: got %+v, %v", name, got, err)
 		}

@@ -55,7 +55,7 @@ func (c *course) walking(work fsm.Time) strategy {
 
 // instant returns a team that no real team can outdo, so that it cannot fail for being slow.
 func (c *course) instant() strategy {
-	s := c.walking(0)
+	s := c.walking(1) // a microsecond keeps its events in order
 	s.instant = true
 	return s
 }

@@ -209,8 +209,7 @@ func (r *rehearsal) checkCrowding() {
 		if peaks[c.Round].clue != c || teams < crowd || route != nil && route.Spread && teams < spreadCrowd {
 			continue
 		}
-		f := c.finding(Crowding, "", "%s is reached by about %d teams within two minutes, so they queue and see "+
-			"each other's answers", teams)
+		f := c.finding(Crowding, "", "About %[2]d teams reach %[1]s within two minutes, and have to queue", teams)
 		f.Path = c.path
 		advice := "Start the teams a few minutes apart, or give them more stations to begin with."
 		if route != nil && !route.Spread {
