@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sync"
 
 	"cairn/fsm"
 	"cairn/fsm/game/rules"
@@ -19,10 +20,11 @@ type course struct {
 	group    *group
 	declared int // the index of the group's division in the document, or none
 
-	clues        []*clue // those of the rules below; a clue's number is its index
-	index        map[fsm.ClueID]int
-	finish       int
-	open, closed []byte // the encoded rules
+	clues  []*clue // those of the rules below; a clue's number is its index
+	index  map[fsm.ClueID]int
+	finish int
+	open   []byte        // the encoded rules
+	closed func() []byte // likewise, after closing
 
 	limit     fsm.Time   // 0 if there is none
 	ends      fsm.Time   // after which nothing is left to play for, or never
@@ -107,14 +109,14 @@ func (c *course) compile() {
 		hunt.Clues = append(hunt.Clues, rule)
 	}
 	for i := range anchors { // they are evaluated repeatedly, until no time changes
-		c.unlockSteps += len(anchors) * (1 + conditions[i])
+		c.unlockSteps += 2 * len(anchors) * (1 + conditions[i])
 	}
 	c.installSteps = 1_000 + 50*size
 	if c.spend(20_000 + len(c.rehearsal.clues) + 2*c.installSteps) {
 		c.open = hunt.Encode()
-		hunt.State = rules.Closed
-		c.closed = hunt.Encode()
 	}
+	hunt.State = rules.Closed
+	c.closed = sync.OnceValue(hunt.Encode)
 }
 
 // translate returns a condition with the course's clue numbers. In a hunt without a start, every date has passed.

@@ -94,7 +94,10 @@ func (m *machine) readUnlocks(t *team) {
 
 // rank closes the hunt, and sets the standings of the teams, which are in the order of their ids.
 func (m *machine) rank(teams []*team) {
-	m.install(m.partition.HuntTime(huntRef.ID)+1, 2, m.course.closed)
+	if m.course.stopped {
+		return
+	}
+	m.install(m.partition.HuntTime(huntRef.ID)+1, 2, m.course.closed())
 	solves := query(m, view.Scope{}, game.Reader.ListSolves, view.ListSolves{})
 	m.course.spend(len(m.course.doc.Clues))
 	scope := view.Scope{Valuation: standings.FinalValuation(m.course.doc, solves)}

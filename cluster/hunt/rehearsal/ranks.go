@@ -113,7 +113,8 @@ func (c *course) checkLateStart(fast *team) {
 
 // checkNotFinishing compares a team that finishes, in time or late, with one that goes home instead.
 func (c *course) checkNotFinishing(fast *team) {
-	if c.finish == none {
+	first := c.rules.Ranking[0]
+	if c.finish == none || first == rules.ByFinish || first == rules.ByElapsed { // those without a finish come last
 		return
 	}
 	s := c.repeat(fast)
@@ -161,6 +162,9 @@ func (c *course) checkWaiting(fast *team) {
 		}
 	}
 	rising := c.where(func(c *clue) bool { return len(c.FirstSolves) > 1 && c.FirstSolves[1] > c.FirstSolves[0] })
+	if rising == nil && c.where(func(c *clue) bool { return len(c.Hints) > 0 }) == nil {
+		return
+	}
 	waiting := s.with(awaitHints, fast.solved...)
 	waiting.work += second
 	if !wins(waiting) {

@@ -312,7 +312,7 @@ func TestDuration(t *testing.T) {
 	for hunt, want := range map[string][2]time.Duration{
 		"clues: []": {0, 0},
 		"clues: [{id: a, require: 3, answers: [x, y, {kind: photo, review: after}, {kind: number, value: 1}]}, {id: b, X}]": {4, 20},
-		"clues: [{id: a, answers: [{kind: staff}]}, {id: b, unlock: {after: 1h}, X}]":                        {61, 65},
+		"clues: [{id: a, answers: [{kind: staff}]}, {id: b, unlock: {after: 1h}, X}]":                                       {61, 65},
 		"clues: [{id: a, require: all, answers: [{kind: geo, lat: 47, lon: 8}, {kind: geo, lat: 47.036, lon: 8}]}]": {
 			62, 70,
 		},

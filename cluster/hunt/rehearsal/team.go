@@ -179,7 +179,7 @@ func (m *machine) plan(t *team) {
 	if slices.ContainsFunc(t.clues, func(p progress) bool { return p.opens > t.now }) {
 		m.readUnlocks(t)
 	}
-	if t.ended || !c.spend(len(c.clues)) {
+	if t.ended || !c.spend(3*len(c.clues)) {
 		t.ended = true
 		return
 	}
