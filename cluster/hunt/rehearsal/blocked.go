@@ -27,9 +27,9 @@ func (c *course) checkIdeal(ideal *team) bool {
 		return false
 	}
 	for i, p := range ideal.clues {
-		if clue := c.clues[i]; p.opens != fsm.Never && p.solvedAt == fsm.Never {
-			c.report(clue.finding(Stranded, "closes_at", "%s closes before a team can have it, so the team cannot go on"),
-				"Let the clue close later, or open earlier.")
+		if p.opens != fsm.Never && p.solvedAt == fsm.Never {
+			const text = "%s closes before a team can have it, so the team cannot go on"
+			c.report(c.clues[i].finding(Stranded, "closes_at", text), "Let the clue close later, or open earlier.")
 			return false
 		}
 	}

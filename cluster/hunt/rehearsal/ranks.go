@@ -20,8 +20,8 @@ func (r *rehearsal) checkPrices() {
 	penaltiesCount := r.rules.Ranks(rules.ByElapsed) || r.rules.Ranks(rules.BySolveTime)
 	check := func(id fsm.ClueID, path, what string, cost, penalty bool) {
 		if cost && !costsCount {
-			r.report(Finding{NoEffect, id, path + ".cost", what + " costs points, but points do not count for the rank"},
-				"Add points to the ranking, or remove this cost.")
+			text := what + " costs points, but points do not count for the rank"
+			r.report(Finding{NoEffect, id, path + ".cost", text}, "Add points to the ranking, or remove this cost.")
 		}
 		if penalty && !penaltiesCount {
 			r.report(Finding{NoEffect, id, path + ".penalty", what + " adds time, but the ranking ignores added time"},
@@ -30,13 +30,15 @@ func (r *rehearsal) checkPrices() {
 	}
 	if !ranksPoints && r.doc.Clock.Late.Points > 0 {
 		const text = "Being late costs points, but points do not count for the rank"
-		r.report(Finding{NoEffect, "", "clock.late_penalty", text}, "Add points to the ranking, or remove the penalty.")
+		r.report(Finding{NoEffect, "", "clock.late_penalty", text},
+			"Add points to the ranking, or set the penalty to 0 points.")
 	}
 	for _, c := range r.clues {
 		title := "“" + c.DisplayTitle() + "”"
 		wrong := c.rule.Wrong
 		own := c.Attempts
-		check("", "attempts", "A wrong answer", wrong.Cost > 0 && own.Cost == nil, wrong.Penalty > 0 && own.Penalty == nil)
+		check("", "attempts", "A wrong answer",
+			wrong.Cost > 0 && own.Cost == nil, wrong.Penalty > 0 && own.Penalty == nil)
 		check(c.ID, c.path+".attempts", "A wrong answer to "+title,
 			wrong.Cost > 0 && own.Cost != nil, wrong.Penalty > 0 && own.Penalty != nil)
 		if c.Skip != nil {
@@ -94,21 +96,26 @@ func (c *course) checkLateStart(fast *team) {
 			continue
 		}
 		const loses = "a team that starts later ranks below one that is slower at the same clues"
-		decisive := slices.IndexFunc(c.rules.Ranking, func(by rules.Criterion) bool {
-			key := 1 + slices.Index(c.rules.Ranking, by)
-			return early.standing.Rank[key] != late.standing.Rank[key]
-		})
 		bonuses := c.where(func(c *clue) bool { return len(c.FirstSolves) > 0 })
-		if decisive != none && c.rules.Ranking[decisive] == rules.ByPoints && bonuses != nil {
+		switch {
+		case c.decides(rules.ByPoints, early, late) && bonuses != nil:
 			c.report(c.clues[bonuses[0]].finding(LateStartLoses, "first_solves",
 				"The bonus for solving %s first goes to the teams that start early, so "+loses),
 				"Remove the bonuses for first solves, or start all teams together.")
-		} else {
+		case c.decides(rules.ByFinish, early, late):
 			c.report(Finding{LateStartLoses, "", "ranking", "The ranking compares the time of day, so " + loses},
 				"Rank by elapsed time instead of finish time, or start all teams together.")
 		}
 		return
 	}
+}
+
+// decides reports whether a criterion is the first in which two teams differ.
+func (c *course) decides(by rules.Criterion, a, b *team) bool {
+	key := 1 + slices.Index(c.rules.Ranking, by)
+	x := a.standing.Rank
+	y := b.standing.Rank
+	return key > 0 && slices.Equal(x[:key], y[:key]) && x[key] != y[key]
 }
 
 // checkNotFinishing compares a team that finishes, in time or late, with one that goes home instead.
@@ -130,7 +137,8 @@ func (c *course) checkNotFinishing(fast *team) {
 		}
 	}
 	for _, s.finishAt = range times {
-		if finisher, quitter := c.compete(s, s.with(quit, c.finish)); !c.completed(finisher) || !quitter.beats(finisher) {
+		finisher, quitter := c.compete(s, s.with(quit, c.finish))
+		if !c.completed(finisher) || !quitter.beats(finisher) {
 			continue
 		}
 		text := "A team that leaves out the finish, %s, ranks above one that plays the same way and finishes"

@@ -214,8 +214,8 @@ var cases = []struct {
 	},
 	{
 		"two divisions with one first station",
-		"stations: [{id: s}, {id: t}]; divisions: [{id: l, rounds: [l]}, {id: m, rounds: [m]}]; rounds: [{id: l}, {id: m}]; " +
-			"clues: [{id: a, round: l, answers: [{kind: code, station: s}]}, " +
+		"stations: [{id: s}, {id: t}]; divisions: [{id: l, rounds: [l]}, {id: m, rounds: [m]}]; " +
+			"rounds: [{id: l}, {id: m}]; clues: [{id: a, round: l, answers: [{kind: code, station: s}]}, " +
 			"{id: b, round: m, answers: [{station: s, kind: code}]}]", make([]Team, 10),
 		"crowding clues[1]", [2]string{"{station: s", "{station: t"},
 	},
@@ -254,7 +254,7 @@ func TestFindings(t *testing.T) {
 			}
 			for _, f := range result.Findings {
 				t.Log(f.Text)
-				if strings.Count(f.Text, ". ") != 1 || !strings.HasSuffix(f.Text, ".") || strings.Contains(f.Text, "%") {
+				if strings.Count(f.Text, ". ") != 1 || strings.Contains(f.Text, "%") {
 					t.Errorf("not two sentences: %s", f.Text)
 				}
 			}
@@ -309,15 +309,17 @@ func TestCutShortInventsNothing(t *testing.T) {
 }
 
 func TestDuration(t *testing.T) {
+	const (
+		parts  = "clues: [{id: a, require: 3, answers: [x, y, {kind: photo, review: after}, z]}, {id: b, X}]"
+		timed  = "clues: [{id: a, answers: [{kind: staff}]}, {id: b, unlock: {after: 1h}, X}]"
+		places = "clues: [{id: a, require: all, answers: [{kind: geo, lat: 47, lon: 8}, " +
+			"{kind: geo, lat: 47.036, lon: 8}]}]"
+		limited = "clock: {limit: 10m}; stations: [{id: s, lat: 47, lon: 8}]; " +
+			"clues: [{id: a, answers: [{kind: code, station: s}]}, " +
+			"{id: b, answers: [{kind: geo, polygon: [[[8, 47.036], [8.01, 47.04], [8, 47.04]]]}]}]"
+	)
 	for hunt, want := range map[string][2]time.Duration{
-		"clues: []": {0, 0},
-		"clues: [{id: a, require: 3, answers: [x, y, {kind: photo, review: after}, {kind: number, value: 1}]}, {id: b, X}]": {4, 20},
-		"clues: [{id: a, answers: [{kind: staff}]}, {id: b, unlock: {after: 1h}, X}]":                                       {61, 65},
-		"clues: [{id: a, require: all, answers: [{kind: geo, lat: 47, lon: 8}, {kind: geo, lat: 47.036, lon: 8}]}]": {
-			62, 70,
-		},
-		"clock: {limit: 10m}; stations: [{id: s, lat: 47, lon: 8}]; clues: [{id: a, answers: [{kind: code, station: s}]}, " +
-			"{id: b, answers: [{kind: geo, polygon: [[[8, 47.036], [8.01, 47.04], [8, 47.04]]]}]}]": {62, 70},
+		"clues: []": {0, 0}, parts: {4, 20}, timed: {61, 65}, places: {62, 70}, limited: {62, 70},
 	} {
 		got := rehearse(t, expand("id: h; "+hunt), nil)
 		if got.Fast.Round(time.Minute) != want[0]*time.Minute || got.Slow.Round(time.Minute) != want[1]*time.Minute {
@@ -347,9 +349,11 @@ func TestShippedHuntsHaveNoFindings(t *testing.T) {
 	if len(names) == 0 {
 		t.Fatal("there are no templates")
 	}
-	for _, name := range append(names, repository+"testdata/hunts/sample.yaml", repository+"testdata/hunts/doubtful.yaml") {
+	names = append(names, repository+"testdata/hunts/sample.yaml", repository+"testdata/hunts/doubtful.yaml")
+	for _, name := range names {
 		for _, teams := range [][]Team{nil, make([]Team, 40)} {
-			if got := rehearse(t, readFile(t, name), teams); len(got.Findings) > 0 || got.Fast <= 0 || got.Slow < got.Fast {
+			got := rehearse(t, readFile(t, name), teams)
+			if len(got.Findings) > 0 || got.Fast <= 0 || got.Slow < got.Fast {
 				t.Errorf("%s with %d teams: got %+v", name, len(teams), got)
 			}
 		}

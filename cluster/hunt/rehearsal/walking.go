@@ -69,7 +69,8 @@ func (c *course) proveTooLong(start fsm.Time) string {
 	// visits are within its time from there.
 	placed := c.where(func(clue *clue) bool { return c.mustVisit(clue) != nil })
 	for _, first := range placed {
-		far := c.where(func(other *clue) bool { return shortestWalk(c.clues[first].area, c.mustVisit(other)) > allowed })
+		from := c.clues[first].area
+		far := c.where(func(other *clue) bool { return shortestWalk(from, c.mustVisit(other)) > allowed })
 		if c.stopped || c.inTime(c.playAlone(s.with(avoid, far...)), c.finish) {
 			return ""
 		}

@@ -35,7 +35,9 @@ crowds and unfair starts.`,
 			}
 			var teams []rest.RehearsalTeam
 			for _, t := range listed {
-				teams = append(teams, rest.RehearsalTeam{StartsAt: t.StartsAt, Division: t.Division, TimeLimit: t.TimeLimit})
+				teams = append(teams, rest.RehearsalTeam{
+					StartsAt: t.StartsAt, Division: t.Division, TimeLimit: t.TimeLimit,
+				})
 			}
 			result, err := rehearse.Run(cmd.Context(), doc, teams)
 			if err != nil {
