@@ -145,7 +145,8 @@ var cases = []struct {
 	},
 	{
 		"a photo as the finish",
-		"FINISH; clock: {}; clues: [{id: z, PHOTO}]", nil, "waits_for_staff clues[0].answers", [2]string{"clock: {}; ", ""},
+		"FINISH; clock: {}; clues: [{id: z, PHOTO}]", nil,
+		"waits_for_staff clues[0].answers", [2]string{"clock: {}; ", ""},
 	},
 	{
 		"the time of day with a start list",
