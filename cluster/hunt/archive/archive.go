@@ -57,7 +57,6 @@ type results struct {
 	State        string               `json:"state"`
 	OpenedAt     fsm.Time             `json:"opened_at,omitempty"`
 	Pauses       []pause              `json:"pauses"`
-	OpenedAt     fsm.Time             `json:"opened_at,omitempty"`
 	FreezeAt     fsm.Time             `json:"freeze_at,omitempty"`
 	Revealed     bool                 `json:"revealed,omitempty"`
 	RemovedClues map[fsm.ClueID]int64 `json:"removed_clues,omitempty"`
@@ -73,7 +72,6 @@ type Schedule struct {
 	State  string   // draft, open, paused or closed
 	Opened fsm.Time // ranked times count from it in a hunt without starts_at
 	Pauses fsm.Pauses
-	Opened fsm.Time // see controller.Hunt; 0 if it is not known
 	// FreezeAt, if not nil, overrides the hunt file's freeze_at. It is 0 after a reveal.
 	FreezeAt *fsm.Time
 }
