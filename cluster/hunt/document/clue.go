@@ -57,6 +57,9 @@ type Clue struct {
 	Meta string `field:"meta" as:"json" use:"service"`
 }
 
+// StartTag is the tag of a clue that is the start of a course, and so has no split time in a result list.
+const StartTag = "start"
+
 func (c *Clue) rule(d *Document, conditions *conditionCompiler) rules.Clue {
 	rule := rules.Clue{
 		ID:       c.ID,

@@ -27,6 +27,7 @@ type place struct {
 }
 
 func (d *Document) places() (list []place) {
+	visited := map[*Station]bool{} // the clues of a station share its check-in, and do not overlap
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		path := at("clues", i)
@@ -34,7 +35,13 @@ func (d *Document) places() (list []place) {
 			list = append(list, place{under(path, "location"), c, *c.Location.Point, nil})
 		}
 		for j := range c.Answers {
-			if a := &c.Answers[j]; a.Kind == answer.Geo && a.Center != nil {
+			a := &c.Answers[j]
+			if s := d.stationAt(c, a.Center); s != nil && visited[s] {
+				continue
+			} else if s != nil {
+				visited[s] = true
+			}
+			if a.Kind == answer.Geo && a.Center != nil {
 				list = append(list, place{at(under(path, "answers"), j), c, *a.Center, a})
 			} else if a.Kind == answer.Geo {
 				list = append(list, place{at(under(path, "answers"), j), c, a.Polygon[0][0], a})
@@ -47,6 +54,16 @@ func (d *Document) places() (list []place) {
 		}
 	}
 	return list[:min(len(list), maxComparedPlaces)]
+}
+
+// stationAt returns the station of a clue that is at a point, or nil. The point may be nil.
+func (d *Document) stationAt(c *Clue, point *geo.Point) *Station {
+	for i := 0; point != nil && i < len(c.Answers); i++ {
+		if s := d.Station(c.Answers[i].Station); s != nil && s.Point != nil && *s.Point == *point {
+			return s
+		}
+	}
+	return nil
 }
 
 // warnPlaces reports places that are probably not where their author meant them to be.

@@ -75,10 +75,18 @@ func parseURI(text string) (Point, error) {
 	return p, nil
 }
 
+// parsePair reads a comma between digits as a decimal comma if that gives two coordinates, as in "47,5 8", and
+// otherwise as their delimiter, as in "47,8".
 func parsePair(text string) (Point, error) {
-	if !strings.Contains(text, ".") && len(decimalComma.FindAllString(text, 2)) == 2 {
-		text = decimalComma.ReplaceAllString(text, "$1.$2")
+	pointed := decimalComma.ReplaceAllString(text, "$1.$2")
+	ambiguous := strings.Count(text, ",") == 2 && decimalComma.MatchString(pointed) // as in "47,5,8"
+	if p, err := parseDelimited(pointed); !ambiguous && !errors.Is(err, errFormat) {
+		return p, err
 	}
+	return parseDelimited(text)
+}
+
+func parseDelimited(text string) (Point, error) {
 	left, right := split(text)
 	first, firstAxis, err := parseCoordinate(left)
 	if err != nil {

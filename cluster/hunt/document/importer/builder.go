@@ -28,11 +28,12 @@ type builder struct {
 	budget  budget
 	notes   notes
 
-	doc      *document.Document
-	clues    []*clue
-	clueIDs  ids
-	roundIDs ids
-	rounds   map[string]string // ids by title
+	doc        *document.Document
+	clues      []*clue
+	clueIDs    ids
+	roundIDs   ids
+	stationIDs ids
+	rounds     map[string]string // ids by title
 
 	courses   []string // see Result
 	regexSize int      // of all regex flags so far
@@ -46,6 +47,7 @@ type clue struct {
 	item     string   // its name in notes
 	key      string   // its id in the source, if any
 	requires []string // the keys or titles of the clues that must be solved first
+	hintIDs  ids
 	notes    *notes
 }
 
@@ -54,8 +56,10 @@ func (c *clue) note(format string, args ...any) { c.notes.add(c.item, format, ar
 func newBuilder(ctx context.Context, tree fs.FS, o Options) *builder {
 	return &builder{
 		ctx: ctx, options: o, notes: notes{index: map[subject]*group{}}, doc: emptyDocument(answer.Loose),
-		clueIDs: ids{}, roundIDs: ids{}, rounds: map[string]string{},
-		attachments: attachments{source: tree, attached: map[string]string{}, paths: ids{}},
+		clueIDs: ids{}, roundIDs: ids{}, stationIDs: ids{}, rounds: map[string]string{},
+		attachments: attachments{
+			source: tree, parsed: map[string]bool{}, attached: map[string]string{}, paths: ids{},
+		},
 	}
 }
 
@@ -129,11 +133,21 @@ func (c *clue) integer(field, s string) int64 {
 	return int64(math.Round(f))
 }
 
-// hint adds a hint, unless its text is blank.
-func (c *clue) hint(text string, cost int64) {
-	if strings.TrimSpace(text) != "" {
-		c.Hints = append(c.Hints, document.Hint{ID: "hint-" + strconv.Itoa(len(c.Hints)+1), Text: text, Cost: cost})
+// hint adds a hint unless its text is blank, and reports whether it did. key is its id in the source, if any.
+//
+// Teams keep the hints that they took by id, so an id must never pass to another hint when the source is edited
+// and imported again. It is a hash, because teams see it before they take the hint.
+func (c *clue) hint(key, text string, cost int64) bool {
+	if strings.TrimSpace(text) == "" {
+		return false
 	}
+	if c.hintIDs == nil {
+		c.hintIDs = ids{}
+	}
+	sum := sha256.Sum256([]byte(cmp.Or(key, oneLine(text))))
+	id := c.hintIDs.unique(fmt.Sprintf("hint-%x", sum[:3]), "")
+	c.Hints = append(c.Hints, document.Hint{ID: id, Text: text, Cost: cost})
+	return true
 }
 
 // finish completes the document after a format has been converted with the given outcome.
@@ -158,6 +172,9 @@ func (b *builder) finish(format string, err error) (*Result, error) {
 	name := path.Base(strings.ReplaceAll(cmp.Or(b.options.Name, "hunt"), `\`, "/"))
 	b.doc.Title = b.title("", cmp.Or(b.doc.Title, strings.TrimSuffix(name, path.Ext(name))))
 	b.doc.ID = fsm.HuntID(slug(cmp.Or(b.doc.Title, "hunt"), "hunt"))
+	if format != "iof" {
+		b.pointCourse()
+	}
 	b.resolveRequirements()
 	doc, err := b.validDocument()
 	if err != nil {

@@ -3,6 +3,7 @@ package importer
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -125,17 +126,60 @@ func (b *builder) flag(c *clue, n *node) {
 	c.Answers = append(c.Answers, a)
 }
 
-// challengeHint adds a hint, which is a string or has content, a cost and a title.
-func (c *clue) challengeHint(n *node) {
-	text := cmp.Or(n.text, n.raw("content"))
-	if title := n.str("title"); title != "" {
-		text = paragraphs("**"+escape(oneLine(title))+"**", text)
+// challengeHints adds hints, each of which is a string or has content, a cost and a title. Their requirements are
+// values of the field keyField.
+func (c *clue) challengeHints(hints []*node, keyField string) {
+	byKey := map[string]int{} // the index in c.Hints
+	var requirements [][]string
+	for _, n := range hints {
+		text := cmp.Or(n.text, n.raw("content"))
+		if title := n.str("title"); title != "" {
+			text = paragraphs("**"+escape(oneLine(title))+"**", text)
+		}
+		key := n.str(keyField)
+		if c.hint(key, text, c.integer("the hint's cost", n.str("cost"))) {
+			byKey[key] = len(requirements)
+			requirements = append(requirements, prerequisites(n.get("requirements")))
+		}
 	}
-	c.hint(text, c.integer("the hint's cost", n.str("cost")))
+	required := make([][]int, min(len(requirements), rules.MaxHints))
+	for i := range required {
+		for _, key := range requirements[i] {
+			if j, ok := byKey[key]; ok && j != i && j < len(required) {
+				required[i] = append(required[i], j)
+			} else {
+				c.note("a hint's requirement %s was left out, because no other hint has that %s", quote(key), keyField)
+			}
+		}
+	}
+	c.requireHints(required)
+}
+
+// requireHints sets what each hint requires, given the indexes of all that it should. A hint can require only one
+// other, so that is the one with the most requirements of its own, which usually include the rest.
+func (c *clue) requireHints(required [][]int) {
+	direct := map[int]int{}
+	for i, all := range required {
+		if len(all) > 0 {
+			direct[i] = slices.MaxFunc(all, func(j, k int) int {
+				return cmp.Or(len(required[j])-len(required[k]), j-k)
+			})
+			c.Hints[i].Requires = c.Hints[direct[i]].ID
+		}
+	}
+	for i, all := range required {
+		implied := map[int]bool{}
+		for j, ok := direct[i]; ok && !implied[j]; j, ok = direct[j] {
+			implied[j] = true
+		}
+		if slices.ContainsFunc(all, func(j int) bool { return !implied[j] }) {
+			c.note("a hint requires several others, and now needs only the last of them")
+		}
+	}
 }
 
 // prerequisites reads a list, or a map that has one.
-func (c *clue) prerequisites(n *node) {
+func prerequisites(n *node) (keys []string) {
 	if n != nil && !n.list && len(n.children) > 0 {
 		if n.peek("anonymize").str() == "false" {
 			n.ignore("anonymize")
@@ -144,9 +188,10 @@ func (c *clue) prerequisites(n *node) {
 	}
 	for _, v := range n.values() {
 		if v.str() != "" {
-			c.requires = append(c.requires, v.str())
+			keys = append(keys, v.str())
 		}
 	}
+	return keys
 }
 
 // localImage matches an HTML image with a path, which a hunt can have only in Markdown's syntax.

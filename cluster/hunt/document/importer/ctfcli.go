@@ -55,9 +55,7 @@ func (b *builder) challengeFile(text, name string) error {
 	for _, flag := range n.get("flags").values() {
 		b.flag(c, flag)
 	}
-	for _, hint := range n.get("hints").values() {
-		c.challengeHint(hint)
-	}
+	c.challengeHints(n.get("hints").values(), "key")
 	for _, tag := range n.get("tags").values() {
 		if text := oneLine(cmp.Or(tag.text, tag.raw("value"))); text != "" {
 			c.Tags = append(c.Tags, text)
@@ -68,7 +66,7 @@ func (b *builder) challengeFile(text, name string) error {
 			b.download(c, b.fromAncestor(file.str()))
 		}
 	}
-	c.prerequisites(n.get("requirements"))
+	c.requires = prerequisites(n.get("requirements"))
 	b.solutionFile(c, cmp.Or(n.str("solution"), n.str("solution", "path")))
 	b.addChallenge(c)
 	b.notes.unread(n, "")

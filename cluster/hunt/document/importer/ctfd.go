@@ -127,13 +127,12 @@ func (b ctfdReader) ctfdChallenges(tables map[string][]*node) {
 		for _, row := range flags(c, c.key) {
 			b.flag(c, row)
 		}
-		for _, row := range hints(c, c.key) {
+		hintRows := hints(c, c.key)
+		for _, row := range hintRows {
 			row.ignore("type")
-			if b.embeddedJSON(row, "requirements").empty() {
-				row.ignore("requirements")
-			}
-			c.challengeHint(row)
+			b.decodeColumn(row, "requirements")
 		}
+		c.challengeHints(hintRows, "id")
 		for i := range c.Hints {
 			c.Hints[i].Text = b.uploadLinks(c.Hints[i].Text)
 		}
@@ -148,8 +147,8 @@ func (b ctfdReader) ctfdChallenges(tables map[string][]*node) {
 			row.ignore("state")
 			c.Solution = paragraphs(c.Solution, b.linkFiles(c.item, c.ID, b.uploadLinks(row.raw("content"))))
 		}
-		c.prerequisites(b.embeddedJSON(n, "requirements"))
-		n.get("requirements")
+		b.decodeColumn(n, "requirements")
+		c.requires = prerequisites(n.get("requirements"))
 		b.addChallenge(c)
 		b.notes.unread(n, "")
 	}
@@ -166,8 +165,8 @@ func inDisplayOrder(challenges []*node) []*node {
 	return challenges
 }
 
-// embeddedJSON returns a JSON column without marking it. An export from MariaDB has it as a string.
-func (b ctfdReader) embeddedJSON(row *node, column string) *node {
+// decodeColumn decodes a JSON column that is a string, as in an export from MariaDB.
+func (b ctfdReader) decodeColumn(row *node, column string) {
 	n := row.peek(column)
 	if n.str() != "" {
 		if decoded, err := b.budget.decodeJSON(n.text); err == nil {
@@ -175,7 +174,6 @@ func (b ctfdReader) embeddedJSON(row *node, column string) *node {
 			*n = *decoded
 		}
 	}
-	return n
 }
 
 // uploadLink matches a link or an image that refers to an upload, with the token that CTFd appends.

@@ -44,7 +44,7 @@ func (f File) Open() (io.ReadCloser, error) { return f.tree.Open(f.name) }
 type attachments struct {
 	source   fs.FS             // nil if the source is a single file
 	dir      string            // of source: the directory that the current file's paths are relative to
-	main     string            // of source: the file that is imported, if there is only one
+	parsed   map[string]bool   // of source: the main file, if there is one, and the layers that it links to
 	attached map[string]string // the Path of each name in source
 	paths    ids
 	files    []File
@@ -106,7 +106,7 @@ func (a *attachments) attach(owner fsm.ClueID, file string, use document.Use) (s
 		return "", errors.New("is empty")
 	case use == document.UseImage && !a.isPicture(name):
 		return "", errors.New("is not a JPEG, PNG, WebP, GIF or SVG picture")
-	case name == a.main || isChallengeFile(name):
+	case a.parsed[name] || isChallengeFile(name):
 		return "", errors.New("is a source of the import, which has answers")
 	case a.attached[name] != "":
 		return a.attached[name], nil

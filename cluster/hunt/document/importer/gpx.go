@@ -91,7 +91,7 @@ func (b gpxReader) geocache(c *clue, cache *node) {
 		}
 	}
 	cache.get("encoded_hints").ignore("html")
-	c.hint(b.markdown(c.item, cache.str("encoded_hints")), 0) // plain text, despite its name
+	c.hint("", b.markdown(c.item, cache.str("encoded_hints")), 0) // plain text, despite its name
 	tags := [][2]string{{"", "type"}, {"", "container"}, {"difficulty ", "difficulty"}, {"terrain ", "terrain"}}
 	for _, tag := range tags {
 		if value := oneLine(cache.str(tag[1])); value != "" {

@@ -134,14 +134,14 @@ func (b *builder) tree(names []string) (format string, _ error) {
 		return "", invalid("found no challenge.yml, no CTFd export, and no file that ends in %s",
 			strings.Join(extensions, ", "))
 	}
-	b.attachments.main = main
+	b.attachments.parsed[main] = true
 	data, err := b.readFile(main)
 	if err != nil {
 		return "", err
 	}
 	format, err = b.file(data, path.Dir(main))
 	for _, name := range names {
-		if name != main && b.attachments.attached[name] == "" {
+		if !b.attachments.parsed[name] && b.attachments.attached[name] == "" {
 			b.notes.add(name, "the file was not imported, because %s does not refer to it", main)
 		}
 	}
@@ -186,11 +186,9 @@ func (b *builder) xmlFile(text string) (format string, _ error) {
 		gpxReader{b}.read(root)
 		return "gpx", nil
 	case "kml":
-		kmlReader{b}.read(root, "")
-		return "kml", nil
+		return "kml", kmlReader{b}.read(root, "")
 	case "Document", "Folder", "Placemark":
-		kmlReader{b}.read(&node{children: []*node{root}}, "")
-		return "kml", nil
+		return "kml", kmlReader{b}.read(&node{children: []*node{root}}, "")
 	case "CourseData":
 		return "iof", iofReader{b}.read(root)
 	}

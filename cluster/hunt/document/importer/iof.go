@@ -8,28 +8,54 @@ import (
 
 	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/geo"
 	"cairn/fsm/game/rules"
 )
 
-// course is a Course element with the controls of its race.
+// control is a Control element, or a code that a course names without one.
+type control struct {
+	*node   // may be nil
+	code    string
+	station string // its id, once a clue needs it
+	point   *geo.Point
+	prompt  string
+	uses    int // by the courses so far
+}
+
+// race is a RaceCourseData element. A code means one control only within a race.
+type race struct {
+	controls map[string]*control
+	classes  []class
+}
+
+// class is a ClassCourseAssignment. It names a course, a family of them, or both.
+type class struct{ name, course, family string }
+
+// course is a Course element.
 type course struct {
 	*node
-	controls map[string]*node // by code
+	race         *race
+	name, family string
+
+	visits []visit // without the finish
+	finish *visit  // nil if it has none
+	score  bool
+	round  string // its id, once it is imported
 }
 
 // visit is one CourseControl.
 type visit struct {
 	*node
-	kind     string // Start, Control or Finish
-	codes    []string
+	kind     string     // Start, Control or Finish
+	controls []*control // any one of them counts
 	anyOrder bool
 }
 
 // iofReader reads IOF XML into a builder.
 type iofReader struct{ *builder }
 
-// read converts the CourseData of the IOF Data Standard 3.0. One course becomes a timed hunt. A hunt
-// cannot assign courses to teams, so several become rounds that are all open.
+// read converts the CourseData of the IOF Data Standard 3.0. Each control becomes a station, each course a round,
+// and each class a division. A hunt has one finish clue, so the courses share it.
 func (b iofReader) read(root *node) error {
 	version := cmp.Or(root.str("iofVersion"), root.str("IOFVersion", "version"))
 	if version != "" && !strings.HasPrefix(version, "3") {
@@ -47,45 +73,58 @@ func (b iofReader) read(root *node) error {
 			return err
 		}
 	}
-	if len(courses) > 1 {
-		b.notes.add("",
-			"each of the %d courses is a round that all teams can play; for a timed race, import one "+
-				"course by its name", len(courses))
-	}
-	for _, c := range courses {
-		b.course(c, len(courses) == 1, strings.Contains(root.str("creator"), "Purple Pen"))
-	}
-	for _, n := range controls {
-		switch code := n.str("Id"); {
+	b.race(b.fitting(courses, strings.Contains(root.str("creator"), "Purple Pen")))
+	for _, c := range controls {
+		switch {
+		case len(courses) == 0 && len(b.clues) == rules.MaxClues:
+			c.ignored = true
+			b.notes.add("Control "+c.code, "not imported, because a hunt has at most %d clues", rules.MaxClues)
 		case len(courses) == 0:
-			c := b.newClue(n, code, "Control "+code, "")
-			b.addControl(c, []*node{n})
-		case n.item == "":
-			n.ignored = true
-			b.notes.add("Control "+code, "not imported, because no imported course visits it")
+			made := b.newClue(c.node, c.code, "Control "+c.code, "")
+			b.addVisit(made, visit{kind: "Control", controls: []*control{c}})
+		case c.station == "":
+			c.ignored = true
+			b.notes.add("Control "+c.code, "not imported, because no imported course visits it")
 		}
+	}
+	if slices.ContainsFunc(b.doc.Stations, func(s document.Station) bool { return s.Point != nil }) {
+		b.notes.add("", "a control with a position counts by its printed code or by a check-in within %d m; "+
+			"remove the geo answers to require the code", answer.DefaultRadiusM)
 	}
 	return nil
 }
 
-func iofCourses(root *node) (courses []course, controls []*node) {
-	for _, race := range root.all("RaceCourseData") {
-		byCode := map[string]*node{}
-		for _, n := range race.all("Control") {
-			byCode[n.str("Id")] = n
-			controls = append(controls, n)
+func iofCourses(root *node) (courses []*course, controls []*control) {
+	names := map[string]int{}
+	for _, data := range root.all("RaceCourseData") {
+		r := &race{controls: map[string]*control{}}
+		for _, n := range data.all("Control") {
+			c := &control{node: n, code: n.str("Id")}
+			r.controls[c.code] = c
+			controls = append(controls, c)
 		}
-		for _, n := range race.all("Course") {
-			n.item = cmp.Or(n.str("Name"), fmt.Sprintf("Course %d", len(courses)+1))
-			courses = append(courses, course{n, byCode})
+		for _, n := range data.all("ClassCourseAssignment") {
+			name := oneLine(n.str("ClassName"))
+			r.classes = append(r.classes, class{name, n.str("CourseName"), n.str("CourseFamily")})
+		}
+		for _, n := range data.all("Course") {
+			c := &course{node: n, race: r, name: n.str("Name"), family: n.str("CourseFamily")}
+			names[c.name]++
+			courses = append(courses, c)
+		}
+	}
+	for i, c := range courses {
+		c.item = cmp.Or(c.name, fmt.Sprintf("Course %d", i+1))
+		if names[c.name] > 1 { // the forks of two families
+			c.item = strings.TrimSpace(c.family + " " + c.item)
 		}
 	}
 	return courses, controls
 }
 
-func (b iofReader) selectCourse(courses []course) ([]course, error) {
+func (b iofReader) selectCourse(courses []*course) ([]*course, error) {
 	var names []string
-	selected := slices.IndexFunc(courses, func(c course) bool { return strings.EqualFold(c.item, b.options.Course) })
+	selected := slices.IndexFunc(courses, func(c *course) bool { return strings.EqualFold(c.item, b.options.Course) })
 	for i, c := range courses {
 		names = append(names, quote(c.item))
 		if i != selected {
@@ -101,112 +140,267 @@ func (b iofReader) selectCourse(courses []course) ([]course, error) {
 	return courses[selected : selected+1], nil
 }
 
-// visits returns the course's start, controls and finish, and whether it is a score course.
-func (b iofReader) visits(c course, purplePen bool) (visits []visit, score bool) {
+// readVisits sets the start, the controls and the finish of a course, and whether it is a score course.
+func (b iofReader) readVisits(c *course, purplePen bool) {
 	all := c.all("CourseControl")
 	// Purple Pen never writes randomOrder. It marks a score course by omitting its length.
-	hasScores := slices.ContainsFunc(all, func(n *node) bool { return n.peek("Score") != nil })
-	score = hasScores || purplePen && c.peek("Length") == nil
+	c.score = purplePen && c.peek("Length") == nil || slices.ContainsFunc(all, func(n *node) bool {
+		points, _ := number(n.str("Score"))
+		return points != 0
+	})
+	scored := map[*control]bool{}
 	for _, n := range all {
-		if b.ctx.Err() != nil {
-			return nil, false
-		}
 		v := visit{node: n}
 		for _, code := range n.all("Control") {
-			v.codes = append(v.codes, code.str())
+			if c.race.controls[code.str()] == nil {
+				c.race.controls[code.str()] = &control{code: code.str()}
+			}
+			v.controls = append(v.controls, c.race.controls[code.str()])
 		}
-		if len(v.codes) == 0 {
-			v.codes = []string{""}
+		if len(v.controls) == 0 {
+			v.controls = []*control{{}}
 		}
 		// Most writers give the type only here, and not in the Control.
-		v.kind = cmp.Or(n.str("type"), c.controls[v.codes[0]].str("type"), "Control")
-		if v.kind != "Control" && v.kind != "Finish" && (v.kind != "Start" || len(visits) > 0) {
+		v.kind = cmp.Or(n.str("type"), v.controls[0].peek("type").str(), "Control")
+		random := n.str("randomOrder")
+		v.anyOrder = v.kind == "Control" && (c.score || random == "true" || random == "1")
+		switch {
+		case v.kind != "Control" && v.kind != "Finish" && (v.kind != "Start" || len(c.visits) > 0):
 			n.ignored = true
 			b.notes.add(c.item, "crossing points, marked routes and map exchanges were not imported")
-			continue
+		case c.score && v.anyOrder && scored[v.controls[0]]:
+			n.ignored = true
+			b.notes.add(c.item, "a control that is listed again scores only once")
+		default:
+			scored[v.controls[0]] = v.anyOrder
+			c.visits = append(c.visits, v)
 		}
-		random := n.str("randomOrder")
-		v.anyOrder = v.kind == "Control" && (score || random == "true" || random == "1")
-		visits = append(visits, v)
 	}
-	return visits, score
+	if last := len(c.visits) - 1; last >= 0 && c.visits[last].kind == "Finish" {
+		c.finish = &c.visits[last]
+		c.visits = c.visits[:last]
+	}
 }
 
-// course adds the clues of a course. A course in a fixed order is a route. In any other, each run
-// of controls in any order is unlocked by the visit before it.
-func (b iofReader) course(c course, only, purplePen bool) {
-	visits, score := b.visits(c, purplePen)
-	round := b.newRound(c.item)
-	if !slices.ContainsFunc(visits, func(v visit) bool { return v.anyOrder }) {
-		round.Open = 1
-	}
-	var before, run []document.Condition
-	for i, v := range visits {
+// maxCourses is the number of courses that can each have a route and a division.
+const maxCourses = min(rules.MaxRoutes, rules.MaxDivisions)
+
+// fitting returns the courses that a hunt has room for. It leaves out whole courses, because a part of one would
+// give places to runners who have not completed it.
+func (b iofReader) fitting(courses []*course, purplePen bool) (fit []*course) {
+	clues := 1 // the finish
+	stations := 0
+	for _, c := range courses {
 		if b.ctx.Err() != nil {
-			return
+			return nil
 		}
-		key := v.codes[0]
-		title := "Control " + strings.Join(v.codes, " or ")
-		if v.kind != "Control" {
-			key = strings.ToLower(v.kind)
-			title = v.kind
+		b.readVisits(c, purplePen)
+		uses := c.uses()
+		added := 0
+		busiest := 0
+		for k, n := range uses {
+			busiest = max(busiest, k.uses+n)
+			if k.uses == 0 {
+				added++
+			}
+		}
+		const advice = "; import it as a hunt of its own, by its name"
+		switch {
+		case len(c.visits) == 0:
+			b.notes.add(c.item, "not imported, because it has no controls")
+		case len(fit) == maxCourses:
+			b.notes.add(c.item, "not imported, because a hunt has at most %d courses"+advice, maxCourses)
+		case clues+len(c.visits) > rules.MaxClues || stations+added > rules.MaxClues:
+			b.notes.add(c.item, "not imported, because the courses of a hunt have at most %d controls in all"+advice,
+				rules.MaxClues)
+		case busiest > rules.MaxTargets:
+			b.notes.add(c.item, "not imported, because the courses of a hunt visit a control at most %d times"+advice,
+				rules.MaxTargets)
+		default:
+			for k, n := range uses {
+				k.uses += n
+			}
+			clues += len(c.visits)
+			stations += added
+			fit = append(fit, c)
+			continue
+		}
+		c.ignored = true
+	}
+	return fit
+}
+
+// uses counts the visits to each control.
+func (c *course) uses() map[*control]int {
+	uses := map[*control]int{}
+	visits := c.visits
+	if c.finish != nil {
+		visits = append(slices.Clip(visits), *c.finish)
+	}
+	for _, v := range visits {
+		for _, k := range v.controls {
+			uses[k]++
+		}
+	}
+	return uses
+}
+
+// race adds the clues and the divisions of courses.
+func (b iofReader) race(courses []*course) {
+	finish := visit{node: &node{}, kind: "Finish"}
+	var completed []document.Condition
+	score := false
+	for _, c := range courses {
+		completed = append(completed, b.course(c, len(courses) == 1))
+		score = score || c.score
+		if c.finish == nil {
+			b.notes.add(c.item, "has no finish; it is timed only if another course has one, which it then shares")
+			continue
+		}
+		c.finish.item = "Finish"
+		for _, k := range c.finish.controls {
+			if !slices.Contains(finish.controls, k) {
+				finish.controls = append(finish.controls, k)
+			}
+		}
+	}
+	b.divisions(courses)
+	if len(finish.controls) == 0 {
+		return
+	}
+	made := b.newClue(finish.node, "finish", "Finish", "")
+	made.Unlock = completed[0]
+	if len(courses) > 1 {
+		made.Unlock = document.Condition{Op: rules.Any, Of: completed}
+	} else {
+		made.Round = courses[0].round
+	}
+	b.addVisit(made, finish)
+	if len(finish.controls) > 1 {
+		made.Location = nil
+		made.note("the courses have different finishes, and each of them counts for every course")
+	}
+	b.timeRace(made, score)
+	if score {
+		b.notes.add("", noTimeLimit)
+	}
+}
+
+// course adds the round of a course, and returns the condition on which its teams may finish.
+func (b iofReader) course(c *course, only bool) document.Condition {
+	round := b.newRound(c.item)
+	c.round = round.ID
+	var stops []stop
+	for _, v := range c.visits {
+		key := strings.ToLower(v.kind)
+		title := v.kind
+		if v.kind == "Control" {
+			var codes []string
+			for _, k := range v.controls {
+				codes = append(codes, k.code)
+			}
+			key = codes[0]
+			title = "Control " + strings.Join(codes, " or ")
 		}
 		if !only {
 			key = round.ID + "-" + key
 		}
 		made := b.newClue(v.node, key, title, "")
-		made.Round = round.ID
-		if score && v.kind == "Control" {
+		if v.kind == "Start" {
+			made.Tags = []string{document.StartTag}
+		} else if c.score && v.kind == "Control" {
 			made.Points = made.integer("Score", cmp.Or(v.str("Score"), "1"))
 		}
-		if i > 0 && (!v.anyOrder || !visits[i-1].anyOrder) {
-			if !score || !visits[i-1].anyOrder { // on a score course, a team may finish at any time
-				before = run
+		b.addVisit(made, v)
+		stops = append(stops, stop{made, v.anyOrder})
+	}
+	return order(round, stops, c.score)
+}
+
+// addVisit adds a clue that is solved at any of a visit's controls.
+func (b iofReader) addVisit(c *clue, v visit) {
+	for _, k := range v.controls {
+		if k.station == "" {
+			b.addStation(k, v.kind)
+		}
+		c.Prompt = paragraphs(c.Prompt, k.prompt)
+		c.Answers = append(c.Answers, answer.Answer{Kind: answer.Code, Station: k.station})
+		if k.point != nil {
+			c.Answers = append(c.Answers, answer.Answer{Kind: answer.Geo, Center: k.point})
+			c.Location = cmp.Or(c.Location, &document.Location{Point: k.point})
+		}
+	}
+	b.add(c)
+}
+
+// addStation adds the station of a control. On a map that is not georeferenced it has no position.
+func (b iofReader) addStation(k *control, kind string) {
+	title := strings.TrimSpace(kind + " " + k.code)
+	lat := k.str("Position", "lat")
+	lon := k.str("Position", "lng")
+	point, valid := degrees(lat, lon)
+	switch {
+	case valid && point != geo.Point{}:
+		k.point = &point
+	case valid || lat+lon == "":
+		b.notes.add(title, "has no geographic position, so only its printed code counts; print the station sheets")
+	default:
+		b.notes.add("", "the positions are not latitudes and longitudes in degrees (WGS84), so only printed codes "+
+			"count; print the station sheets")
+	}
+	k.station = b.newStation(cmp.Or(k.code, kind), title, k.point)
+	k.prompt = escape(b.title(title, clip(k.str("Name"), document.MaxNameChars+1)))
+	if k.node != nil {
+		k.item = title
+		k.ignore("type")
+	}
+}
+
+// divisions adds a division for each class, and for each of several courses that has none.
+func (b iofReader) divisions(courses []*course) {
+	classes := map[*course][]string{}
+	forks := map[string]int{} // the number of each class's courses
+	total := 0
+	for _, c := range courses {
+		classes[c] = c.classes()
+		total += max(len(classes[c]), 1)
+		for _, name := range classes[c] {
+			forks[name]++
+		}
+	}
+	if total > rules.MaxDivisions {
+		b.notes.add("", "the classes were not imported, because a hunt has at most %d divisions; "+
+			"teams are ranked by course", rules.MaxDivisions)
+		clear(classes)
+	}
+	used := ids{}
+	for _, c := range courses {
+		names := classes[c]
+		if len(names) == 0 && len(courses) > 1 {
+			names = []string{c.item}
+		}
+		for _, name := range names {
+			if forks[name] > 1 && len(classes[c]) > 0 {
+				b.notes.add(name, "the class has several courses, and each is ranked as a division of its own")
+				name += " (" + c.item + ")"
 			}
-			run = nil
-		}
-		if round.Open == 0 {
-			made.Unlock = allOf(before)
-		}
-		run = append(run, document.Condition{Op: rules.Solved, Clue: made.ID})
-		var controls []*node
-		for _, code := range v.codes {
-			controls = append(controls, c.controls[code])
-		}
-		b.addControl(made, controls)
-		if only && v.kind == "Finish" && i == len(visits)-1 && len(b.clues) == len(visits) {
-			b.timeRace(made, score)
+			d := document.Division{ID: used.unique(slug(name, "division"), ""), Title: b.title(name, name)}
+			if len(courses) > 1 {
+				d.Rounds = []string{c.round}
+			}
+			b.doc.Divisions = append(b.doc.Divisions, d)
 		}
 	}
 }
 
-// addControl adds a clue that is solved at any of the controls. On a map that is not georeferenced
-// they have no position, and it is solved by a printed code.
-func (b iofReader) addControl(c *clue, controls []*node) {
-	var p place
-	for _, n := range controls {
-		if n != nil {
-			n.item = c.item
-			n.ignore("type")
-			c.Prompt = paragraphs(c.Prompt, escape(b.title(c.item, clip(n.str("Name"), document.MaxNameChars+1))))
-			p.addPoint(c, n.str("Position", "lat"), n.str("Position", "lng"))
+// classes returns the names of the classes that run a course. It stops when they exceed the divisions of a hunt.
+func (c *course) classes() (names []string) {
+	for _, a := range c.race.classes {
+		named := a.course == c.name && (a.family == "" || c.family == "" || a.family == c.family)
+		inFamily := a.course == "" && a.family != "" && a.family == c.family
+		if (named || inFamily) && a.name != "" && len(names) <= rules.MaxDivisions && !slices.Contains(names, a.name) {
+			names = append(names, a.name)
 		}
 	}
-	if len(p.points) == 0 {
-		c.Answers = []answer.Answer{{Kind: answer.Code}}
-		c.note(
-			"has no geographic position, so it is solved by a code; print the station sheets, or georeference the map",
-		)
-	}
-	b.addPlace(c, p)
-}
-
-func (b iofReader) timeRace(finish *clue, score bool) {
-	b.doc.FinishClue = finish.ID
-	b.doc.Clock = document.Clock{Enabled: true, TeamStart: true}
-	b.doc.Ranking = []string{"elapsed", "solves"}
-	if score {
-		b.doc.Ranking = []string{"points", "elapsed"}
-		b.notes.add("", "course data has no time limit; set clock.limit and clock.late_penalty for the score course")
-	}
+	return names
 }

@@ -1,12 +1,16 @@
 package importer
 
 import (
+	"cmp"
 	"fmt"
+	"net/url"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
 
 	"cairn/cluster/hunt/document/geo"
+	"cairn/fsm"
 )
 
 // kmlReader reads KML into a builder.
@@ -14,17 +18,17 @@ type kmlReader struct{ *builder }
 
 // read converts the content of a kml, Document or Folder element. Placemarks become clues, and
 // folders rounds. A map with one layer has no folder.
-func (b kmlReader) read(container *node, round string) {
+func (b kmlReader) read(container *node, round string) (err error) {
 	features := container.all("Document", "Folder", "Placemark", "NetworkLink", "GroundOverlay", "Style",
 		"StyleMap", "Schema")
+	layers := len(container.all("NetworkLink", "Document", "Folder"))
 	for _, n := range features {
 		switch n.name {
 		case "Placemark":
 			b.placemark(n, round)
 		case "NetworkLink":
 			n.ignored = true
-			b.notes.add(n.str("name"),
-				"a link to another map was not followed; export the map with its data, and not as a network link")
+			err = b.link(n, round, layers > 1)
 		case "GroundOverlay":
 			n.ignored = true
 			b.notes.add(n.str("name"),
@@ -35,12 +39,54 @@ func (b kmlReader) read(container *node, round string) {
 		case "Schema": // declares the fields of placemarks
 			n.ignored = true
 		default:
-			b.kmlFolder(n, round)
+			err = b.kmlFolder(n, round)
+		}
+		if err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
-func (b kmlReader) kmlFolder(n *node, round string) {
+// link follows a NetworkLink to a file of the source, which is how GDAL writes each layer of a KMZ. If the map has
+// several layers, the file's document is read as a folder.
+func (b kmlReader) link(n *node, round string, folder bool) error {
+	href := cmp.Or(n.str("Link", "href"), n.str("Url", "href"))
+	name := b.attachments.resolve(href)
+	_, err := b.attachments.stat(name)
+	if unescaped, bad := url.PathUnescape(href); err != nil && bad == nil {
+		name = b.attachments.resolve(unescaped)
+		_, err = b.attachments.stat(name)
+	}
+	if err != nil || !strings.EqualFold(path.Ext(name), ".kml") {
+		b.notes.add(n.str("name"),
+			"a link to another map was not followed; export the map with its data, and not as a network link")
+		return nil
+	}
+	if b.attachments.parsed[name] { // links may form a cycle
+		return nil
+	}
+	b.attachments.parsed[name] = true
+	data, err := b.readFile(name)
+	if err != nil {
+		return err
+	}
+	root, err := b.decodeXML(b.decodeText(data))
+	if err != nil {
+		return fsm.Errorf(fsm.KindOf(err), "%s: %v", name, err)
+	}
+	if layer := root.peek("Document"); layer != nil && folder {
+		layer.name = "Folder"
+	}
+	dir := b.attachments.dir
+	b.attachments.dir = path.Dir(name)
+	err = b.read(root, round)
+	b.attachments.dir = dir
+	b.notes.unread(root, "")
+	return cmp.Or(err, b.ctx.Err())
+}
+
+func (b kmlReader) kmlFolder(n *node, round string) error {
 	n.ignore("id", "open")
 	switch name := n.str("name"); {
 	case n.name == "Document" && b.doc.Title+b.doc.Description == "" && len(b.clues) == 0:
@@ -52,7 +98,7 @@ func (b kmlReader) kmlFolder(n *node, round string) {
 		round = r.ID
 		r.Description = b.linkFiles(name, "", b.markdown(name, n.str("description")))
 	}
-	b.read(n, round)
+	return b.read(n, round)
 }
 
 func (b kmlReader) placemark(n *node, round string) {

@@ -20,20 +20,25 @@ type place struct {
 // coordinatePlaces rounds positions to about a centimeter.
 const coordinatePlaces = 7
 
-// position parses decimal degrees. Blank coordinates and 0, 0 are how writers say "no position".
-func (c *clue) position(lat, lon string) (p geo.Point, ok bool) {
+// degrees parses decimal degrees.
+func degrees(lat, lon string) (p geo.Point, ok bool) {
 	var latOK, lonOK bool
 	p.Lat, latOK = number(lat)
 	p.Lon, lonOK = number(lon)
-	switch {
-	case lat == "" && lon == "":
-	case !latOK || !lonOK || !p.Valid():
-		c.note("the position %s was left out, because it is not a latitude and a longitude in degrees (WGS84)",
-			quote(lat+", "+lon))
-	default:
-		return p.Round(coordinatePlaces), true
+	if !latOK || !lonOK || !p.Valid() {
+		return geo.Point{}, false
 	}
-	return geo.Point{}, false
+	return p.Round(coordinatePlaces), true
+}
+
+// position is degrees with a note. Blank coordinates and 0, 0 are how writers say "no position". The note
+// omits the value, so that a file in another grid gets one note and not one for each row.
+func (c *clue) position(lat, lon string) (geo.Point, bool) {
+	p, ok := degrees(lat, lon)
+	if !ok && lat+lon != "" {
+		c.note("the position was left out, because it is not a latitude and a longitude in degrees (WGS84)")
+	}
+	return p, ok
 }
 
 // addPoint adds a point in decimal degrees to a place of c.

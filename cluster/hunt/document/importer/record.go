@@ -33,6 +33,8 @@ var columns = func() map[string]string {
 		"files file attachment attachments",
 		"lat latitude", "lon lng long longitude",
 		"position coordinates coords location gps latlon latlng latlong",
+		"wkt geometry geom thegeom",
+		"x xcoord pointx", "y ycoord pointy", // a longitude and a latitude, unless they are those of a grid
 		"radius radiusm",
 	} {
 		for name := range strings.FieldsSeq(names) {
@@ -137,7 +139,7 @@ func (b *builder) applyRecord(c *clue, p *place, r record) {
 				n.read = true
 				cost = c.integer("the hint's cost", n.str())
 			}
-			c.hint(text.str(), cost)
+			c.hint("", text.str(), cost)
 		}
 	}
 	c.recordAnswers(r)
@@ -187,12 +189,16 @@ func (c *clue) recordPlace(p *place, r record) {
 	lat := r.one("lat")
 	lon := r.one("lon")
 	text := strings.TrimSpace(lat + " " + lon)
-	if text == "" {
-		text = r.one("position")
+	for _, meaning := range []string{"wkt", "position"} {
+		if text == "" {
+			text = r.one(meaning)
+		}
 	}
-	if _, decimal := number(lat); decimal {
+	if text == "" && len(r["x"]) > 0 && len(r["y"]) > 0 {
+		p.addPoint(c, r.one("y"), r.one("x"))
+	} else if _, decimal := number(lat); decimal {
 		p.addPoint(c, lat, lon)
-	} else if text != "" {
+	} else if text != "" && !p.addWKT(c, text) {
 		if point, err := geo.Parse(clip(text, 200), nil); err != nil {
 			c.note("the position %s was left out: %v", quote(text), err)
 		} else {

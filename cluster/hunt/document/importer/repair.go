@@ -28,7 +28,7 @@ func (b *builder) validDocument() (*document.Document, error) {
 		unlock := c.Unlock
 		c.Round = ""
 		c.Unlock = document.Condition{}
-		if _, err := b.repair(emptyDocument(b.doc.Normalize), []*clue{c}); err != nil {
+		if _, err := b.repair(b.documentFor(c), []*clue{c}); err != nil {
 			return nil, err
 		}
 		c.Round = round
@@ -53,6 +53,17 @@ func (b *builder) validDocument() (*document.Document, error) {
 		}
 	}
 	return b.repair(b.doc, b.clues)
+}
+
+// documentFor returns a document without clues that has the stations of c.
+func (b *builder) documentFor(c *clue) *document.Document {
+	doc := emptyDocument(b.doc.Normalize)
+	for _, a := range c.Answers {
+		if s := b.doc.Station(a.Station); s != nil && !slices.Contains(doc.Stations, *s) {
+			doc.Stations = append(doc.Stations, *s)
+		}
+	}
+	return doc
 }
 
 func emptyDocument(normalize answer.Normalization) *document.Document {

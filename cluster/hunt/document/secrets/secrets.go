@@ -114,6 +114,8 @@ var (
 	cluesField   = regexp.MustCompile(`clues"?:\s*(?:#.*\s*)*[-\[]`)
 	answersField = regexp.MustCompile(`answers"?:\s*[-\[#]`)
 	idField      = regexp.MustCompile(`\bid"?:`)
+	// Stations precede the clues, which may then be beyond the first block.
+	stationCode = regexp.MustCompile(`stations"?:\s*[-\[](?s:.*)\bcode"?: ?"?[0-9A-Z]{4}-[0-9A-Z]{4}\b`)
 )
 
 func isHunt(head []byte) bool {
@@ -122,7 +124,7 @@ func isHunt(head []byte) bool {
 		name := head[nameOffset:]
 		return bytes.HasPrefix(name, []byte("hunt.yaml")) || bytes.HasPrefix(name, []byte("hunt.json"))
 	}
-	return cluesField.Match(head) && answersField.Match(head) && idField.Match(head)
+	return idField.Match(head) && (cluesField.Match(head) && answersField.Match(head) || stationCode.Match(head))
 }
 
 // isGeneratedKey recognizes the output of "openssl rand -base64 32", which the guides use for keys.

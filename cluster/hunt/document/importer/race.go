@@ -1,0 +1,189 @@
+package importer
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"time"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/document/geo"
+	"cairn/fsm/game/rules"
+)
+
+// stop is a clue of a course, other than its finish.
+type stop struct {
+	*clue
+	anyOrder bool
+}
+
+// newStation adds a station, and returns its id. point may be nil.
+func (b *builder) newStation(key, title string, point *geo.Point) string {
+	id := b.stationIDs.unique(slug(key, "station"), "")
+	b.doc.Stations = append(b.doc.Stations, document.Station{ID: id, Title: b.title(title, title), Point: point})
+	return id
+}
+
+// order sets the order of a course's stops, of which there is at least one, and returns the condition on which
+// its teams may finish. A course in a fixed order is a route. In any other, each run of controls in any order is
+// unlocked by the stop before it.
+func order(round *document.Round, stops []stop, score bool) document.Condition {
+	if len(stops) < rules.MaxStops && !slices.ContainsFunc(stops, func(s stop) bool { return s.anyOrder }) {
+		round.Open = 1
+	}
+	var before, run []document.Condition
+	for i, s := range stops {
+		if i > 0 && (!s.anyOrder || !stops[i-1].anyOrder) {
+			before = run
+			run = nil
+		}
+		s.Round = round.ID
+		if round.Open == 0 {
+			s.Unlock = allOf(before)
+		}
+		run = append(run, document.Condition{Op: rules.Solved, Clue: s.ID})
+	}
+	switch {
+	case !score:
+		return allOf(run)
+	case stops[0].anyOrder: // no start; the finish is shared, so it must not be open to the teams of other courses
+		return document.Condition{Op: rules.AtLeast, K: 1, Round: round.ID}
+	}
+	return document.Condition{Op: rules.Solved, Clue: stops[0].ID}
+}
+
+// timeRace makes the hunt a race. A team that has missed a control cannot unlock the finish, and so has no place.
+func (b *builder) timeRace(finish *clue, score bool) {
+	b.doc.FinishClue = finish.ID
+	b.doc.PlaceRequires = "finish"
+	b.doc.Clock.Enabled = true
+	b.doc.Clock.TeamStart = true
+	b.doc.TimePrecision = time.Second
+	b.doc.Attempts.Cooldown.None = true // punching a wrong control has no penalty
+	b.doc.Ranking = []string{"elapsed", "solves"}
+	if score {
+		b.doc.Ranking = []string{"points", "elapsed"}
+	}
+}
+
+const noTimeLimit = "the source has no time limit for a score course; set clock.limit, or the limit of its division, " +
+	"and clock.late_penalty"
+
+// The names that MapRun, OpenOrienteeringMap and Purple Pen give to the ends of a course.
+var (
+	startName  = regexp.MustCompile(`(?i)^(S|STA)\d+$`)
+	finishName = regexp.MustCompile(`(?i)^(F|FIN)\d+$`)
+)
+
+// MapRun has the type of a course in its name (maprunners.weebly.com/event-types.html).
+var (
+	mapRunScatter = regexp.MustCompile(`\bPX[AU]S(\d{0,4})\b`)
+	mapRunScore   = regexp.MustCompile(`\bScore([A-Z])(\d{0,4})\b`)
+)
+
+// pointCourse makes a race of a list of check-ins that has one start and one finish.
+func (b *builder) pointCourse() {
+	var starts, finishes, controls []*clue
+	for _, c := range b.clues {
+		switch {
+		case len(c.Answers) != 1 || c.Answers[0].Center == nil || len(c.requires) > 0:
+			return
+		case startName.MatchString(c.Title):
+			starts = append(starts, c)
+		case finishName.MatchString(c.Title):
+			finishes = append(finishes, c)
+		default:
+			controls = append(controls, c)
+		}
+	}
+	if len(starts) != 1 || len(finishes) != 1 {
+		return
+	}
+	start := starts[0]
+	finish := finishes[0]
+	b.clues = slices.Concat(starts, controls, finishes)
+	b.pointStations()
+	name := b.options.Name + " " + b.doc.Title
+	score := b.scorePoints(controls, name)
+	scatter := mapRunScatter.FindStringSubmatch(name)
+	stops := []stop{{clue: start}}
+	for _, c := range controls {
+		stops = append(stops, stop{c, score || scatter != nil})
+	}
+	if len(b.doc.Rounds) == 0 {
+		b.newRound("Course")
+	}
+	round := &b.doc.Rounds[0]
+	round.Open = 0
+	start.Tags = append(start.Tags, document.StartTag)
+	finish.Round = round.ID
+	finish.Unlock = order(round, stops, score)
+	b.timeRace(finish, score)
+	kind := "with the controls in the listed order"
+	if score {
+		kind = "for points"
+	} else if scatter != nil {
+		kind = "with the controls in any order"
+		if k, _ := strconv.Atoi(scatter[1]); k > 0 && k < len(controls) {
+			finish.Unlock = document.Condition{Op: rules.AtLeast, K: k, Of: finish.Unlock.Of}
+		}
+	}
+	b.notes.add("", "%s and %s were read as the start and the finish of a timed race, %s",
+		start.Title, finish.Title, kind)
+}
+
+// pointStations gives each place of a course a station. A loop lists a control again.
+func (b *builder) pointStations() {
+	type control struct {
+		title string
+		point geo.Point
+	}
+	stations := map[control]string{}
+	for _, c := range b.clues {
+		point := c.Answers[0].Center
+		key := control{c.Title, *point}
+		if stations[key] == "" {
+			stations[key] = b.newStation(string(c.ID), c.DisplayTitle(), point)
+		}
+		c.Answers = append(c.Answers, answer.Answer{Kind: answer.Code, Station: stations[key]})
+	}
+}
+
+// scorePoints applies the scoring scheme in a course's name, and reports whether it is a score course.
+func (b *builder) scorePoints(controls []*clue, name string) bool {
+	m := mapRunScore.FindStringSubmatch(name)
+	if m == nil {
+		score := slices.ContainsFunc(controls, func(c *clue) bool { return c.Points > 0 })
+		if score {
+			b.notes.add("", noTimeLimit)
+		}
+		return score
+	}
+	late := document.LatePenalty{Points: 10, Per: time.Minute}
+	for _, c := range controls {
+		code, _ := strconv.ParseUint(c.Title, 10, 16) // 0 for a name
+		points := int64(1)
+		switch m[1] {
+		case "V":
+			points = 20
+		case "N":
+			points = (int64(code) + 9) / 10 * 10
+		case "Q":
+			points = int64(code) / 10 * 10
+			late.Points = 30
+		default:
+			b.notes.add("", "the scoring scheme Score%s is unknown; set the points and clock.late_penalty", m[1])
+		}
+		c.Points = cmp.Or(c.Points, points)
+	}
+	minutes, _ := strconv.Atoi(m[2])
+	if minutes == 0 {
+		b.notes.add("", noTimeLimit)
+		return true
+	}
+	b.doc.Clock.Limit = time.Duration(minutes) * time.Minute
+	b.doc.Clock.Late = late
+	return true
+}
