@@ -39,7 +39,9 @@ type encodedBoard struct {
 type pageKey struct {
 	list        listing
 	start, rows int
-	format      *boardFormat // nil for JSON
+
+	format         *boardFormat // nil for JSON
+	division, zone string       // of a format
 }
 
 // rowPrefix begins the JSON of a rest.Row with a rank.

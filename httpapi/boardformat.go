@@ -2,27 +2,26 @@ package httpapi
 
 import (
 	"bytes"
-	"encoding/csv"
-	"regexp"
 	"slices"
-	"strconv"
 	"sync"
 
+	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/standings"
-	"cairn/fsm"
 	"cairn/httpapi/internal/problem"
+	"cairn/httpapi/internal/results"
 	"cairn/httpapi/rest"
 )
 
 // boardFormat is an encoding of a whole leaderboard for other programs.
 type boardFormat struct {
 	mediaType string
-	encode    func([]rest.Row) []byte
+	unlisted  bool // it always has the teams without a solve or a score
+	encode    func(*document.Document, []standings.Result) []byte
 }
 
 var boardFormats = map[string]*boardFormat{
-	"csv":     {"text/csv; charset=utf-8; header=present", encodeCSV},
-	"ctftime": {"application/json", encodeCTFtime},
+	"csv":     {csvMedia, true, encodeCSV},
+	"ctftime": {"application/json", false, encodeCTFtime},
 }
 
 // boardFormatOf returns the format that a request asks for, or nil for pages of JSON.
@@ -41,16 +40,16 @@ func boardFormatOf(name string, paged bool) (*boardFormat, error) {
 }
 
 // formatted returns the response body for a whole division of this board.
-func (b *encodedBoard) formatted(page *standings.LeaderboardPage, list listing, f *boardFormat) *boardPage {
-	key := pageKey{list: list, format: f}
+func (b *encodedBoard) formatted(
+	doc *document.Document, board *standings.Leaderboard, division string, f *boardFormat,
+) *boardPage {
+	key := pageKey{format: f, division: division, zone: doc.TimeZone}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if p := b.pages[key]; p != nil {
 		return p
 	}
-	p := newBoardPage(f.encode(convert(page.Rows, func(r *standings.RankedRow) rest.Row {
-		return restRow(r.Row, r.Rank)
-	})))
+	p := newBoardPage(f.encode(doc, board.Results(division)))
 	p.mediaType = f.mediaType
 	if len(p.plain) >= minGzip { // which also keeps made-up divisions out of the cache
 		p.gzipped = sync.OnceValue(func() []byte { return gzipped(p.plain) })
@@ -59,42 +58,16 @@ func (b *encodedBoard) formatted(page *standings.LeaderboardPage, list listing, 
 	return p
 }
 
-func encodeCTFtime(rows []rest.Row) []byte {
-	rows = slices.DeleteFunc(rows, func(r rest.Row) bool { return r.Rank == 0 })
-	feed := rest.CTFtimeFeed{Standings: convert(rows, func(r *rest.Row) rest.CTFtimeStanding {
+func encodeCTFtime(_ *document.Document, rows []standings.Result) []byte {
+	rows = slices.DeleteFunc(rows, func(r standings.Result) bool { return r.Rank == 0 })
+	feed := rest.CTFtimeFeed{Standings: convert(rows, func(r *standings.Result) rest.CTFtimeStanding {
 		return rest.CTFtimeStanding{Pos: r.Rank, Team: r.Name, Score: r.Score}
 	})}
 	return append(appendJSON(nil, feed), '\n')
 }
 
-// encodeCSV follows RFC 4180. The columns have the names and values of the JSON fields.
-func encodeCSV(rows []rest.Row) []byte {
-	timeCell := func(t *fsm.Time) string {
-		if t == nil {
-			return ""
-		}
-		return t.String()
-	}
+func encodeCSV(doc *document.Document, rows []standings.Result) []byte {
 	var out bytes.Buffer
-	w := csv.NewWriter(&out) // writing to a Buffer cannot fail
-	w.UseCRLF = true
-	_ = w.Write([]string{
-		"rank", "team", "name", "division", "score", "solves", "elapsed", "finished_at", "last_solve_at",
-	})
-	for _, r := range rows {
-		_ = w.Write([]string{
-			strconv.Itoa(r.Rank), string(r.Team), textCell(r.Name), textCell(r.Division),
-			strconv.FormatInt(r.Score, 10),
-			strconv.FormatUint(uint64(r.Solves), 10), r.Elapsed, timeCell(r.FinishedAt), timeCell(r.LastSolve),
-		})
-	}
-	w.Flush()
+	_ = results.WriteTeams(&out, doc, rows) // writing to a Buffer cannot fail
 	return out.Bytes()
 }
-
-// formula matches where a spreadsheet could start a formula: at the start of a cell, and after a
-// semicolon, which separates cells in many locales (https://owasp.org/www-community/attacks/CSV_Injection).
-var formula = regexp.MustCompile(`(^|;)([\s"]*[-=+@＝＋－＠])`)
-
-// textCell inserts the apostrophe that makes a spreadsheet read a player's text as text.
-func textCell(s string) string { return formula.ReplaceAllString(s, "$1'$2") }

@@ -91,6 +91,7 @@ GET T/timeline?page_size=5
 GET H/leaderboard
 GET H/leaderboard/history
 GET H/stats
+-GET H/results?format=iof
 GET /audit?hunt=old-town&action=inbox
 POST H/state {"state": "paused", "reason": "Thunderstorm"}
 POST H/freeze {}

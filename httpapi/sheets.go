@@ -28,7 +28,7 @@ func printStations(c *call, p rest.PrintStationsParams, _ rest.None) error {
 	}
 	set.Poster = nil
 	if clue := string(p.Clue); clue != "" {
-		set.Stations = slices.DeleteFunc(set.Stations, func(s sheets.Station) bool { return s.Clue != clue })
+		set.Stations = slices.DeleteFunc(set.Stations, func(s sheets.Station) bool { return !s.Matches(clue) })
 	}
 	return writeSheets(c, set)
 }

@@ -16,6 +16,7 @@ var standingsRoutes = []route{
 	bindWriter(rest.GetLeaderboardHistory, getLeaderboardHistory),
 	bind(rest.GetStats, getStats),
 	bindWriter(rest.GetLeaderboard, getLeaderboard),
+	bindWriter(rest.GetResults, getResults),
 }
 
 func freezeHunt(c *call, _ rest.HuntPath, in rest.Freeze) (*rest.Hunt, error) {
@@ -114,6 +115,7 @@ func getLeaderboard(c *call, p rest.LeaderboardParams, _ rest.None) error {
 		return err
 	} else if format != nil {
 		query.Limit = 0
+		query.Unlisted = query.Unlisted || format.unlisted
 	}
 	// A token holds a rank key, which has no meaning under another ranking.
 	ranking, err := c.game.Standings.Ranking(c.Ctx, c.session, p.PageToken != "" && query.Consistency != Stale)
@@ -136,7 +138,8 @@ func getLeaderboard(c *call, p rest.LeaderboardParams, _ rest.None) error {
 	}
 	c.setStaleness()
 	if format != nil {
-		return c.writePage(encodedBoardOf(page.Board).formatted(page, list, format))
+		doc := c.session.Hunt().Document
+		return c.writePage(encodedBoardOf(page.Board).formatted(doc, page.Board, query.Division, format))
 	}
 	return c.writePage(encodedBoardOf(page.Board).page(page, list))
 }

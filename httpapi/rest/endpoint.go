@@ -51,7 +51,7 @@ type Operation struct {
 	MaxBody      int64    // bytes of a request in JSON or YAML; the default is MaxShortBody
 	OptionalBody bool     // the request may have no body
 	Batch        bool     // both bodies are NDJSON, and In and Out describe a line
-	Media        string   // the media type of a response that is not Out as JSON
+	Media        string   // the media type of a response that is not Out as JSON, or a list with commas
 	Variants     []any    // values of the response's other types, or of the data of its server-sent events
 
 	Fresh        bool // the node first catches up with the hunt's latest version

@@ -42,7 +42,7 @@ type Import struct {
 	// before saving a version of the document that refers to it.
 	Files []ImportFile `json:"files,omitempty"`
 	// Courses are the names of all courses, if the source is IOF course data with more than one.
-	// For a timed race, repeat the request with one of them as the parameter course.
+	// To import only one, repeat the request with it as the parameter course.
 	Courses []string `json:"courses,omitempty"`
 	// Notes list everything that was left out or changed, and what should be checked.
 	Notes []ImportNote `json:"notes"`

@@ -26,6 +26,7 @@ const sheetsDoc = "The page fits A4 and US Letter, and contains secret codes. It
 // PrintStationsParams are the parameters of PrintStations.
 type PrintStationsParams struct {
 	Hunt fsm.HuntID `path:"hunt"`
+	// Only the sheets of the clue, or of the station, with this id.
 	Clue fsm.ClueID `query:"clue"`
 }
 
@@ -35,7 +36,7 @@ type PrintCardsParams struct {
 	// Only rows of this team.
 	Team   fsm.TeamID `query:"team"`
 	Search string     `query:"search"`
-	// The IANA time zone in which times are printed, such as Europe/Zurich. The default is UTC.
+	// The IANA time zone in which times are printed if the hunt has none, such as Europe/Zurich. The default is UTC.
 	TimeZone  string `query:"time_zone"`
 	PageToken string `query:"page_token"`
 }

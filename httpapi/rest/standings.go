@@ -11,6 +11,16 @@ var (
 		Statuses: cacheable, Headers: []string{"If-None-Match"}, Media: "text/csv",
 		Variants: []any{CTFtimeFeed{}}, BigScreen: true,
 	})
+	GetResults = declare[ResultsParams, None, Raw](Operation{
+		ID: "getResults", Method: "GET", Path: huntPath + "/results", Access: AccessOrganize,
+		Summary: "Download the results of every team, as CSV or IOF XML",
+		Doc: "It includes hidden, disqualified and test teams, and ignores a freeze. Times are in the hunt's " +
+			"`time_zone`, or else in UTC. Teams are read one after another, so pause or close the hunt to get the " +
+			"results of one instant. The hunt may have 200,000 teams, and for `clues` and `iof` 20,000,000 teams " +
+			"times clues.",
+		Errors: []fsm.Kind{fsm.TooLarge},
+		Media:  "text/csv, application/xml", Fresh: true,
+	})
 	GetStats = declare[HuntRead, None, Stats](Operation{
 		ID: "getStats", Method: "GET", Path: huntPath + "/stats", Access: AccessOrganize,
 		Summary: "Get counts of teams, verdicts and solves",
@@ -45,11 +55,20 @@ type LeaderboardParams struct {
 	// false: return the whole leaderboard in one response, with every team exactly once. Pages are read at
 	// different times, and can miss a team that moves up in between.
 	Paginate *bool `query:"paginate" default:"true"`
-	// csv: all rows, with a header line. ctftime: all rows, as the standings feed of CTFtime.
+	// csv: all rows, as with include=all, in the columns of getResults. ctftime: all rows, as the standings feed of
+	// CTFtime.
 	Format      string      `query:"format" enum:"json,csv,ctftime"`
 	PageSize    int         `query:"page_size"`
 	PageToken   string      `query:"page_token"`
 	Consistency Consistency `query:"consistency"`
+}
+
+// ResultsParams are the parameters of GetResults.
+type ResultsParams struct {
+	Hunt fsm.HuntID `path:"hunt"`
+	// csv: each team's rank or status, score and times. clues: the time of each team's solve of each clue, as CSV.
+	// iof: an IOF XML 3.0 ResultList with split times.
+	Format string `query:"format" enum:"csv,clues,iof" default:"csv"`
 }
 
 // HistoryParams are the parameters of GetLeaderboardHistory.

@@ -173,8 +173,8 @@ func responseBodies(op *rest.Operation) (bodies []body) {
 	} else if op.Variants != nil {
 		return []body{{op.Media, oneOf(op.Variants)}}
 	}
-	if op.Media != "" {
-		bodies = append(bodies, body{Media: op.Media})
+	for media := range strings.FieldsSeq(strings.ReplaceAll(op.Media, ",", " ")) {
+		bodies = append(bodies, body{Media: media})
 	}
 	return bodies
 }

@@ -20,7 +20,8 @@ const (
 	maxPhotoUploads = 1024
 	maxFileUploads  = 16
 	maxDownloads    = 4096
-	// maxArchives bounds the exports and imports of archives. An import holds a temporary file.
+	// maxArchives bounds the exports of results, and the exports and imports of archives. An import holds a
+	// temporary file.
 	maxArchives = 4
 	// maxImports bounds the imports in progress. Each holds its file, attachments and response in memory.
 	maxImports = 2

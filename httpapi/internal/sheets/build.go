@@ -3,15 +3,17 @@ package sheets
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/document/geo"
 	"cairn/httpapi/rest"
 )
 
 // New returns the sheets of a hunt and its teams, as an organizer reads them from the API.
-// app is the URL of the player app. Start times are printed in zone.
+// app is the URL of the player app. Start times are printed in zone, unless the hunt has its own.
 func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location) (*Set, error) {
 	if len(h.Document) == 0 {
 		return nil, errors.New("only an organizer's token can read a hunt's codes")
@@ -20,24 +22,17 @@ func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location) (*Set
 	if err != nil {
 		return nil, fmt.Errorf("decode the hunt's document: %w", err)
 	}
-	set := &Set{Title: h.Title, URL: app}
-	for _, clue := range doc.Clues {
-		codes := doc.PrintedCodes(&clue)
-		for i, code := range codes {
-			s := Station{Clue: string(clue.ID), Title: clue.DisplayTitle(), Code: code, Part: i + 1, Parts: len(codes)}
-			if at := clue.Location; at != nil {
-				s.Position = fmt.Sprintf("%.5f, %.5f", at.Point.Lat, at.Point.Lon)
-			}
-			set.Stations = append(set.Stations, s)
-		}
+	if doc.TimeZone != "" {
+		zone = doc.Zone()
 	}
+	set := &Set{Title: h.Title, URL: app, Stations: stations(doc)}
 	for i := range teams {
 		t := &teams[i]
 		if t.JoinCode == "" { // it has expired
 			continue
 		}
 		set.Cards = append(set.Cards, Card{
-			Team: string(t.ID), Name: t.Name, Details: details(t, zone), Code: t.JoinCode,
+			Team: string(t.ID), Name: t.Name, Details: details(doc, t, zone), Code: t.JoinCode,
 		})
 	}
 	if h.Registration != "closed" {
@@ -46,12 +41,48 @@ func New(h *rest.Hunt, teams []rest.Team, app string, zone *time.Location) (*Set
 	return set, nil
 }
 
-func details(t *rest.Team, zone *time.Location) string {
+// stations returns a sheet for each station, however many clues name it, and then those of the clues' own codes.
+func stations(doc *document.Document) []Station {
+	var own []Station
+	clues := map[string][]string{} // by station
+	for i := range doc.Clues {
+		c := &doc.Clues[i]
+		for _, a := range c.Answers {
+			clues[a.Station] = append(clues[a.Station], string(c.ID))
+		}
+		codes := doc.PrintedCodes(c)
+		for j, code := range codes {
+			s := Station{ID: string(c.ID), Title: c.DisplayTitle(), Code: code, Part: j + 1, Parts: len(codes)}
+			if c.Location != nil {
+				s.Position = position(c.Location.Point)
+			}
+			own = append(own, s)
+		}
+	}
+	var list []Station
+	for _, s := range doc.Stations {
+		list = append(list, Station{
+			ID: s.ID, Clues: clues[s.ID], Title: s.DisplayTitle(), Code: s.Code, Position: position(s.Point),
+		})
+	}
+	return append(list, own...)
+}
+
+func position(p *geo.Point) string {
+	if p == nil {
+		return ""
+	}
+	return fmt.Sprintf("%.5f, %.5f", p.Lat, p.Lon)
+}
+
+func details(doc *document.Document, t *rest.Team, zone *time.Location) string {
 	var parts []string
 	if t.Kind == "test" {
 		parts = append(parts, "Test team")
 	}
-	if t.Division != "" {
+	if i := slices.IndexFunc(doc.Divisions, func(d document.Division) bool { return d.ID == t.Division }); i >= 0 {
+		parts = append(parts, doc.Divisions[i].DisplayTitle())
+	} else if t.Division != "" {
 		parts = append(parts, t.Division)
 	}
 	if t.StartsAt != nil {

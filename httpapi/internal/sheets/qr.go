@@ -26,6 +26,15 @@ func NewQR(text string) (QR, error) {
 	return QR{code}, nil
 }
 
+// newPostedQR encodes text at level H, which tolerates 30 % damage, for a sheet that is exposed to rain and dirt.
+// A text of more than 1,273 bytes has the level of NewQR.
+func newPostedQR(text string) (QR, error) {
+	if code, err := qr.Encode(text, qr.H, qr.Unicode); err == nil {
+		return QR{code}, nil
+	}
+	return NewQR(text)
+}
+
 func (q QR) size() int { return q.code.Bounds().Dx() + 2*quietZone }
 
 func (q QR) dark(x, y int) bool {

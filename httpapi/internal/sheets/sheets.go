@@ -25,13 +25,18 @@ type Set struct {
 	Next     string // link to further cards; may be empty
 }
 
-// Station is one code of a clue.
+// Station is one of the hunt's stations, or a code that belongs to one clue.
 type Station struct {
-	Clue, Title string
+	ID          string   // of the station, or else of the clue
+	Clues       []string // that name the station
+	Title       string
 	Code        string
-	Part, Parts int    // this is code Part, from 1, of the clue's Parts
+	Part, Parts int    // this is code Part, from 1, of the clue's Parts; 0 for a station
 	Position    string // for the checklist; may be empty
 }
+
+// Matches reports whether the sheet is that of a station or a clue.
+func (s Station) Matches(id string) bool { return s.ID == id || slices.Contains(s.Clues, id) }
 
 // Card lets the phones of one team join.
 type Card struct {
@@ -74,19 +79,24 @@ const cardsPerPage = 6
 var source string
 
 var page = template.Must(template.New("sheets").Funcs(template.FuncMap{
-	"join":    JoinLink,
-	"station": StationLink,
-	"warning": LinkWarning,
-	"pages":   func(cards []Card) [][]Card { return slices.Collect(slices.Chunk(cards, cardsPerPage)) },
-	"short":   func(link string) string { return strings.TrimPrefix(link, "https://") },
-	"qr": func(width int, text string) (template.HTML, error) {
-		q, err := NewQR(text)
+	"join":     JoinLink,
+	"station":  StationLink,
+	"warning":  LinkWarning,
+	"pages":    func(cards []Card) [][]Card { return slices.Collect(slices.Chunk(cards, cardsPerPage)) },
+	"short":    func(link string) string { return strings.TrimPrefix(link, "https://") },
+	"qr":       svg(NewQR),
+	"postedQR": svg(newPostedQR),
+}).Parse(source))
+
+func svg(encode func(string) (QR, error)) func(int, string) (template.HTML, error) {
+	return func(width int, text string) (template.HTML, error) {
+		q, err := encode(text)
 		if err != nil {
 			return "", err
 		}
 		return q.SVG(width), nil
-	},
-}).Parse(source))
+	}
+}
 
 // Write renders the set. The page contains secrets: every code in the set.
 func (s *Set) Write(w io.Writer) error { return page.Execute(w, s) }

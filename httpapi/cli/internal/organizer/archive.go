@@ -20,6 +20,31 @@ import (
 	"cairn/httpapi/rest"
 )
 
+func huntResults(a *command.App) *cobra.Command {
+	var format string
+	cmd := &cobra.Command{
+		Use:   "results HUNT",
+		Short: "Print the results of every team, as CSV or IOF XML",
+		Long: `Print the results of every team, with hidden, disqualified and test teams, and without a
+freeze. Times are in the hunt's time_zone, or else in UTC. The formats are:
+
+  csv    each team's rank or status, score and times
+  clues  the time of each team's solve of each clue, as CSV
+  iof    an IOF XML 3.0 ResultList with split times, for orienteering software`,
+		Example: `  cairn hunt results spring > results.csv
+  cairn hunt results spring --format iof > results.xml`,
+		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
+			if format != "csv" && format != "clues" && format != "iof" {
+				return command.Usagef("--format must be csv, clues or iof")
+			}
+			return client.Download(ctx, c, rest.GetResults,
+				rest.ResultsParams{Hunt: fsm.HuntID(args[0]), Format: format}, a.Stdout)
+		}),
+	}
+	cmd.Flags().StringVar(&format, "format", "csv", "print this `FORMAT`: csv, clues or iof")
+	return cmd
+}
+
 func huntExport(a *command.App) *cobra.Command {
 	var file string
 	var results bool

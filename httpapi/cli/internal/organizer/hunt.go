@@ -25,7 +25,7 @@ func huntCommand(a *command.App) *cobra.Command {
 		huntState(a, "close", "closed", "Close a hunt: answers are rejected, and teams can see the solutions"),
 		huntFreeze(a), huntReveal(a), huntBudget(a), huntRepairTime(a),
 		huntRejudge(a), huntSubmissions(a), huntWrongAnswers(a),
-		huntExport(a), huntErase(a), huntRetention(a),
+		huntResults(a), huntExport(a), huntErase(a), huntRetention(a),
 		huntDelete(a), huntValidate(a), huntTry(a), huntInit(a), huntImport(a), huntPrint(a),
 	))
 }

@@ -13,7 +13,7 @@ import (
 const maxDifferences = 12
 
 // differences lists the changes between two stored hunt documents: changed fields, and added,
-// removed or changed clues and rounds. It reveals when an outdated file reverts another edit.
+// removed or changed clues, rounds, stations and divisions. It reveals when an outdated file reverts another edit.
 func differences(old, now []byte) (out []string) {
 	var a, b map[string]json.RawMessage
 	if json.Unmarshal(old, &a) != nil || json.Unmarshal(now, &b) != nil {
@@ -22,7 +22,7 @@ func differences(old, now []byte) (out []string) {
 	delete(a, "state") // an update does not change the state
 	delete(b, "state")
 	for _, field := range fieldsThatDiffer(a, b) {
-		if field != "clues" && field != "rounds" {
+		if !slices.Contains([]string{"clues", "rounds", "stations", "divisions"}, field) {
 			out = append(out, field)
 			continue
 		}
@@ -70,7 +70,7 @@ func joined[V any](a, b map[string]V) map[string]V {
 	return all
 }
 
-// byID indexes a list of clues or rounds.
+// byID indexes a list of objects.
 func byID(list json.RawMessage) map[string]map[string]json.RawMessage {
 	var all []map[string]json.RawMessage
 	if json.Unmarshal(list, &all) != nil {

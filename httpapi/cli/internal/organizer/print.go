@@ -35,9 +35,9 @@ func huntPrint(a *command.App) *cobra.Command {
 		Short: "Write station sheets and team cards as a page to print",
 		Long: `Write a page to open in a browser and print, or save as a PDF. It fits A4 and US Letter.
 
-The page has a checklist and a sheet for each "code" answer, a poster if teams register
-themselves, and a card for each team. Each shows a QR code and the same code in letters.
-Codes do not change when the hunt is edited. Keep the file secret.
+The page has a checklist, a sheet for each station and for each other "code" answer, a poster
+if teams register themselves, and a card for each team. Each shows a QR code and the same
+code in letters. Codes do not change when the hunt is edited. Keep the file secret.
 
 The QR codes lead to --url, or else to the node's --public-url, or else to --addr.`,
 		Example: `  cairn hunt print spring
@@ -70,7 +70,7 @@ The QR codes lead to --url, or else to the node's --public-url, or else to --add
 		"write to `FILE`; - for standard output (default: HUNT-sheets.html, or HUNT-selection.html for a part)")
 	f.StringVar(&flags.url, "url", "", "base `URL` at which players reach the cluster")
 	f.StringVar(&flags.only, "only", "", "print only this `KIND`: stations or cards")
-	f.StringSliceVar(&flags.clues, "clue", nil, "print only the stations of `CLUE[,CLUE...]`")
+	f.StringSliceVar(&flags.clues, "clue", nil, "print only the sheets of these clues or stations: `ID[,ID...]`")
 	f.StringSliceVar(&flags.teams, "team", nil, "print only the cards of `TEAM[,TEAM...]`")
 	return cmd
 }
@@ -110,12 +110,13 @@ func (f *printFlags) defaultFile(hunt string) string {
 
 // filter removes what was not asked for. Naming clues or teams implies --only.
 func (f *printFlags) filter(set *sheets.Set) (err error) {
-	set.Stations, err = selectByID(set.Stations, f.clues, "no clue %q with a code",
-		func(s sheets.Station) string { return s.Clue })
+	set.Stations, err = selectByID(set.Stations, f.clues,
+		"no station %q, and no such clue with a code", sheets.Station.Matches)
 	if err != nil {
 		return err
 	}
-	set.Cards, err = selectByID(set.Cards, f.teams, "no team %q", func(c sheets.Card) string { return c.Team })
+	set.Cards, err = selectByID(set.Cards, f.teams, "no team %q",
+		func(c sheets.Card, id string) bool { return c.Team == id })
 	if err != nil {
 		return err
 	}
@@ -135,13 +136,15 @@ func (f *printFlags) filter(set *sheets.Set) (err error) {
 }
 
 // selectByID returns the items with the given ids, or all items if ids is empty.
-func selectByID[T any](items []T, ids []string, missing string, idOf func(T) string) ([]T, error) {
+func selectByID[T any](items []T, ids []string, missing string, matches func(T, string) bool) ([]T, error) {
 	for _, id := range ids {
-		if !slices.ContainsFunc(items, func(item T) bool { return idOf(item) == id }) {
+		if !slices.ContainsFunc(items, func(item T) bool { return matches(item, id) }) {
 			return nil, fsm.Errorf(fsm.NotFound, "the hunt has "+missing, id)
 		}
 	}
-	return slices.DeleteFunc(items, func(item T) bool { return len(ids) > 0 && !slices.Contains(ids, idOf(item)) }), nil
+	return slices.DeleteFunc(items, func(item T) bool {
+		return len(ids) > 0 && !slices.ContainsFunc(ids, func(id string) bool { return matches(item, id) })
+	}), nil
 }
 
 func writeSheets(a *command.App, set *sheets.Set, file string) error {

@@ -17,10 +17,11 @@ func TestPrintSelection(t *testing.T) {
 		{printFlags{only: "cards"}, "poster red blue"},
 		{printFlags{teams: []string{"blue"}}, "blue"},
 		{printFlags{clues: []string{"well"}, teams: []string{"red"}}, "well red"},
+		{printFlags{clues: []string{"in", "out"}}, "well"},
 		{printFlags{teams: []string{"green"}}, `the hunt has no team "green"`},
 	} {
 		set := &sheets.Set{
-			Stations: []sheets.Station{{Clue: "gate"}, {Clue: "well"}},
+			Stations: []sheets.Station{{ID: "gate"}, {ID: "well", Clues: []string{"in", "out"}}},
 			Poster:   &sheets.Poster{},
 			Cards:    []sheets.Card{{Team: "red"}, {Team: "blue"}},
 		}
@@ -29,7 +30,7 @@ func TestPrintSelection(t *testing.T) {
 			got, set = []string{err.Error()}, &sheets.Set{}
 		}
 		for _, s := range set.Stations {
-			got = append(got, s.Clue)
+			got = append(got, s.ID)
 		}
 		if set.Poster != nil {
 			got = append(got, "poster")

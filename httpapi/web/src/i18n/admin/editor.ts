@@ -35,7 +35,7 @@ export const catalog = {
     invalid: (line: number, path: string | undefined, detail: string) =>
       `Line ${line}${path ? `, ${path}` : ''}: ${detail}.`,
     course: 'Course',
-    allCourses: 'All courses, as rounds',
+    allCourses: 'All courses, in one hunt',
     notes: 'Check these points after the import',
     contents: (n: number, files: number) =>
       `It has ${clues(n)}${files > 0 ? plural(files, { one: ' and # file', other: ' and # files' }) : ''}.`,

@@ -1,0 +1,233 @@
+package standings
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cairn/cluster/engine"
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/document/answer"
+	"cairn/cluster/hunt/query"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+// Limits of Results. Exceeding one is TooLarge.
+const (
+	MaxResultTeams = 200_000    // each takes about 400 bytes of memory
+	MaxResultCells = 20_000_000 // teams times clues, for ReadPlay
+)
+
+const (
+	// resultStep bounds the time to read all rows, and that to read the play of one chunk of teams.
+	resultStep = time.Minute
+	// maxScans is the number of a team's last submissions in which ReadPlay looks for codes.
+	maxScans = 200
+	// scanReaders is the number of teams whose submissions are read at a time.
+	scanReaders = 32
+)
+
+// Result is a team's line in the results.
+type Result struct {
+	*view.Row        // without a rank key and its times if the team is on no leaderboard
+	Rank         int // 0 with a Status
+	DivisionRank int // 0 also without a division
+	// Status is why the team has no rank: the name of a view.Placing, or hidden, test or disqualified.
+	Status string
+}
+
+// Results returns every team: those of the leaderboard in its order, and then the others by id. A freeze does
+// not apply. ctx needs no deadline. It needs access.Organize.
+func (s *Service) Results(ctx context.Context, session *access.Session) ([]Result, error) {
+	if err := session.Require(access.Organize); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, resultStep)
+	defer cancel()
+	stats, _, err := query.All(ctx, s.engine, session.Scope(), engine.Default, view.GetStats{})
+	if err != nil {
+		return nil, err
+	}
+	teams := 0
+	for _, part := range stats {
+		teams += part.Registered
+	}
+	if teams > MaxResultTeams {
+		return nil, fsm.Errorf(fsm.TooLarge,
+			"results are limited to %d teams; read the leaderboard and the teams in pages", MaxResultTeams)
+	}
+	b, err := s.readBoard(ctx, session.Hunt(), session.Visibility(),
+		BoardQuery{Unlisted: true, Consistency: engine.Strong})
+	if err != nil {
+		return nil, err
+	}
+	others, err := s.unranked(ctx, session)
+	if err != nil {
+		return nil, err
+	}
+	results := b.Results("")
+	return append(results, slices.DeleteFunc(others, func(r Result) bool {
+		_, listed := b.index()[r.Team] // its status has changed between the two reads
+		return listed
+	})...), nil
+}
+
+// Results returns the rows of a division with their ranks in it, or those of all divisions for "".
+func (b *Leaderboard) Results(division string) []Result {
+	results := make([]Result, len(b.rows[division]))
+	passed := map[string]int{} // the rows of each division so far
+	for i, row := range b.rows[division] {
+		results[i] = Result{Row: row.Row, Rank: row.Rank, Status: row.Key.Placing().String()}
+		if row.Division != "" {
+			results[i].DivisionRank = b.rows[row.Division][passed[row.Division]].Rank
+			passed[row.Division]++
+		}
+	}
+	return results
+}
+
+// unranked returns the teams that are on no leaderboard, by id.
+func (s *Service) unranked(ctx context.Context, session *access.Session) ([]Result, error) {
+	scope, err := s.values.Scope(ctx, session, engine.Strong)
+	if err != nil {
+		return nil, err
+	}
+	scope.Now = s.meta.Now()
+	parts, _, err := engine.Gather(ctx, s.engine, scope.Hunt, engine.Default,
+		func(read engine.ReadFunc) ([]Result, error) { return scanUnranked(read, scope) })
+	all := slices.Concat(parts...)
+	slices.SortFunc(all, func(a, b Result) int { return cmp.Compare(a.Team, b.Team) })
+	return all, err
+}
+
+func scanUnranked(read engine.ReadFunc, scope view.Scope) (found []Result, _ error) {
+	const step = 250 // with the longest names and metadata, a page fits in a message between nodes
+	for after := fsm.TeamID(""); ; {
+		teams, _, err := query.Read(read, scope, view.ListTeams{After: after, Limit: step})
+		for _, t := range teams {
+			after = t.ID
+			status := t.Status.Name()
+			if t.Kind == view.Test && t.Status != view.Disqualified {
+				status = t.Kind.Name()
+			} else if t.Status == view.Active {
+				continue
+			}
+			found = append(found, Result{Status: status, Row: &view.Row{
+				Place: view.Place{Team: t.ID}, Name: t.Name, Division: t.Division, Score: t.Score, Solves: t.Solves,
+				FinishedAt: t.FinishedAt, LastSolve: t.LastSolve, Elapsed: t.Elapsed,
+			}})
+		}
+		if err != nil || len(teams) < step {
+			return found, err
+		}
+	}
+}
+
+// Play is what a team has done.
+type Play struct {
+	*Result
+	Clock     view.Clock
+	Submitted uint32                  // the number of its submissions
+	Solved    map[fsm.ClueID]fsm.Time // unranked solves too
+	Skipped   map[fsm.ClueID]bool
+	// Scans are the codes that a team without a finish has sent since its last solve, oldest first. After a missed
+	// stop of a route they are the only record of the later ones, whose clues stay locked.
+	Scans []Scan
+}
+
+// Scan is a submission, read as a code.
+type Scan struct {
+	Digest uint64 // see answer.ReadCode
+	At     fsm.Time
+}
+
+// ReadPlay calls each for the teams in their order, except for those that have been deleted since. It holds one
+// chunk of teams at a time, so they are not read at one instant. Play.Scans is set only on request, because it
+// takes a query for each team that has not finished. ctx needs no deadline. It needs access.Organize.
+func (s *Service) ReadPlay(
+	ctx context.Context, session *access.Session, teams []Result, scans bool, each func(*Play) error,
+) error {
+	if err := session.Require(access.Organize); err != nil {
+		return err
+	}
+	clues := max(len(session.Hunt().Document.Clues), 1)
+	if len(teams)*clues > MaxResultCells {
+		return fsm.Errorf(fsm.TooLarge,
+			"results by clue are limited to %d teams times clues; export the archive instead", MaxResultCells)
+	}
+	for chunk := range slices.Chunk(teams, min(MaxProgressTeams, maxQueryCells/clues)) {
+		plays, err := s.readPlays(ctx, session, chunk, scans)
+		if err != nil {
+			return err
+		}
+		for _, p := range plays {
+			if err := each(p); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (s *Service) readPlays(
+	ctx context.Context, session *access.Session, teams []Result, scans bool,
+) (plays []*Play, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, resultStep)
+	defer cancel()
+	keys := make([]view.ProgressKey, len(teams))
+	for i := range teams {
+		keys[i].Team = teams[i].Team
+	}
+	rows, _, err := progressRows(ctx, s.engine, session.Ref(), keys, s.meta.Now(), engine.Default)
+	if err != nil {
+		return nil, err
+	}
+	var reads errgroup.Group
+	reads.SetLimit(scanReaders)
+	for i := range teams {
+		row := rows[teams[i].Team]
+		if row == nil {
+			continue
+		}
+		p := newPlay(&teams[i], row)
+		plays = append(plays, p)
+		if scans && !p.Clock.Finished && p.Submitted > 0 {
+			reads.Go(func() error { return query.IgnoreNotFound(s.readScans(ctx, session, p)) })
+		}
+	}
+	return plays, reads.Wait()
+}
+
+func newPlay(r *Result, row *view.TeamProgress) *Play {
+	p := &Play{
+		Result: r, Clock: *row.Team.Clock, Submitted: row.Team.Submitted,
+		Solved: map[fsm.ClueID]fsm.Time{}, Skipped: map[fsm.ClueID]bool{},
+	}
+	for _, c := range row.Clues {
+		if c.State == view.ClueSolved {
+			p.Solved[c.ID] = c.DoneAt
+		} else if c.State == view.ClueSkipped {
+			p.Skipped[c.ID] = true
+		}
+	}
+	return p
+}
+
+func (s *Service) readScans(ctx context.Context, session *access.Session, p *Play) error {
+	list, _, err := query.Team(ctx, s.engine, session.Scope(), p.Team, engine.Default,
+		view.ListSubmissions{Team: p.Team, Limit: maxScans})
+	for _, sub := range list {
+		if sub.Verdict == view.VerdictCorrect {
+			break
+		}
+		if _, digest, bad := answer.ReadCode(string(session.Ref().ID), sub.Answer); bad == nil {
+			p.Scans = append(p.Scans, Scan{digest, sub.At})
+		}
+	}
+	slices.Reverse(p.Scans)
+	return err
+}

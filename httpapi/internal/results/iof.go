@@ -1,0 +1,237 @@
+package results
+
+import (
+	"cmp"
+	"encoding/xml"
+	"io"
+	"slices"
+	"strconv"
+	"time"
+
+	"cairn/cluster/hunt/document"
+	"cairn/cluster/hunt/standings"
+	"cairn/fsm"
+	"cairn/fsm/game/view"
+)
+
+// The elements of the IOF Data Standard 3.0 (github.com/international-orienteering-federation/datastandard-v3).
+// Its schema fixes the order of their fields.
+type (
+	iofNamed struct {
+		ID   string `xml:"Id,omitempty"`
+		Name string `xml:",omitempty"`
+	}
+	// A team is a person, because readers take a TeamResult for a relay.
+	iofPersonResult struct {
+		EntryID string `xml:"EntryId"`
+		Family  string `xml:"Person>Name>Family"`
+		Given   string `xml:"Person>Name>Given"` // required
+		Result  iofResult
+	}
+	iofResult struct {
+		StartTime  string `xml:",omitempty"`
+		FinishTime string `xml:",omitempty"`
+		Time       string `xml:",omitempty"`
+		Position   int    `xml:",omitempty"`
+		Status     string
+		Score      *int64
+		SplitTime  []iofSplit
+	}
+	iofSplit struct {
+		Status      string `xml:"status,attr,omitempty"`
+		ControlCode string
+		Time        string `xml:",omitempty"`
+	}
+)
+
+// iofTime is a local time with its offset, because some readers show it without regard to the zone.
+const iofTime = "2006-01-02T15:04:05-07:00"
+
+// iofWriter writes a ResultList. After an error, it writes nothing more.
+type iofWriter struct {
+	enc *xml.Encoder
+	err error
+
+	doc        *document.Document
+	pauses     fsm.Pauses
+	zone       *time.Location
+	resolution time.Duration
+	courses    map[string]*course // of the declared divisions, and "" for all other teams
+
+	class    string  // the division of the open ClassResult
+	course   *course // nil before the first
+	placed   int     // its teams with a position
+	position int     // of the last of them
+	key      view.RankKey
+}
+
+// WriteIOF writes an IOF XML 3.0 ResultList with a class for each division that has teams. It sorts teams.
+func WriteIOF(out io.Writer, doc *document.Document, pauses fsm.Pauses, teams []standings.Result, plays Plays) error {
+	w := &iofWriter{
+		enc: xml.NewEncoder(out), doc: doc, pauses: pauses, zone: doc.Zone(),
+		resolution: min(cmp.Or(doc.TimePrecision, time.Second), time.Second),
+		courses:    map[string]*course{"": newCourse(doc, nil)},
+	}
+	order := map[string]int{} // undeclared divisions follow, at 0
+	for i, d := range doc.Divisions {
+		order[d.ID] = i - len(doc.Divisions)
+		w.courses[d.ID] = newCourse(doc, d.Rounds)
+	}
+	slices.SortStableFunc(teams, func(a, b standings.Result) int {
+		return cmp.Or(order[a.Division]-order[b.Division], cmp.Compare(a.Division, b.Division))
+	})
+	_, w.err = io.WriteString(out, xml.Header)
+	w.enc.Indent("", " ")
+	// The status is Complete also during play, because readers reject Snapshot.
+	w.open("ResultList", "xmlns", "http://www.orienteering.org/datastandard/3.0", "iofVersion", "3.0",
+		"creator", "Cairn", "status", "Complete")
+	w.element("Event", iofNamed{Name: doc.DisplayTitle()})
+	if err := plays(teams, w.team); err != nil {
+		return err
+	}
+	if w.course != nil {
+		w.close("ClassResult")
+	}
+	w.close("ResultList")
+	if w.err != nil {
+		return w.err
+	}
+	return w.enc.Close()
+}
+
+// open writes a start tag. attributes are pairs of a name and a value.
+func (w *iofWriter) open(name string, attributes ...string) {
+	start := xml.StartElement{Name: xml.Name{Local: name}}
+	for pair := range slices.Chunk(attributes, 2) {
+		start.Attr = append(start.Attr, xml.Attr{Name: xml.Name{Local: pair[0]}, Value: pair[1]})
+	}
+	if w.err == nil {
+		w.err = w.enc.EncodeToken(start)
+	}
+}
+
+func (w *iofWriter) close(name string) {
+	if w.err == nil {
+		w.err = w.enc.EncodeToken(xml.EndElement{Name: xml.Name{Local: name}})
+	}
+}
+
+func (w *iofWriter) element(name string, value any) {
+	if w.err == nil {
+		w.err = w.enc.EncodeElement(value, xml.StartElement{Name: xml.Name{Local: name}})
+	}
+}
+
+func (w *iofWriter) openClass(division string) {
+	if w.course != nil {
+		w.close("ClassResult")
+	}
+	w.class = division
+	w.course = cmp.Or(w.courses[division], w.courses[""])
+	w.placed = 0
+	name := cmp.Or(division, w.doc.DisplayTitle())
+	if i := slices.IndexFunc(w.doc.Divisions, func(d document.Division) bool { return d.ID == division }); i >= 0 {
+		name = w.doc.Divisions[i].DisplayTitle()
+	}
+	w.open("ClassResult", "timeResolution", w.seconds(w.resolution))
+	w.element("Class", iofNamed{division, name})
+	if round := w.course.round; round != nil {
+		w.element("Course", iofNamed{round.ID, round.DisplayTitle()})
+	}
+}
+
+func (w *iofWriter) team(p *standings.Play) error {
+	if w.course == nil || p.Division != w.class {
+		w.openClass(p.Division)
+	}
+	punches := w.course.punches(p)
+	finish := punches[w.doc.FinishClue]
+	r := iofResult{
+		StartTime: w.time(p.Clock.Start), FinishTime: w.time(finish), Time: w.sinceStart(p, finish),
+		Status: w.status(p, finish != 0), SplitTime: w.splits(p, punches),
+	}
+	if p.FinishedAt != 0 {
+		r.Time = w.seconds(p.Elapsed) // with time penalties
+	}
+	if r.Status == "OK" {
+		// Until the end, the leaderboard also ranks teams that are on the course, so its ranks would have gaps.
+		w.placed++
+		if w.placed == 1 || p.Key != w.key {
+			w.position = w.placed
+		}
+		w.key = p.Key
+		r.Position = w.position
+	}
+	if slices.Contains(w.doc.Ranking, "points") {
+		r.Score = &p.Score
+	}
+	w.element("PersonResult", iofPersonResult{EntryID: string(p.Team), Family: p.Name, Result: r})
+	return w.err
+}
+
+// status returns the ResultStatus of a team. back is whether it has been at the finish.
+func (w *iofWriter) status(p *standings.Play, back bool) string {
+	played := p.Submitted > 0 || p.Solves > 0 || p.Score != 0
+	first := w.doc.Ranking[0]
+	needsFinish := w.doc.FinishRequired() || first == "elapsed" || first == "finish"
+	switch {
+	case p.Status == view.Disqualified.Name():
+		return "Disqualified"
+	case p.Status == view.OverTime.String():
+		return "OverTime"
+	case p.Status != "" && p.Status != view.NotFinished.String():
+		return "NotCompeting"
+	case played && (p.FinishedAt != 0 || !needsFinish):
+		return "OK"
+	case p.Clock.Finished: // after the end, so that it does not count
+		return "OverTime"
+	case back:
+		return "MissingPunch"
+	case p.Clock.Playing():
+		return "Active"
+	case played:
+		return "DidNotFinish"
+	case p.Clock.State == view.ClockOver:
+		return "DidNotStart"
+	}
+	return "Inactive"
+}
+
+// splits lists every control of a course in a fixed order. Of any other it lists those that the team has punched,
+// in its order, as Additional: readers keep only the teams whose other splits are those of the first.
+func (w *iofWriter) splits(p *standings.Play, punches map[fsm.ClueID]fsm.Time) (splits []iofSplit) {
+	controls := w.course.controls
+	if !w.course.ordered {
+		controls = slices.DeleteFunc(slices.Clone(controls), func(k control) bool { return punches[k.clue] == 0 })
+		slices.SortStableFunc(controls, func(a, b control) int { return cmp.Compare(punches[a.clue], punches[b.clue]) })
+	}
+	for _, k := range controls {
+		split := iofSplit{ControlCode: k.code, Time: w.sinceStart(p, punches[k.clue])}
+		if !w.course.ordered {
+			split.Status = "Additional"
+		} else if punches[k.clue] == 0 {
+			split.Status = "Missing"
+		}
+		splits = append(splits, split)
+	}
+	return splits
+}
+
+// sinceStart returns the unpaused seconds from a team's start to a time, or "" if either is unknown.
+func (w *iofWriter) sinceStart(p *standings.Play, at fsm.Time) string {
+	if p.Clock.Start == 0 || at < p.Clock.Start {
+		return ""
+	}
+	return w.seconds(time.Duration(w.pauses.Between(p.Clock.Start, at)) * time.Microsecond)
+}
+
+func (w *iofWriter) seconds(d time.Duration) string {
+	return strconv.FormatFloat(float64(d.Truncate(w.resolution).Microseconds())/1e6, 'f', -1, 64)
+}
+
+func (w *iofWriter) time(at fsm.Time) string {
+	if at == 0 {
+		return ""
+	}
+	return at.Std().In(w.zone).Format(iofTime)
+}

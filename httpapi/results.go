@@ -1,0 +1,61 @@
+package httpapi
+
+import (
+	"bufio"
+	"cmp"
+	"io"
+
+	"cairn/cluster/hunt/standings"
+	"cairn/httpapi/internal/problem"
+	"cairn/httpapi/internal/results"
+	"cairn/httpapi/rest"
+)
+
+const csvMedia = "text/csv; charset=utf-8; header=present"
+
+// resultFiles are the media type of each format of results, and the end of its file's name.
+var resultFiles = map[string]attachment{
+	"csv":   {media: csvMedia, name: "-results.csv"},
+	"clues": {media: csvMedia, name: "-clues.csv"},
+	"iof":   {media: "application/xml", name: "-results.xml"},
+}
+
+func getResults(c *call, p rest.ResultsParams, _ rest.None) error {
+	format := cmp.Or(p.Format, "csv")
+	file, known := resultFiles[format]
+	if !known {
+		return problem.Invalid("format", "must be csv, clues or iof")
+	}
+	if err := c.Acquire(c.Pools.Archives); err != nil {
+		return err
+	}
+	c.Extend(archiveTimeout)
+	ctx := c.R.Context()
+	teams, err := c.game.Standings.Results(ctx, c.session)
+	if err != nil {
+		return err
+	}
+	h := c.session.Hunt()
+	plays := func(teams []standings.Result, each func(*standings.Play) error) error {
+		scans := format == "iof" && h.Document.FinishClue != ""
+		return c.game.Standings.ReadPlay(ctx, c.session, teams, scans, each)
+	}
+	file.call = c
+	file.name = string(h.ID) + file.name
+	// The buffer delays the headers, so that an early failure still gets an error response.
+	// The encoders would flush a bufio.Writer that they are given, so they get only its Write.
+	buffer := bufio.NewWriterSize(&file, 64<<10)
+	out := struct{ io.Writer }{buffer}
+	switch format {
+	case "csv":
+		err = results.WriteTeams(out, h.Document, teams)
+	case "clues":
+		err = results.WriteClues(out, h.Document, teams, plays)
+	default:
+		err = results.WriteIOF(out, h.Document, h.Pauses, teams, plays)
+	}
+	if err != nil {
+		return err
+	}
+	return buffer.Flush()
+}
