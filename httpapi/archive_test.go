@@ -307,10 +307,13 @@ func TestLeaderboardFormats(t *testing.T) {
 		s.must(t, nil, "POST", "/v1/hunts/maze/freeze", apitest.Organizer, "")
 		time.Sleep(time.Second)
 		s.answer(t, "blue", blue, "door", "open")
-		const header = "rank,team,name,division,score,solves,elapsed,finished_at,last_solve_at\r\n"
-		first := `1,red,"'=SUM(A1), ""x"";' @y",north,10,1,,,` + nextDay.String() + "\r\n"
+		const header = "rank,team,name,division,score,solves,elapsed,finished_at,last_solve_at," +
+			"status,division_rank,time_to_last_score,time_to_last_solve,solve_time\r\n"
+		played := nextDay.Std().Sub(time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC))
+		first := fmt.Sprintf(`1,red,"'=SUM(A1), ""x"";' @y",north,10,1,,,%s,,1,%d:%s,,`+"\r\n",
+			nextDay.Std().UTC().Format(time.DateTime), played/time.Hour, nextDay.Std().UTC().Format("04:05"))
 		for query, want := range map[string]string{
-			"csv":                   header + first + "2,blue,Team blue,,-2,0,,,\r\n",
+			"csv":                   header + first + "2,blue,Team blue,,-2,0,,,,,,,,\r\n",
 			"csv&division=north":    header + first,
 			"ctftime":               `{"standings":[{"pos":1,"team":"=SUM(A1), \"x\"; @y","score":10},{"pos":2,"team":"Team blue","score":-2}]}` + "\n",
 			"ctftime&division=none": `{"standings":[]}` + "\n",

@@ -5,11 +5,15 @@ import (
 	"fmt"
 	"image"
 	"image/color"
+	"image/draw"
 	"image/png"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -131,6 +135,48 @@ func TestPrintedCodes(t *testing.T) {
 	}
 }
 
+// TestBlottedStation scans a station's code with a round blot on a tenth of its area.
+func TestBlottedStation(t *testing.T) {
+	const scale = 6
+	svg := regexp.MustCompile(`viewBox="0 0 (\d+) \d+" width.*?<path d="([^"]+)"/></svg>`).FindStringSubmatch(
+		render(t, &sheets.Set{URL: app, Stations: []sheets.Station{{Code: "7K2M-Q9XD"}}}))
+	modules, _ := strconv.Atoi(svg[1])
+	size := modules * scale
+	img := image.NewGray(image.Rect(0, 0, size, size))
+	draw.Draw(img, img.Rect, image.White, image.Point{}, draw.Src)
+	for run := range strings.SplitSeq(strings.TrimSuffix(svg[2], "z"), "z") {
+		var x, y, n int
+		if _, err := fmt.Sscanf(run, "M%d %dh%d", &x, &y, &n); err != nil {
+			t.Fatal(err)
+		}
+		draw.Draw(img, image.Rect(x*scale, y*scale, (x+n)*scale, (y+1)*scale), image.Black, image.Point{}, draw.Src)
+	}
+	radius := float64((modules-8)*scale) * math.Sqrt(0.1/math.Pi) // without the quiet zone
+	for y := range size {
+		for x := range size {
+			if math.Hypot(float64(x-size*3/5), float64(y-size/2)) < radius {
+				img.SetGray(x, y, color.Gray{})
+			}
+		}
+	}
+	if got := scanImage(t, img); !slices.Equal(got, []string{app + "/c#7K2M-Q9XD"}) {
+		t.Errorf("scanned %q", got)
+	}
+}
+
+func scanImage(t *testing.T, img image.Image) []string {
+	t.Helper()
+	var encoded bytes.Buffer
+	file := filepath.Join(t.TempDir(), "qr.png")
+	if err := png.Encode(&encoded, img); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, encoded.Bytes(), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return scan(t, file)
+}
+
 // TestTerminalCode scans the text form as a terminal would draw it.
 func TestTerminalCode(t *testing.T) {
 	const scale = 6
@@ -153,15 +199,7 @@ func TestTerminalCode(t *testing.T) {
 				img.SetGray(x, y, color.Gray{shade})
 			}
 		}
-		var encoded bytes.Buffer
-		file := filepath.Join(t.TempDir(), "qr.png")
-		if err := png.Encode(&encoded, img); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(file, encoded.Bytes(), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if got := scan(t, file); !slices.Equal(got, []string{link}) {
+		if got := scanImage(t, img); !slices.Equal(got, []string{link}) {
 			t.Errorf("ansi %v: scanned %q", ansi, got)
 		}
 	}

@@ -371,6 +371,65 @@ func TestStableIDs(t *testing.T) {
 	}
 }
 
+// TestHintIDs checks that a team which has taken a hint never gets another one by an edit of the source.
+func TestHintIDs(t *testing.T) {
+	ctfd := func(rows string) string {
+		return string(zipOf(t,
+			txtar.File{Name: "db/challenges.json", Data: []byte(`{"results":[{"id":1,"name":"a"}]}`)},
+			txtar.File{Name: "db/hints.json", Data: []byte(`{"results":[` + rows + `]}`)}))
+	}
+	// The edit deletes the first hint and adds one. A hint with an id of its own also changes its text.
+	for before, after := range map[string]string{
+		"name: a\nflags: [x]\nhints: [one, two]": "name: a\nflags: [x]\nhints: [{content: two, cost: 5}, three]",
+		"name: a\nflags: [x]\nhints: [{title: Hint, content: one}, {key: k, content: two}]": "name: a\nflags: [x]\n" +
+			"hints: [{key: k, content: Two.}, {title: Hint, content: three}]",
+		"title,hint 1,hint 2\na,one,two": "title,hint 1,hint 2\na,two,three",
+		ctfd(`{"id":1,"challenge_id":1,"content":"one"},{"id":2,"challenge_id":1,"content":"two"}`): ctfd(
+			`{"id":2,"challenge_id":1,"content":"Two."},{"id":3,"challenge_id":1,"content":"three"}`),
+	} {
+		was := mustRead(t, before).Document.Clues[0].Hints
+		is := mustRead(t, after).Document.Clues[0].Hints
+		if is[0].ID != was[1].ID || is[1].ID == was[0].ID || is[1].ID == was[1].ID {
+			t.Errorf("the hints %+v became %+v", was, is)
+		}
+	}
+}
+
+func TestHintRequirements(t *testing.T) {
+	const source = `name: a
+flags: [x]
+hints:
+  - {key: c, content: three, requirements: [b, a]}
+  - {key: a, content: one}
+  - {key: b, content: two, requirements: [a]}
+`
+	r := mustRead(t, source)
+	hints := r.Document.Clues[0].Hints
+	if hints[0].Requires != hints[2].ID || hints[1].Requires != "" || hints[2].Requires != hints[1].ID ||
+		len(r.Notes) > 0 {
+		t.Errorf("got %+v\n%s", hints, report(r))
+	}
+	if r := mustRead(t, strings.Replace(source, "[a]", "[]", 1)); !strings.Contains(report(r), "requires several") {
+		t.Errorf("a requirement was lost without a note:\n%s", report(r))
+	}
+	checkResult(t, mustRead(t, strings.Replace(source, "one", "one, requirements: [c]", 1))) // a cycle
+}
+
+func TestPositionColumns(t *testing.T) {
+	for _, text := range []string{
+		"X,Y,name\n8.5,47.20575,Gate",
+		"name;POINT_X;POINT_Y\nGate;8,5;47,20575",
+		"X,Y,name,lat,lon\n680412,228856,Gate,47.20575,8.5",
+		"X,Y,name,WKT\n680412,228856,Gate,POINT (8.5 47.20575)",
+		"name,location\nGate,point(8.5 47.20575)",
+	} {
+		r := mustRead(t, text)
+		if got := string(r.Document.JSON()); !strings.Contains(got, `[{"kind":"geo","lat":47.20575,"lon":8.5}]`) {
+			t.Errorf("%q: got %s\n%s", text, got, report(r))
+		}
+	}
+}
+
 // FuzzRead checks that any file is either rejected with a reason, or becomes a valid hunt.
 func FuzzRead(f *testing.F) {
 	for _, name := range exampleNames(f) {
@@ -387,7 +446,7 @@ func FuzzRead(f *testing.F) {
 // Its input has the name of each file, a line feed, the content and a separator.
 func FuzzTree(f *testing.F) {
 	const separator = "\x1c"
-	for _, name := range []string{"ctfcli", "ctfd", "kmz"} {
+	for _, name := range []string{"ctfcli", "ctfd", "kmz", "kmz-gdal"} {
 		files, _ := example(f, name)
 		tree := ""
 		for _, file := range files {
