@@ -32,17 +32,17 @@ func courseData() string {
 	return text + `</RaceCourseData></CourseData>`
 }
 
-// forest is an imported race. Its runners start at 10:00 in Zurich.
-type forest struct {
+// courseHunt is an imported race. Its runners start at 10:00 in Zurich.
+type courseHunt struct {
 	*server
 	t   *testing.T
 	doc *document.Document
 }
 
-const forestPath = "/v1/hunts/forest"
+const coursesPath = "/v1/hunts/forest"
 
-func newForest(t *testing.T) *forest {
-	f := &forest{server: newServer(t), t: t}
+func newCourseHunt(t *testing.T) *courseHunt {
+	f := &courseHunt{server: newServer(t), t: t}
 	var im rest.Import
 	f.must(t, &im, "POST", "/v1/imports", apitest.Organizer, courseData())
 	edited := strings.NewReplacer(
@@ -60,43 +60,43 @@ func newForest(t *testing.T) *forest {
 }
 
 // run registers a runner, who scans a station every pace. patch is applied to the team afterwards.
-func (f *forest) run(id, division, stations string, pace time.Duration, patch string) {
+func (f *courseHunt) run(id, division, stations string, pace time.Duration, patch string) {
 	f.t.Helper()
 	at := time.Date(2020, 5, 1, 8, 0, 0, 0, time.UTC)
-	f.must(f.t, nil, "POST", forestPath+"/teams", apitest.Organizer,
+	f.must(f.t, nil, "POST", coursesPath+"/teams", apitest.Organizer,
 		fmt.Sprintf(`{"id":%q,"name":"%[1]s <&>","division":%q,"starts_at":%q}`, id, division, at.Format(time.RFC3339)))
 	for i, station := range strings.Fields(stations) {
 		line := fmt.Sprintf(`{"key":"key-%d","team":%q,"answer":%q,"at":%q}`,
 			i, id, f.doc.Station(station).Code, at.Format(time.RFC3339Nano))
-		a := f.must(f.t, nil, "POST", forestPath+"/submissions:batch", apitest.Organizer, line+"\n")
+		a := f.must(f.t, nil, "POST", coursesPath+"/submissions:batch", apitest.Organizer, line+"\n")
 		if strings.Contains(a.body, `"error"`) {
 			f.t.Fatalf("%s at %s: %s", id, station, a.body)
 		}
 		at = at.Add(pace)
 	}
 	if patch != "" {
-		f.must(f.t, nil, "PATCH", forestPath+"/teams/"+id, apitest.Organizer, patch)
+		f.must(f.t, nil, "PATCH", coursesPath+"/teams/"+id, apitest.Organizer, patch)
 	}
 }
 
-func (f *forest) get(path string) string {
+func (f *courseHunt) get(path string) string {
 	f.t.Helper()
-	return strings.ReplaceAll(f.must(f.t, nil, "GET", forestPath+path, apitest.Organizer, "").body, "\r\n", "\n")
+	return strings.ReplaceAll(f.must(f.t, nil, "GET", coursesPath+path, apitest.Organizer, "").body, "\r\n", "\n")
 }
 
-func (f *forest) want(what, got, want string) {
+func (f *courseHunt) want(what, got, want string) {
 	f.t.Helper()
 	if got != strings.TrimPrefix(want, "\n") {
 		f.t.Errorf("%s is\n%s\nwant%s", what, got, want)
 	}
 }
 
-// element is any element of an XML document.
-type element struct {
+// iofElement is any element of an XML document.
+type iofElement struct {
 	XMLName  xml.Name
-	Status   string    `xml:"status,attr"`
-	Text     string    `xml:",chardata"`
-	Children []element `xml:",any"`
+	Status   string       `xml:"status,attr"`
+	Text     string       `xml:",chardata"`
+	Children []iofElement `xml:",any"`
 }
 
 // iofOrder has the elements that the export uses, in the order of the sequences of IOF.xsd.
@@ -114,7 +114,7 @@ var iofOrder = map[string][]string{
 }
 
 // flatten checks the order of the elements, and returns their texts with a line for each class and runner.
-func (e *element) flatten(t *testing.T) string {
+func (e *iofElement) flatten(t *testing.T) string {
 	name := e.XMLName.Local
 	if e.XMLName.Space != "http://www.orienteering.org/datastandard/3.0" {
 		t.Errorf("%s has the namespace %q", name, e.XMLName.Space)
@@ -142,9 +142,9 @@ func (e *element) flatten(t *testing.T) string {
 	return " " + strings.TrimSpace(text)
 }
 
-func (f *forest) resultList() string {
+func (f *courseHunt) resultList() string {
 	f.t.Helper()
-	var root element
+	var root iofElement
 	if err := xml.Unmarshal([]byte(f.get("/results?format=iof")), &root); err != nil {
 		f.t.Fatal(err)
 	}
@@ -153,7 +153,7 @@ func (f *forest) resultList() string {
 
 func TestOrienteeringResults(t *testing.T) {
 	const loop = "s 31 32 31 33 f"
-	f := newForest(t)
+	f := newCourseHunt(t)
 	f.run("ann", "m21", loop, 2*time.Minute+100*time.Millisecond, "")
 	f.run("bob", "m21", "s 31 32 33 31 33 f", 100*time.Second, "") // a wrong control costs only time
 	f.run("cem", "m21", loop, 3*time.Minute, "")
@@ -172,7 +172,7 @@ func TestOrienteeringResults(t *testing.T) {
 	if got := f.resultList(); !strings.Contains(got, "\ndnf 10:00:00+02:00 Active") {
 		t.Errorf("during the race, the list is\n%s", got)
 	}
-	f.must(t, nil, "POST", forestPath+"/state", apitest.Organizer, `{"state":"closed"}`)
+	f.must(t, nil, "POST", coursesPath+"/state", apitest.Organizer, `{"state":"closed"}`)
 
 	f.want("the list", f.resultList(), `
 Complete Forest
@@ -223,7 +223,7 @@ rank,team,name,division,score,solves,status,started_at,loop-start,loop-31,loop-3
 2,some,some <&>,score,20,3,,10:00:00,,,,,,,,,10:00:00,,10:01:00,,10:02:00
 15 teams
 `)
-	f.do(t, "GET", forestPath+"/results?format=pdf", apitest.Organizer, "").is(t, 400, "an unknown format")
+	f.do(t, "GET", coursesPath+"/results?format=pdf", apitest.Organizer, "").is(t, 400, "an unknown format")
 }
 
 // TestResultsOfManyTeams crosses the pages of each read.
@@ -247,7 +247,7 @@ func TestResultsOfManyTeams(t *testing.T) {
 }
 
 func TestStationsHaveOneSheet(t *testing.T) {
-	f := newForest(t)
+	f := newCourseHunt(t)
 	for query, want := range map[string]string{
 		"":                "Start S,Control 31,Control 32,Control 33,Finish F,",
 		"?clue=loop-31-2": "Control 31,",
@@ -270,21 +270,21 @@ func TestStationsHaveOneSheet(t *testing.T) {
 }
 
 func TestStationCodesAreSecretAndSurviveAnExport(t *testing.T) {
-	f := newForest(t)
+	f := newCourseHunt(t)
 	var team rest.TeamCreated
-	f.must(t, &team, "POST", forestPath+"/teams", apitest.Organizer, `{"id":"ann","name":"Ann","division":"m21"}`)
-	f.must(t, nil, "POST", forestPath+"/teams/ann/start", team.Token, "{}")
+	f.must(t, &team, "POST", coursesPath+"/teams", apitest.Organizer, `{"id":"ann","name":"Ann","division":"m21"}`)
+	f.must(t, nil, "POST", coursesPath+"/teams/ann/start", team.Token, "{}")
 	var seen string
 	for _, state := range []string{"open", "closed"} {
-		f.must(t, nil, "POST", forestPath+"/state", apitest.Organizer, `{"state":"`+state+`"}`)
+		f.must(t, nil, "POST", coursesPath+"/state", apitest.Organizer, `{"state":"`+state+`"}`)
 		for _, path := range []string{"", "/teams/ann", "/teams/ann/clues", "/teams/ann/changes"} {
-			seen += f.must(t, nil, "GET", forestPath+path, team.Token, "").body
+			seen += f.must(t, nil, "GET", coursesPath+path, team.Token, "").body
 		}
 	}
 	other := newServer(t)
 	other.must(t, nil, "POST", "/v1/archives", apitest.Organizer,
-		f.must(t, nil, "GET", forestPath+"/export", apitest.Organizer, "").body)
-	copied := other.must(t, nil, "GET", forestPath+"/sheets/stations", apitest.Organizer, "").body
+		f.must(t, nil, "GET", coursesPath+"/export", apitest.Organizer, "").body)
+	copied := other.must(t, nil, "GET", coursesPath+"/sheets/stations", apitest.Organizer, "").body
 	for _, s := range f.doc.Stations {
 		if strings.Contains(seen, s.Code) || !strings.Contains(copied, s.Code) {
 			t.Errorf("a team can read the code of %s, or the copy has another", s.ID)
