@@ -28,5 +28,5 @@ export function applyChanges(old: GameState, changes: Changes): GameState {
 export function applyStandings(old: Standings | undefined, changes: Schemas['LeaderboardChanges']): Standings {
   const { watch: _, rows, teams, ranks, ...rest } = changes;
   const merged = merge(old?.rows ?? [], rows, teams, (row) => row.team);
-  return { ...rest, rows: ranks ? merged.map((row, i) => ({ ...row, rank: ranks[i]! })) : merged };
+  return { ...rest, rows: ranks ? merged.map((row, i) => ({ ...row, rank: ranks[i] || undefined })) : merged };
 }

@@ -14,6 +14,8 @@ import { serverClock } from './time';
 
 /** How often an action that the player waits for is tried before its error is shown. */
 const ACTION_ATTEMPTS = 3;
+/** A request that was sent at once may still take this many milliseconds to arrive. */
+const SLOW_REQUEST = 120_000;
 
 /** The player's view of one hunt. Operations that need the server reject with an ApiError. */
 export class Game {
@@ -231,6 +233,12 @@ export class Game {
     this.keptMedia = media.join();
   }
 
+  private nearDeadline(): boolean {
+    const { hunt, team, clues } = this.state.get();
+    const deadlines = [hunt?.ends_at, team?.clock?.deadline, ...clues.map((clue) => clue.closes_at)];
+    return deadlines.some((at) => Math.abs(Date.parse(at ?? '') - serverClock.now()) < SLOW_REQUEST);
+  }
+
   private openOutbox(identity: string | undefined): void {
     void this.current?.outbox.forget((entry) => entry.status !== 'queued');
     this.current?.stop.abort();
@@ -245,6 +253,7 @@ export class Game {
       owner: `${baseUrl} ${this.hunt} ${identity}`,
       stopped: stop.signal,
       submit: (key, guess) => this.store.sync.submit(team, key, guess),
+      nearDeadline: () => this.nearDeadline(),
       verifySession: async () => {
         await this.store.load();
         return this.store.error ? undefined : !stop.signal.aborted && this.state.get().session === 'joined';

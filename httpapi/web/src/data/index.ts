@@ -11,6 +11,7 @@ export { ApiError, asApiError } from './api';
 export { useNow } from './live';
 export type { Game };
 export type * from './model';
+export { isMiss } from './outbox';
 export { huntId, huntPath, mediaUrl, prefix, shareUrl } from './page';
 export { serverClock } from './time';
 

@@ -66,7 +66,7 @@ export interface Entry {
   guess: Guess;
   /** When the guess was made, by the server's clock (RFC 3339). */
   claimedAt: string;
-  /** accepted: the server recorded it, whatever the verdict. rejected: the server never will. */
+  /** accepted: the server judged it, whatever the verdict. rejected: it never will, under this key. */
   status: 'queued' | 'accepted' | 'rejected';
   /** Present if accepted. */
   result?: Submission;

@@ -2,7 +2,7 @@
  * The outbox of one team. Invariants:
  *
  * 1. A guess is stored with its idempotency key before it is sent, and every attempt sends the same key and body,
- *    except that confirmFinish removes no_finish.
+ *    except that confirmFinish removes no_finish, and that claimed_at is added once the guess has waited.
  * 2. A guess stays queued until the server has recorded or definitively rejected it.
  * 3. A guess is not sent while an earlier one is queued, unless that one waits for a cooldown or for the upload of its
  *    photo; see nextToSend.
@@ -12,7 +12,7 @@
 import { api, asApiError, body, newKey, SESSION_ERRORS, withTimeout, type ApiError } from './api';
 import { openChannel, withLock } from './browser';
 import { EntryTable, type StoredEntry } from './entries';
-import type { Guess, OutboxState, Schemas, Submission } from './model';
+import type { Entry, Guess, OutboxState, Schemas, Submission } from './model';
 import { Cell } from './observable';
 import { backoff, Task } from './task';
 import { serverClock } from './time';
@@ -25,6 +25,8 @@ const MAX_DELAYED = 200;
 export const MAX_RESENDS = 3;
 /** Milliseconds after which the lock is taken from another tab, which may be frozen. */
 export const LOCK_TIMEOUT = 20_000;
+/** A guess that is this many milliseconds old when it is sent has waited, so it claims its time. */
+const WAITED = 2000;
 /** An upload gets 30 s, plus the time that it takes at 4 kB/s. */
 const uploadTimeout = (photo: Blob) => 30_000 + photo.size / 4;
 
@@ -37,7 +39,25 @@ export interface OutboxOptions {
   verifySession(): Promise<boolean | undefined>;
   /** Sends a guess on the team's socket, or returns undefined if there is none. */
   submit?(key: string, guess: Schemas['NewSubmission']): Promise<Submission> | undefined;
+  /** Whether a deadline is so near that a slow request could miss it. Then every guess claims its time. */
+  nearDeadline?(): boolean;
   stopped: AbortSignal;
+}
+
+/** Whether the server recorded a guess as not made at its place. Its key is spent, although it was rejected. */
+export function isMiss({ problem }: Entry): boolean {
+  return problem?.code === 'poor_fix' || problem?.code === 'not_there';
+}
+
+/**
+ * Whether a station code came too early, while the player could not be told and may have walked on. It did if it matched
+ * no clue. If it matched only a solved one, it did if it follows another station's kept code: that makes it a second
+ * visit, rather than a repeat of a teammate's scan.
+ */
+function cameEarly(entry: StoredEntry, result: Submission, previous?: StoredEntry): boolean {
+  if (!entry.delayed || entry.guess.clue) return false;
+  if (!result.clue) return true;
+  return result.verdict === 'already_solved' && !!previous?.kept && previous.guess.answer !== entry.guess.answer;
 }
 
 function needsUpload({ status, guess, media }: StoredEntry): boolean {
@@ -94,12 +114,14 @@ export class Outbox {
     void this.sender.run();
   }
 
-  /** Stores a guess and returns its key. */
+  /** Stores a guess and returns its key. It replaces the same guess from a position that missed. */
   async add(guess: Guess, player: string, dependent: boolean): Promise<string> {
     const [key, claimedAt] = [newKey(), new Date(serverClock.now()).toISOString()];
     const delayed = this.state.get().entries.some((e) => e.status === 'queued' && e.delayed);
     const tried = guess.clue ? undefined : this.stations;
     await this.table.add({ key, guess, player, dependent, claimedAt, delayed, tried, status: 'queued' });
+    const same = (e: StoredEntry) => !e.hasPhoto && e.guess.clue === guess.clue && e.guess.answer === guess.answer;
+    await this.forget((e) => e.key !== key && isMiss(e) && same(e));
     await this.reload();
     this.notifyTabs(true);
     void this.sender.run();
@@ -217,8 +239,7 @@ export class Outbox {
       try {
         const result = await this.send(entry);
         this.failures = 0;
-        // The player was not told in time that the station's clue is locked, and may have walked on.
-        const kept = entry.delayed && !entry.guess.clue && !result.clue && (entry.resends ?? 0) < MAX_RESENDS;
+        const kept = cameEarly(entry, result, entries[entries.indexOf(entry) - 1]) && (entry.resends ?? 0) < MAX_RESENDS;
         await this.settle(entry, { status: 'accepted', result, kept, problem: undefined });
       } catch (error) {
         retryIn = await this.handleFailure(entry, asApiError(error));
@@ -227,7 +248,7 @@ export class Outbox {
     }
   }
 
-  private async send({ key, guess, player, claimedAt, media }: StoredEntry): Promise<Submission> {
+  private async send({ key, guess, player, claimedAt, delayed, media }: StoredEntry): Promise<Submission> {
     const { hunt, team } = this.options;
     const { photo, mayFinish, ...fields } = guess;
     const no_finish = guess.clue || mayFinish ? undefined : true;
@@ -235,7 +256,9 @@ export class Outbox {
       media = await this.upload(photo);
       await this.table.update(key, { media });
     }
-    const sent = { ...fields, media, player: player || undefined, claimed_at: claimedAt, no_finish };
+    const waited = delayed || serverClock.now() - Date.parse(claimedAt) >= WAITED;
+    const claimed_at = waited || this.options.nearDeadline?.() ? claimedAt : undefined;
+    const sent = { ...fields, media, player: player || undefined, claimed_at, no_finish };
     const params = { path: { hunt, team }, header: { 'Idempotency-Key': key } };
     const result = await (this.options.submit?.(key, sent) ??
       body(api.POST('/v1/hunts/{hunt}/teams/{team}/submissions', { params, body: sent })));

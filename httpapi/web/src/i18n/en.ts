@@ -141,6 +141,7 @@ export const en = {
     name: 'Team name',
     nameHint: 'Other teams see it on the leaderboard.',
     noDivision: 'No division',
+    chooseDivision: 'Choose…',
     code: 'Registration code',
     codeHint: 'The organizers give it to you.',
     submit: 'Create team',
@@ -207,7 +208,7 @@ export const en = {
     },
     solvedBy: (player: string) => `Solved by ${player}`,
     finish: 'Finish',
-    parts: (found: number, needed: number) => `${found} of ${needed} found`,
+    parts: (found: number, needed: number) => `${Math.min(found, needed)} of ${needed} found`,
   },
 
   code: {
@@ -267,6 +268,8 @@ export const en = {
     checkIn: 'I am here',
     staff: 'Staff will mark this clue as solved when you have done it.',
     attemptsLeft: (n: number) => plural(n, { one: '# attempt left', other: '# attempts left' }),
+    wrongPrice: (price: string) => `Each wrong answer costs ${price}.`,
+    wrongPriceIfSolved: (price: string) => `If you solve this clue, each wrong answer costs ${price}.`,
     cooldown: (time: string) => `Next attempt in ${time}`,
     exhausted: 'You have no attempts left. The organizers can give you more.',
     skipped: 'Your team skipped this clue.',
@@ -328,6 +331,8 @@ export const en = {
     incorrect: 'Not right',
     duplicate: 'Already tried',
     already_solved: 'Already solved',
+    poor_fix: 'Position unclear',
+    not_there: 'Not at the place',
     sending: 'Sending…',
     queued: 'Saved, not sent yet',
     rejected: 'Not counted',
@@ -341,6 +346,8 @@ export const en = {
     unknownCode: 'That code matches none of your open clues. Check it, or come back when more clues are open.',
     missed: (distance: string) => `You are about ${distance} from the place.`,
     wrongPlace: 'This is not the place.',
+    cost: (price: string) => `That cost your team ${price}.`,
+    costIfSolved: (price: string) => `That will cost your team ${price} if you solve this clue.`,
     unranked: 'The hunt has ended, so this does not change your rank.',
     unlocked: 'Now open',
     more: (n: number) => plural(n, { other: 'and # more' }),
@@ -367,6 +374,7 @@ export const en = {
     cost: (price: string) => `It costs your team ${price}.`,
     noCost: 'It costs nothing.',
     availableIn: (time: string) => `in ${time}`,
+    requires: (n: number) => `after hint ${n}`,
     skipName: 'Skip this clue',
     skip: 'Skip',
     skipTitle: 'Skip this clue?',
@@ -395,11 +403,30 @@ export const en = {
     score: 'Score',
     you: 'You',
     solves: (n: number) => plural(n, { other: '# solved' }),
-    finishedIn: (time: string) => `finished in ${time}`,
+    // By the criterion of the ranking.
+    times: {
+      elapsed: (time: string) => `finished in ${time}`,
+      finish: (time: string) => `finished at ${time}`,
+      last_score: (time: string) => `scored in ${time}`,
+      last_solve: (time: string) => `last solve after ${time}`,
+      solve_time: (time: string) => `total time ${time}`,
+    },
     frozen: 'The leaderboard is frozen. Your solves still count.',
     empty: 'No teams yet',
     more: 'Show more',
     graph: 'The top ten over time',
+  },
+
+  place: {
+    needsFinish: 'Your team gets a place only if it reaches the finish.',
+    maxLate: (time: string) => `A team that is more than ${time} late gets no place.`,
+    // By the status of a team without a rank.
+    statuses: { not_finished: 'Not finished', over_time: 'Over time', guest: 'Guest' },
+    reasons: {
+      not_finished: 'Your team has no place, because it did not reach the finish.',
+      over_time: 'Your team has no place, because it was later than this hunt allows.',
+      guest: 'Your team plays as a guest, so it has a score but no place.',
+    },
   },
 
   messages: {
@@ -464,7 +491,15 @@ export const en = {
     provisional: 'Ranks can change while other teams play.',
     score: 'Score',
     solved: 'Solved',
-    time: 'Time',
+    inDivision: (division: string) => `in ${division}`,
+    held: 'Your place is not revealed yet',
+    times: {
+      elapsed: 'Time',
+      finish: 'Finished at',
+      last_score: 'Scored in',
+      last_solve: 'Last solve after',
+      solve_time: 'Total time',
+    },
     includesPenalty: (time: string) => `Your time includes ${time} from penalties and corrections.`,
     photos: 'Your photos',
     clues: 'Clues and solutions',
@@ -476,6 +511,8 @@ export const en = {
     empty: 'Solves, hints and penalties will be listed here.',
     solved: (clue: string) => `Solved “${clue}”`,
     guess: (clue: string) => `Guess for “${clue}”`,
+    wrong: (clue: string) => `Wrong answer for “${clue}”`,
+    playedAt: (time: string) => `counts as of ${time}`,
     // By the type of the event.
     events: {
       started: () => 'Started the clock',
@@ -528,7 +565,7 @@ export const en = {
     cooldown: 'There were too many wrong guesses. Wait a moment.',
     hint_not_available: 'That hint is not available yet.',
     skip_not_available: 'That clue cannot be skipped yet.',
-    poor_fix: 'Your position was not accurate enough. Move into the open and try again. No attempt was used.',
+    poor_fix: 'Your position was not accurate enough to show that you are at the place. Move closer or into the open, and try again. No attempt was used.',
     not_there: 'You have to be at the place to answer. Go there and send it again. No attempt was used.',
     would_finish: 'That is the code of the finish. Send it again when your team is ready to finish.',
     budget_exceeded: 'The hunt has run out of storage, so this was not saved. Tell the organizers, then try again.',

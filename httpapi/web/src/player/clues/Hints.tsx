@@ -1,14 +1,14 @@
-import { Lightbulb, SkipForward, Timer, type LucideIcon } from 'lucide-preact';
+import { Lightbulb, Lock, SkipForward, Timer, type LucideIcon } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { useGame, useNow, type Clue, type Hint } from '../../data';
 import { format, t } from '../../i18n';
-import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Alert, Callout, Chip } from '../../ui/Callout';
 import { Confirm } from '../../ui/Dialog';
 import { Markdown } from '../../ui/Markdown';
 import { useAction } from '../errors';
 import { usePlay } from '../usePlay';
+import { describePrice } from './summary';
 
 /** A clue's hints and its skip. */
 export function Hints({ clue }: { clue: Clue }) {
@@ -28,6 +28,7 @@ export function Hints({ clue }: { clue: Clue }) {
           label: t.hints.takeLabel(n),
           question: t.hints.confirmTitle(n),
           confirm: t.hints.confirm,
+          blocked: hint.requires && t.hints.requires(clue.hints.findIndex(({ id }) => id === hint.requires) + 1),
         };
         return (
           <div key={hint.id} aria-live="polite">
@@ -48,7 +49,9 @@ export function Hints({ clue }: { clue: Clue }) {
 
 interface OfferProps {
   icon: LucideIcon;
-  words: { name: string; button: string; label?: string; question: string; help?: string; confirm: string };
+  words: { name: string; button: string; label?: string; question: string; help?: string; confirm: string;
+/** Replaces the button while another hint must be taken first. */
+blocked?: string };
   price: Pick<Hint, 'cost' | 'penalty' | 'available_at'>;
   buy: () => Promise<unknown>;
 }
@@ -67,10 +70,7 @@ function Offer({ icon: Icon, words, price, buy }: OfferProps) {
   const [asking, setAsking] = useState(false);
   const action = useAction();
   const wait = Date.parse(price.available_at ?? '') - useNow(1000);
-  const cost = format.list([
-    ...(price.cost ? [t.common.points(price.cost)] : []),
-    ...(price.penalty ? [t.hints.penalty(format.duration(parseDuration(price.penalty)))] : []),
-  ]);
+  const cost = describePrice(price);
   return (
     <div className="stack tight">
       <div className="offer row">
@@ -79,7 +79,9 @@ function Offer({ icon: Icon, words, price, buy }: OfferProps) {
           <strong>{words.name}</strong>
           <p className="muted small">{cost || t.hints.free}</p>
         </div>
-        {wait > 0 && !paused ? (
+        {words.blocked ? (
+<Chip icon={Lock}>{words.blocked}</Chip>
+) : wait > 0 && !paused ? (
           <span role="timer" aria-live="off" className="numeric">
             <Chip icon={Timer}>{t.hints.availableIn(format.clock(wait))}</Chip>
           </span>

@@ -1,6 +1,8 @@
 /** What the lists and the map derive from the team's clues. */
 
-import type { Clue, Round, TeamEvent } from '../../data';
+import type { Clue, Hint, Round, TeamEvent } from '../../data';
+import { format, t } from '../../i18n';
+import { parseDuration } from '../../i18n/format';
 import type { Point } from '../geometry';
 
 /** A pin, or the circle in which to search. The radius is in meters, and 0 for a pin without one. */
@@ -47,4 +49,18 @@ export function matches(clue: Clue, query: string): boolean {
 /** Returns the nickname of the player who solved each clue. */
 export function solvers(timeline: TeamEvent[]): Map<string | undefined, string | undefined> {
   return new Map(timeline.filter((event) => event.verdict === 'correct').map((event) => [event.clue, event.player]));
+}
+
+/** Returns the price of a hint, a skip or a wrong answer in words, or "" if it is free. */
+export function describePrice({ cost, penalty }: Pick<Hint, 'cost' | 'penalty'>): string {
+  return format.list([
+    ...(cost ? [t.common.points(cost)] : []),
+    ...(penalty ? [t.hints.penalty(format.duration(parseDuration(penalty)))] : []),
+  ]);
+}
+
+/** Returns the open clues that the team got by sending a photo for a clue, as on a route. */
+export function openedByPhoto(clues: Clue[], timeline: TeamEvent[], clue: string): Clue[] {
+  const sent = timeline.find((event) => event.clue === clue && event.verdict === 'pending');
+  return clues.filter((other) => sent && isOpen(other) && other.unlocked_at === sent.at);
 }

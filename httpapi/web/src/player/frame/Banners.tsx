@@ -4,6 +4,7 @@ import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
 import { Link, usePath } from '../../ui/router';
+import { placeRules } from '../standing';
 import { usePlay } from '../usePlay';
 
 /** From this long before the deadline, in milliseconds, there is a warning about unsent guesses. */
@@ -15,6 +16,7 @@ export function Banners() {
   const path = usePath();
   const onClue = path.startsWith('clues/');
   const late = hunt.clock?.late_penalty;
+  const rules = placeRules(hunt, team);
   return (
     <div className="banners stack tight" aria-live="polite">
       {clock.deadline && !finished && <Unsent deadline={Date.parse(clock.deadline)} />}
@@ -35,7 +37,12 @@ export function Banners() {
       )}
       {clock.state === 'late' && late && (
         <Callout tone="bad" icon={Hourglass} title={t.banner.late}>
-          {t.banner.lateHelp(t.common.points(late.points), format.duration(parseDuration(late.per)))}
+          {t.banner.lateHelp(t.common.points(late.points), format.duration(parseDuration(late.per)))} {rules}
+        </Callout>
+      )}
+      {rules && phase === 'playing' && clock.state !== 'late' && path === '' && (
+        <Callout tone="info" icon={Flag}>
+          {rules}
         </Callout>
       )}
       {hunt.frozen && path === '' && (

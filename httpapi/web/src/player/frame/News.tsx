@@ -3,7 +3,7 @@ import { useEffect, useRef } from 'preact/compat';
 import { format, t } from '../../i18n';
 import { Link, usePath } from '../../ui/router';
 import { clearToasts, showToast, Toasts } from '../../ui/Toasts';
-import { describeGuess, useEntries, verdictStyle } from '../guess/entries';
+import { describeGuess, rejection, useEntries, verdictStyle } from '../guess/entries';
 import { declinedBy } from '../guess/reviews';
 import { useClueTitle, usePlay } from '../usePlay';
 
@@ -44,7 +44,7 @@ export function News() {
         entry.guess,
         clues.find(({ id }) => id === entry.clue),
       );
-      const verdict = entry.kept ? 'kept' : (entry.result?.verdict ?? entry.status);
+      const verdict = entry.kept ? 'kept' : (entry.result?.verdict ?? rejection(entry));
       const text = t.toast.settled(subject, verdictStyle(verdict).label);
       show({ icon: Send, text, to: entry.clue ? `clues/${entry.clue}` : '' });
     },

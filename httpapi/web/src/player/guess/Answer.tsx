@@ -1,18 +1,18 @@
-import { Hourglass, Lock, MapPin, SkipForward, Timer, UserCheck } from 'lucide-preact';
+import { Hourglass, Lock, MapPin, SkipForward, Timer, TriangleAlert, UserCheck } from 'lucide-preact';
 import { Fragment, useEffect, useRef } from 'preact/compat';
 import { useNow, type Clue, type TeamEvent } from '../../data';
 import { format, t } from '../../i18n';
 import { Callout, Chip } from '../../ui/Callout';
 import { Or } from '../../ui/Form';
 import { Progress } from '../../ui/Progress';
-import { isOpen } from '../clues/summary';
+import { describePrice, isOpen, openedByPhoto } from '../clues/summary';
 import { usePlay } from '../usePlay';
 import { CheckIn, ChoiceForm, PhotoForm, TextForm } from './controls';
 import { describeGuess, useEntries, type ClueEntry } from './entries';
 import './guess.css';
 import { declinedBy } from './reviews';
 import { useSender, type Sender } from './useSender';
-import { Solved, Verdict } from './Verdict';
+import { Solved, Unlocked, Verdict } from './Verdict';
 
 const controls = [
   { kinds: ['geo'], Control: CheckIn },
@@ -54,7 +54,20 @@ export function Answer({ clue }: { clue: Clue }) {
       <Verdict entry={current} on={clue.id}>
         {solved && !current && <Solved clue={clue} />}
       </Verdict>
+      {clue.state === 'pending' && phase !== 'ended' && <NextAfterPhoto clue={clue} />}
     </section>
+  );
+}
+
+/** A route goes on while its photo waits for a judge. */
+function NextAfterPhoto({ clue }: { clue: Clue }) {
+  const { clues, timeline } = usePlay();
+  const opened = openedByPhoto(clues, timeline, clue.id);
+  if (opened.length === 0) return null;
+  return (
+    <div className="stack form after-photo">
+      <Unlocked clues={opened} />
+    </div>
   );
 }
 
@@ -80,6 +93,7 @@ function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
   return (
     <div className="stack form">
       {clue.parts && <Parts clue={clue} {...clue.parts} />}
+      <WrongAnswerPrice clue={clue} />
       {shown.map(({ kinds, Control }, i) => (
         <Fragment key={kinds[0]}>
           {i > 0 && !clue.parts && <Or />}
@@ -110,6 +124,16 @@ function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
       )}
       {sender.feedback}
     </div>
+  );
+}
+
+function WrongAnswerPrice({ clue: { wrong_answer: price, kinds } }: { clue: Clue }) {
+  // A scan of the wrong station is no answer to this clue.
+  if (!price || kinds.every((kind) => ['code', 'photo', 'staff'].includes(kind))) return null;
+  return (
+    <p className="row small">
+      <TriangleAlert /> {(price.only_if_solved ? t.clue.wrongPriceIfSolved : t.clue.wrongPrice)(describePrice(price))}
+    </p>
   );
 }
 

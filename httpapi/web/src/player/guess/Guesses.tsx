@@ -1,26 +1,34 @@
 import { useState, type ReactNode } from 'preact/compat';
-import { mediaUrl, useGame, type Clue, type Entry } from '../../data';
+import { isMiss, mediaUrl, useGame, type Clue, type Entry } from '../../data';
 import { format, t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Thumbnail } from '../../ui/Picture';
 import { problemMessage } from '../errors';
 import { usePlay } from '../usePlay';
-import { describeGuess, isRecordedBy, useEntries, verdictStyle } from './entries';
+import { describeGuess, isRecordedBy, rejection, useEntries, verdictStyle } from './entries';
 import './guess.css';
 import { reviews } from './reviews';
 import { useSender } from './useSender';
 
 const SHOWN = 6;
 
+/** A guess that missed its place no longer matters once the team has solved the clue. */
+function needsAttention(entry: Entry, clue?: Clue): boolean {
+  return !isMiss(entry) || clue?.state !== 'solved';
+}
+
 /** The whole team's guesses at a clue, newest first, after those that this phone has not delivered. */
 export function Guesses({ clue }: { clue: Clue }) {
   const { timeline } = usePlay();
   const [all, setAll] = useState(false);
-  const events = timeline.filter((event) => event.type === 'submission' && event.clue === clue.id).reverse();
+  const recorded = timeline.filter((event) => event.type === 'submission' && event.clue === clue.id);
   const unsent = useEntries()
     .filter((entry) => entry.clue === clue.id && entry.status !== 'accepted')
-    .filter((entry) => !events.some((event) => isRecordedBy(entry, event)));
+    .filter((entry) => needsAttention(entry, clue) && (isMiss(entry) || !recorded.some((event) => isRecordedBy(entry, event))));
+  // A miss is shown as this phone's entry, which can be sent again.
+  const misses = unsent.map((entry) => recorded.find((event) => isRecordedBy(entry, event)));
+  const events = recorded.filter((event) => !misses.includes(event)).reverse();
   if (unsent.length + events.length === 0) return null;
   const reviewed = reviews(timeline);
   return (
@@ -52,7 +60,9 @@ export function Guesses({ clue }: { clue: Clue }) {
 
 /** The rejected guesses of all clues, so that one that was sent from a pocket does not go unnoticed. */
 export function RejectedGuesses() {
-  const rejected = useEntries().filter((entry) => entry.status === 'rejected');
+  const { clues } = usePlay();
+  const clueOf = (id?: string) => clues.find((clue) => clue.id === id);
+  const rejected = useEntries().filter((entry) => entry.status === 'rejected' && needsAttention(entry, clueOf(entry.clue)));
   if (rejected.length === 0) return null;
   return (
     <section className="card stack tight">
@@ -120,7 +130,7 @@ export function UnsentRow({ entry, showClue }: { entry: Entry; showClue?: boolea
         text={describeGuess(entry.guess, clue)}
         by={showClue ? clue?.title : undefined}
         at={entry.claimedAt}
-        verdict={entry.status}
+        verdict={rejection(entry)}
       />
       {entry.status === 'rejected' && (
         <>

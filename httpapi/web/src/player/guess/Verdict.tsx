@@ -8,10 +8,10 @@ import { Mark } from '../../ui/Mark';
 import { Markdown } from '../../ui/Markdown';
 import { Link } from '../../ui/router';
 import { ClueCards } from '../clues/ClueCard';
-import { solvers } from '../clues/summary';
+import { describePrice, solvers } from '../clues/summary';
 import { problemMessage } from '../errors';
 import { usePlay } from '../usePlay';
-import { describeGuess, verdictStyle, type ClueEntry } from './entries';
+import { describeGuess, rejection, verdictStyle, type ClueEntry } from './entries';
 import './guess.css';
 
 /** A solve is celebrated if it is this recent when it is shown. */
@@ -46,11 +46,13 @@ function Outcome({ entry, on }: { entry: ClueEntry; on?: string }) {
   const { result, problem, status } = entry;
   if (status === 'queued') return <Queued entry={entry} />;
   if (result?.verdict === 'correct' && clue) return <Solved clue={clue} result={result} elsewhere={clue.id !== on} />;
-  const { label, ...style } = verdictStyle(entry.kept ? 'kept' : (result?.verdict ?? status));
+  const { label, ...style } = verdictStyle(entry.kept ? 'kept' : (result?.verdict ?? rejection(entry)));
+  const price = result?.verdict === 'incorrect' && result.clue && result.ranked ? clue?.wrong_answer : undefined;
   return (
     <Callout {...style} title={label}>
       {clue && clue.id !== on && <Link to={`clues/${clue.id}`}>{clue.title}</Link>}
       <p>{result ? explain(result, entry, clue) : problemMessage(problem?.code)}</p>
+      {price && <p>{(price.only_if_solved ? t.verdict.costIfSolved : t.verdict.cost)(describePrice(price))}</p>}
       {result?.reply && <Markdown text={result.reply} />}
     </Callout>
   );
@@ -132,20 +134,23 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
       {result && Date.parse(result.at) >= Date.parse(hunt.ends_at ?? '') && !result.ranked && (
         <p className="muted">{t.verdict.unranked}</p>
       )}
-      {unlocked.length > 0 && (
-        <>
-          <p className="eyebrow muted">{t.verdict.unlocked}</p>
-          <ClueCards clues={unlocked.slice(0, MAX_UNLOCKED)} />
-          {unlocked.length > MAX_UNLOCKED && (
-            <p className="muted small">{t.verdict.more(unlocked.length - MAX_UNLOCKED)}</p>
-          )}
-        </>
-      )}
+      {unlocked.length > 0 && <Unlocked clues={unlocked} />}
       {!elsewhere && (recent || result) && (
         <Link to="" className="button primary">
           {phase === 'ended' ? t.results.open : t.verdict.next} <ArrowRight className="directional" />
         </Link>
       )}
     </div>
+  );
+}
+
+/** The first of the clues that a guess has opened. */
+export function Unlocked({ clues }: { clues: Clue[] }) {
+  return (
+    <>
+      <p className="eyebrow muted">{t.verdict.unlocked}</p>
+      <ClueCards clues={clues.slice(0, MAX_UNLOCKED)} />
+      {clues.length > MAX_UNLOCKED && <p className="muted small">{t.verdict.more(clues.length - MAX_UNLOCKED)}</p>}
+    </>
   );
 }

@@ -5,6 +5,7 @@ import {
   CircleDot,
   CloudUpload,
   Hourglass,
+  MapPin,
   Puzzle,
   Repeat,
   TriangleAlert,
@@ -12,7 +13,7 @@ import {
   type LucideIcon,
 } from 'lucide-preact';
 import { useMemo } from 'preact/compat';
-import { useOutbox, type Clue, type Entry, type Guess, type TeamEvent } from '../../data';
+import { isMiss, useOutbox, type Clue, type Entry, type Guess, type TeamEvent } from '../../data';
 import { t } from '../../i18n';
 import type { Tone } from '../../ui/Callout';
 import { useTeamValue } from '../storage';
@@ -43,13 +44,12 @@ export function useEntries(): ClueEntry[] {
 const CLOCK_ERROR = 1000;
 
 /**
- * Reports whether an event seems to record a guess whose response has not arrived yet. Events have no idempotency
- * key, so this is good only for not showing the guess twice.
+ * Reports whether an event seems to record a guess whose response has not arrived yet, or that missed its place. Events
+ * have no idempotency key, so this is good only for not showing the guess twice.
  */
 export function isRecordedBy(entry: Entry, event: TeamEvent): boolean {
   return (
-    entry.status === 'queued' &&
-    !entry.problem &&
+    (entry.problem ? entry.problem.code === event.verdict : entry.status === 'queued') &&
     (event.answer ?? '').trim() === (entry.guess.answer ?? '').trim() &&
     Date.parse(event.at) >= Date.parse(entry.claimedAt) - CLOCK_ERROR
   );
@@ -66,10 +66,17 @@ const styles = {
   nudge: { tone: 'warn', icon: CircleDot },
   duplicate: { tone: 'neutral', icon: Repeat },
   incorrect: { tone: 'bad', icon: X },
+  poor_fix: { tone: 'warn', icon: MapPin },
+  not_there: { tone: 'warn', icon: MapPin },
   queued: { tone: 'warn', icon: CloudUpload },
   kept: { tone: 'info', icon: Hourglass },
   rejected: { tone: 'bad', icon: TriangleAlert },
 } as const;
+
+/** Returns what stands for the verdict of a guess without a result. */
+export function rejection(entry: Entry): string {
+  return isMiss(entry) ? entry.problem!.code : entry.status;
+}
 
 /** Returns the words, the color and the icon of a verdict, or of the status of a guess that has none. */
 export function verdictStyle(verdict = ''): { label: string; tone: Tone; icon: LucideIcon } {

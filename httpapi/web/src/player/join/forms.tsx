@@ -8,6 +8,7 @@ import { focusOnMount } from '../../ui/focus';
 import { Form, Or } from '../../ui/Form';
 import { Segmented } from '../../ui/Segmented';
 import { ScanButton } from '../device/ScanButton';
+import { DivisionSelect } from '../DivisionSelect';
 import { useAction, UserError } from '../errors';
 import { parseTyped } from '../links';
 import { useLinkBases } from '../openedLinks';
@@ -131,6 +132,7 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
   const [player, setPlayer] = useState(state.player);
   const { wrongCode, badName, full } = t.register;
   const action = useAction({ forbidden: wrongCode, unauthenticated: wrongCode, invalid: badName, conflict: full });
+  const declared = state.hunt?.divisions?.map(({ id, title }) => ({ value: id, label: title }));
   const register = () =>
     game.register(
       { name: name.trim(), division: division || undefined, registration_code: code.trim() || undefined },
@@ -148,7 +150,16 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
         value={name}
         onChange={setName}
       />
-      {state.hunt?.public && <DivisionChoice value={division} onChange={setDivision} />}
+      {declared && (
+        <DivisionSelect
+          required
+          label={t.leaderboard.division}
+          options={[{ value: '', label: t.register.chooseDivision }, ...declared]}
+          value={division}
+          onChange={setDivision}
+        />
+      )}
+      {!declared && state.hunt?.public && <DivisionChoice value={division} onChange={setDivision} />}
       {state.hunt?.registration === 'code' && (
         <Field verbatim required label={t.register.code} hint={t.register.codeHint} value={code} onChange={setCode} />
       )}
@@ -165,7 +176,7 @@ export function RegisterForm({ onJoined, onCancel }: Outcome) {
   );
 }
 
-/** Offers the divisions that have a team. Before joining, only a public hunt's leaderboard can be read. */
+/** Offers the divisions that have a team, if none are declared. Before joining, only a public hunt's leaderboard can be read. */
 function DivisionChoice(props: { value: string; onChange: (value: string) => void }) {
   const divisions = useDivisions();
   if (!divisions?.length) return null;

@@ -3,24 +3,27 @@ import { useState } from 'preact/compat';
 import { ScoreGraph } from '../../charts/ScoreGraph';
 import { useHistory, useStandings, type Row } from '../../data';
 import { format, t } from '../../i18n';
-import { parseDuration } from '../../i18n/format';
 import { AsOf } from '../../ui/AsOf';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Empty, Loading } from '../../ui/Empty';
 import { Segmented } from '../../ui/Segmented';
+import { DivisionSelect } from '../DivisionSelect';
 import { problemMessage } from '../errors';
 import { Title } from '../frame/Title';
+import { divisionOf, divisionTitle, timesOf } from '../standing';
 import { hasScored, standing, usePlay } from '../usePlay';
 import './screens.css';
 
 /** The numbers of rows that "Show more" steps through. The last is the API's limit. */
 const SIZES = [25, 100, 1000];
+/** More divisions than this are offered in a menu. */
+const MAX_SEGMENTS = 3;
 
 /** The ranks and the graph. It is loaded on demand. */
 export default function Leaderboard() {
   const { hunt, team } = usePlay();
-  const [division, setDivision] = useState('');
+  const [division, setDivision] = useState(divisionOf(hunt, team.division)?.id ?? '');
   const [step, setStep] = useState(0);
   const { data, error, asOf } = useStandings({ division, size: SIZES[step] });
   // The filter stays in place while another division loads.
@@ -28,18 +31,15 @@ export default function Leaderboard() {
   if (data && data.divisions !== divisions) setDivisions(data.divisions);
   const rows = data?.rows ?? [];
   const ownMissing = !rows.some((row) => row.team === team.id) && (!division || division === team.division);
+  const ids = hunt.divisions?.map(({ id }) => id) ?? divisions ?? [];
+  const options = ['', ...ids].map((value) => ({ value, label: divisionTitle(hunt, value) || t.leaderboard.all }));
+  const Filter = ids.length > MAX_SEGMENTS ? DivisionSelect : Segmented;
 
   return (
     <div className="page">
       <Title>{t.leaderboard.title}</Title>
-      {!!divisions?.length && (
-        <Segmented
-          label={t.leaderboard.division}
-          options={['', ...divisions].map((value) => ({ value, label: value || t.leaderboard.all }))}
-          value={division}
-          onChange={setDivision}
-        />
-      )}
+      {ids.length > 0 && <Filter label={t.leaderboard.division} options={options} value={division} onChange={setDivision} />}
+      {team.place_status && <Callout tone="neutral">{t.place.reasons[team.place_status]}</Callout>}
       {data?.frozen && (
         <Callout tone="info" icon={Snowflake}>
           {t.leaderboard.frozen}
@@ -52,7 +52,7 @@ export default function Leaderboard() {
       {rows.length > 0 && (
         <ol className="plain ranks" aria-label={t.leaderboard.title}>
           {rows.map((row) => (
-            <RankRow key={row.team} row={row} own={row.team === team.id} />
+            <RankRow key={row.team} row={row} own={row.team === team.id} showDivision={!division} />
           ))}
           {ownMissing && <OwnRow rank={division ? data?.division_rank : data?.rank} />}
         </ol>
@@ -68,12 +68,12 @@ export default function Leaderboard() {
 }
 
 /** The team's row when it is below those that are listed. */
-function OwnRow({ rank = 0 }: { rank?: number }) {
+function OwnRow({ rank }: { rank?: number }) {
   const { team, clock } = usePlay();
-  return <RankRow own row={{ ...team, team: team.id, rank, elapsed: clock.elapsed }} />;
+  return <RankRow own row={{ ...team, team: team.id, rank, status: team.place_status, elapsed: clock.elapsed }} />;
 }
 
-function RankRow({ row, own }: { row: Row; own: boolean }) {
+function RankRow({ row, own, showDivision }: { row: Row; own: boolean; showDivision?: boolean }) {
   const { hunt } = usePlay();
   const { value, unit } = standing(hunt, row);
   return (
@@ -85,9 +85,12 @@ function RankRow({ row, own }: { row: Row; own: boolean }) {
       <div className="grow">
         <bdi className="rank-name">{row.name}</bdi> {own && <Chip tone="accent">{t.leaderboard.you}</Chip>}
         <p className="facts">
+          {row.status && <Chip tone={row.status === 'guest' ? 'info' : 'warn'}>{t.place.statuses[row.status]}</Chip>}
           {hunt.ranking.includes('points') && <span>{t.leaderboard.solves(row.solves)}</span>}
-          {row.elapsed && <span>{t.leaderboard.finishedIn(format.clock(parseDuration(row.elapsed)))}</span>}
-          {row.division && <span>{row.division}</span>}
+          {timesOf(hunt, row).map(([criterion, time]) => (
+            <span key={criterion}>{t.leaderboard.times[criterion](time)}</span>
+          ))}
+          {row.division && showDivision && <span>{divisionTitle(hunt, row.division)}</span>}
         </p>
       </div>
       <span className="clue-card-points">

@@ -11,13 +11,15 @@ import { closeCamera, openCamera } from '../device/camera';
 import { locator } from '../device/position';
 import { useAction } from '../errors';
 import { Title } from '../frame/Title';
+import { divisionOf, placeRules } from '../standing';
 import { usePlay } from '../usePlay';
 import './screens.css';
 import { AddPhone } from './TeamScreen';
 
 export function Lobby() {
   const { hunt, team, clock } = usePlay();
-  const limit = parseDuration(team.time_limit ?? hunt.clock?.limit);
+  const limit = parseDuration(team.time_limit ?? divisionOf(hunt, team.division)?.limit ?? hunt.clock?.limit);
+  const rules = placeRules(hunt, team);
   return (
     <div className="page">
       <div className="stack tight">
@@ -27,6 +29,7 @@ export function Lobby() {
       <div className="hero brand">
         {clock.state === 'ready' ? <strong className="hero-title">{t.lobby.ready}</strong> : <Countdown />}
         {limit > 0 && <Limit limit={limit} />}
+        {rules && <p className="muted">{rules}</p>}
         {clock.state === 'ready' && <StartButton />}
       </div>
       {hunt.description && <Markdown text={hunt.description} />}

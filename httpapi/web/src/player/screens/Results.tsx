@@ -1,4 +1,5 @@
-import { mediaUrl, useStandings } from '../../data';
+import { useState } from 'preact/compat';
+import { mediaUrl, useStandings, type Row } from '../../data';
 import { format, t } from '../../i18n';
 import { parseDuration } from '../../i18n/format';
 import { AsOf } from '../../ui/AsOf';
@@ -7,16 +8,28 @@ import { Thumbnail } from '../../ui/Picture';
 import { ClueCards } from '../clues/ClueCard';
 import { Title } from '../frame/Title';
 import { DelayedGuesses, RejectedGuesses } from '../guess/Guesses';
+import { divisionOf, finalStatus, timesOf } from '../standing';
 import { hasScored, useClueTitle, usePlay } from '../usePlay';
 import './screens.css';
 import { Timeline } from './Timeline';
 
+/** Only a team's row has its ranked times, so a team with at most this rank reads that many rows. */
+const MAX_ROWS = 100;
+
 export function Results() {
-  const { hunt, clues } = usePlay();
-  const ranks = useStandings();
+  const { hunt, team, clues } = usePlay();
+  const division = divisionOf(hunt, team.division);
+  const [size, setSize] = useState(1);
+  const ranks = useStandings({ division: division?.id, size });
+  // The rank of a frozen leaderboard is not the team's result.
+  const held = hunt.frozen || ranks.data?.frozen;
+  const shown = held ? undefined : ranks.data;
+  const rank = division ? shown?.division_rank : shown?.rank;
+  const row = shown?.rows.find((row) => row.team === team.id);
+  if (rank && rank <= MAX_ROWS && !row && size < MAX_ROWS) setSize(MAX_ROWS);
   return (
     <div className="page">
-      <Summary rank={ranks.data?.rank} />
+      <Summary rank={rank} row={row} held={held} />
       <AsOf time={ranks.asOf} />
       <RejectedGuesses />
       <DelayedGuesses />
@@ -33,12 +46,16 @@ export function Results() {
   );
 }
 
-function Summary({ rank }: { rank?: number }) {
+function Summary({ rank, row, held }: { rank?: number; row?: Row; held?: boolean }) {
   const { hunt, team, clock, finished } = usePlay();
+  const status = finalStatus(hunt, team);
+  const placed = !!rank && !status && hasScored(team);
+  const division = divisionOf(hunt, team.division);
+  const times = timesOf(hunt, { ...row, finished_at: team.finished_at, elapsed: clock.elapsed });
   const figures = [
     ...(hunt.ranking.includes('points') ? [[t.results.score, format.number(team.score)]] : []),
     [t.results.solved, format.number(team.solves)],
-    ...(clock.elapsed ? [[t.results.time, format.clock(parseDuration(clock.elapsed))]] : []),
+    ...times.map(([criterion, time]) => [t.results.times[criterion], time]),
   ];
   return (
     <div className="hero brand">
@@ -47,7 +64,10 @@ function Summary({ rank }: { rank?: number }) {
       <p className="eyebrow">
         <bdi>{team.name}</bdi>
       </p>
-      {!!rank && hasScored(team) && <strong className="hero-figure">{t.results.rank(rank)}</strong>}
+      {placed && <strong className="hero-figure">{t.results.rank(rank)}</strong>}
+      {placed && division && <p dir="auto">{t.results.inDivision(division.title)}</p>}
+      {status && <p>{t.place.reasons[status]}</p>}
+      {held && !status && <strong>{t.results.held}</strong>}
       <dl className="figures">
         {figures.map(([name, value]) => (
           <div key={name}>
@@ -56,10 +76,10 @@ function Summary({ rank }: { rank?: number }) {
           </div>
         ))}
       </dl>
-      {clock.elapsed && team.penalty && (
+      {(clock.elapsed || row?.solve_time) && team.penalty && (
         <p className="muted small">{t.results.includesPenalty(format.signedDuration(parseDuration(team.penalty)))}</p>
       )}
-      {!!rank && hunt.state !== 'closed' && hunt.state !== 'ended' && (
+      {placed && hunt.state !== 'closed' && hunt.state !== 'ended' && (
         <p className="muted small">{t.results.provisional}</p>
       )}
     </div>

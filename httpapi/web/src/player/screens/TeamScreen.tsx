@@ -13,6 +13,7 @@ import { Boundary } from '../frame/Boundary';
 import { Title } from '../frame/Title';
 import { NicknameField } from '../join/forms';
 import { PrivacyButton } from '../join/PrivacyNotice';
+import { divisionTitle } from '../standing';
 import { forgetTeamValues, useCell } from '../storage';
 import { theme, themes } from '../theme';
 import { usePlay } from '../usePlay';
@@ -37,7 +38,8 @@ export function TeamScreen() {
         <p className="row wrap">
           {hunt.ranking.includes('points') && <Chip tone="accent">{t.common.points(team.score)}</Chip>}
           <Chip>{t.leaderboard.solves(team.solves)}</Chip>
-          {team.division && <Chip>{team.division}</Chip>}
+          {team.division && <Chip>{divisionTitle(hunt, team.division)}</Chip>}
+          {team.place_status && <Chip tone="info">{t.place.statuses[team.place_status]}</Chip>}
           {team.kind === 'test' && <Chip tone="info">{t.team.test}</Chip>}
         </p>
       </div>

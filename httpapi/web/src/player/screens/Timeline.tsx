@@ -42,12 +42,14 @@ function Item({
   text,
   note,
   at,
+  played_at,
   points,
   penalty,
 }: {
   text: string;
   note?: string;
   at?: string;
+  played_at?: string;
   points: number;
   penalty?: string;
 }) {
@@ -58,7 +60,8 @@ function Item({
       <div className="grow">
         {text}
         <p className="facts">
-          {at && <time dateTime={at}>{format.time(at)}</time>} {note && <bdi>{note}</bdi>}
+          {at && <time dateTime={at}>{format.time(at)}</time>}{' '}
+{played_at && <time dateTime={played_at}>{t.timeline.playedAt(format.time(played_at))}</time>} {note && <bdi>{note}</bdi>}
         </p>
       </div>
       <strong className="numeric">

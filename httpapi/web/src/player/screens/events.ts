@@ -3,7 +3,7 @@ import { t } from '../../i18n';
 
 /**
  * Returns the timeline's sentence for an event at the clue with the given title. Events that changed neither progress,
- * score nor time, such as wrong guesses, have none.
+ * score nor time, such as wrong guesses without a price, have none.
  */
 export function describeEvent(event: TeamEvent, clue: string): string | undefined {
   const words = t.timeline;
@@ -20,5 +20,7 @@ export function describeEvent(event: TeamEvent, clue: string): string | undefine
     case 'submission':
       if (event.verdict === 'correct') return words.solved(clue);
   }
-  if (event.points !== 0 || event.penalty) return event.type === 'submission' ? words.guess(clue) : words.corrected;
+  if (event.points === 0 && !event.penalty) return undefined;
+  if (event.type !== 'submission') return words.corrected;
+  return event.verdict === 'incorrect' ? words.wrong(clue) : words.guess(clue);
 }
