@@ -239,7 +239,8 @@ export class Outbox {
       try {
         const result = await this.send(entry);
         this.failures = 0;
-        const kept = cameEarly(entry, result, entries[entries.indexOf(entry) - 1]) && (entry.resends ?? 0) < MAX_RESENDS;
+        const kept =
+          cameEarly(entry, result, entries[entries.indexOf(entry) - 1]) && (entry.resends ?? 0) < MAX_RESENDS;
         await this.settle(entry, { status: 'accepted', result, kept, problem: undefined });
       } catch (error) {
         retryIn = await this.handleFailure(entry, asApiError(error));

@@ -565,7 +565,8 @@ export const en = {
     cooldown: 'There were too many wrong guesses. Wait a moment.',
     hint_not_available: 'That hint is not available yet.',
     skip_not_available: 'That clue cannot be skipped yet.',
-    poor_fix: 'Your position was not accurate enough to show that you are at the place. Move closer or into the open, and try again. No attempt was used.',
+    poor_fix:
+      'Your position was not accurate enough to show that you are at the place. Move closer or into the open, and try again. No attempt was used.',
     not_there: 'You have to be at the place to answer. Go there and send it again. No attempt was used.',
     would_finish: 'That is the code of the finish. Send it again when your team is ready to finish.',
     budget_exceeded: 'The hunt has run out of storage, so this was not saved. Tell the organizers, then try again.',

@@ -1,4 +1,4 @@
-import { Check, CircleAlert, Printer, Redo2, RotateCcw, TriangleAlert, Undo2 } from 'lucide-preact';
+import { Check, CircleAlert, Footprints, Printer, Redo2, RotateCcw, TriangleAlert, Undo2 } from 'lucide-preact';
 import { useEffect, useMemo, useRef, useState, type ReactNode } from 'preact/compat';
 import { asApiError } from '../../data/api';
 import { useObservable } from '../../data/live';
@@ -6,16 +6,18 @@ import type { Live } from '../../data/model';
 import { catalog } from '../../i18n/admin/editor';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
-import { api, body, downloadUrl, updates, useAction, useHunt } from '../data';
+import { downloadUrl, updates, useAction, useHunt } from '../data';
 import { session } from '../data/session';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
 import { Loaded, Menu, Page, toast } from '../ui';
 import './editor.css';
 import { ConflictsDialog, ProblemsDialog } from './dialogs';
 import { Editor, isDirty, type SaveResult } from './editor';
+import { pathOf } from './findings';
 import { AllProblems, problemsOf, sentence, type Problem } from './forms/problems';
 import { rematched, subjectOf } from './items';
-import { serverOf } from './server';
+import { RehearsalDialog, useRehearsal } from './Rehearsal';
+import { readStats, serverOf } from './server';
 import { draftStorage } from './storage';
 import { useNavigation, Workspace } from './Workspace';
 
@@ -39,8 +41,7 @@ export default function EditorPage() {
 /** Returns those of the clues that teams have guessed at. If that is unknown, it returns all. */
 async function guessed(hunt: string, clues: string[]): Promise<string[]> {
   if (clues.length === 0) return [];
-  const params = { path: { hunt }, query: { consistency: 'strong' as const } };
-  const stats = await body(api.GET('/v1/hunts/{hunt}/stats', { params })).catch(() => undefined);
+  const stats = await readStats(hunt);
   const played = (id: string) => stats?.clues.some((clue) => clue.id === id && clue.attempts + clue.solved > 0);
   return clues.filter((id) => played(id) ?? true);
 }
@@ -50,6 +51,18 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
   const { document, check, unparsed } = state;
   const dirty = isDirty(state);
   const problems = useMemo(() => problemsOf(check), [check]);
+  const rehearsed = useRehearsal(hunt, check);
+  const findings = rehearsed.rehearsal?.findings ?? [];
+  // A finding is also shown at its setting, so that it is there to read when a link leads to it.
+  const notes = useMemo(() => {
+    const found = findings.map((finding): Problem => ({
+      path: pathOf(rehearsed.document!, finding),
+      detail: finding.text,
+      tone: 'warn',
+    }));
+    return [...problems, ...found.filter(({ path }) => path)];
+  }, [problems, rehearsed.rehearsal]);
+  const [rehearsing, setRehearsing] = useState(false);
   const navigation = useNavigation(hunt);
   const saving = useAction();
   const [listing, setListing] = useState(false);
@@ -76,7 +89,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
   useShortcuts(editor, () => dirty && !saving.busy && void save());
   useLeaveWarning(editor, dirty);
 
-  function showProblem({ path }: Problem) {
+  function showSetting(path: string) {
     if (unparsed !== undefined) navigation.show('yaml');
     else navigation.select(subjectOf(check?.document ?? document, path), { path });
   }
@@ -98,6 +111,15 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
           {errors ? catalog.problems.errors(errors) : catalog.problems.warnings(problems.length)}
         </Button>
       )}
+      <Button
+        className="editor-rehearse"
+        icon={Footprints}
+        aria-label={catalog.rehearsal.label(findings.length)}
+        onClick={() => setRehearsing(true)}
+      >
+        <span className="editor-wide">{catalog.rehearsal.action}</span>
+        {findings.length > 0 && <span className="editor-findings tone-warn">{findings.length}</span>}
+      </Button>
       <IconButton
         icon={Undo2}
         label={catalog.save.undo}
@@ -159,7 +181,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
             </Banner>
           )}
         </div>
-        <AllProblems value={problems}>
+        <AllProblems value={notes}>
           <Workspace {...state} {...{ hunt, editor, problems, navigation }} saved={!dirty} />
         </AllProblems>
       </Page>
@@ -167,8 +189,17 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
         <ProblemsDialog
           document={check?.document ?? document}
           problems={problems}
-          onSelect={showProblem}
+          onSelect={({ path }) => showSetting(path)}
           onClose={() => setListing(false)}
+        />
+      )}
+      {rehearsing && (
+        <RehearsalDialog
+          {...rehearsed}
+          hunt={hunt}
+          offline={state.offline}
+          onSelect={showSetting}
+          onClose={() => setRehearsing(false)}
         />
       )}
       {conflict && (

@@ -5,13 +5,16 @@ import { useId, useState } from 'preact/compat';
 import { catalog } from '../../i18n/admin/editor';
 import { IconButton } from '../../ui/Button';
 import { Menu, toast } from '../ui';
+import { DeleteDialog } from './dialogs';
 import { ClueForm } from './forms/ClueForm';
-import { Frame } from './forms/fields';
+import { DraftZone, IdField } from './forms/fields';
 import { RoundForm } from './forms/RoundForm';
 import { SettingsForm } from './forms/SettingsForm';
-import { asObject, Cursor, setIn, getIn, type JsonObject } from './json';
+import { asObject, asText, Cursor, setIn, getIn, type JsonObject } from './json';
 import * as items from './items';
+import { readStats } from './server';
 import type { ViewProps } from './Workspace';
+import { knownZone } from './zone';
 
 export function Inspector(props: ViewProps & { onBack: () => void }) {
   const { editor, document, selection, select, onBack } = props;
@@ -40,7 +43,13 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
     }
     const Form = list === 'clues' ? ClueForm : RoundForm;
     const taken = (to: string) => items.indexOf(document, list, to) >= 0;
-    return <Form hunt={hunt} at={at} idField={<IdField key={id} at={at.at('id')} taken={taken} onRename={rename} />} />;
+    return (
+      <Form
+        hunt={hunt}
+        at={at}
+        idField={<IdField key={id} at={at.at('id')} hint={catalog.form.idHelp} taken={taken} onRename={rename} />}
+      />
+    );
   }
   return (
     <section key={`${list} ${firstId}`} className="editor-inspector" aria-labelledby={heading}>
@@ -57,13 +66,24 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
         </h2>
         {list && item && <ItemMenu {...props} list={list} item={item} />}
       </header>
-      <div className="editor-form">{form()}</div>
+      <div className="editor-form">
+        <DraftZone value={knownZone(asText(document.time_zone))}>{form()}</DraftZone>
+      </div>
     </section>
   );
 }
 
-function ItemMenu({ editor, document, select, list, item }: ViewProps & { list: items.List; item: JsonObject }) {
+function ItemMenu({
+  hunt,
+  editor,
+  base,
+  document,
+  select,
+  list,
+  item,
+}: ViewProps & { list: items.List; item: JsonObject }) {
   const [id, title] = [items.idOf(item), items.titleOf(item)];
+  const [asking, setAsking] = useState<{ solved?: number }>();
   const siblings = items.itemsOf(document, list).filter((other) => other.round === item.round);
   const [before, after] = [-1, 1].map((step) => siblings[siblings.indexOf(item) + step]);
   const moveTo = (other: JsonObject) => editor.edit((latest) => items.move(latest, list, id, items.idOf(other)));
@@ -72,55 +92,33 @@ function ItemMenu({ editor, document, select, list, item }: ViewProps & { list: 
     editor.edit((latest) => items.insert(latest, list, copy, id));
     select({ list, id: items.idOf(copy) });
   }
-  function remove() {
-    editor.edit((latest) => items.remove(latest, list, id));
+  async function askOrRemove() {
+    if (list !== 'clues' || items.indexOf(base.document, list, id) < 0) return remove(false);
+    const stats = await readStats(hunt);
+    const solved = stats && (stats.clues.find((clue) => clue.id === id)?.solved ?? 0);
+    if (solved === 0) remove(false);
+    else setAsking({ solved });
+  }
+  function remove(revoke: boolean) {
+    editor.edit((latest) => (revoke ? items.revoke(latest, id) : items.remove(latest, list, id)));
     const neighbor = after ?? before;
     select(neighbor && { list, id: items.idOf(neighbor) }, { stay: true });
     toast(catalog.outline.deleted(title));
   }
   return (
-    <Menu
-      label={catalog.outline.actions[list]}
-      items={[
-        { label: catalog.outline.duplicate, icon: Copy, onSelect: duplicate },
-        before && { label: catalog.outline.up, icon: ArrowUp, onSelect: () => moveTo(before) },
-        after && { label: catalog.outline.down, icon: ArrowDown, onSelect: () => moveTo(after) },
-        { label: catalog.outline.delete, icon: Trash2, danger: true, onSelect: remove },
-      ]}
-    />
-  );
-}
-
-/** An id is changed when the field is left, because it must not pass through the id of another item. */
-function IdField({
-  at,
-  taken,
-  onRename,
-}: {
-  at: Cursor;
-  taken: (id: string) => boolean;
-  onRename: (id: string) => void;
-}) {
-  const [text, setText] = useState(at.text);
-  const id = text.trim();
-  const clash = id !== at.text && taken(id);
-  return (
-    <Frame
-      at={at}
-      label={catalog.form.id}
-      hint={catalog.form.idHelp}
-      error={clash ? catalog.form.idTaken : undefined}
-      control={(common) => (
-        <input
-          className="input grow mono"
-          autoCapitalize="none"
-          spellcheck={false}
-          value={text}
-          onChange={(event) => setText(event.currentTarget.value)}
-          onBlur={() => id && id !== at.text && !clash && onRename(id)}
-          {...common}
-        />
+    <>
+      <Menu
+        label={catalog.outline.actions[list]}
+        items={[
+          { label: catalog.outline.duplicate, icon: Copy, onSelect: duplicate },
+          before && { label: catalog.outline.up, icon: ArrowUp, onSelect: () => moveTo(before) },
+          after && { label: catalog.outline.down, icon: ArrowDown, onSelect: () => moveTo(after) },
+          { label: catalog.outline.delete, icon: Trash2, danger: true, onSelect: askOrRemove },
+        ]}
+      />
+      {asking && (
+        <DeleteDialog title={title} solved={asking.solved} onDelete={remove} onClose={() => setAsking(undefined)} />
       )}
-    />
+    </>
   );
 }

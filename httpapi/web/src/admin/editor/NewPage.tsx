@@ -15,11 +15,12 @@ import './editor.css';
 import { UploadProgress } from './forms/media';
 import { sentence } from './forms/problems';
 import { asObject, asText, type JsonObject } from './json';
-import { itemsOf, newId, slug, titleOf } from './items';
+import { itemsOf, newId, nextId, slug, titleOf } from './items';
 import { clockDefaults } from './places';
 import { validate } from './server';
 import { forgetDraft } from './storage';
 import { isExport, postFile, uploadMedia } from './upload';
+import { browserZone } from './zone';
 
 const words = catalog.create;
 
@@ -183,16 +184,33 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
   const [results, setResults] = useState(false);
   const [progress, setProgress] = useState<{ name: string; fraction: number }>();
   const created = useRef<string | undefined>(undefined);
+  /** The ids of attempts whose outcome is unknown. A hunt that has one may be the result of that attempt. */
+  const [interrupted] = useState(() => new Set<string>());
   const id = typedId ?? (archive ? '' : slug(title) || (title && fallbackId));
 
+  /** The server treats an unchanged export as a repeat of the request that created its hunt. */
+  function checkNew(hunt: string, isNew: boolean) {
+    if (isNew || interrupted.has(id)) return;
+    setId(nextId(hunt));
+    throw new UserError(words.exists(hunt, nextId(hunt)));
+  }
   async function createFromDocument(): Promise<string> {
     // After a failed upload, the hunt exists and only its files are sent again.
     if (created.current !== id) {
       const privacy = { retain: '90d', ...asObject(document.privacy) };
       // No clock is added to a document without one, because a clock makes the finish end a team's play.
       const clock = document.clock && { ...clockDefaults(document), ...asObject(document.clock) };
-      const hunt = { ...document, privacy, clock, id, title: title || undefined, state: 'draft' };
-      await api.POST('/v1/hunts', { body: hunt as never, ...withTimeout(LONG_TIMEOUT) });
+      const hunt = {
+        time_zone: browserZone(),
+        ...document,
+        privacy,
+        clock,
+        id,
+        title: title || undefined,
+        state: 'draft',
+      };
+      const { response } = await api.POST('/v1/hunts', { body: hunt as never, ...withTimeout(LONG_TIMEOUT) });
+      checkNew(id, response.status === 201);
       created.current = id;
     }
     for (const [i, { path, data }] of files.entries()) {
@@ -203,7 +221,9 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
   async function createFromArchive(file: File): Promise<string> {
     const report = (fraction: number) => setProgress({ name: file.name, fraction });
     const query = { id: id || undefined, results };
-    return (await postFile<Schemas['ArchiveImport']>('/v1/archives', query, file, report)).hunt;
+    const imported = await postFile<Schemas['ArchiveImport']>('/v1/archives', query, file, report);
+    checkNew(imported.hunt, imported.created);
+    return imported.hunt;
   }
   async function create() {
     try {
@@ -211,6 +231,8 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
       forgetDraft(hunt); // of a deleted hunt with this id
       navigate(`h/${hunt}/build`);
     } catch (cause) {
+      if (cause instanceof UserError) throw cause;
+      if (asApiError(cause).transient) interrupted.add(id);
       throw asApiError(cause).code === 'conflict' ? new UserError(words.taken) : cause;
     } finally {
       setProgress(undefined);

@@ -13,8 +13,9 @@ import { focusPath, type Problem } from './forms/problems';
 import { Inspector } from './Inspector';
 import { asText, type JsonObject } from './json';
 import { Outline } from './Outline';
-import { idOf, itemsOf, type Selection } from './items';
-import { pointsOf } from './places';
+import { idOf, itemsOf, selectionParameters, type Selection } from './items';
+import { pointOf, pointsOf } from './places';
+import { stationsOf } from './stations';
 import YamlView from './views/YamlView';
 
 const views = {
@@ -49,15 +50,14 @@ function onResize(listener: () => void) {
   return () => wideScreen.removeEventListener('change', listener);
 }
 
-const parameters = { clues: 'clue', rounds: 'round', settings: 'settings' } as const;
-
-/** The selection and the view are in the URL, so that a reload and the back button work. */
+/** The selection and the view are in the URL, so that a reload and the back button work. A link may name a field. */
 export function useNavigation(hunt: string) {
   const { query } = useRoute();
-  const [focus, setFocus] = useState<{ path: string }>();
+  const [focus, setFocus] = useState(() => (query.has('field') ? { path: query.get('field')! } : undefined));
   const go = useCallback(
     (change: (query: URLSearchParams) => void, replace = true) => {
       const next = new URLSearchParams(location.search);
+      next.delete('field');
       change(next);
       navigate(`h/${hunt}/build?${next}`, { replace });
     },
@@ -67,17 +67,17 @@ export function useNavigation(hunt: string) {
     (selection, { stay, path } = {}) => {
       const opensForm = !stay && !wideScreen.matches;
       go((next) => {
-        for (const name of Object.values(parameters)) next.delete(name);
-        if (selection) next.set(parameters[selection.list], selection.id);
+        for (const name of Object.values(selectionParameters)) next.delete(name);
+        if (selection) next.set(selectionParameters[selection.list], selection.id);
         if (opensForm) next.set('view', 'edit');
       }, !opensForm);
       if (path !== undefined) setFocus({ path });
     },
     [go],
   );
-  const list = (['clues', 'rounds', 'settings'] as const).find((list) => query.has(parameters[list]));
+  const list = (['clues', 'rounds', 'settings'] as const).find((list) => query.has(selectionParameters[list]));
   return {
-    selection: list && ({ list, id: query.get(parameters[list])! } as Selection),
+    selection: list && ({ list, id: query.get(selectionParameters[list])! } as Selection),
     select,
     focus,
     view: query.get('view') ?? '',
@@ -92,7 +92,12 @@ export function Workspace({ navigation, ...state }: Props) {
   const { select, focus, show } = navigation;
   const wide = useSyncExternalStore(onResize, () => wideScreen.matches);
   const [expanded, setExpanded] = useState(false);
-  const [outdoors] = useState(() => !!document.map || itemsOf(document, 'clues').some((clue) => pointsOf(clue)[0]));
+  const [outdoors] = useState(
+    () =>
+      !!document.map ||
+      stationsOf(document).some(pointOf) ||
+      itemsOf(document, 'clues').some((clue) => pointsOf(clue)[0]),
+  );
   const root = useRef<HTMLDivElement>(null);
   useEffect(() => {
     if (!focus) return undefined;

@@ -1,17 +1,17 @@
 import { useState } from 'preact/compat';
+import { t } from '../../i18n';
 import { catalog } from '../../i18n/admin/editor';
+import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
 import { FormDialog } from '../ui';
 import { describe, titles } from './conditions';
 import { ProblemIcon, sentence, type Problem } from './forms/problems';
 import { isObject, type JsonObject, type Value } from './json';
 import type { Conflict, Side } from './merge';
-import { subjectOf, titleOf, type List } from './items';
+import { titleOf, type List } from './items';
+import { fieldName, settingName } from './names';
 
 const isList = (field?: string): field is List => field === 'clues' || field === 'rounds';
-
-/** Names a field of the document. One that the catalog lacks has its name in the hunt file. */
-const fieldName = (field: string) => (catalog.fields as Record<string, string | undefined>)[field] ?? field;
 
 interface ProblemsProps {
   document: JsonObject;
@@ -21,14 +21,6 @@ interface ProblemsProps {
 }
 
 export function ProblemsDialog({ document, problems, onSelect, onClose }: ProblemsProps) {
-  const title = titles(document);
-  function where(path: string): string {
-    const { list, id } = subjectOf(document, path);
-    const field = path.split(/[.[]/)[list === 'settings' ? 0 : 2];
-    return [list === 'settings' ? catalog.settings.title : title(list, id), ...(field ? [fieldName(field)] : [])].join(
-      ' › ',
-    );
-  }
   return (
     <Dialog title={catalog.problems.title} onClose={onClose}>
       <p className="muted">
@@ -40,7 +32,7 @@ export function ProblemsDialog({ document, problems, onSelect, onClose }: Proble
             <button type="button" className="editor-problem-link" onClick={() => (onClose(), onSelect(problem))}>
               <ProblemIcon tone={problem.tone} label={catalog.problems.tones[problem.tone]} />
               <span>
-                <strong>{where(problem.path)}</strong>
+                <strong>{settingName(document, problem.path)}</strong>
                 <br />
                 {sentence(problem.detail)}
               </span>
@@ -48,6 +40,38 @@ export function ProblemsDialog({ document, problems, onSelect, onClose }: Proble
           </li>
         ))}
       </ul>
+    </Dialog>
+  );
+}
+
+interface DeleteProps {
+  title: string;
+  /** The number of teams that have solved the clue. It is absent if the server did not say. */
+  solved?: number;
+  onDelete: (revoke: boolean) => void;
+  onClose: () => void;
+}
+
+/** Asks what becomes of the points of a clue that is deleted. */
+export function DeleteDialog({ title, solved, onDelete, onClose }: DeleteProps) {
+  const words = catalog.deletion;
+  function choose(revoke: boolean) {
+    onClose();
+    onDelete(revoke);
+  }
+  return (
+    <Dialog title={words.title(title)} onClose={onClose}>
+      <p>
+        <strong>{solved ? words.question(solved) : words.unknown}</strong>
+      </p>
+      <p className="muted">{words.help}</p>
+      <div className="stack tight">
+        <Button onClick={() => choose(false)}>{words.keep}</Button>
+        <Button onClick={() => choose(true)}>{words.revoke}</Button>
+        <Button variant="quiet" onClick={onClose}>
+          {t.common.cancel}
+        </Button>
+      </div>
     </Dialog>
   );
 }

@@ -1,12 +1,15 @@
 /** Reading and changing the rounds and clues of a draft. */
 
 import { newKey } from '../../data/api';
-import { asList, asObject, asText, equal, isObject, moved, type JsonObject, type Value } from './json';
+import { asList, asObject, asText, equal, isObject, moved, type Json, type JsonObject, type Value } from './json';
 
 export type List = 'clues' | 'rounds';
 
 /** What a form shows. */
 export type Selection = { list: List; id: string } | { list: 'settings'; id: '' };
+
+/** The query parameters that hold a selection. */
+export const selectionParameters = { clues: 'clue', rounds: 'round', settings: 'settings' } as const;
 
 export const itemsOf = (document: JsonObject, list: List) => asList(document[list]).map(asObject);
 export const idOf = (item: JsonObject) => asText(item.id);
@@ -24,8 +27,19 @@ export function subjectOf(document: JsonObject, path: string): Selection {
 }
 
 /** Returns a random id, so that two editors who each add a clue do not add the same one. */
-export function newId(word: string): string {
-  return `${word}-${newKey().slice(0, 5)}`;
+export function newId(word: string, digits = 5): string {
+  return `${word}-${newKey().slice(0, digits)}`;
+}
+
+/** Teams keep a hint by its id, and deleted ids are not in the draft, so a new one is too long to repeat any. */
+export function newHintId(): string {
+  return newId('hint', 16);
+}
+
+/** Returns the id that follows another: walk, walk-2, walk-3. */
+export function nextId(id: string): string {
+  const [, stem = id, number = 1] = /^(.+)-(\d{1,2})$/.exec(id) ?? [];
+  return `${stem}-${Number(number) + 1}`;
 }
 
 /** Returns an id that follows from a title, or "" if the title has no Latin letter or digit. */
@@ -61,7 +75,7 @@ export function mapItems(document: JsonObject, list: List, change: (item: JsonOb
 export function insert(document: JsonObject, list: List, item: JsonObject, after?: string): JsonObject {
   const items = itemsOf(document, list);
   const at = after === undefined ? items.length : indexOf(document, list, after) + 1;
-  return withItems(document, list, [...items.slice(0, at), item, ...items.slice(at)]);
+  return withoutRestored(withItems(document, list, [...items.slice(0, at), item, ...items.slice(at)]));
 }
 
 /** Moves an item to the place of another. A clue joins that one's round. */
@@ -78,7 +92,38 @@ export function remove(document: JsonObject, list: List, id: string): JsonObject
   const rest = itemsOf(document, list).filter((_, i) => i !== index);
   const changed = withItems(document, list, rest);
   if (list === 'clues') return changed;
-  return mapItems(changed, 'clues', (clue) => (clue.round === id ? { ...clue, round: undefined } : clue));
+  // A division's only round stays too, because a division without any would have all.
+  const divided = mapDivisionRounds(changed, (rounds) =>
+    rounds.length > 1 ? rounds.filter((of) => of !== id) : rounds,
+  );
+  return mapItems(divided, 'clues', (clue) => (clue.round === id ? { ...clue, round: undefined } : clue));
+}
+
+function mapDivisionRounds(document: JsonObject, change: (rounds: Json[]) => Json[]): JsonObject {
+  const changed = (division: Json) =>
+    isObject(division) && division.rounds ? { ...division, rounds: change(asList(division.rounds)) } : division;
+  return { ...document, divisions: document.divisions && asList(document.divisions).map(changed) };
+}
+
+/** Removes a clue, and with it the points that teams have earned and spent on it. */
+export function revoke(document: JsonObject, id: string): JsonObject {
+  return { ...remove(document, 'clues', id), revoked_clues: [...new Set([...asList(document.revoked_clues), id])] };
+}
+
+/** Takes the clues that the hunt has again off revoked_clues, which may list only deleted ones. */
+export function withoutRestored(document: JsonObject): JsonObject {
+  if (!Array.isArray(document.revoked_clues)) return document;
+  const present = new Set(itemsOf(document, 'clues').map(idOf));
+  const revoked = document.revoked_clues.filter((id) => !present.has(asText(id)));
+  return { ...document, revoked_clues: revoked.length > 0 ? revoked : undefined };
+}
+
+/** Removes a clue's hint. Those that required it now require what it did. */
+export function removeHint(hints: Value, index: number): Json[] {
+  const { id, requires } = asObject(asList(hints)[index]);
+  return asList(hints)
+    .filter((_, i) => i !== index)
+    .map((hint) => (isObject(hint) && hint.requires === id ? { ...hint, requires } : hint));
 }
 
 /** Returns a copy of a clue without what the server generated for the original: its codes and the ids of its parts. */
@@ -110,15 +155,24 @@ export function rename(document: JsonObject, list: List, from: string, to: strin
   for (const each of ['rounds', 'clues'] as const) {
     changed = mapItems(changed, each, (item) => ({ ...item, unlock: condition(item.unlock) }));
   }
-  return changed;
+  if (list === 'clues') return withoutRestored(changed);
+  return mapDivisionRounds(changed, (rounds) => rounds.map((round) => (round === from ? to : round)));
 }
 
 /** Returns the clues of both versions at which a past guess may now be judged differently. */
 export function rematched(before: JsonObject, after: JsonObject): string[] {
+  const stationOf = (hunt: JsonObject, answer: Json) =>
+    asList(hunt.stations)
+      .map(asObject)
+      .find(({ id }) => id === asObject(answer).station) ?? {};
   const matching = (hunt: JsonObject, { answers, require, location }: JsonObject) => ({
     answers,
     require,
     normalize: hunt.normalize,
+    stations: asList(answers).map((answer) => {
+      const { code, lat, lon } = stationOf(hunt, answer);
+      return asObject(location).required_within_m ? { code, lat, lon } : { code };
+    }),
     presence: asObject(location).required_within_m && location,
   });
   const earlier = new Map(itemsOf(before, 'clues').map((clue) => [idOf(clue), matching(before, clue)]));

@@ -1,5 +1,6 @@
 /** The three-way merge of two edits of a hunt's document. */
 
+import { withoutRestored } from './items';
 import { asObject, equal, isObject, type Json, type JsonObject, type Value } from './json';
 
 export type Side = 'mine' | 'theirs';
@@ -15,7 +16,7 @@ export interface Conflict {
 /** Objects whose fields make sense only together: two valid edits of one would not combine to a valid one. */
 const INDIVISIBLE = ['unlock', 'location', 'map', 'scoring'];
 /** Lists without ids whose order does not matter, so that additions of both sides can be kept. */
-const SETS = ['answers', 'nudges', 'files', 'tags'];
+const SETS = ['answers', 'nudges', 'files', 'tags', 'revoked_clues'];
 
 /**
  * Combines the changes from base to mine with those from base to theirs. Objects are merged by field, and lists whose
@@ -72,7 +73,7 @@ export function merge(
       .filter((element) => element !== undefined);
   }
 
-  return { merged: fields([], base, mine, theirs), conflicts };
+  return { merged: withoutRestored(fields([], base, mine, theirs)), conflicts };
 }
 
 type ById = Map<string, Json>;

@@ -39,7 +39,7 @@ export function parsePoint(text: string): Point | undefined {
   const plain = text.trim().replaceAll('−', '-');
   const match =
     /^(?:geo:)?\(?(-?\d+(?:\.\d+)?)°?[\s,;]+(-?\d+(?:\.\d+)?)°?\)?$/.exec(plain) ??
-    /^(-?\d+,\d+)[,;]?\s+(-?\d+,\d+)$/.exec(plain);
+    /^(-?\d+(?:,\d+)?)[,;]?\s+(-?\d+(?:,\d+)?)$/.exec(plain);
   if (!match) return undefined;
   const [lat, lon] = [match[1]!, match[2]!].map((part) => Number(part.replace(',', '.'))) as [number, number];
   return Math.abs(lat) <= 90 && Math.abs(lon) <= 180 ? { lat, lon } : undefined;

@@ -1,12 +1,34 @@
-import type { Schemas } from '../../data/model';
-import { api, body, readHunt, refresh } from '../data';
+import type { Schemas, Team } from '../../data/model';
+import { api, body, readHunt, refresh, request } from '../data';
 import { LONG_TIMEOUT, withTimeout } from '../data/api';
 import type { Server } from './editor';
+import { rehearsedTeams, type Rehearsal } from './findings';
 import type { JsonObject } from './json';
 
 export function validate(source: JsonObject | string): Promise<Schemas['Validation']> {
   const yaml = { headers: { 'Content-Type': 'application/yaml' }, bodySerializer: () => source };
   return body(api.POST('/v1/hunts:validate', { body: source as never, ...(typeof source === 'string' && yaml) }));
+}
+
+/** Returns the current statistics of a hunt, or undefined if they cannot be read. */
+export function readStats(hunt: string): Promise<Schemas['Stats'] | undefined> {
+  const params = { path: { hunt }, query: { consistency: 'strong' as const } };
+  return body(api.GET('/v1/hunts/{hunt}/stats', { params })).catch(() => undefined);
+}
+
+/** The most teams that a rehearsal gets. */
+const MAX_REHEARSED_TEAMS = 1000;
+
+export async function readTeams(hunt: string): Promise<Team[]> {
+  const params = { path: { hunt }, query: { page_size: MAX_REHEARSED_TEAMS } };
+  return (await body(api.GET('/v1/hunts/{hunt}/teams', { params }))).teams;
+}
+
+/** Plays a valid document with simulated teams, which have the starts, divisions and limits of the given ones. */
+export async function rehearse(document: JsonObject, teams: Team[]): Promise<Rehearsal> {
+  const rehearsal = JSON.stringify({ document, teams: rehearsedTeams(document, teams) });
+  const headers = { 'Content-Type': 'application/json' };
+  return (await request('/v1/hunts:rehearse', { method: 'POST', headers, body: rehearsal })).json();
 }
 
 /** Returns the API as the editor of a hunt uses it. */

@@ -35,7 +35,7 @@ export const catalog = {
     invalid: (line: number, path: string | undefined, detail: string) =>
       `Line ${line}${path ? `, ${path}` : ''}: ${detail}.`,
     course: 'Course',
-    allCourses: 'All courses, as rounds',
+    allCourses: 'All courses, as divisions of one hunt',
     notes: 'Check these points after the import',
     contents: (n: number, files: number) =>
       `It has ${clues(n)}${files > 0 ? plural(files, { one: ' and # file', other: ' and # files' }) : ''}.`,
@@ -46,6 +46,8 @@ export const catalog = {
     results: 'Include teams and results',
     resultsHelp: 'If the archive has them.',
     taken: 'Another hunt has this name in its links. Choose a different one.',
+    exists: (id: string, next: string) =>
+      `This hunt already exists as “${id}”. Create a new one from it, named “${next}”? You can also type another name.`,
     submit: 'Create hunt',
   },
 
@@ -90,6 +92,65 @@ export const catalog = {
     warningsHelp: 'These may be mistakes. They do not prevent saving.',
   },
 
+  rehearsal: {
+    title: 'Rehearsal',
+    action: 'Rehearse',
+    label: (n: number) =>
+      n > 0 ? plural(n, { one: 'Rehearse: # finding', other: 'Rehearse: # findings' }) : 'Rehearse',
+    help: 'Simulated teams play your hunt by its real rules, including your unsaved changes. Nothing is stored.',
+    running: 'Rehearsing the hunt…',
+    clean: 'The rehearsal found nothing that would go wrong.',
+    found: (n: number) => plural(n, { one: 'The rehearsal found # problem', other: 'The rehearsal found # problems' }),
+    findings: 'Findings',
+    duration: (fast: string, slow: string) => `A fast team needs about ${fast}, and a slow one about ${slow}.`,
+    failed: 'The hunt could not be rehearsed',
+    invalid: 'Fix the errors first. Then the hunt is rehearsed after every change.',
+    noClues: 'Add a clue first.',
+    offline: 'The server cannot be reached. The hunt is rehearsed when it responds again.',
+  },
+
+  deletion: {
+    title: (clue: string) => `Delete “${clue}”`,
+    question: (n: number) =>
+      plural(n, {
+        one: '# team solved this. Keep or remove its points?',
+        other: '# teams solved this. Keep or remove their points?',
+      }),
+    unknown: 'Teams may have solved this. Keep or remove their points?',
+    help: 'Removing them also refunds what teams paid for its hints and wrong answers. Scores change when you save.',
+    keep: 'Delete and keep the points',
+    revoke: 'Delete and remove the points',
+    section: 'Deleted clues',
+    sectionHelp: 'The points of these deleted clues do not count. Take one off the list to give its points back.',
+    name: (n: number) => `Deleted clue ${n}`,
+  },
+
+  divisions: {
+    title: 'Divisions',
+    help: 'Age classes or courses, each with a leaderboard of its own. Teams choose one when they register.',
+    name: (n: number) => `Division ${n}`,
+    add: 'Add a division',
+    label: 'Name of the division',
+    example: 'Such as Under 14',
+    sameLimit: 'As for all teams',
+    rounds: 'Its teams play only these rounds',
+    roundsHelp: 'With none checked, they play all. Clues without a round are for every team.',
+    idHelp: 'Do not change it once teams are in the division: they would be left out of it.',
+  },
+
+  stations: {
+    title: 'Shared stations',
+    help: 'One printed QR code that solves several clues, such as a post that a route visits twice. If you remove one, each of its clues gets a new code.',
+    name: (n: number) => `Shared station ${n}`,
+    add: 'Add a shared station',
+    label: 'Name on its sheet',
+    solves: (titles: string[]) =>
+      titles.length === 0
+        ? 'It solves no clue yet. Give a clue the answer “A QR code”, and choose this station there.'
+        : `It solves ${titles.length > 3 ? clues(titles.length) : and.format(titles.map((title) => `“${title}”`))}.`,
+    idHelp: 'The hunt file names the station by it.',
+  },
+
   /** Fields of the document, as problems and conflicts name them. */
   fields: {
     title: 'Title',
@@ -117,6 +178,16 @@ export const catalog = {
     registration: 'Registration',
     ranking: 'Ranking',
     map: 'Map background',
+    time_zone: 'Time zone',
+    time_precision: 'Ranking',
+    place_requires: 'Finish',
+    closes_at: 'Closing',
+    order: 'Order',
+    open: 'Clues open at a time',
+    rounds: 'Rounds',
+    divisions: 'Divisions',
+    stations: 'Shared stations',
+    revoked_clues: 'Deleted clues',
   },
 
   views: {
@@ -160,6 +231,7 @@ export const catalog = {
     remove: (name: string) => `Remove ${name.toLowerCase()}`,
     id: 'Identifier',
     idHelp: 'Do not change it during play: teams would lose their progress on it, and it would count as new.',
+    inZone: (zone: string) => `Time in ${zone.replaceAll('_', ' ')}.`,
     idTaken: 'This identifier is in use.',
   },
 
@@ -170,15 +242,20 @@ export const catalog = {
     scheduleSummary: (start: string, end: string) =>
       [start && `From ${start}`, end && `until ${end}`].filter(Boolean).join(' ') || 'When you start it',
     starts: 'Start',
-    startsHelp: 'In your time zone. Without it, play begins when you start the hunt.',
+    startsHelp: 'Without it, play begins when you start the hunt.',
     ends: 'End',
     endsHelp: 'Without it, play goes on until you close the hunt.',
+    zone: 'Time zone',
+    zoneHelp: 'Staff see and enter times in it, wherever they are. Changing it does not move the hunt.',
+    noZone: 'That of each device',
     unranked: 'Judge answers after the end, without counting them',
     freeze: 'Freeze the leaderboard',
     freezeHelp: 'From then on, teams see no changes until you reveal the results.',
     revealAtEnd: 'Reveal a frozen leaderboard when the hunt ends',
     clock: 'Clock and finish',
     finish: 'Finish clue',
+    placeRequires: 'Only teams that reach the finish get a place',
+    placeRequiresHelp: 'The others are listed below them when the hunt ends.',
     timed: 'Give each team a clock, which stops at the finish',
     start: 'The clock starts',
     starters: { team: 'When the team presses Start', hunt: 'For all teams with the hunt' },
@@ -187,6 +264,8 @@ export const catalog = {
     late: 'Let late teams play on, at a cost',
     latePoints: 'Cost',
     latePer: 'For every',
+    lateMax: 'No place for a team that is later than',
+    noLateMax: 'No limit',
     grace: 'Grace period',
     graceHelp: 'Accepts answers that were given in time on a phone without signal.',
     registration: 'Registration',
@@ -206,15 +285,19 @@ export const catalog = {
     public: 'Anyone can see the description, team names and scores once the hunt is open',
     ranking: 'Ranking',
     rankingHelp:
-      'Later criteria break ties. Without any, teams are ranked by points, and then by who reached them first.',
+      'Later criteria break ties. Without any, teams are ranked by points, and then by how soon after their start they had them.',
     criteria: {
       points: 'Most points',
-      last_score: 'First to reach the score',
+      last_score: 'Shortest time to the score',
       solves: 'Most clues solved',
-      last_solve: 'Earliest last solve',
+      last_solve: 'Shortest time to the last solve',
+      solve_time: 'Least sum of the times to each solve',
       elapsed: 'Shortest time to the finish',
       finish: 'First at the finish',
     },
+    precision: 'Compare times',
+    precisionHelp: 'Teams whose rounded times are equal share a place.',
+    precisions: { '': 'Exactly', '100ms': 'In tenths of a second', '1s': 'In whole seconds', '1m': 'In whole minutes' },
     criterion: (n: number) => `Criterion ${n}`,
     addCriterion: 'Add a criterion',
     rankBy: 'Rank by',
@@ -295,6 +378,8 @@ export const catalog = {
     cornersHelp: 'One on each line. You can also drag them on the map.',
     accuracy: 'Least accuracy of the position',
     code: 'Code',
+    station: 'Station',
+    ownCode: 'A code for this clue only',
     generated: 'Generated when you save',
     review: 'The photo counts',
     reviews: { '': 'Once a judge accepts it', after: 'At once; a judge can revoke it' },
@@ -366,6 +451,8 @@ export const catalog = {
     presence: 'Accept guesses only within',
     anywhere: 'Any distance',
     remove: 'Remove the place',
+    useStation: (station: string) => `Use the place of “${station}”`,
+    atStation: (station: string) => `The clue is at “${station}”, and moves with it unless you enter coordinates.`,
   },
 
   hints: {
@@ -376,6 +463,9 @@ export const catalog = {
     cost: 'Cost',
     penalty: 'Time penalty',
     after: 'Available after',
+    requires: 'Teams must first take',
+    anyOrder: 'No other hint',
+    at: 'Not available before',
   },
 
   unlock: {
@@ -443,6 +533,10 @@ export const catalog = {
     noLimit: 'No limit for this clue',
     limit: 'Wrong answers allowed',
     limitEach: 'Wrong answers allowed for each clue',
+    priced: (allowed: string, price: string) => `${allowed}, ${price} each`,
+    cost: 'Each wrong answer costs',
+    penalty: 'And adds to the time',
+    onlyIfSolved: 'Charge this only if the team solves the clue',
     cooldown: 'Make teams wait after many wrong answers',
     after: 'After how many',
     base: 'First wait',
@@ -480,13 +574,20 @@ export const catalog = {
     edit: 'Edit',
     editLabel: (title: string) => `Edit ${title}`,
     kind: 'Kind of new stations',
-    kinds: { visit: 'Check-in or QR code', code: 'QR code', question: 'Question', photo: 'Photo' },
+    kinds: {
+      visit: 'Check-in or QR code',
+      code: 'QR code',
+      question: 'Question',
+      photo: 'Photo',
+      shared: 'QR code for several clues',
+    },
     station: (n: number) => `Station ${n}`,
     addHere: 'Add where I am',
     addAtCenter: 'Add a station at the center',
     moveAll: 'Move all stations here',
     more: 'More map actions',
     pin: (title: string) => `Pin of ${title}`,
+    shared: (title: string) => `Shared station ${title}`,
     point: 'Drag to move the place of this answer',
     radius: 'Drag to change the radius',
     corner: 'Drag to move the corner',

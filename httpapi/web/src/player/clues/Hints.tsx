@@ -49,9 +49,16 @@ export function Hints({ clue }: { clue: Clue }) {
 
 interface OfferProps {
   icon: LucideIcon;
-  words: { name: string; button: string; label?: string; question: string; help?: string; confirm: string;
-/** Replaces the button while another hint must be taken first. */
-blocked?: string };
+  words: {
+    name: string;
+    button: string;
+    label?: string;
+    question: string;
+    help?: string;
+    confirm: string;
+    /** Replaces the button while another hint must be taken first. */
+    blocked?: string;
+  };
   price: Pick<Hint, 'cost' | 'penalty' | 'available_at'>;
   buy: () => Promise<unknown>;
 }
@@ -80,8 +87,8 @@ function Offer({ icon: Icon, words, price, buy }: OfferProps) {
           <p className="muted small">{cost || t.hints.free}</p>
         </div>
         {words.blocked ? (
-<Chip icon={Lock}>{words.blocked}</Chip>
-) : wait > 0 && !paused ? (
+          <Chip icon={Lock}>{words.blocked}</Chip>
+        ) : wait > 0 && !paused ? (
           <span role="timer" aria-live="off" className="numeric">
             <Chip icon={Timer}>{t.hints.availableIn(format.clock(wait))}</Chip>
           </span>

@@ -25,7 +25,10 @@ export function Guesses({ clue }: { clue: Clue }) {
   const recorded = timeline.filter((event) => event.type === 'submission' && event.clue === clue.id);
   const unsent = useEntries()
     .filter((entry) => entry.clue === clue.id && entry.status !== 'accepted')
-    .filter((entry) => needsAttention(entry, clue) && (isMiss(entry) || !recorded.some((event) => isRecordedBy(entry, event))));
+    .filter(
+      (entry) =>
+        needsAttention(entry, clue) && (isMiss(entry) || !recorded.some((event) => isRecordedBy(entry, event))),
+    );
   // A miss is shown as this phone's entry, which can be sent again.
   const misses = unsent.map((entry) => recorded.find((event) => isRecordedBy(entry, event)));
   const events = recorded.filter((event) => !misses.includes(event)).reverse();
@@ -62,7 +65,9 @@ export function Guesses({ clue }: { clue: Clue }) {
 export function RejectedGuesses() {
   const { clues } = usePlay();
   const clueOf = (id?: string) => clues.find((clue) => clue.id === id);
-  const rejected = useEntries().filter((entry) => entry.status === 'rejected' && needsAttention(entry, clueOf(entry.clue)));
+  const rejected = useEntries().filter(
+    (entry) => entry.status === 'rejected' && needsAttention(entry, clueOf(entry.clue)),
+  );
   if (rejected.length === 0) return null;
   return (
     <section className="card stack tight">

@@ -38,7 +38,9 @@ export default function Leaderboard() {
   return (
     <div className="page">
       <Title>{t.leaderboard.title}</Title>
-      {ids.length > 0 && <Filter label={t.leaderboard.division} options={options} value={division} onChange={setDivision} />}
+      {ids.length > 0 && (
+        <Filter label={t.leaderboard.division} options={options} value={division} onChange={setDivision} />
+      )}
       {team.place_status && <Callout tone="neutral">{t.place.reasons[team.place_status]}</Callout>}
       {data?.frozen && (
         <Callout tone="info" icon={Snowflake}>

@@ -61,7 +61,8 @@ function Item({
         {text}
         <p className="facts">
           {at && <time dateTime={at}>{format.time(at)}</time>}{' '}
-{played_at && <time dateTime={played_at}>{t.timeline.playedAt(format.time(played_at))}</time>} {note && <bdi>{note}</bdi>}
+          {played_at && <time dateTime={played_at}>{t.timeline.playedAt(format.time(played_at))}</time>}{' '}
+          {note && <bdi>{note}</bdi>}
         </p>
       </div>
       <strong className="numeric">

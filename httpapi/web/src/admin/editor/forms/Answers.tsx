@@ -6,9 +6,20 @@ import { catalog } from '../../../i18n/admin/editor';
 import { Button, IconButton } from '../../../ui/Button';
 import { Checkbox } from '../../ui';
 import { asList, asObject, asText, equal, isObject, type Cursor, type JsonObject, type Value } from '../json';
-import { newId } from '../items';
+import { idOf, newId, titleOf } from '../items';
 import * as places from '../places';
-import { Columns, Items, NumberField, SelectField, TextArea, TextField, Toggle, type Codec } from './fields';
+import {
+  Columns,
+  exactNumber,
+  Items,
+  More,
+  NumberField,
+  SelectField,
+  TextArea,
+  TextField,
+  Toggle,
+  type Codec,
+} from './fields';
 import { PointField } from './place';
 import { GroupProblems } from './problems';
 
@@ -35,7 +46,7 @@ function withChoices(clue: JsonObject): JsonObject {
   return { ...clue, choices: hasChoice(clue) ? (clue.choices ?? [{ id: 'a' }, { id: 'b' }]) : undefined };
 }
 
-export function Answers({ clue }: { clue: Cursor }) {
+export function Answers({ clue, stations }: { clue: Cursor; stations: JsonObject[] }) {
   const tidied = clue.view(
     (value) => value,
     (value) => withChoices(asObject(value)),
@@ -47,7 +58,7 @@ export function Answers({ clue }: { clue: Cursor }) {
   return (
     <>
       <Items at={answers} name={catalog.answers.name} add={{ label: catalog.answers.add, item: () => '' }}>
-        {(answer) => <Answer clue={clue} list="answers" answer={expanded(answer)} />}
+        {(answer) => <Answer clue={clue} stations={stations} list="answers" answer={expanded(answer)} />}
       </Items>
       {(answers.items.length > 1 || require.value !== undefined) && (
         <SelectField
@@ -78,9 +89,11 @@ export function Nudges({ clue }: { clue: Cursor }) {
 interface Props {
   clue: Cursor;
   answer: Cursor;
+  /** Those that the answer may name. */
+  stations?: JsonObject[];
 }
 
-function Answer({ clue, list, answer }: Props & { list: 'answers' | 'nudges' }) {
+function Answer({ clue, list, answer, stations }: Props & { list: 'answers' | 'nudges' }) {
   const kind = kindOf(answer.value);
   const { Form, Options } = forms[kind] ?? {};
   const kinds = Object.entries(catalog.answers.kinds).filter(([kind]) => list === 'answers' || forms[kind]?.nudge);
@@ -92,20 +105,17 @@ function Answer({ clue, list, answer }: Props & { list: 'answers' | 'nudges' }) 
   return (
     <>
       <SelectField bare at={kindField} label={catalog.answers.kind} options={kinds} />
-      {Form && <Form clue={clue} answer={answer} />}
+      {Form && <Form clue={clue} answer={answer} stations={stations} />}
       {list === 'nudges' && reply}
       <GroupProblems at={answer} />
       {(Options || list === 'answers') && kind !== 'staff' && (
-        <details className="editor-more">
-          <summary>{catalog.form.more}</summary>
-          <div className="stack form">
-            {Options && <Options clue={clue} answer={answer} />}
-            {list === 'answers' && reply}
-            {list === 'answers' && clue.at('require').value !== undefined && (
-              <TextField at={answer.at('part')} label={catalog.answers.part} hint={catalog.answers.partHelp} />
-            )}
-          </div>
-        </details>
+        <More>
+          {Options && <Options clue={clue} answer={answer} />}
+          {list === 'answers' && reply}
+          {list === 'answers' && clue.at('require').value !== undefined && (
+            <TextField at={answer.at('part')} label={catalog.answers.part} hint={catalog.answers.partHelp} />
+          )}
+        </More>
       )}
     </>
   );
@@ -127,11 +137,16 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
   },
   number: {
     nudge: true,
-    // As text, so that no digit is lost.
     Form: ({ answer }) => (
       <Columns>
-        <TextField verbatim at={answer.at('value')} label={catalog.answers.number} />
-        <TextField verbatim at={answer.at('tolerance')} label={catalog.answers.tolerance} placeholder="0" />
+        <TextField verbatim codec={exactNumber} at={answer.at('value')} label={catalog.answers.number} />
+        <TextField
+          verbatim
+          codec={exactNumber}
+          at={answer.at('tolerance')}
+          label={catalog.answers.tolerance}
+          placeholder="0"
+        />
       </Columns>
     ),
   },
@@ -156,17 +171,7 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
     ),
   },
   coordinates: { nudge: true, Form: Circle },
-  code: {
-    nudge: true,
-    Form: ({ answer }) => (
-      <TextField
-        verbatim
-        at={answer.at('value')}
-        label={catalog.answers.code}
-        placeholder={catalog.answers.generated}
-      />
-    ),
-  },
+  code: { nudge: true, Form: Code },
   photo: {
     Form: ({ answer }) => (
       <SelectField at={answer.at('review')} label={catalog.answers.review} options={catalog.answers.reviews} />
@@ -188,6 +193,32 @@ const forms: Record<string, { Form: Fields; Options?: Fields; nudge?: boolean } 
   },
   staff: { Form: () => <p className="muted small">{catalog.answers.staffHelp}</p> },
 };
+
+/** A code of the clue's own, or that of a shared station. */
+function Code({ answer, stations = [] }: Props) {
+  const station = answer.at('station');
+  const setStation = (to: Value) => answer.update((old) => ({ ...asObject(old), station: to, value: undefined }));
+  const options = stations.map((station): [string, string] => [idOf(station), titleOf(station)]);
+  return (
+    <>
+      {(stations.length > 0 || station.text) && (
+        <SelectField
+          at={station.with(station.value, setStation)}
+          label={catalog.answers.station}
+          options={[['', catalog.answers.ownCode], ...options]}
+        />
+      )}
+      {(!station.text || answer.at('value').text) && (
+        <TextField
+          verbatim
+          at={answer.at('value')}
+          label={catalog.answers.code}
+          placeholder={catalog.answers.generated}
+        />
+      )}
+    </>
+  );
+}
 
 /** A check-in at the clue's pin has no coordinates of its own in the form: it moves with the pin. */
 function Circle({ clue, answer }: Props) {

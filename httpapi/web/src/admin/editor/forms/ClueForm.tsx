@@ -4,8 +4,9 @@ import { format, t } from '../../../i18n';
 import { catalog } from '../../../i18n/admin/editor';
 import { Button } from '../../../ui/Button';
 import { asNumber, asObject, isObject, type Cursor, type JsonObject, type Value } from '../json';
-import { itemsOf, newId } from '../items';
+import { itemsOf, newHintId, removeHint, titleOf } from '../items';
 import { DEFAULT_AREA_M, formatPoint, placeClue, pointsOf, withRadius } from '../places';
+import { placedStation, stationsOf } from '../stations';
 import { Answers, Nudges } from './Answers';
 import { Attempts } from './Attempts';
 import * as f from './fields';
@@ -45,25 +46,14 @@ export function ClueForm({ hunt, at: clue, idField }: ItemFormProps) {
         </f.Columns>
       </div>
       <f.Section open title={catalog.answers.title} of={of('answers', 'choices', 'require')} summary={count('answers')}>
-        <Answers clue={clue} />
+        <Answers clue={clue} stations={stationsOf(document)} />
       </f.Section>
       <f.Section title={catalog.trial.title} of={[]}>
         <TryBox document={document} clue={asObject(clue.value)} />
       </f.Section>
-      <Place clue={clue} />
+      <Place clue={clue} station={placedStation(document, asObject(clue.value))} />
       <f.Section title={catalog.hints.title} of={of('hints')} summary={count('hints')}>
-        <f.Items
-          at={clue.at('hints').optional}
-          name={catalog.hints.name}
-          add={{ label: catalog.hints.add, item: () => ({ id: newId('hint') }) }}
-        >
-          {(hint) => (
-            <>
-              <MarkdownField at={hint.at('text')} label={catalog.hints.text} />
-              <Price at={hint} />
-            </>
-          )}
-        </f.Items>
+        <Hints at={clue.at('hints').optional} />
       </f.Section>
       <f.Section title={catalog.nudges.title} of={of('nudges')} summary={count('nudges')}>
         <Nudges clue={clue} />
@@ -98,6 +88,35 @@ export function ClueForm({ hunt, at: clue, idField }: ItemFormProps) {
   );
 }
 
+function Hints({ at }: { at: Cursor }) {
+  const names = at.items.map((hint, i): [string, string] => [hint.at('id').text, catalog.hints.name(i + 1)]);
+  return (
+    <f.Items
+      at={at}
+      name={catalog.hints.name}
+      add={{ label: catalog.hints.add, item: () => ({ id: newHintId() }) }}
+      onRemove={(index) => at.update((hints) => removeHint(hints, index))}
+    >
+      {(hint) => (
+        <>
+          <MarkdownField at={hint.at('text')} label={catalog.hints.text} />
+          <Price at={hint} />
+          <f.More of={[hint.at('requires'), hint.at('at')]}>
+            {(names.length > 1 || hint.at('requires').text) && (
+              <f.SelectField
+                at={hint.at('requires')}
+                label={catalog.hints.requires}
+                options={[['', catalog.hints.anyOrder], ...names.filter(([id]) => id !== hint.at('id').text)]}
+              />
+            )}
+            <f.TimeField at={hint.at('at')} label={catalog.hints.at} />
+          </f.More>
+        </>
+      )}
+    </f.Items>
+  );
+}
+
 /** The terms of a hint or a skip. */
 function Price({ at }: { at: Cursor }) {
   return (
@@ -109,7 +128,7 @@ function Price({ at }: { at: Cursor }) {
   );
 }
 
-function Place({ clue }: { clue: Cursor }) {
+function Place({ clue, station }: { clue: Cursor; station?: JsonObject }) {
   const location = clue.at('location');
   const point = location.value === undefined ? undefined : pointsOf(asObject(clue.value))[0];
   const [show, radius] = [location.at('show'), location.at('radius_m')];
@@ -119,8 +138,17 @@ function Place({ clue }: { clue: Cursor }) {
   const setShow = (to: Value) =>
     location.update((old) => ({ ...asObject(old), show: to, radius_m: undefined, center: undefined }));
   const place = (clue: JsonObject) => ({ ...clue, location: clue.location ?? {} });
+  const atStation = station && location.value !== undefined && !point ? titleOf(station) : '';
+  const summary = formatPoint(point) || atStation || catalog.place.none;
+  const shown = show.with(show.value === 'exact' ? undefined : show.value, setShow);
   return (
-    <f.Section title={catalog.place.title} of={[location]} summary={formatPoint(point) || catalog.place.none}>
+    <f.Section title={catalog.place.title} of={[location]} summary={summary}>
+      {station && location.value === undefined && (
+        <Button className="editor-add" onClick={() => location.set({ show: 'exact' })}>
+          {catalog.place.useStation(titleOf(station))}
+        </Button>
+      )}
+      {atStation && <p className="muted small">{catalog.place.atStation(atStation)}</p>}
       <PointField
         path={location.path}
         point={point}
@@ -130,7 +158,7 @@ function Place({ clue }: { clue: Cursor }) {
       <GroupProblems at={location.at('center')} />
       {location.value !== undefined && (
         <>
-          <f.SelectField at={show.with(show.value, setShow)} label={catalog.place.show} options={catalog.place.shows} />
+          <f.SelectField at={shown} label={catalog.place.show} options={catalog.place.shows} />
           {show.value === 'area' && (
             <f.NumberField
               at={radius.with(radius.value, setRadius)}

@@ -1,22 +1,30 @@
 import { Upload } from 'lucide-preact';
-import { useState } from 'preact/compat';
+import { use, useState } from 'preact/compat';
 import { format } from '../../../i18n';
 import { catalog } from '../../../i18n/admin/editor';
 import { parseDuration } from '../../../i18n/format';
 import { defaultMap } from '../../data';
 import { asList, asObject, type Cursor, type Value } from '../json';
 import { clockDefaults } from '../places';
+import { timeIn } from '../zone';
 import { Attempts } from './Attempts';
+import { Divisions } from './Divisions';
 import * as f from './fields';
 import { MarkdownField, UploadButton } from './media';
 import { GroupProblems } from './problems';
+import { Stations } from './Stations';
 import { optionsOf } from './Unlock';
 
 const words = catalog.settings;
 
+const ZONES = [...new Set(['UTC', ...Intl.supportedValuesOf('timeZone')])];
+const zoneOptions = [['', words.noZone], ...ZONES.map((zone) => [zone, zone.replaceAll('_', ' ')])] as f.Options;
+
 export function SettingsForm({ hunt }: { hunt: Cursor }) {
   const of = (...fields: string[]) => fields.map((field) => hunt.at(field));
-  const times = of('starts_at', 'ends_at').map(({ text }) => (isNaN(Date.parse(text)) ? '' : format.time(text)));
+  const zone = use(f.DraftZone);
+  const times = of('starts_at', 'ends_at').map(({ text }) => timeIn(text, zone));
+  const revoked = hunt.at('revoked_clues').optional;
   const registration = hunt.at('registration');
   return (
     <>
@@ -32,11 +40,12 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
       </div>
       <f.Section
         title={words.schedule}
-        of={of('starts_at', 'ends_at', 'after_end', 'freeze_at', 'reveal')}
+        of={of('starts_at', 'ends_at', 'time_zone', 'after_end', 'freeze_at', 'reveal')}
         summary={words.scheduleSummary(times[0]!, times[1]!)}
       >
         <f.TimeField at={hunt.at('starts_at')} label={words.starts} hint={words.startsHelp} />
         <f.TimeField at={hunt.at('ends_at')} label={words.ends} hint={words.endsHelp} />
+        <f.SelectField at={hunt.at('time_zone')} label={words.zone} hint={words.zoneHelp} options={zoneOptions} />
         <f.Toggle at={hunt.at('after_end')} label={words.unranked} on="unranked" />
         <f.TimeField at={hunt.at('freeze_at')} label={words.freeze} hint={words.freezeHelp} />
         <f.Toggle at={hunt.at('reveal')} label={words.revealAtEnd} on="at_end" />
@@ -62,7 +71,7 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
         )}
       </f.Section>
       <Privacy hunt={hunt} />
-      <Ranking at={hunt.at('ranking').optional} />
+      <Ranking at={hunt.at('ranking').optional} precision={hunt.at('time_precision')} />
       <Background at={hunt.at('map')} />
       <Attempts at={hunt.at('attempts')} />
       <f.Section title={catalog.matching.title} of={of('normalize')}>
@@ -75,6 +84,16 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
           options={catalog.matching.modes}
         />
       </f.Section>
+      <Divisions hunt={hunt} />
+      <Stations hunt={hunt} />
+      {revoked.value !== undefined && (
+        <f.Section title={catalog.deletion.section} of={[revoked]} summary={format.number(revoked.items.length)}>
+          <p className="muted small">{catalog.deletion.sectionHelp}</p>
+          <f.Items at={revoked} name={catalog.deletion.name}>
+            {(id) => <f.TextField bare verbatim at={id} label={catalog.form.id} />}
+          </f.Items>
+        </f.Section>
+      )}
     </>
   );
 }
@@ -99,14 +118,26 @@ function Privacy({ hunt }: { hunt: Cursor }) {
 function Clock({ hunt }: { hunt: Cursor }) {
   const [clock, finish] = [hunt.at('clock'), hunt.at('finish_clue')];
   const [limit, late] = [clock.at('limit'), clock.at('late_penalty')];
+  const placeRequires = hunt.at('place_requires');
   const summary = limit.text ? format.duration(parseDuration(limit.text)) : words.noLimit;
   return (
-    <f.Section title={words.clock} of={[clock, finish]} summary={summary}>
+    <f.Section title={words.clock} of={[clock, finish, placeRequires]} summary={summary}>
       <f.SelectField
         at={finish}
         label={words.finish}
         options={[['', catalog.form.none], ...optionsOf(asObject(hunt.value), 'clues')]}
       />
+      {(finish.text || placeRequires.text) && (
+        <f.Override
+          at={placeRequires}
+          label={words.placeRequires}
+          hint={words.placeRequiresHelp}
+          on="finish"
+          off="nothing"
+          byDefault={!!finish.text && late.value !== undefined}
+        />
+      )}
+      <GroupProblems at={placeRequires} />
       <f.Toggle at={clock} label={words.timed} on={{ start: 'team', ...clockDefaults(asObject(hunt.value)) }} />
       <GroupProblems at={clock} />
       {clock.value !== undefined && (
@@ -120,10 +151,13 @@ function Clock({ hunt }: { hunt: Cursor }) {
           <f.Toggle at={late} label={words.late} on={{ points: 1, per: '1m' }} />
           <GroupProblems at={late} />
           {late.value !== undefined && (
-            <f.Columns>
-              <f.NumberField at={late.at('points')} label={words.latePoints} unit={catalog.units.points} />
-              <f.DurationField at={late.at('per')} label={words.latePer} />
-            </f.Columns>
+            <>
+              <f.Columns>
+                <f.NumberField at={late.at('points')} label={words.latePoints} unit={catalog.units.points} />
+                <f.DurationField at={late.at('per')} label={words.latePer} />
+              </f.Columns>
+              <f.DurationField at={late.at('max')} label={words.lateMax} placeholder={words.noLateMax} />
+            </>
           )}
           <f.DurationField at={clock.at('grace')} label={words.grace} hint={words.graceHelp} placeholder="0" />
         </>
@@ -132,13 +166,15 @@ function Clock({ hunt }: { hunt: Cursor }) {
   );
 }
 
-function Ranking({ at }: { at: Cursor }) {
+function Ranking({ at, precision }: { at: Cursor; precision: Cursor }) {
+  const sameDuration = (text: string) => parseDuration(text) === parseDuration(precision.text);
+  const offered = Object.keys(words.precisions).find(sameDuration) ?? precision.text;
   const names: Record<string, string> = words.criteria;
   const chosen = at.items.map(({ text }) => text);
   const unused = Object.keys(names).filter((key) => !chosen.includes(key));
   const summary = chosen.map((key) => names[key] ?? key).join(' · ') || catalog.form.default;
   return (
-    <f.Section title={words.ranking} of={[at]} summary={summary}>
+    <f.Section title={words.ranking} of={[at, precision]} summary={summary}>
       <p className="muted small">{words.rankingHelp}</p>
       <f.Items
         at={at}
@@ -147,6 +183,12 @@ function Ranking({ at }: { at: Cursor }) {
       >
         {(key) => <f.SelectField bare at={key} label={words.rankBy} options={names} />}
       </f.Items>
+      <f.SelectField
+        at={precision.with(offered, precision.set)}
+        label={words.precision}
+        hint={words.precisionHelp}
+        options={words.precisions}
+      />
     </f.Section>
   );
 }
@@ -205,6 +247,7 @@ function Background({ at }: { at: Cursor }) {
             {CORNERS.map((name) => (
               <f.NumberField
                 key={name}
+                codec={f.degrees}
                 at={edge(EDGES.indexOf(name))}
                 label={words.edges[name]}
                 attributes={{ inputMode: 'text' }}

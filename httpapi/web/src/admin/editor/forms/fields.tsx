@@ -1,12 +1,14 @@
 /** Form fields that are bound to a value of the draft. They convert input, and leave its validation to the server. */
 
 import { ChevronRight, Plus, X } from 'lucide-preact';
-import { useEffect, useId, useState, type ComponentProps, type ReactNode } from 'preact/compat';
+import { createContext, use, useEffect, useId, useState, type ComponentProps, type ReactNode } from 'preact/compat';
 import { catalog } from '../../../i18n/admin/editor';
 import { parseDuration } from '../../../i18n/format';
 import { Button, IconButton } from '../../../ui/Button';
 import { Checkbox } from '../../ui';
 import { asList, asText, equal, formatPath, type Cursor, type Json, type Value } from '../json';
+import { localNumber, plainNumber } from '../numbers';
+import { browserZone, instantOf, wallTime } from '../zone';
 import { GroupProblems, Messages, ProblemIcon, useProblems } from './problems';
 
 export interface FieldProps {
@@ -110,13 +112,34 @@ export function TextField({ codec = plain, unreadable, verbatim, attributes, pla
 
 /** Anything but a number is kept as text, so that the server reports it. */
 function parseNumber(text: string): number | string | undefined {
-  const trimmed = text.trim();
-  return /^-?(\d+[.,]?\d*|[.,]\d+)$/.test(trimmed) ? Number(trimmed.replace(',', '.')) : trimmed || undefined;
+  const plain = plainNumber(text);
+  return plain ? Number(plain) : text.trim() || undefined;
 }
+
+const formatNumber = (value: Value) => localNumber(asText(value));
+
+/** A number that is stored as text, so that no digit is lost. */
+export const exactNumber: Codec = {
+  format: formatNumber,
+  parse: (text) => plainNumber(text) ?? (text.trim() || undefined),
+};
+
+/** Degrees are copied from map applications, and have no thousands: "47.205" is a fraction in any locale. */
+export const degrees: Codec = {
+  format: asText,
+  parse(text) {
+    const plain = plainNumber(text.replace(',', '.'), '.');
+    return plain ? Number(plain) : text.trim() || undefined;
+  },
+};
 
 export function NumberField({ unit, codec, ...props }: InputProps & { unit?: string }) {
   return (
-    <TextField codec={codec ?? { format: asText, parse: parseNumber }} attributes={{ inputMode: 'decimal' }} {...props}>
+    <TextField
+      codec={codec ?? { format: formatNumber, parse: parseNumber }}
+      attributes={{ inputMode: 'decimal' }}
+      {...props}
+    >
       {unit && <span className="muted small">{unit}</span>}
     </TextField>
   );
@@ -125,7 +148,8 @@ export function NumberField({ unit, codec, ...props }: InputProps & { unit?: str
 export function DurationField({ seconds, ...props }: FieldProps & { seconds?: boolean }) {
   const [suffix, ms] = seconds ? ['s', 1000] : ['m', 60_000];
   const codec: Codec = {
-    format: (value) => (value === undefined ? '' : String(Number((parseDuration(asText(value)) / ms).toFixed(3)))),
+    format: (value) =>
+      value === undefined ? '' : formatNumber(Number((parseDuration(asText(value)) / ms).toFixed(3))),
     parse(text) {
       const number = parseNumber(text);
       return typeof number === 'number' ? `${number}${suffix}` : number;
@@ -134,17 +158,21 @@ export function DurationField({ seconds, ...props }: FieldProps & { seconds?: bo
   return <NumberField codec={codec} unit={seconds ? catalog.units.seconds : catalog.units.minutes} {...props} />;
 }
 
-const localTime: Codec = {
-  format(value) {
-    const date = new Date(asText(value));
-    return isNaN(+date) ? '' : new Date(+date - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
-  },
-  parse: (text) => (!text ? undefined : isNaN(Date.parse(text)) ? null : new Date(text).toISOString()),
-};
+/** The time zone of the draft, if it has one that the browser knows. */
+export const DraftZone = createContext<string | undefined>(undefined);
 
-/** A time in the browser's time zone. */
-export function TimeField(props: FieldProps) {
-  return <TextField codec={localTime} attributes={{ type: 'datetime-local' }} {...props} />;
+/** A time in the draft's time zone, which is named unless it is the browser's. */
+export function TimeField({ hint, ...props }: FieldProps) {
+  const zone = use(DraftZone);
+  const codec: Codec = {
+    format: (value) => (isNaN(Date.parse(asText(value))) ? '' : wallTime(Date.parse(asText(value)), zone)),
+    parse(text) {
+      const instant = instantOf(text, zone);
+      return !text ? undefined : isNaN(instant) ? null : new Date(instant).toISOString();
+    },
+  };
+  const notes = [zone && zone !== browserZone() && catalog.form.inZone(zone), hint].filter(Boolean).join(' ');
+  return <TextField codec={codec} attributes={{ type: 'datetime-local' }} hint={notes} {...props} />;
 }
 
 /** A list on one line, separated by commas. */
@@ -210,6 +238,33 @@ export function Toggle({ at, label, on, off }: { at: Cursor; label: string; on?:
   return <Checkbox label={label} value={checked} onChange={(checked) => at.set(checked ? on : off)} />;
 }
 
+/** A checkbox for a field with a default. The field is written only if it differs from that. */
+export function Override({
+  at,
+  label,
+  hint,
+  on,
+  off,
+  byDefault,
+}: FieldProps & { on: Json; off: Json; byDefault: boolean }) {
+  const checked = at.value === undefined ? byDefault : equal(at.value, on);
+  const set = (checked: boolean) => at.set(checked === byDefault ? undefined : checked ? on : off);
+  return <Checkbox label={label} hint={hint} value={checked} onChange={set} />;
+}
+
+/** Fields that are rarely needed. They are shown if one of the values has a problem. */
+export function More({ of = [], children }: { of?: Cursor[]; children: ReactNode }) {
+  const troubled = useProblems(of).length > 0;
+  const [open, setOpen] = useState(troubled);
+  useEffect(() => void (troubled && setOpen(true)), [troubled]);
+  return (
+    <details className="editor-more" open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>{catalog.form.more}</summary>
+      <div className="stack form">{children}</div>
+    </details>
+  );
+}
+
 /** Fields side by side, where they fit. */
 export function Columns({ children }: { children: ReactNode }) {
   return <div className="editor-columns">{children}</div>;
@@ -232,7 +287,7 @@ export function Section({ title, of, summary, open: initially = false, children 
   useEffect(() => void (tone && setOpen(true)), [tone]);
   return (
     <details className="editor-section" open={open} onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary>
+      <summary data-section={of.map(({ path }) => formatPath(path)).join(' ')}>
         <ChevronRight className="directional" />
         <strong>{title}</strong>
         <span className="grow muted small">{!open && summary}</span>
@@ -248,11 +303,13 @@ interface ItemsProps {
   /** Names the item with a number from 1. */
   name: (n: number) => string;
   add?: { label: string; item: () => Json };
+  /** Replaces the plain removal of the item with an index, if others refer to it. */
+  onRemove?: (index: number) => void;
   children: (item: Cursor) => ReactNode;
 }
 
 /** A list whose items can be added and removed. */
-export function Items({ at, name, add, children }: ItemsProps) {
+export function Items({ at, name, add, onRemove, children }: ItemsProps) {
   return (
     <>
       {at.items.map((item, i) => (
@@ -262,7 +319,7 @@ export function Items({ at, name, add, children }: ItemsProps) {
             variant="quiet"
             icon={X}
             label={catalog.form.remove(name(i + 1))}
-            onClick={() => item.set(undefined)}
+            onClick={() => (onRemove ? onRemove(i) : item.set(undefined))}
           />
         </div>
       ))}
@@ -273,5 +330,41 @@ export function Items({ at, name, add, children }: ItemsProps) {
         </Button>
       )}
     </>
+  );
+}
+
+/** An id is changed when the field is left, because it must not pass through the id of another item. */
+export function IdField({
+  at,
+  hint,
+  taken,
+  onRename,
+}: {
+  at: Cursor;
+  hint: string;
+  taken: (id: string) => boolean;
+  onRename: (id: string) => void;
+}) {
+  const [text, setText] = useState(at.text);
+  const id = text.trim();
+  const clash = id !== at.text && taken(id);
+  return (
+    <Frame
+      at={at}
+      label={catalog.form.id}
+      hint={hint}
+      error={clash ? catalog.form.idTaken : undefined}
+      control={(common) => (
+        <input
+          className="input grow mono"
+          autoCapitalize="none"
+          spellcheck={false}
+          value={text}
+          onChange={(event) => setText(event.currentTarget.value)}
+          onBlur={() => id && id !== at.text && !clash && onRename(id)}
+          {...common}
+        />
+      )}
+    />
   );
 }

@@ -56,13 +56,16 @@ export function GroupProblems({ at }: { at: Cursor }) {
   );
 }
 
-/** Focuses the field that is nearest to a path. */
+/** Focuses the field that is nearest to a path: one that has the value, or else a part of it, or else its section. */
 export function focusPath(root: HTMLElement, path: string): void {
   const own = (element: HTMLElement) => element.dataset.path ?? '';
-  const field = [...root.querySelectorAll<HTMLElement>('[data-path]')]
-    .filter((element) => within(path, own(element)))
-    .sort((a, b) => own(b).length - own(a).length)[0];
-  field?.closest('details')?.setAttribute('open', '');
+  const fields = [...root.querySelectorAll<HTMLElement>('[data-path]')];
+  const sections = [...root.querySelectorAll<HTMLElement>('[data-section]')];
+  const field =
+    fields.filter((element) => within(path, own(element))).sort((a, b) => own(b).length - own(a).length)[0] ??
+    fields.find((element) => within(own(element), path)) ??
+    sections.find(({ dataset }) => dataset.section!.split(' ').some((outer) => within(path, outer)));
+  for (const details of root.querySelectorAll('details')) details.open ||= details.contains(field ?? null);
   field?.focus({ preventScroll: true });
   if (field instanceof HTMLInputElement) field.select();
   field?.scrollIntoView({ block: 'center' });

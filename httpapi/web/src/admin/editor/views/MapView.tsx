@@ -17,8 +17,9 @@ import { useLocate } from '../forms/place';
 import { asList, asNumber, asObject, asText, type JsonObject } from '../json';
 import { groups, idOf, insert, itemsOf, mapItems, newId, titleOf } from '../items';
 import * as places from '../places';
+import { cluesAt, moveAllPlaces, moveStation, namesStation, placedStation, stationsOf } from '../stations';
 import type { ViewProps } from '../Workspace';
-import { Station, toPoint } from './layers';
+import { SharedStation, Station, toPoint } from './layers';
 
 /** Below this zoom a tap is too coarse for a station, and zooms in instead. */
 const MIN_TAP_ZOOM = 13;
@@ -27,7 +28,7 @@ const MAX_LABELS = 12;
 /** Any fix will do to find the right town, in meters. */
 const ANY_ACCURACY_M = 50_000;
 
-type StationKind = keyof typeof places.stationKinds;
+type StationKind = keyof typeof places.stationKinds | 'shared';
 
 /** The last view of each hunt, which outlasts a visit to another tab. */
 const views = new Map<string, { center: L.LatLng; zoom: number }>();
@@ -37,7 +38,8 @@ function placesOf(clue: JsonObject): places.Point[] {
 }
 
 function extentOf(document: JsonObject): L.LatLngBounds | undefined {
-  const points = itemsOf(document, 'clues').flatMap(placesOf);
+  const stations = stationsOf(document).flatMap((station) => places.pointOf(station) ?? []);
+  const points = [...itemsOf(document, 'clues').flatMap(placesOf), ...stations];
   return points.length > 0 ? L.latLngBounds(points.map(({ lat, lon }) => [lat, lon])) : undefined;
 }
 
@@ -72,8 +74,10 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
   const backgroundProblem = !allowed ? catalog.map.saveForTiles : failed ? catalog.map.noBackground : undefined;
 
   const clues = groups(document).flatMap((group) => group.clues);
-  const placed = clues.filter((clue) => placesOf(clue).length > 0).length;
-  const unplaced = selected && placesOf(selected).length === 0 ? selected : undefined;
+  const stations = stationsOf(document);
+  const placed = clues.filter((clue) => placesOf(clue).length > 0).length + stations.filter(places.pointOf).length;
+  const pin = selected && (placesOf(selected)[0] ?? places.pointOf(placedStation(document, selected)));
+  const unplaced = pin ? undefined : selected;
   const target = unplaced && placing === idOf(unplaced) ? unplaced : undefined;
 
   const onSelect = useCallback((id: string) => select({ list: 'clues', id }, { stay: true }), [select]);
@@ -82,6 +86,14 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
       editor.edit((latest) => mapItems(latest, 'clues', (clue) => (idOf(clue) === id ? change(clue) : clue)), source),
     [editor],
   );
+
+  /** Each tap on a station selects the next of its clues. One without any opens in the settings. */
+  function onSelectStation(id: string) {
+    const served = cluesAt(document, id);
+    const next = served[(served.indexOf(selected!) + 1) % served.length];
+    if (next) onSelect(idOf(next));
+    else select({ list: 'settings', id: '' }, { path: `stations[${stations.map(idOf).indexOf(id)}].title` });
+  }
 
   function setUp(map: L.Map) {
     map.doubleClickZoom.disable(); // a double tap would add stations while it zooms
@@ -100,8 +112,14 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
     setPlacing(undefined);
     if (target) return onChange(idOf(target), (clue) => places.placeClue(clue, point));
     const id = newId('station');
-    const station = { id, round, title: catalog.map.station(clues.length + 1), points: 10, location: { ...point } };
-    editor.edit((latest) => insert(latest, 'clues', { ...station, answers: places.stationKinds[kind](point) }));
+    const title = catalog.map.station(clues.length + 1);
+    const shared = kind === 'shared';
+    const location = shared ? { show: 'exact' } : { ...point };
+    const answers = shared ? [{ kind: 'code', station: id }] : places.stationKinds[kind](point);
+    editor.edit((latest) => ({
+      ...insert(latest, 'clues', { id, round, title, points: 10, location, answers }),
+      ...(shared && { stations: [...asList(latest.stations), { id, title, ...point }] }),
+    }));
     onSelect(id);
   }
   function show({ lat, lon }: places.Point) {
@@ -112,7 +130,7 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
     const shift = places.translation(toPoint(extentOf(document)!.getCenter()), toPoint(map!.getCenter()));
     // An uploaded map shows the old place.
     const moved = (latest: JsonObject) => (background.tiles ? latest : { ...latest, map: defaultMap });
-    editor.edit((latest) => mapItems(moved(latest), 'clues', (clue) => places.mapPoints(clue, shift)));
+    editor.edit((latest) => moveAllPlaces(moved(latest), shift));
   }
 
   useEffect(() => {
@@ -125,7 +143,6 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
     return () => void map?.off('click', onClick);
   });
 
-  const pin = selected && placesOf(selected)[0];
   useEffect(() => {
     if (map && pin && !map.getBounds().contains([pin.lat, pin.lon])) map.panTo([pin.lat, pin.lon], { animate: false });
   }, [map, selected?.id, pin?.lat, pin?.lon]);
@@ -165,6 +182,17 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
               number={i + 1}
               selected={clue === selected}
               labeled={placed <= MAX_LABELS}
+            />
+          ))}
+        {map &&
+          stations.map((station) => (
+            <SharedStation
+              key={idOf(station)}
+              {...{ map, station }}
+              selected={!!selected && namesStation(selected, idOf(station))}
+              labeled={placed <= MAX_LABELS}
+              onSelect={onSelectStation}
+              onMove={(id, to, source) => editor.edit((latest) => moveStation(latest, id, to), source)}
             />
           ))}
         {map && <MapControls map={map} onFit={() => fit(map, document)} />}

@@ -1,6 +1,7 @@
 /** The layers of the editor's map. */
 
 import L from 'leaflet';
+import { QrCode } from 'lucide-preact';
 import { memo, useEffect, type KeyboardEvent } from 'preact/compat';
 import { catalog } from '../../../i18n/admin/editor';
 import { Marker } from '../../../map/layers';
@@ -23,6 +24,14 @@ const arrows: Record<string, L.PointTuple | undefined> = {
   ArrowUp: [0, -STEP],
   ArrowDown: [0, STEP],
 };
+
+function moveByKey(event: KeyboardEvent, map: L.Map, from: places.Point, move: (to: L.LatLng) => void) {
+  const step = arrows[event.key];
+  if (!step) return;
+  event.preventDefault();
+  event.stopPropagation();
+  move(map.unproject(map.project(toLatLng(from)).add(step)));
+}
 
 /** A polygon with more corners is edited as text. */
 const MAX_HANDLES = 60;
@@ -65,13 +74,6 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
       },
       source,
     );
-  function onKeyDown(event: KeyboardEvent) {
-    const step = arrows[event.key];
-    if (!step) return;
-    event.preventDefault();
-    event.stopPropagation();
-    movePoint(0)(map.unproject(map.project(toLatLng(pin!)).add(step)), `keys ${id}`);
-  }
   return (
     <>
       <Marker map={map} lat={pin.lat} lon={pin.lon} layer={Number(selected)} onDrag={movePoint(0)}>
@@ -81,7 +83,7 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
           aria-label={catalog.map.pin(titleOf(clue))}
           aria-pressed={selected}
           onClick={() => onSelect(id)}
-          onKeyDown={onKeyDown}
+          onKeyDown={(event) => moveByKey(event, map, pin, (to) => movePoint(0)(to, `keys ${id}`))}
         >
           <span className="pin-head">
             <span className="editor-pin-number">{number}</span>
@@ -134,3 +136,35 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
     </>
   );
 });
+
+interface SharedProps {
+  map: L.Map;
+  station: JsonObject;
+  selected: boolean;
+  labeled: boolean;
+  onSelect: (id: string) => void;
+  onMove: (id: string, to: places.Point, source: string) => void;
+}
+
+/** A station that clues share. It is selected while one of them is. */
+export function SharedStation({ map, station, selected, labeled, onSelect, onMove }: SharedProps) {
+  const id = idOf(station);
+  const point = places.pointOf(station);
+  if (!point) return null;
+  const move = (position: L.LatLng, source: string) => onMove(id, toPoint(position), source);
+  return (
+    <Marker map={map} {...point} layer={Number(selected)} onDrag={move}>
+      <button
+        type="button"
+        className="editor-station"
+        aria-label={catalog.map.shared(titleOf(station))}
+        aria-pressed={selected}
+        onClick={() => onSelect(id)}
+        onKeyDown={(event) => moveByKey(event, map, point, (to) => move(to, `keys station ${id}`))}
+      >
+        <QrCode />
+        {(labeled || selected) && <span className="pin-label">{titleOf(station)}</span>}
+      </button>
+    </Marker>
+  );
+}

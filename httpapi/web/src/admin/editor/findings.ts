@@ -1,0 +1,41 @@
+/** What a rehearsal is given, and where its findings lead. */
+
+import type { Team } from '../../data/model';
+import { indexOf, selectionParameters, subjectOf } from './items';
+import { asList, asObject, type JsonObject } from './json';
+
+export interface Finding {
+  code: string;
+  clue?: string;
+  path?: string;
+  text: string;
+}
+
+export interface Rehearsal {
+  duration: { fast?: string; slow?: string };
+  findings: Finding[];
+}
+
+/** Returns what a rehearsal needs of the teams that will play. A division that the draft does not declare has no effect. */
+export function rehearsedTeams(document: JsonObject, teams: Team[]) {
+  const declared = asList(document.divisions).map((division) => asObject(division).id);
+  return teams
+    .filter(({ kind, status }) => kind !== 'test' && status !== 'disqualified')
+    .map(({ starts_at, time_limit, division }) => ({
+      starts_at,
+      time_limit,
+      division: declared.includes(division) ? division : undefined,
+    }));
+}
+
+/** Returns the path of the setting to change, or else of the finding's clue, or "". */
+export function pathOf(document: JsonObject, { path, clue }: Finding): string {
+  const index = indexOf(document, 'clues', clue ?? '');
+  return path || (index < 0 ? '' : `clues[${index}]`);
+}
+
+/** Returns the console's address that opens the editor at a path of the document. */
+export function settingLink(hunt: string, document: JsonObject, path: string): string {
+  const { list, id } = subjectOf(document, path);
+  return `h/${hunt}/build?${new URLSearchParams({ [selectionParameters[list]]: id, view: 'edit', field: path })}`;
+}

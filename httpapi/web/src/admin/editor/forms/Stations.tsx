@@ -1,0 +1,69 @@
+import { format } from '../../../i18n';
+import { catalog } from '../../../i18n/admin/editor';
+import { newId, titleOf } from '../items';
+import { asObject, type Cursor, type JsonObject } from '../json';
+import { pointOf } from '../places';
+import { cluesAt, moveStation, removeStation, renameStation } from '../stations';
+import * as f from './fields';
+import { PointField } from './place';
+import { GroupProblems } from './problems';
+
+const words = catalog.stations;
+
+export function Stations({ hunt }: { hunt: Cursor }) {
+  const stations = hunt.at('stations').optional;
+  const ids = stations.items.map((station) => station.at('id').text);
+  const edit = (change: (document: JsonObject) => JsonObject, source?: string) =>
+    hunt.update((document) => change(asObject(document)), source);
+  return (
+    <f.Section
+      title={words.title}
+      of={[stations]}
+      summary={ids.length > 0 ? format.number(ids.length) : catalog.form.none}
+    >
+      <p className="muted small">{words.help}</p>
+      <f.Items
+        at={stations}
+        name={words.name}
+        add={{ label: words.add, item: () => ({ id: newId('station'), title: words.name(ids.length + 1) }) }}
+        onRemove={(index) => edit((document) => removeStation(document, ids[index]!))}
+      >
+        {(station) => {
+          const id = station.at('id');
+          const clues = cluesAt(asObject(hunt.value), id.text).map(titleOf);
+          return (
+            <>
+              <f.TextField
+                at={station.at('title')}
+                label={words.label}
+                placeholder={id.text}
+                hint={words.solves(clues)}
+              />
+              {clues.length > 0 && <GroupProblems at={station} />}
+              <f.More of={['lat', 'lon', 'code', 'id'].map((field) => station.at(field))}>
+                <PointField
+                  path={station.path}
+                  point={pointOf(station.value)}
+                  onChange={(to, source) => edit((document) => moveStation(document, id.text, to), source)}
+                />
+                <f.TextField
+                  verbatim
+                  at={station.at('code')}
+                  label={catalog.answers.code}
+                  placeholder={catalog.answers.generated}
+                />
+                <f.IdField
+                  key={id.text}
+                  at={id}
+                  hint={words.idHelp}
+                  taken={(to) => ids.includes(to)}
+                  onRename={(to) => edit((document) => renameStation(document, id.text, to))}
+                />
+              </f.More>
+            </>
+          );
+        }}
+      </f.Items>
+    </f.Section>
+  );
+}

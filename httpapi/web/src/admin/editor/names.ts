@@ -1,0 +1,17 @@
+/** The parts of a document, as problems, findings and conflicts name them. */
+
+import { catalog } from '../../i18n/admin/editor';
+import { titles } from './conditions';
+import { subjectOf } from './items';
+import type { JsonObject } from './json';
+
+/** Names a field of the document. One that the catalog lacks has its name in the hunt file. */
+export const fieldName = (field: string) => (catalog.fields as Record<string, string | undefined>)[field] ?? field;
+
+/** Names the value at a path by its form and its field, as in "The gate › Hints". */
+export function settingName(document: JsonObject, path: string): string {
+  const { list, id } = subjectOf(document, path);
+  const field = path.split(/[.[]/)[list === 'settings' ? 0 : 2];
+  const form = list === 'settings' ? catalog.settings.title : titles(document)(list, id);
+  return field ? `${form} › ${fieldName(field)}` : form;
+}

@@ -1,0 +1,54 @@
+/** A team's place, its times and its division, in words. */
+
+import type { Hunt, Row, Team } from '../data';
+import { format, t } from '../i18n';
+import { parseDuration } from '../i18n/format';
+
+type Criterion = keyof typeof t.results.times;
+type Times = Pick<Row, 'elapsed' | 'finished_at' | 'time_to_last_score' | 'time_to_last_solve' | 'solve_time'>;
+
+/** Returns the times of a team that the ranking compares, in its order, and then its time to the finish. */
+export function timesOf({ ranking }: Pick<Hunt, 'ranking'>, row: Times): [Criterion, string][] {
+  const clock = (duration?: string) => duration && format.clock(parseDuration(duration));
+  const times: Record<Criterion, string | undefined> = {
+    elapsed: clock(row.elapsed),
+    finish: row.finished_at && format.time(row.finished_at),
+    last_score: clock(row.time_to_last_score),
+    last_solve: clock(row.time_to_last_solve),
+    solve_time: clock(row.solve_time),
+  };
+  const criteria = [...new Set([...ranking, 'elapsed'])] as Criterion[];
+  return criteria.flatMap((criterion): [Criterion, string][] =>
+    times[criterion] ? [[criterion, times[criterion]]] : [],
+  );
+}
+
+/** Says what a team that is still playing must do for a place, or why it has none. It is empty if there is nothing. */
+export function placeRules(hunt: Hunt, team: Team): string {
+  if (team.place_status) return t.place.reasons[team.place_status];
+  if (team.finished_at) return '';
+  const max = hunt.clock?.late_penalty?.max;
+  const rules = [
+    hunt.place_requires && t.place.needsFinish,
+    max && t.place.maxLate(format.duration(parseDuration(max))),
+  ];
+  return rules.filter(Boolean).join(' ');
+}
+
+/**
+ * Returns why a team whose play has ended has no place. The server waits for the end of the hunt to report a missing
+ * finish, but a team whose own time is over must not be promised a place until then.
+ */
+export function finalStatus(hunt: Hunt, team: Team): Team['place_status'] {
+  const missedFinish = hunt.place_requires && team.kind !== 'test' && team.clock?.state === 'over' && !team.finished_at;
+  return team.place_status ?? (missedFinish ? 'not_finished' : undefined);
+}
+
+/** Returns a division that the hunt declares. */
+export function divisionOf(hunt: Hunt, id?: string) {
+  return hunt.divisions?.find((division) => division.id === id);
+}
+
+export function divisionTitle(hunt: Hunt, id: string): string {
+  return divisionOf(hunt, id)?.title ?? id;
+}
