@@ -25,7 +25,11 @@ async function save(page: Page) {
 }
 
 test('a teacher builds five stations on the map, outdoors on a phone', async ({ cluster, organizer }) => {
-  const phone = await organizer('/new', { viewport: { width: 390, height: 844 }, hasTouch: true });
+  const phone = await organizer('/new', {
+    viewport: { width: 390, height: 844 },
+    hasTouch: true,
+    timezoneId: 'Europe/Zurich',
+  });
   const { page } = phone;
   await phone.moveTo(47.2, 8.5);
   await button(page, /^Stations on a map/).click();
@@ -33,7 +37,10 @@ test('a teacher builds five stations on the map, outdoors on a phone', async ({ 
   await button(page, 'Create hunt').click();
   await button(page, 'Use my position').click();
   await expect(page.getByText('Tap to add a station')).toBeVisible();
-  expect(await cluster.api('GET', '/hunts/schoolyard-trail')).toMatchObject({ clock: { grace: '5m0s' } });
+  expect(await cluster.api('GET', '/hunts/schoolyard-trail')).toMatchObject({
+    clock: { grace: '5m0s' },
+    time_zone: 'Europe/Zurich',
+  });
 
   await button(page, 'Add where I am').click();
   await expect(button(page, 'Pin of Station 1')).toBeVisible();
@@ -246,4 +253,85 @@ test('two editors never overwrite each other', async ({ cluster, organizer }) =>
 
   await button(bea, 'Preview rejudge').click();
   await expect(bea.getByRole('dialog')).toContainText('Red Foxes');
+});
+
+test('a race gets divisions, a shared station and prices, and a solved clue is deleted', async ({
+  cluster,
+  organizer,
+}) => {
+  const clues = [
+    { id: 'steps', title: 'The steps', points: 10, answers: [{ kind: 'number', value: 7 }], attempts: { limit: 3 } },
+    { id: 'gate', title: 'The gate', points: 20, answers: ['friend'] },
+    { id: 'again', title: 'Once more', answers: [{ kind: 'code' }], location: { lat: 47.2, lon: 8.5 } },
+  ];
+  await cluster.api('POST', '/hunts', { id: 'relay', clues });
+  await cluster.addTeam('relay', { id: 'red', name: 'Red Foxes' });
+  await cluster.api('POST', '/hunts/relay/teams/red/submissions', { clue: 'gate', answer: 'friend' });
+  const { page } = await organizer('/h/relay/build?clue=steps', { locale: 'de-DE' });
+  await field(page, 'Number').fill('3,5');
+  await field(page, 'Points').fill('1.000');
+  await section(page, 'Attempts');
+  await field(page, 'And adds to the time').fill('1,5');
+
+  await page.getByLabel('Kind of new stations').selectOption('QR code for several clues');
+  await page.getByRole('group', { name: 'Map of the stations' }).click({ position: { x: 80, y: 200 } });
+  await expect(button(page, 'Shared station Station 4')).toBeVisible();
+  await pick(page, 'Once more');
+  await page.getByRole('combobox', { name: 'Station', exact: true }).selectOption('Station 4');
+  await pick(page, 'Hunt settings');
+  await section(page, 'Divisions');
+  await button(page, 'Add a division').click();
+  await field(page, 'Name of the division').fill('Under 14');
+
+  await pick(page, 'The gate');
+  await button(page, 'Actions for this clue').click();
+  await page.getByRole('menuitem', { name: 'Delete' }).click();
+  await expect(page.getByRole('dialog')).toContainText('1 team solved this. Keep or remove its points?');
+  await button(page, 'Delete and remove the points').click();
+  await save(page);
+  const hunt = await stored(cluster, 'relay');
+  const answers = [{ kind: 'code', station: hunt.clues[2]!.id }];
+  expect(hunt).toMatchObject({
+    divisions: [{ id: 'under-14', title: 'Under 14' }],
+    stations: [{ code: expect.any(String), lat: expect.any(Number) }],
+    clues: [{ points: 1000, answers: [{ value: 3.5 }], attempts: { penalty: '1m30s' } }, { answers }, { answers }],
+  });
+  const score = async () => (await cluster.api<Schemas['Team']>('GET', '/hunts/relay/teams/red')).score;
+  await expect.poll(score).toBe(0);
+  await button(page, 'Undo').click();
+  await save(page);
+  await expect.poll(score).toBe(20);
+});
+
+test('a finding of the rehearsal leads to its setting, and goes once that is changed', async ({
+  cluster,
+  organizer,
+}) => {
+  const clues = [
+    { id: 'gate', title: 'The gate', round: 'route', answers: ['friend'], skip: { cost: 50 } },
+    { id: 'home', title: 'Home', round: 'route', answers: ['kelp'] },
+  ];
+  const race = { ranking: ['elapsed'], finish_clue: 'home', clock: { start: 'team' } };
+  await cluster.api('POST', '/hunts', { id: 'shortcut', ...race, rounds: [{ id: 'route', order: 'fixed' }], clues });
+  const { page } = await organizer('/h/shortcut/build');
+  await button(page, /^Rehearse: \d finding/).click();
+  await expect(page.getByRole('dialog')).toContainText('A fast team needs about');
+  await page.getByRole('link', { name: 'The gate › Skipping' }).first().click();
+  await expect(page.getByRole('checkbox', { name: 'Teams may give up this clue' })).toBeInViewport();
+  await page.getByRole('checkbox', { name: 'Teams may give up this clue' }).uncheck();
+  await button(page, 'Rehearse').click();
+  await expect(page.getByRole('dialog')).toContainText('found nothing that would go wrong');
+});
+
+test('an unchanged export does not open the hunt that it came from', async ({ cluster, organizer }) => {
+  await cluster.api('POST', '/hunts', { id: 'last-year', clues: [{ id: 'door', answers: ['sesame'] }] });
+  await cluster.api('POST', '/hunts/last-year/state', { state: 'closed' });
+  const file = `${cluster.dir}/last-year.zip`;
+  await cluster.cli('hunt', 'export', 'last-year', '-f', file);
+  const { page } = await organizer('/new');
+  await page.locator('input[type=file]').setInputFiles(file);
+  await button(page, 'Create hunt').click();
+  await expect(page.getByRole('alert')).toContainText('This hunt already exists as “last-year”');
+  await button(page, 'Create hunt').click();
+  await page.waitForURL(/last-year-2\/build/);
 });

@@ -166,7 +166,7 @@ for (const [id, engine] of Object.entries(engines)) {
     await phone.see('Add a phone');
     await phone.fits('large-team');
     await phone.click('Ranks');
-    await phone.see(/Otters You 2 solved 30.*The top ten/);
+    await phone.see(/Otters You 2 solved scored in [\d:]+ 30.*The top ten/);
     await phone.fits('large-ranks');
   });
 

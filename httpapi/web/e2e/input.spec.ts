@@ -72,10 +72,13 @@ test('a poor fix is not sent, and an answer from the wrong place is kept', async
   await page.getByRole('textbox', { name: 'Your answer' }).fill('oak');
   await button(page, 'Submit').click();
   await expect(page.getByText('You have to be at the place')).toBeVisible();
+  const guesses = page.getByRole('list', { name: 'Your team’s guesses' }).getByRole('listitem');
+  await expect(guesses).toHaveText([/oak.*Not at the place.*Send again/]);
   await phone.audit('not-there');
   await phone.moveTo(place.lat, place.lon);
   await button(page, 'Send again').click();
-  await expect.poll(() => verdicts(cluster, 'fix')).toEqual(['correct', 'correct']);
+  await expect.poll(() => verdicts(cluster, 'fix')).toEqual(['correct', 'not_there', 'correct']);
+  await expect(guesses).toHaveText([/oak.*Correct/, /oak.*Not at the place/]);
 });
 
 test('only a station code of this hunt is submitted', async ({ cluster, device }) => {

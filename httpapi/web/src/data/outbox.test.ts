@@ -7,7 +7,7 @@ import { advance, htmlPage, json, networkError, openTab, problem, serve, settle,
 interface Attempt {
   key: string;
   team: string;
-  body: { clue?: string; answer?: string; media?: string; claimed_at: string; no_finish?: boolean };
+  body: { clue?: string; answer?: string; media?: string; claimed_at?: string; no_finish?: boolean };
 }
 
 /** A server that records each key once. A fault replaces the response to an attempt if it returns one. */
@@ -76,12 +76,15 @@ describe.each<[string, (attempt: Attempt) => Response | Promise<Response>]>([
   test('the same request is repeated, and later guesses wait', async () => {
     const phone = open();
     server.fault = fault;
+    const made = new Date().toISOString();
     await phone.add('first');
     await phone.add('second', 'b');
     await advance(3 * REQUEST_TIMEOUT);
     expect(server.attempts.length).toBeGreaterThan(1);
     expect(server.attempts.length).toBeLessThan(12);
-    for (const attempt of server.attempts) expect(attempt).toEqual(server.attempts[0]);
+    const [first, ...retries] = server.attempts;
+    expect(first!.body.claimed_at).toBeUndefined();
+    for (const retry of retries) expect(retry).toEqual({ ...first, body: { ...first!.body, claimed_at: made } });
 
     server.fault = undefined;
     await advance(REQUEST_TIMEOUT + MAX_BACKOFF);
@@ -102,7 +105,7 @@ test('a guess is stored before it is sent, and survives a reload with its time a
   open();
   await settle();
   expect(server.attempts.map(({ body }) => body)).toEqual([
-    { clue: 'a', answer: 'text', player: 'Ann', claimed_at: claimed },
+    { clue: 'a', answer: 'text', player: 'Ann' },
     { clue: 'a', answer: 'text', player: 'Ann', claimed_at: claimed },
     { clue: 'p', media: 'hash', claimed_at: claimed },
   ]);
@@ -296,6 +299,17 @@ describe('a code that matches no open clue', () => {
     expect(server.answers()).toEqual(['typo', ...Array(1 + MAX_RESENDS).fill('code')]);
   });
 
+  test('holds the place of a second visit, but not of a scan that a teammate has made too', async () => {
+    const { outbox, scan } = open();
+    server.fault = networkError;
+    for (const code of ['31', '32', '31']) await scan(code);
+    await settle();
+    const solved = { verdict: 'already_solved', clue: 'first' };
+    server.fault = ({ key, body }) => (body.answer === '31' ? json({ key, ...solved }) : undefined);
+    await advance(MAX_BACKOFF);
+    expect(outbox.state.get().entries.map(({ kept }) => kept)).toEqual([false, true, true]);
+  });
+
   test('is not kept if the player saw the verdict at once', async () => {
     const { outbox, scan } = open();
     await scan('code');
@@ -387,6 +401,7 @@ test('only the latest accepted guesses are kept', async () => {
 test('a code finishes only once it is confirmed, after all other guesses and with its original time', async () => {
   const { outbox, add, scan, statuses } = open();
   server.fault = ({ body }) => (body.no_finish ? problem(409, 'would_finish') : networkError());
+  const claimed_at = new Date().toISOString();
   const key = await scan('HOME');
   await add('late');
   await advance(MAX_BACKOFF);
@@ -395,5 +410,26 @@ test('a code finishes only once it is confirmed, after all other guesses and wit
   server.fault = undefined;
   await advance(MAX_BACKOFF);
   expect(server.answers()).toEqual(['late', 'HOME']);
-  expect(server.recorded.get(key)!.body).toEqual({ ...server.attempts[0]!.body, no_finish: undefined });
+  expect(server.recorded.get(key)!.body).toEqual({ ...server.attempts[0]!.body, claimed_at, no_finish: undefined });
+});
+
+test('near a deadline, a guess claims its time although it has not waited', async () => {
+  await open({ nearDeadline: () => true }).add('now');
+  await settle();
+  expect(server.attempts[0]!.body.claimed_at).toBeDefined();
+});
+
+test('a position that missed is not retried, and the next one replaces it under a new key', async () => {
+  const { outbox, add, statuses } = open();
+  const checkIn = (lat: number) => outbox.add({ clue: 'pier', position: { lat, lon: 0, accuracy_m: 40 } }, '', false);
+  server.fault = ({ body }) => problem(422, body.answer ? 'not_there' : 'poor_fix');
+  await add('oak');
+  await checkIn(1);
+  await advance(MAX_BACKOFF);
+  expect(statuses()).toEqual(['not_there', 'poor_fix']);
+  server.fault = undefined;
+  await checkIn(2);
+  await settle();
+  expect(statuses()).toEqual(['not_there', 'accepted']);
+  expect(new Set(server.attempts.map(({ key }) => key)).size).toBe(3);
 });

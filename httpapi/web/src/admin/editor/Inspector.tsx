@@ -7,14 +7,13 @@ import { IconButton } from '../../ui/Button';
 import { Menu, toast } from '../ui';
 import { DeleteDialog } from './dialogs';
 import { ClueForm } from './forms/ClueForm';
-import { DraftZone, IdField } from './forms/fields';
+import { IdField } from './forms/fields';
 import { RoundForm } from './forms/RoundForm';
 import { SettingsForm } from './forms/SettingsForm';
-import { asObject, asText, Cursor, setIn, getIn, type JsonObject } from './json';
+import { asObject, Cursor, setIn, getIn, type JsonObject } from './json';
 import * as items from './items';
 import { readStats } from './server';
 import type { ViewProps } from './Workspace';
-import { knownZone } from './zone';
 
 export function Inspector(props: ViewProps & { onBack: () => void }) {
   const { editor, document, selection, select, onBack } = props;
@@ -66,9 +65,7 @@ export function Inspector(props: ViewProps & { onBack: () => void }) {
         </h2>
         {list && item && <ItemMenu {...props} list={list} item={item} />}
       </header>
-      <div className="editor-form">
-        <DraftZone value={knownZone(asText(document.time_zone))}>{form()}</DraftZone>
-      </div>
+      <div className="editor-form">{form()}</div>
     </section>
   );
 }

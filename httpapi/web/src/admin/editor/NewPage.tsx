@@ -20,7 +20,6 @@ import { clockDefaults } from './places';
 import { validate } from './server';
 import { forgetDraft } from './storage';
 import { isExport, postFile, uploadMedia } from './upload';
-import { browserZone } from './zone';
 
 const words = catalog.create;
 
@@ -172,6 +171,12 @@ function DropZone({ onRead }: { onRead: (source: Source) => void }) {
   );
 }
 
+/** Returns the browser's time zone, unless it has no name that the server would know. */
+function defaultZone(): string | undefined {
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  return /^[A-Z]/.test(zone) && zone !== 'Etc/Unknown' ? zone : undefined;
+}
+
 const decode = (base64: string) => new Blob([Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))]);
 
 function CreateDialog({ source, onClose }: { source: Source; onClose: () => void }) {
@@ -201,7 +206,7 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
       // No clock is added to a document without one, because a clock makes the finish end a team's play.
       const clock = document.clock && { ...clockDefaults(document), ...asObject(document.clock) };
       const hunt = {
-        time_zone: browserZone(),
+        time_zone: defaultZone(),
         ...document,
         privacy,
         clock,

@@ -5,7 +5,6 @@ import { catalog } from '../../i18n/admin/editor';
 import { parseDuration } from '../../i18n/format';
 import { asList, asNumber, asObject, asText, isObject, type JsonObject, type Value } from './json';
 import { idOf, itemsOf, titleOf, type List } from './items';
-import { timeIn } from './zone';
 
 /** The field that tells each kind from those after it. */
 const KINDS = [
@@ -34,12 +33,12 @@ export function titles(document: JsonObject): (list: List, id: Value) => string 
   return (list, id) => all[list].get(asText(id)) ?? asText(id);
 }
 
-export function describe(condition: Value, title: ReturnType<typeof titles>, zone?: string, nested = false): string {
+export function describe(condition: Value, title: ReturnType<typeof titles>, nested = false): string {
   const { solved, all, any, of, round, at_least, score, since, since_unlock, after, at } = asObject(condition);
   const words = catalog.unlock.words;
   const count = asNumber(at_least) ?? 0;
   const delay = () => format.duration(parseDuration(asText(after)));
-  const parts = (list: Value) => asList(list).map((part) => describe(part, title, zone, true));
+  const parts = (list: Value) => asList(list).map((part) => describe(part, title, true));
   const group = (text: string) => (nested ? `(${text})` : text);
   switch (kindOf(condition)) {
     case 'solved':
@@ -63,7 +62,7 @@ export function describe(condition: Value, title: ReturnType<typeof titles>, zon
     case 'after':
       return words.after(delay());
     case 'at':
-      return isNaN(Date.parse(asText(at))) ? '' : words.at(timeIn(asText(at), zone));
+      return isNaN(Date.parse(asText(at))) ? '' : words.at(format.time(asText(at)));
     default:
       return '';
   }

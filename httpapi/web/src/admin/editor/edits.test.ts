@@ -1,8 +1,13 @@
 import { expect, test } from 'vitest';
+import type { Team } from '../../data/model';
 import { distance } from '../../player/geometry';
 import { unlockGraph } from './graph';
-import { copyOf, rematched, rename, slug } from './items';
+import { pathOf, rehearsedTeams, settingLink } from './findings';
+import { copyOf, insert, nextId, rematched, remove, removeHint, rename, revoke, slug } from './items';
+import { merge } from './merge';
+import { localNumber, plainNumber } from './numbers';
 import { movePoint, parsePoint, placeClue, translation } from './places';
+import { moveAllPlaces, moveStation, removeStation, renameStation } from './stations';
 
 test('renaming changes the references to an item, and nothing else with that name', () => {
   const hunt = (clue: string, round: string) => ({
@@ -43,6 +48,7 @@ test.each([
   ['47.2, 8.5', { lat: 47.2, lon: 8.5 }],
   [' −33.85 151.2 ', { lat: -33.85, lon: 151.2 }],
   ['47,2 8,5', { lat: 47.2, lon: 8.5 }],
+  ['47,5 8', { lat: 47.5, lon: 8 }],
   ['geo:47.2,-8.5', { lat: 47.2, lon: -8.5 }],
   ['47.2,', undefined],
   ['151.2, -33.85', undefined],
@@ -91,4 +97,106 @@ test('the graph marks cycles, unknown and unreachable clues, but no harmless loo
   const faults = Object.fromEntries(nodes.map(({ id, fault }) => [id, fault]));
   expect(faults).toEqual({ a: 'cycle', b: 'cycle', c: 'unreachable', ghost: 'unknown' });
   expect(independent.map(({ id }) => id)).toEqual(['free']);
+});
+
+test.each([
+  ['3,5', '3.5', '3.5'],
+  ['3.5', '3.5', '3.5'],
+  ['1,250', '1250', '1.250'],
+  ['1.250', '1.250', '1250'],
+  ['0,250', '0.250', '0.250'],
+  ['1,250,000', '1250000', '1250000'],
+  ['1.250,5', '1250.5', '1250.5'],
+  ['1,250.5', '1250.5', '1250.5'],
+  ['1 250,5', '1250.5', '1250.5'],
+  ['−,5', '-0.5', '-0.5'],
+  ['3,', '3', '3'],
+  ['6,02e23', '6.02e23', '6.02e23'],
+  ['12345678901234567890,1', '12345678901234567890.1', '12345678901234567890.1'],
+  ['1,2,3', undefined, undefined],
+  ['3 m', undefined, undefined],
+])('%s is %s in English and %s in German', (text, english, german) => {
+  expect([plainNumber(text, '.'), plainNumber(text, ',')]).toEqual([english, german]);
+});
+
+test('a stored number is shown so that it reads back the same', () => {
+  for (const separator of '.,') expect(plainNumber(localNumber('1.125', separator), separator)).toBe('1.125');
+});
+
+test('divisions follow their rounds, but never get all rounds by losing their last', () => {
+  const rounds = [{ id: 'a' }, { id: 'b' }];
+  const hunt = { rounds, divisions: [{ rounds: ['a', 'b'] }, { rounds: ['a'] }, {}] };
+  expect(rename(hunt, 'rounds', 'a', 'c').divisions).toEqual([{ rounds: ['c', 'b'] }, { rounds: ['c'] }, {}]);
+  expect(remove(hunt, 'rounds', 'a').divisions).toEqual([{ rounds: ['b'] }, { rounds: ['a'] }, {}]);
+});
+
+test('a revoked clue leaves the list however it returns', () => {
+  const hunt = { clues: [{ id: 'a' }, { id: 'b' }] };
+  const revoked = revoke(hunt, 'a');
+  expect(revoked).toEqual({ clues: [{ id: 'b' }], revoked_clues: ['a'] });
+  expect(insert(revoked, 'clues', { id: 'a' }).revoked_clues).toBeUndefined();
+  expect(rename(revoked, 'clues', 'b', 'a').revoked_clues).toBeUndefined();
+  const edited = { clues: [{ id: 'a', title: 'A' }, { id: 'b' }] };
+  expect(merge(hunt, revoked, edited, () => 'theirs').merged).toEqual(edited);
+  expect(merge(hunt, revoked, revoke(hunt, 'b')).merged).toEqual({ revoked_clues: ['b', 'a'] });
+});
+
+test('a chain of hints closes over one that is removed', () => {
+  const hints = [{ id: 'a' }, { id: 'b', requires: 'a' }, { id: 'c', requires: 'b' }];
+  expect(removeHint(hints, 1)).toEqual([{ id: 'a' }, { id: 'c', requires: 'a' }]);
+  expect(removeHint(hints, 0)).toEqual([{ id: 'b' }, { id: 'c', requires: 'b' }]);
+});
+
+test('clues follow a shared station that is renamed, moved or removed', () => {
+  const here = { lat: 1, lon: 2 };
+  const there = { lat: 3, lon: 4 };
+  const hunt = (station: string, point = here, center?: typeof here) => ({
+    stations: [{ id: station, code: 'POST-31', ...point }],
+    clues: [
+      { id: 'a', location: { show: 'area', center }, answers: [{ kind: 'code', station }] },
+      {
+        id: 'b',
+        answers: [
+          { kind: 'code', station },
+          { kind: 'geo', ...point },
+        ],
+      },
+    ],
+  });
+  expect(renameStation(hunt('s'), 's', 't')).toEqual(hunt('t'));
+  expect(moveStation(hunt('s', here, here), 's', there)).toEqual(hunt('s', there));
+  expect(moveAllPlaces(hunt('s', here, here), () => there)).toEqual(hunt('s', there));
+  expect(removeStation(hunt('s'), 's')).toEqual({
+    clues: [
+      { id: 'a', location: { show: 'area', ...here }, answers: [{ kind: 'code' }] },
+      { id: 'b', answers: [{ kind: 'code' }, { kind: 'geo', ...here }] },
+    ],
+  });
+  expect(rematched(hunt('s'), { ...hunt('s'), stations: [{ id: 's', code: 'NEW' }] })).toEqual(['a', 'b']);
+});
+
+test('a finding leads to its setting, or else to its clue', () => {
+  const hunt = { clues: [{ id: 'a' }, { id: 'b' }] };
+  const finding = { code: 'stranded', text: '' };
+  expect(pathOf(hunt, { ...finding, clue: 'b', path: 'ranking' })).toBe('ranking');
+  expect(pathOf(hunt, { ...finding, clue: 'b' })).toBe('clues[1]');
+  expect(pathOf(hunt, finding)).toBe('');
+  expect(decodeURI(settingLink('h', hunt, 'clues[1].skip'))).toBe('h/h/build?clue=b&view=edit&field=clues[1].skip');
+});
+
+test('a rehearsal gets the teams that will play, and no division that the draft lacks', () => {
+  const teams = [
+    { name: 'Owls', division: 'long', starts_at: 'noon' },
+    { division: 'deleted', time_limit: '1h' },
+    { kind: 'test' },
+    { status: 'disqualified' },
+  ] as Team[];
+  expect(rehearsedTeams({ divisions: [{ id: 'long' }] }, teams)).toEqual([
+    { division: 'long', starts_at: 'noon' },
+    { time_limit: '1h' },
+  ]);
+});
+
+test('the next id counts up, and keeps a year', () => {
+  expect(['walk', 'walk-2', 'walk-2030'].map(nextId)).toEqual(['walk-2', 'walk-3', 'walk-2030-2']);
 });

@@ -35,7 +35,7 @@ export const catalog = {
     invalid: (line: number, path: string | undefined, detail: string) =>
       `Line ${line}${path ? `, ${path}` : ''}: ${detail}.`,
     course: 'Course',
-    allCourses: 'All courses, as divisions of one hunt',
+    allCourses: 'All courses, in one hunt',
     notes: 'Check these points after the import',
     contents: (n: number, files: number) =>
       `It has ${clues(n)}${files > 0 ? plural(files, { one: ' and # file', other: ' and # files' }) : ''}.`,
@@ -231,7 +231,6 @@ export const catalog = {
     remove: (name: string) => `Remove ${name.toLowerCase()}`,
     id: 'Identifier',
     idHelp: 'Do not change it during play: teams would lose their progress on it, and it would count as new.',
-    inZone: (zone: string) => `Time in ${zone.replaceAll('_', ' ')}.`,
     idTaken: 'This identifier is in use.',
   },
 

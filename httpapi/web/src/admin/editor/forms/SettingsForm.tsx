@@ -1,12 +1,11 @@
 import { Upload } from 'lucide-preact';
-import { use, useState } from 'preact/compat';
+import { useState } from 'preact/compat';
 import { format } from '../../../i18n';
 import { catalog } from '../../../i18n/admin/editor';
 import { parseDuration } from '../../../i18n/format';
 import { defaultMap } from '../../data';
 import { asList, asObject, type Cursor, type Value } from '../json';
 import { clockDefaults } from '../places';
-import { timeIn } from '../zone';
 import { Attempts } from './Attempts';
 import { Divisions } from './Divisions';
 import * as f from './fields';
@@ -22,8 +21,7 @@ const zoneOptions = [['', words.noZone], ...ZONES.map((zone) => [zone, zone.repl
 
 export function SettingsForm({ hunt }: { hunt: Cursor }) {
   const of = (...fields: string[]) => fields.map((field) => hunt.at(field));
-  const zone = use(f.DraftZone);
-  const times = of('starts_at', 'ends_at').map(({ text }) => timeIn(text, zone));
+  const times = of('starts_at', 'ends_at').map(({ text }) => (isNaN(Date.parse(text)) ? '' : format.time(text)));
   const revoked = hunt.at('revoked_clues').optional;
   const registration = hunt.at('registration');
   return (

@@ -1,9 +1,8 @@
-import { use } from 'preact/compat';
 import { catalog } from '../../../i18n/admin/editor';
 import { describe, kindOf, titles, type Kind } from '../conditions';
 import { asList, asObject, isObject, type Cursor, type Json, type JsonObject, type Value } from '../json';
 import { idOf, itemsOf, titleOf, type List } from '../items';
-import { Columns, DraftZone, DurationField, Items, NumberField, Section, SelectField, TimeField } from './fields';
+import { Columns, DurationField, Items, NumberField, Section, SelectField, TimeField } from './fields';
 
 export function optionsOf(document: JsonObject, list: List): [string, string][] {
   return itemsOf(document, list).map((item) => [idOf(item), titleOf(item)]);
@@ -16,7 +15,7 @@ interface Props {
 
 /** The condition of a clue or a round. `always` says what its absence means. */
 export function Unlock({ document, at, always }: Props & { always: string }) {
-  const words = describe(at.value, titles(document), use(DraftZone));
+  const words = describe(at.value, titles(document));
   return (
     <Section title={catalog.unlock.title} of={[at]} summary={words || always}>
       <Condition document={document} at={at} always={always} />

@@ -1,14 +1,13 @@
 /** Form fields that are bound to a value of the draft. They convert input, and leave its validation to the server. */
 
 import { ChevronRight, Plus, X } from 'lucide-preact';
-import { createContext, use, useEffect, useId, useState, type ComponentProps, type ReactNode } from 'preact/compat';
+import { useEffect, useId, useState, type ComponentProps, type ReactNode } from 'preact/compat';
 import { catalog } from '../../../i18n/admin/editor';
 import { parseDuration } from '../../../i18n/format';
 import { Button, IconButton } from '../../../ui/Button';
 import { Checkbox } from '../../ui';
 import { asList, asText, equal, formatPath, type Cursor, type Json, type Value } from '../json';
 import { localNumber, plainNumber } from '../numbers';
-import { browserZone, instantOf, wallTime } from '../zone';
 import { GroupProblems, Messages, ProblemIcon, useProblems } from './problems';
 
 export interface FieldProps {
@@ -158,21 +157,17 @@ export function DurationField({ seconds, ...props }: FieldProps & { seconds?: bo
   return <NumberField codec={codec} unit={seconds ? catalog.units.seconds : catalog.units.minutes} {...props} />;
 }
 
-/** The time zone of the draft, if it has one that the browser knows. */
-export const DraftZone = createContext<string | undefined>(undefined);
+const localTime: Codec = {
+  format(value) {
+    const date = new Date(asText(value));
+    return isNaN(+date) ? '' : new Date(+date - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+  },
+  parse: (text) => (!text ? undefined : isNaN(Date.parse(text)) ? null : new Date(text).toISOString()),
+};
 
-/** A time in the draft's time zone, which is named unless it is the browser's. */
-export function TimeField({ hint, ...props }: FieldProps) {
-  const zone = use(DraftZone);
-  const codec: Codec = {
-    format: (value) => (isNaN(Date.parse(asText(value))) ? '' : wallTime(Date.parse(asText(value)), zone)),
-    parse(text) {
-      const instant = instantOf(text, zone);
-      return !text ? undefined : isNaN(instant) ? null : new Date(instant).toISOString();
-    },
-  };
-  const notes = [zone && zone !== browserZone() && catalog.form.inZone(zone), hint].filter(Boolean).join(' ');
-  return <TextField codec={codec} attributes={{ type: 'datetime-local' }} hint={notes} {...props} />;
+/** A time in the browser's time zone. */
+export function TimeField(props: FieldProps) {
+  return <TextField codec={localTime} attributes={{ type: 'datetime-local' }} {...props} />;
 }
 
 /** A list on one line, separated by commas. */
