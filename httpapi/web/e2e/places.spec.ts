@@ -65,14 +65,14 @@ test('a racer sees prices, a route past a photo, and the place or why there is n
   await expect(page.getByRole('radio', { name: 'Under 14' })).toBeChecked();
   await expect(page.getByRole('list', { name: 'Leaderboard' }).getByRole('listitem')).toHaveText([
     /Rank 1.*Owls.*finished in/,
-    /Rank –.*Otters.*Not finished.*scored in.*54/,
+    /Rank –.*Otters.*Did not finish.*scored in.*54/,
   ]);
   await page.getByRole('link', { name: 'Results', exact: true }).click();
   await expect(main).toContainText('no place, because it did not reach the finish');
 
   const { teams } = await cluster.api<{ teams: { id: string; name: string }[] }>('GET', '/hunts/race/teams');
   const otters = teams.find(({ name }) => name === 'Otters')!.id;
-  const at = (await cluster.api<{ last_solve: string }>('GET', `/hunts/race/teams/${otters}`)).last_solve;
+  const at = (await cluster.api<{ last_solve_at: string }>('GET', `/hunts/race/teams/${otters}`)).last_solve_at;
   await cluster.api('POST', '/hunts/race/freeze', {});
   const repair = { kind: 'solve', clue: 'home', at, reason: 'Flat battery' };
   await cluster.api('POST', `/hunts/race/teams/${otters}/adjustments`, repair);

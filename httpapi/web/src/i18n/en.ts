@@ -421,7 +421,7 @@ export const en = {
     needsFinish: 'Your team gets a place only if it reaches the finish.',
     maxLate: (time: string) => `A team that is more than ${time} late gets no place.`,
     // By the status of a team without a rank.
-    statuses: { not_finished: 'Not finished', over_time: 'Over time', guest: 'Guest' },
+    statuses: { not_finished: 'Did not finish', over_time: 'Over time', guest: 'Guest' },
     reasons: {
       not_finished: 'Your team has no place, because it did not reach the finish.',
       over_time: 'Your team has no place, because it was later than this hunt allows.',

@@ -128,14 +128,14 @@ function Report({ document = {}, rehearsal, error, repeat, link }: ReportProps) 
       </p>
     );
   }
-  const { findings, duration } = rehearsal;
+  const { findings, duration, incomplete } = rehearsal;
   const [fast, slow] = [duration.fast, duration.slow].map((text) =>
     parseDuration(text) ? format.duration(parseDuration(text)) : '',
   );
   return (
     <div className="stack tight">
       {findings.length === 0 ? (
-        <Callout tone="good">{words.clean}</Callout>
+        <Callout tone={incomplete ? 'neutral' : 'good'}>{words.clean}</Callout>
       ) : (
         <>
           <strong>{words.found(findings.length)}</strong>
@@ -154,6 +154,7 @@ function Report({ document = {}, rehearsal, error, repeat, link }: ReportProps) 
           </ul>
         </>
       )}
+      {incomplete && <p className="muted">{words.incomplete}</p>}
       {fast && slow && <p>{words.duration(fast, slow)}</p>}
     </div>
   );

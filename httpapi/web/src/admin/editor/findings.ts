@@ -12,8 +12,9 @@ export interface Finding {
 }
 
 export interface Rehearsal {
-  duration: { fast?: string; slow?: string };
+  duration: { fast: string; slow: string };
   findings: Finding[];
+  incomplete?: boolean;
 }
 
 /** Returns what a rehearsal needs of the teams that will play. A division that the draft does not declare has no effect. */

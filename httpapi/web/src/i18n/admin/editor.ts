@@ -102,6 +102,7 @@ export const catalog = {
     clean: 'The rehearsal found nothing that would go wrong.',
     found: (n: number) => plural(n, { one: 'The rehearsal found # problem', other: 'The rehearsal found # problems' }),
     findings: 'Findings',
+    incomplete: 'The hunt is too large for every check, so the rehearsal may have missed something.',
     duration: (fast: string, slow: string) => `A fast team needs about ${fast}, and a slow one about ${slow}.`,
     failed: 'The hunt could not be rehearsed',
     invalid: 'Fix the errors first. Then the hunt is rehearsed after every change.',

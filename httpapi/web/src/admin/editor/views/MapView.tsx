@@ -102,6 +102,7 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
       views.set(hunt, { center: map.getCenter(), zoom: map.getZoom() });
       setClose(map.getZoom() >= MIN_TAP_ZOOM);
     });
+    map.on('unload', () => map.off('moveend')); // Leaflet reports a resize late, even after the map is removed
     if (last) map.setView(last.center, last.zoom);
     else fit(map, document);
     setMap(map);
