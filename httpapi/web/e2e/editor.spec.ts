@@ -271,7 +271,7 @@ test('a race gets divisions, a shared station and prices, and a solved clue is d
   await field(page, 'Number').fill('3,5');
   await field(page, 'Points').fill('1.000');
   await section(page, 'Attempts');
-  await field(page, 'And adds to the time').fill('1,5');
+  await field(page, 'Penalty for each').fill('1,5');
 
   await page.getByLabel('Kind of new stations').selectOption('QR code for several clues');
   await page.getByRole('group', { name: 'Map of the stations' }).click({ position: { x: 80, y: 200 } });

@@ -99,7 +99,7 @@ function Hints({ at }: { at: Cursor }) {
     >
       {(hint) => (
         <>
-          <MarkdownField at={hint.at('text')} label={catalog.hints.text} />
+          <MarkdownField at={hint.at('text')} label={catalog.hints.name(Number(hint.path.at(-1)) + 1)} />
           <Price at={hint} />
           <f.More of={[hint.at('requires'), hint.at('at')]}>
             {(names.length > 1 || hint.at('requires').text) && (
