@@ -112,6 +112,12 @@ interface ReportProps extends Outcome {
   link: (path: string, name: string) => ReactNode;
 }
 
+/** Returns a duration in whole minutes, or "" for 0, which stands for an unknown one. */
+function roughly(duration: string): string {
+  const minutes = Math.ceil(parseDuration(duration) / 60_000);
+  return minutes > 0 ? format.duration(minutes * 60_000) : '';
+}
+
 function Report({ document = {}, rehearsal, error, repeat, link }: ReportProps) {
   if (error) {
     return (
@@ -129,9 +135,8 @@ function Report({ document = {}, rehearsal, error, repeat, link }: ReportProps) 
     );
   }
   const { findings, duration, incomplete } = rehearsal;
-  const [fast, slow] = [duration.fast, duration.slow].map((text) =>
-    parseDuration(text) ? format.duration(parseDuration(text)) : '',
-  );
+  const fast = roughly(duration.fast);
+  const slow = roughly(duration.slow);
   return (
     <div className="stack tight">
       {findings.length === 0 ? (
