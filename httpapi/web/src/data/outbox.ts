@@ -50,9 +50,9 @@ export function isMiss({ problem }: Entry): boolean {
 }
 
 /**
- * Whether a station code came too early, while the player could not be told and may have walked on. It did if it matched
- * no clue. If it matched only a solved one, it did if it follows another station's kept code: that makes it a second
- * visit, rather than a repeat of a teammate's scan.
+ * Whether a station code came too early, while the player could not be told and may have walked on. It did if it
+ * matched no clue. If it matched only a solved one, it did if it follows another station's kept code: that makes it a
+ * second visit, rather than a repeat of a teammate's scan.
  */
 function cameEarly(entry: StoredEntry, result: Submission, previous?: StoredEntry): boolean {
   if (!entry.delayed || entry.guess.clue) return false;

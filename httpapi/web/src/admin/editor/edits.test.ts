@@ -185,12 +185,12 @@ test('a finding leads to its setting, or else to its clue', () => {
 });
 
 test('a rehearsal gets the teams that will play, and no division that the draft lacks', () => {
-  const teams = [
+  const teams: Partial<Team>[] = [
     { name: 'Owls', division: 'long', starts_at: 'noon' },
     { division: 'deleted', time_limit: '1h' },
     { kind: 'test' },
     { status: 'disqualified' },
-  ] as Team[];
+  ];
   expect(rehearsedTeams({ divisions: [{ id: 'long' }] }, teams)).toEqual([
     { division: 'long', starts_at: 'noon' },
     { time_limit: '1h' },

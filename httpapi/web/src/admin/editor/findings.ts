@@ -17,8 +17,8 @@ export interface Rehearsal {
   incomplete?: boolean;
 }
 
-/** Returns what a rehearsal needs of the teams that will play. A division that the draft does not declare has no effect. */
-export function rehearsedTeams(document: JsonObject, teams: Team[]) {
+/** Returns what a rehearsal needs of the teams that will play. It omits a division that the draft lacks. */
+export function rehearsedTeams(document: JsonObject, teams: Partial<Team>[]) {
   const declared = asList(document.divisions).map((division) => asObject(division).id);
   return teams
     .filter(({ kind, status }) => kind !== 'test' && status !== 'disqualified')
