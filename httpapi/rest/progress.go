@@ -49,7 +49,7 @@ type TeamProgress struct {
 	Team     fsm.TeamID `json:"team"`                                     // the team's id
 	Name     string     `json:"name"`                                     // the team's name
 	Division string     `json:"division,omitempty"`                       // the team's division
-	Kind     string     `json:"kind" enum:"normal,test"`                  // test teams are never ranked
+	Kind     string     `json:"kind" enum:"normal,test,guest"`            // test teams are never ranked
 	Status   string     `json:"status" enum:"active,hidden,disqualified"` // only active teams are ranked
 	Clock    TeamClock  `json:"clock"`                                    // the state of the team's play
 	// Stuck is the unpaused time since the team last solved or skipped a clue, or since it has had

@@ -188,9 +188,9 @@ test('a teacher builds, runs and finishes a hunt without a terminal', async ({ c
     await inDialog(desk, 'End the hunt').click();
     await desk.getByRole('link', { name: 'Reveal' }).click();
     const standings = desk.getByRole('table', { name: 'Standings' }).getByRole('row');
-    await expect(standings).toHaveText([/Rank/, /Foxes.*9$/, /Owls.*6$/]);
+    await expect(standings).toHaveText([/Rank/, /Foxes.*9$/, /Owls.*6$/, /Hares.*Nothing solved/]);
     await desk.getByRole('radio', { name: 'Real' }).check();
-    await expect(standings).toHaveText([/Rank/, /Owls.*\+16.*22$/, /Foxes.*9$/]);
+    await expect(standings).toHaveText([/Rank/, /Owls.*\+16.*22$/, /Foxes.*9$/, /Hares/]);
     await teacher.audit('results-frozen');
     await screen.reload();
     await expectRanks(/Foxes.*9 points/, /Owls.*6 points/);
@@ -215,10 +215,11 @@ test('a teacher builds, runs and finishes a hunt without a terminal', async ({ c
   });
 
   await test.step('export', async () => {
-    const csv = (await download(desk, /^Standings as CSV/)).toString();
+    const csv = (await download(desk, /^Results as CSV/)).toString();
     expect(csv.trim().split('\n').slice(1)).toEqual([
       expect.stringMatching(/^1,.*Owls.*,22,/),
       expect.stringMatching(/^2,.*Foxes.*,9,/),
+      expect.stringContaining('Hares'),
     ]);
     expect(JSON.parse((await download(desk, /^CTFtime feed/)).toString()).standings).toEqual([
       { pos: 1, team: 'Owls', score: 22 },
@@ -238,6 +239,7 @@ test('a teacher builds, runs and finishes a hunt without a terminal', async ({ c
       /Rank/,
       /Owls.*22$/,
       /Foxes.*9$/,
+      /Hares/,
     ]);
   });
 });

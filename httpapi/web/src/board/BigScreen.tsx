@@ -2,6 +2,7 @@ import { Snowflake, WifiOff } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
 import { QrCode } from '../charts/QrCode';
 import { ScoreGraph } from '../charts/ScoreGraph';
+import { divisionTitle } from '../admin/teams/divisions';
 import { historyQuery, leaderboardQuery, useNow, useQuery } from '../data/live';
 import type { Hunt } from '../data/model';
 import { shareUrl } from '../data/page';
@@ -37,7 +38,10 @@ function Standings({ hunt }: { hunt: Hunt }) {
   // The list stays while another division loads, so that its control keeps the focus.
   const [divisions, setDivisions] = useState<string[]>([]);
   useEffect(() => void (board && setDivisions(board.divisions ?? [])), [board]);
-  const options = [{ value: '', label: t.bigScreen.allTeams }, ...divisions.map((value) => ({ value, label: value }))];
+  const options = ['', ...divisions].map((value) => ({
+    value,
+    label: divisionTitle(hunt, value) || t.bigScreen.allTeams,
+  }));
 
   return (
     <div className="screen">
@@ -49,7 +53,7 @@ function Standings({ hunt }: { hunt: Hunt }) {
         <Countdown hunt={hunt} />
       </header>
       <main className="screen-main">
-        <Ranks board={board} division={division} showElapsed={hunt.ranking.includes('elapsed')}>
+        <Ranks {...{ hunt, board, division }}>
           {divisions.length > 0 && (
             <Segmented label={t.bigScreen.division} options={options} value={division} onChange={setDivision} />
           )}

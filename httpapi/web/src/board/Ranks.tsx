@@ -1,6 +1,7 @@
 import { ChevronLeft, ChevronRight, Flag, Pause, Play, Users } from 'lucide-preact';
 import { useEffect, useLayoutEffect, useRef, useState, type ReactNode } from 'preact/compat';
-import type { Leaderboard, Row } from '../data/model';
+import { divisionTitle } from '../admin/teams/divisions';
+import type { Hunt, Leaderboard, Row } from '../data/model';
 import { format, t } from '../i18n';
 import { parseDuration } from '../i18n/format';
 import { IconButton } from '../ui/Button';
@@ -11,15 +12,15 @@ const PAGE_SIZE = 10;
 const PAGE_TIME = 8000;
 
 interface Props {
+  hunt: Hunt;
   board?: Leaderboard;
   division: string;
-  showElapsed: boolean;
   /** Controls that share the line of the pager. */
   children: ReactNode;
 }
 
 /** One page of the leaderboard. On a large screen the pages turn by themselves. */
-export function Ranks({ board, division, showElapsed, children }: Props) {
+export function Ranks({ hunt, board, division, children }: Props) {
   const rows = board?.leaderboard ?? [];
   const pages = Math.max(1, Math.ceil(rows.length / PAGE_SIZE));
   const [wanted, setPage] = useState(0);
@@ -34,7 +35,7 @@ export function Ranks({ board, division, showElapsed, children }: Props) {
 
   const first = page * PAGE_SIZE;
   const shown = rows.slice(first, first + PAGE_SIZE);
-  const best = Math.max(1, ...rows.map(({ score }) => score));
+  const best = Math.max(1, ...rows.map(({ score, status }) => (status ? 0 : score)));
   return (
     <section className="screen-ranks" aria-label={t.bigScreen.ranks}>
       <div className="screen-controls row wrap">
@@ -72,7 +73,7 @@ export function Ranks({ board, division, showElapsed, children }: Props) {
       ) : (
         <ol key={`${division} ${page}`} className="ranks plain">
           {shown.map((row, position) => (
-            <Line key={row.team} {...{ row, position, best, showElapsed }} showDivision={!division} />
+            <Line key={row.team} {...{ hunt, row, position, best }} showDivision={!division} />
           ))}
         </ol>
       )}
@@ -81,15 +82,15 @@ export function Ranks({ board, division, showElapsed, children }: Props) {
 }
 
 interface LineProps {
+  hunt: Hunt;
   row: Row;
   position: number;
   /** The highest score, which fills the bar. */
   best: number;
-  showElapsed: boolean;
   showDivision: boolean;
 }
 
-function Line({ row, position, best, showElapsed, showDivision }: LineProps) {
+function Line({ hunt, row, position, best, showDivision }: LineProps) {
   const item = useRef<HTMLLIElement>(null);
   const before = useRef<{ top: number; score: number }>(undefined);
   // CSS transitions would not survive Preact moving the element.
@@ -113,19 +114,23 @@ function Line({ row, position, best, showElapsed, showDivision }: LineProps) {
   }, [position, row.score]);
 
   const started = row.solves > 0 || row.score !== 0;
+  const rank = started ? row.rank : undefined;
+  const time = hunt.ranking.includes('elapsed') ? row.elapsed : undefined;
   return (
     <li ref={item} className={started ? '' : 'unstarted'}>
-      <span className="rank-bar" style={{ inlineSize: `${(100 * Math.max(0, row.score)) / best}%` }} />
-      <span className={`stone numeric ${started && row.rank <= 3 ? `medal-${row.rank}` : 'tone-neutral'}`}>
-        {started ? format.number(row.rank) : '–'}
+      {!row.status && <span className="rank-bar" style={{ inlineSize: `${(100 * Math.max(0, row.score)) / best}%` }} />}
+      <span className={`stone numeric ${rank && rank <= 3 ? `medal-${rank}` : 'tone-neutral'}`}>
+        {rank ? format.number(rank) : '–'}
       </span>
       <bdi className="rank-name">{row.name}</bdi>
       <span className="rank-details muted numeric">
-        {showDivision && row.division && <bdi className="rank-division">{row.division}</bdi>}
-        {row.finished_at ? (
+        {showDivision && row.division && <bdi className="rank-division">{divisionTitle(hunt, row.division)}</bdi>}
+        {row.status ? (
+          <span>{t.bigScreen.statuses[row.status]}</span>
+        ) : row.finished_at ? (
           <span className="row">
             <Flag />
-            {showElapsed && row.elapsed ? format.clock(parseDuration(row.elapsed)) : t.bigScreen.finished}
+            {time ? format.clock(parseDuration(time)) : t.bigScreen.finished}
           </span>
         ) : (
           <span>{t.bigScreen.solves(row.solves)}</span>

@@ -572,6 +572,7 @@ export const en = {
     noTeams: 'No teams yet',
     solves: (n: number) => plural(n, { one: '# solved', other: '# solved' }),
     finished: 'Finished',
+    statuses: { over_time: 'Over time', not_finished: 'Did not finish', guest: 'Guest' },
     frozen: 'Ranks are frozen',
     offline: 'Offline, reconnecting',
     noGraph: 'The graph will appear when the standings update.',

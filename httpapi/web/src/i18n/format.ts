@@ -1,3 +1,5 @@
+import { foreignZoneName, knownZone } from './zone';
+
 const unitMs: Record<string, number> = {
   d: 86_400_000,
   h: 3_600_000,
@@ -18,6 +20,9 @@ export function parseDuration(text = ''): number {
   return text.startsWith('-') ? -ms : ms;
 }
 
+/** As the current time of `time` and `exactTime`, it makes them show the date. */
+export const WITH_DATE = 0;
+
 function split(seconds: number) {
   return {
     day: Math.floor(seconds / 86_400),
@@ -32,10 +37,28 @@ export function formats(locale: string) {
   const number = new Intl.NumberFormat(locale);
   const signed = new Intl.NumberFormat(locale, { signDisplay: 'exceptZero' });
   const padded = new Intl.NumberFormat(locale, { minimumIntegerDigits: 2 });
-  const time = new Intl.DateTimeFormat(locale, { timeStyle: 'short' });
-  const dateTime = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
   const list = new Intl.ListFormat(locale);
   const units = new Map<string, Intl.NumberFormat>();
+  const dates = new Map<string, Intl.DateTimeFormat>();
+  let currentZone: string | undefined;
+
+  function date(at: number, options: Intl.DateTimeFormatOptions): string {
+    const key = JSON.stringify(options);
+    const f = dates.get(key) ?? new Intl.DateTimeFormat(locale, options);
+    dates.set(key, f);
+    return f.format(at);
+  }
+
+  /** Returns a formatter of the time of day. It adds the date unless that is the same as at `now`. */
+  function times(timeStyle: 'short' | 'medium') {
+    return (time: string | number, now = Date.now(), zone = currentZone): string => {
+      const at = new Date(time).getTime();
+      const timeZone = knownZone(zone);
+      const dateStyle = date(at, { timeZone }) === date(now, { timeZone }) ? undefined : 'medium';
+      const name = foreignZoneName(at, timeZone);
+      return date(at, { timeZone, dateStyle, timeStyle }) + (name ? ` (${name})` : '');
+    };
+  }
 
   function withUnit(value: number, unit: string): string {
     const f = units.get(unit) ?? new Intl.NumberFormat(locale, { style: 'unit', unit, maximumFractionDigits: 1 });
@@ -67,11 +90,15 @@ export function formats(locale: string) {
       return `${head}:${padded.format(second)}`;
     },
 
-    /** The time of day, with the date unless it is today's. */
-    time(at: string | number, now = Date.now()): string {
-      const date = new Date(at);
-      return (date.toDateString() === new Date(now).toDateString() ? time : dateTime).format(date);
+    /** The time of day, with the date unless it is today's, and with the zone if that differs from the browser's. */
+    time: times('short'),
+    /** Like time, with seconds. */
+    exactTime: times('medium'),
+    /** Sets the IANA zone of all times. If it is absent or unknown, they are in the browser's. */
+    setZone(zone?: string): void {
+      currentZone = knownZone(zone);
     },
+    zone: () => currentZone,
 
     distance(meters: number): string {
       if (meters < 995) return withUnit(meters < 100 ? Math.round(meters) : Math.round(meters / 10) * 10, 'meter');

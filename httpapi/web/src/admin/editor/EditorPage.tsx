@@ -3,18 +3,22 @@ import { useEffect, useMemo, useRef, useState, type ReactNode } from 'preact/com
 import { asApiError } from '../../data/api';
 import { useObservable } from '../../data/live';
 import type { Live } from '../../data/model';
+import { format } from '../../i18n';
 import { catalog } from '../../i18n/admin/editor';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { api, body, downloadUrl, updates, useAction, useHunt } from '../data';
 import { session } from '../data/session';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
+import { FollowStartDialog } from '../teams/ShiftStarts';
+import { timeOf, type Move } from '../teams/starts';
 import { Loaded, Menu, Page, toast } from '../ui';
 import './editor.css';
 import { ConflictsDialog, ProblemsDialog } from './dialogs';
 import { Editor, isDirty, type SaveResult } from './editor';
 import { AllProblems, problemsOf, sentence, type Problem } from './forms/problems';
 import { rematched, subjectOf } from './items';
+import { asText } from './json';
 import { serverOf } from './server';
 import { draftStorage } from './storage';
 import { useNavigation, Workspace } from './Workspace';
@@ -56,6 +60,8 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
   const [conflict, setConflict] = useState<SaveResult & { outcome: 'conflict' }>();
   const [afterSave, setAfterSave] = useState<{ rejudge: string[]; warnings: string[] }>({ rejudge: [], warnings: [] });
   const [rejudging, setRejudging] = useState(false);
+  const [moved, setMoved] = useState<Move>();
+  format.setZone(asText(document.time_zone));
 
   const save = () =>
     saving.run(async () => {
@@ -66,7 +72,12 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
       if (result.merged) toast(catalog.save.merged);
       else if (!result.before.clues && result.after.clues) toast(catalog.save.next);
       // Some warnings depend on what teams have played, so only a save returns them.
-      const warnings = result.warnings.filter(({ detail }) => !known.some((warning) => warning.detail === detail));
+      // The one about the teams' starts is replaced by an offer to move them.
+      const warnings = result.warnings.filter(
+        ({ path, detail }) => path !== 'starts_at' && !known.some((warning) => warning.detail === detail),
+      );
+      const move = { from: timeOf(asText(result.before.starts_at)), to: timeOf(asText(result.after.starts_at)) };
+      if (!isNaN(move.to) && move.from !== move.to) setMoved(move);
       const changed = await guessed(hunt, rematched(result.before, result.after));
       setAfterSave(({ rejudge }) => ({
         rejudge: [...new Set([...rejudge, ...changed])],
@@ -180,6 +191,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
           onClose={() => setConflict((shown) => (shown === conflict ? undefined : shown))}
         />
       )}
+      {moved && <FollowStartDialog move={moved} onClose={() => setMoved(undefined)} />}
       {rejudging && (
         <RejudgeDialog
           clue={afterSave.rejudge.length === 1 ? afterSave.rejudge[0] : undefined}

@@ -1,7 +1,7 @@
 import { CloudOff, SearchX } from 'lucide-preact';
 import { Component, lazy, Suspense, useCallback, type ComponentType, type ReactNode } from 'preact/compat';
 import { useObservable } from '../../data/live';
-import { t } from '../../i18n';
+import { format, t } from '../../i18n';
 import { text } from '../../i18n/admin/frame';
 import { Button } from '../../ui/Button';
 import { Empty, Loading } from '../../ui/Empty';
@@ -49,6 +49,7 @@ function Console() {
   const [route, staff] = [useRoute(), useStaff()];
   const { connection, ...hunt } = useHuntSource(route.hunt);
   const resolveMedia = useCallback((id: string) => mediaUrl(route.hunt, id), [route.hunt]);
+  format.setZone(hunt.data?.time_zone);
   return (
     <CurrentHunt value={hunt.data}>
       <MediaUrl value={resolveMedia}>

@@ -1,4 +1,13 @@
-import { BookOpen, CircleUser, ExternalLink, LogOut, MonitorPlay, Smartphone, WifiOff } from 'lucide-preact';
+import {
+  BookOpen,
+  CalendarClock,
+  CircleUser,
+  ExternalLink,
+  LogOut,
+  MonitorPlay,
+  Smartphone,
+  WifiOff,
+} from 'lucide-preact';
 import { useEffect, useRef, useState, type ReactNode } from 'preact/compat';
 import { reachable } from '../../data/api';
 import { useObservable } from '../../data/live';
@@ -105,10 +114,24 @@ export function Frame({ hunt, connection, children }: Props) {
           {hunt?.document && <StorageWarning hunt={hunt.id} />}
         </div>
         {hunt && ofHunt.includes('results') && <RetentionBanner hunt={hunt} />}
+        {hunt && ofHunt.includes('live') && route.page !== 'live' && <UnscheduledBanner hunt={hunt} />}
         {children}
       </main>
       {accountOpen && <Account hunt={hunt} onClose={() => setAccountOpen(false)} />}
     </div>
+  );
+}
+
+function UnscheduledBanner({ hunt }: { hunt: Hunt }) {
+  if (hunt.state !== 'draft' || !hunt.starts_at) return null;
+  return (
+    <p className="console-warning">
+      <CalendarClock />
+      <span className="grow">
+        {text.unscheduled.warning(format.time(hunt.starts_at))}{' '}
+        <Link to={`h/${hunt.id}/live`}>{text.unscheduled.action}</Link>
+      </span>
+    </p>
   );
 }
 

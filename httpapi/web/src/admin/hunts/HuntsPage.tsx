@@ -100,9 +100,11 @@ function List({ hunts }: { hunts: Hunt[] }) {
 
 function schedule(hunt: Hunt, now: number): string | undefined {
   const { starts_at: start, ends_at: end } = hunt;
-  if (start && now < Date.parse(start)) return text.starts(format.time(start, now));
-  if (end && now >= Date.parse(end)) return text.ended(format.time(end, now));
-  return end && hunt.state !== 'closed' ? text.ends(format.time(end, now)) : undefined;
+  const time = (at: string) => format.time(at, now, hunt.time_zone);
+  if (start && hunt.state === 'draft') return text.unscheduled(time(start));
+  if (start && now < Date.parse(start)) return text.starts(time(start));
+  if (end && now >= Date.parse(end)) return text.ended(time(end));
+  return end && hunt.state !== 'closed' ? text.ends(time(end)) : undefined;
 }
 
 function Card({ hunt, now, onDelete }: { hunt: Hunt; now: number; onDelete: () => void }) {

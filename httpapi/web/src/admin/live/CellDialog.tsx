@@ -7,6 +7,8 @@ import { Dialog } from '../../ui/Dialog';
 import { Field } from '../../ui/Field';
 import { Link } from '../../ui/router';
 import { api, body, useHunt, useQuery } from '../data';
+import { timestamp } from '../teams/starts';
+import { When } from '../teams/When';
 import { FormDialog, Loaded, toast } from '../ui';
 import type { Cell, TeamProgress } from './cells';
 import type { ClueSummary } from './clues';
@@ -83,22 +85,27 @@ export function CellDialog({ team, clue, cell, onClose }: Props) {
         </Link>
       </div>
       {action === 'message' && <AnnounceDialog team={{ id: team.team, name: team.name }} onClose={back} />}
-      {action && action !== 'message' && <Adjust kind={action} team={team.team} clue={clue.id} onClose={back} />}
+      {action && action !== 'message' && <Adjust kind={action} team={team} clue={clue.id} onClose={back} />}
     </Dialog>
   );
 }
 
-function Adjust({ kind, team, clue, onClose }: { kind: Kind; team: string; clue: string; onClose: () => void }) {
+function Adjust({ kind, team, clue, onClose }: { kind: Kind; team: TeamProgress; clue: string; onClose: () => void }) {
   const { id: hunt } = useHunt();
   const [reason, setReason] = useState(t.defaultReason);
+  const [at, setAt] = useState<number>();
   async function send(key: string) {
-    const params = { path: { hunt, team }, header: { 'Idempotency-Key': key } };
+    const params = { path: { hunt, team: team.team }, header: { 'Idempotency-Key': key } };
     const value = kind === 'attempts' ? ADDED_ATTEMPTS : undefined;
-    await api.POST('/v1/hunts/{hunt}/teams/{team}/adjustments', { params, body: { kind, clue, value, reason } });
+    const adjustment = { kind, clue, value, reason, at: at ? timestamp(at) : undefined };
+    await api.POST('/v1/hunts/{hunt}/teams/{team}/adjustments', { params, body: adjustment });
     toast(t.done[kind]);
   }
   return (
     <FormDialog title={t.actions[kind]} action={t.actions[kind]} onSubmit={send} onClose={onClose}>
+      {kind !== 'attempts' && (
+        <When solves={kind === 'solve' ? clue : undefined} clock={team.clock} value={at} onChange={setAt} />
+      )}
       <Field label={t.reason} hint={t.reasonHint} required value={reason} onChange={setReason} />
     </FormDialog>
   );

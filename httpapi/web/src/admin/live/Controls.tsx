@@ -1,17 +1,40 @@
-import { Eye, Flag, Pause, Play, Snowflake, TimerReset, Trophy } from 'lucide-preact';
+import {
+  ArrowLeftRight,
+  CalendarClock,
+  Eye,
+  Flag,
+  History,
+  Pause,
+  Play,
+  Snowflake,
+  TimerReset,
+  Trophy,
+} from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { phaseOf, type Phase } from '../../data/phase';
 import { format } from '../../i18n';
 import { live } from '../../i18n/admin/live';
+import { text as teams } from '../../i18n/admin/teams';
 import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Link } from '../../ui/router';
 import { useHunt, useNow, type Hunt, type Schemas } from '../data';
-import { attempt, toast } from '../ui';
-import { EndDialog, ExtendDialog, FreezeDialog, PauseDialog, setState, StartDialog } from './schedule';
+import { ShiftDialog } from '../teams/ShiftStarts';
+import { attempt, Menu, toast } from '../ui';
+import { PausesDialog } from './PausesDialog';
+import { EndDialog, ExtendDialog, FreezeDialog, PauseDialog, ScheduleDialog, setState, StartDialog } from './schedule';
 
 const t = live.clock;
-const dialogs = { start: StartDialog, pause: PauseDialog, extend: ExtendDialog, freeze: FreezeDialog, end: EndDialog };
+const dialogs = {
+  start: StartDialog,
+  schedule: ScheduleDialog,
+  pause: PauseDialog,
+  extend: ExtendDialog,
+  freeze: FreezeDialog,
+  end: EndDialog,
+  pauses: PausesDialog,
+  shift: ShiftDialog,
+};
 
 type Totals = Schemas['ProgressTotals'];
 
@@ -22,6 +45,7 @@ export function Controls({ totals }: { totals?: Totals }) {
   const [resuming, setResuming] = useState(false);
   const phase = phaseOf(hunt, now);
   const started = phase !== 'draft' && phase !== 'upcoming';
+  const unscheduled = phase === 'draft' && Date.parse(hunt.starts_at ?? '') > now;
   const Open = open && dialogs[open];
 
   async function resume() {
@@ -44,9 +68,18 @@ export function Controls({ totals }: { totals?: Totals }) {
       </div>
       <div className="live-controls-actions">
         {!started && (
-          <Button variant="primary" icon={Play} onClick={() => setOpen('start')}>
-            {live.start.action}
-          </Button>
+          <>
+            <Button variant={unscheduled ? 'secondary' : 'primary'} icon={Play} onClick={() => setOpen('start')}>
+              {live.start.action}
+            </Button>
+            <Button
+              variant={unscheduled ? 'primary' : 'secondary'}
+              icon={CalendarClock}
+              onClick={() => setOpen('schedule')}
+            >
+              {phase === 'draft' ? live.schedule.first.action : live.schedule.again.action}
+            </Button>
+          </>
         )}
         {phase === 'running' && (
           <Button icon={Pause} onClick={() => setOpen('pause')}>
@@ -75,13 +108,20 @@ export function Controls({ totals }: { totals?: Totals }) {
           </Button>
         )}
         {phase === 'over' && results}
+        <Menu
+          label={t.more}
+          items={[
+            { label: teams.shift.title, icon: ArrowLeftRight, onSelect: () => setOpen('shift') },
+            started && { label: live.pauses.title, icon: History, onSelect: () => setOpen('pauses') },
+          ]}
+        />
         {hunt.freeze_at && (hunt.frozen || Date.parse(hunt.freeze_at) > now) && (
           <p className="live-controls-freeze row small" role="status">
             <Snowflake /> {(hunt.frozen ? t.frozenSince : t.freezesAt)(format.time(hunt.freeze_at))}
           </p>
         )}
       </div>
-      {Open && <Open playing={totals ? totals.playing + totals.late : 0} onClose={() => setOpen(undefined)} />}
+      {Open && <Open totals={totals} onClose={() => setOpen(undefined)} />}
     </section>
   );
 }
@@ -94,7 +134,7 @@ function Clock({ hunt, phase, now }: { hunt: Hunt; phase: Phase; now: number }) 
     phase === 'draft' && t.draftHelp,
     phase === 'paused' && reason,
     state === 'closed' && t.closed,
-    starts_at && Date.parse(starts_at) > now && t.startsAt(format.time(starts_at)),
+    phase === 'upcoming' && t.startsAt(format.time(starts_at!)),
     ends_at && (ended || state !== 'closed') && (ended ? t.endedAt : t.endsAt)(format.time(ends_at)),
     phase === 'running' && !ends_at && t.noEnd,
     phase !== 'over' && clock?.limit && t.limit(format.duration(parseDuration(clock.limit))),
@@ -108,6 +148,11 @@ function Clock({ hunt, phase, now }: { hunt: Hunt; phase: Phase; now: number }) 
         {target && <span className="muted"> {phase === 'upcoming' ? t.untilStart : t.left}</span>}
       </p>
       <p className="muted small">{facts.filter(Boolean).join(' · ')}</p>
+      {phase === 'draft' && starts_at && (
+        <p className="live-controls-unscheduled small">
+          {(Date.parse(starts_at) > now ? t.willNotStart : t.didNotStart)(format.time(starts_at))}
+        </p>
+      )}
     </div>
   );
 }

@@ -99,7 +99,7 @@ interface RowProps extends Omit<Props, 'teams'> {
 const TeamRow = memo(({ team, clues, threshold, compact, tabStop, onSelect, hunt }: RowProps) => {
   const cells = cellsOf(team, clues, threshold);
   const solved = cells.filter(({ state }) => state === 'solved').length;
-  const flag = team.kind === 'test' ? t.test : team.status !== 'active' && t.statuses[team.status];
+  const flag = team.status !== 'active' ? t.statuses[team.status] : t.kinds[team.kind];
   return (
     <tr>
       <th scope="row">

@@ -1,11 +1,14 @@
-import { Check, Lightbulb } from 'lucide-preact';
+import { Check, History, Lightbulb } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
 import { live } from '../../i18n/admin/live';
+import { text } from '../../i18n/admin/teams';
+import { IconButton } from '../../ui/Button';
 import { Chip, type Tone } from '../../ui/Callout';
-import type { Schemas } from '../data';
+import { useHunt, type Schemas } from '../data';
 import { NudgeDialog } from '../repair/NudgeDialog';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
+import { acceptClaim, delayedClaim, describeClaim } from '../teams/claims';
 import { Menu } from '../ui';
 import { useClues } from './clues';
 
@@ -21,6 +24,8 @@ const tones: Record<Guess['verdict'], Tone> = {
   pending: 'accent',
   duplicate: 'neutral',
   already_solved: 'neutral',
+  poor_fix: 'warn',
+  not_there: 'warn',
 };
 
 interface Repair {
@@ -56,6 +61,7 @@ interface Props {
 
 /** A list of guesses, in which a wrong one can be accepted or nudged. */
 export function Guesses({ label, guesses, className = '', onTeam }: Props) {
+  const hunt = useHunt();
   const { byId, titleOf } = useClues();
   const { open, dialog } = useRepair();
   return (
@@ -64,6 +70,7 @@ export function Guesses({ label, guesses, className = '', onTeam }: Props) {
         {guesses.map((guess) => {
           const { team, team_name: name, clue = '', answer, verdict } = guess;
           const repairable = answer && byId.get(clue)?.typed && (verdict === 'incorrect' || verdict === 'duplicate');
+          const claim = delayedClaim(guess);
           return (
             <li key={`${team} ${guess.submission}`} className="row">
               <div className="grow">
@@ -77,9 +84,18 @@ export function Guesses({ label, guesses, className = '', onTeam }: Props) {
                   )}
                   {onTeam ? <bdi>{clue ? titleOf(clue) : t.unknownCode}</bdi> : <bdi>{guess.player}</bdi>}
                 </div>
+                {claim && <div className="facts">{describeClaim(claim, guess.at)}</div>}
               </div>
               <Chip tone={tones[verdict]}>{t.verdicts[verdict]}</Chip>
               <div className="live-answer-actions">
+                {claim && verdict === 'correct' && (
+                  <IconButton
+                    variant="quiet"
+                    icon={History}
+                    label={text.claim.accept}
+                    onClick={() => void acceptClaim(hunt.id, team, clue, claim)}
+                  />
+                )}
                 {repairable && (
                   <Menu
                     label={t.actions(answer)}

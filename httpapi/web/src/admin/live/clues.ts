@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/compat';
-import { useHunt } from '../data';
+import { useHunt, type Schemas } from '../data';
 
 export interface ClueSummary {
   id: string;
@@ -17,13 +17,21 @@ const typedKinds = ['text', 'regex', 'number'];
 export function useClues() {
   const { id, version, document } = useHunt();
   return useMemo(() => {
+    const stations = new Map(document?.stations?.map((station) => [station.id, station]));
+    // A location without coordinates has those of the clue's station.
+    function placeOf(location: Schemas['DocumentLocation'], answers: Schemas['DocumentAnswer'][]) {
+      const named = answers.map((answer) =>
+        typeof answer === 'object' ? stations.get(answer.station ?? '') : undefined,
+      );
+      return [location, ...named].find((place) => place?.lat !== undefined) as ClueSummary['location'];
+    }
     const clues = (document?.clues ?? []).map(
       ({ id, title, answers = [], require = 'any', location }): ClueSummary => ({
         id,
         title: title || id,
         typed: answers.some((answer) => typeof answer !== 'object' || typedKinds.includes(answer.kind ?? 'text')),
         single: require === 'any' || require === 1,
-        location: location as ClueSummary['location'], // a stored location has both coordinates
+        location: location && placeOf(location, answers),
       }),
     );
     const byId = new Map(clues.map((clue) => [clue.id, clue]));

@@ -1,6 +1,7 @@
 import { useRef } from 'preact/compat';
 import { live as t } from '../../i18n/admin/live';
 import { aged, api, body, useHunt, useQuery, type Live, type Schemas } from '../data';
+import { divisionTitle } from '../teams/divisions';
 import { Select } from '../ui';
 
 export type Progress = Schemas['Progress'];
@@ -34,10 +35,13 @@ export interface DivisionProps {
 
 /** Selects a division. It renders nothing in a hunt without any. */
 export function DivisionSelect({ division, setDivision }: DivisionProps) {
-  const { id: hunt } = useHunt();
-  const params = { path: { hunt }, query: { page_size: 1 } };
-  const { data } = useQuery(hunt, () => body(api.GET('/v1/hunts/{hunt}/leaderboard', { params })));
+  const hunt = useHunt();
+  const params = { path: { hunt: hunt.id }, query: { page_size: 1 } };
+  const { data } = useQuery(hunt.id, () => body(api.GET('/v1/hunts/{hunt}/leaderboard', { params })));
   if (!data?.divisions?.length) return null;
-  const options = ['', ...data.divisions].map((value) => ({ value, label: value || t.allDivisions }));
+  const options = ['', ...data.divisions].map((value) => ({
+    value,
+    label: divisionTitle(hunt, value) || t.allDivisions,
+  }));
   return <Select compact label={t.division} options={options} value={division} onChange={setDivision} />;
 }

@@ -5,18 +5,22 @@ import { serverClock } from '../../data/time';
 import { format } from '../../i18n';
 import { live } from '../../i18n/admin/live';
 import { parseDuration } from '../../i18n/format';
+import { browserZone, knownZone } from '../../i18n/zone';
 import { Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
-import { api, editHunt, useHunt, type Schemas } from '../data';
-import { Checkbox, FormDialog, toast } from '../ui';
+import { Link } from '../../ui/router';
+import { api, editHunt, useHunt, useNow, useQuery, UserError, type HuntDocument, type Schemas } from '../data';
+import { RehearsalFindings } from '../editor/Rehearsal';
+import { listItems } from '../inbox/items';
+import { ShiftStarts, useShift } from '../teams/ShiftStarts';
+import { MINUTE, nextMultiple, shiftFor, timeOf, timestamp } from '../teams/starts';
+import { Checkbox, FormDialog, TimeInput, toast } from '../ui';
 import { announce } from './Notices';
 
-const MINUTE = 60_000;
 const MAX_MINUTES = 7 * 24 * 60;
 
 interface Props {
-  /** The number of teams whose clock is running. */
-  playing: number;
+  totals?: Schemas['ProgressTotals'];
   onClose: () => void;
 }
 
@@ -24,25 +28,97 @@ export async function setState(hunt: string, state: Schemas['HuntState']['state'
   await api.POST('/v1/hunts/{hunt}/state', { params: { path: { hunt } }, body: { state, reason } });
 }
 
-const isFuture = (time?: string) => !!time && Date.parse(time) > serverClock.now();
-const timestamp = (ms: number) => new Date(ms).toISOString();
+/**
+ * Holds the state of a dialog that opens the hunt with a new start, in milliseconds. Without one, it suggests the
+ * hunt's or the first team's. It returns the offers to move the end and the teams' starts along with it.
+ */
+function useOpening(chosen?: number) {
+  // The times are computed from the hunt as it was at first, so that a retry does not move them twice.
+  const [{ id, state, starts_at, ends_at, document: original }] = useState(useHunt());
+  const [now] = useState(serverClock.now());
+  const from = timeOf(starts_at);
+  const startFor = (first: number) => chosen ?? [from, first].find((at) => at > now) ?? nextMultiple(now, 15 * MINUTE);
+  const shift = useShift((first) => shiftFor({ from, to: startFor(first), opensAt: now }, first));
+  const to = startFor(timeOf(shift.starts?.first));
+  const by = nextMultiple(to - from, MINUTE) || shift.by;
+  const [choice, setChoice] = useState<boolean>();
+  const movesEnd = !!ends_at && by !== 0 && (choice ?? by > 0);
+  const end = timeOf(ends_at) + (movesEnd ? by : 0);
+
+  async function open(setsStart: boolean, zone?: string) {
+    if (setsStart || movesEnd) {
+      await editHunt(id, (document) => {
+        if (setsStart) document.starts_at = timestamp(to);
+        if (movesEnd) document.ends_at = timestamp(end);
+        if (movesEnd && original?.freeze_at) document.freeze_at = timestamp(timeOf(original.freeze_at) + by);
+        document.time_zone ??= zone;
+      });
+    }
+    await shift.apply();
+    if (state === 'draft') await setState(id, 'open');
+  }
+  const offers = (
+    <>
+      <ShiftStarts shift={shift} />
+      {ends_at && by !== 0 && (
+        <Checkbox
+          label={live.schedule.moveEnd(!!original?.freeze_at, format.duration(by), by > 0)}
+          hint={live.schedule.newEnd(format.time(timeOf(ends_at) + by), format.time(ends_at))}
+          value={movesEnd}
+          onChange={setChoice}
+        />
+      )}
+      {end <= to && <Callout tone="warn">{live.schedule.ended(format.time(end))}</Callout>}
+      <RehearsalFindings hunt={id} />
+    </>
+  );
+  return { from, to, loading: shift.loading, endsFirst: end <= to, offers, open };
+}
 
 export function StartDialog({ onClose }: Props) {
   const t = live.start;
-  const { id, state, starts_at, ends_at, clock } = useHunt();
-  const [keep, setKeep] = useState(false);
-  const scheduled = isFuture(starts_at);
+  const { clock } = useHunt();
+  // The time in the offers follows the clock, in case the dialog stays open for a while.
+  useNow();
+  const now = serverClock.earliest();
+  const { from, loading, endsFirst, offers, open } = useOpening(now);
+  if (loading) return null;
   async function start() {
-    if (scheduled && !keep) await editHunt(id, (document) => (document.starts_at = timestamp(serverClock.earliest())));
-    await setState(id, 'open');
-    toast(keep ? t.opened : t.done);
+    await open(!isNaN(from) && !endsFirst);
+    toast(t.done);
   }
   return (
-    <FormDialog title={t.title} action={keep ? t.open : t.action} onSubmit={start} onClose={onClose}>
-      <p>{clock?.start === 'team' ? t.teamStart : t.help}</p>
-      {scheduled && <Callout tone="info">{t.scheduled(format.time(starts_at!))}</Callout>}
-      {scheduled && state === 'draft' && <Checkbox label={t.keepSchedule} value={keep} onChange={setKeep} />}
-      {ends_at && !isFuture(ends_at) && <Callout tone="warn">{t.ended}</Callout>}
+    <FormDialog title={t.title} action={t.action} onSubmit={start} onClose={onClose}>
+      <p>
+        {clock?.start === 'team' ? t.teamStart : t.help} {!isNaN(from) && !endsFirst && t.replaces(format.time(from))}
+      </p>
+      {offers}
+    </FormDialog>
+  );
+}
+
+export function ScheduleDialog({ onClose }: Props) {
+  const t = live.schedule;
+  const [{ state }] = useState(useHunt());
+  const [chosen, setChosen] = useState<number>();
+  const { to: start, loading, endsFirst, offers, open } = useOpening(chosen);
+  if (loading) return null;
+  async function schedule() {
+    if (start <= serverClock.now()) throw new UserError(t.past);
+    await open(true, knownZone(browserZone()));
+    toast(t.done(format.time(start)));
+  }
+  const words = state === 'draft' ? t.first : t.again;
+  return (
+    <FormDialog
+      title={words.title}
+      action={words.action}
+      disabled={isNaN(start) || endsFirst}
+      onSubmit={schedule}
+      onClose={onClose}
+    >
+      <TimeInput label={t.start} hint={t.help} required initial={start} onChange={setChosen} />
+      {offers}
     </FormDialog>
   );
 }
@@ -122,37 +198,67 @@ export function ExtendDialog({ onClose }: Props) {
   );
 }
 
+async function freeze(hunt: string, document: HuntDocument | undefined, reveal: 'manual' | 'at_end'): Promise<void> {
+  if ((document?.reveal ?? 'manual') !== reveal) await editHunt(hunt, (latest) => (latest.reveal = reveal));
+  await api.POST('/v1/hunts/{hunt}/freeze', { params: { path: { hunt } }, body: {} });
+}
+
 export function FreezeDialog({ onClose }: Props) {
   const t = live.freeze;
   const { id: hunt, document } = useHunt();
   const [manual, setManual] = useState(true);
-  async function freeze() {
-    const reveal = manual ? 'manual' : 'at_end';
-    if ((document?.reveal ?? 'manual') !== reveal) await editHunt(hunt, (latest) => (latest.reveal = reveal));
-    await api.POST('/v1/hunts/{hunt}/freeze', { params: { path: { hunt } }, body: {} });
+  async function submit() {
+    await freeze(hunt, document, manual ? 'manual' : 'at_end');
     toast(t.done);
   }
   return (
-    <FormDialog title={t.title} action={t.confirm} onSubmit={freeze} onClose={onClose}>
+    <FormDialog title={t.title} action={t.confirm} onSubmit={submit} onClose={onClose}>
       <p>{t.help}</p>
       <Checkbox label={t.manual} value={manual} onChange={setManual} />
     </FormDialog>
   );
 }
 
-export function EndDialog({ playing, onClose }: Props) {
+export function EndDialog({ totals, onClose }: Props) {
   const t = live.end;
-  const { id, frozen, document } = useHunt();
+  const { id, frozen, document, place_requires } = useHunt();
+  const count = async (kind: 'photo' | 'question') => (await listItems(id, 'open', kind, 1)).open;
+  const inbox = useQuery(id, () => Promise.all([count('photo'), count('question')]), { on: ['inbox'] });
+  const [choice, setChoice] = useState<boolean>();
+  if (!inbox.data && !inbox.error) return null;
+
+  const [photos = 0, questions = 0] = inbox.data ?? [];
+  const byStaff = (answer: Schemas['DocumentAnswer']) => typeof answer === 'object' && answer.kind === 'staff';
+  const staffClues = document?.clues?.filter(({ answers = [] }) => answers.some(byStaff)).length ?? 0;
+  const playing = totals ? totals.playing + totals.late : 0;
+  const revealsAtEnd = document?.reveal === 'at_end';
+  const held = frozen && !revealsAtEnd;
+  const hold = !held && (choice ?? (photos > 0 || staffClues > 0));
+
   async function end() {
+    if (hold) await freeze(id, document, 'manual');
     await setState(id, 'closed');
-    toast(t.done);
+    toast(hold || held ? t.doneHeld : t.done);
   }
   return (
     <FormDialog title={t.title} action={t.confirm} danger={playing > 0} onSubmit={end} onClose={onClose}>
       <p>
-        {t.help} {frozen && (document?.reveal === 'at_end' ? t.reveals : t.staysFrozen)}
+        {t.help} {held ? t.staysFrozen : frozen && !hold && t.reveals}
       </p>
       {playing > 0 && <Callout tone="warn">{t.playing(playing)}</Callout>}
+      {place_requires === 'finish' && !!totals?.not_back && (
+        <Callout tone="warn" title={t.unfinished(totals.not_back)}>
+          {t.unfinishedHelp}
+        </Callout>
+      )}
+      {photos + questions > 0 && (
+        <Callout tone="warn" title={t.waiting(photos, questions)}>
+          {photos > 0 && t.canChange} <Link to={`h/${id}/inbox`}>{t.inbox}</Link>
+        </Callout>
+      )}
+      {!inbox.data && <Callout tone="warn">{t.inboxUnread}</Callout>}
+      {staffClues > 0 && <Callout tone="info">{t.staffClues(staffClues)}</Callout>}
+      {!held && <Checkbox label={t.hold} hint={t.holdHelp} value={hold} onChange={setChoice} />}
     </FormDialog>
   );
 }

@@ -1,21 +1,25 @@
-import { Archive, Download, FileBraces, FileSpreadsheet, Package } from 'lucide-preact';
+import { Archive, Download, FileBraces, FileCode, FileSpreadsheet, Grid3x3, Package } from 'lucide-preact';
 import { results } from '../../i18n/admin/results';
 import { downloadUrl, useHunt } from '../data';
+import { divisionTitle } from '../teams/divisions';
 import { Panel } from '../ui';
 
 const t = results.exports;
 
 /** Plain links, so that the browser streams a large archive to disk. */
 export function Exports({ division }: { division: string }) {
-  const { id } = useHunt();
-  const board = (format: string) =>
-    downloadUrl(`/v1/hunts/${id}/leaderboard`, { format, division: division || undefined });
-  const only = division ? ` ${t.ofDivision(division)}` : '';
+  const hunt = useHunt();
+  const { id } = hunt;
+  const everyTeam = (format: string) => downloadUrl(`/v1/hunts/${id}/results`, { format });
+  const feed = downloadUrl(`/v1/hunts/${id}/leaderboard`, { format: 'ctftime', division: division || undefined });
+  const only = division ? ` ${t.ofDivision(divisionTitle(hunt, division))}` : '';
   const stem = division ? `${id}-${division}` : id;
   const archive = `/v1/hunts/${id}/export`;
   const files = [
-    { icon: FileSpreadsheet, title: t.csv, help: t.csvHelp + only, name: `${stem}.csv`, url: board('csv') },
-    { icon: FileBraces, title: t.ctftime, help: t.ctftimeHelp + only, name: `${stem}.json`, url: board('ctftime') },
+    { icon: FileSpreadsheet, title: t.csv, help: t.csvHelp, name: `${id}-results.csv`, url: everyTeam('csv') },
+    { icon: Grid3x3, title: t.clues, help: t.cluesHelp, name: `${id}-clues.csv`, url: everyTeam('clues') },
+    { icon: FileCode, title: t.iof, help: t.iofHelp, name: `${id}-results.xml`, url: everyTeam('iof') },
+    { icon: FileBraces, title: t.ctftime, help: t.ctftimeHelp + only, name: `${stem}.json`, url: feed },
     { icon: Package, title: t.hunt, help: t.huntHelp, name: `${id}.zip`, url: downloadUrl(archive) },
     {
       icon: Archive,

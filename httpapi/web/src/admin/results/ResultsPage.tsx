@@ -9,6 +9,7 @@ import { Alert, Callout } from '../../ui/Callout';
 import { Link } from '../../ui/router';
 import { api, body, useAction, useHunt, useNow, useQuery, UserError } from '../data';
 import { StoragePanel } from '../frame/Storage';
+import { divisionTitle } from '../teams/divisions';
 import { FormDialog, Page, toast } from '../ui';
 import { Erasure } from './Erasure';
 import { Exports } from './Exports';
@@ -30,7 +31,7 @@ export default function ResultsPage() {
 
   async function present() {
     const { data: board } = await readBoard(hunt.id, { division, page_size: MAX_PLACES, consistency: 'strong' });
-    if (board.leaderboard.length === 0) throw new UserError(`${t.standings.none}.`);
+    if (!board.leaderboard[0]?.rank) throw new UserError(t.reveal.none);
     // The dialog is opened last, so that it is above the page in the top layer.
     await document.documentElement.requestFullscreen?.().catch(() => {});
     setPresented(board.leaderboard);
@@ -87,9 +88,9 @@ export default function ResultsPage() {
       {presented && (
         <Reveal
           title={hunt.title}
-          division={division}
-          rows={presented}
-          showElapsed={hunt.ranking.includes('elapsed')}
+          division={divisionTitle(hunt, division)}
+          standings={presented}
+          rules={hunt}
           publish={hunt.frozen ? { ...publishing, run: () => void publishing.run(publish) } : undefined}
           onClose={stopPresenting}
         />

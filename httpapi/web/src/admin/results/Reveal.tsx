@@ -3,16 +3,18 @@ import { createPortal, useEffect, useLayoutEffect, useRef, useState, type Keyboa
 import type { Row } from '../../data/model';
 import { t as common, format } from '../../i18n';
 import { results } from '../../i18n/admin/results';
-import { parseDuration } from '../../i18n/format';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Mark } from '../../ui/Mark';
 import { Place } from './Place';
+import { showTime, timeCriteria, type Rules } from './places';
 import './reveal.css';
 import { pageStart, stepsOf } from './steps';
 
 const t = results.reveal;
 const PAGE_SIZE = 10;
+/** The opening names at most this many teams without a place. */
+const MAX_UNPLACED = 6;
 
 /** Presenters' remote controls send PageDown and PageUp. */
 const keys: Record<string, number> = {
@@ -24,19 +26,25 @@ const keys: Record<string, number> = {
   PageUp: -1,
 };
 
+type Placed = Row & { rank: number };
+
 interface Props {
   title: string;
   division: string;
   /** The final standings, which must not change during the reveal. */
-  rows: Row[];
-  showElapsed: boolean;
+  standings: Row[];
+  rules: Rules;
   /** Ends the freeze. It is absent if the leaderboard is not frozen. */
   publish?: { run: () => void; busy: boolean; error?: string };
   onClose: () => void;
 }
 
 /** Shows the places from last to first, on the whole screen. A place is not in the page until it is shown. */
-export function Reveal({ title, division, rows, showElapsed, publish, onClose }: Props) {
+export function Reveal({ title, division, standings, rules, publish, onClose }: Props) {
+  const rows = standings.filter((row): row is Placed => !!row.rank);
+  const unplaced = standings.flatMap(({ name, status }) =>
+    status ? t.unplaced(name, results.statuses[status].label) : [],
+  );
   const ref = useRef<HTMLDialogElement>(null);
   const [steps] = useState(() => stepsOf(rows));
   const [step, setStep] = useState(0);
@@ -75,11 +83,17 @@ export function Reveal({ title, division, rows, showElapsed, publish, onClose }:
       <div className="reveal-stage" onClick={() => go(1)}>
         <div className="reveal-latest" role="status">
           {latest[0] ? (
-            <Spotlight key={step} rows={latest} showElapsed={showElapsed} />
+            <Spotlight key={step} rows={latest} rules={rules} />
           ) : (
             <div>
               <p className="reveal-name">{t.opening}</p>
               <p className="muted">{t.howTo}</p>
+              {unplaced.length > 0 && (
+                <p className="muted">
+                  {t.withoutPlace(unplaced.slice(0, MAX_UNPLACED).join(', '))}{' '}
+                  {unplaced.length > MAX_UNPLACED && t.others(unplaced.length - MAX_UNPLACED)}
+                </p>
+              )}
             </div>
           )}
         </div>
@@ -135,8 +149,10 @@ export function Reveal({ title, division, rows, showElapsed, publish, onClose }:
 /** Names at most this many tied teams. The list has the others. */
 const MAX_NAMES = 3;
 
-function Spotlight({ rows, showElapsed }: { rows: Row[]; showElapsed: boolean }) {
-  const { rank, score, elapsed } = rows[0]!;
+function Spotlight({ rows, rules }: { rows: Placed[]; rules: Rules }) {
+  const { rank, score } = rows[0]!;
+  const [by] = timeCriteria(rules);
+  const time = by && showTime(by, rows[0]!, rules);
   return (
     <div className={rank === 1 ? 'winner' : undefined}>
       <Place rank={rank} />
@@ -149,7 +165,7 @@ function Spotlight({ rows, showElapsed }: { rows: Row[]; showElapsed: boolean })
       {rows.length > MAX_NAMES && <p className="muted">{t.others(rows.length - MAX_NAMES)}</p>}
       <p className="reveal-score numeric">
         {common.common.points(score)}
-        {showElapsed && elapsed && ` · ${format.clock(parseDuration(elapsed))}`}
+        {time && ` · ${time}`}
       </p>
     </div>
   );

@@ -1,26 +1,29 @@
 import { ArrowDown, ArrowUp, Trophy } from 'lucide-preact';
 import { useState } from 'preact/compat';
-import type { Row } from '../../data/model';
 import { format } from '../../i18n';
 import { results } from '../../i18n/admin/results';
-import { parseDuration } from '../../i18n/format';
 import { AsOf } from '../../ui/AsOf';
 import { Button } from '../../ui/Button';
+import { Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Link } from '../../ui/router';
 import { Segmented } from '../../ui/Segmented';
 import { aged, api, useHunt, useQuery } from '../data';
+import { divisionTitle } from '../teams/divisions';
+import { readTeams } from '../teams/shared';
 import { Loaded, Panel, Select, Table, type Column } from '../ui';
 import { Place } from './Place';
+import { explain, resultsOf, showTime, timeCriteria, unlistedOf, type Result } from './places';
 
 const t = results.standings;
-const FIRST_ROWS = 25;
+const FIRST_ROWS = 200;
 /** The API's largest page. */
 const MAX_ROWS = 1000;
 
 interface Query {
   division: string;
   page_size: number;
+  include?: 'all';
   view?: 'public';
   consistency?: 'strong' | 'stale';
 }
@@ -35,11 +38,17 @@ export function Standings({ division, setDivision }: { division: string; setDivi
   // The page may be on a projector already, so the real standings are shown only on request.
   const [view, setView] = useState<'public' | 'real'>('public');
   const [size, setSize] = useState(FIRST_ROWS);
+  const [explained, setExplained] = useState<string>();
   const compare = hunt.frozen && view === 'real';
   async function read(consistency?: 'stale') {
     const common = { division, consistency };
     const [board, frozen] = await Promise.all([
-      readBoard(hunt.id, { ...common, page_size: size, view: hunt.frozen && !compare ? 'public' : undefined }),
+      readBoard(hunt.id, {
+        ...common,
+        include: 'all',
+        page_size: size,
+        view: hunt.frozen && !compare ? 'public' : undefined,
+      }),
       compare ? readBoard(hunt.id, { ...common, page_size: MAX_ROWS, view: 'public' }) : undefined,
     ]);
     const data = { ...board.data, frozen: frozen && new Map(frozen.data.leaderboard.map((row) => [row.team, row])) };
@@ -51,10 +60,36 @@ export function Standings({ division, setDivision }: { division: string; setDivi
     spacing: 1500,
     keep: true,
   });
-  const { divisions = [], frozen } = query.data ?? {};
+  const { divisions = [], frozen, leaderboard = [], next_page_token: more } = query.data ?? {};
+  // Teams that are on no leaderboard come last, so they are read only once all others are shown.
+  const complete = !!query.data && !more;
+  const readOthers = async () => (complete ? unlistedOf((await readTeams(hunt.id, 2 * MAX_ROWS)).teams) : []);
+  const others = useQuery(String(complete), readOthers).data?.filter((row) => !division || row.division === division);
+  const listed = resultsOf(leaderboard);
+  const rows = [...listed, ...(others ?? []).filter(({ team }) => !listed.some((row) => row.team === team))];
+  // Their figures are the real ones, which a freeze must hide.
+  const figure = (row: Result, n: number) =>
+    hunt.frozen && !compare && others?.includes(row) ? '–' : format.number(n);
 
-  const columns: (Column<Row> | false | undefined)[] = [
-    { header: t.rank, cell: ({ rank }) => <Place rank={rank} /> },
+  const columns: (Column<Result> | false | undefined)[] = [
+    {
+      header: t.rank,
+      cell: ({ team, name, rank }) =>
+        rank ? (
+          <button
+            type="button"
+            className="standings-rank"
+            aria-label={t.explain(rank, name)}
+            title={t.explain(rank, name)}
+            aria-expanded={team === explained}
+            onClick={() => setExplained(team === explained ? undefined : team)}
+          >
+            <Place rank={rank} />
+          </button>
+        ) : (
+          <span className="standings-rank muted">–</span>
+        ),
+    },
     {
       header: t.team,
       cell: (row) => (
@@ -62,23 +97,35 @@ export function Standings({ division, setDivision }: { division: string; setDivi
           <Link to={`h/${hunt.id}/teams/${row.team}`}>
             <bdi>{row.name}</bdi>
           </Link>{' '}
-          {!division && <bdi className="muted small">{row.division}</bdi>}
+          {!division && <bdi className="muted small">{divisionTitle(hunt, row.division)}</bdi>}{' '}
+          {row.status && <Chip>{results.statuses[row.status].label}</Chip>}
         </>
       ),
     },
     frozen && { header: t.sinceFreeze, kind: 'number', cell: (row) => <Change row={row} was={frozen.get(row.team)} /> },
-    { header: t.solves, kind: 'number', optional: true, cell: ({ solves }) => format.number(solves) },
-    hunt.ranking.includes('elapsed') && {
-      header: t.elapsed,
+    {
+      header: t.solves,
       kind: 'number',
-      cell: ({ elapsed }) => (elapsed ? format.clock(parseDuration(elapsed)) : '–'),
+      optional: !hunt.ranking.includes('solves'),
+      cell: (row) => figure(row, row.solves),
     },
-    { header: t.score, kind: 'number', cell: ({ score }) => <strong>{format.number(score)}</strong> },
+    ...timeCriteria(hunt).map((by, i): Column<Result> => ({
+      header: results.times[by],
+      kind: 'number',
+      optional: i > 0,
+      cell: (row) => showTime(by, row, hunt) ?? '–',
+    })),
+    { header: t.score, kind: 'number', cell: (row) => <strong>{figure(row, row.score)}</strong> },
   ];
+  // The reason for the last row of an incomplete list would need the next page.
+  const detail = ({ team, rank }: Result, i: number) =>
+    team === explained &&
+    rank && <p role="status">{more && i === rows.length - 1 ? t.nextNotShown : explain(rows, i, hunt)}</p>;
 
   return (
     <Panel
       title={t.title}
+      hint={rows[0]?.rank && t.hint}
       className="standings"
       flush
       actions={
@@ -95,7 +142,10 @@ export function Standings({ division, setDivision }: { division: string; setDivi
             <Select
               compact
               label={t.division}
-              options={['', ...divisions].map((value) => ({ value, label: value || t.allDivisions }))}
+              options={['', ...divisions].map((value) => ({
+                value,
+                label: divisionTitle(hunt, value) || t.allDivisions,
+              }))}
               value={division}
               onChange={setDivision}
             />
@@ -105,21 +155,17 @@ export function Standings({ division, setDivision }: { division: string; setDivi
     >
       <AsOf time={query.asOf} />
       <Loaded query={query}>
-        {({ leaderboard, next_page_token }) => (
+        {() => (
           <>
             <Table
               label={t.title}
               columns={columns.filter((column) => !!column)}
-              rows={leaderboard}
+              rows={rows}
+              detail={detail}
               rowKey={({ team }) => team}
-              empty={
-                <Empty icon={Trophy} title={t.none}>
-                  {t.noneHelp}
-                </Empty>
-              }
+              empty={<Empty icon={Trophy} title={t.noTeams} />}
             />
-            {!next_page_token && leaderboard.length > 0 && <p className="standings-more muted small">{t.noneHelp}</p>}
-            {next_page_token && (
+            {more && (
               <div className="standings-more">
                 {size < MAX_ROWS ? (
                   <Button onClick={() => setSize(Math.min(MAX_ROWS, size * 8))}>{t.showMore}</Button>
@@ -136,9 +182,10 @@ export function Standings({ division, setDivision }: { division: string; setDivi
 }
 
 /** The change of a team's rank and score since the freeze. */
-function Change({ row, was }: { row: Row; was?: Row }) {
-  if (!was) return <span className="muted">{t.entered}</span>;
-  const [places, points] = [was.rank - row.rank, row.score - was.score];
+function Change({ row, was }: { row: Result; was?: Result }) {
+  if (!was) return row.rank ? <span className="muted">{t.entered}</span> : null;
+  const places = was.rank && row.rank ? was.rank - row.rank : 0;
+  const points = row.score - was.score;
   return (
     <span className="standings-change">
       {points !== 0 && <span className="muted">{format.signed(points)}</span>}

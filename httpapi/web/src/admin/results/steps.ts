@@ -1,9 +1,7 @@
 /** The order in which a reveal shows the places. */
 
-import type { Row } from '../../data/model';
-
 /** Returns the rows grouped by rank, from last to first. Tied teams are revealed together. */
-export function stepsOf<T extends Pick<Row, 'rank'>>(rows: T[]): T[][] {
+export function stepsOf<T extends { rank: number }>(rows: T[]): T[][] {
   const steps: T[][] = [];
   for (const row of rows) {
     if (steps[0]?.[0]?.rank === row.rank) steps[0].push(row);

@@ -2,9 +2,11 @@ import { useState } from 'preact/compat';
 import { text } from '../../i18n/admin/teams';
 import { Field } from '../../ui/Field';
 import { Segmented } from '../../ui/Segmented';
-import { api, body, useHunt, type Hunt, type Schemas, type Team } from '../data';
+import { api, body, useHunt, type Schemas } from '../data';
 import { FormDialog, Select, toast } from '../ui';
 import type { TeamDialogProps } from './forms';
+import { timestamp } from './starts';
+import { When } from './When';
 
 export type Kind = Schemas['NewAdjustment']['kind'];
 
@@ -37,8 +39,8 @@ export function applies(kind: Kind, clue?: Schemas['TeamClue'], hasParts = false
   }
 }
 
-export function undoAdjustment(hunt: Hunt, team: Team, adjustment: string, key: string) {
-  const params = { path: { hunt: hunt.id, team: team.id, adjustment }, header: { 'Idempotency-Key': key } };
+export function undoAdjustment(hunt: string, team: string, adjustment: string, key: string) {
+  const params = { path: { hunt, team, adjustment }, header: { 'Idempotency-Key': key } };
   return api.DELETE('/v1/hunts/{hunt}/teams/{team}/adjustments/{adjustment}', { params });
 }
 
@@ -48,6 +50,7 @@ export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { pres
   const [sign, setSign] = useState<'1' | '-1'>('1');
   const [amount, setAmount] = useState('');
   const [reason, setReason] = useState('');
+  const [at, setAt] = useState<number>();
 
   const signed = isSigned(kind);
   const needsClue = !signed && kind !== 'cooldown_reset';
@@ -55,14 +58,16 @@ export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { pres
   const clues = (hunt.document?.clues ?? [])
     .filter(({ id, require }) => id === clue || applies(kind, states.get(id), !!require && require !== 1))
     .map(({ id, title }) => ({ value: id, label: title || id }));
+  const timed = kind === 'solve' || kind === 'unlock';
+  const solvedAt = kind === 'solve' ? states.get(clue)?.solved_at : undefined;
 
   async function submit(key: string) {
     const n = Number(amount) * (signed ? Number(sign) : 1);
     const value = kind === 'time' ? `${Math.round(n * 60)}s` : hasAmount(kind) ? n : undefined;
     const params = { path: { hunt: hunt.id, team: team.id }, header: { 'Idempotency-Key': key } };
-    const adjustment = { kind, clue: clue || undefined, value, reason };
+    const adjustment = { kind, clue: clue || undefined, value, reason, at: timed && at ? timestamp(at) : undefined };
     const { id } = await body(api.POST('/v1/hunts/{hunt}/teams/{team}/adjustments', { params, body: adjustment }));
-    toast(text.adjust.done, { undo: (undoKey) => undoAdjustment(hunt, team, id, undoKey) });
+    toast(text.adjust.done, { undo: (undoKey) => undoAdjustment(hunt.id, team.id, id, undoKey) });
   }
   const placeholder = !needsClue
     ? text.adjust.allClues
@@ -73,7 +78,7 @@ export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { pres
     <FormDialog
       title={text.adjust.title(team.name)}
       action={text.adjust.action}
-      disabled={needsClue && clues.length === 0}
+      disabled={(needsClue && clues.length === 0) || (!!solvedAt && !at)}
       onSubmit={submit}
       onClose={onClose}
     >
@@ -82,7 +87,7 @@ export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { pres
         hint={text.adjust.hints[kind]}
         options={kinds.map((value) => ({ value, label: text.adjust.kinds[value] }))}
         value={kind}
-        onChange={(to) => setTarget({ kind: to })}
+        onChange={(to) => (setTarget({ kind: to }), setAt(undefined))}
       />
       {signed ? (
         // A phone's numeric keyboard may have no minus sign.
@@ -113,6 +118,15 @@ export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { pres
           step={kind === 'time' ? 'any' : 1}
           value={amount}
           onChange={setAmount}
+        />
+      )}
+      {timed && (
+        <When
+          solves={kind === 'solve' ? clue : undefined}
+          clock={team.clock}
+          solvedAt={solvedAt}
+          value={at}
+          onChange={setAt}
         />
       )}
       <Field label={text.adjust.reason} hint={text.adjust.reasonHint} required value={reason} onChange={setReason} />

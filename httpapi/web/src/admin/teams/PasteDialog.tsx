@@ -1,13 +1,16 @@
 import { useEffect, useMemo, useState } from 'preact/compat';
+import { serverClock } from '../../data/time';
 import { format } from '../../i18n';
 import { text } from '../../i18n/admin/teams';
-import { parseDuration } from '../../i18n/format';
+import { parseDuration, WITH_DATE } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Progress } from '../../ui/Progress';
 import { errorMessage, refresh, request, useHunt, UserError, type Schemas } from '../data';
 import { FormDialog, Select, TextArea, toast } from '../ui';
-import { entriesOf, fields, parseRoster, type Entry, type RosterField } from './roster';
+import { divisionTitle } from './divisions';
+import { entriesOf, fields, isMonthFirst, parseRoster, type Entry, type RosterField } from './roster';
+import { MINUTE, startProblem, timeOf, type StartProblem } from './starts';
 
 /** Teams in one request. It stays far below the size that a proxy accepts, and lets the dialog show progress. */
 const CHUNK = 1000;
@@ -40,10 +43,12 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
 
   const roster = useMemo(() => parseRoster(pasted), [pasted]);
   const columns = chosen?.length === roster.columns.length ? chosen : roster.columns;
-  const entries = useMemo(
-    () => entriesOf({ ...roster, columns }, new Date(Math.max(Date.now(), Date.parse(hunt.starts_at ?? '') || 0))),
-    [roster, columns],
-  );
+  const entries = useMemo(() => {
+    const day = Math.max(serverClock.now(), timeOf(hunt.starts_at) || 0);
+    return entriesOf({ ...roster, columns }, hunt, { day, zone: format.zone(), monthFirst: isMonthFirst() });
+  }, [roster, columns, hunt.version]);
+  const warningOf = ({ team }: Entry) => startProblem(timeOf(team.starts_at), hunt, serverClock.now());
+  const warnings = new Set(entries.flatMap((entry) => warningOf(entry) ?? []));
   const invalid = entries.filter(({ problem }) => problem).length;
 
   async function submit() {
@@ -108,7 +113,12 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
           onPaste={interceptLong}
         />
       )}
-      {entries.length > 0 && <Preview {...{ entries, columns, rejected, choose }} />}
+      {entries.length > 0 && <Preview {...{ entries, columns, rejected, choose, warningOf }} />}
+      {[...warnings].map((warning) => (
+        <Callout key={warning} tone="warn">
+          {text.startProblems[warning].help}
+        </Callout>
+      ))}
       {invalid > 0 && <Callout tone="warn">{text.paste.invalid(invalid)}</Callout>}
       {sent !== undefined && entries.length > CHUNK && (
         <div className="stack tight" role="status">
@@ -125,15 +135,22 @@ interface PreviewProps {
   columns: RosterField[];
   rejected: Map<number, string>;
   choose: (column: number, field: RosterField) => void;
+  warningOf: (entry: Entry) => StartProblem | undefined;
 }
 
 /** The first rows as they are understood. Rows with a problem come first, so that a long list cannot hide them. */
-function Preview({ entries, columns, rejected, choose }: PreviewProps) {
+function Preview({ entries, columns, rejected, choose, warningOf }: PreviewProps) {
+  const hunt = useHunt();
   const problemOf = ({ line, problem }: Entry) => (problem ? text.paste.problems[problem] : rejected.get(line));
-  const shown = [...entries.filter(problemOf), ...entries.filter((entry) => !problemOf(entry))].slice(0, PREVIEW_ROWS);
+  const urgency = (entry: Entry) => (problemOf(entry) ? 2 : warningOf(entry) ? 1 : 0);
+  const shown = [2, 1, 0]
+    .flatMap((level) => entries.filter((entry) => urgency(entry) === level))
+    .slice(0, PREVIEW_ROWS);
   const options = fields.map((value) => ({ value, label: text.paste.fields[value] }));
   function cell({ team, cells }: Entry, field: RosterField, i: number) {
-    if (field === 'starts_at' && team.starts_at) return format.time(team.starts_at);
+    const start = timeOf(team.starts_at);
+    if (field === 'starts_at' && start) return (start % MINUTE ? format.exactTime : format.time)(start, WITH_DATE);
+    if (field === 'division' && team.division) return divisionTitle(hunt, team.division);
     if (field === 'time_limit' && team.time_limit) return format.duration(parseDuration(team.time_limit));
     return cells[i];
   }
@@ -165,6 +182,9 @@ function Preview({ entries, columns, rejected, choose }: PreviewProps) {
                   <td key={i} className={field === 'ignore' ? 'ignored' : undefined}>
                     <bdi>{cell(entry, field, i)}</bdi>{' '}
                     {i === 0 && problemOf(entry) && <Chip tone="bad">{problemOf(entry)}</Chip>}
+                    {field === 'starts_at' && warningOf(entry) && (
+                      <Chip tone="warn">{text.startProblems[warningOf(entry)!].label}</Chip>
+                    )}
                   </td>
                 ))}
               </tr>

@@ -120,6 +120,9 @@ function ClueItem({ clue, team, onAdjust }: Props & { clue: Clue }) {
                 {text.clues.actions[kind]}
               </Button>
             ))}
+            {state?.solved_at && (
+              <Button onClick={() => onAdjust({ kind: 'solve', clue: clue.id })}>{text.clues.retime}</Button>
+            )}
           </div>
         </div>
       )}

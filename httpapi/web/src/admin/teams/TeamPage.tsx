@@ -2,6 +2,7 @@ import { KeyRound, LogOut, MessageSquare, Pencil, RotateCcw, SearchX, SlidersHor
 import { useState } from 'preact/compat';
 import { phaseOf } from '../../data/phase';
 import { format } from '../../i18n';
+import { results } from '../../i18n/admin/results';
 import { text } from '../../i18n/admin/teams';
 import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
@@ -13,6 +14,7 @@ import { Erasure } from '../results/Erasure';
 import { useRoute } from '../route';
 import { ConfirmAction, Loaded, Menu, Page, Panel, Stat, Stats, toast } from '../ui';
 import { AdjustDialog, type Preset } from './AdjustDialog';
+import { divisionTitle } from './divisions';
 import { EditDialog, MessageDialog, type TeamDialogProps } from './forms';
 import { Invitation } from './Invitation';
 import { clueTitle, followTeam, TeamChips } from './shared';
@@ -65,9 +67,9 @@ export default function TeamPage() {
       />
     </>
   );
-  const subtitle = (team.division || team.kind === 'test' || team.status !== 'active') && (
+  const subtitle = (team.division || team.kind !== 'normal' || team.status !== 'active') && (
     <>
-      {team.division && <span>{text.division(team.division)}</span>}
+      {team.division && <span>{text.division(divisionTitle(hunt, team.division))}</span>}
       <TeamChips team={team} />
     </>
   );
@@ -128,15 +130,20 @@ function Figures({ team }: { team: Team }) {
   else if (left !== undefined && (state === 'running' || state === 'paused' || state === 'late')) {
     clock = { label: text.clock[state], value: format.clock(state === 'late' ? -left : left) };
   }
+  const rounds = hunt.document?.divisions?.find(({ id }) => id === team.division)?.rounds;
+  // The solves of deleted clues may exceed this.
+  const total =
+    hunt.document?.clues?.filter(({ round }) => !round || !rounds?.length || rounds.includes(round)).length ?? 0;
   return (
     <Stats>
       <Stat label={text.fields.score}>{format.number(team.score)}</Stat>
       <Stat label={text.fields.rank}>
         {team.rank ? format.number(team.rank) : '–'}{' '}
+        {team.place_status && <small>{results.statuses[team.place_status].label}</small>}
         {team.division_rank && <small>{text.inDivision(format.number(team.division_rank))}</small>}
       </Stat>
       <Stat label={text.fields.solved}>
-        {format.number(team.solves)} <small>{text.of(format.number(hunt.document?.clues?.length ?? 0))}</small>
+        {format.number(team.solves)} {team.solves <= total && <small>{text.of(format.number(total))}</small>}
       </Stat>
       <Stat label={clock.label} tone={state === 'late' ? 'bad' : undefined}>
         {clock.value}
@@ -147,7 +154,8 @@ function Figures({ team }: { team: Team }) {
 
 function Details({ team }: { team: Team }) {
   const hunt = useHunt();
-  const [start, limit] = [team.clock?.starts_at, team.time_limit ?? hunt.clock?.limit];
+  const start = team.clock?.starts_at;
+  const limit = team.time_limit ?? hunt.divisions?.find(({ id }) => id === team.division)?.limit ?? hunt.clock?.limit;
   const rows = [
     [text.fields.id, team.id],
     [text.fields.status, text.statuses[team.status as keyof typeof text.statuses]],

@@ -1,8 +1,11 @@
 import {
+  ArrowLeftRight,
+  CalendarClock,
   ChevronLeft,
   ChevronRight,
   ClipboardPaste,
   IdCard,
+  ListOrdered,
   MapPin,
   Plus,
   Printer,
@@ -21,14 +24,17 @@ import { Link, navigate } from '../../ui/router';
 import { api, body, useHunt, useQuery, type Team } from '../data';
 import { useRoute } from '../route';
 import { AddressWarning, Loaded, Menu, Page, SearchBox, Table, type Column } from '../ui';
+import { divisionTitle } from './divisions';
 import { AddDialog } from './forms';
 import { Invitation } from './Invitation';
 import { PasteDialog } from './PasteDialog';
-import { openSheets, TeamChips } from './shared';
+import { PlanDialog } from './PlanDialog';
+import { byDivisionAndName, openSheets, TeamChips } from './shared';
+import { ShiftDialog } from './ShiftStarts';
+import { MINUTE, timeOf } from './starts';
 
 const PAGE_SIZE = 50;
 const SEARCH_DELAY = 250;
-const byName = new Intl.Collator(undefined, { numeric: true });
 
 export default function TeamsPage() {
   const hunt = useHunt();
@@ -36,7 +42,7 @@ export default function TeamsPage() {
   const [typed, setTyped] = useState(search);
   /** The tokens of the pages up to the current one, without the first. */
   const [paging, setPaging] = useState({ search, tokens: [] as string[] });
-  const [dialog, setDialog] = useState<'add' | 'paste'>();
+  const [dialog, setDialog] = useState<'add' | 'paste' | 'plan' | 'shift'>();
   const tokens = paging.search === search ? paging.tokens : [];
 
   useEffect(() => {
@@ -80,6 +86,16 @@ export default function TeamsPage() {
       ]}
     />
   );
+  const starts = (
+    <Menu
+      label={text.starts}
+      icon={CalendarClock}
+      items={[
+        { label: text.plan.title, icon: ListOrdered, onSelect: () => setDialog('plan') },
+        { label: text.shift.title, icon: ArrowLeftRight, onSelect: () => setDialog('shift') },
+      ]}
+    />
+  );
   return (
     <Page
       title={text.title}
@@ -87,6 +103,7 @@ export default function TeamsPage() {
       actions={
         <>
           {printing}
+          {!none && starts}
           {!none && adding}
         </>
       }
@@ -119,6 +136,8 @@ export default function TeamsPage() {
       </Loaded>
       {dialog === 'add' && <AddDialog onClose={close} />}
       {dialog === 'paste' && <PasteDialog onClose={close} />}
+      {dialog === 'plan' && <PlanDialog onClose={close} />}
+      {dialog === 'shift' && <ShiftDialog onClose={close} />}
     </Page>
   );
 }
@@ -157,12 +176,10 @@ function Pager({ tokens, count, next, onChange }: PagerProps) {
   );
 }
 
-/** The server sorts by id. A complete list is sorted by name, so that "Team 2" precedes "Team 10". */
+/** The server sorts by id. A complete list is sorted by name. */
 function TeamTable({ teams, complete }: { teams: Team[]; complete: boolean }) {
   const hunt = useHunt();
   const [invited, setInvited] = useState<Team>();
-  const compare = (a: Team, b: Team) =>
-    byName.compare(a.division ?? '', b.division ?? '') || byName.compare(a.name, b.name);
   const columns: (Column<Team> | false)[] = [
     {
       header: text.fields.team,
@@ -175,11 +192,13 @@ function TeamTable({ teams, complete }: { teams: Team[]; complete: boolean }) {
         </>
       ),
     },
-    teams.some((team) => team.division) && { header: text.fields.division, cell: (team) => <bdi>{team.division}</bdi> },
+    teams.some((team) => team.division) && {
+      header: text.fields.division,
+      cell: (team) => <bdi>{divisionTitle(hunt, team.division)}</bdi>,
+    },
     teams.some((team) => team.starts_at) && {
       header: text.fields.start,
-      optional: true,
-      cell: (team) => team.starts_at && format.time(team.starts_at),
+      cell: ({ starts_at: at }) => at && (timeOf(at) % MINUTE === 0 ? format.time(at) : format.exactTime(at)),
     },
     {
       header: text.fields.code,
@@ -206,7 +225,7 @@ function TeamTable({ teams, complete }: { teams: Team[]; complete: boolean }) {
       <Table
         label={text.title}
         columns={columns.filter((column) => column !== false)}
-        rows={complete ? [...teams].sort(compare) : teams}
+        rows={complete ? [...teams].sort(byDivisionAndName) : teams}
         rowKey={(team) => team.id}
         empty={
           <Empty icon={SearchX} title={text.noMatch}>

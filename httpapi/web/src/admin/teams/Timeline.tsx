@@ -6,6 +6,7 @@ import {
   Image,
   KeyRound,
   Lightbulb,
+  MapPinOff,
   MessageCircleQuestion,
   MessageSquare,
   Pencil,
@@ -28,7 +29,9 @@ import { Thumbnail } from '../../ui/Picture';
 import { api, body, mediaUrl, useHunt, useQuery, type Team } from '../data';
 import { attempt, Checkbox, Loaded, Panel, toast } from '../ui';
 import { undoAdjustment } from './AdjustDialog';
+import { acceptClaim, delayedClaim, describeClaim } from './claims';
 import { clueTitle, followTeam } from './shared';
+import { timeOf } from './starts';
 
 const SHOWN_AT_ONCE = 100;
 
@@ -64,6 +67,8 @@ const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
   partial: [Check, 'info'],
   pending: [Image, 'info'],
   incorrect: [X, 'bad'],
+  poor_fix: [MapPinOff, 'warn'],
+  not_there: [MapPinOff, 'warn'],
 };
 
 function describe({ type, verdict, kind, value, after = 'solved' }: TeamEvent, clue: string): string {
@@ -78,7 +83,9 @@ function describe({ type, verdict, kind, value, after = 'solved' }: TeamEvent, c
 }
 
 const isWrong = ({ verdict = '', points, penalty }: TeamEvent) =>
-  ['incorrect', 'duplicate', 'nudge', 'already_solved'].includes(verdict) && points === 0 && !penalty;
+  ['incorrect', 'duplicate', 'nudge', 'already_solved', 'poor_fix', 'not_there'].includes(verdict) &&
+  points === 0 &&
+  !penalty;
 
 /** A team's events and the messages sent to it, newest first. */
 export function Timeline({ team }: { team: Team }) {
@@ -146,12 +153,27 @@ function Event({ team, event, undone }: { team: Team; event: TeamEvent; undone: 
   const [icon, tone] = looks[event.type === 'submission' ? event.verdict! : event.type] ?? [Circle, 'neutral'];
   const title = describe(event, clueTitle(hunt, event.clue));
   const time = parseDuration(event.penalty);
+  const claim = delayedClaim(event);
+  const isSolve = timeOf(team.clues?.find(({ id }) => id === event.clue)?.solved_at) === timeOf(event.at);
+  const note = (
+    <>
+      {event.played_at && <p className="facts">{text.timeline.countsAt(format.exactTime(event.played_at))}</p>}
+      {claim && (
+        <p className="facts team-claim">
+          {describeClaim(claim, event.at)} {event.in_grace && text.claim.inGrace}
+          {isSolve && (
+            <Button onClick={() => void acceptClaim(hunt.id, team.id, event.clue!, claim)}>{text.claim.accept}</Button>
+          )}
+        </p>
+      )}
+    </>
+  );
   async function undo() {
-    if (await attempt((key) => undoAdjustment(hunt, team, event.adjustment!, key))) toast(text.adjust.undone);
+    if (await attempt((key) => undoAdjustment(hunt.id, team.id, event.adjustment!, key))) toast(text.adjust.undone);
   }
   return (
     <Item
-      {...{ icon, tone, title }}
+      {...{ icon, tone, title, note }}
       at={event.at}
       player={event.player}
       quote={event.answer ?? event.text ?? event.reason}
@@ -180,10 +202,12 @@ interface ItemProps {
   at: string;
   player?: string;
   quote?: string;
+  /** Further lines. */
+  note?: ReactNode;
   children?: ReactNode;
 }
 
-function Item({ icon: Icon, tone, title, at, player, quote, children }: ItemProps) {
+function Item({ icon: Icon, tone, title, at, player, quote, note, children }: ItemProps) {
   return (
     <li className="team-event">
       <span className={`stone tone-${tone}`}>
@@ -196,6 +220,7 @@ function Item({ icon: Icon, tone, title, at, player, quote, children }: ItemProp
           {player && <bdi>{player}</bdi>}
           {quote && <q dir="auto">{quote}</q>}
         </p>
+        {note}
       </div>
       {children}
     </li>

@@ -5,22 +5,45 @@ import { text } from '../../i18n/admin/teams';
 import { parseDuration } from '../../i18n/format';
 import { Field } from '../../ui/Field';
 import { api, asApiError, body, useHunt, type Schemas, type Team } from '../data';
-import { Checkbox, FormDialog, Select, TextArea, toast } from '../ui';
+import { FormDialog, Select, TextArea, TimeInput, toast } from '../ui';
+import { needsDivision } from './divisions';
 import { teamId } from './roster';
+import { MINUTE, timeOf, timestamp } from './starts';
 
 export interface TeamDialogProps {
   team: Team;
   onClose: () => void;
 }
 
+type Kind = NonNullable<Schemas['NewTeam']['kind']>;
+
+function KindSelect({ value, onChange }: { value: Kind; onChange: (kind: Kind) => void }) {
+  const options = (['normal', 'guest', 'test'] as const).map((kind) => ({ value: kind, label: text.kinds[kind] }));
+  return <Select label={text.fields.kind} hint={text.edit.kindHints[value]} {...{ options, value, onChange }} />;
+}
+
+/** A list of the hunt's divisions, or a text field if it declares none. */
+function DivisionInput(props: { value: string; onChange: (division: string) => void }) {
+  const hunt = useHunt();
+  if (!hunt.divisions?.length) return <Field label={text.fields.division} hint={text.edit.divisionHint} {...props} />;
+  const required = needsDivision(hunt);
+  const options = [
+    { value: '', label: required ? text.edit.chooseDivision : text.edit.noDivision },
+    ...hunt.divisions.map(({ id, title }) => ({ value: id, label: title })),
+  ];
+  // An edit of the hunt may have removed the team's division.
+  if (!options.some(({ value }) => value === props.value)) options.push({ value: props.value, label: props.value });
+  return <Select label={text.fields.division} {...{ required, options }} {...props} />;
+}
+
 export function AddDialog({ onClose }: { onClose: () => void }) {
   const hunt = useHunt();
   const [name, setName] = useState('');
   const [division, setDivision] = useState('');
-  const [test, setTest] = useState(false);
+  const [kind, setKind] = useState<Kind>('normal');
 
   async function submit(key: string) {
-    const team = { name: name.trim(), division: division.trim() || undefined, kind: test ? 'test' : 'normal' } as const;
+    const team = { name: name.trim(), division: division.trim() || undefined, kind };
     const params = { path: { hunt: hunt.id }, header: { 'Idempotency-Key': key } };
     const register = (id?: string) => api.POST('/v1/hunts/{hunt}/teams', { params, body: { ...team, id } });
     // Names need not be unique. If the readable id is taken, the server chooses one.
@@ -32,17 +55,10 @@ export function AddDialog({ onClose }: { onClose: () => void }) {
   return (
     <FormDialog title={text.add.open} action={text.add.action} onSubmit={submit} onClose={onClose}>
       <Field label={text.fields.name} required maxLength={200} autoComplete="off" value={name} onChange={setName} />
-      <Field label={text.fields.division} hint={text.edit.divisionHint} value={division} onChange={setDivision} />
-      <Checkbox label={text.testTeam} hint={text.edit.testHint} value={test} onChange={setTest} />
+      <DivisionInput value={division} onChange={setDivision} />
+      <KindSelect value={kind} onChange={setKind} />
     </FormDialog>
   );
-}
-
-/** Returns a time in the format of a datetime-local input. */
-function localInput(at?: string): string {
-  if (!at) return '';
-  const date = new Date(at);
-  return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 }
 
 /** A team's editable fields. An empty text removes a value. */
@@ -56,7 +72,6 @@ export function EditDialog({ team, onClose }: TeamDialogProps) {
   const hunt = useHunt();
   // Only edited fields are sent, so that another organizer's changes of the others are kept.
   const [edits, setEdits] = useState<Partial<Profile>>({});
-  const [start, setStart] = useState(localInput(team.starts_at));
   const [minutes, setMinutes] = useState(team.time_limit ? String(parseDuration(team.time_limit) / 60_000) : '');
   const [reason, setReason] = useState('');
   const form = { ...profileOf(team), ...edits };
@@ -78,14 +93,14 @@ export function EditDialog({ team, onClose }: TeamDialogProps) {
   return (
     <FormDialog title={text.edit.title} action={text.edit.action} onSubmit={submit} onClose={onClose}>
       <Field label={text.fields.name} required maxLength={200} value={form.name} onChange={set('name')} />
-      <Field label={text.fields.division} value={form.division} onChange={set('division')} />
+      <DivisionInput value={form.division} onChange={set('division')} />
       <div className="stack tight">
         <div className="pair team-times">
-          <Field
+          <TimeInput
             label={text.fields.start}
-            type="datetime-local"
-            value={start}
-            onChange={(value) => (setStart(value), set('starts_at')(value && new Date(value).toISOString()))}
+            seconds={timeOf(team.starts_at) % MINUTE > 0}
+            initial={timeOf(team.starts_at)}
+            onChange={(at) => set('starts_at')(isNaN(at) ? '' : timestamp(at))}
           />
           <Field
             label={text.edit.limit}
@@ -108,12 +123,7 @@ export function EditDialog({ team, onClose }: TeamDialogProps) {
       {form.status !== team.status && (
         <Field label={text.edit.reason} hint={text.adjust.reasonHint} value={reason} onChange={setReason} />
       )}
-      <Checkbox
-        label={text.testTeam}
-        hint={text.edit.testHint}
-        value={form.kind === 'test'}
-        onChange={(test) => set('kind')(test ? 'test' : 'normal')}
-      />
+      <KindSelect value={form.kind as Kind} onChange={set('kind')} />
     </FormDialog>
   );
 }

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { entriesOf, parseLimit, parseRoster, parseStart, teamId } from './roster';
+import { entriesOf, isMonthFirst, parseLimit, parseRoster, parseStart, teamId } from './roster';
 
-const day = new Date(2030, 4, 1);
-const read = (text: string) => entriesOf(parseRoster(text), day);
+const day = { day: new Date(2030, 4, 1).getTime(), monthFirst: false };
+const read = (text: string) => entriesOf(parseRoster(text), {}, day);
 
 test.each([
   ['a name on each line', 'Owls\r\n\r\nSalt, Pepper\n', ['Owls', 'Salt, Pepper']],
@@ -42,7 +42,7 @@ test('reads starts and limits', () => {
   expect(parseStart('12:30:10 AM', day)).toBe(new Date(2030, 4, 1, 0, 30, 10).toJSON());
   expect(parseStart('2031-01-02 1:00 pm', day)).toBe(new Date(2031, 0, 2, 13).toJSON());
   expect(parseStart('2031-01-02T10:00:00+02:00', day)).toBe('2031-01-02T08:00:00.000Z');
-  for (const bad of ['2031-02-30 10:00', '1/2/2031 10:00', '13:00 pm', '10'])
+  for (const bad of ['2031-02-30 10:00', '1/13/2031 10:00', 'Monday 10:00', '13:00 pm', '10'])
     expect(parseStart(bad, day)).toBe(undefined);
   expect(['90', '1:30', '1h 30m', '45 min', '0', '-5'].map(parseLimit)).toEqual([
     '90m',
@@ -51,5 +51,31 @@ test('reads starts and limits', () => {
     '45m',
     undefined,
     undefined,
+  ]);
+});
+
+test.each([
+  ['de-DE', '27.12.2026 14:10', '2026-12-27T13:10'],
+  ['en-US', '3.4.2026, 14:10', '2026-04-03T12:10'],
+  ['en-US', '3/4/26 2:10 PM', '2026-03-04T13:10'],
+  ['en-GB', '3/4/2026 14:10', '2026-04-03T12:10'],
+  ['nl-NL', '03-04-2026 14:10', '2026-04-03T12:10'],
+  ['cs-CZ', '3. 4. 2026 14:10', '2026-04-03T12:10'],
+  ['ja-JP', '2026/04/03 14:10', '2026-04-03T12:10'],
+  ['en-US', '14:10', '2026-04-04T12:10'],
+])('in %s, %s in Berlin is %s in UTC', (locale, text, utc) => {
+  const calendar = { day: Date.parse('2026-04-03T23:00Z'), zone: 'Europe/Berlin', monthFirst: isMonthFirst(locale) };
+  expect(parseStart(text, calendar)).toBe(`${utc}:00.000Z`);
+});
+
+test('declared divisions are found by id or title', () => {
+  const divisions = [{ id: 'u12', title: 'Under 12', limit: '1h' }];
+  const hunt = { divisions, document: { id: 'h', divisions } };
+  const entries = entriesOf(parseRoster('A\tunder 12\nB\tU12\nC\tAdults\nD'), hunt, day);
+  expect(entries.map(({ team, problem }) => problem ?? team.id)).toEqual([
+    'u12-a',
+    'u12-b',
+    'bad_division',
+    'no_division',
   ]);
 });

@@ -1,6 +1,8 @@
 /** Reads a list of teams that was pasted from a spreadsheet or typed. */
 
-import type { Schemas } from '../../data/model';
+import type { Hunt, Schemas } from '../../data/model';
+import { fromLocalTime, toLocalTime } from '../../i18n/zone';
+import { findDivision, needsDivision } from './divisions';
 
 export const fields = ['name', 'division', 'starts_at', 'time_limit', 'id', 'ignore'] as const;
 export type RosterField = (typeof fields)[number];
@@ -15,7 +17,7 @@ export interface Entry {
   line: number;
   cells: string[];
   team: Schemas['NewTeam'] & { id: string };
-  problem?: 'no_name' | 'bad_id' | 'bad_start' | 'bad_limit' | 'repeated';
+  problem?: 'no_name' | 'bad_id' | 'no_division' | 'bad_division' | 'bad_start' | 'bad_limit' | 'repeated';
 }
 
 const headers: [RegExp, RosterField][] = [
@@ -92,22 +94,52 @@ export function teamId(name: string, division = ''): string {
   return slug.replaceAll('-', ' ') === whole ? slug : `${slug || 'team'}-${hash(whole)}`;
 }
 
-/** Reads "10:30" on the given day, or a date of ISO 8601 with a time. Without an offset, the time is local. */
-export function parseStart(text: string, day: Date): string | undefined {
-  const [, date, hour, minute, second = '0', half = '', zone] =
-    /^(\d{4}-\d\d-\d\d[T ])?(\d\d?):(\d\d)(?::(\d\d)(?:\.\d+)?)? ?([ap]m)?(Z|[+-]\d\d:\d\d)?$/i.exec(text) ?? [];
+/** How the starts of a list are read. */
+export interface Calendar {
+  /** A time, in milliseconds, on the day of a start without a date. */
+  day: number;
+  /** The zone of a start without an offset. The default is the browser's. */
+  zone?: string;
+  /** Whether 1/2/2030 is in January. */
+  monthFirst: boolean;
+}
+
+/** Reports whether a locale writes the month before the day. The default is the browser's. */
+export function isMonthFirst(locale?: string): boolean {
+  const types = new Intl.DateTimeFormat(locale).formatToParts().map(({ type }) => type);
+  return types.indexOf('month') < types.indexOf('day');
+}
+
+const pad = (n: number | string) => String(n).padStart(2, '0');
+
+/** Returns a date as YYYY-MM-DD. No locale writes the month first with dots, so those always follow the day. */
+function parseDate(text: string, monthFirst: boolean): string | undefined {
+  const [, first = '', separator, second = '', third = ''] = /^(\d+)([./-]) ?(\d+)\2 ?(\d+)\.?$/.exec(text) ?? [];
+  const leading = monthFirst && separator !== '.' ? [first, second] : [second, first];
+  const [year = '', ...rest] = first.length === 4 ? [first, second, third] : [third, ...leading];
+  const date = [year.length === 2 ? `20${year}` : year, ...rest.map(pad)].join('-');
+  // Date accepts February 30, and moves it to March.
+  return new Date(date).toJSON()?.slice(0, 10) === date ? date : undefined;
+}
+
+/** Reads a time such as "10:30", after an optional date such as 2030-05-01, 1.5.2030 or 5/1/30. */
+export function parseStart(text: string, { day, zone, monthFirst }: Calendar): string | undefined {
+  const [, date, hour, minute, second = '0', half = '', offset] =
+    /^(?:(.{6,14}?)(?:T|,? ))?(\d\d?):(\d\d)(?::(\d\d)(?:\.\d+)?)? ?([ap]m)?(Z|[+-]\d\d:\d\d)?$/i.exec(text) ?? [];
   const h = half ? (Number(hour) % 12) + (/p/i.test(half) ? 12 : 0) : Number(hour);
   if (!(Number(hour) <= (half ? 12 : 23)) || Number(minute) > 59 || Number(second) > 59) return undefined;
-  const pad = (n: number | string = 0) => String(n).padStart(2, '0');
-  const ymd = date?.slice(0, 10) ?? `${day.getFullYear()}-${pad(day.getMonth() + 1)}-${pad(day.getDate())}`;
-  // Date accepts February 30, and moves it to March.
-  if (new Date(ymd).toJSON()?.slice(0, 10) !== ymd) return undefined;
-  return new Date(`${ymd}T${pad(h)}:${minute}:${pad(second)}${zone?.toUpperCase() ?? ''}`).toJSON() ?? undefined;
+  const ymd = date ? parseDate(date, monthFirst) : toLocalTime(day, zone).slice(0, 10);
+  if (!ymd) return undefined;
+  const local = `${ymd}T${pad(h)}:${minute}:${pad(second)}`;
+  return new Date(offset ? local + offset.toUpperCase() : fromLocalTime(local, zone)).toJSON() ?? undefined;
 }
 
 /** Reads minutes, "1:30" as hours and minutes, or a duration of the API such as "1h30m". */
 export function parseLimit(text: string): string | undefined {
-  const compact = text.replaceAll(' ', '').replace(/min$/, 'm');
+  const compact = text
+    .replaceAll(' ', '')
+    .replace(/,(?=\d\d?$)/, '.')
+    .replace(/min$/, 'm');
   const [, hours, minutes, seconds = '0'] = /^(\d+):([0-5]\d)(?::([0-5]\d))?$/.exec(compact) ?? [];
   if (!/[1-9]/.test(compact)) return undefined;
   if (hours) return `${hours}h${minutes}m${seconds}s`;
@@ -115,17 +147,24 @@ export function parseLimit(text: string): string | undefined {
   return /^(\d+(\.\d+)?[hms])+$/.test(compact) ? compact : undefined;
 }
 
-/** Returns a team for each row. A start without a date is on the given day. */
-export function entriesOf({ columns, rows }: Roster, day: Date): Entry[] {
+/** Returns a team for each row. A declared division is named by its id or its title. */
+export function entriesOf(
+  { columns, rows }: Roster,
+  hunt: Pick<Hunt, 'divisions' | 'document'>,
+  calendar: Calendar,
+): Entry[] {
   const ids = new Set<string>();
   return rows.map(({ line, cells }, i) => {
     const cell = (field: RosterField) => cells[columns.indexOf(field)] || undefined;
-    const [name = '', division, start, limit] = [cell('name'), cell('division'), cell('starts_at'), cell('time_limit')];
+    const [name = '', named, start, limit] = (['name', 'division', 'starts_at', 'time_limit'] as const).map(cell);
+    const division = named && findDivision(hunt, named);
     const id = cell('id') ?? teamId(name, division);
-    const times = { starts_at: start && parseStart(start, day), time_limit: limit && parseLimit(limit) };
+    const times = { starts_at: start && parseStart(start, calendar), time_limit: limit && parseLimit(limit) };
     const entry: Entry = { line, cells, team: { id, name, division, position: i + 1, ...times } };
     if (!name) entry.problem = 'no_name';
     else if (!/^[a-z0-9][a-z0-9._-]{0,63}$/.test(id)) entry.problem = 'bad_id';
+    else if (named && !division) entry.problem = 'bad_division';
+    else if (!division && needsDivision(hunt)) entry.problem = 'no_division';
     else if (start && !times.starts_at) entry.problem = 'bad_start';
     else if (limit && !times.time_limit) entry.problem = 'bad_limit';
     else if (ids.has(id)) entry.problem = 'repeated';

@@ -1,8 +1,9 @@
 import { shareUrl } from '../../data/page';
 import type { Update } from '../../data/stream';
 import { text } from '../../i18n/admin/teams';
+import { browserZone } from '../../i18n/zone';
 import { Chip } from '../../ui/Callout';
-import { downloadUrl, type Hunt, type Team } from '../data';
+import { api, body, downloadUrl, type Hunt, type Team } from '../data';
 import './teams.css';
 
 export function joinLink(hunt: Hunt, team: Team): string {
@@ -15,7 +16,7 @@ export function openSheets(
   kind: 'cards' | 'stations',
   filter: { team?: string; search?: string } = {},
 ): void {
-  const zone = kind === 'cards' ? Intl.DateTimeFormat().resolvedOptions().timeZone : undefined;
+  const zone = kind === 'cards' ? (hunt.time_zone ?? browserZone()) : undefined;
   open(downloadUrl(`/v1/hunts/${hunt.id}/sheets/${kind}`, { ...filter, time_zone: zone }), '_blank', 'noopener');
 }
 
@@ -27,7 +28,8 @@ export function clueTitle(hunt: Hunt, id = ''): string {
 export function TeamChips({ team }: { team: Team }) {
   return (
     <>
-      {team.kind === 'test' && <Chip tone="info">{text.testTeam}</Chip>}
+      {team.kind === 'test' && <Chip tone="info">{text.kinds.test}</Chip>}
+      {team.kind === 'guest' && <Chip tone="info">{text.kinds.guest}</Chip>}
       {team.status === 'hidden' && <Chip>{text.statuses.hidden}</Chip>}
       {team.status === 'disqualified' && <Chip tone="bad">{text.statuses.disqualified}</Chip>}
     </>
@@ -39,4 +41,23 @@ export function followTeam(id: string) {
   const on = (update: Update) =>
     update.type === 'submission' || update.type === 'inbox' ? update.data.team === id : update.type !== 'leaderboard';
   return { on, interval: 4000 };
+}
+
+const collator = new Intl.Collator(undefined, { numeric: true });
+
+/** Sorts "Team 2" before "Team 10". */
+export const byDivisionAndName = (a: Team, b: Team) =>
+  collator.compare(a.division ?? '', b.division ?? '') || collator.compare(a.name, b.name);
+
+/** Reads pages of teams until it has all, or at least `most`. */
+export async function readTeams(hunt: string, most: number): Promise<{ teams: Team[]; complete: boolean }> {
+  const teams: Team[] = [];
+  let token: string | undefined;
+  do {
+    const params = { path: { hunt }, query: { page_size: 1000, page_token: token } };
+    const page = await body(api.GET('/v1/hunts/{hunt}/teams', { params }));
+    teams.push(...page.teams);
+    token = page.next_page_token;
+  } while (token && teams.length < most);
+  return { teams, complete: !token };
 }

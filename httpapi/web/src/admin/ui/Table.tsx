@@ -1,4 +1,4 @@
-import type { ReactNode } from 'preact/compat';
+import { Fragment, type ReactNode } from 'preact/compat';
 
 export interface Column<T> {
   header: string;
@@ -16,10 +16,12 @@ interface Props<T> {
   rowKey: (row: T) => string | number;
   /** Shown instead of a table without rows. */
   empty?: ReactNode;
+  /** Returns a line to show under a row, if any. */
+  detail?: (row: T, index: number) => ReactNode;
 }
 
 /** A table that scrolls sideways if it does not fit. */
-export function Table<T>({ label, columns, rows, rowKey, empty }: Props<T>) {
+export function Table<T>({ label, columns, rows, rowKey, empty, detail }: Props<T>) {
   if (rows.length === 0 && empty) return <>{empty}</>;
   const classOf = ({ kind, optional }: Column<T>) => `${kind ?? ''} ${optional ? 'optional' : ''}`;
   return (
@@ -35,15 +37,25 @@ export function Table<T>({ label, columns, rows, rowKey, empty }: Props<T>) {
           </tr>
         </thead>
         <tbody>
-          {rows.map((row) => (
-            <tr key={rowKey(row)}>
-              {columns.map((column) => (
-                <td key={column.header} className={classOf(column)}>
-                  {column.cell(row)}
-                </td>
-              ))}
-            </tr>
-          ))}
+          {rows.map((row, index) => {
+            const line = detail?.(row, index);
+            return (
+              <Fragment key={rowKey(row)}>
+                <tr>
+                  {columns.map((column) => (
+                    <td key={column.header} className={classOf(column)}>
+                      {column.cell(row)}
+                    </td>
+                  ))}
+                </tr>
+                {line && (
+                  <tr className="detail">
+                    <td colSpan={columns.length}>{line}</td>
+                  </tr>
+                )}
+              </Fragment>
+            );
+          })}
         </tbody>
       </table>
     </div>

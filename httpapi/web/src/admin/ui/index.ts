@@ -8,4 +8,5 @@ export { Checkbox, CopyButton, SearchBox, Select, TextArea } from './inputs';
 export { Loaded, Page, Panel, PhaseChip, Stat, Stats } from './layout';
 export { Menu } from './Menu';
 export { Table, type Column } from './Table';
+export { TimeInput, timeInput } from './TimeInput';
 export { attempt, toast } from './toast';

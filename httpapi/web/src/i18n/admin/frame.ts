@@ -7,6 +7,10 @@ export const text = {
     details: 'Save what you need',
     short: (date: string) => `Erasure: ${date}`,
   },
+  unscheduled: {
+    warning: (time: string) => `This hunt is a draft, so it will not start by itself at ${time}.`,
+    action: 'Schedule it',
+  },
   navigation: 'Console',
   skip: 'Skip to content',
   sections: {

@@ -14,6 +14,7 @@ export const text = {
   more: 'Show more',
   private: 'Private',
   starts: (time: string) => `Starts ${time}`,
+  unscheduled: (time: string) => `Will not start at ${time} until you schedule it`,
   ends: (time: string) => `Ends ${time}`,
   ended: (time: string) => `Ended ${time}`,
   actions: (hunt: string) => `Actions for ${hunt}`,

@@ -23,15 +23,74 @@ export const results = {
     team: 'Team',
     score: 'Score',
     solves: 'Solved',
-    elapsed: 'Time',
+    hint: 'Select a rank to see why the team is above the next.',
+    explain: (rank: number, team: string) => `${place(rank)} place: why is ${team} here?`,
+    nextNotShown: 'The next team is not shown yet.',
     entered: 'New',
     sinceFreeze: 'Since freeze',
     up: (n: number) => plural(n, { one: 'up # place', other: 'up # places' }),
     down: (n: number) => plural(n, { one: 'down # place', other: 'down # places' }),
-    none: 'No team has scored',
-    noneHelp: 'A team is ranked from its first solve.',
+    noTeams: 'No teams yet',
     first: (n: number) => `The first ${n.toLocaleString()} teams. The CSV file has all of them.`,
     showMore: 'Show more',
+  },
+
+  statuses: {
+    over_time: { label: 'Over time', reason: 'it was too late' },
+    not_finished: { label: 'Did not finish', reason: 'it did not finish' },
+    guest: { label: 'Guest', reason: 'it is a guest' },
+    no_solves: { label: 'Nothing solved', reason: 'it has solved nothing' },
+    hidden: { label: 'Hidden', reason: 'it is hidden' },
+    disqualified: { label: 'Disqualified', reason: 'it is disqualified' },
+    test: { label: 'Test team', reason: 'it is a test team' },
+  },
+
+  /** The column of each time that a hunt can rank by. */
+  times: {
+    elapsed: 'Time',
+    finish: 'Finish',
+    last_score: 'Time to score',
+    last_solve: 'Time to last solve',
+    solve_time: 'Total time',
+  },
+
+  why: {
+    above: (team: string, next: string, equal: string, advantage: string) =>
+      `${team} is above ${next}: ${equal && `they are equal in ${equal}, and `}${advantage}.`,
+    tied: (team: string, other: string, equal: string) =>
+      `${team} and ${other} share a place: they are equal in ${equal}.`,
+    unplaced: (team: string, next: string, reason: string) =>
+      `${team} is above ${next}, which has no place because ${reason}.`,
+    last: (team: string) => `No team is listed below ${team}.`,
+    criteria: {
+      points: 'points',
+      solves: 'clues solved',
+      elapsed: 'time to the finish',
+      finish: 'finish',
+      last_score: 'time to their score',
+      last_solve: 'time to their last solve',
+      solve_time: 'total time',
+    },
+    points: (own: number, other: number) =>
+      `it has more points, ${own.toLocaleString()} against ${other.toLocaleString()}`,
+    solves: (own: number, other: number) => `it solved more clues, ${own} against ${other}`,
+    faster: {
+      elapsed: (times: string) => `it finished in less time, ${times}`,
+      finish: (times: string) => `it finished first, ${times}`,
+      last_score: (times: string) => `it reached its score sooner after its start, ${times}`,
+      last_solve: (times: string) => `it made its last solve sooner after its start, ${times}`,
+      solve_time: (times: string) => `its total time with penalties is lower, ${times}`,
+    },
+    against: (own: string, other: string) => `${own} against ${other}`,
+    by: (seconds: number) => `by ${seconds} seconds`,
+    lacks: {
+      elapsed: (next: string) => `it finished, and ${next} did not`,
+      finish: (next: string) => `it finished, and ${next} did not`,
+      last_score: (next: string) => `it earned points with a solve, and ${next} did not`,
+      last_solve: (next: string) => `it solved a clue, and ${next} did not`,
+      solve_time: (next: string) => `it solved a clue, and ${next} did not`,
+    },
+    narrowly: 'it was faster, by less than these times show',
   },
 
   reveal: {
@@ -39,6 +98,9 @@ export const results = {
     title: 'The results, from last to first',
     opening: 'The results',
     howTo: 'Press the space bar or tap for each place.',
+    none: 'No team has a place.',
+    unplaced: (team: string, status: string) => `${team} (${status.toLowerCase()})`,
+    withoutPlace: (teams: string) => `Without a place: ${teams}`,
     places: 'Places',
     place: (rank: number, tied: boolean) => (tied ? `Tied for ${place(rank)} place` : `${place(rank)} place`),
     others: (n: number) => plural(n, { one: 'and # other team', other: 'and # other teams' }),
@@ -57,8 +119,12 @@ export const results = {
 
   exports: {
     title: 'Export',
-    csv: 'Standings as CSV',
-    csvHelp: 'The real standings, for a spreadsheet.',
+    csv: 'Results as CSV',
+    csvHelp: 'Every team with its real place or status, for a spreadsheet.',
+    clues: 'Teams by clues as CSV',
+    cluesHelp: 'A row for each team and a column for each clue.',
+    iof: 'IOF XML result list',
+    iofHelp: 'With split times, for orienteering programs.',
     ctftime: 'CTFtime feed',
     ctftimeHelp: 'The real standings, to upload to ctftime.org.',
     ofDivision: (division: string) => `Only the division ${division}.`,

@@ -28,7 +28,7 @@ export const text = {
   of: (total: string) => `of ${total}`,
   inDivision: (rank: string) => `(${rank} in division)`,
   division: (name: string) => `Division ${name}`,
-  testTeam: 'Test team',
+  kinds: { normal: 'Competitor', guest: 'Guest', test: 'Test team' },
   statuses: { active: 'Active', hidden: 'Hidden', disqualified: 'Disqualified' },
 
   fields: {
@@ -36,6 +36,7 @@ export const text = {
     id: 'Id',
     name: 'Name',
     division: 'Division',
+    kind: 'Takes part as',
     status: 'Status',
     start: 'Start',
     limit: 'Time limit',
@@ -106,7 +107,9 @@ export const text = {
     problems: {
       no_name: 'The name is missing',
       bad_id: 'An id may have only a–z, 0–9, dots and hyphens',
-      bad_start: 'Write the start as 10:30 or 2030-05-01 10:30',
+      no_division: 'The division is missing',
+      bad_division: 'The hunt has no such division',
+      bad_start: 'Write the start as 10:30, 2030-05-01 10:30 or 1.5.2030 10:30',
       bad_limit: 'Write the limit in minutes, or as 1:30',
       repeated: 'Repeats an earlier line',
     },
@@ -122,6 +125,73 @@ export const text = {
       `Added ${teams(created)}.${existing > 0 ? ` ${teams(existing)} existed already.` : ''}`,
   },
 
+  starts: 'Starts',
+  startProblems: {
+    early: { label: 'Before the hunt', help: 'Some starts are before the start of the hunt. Check the date.' },
+    late: { label: 'After the end', help: 'Some starts are after the end of the hunt, so those teams cannot play.' },
+    past: { label: 'In the past', help: 'Some starts are in the past, so those teams lose time. Check the date.' },
+  },
+
+  plan: {
+    title: 'Plan the starts',
+    size: 'Teams at a time',
+    interval: 'Minutes apart',
+    first: 'First start',
+    order: 'Order',
+    orders: { name: 'By name', registration: 'As registered', random: 'Random' },
+    all: 'All divisions',
+    summary: (size: number, interval: string, first: string) => `${teams(size)} every ${interval} from ${first}.`,
+    last: (time: string) => `The last start is at ${time}.`,
+    replaces: (n: number) => `This replaces the ${plural(n, { one: 'start of # team', other: 'starts of # teams' })}.`,
+    leftOut: (n: number) => `Left out, because already started, disqualified or for testing: ${teams(n)}.`,
+    cutShort: 'The hunt ends before the last teams have had their full time. Extend it, or start them sooner.',
+    tooMany: (most: number) => `Starts can be planned for at most ${teams(most)}. Paste a list with starts instead.`,
+    action: (n: number) => `Set ${plural(n, { one: '# start', other: '# starts' })}`,
+    done: (n: number) => `Set the ${plural(n, { one: 'start of # team', other: 'starts of # teams' })}.`,
+  },
+
+  shift: {
+    title: 'Move all starts',
+    help: (n: number) =>
+      `This moves the ${plural(n, { one: 'start of the team that has', other: 'starts of the # teams that have' })} not played yet. The hunt’s start and end stay.`,
+    none: 'No team is waiting for a start of its own.',
+    later: 'Later',
+    earlier: 'Earlier',
+    minutes: 'Minutes',
+    action: 'Move',
+    offer: (n: number, duration: string, later: boolean) =>
+      `Move the ${plural(n, { one: 'start of # team', other: 'starts of # teams' })} ${duration} ${later ? 'later' : 'earlier'}`,
+    effect: (to: string, from: string) => `The first team starts at ${to} instead of ${from}.`,
+    unread: 'The teams’ own starts could not be read, and stay as they are. You can move them under Teams → Starts.',
+    followTitle: 'Move the teams’ starts too?',
+    followHelp: (time: string) => `The hunt’s start is now ${time}, but teams have starts of their own.`,
+    confirm: 'OK',
+    done: 'The starts have been moved.',
+  },
+
+  when: {
+    question: 'When did it happen?',
+    now: 'Now',
+    earlier: 'Earlier',
+    time: 'Happened at',
+    started: (time: string) => `The team started at ${time}.`,
+    help: 'It counts as if the team had done it then.',
+    late: (duration: string) => `This makes the team ${duration} late`,
+    deadline: (time: string) => `Its time ran out at ${time}.`,
+    losesPoints: 'It loses points for being late.',
+    noPlace: 'It is too late for a place.',
+    slower: 'The time since then counts toward its result.',
+    advice: 'If it was back sooner, choose “Earlier” and enter that time.',
+  },
+
+  claim: {
+    made: (time: string, delay: string) => `The phone says it was made at ${time}, ${delay} before it arrived.`,
+    inGrace: 'Only that made it on time.',
+    accept: 'Accept that time',
+    reason: 'Counted at the time that the phone reported',
+    done: (time: string) => `The solve counts at ${time}.`,
+  },
+
   edit: {
     open: 'Edit',
     title: 'Edit team',
@@ -131,7 +201,13 @@ export const text = {
     reason: 'Reason (optional)',
     clockHint: 'Leave these empty to use the hunt’s clock.',
     divisionHint: 'Optional. Each division also has a leaderboard of its own.',
-    testHint: 'Can play before the start, and is never ranked.',
+    noDivision: 'None',
+    chooseDivision: 'Choose a division',
+    kindHints: {
+      normal: 'Plays for a place.',
+      guest: 'Plays like the others, and is listed without a place.',
+      test: 'Can play before the start, and is never ranked.',
+    },
     statusHints: {
       active: 'Plays and appears on the leaderboard.',
       hidden: 'Can play, but appears on no leaderboard.',
@@ -165,7 +241,7 @@ export const text = {
     },
     hints: {
       points: 'A bonus or a penalty that belongs to no clue.',
-      time: 'Changes the elapsed time that is ranked. To let the team play longer, edit its time limit.',
+      time: 'Changes the time that is ranked, and how late the team is. To let it play longer, edit its time limit.',
       solve: 'The team gets the clue’s points and whatever it unlocks.',
       unsolve: 'The team loses the clue’s points, and can solve it again.',
       unlock: 'The team sees the clue now, whatever its condition.',
@@ -226,6 +302,7 @@ export const text = {
     waits: (time: string) => `cooldown until ${time}`,
     hints: (taken: number, all: number) => `${taken} of ${plural(all, { one: '# hint', other: '# hints' })} taken`,
     takenHint: 'Hint',
+    retime: 'Set an earlier time',
     actions: {
       solve: 'Mark as solved',
       unsolve: 'Take back',
@@ -244,6 +321,7 @@ export const text = {
     undo: 'Undo',
     undoLabel: (what: string) => `Undo: ${what}`,
     undone: 'Undone',
+    countsAt: (time: string) => `Counts at ${time}`,
     undid: (what: string) => `Undone: ${what}`,
     events: {
       registered: () => 'Registered',
@@ -276,6 +354,8 @@ export const text = {
       duplicate: (clue: string) => `Repeated a guess at “${clue}”`,
       nudge: (clue: string) => `Got a nudge at “${clue}”`,
       already_solved: (clue: string) => `Guessed at “${clue}” after solving it`,
+      poor_fix: (clue: string) => `Missed “${clue}” with an inexact position`,
+      not_there: (clue: string) => `Guessed at “${clue}” without being there`,
     },
     adjustments: {
       points: () => 'Score adjusted',

@@ -1,4 +1,5 @@
 export const text = {
+  inZone: (label: string, zone: string) => `${label} (${zone} time)`,
   title: (hunt: string) => `Time stands still in “${hunt}”`,
   problem: (lead: string) =>
     `The hunt is ${lead} ahead of the server’s clock, probably because that clock was wrong for a while. ` +

@@ -2,10 +2,11 @@
 
 import { ChevronRight, Plus, X } from 'lucide-preact';
 import { useEffect, useId, useState, type ComponentProps, type ReactNode } from 'preact/compat';
+import { format } from '../../../i18n';
 import { catalog } from '../../../i18n/admin/editor';
 import { parseDuration } from '../../../i18n/format';
 import { Button, IconButton } from '../../../ui/Button';
-import { Checkbox } from '../../ui';
+import { Checkbox, timeInput } from '../../ui';
 import { asList, asText, equal, formatPath, type Cursor, type Json, type Value } from '../json';
 import { GroupProblems, Messages, ProblemIcon, useProblems } from './problems';
 
@@ -135,16 +136,20 @@ export function DurationField({ seconds, ...props }: FieldProps & { seconds?: bo
 }
 
 const localTime: Codec = {
-  format(value) {
-    const date = new Date(asText(value));
-    return isNaN(+date) ? '' : new Date(+date - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+  format: (value) => timeInput.format(Date.parse(asText(value))),
+  parse(text) {
+    const at = timeInput.parse(text);
+    return !text ? undefined : isNaN(at) ? null : new Date(at).toISOString();
   },
-  parse: (text) => (!text ? undefined : isNaN(Date.parse(text)) ? null : new Date(text).toISOString()),
 };
 
-/** A time in the browser's time zone. */
+/** A time in the hunt's time zone. */
 export function TimeField(props: FieldProps) {
-  return <TextField codec={localTime} attributes={{ type: 'datetime-local' }} {...props} />;
+  const label = timeInput.label(props.label, Date.parse(props.at.text));
+  // The key discards the typed text when the zone changes.
+  return (
+    <TextField key={format.zone()} codec={localTime} attributes={{ type: 'datetime-local' }} {...props} label={label} />
+  );
 }
 
 /** A list on one line, separated by commas. */

@@ -1,0 +1,102 @@
+/** The rows of the results, and the reason for their order. */
+
+import type { Hunt, Row, Team } from '../../data/model';
+import { format } from '../../i18n';
+import { results } from '../../i18n/admin/results';
+import { parseDuration } from '../../i18n/format';
+
+const t = results.why;
+
+export type Status = keyof typeof results.statuses;
+
+/** A team in the results. It has either a rank or a status. */
+export type Result = Omit<Row, 'status'> & { status?: Status };
+
+/**
+ * Returns the results, from a leaderboard that includes the teams without a solve. Those have no place on the
+ * leaderboard that players see, so they follow the others and count for no rank.
+ */
+export function resultsOf(rows: Row[]): Result[] {
+  const isIdle = (row: Row) => row.solves === 0 && row.score === 0;
+  const idle = rows.filter(isIdle);
+  const idleAbove = (rank: number) => idle.filter((row) => row.rank !== undefined && row.rank < rank).length;
+  return [
+    ...rows.filter((row) => !isIdle(row)).map((row) => ({ ...row, rank: row.rank && row.rank - idleAbove(row.rank) })),
+    ...idle.map((row): Result => ({ ...row, rank: undefined, status: row.status === 'guest' ? 'guest' : 'no_solves' })),
+  ];
+}
+
+/** Returns the results of the teams that are on no leaderboard. */
+export function unlistedOf(teams: Team[]): Result[] {
+  return teams.flatMap(({ id, name, kind, status, division, score, solves }) => {
+    const reason = status !== 'active' ? (status as Status) : kind === 'test' ? 'test' : undefined;
+    return reason ? { team: id, name, division, score, solves, status: reason } : [];
+  });
+}
+
+export type Rules = Pick<Hunt, 'ranking' | 'starts_at' | 'time_precision'>;
+
+export type TimeCriterion = keyof typeof results.times;
+
+export const timeCriteria = ({ ranking }: Rules) => ranking.filter((by): by is TimeCriterion => by in results.times);
+
+/** Returns what a criterion compares, in milliseconds with their fraction, or undefined if the team has no such time. */
+function timeBy(by: TimeCriterion, row: Result, rules: Rules): number | undefined {
+  if (by !== 'finish') {
+    const { elapsed, time_to_last_score: last_score, time_to_last_solve: last_solve, solve_time } = row;
+    const text = row.solves > 0 ? { elapsed, last_score, last_solve, solve_time }[by] : undefined;
+    return text === undefined ? undefined : parseDuration(text);
+  }
+  if (!row.finished_at) return undefined;
+  const at = Date.parse(row.finished_at) + Number(`0.${/\.\d{3}(\d+)/.exec(row.finished_at)?.[1] ?? 0}`);
+  const start = Date.parse(rules.starts_at ?? '') || 0;
+  const unit = parseDuration(rules.time_precision);
+  return unit ? start + Math.floor((at - start) / unit) * unit : at;
+}
+
+const HOUR = 3_600_000;
+
+function show(by: TimeCriterion, ms: number): string {
+  if (by === 'finish') return format.exactTime(ms);
+  if (ms < 0) return `−${show(by, -ms)}`;
+  // A sum of times can exceed a day, which a clock would show without its minutes.
+  const whole = Math.ceil(ms / 1000) * 1000;
+  return whole < HOUR ? format.clock(ms) : Math.floor(whole / HOUR) + format.clock(HOUR + (whole % HOUR)).slice(1);
+}
+
+/** Returns a team's time by a criterion as text, if it has one. */
+export function showTime(by: TimeCriterion, row: Result, rules: Rules): string | undefined {
+  const ms = timeBy(by, row, rules);
+  return ms === undefined ? undefined : show(by, ms);
+}
+
+/** Returns a clause on what puts one team above another by a criterion, or undefined if they are equal in it. */
+function advantage(by: string, upper: Result, lower: Result, rules: Rules): string | undefined {
+  if (by === 'points') return upper.score === lower.score ? undefined : t.points(upper.score, lower.score);
+  if (by === 'solves') return upper.solves === lower.solves ? undefined : t.solves(upper.solves, lower.solves);
+  const time = by as TimeCriterion;
+  const own = timeBy(time, upper, rules);
+  const other = timeBy(time, lower, rules);
+  if (own === other) return undefined;
+  if (other === undefined) return t.lacks[time](lower.name);
+  // The API omits a time of zero.
+  const shown = show(time, own ?? 0);
+  const gap = Math.ceil((other - (own ?? 0)) * 1000 - 0.5) / 1e6;
+  return t.faster[time](shown === show(time, other) ? t.by(gap) : t.against(shown, show(time, other)));
+}
+
+/** Returns one sentence on why a ranked team is above the next in the results, or tied. */
+export function explain(all: Result[], index: number, rules: Rules): string {
+  const row = all[index]!;
+  const next = all[index + 1];
+  const equalIn = (criteria: string[]) => format.list(criteria.map((by) => t.criteria[by as TimeCriterion]));
+  const tied = [next, all[index - 1]].find((other) => other?.rank === row.rank);
+  if (tied) return t.tied(row.name, tied.name, equalIn(rules.ranking));
+  if (!next) return t.last(row.name);
+  if (next.status) return t.unplaced(row.name, next.name, results.statuses[next.status].reason);
+  for (const [i, by] of rules.ranking.entries()) {
+    const clause = advantage(by, row, next, rules);
+    if (clause) return t.above(row.name, next.name, equalIn(rules.ranking.slice(0, i)), clause);
+  }
+  return t.above(row.name, next.name, '', t.narrowly);
+}

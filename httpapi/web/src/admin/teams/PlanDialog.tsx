@@ -1,0 +1,145 @@
+import { useState } from 'preact/compat';
+import { serverClock } from '../../data/time';
+import { format } from '../../i18n';
+import { text } from '../../i18n/admin/teams';
+import { parseDuration, WITH_DATE } from '../../i18n/format';
+import { Callout } from '../../ui/Callout';
+import { Field } from '../../ui/Field';
+import { Progress } from '../../ui/Progress';
+import { api, useHunt, useQuery, type Team } from '../data';
+import { FormDialog, Loaded, Select, Table, TimeInput, toast } from '../ui';
+import { divisionTitle } from './divisions';
+import { byDivisionAndName, readTeams } from './shared';
+import { canBePlanned, MINUTE, nextMultiple, planStarts, startProblem, timeOf, timestamp } from './starts';
+
+const t = text.plan;
+
+/** A plan takes one request for each team, so it is for hunts up to this size. */
+const MAX_TEAMS = 2000;
+const MAX_INTERVAL = 24 * 60 * MINUTE;
+const PARALLEL_REQUESTS = 6;
+const PREVIEW_ROWS = 200;
+
+/** Gives teams their own starts, such as 8 teams every 5 minutes from 14:00. */
+export function PlanDialog({ onClose }: { onClose: () => void }) {
+  const hunt = useHunt();
+  const [now] = useState(serverClock.now());
+  const query = useQuery(hunt.id, () => readTeams(hunt.id, MAX_TEAMS));
+  const [size, setSize] = useState('1');
+  const [minutes, setMinutes] = useState('5');
+  const [first, setFirst] = useState(Math.max(timeOf(hunt.starts_at) || 0, nextMultiple(now, 5 * MINUTE)));
+  const [division, setDivision] = useState('');
+  const [order, setOrder] = useState<keyof typeof t.orders>('name');
+  const [draws] = useState(new Map<string, number>());
+  const [sent, setSent] = useState<number>();
+
+  const all = query.data?.complete ? query.data.teams : [];
+  const divisions = [...new Set(all.flatMap((team) => team.division ?? []))].sort();
+  const selected = all.filter((team) => !division || team.division === division);
+  const teams = selected.filter((team) => canBePlanned(team, hunt, now));
+  for (const { id } of teams) draws.set(id, draws.get(id) ?? Math.random());
+  const orders: Record<typeof order, (a: Team, b: Team) => number> = {
+    name: byDivisionAndName,
+    registration: (a, b) => timeOf(a.created_at) - timeOf(b.created_at) || byDivisionAndName(a, b),
+    random: (a, b) => draws.get(a.id)! - draws.get(b.id)!,
+  };
+  const plan = { first, size: Number(size), interval: Math.round(Number(minutes) * 60) * 1000 };
+  const valid = !isNaN(first) && Number.isInteger(plan.size) && plan.size > 0 && plan.interval > 0;
+  const groups = valid && plan.interval <= MAX_INTERVAL ? planStarts(teams.sort(orders[order]), plan) : [];
+
+  const last = groups.at(-1)?.at ?? NaN;
+  const problem = groups[0] && (startProblem(first, hunt, now) ?? startProblem(last, hunt, now));
+  const limit = parseDuration(hunt.divisions?.find(({ id }) => id === division)?.limit ?? hunt.clock?.limit);
+  const replaced = teams.filter((team) => team.starts_at).length;
+  const show = groups.some(({ at }) => at % MINUTE !== 0) ? format.exactTime : format.time;
+
+  async function submit() {
+    const starts = groups.flatMap(({ at, teams }) => teams.map(({ id }) => ({ id, starts_at: timestamp(at) })));
+    const send = ({ id, starts_at }: (typeof starts)[number]) =>
+      api.PATCH('/v1/hunts/{hunt}/teams/{team}', {
+        params: { path: { hunt: hunt.id, team: id } },
+        body: { starts_at },
+      });
+    try {
+      for (let from = 0; from < starts.length; from += PARALLEL_REQUESTS) {
+        setSent(from);
+        await Promise.all(starts.slice(from, from + PARALLEL_REQUESTS).map(send));
+      }
+    } finally {
+      setSent(undefined);
+    }
+    toast(t.done(starts.length));
+  }
+
+  return (
+    <FormDialog
+      wide
+      title={t.title}
+      action={t.action(teams.length)}
+      disabled={groups.length === 0}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      <div className="plan-fields">
+        <Field label={t.size} type="number" required min={1} value={size} onChange={setSize} />
+        <Field
+          label={t.interval}
+          type="number"
+          required
+          min={0.1}
+          max={MAX_INTERVAL / MINUTE}
+          step="any"
+          value={minutes}
+          onChange={setMinutes}
+        />
+        <TimeInput label={t.first} required initial={first} onChange={setFirst} />
+        <Select
+          label={t.order}
+          options={(['name', 'registration', 'random'] as const).map((value) => ({ value, label: t.orders[value] }))}
+          value={order}
+          onChange={setOrder}
+        />
+        {divisions.length > 0 && (
+          <Select
+            label={text.fields.division}
+            options={['', ...divisions].map((value) => ({ value, label: divisionTitle(hunt, value) || t.all }))}
+            value={division}
+            onChange={setDivision}
+          />
+        )}
+      </div>
+      <Loaded query={query}>
+        {({ complete }) =>
+          complete ? (
+            <p role="status">
+              {groups[0] && (
+                <strong>{t.summary(plan.size, format.duration(plan.interval), show(first, WITH_DATE))} </strong>
+              )}
+              {groups.length > 1 && `${t.last(show(last, first))} `}
+              {replaced > 0 && `${t.replaces(replaced)} `}
+              {selected.length > teams.length && t.leftOut(selected.length - teams.length)}
+            </p>
+          ) : (
+            <Callout tone="warn">{t.tooMany(MAX_TEAMS)}</Callout>
+          )
+        }
+      </Loaded>
+      {problem && <Callout tone="warn">{text.startProblems[problem].help}</Callout>}
+      {!problem && last + limit > timeOf(hunt.ends_at) && <Callout tone="warn">{t.cutShort}</Callout>}
+      {groups.length > 0 && (
+        <div className="plan-preview">
+          <Table
+            label={text.paste.preview}
+            columns={[
+              { header: text.fields.start, cell: ({ at }) => show(at, first) },
+              { header: text.title, cell: ({ teams }) => <bdi>{teams.map(({ name }) => name).join(', ')}</bdi> },
+            ]}
+            rows={groups.slice(0, PREVIEW_ROWS)}
+            rowKey={({ at }) => at}
+          />
+        </div>
+      )}
+      {sent !== undefined && <Progress value={sent} max={teams.length} />}
+    </FormDialog>
+  );
+}
