@@ -55,8 +55,16 @@ test('a race is planned, scheduled, repaired and ended', async ({ cluster, organ
 
   const first = now - 180 * MINUTE;
   await test.step('three hours pass, and a finish is granted with its time', async () => {
-    const { document } = await cluster.api<Hunt>('GET', '/hunts/race');
-    await cluster.api('PUT', '/hunts/race', { ...document, starts_at: new Date(first).toISOString() });
+    const url = `${cluster.url}/v1/hunts/race`;
+    const headers = { Authorization: `Bearer ${cluster.adminToken}` };
+    const read = await fetch(url, { headers });
+    const body = JSON.stringify({ ...((await read.json()) as Hunt).document, starts_at: new Date(first) });
+    const put = await fetch(url, {
+      method: 'PUT',
+      headers: { ...headers, 'If-Match': read.headers.get('ETag')! },
+      body,
+    });
+    expect(put.status, await put.text()).toBe(200);
     await cluster.api('POST', '/hunts/race/teams:shift', { by: '-270m' });
     for (const [team, clue, minutes] of [
       ['ants', 'a', 20],

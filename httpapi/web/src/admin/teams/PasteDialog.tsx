@@ -114,11 +114,9 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
         />
       )}
       {entries.length > 0 && <Preview {...{ entries, columns, rejected, choose, warningOf }} />}
-      {[...warnings].map((warning) => (
-        <Callout key={warning} tone="warn">
-          {text.startProblems[warning].help}
-        </Callout>
-      ))}
+      {warnings.size > 0 && (
+        <Callout tone="warn">{[...warnings].map((warning) => text.startProblems[warning].help).join(' ')}</Callout>
+      )}
       {invalid > 0 && <Callout tone="warn">{text.paste.invalid(invalid)}</Callout>}
       {sent !== undefined && entries.length > CHUNK && (
         <div className="stack tight" role="status">

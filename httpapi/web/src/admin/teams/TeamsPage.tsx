@@ -176,6 +176,8 @@ function Pager({ tokens, count, next, onChange }: PagerProps) {
   );
 }
 
+const startOf = ({ starts_at: at }: Team) => at && (timeOf(at) % MINUTE ? format.exactTime : format.time)(at);
+
 /** The server sorts by id. A complete list is sorted by name. */
 function TeamTable({ teams, complete }: { teams: Team[]; complete: boolean }) {
   const hunt = useHunt();
@@ -189,6 +191,7 @@ function TeamTable({ teams, complete }: { teams: Team[]; complete: boolean }) {
             {team.name}
           </Link>{' '}
           <TeamChips team={team} />
+          <div className="team-start muted small">{startOf(team)}</div>
         </>
       ),
     },
@@ -198,7 +201,8 @@ function TeamTable({ teams, complete }: { teams: Team[]; complete: boolean }) {
     },
     teams.some((team) => team.starts_at) && {
       header: text.fields.start,
-      cell: ({ starts_at: at }) => at && (timeOf(at) % MINUTE === 0 ? format.time(at) : format.exactTime(at)),
+      optional: true,
+      cell: startOf,
     },
     {
       header: text.fields.code,

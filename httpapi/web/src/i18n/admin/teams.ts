@@ -129,7 +129,7 @@ export const text = {
   startProblems: {
     early: { label: 'Before the hunt', help: 'Some starts are before the start of the hunt. Check the date.' },
     late: { label: 'After the end', help: 'Some starts are after the end of the hunt, so those teams cannot play.' },
-    past: { label: 'In the past', help: 'Some starts are in the past, so those teams lose time. Check the date.' },
+    past: { label: 'In the past', help: 'Some starts are in the past, so those teams lose time.' },
   },
 
   plan: {
@@ -138,7 +138,7 @@ export const text = {
     interval: 'Minutes apart',
     first: 'First start',
     order: 'Order',
-    orders: { name: 'By name', registration: 'As registered', random: 'Random' },
+    orders: { name: 'As listed', registration: 'As registered', random: 'Random' },
     all: 'All divisions',
     summary: (size: number, interval: string, first: string) => `${teams(size)} every ${interval} from ${first}.`,
     last: (time: string) => `The last start is at ${time}.`,
