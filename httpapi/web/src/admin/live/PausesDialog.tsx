@@ -30,6 +30,7 @@ export function PausesDialog({ onClose }: { onClose: () => void }) {
   async function remove(pause: (typeof past)[number]) {
     await api.DELETE('/v1/hunts/{hunt}/pauses', { params: { path, query: pause } });
     toast(t.removed, { undo: () => api.POST('/v1/hunts/{hunt}/pauses', { params: { path }, body: pause }) });
+    onClose(); // the dialog would cover the offer to undo
   }
   return (
     <FormDialog title={t.title} action={t.action} disabled={!(from < until)} onSubmit={add} onClose={onClose}>

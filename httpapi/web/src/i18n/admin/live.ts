@@ -124,7 +124,7 @@ export const live = {
     inbox: 'Open the inbox',
     inboxUnread: 'The inbox could not be read, so photos may still be waiting.',
     staffClues: (n: number) =>
-      `${plural(n, { one: '# clue is', other: '# clues are' })} judged by staff. Check that those solves are entered.`,
+      `${plural(n, { one: '# clue is', other: '# clues are' })} judged by staff. Check that all solves are entered.`,
     hold: 'Hold the results until I reveal them',
     holdHelp: 'This freezes the leaderboard, so teams see that the places are not final.',
     doneHeld: 'The hunt has ended. The results are held until you reveal them.',
