@@ -23,6 +23,7 @@ const checkIn = { clue: 'pier', position: { ...pier, accuracy_m: 8 } };
 
 async function submit(page: Page, action: string): Promise<void> {
   const submitButton = page.getByRole('dialog').last().getByRole('button', { name: action, exact: true });
+  await submitButton.waitFor();
   const dialogs = await page.getByRole('dialog').count();
   await submitButton.click();
   await expect(page.getByRole('dialog')).toHaveCount(dialogs - 1);
