@@ -71,7 +71,8 @@ func (p festivalPlay) document() string {
 	if extra == "" {
 		fields += pick(p, "", `"revoked_clues":["extra"],`)
 	}
-	return fmt.Sprintf(festival, mediaID("a map"), fields, 1+p.IntN(20), pick(p, "a", "b"), pick(p, "word", "flag"), extra)
+	return fmt.Sprintf(festival, mediaID("a map"), fields, 1+p.IntN(20),
+		pick(p, "a", "b"), pick(p, "word", "flag"), extra)
 }
 
 func (p festivalPlay) step() {

@@ -242,7 +242,9 @@ func restClock(r *rules.Clock) *rest.Clock {
 		out.Start = "team"
 	}
 	if r.LatePer != 0 {
-		out.LatePenalty = &rest.LatePenalty{Points: r.LatePoints, Per: r.LatePer.String(), Max: optionalDuration(r.LateMax)}
+		out.LatePenalty = &rest.LatePenalty{
+			Points: r.LatePoints, Per: r.LatePer.String(), Max: optionalDuration(r.LateMax),
+		}
 	}
 	return out
 }

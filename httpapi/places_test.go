@@ -22,7 +22,8 @@ func TestNotFinishingAvoidsNoPenalty(t *testing.T) {
 
 		h.at("3h").setState("closed")
 		h.wantPlaces("1 back 58 1h20m30s", "not_finished out 100")
-		h.wantRows(apitest.Organizer, "include=all", "1 back 58 1h20m30s", "not_finished out 100", "not_finished absent 0")
+		h.wantRows(apitest.Organizer, "include=all",
+			"1 back 58 1h20m30s", "not_finished out 100", "not_finished absent 0")
 		h.update(race + `,"place_requires":"nothing"`)
 		h.wantPlaces("1 out 100", "2 back 58 1h20m30s")
 		h.update(race)
@@ -45,7 +46,12 @@ func TestPlacesFollowTheEndWithoutClosing(t *testing.T) {
 		h.at("50m").solve("home", "fast")
 		h.at("90m").solve("home", "edge")
 		h.at("90m1s").solve("home", "over")
-		const fast, edge, over, guest = "fast 100 50m0s", "edge 40 1h30m0s", "over 38 1h30m1s", "guest visitor 100 20m0s"
+		const (
+			fast  = "fast 100 50m0s"
+			edge  = "edge 40 1h30m0s"
+			over  = "over 38 1h30m1s"
+			guest = "guest visitor 100 20m0s"
+		)
 
 		h.at("3h4m59s")
 		h.wantPlaces("1 "+fast, "2 out1 100", "2 out2 100", "4 "+edge, "over_time "+over, guest)

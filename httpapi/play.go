@@ -183,7 +183,9 @@ func restClue(c *play.ClueView) rest.Clue {
 		Value: c.Value, Solved: c.Solved, Bonus: c.Bonus, FirstSolves: c.FirstSolves,
 	}
 	if w := c.Wrong; w.Cost != 0 || w.Penalty != 0 {
-		out.WrongAnswer = &rest.WrongAnswerPrice{Cost: w.Cost, Penalty: optionalDuration(w.Penalty), OnlyIfSolved: w.IfSolved}
+		out.WrongAnswer = &rest.WrongAnswerPrice{
+			Cost: w.Cost, Penalty: optionalDuration(w.Penalty), OnlyIfSolved: w.IfSolved,
+		}
 	}
 	describeGuesses(&out, c)
 	return out

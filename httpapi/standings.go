@@ -163,6 +163,7 @@ func restRow(r *view.Row, rank int) rest.Row {
 		FinishedAt: optionalTime(r.FinishedAt), LastSolve: optionalTime(r.LastSolve),
 		Division: r.Division, Elapsed: restElapsed(r.Elapsed, r.FinishedAt != 0),
 		Status: r.Key.Placing().String(), SolveTime: restElapsed(r.SolveTime, r.RanksSolveTime),
-		TimeToLastScore: optionalDuration(max(r.ToLastScore, 0)), TimeToLastSolve: optionalDuration(max(r.ToLastSolve, 0)),
+		TimeToLastScore: optionalDuration(max(r.ToLastScore, 0)),
+		TimeToLastSolve: optionalDuration(max(r.ToLastSolve, 0)),
 	}
 }

@@ -191,7 +191,8 @@ func (h *timedHunt) wantPlaces(want ...string) {
 		points := append([]rest.ScorePoint{{}}, history.History[i].Points...)
 		last := h.lastEvent(string(row.Team))
 		if listed.PlaceStatus != row.Status || points[len(points)-1].Score != row.Score || last.Score != row.Score {
-			h.t.Errorf("the row is %+v, but the list has %+v, the history %v and the timeline %+v", row, listed, points, last)
+			h.t.Errorf("the row is %+v, but the list has %+v, the history %v and the timeline %+v",
+				row, listed, points, last)
 		}
 	}
 }

@@ -192,7 +192,8 @@ func (d *Document) warnLate(w *Problems) {
 			where := at(under(path, "hints"), j)
 			late(under(where, "after"), "no team can take the hint in time", hint.After)
 			if end := min(cmp.Or(c.ClosesAt, fsm.Never), cmp.Or(d.EndsAt, fsm.Never)); hint.At >= end {
-				w.add(0, under(where, "at"), "no team can take the hint in time: the clue takes answers until %s", date(end))
+				w.add(0, under(where, "at"),
+					"no team can take the hint in time: the clue takes answers until %s", date(end))
 			}
 		}
 		if c.Skip != nil {

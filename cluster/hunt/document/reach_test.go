@@ -149,7 +149,8 @@ func TestLateWarnings(t *testing.T) {
 			"clues[1].skip.after: no team can skip",
 		},
 		"dated hint": {
-			trail("ends_at: "+noon, "a, hints: [{id: h, text: t, at: "+noon+"}]"), "clues[0].hints[0].at: no team can take",
+			trail("ends_at: "+noon, "a, hints: [{id: h, text: t, at: "+noon+"}]"),
+			"clues[0].hints[0].at: no team can take",
 		},
 		"longer division": {trail(team+"\ndivisions: [{id: d, limit: 3h}]", "a, unlock: {after: 2h}"), ""},
 		"hint": {

@@ -59,7 +59,8 @@ func checkStation(v *validator, path string, s *Station) {
 		return
 	}
 	if answer.CodeKey(s.Code) == "" || answer.IsLink(s.Code) {
-		v.problem(under(path, "code"), "must have letters or digits, and not be a link; leave it out to have one generated")
+		v.problem(under(path, "code"),
+			"must have letters or digits, and not be a link; leave it out to have one generated")
 		return
 	}
 	v.uniqueCode(path, "code", s.Code)

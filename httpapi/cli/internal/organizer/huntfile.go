@@ -146,7 +146,9 @@ func warnEdit(a *command.App, h *rest.Hunt, doc *document.Document) {
 	}
 	printed := doc.Warnings()
 	printWarnings(a, slices.DeleteFunc(slices.Clone(h.Warnings), func(w rest.FieldError) bool {
-		return slices.ContainsFunc(printed, func(p document.Problem) bool { return p.Path == w.Path && p.Detail == w.Detail })
+		return slices.ContainsFunc(printed, func(p document.Problem) bool {
+			return p.Path == w.Path && p.Detail == w.Detail
+		})
 	}))
 }
 
