@@ -21,17 +21,22 @@ type Attempts struct {
 	Cost *int64 `field:"cost" max:"MaxPoints"`
 	// Added to the team's time for each wrong answer.
 	Penalty *time.Duration `field:"penalty"`
-	// Whether cost and penalty are due only once the team solves the clue. The default is false.
+	// Whether cost and penalty are due only once the team solves the clue. The default is false. It does not
+	// apply to a finish clue with a cost.
 	OnlyIfSolved *bool `field:"only_if_solved"`
 }
 
 // WrongAnswer returns the price of a wrong answer to a clue.
 func (d *Document) WrongAnswer(c *Clue) rules.WrongAnswer {
-	return rules.WrongAnswer{
+	price := rules.WrongAnswer{
 		Cost:     *cmp.Or(c.Attempts.Cost, d.Attempts.Cost, new(int64)),
 		Penalty:  *cmp.Or(c.Attempts.Penalty, d.Attempts.Penalty, new(time.Duration)),
 		IfSolved: *cmp.Or(c.Attempts.OnlyIfSolved, d.Attempts.OnlyIfSolved, new(bool)),
 	}
+	if c.ID == d.FinishClue && price.Cost > 0 { // a team would otherwise gain by not finishing
+		price.IfSolved = false
+	}
+	return price
 }
 
 // Cooldown is a wait that grows with each wrong answer.

@@ -37,7 +37,9 @@ func (s *Service) Shift(ctx context.Context, session *access.Session, key string
 	act := new(session.Act().Describe("team.shift", "", fmt.Sprint("by ", by))) // one record counts all teams
 	for after := fsm.TeamID(""); ; {
 		page, _, err := ReadAll(ctx, s.engine, session.Scope(), "", after, shiftPage, engine.Default)
-		if err != nil {
+		if err != nil && after == "" {
+			return 0, err
+		} else if err != nil {
 			return 0, shiftError(err, moved.Load())
 		}
 		var group errgroup.Group
@@ -68,9 +70,9 @@ func (s *Service) shiftTeam(ctx context.Context, cmd *game.ShiftStart, moved *at
 	return err
 }
 
-// shiftError keeps a client from concluding that nothing has happened.
+// shiftError keeps a client from concluding that nothing has happened: other teams' commands may have committed.
 func shiftError(err error, moved int64) error {
-	if err == nil || moved == 0 || fsm.KindOf(err) == fsm.KeyReused {
+	if kind := fsm.KindOf(err); err == nil || kind == fsm.KeyReused || kind == fsm.BudgetExceeded && moved == 0 {
 		return err
 	}
 	return fsm.Errorf(fsm.OutcomeUnknown,

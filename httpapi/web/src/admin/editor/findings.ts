@@ -1,21 +1,11 @@
 /** What a rehearsal is given, and where its findings lead. */
 
-import type { Team } from '../../data/model';
+import type { Schemas, Team } from '../../data/model';
 import { indexOf, selectionParameters, subjectOf } from './items';
 import { asList, asObject, type JsonObject } from './json';
 
-export interface Finding {
-  code: string;
-  clue?: string;
-  path?: string;
-  text: string;
-}
-
-export interface Rehearsal {
-  duration: { fast: string; slow: string };
-  findings: Finding[];
-  incomplete?: boolean;
-}
+export type Finding = Schemas['Finding'];
+export type Rehearsal = Schemas['Rehearsal'];
 
 /** Returns what a rehearsal needs of the teams that will play. It omits a division that the draft lacks. */
 export function rehearsedTeams(document: JsonObject, teams: Partial<Team>[]) {

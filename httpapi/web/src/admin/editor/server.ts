@@ -1,5 +1,5 @@
 import type { Schemas, Team } from '../../data/model';
-import { api, body, readHunt, refresh, request } from '../data';
+import { api, body, readHunt, refresh } from '../data';
 import { LONG_TIMEOUT, withTimeout } from '../data/api';
 import type { Server } from './editor';
 import { rehearsedTeams, type Rehearsal } from './findings';
@@ -25,10 +25,9 @@ export async function readTeams(hunt: string): Promise<Team[]> {
 }
 
 /** Plays a valid document with simulated teams, which have the starts, divisions and limits of the given ones. */
-export async function rehearse(document: JsonObject, teams: Team[]): Promise<Rehearsal> {
-  const rehearsal = JSON.stringify({ document, teams: rehearsedTeams(document, teams) });
-  const headers = { 'Content-Type': 'application/json' };
-  return (await request('/v1/hunts:rehearse', { method: 'POST', headers, body: rehearsal })).json();
+export function rehearse(document: JsonObject, teams: Team[]): Promise<Rehearsal> {
+  const rehearsal = { document: document as never, teams: rehearsedTeams(document, teams) };
+  return body(api.POST('/v1/hunts:rehearse', { body: rehearsal, ...withTimeout(LONG_TIMEOUT) }));
 }
 
 /** Returns the API as the editor of a hunt uses it. */
