@@ -107,7 +107,7 @@ type SetHuntState struct {
 	State  string     `cbor:"3,keyasint,omitempty"`
 	Reason string     `cbor:"4,keyasint,omitempty"`
 	Pauses fsm.Pauses `cbor:"5,keyasint,omitempty"` // of an imported hunt; unless empty, they replace the recorded ones
-	Opened fsm.Time   `cbor:"6,keyasint,omitempty"` // likewise; see Hunt.Opened
+	Opened fsm.Time   `cbor:"6,keyasint,omitempty"` // likewise; ranked times are measured from it
 }
 
 func (c *SetHuntState) apply(t *tx) Result {
@@ -131,7 +131,7 @@ func (c *SetHuntState) apply(t *tx) Result {
 	}
 	t.transition(&h, c.State, c.Now)
 	if c.Opened > 0 {
-		h.Opened = min(c.Opened, c.Now)
+		h.Opened = c.Opened
 	}
 	if !h.Pauses.Valid() {
 		return reject(fsm.Conflict, "a hunt can be paused at most %d times: close it to stop play", fsm.MaxPauses)
@@ -161,7 +161,8 @@ func (c *EditPauses) apply(t *tx) Result {
 	case c.Pause.From <= 0 || c.Pause.Until <= c.Pause.From:
 		return reject(fsm.Invalid, "until: must be later than from, which must be after 1970")
 	case c.Pause.Until > c.Now:
-		return reject(fsm.Invalid, "until: is in the future; the current time is %v. To stop play now, pause the hunt", c.Now)
+		return reject(fsm.Invalid,
+			"until: is in the future; the current time is %v. To stop play now, pause the hunt", c.Now)
 	case old == nil || old.Incarnation != c.Hunt.Incarnation:
 		return rejected(errNoHunt(c.Hunt.ID))
 	}

@@ -224,7 +224,15 @@ func (r *random) command(s *State) Command {
 				Freeze: Freeze{Set: r.n(2) == 0, At: fsm.Time(r.n(2))},
 			}
 		}
-		return &SetHuntState{Now: r.now, Hunt: r.hunt(), State: r.state(), Reason: "rain"}
+		if r.n(4) == 0 {
+			ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation + fsm.Incarnation(r.n(8)/7)}
+			from := r.now - fsm.Time(r.n(30))
+			pause := fsm.Pause{From: from, Until: from + fsm.Time(r.n(10))}
+			return &EditPauses{Now: r.now, Hunt: ref, Pause: pause, Remove: r.n(3) == 0}
+		}
+		return &SetHuntState{
+			Now: r.now, Hunt: r.hunt(), State: r.state(), Reason: "rain", Opened: fsm.Time(r.n(8) / 7),
+		}
 	case 14:
 		return &DeleteHunt{Now: r.now, Hunt: r.hunt(), Incarnation: fsm.Incarnation(r.n(12))}
 	case 15:

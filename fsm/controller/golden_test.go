@@ -61,6 +61,7 @@ func goldenCommands() []Command {
 		&RewindHunt{fsm.HuntRef{ID: "h", Incarnation: 1}, 4, []fsm.Move{{From: now + 9, To: now}}},
 		&SetBudget{fsm.HuntRef{ID: "h", Incarnation: 1}, 1 << 30, true},
 		&SetHuntState{now, "h", "paused", "rain", fsm.Pauses{{From: 1, Until: 2}}, 1},
+		&EditPauses{now, fsm.HuntRef{ID: "h", Incarnation: 1}, fsm.Pause{From: 1, Until: 2}, true},
 		&DeleteHunt{now, "h", 9},
 		&ForgetDeleted{9},
 		&CreateToken{now, token},
@@ -175,6 +176,7 @@ func goldenResults() []Result {
 				rewind,
 				"token/a", DefaultBudget, true,
 				fsm.Layout{Home: 7, Pinned: []fsm.Slot{3, 300}, Used: 9},
+				3,
 			}, Created: true, Changed: true,
 		},
 	}

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"maps"
 	"math"
@@ -22,7 +23,11 @@ func (w *model) doHunt(c Command) fsm.Kind {
 			return fsm.Invalid
 		case !ok:
 			return fsm.NotFound
-		case h.State != c.State || c.Reason != "" && c.Reason != h.Reason:
+		case h.State != c.State || c.Reason != "" && c.Reason != h.Reason || c.Opened != 0 && c.Opened != h.Opened:
+			if h.State == "draft" && c.State != "draft" {
+				h.Opened = c.Now
+			}
+			h.Opened = cmp.Or(c.Opened, h.Opened)
 			if h.State != c.State && (c.State == "open" || h.State == "open") {
 				h.Transitioned = c.Now
 			}
@@ -42,6 +47,8 @@ func (w *model) doHunt(c Command) fsm.Kind {
 			h.Version++
 		}
 		w.answer(h)
+	case *EditPauses:
+		return w.editPauses(c)
 	case *RewindHunt:
 		return w.rewind(c)
 	case *DeleteHunt:
@@ -60,6 +67,27 @@ func (w *model) doHunt(c Command) fsm.Kind {
 	case *ForgetDeleted:
 		delete(w.Deleted, c.Incarnation)
 	}
+	return fine
+}
+
+// editPauses relies on fsm.Pauses, which has a model of its own.
+func (w *model) editPauses(c *EditPauses) fsm.Kind {
+	h, ok := w.Hunts[c.Hunt.ID]
+	switch {
+	case c.Pause.From <= 0 || c.Pause.From >= c.Pause.Until || c.Pause.Until > c.Now:
+		return fsm.Invalid
+	case !ok || h.Incarnation != c.Hunt.Incarnation:
+		return fsm.NotFound
+	}
+	pauses := h.Pauses.With(c.Pause)
+	if c.Remove {
+		pauses = h.Pauses.Without(c.Pause)
+	}
+	if !slices.Equal(pauses, h.Pauses) {
+		h.Pauses = pauses
+		h.Version++
+	}
+	w.answer(h)
 	return fine
 }
 
@@ -82,6 +110,7 @@ func (w *model) rewind(c *RewindHunt) fsm.Kind {
 		return m.To + max(t-m.From, 0)
 	}
 	h.Created = move(h.Created)
+	h.Opened = move(h.Opened)
 	h.Transitioned = move(h.Transitioned)
 	h.Pauses = slices.Clone(h.Pauses)
 	for i, p := range h.Pauses {
@@ -148,8 +177,8 @@ func (w *model) create(c *CreateHunt) fsm.Kind {
 	}
 	w.answer(Hunt{
 		ID: c.Hunt, Incarnation: w.Life, Version: 1, Document: 1, State: c.State, Hash: c.Hash, Created: c.Now,
-		Transitioned: c.Now,
-		Pauses:       modelPauses(nil, c.State, c.Now), Creator: c.Creator, Budget: DefaultBudget,
+		Transitioned: c.Now, Opened: c.Now,
+		Pauses: modelPauses(nil, c.State, c.Now), Creator: c.Creator, Budget: DefaultBudget,
 		Layout: fsm.Layout{Home: w.home(c.Creator), Small: !c.Spread},
 	})
 	w.Life++

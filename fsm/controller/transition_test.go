@@ -54,6 +54,16 @@ func TestPauseLimit(t *testing.T) {
 		res.Err.Kind != fsm.Conflict {
 		t.Errorf("one pause too many: %s", describe(res))
 	}
+	h, _ := m.State().Hunt("h")
+	ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
+	for _, c := range []*EditPauses{
+		{Now: 1 << 51, Hunt: ref, Pause: fsm.Pause{From: 1, Until: 2}},
+		{Now: 1 << 51, Hunt: ref, Pause: fsm.Pause{From: 1<<50 + 1, Until: 1<<50 + 2}, Remove: true}, // splits one
+	} {
+		if res := apply(t, m, c); res.Err == nil || res.Err.Kind != fsm.Conflict {
+			t.Errorf("%+v: %s", c, describe(res))
+		}
+	}
 	if res := apply(t, m, &SetHuntState{Now: 1 << 51, Hunt: "h", State: "closed"}); res.Err != nil {
 		t.Error(res.Err)
 	}
@@ -63,5 +73,40 @@ func TestPauseLimit(t *testing.T) {
 	}
 	if h, _ := restored.State().Hunt("h"); !slices.Equal(h.Pauses, want) {
 		t.Errorf("restored %d pauses, which differ from the %d that were made", len(h.Pauses), len(want))
+	}
+}
+
+// TestEditPauses edits the past of a hunt that is paused since time 50.
+func TestEditPauses(t *testing.T) {
+	m := bootstrapped(t)
+	doc := randomDocument(0)
+	apply(t, m, &PutChunk{Hash: sha256.Sum256(doc), Total: len(doc), Data: doc})
+	apply(t, m, &CreateHunt{Now: 1, Hunt: "h", Hash: sha256.Sum256(doc), State: "open"})
+	h := apply(t, m, &SetHuntState{Now: 50, Hunt: "h", State: "paused"}).Hunt
+	ref := fsm.HuntRef{ID: h.ID, Incarnation: h.Incarnation}
+	pause := func(from, until fsm.Time) fsm.Pause { return fsm.Pause{From: from, Until: until} }
+	for _, step := range []struct {
+		pause   fsm.Pause
+		remove  bool
+		version uint64
+		want    fsm.Pauses // nil if the command is Invalid
+	}{
+		{pause(10, 20), false, 3, fsm.Pauses{pause(10, 20), pause(50, fsm.Never)}},
+		{pause(10, 20), false, 3, fsm.Pauses{pause(10, 20), pause(50, fsm.Never)}},
+		{pause(40, 60), false, 4, fsm.Pauses{pause(10, 20), pause(40, fsm.Never)}},
+		{pause(15, 100), true, 5, fsm.Pauses{pause(10, 15), pause(100, fsm.Never)}},
+		{pause(15, 100), true, 5, fsm.Pauses{pause(10, 15), pause(100, fsm.Never)}},
+		{pause(90, 101), false, 5, nil},
+		{pause(90, fsm.Never), true, 5, nil},
+		{pause(30, 30), false, 5, nil},
+		{pause(0, 30), false, 5, nil},
+	} {
+		res := apply(t, m, &EditPauses{Now: 100, Hunt: ref, Pause: step.pause, Remove: step.remove})
+		got, _ := m.State().Hunt("h")
+		invalid := res.Err != nil && res.Err.Kind == fsm.Invalid
+		if got.Version != step.version || invalid != (step.want == nil) ||
+			!invalid && !slices.Equal(got.Pauses, step.want) {
+			t.Errorf("%+v: %s, with the pauses %d", step, describe(res), got.Pauses)
+		}
 	}
 }

@@ -1,7 +1,7 @@
 // Package archive reads and writes the zip archives in which a hunt leaves and enters a cluster.
 // docs/archive-format.md specifies the format:
 //
-//	manifest.json        the format's version; with results, the hunt's state, opening, pauses and freeze
+//	manifest.json        the format's version; with results, the hunt's state, pauses and freeze
 //	hunt.yaml            the hunt file, or hunt.json if it exceeds document.MaxRemoteYAML
 //	media/ID.EXT         the files that it refers to
 //	events.ndjson        with results: one line per timeline entry, grouped by team
@@ -55,8 +55,8 @@ type Origin struct {
 
 type results struct {
 	State        string               `json:"state"`
-	OpenedAt     fsm.Time             `json:"opened_at,omitempty"`
 	Pauses       []pause              `json:"pauses"`
+	OpenedAt     fsm.Time             `json:"opened_at,omitempty"`
 	FreezeAt     fsm.Time             `json:"freeze_at,omitempty"`
 	Revealed     bool                 `json:"revealed,omitempty"`
 	RemovedClues map[fsm.ClueID]int64 `json:"removed_clues,omitempty"`
@@ -69,9 +69,9 @@ type pause struct {
 
 // Schedule is the part of a hunt's results that belongs to no team.
 type Schedule struct {
-	State  string   // draft, open, paused or closed
-	Opened fsm.Time // ranked times count from it in a hunt without starts_at
+	State  string // draft, open, paused or closed
 	Pauses fsm.Pauses
+	Opened fsm.Time // see controller.Hunt; 0 if it is not known
 	// FreezeAt, if not nil, overrides the hunt file's freeze_at. It is 0 after a reveal.
 	FreezeAt *fsm.Time
 }

@@ -52,7 +52,7 @@ func (s *Service) Export(ctx context.Context, session *access.Session, out io.Wr
 		}); err != nil {
 			return err
 		}
-		schedule = &Schedule{State: session.Hunt().State, Opened: session.Hunt().Opened, Pauses: session.Hunt().Pauses}
+		schedule = &Schedule{State: session.Hunt().State, Pauses: session.Hunt().Pauses, Opened: session.Hunt().Opened}
 		if f := session.Hunt().Freeze; f.Set && f.Replaces == session.Hunt().Document.FreezeAt {
 			schedule.FreezeAt = &f.At
 		}

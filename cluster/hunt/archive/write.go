@@ -40,7 +40,7 @@ func NewWriter(out io.Writer, origin Origin, doc *document.Document, schedule *S
 		return w, err
 	}
 	r := &results{
-		State: schedule.State, OpenedAt: schedule.Opened, Pauses: []pause{}, RemovedClues: map[fsm.ClueID]int64{},
+		State: schedule.State, Pauses: []pause{}, OpenedAt: schedule.Opened, RemovedClues: map[fsm.ClueID]int64{},
 	}
 	for _, p := range schedule.Pauses {
 		if p.Until == fsm.Never {
