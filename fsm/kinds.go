@@ -114,15 +114,17 @@ var (
 	})
 	HintNotAvailable = declare(22, KindInfo{
 		Code: "hint_not_available", Status: 409, Title: "The hint is not available yet",
-		Help: "The hint cannot be taken before `available_at`.",
+		Help: "The hint cannot be taken before `available_at`, or before the hint that it `requires`.",
 	})
 	PoorFix = declare(23, KindInfo{
 		Code: "poor_fix", Status: 409, Title: "The position is not accurate enough",
-		Help: "The position is less accurate than the clue allows. No attempt was spent.",
+		Help: "The position is less accurate than the clue allows, or misses the place by less than its accuracy. " +
+			"No attempt was spent. Send the next position with a new key.",
 	})
 	NotThere = declare(24, KindInfo{
 		Code: "not_there", Status: 409, Title: "Too far from the clue's location",
-		Help: "The clue takes guesses only near its location. No attempt was spent.",
+		Help: "The clue takes guesses only near its location. No attempt was spent, but the guess is recorded and " +
+			"counts toward the cooldown. Send the next one with a new key.",
 	})
 	SkipNotAvailable = declare(25, KindInfo{
 		Code: "skip_not_available", Status: 409, Title: "The clue cannot be skipped now",

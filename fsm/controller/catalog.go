@@ -131,7 +131,7 @@ func (c *SetHuntState) apply(t *tx) Result {
 	}
 	t.transition(&h, c.State, c.Now)
 	if c.Opened > 0 {
-		h.Opened = c.Opened
+		h.Opened = min(c.Opened, c.Now)
 	}
 	if !h.Pauses.Valid() {
 		return reject(fsm.Conflict, "a hunt can be paused at most %d times: close it to stop play", fsm.MaxPauses)

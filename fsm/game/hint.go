@@ -67,7 +67,8 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 		return record{}, state.WaitUntil(fsm.HintNotAvailable, "the hint is not available", offer.AvailableAt, now)
 	}
 	if offer.Requires != "" {
-		return record{}, fsm.Errorf(fsm.HintNotAvailable, "the hint is not available until hint %s is taken", offer.Requires)
+		return record{}, fsm.Errorf(fsm.HintNotAvailable,
+			"the hint is not available until hint %s is taken", offer.Requires)
 	}
 	e := &hintTaken{
 		clue: p.Clue, hint: rule.ID, player: cmd.Player, free: p.Solved || p.Skipped || t.Kind == view.Test,

@@ -81,3 +81,21 @@ func TestCheckTags(t *testing.T) {
 		}
 	}
 }
+
+// Views count by enumerations, which later releases extend.
+func TestCountsOfAnotherLength(t *testing.T) {
+	type older struct {
+		Counts [2]int `cbor:"1,keyasint,omitzero"`
+	}
+	type newer struct {
+		Counts [3]int `cbor:"1,keyasint,omitzero"`
+	}
+	var truncated older
+	if err := Unmarshal(Marshal(newer{[3]int{1, 2, 3}}), &truncated); err != nil || truncated.Counts != [2]int{1, 2} {
+		t.Errorf("got %v, %v", truncated, err)
+	}
+	var padded newer
+	if err := Unmarshal(Marshal(truncated), &padded); err != nil || padded.Counts != [3]int{1, 2} {
+		t.Errorf("got %v, %v", padded, err)
+	}
+}

@@ -211,6 +211,9 @@ func (l *formatLister) describe(t types.Type) string {
 	case *types.Slice:
 		return "[]" + l.describe(t.Elem())
 	case *types.Array:
+		if t.Elem() == types.Typ[types.Int] { // counts by an enumeration, which a decoder pads or truncates
+			return "[]int"
+		}
 		return fmt.Sprintf("[%d]%s", t.Len(), l.describe(t.Elem()))
 	case *types.Map:
 		return "map[" + l.describe(t.Key()) + "]" + l.describe(t.Elem())
