@@ -3,6 +3,7 @@ package httpapi_test
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -65,6 +66,9 @@ func summarize(log rest.AuditLog) (lines []string) {
 	return lines
 }
 
+// randomID matches an id that can contain a short text by chance.
+var randomID = regexp.MustCompile(`/[0-9a-f]{16}$`)
+
 // TestEveryRouteIsAudited fails for a new operation until it adds a record when exampleScript or
 // auditScript calls it, or is listed in unaudited.
 func TestEveryRouteIsAudited(t *testing.T) {
@@ -103,7 +107,7 @@ func TestEveryRouteIsAudited(t *testing.T) {
 			"cairn_", "whsec_", "example.org", "iron", "steel", "47.37", "Foxes", "7b", "Ada", "Thunder", "Helped",
 			"lifelike", "Lunch", "until six",
 		} {
-			if strings.Contains(r.Target+r.Detail, private) {
+			if strings.Contains(randomID.ReplaceAllString(r.Target, "")+r.Detail, private) {
 				t.Errorf("%+v contains %q", r, private)
 			}
 		}

@@ -93,15 +93,23 @@ func TestPartitionsFollowNodes(t *testing.T) {
 			}
 		}
 		splits.want(t, map[string]int{placement.SplitNodes: 8})
-		teams := 0
-		for _, p := range s.view().Partitions {
-			teams += p.Teams
+		var partitions []admin.PartitionView
+		s.until("the partitions report 50 teams", func() bool { // a new leader reports with its next heartbeat
+			v := s.view()
+			if v == nil {
+				return false
+			}
+			partitions = v.Partitions
+			teams := 0
+			for _, p := range partitions {
+				teams += p.Teams
+			}
+			return teams == 50
+		})
+		for _, p := range partitions {
 			if p.Teams > 0 && p.Bytes == 0 {
 				t.Errorf("partition %d has %d teams and no size", p.ID, p.Teams)
 			}
-		}
-		if teams != 50 {
-			t.Errorf("the partitions report %d teams, want 50", teams)
 		}
 	})
 }

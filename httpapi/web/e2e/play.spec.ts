@@ -240,14 +240,17 @@ test('two phones play a hunt through a dead spot and the loss of their node', as
       'GET',
       '/hunts/city/teams/otters/submissions',
     );
-    expect(submissions.reverse().map(({ player, clue, verdict }) => `${player} ${clue} ${verdict}`)).toEqual([
+    const recorded = submissions.reverse().map(({ player, clue, verdict }) => `${player} ${clue} ${verdict}`);
+    // Guesses that do not depend on the photo need not wait for its upload.
+    const isPhoto = (line: string) => line.includes(' pose ');
+    expect(recorded.filter(isPhoto)).toEqual(['bob pose correct']);
+    expect(recorded.filter((line) => !isPhoto(line))).toEqual([
       'ann flags incorrect',
       'ann flags correct',
       'bob pier correct',
       'ann clock incorrect',
       'ann clock correct',
       'bob list partial',
-      'bob pose correct',
       'bob clock already_solved',
       'bob fountain correct',
       'ann list correct',
