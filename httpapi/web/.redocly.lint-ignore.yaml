@@ -4,3 +4,6 @@
     - '#/paths/~1livez/get/responses'
     - '#/paths/~1metrics/get/responses'
     - '#/paths/~1readyz/get/responses'
+  # A WebSocket handshake succeeds with 101.
+  operation-2xx-response:
+    - '#/paths/~1v1~1hunts~1{hunt}~1teams~1{team}~1socket/get/responses'
