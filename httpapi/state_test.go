@@ -430,3 +430,21 @@ func TestSocketKeepsAnEarlyMessage(t *testing.T) {
 		}
 	}
 }
+
+// Another limit changes the late penalty in entries that the phone already has.
+func TestCopyFollowsAChangedLimit(t *testing.T) {
+	withStreams(t, 1, func(t *testing.T, s *pipeServer, _, _ string) {
+		const red = "/v1/hunts/race/teams/red"
+		s.useBubbleTime()
+		s.must(t, nil, "POST", "/v1/hunts", apitest.Organizer, `{"id": "race",
+			"clock": {"limit": "1h", "late_penalty": {"points": 1, "per": "1s"}},
+			"clues": [{"id": "a", "points": 100, "answers": ["a"]}]}`)
+		token := s.team(t, "race", "red")
+		f := s.phone("race", "red", token).connect()
+		s.elapse(10 * time.Second)
+		s.must(t, nil, "POST", red+"/submissions", token, `{"clue":"a","answer":"a"}`)
+		s.requireFresh(f, "after the solve")
+		s.must(t, nil, "PATCH", red, apitest.Organizer, `{"time_limit":"5s"}`)
+		s.requireFresh(f, "after the change")
+	})
+}

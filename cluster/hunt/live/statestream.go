@@ -211,6 +211,9 @@ func (s *StateStream) continuation(d *delivery) (entries []view.Entry, complete 
 	}
 	length := s.sent.length
 	for _, e := range d.entries {
+		if e.entry.Type == "updated" { // another start or limit changes past entries
+			return nil, false
+		}
 		if e.entry.Seq == length+1 {
 			entries = append(entries, *e.entry)
 			length++
