@@ -191,3 +191,18 @@ func TestGuessFromTooFarCanBeRejudged(t *testing.T) {
 		h.wantPlaces("1 right 10 1m0s")
 	})
 }
+
+func TestGuessesFromTooFarDoNotEscapeTheLimit(t *testing.T) {
+	const hunt = `"starts_at":"@0m","attempts":{"limit":1,"cooldown":{"after":9,"base":"1m"}},
+		"clues":[{"id":"a","points":10,"answers":["x"],"location":{"lat":47.2,"lon":8.5,"required_within_m":40}}]`
+	withTimedHunt(t, hunt, func(t *testing.T, h *timedHunt) {
+		h.add("first", "second")
+		h.at("1m")
+		for _, g := range [][2]string{{"first", "x"}, {"first", "y"}, {"second", "y"}, {"second", "x"}} {
+			body := fmt.Sprintf(`{"clue":"a","answer":%q,%s}`, g[1], positionAt(47.21, 8.5, 5))
+			h.wantText(h.play(g[0], "/submissions", body), `"code":"not_there"`)
+		}
+		h.update(strings.Replace(hunt, "47.2,", "47.21,", 1))
+		h.wantRejudge(`{}`, "first a unsolved solved x 10")
+	})
+}

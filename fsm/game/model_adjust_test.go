@@ -257,7 +257,8 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 		return rejected(fsm.Invalid)
 	case c.At != 0 && h.start(t) == fsm.Never:
 		return rejected(fsm.Conflict)
-	case c.At != 0 && (c.At < h.scheduled(t) || !h.meets(h.rules.Ends, 0, c.At)):
+	case c.At != 0 && (c.At < h.scheduled(t) || !h.meets(h.rules.Ends, 0, c.At)),
+		h.finished(t) && c.At > t.solve(h.rules.Finish).At:
 		return rejected(fsm.Invalid)
 	case c.Clue != "" && i < 0 && (c.Kind != view.AdjustUnsolve || !slices.Contains(h.seen, c.Clue)):
 		return rejected(fsm.NotFound)

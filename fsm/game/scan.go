@@ -104,6 +104,9 @@ func chooseGuess(
 	}
 	p := t.Progress(e.clue)
 	addAcceptance(&g, h, p)
+	if i, exists := h.Index[g.Clue]; exists && e.missedPlace() && e.answer != "" {
+		g.Free = h.Rules.Clues[i].Limit != 0 || h.Scoring.PricesWrong(e.clue)
+	}
 	switch s.Purpose {
 	case view.ScanGains:
 		return g, !p.Solved || at < p.SolvedAt

@@ -278,6 +278,10 @@ func (e *submitted) isWrong() bool {
 	return e.verdict == view.VerdictIncorrect && e.clue != state.NoClue && !e.practice
 }
 
+func (e *submitted) missedPlace() bool {
+	return e.verdict == view.VerdictPoorFix || e.verdict == view.VerdictNotThere
+}
+
 func (e *submitted) isPriced(s *state.Scoring) bool { return e.isWrong() && s.PricesWrong(e.clue) }
 
 func (e *submitted) charge(seq uint32, at fsm.Time) state.Charge {
@@ -533,7 +537,7 @@ func (cmd *Erase) eraseGuess(e *submitted, typed bool) {
 	if cmd.Positions {
 		e.position = view.Position{}
 		e.distance = 0
-		if e.verdict == view.VerdictPoorFix || e.verdict == view.VerdictNotThere { // it may state a distance
+		if e.missedPlace() { // it may state a distance
 			e.reply = ""
 		}
 		if typed {

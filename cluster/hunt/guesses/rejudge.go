@@ -120,6 +120,9 @@ func (s source) plan(ctx context.Context, o Options, b batch) ([]*teamPlan, erro
 		scan, func(read engine.ReadFunc, teams []view.TeamGuesses) ([]*teamPlan, error) {
 			plans := make([]*teamPlan, len(teams))
 			for i := range teams {
+				if err := ctx.Err(); err != nil {
+					return nil, err
+				}
 				plans[i] = &teamPlan{TeamRejudges: s.judge(&teams[i], o)}
 			}
 			return plans, s.preview(read, plans)
@@ -138,14 +141,28 @@ func (s source) judge(t *view.TeamGuesses, o Options) game.TeamRejudges {
 		}
 		return out.Of(clue)
 	}
+	firstFree := map[fsm.ClueID]string{}
+	rivalsKnown := map[string]bool{} // by answer
 	for i := range t.Guesses {
 		g := &t.Guesses[i]
+		if g.Free {
+			// Otherwise a team could try every answer from afar, and hope for a corrected location.
+			firstFree[g.Clue] = cmp.Or(firstFree[g.Clue], g.Answer)
+			if g.Answer != firstFree[g.Clue] && g.AcceptedFor == nil {
+				continue
+			}
+		}
 		outcome := s.match(g)
 		rightFor := rightTargets(g, &outcome)
 		for _, target := range rightFor {
 			cmd := command(target.Clue)
 			cmd.Right = append(cmd.Right, game.RightGuess{Seq: g.Seq, Part: target.Part})
-			cmd.Rivals = withRivals(cmd, rightFor)
+			if !rivalsKnown[g.Answer] {
+				cmd.Rivals = withRivals(cmd, rightFor)
+			}
+		}
+		if g.Clue == "" && g.AcceptedFor == nil && !g.Position.Valid { // then the targets depend only on the code
+			rivalsKnown[g.Answer] = true
 		}
 		for _, clue := range g.AcceptedFor {
 			right := slices.ContainsFunc(rightFor, func(t game.Target) bool { return t.Clue == clue })

@@ -23,6 +23,7 @@ type Ruleset struct {
 	RulesMemory    int64  // see estimateRules
 	finishClue     uint32 // the number of rules.Finish, or noClue
 	divisions      map[string]*rules.Division
+	commonRounds   map[string]bool // whether every division has the round
 	ranksSolveTime bool
 }
 
@@ -56,12 +57,28 @@ func (h *Ruleset) IndexRules() {
 	}
 	h.Scoring = h.newScoring()
 	h.ranksSolveTime = h.Rules.Ranks(rules.BySolveTime)
+	h.indexDivisions()
+}
+
+func (h *Ruleset) indexDivisions() {
 	h.divisions = nil
-	if len(h.Rules.Divisions) > 0 {
-		h.divisions = map[string]*rules.Division{}
+	h.commonRounds = nil
+	divisions := h.Rules.Divisions
+	if len(divisions) == 0 {
+		return
 	}
-	for i := range h.Rules.Divisions {
-		h.divisions[h.Rules.Divisions[i].ID] = &h.Rules.Divisions[i]
+	h.divisions = map[string]*rules.Division{}
+	for i := range divisions {
+		h.divisions[divisions[i].ID] = &divisions[i]
+	}
+	h.commonRounds = map[string]bool{}
+	for i := range h.Rules.Clues {
+		round := h.Rules.Clues[i].Round
+		if _, known := h.commonRounds[round]; !known {
+			h.commonRounds[round] = !slices.ContainsFunc(divisions, func(d rules.Division) bool {
+				return !d.HasRound(round)
+			})
+		}
 	}
 }
 
@@ -79,7 +96,7 @@ func (h *Ruleset) Offers(t *Team, clue uint16) bool {
 	if d := h.divisions[t.Division]; d != nil {
 		return d.HasRound(round)
 	}
-	return !slices.ContainsFunc(h.Rules.Divisions, func(d rules.Division) bool { return !d.HasRound(round) })
+	return h.commonRounds[round]
 }
 
 // ClueID returns the id of a clue number that checkClues has accepted, or "" for noClue.

@@ -64,6 +64,8 @@ func (h *Ruleset) CheckRepair(t *Team, at, now fsm.Time) *fsm.Error {
 		return fsm.Errorf(fsm.Invalid, "at: is before the team's start at %v", h.notBefore(t))
 	case h.Rules.Ended(at):
 		return fsm.Errorf(fsm.Invalid, "at: is not before the hunt's end at %v", h.Rules.Ends)
+	case h.finishedPlay(t) && at > h.finish(t).SolvedAt:
+		return fsm.Errorf(fsm.Invalid, "at: is after the team's finish at %v", h.finish(t).SolvedAt)
 	}
 	return nil
 }
