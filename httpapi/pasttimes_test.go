@@ -174,6 +174,18 @@ func TestPostponedHuntWarnsOfItsStartList(t *testing.T) {
 	})
 }
 
+func TestWarningSuggestsNoShiftBeyondTheLimit(t *testing.T) {
+	withTimedHunt(t, startList, func(t *testing.T, h *timedHunt) {
+		h.add(`one,"starts_at":"@0m"`)
+		for _, start := range []string{"@9000h", "2900-01-01T00:00:00Z", "@0m"} {
+			w := startWarning(h.update(strings.Replace(startList, "@0m", start, 1)))
+			if !strings.HasSuffix(w, "give the teams new starts") {
+				t.Errorf("%s: the warning is %q", start, w)
+			}
+		}
+	})
+}
+
 func TestDraftThatIsOpenedLateWarns(t *testing.T) {
 	withTimedHunt(t, startList+`,"state":"draft"`, func(t *testing.T, h *timedHunt) {
 		h.add(`one,"starts_at":"@33m"`)

@@ -12,6 +12,7 @@ import (
 	"cairn/cluster/hunt/query"
 	"cairn/fsm"
 	"cairn/fsm/controller"
+	"cairn/fsm/game"
 	"cairn/fsm/game/view"
 )
 
@@ -81,10 +82,13 @@ func (s *Service) warnPastStarts(ctx context.Context, session *access.Session, h
 }
 
 func warnShift(hunt fsm.HuntID, starts view.Starts, problem string, micros fsm.Time) document.Problems {
-	by := (time.Duration(micros) * time.Microsecond).Round(time.Second)
-	const format = "the teams' own starts (%d, from %v) %s; to move them, use teams:shift or run: " +
-		"cairn team shift %s --by=%v"
+	advice := "a shift is limited to a year, so give the teams new starts"
+	if max(micros, -micros) <= fsm.Time(game.MaxShift.Microseconds()) {
+		by := (time.Duration(micros) * time.Microsecond).Round(time.Second)
+		advice = fmt.Sprintf("to move them, use teams:shift or run: cairn team shift %s --by=%v", hunt, by)
+	}
+	const format = "the teams' own starts (%d, from %v) %s; %s"
 	return document.Problems{
-		{Path: "starts_at", Detail: fmt.Sprintf(format, starts.Teams, starts.First, problem, hunt, by)},
+		{Path: "starts_at", Detail: fmt.Sprintf(format, starts.Teams, starts.First, problem, advice)},
 	}
 }

@@ -65,7 +65,8 @@ func (c *course) checkMishaps(ideal *team) {
 		"Remove the limit on attempts, or give teams another way on, such as a skip.",
 	})
 	r := c.rules
-	if r.Clock.Enabled || c.limit != 0 || slices.ContainsFunc(r.Ranking, func(by rules.Criterion) bool {
+	hasClock := r.Clock.Enabled || c.limit != 0 || c.doc.EndsAt != 0
+	if hasClock || slices.ContainsFunc(r.Ranking, func(by rules.Criterion) bool {
 		return by == rules.ByElapsed || by == rules.ByFinish || by == rules.BySolveTime
 	}) {
 		waiting := mishap{
@@ -83,6 +84,10 @@ func (c *course) checkMishaps(ideal *team) {
 		c.blame(ideal, mishap{
 			buyHints, func(c *clue) bool { return len(c.Hints) > 0 }, Stranded, "hints",
 			"A team that takes the hints of %s%s is left with too few points to open the next clues", advice,
+		})
+		c.blame(ideal, mishap{
+			misguess, func(c *clue) bool { return c.guessable() && c.rule.Wrong.Cost > 0 }, Stranded, "attempts",
+			"A team that pays for wrong answers to %s%s is left with too few points to open the next clues", advice,
 		})
 		c.blame(ideal, mishap{
 			skip, func(c *clue) bool { return c.Skip != nil }, Stranded, "skip",
@@ -109,7 +114,9 @@ func (c *course) blame(ideal *team, m mishap) {
 		if c.stopped || ordinary && c.hasOthers(ideal.strategy, i) {
 			continue
 		}
-		if t := c.playAlone(ideal.with(m.move, i)); t.clues[i].affected() && c.blocked(t, ideal) {
+		t := c.playAlone(ideal.with(m.move, i))
+		lostToCooldown := m.move == misguess && t.outOfTime
+		if t.clues[i].affected() && c.blocked(t, ideal) && !lostToCooldown {
 			found = true
 			if !c.report(c.clues[i].finding(m.code, m.field, m.text, ""), m.advice) {
 				return

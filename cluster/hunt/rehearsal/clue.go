@@ -107,13 +107,21 @@ func (c *clue) finding(code, field, format string, args ...any) Finding {
 
 func (c *clue) needsStaff() bool { return c.tasks[len(c.tasks)-1].judging != automatic }
 
-// maxWrongAnswers is the highest limit of attempts that a team is expected to reach.
-const maxWrongAnswers = 100
+const (
+	// maxWrongAnswers is the highest limit of attempts that is used up with real submissions.
+	maxWrongAnswers = 100
+	// maxMisses limits the wrong answers of a team that then solves the clue. It also stops at the first cooldown.
+	maxMisses = 10
+)
+
+// guessable reports whether a team can give a wrong answer.
+func (c *clue) guessable() bool {
+	return !c.rule.Staff && slices.ContainsFunc(c.Answers, func(a answer.Answer) bool { return a.Kind != answer.Photo })
+}
 
 // exhaustible reports whether wrong answers can leave a team without a way to solve the clue.
 func (c *clue) exhaustible() bool {
-	guessable := slices.ContainsFunc(c.Answers, func(a answer.Answer) bool { return a.Kind != answer.Photo })
-	return guessable && !c.rule.Staff && c.rule.Limit > 0 && c.rule.Limit <= maxWrongAnswers
+	return c.guessable() && c.rule.Limit > 0 && c.rule.Limit <= rules.MaxSubmissions
 }
 
 // including returns a circle that contains both. Either may be nil.

@@ -158,13 +158,16 @@ func (c *course) aTeam() string {
 func (c *course) check() {
 	fast := c.playAlone(c.walking(fastWork))
 	slow := c.playAlone(c.walking(slowWork))
-	c.measure(fast, slow)
+	if c.usual[c.group.division] == c.group {
+		c.measure(fast, slow)
+	}
 	if ideal := c.playAlone(c.instant()); c.checkIdeal(ideal) {
 		c.checkMishaps(ideal)
 	}
 	c.checkLength(fast)
 	c.checkLateStart(fast)
 	c.checkNotFinishing(fast)
+	c.checkLeavingOut(fast)
 	c.checkWaiting(fast)
 	c.checkSkips(fast, slow)
 	c.collectVisits()

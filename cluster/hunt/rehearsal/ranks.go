@@ -152,6 +152,33 @@ func (c *course) checkNotFinishing(fast *team) {
 	}
 }
 
+// checkLeavingOut compares a team with one that goes to the finish as soon as that opens or, without a finish,
+// stops after one clue. A ranking by finish is not checked: in a puzzle hunt, an early final answer is the aim.
+func (c *course) checkLeavingOut(fast *team) {
+	if first := c.rules.Ranking[0]; first != rules.ByElapsed && first != rules.BySolveTime {
+		return
+	}
+	spare := slices.DeleteFunc(slices.Clone(fast.solved), func(i int) bool {
+		if c.finish == none {
+			return i == fast.solved[0]
+		}
+		return i == c.finish || fast.clues[i].solvedAt <= fast.clues[c.finish].opens
+	})
+	if len(spare) == 0 {
+		return
+	}
+	s := c.repeat(fast)
+	thorough, direct := c.compete(s, s.with(avoid, spare...))
+	// If a clue on the direct way is not needed either, the spare ones may be alternatives that the hunt offers.
+	optional := func(i int) bool { return c.finish != none && c.completed(c.playAlone(c.instant().with(avoid, i))) }
+	if direct.beats(thorough) && !slices.ContainsFunc(direct.solved, optional) {
+		f := c.clues[spare[0]].finding(ShortcutWins, "",
+			"A team that leaves out clues such as %s needs less time and ranks above one that solves them")
+		f.Path = "ranking"
+		c.report(f, "Put points or solves first in the ranking, or require a finish that opens only after all clues.")
+	}
+}
+
 // checkWaiting compares a team with one that waits: for free hints, for another team's solves, or with its start.
 func (c *course) checkWaiting(fast *team) {
 	s := c.repeat(fast)

@@ -48,6 +48,7 @@ type Team struct {
 // Result is the outcome of a rehearsal.
 type Result struct {
 	// Fast and Slow are the times that a fast and a slow team play; with divisions, the shortest and the longest.
+	// A division counts with the limit that most of its teams have.
 	// They are 0 if the rehearsal stopped before it had them.
 	Fast, Slow time.Duration
 	Findings   []Finding
@@ -70,6 +71,7 @@ type rehearsal struct {
 	rules *rules.Hunt
 	teams []Team
 	clues []*clue
+	usual map[string]*group // by division, the group whose durations are reported
 
 	start     fsm.Time // of teams without their own
 	scheduled bool     // start was given, not chosen
@@ -103,7 +105,9 @@ func run(ctx context.Context, doc *document.Document, teams []Team, steps int) (
 		r.clues = append(r.clues, newClue(doc, i, &compiled.Clues[i]))
 	}
 	r.checkPrices()
-	for _, g := range r.groups() {
+	groups := r.groups()
+	r.usual = usualGroups(groups)
+	for _, g := range groups {
 		if r.stopped || len(r.clues) == 0 {
 			break
 		}
@@ -181,6 +185,18 @@ func (r *rehearsal) groups() (groups []*group) {
 		return []*group{{}}
 	}
 	return groups
+}
+
+// usualGroups returns each division's largest group; of equal ones, that with no limit of its own or the longest.
+func usualGroups(groups []*group) map[string]*group {
+	usual := map[string]*group{}
+	for _, g := range groups {
+		usual[g.division] = slices.MaxFunc([]*group{cmp.Or(usual[g.division], g), g}, func(a, b *group) int {
+			longer := cmp.Compare(orNever(micros(a.ownLimit)), orNever(micros(b.ownLimit)))
+			return cmp.Or(cmp.Compare(len(a.teams), len(b.teams)), longer)
+		})
+	}
+	return usual
 }
 
 // spend accounts for work before it is done, and reports whether it may be done.

@@ -106,6 +106,22 @@ var cases = []struct {
 		"stranded clues[1].attempts", [2]string{"clues: [", "clues: [{id: other, X}, "},
 	},
 	{
+		"many attempts, which the cooldown can make last until the end",
+		"FINISH; clock: {limit: 24h}; attempts: {limit: 200}; clues: [{id: a, X}, {id: z, unlock: a, X}]", nil,
+		"stranded clues[0].attempts, stranded clues[1].attempts", [2]string{"24h", "12h"},
+	},
+	{
+		"wrong answers before a score",
+		"FINISH; attempts: {cost: 5}; clues: [{id: a, points: 100, X}, {id: z, unlock: {score: 51}, X}]", nil,
+		"stranded clues[0].attempts", [2]string{"score: 51", "score: 50"},
+	},
+	{
+		"a wrong answer before a score, where a long cooldown would end the play first",
+		"FINISH; clock: {limit: 1h}; attempts: {cost: 5, cooldown: {after: 1, base: 30m}}; " +
+			"clues: [{id: a, points: 10, X}, {id: z, unlock: {score: 10}, X}]", nil,
+		"stranded clues[0].attempts", [2]string{"30m", "2h"},
+	},
+	{
 		"a closing time",
 		"FINISH; clock: {start: team, limit: 1h}; clues: [{id: a, closes_at: DAY11:00:00Z, X}, {id: z, unlock: a, X}]",
 		nil, "stranded clues[0].closes_at", [2]string{"FINISH", "FINISH; ends_at: DAY11:00:00Z"},
@@ -149,6 +165,11 @@ var cases = []struct {
 		"waits_for_staff clues[0].answers", [2]string{"clock: {}; ", ""},
 	},
 	{
+		"a staff clue before the hunt's end",
+		"FINISH; ends_at: DAY11:00:00Z; clues: [{id: a, answers: [{kind: staff}]}, {id: z, unlock: a, X}]", nil,
+		"waits_for_staff clues[0].answers", [2]string{"ends_at", "starts_at"},
+	},
+	{
 		"the time of day with a start list",
 		"FINISH; ranking: [points, finish]; clues: [{id: a, points: 1, X}, {id: z, X}]", starting(3, 5),
 		"late_start_loses ranking", [2]string{"points, finish", "points, elapsed, finish"},
@@ -173,6 +194,21 @@ var cases = []struct {
 		"FINISH; ranking: [elapsed]; FIXED; clues: [{id: a, round: r, AT(00)}, " +
 			"{id: b, round: r, skip: {penalty: 20m}, AT(01)}, {id: z, round: r, AT(00)}]", nil,
 		"shortcut_wins clues[1].skip", [2]string{"20m", "45m"},
+	},
+	{
+		"a finish that is open at once",
+		"FINISH; ranking: [elapsed]; clock: {start: team}; clues: [{id: a, points: 9, X}, {id: z, X}]", nil,
+		"shortcut_wins ranking", [2]string{"[elapsed]", "[points, elapsed]"},
+	},
+	{
+		"a clue that the finish does not need, and that is no alternative",
+		"FINISH; ranking: [solve_time]; place_requires: finish; clues: [{id: a, X}, {id: b, X}, {id: z, unlock: a, X}]",
+		nil, "shortcut_wins ranking", [2]string{"unlock: a", "unlock: {any: [a, b]}"},
+	},
+	{
+		"the sum of times without a finish",
+		"ranking: [solve_time]; clues: [{id: a, X}, {id: b, X}]", nil,
+		"shortcut_wins ranking", [2]string{"[solve_time]", "[solves, solve_time]"},
 	},
 	{
 		"a late penalty that needs no finish",
@@ -231,6 +267,12 @@ var cases = []struct {
 		"FINISH; divisions: [{id: d, limit: 45m}]; clues: [{id: a, AT(01)}, {id: b, AT(00)}, {id: c, AT(03)}, " +
 			"{id: z, unlock: {all: [a, b, c]}, X}]", nil,
 		"too_long divisions[0].limit", [2]string{"45m", "55m"},
+	},
+	{
+		"places in any order, on both sides of the start and the finish",
+		"FINISH; clock: {limit: 60m}; clues: [{id: s, AT(01)}, {id: a, unlock: s, AT(02)}, " +
+			"{id: b, unlock: s, AT(00)}, {id: z, unlock: {all: [a, b]}, AT(01)}]", nil,
+		"too_long clock.limit", [2]string{"60m", "65m"},
 	},
 	{
 		"two of three far places",
@@ -325,6 +367,16 @@ func TestDuration(t *testing.T) {
 		got := rehearse(t, expand("id: h; "+hunt), nil)
 		if got.Fast.Round(time.Minute) != want[0]*time.Minute || got.Slow.Round(time.Minute) != want[1]*time.Minute {
 			t.Errorf("%s: got %v and %v, want the minutes %d", hunt, got.Fast, got.Slow, want)
+		}
+	}
+}
+
+func TestDurationIsForTheUsualLimit(t *testing.T) {
+	source := expand("id: h; FINISH; clock: {limit: 1h}; clues: [{id: a, X}, {id: b, X}, {id: c, X}, {id: z, X}]")
+	short := Team{TimeLimit: 150 * time.Second}
+	for want, teams := range map[time.Duration][]Team{4: {short, {}}, 2: {{}, short, short}} {
+		if got := rehearse(t, source, teams); got.Fast != want*time.Minute {
+			t.Errorf("%+v: got %v, want %d minutes", teams, got.Fast, want)
 		}
 	}
 }

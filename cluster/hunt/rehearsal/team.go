@@ -26,6 +26,7 @@ const (
 	quit                   // it stops playing just before the answer
 	skip                   // as early as the clue's turn comes
 	exhaust                // it guesses wrongly until its attempts end
+	misguess               // it guesses wrongly a few times, and then solves the clue
 	unjudged               // staff never judge
 	buyHints               // it takes all hints, and then solves the clue
 	awaitHints             // likewise, but only the free ones
@@ -96,13 +97,14 @@ type progress struct {
 	solvedAt fsm.Time // or never
 	cooldown fsm.Time // its end
 	tasks    int      // done
+	misses   uint32   // the wrong answers of misguess
 	hints    []string // taken
 	blocked  bool     // the team has no attempt left, or waits for staff
 	skipped  bool
 }
 
 // affected reports whether a move other than solve has had an effect.
-func (p *progress) affected() bool { return p.blocked || p.skipped || p.hints != nil }
+func (p *progress) affected() bool { return p.blocked || p.skipped || p.hints != nil || p.misses > 0 }
 
 // action is a team's next step at a clue: a skip, a hint, or else a task.
 type action struct {
@@ -313,9 +315,17 @@ func (m *machine) answer(t *team, a action) {
 	c := m.course
 	p := &t.clues[a.clue]
 	cmd := &game.Submit{Clue: c.clues[a.clue].ID, Match: game.Correct, Part: a.task.part, Digest: uint64(m.commands)}
+	rule := c.clues[a.clue].rule
 	switch move := t.moves[a.clue]; {
+	case move == exhaust && rule.Limit > maxWrongAnswers: // as if each answer had the longest cooldown
+		p.cooldown = t.now + fsm.Time(rule.Limit)*rule.Cooldown.Wait(rule.Limit)
+		p.blocked = p.cooldown < min(t.deadline, orNever(c.clues[a.clue].ClosesAt))
+		return
 	case move == exhaust:
 		cmd.Match = game.Wrong
+	case move == misguess && p.misses < maxMisses && p.misses+1 != rule.Limit && p.cooldown == 0:
+		cmd.Match = game.Wrong
+		p.misses++
 	case move == unjudged && a.task.judging == reviewed:
 		cmd.Match = game.Pending
 	case move == unjudged && a.task.judging == granted:

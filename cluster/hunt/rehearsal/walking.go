@@ -90,11 +90,13 @@ func (c *course) mustVisit(clue *clue) *circle {
 }
 
 // leastTime returns a lower bound of the time to the finish. A place is necessary if the instant team is not in
-// time without it, and precedes the clues that the team then misses. The bound is the longest chain of such places,
-// or their minimum spanning tree if that is longer.
+// time without it, and precedes the clues that the team then misses. The bound is the longest of: a chain of such
+// places, the way through any two of them in the better order, and their minimum spanning tree.
 func (c *course) leastTime(ideal *team) (least fsm.Time) {
 	earliest := make([]fsm.Time, len(c.clues))
 	var necessary []*circle
+	var reached []fsm.Time // the earliest time at each of them
+	finish := c.mustVisit(c.clues[c.finish])
 	for n, i := range ideal.solved {
 		earliest[i] = max(earliest[i], ideal.clues[i].solvedAt-ideal.start)
 		area := c.mustVisit(c.clues[i])
@@ -105,14 +107,19 @@ func (c *course) leastTime(ideal *team) (least fsm.Time) {
 		if c.inTime(without, c.finish) {
 			continue
 		}
+		for k, other := range necessary {
+			ends := min(reached[k]+shortestWalk(area, finish), earliest[i]+shortestWalk(other, finish))
+			least = max(least, ends+shortestWalk(other, area))
+		}
 		necessary = append(necessary, area)
+		reached = append(reached, earliest[i])
 		for _, j := range ideal.solved[n+1:] {
 			if !c.inTime(without, j) {
 				earliest[j] = max(earliest[j], earliest[i]+shortestWalk(area, c.mustVisit(c.clues[j])))
 			}
 		}
 	}
-	return max(earliest[c.finish], spanningTree(necessary))
+	return max(least, earliest[c.finish], spanningTree(necessary))
 }
 
 // spanningTree returns the time to walk the edges of a minimum spanning tree, by Prim's algorithm. No way through

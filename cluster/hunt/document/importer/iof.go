@@ -89,7 +89,7 @@ func (b iofReader) read(root *node) error {
 	}
 	if slices.ContainsFunc(b.doc.Stations, func(s document.Station) bool { return s.Point != nil }) {
 		b.notes.add("", "a control with a position counts by its printed code or by a check-in within %d m; "+
-			"remove the geo answers to require the code", answer.DefaultRadiusM)
+			"to require the code, remove the check-in from the clue's answers", answer.DefaultRadiusM)
 	}
 	return nil
 }
