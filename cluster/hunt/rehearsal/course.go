@@ -168,6 +168,7 @@ func (c *course) check() {
 	c.checkLateStart(fast)
 	c.checkNotFinishing(fast)
 	c.checkLeavingOut(fast)
+	c.checkRejectedPhotos(fast)
 	c.checkWaiting(fast)
 	c.checkSkips(fast, slow)
 	c.collectVisits()

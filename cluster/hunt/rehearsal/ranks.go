@@ -179,6 +179,30 @@ func (c *course) checkLeavingOut(fast *team) {
 	}
 }
 
+// checkRejectedPhotos compares a team with one whose photos are never accepted, although its route went on.
+func (c *course) checkRejectedPhotos(fast *team) {
+	photos := c.where(func(c *clue) bool {
+		return slices.ContainsFunc(c.tasks, func(t task) bool { return t.judging == reviewed })
+	})
+	if c.finish == none || photos == nil {
+		return
+	}
+	careless := c.repeat(fast).with(unjudged, photos...)
+	careless.work /= 2
+	honest, rejected := c.compete(c.repeat(fast), careless)
+	passed := slices.IndexFunc(photos, func(i int) bool {
+		return rejected.clues[i].blocked && !rejected.clues[i].skipped
+	})
+	if passed < 0 || !c.completed(rejected) || !rejected.beats(honest) ||
+		c.completed(c.playAlone(c.instant().with(avoid, photos[passed]))) {
+		return
+	}
+	f := c.clues[photos[passed]].finding(ShortcutWins, "",
+		"A team that sends any photo for %s can go on at once, and keeps its rank if you reject the photo")
+	f.Path = "ranking"
+	c.report(f, "Put points or solves first in the ranking, and give the photo points.")
+}
+
 // checkWaiting compares a team with one that waits: for free hints, for another team's solves, or with its start.
 func (c *course) checkWaiting(fast *team) {
 	s := c.repeat(fast)

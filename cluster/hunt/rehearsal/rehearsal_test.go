@@ -206,6 +206,11 @@ var cases = []struct {
 		nil, "shortcut_wins ranking", [2]string{"unlock: a", "unlock: {any: [a, b]}"},
 	},
 	{
+		"a rejected photo on a route",
+		"FINISH; ranking: [elapsed]; rounds: [{id: r, open: 1}]; clues: [{id: a, round: r, PHOTO}, {id: z, round: r, X}]",
+		nil, "shortcut_wins ranking", [2]string{"[elapsed]", "[solves, elapsed]"},
+	},
+	{
 		"the sum of times without a finish",
 		"ranking: [solve_time]; clues: [{id: a, X}, {id: b, X}]", nil,
 		"shortcut_wins ranking", [2]string{"[solve_time]", "[solves, solve_time]"},
