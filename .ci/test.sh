@@ -6,6 +6,10 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 go="${GO:-go}"
+# The compiler needs a quarter less CPU time with a larger heap. Unlike an exported GOGC, this reaches the builds
+# that tests start, but not the programs under test. It does not change the keys of the build cache.
+GOFLAGS="$("$go" env GOFLAGS) '-toolexec=env GOGC=400 GOMEMLIMIT=2GiB'"
+export GOFLAGS
 
 processes=(./httpapi/systemtest/e2e ./httpapi/systemtest/faulttest)
 slow_files=$(awk '/^\.\// { print $1 }' .ci/slow-tests)
@@ -23,8 +27,9 @@ declaring() { grep -rlE --exclude-dir=node_modules --include='*_test.go' "^func 
 
 fast() {
 	local status=0
+	npm --prefix httpapi/web --silent run check &
 	"$go" vet ./...
-	npm --prefix httpapi/web --silent run check || status=1
+	wait $! || status=1
 	npm --prefix httpapi/web --silent test || status=1
 	"$go" test -vet=off -timeout 30m -skip "^($slow)\$" $("$go" list ./... | sed 's|^cairn|.|' | in_process) || status=1
 	"$go" test -vet=off -count 1 -short "${processes[@]}" || status=1
@@ -42,7 +47,7 @@ browser() {
 		echo "SKIPPED: THE PAGES ARE NOT TESTED IN A BROWSER, because Chromium is absent. Run: make deps"
 		return 0
 	fi
-	"$go" build -o bin/cairn . && CAIRN_BINARY="$PWD/bin/cairn" npm --prefix httpapi/web --silent run e2e
+	"$go" build -ldflags=-w -o bin/cairn . && CAIRN_BINARY="$PWD/bin/cairn" npm --prefix httpapi/web --silent run e2e
 }
 
 full() {

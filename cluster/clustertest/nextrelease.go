@@ -6,10 +6,11 @@ import (
 	"cairn/fsm/feature"
 )
 
-// FrequentSnapshots makes a run of a minute take and install snapshots.
+// FrequentSnapshots makes a run of a minute take and install snapshots. It changes a package that few
+// others import, because each importer is compiled again.
 var FrequentSnapshots = Change{
-	File: "cluster/internal/raftgroup/config.go",
-	Old:  "const DefaultTrailing = 2048", New: "const DefaultTrailing = 64",
+	File: "httpapi/server/server.go",
+	Old:  "Dir: dir, Listener: peers,", New: "Trailing: 64, Dir: dir, Listener: peers,",
 }
 
 // NextRelease returns the changes that turn this tree into a release at the next feature level, by the

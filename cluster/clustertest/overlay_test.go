@@ -23,7 +23,7 @@ func TestMutantsFit(t *testing.T) {
 }
 
 func TestNextReleaseFits(t *testing.T) {
-	if _, err := Overlay("../..", t.TempDir(), NextRelease()); err != nil {
+	if _, err := Overlay("../..", t.TempDir(), append(NextRelease(), FrequentSnapshots)); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -18,6 +19,9 @@ import (
 
 const rejudgedTeams = 300
 
+// guessesStart precedes the imported guesses, and the beginning of virtual time.
+var guessesStart = fsm.TimeOf(time.Date(1999, 12, 31, 0, 0, 0, 0, time.UTC))
+
 // importGuesses gives each team three guesses at fixed times, many of them equal. Most teams
 // send "maybe", and half of them solve the clue afterwards.
 func (s *sim) importGuesses(h HuntRef) {
@@ -29,7 +33,7 @@ func (s *sim) importGuesses(h HuntRef) {
 			} {
 				in := Submission{
 					Hunt: h, Team: team(i), Clue: "free", Answer: answer, Key: fmt.Sprint(n),
-					At: fsm.Time(1 + 10*n + i%25),
+					At: guessesStart + fsm.Time(1 + 10*n + i%25),
 				}
 				if _, err := s.live(i).Submit(s.t.Context(), in); err != nil {
 					s.t.Error(err)
@@ -104,11 +108,13 @@ func (s *sim) rejudgeOutcome(node int, h HuntRef) (o rejudgeOutcome) {
 func TestRejudgeSurvivesFailover(t *testing.T) {
 	var want rejudgeOutcome
 	var wantChanges []view.ClueChange
+	// Without a start, ranks count from the hunt's creation, whose time differs between the runs.
+	document := strings.Replace(simHunt, "{", fmt.Sprintf(`{"starts_at":%q,`, guessesStart), 1)
 	for _, fault := range []string{"none", "leader", "leader that runs it"} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSim(t, 3)
 			defer s.close()
-			h := s.create(rejudgedTeams)
+			h := s.createFrom(document, rejudgedTeams)
 			s.importGuesses(h)
 			victim, _ := s.leading(0)
 			through, survivor := (victim+1)%3, s.nodes[(victim+2)%3].node

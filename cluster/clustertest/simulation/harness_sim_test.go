@@ -254,9 +254,15 @@ const simHunt = `{"id":"h","title":"H","public":true,"attempts":{"cooldown":"non
 // create creates the hunt and its teams t0, t1, and so on.
 func (s *sim) create(teams int) HuntRef {
 	s.t.Helper()
+	return s.createFrom(simHunt, teams)
+}
+
+// createFrom is create with another document.
+func (s *sim) createFrom(document string, teams int) HuntRef {
+	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 30*time.Second)
 	defer cancel()
-	info, _, err := s.live(0).CreateHunt(ctx, []byte(simHunt))
+	info, _, err := s.live(0).CreateHunt(ctx, []byte(document))
 	if err != nil {
 		s.t.Fatal(err)
 	}

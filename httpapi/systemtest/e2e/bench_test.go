@@ -64,7 +64,7 @@ func TestBenchmarks(t *testing.T) {
 func buildBench(t *testing.T) string {
 	t.Helper()
 	bench := filepath.Join(t.TempDir(), "bench")
-	if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", bench,
+	if out, err := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-w", "-o", bench,
 		"cairn/httpapi/systemtest/bench").CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, out)
 	}

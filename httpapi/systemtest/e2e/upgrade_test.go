@@ -229,7 +229,8 @@ func runBinary(t *testing.T, program string, args ...string) (string, error) {
 	return string(out), err
 }
 
-// guessChecker fails the test if a guess gets a 4xx or a 500, which a client's retry could hide.
+// guessChecker fails the test if a guess in the hunt "load" gets a 4xx or a 500, which a client's retry could
+// hide. The other guesses are sent once, and their callers check the responses: playScript expects some to fail.
 type guessChecker struct {
 	*http.Transport
 	t *testing.T
@@ -238,7 +239,8 @@ type guessChecker struct {
 func (g guessChecker) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := g.Transport.RoundTrip(req)
 	isGuess := req.Method == http.MethodPost && strings.HasSuffix(req.URL.Path, "/submissions")
-	if err == nil && isGuess && resp.StatusCode >= 400 && resp.StatusCode <= 500 {
+	isLoad := strings.HasPrefix(req.URL.Path, "/v1/hunts/load/")
+	if err == nil && isGuess && isLoad && resp.StatusCode >= 400 && resp.StatusCode <= 500 {
 		g.t.Errorf("%s: %s", req.URL, resp.Status)
 	}
 	return resp, err

@@ -65,7 +65,7 @@ func build(ctx context.Context, root, to string, changes []clustertest.Change) e
 	if err != nil {
 		return err
 	}
-	args := []string{"build", "-buildvcs=false", "-overlay", overlay, "-o", to}
+	args := []string{"build", "-buildvcs=false", "-ldflags=-w", "-overlay", overlay, "-o", to}
 	if racing() {
 		args = append(args, "-race")
 	}

@@ -6,6 +6,8 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -18,11 +20,8 @@ import (
 	"cairn/httpapi/rest"
 )
 
-const (
-	grownNodes = 21
-	// growWithin bounds each stage of the growth. One takes about a tenth of it on two idle cores.
-	growWithin = 5 * time.Minute
-)
+// growWithin bounds each stage of the growth. One takes about a tenth of it on two idle cores.
+const growWithin = 5 * time.Minute
 
 // growing is a remote whose nodes join one after another.
 type growing struct {
@@ -32,8 +31,8 @@ type growing struct {
 
 func (g *growing) Nodes() int { return int(g.joined.Load()) }
 
-// TestGrowth grows a cluster with the default settings from 1 to 3, 9 and 21 nodes, under the workload
-// and the checkers of TestFaults. No client may see two submissions in a row fail.
+// TestGrowth grows a cluster with the default settings from 1 to 3 and 9 nodes, and with CAIRN_LONG=1 to 21,
+// under the workload and the checkers of TestFaults. No client may see two submissions in a row fail.
 func TestGrowth(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs real processes")
@@ -43,7 +42,11 @@ func TestGrowth(t *testing.T) {
 		Timeout: auditTimeout, Editors: 1, Edits: 2 * time.Second, TablePoll: 5 * time.Second,
 		BoardPoll: time.Second / 2,
 	}
-	r := newSingleNode(t)
+	sizes := []int{3, 9}
+	if os.Getenv("CAIRN_LONG") == "1" {
+		sizes = append(sizes, 21)
+	}
+	r := newSingleNode(t, slices.Max(sizes))
 	r.open(w)
 	c := &growing{remote: &remote{clusterInfo: r.clusterInfo, http: r.http, timeout: auditTimeout / 2}}
 	c.joined.Store(1)
@@ -60,13 +63,15 @@ func TestGrowth(t *testing.T) {
 		}
 		return nil
 	})
-	for _, size := range []int{3, 9, grownNodes} {
+	audited := []int{0} // and the last node of each stage
+	for _, size := range sizes {
 		r.growTo(size, c)
+		audited = append(audited, size-1)
 	}
 	stop()
 	ctx, cancel := context.WithTimeout(r.ctx, auditWithin)
 	defer cancel()
-	w.Audit(ctx, c, r.log, []int{0, 2, 8, grownNodes - 1})
+	w.Audit(ctx, c, r.log, audited)
 	ops, _ := r.log.Ops() // the log has no file
 	for _, finding := range clustertest.Findings(clustertest.Check(ops, "")) {
 		t.Error(finding)
@@ -85,8 +90,9 @@ func TestGrowth(t *testing.T) {
 	t.Logf("%+v", clustertest.Tallies(ops))
 }
 
-// newSingleNode starts a rig of one node on loopback, without fault injection or restarts.
-func newSingleNode(t *testing.T) *rig {
+// newSingleNode starts a rig of one node on loopback, without fault injection or restarts. It may grow
+// to maxNodes.
+func newSingleNode(t *testing.T, maxNodes int) *rig {
 	r := &rig{t: t, log: clustertest.NewLog(time.Now(), nil), nodes: []*member{{want: true}}}
 	r.ctx, r.stop = context.WithCancel(context.Background())
 	r.useDialer((&net.Dialer{}).DialContext)
@@ -100,7 +106,7 @@ func newSingleNode(t *testing.T) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.clusterInfo = clusterInfo{Admin: r.AdminToken(), URLs: make([]string, grownNodes)}
+	r.clusterInfo = clusterInfo{Admin: r.AdminToken(), URLs: make([]string, maxNodes)}
 	r.clusterInfo.URLs[0] = r.URLs()[0]
 	return r
 }

@@ -126,7 +126,10 @@ export class Device {
     await test.step(`audit ${screen}`, async () => {
       for (const colorScheme of ['dark', 'light'] as const) {
         await this.page.emulateMedia({ colorScheme });
-        const { violations } = await new AxeBuilder({ page: this.page }).setLegacyMode().analyze();
+        const axe = new AxeBuilder({ page: this.page }).setLegacyMode();
+        // The themes differ only in their colors.
+        if (colorScheme === 'dark') axe.withRules(['color-contrast', 'link-in-text-block']);
+        const { violations } = await axe.analyze();
         const serious = violations
           .filter(({ impact }) => impact === 'serious' || impact === 'critical')
           .flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`));

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"cairn/fsm"
 	"cairn/httpapi/cli/internal/term"
@@ -23,7 +24,9 @@ import (
 //	c.Bind(&c.Params.Hunt, &c.Params.Team, &c.Body.Clue)
 //	return c.Print(func(p *term.Page, s *rest.Skip) { p.Printf("score %d\n", s.Score) })
 type Call[Params, In, Out any] struct {
-	*cobra.Command
+	// Command is not embedded: the compiler would generate all of its methods for each instantiation,
+	// which dominates the time to build the commands.
+	Command *cobra.Command
 
 	Params  Params
 	Body    In
@@ -56,11 +59,17 @@ func NewCall[Params, In, Out any](a *App, e rest.Endpoint[Params, In, Out], cmd 
 	return &Call[Params, In, Out]{Command: cmd, app: a, endpoint: e}
 }
 
+// Flags returns the command's flags.
+func (c *Call[Params, In, Out]) Flags() *pflag.FlagSet { return c.Command.Flags() }
+
+// Context returns the context of the running command.
+func (c *Call[Params, In, Out]) Context() context.Context { return c.Command.Context() }
+
 // Bind names the variables that receive the next arguments. Each must point to a kind of string.
 func (c *Call[Params, In, Out]) Bind(variables ...any) {
 	for _, v := range variables {
 		if reflect.TypeOf(v).Elem().Kind() != reflect.String {
-			panic(fmt.Sprintf("command %s: cannot bind an argument to %T", c.Name(), v))
+			panic(fmt.Sprintf("command %s: cannot bind an argument to %T", c.Command.Name(), v))
 		}
 	}
 	c.bound = append(c.bound, variables...)
@@ -129,7 +138,7 @@ func (c *Call[Params, In, Out]) Handle(handle func(*Out) error) *cobra.Command {
 }
 
 func (c *Call[Params, In, Out]) run(body func(context.Context) error) *cobra.Command {
-	c.RunE = c.app.WithClient(func(ctx context.Context, cl *client.Client, args []string) error {
+	c.Command.RunE = c.app.WithClient(func(ctx context.Context, cl *client.Client, args []string) error {
 		c.Client = cl
 		if err := c.prepare(ctx, args); err != nil {
 			return err
