@@ -112,7 +112,7 @@ jepsen-short: ## one short run with mixed faults, as in "make test-full"
 fixtures: ## write testdata/compat/VERSION, once for each release (VERSION=1.0.0)
 	@test -n "$(VERSION)" || { echo 'usage: make fixtures VERSION=1.0.0' >&2; exit 2; }
 	$(GO) test -count 1 -run 'TestFormats$$' ./httpapi/systemtest/conventions
-	$(GO) test -count 1 -run 'TestMakeFixtures$$' ./httpapi/systemtest/e2e -fixtures "$(VERSION)"
+	$(GO) test -count 1 -timeout 30m -run 'TestMakeFixtures$$' ./httpapi/systemtest/e2e -fixtures "$(VERSION)"
 
 docs: ## regenerate the schema, OpenAPI and docs/reference, and check the links and commands of all documents
 	$(GO) generate ./cluster/hunt/document

@@ -152,7 +152,7 @@ var splitParties = []struct {
 
 // TestCrashAtEverySplitStep crashes each party after each step of a split. The party restarts after a
 // crash, after a power cut or with an empty disk, or it never returns. The long form covers all four; the short
-// form one for each pair.
+// form one for every second pair of a step and a party.
 func TestCrashAtEverySplitStep(t *testing.T) {
 	for n, step := range splitSteps {
 		for m, party := range splitParties {
@@ -161,7 +161,10 @@ func TestCrashAtEverySplitStep(t *testing.T) {
 				fates = fates[:2]
 			}
 			if os.Getenv("CAIRN_LONG") != "1" {
-				fates = fates[(n+m)%len(fates):][:1]
+				if (n+m)%2 == 1 {
+					continue
+				}
+				fates = fates[(n+m)/2%len(fates):][:1]
 			}
 			for _, fate := range fates {
 				t.Run(fmt.Sprintf("%s/%s/%s", step, party.name, fate), func(t *testing.T) {

@@ -2,6 +2,7 @@ package traffic
 
 import (
 	"fmt"
+	"os"
 	"runtime/debug"
 	"strings"
 	"testing"
@@ -15,12 +16,14 @@ import (
 
 const (
 	smallCluster = 12
-	largeCluster = 48
 	// maxGrowth limits the ratio of a node's cost in the large cluster to that in the small one.
 	maxGrowth = 1.5
 	// maxBesideStreams limits the ratio of the messages of a guess with and without streams of other hunts.
 	maxBesideStreams = 1.2
 )
+
+// largeCluster is at least three times smallCluster, so that a cost proportional to the nodes far exceeds maxGrowth.
+var largeCluster = map[bool]int{true: 48, false: 36}[os.Getenv("CAIRN_LONG") == "1"]
 
 // noise is allowed in each comparison. Raft's heartbeats are randomized, so the idle cost differs between windows.
 var noise = cost{messages: 2, bytes: 300}

@@ -10,6 +10,18 @@ export const LAN_HOST = 'lan.test';
 
 const FRAME = { width: 640, height: 480 };
 
+/**
+ * The address bar's popups are hidden pages that take half of the CPU time of a launch. Chromium reads only the last
+ * --disable-features, so the second group repeats those that Playwright disables.
+ */
+const DISABLED_FEATURES = [
+  'WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup',
+
+  'AimEnabled,AvoidCorsURLLoaderRestartOnRedirect,AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose',
+  'HttpsFirstBalancedModeAutoEnable,HttpsUpgrades,LensOverlay,MediaRouter,NetworkTimeServiceQuerying,OptimizationHints',
+  'PaintHolding,PreconnectToSearch,SuppressFullscreenFromUnfocusedView,ThirdPartyStoragePartitioning',
+].join();
+
 export function findChromium(): string {
   const directories = (process.env.PATH ?? '').split(delimiter);
   const candidates = ['chromium', 'chromium-browser'].flatMap((name) => directories.map((dir) => join(dir, name)));
@@ -46,6 +58,7 @@ export class Device {
         `--user-agent=${this.name}`,
         `--host-resolver-rules=MAP ${LAN_HOST} 127.0.0.1`,
         '--disable-gpu',
+        `--disable-features=${DISABLED_FEATURES}`,
       ],
       viewport: { width: 390, height: 844 },
       hasTouch: true,
@@ -124,18 +137,21 @@ export class Device {
   /** Checks the screen with axe-core in both themes. With SCREENSHOTS set to a directory, it saves pictures there. */
   async audit(screen: string): Promise<void> {
     await test.step(`audit ${screen}`, async () => {
-      for (const colorScheme of ['dark', 'light'] as const) {
-        await this.page.emulateMedia({ colorScheme });
-        const axe = new AxeBuilder({ page: this.page }).setLegacyMode();
-        // The themes differ only in their colors.
-        if (colorScheme === 'dark') axe.withRules(['color-contrast', 'link-in-text-block']);
-        const { violations } = await axe.analyze();
+      const { page } = this;
+      // The themes differ only in their colors. The first pass has loaded axe-core, which is slow.
+      const passes = [
+        ['dark', new AxeBuilder({ page })],
+        ['light', new AxeBuilder({ page, axeSource: ';' }).withRules(['color-contrast', 'link-in-text-block'])],
+      ] as const;
+      for (const [colorScheme, axe] of passes) {
+        await page.emulateMedia({ colorScheme });
+        const { violations } = await axe.setLegacyMode().analyze();
         const serious = violations
           .filter(({ impact }) => impact === 'serious' || impact === 'critical')
           .flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}: ${node.failureSummary}`));
         expect.soft(serious, `${screen}, ${colorScheme}`).toEqual([]);
         const directory = process.env.SCREENSHOTS;
-        if (directory) await this.page.screenshot({ path: join(directory, `${screen}-${colorScheme}.png`) });
+        if (directory) await page.screenshot({ path: join(directory, `${screen}-${colorScheme}.png`) });
       }
     });
   }
