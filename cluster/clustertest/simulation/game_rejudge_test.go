@@ -33,7 +33,7 @@ func (s *sim) importGuesses(h HuntRef) {
 			} {
 				in := Submission{
 					Hunt: h, Team: team(i), Clue: "free", Answer: answer, Key: fmt.Sprint(n),
-					At: guessesStart + fsm.Time(1 + 10*n + i%25),
+					At: guessesStart + fsm.Time(1+10*n+i%25),
 				}
 				if _, err := s.live(i).Submit(s.t.Context(), in); err != nil {
 					s.t.Error(err)
