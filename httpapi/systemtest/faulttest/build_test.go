@@ -113,12 +113,15 @@ func askedForOld() bool {
 	return asked == "every" && os.Getenv("MUTANT") != "every" || strings.Contains(asked, "mixed")
 }
 
-// oldCommit returns CAIRN_OLD_COMMIT, or else the last commit before this one that added fixtures, or else "".
+// baseline is the oldest version that a cluster can be upgraded from. It never changes.
+const baseline = "testdata/compat/0.1.0/fixture.json"
+
+// oldCommit returns CAIRN_OLD_COMMIT, or else the earlier commit that added the baseline's fixtures, or else "".
 func oldCommit() string {
 	if named := os.Getenv("CAIRN_OLD_COMMIT"); named != "" {
 		return named
 	}
-	commit, _ := git("log", "-1", "--format=%H", "--diff-filter=A", "HEAD^", "--", "testdata/compat/*/fixture.json")
+	commit, _ := git("log", "-1", "--format=%H", "--diff-filter=A", "HEAD^", "--", baseline)
 	return commit
 }
 
