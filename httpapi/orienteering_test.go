@@ -219,7 +219,7 @@ rank,team,name,division,score,solves,elapsed,finished_at,last_solve_at,status,di
 `)
 	lines := strings.SplitAfter(strings.ReplaceAll(f.get("/results?format=clues"), "2020-05-01 ", ""), "\n")
 	f.want("the solves", fmt.Sprint(lines[0], lines[2], len(lines)-2, " teams\n"), `
-rank,team,name,division,score,solves,status,started_at,loop-start,loop-31,loop-32,loop-31-2,loop-33,short-start,short-33,short-32,score-start,score-31,score-32,score-33,finish
+rank,team,name,division,score,solves,status,started_at,Start (loop-start),Control 31 (loop-31),Control 32 (loop-32),Control 31 (loop-31-2),Control 33 (loop-33),Start (short-start),Control 33 (short-33),Control 32 (short-32),Start (score-start),Control 31 (score-31),Control 32 (score-32),Control 33 (score-33),Finish
 2,some,some <&>,score,20,3,,10:00:00,,,,,,,,,10:00:00,,10:01:00,,10:02:00
 15 teams
 `)

@@ -58,10 +58,7 @@ func WriteTeams(w io.Writer, doc *document.Document, teams []standings.Result) e
 func WriteClues(w io.Writer, doc *document.Document, teams []standings.Result, plays Plays) error {
 	t := newTable(w, doc)
 	header := []string{"rank", "team", "name", "division", "score", "solves", "status", "started_at"}
-	for i := range doc.Clues {
-		header = append(header, string(doc.Clues[i].ID))
-	}
-	if err := t.Write(header); err != nil {
+	if err := t.Write(append(header, clueHeaders(doc.Clues)...)); err != nil {
 		return err
 	}
 	err := plays(teams, func(p *standings.Play) error {
@@ -79,6 +76,23 @@ func WriteClues(w io.Writer, doc *document.Document, teams []standings.Result, p
 		return err
 	}
 	return t.close()
+}
+
+// clueHeaders returns the clues' titles. Those that several clues have, as on two courses, also get the id.
+func clueHeaders(clues []document.Clue) []string {
+	uses := map[string]int{}
+	for i := range clues {
+		uses[clues[i].DisplayTitle()]++
+	}
+	headers := make([]string, len(clues))
+	for i := range clues {
+		title := clues[i].DisplayTitle()
+		if uses[title] > 1 {
+			title = fmt.Sprintf("%s (%s)", title, clues[i].ID)
+		}
+		headers[i] = textCell(title)
+	}
+	return headers
 }
 
 // teamCells returns the columns from rank to solves.

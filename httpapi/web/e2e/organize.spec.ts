@@ -178,12 +178,15 @@ test('a teacher builds, runs and finishes a hunt without a terminal', async ({ c
   ]);
   const expectRanks = (...rows: RegExp[]) =>
     expect(screen.locator('.ranks').getByRole('listitem')).toHaveText([...rows, /Hares/]);
+  const expectHeld = () => expect(screen.getByRole('main')).toHaveText(/^The results will be revealed[^\d]*$/);
 
   await test.step('freeze, and a team takes the lead unseen', async () => {
     await button(desk, 'Freeze').click();
     await inDialog(desk, 'Freeze now').click();
     await expect(desk.getByText('Leaderboard frozen since')).toBeVisible();
     await scan(owls, 'The tower');
+    await screen.reload();
+    await expectRanks(/Foxes.*scored in.*9 points/, /Owls.*6 points/);
     await button(desk, 'End').click();
     await inDialog(desk, 'End the hunt').click();
     await desk.getByRole('link', { name: 'Reveal' }).click();
@@ -192,8 +195,7 @@ test('a teacher builds, runs and finishes a hunt without a terminal', async ({ c
     await desk.getByRole('radio', { name: 'Real' }).check();
     await expect(standings).toHaveText([/Rank/, /Owls.*\+16.*22$/, /Foxes.*9$/, /Hares/]);
     await teacher.audit('results-frozen');
-    await screen.reload();
-    await expectRanks(/Foxes.*9 points/, /Owls.*6 points/);
+    await expectHeld();
   });
 
   await test.step('reveal from last to first', async () => {
@@ -207,7 +209,7 @@ test('a teacher builds, runs and finishes a hunt without a terminal', async ({ c
     await stage.getByRole('status').click();
     await expect(stage.getByRole('status')).toHaveText(/1st place.*Owls.*22 points/);
     await teacher.audit('results-reveal');
-    await expectRanks(/Foxes.*9 points/, /Owls.*6 points/);
+    await expectHeld();
     await button(stage, 'Publish the results').click();
     await expect(stage).toContainText('All teams can see these results.');
     await expectRanks(/Owls.*22 points/, /Foxes.*9 points/);

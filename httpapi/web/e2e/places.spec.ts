@@ -68,7 +68,7 @@ test('a racer sees prices, a route past a photo, and the place or why there is n
     /Rank –.*Otters.*Did not finish.*scored in.*54/,
   ]);
   await page.getByRole('link', { name: 'Results', exact: true }).click();
-  await expect(main).toContainText('no place, because it did not reach the finish');
+  await expect(main).toContainText('no place, because it missed the finish');
 
   const { teams } = await cluster.api<{ teams: { id: string; name: string }[] }>('GET', '/hunts/race/teams');
   const otters = teams.find(({ name }) => name === 'Otters')!.id;
@@ -78,6 +78,11 @@ test('a racer sees prices, a route past a photo, and the place or why there is n
   await cluster.api('POST', `/hunts/race/teams/${otters}/adjustments`, repair);
   await expect(main).toContainText(/Your place is not revealed yet.*counts as of/);
   await expect(main).not.toContainText('1st place');
+  await page.getByRole('link', { name: 'Ranks' }).click();
+  await expect(main).toContainText('The results will be revealed');
+  await expect(main).not.toContainText(/Owls|still count/);
   await cluster.api('POST', '/hunts/race/reveal', {});
+  await expect(main).toContainText(/Rank 1.*Otters.*Rank 2.*Owls/);
+  await page.getByRole('link', { name: 'Results', exact: true }).click();
   await expect(main).toContainText(/1st place.*in Under 14.*Scored in/);
 });

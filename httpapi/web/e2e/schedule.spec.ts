@@ -112,3 +112,47 @@ test('a race is planned, scheduled, repaired and ended', async ({ cluster, organ
     await desktop.audit('results-explained');
   });
 });
+
+test('starts follow a pasted list, and one press accepts all times of a team', async ({ cluster, organizer }) => {
+  const start = Date.now() - 60 * MINUTE;
+  const clues = ['a', 'b', 'c'].map((id) => ({ id, points: 10, answers: ['x'], round: id === 'c' ? 'far' : 'near' }));
+  await cluster.api('POST', '/hunts', {
+    id: 'relay',
+    starts_at: new Date(start),
+    rounds: [{ id: 'near' }, { id: 'far' }],
+    divisions: [{ id: 'short', rounds: ['near'] }],
+    clues,
+  });
+  const desktop = await organizer('/h/relay/teams');
+  const { page } = desktop;
+  const dialog = page.getByRole('dialog');
+  await button(page, 'Paste a list').first().click();
+  await dialog.getByRole('textbox').fill('Name\tDivision\nWrens\tshort\nAnts\tshort\nMoles\tshort');
+  await button(dialog, 'Add 3 teams').click();
+  await expect(dialog).toBeHidden();
+  await button(page, 'Starts').click();
+  await page.getByRole('menuitem', { name: 'Plan the starts' }).click();
+  await expect(dialog.getByRole('row')).toHaveText([/Start/, /Wrens/, /Ants/, /Moles/]);
+
+  const team = '/hunts/relay/teams/short-ants';
+  const lastSolve = async () => Date.parse((await cluster.api<Team>('GET', team)).last_solve_at!);
+  for (const [clue, minutes] of [
+    ['a', 10],
+    ['b', 20],
+  ] as const) {
+    const claimed_at = new Date(start + minutes * MINUTE);
+    await cluster.api('POST', `${team}/submissions`, { clue, answer: 'x', claimed_at });
+  }
+  const arrival = await lastSolve();
+  await desktop.open('/admin/h/relay/live');
+  await expect(page.getByRole('row', { name: 'Ants' })).toContainText('2/2');
+  await desktop.open('/admin/h/relay/teams/short-ants');
+  const accept = button(page, 'Accept the team’s reported times');
+  await accept.first().click();
+  await page.locator('.snackbar', { hasText: '2 solves count' }).getByRole('button', { name: 'Undo' }).click();
+  await expect.poll(lastSolve).toBe(arrival);
+  await expect(accept).toHaveCount(2);
+  await accept.first().click();
+  await expect.poll(lastSolve).toBe(start + 20 * MINUTE);
+  await expect(accept).toHaveCount(0);
+});

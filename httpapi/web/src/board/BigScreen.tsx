@@ -1,4 +1,4 @@
-import { Snowflake, WifiOff } from 'lucide-preact';
+import { Snowflake, Trophy, WifiOff } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
 import { QrCode } from '../charts/QrCode';
 import { ScoreGraph } from '../charts/ScoreGraph';
@@ -6,11 +6,11 @@ import { divisionTitle } from '../admin/teams/divisions';
 import { historyQuery, leaderboardQuery, useNow, useQuery } from '../data/live';
 import type { Hunt } from '../data/model';
 import { shareUrl } from '../data/page';
-import { phaseOf } from '../data/phase';
+import { phaseOf, resultsHeld } from '../data/phase';
 import { t } from '../i18n';
 import { AsOf } from '../ui/AsOf';
 import { Chip } from '../ui/Callout';
-import { Loading } from '../ui/Empty';
+import { Empty, Loading } from '../ui/Empty';
 import { Mark } from '../ui/Mark';
 import { Segmented } from '../ui/Segmented';
 import './board.css';
@@ -33,7 +33,12 @@ function Standings({ hunt }: { hunt: Hunt }) {
   const [division, setDivision] = useDivision();
   const { data: board, asOf } = useQuery(division, events, leaderboardQuery(division, MAX_ROWS));
   const { data: history } = useQuery(division, events, historyQuery(division));
-  const offline = useConnection() === 'offline';
+  const offline = useConnection() === 'offline' && (
+    <Chip tone="bad" icon={WifiOff}>
+      {t.bigScreen.offline}
+    </Chip>
+  );
+  const held = resultsHeld(hunt, board, useNow(5000));
 
   // The list stays while another division loads, so that its control keeps the focus.
   const [divisions, setDivisions] = useState<string[]>([]);
@@ -52,32 +57,37 @@ function Standings({ hunt }: { hunt: Hunt }) {
         </h1>
         <Countdown hunt={hunt} />
       </header>
-      <main className="screen-main">
-        <Ranks {...{ hunt, board, division }}>
-          {divisions.length > 0 && (
-            <Segmented label={t.bigScreen.division} options={options} value={division} onChange={setDivision} />
-          )}
-          <div className="row" role="status">
-            {board?.frozen && (
-              <Chip tone="info" icon={Snowflake}>
-                {t.bigScreen.frozen}
-              </Chip>
+      {held ? (
+        <main className="screen-held">
+          <Empty icon={Trophy} title={t.leaderboard.held}>
+            {t.leaderboard.heldHelp}
+          </Empty>
+          <div role="status">{offline}</div>
+        </main>
+      ) : (
+        <main className="screen-main">
+          <Ranks {...{ hunt, board, division }}>
+            {divisions.length > 0 && (
+              <Segmented label={t.bigScreen.division} options={options} value={division} onChange={setDivision} />
             )}
-            {offline && (
-              <Chip tone="bad" icon={WifiOff}>
-                {t.bigScreen.offline}
-              </Chip>
-            )}
-          </div>
-          <AsOf time={asOf} />
-        </Ranks>
-        <section className="card screen-graph">
-          <h2 className="eyebrow muted">{t.graph.title}</h2>
-          {history && <ScoreGraph history={history} />}
-          {!history && asOf !== undefined && <p className="muted">{t.bigScreen.noGraph}</p>}
-        </section>
-        <Invitation hunt={hunt} />
-      </main>
+            <div className="row" role="status">
+              {board?.frozen && (
+                <Chip tone="info" icon={Snowflake}>
+                  {t.bigScreen.frozen}
+                </Chip>
+              )}
+              {offline}
+            </div>
+            <AsOf time={asOf} />
+          </Ranks>
+          <section className="card screen-graph">
+            <h2 className="eyebrow muted">{t.graph.title}</h2>
+            {history && <ScoreGraph history={history} />}
+            {!history && asOf !== undefined && <p className="muted">{t.bigScreen.noGraph}</p>}
+          </section>
+          <Invitation hunt={hunt} />
+        </main>
+      )}
     </div>
   );
 }

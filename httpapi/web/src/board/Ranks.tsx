@@ -3,7 +3,7 @@ import { useEffect, useLayoutEffect, useRef, useState, type ReactNode } from 'pr
 import { divisionTitle } from '../admin/teams/divisions';
 import type { Hunt, Leaderboard, Row } from '../data/model';
 import { format, t } from '../i18n';
-import { parseDuration } from '../i18n/format';
+import { timesOf } from '../player/standing';
 import { IconButton } from '../ui/Button';
 import { Empty } from '../ui/Empty';
 
@@ -115,7 +115,7 @@ function Line({ hunt, row, position, best, showDivision }: LineProps) {
 
   const started = row.solves > 0 || row.score !== 0;
   const rank = started ? row.rank : undefined;
-  const time = hunt.ranking.includes('elapsed') ? row.elapsed : undefined;
+  const [time] = rank ? timesOf(hunt, row) : [];
   return (
     <li ref={item} className={started ? '' : 'unstarted'}>
       {!row.status && <span className="rank-bar" style={{ inlineSize: `${(100 * Math.max(0, row.score)) / best}%` }} />}
@@ -125,16 +125,13 @@ function Line({ hunt, row, position, best, showDivision }: LineProps) {
       <bdi className="rank-name">{row.name}</bdi>
       <span className="rank-details muted numeric">
         {showDivision && row.division && <bdi className="rank-division">{divisionTitle(hunt, row.division)}</bdi>}
-        {row.status ? (
-          <span>{t.bigScreen.statuses[row.status]}</span>
-        ) : row.finished_at ? (
+        <span className="rank-facts">
           <span className="row">
-            <Flag />
-            {time ? format.clock(parseDuration(time)) : t.bigScreen.finished}
+            {row.finished_at && <Flag role="img" aria-label={t.bigScreen.finished} />}
+            {row.status ? t.bigScreen.statuses[row.status] : t.bigScreen.solves(row.solves)}
           </span>
-        ) : (
-          <span>{t.bigScreen.solves(row.solves)}</span>
-        )}
+          {time && <span>{t.leaderboard.times[time[0]](time[1])}</span>}
+        </span>
       </span>
       <strong className="rank-score numeric">
         <span aria-hidden="true">{format.number(row.score)}</span>

@@ -23,6 +23,13 @@ test.each([
 ])('a clock at %d ms shows %s', (ms, text) => expect(plain(en.clock(ms))).toBe(text));
 
 test.each([
+  [46_999, '0:46'],
+  [93_600_000, '26:00:00'],
+  [-300_500, '−5:00'],
+  [-1, '0:00'],
+])('a result of %d ms shows %s', (ms, text) => expect(en.elapsed(ms)).toBe(text));
+
+test.each([
   [0, '0 sec'],
   [90_000, '1 min 30 sec'],
   [3_605_000, '1 hr'],

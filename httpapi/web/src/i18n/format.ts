@@ -75,6 +75,13 @@ export function formats(locale: string) {
     return shown.map(([unit, n]) => withUnit(n, unit)).join(' ');
   }
 
+  function digits(seconds: number): string {
+    const { day, hour, minute, second } = split(seconds);
+    const hours = 24 * day + hour;
+    const head = hours > 0 ? `${number.format(hours)}:${padded.format(minute)}` : number.format(minute);
+    return `${head}:${padded.format(second)}`;
+  }
+
   return {
     number: (n: number) => number.format(n).replace('-', '−'),
     signed: (n: number) => signed.format(n).replace('-', '−'),
@@ -84,11 +91,12 @@ export function formats(locale: string) {
 
     /** A running clock, such as "1:02:03" or "2:03". It rounds up, so "0:00" means that time is over. */
     clock(ms: number): string {
-      const { day, hour, minute, second } = split(Math.ceil(Math.max(0, ms) / 1000));
-      if (day > 0) return duration(ms);
-      const head = hour > 0 ? `${number.format(hour)}:${padded.format(minute)}` : number.format(minute);
-      return `${head}:${padded.format(second)}`;
+      const seconds = Math.ceil(Math.max(0, ms) / 1000);
+      return split(seconds).day > 0 ? duration(ms) : digits(seconds);
     },
+
+    /** A time in the results, such as "25:02:03" or "2:03". Like the exports, it drops a fraction of a second. */
+    elapsed: (ms: number) => (ms <= -1000 ? '−' : '') + digits(Math.floor(Math.abs(ms) / 1000)),
 
     /** The time of day, with the date unless it is today's, and with the zone if that differs from the browser's. */
     time: times('short'),

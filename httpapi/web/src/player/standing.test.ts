@@ -16,6 +16,13 @@ test('the times that rank come first, and one that does not rank is left out', (
   expect(timesOf({ ranking: ['points', 'last_score'] }, {})).toEqual([]);
 });
 
+test('equal times are listed once', () => {
+  const hunt = { ranking: ['points', 'last_score', 'last_solve'] };
+  const row = { time_to_last_score: '46.2s', time_to_last_solve: '46.9s' };
+  expect(timesOf(hunt, row)).toEqual([['last_score', '0:46']]);
+  expect(timesOf(hunt, { ...row, elapsed: '46.9s' })).toEqual([['elapsed', '0:46']]);
+});
+
 test('a team is told what a place needs until it has finished or lost it', () => {
   expect(placeRules(race, team())).toMatch(/reaches the finish.*more than 30.min late/);
   expect(placeRules(race, team({ finished_at: 'noon' }))).toBe('');

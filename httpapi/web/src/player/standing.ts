@@ -7,20 +7,26 @@ import { parseDuration } from '../i18n/format';
 type Criterion = keyof typeof t.results.times;
 type Times = Pick<Row, 'elapsed' | 'finished_at' | 'time_to_last_score' | 'time_to_last_solve' | 'solve_time'>;
 
-/** Returns the times of a team that the ranking compares, in its order, and then its time to the finish. */
+/**
+ * Returns the times of a team that the ranking compares, in its order, and then its time to the finish. Equal times are
+ * listed once, as the time to the finish if that is one of them.
+ */
 export function timesOf({ ranking }: Pick<Hunt, 'ranking'>, row: Times): [Criterion, string][] {
-  const clock = (duration?: string) => duration && format.clock(parseDuration(duration));
+  const show = (duration?: string) => duration && format.elapsed(parseDuration(duration));
   const times: Record<Criterion, string | undefined> = {
-    elapsed: clock(row.elapsed),
-    finish: row.finished_at && format.time(row.finished_at),
-    last_score: clock(row.time_to_last_score),
-    last_solve: clock(row.time_to_last_solve),
-    solve_time: clock(row.solve_time),
+    elapsed: show(row.elapsed),
+    finish: row.finished_at && format.exactTime(row.finished_at),
+    last_score: show(row.time_to_last_score),
+    last_solve: show(row.time_to_last_solve),
+    solve_time: show(row.solve_time),
   };
-  const criteria = [...new Set([...ranking, 'elapsed'])] as Criterion[];
-  return criteria.flatMap((criterion): [Criterion, string][] =>
-    times[criterion] ? [[criterion, times[criterion]]] : [],
-  );
+  const listed: [Criterion, string][] = [];
+  for (const criterion of [...ranking, 'elapsed'] as Criterion[]) {
+    const time = times[criterion];
+    if (!time || listed.some(([, other]) => other === time)) continue;
+    listed.push([time === times.elapsed ? 'elapsed' : criterion, time]);
+  }
+  return listed;
 }
 
 /** Says what a team that is still playing must do for a place, or why it has none. It is empty if there is nothing. */

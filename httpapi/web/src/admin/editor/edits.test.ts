@@ -177,7 +177,7 @@ test('clues follow a shared station that is renamed, moved or removed', () => {
 
 test('a finding leads to its setting, or else to its clue', () => {
   const hunt = { clues: [{ id: 'a' }, { id: 'b' }] };
-  const finding = { code: 'stranded', text: '' };
+  const finding = { code: 'stranded' as const, text: '' };
   expect(pathOf(hunt, { ...finding, clue: 'b', path: 'ranking' })).toBe('ranking');
   expect(pathOf(hunt, { ...finding, clue: 'b' })).toBe('clues[1]');
   expect(pathOf(hunt, finding)).toBe('');

@@ -21,6 +21,7 @@ import { Link } from '../../ui/router';
 import { useHunt, useNow, type Hunt, type Schemas } from '../data';
 import { ShiftDialog } from '../teams/ShiftStarts';
 import { attempt, Menu, toast } from '../ui';
+import { endedAs } from './cells';
 import { PausesDialog } from './PausesDialog';
 import { EndDialog, ExtendDialog, FreezeDialog, PauseDialog, ScheduleDialog, setState, StartDialog } from './schedule';
 
@@ -160,11 +161,13 @@ function Clock({ hunt, phase, now }: { hunt: Hunt; phase: Phase; now: number }) 
 /** After the end, the clocks of a hunt that allows unranked play still count as running. */
 function Counts({ totals, ended }: { totals: Totals; ended: boolean }) {
   const states = (['waiting', 'playing', 'late', 'finished', 'over'] as const).filter((state) => totals[state] > 0);
+  const over = endedAs(useHunt());
+  const labels = { ...t.totals, ...(ended && { playing: t.played }), ...(over && { over: t[over] }) };
   return (
     <dl className="live-controls-counts">
       {states.map((state) => (
         <div key={state}>
-          <dt className="muted small">{ended && state === 'playing' ? t.played : t.totals[state]}</dt>
+          <dt className="muted small">{labels[state]}</dt>
           <dd className="numeric">{format.number(totals[state])}</dd>
         </div>
       ))}

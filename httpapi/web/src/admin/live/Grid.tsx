@@ -4,7 +4,9 @@ import { format } from '../../i18n';
 import { live } from '../../i18n/admin/live';
 import { parseDuration } from '../../i18n/format';
 import { Link } from '../../ui/router';
-import { cellsOf, heatOf, type Cell, type CellState, type TeamProgress } from './cells';
+import { useHunt } from '../data';
+import { clueCount } from '../teams/divisions';
+import { cellsOf, endedAs, heatOf, type Cell, type CellState, type TeamProgress } from './cells';
 import './grid.css';
 
 const t = live.grid;
@@ -99,6 +101,7 @@ interface RowProps extends Omit<Props, 'teams'> {
 const TeamRow = memo(({ team, clues, threshold, compact, tabStop, onSelect, hunt }: RowProps) => {
   const cells = cellsOf(team, clues, threshold);
   const solved = cells.filter(({ state }) => state === 'solved').length;
+  const total = clueCount(useHunt(), team.division);
   const flag = team.status !== 'active' ? t.statuses[team.status] : t.kinds[team.kind];
   return (
     <tr>
@@ -109,7 +112,7 @@ const TeamRow = memo(({ team, clues, threshold, compact, tabStop, onSelect, hunt
           </Link>
           <span className="team-grid-facts numeric">
             <TeamState team={team} threshold={threshold} />
-            <span>{t.solvedOf(solved, clues.length)}</span>
+            <span>{t.solvedOf(solved, total)}</span>
             {flag && <span>{flag}</span>}
           </span>
         </div>
@@ -139,6 +142,8 @@ const TeamRow = memo(({ team, clues, threshold, compact, tabStop, onSelect, hunt
 const shortDuration = (duration?: string) => t.short(Math.floor(parseDuration(duration) / 60_000));
 
 function TeamState({ team: { stuck, clock }, threshold }: { team: TeamProgress; threshold: number }) {
+  const over = endedAs(useHunt());
+  if (over && clock.state === 'over') return <span>{t[over]}</span>;
   if (!stuck) return <span>{clock.state === 'running' ? t.waitingForClue : t.clocks[clock.state]}</span>;
   const [heat, label] = [heatOf(stuck, threshold), t.stuckFor(format.duration(parseDuration(stuck)))];
   return (

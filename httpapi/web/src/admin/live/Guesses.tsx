@@ -8,7 +8,7 @@ import { Chip, type Tone } from '../../ui/Callout';
 import { useHunt, type Schemas } from '../data';
 import { NudgeDialog } from '../repair/NudgeDialog';
 import { RejudgeDialog } from '../repair/RejudgeDialog';
-import { acceptClaim, delayedClaim, describeClaim } from '../teams/claims';
+import { acceptClaims, delayedClaim, describeClaim } from '../teams/claims';
 import { Menu } from '../ui';
 import { useClues } from './clues';
 
@@ -93,7 +93,7 @@ export function Guesses({ label, guesses, className = '', onTeam }: Props) {
                     variant="quiet"
                     icon={History}
                     label={text.claim.accept}
-                    onClick={() => void acceptClaim(hunt.id, team, clue, claim)}
+                    onClick={() => void acceptClaims(hunt.id, team)}
                   />
                 )}
                 {repairable && (

@@ -1,6 +1,6 @@
 /** What the grid shows for a team and a clue. */
 
-import type { Schemas } from '../../data/model';
+import type { Hunt, Schemas } from '../../data/model';
 import { parseDuration } from '../../i18n/format';
 
 export type TeamProgress = Schemas['TeamProgress'];
@@ -36,4 +36,10 @@ export function cellsOf(team: Pick<TeamProgress, 'clues'>, clues: { id: string }
     return progress.exhausted ? 'stuck' : heatOf(progress.open_for, threshold);
   }
   return clues.map(({ id }) => ({ state: stateOf(unlocked.get(id)), progress: unlocked.get(id) }));
+}
+
+/** Returns the word for a team whose clock is over, if an organizer has ended the hunt: it may have had time left. */
+export function endedAs({ state, finish_clue }: Hunt): 'notFinished' | 'stopped' | undefined {
+  if (state !== 'closed') return undefined;
+  return finish_clue ? 'notFinished' : 'stopped';
 }

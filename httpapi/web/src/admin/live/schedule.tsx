@@ -72,7 +72,7 @@ function useOpening(chosen?: number) {
       <RehearsalFindings hunt={id} />
     </>
   );
-  return { from, to, loading: shift.loading, endsFirst: end <= to, offers, open };
+  return { from, to, ownStarts: !!shift.starts?.teams, loading: shift.loading, endsFirst: end <= to, offers, open };
 }
 
 export function StartDialog({ onClose }: Props) {
@@ -81,7 +81,7 @@ export function StartDialog({ onClose }: Props) {
   // The time in the offers follows the clock, in case the dialog stays open for a while.
   useNow();
   const now = serverClock.earliest();
-  const { from, loading, endsFirst, offers, open } = useOpening(now);
+  const { from, ownStarts, loading, endsFirst, offers, open } = useOpening(now);
   if (loading) return null;
   async function start() {
     await open(!isNaN(from) && !endsFirst);
@@ -90,7 +90,8 @@ export function StartDialog({ onClose }: Props) {
   return (
     <FormDialog title={t.title} action={t.action} onSubmit={start} onClose={onClose}>
       <p>
-        {clock?.start === 'team' ? t.teamStart : t.help} {!isNaN(from) && !endsFirst && t.replaces(format.time(from))}
+        {clock?.start === 'team' ? t.teamStart : ownStarts ? t.ownStarts : t.help}{' '}
+        {!isNaN(from) && !endsFirst && t.replaces(format.time(from))}
       </p>
       {offers}
     </FormDialog>

@@ -63,7 +63,7 @@ export default function ResultsPage() {
       <UnjudgedPhotos hunt={hunt.id} />
       {hunt.frozen && (
         <Callout tone="info" icon={Snowflake} title={t.frozen(format.time(hunt.freeze_at!))}>
-          {t.frozenHelp}
+          {over ? t.heldHelp : t.frozenHelp}
         </Callout>
       )}
       <div className="results-layout">

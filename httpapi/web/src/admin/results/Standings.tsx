@@ -71,6 +71,9 @@ export function Standings({ division, setDivision }: { division: string; setDivi
   const figure = (row: Result, n: number) =>
     hunt.frozen && !compare && others?.includes(row) ? '–' : format.number(n);
 
+  // A phone has room only for the figures that decide first.
+  const byPoints = hunt.ranking.includes('points');
+  const leadsBySolves = !byPoints || hunt.ranking[0] === 'solves';
   const columns: (Column<Result> | false | undefined)[] = [
     {
       header: t.rank,
@@ -106,7 +109,7 @@ export function Standings({ division, setDivision }: { division: string; setDivi
     {
       header: t.solves,
       kind: 'number',
-      optional: !hunt.ranking.includes('solves'),
+      optional: !leadsBySolves,
       cell: (row) => figure(row, row.solves),
     },
     ...timeCriteria(hunt).map((by, i): Column<Result> => ({
@@ -115,7 +118,7 @@ export function Standings({ division, setDivision }: { division: string; setDivi
       optional: i > 0,
       cell: (row) => showTime(by, row, hunt) ?? '–',
     })),
-    { header: t.score, kind: 'number', cell: (row) => <strong>{figure(row, row.score)}</strong> },
+    { header: t.score, kind: 'number', optional: !byPoints, cell: (row) => <strong>{figure(row, row.score)}</strong> },
   ];
   // The reason for the last row of an incomplete list would need the next page.
   const detail = ({ team, rank }: Result, i: number) =>

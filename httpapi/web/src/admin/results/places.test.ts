@@ -61,7 +61,7 @@ test('the last of tied teams, and the last team', () => {
 test('a time is shown only if the team has it', () => {
   const shown = (fields: Partial<Row>) => showTime('solve_time', row('A', fields), { ranking: [] });
   const rows = [{ solve_time: '59m59.5s' }, { solve_time: '-5m' }, { solve_time: '0s', solves: 0 }, {}];
-  expect(rows.map(shown)).toEqual(['1:00:00', '−5:00', undefined, undefined]);
+  expect(rows.map(shown)).toEqual(['59:59', '−5:00', undefined, undefined]);
 });
 
 test('every team has a rank or a status', () => {
@@ -72,6 +72,7 @@ test('every team has a rank or a status', () => {
     row('C', { rank: 3, score: -5 }),
     row('D', { status: 'over_time' }),
     row('E', { status: 'guest', ...idle }),
+    row('H', { status: 'not_finished', ...idle }),
   ];
   const teams = [
     { name: 'A', kind: 'normal', status: 'active' },
@@ -85,6 +86,7 @@ test('every team has a rank or a status', () => {
     'D over_time',
     'B no_solves',
     'E guest',
+    'H not_finished',
     'F disqualified',
     'G test',
   ]);

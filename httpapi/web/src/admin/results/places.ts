@@ -22,7 +22,7 @@ export function resultsOf(rows: Row[]): Result[] {
   const idleAbove = (rank: number) => idle.filter((row) => row.rank !== undefined && row.rank < rank).length;
   return [
     ...rows.filter((row) => !isIdle(row)).map((row) => ({ ...row, rank: row.rank && row.rank - idleAbove(row.rank) })),
-    ...idle.map((row): Result => ({ ...row, rank: undefined, status: row.status === 'guest' ? 'guest' : 'no_solves' })),
+    ...idle.map((row): Result => ({ ...row, rank: undefined, status: row.status ?? 'no_solves' })),
   ];
 }
 
@@ -54,15 +54,7 @@ function timeBy(by: TimeCriterion, row: Result, rules: Rules): number | undefine
   return unit ? start + Math.floor((at - start) / unit) * unit : at;
 }
 
-const HOUR = 3_600_000;
-
-function show(by: TimeCriterion, ms: number): string {
-  if (by === 'finish') return format.exactTime(ms);
-  if (ms < 0) return `−${show(by, -ms)}`;
-  // A sum of times can exceed a day, which a clock would show without its minutes.
-  const whole = Math.ceil(ms / 1000) * 1000;
-  return whole < HOUR ? format.clock(ms) : Math.floor(whole / HOUR) + format.clock(HOUR + (whole % HOUR)).slice(1);
-}
+const show = (by: TimeCriterion, ms: number) => (by === 'finish' ? format.exactTime(ms) : format.elapsed(ms));
 
 /** Returns a team's time by a criterion as text, if it has one. */
 export function showTime(by: TimeCriterion, row: Result, rules: Rules): string | undefined {

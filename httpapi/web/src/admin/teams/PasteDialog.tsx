@@ -9,6 +9,7 @@ import { Progress } from '../../ui/Progress';
 import { errorMessage, refresh, request, useHunt, UserError, type Schemas } from '../data';
 import { FormDialog, Select, TextArea, toast } from '../ui';
 import { divisionTitle } from './divisions';
+import { rememberPasted } from './order';
 import { entriesOf, fields, isMonthFirst, parseRoster, type Entry, type RosterField } from './roster';
 import { MINUTE, startProblem, timeOf, type StartProblem } from './starts';
 
@@ -54,6 +55,10 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
   async function submit() {
     const errors = new Map<number, string>();
     let created = 0;
+    rememberPasted(
+      hunt.id,
+      entries.map(({ team }) => team.id!),
+    );
     try {
       for (let from = 0; from < entries.length; from += CHUNK) {
         setSent(from);

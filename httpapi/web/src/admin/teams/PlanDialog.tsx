@@ -9,13 +9,12 @@ import { Progress } from '../../ui/Progress';
 import { api, useHunt, useQuery, type Team } from '../data';
 import { FormDialog, Loaded, Select, Table, TimeInput, toast } from '../ui';
 import { divisionTitle } from './divisions';
+import { asAdded, MAX_PLANNED_TEAMS } from './order';
 import { byDivisionAndName, readTeams } from './shared';
 import { canBePlanned, MINUTE, nextMultiple, planStarts, startProblem, timeOf, timestamp } from './starts';
 
 const t = text.plan;
 
-/** A plan takes one request for each team, so it is for hunts up to this size. */
-const MAX_TEAMS = 2000;
 const MAX_INTERVAL = 24 * 60 * MINUTE;
 const PARALLEL_REQUESTS = 6;
 const PREVIEW_ROWS = 200;
@@ -24,12 +23,13 @@ const PREVIEW_ROWS = 200;
 export function PlanDialog({ onClose }: { onClose: () => void }) {
   const hunt = useHunt();
   const [now] = useState(serverClock.now());
-  const query = useQuery(hunt.id, () => readTeams(hunt.id, MAX_TEAMS));
+  const query = useQuery(hunt.id, () => readTeams(hunt.id, MAX_PLANNED_TEAMS));
   const [size, setSize] = useState('1');
   const [minutes, setMinutes] = useState('5');
   const [first, setFirst] = useState(Math.max(timeOf(hunt.starts_at) || 0, nextMultiple(now, 5 * MINUTE)));
   const [division, setDivision] = useState('');
-  const [order, setOrder] = useState<keyof typeof t.orders>('name');
+  const [order, setOrder] = useState<keyof typeof t.orders>('added');
+  const [added] = useState(() => asAdded(hunt.id));
   const [draws] = useState(new Map<string, number>());
   const [sent, setSent] = useState<number>();
 
@@ -39,8 +39,8 @@ export function PlanDialog({ onClose }: { onClose: () => void }) {
   const teams = selected.filter((team) => canBePlanned(team, hunt, now));
   for (const { id } of teams) draws.set(id, draws.get(id) ?? Math.random());
   const orders: Record<typeof order, (a: Team, b: Team) => number> = {
+    added: (a, b) => added(a, b) || byDivisionAndName(a, b),
     name: byDivisionAndName,
-    registration: (a, b) => timeOf(a.created_at) - timeOf(b.created_at) || byDivisionAndName(a, b),
     random: (a, b) => draws.get(a.id)! - draws.get(b.id)!,
   };
   const plan = { first, size: Number(size), interval: Math.round(Number(minutes) * 60) * 1000 };
@@ -95,7 +95,7 @@ export function PlanDialog({ onClose }: { onClose: () => void }) {
         <TimeInput label={t.first} required initial={first} onChange={setFirst} />
         <Select
           label={t.order}
-          options={(['name', 'registration', 'random'] as const).map((value) => ({ value, label: t.orders[value] }))}
+          options={(['added', 'name', 'random'] as const).map((value) => ({ value, label: t.orders[value] }))}
           value={order}
           onChange={setOrder}
         />
@@ -120,7 +120,7 @@ export function PlanDialog({ onClose }: { onClose: () => void }) {
               {selected.length > teams.length && t.leftOut(selected.length - teams.length)}
             </p>
           ) : (
-            <Callout tone="warn">{t.tooMany(MAX_TEAMS)}</Callout>
+            <Callout tone="warn">{t.tooMany(MAX_PLANNED_TEAMS)}</Callout>
           )
         }
       </Loaded>

@@ -14,7 +14,7 @@ import { Erasure } from '../results/Erasure';
 import { useRoute } from '../route';
 import { ConfirmAction, Loaded, Menu, Page, Panel, Stat, Stats, toast } from '../ui';
 import { AdjustDialog, type Preset } from './AdjustDialog';
-import { divisionTitle } from './divisions';
+import { clueCount, divisionTitle } from './divisions';
 import { EditDialog, MessageDialog, type TeamDialogProps } from './forms';
 import { Invitation } from './Invitation';
 import { clueTitle, followTeam, TeamChips } from './shared';
@@ -126,14 +126,12 @@ function Figures({ team }: { team: Team }) {
   const state = own === 'running' && !deadline && phaseOf(hunt, now) === 'over' ? 'over' : own;
   const left = remaining ? parseDuration(remaining) : deadline ? Date.parse(deadline) - now : undefined;
   let clock = { label: text.clock.title, value: text.clock.states[state] };
-  if (elapsed) clock = { label: text.clock.finishedIn, value: format.clock(parseDuration(elapsed)) };
+  if (elapsed) clock = { label: text.clock.finishedIn, value: format.elapsed(parseDuration(elapsed)) };
   else if (left !== undefined && (state === 'running' || state === 'paused' || state === 'late')) {
     clock = { label: text.clock[state], value: format.clock(state === 'late' ? -left : left) };
   }
-  const rounds = hunt.document?.divisions?.find(({ id }) => id === team.division)?.rounds;
   // The solves of deleted clues may exceed this.
-  const total =
-    hunt.document?.clues?.filter(({ round }) => !round || !rounds?.length || rounds.includes(round)).length ?? 0;
+  const total = clueCount(hunt, team.division);
   return (
     <Stats>
       <Stat label={text.fields.score}>{format.number(team.score)}</Stat>

@@ -29,22 +29,10 @@ import { Thumbnail } from '../../ui/Picture';
 import { api, body, mediaUrl, useHunt, useQuery, type Team } from '../data';
 import { attempt, Checkbox, Loaded, Panel, toast } from '../ui';
 import { undoAdjustment } from './AdjustDialog';
-import { acceptClaim, delayedClaim, describeClaim } from './claims';
-import { clueTitle, followTeam } from './shared';
-import { timeOf } from './starts';
+import { acceptClaims, delayedClaim, describeClaim, isSolve } from './claims';
+import { clueTitle, followTeam, readEvents } from './shared';
 
 const SHOWN_AT_ONCE = 100;
-
-/** Reads the whole timeline each time, because an edit of the hunt changes the points of past events. */
-async function readEvents(hunt: string, team: string): Promise<TeamEvent[]> {
-  const events: TeamEvent[] = [];
-  for (let token: string | undefined; ;) {
-    const params = { path: { hunt, team }, query: { page_size: 1000, page_token: token } };
-    const page = await body(api.GET('/v1/hunts/{hunt}/teams/{team}/timeline', { params }));
-    events.push(...page.events);
-    if (!(token = page.next_page_token)) return events;
-  }
-}
 
 const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
   registered: [UserPlus, 'neutral'],
@@ -154,15 +142,14 @@ function Event({ team, event, undone }: { team: Team; event: TeamEvent; undone: 
   const title = describe(event, clueTitle(hunt, event.clue));
   const time = parseDuration(event.penalty);
   const claim = delayedClaim(event);
-  const isSolve = timeOf(team.clues?.find(({ id }) => id === event.clue)?.solved_at) === timeOf(event.at);
   const note = (
     <>
       {event.played_at && <p className="facts">{text.timeline.countsAt(format.exactTime(event.played_at))}</p>}
       {claim && (
         <p className="facts team-claim">
           {describeClaim(claim, event.at)} {event.in_grace && text.claim.inGrace}
-          {isSolve && (
-            <Button onClick={() => void acceptClaim(hunt.id, team.id, event.clue!, claim)}>{text.claim.accept}</Button>
+          {isSolve(team, event) && (
+            <Button onClick={() => void acceptClaims(hunt.id, team.id)}>{text.claim.accept}</Button>
           )}
         </p>
       )}

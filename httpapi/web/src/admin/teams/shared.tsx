@@ -1,3 +1,4 @@
+import type { TeamEvent } from '../../data/model';
 import { shareUrl } from '../../data/page';
 import type { Update } from '../../data/stream';
 import { text } from '../../i18n/admin/teams';
@@ -60,4 +61,15 @@ export async function readTeams(hunt: string, most: number): Promise<{ teams: Te
     token = page.next_page_token;
   } while (token && teams.length < most);
   return { teams, complete: !token };
+}
+
+/** Reads the whole timeline each time, because an edit of the hunt changes the points of past events. */
+export async function readEvents(hunt: string, team: string): Promise<TeamEvent[]> {
+  const events: TeamEvent[] = [];
+  for (let token: string | undefined; ;) {
+    const params = { path: { hunt, team }, query: { page_size: 1000, page_token: token } };
+    const page = await body(api.GET('/v1/hunts/{hunt}/teams/{team}/timeline', { params }));
+    events.push(...page.events);
+    if (!(token = page.next_page_token)) return events;
+  }
 }

@@ -12,6 +12,7 @@ export const results = {
   openInbox: 'Open the inbox',
   frozen: (time: string) => `The leaderboard has been frozen since ${time}`,
   frozenHelp: 'Teams and the big screen see the standings of that moment. Present the real ones, then publish them.',
+  heldHelp: 'Teams and the big screen see no ranks. Present the real standings, then publish them.',
 
   standings: {
     title: 'Standings',

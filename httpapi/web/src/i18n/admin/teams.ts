@@ -138,7 +138,7 @@ export const text = {
     interval: 'Minutes apart',
     first: 'First start',
     order: 'Order',
-    orders: { name: 'As listed', registration: 'As registered', random: 'Random' },
+    orders: { added: 'As pasted or added', name: 'By name', random: 'Random' },
     all: 'All divisions',
     summary: (size: number, interval: string, first: string) => `${teams(size)} every ${interval} from ${first}.`,
     last: (time: string) => `The last start is at ${time}.`,
@@ -187,9 +187,14 @@ export const text = {
   claim: {
     made: (time: string, delay: string) => `The phone says it was made at ${time}, ${delay} before it arrived.`,
     inGrace: 'Only that made it on time.',
-    accept: 'Accept that time',
+    accept: 'Accept the team’s reported times',
     reason: 'Counted at the time that the phone reported',
-    done: (time: string) => `The solve counts at ${time}.`,
+    done: (n: number) =>
+      plural(n, {
+        one: '# solve counts at the time that the phone reported.',
+        other: '# solves count at the times that the phones reported.',
+      }),
+    none: 'No solve of this team is left to move.',
   },
 
   edit: {

@@ -47,7 +47,7 @@ export function Banners() {
       )}
       {hunt.frozen && path === '' && (
         <Callout tone="info" icon={Snowflake} title={t.banner.frozen}>
-          {hunt.dynamic ? t.banner.frozenValues : t.banner.frozenHelp}
+          {phase !== 'ended' && t.banner.stillCounts} {hunt.dynamic ? t.banner.frozenValues : t.banner.frozenHelp}
         </Callout>
       )}
       {phase === 'playing' && finished && (path === '' || onClue) && (

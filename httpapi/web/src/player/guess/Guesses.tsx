@@ -22,16 +22,16 @@ function needsAttention(entry: Entry, clue?: Clue): boolean {
 export function Guesses({ clue }: { clue: Clue }) {
   const { timeline } = usePlay();
   const [all, setAll] = useState(false);
-  const recorded = timeline.filter((event) => event.type === 'submission' && event.clue === clue.id);
+  const recorded = timeline.filter((event) => event.type === 'submission' && event.clue === clue.id).reverse();
   const unsent = useEntries()
     .filter((entry) => entry.clue === clue.id && entry.status !== 'accepted')
     .filter(
       (entry) =>
         needsAttention(entry, clue) && (isMiss(entry) || !recorded.some((event) => isRecordedBy(entry, event))),
     );
-  // A miss is shown as this phone's entry, which can be sent again.
+  // A miss is shown as this phone's entry, which can be sent again, in place of the newest event like it.
   const misses = unsent.map((entry) => recorded.find((event) => isRecordedBy(entry, event)));
-  const events = recorded.filter((event) => !misses.includes(event)).reverse();
+  const events = recorded.filter((event) => !misses.includes(event));
   if (unsent.length + events.length === 0) return null;
   const reviewed = reviews(timeline);
   return (

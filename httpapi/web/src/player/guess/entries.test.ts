@@ -11,5 +11,6 @@ test('only a later event with the same answer records a guess in flight', () => 
   expect(isRecordedBy({ ...entry, status: 'rejected' }, event)).toBe(false);
   const missed = { ...entry, status: 'rejected', problem: { code: 'not_there' } } as Entry;
   expect(isRecordedBy(missed, { ...event, verdict: 'not_there' })).toBe(true);
+  expect(isRecordedBy(missed, { ...event, verdict: 'not_there', at: '2030-01-01T09:59:30Z' })).toBe(true);
   expect(isRecordedBy(missed, { ...event, verdict: 'correct' })).toBe(false);
 });

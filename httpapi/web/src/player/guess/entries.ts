@@ -48,11 +48,10 @@ const CLOCK_ERROR = 1000;
  * have no idempotency key, so this is good only for not showing the guess twice.
  */
 export function isRecordedBy(entry: Entry, event: TeamEvent): boolean {
-  return (
-    (entry.problem ? entry.problem.code === event.verdict : entry.status === 'queued') &&
-    (event.answer ?? '').trim() === (entry.guess.answer ?? '').trim() &&
-    Date.parse(event.at) >= Date.parse(entry.claimedAt) - CLOCK_ERROR
-  );
+  if ((event.answer ?? '').trim() !== (entry.guess.answer ?? '').trim()) return false;
+  // A miss is known to be recorded, so it must match even if the phone's estimate of the time is wrong.
+  if (entry.problem) return entry.problem.code === event.verdict;
+  return entry.status === 'queued' && Date.parse(event.at) >= Date.parse(entry.claimedAt) - CLOCK_ERROR;
 }
 
 const styles = {

@@ -1,7 +1,8 @@
 import { Snowflake, Trophy } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { ScoreGraph } from '../../charts/ScoreGraph';
-import { useHistory, useStandings, type Row } from '../../data';
+import { useHistory, useNow, useStandings, type Row } from '../../data';
+import { resultsHeld } from '../../data/phase';
 import { format, t } from '../../i18n';
 import { AsOf } from '../../ui/AsOf';
 import { Button } from '../../ui/Button';
@@ -22,7 +23,8 @@ const MAX_SEGMENTS = 3;
 
 /** The ranks and the graph. It is loaded on demand. */
 export default function Leaderboard() {
-  const { hunt, team } = usePlay();
+  const { hunt, team, phase } = usePlay();
+  const now = useNow(5000);
   const [division, setDivision] = useState(divisionOf(hunt, team.division)?.id ?? '');
   const [step, setStep] = useState(0);
   const { data, error, asOf } = useStandings({ division, size: SIZES[step] });
@@ -34,17 +36,29 @@ export default function Leaderboard() {
   const ids = hunt.divisions?.map(({ id }) => id) ?? divisions ?? [];
   const options = ['', ...ids].map((value) => ({ value, label: divisionTitle(hunt, value) || t.leaderboard.all }));
   const Filter = ids.length > MAX_SEGMENTS ? DivisionSelect : Segmented;
+  const status = team.place_status && <Callout tone="neutral">{t.place.reasons[team.place_status]}</Callout>;
 
+  if (resultsHeld(hunt, data, now)) {
+    return (
+      <div className="page">
+        <Title>{t.leaderboard.title}</Title>
+        {status}
+        <Empty icon={Trophy} title={t.leaderboard.held}>
+          {t.leaderboard.heldHelp}
+        </Empty>
+      </div>
+    );
+  }
   return (
     <div className="page">
       <Title>{t.leaderboard.title}</Title>
       {ids.length > 0 && (
         <Filter label={t.leaderboard.division} options={options} value={division} onChange={setDivision} />
       )}
-      {team.place_status && <Callout tone="neutral">{t.place.reasons[team.place_status]}</Callout>}
+      {status}
       {data?.frozen && (
         <Callout tone="info" icon={Snowflake}>
-          {t.leaderboard.frozen}
+          {t.leaderboard.frozen} {phase !== 'ended' && t.banner.stillCounts}
         </Callout>
       )}
       <AsOf time={asOf} />

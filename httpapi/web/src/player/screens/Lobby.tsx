@@ -48,13 +48,14 @@ export function Lobby() {
 
 /** The team's time limit in milliseconds, and the end of the hunt if that would come first. */
 function Limit({ limit }: { limit: number }) {
-  const { hunt, clock } = usePlay();
+  const { hunt, team, clock } = usePlay();
   const now = useNow(1000);
   const start = Math.max(now, Date.parse(clock.starts_at ?? hunt.starts_at ?? '') || 0);
   const end = hunt.ends_at;
+  const pressesStart = hunt.clock?.start === 'team' && !team.starts_at;
   return (
     <p className="muted">
-      {t.lobby.limit(format.duration(limit))}{' '}
+      {(pressesStart ? t.lobby.limit : t.lobby.limitFromStart)(format.duration(limit))}{' '}
       {end && Date.parse(end) < start + limit && t.lobby.endsFirst(format.time(end, now))}
     </p>
   );
