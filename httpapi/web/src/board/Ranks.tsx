@@ -124,14 +124,12 @@ function Line({ hunt, row, position, best, showDivision }: LineProps) {
       </span>
       <bdi className="rank-name">{row.name}</bdi>
       <span className="rank-details muted numeric">
-        {showDivision && row.division && <bdi className="rank-division">{divisionTitle(hunt, row.division)}</bdi>}
-        <span className="rank-facts">
-          <span className="row">
-            {row.finished_at && <Flag role="img" aria-label={t.bigScreen.finished} />}
-            {row.status ? t.bigScreen.statuses[row.status] : t.bigScreen.solves(row.solves)}
-          </span>
-          {time && <span>{t.leaderboard.times[time[0]](time[1])}</span>}
+        <span className="row">
+          {showDivision && row.division && <bdi className="rank-division">{divisionTitle(hunt, row.division)}</bdi>}
+          {row.finished_at && <Flag role="img" aria-label={t.bigScreen.finished} />}
+          {row.status ? t.bigScreen.statuses[row.status] : t.bigScreen.solves(row.solves)}
         </span>
+        {time && <span>{t.leaderboard.times[time[0]](time[1])}</span>}
       </span>
       <strong className="rank-score numeric">
         <span aria-hidden="true">{format.number(row.score)}</span>

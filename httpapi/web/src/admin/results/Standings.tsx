@@ -105,7 +105,12 @@ export function Standings({ division, setDivision }: { division: string; setDivi
         </>
       ),
     },
-    frozen && { header: t.sinceFreeze, kind: 'number', cell: (row) => <Change row={row} was={frozen.get(row.team)} /> },
+    frozen && {
+      header: t.sinceFreeze,
+      kind: 'number',
+      optional: true,
+      cell: (row) => <Change row={row} was={frozen.get(row.team)} />,
+    },
     {
       header: t.solves,
       kind: 'number',
