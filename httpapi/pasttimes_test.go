@@ -25,7 +25,8 @@ func TestGrantedFinishTakesATime(t *testing.T) {
 		h.wantPlaces("1 flat 100 55m0s", "1 ontime 100 55m0s")
 
 		for fields, want := range map[string]string{
-			`"kind":"solve","clue":"home","at":"@56m"`:              "already solved",
+			`"kind":"solve","clue":"home","at":"@55m"`:              "already solved",
+			`"kind":"solve","clue":"a","at":"@56m"`:                 "after the team's finish",
 			`"kind":"solve","clue":"a","at":"@4h"`:                  "is in the future",
 			`"kind":"solve","clue":"a","at":"@-1m"`:                 "before the team's start",
 			`"kind":"solve","clue":"a","at":"noon"`:                 `"code":"invalid"`,
