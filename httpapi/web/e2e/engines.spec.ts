@@ -34,6 +34,20 @@ function overflowing(): string[] {
     .map((element) => element.outerHTML.slice(0, 120));
 }
 
+/** Runs in the page. Keeps the app's next transaction on the outbox open, as a slow disk would, and exclusive. */
+function prolongTransaction(): void {
+  const original = IDBDatabase.prototype.transaction;
+  IDBDatabase.prototype.transaction = function (stores, mode) {
+    if (stores !== 'outbox') return original.call(this, stores, mode);
+    IDBDatabase.prototype.transaction = original;
+    const tx = original.call(this, stores, 'readwrite');
+    const read = () => void (tx.objectStore('outbox').get('').onsuccess = read);
+    read();
+    document.documentElement.dataset.prolonged = 'true';
+    return tx;
+  };
+}
+
 /** What a user does in a browser. Every step waits until it is possible. */
 class User {
   constructor(
@@ -150,6 +164,8 @@ for (const [id, engine] of Object.entries(engines)) {
     await phone.type('Your answer', 'kelp');
     await phone.click('Submit');
     await phone.see('Offline, 1 to send');
+    await phone.driver.evaluate(`(${prolongTransaction})()`);
+    await phone.expect('document.documentElement.dataset.prolonged', 'true');
     await phone.open(`/h/${id}`);
     await phone.see('Offline, 1 to send');
     await phone.driver.evaluate('(document.documentElement.style.fontSize = "200%")');

@@ -1,6 +1,7 @@
 /** Bad input gets a message that says what to do, spends no attempt and loses nothing. */
 
 import type { Page } from '@playwright/test';
+import { writeFileSync } from 'node:fs';
 import { renderSVG } from 'uqr';
 import { LAN_HOST } from './device';
 import { expect, test } from './fixtures';
@@ -117,7 +118,9 @@ test('a photo must be a picture, and is sent small, upright and without metadata
   await page.getByRole('link', { name: 'The pose' }).click();
   await chooseFile(page, 'Choose a picture', Buffer.from('%PDF-1.7'));
   await expect(page.getByRole('alert')).toContainText('not a picture');
-  await chooseFile(page, 'Choose a picture', Buffer.alloc((40 << 20) + 1));
+  const large = `${cluster.dir}/large.jpg`; // passing a buffer of this size to the browser is slow
+  writeFileSync(large, Buffer.alloc((40 << 20) + 1));
+  await chooseFile(page, 'Choose a picture', large);
   await expect(page.getByRole('alert')).toContainText('too large');
 
   // An EXIF segment with one tag, orientation 6: the picture is to be turned clockwise.

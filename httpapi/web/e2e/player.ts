@@ -26,9 +26,14 @@ export async function verdicts(cluster: Cluster, hunt: string): Promise<string[]
 }
 
 /** Taps a button that asks for a file, and provides one. */
-export async function chooseFile(page: Page, name: string, buffer: Buffer, mimeType = 'image/jpeg'): Promise<void> {
+export async function chooseFile(
+  page: Page,
+  name: string,
+  file: Buffer | string,
+  mimeType = 'image/jpeg',
+): Promise<void> {
   const [chooser] = await Promise.all([page.waitForEvent('filechooser'), button(page, name).click()]);
-  await chooser.setFiles({ name: 'picture', mimeType, buffer });
+  await chooser.setFiles(typeof file === 'string' ? file : { name: 'picture', mimeType, buffer: file });
 }
 
 /** Returns a picture of one color. */

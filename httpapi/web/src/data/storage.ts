@@ -1,11 +1,35 @@
 /** The pages' IndexedDB database. */
 
-import { openDB, type IDBPDatabase } from 'idb';
+import { openDB, unwrap, type IDBPDatabase } from 'idb';
 
 /** Some versions of Safari never answer a request to open a database. */
 const OPEN_TIMEOUT = 3000;
 
 let connection: Promise<IDBPDatabase> | undefined;
+
+/**
+ * Makes a connection abort its transactions when the user leaves the page. WebKit keeps those of a page in the
+ * back/forward cache open, and they would block the next page. If the user returns, withDatabase repeats them.
+ */
+function abortingOnLeave(db: IDBPDatabase): IDBPDatabase {
+  const native = unwrap(db);
+  native.transaction = (...options) => {
+    const tx = IDBDatabase.prototype.transaction.apply(native, options);
+    const abort = () => {
+      try {
+        tx.abort();
+      } catch {
+        // It is already committing.
+      }
+    };
+    globalThis.addEventListener?.('pagehide', abort);
+    for (const end of ['complete', 'abort']) {
+      tx.addEventListener(end, () => globalThis.removeEventListener?.('pagehide', abort));
+    }
+    return tx;
+  };
+  return db;
+}
 
 function open(): Promise<IDBPDatabase> {
   return new Promise((resolve, reject) => {
@@ -19,7 +43,7 @@ function open(): Promise<IDBPDatabase> {
       // A newer build in another tab needs to upgrade the schema.
       blocking: () => void opening.then((db) => db.close()),
     });
-    opening.then(resolve, reject);
+    opening.then(abortingOnLeave).then(resolve, reject);
   });
 }
 
