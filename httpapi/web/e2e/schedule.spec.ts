@@ -9,7 +9,7 @@ const inTokyo = (at: number) => new Date(at + 9 * 60 * MINUTE).toISOString().sli
 
 test('a race is planned, scheduled, repaired and ended', async ({ cluster, organizer }) => {
   await cluster.api('POST', '/hunts', {
-    id: 'race',
+    id: 'cup',
     state: 'draft',
     time_zone: 'Asia/Tokyo',
     ranking: ['points', 'elapsed'],
@@ -21,11 +21,11 @@ test('a race is planned, scheduled, repaired and ended', async ({ cluster, organ
     ],
   });
   for (const name of ['Ants', 'Bees', 'Cats', 'Dogs', 'Eels']) {
-    await cluster.addTeam('race', { id: name.toLowerCase(), name, kind: name === 'Eels' ? 'guest' : 'normal' });
+    await cluster.addTeam('cup', { id: name.toLowerCase(), name, kind: name === 'Eels' ? 'guest' : 'normal' });
   }
   const starts = async () =>
-    (await cluster.api<{ teams: Team[] }>('GET', '/hunts/race/teams')).teams.map((team) => Date.parse(team.starts_at!));
-  const desktop = await organizer('/h/race/teams', { timezoneId: 'America/New_York' });
+    (await cluster.api<{ teams: Team[] }>('GET', '/hunts/cup/teams')).teams.map((team) => Date.parse(team.starts_at!));
+  const desktop = await organizer('/h/cup/teams', { timezoneId: 'America/New_York' });
   const { page } = desktop;
   const dialog = page.getByRole('dialog');
   const goTo = (name: string) => page.getByRole('navigation', { name: 'Console' }).getByRole('link', { name }).click();
@@ -55,7 +55,7 @@ test('a race is planned, scheduled, repaired and ended', async ({ cluster, organ
 
   const first = now - 180 * MINUTE;
   await test.step('three hours pass, and a finish is granted with its time', async () => {
-    const url = `${cluster.url}/v1/hunts/race`;
+    const url = `${cluster.url}/v1/hunts/cup`;
     const headers = { Authorization: `Bearer ${cluster.adminToken}` };
     const read = await fetch(url, { headers });
     const body = JSON.stringify({ ...((await read.json()) as Hunt).document, starts_at: new Date(first) });
@@ -65,7 +65,7 @@ test('a race is planned, scheduled, repaired and ended', async ({ cluster, organ
       body,
     });
     expect(put.status, await put.text()).toBe(200);
-    await cluster.api('POST', '/hunts/race/teams:shift', { by: '-270m' });
+    await cluster.api('POST', '/hunts/cup/teams:shift', { by: '-270m' });
     for (const [team, clue, minutes] of [
       ['ants', 'a', 20],
       ['bees', 'a', 20],
@@ -74,9 +74,9 @@ test('a race is planned, scheduled, repaired and ended', async ({ cluster, organ
       ['eels', 'a', 20],
     ] as const) {
       const at = new Date(first + minutes * MINUTE).toISOString();
-      await cluster.api('POST', `/hunts/race/teams/${team}/adjustments`, { kind: 'solve', clue, at, reason: 'Seen' });
+      await cluster.api('POST', `/hunts/cup/teams/${team}/adjustments`, { kind: 'solve', clue, at, reason: 'Seen' });
     }
-    await desktop.open('/admin/h/race/teams/ants');
+    await desktop.open('/admin/h/cup/teams/ants');
     await button(page, 'Adjust').click();
     await page.getByLabel('Adjustment').selectOption('solve');
     await page.getByLabel('Clue', { exact: true }).selectOption('home');
@@ -94,8 +94,8 @@ test('a race is planned, scheduled, repaired and ended', async ({ cluster, organ
     await expect(dialog).toContainText('teams have not finished');
     await page.getByLabel('Hold the results').check();
     await submit('End the hunt');
-    expect(await cluster.api('GET', '/hunts/race')).toMatchObject({ state: 'closed', frozen: true });
-    await cluster.api('PATCH', '/hunts/race/teams/dogs', { status: 'disqualified' });
+    expect(await cluster.api('GET', '/hunts/cup')).toMatchObject({ state: 'closed', frozen: true });
+    await cluster.api('PATCH', '/hunts/cup/teams/dogs', { status: 'disqualified' });
     await page.getByRole('link', { name: 'Reveal' }).click();
     await button(page, 'Publish the results').click();
     await submit('Publish the results');
@@ -117,13 +117,13 @@ test('starts follow a pasted list, and one press accepts all times of a team', a
   const start = Date.now() - 60 * MINUTE;
   const clues = ['a', 'b', 'c'].map((id) => ({ id, points: 10, answers: ['x'], round: id === 'c' ? 'far' : 'near' }));
   await cluster.api('POST', '/hunts', {
-    id: 'relay',
+    id: 'staggered',
     starts_at: new Date(start),
     rounds: [{ id: 'near' }, { id: 'far' }],
     divisions: [{ id: 'short', rounds: ['near'] }],
     clues,
   });
-  const desktop = await organizer('/h/relay/teams');
+  const desktop = await organizer('/h/staggered/teams');
   const { page } = desktop;
   const dialog = page.getByRole('dialog');
   await button(page, 'Paste a list').first().click();
@@ -134,7 +134,7 @@ test('starts follow a pasted list, and one press accepts all times of a team', a
   await page.getByRole('menuitem', { name: 'Plan the starts' }).click();
   await expect(dialog.getByRole('row')).toHaveText([/Start/, /Wrens/, /Ants/, /Moles/]);
 
-  const team = '/hunts/relay/teams/short-ants';
+  const team = '/hunts/staggered/teams/short-ants';
   const lastSolve = async () => Date.parse((await cluster.api<Team>('GET', team)).last_solve_at!);
   for (const [clue, minutes] of [
     ['a', 10],
@@ -144,9 +144,9 @@ test('starts follow a pasted list, and one press accepts all times of a team', a
     await cluster.api('POST', `${team}/submissions`, { clue, answer: 'x', claimed_at });
   }
   const arrival = await lastSolve();
-  await desktop.open('/admin/h/relay/live');
+  await desktop.open('/admin/h/staggered/live');
   await expect(page.getByRole('row', { name: 'Ants' })).toContainText('2/2');
-  await desktop.open('/admin/h/relay/teams/short-ants');
+  await desktop.open('/admin/h/staggered/teams/short-ants');
   const accept = button(page, 'Accept the team’s reported times');
   await accept.first().click();
   await page.locator('.snackbar', { hasText: '2 solves count' }).getByRole('button', { name: 'Undo' }).click();
