@@ -30,7 +30,8 @@ node:
 $(WEB)/node_modules/.package-lock.json: $(WEB)/package-lock.json | node
 	$(NPM) ci
 
-$(WEB)/src/data/schema.d.ts: httpapi/testdata/golden/api_openapi.json $(WEB)/node_modules/.package-lock.json
+$(WEB)/src/data/schema.d.ts: httpapi/testdata/golden/api_openapi.json $(WEB)/node_modules/.package-lock.json \
+  $(wildcard $(WEB)/src/i18n/*/en.json)
 	$(NPM) run types
 
 $(WEB)/dist/site/manifest.json: $(WEB)/src/data/schema.d.ts $(WEB_SOURCES)

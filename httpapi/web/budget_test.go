@@ -38,7 +38,7 @@ func firstLoad(t *testing.T, s *Site, coding string) int {
 	if err := s.ServePage(w, r, Player, Hunt{ID: "city"}); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range s.assets(Player, false) {
+	for _, name := range append(s.assets(Player, false), s.catalogs(Player, "en")...) {
 		if !s.ServeAsset(w, r, path.Base(name)) {
 			t.Fatalf("%s is not served", name)
 		}
@@ -50,7 +50,7 @@ func firstLoad(t *testing.T, s *Site, coding string) int {
 func TestBuild(t *testing.T) {
 	s := builtSite(t)
 	listed := slices.Concat(s.assets(Player, true), s.assets(Board, true), s.assets(Home, true), s.assets(Admin, true),
-		s.assets(Docs, true))
+		s.assets(Docs, true), s.catalogs(Admin, "en"))
 	files, _ := fs.Glob(s.files, "assets/*")
 	for _, name := range files {
 		ext := path.Ext(name)

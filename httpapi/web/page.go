@@ -98,6 +98,9 @@ var head = template.Must(template.New("").Parse(`<title>{{.Title}}</title>
     <meta name="mobile-web-app-capable" content="yes" />
     <meta name="apple-mobile-web-app-title" content="{{.Title}}" />
     <link rel="manifest" href="{{.Prefix}}/h/{{.Hunt}}/manifest.webmanifest" crossorigin="use-credentials" />
+{{- end}}
+{{- range .Catalogs}}
+    <script type="module" crossorigin src="{{$.Prefix}}/{{.}}"></script>
 {{- end}}`))
 
 const (
@@ -129,11 +132,14 @@ func (s *Site) ServePage(w http.ResponseWriter, r *http.Request, entry Entry, hu
 	if err != nil {
 		return err
 	}
-	data := struct{ Title, Prefix, Hunt, Tiles, Assets string }{Title: hunt.name(), Prefix: s.prefix, Hunt: hunt.ID}
+	data := struct {
+		Title, Prefix, Hunt, Tiles, Assets string
+		Catalogs                           []string
+	}{Title: hunt.name(), Prefix: s.prefix, Hunt: hunt.ID, Catalogs: s.catalogs(entry, "en")}
 	switch entry {
 	case Player:
 		data.Tiles = hunt.tileOrigin()
-		data.Assets = strings.Join(s.assets(entry, true), " ")
+		data.Assets = strings.Join(append(s.assets(entry, true), data.Catalogs...), " ")
 	case Admin:
 		data.Tiles = hunt.tileOrigin()
 	}

@@ -1,11 +1,12 @@
 import { defineConfig } from 'vitest/config';
 import { compress } from './build/compress.ts';
 import { firstScreen, groups } from './build/first-screen.ts';
+import { messages } from './build/messages.ts';
 
 export default defineConfig({
   // Relative URLs let one build run under any path prefix. The server completes those in the HTML.
   base: './',
-  plugins: [firstScreen(), compress()],
+  plugins: [messages(), firstScreen(), compress()],
   build: {
     outDir: 'dist/site',
     target: ['chrome99', 'firefox102', 'safari15.4'],
@@ -30,5 +31,5 @@ export default defineConfig({
       },
     },
   },
-  test: { include: ['src/**/*.test.{ts,tsx}'], testTimeout: 60_000 },
+  test: { include: ['src/**/*.test.{ts,tsx}'], setupFiles: 'build/test-messages.ts', testTimeout: 60_000 },
 });

@@ -2,13 +2,11 @@ import '../ui/base.css';
 import '../ui/reload';
 import { createRoot } from 'preact/compat/client';
 import { prefix } from '../data/page';
-import { applyLanguage } from '../i18n';
 import { startRouter } from '../ui/router';
 import { startSession } from './data/session';
 import { App } from './frame/App';
 import { applyTheme } from './frame/theme';
 
-applyLanguage();
 applyTheme();
 startSession();
 startRouter(`${prefix}/admin`);

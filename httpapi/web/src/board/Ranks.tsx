@@ -43,7 +43,12 @@ export function Ranks({ hunt, board, division, children }: Props) {
         {pages > 1 && (
           <div className="screen-pager row">
             <span className="muted numeric">
-              {t.bigScreen.range(first + 1, first + shown.length, rows.length, !!board?.next_page_token)}
+              {t.bigScreen.range({
+                first: first + 1,
+                last: first + shown.length,
+                total: rows.length,
+                more: !!board?.next_page_token,
+              })}
             </span>
             <IconButton
               variant="quiet"
@@ -127,13 +132,13 @@ function Line({ hunt, row, position, best, showDivision }: LineProps) {
         <span className="row">
           {showDivision && row.division && <bdi className="rank-division">{divisionTitle(hunt, row.division)}</bdi>}
           {row.finished_at && <Flag role="img" aria-label={t.bigScreen.finished} />}
-          {row.status ? t.bigScreen.statuses[row.status] : t.bigScreen.solves(row.solves)}
+          {row.status ? t.bigScreen.statuses[row.status] : t.bigScreen.solves({ n: row.solves })}
         </span>
-        {time && <span>{t.leaderboard.times[time[0]](time[1])}</span>}
+        {time && <span>{t.leaderboard.times[time[0]]({ time: time[1] })}</span>}
       </span>
       <strong className="rank-score numeric">
         <span aria-hidden="true">{format.number(row.score)}</span>
-        <span className="visually-hidden">{t.common.points(row.score)}</span>
+        <span className="visually-hidden">{t.common.points({ n: row.score })}</span>
       </strong>
     </li>
   );

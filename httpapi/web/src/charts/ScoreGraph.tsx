@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/compat';
 import type { History } from '../data/model';
-import { format, t } from '../i18n';
+import { format, locale, t } from '../i18n';
 import './graph.css';
 import { assignSlots, spread, ticks, timeTicks } from './scale';
 
@@ -44,7 +44,7 @@ export function ScoreGraph({ history, highlight, className = '' }: Props) {
   );
 }
 
-const dayFormat = new Intl.DateTimeFormat(t.language, { month: 'short', day: 'numeric' });
+const dayFormat = new Intl.DateTimeFormat(locale, { month: 'short', day: 'numeric' });
 
 function tickLabel(at: number, span: number): string {
   const date = new Date(at);
@@ -82,7 +82,7 @@ function Plot({ teams, highlight, width, height, em }: { teams: History['history
   const emphasis = (team: string) => (team === highlight ? 'highlight' : '');
 
   return (
-    <div role="img" aria-label={t.graph.description(format.list(teams.map(({ name }) => name)))}>
+    <div role="img" aria-label={t.graph.description({ teams: format.list(teams.map(({ name }) => name)) })}>
       <svg width={width} height={height}>
         {levels.map((level) => (
           <g key={level} className="axis">

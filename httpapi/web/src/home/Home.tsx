@@ -81,7 +81,7 @@ function HuntCard({ hunt, phase, tone, now }: { hunt: Hunt; phase: Phase; tone: 
     <li className="card stack">
       <div className="row wrap small muted">
         <Chip tone={tone}>{t.phase[phase]}</Chip>
-        {time && (phase === 'upcoming' ? t.home.starts : t.home.ends)(format.time(time, now))}
+        {time && (phase === 'upcoming' ? t.home.starts : t.home.ends)({ time: format.time(time, now) })}
       </div>
       <div className="stack tight grow">
         <h2 id={titleId} dir="auto">

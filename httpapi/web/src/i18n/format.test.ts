@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
-import { negotiate, t } from '.';
+import { localeOf, t } from '.';
 import { formats, parseDuration } from './format';
-import { pluralizer } from './plural';
 
 const en = formats('en-US');
 const plain = (text: string) => text.replace(/\s/g, ' ');
@@ -56,13 +55,11 @@ test('a time has its date unless it is today', () => {
 });
 
 test('plurals use the categories of their language', () => {
-  const forms = { one: '# punkt', few: '# punkty', other: '# punktów' };
-  expect([1, 3, 5].map((n) => pluralizer('pl')(n, forms))).toEqual(['1 punkt', '3 punkty', '5 punktów']);
-  expect([1, 12, 23].map(t.results.rank)).toEqual(['1st place', '12th place', '23rd place']);
+  expect([1, 12, 23].map((n) => t.results.rank({ n }))).toEqual(['1st place', '12th place', '23rd place']);
 });
 
 test.each([
   [['xx', 'en-GB'], 'en-GB'],
   [['xx'], 'en'],
   [['en-US@posix'], 'en'],
-])('the languages %j select the locale %s', (languages, locale) => expect(negotiate(languages).locale).toBe(locale));
+])('the languages %j select the locale %s', (languages, locale) => expect(localeOf('en', languages)).toBe(locale));

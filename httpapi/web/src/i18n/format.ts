@@ -37,7 +37,6 @@ export function formats(locale: string) {
   const number = new Intl.NumberFormat(locale);
   const signed = new Intl.NumberFormat(locale, { signDisplay: 'exceptZero' });
   const padded = new Intl.NumberFormat(locale, { minimumIntegerDigits: 2 });
-  const list = new Intl.ListFormat(locale);
   const units = new Map<string, Intl.NumberFormat>();
   const dates = new Map<string, Intl.DateTimeFormat>();
   let currentZone: string | undefined;
@@ -85,7 +84,7 @@ export function formats(locale: string) {
   return {
     number: (n: number) => number.format(n).replace('-', '−'),
     signed: (n: number) => signed.format(n).replace('-', '−'),
-    list: (items: string[]) => list.format(items),
+    list: (items: string[], type?: Intl.ListFormatType) => new Intl.ListFormat(locale, { type }).format(items),
     duration,
     signedDuration: (ms: number) => (ms < 0 ? '−' : '+') + duration(ms),
 

@@ -1,24 +1,18 @@
 /**
- * The message catalog. Every string that a page shows comes from `t`. To add a language, copy
- * en.ts, declare it as a Catalog so that the compiler reports missing messages, and list it below.
+ * The messages and formats of the page's language. The server chooses the language, and puts the script of its catalog
+ * before the page's own, so `t` is complete when a module starts. See "Languages" in DESIGN.md.
  */
-import { en } from './en';
+import type { Catalogs } from './catalogs';
 import { formats } from './format';
+import { bind, type Compiled } from './message';
 
-export type Catalog = typeof en;
+export { fill } from './message';
 
-const catalogs: Catalog[] = [en];
+declare const cairnMessages: Record<keyof Catalogs, Compiled>;
 
-/**
- * Selects the first preferred language that has a catalog. The locale keeps the user's region,
- * so that en-GB shows 24-hour times.
- */
-export function negotiate(preferred: readonly string[]): { catalog: Catalog; locale: string } {
-  for (const locale of preferred) {
-    const catalog = catalogs.find((c) => c.language === locale.split('-')[0]);
-    if (catalog && isValid(locale)) return { catalog, locale };
-  }
-  return { catalog: en, locale: en.language };
+/** Returns the first preferred locale of a language. It keeps the user's region, so that en-GB shows 24-hour times. */
+export function localeOf(language: string, preferred: readonly string[]): string {
+  return preferred.find((locale) => locale.split('-')[0] === language && isValid(locale)) ?? language;
 }
 
 // Some Linux browsers report POSIX locales such as "en-US@posix", which Intl rejects.
@@ -30,13 +24,14 @@ function isValid(locale: string): boolean {
   }
 }
 
-const selected = negotiate(globalThis.navigator?.languages ?? []);
+/** The language of the messages, such as "de". */
+export const language = globalThis.document?.documentElement.lang || 'en';
+export const locale = localeOf(language, globalThis.navigator?.languages ?? []);
 
-export const t = selected.catalog;
-export const format = formats(selected.locale);
-
-/** Declares the catalog's language and writing direction on the document. */
-export function applyLanguage(): void {
-  document.documentElement.lang = t.language;
-  document.documentElement.dir = t.direction;
+/** Returns a catalog that the page has loaded. */
+export function messages<Name extends keyof Catalogs>(name: Name): Catalogs[Name] {
+  return bind(cairnMessages[name], locale, globalThis.document?.dir === 'rtl') as Catalogs[Name];
 }
+
+export const t = messages('player');
+export const format = formats(locale);

@@ -36,7 +36,7 @@ export function placeRules(hunt: Hunt, team: Team): string {
   const max = hunt.clock?.late_penalty?.max;
   const rules = [
     hunt.place_requires && t.place.needsFinish,
-    max && t.place.maxLate(format.duration(parseDuration(max))),
+    max && t.place.maxLate({ time: format.duration(parseDuration(max)) }),
   ];
   return rules.filter(Boolean).join(' ');
 }

@@ -34,7 +34,7 @@ export function useClueTitle(): (id?: string) => string {
 /** Returns the figure that stands for a team: its points, or its solves in a hunt that does not rank by points. */
 export function standing(hunt: Hunt, { score, solves }: Pick<Team, 'score' | 'solves'>) {
   return hunt.ranking.includes('points')
-    ? { value: format.number(score), unit: t.common.pointsUnit(score) }
+    ? { value: format.number(score), unit: t.common.pointsUnit({ n: score }) }
     : { value: format.number(solves), unit: t.common.solvesUnit };
 }
 

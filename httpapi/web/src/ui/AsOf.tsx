@@ -14,7 +14,7 @@ export function AsOf({ time }: { time?: number }) {
   return (
     <div className="as-of">
       <Callout tone="info" icon={Clock}>
-        {t.common.standingsAsOf(format.time(time, now), age)}
+        {t.common.standingsAsOf({ time: format.time(time, now), age })}
       </Callout>
     </div>
   );

@@ -29,7 +29,12 @@ export function Thumbnail({ src, alt }: Source) {
   const [open, setOpen] = useState(false);
   return (
     <>
-      <button type="button" className="thumbnail" aria-label={t.picture.enlarge(alt)} onClick={() => setOpen(true)}>
+      <button
+        type="button"
+        className="thumbnail"
+        aria-label={t.picture.enlarge({ hasDescription: !!alt, description: alt })}
+        onClick={() => setOpen(true)}
+      >
         <img src={src} alt="" loading="lazy" />
       </button>
       {open && <Lightbox src={src} alt={alt} onClose={() => setOpen(false)} />}

@@ -63,7 +63,7 @@ function rewriteImage(image: HTMLImageElement, media?: string) {
   if (image.closest('a')) return;
   const button = ownerDocument.createElement('button');
   button.type = 'button';
-  button.setAttribute('aria-label', t.picture.enlarge(alt));
+  button.setAttribute('aria-label', t.picture.enlarge({ hasDescription: !!alt, description: alt }));
   image.replaceWith(button);
   button.append(image);
 }

@@ -1,7 +1,7 @@
 import { ChevronLeft, ChevronRight, ScrollText } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
-import { text } from '../../i18n/admin/audit';
+import { audit as text } from '../../i18n/console';
 import { IconButton } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
@@ -22,7 +22,7 @@ const columns: Column<AuditRecord>[] = [
       <>
         <strong>{action}</strong>
         <span className="facts">
-          {[hunt, target, detail, count > 1 && text.changes(format.number(count))].map(
+          {[hunt, target, detail, count > 1 && text.changes({ count: format.number(count) })].map(
             (fact) => fact && <bdi>{fact}</bdi>,
           )}
         </span>
@@ -94,7 +94,7 @@ export default function AuditPage() {
       <Loaded query={page}>
         {({ records, dropped_until }) => (
           <>
-            {dropped_until && <Callout tone="warn">{text.dropped(format.time(dropped_until))}</Callout>}
+            {dropped_until && <Callout tone="warn">{text.dropped({ time: format.time(dropped_until) })}</Callout>}
             <div className="panel flush audit-log">
               <Table
                 label={text.title}

@@ -2,7 +2,7 @@ import { Pause, Play } from 'lucide-preact';
 import { useLayoutEffect, useRef, useState } from 'preact/compat';
 import { serverClock } from '../../data/time';
 import { format } from '../../i18n';
-import { text } from '../../i18n/admin/cluster';
+import { cluster as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { navigate } from '../../ui/router';
@@ -23,7 +23,7 @@ import {
   type View,
 } from './changes';
 import './cluster.css';
-import { diskTones, StorageStats, Warnings } from './Health';
+import { bytes, diskTones, StorageStats, Warnings } from './Health';
 import { Matrix } from './Matrix';
 import { Tokens } from './Tokens';
 
@@ -76,7 +76,7 @@ export default function ClusterPage() {
     />
   );
   return (
-    <Page title={text.title} subtitle={cluster && text.subtitle(cluster.version)} actions={tabs}>
+    <Page title={text.title} subtitle={cluster && text.subtitle({ version: cluster.version })} actions={tabs}>
       {tab === 'tokens' ? (
         <Tokens nodes={cluster?.nodes} />
       ) : (
@@ -100,10 +100,10 @@ function Status({ view, error, log }: { view: View; error?: Problem; log: Logged
     <>
       <Stats>
         <Stat label={text.nodesUp} tone={up < nodes.length ? 'bad' : undefined}>
-          {up} <small>{text.of(nodes.length)}</small>
+          {up} <small>{text.of({ total: nodes.length })}</small>
         </Stat>
         <Stat label={text.healthy} tone={lost > 0 ? 'bad' : healthy < partitions.length ? 'warn' : undefined}>
-          {healthy} <small>{text.of(partitions.length)}</small>
+          {healthy} <small>{text.of({ total: partitions.length })}</small>
         </Stat>
         <Stat label={text.tolerance} tone={tolerance < 1 && nodes.length > 1 ? 'warn' : undefined}>
           {Math.max(0, tolerance)}
@@ -163,19 +163,23 @@ function Advice({ view, error, lost, size }: { view: View; error?: Problem; lost
   if (local?.quorum_lost) {
     return (
       <Callout tone="bad" title={words.noQuorum}>
-        {words.noQuorumHelp(namer(nodes)(local.node), local.reachable_voters, local.voters)}
+        {words.noQuorumHelp({
+          node: namer(nodes)(local.node),
+          reachable: local.reachable_voters,
+          voters: local.voters,
+        })}
       </Callout>
     );
   }
   if (local)
     return (
       <Callout tone="warn" title={words.election}>
-        {words.electionHelp(namer(nodes)(local.node))}
+        {words.electionHelp({ node: namer(nodes)(local.node) })}
       </Callout>
     );
   if (lost > 0)
     return (
-      <Callout tone="bad" title={words.lost(lost)}>
+      <Callout tone="bad" title={words.lost({ n: lost })}>
         {words.lostHelp}
       </Callout>
     );
@@ -191,8 +195,8 @@ function Nodes({ nodes, name }: { nodes: Node[]; name: (id: string) => string })
     const post = (verb: 'drain' | 'undrain') =>
       api.POST(`/v1/cluster/nodes/{node}/${verb}`, { params: { path: { node: id } } });
     if (!(await attempt(() => post(admin_state ? 'undrain' : 'drain')))) return;
-    if (admin_state) toast(text.undrained(name(id)));
-    else toast(text.drained(name(id)), { undo: () => post('undrain') });
+    if (admin_state) toast(text.undrained({ node: name(id) }));
+    else toast(text.drained({ node: name(id) }), { undo: () => post('undrain') });
   }
   // The last heartbeat of a failed node is not its load.
   const load = (header: string, read: (load: NonNullable<Node['load']>) => string, optional = true): Column<Node> => ({
@@ -232,12 +236,12 @@ function Nodes({ nodes, name }: { nodes: Node[]; name: (id: string) => string })
     load(text.columns.replicas, ({ replicas }) => format.number(replicas)),
     load(text.columns.cpu, ({ cpu }) => cpu.toFixed(2), false),
     load(text.columns.queue, ({ queue_depth }) => format.number(queue_depth)),
-    load(text.columns.wait, ({ queue_wait_ms }) => text.milliseconds(format.number(Math.round(queue_wait_ms)))),
+    load(text.columns.wait, ({ queue_wait_ms }) => text.milliseconds({ n: format.number(Math.round(queue_wait_ms)) })),
     {
       header: text.columns.free,
       kind: 'number',
       optional: true,
-      cell: (node) => (node.disk && isUp(node) ? text.bytes(node.disk.free_bytes) : '–'),
+      cell: (node) => (node.disk && isUp(node) ? bytes(node.disk.free_bytes) : '–'),
     },
     {
       header: text.columns.actions,

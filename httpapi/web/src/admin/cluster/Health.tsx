@@ -1,5 +1,5 @@
 import { format } from '../../i18n';
-import { text } from '../../i18n/admin/cluster';
+import { cluster as text } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
 import { TimeWarning } from '../repair/TimeWarning';
 import { Stat, Stats } from '../ui';
@@ -34,7 +34,7 @@ export function StorageStats({ cluster }: Props) {
   return (
     <Stats>
       <Stat label={words.free} tone={disk && diskTones[disk.state]}>
-        {disk ? text.bytes(disk.free_bytes) : '–'}
+        {disk ? bytes(disk.free_bytes) : '–'}
       </Stat>
       <Stat label={words.objectStore} tone={bucketState === 'failing' ? 'bad' : undefined}>
         {words.states[bucketState ?? 'unused']}
@@ -57,11 +57,20 @@ export function Warnings({ cluster }: Props) {
         code === 'hunt_time_ahead' && hunt ? (
           <TimeWarning key={hunt} hunt={hunt} />
         ) : (
-          <Callout key={message} tone={CRITICAL.includes(code) ? 'bad' : 'warn'} title={text.warnings[code]}>
+          <Callout
+            key={message}
+            tone={CRITICAL.includes(code) ? 'bad' : 'warn'}
+            title={text.warnings[code as keyof typeof text.warnings]}
+          >
             {message}
           </Callout>
         ),
       )}
     </>
   );
+}
+
+export function bytes(n: number): string {
+  if (n < 10 * 2 ** 30) return text.bytes.mebibytes({ n: Math.floor(n / 2 ** 20) });
+  return text.bytes.gibibytes({ n: Math.floor(n / 2 ** 30) });
 }

@@ -1,5 +1,5 @@
 import type { CSSProperties } from 'preact/compat';
-import { text } from '../../i18n/admin/cluster';
+import { cluster as text } from '../../i18n/console';
 import { isUp, nodeTones, partitionTones, stateOf, type Node, type Partition } from './changes';
 
 type MarkKind = keyof typeof text.marks;
@@ -42,7 +42,7 @@ export function Matrix({ nodes, partitions, name }: Props) {
         key={`${id} ${key}`}
         className={`matrix-mark ${kind}`}
         style={at(column, rows.get(node))}
-        title={text.markTitle(id, name(node), text.marks[kind])}
+        title={text.markTitle({ partition: id, node: name(node), role: text.marks[kind] })}
       />
     );
     const others = holders.map((node) => mark(node, node, markOf(partition, nodes[rows.get(node)!]!)));
@@ -54,7 +54,7 @@ export function Matrix({ nodes, partitions, name }: Props) {
         className={nodes.length > MAX_TALL_ROWS ? 'matrix dense' : 'matrix'}
         style={size}
         role="img"
-        aria-label={text.matrixLabel(nodes.length, partitions.length)}
+        aria-label={text.matrixLabel({ nodes: nodes.length, n: partitions.length })}
         tabIndex={0}
       >
         <div className="matrix-names">

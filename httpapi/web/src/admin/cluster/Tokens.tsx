@@ -2,7 +2,7 @@ import { Plus } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { QrCode } from '../../charts/QrCode';
 import { format } from '../../i18n';
-import { text as all } from '../../i18n/admin/cluster';
+import { cluster as all } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
@@ -50,7 +50,13 @@ export function Tokens({ nodes = [] }: { nodes?: Node[] }) {
     },
     {
       header: text.scope,
-      cell: ({ role, hunt, uses_left }) => hunt ?? (role === 'join' ? text.uses(uses_left) : text.allHunts),
+      cell: ({ role, hunt, uses_left }) =>
+        hunt ??
+        (role === 'join'
+          ? uses_left === undefined
+            ? text.uses.any
+            : text.uses.left({ n: uses_left })
+          : text.allHunts),
     },
     { header: text.created, optional: true, cell: ({ created_at }) => format.time(created_at) },
     {
@@ -62,7 +68,7 @@ export function Tokens({ nodes = [] }: { nodes?: Node[] }) {
       header: all.columns.actions,
       kind: 'actions',
       cell: (token) => (
-        <Button aria-label={text.revokeLabel(token.id)} onClick={() => setRevoking(token)}>
+        <Button aria-label={text.revokeLabel({ id: token.id })} onClick={() => setRevoking(token)}>
           {text.revoke}
         </Button>
       ),
@@ -109,7 +115,7 @@ function Dependents({ counts }: { counts: Schemas['Dependents'] }) {
   const kinds = (['judges', 'displays', 'webhooks'] as const).filter((kind) => counts[kind] > 0);
   return (
     <Callout tone="warn" title={text.revokeDependents}>
-      {kinds.map((kind) => text.dependents[kind](counts[kind])).join(' ')}
+      {kinds.map((kind) => text.dependents[kind]({ n: counts[kind] })).join(' ')}
     </Callout>
   );
 }
@@ -195,7 +201,7 @@ function Secret({ created, nodes, onClose }: { created: Created; nodes: Node[]; 
           onChange={() => {}}
           onFocus={(event) => event.currentTarget.select()}
         >
-          <CopyButton compact label={text.copy(label)} value={value} />
+          <CopyButton compact label={text.copy({ what: label })} value={value} />
         </Field>
       ))}
       <div className="dialog-actions">

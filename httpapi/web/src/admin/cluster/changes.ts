@@ -1,7 +1,7 @@
 /** What differs between two views of the cluster. */
 
 import type { Schemas } from '../../data/model';
-import { text } from '../../i18n/admin/cluster';
+import { cluster as text } from '../../i18n/console';
 import type { Tone } from '../../ui/Callout';
 
 export type Node = Schemas['Node'];
@@ -68,15 +68,15 @@ export function changesBetween(before: View, after: View): Change[] {
   const changes: Change[] = [];
   for (const node of after.cluster.nodes) {
     const [old, state] = [before.cluster.nodes.find(({ id }) => id === node.id), stateOf(node)];
-    if (!old) changes.push({ tone: 'good', message: words.joined(name(node.id)) });
+    if (!old) changes.push({ tone: 'good', message: words.joined({ node: name(node.id) }) });
     else if (stateOf(old) !== state)
-      changes.push({ tone: nodeTones[state], message: words.node[state](name(node.id)) });
+      changes.push({ tone: nodeTones[state], message: words.node[state]({ node: name(node.id) }) });
   }
   const controller = after.cluster.controller_leader;
   if (controller !== before.cluster.controller_leader) {
     changes.push(
       controller
-        ? { tone: 'accent', message: words.controller(name(controller)) }
+        ? { tone: 'accent', message: words.controller({ node: name(controller) }) }
         : { tone: 'bad', message: words.noController },
     );
   }
@@ -92,7 +92,7 @@ export function changesBetween(before: View, after: View): Change[] {
   }
   for (const [message, { tone, ids }] of groups) {
     ids.sort((a, b) => a - b); // partitions are in order of their slots
-    changes.push({ tone, message: words.partitions(ids.length, ranges(ids), message) });
+    changes.push({ tone, message: words.partitions({ n: ids.length, ids: ranges(ids), what: message }) });
   }
   return changes;
 }
@@ -100,20 +100,27 @@ export function changesBetween(before: View, after: View): Change[] {
 /** Names the partition that had the slots of a new one. */
 function* origin({ slots: [first = 0] }: Partition, before: View): Generator<Change> {
   const parent = before.partitions.find(({ slots: [from = 0, to = 0] }) => from <= first && first <= to);
-  if (parent) yield { tone: 'accent', message: text.changes.split(parent.id) };
+  if (parent) yield { tone: 'accent', message: text.changes.split({ parent: parent.id }) };
 }
 
 function* partitionChanges(old: Partition, now: Partition, name: (id: string) => string): Generator<Change> {
   const words = text.changes;
   const voters = ({ replicas }: Partition) => replicas.filter(({ role }) => role === 'voter').map(({ node }) => node);
   if (now.leader && now.leader !== old.leader) {
-    yield { tone: 'accent', message: words.leader(name(now.leader), old.leader && name(old.leader)) };
+    yield {
+      tone: 'accent',
+      message: words.leader({
+        to: name(now.leader),
+        hasFrom: !!(old.leader && name(old.leader)),
+        from: (old.leader && name(old.leader)) ?? '',
+      }),
+    };
   }
   for (const node of voters(now))
-    if (!voters(old).includes(node)) yield { tone: 'info', message: words.added(name(node)) };
+    if (!voters(old).includes(node)) yield { tone: 'info', message: words.added({ node: name(node) }) };
   for (const { node } of old.replicas) {
     if (!now.replicas.some((replica) => replica.node === node))
-      yield { tone: 'neutral', message: words.removed(name(node)) };
+      yield { tone: 'neutral', message: words.removed({ node: name(node) }) };
   }
   if (now.state !== old.state) yield { tone: partitionTones[now.state], message: words.partition[now.state] };
 }

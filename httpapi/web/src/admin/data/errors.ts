@@ -1,7 +1,7 @@
 import { useRef, useState } from 'preact/compat';
 import { ApiError, newKey } from '../../data/api';
 import type { Problem } from '../../data/model';
-import { text } from '../../i18n/admin/frame';
+import { frame as text } from '../../i18n/console';
 import { refresh } from './query';
 
 /** An error whose message is from a catalog and says what to do. */

@@ -6,7 +6,7 @@ import { useObservable } from '../../data/live';
 import type { Schemas } from '../../data/model';
 import { Cell } from '../../data/observable';
 import { backoff, Task } from '../../data/task';
-import { text } from '../../i18n/admin/frame';
+import { frame as text } from '../../i18n/console';
 import { api, apiUrl, rejections } from './api';
 import { errorMessage, UserError } from './errors';
 import { refresh } from './query';

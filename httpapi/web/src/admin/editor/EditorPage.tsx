@@ -4,7 +4,7 @@ import { asApiError } from '../../data/api';
 import { useObservable } from '../../data/live';
 import type { Live } from '../../data/model';
 import { format } from '../../i18n';
-import { catalog } from '../../i18n/admin/editor';
+import { editor as catalog } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { downloadUrl, updates, useAction, useHunt } from '../data';
@@ -119,13 +119,13 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
           icon={errors ? CircleAlert : TriangleAlert}
           onClick={() => setListing(true)}
         >
-          {errors ? catalog.problems.errors(errors) : catalog.problems.warnings(problems.length)}
+          {errors ? catalog.problems.errors({ n: errors }) : catalog.problems.warnings({ n: problems.length })}
         </Button>
       )}
       <Button
         className="editor-rehearse"
         icon={Footprints}
-        aria-label={catalog.rehearsal.label(findings.length)}
+        aria-label={catalog.rehearsal.label({ n: findings.length })}
         onClick={() => setRehearsing(true)}
       >
         <span className="editor-wide">{catalog.rehearsal.action}</span>
@@ -169,7 +169,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
   return (
     <div className="editor-page">
       <Page wide title={catalog.title} actions={actions}>
-        <Alert>{saving.error && catalog.save.failed(saving.error)}</Alert>
+        <Alert>{saving.error && catalog.save.failed({ reason: saving.error })}</Alert>
         <div className="editor-banners" role="status">
           {state.volatile && <Callout tone="warn">{catalog.save.volatile}</Callout>}
           {state.behind && <Callout tone="info">{catalog.save.behind}</Callout>}
@@ -184,7 +184,7 @@ function HuntEditor({ hunt, editor }: { hunt: string; editor: Editor }) {
             </Banner>
           )}
           {afterSave.rejudge.length > 0 && (
-            <Banner text={catalog.save.rejudge(afterSave.rejudge.length)}>
+            <Banner text={catalog.save.rejudge({ n: afterSave.rejudge.length })}>
               <Button onClick={() => setRejudging(true)}>{catalog.save.previewRejudge}</Button>
               <Button variant="quiet" onClick={() => setAfterSave({ ...afterSave, rejudge: [] })}>
                 {catalog.save.dismiss}

@@ -2,7 +2,7 @@
 
 import { ArrowDown, ArrowLeft, ArrowUp, Copy, Trash2 } from 'lucide-preact';
 import { useId, useState } from 'preact/compat';
-import { catalog } from '../../i18n/admin/editor';
+import { editor as catalog } from '../../i18n/console';
 import { IconButton } from '../../ui/Button';
 import { Menu, toast } from '../ui';
 import { DeleteDialog } from './dialogs';
@@ -85,7 +85,7 @@ function ItemMenu({
   const [before, after] = [-1, 1].map((step) => siblings[siblings.indexOf(item) + step]);
   const moveTo = (other: JsonObject) => editor.edit((latest) => items.move(latest, list, id, items.idOf(other)));
   function duplicate() {
-    const copy = items.copyOf(item, items.newId(list === 'clues' ? 'clue' : 'round'), catalog.outline.copy(title));
+    const copy = items.copyOf(item, items.newId(list === 'clues' ? 'clue' : 'round'), catalog.outline.copy({ title }));
     editor.edit((latest) => items.insert(latest, list, copy, id));
     select({ list, id: items.idOf(copy) });
   }
@@ -100,7 +100,7 @@ function ItemMenu({
     editor.edit((latest) => (revoke ? items.revoke(latest, id) : items.remove(latest, list, id)));
     const neighbor = after ?? before;
     select(neighbor && { list, id: items.idOf(neighbor) }, { stay: true });
-    toast(catalog.outline.deleted(title));
+    toast(catalog.outline.deleted({ title }));
   }
   return (
     <>

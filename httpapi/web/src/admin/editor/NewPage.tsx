@@ -2,7 +2,7 @@ import { FileUp, Flag, Footprints, ListChecks, MapPinned, Puzzle, Timer, type Lu
 import { useRef, useState, type DragEvent } from 'preact/compat';
 import { asApiError } from '../../data/api';
 import type { Schemas } from '../../data/model';
-import { catalog } from '../../i18n/admin/editor';
+import { editor as catalog } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
@@ -101,7 +101,7 @@ function SourceCard({
 }
 
 async function readSource(file: File, onProgress: (fraction: number) => void): Promise<Source> {
-  const heading = words.importing(file.name);
+  const heading = words.importing({ name: file.name });
   if (await isExport(file)) return { heading, archive: file };
   if (/\.(ya?ml|json)$/i.test(file.name)) {
     // GeoJSON and a ctfcli challenge have the same extensions as a hunt file, but no clues.
@@ -111,7 +111,7 @@ async function readSource(file: File, onProgress: (fraction: number) => void): P
       throw new UserError(
         errors
           .slice(0, 3)
-          .map(({ line = 1, path, detail }) => words.invalid(line, path, detail))
+          .map(({ line = 1, path, detail }) => words.invalid({ line, hasPath: !!path, path: path ?? '', detail }))
           .join(' '),
       );
     }
@@ -123,7 +123,7 @@ async function importFile(file: File, course: string, onProgress: (fraction: num
   const query = { name: file.name, course: course || undefined };
   const { document, files, notes, courses } = await postFile<Schemas['Import']>('/v1/imports', query, file, onProgress);
   return {
-    heading: words.importing(file.name),
+    heading: words.importing({ name: file.name }),
     document: document as JsonObject,
     files,
     notes,
@@ -197,7 +197,7 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
   function checkNew(hunt: string, isNew: boolean) {
     if (isNew || interrupted.has(id)) return;
     setId(nextId(hunt));
-    throw new UserError(words.exists(hunt, nextId(hunt)));
+    throw new UserError(words.exists({ id: hunt, next: nextId(hunt) }));
   }
   async function createFromDocument(): Promise<string> {
     // After a failed upload, the hunt exists and only its files are sent again.
@@ -291,7 +291,7 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
       )}
       {!archive && (
         <p className="muted">
-          {clues > 0 && words.contents(clues, files.length)} {words.draft}
+          {clues > 0 && words.contents({ n: clues, files: files.length })} {words.draft}
         </p>
       )}
       {progress && <UploadProgress {...progress} />}

@@ -1,6 +1,6 @@
 import { Layers, Plus, Settings2 } from 'lucide-preact';
 import { memo, useEffect, useRef, useState, type DragEvent } from 'preact/compat';
-import { catalog } from '../../i18n/admin/editor';
+import { editor as catalog } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { SearchBox } from '../ui';
 import type { Editor } from './editor';
@@ -31,9 +31,18 @@ export function Outline({ editor, document, check, problems, selection, round, s
     select({ list, id: idOf(item) }, { path: `${list}[${itemsOf(document, list).length}].title` });
   }
   const addClue = () =>
-    add('clues', { id: newId('clue'), round, title: catalog.outline.newClue(count + 1), points: 10, answers: [''] });
+    add('clues', {
+      id: newId('clue'),
+      round,
+      title: catalog.outline.newClue({ n: count + 1 }),
+      points: 10,
+      answers: [''],
+    });
   const addRound = () =>
-    add('rounds', { id: newId('round'), title: catalog.outline.newRound(itemsOf(document, 'rounds').length + 1) });
+    add('rounds', {
+      id: newId('round'),
+      title: catalog.outline.newRound({ n: itemsOf(document, 'rounds').length + 1 }),
+    });
 
   function row(list: List, item: JsonObject, number?: number) {
     const [id, selected] = [idOf(item), selection?.list === list && selection.id === idOf(item)];

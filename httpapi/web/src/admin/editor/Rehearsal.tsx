@@ -2,7 +2,7 @@
 
 import { useEffect, useState, type ReactNode } from 'preact/compat';
 import { format, t } from '../../i18n';
-import { catalog } from '../../i18n/admin/editor';
+import { editor as catalog } from '../../i18n/console';
 import { parseDuration } from '../../i18n/format';
 import { Button, Spinner } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
@@ -143,7 +143,7 @@ function Report({ document = {}, rehearsal, error, repeat, link }: ReportProps) 
         <Callout tone={incomplete ? 'neutral' : 'good'}>{words.clean}</Callout>
       ) : (
         <>
-          <strong>{words.found(findings.length)}</strong>
+          <strong>{words.found({ n: findings.length })}</strong>
           <ul className="plain stack tight" aria-label={words.findings}>
             {findings.map((finding, i) => {
               const path = pathOf(document, finding);
@@ -160,7 +160,7 @@ function Report({ document = {}, rehearsal, error, repeat, link }: ReportProps) 
         </>
       )}
       {incomplete && <p className="muted">{words.incomplete}</p>}
-      {fast && slow && <p>{words.duration(fast, slow)}</p>}
+      {fast && slow && <p>{words.duration({ fast, slow })}</p>}
     </div>
   );
 }

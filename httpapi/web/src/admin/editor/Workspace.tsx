@@ -2,7 +2,7 @@
 
 import { Maximize2, Minimize2 } from 'lucide-preact';
 import { lazy, Suspense, useCallback, useEffect, useRef, useState, useSyncExternalStore } from 'preact/compat';
-import { catalog } from '../../i18n/admin/editor';
+import { editor as catalog } from '../../i18n/console';
 import { IconButton } from '../../ui/Button';
 import { Loading } from '../../ui/Empty';
 import { navigate } from '../../ui/router';

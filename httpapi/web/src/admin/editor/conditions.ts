@@ -1,7 +1,7 @@
 /** Unlock conditions, by kind and in words. */
 
 import { format } from '../../i18n';
-import { catalog } from '../../i18n/admin/editor';
+import { editor as catalog } from '../../i18n/console';
 import { parseDuration } from '../../i18n/format';
 import { asList, asNumber, asObject, asText, isObject, type JsonObject, type Value } from './json';
 import { idOf, itemsOf, titleOf, type List } from './items';
@@ -42,27 +42,27 @@ export function describe(condition: Value, title: ReturnType<typeof titles>, nes
   const group = (text: string) => (nested ? `(${text})` : text);
   switch (kindOf(condition)) {
     case 'solved':
-      return words.solved(title('clues', isObject(condition) ? solved : condition));
+      return words.solved({ clue: title('clues', isObject(condition) ? solved : condition) });
     case 'all':
-      return group(words.all(parts(all)));
+      return group(format.list(parts(all)));
     case 'any':
-      return group(words.any(parts(any)));
+      return group(format.list(parts(any), 'disjunction'));
     case 'of':
-      return group(words.of(count, parts(of)));
+      return group(words.of({ n: count, parts: parts(of).join(', ') }));
     case 'round':
-      return words.round(count, title('rounds', round));
+      return words.round({ n: count, round: title('rounds', round) });
     case 'at_least':
-      return words.at_least(count);
+      return words.at_least({ n: count });
     case 'score':
-      return words.score(asNumber(score) ?? 0);
+      return words.score({ n: asNumber(score) ?? 0 });
     case 'since':
-      return words.since(delay(), title('clues', since));
+      return words.since({ time: delay(), clue: title('clues', since) });
     case 'since_unlock':
-      return words.since_unlock(delay(), title('clues', since_unlock));
+      return words.since_unlock({ time: delay(), clue: title('clues', since_unlock) });
     case 'after':
-      return words.after(delay());
+      return words.after({ time: delay() });
     case 'at':
-      return isNaN(Date.parse(asText(at))) ? '' : words.at(format.time(asText(at)));
+      return isNaN(Date.parse(asText(at))) ? '' : words.at({ time: format.time(asText(at)) });
     default:
       return '';
   }

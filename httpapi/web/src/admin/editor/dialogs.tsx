@@ -1,6 +1,6 @@
 import { useState } from 'preact/compat';
 import { t } from '../../i18n';
-import { catalog } from '../../i18n/admin/editor';
+import { editor as catalog } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
 import { FormDialog } from '../ui';
@@ -60,9 +60,9 @@ export function DeleteDialog({ title, solved, onDelete, onClose }: DeleteProps) 
     onDelete(revoke);
   }
   return (
-    <Dialog title={words.title(title)} onClose={onClose}>
+    <Dialog title={words.title({ clue: title })} onClose={onClose}>
       <p>
-        <strong>{solved ? words.question(solved) : words.unknown}</strong>
+        <strong>{solved ? words.question({ n: solved }) : words.unknown}</strong>
       </p>
       <p className="muted">{words.help}</p>
       <div className="stack tight">
@@ -108,7 +108,7 @@ export function ConflictsDialog({ mine, theirs, conflicts, onResolve, onClose }:
     const [first] = path;
     if (value === undefined) return catalog.conflicts.deleted;
     if (isList(first) && path.length === 1) return (value as string[]).map((id) => title[side](first, id)).join(', ');
-    if (isList(first) && path.length === 2) return catalog.conflicts.changed(titleOf(value as JsonObject));
+    if (isList(first) && path.length === 2) return catalog.conflicts.changed({ title: titleOf(value as JsonObject) });
     return path.at(-1) === 'unlock' ? describe(value, title[side]) : outlineOf(value);
   }
   return (

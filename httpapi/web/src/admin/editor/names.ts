@@ -1,6 +1,6 @@
 /** The parts of a document, as problems, findings and conflicts name them. */
 
-import { catalog } from '../../i18n/admin/editor';
+import { editor as catalog } from '../../i18n/console';
 import { titles } from './conditions';
 import { subjectOf } from './items';
 import type { JsonObject } from './json';

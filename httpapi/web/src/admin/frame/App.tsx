@@ -2,7 +2,7 @@ import { CloudOff, SearchX } from 'lucide-preact';
 import { Component, lazy, Suspense, useCallback, type ComponentType, type ReactNode } from 'preact/compat';
 import { useObservable } from '../../data/live';
 import { format, t } from '../../i18n';
-import { text } from '../../i18n/admin/frame';
+import { frame as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Empty, Loading } from '../../ui/Empty';
 import { MediaUrl } from '../../ui/MediaUrl';

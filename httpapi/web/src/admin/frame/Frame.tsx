@@ -14,7 +14,7 @@ import { useObservable } from '../../data/live';
 import type { Connection } from '../../data/model';
 import { huntPath, prefix } from '../../data/page';
 import { format } from '../../i18n';
-import { text } from '../../i18n/admin/frame';
+import { frame as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
@@ -93,7 +93,7 @@ export function Frame({ hunt, connection, children }: Props) {
         <button
           type="button"
           className="console-account"
-          aria-label={text.account.open(text.roles[staff.role])}
+          aria-label={text.account.open({ role: text.roles[staff.role] })}
           onClick={() => setAccountOpen(true)}
         >
           <CircleUser />
@@ -128,7 +128,7 @@ function UnscheduledBanner({ hunt }: { hunt: Hunt }) {
     <p className="console-warning">
       <CalendarClock />
       <span className="grow">
-        {text.unscheduled.warning(format.time(hunt.starts_at))}{' '}
+        {text.unscheduled.warning({ time: format.time(hunt.starts_at) })}{' '}
         <Link to={`h/${hunt.id}/live`}>{text.unscheduled.action}</Link>
       </span>
     </p>
@@ -143,7 +143,7 @@ function OpenItems({ hunt }: { hunt: string }) {
   return (
     <span className="console-badge">
       <span aria-hidden="true">{open > 99 ? '99+' : open}</span>
-      <span className="visually-hidden">{text.openItems(open)}</span>
+      <span className="visually-hidden">{text.openItems({ n: open })}</span>
     </span>
   );
 }
@@ -173,8 +173,8 @@ function Account({ hunt, onClose }: { hunt?: Hunt; onClose: () => void }) {
   return (
     <Dialog title={text.roles[staff.role]} onClose={onClose}>
       <p className="muted">
-        {text.account.scope(staff.role, staff.hunt)}{' '}
-        {staff.expires_at && text.account.expires(format.time(staff.expires_at))}
+        {text.account.scope({ role: staff.role, hasHunt: !!staff.hunt, hunt: staff.hunt ?? '' })}{' '}
+        {staff.expires_at && text.account.expires({ time: format.time(staff.expires_at) })}
       </p>
       <Segmented
         label={text.account.theme}
@@ -192,7 +192,7 @@ function Account({ hunt, onClose }: { hunt?: Hunt; onClose: () => void }) {
           {text.toHunts}
         </Button>
       )}
-      {drafts.length > 0 && <Callout tone="warn">{text.account.unsaved(drafts.join(', '))}</Callout>}
+      {drafts.length > 0 && <Callout tone="warn">{text.account.unsaved({ hunts: drafts.join(', ') })}</Callout>}
       <Alert>{error}</Alert>
       <div className="pair">
         <a className="button secondary" href={`${prefix}/docs`} target="_blank">

@@ -1,7 +1,7 @@
 import { Eraser } from 'lucide-preact';
 import { serverClock } from '../../data/time';
 import { format } from '../../i18n';
-import { text } from '../../i18n/admin/frame';
+import { frame as text } from '../../i18n/console';
 import { parseDuration } from '../../i18n/format';
 import { Chip } from '../../ui/Callout';
 import { Link } from '../../ui/router';
@@ -31,7 +31,7 @@ export function RetentionBanner({ hunt }: { hunt: Hunt }) {
     <p className="console-warning">
       <Eraser />
       <span className="grow">
-        {text.retention.warning(date)} <Link to={`h/${hunt.id}/results`}>{text.retention.details}</Link>
+        {text.retention.warning({ date })} <Link to={`h/${hunt.id}/results`}>{text.retention.details}</Link>
       </span>
     </p>
   );
@@ -44,7 +44,7 @@ export function RetentionChip({ hunt }: { hunt: Hunt }) {
   return (
     <p>
       <Chip tone="warn" icon={Eraser}>
-        {text.retention.short(date)}
+        {text.retention.short({ date })}
       </Chip>
     </p>
   );

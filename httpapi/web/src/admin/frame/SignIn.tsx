@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/compat';
 import { useObservable } from '../../data/live';
 import { t } from '../../i18n';
-import { text } from '../../i18n/admin/frame';
+import { frame as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
@@ -37,7 +37,7 @@ function SignInForm() {
 }
 
 export function SignInPage() {
-  useEffect(() => void (document.title = t.common.pageTitle(text.signIn.action, text.product)), []);
+  useEffect(() => void (document.title = t.common.pageTitle({ screen: text.signIn.action, hunt: text.product })), []);
   return (
     <main className="console-sign-in brand">
       <Mark size={64} className="stacking" />
@@ -50,7 +50,7 @@ export function SignInPage() {
         <details className="disclosure">
           <summary>{text.signIn.where}</summary>
           <div className="stack tight small">
-            {text.signIn.whereHelp.map((paragraph) => (
+            {Object.values(text.signIn.whereHelp).map((paragraph) => (
               <p key={paragraph}>{paragraph}</p>
             ))}
           </div>
@@ -88,7 +88,8 @@ export function ReplaceSession() {
   const current = useStaff();
   const link = useObservable(offeredLink);
   if (!link) return null;
-  const describe = ({ role, hunt }: Staff) => text.replace.who(text.roles[role], hunt);
+  const describe = ({ role, hunt }: Staff) =>
+    text.replace.who({ role: text.roles[role], hasHunt: !!hunt, hunt: hunt ?? '' });
   return (
     <ConfirmAction
       title={text.replace.title}
@@ -96,7 +97,7 @@ export function ReplaceSession() {
       onSubmit={() => signIn(link.token)}
       onClose={() => offeredLink.set(undefined)}
     >
-      <p>{text.replace.help(describe(current), describe(link.staff))}</p>
+      <p>{text.replace.help({ current: describe(current), next: describe(link.staff) })}</p>
       <Callout tone="warn">{text.replace.warning}</Callout>
     </ConfirmAction>
   );

@@ -1,7 +1,7 @@
 import { Database } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
-import { storage as t } from '../../i18n/admin/storage';
+import { storage as t } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Field } from '../../ui/Field';
 import { Progress } from '../../ui/Progress';
@@ -24,7 +24,7 @@ export function StoragePanel({ hunt }: { hunt: string }) {
   return (
     <Panel title={t.title} hint={t.help}>
       <Progress value={budget.percent} max={100} />
-      <p>{t.used(inMiB(budget.used_bytes), inMiB(budget.bytes))}</p>
+      <p>{t.used({ used: inMiB(budget.used_bytes), budget: inMiB(budget.bytes) })}</p>
       <ChangeBudget hunt={hunt} bytes={budget.bytes} />
     </Panel>
   );
@@ -36,7 +36,7 @@ export function StorageWarning({ hunt }: { hunt: string }) {
   if (!budget?.low) return null;
   return (
     <div className="console-storage">
-      <span>{t.low(budget.percent)}</span>
+      <span>{t.low({ percent: budget.percent })}</span>
       <ChangeBudget hunt={hunt} bytes={budget.bytes} />
     </div>
   );

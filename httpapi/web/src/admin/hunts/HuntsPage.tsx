@@ -2,8 +2,7 @@ import { Lock, MapPinned, Plus, Printer, Radio, SearchX, Trash2 } from 'lucide-p
 import { useState } from 'preact/compat';
 import { phaseOf, type Phase } from '../../data/phase';
 import { format } from '../../i18n';
-import { text as frame } from '../../i18n/admin/frame';
-import { text } from '../../i18n/admin/hunts';
+import { frame, hunts as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
@@ -59,8 +58,8 @@ function Welcome() {
               <Icon />
             </span>
             <div>
-              <h3>{text.steps[i]!.title}</h3>
-              <p className="muted">{text.steps[i]!.help}</p>
+              <h3>{Object.values(text.steps)[i]!.title}</h3>
+              <p className="muted">{Object.values(text.steps)[i]!.help}</p>
             </div>
           </li>
         ))}
@@ -101,10 +100,10 @@ function List({ hunts }: { hunts: Hunt[] }) {
 function schedule(hunt: Hunt, now: number): string | undefined {
   const { starts_at: start, ends_at: end } = hunt;
   const time = (at: string) => format.time(at, now, hunt.time_zone);
-  if (start && hunt.state === 'draft') return text.unscheduled(time(start));
-  if (start && now < Date.parse(start)) return text.starts(time(start));
-  if (end && now >= Date.parse(end)) return text.ended(time(end));
-  return end && hunt.state !== 'closed' ? text.ends(time(end)) : undefined;
+  if (start && hunt.state === 'draft') return text.unscheduled({ time: time(start) });
+  if (start && now < Date.parse(start)) return text.starts({ time: time(start) });
+  if (end && now >= Date.parse(end)) return text.ended({ time: time(end) });
+  return end && hunt.state !== 'closed' ? text.ends({ time: time(end) }) : undefined;
 }
 
 function Card({ hunt, now, onDelete }: { hunt: Hunt; now: number; onDelete: () => void }) {
@@ -119,7 +118,7 @@ function Card({ hunt, now, onDelete }: { hunt: Hunt; now: number; onDelete: () =
         <PhaseChip hunt={hunt} />
         {!hunt.public && <Chip icon={Lock}>{text.private}</Chip>}
         <Menu
-          label={text.actions(hunt.title)}
+          label={text.actions({ hunt: hunt.title })}
           items={[...sections, { label: text.delete.action, icon: Trash2, danger: true, onSelect: onDelete }]}
         />
       </div>
@@ -138,12 +137,12 @@ function Card({ hunt, now, onDelete }: { hunt: Hunt; now: number; onDelete: () =
 function DeleteHunt({ hunt, onClose }: { hunt: Hunt; onClose: () => void }) {
   async function submit() {
     await api.DELETE('/v1/hunts/{hunt}', { params: { path: { hunt: hunt.id } } });
-    toast(text.delete.done(hunt.title));
+    toast(text.delete.done({ hunt: hunt.title }));
   }
   return (
     <ConfirmAction
       danger
-      title={text.delete.title(hunt.title)}
+      title={text.delete.title({ hunt: hunt.title })}
       action={text.delete.action}
       phrase={hunt.id}
       onSubmit={submit}

@@ -1,6 +1,6 @@
 import { CheckCheck, Inbox, Undo2, UserPlus } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
-import { text } from '../../i18n/admin/inbox';
+import { inbox as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/Empty';
 import { Segmented } from '../../ui/Segmented';
@@ -54,8 +54,10 @@ export default function InboxPage() {
 
   const subtitle = (
     <p className="inbox-subtitle">
-      {list.data && text.waiting(list.data.open)}
-      <bdi role="status">{last && text.decided[last.state as keyof typeof text.decided]?.(last.team_name)}</bdi>
+      {list.data && text.waiting({ n: list.data.open })}
+      <bdi role="status">
+        {last && text.decided[last.state as keyof typeof text.decided]?.({ team: last.team_name })}
+      </bdi>
     </p>
   );
   const invite = role !== 'judge' && (

@@ -1,7 +1,7 @@
 import { ArrowRight, Eye, ImageOff, RotateCcw } from 'lucide-preact';
 import { useCallback, useId, useState } from 'preact/compat';
 import { format, t } from '../../i18n';
-import { text } from '../../i18n/admin/inbox';
+import { inbox as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout, Chip } from '../../ui/Callout';
 import { MediaUrl } from '../../ui/MediaUrl';
@@ -82,7 +82,7 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
         )}
         {gone && <Callout tone="neutral">{text.gone}</Callout>}
         {open && taken && (
-          <Callout tone="warn" icon={Eye} title={text.claimedBy(taken.judge)}>
+          <Callout tone="warn" icon={Eye} title={text.claimedBy({ judge: taken.judge })}>
             {organizer && <Button onClick={() => attempt(() => claim(hunt, id, true))}>{text.takeOver}</Button>}
           </Callout>
         )}
@@ -105,7 +105,7 @@ export function ItemView({ listed, onClaim, onDecided, onNext }: Props) {
 
 function Photo({ item, onShown }: { item: Item; onShown: () => void }) {
   const src = fileUrl(useHunt().id, item.id, item.media!);
-  const alt = text.photoOf(item.team_name, subjectOf(item));
+  const alt = text.photoOf({ team: item.team_name, clue: subjectOf(item) });
   const [enlarged, setEnlarged] = useState(false);
   const [failed, setFailed] = useState(false);
   if (failed) {
@@ -124,7 +124,7 @@ function Photo({ item, onShown }: { item: Item; onShown: () => void }) {
       <button
         type="button"
         className="inbox-photo"
-        aria-label={t.picture.enlarge(alt)}
+        aria-label={t.picture.enlarge({ hasDescription: !!alt, description: alt })}
         onClick={() => setEnlarged(true)}
       >
         <img src={src} alt="" onLoad={onShown} onError={fail} />
@@ -143,13 +143,16 @@ function Outcome({ item: { state, decision }, onReopen }: { item: Item; onReopen
     );
   }
   return (
-    <Callout tone={tones[state]} title={text.decidedBy(text.states[state], decision.judge, format.time(decision.at))}>
+    <Callout
+      tone={tones[state]}
+      title={text.decidedBy({ state: text.states[state], judge: decision.judge, time: format.time(decision.at) })}
+    >
       {decision.text && (
         <p className="inbox-text" dir="auto">
           {decision.text}
         </p>
       )}
-      {decision.bonus && <p>{text.bonusGiven(t.common.points(decision.bonus))}</p>}
+      {decision.bonus && <p>{text.bonusGiven({ points: t.common.points({ n: decision.bonus }) })}</p>}
       {onReopen && (
         <Button icon={RotateCcw} onClick={onReopen}>
           {text.reopen}

@@ -1,4 +1,4 @@
-import { text } from '../../i18n/admin/inbox';
+import { inbox as text } from '../../i18n/console';
 import { href } from '../../ui/router';
 import { api, body, useHunt } from '../data';
 import { AccessDialog } from '../ui/AccessDialog';

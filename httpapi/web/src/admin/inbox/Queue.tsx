@@ -1,6 +1,6 @@
 import { Camera, Eye, MessageCircleQuestion } from 'lucide-preact';
 import { format } from '../../i18n';
-import { text } from '../../i18n/admin/inbox';
+import { inbox as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Chip, type Tone } from '../../ui/Callout';
 import { useNow, type Schemas } from '../data';
@@ -25,7 +25,7 @@ export function Age({ at }: { at: string }) {
   const minutes = Math.floor((useNow(5000) - Date.parse(at)) / 60_000);
   return (
     <time dateTime={at} title={format.time(at)}>
-      {minutes < 1 ? text.justNow : text.ago(format.duration(minutes * 60_000))}
+      {minutes < 1 ? text.justNow : text.ago({ duration: format.duration(minutes * 60_000) })}
     </time>
   );
 }
@@ -77,7 +77,7 @@ export function Queue({ view, page, current, onSelect, onMore }: Props) {
       {page.next_page_token && (
         <p className="inbox-more muted small">
           {view === 'open'
-            ? text.more(page.open - page.inbox.length)
+            ? text.more({ n: page.open - page.inbox.length })
             : onMore && <Button onClick={onMore}>{text.showOlder}</Button>}
         </p>
       )}

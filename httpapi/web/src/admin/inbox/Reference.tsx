@@ -1,5 +1,5 @@
 import { t } from '../../i18n';
-import { text } from '../../i18n/admin/inbox';
+import { inbox as text } from '../../i18n/console';
 import { Chip } from '../../ui/Callout';
 import { Markdown } from '../../ui/Markdown';
 import type { Detail } from './items';
@@ -13,7 +13,7 @@ export function Reference({ detail: { reference, guesses, clue } }: { detail: De
       {reference && (
         <div>
           <h3>
-            {text.clue} {reference.points > 0 && <Chip tone="accent">{t.common.points(reference.points)}</Chip>}
+            {text.clue} {reference.points > 0 && <Chip tone="accent">{t.common.points({ n: reference.points })}</Chip>}
           </h3>
           {reference.prompt && <Markdown text={reference.prompt} />}
         </div>

@@ -1,6 +1,6 @@
 import { Check, Send, X } from 'lucide-preact';
 import { useRef, useState } from 'preact/compat';
-import { text } from '../../i18n/admin/inbox';
+import { inbox as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Field } from '../../ui/Field';
 import { Form } from '../../ui/Form';
@@ -34,9 +34,9 @@ export function PhotoForm({ disabled, onSend }: Props) {
       </div>
       <div className="inbox-reasons" role="group" aria-label={text.rejectAs}>
         <span className="muted small">{text.rejectAs}</span>
-        {text.reasons.map((reason, i) => (
+        {Object.values(text.reasons).map((reason, i) => (
           <KeyButton key={i} shortcut={String(i + 1)} title={reason} disabled={disabled} onClick={() => reject(reason)}>
-            {text.reasonLabels[i]}
+            {Object.values(text.reasonLabels)[i]}
           </KeyButton>
         ))}
       </div>

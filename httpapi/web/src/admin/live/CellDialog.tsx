@@ -1,7 +1,7 @@
 import { Check, LockOpen, MessageSquare, Plus } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
-import { live } from '../../i18n/admin/live';
+import { live } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
 import { Field } from '../../ui/Field';
@@ -49,7 +49,7 @@ export function CellDialog({ team, clue, cell, onClose }: Props) {
         {[
           progress?.done_at && format.time(progress.done_at),
           ...facts,
-          progress && t.unlockedAt(format.time(progress.unlocked_at)),
+          progress && t.unlockedAt({ time: format.time(progress.unlocked_at) }),
         ]
           .filter(Boolean)
           .join(' · ')}

@@ -1,7 +1,7 @@
 import L from 'leaflet';
 import { useEffect, useState } from 'preact/compat';
 import { format } from '../../i18n';
-import { live } from '../../i18n/admin/live';
+import { live } from '../../i18n/console';
 import { MapCanvas, MapControls, showBounds } from '../../map/canvas';
 import { BackgroundLayer, Marker } from '../../map/layers';
 import { Link } from '../../ui/router';
@@ -9,6 +9,7 @@ import { allowTiles, defaultMap, mediaUrl, useHunt, useNow } from '../data';
 import type { TeamProgress } from './cells';
 import './checkins.css';
 import { useClues } from './clues';
+import { shortTime } from './shortTime';
 
 const t = live.map;
 
@@ -29,7 +30,7 @@ const minutesSince = (at: string, now: number) => Math.max(0, Math.floor((now - 
 
 export function ago(at: string, now: number): string {
   const minutes = minutesSince(at, now);
-  return minutes === 0 ? t.justNow : t.ago(format.duration(minutes * 60_000));
+  return minutes === 0 ? t.justNow : t.ago({ duration: format.duration(minutes * 60_000) });
 }
 
 /** Groups teams that would cover each other. Each group begins with its oldest check-in. */
@@ -95,7 +96,7 @@ export function CheckInMap({ teams, focus }: { teams: TeamProgress[]; focus?: { 
           ))}
           {groups.map((group) => {
             const { team, name, check_in } = group[0]!;
-            const label = group.length > 1 ? t.teams(group.length) : name;
+            const label = group.length > 1 ? t.teams({ n: group.length }) : name;
             return (
               <Marker key={team} map={map} lat={check_in.lat} lon={check_in.lon} layer={group === selected ? 2 : 1}>
                 <button
@@ -109,7 +110,7 @@ export function CheckInMap({ teams, focus }: { teams: TeamProgress[]; focus?: { 
                   onClick={() => select(group === selected ? undefined : team)}
                 >
                   <bdi>{label}</bdi>
-                  <span className="numeric">{live.grid.short(minutesSince(check_in.at, now))}</span>
+                  <span className="numeric">{shortTime(minutesSince(check_in.at, now))}</span>
                 </button>
               </Marker>
             );

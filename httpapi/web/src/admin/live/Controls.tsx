@@ -13,8 +13,7 @@ import {
 import { useState } from 'preact/compat';
 import { phaseOf, type Phase } from '../../data/phase';
 import { format } from '../../i18n';
-import { live } from '../../i18n/admin/live';
-import { text as teams } from '../../i18n/admin/teams';
+import { live, teams } from '../../i18n/console';
 import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Link } from '../../ui/router';
@@ -118,7 +117,7 @@ export function Controls({ totals }: { totals?: Totals }) {
         />
         {hunt.freeze_at && (hunt.frozen || Date.parse(hunt.freeze_at) > now) && (
           <p className="live-controls-freeze row small" role="status">
-            <Snowflake /> {(hunt.frozen ? t.frozenSince : t.freezesAt)(format.time(hunt.freeze_at))}
+            <Snowflake /> {(hunt.frozen ? t.frozenSince : t.freezesAt)({ time: format.time(hunt.freeze_at) })}
           </p>
         )}
       </div>
@@ -135,10 +134,10 @@ function Clock({ hunt, phase, now }: { hunt: Hunt; phase: Phase; now: number }) 
     phase === 'draft' && t.draftHelp,
     phase === 'paused' && reason,
     state === 'closed' && t.closed,
-    phase === 'upcoming' && t.startsAt(format.time(starts_at!)),
-    ends_at && (ended || state !== 'closed') && (ended ? t.endedAt : t.endsAt)(format.time(ends_at)),
+    phase === 'upcoming' && t.startsAt({ time: format.time(starts_at!) }),
+    ends_at && (ended || state !== 'closed') && (ended ? t.endedAt : t.endsAt)({ time: format.time(ends_at) }),
     phase === 'running' && !ends_at && t.noEnd,
-    phase !== 'over' && clock?.limit && t.limit(format.duration(parseDuration(clock.limit))),
+    phase !== 'over' && clock?.limit && t.limit({ duration: format.duration(parseDuration(clock.limit)) }),
   ];
   return (
     <div className="live-controls-clock">
@@ -151,7 +150,7 @@ function Clock({ hunt, phase, now }: { hunt: Hunt; phase: Phase; now: number }) 
       <p className="muted small">{facts.filter(Boolean).join(' · ')}</p>
       {phase === 'draft' && starts_at && (
         <p className="live-controls-unscheduled small">
-          {(Date.parse(starts_at) > now ? t.willNotStart : t.didNotStart)(format.time(starts_at))}
+          {(Date.parse(starts_at) > now ? t.willNotStart : t.didNotStart)({ time: format.time(starts_at) })}
         </p>
       )}
     </div>

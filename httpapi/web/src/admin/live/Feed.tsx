@@ -1,6 +1,6 @@
 import { ListX, X } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
-import { live } from '../../i18n/admin/live';
+import { live } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/Empty';
 import { api, body, useHunt, useQuery } from '../data';
@@ -65,7 +65,7 @@ export function Feed() {
           onChange={(verdict) => filter({ verdict: verdict || undefined })}
         />
         {team && (
-          <Button aria-label={t.allTeams(team.name)} onClick={() => filter({ team: undefined })}>
+          <Button aria-label={t.allTeams({ team: team.name })} onClick={() => filter({ team: undefined })}>
             <bdi>{team.name}</bdi> <X />
           </Button>
         )}

@@ -1,13 +1,14 @@
 import { Ban, Check, Hourglass, Lightbulb, SkipForward, TriangleAlert, X, type LucideIcon } from 'lucide-preact';
 import { memo, useState, type KeyboardEvent } from 'preact/compat';
 import { format } from '../../i18n';
-import { live } from '../../i18n/admin/live';
+import { live } from '../../i18n/console';
 import { parseDuration } from '../../i18n/format';
 import { Link } from '../../ui/router';
 import { useHunt } from '../data';
 import { clueCount } from '../teams/divisions';
 import { cellsOf, endedAs, heatOf, type Cell, type CellState, type TeamProgress } from './cells';
 import './grid.css';
+import { shortTime } from './shortTime';
 
 const t = live.grid;
 
@@ -112,7 +113,7 @@ const TeamRow = memo(({ team, clues, threshold, compact, tabStop, onSelect, hunt
           </Link>
           <span className="team-grid-facts numeric">
             <TeamState team={team} threshold={threshold} />
-            <span>{t.solvedOf(solved, total)}</span>
+            <span>{t.solvedOf({ n: solved, total })}</span>
             {flag && <span>{flag}</span>}
           </span>
         </div>
@@ -139,13 +140,13 @@ const TeamRow = memo(({ team, clues, threshold, compact, tabStop, onSelect, hunt
   );
 });
 
-const shortDuration = (duration?: string) => t.short(Math.floor(parseDuration(duration) / 60_000));
+const shortDuration = (duration?: string) => shortTime(Math.floor(parseDuration(duration) / 60_000));
 
 function TeamState({ team: { stuck, clock }, threshold }: { team: TeamProgress; threshold: number }) {
   const over = endedAs(useHunt());
   if (over && clock.state === 'over') return <span>{t[over]}</span>;
   if (!stuck) return <span>{clock.state === 'running' ? t.waitingForClue : t.clocks[clock.state]}</span>;
-  const [heat, label] = [heatOf(stuck, threshold), t.stuckFor(format.duration(parseDuration(stuck)))];
+  const [heat, label] = [heatOf(stuck, threshold), t.stuckFor({ duration: format.duration(parseDuration(stuck)) })];
   return (
     <>
       <span className="team-grid-stuck" data-heat={heat} role="img" aria-label={label} title={label}>
@@ -186,10 +187,10 @@ export function describe({ state, progress }: Cell): string[] {
   const { open_for, attempts, hints, exhausted } = progress ?? {};
   return [
     t.states[state],
-    open_for && t.openFor(format.duration(parseDuration(open_for))),
-    attempts && t.wrong(attempts),
+    open_for && t.openFor({ duration: format.duration(parseDuration(open_for)) }),
+    attempts && t.wrong({ n: attempts }),
     exhausted && t.exhausted,
-    hints && t.hints(hints),
+    hints && t.hints({ n: hints }),
   ].filter((fact): fact is string => !!fact);
 }
 

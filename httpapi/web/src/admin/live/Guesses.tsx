@@ -1,8 +1,7 @@
 import { Check, History, Lightbulb } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
-import { live } from '../../i18n/admin/live';
-import { text } from '../../i18n/admin/teams';
+import { live, teams as text } from '../../i18n/console';
 import { IconButton } from '../../ui/Button';
 import { Chip, type Tone } from '../../ui/Callout';
 import { useHunt, type Schemas } from '../data';
@@ -48,7 +47,7 @@ export function useRepair() {
 }
 
 function describe({ media, distance_m }: Guess): string {
-  return media ? t.photo : distance_m ? t.missedBy(format.distance(distance_m)) : t.checkIn;
+  return media ? t.photo : distance_m ? t.missedBy({ distance: format.distance(distance_m) }) : t.checkIn;
 }
 
 interface Props {
@@ -78,7 +77,7 @@ export function Guesses({ label, guesses, className = '', onTeam }: Props) {
                 <div className="facts">
                   <time dateTime={guess.at}>{format.time(guess.at)}</time>
                   {onTeam && (
-                    <button type="button" title={t.onlyTeam(name)} onClick={() => onTeam({ id: team, name })}>
+                    <button type="button" title={t.onlyTeam({ team: name })} onClick={() => onTeam({ id: team, name })}>
                       <bdi>{name}</bdi>
                     </button>
                   )}
@@ -98,7 +97,7 @@ export function Guesses({ label, guesses, className = '', onTeam }: Props) {
                 )}
                 {repairable && (
                   <Menu
-                    label={t.actions(answer)}
+                    label={t.actions({ answer })}
                     items={[
                       byId.get(clue)?.single && {
                         label: live.wrong.accept,

@@ -1,7 +1,7 @@
 import { Megaphone, MonitorPlay, Share2, Smartphone } from 'lucide-preact';
 import { lazy, Suspense, useState } from 'preact/compat';
 import { huntPath } from '../../data/page';
-import { live as t } from '../../i18n/admin/live';
+import { live as t } from '../../i18n/console';
 import { AsOf } from '../../ui/AsOf';
 import { Button } from '../../ui/Button';
 import { Loading } from '../../ui/Empty';

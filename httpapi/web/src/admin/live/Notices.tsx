@@ -1,7 +1,7 @@
 import { Megaphone } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
-import { live } from '../../i18n/admin/live';
+import { live } from '../../i18n/console';
 import { Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Markdown } from '../../ui/Markdown';
@@ -45,7 +45,7 @@ export function AnnounceDialog({ team, onClose }: { team?: { id: string; name: s
     toast(t.sent);
   }
 
-  const title = team ? t.titleFor(team.name) : t.title;
+  const title = team ? t.titleFor({ team: team.name }) : t.title;
   return (
     <FormDialog title={title} action={t.send} disabled={!text.trim()} onSubmit={send} onClose={onClose}>
       <TextArea label={t.text} hint={t.textHint} value={text} onChange={setText} />
@@ -78,7 +78,7 @@ function TeamChooser({ chosen, onChange }: { chosen: string[]; onChange: (teams:
           <div className="stack tight">
             <div className="row">
               <SearchBox label={t.findTeam} value={search} onChange={setSearch} />
-              <span className="muted small">{t.chosen(chosen.length)}</span>
+              <span className="muted small">{t.chosen({ n: chosen.length })}</span>
             </div>
             <div className="team-chooser" role="group" aria-label={t.audiences.teams}>
               {matches.slice(0, MAX_MATCHES).map(({ id, name }) => (
@@ -92,7 +92,7 @@ function TeamChooser({ chosen, onChange }: { chosen: string[]; onChange: (teams:
               {matches.length === 0 && <p className="muted">{t.noTeam}</p>}
               {matches.length > MAX_MATCHES && <p className="muted small">{t.searchMore}</p>}
             </div>
-            {next_page_token && <p className="muted small">{t.firstTeams(teams.length)}</p>}
+            {next_page_token && <p className="muted small">{t.firstTeams({ n: teams.length })}</p>}
           </div>
         );
       }}
@@ -109,8 +109,8 @@ export function Notices() {
     on: ['notice'],
   });
   function recipients({ clue, teams }: Schemas['Notice']): string {
-    if (!teams) return clue ? t.toClue(titleOf(clue)) : t.toAll;
-    if (teams.length > MAX_NAMES) return t.toTeams(teams.length);
+    if (!teams) return clue ? t.toClue({ clue: titleOf(clue) }) : t.toAll;
+    if (teams.length > MAX_NAMES) return t.toTeams({ n: teams.length });
     return format.list(teams.map((team) => known?.find(({ id }) => id === team)?.name ?? team));
   }
   return (

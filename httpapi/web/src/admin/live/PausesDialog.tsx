@@ -2,7 +2,7 @@ import { Trash2 } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { serverClock } from '../../data/time';
 import { format } from '../../i18n';
-import { live } from '../../i18n/admin/live';
+import { live } from '../../i18n/console';
 import { IconButton } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { api, useAction, useHunt, UserError } from '../data';
@@ -37,7 +37,7 @@ export function PausesDialog({ onClose }: { onClose: () => void }) {
       {past.length > 0 && (
         <ul className="live-list boxed plain divided" aria-label={t.title}>
           {past.map((pause) => {
-            const span = t.span(format.time(pause.from), format.time(pause.until, timeOf(pause.from)));
+            const span = t.span({ from: format.time(pause.from), until: format.time(pause.until, timeOf(pause.from)) });
             return (
               <li key={pause.from} className="row">
                 <div className="grow">
@@ -47,7 +47,7 @@ export function PausesDialog({ onClose }: { onClose: () => void }) {
                 <IconButton
                   variant="quiet"
                   icon={Trash2}
-                  label={t.remove(span)}
+                  label={t.remove({ span })}
                   onClick={() => void removing.run(() => remove(pause))}
                 />
               </li>
@@ -60,7 +60,7 @@ export function PausesDialog({ onClose }: { onClose: () => void }) {
       <TimeInput label={t.from} required initial={now} onChange={setFrom} />
       <TimeInput
         label={t.until}
-        hint={from < until ? t.length(format.duration(until - from)) : t.order}
+        hint={from < until ? t.length({ duration: format.duration(until - from) }) : t.order}
         required
         initial={now}
         onChange={setUntil}

@@ -1,7 +1,7 @@
 import { Users } from 'lucide-preact';
 import { useCallback, useRef, useState } from 'preact/compat';
 import { format } from '../../i18n';
-import { live } from '../../i18n/admin/live';
+import { live } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/Empty';
 import { Link } from '../../ui/router';
@@ -77,7 +77,7 @@ export function ProgressView({ progress, division, setDivision, rows, setRows }:
         <Grid hunt={hunt.id} onSelect={select} {...{ teams, clues, threshold }} />
         {more && (
           <div className="row wrap">
-            <span className="muted">{t.shown(teams.length, totals.teams)}</span>
+            <span className="muted">{t.shown({ n: teams.length, total: totals.teams })}</span>
             {teams.length === rows && rows < MAX_ROWS && (
               <Button onClick={() => setRows(Math.min(MAX_ROWS, rows * 4))}>{live.showMore}</Button>
             )}
@@ -94,7 +94,10 @@ export function ProgressView({ progress, division, setDivision, rows, setRows }:
         <Select
           compact
           label={t.threshold}
-          options={thresholds.map((ms) => ({ value: String(ms), label: t.slowAfter(format.duration(ms)) }))}
+          options={thresholds.map((ms) => ({
+            value: String(ms),
+            label: t.slowAfter({ duration: format.duration(ms) }),
+          }))}
           value={String(threshold)}
           onChange={(ms) => setThreshold(Number(ms))}
         />

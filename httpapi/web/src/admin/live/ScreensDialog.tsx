@@ -1,5 +1,5 @@
 import { shareUrl } from '../../data/page';
-import { live } from '../../i18n/admin/live';
+import { live } from '../../i18n/console';
 import { api, body, useHunt } from '../data';
 import { AccessDialog } from '../ui/AccessDialog';
 

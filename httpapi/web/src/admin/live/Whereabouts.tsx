@@ -1,7 +1,7 @@
 import { MapPin, MapPinOff } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
-import { live } from '../../i18n/admin/live';
+import { live } from '../../i18n/console';
 import { IconButton } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
@@ -30,7 +30,7 @@ export default function Whereabouts({ progress, division, setDivision }: Divisio
       <Loaded query={progress}>
         {({ progress: teams, more }) => (
           <div className="live-split map-first">
-            <Panel title={t.title} hint={more ? `${t.help} ${t.truncated(teams.length)}` : t.help} flush>
+            <Panel title={t.title} hint={more ? `${t.help} ${t.truncated({ n: teams.length })}` : t.help} flush>
               {teams.some(hasPlace) || clues.some(({ location }) => location) ? (
                 <CheckInMap teams={teams} focus={focus} />
               ) : (
@@ -57,7 +57,7 @@ function NotBack({ division, onShow }: { division: string; onShow: (team: TeamPr
   const report = useProgress({ division, limit: MAX_LISTED, not_back: true });
   const count = report.data?.totals.not_back;
   return (
-    <Panel title={t.notBack} hint={count !== undefined && t.out(count)} flush>
+    <Panel title={t.notBack} hint={count !== undefined && t.out({ n: count })} flush>
       <Loaded query={report}>
         {({ progress, totals }) => (
           <TeamList teams={progress} more={totals.not_back - progress.length} onShow={onShow} />
@@ -74,7 +74,7 @@ function TeamList(props: { teams: TeamProgress[]; more?: number; onShow: (team: 
   function seen({ check_in }: TeamProgress): string {
     if (!check_in) return t.never;
     const { source, clue, at } = check_in;
-    const place = !clue ? t.somewhere : (source === 'station' ? t.at : t.near)(titleOf(clue));
+    const place = !clue ? t.somewhere : (source === 'station' ? t.at : t.near)({ clue: titleOf(clue) });
     return `${place}, ${ago(at, now)}`;
   }
   return (
@@ -91,11 +91,16 @@ function TeamList(props: { teams: TeamProgress[]; more?: number; onShow: (team: 
             <div className="facts">{seen(team)}</div>
           </div>
           {hasPlace(team) && (
-            <IconButton variant="quiet" icon={MapPin} label={t.show(team.name)} onClick={() => onShow(team)} />
+            <IconButton
+              variant="quiet"
+              icon={MapPin}
+              label={t.show({ team: team.name })}
+              onClick={() => onShow(team)}
+            />
           )}
         </li>
       ))}
-      {more > 0 && <li className="muted">{t.more(more)}</li>}
+      {more > 0 && <li className="muted">{t.more({ n: more })}</li>}
     </ul>
   );
 }
@@ -103,7 +108,7 @@ function TeamList(props: { teams: TeamProgress[]; more?: number; onShow: (team: 
 function Due({ clock: { deadline, state }, now }: { clock: TeamProgress['clock']; now: number }) {
   const left = deadline ? Date.parse(deadline) - now : Infinity;
   const minutes = () => format.duration(Math.max(1, Math.round(Math.abs(left) / 60_000)) * 60_000);
-  if (left <= 0) return <Chip tone="bad">{t.overdue(minutes())}</Chip>;
+  if (left <= 0) return <Chip tone="bad">{t.overdue({ duration: minutes() })}</Chip>;
   if (state === 'over') return <Chip tone="bad">{live.grid.clocks.over}</Chip>;
-  return deadline ? <span className="muted small">{t.due(minutes())}</span> : null;
+  return deadline ? <span className="muted small">{t.due({ duration: minutes() })}</span> : null;
 }

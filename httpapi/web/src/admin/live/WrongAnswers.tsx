@@ -1,6 +1,6 @@
 import { Check, CircleCheck, Lightbulb, Scale } from 'lucide-preact';
 import { useState } from 'preact/compat';
-import { live } from '../../i18n/admin/live';
+import { live } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/Empty';
 import { api, body, useHunt, useQuery } from '../data';
@@ -53,7 +53,7 @@ export function WrongAnswers() {
                   <div className="grow">
                     <bdi className="live-answer mono">{answer}</bdi>
                     <div className="facts">
-                      <strong>{t.teams(teams)}</strong>
+                      <strong>{t.teams({ n: teams })}</strong>
                       <bdi>{titleOf(clue)}</bdi>
                     </div>
                   </div>
@@ -62,7 +62,7 @@ export function WrongAnswers() {
                       {byId.get(clue)?.single && (
                         <Button
                           icon={Check}
-                          aria-label={t.acceptLabel(answer)}
+                          aria-label={t.acceptLabel({ answer })}
                           onClick={() => open({ kind: 'accept', clue, answer })}
                         >
                           {t.accept}
@@ -70,7 +70,7 @@ export function WrongAnswers() {
                       )}
                       <Button
                         icon={Lightbulb}
-                        aria-label={t.nudgeLabel(answer)}
+                        aria-label={t.nudgeLabel({ answer })}
                         onClick={() => open({ kind: 'nudge', clue, answer })}
                       >
                         {t.nudge}

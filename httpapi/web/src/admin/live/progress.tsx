@@ -1,5 +1,5 @@
 import { useRef } from 'preact/compat';
-import { live as t } from '../../i18n/admin/live';
+import { live as t } from '../../i18n/console';
 import { aged, api, body, useHunt, useQuery, type Live, type Schemas } from '../data';
 import { divisionTitle } from '../teams/divisions';
 import { Select } from '../ui';

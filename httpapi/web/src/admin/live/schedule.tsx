@@ -3,7 +3,7 @@
 import { useState } from 'preact/compat';
 import { serverClock } from '../../data/time';
 import { format } from '../../i18n';
-import { live } from '../../i18n/admin/live';
+import { live } from '../../i18n/console';
 import { parseDuration } from '../../i18n/format';
 import { browserZone, knownZone } from '../../i18n/zone';
 import { Callout } from '../../ui/Callout';
@@ -62,13 +62,13 @@ function useOpening(chosen?: number) {
       <ShiftStarts shift={shift} />
       {ends_at && by !== 0 && (
         <Checkbox
-          label={live.schedule.moveEnd(!!original?.freeze_at, format.duration(by), by > 0)}
-          hint={live.schedule.newEnd(format.time(timeOf(ends_at) + by), format.time(ends_at))}
+          label={live.schedule.moveEnd({ freeze: !!original?.freeze_at, duration: format.duration(by), later: by > 0 })}
+          hint={live.schedule.newEnd({ to: format.time(timeOf(ends_at) + by), from: format.time(ends_at) })}
           value={movesEnd}
           onChange={setChoice}
         />
       )}
-      {end <= to && <Callout tone="warn">{live.schedule.ended(format.time(end))}</Callout>}
+      {end <= to && <Callout tone="warn">{live.schedule.ended({ time: format.time(end) })}</Callout>}
       <RehearsalFindings hunt={id} />
     </>
   );
@@ -91,7 +91,7 @@ export function StartDialog({ onClose }: Props) {
     <FormDialog title={t.title} action={t.action} onSubmit={start} onClose={onClose}>
       <p>
         {clock?.start === 'team' ? t.teamStart : ownStarts ? t.ownStarts : t.help}{' '}
-        {!isNaN(from) && !endsFirst && t.replaces(format.time(from))}
+        {!isNaN(from) && !endsFirst && t.replaces({ time: format.time(from) })}
       </p>
       {offers}
     </FormDialog>
@@ -107,7 +107,7 @@ export function ScheduleDialog({ onClose }: Props) {
   async function schedule() {
     if (start <= serverClock.now()) throw new UserError(t.past);
     await open(true, knownZone(browserZone()));
-    toast(t.done(format.time(start)));
+    toast(t.done({ time: format.time(start) }));
   }
   const words = state === 'draft' ? t.first : t.again;
   return (
@@ -183,12 +183,12 @@ export function ExtendDialog({ onClose }: Props) {
         onChange={setText}
       />
       {limit === 0 ? (
-        <p>{t.newEnd(format.time(end))}</p>
+        <p>{t.newEnd({ time: format.time(end) })}</p>
       ) : (
         <div>
-          {ends_at && <Checkbox label={t.newEnd(format.time(end))} value={movesEnd} onChange={setMovesEnd} />}
+          {ends_at && <Checkbox label={t.newEnd({ time: format.time(end) })} value={movesEnd} onChange={setMovesEnd} />}
           <Checkbox
-            label={t.newLimit(format.duration(newLimit))}
+            label={t.newLimit({ duration: format.duration(newLimit) })}
             hint={t.ownLimits}
             value={movesLimit}
             onChange={setMovesLimit}
@@ -246,19 +246,19 @@ export function EndDialog({ totals, onClose }: Props) {
       <p>
         {t.help} {held ? t.staysFrozen : frozen && !hold && t.reveals}
       </p>
-      {playing > 0 && <Callout tone="warn">{t.playing(playing)}</Callout>}
+      {playing > 0 && <Callout tone="warn">{t.playing({ n: playing })}</Callout>}
       {place_requires === 'finish' && !!totals?.not_back && (
-        <Callout tone="warn" title={t.unfinished(totals.not_back)}>
+        <Callout tone="warn" title={t.unfinished({ n: totals.not_back })}>
           {t.unfinishedHelp}
         </Callout>
       )}
       {photos + questions > 0 && (
-        <Callout tone="warn" title={t.waiting(photos, questions)}>
+        <Callout tone="warn" title={t.waiting({ photos, questions, both: photos > 0 && questions > 0 })}>
           {photos > 0 && t.canChange} <Link to={`h/${id}/inbox`}>{t.inbox}</Link>
         </Callout>
       )}
       {!inbox.data && <Callout tone="warn">{t.inboxUnread}</Callout>}
-      {staffClues > 0 && <Callout tone="info">{t.staffClues(staffClues)}</Callout>}
+      {staffClues > 0 && <Callout tone="info">{t.staffClues({ n: staffClues })}</Callout>}
       {!held && <Checkbox label={t.hold} hint={t.holdHelp} value={hold} onChange={setChoice} />}
     </FormDialog>
   );

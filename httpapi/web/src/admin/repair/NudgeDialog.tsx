@@ -1,5 +1,5 @@
 import { useState } from 'preact/compat';
-import { live } from '../../i18n/admin/live';
+import { live } from '../../i18n/console';
 import { editHunt, useHunt, UserError } from '../data';
 import { useClues } from '../live/clues';
 import { FormDialog, TextArea, toast } from '../ui';

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/compat';
 import { t as common, format } from '../../i18n';
-import { live } from '../../i18n/admin/live';
+import { live } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout, Chip } from '../../ui/Callout';
 import { api, body, errorMessage, useHunt, UserError } from '../data';
@@ -52,7 +52,7 @@ export function RejudgeDialog({ clue: initial = '', accept, onClose }: Props) {
     setApplied(notStarted);
     try {
       const report = (outcome: Outcome) => (steps++, setApplied(outcome));
-      toast(t.done((await runSteps(step(false), report, new AbortController().signal)).total));
+      toast(t.done({ n: (await runSteps(step(false), report, new AbortController().signal)).total }));
     } catch (cause) {
       setApplied(undefined);
       if (steps === 0) throw cause;
@@ -113,7 +113,10 @@ function Running({ label, outcome: { progress } }: { label: string; outcome: Out
   return (
     <label className="rejudge-progress">
       <span>
-        {label} {progress && <span className="muted numeric">{t.progress(progress.teams, progress.total)}</span>}
+        {label}{' '}
+        {progress && (
+          <span className="muted numeric">{t.progress({ done: progress.teams, total: progress.total })}</span>
+        )}
       </span>
       {progress ? <progress value={progress.teams} max={progress.total} /> : <progress />}
     </label>
@@ -124,7 +127,14 @@ function Summary({ outcome: { total, counts } }: { outcome: Outcome }) {
   if (total === 0) return <Callout tone="neutral">{t.nothing}</Callout>;
   return (
     <Callout tone={counts.loss > 0 ? 'warn' : 'good'}>
-      {t.summary(counts.gain, counts.loss, counts.moved, counts.parts)}
+      {[
+        counts.gain && t.summary.gains({ n: counts.gain }),
+        counts.loss && t.summary.losses({ n: counts.loss }),
+        counts.moved && t.summary.moved({ n: counts.moved }),
+        counts.parts && t.summary.parts({ n: counts.parts }),
+      ]
+        .filter(Boolean)
+        .join(', ')}
     </Callout>
   );
 }
@@ -146,7 +156,7 @@ function Changes({ outcome: { changes, total }, titleOf }: { outcome: Outcome; t
           <Chip tone={tones[effectOf(change)]}>{t.changes[effectOf(change)]}</Chip>
         </li>
       ))}
-      {total > changes.length && <li className="muted">{t.more(total - changes.length)}</li>}
+      {total > changes.length && <li className="muted">{t.more({ n: total - changes.length })}</li>}
     </ul>
   );
 }

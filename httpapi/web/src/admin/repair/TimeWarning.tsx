@@ -1,7 +1,7 @@
 import { TimerReset } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
-import { text } from '../../i18n/admin/time';
+import { time as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
 import { api, body, LONG_TIMEOUT, refresh, useQuery, withTimeout } from '../data';
@@ -24,9 +24,9 @@ export function TimeWarning({ hunt, title, className }: Props) {
   if (!data?.ahead) return null;
   return (
     <div className={className} role="alert">
-      <Callout tone="bad" title={text.title(title || hunt)}>
+      <Callout tone="bad" title={text.title({ hunt: title || hunt })}>
         <div className="stack tight">
-          <p>{text.problem(format.duration(Date.parse(data.log_time!) - Date.parse(data.now)))}</p>
+          <p>{text.problem({ lead: format.duration(Date.parse(data.log_time!) - Date.parse(data.now)) })}</p>
           <div className="row">
             <Button icon={TimerReset} onClick={() => setConfirming(true)}>
               {text.action}

@@ -1,7 +1,7 @@
 import { Eraser } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
-import { results } from '../../i18n/admin/results';
+import { results } from '../../i18n/console';
 import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Callout } from '../../ui/Callout';
@@ -37,8 +37,15 @@ function Schedule() {
   const { first_at: first, last_at: last, expired = 0 } = useRetention(hunt) ?? {};
   if (!retain) return <Callout tone={hunt.privacy?.retain ? 'neutral' : 'warn'}>{t.kept}</Callout>;
   return (
-    <Callout tone="info" title={first && last && t.dates(format.time(first), format.time(last))}>
-      {expired > 0 && t.expired(expired)} {t.retained(format.duration(retain))}
+    <Callout
+      tone="info"
+      title={
+        first &&
+        last &&
+        t.dates({ first: format.time(first), last: format.time(last), same: format.time(first) === format.time(last) })
+      }
+    >
+      {expired > 0 && t.expired({ teams: expired })} {t.retained({ period: format.duration(retain) })}
     </Callout>
   );
 }
@@ -63,12 +70,12 @@ function EraseDialog({ running, team, onClose }: Props & { onClose: () => void }
     } finally {
       setTeams(0);
     }
-    toast(t.done(sum.photos, sum.submissions) + (sum.delayed ? ` ${t.delayed}` : ''));
+    toast(t.done({ photos: sum.photos, events: sum.submissions }) + (sum.delayed ? ` ${t.delayed}` : ''));
   }
 
   return (
     <ConfirmAction
-      title={team ? t.dialogOf(team.name) : t.dialog}
+      title={team ? t.dialogOf({ team: team.name }) : t.dialog}
       action={t.action}
       danger
       phrase={team ? undefined : hunt}
@@ -89,7 +96,7 @@ function EraseDialog({ running, team, onClose }: Props & { onClose: () => void }
       <Callout tone="bad" title={t.warning}>
         {t.warningHelp} {running && t.running}
       </Callout>
-      {teams > 0 && <p role="status">{t.progress(teams)}</p>}
+      {teams > 0 && <p role="status">{t.progress({ teams })}</p>}
     </ConfirmAction>
   );
 }

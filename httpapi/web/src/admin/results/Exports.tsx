@@ -1,5 +1,5 @@
 import { Archive, Download, FileBraces, FileCode, FileSpreadsheet, Grid3x3, Package } from 'lucide-preact';
-import { results } from '../../i18n/admin/results';
+import { results } from '../../i18n/console';
 import { downloadUrl, useHunt } from '../data';
 import { divisionTitle } from '../teams/divisions';
 import { Panel } from '../ui';
@@ -12,7 +12,7 @@ export function Exports({ division }: { division: string }) {
   const { id } = hunt;
   const everyTeam = (format: string) => downloadUrl(`/v1/hunts/${id}/results`, { format });
   const feed = downloadUrl(`/v1/hunts/${id}/leaderboard`, { format: 'ctftime', division: division || undefined });
-  const only = division ? ` ${t.ofDivision(divisionTitle(hunt, division))}` : '';
+  const only = division ? ` ${t.ofDivision({ division: divisionTitle(hunt, division) })}` : '';
   const stem = division ? `${id}-${division}` : id;
   const archive = `/v1/hunts/${id}/export`;
   const files = [

@@ -3,7 +3,7 @@ import { useState } from 'preact/compat';
 import type { Row } from '../../data/model';
 import { phaseOf } from '../../data/phase';
 import { format } from '../../i18n';
-import { results as t } from '../../i18n/admin/results';
+import { results as t } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
 import { Link } from '../../ui/router';
@@ -62,7 +62,7 @@ export default function ResultsPage() {
       <Alert>{opening.error}</Alert>
       <UnjudgedPhotos hunt={hunt.id} />
       {hunt.frozen && (
-        <Callout tone="info" icon={Snowflake} title={t.frozen(format.time(hunt.freeze_at!))}>
+        <Callout tone="info" icon={Snowflake} title={t.frozen({ time: format.time(hunt.freeze_at!) })}>
           {over ? t.heldHelp : t.frozenHelp}
         </Callout>
       )}
@@ -105,7 +105,7 @@ function UnjudgedPhotos({ hunt }: { hunt: string }) {
   const open = useQuery(hunt, read, { on: ['inbox'], spacing: 1000 }).data?.open;
   if (!open) return null;
   return (
-    <Callout tone="warn" title={t.unjudged(open)}>
+    <Callout tone="warn" title={t.unjudged({ n: open })}>
       {t.unjudgedHelp} <Link to={`h/${hunt}/inbox`}>{t.openInbox}</Link>
     </Callout>
   );

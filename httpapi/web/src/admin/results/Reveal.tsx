@@ -2,7 +2,7 @@ import { ChevronLeft, ChevronRight, Megaphone, X } from 'lucide-preact';
 import { createPortal, useEffect, useLayoutEffect, useRef, useState, type KeyboardEvent } from 'preact/compat';
 import type { Row } from '../../data/model';
 import { t as common, format } from '../../i18n';
-import { results } from '../../i18n/admin/results';
+import { results, inSentence } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Mark } from '../../ui/Mark';
@@ -43,7 +43,7 @@ interface Props {
 export function Reveal({ title, division, standings, rules, publish, onClose }: Props) {
   const rows = standings.filter((row): row is Placed => !!row.rank);
   const unplaced = standings.flatMap(({ name, status }) =>
-    status ? t.unplaced(name, results.statuses[status].label) : [],
+    status ? t.unplaced({ team: name, status: inSentence(results.statuses[status].label) }) : [],
   );
   const ref = useRef<HTMLDialogElement>(null);
   const [steps] = useState(() => stepsOf(rows));
@@ -90,8 +90,8 @@ export function Reveal({ title, division, standings, rules, publish, onClose }: 
               <p className="muted">{t.howTo}</p>
               {unplaced.length > 0 && (
                 <p className="muted">
-                  {t.withoutPlace(unplaced.slice(0, MAX_UNPLACED).join(', '))}{' '}
-                  {unplaced.length > MAX_UNPLACED && t.others(unplaced.length - MAX_UNPLACED)}
+                  {t.withoutPlace({ teams: unplaced.slice(0, MAX_UNPLACED).join(', ') })}{' '}
+                  {unplaced.length > MAX_UNPLACED && t.others({ n: unplaced.length - MAX_UNPLACED })}
                 </p>
               )}
             </div>
@@ -126,7 +126,7 @@ export function Reveal({ title, division, standings, rules, publish, onClose }: 
         </div>
         {step < beforeTop && (
           <Button variant="quiet" onClick={() => setStep(beforeTop)}>
-            {t.skip(PAGE_SIZE)}
+            {t.skip({ n: PAGE_SIZE })}
           </Button>
         )}
         {!done && (
@@ -156,15 +156,15 @@ function Spotlight({ rows, rules }: { rows: Placed[]; rules: Rules }) {
   return (
     <div className={rank === 1 ? 'winner' : undefined}>
       <Place rank={rank} />
-      <p className="eyebrow muted">{t.place(rank, rows.length > 1)}</p>
+      <p className="eyebrow muted">{t.place({ rank, tied: rows.length > 1 })}</p>
       {rows.slice(0, MAX_NAMES).map(({ team, name }) => (
         <p key={team} className={rows.length > 1 ? 'reveal-name tied' : 'reveal-name'} dir="auto">
           {name}
         </p>
       ))}
-      {rows.length > MAX_NAMES && <p className="muted">{t.others(rows.length - MAX_NAMES)}</p>}
+      {rows.length > MAX_NAMES && <p className="muted">{t.others({ n: rows.length - MAX_NAMES })}</p>}
       <p className="reveal-score numeric">
-        {common.common.points(score)}
+        {common.common.points({ n: score })}
         {time && ` · ${time}`}
       </p>
     </div>

@@ -1,7 +1,7 @@
 import { ArrowDown, ArrowUp, Trophy } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
-import { results } from '../../i18n/admin/results';
+import { results } from '../../i18n/console';
 import { AsOf } from '../../ui/AsOf';
 import { Button } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
@@ -82,8 +82,8 @@ export function Standings({ division, setDivision }: { division: string; setDivi
           <button
             type="button"
             className="standings-rank"
-            aria-label={t.explain(rank, name)}
-            title={t.explain(rank, name)}
+            aria-label={t.explain({ rank, team: name })}
+            title={t.explain({ rank, team: name })}
             aria-expanded={team === explained}
             onClick={() => setExplained(team === explained ? undefined : team)}
           >
@@ -178,7 +178,7 @@ export function Standings({ division, setDivision }: { division: string; setDivi
                 {size < MAX_ROWS ? (
                   <Button onClick={() => setSize(Math.min(MAX_ROWS, size * 8))}>{t.showMore}</Button>
                 ) : (
-                  <p className="muted">{t.first(leaderboard.length)}</p>
+                  <p className="muted">{t.first({ n: leaderboard.length })}</p>
                 )}
               </div>
             )}
@@ -198,7 +198,7 @@ function Change({ row, was }: { row: Result; was?: Result }) {
     <span className="standings-change">
       {points !== 0 && <span className="muted">{format.signed(points)}</span>}
       {places !== 0 && (
-        <strong data-up={places > 0} role="img" aria-label={places > 0 ? t.up(places) : t.down(-places)}>
+        <strong data-up={places > 0} role="img" aria-label={places > 0 ? t.up({ n: places }) : t.down({ n: -places })}>
           {places > 0 ? <ArrowUp /> : <ArrowDown />}
           {format.number(Math.abs(places))}
         </strong>

@@ -1,7 +1,7 @@
 import { CircleAlert, CircleCheck, Plus, Trash2 } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
-import { results } from '../../i18n/admin/results';
+import { results } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
@@ -42,7 +42,7 @@ export function Webhooks() {
             <IconButton
               variant="quiet"
               icon={Trash2}
-              label={t.removeLabel(webhook.url)}
+              label={t.removeLabel({ url: webhook.url })}
               onClick={() => setRemoving(webhook)}
             />
           </li>
@@ -76,7 +76,7 @@ function Delivery({ delivered, delivered_at, failure, failing_since }: Webhook) 
   if (failure) {
     return (
       <p className="results-delivery tone-bad small">
-        <CircleAlert /> {failing_since && `${t.failing(format.time(failing_since))}: `}
+        <CircleAlert /> {failing_since && `${t.failing({ time: format.time(failing_since) })}: `}
         {failure}
       </p>
     );
@@ -84,7 +84,7 @@ function Delivery({ delivered, delivered_at, failure, failing_since }: Webhook) 
   if (!delivered_at) return <p className="muted small">{t.waiting}</p>;
   return (
     <p className="results-delivery tone-good small">
-      <CircleCheck /> {t.delivered(delivered, format.time(delivered_at))}
+      <CircleCheck /> {t.delivered({ n: delivered, time: format.time(delivered_at) })}
     </p>
   );
 }

@@ -2,7 +2,7 @@
 
 import type { Hunt, Row, Team } from '../../data/model';
 import { format } from '../../i18n';
-import { results } from '../../i18n/admin/results';
+import { results } from '../../i18n/console';
 import { parseDuration } from '../../i18n/format';
 
 const t = results.why;
@@ -64,17 +64,21 @@ export function showTime(by: TimeCriterion, row: Result, rules: Rules): string |
 
 /** Returns a clause on what puts one team above another by a criterion, or undefined if they are equal in it. */
 function advantage(by: string, upper: Result, lower: Result, rules: Rules): string | undefined {
-  if (by === 'points') return upper.score === lower.score ? undefined : t.points(upper.score, lower.score);
-  if (by === 'solves') return upper.solves === lower.solves ? undefined : t.solves(upper.solves, lower.solves);
+  if (by === 'points')
+    return upper.score === lower.score ? undefined : t.points({ own: upper.score, other: lower.score });
+  if (by === 'solves')
+    return upper.solves === lower.solves ? undefined : t.solves({ own: upper.solves, other: lower.solves });
   const time = by as TimeCriterion;
   const own = timeBy(time, upper, rules);
   const other = timeBy(time, lower, rules);
   if (own === other) return undefined;
-  if (other === undefined) return t.lacks[time](lower.name);
+  if (other === undefined) return t.lacks[time]({ next: lower.name });
   // The API omits a time of zero.
   const shown = show(time, own ?? 0);
   const gap = Math.ceil((other - (own ?? 0)) * 1000 - 0.5) / 1e6;
-  return t.faster[time](shown === show(time, other) ? t.by(gap) : t.against(shown, show(time, other)));
+  return t.faster[time]({
+    times: shown === show(time, other) ? t.by({ seconds: gap }) : t.against({ own: shown, other: show(time, other) }),
+  });
 }
 
 /** Returns one sentence on why a ranked team is above the next in the results, or tied. */
@@ -83,12 +87,19 @@ export function explain(all: Result[], index: number, rules: Rules): string {
   const next = all[index + 1];
   const equalIn = (criteria: string[]) => format.list(criteria.map((by) => t.criteria[by as TimeCriterion]));
   const tied = [next, all[index - 1]].find((other) => other?.rank === row.rank);
-  if (tied) return t.tied(row.name, tied.name, equalIn(rules.ranking));
-  if (!next) return t.last(row.name);
-  if (next.status) return t.unplaced(row.name, next.name, results.statuses[next.status].reason);
+  if (tied) return t.tied({ team: row.name, other: tied.name, equal: equalIn(rules.ranking) });
+  if (!next) return t.last({ team: row.name });
+  if (next.status) return t.unplaced({ team: row.name, next: next.name, reason: results.statuses[next.status].reason });
   for (const [i, by] of rules.ranking.entries()) {
     const clause = advantage(by, row, next, rules);
-    if (clause) return t.above(row.name, next.name, equalIn(rules.ranking.slice(0, i)), clause);
+    if (clause)
+      return t.above({
+        team: row.name,
+        next: next.name,
+        hasEqual: !!equalIn(rules.ranking.slice(0, i)),
+        equal: equalIn(rules.ranking.slice(0, i)),
+        advantage: clause,
+      });
   }
-  return t.above(row.name, next.name, '', t.narrowly);
+  return t.above({ team: row.name, next: next.name, hasEqual: false, equal: '', advantage: t.narrowly });
 }

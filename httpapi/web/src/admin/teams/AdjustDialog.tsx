@@ -1,5 +1,5 @@
 import { useState } from 'preact/compat';
-import { text } from '../../i18n/admin/teams';
+import { teams as text } from '../../i18n/console';
 import { Field } from '../../ui/Field';
 import { Segmented } from '../../ui/Segmented';
 import { api, body, useHunt, type Schemas } from '../data';
@@ -76,7 +76,7 @@ export function AdjustDialog({ team, preset, onClose }: TeamDialogProps & { pres
       : text.adjust.noClue;
   return (
     <FormDialog
-      title={text.adjust.title(team.name)}
+      title={text.adjust.title({ team: team.name })}
       action={text.adjust.action}
       disabled={(needsClue && clues.length === 0) || (!!solvedAt && !at)}
       onSubmit={submit}

@@ -1,6 +1,6 @@
 import { Printer } from 'lucide-preact';
 import { QrCode } from '../../charts/QrCode';
-import { text } from '../../i18n/admin/teams';
+import { teams as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { useHunt, type Team } from '../data';
 import { CopyButton } from '../ui';
@@ -13,7 +13,7 @@ export function Invitation({ team }: { team: Team }) {
   const link = joinLink(hunt, team);
   return (
     <div className="stack invitation">
-      <QrCode text={link} label={text.invite.qr(team.name)} />
+      <QrCode text={link} label={text.invite.qr({ team: team.name })} />
       <div className="center">
         <p className="mono invitation-code">{team.join_code}</p>
         <p className="muted small">{text.invite.help}</p>

@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useState } from 'preact/compat';
 import { serverClock } from '../../data/time';
 import { format } from '../../i18n';
-import { text } from '../../i18n/admin/teams';
+import { teams as text } from '../../i18n/console';
 import { parseDuration, WITH_DATE } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
@@ -71,8 +71,9 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
       setRejected(errors);
       refresh();
     }
-    if (errors.size > 0) throw new UserError(text.paste.partly(entries.length - errors.size, errors.size));
-    toast(text.paste.done(created, entries.length - created));
+    if (errors.size > 0)
+      throw new UserError(text.paste.partly({ added: entries.length - errors.size, failed: errors.size }));
+    toast(text.paste.done({ created, existing: entries.length - created }));
   }
 
   function edit(value: string) {
@@ -92,7 +93,7 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
     <FormDialog
       wide
       title={text.paste.title}
-      action={text.paste.action(entries.length)}
+      action={text.paste.action({ n: entries.length })}
       disabled={entries.length === 0 || invalid > 0}
       onSubmit={submit}
       onClose={onClose}
@@ -122,11 +123,11 @@ export function PasteDialog({ onClose }: { onClose: () => void }) {
       {warnings.size > 0 && (
         <Callout tone="warn">{[...warnings].map((warning) => text.startProblems[warning].help).join(' ')}</Callout>
       )}
-      {invalid > 0 && <Callout tone="warn">{text.paste.invalid(invalid)}</Callout>}
+      {invalid > 0 && <Callout tone="warn">{text.paste.invalid({ n: invalid })}</Callout>}
       {sent !== undefined && entries.length > CHUNK && (
         <div className="stack tight" role="status">
           <Progress value={sent} max={entries.length} />
-          <span className="muted small">{text.paste.progress(sent, entries.length)}</span>
+          <span className="muted small">{text.paste.progress({ sent, total: entries.length })}</span>
         </div>
       )}
     </FormDialog>
@@ -168,7 +169,7 @@ function Preview({ entries, columns, rejected, choose, warningOf }: PreviewProps
                 <th key={i}>
                   <Select
                     compact
-                    label={text.paste.column(i + 1)}
+                    label={text.paste.column({ n: i + 1 })}
                     options={options}
                     value={field}
                     onChange={(to) => choose(i, to)}
@@ -195,7 +196,9 @@ function Preview({ entries, columns, rejected, choose, warningOf }: PreviewProps
           </tbody>
         </table>
       </div>
-      {entries.length > shown.length && <p className="muted small">{text.paste.more(entries.length - shown.length)}</p>}
+      {entries.length > shown.length && (
+        <p className="muted small">{text.paste.more({ n: entries.length - shown.length })}</p>
+      )}
     </div>
   );
 }

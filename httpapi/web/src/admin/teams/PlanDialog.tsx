@@ -1,7 +1,7 @@
 import { useState } from 'preact/compat';
 import { serverClock } from '../../data/time';
 import { format } from '../../i18n';
-import { text } from '../../i18n/admin/teams';
+import { teams as text } from '../../i18n/console';
 import { parseDuration, WITH_DATE } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
@@ -68,14 +68,14 @@ export function PlanDialog({ onClose }: { onClose: () => void }) {
     } finally {
       setSent(undefined);
     }
-    toast(t.done(starts.length));
+    toast(t.done({ n: starts.length }));
   }
 
   return (
     <FormDialog
       wide
       title={t.title}
-      action={t.action(teams.length)}
+      action={t.action({ n: teams.length })}
       disabled={groups.length === 0}
       onSubmit={submit}
       onClose={onClose}
@@ -113,14 +113,20 @@ export function PlanDialog({ onClose }: { onClose: () => void }) {
           complete ? (
             <p role="status">
               {groups[0] && (
-                <strong>{t.summary(plan.size, format.duration(plan.interval), show(first, WITH_DATE))} </strong>
+                <strong>
+                  {t.summary({
+                    size: plan.size,
+                    interval: format.duration(plan.interval),
+                    first: show(first, WITH_DATE),
+                  })}{' '}
+                </strong>
               )}
-              {groups.length > 1 && `${t.last(show(last, first))} `}
-              {replaced > 0 && `${t.replaces(replaced)} `}
-              {selected.length > teams.length && t.leftOut(selected.length - teams.length)}
+              {groups.length > 1 && `${t.last({ time: show(last, first) })} `}
+              {replaced > 0 && `${t.replaces({ n: replaced })} `}
+              {selected.length > teams.length && t.leftOut({ n: selected.length - teams.length })}
             </p>
           ) : (
-            <Callout tone="warn">{t.tooMany(MAX_PLANNED_TEAMS)}</Callout>
+            <Callout tone="warn">{t.tooMany({ most: MAX_PLANNED_TEAMS })}</Callout>
           )
         }
       </Loaded>

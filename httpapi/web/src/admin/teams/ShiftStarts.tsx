@@ -2,7 +2,7 @@
 
 import { useEffect, useRef, useState } from 'preact/compat';
 import { format } from '../../i18n';
-import { text } from '../../i18n/admin/teams';
+import { teams as text } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
 import { Field } from '../../ui/Field';
 import { Segmented } from '../../ui/Segmented';
@@ -46,7 +46,7 @@ function Unread() {
 
 function effect({ starts, by }: Shift): string {
   const first = timeOf(starts!.first);
-  return t.effect(format.time(first + by), format.time(first));
+  return t.effect({ to: format.time(first + by), from: format.time(first) });
 }
 
 /** The offer as a checkbox, which is ticked at first. It renders nothing if no start needs to move. */
@@ -56,7 +56,7 @@ export function ShiftStarts({ shift }: { shift: Shift }) {
   if (by === 0) return null;
   return (
     <Checkbox
-      label={t.offer(starts.teams, format.duration(by), by > 0)}
+      label={t.offer({ n: starts.teams, duration: format.duration(by), later: by > 0 })}
       hint={effect(shift)}
       value={wanted}
       onChange={setWanted}
@@ -76,7 +76,7 @@ export function FollowStartDialog({ move, onClose }: { move: Move; onClose: () =
   }
   return (
     <FormDialog title={t.followTitle} action={t.confirm} onSubmit={submit} onClose={onClose}>
-      <p>{t.followHelp(format.time(move.to))}</p>
+      <p>{t.followHelp({ time: format.time(move.to) })}</p>
       <ShiftStarts shift={shift} />
     </FormDialog>
   );
@@ -98,7 +98,7 @@ export function ShiftDialog({ onClose }: { onClose: () => void }) {
   }
   return (
     <FormDialog title={t.title} action={t.action} disabled={by === 0} onSubmit={submit} onClose={onClose}>
-      {starts ? <p>{starts.teams > 0 ? t.help(starts.teams) : t.none}</p> : <Unread />}
+      {starts ? <p>{starts.teams > 0 ? t.help({ n: starts.teams }) : t.none}</p> : <Unread />}
       {!!starts?.teams && (
         <>
           <Segmented

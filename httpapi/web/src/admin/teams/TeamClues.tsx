@@ -2,7 +2,7 @@ import { Lock } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import type { Clue } from '../../data/model';
 import { format, t } from '../../i18n';
-import { text } from '../../i18n/admin/teams';
+import { teams as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
@@ -52,7 +52,7 @@ export function TeamClues({ team, onAdjust }: Props) {
                     <Lock className="muted" />
                     <bdi className="grow">{title}</bdi>
                     <Button
-                      aria-label={text.clues.unlock(title)}
+                      aria-label={text.clues.unlock({ clue: title })}
                       onClick={() => onAdjust({ kind: 'unlock', clue: id })}
                     >
                       {text.clues.actions.unlock}
@@ -78,12 +78,12 @@ function ClueItem({ clue, team, onAdjust }: Props & { clue: Clue }) {
   );
   const taken = clue.hints.filter((hint) => hint.taken);
   const facts = [
-    t.common.points(clue.value ?? clue.points),
-    clue.solved_at && text.clues.solvedAt(format.time(clue.solved_at)),
-    clue.attempts > 0 && text.clues.attempts(clue.attempts),
-    clue.state === 'open' && clue.attempts_left !== undefined && text.clues.left(clue.attempts_left),
-    clue.next_attempt_at && text.clues.waits(format.time(clue.next_attempt_at)),
-    clue.hints.length > 0 && text.clues.hints(taken.length, clue.hints.length),
+    t.common.points({ n: clue.value ?? clue.points }),
+    clue.solved_at && text.clues.solvedAt({ time: format.time(clue.solved_at) }),
+    clue.attempts > 0 && text.clues.attempts({ n: clue.attempts }),
+    clue.state === 'open' && clue.attempts_left !== undefined && text.clues.left({ n: clue.attempts_left }),
+    clue.next_attempt_at && text.clues.waits({ time: format.time(clue.next_attempt_at) }),
+    clue.hints.length > 0 && text.clues.hints({ taken: taken.length, all: clue.hints.length }),
   ];
   return (
     <details className="team-clue" onToggle={(event) => setOpen(event.currentTarget.open)}>

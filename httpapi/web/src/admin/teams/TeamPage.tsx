@@ -2,8 +2,7 @@ import { KeyRound, LogOut, MessageSquare, Pencil, RotateCcw, SearchX, SlidersHor
 import { useState } from 'preact/compat';
 import { phaseOf } from '../../data/phase';
 import { format } from '../../i18n';
-import { results } from '../../i18n/admin/results';
-import { text } from '../../i18n/admin/teams';
+import { results, teams as text } from '../../i18n/console';
 import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/Empty';
@@ -69,7 +68,7 @@ export default function TeamPage() {
   );
   const subtitle = (team.division || team.kind !== 'normal' || team.status !== 'active') && (
     <>
-      {team.division && <span>{text.division(divisionTitle(hunt, team.division))}</span>}
+      {team.division && <span>{text.division({ name: divisionTitle(hunt, team.division) })}</span>}
       <TeamChips team={team} />
     </>
   );
@@ -138,10 +137,10 @@ function Figures({ team }: { team: Team }) {
       <Stat label={text.fields.rank}>
         {team.rank ? format.number(team.rank) : '–'}{' '}
         {team.place_status && <small>{results.statuses[team.place_status].label}</small>}
-        {team.division_rank && <small>{text.inDivision(format.number(team.division_rank))}</small>}
+        {team.division_rank && <small>{text.inDivision({ rank: format.number(team.division_rank) })}</small>}
       </Stat>
       <Stat label={text.fields.solved}>
-        {format.number(team.solves)} {team.solves <= total && <small>{text.of(format.number(total))}</small>}
+        {format.number(team.solves)} {team.solves <= total && <small>{text.of({ total: format.number(total) })}</small>}
       </Stat>
       <Stat label={clock.label} tone={state === 'late' ? 'bad' : undefined}>
         {clock.value}
@@ -198,7 +197,13 @@ function ConfirmDestructive({ what, team, onClose }: TeamDialogProps & { what: D
     toast(words.done);
   }
   return (
-    <ConfirmAction danger title={words.title(team.name)} action={words.action} onSubmit={submit} onClose={onClose}>
+    <ConfirmAction
+      danger
+      title={words.title({ team: team.name })}
+      action={words.action}
+      onSubmit={submit}
+      onClose={onClose}
+    >
       <p>{words.help}</p>
     </ConfirmAction>
   );

@@ -15,8 +15,8 @@ import {
 } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
 import { shareUrl } from '../../data/page';
-import { format } from '../../i18n';
-import { text } from '../../i18n/admin/teams';
+import { fill, format } from '../../i18n';
+import { teams as text } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
 import { Empty } from '../../ui/Empty';
@@ -99,7 +99,7 @@ export default function TeamsPage() {
   return (
     <Page
       title={text.title}
-      subtitle={text.registration[hunt.registration](shareUrl(hunt))}
+      subtitle={fill(text.registration[hunt.registration], { url: shareUrl(hunt) })}
       actions={
         <>
           {printing}
@@ -154,7 +154,9 @@ function Pager({ tokens, count, next, onChange }: PagerProps) {
   return (
     <div className="row">
       <span className="muted numeric" role="status">
-        {single ? text.count(count) : text.range(format.number(first), format.number(first + count - 1))}
+        {single
+          ? text.count({ n: count })
+          : text.range({ first: format.number(first), last: format.number(first + count - 1) })}
       </span>
       {!single && (
         <>
@@ -218,7 +220,7 @@ function TeamTable({ teams, complete }: { teams: Team[]; complete: boolean }) {
         <IconButton
           variant="quiet"
           icon={QrCode}
-          label={text.invite.show(team.name)}
+          label={text.invite.show({ team: team.name })}
           onClick={() => setInvited(team)}
         />
       ),

@@ -20,8 +20,8 @@ import {
 } from 'lucide-preact';
 import { useState, type ReactNode } from 'preact/compat';
 import type { Notice, TeamEvent } from '../../data/model';
-import { format } from '../../i18n';
-import { text } from '../../i18n/admin/teams';
+import { fill, format } from '../../i18n';
+import { teams as text } from '../../i18n/console';
 import { parseDuration } from '../../i18n/format';
 import { Button } from '../../ui/Button';
 import { Chip, type Tone } from '../../ui/Callout';
@@ -60,14 +60,15 @@ const looks: Partial<Record<string, [LucideIcon, Tone]>> = {
 };
 
 function describe({ type, verdict, kind, value, after = 'solved' }: TeamEvent, clue: string): string {
-  type Sentences = Partial<Record<string, (clue: string, amount: string) => string>>;
+  type Sentences = Partial<Record<string, string | ((_: typeof values) => string)>>;
   const { events, verdicts, adjustments } = text.timeline as Record<'events' | 'verdicts' | 'adjustments', Sentences>;
   const amount = typeof value === 'string' ? format.signedDuration(parseDuration(value)) : format.signed(Number(value));
-  if (type === 'submission') return (clue ? verdicts[verdict!]?.(clue, '') : undefined) ?? text.timeline.unknownCode;
-  if (type === 'rejudged') return text.timeline.rejudged[after](clue);
-  if (type !== 'adjustment' && type !== 'undo') return events[type]?.(clue, '') ?? type;
-  const sentence = adjustments[kind!]?.(clue, amount) ?? type;
-  return type === 'undo' ? text.timeline.undid(sentence) : sentence;
+  const values = { clue, hasClue: !!clue, amount };
+  if (type === 'submission') return fill((clue && verdicts[verdict!]) || text.timeline.unknownCode, values);
+  if (type === 'rejudged') return text.timeline.rejudged[after]({ clue });
+  if (type !== 'adjustment' && type !== 'undo') return fill(events[type] ?? type, values);
+  const sentence = fill(adjustments[kind!] ?? type, values);
+  return type === 'undo' ? text.timeline.undid({ what: sentence }) : sentence;
 }
 
 const isWrong = ({ verdict = '', points, penalty }: TeamEvent) =>
@@ -125,7 +126,7 @@ export function Timeline({ team }: { team: Team }) {
               </ol>
               {items.length > limit && (
                 <Button variant="quiet" className="team-earlier" onClick={() => setLimit(limit + SHOWN_AT_ONCE)}>
-                  {text.timeline.earlier(items.length - limit)}
+                  {text.timeline.earlier({ n: items.length - limit })}
                 </Button>
               )}
             </>
@@ -144,7 +145,9 @@ function Event({ team, event, undone }: { team: Team; event: TeamEvent; undone: 
   const claim = delayedClaim(event);
   const note = (
     <>
-      {event.played_at && <p className="facts">{text.timeline.countsAt(format.exactTime(event.played_at))}</p>}
+      {event.played_at && (
+        <p className="facts">{text.timeline.countsAt({ time: format.exactTime(event.played_at) })}</p>
+      )}
       {claim && (
         <p className="facts team-claim">
           {describeClaim(claim, event.at)} {event.in_grace && text.claim.inGrace}
@@ -168,7 +171,7 @@ function Event({ team, event, undone }: { team: Team; event: TeamEvent; undone: 
       {event.media && <Thumbnail src={mediaUrl(hunt.id, event.media)} alt={title} />}
       {undone && <Chip>{text.timeline.undone}</Chip>}
       {event.type === 'adjustment' && !undone && (
-        <Button aria-label={text.timeline.undoLabel(title)} onClick={undo}>
+        <Button aria-label={text.timeline.undoLabel({ what: title })} onClick={undo}>
           {text.timeline.undo}
         </Button>
       )}

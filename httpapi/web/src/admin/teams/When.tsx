@@ -1,7 +1,7 @@
 import { useState } from 'preact/compat';
 import { serverClock } from '../../data/time';
 import { format } from '../../i18n';
-import { text } from '../../i18n/admin/teams';
+import { teams as text } from '../../i18n/console';
 import { parseDuration } from '../../i18n/format';
 import { Callout } from '../../ui/Callout';
 import { Segmented } from '../../ui/Segmented';
@@ -49,7 +49,7 @@ export function When({ solves, clock, solvedAt, value, onChange }: Props) {
       {(solvedAt || value !== undefined) && (
         <TimeInput
           label={t.time}
-          hint={clock?.starts_at ? `${t.started(format.exactTime(clock.starts_at))} ${t.help}` : t.help}
+          hint={clock?.starts_at ? `${t.started({ time: format.exactTime(clock.starts_at) })} ${t.help}` : t.help}
           required
           seconds
           initial={solvedAt ? timeOf(solvedAt) : now}
@@ -58,8 +58,8 @@ export function When({ solves, clock, solvedAt, value, onChange }: Props) {
       )}
       {late > 0 && (
         <div role="status">
-          <Callout tone="warn" title={t.late(format.duration(late))}>
-            {t.deadline(format.time(deadline))} {effect} {value === undefined && !solvedAt && t.advice}
+          <Callout tone="warn" title={t.late({ duration: format.duration(late) })}>
+            {t.deadline({ time: format.time(deadline) })} {effect} {value === undefined && !solvedAt && t.advice}
           </Callout>
         </div>
       )}

@@ -2,7 +2,7 @@
 
 import type { Team, TeamEvent } from '../../data/model';
 import { format } from '../../i18n';
-import { text } from '../../i18n/admin/teams';
+import { teams as text } from '../../i18n/console';
 import { api, body } from '../data';
 import { attempt, toast } from '../ui';
 import { undoAdjustment } from './AdjustDialog';
@@ -18,7 +18,7 @@ export function delayedClaim({ at, claimed_at }: { at: string; claimed_at?: stri
 }
 
 export const describeClaim = (claim: string, at: string) =>
-  text.claim.made(format.exactTime(claim, timeOf(at)), format.duration(timeOf(at) - timeOf(claim)));
+  text.claim.made({ time: format.exactTime(claim, timeOf(at)), delay: format.duration(timeOf(at) - timeOf(claim)) });
 
 /** Reports whether a guess solved its clue, and still counts at the time of its arrival. */
 export const isSolve = (team: Team, event: TeamEvent) =>
@@ -59,6 +59,6 @@ export function acceptClaims(hunt: string, team: string): Promise<boolean> {
       for (const id of adjustments) await undoAdjustment(hunt, team, id, `${key}-${id}`);
     }
     if (claims.size === 0) toast(text.claim.none);
-    else if (adjustments.length > 0) toast(text.claim.done(adjustments.length), { undo });
+    else if (adjustments.length > 0) toast(text.claim.done({ n: adjustments.length }), { undo });
   });
 }

@@ -1,7 +1,7 @@
 /** The dialogs that add a team, edit it, and send it a message. */
 
 import { useState } from 'preact/compat';
-import { text } from '../../i18n/admin/teams';
+import { teams as text } from '../../i18n/console';
 import { parseDuration } from '../../i18n/format';
 import { Field } from '../../ui/Field';
 import { api, asApiError, body, useHunt, type Schemas, type Team } from '../data';
@@ -50,7 +50,7 @@ export function AddDialog({ onClose }: { onClose: () => void }) {
     await register(teamId(team.name, team.division)).catch((error) =>
       asApiError(error).code === 'conflict' ? register() : Promise.reject(error),
     );
-    toast(text.add.done(team.name));
+    toast(text.add.done({ team: team.name }));
   }
   return (
     <FormDialog title={text.add.open} action={text.add.action} onSubmit={submit} onClose={onClose}>
@@ -137,7 +137,12 @@ export function MessageDialog({ team, onClose }: TeamDialogProps) {
     toast(text.message.done);
   }
   return (
-    <FormDialog title={text.message.title(team.name)} action={text.message.action} onSubmit={submit} onClose={onClose}>
+    <FormDialog
+      title={text.message.title({ team: team.name })}
+      action={text.message.action}
+      onSubmit={submit}
+      onClose={onClose}
+    >
       <TextArea
         label={text.message.open}
         hint={text.message.hint}

@@ -1,7 +1,7 @@
 import type { TeamEvent } from '../../data/model';
 import { shareUrl } from '../../data/page';
 import type { Update } from '../../data/stream';
-import { text } from '../../i18n/admin/teams';
+import { teams as text } from '../../i18n/console';
 import { browserZone } from '../../i18n/zone';
 import { Chip } from '../../ui/Callout';
 import { api, body, downloadUrl, type Hunt, type Team } from '../data';

@@ -1,8 +1,7 @@
 import { useState } from 'preact/compat';
 import { QrCode } from '../../charts/QrCode';
 import { format } from '../../i18n';
-import { text as frame } from '../../i18n/admin/frame';
-import type { text as inbox } from '../../i18n/admin/inbox';
+import { frame, type inbox } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
@@ -59,9 +58,9 @@ export function AccessDialog({ text, page, list, create, revoke, onClose }: Prop
                 <li key={id} className="row access-row">
                   <span className="access-name">
                     <bdi>{name}</bdi>
-                    <span className="muted small">{text.invited(format.time(created_at))}</span>
+                    <span className="muted small">{text.invited({ time: format.time(created_at) })}</span>
                   </span>
-                  <Button aria-label={frame.access.revokeLabel(name)} onClick={() => run(() => remove(id))}>
+                  <Button aria-label={frame.access.revokeLabel({ name })} onClick={() => run(() => remove(id))}>
                     {frame.access.revoke}
                   </Button>
                 </li>
@@ -81,7 +80,7 @@ function Invitation({ name = '', token, text, page }: Schemas['TokenCreated'] & 
   return (
     <div className="access-invitation stack">
       <h3>
-        <bdi>{text.invitation(name)}</bdi>
+        <bdi>{text.invitation({ name })}</bdi>
       </h3>
       <QrCode text={link} label={text.qr} />
       <Field label={frame.access.link} hint={text.invitationHelp} readOnly value={link} onChange={() => {}}>

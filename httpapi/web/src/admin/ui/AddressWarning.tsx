@@ -1,5 +1,5 @@
 import { shareUrl } from '../../data/page';
-import { text } from '../../i18n/admin/frame';
+import { frame as text } from '../../i18n/console';
 import { Callout } from '../../ui/Callout';
 import type { Hunt } from '../data';
 
@@ -20,17 +20,17 @@ export function AddressWarning({ hunt }: { hunt: Hunt }) {
     <Callout tone="warn">
       <details className="address-warning">
         <summary>
-          <strong>{words.title(new URL(url).host)}</strong> <span>{text.address.what}</span>
+          <strong>{words.title({ host: new URL(url).host })}</strong> <span>{text.address.what}</span>
         </summary>
         <div className="stack tight">
           <p>{words.help}</p>
           {problem === 'loopback' && <p>{hunt.url ? text.address.publicUrl : text.address.network}</p>}
           <p>{text.address.https}</p>
           <dl>
-            {text.address.flags.map(([flag, meaning]) => (
+            {Object.values(text.address.flags).map(({ flag, help }) => (
               <div key={flag}>
                 <dt className="mono">{flag}</dt>
-                <dd>{meaning}</dd>
+                <dd>{help}</dd>
               </div>
             ))}
           </dl>

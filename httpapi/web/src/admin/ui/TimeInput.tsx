@@ -1,6 +1,6 @@
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
-import { text } from '../../i18n/admin/time';
+import { time as text } from '../../i18n/console';
 import { foreignZoneName, fromLocalTime, toLocalTime } from '../../i18n/zone';
 import { Field } from '../../ui/Field';
 
@@ -12,7 +12,7 @@ export const timeInput = {
   /** Adds the zone to the input's label, if it differs from the browser's at that time. */
   label(label: string, at: number): string {
     const zone = foreignZoneName(isNaN(at) ? Date.now() : at, format.zone());
-    return zone ? text.inZone(label, zone) : label;
+    return zone ? text.inZone({ label, zone }) : label;
   },
 };
 

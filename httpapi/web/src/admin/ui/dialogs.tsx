@@ -1,6 +1,6 @@
 import { useLayoutEffect, useRef, useState, type ReactNode } from 'preact/compat';
 import { t } from '../../i18n';
-import { text } from '../../i18n/admin/frame';
+import { frame as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
@@ -51,7 +51,7 @@ export function ConfirmAction({ phrase, children, ...rest }: Props & { phrase?: 
   return (
     <FormDialog {...rest} disabled={rest.disabled || (!!phrase && typed.trim() !== phrase)}>
       {children}
-      {phrase && <Field label={text.typeToConfirm(phrase)} verbatim value={typed} onChange={setTyped} />}
+      {phrase && <Field label={text.typeToConfirm({ phrase })} verbatim value={typed} onChange={setTyped} />}
     </FormDialog>
   );
 }

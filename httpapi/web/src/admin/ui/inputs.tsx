@@ -1,6 +1,6 @@
 import { Check, Copy, Search } from 'lucide-preact';
 import { useEffect, useId, useState, type ComponentProps, type ReactNode } from 'preact/compat';
-import { text } from '../../i18n/admin/frame';
+import { frame as text } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
 
 interface Labeled<T> {

@@ -2,7 +2,7 @@ import { ArrowLeft, CloudOff } from 'lucide-preact';
 import { use, useEffect, useId, type ReactNode } from 'preact/compat';
 import { phaseOf } from '../../data/phase';
 import { t } from '../../i18n';
-import { text } from '../../i18n/admin/frame';
+import { frame as text } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Chip, type Tone } from '../../ui/Callout';
 import { Empty, Loading } from '../../ui/Empty';
@@ -26,7 +26,7 @@ interface PageProps {
 /** The root of every page: its header and a column of content. It sets the document's title. */
 export function Page({ title, subtitle, actions, back, wide, children }: PageProps) {
   const context = use(CurrentHunt)?.title ?? t.common.product;
-  useEffect(() => void (document.title = t.common.pageTitle(title, context)), [title, context]);
+  useEffect(() => void (document.title = t.common.pageTitle({ screen: title, hunt: context })), [title, context]);
   return (
     <div className={wide ? 'console-page wide' : 'console-page'}>
       <header className="page-header">

@@ -1,6 +1,6 @@
 import { CircleAlert, CircleCheck, X } from 'lucide-preact';
 import { t } from '../../i18n';
-import { text } from '../../i18n/admin/frame';
+import { frame as text } from '../../i18n/console';
 import { Button, IconButton } from '../../ui/Button';
 import { showToast } from '../../ui/Toasts';
 import { errorMessage, newKey, refresh } from '../data';

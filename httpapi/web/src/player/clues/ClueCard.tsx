@@ -94,13 +94,13 @@ export function ClueCards({ clues, position }: { clues: Clue[]; position?: Posit
                     !queued.has(clue.id) &&
                     declinedBy(timeline, clue.id) && <Chip tone="bad">{t.verdict.declined}</Chip>}
                   <Facts clue={clue} position={position} solver={solver.get(clue.id)} />
-                  {hunt.dynamic && <span>{t.clues.solveCount(clue.solved)}</span>}
+                  {hunt.dynamic && <span>{t.clues.solveCount({ n: clue.solved })}</span>}
                   <Bonus clue={clue} />
                 </span>
               </span>
               {points > 0 && (
                 <span className="clue-card-points">
-                  <strong>{format.number(points)}</strong> {t.common.pointsUnit(points)}
+                  <strong>{format.number(points)}</strong> {t.common.pointsUnit({ n: points })}
                 </span>
               )}
             </Link>
@@ -119,13 +119,15 @@ export function Bonus({ clue }: { clue: Clue }) {
   if (!clue.bonus && !next) return null;
   return (
     <Chip tone={clue.bonus ? 'good' : 'info'} icon={Medal}>
-      {clue.bonus ? t.clues.bonus(format.signed(clue.bonus)) : t.clues.nextBonus(format.signed(next!))}
+      {clue.bonus
+        ? t.clues.bonus({ points: format.signed(clue.bonus) })
+        : t.clues.nextBonus({ points: format.signed(next!) })}
     </Chip>
   );
 }
 
 function Facts({ clue, position, solver }: { clue: Clue; position?: Position; solver?: string }) {
-  if (clue.state === 'solved' && solver) return <span>{t.clues.solvedBy(solver)}</span>;
+  if (clue.state === 'solved' && solver) return <span>{t.clues.solvedBy({ player: solver })}</span>;
   if (!isOpen(clue)) return <span>{t.clues.states[clue.state === 'open' ? 'exhausted' : clue.state]}</span>;
   const place = placeOf(clue);
   return (
@@ -133,7 +135,7 @@ function Facts({ clue, position, solver }: { clue: Clue; position?: Position; so
       {clue.finish && <Chip tone="info">{t.clues.finish}</Chip>}
       <span>
         {clue.parts
-          ? t.clues.parts(clue.parts.found, clue.parts.needed)
+          ? t.clues.parts({ found: Math.min(clue.parts.found, clue.parts.needed), needed: clue.parts.needed })
           : (clue.tags?.join(', ') ?? t.clues.kinds[clue.kinds[0] ?? 'text'])}
       </span>
       {place && position && <Direction from={position} to={place} />}

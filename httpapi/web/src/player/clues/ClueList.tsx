@@ -107,7 +107,7 @@ function RoundSection({
         <div className="round-head">
           <h2 dir="auto">{title}</h2>
           <span className="muted small">
-            {needed ? t.clues.needed(solved, needed) : t.clues.progress(solved, total)}
+            {needed ? t.clues.needed({ solved, needed }) : t.clues.progress({ solved, total })}
           </span>
         </div>
         <Progress value={solved} max={needed ?? total} />
@@ -116,7 +116,7 @@ function RoundSection({
       <ClueCards clues={clues} position={position} />
       {locked > 0 && !brief && (
         <p className="row muted small">
-          <Lock /> {t.clues.locked(locked)}
+          <Lock /> {t.clues.locked({ n: locked })}
         </p>
       )}
     </section>

@@ -104,9 +104,9 @@ function Heading({ clue }: { clue: Clue }) {
       {round && <p className="eyebrow muted">{round.title}</p>}
       <Title>{clue.title}</Title>
       <p className="row wrap">
-        {clue.value > 0 && <Chip tone="accent">{t.common.points(clue.value)}</Chip>}
+        {clue.value > 0 && <Chip tone="accent">{t.common.points({ n: clue.value })}</Chip>}
         <Bonus clue={clue} />
-        {hunt.dynamic && <Chip>{t.clues.solveCount(clue.solved)}</Chip>}
+        {hunt.dynamic && <Chip>{t.clues.solveCount({ n: clue.solved })}</Chip>}
         <Chip>{kindLabel(clue)}</Chip>
         {clue.finish && (
           <Chip tone="info" icon={Flag}>
@@ -118,7 +118,9 @@ function Heading({ clue }: { clue: Clue }) {
           <Chip key={tag}>{tag}</Chip>
         ))}
       </p>
-      {clue.value < clue.points && <p className="muted">{t.clue.decayed(t.common.points(clue.points))}</p>}
+      {clue.value < clue.points && (
+        <p className="muted">{t.clue.decayed({ initial: t.common.points({ n: clue.points }) })}</p>
+      )}
     </header>
   );
 }
@@ -126,7 +128,7 @@ function Heading({ clue }: { clue: Clue }) {
 function ClosesIn({ at }: { at: string }) {
   return (
     <Chip tone="warn" icon={Timer}>
-      {t.clue.closesIn(format.clock(Date.parse(at) - useNow(1000)))}
+      {t.clue.closesIn({ time: format.clock(Date.parse(at) - useNow(1000)) })}
     </Chip>
   );
 }

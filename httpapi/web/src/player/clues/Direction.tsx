@@ -19,7 +19,10 @@ export function Direction({ from, to }: { from: Position; to: Place }) {
   return (
     <span className="direction">
       <Navigation2 style={{ rotate: `${degrees}deg` }} />
-      {t.position.away(format.distance(meters), t.position.directions[compassPoint(degrees)] ?? '')}
+      {t.position.away({
+        distance: format.distance(meters),
+        direction: Object.values(t.position.directions)[compassPoint(degrees)] ?? '',
+      })}
     </span>
   );
 }
@@ -65,7 +68,7 @@ export function PositionStatus() {
   return (
     <p className="muted small">
       {error && t.position.errors[error]}
-      {!error && (fix ? t.position.accuracy(format.distance(fix.accuracy_m)) : t.position.locating)}
+      {!error && (fix ? t.position.accuracy({ accuracy: format.distance(fix.accuracy_m) }) : t.position.locating)}
       {fix && fix.accuracy_m >= COARSE_ACCURACY_M && `. ${t.position.errors.coarse}`}
     </p>
   );

@@ -23,12 +23,12 @@ export function Hints({ clue }: { clue: Clue }) {
       {hints.map((hint) => {
         const n = clue.hints.indexOf(hint) + 1;
         const words = {
-          name: t.hints.name(n),
+          name: t.hints.name({ n }),
           button: t.hints.take,
-          label: t.hints.takeLabel(n),
-          question: t.hints.confirmTitle(n),
+          label: t.hints.takeLabel({ n }),
+          question: t.hints.confirmTitle({ n }),
           confirm: t.hints.confirm,
-          blocked: hint.requires && t.hints.requires(clue.hints.findIndex(({ id }) => id === hint.requires) + 1),
+          blocked: hint.requires && t.hints.requires({ n: clue.hints.findIndex(({ id }) => id === hint.requires) + 1 }),
         };
         return (
           <div key={hint.id} aria-live="polite">
@@ -90,7 +90,7 @@ function Offer({ icon: Icon, words, price, buy }: OfferProps) {
           <Chip icon={Lock}>{words.blocked}</Chip>
         ) : wait > 0 && !paused ? (
           <span role="timer" aria-live="off" className="numeric">
-            <Chip icon={Timer}>{t.hints.availableIn(format.clock(wait))}</Chip>
+            <Chip icon={Timer}>{t.hints.availableIn({ time: format.clock(wait) })}</Chip>
           </span>
         ) : (
           <Button aria-label={words.label} busy={action.busy} disabled={paused} onClick={() => setAsking(true)}>
@@ -107,7 +107,7 @@ function Offer({ icon: Icon, words, price, buy }: OfferProps) {
           onClose={() => setAsking(false)}
         >
           <p>
-            {words.help} <strong>{cost ? t.hints.cost(cost) : t.hints.noCost}</strong>
+            {words.help} <strong>{cost ? t.hints.cost({ price: cost }) : t.hints.noCost}</strong>
           </p>
         </Confirm>
       )}

@@ -54,8 +54,8 @@ export function solvers(timeline: TeamEvent[]): Map<string | undefined, string |
 /** Returns the price of a hint, a skip or a wrong answer in words, or "" if it is free. */
 export function describePrice({ cost, penalty }: Pick<Hint, 'cost' | 'penalty'>): string {
   return format.list([
-    ...(cost ? [t.common.points(cost)] : []),
-    ...(penalty ? [t.hints.penalty(format.duration(parseDuration(penalty)))] : []),
+    ...(cost ? [t.common.points({ n: cost })] : []),
+    ...(penalty ? [t.hints.penalty({ time: format.duration(parseDuration(penalty)) })] : []),
   ]);
 }
 

@@ -37,7 +37,11 @@ export function Banners() {
       )}
       {clock.state === 'late' && late && (
         <Callout tone="bad" icon={Hourglass} title={t.banner.late}>
-          {t.banner.lateHelp(t.common.points(late.points), format.duration(parseDuration(late.per)))} {rules}
+          {t.banner.lateHelp({
+            cost: t.common.points({ n: late.points }),
+            per: format.duration(parseDuration(late.per)),
+          })}{' '}
+          {rules}
         </Callout>
       )}
       {rules && phase === 'playing' && clock.state !== 'late' && path === '' && (
@@ -71,8 +75,8 @@ function Unsent({ deadline }: { deadline: number }) {
   if (unsent === 0 || now < deadline - WARNING_MS) return null;
   const last = deadline + grace;
   return (
-    <Callout tone="bad" icon={CloudUpload} title={t.banner.unsent(unsent)}>
-      {now < last ? t.banner.unsentHelp(format.time(last)) : t.banner.unsentLate}
+    <Callout tone="bad" icon={CloudUpload} title={t.banner.unsent({ n: unsent })}>
+      {now < last ? t.banner.unsentHelp({ time: format.time(last) }) : t.banner.unsentLate}
     </Callout>
   );
 }

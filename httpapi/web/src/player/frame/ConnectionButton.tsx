@@ -32,7 +32,7 @@ export function ConnectionButton() {
       >
         <span aria-live="polite">
           {connection === 'offline' ? <WifiOff /> : <i />}
-          {delayed && queued.length > 0 ? t.status.queued(label, queued.length) : label}
+          {delayed && queued.length > 0 ? t.status.queued({ connection: label, n: queued.length }) : label}
         </span>
       </button>
       {open && (

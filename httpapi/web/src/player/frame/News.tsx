@@ -45,17 +45,17 @@ export function News() {
         clues.find(({ id }) => id === entry.clue),
       );
       const verdict = entry.kept ? 'kept' : (entry.result?.verdict ?? rejection(entry));
-      const text = t.toast.settled(subject, verdictStyle(verdict).label);
+      const text = t.toast.settled({ guess: subject, verdict: verdictStyle(verdict).label });
       show({ icon: Send, text, to: entry.clue ? `clues/${entry.clue}` : '' });
     },
   );
   useAdded(timeline.length, (index) => {
     const { clue, player, points, verdict, kind, type, before, after } = timeline[index]!;
     if ((kind === 'unsolve' || type === 'photo_rejected') && declinedBy(timeline, clue) === timeline[index]) {
-      show({ icon: CameraOff, text: t.toast.declined(titleOf(clue)), to: `clues/${clue}`, points });
+      show({ icon: CameraOff, text: t.toast.declined({ clue: titleOf(clue) }), to: `clues/${clue}`, points });
     }
     if (type === 'photo_accepted')
-      show({ icon: Sparkles, text: t.toast.accepted(titleOf(clue)), to: `clues/${clue}`, points });
+      show({ icon: Sparkles, text: t.toast.accepted({ clue: titleOf(clue) }), to: `clues/${clue}`, points });
     if (type === 'question_answered') show({ icon: MessageCircleQuestion, text: t.toast.answered, to: 'messages' });
     const rejudged = after === 'solved' && before !== 'solved';
     const solved = verdict === 'correct' || (type === 'adjustment' && kind === 'solve') || rejudged;
@@ -63,7 +63,12 @@ export function News() {
     const last = entries.at(-1);
     const ownCode = last && !last.guess.clue && (last.status === 'queued' || last.clue === clue);
     if (!solved || (ownCode && (path === '' || path === 'c'))) return;
-    show({ icon: Sparkles, text: t.toast.solved(titleOf(clue), player), to: `clues/${clue}`, points });
+    show({
+      icon: Sparkles,
+      text: t.toast.solved({ clue: titleOf(clue), hasPlayer: !!player, player: player ?? '' }),
+      to: `clues/${clue}`,
+      points,
+    });
   });
   useAdded(notices.length, () => show({ icon: Megaphone, text: t.toast.notice, to: 'messages' }));
 

@@ -20,7 +20,7 @@ export function Tabs() {
           <span className="badge" aria-hidden="true">
             {format.number(badge)}
           </span>
-          <span className="visually-hidden"> {t.tabs.unread(badge)}</span>
+          <span className="visually-hidden"> {t.tabs.unread({ n: badge })}</span>
         </>
       )}
     </Link>

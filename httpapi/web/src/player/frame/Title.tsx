@@ -9,7 +9,8 @@ export function Title({ children, className }: { children: string; className?: s
   const preview = use(PreviewGame);
   useEffect(() => ref.current?.focus({ preventScroll: true }), []);
   useEffect(() => {
-    if (!preview) document.title = hunt && hunt !== children ? t.common.pageTitle(children, hunt) : children;
+    if (!preview)
+      document.title = hunt && hunt !== children ? t.common.pageTitle({ screen: children, hunt }) : children;
   }, [children, hunt]);
   return (
     <h1 ref={ref} className={className} tabIndex={-1}>

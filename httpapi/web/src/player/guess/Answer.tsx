@@ -107,17 +107,19 @@ function Controls({ clue, sender }: { clue: Clue; sender: Sender }) {
       )}
       {!!within && (
         <p className="row muted small">
-          <MapPin /> {t.clue.nearby(format.distance(within))}
+          <MapPin /> {t.clue.nearby({ distance: format.distance(within) })}
         </p>
       )}
       {(wait > 0 || clue.attempts_left !== undefined) && (
         <p className="row wrap numeric">
           {clue.attempts_left !== undefined && (
-            <Chip tone={clue.attempts_left === 1 ? 'bad' : 'neutral'}>{t.clue.attemptsLeft(clue.attempts_left)}</Chip>
+            <Chip tone={clue.attempts_left === 1 ? 'bad' : 'neutral'}>
+              {t.clue.attemptsLeft({ n: clue.attempts_left })}
+            </Chip>
           )}
           {wait > 0 && !paused && (
             <Chip tone="warn" icon={Timer}>
-              {t.clue.cooldown(format.clock(wait))}
+              {t.clue.cooldown({ time: format.clock(wait) })}
             </Chip>
           )}
         </p>
@@ -132,7 +134,8 @@ function WrongAnswerPrice({ clue: { wrong_answer: price, kinds } }: { clue: Clue
   if (!price || kinds.every((kind) => ['code', 'photo', 'staff'].includes(kind))) return null;
   return (
     <p className="row small">
-      <TriangleAlert /> {(price.only_if_solved ? t.clue.wrongPriceIfSolved : t.clue.wrongPrice)(describePrice(price))}
+      <TriangleAlert />{' '}
+      {(price.only_if_solved ? t.clue.wrongPriceIfSolved : t.clue.wrongPrice)({ price: describePrice(price) })}
     </p>
   );
 }
@@ -141,7 +144,7 @@ function Parts({ clue, found, needed }: { clue: Clue; found: number; needed: num
   return (
     <div className="stack tight">
       <p className="row wrap">
-        <strong>{t.clues.parts(found, needed)}</strong>
+        <strong>{t.clues.parts({ found: Math.min(found, needed), needed: needed })}</strong>
         {clue.accepted?.map((guess, i) => (
           <Chip key={i} tone="good">
             {describeGuess(guess, clue)}

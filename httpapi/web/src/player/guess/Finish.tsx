@@ -20,7 +20,7 @@ export function FinishDialog({ certain, ...rest }: Props) {
     <Confirm title={t.clue.finishTitle} action={t.clue.finish} {...rest}>
       <p>{certain ? t.clue.finishCodeHelp : t.clue.finishHelp}</p>
       <p>{t.clue.finishUnsent}</p>
-      {stillOpen > 0 && <Callout tone="warn">{t.clue.finishOpen(stillOpen)}</Callout>}
+      {stillOpen > 0 && <Callout tone="warn">{t.clue.finishOpen({ n: stillOpen })}</Callout>}
     </Confirm>
   );
 }

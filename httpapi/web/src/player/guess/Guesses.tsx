@@ -55,7 +55,7 @@ export function Guesses({ clue }: { clue: Clue }) {
         ))}
       </ul>
       {!all && events.length > SHOWN && (
-        <Button onClick={() => setAll(true)}>{t.guesses.showAll(events.length)}</Button>
+        <Button onClick={() => setAll(true)}>{t.guesses.showAll({ n: events.length })}</Button>
       )}
     </section>
   );

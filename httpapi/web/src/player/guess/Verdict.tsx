@@ -52,7 +52,9 @@ function Outcome({ entry, on }: { entry: ClueEntry; on?: string }) {
     <Callout {...style} title={label}>
       {clue && clue.id !== on && <Link to={`clues/${clue.id}`}>{clue.title}</Link>}
       <p>{result ? explain(result, entry, clue) : problemMessage(problem?.code)}</p>
-      {price && <p>{(price.only_if_solved ? t.verdict.costIfSolved : t.verdict.cost)(describePrice(price))}</p>}
+      {price && (
+        <p>{(price.only_if_solved ? t.verdict.costIfSolved : t.verdict.cost)({ price: describePrice(price) })}</p>
+      )}
       {result?.reply && <Markdown text={result.reply} />}
     </Callout>
   );
@@ -63,10 +65,13 @@ function explain(result: Submission, { guess, kept }: ClueEntry, clue?: Clue): s
   switch (result.verdict) {
     case 'incorrect':
       if (!result.clue) return t.verdict.unknownCode;
-      if (result.distance_m !== undefined) return t.verdict.missed(format.distance(result.distance_m));
+      if (result.distance_m !== undefined) return t.verdict.missed({ distance: format.distance(result.distance_m) });
       return guess.answer === undefined ? t.verdict.wrongPlace : describeGuess(guess, clue);
     case 'partial':
-      return result.parts && t.clues.parts(result.parts.found, result.parts.needed);
+      return (
+        result.parts &&
+        t.clues.parts({ found: Math.min(result.parts.found, result.parts.needed), needed: result.parts.needed })
+      );
     case 'pending':
       return t.verdict.pendingHelp;
     case 'duplicate':
@@ -91,7 +96,7 @@ function Queued({ entry: { problem, notBefore = 0 } }: { entry: ClueEntry }) {
   return (
     <Callout {...style} title={label}>
       {wait > 0 ? (
-        <span aria-live="off">{t.verdict.queuedUntil(format.clock(wait))}</span>
+        <span aria-live="off">{t.verdict.queuedUntil({ time: format.clock(wait) })}</span>
       ) : byRule ? (
         problemMessage(problem.code)
       ) : (
@@ -122,7 +127,7 @@ export function Solved({ clue, result, elsewhere }: { clue: Clue; result?: Submi
         </span>
         <div className="grow">
           <strong className="solved-title">
-            {result ? t.verdict.correct : solver ? t.clues.solvedBy(solver) : t.clues.states.solved}
+            {result ? t.verdict.correct : solver ? t.clues.solvedBy({ player: solver }) : t.clues.states.solved}
           </strong>
           <p className="muted" dir="auto">
             {elsewhere ? clue.title : answers?.join(', ')}
@@ -150,7 +155,9 @@ export function Unlocked({ clues }: { clues: Clue[] }) {
     <>
       <p className="eyebrow muted">{t.verdict.unlocked}</p>
       <ClueCards clues={clues.slice(0, MAX_UNLOCKED)} />
-      {clues.length > MAX_UNLOCKED && <p className="muted small">{t.verdict.more(clues.length - MAX_UNLOCKED)}</p>}
+      {clues.length > MAX_UNLOCKED && (
+        <p className="muted small">{t.verdict.more({ n: clues.length - MAX_UNLOCKED })}</p>
+      )}
     </>
   );
 }

@@ -72,7 +72,7 @@ function Locating() {
   const { fix } = usePosition(false);
   return (
     <p className="row muted" role="status">
-      <Spinner /> {fix ? t.position.improving(format.distance(fix.accuracy_m)) : t.position.locating}
+      <Spinner /> {fix ? t.position.improving({ accuracy: format.distance(fix.accuracy_m) }) : t.position.locating}
     </p>
   );
 }

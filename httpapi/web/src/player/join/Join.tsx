@@ -43,7 +43,7 @@ export function Join() {
       <div className="card stack">
         {session === 'expired' && team && (
           <Callout tone="warn" title={t.join.expired}>
-            {t.join.expiredHelp(team.name)} {queued > 0 && t.join.expiredQueued(queued)}
+            {t.join.expiredHelp({ team: team.name })} {queued > 0 && t.join.expiredQueued({ n: queued })}
           </Callout>
         )}
         {stationCode && (

@@ -49,9 +49,9 @@ function NoticeText({ privacy = {} }: Props) {
     <>
       <p>
         {words.stored} {privacy.public ? words.public : words.private}{' '}
-        {privacy.tile_host && words.tiles(privacy.tile_host)}
+        {privacy.tile_host && words.tiles({ host: privacy.tile_host })}
       </p>
-      <p>{retain ? words.retained(format.duration(retain)) : words.kept}</p>
+      <p>{retain ? words.retained({ period: format.duration(retain) }) : words.kept}</p>
     </>
   );
 }

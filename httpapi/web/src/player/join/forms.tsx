@@ -108,7 +108,7 @@ export function ConfirmForm({ code, team, privacy, onJoined, onCancel }: Invitat
         <span className="eyebrow muted">{t.join.joining}</span> <bdi>{team.name}</bdi>
       </h2>
       {state.session === 'joined' && state.team && state.team.id !== team.id && (
-        <Callout tone="warn">{t.join.switching(state.team.name)}</Callout>
+        <Callout tone="warn">{t.join.switching({ team: state.team.name })}</Callout>
       )}
       <NicknameField value={player} onChange={setPlayer} />
       <PrivacyNotice privacy={privacy} />

@@ -44,7 +44,7 @@ function AskDialog({ clue, onClose }: { clue?: Clue; onClose: () => void }) {
     <Dialog title={t.questions.ask} onClose={onClose}>
       <Form onSubmit={() => !busy && run(send)}>
         <div className="field">
-          <label htmlFor={id}>{clue ? t.questions.about(clue.title) : t.questions.label}</label>
+          <label htmlFor={id}>{clue ? t.questions.about({ clue: clue.title }) : t.questions.label}</label>
           <textarea
             ref={input}
             id={id}
@@ -72,7 +72,7 @@ export function Exchange({ asked, reply, isNew }: Question & { isNew?: boolean }
     <>
       <p className="facts">
         {isNew && <Chip tone="accent">{t.clues.states.new}</Chip>}
-        <bdi>{t.questions.askedBy(asked.player)}</bdi>
+        <bdi>{t.questions.askedBy({ hasPlayer: !!asked.player, player: asked.player ?? '' })}</bdi>
         <time dateTime={asked.at}>{format.time(asked.at)}</time>
       </p>
       <p className="plain-text" dir="auto">

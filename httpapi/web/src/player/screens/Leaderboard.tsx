@@ -102,9 +102,9 @@ function RankRow({ row, own, showDivision }: { row: Row; own: boolean; showDivis
         <bdi className="rank-name">{row.name}</bdi> {own && <Chip tone="accent">{t.leaderboard.you}</Chip>}
         <p className="facts">
           {row.status && <Chip tone={row.status === 'guest' ? 'info' : 'warn'}>{t.place.statuses[row.status]}</Chip>}
-          {hunt.ranking.includes('points') && <span>{t.leaderboard.solves(row.solves)}</span>}
+          {hunt.ranking.includes('points') && <span>{t.leaderboard.solves({ n: row.solves })}</span>}
           {timesOf(hunt, row).map(([criterion, time]) => (
-            <span key={criterion}>{t.leaderboard.times[criterion](time)}</span>
+            <span key={criterion}>{t.leaderboard.times[criterion]({ time })}</span>
           ))}
           {row.division && showDivision && <span>{divisionTitle(hunt, row.division)}</span>}
         </p>

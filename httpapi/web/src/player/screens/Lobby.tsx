@@ -23,7 +23,7 @@ export function Lobby() {
   return (
     <div className="page">
       <div className="stack tight">
-        <p className="eyebrow muted">{t.lobby.welcome(team.name)}</p>
+        <p className="eyebrow muted">{t.lobby.welcome({ team: team.name })}</p>
         <Title>{hunt.title}</Title>
       </div>
       <div className="hero brand">
@@ -55,8 +55,8 @@ function Limit({ limit }: { limit: number }) {
   const pressesStart = hunt.clock?.start === 'team' && !team.starts_at;
   return (
     <p className="muted">
-      {(pressesStart ? t.lobby.limit : t.lobby.limitFromStart)(format.duration(limit))}{' '}
-      {end && Date.parse(end) < start + limit && t.lobby.endsFirst(format.time(end, now))}
+      {(pressesStart ? t.lobby.limit : t.lobby.limitFromStart)({ limit: format.duration(limit) })}{' '}
+      {end && Date.parse(end) < start + limit && t.lobby.endsFirst({ time: format.time(end, now) })}
     </p>
   );
 }
@@ -72,7 +72,7 @@ function Countdown() {
       <strong className="hero-figure numeric" role="timer">
         {format.clock(Date.parse(start) - now)}
       </strong>
-      <p>{t.lobby.startsAt(format.time(start, now))}</p>
+      <p>{t.lobby.startsAt({ time: format.time(start, now) })}</p>
     </>
   );
 }
@@ -102,7 +102,7 @@ function StartButton() {
 }
 
 async function testLocation() {
-  return t.position.accuracy(format.distance((await locator.acquire()).accuracy_m));
+  return t.position.accuracy({ accuracy: format.distance((await locator.acquire()).accuracy_m) });
 }
 
 async function testCamera() {

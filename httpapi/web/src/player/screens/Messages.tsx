@@ -84,7 +84,7 @@ function Message({ clue, children }: { clue?: string; children: ReactNode }) {
       {children}
       {clue && (
         <Link to={`clues/${clue}`} className="button secondary">
-          {t.messages.about(titleOf(clue))}
+          {t.messages.about({ clue: titleOf(clue) })}
         </Link>
       )}
     </li>

@@ -64,8 +64,8 @@ function Summary({ rank, row, held }: { rank?: number; row?: Row; held?: boolean
       <p className="eyebrow">
         <bdi>{team.name}</bdi>
       </p>
-      {placed && <strong className="hero-figure">{t.results.rank(rank)}</strong>}
-      {placed && division && <p dir="auto">{t.results.inDivision(division.title)}</p>}
+      {placed && <strong className="hero-figure">{t.results.rank({ n: rank })}</strong>}
+      {placed && division && <p dir="auto">{t.results.inDivision({ division: division.title })}</p>}
       {status && <p>{t.place.reasons[status]}</p>}
       {held && !status && <strong>{t.results.held}</strong>}
       <dl className="figures">
@@ -77,7 +77,9 @@ function Summary({ rank, row, held }: { rank?: number; row?: Row; held?: boolean
         ))}
       </dl>
       {(clock.elapsed || row?.solve_time) && team.penalty && (
-        <p className="muted small">{t.results.includesPenalty(format.signedDuration(parseDuration(team.penalty)))}</p>
+        <p className="muted small">
+          {t.results.includesPenalty({ time: format.signedDuration(parseDuration(team.penalty)) })}
+        </p>
       )}
       {placed && hunt.state !== 'closed' && hunt.state !== 'ended' && (
         <p className="muted small">{t.results.provisional}</p>

@@ -36,7 +36,7 @@ export function Station() {
           <QrCode />
         </span>
         <Title>{t.code.found}</Title>
-        {code && <p className="muted">{t.code.foundHelp(team.name)}</p>}
+        {code && <p className="muted">{t.code.foundHelp({ team: team.name })}</p>}
       </div>
       <div>
         {code && (

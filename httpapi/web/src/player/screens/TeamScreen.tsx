@@ -36,8 +36,8 @@ export function TeamScreen() {
       <div className="stack tight">
         <Title>{team.name}</Title>
         <p className="row wrap">
-          {hunt.ranking.includes('points') && <Chip tone="accent">{t.common.points(team.score)}</Chip>}
-          <Chip>{t.leaderboard.solves(team.solves)}</Chip>
+          {hunt.ranking.includes('points') && <Chip tone="accent">{t.common.points({ n: team.score })}</Chip>}
+          <Chip>{t.leaderboard.solves({ n: team.solves })}</Chip>
           {team.division && <Chip>{divisionTitle(hunt, team.division)}</Chip>}
           {team.place_status && <Chip tone="info">{t.place.statuses[team.place_status]}</Chip>}
           {team.kind === 'test' && <Chip tone="info">{t.team.test}</Chip>}
@@ -136,7 +136,7 @@ function SignOut() {
           onConfirm={signOut}
           onClose={() => setAsking(false)}
         >
-          {queued > 0 && <Callout tone="bad">{t.team.signOutQueued(queued)}</Callout>}
+          {queued > 0 && <Callout tone="bad">{t.team.signOutQueued({ n: queued })}</Callout>}
           <p>{t.team.signOutHelp}</p>
         </Confirm>
       )}

@@ -14,14 +14,18 @@ export function Timeline() {
   );
   const items = timeline.flatMap((event) => {
     const title = titleOf(event.clue);
-    const text = declined.has(event) ? t.timeline.events.photo_rejected(title) : describeEvent(event, title);
-    const bonus = (event.bonus ?? 0) > 0 ? t.timeline.bonus(t.common.points(event.bonus!)) : undefined;
+    const text = declined.has(event) ? t.timeline.events.photo_rejected({ clue: title }) : describeEvent(event, title);
+    const bonus =
+      (event.bonus ?? 0) > 0 ? t.timeline.bonus({ points: t.common.points({ n: event.bonus! }) }) : undefined;
     const note = event.reason ?? event.text ?? bonus ?? event.player;
     return text ? [<Item key={event.seq} {...event} text={text} note={note} />] : [];
   });
   const rate = hunt.clock?.late_penalty;
   if (clock.late_points && rate) {
-    const note = t.timeline.lateRate(t.common.points(rate.points), format.duration(parseDuration(rate.per)));
+    const note = t.timeline.lateRate({
+      cost: t.common.points({ n: rate.points }),
+      per: format.duration(parseDuration(rate.per)),
+    });
     items.push(<Item key="late" text={t.timeline.late} note={note} points={-clock.late_points} />);
   }
   return (
@@ -61,7 +65,7 @@ function Item({
         {text}
         <p className="facts">
           {at && <time dateTime={at}>{format.time(at)}</time>}{' '}
-          {played_at && <time dateTime={played_at}>{t.timeline.playedAt(format.time(played_at))}</time>}{' '}
+          {played_at && <time dateTime={played_at}>{t.timeline.playedAt({ time: format.time(played_at) })}</time>}{' '}
           {note && <bdi>{note}</bdi>}
         </p>
       </div>

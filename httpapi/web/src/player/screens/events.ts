@@ -1,5 +1,5 @@
 import type { TeamEvent } from '../../data';
-import { t } from '../../i18n';
+import { fill, t } from '../../i18n';
 
 /**
  * Returns the timeline's sentence for an event at the clue with the given title. Events that changed neither progress,
@@ -8,19 +8,19 @@ import { t } from '../../i18n';
 export function describeEvent(event: TeamEvent, clue: string): string | undefined {
   const words = t.timeline;
   const sentence = words.events[event.type as keyof typeof words.events];
-  if (sentence) return sentence(clue);
+  if (sentence) return fill(sentence, { clue });
   switch (event.type) {
     case 'rejudged':
       if (event.after === event.before)
-        return event.after === 'solved' ? words.rejudged.moved(clue) : words.rejudged.parts(clue);
-      if (event.after === 'solved') return words.rejudged.solved(clue);
-      return event.before === 'solved' ? words.rejudged.revoked(clue) : words.rejudged.parts(clue);
+        return event.after === 'solved' ? words.rejudged.moved({ clue }) : words.rejudged.parts({ clue });
+      if (event.after === 'solved') return words.rejudged.solved({ clue });
+      return event.before === 'solved' ? words.rejudged.revoked({ clue }) : words.rejudged.parts({ clue });
     case 'adjustment':
-      return words.adjustments[event.kind as keyof typeof words.adjustments]?.(clue) ?? words.corrected;
+      return fill(words.adjustments[event.kind as keyof typeof words.adjustments] ?? words.corrected, { clue });
     case 'submission':
-      if (event.verdict === 'correct') return words.solved(clue);
+      if (event.verdict === 'correct') return words.solved({ clue });
   }
   if (event.points === 0 && !event.penalty) return undefined;
   if (event.type !== 'submission') return words.corrected;
-  return event.verdict === 'incorrect' ? words.wrong(clue) : words.guess(clue);
+  return event.verdict === 'incorrect' ? words.wrong({ clue }) : words.guess({ clue });
 }

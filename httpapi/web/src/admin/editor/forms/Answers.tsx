@@ -2,7 +2,7 @@
 
 import { Plus, X } from 'lucide-preact';
 import type { ReactNode } from 'preact/compat';
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog, inSentence } from '../../../i18n/console';
 import { Button, IconButton } from '../../../ui/Button';
 import { Checkbox } from '../../ui';
 import { asList, asObject, asText, equal, isObject, type Cursor, type JsonObject, type Value } from '../json';
@@ -54,7 +54,7 @@ export function Answers({ clue, stations }: { clue: Cursor; stations: JsonObject
   const [answers, require] = [tidied.at('answers'), clue.at('require')];
   const counts = answers.items
     .slice(2)
-    .map((_, i): [string, string] => [String(i + 2), catalog.answers.require.some(i + 2)]);
+    .map((_, i): [string, string] => [String(i + 2), catalog.answers.require.some({ n: i + 2 })]);
   return (
     <>
       <Items at={answers} name={catalog.answers.name} add={{ label: catalog.answers.add, item: () => '' }}>
@@ -275,13 +275,13 @@ function Choices({ clue, answer }: Props) {
     <>
       <p className="muted small">{catalog.answers.choicesHelp}</p>
       {choices.items.map((choice, i) => {
-        const [id, name] = [choice.at('id').text, catalog.answers.choice(i + 1)];
+        const [id, name] = [choice.at('id').text, catalog.answers.choice({ n: i + 1 })];
         return (
           <div key={i} className="editor-choice">
             <input
               type={(multiple ? 'checkbox' : 'radio') as 'radio'}
               name={value.path.join()}
-              aria-label={catalog.answers.marked(name)}
+              aria-label={catalog.answers.marked({ name })}
               checked={selected.includes(id)}
               onChange={() => value.set(multiple ? toggled(id) : id)}
             />
@@ -289,7 +289,7 @@ function Choices({ clue, answer }: Props) {
               <IconButton
                 variant="quiet"
                 icon={X}
-                label={catalog.form.remove(name)}
+                label={catalog.form.remove({ name: inSentence(name) })}
                 onClick={() => remove(choice, id)}
               />
             </TextField>

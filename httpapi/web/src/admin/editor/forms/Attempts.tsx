@@ -1,4 +1,4 @@
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog } from '../../../i18n/console';
 import { parseDuration } from '../../../i18n/format';
 import { describePrice } from '../../../player/clues/summary';
 import { Checkbox } from '../../ui';
@@ -19,8 +19,9 @@ export function Attempts({ at, inherited }: { at: Cursor; inherited?: Cursor }) 
     cost: asNumber(cost) ?? 0,
     penalty: parseDuration(asText(penalty)) ? asText(penalty) : '',
   });
-  const allowed = typeof effective === 'number' ? catalog.attempts.summary(effective) : catalog.attempts.unlimited;
-  const summary = price ? catalog.attempts.priced(allowed, price) : allowed;
+  const allowed =
+    typeof effective === 'number' ? catalog.attempts.summary({ n: effective }) : catalog.attempts.unlimited;
+  const summary = price ? catalog.attempts.priced({ allowed, price }) : allowed;
   return (
     <Section title={catalog.attempts.title} of={[at]} summary={summary}>
       <GroupProblems at={at} />

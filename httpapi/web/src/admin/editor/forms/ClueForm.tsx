@@ -1,7 +1,7 @@
 import { Paperclip } from 'lucide-preact';
 import type { ReactNode } from 'preact/compat';
 import { format, t } from '../../../i18n';
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { asNumber, asObject, isObject, type Cursor, type JsonObject, type Value } from '../json';
 import { itemsOf, newHintId, removeHint, titleOf } from '../items';
@@ -89,7 +89,7 @@ export function ClueForm({ hunt, at: clue, idField }: ItemFormProps) {
 }
 
 function Hints({ at }: { at: Cursor }) {
-  const names = at.items.map((hint, i): [string, string] => [hint.at('id').text, catalog.hints.name(i + 1)]);
+  const names = at.items.map((hint, i): [string, string] => [hint.at('id').text, catalog.hints.name({ n: i + 1 })]);
   return (
     <f.Items
       at={at}
@@ -99,7 +99,7 @@ function Hints({ at }: { at: Cursor }) {
     >
       {(hint) => (
         <>
-          <MarkdownField at={hint.at('text')} label={catalog.hints.name(Number(hint.path.at(-1)) + 1)} />
+          <MarkdownField at={hint.at('text')} label={catalog.hints.name({ n: Number(hint.path.at(-1)) + 1 })} />
           <Price at={hint} />
           <f.More of={[hint.at('requires'), hint.at('at')]}>
             {(names.length > 1 || hint.at('requires').text) && (
@@ -145,10 +145,10 @@ function Place({ clue, station }: { clue: Cursor; station?: JsonObject }) {
     <f.Section title={catalog.place.title} of={[location]} summary={summary}>
       {station && location.value === undefined && (
         <Button className="editor-add" onClick={() => location.set({ show: 'exact' })}>
-          {catalog.place.useStation(titleOf(station))}
+          {catalog.place.useStation({ station: titleOf(station) })}
         </Button>
       )}
-      {atStation && <p className="muted small">{catalog.place.atStation(atStation)}</p>}
+      {atStation && <p className="muted small">{catalog.place.atStation({ station: atStation })}</p>}
       <PointField
         path={location.path}
         point={point}
@@ -195,7 +195,7 @@ function Scoring({ clue }: { clue: Cursor }) {
     <f.Section
       title={catalog.scoring.title}
       of={[scoring, clue.at('first_solves')]}
-      summary={kind ? summary : t.common.points(points)}
+      summary={kind ? summary : t.common.points({ n: points })}
     >
       <f.SelectField
         exact

@@ -1,4 +1,4 @@
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog } from '../../../i18n/console';
 import { useHunt } from '../../data';
 import { Checkbox } from '../../ui';
 import { newId, slug } from '../items';

@@ -1,4 +1,4 @@
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { asObject, type Value } from '../json';
 import { itemsOf, mapItems } from '../items';
@@ -37,7 +37,7 @@ export function RoundForm({ hunt, at: round, idField }: ItemFormProps) {
         {order && <NumberField at={open.at('open')} label={catalog.round.open} placeholder="1" />}
         {loose > 0 && (
           <Button className="editor-add" onClick={adopt}>
-            {catalog.round.adopt(loose)}
+            {catalog.round.adopt({ n: loose })}
           </Button>
         )}
       </div>

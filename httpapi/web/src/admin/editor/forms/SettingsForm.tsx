@@ -1,7 +1,7 @@
 import { Upload } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../../i18n';
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog } from '../../../i18n/console';
 import { parseDuration } from '../../../i18n/format';
 import { defaultMap } from '../../data';
 import { asList, asObject, type Cursor, type Value } from '../json';
@@ -39,7 +39,7 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
       <f.Section
         title={words.schedule}
         of={of('starts_at', 'ends_at', 'time_zone', 'after_end', 'freeze_at', 'reveal')}
-        summary={words.scheduleSummary(times[0]!, times[1]!)}
+        summary={words.scheduleSummary({ hasStart: !!times[0], start: times[0]!, hasEnd: !!times[1], end: times[1]! })}
       >
         <f.TimeField at={hunt.at('starts_at')} label={words.starts} hint={words.startsHelp} />
         <f.TimeField at={hunt.at('ends_at')} label={words.ends} hint={words.endsHelp} />
@@ -102,7 +102,7 @@ function Privacy({ hunt }: { hunt: Cursor }) {
   const privacy = hunt.at('privacy').optional;
   const retain = privacy.at('retain');
   const describe = (period: string) =>
-    parseDuration(period) ? words.eraseAfter(format.duration(parseDuration(period))) : words.keep;
+    parseDuration(period) ? words.eraseAfter({ period: format.duration(parseDuration(period)) }) : words.keep;
   const options = Object.fromEntries([...PERIODS, 'forever'].map((period) => [period, describe(period)]));
   return (
     <f.Section title={words.privacy} of={[privacy, hunt.at('public')]} summary={describe(retain.text)}>
@@ -223,7 +223,7 @@ function Background({ at }: { at: Cursor }) {
         at={at.with(kind, setKind)}
         label={words.background}
         options={words.backgrounds}
-        hint={words.backgroundHelp[kind]}
+        hint={kind ? words.backgroundHelp[kind] : undefined}
       />
       {kind === 'tiles' && (
         <f.TextField verbatim at={map.at('tiles')} label={words.tiles} placeholder={words.tilesExample} />

@@ -1,5 +1,5 @@
 import { format } from '../../../i18n';
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog } from '../../../i18n/console';
 import { newId, titleOf } from '../items';
 import { asObject, type Cursor, type JsonObject } from '../json';
 import { pointOf } from '../places';
@@ -25,7 +25,7 @@ export function Stations({ hunt }: { hunt: Cursor }) {
       <f.Items
         at={stations}
         name={words.name}
-        add={{ label: words.add, item: () => ({ id: newId('station'), title: words.name(ids.length + 1) }) }}
+        add={{ label: words.add, item: () => ({ id: newId('station'), title: words.name({ n: ids.length + 1 }) }) }}
         onRemove={(index) => edit((document) => removeStation(document, ids[index]!))}
       >
         {(station) => {
@@ -37,7 +37,7 @@ export function Stations({ hunt }: { hunt: Cursor }) {
                 at={station.at('title')}
                 label={words.label}
                 placeholder={id.text}
-                hint={words.solves(clues)}
+                hint={describeSolves(clues)}
               />
               {clues.length > 0 && <GroupProblems at={station} />}
               <f.More of={['lat', 'lon', 'code', 'id'].map((field) => station.at(field))}>
@@ -66,4 +66,10 @@ export function Stations({ hunt }: { hunt: Cursor }) {
       </f.Items>
     </f.Section>
   );
+}
+
+function describeSolves(titles: string[]): string {
+  if (titles.length === 0) return words.solves.none;
+  if (titles.length > 3) return words.solves.many({ n: titles.length });
+  return words.solves.few({ titles: format.list(titles.map((title) => words.solves.title({ title }))) });
 }

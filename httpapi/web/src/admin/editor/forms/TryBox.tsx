@@ -2,7 +2,7 @@ import { useRef, useState } from 'preact/compat';
 import { asApiError } from '../../../data/api';
 import type { Schemas } from '../../../data/model';
 import { format } from '../../../i18n';
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { Callout } from '../../../ui/Callout';
 import { Field } from '../../../ui/Field';
@@ -60,7 +60,7 @@ export function TryBox({ document, clue }: { document: JsonObject; clue: JsonObj
             tone={tones[trial.verdict as keyof typeof tones] ?? 'neutral'}
             title={catalog.trial.verdicts[trial.verdict]}
           >
-            {trial.distance_m !== undefined && catalog.trial.distance(format.distance(trial.distance_m))}
+            {trial.distance_m !== undefined && catalog.trial.distance({ distance: format.distance(trial.distance_m) })}
             {trial.reply && <Markdown text={trial.reply} />}
           </Callout>
         )}

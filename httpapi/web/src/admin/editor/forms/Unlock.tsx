@@ -1,4 +1,4 @@
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog } from '../../../i18n/console';
 import { describe, kindOf, titles, type Kind } from '../conditions';
 import { asList, asObject, isObject, type Cursor, type Json, type JsonObject, type Value } from '../json';
 import { idOf, itemsOf, titleOf, type List } from '../items';

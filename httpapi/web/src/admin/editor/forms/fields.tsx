@@ -3,7 +3,7 @@
 import { ChevronRight, Plus, X } from 'lucide-preact';
 import { useEffect, useId, useState, type ComponentProps, type ReactNode } from 'preact/compat';
 import { format } from '../../../i18n';
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog, inSentence } from '../../../i18n/console';
 import { parseDuration } from '../../../i18n/format';
 import { Button, IconButton } from '../../../ui/Button';
 import { Checkbox, timeInput } from '../../ui';
@@ -301,7 +301,7 @@ export function Section({ title, of, summary, open: initially = false, children 
 interface ItemsProps {
   at: Cursor;
   /** Names the item with a number from 1. */
-  name: (n: number) => string;
+  name: (values: { n: number }) => string;
   add?: { label: string; item: () => Json };
   /** Replaces the plain removal of the item with an index, if others refer to it. */
   onRemove?: (index: number) => void;
@@ -313,12 +313,12 @@ export function Items({ at, name, add, onRemove, children }: ItemsProps) {
   return (
     <>
       {at.items.map((item, i) => (
-        <div key={i} className="editor-item" role="group" aria-label={name(i + 1)}>
+        <div key={i} className="editor-item" role="group" aria-label={name({ n: i + 1 })}>
           <div className="stack form grow">{children(item)}</div>
           <IconButton
             variant="quiet"
             icon={X}
-            label={catalog.form.remove(name(i + 1))}
+            label={catalog.form.remove({ name: inSentence(name({ n: i + 1 })) })}
             onClick={() => (onRemove ? onRemove(i) : item.set(undefined))}
           />
         </div>

@@ -2,7 +2,7 @@
 
 import { ImagePlus, type LucideIcon } from 'lucide-preact';
 import { useRef, useState } from 'preact/compat';
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog } from '../../../i18n/console';
 import { shrinkPhoto } from '../../../player/device/photo';
 import { Button } from '../../../ui/Button';
 import { Alert } from '../../../ui/Callout';
@@ -69,7 +69,7 @@ export function UploadButton({ icon, label, picture, multiple, quiet, prepare, o
 export function UploadProgress({ name, fraction }: { name: string; fraction: number }) {
   return (
     <label className="editor-upload small muted">
-      {catalog.uploads.sending(name)}
+      {catalog.uploads.sending({ name })}
       <progress value={fraction} />
     </label>
   );

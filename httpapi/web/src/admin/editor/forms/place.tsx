@@ -1,5 +1,5 @@
 import { LocateFixed } from 'lucide-preact';
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog } from '../../../i18n/console';
 import { locator } from '../../../player/device/position';
 import { useAction } from '../../../player/errors';
 import { IconButton } from '../../../ui/Button';

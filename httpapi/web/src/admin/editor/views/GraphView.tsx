@@ -2,7 +2,7 @@ import { graphlib, layout } from '@dagrejs/dagre';
 import { Layers, Minus, Plus, Workflow } from 'lucide-preact';
 import { memo, useLayoutEffect, useMemo, useRef, useState } from 'preact/compat';
 import { t } from '../../../i18n';
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog } from '../../../i18n/console';
 import { IconButton } from '../../../ui/Button';
 import { Empty } from '../../../ui/Empty';
 import { describe, titles } from '../conditions';
@@ -107,7 +107,9 @@ export default function GraphView({ document, check, problems, selection, select
       {(faults.length > 0 || independent.length > 0) && (
         <div className="editor-notes-bar" role="group" aria-label={catalog.graph.notes} tabIndex={0}>
           <Messages problems={faults} />
-          {independent.length > 0 && <p className="muted small">{catalog.graph.independent(independent.length)}</p>}
+          {independent.length > 0 && (
+            <p className="muted small">{catalog.graph.independent({ n: independent.length })}</p>
+          )}
         </div>
       )}
     </div>

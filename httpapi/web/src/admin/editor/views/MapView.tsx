@@ -2,7 +2,7 @@ import L from 'leaflet';
 import { Crosshair, LocateFixed, MapPin, MapPinPlus, Move, Pencil, Search } from 'lucide-preact';
 import { use, useCallback, useEffect, useState } from 'preact/compat';
 import { t } from '../../../i18n';
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog } from '../../../i18n/console';
 import { boundsOf, type Background } from '../../../map/background';
 import { MapCanvas, MapControls, PLACE_ZOOM, showBounds } from '../../../map/canvas';
 import { BackgroundLayer } from '../../../map/layers';
@@ -113,7 +113,7 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
     setPlacing(undefined);
     if (target) return onChange(idOf(target), (clue) => places.placeClue(clue, point));
     const id = newId('station');
-    const title = catalog.map.station(clues.length + 1);
+    const title = catalog.map.station({ n: clues.length + 1 });
     const shared = kind === 'shared';
     const location = shared ? { show: 'exact' } : { ...point };
     const answers = shared ? [{ kind: 'code', station: id }] : places.stationKinds[kind](point);
@@ -214,7 +214,11 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
       <div className="editor-map-status row wrap small" role="status">
         <span className="grow muted">
           {backgroundProblem ??
-            (!close ? catalog.map.zoomIn : target ? catalog.map.tapToPlace(titleOf(target)) : catalog.map.tap)}
+            (!close
+              ? catalog.map.zoomIn
+              : target
+                ? catalog.map.tapToPlace({ title: titleOf(target) })
+                : catalog.map.tap)}
         </span>
         {bare && (
           <Button onClick={() => editor.edit((latest) => ({ ...latest, map: defaultMap }))}>
@@ -225,7 +229,7 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
           <Button
             className="editor-narrow"
             icon={Pencil}
-            aria-label={catalog.map.editLabel(titleOf(selected))}
+            aria-label={catalog.map.editLabel({ title: titleOf(selected) })}
             onClick={() => select({ list: 'clues', id: idOf(selected) })}
           >
             {catalog.map.edit}

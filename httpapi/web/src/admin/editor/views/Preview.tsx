@@ -4,7 +4,7 @@ import { Smartphone } from 'lucide-preact';
 import { useEffect, useMemo, useState } from 'preact/compat';
 import { PreviewGame, type Clue, type Game, type GameState, type Schemas } from '../../../data';
 import { Cell } from '../../../data/observable';
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog } from '../../../i18n/console';
 import { ClueBody } from '../../../player/clues/ClueScreen';
 import { Alert } from '../../../ui/Callout';
 import { Empty } from '../../../ui/Empty';

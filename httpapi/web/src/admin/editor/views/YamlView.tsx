@@ -1,6 +1,6 @@
 import { Download } from 'lucide-preact';
 import { useRef } from 'preact/compat';
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog } from '../../../i18n/console';
 import { IconButton } from '../../../ui/Button';
 import { saveFile } from '../../data';
 import { ProblemIcon } from '../forms/problems';
@@ -62,7 +62,7 @@ export default function YamlView({ hunt, editor, document, unparsed, check, prob
               <button type="button" className="editor-problem-link" onClick={() => goTo(line)}>
                 <ProblemIcon tone={tone} />
                 <span>
-                  <strong>{catalog.yaml.line(line)}</strong> {path && `${path}: `}
+                  <strong>{catalog.yaml.line({ n: line })}</strong> {path && `${path}: `}
                   {detail}
                 </span>
               </button>

@@ -3,7 +3,7 @@
 import L from 'leaflet';
 import { QrCode } from 'lucide-preact';
 import { memo, useEffect, type KeyboardEvent } from 'preact/compat';
-import { catalog } from '../../../i18n/admin/editor';
+import { editor as catalog } from '../../../i18n/console';
 import { Marker } from '../../../map/layers';
 import { asObject, getIn, setIn, type JsonObject } from '../json';
 import { idOf, titleOf } from '../items';
@@ -80,7 +80,7 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
         <button
           type="button"
           className="pin"
-          aria-label={catalog.map.pin(titleOf(clue))}
+          aria-label={catalog.map.pin({ title: titleOf(clue) })}
           aria-pressed={selected}
           onClick={() => onSelect(id)}
           onKeyDown={(event) => moveByKey(event, map, pin, (to) => movePoint(0)(to, `keys ${id}`))}
@@ -110,7 +110,7 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
               <span
                 className="editor-handle"
                 title={catalog.map.radius}
-                data-label={catalog.map.meters(circle.radius)}
+                data-label={catalog.map.meters({ n: circle.radius })}
               />
             </Marker>
           );
@@ -157,7 +157,7 @@ export function SharedStation({ map, station, selected, labeled, onSelect, onMov
       <button
         type="button"
         className="editor-station"
-        aria-label={catalog.map.shared(titleOf(station))}
+        aria-label={catalog.map.shared({ title: titleOf(station) })}
         aria-pressed={selected}
         onClick={() => onSelect(id)}
         onKeyDown={(event) => moveByKey(event, map, point, (to) => move(to, `keys station ${id}`))}

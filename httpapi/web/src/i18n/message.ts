@@ -1,0 +1,52 @@
+/** Formats ICU messages that build/messages.ts has parsed. */
+
+/** Literal text, an argument, a number, or a choice between cases. */
+export type Part =
+  | string
+  | [argument: string, kind?: 'number']
+  | [argument: string, kind: 'select' | Intl.PluralRuleType, cases: Record<string, Part[]>];
+
+/** Messages by name, in nested groups. A message without arguments is a string. */
+export interface Compiled {
+  [name: string]: string | Part[] | Compiled;
+}
+
+type Values = Record<string, string | number | boolean>;
+
+/** Returns the catalog in which each message that has arguments is a function of them. */
+export function bind(compiled: Compiled, locale: string, rightToLeft = false): unknown {
+  const counts = new Intl.NumberFormat(locale);
+  const digits = new Intl.NumberFormat(locale, { useGrouping: false, maximumFractionDigits: 9 });
+  const rules = { cardinal: new Intl.PluralRules(locale), ordinal: new Intl.PluralRules(locale, { type: 'ordinal' }) };
+
+  function formatPart(part: Part, values: Values): string {
+    if (typeof part === 'string') return part;
+    const value = values[part[0]];
+    if (part.length === 3) {
+      const [, kind, cases] = part;
+      const chosen =
+        kind === 'select' ? cases[String(value)] : (cases[`=${value}`] ?? cases[rules[kind].select(Number(value))]);
+      return formatParts(chosen ?? cases.other!, values);
+    }
+    if (typeof value === 'number') return (part[1] ? counts : digits).format(value);
+    // The isolates keep a name in another script from reordering the sentence around it.
+    return rightToLeft ? `\u2068${value}\u2069` : String(value);
+  }
+
+  function formatParts(parts: Part[], values: Values): string {
+    return parts.map((part) => formatPart(part, values)).join('');
+  }
+
+  function bindEntry(entry: Compiled[string]): unknown {
+    if (typeof entry === 'string') return entry;
+    if (Array.isArray(entry)) return (values: Values) => formatParts(entry, values);
+    return Object.fromEntries(Object.entries(entry).map(([name, child]) => [name, bindEntry(child)]));
+  }
+
+  return bindEntry(compiled);
+}
+
+/** Formats a message that was looked up in a group in which only some have arguments. */
+export function fill<V>(message: string | ((values: NoInfer<V>) => string), values: V): string {
+  return typeof message === 'string' ? message : message(values);
+}
