@@ -24,6 +24,7 @@ var unaudited = map[string]string{
 	"checkConsistency": "it only compares replicas",
 	"signIn":           "it grants nothing beyond its token",
 	"signOut":          "it only ends a session",
+	"acceptInvitation": "its actor is the colleague; TestInvitedOrganizer checks its record",
 	"joinTeam":         "a player does it, and it stores nothing",
 	"claimInboxItem":   "a claim is a lease of two minutes, which the console renews",
 	"repairHuntTime":   "it changes nothing under a right clock; TestRepairTime checks its record",
@@ -44,6 +45,8 @@ POST H/judges {"name": "Grace"} > JUDGE
 DELETE H/judges/$JUDGE
 POST H/displays {"name": "Hall"} > DISPLAY
 DELETE H/displays/$DISPLAY
+POST H/colleagues {"name": "Alan", "role": "judge"} > COLLEAGUE
+DELETE H/colleagues/$COLLEAGUE
 POST H/media unused > FILE
 DELETE H/media/$FILE
 DELETE H/teams/blue

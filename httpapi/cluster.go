@@ -50,6 +50,11 @@ type Tokens interface {
 	CreateDelegated(
 		ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
 	) (controller.Token, string, error)
+	// Invite returns the secret of an invitation, which AcceptInvitation exchanges for that of a token.
+	Invite(
+		ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
+	) (controller.Token, string, error)
+	AcceptInvitation(ctx context.Context, secret, nonce string, dryRun bool) (controller.Token, string, error)
 	RevokeToken(ctx context.Context, act audit.Act, id string) error
 	ListTokens(ctx context.Context) ([]controller.Token, error)
 	// CreateSession returns the secret of a new session of the token with the given id.

@@ -63,6 +63,9 @@ POST H/judges {"name": "Grace", "ttl": "12h"}
 GET H/judges
 POST H/displays {"name": "Assembly hall"}
 GET H/displays
+POST H/colleagues {"name": "Alan", "role": "organizer"} > COLLEAGUE
+POST /invitations:accept {"invitation": "cairn_i_$COLLEAGUE", "nonce": "T4kq9ZrW2mXv7LcB1nYs8D"}
+GET H/colleagues
 POST T/requests {"clue": "tower", "text": "Is the tower open today?"} > QUESTION
 POST H/media?team=red $PNG > MEDIA
 -POST T/submissions {"clue": "statue", "media": "$MEDIA"}

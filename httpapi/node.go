@@ -54,6 +54,20 @@ func (n Node) CreateDelegated(
 	return n.Auth().CreateDelegated(ctx, act, role, hunt, name, ttl)
 }
 
+// Invite implements Tokens.
+func (n Node) Invite(
+	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
+) (controller.Token, string, error) {
+	return n.Auth().Invite(ctx, act, role, hunt, name, ttl)
+}
+
+// AcceptInvitation implements Tokens.
+func (n Node) AcceptInvitation(
+	ctx context.Context, secret, nonce string, dryRun bool,
+) (controller.Token, string, error) {
+	return n.Auth().AcceptInvitation(ctx, secret, nonce, dryRun)
+}
+
 // RevokeToken implements Tokens.
 func (n Node) RevokeToken(ctx context.Context, act audit.Act, id string) error {
 	return n.Auth().RevokeToken(ctx, act, id)

@@ -114,6 +114,11 @@ POST   /v1/hunts/maze/displays                          a    f     f    f    f  
 GET    /v1/hunts/maze/displays                          a    f     f    f    f        y    y      y     f
 DELETE /v1/hunts/maze/displays/tk-0005                  a    f     f    f    f        y    y      y     f
 DELETE /v1/hunts/maze/displays/tk-0004                  a    f     f    f    f        n    n      n     f
+POST   /v1/hunts/maze/colleagues                        a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/colleagues                        a    f     f    f    f        y    y      y     f
+DELETE /v1/hunts/maze/colleagues/tk-0004                a    f     f    f    f        y    y      y     f
+DELETE /v1/hunts/maze/colleagues/tk-maze                a    f     f    f    f        n    n      n     f
+POST   /v1/invitations:accept                           n    n     n    n    n        n    n      n     n
 POST   /v1/imports                                      a    f     f    f    y        y    y      y     f
 POST   /v1/session                                      y    y     y    y    y        y    y      y     y
 DELETE /v1/session                                      y    y     y    y    y        y    y      y     y
@@ -229,6 +234,8 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts/maze/displays":              `{"name":"Hall"}`,
 	"POST /v1/hunts/maze/join":                  `{"code":"AAAA-AAAA-AAAA"}`,
 	"POST /v1/imports":                          "title,answer\nGate,iron\n",
+	"POST /v1/hunts/maze/colleagues":            `{"name":"Ada","role":"judge"}`,
+	"POST /v1/invitations:accept":               `{"invitation":"cairn_i_x","nonce":"` + sessionKey + `"}`,
 	"POST /v1/session":                          `{"token":"` + apitest.Organizer + `"}`,
 	"POST /v1/hunts/maze/erase":                 `{"photos":true}`,
 	"POST /v1/hunts/maze/notices":               `{"text":"Lunch"}`,

@@ -87,6 +87,7 @@ func TestDocumentedLimits(t *testing.T) {
 		limit  any
 	}{
 		{rest.CreateJudge.Operation, "have %d judges", controller.MaxDelegated},
+		{rest.InviteColleague.Operation, "have %d invited", controller.MaxInvitedOrganizers},
 		{rest.CreateDisplay.Operation, "have %d,", controller.MaxDelegated},
 		{rest.AskQuestion.Operation, "have %d unanswered", rules.MaxOpenQuestions},
 		{rest.AskQuestion.Operation, "and %d in all", rules.MaxQuestions},

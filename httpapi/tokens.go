@@ -26,14 +26,22 @@ var tokenRoutes = []route{
 	bind(rest.RevokeToken, revokeToken),
 }
 
-// createDelegated creates a token for a judge or a display of the hunt.
-func createDelegated(c *call, role string, in rest.NewHuntToken) (*rest.TokenCreated, error) {
-	name, err := document.CleanName(in.Name)
+func cleanTokenName(typed string) (string, error) {
+	name, err := document.CleanName(typed)
 	if err != nil {
-		return nil, problem.Invalid("name", err.Error())
+		return "", problem.Invalid("name", err.Error())
 	}
 	if len(name) > controller.MaxTokenName {
-		return nil, problem.Invalid("name", fmt.Sprintf("has more than %d bytes", controller.MaxTokenName))
+		return "", problem.Invalid("name", fmt.Sprintf("has more than %d bytes", controller.MaxTokenName))
+	}
+	return name, nil
+}
+
+// createDelegated creates a token for a judge or a display of the hunt.
+func createDelegated(c *call, role string, in rest.NewHuntToken) (*rest.TokenCreated, error) {
+	name, err := cleanTokenName(in.Name)
+	if err != nil {
+		return nil, err
 	}
 	ttl, err := checkNewToken(&rest.NewToken{Role: role, Hunt: c.session.Ref().ID, TTL: in.TTL})
 	if err != nil {
@@ -46,11 +54,11 @@ func createDelegated(c *call, role string, in rest.NewHuntToken) (*rest.TokenCre
 	return &rest.TokenCreated{Token: restToken(&t), Secret: secret}, nil
 }
 
-// delegatedTokens returns the hunt's tokens of the role by id, which is the order of their creation.
-func delegatedTokens(c *call, role string) ([]controller.Token, error) {
+// delegatedTokens returns the hunt's dependent tokens of the roles by id, which is the order of their creation.
+func delegatedTokens(c *call, roles ...string) ([]controller.Token, error) {
 	all, err := c.cluster.ListTokens(c.Ctx)
 	tokens := slices.DeleteFunc(slices.Clone(all), func(t controller.Token) bool {
-		return t.Role != role || t.Hunt != c.session.Ref().ID
+		return !t.Dependent() || !slices.Contains(roles, t.Role) || t.Hunt != c.session.Ref().ID
 	})
 	slices.SortFunc(tokens, func(x, y controller.Token) int { return strings.Compare(x.ID, y.ID) })
 	return tokens, err
@@ -72,13 +80,13 @@ func listDisplays(c *call, _ rest.HuntPath, _ rest.None) (*rest.Displays, error)
 	return &rest.Displays{Displays: convert(displays, restToken)}, nil
 }
 
-func revokeDelegated(c *call, role, id string) error {
-	tokens, err := delegatedTokens(c, role)
+func revokeDelegated(c *call, id string, roles ...string) error {
+	tokens, err := delegatedTokens(c, roles...)
 	if err != nil {
 		return err
 	}
 	if !slices.ContainsFunc(tokens, func(t controller.Token) bool { return t.ID == id }) {
-		return fsm.Errorf(fsm.NotFound, "the hunt has no %s %.64q", role, id)
+		return fsm.Errorf(fsm.NotFound, "the hunt has no %s %.64q", strings.Join(roles, " or "), id)
 	}
 	return c.cluster.RevokeToken(c.Ctx, c.session.Act(), id)
 }
@@ -88,7 +96,7 @@ func createJudge(c *call, _ rest.HuntPath, in rest.NewHuntToken) (*rest.TokenCre
 }
 
 func revokeJudge(c *call, p rest.JudgePath, _ rest.None) (*rest.None, error) {
-	return nil, revokeDelegated(c, access.RoleJudge, p.Judge)
+	return nil, revokeDelegated(c, p.Judge, access.RoleJudge)
 }
 
 func createDisplay(c *call, _ rest.HuntPath, in rest.NewHuntToken) (*rest.TokenCreated, error) {
@@ -96,7 +104,7 @@ func createDisplay(c *call, _ rest.HuntPath, in rest.NewHuntToken) (*rest.TokenC
 }
 
 func revokeDisplay(c *call, p rest.DisplayPath, _ rest.None) (*rest.None, error) {
-	return nil, revokeDelegated(c, access.RoleDisplay, p.Display)
+	return nil, revokeDelegated(c, p.Display, access.RoleDisplay)
 }
 
 const (
@@ -131,12 +139,17 @@ func checkNewToken(in *rest.NewToken) (ttl time.Duration, err error) {
 	case in.Uses != 0 && in.Role != roleJoin:
 		return 0, problem.Invalid("uses", "is for join tokens only")
 	}
-	if in.TTL == "" {
+	return parseTTL(in.TTL, maxTTL)
+}
+
+// parseTTL returns 0 for an empty text.
+func parseTTL(text string, limit time.Duration) (time.Duration, error) {
+	if text == "" {
 		return 0, nil
 	}
-	ttl, err = time.ParseDuration(in.TTL)
-	if err != nil || ttl <= 0 || ttl > maxTTL {
-		return 0, problem.Invalid("ttl", "must be a duration like 90m or 24h, more than 0 and at most "+maxTTL.String())
+	ttl, err := time.ParseDuration(text)
+	if err != nil || ttl <= 0 || ttl > limit {
+		return 0, problem.Invalid("ttl", "must be a duration like 90m or 24h, more than 0 and at most "+limit.String())
 	}
 	return ttl, nil
 }
@@ -147,6 +160,10 @@ func restToken(t *controller.Token) rest.Token {
 		FromKey: t.FromKey,
 	}
 	out.CreatedBy = t.Creator
+	out.AcceptedAt = optionalTime(t.Accepted)
+	if t.Pending() {
+		out.AcceptBy = optionalTime(t.AcceptBy)
+	}
 	if t.Limited {
 		uses := t.Uses
 		out.UsesLeft = &uses
@@ -190,6 +207,8 @@ func countDependents(tokens []controller.Token, webhooks map[string]int) map[str
 			counts[t.Creator] = &rest.Dependents{}
 		}
 		switch t.Role {
+		case access.RoleOrganizer:
+			counts[t.Creator].Organizers++
 		case access.RoleJudge:
 			counts[t.Creator].Judges++
 		case access.RoleDisplay:

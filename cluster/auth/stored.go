@@ -115,11 +115,15 @@ func (s *Service) store(
 		}
 	}
 	t.FromKey = s.fromKey(act.Actor)
-	if controller.Delegated(t.Role) {
+	if t.Dependent() {
 		t.Creator = act.Actor.Token
 	}
+	action := "token.create"
+	if t.Invited() {
+		action = "token.invite"
+	}
 	cmd := &controller.Audited{
-		Act: tokenAct(act, "token.create", t), Command: &controller.CreateToken{Now: s.clock.Time(), Token: t},
+		Act: tokenAct(act, action, t), Command: &controller.CreateToken{Now: s.clock.Time(), Token: t},
 	}
 	_, err := s.meta.Propose(ctx, cmd)
 	// Despite an error, an attempt whose response was lost may have stored it.

@@ -81,6 +81,7 @@ var commands = [...]Command{
 	43: (*RecordUpgradeWait)(nil),
 	44: (*SpreadHunt)(nil),
 	45: (*EditPauses)(nil),
+	46: (*AcceptInvitation)(nil),
 }
 
 // logEntry is the stored form of a command.

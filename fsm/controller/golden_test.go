@@ -84,6 +84,7 @@ func goldenCommands() []Command {
 		&CreateSession{"t1", Session{hash, hash, now}},
 		&RenewSession{now, "t1", hash},
 		&RevokeSession{"t1", hash},
+		&AcceptInvitation{now, hash, hash},
 		&RecordUpgradeWait{1, 2},
 		&RemoveWebhook{"w1"},
 		&BeginRotation{generation},

@@ -68,7 +68,8 @@ func FromBackup(old *State, c NewCluster) (*State, error) {
 	}
 	t.slots = slotTable(t.partitions)
 	for _, k := range t.tokens.all() {
-		if k.Role == "join" { // it names the old CA
+		// A join token names the old CA, and an invitation may have been used since the backup.
+		if k.Role == "join" || k.Pending() {
 			t.dropToken(k)
 		}
 	}

@@ -156,7 +156,7 @@ type Token struct {
 	Role string `cbor:"2,keyasint,omitempty"` // admin, organizer, judge, display, join
 	// Hunt is the scope of an organizer, judge or display token; empty means all hunts.
 	Hunt    fsm.HuntID `cbor:"3,keyasint,omitempty"`
-	Name    string     `cbor:"4,keyasint,omitempty"` // of a judge or display; may be empty
+	Name    string     `cbor:"4,keyasint,omitempty"` // of a judge, display or invited organizer
 	Hash    [32]byte   `cbor:"5,keyasint,omitzero"`  // SHA-256 of the whole token string
 	Created fsm.Time   `cbor:"6,keyasint,omitempty"`
 	Expires fsm.Time   `cbor:"7,keyasint,omitempty"`  // zero means never
@@ -165,6 +165,9 @@ type Token struct {
 	FromKey bool       `cbor:"10,keyasint,omitempty"` // created with a key token, or with a token that has this set
 	// Creator is the ID of the token with which this one is revoked and expires; may be empty.
 	Creator string `cbor:"11,keyasint,omitempty"`
+	// AcceptBy is when the token's invitation expires; zero if it had none.
+	AcceptBy fsm.Time `cbor:"12,keyasint,omitempty" level:"2"`
+	Accepted fsm.Time `cbor:"13,keyasint,omitempty" level:"2"` // zero until the invitation is accepted
 }
 
 // Snapshot is a registry entry: a partition's latest hunt-state snapshot and the replica that

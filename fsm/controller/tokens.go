@@ -15,13 +15,16 @@ var errRevoked = fsm.Errorf(fsm.Unauthenticated, "the token has been revoked")
 // Delegated reports whether tokens of a role belong to one hunt and end with the token that created them.
 func Delegated(role string) bool { return role == "judge" || role == "display" }
 
+// Dependent reports whether the token has a delegated role or was invited. Its hunt's organizers manage it.
+func (k Token) Dependent() bool { return Delegated(k.Role) || k.Invited() }
+
 // Expired reports whether the token has expired at the given time.
 func (k Token) Expired(now fsm.Time) bool { return k.Expires != 0 && k.Expires <= now }
 
 // validCreator reports whether id satisfies invariant 19.
 func (s *State) validCreator(id string) bool {
 	k := s.tokens.get(id)
-	return id == "" || k != nil && k.Creator == ""
+	return id == "" || k != nil && (k.Creator == "" || k.Role == "organizer")
 }
 
 // CreateToken stores a token by its hash. The ID and the hash must both be new (Conflict), except
@@ -61,6 +64,11 @@ func (c *CreateToken) apply(t *tx) Result {
 	if Delegated(k.Role) && t.countTokens(k.Role, k.Hunt) >= MaxDelegated {
 		return reject(fsm.TooLarge, "hunt %s has reached the limit of %d %ss: revoke one first",
 			k.Hunt, MaxDelegated, k.Role)
+	}
+	if k.Invited() && k.Role == "organizer" {
+		if err := t.checkInvitedOrganizer(&k); err != nil {
+			return rejected(err)
+		}
 	}
 	if !t.validCreator(k.Creator) {
 		return rejected(errRevoked)

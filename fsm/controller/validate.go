@@ -73,8 +73,10 @@ func (k *Token) validate() *fsm.Error {
 			k.Role)
 	case Delegated(k.Role) && k.Hunt == "":
 		return fsm.Errorf(fsm.Invalid, "a %s token must be scoped to a hunt", k.Role)
-	case k.Creator != "" && !Delegated(k.Role):
-		return fsm.Errorf(fsm.Invalid, "only a judge or display token can have a creator")
+	case k.Invited() && (k.Hunt == "" || k.Name == "" || k.Role == "display"):
+		return fsm.Errorf(fsm.Invalid, "an invitation must name an organizer or judge of one hunt")
+	case k.Creator != "" && !k.Dependent():
+		return fsm.Errorf(fsm.Invalid, "only a judge, display or invited token can have a creator")
 	case len(k.Name) > MaxTokenName:
 		return fsm.Errorf(fsm.Invalid, "a token's name can have at most %d bytes", MaxTokenName)
 	case k.Hunt != "" && (k.Role != "organizer" && !Delegated(k.Role) || !fsm.ValidID(string(k.Hunt))):

@@ -45,7 +45,7 @@ import (
 //  16. The backup catalog has at most MaxBackups entries, all valid.
 //  17. A Splitting partition is bootstrapped, was never recovered, and follows its parent.
 //  18. A list of sessions belongs to a token, and has 1 to MaxSessions of them.
-//  19. The Creator of a token or webhook, if set, is a token that has no Creator.
+//  19. The Creator of a token or webhook, if set, is an invited organizer or a token that has no Creator.
 type State struct {
 	meta metadata
 

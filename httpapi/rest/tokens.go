@@ -18,7 +18,7 @@ var (
 	RevokeToken = declare[TokenPath, None, None](Operation{
 		ID: "revokeToken", Method: "DELETE", Path: "/v1/tokens/{id}", Access: AccessAdmin,
 		Summary: "Revoke a token",
-		Doc:     "Its sessions end, and so do the judge tokens, display tokens and webhooks that it created.",
+		Doc:     "Its sessions end, and so do the invitations, judge and display tokens and webhooks that it created.",
 		Errors:  []fsm.Kind{fsm.Conflict},
 	})
 	CreateJudge = declare[HuntPath, NewHuntToken, TokenCreated](Operation{
@@ -96,11 +96,14 @@ type Token struct {
 	ExpiresAt *fsm.Time  `json:"expires_at,omitempty"` // absent if the token does not expire
 	UsesLeft  *uint32    `json:"uses_left,omitempty"`  // absent if its uses are unlimited
 
-	Name    string `json:"name,omitempty"`     // the name of a judge or display
+	Name    string `json:"name,omitempty"`     // the name of a judge, display or invited organizer
 	FromKey bool   `json:"from_key,omitempty"` // created with a node's data directory, directly or through other tokens
 
-	CreatedBy  string      `json:"created_by,omitempty"` // of a judge or display: the id of the token that it ends with
+	CreatedBy  string      `json:"created_by,omitempty"` // the id of the token that it ends with, if any
 	Dependents *Dependents `json:"dependents,omitempty"` // in the list of all tokens; absent if there are none
+
+	AcceptBy   *fsm.Time `json:"accept_by,omitempty"`   // when its invitation expires; absent once that is accepted
+	AcceptedAt *fsm.Time `json:"accepted_at,omitempty"` // when its invitation was accepted
 }
 
 // TokenCreated is the response to NewToken. The secret cannot be retrieved later.
@@ -136,4 +139,6 @@ type Dependents struct {
 	Judges   int `json:"judges"`   // judge tokens
 	Displays int `json:"displays"` // display tokens
 	Webhooks int `json:"webhooks"` // of all hunts
+
+	Organizers int `json:"organizers,omitempty"` // invited organizers, whose own dependents end too
 }

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"sync"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"cairn/cluster/clustertest"
 	"cairn/cluster/internal/transport"
 	"cairn/fsm"
+	"cairn/fsm/audit"
 	"cairn/fsm/controller"
 )
 
@@ -42,6 +44,42 @@ func TestSignedOutEverywhere(t *testing.T) {
 		}
 		if _, err := s.nodes[late].node.Auth().Authenticate(ctx, secret); err == nil {
 			t.Error("a lagging node accepted a revoked session")
+		}
+	})
+}
+
+func TestInvitationIsAcceptedOnce(t *testing.T) {
+	runScenario(t, 3, func(t *testing.T, s *scenario) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		inviter := s.nodes[0].node.Auth()
+		_, secret, err := inviter.Invite(ctx, audit.Act{}, auth.RoleJudge, clustertest.HuntID, "Ada", time.Hour)
+		if err != nil {
+			t.Fatal(err)
+		}
+		type winner struct{ nonce, token string }
+		winners := make(chan winner, len(s.nodes))
+		var wg sync.WaitGroup
+		for _, n := range s.nodes {
+			wg.Go(func() {
+				if _, token, err := n.node.Auth().AcceptInvitation(ctx, secret, n.name, false); err == nil {
+					winners <- winner{n.name, token}
+				}
+			})
+		}
+		wg.Wait()
+		if len(winners) != 1 {
+			t.Fatalf("the invitation was accepted %d times", len(winners))
+		}
+		first := <-winners
+		for _, n := range s.nodes {
+			_, token, err := n.node.Auth().AcceptInvitation(ctx, secret, first.nonce, false)
+			if err != nil || token != first.token {
+				t.Errorf("a retry on %s did not return the same token: %v", n.name, err)
+			}
+			if who, err := n.node.Auth().Authenticate(ctx, token); err != nil || who.Name != "Ada" {
+				t.Errorf("%s: %+v, %v", n.name, who, err)
+			}
 		}
 	})
 }

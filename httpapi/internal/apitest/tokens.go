@@ -85,6 +85,41 @@ func (c *Cluster) CreateDelegated(
 	return t, secret, err
 }
 
+// Invite implements httpapi.Tokens. The secret is the id of the token with the prefix cairn_i_.
+func (c *Cluster) Invite(
+	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
+) (controller.Token, string, error) {
+	t, secret, err := c.CreateDelegated(ctx, act, role, hunt, name, 0)
+	if err != nil {
+		return t, "", err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t.AcceptBy = c.Now() + fsm.Time(ttl.Microseconds())
+	c.tokens[secret] = t
+	return t, "cairn_i_" + t.ID, nil
+}
+
+// AcceptInvitation implements httpapi.Tokens, without retries or an audit record.
+func (c *Cluster) AcceptInvitation(
+	_ context.Context, secret, _ string, dryRun bool,
+) (controller.Token, string, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for token, t := range c.tokens {
+		if !t.Pending() || secret != "cairn_i_"+t.ID {
+			continue
+		}
+		if dryRun {
+			return t, "", nil
+		}
+		t.Accepted = c.Now()
+		c.tokens[token] = t
+		return t, token, nil
+	}
+	return controller.Token{}, "", fsm.Errorf(fsm.NotFound, "there is no such invitation")
+}
+
 // RevokeToken implements httpapi.Tokens.
 func (c *Cluster) RevokeToken(ctx context.Context, act audit.Act, id string) error {
 	if err := c.Begin(ctx, "RevokeToken"); err != nil {

@@ -262,7 +262,7 @@ func headerRefs(names ...string) map[string]*huma.Header {
 var tags = []struct{ name, paths, description string }{
 	{"Hunts", `/v1/(hunts(:\w+)?|hunts/\{hunt\}(/state|/pauses|/budget)?|templates.*)`, "Create and edit hunts."},
 	{"Teams", `.*/starts|.*/teams(:batch|:shift|/\{team\}(/token|/join_code|/reset)?)?|.*/(print|sheets).*`, "Register and manage teams."},
-	{"Sessions", `.*/(join|session|whoami)`, "Sign players and staff in."},
+	{"Sessions", `.*/(join|session|whoami|colleagues.*|invitations.*)`, "Sign players and staff in."},
 	{"Play", "", "What a player's app calls."},
 	{"Leaderboards", `.*/(leaderboard.*|stats|freeze|reveal|displays.*)`, "Ranks, scores and counts."},
 	{"Events", `.*/(events|notices|webhooks.*)`, "Follow a hunt as it happens."},

@@ -114,6 +114,17 @@ func New(conf Config, proxies []netip.Prefix) *Site {
 	return s
 }
 
+// BaseURL returns the public URL, or else the origin that r was sent to.
+func (s *Site) BaseURL(r *http.Request) string {
+	switch {
+	case s.url != "":
+		return s.url
+	case s.Secure(r):
+		return "https://" + r.Host
+	}
+	return "http://" + r.Host
+}
+
 // HuntURL returns the address of a hunt's player app, or "" without a public URL.
 func (s *Site) HuntURL(id fsm.HuntID) string {
 	if s.url == "" {

@@ -137,7 +137,11 @@ func (c *cluster) playScript(id string) (reads []string) {
 		default:
 			values[name] = c.mustSend(method, path, body)
 			if json.Valid([]byte(values[name])) {
-				values[name] = firstString(values[name], "id")
+				field := "id"
+				if name == "INVITATION" {
+					field = "invitation"
+				}
+				values[name] = firstString(values[name], field)
 			}
 		}
 	}

@@ -110,7 +110,7 @@ func tokenRevoke(a *command.App) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "revoke ID",
-		Short: "Revoke a token, with the judges, displays and webhooks that it created",
+		Short: "Revoke a token, with the colleagues, displays and webhooks that it created",
 		RunE: a.WithClient(func(ctx context.Context, c *client.Client, args []string) error {
 			var err error
 			switch {
@@ -136,7 +136,7 @@ func tokenRevoke(a *command.App) *cobra.Command {
 		}),
 	}
 	scope.addFlags(cmd)
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "confirm that its judges, displays and webhooks end, if it has any")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "confirm that its colleagues, displays and webhooks end, if it has any")
 	return cmd
 }
 
@@ -148,8 +148,9 @@ func checkNoDependents(ctx context.Context, c *client.Client, id string) error {
 	}
 	for _, t := range tokens {
 		if d := t.Dependents; t.ID == id && d != nil {
-			return command.Usagef("this also ends what token %s created (judges: %d, displays: %d, webhooks: %d); "+
-				"nothing was revoked, confirm with --yes", id, d.Judges, d.Displays, d.Webhooks)
+			return command.Usagef("this also ends what token %s created "+
+				"(organizers: %d, judges: %d, displays: %d, webhooks: %d); nothing was revoked, confirm with --yes",
+				id, d.Organizers, d.Judges, d.Displays, d.Webhooks)
 		}
 	}
 	return nil

@@ -1,0 +1,72 @@
+package auth
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"strings"
+	"time"
+
+	"cairn/cluster/internal/transport"
+	"cairn/fsm"
+	"cairn/fsm/audit"
+	"cairn/fsm/controller"
+)
+
+// The secret of an invitation is invitationPrefix, the id of its token, a period and 128 random bits.
+const invitationPrefix = "cairn_i_"
+
+// Invite stores an invitation for an organizer or judge of a hunt, and returns its secret, which can be
+// accepted once within ttl. The resulting token ends with that of the actor.
+func (s *Service) Invite(
+	ctx context.Context, act audit.Act, role string, hunt fsm.HuntID, name string, ttl time.Duration,
+) (controller.Token, string, error) {
+	t, _, err := s.Generate(role, hunt, 0, 0)
+	if err != nil {
+		return t, "", err
+	}
+	secret := invitationPrefix + t.ID + "." + rand.Text()
+	t.Name = name
+	t.Hash = transport.HashToken(secret)
+	t.AcceptBy = fsm.TimeOf(s.clock.Now().Add(ttl))
+	return s.store(ctx, act, t, secret)
+}
+
+// AcceptInvitation exchanges the secret of an invitation for a token. The token is derived from the secret
+// and the caller's random nonce, so a retry returns it again on any node, although only its hash is stored.
+// A dry run returns no text and changes nothing. The errors are those of controller.AcceptInvitation.
+func (s *Service) AcceptInvitation(
+	ctx context.Context, secret, nonce string, dryRun bool,
+) (t controller.Token, text string, err error) {
+	if err := s.meta.ReadIndex(ctx); err != nil {
+		return t, "", err
+	}
+	state := s.meta.State()
+	id, _, _ := strings.Cut(strings.TrimPrefix(secret, invitationPrefix), ".")
+	named, _ := state.Token(id)
+	mac := hmac.New(sha256.New, []byte(secret))
+	mac.Write([]byte(nonce))
+	text = rolePrefix[named.Role] + base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
+
+	cmd := &controller.AcceptInvitation{
+		Now: s.clock.Time(), Invitation: transport.HashToken(secret), Hash: transport.HashToken(text),
+	}
+	t, rejection := cmd.Find(state) // so that a stranger proposes nothing
+	switch {
+	case rejection != nil:
+		return t, "", rejection
+	case dryRun:
+		return t, "", nil
+	case !t.Pending():
+		return t, text, nil
+	}
+	act := NewAct(cmd.Now, audit.Actor{Role: t.Role, Token: t.ID, Name: t.Name})
+	_, err = s.meta.Propose(ctx, &controller.Audited{Act: tokenAct(act, "token.accept", t), Command: cmd})
+	if err != nil {
+		return t, "", err
+	}
+	t.Accepted = cmd.Now
+	return t, text, nil
+}

@@ -1,0 +1,82 @@
+package controller
+
+import (
+	"cairn/fsm"
+	"cairn/fsm/feature"
+)
+
+// MaxInvitedOrganizers limits the invited organizers of one hunt, including those who have not accepted.
+// Invited judges count toward MaxDelegated.
+const MaxInvitedOrganizers = 50
+
+var errNoInvitation = fsm.Errorf(fsm.NotFound,
+	"this invitation has been used, has expired or was withdrawn; ask for a new one")
+
+// Invited reports whether the token began as an invitation.
+func (k Token) Invited() bool { return k.AcceptBy != 0 }
+
+// Pending reports whether the token is an invitation that has not been accepted. Its Hash is then that of
+// the invitation's secret, which authenticates no request.
+func (k Token) Pending() bool { return k.Invited() && k.Accepted == 0 }
+
+// checkInvitedOrganizer returns why an invited organizer's token cannot be added, or nil.
+func (t *tx) checkInvitedOrganizer(k *Token) *fsm.Error {
+	if creator := t.tokens.get(k.Creator); creator != nil && creator.Invited() {
+		return fsm.Errorf(fsm.Forbidden, "an invited organizer can invite only judges")
+	}
+	n := 0
+	for _, other := range t.tokens.all() {
+		if other.Invited() && other.Role == k.Role && other.Hunt == k.Hunt {
+			n++
+		}
+	}
+	if n >= MaxInvitedOrganizers {
+		return fsm.Errorf(fsm.TooLarge, "hunt %s has reached the limit of %d invited organizers: revoke one first",
+			k.Hunt, MaxInvitedOrganizers)
+	}
+	return nil
+}
+
+// AcceptInvitation replaces the secret of an invitation with that of a token. Until the invitation expires,
+// a retry with the same Hash is a no-op. Any other use of a spent, expired or unknown invitation is NotFound.
+type AcceptInvitation struct {
+	Now        fsm.Time `cbor:"1,keyasint,omitempty"`
+	Invitation [32]byte `cbor:"2,keyasint,omitzero"` // SHA-256 of the invitation's secret
+	Hash       [32]byte `cbor:"3,keyasint,omitzero"` // SHA-256 of the token, which must be derived from that secret
+}
+
+// FeatureLevel returns the level that introduced the command.
+func (*AcceptInvitation) FeatureLevel() feature.Level { return 2 }
+
+// Find returns the token that the command would accept or has accepted, or the command's error.
+func (c *AcceptInvitation) Find(s *State) (Token, *fsm.Error) {
+	k, repeated := s.TokenByHash(c.Hash)
+	if !repeated {
+		k, _ = s.TokenByHash(c.Invitation)
+	}
+	if !k.Invited() || k.Pending() == repeated || k.AcceptBy <= c.Now || k.Expired(c.Now) {
+		return Token{}, errNoInvitation
+	}
+	return k, nil
+}
+
+func (c *AcceptInvitation) apply(t *tx) Result {
+	if c.Now <= 0 {
+		return rejected(errNoTime)
+	}
+	k, err := c.Find(&t.State)
+	if err != nil {
+		return rejected(err)
+	}
+	if !k.Pending() {
+		return Result{}
+	}
+	k.Hash = c.Hash
+	k.Accepted = c.Now
+	if err := k.validate(); err != nil {
+		return rejected(err)
+	}
+	t.byHash = t.byHash.without(string(c.Invitation[:]))
+	t.putToken(&k)
+	return Result{Changed: true}
+}

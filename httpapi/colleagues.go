@@ -1,0 +1,73 @@
+package httpapi
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"cairn/cluster/hunt/access"
+	"cairn/fsm"
+	"cairn/httpapi/internal/problem"
+	"cairn/httpapi/rest"
+)
+
+var colleagueRoutes = []route{
+	bind(rest.InviteColleague, inviteColleague),
+	bind(rest.ListColleagues, listColleagues),
+	bind(rest.RevokeColleague, revokeColleague),
+	bind(rest.AcceptInvitation, acceptInvitation).after(checkOrigin),
+}
+
+const (
+	defaultInvitationTTL = 7 * 24 * time.Hour
+	maxInvitationTTL     = 30 * 24 * time.Hour
+)
+
+func inviteColleague(c *call, p rest.HuntPath, in rest.NewInvitation) (*rest.Invitation, error) {
+	if in.Role != access.RoleOrganizer && in.Role != access.RoleJudge {
+		return nil, problem.Invalid("role", "must be organizer or judge")
+	}
+	name, err := cleanTokenName(in.Name)
+	if err != nil {
+		return nil, err
+	}
+	ttl, err := parseTTL(in.TTL, maxInvitationTTL)
+	if err != nil {
+		return nil, err
+	}
+	t, secret, err := c.cluster.Invite(c.Ctx, c.session.Act(), in.Role, p.Hunt, name, cmp.Or(ttl, defaultInvitationTTL))
+	if err != nil {
+		return nil, err
+	}
+	link := fmt.Sprintf("%s/admin/h/%s#invitation=%s", c.api.site.BaseURL(c.R), p.Hunt, secret)
+	return &rest.Invitation{Token: restToken(&t), Secret: secret, URL: link}, nil
+}
+
+func listColleagues(c *call, _ rest.HuntPath, _ rest.None) (*rest.Colleagues, error) {
+	tokens, err := delegatedTokens(c, access.RoleOrganizer, access.RoleJudge)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.Colleagues{Colleagues: convert(tokens, restToken)}, nil
+}
+
+func revokeColleague(c *call, p rest.ColleaguePath, _ rest.None) (*rest.None, error) {
+	return nil, revokeDelegated(c, p.Colleague, access.RoleOrganizer, access.RoleJudge)
+}
+
+func acceptInvitation(c *call, _ rest.None, in rest.Acceptance) (*rest.AcceptedInvitation, error) {
+	if len(in.Nonce) < minSessionKey {
+		return nil, problem.Invalid("nonce", fmt.Sprintf("must have at least %d random characters", minSessionKey))
+	}
+	t, secret, err := c.cluster.AcceptInvitation(c.Ctx, in.Invitation, in.Nonce, in.DryRun)
+	if err != nil {
+		return nil, err
+	}
+	session, err := c.game.Access.Authorize(c.Ctx, access.Request{
+		Who: &access.Principal{Role: t.Role, Hunt: fsm.HuntRef{ID: t.Hunt}}, Level: access.Read, Hunt: t.Hunt,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &rest.AcceptedInvitation{Token: restToken(&t), Secret: secret, Title: c.game.Hunts.Get(session).Title}, nil
+}
