@@ -227,7 +227,7 @@ func (v *validator) answers(path string, c *Clue) {
 	}
 	guessable := v.doc.Guessable(c)
 	if len(c.Choices) > 0 && !guessable.Has(answer.Choice) {
-		v.problem(under(path, "choices"), "need an answer such as {kind: choice, value: ID}")
+		v.problem(under(path, "choices"), "need a multiple-choice answer that marks the right one")
 	}
 	answers := under(path, "answers")
 	nudges := under(path, "nudges")
@@ -271,7 +271,7 @@ func (v *validator) uniqueCode(path, field, code string) {
 	key := answer.CodeKey(code)
 	if first, twice := v.codes[key]; twice {
 		v.problem(under(path, field), "is the same code as %s; codes ignore case, punctuation, O for 0, and I or L "+
-			"for 1. To use one code for several clues, list it under stations", first)
+			"for 1. To use one code for several clues, make it a shared station", inWords(first))
 		return
 	}
 	v.codes[key] = path
@@ -291,13 +291,13 @@ func (p *Problems) reporter(path string) answer.Report {
 func (v *validator) nudge(path string, a *answer.Answer, c *answer.Clue) {
 	switch {
 	case a.Kind == answer.Photo || a.Kind == answer.Staff:
-		v.problem(under(path, "kind"), "a nudge cannot be of kind %v", a.Kind)
+		v.problem(under(path, "kind"), "a near miss cannot be a %v answer", a.Kind)
 	case (a.Kind == answer.Geo || a.Kind == answer.Choice) && !c.Has(a.Kind):
-		v.problem(under(path, "kind"), "a nudge of kind %v needs an answer of that kind", a.Kind)
+		v.problem(under(path, "kind"), "this kind of near miss needs an answer of the same kind")
 	case a.Station != "":
-		v.problem(under(path, "station"), "a nudge cannot name a station")
+		v.problem(under(path, "station"), "a near miss cannot name a station")
 	case a.Part != "" || a.PartID != 0:
-		v.problem(under(path, "part"), "a nudge belongs to no part")
+		v.problem(under(path, "part"), "a near miss belongs to no part")
 	}
 }
 
@@ -315,7 +315,7 @@ func (v *validator) require(path string, c *Clue) {
 			v.problem(where, "an adjustment solves the whole clue, so a staff answer cannot be one of its parts")
 		case needed > 0 && a.Kind == answer.Photo && !a.ReviewAfter:
 			v.problem(where,
-				"a judge's decision solves the whole clue, so a photo that is one of its parts needs review: after")
+				"a judge's decision solves the whole clue, so a photo that is one of its parts must count at once")
 		}
 	}
 }
@@ -367,7 +367,7 @@ func (v *validator) shadowed(path string, c *Clue, guessable answer.Clue) {
 			return
 		}
 		if shadows(accepts, &nudge) {
-			v.problem(at(under(path, "nudges"), i), "%s is accepted as an answer, so the nudge would never be given",
+			v.problem(at(under(path, "nudges"), i), "%s is accepted as an answer, so it cannot be a near miss",
 				quote(nudge.Value))
 		}
 	}
@@ -378,8 +378,8 @@ func (v *validator) shadowed(path string, c *Clue, guessable answer.Clue) {
 			}
 			g, ok := c.Answers[i].Example()
 			if r := accepts.Match(g); ok && r.Match == game.Correct && !slices.Contains(part.Answers, r.Index) {
-				v.problem(at(under(path, "answers"), i), "a guess of it counts as answers[%d], which is another part; "+
-					"make them differ, or give both the same part", r.Index)
+				v.problem(at(under(path, "answers"), i), "a guess of it counts as answer %d, which is another part; "+
+					"make them differ, or give both the same part", r.Index+1)
 			}
 		}
 	}
@@ -402,7 +402,7 @@ func (d *Document) warnAnswers(ctx context.Context, w *Problems, path string, c 
 				"print its sheet again if that shows another code", quote(answer.QualifyCode(string(c.ID), a.Value)))
 		}
 		if a.Part != "" && c.Require == 0 {
-			w.add(0, under(where, "part"), "has no effect, because any answer solves the clue; set require: all")
+			w.add(0, under(where, "part"), "has no effect, because any answer solves the clue; require all of the answers")
 		}
 		other := a.OtherSpelling()
 		if other != "" && accepts == nil {

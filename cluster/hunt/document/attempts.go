@@ -14,7 +14,7 @@ import (
 // A clue inherits each zero field from the hunt's Attempts.
 type Attempts struct {
 	// The number of wrong answers that a team may give. The default is none.
-	Limit OrNone[int] `field:"limit" min:"1" max:"1_000_000" advice:"write none for no limit"`
+	Limit OrNone[int] `field:"limit" min:"1" max:"1_000_000" advice:"to allow any number, set the limit to none"`
 	// The wait after repeated wrong answers, or none.
 	Cooldown OrNone[Cooldown] `field:"cooldown"`
 	// The price of each wrong answer in points. An edit applies to the past.
@@ -44,7 +44,7 @@ func (d *Document) WrongAnswer(c *Clue) rules.WrongAnswer {
 // Its zero fields are inherited from the hunt, and then from DefaultCooldown.
 type Cooldown struct {
 	// The wrong answer that causes the first wait. The default is 10.
-	After int `field:"after" min:"1" max:"MaxCooldownAfter" advice:"write cooldown: none for no cooldown"`
+	After int `field:"after" min:"1" max:"MaxCooldownAfter" advice:"to never make teams wait, set the wait to none"`
 	// The first wait. The default is 5s.
 	Base time.Duration `field:"base" min:"1ms"`
 	// Multiplies each further wait. The default is 2.
@@ -102,7 +102,7 @@ func readCooldown(in input, c *Cooldown) {
 
 func checkCooldown(v *validator, path string, c *Cooldown) {
 	if c.Max != 0 && c.Max < c.Base {
-		v.problem(under(path, "max"), "must not be shorter than base")
+		v.problem(under(path, "max"), "must not be shorter than the first wait")
 	}
 }
 

@@ -56,7 +56,7 @@ func readClock(in input, c *Clock) {
 func readLatePenalty(in input, p *LatePenalty) {
 	in.object(p)
 	if in.kind == objectNode && (!in.has("points") || !in.has("per")) {
-		in.problem("needs both points and per, as in {points: 1, per: 1m}")
+		in.problem("needs both the points and the time per which they are charged")
 	}
 }
 
@@ -64,15 +64,16 @@ func (d *Document) warnClock(w *Problems) {
 	c := &d.Clock
 	if c.Limit != 0 && !c.TeamStart && d.StartsAt == 0 && d.State == states[rules.Open] {
 		w.add(0,
-			"clock.limit", "counts from the moment that each team is added; set starts_at, start: team or state: draft")
+			"clock.limit", "counts from the moment that each team is added; "+
+				"set a start time, let teams start their own clocks, or keep the hunt a draft")
 	}
 	if c.Limit != 0 && d.StartsAt != 0 && d.EndsAt != 0 {
 		switch window := d.EndsAt.Std().Sub(d.StartsAt.Std()); {
 		case c.Limit > window:
-			w.add(0, "clock.limit", "is longer than the %s from starts_at to ends_at, when all play ends",
+			w.add(0, "clock.limit", "is longer than the %s from the hunt's start to its end, when all play ends",
 				formatDuration(window))
 		case c.Limit == window && c.Late.Per != 0:
-			w.add(0, "clock.late_penalty", "never applies, because all play ends with the limit; set a later ends_at")
+			w.add(0, "clock.late_penalty", "never applies, because all play ends with the limit; let the hunt end later")
 		}
 	}
 }

@@ -43,12 +43,12 @@ func TestClockProblemsAndWarnings(t *testing.T) {
 		`"clock":{"limit":"0s"}`:                            "clock.limit: must be at least 1s",
 		`"clock":{"limit":"721h"}`:                          "at most 720h",
 		`"clock":{"grace":"61m"}`:                           "clock.grace: must be at most 1h",
-		`"clock":{"late_penalty":{"points":1}}`:             "needs both points and per",
+		`"clock":{"late_penalty":{"points":1}}`:             "needs both the points and the time",
 		`"clock":{"late_penalty":{"points":-1,"per":"1m"}}`: "clock.late_penalty.points: is -1",
-		`"ranking":["elapsed"]`:                             "the ranking by elapsed needs it",
+		`"ranking":["elapsed"]`:                             "by the time to the finish needs it",
 
 		`"clock":{"limit":"1h"}`:        "counts from the moment that each team is added",
-		hour + `"clock":{"limit":"2h"}`: "is longer than the 1h from starts_at to ends_at",
+		hour + `"clock":{"limit":"2h"}`: "is longer than the 1h from the hunt's start to its end",
 		hour + `"clock":{"limit":"1h","late_penalty":{"points":1,"per":"1m"}}`: "never applies",
 	} {
 		d, err := Parse(withFields(fields))

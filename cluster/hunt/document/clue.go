@@ -180,7 +180,7 @@ func checkClue(v *validator, path string, c *Clue) {
 	v.answers(path, c)
 	v.hints(path, c.Hints)
 	if c.Skip != nil && c.ID == v.doc.FinishClue {
-		v.problem(under(path, "skip"), "is not allowed on finish_clue: a team finishes by solving it")
+		v.problem(under(path, "skip"), "is not allowed on the finish clue, because a team finishes by solving it")
 	}
 }
 

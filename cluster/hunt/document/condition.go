@@ -169,7 +169,7 @@ func (v *validator) condition(path string, c *Condition, depth int) {
 		checkClueReference(v, under(path, "since_unlock"), &c.Clue)
 		if !v.anchors[c.Clue] && len(v.anchors) == rules.MaxAnchors {
 			v.problem(under(path, "since_unlock"),
-				"can name at most %d different clues in a hunt; use after alone where you can", rules.MaxAnchors)
+				"can name at most %d different clues in a hunt; count from the start where you can", rules.MaxAnchors)
 		}
 		v.anchors[c.Clue] = true
 	case rules.MinScore:

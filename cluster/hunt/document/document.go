@@ -239,16 +239,16 @@ func (d *Document) tree(w writer) *node {
 // checkDocument checks what involves several fields of the hunt, or all of its clues.
 func checkDocument(v *validator, d *Document) {
 	if d.StartsAt != 0 && d.EndsAt != 0 && d.StartsAt >= d.EndsAt {
-		v.problem("ends_at", "must be later than starts_at")
+		v.problem("ends_at", "must be later than the start")
 	}
 	switch {
 	case d.FinishClue != "":
 	case slices.Contains(d.Ranking, "finish"):
-		v.problem("finish_clue", "is missing: the ranking by finish needs it")
+		v.problem("finish_clue", "is missing; ranking by the first at the finish needs it")
 	case slices.Contains(d.Ranking, "elapsed"):
-		v.problem("finish_clue", "is missing: the ranking by elapsed needs it")
+		v.problem("finish_clue", "is missing; ranking by the time to the finish needs it")
 	case d.PlaceRequires == "finish":
-		v.problem("finish_clue", "is missing: place_requires needs it")
+		v.problem("finish_clue", "is missing, but only teams that reach the finish get a place")
 	}
 	v.bonuses(d)
 	if v.stopped() {

@@ -191,13 +191,13 @@ func (d *Document) warnLinks(ctx context.Context, w *Problems) {
 			switch {
 			case l.file != "":
 				w.add(0, path,
-					"%s is a relative path; upload the file and write media:ID, or let cairn hunt create do it",
+					"%s is a relative path; upload the file, or give a full web address",
 					quote(l.destination))
 			case l.use == UseImage && !strings.HasPrefix(l.destination, "media:") &&
 				!strings.HasPrefix(l.destination, "data:"):
 				w.add(0, path,
-					"the player app does not load the image %s from another site; save it next to the hunt file "+
-						"and give its path", quote(l.destination))
+					"the player app does not load the image %s from another site; add the picture "+
+						"to the hunt instead", quote(l.destination))
 			}
 		}
 	})
@@ -208,7 +208,7 @@ func (d *Document) warnLinks(ctx context.Context, w *Problems) {
 		for _, l := range linksIn(*markdown) {
 			isImage := l.use == UseImage && !strings.HasPrefix(l.destination, "data:")
 			if l.file != "" || isImage || strings.HasPrefix(l.destination, "media:") {
-				w.add(0, path, "a reply cannot show the file %s; put it in the prompt of a clue that this one unlocks",
+				w.add(0, path, "a reply cannot show the file %s; put it in the task of a clue that this one unlocks",
 					quote(l.destination))
 			}
 		}

@@ -47,7 +47,7 @@ func (s Show) String() string { return shows[s] }
 func init() {
 	define(format[Location]{check: checkLocation})
 	define(enumFormat[Show](shows[:]))
-	define(floatFormat("latitude", -90, 90, "degrees; are lat and lon swapped?"))
+	define(floatFormat("latitude", -90, 90, "degrees; are latitude and longitude swapped?"))
 	define(floatFormat("longitude", -180, 180, "degrees"))
 	meters := floatFormat("meters", 0.01, MaxMeters, "meters")
 	meters.schema = "exclusiveMinimum: 0"
@@ -100,10 +100,10 @@ func (w *writer) shortLocation(l Location, defaultPoint *geo.Point) node {
 func checkLocation(v *validator, path string, l *Location) {
 	switch {
 	case l.Point == nil:
-		v.problem(path, "needs lat and lon, unless the clue has a geo answer or a station with them")
+		v.problem(path, "needs coordinates, unless the clue has a check-in or a station with them")
 	case l.Show != ShowArea && (l.RadiusM != 0 || l.Center != nil):
 		v.problem(path,
-			"has radius_m or center, which describe the circle of show: area; for a check-in, use a geo answer")
+			"has a radius or a center, which only an area to search has; a check-in is a kind of answer")
 	case l.areaRadius() < MinAreaM:
 		v.problem(under(path, "radius_m"), "must be at least %d", MinAreaM)
 	case l.Center != nil && !v.accepted: // another CPU may round differently

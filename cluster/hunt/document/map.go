@@ -39,7 +39,7 @@ func readDegrees(in input, to *float64) {
 
 func checkMap(v *validator, path string, m *Map) {
 	if m.Tiles != "" && m.PMTiles+m.Image != "" || m.PMTiles != "" && m.Image != "" {
-		v.problem(path, "must have only one of tiles, pmtiles and image")
+		v.problem(path, "must have only one background")
 	}
 	if m.Tiles != "" && !validTileURL(m.Tiles) {
 		v.problem(under(path, "tiles"),
@@ -48,10 +48,10 @@ func checkMap(v *validator, path string, m *Map) {
 	bounds := under(path, "bounds")
 	switch b := m.Bounds; {
 	case b == nil && m.Image != "":
-		v.problem(bounds, "is missing; an image needs the degrees of its edges: [west, south, east, north]")
+		v.problem(bounds, "is missing; an image needs the degrees of its west, south, east and north edges")
 	case b == nil:
 	case len(b) != 4 || !(-180 <= b[0] && b[0] < b[2] && b[2] <= 180 && -90 <= b[1] && b[1] < b[3] && b[3] <= 90):
-		v.problem(bounds, "must be [west, south, east, north] in degrees, with west < east and south < north")
+		v.problem(bounds, "must be the west, south, east and north edges in degrees, with west < east and south < north")
 	}
 }
 

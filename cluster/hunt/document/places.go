@@ -98,7 +98,7 @@ func (d *Document) warnPlaces(ctx context.Context, w *Problems) {
 		}
 		if j := slices.IndexFunc(places[:i], p.overlaps); j >= 0 {
 			w.add(0, p.path, "overlaps %s, so a team can check in to both from one spot; use smaller radii",
-				places[j].path)
+				inWords(places[j].path))
 		}
 	}
 }
@@ -161,11 +161,11 @@ func warnLocation(w *Problems, path string, c *Clue) {
 		}
 		switch gap := geo.Distance(*a.Center, *l.Point) - a.Radius(); {
 		case a.Kind == answer.Geo && l.RequiredWithinM != 0 && gap > l.RequiredWithinM:
-			w.add(0, where, "is farther from the location than required_within_m, so no check-in can be correct")
+			w.add(0, where, "is beyond the distance within which the clue accepts guesses, so no check-in can be correct")
 		case a.Kind == answer.Geo && gap > outlierM:
 			w.add(0, where, "is %.0f km from the clue's location; check the coordinates of both", gap/1000)
 		case a.Kind == answer.Coordinates && l.Show == ShowExact && gap <= 0:
-			w.add(0, where, "accepts the coordinates of the clue's pin, which teams can see; use show: area or none")
+			w.add(0, where, "accepts the coordinates of the clue's pin, which teams can see; show an area or nothing")
 		}
 	}
 }

@@ -95,7 +95,7 @@ func (d *Document) warnPrivacy(w *Problems) {
 	switch retain := d.Privacy.Retain.String(); {
 	case retain == "" && slices.ContainsFunc(d.Clues, personal):
 		w.add(0, "privacy.retain", "is not set, so players' photos and positions are kept until you erase them; "+
-			"set a period such as 90d, or forever")
+			"choose how long to keep them")
 	case d.Privacy.Retain.Period > 0 && d.Privacy.Retain.Period < day:
 		w.add(0, "privacy.retain", "%s is less than a day (m is minutes), so teams may be signed out "+
 			"and their photos erased before you have judged them", retain)

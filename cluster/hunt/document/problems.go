@@ -2,7 +2,9 @@ package document
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"cairn/fsm"
@@ -86,6 +88,18 @@ func (e *Error) Error() string {
 
 // Unwrap returns the error as an *fsm.Error of kind Invalid.
 func (e *Error) Unwrap() error { return fsm.Errorf(fsm.Invalid, "%s", e.Error()) }
+
+var listElement = regexp.MustCompile(`(\w+)s\[(\d+)\]`)
+
+// inWords names the list element at a path for use in a message: clues[2].answers[0] is "answer 1 of clue 3".
+func inWords(path string) string {
+	var parts []string
+	for _, m := range slices.Backward(listElement.FindAllStringSubmatch(path, -1)) {
+		index, _ := strconv.Atoi(m[2]) // at wrote it
+		parts = append(parts, fmt.Sprintf("%s %d", strings.Replace(m[1], "nudge", "near miss", 1), index+1))
+	}
+	return strings.Join(parts, " of ")
+}
 
 // quote quotes user input, truncated for use in a message.
 func quote(s string) string {

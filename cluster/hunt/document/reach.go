@@ -137,7 +137,7 @@ func (g *unlockGraph) validateSpread(p *Problems) {
 		if id := rounds[i].ID; stuck[id] {
 			p.add(0, under(at("rounds", i), "order"),
 				"can leave a team without an open clue: its route may begin with %s, whose unlock "+
-					"needs other stations; move that clue to another round, raise open, or use order: fixed",
+					"needs other stations; move that clue to another round, open more at a time, or use the listed order",
 				g.doc.Clues[waiting[id][0]].ID)
 		}
 	}
@@ -161,12 +161,12 @@ func (d *Document) warnLate(w *Problems) {
 		limit = 0 // some teams have more time
 	}
 	date := func(t fsm.Time) string { return t.Std().Format(time.RFC3339) }
-	common := []deadline{{d.EndsAt, "ends_at", dated, date}}
+	common := []deadline{{d.EndsAt, "the hunt's end", dated, date}}
 	if limit != 0 && d.StartsAt != 0 && !d.Clock.TeamStart {
-		common = append(common, deadline{d.StartsAt + limit, "clock.limit", dated, date})
+		common = append(common, deadline{d.StartsAt + limit, "the time limit", dated, date})
 	} else if limit != 0 {
 		common = append(common, deadline{
-			limit, "clock.limit", g.solve(scenario{undated: true}), func(t fsm.Time) string {
+			limit, "the time limit", g.solve(scenario{undated: true}), func(t fsm.Time) string {
 				return formatDuration(time.Duration(t)*time.Microsecond) + " after the start"
 			},
 		})
@@ -174,7 +174,7 @@ func (d *Document) warnLate(w *Problems) {
 	for i := range d.Clues {
 		c := &d.Clues[i]
 		path := at("clues", i)
-		deadlines := append([]deadline{{c.ClosesAt, "closes_at", dated, date}}, common...)
+		deadlines := append([]deadline{{c.ClosesAt, "the clue's closing time", dated, date}}, common...)
 		late := func(path, problem string, after time.Duration) bool {
 			for _, end := range deadlines {
 				if at := end.reach.opens[i] + fsm.Time(after.Microseconds()); end.at != 0 && at >= end.at {

@@ -60,7 +60,7 @@ func TestUnlockProblems(t *testing.T) {
 			trail("", "a", "b, unlock: {at_least: 2}", "c, unlock: b"), "needs 2 solves, but only 1",
 		},
 		"skip of the finish": {
-			trail("finish_clue: a", "a, skip: {}"), "clues[0].skip: is not allowed on finish_clue",
+			trail("finish_clue: a", "a, skip: {}"), "clues[0].skip: is not allowed on the finish clue",
 		},
 		"negative skip": {trail("", "a, skip: {cost: -1}"), "skip.cost: is -1"},
 		"open: 0":       {trail("rounds: [{id: r, open: 0}]", "a"), "open: must be from 1 to 500"},
@@ -124,16 +124,16 @@ func TestLateWarnings(t *testing.T) {
 		"chain within the limit": {trail(team, "a, unlock: {after: 30m}", "b, unlock: {after: 29m, since: a}"), ""},
 		"chain past the limit": {
 			trail(team, "a, unlock: {after: 30m}", "b, unlock: {after: 30m, since_unlock: a}"),
-			"clues[1]: no team can unlock it in time: the earliest time is 1h after the start, and clock.limit is 1h after the start",
+			"clues[1]: no team can unlock it in time: the earliest time is 1h after the start, and the time limit is 1h after the start",
 		},
 		"faster alternative": {trail(team, "a", "b, unlock: {any: [a, {after: 2h}]}"), ""},
 		"late starter":       {trail(morning+team, "a, unlock: {at: "+noon+"}"), ""},
 		"common start": {
-			trail(morning+"clock: {limit: 1h}", "a, unlock: {at: "+noon+"}"), "clock.limit is 2026-05-01T11:00:00Z",
+			trail(morning+"clock: {limit: 1h}", "a, unlock: {at: "+noon+"}"), "the time limit is 2026-05-01T11:00:00Z",
 		},
 		"at after the end": {
 			trail("ends_at: 2026-05-01T11:00:00Z", "a, unlock: {at: "+noon+"}"),
-			"the earliest time is " + noon + ", and ends_at is",
+			"the earliest time is " + noon + ", and the hunt's end is",
 		},
 		"after past the end": {trail(morning+"ends_at: "+noon, "a, unlock: {after: 2h}"), "ends_at is " + noon},
 		"closes before it": {

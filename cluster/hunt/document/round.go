@@ -20,7 +20,7 @@ type Round struct {
 	// Makes the round a route, in the listed order or in an order for each team.
 	Spread bool `field:"order" enum:"fixed spread"`
 	// How many clues of a route a team has at a time. The default is 1.
-	Open int `field:"open" min:"1" max:"MaxStops" advice:"leave out open and order to open all clues at once"`
+	Open int `field:"open" min:"1" max:"MaxStops" advice:"a round without an order opens all its clues at once"`
 }
 
 // routes compiles the rounds that are routes, which are those whose Open is not 0.
@@ -63,14 +63,14 @@ func (v *validator) routes() bool {
 		path := at("rounds", i)
 		stops := v.rounds[r.ID]
 		if stops > rules.MaxStops {
-			v.problem(path, "has %d clues; a round with order or open can have at most %d", stops, rules.MaxStops)
+			v.problem(path, "has %d clues; a round with an order can have at most %d", stops, rules.MaxStops)
 		}
 		if stops > rules.MaxStops || v.failed(under(path, "open")) {
 			fit = false
 		}
 	}
 	if routes > rules.MaxRoutes {
-		v.problem("rounds", "has more than %d rounds with order or open", rules.MaxRoutes)
+		v.problem("rounds", "has more than %d rounds with an order", rules.MaxRoutes)
 		return false
 	}
 	return fit

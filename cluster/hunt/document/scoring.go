@@ -72,8 +72,7 @@ func readScoring(in input, to **Scoring) {
 	case listed && len(s.Values) == 0:
 		in.problems.add(in.line, under(in.path, "values"), "needs at least one value")
 	case !listed && !in.has("decay"):
-		in.problem("needs decay, as in {curve: parabola, minimum: 100, decay: 20}, " +
-			"or values, as in {values: [500, 450, 400]}")
+		in.problem("needs a decay, which says how fast the value falls, or a list of values")
 	default:
 		*to = &s
 	}
@@ -92,7 +91,7 @@ func (v *validator) scoring(path string, c *Clue) {
 	case s == nil:
 	case len(s.Values) > 0 && s.Values[0] != c.Points:
 		v.problem(under(path, "points"),
-			"is %d, but the first of scoring.values is %d; make them equal, or leave out points", c.Points, s.Values[0])
+			"is %d, but the first of the values is %d; make them equal, or leave out the points", c.Points, s.Values[0])
 	case s.Minimum < 0 || s.Minimum > max(c.Points, 0):
 		v.problem(under(path, "scoring.minimum"),
 			"must be from 0 to the clue's points, %d, which are its initial value", c.Points)
@@ -105,7 +104,7 @@ func (v *validator) bonuses(d *Document) {
 		total += len(d.Clues[i].FirstSolves)
 	}
 	if total > maxHuntBonuses {
-		v.problem("clues", "have %d first_solves in total; at most %d are allowed", total, maxHuntBonuses)
+		v.problem("clues", "have %d bonuses for first teams in total; at most %d are allowed", total, maxHuntBonuses)
 	}
 }
 
@@ -113,8 +112,8 @@ func (d *Document) warnFreeze(w *Problems) {
 	switch {
 	case d.FreezeAt == 0:
 	case d.EndsAt != 0 && d.FreezeAt >= d.EndsAt:
-		w.add(0, "freeze_at", "is not before ends_at, so the freeze hides nothing")
+		w.add(0, "freeze_at", "is not before the end, so the freeze hides nothing")
 	case d.FreezeAt <= d.StartsAt:
-		w.add(0, "freeze_at", "is not after starts_at, so the leaderboard stays empty until it is revealed")
+		w.add(0, "freeze_at", "is not after the start, so the leaderboard stays empty until it is revealed")
 	}
 }

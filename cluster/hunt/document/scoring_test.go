@@ -43,10 +43,10 @@ func TestValues(t *testing.T) {
 func TestInvalidScoring(t *testing.T) {
 	for fields, want := range map[string]string{
 		`"points":9,"scoring":{"minimum":10,"decay":1}`:        "scoring.minimum: must be from 0 to the clue's points",
-		`"points":9,"scoring":{"minimum":1}`:                   "scoring: needs decay",
+		`"points":9,"scoring":{"minimum":1}`:                   "scoring: needs a decay",
 		`"points":9,"scoring":{"decay":-1}`:                    "scoring.decay",
 		`"points":9,"scoring":{"curve":"log","decay":1}`:       `must be "parabola" or "linear"`,
-		`"points":9,"scoring":{"values":[8]}`:                  "the first of scoring.values is 8",
+		`"points":9,"scoring":{"values":[8]}`:                  "the first of the values is 8",
 		`"scoring":{"values":[8],"decay":1}`:                   "both values and a curve",
 		`"scoring":{"values":[]}`:                              "at least one value",
 		`"scoring":{"values":[8,-1]}`:                          "scoring.values[1]",

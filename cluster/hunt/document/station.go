@@ -106,7 +106,7 @@ func (d *Document) warnStations(w *Problems) {
 	}
 	for i, s := range d.Stations {
 		if !used[s.ID] {
-			w.add(0, at("stations", i), "solves no clue; give a clue the answer {kind: code, station: %s}", s.ID)
+			w.add(0, at("stations", i), "solves no clue; make its code the answer of one")
 		}
 		code := answer.Answer{Kind: answer.Code, Value: s.Code}
 		code.Warn(nil, w.reporter(under(at("stations", i), "code")))

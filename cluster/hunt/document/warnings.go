@@ -40,8 +40,8 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	}) {
 		w.add(0,
 			"registration",
-			"anyone can register up to %d teams, each with attempts of its own; set registration_code or a "+
-				"lower max_teams", d.TeamLimit())
+			"anyone can register up to %d teams, each with attempts of its own; set a registration code or "+
+				"allow fewer teams", d.TeamLimit())
 	}
 	return w
 }

@@ -24,7 +24,7 @@ func selection(list string) []string {
 
 func checkChoice(a *Answer, c *Clue, report Report) {
 	if a.Value == "" {
-		report("value", "is missing; give the id of a choice or a list of ids")
+		report("value", "is missing; mark the right choice")
 		return
 	}
 	ids := []string{a.Value}
@@ -33,14 +33,14 @@ func checkChoice(a *Answer, c *Clue, report Report) {
 	}
 	for _, id := range ids {
 		if !slices.Contains(c.Choices, id) {
-			report("value", "the clue has no choice %s; list it under choices", quote(id))
+			report("value", "the clue has no choice %s; add it to the choices", quote(id))
 		}
 	}
 }
 
 func warnChoice(_ *Answer, c *Clue, report Report) {
 	if !c.Limited {
-		report("", "a team can try every choice; set attempts: {limit: 1}")
+		report("", "a team can try every choice; limit the attempts to 1")
 	}
 }
 

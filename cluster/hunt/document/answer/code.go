@@ -84,7 +84,7 @@ func IsLink(text string) bool {
 
 func checkCode(a *Answer, _ *Clue, report Report) {
 	if a.Station != "" && a.Value != "" {
-		report("value", "cannot be combined with station; set the code of the station instead")
+		report("value", "cannot be combined with a shared station; set the code of the station instead")
 	} else if IsLink(a.Value) {
 		report("value", "is a link or an address; use letters and digits, or leave it out to have a code generated")
 	}
@@ -95,7 +95,7 @@ const minCodeLength = 4
 
 func warnCode(a *Answer, _ *Clue, report Report) {
 	if a.Value != "" && len(CodeKey(a.Value)) < minCodeLength {
-		report("", "the code %s is easy to guess; leave out the value to have one generated", quote(a.Value))
+		report("", "the code %s is easy to guess; leave it out to have one generated", quote(a.Value))
 	}
 }
 

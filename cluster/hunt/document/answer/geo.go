@@ -75,7 +75,7 @@ func CheckAccuracy(accuracyM, limit float64) error {
 
 func checkCircle(a *Answer, _ *Clue, report Report) {
 	if a.Center == nil {
-		report("", "needs lat and lon")
+		report("", "needs coordinates")
 	}
 }
 
@@ -86,10 +86,10 @@ func checkGeo(a *Answer, _ *Clue, report Report) {
 	}
 	switch {
 	case a.Polygon == nil && a.Center == nil:
-		report("", "needs lat and lon, or a polygon")
+		report("", "needs coordinates, or an area with corners")
 	case a.Polygon == nil:
 	case a.Center != nil || a.RadiusM != 0:
-		report("polygon", "cannot be combined with lat, lon or radius_m")
+		report("polygon", "cannot be combined with a center or a radius")
 	case points > MaxPolygonPoints:
 		report("polygon", "has %d positions; at most %d are allowed", points, MaxPolygonPoints)
 	default:

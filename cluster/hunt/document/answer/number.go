@@ -34,7 +34,7 @@ func checkNumber(a *Answer, _ *Clue, report Report) {
 
 func warnNumber(a *Answer, c *Clue, report Report) {
 	if !c.Limited && shortNumber.MatchString(a.Value) {
-		report("", "a team can try every number until it reaches %s; set attempts: {limit: 9}", a.Value)
+		report("", "a team can try every number until it reaches %s; limit the attempts", a.Value)
 	}
 }
 

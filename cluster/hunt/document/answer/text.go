@@ -102,12 +102,11 @@ func warnText(a *Answer, c *Clue, report Report) {
 	warnNumber(a, c, report)
 	switch form := a.Normalize.Apply(a.Value); {
 	case form == "":
-		report("", "normalize: %v ignores all of %s, so a guess must be exactly that text", a.Normalize, quote(a.Value))
+		report("", "matching ignores all of %s, so a guess must be exactly that text", quote(a.Value))
 	case a.Normalize == Loose && mathPunct.MatchString(a.Value) && !isFormula([]rune(a.Value)):
-		report("", "%s also accepts %s; use normalize: case if the difference matters", quote(a.Value), quote(form))
+		report("", "%s also accepts %s; ignore only case if the difference matters", quote(a.Value), quote(form))
 	case (a.Normalize == Letters || a.Normalize == Alnum) && form != Loose.Apply(a.Value):
-		report("", "%s also accepts %s under normalize: %v; use loose if the difference matters",
-			quote(a.Value), quote(form), a.Normalize)
+		report("", "%s also accepts %s; ignore less if the difference matters", quote(a.Value), quote(form))
 	}
 }
 
