@@ -39,7 +39,7 @@ func TestEditWarnsOfKeptUnlocks(t *testing.T) {
 			var h rest.Hunt
 			s.must(t, &h, "PUT", "/v1/hunts/h", apitest.Organizer, tt.after, "If-Match", "*")
 			warned := slices.ContainsFunc(h.Warnings, func(w rest.FieldError) bool {
-				return strings.Contains(w.Detail, "cairn hunt draft h")
+				return strings.Contains(w.Detail, "make the hunt a draft")
 			})
 			if warned != (tt.kept > 0) {
 				t.Fatalf("got the warnings %v", h.Warnings)

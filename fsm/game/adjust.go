@@ -112,7 +112,7 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	switch p := t.Progress(e.Clue); {
 	case cmd.Kind == view.AdjustAttempts && h.Rules.Clues[i].Limit == 0:
 		return record{}, fsm.Errorf(fsm.Conflict,
-			"clue %s has no attempt limit to raise; cooldown_reset ends a cooldown", cmd.Clue)
+			"clue %s has no attempt limit to raise; to end a wait, reset its cooldown", cmd.Clue)
 	case cmd.Kind == view.AdjustSolve && p.Solved && (cmd.At == 0 || cmd.At >= p.SolvedAt):
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has already solved clue %s, at %v", cmd.Clue, p.SolvedAt)
 	case cmd.Kind == view.AdjustSolve:

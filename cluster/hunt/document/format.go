@@ -239,6 +239,8 @@ func (in input) expect(kind nodeKind) bool {
 		return true
 	case in.kind == nullNode:
 		in.problem("has no value; give one or leave it out")
+	case in.kind == textNode && in.text == "": // an emptied field of a form
+		in.problem("is empty; it must be %v", kind)
 	case kind == textNode && in.text != "":
 		in.problem("is %v; it must be a string: put it in quotes", in.kind)
 	default:

@@ -252,7 +252,9 @@ func readTime(in input, to *fsm.Time) {
 	if !in.expect(textNode) {
 		return
 	}
-	if err := to.UnmarshalText([]byte(in.text)); err != nil {
+	if in.text == "" {
+		in.problem("is empty; it must be a date and time")
+	} else if err := to.UnmarshalText([]byte(in.text)); err != nil {
 		in.problem("is not a time in RFC 3339; write seconds and your offset from UTC, as in 2026-05-01T18:00:00+02:00")
 	} else if *to <= 0 {
 		in.problem("is before 1970")

@@ -138,9 +138,8 @@ func (s *Service) warnKeptUnlocks(
 		{
 			Path: "clues",
 			Detail: fmt.Sprintf("the edit changes the unlock of %s, but teams keep the clues that they already have, "+
-				"even if they have not played; to apply it to them, make the hunt a draft and open it again "+
-				"(cairn hunt draft %s, cairn hunt open %[2]s), which can restart their clocks and timers",
-				clues, after.ID),
+				"even if they have not played; to apply it to them, make the hunt a draft and open it again, "+
+				"or move its start into the future, which can restart their clocks and timers", clues),
 		},
 	}
 }

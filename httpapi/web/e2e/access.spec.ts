@@ -8,8 +8,8 @@ test('a link asks before it replaces a session', async ({ cluster, organizer }) 
   const judge = await cluster.api<Schemas['TokenCreated']>('POST', '/hunts/links/judges', { name: 'Ada' });
   const desktop = await organizer('', { token: cluster.adminToken });
   const { page } = desktop;
-  const sections = page.getByRole('navigation', { name: 'Console' });
-  await expect(sections).toContainText('Cluster');
+  const account = page.getByRole('button', { name: 'account and settings' });
+  await expect(account).toContainText('Admin');
   // The cookie alone, as another port or a link would have it.
   expect((await page.request.get(`${cluster.url}/v1/hunts/links/export`)).status()).toBe(401);
 
@@ -20,7 +20,7 @@ test('a link asks before it replaces a session', async ({ cluster, organizer }) 
   await desktop.audit('console-switch');
   await page.getByRole('button', { name: 'Cancel' }).click();
   await page.reload();
-  await expect(sections).toContainText('Cluster');
+  await expect(account).toContainText('Admin');
 
   await desktop.open(`/admin#token=${judge.token}`);
   await page.getByRole('button', { name: 'Switch' }).click();

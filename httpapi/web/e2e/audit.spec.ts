@@ -12,7 +12,8 @@ test('the audit log pages, filters, and shows an organizer only its hunt', async
 
   const desktop = await organizer('', { token: await newToken({ role: 'admin' }) });
   const rows = desktop.page.locator('tbody tr');
-  await desktop.page.getByRole('link', { name: 'Audit log' }).click();
+  await desktop.page.getByRole('button', { name: 'account and settings' }).click();
+  await desktop.page.getByRole('button', { name: 'Audit log' }).click();
   await expect(rows).toHaveCount(50);
   await desktop.audit('console-audit');
   await desktop.page.getByLabel('Hunt', { exact: true }).selectOption('audited');

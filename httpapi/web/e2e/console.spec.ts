@@ -29,7 +29,7 @@ test('sign-in, roles, and a session that ends', async ({ cluster, device }) => {
   await phone.open(`/admin#token=${first.token}`);
   await expect(page.getByRole('heading', { level: 2 })).toHaveText(['Hunt of mine']);
   expect(page.url()).toBe(`${cluster.url}/admin`);
-  await expect(sections).toHaveText(['Hunts', 'Audit log']);
+  await expect(sections).toHaveText(['Hunts']);
   await expect(page.getByText('Phones cannot reach 127.0.0.1')).toBeVisible();
   await phone.audit('console-hunts');
   await phone.open('/admin/h/theirs/teams');

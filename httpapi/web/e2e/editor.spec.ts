@@ -111,6 +111,7 @@ test('a template comes with its files, and is edited on the map and as YAML', as
   await drag(button(page, 'Pin of The end of the pier'), 30);
   await drag(page.getByTitle('Drag to change the radius'), 20);
   const chooser = page.waitForEvent('filechooser');
+  await section(page, 'More settings');
   await section(page, 'Files');
   await button(page, 'Add files').click();
   await (await chooser).setFiles({ name: 'tides.txt', mimeType: 'text/plain', buffer: Buffer.from('High at noon') });
@@ -124,14 +125,16 @@ test('a template comes with its files, and is edited on the map and as YAML', as
   const buffer = Buffer.from(drawing.replace('><', '><metadata>47.2, 8.5</metadata><'));
   await (await pictureChooser).setFiles({ name: 'pier.svg', mimeType: 'image/svg+xml', buffer });
   expect(await (await uploaded).json()).toMatchObject({ size: drawing.length });
+  await expect(field(page, 'Task')).toHaveValue(/bollard\.\s+\[📎1\]\s*$/);
+  await field(page, 'Description of [📎1]').fill('The pier');
 
-  await view(page, 'YAML');
+  await view(page, 'File');
   const yaml = field(page, 'Hunt file');
   await expect(yaml).toHaveValue(/tides\.txt/);
-  await expect(yaml).toHaveValue(/bollard\.\s+!\[\]\(media:/);
+  await expect(yaml).toHaveValue(/bollard\.\s+!\[The pier\]\(media:/);
   const text = await yaml.inputValue();
   await yaml.fill(`${text}title: [`);
-  await expect(page.getByText('The YAML could not be read')).toBeVisible();
+  await expect(page.getByText('The hunt file could not be read')).toBeVisible();
   await yaml.fill(
     text
       .replace('- id: flags\n', '- id: flags\n    unlock: ghost\n')
@@ -147,7 +150,7 @@ test('a template comes with its files, and is edited on the map and as YAML', as
   await desktop.audit('editor-graph');
   await button(page, 'Undo').click();
 
-  await view(page, 'YAML');
+  await view(page, 'File');
   await expect(yaml).toHaveValue(text);
   await yaml.fill(text.replace('title: The end of the pier', 'title: The jetty\n    meta: {mine: 1}'));
   await expect(field(page, 'Title')).toHaveValue('The jetty');
@@ -270,6 +273,7 @@ test('a race gets divisions, a shared station and prices, and a solved clue is d
   const { page } = await organizer('/h/relay/build?clue=steps', { locale: 'de-DE' });
   await field(page, 'Number').fill('3,5');
   await field(page, 'Points').fill('1.000');
+  await section(page, 'More settings');
   await section(page, 'Attempts');
   await field(page, 'Penalty for each').fill('1,5');
 
@@ -279,6 +283,7 @@ test('a race gets divisions, a shared station and prices, and a solved clue is d
   await pick(page, 'Once more');
   await page.getByRole('combobox', { name: 'Station', exact: true }).selectOption('Station 4');
   await pick(page, 'Hunt settings');
+  await section(page, 'More settings');
   await section(page, 'Divisions');
   await button(page, 'Add a division').click();
   await field(page, 'Name of the division').fill('Under 14');

@@ -93,6 +93,6 @@ test('a team is warned of unsent guesses before the end, and sees which did not 
   await cluster.api('POST', '/hunts/limit/state', { state: 'closed' });
   await phone.setOnline(true);
   await page.getByRole('link', { name: 'See your results' }).click();
-  await expect(page.locator('section', { hasText: 'Guesses that did not count' })).toContainText(/friend.*is over/);
+  await expect(page.locator('section', { hasText: 'Guesses that did not count' })).toContainText(/friend.*has ended/);
   await phone.audit('results-not-counted');
 });

@@ -58,9 +58,10 @@ test('a team asks and sends photos, and an organizer and an invited judge decide
     await expect(player.getByText('too blurry')).toBeVisible();
   });
 
-  await button(desk, 'Judges').click();
-  await desk.getByRole('textbox', { name: 'Name of the new judge' }).fill('Ada');
-  await button(desk, 'Invite').click();
+  await button(desk, 'Invite a colleague').click();
+  await desk.getByRole('radio', { name: 'Judge' }).check();
+  await desk.getByRole('textbox', { name: 'Name' }).fill('Ada');
+  await button(desk, 'Create link').click();
   const link = new URL(await desk.getByRole('textbox', { name: 'Link' }).inputValue());
   await boss.audit('inbox-invite');
   await desk.keyboard.press('Escape');
@@ -70,6 +71,17 @@ test('a team asks and sends photos, and an organizer and an invited judge decide
   const judge = await device('judge');
   await test.step('the judge claims the next photo, and sees only the inbox', async () => {
     await judge.page.goto(link.href);
+    await expect(button(judge.page, 'Accept invitation')).toBeVisible();
+    await judge.audit('invitation');
+    await judge.page.reload(); // opening the link does not spend it
+    await button(judge.page, 'Accept invitation').click();
+    await expect(judge.page.getByLabel('Your personal link')).toHaveValue(/#token=cairn_r_/);
+    await button(judge.page, 'Continue').click();
+    await desk.evaluate((hash) => (location.hash = hash), link.hash);
+    await expect(desk.getByText('This invitation no longer works')).toBeVisible();
+    await button(desk, 'Continue').click();
+    await desk.getByRole('radio', { name: 'Done' }).check();
+    await judge.page.goto(link.href); // the judge can return by it
     await sendPhoto(200);
     await expect(button(judge.page, 'Accept')).toBeEnabled();
     await expect(judge.page.getByRole('link', { name: 'Teams' })).toHaveCount(0);

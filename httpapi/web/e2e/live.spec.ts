@@ -65,27 +65,27 @@ test('an organizer runs a hunt and helps the teams that are stuck', async ({ clu
     await desktop.audit('live-cell');
     await button(page, 'Give 3 more attempts').click();
     await submit(page, 'Give 3 more attempts');
-    await button(page, 'Send a message').click();
-    await page.getByLabel('Message', { exact: true }).fill('Read the flags from the top.');
+    await button(page, 'Send an announcement').click();
+    await page.getByLabel('Announcement', { exact: true }).fill('Read the flags from the top.');
     await submit(page, 'Send');
     await page.keyboard.press('Escape');
     await expect(cell('Seals', /^Signal flags: Working/)).toBeVisible();
-    await page.getByRole('radio', { name: 'Notices' }).check();
+    await page.getByRole('radio', { name: 'Announcements' }).check();
     await expect(page.getByRole('main').getByRole('listitem')).toContainText([
       /Seals.*from the top/,
       /All teams.*Thunder/,
     ]);
   });
 
-  await test.step('nudge a wrong answer', async () => {
+  await test.step('make a wrong answer a near miss', async () => {
     await page.getByRole('radio', { name: 'Guesses' }).check();
-    await button(page, 'Nudge “weed”').click();
+    await button(page, 'Make “weed” a near miss').click();
     await page.getByLabel('Reply').fill('Which weed?');
-    await submit(page, 'Add nudge');
-    await expect(button(page, 'Nudge “weed”')).toBeHidden();
+    await submit(page, 'Add near miss');
+    await expect(button(page, 'Make “weed” a near miss')).toBeHidden();
     expect(await guess('otters', { clue: 'flags', answer: 'WEED' })).toMatchObject({ reply: 'Which weed?' });
     const feed = page.getByRole('list', { name: 'All guesses' }).getByRole('listitem');
-    await expect(feed.first()).toContainText(/WEED.*Otters.*Nudged/);
+    await expect(feed.first()).toContainText(/WEED.*Otters.*Near miss/);
     await desktop.audit('live-guesses');
     await page.getByLabel('Verdict').selectOption('Wrong');
     await expect(feed).toHaveText([/weed/, /algae/]);

@@ -223,6 +223,7 @@ test('a teacher builds, runs and finishes a hunt without a terminal', async ({ c
       expect.stringMatching(/^2,.*Foxes.*,9,/),
       expect.stringContaining('Hares'),
     ]);
+    await desk.getByText('Other systems and storage').click();
     expect(JSON.parse((await download(desk, /^CTFtime feed/)).toString()).standings).toEqual([
       { pos: 1, team: 'Owls', score: 22 },
       { pos: 2, team: 'Foxes', score: 9 },

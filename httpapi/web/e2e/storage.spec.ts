@@ -15,6 +15,7 @@ test('the console warns of low storage, and an admin raises the budget', async (
   await phone.audit('console-storage-phone');
 
   const desktop = await organizer('/h/crowded/results', { token: await newToken({ role: 'admin' }) });
+  await desktop.page.getByText('Other systems and storage').click();
   await expect(desktop.page.getByText('of 1 MiB used')).toBeVisible();
   await desktop.audit('console-storage');
   await desktop.page.locator('.console-storage').getByRole('button').click();

@@ -112,10 +112,10 @@ export function Tokens({ nodes = [] }: { nodes?: Node[] }) {
 }
 
 function Dependents({ counts }: { counts: Schemas['Dependents'] }) {
-  const kinds = (['judges', 'displays', 'webhooks'] as const).filter((kind) => counts[kind] > 0);
+  const kinds = (['organizers', 'judges', 'displays', 'webhooks'] as const).filter((kind) => counts[kind]);
   return (
     <Callout tone="warn" title={text.revokeDependents}>
-      {kinds.map((kind) => text.dependents[kind]({ n: counts[kind] })).join(' ')}
+      {kinds.map((kind) => text.dependents[kind]({ n: counts[kind]! })).join(' ')}
     </Callout>
   );
 }

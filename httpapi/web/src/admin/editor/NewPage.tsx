@@ -2,6 +2,7 @@ import { FileUp, Flag, Footprints, ListChecks, MapPinned, Puzzle, Timer, type Lu
 import { useRef, useState, type DragEvent } from 'preact/compat';
 import { asApiError } from '../../data/api';
 import type { Schemas } from '../../data/model';
+import { language } from '../../i18n';
 import { editor as catalog } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert, Callout } from '../../ui/Callout';
@@ -19,6 +20,7 @@ import { itemsOf, newId, nextId, slug, titleOf } from './items';
 import { clockDefaults } from './places';
 import { validate } from './server';
 import { forgetDraft } from './storage';
+import { coverOf, inLanguages, offeredLanguages } from './templates';
 import { isExport, postFile, uploadMedia } from './upload';
 
 const words = catalog.create;
@@ -30,6 +32,8 @@ interface Source {
   files?: Schemas['ImportFile'][];
   notes?: Schemas['ImportNote'][];
   archive?: File;
+  /** The languages of a template. */
+  offered?: string[];
   /** For IOF data with several courses. The chosen one is empty if the document has all of them. */
   courses?: { file: File; names: string[]; chosen: string };
 }
@@ -42,56 +46,76 @@ export default function NewPage() {
   const blank = (document: JsonObject) => () => setSource({ heading: words.title, document });
   return (
     <Page title={words.title} back={{ to: '', label: words.back }}>
-      <h2>{words.scratch}</h2>
-      <div className="editor-sources">
-        <SourceCard icon={MapPinned} {...words.outdoors} onClick={blank({ map: defaultMap, clock: {} })} />
-        <SourceCard icon={ListChecks} {...words.indoors} onClick={blank({})} />
-      </div>
       <h2>{words.templates}</h2>
       <Loaded query={templates}>
         {({ templates }) => (
-          <div className="editor-sources">
-            {templates.map(({ name, files, ...template }) => {
-              const document = template.document as JsonObject;
-              const { title, help } = words.examples[name as keyof typeof words.examples] ?? {
-                title: titleOf(document),
-              };
-              return (
-                <SourceCard
-                  key={name}
-                  icon={icons[name] ?? Puzzle}
-                  title={title}
-                  help={help}
-                  onClick={() => setSource({ heading: title, document, files })}
-                />
-              );
-            })}
-          </div>
+          <>
+            <Templates templates={templates} onSelect={setSource} />
+            <h2>{words.scratch}</h2>
+            <div className="editor-sources">
+              <SourceCard icon={MapPinned} {...words.outdoors} onClick={blank({ map: defaultMap, clock: {} })} />
+              <SourceCard icon={ListChecks} {...words.indoors} onClick={blank({})} />
+            </div>
+            <h2>{words.import}</h2>
+            <DropZone onRead={setSource} />
+          </>
         )}
       </Loaded>
-      <h2>{words.import}</h2>
-      <DropZone onRead={setSource} />
       {source && <CreateDialog source={source} onClose={() => setSource(undefined)} />}
     </Page>
   );
 }
 
+/** The templates that most organizers look for. They come first, with their covers. */
+const FEATURED = ['school-yard', 'company-rally', 'museum'];
+
+function Templates({ templates, onSelect }: { templates: Schemas['Template'][]; onSelect: (source: Source) => void }) {
+  function card(template: Schemas['Template']) {
+    const { name, files } = template;
+    const document = template.document as JsonObject;
+    const { title, help } = words.examples[name as keyof typeof words.examples] ?? { title: titleOf(document) };
+    return (
+      <SourceCard
+        key={name}
+        icon={icons[name] ?? Puzzle}
+        cover={FEATURED.includes(name) ? coverOf(template) : undefined}
+        title={title}
+        help={help}
+        onClick={() => onSelect({ heading: title, document, files, offered: offeredLanguages(document) })}
+      />
+    );
+  }
+  const featured = FEATURED.flatMap((name) => templates.filter((template) => template.name === name));
+  return (
+    <>
+      <div className="editor-sources">{featured.map(card)}</div>
+      <div className="editor-sources">{templates.filter((template) => !featured.includes(template)).map(card)}</div>
+    </>
+  );
+}
+
 function SourceCard({
   icon: Icon,
+  cover,
   title,
   help,
   onClick,
 }: {
   icon: LucideIcon;
+  cover?: string;
   title: string;
   help?: string;
   onClick: () => void;
 }) {
   return (
     <button type="button" className="card editor-source" onClick={onClick}>
-      <span className="stone tone-accent">
-        <Icon />
-      </span>
+      {cover ? (
+        <img src={cover} alt="" />
+      ) : (
+        <span className="stone tone-accent">
+          <Icon />
+        </span>
+      )}
       <span className="grow">
         <strong>{title}</strong>
         <span className="muted">{help}</span>
@@ -180,10 +204,13 @@ function defaultZone(): string | undefined {
 const decode = (base64: string) => new Blob([Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))]);
 
 function CreateDialog({ source, onClose }: { source: Source; onClose: () => void }) {
-  const [{ heading, document = {}, files = [], notes = [], archive, courses }, setSource] = useState(source);
+  const [{ heading, document: full = {}, files = [], notes = [], archive, courses, offered = [] }, setSource] =
+    useState(source);
+  const [languages, setLanguages] = useState(offered.includes(language) ? [language] : offered.slice(0, 1));
+  const document = languages.length > 0 ? inLanguages(full, languages) : full;
   const reimport = useAction();
   const [typedTitle, setTitle] = useState<string>();
-  const title = typedTitle ?? asText(document.title);
+  const title = typedTitle ?? asText(asObject(document.title)[offeredLanguages(document)[0] ?? ''] ?? document.title);
   const [typedId, setId] = useState<string>();
   const [fallbackId] = useState(() => newId('hunt'));
   const [results, setResults] = useState(false);
@@ -211,7 +238,7 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
         privacy,
         clock,
         id,
-        title: title || undefined,
+        title: typedTitle ?? document.title,
         state: 'draft',
       };
       const { response } = await api.POST('/v1/hunts', { body: hunt as never, ...withTimeout(LONG_TIMEOUT) });
@@ -263,6 +290,7 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
       )}
       <Alert>{reimport.error}</Alert>
       {!archive && <Field required label={catalog.form.title} value={title} onChange={setTitle} />}
+      {offered.length > 1 && <LanguageChoice offered={offered} value={languages} onChange={setLanguages} />}
       <Field
         verbatim
         required={!archive}
@@ -297,4 +325,37 @@ function CreateDialog({ source, onClose }: { source: Source; onClose: () => void
       {progress && <UploadProgress {...progress} />}
     </FormDialog>
   );
+}
+
+interface LanguageChoiceProps {
+  offered: string[];
+  value: string[];
+  onChange: (languages: string[]) => void;
+}
+
+/** One language always stays checked. */
+function LanguageChoice({ offered, value, onChange }: LanguageChoiceProps) {
+  function toggle(tag: string, checked: boolean) {
+    onChange(checked ? [...value, tag] : value.filter((other) => other !== tag || value.length === 1));
+  }
+  return (
+    <fieldset className="editor-checks">
+      <legend>{words.languages}</legend>
+      <div className="editor-columns">
+        {offered.map((tag) => (
+          <Checkbox
+            key={tag}
+            label={nativeName(tag)}
+            value={value.includes(tag)}
+            onChange={(checked) => toggle(tag, checked)}
+          />
+        ))}
+      </div>
+      <p className="muted small">{words.languagesHelp}</p>
+    </fieldset>
+  );
+}
+
+function nativeName(tag: string): string {
+  return sentence(new Intl.DisplayNames(tag, { type: 'language' }).of(tag) ?? tag);
 }

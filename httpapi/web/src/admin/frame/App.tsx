@@ -10,11 +10,13 @@ import { Link, Redirect } from '../../ui/router';
 import { Toasts } from '../../ui/Toasts';
 import { mediaUrl, useStaff, type Hunt, type Live } from '../data';
 import { CurrentHunt, useHuntSource } from '../data/hunt';
+import { invitation } from '../data/invitation';
 import { session, type Staff } from '../data/session';
 import { TimeWarning } from '../repair/TimeWarning';
 import { useRoute, type Route } from '../route';
 import { Loaded } from '../ui';
 import { Frame } from './Frame';
+import { InvitationPage } from './InvitationPage';
 import { sectionsOf, type Section } from './sections';
 import { ReplaceSession, SignInAgain, SignInPage } from './SignIn';
 
@@ -33,7 +35,9 @@ const pages: Record<Section | 'new' | 'team', ComponentType> = {
 
 export function App() {
   const { state, staff } = useObservable(session);
+  const secret = useObservable(invitation);
   if (state === 'loading') return <Loading />;
+  if (secret) return <InvitationPage key={secret} secret={secret} />;
   if (!staff) return <SignInPage />;
   return (
     <>

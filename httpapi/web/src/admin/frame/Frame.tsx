@@ -6,6 +6,7 @@ import {
   LogOut,
   MonitorPlay,
   Smartphone,
+  UserPlus,
   WifiOff,
 } from 'lucide-preact';
 import { useEffect, useRef, useState, type ReactNode } from 'preact/compat';
@@ -26,6 +27,7 @@ import { api, body, useAction, useQuery, useStaff, type Hunt } from '../data';
 import { signOut } from '../data/session';
 import { useRoute } from '../route';
 import { PhaseChip } from '../ui';
+import { ColleaguesDialog } from './ColleaguesDialog';
 import './frame.css';
 import { RetentionBanner } from './Retention';
 import { icons, sectionsOf, type Section } from './sections';
@@ -42,6 +44,7 @@ interface Props {
 export function Frame({ hunt, connection, children }: Props) {
   const [route, staff] = [useRoute(), useStaff()];
   const [accountOpen, setAccountOpen] = useState(false);
+  const [inviting, setInviting] = useState(false);
   const offline = useObservable(reachable) === false;
   const { global, ofHunt } = sectionsOf(staff);
   const main = useRef<HTMLElement>(null);
@@ -51,6 +54,12 @@ export function Frame({ hunt, connection, children }: Props) {
   }, [route.hunt, route.page, route.rest[0]]);
 
   const current = route.hunt || !['', 'new'].includes(route.page) ? route.page : 'hunts';
+  // The pages for operators are reached through the account, and are listed only while one of them is open.
+  const listed = ['cluster', 'audit'].includes(current) ? global : global.filter((section) => section === 'hunts');
+  function invite() {
+    setAccountOpen(false);
+    setInviting(true);
+  }
   const link = (section: Section, to: string) => {
     const Icon = icons[section];
     return (
@@ -62,7 +71,7 @@ export function Frame({ hunt, connection, children }: Props) {
     );
   };
   return (
-    <div className="console-frame">
+    <div className="console-frame" data-page={route.page}>
       <button type="button" className="console-skip" onClick={() => main.current?.focus()}>
         {text.skip}
       </button>
@@ -82,11 +91,17 @@ export function Frame({ hunt, connection, children }: Props) {
           {hunt && (
             <div className="on-desktop">
               <HuntLinks hunt={hunt} />
+              {staff.role !== 'judge' && (
+                <button type="button" onClick={invite}>
+                  <UserPlus />
+                  {text.colleagues.title}
+                </button>
+              )}
             </div>
           )}
           {global.length > 0 && (
             <div className={route.hunt && 'on-desktop'}>
-              {global.map((section) => link(section, section === 'hunts' ? '' : section))}
+              {listed.map((section) => link(section, section === 'hunts' ? '' : section))}
             </div>
           )}
         </nav>
@@ -117,7 +132,8 @@ export function Frame({ hunt, connection, children }: Props) {
         {hunt && ofHunt.includes('live') && route.page !== 'live' && <UnscheduledBanner hunt={hunt} />}
         {children}
       </main>
-      {accountOpen && <Account hunt={hunt} onClose={() => setAccountOpen(false)} />}
+      {accountOpen && <Account hunt={hunt} onInvite={invite} onClose={() => setAccountOpen(false)} />}
+      {inviting && hunt && <ColleaguesDialog onClose={() => setInviting(false)} />}
     </div>
   );
 }
@@ -165,9 +181,10 @@ function HuntLinks({ hunt, className }: { hunt: Hunt; className?: string }) {
   );
 }
 
-function Account({ hunt, onClose }: { hunt?: Hunt; onClose: () => void }) {
+function Account({ hunt, onInvite, onClose }: { hunt?: Hunt; onInvite: () => void; onClose: () => void }) {
   const staff = useStaff();
   const { busy, error, run } = useAction();
+  const administration = sectionsOf(staff).global.filter((section) => section !== 'hunts');
   const drafts = huntsWithDrafts();
   const themes = (['system', 'light', 'dark'] as const).map((value) => ({ value, label: text.account.themes[value] }));
   return (
@@ -188,9 +205,23 @@ function Account({ hunt, onClose }: { hunt?: Hunt; onClose: () => void }) {
         </div>
       )}
       {hunt && staff.role !== 'judge' && (
-        <Button icon={icons.hunts} onClick={() => (onClose(), navigate(''))}>
-          {text.toHunts}
-        </Button>
+        <div className="pair">
+          <Button icon={UserPlus} onClick={onInvite}>
+            {text.colleagues.title}
+          </Button>
+          <Button icon={icons.hunts} onClick={() => (onClose(), navigate(''))}>
+            {text.toHunts}
+          </Button>
+        </div>
+      )}
+      {administration.length > 0 && (
+        <div className="pair">
+          {administration.map((section) => (
+            <Button key={section} icon={icons[section]} onClick={() => (onClose(), navigate(section))}>
+              {text.sections[section]}
+            </Button>
+          ))}
+        </div>
       )}
       {drafts.length > 0 && <Callout tone="warn">{text.account.unsaved({ hunts: drafts.join(', ') })}</Callout>}
       <Alert>{error}</Alert>

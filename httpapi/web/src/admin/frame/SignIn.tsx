@@ -17,8 +17,13 @@ function SignInForm() {
   const [pasted, setPasted] = useState('');
   const { busy, error, run } = useAction();
   const { state, error: linkError } = useObservable(session);
+  async function submit() {
+    const invitation = /#invitation=\S+/.exec(pasted);
+    if (invitation) location.hash = invitation[0];
+    else await signIn(tokenIn(pasted));
+  }
   return (
-    <Form onSubmit={() => run(() => signIn(tokenIn(pasted)))}>
+    <Form onSubmit={() => run(submit)}>
       <Field
         ref={focusOnMount}
         label={text.signIn.token}

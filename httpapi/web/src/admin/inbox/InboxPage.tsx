@@ -1,15 +1,13 @@
-import { CheckCheck, Inbox, Undo2, UserPlus } from 'lucide-preact';
+import { CheckCheck, Inbox, Undo2 } from 'lucide-preact';
 import { useEffect, useState } from 'preact/compat';
 import { inbox as text } from '../../i18n/console';
-import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/Empty';
 import { Segmented } from '../../ui/Segmented';
-import { useHunt, useNow, useQuery, useStaff, type Schemas } from '../data';
+import { useHunt, useNow, useQuery, type Schemas } from '../data';
 import { attempt, Loaded, Page, Select } from '../ui';
 import './inbox.css';
 import { ItemView } from './ItemView';
 import { decide, fileUrl, foreignClaim, listItems, type Item, type Kind, type View } from './items';
-import { JudgesDialog } from './JudgesDialog';
 import { KeyButton } from './KeyButton';
 import { Queue } from './Queue';
 
@@ -28,13 +26,11 @@ interface Selection {
 
 export default function InboxPage() {
   const hunt = useHunt().id;
-  const { role } = useStaff();
   const [view, setView] = useState<View>('open');
   const [kind, setKind] = useState<Kind>('all');
   const [size, setSize] = useState(PAGE_SIZE);
   const [selection, setSelection] = useState<Selection>();
   const [last, setLast] = useState<Item>();
-  const [inviting, setInviting] = useState(false);
   const list = useQuery(`${hunt} ${view} ${kind} ${size}`, () => listItems(hunt, view, kind, size), { on: ['inbox'] });
 
   const filter =
@@ -60,13 +56,8 @@ export default function InboxPage() {
       </bdi>
     </p>
   );
-  const invite = role !== 'judge' && (
-    <Button icon={UserPlus} onClick={() => setInviting(true)}>
-      {text.judges.title}
-    </Button>
-  );
   return (
-    <Page title={text.title} subtitle={subtitle} actions={invite} wide>
+    <Page title={text.title} subtitle={subtitle} wide>
       <div className="inbox-toolbar">
         <Segmented label={text.view} options={options(text.views)} value={view} onChange={filter(setView)} />
         <Select compact label={text.kind} options={options(text.kinds)} value={kind} onChange={filter(setKind)} />
@@ -84,7 +75,6 @@ export default function InboxPage() {
           />
         )}
       </Loaded>
-      {inviting && <JudgesDialog onClose={() => setInviting(false)} />}
     </Page>
   );
 }

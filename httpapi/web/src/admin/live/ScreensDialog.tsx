@@ -1,4 +1,5 @@
 import { shareUrl } from '../../data/page';
+import { format } from '../../i18n';
 import { live } from '../../i18n/console';
 import { api, body, useHunt } from '../data';
 import { AccessDialog } from '../ui/AccessDialog';
@@ -6,16 +7,23 @@ import { AccessDialog } from '../ui/AccessDialog';
 export function ScreensDialog({ onClose }: { onClose: () => void }) {
   const hunt = useHunt();
   const path = { hunt: hunt.id };
+  async function create(name: string) {
+    const created = await body(api.POST('/v1/hunts/{hunt}/displays', { params: { path }, body: { name } }));
+    // The token is in the fragment, which browsers do not send to servers.
+    return { ...created, url: `${shareUrl(hunt)}/board#token=${created.token}` };
+  }
   return (
     <AccessDialog
       text={live.screens}
-      page={`${shareUrl(hunt)}/board`}
       list={async () => (await body(api.GET('/v1/hunts/{hunt}/displays', { params: { path } }))).displays}
-      create={(name) => body(api.POST('/v1/hunts/{hunt}/displays', { params: { path }, body: { name } }))}
+      create={create}
+      describe={({ created_at }) => live.screens.invited({ time: format.time(created_at) })}
       revoke={(display) =>
         api.DELETE('/v1/hunts/{hunt}/displays/{display}', { params: { path: { ...path, display } } })
       }
       onClose={onClose}
-    />
+    >
+      <p className="muted">{live.screens.help}</p>
+    </AccessDialog>
   );
 }

@@ -1,4 +1,13 @@
-import { Archive, Download, FileBraces, FileCode, FileSpreadsheet, Grid3x3, Package } from 'lucide-preact';
+import {
+  Archive,
+  Download,
+  FileBraces,
+  FileCode,
+  FileSpreadsheet,
+  Grid3x3,
+  Package,
+  type LucideIcon,
+} from 'lucide-preact';
 import { results } from '../../i18n/console';
 import { downloadUrl, useHunt } from '../data';
 import { divisionTitle } from '../teams/divisions';
@@ -6,20 +15,13 @@ import { Panel } from '../ui';
 
 const t = results.exports;
 
-/** Plain links, so that the browser streams a large archive to disk. */
-export function Exports({ division }: { division: string }) {
-  const hunt = useHunt();
-  const { id } = hunt;
+export function Exports() {
+  const { id } = useHunt();
   const everyTeam = (format: string) => downloadUrl(`/v1/hunts/${id}/results`, { format });
-  const feed = downloadUrl(`/v1/hunts/${id}/leaderboard`, { format: 'ctftime', division: division || undefined });
-  const only = division ? ` ${t.ofDivision({ division: divisionTitle(hunt, division) })}` : '';
-  const stem = division ? `${id}-${division}` : id;
   const archive = `/v1/hunts/${id}/export`;
   const files = [
     { icon: FileSpreadsheet, title: t.csv, help: t.csvHelp, name: `${id}-results.csv`, url: everyTeam('csv') },
     { icon: Grid3x3, title: t.clues, help: t.cluesHelp, name: `${id}-clues.csv`, url: everyTeam('clues') },
-    { icon: FileCode, title: t.iof, help: t.iofHelp, name: `${id}-results.xml`, url: everyTeam('iof') },
-    { icon: FileBraces, title: t.ctftime, help: t.ctftimeHelp + only, name: `${stem}.json`, url: feed },
     { icon: Package, title: t.hunt, help: t.huntHelp, name: `${id}.zip`, url: downloadUrl(archive) },
     {
       icon: Archive,
@@ -29,8 +31,33 @@ export function Exports({ division }: { division: string }) {
       url: downloadUrl(archive, { results: true }),
     },
   ];
+  return <Downloads title={t.title} files={files} />;
+}
+
+/** The results for orienteering software and CTFtime. */
+export function Feeds({ division }: { division: string }) {
+  const hunt = useHunt();
+  const { id } = hunt;
+  const iof = downloadUrl(`/v1/hunts/${id}/results`, { format: 'iof' });
+  const feed = downloadUrl(`/v1/hunts/${id}/leaderboard`, { format: 'ctftime', division: division || undefined });
+  const only = division ? ` ${t.ofDivision({ division: divisionTitle(hunt, division) })}` : '';
+  const stem = division ? `${id}-${division}` : id;
+  const files = [
+    { icon: FileCode, title: t.iof, help: t.iofHelp, name: `${id}-results.xml`, url: iof },
+    { icon: FileBraces, title: t.ctftime, help: t.ctftimeHelp + only, name: `${stem}.json`, url: feed },
+  ];
+  return <Downloads title={t.feeds} files={files} />;
+}
+
+interface DownloadsProps {
+  title: string;
+  files: { icon: LucideIcon; title: string; help: string; name: string; url: string }[];
+}
+
+/** Plain links, so that the browser streams a large archive to disk. */
+function Downloads({ title, files }: DownloadsProps) {
   return (
-    <Panel title={t.title} flush>
+    <Panel title={title} flush>
       <ul className="results-list plain">
         {files.map(({ icon: Icon, title, help, name, url }) => (
           <li key={title}>

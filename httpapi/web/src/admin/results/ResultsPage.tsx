@@ -12,7 +12,7 @@ import { StoragePanel } from '../frame/Storage';
 import { divisionTitle } from '../teams/divisions';
 import { FormDialog, Page, toast } from '../ui';
 import { Erasure } from './Erasure';
-import { Exports } from './Exports';
+import { Exports, Feeds } from './Exports';
 import './results.css';
 import { Reveal } from './Reveal';
 import { readBoard, Standings } from './Standings';
@@ -69,10 +69,16 @@ export default function ResultsPage() {
       <div className="results-layout">
         <Standings {...{ division, setDivision }} />
         <div className="stack">
-          <Exports division={division} />
-          <Webhooks />
-          <StoragePanel hunt={hunt.id} />
+          <Exports />
           <Erasure running={!over} />
+          <details className="disclosure">
+            <summary>{t.technical}</summary>
+            <div className="stack">
+              <Feeds division={division} />
+              <Webhooks />
+              <StoragePanel hunt={hunt.id} />
+            </div>
+          </details>
         </div>
       </div>
       {confirming && (

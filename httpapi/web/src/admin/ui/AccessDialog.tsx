@@ -1,7 +1,6 @@
-import { useState } from 'preact/compat';
+import { useState, type ReactNode } from 'preact/compat';
 import { QrCode } from '../../charts/QrCode';
-import { format } from '../../i18n';
-import { frame, type inbox } from '../../i18n/console';
+import { frame, type live } from '../../i18n/console';
 import { Button } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Dialog } from '../../ui/Dialog';
@@ -11,21 +10,25 @@ import { useAction, useQuery, type Schemas } from '../data';
 import { CopyButton } from './inputs';
 import { Loaded } from './layout';
 
+type Created = Schemas['Token'] & { url: string };
+
 interface Props {
-  text: typeof inbox.judges;
-  /** The URL of the page that a link opens. */
-  page: string;
+  text: Omit<typeof live.screens, 'action' | 'help' | 'invited'>;
   list: () => Promise<Schemas['Token'][]>;
-  create: (name: string) => Promise<Schemas['TokenCreated']>;
+  create: (name: string) => Promise<Created>;
+  /** Returns what is shown below a name in the list. */
+  describe: (token: Schemas['Token']) => ReactNode;
   revoke: (id: string) => Promise<unknown>;
   onClose: () => void;
+  /** What precedes the field for the name. */
+  children: ReactNode;
 }
 
-/** Lists, creates and revokes the sign-in links of a hunt's judges or screens. */
-export function AccessDialog({ text, page, list, create, revoke, onClose }: Props) {
-  const tokens = useQuery(page, list);
+/** Lists, creates and revokes the sign-in links of a hunt's colleagues or screens. */
+export function AccessDialog({ text, list, create, describe, revoke, onClose, children }: Props) {
+  const tokens = useQuery(text.title, list);
   const [name, setName] = useState('');
-  const [invited, setInvited] = useState<Schemas['TokenCreated']>();
+  const [invited, setInvited] = useState<Created>();
   const { busy, error, run } = useAction();
 
   async function invite() {
@@ -38,7 +41,7 @@ export function AccessDialog({ text, page, list, create, revoke, onClose }: Prop
   }
   return (
     <Dialog title={text.title} onClose={onClose}>
-      <p className="muted">{text.help}</p>
+      {children}
       <Form onSubmit={() => !busy && run(invite)}>
         <Field label={text.name} required maxLength={40} value={name} onChange={setName}>
           <Button type="submit" variant="primary" busy={busy}>
@@ -47,20 +50,20 @@ export function AccessDialog({ text, page, list, create, revoke, onClose }: Prop
         </Field>
       </Form>
       <Alert>{error}</Alert>
-      <div aria-live="polite">{invited && <Invitation {...invited} text={text} page={page} />}</div>
+      <div aria-live="polite">{invited && <Invitation {...invited} text={text} />}</div>
       <Loaded query={tokens}>
         {(tokens) =>
           tokens.length === 0 ? (
             <p className="muted">{text.none}</p>
           ) : (
             <ul className="plain divided" aria-label={text.title}>
-              {tokens.map(({ id, name = text.unnamed, created_at }) => (
-                <li key={id} className="row access-row">
+              {tokens.map(({ name = text.unnamed, ...token }) => (
+                <li key={token.id} className="row access-row">
                   <span className="access-name">
                     <bdi>{name}</bdi>
-                    <span className="muted small">{text.invited({ time: format.time(created_at) })}</span>
+                    <span className="facts">{describe(token)}</span>
                   </span>
-                  <Button aria-label={frame.access.revokeLabel({ name })} onClick={() => run(() => remove(id))}>
+                  <Button aria-label={frame.access.revokeLabel({ name })} onClick={() => run(() => remove(token.id))}>
                     {frame.access.revoke}
                   </Button>
                 </li>
@@ -74,9 +77,7 @@ export function AccessDialog({ text, page, list, create, revoke, onClose }: Prop
   );
 }
 
-/** The token is in the fragment, which browsers do not send to servers. */
-function Invitation({ name = '', token, text, page }: Schemas['TokenCreated'] & Pick<Props, 'text' | 'page'>) {
-  const link = `${page}#token=${token}`;
+function Invitation({ name = '', url: link, text }: Created & Pick<Props, 'text'>) {
   return (
     <div className="access-invitation stack">
       <h3>

@@ -55,35 +55,39 @@ export function ClueForm({ hunt, at: clue, idField }: ItemFormProps) {
       <f.Section title={catalog.hints.title} of={of('hints')} summary={count('hints')}>
         <Hints at={clue.at('hints').optional} />
       </f.Section>
-      <f.Section title={catalog.nudges.title} of={of('nudges')} summary={count('nudges')}>
-        <Nudges clue={clue} />
+      <f.Section title={catalog.clue.solution} of={of('solution')}>
+        <MarkdownField bare at={clue.at('solution')} label={catalog.clue.solution} hint={catalog.clue.solutionHelp} />
       </f.Section>
-      <Unlock
-        document={document}
-        at={clue.at('unlock')}
-        always={clue.at('round').value ? catalog.unlock.withRound : catalog.unlock.always}
-      />
-      <Scoring clue={clue} />
-      <Attempts at={clue.at('attempts')} inherited={hunt.at('attempts')} />
-      <f.Section
-        title={catalog.skip.title}
-        of={of('skip', 'closes_at')}
-        summary={clue.at('skip').value ? catalog.skip.allowed : ''}
-      >
-        <f.Toggle at={clue.at('skip')} label={catalog.skip.allow} on={{}} />
-        <GroupProblems at={clue.at('skip')} />
-        {clue.at('skip').value && <Price at={clue.at('skip')} />}
-        <f.TimeField at={clue.at('closes_at')} label={catalog.skip.closes} />
-      </f.Section>
-      <f.Section title={catalog.uploads.files} of={of('files')} summary={count('files')}>
-        <Files at={clue.at('files').optional} />
-      </f.Section>
-      <f.Section title={catalog.clue.more} of={of('solution', 'tags', 'id', 'meta')}>
-        <MarkdownField at={clue.at('solution')} label={catalog.clue.solution} hint={catalog.clue.solutionHelp} />
-        <f.ListField at={clue.at('tags')} label={catalog.clue.tags} hint={catalog.clue.tagsHelp} />
-        {idField}
-        <GroupProblems at={clue.at('meta')} />
-      </f.Section>
+      <f.Advanced>
+        <f.Section title={catalog.nudges.title} of={of('nudges')} summary={count('nudges')}>
+          <Nudges clue={clue} />
+        </f.Section>
+        <Unlock
+          document={document}
+          at={clue.at('unlock')}
+          always={clue.at('round').value ? catalog.unlock.withRound : catalog.unlock.always}
+        />
+        <Scoring clue={clue} />
+        <Attempts at={clue.at('attempts')} inherited={hunt.at('attempts')} />
+        <f.Section
+          title={catalog.skip.title}
+          of={of('skip', 'closes_at')}
+          summary={clue.at('skip').value ? catalog.skip.allowed : ''}
+        >
+          <f.Toggle at={clue.at('skip')} label={catalog.skip.allow} on={{}} />
+          <GroupProblems at={clue.at('skip')} />
+          {clue.at('skip').value && <Price at={clue.at('skip')} />}
+          <f.TimeField at={clue.at('closes_at')} label={catalog.skip.closes} />
+        </f.Section>
+        <f.Section title={catalog.uploads.files} of={of('files')} summary={count('files')}>
+          <Files at={clue.at('files').optional} />
+        </f.Section>
+        <f.Section title={catalog.clue.more} of={of('tags', 'id', 'meta')}>
+          <f.ListField at={clue.at('tags')} label={catalog.clue.tags} hint={catalog.clue.tagsHelp} />
+          {idField}
+          <GroupProblems at={clue.at('meta')} />
+        </f.Section>
+      </f.Advanced>
     </>
   );
 }

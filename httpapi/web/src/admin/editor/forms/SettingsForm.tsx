@@ -44,9 +44,11 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
         <f.TimeField at={hunt.at('starts_at')} label={words.starts} hint={words.startsHelp} />
         <f.TimeField at={hunt.at('ends_at')} label={words.ends} hint={words.endsHelp} />
         <f.SelectField at={hunt.at('time_zone')} label={words.zone} hint={words.zoneHelp} options={zoneOptions} />
-        <f.Toggle at={hunt.at('after_end')} label={words.unranked} on="unranked" />
-        <f.TimeField at={hunt.at('freeze_at')} label={words.freeze} hint={words.freezeHelp} />
-        <f.Toggle at={hunt.at('reveal')} label={words.revealAtEnd} on="at_end" />
+        <f.More of={of('after_end', 'freeze_at', 'reveal')}>
+          <f.Toggle at={hunt.at('after_end')} label={words.unranked} on="unranked" />
+          <f.TimeField at={hunt.at('freeze_at')} label={words.freeze} hint={words.freezeHelp} />
+          <f.Toggle at={hunt.at('reveal')} label={words.revealAtEnd} on="at_end" />
+        </f.More>
       </f.Section>
       <Clock hunt={hunt} />
       <f.Section
@@ -69,29 +71,31 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
         )}
       </f.Section>
       <Privacy hunt={hunt} />
-      <Ranking at={hunt.at('ranking').optional} precision={hunt.at('time_precision')} />
       <Background at={hunt.at('map')} />
-      <Attempts at={hunt.at('attempts')} />
-      <f.Section title={catalog.matching.title} of={of('normalize')}>
-        <f.SelectField
-          at={hunt.at('normalize').view(
-            (value) => value ?? 'loose',
-            (value) => (value === 'loose' ? undefined : value),
-          )}
-          label={catalog.matching.label}
-          options={catalog.matching.modes}
-        />
-      </f.Section>
-      <Divisions hunt={hunt} />
-      <Stations hunt={hunt} />
-      {revoked.value !== undefined && (
-        <f.Section title={catalog.deletion.section} of={[revoked]} summary={format.number(revoked.items.length)}>
-          <p className="muted small">{catalog.deletion.sectionHelp}</p>
-          <f.Items at={revoked} name={catalog.deletion.name}>
-            {(id) => <f.TextField bare verbatim at={id} label={catalog.form.id} />}
-          </f.Items>
+      <f.Advanced>
+        <Ranking at={hunt.at('ranking').optional} precision={hunt.at('time_precision')} />
+        <Attempts at={hunt.at('attempts')} />
+        <f.Section title={catalog.matching.title} of={of('normalize')}>
+          <f.SelectField
+            at={hunt.at('normalize').view(
+              (value) => value ?? 'loose',
+              (value) => (value === 'loose' ? undefined : value),
+            )}
+            label={catalog.matching.label}
+            options={catalog.matching.modes}
+          />
         </f.Section>
-      )}
+        <Divisions hunt={hunt} />
+        <Stations hunt={hunt} />
+        {revoked.value !== undefined && (
+          <f.Section title={catalog.deletion.section} of={[revoked]} summary={format.number(revoked.items.length)}>
+            <p className="muted small">{catalog.deletion.sectionHelp}</p>
+            <f.Items at={revoked} name={catalog.deletion.name}>
+              {(id) => <f.TextField bare verbatim at={id} label={catalog.form.id} />}
+            </f.Items>
+          </f.Section>
+        )}
+      </f.Advanced>
     </>
   );
 }

@@ -1,16 +1,21 @@
 /** Fields that upload files. */
 
-import { ImagePlus, type LucideIcon } from 'lucide-preact';
-import { useRef, useState } from 'preact/compat';
-import { editor as catalog } from '../../../i18n/console';
+import { ImagePlus, X, type LucideIcon } from 'lucide-preact';
+import { use, useRef, useState } from 'preact/compat';
+import { editor as catalog, inSentence } from '../../../i18n/console';
 import { shrinkPhoto } from '../../../player/device/photo';
-import { Button } from '../../../ui/Button';
+import { Button, IconButton } from '../../../ui/Button';
 import { Alert } from '../../../ui/Callout';
+import { Field } from '../../../ui/Field';
+import { Markdown } from '../../../ui/Markdown';
+import { MediaUrl } from '../../../ui/MediaUrl';
 import { useAction, useHunt } from '../../data';
 import { UserError } from '../../data/errors';
+import { described, embedsOf, marker, withEmbeds, withMarkers, type Embed } from '../embeds';
 import { asText } from '../json';
 import { uploadMedia } from '../upload';
 import { TextArea, type FieldProps } from './fields';
+import { GroupProblems } from './problems';
 
 interface Props {
   icon: LucideIcon;
@@ -81,13 +86,47 @@ async function preparePicture(file: File): Promise<Blob> {
   return shrinkPhoto(file).catch(({ message }: Error) => Promise.reject(new UserError(message)));
 }
 
-/** Markdown, to which pictures can be added. */
-export function MarkdownField(props: FieldProps) {
+/** Markdown, to which pictures can be added. The text has a marker for each upload, which is shown below it. */
+export function MarkdownField({ at, ...props }: FieldProps) {
+  // Markers keep their numbers while the user types, so that one can be cut and pasted.
+  const typed = useRef({ text: '', embeds: [] as Embed[] });
+  if (typed.current.text !== at.text) typed.current = { text: at.text, embeds: embedsOf(at.text) };
+  const { embeds } = typed.current;
+  const marked = at.view(
+    (value) => value && withMarkers(asText(value), embeds),
+    (value) => {
+      typed.current.text = withEmbeds(asText(value), embeds);
+      return typed.current.text || undefined;
+    },
+  );
   const append = (media: string) =>
-    props.at.update((text) => `${asText(text).trimEnd()}\n\n![](media:${media})\n`.trimStart());
+    at.update((text) => `${asText(text).trimEnd()}\n\n![](media:${media})\n`.trimStart());
+  const replace = ({ source }: Embed, by: string) =>
+    at.type(at.text.replaceAll(source, () => by).trimEnd() || undefined);
   return (
     <div className="editor-markdown">
-      <TextArea {...props} />
+      <TextArea {...props} at={marked} />
+      {embeds.map(
+        (embed, i) =>
+          at.text.includes(embed.source) && (
+            <div key={i} className="editor-embed">
+              <Markdown text={embed.source} />
+              <Field
+                label={catalog.uploads.description({ marker: marker(i) })}
+                placeholder={catalog.uploads.descriptionExample}
+                value={embed.description}
+                onChange={(description) => replace(embed, described(embed, description))}
+              >
+                <IconButton
+                  variant="quiet"
+                  icon={X}
+                  label={catalog.form.remove({ name: marker(i) })}
+                  onClick={() => replace(embed, '')}
+                />
+              </Field>
+            </div>
+          ),
+      )}
       <UploadButton
         quiet
         icon={ImagePlus}
@@ -97,5 +136,35 @@ export function MarkdownField(props: FieldProps) {
         onUploaded={append}
       />
     </div>
+  );
+}
+
+/** A picture that is stored as its media id. */
+export function PictureField({ at, label, hint }: FieldProps) {
+  const url = use(MediaUrl);
+  return (
+    <fieldset className="editor-checks stack tight">
+      <legend>{label}</legend>
+      {at.text && <img className="editor-picture" src={url(at.text)} alt={label} />}
+      <div className="row">
+        <UploadButton
+          icon={ImagePlus}
+          label={at.text ? catalog.uploads.replacePicture : catalog.uploads.picture}
+          picture
+          prepare={preparePicture}
+          onUploaded={at.set}
+        />
+        {at.text && (
+          <IconButton
+            variant="quiet"
+            icon={X}
+            label={catalog.form.remove({ name: inSentence(label) })}
+            onClick={() => at.set(undefined)}
+          />
+        )}
+      </div>
+      <GroupProblems at={at} />
+      {hint && <p className="muted small">{hint}</p>}
+    </fieldset>
   );
 }

@@ -1,0 +1,48 @@
+import { useState } from 'preact/compat';
+import { serverClock } from '../../data/time';
+import { format } from '../../i18n';
+import { frame } from '../../i18n/console';
+import { Segmented } from '../../ui/Segmented';
+import { api, body, useHunt, useStaff, type Schemas } from '../data';
+import { AccessDialog } from '../ui/AccessDialog';
+
+const text = frame.colleagues;
+
+type Role = Schemas['NewInvitation']['role'];
+
+function statusOf({ accept_by, accepted_at, created_at }: Schemas['Token']): string {
+  if (!accept_by) return text.joined({ time: format.time(accepted_at ?? created_at) });
+  return Date.parse(accept_by) > serverClock.now() ? text.pending({ time: format.time(accept_by) }) : text.expired;
+}
+
+export function ColleaguesDialog({ onClose }: { onClose: () => void }) {
+  const path = { hunt: useHunt().id };
+  // An organizer who has a name was invited, and cannot pass that role on.
+  const roles: Role[] = useStaff().name ? ['judge'] : ['organizer', 'judge'];
+  const [role, setRole] = useState(roles[0]!);
+  return (
+    <AccessDialog
+      text={text}
+      list={async () => (await body(api.GET('/v1/hunts/{hunt}/colleagues', { params: { path } }))).colleagues}
+      create={(name) => body(api.POST('/v1/hunts/{hunt}/colleagues', { params: { path }, body: { name, role } }))}
+      describe={(token) => (
+        <>
+          <span>{frame.roles[token.role as Role]}</span>
+          <span>{statusOf(token)}</span>
+        </>
+      )}
+      revoke={(colleague) =>
+        api.DELETE('/v1/hunts/{hunt}/colleagues/{colleague}', { params: { path: { ...path, colleague } } })
+      }
+      onClose={onClose}
+    >
+      <Segmented
+        label={text.role}
+        options={roles.map((value) => ({ value, label: frame.roles[value] }))}
+        value={role}
+        onChange={setRole}
+      />
+      <p className="muted">{text.roles[role]}</p>
+    </AccessDialog>
+  );
+}

@@ -1,0 +1,96 @@
+import { useEffect, useState } from 'preact/compat';
+import { t } from '../../i18n';
+import { frame } from '../../i18n/console';
+import { Button } from '../../ui/Button';
+import { Alert, Callout } from '../../ui/Callout';
+import { Field } from '../../ui/Field';
+import { Mark } from '../../ui/Mark';
+import { href } from '../../ui/router';
+import { useAction, useQuery, type Schemas } from '../data';
+import { acceptInvitation, closeInvitation, forgetNonce } from '../data/invitation';
+import { session, signIn } from '../data/session';
+import { CopyButton, Loaded } from '../ui';
+
+const text = frame.invitation;
+
+type Invited = Schemas['AcceptedInvitation'];
+
+/** Opening an invitation changes nothing, because mail scanners and link previews open it too. */
+export function InvitationPage({ secret }: { secret: string }) {
+  const [accepted, setAccepted] = useState<Invited>();
+  const [current] = useState(session.get().staff);
+  // A colleague who returns by the same link is already signed in with the token that it names.
+  const returning = secret.startsWith(`cairn_i_${current?.token_id}.`);
+  useEffect(() => void (returning && closeInvitation()), [returning]);
+  if (returning) return null;
+  return (
+    <main className="console-sign-in brand">
+      <Mark size={64} className="stacking" />
+      <div className="card stack">
+        {accepted ? (
+          <Accepted {...accepted} />
+        ) : (
+          <Offer secret={secret} signedIn={!!current} onAccepted={setAccepted} />
+        )}
+      </div>
+    </main>
+  );
+}
+
+interface OfferProps {
+  secret: string;
+  signedIn: boolean;
+  onAccepted: (invited: Invited) => void;
+}
+
+function Offer({ secret, signedIn, onAccepted }: OfferProps) {
+  const offer = useQuery(secret, () => acceptInvitation(secret, true));
+  const { busy, error, run } = useAction();
+  async function accept() {
+    const invited = await acceptInvitation(secret, false);
+    await signIn(invited.token!);
+    forgetNonce();
+    onAccepted(invited);
+  }
+  if (offer.error?.code === 'not_found') {
+    return (
+      <>
+        <h1>{text.spent}</h1>
+        <p>{text.spentHelp}</p>
+        <Button onClick={closeInvitation}>{text.continue}</Button>
+      </>
+    );
+  }
+  return (
+    <Loaded query={offer}>
+      {({ name = '', role, title }) => (
+        <>
+          <h1>{text.title({ name })}</h1>
+          <p>{text.intro({ role, hunt: title })}</p>
+          {signedIn && <Callout tone="warn">{text.signedIn}</Callout>}
+          <Alert>{error}</Alert>
+          <Button variant="primary" busy={busy} onClick={() => run(accept)}>
+            {text.accept}
+          </Button>
+          {signedIn && <Button onClick={closeInvitation}>{t.common.cancel}</Button>}
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+function Accepted({ name = '', hunt, token }: Invited) {
+  const link = `${location.origin}${href(`h/${hunt}`)}#token=${token}`;
+  return (
+    <>
+      <h1>{text.title({ name })}</h1>
+      <p role="status">{text.accepted}</p>
+      <Field label={text.personal} hint={text.personalHelp} readOnly value={link} onChange={() => {}}>
+        <CopyButton compact label={frame.access.copy} value={link} />
+      </Field>
+      <Button variant="primary" onClick={closeInvitation}>
+        {text.continue}
+      </Button>
+    </>
+  );
+}
