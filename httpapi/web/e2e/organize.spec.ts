@@ -1,9 +1,8 @@
-import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
-import { join as joinPath } from 'node:path';
-import type { Locator, Page } from '@playwright/test';
+import { readFileSync } from 'node:fs';
+import type { Page } from '@playwright/test';
 import type { Device } from './device';
 import { expect, test } from './fixtures';
+import { print } from './paper';
 import { button, chooseFile, picture } from './player';
 
 const gate = [47.2, 8.5] as const;
@@ -19,34 +18,6 @@ async function openClue({ page }: Device, title: string): Promise<void> {
   await page.getByRole('navigation', { name: 'Sections' }).getByRole('link', { name: 'Clues' }).click();
   await page.getByRole('main').getByRole('link', { name: title }).first().click();
   await expect(page.getByRole('heading', { level: 1, name: title })).toBeVisible();
-}
-
-/**
- * Prints the tab that a control opens to a PDF, and scans its pages. It returns a function that finds the link in the QR
- * code of the sheet or card with a text, by the code that is printed beside it.
- */
-async function print(control: Locator, parent: string): Promise<(text: string) => string> {
-  const [tab] = await Promise.all([control.page().context().waitForEvent('page'), control.click()]);
-  const sheets = tab.locator('.station, .card');
-  await sheets.first().waitFor();
-  const texts = await sheets.allInnerTexts();
-  const dir = mkdtempSync(joinPath(parent, 'print-'));
-  await tab.pdf({ path: joinPath(dir, 'print.pdf') });
-  await tab.close();
-  execFileSync('pdftoppm', ['-gray', '-r', '120', 'print.pdf', 'page'], { cwd: dir });
-  const pages = readdirSync(dir).filter((name) => name.startsWith('page'));
-  // The exit status of zbarimg is ignored, because the checklist is a page without a code.
-  const { stdout: links, error } = spawnSync('zbarimg', ['--quiet', '--raw', ...pages], { cwd: dir, encoding: 'utf8' });
-  if (error) throw error;
-  const plain = (text: string) => text.replace(/\W/g, '').toUpperCase();
-  return (text) => {
-    const printed = plain(texts.find((sheet) => sheet.includes(text)) ?? '');
-    const found = links
-      .split('\n')
-      .filter((link) => link.includes('#') && printed.includes(plain(link.split('#')[1]!)));
-    expect(found, `QR codes of ${text}`).toHaveLength(1);
-    return found[0]!;
-  };
 }
 
 async function download(page: Page, name: RegExp): Promise<Buffer> {
