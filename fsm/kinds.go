@@ -138,6 +138,11 @@ var (
 		Code: "would_finish", Status: 409, Title: "The code would end the team's play",
 		Help: "The code would end the team's play. Ask the player, then send it without `no_finish`.",
 	})
+	NotArrived = declare(35, KindInfo{
+		Code: "not_arrived", Status: 409, Title: "The team has not arrived at the clue",
+		Help: "The clue takes guesses and gives hints once the team has scanned its station or checked in. " +
+			"No attempt was spent.",
+	})
 )
 
 // kinds is indexed by Kind. It is constant after initialization.

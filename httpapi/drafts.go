@@ -104,7 +104,7 @@ func previewClue(c *call, _ rest.None, in rest.NewPreview) (*rest.Clue, error) {
 	if err != nil {
 		return nil, err
 	}
-	view, err := c.game.Play.Preview(draft, in.Clue)
+	view, err := c.game.Play.Preview(draft, in.Clue, in.Away)
 	if err != nil {
 		return nil, err
 	}

@@ -168,7 +168,7 @@ func listClues(c *call, _ rest.CluesParams, _ rest.None) (*rest.Clues, error) {
 	}
 	return &rest.Clues{
 		Clues: convert(list.Clues, restClue), Rounds: convert(list.Rounds, restRoundProgress),
-		NextChangeAt: optionalTime(list.NextChange),
+		NextChangeAt: optionalTime(list.NextChange), Intro: list.Intro, Ending: list.Ending,
 	}, nil
 }
 
@@ -181,6 +181,7 @@ func restClue(c *play.ClueView) rest.Clue {
 		Files:         convert(c.Files, restFile),
 		NextAttemptAt: optionalTime(c.NextAttemptAt), Hints: convert(c.Hints, restHint), Finish: c.Finish,
 		Value: c.Value, Solved: c.Solved, Bonus: c.Bonus, FirstSolves: c.FirstSolves,
+		Directions: c.Directions, After: c.After, Arrive: restArrival(c),
 	}
 	if w := c.Wrong; w.Cost != 0 || w.Penalty != 0 {
 		out.WrongAnswer = &rest.WrongAnswerPrice{
@@ -189,6 +190,16 @@ func restClue(c *play.ClueView) rest.Clue {
 	}
 	describeGuesses(&out, c)
 	return out
+}
+
+func restArrival(c *play.ClueView) *rest.Arrival {
+	switch {
+	case !c.Away:
+		return nil
+	case c.Form.ArriveWithinM != 0:
+		return &rest.Arrival{By: "position", WithinM: c.Form.ArriveWithinM}
+	}
+	return &rest.Arrival{By: "station"}
 }
 
 func restHint(h *play.HintView) rest.Hint {

@@ -54,7 +54,7 @@ func restTeamProgress(p *standings.TeamProgress) rest.TeamProgress {
 func restClueProgress(c *view.ClueProgress) rest.ClueProgress {
 	return rest.ClueProgress{
 		Clue: c.ID, State: c.State.String(), UnlockedAt: c.UnlockedAt, DoneAt: optionalTime(c.DoneAt),
-		OpenFor: wholeSeconds(c.OpenFor), Attempts: c.Attempts, Exhausted: c.Exhausted, Hints: c.Hints,
+		OpenFor: wholeSeconds(c.OpenFor), Attempts: c.Attempts, Exhausted: c.Exhausted, Hints: c.Hints, Away: c.Away,
 	}
 }
 

@@ -134,7 +134,7 @@ func (s *socket) sendPart(c *rest.Changes) error {
 func firstPart(clues []*play.ClueView) (n int) {
 	for size := 0; n < len(clues) && size < partSize; n++ {
 		c := clues[n]
-		size += otherFields + len(c.Prompt) + len(c.Solution) + len(c.Meta)
+		size += otherFields + len(c.Directions) + len(c.Prompt) + len(c.After) + len(c.Solution) + len(c.Meta)
 		for i := range c.Hints {
 			size += len(c.Hints[i].Text)
 		}

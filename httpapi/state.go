@@ -110,6 +110,10 @@ func (a *api) restChanges(c *live.Changes, clues []*play.ClueView, notices []res
 	if c.Team != nil {
 		out.Team = new(restTeam(c.Team))
 	}
+	if c.Story != nil {
+		out.Intro = &c.Story.Intro
+		out.Ending = &c.Story.Ending
+	}
 	if c.Rounds != nil {
 		out.Rounds = convert(c.Rounds, restRoundProgress)
 	}

@@ -224,7 +224,7 @@ func restTeam(t *view.Team) rest.Team {
 
 func restTeamClue(c *view.Clue) rest.TeamClue {
 	out := rest.TeamClue{
-		ID: c.ID, State: clueState(c, "unlocked"), Attempts: c.Attempts,
+		ID: c.ID, State: clueState(c, "unlocked"), Attempts: c.Attempts, Away: c.Away,
 		AttemptsLeft: attemptsLeft(c.Limit, c.Attempts),
 		SolvedAt:     optionalTime(c.SolvedAt), HintsTaken: []string{}, NextAttemptAt: optionalTime(c.NextAttemptAt),
 	}

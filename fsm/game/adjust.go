@@ -33,6 +33,7 @@ var adjustmentKinds = [...]struct {
 	view.AdjustUnlock:        {true, 0, 0},
 	view.AdjustSolve:         {true, 0, 0},
 	view.AdjustUnsolve:       {true, 0, 0},
+	view.AdjustArrive:        {true, 0, 0},
 }
 
 // checkAdjustment returns Invalid unless the kind allows the clue and the value.
@@ -113,6 +114,8 @@ func (cmd *Adjust) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	case cmd.Kind == view.AdjustAttempts && h.Rules.Clues[i].Limit == 0:
 		return record{}, fsm.Errorf(fsm.Conflict,
 			"clue %s has no attempt limit to raise; to end a wait, reset its cooldown", cmd.Clue)
+	case cmd.Kind == view.AdjustArrive && h.Rules.Clues[i].Arrive == rules.NoArrival:
+		return record{}, fsm.Errorf(fsm.Conflict, "clue %s shows its task without a scan or a check-in", cmd.Clue)
 	case cmd.Kind == view.AdjustSolve && p.Solved && (cmd.At == 0 || cmd.At >= p.SolvedAt):
 		return record{}, fsm.Errorf(fsm.Conflict, "the team has already solved clue %s, at %v", cmd.Clue, p.SolvedAt)
 	case cmd.Kind == view.AdjustSolve:
@@ -233,6 +236,9 @@ func (e *adjusted) fold(h *hunt, t *state.Team, at fsm.Time) error {
 			p.ForcedAt = a.At
 			h.SetProgress(t, p)
 		}
+	case view.AdjustArrive:
+		p.Admissions++
+		h.SetProgress(t, p)
 	case view.AdjustUnsolve:
 		a.Before = []state.Progress{p.Recorded()}
 		p.Accepted = state.Acceptances{}

@@ -286,6 +286,9 @@ func (g *generator) rules() *rules.Hunt {
 		}
 		c.Hints = g.hints()
 		c.Staff = g.one(3)
+		if g.one(5) {
+			c.Arrive = rules.Arrival(1 + g.pick(2))
+		}
 		if priced {
 			c.Wrong = g.wrongAnswer()
 		}

@@ -98,6 +98,7 @@ func goldenRules() *rules.Hunt {
 				}},
 			},
 			{ID: "mill", Round: "two", Staff: true, Unlock: rules.Cond{Op: rules.Solved, Clue: 2}},
+			{ID: "oak", Arrive: rules.ArriveByStation},
 		},
 	}
 }
@@ -126,7 +127,7 @@ func goldenCommands(rules []byte) []timedOperation {
 	wrong.Match, wrong.Key, wrong.Clue, wrong.Import = Wrong, "k3", "gate", true
 	scan := Submit{
 		Envelope: other("pink", "k1"), Answer: "code", Target: "mill", Match: Correct,
-		Others: []Target{{Clue: "start", Match: Correct, Reply: "go on", Part: 1}},
+		Others: []Target{{Clue: "start", Match: Correct, Reply: "go on", Part: 1}, {Clue: "oak", Match: Arrived}},
 	}
 	scan.Version = 2
 	rejudge := red("k1")

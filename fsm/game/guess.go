@@ -64,14 +64,16 @@ func (d *details) code(c *wire.Codec) {
 
 // resolve returns the clue that the submission is for, or "" for a code that belongs to no
 // unlocked clue. Of several targets it selects the first that the code advances, or else the first
-// that is unlocked, and sets the fields of cmd to it.
+// whose task is open, or the first that is unlocked. It makes that the first target of cmd.
 func (cmd *Submit) resolve(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID {
 	if cmd.Clue != "" {
 		return cmd.Clue
 	}
+	const locked, unlocked, revisits, advances = 0, 1, 2, 3
 	unlocks := state.Unlocks{H: &h.Ruleset, T: t}
-	var chosen Target
-	for n := range 1 + len(cmd.Others) {
+	chosen := 0
+	best := locked
+	for n := 0; n <= len(cmd.Others) && best < advances; n++ {
 		target := cmd.target(n)
 		i, exists := h.Index[target.Clue]
 		if !exists {
@@ -87,18 +89,30 @@ func (cmd *Submit) resolve(h *hunt, t *state.Team, now fsm.Time) fsm.ClueID {
 		}
 		p := t.Progress(h.Numbers[i])
 		open := !p.Solved && !p.Skipped && !h.Missed(h.Rules.Clues[i].Closes, claimed, cmd.time(now))
-		if open && (target.Part == 0 || !p.HasPart(target.Part)) {
-			chosen = target
-			break
+		away := t.Away(&h.Rules.Clues[i], &p)
+		use := unlocked
+		if open && away == (target.Match == Arrived) && (target.Part == 0 || !p.HasPart(target.Part)) {
+			use = advances
+		} else if open && target.Match == Arrived {
+			use = revisits
 		}
-		chosen = cmp.Or(chosen, target)
+		if use > best {
+			chosen = n
+			best = use
+		}
 	}
-	if chosen.Clue != "" {
-		cmd.Match = chosen.Match
-		cmd.Reply = chosen.Reply
-		cmd.Part = chosen.Part
+	if best == locked {
+		return ""
 	}
-	return chosen.Clue
+	if chosen > 0 {
+		target := cmd.target(chosen)
+		cmd.Others[chosen-1] = cmd.target(0)
+		cmd.Target = target.Clue
+		cmd.Match = target.Match
+		cmd.Reply = target.Reply
+		cmd.Part = target.Part
+	}
+	return cmd.Target
 }
 
 // Targets returns the clues that a matched submission may be for.
@@ -217,7 +231,7 @@ func (r Reader) CheckRepeat(c *Submit) error {
 		return nil //nolint:nilerr // Apply reports it
 	}
 	repeats := t.Progress(n).Solved
-	if c.Match != Correct {
+	if c.Match != Correct && c.Match != Arrived {
 		for range sameAnswers(t, new(guessDecoder), n, c.Digest) {
 			repeats = true
 			break

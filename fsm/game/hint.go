@@ -49,6 +49,9 @@ func (cmd *TakeHint) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.
 	}
 	rule := rules.FindHint(h.Rules.Clues[i].Hints, cmd.Hint)
 	p := t.Progress(h.Numbers[i])
+	if err := t.CheckArrived(&h.Rules.Clues[i], &p); err != nil {
+		return record{}, err
+	}
 	switch {
 	case rule == nil:
 		return record{}, fsm.Errorf(fsm.NotFound, "clue %s has no hint %.64q", cmd.Clue, cmd.Hint)

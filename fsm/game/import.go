@@ -222,6 +222,12 @@ type consequences struct {
 func consequencesOf(t *state.Team, rec *record) (consequences, *fsm.Error) {
 	c := consequences{find[*unsolved](rec), find[*solved](rec)}
 	rest := rec.events[1:]
+	if e := find[*arrived](rec); e != nil {
+		if find[*submitted](rec) == nil || rest[len(rest)-1] != event(e) || len(e.clues) > rules.MaxTargets {
+			return c, impossible("an arrival is the last event of a submission, for the clues of one station")
+		}
+		rest = rest[:len(rest)-1]
+	}
 	if len(rest) > 2 || len(rest) == 2 && (rest[0] != event(c.unsolve) || rest[1] != event(c.solve)) {
 		return c, impossible("a line can revoke one solve, and then add one")
 	}

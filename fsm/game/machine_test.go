@@ -88,7 +88,7 @@ func TestModelLongHistories(t *testing.T) {
 	want := []string{"hint", "hint_not_available", "cooldown", "conflict"}
 	want = append(want, "in grace", "late points", "clock ready", "clock paused", "clock late", "clock finished")
 	want = append(want, "status over_time", "status not_finished", "status guest",
-		"poor_fix", "not_there", "priced answer", "solve at", "unlock at")
+		"poor_fix", "not_there", "arrived", "not_arrived", "priced answer", "solve at", "unlock at")
 	for kind := range view.AdjustmentKinds {
 		want = append(want, kind.String()+" undone=false", kind.String()+" undone=true")
 	}

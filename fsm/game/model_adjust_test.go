@@ -130,6 +130,12 @@ func (h *modelHunt) clue(t *modelTeam, i int, now fsm.Time) view.Clue {
 	}
 	t.viewGuesses(&c, rule)
 	useless := h.viewSkip(t, rule, &c, now)
+	if t.away(rule) {
+		c.Away = true
+		c.Limit = 0
+		c.Needed = 0
+		return c
+	}
 	for _, r := range rule.Hints {
 		hint := view.Hint{
 			ID: r.ID, Cost: r.Cost, Penalty: r.Penalty,
@@ -217,6 +223,8 @@ func (h *modelHunt) takeHint(t *modelTeam, now fsm.Time, c *TakeHint) outcome {
 		return rejected(fsm.NotFound)
 	case i < 0 || !h.open(t, i):
 		return rejected(fsm.ClueLocked)
+	case t.away(&r.Clues[i]):
+		return rejected(fsm.NotArrived)
 	}
 	hints := h.clue(t, i, now).Hints
 	j := slices.IndexFunc(hints, func(hint view.Hint) bool { return hint.ID == c.Hint })
@@ -262,7 +270,8 @@ func (h *modelHunt) adjust(t *modelTeam, now fsm.Time, c *Adjust) outcome {
 		return rejected(fsm.Invalid)
 	case c.Clue != "" && i < 0 && (c.Kind != view.AdjustUnsolve || !slices.Contains(h.seen, c.Clue)):
 		return rejected(fsm.NotFound)
-	case c.Kind == view.AdjustAttempts && h.rules.Clues[i].Limit == 0:
+	case c.Kind == view.AdjustAttempts && h.rules.Clues[i].Limit == 0,
+		c.Kind == view.AdjustArrive && h.rules.Clues[i].Arrive == rules.NoArrival:
 		return rejected(fsm.Conflict)
 	case c.Kind == view.AdjustSolve && solve != nil && solve.At <= c.At,
 		c.Kind == view.AdjustSolve && solve != nil && c.At == 0,

@@ -106,7 +106,7 @@ func (h *modelHunt) aimed(t *modelTeam, c *Submit, at fsm.Time) *Submit {
 	if c.Clue != "" {
 		return c
 	}
-	var advancing, unlocked []*Submit
+	var advancing, revisiting, unlocked []*Submit
 	for _, target := range slices.Concat([]Target{{c.Target, c.Match, c.Reply, c.Part}}, c.Others) {
 		one := *c
 		one.Target = target.Clue
@@ -121,11 +121,15 @@ func (h *modelHunt) aimed(t *modelTeam, c *Submit, at fsm.Time) *Submit {
 		found := slices.ContainsFunc(t.guessesOf(one.Target), func(g *modelGuess) bool {
 			return one.Part != 0 && g.part == one.Part
 		})
-		if t.done(one.Target) == fsm.Never && !found && h.meets(h.rules.Clues[i].Closes, h.claim(t, &one, at), at) {
+		switch {
+		case t.done(one.Target) != fsm.Never || !h.meets(h.rules.Clues[i].Closes, h.claim(t, &one, at), at):
+		case !found && t.away(&h.rules.Clues[i]) == (one.Match == Arrived):
 			advancing = append(advancing, &one)
+		case one.Match == Arrived:
+			revisiting = append(revisiting, &one)
 		}
 	}
-	return slices.Concat(advancing, unlocked, []*Submit{c})[0]
+	return slices.Concat(advancing, revisiting, unlocked, []*Submit{c})[0]
 }
 
 // codeRule is a clue without an id, whose strikes are the team's unknown codes.
@@ -175,9 +179,13 @@ func (g *generator) vary(c *Submit) {
 			return
 		}
 		for range g.pick(4) {
-			match := [...]Match{Correct, Correct, Wrong, NotThere}[g.pick(4)]
+			match := [...]Match{Correct, Correct, Wrong, NotThere, Arrived, Arrived}[g.pick(6)]
 			c.Others = append(c.Others, Target{Clue: g.clue(), Match: match, Reply: "next", Part: uint32(g.pick(4))})
 		}
+	case 6:
+		c.Answer = ""
+		c.Position = view.Position{Valid: true}
+		c.Match = [...]Match{Arrived, Arrived, PoorFix, NotThere, NearMiss}[g.pick(5)]
 	case 2, 4:
 		c.Media, c.Answer, c.Digest = "photo-"+c.Answer, "", uint64(100+c.Answer[0])
 		c.Match = [...]Match{Correct, Pending, Pending}[g.pick(3)]

@@ -54,6 +54,7 @@ type modelTeam struct {
 	claims      []fsm.Time // of subs, where they decided a deadline
 	charges     []modelCharge
 	firstPhoto  map[fsm.ClueID]fsm.Time // that awaited a judge
+	arrivals    map[fsm.ClueID]uint32   // positions in the timeline
 	solved      map[fsm.ClueID]*modelSolve
 	strikes     []modelStrike
 	hints       []view.HintResult
@@ -244,7 +245,7 @@ func (h *modelHunt) create(now fsm.Time, c *CreateTeam) outcome {
 		},
 		hunt: h, position: c.Position, skips: map[fsm.ClueID]*modelSkip{}, firstPhoto: map[fsm.ClueID]fsm.Time{},
 		createKey: c.Key, rotations: map[string]uint32{}, keyTimes: map[string]fsm.Time{},
-		codes:  map[string]joincode.Sealed{},
+		codes: map[string]joincode.Sealed{}, arrivals: map[fsm.ClueID]uint32{},
 		solved: map[fsm.ClueID]*modelSolve{}, requests: map[string]modelRequest{}, modelRejudges: newModelRejudges(),
 	}
 	h.teams[c.Team].record(view.Entry{At: now, Type: "registered"})
@@ -333,6 +334,7 @@ func (h *modelHunt) submit(now fsm.Time, c *Submit) outcome {
 	if at == 0 {
 		at = now
 	}
+	targets := c.Targets()
 	c = h.aimed(t, c, at)
 	clue := h.clueOf(t, c)
 	if kind := h.rejection(t, c, now, at, clue); kind != fsm.Internal {
@@ -341,7 +343,7 @@ func (h *modelHunt) submit(now fsm.Time, c *Submit) outcome {
 	if clue < 0 {
 		return h.unknownCode(t, c, at)
 	}
-	return h.verdict(t, c, at, &h.rules.Clues[clue])
+	return h.verdictWithArrivals(t, c, targets, at, clue)
 }
 
 // rejection returns the kind of the first rule that a new submission breaks, or Internal if it
@@ -370,6 +372,8 @@ func (h *modelHunt) rejection(t *modelTeam, c *Submit, now, at fsm.Time, clue in
 		{c.Clue != "" && clue < 0 && c.Generation == 0, fsm.NotFound},
 		{c.Clue != "" && (clue < 0 || !h.open(t, clue)), fsm.ClueLocked},
 		{unsolved && (t.skips[target.ID] != nil || !h.meets(target.Closes, h.claim(t, c, at), at)), fsm.ClueClosed},
+		{t.away(target) && !triesToArrive(c, target), fsm.NotArrived},
+		{!t.away(target) && triesToArrive(c, target), fsm.Internal},
 		{unsolved && target.Limit > 0 && t.attempts(target.ID) >= t.limit(target), fsm.AttemptsExhausted},
 		{!exempt(c) && now < t.nextAttempt(target, r.Pauses), fsm.Cooldown},
 		{unsolved && c.Match == Malformed, fsm.Invalid},
@@ -395,6 +399,8 @@ func (h *modelHunt) verdict(t *modelTeam, c *Submit, at fsm.Time, rule *rules.Cl
 	switch {
 	case t.solve(s.Clue) != nil:
 		s.Verdict = view.VerdictAlreadySolved
+	case c.Match == Arrived, triesToArrive(c, rule) && !t.away(rule):
+		s.Verdict = view.VerdictArrived
 	case c.Match == Nudged:
 		s.Verdict, s.Reply = view.VerdictNudge, c.Reply
 	case c.Match == NearMiss:

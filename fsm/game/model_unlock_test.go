@@ -282,6 +282,7 @@ func (h *modelHunt) listClues(t *modelTeam, shown *view.Team) {
 	if r := h.rules; r.FinishRequired && r.Ends != 0 && shown.FinishedAt == 0 {
 		changes = append(changes, timer(r.Pauses, r.Ends, r.Clock.Grace))
 	}
+	shown.Complete = h.complete(t, shown)
 	next := slices.Min(slices.DeleteFunc(changes, func(at fsm.Time) bool { return at <= *h.now }))
 	if next != fsm.Never {
 		shown.NextChange = next

@@ -28,7 +28,7 @@ func init() {
 // free, and so are the accepted guesses. Attempts and strikes remain as they were recorded.
 //
 // A guess does not count if it preceded an AdjustUnsolve that is in effect, missed the clue's
-// closing time, or is a code without a clue that was sent while the clue was locked.
+// closing time, or is a code without a clue that was sent while the clue was locked or before the team arrived.
 //
 // The command fails with PreconditionFailed if the scan is outdated.
 type Rejudge struct {
@@ -172,10 +172,11 @@ func (r *review) candidates() (list []state.Acceptance) {
 	unsolvedAt, _ := r.staffDecisions()
 	unlockedAt := r.h.UnlockedAt(r.t, r.i)
 	taken := r.acceptedByRivals()
+	away := r.t.Away(r.rule, &r.was)
 	for _, g := range r.Right {
 		e, at := d.decode(r.t, g.Seq)
 		barred := g.Seq < unsolvedAt || taken[g.Seq] || r.h.Missed(r.rule.Closes, e.graceClaim, at) ||
-			e.clue != r.was.Clue && unlockedAt > at
+			e.clue != r.was.Clue && (unlockedAt > at || away || g.Seq < r.was.Arrival)
 		if !barred || r.was.HasAccepted(g.Seq) {
 			list = append(list, state.Acceptance{Seq: g.Seq, Part: g.Part})
 		}

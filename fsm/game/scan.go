@@ -92,6 +92,9 @@ func chooseGuess(
 ) (g view.RecordedGuess, ok bool) {
 	e, at := d.decode(t, seq)
 	g = view.RecordedGuess{Seq: seq, Answer: e.answer, Position: e.position}
+	if e.verdict == view.VerdictArrived {
+		return g, false
+	}
 	if e.implicit { // it may be the code of any clue now, and a rejudge may have accepted it for any
 		for p := range t.Clues.All() {
 			addAcceptance(&g, h, p)

@@ -7,6 +7,7 @@ import (
 	"math"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/game/field"
 	"cairn/fsm/game/internal/state"
 	"cairn/fsm/game/rules"
@@ -41,8 +42,20 @@ const (
 	PoorFix   // the position is not accurate enough
 	NotThere  // the position is missing or too far from the clue's location
 	NearMiss  // the position is not at the place, but its accuracy reaches it
+
+	Arrived // the code or the position that the clue's rules.Arrival asks for
 	matchEnd
 )
+
+// FeatureLevel implements feature.Leveled.
+func (m Match) FeatureLevel() feature.Level {
+	switch m {
+	case Arrived:
+		return 2
+	default:
+		return 1
+	}
+}
 
 func codeVerdict(c *wire.Codec, v *view.Verdict) {
 	wire.Unsigned(c, v)
@@ -157,11 +170,7 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 	if err := h.CheckClueOpen(rule, p, claimed, at); err != nil {
 		return record{}, err
 	}
-	// The error does not depend on the Match, which it would otherwise reveal.
-	if err := state.CheckAttempt(rule, t, p, h.Rules.Pauses, cmd.imported(), now); err != nil {
-		return record{}, err
-	}
-	if err := cmd.rejection(); err != nil && !p.Solved {
+	if err := cmd.admitAtClue(h, t, rule, &p, now); err != nil {
 		return record{}, err
 	}
 	cmd.judge(h, t, rule, p, e)
@@ -173,11 +182,26 @@ func (cmd *Submit) decide(h *hunt, t *state.Team, now fsm.Time) (record, *fsm.Er
 			return record{}, fsm.Errorf(fsm.WouldFinish,
 				"this code ends the team's play; to finish, send it without no_finish")
 		}
-		return newRecord(at, e, h.solve(t, solved{
-			clue: p.Clue, practice: e.practice, claimedAt: claimed,
-		}, at, now)), nil
+		solve := h.solve(t, solved{clue: p.Clue, practice: e.practice, claimedAt: claimed}, at, now)
+		return cmd.withArrivals(h, t, newRecord(at, e, solve), now), nil
 	}
-	return newRecord(at, e), nil
+	return cmd.withArrivals(h, t, newRecord(at, e), now), nil
+}
+
+// admitAtClue checks that an unlocked, open clue takes the submission. Whether an answer is correct does not affect
+// the error, which would otherwise reveal it.
+func (cmd *Submit) admitAtClue(h *hunt, t *state.Team, rule *rules.Clue, p *state.Progress, now fsm.Time) *fsm.Error {
+	if !cmd.isArrival(rule) {
+		if err := t.CheckArrived(rule, p); err != nil {
+			return err
+		}
+	} else if !t.Away(rule, p) { // each teammate may scan the sheet, also during a cooldown
+		return nil
+	}
+	if err := state.CheckAttempt(rule, t, *p, h.Rules.Pauses, cmd.imported(), now); err != nil || p.Solved {
+		return err
+	}
+	return cmd.rejection()
 }
 
 // judge sets the verdict of e and its effect on the clue.
@@ -191,6 +215,8 @@ func (cmd *Submit) judge(h *hunt, t *state.Team, rule *rules.Clue, p state.Progr
 	switch {
 	case p.Solved:
 		e.verdict = view.VerdictAlreadySolved
+	case cmd.Match == Arrived, cmd.isArrival(rule) && !t.Away(rule, &p):
+		e.verdict = view.VerdictArrived
 	case cmd.Match == Nudged:
 		e.verdict = view.VerdictNudge
 		e.reply = cmd.Reply

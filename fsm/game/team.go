@@ -25,6 +25,11 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 			Cost: skip.Cost, Penalty: skip.Penalty, AvailableAt: h.Estimate(unlockedAt, skip.After, now),
 		}
 	}
+	if t.Away(rule, &p) {
+		v.Away = true
+		v.Limit = 0
+		return v
+	}
 	viewGuesses(t, &v, rule, p)
 	for j := range rule.Hints {
 		hint := h.OfferHint(t, rule, p, &rule.Hints[j], v.UnlockedAt, now)
@@ -34,7 +39,7 @@ func viewClue(h *state.Ruleset, t *state.Team, i int, unlockedAt, now fsm.Time) 
 	return v
 }
 
-// listClues sets the Clues, Route and NextChange of a team's view. The log time decides
+// listClues sets the Clues, Route, NextChange and Complete of a team's view. The log time decides
 // which clues are unlocked, and now how they are shown.
 func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 	h := u.H
@@ -44,6 +49,7 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 			next = min(next, at)
 		}
 	}
+	var played, remaining bool
 	orders := map[string][]state.Stop{} // what remains of each route
 	for i := range h.Gates.Current.Routes {
 		r := &h.Gates.Current.Routes[i]
@@ -61,15 +67,20 @@ func listClues(u *state.Unlocks, shown *view.Team, logTime, now fsm.Time) {
 		at := u.At(i)
 		expect(at)
 		if at > logTime {
+			remaining = remaining || h.Offers(u.T, uint16(h.Numbers[i]))
 			continue
 		}
 		clue := viewClue(h, u.T, i, at, now)
 		shown.Clues = append(shown.Clues, clue)
+		answered := clue.Done() || clue.Pending
+		played = played || answered
+		remaining = remaining || !answered && !clue.Closed
 		if clue.ClosesAt != 0 && clue.SolvedAt == 0 && !clue.Skipped {
 			expect(clue.ClosesAt)
 			expect(h.LastAnswer(&h.Rules.Clues[i]))
 		}
 	}
+	shown.Complete = shown.Clock.Finished || h.Rules.Finish == "" && played && !remaining
 	if h.Rules.FinishRequired && shown.FinishedAt == 0 { // the team then loses its place
 		expect(h.Scoring.GraceEnds)
 	}

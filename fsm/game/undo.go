@@ -107,6 +107,9 @@ func (e *undone) fold(h *hunt, t *state.Team, at fsm.Time) error {
 		p.RestoreGuesses(a.Before[0])
 		t.AddWork(p.Accepted.Len())
 		h.SetProgress(t, p)
+	case view.AdjustArrive:
+		p.Admissions--
+		h.SetProgress(t, p)
 	case view.AdjustTime:
 		t.AdjustedTime -= state.Micros(time.Duration(a.Value))
 	case view.AdjustAttempts:

@@ -133,7 +133,7 @@ type NewTrial struct {
 // Trial is what a team would get for a guess that is its first at the clue.
 type Trial struct {
 	// Verdict is that of a submission, or the code of the error that would reject it.
-	Verdict string `json:"verdict" enum:"correct,partial,incorrect,nudge,pending,invalid,poor_fix,not_there"`
+	Verdict string `json:"verdict" enum:"correct,partial,incorrect,nudge,pending,invalid,poor_fix,not_there,arrived"`
 	// Reply is the reply of the answer or nudge in Markdown, or the detail of the error.
 	Reply string `json:"reply,omitempty"`
 	// DistanceM is the distance in meters from a missed check-in to a visible pin.
@@ -146,6 +146,8 @@ type NewPreview struct {
 	Document json.RawMessage `json:"document"`
 	// Clue is the id of a clue in the document.
 	Clue fsm.ClueID `json:"clue"`
+	// Away shows a clue that has arrive as a team sees it before it has arrived.
+	Away bool `json:"away,omitempty"`
 }
 
 // Templates lists the hunts from which a new one can be started.

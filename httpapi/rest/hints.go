@@ -15,6 +15,7 @@ var (
 		Summary: "Take a hint; the team is charged once",
 		Errors: []fsm.Kind{
 			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.HintNotAvailable,
+			fsm.NotArrived,
 			fsm.AttemptsExhausted, fsm.KeyReused, fsm.BudgetExceeded,
 		},
 		Keyed: true,
@@ -67,15 +68,15 @@ type TakenHint struct {
 	Replayed bool       `json:"replayed"`          // this is the stored response to an earlier request with the same key
 }
 
-// NewAdjustment is an organizer's correction of a team. The kinds attempts, unlock,
+// NewAdjustment is an organizer's correction of a team. The kinds attempts, unlock, arrive,
 // solve and unsolve need a clue; cooldown_reset without one applies to all clues.
 // Value is an integer for points and attempts, a duration such as "-5m" for
 // time, and absent otherwise.
 type NewAdjustment struct {
-	Kind   string          `json:"kind" enum:"points,time,attempts,cooldown_reset,unlock,solve,unsolve"` // what to change
-	Clue   fsm.ClueID      `json:"clue,omitempty"`                                                       // required by attempts, unlock, solve and unsolve; without it, cooldown_reset applies to all clues
-	Value  json.RawMessage `json:"value,omitempty"`                                                      // an integer for points and attempts, a duration such as "-5m" for time, and otherwise absent
-	Reason string          `json:"reason"`                                                               // shown in the team's timeline
+	Kind   string          `json:"kind" enum:"points,time,attempts,cooldown_reset,unlock,solve,unsolve,arrive"` // what to change
+	Clue   fsm.ClueID      `json:"clue,omitempty"`                                                              // required by attempts, unlock, arrive, solve and unsolve; without it, cooldown_reset applies to all clues
+	Value  json.RawMessage `json:"value,omitempty"`                                                             // an integer for points and attempts, a duration such as "-5m" for time, and otherwise absent
+	Reason string          `json:"reason"`                                                                      // shown in the team's timeline
 
 	// At is for solve and unlock: the past time at which it happened. The solve then counts as play at that time,
 	// and replaces a later solve of the clue.

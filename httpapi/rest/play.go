@@ -28,7 +28,7 @@ var (
 			"same key gets the same response from any node. Errors are not recorded.",
 		Errors: []fsm.Kind{
 			fsm.HuntNotOpen, fsm.HuntPaused, fsm.HuntOver, fsm.ClueLocked, fsm.ClueClosed, fsm.AttemptsExhausted,
-			fsm.Cooldown, fsm.PoorFix, fsm.NotThere, fsm.WouldFinish, fsm.KeyReused, fsm.BudgetExceeded,
+			fsm.Cooldown, fsm.PoorFix, fsm.NotThere, fsm.NotArrived, fsm.WouldFinish, fsm.KeyReused, fsm.BudgetExceeded,
 		},
 		Keyed: true, MaxBody: MaxBody,
 	})
@@ -69,7 +69,7 @@ type Clue struct {
 	Round         string     `json:"round,omitempty"`           // the id of its round
 	Title         string     `json:"title"`                     // the clue's title, or else its id
 	Prompt        string     `json:"prompt,omitempty"`          // Markdown
-	Solution      string     `json:"solution,omitempty"`        // Markdown; present once the hunt is closed
+	Solution      string     `json:"solution,omitempty"`        // Markdown; present once the hunt is closed, or as its solutions setting says
 	Points        int64      `json:"points"`                    // the clue's initial value
 	Value         int64      `json:"value"`                     // what it is worth now, to every team that has solved it
 	Solved        int        `json:"solved"`                    // the number of competing teams with a ranked solve; at most 2 s old, or as of the freeze
@@ -83,7 +83,7 @@ type Clue struct {
 
 	State string `json:"state" enum:"open,pending,solved,skipped,closed"` // pending means that a photo awaits a judge
 	// Kinds lists the kinds of guess that the clue takes. A regex answer appears as text.
-	Kinds        []string          `json:"kinds" enum:"text,number,choice,geo,coordinates,code,photo,staff"`
+	Kinds        []string          `json:"kinds" enum:"text,number,choice,geo,coordinates,code,photo,staff,continue"`
 	Choices      []Choice          `json:"choices,omitempty"`        // the options of a multiple-choice clue
 	Multiple     bool              `json:"multiple,omitempty"`       // several choices may be selected
 	Location     *Location         `json:"location,omitempty"`       // absent if the clue has no place
@@ -98,6 +98,19 @@ type Clue struct {
 	WrongAnswer  *WrongAnswerPrice `json:"wrong_answer,omitempty"`   // present if wrong answers have a price
 	Skip         *SkipOffer        `json:"skip,omitempty"`           // present while the clue can be given up
 	Accepted     []Guess           `json:"accepted,omitempty"`       // the team's guesses that solved the clue or a part of it
+
+	Directions string `json:"directions,omitempty"` // Markdown; the way to the clue's place
+	After      string `json:"after,omitempty"`      // Markdown; present once the team has solved it
+	// Arrive is present until the team has arrived. The task, with its hints, choices and files, is then absent, and
+	// kinds is code or geo.
+	Arrive *Arrival `json:"arrive,omitempty"`
+}
+
+// Arrival says how a team gets the task of a clue.
+type Arrival struct {
+	// By is station if the team must submit a station's code, and position if it must check in to the clue.
+	By      string  `json:"by" enum:"station,position"`
+	WithinM float64 `json:"within_m,omitempty"` // meters from the clue's place within which a check-in counts
 }
 
 // Hint is a hint of an unlocked clue. Cost and Penalty, a duration, are its current
@@ -116,6 +129,9 @@ type Hint struct {
 type Clues struct {
 	Clues  []Clue  `json:"clues"`  // in the team's order
 	Rounds []Round `json:"rounds"` // those that the clues belong to
+
+	Intro  string `json:"intro,omitempty"`  // Markdown; present once the team has a clue, or may start its clock
+	Ending string `json:"ending,omitempty"` // Markdown; present once the team has finished, or has no clue left
 
 	// NextChangeAt is the earliest time at which the list changes without an event, such as a timed unlock.
 	NextChangeAt *fsm.Time `json:"next_change_at,omitempty"`
@@ -140,26 +156,26 @@ type NewSubmission struct {
 // Submission is the result of a submission. Answer, Player, Position and Media
 // appear in the history only. Clue is absent for a code that belongs to no unlocked clue.
 type Submission struct {
-	Submission    string       `json:"submission"`                                                                                         // its number among the team's submissions, from 1, in decimal
-	Key           string       `json:"key"`                                                                                                // its idempotency key
-	Verdict       string       `json:"verdict" enum:"correct,incorrect,nudge,duplicate,already_solved,partial,pending,poor_fix,not_there"` // only incorrect spends an attempt; partial found one of several parts, and pending awaits a judge
-	Clue          fsm.ClueID   `json:"clue,omitempty"`                                                                                     // absent for a code that belongs to no unlocked clue
-	At            fsm.Time     `json:"at"`                                                                                                 // when it was recorded, or the time given by an import
-	HuntVersion   uint64       `json:"hunt_version"`                                                                                       // the version that judged it
-	Points        int64        `json:"points"`                                                                                             // earned by this submission; negative for a wrong answer that has a price
-	Score         int64        `json:"score"`                                                                                              // the team's score afterwards
-	Solves        uint32       `json:"solves"`                                                                                             // the team's ranked solves afterwards
-	Attempts      uint32       `json:"attempts"`                                                                                           // the team's incorrect answers to the clue afterwards
-	AttemptsLeft  *uint32      `json:"attempts_left,omitempty"`                                                                            // absent if attempts are unlimited
-	NextAttemptAt *fsm.Time    `json:"next_attempt_at,omitempty"`                                                                          // the end of the cooldown that it started
-	Reply         string       `json:"reply,omitempty"`                                                                                    // the organizer's text for the answer or nudge that matched
-	Unlocked      []fsm.ClueID `json:"unlocked"`                                                                                           // the clues that it unlocked
-	Ranked        bool         `json:"ranked"`                                                                                             // false after the end, and for a test team
-	Replayed      bool         `json:"replayed"`                                                                                           // this is the stored response to an earlier request with the same key
-	Answer        string       `json:"answer,omitempty"`                                                                                   // in lists: the text as sent
-	Player        string       `json:"player,omitempty"`                                                                                   // in lists: who sent it
-	ClaimedAt     *fsm.Time    `json:"claimed_at,omitempty"`                                                                               // when the client said that the guess was made
-	InGrace       bool         `json:"in_grace,omitempty"`                                                                                 // the guess was on time only by that claim
+	Submission    string       `json:"submission"`                                                                                                 // its number among the team's submissions, from 1, in decimal
+	Key           string       `json:"key"`                                                                                                        // its idempotency key
+	Verdict       string       `json:"verdict" enum:"correct,incorrect,nudge,duplicate,already_solved,partial,pending,poor_fix,not_there,arrived"` // only incorrect spends an attempt; partial found one of several parts, and pending awaits a judge
+	Clue          fsm.ClueID   `json:"clue,omitempty"`                                                                                             // absent for a code that belongs to no unlocked clue
+	At            fsm.Time     `json:"at"`                                                                                                         // when it was recorded, or the time given by an import
+	HuntVersion   uint64       `json:"hunt_version"`                                                                                               // the version that judged it
+	Points        int64        `json:"points"`                                                                                                     // earned by this submission; negative for a wrong answer that has a price
+	Score         int64        `json:"score"`                                                                                                      // the team's score afterwards
+	Solves        uint32       `json:"solves"`                                                                                                     // the team's ranked solves afterwards
+	Attempts      uint32       `json:"attempts"`                                                                                                   // the team's incorrect answers to the clue afterwards
+	AttemptsLeft  *uint32      `json:"attempts_left,omitempty"`                                                                                    // absent if attempts are unlimited
+	NextAttemptAt *fsm.Time    `json:"next_attempt_at,omitempty"`                                                                                  // the end of the cooldown that it started
+	Reply         string       `json:"reply,omitempty"`                                                                                            // the organizer's text for the answer or nudge that matched
+	Unlocked      []fsm.ClueID `json:"unlocked"`                                                                                                   // the clues that it unlocked
+	Ranked        bool         `json:"ranked"`                                                                                                     // false after the end, and for a test team
+	Replayed      bool         `json:"replayed"`                                                                                                   // this is the stored response to an earlier request with the same key
+	Answer        string       `json:"answer,omitempty"`                                                                                           // in lists: the text as sent
+	Player        string       `json:"player,omitempty"`                                                                                           // in lists: who sent it
+	ClaimedAt     *fsm.Time    `json:"claimed_at,omitempty"`                                                                                       // when the client said that the guess was made
+	InGrace       bool         `json:"in_grace,omitempty"`                                                                                         // the guess was on time only by that claim
 
 	DistanceM float64   `json:"distance_m,omitempty"` // meters from a missed check-in to the clue's pin, if that is shown exactly
 	Parts     *Parts    `json:"parts,omitempty"`      // present if the clue needs several answers

@@ -73,11 +73,12 @@ type ClueProgress struct {
 	Attempts   uint32    `json:"attempts,omitempty"`  // the number of incorrect answers
 	Exhausted  bool      `json:"exhausted,omitempty"` // whether it is open and no attempt is left
 	Hints      uint32    `json:"hints,omitempty"`     // the number of hints taken
+	Away       bool      `json:"away,omitempty"`      // the team has yet to arrive, and does not have the task
 }
 
 // CheckIn is the latest evidence of a team's location.
 type CheckIn struct {
-	// Source is position for a guess that included the device's position, and station for the
+	// Source is position for a guess that included the device's position, and station for an arrival or the
 	// solve of a clue that has a location or a code. Erased positions are not used.
 	Source    string     `json:"source" enum:"position,station"`
 	At        fsm.Time   `json:"at"`                   // the time of the guess

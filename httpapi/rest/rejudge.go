@@ -43,7 +43,7 @@ type HuntSubmissionsParams struct {
 	// Only rows of this team.
 	Team fsm.TeamID `query:"team"`
 	// Only submissions with this verdict.
-	Verdict string `query:"verdict" enum:"correct,incorrect,nudge,duplicate,already_solved,partial,pending,poor_fix,not_there"`
+	Verdict string `query:"verdict" enum:"correct,incorrect,nudge,duplicate,already_solved,partial,pending,poor_fix,not_there,arrived"`
 	// Only submissions whose answer contains this text, ignoring case.
 	Answer string `query:"answer"`
 	// Only submissions at or after this time.

@@ -54,6 +54,9 @@ type Changes struct {
 	Notices   []Notice     `json:"notices,omitempty"`   // adds or replaces these notices
 	NoticeIDs []string     `json:"notice_ids,omitzero"` // all notices, oldest first; drop the others
 	Timeline  []Event      `json:"timeline,omitempty"`  // replaces the entries from the seq of its first one on
+
+	Intro  *string `json:"intro,omitempty"`  // replaces the intro, as in Clues; empty if there is none
+	Ending *string `json:"ending,omitempty"` // replaces the ending likewise
 }
 
 // ClueValue is what the solves of other teams change of a clue.

@@ -179,6 +179,7 @@ type TeamClue struct {
 	AttemptsLeft  *uint32    `json:"attempts_left,omitempty"`                             // absent if attempts are unlimited
 	SolvedAt      *fsm.Time  `json:"solved_at,omitempty"`                                 // absent until the team has solved it
 	HintsTaken    []string   `json:"hints_taken"`                                         // the ids of the hints that the team has
+	Away          bool       `json:"away,omitempty"`                                      // the team has yet to arrive, and does not have the task
 	NextAttemptAt *fsm.Time  `json:"next_attempt_at,omitempty"`                           // the end of a running cooldown
 }
 

@@ -48,7 +48,8 @@ func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*
 func shadows(m *answer.Matcher, nudge *answer.Answer) bool {
 	isRange := nudge.Tolerance != "" || nudge.Center != nil // it may surround an answer
 	g, ok := nudge.Example()
-	return ok && !isRange && m.Match(g).Match == game.Correct
+	r := m.Match(g)
+	return ok && !isRange && r.Match == game.Correct && !r.Lenient
 }
 
 // WrongAnswer reports whether a text is neither accepted nor nudged by a clue, wherever it was

@@ -294,6 +294,10 @@ func (v *validator) nudge(path string, a *answer.Answer, c *answer.Clue) {
 		v.problem(under(path, "kind"), "a near miss cannot be a %v answer", a.Kind)
 	case (a.Kind == answer.Geo || a.Kind == answer.Choice) && !c.Has(a.Kind):
 		v.problem(under(path, "kind"), "this kind of near miss needs an answer of the same kind")
+	case a.Kind == answer.Continue:
+		v.problem(under(path, "kind"), "a near miss cannot be a step to continue")
+	case a.Typos != 0:
+		v.problem(under(path, "typos"), "a near miss must match without typos")
 	case a.Station != "":
 		v.problem(under(path, "station"), "a near miss cannot name a station")
 	case a.Part != "" || a.PartID != 0:

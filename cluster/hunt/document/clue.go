@@ -19,9 +19,15 @@ type Clue struct {
 	Round string `field:"round" as:"round"`
 	// The default is the id.
 	Title string `field:"title" as:"name" use:"service"`
-	// Markdown. A team sees it once the clue is unlocked.
+	// Markdown. The way to the clue's place, which a team sees before it has arrived.
+	Directions string `field:"directions" as:"markdown" use:"service" level:"2"`
+	// Withholds the task until the team has scanned a station or checked in.
+	Arrive *Arrive `field:"arrive" use:"matcher" level:"2"`
+	// Markdown. The task. A team sees it once it has unlocked the clue and, with arrive, has arrived.
 	Prompt string `field:"prompt" as:"markdown" use:"service"`
-	// Markdown. Teams see it once the hunt is closed.
+	// Markdown. A team sees it once it has solved the clue.
+	After string `field:"after" as:"markdown" use:"service" level:"2"`
+	// Markdown. Teams see it once the hunt is closed, or earlier if the hunt sets solutions.
 	Solution string `field:"solution" as:"markdown" use:"service"`
 	// The clue's value, or with scoring its initial value. An edit applies to past solves.
 	Points int64 `field:"points" max:"MaxPoints"`
@@ -75,6 +81,7 @@ func (c *Clue) rule(d *Document, conditions *conditionCompiler) rules.Clue {
 		Skip:     c.Skip.rule(),
 		Wrong:    d.WrongAnswer(c),
 		Staff:    c.HasKind(answer.Staff),
+		Arrive:   c.Arrive.rule(),
 	}
 	for _, h := range c.Hints {
 		rule.Hints = append(rule.Hints, h.rule())
@@ -179,6 +186,7 @@ func checkClue(v *validator, path string, c *Clue) {
 	v.scoring(path, c)
 	v.answers(path, c)
 	v.hints(path, c.Hints)
+	v.arrival(path, c)
 	if c.Skip != nil && c.ID == v.doc.FinishClue {
 		v.problem(under(path, "skip"), "is not allowed on the finish clue, because a team finishes by solving it")
 	}

@@ -42,6 +42,13 @@ type Document struct {
 	Title string `field:"title" as:"name" use:"service"`
 	// Markdown. Players see it before they join.
 	Description string `field:"description" as:"markdown" use:"service"`
+	// Markdown. A team sees it before its first clue.
+	Intro string `field:"intro" as:"markdown" use:"service" level:"2"`
+	// Markdown. A team sees it once it has solved the finish clue or, without one, has no clue left.
+	Ending string `field:"ending" as:"markdown" use:"service" level:"2"`
+	// When a team sees solutions: once the hunt is closed, which is the default, once the team has finished, or as
+	// soon as it has solved each clue.
+	Solutions string `field:"solutions" enum:"on_close on_finish on_solve" use:"service" level:"2"`
 	// Whether anyone can read the title, description, times and leaderboard. The default is false,
 	// and a draft is never public.
 	Public bool `field:"public" use:"service"`

@@ -5,6 +5,7 @@ import (
 	"context"
 	"iter"
 	"net/url"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -60,10 +61,22 @@ func (d *Document) ResolveMedia(resolve func(file string, use Use) (id string, e
 				problems.add(0, path, "%v", err)
 				return ""
 			}
-			return "media:" + id
+			return "media:" + id + playerFragment(file)
 		})
 	})
 	return problems.err()
+}
+
+// playerFragment returns the fragment that makes the pages play a file in place, or "" if it is no recording. A media
+// id does not show the file's type.
+func playerFragment(file string) string {
+	switch strings.ToLower(filepath.Ext(file)) {
+	case ".mp3", ".m4a", ".oga", ".ogg", ".opus", ".wav", ".flac":
+		return "#audio"
+	case ".mp4", ".m4v", ".mov", ".webm":
+		return "#video"
+	}
+	return ""
 }
 
 // ReplacePictures replaces the id of each upload that is shown as a picture with the result of
@@ -158,6 +171,9 @@ func linksIn(markdown string) (links []link) {
 			if u.Fragment != "" {
 				l.fragment = "#" + u.EscapedFragment()
 			}
+		}
+		if playerFragment(l.file) != "" {
+			l.use = UseDownload // it is no picture, even if it is written like one
 		}
 		links = append(links, l)
 	}

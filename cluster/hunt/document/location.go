@@ -140,6 +140,8 @@ type Form struct {
 	Multiple     bool             // several choices may be selected
 	MaxAccuracyM float64          // a less accurate position is rejected; 0 if the clue needs none
 	Location     *VisibleLocation // nil if the clue has none
+
+	ArriveWithinM float64 // set by ArrivalForm for a check-in
 }
 
 // Form returns the description of the clue's guesses for teams that have unlocked it.

@@ -27,6 +27,7 @@ type clueMatcher struct {
 	location     *Location
 	maxAccuracyM float64
 	hasShortCode bool
+	arrival      *arrivalMatcher // nil if the clue needs none
 }
 
 // NewMatcher prepares the answers of a valid document for lookup.
@@ -36,6 +37,7 @@ func NewMatcher(d *Document) *Matcher {
 		c := &d.Clues[i]
 		cm := &clueMatcher{
 			answers: answer.NewMatcher(d.Guessable(c)), location: c.Location, maxAccuracyM: c.maxAccuracyM(),
+			arrival: newArrivalMatcher(d, c),
 		}
 		if parts, _ := c.parts(); parts != nil {
 			cm.parts = make([]uint32, len(c.Answers))
@@ -55,8 +57,8 @@ func NewMatcher(d *Document) *Matcher {
 				m.addCode(a.Value, c.ID)
 			}
 		}
-		for _, a := range c.Answers {
-			if s := d.Station(a.Station); s != nil && s.Code != "" {
+		for _, id := range c.Stations() {
+			if s := d.Station(id); s != nil && s.Code != "" {
 				m.hasCodes = true
 				m.addCode(s.Code, c.ID)
 			}
@@ -161,6 +163,9 @@ func (c *clueMatcher) match(s *game.Submit) {
 		g.AccuracyM = float64(p.Accuracy) / 1000
 		g.Position = geo.Point{Lat: float64(p.Lat) / view.Degree, Lon: float64(p.Lon) / view.Degree}
 	}
+	if c.arrival != nil && c.arrival.match(s, g) {
+		return
+	}
 	if s.Match, s.Reply = c.checkPresence(g); s.Match != game.Wrong {
 		return
 	}
@@ -190,18 +195,22 @@ func (c *clueMatcher) checkPresence(g answer.Guess) (game.Match, string) {
 			l.RequiredWithinM,
 		)
 	}
-	if err := answer.CheckAccuracy(g.AccuracyM, c.maxAccuracyM); err != nil {
+	return l.checkWithin(g, l.RequiredWithinM, c.maxAccuracyM)
+}
+
+// checkWithin returns Wrong if a position is accurate enough and within a distance, and else why it is not.
+func (l *Location) checkWithin(g answer.Guess, withinM, maxAccuracyM float64) (game.Match, string) {
+	if err := answer.CheckAccuracy(g.AccuracyM, maxAccuracyM); err != nil {
 		return game.PoorFix, err.Error()
 	}
 	switch d := geo.Distance(*l.Point, g.Position); {
-	case d <= l.RequiredWithinM:
+	case d <= withinM:
 		return game.Wrong, ""
-	case d <= l.RequiredWithinM+g.AccuracyM:
+	case d <= withinM+g.AccuracyM:
 		return game.NearMiss, answer.NearMissReply(g.AccuracyM)
 	case l.Show == ShowExact:
 		return game.NotThere, fmt.Sprintf("you are %.0f m from this clue's place; go within %g m of it and try again",
-			math.Ceil(d), l.RequiredWithinM)
+			math.Ceil(d), withinM)
 	}
-	return game.NotThere, fmt.Sprintf("you are not at this clue's place; go within %g m of it and try again",
-		l.RequiredWithinM)
+	return game.NotThere, fmt.Sprintf("you are not at this clue's place; go within %g m of it and try again", withinM)
 }

@@ -87,7 +87,9 @@ func (c *Clue) HasKind(kind answer.Kind) bool {
 }
 
 // UsesPosition reports whether a verdict can depend on the position of the player's device.
-func (c *Clue) UsesPosition() bool { return c.maxAccuracyM() > 0 || c.HasKind(answer.Geo) }
+func (c *Clue) UsesPosition() bool {
+	return c.maxAccuracyM() > 0 || c.HasKind(answer.Geo) || c.Arrive.rule() == rules.ArriveByPosition
+}
 
 func (d *Document) warnPrivacy(w *Problems) {
 	warnStrayField(w, "privacy.notice", d.Privacy.Notice)

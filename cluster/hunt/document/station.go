@@ -17,7 +17,7 @@ const (
 )
 
 // Station is a physical place with a printed code. A scan solves the first clue that names it and that is open
-// and unsolved for the team.
+// and unsolved for the team, and reveals the tasks of the open clues that teams arrive at by it.
 type Station struct {
 	// Answers name the station by it. Its code survives edits as long as it stays the same.
 	ID string `field:"id,required" as:"id"`
@@ -43,6 +43,19 @@ func (d *Document) Station(id string) *Station {
 		return &d.Stations[i]
 	}
 	return nil
+}
+
+// Stations returns the ids of the stations that the clue names, starting with that of its arrival.
+func (c *Clue) Stations() (ids []string) {
+	if id := c.ArrivalStation(); id != "" {
+		ids = append(ids, id)
+	}
+	for i := range c.Answers {
+		if id := c.Answers[i].Station; id != "" {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 func init() {
@@ -79,6 +92,7 @@ func (v *validator) stations(d *Document) {
 	lastClue := map[string]*Clue{}
 	for i := range d.Clues {
 		c := &d.Clues[i]
+		uses[c.ArrivalStation()]++
 		for j, a := range c.Answers {
 			if a.Station != "" && lastClue[a.Station] == c {
 				v.problem(under(at(under(at("clues", i), "answers"), j), "station"),
@@ -100,8 +114,8 @@ func (v *validator) stations(d *Document) {
 func (d *Document) warnStations(w *Problems) {
 	used := map[string]bool{}
 	for i := range d.Clues {
-		for _, a := range d.Clues[i].Answers {
-			used[a.Station] = true
+		for _, id := range d.Clues[i].Stations() {
+			used[id] = true
 		}
 	}
 	for i, s := range d.Stations {
@@ -129,11 +143,8 @@ func (d *Document) withStationCodes(answers []answer.Answer) []answer.Answer {
 
 // StationPoint returns the coordinates of the first station of a clue that has any, or nil.
 func (d *Document) StationPoint(c *Clue) *geo.Point {
-	for i := range c.Answers {
-		if c.Answers[i].Station == "" {
-			continue
-		}
-		if s := d.Station(c.Answers[i].Station); s != nil && s.Point != nil {
+	for _, id := range c.Stations() {
+		if s := d.Station(id); s != nil && s.Point != nil {
 			return s.Point
 		}
 	}

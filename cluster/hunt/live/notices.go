@@ -78,7 +78,7 @@ func (s *Stream) pollNotices(ctx context.Context, send func(*notices.Notice)) er
 	return err
 }
 
-// unlockedClues returns the team's clues, and arranges for the stream to be woken
+// unlockedClues returns the clues whose tasks the team has, and arranges for the stream to be woken
 // when they may change by time. If the read is shed, it returns none and retries later.
 func (s *Stream) unlockedClues(ctx context.Context) ([]fsm.ClueID, error) {
 	clues, next, err := s.team.clues.get(ctx, s.hub, s.session)
@@ -133,11 +133,13 @@ func (u *unlockedClues) get(
 		u.invalidate()
 		return nil, 0, err
 	}
-	u.ids = make([]fsm.ClueID, len(t.Clues))
+	u.ids = make([]fsm.ClueID, 0, len(t.Clues))
 	u.version = session.Version()
 	u.next = t.NextChange
 	for i := range t.Clues {
-		u.ids[i] = t.Clues[i].ID
+		if !t.Clues[i].Away {
+			u.ids = append(u.ids, t.Clues[i].ID)
+		}
 	}
 	return u.ids, u.next, nil
 }

@@ -30,6 +30,7 @@ type Changes struct {
 	Hunt   *hunts.View
 	Team   *view.Team
 	Rounds []play.RoundProgress
+	Story  *play.Story
 	// ClueIDs are all clues that the team has, in its order. Clues are those that are new or have changed,
 	// except for Values, of which only Value and Solved have. Solved is 0 unless the hunt is dynamic.
 	ClueIDs       []fsm.ClueID
@@ -141,6 +142,9 @@ func (s *state) diff(c *Changes, old *state, clues *play.ClueList) {
 	}
 	if old == nil || !slices.Equal(before.Rounds, clues.Rounds) {
 		c.Rounds = append([]play.RoundProgress{}, clues.Rounds...)
+	}
+	if old == nil || before.Story != clues.Story {
+		c.Story = &clues.Story
 	}
 	if old == nil || !slices.Equal(old.notices, s.notices) {
 		c.NoticeIDs = append([]int{}, s.notices...)

@@ -296,7 +296,7 @@ func (s *StateStream) findNotices(next *state) error {
 		}
 	}
 	for _, n := range s.addressed {
-		if n.clue == "" || slices.ContainsFunc(next.team.Clues, func(c view.Clue) bool { return c.ID == n.clue }) {
+		if n.clue == "" || next.team.HasTask(n.clue) {
 			next.notices = append(next.notices, n.id)
 		}
 	}

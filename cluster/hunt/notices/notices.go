@@ -47,7 +47,7 @@ type Notice struct {
 	At fsm.Time `cbor:"-"`
 	// Text is Markdown.
 	Text string `cbor:"1,keyasint,omitempty"`
-	// If Clue is set, only teams that have unlocked it see the notice.
+	// If Clue is set, only teams that have its task see the notice.
 	Clue fsm.ClueID `cbor:"2,keyasint,omitempty"`
 	// If Teams is set, only they see the notice. It is hidden from all but organizers.
 	Teams []fsm.TeamID `cbor:"3,keyasint,omitempty"`
@@ -170,9 +170,7 @@ func (s *Service) List(ctx context.Context, session *access.Session) ([]Notice, 
 				return nil, err
 			}
 		}
-		if addressed && (!locked || slices.ContainsFunc(team.Clues, func(c view.Clue) bool {
-			return c.ID == n.Clue
-		})) {
+		if addressed && (!locked || team.HasTask(n.Clue)) {
 			list = append(list, *Redact(session, n))
 		}
 	}

@@ -21,14 +21,16 @@ type ClueView struct {
 	view.Clue
 	Round       string
 	Title       string
+	Directions  string
 	Prompt      string
+	After       string  // set once it is solved
 	Points      int64   // the initial value
 	Value       int64   // the current one
 	Solved      int     // ranked solves of competing teams
 	Bonus       int64   // of this team
 	FirstSolves []int64 // the bonuses of all first solves
 	Finish      bool    // solving it ends the team's play
-	Solution    string  // set once the hunt is closed
+	Solution    string  // see showsSolution
 	Wrong       rules.WrongAnswer
 	Hints       []HintView
 	Files       []document.File
@@ -38,21 +40,30 @@ type ClueView struct {
 }
 
 func clueView(doc *document.Document, c *document.Clue, progress view.Clue) ClueView {
-	v := ClueView{Clue: progress, Round: c.Round, Title: c.DisplayTitle(), Prompt: c.Prompt, Points: c.Points}
+	v := ClueView{Clue: progress, Round: c.Round, Title: c.DisplayTitle(), Directions: c.Directions, Points: c.Points}
 	v.Value = c.Points
 	v.FirstSolves = c.FirstSolves
+	v.Finish = doc.Clock.Enabled && c.ID == doc.FinishClue
+	if progress.Away {
+		v.Form = c.ArrivalForm()
+		return v
+	}
+	v.Prompt = c.Prompt
 	v.Hints = hintViews(c, progress.Hints)
 	v.Wrong = doc.WrongAnswer(c)
 	v.Files = c.Files
 	v.Form = c.Form()
 	v.Tags = c.Tags
 	v.Meta = c.Meta
-	v.Finish = doc.Clock.Enabled && c.ID == doc.FinishClue
+	if progress.SolvedAt != 0 {
+		v.After = c.After
+	}
 	return v
 }
 
 // ClueList is what a team may see of a hunt's clues.
 type ClueList struct {
+	Story
 	Clues      []ClueView
 	Rounds     []RoundProgress // those with an unlocked clue
 	NextChange fsm.Time        // when a clue unlocks or closes if there is no event until then; zero if none does
@@ -93,20 +104,23 @@ func ListClues(h *catalog.Hunt, t *view.Team, values *standings.Values) *ClueLis
 		if v.Ranked {
 			v.Bonus = values.Bonus(d, t.ID)
 		}
-		if closed {
+		if !v.Away && (closed || showsSolution(h.Document, t, &progress)) {
 			v.Solution = d.Solution
 		}
 		clues = append(clues, v)
 	}
-	return &ClueList{Clues: clues, Rounds: roundProgress(h.Document, clues), NextChange: t.NextChange}
+	return &ClueList{
+		Story: story(h.Document, t), Clues: clues, Rounds: roundProgress(h.Document, clues), NextChange: t.NextChange,
+	}
 }
 
 // RefersTo reports whether the list links to a media id.
 func (l *ClueList) RefersTo(id string) bool {
 	links := func(markdown string) bool { return strings.Contains(markdown, "media:"+id) }
-	return slices.ContainsFunc(l.Rounds, func(r RoundProgress) bool { return links(r.Description) }) ||
+	return links(l.Intro) || links(l.Ending) ||
+		slices.ContainsFunc(l.Rounds, func(r RoundProgress) bool { return links(r.Description) }) ||
 		slices.ContainsFunc(l.Clues, func(c ClueView) bool {
-			return links(c.Prompt) || links(c.Solution) ||
+			return links(c.Directions) || links(c.Prompt) || links(c.After) || links(c.Solution) ||
 				slices.ContainsFunc(c.Hints, func(h HintView) bool { return links(h.Text) }) ||
 				slices.ContainsFunc(c.Files, func(f document.File) bool { return f.Media == id })
 		})

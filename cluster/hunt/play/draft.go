@@ -11,7 +11,7 @@ import (
 
 // Trial is the outcome of a guess that is not recorded.
 type Trial struct {
-	Verdict   string // correct, partial, incorrect, nudge, pending, invalid, poor_fix or not_there
+	Verdict   string // correct, partial, incorrect, nudge, pending, invalid, poor_fix, not_there or arrived
 	Reply     string // of the answer or nudge, or why the guess could not be judged
 	DistanceM float64
 }
@@ -19,7 +19,7 @@ type Trial struct {
 var trialVerdicts = map[game.Match]string{
 	game.Wrong: "incorrect", game.Correct: "correct", game.Nudged: "nudge", game.Pending: "pending",
 	game.Malformed: "invalid", game.PoorFix: "poor_fix", game.NotThere: "not_there",
-	game.NearMiss: "poor_fix",
+	game.NearMiss: "poor_fix", game.Arrived: "arrived",
 }
 
 // Try judges a guess as a team's first at an unlocked clue of a valid document. It uses the matcher
@@ -43,8 +43,9 @@ func Try(doc *document.Document, g Guess) (Trial, error) {
 	return t, nil
 }
 
-// Preview returns a clue of a draft as a team would see it if it unlocked the clue now.
-func (s *Service) Preview(draft *document.Draft, id fsm.ClueID) (*ClueView, error) {
+// Preview returns a clue of a draft as a team would see it if it unlocked the clue now. With away, the
+// team has yet to arrive, if the clue requires that.
+func (s *Service) Preview(draft *document.Draft, id fsm.ClueID, away bool) (*ClueView, error) {
 	doc, clue, err := draft.Preview(id)
 	if err != nil {
 		return nil, err
@@ -58,10 +59,15 @@ func (s *Service) Preview(draft *document.Draft, id fsm.ClueID) (*ClueView, erro
 			AvailableAt: max(now+fsm.Time(h.After.Microseconds()), h.At),
 		})
 	}
+	if away && clue.Arrive != nil {
+		progress = view.Clue{ID: id, UnlockedAt: now, ClosesAt: clue.ClosesAt, Away: true}
+	}
 	if s := clue.Skip; s != nil {
 		progress.Skip = &view.SkipOffer{
 			Cost: s.Cost, Penalty: s.Penalty, AvailableAt: now + fsm.Time(s.After.Microseconds()),
 		}
 	}
-	return new(clueView(doc, clue, progress)), nil
+	shown := clueView(doc, clue, progress)
+	shown.After = clue.After
+	return &shown, nil
 }

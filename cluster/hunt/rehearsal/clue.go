@@ -17,12 +17,13 @@ type clue struct {
 	*document.Clue
 	rule  *rules.Clue
 	path  string
-	tasks []task  // one, or one for each part that is needed
-	area  *circle // contains every place at which the clue can be solved; nil if a team need not go anywhere
+	tasks []task  // any arrival, and then one answer, or one for each part that is needed
+	area  *circle // a team must enter it to solve the clue; nil if a team need not go anywhere
 }
 
-// task is one correct answer.
+// task is one correct answer, or an arrival.
 type task struct {
+	arrival bool
 	part    uint32
 	judging judging
 	place   *circle // nil if it is not known
@@ -45,6 +46,25 @@ type circle struct {
 
 func newClue(doc *document.Document, i int, rule *rules.Clue) *clue {
 	c := &clue{Clue: &doc.Clues[i], rule: rule, path: fmt.Sprintf("clues[%d]", i)}
+	c.addAnswers(doc)
+	if c.Arrive != nil {
+		c.addArrival(doc)
+	}
+	return c
+}
+
+// addArrival precedes the answers with the walk to the clue, which no team can avoid.
+func (c *clue) addArrival(doc *document.Document) {
+	t := c.task(doc, &answer.Answer{Kind: answer.Code, Station: c.Arrive.Station})
+	t.arrival = true
+	if t.place != nil {
+		t.place.radiusM = c.Arrive.WithinM
+		c.area = t.place
+	}
+	c.tasks = slices.Insert(c.tasks, 0, t)
+}
+
+func (c *clue) addAnswers(doc *document.Document) {
 	byAnswer := make([]task, len(c.Answers))
 	remote := false
 	for j := range c.Answers {
@@ -56,9 +76,9 @@ func newClue(doc *document.Document, i int, rule *rules.Clue) *clue {
 		c.area = nil
 	}
 	byConvenience := func(a, b task) int { return cmp.Compare(a.judging, b.judging) }
-	if rule.Parts.Needed == 0 {
+	if c.rule.Parts.Needed == 0 {
 		c.tasks = []task{slices.MinFunc(byAnswer, byConvenience)}
-		return c
+		return
 	}
 	for _, part := range answer.Parts(c.Answers) {
 		var alternatives []task
@@ -69,8 +89,7 @@ func newClue(doc *document.Document, i int, rule *rules.Clue) *clue {
 		c.tasks = append(c.tasks, slices.MinFunc(alternatives, byConvenience))
 	}
 	slices.SortStableFunc(c.tasks, byConvenience)
-	c.tasks = c.tasks[:rule.Parts.Needed]
-	return c
+	c.tasks = c.tasks[:c.rule.Parts.Needed]
 }
 
 func (c *clue) task(doc *document.Document, a *answer.Answer) (t task) {
@@ -116,6 +135,9 @@ const (
 
 // guessable reports whether a team can give a wrong answer.
 func (c *clue) guessable() bool {
+	if c.HasKind(answer.Continue) {
+		return false
+	}
 	return !c.rule.Staff && slices.ContainsFunc(c.Answers, func(a answer.Answer) bool { return a.Kind != answer.Photo })
 }
 

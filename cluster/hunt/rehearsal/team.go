@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cairn/cluster/hunt/document/answer"
 	"cairn/fsm"
 	"cairn/fsm/game"
 	"cairn/fsm/game/rules"
@@ -240,6 +241,17 @@ func (t *team) walk(from, to *circle) fsm.Time {
 	return walk(from, to)
 }
 
+// workFor returns the time for a task once the team is at its place.
+func (t *team) workFor(c *clue, next *task) fsm.Time {
+	switch {
+	case next.arrival:
+		return 1
+	case c.Answers[0].Kind == answer.Continue: // there is nothing to find out
+		return min(t.work, fastWork)
+	}
+	return t.work
+}
+
 // nextAction returns what the team would do next at a clue, whether or not that is in time.
 func (c *course) nextAction(t *team, i int) (a action, possible bool) {
 	p := &t.clues[i]
@@ -254,7 +266,7 @@ func (c *course) nextAction(t *team, i int) (a action, possible bool) {
 		}
 		a.skips = true
 		a.begins = max(a.begins, p.opens+micros(clue.Skip.After))
-	} else if hint, at := c.nextHint(t, i); hint != "" {
+	} else if hint, at := c.nextHint(t, i); hint != "" && !clue.tasks[p.tasks].arrival {
 		a.hint = hint
 		a.begins = max(a.begins, at)
 	} else {
@@ -265,7 +277,7 @@ func (c *course) nextAction(t *team, i int) (a action, possible bool) {
 	a.at = a.begins
 	if a.task != nil {
 		a.arrives += t.walk(t.place, a.task.place)
-		a.at = a.arrives + t.work
+		a.at = a.arrives + t.workFor(clue, a.task)
 	}
 	return a, true
 }
@@ -317,6 +329,8 @@ func (m *machine) answer(t *team, a action) {
 	cmd := &game.Submit{Clue: c.clues[a.clue].ID, Match: game.Correct, Part: a.task.part, Digest: uint64(m.commands)}
 	rule := c.clues[a.clue].rule
 	switch move := t.moves[a.clue]; {
+	case a.task.arrival:
+		cmd.Match = game.Arrived
 	case move == exhaust && rule.Limit > maxWrongAnswers: // as if each answer had the longest cooldown
 		p.cooldown = t.now + fsm.Time(rule.Limit)*rule.Cooldown.Wait(rule.Limit)
 		p.blocked = p.cooldown < min(t.deadline, orNever(c.clues[a.clue].ClosesAt))
@@ -342,7 +356,8 @@ func (m *machine) answer(t *team, a action) {
 		p.solvedAt = t.now
 		t.solved = append(t.solved, a.clue)
 		t.ended = a.clue == c.finish && c.rules.Clock.Enabled
-	case result.Verdict == view.VerdictPartial && p.tasks+1 < len(c.clues[a.clue].tasks):
+	case result.Verdict == view.VerdictArrived,
+		result.Verdict == view.VerdictPartial && p.tasks+1 < len(c.clues[a.clue].tasks):
 		p.tasks++
 	case result.Verdict == view.VerdictIncorrect:
 		p.cooldown = result.NextAttemptAt

@@ -136,6 +136,12 @@ func lastCheckIn(d *document.Document, row *view.TeamProgress) (last *CheckIn) {
 		last = &CheckIn{At: row.PositionAt, Clue: row.PositionClue, Position: row.Position}
 	}
 	for _, c := range row.Clues {
+		if clue := d.Clue(c.ID); clue != nil && c.ArrivedAt != 0 && (last == nil || c.ArrivedAt > last.At) {
+			last = &CheckIn{At: c.ArrivedAt, Clue: c.ID, Station: d.StationPoint(clue)}
+			if clue.Location != nil {
+				last.Station = clue.Location.Point
+			}
+		}
 		if !c.Guessed || last != nil && c.DoneAt <= last.At {
 			continue
 		}

@@ -119,6 +119,7 @@ func (s *Service) get(
 func redact(session *access.Session, t *view.Team, now fsm.Time) {
 	if !begun(session.Hunt(), t, now) || Barred(session, t) {
 		t.Clues = nil
+		t.Complete = false
 		if state, _ := document.ParseState(session.Hunt().State); state != rules.Open || Barred(session, t) {
 			t.NextChange = 0
 		}

@@ -29,7 +29,18 @@ type Clue struct {
 
 	Wrong WrongAnswer `cbor:"13,keyasint,omitempty"`
 	Staff bool        `cbor:"14,keyasint,omitempty"` // staff judge it, so a solve that they grant is play
+
+	Arrive Arrival `cbor:"20,keyasint,omitempty" level:"2"`
 }
+
+// Arrival is how a team shows that it has reached a clue, before it gets the task. Values are stored: append only.
+type Arrival uint8
+
+const (
+	NoArrival Arrival = iota
+	ArriveByStation
+	ArriveByPosition // no check-in is then a guess at the task
+)
 
 // WrongAnswer is the price of each incorrect answer to a clue.
 type WrongAnswer struct {
@@ -46,6 +57,8 @@ func (c *Clue) validate(conds *CondValidator) error {
 		return fmt.Errorf("the cost, penalty or after of the skip is out of range")
 	case !validPrice(c.Wrong.Cost, c.Wrong.Penalty):
 		return fmt.Errorf("the price of a wrong answer is out of range")
+	case c.Arrive > ArriveByPosition:
+		return fmt.Errorf("the kind of arrival is unknown")
 	case c.Points < 0 || c.Points > MaxPoints:
 		return fmt.Errorf("points are outside 0..%d", MaxPoints)
 	case c.MaxDecay < 0 || c.MaxDecay > c.Points || c.Bonuses > MaxBonuses:

@@ -74,6 +74,9 @@ type ClueProgress struct {
 	Attempts  uint32        `cbor:"7,keyasint,omitempty"` // incorrect answers
 	Exhausted bool          `cbor:"8,keyasint,omitempty"` // it is open, and no attempt is left
 	Hints     uint32        `cbor:"9,keyasint,omitempty"` // taken
+
+	Away      bool     `cbor:"15,keyasint,omitempty"` // see Clue
+	ArrivedAt fsm.Time `cbor:"16,keyasint,omitempty"` // of the team's own scan or check-in; zero if there is none
 }
 
 // ClueState is a team's state of an unlocked clue.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 )
 
 // Submission is a recorded answer.
@@ -51,13 +52,25 @@ const (
 	VerdictPending  // a photo awaits a judge
 	VerdictPoorFix  // the position missed the place by less than its accuracy
 	VerdictNotThere // the position is missing, or too far from the clue's location
+	VerdictArrived  // the team is at the clue, and has its task
 	verdictEnd
 )
+
+// FeatureLevel implements feature.Leveled.
+func (v Verdict) FeatureLevel() feature.Level {
+	switch v {
+	case VerdictArrived:
+		return 2
+	default:
+		return 1
+	}
+}
 
 // String returns the verdict's name in the API.
 func (v Verdict) String() string {
 	return nameOf(v,
-		"incorrect", "correct", "nudge", "duplicate", "already_solved", "partial", "pending", "poor_fix", "not_there")
+		"incorrect", "correct", "nudge", "duplicate", "already_solved", "partial", "pending", "poor_fix", "not_there",
+		"arrived")
 }
 
 // Verdicts is the number of verdicts.

@@ -2,6 +2,7 @@ package view
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"cairn/fsm"
@@ -47,6 +48,9 @@ type Team struct {
 	Route []fsm.ClueID `cbor:"26,keyasint,omitempty"`
 	// NextChange is when a clue unlocks or closes if there is no event until then; zero if none does.
 	NextChange fsm.Time `cbor:"27,keyasint,omitempty"`
+	// Complete means that the team has solved the finish clue. In a hunt without one, it has played, and has no
+	// clue left to unlock or to answer.
+	Complete bool `cbor:"35,keyasint,omitempty"`
 
 	// Placing follows from all of the team's own play, so during a freeze it may differ from that of Rank.
 	Placing Placing `cbor:"28,keyasint,omitempty"`
@@ -136,6 +140,19 @@ type Clue struct {
 	Closed   bool       `cbor:"14,keyasint,omitempty"` // ClosesAt has passed
 	Skipped  bool       `cbor:"15,keyasint,omitempty"`
 	Skip     *SkipOffer `cbor:"16,keyasint,omitempty"` // nil unless the clue is open and can be skipped
+
+	// Away means that the team has yet to arrive. It must not see the task, nor anything about it.
+	Away bool `cbor:"20,keyasint,omitempty"`
+}
+
+// Done reports whether the team has solved or skipped the clue, or has used its attempts.
+func (c *Clue) Done() bool {
+	return c.SolvedAt != 0 || c.Skipped || c.Limit > 0 && c.Attempts >= c.Limit
+}
+
+// HasTask reports whether the team has unlocked a clue and, if the clue requires it, has arrived.
+func (t *Team) HasTask(clue fsm.ClueID) bool {
+	return slices.ContainsFunc(t.Clues, func(c Clue) bool { return c.ID == clue && !c.Away })
 }
 
 // Guess is a submission that solved a clue or a part of it. Its texts are abbreviated.

@@ -7,6 +7,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"cairn/fsm"
+	"cairn/fsm/feature"
 	"cairn/fsm/wire"
 )
 
@@ -100,12 +101,23 @@ const (
 	AdjustUnlock                              // unlocks the clue regardless of its condition
 	AdjustSolve                               // solves the clue, or moves its solve to an earlier time
 	AdjustUnsolve                             // revokes the solve, parts and pending photo; Conflict without any
+	AdjustArrive                              // gives the team the clue's task without a scan or a check-in
 	AdjustmentKinds                           // the number of kinds
 )
 
+// FeatureLevel implements feature.Leveled.
+func (k AdjustmentKind) FeatureLevel() feature.Level {
+	switch k {
+	case AdjustArrive:
+		return 2
+	default:
+		return 1
+	}
+}
+
 // String returns the kind's name in the API.
 func (k AdjustmentKind) String() string {
-	return nameOf(k, "points", "time", "attempts", "cooldown_reset", "unlock", "solve", "unsolve")
+	return nameOf(k, "points", "time", "attempts", "cooldown_reset", "unlock", "solve", "unsolve", "arrive")
 }
 
 // ParseAdjustmentKind is the inverse of String.

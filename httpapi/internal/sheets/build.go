@@ -47,8 +47,8 @@ func stations(doc *document.Document) []Station {
 	clues := map[string][]string{} // by station
 	for i := range doc.Clues {
 		c := &doc.Clues[i]
-		for _, a := range c.Answers {
-			clues[a.Station] = append(clues[a.Station], string(c.ID))
+		for _, id := range c.Stations() {
+			clues[id] = append(clues[id], string(c.ID))
 		}
 		codes := doc.PrintedCodes(c)
 		for j, code := range codes {

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"cairn/cluster/hunt/document/geo"
+	"cairn/fsm/feature"
 )
 
 // Kind is the type of an answer.
@@ -26,7 +27,18 @@ const (
 	Code
 	Photo
 	Staff
+	Continue
 )
+
+// FeatureLevel implements feature.Leveled.
+func (k Kind) FeatureLevel() feature.Level {
+	switch k {
+	case Continue:
+		return 2
+	default:
+		return 1
+	}
+}
 
 // kind is a row of the registry.
 type kind struct {
@@ -42,7 +54,7 @@ type kind struct {
 }
 
 // kinds is the registry. It is filled by init, because some rows refer to it.
-var kinds [Staff + 1]kind
+var kinds [Continue + 1]kind
 
 func init() {
 	kinds = [...]kind{
@@ -55,6 +67,7 @@ func init() {
 		Code:        {"code", typed, checkCode, warnCode, newCodeMatcher},
 		Photo:       {"photo", upload, checkPhoto, nil, newPhotoMatcher},
 		Staff:       {"staff", nothing, checkStaff, nil, nil},
+		Continue:    {"continue", typed, checkContinue, nil, newContinueMatcher},
 	}
 }
 
@@ -76,6 +89,7 @@ type Answer struct {
 	// `text` is the default. `geo` is a check-in with the phone's position, and `coordinates` are typed.
 	//
 	// `code` is scanned or typed. Only an organizer can award a `staff` answer.
+	// `continue` is a step with one button.
 	Kind Kind `field:"kind"`
 	// The text, the RE2 pattern, the number, the id or ids of choices, or the code. A code is generated
 	// if this is absent.
@@ -84,6 +98,10 @@ type Answer struct {
 	Station string `field:"station" as:"station" kinds:"code"`
 	// For text. The default is the hunt's.
 	Normalize Normalization `field:"normalize" kinds:"text"` // the effective setting, even if it is inherited
+	// For text: 1 forgives one wrong, missing, extra or swapped letter in a word of five letters or more.
+	Typos int `field:"typos" max:"1" kinds:"text" level:"2"`
+	// For text: whole words that do not count in the answer or in a guess, such as articles.
+	Ignore []string `field:"ignore" as:"name" items:"64" kinds:"text" level:"2"`
 	// For regex.
 	IgnoreCase bool `field:"ignore_case" kinds:"regex"`
 	// For number: how far a correct guess may be from the value.

@@ -78,12 +78,16 @@ type Result struct {
 	Digest uint64
 	Reply  string // of the entry that matched, or the reason why the guess was not judged
 	Index  int    // of the answer, if Match is Correct or Pending
+
+	Lenient bool // it matched only because of Answer.Typos or Answer.Ignore
 }
 
 // Matcher matches guesses against one clue. It is immutable and safe for concurrent use.
 type Matcher struct {
 	clue  *Clue
 	kinds []kindMatcher // in the order of bySyntax
+
+	lenient []lenientText
 }
 
 type kindMatcher struct {
@@ -94,7 +98,7 @@ type kindMatcher struct {
 
 // bySyntax orders the kinds for a clue that has several. The first that can parse a guess defines
 // its duplicates, so those that parse any text come last.
-var bySyntax = []Kind{Number, Coordinates, Choice, Text, Regex, Code, Geo, Photo}
+var bySyntax = []Kind{Number, Coordinates, Choice, Text, Regex, Code, Geo, Photo, Continue}
 
 // NewMatcher prepares a clue whose answers are valid. It retains c.
 func NewMatcher(c *Clue) *Matcher {
@@ -109,7 +113,7 @@ func NewMatcher(c *Clue) *Matcher {
 		}
 		byKind[a.Kind].add(rank, a)
 	}
-	m := &Matcher{clue: c}
+	m := &Matcher{clue: c, lenient: lenientTexts(c)}
 	for _, k := range bySyntax {
 		if byKind[k] != nil {
 			m.kinds = append(m.kinds, kindMatcher{byKind[k], kinds[k].takes, c.Has(k)})
@@ -147,6 +151,10 @@ func (m *Matcher) Match(g Guess) Result {
 			problem = err
 		}
 		best = min(best, rank)
+	}
+	if best == none && m.lenient != nil && g.form() == typed {
+		best = m.matchLenient(g.Text)
+		r.Lenient = best != none
 	}
 	switch {
 	case best < len(m.clue.Answers):

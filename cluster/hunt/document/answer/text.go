@@ -7,7 +7,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-func checkText(a *Answer, _ *Clue, report Report) {
+func checkText(a *Answer, c *Clue, report Report) {
+	checkLenient(a, c, report)
 	if a.Value == "" {
 		report("value", "is empty")
 	}

@@ -38,6 +38,29 @@ func CheckAttempt(r *rules.Clue, t *Team, p Progress, pauses fsm.Pauses, importe
 	return nil
 }
 
+// Away reports whether the team has yet to arrive at a clue. A team that has worked on the task keeps it when an
+// edit adds the arrival.
+func (t *Team) Away(r *rules.Clue, p *Progress) bool {
+	if r.Arrive == rules.NoArrival || p.Arrival != 0 || p.Admissions > 0 {
+		return false
+	}
+	if p.Solved || p.Attempts > 0 || p.Accepted.Len() > 0 || p.PendingAt != 0 {
+		return false
+	}
+	return !slices.ContainsFunc(r.Hints, func(h rules.Hint) bool { return t.HasHint(p.Clue, h.ID) })
+}
+
+// CheckArrived returns NotArrived if the team is away from the clue.
+func (t *Team) CheckArrived(r *rules.Clue, p *Progress) *fsm.Error {
+	switch {
+	case !t.Away(r, p):
+		return nil
+	case r.Arrive == rules.ArriveByStation:
+		return fsm.Errorf(fsm.NotArrived, "go to clue %s first, and send the code of its station without a clue", r.ID)
+	}
+	return fsm.Errorf(fsm.NotArrived, "go to clue %s first, and check in with a position and no answer", r.ID)
+}
+
 // PartsFound returns how many of the listed parts the team has found.
 func PartsFound(r *rules.Parts, p Progress) (n uint32) {
 	for _, id := range r.IDs {

@@ -38,9 +38,12 @@ type rareProgress struct {
 	Forced    bool // unlocked by an organizer
 	Skipped   bool
 
-	Practice  bool   // see solved
-	SolvedBy  uint32 // the adjustment that granted the solve, or 0
+	Admissions uint16 // the AdjustArrive adjustments in effect
+	Arrival    uint32 // journal position, from 1, of the team's own arrival
+
+	Practice  bool // see solved
 	Grant     Grant
+	SolvedBy  uint32   // the adjustment that granted the solve, or 0
 	ClaimedAt fsm.Time // see solved
 
 	Pending   uint32   // journal position, from 1, of the latest photo that was queued for review

@@ -69,6 +69,10 @@ func (u *Unlocks) ReportClue(i int, unlockedAt fsm.Time, playing bool, now fsm.T
 	rule := &u.H.Rules.Clues[i]
 	p := u.T.Progress(u.H.Numbers[i])
 	c := view.ClueProgress{ID: rule.ID, State: u.state(i, p, now), UnlockedAt: unlockedAt, Attempts: p.Attempts}
+	c.Away = u.T.Away(rule, &p)
+	if p.Arrival != 0 {
+		c.ArrivedAt = u.T.RecordTime(p.Arrival)
+	}
 	switch c.State {
 	case view.ClueSolved:
 		c.DoneAt = p.SolvedAt

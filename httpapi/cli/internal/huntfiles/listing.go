@@ -38,7 +38,10 @@ var itemField = regexp.MustCompile(`^(rounds|clues)\[(\d+)\]\.(\w+)`)
 func audience(doc *document.Document, path string) string {
 	m := itemField.FindStringSubmatch(path)
 	if m == nil {
-		if !strings.HasPrefix(path, "map.") && (doc.Public || doc.OpenRegistration) {
+		if strings.HasPrefix(path, "ending") {
+			return "teams that finish"
+		}
+		if !strings.HasPrefix(path, "map.") && !strings.HasPrefix(path, "intro") && (doc.Public || doc.OpenRegistration) {
 			return "anyone, without signing in"
 		}
 		return "all teams"
@@ -49,8 +52,16 @@ func audience(doc *document.Document, path string) string {
 		return "teams that reach round " + doc.Rounds[i].ID
 	case m[3] == "hints":
 		return fmt.Sprintf("teams that take a hint of clue %s", doc.Clues[i].ID)
+	case m[3] == "after":
+		return fmt.Sprintf("teams that solve clue %s", doc.Clues[i].ID)
+	case m[3] == "solution" && doc.Solutions == "on_solve":
+		return fmt.Sprintf("teams that solve clue %s, or unlock it and finish", doc.Clues[i].ID)
+	case m[3] == "solution" && doc.Solutions == "on_finish":
+		return fmt.Sprintf("teams that unlock clue %s and finish", doc.Clues[i].ID)
 	case m[3] == "solution":
 		return fmt.Sprintf("teams that unlock clue %s, once the hunt is closed", doc.Clues[i].ID)
+	case m[3] != "directions" && doc.Clues[i].Arrive != nil:
+		return fmt.Sprintf("teams that arrive at clue %s", doc.Clues[i].ID)
 	}
 	return fmt.Sprintf("teams that unlock clue %s", doc.Clues[i].ID)
 }

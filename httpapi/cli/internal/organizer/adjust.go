@@ -26,6 +26,7 @@ undo" reverses it. KIND is one of:
   attempts        grant VALUE more attempts at --clue
   cooldown_reset  reset the cooldown of --clue, or of all clues
   unlock          unlock --clue
+  arrive          show the task of --clue without a scan or a check-in
   solve           mark --clue as solved and award its points
   unsolve         revoke the solve of --clue and its points
 

@@ -59,9 +59,20 @@ func cluesText(p *term.Page, list *rest.Clues) {
 		}
 		t.Add(c.ID, c.Title, c.Points, c.Attempts, left, hints, clueState(c))
 	}
+	if list.Intro != "" {
+		p.Printf("%s\n\n", strings.TrimSpace(list.Intro))
+	}
 	p.Table(t)
+	paragraph(p, list.Ending)
 	if list.NextChangeAt != nil {
 		p.Printf("\nthe list changes at %s\n", term.Time(list.NextChangeAt))
+	}
+}
+
+// paragraph prints a text after an empty line, unless it is empty.
+func paragraph(p *term.Page, markdown string) {
+	if markdown != "" {
+		p.Printf("\n%s\n", strings.TrimSpace(markdown))
 	}
 }
 
@@ -73,6 +84,8 @@ func clueState(c *rest.Clue) string {
 		return c.State
 	case c.NextAttemptAt != nil:
 		return "cooldown until " + term.Time(c.NextAttemptAt)
+	case c.Arrive != nil:
+		return "not arrived"
 	case c.Parts != nil:
 		return fmt.Sprintf("%d of %d parts", c.Parts.Found, c.Parts.Needed)
 	}
@@ -93,10 +106,10 @@ func clueText(p *term.Page, c *rest.Clue) {
 	} else if w != nil {
 		p.Printf("each wrong answer costs %s\n", price(w.Cost, w.Penalty))
 	}
-	if c.Prompt != "" {
-		p.Printf("\n%s\n", strings.TrimSpace(c.Prompt))
-	}
+	paragraph(p, c.Directions)
+	paragraph(p, c.Prompt)
 	guessFormText(p, c)
+	paragraph(p, c.After)
 	if c.Solution != "" {
 		p.Printf("\nsolution: %s\n", strings.TrimSpace(c.Solution))
 	}
@@ -123,6 +136,10 @@ func guessFormText(p *term.Page, c *rest.Clue) {
 		if when {
 			lines = append(lines, fmt.Sprintf(format, args...))
 		}
+	}
+	if a := c.Arrive; a != nil {
+		add(a.By == "station", "to get the task, submit the code of the station")
+		add(a.By == "position", "to get the task, check in within %g m of the place", a.WithinM)
 	}
 	add(!slices.Equal(c.Kinds, []string{"text"}), "takes: %s", strings.Join(c.Kinds, ", "))
 	for _, choice := range c.Choices {

@@ -174,6 +174,7 @@ an archive of "hunt export".`,
 // Verdicts lists the verdicts in display order.
 var Verdicts = []string{
 	"correct", "incorrect", "nudge", "duplicate", "already_solved", "partial", "pending", "poor_fix", "not_there",
+	"arrived",
 }
 
 func huntBudget(a *command.App) *cobra.Command {

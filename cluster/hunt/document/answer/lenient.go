@@ -1,0 +1,189 @@
+package answer
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+const (
+	// maxLenient limits a clue's answers and nudges with typos or ignore. Each normalizes a wrong guess again.
+	maxLenient = 32
+	// minTypoLetters is the length of the shortest word in which a typo is forgiven.
+	minTypoLetters = 5
+)
+
+var (
+	// ignorableWord ends after an apostrophe, so that an elided article (l'arbre) is a word.
+	ignorableWord = regexp.MustCompile(`[^\s\pZ'’]+['’]?[\s\pZ]*`)
+	romanNumber   = regexp.MustCompile(`(?i)^M*(C[MD]|D?C*)(X[CL]|L?X*)(I[XV]|V?I*)$`)
+)
+
+func (a *Answer) isLenient() bool { return a.Typos > 0 || len(a.Ignore) > 0 }
+
+func checkLenient(a *Answer, c *Clue, report Report) {
+	if !a.isLenient() {
+		return
+	}
+	if a.Typos > 0 && len(c.Choices) > 0 {
+		report("typos", "cannot be forgiven in a clue with choices")
+	}
+	for _, word := range a.Ignore {
+		if word == "" || strings.Contains(word, " ") {
+			report("ignore", "has %s, which is not one word; list each word by itself", quote(word))
+		}
+	}
+	n := 0
+	for rank := range len(c.Answers) + len(c.Nudges) {
+		if c.entry(rank).isLenient() {
+			n++
+		}
+	}
+	if n > maxLenient {
+		report("", "at most %d answers of a clue can forgive typos or ignore words", maxLenient)
+	}
+}
+
+// lenientText is a text answer or nudge with Typos or Ignore.
+type lenientText struct {
+	rank      int
+	normalize Normalization
+	ignored   []string // in their Loose forms
+	key       string   // of the value without the ignored words
+	words     []span   // of key, in which a typo is forgiven
+}
+
+// span is a range of bytes.
+type span struct{ start, end int }
+
+func lenientTexts(c *Clue) (list []lenientText) {
+	for rank := range len(c.Answers) + len(c.Nudges) {
+		a := c.entry(rank)
+		if !a.isLenient() {
+			continue
+		}
+		t := lenientText{rank: rank, normalize: a.Normalize}
+		for _, word := range a.Ignore {
+			t.ignored = append(t.ignored, Loose.Apply(word))
+		}
+		value := t.strip(splitWords(a.Value))
+		t.key = t.keyOf(value)
+		if a.Typos > 0 {
+			t.findWords(value)
+		}
+		list = append(list, t)
+	}
+	return list
+}
+
+func (t *lenientText) keyOf(text string) string { return string(t.normalize.appendKey(nil, text)) }
+
+// words is a text with the words that could be ignored.
+type words struct {
+	text  string
+	spans []span
+	forms []string // Loose
+}
+
+func splitWords(text string) words {
+	w := words{text: text}
+	for _, at := range ignorableWord.FindAllStringIndex(text, -1) {
+		w.spans = append(w.spans, span{at[0], at[1]})
+		w.forms = append(w.forms, Loose.Apply(text[at[0]:at[1]]))
+	}
+	return w
+}
+
+// strip returns the text without the ignored words, unless it has no others.
+func (t *lenientText) strip(w words) string {
+	var kept strings.Builder
+	from := 0
+	for i, word := range w.spans {
+		if slices.Contains(t.ignored, w.forms[i]) {
+			kept.WriteString(w.text[from:word.start])
+			from = word.end
+		}
+	}
+	if rest := trim(kept.String() + w.text[from:]); from > 0 && rest != "" {
+		return rest
+	}
+	return w.text
+}
+
+// findWords locates the long words of value in the key, which may have no spaces.
+func (t *lenientText) findWords(value string) {
+	end := 0
+	for word := range strings.FieldsFuncSeq(value, func(c rune) bool { return !isLetter(c) && !unicode.IsNumber(c) }) {
+		form := t.normalize.Apply(word)
+		i := strings.Index(t.key[end:], form)
+		if i < 0 {
+			continue
+		}
+		end += i + len(form)
+		if len([]rune(norm.NFC.String(word))) >= minTypoLetters && onlyLetters(word) && !romanNumber.MatchString(word) {
+			t.words = append(t.words, span{end - len(form), end})
+		}
+	}
+}
+
+func isLetter(c rune) bool { return unicode.IsLetter(c) || unicode.IsMark(c) }
+
+func onlyLetters(s string) bool { return strings.TrimLeftFunc(s, isLetter) == "" }
+
+// forgives reports whether the key of a guess has one typo, in a long word.
+func (t *lenientText) forgives(key string) bool {
+	return slices.ContainsFunc(t.words, func(w span) bool {
+		rest, starts := strings.CutPrefix(key, t.key[:w.start])
+		word, ends := strings.CutSuffix(rest, t.key[w.end:])
+		return starts && ends && onlyLetters(word) && withinOneEdit([]rune(word), []rune(t.key[w.start:w.end]))
+	})
+}
+
+// withinOneEdit reports whether the Damerau-Levenshtein distance is at most 1.
+func withinOneEdit(a, b []rune) bool {
+	for len(a) > 0 && len(b) > 0 && a[0] == b[0] {
+		a = a[1:]
+		b = b[1:]
+	}
+	for len(a) > 0 && len(b) > 0 && last(a) == last(b) {
+		a = a[:len(a)-1]
+		b = b[:len(b)-1]
+	}
+	swapped := len(a) == 2 && len(b) == 2 && a[0] == b[1] && a[1] == b[0]
+	return swapped || len(a) <= 1 && len(b) <= 1
+}
+
+// matchLenient returns the rank for a guess that matches no entry as it was typed, or none. Typos come last, so
+// that a guess which spells another answer or a nudge is never taken for one.
+func (m *Matcher) matchLenient(guess string) int {
+	split := splitWords(guess)
+	typo := none
+	var mistyped string
+	for i := range m.lenient {
+		t := &m.lenient[i]
+		stripped := t.strip(split)
+		key := t.keyOf(stripped)
+		if key == t.key {
+			return t.rank
+		}
+		if typo == none && t.forgives(key) {
+			typo = t.rank
+			mistyped = stripped
+		}
+	}
+	if typo == none {
+		return none
+	}
+	for _, k := range m.kinds {
+		if k.takes != typed {
+			continue
+		}
+		if rank, _, _ := k.match(Guess{Text: mistyped}); rank != none {
+			return rank
+		}
+	}
+	return typo
+}

@@ -1,0 +1,129 @@
+package document
+
+import (
+	"slices"
+
+	"cairn/cluster/hunt/document/answer"
+	"cairn/fsm/game"
+	"cairn/fsm/game/rules"
+)
+
+// Arrive is how a team shows that it has reached a clue. Exactly one field is set.
+type Arrive struct {
+	// The id of the station whose sheet the team must scan.
+	Station string `field:"station" as:"station"`
+	// The team must check in within this many meters of the clue's location.
+	WithinM float64 `field:"within_m" as:"meters"`
+}
+
+func (a *Arrive) rule() rules.Arrival {
+	switch {
+	case a == nil:
+		return rules.NoArrival
+	case a.Station != "":
+		return rules.ArriveByStation
+	}
+	return rules.ArriveByPosition
+}
+
+// maxAccuracyM returns the accuracy that a check-in needs.
+func (a *Arrive) maxAccuracyM() float64 { return max(a.WithinM, answer.DefaultMaxAccuracyM) }
+
+// ArrivalStation returns the id of the station that a team must scan to get the task, or "".
+func (c *Clue) ArrivalStation() string {
+	if c.Arrive == nil {
+		return ""
+	}
+	return c.Arrive.Station
+}
+
+// arrival ensures that no submission is both an arrival and a guess, since matching does not know the team.
+func (v *validator) arrival(path string, c *Clue) {
+	path = under(path, "arrive")
+	switch a := c.Arrive; {
+	case a == nil:
+	case (a.Station == "") == (a.WithinM == 0):
+		v.problem(path, "needs either a station to scan or a distance for checking in")
+	case a.Station != "":
+		if slices.ContainsFunc(c.Answers, func(other answer.Answer) bool { return other.Station == a.Station }) {
+			v.problem(path, "names a station that also solves the clue; give the task another answer")
+		}
+	case c.Location == nil || c.Location.Point == nil:
+		v.problem(path, "needs a place to check in at; put the clue on the map")
+	case c.HasKind(answer.Geo):
+		v.problem(path, "is a check-in, so the answer cannot be another one; use a second clue for that")
+	}
+}
+
+func warnArrival(w *Problems, path string, c *Clue) {
+	if c.Arrive.rule() == rules.ArriveByPosition && c.Arrive.WithinM < answer.TypicalAccuracyM {
+		w.add(0, under(path, "arrive.within_m"),
+			"is %g, but phones are often %d m off; a team at the right spot may be turned away",
+			c.Arrive.WithinM, answer.TypicalAccuracyM)
+	}
+}
+
+// ArrivalForm is Form for a team that has yet to arrive. It reveals nothing about the task.
+func (c *Clue) ArrivalForm() Form {
+	f := (&Clue{Location: c.Location}).Form()
+	f.Kinds = []answer.Kind{answer.Code}
+	f.MaxAccuracyM = 0
+	if f.Location != nil {
+		f.Location.RequiredWithinM = 0
+	}
+	if c.Arrive.rule() != rules.ArriveByPosition {
+		return f
+	}
+	f.Kinds = []answer.Kind{answer.Geo}
+	f.MaxAccuracyM = c.Arrive.maxAccuracyM()
+	f.ArriveWithinM = c.Arrive.WithinM
+	if f.Location != nil && f.Location.Show == ShowExact {
+		f.Location.RadiusM = c.Arrive.WithinM
+	}
+	return f
+}
+
+// arrivalMatcher recognizes the submissions with which a team arrives at a clue.
+type arrivalMatcher struct {
+	hunt string
+	clue *Clue
+	code string // the answer.CodeKey of the station, if there is one
+	// withClue means that the code also counts in a guess that names the clue. Before the arrival, such guesses are
+	// rejected without a cooldown, so a team could search for a short code.
+	withClue bool
+}
+
+// newArrivalMatcher returns nil for a clue without arrive.
+func newArrivalMatcher(d *Document, c *Clue) *arrivalMatcher {
+	if c.Arrive == nil {
+		return nil
+	}
+	m := &arrivalMatcher{hunt: string(d.ID), clue: c}
+	if s := d.Station(c.Arrive.Station); s != nil {
+		m.code = answer.CodeKey(s.Code)
+		isCode := func(a answer.Answer) bool { return answer.CodeKey(a.Value) == m.code }
+		m.withClue = !answer.IsShortCode(s.Code) && !slices.ContainsFunc(c.Answers, isCode)
+	}
+	return m
+}
+
+// match reports whether g is an arrival or a check-in that missed. If so, it sets the outcome of s.
+func (m *arrivalMatcher) match(s *game.Submit, g answer.Guess) bool {
+	if a := m.clue.Arrive; a.WithinM != 0 && g.IsCheckIn() {
+		s.Match, s.Reply = m.clue.Location.checkWithin(g, a.WithinM, a.maxAccuracyM())
+		if s.Match == game.Wrong {
+			s.Match = game.Arrived
+		}
+		return true
+	}
+	if m.code == "" || s.Clue != "" && !m.withClue {
+		return false
+	}
+	code, digest, err := answer.ReadCode(m.hunt, g.Text)
+	if err != nil || answer.CodeKey(code) != m.code {
+		return false
+	}
+	s.Match = game.Arrived
+	s.Digest = digest
+	return true
+}

@@ -1,0 +1,35 @@
+package play
+
+import (
+	"cairn/cluster/hunt/document"
+	"cairn/fsm/game/view"
+)
+
+// Story holds the texts around a hunt's clues. Each is empty until the team may see it.
+type Story struct {
+	Intro, Ending string
+}
+
+// story shows the intro with the first clue, or once the team may start its clock, so that reading takes no time.
+func story(d *document.Document, t *view.Team) (s Story) {
+	if len(t.Clues) > 0 || t.Clock.State == view.ClockReady && t.Status != view.Disqualified {
+		s.Intro = d.Intro
+	}
+	if t.Complete {
+		s.Ending = d.Ending
+	}
+	return s
+}
+
+// showsSolution reports whether a team sees a solution before the hunt is closed. It never sees that of a clue
+// which it can still answer, as it may after the finish of a hunt without a clock.
+func showsSolution(d *document.Document, t *view.Team, c *view.Clue) bool {
+	finished := t.Complete && (c.Done() || d.Clock.Enabled && t.Clock.Finished)
+	switch d.Solutions {
+	case "on_solve":
+		return finished || c.SolvedAt != 0
+	case "on_finish":
+		return finished
+	}
+	return false
+}

@@ -1,0 +1,92 @@
+package game
+
+import (
+	"errors"
+	"slices"
+
+	"cairn/fsm"
+	"cairn/fsm/feature"
+	"cairn/fsm/game/field"
+	"cairn/fsm/game/internal/state"
+	"cairn/fsm/game/rules"
+	"cairn/fsm/game/view"
+	"cairn/fsm/wire"
+)
+
+// A clue with rules.Arrival withholds its task until the team has scanned a station or checked in. Both are
+// submissions, because a phone cannot tell what a code is for, and queues them like any guess.
+
+func init() {
+	registerEvent[arrived](eventKind{number: 25, name: "arrived"})
+}
+
+// isArrival reports whether the submission is an arrival or a check-in that missed, and so no guess at the task.
+func (cmd *Submit) isArrival(rule *rules.Clue) bool {
+	switch cmd.Match {
+	case Arrived:
+		return true
+	case PoorFix, NotThere, NearMiss:
+		return rule.Arrive == rules.ArriveByPosition && cmd.Answer == "" && cmd.Media == ""
+	default:
+		return false
+	}
+}
+
+// withArrivals adds to rec the clues whose tasks the submission reveals. One scan serves all open clues of its
+// station, including those that it has just unlocked by a solve.
+func (cmd *Submit) withArrivals(h *hunt, t *state.Team, rec record, now fsm.Time) record {
+	var clues []uint32
+	for n := range 1 + len(cmd.Others) {
+		target := cmd.target(n)
+		if target.Match != Arrived {
+			continue
+		}
+		i, exists := h.Index[target.Clue]
+		if !exists {
+			continue
+		}
+		rule := &h.Rules.Clues[i]
+		p := t.Progress(h.Numbers[i])
+		solve := find[*solved](&rec)
+		unlocked := h.UnlockedAt(t, i) <= now || solve != nil && slices.Contains(solve.unlocked, p.Clue)
+		open := h.CheckClueOpen(rule, p, find[*submitted](&rec).graceClaim, rec.at) == nil
+		if unlocked && open && t.Away(rule, &p) && !slices.Contains(clues, p.Clue) {
+			clues = append(clues, p.Clue)
+		}
+	}
+	if clues != nil {
+		rec.events = append(rec.events, &arrived{clues: clues})
+	}
+	return rec
+}
+
+// arrived is the event that gives a team the tasks of clues. It ends the record of a submission.
+type arrived struct {
+	clues []uint32
+}
+
+func (*arrived) FeatureLevel() feature.Level { return 2 }
+
+func (e *arrived) code(c *wire.Codec) { wire.List(c, &e.clues, rules.MaxClues, wire.Unsigned) }
+
+func (e *arrived) fields(f *field.Walker) { f.Clues("clues", &e.clues) }
+
+func (*arrived) points() int64 { return 0 }
+
+func (e *arrived) fold(h *hunt, t *state.Team, _ fsm.Time) error {
+	if err := h.CheckClues(e.clues...); err != nil {
+		return err
+	}
+	for _, clue := range e.clues {
+		p := t.Progress(clue)
+		if p.Arrival != 0 {
+			return errors.New("the team has already arrived at the clue")
+		}
+		p.Arrival = uint32(t.Journal.Len())
+		p.Strikes = 0 // check-ins that missed do not count against the task
+		h.SetProgress(t, p)
+	}
+	return nil
+}
+
+func (*arrived) describe(*hunt, *state.Team, *view.Entry) {}
