@@ -122,6 +122,7 @@ func (c *client) request(adjustments int) *Request {
 		{Detail: "points", Value: -int64(1 + c.rng.IntN(9))},
 		{Detail: "attempts", Clue: clueIDs[limited], Value: 1},
 		{Detail: "unlock", Clue: clueIDs[later]},
+		{Detail: "arrive", Clue: clueIDs[distant]},
 		{Detail: "solve", Clue: solvable},
 		{Detail: "solve", Clue: solvable, At: longAgo(c.rng.IntN(3))},
 		{Detail: "unsolve", Clue: solvable},
@@ -175,6 +176,8 @@ func (s teamState) takeHint(r *Request, at fsm.Time) (teamState, Effect, string)
 		return s, c.hint, ""
 	case !s.unlocked(i):
 		return s, Effect{}, fsm.ClueLocked.String()
+	case s.away(i):
+		return s, Effect{}, fsm.NotArrived.String()
 	case c.hintKey != "":
 		return s, Effect{Score: s.score}, ""
 	case !c.solved && c.skipKey == "":
@@ -258,6 +261,8 @@ func (s *teamState) add(a *adjustment, sign int) bool {
 		s.score += int64(sign) * a.Value
 	case "attempts":
 		s.clues[clueIndex(a.Clue)].granted += sign * int(a.Value)
+	case "arrive":
+		s.clues[distant].admissions += sign
 	case "unlock":
 		s.clues[clueIndex(a.Clue)].unlocks += sign
 	default:

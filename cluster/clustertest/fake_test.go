@@ -105,6 +105,8 @@ func (t *fakeCluster) Submit(
 	switch {
 	case !team.state.unlocked(i):
 		return Result{}, fsm.Errorf(fsm.ClueLocked, "locked")
+	case team.state.away(i) && answer != millCode:
+		return Result{}, fsm.Errorf(fsm.NotArrived, "away")
 	case team.state.closed(i):
 		return Result{}, fsm.Errorf(fsm.ClueClosed, "skipped")
 	case team.state.exhausted(i) || t.has("rejects valid submissions", 30):

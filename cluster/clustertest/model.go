@@ -48,6 +48,9 @@ type clueModel struct {
 	wrong    string
 	part     string // the code of the paired clue that was found first
 
+	arrived    bool // by a scan
+	admissions int  // arrive adjustments in effect
+
 	granted int    // attempts added by adjustments
 	unlocks int    // unlock adjustments in effect
 	hintKey string // of the request that took the hint
@@ -107,6 +110,12 @@ func (s teamState) unlocked(i int) bool {
 	return i != later || s.clues[free].solved || s.clues[i].solved || s.clues[i].unlocks > 0
 }
 
+// away reports whether the team lacks the task of clue i. It keeps a task that it has worked on.
+func (s teamState) away(i int) bool {
+	c := s.clues[i]
+	return i == distant && !c.arrived && c.admissions == 0 && !c.solved && c.attempts == 0 && c.hintKey == ""
+}
+
 // closed reports whether clue i accepts no answer because it was skipped.
 func (s teamState) closed(i int) bool { return s.clues[i].skipKey != "" && !s.clues[i].solved }
 
@@ -144,6 +153,9 @@ func (s teamState) submit(m modelOp) (teamState, Result) {
 	switch {
 	case c.solved:
 		r.Verdict = "already_solved"
+	case m.op.Answer == millCode:
+		r.Verdict = "arrived"
+		c.arrived = c.arrived || s.away(distant)
 	case m.match == matches && m.clue == paired && c.part == "":
 		r.Verdict = "partial"
 		c.part = m.op.Answer
@@ -181,8 +193,8 @@ func (s teamState) step(m modelOp) (bool, teamState) {
 	case m.op.readsBoard():
 		return m.row.Score == s.score && m.row.Solves == s.solves, s
 	case m.op.Outcome == Rejected:
-		return s.rejects(m.clue, m.op.Code), s
-	case !s.unlocked(m.clue) || s.closed(m.clue) || s.exhausted(m.clue):
+		return m.op.Answer != millCode && s.rejects(m.clue, m.op.Code), s
+	case !s.unlocked(m.clue) || s.closed(m.clue) || s.exhausted(m.clue), s.away(m.clue) && m.op.Answer != millCode:
 		return false, s
 	}
 	next, want := s.submit(m)
@@ -195,6 +207,8 @@ func (s teamState) rejects(clue int, code string) bool {
 	switch code {
 	case fsm.ClueLocked.String():
 		return !s.unlocked(clue)
+	case fsm.NotArrived.String():
+		return s.away(clue)
 	case fsm.ClueClosed.String():
 		return s.closed(clue)
 	case fsm.AttemptsExhausted.String():

@@ -22,6 +22,7 @@ const (
 	paired         // needs both of two codes, which are often sent without the clue's id
 	outward        // solved by the first scan of the station
 	inward         // solved by the second, so that a scan that counts twice shows
+	distant        // takes no answer and gives no hint until the team has scanned the mill
 	dated          // this and the following clues have an answer that changes with each edit
 	clues   = dated + 6
 )
@@ -33,7 +34,7 @@ var (
 )
 
 func init() {
-	copy(clueIDs[:], []fsm.ClueID{"free", "limited", "later", "paired", "outward", "inward"})
+	copy(clueIDs[:], []fsm.ClueID{"free", "limited", "later", "paired", "outward", "inward", "distant"})
 	for i := range clues {
 		points[i] = int64(3 + 2*i)
 		if i >= dated {
@@ -49,6 +50,7 @@ const (
 	skipCost     = 4
 	wrongCost    = 1
 	stationCode  = "OLD-STONE-BRIDGE"
+	millCode     = "OLD-WATER-MILL"
 	right        = "the right one"
 )
 
@@ -70,10 +72,11 @@ func atStation(clue int) bool { return clue == outward || clue == inward }
 
 func pricesWrong(clue int) bool { return clue == limited || clue == later }
 
-// sentClue returns the clue that a submission names. Scans of the station and half of the other codes are
+// sentClue returns the clue that a submission names. Scans of stations and half of the other codes are
 // sent without one. The choice depends on the key, so that a retry is the same request.
 func sentClue(op *Op) fsm.ClueID {
-	if op.Answer == stationCode || slices.Contains(codes, op.Answer) && op.Key[len(op.Key)-1]%2 == 0 {
+	scan := op.Answer == stationCode || op.Answer == millCode
+	if scan || slices.Contains(codes, op.Answer) && op.Key[len(op.Key)-1]%2 == 0 {
 		return ""
 	}
 	return op.Clue
@@ -101,6 +104,8 @@ func Document(number int) []byte {
 			}
 		case atStation(i):
 			c["answers"] = []clue{{"kind": "code", "station": "bridge"}}
+		case i == distant:
+			c["arrive"] = clue{"station": "mill"}
 		case i >= dated:
 			c["answers"] = []any{clue{"kind": "text", "value": datedAnswer(number), "normalize": "exact"}}
 		}
@@ -108,7 +113,7 @@ func Document(number int) []byte {
 	}
 	doc, err := json.Marshal(clue{
 		"id": HuntID, "public": true, "title": fmt.Sprintf("Number %d", number), "attempts": clue{"cooldown": "none"},
-		"stations": []clue{{"id": "bridge", "code": stationCode}}, "clues": list,
+		"stations": []clue{{"id": "bridge", "code": stationCode}, {"id": "mill", "code": millCode}}, "clues": list,
 	})
 	if err != nil {
 		panic(err) // unreachable for maps and strings
@@ -156,7 +161,9 @@ func guess(rng *rand.Rand, clue, number int) string {
 		return codes[r%len(codes)]
 	case atStation(clue) && r < 12:
 		return stationCode
-	case clue < paired && r == 0:
+	case clue == distant && r < 12:
+		return millCode
+	case clue < paired && r == 0, clue == distant && r < 15:
 		return right
 	}
 	return "wrong " + letters(rng.IntN(200))

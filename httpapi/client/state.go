@@ -19,6 +19,8 @@ type State struct {
 	Version  string
 	Hunt     rest.Hunt
 	Team     rest.Team
+	Intro    string
+	Ending   string
 	Rounds   []rest.Round
 	Clues    []rest.Clue
 	Notices  []rest.Notice
@@ -34,6 +36,12 @@ func (s State) Apply(c *rest.Changes) State {
 	}
 	if c.Team != nil {
 		s.Team = *c.Team
+	}
+	if c.Intro != nil {
+		s.Intro = *c.Intro
+	}
+	if c.Ending != nil {
+		s.Ending = *c.Ending
 	}
 	if c.Rounds != nil {
 		s.Rounds = c.Rounds
