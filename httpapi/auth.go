@@ -135,7 +135,7 @@ func (c *call) openSession(authErr error) (err error) {
 	c.session, err = c.game.Access.Authorize(c.Ctx, access.Request{
 		Who: c.Principal, Level: accessRules[c.Route.Access], Hunt: fsm.HuntID(c.Param("hunt")),
 		Team:  fsm.TeamID(c.Param("team")),
-		Fresh: c.Route.Fresh, BigScreen: c.Route.BigScreen, Consistency: c.tokenConsistency(),
+		Fresh: c.Route.Fresh, BigScreen: c.Route.BigScreen, Consistency: c.tokenConsistency(), Language: c.language(),
 	})
 	return err
 }

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"net/http"
 	"time"
 
@@ -33,6 +34,9 @@ type call struct {
 
 // Handle implements pipeline.Handler.
 func (c *call) Handle() error {
+	if c.Route.Localized && c.IsRead() {
+		c.W.Header().Add("Vary", "Accept-Language")
+	}
 	err := c.handle(c)
 	if err != nil && c.cookie && c.IsRead() && !c.W.Begun() && fsm.KindOf(err) == fsm.Unauthenticated {
 		// The handler found the cookie's token revoked, which Authorize does not always check.
@@ -69,6 +73,18 @@ func (c *call) parse(params, body any) (err error) {
 		}
 	}
 	return c.DecodeBody(body)
+}
+
+// language returns the languages that the caller prefers for a hunt's texts, in the form of Accept-Language.
+func (c *call) language() string {
+	if !c.Route.Localized {
+		return ""
+	}
+	header := c.R.Header.Get("Accept-Language")
+	if c.R.URL.RawQuery == "" {
+		return header
+	}
+	return cmp.Or(c.R.URL.Query().Get("lang"), header)
 }
 
 func parseConsistency(text string) (Consistency, error) {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"cairn/cluster/hunt/hunts"
 	"cairn/fsm"
 	"cairn/httpapi/internal/problem"
 	"cairn/httpapi/web"
@@ -13,6 +14,16 @@ import (
 // eTag identifies one version of one incarnation, so a recreated hunt matches no earlier tag.
 func eTag(version uint64, incarnation fsm.Incarnation) string {
 	return `"v` + strconv.FormatUint(version, 10) + "-" + strconv.FormatUint(uint64(incarnation), 10) + `"`
+}
+
+// viewTag is the eTag of a view, with its language unless that is the default. A browser validates its copy in
+// one language when it wants another.
+func viewTag(v *hunts.View) string {
+	tag := eTag(v.Version, v.Incarnation)
+	if v.Language == "" || v.Language == v.Languages[0] {
+		return tag
+	}
+	return strings.TrimSuffix(tag, `"`) + "." + v.Language + `"`
 }
 
 // codingSuffix is what a compressing proxy such as Caddy or Apache appends to an ETag.
@@ -32,6 +43,7 @@ func parseETag(tag string) (version uint64, inc fsm.Incarnation, ok bool) {
 		return 0, 0, false
 	}
 	inner, closed := strings.CutSuffix(inner, `"`)
+	inner, _, _ = strings.Cut(inner, ".") // see viewTag
 	v, l, ok := strings.Cut(inner, "-")
 	version, err1 := strconv.ParseUint(v, 10, 64)
 	n, err2 := strconv.ParseUint(l, 10, 64)

@@ -60,7 +60,7 @@ func (c *call) documentJSON(body []byte) ([]byte, error) {
 // organizers see more.
 func (c *call) presentHunt(v *hunts.View) *rest.Hunt {
 	if v.Stable {
-		c.W.Header().Set("ETag", eTag(v.Version, v.Incarnation))
+		c.W.Header().Set("ETag", viewTag(v))
 	}
 	c.W.Header().Add("Vary", "Authorization, Cookie")
 	return new(c.api.restHunt(v))
@@ -100,7 +100,7 @@ func replaceHunt(c *call, _ rest.HuntPath, in rest.Document) (*rest.Hunt, error)
 
 func getHunt(c *call, _ rest.HuntPath, _ rest.None) error {
 	v := c.game.Hunts.Get(c.session)
-	tag := eTag(v.Version, v.Incarnation)
+	tag := viewTag(v)
 	if v.FreezeAt == 0 && !v.Preview && notModified(c.R.Header.Get("If-None-Match"), tag) {
 		c.W.Header().Set("ETag", tag)
 		c.W.Header().Add("Vary", "Authorization, Cookie")
@@ -209,6 +209,7 @@ func (a *api) restHunt(v *hunts.View) rest.Hunt {
 		FreezeAt: optionalTime(v.FreezeAt), Frozen: v.Frozen, Dynamic: v.Dynamic,
 		TimeZone: v.TimeZone, TimePrecision: optionalDuration(v.TimePrecision),
 		Divisions: convert(v.Divisions, restDivision), Pauses: convert(v.Pauses, restPause),
+		Languages: v.Languages, Language: v.Language, Brand: a.restBrand(v),
 	}
 	if v.FinishRequired {
 		out.PlaceRequires = "finish"

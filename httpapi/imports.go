@@ -21,19 +21,28 @@ const (
 	maxImport = 64 << 20
 )
 
-func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, error) {
-	if c.R.ContentLength > maxImport {
-		return nil, pipeline.TooLarge(maxImport)
+// readImport takes a lease for an import, and reads its file of at most limit bytes.
+func (c *call) readImport(in io.Reader, limit int64) ([]byte, error) {
+	if c.R.ContentLength > limit {
+		return nil, pipeline.TooLarge(limit)
 	}
 	if err := c.Acquire(c.Pools.Imports); err != nil {
 		return nil, err
 	}
-	data, err := io.ReadAll(io.LimitReader(in, maxImport+1))
+	data, err := io.ReadAll(io.LimitReader(in, limit+1))
 	if err != nil {
 		return nil, err
 	}
-	if len(data) > maxImport {
-		return nil, pipeline.TooLarge(maxImport)
+	if int64(len(data)) > limit {
+		return nil, pipeline.TooLarge(limit)
+	}
+	return data, nil
+}
+
+func importHunt(c *call, p rest.ImportHuntParams, in io.Reader) (*rest.Import, error) {
+	data, err := c.readImport(in, maxImport)
+	if err != nil {
+		return nil, err
 	}
 	// The request's timeout starts again, because the upload may have taken all of it.
 	ctx, cancel := context.WithTimeout(c.R.Context(), c.Timeout)

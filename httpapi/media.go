@@ -25,6 +25,9 @@ var mediaRoutes = []route{
 // openTimeout bounds the wait for a file that this node has to fetch first.
 const openTimeout = pipeline.MaxTimeout
 
+// immutableFile is the Cache-Control of a file whose URL changes with its content.
+const immutableFile = "private, max-age=31536000, immutable, no-transform"
+
 func uploadMedia(c *call, p rest.UploadMediaParams, in io.Reader) (*rest.Media, error) {
 	pool := c.Pools.Files
 	if c.Principal.Role == access.RoleTeam {
@@ -75,7 +78,7 @@ func (c *call) serveFile(id string, f *media.File) error {
 	h := c.W.Header()
 	h.Set("ETag", etag)
 	if f.Owner == "" {
-		h.Set("Cache-Control", "private, max-age=31536000, immutable, no-transform")
+		h.Set("Cache-Control", immutableFile)
 	} else { // a team's photo must not outlast a sign-out or an erasure
 		h.Set("Cache-Control", "private, no-store, no-transform")
 	}

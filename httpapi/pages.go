@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 	"net/http"
+	"strings"
 	"time"
 
 	"cairn/cluster/hunt/access"
@@ -21,7 +22,7 @@ func pageRoutes(a *api) []route {
 		return route{
 			Operation: &rest.Operation{
 				Method: "GET", Path: path, Access: rest.AccessOpen, Statuses: []int{http.StatusOK},
-				CookieOnly: true, BigScreen: true,
+				CookieOnly: true, BigScreen: true, Localized: strings.Contains(path, "{hunt}"),
 			},
 			page: true, handle: handle,
 		}
@@ -98,11 +99,18 @@ func (p pages) hunt(c *call) (web.Hunt, error) {
 		}
 	}
 	for _, who := range append(principals, nil) {
-		req := access.Request{Who: who, Level: access.Preview, Hunt: fsm.HuntID(h.ID), BigScreen: true}
+		req := access.Request{
+			Who: who, Level: access.Preview, Hunt: fsm.HuntID(h.ID), BigScreen: true, Language: c.language(),
+		}
 		if session, err := p.api.game.Access.Authorize(c.Ctx, req); err == nil {
-			h.Title = p.api.game.Hunts.Get(session).Title
+			view := p.api.game.Hunts.Get(session)
+			h.Title = view.Title
+			h.Languages = view.Languages
+			h.Language = view.Language
+			h.Color = view.Brand.Color
+			h.Logo = p.api.restBrand(view).LogoURL
 			h.Tiles = p.api.game.Hunts.Tiles(session)
-			if !p.api.game.Hunts.Get(session).Preview { // otherwise another cookie may show more
+			if !view.Preview { // otherwise another cookie may show more
 				break
 			}
 		}

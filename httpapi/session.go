@@ -36,7 +36,8 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 		return nil, err
 	}
 	huntID := p.Hunt
-	c.session, err = c.game.Access.Authorize(c.Ctx, access.Request{Level: access.Open, Hunt: huntID})
+	request := access.Request{Level: access.Open, Hunt: huntID, Language: c.language()}
+	c.session, err = c.game.Access.Authorize(c.Ctx, request)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +46,10 @@ func joinTeam(c *call, p rest.HuntPath, in rest.Join) (*rest.Joined, error) {
 		return nil, c.ChargeJoin(err)
 	}
 	view := c.game.Hunts.Get(c.session)
-	out := rest.Joined{Team: restTeam(joined.Team), Title: view.Title, Privacy: rest.Privacy(view.Privacy)}
+	out := rest.Joined{
+		Team: restTeam(joined.Team), Title: view.Title, Privacy: rest.Privacy(view.Privacy),
+		Languages: view.Languages, Language: view.Language, Brand: c.api.restBrand(view),
+	}
 	if !in.DryRun {
 		out.Token = joined.Token
 		if checkOrigin(c) == nil {

@@ -47,7 +47,7 @@ func openSocket(c *call, p rest.StateParams, _ rest.None) error {
 	}
 	s := &socket{
 		api: c.api, stream: stream, submitPath: rest.SubmitGuess.URL(rest.TeamPath{Hunt: p.Hunt, Team: p.Team}),
-		header: http.Header{"Authorization": {"Bearer " + c.token}},
+		header: http.Header{"Authorization": {"Bearer " + c.token}, "Accept-Language": {c.language()}},
 	}
 	request := c.ID
 	displaced := c.Displaced()

@@ -55,6 +55,7 @@ type Operation struct {
 	Variants     []any    // values of the response's other types, or of the data of its server-sent events
 
 	Fresh        bool // the node first catches up with the hunt's latest version
+	Localized    bool // the hunt's texts are in the language of the parameter lang, or else of Accept-Language
 	LocalView    bool // with consistency=stale, it is served without a quorum
 	Exempt       bool // it is not subject to rate limits or to the limit on requests
 	BigScreen    bool // a display token may use it

@@ -18,7 +18,8 @@ var (
 			fsm.NotArrived,
 			fsm.AttemptsExhausted, fsm.KeyReused, fsm.BudgetExceeded,
 		},
-		Keyed: true,
+		Keyed:     true,
+		Localized: true,
 	})
 	AdjustTeam = declare[TeamPath, NewAdjustment, Adjustment](Operation{
 		ID: "adjustTeam", Method: "POST", Path: teamPath + "/adjustments", Access: AccessOrganize,

@@ -19,13 +19,15 @@ var (
 	})
 	ListHunts = declare[Page, None, Hunts](Operation{
 		ID: "listHunts", Method: "GET", Path: "/v1/hunts", Access: AccessList,
-		Summary: "List the hunts visible to the token",
+		Summary:   "List the hunts visible to the token",
+		Localized: true,
 	})
 	GetHunt = declare[HuntPath, None, Hunt](Operation{
 		ID: "getHunt", Method: "GET", Path: huntPath, Access: AccessPreview,
 		Summary:  "Get a hunt; organizers also get its document",
 		Doc:      "The ETag identifies the version, for If-Match of an edit.",
 		Statuses: cacheable, Headers: []string{"If-None-Match"}, Fresh: true, BigScreen: true,
+		Localized: true,
 	})
 	ReplaceHunt = declare[HuntPath, Document, Hunt](Operation{
 		ID: "replaceHunt", Method: "PUT", Path: huntPath, Access: AccessOrganize,
@@ -118,6 +120,10 @@ type Hunt struct {
 	PlaceRequires string     `json:"place_requires,omitempty" enum:"finish"` // present if a team without a finish has no place at the end
 	Divisions     []Division `json:"divisions,omitempty"`                    // those that a team can be in; absent if it can name any
 	Pauses        []Pause    `json:"pauses,omitempty"`                       // for organizers: when the clocks stood still, oldest first
+
+	Languages []string `json:"languages,omitempty"` // those that the hunt is written in; the first is the default
+	Language  string   `json:"language,omitempty"`  // the one that was chosen for this response
+	Brand     Brand    `json:"brand,omitzero"`      // absent if the hunt has Cairn's look
 }
 
 // Division is a declared group of teams.

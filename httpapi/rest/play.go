@@ -18,8 +18,9 @@ var (
 	})
 	ListClues = declare[CluesParams, None, Clues](Operation{
 		ID: "listClues", Method: "GET", Path: teamPath + "/clues", Access: AccessTeam,
-		Summary: "List a team's unlocked clues",
-		Doc:     "Locked clues are absent.",
+		Summary:   "List a team's unlocked clues",
+		Doc:       "Locked clues are absent.",
+		Localized: true,
 	})
 	SubmitGuess = declare[TeamPath, NewSubmission, Submission](Operation{
 		ID: "submitGuess", Method: "POST", Path: teamPath + "/submissions", Access: AccessPlay,
@@ -31,10 +32,12 @@ var (
 			fsm.Cooldown, fsm.PoorFix, fsm.NotThere, fsm.NotArrived, fsm.WouldFinish, fsm.KeyReused, fsm.BudgetExceeded,
 		},
 		Keyed: true, MaxBody: MaxBody,
+		Localized: true,
 	})
 	ListTeamSubmissions = declare[TeamPage, None, Submissions](Operation{
 		ID: "listTeamSubmissions", Method: "GET", Path: teamPath + "/submissions", Access: AccessTeam,
-		Summary: "List a team's submissions, newest first",
+		Summary:   "List a team's submissions, newest first",
+		Localized: true,
 	})
 	StartClock = declare[TeamPath, NewStart, Team](Operation{
 		ID: "startClock", Method: "POST", Path: teamPath + "/start", Access: AccessTeam,

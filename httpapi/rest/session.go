@@ -15,6 +15,7 @@ var (
 		Doc:        "Failed attempts are rate limited.",
 		Errors:     []fsm.Kind{fsm.Forbidden, fsm.HuntOver},
 		Idempotent: true,
+		Localized:  true,
 	})
 	ReplaceJoinCode = declare[TeamPath, None, Team](Operation{
 		ID: "replaceJoinCode", Method: "POST", Path: teamPath + "/join_code", Access: AccessOrganize,
@@ -73,6 +74,10 @@ type Joined struct {
 	Token   string  `json:"token,omitempty"`  // the player's bearer token; absent after a dry run
 	Title   string  `json:"title"`            // the hunt's title
 	Privacy Privacy `json:"privacy,omitzero"` // what to tell the player after a dry run, since a private hunt cannot be read yet
+
+	Languages []string `json:"languages,omitempty"` // those that the hunt is written in; the first is the default
+	Language  string   `json:"language,omitempty"`  // the one that was chosen for this response
+	Brand     Brand    `json:"brand,omitzero"`      // absent if the hunt has Cairn's look
 }
 
 // NewSession is a request to sign a browser in.

@@ -16,13 +16,15 @@ var (
 			"every 15 s. The client may send ClientMessages of up to 20 KiB, which are handled in order and count " +
 			"as requests. A browser's cookie is accepted only from the server's own origin.",
 		Statuses: []int{http.StatusSwitchingProtocols}, Media: "application/json",
-		Variants: []any{ServerMessage{}, ClientMessage{}},
+		Variants:  []any{ServerMessage{}, ClientMessage{}},
+		Localized: true,
 	})
 	AwaitChanges = declare[StateParams, None, Changes](Operation{
 		ID: "awaitChanges", Method: "GET", Path: teamPath + "/changes", Access: AccessPlay,
 		Summary: "Wait for the changes of a team's state",
 		Doc: "For clients that cannot open a WebSocket. It responds once the state differs from `version`, or " +
 			"after 20 s with that version alone.",
+		Localized: true,
 	})
 )
 

@@ -33,6 +33,12 @@ type Hunt struct {
 	ID    string
 	Title string
 	Tiles string // the URL template of the map's tiles, if any
+
+	Languages []string // of its texts
+	Language  string   // the one that suits the request
+
+	Color string // of its brand, if any
+	Logo  string // the URL of its brand's logo, if any
 }
 
 func (h Hunt) name() string { return cmp.Or(h.Title, "Cairn") }

@@ -35,6 +35,8 @@ type Request struct {
 	BigScreen bool
 	// Consistency is Stale if a recently valid team token is good enough.
 	Consistency engine.Consistency
+	// Language is the caller's Accept-Language header. The session's hunt has the texts that suit it.
+	Language string
 }
 
 // Authorizer opens sessions and verifies teams' tokens. It is safe for concurrent use.
@@ -226,7 +228,7 @@ func (s *Session) bind(ctx context.Context, lookup func(context.Context, fsm.Hun
 
 // SetHunt binds the session to a version of the hunt that the operation has stored or read.
 func (s *Session) SetHunt(h *catalog.Hunt) {
-	s.hunt = h
+	s.hunt = h.In(s.req.Language)
 	s.ref = h.Ref()
 }
 
@@ -255,6 +257,9 @@ func (s *Session) Who() *Principal { return s.req.Who }
 
 // Team returns the team that the request concerns, or "".
 func (s *Session) Team() fsm.TeamID { return s.req.Team }
+
+// Language returns that of the request.
+func (s *Session) Language() string { return s.req.Language }
 
 // Consistency returns that of the request.
 func (s *Session) Consistency() engine.Consistency { return s.req.Consistency }

@@ -44,7 +44,7 @@ func newHuntCache(cipher *atrest.Cipher) *huntCache {
 	return &huntCache{
 		cipher:    cipher,
 		lru:       cache.NewLRU[fsm.Incarnation](maxCachedHunts, maxCachedHuntBytes, size),
-		summaries: cache.NewLRU[[32]byte](maxSummaries, maxSummaryBytes, (*Summary).Size),
+		summaries: cache.NewLRU[[32]byte](maxSummaries, maxSummaryBytes, func(s *Summary) int { return s.memory }),
 		parsing:   make(chan struct{}, 1),
 	}
 }
@@ -124,7 +124,7 @@ func (c *Catalog) Summary(ctx context.Context, st *controller.State, entry contr
 	if err != nil {
 		return nil, err
 	}
-	s := summarize(doc)
+	s := summarizeAll(doc)
 	c.cache.summaries.Put(entry.Hash, s, func(*Summary) bool { return true })
 	return s, nil
 }

@@ -28,6 +28,9 @@ type Hunt struct {
 	Matcher *document.Matcher
 	Rules   []byte // encoded rules.Rules
 	memory  int    // see compiledMemory
+
+	variants *variants[*Hunt]          // shared by all of them; nil unless the hunt has several languages
+	replies  map[document.Reply]string // nil in the default language
 }
 
 // Ref identifies the hunt's incarnation.
@@ -119,20 +122,22 @@ func compile(entry controller.Hunt, raw []byte) (*Hunt, error) {
 	rules.Rewind = entry.Rewind
 	rules.Budget = partitionsBudget(&entry, raw)
 	media := sync.OnceValue(func() map[string]MediaUse { return indexMedia(doc) })
-	return &Hunt{
-		Hunt: entry, JSON: raw, Document: doc, Summary: summarize(doc), Media: media,
+	h := &Hunt{
+		Hunt: entry, JSON: raw, Document: doc, Summary: summarizeAll(doc), Media: media,
 		Matcher: document.NewMatcher(doc), Rules: rules.Encode(), memory: compiledMemory(doc, raw),
-	}, nil
+	}
+	h.variants = newVariants(doc.Languages, h, h.translate)
+	return h, nil
 }
 
 // compiledMemory estimates the bytes of a compiled hunt. Short answers and patterns take far more than their text.
 func compiledMemory(doc *document.Document, raw []byte) int {
 	const perValue, perClue, perAnswer, perInstruction = 64, 1024, 320, 200
 	values := min(bytes.Count(raw, []byte(",")), document.MaxValues)
-	n := 3*len(raw) + perValue*values + perClue*len(doc.Clues)
+	n := 3*len(raw) + perValue*values + perClue*len(doc.Clues) + variantsMemory(doc)
 	for i := range doc.Clues {
 		for _, a := range slices.Concat(doc.Clues[i].Answers, doc.Clues[i].Nudges) {
-			n += perAnswer + perInstruction*a.RegexSize()
+			n += perAnswer*(1+len(a.Translations)) + perInstruction*a.RegexSize()
 		}
 	}
 	return n

@@ -42,9 +42,10 @@ func indexMedia(d *document.Document) map[string]MediaUse {
 	for ref := range d.Media() {
 		use := index[ref.ID]
 		a := AudienceSome
-		if ref.Path == "description" || ref.Path == "privacy.notice" {
+		field, _, _ := strings.Cut(ref.Path, ".")
+		if field == "description" || field == "privacy" || field == "brand" {
 			a = AudienceReaders
-		} else if strings.HasPrefix(ref.Path, "map.") {
+		} else if field == "map" {
 			a = AudienceTeams
 		}
 		index[ref.ID] = MediaUse{max(use.Audience, a), cmp.Or(use.Name, ref.Name)}

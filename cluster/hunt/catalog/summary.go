@@ -27,6 +27,9 @@ type Overview struct {
 	TimePrecision  time.Duration
 	FinishRequired bool
 	Divisions      []Division // those that are declared
+
+	Languages []string // the first is the default
+	Language  string   // of these texts; empty without Languages
 }
 
 // Division is the visible part of a division.
@@ -54,6 +57,10 @@ type Summary struct {
 	FinishClue    fsm.ClueID
 	freezeAt      fsm.Time
 	revealAtEnd   bool
+	brand         document.Brand
+
+	variants *variants[*Summary] // see Hunt
+	memory   int                 // the Size of all variants
 }
 
 func summarize(d *document.Document) *Summary {
@@ -66,6 +73,9 @@ func summarize(d *document.Document) *Summary {
 	for _, division := range d.Divisions {
 		s.Divisions = append(s.Divisions, Division{division.ID, division.DisplayTitle(), division.Limit})
 	}
+	s.Languages = d.Languages
+	s.Language = d.Language()
+	s.brand = d.Brand
 	s.freezeAt = d.FreezeAt
 	s.revealAtEnd = d.RevealAtEnd
 	for i := range d.Clues {

@@ -40,8 +40,14 @@ func Accept(ctx context.Context, stored []byte, clue fsm.ClueID, text string) (*
 	}
 	c.Answers = append(c.Answers, added)
 	accepts := answer.NewMatcher(&answer.Clue{Answers: []answer.Answer{added}})
-	c.Nudges = slices.DeleteFunc(c.Nudges, func(nudge answer.Answer) bool { return shadows(accepts, &nudge) })
-	return ParseContext(ctx, d.JSON())
+	root := d.tree(writer{}) // in which the remaining nudges move together with their translations
+	nudges := root.child("clues").elems[d.index[clue]].child("nudges")
+	for i, nudge := range slices.Backward(c.Nudges) {
+		if shadows(accepts, &nudge) {
+			nudges.elems = slices.Delete(nudges.elems, i, i+1)
+		}
+	}
+	return ParseContext(ctx, writeJSON(root, nil))
 }
 
 // shadows reports whether the answers of m leave no guess to a nudge.

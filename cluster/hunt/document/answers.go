@@ -32,7 +32,7 @@ type Choice struct {
 	// An answer of kind choice names it.
 	ID string `field:"id,required" as:"id"`
 	// What players see.
-	Text string `field:"text,required" as:"line" missing:"is empty"`
+	Text string `field:"text,required" as:"label" missing:"is empty"`
 }
 
 // Guessable returns the part of a clue that defines which guesses it takes.
@@ -75,7 +75,7 @@ func (c *Clue) partsRule() rules.Parts {
 func init() {
 	define(format[answer.Answer]{read: readAnswer, write: writeAnswer, schema: fmt.Sprintf(`
 description: A text, or an object with the fields of its kind. Quote a text that looks like a number.
-anyOf: [{type: string, maxLength: %d}]`, MaxAnswerChars)})
+anyOf: [{type: string, maxLength: %d}, {$ref: "#/$defs/Translations"}]`, MaxAnswerChars)})
 	define(enumFormat[answer.Kind](answer.KindNames()))
 	define(format[string]{
 		name:   "value",
@@ -109,6 +109,10 @@ anyOf: [{type: string, maxLength: %d}]`, MaxAnswerChars)})
 func readAnswer(in input, a *answer.Answer) {
 	if in.kind == textNode {
 		a.Value = in.text
+		return
+	}
+	if in.isByLanguage() && !in.has("kind") && !in.has("value") {
+		readTextAnswer(in, in.path, a)
 		return
 	}
 	if in.kind != objectNode {
@@ -161,6 +165,8 @@ func writeAnswer(w *writer, from *answer.Answer) node {
 // readValue reads the value of an answer, whose type depends on the kind.
 func readValue(in input, to *string) {
 	switch a := in.owner.(*answer.Answer); {
+	case a.Kind == answer.Text && in.kind == objectNode:
+		readTextAnswer(in, strings.TrimSuffix(in.path, ".value"), a)
 	case a.Kind == answer.Number:
 		readDecimal(in, to)
 	case a.Kind == answer.Choice && in.kind == listNode:
@@ -260,6 +266,9 @@ func (v *validator) answer(path string, a *answer.Answer, c *answer.Clue) {
 		v.problem(under(path, "tolerance"), "has more than %d characters", MaxAnswerChars)
 	} else {
 		a.Check(c, v.problems.reporter(path))
+	}
+	for _, translation := range a.Translated() {
+		v.answer(path, &translation, c)
 	}
 	if a.Kind == answer.Code && a.Value != "" && !v.accepted {
 		v.uniqueCode(path, "value", a.Value)

@@ -18,7 +18,7 @@ type Clue struct {
 	// The id of its round.
 	Round string `field:"round" as:"round"`
 	// The default is the id.
-	Title string `field:"title" as:"name" use:"service"`
+	Title string `field:"title" as:"title" use:"service"`
 	// Markdown. The way to the clue's place, which a team sees before it has arrived.
 	Directions string `field:"directions" as:"markdown" use:"service" level:"2"`
 	// Withholds the task until the team has scanned a station or checked in.
@@ -58,7 +58,7 @@ type Clue struct {
 	// Lets a team give up the clue and unlock what its solve would.
 	Skip *Skip `field:"skip"`
 	// Labels that teams see, such as a category.
-	Tags []string `field:"tags" as:"name" items:"32" use:"service"`
+	Tags []string `field:"tags" as:"title" items:"32" use:"service"`
 	// Up to 4 KiB of any data for your own apps. Teams can read it.
 	Meta string `field:"meta" as:"json" use:"service"`
 }

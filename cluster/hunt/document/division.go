@@ -13,7 +13,7 @@ type Division struct {
 	// Teams name their division by it.
 	ID string `field:"id,required" as:"id"`
 	// The default is the id.
-	Title string `field:"title" as:"name" use:"service"`
+	Title string `field:"title" as:"title" use:"service"`
 	// Its teams have only these rounds, and the clues that are in none. The default is all rounds.
 	Rounds []string `field:"rounds" as:"round" items:"MaxRounds"`
 	// The time limit of its teams. The default is that of the clock.

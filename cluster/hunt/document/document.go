@@ -38,8 +38,11 @@ const DefaultMaxTeams = 500
 type Document struct {
 	// Appears in the hunt's address. It cannot be changed.
 	ID fsm.HuntID `field:"id,required" as:"id" use:"service"`
+	// The codes of the languages that players can choose from. The first is the default. With them, any text or
+	// text answer may be an object with a text for each language.
+	Languages []string `field:"languages" as:"language" items:"MaxLanguages" use:"matcher" level:"2"`
 	// The default is the id.
-	Title string `field:"title" as:"name" use:"service"`
+	Title string `field:"title" as:"title" use:"service"`
 	// Markdown. Players see it before they join.
 	Description string `field:"description" as:"markdown" use:"service"`
 	// Markdown. A team sees it before its first clue.
@@ -87,6 +90,8 @@ type Document struct {
 	Normalize answer.Normalization `field:"normalize" use:"matcher"`
 	// The default of all clues.
 	Attempts Attempts `field:"attempts"`
+	// Replaces Cairn's logo and color.
+	Brand Brand `field:"brand" use:"service" level:"2"`
 	// The background of the map.
 	Map *Map `field:"map" use:"service"`
 	// What players are told about their data, and when it is erased.
@@ -103,6 +108,10 @@ type Document struct {
 	RevokedClues []string `field:"revoked_clues" as:"revoked" items:"MaxClues"`
 
 	explicitRanking bool // the document sets a ranking, so no default replaces it
+
+	translations map[string]translated // by path, so the lists that contain them must not be rearranged
+	source       *Document             // of a result of In
+	language     string                // likewise
 
 	indexOnce    sync.Once
 	index        map[fsm.ClueID]int
@@ -212,9 +221,10 @@ func New() *Document {
 // readDocument returns as much of a document as can be read. It does not validate it.
 func readDocument(root *node) (*Document, Problems) {
 	var problems Problems
-	in := input{node: root, problems: &problems}
+	in := input{node: root, problems: &problems, texts: newTextReader(root)}
 	d := &Document{explicitRanking: in.has("ranking")}
 	in.object(d)
+	d.translations = in.texts.translations
 	for i := range d.Clues {
 		d.defaultNormalization(d.Clues[i].Answers)
 		d.defaultNormalization(d.Clues[i].Nudges)
@@ -235,12 +245,16 @@ func (d *Document) JSON() []byte { return writeJSON(d.tree(writer{}), nil) }
 func (d *Document) YAML() []byte { return writeYAML(d.tree(writer{short: true})) }
 
 func (d *Document) tree(w writer) *node {
+	d = d.original()
 	w.normalize = d.Normalize
 	w.doc = d
+	var keep []string
 	if d.explicitRanking {
-		return new(w.object(d, "ranking"))
+		keep = append(keep, "ranking")
 	}
-	return new(w.object(d))
+	root := w.object(d, keep...)
+	d.writeTranslations(&root)
+	return &root
 }
 
 // checkDocument checks what involves several fields of the hunt, or all of its clues.

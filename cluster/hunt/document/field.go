@@ -57,6 +57,7 @@ var limits = map[string]int64{
 	"MaxDivisions":     rules.MaxDivisions,
 	"MaxGrace":         int64(rules.MaxGrace),
 	"MaxHints":         rules.MaxHints,
+	"MaxLanguages":     MaxLanguages,
 	"MaxPoints":        rules.MaxPoints,
 	"MaxRounds":        MaxRounds,
 	"MaxStops":         rules.MaxStops,
@@ -216,7 +217,7 @@ func (in input) variant(to any, kind string) {
 	})
 	seen := make([]bool, len(known))
 	for i, key := range in.keys {
-		value := input{node: &in.elems[i], path: under(in.path, key), owner: to, problems: in.problems}
+		value := input{node: &in.elems[i], path: under(in.path, key), owner: to, problems: in.problems, texts: in.texts}
 		switch j := slices.IndexFunc(known, func(f *field) bool { return f.name == key }); {
 		case j < 0:
 			in.problems.add(value.line, in.path, "unknown field %s; known fields: %v", quote(key), fieldNames(known))
@@ -275,31 +276,49 @@ func (v *validator) object(path string, object reflect.Value) {
 }
 
 // each calls visit, in canonical order, for the values of the named format in the struct that root
-// points to. It skips fields that are not set.
+// points to. It skips fields that are not set. In a Document, each text is followed by its
+// translations, whose paths end with their languages.
 func each[T any](root any, format string, visit func(path string, value *T)) {
-	var walk func(c *codec, path string, value reflect.Value)
-	walk = func(c *codec, path string, value reflect.Value) {
+	var translations map[string]translated
+	if d, ok := root.(*Document); ok {
+		root = d.original()
+		translations = d.original().translations
+	}
+	walk(root, []string{format}, func(path, _ string, value, _ reflect.Value) {
+		visit(path, pointerTo[T](value))
+		others := translations[path].others
+		for i := range others {
+			visit(under(path, others[i].language), any(&others[i].text).(*T))
+		}
+	})
+}
+
+// walk is like each for several formats, without translations. owner is the struct that has the value.
+func walk(root any, formats []string, visit func(path, format string, value, owner reflect.Value)) {
+	wanted := func(format string) bool { return slices.Contains(formats, format) }
+	var descend func(c *codec, path string, value, owner reflect.Value)
+	descend = func(c *codec, path string, value, owner reflect.Value) {
 		switch {
-		case c.format == format:
-			visit(path, pointerTo[T](value))
+		case wanted(c.format):
+			visit(path, c.format, value, owner)
 		case value.Kind() == reflect.Pointer:
-			walk(c.elem, path, value.Elem())
+			descend(c.elem, path, value.Elem(), owner)
 		case value.Kind() == reflect.Slice:
 			for i := range value.Len() {
-				walk(c.elem, at(path, i), value.Index(i))
+				descend(c.elem, at(path, i), value.Index(i), owner)
 			}
 		case c.elem != nil: // an OrNone
-			walk(c.elem, path, value.Field(0))
+			descend(c.elem, path, value.Field(0), owner)
 		default:
 			for _, f := range c.fields {
-				if slices.Contains(f.codec.contains, format) && !isUnset(f.get(value)) {
-					walk(f.codec, under(path, f.name), f.get(value))
+				if slices.ContainsFunc(f.codec.contains, wanted) && !isUnset(f.get(value)) {
+					descend(f.codec, under(path, f.name), f.get(value), value)
 				}
 			}
 		}
 	}
 	object := reflect.ValueOf(root).Elem()
-	walk(&codec{fields: fieldsOf(object.Type())}, "", object)
+	descend(&codec{fields: fieldsOf(object.Type())}, "", object, object)
 }
 
 // matcherFields returns the names of the fields of T that determine how a guess is matched.

@@ -220,6 +220,7 @@ type input struct {
 	path     string
 	owner    any // points to the struct that has the value as a field
 	problems *Problems
+	texts    *textReader // nil outside a document
 }
 
 func (in input) problem(format string, args ...any) {
@@ -229,7 +230,7 @@ func (in input) problem(format string, args ...any) {
 func (in input) has(field string) bool { return in.child(field) != nil }
 
 func (in input) element(i int) input {
-	return input{node: &in.elems[i], path: at(in.path, i), problems: in.problems}
+	return input{node: &in.elems[i], path: at(in.path, i), problems: in.problems, texts: in.texts}
 }
 
 // expect reports a value of another kind, and returns false for it.

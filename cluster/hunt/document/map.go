@@ -21,7 +21,7 @@ type Map struct {
 	// West, south, east and north, in degrees.
 	Bounds []float64 `field:"bounds" as:"degrees" items:"-" schema:"{minItems: 4, maxItems: 4}"`
 	// The credit that the map's source requires.
-	Attribution string `field:"attribution" as:"name"`
+	Attribution string `field:"attribution" as:"title"`
 }
 
 func init() {

@@ -12,7 +12,7 @@ type Round struct {
 	// Clues name their round by it.
 	ID string `field:"id,required" as:"id"`
 	// The default is the id.
-	Title string `field:"title" as:"name" use:"service"`
+	Title string `field:"title" as:"title" use:"service"`
 	// Markdown. A team sees it once it has a clue of the round.
 	Description string `field:"description" as:"markdown" use:"service"`
 	// Must hold for any of the round's clues to be unlocked.

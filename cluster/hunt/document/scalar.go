@@ -25,8 +25,10 @@ func init() {
 	define(format[string]{name: "id", check: checkID, schema: idSchema})
 	define(lineFormat("name", MaxNameChars, ""))
 	define(lineFormat("line", MaxAnswerChars, pasted))
-	define(textFormat("markdown", MaxText))
-	define(textFormat("reply", rules.MaxReply)) // Markdown that cannot show files
+	define(translatable(lineFormat("title", MaxNameChars, "")))
+	define(translatable(lineFormat("label", MaxAnswerChars, pasted)))
+	define(translatable(textFormat("markdown", MaxText)))
+	define(translatable(textFormat("reply", rules.MaxReply))) // Markdown that cannot show files
 	define(format[fsm.Time]{read: readTime, write: writeTime, schema: `
 $def: Time
 description: RFC 3339, with seconds and the offset from UTC.

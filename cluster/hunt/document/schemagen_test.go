@@ -86,6 +86,24 @@ func (g *schemaGenerator) value(c *codec) keywords {
 		delete(s, "$def")
 		return g.define(name, s)
 	}
+	if slices.Contains(textFormats, c.format) {
+		return g.byLanguage(s)
+	}
+	return s
+}
+
+// byLanguage adds the form with translations to the schema of a text.
+func (g *schemaGenerator) byLanguage(s keywords) keywords {
+	forms, union := s["anyOf"].([]any)
+	if !union {
+		forms = []any{keywords{"type": "string"}}
+	}
+	delete(s, "type")
+	s["anyOf"] = append(forms, g.define("Translations", g.parse(`
+description: A text in some of the hunt's languages, by their codes.
+type: object
+propertyNames: {pattern: "^[a-z]{2,3}(-|$)"}
+additionalProperties: {type: string}`)))
 	return s
 }
 

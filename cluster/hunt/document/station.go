@@ -22,7 +22,7 @@ type Station struct {
 	// Answers name the station by it. Its code survives edits as long as it stays the same.
 	ID string `field:"id,required" as:"id"`
 	// The heading of its sheet. The default is the id.
-	Title string `field:"title" as:"name"`
+	Title string `field:"title" as:"title"`
 	// Generated if it is absent.
 	Code  string     `field:"code" as:"line"`
 	Point *geo.Point `field:",inline"`

@@ -39,6 +39,7 @@ func (d *Document) WarningsContext(ctx context.Context) Problems {
 	d.warnLate(&w)
 	d.warnPlaces(ctx, &w)
 	d.warnPrivacy(&w)
+	d.warnLanguages(&w)
 	d.warnLinks(ctx, &w)
 	if d.OpenRegistration && d.RegistrationCode == "" && slices.ContainsFunc(d.Clues, func(c Clue) bool {
 		return d.attemptLimit(&c) > 0

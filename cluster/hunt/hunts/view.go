@@ -19,6 +19,7 @@ type View struct {
 	Version uint64
 	State   string
 	catalog.Overview
+	Brand catalog.Brand
 	// Stable is false if the view can change without a new version, which happens
 	// when the hunt starts.
 	Stable bool
@@ -45,10 +46,11 @@ func (s *Service) Get(session *access.Session) *View {
 		return s.fullView(session, h)
 	}
 	return &View{
-		HuntRef: h.Ref(), Version: h.Version, State: h.State, Preview: true,
+		HuntRef: h.Ref(), Version: h.Version, State: h.State, Preview: true, Brand: catalog.BrandOf(&h.Hunt, h.Summary),
 		Overview: catalog.Overview{
 			Title: h.Summary.Title, Registration: h.Summary.Registration, Privacy: h.Summary.Privacy,
 			Ranking: []string{}, Divisions: h.Summary.Divisions,
+			Languages: h.Summary.Languages, Language: h.Summary.Language,
 		},
 	}
 }
@@ -98,6 +100,7 @@ func (s *Service) List(
 		if len(page) == limit || size > maxListBytes {
 			return page, true, nil
 		}
+		sum = sum.In(session.Language())
 		page = append(page, s.view(session, &entry, sum))
 		size += sum.Size()
 	}
@@ -110,6 +113,7 @@ func (s *Service) view(session *access.Session, entry *controller.Hunt, sum *cat
 		HuntRef: fsm.HuntRef{ID: entry.ID, Incarnation: entry.Incarnation},
 		Version: entry.Version, State: entry.State, Overview: sum.Overview, Stable: true,
 	}
+	v.Brand = catalog.BrandOf(entry, sum)
 	v.Public = catalog.IsPublic(entry, sum)
 	f := catalog.FreezeOf(entry, sum)
 	v.FreezeAt = f.From

@@ -98,6 +98,7 @@ func (s *state) hash(clues *play.ClueList, build string) uint64 {
 	b := append(wire.Marshal(&team), build...)
 	b = strconv.AppendBool(strconv.AppendBool(b, s.view.Frozen), s.view.Stable)
 	b = binary.AppendUvarint(b, s.hunt.Version)
+	b = append(b, s.view.Language...)
 	for _, id := range s.notices {
 		b = binary.AppendUvarint(b, uint64(id))
 	}

@@ -254,7 +254,8 @@ func (s *StateStream) send(r *teamRead, sink StateSink) error {
 		c.Version = s.sent.String()
 		return sink.State(c)
 	}
-	next := &state{hunt: r.hunt, view: s.hub.views.Get(s.session), team: r.tail.Team, values: r.values, at: r.at}
+	hunt := s.session.Hunt() // r may have been read for a phone with another language
+	next := &state{hunt: hunt, view: s.hub.views.Get(s.session), team: r.tail.Team, values: r.values, at: r.at}
 	if err := s.findNotices(next); err != nil {
 		return err
 	}

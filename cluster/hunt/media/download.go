@@ -138,12 +138,12 @@ func (s *Service) referenced(ctx context.Context, session *access.Session, id st
 	}
 	// The team's own view decides, so that the two cannot disagree.
 	own := session.ForTeam(who.Team)
-	list, err := s.play.Clues(ctx, own, engine.Default)
+	shown, err := s.play.ShowsFile(ctx, own, id)
 	session.SetHunt(own.Hunt())           // the read may have found a newer version
 	if fsm.KindOf(err) == fsm.Forbidden { // disqualified
 		return false, nil
 	}
-	return err == nil && list.RefersTo(id), err
+	return shown, err
 }
 
 // huntFile returns the hunt's own reference to a file that its document names. All such references

@@ -27,6 +27,7 @@ type Service struct {
 	photoQuota int64
 	usage      *aggregate.Shared[struct{}, photoUsage]
 	files      *cache.Recent[huntFile, []partition.Blob]
+	icons      iconCache
 
 	mu     sync.Mutex
 	active map[engine.Key]int // uploads in progress, by team
@@ -42,6 +43,7 @@ func New(
 		engine: e, meta: e.Metadata(), catalog: catalog, play: play, notices: notices, log: log,
 		photoQuota: cmp.Or(photoQuota, DefaultPhotoQuota),
 		files:      cache.NewRecent[huntFile, []partition.Blob](rejected),
+		icons:      newIconCache(),
 		active:     map[engine.Key]int{},
 	}
 	s.usage = aggregate.NewShared(aggregates, aggregate.IDPhotos, s.readPhotoUsage)

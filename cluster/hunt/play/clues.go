@@ -72,19 +72,41 @@ type ClueList struct {
 // Clues returns the team's unlocked clues and the rounds that contain them. It
 // needs access.Team, and is Forbidden to a disqualified team.
 func (s *Service) Clues(ctx context.Context, session *access.Session, c engine.Consistency) (*ClueList, error) {
-	t, values, err := s.teams.Get(ctx, session, c)
+	t, values, err := s.readTeam(ctx, session, c)
 	if err != nil {
 		return nil, err
 	}
+	return ListClues(session.Hunt(), t, values), nil
+}
+
+// ShowsFile reports whether the result of Clues links to a media id in any language.
+func (s *Service) ShowsFile(ctx context.Context, session *access.Session, id string) (bool, error) {
+	t, values, err := s.readTeam(ctx, session, engine.Default)
+	if err != nil {
+		return false, err
+	}
+	h := session.Hunt()
+	shows := func(language string) bool { return ListClues(h.In(language), t, values).RefersTo(id) }
+	return shows("") || slices.ContainsFunc(h.Document.Languages, shows), nil
+}
+
+// readTeam returns the arguments of ListClues.
+func (s *Service) readTeam(
+	ctx context.Context, session *access.Session, c engine.Consistency,
+) (*view.Team, *standings.Values, error) {
+	t, values, err := s.teams.Get(ctx, session, c)
+	if err != nil {
+		return nil, nil, err
+	}
 	if teams.Barred(session, t) {
-		return nil, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", t.ID)
+		return nil, nil, fsm.Errorf(fsm.Forbidden, "team %s is disqualified; ask the organizers", t.ID)
 	}
 	if !session.Hunt().Summary.Dynamic { // otherwise Get has read the counts
 		if values, err = s.values.WithCounts(ctx, session, c); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
-	return ListClues(session.Hunt(), t, values), nil
+	return t, values, nil
 }
 
 // ListClues adds texts and values to the clues of a team that teams.Service has returned.

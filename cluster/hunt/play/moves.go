@@ -102,7 +102,7 @@ func (s *Service) TakeHint(
 				"the hint was taken, but its text is not available on this node yet; retry, which costs nothing")
 		}
 		if h.Ref() == session.Ref() {
-			text = HintText(h.Document.Clue(clue), hint)
+			text = HintText(h.In(session.Language()).Document.Clue(clue), hint)
 		}
 	}
 	return &TakenHint{res, text}, nil

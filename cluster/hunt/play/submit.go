@@ -131,7 +131,19 @@ func (s *Service) Submit(ctx context.Context, session *access.Session, key strin
 		detail = audit.Labeled("clue", g.Clue)
 	}
 	cmd := g.command(session.Envelope(key, "team.submit", detail))
-	return Propose(ctx, s.engine, s.catalog, admission.Player, &cmd)
+	result, err := Propose(ctx, s.engine, s.catalog, admission.Player, &cmd)
+	if err == nil {
+		s.translateReply(ctx, session, result)
+	}
+	return result, err
+}
+
+// translateReply puts a reply into the caller's language. The guess is recorded, so if the hunt cannot be loaded,
+// the reply stays in the default one.
+func (s *Service) translateReply(ctx context.Context, session *access.Session, result *view.Submission) {
+	if result.Reply != "" && session.Language() != "" && session.Load(ctx) == nil {
+		result.Reply = session.Hunt().Reply(result)
+	}
 }
 
 // Propose judges and records an answer. It is recorded once per key, however
@@ -191,6 +203,9 @@ func (s *Service) Submissions(
 	}
 	list, age, err := ReadSubmissions(ctx, s.engine, session.Ref(), session.Team(), below, limit, c)
 	session.Observe(age)
+	for i := range list {
+		s.translateReply(ctx, session, &list[i])
+	}
 	return list, err
 }
 

@@ -46,10 +46,11 @@ var requestHeaders = map[string]string{
 	rest.SessionKeyHeader: "At least 22 random characters. The session then works only with this header, or in a " +
 		"GET with the " +
 		"response's `proof` as a query parameter. Only such a session can create credentials.",
-	"If-Match":      "ETag of the version that was changed.",
-	"If-None-Match": "ETag of a cached version. The response is 304 if it is current.",
-	"Range":         "One range of bytes, such as bytes=0-16383.",
-	"Cairn-Timeout": "Request timeout, such as 3s: 10s by default, at most 60s. In a batch it applies to each line.",
+	"Accept-Language": "The languages to choose the hunt's texts from. The default is the hunt's first.",
+	"If-Match":        "ETag of the version that was changed.",
+	"If-None-Match":   "ETag of a cached version. The response is 304 if it is current.",
+	"Range":           "One range of bytes, such as bytes=0-16383.",
+	"Cairn-Timeout":   "Request timeout, such as 3s: 10s by default, at most 60s. In a batch it applies to each line.",
 }
 
 var pathExamples = map[string]any{"hunt": "old-town", "team": "red"} // those of the recorded examples
@@ -100,6 +101,13 @@ func (g *generator) params(op *rest.Operation) (params []*huma.Param) {
 		params = append(params, out)
 	}
 	headers := slices.Clone(op.Headers)
+	if op.Localized {
+		params = append(params, &huma.Param{
+			Name: "lang", In: "query", Schema: &huma.Schema{Type: "string"},
+			Description: "The language of the hunt's texts, such as de. It overrides Accept-Language.",
+		})
+		headers = append(headers, "Accept-Language")
+	}
 	if op.Keyed {
 		headers = append(headers, rest.KeyHeader)
 	}

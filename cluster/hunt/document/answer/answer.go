@@ -123,8 +123,21 @@ type Answer struct {
 	// Set by the server, so that teams keep their parts through edits.
 	PartID uint32 `field:"part_id" as:"partID"` // see Parts
 
+	Translations []string // of a text: Value in other languages, which match alike
+
 	Explicit bool // the document sets Normalize, which is kept even if it equals the default
 	Multiple bool // Value was a list and is separated by commas; teams may select several choices
+}
+
+// Translated returns a copy of the answer for each of its translations.
+func (a *Answer) Translated() (list []Answer) {
+	for _, value := range a.Translations {
+		translation := *a
+		translation.Value = value
+		translation.Translations = nil
+		list = append(list, translation)
+	}
+	return list
 }
 
 // Clue is what checking and matching need to know about a clue.

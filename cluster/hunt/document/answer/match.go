@@ -48,7 +48,7 @@ func (g Guess) IsCheckIn() bool { return g.form() == checkIn }
 
 // matcher holds the answers and nudges of one kind in one clue.
 type matcher interface {
-	// add adds a valid entry. It is called with ascending ranks, and never after match.
+	// add adds a valid entry. It is called in the order of the ranks, and never after match.
 	add(rank int, a *Answer)
 	// match returns the lowest rank that matches, or none, and a digest of the parsed guess. The
 	// error says how to correct a guess that cannot be parsed, and must not depend on the entries'
@@ -112,6 +112,9 @@ func NewMatcher(c *Clue) *Matcher {
 			byKind[a.Kind] = kinds[a.Kind].matcher(c)
 		}
 		byKind[a.Kind].add(rank, a)
+		for _, translation := range a.Translated() {
+			byKind[a.Kind].add(rank, &translation)
+		}
 	}
 	m := &Matcher{clue: c, lenient: lenientTexts(c)}
 	for _, k := range bySyntax {

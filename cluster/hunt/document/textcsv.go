@@ -1,0 +1,232 @@
+package document
+
+import (
+	"bytes"
+	"context"
+	"encoding/csv"
+	"errors"
+	"io"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"cairn/cluster/hunt/document/answer"
+	"cairn/fsm"
+)
+
+// huntText is a text of a document, in all of its languages.
+type huntText struct {
+	path   string
+	format string
+	value  string // of the field
+	rest   translated
+}
+
+// in returns the text in a language, or "" if that is missing.
+func (t *huntText) in(code string) string {
+	if code == t.rest.language {
+		return t.value
+	}
+	return t.rest.in(code)
+}
+
+// texts returns, in canonical order, what can be translated of a document that has languages.
+func (d *Document) texts() (texts []huntText) {
+	d = d.original()
+	walk(d, textFormats, func(path, format string, value, owner reflect.Value) {
+		if format == "value" && pointerTo[answer.Answer](owner).Kind != answer.Text {
+			return
+		}
+		rest, ok := d.translations[path]
+		if !ok {
+			rest.language = d.Languages[0]
+		}
+		texts = append(texts, huntText{path, format, value.String(), rest})
+	})
+	return texts
+}
+
+// textKey returns the name of a text's row, as in clues/oak/answers/#1/reply. It has the ids of elements where
+// they have any, so that it survives most edits.
+func textKey(n *node, path string) string {
+	var steps []string
+	for path != "" && n != nil {
+		step, rest := cutStep(path)
+		n = n.child(step)
+		if i, err := strconv.Atoi(strings.Trim(step, "[]")); err == nil {
+			step = "#" + strconv.Itoa(i+1)
+			if id := n.child("id"); id != nil && !strings.HasSuffix(path, "]") { // in a text, id is Indonesian
+				step = id.text
+			}
+		}
+		steps = append(steps, step)
+		path = rest
+	}
+	return strings.Join(steps, "/")
+}
+
+const (
+	byteOrderMark = "\ufeff" // without it, Excel does not read UTF-8
+	keyColumn     = "key"
+)
+
+// A spreadsheet can start a formula at the start of a cell. If it expects semicolons, it does not notice the
+// quotes, and cells also start after those and after line breaks. An apostrophe there prevents the formula
+// (https://owasp.org/www-community/attacks/CSV_Injection). Existing ones get another, so that it can be removed.
+var (
+	formula        = regexp.MustCompile(`(^|[;\n\r])('*[ \t"]*[-=+@＝＋－＠])`)
+	escapedFormula = regexp.MustCompile(`(^|[;\n\r])'('*[ \t"]*[-=+@＝＋－＠])`)
+)
+
+var errNoLanguages = fsm.Errorf(fsm.Conflict,
+	"the hunt lists no languages; first add the one that it is written in, and those to translate it into")
+
+// ExportTexts returns a CSV file (RFC 4180) with a row for each text and text answer, and a column for each
+// language. The error is Conflict if the hunt has no languages.
+func (d *Document) ExportTexts() ([]byte, error) {
+	if len(d.Languages) == 0 {
+		return nil, errNoLanguages
+	}
+	root := d.tree(writer{})
+	out := bytes.NewBufferString(byteOrderMark)
+	w := csv.NewWriter(out)
+	w.UseCRLF = true
+	_ = w.Write(append([]string{keyColumn}, d.Languages...)) // w.Error reports a failure
+	for _, t := range d.texts() {
+		row := []string{textKey(root, t.path)}
+		for _, code := range d.Languages {
+			row = append(row, formula.ReplaceAllString(t.in(code), "$1'$2"))
+		}
+		_ = w.Write(row)
+	}
+	w.Flush()
+	return out.Bytes(), w.Error()
+}
+
+// TextImport is the result of ImportTexts.
+type TextImport struct {
+	JSON     []byte   // the document with the translations; not yet validated
+	Changed  int      // translations that were added or replaced
+	Warnings Problems // with the keys and the numbers of rows in the place of paths and lines
+}
+
+// ImportTexts adds the translations in a file of ExportTexts to a copy of the document. Columns may be separated by
+// commas, semicolons or tabs. A new column adds its language, and an empty cell changes nothing.
+//
+// It replaces no text in the default language, because the hunt may have been edited since the export, and because
+// spreadsheets rewrite answers such as 007 and 1/2. The error is Invalid, Unavailable if ctx ends, or that of
+// ExportTexts.
+func (d *Document) ImportTexts(ctx context.Context, file []byte) (*TextImport, error) {
+	if len(d.Languages) == 0 {
+		return nil, errNoLanguages
+	}
+	rows, columns, err := openTexts(file)
+	if err != nil {
+		return nil, err
+	}
+	im := textImporter{root: d.tree(writer{}), source: d.Languages[0], columns: columns, texts: map[string]huntText{}}
+	for _, t := range d.texts() {
+		im.texts[textKey(im.root, t.path)] = t
+	}
+	languages := im.root.child("languages")
+	for _, code := range columns {
+		if !slices.Contains(d.Languages, code) {
+			languages.elems = append(languages.elems, textOf(code))
+		}
+	}
+	for number := 2; ctx.Err() == nil; number++ {
+		row, err := rows.Read()
+		if errors.Is(err, io.EOF) {
+			im.result.JSON = writeJSON(im.root, nil)
+			return &im.result, nil
+		}
+		if err != nil {
+			return nil, fsm.Errorf(fsm.Invalid, "row %d cannot be read (%v); save the file as CSV again", number, err)
+		}
+		im.addRow(number, row[0], row[1:])
+	}
+	return nil, errInterrupted
+}
+
+// openTexts reads the first row, and returns the languages of the columns after the key.
+func openTexts(file []byte) (rows *csv.Reader, columns []string, err error) {
+	if !utf8.Valid(file) {
+		return nil, nil, fsm.Errorf(fsm.Invalid, `the file is in another format; save it as "CSV UTF-8"`)
+	}
+	file = bytes.TrimPrefix(file, []byte(byteOrderMark))
+	rows = csv.NewReader(bytes.NewReader(file))
+	if i := bytes.IndexAny(file, ",;\t"); i >= 0 {
+		rows.Comma = rune(file[i])
+	}
+	if bytes.Count(file, []byte{byte(rows.Comma)}) > MaxValues { // bounds the reader's memory
+		return nil, nil, fsm.Errorf(fsm.Invalid, "the file has too many cells; import it in parts")
+	}
+	header, err := rows.Read()
+	if err != nil || header[0] != keyColumn || len(header) < 2 || len(header) > 1+MaxLanguages {
+		return nil, nil, fsm.Errorf(fsm.Invalid,
+			"the first row must have %q and up to %d languages; start from an export of the hunt's texts",
+			keyColumn, MaxLanguages)
+	}
+	for _, heading := range header[1:] {
+		code := canonicalLanguage(strings.TrimSpace(heading))
+		if code == "" || slices.Contains(columns, code) {
+			return nil, nil, fsm.Errorf(fsm.Invalid,
+				"the column %s needs the code of another language as its heading, such as de or pt-BR", quote(heading))
+		}
+		columns = append(columns, code)
+	}
+	return rows, columns, nil
+}
+
+type textImporter struct {
+	root    *node
+	source  string // the default language
+	columns []string
+	texts   map[string]huntText // by key
+	result  TextImport
+}
+
+func (im *textImporter) addRow(number int, key string, cells []string) {
+	warnings := &im.result.Warnings
+	t, ok := im.texts[key]
+	if !ok {
+		if strings.Join(cells, "") != "" {
+			warnings.add(number, "", "the hunt has no text %s, so the row was skipped", quote(key))
+		}
+		return
+	}
+	changes := map[string]string{}
+	for i, code := range im.columns {
+		cell := escapedFormula.ReplaceAllString(cells[i], "$1$2")
+		if strings.TrimSpace(cell) != "" && !sameCell(cell, t.in(code)) {
+			changes[code] = cell
+		}
+	}
+	if changes[im.source] != "" && t.in(im.source) != "" {
+		if strings.Contains(key, "#") { // the row may be that of another answer
+			warnings.add(number, key, "the original differs from the hunt's, so the row was skipped")
+			return
+		}
+		warnings.add(number, key, "the original differs from the hunt's, which was kept; check the translations")
+		delete(changes, im.source)
+	}
+	for _, code := range im.columns {
+		if changes[code] == "" {
+			continue
+		}
+		n := im.root.textAt(t.path)
+		if n.kind == textNode {
+			*n = node{kind: objectNode, keys: []string{im.source}, elems: []node{*n}}
+		}
+		n.set(code, textOf(changes[code]))
+		im.result.Changed++
+	}
+}
+
+// sameCell ignores what CSV and spreadsheets do not preserve.
+func sameCell(a, b string) bool {
+	return strings.TrimSpace(strings.ReplaceAll(a, "\r", "")) == strings.TrimSpace(strings.ReplaceAll(b, "\r", ""))
+}

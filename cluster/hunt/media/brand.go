@@ -1,0 +1,83 @@
+package media
+
+import (
+	"context"
+	"io"
+
+	"cairn/cluster/hunt/access"
+	"cairn/cluster/hunt/catalog"
+	"cairn/cluster/hunt/internal/cache"
+	"cairn/cluster/hunt/media/picture"
+)
+
+// FindBrand returns the brand's picture with a key; see catalog.Brand. It needs no token. A wrong key has the
+// error and the latency of a missing hunt.
+func (s *Service) FindBrand(ctx context.Context, session *access.Session, key string) (*File, error) {
+	for _, load := range []func(context.Context) error{session.Load, session.Refresh} {
+		if err := load(ctx); err != nil {
+			return nil, err
+		}
+		h := session.Hunt()
+		if hash, ok := catalog.ParseMediaID(catalog.BrandOf(&h.Hunt, h.Summary).Picture(key)); ok {
+			found, err := s.huntFile(ctx, session, hash)
+			if err != nil {
+				return nil, err
+			}
+			return &File{Blob: found[0]}, nil
+		}
+	}
+	session.SkipRecheck()
+	return nil, access.HiddenHunt(session.Ref().ID)
+}
+
+// Limits of the cache of icons. An evicted icon is drawn again.
+const (
+	maxIcons     = 1024
+	maxIconBytes = 16 << 20
+)
+
+type iconKey struct {
+	hash catalog.MediaHash
+	size int
+}
+
+type iconCache struct {
+	lru     *cache.LRU[iconKey, []byte]
+	drawing chan struct{} // semaphore: a decoded picture is large, so a node draws one at a time
+}
+
+func newIconCache() iconCache {
+	return iconCache{
+		lru:     cache.NewLRU[iconKey](maxIcons, maxIconBytes, func(png []byte) int { return len(png) }),
+		drawing: make(chan struct{}, 1),
+	}
+}
+
+// Icon returns picture.Icon of a result of FindBrand, which may be nil. The caller must allow only a few sizes.
+func (s *Service) Icon(ctx context.Context, session *access.Session, f *File, size int) ([]byte, error) {
+	key := iconKey{f.Hash, size}
+	if icon, ok := s.icons.lru.Get(key); ok || f.Size > picture.MaxIconSource {
+		return icon, nil
+	}
+	select {
+	case s.icons.drawing <- struct{}{}:
+		defer func() { <-s.icons.drawing }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if icon, ok := s.icons.lru.Get(key); ok {
+		return icon, nil
+	}
+	file, err := s.Open(ctx, session, f)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	source, err := io.ReadAll(file)
+	if err != nil {
+		return nil, err
+	}
+	icon := picture.Icon(source, size)
+	s.icons.lru.Put(key, icon, func([]byte) bool { return true })
+	return icon, nil
+}

@@ -1,0 +1,48 @@
+package picture
+
+import (
+	"bytes"
+	"image"
+	_ "image/jpeg" // for image.Decode
+	"image/png"
+	"math"
+
+	"golang.org/x/image/draw"
+)
+
+// Limits of the source of an icon, which bound the time and the memory to decode it.
+const (
+	MaxIconSource = 4 << 20 // bytes
+	maxIconSide   = 4096
+	maxIconPixels = 2048 * 2048
+	maxIconScans  = 64 // of a progressive JPEG; each takes a few bytes, and a pass over all pixels
+)
+
+// safeZone is the diameter of the circle that a launcher's mask leaves visible, as a fraction of the icon
+// (https://www.w3.org/TR/appmanifest/#icon-masks).
+const safeZone = 0.8
+
+// Icon returns a white square of size pixels, as a PNG, with a logo in its safe zone. It returns nil unless the
+// logo is a PNG or a JPEG within the limits.
+func Icon(logo []byte, size int) []byte {
+	config, format, err := image.DecodeConfig(bytes.NewReader(logo))
+	if err != nil || max(config.Width, config.Height) > maxIconSide || config.Width*config.Height > maxIconPixels {
+		return nil
+	}
+	if startOfScan := []byte{0xff, 0xda}; format == "jpeg" && bytes.Count(logo, startOfScan) > maxIconScans {
+		return nil
+	}
+	source, _, err := image.Decode(bytes.NewReader(logo))
+	if err != nil || source.Bounds().Empty() {
+		return nil
+	}
+	scale := safeZone * float64(size) / math.Hypot(float64(config.Width), float64(config.Height))
+	left := (size - int(scale*float64(config.Width))) / 2
+	top := (size - int(scale*float64(config.Height))) / 2
+	icon := image.NewRGBA(image.Rect(0, 0, size, size))
+	draw.Draw(icon, icon.Bounds(), image.White, image.Point{}, draw.Src)
+	draw.BiLinear.Scale(icon, image.Rect(left, top, size-left, size-top), source, source.Bounds(), draw.Over, nil)
+	var out bytes.Buffer
+	_ = png.Encode(&out, icon) // writing to a Buffer cannot fail
+	return out.Bytes()
+}

@@ -1,0 +1,32 @@
+package rest
+
+import "cairn/fsm"
+
+// GetBrandPicture is the endpoint for a brand's pictures.
+var GetBrandPicture = declare[BrandPictureParams, None, Raw](Operation{
+	ID: "getBrandPicture", Method: "GET", Path: huntPath + "/brand/{picture}", Access: AccessList,
+	Summary: "Download the logo or the cover of a hunt's brand",
+	Doc: "Use `logo_url` or `cover_url` of the brand. They cannot be guessed, and need no token, even if the hunt " +
+		"is private.",
+	Statuses: cacheable, Headers: []string{"If-None-Match"}, Media: "application/octet-stream",
+	BigScreen: true, CookieOnly: true,
+})
+
+// BrandPictureParams are the parameters of GetBrandPicture.
+type BrandPictureParams struct {
+	Hunt fsm.HuntID `path:"hunt"`
+	// The last part of the picture's URL.
+	Picture string `path:"picture"`
+	// Asks for a square PNG with this many pixels a side. It has no effect unless the picture is a PNG or a JPEG of
+	// at most 4 megapixels and 4 MiB.
+	Icon string `query:"icon" enum:"192,512"`
+}
+
+// Brand replaces Cairn's look.
+type Brand struct {
+	Logo     string `json:"logo,omitempty"`      // a media id
+	Cover    string `json:"cover,omitempty"`     // a media id
+	Color    string `json:"color,omitempty"`     // as in #0057b8
+	LogoURL  string `json:"logo_url,omitempty"`  // the logo's path on this server, which needs no token
+	CoverURL string `json:"cover_url,omitempty"` // the same for the cover
+}

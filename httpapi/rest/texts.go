@@ -1,0 +1,33 @@
+package rest
+
+import (
+	"io"
+
+	"cairn/fsm"
+)
+
+// Endpoints for translating a hunt.
+var (
+	ExportTexts = declare[HuntPath, None, Raw](Operation{
+		ID: "exportTexts", Method: "GET", Path: huntPath + "/texts", Access: AccessOrganize,
+		Summary: "Get a hunt's texts and text answers as CSV, with a column for each language",
+		Doc:     "A hunt without `languages` is a conflict.",
+		Errors:  []fsm.Kind{fsm.Conflict},
+		Media:   "text/csv", Fresh: true,
+	})
+	ImportTexts = declare[HuntPath, *io.SectionReader, ImportedTexts](Operation{
+		ID: "importTexts", Method: "POST", Path: huntPath + "/texts", Access: AccessOrganize,
+		Summary: "Add translations from a CSV file",
+		Doc: "The body is an export of the texts, or a part of it, in UTF-8 and of at most 16 MiB. A new column adds " +
+			"its language. An empty cell changes nothing, and no text in the default language is replaced.",
+		Errors: []fsm.Kind{fsm.Conflict, fsm.BudgetExceeded},
+		Fresh:  true,
+	})
+)
+
+// ImportedTexts is the result of importing translations.
+type ImportedTexts struct {
+	Changed  int          `json:"changed"`  // translations that were added or replaced
+	Version  uint64       `json:"version"`  // of the hunt afterwards
+	Warnings []FieldError `json:"warnings"` // at most 100 rows that were skipped or need a check; line is the row
+}
