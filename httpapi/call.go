@@ -3,6 +3,8 @@ package httpapi
 import (
 	"cmp"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
 	"cairn/cluster/hunt"
@@ -35,7 +37,7 @@ type call struct {
 // Handle implements pipeline.Handler.
 func (c *call) Handle() error {
 	if c.Route.Localized && c.IsRead() {
-		c.W.Header().Add("Vary", "Accept-Language")
+		c.vary("Accept-Language")
 	}
 	err := c.handle(c)
 	if err != nil && c.cookie && c.IsRead() && !c.W.Begun() && fsm.KindOf(err) == fsm.Unauthenticated {
@@ -85,6 +87,12 @@ func (c *call) language() string {
 		return header
 	}
 	return cmp.Or(c.R.URL.Query().Get("lang"), header)
+}
+
+// vary adds to the Vary header. It keeps it on one line, because some caches read only one.
+func (c *call) vary(headers string) {
+	h := c.W.Header()
+	h.Set("Vary", strings.Join(append(slices.Clip(h["Vary"]), headers), ", "))
 }
 
 func parseConsistency(text string) (Consistency, error) {

@@ -16,7 +16,7 @@ import (
 )
 
 const exampleHunt = `{"id": "old-town", "title": "The Old Town Trail", "ranking": ["points", "elapsed"], "finish_clue": "tower",
-	"clock": {"start": "team", "limit": "2h"}, "privacy": {"retain": "90d"}, "clues": [
+	"clock": {"start": "team", "limit": "2h"}, "privacy": {"retain": "90d"}, "languages": ["en"], "clues": [
 	{"id": "gate", "title": "The Gate", "prompt": "What is it made of?", "points": 10, "answers": ["iron"],
 	 "hints": [{"id": "rust", "text": "It rusts.", "cost": 2}]},
 	{"id": "statue", "title": "Pose like the statue", "points": 20, "answers": [{"kind": "photo"}], "skip": {"cost": 5}},
@@ -105,6 +105,8 @@ GET H/starts
 POST H/teams:shift {"by": "30m"}
 POST H/pauses {"from": "2020-05-01T14:10:00Z", "until": "2020-05-01T14:25:00Z"}
 DELETE H/pauses?from=2020-05-01T14:10:00Z&until=2020-05-01T14:25:00Z
+-GET H/texts
+POST H/texts key,de\ntitle,Die Altstadt
 GET H/budget
 PUT H/budget {"bytes": 268435456}
 GET H/time

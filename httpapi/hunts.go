@@ -62,7 +62,7 @@ func (c *call) presentHunt(v *hunts.View) *rest.Hunt {
 	if v.Stable {
 		c.W.Header().Set("ETag", viewTag(v))
 	}
-	c.W.Header().Add("Vary", "Authorization, Cookie")
+	c.vary("Authorization, Cookie")
 	return new(c.api.restHunt(v))
 }
 
@@ -103,7 +103,7 @@ func getHunt(c *call, _ rest.HuntPath, _ rest.None) error {
 	tag := viewTag(v)
 	if v.FreezeAt == 0 && !v.Preview && notModified(c.R.Header.Get("If-None-Match"), tag) {
 		c.W.Header().Set("ETag", tag)
-		c.W.Header().Add("Vary", "Authorization, Cookie")
+		c.vary("Authorization, Cookie")
 		c.W.WriteHeader(http.StatusNotModified)
 		return nil
 	}

@@ -48,7 +48,7 @@ func parseMatrix(t *testing.T) (columns []string, rows []row) {
 		case r.open():
 			r.want["display"] = r.want["none"]
 		case slices.Contains(displayRows, r.String()):
-			r.want["display"] = "y"
+			r.want["display"] = r.want["admin"]
 		default:
 			r.want["display"] = "f"
 		}
@@ -239,6 +239,8 @@ func (t *trial) checkCrossSite(r row) {
 	for _, column := range []string{"own", "judge", "admin"} {
 		want := "f"
 		switch cookieOnly := r.path == "/v1/whoami" || strings.Contains(r.path, "/media/"); {
+		case strings.Contains(r.path, "/brand/"): // it needs no token
+			want = r.want["none"]
 		case strings.HasSuffix(r.path, "/socket"): // the browser would let the other site read it
 		case r.reads() && r.open():
 			want = r.want["none"]

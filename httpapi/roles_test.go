@@ -39,6 +39,9 @@ POST   /v1/hunts:preview                                a    f     f    f    y  
 GET    /v1/templates                                    a    f     f    f    y        y    y      y     f
 POST   /v1/hunts/maze/freeze                            a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/reveal                            a    f     f    f    f        y    y      y     f
+GET    /v1/hunts/maze/brand/LOGO                        n    n     n    n    n        n    n      n     n
+GET    /v1/hunts/maze/texts                             a    f     f    f    f        y    y      y     f
+POST   /v1/hunts/maze/texts                             a    f     f    f    f        y    y      y     f
 GET    /v1/hunts/maze/budget                            a    f     f    f    f        y    y      y     f
 PUT    /v1/hunts/maze/budget                            a    f     f    f    f        f    f      y     f
 GET    /v1/hunts/maze/time                              a    f     f    f    f        y    y      y     f
@@ -192,6 +195,7 @@ GET    /icons/64.png                                    y    y     y    y    y  
 // displayRows are the rows that a display token of the maze allows. Every other row that reads a token is f.
 var displayRows = []string{
 	"GET /v1/hunts/maze",
+	"GET /v1/hunts/maze/brand/LOGO",
 	"GET /v1/hunts/maze/leaderboard",
 	"GET /v1/hunts/maze/leaderboard?consistency=strong",
 	"GET /v1/hunts/maze/leaderboard/history",
@@ -210,6 +214,7 @@ var matrixBodies = map[string]string{
 	"POST /v1/hunts:try":                        `{"document":` + maze + `,"clue":"gate","answer":"friend"}`,
 	"POST /v1/hunts:preview":                    `{"document":` + maze + `,"clue":"gate"}`,
 	"PUT /v1/hunts/nowhere":                     maze,
+	"POST /v1/hunts/maze/texts":                 "key,de\ntitle,Irrgarten\n",
 	"POST /v1/hunts/maze/state":                 `{"state":"paused"}`,
 	"POST /v1/hunts/maze/pauses":                `{"from":"2020-05-01T14:00:00Z","until":"2020-05-01T15:00:00Z"}`,
 	"POST /v1/hunts/maze/teams:shift":           `{"by":"30m"}`,
@@ -300,7 +305,7 @@ func TestPublicViewHidesTheDocument(t *testing.T) {
 		if got := strings.Contains(a.body, "friend"); got != organizer {
 			t.Errorf("%s sees the answers: %v", column, got)
 		}
-		if a.header.Get("Vary") != "Authorization, Cookie" {
+		if a.header.Get("Vary") != "Accept-Language, Authorization, Cookie" {
 			t.Error("two views of one URL, and no Vary")
 		}
 	}

@@ -79,7 +79,7 @@ func awaitChanges(c *call, p rest.StateParams, _ rest.None) error {
 		notices = append(notices, restNotice(n))
 	}
 	body := append(appendJSON(nil, c.api.restChanges(sink.Changes, sink.Clues, notices)), '\n')
-	c.W.Header().Add("Vary", "Accept-Encoding")
+	c.vary("Accept-Encoding")
 	if len(body) >= minGzip && takesGzip(c.R.Header.Get("Accept-Encoding")) {
 		c.W.Header().Set("Content-Encoding", "gzip")
 		body = gzipped(body)

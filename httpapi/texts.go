@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 
+	"cairn/cluster/hunt/document"
 	"cairn/httpapi/rest"
 )
 
@@ -37,7 +38,6 @@ func importTexts(c *call, _ rest.HuntPath, in io.Reader) (*rest.ImportedTexts, e
 	if err != nil {
 		return nil, err
 	}
-	return &rest.ImportedTexts{
-		Changed: result.Changed, Version: version, Warnings: convert(result.Warnings, restProblem),
-	}, nil
+	warnings := convert(result.Warnings, func(w *document.TextWarning) rest.TextWarning { return rest.TextWarning(*w) })
+	return &rest.ImportedTexts{Changed: result.Changed, Version: version, Warnings: warnings}, nil
 }

@@ -19,10 +19,10 @@ import (
 )
 
 // matrixFiles are the contents of the files that the matrix names: those of the hunt's description,
-// an unlocked clue, its hint and solution, a locked clue, no clue, and red's photo.
+// an unlocked clue, its hint and solution, a locked clue, no clue, the brand, and red's photo.
 var matrixFiles = map[string]string{
 	"COVER": "cover", "PROMPT": "prompt", "HINT": "hint", "SOLUTION": "solution", "LOCKED": "locked",
-	"UNUSED": "unused", "PHOTO": photo(1),
+	"UNUSED": "unused", "LOGO": "logo", "PHOTO": photo(1),
 }
 
 // withFileIDs replaces the names of matrixFiles with their ids.
@@ -37,6 +37,7 @@ func withFileIDs(text string) string {
 func illustratedMaze(public bool) string {
 	doc := strings.NewReplacer(
 		"Find the way out.", "![](media:COVER)", "Who goes there?", "![](media:PROMPT)",
+		`"id": "maze",`, `"id": "maze", "languages": ["en"], "brand": {"logo": "LOGO"},`,
 		"Be nice.", "![](media:HINT)", "A friend.", "![](media:SOLUTION)",
 		`{"id": "door",`, `{"id": "pose", "answers": [{"kind": "photo"}]}, {"id": "door",`,
 		`"id": "core",`, `"id": "core", "prompt": "The minotaur ![](media:LOCKED)",`,

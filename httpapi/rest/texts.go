@@ -27,7 +27,14 @@ var (
 
 // ImportedTexts is the result of importing translations.
 type ImportedTexts struct {
-	Changed  int          `json:"changed"`  // translations that were added or replaced
-	Version  uint64       `json:"version"`  // of the hunt afterwards
-	Warnings []FieldError `json:"warnings"` // at most 100 rows that were skipped or need a check; line is the row
+	Changed  int           `json:"changed"`  // translations that were added or replaced
+	Version  uint64        `json:"version"`  // of the hunt afterwards
+	Warnings []TextWarning `json:"warnings"` // at most 100 rows that were skipped or need a check
+}
+
+// TextWarning is about a row of an imported file whose original text the hunt does not have.
+type TextWarning struct {
+	Row     int    `json:"row"`     // from 1, which is the heading
+	Skipped bool   `json:"skipped"` // otherwise its translations were imported, and may be out of date
+	Detail  string `json:"detail"`  // the reason
 }

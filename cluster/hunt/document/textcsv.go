@@ -108,9 +108,16 @@ func (d *Document) ExportTexts() ([]byte, error) {
 
 // TextImport is the result of ImportTexts.
 type TextImport struct {
-	JSON     []byte   // the document with the translations; not yet validated
-	Changed  int      // translations that were added or replaced
-	Warnings Problems // with the keys and the numbers of rows in the place of paths and lines
+	JSON     []byte        // the document with the translations; not yet validated
+	Changed  int           // translations that were added or replaced
+	Warnings []TextWarning // at most 100
+}
+
+// TextWarning is about a row whose original text the hunt does not have.
+type TextWarning struct {
+	Row     int // from 1
+	Skipped bool
+	Detail  string
 }
 
 // ImportTexts adds the translations in a file of ExportTexts to a copy of the document. Columns may be separated by
@@ -190,11 +197,15 @@ type textImporter struct {
 }
 
 func (im *textImporter) addRow(number int, key string, cells []string) {
-	warnings := &im.result.Warnings
+	warn := func(skipped bool, detail string) {
+		if len(im.result.Warnings) < maxProblems {
+			im.result.Warnings = append(im.result.Warnings, TextWarning{number, skipped, detail})
+		}
+	}
 	t, ok := im.texts[key]
 	if !ok {
 		if strings.Join(cells, "") != "" {
-			warnings.add(number, "", "the hunt has no text %s, so the row was skipped", quote(key))
+			warn(true, "the hunt has no such text, so the row was skipped")
 		}
 		return
 	}
@@ -207,10 +218,10 @@ func (im *textImporter) addRow(number int, key string, cells []string) {
 	}
 	if changes[im.source] != "" && t.in(im.source) != "" {
 		if strings.Contains(key, "#") { // the row may be that of another answer
-			warnings.add(number, key, "the original differs from the hunt's, so the row was skipped")
+			warn(true, "the original differs from the hunt's, so the row was skipped")
 			return
 		}
-		warnings.add(number, key, "the original differs from the hunt's, which was kept; check the translations")
+		warn(false, "the original differs from the hunt's, which was kept; check the translations")
 		delete(changes, im.source)
 	}
 	for _, code := range im.columns {

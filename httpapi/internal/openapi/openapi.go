@@ -260,7 +260,7 @@ func headerRefs(names ...string) map[string]*huma.Header {
 
 // tags are the sections of the reference, in order. No path matches two of them.
 var tags = []struct{ name, paths, description string }{
-	{"Hunts", `/v1/(hunts(:\w+)?|hunts/\{hunt\}(/state|/pauses|/budget)?|templates.*)`, "Create and edit hunts."},
+	{"Hunts", `/v1/(hunts(:\w+)?|hunts/\{hunt\}(/state|/pauses|/texts|/budget)?|templates.*)`, "Create and edit hunts."},
 	{"Teams", `.*/starts|.*/teams(:batch|:shift|/\{team\}(/token|/join_code|/reset)?)?|.*/(print|sheets).*`, "Register and manage teams."},
 	{"Sessions", `.*/(join|session|whoami|colleagues.*|invitations.*)`, "Sign players and staff in."},
 	{"Play", "", "What a player's app calls."},
@@ -268,7 +268,7 @@ var tags = []struct{ name, paths, description string }{
 	{"Events", `.*/(events|notices|webhooks.*)`, "Follow a hunt as it happens."},
 	{"Inbox", `.*/(inbox|judges).*`, "Judge photos and answer questions."},
 	{"Oversight", `.*/\{hunt\}/(submissions|wrong_answers|progress|rejudge|time.*)|.*/adjustments.*`, "Watch all teams, and repair mistakes."},
-	{"Media", `.*/media.*`, "A hunt's files and the teams' photos."},
+	{"Media", `.*/brand/.*|.*/media.*`, "A hunt's files and the teams' photos."},
 	{"Import and export", `.*/(imports|archives|export|erase|retention|submissions:batch|results.*)`, "Bring hunts and results in and out."},
 	{"Cluster", `/v1/(cluster.*|routing|tokens.*|audit)`, "Nodes, partitions, tokens, keys, backups and the audit log."},
 	{"Node", `/[^/]+`, "Probes, metrics and this reference."},

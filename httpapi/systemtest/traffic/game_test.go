@@ -9,6 +9,7 @@ import (
 	"image"
 	"image/png"
 	"io"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -37,6 +38,7 @@ var (
 type phone struct {
 	rest.TeamPath
 	player, screen *client.Client
+	logo           string          // the key in its URL
 	photos         [perNode]string // ids of uploads
 	received       atomic.Int32    // changes of the team
 	boards         atomic.Int32    // changes of the leaderboard
@@ -48,6 +50,7 @@ func (p *phone) hunt() rest.HuntPath { return rest.HuntPath{Hunt: p.Hunt} }
 type crowd []*phone
 
 var (
+	logoFile   = []byte("a logo")
 	clueFile   = []byte("a file of a clue")
 	clueFileID = fmt.Sprintf("%x", sha256.Sum256(clueFile))
 )
@@ -55,6 +58,7 @@ var (
 // document returns a hunt with enough clues and hints that no request repeats another.
 func document(id fsm.HuntID, public bool) rest.Document {
 	var doc bytes.Buffer
+	fmt.Fprintf(&doc, "brand: {logo: '%x'}\n", sha256.Sum256(logoFile))
 	fmt.Fprintf(&doc, "id: %s\npublic: %t\nclock: {start: team}\nattempts: {cooldown: none}\nclues:\n", id, public)
 	fmt.Fprintf(&doc, "- {id: photo, answers: [{kind: photo}], prompt: '[file](media:%s)'}\n", clueFileID)
 	doc.WriteString("- {id: unsolved, answers: [right]}\n")
@@ -94,12 +98,15 @@ func (s *sim) newCrowd(l layout) crowd {
 	phones := make(crowd, len(s.nodes))
 	for h := range hunts {
 		path := rest.HuntPath{Hunt: fsm.HuntID(fmt.Sprintf("%s-%02d", l.name, h))}
-		_, err := client.Call(ctx, admin, rest.CreateHunt, nil, document(path.Hunt, h%2 == 0))
+		hunt, err := client.Call(ctx, admin, rest.CreateHunt, nil, document(path.Hunt, h%2 == 0))
 		s.check(err)
 		_, err = client.Call(ctx, admin, rest.UploadMedia, rest.UploadMediaParams{Hunt: path.Hunt}, file(clueFile))
 		s.check(err)
+		_, err = client.Call(ctx, admin, rest.UploadMedia, rest.UploadMediaParams{Hunt: path.Hunt}, file(logoFile))
+		s.check(err)
 		display, err := client.Call(ctx, admin, rest.CreateDisplay, path, rest.NewHuntToken{Name: "hall"})
 		s.check(err)
+		_, logo, _ := strings.Cut(hunt.Brand.LogoURL, "/brand/")
 		teams := make([]rest.NewTeam, l.teams)
 		for i := range teams {
 			id := fmt.Sprintf("t%03d", i)
@@ -117,6 +124,7 @@ func (s *sim) newCrowd(l layout) crowd {
 			phones[node] = &phone{
 				TeamPath: rest.TeamPath{Hunt: path.Hunt, Team: teams[i].ID},
 				player:   s.client(node, tokens[i]), screen: s.client(node, display.Secret),
+				logo: logo,
 			}
 		}
 	}

@@ -133,6 +133,9 @@ var reads = []operation{
 	read(rest.ListQuestions, "", asPlayer, func(p *phone) rest.TeamRead {
 		return rest.TeamRead{Hunt: p.Hunt, Team: p.Team}
 	}),
+	read(rest.GetBrandPicture, "", asPlayer, func(p *phone) rest.BrandPictureParams {
+		return rest.BrandPictureParams{Hunt: p.Hunt, Picture: p.logo}
+	}),
 	read(rest.DownloadMedia, "of a clue", asPlayer, func(p *phone) rest.MediaPath {
 		return rest.MediaPath{Hunt: p.Hunt, Media: clueFileID}
 	}),

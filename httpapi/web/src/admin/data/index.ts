@@ -9,3 +9,4 @@ export { editHunt, readHunt, useHunt, writeHunt, type HuntDocument } from './hun
 export { refresh, updates, useQuery } from './query';
 export { downloadUrl, useStaff } from './session';
 export { allowTiles, defaultMap } from './tiles';
+export { textOf } from './text';
