@@ -58,7 +58,7 @@ func textKey(n *node, path string) string {
 		n = n.child(step)
 		if i, err := strconv.Atoi(strings.Trim(step, "[]")); err == nil {
 			step = "#" + strconv.Itoa(i+1)
-			if id := n.child("id"); id != nil && !strings.HasSuffix(path, "]") { // in a text, id is Indonesian
+			if id := n.child("id"); id != nil && rest != "" { // in a text, id is Indonesian
 				step = id.text
 			}
 		}

@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/compat';
-import { useHunt, type Schemas } from '../data';
+import { textOf, useHunt, type Schemas } from '../data';
 
 export interface ClueSummary {
   id: string;
@@ -28,7 +28,7 @@ export function useClues() {
     const clues = (document?.clues ?? []).map(
       ({ id, title, answers = [], require = 'any', location }): ClueSummary => ({
         id,
-        title: title || id,
+        title: textOf(title) || id,
         typed: answers.some((answer) => typeof answer !== 'object' || typedKinds.includes(answer.kind ?? 'text')),
         single: require === 'any' || require === 1,
         location: location && placeOf(location, answers),

@@ -7,7 +7,7 @@ import { Button } from '../../ui/Button';
 import { Callout, Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
 import { Markdown } from '../../ui/Markdown';
-import { api, body, mediaUrl, useHunt, useQuery, type Team } from '../data';
+import { api, body, mediaUrl, textOf, useHunt, useQuery, type Team } from '../data';
 import { Loaded, Panel } from '../ui';
 import { applies, type Kind, type Preset } from './AdjustDialog';
 import { followTeam } from './shared';
@@ -47,12 +47,12 @@ export function TeamClues({ team, onAdjust }: Props) {
             </Panel>
             {locked.length > 0 && (
               <Panel flush title={text.clues.locked} hint={text.clues.lockedHint}>
-                {locked.map(({ id, title = id }) => (
+                {locked.map(({ id, title }) => (
                   <div key={id} className="row team-locked">
                     <Lock className="muted" />
-                    <bdi className="grow">{title}</bdi>
+                    <bdi className="grow">{textOf(title) || id}</bdi>
                     <Button
-                      aria-label={text.clues.unlock({ clue: title })}
+                      aria-label={text.clues.unlock({ clue: textOf(title) || id })}
                       onClick={() => onAdjust({ kind: 'unlock', clue: id })}
                     >
                       {text.clues.actions.unlock}

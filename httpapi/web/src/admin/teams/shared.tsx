@@ -4,7 +4,7 @@ import type { Update } from '../../data/stream';
 import { teams as text } from '../../i18n/console';
 import { browserZone } from '../../i18n/zone';
 import { Chip } from '../../ui/Callout';
-import { api, body, downloadUrl, type Hunt, type Team } from '../data';
+import { api, body, downloadUrl, textOf, type Hunt, type Team } from '../data';
 import './teams.css';
 
 export function joinLink(hunt: Hunt, team: Team): string {
@@ -22,7 +22,7 @@ export function openSheets(
 }
 
 export function clueTitle(hunt: Hunt, id = ''): string {
-  return hunt.document?.clues?.find((clue) => clue.id === id)?.title || id;
+  return textOf(hunt.document?.clues?.find((clue) => clue.id === id)?.title) || id;
 }
 
 /** What sets a team apart from those that compete. */
