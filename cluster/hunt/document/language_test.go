@@ -27,7 +27,7 @@ clues:
     answers: [{de: Eiche, es: roble}, {kind: number, value: 7}]
     nudges:
       - {value: Buche, reply: {de: Daneben, es: Al lado}}
-      - {value: {de: Baum, es: árbol}, reply: {de: Genauer, es: Más exacto}}
+      - {value: {de: Baum, es: árbol}, ignore: [un], reply: {de: Genauer, es: Más exacto}}
     hints: [{id: leaf, text: {de: Blatt, es: Hoja}}]
     tags: [{de: Natur, id: Alam}]
 `
@@ -71,7 +71,7 @@ func TestLanguagesIn(t *testing.T) {
 func TestLanguagesMatch(t *testing.T) {
 	m := NewMatcher(parseYard(t))
 	for guess, want := range map[string]game.Match{
-		"eiche": game.Correct, "Roble": game.Correct, "arbol": game.Nudged, "oak": game.Wrong,
+		"eiche": game.Correct, "Roble": game.Correct, "un arbol": game.Nudged, "oak": game.Wrong,
 	} {
 		s := game.Submit{Clue: "oak", Answer: guess}
 		m.Match(&s)

@@ -65,18 +65,25 @@ func lenientTexts(c *Clue) (list []lenientText) {
 		if !a.isLenient() {
 			continue
 		}
-		t := lenientText{rank: rank, normalize: a.Normalize}
-		for _, word := range a.Ignore {
-			t.ignored = append(t.ignored, Loose.Apply(word))
+		list = append(list, newLenientText(rank, a))
+		for _, translation := range a.Translated() {
+			list = append(list, newLenientText(rank, &translation))
 		}
-		value := t.strip(splitWords(a.Value))
-		t.key = t.keyOf(value)
-		if a.Typos > 0 {
-			t.findWords(value)
-		}
-		list = append(list, t)
 	}
 	return list
+}
+
+func newLenientText(rank int, a *Answer) lenientText {
+	t := lenientText{rank: rank, normalize: a.Normalize}
+	for _, word := range a.Ignore {
+		t.ignored = append(t.ignored, Loose.Apply(word))
+	}
+	value := t.strip(splitWords(a.Value))
+	t.key = t.keyOf(value)
+	if a.Typos > 0 {
+		t.findWords(value)
+	}
+	return t
 }
 
 func (t *lenientText) keyOf(text string) string { return string(t.normalize.appendKey(nil, text)) }
