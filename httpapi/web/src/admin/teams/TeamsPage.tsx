@@ -7,6 +7,7 @@ import {
   IdCard,
   ListOrdered,
   MapPin,
+  Play,
   Plus,
   Printer,
   QrCode,
@@ -22,6 +23,7 @@ import { Dialog } from '../../ui/Dialog';
 import { Empty } from '../../ui/Empty';
 import { Link, navigate } from '../../ui/router';
 import { api, body, useHunt, useQuery, type Team } from '../data';
+import { StartDialog } from '../live/schedule';
 import { useRoute } from '../route';
 import { AddressWarning, Loaded, Menu, Page, SearchBox, Table, type Column } from '../ui';
 import { divisionTitle } from './divisions';
@@ -42,7 +44,7 @@ export default function TeamsPage() {
   const [typed, setTyped] = useState(search);
   /** The tokens of the pages up to the current one, without the first. */
   const [paging, setPaging] = useState({ search, tokens: [] as string[] });
-  const [dialog, setDialog] = useState<'add' | 'paste' | 'plan' | 'shift'>();
+  const [dialog, setDialog] = useState<'add' | 'paste' | 'plan' | 'shift' | 'start'>();
   const tokens = paging.search === search ? paging.tokens : [];
 
   useEffect(() => {
@@ -120,6 +122,17 @@ export default function TeamsPage() {
             </div>
           ) : (
             <>
+              {hunt.state === 'draft' && !hunt.starts_at && (
+                <div className="card row wrap teams-ready">
+                  <p>{text.ready.help}</p>
+                  <Button icon={IdCard} onClick={() => openSheets(hunt, 'cards')}>
+                    {text.ready.print}
+                  </Button>
+                  <Button icon={Play} onClick={() => setDialog('start')}>
+                    {text.ready.start}
+                  </Button>
+                </div>
+              )}
               <div className="row wrap teams-toolbar">
                 <SearchBox label={text.search} value={typed} onChange={setTyped} />
                 <Pager
@@ -136,6 +149,7 @@ export default function TeamsPage() {
       </Loaded>
       {dialog === 'add' && <AddDialog onClose={close} />}
       {dialog === 'paste' && <PasteDialog onClose={close} />}
+      {dialog === 'start' && <StartDialog onClose={close} />}
       {dialog === 'plan' && <PlanDialog onClose={close} />}
       {dialog === 'shift' && <ShiftDialog onClose={close} />}
     </Page>
