@@ -20,6 +20,7 @@ var draftRoutes = []route{
 	bind(rest.ListTemplates, listTemplates),
 	bind(rest.ValidateHunt, validateHunt),
 	bind(rest.RehearseHunt, rehearseHunt),
+	bind(rest.SearchAddresses, searchAddresses),
 	bind(rest.TryGuess, tryGuess),
 	bind(rest.PreviewClue, previewClue),
 }

@@ -33,6 +33,7 @@ const exampleScript = `
 POST /cluster/consistency-checks {"partitions": [0]}
 POST /imports?name=stations.csv title,lat,lon,points\nThe Tower,47.3717,8.5423,30
 GET /templates
+GET /addresses
 POST /hunts:validate {"id": "old-town", "clues": [{"id": "gate", "answers": ["iron"], "unlock": "bridge"}]}
 POST /hunts:rehearse {"document": {"id": "old-town", "ranking": ["finish"], "finish_clue": "gate", "clues": [{"id": "gate", "answers": ["iron"]}]}, "teams": [{"starts_at": "2030-05-01T10:00:00Z"}, {"starts_at": "2030-05-01T10:05:00Z"}]}
 POST /hunts:try {"document": {"id": "old-town", "clues": [{"id": "gate", "answers": ["iron"]}]}, "clue": "gate", "answer": "Iron!"}

@@ -158,6 +158,10 @@ func restLocation(l *document.VisibleLocation) *rest.Location {
 		out.Lat = &l.Point.Lat
 		out.Lon = &l.Point.Lon
 	}
+	if l.Plan != nil {
+		out.X = &l.Plan.X
+		out.Y = &l.Plan.Y
+	}
 	return out
 }
 

@@ -36,6 +36,7 @@ POST   /v1/hunts:validate                               a    f     f    f    y  
 POST   /v1/hunts:rehearse                               a    f     f    f    y        y    y      y     f
 POST   /v1/hunts:try                                    a    f     f    f    y        y    y      y     f
 POST   /v1/hunts:preview                                a    f     f    f    y        y    y      y     f
+GET    /v1/addresses                                    a    f     f    f    y        y    y      y     f
 GET    /v1/templates                                    a    f     f    f    y        y    y      y     f
 POST   /v1/hunts/maze/freeze                            a    f     f    f    f        y    y      y     f
 POST   /v1/hunts/maze/reveal                            a    f     f    f    f        y    y      y     f

@@ -16,6 +16,7 @@ import (
 	"cairn/cluster/admission"
 	"cairn/cluster/hunt"
 	"cairn/fsm"
+	"cairn/httpapi/internal/geocoder"
 	"cairn/httpapi/internal/metrics"
 	"cairn/httpapi/internal/pipeline"
 	"cairn/httpapi/internal/site"
@@ -58,6 +59,8 @@ type Config struct {
 	Limits pipeline.Limits
 	// Site describes how browsers reach the node.
 	Site site.Config
+	// Geocoder is the service that finds addresses for the editor. Default: there is none.
+	Geocoder geocoder.URL
 	// Rejected is called for each request that exceeds a rate limit or a bound, with
 	// admission.ReasonRate or admission.ReasonQueueFull. It may be nil.
 	Rejected func(reason string)
@@ -136,6 +139,7 @@ type api struct {
 	game      *hunt.Service
 	events    *eventStreams
 	site      *site.Site
+	geocoder  *geocoder.Client
 	openAPI   func() []byte                  // generates the document on first use
 	scrape    http.Handler                   // serves /metrics
 	templates func() (rest.Templates, error) // reads them on first use
@@ -165,6 +169,7 @@ func New(cfg Config) *Handler {
 		Config:    cfg,
 		game:      cfg.Cluster.Game(),
 		site:      site.New(cfg.Site, cfg.Limits.Proxies),
+		geocoder:  geocoder.New(cfg.Geocoder, cfg.Version),
 		scrape:    metrics.Handler(cfg.Registry),
 		metrics:   newMetrics(cfg.Registry),
 		templates: sync.OnceValues(func() (rest.Templates, error) { return loadTemplates(cfg.Templates) }),

@@ -265,6 +265,7 @@ func nodeFlags(f *pflag.FlagSet, cfg *ServeConfig) {
 		"public-url", "", "`URL` at which players reach the cluster; its path is the prefix behind a proxy")
 	f.StringSliceVar(&cfg.Site.CORS, "cors", nil,
 		"let pages of `ORIGIN[,ORIGIN...]` call the API; * admits any origin, without cookies")
+	f.Var(&cfg.Geocoder, "geocoder", "let the editor search addresses at this `URL`, with {query}; it returns GeoJSON")
 	f.StringVar(&cfg.Media.URL,
 		"media", "", "keep uploaded files in `s3://BUCKET[/PREFIX]` instead of on the replicas; the same on all nodes")
 	f.StringVar(&cfg.Media.Endpoint,

@@ -248,8 +248,9 @@ type NewStart struct {
 type Map struct {
 	Tiles       string    `json:"tiles,omitempty"`       // a URL template with {z}, {x} and {y}
 	PMTiles     string    `json:"pmtiles,omitempty"`     // the id of an uploaded PMTiles archive
-	Image       string    `json:"image,omitempty"`       // the id of an uploaded picture that covers Bounds
+	Image       string    `json:"image,omitempty"`       // the id of an uploaded picture; without Bounds or Corners, a plan
 	Bounds      []float64 `json:"bounds,omitempty"`      // west, south, east and north, in degrees
+	Corners     []Point   `json:"corners,omitempty"`     // of the picture: top left, top right and bottom left
 	Attribution string    `json:"attribution,omitempty"` // the credit that the map's source requires
 }
 
@@ -266,6 +267,8 @@ type Location struct {
 	Show            string   `json:"show" enum:"exact,area,none"` // a pin, a search area, or nothing
 	Lat             *float64 `json:"lat,omitempty"`               // degrees north
 	Lon             *float64 `json:"lon,omitempty"`               // degrees east
+	X               *float64 `json:"x,omitempty"`                 // on a plan: from 0 at its left edge to 1
+	Y               *float64 `json:"y,omitempty"`                 // on a plan: from 0 at its top edge to 1
 	RadiusM         float64  `json:"radius_m,omitempty"`          // meters: of the area, or of a check-in at the pin
 	RequiredWithinM float64  `json:"required_within_m,omitempty"` // every guess needs a position within this many meters
 }

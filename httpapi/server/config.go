@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"time"
 
+	"cairn/httpapi/internal/geocoder"
 	"cairn/httpapi/internal/site"
 	"cairn/httpapi/internal/traces"
 	"cairn/store"
@@ -70,6 +71,8 @@ type Config struct {
 	JoinRate int
 	// Site has the public URL and the origins that may call the API.
 	Site site.Config
+	// Geocoder is the service that finds addresses for the editor, if any.
+	Geocoder geocoder.URL
 	// Proxies are the networks whose X-Forwarded-For and X-Forwarded-Proto headers are trusted.
 	Proxies []netip.Prefix
 

@@ -162,6 +162,7 @@ func (p *ports) serve(l net.Listener, s *http.Server, conns *pipeline.Conns) *ht
 func (p *ports) apiConfig(api httpapi.Config) httpapi.Config {
 	api.Version = p.conf.Version
 	api.Site = p.conf.Site
+	api.Geocoder = p.conf.Geocoder
 	api.Templates = p.conf.Templates
 	api.HideMetrics = p.conf.Metrics != ""
 	api.SeparateAdmin = p.conf.Admin != ""

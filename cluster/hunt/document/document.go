@@ -94,6 +94,8 @@ type Document struct {
 	Brand Brand `field:"brand" use:"service" level:"2"`
 	// The background of the map.
 	Map *Map `field:"map" use:"service"`
+	// Whether a phone checks in by itself when it reaches a pin, while the app is open.
+	AutoCheckIn bool `field:"auto_check_in" use:"service" level:"2"`
 	// What players are told about their data, and when it is erased.
 	Privacy Privacy `field:"privacy"`
 	// The groups of teams that have leaderboards of their own. Without them, a team can name any division.

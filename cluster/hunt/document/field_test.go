@@ -157,7 +157,8 @@ func TestDeclarations(t *testing.T) {
 		if d.codec.typ.Kind() == reflect.Slice && d.tag.Get("items") == "" {
 			t.Errorf("%v has no limit: add the tag items", d)
 		}
-		if d.tag.Get("level") != "" && (d.initial.IsValid() || d.always || d.required) {
+		inline := len(d.index) > 1 // it is written only if its struct is present
+		if d.tag.Get("level") != "" && (d.initial.IsValid() || d.always && !inline || d.required) {
 			t.Errorf("%v would make documents need its level that do not set it", d)
 		}
 		if d.tag.Get("level") != "" && d.owner == reflect.TypeFor[conditionFields]() {

@@ -19,7 +19,8 @@ const (
 //
 // It is secret unless Show is ShowExact.
 type Location struct {
-	Point *geo.Point `field:",inline"` // nil only in an invalid document
+	Point *geo.Point `field:",inline"` // nil if the place is only on a plan
+	Plan  *PlanPoint `field:",inline" level:"2"`
 	// Whether teams see a pin, which is the default, a search area, or nothing.
 	Show Show `field:"show"`
 	// Every guess needs a position within this many meters.
@@ -28,6 +29,14 @@ type Location struct {
 	RadiusM float64 `field:"radius_m" as:"meters"`
 	// The center of the search area. The server chooses it if it is absent.
 	Center *geo.Point `field:"center"`
+}
+
+// PlanPoint is a place on a plan.
+type PlanPoint struct {
+	// On a plan, the distance from its left edge, as a fraction of its width.
+	X float64 `field:"x,always" as:"fraction" with:"y"`
+	// On a plan, the distance from its top edge, as a fraction of its height.
+	Y float64 `field:"y,always" as:"fraction"`
 }
 
 // Show says how much teams see of a clue's location.
@@ -49,6 +58,7 @@ func init() {
 	define(enumFormat[Show](shows[:]))
 	define(floatFormat("latitude", -90, 90, "degrees; are latitude and longitude swapped?"))
 	define(floatFormat("longitude", -180, 180, "degrees"))
+	define(floatFormat("fraction", 0, 1, "of the plan's size"))
 	meters := floatFormat("meters", 0.01, MaxMeters, "meters")
 	meters.schema = "exclusiveMinimum: 0"
 	define(meters)
@@ -99,7 +109,11 @@ func (w *writer) shortLocation(l Location, defaultPoint *geo.Point) node {
 
 func checkLocation(v *validator, path string, l *Location) {
 	switch {
-	case l.Point == nil:
+	case l.Plan != nil && l.Show == ShowArea:
+		v.problem(under(path, "show"), "cannot be a search area on a plan, which has no scale")
+	case l.Plan != nil && l.Point == nil && l.RequiredWithinM != 0:
+		v.problem(under(path, "required_within_m"), "needs coordinates; a phone cannot find its position on a plan")
+	case l.Plan == nil && l.Point == nil:
 		v.problem(path, "needs coordinates, unless the clue has a check-in or a station with them")
 	case l.Show != ShowArea && (l.RadiusM != 0 || l.Center != nil):
 		v.problem(path,
@@ -129,6 +143,7 @@ func (l *Location) maxAccuracyM() float64 {
 type VisibleLocation struct {
 	Show            Show
 	Point           *geo.Point // the pin, or the center of the search area; nil for ShowNone
+	Plan            *PlanPoint // the pin on a plan, if any
 	RadiusM         float64    // of the search area, or of a check-in at the pin; else 0
 	RequiredWithinM float64
 }
@@ -158,6 +173,7 @@ func (c *Clue) Form() Form {
 	switch l.Show {
 	case ShowExact:
 		f.Location.Point = l.Point
+		f.Location.Plan = l.Plan
 		for i := range c.Answers {
 			if a := &c.Answers[i]; a.Kind == answer.Geo && a.Center != nil && *a.Center == *l.Point {
 				f.Location.RadiusM = max(f.Location.RadiusM, a.Radius())

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"cairn/cluster/hunt/document/geo"
 )
 
 // maxTileURL is the length limit of a map's tile URL, in bytes.
@@ -16,17 +18,27 @@ type Map struct {
 	Tiles string `field:"tiles" max:"-"`
 	// A PMTiles archive: a relative path, or the id of an upload.
 	PMTiles string `field:"pmtiles" as:"pmtiles"`
-	// A north-up picture that covers bounds: a relative path, or the id of an upload.
+	// A picture: a relative path, or the id of an upload. Without bounds or corners it is a plan.
 	Image string `field:"image" as:"image"`
 	// West, south, east and north, in degrees.
 	Bounds []float64 `field:"bounds" as:"degrees" items:"-" schema:"{minItems: 4, maxItems: 4}"`
+	// The top left, top right and bottom left corner of a picture, which may be turned.
+	Corners []geo.Point `field:"corners" items:"3" schema:"{minItems: 3}" level:"2"`
 	// The credit that the map's source requires.
 	Attribution string `field:"attribution" as:"title"`
+
+	// Plan is derived when the map is read. It is a field so that feature.Check finds it.
+	Plan bool `level:"2"`
 }
 
 func init() {
-	define(format[Map]{check: checkMap})
+	define(format[Map]{read: readMap, check: checkMap})
 	define(format[float64]{name: "degrees", read: readDegrees, write: writeFloat})
+}
+
+func readMap(in input, m *Map) {
+	in.object(m)
+	m.Plan = m.Image != "" && m.Bounds == nil && len(m.Corners) == 0
 }
 
 func readDegrees(in input, to *float64) {
@@ -47,11 +59,19 @@ func checkMap(v *validator, path string, m *Map) {
 	}
 	bounds := under(path, "bounds")
 	switch b := m.Bounds; {
-	case b == nil && m.Image != "":
-		v.problem(bounds, "is missing; an image needs the degrees of its west, south, east and north edges")
 	case b == nil:
 	case len(b) != 4 || !(-180 <= b[0] && b[0] < b[2] && b[2] <= 180 && -90 <= b[1] && b[1] < b[3] && b[3] <= 90):
 		v.problem(bounds, "must be the west, south, east and north edges in degrees, with west < east and south < north")
+	}
+	corners := under(path, "corners")
+	switch {
+	case len(m.Corners) == 0:
+	case m.Image == "" || m.Bounds != nil:
+		v.problem(corners, "are only for a picture that has no bounds")
+	case len(m.Corners) != len(geo.Frame{}):
+		v.problem(corners, "must be three places: the picture's top left, top right and bottom left corner")
+	case !v.accepted && !geo.Frame(m.Corners).Valid(): // another CPU may round differently
+		v.problem(corners, "would mirror or flatten the picture; their order is top left, top right, bottom left")
 	}
 }
 

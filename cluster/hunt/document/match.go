@@ -178,7 +178,7 @@ func (c *clueMatcher) match(s *game.Submit) {
 	}
 	// Three distances to a hidden point would locate it, so only a visible pin is measured.
 	missed := r.Match == game.Wrong || r.Match == game.NearMiss
-	if l := c.location; missed && g.IsCheckIn() && l != nil && l.Show == ShowExact {
+	if l := c.location; missed && g.IsCheckIn() && l != nil && l.Point != nil && l.Show == ShowExact {
 		s.Distance = uint64(math.Round(1000 * geo.Distance(*l.Point, g.Position)))
 	}
 }

@@ -68,6 +68,7 @@ func (d *Document) stationAt(c *Clue, point *geo.Point) *Station {
 
 // warnPlaces reports places that are probably not where their author meant them to be.
 func (d *Document) warnPlaces(ctx context.Context, w *Problems) {
+	d.warnPlan(w)
 	places := d.places()
 	gaps := make([]float64, len(places))
 	for i, p := range places {
@@ -103,6 +104,20 @@ func (d *Document) warnPlaces(ctx context.Context, w *Problems) {
 	}
 }
 
+// warnPlan reports pins that the hunt's kind of map cannot show.
+func (d *Document) warnPlan(w *Problems) {
+	plan := d.Map != nil && d.Map.Plan
+	for i := range d.Clues {
+		switch l := d.Clues[i].Location; {
+		case l == nil || l.Show == ShowNone:
+		case plan && l.Plan == nil:
+			w.add(0, under(at("clues", i), "location"), "is not marked on the plan, so teams see no pin")
+		case !plan && l.Point == nil:
+			w.add(0, under(at("clues", i), "location"), "is a place on a plan, but the hunt's map is not a plan")
+		}
+	}
+}
+
 // gap returns the distance from a point to the nearest place of a clue other than p's.
 func (p place) gap(from geo.Point, places []place) float64 {
 	const minMetersPerDegree = 110_000 // of latitude
@@ -129,8 +144,11 @@ func (p place) overlaps(q place) bool {
 	return a.Contains(q.point) || b.Contains(p.point)
 }
 
-// offMap reports whether the hunt's map has bounds that exclude p.
+// offMap reports whether the hunt's map has bounds or corners that exclude p.
 func (d *Document) offMap(p geo.Point) bool {
+	if d.Map != nil && len(d.Map.Corners) > 0 {
+		return !geo.Frame(d.Map.Corners).Contains(p)
+	}
 	if d.Map == nil || len(d.Map.Bounds) != 4 {
 		return false
 	}
@@ -145,7 +163,7 @@ func (d *Document) offMap(p geo.Point) bool {
 // warnLocation reports contradictions between a clue's location and its answers.
 func warnLocation(w *Problems, path string, c *Clue) {
 	l := c.Location
-	if l == nil {
+	if l == nil || l.Point == nil {
 		return
 	}
 	if l.RequiredWithinM != 0 && l.RequiredWithinM < answer.TypicalAccuracyM {

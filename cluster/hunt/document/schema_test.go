@@ -96,10 +96,10 @@ func TestSchema(t *testing.T) {
 			return
 		}
 		objects++
-		probes := []string{`{"x":0}`}
+		probes := []string{`{"unknown":0}`}
 		if s.Properties["kind"] != nil {
 			for _, kind := range answer.KindNames() {
-				probes = append(probes, `{"x":0,"kind":"`+kind+`"}`)
+				probes = append(probes, `{"unknown":0,"kind":"`+kind+`"}`)
 			}
 		}
 		known := map[string]bool{}

@@ -29,7 +29,8 @@ type View struct {
 	// Preview is true if the view has only what a registration form needs; see access.Preview.
 	Preview bool
 
-	Map *document.Map // for the hunt's teams and organizers; not set in lists
+	Map         *document.Map // for the hunt's teams and organizers; not set in lists
+	AutoCheckIn bool          // likewise
 
 	// The remaining fields are set for organizers only.
 	Reason     string // of the last state change
@@ -137,6 +138,7 @@ func (s *Service) fullView(session *access.Session, h *catalog.Hunt) *View {
 	v := s.view(session, &h.Hunt, h.Summary)
 	if session.Who().Can(access.Member, h.ID, "") {
 		v.Map = h.Document.Map
+		v.AutoCheckIn = h.Document.AutoCheckIn
 	}
 	if session.Who().Can(access.Organize, h.ID, "") {
 		v.Document = h.JSON

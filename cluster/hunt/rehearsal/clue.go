@@ -107,12 +107,12 @@ func (c *clue) task(doc *document.Document, a *answer.Answer) (t task) {
 		for _, corner := range a.Polygon[0] {
 			t.place = t.place.including(&circle{center: corner})
 		}
-	case c.Location != nil:
+	case c.Location != nil && c.Location.Point != nil:
 		t.place = &circle{*c.Location.Point, c.Location.RequiredWithinM}
 	}
 	if a.Station != "" {
 		t.station = "station " + a.Station
-	} else if t.place != nil || a.Kind == answer.Code {
+	} else if t.place != nil || c.Location != nil || a.Kind == answer.Code {
 		t.station = "clue " + string(c.ID)
 	}
 	return t

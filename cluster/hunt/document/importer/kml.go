@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"cairn/cluster/hunt/document"
 	"cairn/cluster/hunt/document/geo"
 	"cairn/fsm"
 )
@@ -22,6 +23,7 @@ func (b kmlReader) read(container *node, round string) (err error) {
 	features := container.all("Document", "Folder", "Placemark", "NetworkLink", "GroundOverlay", "Style",
 		"StyleMap", "Schema")
 	layers := len(container.all("NetworkLink", "Document", "Folder"))
+	overlays := container.all("GroundOverlay")
 	for _, n := range features {
 		switch n.name {
 		case "Placemark":
@@ -31,8 +33,7 @@ func (b kmlReader) read(container *node, round string) (err error) {
 			err = b.link(n, round, layers > 1)
 		case "GroundOverlay":
 			n.ignored = true
-			b.notes.add(n.str("name"),
-				"an image overlay was not imported; to use it as the background, set map.image and map.bounds")
+			b.overlay(n, len(overlays) == 1)
 		case "Style", "StyleMap":
 			n.ignored = true
 			b.notes.add("", "icons, colors and other styles were not imported")
@@ -84,6 +85,53 @@ func (b kmlReader) link(n *node, round string, folder bool) error {
 	b.attachments.dir = dir
 	b.notes.unread(root, "")
 	return cmp.Or(err, b.ctx.Err())
+}
+
+// overlay makes a GroundOverlay the hunt's map. One that is not alone in its folder is usually a tile of a larger map.
+func (b kmlReader) overlay(n *node, alone bool) {
+	name := n.str("name")
+	if !alone || b.doc.Map != nil {
+		b.notes.add(name, "an image overlay was not imported, because a hunt's map is a single picture")
+		return
+	}
+	frame := overlayFrame(n)
+	if !frame.Valid() {
+		b.notes.add(name, "an image overlay was not imported, because its corners are missing or mirrored")
+		return
+	}
+	image, err := b.attachments.attach("", n.str("Icon", "href"), document.UseImage)
+	if err != nil {
+		b.notes.add(name, "the picture of an image overlay %v", err)
+		return
+	}
+	b.doc.Map = &document.Map{Image: image, Corners: frame[:]}
+}
+
+// overlayFrame returns the corners of a GroundOverlay, or an invalid frame.
+func overlayFrame(n *node) (frame geo.Frame) {
+	quad := strings.Fields(spacedComma.ReplaceAllString(n.str("LatLonQuad", "coordinates"), ","))
+	if len(quad) == 4 { // counterclockwise from the bottom left
+		for i, tuple := range []string{quad[3], quad[2], quad[0]} {
+			parts := strings.SplitN(tuple+",", ",", 3)
+			corner, ok := degrees(parts[1], parts[0])
+			if !ok {
+				return geo.Frame{}
+			}
+			frame[i] = corner
+		}
+		return frame
+	}
+	box := n.get("LatLonBox")
+	southWest, hasSouthWest := degrees(box.str("south"), box.str("west"))
+	northEast, hasNorthEast := degrees(box.str("north"), box.str("east"))
+	rotation, hasRotation := number(cmp.Or(box.str("rotation"), "0"))
+	if !hasSouthWest || !hasNorthEast || !hasRotation {
+		return geo.Frame{}
+	}
+	for i, corner := range geo.TurnedFrame(southWest, northEast, rotation) {
+		frame[i] = corner.Round(coordinatePlaces)
+	}
+	return frame
 }
 
 func (b kmlReader) kmlFolder(n *node, round string) error {

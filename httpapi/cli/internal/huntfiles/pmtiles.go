@@ -43,7 +43,7 @@ func (s *Set) checkTiles(file *io.SectionReader, doc *document.Document) error {
 	const maxWarnings = 20
 	for i := 0; i < len(doc.Clues) && len(s.Warnings) < maxWarnings; i++ {
 		l := doc.Clues[i].Location
-		if l == nil || l.Show == document.ShowNone {
+		if l == nil || l.Point == nil || l.Show == document.ShowNone {
 			continue
 		}
 		x, y := tileAt(l.Point.Lat, l.Point.Lon, a.zoom)

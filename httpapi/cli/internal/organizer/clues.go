@@ -152,6 +152,9 @@ func guessFormText(p *term.Page, c *rest.Clue) {
 			add(l.Show == "exact", "location: %v", at)
 			add(l.Show == "area", "location: within %g m of %v", l.RadiusM, at)
 		}
+		if l.X != nil && l.Y != nil {
+			add(true, "location: on the plan, %.0f%% from the left and %.0f%% from the top", *l.X*100, *l.Y*100)
+		}
 		add(l.RequiredWithinM > 0, "every guess needs a position within %g m of the place", l.RequiredWithinM)
 	}
 	add(len(c.Tags) > 0, "tags: %s", strings.Join(c.Tags, ", "))

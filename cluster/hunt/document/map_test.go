@@ -1,0 +1,70 @@
+package document
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"cairn/fsm/feature"
+)
+
+const turnedMap = "{image: a.png, corners: [{lat: 2, lon: 1}, {lat: 3, lon: 2}, {lat: 1, lon: 2}]}"
+
+func parseMapped(background, location string) (*Document, error) {
+	const source = "id: h\nmap: %s\nclues: [{id: a, points: 1, location: %s, answers: [acorn]}]"
+	return ParseYAML(fmt.Appendf(nil, source, background, location))
+}
+
+func TestMapProblems(t *testing.T) {
+	for _, tt := range []struct{ background, location, want string }{
+		{"{image: a.png}", "{x: 0, y: 1}", ""},
+		{"{image: a.png}", "{x: 0.5}", "needs both x and y"},
+		{"{image: a.png}", "{x: 50, y: 0}", "of the plan's size"},
+		{"{image: a.png}", "{x: 0, y: 0, show: area}", "no scale"},
+		{"{image: a.png}", "{x: 0, y: 0, required_within_m: 30}", "needs coordinates"},
+		{"{image: a.png}", "{lat: 1, lon: 1}", "not marked on the plan"},
+		{turnedMap, "{x: 0, y: 0}", "is not a plan"},
+		{turnedMap, "{lat: 2, lon: 2.9}", ""},
+		{turnedMap, "{lat: 2.9, lon: 2.9}", "outside the bounds"},
+		{strings.Replace(turnedMap, "lon: 1", "lon: 3", 1), "{lat: 2, lon: 2}", "mirror"},
+		{strings.Replace(turnedMap, "image", "pmtiles", 1), "{lat: 2, lon: 2}", "only for a picture"},
+		{"{image: a.png, corners: [{lat: 1, lon: 1}]}", "{lat: 2, lon: 2}", "three places"},
+	} {
+		var got string
+		if d, err := parseMapped(tt.background, tt.location); err != nil {
+			got = err.Error()
+		} else {
+			var warnings Problems
+			d.warnPlaces(t.Context(), &warnings)
+			for _, w := range warnings {
+				got += w.Detail
+			}
+		}
+		if !strings.Contains(got, tt.want) || tt.want == "" && got != "" {
+			t.Errorf("%s, %s: got %q, want %q", tt.background, tt.location, got, tt.want)
+		}
+	}
+}
+
+func TestHiddenPlaceOnPlan(t *testing.T) {
+	for show, want := range map[string]bool{"exact": true, "none": false} {
+		d, err := parseMapped("{image: a.png}", "{x: 0, y: 0, show: "+show+"}")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if visible := d.Clues[0].Form().Location.Plan != nil; visible != want {
+			t.Errorf("show %s: the pin's visibility is %t", show, visible)
+		}
+	}
+}
+
+// A plan sets no new field of the map, but an older node rejects it.
+func TestPlanNeedsLevel2(t *testing.T) {
+	d, err := parseMapped("{image: a.png}", "{lat: 1, lon: 1}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if feature.Check(d, 1) == nil {
+		t.Error("a cluster at level 1 accepts a plan")
+	}
+}
