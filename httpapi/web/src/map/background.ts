@@ -1,5 +1,6 @@
 import L from 'leaflet';
 import type { Hunt } from '../data/model';
+import { onGround, planOf } from './picture';
 
 export type Background = NonNullable<Hunt['map']>;
 
@@ -7,7 +8,17 @@ export const MAX_ZOOM = 20;
 /** Most tile servers end here. Deeper levels magnify these tiles. */
 const MAX_TILE_ZOOM = 19;
 
-export function boundsOf({ bounds = [] }: Background = {}): L.LatLngBounds | undefined {
+const planBounds = () => L.latLngBounds([-1, 0], [0, 1]);
+
+/** Shows all of a plan, below the controls. */
+export function showPlan(map: L.Map) {
+  map.fitBounds(planBounds(), { animate: false, paddingTopLeft: [4, 64], paddingBottomRight: [4, 16] });
+}
+
+export function boundsOf(map: Background = {}): L.LatLngBounds | undefined {
+  const { bounds = [], corners } = map;
+  if (planOf(map)) return planBounds();
+  if (corners) return L.latLngBounds([...corners, onGround(corners, { x: 1, y: 1 })].map(({ lat, lon }) => [lat, lon]));
   const [west = 0, south = 0, east = 0, north] = bounds;
   return north === undefined ? undefined : L.latLngBounds([south, west], [north, east]);
 }

@@ -1,8 +1,9 @@
 /** Components for Leaflet's layers. */
 
 import L from 'leaflet';
-import { createPortal, useEffect, useRef, useState, type ReactNode } from 'preact/compat';
-import { backgroundLayer, type Background } from './background';
+import { createPortal, useEffect, useLayoutEffect, useRef, useState, type ReactNode } from 'preact/compat';
+import type { Point } from '../player/geometry';
+import { backgroundLayer, boundsOf, type Background } from './background';
 
 interface LayerProps {
   map: L.Map;
@@ -55,6 +56,35 @@ export function Circle({ map, lat, lon, radius, className }: LayerProps & { radi
   return null;
 }
 
+/** The zoom level whose pixels are the units of a turned picture. */
+const UNIT_ZOOM = 18;
+
+/** A picture that is placed by three corners. The projection preserves angles, so it is turned without shearing. */
+export function TurnedPicture(props: { map: L.Map; url: string; corners: Point[]; onError?: () => void }) {
+  const { map, url, corners, onError } = props;
+  const bounds = boundsOf({ corners })!;
+  const origin = map.project(bounds.getNorthWest(), UNIT_ZOOM);
+  const pixel = (at: L.LatLngExpression) => map.project(at, UNIT_ZOOM).subtract(origin);
+  const [svg] = useState(() => L.SVG.create('svg'));
+  const [layer] = useState(() => L.svgOverlay(svg, bounds, { pane: 'tilePane', zIndex: 2, className: 'map-turned' }));
+  useEffect(() => {
+    layer.addTo(map);
+    return () => void layer.remove();
+  }, [map, layer]);
+  useLayoutEffect(() => {
+    const size = pixel(bounds.getSouthEast());
+    svg.setAttribute('viewBox', `0 0 ${size.x} ${size.y}`);
+    layer.setBounds(bounds);
+  }, [bounds.toBBoxString()]);
+
+  const [start, right, bottom] = corners.map(({ lat, lon }) => pixel([lat, lon])) as [L.Point, L.Point, L.Point];
+  const width = start.distanceTo(right) || 1;
+  const height = start.distanceTo(bottom) || 1;
+  const columns = [right.subtract(start).divideBy(width), bottom.subtract(start).divideBy(height), start];
+  const transform = `matrix(${columns.flatMap(({ x, y }) => [x, y]).join(' ')})`;
+  return createPortal(<image href={url} preserveAspectRatio="none" {...{ width, height, transform, onError }} />, svg);
+}
+
 interface BackgroundProps {
   map: L.Map;
   source: Background;
@@ -69,7 +99,7 @@ interface BackgroundProps {
 /** A hunt's tiles or picture, with their attribution. */
 export function BackgroundLayer({ map, source, allowed, urlOf, onError, onTileLoad }: BackgroundProps) {
   useEffect(() => {
-    if (!allowed) return undefined;
+    if (!allowed || source.corners) return undefined;
     let removed = false;
     const fail = () => void onError?.();
     const events = { error: fail, tileerror: fail, tileload: () => onTileLoad?.() };
@@ -82,5 +112,12 @@ export function BackgroundLayer({ map, source, allowed, urlOf, onError, onTileLo
       void loading.then((layer) => layer?.remove());
     };
   }, [map, allowed, JSON.stringify(source)]);
-  return source.attribution ? <p className="map-attribution">{source.attribution}</p> : null;
+  return (
+    <>
+      {source.image && source.corners && (
+        <TurnedPicture map={map} url={urlOf(source.image)} corners={source.corners} onError={onError} />
+      )}
+      {source.attribution && <p className="map-attribution">{source.attribution}</p>}
+    </>
+  );
 }

@@ -1,11 +1,14 @@
 /** The places of a clue: its location, and those of its answers and nudges. */
 
+import type { Background } from '../../map/background';
+import { onGround, type PlanPoint } from '../../map/picture';
 import type { Point } from '../../player/geometry';
 import { itemsOf } from './items';
 import {
   asList,
   asNumber,
   asObject,
+  asText,
   getIn,
   isObject,
   setIn,
@@ -137,6 +140,39 @@ export function placeClue(clue: JsonObject, to: Point): JsonObject {
   const place = (answer: Json) =>
     isObject(answer) && answer.kind === 'geo' && !answer.polygon ? { ...answer, ...to } : answer;
   return { ...clue, location: { ...asObject(clue.location), ...to }, answers: asList(clue.answers).map(place) };
+}
+
+export function backgroundOf(document: JsonObject): Background {
+  const map = asObject(document.map);
+  const corners = asList(map.corners).flatMap((corner) => pointOf(corner) ?? []);
+  return {
+    tiles: asText(map.tiles),
+    pmtiles: asText(map.pmtiles),
+    image: asText(map.image),
+    attribution: asText(map.attribution),
+    bounds: asList(map.bounds).flatMap((edge) => asNumber(edge) ?? []),
+    corners: corners.length === 3 ? corners : undefined,
+  };
+}
+
+export function planPointOf(clue: JsonObject): PlanPoint | undefined {
+  const { x, y } = asObject(clue.location);
+  return typeof x === 'number' && typeof y === 'number' ? { x, y } : undefined;
+}
+
+/** Puts a clue's pin on the plan, which cannot show a search area. */
+export function placeOnPlan(clue: JsonObject, to: PlanPoint): JsonObject {
+  const old = asObject(clue.location);
+  const show = old.show === 'area' ? undefined : old.show;
+  return { ...clue, location: { ...old, ...to, show, radius_m: undefined, center: undefined } };
+}
+
+/** Replaces a clue's place on a plan with its coordinates, once the plan has corners. */
+export function placeOnGround(clue: JsonObject, corners: Point[]): JsonObject {
+  const point = planPointOf(clue);
+  if (!point) return clue;
+  const location = { ...asObject(clue.location), x: undefined, y: undefined };
+  return placeClue({ ...clue, location }, pointsOf(clue)[0] ?? rounded(onGround(corners, point)));
 }
 
 /** Sets the radius of a circle. A search area loses its center, which may no longer fit. */

@@ -2,8 +2,10 @@ import L from 'leaflet';
 import { useEffect, useState } from 'preact/compat';
 import { format } from '../../i18n';
 import { live } from '../../i18n/console';
+import { showPlan } from '../../map/background';
 import { MapCanvas, MapControls, showBounds } from '../../map/canvas';
 import { BackgroundLayer, Marker } from '../../map/layers';
+import { planOf } from '../../map/picture';
 import { Link } from '../../ui/router';
 import { allowTiles, defaultMap, mediaUrl, useHunt, useNow } from '../data';
 import type { TeamProgress } from './cells';
@@ -24,7 +26,15 @@ const MAX_LABELS = 15;
 
 type Placed = TeamProgress & { check_in: { lat: number; lon: number } };
 
-export const hasPlace = (team: TeamProgress): team is Placed => team.check_in?.lat !== undefined;
+/** Returns a function that places a team on the map, if it can. On a plan, a team is at the pin of its last clue. */
+export function usePlaced(): (team: TeamProgress) => Placed | undefined {
+  const plan = planOf(useHunt().map);
+  const { byId } = useClues();
+  return (team) => {
+    const at = plan ? byId.get(team.check_in?.clue ?? '')?.location : team.check_in;
+    return at?.lat === undefined ? undefined : ({ ...team, check_in: { ...team.check_in, ...at } } as Placed);
+  };
+}
 
 const minutesSince = (at: string, now: number) => Math.max(0, Math.floor((now - Date.parse(at)) / 60_000));
 
@@ -49,13 +59,17 @@ function groupsOf(map: L.Map, teams: Placed[]): Placed[][] {
 export function CheckInMap({ teams, focus }: { teams: TeamProgress[]; focus?: { team: TeamProgress } }) {
   const [hunt, now] = [useHunt(), useNow(10_000)];
   const stations = useClues().clues.filter(({ location }) => location);
-  const placed = teams.filter(hasPlace);
+  const plan = planOf(hunt.map);
+  const place = usePlaced();
+  const placed = teams.flatMap((team) => place(team) ?? []);
+  const focused = focus && place(focus.team);
   const [map, setMap] = useState<L.Map>();
   const [, setZoom] = useState(0);
   const [selectedTeam, select] = useState<string>();
   const background = hunt.map?.tiles || hunt.map?.image || hunt.map?.pmtiles ? hunt.map : defaultMap;
 
   function fit(map: L.Map, everything: boolean) {
+    if (plan) return showPlan(map);
     const places = stations.map(({ location }) => location!);
     const toLatLng = ({ lat, lon }: (typeof places)[number]) => L.latLng(lat, lon);
     const course = places.map(toLatLng);
@@ -72,19 +86,19 @@ export function CheckInMap({ teams, focus }: { teams: TeamProgress[]; focus?: { 
   }
 
   // The focused team may be missing from a report that is cut off.
-  if (focus && hasPlace(focus.team) && !placed.some(({ team }) => team === focus.team.team)) placed.push(focus.team);
+  if (focused && !placed.some(({ team }) => team === focused.team)) placed.push(focused);
   useEffect(() => {
-    if (!map || !focus || !hasPlace(focus.team)) return;
-    map.setView([focus.team.check_in.lat, focus.team.check_in.lon], Math.max(map.getZoom(), 16));
+    if (!map || !focused) return;
+    map.setView([focused.check_in.lat, focused.check_in.lon], Math.max(map.getZoom(), 16));
     map.getContainer().scrollIntoView({ block: 'nearest' });
-    select(focus.team.team);
+    select(focused.team);
   }, [map, focus]);
 
   const groups = map ? groupsOf(map, placed) : [];
   const selected = groups.find((group) => group.some(({ team }) => team === selectedTeam));
   return (
     <div className="map checkins">
-      <MapCanvas label={t.title} onCreate={setUp} />
+      <MapCanvas label={t.title} plan={plan && mediaUrl(hunt.id, plan)} onCreate={setUp} />
       {map && (
         <>
           {stations.map(({ id, title, location }) => (
@@ -141,7 +155,7 @@ function Selection({ teams, now }: { teams: Placed[]; now: number }) {
           </Link>
           <div className="facts numeric">
             <span>{ago(at, now)}</span>
-            <span dir="ltr">{`${lat.toFixed(5)}, ${lon.toFixed(5)}`}</span>
+            {!planOf(hunt.map) && <span dir="ltr">{`${lat.toFixed(5)}, ${lon.toFixed(5)}`}</span>}
             {!!accuracy_m && <span>± {format.distance(accuracy_m)}</span>}
           </div>
         </li>

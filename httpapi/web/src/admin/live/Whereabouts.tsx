@@ -2,6 +2,7 @@ import { MapPin, MapPinOff } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import { format } from '../../i18n';
 import { live } from '../../i18n/console';
+import { planOf } from '../../map/picture';
 import { IconButton } from '../../ui/Button';
 import { Chip } from '../../ui/Callout';
 import { Empty } from '../../ui/Empty';
@@ -9,7 +10,7 @@ import { Link } from '../../ui/router';
 import { useHunt, useNow, type Live } from '../data';
 import { Loaded, Panel } from '../ui';
 import type { TeamProgress } from './cells';
-import { ago, CheckInMap, hasPlace } from './CheckInMap';
+import { ago, CheckInMap, usePlaced } from './CheckInMap';
 import { useClues } from './clues';
 import { DivisionSelect, useProgress, type DivisionProps, type Progress } from './progress';
 
@@ -20,6 +21,7 @@ const MAX_LISTED = 100;
 export default function Whereabouts({ progress, division, setDivision }: DivisionProps & { progress: Live<Progress> }) {
   const hunt = useHunt();
   const { clues } = useClues();
+  const place = usePlaced();
   const [focus, setFocus] = useState<{ team: TeamProgress }>();
   const onShow = (team: TeamProgress) => setFocus({ team });
   return (
@@ -31,8 +33,8 @@ export default function Whereabouts({ progress, division, setDivision }: Divisio
         {({ progress: teams, more }) => (
           <div className="live-split map-first">
             <Panel title={t.title} hint={more ? `${t.help} ${t.truncated({ n: teams.length })}` : t.help} flush>
-              {teams.some(hasPlace) || clues.some(({ location }) => location) ? (
-                <CheckInMap teams={teams} focus={focus} />
+              {teams.some(place) || clues.some(({ location }) => location) ? (
+                <CheckInMap key={planOf(hunt.map)} teams={teams} focus={focus} />
               ) : (
                 <Empty icon={MapPinOff} title={t.none}>
                   {t.noneHelp}
@@ -71,6 +73,7 @@ function TeamList(props: { teams: TeamProgress[]; more?: number; onShow: (team: 
   const { teams, more = 0, onShow } = props;
   const [hunt, now] = [useHunt(), useNow(10_000)];
   const { titleOf } = useClues();
+  const placed = usePlaced();
   function seen({ check_in }: TeamProgress): string {
     if (!check_in) return t.never;
     const { source, clue, at } = check_in;
@@ -90,7 +93,7 @@ function TeamList(props: { teams: TeamProgress[]; more?: number; onShow: (team: 
             </div>
             <div className="facts">{seen(team)}</div>
           </div>
-          {hasPlace(team) && (
+          {placed(team) && (
             <IconButton
               variant="quiet"
               icon={MapPin}

@@ -1,4 +1,5 @@
 import { useMemo } from 'preact/compat';
+import { onPlan, planOf } from '../../map/picture';
 import { textOf, useHunt, type Schemas } from '../data';
 
 export interface ClueSummary {
@@ -8,6 +9,7 @@ export interface ClueSummary {
   typed: boolean;
   /** Whether any one answer solves it, so that a typed one can be accepted. */
   single: boolean;
+  /** In the coordinates of the hunt's map, which may be a plan. */
   location?: { lat: number; lon: number };
 }
 
@@ -15,11 +17,12 @@ const typedKinds = ['text', 'regex', 'number'];
 
 /** Returns the current hunt's clues in order, and a function that names any clue, even a removed one. */
 export function useClues() {
-  const { id, version, document } = useHunt();
+  const { id, version, document, map } = useHunt();
   return useMemo(() => {
     const stations = new Map(document?.stations?.map((station) => [station.id, station]));
     // A location without coordinates has those of the clue's station.
     function placeOf(location: Schemas['DocumentLocation'], answers: Schemas['DocumentAnswer'][]) {
+      if (planOf(map)) return onPlan(location);
       const named = answers.map((answer) =>
         typeof answer === 'object' ? stations.get(answer.station ?? '') : undefined,
       );

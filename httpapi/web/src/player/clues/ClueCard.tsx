@@ -55,8 +55,15 @@ export function useSeenClues() {
   return useTeamValue<string[]>('seen', []);
 }
 
+interface Props {
+  clues: Clue[];
+  position?: Position;
+  /** The numbers of the clues' pins, which replace their icons. */
+  numbers?: Map<string, number>;
+}
+
 /** A list of links to clues. With a position, open clues show the way to their place. */
-export function ClueCards({ clues, position }: { clues: Clue[]; position?: Position }) {
+export function ClueCards({ clues, position, numbers }: Props) {
   const { hunt, timeline, clues: all, phase } = usePlay();
   const [seen] = useSeenClues();
   const path = usePath();
@@ -72,6 +79,7 @@ export function ClueCards({ clues, position }: { clues: Clue[]; position?: Posit
       {clues.map((clue) => {
         const { icon: Icon, tone } = clueStyle(clue);
         const points = clue.value;
+        const number = !clue.finish && numbers?.get(clue.id);
         const to = `clues/${clue.id}`;
         return (
           <li key={clue.id}>
@@ -82,7 +90,7 @@ export function ClueCards({ clues, position }: { clues: Clue[]; position?: Posit
               aria-current={to === path ? 'page' : undefined}
             >
               <span className={`stone tone-${tone}`}>
-                <Icon />
+                {number ? <strong>{format.number(number)}</strong> : <Icon />}
               </span>
               <span className="grow">
                 <bdi className="clue-card-title">{clue.title}</bdi>

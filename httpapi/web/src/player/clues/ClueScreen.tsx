@@ -15,7 +15,7 @@ import { Bonus, kindLabel, useSeenClues } from './ClueCard';
 import { Rounds } from './ClueList';
 import { PlacePanel } from './Direction';
 import { Hints } from './Hints';
-import { isOpen, placeOf } from './summary';
+import { hasPin, isOpen, placeOf } from './summary';
 
 const wideScreen = matchMedia('(min-width: 64rem)');
 
@@ -81,7 +81,7 @@ export function ClueBody({ clue }: { clue: Clue }) {
           ))}
         </ul>
       )}
-      {place && isOpen(clue) && phase !== 'ended' && <PlacePanel clue={clue} place={place} />}
+      {hasPin(clue) && isOpen(clue) && phase !== 'ended' && <PlacePanel clue={clue} place={place} />}
       <Answer clue={clue} />
       {clue.solution && (
         <section className="card stack tight">

@@ -1,24 +1,26 @@
-import { LocateFixed, Map, MapPin, Navigation2 } from 'lucide-preact';
+import { Compass, ExternalLink, LocateFixed, Map, MapPin, Navigation2 } from 'lucide-preact';
 import { useState } from 'preact/compat';
 import type { Clue, Position } from '../../data';
 import { format, t } from '../../i18n';
-import { IconButton } from '../../ui/Button';
+import { Button, IconButton } from '../../ui/Button';
 import { Alert } from '../../ui/Callout';
 import { Link } from '../../ui/router';
+import { compassAccess, useHeading } from '../device/compass';
 import { COARSE_ACCURACY_M } from '../device/locator';
 import { locator, usePosition } from '../device/position';
 import { bearing, compassPoint, distance } from '../geometry';
 import type { Place } from './summary';
 
-/** The distance and the bearing to a place. The arrow is drawn with north at the top, like the map. */
+/** The distance and the bearing to a place. The arrow turns with the phone; without a compass, north is at the top. */
 export function Direction({ from, to }: { from: Position; to: Place }) {
+  const heading = useHeading();
   const meters = distance(from, to);
   if (meters <= to.radius)
     return <span className="direction here">{to.area ? t.position.inArea : t.position.arrived}</span>;
   const degrees = bearing(from, to);
   return (
     <span className="direction">
-      <Navigation2 style={{ rotate: `${degrees}deg` }} />
+      <Navigation2 data-compass={heading !== undefined} style={{ rotate: `${degrees - (heading ?? 0)}deg` }} />
       {t.position.away({
         distance: format.distance(meters),
         direction: Object.values(t.position.directions)[compassPoint(degrees)] ?? '',
@@ -27,9 +29,28 @@ export function Direction({ from, to }: { from: Position; to: Place }) {
   );
 }
 
-/** The way to an open clue's place. */
-export function PlacePanel({ clue, place }: { clue: Clue; place: Place }) {
-  const { fix, allowed, error } = usePosition(true);
+/** Returns a link that opens a place in the phone's maps app. Android lets the player choose one (RFC 5870). */
+function mapsLink({ lat, lon }: Place): string {
+  const at = `${lat},${lon}`;
+  if (/Android/.test(navigator.userAgent)) return `geo:${at}?q=${at}`;
+  if (/Mac OS/.test(navigator.userAgent)) return `https://maps.apple.com/?daddr=${at}&dirflg=w`;
+  return `https://www.openstreetmap.org/?mlat=${lat}&mlon=${lon}&zoom=17`;
+}
+
+function CompassButton() {
+  const [permission, setPermission] = useState<string>();
+  if (useHeading(permission) !== undefined || permission || !compassAccess?.requestPermission) return null;
+  const ask = () => compassAccess!.requestPermission!().then(setPermission, () => setPermission('denied'));
+  return (
+    <Button variant="quiet" icon={Compass} onClick={ask}>
+      {t.position.useCompass}
+    </Button>
+  );
+}
+
+/** The way to an open clue's pin. One that is only on a plan has no place. */
+export function PlacePanel({ clue, place }: { clue: Clue; place?: Place }) {
+  const { fix, allowed, error } = usePosition(!!place);
   // A check-in explains its own failure, so an error appears here only after a tap here.
   const [asked, setAsked] = useState(false);
   function ask() {
@@ -39,14 +60,14 @@ export function PlacePanel({ clue, place }: { clue: Clue; place: Place }) {
   return (
     <div className="stack tight">
       <div className="place row">
-        {!fix && <MapPin />}
+        {!(fix && place) && <MapPin />}
         <div className="grow">
           <strong>
-            {fix ? <Direction from={fix} to={place} /> : place.area ? t.position.area : t.position.marked}
+            {fix && place ? <Direction from={fix} to={place} /> : place?.area ? t.position.area : t.position.marked}
           </strong>
-          {!error && <PositionStatus />}
+          {place && !error && <PositionStatus />}
         </div>
-        {!allowed && <IconButton icon={LocateFixed} label={t.position.show} onClick={ask} />}
+        {place && !allowed && <IconButton icon={LocateFixed} label={t.position.show} onClick={ask} />}
         <Link
           to={`map/${clue.id}`}
           className="button secondary square"
@@ -56,6 +77,14 @@ export function PlacePanel({ clue, place }: { clue: Clue; place: Place }) {
           <Map />
         </Link>
       </div>
+      {place && (
+        <div className="place-links row wrap">
+          {fix && <CompassButton />}
+          <a className="button quiet" href={mapsLink(place)} target="_blank" rel="noreferrer">
+            <ExternalLink /> {t.position.openInMaps}
+          </a>
+        </div>
+      )}
       <Alert>{asked && error ? t.position.errors[error] : undefined}</Alert>
     </div>
   );

@@ -16,6 +16,11 @@ export function placeOf({ location }: Clue): Place | undefined {
   return { lat: location.lat, lon: location.lon, radius: location.radius_m ?? 0, area: location.show === 'area' };
 }
 
+/** Whether the clue is marked on the map or on the plan. */
+export function hasPin({ location }: Clue): boolean {
+  return (location?.lat ?? location?.x) !== undefined;
+}
+
 /** Whether a guess at the clue can still succeed. */
 export function isOpen(clue: Clue): boolean {
   return clue.state === 'open' && clue.attempts_left !== 0;

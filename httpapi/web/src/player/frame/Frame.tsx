@@ -1,10 +1,11 @@
-import { useRef, type ReactNode } from 'preact/compat';
+import { lazy, Suspense, useRef, type ReactNode } from 'preact/compat';
 import { t } from '../../i18n';
 import { Button } from '../../ui/Button';
 import { Mark } from '../../ui/Mark';
 import { usePath } from '../../ui/router';
+import { placeOf } from '../clues/summary';
 import { FinishQuestion } from '../guess/Finish';
-
+import { usePlay } from '../usePlay';
 import { Banners } from './Banners';
 import { Boundary } from './Boundary';
 import { ConnectionButton } from './ConnectionButton';
@@ -13,9 +14,13 @@ import { News } from './News';
 import { Score, TimeLeft } from './Status';
 import { Tabs } from './Tabs';
 
+// The game goes on if it cannot be loaded.
+const Arrivals = lazy(() => import('../map/Arrivals').catch(() => ({ default: () => null })));
+
 /** What surrounds every screen of a team: the status bar, the tabs, and news. */
 export function Frame({ children }: { children: ReactNode }) {
   const [section] = usePath().split('/');
+  const { clues, phase } = usePlay();
   const main = useRef<HTMLElement>(null);
   return (
     <>
@@ -34,6 +39,7 @@ export function Frame({ children }: { children: ReactNode }) {
         <Boundary key={section}>{children}</Boundary>
         <News />
         <FinishQuestion />
+        <Suspense fallback={null}>{phase === 'playing' && clues.some(placeOf) && <Arrivals />}</Suspense>
       </main>
     </>
   );

@@ -1,5 +1,6 @@
 import { MapPinOff } from 'lucide-preact';
 import { t } from '../../i18n';
+import { planOf } from '../../map/picture';
 import { Empty } from '../../ui/Empty';
 import { ClueCards } from '../clues/ClueCard';
 import { PositionStatus } from '../clues/Direction';
@@ -7,37 +8,59 @@ import { isOpen, placeOf } from '../clues/summary';
 import { usePosition } from '../device/position';
 import { Title } from '../frame/Title';
 import { distance } from '../geometry';
+import { useCell } from '../storage';
 import { usePlay } from '../usePlay';
 import { MapView } from './MapView';
 import './map.css';
+import { pinsOf } from './pins';
+import { keepAwake, signalArrival } from './settings';
 
 /** The map, and the same places as a list, nearest first. It is loaded on demand. */
 export default function MapScreen({ focus }: { focus?: string }) {
   const { hunt, clues } = usePlay();
-  const { fix } = usePosition(true);
-  const pins = clues.flatMap((clue) => {
-    const place = placeOf(clue);
-    return place ? [{ clue, place }] : [];
-  });
+  const plan = planOf(hunt.map);
+  const { fix: measured } = usePosition(!plan);
+  const fix = plan ? undefined : measured;
+  const pins = pinsOf(clues, !!plan);
+  const numbers = new Map(pins.map(({ clue, number }) => [clue.id, number]));
   const open = pins.filter(({ clue }) => isOpen(clue));
   if (fix) open.sort((a, b) => distance(fix, a.place) - distance(fix, b.place));
   return (
     <div className="map-screen">
       <Title className="visually-hidden">{t.map.title}</Title>
-      <MapView pins={pins} background={hunt.map} position={fix} focus={focus} />
+      <MapView key={plan} pins={pins} background={hunt.map} position={fix} focus={focus} />
       <section className="map-list stack form">
         <div>
           <h2>{t.map.places}</h2>
-          <PositionStatus />
+          {!plan && <PositionStatus />}
         </div>
         {open.length > 0 ? (
-          <ClueCards clues={open.map(({ clue }) => clue)} position={fix} />
+          <ClueCards clues={open.map(({ clue }) => clue)} position={fix} numbers={numbers} />
         ) : (
           <Empty icon={MapPinOff} title={t.map.none}>
             {t.map.noneHelp}
           </Empty>
         )}
+        {clues.some(placeOf) && <Settings />}
       </section>
+    </div>
+  );
+}
+
+function Settings() {
+  const [signal, setSignal] = useCell(signalArrival);
+  const [awake, setAwake] = useCell(keepAwake);
+  return (
+    <div className="map-settings">
+      {usePlay().hunt.auto_check_in && <p className="muted small">{t.map.autoCheckIn}</p>}
+      <label className="row">
+        <input type="checkbox" checked={signal} onChange={() => setSignal(!signal)} /> {t.map.signal}
+      </label>
+      {'wakeLock' in navigator && (
+        <label className="row">
+          <input type="checkbox" checked={awake} onChange={() => setAwake(!awake)} /> {t.map.keepAwake}
+        </label>
+      )}
     </div>
   );
 }

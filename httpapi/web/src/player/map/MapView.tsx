@@ -2,19 +2,17 @@ import L from 'leaflet';
 import { LocateFixed, Navigation2 } from 'lucide-preact';
 import { Fragment, useEffect, useMemo, useState } from 'preact/compat';
 import { mediaUrl, useConnection, useGame, type Clue, type Position } from '../../data';
-import { t } from '../../i18n';
-import { boundsOf, type Background } from '../../map/background';
+import { format, t } from '../../i18n';
+import { boundsOf, showPlan, type Background } from '../../map/background';
 import { MapCanvas, MapControls, showBounds } from '../../map/canvas';
 import { BackgroundLayer, Circle, Marker } from '../../map/layers';
+import { planOf } from '../../map/picture';
 import { Button, IconButton } from '../../ui/Button';
 import { ClueCards, clueStyle } from '../clues/ClueCard';
-import { isOpen, type Place } from '../clues/summary';
+import { isOpen } from '../clues/summary';
+import { useHeading } from '../device/compass';
 import { locator } from '../device/position';
-
-export interface Pin {
-  clue: Clue;
-  place: Place;
-}
+import type { Pin } from './pins';
 
 interface Props {
   pins: Pin[];
@@ -33,6 +31,7 @@ export function MapView({ pins, background, position, focus }: Props) {
   const [map, setMap] = useState<L.Map>();
   const [selectedId, select] = useState(focus);
   const [centering, setCentering] = useState(false);
+  const plan = planOf(background);
   const selected = pins.find(({ clue }) => clue.id === selectedId);
   const labeled = pins.filter(({ clue }) => isOpen(clue)).length <= MAX_LABELS;
 
@@ -55,11 +54,11 @@ export function MapView({ pins, background, position, focus }: Props) {
 
   return (
     <div className="map">
-      <MapCanvas label={t.map.title} onCreate={setUp} />
+      <MapCanvas label={t.map.title} plan={plan && mediaUrl(plan)} onCreate={setUp} />
       {map && (
         <>
           {background && <HuntBackground key={JSON.stringify(background)} map={map} source={background} />}
-          {pins.map(({ clue, place }) => (
+          {pins.map(({ clue, place, number }) => (
             <Fragment key={clue.id}>
               {isOpen(clue) && place.radius > 0 && (
                 <Circle map={map} {...place} className={place.area ? 'map-area' : 'map-radius'} />
@@ -67,6 +66,7 @@ export function MapView({ pins, background, position, focus }: Props) {
               <Marker map={map} {...place} layer={clue.id === selectedId ? 2 : Number(isOpen(clue))}>
                 <PinButton
                   clue={clue}
+                  number={number}
                   area={place.area}
                   labeled={labeled}
                   selected={clue.id === selectedId}
@@ -79,15 +79,18 @@ export function MapView({ pins, background, position, focus }: Props) {
             <>
               <Circle map={map} {...position} radius={position.accuracy_m} className="map-accuracy" />
               <Marker map={map} {...position} layer={3}>
+                <Heading />
                 <span className="map-you" role="img" aria-label={t.map.you} />
               </Marker>
             </>
           )}
-          <span className="map-north" aria-hidden="true">
-            <Navigation2 /> {t.map.north}
-          </span>
+          {!plan && (
+            <span className="map-north" aria-hidden="true">
+              <Navigation2 /> {t.map.north}
+            </span>
+          )}
           <MapControls map={map} onFit={() => fit(map, pins, background, position)}>
-            <IconButton icon={LocateFixed} label={t.map.locate} onClick={locate} />
+            {!plan && <IconButton icon={LocateFixed} label={t.map.locate} onClick={locate} />}
           </MapControls>
           <div className="map-selection" aria-live="polite">
             {selected && <ClueCards clues={[selected.clue]} position={position} />}
@@ -133,8 +136,20 @@ function HuntBackground({ map, source }: { map: L.Map; source: Background }) {
   );
 }
 
-function PinButton(props: { clue: Clue; area: boolean; labeled: boolean; selected: boolean; onClick: () => void }) {
-  const { clue, area, labeled, selected, onClick } = props;
+function Heading() {
+  const heading = useHeading();
+  return heading === undefined ? null : <span className="map-heading" style={{ rotate: `${heading}deg` }} />;
+}
+
+function PinButton(props: {
+  clue: Clue;
+  number: number;
+  area: boolean;
+  labeled: boolean;
+  selected: boolean;
+  onClick: () => void;
+}) {
+  const { clue, number, area, labeled, selected, onClick } = props;
   const { icon: Icon } = clueStyle(clue);
   return (
     <button
@@ -145,7 +160,7 @@ function PinButton(props: { clue: Clue; area: boolean; labeled: boolean; selecte
       onClick={onClick}
     >
       <span className="pin-head">
-        <Icon />
+        {isOpen(clue) && !clue.finish ? <span aria-hidden="true">{format.number(number)}</span> : <Icon />}
       </span>
       <span className={selected || (labeled && isOpen(clue)) ? 'pin-label' : 'visually-hidden'}>{clue.title}</span>
     </button>
@@ -154,6 +169,7 @@ function PinButton(props: { clue: Clue; area: boolean; labeled: boolean; selecte
 
 /** Shows the pins, and the player unless that would shrink them to a dot. Without pins it shows the background. */
 function fit(map: L.Map, pins: Pin[], background?: Background, position?: Position) {
+  if (planOf(background)) return showPlan(map);
   const around = (lat: number, lon: number, radius = 0) => L.latLng(lat, lon).toBounds(2 * radius);
   const boxes = pins.map(({ place }) => around(place.lat, place.lon, place.radius));
   const places = boxes.length > 0 ? boxes.reduce((all, box) => all.extend(box)) : boundsOf(background);

@@ -5,7 +5,7 @@ import { editor as catalog } from '../../../i18n/console';
 import { Button } from '../../../ui/Button';
 import { asNumber, asObject, isObject, type Cursor, type JsonObject, type Value } from '../json';
 import { itemsOf, newHintId, removeHint, titleOf } from '../items';
-import { DEFAULT_AREA_M, formatPoint, placeClue, pointsOf, withRadius } from '../places';
+import { DEFAULT_AREA_M, formatPoint, placeClue, planPointOf, pointsOf, withRadius } from '../places';
 import { placedStation, stationsOf } from '../stations';
 import { Answers, Nudges } from './Answers';
 import { Attempts } from './Attempts';
@@ -145,6 +145,21 @@ function Place({ clue, station }: { clue: Cursor; station?: JsonObject }) {
   const atStation = station && location.value !== undefined && !point ? titleOf(station) : '';
   const summary = formatPoint(point) || atStation || catalog.place.none;
   const shown = show.with(show.value === 'exact' ? undefined : show.value, setShow);
+  const remove = (
+    <Button className="editor-add" onClick={() => location.set(undefined)}>
+      {catalog.place.remove}
+    </Button>
+  );
+  if (planPointOf(asObject(clue.value)) && !point) {
+    const options = Object.entries(catalog.place.shows).filter(([value]) => value !== 'area');
+    return (
+      <f.Section title={catalog.place.title} of={[location]} summary={catalog.place.onPlan}>
+        <GroupProblems at={location} />
+        <f.SelectField at={shown} label={catalog.place.show} options={options} />
+        {remove}
+      </f.Section>
+    );
+  }
   return (
     <f.Section title={catalog.place.title} of={[location]} summary={summary}>
       {station && location.value === undefined && (
@@ -177,9 +192,7 @@ function Place({ clue, station }: { clue: Cursor; station?: JsonObject }) {
             unit={catalog.units.meters}
             placeholder={catalog.place.anywhere}
           />
-          <Button className="editor-add" onClick={() => location.set(undefined)}>
-            {catalog.place.remove}
-          </Button>
+          {remove}
         </>
       )}
     </f.Section>

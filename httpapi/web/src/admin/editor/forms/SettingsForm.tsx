@@ -71,7 +71,7 @@ export function SettingsForm({ hunt }: { hunt: Cursor }) {
         )}
       </f.Section>
       <Privacy hunt={hunt} />
-      <Background at={hunt.at('map')} />
+      <Background at={hunt.at('map')} autoCheckIn={hunt.at('auto_check_in')} />
       <f.Advanced>
         <Ranking at={hunt.at('ranking').optional} precision={hunt.at('time_precision')} />
         <Attempts at={hunt.at('attempts')} />
@@ -199,8 +199,8 @@ const EDGES = ['west', 'south', 'east', 'north'] as const;
 /** Two corners, each in the order in which map applications show coordinates. */
 const CORNERS = ['north', 'west', 'south', 'east'] as const;
 
-function Background({ at }: { at: Cursor }) {
-  const { tiles, pmtiles, image } = asObject(at.value);
+function Background({ at, autoCheckIn }: { at: Cursor; autoCheckIn: Cursor }) {
+  const { tiles, pmtiles, image, corners } = asObject(at.value);
   const stored = image ? 'image' : pmtiles ? 'pmtiles' : tiles === defaultMap.tiles ? 'streets' : tiles ? 'tiles' : '';
   // A kind whose file or address is still missing cannot be told from the document.
   const [chosen, choose] = useState('');
@@ -212,7 +212,7 @@ function Background({ at }: { at: Cursor }) {
   const map = at.optional;
   const bounds = map.at('bounds').view(
     (value) => EDGES.map((_, i) => asList(value)[i] ?? ''),
-    (value) => value,
+    (value) => (asList(value).every((edge) => edge === '') ? undefined : value),
   );
   // An emptied edge keeps its place in the list.
   const edge = (i: number) =>
@@ -243,8 +243,9 @@ function Background({ at }: { at: Cursor }) {
           <GroupProblems at={map.at(kind)} />
         </>
       )}
-      {kind === 'image' && (
-        <>
+      <GroupProblems at={map.at('corners')} />
+      {kind === 'image' && !corners && (
+        <f.More of={[map.at('bounds')]}>
           <f.Columns>
             {CORNERS.map((name) => (
               <f.NumberField
@@ -257,9 +258,11 @@ function Background({ at }: { at: Cursor }) {
             ))}
           </f.Columns>
           <GroupProblems at={bounds} />
-        </>
+        </f.More>
       )}
       {kind && kind !== 'streets' && <f.TextField at={map.at('attribution')} label={words.attribution} />}
+      <f.Toggle at={autoCheckIn} label={words.autoCheckIn} />
+      {!!autoCheckIn.value && <p className="muted small">{words.autoCheckInHelp}</p>}
     </f.Section>
   );
 }

@@ -1,32 +1,31 @@
 import L from 'leaflet';
-import { Crosshair, LocateFixed, MapPin, MapPinPlus, Move, Pencil, Search } from 'lucide-preact';
+import { Crosshair, ImageUp, MapPin, MapPinPlus, Move, Pencil, Scaling, Search } from 'lucide-preact';
 import { use, useCallback, useEffect, useState } from 'preact/compat';
 import { t } from '../../../i18n';
 import { editor as catalog } from '../../../i18n/console';
-import { boundsOf, type Background } from '../../../map/background';
+import { boundsOf } from '../../../map/background';
 import { MapCanvas, MapControls, PLACE_ZOOM, showBounds } from '../../../map/canvas';
 import { BackgroundLayer } from '../../../map/layers';
+import { planOf } from '../../../map/picture';
 import { Button } from '../../../ui/Button';
 import { Alert } from '../../../ui/Callout';
-import { Field } from '../../../ui/Field';
-import { Form } from '../../../ui/Form';
 import { MediaUrl } from '../../../ui/MediaUrl';
 import { allowTiles, defaultMap } from '../../data';
 import { Menu, Select } from '../../ui';
+import { UploadButton } from '../forms/media';
 import { useLocate } from '../forms/place';
-import { asList, asNumber, asObject, asText, type JsonObject } from '../json';
+import { asList, type JsonObject } from '../json';
 import { groups, idOf, insert, itemsOf, mapItems, newId, titleOf } from '../items';
 import * as places from '../places';
 import { cluesAt, moveAllPlaces, moveStation, namesStation, placedStation, stationsOf } from '../stations';
 import type { ViewProps } from '../Workspace';
-import { SharedStation, Station, toPoint } from './layers';
+import { AlignView } from './AlignView';
+import { FindPlace } from './FindPlace';
+import { MAX_LABELS, SharedStation, Station, toPoint, useTap } from './layers';
+import { PlanView } from './PlanView';
 
 /** Below this zoom a tap is too coarse for a station, and zooms in instead. */
 const MIN_TAP_ZOOM = 13;
-/** With more pins than this, their titles would cover each other. */
-const MAX_LABELS = 12;
-/** Any fix will do to find the right town, in meters. */
-const ANY_ACCURACY_M = 50_000;
 
 type StationKind = keyof typeof places.stationKinds | 'shared';
 
@@ -43,20 +42,34 @@ function extentOf(document: JsonObject): L.LatLngBounds | undefined {
   return points.length > 0 ? L.latLngBounds(points.map(({ lat, lon }) => [lat, lon])) : undefined;
 }
 
-function backgroundOf(document: JsonObject): Background {
-  const { tiles, pmtiles, image, bounds, attribution } = asObject(document.map);
-  const edges = asList(bounds).flatMap((edge) => asNumber(edge) ?? []);
-  const [url, archive, picture, credit] = [tiles, pmtiles, image, attribution].map(asText);
-  return { tiles: url, pmtiles: archive, image: picture, attribution: credit, bounds: edges };
-}
-
 function fit(map: L.Map, document: JsonObject) {
-  const bounds = extentOf(document) ?? boundsOf(backgroundOf(document));
+  const bounds = extentOf(document) ?? boundsOf(places.backgroundOf(document));
   if (bounds) showBounds(map, bounds, { top: 110, side: 50, bottom: 60 });
   else map.setView([25, 0], 1);
 }
 
-export default function MapView({ hunt, editor, document, saved, clue: selected, round, select }: ViewProps) {
+export default function MapView(props: ViewProps) {
+  const { hunt, editor, document } = props;
+  const [aligning, setAligning] = useState(false);
+  const background = places.backgroundOf(document);
+  const plan = planOf(background);
+  function align() {
+    views.delete(hunt); // the picture may end up elsewhere
+    setAligning(true);
+  }
+  if (aligning && background.image) {
+    return <AlignView {...{ editor, background }} stations={extentOf(document)} onClose={() => setAligning(false)} />;
+  }
+  return plan ? (
+    <PlanView key={plan} {...props} plan={plan} onAlign={align} />
+  ) : (
+    <WorldView {...props} onAlign={align} />
+  );
+}
+
+/** A map with coordinates. */
+function WorldView(props: ViewProps & { onAlign: () => void }) {
+  const { hunt, editor, document, saved, clue: selected, round, select, onAlign } = props;
   const [map, setMap] = useState<L.Map>();
   /** Whether a tap is precise enough for a station. */
   const [close, setClose] = useState(true);
@@ -66,7 +79,7 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
   const here = useLocate();
 
   const mediaUrl = use(MediaUrl);
-  const background = backgroundOf(document);
+  const background = places.backgroundOf(document);
   // The policy of the page can only name the tile server of the saved hunt.
   const allowed = allowTiles(background.tiles, saved);
   const [failed, setFailed] = useState(false);
@@ -96,7 +109,6 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
   }
 
   function setUp(map: L.Map) {
-    map.doubleClickZoom.disable(); // a double tap would add stations while it zooms
     const last = views.get(hunt);
     map.on('moveend', () => {
       views.set(hunt, { center: map.getCenter(), zoom: map.getZoom() });
@@ -134,15 +146,7 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
     editor.edit((latest) => moveAllPlaces(moved(latest), shift));
   }
 
-  useEffect(() => {
-    function onClick({ latlng, originalEvent: { target, detail } }: L.LeafletMouseEvent) {
-      if (detail > 1 || (target as Element).closest('.leaflet-marker-icon')) return;
-      if (close) drop(toPoint(latlng));
-      else map!.setView(latlng, map!.getZoom() + 3);
-    }
-    map?.on('click', onClick);
-    return () => void map?.off('click', onClick);
-  });
+  useTap(map, (at) => (close ? drop(toPoint(at)) : map!.setView(at, map!.getZoom() + 3)));
 
   useEffect(() => {
     if (map && pin && !map.getBounds().contains([pin.lat, pin.lon])) map.panTo([pin.lat, pin.lon], { animate: false });
@@ -169,6 +173,7 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
               onSelect: () => drop(toPoint(map!.getCenter())),
             },
             close && placed > 0 && { label: catalog.map.moveAll, icon: Move, onSelect: moveAll },
+            !!background.image && { label: catalog.map.align, icon: Scaling, onSelect: onAlign },
           ]}
         />
       </div>
@@ -220,6 +225,14 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
                 ? catalog.map.tapToPlace({ title: titleOf(target) })
                 : catalog.map.tap)}
         </span>
+        {!background.image && placed === 0 && (
+          <UploadButton
+            picture
+            icon={ImageUp}
+            label={catalog.map.uploadPlan}
+            onUploaded={(image) => editor.edit((latest) => ({ ...latest, map: { image } }))}
+          />
+        )}
         {bare && (
           <Button onClick={() => editor.edit((latest) => ({ ...latest, map: defaultMap }))}>
             {catalog.map.useStreets}
@@ -241,33 +254,6 @@ export default function MapView({ hunt, editor, document, saved, clue: selected,
           </Button>
         )}
       </div>
-    </div>
-  );
-}
-
-/** Takes the map to the device's position, or to typed coordinates. */
-function FindPlace({ onFound, onClose }: { onFound: (point: places.Point) => void; onClose?: () => void }) {
-  const { busy, error, locate } = useLocate(ANY_ACCURACY_M);
-  const [text, setText] = useState('');
-  const [unreadable, setUnreadable] = useState(false);
-  function go() {
-    const point = places.parsePoint(text);
-    setUnreadable(!point);
-    if (point) onFound(point);
-  }
-  return (
-    <div className="card editor-find">
-      <Form onSubmit={go}>
-        <h2>{catalog.map.where}</h2>
-        <Button variant="primary" icon={LocateFixed} busy={busy} onClick={() => locate(onFound)}>
-          {catalog.place.useMine}
-        </Button>
-        <Field verbatim label={catalog.map.goTo} placeholder={catalog.place.example} value={text} onChange={setText}>
-          <Button type="submit">{catalog.map.go}</Button>
-        </Field>
-        <Alert>{unreadable ? catalog.place.unreadable : error}</Alert>
-        {onClose && <Button onClick={onClose}>{t.common.cancel}</Button>}
-      </Form>
     </div>
   );
 }

@@ -25,7 +25,7 @@ const arrows: Record<string, L.PointTuple | undefined> = {
   ArrowDown: [0, STEP],
 };
 
-function moveByKey(event: KeyboardEvent, map: L.Map, from: places.Point, move: (to: L.LatLng) => void) {
+export function moveByKey(event: KeyboardEvent, map: L.Map, from: places.Point, move: (to: L.LatLng) => void) {
   const step = arrows[event.key];
   if (!step) return;
   event.preventDefault();
@@ -46,6 +46,46 @@ interface Props {
   onSelect: (id: string) => void;
   onChange: (id: string, change: (clue: JsonObject) => JsonObject, source?: string) => void;
 }
+
+interface PinProps extends Omit<Props, 'onChange'> {
+  at: places.Point;
+  onMove: (to: L.LatLng, source: string) => void;
+}
+
+export function Pin({ map, clue, number, selected, labeled, at, onSelect, onMove }: PinProps) {
+  return (
+    <Marker map={map} {...at} layer={Number(selected)} onDrag={onMove}>
+      <button
+        type="button"
+        className="pin"
+        aria-label={catalog.map.pin({ title: titleOf(clue) })}
+        aria-pressed={selected}
+        onClick={() => onSelect(idOf(clue))}
+        onKeyDown={(event) => moveByKey(event, map, at, (to) => onMove(to, `keys ${idOf(clue)}`))}
+      >
+        <span className="pin-head">
+          <span>{number}</span>
+        </span>
+        {(labeled || selected) && <span className="pin-label">{titleOf(clue)}</span>}
+      </button>
+    </Marker>
+  );
+}
+
+/** Calls onTap for a single tap beside the markers. */
+export function useTap(map: L.Map | undefined, onTap: (at: L.LatLng) => void) {
+  useEffect(() => {
+    function onClick({ latlng, originalEvent: { target, detail } }: L.LeafletMouseEvent) {
+      if (detail <= 1 && !(target as Element).closest('.leaflet-marker-icon')) onTap(latlng);
+    }
+    map?.doubleClickZoom.disable(); // a double tap would add stations while it zooms
+    map?.on('click', onClick);
+    return () => void map?.off('click', onClick);
+  });
+}
+
+/** With more pins than this, their titles would cover each other. */
+export const MAX_LABELS = 12;
 
 /** A clue's pin and shapes. While it is selected, its radii, corners and further points have handles. */
 export const Station = memo(function Station({ map, clue, number, selected, labeled, onSelect, onChange }: Props) {
@@ -76,21 +116,7 @@ export const Station = memo(function Station({ map, clue, number, selected, labe
     );
   return (
     <>
-      <Marker map={map} lat={pin.lat} lon={pin.lon} layer={Number(selected)} onDrag={movePoint(0)}>
-        <button
-          type="button"
-          className="pin"
-          aria-label={catalog.map.pin({ title: titleOf(clue) })}
-          aria-pressed={selected}
-          onClick={() => onSelect(id)}
-          onKeyDown={(event) => moveByKey(event, map, pin, (to) => movePoint(0)(to, `keys ${id}`))}
-        >
-          <span className="pin-head">
-            <span className="editor-pin-number">{number}</span>
-          </span>
-          {(labeled || selected) && <span className="pin-label">{titleOf(clue)}</span>}
-        </button>
-      </Marker>
+      <Pin {...{ map, clue, number, selected, labeled, onSelect }} at={pin} onMove={movePoint(0)} />
       {selected &&
         points.slice(1).map((point, i) => (
           <Marker key={i} map={map} lat={point.lat} lon={point.lon} layer={1} onDrag={movePoint(i + 1)}>

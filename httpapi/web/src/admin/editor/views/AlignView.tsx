@@ -1,0 +1,130 @@
+import L from 'leaflet';
+import { Move, Search } from 'lucide-preact';
+import { use, useState } from 'preact/compat';
+import { t } from '../../../i18n';
+import { editor as catalog } from '../../../i18n/console';
+import { boundsOf, type Background } from '../../../map/background';
+import { MapCanvas, MapControls, PLACE_ZOOM, showBounds } from '../../../map/canvas';
+import { BackgroundLayer, Marker, TurnedPicture } from '../../../map/layers';
+import { aspectOf, onGround, planOf } from '../../../map/picture';
+import { Button } from '../../../ui/Button';
+import { MediaUrl } from '../../../ui/MediaUrl';
+import { defaultMap } from '../../data';
+import { mapItems } from '../items';
+import { asObject } from '../json';
+import { placeOnGround, translation, type Point } from '../places';
+import type { ViewProps } from '../Workspace';
+import { FindPlace } from './FindPlace';
+import { moveByKey, toPoint } from './layers';
+
+const CORNERS = ['topLeft', 'topRight', 'bottomLeft'] as const;
+const MIDDLE = { x: 0.5, y: 0.5 };
+const PADDING = { top: 80, side: 60, bottom: 60 };
+/** The part of the view that a picture covers at first. */
+const INITIAL_SIZE = 0.6;
+
+const cornersOf = (box: L.LatLngBounds) => [box.getNorthWest(), box.getNorthEast(), box.getSouthWest()].map(toPoint);
+
+interface Props {
+  editor: ViewProps['editor'];
+  background: Background;
+  /** The extent of the stations that have coordinates. */
+  stations?: L.LatLngBounds;
+  onClose: () => void;
+}
+
+/** Lays the hunt's picture over a street map, with a handle at three corners. The result is one edit of the draft. */
+export function AlignView({ editor, background, stations, onClose }: Props) {
+  const mediaUrl = use(MediaUrl);
+  const url = mediaUrl(background.image!);
+  const placed = planOf(background) ? undefined : boundsOf(background);
+  const [map, setMap] = useState<L.Map>();
+  const [corners, setCorners] = useState(background.corners ?? (placed && cornersOf(placed)));
+  const [searching, setSearching] = useState(!placed && !stations);
+
+  function fit(map: L.Map) {
+    const bounds = boundsOf({ corners }) ?? stations;
+    if (bounds) showBounds(map, bounds, PADDING);
+    else map.fitWorld();
+  }
+  async function placeInView(map: L.Map) {
+    const size = map.getSize();
+    const zoom = map.getZoom();
+    const center = map.project(map.getCenter());
+    const aspect = await aspectOf(url);
+    const half = L.point(aspect, 1).multiplyBy((INITIAL_SIZE * Math.min(size.y, size.x / aspect)) / 2);
+    setCorners(
+      cornersOf(L.latLngBounds(map.unproject(center.subtract(half), zoom), map.unproject(center.add(half), zoom))),
+    );
+  }
+  function setUp(map: L.Map) {
+    fit(map);
+    if (!corners && stations) void placeInView(map);
+    setMap(map);
+  }
+  function show({ lat, lon }: Point) {
+    setSearching(false);
+    void placeInView(map!.setView([lat, lon], PLACE_ZOOM, { animate: false }));
+  }
+  function apply(corners: Point[]) {
+    editor.edit((latest) => ({
+      ...mapItems(latest, 'clues', (clue) => placeOnGround(clue, corners)),
+      map: { ...asObject(latest.map), bounds: undefined, corners: corners.map((corner) => ({ ...corner })) },
+    }));
+    onClose();
+  }
+
+  return (
+    <div className="editor-map-view">
+      <div className="editor-toolbar row wrap">
+        <Button icon={Search} onClick={() => setSearching(true)}>
+          {catalog.map.find}
+        </Button>
+        <span className="grow" />
+        <Button onClick={onClose}>{t.common.cancel}</Button>
+        <Button variant="primary" disabled={!corners} onClick={() => apply(corners!)}>
+          {catalog.map.aligned}
+        </Button>
+      </div>
+      <div className="map editor-map editor-align">
+        <MapCanvas label={catalog.map.align} onCreate={setUp} />
+        {map && <BackgroundLayer allowed map={map} source={defaultMap} urlOf={mediaUrl} />}
+        {map && <MapControls map={map} onFit={() => fit(map)} />}
+        {map && corners && (
+          <>
+            <TurnedPicture {...{ map, url, corners }} />
+            {CORNERS.map((name, i) => (
+              <Handle
+                key={name}
+                map={map}
+                at={corners[i]!}
+                label={catalog.map.corners[name]}
+                onMove={(to) => setCorners(corners.map((old, j) => (j === i ? to : old)))}
+              />
+            ))}
+            <Handle
+              map={map}
+              at={onGround(corners, MIDDLE)}
+              label={catalog.map.movePicture}
+              onMove={(to) => setCorners(corners.map(translation(onGround(corners, MIDDLE), to)))}
+            />
+          </>
+        )}
+        {searching && <FindPlace onFound={show} onClose={corners && (() => setSearching(false))} />}
+      </div>
+      <p className="editor-map-status row small muted">{catalog.map.alignHelp}</p>
+    </div>
+  );
+}
+
+function Handle({ map, at, label, onMove }: { map: L.Map; at: Point; label: string; onMove: (to: Point) => void }) {
+  const move = (to: L.LatLng) => onMove(toPoint(to));
+  return (
+    <Marker map={map} {...at} onDrag={move}>
+      <button type="button" className="editor-station" onKeyDown={(event) => moveByKey(event, map, at, move)}>
+        <Move />
+        <span className="pin-label">{label}</span>
+      </button>
+    </Marker>
+  );
+}

@@ -1,0 +1,66 @@
+import { LocateFixed, MapPin } from 'lucide-preact';
+import { useEffect, useState } from 'preact/compat';
+import { t } from '../../../i18n';
+import { editor as catalog } from '../../../i18n/console';
+import { Button } from '../../../ui/Button';
+import { Alert } from '../../../ui/Callout';
+import { Field } from '../../../ui/Field';
+import { Form } from '../../../ui/Form';
+import { api, body, useAction, UserError, type Schemas } from '../../data';
+import { useLocate } from '../forms/place';
+import { parsePoint, type Point } from '../places';
+
+/** Any fix will do to find the right town, in meters. */
+const ANY_ACCURACY_M = 50_000;
+
+const search = (q?: string) => body(api.GET('/v1/addresses', { params: { query: { q } } }));
+
+/** Takes the map to the device's position, to coordinates or, if the server has a geocoder, to an address. */
+export function FindPlace({ onFound, onClose }: { onFound: (point: Point) => void; onClose?: () => void }) {
+  const here = useLocate(ANY_ACCURACY_M);
+  const action = useAction();
+  const [text, setText] = useState('');
+  const [found, setFound] = useState<Schemas['Addresses']>();
+  useEffect(() => void search().then(setFound, () => {}), []);
+  async function go() {
+    const point = parsePoint(text);
+    if (point) return onFound(point);
+    const result = await search(text).catch(() => Promise.reject(new UserError(catalog.map.searchFailed)));
+    setFound(result);
+    if (result.addresses.length === 0)
+      throw new UserError(result.enabled ? catalog.map.noAddress : catalog.place.unreadable);
+  }
+  return (
+    <div className="card editor-find">
+      <Form onSubmit={() => void action.run(go)}>
+        <h2>{catalog.map.where}</h2>
+        <Button variant="primary" icon={LocateFixed} busy={here.busy} onClick={() => here.locate(onFound)}>
+          {catalog.place.useMine}
+        </Button>
+        <Field
+          verbatim
+          label={found?.enabled ? catalog.map.goToAddress : catalog.map.goTo}
+          placeholder={found?.enabled ? undefined : catalog.place.example}
+          value={text}
+          onChange={setText}
+        >
+          <Button type="submit" busy={action.busy}>
+            {catalog.map.go}
+          </Button>
+        </Field>
+        {!!found?.addresses.length && (
+          <div className="editor-addresses" role="status">
+            {found.addresses.map((address, i) => (
+              <Button key={i} variant="quiet" icon={MapPin} onClick={() => onFound(address)}>
+                <bdi>{address.name}</bdi>
+              </Button>
+            ))}
+            <p className="muted small">{found.attribution}</p>
+          </div>
+        )}
+        <Alert>{action.error ?? here.error}</Alert>
+        {onClose && <Button onClick={onClose}>{t.common.cancel}</Button>}
+      </Form>
+    </div>
+  );
+}

@@ -1,0 +1,125 @@
+import type L from 'leaflet';
+import { ImageUp, MapPin, Pencil, Scaling } from 'lucide-preact';
+import { use, useState } from 'preact/compat';
+import { t } from '../../../i18n';
+import { editor as catalog } from '../../../i18n/console';
+import { boundsOf, showPlan } from '../../../map/background';
+import { MapCanvas, MapControls } from '../../../map/canvas';
+import { BackgroundLayer } from '../../../map/layers';
+import { fromPlan, onPlan } from '../../../map/picture';
+import { Button } from '../../../ui/Button';
+import { MediaUrl } from '../../../ui/MediaUrl';
+import { Menu, Select } from '../../ui';
+import { UploadButton } from '../forms/media';
+import { groups, idOf, insert, mapItems, newId, titleOf } from '../items';
+import { asObject } from '../json';
+import { backgroundOf, placeOnPlan, planPointOf, stationKinds } from '../places';
+import type { ViewProps } from '../Workspace';
+import { MAX_LABELS, Pin, useTap } from './layers';
+
+/** The kinds of station that need no position of the phone. */
+const KINDS = ['code', 'question', 'photo'] as const;
+
+/** A drawing without coordinates, on which clues are placed by a tap. */
+export function PlanView(props: ViewProps & { plan: string; onAlign: () => void }) {
+  const { editor, document, clue: selected, round, select, plan, onAlign } = props;
+  const mediaUrl = use(MediaUrl);
+  const [map, setMap] = useState<L.Map>();
+  const [kind, setKind] = useState<(typeof KINDS)[number]>('code');
+  const [placing, setPlacing] = useState<string>();
+  const background = backgroundOf(document);
+  const clues = groups(document).flatMap((group) => group.clues);
+  const labeled = clues.filter(planPointOf).length <= MAX_LABELS;
+  const unplaced = selected && !planPointOf(selected) ? selected : undefined;
+  const target = unplaced && placing === idOf(unplaced) ? unplaced : undefined;
+  const onSelect = (id: string) => select({ list: 'clues', id }, { stay: true });
+
+  function setUp(map: L.Map) {
+    showPlan(map);
+    setMap(map);
+  }
+  function move(id: string, to: L.LatLng, source?: string) {
+    editor.edit(
+      (latest) => mapItems(latest, 'clues', (clue) => (idOf(clue) === id ? placeOnPlan(clue, fromPlan(to)) : clue)),
+      source,
+    );
+  }
+  /** Adds a station, or places the selected clue. */
+  function drop(at: L.LatLng) {
+    setPlacing(undefined);
+    if (target) return move(idOf(target), at);
+    const id = newId('station');
+    const clue = {
+      id,
+      round,
+      title: catalog.map.station({ n: clues.length + 1 }),
+      points: 10,
+      answers: stationKinds[kind](),
+    };
+    editor.edit((latest) => insert(latest, 'clues', placeOnPlan(clue, fromPlan(at))));
+    onSelect(id);
+  }
+  useTap(map, (at) => boundsOf(background)!.contains(at) && drop(at));
+
+  const options = KINDS.map((value) => ({ value, label: catalog.map.kinds[value] }));
+  return (
+    <div className="editor-map-view">
+      <div className="editor-toolbar row">
+        <div className="grow editor-map-kind">
+          <Select compact label={catalog.map.kind} options={options} value={kind} onChange={setKind} />
+        </div>
+        <UploadButton
+          picture
+          icon={ImageUp}
+          label={catalog.map.replacePlan}
+          onUploaded={(image) => editor.edit((latest) => ({ ...latest, map: { ...asObject(latest.map), image } }))}
+        />
+        <Menu
+          label={catalog.map.more}
+          items={[
+            !!map && { label: catalog.map.addAtCenter, icon: MapPin, onSelect: () => drop(map.getCenter()) },
+            { label: catalog.map.align, icon: Scaling, onSelect: onAlign },
+          ]}
+        />
+      </div>
+      <div className="map editor-map" data-adding>
+        <MapCanvas label={catalog.map.title} plan={mediaUrl(plan)} onCreate={setUp} />
+        {map && (
+          <>
+            <BackgroundLayer allowed map={map} source={background} urlOf={mediaUrl} />
+            {clues.map((clue, i) => {
+              const at = onPlan(planPointOf(clue));
+              return (
+                at && (
+                  <Pin
+                    key={idOf(clue)}
+                    {...{ map, clue, at, labeled, onSelect }}
+                    number={i + 1}
+                    selected={clue === selected}
+                    onMove={(to, source) => move(idOf(clue), to, source)}
+                  />
+                )
+              );
+            })}
+            <MapControls map={map} onFit={() => showPlan(map)} />
+          </>
+        )}
+      </div>
+      <div className="editor-map-status row wrap small" role="status">
+        <span className="grow muted">
+          {target ? catalog.map.tapToPlace({ title: titleOf(target) }) : catalog.map.tap}
+        </span>
+        {selected && !unplaced && (
+          <Button className="editor-narrow" icon={Pencil} onClick={() => select({ list: 'clues', id: idOf(selected) })}>
+            {catalog.map.edit}
+          </Button>
+        )}
+        {unplaced && (
+          <Button icon={MapPin} onClick={() => setPlacing(target ? undefined : idOf(unplaced))}>
+            {target ? t.common.cancel : catalog.map.place}
+          </Button>
+        )}
+      </div>
+    </div>
+  );
+}

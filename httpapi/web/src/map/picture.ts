@@ -1,0 +1,45 @@
+/** The geometry of pictures: plans, and those that are placed by three corners. */
+
+import type { Hunt } from '../data/model';
+import type { Point } from '../player/geometry';
+
+/** Fractions of a picture's width and height, from its top left. */
+export interface PlanPoint {
+  x: number;
+  y: number;
+}
+
+/** Returns the picture of a map that has no coordinates. */
+export function planOf(map: Hunt['map']): string | undefined {
+  return map?.bounds?.length || map?.corners?.length ? undefined : map?.image || undefined;
+}
+
+/** Returns a place in the coordinates of a MapCanvas that shows a plan. */
+export function onPlan({ x, y }: Partial<PlanPoint> = {}): Point | undefined {
+  return x === undefined || y === undefined ? undefined : { lat: -y, lon: x };
+}
+
+/** The inverse of onPlan. A place beside the plan moves to its edge. */
+export function fromPlan({ lat, lng }: { lat: number; lng: number }): PlanPoint {
+  const fraction = (value: number) => Number(Math.min(1, Math.max(0, value)).toFixed(4));
+  return { x: fraction(lng), y: fraction(-lat) };
+}
+
+/** Returns where a point of a picture lies, given its top left, top right and bottom left corner. */
+export function onGround([origin, right, bottom]: Point[], { x, y }: PlanPoint): Point {
+  const along = (axis: keyof Point) => (1 - x - y) * origin![axis] + x * right![axis] + y * bottom![axis];
+  return { lat: along('lat'), lon: along('lon') };
+}
+
+/** The shape of a picture that cannot be loaded, or has no size. */
+const DEFAULT_ASPECT = 4 / 3;
+
+/** Returns a picture's width divided by its height. */
+export function aspectOf(url: string): Promise<number> {
+  return new Promise((resolve) => {
+    const image = new Image();
+    image.onload = () => resolve(image.naturalWidth / image.naturalHeight || DEFAULT_ASPECT);
+    image.onerror = () => resolve(DEFAULT_ASPECT);
+    image.src = url;
+  });
+}

@@ -1,0 +1,47 @@
+import type { Clue, Position } from '../../data';
+import { onPlan } from '../../map/picture';
+import { isOpen, placeOf, type Place } from '../clues/summary';
+import { DEFAULT_MAX_ACCURACY_M } from '../device/locator';
+import { distance } from '../geometry';
+
+export interface Pin {
+  clue: Clue;
+  place: Place;
+  number: number;
+}
+
+/** Numbers the pins in the order in which the team got them, so that a new one changes no other's number. */
+export function pinsOf(clues: Clue[], plan: boolean): Pin[] {
+  const unlocked = (clue: Clue) => Date.parse(clue.unlocked_at ?? '') || 0;
+  const pins: Pin[] = [];
+  for (const clue of [...clues].sort((a, b) => unlocked(a) - unlocked(b))) {
+    const point = onPlan(clue.location);
+    const place = plan ? point && { ...point, radius: 0, area: false } : placeOf(clue);
+    if (place) pins.push({ clue, place, number: pins.length + 1 });
+  }
+  return pins;
+}
+
+/** A pin without a radius is reached within this many meters. */
+const NEAR_M = 20;
+/** Covers the difference between this page's distances and the server's, in meters. */
+const MARGIN_M = 0.5;
+
+/** Whether a position is at a clue's pin or in its search area, and accurate enough to tell. */
+export function isAt(clue: Clue, fix: Position): boolean {
+  const place = placeOf(clue);
+  if (!place || fix.accuracy_m > (clue.max_accuracy_m ?? DEFAULT_MAX_ACCURACY_M)) return false;
+  const required = (!place.area && clue.location?.required_within_m) || Infinity;
+  return distance(fix, place) + MARGIN_M <= Math.min(place.radius || NEAR_M, required);
+}
+
+/**
+ * Whether the phone may check in without a tap. A check-in within the radius is correct, unless the pin was moved while
+ * it waited for a connection, so a wrong one must also be free. An arrival always is.
+ */
+export function checksInAutomatically(clue: Clue): boolean {
+  const { location } = clue;
+  const atPin = clue.kinds.includes('geo') && location?.show === 'exact' && !!location.radius_m;
+  const free = !!clue.arrive || (clue.attempts_left === undefined && !clue.wrong_answer && !clue.parts);
+  return isOpen(clue) && !clue.finish && atPin && free;
+}
